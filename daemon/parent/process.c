@@ -15,7 +15,7 @@
 #include "parent/program.h"
 #include "process/log.h"
 
-#define ARGUMENTS_MAX	12
+#define ARGUMENTS_MAX	13
 /* Messages read per call, so that one child cannot starve the others. */
 #define MESSAGES_MAX	64
 #define OPENER_DESCRIPTORS 64
@@ -152,6 +152,8 @@ process_launch(struct process *process, char *path)
 		arguments[count++] = (char *)"-p";
 		arguments[count++] = counts[PORT_PEERS];
 	}
+	if (process->optional)
+		arguments[count++] = (char *)"-o";
 	arguments[count] = NULL;
 	plan.path = path;
 	plan.arguments = arguments;

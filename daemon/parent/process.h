@@ -100,6 +100,8 @@ struct process {
 	bool				 asks_reload;
 	/* The router needs a successor with other confinement. */
 	bool				 asks_replacement;
+	/* This router is starting only because the current one asked for it. */
+	bool				 optional;
 	/* A replaced router, whose states no longer matter. */
 	bool				 retired;
 	struct monitor			 monitor;

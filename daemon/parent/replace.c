@@ -20,8 +20,8 @@
 #define ENVIRONMENT	"DROVER_UPGRADE"
 #define DELETED		" (deleted)"
 
-void
-replace_begin(struct replace *replace, int64_t now_ns)
+static void
+start_next(struct replace *replace, int64_t now_ns)
 {
 	struct process *process = replace->process;
 
@@ -31,6 +31,8 @@ replace_begin(struct replace *replace, int64_t now_ns)
 	if (replace->again)
 		return;
 	if (!process->supervised.running) {
+		replace->required = false;
+		replace->retry_s = 0;
 		process_act(process, supervise_reload(&process->supervised),
 		    now_ns);
 		return;
@@ -40,11 +42,34 @@ replace_begin(struct replace *replace, int64_t now_ns)
 	replace->in_progress = true;
 	replace->missed_reload = replace->failed = false;
 	process_renew(&replace->next, process);
+	replace->next.optional = !replace->required;
 	process_act(&replace->next, supervise_start(&replace->next.supervised),
 	    now_ns);
 	/* If the fork failed, no exit will ever be reported. */
 	replace->in_progress = replace->next.supervised.running;
 	replace->again = !replace->in_progress;
+}
+
+void
+replace_begin(struct replace *replace, int64_t now_ns)
+{
+	replace->required = true;
+	start_next(replace, now_ns);
+}
+
+/*
+ * The old router cannot see when the files outside its sandbox are corrected,
+ * so only another attempt can find that out.
+ */
+static void
+note_failure(struct replace *replace, int64_t now_ns)
+{
+	replace->in_progress = false;
+	replace->failed = true;
+	replace->retry_s = !replace->next.optional ? 0 :
+	    MIN(MAX(2 * replace->retry_s, REPLACE_RETRY_MIN_S),
+	    REPLACE_RETRY_MAX_S);
+	replace->retry_ns = now_ns + replace->retry_s * NS_PER_S;
 }
 
 static void
@@ -88,7 +113,7 @@ adopt_router(struct replace *replace, pid_t pid, int control)
 
 /* Do not wait for the exit, because a hung file system may prevent it. */
 static void
-abandon_next(struct replace *replace)
+abandon_next(struct replace *replace, int64_t now_ns)
 {
 	struct process *next = &replace->next;
 
@@ -98,8 +123,7 @@ abandon_next(struct replace *replace)
 	if (next->pid != 0)
 		(void)kill(next->pid, SIGKILL);
 	process_disconnect(next);
-	replace->in_progress = false;
-	replace->failed = true;
+	note_failure(replace, now_ns);
 }
 
 void
@@ -118,8 +142,9 @@ replace_listen(struct replace *replace, int64_t now_ns)
 		if (replace->adopted)
 			replace_end(replace, CHILD_LEAVE_SIGNAL);
 		replace->adopted = false;
-		if (replace->again)
-			replace_begin(replace, now_ns);
+		if (replace->again ||
+		    (replace->retry_s > 0 && now_ns >= replace->retry_ns))
+			start_next(replace, now_ns);
 	}
 	if (!replace->in_progress)
 		return;
@@ -127,12 +152,16 @@ replace_listen(struct replace *replace, int64_t now_ns)
 	if (replace->next.supervised.state != DROVER_PROCESS_STATE_UP) {
 		if (now_ns - replace->next.supervised.started_ns >=
 		    REPLACE_READY_S * NS_PER_S)
-			abandon_next(replace);
+			abandon_next(replace, now_ns);
 		return;
 	}
 	if (stopping)
 		return;
 	replace->in_progress = false;
+	replace->required &= replace->again;
+	replace->retry_s = 0;
+	/* If it is ever restarted, there is no other router to fall back on. */
+	replace->next.optional = false;
 	if (process->pid != 0)
 		keep_former(replace, process);
 	replace_end(replace, CHILD_LEAVE_SIGNAL);
@@ -156,8 +185,7 @@ replace_reaped(struct replace *replace, pid_t pid, int status, int64_t now_ns)
 	size_t i;
 
 	if (replace->in_progress && replace->next.pid == pid) {
-		replace->in_progress = false;
-		replace->failed = true;
+		note_failure(replace, now_ns);
 		/* Prevent a restart of the failed replacement. */
 		replace->next.supervised.stopping = true;
 		process_reaped(&replace->next, now_ns, status);

@@ -14,6 +14,9 @@
 #define REPLACE_FORMERS_MAX	4
 /* A new router that is not ready after this long is killed. */
 #define REPLACE_READY_S		60
+/* The delay after an optional replacement has failed doubles each time. */
+#define REPLACE_RETRY_MIN_S	2
+#define REPLACE_RETRY_MAX_S	60
 /*
  * With this variable, "droverd -n" rejects only a configuration with which it
  * cannot start.  Versions that ignore the variable make the stricter check.
@@ -31,6 +34,10 @@ struct replace {
 	bool		 missed_reload;
 	/* The last new router never became ready. */
 	bool		 failed;
+	/* droverd needs the replacement, and not only the router itself. */
+	bool		 required;
+	/* The delay before the next optional attempt or 0, and its end. */
+	int64_t		 retry_s, retry_ns;
 	/* A router from before an upgrade still accepts connections. */
 	bool		 adopted;
 	/* The old routers, which may still need the monitor or an opener. */
@@ -45,7 +52,8 @@ void	replace_init(struct replace *replace, struct process *router,
 void	replace_begin(struct replace *replace, int64_t now_ns);
 /*
  * Read the messages of the new and the old routers, and switch over once the
- * new one is ready.  Start a replacement if the router has asked for one.
+ * new one is ready.  Start a replacement if the router has asked for one, and
+ * repeat it if it fails.
  */
 void	replace_listen(struct replace *replace, int64_t now_ns);
 /*

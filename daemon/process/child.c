@@ -26,7 +26,7 @@ child_arguments(int argc, char **argv, struct child_options *options)
 	memset(options, 0, sizeof(*options));
 	opterr = 0;
 	optind = 1;
-	while ((option = getopt(argc, argv, "r:s:f:l:p:")) != -1) {
+	while ((option = getopt(argc, argv, "r:s:f:l:p:o")) != -1) {
 		if (option == 'r')
 			options->runtime_directory = optarg;
 		else if (option == 's')
@@ -37,6 +37,8 @@ child_arguments(int argc, char **argv, struct child_options *options)
 			options->client_sockets = (unsigned int)atoi(optarg);
 		else if (option == 'p')
 			options->peer_sockets = (unsigned int)atoi(optarg);
+		else if (option == 'o')
+			options->optional = true;
 		else
 			return -EINVAL;
 	}

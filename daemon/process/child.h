@@ -11,7 +11,8 @@
  * descriptor 4: first those for clients (-l gives the count), then those for
  * other routers (-p).  The parent keeps them open for the next router.  In
  * service mode the router cannot read the state directory, so it is given a
- * directory with copies of the files that it needs; see parent/lend.h.
+ * directory with copies of the files that it needs; see parent/lend.h.  With
+ * -o, the router is optional: the one that it replaces can keep running.
  *
  * Each message on the control socket is one struct child_status.  A child
  * reports that it is ready, or why it is about to exit.  The parent sends the
@@ -78,6 +79,7 @@ struct child_options {
 	/* Number of router sockets, starting at CHILD_SOCKETS_FD. */
 	unsigned int	 client_sockets;
 	unsigned int	 peer_sockets;
+	bool		 optional;
 };
 
 /* A message with a request does not report a state. */
@@ -150,7 +152,10 @@ int	child_ask_reload(void);
  */
 int	child_report_confinement(const struct child_confinement *confinement,
 	    int listener);
-/* Ask the parent to replace this router without losing requests. */
+/*
+ * Ask the parent to replace this router without losing requests.  The parent
+ * repeats the attempt until a new router has loaded its certificates.
+ */
 int	child_ask_replacement(void);
 /*
  * Ask the parent to start an opener, which gets the socket as CHILD_SOCKETS_FD;

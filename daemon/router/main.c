@@ -383,6 +383,16 @@ init_modules(struct router *router)
 	}
 }
 
+/* The router that asked for this one still has a certificate that works. */
+static _Noreturn void
+decline_replacement(void)
+{
+	(void)child_report(DROVER_PROCESS_STATE_STOPPED,
+	    "cannot load the certificate");
+	log_flush();
+	_exit(CHILD_EXIT_CONFIGURATION);
+}
+
 static int
 init_router(struct main_thread *thread)
 {
@@ -395,6 +405,8 @@ init_router(struct main_thread *thread)
 	contexts_init(&router->contexts, config,
 	    router->options.state_directory,
 	    (struct tls_known){ dispatch_is_known, &router->dispatch });
+	if (router->options.optional && router->contexts.clients_failed)
+		decline_replacement();
 	backend_keys_init(&router->backend_keys);
 	error = backend_keys_change(&router->backend_keys, config);
 	if (error == 0)
@@ -449,7 +461,7 @@ main(int argc, char **argv)
 	if (child_arguments(argc, argv, &router->options) != 0)
 		fatal(CHILD_EXIT_USAGE, "usage: drover-router -r "
 		    "runtime_directory -s state_directory "
-		    "[-f configuration] [-l sockets] [-p sockets]");
+		    "[-f configuration] [-l sockets] [-p sockets] [-o]");
 	if (child_attach(&thread.attended) != 0)
 		fatal(1, "cannot attach to the parent: %s", strerror(errno));
 	if (child_configuration(&config, router->options.configuration) != 0)

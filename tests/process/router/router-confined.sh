@@ -93,9 +93,25 @@ await 30 'the renewed certificate' has_certificate second
 
 start_load steady -i 1000 -c 2 -k 10 -g 10 -s "$router_port"
 await_load b001
+# A bad renewal leaves the router in place, until the key is corrected.
 certify third
+mv "$work/third/key" "$work/third/good"
+cp "$work/first/key" "$work/third/key"
 ln -sfn third "$work/live"
+refusals() {
+	grep -c 'replacement exited before it was ready' "$work/droverd.log" ||
+	    true
+}
+has_refusals() {
+	[ "$(refusals)" -ge "$1" ]
+}
+await 30 'the replacement to be refused' has_refusals 1
+kill -HUP "$droverd"
+await 30 'another attempt' has_refusals 2
+has_certificate second || fail 'a bad renewal took TLS down'
+mv "$work/third/good" "$work/third/key"
 await 30 'the certificate in another directory' has_certificate third
+[ "$(refusals)" -le 5 ] || fail "$(refusals) replacements were tried"
 mkdir "$work/pages"
 echo marker >"$work/pages/page.txt"
 configure host1.test "  files: $work/pages"

@@ -370,6 +370,42 @@ reload_repeats_failed_replacement(void)
 	    0));
 }
 
+/* Reap the new router, whose program does not exist. */
+static void
+fail_replacement(struct replace *replace, int64_t now_ns)
+{
+	CU_ASSERT_TRUE_FATAL(replace->in_progress);
+	CU_ASSERT_EQUAL(waitpid(replace->next.pid, NULL, 0), replace->next.pid);
+	CU_ASSERT_TRUE(replace_reaped(replace, replace->next.pid, EXITED(1),
+	    now_ns));
+}
+
+static void
+optional_replacement_is_retried_with_backoff(void)
+{
+	static const int64_t delays[] = { 2, 4, 8, 16, 32, 60, 60 };
+	struct process router;
+	struct replace replace = { .process = &router };
+	int64_t now_ns = 0;
+
+	make_router(&router);
+	router.asks_replacement = true;
+	replace_listen(&replace, now_ns);
+	for (size_t i = 0; i < sizeof(delays) / sizeof(delays[0]); i++) {
+		CU_ASSERT_TRUE(replace.next.optional);
+		fail_replacement(&replace, now_ns);
+		now_ns += delays[i] * SECOND;
+		replace_listen(&replace, now_ns - 1);
+		CU_ASSERT_TRUE(replace_is_over(&replace));
+		replace_listen(&replace, now_ns);
+	}
+	fail_replacement(&replace, now_ns);
+	/* A change of ports cannot wait for a certificate. */
+	replace_begin(&replace, now_ns);
+	CU_ASSERT_FALSE(replace.next.optional);
+	fail_replacement(&replace, now_ns);
+}
+
 /* The first in the list is killed when there are too many. */
 static void
 old_routers_stay_in_order_of_age(void)
@@ -423,6 +459,8 @@ static const struct suite_test tests[] = {
 	    new_router_gets_the_reload_that_it_missed },
 	{ "a reload repeats a failed replacement",
 	    reload_repeats_failed_replacement },
+	{ "an optional replacement is retried with backoff",
+	    optional_replacement_is_retried_with_backoff },
 };
 
 SUITE_MAIN("supervise", tests)
