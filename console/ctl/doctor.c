@@ -549,6 +549,11 @@ check_protections(struct doctor *doctor)
 		report(doctor, WARNING("confinement"), "", "see droverd's log; "
 		    "if requests fail, set router.confinement to deny-list",
 		    "the router has made system calls that are not allowed");
+	if (json_is_true(json_object_get(active, "shares_user")))
+		report(doctor, WARNING("confinement"), "", "give the router a "
+		    "user of its own; see \"Router isolation\" in droverd(8)",
+		    "the boundary between router and core is open: both run "
+		    "as the same user");
 }
 
 /* Return the first route with the model's lowest cache_tokens, or NULL. */

@@ -37,7 +37,7 @@ describe_record(const json_t *record)
 	json_int_t filter = json_get_integer(record, "filter");
 	json_int_t error = json_get_integer(record, "landlock_error");
 
-	return json_pack("{ss ss ss ss sI}",
+	return json_pack("{ss ss ss ss sI sb}",
 	    "filter", filter == CHILD_FILTER_ALLOW_LIST ? "allow-list" :
 	    filter == CHILD_FILTER_DENY_LIST ? "deny-list" : "none",
 	    "filter_error", describe_failure(json_get_integer(record,
@@ -45,7 +45,9 @@ describe_record(const json_t *record)
 	    "landlock", json_get_integer(record, "landlock") > 0 ? "active" :
 	    error == ENOTSUP ? "unavailable" : error != 0 ? "failed" : "off",
 	    "landlock_error", describe_failure(error),
-	    "unexpected_calls", json_get_integer(record, "unexpected_calls"));
+	    "unexpected_calls", json_get_integer(record, "unexpected_calls"),
+	    "shares_user", json_is_true(json_object_get(record,
+	    "shares_user")));
 }
 
 json_t *

@@ -94,7 +94,8 @@ monitor_refuse_calls(struct monitor *monitor, pid_t pid)
 }
 
 void
-monitor_publish(struct monitor *monitor, pid_t pid, const char *runtime)
+monitor_publish(struct monitor *monitor, pid_t pid, bool shares_user,
+    const char *runtime)
 {
 	const struct child_confinement *active = &monitor->confinement;
 	char path[PATH_MAX], text[256];
@@ -107,9 +108,10 @@ monitor_publish(struct monitor *monitor, pid_t pid, const char *runtime)
 	snprintf(path, sizeof(path), "%s/" MONITOR_FILE, runtime);
 	piece.length = (size_t)snprintf(text, sizeof(text), "{\"pid\":%ld,"
 	    "\"filter\":%d,\"filter_error\":%d,\"landlock\":%d,"
-	    "\"landlock_error\":%d,\"unexpected_calls\":%zu}\n", (long)pid,
-	    active->filter, active->filter_error, active->landlock,
-	    active->landlock_error, monitor->call_count);
+	    "\"landlock_error\":%d,\"unexpected_calls\":%zu,"
+	    "\"shares_user\":%s}\n", (long)pid, active->filter,
+	    active->filter_error, active->landlock, active->landlock_error,
+	    monitor->call_count, shares_user ? "true" : "false");
 	error = file_replace(path, 0600, &piece, 1, FILE_UNSYNCED);
 	if (error != 0)
 		log_warnx("cannot write %s: %s", path, strerror(-error));

@@ -11,7 +11,8 @@
 /*
  * A file in the runtime directory that describes the current router for
  * "droverctl doctor".  It is a JSON object with the numbers "pid" and
- * "unexpected_calls", and with the members of struct child_confinement.
+ * "unexpected_calls", the boolean "shares_user", and the members of struct
+ * child_confinement.
  */
 #define MONITOR_FILE		"confinement.json"
 /* The number of different calls that are logged for one process. */
@@ -38,8 +39,11 @@ bool	monitor_accept(struct monitor *monitor,
 	    const struct child_status *message, int fd);
 /* Refuse the calls that are waiting, and log each kind of call once. */
 void	monitor_refuse_calls(struct monitor *monitor, pid_t pid);
-/* Write MONITOR_FILE if its content has changed. */
-void	monitor_publish(struct monitor *monitor, pid_t pid,
+/*
+ * Write MONITOR_FILE if its content has changed.  shares_user means that a
+ * service runs its router as the core's user.
+ */
+void	monitor_publish(struct monitor *monitor, pid_t pid, bool shares_user,
 	    const char *runtime);
 void	monitor_unpublish(const char *runtime);
 

@@ -639,6 +639,8 @@ run(const struct run_plan *plan)
 			process_listen(&parent.processes[i]);
 		replace_listen(&parent.replace, clock_ns(CLOCK_MONOTONIC));
 		monitor_publish(&router->monitor, router->pid,
+		    plan->setup->identities[SERVICE] != NULL &&
+		    plan->setup->router_state == NULL,
 		    plan->setup->runtime_directory);
 		reload_asked(&parent);
 		handle_signals(&parent);

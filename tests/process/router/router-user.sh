@@ -110,10 +110,17 @@ serves() {
 	    ask "https://127.0.0.1:$port/metrics"
 }
 
+warns_of_shared_user() {
+	"$bin/droverctl" -d "$run" doctor --file "$work/drover.conf" \
+	    --state-directory "$state" >"$work/doctor.log" 2>&1 || true
+	grep -q 'boundary .* is open: .* same user' "$work/doctor.log"
+}
+
 # Start as a released droverd did, with everything owned by the service user.
 start_service --router-user $user
 serves 'as the service'
 await 30 "a router of $user" is_run_by router $user
+await 30 'doctor to warn of the shared user' warns_of_shared_user
 kill -TERM "$droverd"
 wait "$droverd" || fail "droverd exited with status $?"
 
@@ -125,6 +132,7 @@ await 30 'droverstat to find its segment' output_has tiny \
     "$bin/droverstat" -1 -d "$run" -S router -t route
 grep -q '^Seccomp:[[:space:]]*2$' "/proc/$(pid_of router)/status" ||
     fail 'the router has no system call filter'
+! warns_of_shared_user || fail 'doctor warns although the users differ'
 shows "$port" first.example || fail 'wrong certificate'
 grep -q sesame "$run/lent/drover.conf" &&
     fail 'the router can read the commands'
@@ -285,3 +293,15 @@ start_service --router-user $user
 serves 'as the service again'
 kill -TERM "$droverd"
 wait "$droverd" || fail "droverd exited with status $?"
+
+# ramfs has no access control lists, so the router runs as the service.
+unshare --mount true 2>/dev/null || exit 0
+# shellcheck disable=SC2016 # for the inner shell
+by=(unshare --mount sh -c 'mount -t ramfs -o mode=750 none "$1" &&
+    chown "$2:" "$1" && shift 2 && exec "$@"' sh "$state" "$user")
+start_service --router-user $other
+await 30 'the router to respond on ramfs' model_answers
+await 30 "a router of $user on ramfs" is_run_by router $user
+grep -q "router runs as user $user: cannot grant .*not supported" \
+    "$work/droverd.log" || fail 'the fallback is not logged'
+await 30 'doctor to warn of the fallback' warns_of_shared_user
