@@ -73,6 +73,21 @@ list_permissions | cmp - "$work/before" || fail 'a permission has changed'
 [ "$(query_space "$store")" -gt 0 ] || fail 'the router was refused'
 [ "$(query_space "$home")" -eq 0 ] || fail 'the router chose a directory'
 
+# Under Landlock, an open store is read by an opener of the router's user.
+if jq -e '.landlock > 0' "$work/n1/run/confinement.json" >/dev/null; then
+	chmod 0755 "$home"
+	real_post /api/copy '{"source": "tiny", "destination": "public"}'
+	await 30 'n2 to see the other model' has n2 models \
+	    '.models | any(.name == "public:latest")'
+	await 30 'a copy from the open store' output_has '"success"' \
+	    pull n2 public
+	opener=$(pgrep -n -P "$(<"$work/n1/pid")" -x drover-opener) ||
+	    fail 'the router has started no opener'
+	[ "$(ps -o user= -p "$opener")" = daemon ] ||
+	    fail "the opener does not run as the router's user"
+	chmod 0700 "$home"
+fi
+
 # A copy into the closed store checks the free space first.
 real_post /api/copy '{"source": "tiny", "destination": "huge"}'
 manifest=$(find "$work" -path '*/library/huge/latest')

@@ -239,6 +239,15 @@ a_hook_that_others_could_have_written_is_not_run(void)
 	chmod(place, 0777);
 	CU_ASSERT_EQUAL(hook_find(place, "gpu.reset", false, path,
 	    sizeof(path), why), -EPERM);
+	chmod(place, 0755);
+	CU_ASSERT_EQUAL(hook_find(place, "gpu.reset", false, path,
+	    sizeof(path), why), 0);
+	/* Only root can give the directory to another user. */
+	if (geteuid() == 0) {
+		CU_ASSERT_EQUAL(chown(place, 65534, 65534), 0);
+		CU_ASSERT_EQUAL(hook_find(place, "gpu.reset", false, path,
+		    sizeof(path), why), -EPERM);
+	}
 	end();
 }
 
