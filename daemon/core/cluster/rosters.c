@@ -308,10 +308,14 @@ review_roster(struct cluster *cluster)
 		use_roster(cluster, json_dumps(news->roster, JSON_COMPACT));
 		update_links(cluster);
 	}
-	if (!told || opposed) {
+	if (!told || opposed)
 		cluster->rosters.unopposed_ms = uv_now(cluster->loop);
-	} else if (is_unopposed(cluster, UNOPPOSED_MS) &&
-	    !json_equal(cluster->rosters.saved, cluster->rosters.current)) {
+	if (!told || json_equal(cluster->rosters.saved,
+	    cluster->rosters.current))
+		return;
+	/* A member with a new key counts only once its link uses that key. */
+	if (is_unopposed(cluster, UNOPPOSED_MS) || is_majority(cluster,
+	    count_supporters(cluster, cluster->rosters.current))) {
 		save_roster(cluster);
 		update_links(cluster);
 	}

@@ -34,7 +34,8 @@ target_link_options(test-core-cluster PRIVATE -Wl,--wrap=fdopen)
 drover_unit_test(core-router-key SOURCES router_key_test.c
 	LIBS drover-core-parts)
 target_link_options(test-core-router-key PRIVATE
-	-Wl,--wrap=links_identity,--wrap=links_drop,--wrap=shared_leads)
+	-Wl,--wrap=links_identity,--wrap=links_drop,--wrap=shared_leads
+	-Wl,--wrap=mark_write)
 
 drover_unit_test(core-shared_several SOURCES shared_several_test.c
 	LIBS core-node group-test)

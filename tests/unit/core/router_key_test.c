@@ -14,6 +14,18 @@ int	__wrap_links_identity(const struct links *links, const char *node,
 void	__wrap_links_drop(struct links *links, const char *node,
 	    const char *why);
 bool	__wrap_shared_leads(const struct shared *shared);
+int	__wrap_mark_write(const struct shared *shared, const char *name,
+	    const char *text);
+
+int
+__wrap_mark_write(const struct shared *shared, const char *name,
+    const char *text)
+{
+	(void)shared;
+	(void)name;
+	(void)text;
+	return 0;
+}
 
 bool
 __wrap_shared_leads(const struct shared *shared)
@@ -114,10 +126,46 @@ member_closes_link(void)
 	state_drop(shared.current);
 }
 
+/* The address is invalid, so that nothing is dialed. */
+#define ROSTER(key)							\
+	"{\"members\":[{\"name\":\"n1\",\"number\":5,\"address\":\"-\","	\
+	"\"key\":\"" key "\"}]}"
+
+/* A link is replaced silently, and the roster is not sent again. */
+static void
+roster_is_saved_after_redial(void)
+{
+	static struct cluster cluster = { .name = "n2" };
+	static struct shared shared;
+	static uv_loop_t loop;
+	static struct peers_node node = { .name = "n1", .linked = true };
+	static struct peers_node *nodes[] = { &node };
+	const struct identity former = { .node = "n1", .number = 5,
+		.key = "new" };
+
+	cluster.loop = &loop;
+	cluster.shared = &shared;
+	cluster.peers.nodes = nodes;
+	cluster.peers.count = 1;
+	cluster.rosters.saved = roster_read(ROSTER("new"));
+	linked = (struct identity){ .node = "n1", .number = 5, .key = "old" };
+	cluster_hear_roster(&cluster, &node, ROSTER("next"));
+	cluster_roster_poll(&cluster);
+	CU_ASSERT_TRUE(cluster_roster_has(&cluster, &former));
+	linked = (struct identity){ .node = "n1", .number = 5, .key = "next",
+		.router_key = "new" };
+	cluster_roster_poll(&cluster);
+	CU_ASSERT_FALSE(cluster_roster_has(&cluster, &former));
+	json_decref(node.roster);
+	cluster_roster_free(&cluster);
+}
+
 static const struct suite_test tests[] = {
 	{ "a non-member closes a link with a replaced key",
 	    non_member_closes_link },
 	{ "a member closes a link with a replaced key", member_closes_link },
+	{ "a non-member forgets old keys once the members have redialed",
+	    roster_is_saved_after_redial },
 };
 
 SUITE_MAIN("core-router-key", tests)
