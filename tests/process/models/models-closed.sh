@@ -76,11 +76,11 @@ list_permissions | cmp - "$work/before" || fail 'a permission has changed'
 # Under Landlock, an open store is read by an opener of the router's user.
 if jq -e '.landlock > 0' "$work/n1/run/confinement.json" >/dev/null; then
 	chmod 0755 "$home"
-	real_post /api/copy '{"source": "tiny", "destination": "public"}'
+	real_url=$url real_post /api/copy \
+	    '{"source": "tiny", "destination": "public"}'
 	await 30 'n2 to see the other model' has n2 models \
 	    '.models | any(.name == "public:latest")'
-	await 30 'a copy from the open store' output_has '"success"' \
-	    pull n2 public
+	output_has '"success"' pull n2 public || fail 'no copy of an open store'
 	opener=$(pgrep -n -P "$(<"$work/n1/pid")" -x drover-opener) ||
 	    fail 'the router has started no opener'
 	[ "$(ps -o user= -p "$opener")" = daemon ] ||
