@@ -128,8 +128,8 @@ member_closes_link(void)
 
 /* The address is invalid, so that nothing is dialed. */
 #define ROSTER(key)							\
-	"{\"members\":[{\"name\":\"n1\",\"number\":5,\"address\":\"-\","	\
-	"\"key\":\"" key "\"}]}"
+	"{\"members\":[{\"name\":\"n1\",\"number\":5,"			\
+	"\"address\":\"-\",\"key\":\"" key "\"}]}"
 
 /* A link is replaced silently, and the roster is not sent again. */
 static void
