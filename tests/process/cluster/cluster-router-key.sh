@@ -68,12 +68,15 @@ done
 await 30 "n1 to refuse the old key of n2" refuses n1 "$work/n2.held"
 await 30 "n2 to refuse the old key of n1" refuses n2 "$work/n1.held"
 
-# A non-member has its new key certified by a member.
-rm "$(pem_of n4 router)"
+# A non-member has its new key certified by a member.  The core first removes
+# a router.pem that is not its own.
+cp "$(pem_of n3 router)" "$(pem_of n4 router)"
 keep_key n4
 run_node n3
 run_node n4
 await 60 "n4 to replace its key" has_replaced n4
+grep -q 'removed cluster/router.pem' "$work/n4.log" ||
+    fail "n4 has kept the router.pem of another node"
 await 30 "n1 to refuse the old key of n4" refuses n1 "$work/n4.held"
 for node in n3 n4; do
 	await 30 "$node to return" is_up n1 "$node"
