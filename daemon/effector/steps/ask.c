@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -15,11 +16,14 @@
 #include "http/http_url.h"
 #include "lib/file.h"
 #include "lib/str.h"
+#include "lib/util.h"
 #include "process/log.h"
 
 #define ANSWER_BYTES_MAX	((size_t)1 << 20)
 /* Formatting a number can make the response several times longer. */
 #define OUTPUT_BYTES_MAX	(8 * ANSWER_BYTES_MAX)
+/* The time that a transfer's process gets beyond the transfer's own limit. */
+#define EXIT_GRACE_MS		5000
 
 static const char *secrets_state;
 
@@ -135,7 +139,9 @@ perform(struct http_curl *request, const json_t *body, json_t **object)
 	*object = NULL;
 	if (server_user_run(NULL, &(struct server_task){ .run = run_transfer,
 	    .context = request, .files = { ca }, .output = &output,
-	    .output_max = OUTPUT_BYTES_MAX }) == 0)
+	    .output_max = OUTPUT_BYTES_MAX,
+	    .timeout_ms = request->timeout_ms <= 0 ? 0 : (int)MIN(
+	    request->timeout_ms + EXIT_GRACE_MS, INT_MAX) }) == 0)
 		status = parse_transfer(&output, request->head, object);
 	if (ca != -1)
 		close(ca);
@@ -209,7 +215,7 @@ ask_delete(const struct config_backend_entry *backend, const char *model,
 /* The router is on this host, so its certificate is not verified. */
 long
 ask_router(const struct config *config, const char *path, const char *header,
-    const json_t *body, json_t **object, FILE *head)
+    const json_t *body, long wait_ms, json_t **object, FILE *head)
 {
 	const char *listen = config->router.listen;
 	const char *port = strrchr(listen, ':');
@@ -217,7 +223,8 @@ ask_router(const struct config *config, const char *path, const char *header,
 	    "[::]:");
 	char url[512];
 	struct http_curl request = { .url = url, .no_memory = body == NULL,
-		.trust = HTTP_CURL_TRUST_ANY, .head = head };
+		.trust = HTTP_CURL_TRUST_ANY, .head = head,
+		.timeout_ms = wait_ms };
 
 	*object = NULL;
 	if (port == NULL)

@@ -229,7 +229,8 @@ send_request(struct drill_request *request)
 	snprintf(header, sizeof(header), "Authorization:%s%s",
 	    key[0] != '\0' ? " Bearer " : "", key);
 	status = ask_router(config, drill->embeds ? "/v1/embeddings" :
-	    "/v1/chat/completions", header, body, &object, stream);
+	    "/v1/chat/completions", header, body,
+	    drill->limit_s * 1000L + PLAN_DRILL_GRACE_MS, &object, stream);
 	if (stream != NULL)
 		fclose(stream);
 	snprintf(header, sizeof(header), "Drover-Backend: %s%c", drill->target,

@@ -314,8 +314,8 @@ builtin_pull(const struct step_context *asked,
 	long status;
 
 	snprintf(header, sizeof(header), "Drover-Backend: %s", asked->target);
-	status = ask_router(asked->config, "/api/pull", header, body, object,
-	    NULL);
+	status = ask_router(asked->config, "/api/pull", header, body, 0,
+	    object, NULL);
 	if (status != 0 && status != 401 && status != 403 && status != 404) {
 		json_decref(body);
 		ask_filter_error(backend, *object);

@@ -18,7 +18,11 @@ __wrap_http_curl_perform(struct http_curl *request)
 {
 	char ca[16], text[64];
 
-	(void)file_read_text(request->ca, 0, ca, sizeof(ca));
+	/* Imitate a deadlock, which libcurl's own time limit cannot end. */
+	if (request->timeout_ms == 1)
+		(void)sleep(60);
+	(void)file_read_text(request->ca != NULL ? request->ca : "/dev/null", 0,
+	    ca, sizeof(ca));
 	snprintf(text, sizeof(text), "{\"uid\": %u, \"ca\": \"%s\"}", getuid(),
 	    ca);
 	request->response.grows = true;
@@ -51,8 +55,22 @@ transfer_has_no_privileges(void)
 	scratch_remove(scratch);
 }
 
+static void
+blocked_transfer_is_ended(void)
+{
+	const struct config config = { .router = {
+		.listen = (char *)"127.0.0.1:2", .certificate = (char *)"" } };
+	json_t *body = json_object(), *response;
+
+	CU_ASSERT_EQUAL(ask_router(&config, "/", "A: b", body, 1, &response,
+	    NULL), 0);
+	json_decref(response);
+	json_decref(body);
+}
+
 static const struct suite_test tests[] = {
 	{ "a transfer has no privileges", transfer_has_no_privileges },
+	{ "a blocked transfer is ended", blocked_transfer_is_ended },
 };
 
 SUITE_MAIN("ask", tests)
