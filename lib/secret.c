@@ -590,9 +590,11 @@ hide_opened_quotation(const struct secret_scan *scan)
 	}
 }
 
+enum secret_scope { SCOPE_KNOWN, SCOPE_LIKELY, SCOPE_QUOTATION };
+
 static void
 replace_secrets(char *text, size_t size, const struct secret_set *known,
-    const char *mark, bool with_quotation)
+    const char *mark, enum secret_scope scope)
 {
 	static const struct secret_set none;
 	char *copy = strdup(text);
@@ -606,8 +608,9 @@ replace_secrets(char *text, size_t size, const struct secret_set *known,
 		length = 0;
 	} else {
 		find_known(&scan);
-		find_likely(&scan);
-		if (with_quotation)
+		if (scope >= SCOPE_LIKELY)
+			find_likely(&scan);
+		if (scope == SCOPE_QUOTATION)
 			hide_opened_quotation(&scan);
 		hide_whole_characters(&scan);
 	}
@@ -627,14 +630,20 @@ void
 secret_remove(char *text, size_t size, const struct secret_set *known,
     const char *mark)
 {
-	replace_secrets(text, size, known, mark, false);
+	replace_secrets(text, size, known, mark, SCOPE_LIKELY);
+}
+
+void
+secret_remove_known(char *text, size_t size, const struct secret_set *known)
+{
+	replace_secrets(text, size, known, SECRET_MARK, SCOPE_KNOWN);
 }
 
 void
 secret_remove_with_quotation(char *text, size_t size,
     const struct secret_set *known)
 {
-	replace_secrets(text, size, known, SECRET_MARK, true);
+	replace_secrets(text, size, known, SECRET_MARK, SCOPE_QUOTATION);
 }
 
 void

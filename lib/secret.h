@@ -50,6 +50,9 @@ void	secret_remove(char *text, size_t size, const struct secret_set *known,
  */
 void	secret_remove_with_quotation(char *text, size_t size,
 	    const struct secret_set *known);
+/* Remove only the known secrets, from a sentence that drover has written. */
+void	secret_remove_known(char *text, size_t size,
+	    const struct secret_set *known);
 /* Like secret_remove(), where the only known secret is the given key. */
 void	secret_remove_key(char *text, size_t size, const char *key);
 /* Overwrite one secret with asterisks, in text whose length must not change. */

@@ -293,9 +293,11 @@ examine_backend(const struct config *config, const char *state,
 	server_secrets_read(&exam->secrets, state, backend, &exam->owner,
 	    exam->server);
 	analyze(exam);
-	secret_set_free(&exam->secrets);
 	evidence_release(&exam->evidence);
 	find_changes(exam, state);
+	for (size_t i = 0; i < exam->change_count; i++)
+		server_change_hide_secrets(&exam->changes[i], &exam->secrets);
+	secret_set_free(&exam->secrets);
 	clue_conclude(exam, &diagnosis);
 	diagnosis.is_dead = exam->complaint.class == FAULT_BACKEND_CRASH &&
 	    exam->complaint.state == DROVER_BACKEND_STATE_DOWN &&

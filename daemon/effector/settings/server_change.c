@@ -9,6 +9,7 @@
 #include "lib/buf.h"
 #include "lib/hash.h"
 #include "lib/json_get.h"
+#include "lib/secret.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "text.h"
@@ -448,4 +449,12 @@ server_change_describe_offer(const struct server_change *changes, size_t count,
 	if (!list_offer(changes, count, OFFER_BOTH_VALUES, text, size) &&
 	    !list_offer(changes, count, OFFER_FORMER_VALUE, text, size))
 		(void)list_offer(changes, count, OFFER_NAME, text, size);
+}
+
+void
+server_change_hide_secrets(struct server_change *change,
+    const struct secret_set *known)
+{
+	secret_remove_known(change->text, sizeof(change->text), known);
+	secret_remove_known(change->remedy, sizeof(change->remedy), known);
 }

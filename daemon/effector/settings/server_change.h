@@ -44,6 +44,11 @@ struct server_change {
 	uint64_t digest;
 };
 
+struct secret_set;
+
+/* Remove a secret that is also part of a listed setting, such as a path. */
+void	server_change_hide_secrets(struct server_change *change,
+	    const struct secret_set *known);
 /*
  * Return a positive digest of the offer, which consists of the restorable
  * changes in any order, or 0 if there are none.

@@ -8,6 +8,7 @@
 #include "lib/clock.h"
 #include "lib/file.h"
 #include "lib/json_get.h"
+#include "lib/secret.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "tests/unit/suite.h"
@@ -543,7 +544,25 @@ upgrade_of_drover_is_no_change(void)
 	CU_ASSERT_EQUAL(compare(container, VOLUMES(BINDS ", \"/c:/c\"")), 1);
 }
 
+static void
+key_within_path_is_hidden(void)
+{
+	struct server_change change = {
+		.text = "OLLAMA_MODELS was set to /srv/quincewindow/models",
+		.remedy = "set HF_TOKEN again, or use /srv/quincewindow" };
+	struct secret_set known = { .digest_count = 0 };
+
+	secret_set_add_variable(&known, "OLLAMA_API_KEY=quincewindow");
+	server_change_hide_secrets(&change, &known);
+	CU_ASSERT_STRING_EQUAL(change.text,
+	    "OLLAMA_MODELS was set to /srv/[...]/models");
+	CU_ASSERT_STRING_EQUAL(change.remedy,
+	    "set HF_TOKEN again, or use /srv/[...]");
+	secret_set_free(&known);
+}
+
 static const struct suite_test tests[] = {
+	{ "a key within a path is hidden", key_within_path_is_hidden },
 	{ "changes of units are described", changes_of_units_are_described },
 	{ "noise is no change", noise_is_no_change },
 	{ "likely causes come first", likely_causes_come_first },
