@@ -15,7 +15,8 @@ static const struct {
 	int		 number;
 	const char	*advice;
 } advices[] = {
-	{ NUMBER_NOT_TYPED, "--force must repeat the name of the one target" },
+	{ NUMBER_NOT_TYPED, "give --force that name or, for a rollback, the "
+	    "plan's number" },
 	{ NUMBER_DRAINED_BY_ANOTHER, "use --replace to take over the drain" },
 	{ NUMBER_STALE_FACTS, "preview it again with -p" },
 	{ NUMBER_NOT_DRAINING,

@@ -80,7 +80,9 @@ hook_is_absent(const char *path)
 static int
 report_unreachable(char why[257], const char *path, int error)
 {
+	/* A hook that is simply absent is not reported. */
 	snprintf(why, 257, "cannot reach hook %.150s: %.60s", path,
+	    error == ENOENT ? "its path contains a broken symbolic link" :
 	    strerror(error));
 	return -ENOEXEC;
 }

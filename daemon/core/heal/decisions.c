@@ -136,8 +136,9 @@ add_warnings(json_t *warnings, const struct cluster_state *state,
 	    n++)
 		if (step->operation == OPERATION_SETTINGS_UNDO)
 			(void)json_array_append_new(warnings, json_sprintf(
-			    "%s stays down if the settings of its unit are "
-			    "still wrong", step->target));
+			    "%s returns to the settings of its own unit, and "
+			    "stays down if they are still wrong",
+			    step->target));
 }
 
 void
