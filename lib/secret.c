@@ -219,7 +219,8 @@ is_model_term(const struct secret_scan *scan, const char *name, size_t length,
 	if (is_dotted_name(value))
 		return true;
 	return strspn(value.start, SMALL_LETTERS "_") >= value.length &&
-	    (follows_word(scan, name, "missing") ||
+	    ((follows_word(scan, name, "missing") &&
+	    lists_nocase("key keys", name, length)) ||
 	    (memchr(value.start, '_', value.length) != NULL &&
 	    follows_word(scan, name, "config duplicate required unexpected")));
 }
@@ -315,8 +316,7 @@ find_labelled_value(const struct secret_scan *scan, const char *name,
 	/* A backend or a model can have a name such as "llama-key". */
 	if (at[-1] == ':' && (is_sentence_word(value) ||
 	    (value.start == at && islower((unsigned char)name[0]) &&
-	    is_model_tag(value)) ||
-	    follows_word(scan, name, "drain restart start stop unload")))
+	    is_model_tag(value))))
 		return;
 	if (is_model_term(scan, name, length, value))
 		return;

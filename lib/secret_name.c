@@ -264,7 +264,12 @@ secret_has_public_path(const char *authority)
 	static const char hosts[] = "0.0.0.0 127.0.0.1 docs.vllm.ai github.com "
 	    "hf.co huggingface.co localhost ollama.com pytorch.org "
 	    "registry.ollama.ai";
+	const char *port = authority + strcspn(authority, ":/?#");
 
+	/* A colon without a port follows a user's name. */
+	if (authority[0] != '[' && port[0] == ':' &&
+	    isalpha((unsigned char)port[1 + strspn(port + 1, "0123456789")]))
+		return false;
 	return authority[0] == '/' || str_has_prefix(authority, "[::1]") ||
 	    str_has_prefix(authority, "[::]") ||
 	    str_lists_word(hosts, authority, strcspn(authority, ":/?#"));
