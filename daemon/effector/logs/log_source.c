@@ -104,7 +104,7 @@ open_as_owner(uid_t owner, const char *path)
 
 /*
  * A log is often in a directory of the server's user, who could replace a part
- * of its path with a link.  Such a link is followed only with its owner's
+ * of its path with a link.  Such a link is followed only with that user's
  * rights.
  */
 static int

@@ -36,13 +36,13 @@ note_owner(struct walk *walk, uid_t owner)
 
 /* Put the link's target in front of the rest of the path. */
 static int
-expand_link(struct walk *walk, int link, uid_t owner)
+expand_link(struct walk *walk, int link)
 {
 	char target[PATH_MAX];
 	size_t rest = strlen(walk->rest);
 	ssize_t length;
 
-	walk->owners->link = owner != 0 ? owner : walk->owners->first;
+	walk->owners->link = walk->owners->first;
 	if (walk->owners->link != 0 || ++walk->links > LINKS_MAX)
 		return -ELOOP;
 	length = readlinkat(link, "", target, sizeof(target));
@@ -74,12 +74,12 @@ enter(struct walk *walk, const char *name)
 		close(next);
 		return error;
 	}
-	note_owner(walk, get_owner(walk, &status));
 	/* In a sticky directory, only an entry's owner can replace it. */
 	if ((walk->mode & (S_IWOTH | S_ISVTX)) == S_IWOTH)
 		note_owner(walk, PATH_WALK_ANYONE);
+	note_owner(walk, get_owner(walk, &status));
 	if (S_ISLNK(status.st_mode)) {
-		error = expand_link(walk, next, get_owner(walk, &status));
+		error = expand_link(walk, next);
 		close(next);
 		return error;
 	}

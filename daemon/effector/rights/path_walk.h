@@ -17,7 +17,7 @@ struct path_owners {
 	 * of the path, or if other users than root can create a missing part.
 	 */
 	uid_t	first;
-	/* The user who controls the link that stopped the walk, or 0. */
+	/* The same as "first" if a link has stopped the walk, or else 0. */
 	uid_t	link;
 };
 

@@ -460,7 +460,7 @@ walk_finds_first_user(void)
 		{ "srv/home/store", 0, USER, 0 },
 		{ "srv/home/missing", -ENOENT, USER, 0 },
 		{ "srv/home/root/file", -ELOOP, USER, USER },
-		{ "srv/home/other/file", -ELOOP, USER, OTHER_USER },
+		{ "srv/home/other/file", -ELOOP, USER, USER },
 		{ "srv/sticky/file", 0, 0, 0 },
 		{ "srv/sticky/missing", -ENOENT, PATH_WALK_ANYONE, 0 },
 		{ "srv/open/file", 0, PATH_WALK_ANYONE, 0 },
