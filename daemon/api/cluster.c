@@ -368,13 +368,6 @@ resource_cluster_certificate(struct api_exchange *exchange)
 	else if (known != NULL && certifying->router != NULL)
 		/* The node has replaced its key, which is not pinned yet. */
 		certify(certifying, REPLY_BUSY);
-	else if (state_router_pin(resource_state(exchange),
-	    exchange->node) != NULL)
-		/*
-		 * The link may still use a key that the router holds.  For a
-		 * downgraded node, the leader is about to remove this pin.
-		 */
-		certify(certifying, REPLY_BUSY);
 	else if (known != NULL && pass_is_elsewhere(exchange, API_SCOPE_LEADER))
 		ask_leader(certifying);
 	else if (known != NULL)

@@ -421,54 +421,6 @@ a_node_renews_its_certificate_and_no_other(void)
 	end();
 }
 
-/* Pin FORMER for the core of n2, and that key for its router unless NULL. */
-static void
-pin_keys(const char *request, const char *router)
-{
-	struct entry entry;
-
-	begin_entry(&entry, ENTRY_NODE_PIN, "n2");
-	entry.request = request;
-	(void)entry_add_number(&entry, ARGUMENT_ID,
-	    state_node(core.shared.current, "n2")->number);
-	(void)entry_add_text(&entry, ARGUMENT_HASH, FORMER);
-	if (router != NULL)
-		(void)entry_add_text(&entry, ARGUMENT_VALUE, router);
-	CU_ASSERT_EQUAL_FATAL(node_do(&node, &entry), REPLY_OK);
-}
-
-static void
-router_pin_prevents_change_of_key(void)
-{
-	char request[PEM_BYTES], detail[TLS_DETAIL_BYTES], *text;
-	char router[] = FORMER;
-	struct token token;
-	json_t *body;
-
-	begin();
-	CU_ASSERT_EQUAL(init("{\"name\":\"farm\"}"), REPLY_OK);
-	invite("{}", &token);
-	CU_ASSERT_EQUAL(join("n2", token.secret), REPLY_OK);
-	CU_ASSERT_EQUAL(authority_request(node_file(&node, JOINER), request,
-	    detail), 0);
-	body = json_pack("{s:s}", "request", request);
-	text = json_dumps(body, 0);
-	router[0] = 'b';
-	pin_keys("separate", router);
-	CU_ASSERT_EQUAL(ask(&other, REQUEST_POST,
-	    "/api/v1/cluster/certificate", text), REPLY_BUSY);
-	CU_ASSERT_STRING_EQUAL(state_pin(core.shared.current, "n2")->key,
-	    FORMER);
-	CU_ASSERT_PTR_NOT_NULL(state_router_pin(core.shared.current, "n2"));
-	/* The leader removes the router's pin when a node is downgraded. */
-	pin_keys("shared", NULL);
-	CU_ASSERT_EQUAL(ask(&other, REQUEST_POST,
-	    "/api/v1/cluster/certificate", text), REPLY_OK);
-	free(text);
-	json_decref(body);
-	end();
-}
-
 static void
 node_assigned_role_and_removed(void)
 {
@@ -653,8 +605,6 @@ static const struct suite_test tests[] = {
 	{ "a cluster is initialized only once", cluster_initialized_only_once },
 	{ "a node renews its certificate and no other",
 	    a_node_renews_its_certificate_and_no_other },
-	{ "a renewal cannot change the key while the router has a pin",
-	    router_pin_prevents_change_of_key },
 	{ "a node is assigned a role and removed",
 	    node_assigned_role_and_removed },
 	{ "a sole voter stays leader", sole_voter_stays_leader },
