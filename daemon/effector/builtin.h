@@ -183,6 +183,8 @@ void	ask_filter_error(const struct config_backend_entry *backend,
  */
 long	ask(const struct config_backend_entry *backend, const char *path,
 	    const json_t *body, long wait_ms, json_t **object);
+/* Return the time that this thread's last request added to its transfer. */
+int64_t	ask_get_overhead_ns(void);
 /* Like ask(), but take ownership of a JSON body. Returns 0 if it is NULL. */
 long	ask_with(const struct config_backend_entry *backend,
 	    const char *path, json_t *body, long wait_ms, json_t **object);

@@ -14,6 +14,7 @@
 #include "effector/settings/server_secrets.h"
 #include "http/http_curl.h"
 #include "http/http_url.h"
+#include "lib/clock.h"
 #include "lib/file.h"
 #include "lib/str.h"
 #include "lib/util.h"
@@ -26,6 +27,7 @@
 #define EXIT_GRACE_MS		5000
 
 static const char *secrets_state;
+static _Thread_local int64_t overhead_ns;
 
 void
 ask_hide_secrets(const char *state)
@@ -44,12 +46,20 @@ ask_filter_error(const struct config_backend_entry *backend, json_t *object)
 struct transfer_summary {
 	long	status;
 	size_t	head_bytes;
+	int64_t	elapsed_ns;
 };
+
+int64_t
+ask_get_overhead_ns(void)
+{
+	return overhead_ns;
+}
 
 static int
 run_transfer(void *context, int output)
 {
 	struct http_curl *request = context;
+	int64_t start_ns = clock_ns(CLOCK_MONOTONIC);
 	struct transfer_summary summary = { 0 };
 	char *text, *head = NULL;
 	json_t *object;
@@ -62,6 +72,7 @@ run_transfer(void *context, int output)
 	    json_loadb(request->response.text, request->response.length,
 	    JSON_DISABLE_EOF_CHECK, NULL);
 	summary.status = request->status;
+	summary.elapsed_ns = clock_ns(CLOCK_MONOTONIC) - start_ns;
 	text = json_dumps(object, JSON_COMPACT);
 	failed = fclose(request->head) != 0 ||
 	    file_write_all(output, &summary, sizeof(summary)) != 0 ||
@@ -74,8 +85,10 @@ run_transfer(void *context, int output)
 }
 
 static long
-parse_transfer(const struct buf *output, FILE *head, json_t **object)
+parse_transfer(const struct buf *output, int64_t start_ns, FILE *head,
+    json_t **object)
 {
+	int64_t total_ns = clock_ns(CLOCK_MONOTONIC) - start_ns;
 	struct transfer_summary summary;
 	const char *rest;
 	size_t length;
@@ -87,6 +100,8 @@ parse_transfer(const struct buf *output, FILE *head, json_t **object)
 	length = output->length - sizeof(summary);
 	if (summary.head_bytes > length)
 		return 0;
+	if (summary.elapsed_ns > 0 && summary.elapsed_ns < total_ns)
+		overhead_ns = total_ns - summary.elapsed_ns;
 	if (head != NULL)
 		(void)fwrite(rest, 1, summary.head_bytes, head);
 	*object = json_loadb(rest + summary.head_bytes,
@@ -119,6 +134,7 @@ static long
 perform(struct http_curl *request, const json_t *body, json_t **object)
 {
 	char ca_path[32], *text = body == NULL ? NULL : json_dumps(body, 0);
+	int64_t start_ns = clock_ns(CLOCK_MONOTONIC);
 	int ca = copy_ca_file(request->ca);
 	struct buf output = { .grows = true };
 	static bool logged;
@@ -137,12 +153,14 @@ perform(struct http_curl *request, const json_t *body, json_t **object)
 	request->limit = ANSWER_BYTES_MAX;
 	http_curl_header(request, "Content-Type: application/json");
 	*object = NULL;
+	overhead_ns = 0;
 	if (server_user_run(NULL, &(struct server_task){ .run = run_transfer,
 	    .context = request, .files = { ca }, .output = &output,
 	    .output_max = OUTPUT_BYTES_MAX,
 	    .timeout_ms = request->timeout_ms <= 0 ? 0 : (int)MIN(
 	    request->timeout_ms + EXIT_GRACE_MS, INT_MAX) }) == 0)
-		status = parse_transfer(&output, request->head, object);
+		status = parse_transfer(&output, start_ns, request->head,
+		    object);
 	if (ca != -1)
 		close(ca);
 	request->ca = NULL;

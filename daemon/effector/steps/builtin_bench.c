@@ -72,7 +72,8 @@ send_prompt(struct bench_run *run, const char *prompt, int tokens, double *ms)
 	}
 	run->status = ask_with(run->backend, path, body, run->timeout_ms,
 	    &response);
-	*ms = (double)(clock_ns(CLOCK_MONOTONIC) - start_ns) / 1e6;
+	*ms = (double)(clock_ns(CLOCK_MONOTONIC) - start_ns -
+	    ask_get_overhead_ns()) / 1e6;
 	if (run->status == 200 && response != NULL &&
 	    ask_error(response)[0] == '\0')
 		return response;

@@ -51,6 +51,8 @@ transfer_has_no_privileges(void)
 	CU_ASSERT_EQUAL(ask(&backend, "/", NULL, 0, &response), 201);
 	CU_ASSERT_NOT_EQUAL(json_get_integer(response, "uid"), 0);
 	CU_ASSERT_STRING_EQUAL(json_get_text(response, "ca"), "closed");
+	/* A benchmark must not count the start of the process. */
+	CU_ASSERT(ask_get_overhead_ns() > 0);
 	json_decref(response);
 	scratch_remove(scratch);
 }
