@@ -11,6 +11,7 @@ mock_server models ollama $((port_base + 12)) m1-1
 models=$last
 await 60 "the receiver to start" test -e "$work/port"
 touch "$work/seen"
+ln -s seen "$work/seen.log"
 hook=http://127.0.0.1:$(cat "$work/port")
 notify=("notify:" "  - name: night" "    webhook: $hook/night" "    delay: 1s"
     "  - name: chat" "    webhook: $hook/chat" "    form: slack"
