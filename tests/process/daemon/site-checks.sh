@@ -54,7 +54,7 @@ reports flood warning '^WARNING: xxx'
 reports unsafe warning 'untrusted user'
 reports forgotten warning 'not an executable'
 reports crlf warning 'DOS line endings'
-reports dangling warning 'No such file'
+reports dangling warning 'broken symbolic link'
 [ ! -e "$checks/foreign" ] || reports foreign warning 'untrusted user'
 reports hangs warning 'timed out'
 await 10 "the child of the check to be killed" \
