@@ -16,7 +16,8 @@ drover_unit_test(rules-plan-protocol SOURCES plan_protocol.c plan_world.c
 	LIBS rules-generate)
 drover_unit_test(rules-plan SOURCES plan.c LIBS rules-generate)
 drover_unit_test(rules-plan-asked SOURCES plan_asked.c LIBS rules-generate)
-drover_unit_test(rules-old-log SOURCES old_log.c LIBS rules-applied)
+drover_unit_test(rules-old-log SOURCES old_log.c history.c history_plans.c
+	LIBS rules-applied)
 drover_unit_test(rules-cluster SOURCES cluster.c LIBS rules-applied)
 drover_unit_test(rules-seats SOURCES seats.c LIBS rules-generate)
 drover_unit_test(rules-drains SOURCES drains.c LIBS rules-applied)

@@ -1,13 +1,23 @@
 /*
- * Check that a log from before multi-node clusters still produces the same
- * hashes, whatever rules have been added since.
+ * Check that the logs of released feature levels still produce the same hashes,
+ * whatever rules have been added since.  If one differs, members of different
+ * versions would diverge; see rule 5 in docs/apply.md.
  */
 #include <stdio.h>
 #include <string.h>
 
 #include "rules/plan.h"
-#include "tests/unit/rules/applied.h"
+#include "tests/unit/rules/history.h"
 #include "tests/unit/suite.h"
+
+#define HISTORY_ENTRIES	300
+
+static const struct {
+	int64_t		level;
+	uint32_t	chains[THEMES];
+} released[] = {
+#include "tests/unit/rules/chains.def"
+};
 
 static struct entry entry;
 
@@ -177,13 +187,49 @@ old_log_yields_original_chain(void)
 	    "046d2fc4ac3a5e3204de62ce6833");
 	CU_ASSERT_EQUAL(state_meta(rows)->sum[0],
 	    UINT64_C(8456313537317681382));
-	state_drop(rows);
-	changes_free(&changes);
+	history_free();
+}
+
+/* Each history ends with an upgrade, because old rows outlive their level. */
+static uint32_t
+replay_history(enum history_theme theme, int64_t level, uint64_t seed)
+{
+	const unsigned char *chain;
+
+	history_start(theme, level, seed);
+	for (int i = 0; i < HISTORY_ENTRIES; i++) {
+		if (i == HISTORY_ENTRIES * 9 / 10 && level < FEATURE_BOUNDARIES)
+			(void)apply(history_upgrade(level + 1));
+		(void)apply(history_next());
+	}
+	chain = state_meta(rows)->chain;
+	return (uint32_t)chain[0] << 24 | (uint32_t)chain[1] << 16 |
+	    (uint32_t)chain[2] << 8 | chain[3];
+}
+
+static void
+released_levels_yield_original_chains(void)
+{
+	uint32_t chain;
+
+	for (size_t row = 0; row < ARRAY_SIZE(released); row++)
+		for (int theme = 0; theme < THEMES; theme++) {
+			chain = replay_history(theme, released[row].level,
+			    100 * row + (size_t)theme);
+			if (chain != released[row].chains[theme])
+				printf("\nrow %zu, level %d, theme %d: the "
+				    "chain is 0x%08x\n", row,
+				    (int)released[row].level, theme, chain);
+			CU_ASSERT_EQUAL(chain, released[row].chains[theme]);
+		}
+	history_free();
 }
 
 static const struct suite_test tests[] = {
 	{ "an old log yields its original chain",
 	    old_log_yields_original_chain },
+	{ "released levels yield their original chains",
+	    released_levels_yield_original_chains },
 };
 
 SUITE_MAIN("rules-old-log", tests)
