@@ -9,7 +9,7 @@ endif()
 
 # Keep assertions enabled in releases.  They catch bugs at no measurable cost,
 # and droverd restarts a process that aborts.
-set(CMAKE_C_FLAGS_RELWITHDEBINFO "-O2 -g")
+set(CMAKE_C_FLAGS_RELWITHDEBINFO "-O2 -g1")
 
 option(DROVER_TESTS "build the tests and benchmarks" OFF)
 option(DROVER_WERROR "treat warnings as errors" OFF)

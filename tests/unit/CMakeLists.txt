@@ -14,6 +14,9 @@ function(drover_unit_test name)
 		TIMEOUT 400 LABELS unit SKIP_RETURN_CODE 77)
 endfunction()
 
+# Optimizing the tests' own code takes longer than it saves.
+add_compile_options(-O0 -U_FORTIFY_SOURCE)
+
 # Support for killing a process at its Nth system call.
 add_library(killing STATIC killing.c)
 
