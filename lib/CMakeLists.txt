@@ -1,10 +1,10 @@
 # Code that every layer may use.  It depends on the C library only, never logs,
 # and reports errors as negative errno values.
 add_library(drover-lib STATIC error_name.c file.c json_scan.c map.c output.c
-	protected.c secret.c secret_name.c secret_set.c spawn.c spelling.c
+	protected.c secret.c secret_name.c secret_set.c spawn.c spelling.c str.c
 	time_scale.c vec.c)
 if(DROVER_TESTS)
-	target_compile_definitions(drover-lib PRIVATE DROVER_TIME_SCALE)
+	target_compile_definitions(drover-lib PRIVATE DROVER_TESTS)
 endif()
 
 # JSON output, which also needs jansson.

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "lib/file.h"
+#include "lib/str.h"
 
 /* Maximum number of files that can be set aside under one name. */
 #define ASIDE_MAX	1000
@@ -187,8 +188,8 @@ rename_with(const char *path, const char *to, const char *ending)
 {
 	char from_name[PATH_MAX + 8], to_name[PATH_MAX + 8];
 
-	snprintf(from_name, sizeof(from_name), "%s%s", path, ending);
-	snprintf(to_name, sizeof(to_name), "%s%s", to, ending);
+	str_fmt(from_name, sizeof(from_name), "%s%s", path, ending);
+	str_fmt(to_name, sizeof(to_name), "%s%s", to, ending);
 	return rename(from_name, to_name) == 0 ||
 	    (errno == ENOENT && ending[0] != '\0') ? 0 : -errno;
 }

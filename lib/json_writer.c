@@ -7,6 +7,7 @@
 #include <jansson.h>
 
 #include "lib/json_writer.h"
+#include "lib/str.h"
 #include "lib/util.h"
 #include "lib/vec.h"
 
@@ -101,7 +102,7 @@ json_writer_real(struct json_writer *text, double value)
 		json_writer_add(text, ".0", 2);
 		return;
 	}
-	snprintf(digits, sizeof(digits), "%.15g", value);
+	str_fmt(digits, sizeof(digits), "%.15g", value);
 	if (strpbrk(digits, ".e") == NULL)
 		strcat(digits, ".0");
 	json_writer_text(text, digits);

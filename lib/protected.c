@@ -24,7 +24,7 @@ protected_path(const char *path, char copy[PATH_MAX])
 	fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0);
 	if (fd == -1)
 		return path;
-	str_copy(address.sun_path, sizeof(address.sun_path), broker);
+	str_clip(address.sun_path, sizeof(address.sun_path), broker);
 	(void)setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout,
 	    sizeof(timeout));
 	if (connect(fd, (struct sockaddr *)&address, sizeof(address)) == 0 &&

@@ -133,7 +133,7 @@ secret_is_public_variable(const char *name, size_t length)
 
 	if (secret_is_name(name, length))
 		return false;
-	str_copy(copy, MIN(length + 1, sizeof(copy)), name);
+	str_clip(copy, MIN(length + 1, sizeof(copy)), name);
 	for (size_t i = 0; i < ARRAY_SIZE(families); i++)
 		if (fnmatch(families[i], copy, 0) == 0)
 			return true;

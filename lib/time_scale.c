@@ -1,6 +1,6 @@
 #include "lib/time_scale.h"
 
-#ifdef DROVER_TIME_SCALE
+#ifdef DROVER_TESTS
 #include <err.h>
 #include <stdlib.h>
 #include <sysexits.h>

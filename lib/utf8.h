@@ -67,4 +67,23 @@ utf8_boundary(const char *text, size_t offset)
 	return offset;
 }
 
+/*
+ * Return the length of a text without the incomplete character that may end it.
+ * No byte beyond "length" is read.
+ */
+static inline size_t
+utf8_whole_length(const char *text, size_t length)
+{
+	for (size_t back = 1; back <= 3 && back <= length; back++) {
+		unsigned char byte = (unsigned char)text[length - back];
+		size_t needed = byte >= 0xf0 ? 4 : byte >= 0xe0 ? 3 : 2;
+
+		if (byte < 0x80)
+			break;
+		if (byte >= 0xc0)
+			return back < needed ? length - back : length;
+	}
+	return length;
+}
+
 #endif

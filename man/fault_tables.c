@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/str.h"
 #include "man/mdoc.h"
 
 const char *
@@ -124,7 +125,7 @@ print_recovery(int code, const char *advice, const char *xids,
 	int length;
 
 	printf(".It Cm %d : No %s\n", code, advice);
-	snprintf(text, sizeof(text), "Xid %s", xids);
+	str_fmt(text, sizeof(text), "Xid %s", xids);
 	mdoc_paragraph(text);
 	while (*messages != '\0') {
 		length = (int)strcspn(messages, "|");

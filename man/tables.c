@@ -22,6 +22,7 @@
 
 #include "config/backend_kind.h"
 #include "api/limits.h"
+#include "lib/str.h"
 #include "man/acts.h"
 #include "man/config_tables.h"
 #include "man/fault_tables.h"
@@ -468,7 +469,7 @@ file_print(const char *page, const char *name, size_t length)
 	char path[4096], line[1024];
 	FILE *file;
 
-	snprintf(path, sizeof(path), "%.*s%.*s",
+	str_fmt(path, sizeof(path), "%.*s%.*s",
 	    slash == NULL ? 0 : (int)(slash + 1 - page), page,
 	    (int)length, name);
 	file = fopen(path, "r");

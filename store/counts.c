@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/str.h"
 #include "lib/util.h"
 
 #define OVERFLOW_US	2e9
@@ -63,8 +64,9 @@ counts_metric_find(const char *name, struct counts_metric *metric)
 			return true;
 	for (metric->part = 0; metric->part < COUNTS_HISTOGRAMS; metric->part++)
 		for (size_t i = 0; i < ARRAY_SIZE(percents); i++) {
-			snprintf(known, sizeof(known), "%.16s_p%d",
-			    counts_measures[metric->part], percents[i]);
+			str_fmt(known, sizeof(known), "%s_p%d",
+			    CLIP(counts_measures[metric->part], 16),
+			    percents[i]);
 			metric->share = percents[i] / 100.0;
 			if (strcmp(name, known) == 0)
 				return true;

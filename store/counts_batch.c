@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "lib/file.h"
+#include "lib/str.h"
 #include "lib/util.h"
 #include "lib/vec.h"
 #include "store/counts_file.h"
@@ -113,15 +114,15 @@ create_file(struct counts_batch *batch, char *diagnostic)
 		words[count] = bucket_sources[count];
 		if (batch->part != COUNTS_COUNTERS)
 			continue;
-		snprintf(text[texts], ARGUMENT_BYTES, "DS:%.19s" SOURCE_FORMAT,
-		    counts_counters[count]);
+		str_fmt(text[texts], ARGUMENT_BYTES, "DS:%s" SOURCE_FORMAT,
+		    CLIP(counts_counters[count], 19));
 		words[count] = text[texts++];
 	}
 	for (size_t i = 0; i < ARRAY_SIZE(archives); i++) {
 		if (!has_archive(batch->part, i))
 			continue;
-		snprintf(text[texts], ARGUMENT_BYTES, "RRA:%.7s:0.5:%u:%u",
-		    archives[i].consolidation, archives[i].seconds /
+		str_fmt(text[texts], ARGUMENT_BYTES, "RRA:%s:0.5:%u:%u",
+		    CLIP(archives[i].consolidation, 7), archives[i].seconds /
 		    (unsigned int)(COUNTS_STEP_MS / MS_PER_S),
 		    archives[i].rows);
 		words[count++] = text[texts++];

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "lib/file.h"
+#include "lib/str.h"
 #include "lib/util.h"
 #include "lib/vec.h"
 #include "replica/name.h"
@@ -152,7 +153,7 @@ delete_model(const char *counters)
 	char path[PATH_MAX + 32];
 
 	for (size_t i = 0; i < COUNTS_HISTOGRAMS; i++) {
-		snprintf(path, sizeof(path), "%.*s.%s.rrd", length, counters,
+		str_fmt(path, sizeof(path), "%.*s.%s.rrd", length, counters,
 		    counts_measures[i]);
 		(void)unlink(path);
 	}
@@ -175,7 +176,7 @@ has_counters(const struct counts_batch *batch)
 	size_t suffix = strlen(counts_measures[batch->part]) + strlen("..rrd");
 	char path[PATH_MAX + 8];
 
-	snprintf(path, sizeof(path), "%.*s.rrd",
+	str_fmt(path, sizeof(path), "%.*s.rrd",
 	    (int)(strlen(batch->path) - suffix), batch->path);
 	return access(path, F_OK) == 0;
 }
@@ -188,10 +189,10 @@ prepare_file(const struct counts_store *store, const struct counts_entry *entry)
 	enum counts_part part = entry->batch.part;
 	char directory[PATH_MAX], victim[PATH_MAX] = "";
 
-	snprintf(directory, sizeof(directory), "%s/" TRAFFIC_NODE,
+	str_fmt(directory, sizeof(directory), "%s/" TRAFFIC_NODE,
 	    store->set->directory);
 	(void)mkdir(directory, 0750);
-	snprintf(directory, sizeof(directory), "%s/" COUNTS_DIRECTORY,
+	str_fmt(directory, sizeof(directory), "%s/" COUNTS_DIRECTORY,
 	    store->set->directory);
 	if (mkdir(directory, 0750) != 0 && errno != EEXIST)
 		return -errno;
@@ -297,7 +298,7 @@ write_entries(struct counts_store *store)
 				error = one;
 		}
 	if (error == 0 && store->complained) {
-		snprintf(path, sizeof(path), "%s/" COUNTS_DIRECTORY,
+		str_fmt(path, sizeof(path), "%s/" COUNTS_DIRECTORY,
 		    store->set->directory);
 		report_problem(store, 0, path, "writes have resumed");
 		store->complained = false;

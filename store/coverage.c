@@ -53,8 +53,8 @@ struct coverage {
 static void
 format_path(const char *directory, char path[PATH_MAX])
 {
-	snprintf(path, PATH_MAX, "%.4000s/" TRAFFIC_NODE "/coverage",
-	    directory);
+	str_fmt(path, PATH_MAX, "%s/" TRAFFIC_NODE "/coverage",
+	    CLIP(directory, 4000));
 }
 
 /* Return the number of changes.  The caller frees *changes. */
@@ -83,7 +83,7 @@ coverage_open(const char *directory, const char *node, int64_t last_ns)
 	if (coverage == NULL)
 		return NULL;
 	format_path(directory, coverage->path);
-	str_copy(coverage->node, sizeof(coverage->node), node);
+	str_clip(coverage->node, sizeof(coverage->node), node);
 	coverage->last_ns = last_ns;
 	count = load_changes(coverage->path, &changes);
 	coverage->newest = count > 0 ? changes[count - 1] :
@@ -136,7 +136,7 @@ record_change(struct coverage *coverage, int64_t from_s, double share)
 	    (share == coverage->newest.share ||
 	    (isnan(share) && isnan(coverage->newest.share))))
 		return;
-	str_copy(directory, sizeof(directory), coverage->path);
+	str_clip(directory, sizeof(directory), coverage->path);
 	*strrchr(directory, '/') = '\0';
 	(void)mkdir(directory, 0750);
 	file = open(coverage->path, O_WRONLY | O_CREAT | O_CLOEXEC, 0640);

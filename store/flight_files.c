@@ -15,6 +15,7 @@
 #include <zlib.h>
 
 #include "lib/file.h"
+#include "lib/str.h"
 #include "lib/vec.h"
 #include "store/flight_tail.h"
 
@@ -33,7 +34,7 @@ parse_name(const char *name, struct flight_file *file)
 void
 flight_file_name(const struct flight_file *file, char *name)
 {
-	snprintf(name, FLIGHT_NAME_BYTES, "%08" PRIu64 "-%013" PRId64
+	str_fmt(name, FLIGHT_NAME_BYTES, "%08" PRIu64 "-%013" PRId64
 	    ".flight", file->sequence, file->first_ms);
 }
 

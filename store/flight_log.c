@@ -75,7 +75,7 @@ path_of(const struct flight_log *log, const struct flight_file *file,
 	char name[FLIGHT_NAME_BYTES];
 
 	flight_file_name(file, name);
-	snprintf(path, PATH_MAX, "%s/%s", log->directory, name);
+	str_fmt(path, PATH_MAX, "%s/%s", log->directory, name);
 }
 
 /* Open the newest file.  If its schema is corrupt, try the previous file's. */
@@ -231,12 +231,12 @@ flight_log_use_tail(struct flight_log *log, const char *path)
 {
 	char link[PATH_MAX];
 
-	snprintf(link, sizeof(link), "%s/" FLIGHT_TAIL_LINK, log->directory);
+	str_fmt(link, sizeof(link), "%s/" FLIGHT_TAIL_LINK, log->directory);
 	(void)unlink(link);
 	if (symlink(path, link) != 0)
 		return;
 	(void)unlink(path);
-	str_copy(log->tail_path, sizeof(log->tail_path), path);
+	str_clip(log->tail_path, sizeof(log->tail_path), path);
 }
 
 static void

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/str.h"
 #include "store/flight_files.h"
 
 /* Number of files on each side of a corrupt one to search for its schema. */
@@ -66,7 +67,7 @@ open_map(const struct flight_reader *reader, const struct flight_file *file,
 	char path[PATH_MAX], name[FLIGHT_NAME_BYTES];
 
 	flight_file_name(file, name);
-	snprintf(path, sizeof(path), "%s/%s", reader->directory, name);
+	str_fmt(path, sizeof(path), "%s/%s", reader->directory, name);
 	return flight_map_open(map, path, other);
 }
 

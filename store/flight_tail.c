@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "lib/file.h"
+#include "lib/str.h"
 #include "store/flight_files.h"
 
 /* Fill in the header of a tail that would start at the end of the file. */
@@ -77,7 +78,7 @@ flight_tail_open(const char *log_path)
 	const char *slash = strrchr(log_path, '/');
 	char path[PATH_MAX];
 
-	snprintf(path, sizeof(path), "%.*s" FLIGHT_TAIL_LINK,
+	str_fmt(path, sizeof(path), "%.*s" FLIGHT_TAIL_LINK,
 	    slash == NULL ? 0 : (int)(slash + 1 - log_path), log_path);
 	return open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
 }

@@ -12,6 +12,7 @@
 #include <drover/rows.h>
 
 #include "lib/clock.h"
+#include "lib/str.h"
 #include "lib/util.h"
 #include "store/counts.h"
 #include "store/flight_reader.h"
@@ -329,7 +330,7 @@ history_read_flight(const struct history_query *query,
 
 	if (sums == NULL)
 		return -ENOMEM;
-	snprintf(path, sizeof(path), "%.4000s/flight", query->directory);
+	str_fmt(path, sizeof(path), "%s/flight", CLIP(query->directory, 4000));
 	error = flight_reader_open(&reader, path);
 	if (error != 0) {
 		free(sums);
@@ -467,7 +468,8 @@ history_read_rrd(const struct history_query *query, int64_t until_s,
 	size_t count = 0;
 	int error;
 
-	snprintf(directory, sizeof(directory), "%.3800s/rrd", query->directory);
+	str_fmt(directory, sizeof(directory), "%s/rrd",
+	    CLIP(query->directory, 3800));
 	error = series_path(directory, query->node, query->object, path,
 	    sizeof(path));
 	if (error != 0 ||

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/str.h"
 #include "lib/util.h"
 #include "replica/model_name.h"
 #include "store/counts_file.h"
@@ -126,8 +127,8 @@ read_files(struct counts_reading *reading)
 	char directory[PATH_MAX], path[PATH_MAX], total[PATH_MAX];
 	int64_t ignored;
 
-	snprintf(directory, sizeof(directory), "%.3800s/rrd",
-	    reading->query->directory);
+	str_fmt(directory, sizeof(directory), "%s/rrd",
+	    CLIP(reading->query->directory, 3800));
 	if (counts_file_path(directory, reading->model, COUNTS_COUNTERS,
 	    path) != 0 ||
 	    counts_file_last(path, COUNTS_COUNTERS, &ignored) != 0 ||
@@ -324,7 +325,7 @@ history_read_counts(const struct history_query *query,
 		history_counts_free(counts);
 		return -ENOMEM;
 	}
-	snprintf(path, sizeof(path), "%.4000s/flight", query->directory);
+	str_fmt(path, sizeof(path), "%s/flight", CLIP(query->directory, 4000));
 	if (flight_reader_open(&reader, path) != 0)
 		reader = NULL;
 	read_sources(&reading, reader);

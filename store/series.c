@@ -123,7 +123,7 @@ series_path_of(const struct series_set *set, const struct series *series,
 	const char *slash = strchr(series->key, '/');
 	char node[SERIES_KEY_BYTES];
 
-	snprintf(node, sizeof(node), "%.*s", (int)(slash - series->key),
+	str_fmt(node, sizeof(node), "%.*s", (int)(slash - series->key),
 	    series->key);
 	return series_path(set->directory, node, slash + 1, path, PATH_MAX);
 }
@@ -143,7 +143,7 @@ series_open(struct series_set **set, const struct series_options *options)
 		free(made);
 		return -ENAMETOOLONG;
 	}
-	str_copy(made->node, sizeof(made->node), options->node);
+	str_clip(made->node, sizeof(made->node), options->node);
 	if (mkdir(made->directory, 0750) != 0 && errno != EEXIST) {
 		free(made);
 		return -errno;
@@ -315,7 +315,7 @@ make_series(struct series_set *set, const char *key, enum series_kind kind,
 	if (vec_reserve(&set->series, &set->capacity, set->count + 1) != 0 ||
 	    (series = calloc(1, sizeof(*series))) == NULL)
 		return NULL;
-	str_copy(series->key, sizeof(series->key), key);
+	str_clip(series->key, sizeof(series->key), key);
 	series->kind = kind;
 	series->metrics = metrics;
 	series->places = calloc(metrics->count + 1, sizeof(int));
@@ -476,8 +476,8 @@ add_object_samples(struct series_set *set, const struct flight_image *image,
 		    63) != 0 ||
 		    !(own || is_stored_remotely(metrics, prefix, row)))
 			continue;
-		snprintf(key, sizeof(key), "%.63s/%s%.63s", node, prefix,
-		    (const char *)row + metrics->name_offset);
+		str_fmt(key, sizeof(key), "%s/%s%s", CLIP(node, 63), prefix,
+		    CLIP((const char *)row + metrics->name_offset, 63));
 		series = series_find(set, key, own ? SERIES_DEVICE :
 		    SERIES_REMOTE, metrics);
 		if (series == NULL)
@@ -501,12 +501,12 @@ add_node_samples(struct series_set *set, const struct flight_image *image,
 	if (metrics->sampled_offset != UINT32_MAX)
 		memcpy(&wall_ns, row + metrics->sampled_offset,
 		    sizeof(wall_ns));
-	snprintf(node, sizeof(node), "%.63s",
-	    (const char *)row + metrics->name_offset);
+	str_fmt(node, sizeof(node), "%s",
+	    CLIP((const char *)row + metrics->name_offset, 63));
 	own = strcmp(node, set->node) == 0;
 	if (!own && !(set->options.devices && member))
 		return;
-	snprintf(key, sizeof(key), "%s/node", node);
+	str_fmt(key, sizeof(key), "%s/node", node);
 	series = series_find(set, key, own ? SERIES_NODE : SERIES_OTHER,
 	    metrics);
 	/* Skip a sample that was only published again. */
@@ -662,7 +662,7 @@ series_since(struct series_set *set)
 	while (opened != NULL && (entry = readdir(opened)) != NULL) {
 		if (entry->d_name[0] == '.')
 			continue;
-		snprintf(path, sizeof(path), "%s/%s", set->directory,
+		str_fmt(path, sizeof(path), "%s/%s", set->directory,
 		    entry->d_name);
 		/* A dead node must not cause a whole day to be replayed. */
 		own = strcmp(entry->d_name, set->node) == 0 ||

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "lib/file.h"
+#include "lib/str.h"
 #include "lib/util.h"
 #include "store/series_header.h"
 #include "store/series_rrd.h"
@@ -57,7 +58,7 @@ static void
 source_argument(char text[ARGUMENT_BYTES], const char *name,
     enum series_kind kind)
 {
-	snprintf(text, ARGUMENT_BYTES, "DS:%.19s:GAUGE:%u:U:U", name,
+	str_fmt(text, ARGUMENT_BYTES, "DS:%s:GAUGE:%u:U:U", CLIP(name, 19),
 	    series_step_s(kind));
 }
 
@@ -78,7 +79,7 @@ archive_arguments(char (*text)[ARGUMENT_BYTES], enum series_kind kind)
 
 	for (i = 0; i < ARRAY_SIZE(archives); i++)
 		if (archives[i].kind == kind)
-			snprintf(text[count++], ARGUMENT_BYTES,
+			str_fmt(text[count++], ARGUMENT_BYTES,
 			    "RRA:%s:0.5:%u:%u", archives[i].consolidation,
 			    archives[i].seconds / series_step_s(kind),
 			    archives[i].rows);
@@ -118,7 +119,7 @@ create_rrd(const char *path, enum series_kind kind, const char *const *names,
 	/* Device files are cheap to rewrite, so they get no spares. */
 	for (i = 0; (kind == SERIES_NODE || kind == SERIES_OTHER) &&
 	    i < SPARES; i++) {
-		snprintf(spare, sizeof(spare), "spare%zu", i);
+		str_fmt(spare, sizeof(spare), "spare%zu", i);
 		source_argument(text[n++], spare, kind);
 	}
 	n += archive_arguments(text + n, kind);
@@ -212,7 +213,8 @@ series_file_add(struct series_file *file, const char *name)
 		if (strncmp(file->names[i], "spare", 5) == 0)
 			break;
 	if (i < file->count) {
-		snprintf(text, sizeof(text), "%s:%.19s", file->names[i], name);
+		str_fmt(text, sizeof(text), "%s:%s", file->names[i],
+		    CLIP(name, 19));
 		error = tune_rrd(file, "--data-source-rename", text);
 	} else if (file->count == SERIES_SOURCES_MAX) {
 		return -ENOSPC;

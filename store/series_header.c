@@ -440,7 +440,7 @@ series_model_file(const char *model, char name[SERIES_MODEL_FILE_BYTES])
 		safe[i] = (char)(byte < 0x80 && (isalnum(byte) || byte == '.') ?
 		    byte : '-');
 	}
-	snprintf(name, SERIES_MODEL_FILE_BYTES, "model-%s-%08x", strcmp(model,
+	str_fmt(name, SERIES_MODEL_FILE_BYTES, "model-%s-%08x", strcmp(model,
 	    TRAFFIC_TOTAL) == 0 ? "all" : safe, (uint32_t)hash_mix(hash));
 }
 
@@ -451,7 +451,7 @@ series_path(const char *directory, const char *node, const char *object,
 	char name[SERIES_MODEL_FILE_BYTES];
 	size_t i;
 
-	str_copy(name, sizeof(name), object);
+	str_clip(name, sizeof(name), object);
 	if (series_traffic_model(object) != NULL) {
 		series_model_file(series_traffic_model(object), name);
 		node = TRAFFIC_NODE;

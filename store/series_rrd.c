@@ -33,7 +33,7 @@ series_rrd(const struct series_rrd_call *call,
 		    (int)call->count, call->words);
 	if (result == 0)
 		return true;
-	str_copy(diagnostic, SERIES_DIAGNOSTIC_BYTES, rrd_get_error());
+	str_clip(diagnostic, SERIES_DIAGNOSTIC_BYTES, rrd_get_error());
 	rrd_clear_error();
 	return false;
 }

@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "lib/str.h"
 #include "store/series_header.h"
 #include "store/series_parts.h"
 
@@ -25,7 +26,7 @@ create_file(struct series_set *set, struct series *series,
 
 	if (error != 0)
 		return error;
-	snprintf(parent, sizeof(parent), "%.*s",
+	str_fmt(parent, sizeof(parent), "%.*s",
 	    (int)(strrchr(path, '/') - path), path);
 	if (mkdir(parent, 0750) != 0 && errno != EEXIST)
 		return -errno;

@@ -118,7 +118,7 @@ set_version(sqlite3 *db, int64_t version)
 {
 	char sql[64];
 
-	snprintf(sql, sizeof(sql), "PRAGMA user_version = %d", (int)version);
+	str_fmt(sql, sizeof(sql), "PRAGMA user_version = %d", (int)version);
 	return sql_run(db, sql);
 }
 
@@ -188,12 +188,12 @@ add_missing_column(sqlite3 *db, const char *table,
 	char sql[192];
 	int error;
 
-	snprintf(sql, sizeof(sql), "SELECT count(*) FROM "
+	str_fmt(sql, sizeof(sql), "SELECT count(*) FROM "
 	    "pragma_table_info('%s') WHERE name = '%s'", table, field->name);
 	error = sql_number(db, sql, &count);
 	if (error != 0 || count > 0)
 		return error;
-	snprintf(sql, sizeof(sql), "ALTER TABLE %s ADD COLUMN %s %s", table,
+	str_fmt(sql, sizeof(sql), "ALTER TABLE %s ADD COLUMN %s %s", table,
 	    field->name, field->capacity > 0 ? "TEXT NOT NULL DEFAULT ''" :
 	    "INTEGER NOT NULL DEFAULT 0");
 	return sql_run(db, sql);
@@ -361,7 +361,7 @@ state_open(struct state **opened, const char *path, struct state_report *report)
 		return 0;
 	}
 	if (error == -EUCLEAN && report->why[0] == '\0')
-		str_copy(report->why, sizeof(report->why),
+		str_clip(report->why, sizeof(report->why),
 		    state->db == NULL ? "not a drover state database" :
 		    sqlite3_errmsg(state->db));
 	/* SQLite may append the failing statement on further lines. */

@@ -127,7 +127,7 @@ write_copy(const char *path, sqlite3 *from, char *why, size_t size)
 	if (error == 0)
 		error = state_check(to, why, size);
 	if (error == -EUCLEAN && why[0] == '\0')
-		str_copy(why, size, sqlite3_errmsg(to));
+		str_clip(why, size, sqlite3_errmsg(to));
 	sqlite3_close(to);
 	return error == 0 ? file_sync(path) : error;
 }
@@ -153,7 +153,7 @@ set_wal_aside(const char *path)
 {
 	char wal[PATH_MAX + 8], aside[PATH_MAX];
 
-	snprintf(wal, sizeof(wal), "%s-wal", path);
+	str_fmt(wal, sizeof(wal), "%s-wal", path);
 	return access(wal, F_OK) != 0 ? 0 :
 	    file_set_aside(wal, "replaced", aside);
 }

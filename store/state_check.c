@@ -166,7 +166,7 @@ report_corruption(char *why, size_t size, const char *what)
 
 	if (strncmp(what, head, sizeof(head) - 1) == 0)
 		what += sizeof(head) - 1;
-	str_copy(why, size, what);
+	str_clip(why, size, what);
 	why[strcspn(why, "\n")] = '\0';
 	return -EUCLEAN;
 }
@@ -259,9 +259,9 @@ state_check(sqlite3 *db, char *why, size_t size)
 		error = check_rows(db, why, size);
 	if (error == 0 &&
 	    (error = state_verify_audit_of(db, &rows, &bad)) == -EUCLEAN)
-		snprintf(why, size, "audit hash chain is broken at entry %lld",
+		str_fmt(why, size, "audit hash chain is broken at entry %lld",
 		    (long long)bad);
 	if (error == -EUCLEAN && why[0] == '\0')
-		str_copy(why, size, sqlite3_errmsg(db));
+		str_clip(why, size, sqlite3_errmsg(db));
 	return error;
 }

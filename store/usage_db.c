@@ -107,7 +107,7 @@ usage_sql_run(struct usage_db *db, char **text, const char *format, ...)
 		db->status = sqlite3_finalize(statement);
 	}
 	if (db->status != SQLITE_OK)
-		str_copy(db->error, sizeof(db->error), sqlite3_errstr(
+		str_clip(db->error, sizeof(db->error), sqlite3_errstr(
 		    db->status));
 	sqlite3_free(sql);
 	return number;
@@ -127,9 +127,9 @@ usage_sql_open(struct usage_db *db, int flags)
 {
 	char path[PATH_MAX];
 
-	snprintf(path, sizeof(path), "%s/usage.db", db->directory);
+	str_fmt(path, sizeof(path), "%s/usage.db", db->directory);
 	db->status = sqlite3_open_v2(path, &db->handle, flags, NULL);
-	str_copy(db->error, sizeof(db->error), sqlite3_errstr(db->status));
+	str_clip(db->error, sizeof(db->error), sqlite3_errstr(db->status));
 	(void)usage_sql_run(db, NULL, "PRAGMA busy_timeout = 2000; "
 	    "PRAGMA cache_size = -128");
 }
@@ -237,11 +237,11 @@ usage_db_commit(struct usage_db *db)
 	if (db->status == SQLITE_OK)
 		return true;
 	usage_db_close(db);
-	snprintf(path, sizeof(path), "%s/usage.db", db->directory);
+	str_fmt(path, sizeof(path), "%s/usage.db", db->directory);
 	if ((db->status == SQLITE_CORRUPT || db->status == SQLITE_NOTADB) &&
 	    file_set_aside_database(path, "damaged", aside) == 0)
-		snprintf(db->error, sizeof(db->error), "the file is damaged "
-		    "and was renamed to %.200s", aside);
+		str_fmt(db->error, sizeof(db->error), "the file is damaged "
+		    "and was renamed to %s", CLIP(aside, 200));
 	return false;
 }
 
@@ -290,7 +290,7 @@ prepare_addition(struct usage_db *db, enum usage_period period)
 	const struct usage_table *table = &usage_tables[period];
 	char own[96], *sql;
 
-	snprintf(own, sizeof(own), "FROM %s WHERE %s = ?2 AND node = ?3 AND "
+	str_fmt(own, sizeof(own), "FROM %s WHERE %s = ?2 AND node = ?3 AND "
 	    "run = ?4", table->name, table->period);
 	sql = sqlite3_mprintf(ADD_RECORD, own, own, table->rows, own,
 	    MODELS_PER_KEY, table->name, table->period, usage_sql_names, values,
@@ -326,7 +326,7 @@ add_records(struct usage_db *db, enum usage_period period, const char *file,
 		(void)sqlite3_step(add);
 		db->status = sqlite3_reset(add);
 	}
-	str_copy(db->error, sizeof(db->error), sqlite3_errstr(db->status));
+	str_clip(db->error, sizeof(db->error), sqlite3_errstr(db->status));
 }
 
 void
@@ -439,7 +439,7 @@ usage_db_merge(struct usage_db *db, const char *peer, bool trusted,
 	char cursor[128];
 
 	while (++table < usage_tables + USAGE_PERIODS) {
-		snprintf(cursor, sizeof(cursor), "%s/%s", peer, table->name);
+		str_fmt(cursor, sizeof(cursor), "%s/%s", peer, table->name);
 		json_object_set_new(request, table->name, merge_table(db, table,
 		    cursor, only_node, json_object_get(changes, table->name)));
 	}
@@ -502,7 +502,7 @@ usage_db_export(struct usage_db *db, void **image, size_t *size)
 		*image = memcpy(grown, result, (size_t)length);
 		*size = (size_t)length;
 	} else {
-		str_copy(db->error, sizeof(db->error), sqlite3_errstr(
+		str_clip(db->error, sizeof(db->error), sqlite3_errstr(
 		    db->status != SQLITE_OK ? db->status : SQLITE_NOMEM));
 	}
 	usage_db_close(db);
@@ -546,7 +546,7 @@ usage_db_import(struct usage_db *db, sqlite3 *backup)
 	}
 	json_decref(request);
 	if (source.status != SQLITE_OK)
-		str_copy(db->error, sizeof(db->error),
+		str_clip(db->error, sizeof(db->error),
 		    sqlite3_errstr(source.status));
 	usage_db_close(db);
 	return merged && source.status == SQLITE_OK;

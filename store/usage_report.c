@@ -62,10 +62,10 @@ usage_report_rows(struct usage_db *db, const struct usage_range *range,
 	begin_reading(db);
 	for (at = by; *at != '\0'; at += length + (at[length] == ',')) {
 		length = (int)strcspn(at, ",");
-		snprintf(labels + strlen(labels), sizeof(labels) -
+		str_fmt(labels + strlen(labels), sizeof(labels) -
 		    strlen(labels), "'%.*s', %.*s, ", length, at, length, at);
 	}
-	snprintf(time, sizeof(time), "%s * %d, 'unixepoch'", table->period,
+	str_fmt(time, sizeof(time), "%s * %d, 'unixepoch'", table->period,
 	    table->seconds);
 	(void)usage_sql_run(db, &text, "SELECT CASE WHEN count(*) <= %d THEN "
 	    "json_group_array(json_object(%s%s, 'ttft_ms', ttft_sum_ms / "
@@ -85,7 +85,7 @@ usage_report_rows(struct usage_db *db, const struct usage_range *range,
 	    *by != '\0' ? "GROUP BY" : "", by, *by != '\0' ? "ORDER BY" : "",
 	    by, USAGE_REPORT_ROWS);
 	if (text == NULL && db->status == SQLITE_OK)
-		snprintf(db->error, sizeof(db->error), "the report has more "
+		str_fmt(db->error, sizeof(db->error), "the report has more "
 		    "than %d rows; choose a shorter period or fewer groups",
 		    USAGE_REPORT_ROWS);
 	return text;
@@ -250,7 +250,7 @@ read_curves(struct usage_db *db, struct usage_ranking *ranking,
 		if (curve != NULL && compare(curve->name, name) != 0)
 			rank_curve(ranking);
 		curve = &ranking->curves[ranking->count];
-		str_copy(curve->name, sizeof(curve->name), name);
+		str_clip(curve->name, sizeof(curve->name), name);
 		add_count(graph, curve, sqlite3_column_int64(rows, 1) *
 		    table->seconds, table->seconds,
 		    sqlite3_column_double(rows, 2));
@@ -305,7 +305,7 @@ usage_report_curves(struct usage_db *db, const struct usage_graph *graph)
 
 	if (counts == NULL) {
 		db->status = SQLITE_NOMEM;
-		str_copy(db->error, sizeof(db->error), "out of memory");
+		str_clip(db->error, sizeof(db->error), "out of memory");
 		return NULL;
 	}
 	ranking.rest.counts = counts;
@@ -319,7 +319,7 @@ usage_report_curves(struct usage_db *db, const struct usage_graph *graph)
 	if (db->status == SQLITE_OK)
 		curves = encode_ranking(&ranking);
 	else
-		str_copy(db->error, sizeof(db->error),
+		str_clip(db->error, sizeof(db->error),
 		    sqlite3_errstr(db->status));
 	free(counts);
 	return curves;

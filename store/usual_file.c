@@ -9,13 +9,14 @@
 
 #include "detect/anomaly/baselines.h"
 #include "lib/file.h"
+#include "lib/str.h"
 
 static void
 path_of(char path[PATH_MAX], const char *state, const char *node,
     const char *ending)
 {
-	snprintf(path, PATH_MAX, "%.3900s/usual/%.64s.%.16s", state, node,
-	    ending);
+	str_fmt(path, PATH_MAX, "%s/usual/%s.%s", CLIP(state, 3900),
+	    CLIP(node, 64), CLIP(ending, 16));
 }
 
 int
@@ -23,7 +24,7 @@ usual_file_begin(const char *state)
 {
 	char path[PATH_MAX];
 
-	snprintf(path, sizeof(path), "%.3900s/usual", state);
+	str_fmt(path, sizeof(path), "%s/usual", CLIP(state, 3900));
 	return mkdir(path, 0700) == 0 || errno == EEXIST ? 0 : -errno;
 }
 

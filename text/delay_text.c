@@ -34,7 +34,7 @@ append_delay(char text[DELAY_TEXT_BYTES], const char *before,
 	const char *phrase = causes[row->cause].phrase;
 	size_t used = strlen(text);
 
-	snprintf(text + used, DELAY_TEXT_BYTES - used,
+	str_fmt(text + used, DELAY_TEXT_BYTES - used,
 	    "%s%.1f s of %.1f s went to %s%s%s%s.", before,
 	    row->cause_time / 1000, row->duration / 1000, phrase,
 	    str_has_suffix(phrase, " ") ? row->model : "",
@@ -56,22 +56,22 @@ describe_failure(char text[DELAY_TEXT_BYTES],
 
 	/* Time that was spent waiting for a broken backend is no queueing. */
 	if (outcome == DROVER_REQUEST_OUTCOME_NO_BACKEND) {
-		snprintf(text, DELAY_TEXT_BYTES, "The request failed after "
+		str_fmt(text, DELAY_TEXT_BYTES, "The request failed after "
 		    "%.1f s, because no backend with %s was up and in service.",
 		    row->duration / 1000, row->model);
 		return;
 	}
 	if (outcome == DROVER_REQUEST_OUTCOME_BACKEND_FAILED && explained) {
-		snprintf(text, DELAY_TEXT_BYTES, "The request failed after "
+		str_fmt(text, DELAY_TEXT_BYTES, "The request failed after "
 		    "%.1f s, because %s.", row->duration / 1000, row->why);
 		return;
 	}
 	if (row->state == DROVER_REQUEST_STATE_CANCELLED)
 		ending = "was cancelled";
 	else if (row->status >= 400)
-		snprintf(status, sizeof(status), " with HTTP %d",
+		str_fmt(status, sizeof(status), " with HTTP %d",
 		    (int)row->status);
-	snprintf(text, DELAY_TEXT_BYTES, "The request %s%s after %.1f s%s%s%s",
+	str_fmt(text, DELAY_TEXT_BYTES, "The request %s%s after %.1f s%s%s%s",
 	    ending, status, row->duration / 1000, explained ? ": " : "",
 	    explained ? row->why : "",
 	    explained && str_has_suffix(row->why, ".") ? "" : ".");
@@ -92,10 +92,10 @@ delay_text(char text[DELAY_TEXT_BYTES], const struct drover_request_row *row)
 	else if (has_delay(row))
 		append_delay(text, active ? "So far, " : "", row);
 	else if (row->cause == DROVER_DELAY_NONE)
-		snprintf(text, DELAY_TEXT_BYTES, "%s %.1f s, with no notable "
+		str_fmt(text, DELAY_TEXT_BYTES, "%s %.1f s, with no notable "
 		    "delay.", active ? "So far, the request has taken" :
 		    "The request took", row->duration / 1000);
 	else
-		str_copy(text, DELAY_TEXT_BYTES, "The cause of any delay is "
+		str_clip(text, DELAY_TEXT_BYTES, "The cause of any delay is "
 		    "unknown; it is recorded when an inference request ends.");
 }

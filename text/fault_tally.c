@@ -3,6 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/str.h"
+
 /* Further classes are only counted. */
 #define NAMED_CLASSES	3
 
@@ -19,8 +21,8 @@ fault_tally_add(struct fault_tally *tally, const char *class)
 		return;
 	if (i == tally->class_count) {
 		tally->class_count++;
-		snprintf(classes[i].name, sizeof(classes[i].name), "%.31s",
-		    class);
+		str_fmt(classes[i].name, sizeof(classes[i].name), "%s",
+		    CLIP(class, 31));
 	}
 	classes[i].count++;
 	moved = classes[i];
@@ -37,16 +39,16 @@ fault_tally_format(const struct fault_tally *tally, const char *shared,
 
 	text[0] = '\0';
 	for (size_t i = 0; i < tally->class_count && i < NAMED_CLASSES; i++) {
-		snprintf(text + used, size - used, "%s%zu %s",
+		str_fmt(text + used, size - used, "%s%zu %s",
 		    i > 0 ? ", " : "", tally->classes[i].count,
 		    tally->classes[i].name);
 		used = strlen(text);
 		rest -= tally->classes[i].count;
 	}
 	if (rest > 0)
-		snprintf(text + used, size - used, ", %zu more", rest);
+		str_fmt(text + used, size - used, ", %zu more", rest);
 	used = strlen(text);
 	if (shared[0] != '\0')
-		snprintf(text + used, size - used, " (%s)", shared);
+		str_fmt(text + used, size - used, " (%s)", shared);
 	return text;
 }

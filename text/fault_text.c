@@ -50,7 +50,7 @@ fault_text_symptom(char symptom[FAULT_TEXT_BYTES], const char *text,
 {
 	size_t length;
 
-	str_copy(symptom, FAULT_TEXT_BYTES, text);
+	str_clip(symptom, FAULT_TEXT_BYTES, text);
 	length = strlen(symptom);
 	if (note_bytes > 0 && (size_t)note_bytes <= length)
 		symptom[length - (size_t)note_bytes] = '\0';

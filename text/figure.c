@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/str.h"
 #include "utc.h"
 
 void
@@ -16,7 +17,7 @@ figure_time(char text[FIGURE_BYTES], int64_t time_ns)
 void
 figure_digits(char text[FIGURE_BYTES], double value)
 {
-	snprintf(text, FIGURE_BYTES, "%.15g", value);
+	str_fmt(text, FIGURE_BYTES, "%.15g", value);
 	if (strtod(text, NULL) < value || strtod(text, NULL) > value)
-		snprintf(text, FIGURE_BYTES, "%.17g", value);
+		str_fmt(text, FIGURE_BYTES, "%.17g", value);
 }

@@ -88,7 +88,7 @@ openmetrics_family(struct openmetrics_family *family, const char *table,
 			family->scale = base_units[i].scale;
 		}
 	}
-	snprintf(family->name, sizeof(family->name), "drover_%s_%s%s", table,
+	str_fmt(family->name, sizeof(family->name), "drover_%s_%s%s", table,
 	    column->name, column_is_time(column) ? "_timestamp" : "");
 	sanitize_name(family->name);
 	if (family->unit[0] == '\0' ||
@@ -96,7 +96,7 @@ openmetrics_family(struct openmetrics_family *family, const char *table,
 		strip_reserved(family->name);
 	length = strlen(family->name);
 	if (family->unit[0] != '\0')
-		snprintf(family->name + length, sizeof(family->name) -
+		str_fmt(family->name + length, sizeof(family->name) -
 		    length, "_%s", family->unit);
 }
 
@@ -159,7 +159,7 @@ print_label(FILE *stream, const char **separator, const char *name,
 {
 	char escaped[VALUE_BYTES * 2], clean[VALUE_BYTES];
 
-	str_copy(clean, sizeof(clean), name);
+	str_clip(clean, sizeof(clean), name);
 	sanitize_name(clean);
 	openmetrics_escape(escaped, sizeof(escaped), text);
 	fprintf(stream, "%s%s=\"%s\"", *separator, clean, escaped);
@@ -293,7 +293,7 @@ print_state_family(const struct table_samples *samples,
 	unsigned int value;
 	uint32_t i;
 
-	snprintf(name, sizeof(name), "drover_%s_%s",
+	str_fmt(name, sizeof(name), "drover_%s_%s",
 	    samples->table->table->name, column->name);
 	sanitize_name(name);
 	print_metadata(samples->stream, samples->format, name, STATES, "",
@@ -384,7 +384,7 @@ print_info_family(const struct table_samples *samples)
 
 	if (!any_info(table))
 		return;
-	snprintf(name, sizeof(name), "drover_%s", table->table->name);
+	str_fmt(name, sizeof(name), "drover_%s", table->table->name);
 	sanitize_name(name);
 	print_metadata(samples->stream, samples->format, name, INFO, "",
 	    table->table->help);
@@ -488,7 +488,7 @@ print_histogram_family(const struct table_samples *samples)
 		return false;
 	openmetrics_family(&family, table->table->name, sum != NULL ? sum :
 	    &table->columns[i]);
-	snprintf(family.name, sizeof(family.name), "drover_%s_%s",
+	str_fmt(family.name, sizeof(family.name), "drover_%s_%s",
 	    table->table->name, family.unit);
 	sanitize_name(family.name);
 	print_metadata(samples->stream, samples->format, family.name, HISTOGRAM,

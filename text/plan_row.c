@@ -19,8 +19,8 @@ plan_row_add_guard(struct drover_plan_row *row, const char *name,
 	for (i = 0; i < ARRAY_SIZE(names); i++) {
 		if (names[i][0] != '\0')
 			continue;
-		str_copy(names[i], sizeof(row->guard_1), name);
-		str_copy(reasons[i], sizeof(row->guard_1_reason), reason);
+		str_clip(names[i], sizeof(row->guard_1), name);
+		str_clip(reasons[i], sizeof(row->guard_1_reason), reason);
 		return;
 	}
 }
@@ -47,7 +47,7 @@ append_factor(char *text, size_t size, double factor, const char *label)
 	size_t length = strlen(text);
 
 	if (fabs(factor - 1) > 0.0005)
-		snprintf(text + length, size - length, " x %.2f %s", factor,
+		str_fmt(text + length, size - length, " x %.2f %s", factor,
 		    label);
 }
 
@@ -58,7 +58,7 @@ plan_row_format_risk(const struct drover_plan_row *row,
 	text[0] = '\0';
 	if (isnan(row->risk_base))
 		return;
-	snprintf(text, size, "%.0f", row->risk_base);
+	str_fmt(text, size, "%.0f", row->risk_base);
 	append_factor(text, size, row->risk_scope, "scope");
 	append_factor(text, size, row->risk_state, "state");
 	append_factor(text, size, row->risk_novelty, novelty_label);

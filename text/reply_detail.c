@@ -27,10 +27,10 @@ describe_field(const char *field, long long have, long long need, char *text,
 {
 	if (have > need && (str_has_suffix(field, ", bytes") ||
 	    strcmp(field, "text") == 0))
-		snprintf(text, size, "%.*s is %lld bytes long (limit %lld)",
+		str_fmt(text, size, "%.*s is %lld bytes long (limit %lld)",
 		    (int)strcspn(field, ","), field, have, need);
 	else if (strcmp(field, "copies") == 0 && have < need)
-		snprintf(text, size, "copies: the maximum of %lld is below the "
+		str_fmt(text, size, "copies: the maximum of %lld is below the "
 		    "minimum of %lld", have, need);
 }
 
@@ -41,59 +41,59 @@ reply_detail(long long reply, const char *subject, long long have,
 	char reason[GUARD_TEXT_BYTES];
 
 	/* By default, show only the subject and omit the two numbers. */
-	str_copy(text, size, subject);
+	str_clip(text, size, subject);
 	if (reply == REPLY_NO_REASON)
-		str_copy(text, size, have == 0 ? "none was given" :
+		str_clip(text, size, have == 0 ? "none was given" :
 		    "the one given is too short");
 	else if (reply == REPLY_GUARDED)
-		snprintf(text, size, "%s: %s", subject,
+		str_fmt(text, size, "%s: %s", subject,
 		    guard_text(subject, have, need, reason));
 	if (have == 0 && need == 0)
 		return;
 	switch (reply) {
 	case REPLY_OK:
 		if (strcmp(subject, "approvals") == 0)
-			snprintf(text, size, "%lld of %lld approvals; the plan "
+			str_fmt(text, size, "%lld of %lld approvals; the plan "
 			    "needs a second approval", have, need);
 		else if (strcmp(subject, "waiting") == 0)
-			str_copy(text, size, "the rollback waits for its turn");
+			str_clip(text, size, "the rollback waits for its turn");
 		break;
 	case REPLY_BAD_FIELD:
 		describe_field(subject, have, need, text, size);
 		break;
 	case REPLY_LIMIT:
-		snprintf(text, size, "%s: %lld exist, and the limit is %lld",
+		str_fmt(text, size, "%s: %lld exist, and the limit is %lld",
 		    subject, have, need);
 		break;
 	case REPLY_LEVEL_TOO_LOW:
-		snprintf(text, size, "%s needs level %lld, but the cluster has "
+		str_fmt(text, size, "%s needs level %lld, but the cluster has "
 		    "level %lld", subject, need, have);
 		break;
 	case REPLY_LEVEL_DOWN:
-		snprintf(text, size, "the cluster has level %lld", need);
+		str_fmt(text, size, "the cluster has level %lld", need);
 		break;
 	case REPLY_LEVEL_UNSUPPORTED:
-		snprintf(text, size, "it supports only level %lld", have);
+		str_fmt(text, size, "it supports only level %lld", have);
 		break;
 	case REPLY_IN_FLIGHT:
-		snprintf(text, size, "%lld on %s", have, subject);
+		str_fmt(text, size, "%lld on %s", have, subject);
 		break;
 	case REPLY_PLANNED:
-		snprintf(text, size, "plan %lld", have);
+		str_fmt(text, size, "plan %lld", have);
 		break;
 	case REPLY_VOTER_NEEDED:
-		snprintf(text, size, "a quorum needs %lld voters, and %lld "
+		str_fmt(text, size, "a quorum needs %lld voters, and %lld "
 		    "would remain", need, have);
 		break;
 	case REPLY_STALE_FACTS:
-		str_copy(text, size, "try again");
+		str_clip(text, size, "try again");
 		break;
 	case REPLY_NO_FAULT:
 	case REPLY_NO_HOLD:
 	case REPLY_NO_NOTE:
 	case REPLY_NO_PLAN:
 	case REPLY_NO_PREDICTION:
-		snprintf(text, size, "%lld", have);
+		str_fmt(text, size, "%lld", have);
 		break;
 	default:
 		break;

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/str.h"
 #include "text/fault_text.h"
 #include "text/figure.h"
 #include "text/text.h"
@@ -30,7 +31,7 @@ encode_hex(uint64_t value)
 {
 	char text[32];
 
-	snprintf(text, sizeof(text), "%016" PRIx64, value);
+	str_fmt(text, sizeof(text), "%016" PRIx64, value);
 	return json_string(text);
 }
 

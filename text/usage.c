@@ -81,7 +81,7 @@ usage_option(FILE *stream, char letter, const char *name,
 	else
 		length = snprintf(head, sizeof(head), "    --%s", name);
 	if (argument[0] != '\0')
-		snprintf(head + length, sizeof(head) - (size_t)length, " %s",
+		str_fmt(head + length, sizeof(head) - (size_t)length, " %s",
 		    argument);
 	usage_item(stream, head, help);
 }
@@ -127,12 +127,12 @@ usage_suggest(char *message, size_t size, const char *typed,
 	for (; options->name != NULL; options++) {
 		if (score_name(typed, options->name) != best)
 			continue;
-		snprintf(message + length, size - length, "%s --%s", before,
+		str_fmt(message + length, size - length, "%s --%s", before,
 		    options->name);
 		length = strlen(message);
 		before = " or";
 	}
-	str_copy(message + length, size - length, "?");
+	str_clip(message + length, size - length, "?");
 }
 
 static const struct option *
@@ -154,7 +154,7 @@ looks_like_option(const char *word, const struct option *options)
 	char name[64];
 
 	if (str_has_prefix(word, "--")) {
-		snprintf(name, sizeof(name), "%.*s",
+		str_fmt(name, sizeof(name), "%.*s",
 		    (int)strcspn(word + 2, "="), word + 2);
 		return word[2] == '\0' || (strchr(name, ' ') == NULL &&
 		    find_best_score(name, options) != SPELLING_UNLIKE);
@@ -181,7 +181,7 @@ check_value(const struct option *option, const char *word,
 
 	text_clean(clean, sizeof(clean), word);
 	if (word == optarg && looks_like_option(word, options))
-		snprintf(error->message, sizeof(error->message),
+		str_fmt(error->message, sizeof(error->message),
 		    "--%s: option requires an argument, but %s follows; if "
 		    "that is the argument, write --%s=%s", option->name, clean,
 		    option->name, clean);
@@ -189,7 +189,7 @@ check_value(const struct option *option, const char *word,
 	for (; word != optarg && options->name != NULL; options++)
 		if (str_lists_word(options->name, word + 1,
 		    strcspn(word + 1, "=")))
-			snprintf(error->message, sizeof(error->message),
+			str_fmt(error->message, sizeof(error->message),
 			    "%s: no such option; did you mean -%s?", clean,
 			    clean);
 	return error->message[0] == '\0';
@@ -208,12 +208,12 @@ describe_error(int code, const char *word, const struct option *options,
 	if (code == ':')
 		why = "option requires an argument";
 	else if (optopt == 0)
-		str_copy(error->unknown, sizeof(error->unknown), clean + 2);
+		str_clip(error->unknown, sizeof(error->unknown), clean + 2);
 	else if (find_code(options, optopt) != NULL)
 		why = "option takes no argument";
 	else
 		text_clean(clean, sizeof(clean), letter);
-	snprintf(error->message, sizeof(error->message), "%s: %s", clean, why);
+	str_fmt(error->message, sizeof(error->message), "%s: %s", clean, why);
 }
 
 int

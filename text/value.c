@@ -145,7 +145,7 @@ print_exact(char *text, const struct value *value)
 	figure_digits(text, value->real);
 	length = strlen(text);
 	if (value->unit != UNIT_none && value->unit_name != NULL)
-		snprintf(text + length, FIGURE_BYTES - length, " %s",
+		str_fmt(text + length, FIGURE_BYTES - length, " %s",
 		    value->unit_name);
 }
 
@@ -342,7 +342,7 @@ value_format(char *text, size_t size, const struct value *value,
 		figure_time(result, value->time_ns);
 		break;
 	}
-	str_copy(text, size, result[0] != '\0' ? result : "-");
+	str_clip(text, size, result[0] != '\0' ? result : "-");
 	return text;
 }
 

@@ -17,7 +17,7 @@ stat_nearest(const char *path, struct stat *status)
 {
 	char place[PATH_BYTES], *slash;
 
-	str_copy(place, sizeof(place), path);
+	str_clip(place, sizeof(place), path);
 	while (stat(place, status) != 0) {
 		slash = strrchr(place, '/');
 		if (slash == NULL || slash == place)
@@ -34,20 +34,20 @@ who_may(const char *path, char text[WHO_MAY_BYTES])
 	const struct group *group;
 	struct stat status;
 
-	snprintf(text, WHO_MAY_BYTES, "only root has access");
+	str_fmt(text, WHO_MAY_BYTES, "only root has access");
 	if (stat_nearest(path, &status) != 0)
 		return text;
 	group = (status.st_mode & S_IRWXG) == 0 || status.st_gid == 0 ? NULL :
 	    getgrgid(status.st_gid);
 	if (group != NULL) {
 		user = getpwuid(getuid());
-		snprintf(text, WHO_MAY_BYTES, "only group %.32s has access; "
-		    "run usermod -aG %.32s %.128s, then log in again",
-		    group->gr_name, group->gr_name,
-		    user == NULL ? "USER" : user->pw_name);
+		str_fmt(text, WHO_MAY_BYTES, "only group %s has access; "
+		    "run usermod -aG %s %s, then log in again",
+		    CLIP(group->gr_name, 32), CLIP(group->gr_name, 32),
+		    CLIP(user == NULL ? "USER" : user->pw_name, 128));
 	} else if ((user = getpwuid(status.st_uid)) != NULL) {
-		snprintf(text, WHO_MAY_BYTES, "only user %.32s has access",
-		    user->pw_name);
+		str_fmt(text, WHO_MAY_BYTES, "only user %s has access",
+		    CLIP(user->pw_name, 32));
 	}
 	return text;
 }

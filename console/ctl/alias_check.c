@@ -61,7 +61,7 @@ find_hosted_model(struct alias_check *check, const json_t *aliases,
 		    "hosted model; droverctl aliases lists them\n", name);
 		return CTL_EXIT_WRONG;
 	}
-	str_copy(check->hosted, sizeof(check->hosted), hosted);
+	str_clip(check->hosted, sizeof(check->hosted), hosted);
 	return 0;
 }
 
@@ -113,7 +113,7 @@ judge_response(struct alias_check *check, struct json_part response)
 		outcome_message(output, length, check->error,
 		    sizeof(check->error));
 	if (check->error[0] == '\0')
-		str_copy(check->error, sizeof(check->error),
+		str_clip(check->error, sizeof(check->error),
 		    "the response is invalid");
 }
 
@@ -130,7 +130,7 @@ send_request(struct alias_check *check, const char *target, const char *text)
 	const char *why;
 	bool again = false;
 
-	snprintf(url, sizeof(url), "http%s://%s%s%s",
+	str_fmt(url, sizeof(url), "http%s://%s%s%s",
 	    check->url.secure ? "s" : "", check->url.authority,
 	    check->url.prefix, http_url_target(&check->url, target));
 	(void)adapt_request(&check->adaptation,
@@ -147,7 +147,7 @@ send_request(struct alias_check *check, const char *target, const char *text)
 	response = (struct json_part){ request.response.length > 0 ?
 	    request.response.text : "", request.response.length };
 	if (why != NULL)
-		str_copy(check->error, sizeof(check->error), why);
+		str_clip(check->error, sizeof(check->error), why);
 	else if (amend_request(&check->adaptation, (struct json_part){
 	    body.bytes, body.length }, (int)request.status, response))
 		again = true;
@@ -171,7 +171,7 @@ run_check(struct alias_check *check)
 	check->adaptation.profile = profile_of_host(check->url.host);
 	check->adaptation.translated = true;
 	if (text == NULL) {
-		str_copy(check->error, sizeof(check->error), why);
+		str_clip(check->error, sizeof(check->error), why);
 		return;
 	}
 	while (send_request(check, target, text))

@@ -5,6 +5,7 @@
 
 #include "act.h"
 #include "lib/json_get.h"
+#include "lib/str.h"
 #include "list.h"
 #include "request.h"
 
@@ -48,9 +49,9 @@ fetch_page(struct session *session, const struct ctl_options *options,
 	struct verb_request asked;
 	int status;
 
-	snprintf(count, sizeof(count), "%llu", limit);
+	str_fmt(count, sizeof(count), "%llu", limit);
 	page.call.options[VERB_OPTION_LIMIT] = count;
-	snprintf(from, sizeof(from), "%lld", before);
+	str_fmt(from, sizeof(from), "%lld", before);
 	if (before > 0)
 		page.call.options[VERB_OPTION_BEFORE] = from;
 	if (verb_request(&asked, &page.call, diagnostic) != 0) {

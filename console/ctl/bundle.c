@@ -27,7 +27,7 @@ remove_secrets(json_t *string)
 
 	if (strchr(json_string_value(string), ' ') == NULL)
 		return;
-	str_copy(text, sizeof(text), json_string_value(string));
+	str_clip(text, sizeof(text), json_string_value(string));
 	secret_remove(text, sizeof(text), NULL, SECRET_MARK);
 	if (json_string_set(string, text) != 0)
 		(void)json_string_set(string, SECRET_MARK);
@@ -71,14 +71,14 @@ add_file(gzFile archive, const char *name, const char *suffix, char *text)
 	unsigned int i, sum = 0, length = text == NULL ? 0 : strlen(text);
 	char head[BLOCK] = "";
 
-	snprintf(head, 100, "drover-bundle/%s%s", name, suffix);
+	str_fmt(head, 100, "drover-bundle/%s%s", name, suffix);
 	/* The mode, owner, group, size, time, a blank checksum and the type. */
-	snprintf(head + 100, 100, "%07o %07o %07o %011o %011llo %8s0", 0600, 0,
+	str_fmt(head + 100, 100, "%07o %07o %07o %011o %011llo %8s0", 0600, 0,
 	    0, length, (unsigned long long)time(NULL), "");
 	memcpy(head + 257, "ustar\00000", 8);
 	for (i = 0; i < BLOCK; i++)
 		sum += (unsigned char)head[i];
-	snprintf(head + 148, 8, "%06o", sum);
+	str_fmt(head + 148, 8, "%06o", sum);
 	gzwrite(archive, head, BLOCK);
 	gzwrite(archive, text, length);
 	gzwrite(archive, zeros, -length % BLOCK);

@@ -83,14 +83,14 @@ add_row(struct candidates *candidates, const struct listing *listing,
 	char name[NAME_BYTES];
 
 	if (text == NULL)
-		snprintf(name, sizeof(name), "%s%" JSON_INTEGER_FORMAT,
+		str_fmt(name, sizeof(name), "%s%" JSON_INTEGER_FORMAT,
 		    isdigit((unsigned char)candidates->part[0]) ? "" :
 		    listing->letter, json_get_integer(row, listing->name));
 	else if (listing->verb == VERB_BACKENDS)
-		snprintf(name, sizeof(name), "%s/%s",
+		str_fmt(name, sizeof(name), "%s/%s",
 		    json_get_text(row, "node"), text);
 	else
-		str_copy(name, sizeof(name), text);
+		str_clip(name, sizeof(name), text);
 	candidates_add(candidates, name, json_get_text(row, listing->help));
 }
 
@@ -122,7 +122,7 @@ add_schema(struct candidates *candidates, bool columns)
 		if (!columns)
 			candidates_add(candidates, table->name, "");
 		for (uint32_t j = 0; columns && j < table->column_count; j++) {
-			snprintf(name, sizeof(name), "%s.%s", table->name,
+			str_fmt(name, sizeof(name), "%s.%s", table->name,
 			    table->columns[j].name);
 			candidates_add(candidates, name, "");
 		}
@@ -167,7 +167,7 @@ candidates_collect(struct candidates *candidates, const char *sources)
 	while (*(sources += strspn(sources, " =")) != '\0') {
 		int length = (int)strcspn(sources, " ");
 
-		snprintf(word, sizeof(word), "%.*s", length, sources);
+		str_fmt(word, sizeof(word), "%.*s", length, sources);
 		if (sources > literals)
 			candidates_add(candidates, word, "");
 		else

@@ -10,6 +10,7 @@
 #include "config/backend_kind.h"
 #include "lib/clock.h"
 #include "lib/json_get.h"
+#include "lib/str.h"
 #include "lib/util.h"
 #include "perform.h"
 #include "replica/model_name.h"
@@ -39,7 +40,7 @@ struct copy_receiver {
 void
 perform_copy_id(const char *whole, const char *node, char id[PERFORM_ID_BYTES])
 {
-	snprintf(id, PERFORM_ID_BYTES, "%.*s/%016" PRIx64, VERB_ID_BYTES - 1,
+	str_fmt(id, PERFORM_ID_BYTES, "%.*s/%016" PRIx64, VERB_ID_BYTES - 1,
 	    whole, text_hash(text_hash(TEXT_HASH_START, whole), node));
 }
 
@@ -84,10 +85,10 @@ report_progress(struct copy_receiver *receiver, const json_t *transfer)
 	text_clean(message, sizeof(message), json_get_text(transfer,
 	    "message"));
 	if (size > 0)
-		snprintf(text, sizeof(text), "%s: %.0f%% of %.1f GB, %s", name,
+		str_fmt(text, sizeof(text), "%s: %.0f%% of %.1f GB, %s", name,
 		    100 * done / size, size / 1e9, message);
 	else
-		snprintf(text, sizeof(text), "%s: %s", name, message);
+		str_fmt(text, sizeof(text), "%s: %s", name, message);
 	if (strcmp(text, receiver->seen) == 0)
 		return;
 	strcpy(receiver->seen, text);

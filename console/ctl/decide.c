@@ -7,6 +7,7 @@
 
 #include "decision.h"
 #include "lib/json_get.h"
+#include "lib/str.h"
 #include "list.h"
 #include "perform.h"
 
@@ -96,7 +97,7 @@ confirm_decision(enum verb_id verb, const json_t *preview)
 	long long count = json_get_integer(preview, "done");
 	char question[64];
 
-	snprintf(question, sizeof(question), "%s %lld plan%s? [y/N]",
+	str_fmt(question, sizeof(question), "%s %lld plan%s? [y/N]",
 	    verb == VERB_APPROVE ? "Approve" : verb == VERB_REJECT ? "Reject" :
 	    "Roll back", count, count == 1 ? "" : "s");
 	return person_agrees(question);

@@ -83,7 +83,7 @@ report(struct doctor *doctor, struct problem_kind kind, const char *detail,
 	va_list arguments;
 
 	va_start(arguments, format);
-	vsnprintf(raw, sizeof(raw), format, arguments);
+	str_vfmt(raw, sizeof(raw), format, arguments);
 	va_end(arguments);
 	text_clean(summary, sizeof(summary), raw);
 	text_clean(clean, sizeof(clean), detail);
@@ -284,7 +284,7 @@ check_paths(struct doctor *doctor, json_t *addresses)
 	json_t *node;
 
 	json_object_foreach(addresses, address, node) {
-		str_copy(probes[count++].address, sizeof(probes->address),
+		str_clip(probes[count++].address, sizeof(probes->address),
 		    address);
 		if (count == PATH_PROBES_MAX) {
 			probe_paths(doctor, addresses, probes, count);
@@ -311,7 +311,7 @@ check_connections(struct doctor *doctor, json_t *addresses)
 		(void)setrlimit(RLIMIT_NOFILE, &(struct rlimit){ limit.rlim_max,
 		    limit.rlim_max });
 	json_object_foreach(addresses, address, node) {
-		snprintf(url, sizeof(url), "http://%s", address);
+		str_fmt(url, sizeof(url), "http://%s", address);
 		handle = curl_easy_init();
 		curl_easy_setopt(handle, CURLOPT_URL, url);
 		curl_easy_setopt(handle, CURLOPT_PROXY, "");
@@ -420,11 +420,11 @@ check_cluster(struct doctor *doctor, const struct config *config)
 
 	if (!certified_name_read(doctor->state, doctor->node))
 		config_node_name(config, doctor->node);
-	snprintf(path, sizeof(path), "%s/cluster/node.pem", doctor->state);
+	str_fmt(path, sizeof(path), "%s/cluster/node.pem", doctor->state);
 	check_certificate(doctor, path, NULL);
-	snprintf(path, sizeof(path), "%s/cluster/ca.crt", doctor->state);
+	str_fmt(path, sizeof(path), "%s/cluster/ca.crt", doctor->state);
 	check_certificate(doctor, path, NULL);
-	snprintf(path, sizeof(path), "%s/cluster/roster.json", doctor->state);
+	str_fmt(path, sizeof(path), "%s/cluster/roster.json", doctor->state);
 	roster = json_load_file(path, 0, NULL);
 	json_array_foreach(json_object_get(roster, "members"), i, row)
 		if (!is(row, "name", doctor->node))
@@ -523,7 +523,7 @@ check_daemon(struct doctor *doctor)
 		if (is(row, "severity", "info") || strstr("suspected silenced "
 		    "resolved cleared", json_get_text(row, "state")) != NULL)
 			continue;
-		snprintf(fix, sizeof(fix), "see droverctl fault %lld",
+		str_fmt(fix, sizeof(fix), "see droverctl fault %lld",
 		    json_get_integer(row, "id"));
 		report(doctor, classify_fault(row),
 		    json_get_text(row, "text"), fix, "%s on %s",
@@ -589,7 +589,7 @@ check_prompt_caches(struct doctor *doctor)
 		if (!(json_get_number(row, "cache_tokens") > 0) ||
 		    row != find_smallest_cache(doctor, model))
 			continue;
-		snprintf(fix, sizeof(fix), "enlarge the cache, or give the "
+		str_fmt(fix, sizeof(fix), "enlarge the cache, or give the "
 		    "model a route with active_tokens: %.0f; see "
 		    "drover-scheduling(7)",
 		    json_get_number(row, "cache_tokens") * 2 / 3);
@@ -715,7 +715,7 @@ query_daemon(struct doctor *doctor, const struct ctl_options *options)
 	size_t i;
 
 	for (i = 0; fault == CLIENT_OK && i < ARRAY_SIZE(targets); i++) {
-		snprintf(target, sizeof(target), "/api/v1/%s", targets[i]);
+		str_fmt(target, sizeof(target), "/api/v1/%s", targets[i]);
 		response = session_read(&session, target);
 		if (response == NULL && session.client.diagnostic[0] != '\0')
 			fault = CLIENT_FAILED;

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "lib/json_get.h"
+#include "lib/str.h"
 #include "rules/cluster_state.h"
 #include "store/releases.h"
 
@@ -21,8 +22,9 @@ add_name(struct name_list *list, const char *name)
 
 	if (name == NULL || ++list->count > NAMES_MAX + 1)
 		return;
-	snprintf(list->text + length, sizeof(list->text) - length, "%s%.64s",
-	    length > 0 ? ", " : "", list->count > NAMES_MAX ? "..." : name);
+	str_fmt(list->text + length, sizeof(list->text) - length, "%s%s",
+	    length > 0 ? ", " : "",
+	    CLIP(list->count > NAMES_MAX ? "..." : name, 64));
 }
 
 bool
@@ -51,14 +53,14 @@ router_key_find_problem(const json_t *answers,
 		shared = old;
 	if (shared.count == 0)
 		return false;
-	snprintf(problem->summary, sizeof(problem->summary), "the boundary "
+	str_fmt(problem->summary, sizeof(problem->summary), "the boundary "
 	    "between router and core is open on %s: the cluster port accepts "
 	    "the router's key", shared.text);
 	if (old.count > 0)
-		snprintf(problem->fix, sizeof(problem->fix), "upgrade %s to %s "
+		str_fmt(problem->fix, sizeof(problem->fix), "upgrade %s to %s "
 		    "or later; see drover-certificates(7)", old.text, needed);
 	else
-		snprintf(problem->fix, sizeof(problem->fix), "upgrade and "
+		str_fmt(problem->fix, sizeof(problem->fix), "upgrade and "
 		    "start every node, and the keys are replaced "
 		    "automatically; see drover-certificates(7)");
 	return true;

@@ -31,7 +31,7 @@ segment_changed(struct place *place, const json_t *response)
 	    strcmp(instance, place->instance) != 0;
 
 	if (instance != NULL)
-		str_copy(place->instance, sizeof(place->instance), instance);
+		str_clip(place->instance, sizeof(place->instance), instance);
 	return other;
 }
 
@@ -87,7 +87,7 @@ fetch_page(struct session *session, const struct ctl_options *options,
 	json_t *document = NULL;
 	int status;
 
-	snprintf(target, sizeof(target), "%s?since=%" JSON_INTEGER_FORMAT
+	str_fmt(target, sizeof(target), "%s?since=%" JSON_INTEGER_FORMAT
 	    "&limit=%d&wait=%d", options->call.verb->pattern, place->since,
 	    PAGE_EVENTS, waiting ? WAIT_SECONDS : 0);
 	status = session_ask(session, &request, &response);

@@ -56,7 +56,7 @@ select_period(struct export *export, const struct verb_call *call)
 	if (*end != '\0' || export->fault <= 0 || call->count > 1 ||
 	    when_parse(word, at, &export->from_ns) == 0) {
 		export->fault = 0;
-		snprintf(text, sizeof(text), "%s%s%s", word, call->count > 1 ?
+		str_fmt(text, sizeof(text), "%s%s%s", word, call->count > 1 ?
 		    " " : "", call->count > 1 ? call->arguments[1] : "");
 		if (when_parse_period(NULL, text, at, &export->from_ns,
 		    &export->to_ns) == 0)
@@ -97,7 +97,7 @@ note_faults(struct export *export, const struct flight_image *image)
 			continue;
 		json_object_set_new(export->logs, fault->node, json_null());
 		INCIDENT_EACH(row, image, backend) {
-			snprintf(name, sizeof(name), "%s/%s", row->node,
+			str_fmt(name, sizeof(name), "%s/%s", row->node,
 			    row->name);
 			if (strcmp(row->node, fault->node) == 0)
 				json_object_set_new(export->logs, name,
@@ -175,7 +175,7 @@ add_log(const struct export *export, struct session *session, const char *name,
 	int64_t time_ns = 0;
 	size_t i;
 
-	snprintf(text, sizeof(text), "/api/v1/logs/%.*s%s%s?limit=1000",
+	str_fmt(text, sizeof(text), "/api/v1/logs/%.*s%s%s?limit=1000",
 	    (int)(backend - name), name, *backend ? "%2F" : "",
 	    backend + (*backend == '/'));
 	if ((document = session_read(session, text)) == NULL) {
@@ -191,7 +191,7 @@ add_log(const struct export *export, struct session *session, const char *name,
 		if (rest == NULL || time_ns > export->to_ns ||
 		    (time_ns != 0 && time_ns < export->from_ns))
 			continue;
-		str_copy(text, sizeof(text), rest + strspn(rest, " "));
+		str_clip(text, sizeof(text), rest + strspn(rest, " "));
 		scrub_filter("log", raw ? "raw" : "line", NULL, text);
 		text_clean(clean, sizeof(clean), text);
 		json_array_append_new(lines, json_pack("{s:I, s:s}", "time",
@@ -199,7 +199,7 @@ add_log(const struct export *export, struct session *session, const char *name,
 		if (json_array_size(lines) > LINES_MAX)
 			json_array_remove(lines, 0);
 	}
-	str_copy(text, sizeof(text), name);
+	str_clip(text, sizeof(text), name);
 	scrub_filter("log", "name", NULL, text);
 	json_object_set_new(logs, text, lines);
 	json_decref(document);

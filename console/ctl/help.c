@@ -103,7 +103,7 @@ list_group(FILE *stream, enum verb_group_id group)
 	for (const struct verb *verb = verbs; verb < verbs + VERBS; verb++) {
 		if (verb->group != group)
 			continue;
-		snprintf(head, sizeof(head), "%s%s%s", verb->name,
+		str_fmt(head, sizeof(head), "%s%s%s", verb->name,
 		    verb->arguments[0] != '\0' ? " " : "", verb->arguments);
 		usage_item(stream, head, verb->help);
 	}

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "act.h"
+#include "lib/str.h"
 #include "lib/util.h"
 #include "option.h"
 #include "parent/program.h"
@@ -29,7 +30,7 @@ act_report(const struct ctl_options *options)
 	/* The value was validated during option parsing. */
 	if (last != NULL)
 		(void)verb_span(last, &span_ms);
-	snprintf(start, sizeof(start), "-%llds",
+	str_fmt(start, sizeof(start), "-%llds",
 	    (long long)(span_ms / 1000 > 0 ? span_ms / 1000 : 1));
 	arguments[count++] = "-s";
 	arguments[count++] = start;

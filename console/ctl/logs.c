@@ -94,7 +94,7 @@ handle_page(const struct ctl_options *options, const json_t *response,
 	/* When following, skip empty responses after the first. */
 	if (*count > 0 || !place->started)
 		print_lines(options, response);
-	str_copy(place->cursor, sizeof(place->cursor), cursor);
+	str_clip(place->cursor, sizeof(place->cursor), cursor);
 	place->started = true;
 	place->full = is_full(response);
 	place->missing = false;

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "act.h"
+#include "lib/str.h"
 #include "when.h"
 
 #define TIMEOUT_MS_MIN		100
@@ -29,8 +30,9 @@ parse_timeout(struct ctl_options *options, const char *text,
 
 	if (when_parse_seconds(text, TIMEOUT_MS_MIN, TIMEOUT_MS_MAX,
 	    &ms) != 0) {
-		snprintf(diagnostic, VERB_DIAGNOSTIC_BYTES,
-		    "invalid timeout \"%.64s\": expected 0.1s to 1h", text);
+		str_fmt(diagnostic, VERB_DIAGNOSTIC_BYTES,
+		    "invalid timeout \"%s\": expected 0.1s to 1h",
+		    CLIP(text, 64));
 		return -EINVAL;
 	}
 	options->timeout = true;

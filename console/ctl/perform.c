@@ -400,16 +400,17 @@ confirm_by_name(struct verb_action *action)
 		return report_error(CTL_EXIT_REFUSED,
 		    "to override this check, name one node at a time");
 	if (call->verb->id == VERB_ROLLBACK)
-		snprintf(question, sizeof(question), "To roll the plan back "
-		    "anyway, type its number (%.64s):", call->arguments[0]);
+		str_fmt(question, sizeof(question), "To roll the plan back "
+		    "anyway, type its number (%s):",
+		    CLIP(call->arguments[0], 64));
 	else
-		snprintf(question, sizeof(question),
-		    "To %s it anyway, type its name (%.64s):",
+		str_fmt(question, sizeof(question),
+		    "To %s it anyway, type its name (%s):",
 		    call->verb->id == VERB_CLUSTER_REMOVE ||
 		    call->verb->id == VERB_MODEL_REMOVE ?
 		    "remove" : call->verb->id == VERB_UNLOAD ||
 		    call->verb->id == VERB_ROLLOUT ? "do" :
-		    call->verb->name, call->arguments[0]);
+		    call->verb->name, CLIP(call->arguments[0], 64));
 	if (!person_line(question, action->typed,
 	    sizeof(action->typed)) ||
 	    strcmp(action->typed, call->arguments[0]) != 0)
@@ -501,7 +502,7 @@ confirm_plan(struct verb_action *action, json_t *document)
 		act_print_json(json_incref(document));
 	if (hash == NULL)
 		return report_refusal(action, document);
-	str_copy(action->hash, sizeof(action->hash), hash);
+	str_clip(action->hash, sizeof(action->hash), hash);
 	action->options.call.options[VERB_OPTION_HASH] = action->hash;
 	if (!shows && !is_preview(action) && !action->options.json)
 		report_cleanup(stderr, document);

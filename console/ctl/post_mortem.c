@@ -84,7 +84,7 @@ note_faults(struct draft *draft, const struct flight_image *image)
 			episode->drill = true;
 		if (is_in_period(draft, row) &&
 		    (row->id == draft->fault || draft->node[0] == '\0'))
-			str_copy(draft->node, sizeof(draft->node), row->node);
+			str_clip(draft->node, sizeof(draft->node), row->node);
 	}
 	episode_link(draft->episodes, image->moment.wall_ns);
 }
@@ -220,7 +220,7 @@ print_graph(struct incident *incident, struct draft *draft, char *title,
 
 	sprintf(start, "%" PRId64, incident->from_ns / NS_PER_S);
 	sprintf(end, "%" PRId64, incident->to_ns / NS_PER_S + 1);
-	sprintf(file, "%.100s-%s.png", basename(draft->path), title);
+	sprintf(file, "%s-%s.png", CLIP(basename(draft->path), 100), title);
 	for (char *at = file; *at != '\0'; at++)
 		if (!isalnum((unsigned char)*at) && strchr(".-", *at) == NULL)
 			*at = '_';

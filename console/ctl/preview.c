@@ -7,6 +7,7 @@
 
 #include "act.h"
 #include "lib/json_get.h"
+#include "lib/str.h"
 #include "list.h"
 #include "perform.h"
 #include "reply_detail.h"
@@ -26,7 +27,7 @@ format_in_flight(const json_t *target)
 	char text[48] = "unknown";
 
 	if (json_is_number(flight))
-		snprintf(text, sizeof(text), "%s%g", json_get_flag(target,
+		str_fmt(text, sizeof(text), "%s%g", json_get_flag(target,
 		    "in_flight_bound") ? "at most " : "",
 		    json_number_value(flight));
 	return json_string(text);
@@ -38,9 +39,9 @@ format_ready(const json_t *model)
 	char text[32] = "none (last replica)";
 
 	if (json_get_flag(model, "moves"))
-		snprintf(text, sizeof(text), "none (will be moved first)");
+		str_fmt(text, sizeof(text), "none (will be moved first)");
 	else if (!json_get_flag(model, "last"))
-		snprintf(text, sizeof(text), "%g", get_number(model,
+		str_fmt(text, sizeof(text), "%g", get_number(model,
 		    "elsewhere"));
 	return json_string(text);
 }

@@ -58,7 +58,7 @@ read_id(struct recovering *recovering)
 	char path[PATH_MAX + 4], text[32];
 	int error;
 
-	snprintf(path, sizeof(path), "%s/id", recovering->directory);
+	str_fmt(path, sizeof(path), "%s/id", recovering->directory);
 	if ((error = file_read_line(path, text, sizeof(text))) != 0)
 		return offline_complain(path, -error);
 	recovering->id = strtoull(text, NULL, 16);
@@ -71,7 +71,7 @@ read_base(struct recovering *recovering)
 {
 	char path[PATH_MAX];
 
-	snprintf(path, sizeof(path), "%s/state.db",
+	str_fmt(path, sizeof(path), "%s/state.db",
 	    recovering->offline.directory);
 	if (state_log_base(path, &recovering->base) != 0)
 		recovering->base = -1;
@@ -124,9 +124,9 @@ lacks_key(const struct recovering *recovering)
 {
 	char certificate[PATH_MAX + 8], key[PATH_MAX + 8];
 
-	snprintf(certificate, sizeof(certificate), "%s/ca.crt",
+	str_fmt(certificate, sizeof(certificate), "%s/ca.crt",
 	    recovering->directory);
-	snprintf(key, sizeof(key), "%s/ca.key", recovering->directory);
+	str_fmt(key, sizeof(key), "%s/ca.key", recovering->directory);
 	return access(certificate, F_OK) == 0 && access(key, F_OK) != 0;
 }
 
@@ -208,9 +208,9 @@ write_audit_note(const struct recovering *recovering)
 	char before[256], text[512];
 
 	offline_read(&recovering->offline, MENDED, before, sizeof(before));
-	snprintf(text, sizeof(text), "%s%slog recovered by force by %.128s, "
+	str_fmt(text, sizeof(text), "%s%slog recovered by force by %s, "
 	    "from entry %" PRId64 " on\n", before, before[0] != '\0' ? "; " :
-	    "", person_name(), last_index(recovering));
+	    "", CLIP(person_name(), 128), last_index(recovering));
 	return offline_write(&recovering->offline, MENDED, text);
 }
 
@@ -233,7 +233,7 @@ begin_epoch(const struct recovering *recovering)
 		return offline_complain("cannot generate a random number",
 		    errno);
 	before = strtoull(text, &more, 16);
-	str_copy(recoveries, sizeof(recoveries), more);
+	str_clip(recoveries, sizeof(recoveries), more);
 	epoch = (uint64_t)clock_ms(CLOCK_REALTIME) << 20 | (draw & 0xfffff);
 	/* The epoch must increase even if the clock is behind. */
 	if (epoch <= before)
@@ -243,9 +243,9 @@ begin_epoch(const struct recovering *recovering)
 	    strlen(recoveries) + NUMBER_BYTES > RECOVERIES_BYTES)
 		recoveries[0] = '\0';
 	else
-		snprintf(recoveries + strlen(recoveries), NUMBER_BYTES,
+		str_fmt(recoveries + strlen(recoveries), NUMBER_BYTES,
 		    " %" PRIu64, node.identity.number);
-	snprintf(text, sizeof(text), "%016" PRIx64 "%.*s\n", epoch,
+	str_fmt(text, sizeof(text), "%016" PRIx64 "%.*s\n", epoch,
 	    RECOVERIES_BYTES, recoveries);
 	return offline_write(&recovering->offline, EPOCH, text);
 }
@@ -285,7 +285,7 @@ run_recovery(struct recovering *recovering, const struct ctl_options *options)
 	bool recovers = options->call.options[VERB_OPTION_YES] != NULL;
 	int status = offline_become_owner(&recovering->offline);
 
-	snprintf(recovering->directory, sizeof(recovering->directory),
+	str_fmt(recovering->directory, sizeof(recovering->directory),
 	    "%s/cluster", recovering->offline.directory);
 	if (status == 0)
 		status = read_id(recovering);

@@ -90,11 +90,11 @@ advise_token(const struct ctl_options *options, char advice[PART_BYTES])
 	if (options->place.connect == NULL)
 		return;
 	if (file != NULL && file[0] != '\0')
-		snprintf(advice, PART_BYTES, "the token was read from %.100s; "
+		str_fmt(advice, PART_BYTES, "the token was read from %s; "
 		    "an admin can create a new one with droverctl account "
-		    "token", file);
+		    "token", CLIP(file, 100));
 	else
-		snprintf(advice, PART_BYTES,
+		str_fmt(advice, PART_BYTES,
 		    "give a token file with --token-file");
 }
 
@@ -110,27 +110,27 @@ choose_advice(const struct ctl_options *options, int number,
 	advice[0] = '\0';
 	for (i = 0; i < ARRAY_SIZE(advices); i++)
 		if (advices[i].number == number)
-			str_copy(advice, PART_BYTES, advices[i].advice);
+			str_clip(advice, PART_BYTES, advices[i].advice);
 	for (i = 0; verb->role[i] != '\0' && i < sizeof(role) - 1; i++)
 		role[i] = (char)tolower((unsigned char)verb->role[i]);
 	text_clean(clean, sizeof(clean), name != NULL ? name :
 	    first_argument(options));
 	if (number == NUMBER_LAST_COPY && verb_decides_several(&options->call))
-		snprintf(advice, PART_BYTES, "to override, roll back one plan "
+		str_fmt(advice, PART_BYTES, "to override, roll back one plan "
 		    "at a time with --force ID");
 	else if (number == NUMBER_LAST_COPY && (options->call.count == 1 ||
 	    verb->id == VERB_UNLOAD || verb->id == VERB_MODEL_REMOVE ||
 	    verb->id == VERB_ROLLOUT || verb->id == VERB_DRILL))
-		snprintf(advice, PART_BYTES, "use --force %s to override",
+		str_fmt(advice, PART_BYTES, "use --force %s to override",
 		    clean);
 	else if (number == NUMBER_LAST_COPY)
-		snprintf(advice, PART_BYTES,
+		str_fmt(advice, PART_BYTES,
 		    "to override, drain one node at a time with --force NAME");
 	else if (number == NUMBER_ROLE && strcmp(role, "none") != 0)
-		snprintf(advice, PART_BYTES, "%s requires the role %s",
+		str_fmt(advice, PART_BYTES, "%s requires the role %s",
 		    verb->name, role);
 	else if (number == NUMBER_NOT_LEADER && name != NULL)
-		snprintf(advice, PART_BYTES, "the leader is %s", clean);
+		str_fmt(advice, PART_BYTES, "the leader is %s", clean);
 	else if (number == NUMBER_NO_CREDENTIALS ||
 	    number == NUMBER_BAD_CREDENTIALS || number == NUMBER_EXPIRED)
 		advise_token(options, advice);
@@ -142,8 +142,8 @@ advise_plan(long long id, char detail[PART_BYTES], char advice[PART_BYTES])
 {
 	if (id == 0)
 		return;
-	snprintf(detail, PART_BYTES, "plan %lld", id);
-	snprintf(advice, PART_BYTES, "stop it with droverctl rollback %lld, or "
+	str_fmt(detail, PART_BYTES, "plan %lld", id);
+	str_fmt(advice, PART_BYTES, "stop it with droverctl rollback %lld, or "
 	    "reject %lld if it has not started", id, id);
 }
 
@@ -158,13 +158,13 @@ explain_rollback(char text[PART_BYTES], char detail[PART_BYTES],
 #undef PLAN_STATE
 	};
 
-	str_copy(text, PART_BYTES, "cannot roll back the plan");
+	str_clip(text, PART_BYTES, "cannot roll back the plan");
 	if (strcmp(detail, "proposed") == 0)
-		str_copy(advice, PART_BYTES,
+		str_clip(advice, PART_BYTES,
 		    "it has not started, so cancel it with droverctl reject");
 	for (size_t i = 0; i < ARRAY_SIZE(states); i++)
 		if (strcmp(detail, states[i]) == 0)
-			snprintf(detail, PART_BYTES, "its state is \"%s\"",
+			str_fmt(detail, PART_BYTES, "its state is \"%s\"",
 			    states[i]);
 }
 
@@ -194,10 +194,10 @@ refusal_line(const struct ctl_options *options, const json_t *reply,
 	    options->call.verb->id == VERB_ROLLBACK)
 		explain_rollback(text, detail, advice);
 	if (replacement != 0)
-		snprintf(advice, sizeof(advice), "plan %lld replaces it; "
+		str_fmt(advice, sizeof(advice), "plan %lld replaces it; "
 		    "review it with droverctl plan %lld", replacement,
 		    replacement);
-	snprintf(line, REFUSAL_BYTES, "%" JSON_INTEGER_FORMAT " %s%s%s%s%s"
+	str_fmt(line, REFUSAL_BYTES, "%" JSON_INTEGER_FORMAT " %s%s%s%s%s"
 	    "%s%s", number, name, name[0] != '\0' ? ": " : "", text,
 	    text[0] != '\0' && detail[0] != '\0' ? ": " : "", detail,
 	    advice[0] != '\0' ? "; " : "", advice);

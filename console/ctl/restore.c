@@ -12,6 +12,7 @@
 #include "act.h"
 #include "config/config.h"
 #include "lib/file.h"
+#include "lib/str.h"
 #include "lib/util.h"
 #include "perform.h"
 #include "store/state_backup.h"
@@ -126,13 +127,13 @@ set_log_aside(void *context)
 	struct tm when;
 	char stamp[32];
 
-	snprintf(log, sizeof(log), "%s/cluster/log",
+	str_fmt(log, sizeof(log), "%s/cluster/log",
 	    restoring->offline.directory);
 	if (access(log, F_OK) != 0)
 		return 0;
 	gmtime_r(&now, &when);
 	strftime(stamp, sizeof(stamp), "%Y%m%dT%H%M%SZ", &when);
-	snprintf(restoring->aside, sizeof(restoring->aside),
+	str_fmt(restoring->aside, sizeof(restoring->aside),
 	    "%s/cluster/log.replaced-%s", restoring->offline.directory,
 	    stamp);
 	if (rename(log, restoring->aside) != 0)
@@ -172,8 +173,9 @@ write_audit_note(const struct restoring *restoring)
 	const char *name = strrchr(restoring->from, '/');
 	char text[320];
 
-	snprintf(text, sizeof(text), "restored from %.128s by %.128s\n",
-	    name == NULL ? restoring->from : name + 1, person_name());
+	str_fmt(text, sizeof(text), "restored from %s by %s\n",
+	    CLIP(name == NULL ? restoring->from : name + 1, 128),
+	    CLIP(person_name(), 128));
 	return offline_write(&restoring->offline, "state.restored", text);
 }
 
@@ -199,8 +201,8 @@ give_files(const struct offline *offline)
 	int status = 0;
 
 	for (size_t i = 0; status == 0 && i < ARRAY_SIZE(names); i++) {
-		snprintf(path, sizeof(path), "%s/%.32s", offline->directory,
-		    names[i]);
+		str_fmt(path, sizeof(path), "%s/%s", offline->directory,
+		    CLIP(names[i], 32));
 		status = offline_give(offline, path);
 	}
 	return status;
@@ -236,7 +238,7 @@ act_restore(const struct ctl_options *options)
 	struct state_report report;
 	int status = offline_open(&restoring.offline, options);
 
-	snprintf(restoring.path, sizeof(restoring.path), "%s/state.db",
+	str_fmt(restoring.path, sizeof(restoring.path), "%s/state.db",
 	    restoring.offline.directory);
 	if (status == 0)
 		status = check_standalone(&restoring);

@@ -154,7 +154,7 @@ poll_series(void *context)
 	bool ended;
 	int status;
 
-	snprintf(target, sizeof(target), "/api/v1/plans/%" JSON_INTEGER_FORMAT,
+	str_fmt(target, sizeof(target), "/api/v1/plans/%" JSON_INTEGER_FORMAT,
 	    progress->plan);
 	status = perform_fetch(progress->session, progress->options, target,
 	    &progress->not_found, &document);
@@ -204,7 +204,7 @@ print_rows(struct session *session, enum verb_id verb, const char *member,
 	json_t *document, *rows;
 	size_t i;
 
-	snprintf(target, sizeof(target), "/api/v1/%s", verbs[verb].name);
+	str_fmt(target, sizeof(target), "/api/v1/%s", verbs[verb].name);
 	document = session_read(session, target);
 	rows = json_object_get(document, verbs[verb].name);
 	for (i = json_array_size(rows); i-- > 0;)

@@ -2,6 +2,7 @@
 
 #include "act.h"
 #include "answer.h"
+#include "lib/str.h"
 
 /* droverd indents each level by four spaces, and list items by two. */
 #define INDENT		4
@@ -55,7 +56,7 @@ print_line(FILE *stream, const char *from, size_t length)
 {
 	char line[4096];
 
-	snprintf(line, sizeof(line), "%.*s", (int)length, from);
+	str_fmt(line, sizeof(line), "%.*s", (int)length, from);
 	show_text(stream, line);
 }
 

@@ -110,7 +110,7 @@ add_backends(const struct waiting *waiting, const char *node, char *text,
 		length = strlen(text);
 		if (!column_equals(backend, "node", node) || !(flight > 0))
 			continue;
-		snprintf(text + length, size - length, "%s%s %g", before,
+		str_fmt(text + length, size - length, "%s%s %g", before,
 		    LIST_WORD(backend, "name"), flight);
 		before = ", ";
 	}
@@ -130,7 +130,7 @@ report_progress(const struct waiting *waiting, struct watched *watched,
 	text_clean(word, sizeof(word), drain);
 	length = (size_t)snprintf(text, sizeof(text), "%s: %s", clean, word);
 	if (json_is_number(flight))
-		snprintf(text + length, sizeof(text) - length,
+		str_fmt(text + length, sizeof(text) - length,
 		    ", %s%g in flight", json_get_flag(node,
 		    "in_flight_bound") ? "at most " : "",
 		    json_number_value(flight));
@@ -212,7 +212,7 @@ perform_names(const char *given, const char *node, const char *backend)
 		return true;
 	if (backend == NULL)
 		return false;
-	snprintf(target, sizeof(target), "%s/%s", node, backend);
+	str_fmt(target, sizeof(target), "%s/%s", node, backend);
 	given = strip_prefix(given, "backend/");
 	return strcasecmp(given, target) == 0 ||
 	    strcasecmp(given, backend) == 0;

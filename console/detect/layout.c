@@ -192,7 +192,7 @@ layout_time(const struct table_layout *layout, const struct csv_record *record,
 	if (!layout->dated)
 		return cell_epoch(cell, time_ms) ? 0 : -EINVAL;
 	if (layout->split) {
-		snprintf(joined, sizeof(joined), "%s %s", cell,
+		str_fmt(joined, sizeof(joined), "%s %s", cell,
 		    csv_cell(record, layout->time + 1));
 		cell = joined;
 	}
@@ -271,7 +271,7 @@ foreign_format(const char *text)
 	};
 	char start[512];
 
-	str_copy(start, sizeof(start), text);
+	str_clip(start, sizeof(start), text);
 	for (size_t i = 0; i < ARRAY_SIZE(formats); i++)
 		if (fnmatch(formats[i].start, start, 0) == 0)
 			return formats[i].advice;

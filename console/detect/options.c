@@ -7,6 +7,7 @@
 
 #include "exhaustion.h"
 #include "layout.h"
+#include "lib/str.h"
 #include "text.h"
 #include "usage.h"
 
@@ -39,7 +40,7 @@ input_error(const char *file, size_t line, const char *format, ...)
 	va_list arguments;
 
 	va_start(arguments, format);
-	vsnprintf(raw, sizeof(raw), format, arguments);
+	str_vfmt(raw, sizeof(raw), format, arguments);
 	va_end(arguments);
 	text_clean(what, sizeof(what), raw);
 	text_clean(where, sizeof(where), file);

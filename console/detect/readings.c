@@ -77,10 +77,10 @@ column_name(const struct table_layout *layout, size_t column,
 	while (strcmp(csv_cell(&layout->header, first), given) != 0)
 		first++;
 	if (*given == '\0' || first < column)
-		snprintf(name, USUAL_NAME_MAX + 1, "%s#%u", given,
+		str_fmt(name, USUAL_NAME_MAX + 1, "%s#%u", given,
 		    (unsigned)column + 1);
 	else
-		str_copy(name, USUAL_NAME_MAX + 1, given);
+		str_clip(name, USUAL_NAME_MAX + 1, given);
 }
 
 static bool
@@ -131,7 +131,7 @@ add_series(struct table_reader *reader, const char *labels)
 		column_name(&reader->layout, reader->columns[i], column);
 		if (snprintf(name, sizeof(column), "%s%s", column,
 		    labels) > USUAL_NAME_MAX)
-			snprintf(name + USUAL_NAME_MAX - 5, 6, "#%04u",
+			str_fmt(name + USUAL_NAME_MAX - 5, 6, "#%04u",
 			    (unsigned)readings->metric_count % 10000);
 		/* A name such as "rate(x_total[5m])" is not a counter. */
 		readings->metrics[readings->metric_count++] =
@@ -204,7 +204,7 @@ add_row(struct table_reader *reader, int64_t time_ms)
 		    *value * (unit / reader->kinds[column].unit) : NAN;
 		if (unit == 0 && !cell_unknown(cell) && reader->texts++ == 0) {
 			reader->text_line = reader->record.line;
-			str_copy(reader->text, sizeof(reader->text), cell);
+			str_clip(reader->text, sizeof(reader->text), cell);
 		}
 	}
 	return DETECT_EXIT_DONE;
@@ -247,7 +247,7 @@ report_bad_time(struct table_reader *reader, struct csv_place place, int error)
 	size_t line = reader->record.line;
 	char cell[CSV_CELL_BYTES];
 
-	str_copy(cell, sizeof(cell),
+	str_clip(cell, sizeof(cell),
 	    csv_cell(&reader->record, reader->layout.time));
 	if (error == -EDOM)
 		input_error(name, line,

@@ -5,6 +5,7 @@
 #include <math.h>
 #include <string.h>
 
+#include "lib/str.h"
 #include "text.h"
 #include "utc.h"
 
@@ -38,11 +39,11 @@ number_text(char text[NUMBER_BYTES], double value)
 		prefix++;
 	}
 	if (!(fabs(value) >= 1000) || *prefix == '\0')
-		snprintf(text, NUMBER_BYTES, "%.4g", value);
+		str_fmt(text, NUMBER_BYTES, "%.4g", value);
 	else if (fabs(value) < 999999.5)
-		snprintf(text, NUMBER_BYTES, "%.0f", value);
+		str_fmt(text, NUMBER_BYTES, "%.0f", value);
 	else
-		snprintf(text, NUMBER_BYTES, "%.4g%c", scaled, *prefix);
+		str_fmt(text, NUMBER_BYTES, "%.4g%c", scaled, *prefix);
 	return text;
 }
 

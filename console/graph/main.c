@@ -36,10 +36,10 @@ expand_subject(enum graph_mode mode, const char *typed,
 	    graph_metric_find(last.object, typed) != NULL));
 	const struct graph_latency *latency;
 
-	str_copy(last.metric, sizeof(last.metric), colon != NULL ? colon + 1 :
+	str_clip(last.metric, sizeof(last.metric), colon != NULL ? colon + 1 :
 	    typed);
 	latency = graph_latency(&last);
-	snprintf(spec, GRAPH_SPEC_BYTES, "%s%s%s", of_models ? "model/*:" : "",
+	str_fmt(spec, GRAPH_SPEC_BYTES, "%s%s%s", of_models ? "model/*:" : "",
 	    typed, mode == GRAPH_HEAT_MAP && latency != NULL &&
 	    strcmp(latency->name, last.metric) == 0 ? "_p95" : "");
 }

@@ -135,8 +135,8 @@ compute_axis(const struct graph *graph, int curve)
 	graph_unit_text(&graph->curves[curve], text);
 	if (unit == UNIT_per_s &&
 	    strstr(graph->curves[curve].metric, "tokens") != NULL)
-		str_copy(text, sizeof(text), i > 0 ? " tokens/s" : "tokens/s");
-	snprintf(axis.unit, sizeof(axis.unit), "%s%s%s", bytes && i == 1 ?
+		str_clip(text, sizeof(text), i > 0 ? " tokens/s" : "tokens/s");
+	str_fmt(axis.unit, sizeof(axis.unit), "%s%s%s", bytes && i == 1 ?
 	    "K" : signs[i], bytes && i > 0 ? "i" : "", text);
 	return axis;
 }
@@ -172,7 +172,7 @@ add_fitted(struct rrd_arguments *arguments, const struct graph *graph,
 	char clamp[32] = "";
 
 	if (graph->logarithmic)
-		snprintf(clamp, sizeof(clamp), ",%.12g,MAX", scales[0].low);
+		str_fmt(clamp, sizeof(clamp), ",%.12g,MAX", scales[0].low);
 	for (; *names != '\0'; names++)
 		rrd_arguments_add(arguments, "CDEF:%c%d=%c%d,%.12g,-,%.12g,/%s",
 		    toupper((unsigned char)*names), number, *names, number,
@@ -284,8 +284,8 @@ add_limit(struct rrd_arguments *arguments, const struct graph *graph,
 	format_date(text, foreseen->expected_s * NS_PER_S);
 	if (foreseen->expected_s != 0)
 		rrd_arguments_add(arguments, "VRULE:%" PRId64
-		    "#e69f00:expected at %.8s\\:%.2s", foreseen->expected_s,
-		    text, text + 9);
+		    "#e69f00:expected at %s\\:%s", foreseen->expected_s,
+		    CLIP(text, 8), CLIP(text + 9, 2));
 	rrd_arguments_add(arguments, "COMMENT:\\l");
 }
 

@@ -3,6 +3,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "lib/str.h"
 #include "lib/util.h"
 #include "picture_parts.h"
 #include "text.h"
@@ -40,7 +41,7 @@ add_caption(struct rrd_arguments *arguments, const char *text, int width)
 
 	while ((bytes = grid_fit(text += strspn(text, " "), columns,
 	    false)) > 0) {
-		snprintf(line, sizeof(line), "%.*s", bytes, text);
+		str_fmt(line, sizeof(line), "%.*s", bytes, text);
 		escape_field(escaped, sizeof(escaped), line);
 		rrd_arguments_add(arguments, "COMMENT:%s\\c", escaped);
 		text += bytes;
@@ -77,7 +78,7 @@ picture_text_heading(struct rrd_arguments *arguments, const struct graph *graph,
 	format_zoned(end, graph->start_s + graph->columns * graph->column_s);
 	graph_format_span(MAX(graph->column_s, graph->curves[0].data.step_s),
 	    step);
-	snprintf(text, sizeof(text), "%s to %s, step %s", start, end, step);
+	str_fmt(text, sizeof(text), "%s to %s, step %s", start, end, step);
 	add_caption(arguments, text, width);
 }
 
@@ -106,7 +107,7 @@ picture_text_name(const struct graph *graph, int curve,
 	graph_label(graph, curve, spec);
 	escape_field(legend, PICTURE_LEGEND_BYTES, spec);
 	used = strlen(legend);
-	snprintf(legend + used, PICTURE_LEGEND_BYTES - used, "%*s",
+	str_fmt(legend + used, PICTURE_LEGEND_BYTES - used, "%*s",
 	    widest - text_columns(spec, false), "");
 }
 

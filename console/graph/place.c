@@ -37,9 +37,9 @@ find_node(struct graph_place *place)
 
 	/* The pattern excludes TRAFFIC_NODE. */
 	if (node != NULL)
-		str_copy(place->node, sizeof(place->node), node->name);
+		str_clip(place->node, sizeof(place->node), node->name);
 	else if (place_glob(place, "[!@]*", &found) == 0)
-		str_copy(place->node, sizeof(place->node),
+		str_clip(place->node, sizeof(place->node),
 		    strrchr(found.gl_pathv[0], '/') + 1);
 	globfree(&found);
 }
@@ -49,7 +49,7 @@ is_known(const struct graph_place *place)
 {
 	char path[PATH_MAX + 80];
 
-	snprintf(path, sizeof(path), "%s/rrd/%s", place->directory,
+	str_fmt(path, sizeof(path), "%s/rrd/%s", place->directory,
 	    place->node);
 	return data_node(&place->data, place->node) != NULL ||
 	    access(path, F_OK) == 0;
@@ -78,12 +78,12 @@ graph_place_open(struct graph_place *place, const char *wanted,
 		return GRAPH_EXIT_NONE;
 	}
 	*slash = '\0';
-	str_copy(place->directory, sizeof(place->directory), path);
+	str_clip(place->directory, sizeof(place->directory), path);
 	/* History can be read while droverd is stopped, so ignore errors. */
 	source_open(&source, wanted);
 	(void)source_refresh(&source, &place->data);
 	source_close(&source);
-	str_copy(place->node, sizeof(place->node), node);
+	str_clip(place->node, sizeof(place->node), node);
 	if (place->node[0] == '\0')
 		find_node(place);
 	if (place->node[0] != '\0' && (node == NULL || is_known(place)))
@@ -113,7 +113,7 @@ place_load(const struct graph_place *place, struct graph *graph)
 	    sizeof(*recorded));
 	for (size_t i = 0; recorded != NULL && i < catalogue.count; i++)
 		recorded[fetch.recorded_count++] = catalogue.entries[i].curve;
-	str_copy(fetch.directory, sizeof(fetch.directory), place->directory);
+	str_clip(fetch.directory, sizeof(fetch.directory), place->directory);
 	fetch_start(&fetch, graph, &place->data, &socket);
 	fetch_apply(&fetch, graph, true);
 	fetch_close(&fetch);

@@ -51,7 +51,7 @@ create_log(struct incident *incident)
 	void *bytes;
 	int error;
 
-	snprintf(incident->directory, sizeof(incident->directory), "%s"
+	str_fmt(incident->directory, sizeof(incident->directory), "%s"
 	    HISTORY_INCIDENT "XXXXXX",
 	    parent != NULL && parent[0] != '\0' ? parent : "/tmp");
 	if (mkdtemp(incident->directory) == NULL)
@@ -76,7 +76,7 @@ convert_text(const struct incident *incident, const char *table,
 {
 	char text[INCIDENT_TEXT_BYTES];
 
-	str_copy(text, width + 1, from);
+	str_clip(text, width + 1, from);
 	if (incident->filter != NULL)
 		incident->filter(table, column, row, text);
 	memset(to, 0, size);

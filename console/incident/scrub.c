@@ -178,8 +178,8 @@ replace_span(char *text, size_t offset, size_t length, const char *replacement)
 {
 	char rest[INCIDENT_TEXT_BYTES];
 
-	str_copy(rest, sizeof(rest), text + offset + length);
-	snprintf(text + offset, INCIDENT_TEXT_BYTES - offset, "%s%s",
+	str_clip(rest, sizeof(rest), text + offset + length);
+	str_fmt(text + offset, INCIDENT_TEXT_BYTES - offset, "%s%s",
 	    replacement, rest);
 	return offset + strnlen(text + offset, strlen(replacement));
 }
@@ -277,7 +277,7 @@ apply_rule(size_t rule, char *text)
 
 	while (regexec(&compiled_rules[rule], text + offset, ARRAY_SIZE(match),
 	    match, offset > 0 ? REG_NOTBOL : 0) == 0) {
-		str_copy(matched, (size_t)(match[0].rm_eo - match[0].rm_so) + 1,
+		str_clip(matched, (size_t)(match[0].rm_eo - match[0].rm_so) + 1,
 		    text + offset + match[0].rm_so);
 		found = matched + (match[1].rm_eo - match[0].rm_so);
 		offset = replace_span(text, offset + (size_t)match[1].rm_eo,

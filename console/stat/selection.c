@@ -180,7 +180,7 @@ choose_column(void *context, const char *name)
 	int status;
 
 	if (dot != NULL) {
-		snprintf(choice->table, sizeof(choice->table), "%.*s",
+		str_fmt(choice->table, sizeof(choice->table), "%.*s",
 		    (int)(dot - name), name);
 		name = dot + 1;
 	}
@@ -208,7 +208,7 @@ choose_sort(struct choice *choice, const char *sort)
 	uint32_t i;
 
 	if (dot != NULL) {
-		snprintf(table, sizeof(table), "%.*s", (int)(dot - name), name);
+		str_fmt(table, sizeof(table), "%.*s", (int)(dot - name), name);
 		name = dot + 1;
 	}
 	for (i = 0; i < choice->selection->count; i++) {
@@ -331,7 +331,7 @@ selection_make(struct stat_selection *selection,
 		status = for_each_name(options->tables, "-t", choose_table,
 		    &choice);
 		if (status == 0)
-			str_copy(choice.table, sizeof(choice.table),
+			str_clip(choice.table, sizeof(choice.table),
 			    selection->tables[0].table.name);
 	}
 	if (status == 0 && options->columns != NULL)

@@ -92,7 +92,7 @@ read_image(struct stat_source *source, const char *path)
 		    strerror(errno));
 		return STAT_EXIT_NONE;
 	}
-	str_copy(source->path, sizeof(source->path), piped ? "standard input" :
+	str_clip(source->path, sizeof(source->path), piped ? "standard input" :
 	    path);
 	error = read_all(source, file);
 	close(file);
@@ -154,9 +154,9 @@ fetch_replay(struct stat_source *source, const char *flight, int64_t wall_ns)
 	pid_t child;
 
 	program_path(NULL, "droverctl", program);
-	snprintf(directory, sizeof(directory), "%.*s",
+	str_fmt(directory, sizeof(directory), "%.*s",
 	    (int)(strrchr(flight, '/') - flight), flight);
-	snprintf(at, sizeof(at), "@%lld", (long long)(wall_ns / NS_PER_S));
+	str_fmt(at, sizeof(at), "@%lld", (long long)(wall_ns / NS_PER_S));
 	if (pipe2(ends, O_CLOEXEC) != 0)
 		return false;
 	child = spawn_program(&(struct spawn_options){

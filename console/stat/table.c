@@ -24,7 +24,7 @@ output_state(FILE *stream, const struct stat_source *source)
 
 	if (source->liveness == DROVER_WRITER_ALIVE)
 		return;
-	str_copy(state, sizeof(state), drover_liveness_name(source->liveness));
+	str_clip(state, sizeof(state), drover_liveness_name(source->liveness));
 	to_upper_case(state);
 	if (source->liveness == DROVER_WRITER_IMAGE) {
 		fprintf(stream, "%s %s\n", state, source->path);
@@ -132,8 +132,8 @@ output_follow(FILE *stream, const struct stat_source *source,
 			table_print_titles(stream, &table);
 		}
 		for (size_t row = 0; row < table.row_count; row++) {
-			fprintf(stream, "%.8s  ", strlen(now) > 11 ?
-			    now + 11 : now);
+			fprintf(stream, "%s  ", CLIP(strlen(now) > 11 ?
+			    now + 11 : now, 8));
 			table_print_row(stream, &table, row);
 		}
 		free(rows.rows);
@@ -223,7 +223,7 @@ output_list(FILE *stream, const struct stat_selection *selection)
 			column = &table->columns[j];
 			text_clean(unit, sizeof(unit), column->unit);
 			text_clean(help, sizeof(help), column->help);
-			snprintf(dotted, sizeof(dotted), "%s.%s",
+			str_fmt(dotted, sizeof(dotted), "%s.%s",
 			    table->table.name, column->name);
 			text_clean(name, sizeof(name), dotted);
 			fprintf(stream, "%-28s %-8s %-12s %s\n", name,

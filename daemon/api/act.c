@@ -303,8 +303,8 @@ make_entry(struct api_action *action, char detail[FIELDS_DETAIL_BYTES])
 {
 	enum reply reply = parse_target(action);
 
-	snprintf(detail, FIELDS_DETAIL_BYTES, "%.60s",
-	    action->exchange->match.name);
+	str_fmt(detail, FIELDS_DETAIL_BYTES, "%s",
+	    CLIP(action->exchange->match.name, 60));
 	if (reply == REPLY_OK)
 		reply = api_fields_read(&action->fields, &action->entry,
 		    action->object, action->now_ms, detail);

@@ -35,7 +35,7 @@ act_make_authority(struct api_action *action, char detail[FIELDS_DETAIL_BYTES])
 	int error;
 
 	if (!identity_name_is_valid(name)) {
-		snprintf(detail, FIELDS_DETAIL_BYTES, "name: expected letters "
+		str_fmt(detail, FIELDS_DETAIL_BYTES, "name: expected letters "
 		    "and digits, with . _ - allowed inside");
 		return REPLY_BAD_NAME;
 	}
@@ -49,7 +49,7 @@ act_make_authority(struct api_action *action, char detail[FIELDS_DETAIL_BYTES])
 	error = authority_make(provider->authority, name, why);
 	if (error == 0)
 		return REPLY_OK;
-	snprintf(detail, FIELDS_DETAIL_BYTES, "%.180s", why);
+	str_fmt(detail, FIELDS_DETAIL_BYTES, "%s", CLIP(why, 180));
 	if (error == -EEXIST)
 		return REPLY_EXISTS;
 	return error == -ENOSPC ? REPLY_NO_ROOM : REPLY_INTERNAL;
@@ -76,7 +76,7 @@ act_check_seat(struct api_action *action, char detail[FIELDS_DETAIL_BYTES])
 	if (entry_number(&action->entry, ARGUMENT_SEAT, 0) != SEAT_MEMBER ||
 	    state_meta(state)->feature_level >= FEATURE_SEATS)
 		return REPLY_OK;
-	snprintf(detail, FIELDS_DETAIL_BYTES, "seat: member");
+	str_fmt(detail, FIELDS_DETAIL_BYTES, "seat: member");
 	return REPLY_LEVEL_TOO_LOW;
 }
 
@@ -167,7 +167,7 @@ begin_handing_over(struct api_exchange *exchange, const char *node)
 		return;
 	}
 	handing->exchange = exchange;
-	str_copy(handing->node, sizeof(handing->node), node);
+	str_clip(handing->node, sizeof(handing->node), node);
 	if (is_for_audit(exchange_state(exchange)))
 		audit_transfer(handing);
 	else
@@ -205,7 +205,7 @@ rekey(struct api_action *action, enum api_rekey how,
 	    provider->rekey(provider->context, how, text);
 
 	if (reply != REPLY_OK)
-		snprintf(detail, FIELDS_DETAIL_BYTES, "%.180s", text);
+		str_fmt(detail, FIELDS_DETAIL_BYTES, "%s", CLIP(text, 180));
 	return reply;
 }
 
@@ -239,7 +239,7 @@ find_open(const struct api_action *action, const struct cluster_state *state,
 
 	STATE_EACH(row, state, INVITATION)
 		if (row->uses > 0 && row->expires_ms > now_ms)
-			str_copy(found[count++], sizeof(*found), row->id);
+			str_clip(found[count++], sizeof(*found), row->id);
 	return count;
 }
 
@@ -252,8 +252,8 @@ propose_end(const struct api_action *action, const char *id, api_done *done,
 		.measured_index = -1, .caller = action->entry.caller };
 	char request[ENTRY_NAME_MAX + 1];
 
-	snprintf(request, sizeof(request), "%.40s.%.20s", action->entry.request,
-	    id);
+	str_fmt(request, sizeof(request), "%s.%s",
+	    CLIP(action->entry.request, 40), CLIP(id, 20));
 	entry.request = request;
 	(void)entry_add_target(&entry, id);
 	(void)entry_add_text(&entry, ARGUMENT_REASON, REASON);

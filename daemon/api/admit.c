@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "api/server.h"
+#include "lib/str.h"
 #include "lib/vec.h"
 
 static struct api_origin *
@@ -165,7 +166,7 @@ parse_address(struct peer *peer, const char *origin)
 	const char *first = origin + (origin[0] == '[');
 	char host[INET6_ADDRSTRLEN];
 
-	snprintf(host, sizeof(host), "%.*s", (int)strcspn(first,
+	str_fmt(host, sizeof(host), "%.*s", (int)strcspn(first,
 	    first == origin ? ": " : "%]"), first);
 	peer_of_text(peer, host);
 }

@@ -46,7 +46,7 @@ act_check_alias(struct api_action *action, char detail[FIELDS_DETAIL_BYTES])
 	size_t i;
 
 	if (alias != NULL) {
-		str_copy(action->names[0], sizeof(action->names[0]),
+		str_clip(action->names[0], sizeof(action->names[0]),
 		    alias->name);
 		entry->targets[0] = action->names[0];
 	}
@@ -56,7 +56,7 @@ act_check_alias(struct api_action *action, char detail[FIELDS_DETAIL_BYTES])
 	    "the name of an alias cannot start with hosted:" :
 	    alias_list_parse(&list, entry_text(entry, ARGUMENT_TEXT));
 	if (why != NULL) {
-		str_copy(detail, FIELDS_DETAIL_BYTES, why);
+		str_clip(detail, FIELDS_DETAIL_BYTES, why);
 		return REPLY_BAD_FIELD;
 	}
 	for (i = 0; i < list.count; i++) {
@@ -64,8 +64,8 @@ act_check_alias(struct api_action *action, char detail[FIELDS_DETAIL_BYTES])
 		if (model_name_same(name, entry->targets[0]) ||
 		    !is_only_alias(state, name))
 			continue;
-		snprintf(detail, FIELDS_DETAIL_BYTES, "%.64s is an alias; "
-		    "list its models instead", name);
+		str_fmt(detail, FIELDS_DETAIL_BYTES, "%s is an alias; "
+		    "list its models instead", CLIP(name, 64));
 		return REPLY_BAD_FIELD;
 	}
 	alias_list_format(&list, action->models);
@@ -77,7 +77,7 @@ act_check_alias(struct api_action *action, char detail[FIELDS_DETAIL_BYTES])
 static const char *
 format_key(char key[20], const char *name, bool hosted)
 {
-	snprintf(key, 20, "%d%llx", hosted, (unsigned long long)(hosted ?
+	str_fmt(key, 20, "%d%llx", hosted, (unsigned long long)(hosted ?
 	    name_hash(name, strcspn(name, "/")) : name_hash_model(name)));
 	return key;
 }

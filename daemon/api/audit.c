@@ -36,13 +36,13 @@ name_caller(const struct api_exchange *exchange, json_t *body,
 	if (name == NULL)
 		return peer_caller(peer);
 	if (believed)
-		str_copy(actor, ENTRY_NAME_MAX + 1, name);
+		str_clip(actor, ENTRY_NAME_MAX + 1, name);
 	else
 		rights_name(actor, name, exchange->node);
-	snprintf(whole, sizeof(whole), "%.64s%sat %s%s%s", from,
+	str_fmt(whole, sizeof(whole), "%s%sat %s%s%s", CLIP(from, 64),
 	    from[0] == '\0' ? "" : " ", exchange->node,
 	    peer->origin[0] == '\0' ? "" : " ", peer->origin);
-	snprintf(origin, ENTRY_NAME_MAX + 1, "%.64s", whole);
+	str_fmt(origin, ENTRY_NAME_MAX + 1, "%s", CLIP(whole, 64));
 	return (struct entry_caller){ .name = actor, .origin = origin,
 		.role = ROLE_ADMIN,
 		.via = believed && via == VIA_TOKEN ? VIA_TOKEN : VIA_LOCAL };

@@ -68,7 +68,7 @@ fill_node(struct outlook_node *node, const json_t *row, const json_t *gpus)
 	bool down = strcmp(state, "down") == 0;
 	size_t i;
 
-	str_copy(node->name, sizeof(node->name), json_get_text(row, "name"));
+	str_clip(node->name, sizeof(node->name), json_get_text(row, "name"));
 	node->serving = !down && strcmp(state, "quarantine") != 0 &&
 	    json_get_number(row, "drain_since") == 0 && json_get_number(row,
 	    "backends_up") > 0;
@@ -138,7 +138,7 @@ on_work(void *context)
 	char directory[sizeof(job->view.path) + 8];
 	struct outlook *outlook = NULL;
 
-	snprintf(directory, sizeof(directory), "%.*s/rrd",
+	str_fmt(directory, sizeof(directory), "%.*s/rrd",
 	    (int)(strrchr(path, '/') - path), path);
 	job->query.directory = directory;
 	job->query.now_s = clock_ns(CLOCK_REALTIME) / 1000000000;
@@ -188,7 +188,7 @@ parse_query(struct api_exchange *exchange, struct capacity_job *job)
 	}
 	if (route_query_number(&exchange->request, "in", 1, AHEAD_MAX_S,
 	    USUAL_S, &in_s) != 0) {
-		snprintf(detail, sizeof(detail), "in: at most %llu days (%llu "
+		str_fmt(detail, sizeof(detail), "in: at most %llu days (%llu "
 		    "seconds)", AHEAD_MAX_S / 86400, AHEAD_MAX_S);
 		exchange_refuse(exchange, REPLY_BAD_FIELD, detail);
 		return false;

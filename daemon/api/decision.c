@@ -38,7 +38,7 @@ free_decision(struct decision *decision)
 static enum reply
 set_detail(char detail[FIELDS_DETAIL_BYTES], enum reply reply, const char *text)
 {
-	str_copy(detail, FIELDS_DETAIL_BYTES, text);
+	str_clip(detail, FIELDS_DETAIL_BYTES, text);
 	return reply;
 }
 
@@ -59,7 +59,7 @@ format_request(const struct decision *decision, int64_t plan,
 		digest_text(sum, DIGEST_BYTES, text);
 		whole = text;
 	}
-	snprintf(request, ENTRY_NAME_MAX + 1, "%.*s/%" PRId64,
+	str_fmt(request, ENTRY_NAME_MAX + 1, "%.*s/%" PRId64,
 	    ENTRY_NAME_MAX - SUFFIX_BYTES, whole, plan);
 }
 
@@ -107,13 +107,13 @@ parse_plan(struct decision *decision, json_t *item,
 	plan.retry = retry;
 	if (plan.hash == NULL && decision->kind == ENTRY_PLAN_APPROVE &&
 	    !decision->fields.preview) {
-		snprintf(detail, FIELDS_DETAIL_BYTES, "hash of plan %" PRId64,
+		str_fmt(detail, FIELDS_DETAIL_BYTES, "hash of plan %" PRId64,
 		    plan.id);
 		return REPLY_MISSING_FIELD;
 	}
 	if (add_plan(decision, &plan) == REPLY_OK)
 		return REPLY_OK;
-	snprintf(detail, FIELDS_DETAIL_BYTES, "plans: no more than %d at once",
+	str_fmt(detail, FIELDS_DETAIL_BYTES, "plans: no more than %d at once",
 	    API_DECISION_PLANS_MAX);
 	return REPLY_BAD_FIELD;
 }
@@ -225,10 +225,10 @@ parse_group(struct decision *decision, const struct cluster_state *state,
 		return set_detail(detail, REPLY_INTERNAL, "out of memory");
 	if (decision->count > 0)
 		return REPLY_OK;
-	snprintf(detail, FIELDS_DETAIL_BYTES, "G%" PRId64, number);
+	str_fmt(detail, FIELDS_DETAIL_BYTES, "G%" PRId64, number);
 	if (decision->group == 0)
 		return REPLY_NO_GROUP;
-	snprintf(detail, FIELDS_DETAIL_BYTES, "no plan of group G%" PRId64
+	str_fmt(detail, FIELDS_DETAIL_BYTES, "no plan of group G%" PRId64
 	    " %s", number,
 	    decision->kind == ENTRY_PLAN_APPROVE ? "awaits approval" :
 	    decision->kind == ENTRY_PLAN_REJECT ? "is waiting to start" :
@@ -333,12 +333,12 @@ decide_plan(struct decision_plan *plan, const struct cluster_state *state)
 		(void)entry_add_text(&entry, ARGUMENT_REASON, decision->reason);
 	if (rights_of_action(exchange, &entry, detail) != REPLY_OK) {
 		plan->result.reply = REPLY_ROLE;
-		str_copy(plan->result.subject, sizeof(plan->result.subject),
+		str_clip(plan->result.subject, sizeof(plan->result.subject),
 		    "users of this node can act only on it");
 		notice_refused(exchange);
 	} else if (has_changed(plan, state)) {
 		plan->result.reply = REPLY_PLAN_CHANGED;
-		str_copy(plan->result.subject, sizeof(plan->result.subject),
+		str_clip(plan->result.subject, sizeof(plan->result.subject),
 		    plan_state_word(row->state));
 	} else if (decision->fields.preview) {
 		plan->preview = provider->preview(provider->context, &entry,

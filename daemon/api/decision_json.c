@@ -9,6 +9,7 @@
 #include "api/server.h"
 #include "detect/fault.h"
 #include "lib/json_get.h"
+#include "lib/str.h"
 #include "lib/util.h"
 #include "rules/correlate.h"
 #include "rules/kind.h"
@@ -197,7 +198,7 @@ format_detail(const struct decision *decision,
 	    totals->done, decision->count);
 
 	if (totals->waiting > 0)
-		snprintf(detail + length, FIELDS_DETAIL_BYTES - (size_t)length,
+		str_fmt(detail + length, FIELDS_DETAIL_BYTES - (size_t)length,
 		    "; %zu need%s a second approval", totals->waiting,
 		    totals->waiting == 1 ? "s" : "");
 }

@@ -8,6 +8,7 @@
 
 #include "api/exchange.h"
 #include "api/server.h"
+#include "lib/str.h"
 #include "rules/digest.h"
 
 #define ID_BYTES	16
@@ -215,10 +216,10 @@ body_object(struct api_exchange *exchange)
 	if (json_is_object(object))
 		return object;
 	if (object != NULL)
-		snprintf(detail, sizeof(detail), "the body must be an object");
+		str_fmt(detail, sizeof(detail), "the body must be an object");
 	else
-		snprintf(detail, sizeof(detail), "line %d, column %d: %.120s",
-		    error.line, error.column, error.text);
+		str_fmt(detail, sizeof(detail), "line %d, column %d: %s",
+		    error.line, error.column, CLIP(error.text, 120));
 	json_decref(object);
 	exchange_refuse(exchange, REPLY_BAD_JSON, detail);
 	return NULL;

@@ -68,7 +68,7 @@ static enum reply
 refuse(struct fields_reading *reading, enum reply reply, const char *name,
     const char *allowed)
 {
-	snprintf(reading->detail, FIELDS_DETAIL_BYTES, "%.60s%s%s", name,
+	str_fmt(reading->detail, FIELDS_DETAIL_BYTES, "%s%s%s", CLIP(name, 60),
 	    allowed[0] != '\0' ? ": " : "", allowed);
 	return reply;
 }
@@ -85,7 +85,7 @@ read_text(struct fields_reading *reading, const struct field *field,
 
 	if (text == NULL || !line_is_valid(text, length) ||
 	    (int64_t)length > limit) {
-		snprintf(allowed, sizeof(allowed),
+		str_fmt(allowed, sizeof(allowed),
 		    "one line of text, of at most %lld bytes",
 		    (long long)limit);
 		return refuse(reading, REPLY_BAD_FIELD, field->name, allowed);
@@ -125,7 +125,7 @@ read_count(struct fields_reading *reading, const struct field *field,
 	limit = field->argument == ARGUMENT_NONE ? INT64_MAX :
 	    limits[field->argument];
 	if (!json_is_integer(value) || number < 0 || number > limit) {
-		snprintf(allowed, sizeof(allowed), limit == INT64_MAX ?
+		str_fmt(allowed, sizeof(allowed), limit == INT64_MAX ?
 		    "a whole number from 0" :
 		    "a whole number from 0 to %lld", (long long)limit);
 		return refuse(reading, REPLY_BAD_FIELD, field->name, allowed);
@@ -192,7 +192,7 @@ read_range(struct fields_reading *reading, const struct field *field,
 	if ((!json_is_integer(value) &&
 	    !parse_range(json_string_value(value), &min, &max)) ||
 	    min < 0 || max < min || max > limits[field->argument]) {
-		snprintf(allowed, sizeof(allowed), "a number from 0 to %lld, "
+		str_fmt(allowed, sizeof(allowed), "a number from 0 to %lld, "
 		    "or a range such as 2-5",
 		    (long long)limits[field->argument]);
 		return refuse(reading, REPLY_BAD_FIELD, field->name, allowed);

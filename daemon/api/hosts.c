@@ -7,6 +7,7 @@
 #include "api/server.h"
 #include "http/http_url.h"
 #include "lib/json_writer.h"
+#include "lib/str.h"
 
 /* "NAME/NAME-server" must fit in the target of a log entry. */
 #define HOST_NAME_MOST	28
@@ -19,15 +20,15 @@ act_check_host(struct api_action *action, char detail[FIELDS_DETAIL_BYTES])
 	const char *typed = entry_text(&action->entry, ARGUMENT_ADDRESS);
 	const struct row_node *node;
 
-	snprintf(detail, FIELDS_DETAIL_BYTES, "invalid host name \"%.32s\": "
+	str_fmt(detail, FIELDS_DETAIL_BYTES, "invalid host name \"%s\": "
 	    "expected at most %d letters, digits and . _ -, before the address",
-	    name, HOST_NAME_MOST);
+	    CLIP(name, 32), HOST_NAME_MOST);
 	if (strlen(name) > HOST_NAME_MOST || strpbrk(name, ":@/") != NULL ||
 	    name[0] == '.' || strcmp(name, "cluster") == 0)
 		return REPLY_BAD_FIELD;
-	snprintf(detail, FIELDS_DETAIL_BYTES, "invalid address \"%.48s\": "
+	str_fmt(detail, FIELDS_DETAIL_BYTES, "invalid address \"%s\": "
 	    "expected [http://]HOST[:PORT], at most 63 bytes; no https or user",
-	    typed);
+	    CLIP(typed, 48));
 	if (http_url_of_typed(typed, action->value, sizeof(action->value)) != 0)
 		return REPLY_BAD_FIELD;
 	entry_replace_text(&action->entry, ARGUMENT_ADDRESS, action->value);
@@ -35,9 +36,9 @@ act_check_host(struct api_action *action, char detail[FIELDS_DETAIL_BYTES])
 	STATE_EACH(node, state, NODE) {
 		if (node->agentless || strverscmp(node->version, "0.5") >= 0)
 			continue;
-		snprintf(detail, FIELDS_DETAIL_BYTES, "%.64s runs drover "
-		    "%.16s; upgrade every node to 0.5 or later first",
-		    node->name, node->version);
+		str_fmt(detail, FIELDS_DETAIL_BYTES, "%s runs drover "
+		    "%s; upgrade every node to 0.5 or later first",
+		    CLIP(node->name, 64), CLIP(node->version, 16));
 		return REPLY_LEVEL_TOO_LOW;
 	}
 	return REPLY_OK;

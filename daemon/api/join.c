@@ -81,7 +81,7 @@ read_secret(struct join_call *joining)
 {
 	unsigned char result[DIGEST_BYTES];
 
-	snprintf(joining->invitation, sizeof(joining->invitation), "%.*s",
+	str_fmt(joining->invitation, sizeof(joining->invitation), "%.*s",
 	    (int)strcspn(joining->secret, "-"), joining->secret);
 	if (digest(joining->secret, strlen(joining->secret), result) != 0)
 		return -ENOMEM;
@@ -117,8 +117,8 @@ make_entry(struct join_call *joining)
 {
 	struct entry *entry = &joining->entry;
 
-	snprintf(joining->actor, sizeof(joining->actor), "drover/%.57s",
-	    joining->name);
+	str_fmt(joining->actor, sizeof(joining->actor), "drover/%s",
+	    CLIP(joining->name, 57));
 	*entry = (struct entry){ .kind = ENTRY_NODE_JOIN,
 		.request = joining->exchange->id, .measured_index = -1,
 		.caller = { .name = joining->actor,
@@ -376,14 +376,14 @@ api_join(struct api *api, const char *address, const char *json,
 	}
 	*joiner = (struct joiner){ .api = api, .done = done,
 		.context = context };
-	str_copy(joiner->address, sizeof(joiner->address), address);
+	str_clip(joiner->address, sizeof(joiner->address), address);
 	exchange->request = (struct api_request){ .method = REQUEST_POST,
 		.body = body, .body_bytes = strlen(body), .json = true };
 	(void)request_set_target(&exchange->request, JOIN_PATH,
 	    sizeof(JOIN_PATH) - 1, &why);
 	exchange->peer = (struct peer){ .uid = (uid_t)-1, .gid = (gid_t)-1,
 		.role = ROLE_SYSTEM, .via = VIA_SYSTEM };
-	str_copy(exchange->peer.origin, sizeof(exchange->peer.origin), address);
+	str_clip(exchange->peer.origin, sizeof(exchange->peer.origin), address);
 	perform(api, exchange, on_performed, joiner);
 	return 0;
 }

@@ -30,7 +30,7 @@ notice_is_due(struct api *api, unsigned int kind, const char *who)
 			return false;
 	if (place == NULL)
 		return false;
-	str_copy(place->who, sizeof(place->who), who);
+	str_clip(place->who, sizeof(place->who), who);
 	place->reported_ms = now_ms;
 	return true;
 }
@@ -44,7 +44,7 @@ is_due_of(struct api_exchange *exchange, enum api_notice notice,
 
 	peer_name(peer);
 	/* A node that acts on its own behalf has no origin. */
-	snprintf(who, WHO_BYTES, peer->origin[0] == '\0' ? "%s" : "%s (%s)",
+	str_fmt(who, WHO_BYTES, peer->origin[0] == '\0' ? "%s" : "%s (%s)",
 	    peer->name[0] == '\0' ? "unknown user" : peer->name, peer->origin);
 	return exchange->api->provider.noticed != NULL &&
 	    notice_is_due(exchange->api, notice, who);
@@ -100,7 +100,7 @@ notice_refused(struct api_exchange *exchange)
 	if (route->role < ROLE_OPERATOR ||
 	    !is_due_of(exchange, API_NOTICE_REFUSED, who))
 		return;
-	snprintf(text, sizeof(text), "%s asked for %s%s%s, which needs the "
+	str_fmt(text, sizeof(text), "%s asked for %s%s%s, which needs the "
 	    "role %s", who, kind == NULL ? route->pattern : kind->name,
 	    exchange->match.name[0] == '\0' ? "" : " ", exchange->match.name,
 	    role_name((int)route->role));

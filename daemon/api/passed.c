@@ -6,6 +6,7 @@
 #include "api/passed.h"
 #include "lib/json_get.h"
 #include "lib/json_writer.h"
+#include "lib/str.h"
 #include "rules/line.h"
 
 #define LENGTH_BYTES	4
@@ -80,7 +81,7 @@ passed_request_encode(const struct api_request *request,
 	char target[API_REQUEST_LINE_BYTES_MAX + 1];
 	json_t *head;
 
-	snprintf(target, sizeof(target), "%s%s%s", request->path,
+	str_fmt(target, sizeof(target), "%s%s%s", request->path,
 	    request->query[0] != '\0' ? "?" : "", request->query);
 	head = json_pack("{s:s, s:s, s:s, s:o, s:b}", "method",
 	    request_method_name(request->method), "target", target, "id",

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "api/peer.h"
+#include "lib/str.h"
 
 /* Check the groups that the peer had when it connected, without a lookup. */
 static bool
@@ -44,15 +45,15 @@ peer_name(struct peer *peer)
 	if (peer->via != VIA_LOCAL || peer->name[0] != '\0')
 		return;
 	file = fopen("/etc/passwd", "re");
-	snprintf(peer->name, sizeof(peer->name), "uid-%lu",
+	str_fmt(peer->name, sizeof(peer->name), "uid-%lu",
 	    (unsigned long)peer->uid);
 	if (file == NULL)
 		return;
 	while ((found = fgetpwent(file)) != NULL) {
 		if (found->pw_uid != peer->uid)
 			continue;
-		snprintf(peer->name, sizeof(peer->name), "%.63s",
-		    found->pw_name);
+		str_fmt(peer->name, sizeof(peer->name), "%s",
+		    CLIP(found->pw_name, 63));
 		break;
 	}
 	fclose(file);
@@ -72,7 +73,7 @@ peer_identify(struct peer *peer, int descriptor, gid_t group)
 	peer->gid = credentials.gid;
 	peer->pid = credentials.pid;
 	peer->via = VIA_LOCAL;
-	snprintf(peer->origin, sizeof(peer->origin), "uid %lu",
+	str_fmt(peer->origin, sizeof(peer->origin), "uid %lu",
 	    (unsigned long)peer->uid);
 	peer->role = ROLE_NONE;
 	if (peer->uid == 0 || peer->uid == geteuid())

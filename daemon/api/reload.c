@@ -5,6 +5,7 @@
 
 #include "api/resources.h"
 #include "api/server.h"
+#include "lib/str.h"
 
 #define CONFIRM_SECONDS_MAX	86400
 #define DETAIL_BYTES		128
@@ -13,7 +14,7 @@ static enum reply
 refuse(enum reply reply, const char *name, const char *allowed,
     char detail[DETAIL_BYTES])
 {
-	snprintf(detail, DETAIL_BYTES, "%.60s: %s", name, allowed);
+	str_fmt(detail, DETAIL_BYTES, "%s: %s", CLIP(name, 60), allowed);
 	return reply;
 }
 

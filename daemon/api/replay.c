@@ -13,6 +13,7 @@
 #include "api/server.h"
 #include "lib/clock.h"
 #include "lib/json_get.h"
+#include "lib/str.h"
 #include "lib/util.h"
 #include "store/flight_files.h"
 #include "store/flight_reader.h"
@@ -65,14 +66,14 @@ send_image(struct api_exchange *exchange, const struct past_image *image)
 		exchange_reply_bytes(exchange, IMAGE_TYPE, image->bytes,
 		    image->length);
 	} else if (image->error == -ENOENT && image->found.first_ns != 0) {
-		snprintf(detail, sizeof(detail), "the flight log starts at %s",
+		str_fmt(detail, sizeof(detail), "the flight log starts at %s",
 		    utc_text(first, image->found.first_ns / NS_PER_S));
 		exchange_reply_detail(exchange, REPLY_NO_MOMENT, detail,
 		    json_pack("{s:I}", START,
 		    (json_int_t)image->found.first_ns));
 	} else {
-		snprintf(detail, sizeof(detail), "flight log: %.40s",
-		    strerror(-image->error));
+		str_fmt(detail, sizeof(detail), "flight log: %s",
+		    CLIP(strerror(-image->error), 40));
 		exchange_refuse(exchange, REPLY_NO_MOMENT, detail);
 	}
 }

@@ -34,7 +34,7 @@ rights_name(char name[ENTRY_NAME_MAX + 1], const char *user, const char *node)
 	int capacity = ENTRY_NAME_MAX - 1 - (int)strnlen(node,
 	    ENTRY_NAME_MAX / 2);
 
-	snprintf(name, ENTRY_NAME_MAX + 1, "%.*s@%.*s", capacity, user,
+	str_fmt(name, ENTRY_NAME_MAX + 1, "%.*s@%.*s", capacity, user,
 	    ENTRY_NAME_MAX - 1 - (int)strnlen(user, (size_t)capacity), node);
 }
 
@@ -179,12 +179,12 @@ refuse(const struct api_exchange *exchange, char detail[FIELDS_DETAIL_BYTES])
 	const char *role = role_name((int)exchange->match.route->role);
 
 	if (peer->home[0] == '\0')
-		str_copy(detail, FIELDS_DETAIL_BYTES, role);
+		str_clip(detail, FIELDS_DETAIL_BYTES, role);
 	else
-		snprintf(detail, FIELDS_DETAIL_BYTES, "%.8s; users of %.32s "
+		str_fmt(detail, FIELDS_DETAIL_BYTES, "%s; users of %s "
 		    "can act only there; use a token, or run on a member: "
-		    "droverctl account put %.48s %.8s", role, peer->home,
-		    peer->name, role);
+		    "droverctl account put %s %s", CLIP(role, 8),
+		    CLIP(peer->home, 32), CLIP(peer->name, 48), CLIP(role, 8));
 	return REPLY_ROLE;
 }
 
@@ -205,7 +205,7 @@ rights_of_route(const struct api_exchange *exchange,
 
 	detail[0] = '\0';
 	if (exchange->peer.via == VIA_SYSTEM && route->role != ROLE_SYSTEM) {
-		snprintf(detail, FIELDS_DETAIL_BYTES, "nodes may request this "
+		str_fmt(detail, FIELDS_DETAIL_BYTES, "nodes may request this "
 		    "only on behalf of a user");
 		return REPLY_ROLE;
 	}
@@ -341,7 +341,7 @@ parse_id(const char *token, char *id, size_t size)
 		return;
 	length = strcspn(token + skip, "-");
 	if (length < size && token[skip + length] == '-')
-		snprintf(id, size, "%.*s", (int)length, token + skip);
+		str_fmt(id, size, "%.*s", (int)length, token + skip);
 }
 
 /*
@@ -382,7 +382,7 @@ caller_of_token(const struct cluster_state *state, int64_t now_ms,
 		return REPLY_BAD_CREDENTIALS;
 	if (!expiry_token_is_valid(row, now_ms, clock_ms(CLOCK_REALTIME)))
 		return REPLY_EXPIRED;
-	str_copy(peer->name, sizeof(peer->name), account->name);
+	str_clip(peer->name, sizeof(peer->name), account->name);
 	peer->role = (enum role)account->role;
 	peer->via = VIA_TOKEN;
 	return REPLY_OK;

@@ -146,7 +146,7 @@ perform_respond(struct api_exchange *exchange, const struct reply_row *row,
 		    "directly");
 		return;
 	}
-	str_copy(response.type, sizeof(response.type), type);
+	str_clip(response.type, sizeof(response.type), type);
 	/* If this fails, the empty response is treated as an error. */
 	(void)passed_reply_encode(&response, &bytes, &count);
 	free(body);
@@ -167,11 +167,11 @@ name_origin(struct peer *peer, const char *node)
 	size_t used = strlen(peer->origin);
 
 	if (peer->via == VIA_SYSTEM)
-		snprintf(peer->name, sizeof(peer->name), "drover/%.57s",
-		    peer->home[0] != '\0' ? peer->home : node);
+		str_fmt(peer->name, sizeof(peer->name), "drover/%s",
+		    CLIP(peer->home[0] != '\0' ? peer->home : node, 57));
 	if (peer->via != VIA_SYSTEM || used > 0 || peer->home[0] != '\0')
-		snprintf(peer->origin + used, sizeof(peer->origin) - used,
-		    "%sat %.60s", used > 0 ? " " : "", node);
+		str_fmt(peer->origin + used, sizeof(peer->origin) - used,
+		    "%sat %s", used > 0 ? " " : "", CLIP(node, 60));
 }
 
 /* Return true if a trusted node forwards this request for a non-member node. */
@@ -190,12 +190,12 @@ name_node(struct api_exchange *exchange, const char *node)
 {
 	struct peer *peer = &exchange->peer;
 
-	str_copy(exchange->node, sizeof(exchange->node), node);
+	str_clip(exchange->node, sizeof(exchange->node), node);
 	name_origin(peer, node);
 	if (peer->via != VIA_SYSTEM || peer->home[0] == '\0')
 		return;
 	if (is_at_home(exchange))
-		str_copy(exchange->node, sizeof(exchange->node), peer->home);
+		str_clip(exchange->node, sizeof(exchange->node), peer->home);
 	else
 		peer->role = ROLE_NONE;
 	peer->home[0] = '\0';

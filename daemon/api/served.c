@@ -4,6 +4,7 @@
 
 #include "api/resources.h"
 #include "api/server.h"
+#include "lib/str.h"
 #include "lib/util.h"
 #include "replica/model_name.h"
 
@@ -134,7 +135,7 @@ came_elsewhere(struct api_exchange *exchange, char node[ROUTE_NAME_BYTES])
 
 	if (end == NULL)
 		return false;
-	snprintf(node, ROUTE_NAME_BYTES, "%.*s", (int)(end - id), id);
+	str_fmt(node, ROUTE_NAME_BYTES, "%.*s", (int)(end - id), id);
 	trace_own_node(exchange, own);
 	found = view_rows(&exchange->api->view, "node", node, &rows);
 	json_writer_free(&rows);
@@ -152,7 +153,7 @@ resource_request(struct api_exchange *exchange)
 		trace_find(exchange);
 	else if (!pass_to(exchange, node, REPLY_NO_REQUEST, "the node that "
 	    "received it has its access log, but is unreachable from here")) {
-		snprintf(detail, sizeof(detail), "it is in the access log of "
+		str_fmt(detail, sizeof(detail), "it is in the access log of "
 		    "%s; query that node", node);
 		exchange_refuse(exchange, REPLY_NO_REQUEST, detail);
 	}

@@ -211,10 +211,10 @@ api_start(struct api **api, const struct api_options *options)
 	made->limits = options->limits != NULL ? *options->limits :
 	    api_limits_usual;
 	if (options->state_directory != NULL)
-		snprintf(made->access_log, sizeof(made->access_log),
+		str_fmt(made->access_log, sizeof(made->access_log),
 		    "%.*s/access.log", API_PATH_BYTES,
 		    options->state_directory);
-	str_copy(made->state_directory, sizeof(made->state_directory),
+	str_clip(made->state_directory, sizeof(made->state_directory),
 	    options->state_directory);
 	raise_files(&made->limits);
 	error = api_view_init(&made->view, options->directory,
@@ -273,8 +273,8 @@ api_listen(struct api *api, const struct api_remote *remote,
 	error = api_certificate(api, remote, detail);
 	if (error == 0 && (error = listener_move(&api->remote, api->loop,
 	    remote->listen, on_connection, api)) != 0)
-		snprintf(detail, TLS_DETAIL_BYTES, "api.listen: %.100s: %s",
-		    remote->listen, strerror(-error));
+		str_fmt(detail, TLS_DETAIL_BYTES, "api.listen: %s: %s",
+		    CLIP(remote->listen, 100), strerror(-error));
 	if (error != 0) {
 		/* The previous listener stays, and keeps its certificate. */
 		SSL_CTX_free(api->tls);
@@ -299,8 +299,8 @@ api_certificate(struct api *api, const struct api_remote *remote,
 		error = certificate_own(remote->directory, remote->names,
 		    certificate, key, detail);
 	} else {
-		str_copy(certificate, sizeof(certificate), remote->certificate);
-		str_copy(key, sizeof(key), remote->key);
+		str_clip(certificate, sizeof(certificate), remote->certificate);
+		str_clip(key, sizeof(key), remote->key);
 	}
 	if (error != 0)
 		return error;

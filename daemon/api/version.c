@@ -7,6 +7,7 @@
 #include "api/rights.h"
 #include "api/resources.h"
 #include "api/server.h"
+#include "lib/str.h"
 #include "lib/version.h"
 
 #define API_VERSION	1
@@ -29,7 +30,7 @@ answer(struct api_exchange *exchange, enum role role)
 	if (role != peer->role)
 		json_object_set_new(caller, "role_here",
 		    json_string(role_name((int)peer->role)));
-	snprintf(abi, sizeof(abi), "%d.%d", DROVER_SEGMENT_ABI_MAJOR,
+	str_fmt(abi, sizeof(abi), "%d.%d", DROVER_SEGMENT_ABI_MAJOR,
 	    DROVER_SEGMENT_ABI_MINOR);
 	exchange_reply(exchange, REPLY_OK, json_pack("{s:s, s:i, s:s, s:o}",
 	    "version", DROVER_VERSION, "api", API_VERSION, "segment", abi,

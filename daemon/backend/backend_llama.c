@@ -143,11 +143,11 @@ format_parameters(char *text, size_t size, double count)
 	if (!(count >= 1) || count > 1e15)
 		text[0] = '\0';
 	else if (count >= 1e9)
-		snprintf(text, size, "%.1fB", count / 1e9);
+		str_fmt(text, size, "%.1fB", count / 1e9);
 	else if (count >= 1e6)
-		snprintf(text, size, "%.1fM", count / 1e6);
+		str_fmt(text, size, "%.1fM", count / 1e6);
 	else
-		snprintf(text, size, "%.1fK", count / 1e3);
+		str_fmt(text, size, "%.1fK", count / 1e3);
 }
 
 enum drover_model_state
@@ -179,7 +179,7 @@ parse_model_name(struct backend_model *model, const json_t *entry)
 	if (id[0] == '/' && strrchr(id, '/')[1] != '\0' &&
 	    (strcmp(owner, "llamacpp") == 0 ||
 	    (owner[0] == '\0' && json_object_get(entry, "meta") != NULL))) {
-		str_copy(model->id, sizeof(model->id), strrchr(id, '/') + 1);
+		str_clip(model->id, sizeof(model->id), strrchr(id, '/') + 1);
 		model_name_shorten(model->name, model->id);
 	}
 }

@@ -36,8 +36,9 @@ name_adapter(struct backend_model *model, const json_t *entry)
 	if (strcmp(owner, "sglang") != 0 || base[0] == '\0' ||
 	    strcmp(model->id, model->name) != 0)
 		return;
-	snprintf(model->id, sizeof(model->id), "%.47s:%s", base, model->name);
-	snprintf(model->aliases, sizeof(model->aliases), "%s:%s", base,
+	str_fmt(model->id, sizeof(model->id), "%s:%s", CLIP(base, 47),
+	    model->name);
+	str_fmt(model->aliases, sizeof(model->aliases), "%s:%s", base,
 	    model->name);
 }
 
@@ -86,7 +87,7 @@ backend_model_next_alias(const char **cursor, char alias[MODEL_ID_BYTES])
 {
 	size_t length = strcspn(*cursor, ",");
 
-	str_copy(alias, length + 1, *cursor);
+	str_clip(alias, length + 1, *cursor);
 	*cursor += length + ((*cursor)[length] == ',');
 	return length > 0;
 }

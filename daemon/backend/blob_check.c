@@ -43,7 +43,7 @@ blob_check_begin(int file, const char *name)
 			close(file);
 		return NULL;
 	}
-	str_copy(check->name, sizeof(check->name), name);
+	str_clip(check->name, sizeof(check->name), name);
 	check->fd = file < 0 ? -1 : file;
 	check->error = file < 0 ? -file : fstat(file, &status) != 0 ?
 	    errno : S_ISREG(status.st_mode) ? 0 : EINVAL;

@@ -88,7 +88,7 @@ check_layout(DIR *store, struct garbage *found)
 	while ((errno = 0, entry = readdir(store)) != NULL) {
 		if (is_known_entry(dirfd(store), entry->d_name))
 			continue;
-		str_copy(found->unknown, sizeof(found->unknown), entry->d_name);
+		str_clip(found->unknown, sizeof(found->unknown), entry->d_name);
 		sanitize_name(found->unknown);
 		return -EPROTO;
 	}
@@ -115,7 +115,7 @@ is_downloading(const struct clean *clean, int directory, const char *name)
 	char data[BLOB_NAME_BYTES + sizeof(STORE_PARTIAL)];
 	struct stat status;
 
-	str_copy(data, strlen(BLOB_PREFIX STORE_PARTIAL) + BLOB_DIGITS + 1,
+	str_clip(data, strlen(BLOB_PREFIX STORE_PARTIAL) + BLOB_DIGITS + 1,
 	    name);
 	return fstatat(directory, data, &status, AT_SYMLINK_NOFOLLOW) == 0 &&
 	    clean->now - status.st_mtime < PARTIAL_S;
@@ -177,9 +177,9 @@ add_file(struct garbage *found, const char *name, long long bytes)
 	size_t prefix = strlen(BLOB_PREFIX), i;
 	struct garbage_file file = { .bytes = bytes }, smaller;
 
-	snprintf(file.name, sizeof(file.name), "%.*s*%.20s",
+	str_fmt(file.name, sizeof(file.name), "%.*s*%s",
 	    (int)(prefix + SHORT_DIGITS), name,
-	    name + strnlen(name, prefix + BLOB_DIGITS));
+	    CLIP(name + strnlen(name, prefix + BLOB_DIGITS), 20));
 	sanitize_name(file.name);
 	for (i = 0; i < GARBAGE_NAMED; i++)
 		if (found->largest[i].name[0] == '\0' ||
@@ -270,19 +270,19 @@ garbage_format(const struct garbage *found, const char *verb, char *text,
 	value_format_real(figure, sizeof(figure), (double)found->bytes,
 	    UNIT_bytes, STYLE_ROUNDED);
 	length = (size_t)snprintf(text, size,
-	    "%s %lld file%s, %lld bytes (%.12s)", verb, found->files,
-	    found->files == 1 ? "" : "s", found->bytes, figure);
+	    "%s %lld file%s, %lld bytes (%s)", verb, found->files,
+	    found->files == 1 ? "" : "s", found->bytes, CLIP(figure, 12));
 	for (i = 0; i < found->files && i < GARBAGE_NAMED; i++, file++) {
 		value_format_real(figure, sizeof(figure), (double)file->bytes,
 		    UNIT_bytes, STYLE_ROUNDED);
-		snprintf(item, sizeof(item), "%s %.47s (%.12s)",
-		    i == 0 ? ":" : ",", file->name, figure);
+		str_fmt(item, sizeof(item), "%s %s (%s)",
+		    i == 0 ? ":" : ",", CLIP(file->name, 47), CLIP(figure, 12));
 		if (length + strlen(item) + MORE_BYTES > size)
 			break;
 		length += (size_t)snprintf(text + length, size - length, "%s",
 		    item);
 	}
 	if (i > 0 && i < found->files)
-		snprintf(text + length, size - length, " and %lld more",
+		str_fmt(text + length, size - length, " and %lld more",
 		    found->files - i);
 }

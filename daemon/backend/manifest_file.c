@@ -54,9 +54,9 @@ manifest_decode_host(char host[NAME_MAX + 1], const char *directory)
 	if (strcasecmp(directory, trees[MANIFEST_TREE_V2].default_host) == 0)
 		directory = trees[MANIFEST_TREE_V1].default_host;
 	if (colon == NULL)
-		str_copy(host, NAME_MAX + 1, directory);
+		str_clip(host, NAME_MAX + 1, directory);
 	else
-		snprintf(host, NAME_MAX + 1, "%.*s:%s",
+		str_fmt(host, NAME_MAX + 1, "%.*s:%s",
 		    (int)(colon - directory), directory,
 		    colon + strlen(ENCODED_COLON));
 }
@@ -79,18 +79,18 @@ encode_host(char host[NAME_MAX + 1], enum manifest_tree tree, const char *model)
 {
 	const char *slash = strchr(model, '/'), *colon = strchr(model, ':');
 
-	str_copy(host, NAME_MAX + 1, trees[tree].default_host);
+	str_clip(host, NAME_MAX + 1, trees[tree].default_host);
 	if (slash == NULL || slash == strrchr(model, '/'))
 		return model;
 	if (colon != NULL && colon < slash)
-		snprintf(host, NAME_MAX + 1, "%.*s%s%.*s", (int)(colon - model),
+		str_fmt(host, NAME_MAX + 1, "%.*s%s%.*s", (int)(colon - model),
 		    model, trees[tree].port_separator, (int)(slash - colon - 1),
 		    colon + 1);
 	else
-		snprintf(host, NAME_MAX + 1, "%.*s", (int)(slash - model),
+		str_fmt(host, NAME_MAX + 1, "%.*s", (int)(slash - model),
 		    model);
 	if (strcasecmp(host, trees[MANIFEST_TREE_V1].default_host) == 0)
-		str_copy(host, NAME_MAX + 1, trees[tree].default_host);
+		str_clip(host, NAME_MAX + 1, trees[tree].default_host);
 	return slash + 1;
 }
 
@@ -126,7 +126,8 @@ manifest_blob_name(char name[BLOB_NAME_BYTES], const char *digest)
 		return false;
 	if (!digest_text_is_valid(digest + prefix))
 		return false;
-	snprintf(name, BLOB_NAME_BYTES, BLOB_PREFIX "%.64s", digest + prefix);
+	str_fmt(name, BLOB_NAME_BYTES, BLOB_PREFIX "%s",
+	    CLIP(digest + prefix, 64));
 	return true;
 }
 
@@ -217,7 +218,7 @@ load_blob(struct manifest_file *file, int store, const char *name)
 	if (!manifest_blob_name(file->blob, name))
 		return -EBADMSG;
 	file->in_blob = true;
-	snprintf(path, sizeof(path), "blobs/%s", file->blob);
+	str_fmt(path, sizeof(path), "blobs/%s", file->blob);
 	return load_file(file, store, path);
 }
 

@@ -146,7 +146,7 @@ read_entry(struct manifest_walk *walk, int directory, const char *name,
 	if (depth == 0)
 		manifest_decode_host(walk->model, name);
 	else
-		snprintf(walk->model + length, sizeof(walk->model) - length,
+		str_fmt(walk->model + length, sizeof(walk->model) - length,
 		    "%c%s", S_ISDIR(status.st_mode) ? '/' : ':', name);
 	if (S_ISDIR(status.st_mode))
 		error = read_directory(walk, directory, name, depth + 1);
@@ -214,7 +214,7 @@ manifests_link_store(const char *runtime, const char *backend,
 {
 	char link[PATH_MAX];
 
-	snprintf(link, sizeof(link), "%s/store.%s", runtime, backend);
+	str_fmt(link, sizeof(link), "%s/store.%s", runtime, backend);
 	(void)unlink(link);
 	return store[0] == '\0' || symlink(store, link) == 0 ? 0 : -errno;
 }
@@ -226,7 +226,7 @@ manifests_find_store(const char *runtime, const char *backend,
 	char link[PATH_MAX];
 	ssize_t length;
 
-	snprintf(link, sizeof(link), "%s/store.%s", runtime, backend);
+	str_fmt(link, sizeof(link), "%s/store.%s", runtime, backend);
 	length = readlink(link, store, MANIFEST_STORE_BYTES - 1);
 	if (length > 0)
 		store[length] = '\0';
@@ -244,7 +244,7 @@ manifests_parse_store(const char *modelfile, char store[MANIFEST_STORE_BYTES])
 	if (end == NULL || end > strchrnul(at, '\n') ||
 	    end - at >= MANIFEST_STORE_BYTES)
 		return false;
-	str_copy(store, (size_t)(end - at) + 1, at);
+	str_clip(store, (size_t)(end - at) + 1, at);
 	return true;
 }
 

@@ -31,7 +31,7 @@ store_file_find(int directory, const char *path)
 
 	if (strlen(path) >= sizeof(copy))
 		return -ENAMETOOLONG;
-	str_copy(copy, sizeof(copy), path);
+	str_clip(copy, sizeof(copy), path);
 	fd = find_component(directory, ".");
 	for (const char *name = strtok_r(copy, "/", &rest);
 	    name != NULL && fd >= 0; name = strtok_r(NULL, "/", &rest)) {
@@ -52,7 +52,7 @@ store_file_open(int directory, const char *path)
 
 	if (found < 0)
 		return found;
-	snprintf(link, sizeof(link), "/proc/self/fd/%d", found);
+	str_fmt(link, sizeof(link), "/proc/self/fd/%d", found);
 	if (fstat(found, &status) == 0 && S_ISREG(status.st_mode)) {
 		fd = open(link, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
 		if (fd == -1)

@@ -20,8 +20,8 @@ store_reader_init(struct store_reader *reader, const char *runtime,
     const char *backend, const char *path)
 {
 	*reader = (struct store_reader){ .runtime = runtime, .socket = -1 };
-	str_copy(reader->store.backend, sizeof(reader->store.backend), backend);
-	str_copy(reader->store.path, sizeof(reader->store.path), path);
+	str_clip(reader->store.backend, sizeof(reader->store.backend), backend);
+	str_clip(reader->store.path, sizeof(reader->store.path), path);
 }
 
 void
@@ -75,7 +75,7 @@ query_effector(struct store_reader *reader, enum store_operation operation,
 	*file = -1;
 	if (strlen(name) >= sizeof(request.name))
 		return -ENAMETOOLONG;
-	str_copy(request.name, sizeof(request.name), name);
+	str_clip(request.name, sizeof(request.name), name);
 	/* The effector may have closed an earlier connection. */
 	if (reader->socket != -1 && exchange(reader, &request, reply, file))
 		return reply->error;
@@ -140,7 +140,8 @@ static const char *
 format_blob_path(char path[PATH_MAX], const struct store_reader *reader,
     const char *name)
 {
-	snprintf(path, PATH_MAX, "%s/blobs/%.255s", reader->store.path, name);
+	str_fmt(path, PATH_MAX, "%s/blobs/%s", reader->store.path,
+	    CLIP(name, 255));
 	return path;
 }
 

@@ -4,6 +4,7 @@
  * random.  Such models are hidden from users, and leftovers are removed.
  */
 #include "backend/backend_ollama.h"
+#include "lib/str.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -18,7 +19,7 @@ void
 temporary_name(char name[TEMPORARY_NAME_BYTES], unsigned int port,
     const uint64_t word[2])
 {
-	snprintf(name, TEMPORARY_NAME_BYTES,
+	str_fmt(name, TEMPORARY_NAME_BYTES,
 	    HOST "%u" BEFORE "%016" PRIx64 "%016" PRIx64 AFTER, port, word[0],
 	    word[1]);
 }

@@ -8,6 +8,7 @@
 
 #include "detect/finding.h"
 #include "lib/json_writer.h"
+#include "lib/str.h"
 #include "lib/util.h"
 #include "lib/vec.h"
 #include "rules/absence.h"
@@ -128,9 +129,9 @@ describe_risk(const struct failure_risk *risk, int64_t now_ms)
 	int failures = risk->hazard.failures;
 	char times[24], advice[80] = "";
 
-	snprintf(times, sizeof(times), "%d times", failures);
+	str_fmt(times, sizeof(times), "%d times", failures);
 	if (probation_ms > 0)
-		snprintf(advice, sizeof(advice), "; probation advised: drain "
+		str_fmt(advice, sizeof(advice), "; probation advised: drain "
 		    "and test it for %" PRId64 " h",
 		    (probation_ms + HOUR_MS - 1) / HOUR_MS);
 	return json_sprintf("failed %s in %" PRId64 " day%s%s",

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "cluster/address.h"
+#include "lib/str.h"
 
 static int
 read_port(struct address_host *host, const char *port)
@@ -77,7 +78,7 @@ address_write_bare(const struct sockaddr *address, char text[ADDRESS_BYTES])
 	length = strlen(text);
 	if (six->sin6_scope_id != 0 &&
 	    if_indextoname(six->sin6_scope_id, zone) != NULL)
-		snprintf(text + length, ADDRESS_BYTES - length, "%%%s", zone);
+		str_fmt(text + length, ADDRESS_BYTES - length, "%%%s", zone);
 }
 
 void
@@ -90,9 +91,9 @@ address_write(const struct sockaddr *address, char text[ADDRESS_BYTES])
 	address_write_bare(address, bare);
 	text[0] = '\0';
 	if (address->sa_family == AF_INET6)
-		snprintf(text, ADDRESS_BYTES, "[%.55s]:%u", bare,
+		str_fmt(text, ADDRESS_BYTES, "[%s]:%u", CLIP(bare, 55),
 		    ntohs(six->sin6_port));
 	if (address->sa_family == AF_INET)
-		snprintf(text, ADDRESS_BYTES, "%.56s:%u", bare,
+		str_fmt(text, ADDRESS_BYTES, "%s:%u", CLIP(bare, 56),
 		    ntohs(four->sin_port));
 }

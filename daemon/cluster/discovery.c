@@ -83,7 +83,7 @@ add_address(const char *address, char addresses[][ADDRESS_BYTES], size_t count,
 		if (strcmp(addresses[i], address) == 0)
 			return count;
 	if (count < max)
-		str_copy(addresses[count++], ADDRESS_BYTES, address);
+		str_clip(addresses[count++], ADDRESS_BYTES, address);
 	return count;
 }
 
@@ -98,8 +98,8 @@ resolve_host(const struct address_host *host, int type, const char *what,
 
 	if (error == 0)
 		return list;
-	snprintf(problem, FINDER_TEXT_BYTES, "%s %.100s: %s", what,
-	    host->name, gai_strerror(error));
+	str_fmt(problem, FINDER_TEXT_BYTES, "%s %s: %s", what,
+	    CLIP(host->name, 100), gai_strerror(error));
 	return NULL;
 }
 
@@ -136,8 +136,8 @@ find_seed(struct finder_work *work, const struct address_host *seed)
 	for (i = 0; i < count; i++)
 		find_host(&work->next, &targets[i].host);
 	if (count < 0)
-		snprintf(work->next.seed_problem, FINDER_TEXT_BYTES,
-		    "seed " SRV "%.100s: %s", seed->name, why);
+		str_fmt(work->next.seed_problem, FINDER_TEXT_BYTES,
+		    "seed " SRV "%s: %s", CLIP(seed->name, 100), why);
 }
 
 static void
@@ -172,10 +172,10 @@ ask_stun(const struct addrinfo *list, int family,
 	}
 	address_write(list->ai_addr, server);
 	if (error == -EPROTO)
-		snprintf(problem, FINDER_TEXT_BYTES,
+		str_fmt(problem, FINDER_TEXT_BYTES,
 		    "STUN server %s returned error %d", server, code);
 	else
-		snprintf(problem, FINDER_TEXT_BYTES, "STUN server %s: %s",
+		str_fmt(problem, FINDER_TEXT_BYTES, "STUN server %s: %s",
 		    server, strerror(-error));
 	return false;
 }
@@ -368,7 +368,7 @@ discovery_problem(struct discovery *discovery, char text[FINDER_TEXT_BYTES])
 		if (strcmp(problems[i], told) == 0)
 			continue;
 		/* Record a recovery too, so that a recurrence is reported. */
-		str_copy(told, FINDER_TEXT_BYTES, problems[i]);
+		str_clip(told, FINDER_TEXT_BYTES, problems[i]);
 		if (told[0] == '\0')
 			continue;
 		memcpy(text, told, FINDER_TEXT_BYTES);

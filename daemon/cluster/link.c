@@ -10,6 +10,7 @@
 #include <string.h>
 #include <sys/socket.h>
 
+#include "lib/str.h"
 #include "lib/util.h"
 #include "lib/vec.h"
 
@@ -68,7 +69,7 @@ link_end(struct link *link, bool told, const char *format, ...)
 	if (link->state == LINK_OVER)
 		return;
 	va_start(arguments, format);
-	vsnprintf(link->why, sizeof(link->why), format, arguments);
+	str_vfmt(link->why, sizeof(link->why), format, arguments);
 	va_end(arguments);
 	if (told)
 		(void)link_write(link, LINK_END, link->why, strlen(link->why),

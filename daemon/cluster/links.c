@@ -131,7 +131,7 @@ dialer_failed(struct link_peer *peer, const char *why)
 	uint64_t pause_ms = PAUSE_MS;
 	size_t rounds;
 
-	str_copy(peer->why, sizeof(peer->why), why);
+	str_clip(peer->why, sizeof(peer->why), why);
 	if (peer->count == 0)
 		return;
 	for (rounds = peer->failures++ / peer->count;
@@ -463,7 +463,7 @@ links_new(const struct links_options *options)
 		free(links);
 		return NULL;
 	}
-	str_copy(links->directory, sizeof(links->directory),
+	str_clip(links->directory, sizeof(links->directory),
 	    options->directory);
 	links->server = options->server;
 	links->events = options->events;
@@ -488,7 +488,7 @@ links_start(struct links **made, const struct links_options *options,
 
 	*made = NULL;
 	if (links == NULL) {
-		str_copy(detail, LINKS_DETAIL_BYTES, strerror(ENOMEM));
+		str_clip(detail, LINKS_DETAIL_BYTES, strerror(ENOMEM));
 		return -ENOMEM;
 	}
 	error = links_renew(links, detail);
@@ -512,8 +512,8 @@ links_listen(struct links *links, const char *address,
 	    address, guest_comes, links);
 
 	if (error != 0)
-		snprintf(detail, LINKS_DETAIL_BYTES, "%.100s: %s", address,
-		    strerror(-error));
+		str_fmt(detail, LINKS_DETAIL_BYTES, "%s: %s",
+		    CLIP(address, 100), strerror(-error));
 	return error;
 }
 
@@ -639,7 +639,7 @@ links_status(const struct links *links, const char *node,
 	if (peer == NULL)
 		return -ENOENT;
 	status->failures = peer->failures;
-	str_copy(status->why, sizeof(status->why), peer->why);
+	str_clip(status->why, sizeof(status->why), peer->why);
 	if (link != NULL)
 		describe_link(link, status);
 	return 0;

@@ -136,7 +136,7 @@ report_down(struct link_peer *peer, const char *why)
 	struct links *links = peer->links;
 
 	peer->full = peer->awaited = false;
-	str_copy(peer->why, sizeof(peer->why), why);
+	str_clip(peer->why, sizeof(peer->why), why);
 	if (links->carrier.down != NULL)
 		links->carrier.down(links->carrier.context, peer->name);
 	links->events.down(links->events.context, peer->name, why);
@@ -235,10 +235,10 @@ check_peer(struct link *link, char detail[LINKS_DETAIL_BYTES])
 	const struct link_peer *wanted = link->owner;
 
 	if (strcmp(identity->node, links->identity.node) == 0)
-		snprintf(detail, LINKS_DETAIL_BYTES, "both nodes are named %s",
+		str_fmt(detail, LINKS_DETAIL_BYTES, "both nodes are named %s",
 		    identity->node);
 	else if (wanted != NULL && strcmp(identity->node, wanted->name) != 0)
-		snprintf(detail,
+		str_fmt(detail,
 		    LINKS_DETAIL_BYTES, "reached node %s instead of %s",
 		    identity->node, wanted->name);
 	else
@@ -465,7 +465,7 @@ detach_link(struct link_peer *peer, struct link *link, enum link_state state)
 		if (!link->moved)
 			link_end(next, true, "%s", link->why);
 	} else if (state < LINK_TAKEN && link->anew) {
-		str_copy(peer->why, sizeof(peer->why), link->why);
+		str_clip(peer->why, sizeof(peer->why), link->why);
 		/* The failed renewal has held up the redial of a lost link. */
 		if (next == NULL)
 			dialer_lost(peer);

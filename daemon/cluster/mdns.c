@@ -101,7 +101,7 @@ find_text(const struct mdns_part *texts, const char *key, char *value,
 	if (found == NULL)
 		return;
 	found += strlen(key);
-	snprintf(value, size, "%.*s", (int)strcspn(found, "\""), found);
+	str_fmt(value, size, "%.*s", (int)strcspn(found, "\""), found);
 }
 
 static struct mdns_service *
@@ -123,14 +123,14 @@ write_address(const struct mdns_part parts[FIELDS], char address[ADDRESS_BYTES])
 	const struct mdns_part *zone = &parts[FIELD_INTERFACE];
 
 	if (memchr(bare->begin, ':', (size_t)bare->length) == NULL)
-		snprintf(address, ADDRESS_BYTES, "%.*s:%.*s", bare->length,
+		str_fmt(address, ADDRESS_BYTES, "%.*s:%.*s", bare->length,
 		    bare->begin, port->length, port->begin);
 	else if (str_has_prefix(bare->begin, "fe80:"))
-		snprintf(address, ADDRESS_BYTES, "[%.*s%%%.*s]:%.*s",
+		str_fmt(address, ADDRESS_BYTES, "[%.*s%%%.*s]:%.*s",
 		    bare->length, bare->begin, zone->length, zone->begin,
 		    port->length, port->begin);
 	else
-		snprintf(address, ADDRESS_BYTES, "[%.*s]:%.*s", bare->length,
+		str_fmt(address, ADDRESS_BYTES, "[%.*s]:%.*s", bare->length,
 		    bare->begin, port->length, port->begin);
 }
 
@@ -153,7 +153,7 @@ add_service(struct mdns_services *services,
 			return;
 		known = &services->list[services->count++];
 	}
-	str_copy(found.key, sizeof(found.key), key);
+	str_clip(found.key, sizeof(found.key), key);
 	*known = found;
 }
 
@@ -171,7 +171,7 @@ mdns_services_line(struct mdns_services *services, const char *line)
 	    parts[FIELD_NAME].length;
 	if ((size_t)length >= sizeof(key))
 		return;
-	snprintf(key, sizeof(key), "%.*s", length,
+	str_fmt(key, sizeof(key), "%.*s", length,
 	    parts[FIELD_INTERFACE].begin);
 	if (line[0] == '=' && count == FIELDS)
 		add_service(services, parts, key);
@@ -219,11 +219,11 @@ on_helper_exit(uv_process_t *process, int64_t status, int number)
 		helper->mdns->services.count = 0;
 	helper->absent = status == STATUS_ABSENT;
 	if (helper->absent)
-		snprintf(helper->problem, sizeof(helper->problem),
+		str_fmt(helper->problem, sizeof(helper->problem),
 		    "mDNS requires %s (Debian package avahi-utils)",
 		    helper->words[3]);
 	else
-		snprintf(helper->problem, sizeof(helper->problem), "mDNS: "
+		str_fmt(helper->problem, sizeof(helper->problem), "mDNS: "
 		    "%s exited with status %d, signal %d", helper->words[3],
 		    (int)status, number);
 	helper_close(helper);
@@ -276,7 +276,7 @@ helper_start(struct helper *helper)
 		return;
 	}
 	if (error != 0) {
-		snprintf(helper->problem, sizeof(helper->problem),
+		str_fmt(helper->problem, sizeof(helper->problem),
 		    "mDNS: cannot start %s: %s", helper->words[3],
 		    uv_strerror(error));
 		helper_close(helper);
@@ -320,13 +320,13 @@ mdns_start(struct mdns **mdns, uv_loop_t *loop, const char *cluster,
 	if (made == NULL)
 		return -ENOMEM;
 	made->loop = loop;
-	str_copy(made->services.cluster, sizeof(made->services.cluster),
+	str_clip(made->services.cluster, sizeof(made->services.cluster),
 	    cluster);
-	snprintf(made->port, sizeof(made->port), "%u", port & 0xffffU);
-	str_copy(made->node, sizeof(made->node), node);
-	snprintf(made->node_text, sizeof(made->node_text), "node=%s",
+	str_fmt(made->port, sizeof(made->port), "%u", port & 0xffffU);
+	str_clip(made->node, sizeof(made->node), node);
+	str_fmt(made->node_text, sizeof(made->node_text), "node=%s",
 	    made->node);
-	snprintf(made->cluster_text, sizeof(made->cluster_text),
+	str_fmt(made->cluster_text, sizeof(made->cluster_text),
 	    "cluster=%s", made->services.cluster);
 	helper_init(made, &made->browser, browse);
 	helper_init(made, &made->publisher, (const char *[]){

@@ -199,7 +199,7 @@ append_reason(struct suspicion_decision *decision, const char *format, ...)
 	va_list arguments;
 
 	va_start(arguments, format);
-	vsnprintf(decision->reason + length,
+	str_vfmt(decision->reason + length,
 	    sizeof(decision->reason) - length, format, arguments);
 	va_end(arguments);
 }
@@ -355,7 +355,7 @@ suspicion_add(struct suspicions *suspicions, const char *name, int64_t now_ms)
 	memset(node, 0, sizeof(*node));
 	node->used = true;
 	node->machine_ms = now_ms - MACHINE_ANSWERS_MS;
-	str_copy(node->name, sizeof(node->name), name);
+	str_clip(node->name, sizeof(node->name), name);
 	suspicions->count++;
 	suspicion_assume(suspicions, (int)i, DROVER_NODE_STATE_UNKNOWN,
 	    now_ms, now_ms);

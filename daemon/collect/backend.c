@@ -112,8 +112,8 @@ backend_canary_question(struct backend_watch *watch)
 	question->several = watch->props.several;
 	if (model == NULL)
 		return;
-	str_copy(question->model, sizeof(question->model), model->name);
-	str_copy(question->id, sizeof(question->id), backend_model_id(model));
+	str_clip(question->model, sizeof(question->model), model->name);
+	str_clip(question->id, sizeof(question->id), backend_model_id(model));
 	/* A rejection of canaries applied only to the previous model. */
 	if (strcmp(before.model, question->model) != 0)
 		canary_forget(watch->canary.sender);
@@ -360,7 +360,7 @@ backend_watch_start(struct backend_watch **watch, uv_loop_t *loop,
 	made = watch_create(loop, options);
 	if (made == NULL)
 		return -ENOMEM;
-	str_copy(url.ca, sizeof(url.ca), options->ca);
+	str_clip(url.ca, sizeof(url.ca), options->ca);
 	if (options->hosted)
 		url.proxy = http_proxy_for(&url);
 	made->status.hosted = options->hosted;
@@ -411,7 +411,7 @@ backend_watch_stop(struct backend_watch *watch)
 void
 backend_watch_name(struct backend_watch *watch, const char *name)
 {
-	str_copy(watch->status.name, sizeof(watch->status.name), name);
+	str_clip(watch->status.name, sizeof(watch->status.name), name);
 }
 
 void
@@ -429,7 +429,7 @@ backend_watch_key(struct backend_watch *watch, const char *key, int error)
 	watch->round_ms = 0;
 	http_client_key(watch->client, key);
 	canary_key(watch->canary.sender, key);
-	str_copy(watch->details.key, sizeof(watch->details.key), key);
+	str_clip(watch->details.key, sizeof(watch->details.key), key);
 }
 
 void
@@ -480,7 +480,7 @@ backend_watch_doubt(struct backend_watch *watch, const char *model)
 {
 	if (strcmp(watch->canary.model, model) == 0)
 		return;
-	str_copy(watch->canary.model, sizeof(watch->canary.model), model);
+	str_clip(watch->canary.model, sizeof(watch->canary.model), model);
 	/* The model of the next canary is chosen when the models are polled. */
 	if (model[0] != '\0')
 		backend_watch_refresh(watch, NULL);
@@ -507,10 +507,10 @@ backend_watch_status(struct backend_watch *watch, struct backend_status *status)
 	status->canary = canary_outcome(watch->canary.sender,
 	    &status->canary_ms);
 	status->canary_late = canary_is_late(watch->canary.sender);
-	str_copy(status->canary_model, sizeof(status->canary_model),
+	str_clip(status->canary_model, sizeof(status->canary_model),
 	    canary_model(watch->canary.sender));
 	status->canary_errors = canary_errors(watch->canary.sender, &error);
-	str_copy(status->canary_error, sizeof(status->canary_error), error);
+	str_clip(status->canary_error, sizeof(status->canary_error), error);
 	secret_mask(status->canary_error, strlen(status->canary_error),
 	    watch->details.key);
 	status->batches = backend_driver(status->kind)->has_slots;

@@ -12,6 +12,7 @@
 
 #include "backend/backend_json.h"
 #include "config/backend_kind.h"
+#include "lib/str.h"
 #include "lib/util.h"
 
 void
@@ -180,7 +181,7 @@ conclude_models(struct backend_watch *watch)
 	value[BACKEND_METRIC_models_loaded] = sleeps ? 0 :
 	    count_loaded(&watch->loaded);
 	if (sleeps)
-		snprintf(watch->status.message, sizeof(watch->status.message),
+		str_fmt(watch->status.message, sizeof(watch->status.message),
 		    "is asleep and gets no requests until it is woken");
 }
 

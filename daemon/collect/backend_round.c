@@ -38,11 +38,11 @@ resolve_message(char *text, size_t size,
     const struct backend_question *question, int error)
 {
 	if (error == -ETIMEDOUT)
-		snprintf(text, size,
+		str_fmt(text, size,
 		    "cannot resolve %s within %" PRIu64 " ms",
 		    question->authority, question->timeout_ms);
 	else
-		snprintf(text, size, "cannot resolve %s: %s",
+		str_fmt(text, size, "cannot resolve %s: %s",
 		    question->authority, uv_strerror(error));
 }
 
@@ -51,15 +51,15 @@ connect_message(char *text, size_t size,
     const struct backend_question *question, int error)
 {
 	if (error == -EMFILE || error == -ENFILE)
-		snprintf(text, size, "cannot poll: too many open files");
+		str_fmt(text, size, "cannot poll: too many open files");
 	else if (error == -ETIMEDOUT)
-		snprintf(text, size, "no connection to %s within %" PRIu64
+		str_fmt(text, size, "no connection to %s within %" PRIu64
 		    " ms", question->authority, question->timeout_ms);
 	else if (error == -ECONNREFUSED)
-		snprintf(text, size, "connection to %s refused",
+		str_fmt(text, size, "connection to %s refused",
 		    question->authority);
 	else
-		snprintf(text, size, "cannot connect to %s: %s",
+		str_fmt(text, size, "cannot connect to %s: %s",
 		    question->authority, uv_strerror(error));
 }
 
@@ -71,20 +71,20 @@ response_message(char *text, size_t size,
 	int error = result->error;
 
 	if (error == -ETIMEDOUT)
-		snprintf(text, size, "accepts connections, but no response to "
+		str_fmt(text, size, "accepts connections, but no response to "
 		    "%s within %" PRIu64 " ms", path, question->timeout_ms);
 	else if (error == -EPIPE)
-		snprintf(text, size, "closed the connection before responding "
+		str_fmt(text, size, "closed the connection before responding "
 		    "to %s", path);
 	else if (error == -EPROTO)
-		snprintf(text, size, "TLS handshake failed: %s; check url and "
+		str_fmt(text, size, "TLS handshake failed: %s; check url and "
 		    "ca", result->why);
 	else if (error == -EBADMSG)
-		snprintf(text, size, "the response to %s is not HTTP", path);
+		str_fmt(text, size, "the response to %s is not HTTP", path);
 	else if (error == -EMSGSIZE)
-		snprintf(text, size, "the response to %s is too large", path);
+		str_fmt(text, size, "the response to %s is too large", path);
 	else
-		snprintf(text, size, "%s: %s", path, error == -ECONNRESET &&
+		str_fmt(text, size, "%s: %s", path, error == -ECONNRESET &&
 		    result->why != NULL ? result->why : uv_strerror(error));
 }
 
@@ -100,16 +100,16 @@ key_message(char *text, size_t size, const struct backend_question *question,
     int status)
 {
 	if (question->key_error != 0)
-		snprintf(text, size, "requires a key (%d), but key_file is "
+		str_fmt(text, size, "requires a key (%d), but key_file is "
 		    "unreadable: %s", status, strerror(-question->key_error));
 	else if (question->has_password)
-		snprintf(text, size, "refuses the user name or password in its "
+		str_fmt(text, size, "refuses the user name or password in its "
 		    "url (%d)", status);
 	else if (question->has_key)
-		snprintf(text, size, "refuses the key in its key_file (%d)",
+		str_fmt(text, size, "refuses the key in its key_file (%d)",
 		    status);
 	else
-		snprintf(text, size, "requires a key (%d) or a password: see "
+		str_fmt(text, size, "requires a key (%d) or a password: see "
 		    "backends[].key_file in drover.conf(5)", status);
 }
 
@@ -125,18 +125,18 @@ status_message(char *text, size_t size,
 	if (backend_wants_key(result))
 		key_message(text, size, question, result->status);
 	else if (result->status == 200)
-		snprintf(text, size, "unexpected response to %s",
+		str_fmt(text, size, "unexpected response to %s",
 		    question->path);
 	else if (result->status >= 300 && result->status < 400 &&
 	    result->location[0] != '\0')
 		/* The query of a login page can contain a token. */
-		snprintf(text, size, "%s redirects to %.*s", question->path,
+		str_fmt(text, size, "%s redirects to %.*s", question->path,
 		    (int)strcspn(result->location, "?#"), result->location);
 	else if (detail[0] != '\0')
-		snprintf(text, size, "%s: %d: %s", question->path,
+		str_fmt(text, size, "%s: %d: %s", question->path,
 		    result->status, detail);
 	else
-		snprintf(text, size, "%s: HTTP status %d", question->path,
+		str_fmt(text, size, "%s: HTTP status %d", question->path,
 		    result->status);
 }
 
@@ -188,7 +188,7 @@ set_message(struct backend_watch *watch, const struct http_result *result)
 	};
 
 	if (watch->url.proxy != NULL) {
-		snprintf(route, sizeof(route), "%s via proxy %s",
+		str_fmt(route, sizeof(route), "%s via proxy %s",
 		    watch->url.host, watch->url.proxy->url.authority);
 		asked.authority = route;
 	}
@@ -247,7 +247,7 @@ round_unrecognized(struct backend_watch *watch)
 	}
 	count_failure(watch);
 	watch->status.state = DROVER_BACKEND_STATE_ERROR;
-	snprintf(watch->status.message, sizeof(watch->status.message),
+	str_fmt(watch->status.message, sizeof(watch->status.message),
 	    "responds, but is not a model server; check the port and path");
 	backend_forget(watch);
 	round_end(watch);
@@ -258,7 +258,7 @@ round_loading(struct backend_watch *watch)
 {
 	watch->good_ns = uv_hrtime();
 	watch->status.state = DROVER_BACKEND_STATE_LOADING;
-	snprintf(watch->status.message, sizeof(watch->status.message),
+	str_fmt(watch->status.message, sizeof(watch->status.message),
 	    "is loading its model");
 	backend_forget(watch);
 	watch->status.value[BACKEND_METRIC_probe_time] = watch->probe_ms;
@@ -329,7 +329,7 @@ send_request(struct backend_watch *watch,
 	char path[HTTP_PATH_BYTES];
 
 	if (endpoint->question == NULL)
-		str_copy(path, sizeof(path), endpoint->path);
+		str_clip(path, sizeof(path), endpoint->path);
 	if (endpoint->question == NULL ? nth > 0 :
 	    !endpoint->question(watch, nth, path))
 		return false;
@@ -491,7 +491,7 @@ round_hosted(struct backend_watch *watch, const struct http_result *result)
 {
 	round_good(watch);
 	if (result->error == 0 && result->status != 200)
-		snprintf(watch->status.message, sizeof(watch->status.message),
+		str_fmt(watch->status.message, sizeof(watch->status.message),
 		    "does not list its models (%d); if requests fail, check %s",
 		    result->status,
 		    backend_wants_key(result) ? "key_file" : "url");

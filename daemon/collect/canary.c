@@ -13,6 +13,7 @@
 #include "http/http_client.h"
 #include "lib/clock.h"
 #include "lib/secret.h"
+#include "lib/str.h"
 #include "lib/util.h"
 
 /* A late canary is abandoned after this many timeouts. */
@@ -151,7 +152,7 @@ describe_error(char *text, size_t size, const struct http_result *result)
 	secret_remove(whole, sizeof(whole), NULL, SECRET_MARK);
 	backend_text_clean(text, size, whole, strlen(whole));
 	if (text[0] == '\0')
-		snprintf(text, size, "HTTP status %d", result->status);
+		str_fmt(text, size, "HTTP status %d", result->status);
 }
 
 /*

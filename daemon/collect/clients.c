@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "collect/socket_diag.h"
+#include "lib/str.h"
 #include "lib/vec.h"
 
 /* The connections found.  Zero the structure before its first use. */
@@ -99,7 +100,7 @@ read_inodes(struct held *held, int pid)
 	int error = 0;
 
 	held->inode_count = 0;
-	snprintf(path, sizeof(path), "/proc/%d/fd", pid);
+	str_fmt(path, sizeof(path), "/proc/%d/fd", pid);
 	directory = opendir(path);
 	if (directory == NULL)
 		return -errno;
@@ -172,7 +173,7 @@ user_of(int pid)
 	struct stat status;
 	char path[32];
 
-	snprintf(path, sizeof(path), "/proc/%d", pid);
+	str_fmt(path, sizeof(path), "/proc/%d", pid);
 	return stat(path, &status) == 0 ? status.st_uid : 0;
 }
 

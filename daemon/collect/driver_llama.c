@@ -67,7 +67,7 @@ nth_model_path(const struct backend_watch *watch, const char *about, size_t nth,
 	size_t i;
 
 	if (!watch->props.several) {
-		str_copy(path, HTTP_PATH_BYTES, about);
+		str_clip(path, HTTP_PATH_BYTES, about);
 		return nth == 0;
 	}
 	for (i = 0; i < watch->loaded.count; i++, model++)

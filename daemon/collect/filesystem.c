@@ -18,6 +18,7 @@
 #include "backend/store_reader.h"
 #include "collect/background.h"
 #include "lib/clock.h"
+#include "lib/str.h"
 #include "lib/util.h"
 
 #define PACE_NS		(INT64_C(1) * 1000000000)
@@ -53,7 +54,7 @@ shorten(char *label, size_t size, const char *path)
 	if (length < size)
 		strcpy(label, path);
 	else
-		snprintf(label, size, "...%s", path + length - (size - 4));
+		str_fmt(label, size, "...%s", path + length - (size - 4));
 }
 
 /* Return 0 or an errno.  Even after an error, *status may be valid. */
@@ -148,7 +149,7 @@ filesystem_open_store(struct filesystem *filesystem, const char *root,
 	struct store_reader reader;
 	char usual[PATH_MAX];
 
-	snprintf(usual, sizeof(usual), "%s/usr/share/ollama/.ollama/models",
+	str_fmt(usual, sizeof(usual), "%s/usr/share/ollama/.ollama/models",
 	    root);
 	store_reader_init(&reader, NULL, "",
 	    directory != NULL && directory[0] != '\0' ? directory : usual);

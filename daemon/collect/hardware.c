@@ -248,8 +248,8 @@ scan_speeds(struct hardware_context *context)
 		reading = speed > 0 ? report_add(&context->speeds) : NULL;
 		if (reading == NULL)
 			continue;
-		snprintf(reading->name, sizeof(reading->name), "nic/%.59s",
-		    name);
+		str_fmt(reading->name, sizeof(reading->name), "nic/%s",
+		    CLIP(name, 59));
 		reading->is_speed = true;
 		reading->value = speed * 1e6;
 	}
@@ -327,7 +327,7 @@ hardware_open(struct hardware *hardware, const char *root, const char *sysfs)
 	if (context == NULL)
 		return;
 	context->root = strdup(root);
-	snprintf(context->sysfs, sizeof(context->sysfs), "%s%s",
+	str_fmt(context->sysfs, sizeof(context->sysfs), "%s%s",
 	    sysfs != NULL ? sysfs : root, sysfs != NULL ? "" : "/sys");
 	hardware->context = context;
 	if (context->root == NULL ||

@@ -185,8 +185,8 @@ round_device(struct collect_round *round, enum drover_device_kind kind,
 	if (device == NULL)
 		return NULL;
 	device->kind = kind;
-	str_copy(device->name, sizeof(device->name), name);
-	str_copy(device->label, sizeof(device->label), label);
+	str_clip(device->name, sizeof(device->name), name);
+	str_clip(device->label, sizeof(device->label), label);
 	for (i = 0; i < DEVICE_METRICS; i++)
 		device->value[i] = NAN;
 	return device;
@@ -249,9 +249,9 @@ distribution(const char *root, char *name, size_t size)
 	if (!os_release_value(text, "NAME=", title, sizeof(title)))
 		return;
 	if (os_release_value(text, "VERSION_ID=", version, sizeof(version)))
-		snprintf(name, size, "%s %s, ", title, version);
+		str_fmt(name, size, "%s %s, ", title, version);
 	else
-		snprintf(name, size, "%s, ", title);
+		str_fmt(name, size, "%s, ", title);
 	for (; *name != '\0'; name++)
 		if ((unsigned char)*name < ' ' || *name == 127)
 			*name = '?';
@@ -267,5 +267,5 @@ host_system(const struct host_options *options, char *text, size_t size)
 	distribution(root, name, sizeof(name));
 	if (uname(&kernel) != 0)
 		strcpy(kernel.release, "?");
-	snprintf(text, size, "%sLinux %s", name, kernel.release);
+	str_fmt(text, size, "%sLinux %s", name, kernel.release);
 }

@@ -10,6 +10,7 @@
  * totals include only physical interfaces, if there are any.
  */
 #include "collect/host_parts.h"
+#include "lib/str.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -141,7 +142,7 @@ has_physical_master(const struct nic *nic, const char *root)
 {
 	char master[sizeof(nic->name) + sizeof("/master")];
 
-	snprintf(master, sizeof(master), "%s/master",
+	str_fmt(master, sizeof(master), "%s/master",
 	    nic->name + PREFIX_LENGTH);
 	return nic->physical && is_hardware(root, master);
 }
@@ -151,7 +152,7 @@ nic_open(struct nic *nic, const char *root, const char *name,
     struct source_buffer *buffer)
 {
 	memset(nic, 0, sizeof(*nic));
-	snprintf(nic->name, sizeof(nic->name), PREFIX "%s", name);
+	str_fmt(nic->name, sizeof(nic->name), PREFIX "%s", name);
 	nic->physical = is_hardware(root, name);
 	read_type(nic, root, name, buffer);
 	nic->operstate.fd = nic->carrier_changes.fd = -1;
@@ -187,7 +188,7 @@ find(const struct nics *nics, const char *name)
 
 	if (nics->count == 0)
 		return NULL;
-	snprintf(key.name, sizeof(key.name), PREFIX "%s", name);
+	str_fmt(key.name, sizeof(key.name), PREFIX "%s", name);
 	return bsearch(&key, nics->nics, nics->count, sizeof(key),
 	    compare_nics);
 }

@@ -11,6 +11,7 @@
 
 #include "collect/host_parts.h"
 #include "lib/file.h"
+#include "lib/str.h"
 
 /* cgroup v1 reports the absence of a limit as a number close to 2^63. */
 #define UNLIMITED_BYTES	0x1p62
@@ -59,7 +60,7 @@ count_files(const char *root, int pid)
 	DIR *directory;
 	double count = 0;
 
-	snprintf(path, sizeof(path), "%s/proc/%d/fd", root, pid);
+	str_fmt(path, sizeof(path), "%s/proc/%d/fd", root, pid);
 	/* Since Linux 6.2, the size of the directory is the number of files. */
 	if (stat(path, &status) == 0 && status.st_size > 0)
 		return (double)status.st_size;
@@ -78,7 +79,7 @@ process_limits_files(const char *root, int pid)
 	char directory[PATH_MAX];
 	double limit;
 
-	snprintf(directory, sizeof(directory), "%s/proc/%d", root, pid);
+	str_fmt(directory, sizeof(directory), "%s/proc/%d", root, pid);
 	limit = read_number(directory, "limits", "Max open files");
 	return limit > 0 ? 100 * count_files(root, pid) / limit : NAN;
 }
@@ -99,7 +100,7 @@ is_outside_mount(const char *root, const struct memory_controller *controller,
 
 	if (TEXT_IS(group, "/..") || TEXT_STARTS(group, "/../"))
 		return true;
-	snprintf(path, sizeof(path), "%s/proc/self/cgroup", root);
+	str_fmt(path, sizeof(path), "%s/proc/self/cgroup", root);
 	if (access(directory, F_OK) == 0 ||
 	    file_read_text(path, 0, text, sizeof(text)) <= 0)
 		return false;
@@ -120,7 +121,7 @@ process_limits_memory(const char *root, int pid)
 	double limit;
 	int length;
 
-	snprintf(path, sizeof(path), "%s/proc/%d/cgroup", root, pid);
+	str_fmt(path, sizeof(path), "%s/proc/%d/cgroup", root, pid);
 	if (file_read_text(path, 0, text, sizeof(text)) <= 0)
 		return none;
 	membership = (struct collect_text){ text, text + strlen(text) };

@@ -2,6 +2,7 @@
  * Recognizes model servers and their child processes by executable and command
  * line.  The collector and the effector both rely on this one table.
  */
+#include "lib/str.h"
 #include "lib/util.h"
 
 #include <fnmatch.h>
@@ -186,7 +187,7 @@ classify_process(int pid)
 
 	if (!program_line_read(&line, pid))
 		return (struct program_info){ .role = PROGRAM_UNKNOWN };
-	snprintf(link, sizeof(link), "/proc/%d/exe", pid);
+	str_fmt(link, sizeof(link), "/proc/%d/exe", pid);
 	length = readlink(link, executable, sizeof(executable) - 1);
 	executable[length > 0 ? length : 0] = '\0';
 	/* An upgrade replaces the file while the server keeps running. */

@@ -90,8 +90,8 @@ make_unique(const struct sensors *sensors, struct sensor *sensor)
 	stem[sizeof(stem) - 5] = '\0';
 	for (number = 2; number < 1000 &&
 	    name_is_taken(sensors, sensor->name); number++)
-		snprintf(sensor->name, sizeof(sensor->name), "%.58s#%d", stem,
-		    number);
+		str_fmt(sensor->name, sizeof(sensor->name), "%s#%d",
+		    CLIP(stem, 58), number);
 }
 
 /* Add a sensor, taking ownership of its input. */
@@ -169,13 +169,13 @@ find_disk(const struct chip *chip, const char *sysfs, char *disk, size_t size)
 
 	disk[0] = '\0';
 	if (strcmp(chip->name, "nvme") == 0 && chip->device[0] != '\0') {
-		snprintf(disk, size, "%.28sn", chip->device);
+		str_fmt(disk, size, "%sn", CLIP(chip->device, 28));
 	} else if (strcmp(chip->name, "drivetemp") == 0) {
 		directory_read(&directory, "%s/class/hwmon/%s/device/block",
 		    sysfs, chip->directory);
 		if (directory.count > 0)
-			snprintf(disk, size, "%.31s",
-			    directory.entries[0]->d_name);
+			str_fmt(disk, size, "%s",
+			    CLIP(directory.entries[0]->d_name, 31));
 		directory_free(&directory);
 	}
 }
@@ -205,11 +205,11 @@ add_input(struct sensors *sensors, const char *sysfs, const struct chip *chip,
 	    sysfs, chip->directory, number);
 	copy_name(text, label, sizeof(label));
 	if (label[0] == '\0')
-		snprintf(label, sizeof(label), "temp%u", number);
-	snprintf(sensor.name, sizeof(sensor.name), "sensor/%.18s%s%.14s/%.20s",
-	    chip->name, chip->shares_name ? "@" : "",
-	    chip->shares_name ? chip->device : "", label);
-	str_copy(sensor.label, sizeof(sensor.label), label);
+		str_fmt(label, sizeof(label), "temp%u", number);
+	str_fmt(sensor.name, sizeof(sensor.name), "sensor/%s%s%s/%s",
+	    CLIP(chip->name, 18), chip->shares_name ? "@" : "",
+	    CLIP(chip->shares_name ? chip->device : "", 14), CLIP(label, 20));
+	str_clip(sensor.label, sizeof(sensor.label), label);
 	if (number == 1)
 		find_disk(chip, sysfs, sensor.disk, sizeof(sensor.disk));
 	source_file_open(&sensor.input, "%s/class/hwmon/%s/temp%u_input",
@@ -263,8 +263,8 @@ scan_zones(struct sensors *sensors, const char *sysfs,
 		    sensor.label, WORD_SIZE);
 		if (sensor.label[0] == '\0')
 			continue;
-		snprintf(sensor.name, sizeof(sensor.name),
-		    "sensor/thermal/%.31s", sensor.label);
+		str_fmt(sensor.name, sizeof(sensor.name),
+		    "sensor/thermal/%s", CLIP(sensor.label, 31));
 		source_file_open(&sensor.input, "%s/class/thermal/%s/temp",
 		    sysfs, zone);
 		add(sensors, &sensor);

@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "collect/socket_diag.h"
+#include "lib/str.h"
 
 /* TCP states; <netinet/tcp.h> conflicts with <linux/tcp.h>. */
 #define LISTEN		10
@@ -433,7 +434,7 @@ netns_of_process(int pid)
 	struct stat status;
 	char path[64];
 
-	snprintf(path, sizeof(path), "/proc/%d/net/dev", pid);
+	str_fmt(path, sizeof(path), "/proc/%d/net/dev", pid);
 	return stat(path, &status) == 0 ? status.st_ino : 0;
 }
 
@@ -442,7 +443,7 @@ open_table(int pid, const char *name)
 {
 	char path[64];
 
-	snprintf(path, sizeof(path), "/proc/%d/net/%s", pid, name);
+	str_fmt(path, sizeof(path), "/proc/%d/net/%s", pid, name);
 	return fopen(path, "re");
 }
 

@@ -139,7 +139,7 @@ open_root(int pid)
 	char path[64];
 	int root;
 
-	snprintf(path, sizeof(path), "/proc/%d/root", pid);
+	str_fmt(path, sizeof(path), "/proc/%d/root", pid);
 	root = open(path, O_PATH | O_CLOEXEC);
 	return root >= 0 ? root : open("/", O_PATH | O_CLOEXEC);
 }
@@ -344,13 +344,13 @@ sum_over_threads(int pid, const char *name, uint64_t (*parse)(const char *text))
 	uint64_t sum = 0;
 	DIR *directory;
 
-	snprintf(path, sizeof(path), "/proc/%d/task", pid);
+	str_fmt(path, sizeof(path), "/proc/%d/task", pid);
 	directory = pid == 0 ? NULL : opendir(path);
 	if (directory == NULL)
 		return 0;
 	while ((entry = readdir(directory)) != NULL) {
-		snprintf(path, sizeof(path), "task/%.20s/%s", entry->d_name,
-		    name);
+		str_fmt(path, sizeof(path), "task/%s/%s",
+		    CLIP(entry->d_name, 20), name);
 		if (isdigit((unsigned char)entry->d_name[0]) &&
 		    process_read_file(pid, path, text, sizeof(text)) > 0)
 			sum += parse(text);
@@ -402,11 +402,11 @@ name_runner(struct work_runner *runner, const struct work_question *question)
 		return;
 	if (runner->named_ns == 0 && program_line_read(&line, runner->pid) &&
 	    (text = program_line_option(&line, "--model")) != NULL)
-		str_copy(runner->blob, sizeof(runner->blob), text);
+		str_clip(runner->blob, sizeof(runner->blob), text);
 	runner->named_ns = question->now_ns;
 	text = runner_model_find(runner->pid, runner->blob, question->models,
 	    question->model_count);
-	str_copy(runner->model, sizeof(runner->model), text);
+	str_clip(runner->model, sizeof(runner->model), text);
 }
 
 static void
@@ -426,7 +426,7 @@ sample_runner(struct work *work, const struct work_member *member,
 	runner_traffic_sample(&runner->traffic, &member->program, engine);
 	if (question->in_doubt)
 		name_runner(runner, question);
-	str_copy(engine->model, sizeof(engine->model), runner->model);
+	str_clip(engine->model, sizeof(engine->model), runner->model);
 }
 
 const char *
@@ -521,7 +521,7 @@ add_stopped(struct work_report *report, const struct process_stat *process)
 	report->stopped = true;
 	if (process->state != 'T')
 		return;
-	snprintf(word, sizeof(word), "%s%d", length > 0 ? " " : "",
+	str_fmt(word, sizeof(word), "%s%d", length > 0 ? " " : "",
 	    process->pid);
 	if (length + strlen(word) < sizeof(report->stopped_pids))
 		memcpy(report->stopped_pids + length, word, strlen(word) + 1);

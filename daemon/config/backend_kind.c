@@ -4,6 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/str.h"
+
 #define KIND(context, NAME, value, word, driver, title, usual, ...)	\
 	[value] = { .name = (word), .port = (usual), __VA_ARGS__ },
 static const struct backend_traits traits[BACKEND_KINDS] = {
@@ -54,7 +56,7 @@ backend_kind_exact(enum drover_backend_kind published, const char *version)
 	enum drover_backend_kind kind;
 	char name[32];
 
-	snprintf(name, sizeof(name), "%.*s", (int)strcspn(version, " "),
+	str_fmt(name, sizeof(name), "%.*s", (int)strcspn(version, " "),
 	    version);
 	kind = backend_kind_of_name(name);
 	return backend_kind_published(kind) == published ? kind : published;
@@ -93,7 +95,7 @@ group_next(const char **members, char name[GROUP_NAME_BYTES])
 	const char *at = *members + strspn(*members, BETWEEN);
 	size_t length = strcspn(at, BETWEEN);
 
-	snprintf(name, GROUP_NAME_BYTES, "%.*s", (int)length, at);
+	str_fmt(name, GROUP_NAME_BYTES, "%.*s", (int)length, at);
 	*members = at + length;
 	return length > 0;
 }

@@ -73,11 +73,11 @@ complain(struct diagnostics *diagnostics, const struct mark *mark,
 	    sizeof(error->text));
 	va_start(arguments, format);
 	if (last)
-		snprintf(error->text + used, sizeof(error->text) - used,
+		str_fmt(error->text + used, sizeof(error->text) - used,
 		    "more than %d errors; the others are not shown",
 		    CONFIG_ERRORS_MAX);
 	else
-		vsnprintf(error->text + used, sizeof(error->text) - used,
+		str_vfmt(error->text + used, sizeof(error->text) - used,
 		    format, arguments);
 	va_end(arguments);
 	make_printable(error->text);
@@ -215,12 +215,12 @@ complain_unknown(struct diagnostics *diagnostics, const struct mark *mark,
 	consider_section(&search, section);
 	if (search.nearest != NULL && search.distance <= (likely < 1 ? 1 :
 	    likely))
-		snprintf(hint, sizeof(hint), "did you mean \"%s\"?",
+		str_fmt(hint, sizeof(hint), "did you mean \"%s\"?",
 		    search.nearest);
 	else if (home != NULL && !search.is_prefix)
-		snprintf(hint, sizeof(hint), "it belongs under %s", home);
+		str_fmt(hint, sizeof(hint), "it belongs under %s", home);
 	else
-		snprintf(hint, sizeof(hint), "allowed: %s", search.names);
+		str_fmt(hint, sizeof(hint), "allowed: %s", search.names);
 	complain(diagnostics, mark, "unknown key %s%s%s; %s",
 	    text_quote(key, strlen(key), quoted, sizeof(quoted)),
 	    section[0] != '\0' ? " in " : "", section, hint);

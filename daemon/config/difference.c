@@ -8,6 +8,7 @@
 #include "config/privacy.h"
 #include "config/schema.h"
 #include "config/value.h"
+#include "lib/str.h"
 #include "lib/util.h"
 
 struct difference_report {
@@ -60,7 +61,7 @@ compare(struct difference_report *report,
 
 	if (from != NULL && to != NULL && value_equal(parameter, from, to))
 		return;
-	snprintf(change.path, sizeof(change.path), "%s.%s", path,
+	str_fmt(change.path, sizeof(change.path), "%s.%s", path,
 	    parameter->name);
 	if (from != NULL)
 		write_side(parameter, from, change.old_text);
@@ -82,7 +83,7 @@ compare_items(struct difference_report *report, const struct config_list *list,
 	char path[64];
 	size_t i;
 
-	snprintf(path, sizeof(path), "%s[%zu]", list->name, index);
+	str_fmt(path, sizeof(path), "%s[%zu]", list->name, index);
 	for (i = 0; i < list->members; i++, member++)
 		compare(report, member, path,
 		    from == NULL ? NULL : from + member->offset,
@@ -155,7 +156,7 @@ config_idle(const struct config *config,
 	for (i = 0; i < CONFIG_PARAMETERS; i++) {
 		parameter = &config_parameters[i];
 		change = (struct config_change){ .live = parameter->live };
-		snprintf(change.path, sizeof(change.path), "%s.%s",
+		str_fmt(change.path, sizeof(change.path), "%s.%s",
 		    parameter->section, parameter->name);
 		if (!idle_parameter(change.path) || defaults_equal(parameter,
 		    config_field_of(config, parameter)))

@@ -9,6 +9,7 @@
 
 #include "config/loader.h"
 #include "config/value.h"
+#include "lib/str.h"
 
 #define PATH_BYTES	128
 #define ALLOWED_BYTES	256
@@ -125,18 +126,18 @@ refuse_indirection(struct document *document)
 		tag = event->data.sequence_start.tag;
 	} else if (event->type == YAML_ALIAS_EVENT) {
 		complain(document->diagnostics, &mark,
-		    "YAML aliases are not supported; replace *%.40s with the "
+		    "YAML aliases are not supported; replace *%s with the "
 		    "value that it refers to",
-		    (const char *)event->data.alias.anchor);
+		    CLIP((const char *)event->data.alias.anchor, 40));
 	}
 	if (anchor != NULL)
 		complain(document->diagnostics, &mark,
-		    "YAML anchors are not supported; remove &%.40s",
-		    (const char *)anchor);
+		    "YAML anchors are not supported; remove &%s",
+		    CLIP((const char *)anchor, 40));
 	if (tag != NULL)
 		complain(document->diagnostics, &mark,
-		    "YAML tags are not supported; remove the tag %.40s",
-		    (const char *)tag);
+		    "YAML tags are not supported; remove the tag %s",
+		    CLIP((const char *)tag, 40));
 }
 
 /* Advance to the next event.  Returns false if parsing has stopped. */
@@ -285,14 +286,14 @@ read_parameter(struct document *document, const char *path,
 	if (list && form_separator(parameter) != 0) {
 		words = read_words(document, form_separator(parameter));
 		if (words == NULL)
-			snprintf(message, sizeof(message), " is an empty list "
+			str_fmt(message, sizeof(message), " is an empty list "
 			    "or contains something other than words");
 		else
 			error = value_read(parameter, words, strlen(words),
 			    field, message + 2);
 		free(words);
 	} else if (event->type != YAML_SCALAR_EVENT || is_null(event)) {
-		snprintf(message, sizeof(message), " %s", describe_node(event));
+		str_fmt(message, sizeof(message), " %s", describe_node(event));
 		skip_node(document);
 	} else {
 		error = value_read(parameter, (char *)event->data.scalar.value,
@@ -464,7 +465,7 @@ read_item(struct document *document, size_t list)
 	item = item_new(document, list);
 	if (item == NULL)
 		return;
-	snprintf(path, sizeof(path), "%s[%zu]", schema->name, number);
+	str_fmt(path, sizeof(path), "%s[%zu]", schema->name, number);
 	while (next_event(document) &&
 	    document->event.type != YAML_MAPPING_END_EVENT)
 		read_member(document, path, list, item, number);

@@ -88,26 +88,26 @@ knob_read(struct knob_setting *setting, const char *text)
 
 	if (text[length] == '\0' || length >= sizeof(name))
 		return false;
-	snprintf(name, sizeof(name), "%.*s", (int)length, text);
+	str_fmt(name, sizeof(name), "%.*s", (int)length, text);
 	setting->knob = knob_find(name);
 	if (setting->knob == KNOBS ||
 	    !group_has(knobs[setting->knob].values, text + length + 1))
 		return false;
-	str_copy(setting->value, sizeof(setting->value), text + length + 1);
+	str_clip(setting->value, sizeof(setting->value), text + length + 1);
 	return true;
 }
 
 void
 knob_write(const struct knob_setting *setting, char text[KNOB_SETTING_BYTES])
 {
-	snprintf(text, KNOB_SETTING_BYTES, "%s=%s", knobs[setting->knob].name,
+	str_fmt(text, KNOB_SETTING_BYTES, "%s=%s", knobs[setting->knob].name,
 	    setting->value);
 }
 
 void
 knob_set(struct knob_values *values, const struct knob_setting *setting)
 {
-	str_copy(values->of[setting->knob], KNOB_VALUE_BYTES, setting->value);
+	str_clip(values->of[setting->knob], KNOB_VALUE_BYTES, setting->value);
 	if (setting->knob == KNOB_SLOTS)
 		values->of[KNOB_LIMIT][0] = '\0';
 }
@@ -153,7 +153,7 @@ knob_step(enum knob_number knob, const char *from, bool up,
 		if (knob_compare(knob, word, from) != (up ? 1 : -1))
 			continue;
 		next->knob = knob;
-		snprintf(next->value, sizeof(next->value), "%.11s", word);
+		str_fmt(next->value, sizeof(next->value), "%s", CLIP(word, 11));
 		found = true;
 	}
 	return found;
@@ -244,7 +244,7 @@ read_given(const struct config_backend_entry *backend, enum knob_number knob,
 	    find_option_value(backend->command, knobs[knob].option,
 	    knobs[knob].brief);
 
-	snprintf(value, KNOB_VALUE_BYTES, "%.*s", at == NULL ? 0 :
+	str_fmt(value, KNOB_VALUE_BYTES, "%.*s", at == NULL ? 0 :
 	    (int)strcspn(at, BETWEEN_WORDS), at == NULL ? "" : at);
 	return at != NULL;
 }
@@ -268,7 +268,7 @@ knob_given(const struct config_backend_entry *backend,
 	for (knob = 0; knob < KNOBS; knob++) {
 		value = values->of[knob];
 		if (!read_given(backend, knob, value))
-			str_copy(value, KNOB_VALUE_BYTES,
+			str_clip(value, KNOB_VALUE_BYTES,
 			    knobs[knob].default_value);
 		/* llama-server may divide its context among the slots. */
 		if (rank_of(knob, value) == 0 || (knob == KNOB_CONTEXT &&
@@ -284,7 +284,7 @@ append(char command[KNOB_COMMAND_BYTES], const char *format, ...)
 	va_list list;
 
 	va_start(list, format);
-	(void)vsnprintf(command + length, KNOB_COMMAND_BYTES - length, format,
+	str_vfmt(command + length, KNOB_COMMAND_BYTES - length, format,
 	    list);
 	va_end(list);
 }
@@ -353,7 +353,7 @@ knob_command(const struct config_backend_entry *backend,
 	bool variables = backend_traits_configured(backend)->tuned_by_variables;
 	enum knob_number knob;
 
-	str_copy(command, KNOB_COMMAND_BYTES, backend->command);
+	str_clip(command, KNOB_COMMAND_BYTES, backend->command);
 	for (knob = 0; knob < KNOBS; knob++) {
 		if (values->of[knob][0] == '\0' || knob_is_of_router(knob))
 			continue;

@@ -100,13 +100,13 @@ config_node_name(const struct config *config, char name[64])
 	const char *chosen = getenv(NODE_NAME_ENVIRONMENT);
 
 	if (chosen != NULL)
-		str_copy(name, 64, chosen);
+		str_clip(name, 64, chosen);
 	else if (config->node.name[0] != '\0')
-		str_copy(name, 64, config->node.name);
+		str_clip(name, 64, config->node.name);
 	else if (gethostname(name, 64) == 0)
 		name[strcspn(name, ".")] = '\0';
 	else
-		str_copy(name, 64, "localhost");
+		str_clip(name, 64, "localhost");
 }
 
 int

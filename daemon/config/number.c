@@ -244,7 +244,7 @@ write_duration(uint64_t number, char *text, size_t size)
 	size_t used = 0;
 
 	if (number == 0)
-		snprintf(text, size, "0s");
+		str_fmt(text, size, "0s");
 	for (unit = duration_units; unit->factor > 0; unit++) {
 		if (number < unit->factor)
 			continue;
@@ -263,7 +263,7 @@ write_bytes(uint64_t number, char *text, size_t size)
 
 	while (unit->factor > 1 && (number == 0 || number % unit->factor != 0))
 		unit++;
-	snprintf(text, size, "%" PRIu64 "%s", number / unit->factor,
+	str_fmt(text, size, "%" PRIu64 "%s", number / unit->factor,
 	    unit->name);
 }
 
@@ -273,10 +273,10 @@ write_share(uint64_t number, char *text, size_t size)
 	char digits[8];
 	size_t length;
 
-	snprintf(digits, sizeof(digits), "%06" PRIu64, number % MILLION);
+	str_fmt(digits, sizeof(digits), "%06" PRIu64, number % MILLION);
 	for (length = 6; length > 0 && digits[length - 1] == '0'; length--)
 		digits[length - 1] = '\0';
-	snprintf(text, size, "%" PRIu64 "%s%s", number / MILLION,
+	str_fmt(text, size, "%" PRIu64 "%s%s", number / MILLION,
 	    length > 0 ? "." : "", digits);
 }
 
@@ -295,6 +295,6 @@ value_number_write(enum config_type type, uint64_t number, char *text,
 		write_share(number, text, size);
 		break;
 	default:
-		snprintf(text, size, "%" PRIu64, number);
+		str_fmt(text, size, "%" PRIu64, number);
 	}
 }

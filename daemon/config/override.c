@@ -36,9 +36,9 @@ diagnostics_about(const struct config_setting *setting,
 {
 	bool known = setting->who[0] != '\0';
 
-	snprintf(subject, SUBJECT_BYTES, "setting %.64s = %.40s%s%.32s%s",
-	    setting->path, setting->value, known ? " (by " : "",
-	    setting->who, known ? ")" : "");
+	str_fmt(subject, SUBJECT_BYTES, "setting %s = %s%s%s%s",
+	    CLIP(setting->path, 64), CLIP(setting->value, 40),
+	    known ? " (by " : "", CLIP(setting->who, 32), known ? ")" : "");
 	return (struct diagnostics){ .file = subject, .errors = errors };
 }
 
@@ -87,12 +87,12 @@ refuse_unknown(struct overlay *overlay, size_t index)
 	struct diagnostics diagnostics = diagnostics_about(setting,
 	    overlay->errors, subject);
 
-	str_copy(path, sizeof(path), setting->path);
+	str_clip(path, sizeof(path), setting->path);
 	while ((end = strchr(word, '.')) != NULL) {
 		*end = '\0';
 		if (config_section_find(path) < 0)
 			break;
-		str_copy(section, sizeof(section), path);
+		str_clip(section, sizeof(section), path);
 		*end = '.';
 		word = end + 1;
 	}
@@ -122,7 +122,7 @@ refuse_value(struct overlay *overlay, size_t index,
 	char why[VALUE_MESSAGE_BYTES + ALLOWED_BYTES + 16];
 
 	value_allowed(parameter, allowed, sizeof(allowed));
-	snprintf(why, sizeof(why), "%s; allowed: %s", message, allowed);
+	str_fmt(why, sizeof(why), "%s; allowed: %s", message, allowed);
 	refuse(overlay, index, CONFIG_UNFIT, why);
 }
 

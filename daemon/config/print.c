@@ -10,6 +10,7 @@
 #include "config/privacy.h"
 #include "config/value.h"
 #include "lib/protected.h"
+#include "lib/str.h"
 #include "lib/words.h"
 
 #define VALUE_BYTES	1024
@@ -68,7 +69,7 @@ print_value(const struct config_parameter *parameter, const void *field,
 {
 	char value[VALUE_BYTES], path[CONFIG_PATH_BYTES];
 
-	snprintf(path, sizeof(path), "%s.%s", parameter->section,
+	str_fmt(path, sizeof(path), "%s.%s", parameter->section,
 	    parameter->name);
 	value_write(parameter, field, value, sizeof(value));
 	if (value[0] != '\0' &&

@@ -87,11 +87,11 @@ rules_broken(const struct config *config, const struct config_rule *rule,
 	    rule_holds(rule, &left, &right))
 		return false;
 	if (rule->factor != 1)
-		snprintf(times, sizeof(times), "%ju times ",
+		str_fmt(times, sizeof(times), "%ju times ",
 		    (uintmax_t)rule->factor);
 	value_number_write(left.parameter->type, rule->factor * right.number,
 	    bound, sizeof(bound));
-	snprintf(why, size,
+	str_fmt(why, size,
 	    "%s: %s is %s than %s%s, which is %s; allowed: %s %s, because %s",
 	    rule->left, left.text, rule->at_least ? "less" : "more", times,
 	    rule->right, right.text, rule->at_least ? "at least" : "at most",
@@ -158,8 +158,8 @@ check_library(const struct config *config, const struct origin *origin,
 	if (strchr(library, '/') != NULL && library[0] != '/')
 		complain(diagnostics,
 		    mark_of(origin, "collect.nvml_library"),
-		    "collect.nvml_library: \"%.200s\" is a relative path; "
-		    "allowed: a name or an absolute path", library);
+		    "collect.nvml_library: \"%s\" is a relative path; "
+		    "allowed: a name or an absolute path", CLIP(library, 200));
 }
 
 /*
@@ -221,8 +221,8 @@ check_file(struct diagnostics *diagnostics, const struct mark *mark,
 {
 	if (diagnostics->errors->strict && !mark->refused &&
 	    file[0] != '\0' && access(file, R_OK) != 0)
-		complain(diagnostics, mark, "%s: \"%.200s\" cannot be read: "
-		    "%s", path, file, strerror(errno));
+		complain(diagnostics, mark, "%s: \"%s\" cannot be read: "
+		    "%s", path, CLIP(file, 200), strerror(errno));
 }
 
 static void
@@ -235,9 +235,9 @@ check_key(struct diagnostics *diagnostics, const struct mark *mark,
 	explicit_bzero(key, sizeof(key));
 	if (error == -ENODATA || error == -EBADMSG || error == -EMSGSIZE ||
 	    error == -EISDIR)
-		complain(diagnostics, mark, "invalid key file \"%.200s\": "
+		complain(diagnostics, mark, "invalid key file \"%s\": "
 		    "expected a key of 1 to %d printable ASCII characters",
-		    file, KEY_FILE_BYTES - 2);
+		    CLIP(file, 200), KEY_FILE_BYTES - 2);
 }
 
 /* For droverd -n, report the key files that hold no usable key. */
@@ -278,9 +278,9 @@ check_certificate(const struct config *config, const struct origin *origin,
 	size_t i;
 
 	for (i = 0; i < ARRAY_SIZE(pairs); i++) {
-		snprintf(path[0], sizeof(path[0]), "%s.certificate",
+		str_fmt(path[0], sizeof(path[0]), "%s.certificate",
 		    pairs[i].section);
-		snprintf(path[1], sizeof(path[1]), "%s.key", pairs[i].section);
+		str_fmt(path[1], sizeof(path[1]), "%s.key", pairs[i].section);
 		certificate = mark_of(origin, path[0]);
 		key = mark_of(origin, path[1]);
 		check_file(diagnostics, certificate, path[0],
@@ -307,14 +307,14 @@ check_backend_access(const struct config *config, const struct origin *origin,
 	size_t i;
 
 	for (i = 0; i < config->backend_count; i++, entry++) {
-		snprintf(path, sizeof(path), "backends[%zu].key_file", i);
+		str_fmt(path, sizeof(path), "backends[%zu].key_file", i);
 		mark = rules_mark(origin, "backends", i, "key_file");
 		check_file(diagnostics, mark, path, entry->key_file);
 		if (entry->url_secret != NULL && entry->key_file[0] != '\0')
 			complain(diagnostics, mark,
 			    "%s: the URL also has credentials; "
 			    "allowed: only one of them", path);
-		snprintf(path, sizeof(path), "backends[%zu].ca", i);
+		str_fmt(path, sizeof(path), "backends[%zu].ca", i);
 		check_file(diagnostics, rules_mark(origin, "backends", i, "ca"),
 		    path, entry->ca);
 	}
@@ -581,7 +581,7 @@ check_policies(const struct config *config, const struct origin *origin,
 			complain(diagnostics, class, "policies[%zu].class: "
 			    "unknown fault class \"%s\"; did you mean \"%s\"?",
 			    i, config->policies[i].class, meant);
-		str_copy(words, sizeof(words),
+		str_clip(words, sizeof(words),
 		    allow->refused ? "" : config->policies[i].allow);
 		for (rest = words; (word = strsep(&rest, " ")) != NULL;) {
 			meant = *word == '\0' ? NULL : suggest_name(word,

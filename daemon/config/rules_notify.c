@@ -79,8 +79,8 @@ check_file(const char *file, size_t i, const char *name,
 	if (diagnostics->errors->asks_users && file[0] != '\0' &&
 	    access(file, R_OK) != 0)
 		complain(diagnostics, mark_of(origin, i, name),
-		    "notify[%zu].%s: \"%.200s\" cannot be read: %s", i, name,
-		    file, strerror(errno));
+		    "notify[%zu].%s: \"%s\" cannot be read: %s", i, name,
+		    CLIP(file, 200), strerror(errno));
 }
 
 void

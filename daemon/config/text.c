@@ -204,6 +204,6 @@ text_quote(const char *text, size_t length, char *quoted, size_t size)
 				quoted[used++] = text[i];
 		}
 	}
-	snprintf(quoted + used, size - used, "%s\"", i < length ? "..." : "");
+	str_fmt(quoted + used, size - used, "%s\"", i < length ? "..." : "");
 	return quoted;
 }

@@ -173,7 +173,7 @@ host_of(const char *text, char host[96])
 	const char *port = strrchr(text, ':');
 
 	text += *text == '[';
-	snprintf(host, 96, "%.*s", port == NULL || port < text ? 0 :
+	str_fmt(host, 96, "%.*s", port == NULL || port < text ? 0 :
 	    (int)(port - text) - (port[-1] == ']'), text);
 }
 
@@ -209,7 +209,7 @@ config_is_own_router(const struct config *config, const char *url)
 	if (port == NULL || sscanf(url, "%*[htps]://%127[^/]", authority) != 1)
 		return false;
 	if (strchr(authority, ':') == NULL || str_has_suffix(authority, "]"))
-		str_copy(authority + strlen(authority), sizeof(":443"),
+		str_clip(authority + strlen(authority), sizeof(":443"),
 		    str_has_prefix(url, "https:") ? ":443" : ":80");
 	if (!str_has_suffix(authority, port))
 		return false;
@@ -431,7 +431,7 @@ read_value(const struct config_parameter *parameter, const char *text,
 	else
 		why = read_number(parameter, &source, field);
 	if (why != NULL) {
-		snprintf(message, VALUE_MESSAGE_BYTES, "%s %s",
+		str_fmt(message, VALUE_MESSAGE_BYTES, "%s %s",
 		    parameter->type == CONFIG_SECRET ? "the value" :
 		    text_quote(text, length, quoted, sizeof(quoted)), why);
 		return -EINVAL;
@@ -449,7 +449,7 @@ value_read(const struct config_parameter *parameter, const char *text,
 	int error;
 
 	if (parameter->type == CONFIG_ENDPOINT && end != NULL) {
-		str_copy(message, VALUE_MESSAGE_BYTES,
+		str_clip(message, VALUE_MESSAGE_BYTES,
 		    "the URL must not contain credentials or \"@\"");
 		return -EINVAL;
 	}
@@ -460,7 +460,7 @@ value_read(const struct config_parameter *parameter, const char *text,
 	if (end - user > CREDENTIALS_BYTES_MAX ||
 	    memchr(user, '/', (size_t)(end - user)) != NULL ||
 	    text_has_control(text, length)) {
-		snprintf(message, VALUE_MESSAGE_BYTES, "the text before \"@\" "
+		str_fmt(message, VALUE_MESSAGE_BYTES, "the text before \"@\" "
 		    "has a \"/\" (write %%2F), a control character or over %d "
 		    "bytes", CREDENTIALS_BYTES_MAX);
 		return -EINVAL;
@@ -492,7 +492,7 @@ write_word(const char *choices, const void *field, char *text, size_t size)
 	memcpy(&index, field, sizeof(index));
 	while (index-- > 0)
 		choices += strcspn(choices, "|") + 1;
-	snprintf(text, size, "%.*s", (int)strcspn(choices, "|"), choices);
+	str_fmt(text, size, "%.*s", (int)strcspn(choices, "|"), choices);
 }
 
 size_t
@@ -508,12 +508,12 @@ value_write(const struct config_parameter *parameter, const void *field,
 	}
 	if (parameter->type == CONFIG_FLAG) {
 		memcpy(&flag, field, sizeof(flag));
-		str_copy(text, size, flag ? "true" : "false");
+		str_clip(text, size, flag ? "true" : "false");
 	} else if (parameter->type == CONFIG_WORD) {
 		write_word(parameter->minimum, field, text, size);
 	} else if (accepts_none(parameter) &&
 	    value_number(parameter, field) == CONFIG_NONE) {
-		str_copy(text, size, NONE);
+		str_clip(text, size, NONE);
 	} else {
 		value_number_write(parameter->type,
 		    value_number(parameter, field), text, size);
@@ -632,22 +632,22 @@ value_allowed(const struct config_parameter *parameter, char *text, size_t size)
 	if (parameter->type == CONFIG_WORD) {
 		allowed_words(minimum, text, size);
 	} else if (form_is_listen(parameter)) {
-		snprintf(text, size, "ADDRESS:PORT or [ADDRESS]:PORT, such as "
+		str_fmt(text, size, "ADDRESS:PORT or [ADDRESS]:PORT, such as "
 		    "0.0.0.0:8443");
 	} else if (parameter->type == CONFIG_BYTES &&
 	    strcmp(parameter->name, "size") == 0) {
 		/* rules.c enforces the gap in the range of store.size. */
-		snprintf(text, size, "%s from 256MiB to %s, or 0B for no limit",
+		str_fmt(text, size, "%s from 256MiB to %s, or 0B for no limit",
 		    kind, maximum);
 	} else if (value_is_text(parameter->type)) {
-		snprintf(text, size, "%s%s%s%s", kind,
+		str_fmt(text, size, "%s%s%s%s", kind,
 		    maximum[0] != '\0' ? ", at most " : "", maximum,
 		    maximum[0] != '\0' ? " bytes" : "");
 	} else if (minimum[0] != '\0' && maximum[0] != '\0') {
-		snprintf(text, size, "%s from %s to %s%s", kind, minimum,
+		str_fmt(text, size, "%s from %s to %s%s", kind, minimum,
 		    maximum, accepts_none(parameter) ? ", or " NONE : "");
 	} else {
-		snprintf(text, size, "%s%s%s%s%s", kind,
+		str_fmt(text, size, "%s%s%s%s%s", kind,
 		    minimum[0] != '\0' ? " from " : "", minimum,
 		    maximum[0] != '\0' ? " up to " : "", maximum);
 	}

@@ -53,7 +53,7 @@ listen_remote(struct api_endpoint *endpoint, const struct config *config,
 
 	if (error != 0)
 		return error;
-	str_copy(endpoint->listening, sizeof(endpoint->listening),
+	str_clip(endpoint->listening, sizeof(endpoint->listening),
 	    remote.listen);
 	endpoint->listen_error[0] = '\0';
 	log_info("API listening on %s", endpoint->listening);
@@ -68,7 +68,7 @@ report_unavailable(struct api_endpoint *endpoint, const char *detail)
 	endpoint->listen_failed_ms = uv_now(core->loop);
 	if (strcmp(endpoint->listen_error, detail) == 0)
 		return;
-	str_copy(endpoint->listen_error, sizeof(endpoint->listen_error),
+	str_clip(endpoint->listen_error, sizeof(endpoint->listen_error),
 	    detail);
 	log_warnx("cannot serve the API over TLS: %s", detail);
 	event_emit(core->sink, EVENT_API_UNAVAILABLE, "node/api", "%s",
@@ -90,7 +90,7 @@ api_endpoint_open(struct api_endpoint *endpoint,
 	int error = api_start(&endpoint->api, &options);
 
 	core->cluster->api = endpoint->api;
-	snprintf(inner, sizeof(inner), "%s/" API_INNER_NAME, options.directory);
+	str_fmt(inner, sizeof(inner), "%s/" API_INNER_NAME, options.directory);
 	if (error == 0)
 		error = grant_router(inner, GRANT_READ | GRANT_WRITE);
 	if (error != 0)
@@ -182,7 +182,8 @@ raise_finding(const struct core_services *core, const char *socket,
 {
 	char text[256];
 
-	snprintf(text, sizeof(text), "cannot accept connections: %.200s", why);
+	str_fmt(text, sizeof(text), "cannot accept connections: %s",
+	    CLIP(why, 200));
 	faults_confirm(core->faults, FAULT_LISTEN_FAILED, NULL, socket, text);
 }
 
@@ -201,11 +202,11 @@ endpoint_poll(void *state)
 	if (core->cluster->address.listen_error[0] != '\0')
 		raise_finding(core, "cluster.listen",
 		    core->cluster->address.listen_error);
-	snprintf(path, sizeof(path), "%s/" API_SOCKET_NAME,
+	str_fmt(path, sizeof(path), "%s/" API_SOCKET_NAME,
 	    core->options->runtime_directory);
 	if (endpoint->api != NULL && access(path, F_OK) != 0) {
-		snprintf(why, sizeof(why), "%.110s: %.60s", path,
-		    strerror(errno));
+		str_fmt(why, sizeof(why), "%s: %s", CLIP(path, 110),
+		    CLIP(strerror(errno), 60));
 		raise_finding(core, API_SOCKET_NAME, why);
 	}
 	faults_sweep(core->faults, FAULT_LISTEN_FAILED);

@@ -166,16 +166,16 @@ audit_add(struct audit *audit, enum entry_kind kind, const struct peer *peer,
 	}
 	record->kind = kind;
 	record->peer = (struct peer){ .role = ROLE_SYSTEM, .via = VIA_SYSTEM };
-	snprintf(record->peer.name, sizeof(record->peer.name), "drover/%.57s",
-	    core->name);
+	str_fmt(record->peer.name, sizeof(record->peer.name), "drover/%s",
+	    CLIP(core->name, 57));
 	if (peer != NULL)
 		record->peer = *peer;
 	/* Use a random ID, because a repeated ID marks a retry. */
 	if (getrandom(&number, sizeof(number), GRND_NONBLOCK) < 0)
 		number = uv_hrtime();
-	snprintf(record->request, sizeof(record->request), "%.20s.%016" PRIx64,
-	    core->name, number);
-	str_copy(record->text, sizeof(record->text), text);
+	str_fmt(record->request, sizeof(record->request), "%s.%016" PRIx64,
+	    CLIP(core->name, 20), number);
+	str_clip(record->text, sizeof(record->text), text);
 	/*
 	 * An entry must contain a valid line of text, or it is rejected and the
 	 * record is lost.

@@ -11,6 +11,7 @@
 #include "effector/hook.h"
 #include "lib/clock.h"
 #include "lib/file.h"
+#include "lib/str.h"
 #include "lib/time_scale.h"
 
 /* A restarted router counts as failing until it has run for this long. */
@@ -30,13 +31,13 @@ on_result(void *context, int status, const char *output)
 	while (length > 0 && output[length - 1] == ' ')
 		length--;
 	if (status > 3)
-		snprintf(state, sizeof(state), "UNKNOWN (exit status %d)",
+		str_fmt(state, sizeof(state), "UNKNOWN (exit status %d)",
 		    status);
 	check->spawn = NULL;
 	check->critical = status == 2;
 	check->text[0] = '\0';
 	if (status != 0)
-		snprintf(check->text, sizeof(check->text), "%s: %.*s%s",
+		str_fmt(check->text, sizeof(check->text), "%s: %.*s%s",
 		    status == 1 ? "WARNING" : status == 2 ? "CRITICAL" : state,
 		    length, output, length == 0 ? "no output" : "");
 }
@@ -75,7 +76,7 @@ start_check(struct checks *checks, const char *name)
 
 	if (error == -ENOEXEC && !may_be_script(path))
 		return;
-	snprintf(device, sizeof(device), "check/%.58s", name);
+	str_fmt(device, sizeof(device), "check/%s", CLIP(name, 58));
 	if ((check = find_check(checks, device)) == NULL &&
 	    (check = find_check(checks, "")) == NULL) {
 		checks->problem = "more than 64 checks";
@@ -129,7 +130,7 @@ check_router(struct checks *checks, const struct child_status *router)
 	if ((int64_t)(uv_now(core->loop) - checks->router_ok_ms) <
 	    ROUTER_DOWN_MS)
 		return;
-	snprintf(text, sizeof(text), "the router is down or keeps "
+	str_fmt(text, sizeof(text), "the router is down or keeps "
 	    "exiting: %s", router->message);
 	faults_confirm(core->faults, FAULT_CHECK_CRITICAL, NULL,
 	    "process/router", text);
@@ -165,8 +166,8 @@ checks_poll(void *state)
 			    check->device, check->text);
 	}
 	if (checks->problem != NULL) {
-		snprintf(text, sizeof(text), "UNKNOWN: %.100s: %s",
-		    config->checks.directory, checks->problem);
+		str_fmt(text, sizeof(text), "UNKNOWN: %s: %s",
+		    CLIP(config->checks.directory, 100), checks->problem);
 		faults_confirm(core->faults, FAULT_CHECK_WARNING, NULL,
 		    "checks", text);
 	}

@@ -12,6 +12,7 @@
 #include "core/tick.h"
 #include "join/settle.h"
 #include "lib/clock.h"
+#include "lib/str.h"
 #include "lib/version.h"
 #include "process/grant.h"
 #include "process/log.h"
@@ -82,7 +83,7 @@ process_changed(struct core *core, const struct child_status *before,
 {
 	char object[48];
 
-	snprintf(object, sizeof(object), "process/%.23s", status->name);
+	str_fmt(object, sizeof(object), "process/%s", CLIP(status->name, 23));
 	if (status->state == before->state)
 		return;
 	if (status->state == DROVER_PROCESS_STATE_BACKOFF)
@@ -259,7 +260,7 @@ report_startup_error(const char *what, const char *why)
 	char text[96];
 
 	log_warnx("%s: %s", what, why);
-	snprintf(text, sizeof(text), "%.40s: %.50s", what, why);
+	str_fmt(text, sizeof(text), "%s: %s", CLIP(what, 40), CLIP(why, 50));
 	(void)child_report(DROVER_PROCESS_STATE_STOPPED, text);
 }
 
@@ -270,12 +271,12 @@ open_segments(struct core *core)
 	uint32_t table;
 	int error;
 
-	snprintf(core->gpus.path, sizeof(core->gpus.path), "%s/gpu.seg",
+	str_fmt(core->gpus.path, sizeof(core->gpus.path), "%s/gpu.seg",
 	    core->options.runtime_directory);
 	(void)grant_segment(core->options.runtime_directory, path,
 	    sizeof(path));
 	router_reader_init(&core->router, path);
-	snprintf(path, sizeof(path), "%s/core.seg",
+	str_fmt(path, sizeof(path), "%s/core.seg",
 	    core->options.runtime_directory);
 	for (table = 0; table < DROVER_TABLES; table++)
 		table_image_init(&core->local_rows[table], table,

@@ -195,8 +195,8 @@ add_error(json_t *request, const struct diagnosis_job *job,
 	    concerns_model(job, status->canary_model))
 		set_text(request, "error", status->canary_error);
 	last = find_failed_request(job, status);
-	snprintf(prefix, sizeof(prefix), "%.24s on %.24s: ", status->name,
-	    core->name);
+	str_fmt(prefix, sizeof(prefix), "%s on %s: ", CLIP(status->name, 24),
+	    CLIP(core->name, 24));
 	if (last != NULL) {
 		json_object_set_new(request, "status",
 		    json_integer(last->status));

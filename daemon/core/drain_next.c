@@ -7,6 +7,7 @@
 
 #include "core/healing.h"
 #include "core/serving/serving.h"
+#include "lib/str.h"
 #include "process/log.h"
 #include "rules/drains.h"
 #include "rules/kind.h"
@@ -31,7 +32,7 @@ propose_entry(struct drain_next *next, struct entry *entry)
 	const struct core_services *core = next->core;
 	char request[ENTRY_NAME_MAX + 1];
 
-	snprintf(request, sizeof(request), "drain.%" PRId64 ".%d",
+	str_fmt(request, sizeof(request), "drain.%" PRId64 ".%d",
 	    shared_applied(core->shared), (int)getpid());
 	entry->request = request;
 	next->proposed = true;

@@ -3,6 +3,7 @@
 #include "lib/clock.h"
 #include "lib/file.h"
 #include "lib/json_get.h"
+#include "lib/str.h"
 #include "lib/util.h"
 #include "process/grant.h"
 #include "replica/model_name.h"
@@ -32,7 +33,7 @@ add_energy(struct energy *energy, const char *key, const char *model,
 		energy->records = json_object();
 		energy->due_ns = INT64_MAX;
 	}
-	snprintf(id, sizeof(id), "%lld %s\n%s", (long long)day, key, model);
+	str_fmt(id, sizeof(id), "%lld %s\n%s", (long long)day, key, model);
 	millijoules += json_get_integer(json_object_get(energy->records, id),
 	    "energy_mj");
 	json_object_set_new(energy->records, id, json_pack(
@@ -118,8 +119,8 @@ write_records(struct energy *energy)
 	json_object_foreach(energy->records, id, record)
 		json_array_append(list, record);
 	text = json_dumps(list, JSON_COMPACT);
-	snprintf(path, sizeof(path), "%.4000s/" GRANT_USAGE "/%lld-energy.json",
-	    energy->core->options->state_directory,
+	str_fmt(path, sizeof(path), "%s/" GRANT_USAGE "/%lld-energy.json",
+	    CLIP(energy->core->options->state_directory, 4000),
 	    (long long)clock_ns(CLOCK_REALTIME));
 	if (text != NULL && file_replace(path, 0600, &(struct file_piece){ text,
 	    strlen(text) }, 1, FILE_UNSYNCED) == 0) {

@@ -10,6 +10,7 @@
 #include "core/notify/notify.h"
 #include "core/self_check.h"
 #include "core/sleep.h"
+#include "lib/str.h"
 #include "plan/trial.h"
 #include "rules/plan_work.h"
 
@@ -269,8 +270,8 @@ start_healer(struct healing *healing)
 		.judge_trial = judge_trial, .context = healing };
 	healer->state_room_mib = -1;
 	healer->state_directory = core->options->state_directory;
-	snprintf(healer->store, sizeof(healer->store), "%.1000s",
-	    core->config->collect.model_store);
+	str_fmt(healer->store, sizeof(healer->store), "%s",
+	    CLIP(core->config->collect.model_store, 1000));
 	healing->tuner = tuner_new(healer, &(struct tuner_tables){
 	    .routes = CORE_TABLE(core, ROUTE),
 	    .queues = CORE_TABLE(core, QUEUE),

@@ -12,6 +12,7 @@
 #include "core/sample/processes.h"
 #include "core/sample/rows.h"
 #include "lib/hash.h"
+#include "lib/str.h"
 #include "lib/time_scale.h"
 #include "lib/util.h"
 
@@ -67,7 +68,7 @@ configure_hosts(struct hosts *hosts, size_t count)
 	config->backend.discover = false;
 	name = (char *)(entry + count);
 	for (; (row = next_host(core, &at)) != NULL; name += BACKEND_BYTES) {
-		snprintf(name, BACKEND_BYTES, BACKEND_FORMAT, row->name);
+		str_fmt(name, BACKEND_BYTES, BACKEND_FORMAT, row->name);
 		*entry++ = (struct config_backend_entry){ .name = name,
 			.url = (char *)row->address, .command = "",
 			.container = "", .key_file = "", .ca = "" };
@@ -128,15 +129,15 @@ report_host(const struct hosts *hosts, const char *backend, const char *symptom)
 	size_t at = 0;
 
 	while ((host = next_host(core, &at)) != NULL) {
-		snprintf(name, sizeof(name), BACKEND_FORMAT, host->name);
+		str_fmt(name, sizeof(name), BACKEND_FORMAT, host->name);
 		if (strcmp(name, backend) != 0)
 			continue;
-		snprintf(device, sizeof(device), TROUBLE_HOST "%.58s",
-		    host->name);
+		str_fmt(device, sizeof(device), TROUBLE_HOST "%s",
+		    CLIP(host->name, 58));
 		standing = findings_find(&core->faults->findings,
 		    FAULT_REQUESTS_FAILING, core->name, device);
-		snprintf(text, sizeof(text), "on host %.28s, %.200s",
-		    host->name, symptom);
+		str_fmt(text, sizeof(text), "on host %s, %s",
+		    CLIP(host->name, 28), CLIP(symptom, 200));
 		if (standing == NULL || standing->stale)
 			faults_confirm(core->faults, FAULT_REQUESTS_FAILING,
 			    NULL, device, text);
@@ -152,8 +153,8 @@ hosts_report_failing(const struct hosts *hosts, const struct progress_row *row)
 
 	if (status == NULL)
 		return false;
-	snprintf(symptom, sizeof(symptom), "every request for %.40s fails: %s",
-	    row->model, row->error);
+	str_fmt(symptom, sizeof(symptom), "every request for %s fails: %s",
+	    CLIP(row->model, 40), row->error);
 	if (status->state == DROVER_BACKEND_STATE_UP)
 		report_host(hosts, row->backend, symptom);
 	return true;
@@ -183,15 +184,15 @@ judge_server(struct hosts *hosts, size_t which)
 		backends_need_canary(&hosts->backends, which,
 		    judge->verdict.probe_model);
 	if (result[JUDGE_STUCK].verdict == VERDICT_BAD)
-		snprintf(symptom, sizeof(symptom), "%s and is hung; restart "
+		str_fmt(symptom, sizeof(symptom), "%s and is hung; restart "
 		    "the server there", result[JUDGE_STUCK].metric);
 	else if (result[JUDGE_BADOUTPUT].verdict == VERDICT_BAD) {
-		snprintf(symptom, sizeof(symptom), "the server's output is "
+		str_fmt(symptom, sizeof(symptom), "the server's output is "
 		    "garbled; restart it there");
 		backends_want_canary(&hosts->backends, which);
 	} else if (failing != NULL)
-		snprintf(symptom, sizeof(symptom), "every request for %.40s "
-		    "fails: %s", failing, status->canary_error);
+		str_fmt(symptom, sizeof(symptom), "every request for %s "
+		    "fails: %s", CLIP(failing, 40), status->canary_error);
 	if (symptom[0] != '\0')
 		report_host(hosts, status->name, symptom);
 }
@@ -288,7 +289,7 @@ hosts_add_rows(const struct hosts *hosts)
 	int error = 0;
 
 	while (error == 0 && (host = next_host(core, &at)) != NULL) {
-		snprintf(name, sizeof(name), BACKEND_FORMAT, host->name);
+		str_fmt(name, sizeof(name), BACKEND_FORMAT, host->name);
 		status = hosts_find_backend(hosts, name);
 		error = add_host_rows(core, host, status != NULL ? status :
 		    &unpolled);

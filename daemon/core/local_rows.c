@@ -51,7 +51,7 @@ describe_garbage(const struct core *core, struct drover_node_row *row,
 	    core->services.faults, &core->sample, (double)garbage->bytes);
 
 	if (report->read_only) {
-		str_copy(row->cleanup, SHORTFALL_BYTES, "will fail: the store "
+		str_clip(row->cleanup, SHORTFALL_BYTES, "will fail: the store "
 		    "is read-only for droverd; see drover-disk-full(7); ");
 		length = strlen(row->cleanup);
 	}
@@ -76,12 +76,12 @@ describe_cleanup(struct core *core, struct drover_node_row *row)
 
 	/* Omit a path that does not fit, instead of truncating it. */
 	if (strlen(store->store.path) < sizeof(row->model_store))
-		str_copy(row->model_store, sizeof(row->model_store),
+		str_clip(row->model_store, sizeof(row->model_store),
 		    store->store.path);
 	row->garbage = NAN;
 	row->store_shared = report.shared;
 	if (hook_view_has(&core->hooks, OPERATION_DISK_CLEAN))
-		snprintf(row->cleanup, sizeof(row->cleanup), "runs the hook "
+		str_fmt(row->cleanup, sizeof(row->cleanup), "runs the hook "
 		    "disk.clean: drover cannot tell which files it removes");
 	else if (report.known) {
 		row->garbage = (double)report.garbage.bytes;
@@ -99,13 +99,14 @@ set_node_row(struct core *core)
 
 	memset(&row, 0, sizeof(row));
 	row_of_sample(&row, &core->sample);
-	str_copy(row.name, sizeof(row.name), core->name);
-	str_copy(row.address, sizeof(row.address), core->config->node.address);
-	snprintf(row.zone, sizeof(row.zone), "%.63s", core->config->node.zone);
-	snprintf(row.labels, sizeof(row.labels), "%.127s",
-	    core->config->node.labels);
-	str_copy(row.system, sizeof(row.system), core->system);
-	str_copy(row.version, sizeof(row.version), DROVER_VERSION);
+	str_clip(row.name, sizeof(row.name), core->name);
+	str_clip(row.address, sizeof(row.address), core->config->node.address);
+	str_fmt(row.zone, sizeof(row.zone), "%s",
+	    CLIP(core->config->node.zone, 63));
+	str_fmt(row.labels, sizeof(row.labels), "%s",
+	    CLIP(core->config->node.labels, 127));
+	str_clip(row.system, sizeof(row.system), core->system);
+	str_clip(row.version, sizeof(row.version), DROVER_VERSION);
 	describe_cleanup(core, &row);
 	repair_list_launchers(core->config, row.launchers,
 	    sizeof(row.launchers));
@@ -122,10 +123,10 @@ set_node_row(struct core *core)
 	model = summary_model(core->backends.statuses,
 	    core->backends.published);
 	if (model != NULL)
-		snprintf(row.model, sizeof(row.model), "%.63s", model);
+		str_fmt(row.model, sizeof(row.model), "%s", CLIP(model, 63));
 	row.state = DROVER_NODE_STATE_UP;
 	if (core->modules.sleep.idle)
-		str_copy(row.idle_mac, sizeof(row.idle_mac),
+		str_clip(row.idle_mac, sizeof(row.idle_mac),
 		    core->config->node.mac);
 	row.severity = (uint8_t)worst_severity(core);
 	row_of_drain(&row, &core->shared);
@@ -230,8 +231,9 @@ local_rows_add_models(const struct core_services *core,
 	image = &core->local_rows[DROVER_TABLE_MODEL];
 	for (i = 0, error = 0; error == 0 && i < status->model_count; i++) {
 		model = &status->models[i];
-		snprintf(key, sizeof(key), "%s/%s", status->name, model->name);
-		snprintf(object, sizeof(object), "model/%.40s", model->name);
+		str_fmt(key, sizeof(key), "%s/%s", status->name, model->name);
+		str_fmt(object, sizeof(object), "model/%s",
+		    CLIP(model->name, 40));
 		before = table_image_row(image, key);
 		if (steady)
 			report_model_change(core, object, before, model->state);
@@ -241,7 +243,7 @@ local_rows_add_models(const struct core_services *core,
 		for (aliases = model->aliases; error == 0 &&
 		    backend_model_next_alias(&aliases, alias);) {
 			row_of_alias(&row, alias);
-			snprintf(key, sizeof(key), "%s/%s", status->name,
+			str_fmt(key, sizeof(key), "%s/%s", status->name,
 			    row.name);
 			error = table_image_name(image, key, &row);
 		}
@@ -261,8 +263,8 @@ describe_group(const struct core *core, struct drover_backend_row *row)
 
 	for (i = 0; i < config->backend_count; i++)
 		if (strcmp(config->backends[i].name, row->name) == 0)
-			snprintf(row->spread, sizeof(row->spread), "%.71s",
-			    config->backends[i].spread);
+			str_fmt(row->spread, sizeof(row->spread), "%s",
+			    CLIP(config->backends[i].spread, 71));
 	if (row->spread[0] != '\0' && row->state != DROVER_BACKEND_STATE_UP)
 		(void)spread_status_read(core->options.runtime_directory,
 		    row->name, row->message);
@@ -347,8 +349,8 @@ set_gpu_process_rows(struct core *core)
 	table_image_begin(image);
 	for (size_t i = 0; error == 0 && i < processes->count; i++) {
 		row = table_rows_at(processes, i);
-		str_copy(row->node, sizeof(row->node), core->name);
-		snprintf(key, sizeof(key), "%s/%d", row->gpu, (int)row->pid);
+		str_clip(row->node, sizeof(row->node), core->name);
+		str_fmt(key, sizeof(key), "%s/%d", row->gpu, (int)row->pid);
 		error = table_image_name(image, key, row);
 	}
 	table_image_end(image, NULL, NULL);

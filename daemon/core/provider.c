@@ -152,7 +152,7 @@ check_waiting_drain(const struct core *core, const struct entry *entry,
 	if (model == NULL)
 		return true;
 	*result = (struct rules_result){ .reply = REPLY_LAST_COPY, .need = 1 };
-	str_copy(result->subject, sizeof(result->subject), model);
+	str_clip(result->subject, sizeof(result->subject), model);
 	return false;
 }
 
@@ -320,7 +320,7 @@ count_rows(json_t *object, const struct cluster_state *shared)
 	for (table = 0; table < ROW_TABLES; table++) {
 		if (!row_kind((enum row_table)table)->in_memory)
 			continue;
-		snprintf(name, sizeof(name), "%ss",
+		str_fmt(name, sizeof(name), "%ss",
 		    row_kind((enum row_table)table)->name);
 		json_object_set_new(object, name, json_integer(
 		    (json_int_t)state_count(shared, (enum row_table)table)));

@@ -87,8 +87,8 @@ transfer_leadership(void *context, const char *node, api_done *done,
 		if (error == 0)
 			return;
 		outcome.result.reply = status_to_reply(error);
-		snprintf(outcome.result.subject,
-		    sizeof(outcome.result.subject), "%.64s", node);
+		str_fmt(outcome.result.subject,
+		    sizeof(outcome.result.subject), "%s", CLIP(node, 64));
 	}
 	free(pending);
 	done(done_context, &outcome);
@@ -151,8 +151,8 @@ mark_next_down(struct marking *marking)
 		free(marking);
 		return;
 	}
-	str_copy(marking->node, sizeof(marking->node), row->name);
-	snprintf(request, sizeof(request), "%" PRId64 ".%d.begin",
+	str_clip(marking->node, sizeof(marking->node), row->name);
+	str_fmt(request, sizeof(request), "%" PRId64 ".%d.begin",
 	    shared_applied(&core->shared), (int)getpid());
 	entry.request = request;
 	(void)entry_add_target(&entry, marking->node);
@@ -185,15 +185,15 @@ open_cluster(void *context, char text[API_OPEN_BYTES])
 
 	/* The request is a repeat, and the cluster already exists. */
 	if (cluster_is_joined(&core->cluster)) {
-		str_copy(text, API_OPEN_BYTES, core->cluster.hello.address);
+		str_clip(text, API_OPEN_BYTES, core->cluster.hello.address);
 		return REPLY_OK;
 	}
 	if (cluster_certify_self(&core->shared, detail) != 0) {
-		snprintf(text, API_OPEN_BYTES, "%.250s", detail);
+		str_fmt(text, API_OPEN_BYTES, "%s", CLIP(detail, 250));
 		return REPLY_FAILED;
 	}
 	cluster_address(&core->cluster, address, sizeof(address));
-	str_copy(text, API_OPEN_BYTES, address);
+	str_clip(text, API_OPEN_BYTES, address);
 	mark_others_down(core);
 	cluster_restart_core(&core->cluster, "this node is now in a cluster");
 	return REPLY_OK;
@@ -207,9 +207,9 @@ address(void *context, const char *name, char text[API_OPEN_BYTES])
 	const struct peers_node *node = peers_find(&cluster->peers, name);
 
 	if (cluster_is_joined(cluster) && strcmp(name, core->name) == 0)
-		str_copy(text, API_OPEN_BYTES, cluster->hello.address);
+		str_clip(text, API_OPEN_BYTES, cluster->hello.address);
 	else if (node != NULL && node->linked)
-		str_copy(text, API_OPEN_BYTES, node->about.address);
+		str_clip(text, API_OPEN_BYTES, node->about.address);
 }
 
 /* Return the time since the last contact with the leader, or -1 if none. */
@@ -257,7 +257,7 @@ update_text(void *context, enum row_table table, void *row)
 		return;
 	}
 	prediction->outcome = prediction_outcome(prediction);
-	snprintf(text, sizeof(text), "%lld", (long long)prediction->id);
+	str_fmt(text, sizeof(text), "%lld", (long long)prediction->id);
 	shown = table_image_row(PUBLISHED(core, PREDICTION), text);
 	if (shown != NULL && !str_has_prefix(prediction->text, shown->text))
 		COPY(prediction->text, shown->text);
@@ -313,7 +313,7 @@ void
 provide_cluster(struct core *core, struct api_provider *provider)
 {
 	/* The directory layout is described in shared.h. */
-	snprintf(provider->authority, sizeof(provider->authority),
+	str_fmt(provider->authority, sizeof(provider->authority),
 	    "%s/cluster", core->options.state_directory);
 	provider->open = open_cluster;
 	provider->address = address;

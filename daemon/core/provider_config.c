@@ -6,6 +6,7 @@
 #include "core/core.h"
 #include "core/provider.h"
 #include "lib/json_writer.h"
+#include "lib/str.h"
 
 /* Space reserved for " and N more". */
 #define MORE_BYTES	32
@@ -83,9 +84,9 @@ static void
 describe_change(const struct config_change *change, char *text, size_t size)
 {
 	if (change->secret)
-		snprintf(text, size, "%s: changed", change->path);
+		str_fmt(text, size, "%s: changed", change->path);
 	else
-		snprintf(text, size, "%s: %s -> %s", change->path,
+		str_fmt(text, size, "%s: %s -> %s", change->path,
 		    quote_if_empty(change->old_text),
 		    quote_if_empty(change->new_text));
 }
@@ -109,7 +110,7 @@ add_changes(const struct reload_report *report, char text[AUDIT_TEXT_BYTES])
 		length += strlen(one);
 	}
 	if (i < report->count)
-		snprintf(text + length, MORE_BYTES, " and %zu more",
+		str_fmt(text + length, MORE_BYTES, " and %zu more",
 		    report->count - i);
 }
 
@@ -120,14 +121,14 @@ audit_reload(struct core *core, const struct peer *peer, enum reload_end end,
 	char text[AUDIT_TEXT_BYTES];
 
 	if (end == RELOAD_WAITS)
-		snprintf(text, sizeof(text), "%zu change(s), to be confirmed "
+		str_fmt(text, sizeof(text), "%zu change(s), to be confirmed "
 		    "within %" PRId64 " s", report->count, confirm_ms / 1000);
 	else if (report->for_restart > 0)
-		snprintf(text, sizeof(text),
+		str_fmt(text, sizeof(text),
 		    "%zu change(s), %zu pending restart", report->count,
 		    report->for_restart);
 	else
-		snprintf(text, sizeof(text), "%zu change(s)", report->count);
+		str_fmt(text, sizeof(text), "%zu change(s)", report->count);
 	add_changes(report, text);
 	if (end == RELOAD_DONE || end == RELOAD_WAITS)
 		audit_add(&core->modules.audit, ENTRY_CONFIG_RELOAD, peer,

@@ -10,6 +10,7 @@
 #include "core/provider.h"
 #include "detect/fault.h"
 #include "lib/json_get.h"
+#include "lib/str.h"
 #include "plan/draw.h"
 #include "plan/planner.h"
 #include "rules/plan_work.h"
@@ -96,7 +97,7 @@ provider_load_decision(const char *directory, const char *name,
 
 	if (last_plan == 0)
 		return kept;
-	snprintf(number, sizeof(number), "%lld", (long long)last_plan);
+	str_fmt(number, sizeof(number), "%lld", (long long)last_plan);
 	planned = planner_inputs_load(directory, number);
 	if (planned != NULL && json_get_integer(planned, "wall_ms") >=
 	    json_get_integer(kept, "wall_ms")) {

@@ -10,6 +10,7 @@
 #include "diagnose/diagnose.h"
 #include "lib/clock.h"
 #include "lib/json_get.h"
+#include "lib/str.h"
 #include "lib/util.h"
 #include "rules/fault.h"
 
@@ -91,9 +92,10 @@ check_log(struct self_check *self)
 	}
 	if (self->log_failed_ms == 0)
 		self->log_failed_ms = clock_ms(CLOCK_REALTIME);
-	snprintf(self->log_problem, sizeof(self->log_problem),
+	str_fmt(self->log_problem, sizeof(self->log_problem),
 	    "cannot write the shared "
-	    "state: %.128s", closed ? shared->detail : "the disk is full");
+	    "state: %s",
+	    CLIP(closed ? shared->detail : "the disk is full", 128));
 	/* The check of the directory gives the better reason, if it has one. */
 	if (!faults_is_confirmed(core->faults, FAULT_STATE_UNWRITABLE))
 		faults_confirm(core->faults, FAULT_STATE_UNWRITABLE, NULL, "",
@@ -149,8 +151,8 @@ check_processes(struct self_check *self)
 		    !has_lasted(&self->process_since_ms[i], is_failing(core,
 		    process), DOWN_MS))
 			continue;
-		snprintf(device, sizeof(device), "process/%s", process->name);
-		snprintf(text, sizeof(text), "drover-%s is down or keeps "
+		str_fmt(device, sizeof(device), "process/%s", process->name);
+		str_fmt(text, sizeof(text), "drover-%s is down or keeps "
 		    "exiting: %s", process->name, process->message[0] != '\0' ?
 		    process->message : "it does not respond");
 		faults_confirm(core->faults, FAULT_PROCESS_DOWN, NULL, device,
@@ -178,9 +180,9 @@ check_receivers(struct self_check *self)
 		list = notify_list(core->healing->notify, core->config);
 	json_array_foreach(list, i, receiver)
 		if (json_get_text(receiver, "problem")[0] != '\0')
-			snprintf(text, sizeof(text), "cannot notify %.32s; run "
+			str_fmt(text, sizeof(text), "cannot notify %s; run "
 			    "\"droverctl notify test\"",
-			    json_get_text(receiver, "name"));
+			    CLIP(json_get_text(receiver, "name"), 32));
 	json_decref(list);
 	if (has_lasted(&self->notify_since_ms, text[0] != '\0', UNDELIVERED_MS))
 		faults_confirm(core->faults, FAULT_NOTIFY_FAILING, NULL, "",
@@ -247,7 +249,7 @@ self_check_leaderless(const struct self_check *self,
 	nobody->led = false;
 	nobody->is_local = true;
 	nobody->since_ms = self->log_failed_ms;
-	snprintf(nobody->text, sizeof(nobody->text), "%s %s", self->core->name,
+	str_fmt(nobody->text, sizeof(nobody->text), "%s %s", self->core->name,
 	    self->log_problem);
 }
 

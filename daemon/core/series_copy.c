@@ -32,8 +32,8 @@ static void
 format_path(const struct series_copy *copy, const char *name,
     char path[PATH_MAX])
 {
-	snprintf(path, PATH_MAX, "%.3700s/rrd/%.255s",
-	    copy->core->options->state_directory, name);
+	str_fmt(path, PATH_MAX, "%s/rrd/%s",
+	    CLIP(copy->core->options->state_directory, 3700), CLIP(name, 255));
 }
 
 /* Accept a series of the cluster, or of another node that is still in it. */
@@ -47,7 +47,7 @@ is_wanted(const struct series_copy *copy, const char *name)
 	    strstr(name, "/.") != NULL || strchr(name, '/') == NULL ||
 	    strcspn(name, "/") >= sizeof(node) || !str_has_suffix(name, ".rrd"))
 		return false;
-	snprintf(node, sizeof(node), "%.*s", (int)strcspn(name, "/"), name);
+	str_fmt(node, sizeof(node), "%.*s", (int)strcspn(name, "/"), name);
 	return strcmp(node, TRAFFIC_NODE) == 0 ||
 	    (strcmp(node, copy->core->name) != 0 &&
 	    cluster_node_row(copy->core->cluster, node) != NULL);
@@ -214,7 +214,7 @@ choose_source(struct series_copy *copy)
 	}
 	if (next == NULL)
 		return false;
-	str_copy(copy->source, sizeof(copy->source), next->name);
+	str_clip(copy->source, sizeof(copy->source), next->name);
 	copy->number = next->number;
 	return true;
 }

@@ -210,11 +210,11 @@ send_task(const struct core_services *core, struct backend_sleep *sleep,
 	if (sleep->sent || !core->healing->route.link.link.up ||
 	    (!stops && sleep->phase != SLEEP_STARTING))
 		return;
-	str_copy(task.op, sizeof(task.op),
+	str_clip(task.op, sizeof(task.op),
 	    stops ? "backend.stop" : "backend.wake");
-	str_copy(task.node, sizeof(task.node), core->name);
+	str_clip(task.node, sizeof(task.node), core->name);
 	target_of_backend(task.target, core->name, backend);
-	str_copy(task.argument, sizeof(task.argument), backend);
+	str_clip(task.argument, sizeof(task.argument), backend);
 	effector_link_send(&core->healing->route.link, &task);
 	sleep->sent = true;
 }
@@ -252,7 +252,7 @@ sleep_update_backend(void *context, struct backend_entry *entry,
 		return;
 	status->state = phase == SLEEP_STARTING ? DROVER_BACKEND_STATE_WAKING :
 	    DROVER_BACKEND_STATE_ASLEEP;
-	str_copy(status->message, sizeof(status->message),
+	str_clip(status->message, sizeof(status->message),
 	    phase == SLEEP_STARTING ? "starting on demand" :
 	    "stopped while idle; the next request starts it");
 }
@@ -273,8 +273,8 @@ sleep_task_done(struct sleep *module, const struct effector_message *result)
 		backend_watch_refresh(entry->watch, NULL);
 		if (result->code == STEP_CODE_DONE)
 			return;
-		snprintf(object, sizeof(object), "backend/%.63s",
-		    result->argument);
+		str_fmt(object, sizeof(object), "backend/%s",
+		    CLIP(result->argument, 63));
 		event_emit(core->sink, EVENT_SLEEP_FAILED, object,
 		    "%s failed: %s", result->op, result->text);
 		enter_phase(&entry->sleep, SLEEP_AWAKE,

@@ -47,7 +47,7 @@ find_server(struct working_watch *watch, const char *name)
 	server = calloc(1, sizeof(*server));
 	if (server == NULL)
 		return NULL;
-	str_copy(server->name, sizeof(server->name), name);
+	str_clip(server->name, sizeof(server->name), name);
 	server->next = watch->servers;
 	watch->servers = server;
 	return server;

@@ -129,8 +129,8 @@ detect_new(struct detect **detect, const struct detect_subject *subject)
 	made->scope = subject->scope;
 	made->kind = subject->kind;
 	made->gap_ms = subject->gap_ms > 0 ? subject->gap_ms : DETECT_GAP_MS;
-	str_copy(made->object, sizeof(made->object), subject->object);
-	str_copy(made->device, sizeof(made->device), subject->device);
+	str_clip(made->object, sizeof(made->object), subject->object);
+	str_clip(made->device, sizeof(made->device), subject->device);
 	if (make_thresholds(made) != 0 || detect_make_trends(made) != 0 ||
 	    make_scope_detectors(made) != 0) {
 		detect_free(made);
@@ -253,7 +253,7 @@ count_active(const struct detect *detect, enum fault_class number)
 void
 detect_set_path(struct detect *detect, const char *path)
 {
-	str_copy(detect->disk.path, sizeof(detect->disk.path), path);
+	str_clip(detect->disk.path, sizeof(detect->disk.path), path);
 }
 
 /* Wraps the caller's sink, adding the object's names to each finding. */
@@ -302,7 +302,7 @@ detect_emit(const struct detect *detect, const struct latch *latch,
 
 	latch_describe(latch, edge, &finding);
 	if (text != NULL && text[0] != '\0') {
-		str_copy(finding.text, sizeof(finding.text), text);
+		str_clip(finding.text, sizeof(finding.text), text);
 		finding.author = NULL;
 	}
 	relay_finding(&relay, &finding);

@@ -8,6 +8,7 @@
 #include "detect/detect_parts.h"
 #include "detect/metric.h"
 #include "lib/hash.h"
+#include "lib/str.h"
 
 /* A trend with a shorter window can mistake a model load for a leak. */
 #define PROVEN_WINDOW_MS	180000
@@ -104,7 +105,7 @@ emit_reached(const struct detect *detect, const struct watched_trend *one,
 	reached.at_ms = row->at_ms;
 	reached.dwell.since_ms = one->forecast.reached.since_ms;
 	finding_text(limit, sizeof(limit), reached.threshold, reached.unit);
-	snprintf(text, sizeof(text), "%s reached %s",
+	str_fmt(text, sizeof(text), "%s reached %s",
 	    latch_name_resource(&reached), limit);
 	detect_emit(detect, &reached, FINDING_REACHED, text, sink);
 }

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "detect/finding.h"
+#include "lib/str.h"
 #include "lib/util.h"
 
 int64_t
@@ -32,7 +33,7 @@ finding_text(char *text, size_t size, double value, const char *unit)
 	size_t i = 0;
 
 	if (strcmp(unit, "B") != 0) {
-		snprintf(text, size, "%.*f%s%s",
+		str_fmt(text, size, "%.*f%s%s",
 		    fabs(value - nearbyint(value)) < 0.05 ? 0 : 1, value,
 		    unit[0] == '\0' ? "" : " ", unit);
 		return;
@@ -41,7 +42,7 @@ finding_text(char *text, size_t size, double value, const char *unit)
 		value /= 1024;
 		i++;
 	}
-	snprintf(text, size, "%.*f %s", value < 10 && i > 0 ? 1 : 0, value,
+	str_fmt(text, size, "%.*f %s", value < 10 && i > 0 ? 1 : 0, value,
 	    sizes[i]);
 }
 
@@ -50,13 +51,13 @@ static void
 duration_text(char *text, size_t size, double seconds)
 {
 	if (!isfinite(seconds))
-		snprintf(text, size, "never");
+		str_fmt(text, size, "never");
 	else if (seconds < 119.5)
-		snprintf(text, size, "%.0f s", seconds);
+		str_fmt(text, size, "%.0f s", seconds);
 	else if (seconds < 7170)
-		snprintf(text, size, "%.0f min", seconds / 60);
+		str_fmt(text, size, "%.0f min", seconds / 60);
 	else
-		snprintf(text, size, "%.1f h", seconds / 3600);
+		str_fmt(text, size, "%.1f h", seconds / 3600);
 }
 
 void
@@ -71,9 +72,9 @@ finding_foresee(struct finding *finding, const char *what,
 	duration_text(soonest, sizeof(soonest), span->soonest_s);
 	duration_text(latest, sizeof(latest), span->latest_s);
 	if (strcmp(soonest, latest) != 0)
-		snprintf(between, sizeof(between), " (%s to %s)", soonest,
+		str_fmt(between, sizeof(between), " (%s to %s)", soonest,
 		    latest);
-	snprintf(finding->text, sizeof(finding->text),
-	    "%.60s in %s%s: %.0f %% likely", what, expected, between,
+	str_fmt(finding->text, sizeof(finding->text),
+	    "%s in %s%s: %.0f %% likely", CLIP(what, 60), expected, between,
 	    finding->probability_ppm / 1e4);
 }

@@ -47,7 +47,7 @@ prediction_text(const struct latch *latch, struct finding *finding)
 	char limit[32], what[80];
 
 	finding_text(limit, sizeof(limit), latch->threshold, latch->unit);
-	snprintf(what, sizeof(what), "%s reaches %s",
+	str_fmt(what, sizeof(what), "%s reaches %s",
 	    latch_name_resource(latch), limit);
 	finding_foresee(finding, what, &latch->span);
 }
@@ -78,19 +78,19 @@ evidence_text(const struct latch *latch, struct finding *finding)
 	char value[32], limit[32];
 
 	if (text != NULL || isnan(latch->value)) {
-		str_copy(finding->text, sizeof(finding->text),
+		str_clip(finding->text, sizeof(finding->text),
 		    text != NULL ? text : latch->kind->help);
 		return;
 	}
 	finding_text(value, sizeof(value), latch->value, latch->unit);
 	if (fault_kind_is_predicted(latch->kind->number)) {
-		snprintf(finding->text, sizeof(finding->text),
+		str_fmt(finding->text, sizeof(finding->text),
 		    "nearly exhausted: %s is %s",
 		    latch_name_resource(latch), value);
 		return;
 	}
 	finding_text(limit, sizeof(limit), latch->threshold, latch->unit);
-	snprintf(finding->text, sizeof(finding->text), "%s %s%s, limit %s%s%s",
+	str_fmt(finding->text, sizeof(finding->text), "%s %s%s, limit %s%s%s",
 	    latch->metric, latch->verb, value, limit,
 	    latch->remedy != NULL ? "; " : "",
 	    latch->remedy != NULL ? latch->remedy : "");
@@ -127,7 +127,7 @@ latch_describe(const struct latch *latch, enum finding_edge edge,
 	finding->soonest_ms = span_ms(latch->span.soonest_s);
 	finding->latest_ms = span_ms(latch->span.latest_s);
 	if (edge == FINDING_CLEAR)
-		snprintf(finding->text, sizeof(finding->text),
+		str_fmt(finding->text, sizeof(finding->text),
 		    "%s is no longer approaching its limit",
 		    latch_name_resource(latch));
 	else
@@ -154,7 +154,7 @@ latch_describe_disk(const struct latch_disk *disk, struct finding *finding)
 	if (strcmp(finding->metric, "inodes_free") == 0) {
 		finding_text(value, sizeof(value),
 		    (double)finding->value_milli / 1000, "%");
-		snprintf(finding->text, sizeof(finding->text),
+		str_fmt(finding->text, sizeof(finding->text),
 		    "%s of the inodes are free", value);
 		if (disk->path[0] != '\0')
 			append_text(finding, " on ", disk->path);
@@ -162,17 +162,17 @@ latch_describe_disk(const struct latch_disk *disk, struct finding *finding)
 	}
 	if (strcmp(finding->metric, LATCH_DOWNLOAD) == 0) {
 		finding_text(value, sizeof(value), disk->pending_bytes, "B");
-		snprintf(finding->text, sizeof(finding->text),
+		str_fmt(finding->text, sizeof(finding->text),
 		    "a model download cannot fit: it needs %s more", value);
 	}
 	if (disk->path[0] == '\0' || isnan(disk->free_bytes))
 		return;
 	if (finding->number == FAULT_DISK_FULL && !isnan(disk->percent)) {
 		finding_text(value, sizeof(value), disk->percent, "%");
-		snprintf(finding->text, sizeof(finding->text),
+		str_fmt(finding->text, sizeof(finding->text),
 		    "disk usage is %s", value);
 	}
 	finding_text(value, sizeof(value), disk->free_bytes, "B");
-	snprintf(space, sizeof(space), "; %s free on ", value);
+	str_fmt(space, sizeof(space), "; %s free on ", value);
 	append_text(finding, space, disk->path);
 }

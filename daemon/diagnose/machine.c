@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "diagnose/diagnose.h"
+#include "lib/str.h"
 
 /* The space to require if there is no segment whose size could be used. */
 #define SEGMENT_BYTES	(4 << 20)
@@ -27,18 +28,18 @@ diagnose_runtime_full(const char *directory, char text[DIAGNOSE_TEXT_BYTES])
 	/* A file system without a size limit reports no blocks. */
 	if (statvfs(directory, &disk) != 0 || disk.f_blocks == 0)
 		return false;
-	snprintf(path, sizeof(path), "%.1024s/core.seg", directory);
+	str_fmt(path, sizeof(path), "%s/core.seg", CLIP(directory, 1024));
 	if (stat(path, &status) == 0)
 		needed = (uint64_t)status.st_size;
 	if ((uint64_t)disk.f_bavail * disk.f_frsize < needed)
-		snprintf(text, DIAGNOSE_TEXT_BYTES, "the file system of the "
-		    "runtime directory %.1024s is full; droverd needs %llu MiB "
-		    "of free space to start a process", directory,
+		str_fmt(text, DIAGNOSE_TEXT_BYTES, "the file system of the "
+		    "runtime directory %s is full; droverd needs %llu MiB "
+		    "of free space to start a process", CLIP(directory, 1024),
 		    (unsigned long long)(needed + (1 << 20) - 1) >> 20);
 	else if (disk.f_files > 0 && disk.f_favail < SPARE_INODES)
-		snprintf(text, DIAGNOSE_TEXT_BYTES, "the file system of the "
-		    "runtime directory %.1024s is full; it has no free inodes",
-		    directory);
+		str_fmt(text, DIAGNOSE_TEXT_BYTES, "the file system of the "
+		    "runtime directory %s is full; it has no free inodes",
+		    CLIP(directory, 1024));
 	else
 		return false;
 	return true;
@@ -49,8 +50,8 @@ diagnose_unwritable(const char *state, char text[DIAGNOSE_TEXT_BYTES])
 {
 	if (faccessat(AT_FDCWD, state, W_OK, AT_EACCESS) == 0)
 		return false;
-	snprintf(text, DIAGNOSE_TEXT_BYTES, "cannot write to the state "
-	    "directory %.1024s: %s", state, strerror(errno));
+	str_fmt(text, DIAGNOSE_TEXT_BYTES, "cannot write to the state "
+	    "directory %s: %s", CLIP(state, 1024), strerror(errno));
 	return true;
 }
 
@@ -64,15 +65,16 @@ diagnose_foreign_file(const char *state, uid_t owner,
 	glob_t found;
 	size_t i;
 
-	snprintf(pattern, sizeof(pattern), "%.1024s/{state.db*,usage.db*,"
-	    "api.key,{cluster,flight,rrd}{,/*},cluster/log/*}", state);
+	str_fmt(pattern, sizeof(pattern), "%s/{state.db*,usage.db*,"
+	    "api.key,{cluster,flight,rrd}{,/*},cluster/log/*}",
+	    CLIP(state, 1024));
 	(void)glob(pattern, GLOB_BRACE, NULL, &found);
 	for (i = 0; !foreign && i < found.gl_pathc; i++) {
 		foreign = stat(found.gl_pathv[i], &status) == 0 &&
 		    status.st_uid != owner;
 		if (foreign)
-			snprintf(text, DIAGNOSE_TEXT_BYTES, "%.1200s belongs "
-			    "to another user", found.gl_pathv[i]);
+			str_fmt(text, DIAGNOSE_TEXT_BYTES, "%s belongs "
+			    "to another user", CLIP(found.gl_pathv[i], 1200));
 	}
 	globfree(&found);
 	return foreign;
@@ -84,7 +86,7 @@ diagnose_has_nvidia(const char *sysfs)
 {
 	char path[PATH_MAX];
 
-	snprintf(path, sizeof(path), "%s/module/nvidia",
+	str_fmt(path, sizeof(path), "%s/module/nvidia",
 	    sysfs[0] != '\0' ? sysfs : "/sys");
 	return access(path, F_OK) == 0;
 }
@@ -113,7 +115,7 @@ diagnose_files_exhausted(void)
 void
 diagnose_files_text(const char *process, char text[DIAGNOSE_TEXT_BYTES])
 {
-	snprintf(text, DIAGNOSE_TEXT_BYTES, "the %.24s has too many open files "
+	str_fmt(text, DIAGNOSE_TEXT_BYTES, "the %s has too many open files "
 	    "for its limit of %lu; raise LimitNOFILE or \"ulimit -Hn\" and "
-	    "restart droverd", process, get_files_limit());
+	    "restart droverd", CLIP(process, 24), get_files_limit());
 }

@@ -1,6 +1,7 @@
 #include "effector/builtin.h"
 #include "effector/hook.h"
 #include "lib/file.h"
+#include "lib/str.h"
 #include "lib/util.h"
 #include "plan/terms.h"
 #include "process/child.h"
@@ -72,7 +73,7 @@ builtin_note(const char *format, ...)
 	va_list list;
 
 	va_start(list, format);
-	(void)vsnprintf(note, sizeof(note), format, list);
+	str_vfmt(note, sizeof(note), format, list);
 	va_end(list);
 }
 

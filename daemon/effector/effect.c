@@ -70,17 +70,17 @@ static void
 describe(struct effect *effect, char text[257])
 {
 	if (effect->late)
-		snprintf(text, 257, "timed out after %" PRId64 " s",
+		str_fmt(text, 257, "timed out after %" PRId64 " s",
 		    effect->message.timeout_ms / 1000);
 	else if (effect->signal != 0)
-		snprintf(text, 257, "killed by signal %d", effect->signal);
+		str_fmt(text, 257, "killed by signal %d", effect->signal);
 	else if (effect->text[0] != '\0')
 		memcpy(text, effect->text, sizeof(effect->text));
 	else if (effect->status == STEP_CODE_DONE)
 		/* A task outside a plan may have nothing to report. */
-		str_copy(text, 257, effect->message.plan == 0 ? "" : "done");
+		str_clip(text, 257, effect->message.plan == 0 ? "" : "done");
 	else
-		snprintf(text, 257, "%s%s exited with status %" PRId64,
+		str_fmt(text, 257, "%s%s exited with status %" PRId64,
 		    effect->message.op, effect->probe ? ".probe" : "",
 		    effect->status);
 }
@@ -113,7 +113,7 @@ keep_line(char *to, size_t size, const char *line)
 		length--;
 	if (length == 0)
 		return;
-	str_copy(to, utf8_boundary(line, MIN(length, size - 1)) + 1, line);
+	str_clip(to, utf8_boundary(line, MIN(length, size - 1)) + 1, line);
 	for (char *tab = to; (tab = strchr(tab, '\t')) != NULL;)
 		*tab = ' ';
 	line_make(to);
@@ -246,10 +246,10 @@ spawn(struct effect *effect, int64_t started_ms)
 		.flags = UV_PROCESS_DETACHED, .stdio_count = ACT_COPY_FD + 1,
 		.stdio = streams };
 
-	snprintf(id, sizeof(id), "%" PRId64 ".%" PRId64 ".%" PRId64,
+	str_fmt(id, sizeof(id), "%" PRId64 ".%" PRId64 ".%" PRId64,
 	    message->plan, message->step, message->attempt);
-	snprintf(token, sizeof(token), "%" PRId64, message->token);
-	snprintf(started, sizeof(started), "%" PRId64, started_ms);
+	str_fmt(token, sizeof(token), "%" PRId64, message->token);
+	str_fmt(started, sizeof(started), "%" PRId64, started_ms);
 	return uv_spawn(effect->setup->loop, &effect->process, &options);
 }
 

@@ -200,7 +200,7 @@ may_run(struct effector *effector, const struct effector_message *message,
 	if (operation != NULL && operation->by == BY_EFFECTOR)
 		return true;
 	refused.code = STEP_CODE_REFUSED;
-	snprintf(refused.text, sizeof(refused.text),
+	str_fmt(refused.text, sizeof(refused.text),
 	    "%s is not an effector operation", message->op);
 	log_warnx("plan %" PRId64 ".%" PRId64 ": %s", message->plan,
 	    message->step, refused.text);
@@ -230,7 +230,7 @@ handle_dispatch(struct effector *effector,
 	}
 	if (message->token <= fence) {
 		refused.code = STEP_CODE_REFUSED;
-		snprintf(refused.text, sizeof(refused.text), "token %" PRId64
+		str_fmt(refused.text, sizeof(refused.text), "token %" PRId64
 		    " is no newer than %" PRId64 ", which acted on %s",
 		    message->token, fence, message->target);
 		send_message(effector, &refused, EFFECTOR_RESULT);
@@ -326,7 +326,7 @@ handle_probe(struct effector *effector, const struct effector_message *message)
 	if (!may_run(effector, message, EFFECTOR_PROBED))
 		return;
 	response.code = STEP_CODE_REFUSED;
-	snprintf(response.text, sizeof(response.text),
+	str_fmt(response.text, sizeof(response.text),
 	    "the step never started on " "this node");
 	if (job != NULL && job->state == JOB_STARTED && job->lives)
 		return;		/* the job's result will be sent later */
@@ -354,7 +354,7 @@ rewind_if_log_replaced(struct effector *effector)
 	char path[PATH_MAX], text[32];
 	int error;
 
-	snprintf(path, sizeof(path), "%s/" JOURNAL_REWIND,
+	str_fmt(path, sizeof(path), "%s/" JOURNAL_REWIND,
 	    effector->options->state_directory);
 	if (file_read_text(path, O_NOFOLLOW | O_NONBLOCK, text,
 	    sizeof(text)) <= 0 || unlink(path) != 0)
@@ -494,7 +494,7 @@ start_task(struct effector *effector, const char *op, int64_t timeout_ms)
 	struct effector_message message = { .timeout_ms = timeout_ms,
 		.node = "-", .target = "-" };
 
-	str_copy(message.op, sizeof(message.op), op);
+	str_clip(message.op, sizeof(message.op), op);
 	if (effect_begin(&effector->setup, &message, false, 0) != 0)
 		log_warnx("cannot start the task %s", op);
 }

@@ -50,7 +50,7 @@ is_trusted(const struct stat *status)
 static int
 distrust(char why[257], const char *path, const char *what)
 {
-	snprintf(why, 257, "hook %.150s: %s", path, what);
+	str_fmt(why, 257, "hook %s: %s", CLIP(path, 150), what);
 	return -EPERM;
 }
 
@@ -64,7 +64,7 @@ hook_is_absent(const char *path)
 	char ancestor[PATH_MAX], *slash;
 	struct stat status;
 
-	str_copy(ancestor, sizeof(ancestor), path);
+	str_clip(ancestor, sizeof(ancestor), path);
 	if (lstat(ancestor, &status) == 0)
 		return false;
 	while ((slash = strrchr(ancestor, '/')) != NULL) {
@@ -81,9 +81,9 @@ static int
 report_unreachable(char why[257], const char *path, int error)
 {
 	/* A hook that is simply absent is not reported. */
-	snprintf(why, 257, "cannot reach hook %.150s: %.60s", path,
-	    error == ENOENT ? "its path contains a broken symbolic link" :
-	    strerror(error));
+	str_fmt(why, 257, "cannot reach hook %s: %s", CLIP(path, 150),
+	    CLIP(error == ENOENT ? "its path contains a broken symbolic link" :
+	    strerror(error), 60));
 	return -ENOEXEC;
 }
 
@@ -105,7 +105,8 @@ hook_find(const char *directory, const char *op, bool probe, char *path,
 		    -ENOENT : report_unreachable(why, path, error);
 	}
 	if (!S_ISREG(status.st_mode) || access(path, X_OK) != 0) {
-		snprintf(why, 257, "hook %.150s: not an executable file", path);
+		str_fmt(why, 257, "hook %s: not an executable file",
+		    CLIP(path, 150));
 		return -ENOEXEC;
 	}
 	if (!is_trusted(&status))
@@ -130,7 +131,7 @@ hook_list(const char *configured)
 	json_t *hooks = json_object();
 	int error;
 
-	str_copy(directory, sizeof(directory), configured);
+	str_clip(directory, sizeof(directory), configured);
 	if (configured[0] == '\0' &&
 	    hook_directory(directory, sizeof(directory)) != 0)
 		return json_pack("{s:o}", "hooks", hooks);

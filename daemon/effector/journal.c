@@ -228,7 +228,7 @@ rewrite(struct journal *journal)
 	char path[sizeof(journal->path) + 8];
 	int fd, error;
 
-	snprintf(path, sizeof(path), "%s.new", journal->path);
+	str_fmt(path, sizeof(path), "%s.new", journal->path);
 	fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_APPEND |
 	    O_NOFOLLOW | O_CLOEXEC, 0600);
 	if (fd == -1)
@@ -327,7 +327,7 @@ journal_finish(struct journal *journal, struct job *job, int64_t code,
     const char *text)
 {
 	job->message.code = code;
-	str_copy(job->message.text, sizeof(job->message.text), text);
+	str_clip(job->message.text, sizeof(job->message.text), text);
 	job->state = JOB_FINISHED;
 	return append(journal, words[JOB_FINISHED], &job->message);
 }
@@ -341,7 +341,7 @@ journal_bar(struct journal *journal, const char *target, int64_t token)
 
 	if (token <= journal_fence(journal, target))
 		return 0;
-	str_copy(message.target, sizeof(message.target), target);
+	str_clip(message.target, sizeof(message.target), target);
 	error = append(journal, words[WORD_FENCE], &message);
 	if (error == 0)
 		raise_fence(journal, target, token);

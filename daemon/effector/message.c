@@ -62,7 +62,7 @@ read_text(const json_t *object, const char *member, char *to, size_t size)
 {
 	const char *text = json_get_string(object, member);
 
-	str_copy(to, size, text);
+	str_clip(to, size, text);
 	return text != NULL && strlen(text) < size;
 }
 

@@ -15,6 +15,7 @@
 
 #include "effector/journal.h"
 #include "lib/file.h"
+#include "lib/str.h"
 #include "process/log.h"
 
 #define FORMERS_MAX	100
@@ -85,7 +86,7 @@ set_aside(int parent, const char *state, const char *name)
 	int i;
 
 	for (i = 1; i <= FORMERS_MAX; i++) {
-		snprintf(aside, sizeof(aside), "%s.former.%d", name, i);
+		str_fmt(aside, sizeof(aside), "%s.former.%d", name, i);
 		if (renameat2(parent, name, parent, aside,
 		    RENAME_NOREPLACE) == 0) {
 			log_warnx("%s/%s can be written by others: set aside "
@@ -136,6 +137,6 @@ place_open(const char *state, const char *name, char path[PLACE_BYTES])
 	close(parent);
 	if (fd < 0)
 		return fd;
-	snprintf(path, PLACE_BYTES, "/proc/self/fd/%d", fd);
+	str_fmt(path, PLACE_BYTES, "/proc/self/fd/%d", fd);
 	return 0;
 }

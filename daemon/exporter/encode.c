@@ -5,6 +5,7 @@
  */
 #include "exporter/exporter.h"
 #include "lib/json_get.h"
+#include "lib/str.h"
 #include "lib/util.h"
 
 #include <errno.h>
@@ -150,7 +151,7 @@ error_type(const json_t *entry, char number[24])
 	int64_t status = json_get_integer(entry, "status");
 
 	if (status >= 500) {
-		snprintf(number, 24, "%lld", (long long)status);
+		str_fmt(number, 24, "%lld", (long long)status);
 		return number;
 	}
 	return strcmp(json_get_text(entry, "state"), "failed") == 0 ?
@@ -191,19 +192,19 @@ add_name(struct json_writer *text, const json_t *entry, const char *operation)
 	char name[160];
 
 	if (operation != NULL) {
-		snprintf(name, sizeof(name), "%s%s%.100s", operation,
-		    model[0] != '\0' ? " " : "", model);
+		str_fmt(name, sizeof(name), "%s%s%s", operation,
+		    model[0] != '\0' ? " " : "", CLIP(model, 100));
 	} else if (json_get_integer(entry, "status") != 404 &&
 	    (strncmp(path, "/api/", 5) == 0 ||
 	    strncmp(path, "/v1/", 4) == 0)) {
 		words = (size_t)(strchr(path + 1, '/') - path) + 1;
 		words += strcspn(path + words, "/");
-		snprintf(name, sizeof(name), "%.15s %.*s",
-		    json_get_text(entry, "method"), words < 32 ? (int)words :
-		    32, path);
+		str_fmt(name, sizeof(name), "%s %.*s",
+		    CLIP(json_get_text(entry, "method"), 15),
+		    words < 32 ? (int)words : 32, path);
 	} else {
-		snprintf(name, sizeof(name), "%.15s",
-		    json_get_text(entry, "method"));
+		str_fmt(name, sizeof(name), "%s",
+		    CLIP(json_get_text(entry, "method"), 15));
 	}
 	json_writer_string(text, name);
 }
@@ -301,7 +302,7 @@ encode_event(struct json_writer *text, const struct drover_event *event)
 	json_writer_text(text, severities[severity].word);
 	json_writer_text(text, "\",\"eventName\":");
 	json_writer_string(text, event->kind);
-	snprintf(body, sizeof(body), "%s: %s", event->object, event->text);
+	str_fmt(body, sizeof(body), "%s: %s", event->object, event->text);
 	json_writer_text(text, ",\"body\":{\"stringValue\":");
 	json_writer_string(text, body);
 	json_writer_text(text, "},\"attributes\":[");

@@ -98,9 +98,9 @@ events_open(struct events *events, const char *runtime_directory,
     const char *node, int64_t last_ns)
 {
 	memset(events, 0, sizeof(*events));
-	snprintf(events->path, sizeof(events->path), "%.4000s/core.seg",
-	    runtime_directory);
-	str_copy(events->node, sizeof(events->node), node);
+	str_fmt(events->path, sizeof(events->path), "%s/core.seg",
+	    CLIP(runtime_directory, 4000));
+	str_clip(events->node, sizeof(events->node), node);
 	events->last_ns = last_ns;
 }
 
@@ -151,8 +151,8 @@ send_report(const struct exporter *exporter, const struct telemetry_flow *flow,
 	struct recorder_response response = { .magic = RECORDER_MAGIC,
 		.kind = RECORDER_TELEMETRY, .error = error };
 
-	snprintf(response.text, sizeof(response.text), "%s: %.80s", flow->word,
-	    what);
+	str_fmt(response.text, sizeof(response.text), "%s: %s", flow->word,
+	    CLIP(what, 80));
 	log_warnx("%s", response.text);
 	if (exporter->attended)
 		(void)send(CHILD_CONTROL_FD, &response, sizeof(response),
@@ -167,7 +167,7 @@ report_recovery(struct exporter *exporter, struct telemetry_flow *flow)
 	if (!flow->troubled)
 		return;
 	flow->troubled = false;
-	snprintf(text, sizeof(text),
+	str_fmt(text, sizeof(text),
 	    "export resumed; %" PRIu64 " records were lost",
 	    flow->queue.lost - flow->lost_before);
 	flow->lost_before = flow->queue.lost;
@@ -239,7 +239,7 @@ save_position(struct exporter *exporter)
 
 	if (request == NULL)
 		request = &exporter->tail.place;
-	snprintf(text, sizeof(text), "%-20" PRIu64 " %-20" PRIu64 " %-20"
+	str_fmt(text, sizeof(text), "%-20" PRIu64 " %-20" PRIu64 " %-20"
 	    PRIu64 "\n", request->file, request->offset, event != NULL ?
 	    event->offset : (uint64_t)exporter->events.last_ns);
 	if (memcmp(text, exporter->placed, PLACE_BYTES) == 0 ||
@@ -313,9 +313,9 @@ start_post(struct exporter *exporter, enum telemetry_signal signal)
 	if (exporter->body.failed)
 		return false;
 	post_address(post, config->telemetry.endpoint, flow->word);
-	str_copy(post->headers, sizeof(post->headers),
+	str_clip(post->headers, sizeof(post->headers),
 	    config->telemetry.headers);
-	str_copy(post->certificate, sizeof(post->certificate),
+	str_clip(post->certificate, sizeof(post->certificate),
 	    config->telemetry.certificate);
 	post->body = exporter->body.bytes;
 	post->length = exporter->body.length;
@@ -404,12 +404,12 @@ describe_source(struct exporter *exporter)
 		return;
 	source->port = (unsigned int)strtoul(port + 1, NULL, 10);
 	listen += *listen == '[';
-	snprintf(source->address, sizeof(source->address), "%.*s",
+	str_fmt(source->address, sizeof(source->address), "%.*s",
 	    (int)(port - listen) - (port[-1] == ']'), listen);
 	/* Report a wildcard address as the host name. */
 	if (strcmp(source->address, "0.0.0.0") == 0 ||
 	    strcmp(source->address, "::") == 0)
-		str_copy(source->address, sizeof(source->address),
+		str_clip(source->address, sizeof(source->address),
 		    source->host);
 }
 
@@ -443,8 +443,8 @@ restore_position(struct exporter *exporter)
 	uint64_t event_ns;
 	bool known;
 
-	snprintf(path, sizeof(path), "%.4000s/telemetry.place",
-	    exporter->options->state_directory);
+	str_fmt(path, sizeof(path), "%s/telemetry.place",
+	    CLIP(exporter->options->state_directory, 4000));
 	exporter->place = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0640);
 	known = exporter->place != -1 &&
 	    fstat(exporter->place, &status) == 0 &&

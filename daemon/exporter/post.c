@@ -7,6 +7,7 @@
 #include "lib/file.h"
 #include "lib/json_get.h"
 #include "lib/protected.h"
+#include "lib/str.h"
 #include "lib/util.h"
 
 #include <errno.h>
@@ -34,7 +35,7 @@ post_address(struct post *post, const char *endpoint, const char *signal)
 		    ends[i]) == 0)
 			length -= end;
 	}
-	snprintf(post->url, sizeof(post->url), "%.*s/v1/%s", (int)length,
+	str_fmt(post->url, sizeof(post->url), "%.*s/v1/%s", (int)length,
 	    endpoint, signal);
 }
 
@@ -58,9 +59,9 @@ check_partial_success(struct post *post, const char *body)
 	if (lost > 0) {
 		post->outcome = POST_REFUSED;
 		post->lost = lost < post->records ? lost : post->records;
-		snprintf(post->why, sizeof(post->why), "%llu rejected: %.60s",
+		str_fmt(post->why, sizeof(post->why), "%llu rejected: %s",
 		    (unsigned long long)lost,
-		    json_get_text(part, "errorMessage"));
+		    CLIP(json_get_text(part, "errorMessage"), 60));
 	}
 	json_decref(response);
 }
@@ -80,7 +81,7 @@ post_judge(struct post *post, long status, const char *body)
 	if (post->outcome == POST_REFUSED)
 		post->lost = post->records;
 	if (status != 0)
-		snprintf(post->why, sizeof(post->why), "HTTP status %ld",
+		str_fmt(post->why, sizeof(post->why), "HTTP status %ld",
 		    status);
 }
 
@@ -110,7 +111,7 @@ perform_request(struct post *post, struct http_curl *request)
 	curl_off_t wait_s = 0;
 
 	if (why != NULL)
-		snprintf(post->why, sizeof(post->why), "%.90s", why);
+		str_fmt(post->why, sizeof(post->why), "%s", CLIP(why, 90));
 	else
 		(void)curl_easy_getinfo(request->handle, CURLINFO_RETRY_AFTER,
 		    &wait_s);
@@ -140,8 +141,8 @@ post_send(struct post *post)
 	post->wait_s = 0;
 	post->why[0] = '\0';
 	if (error != 0)
-		snprintf(post->why, sizeof(post->why), "%.50s: %.40s",
-		    post->headers, strerror(-error));
+		str_fmt(post->why, sizeof(post->why), "%s: %s",
+		    CLIP(post->headers, 50), CLIP(strerror(-error), 40));
 	else
 		perform_request(post, &request);
 	http_curl_free(&request);

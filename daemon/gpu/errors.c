@@ -33,7 +33,7 @@ classify(struct gpu_error *error, const char *line)
 	const char *part;
 	size_t i, length;
 
-	snprintf(number, sizeof(number), "%u", error->xid);
+	str_fmt(number, sizeof(number), "%u", error->xid);
 	for (i = 0; i < ARRAY_SIZE(classes); i++) {
 		if (str_lists_word(classes[i].xids, number, strlen(number)))
 			class = &classes[i];
@@ -43,14 +43,14 @@ classify(struct gpu_error *error, const char *line)
 			if (memmem(line, strlen(line), part, length) == NULL)
 				continue;
 			class = &classes[i];
-			snprintf(cause, sizeof(cause), "the kernel logged "
+			str_fmt(cause, sizeof(cause), "the kernel logged "
 			    "\"%.*s\"", (int)length, part);
 		}
 	}
 	if (error->xid != 0)
-		snprintf(cause, sizeof(cause), "Xid %s", number);
+		str_fmt(cause, sizeof(cause), "Xid %s", number);
 	error->recovery = class != NULL ? class->recovery : RECOVERY_INSPECT;
-	snprintf(error->text, sizeof(error->text), "%s; %s", cause,
+	str_fmt(error->text, sizeof(error->text), "%s; %s", cause,
 	    class != NULL ? class->advice : "look up this unknown error");
 	return cause[0] != '\0';
 }
@@ -71,7 +71,7 @@ gpu_error_of_recovery(enum recovery recovery)
 
 	for (size_t i = 0; i < ARRAY_SIZE(classes); i++)
 		if (classes[i].recovery == recovery)
-			snprintf(error.text, sizeof(error.text),
+			str_fmt(error.text, sizeof(error.text),
 			    "the driver cannot use the GPU; %s",
 			    classes[i].advice);
 	return error;
@@ -117,7 +117,7 @@ find_address(const char *line, char address[16])
 	while ((line = strpbrk(line, " :(")) != NULL)
 		if (hex_digit(*++line) >= 0 && sscanf(line, "%4x:%2x:%2x%n",
 		    &domain, &bus, &device, &length) == 3 && length == 10) {
-			snprintf(address, 16, "%04x:%02x:%02x", domain, bus,
+			str_fmt(address, 16, "%04x:%02x:%02x", domain, bus,
 			    device);
 			return;
 		}
@@ -133,14 +133,14 @@ parse_line(struct kernel_log *log, const char *line, struct gpu_error *error)
 	*error = (struct gpu_error){ 0 };
 	if (part != NULL && sscanf(part, "Killed process %9d (%15[ -(*-~]",
 	    &pid, name) == 2) {
-		snprintf(error->text, sizeof(error->text),
+		str_fmt(error->text, sizeof(error->text),
 		    "the OOM killer killed %s (pid %d)", name, pid);
 		return error->oom_kill = true;
 	}
 	if ((part = strstr(line, "NVRM: ")) != NULL) {
 		/* Some messages continue over several lines. */
 		find_address(part, log->address);
-		str_copy(error->address, sizeof(error->address), log->address);
+		str_clip(error->address, sizeof(error->address), log->address);
 		(void)sscanf(part, "NVRM: Xid (%*[^)]): %4u", &error->xid);
 	} else if ((part = strstr(line, "amdgpu")) != NULL)
 		find_address(part, error->address);

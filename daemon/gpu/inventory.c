@@ -17,7 +17,8 @@ static const struct gpu_driver no_driver;
 static const char *
 make_path(char path[PATH_MAX], const struct sampler *sampler, const char *id)
 {
-	snprintf(path, PATH_MAX, "%s/gpus/%.64s", sampler->options->state, id);
+	str_fmt(path, PATH_MAX, "%s/gpus/%s", sampler->options->state,
+	    CLIP(id, 64));
 	return path;
 }
 
@@ -33,9 +34,9 @@ static void
 set_identity(struct sampler_gpu *gpu, const char *id, const char *address,
     const char *label)
 {
-	str_copy(gpu->id, sizeof(gpu->id), id);
-	str_copy(gpu->address, sizeof(gpu->address), address);
-	str_copy(gpu->label, sizeof(gpu->label), label);
+	str_clip(gpu->id, sizeof(gpu->id), id);
+	str_clip(gpu->address, sizeof(gpu->address), address);
+	str_clip(gpu->label, sizeof(gpu->label), label);
 }
 
 /* NVML lists GPUs by address, so keep the unopened ones in that order too. */
@@ -108,7 +109,7 @@ inventory_update(struct sampler *sampler)
 		if (gpu->id[0] == '\0' || gpu->missing || (gpu->driver ==
 		    &intel_driver && gpu->memory_kind == GPU_MEMORY_BORROWED))
 			continue;
-		snprintf(line, sizeof(line), "%s %s\n", gpu->address[0] !=
+		str_fmt(line, sizeof(line), "%s %s\n", gpu->address[0] !=
 		    '\0' ? gpu->address : "-", gpu->label);
 		(void)mkdir(make_path(path, sampler, ""), 0750);
 		(void)file_read_text(make_path(path, sampler, gpu->id), 0, old,

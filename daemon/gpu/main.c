@@ -58,10 +58,10 @@ begin_publishing(struct gpu_process *process)
 	char path[1280], why[SAMPLER_WHY_BYTES];
 	int error;
 
-	snprintf(path, sizeof(path), "%s/gpu.seg",
+	str_fmt(path, sizeof(path), "%s/gpu.seg",
 	    process->options.runtime_directory);
 	error = gpu_publisher_open(&process->publisher, path, process->node);
-	snprintf(why, sizeof(why), "cannot create gpu.seg: %s",
+	str_fmt(why, sizeof(why), "cannot create gpu.seg: %s",
 	    strerror(-error));
 	if (error != 0)
 		exit_process(process, CHILD_EXIT_OUTPUT, why);
@@ -196,10 +196,10 @@ configure_worker(struct gpu_process *process)
 		.runtime = process->options.runtime_directory,
 		.state = process->options.state_directory,
 		.all = config->collect.gpu == CONFIG_GPU_ALL };
-	str_copy(options->library, sizeof(options->library),
+	str_clip(options->library, sizeof(options->library),
 	    config->collect.nvml_library);
 	if (config->collect.sysfs_root[0] != '\0')
-		str_copy(options->sysfs, sizeof(options->sysfs),
+		str_clip(options->sysfs, sizeof(options->sysfs),
 		    config->collect.sysfs_root);
 	process->worker.interval_ns = config->collect.interval_ms * NS_PER_MS;
 	process->worker.news = -1;

@@ -24,7 +24,7 @@ find_gpu(struct sampler *sampler, struct sampler_gpu *gpu)
 	unsigned int limit;
 	char uuid[96] = "";
 
-	snprintf(gpu->label, sizeof(gpu->label), "NVIDIA GPU");
+	str_fmt(gpu->label, sizeof(gpu->label), "NVIDIA GPU");
 	if (gpu->left || sampler->mismatch)
 		return;
 	gpu->open_result = NVML_CALL(&sampler->nvml, index, handle,
@@ -46,9 +46,9 @@ find_gpu(struct sampler *sampler, struct sampler_gpu *gpu)
 		gpu->memory_kind = GPU_MEMORY_UNIFIED;
 	if (NVML_CALL(&sampler->nvml, index, pci, gpu->device, &pci) ==
 	    NVML_SUCCESS) {
-		snprintf(gpu->address, sizeof(gpu->address), "%04x:%02x:%02x.0",
+		str_fmt(gpu->address, sizeof(gpu->address), "%04x:%02x:%02x.0",
 		    pci.domain & 0xffffff, pci.bus & 0xff, pci.device & 0xff);
-		snprintf(gpu->path, sizeof(gpu->path), "%s/bus/pci/devices/%s",
+		str_fmt(gpu->path, sizeof(gpu->path), "%s/bus/pci/devices/%s",
 		    sampler->options->sysfs, gpu->address);
 	}
 	if (NVML_CALL(&sampler->nvml, index, uuid, gpu->device, uuid,
@@ -103,7 +103,7 @@ nvidia_open(struct sampler *sampler, const struct gpu_driver *driver, char *why)
 		return 0;
 	}
 	if (result != NVML_SUCCESS || count == 0) {
-		snprintf(why, SAMPLER_WHY_BYTES, "%s: %s (%d)", symbol,
+		str_fmt(why, SAMPLER_WHY_BYTES, "%s: %s (%d)", symbol,
 		    nvml_result_text(result), result);
 		nvidia_close(sampler);
 		return result == NVML_DRIVER_NOT_LOADED || result ==

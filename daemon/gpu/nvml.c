@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 
 #include "lib/clock.h"
+#include "lib/str.h"
 #include "lib/util.h"
 
 enum need { OPTIONAL, REQUIRED };
@@ -75,7 +76,7 @@ nvml_open(struct nvml *nvml, struct nvml_call *call, const char *library,
 	nvml->library = dlopen(library, RTLD_NOW | RTLD_LOCAL);
 	(void)nvml_call_end(call, 0);
 	if (nvml->library == NULL) {
-		snprintf(why, size, "no NVML library: %s", dlerror());
+		str_fmt(why, size, "no NVML library: %s", dlerror());
 		return -ENOENT;
 	}
 	nvml->inode = get_inode(nvml);
@@ -87,7 +88,7 @@ nvml_open(struct nvml *nvml, struct nvml_call *call, const char *library,
 #undef NVML_FUNCTION
 	if (missing == NULL)
 		return 0;
-	snprintf(why, size, "%s lacks %s", library, missing);
+	str_fmt(why, size, "%s lacks %s", library, missing);
 	nvml_close(nvml);
 	return -ENOSYS;
 }

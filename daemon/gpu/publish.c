@@ -40,9 +40,9 @@ raise_event(struct gpu_publisher *publisher, enum event_index index,
 	event.severity = harmless ? DROVER_SEVERITY_INFO :
 	    event_entries[index].severity;
 	memcpy(event.node, publisher->node, sizeof(event.node));
-	str_copy(event.kind, sizeof(event.kind), event_entries[index].kind);
-	str_copy(event.object, sizeof(event.object), object);
-	str_copy(event.text, sizeof(event.text), text);
+	str_clip(event.kind, sizeof(event.kind), event_entries[index].kind);
+	str_clip(event.object, sizeof(event.object), object);
+	str_clip(event.text, sizeof(event.text), text);
 	segment_event(publisher->writer, &event);
 	if (event.severity == DROVER_SEVERITY_INFO)
 		log_info("%s: %s", object, event.text);
@@ -64,8 +64,8 @@ put_holder(struct gpu_publisher *publisher, const struct worker_report *report,
 	if (gpu >= report->count || holder->pid <= 0)
 		return segment_remove(publisher->writer,
 		    DROVER_TABLE_GPU_PROCESS, slot);
-	str_copy(row.gpu, sizeof(row.gpu), report->devices[gpu].name);
-	str_copy(row.node, sizeof(row.node), publisher->node);
+	str_clip(row.gpu, sizeof(row.gpu), report->devices[gpu].name);
+	str_clip(row.node, sizeof(row.node), publisher->node);
 	return segment_put(publisher->writer, DROVER_TABLE_GPU_PROCESS, slot,
 	    &row);
 }
@@ -85,7 +85,7 @@ publish_report(struct gpu_publisher *publisher,
 	int error;
 
 	memcpy(process.node, publisher->node, sizeof(process.node));
-	str_copy(process.message, sizeof(process.message), message);
+	str_clip(process.message, sizeof(process.message), message);
 	error = segment_put(writer, DROVER_TABLE_PROCESS, 0, &process);
 	for (slot = 0; error == 0 && slot < report->count; slot++) {
 		row_of_device(&row, &report->devices[slot], publisher->node);
@@ -112,7 +112,7 @@ gpu_publisher_open(struct gpu_publisher *publisher, const char *path,
 	uint32_t rows[DROVER_TABLES] = { 0 };
 
 	memset(publisher, 0, sizeof(*publisher));
-	str_copy(publisher->node, sizeof(publisher->node), node);
+	str_clip(publisher->node, sizeof(publisher->node), node);
 	publisher->started_ns = clock_ns(CLOCK_REALTIME);
 	rows[DROVER_TABLE_DEVICE] = SAMPLER_GPUS_MAX;
 	rows[DROVER_TABLE_PROCESS] = 1;
@@ -202,7 +202,7 @@ show_errors(struct gpu_publisher *publisher, struct gpu_error_state *state,
 		shown = gpu_error_of_recovery(
 		    (enum recovery)value[DEVICE_METRIC_recovery]);
 	value[DEVICE_METRIC_recovery] = shown.recovery;
-	str_copy(device->message, sizeof(device->message), shown.text);
+	str_clip(device->message, sizeof(device->message), shown.text);
 }
 
 static void
@@ -215,7 +215,7 @@ add_errors(struct gpu_publisher *publisher, struct worker_report *report)
 
 		if (strcmp(state->id, id) != 0)
 			*state = (struct gpu_error_state){ 0 };
-		str_copy(state->id, sizeof(state->id), id);
+		str_clip(state->id, sizeof(state->id), id);
 		if (!(value[DEVICE_METRIC_xid_errors] > 0))
 			continue;
 		state->reported += value[DEVICE_METRIC_xid_errors];

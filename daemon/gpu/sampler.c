@@ -81,9 +81,9 @@ derive_memory(const struct sampler *sampler, const struct sampler_gpu *gpu,
 static void
 describe_gpu(const struct sampler_gpu *gpu, struct sample_device *device)
 {
-	str_copy(device->label, sizeof(device->label), gpu->label);
-	str_copy(device->id, sizeof(device->id), gpu->id);
-	str_copy(device->address, sizeof(device->address), gpu->address);
+	str_clip(device->label, sizeof(device->label), gpu->label);
+	str_clip(device->id, sizeof(device->id), gpu->id);
+	str_clip(device->address, sizeof(device->address), gpu->address);
 }
 
 static void
@@ -97,7 +97,7 @@ sample_gpu(struct sampler *sampler, size_t index, struct sample_device *device)
 	double *value = device->value;
 
 	memset(device, 0, sizeof(*device));
-	snprintf(device->name, sizeof(device->name), "gpu/%zu", index);
+	str_fmt(device->name, sizeof(device->name), "gpu/%zu", index);
 	device->kind = DROVER_DEVICE_KIND_GPU;
 	for (size_t i = 0; i < DEVICE_METRICS; i++)
 		value[i] = NAN;
@@ -111,10 +111,11 @@ sample_gpu(struct sampler *sampler, size_t index, struct sample_device *device)
 	}
 	describe_gpu(gpu, device);
 	if (gpu->lost || gpu->left || gpu->missing || gpu->denied || mismatch)
-		snprintf(device->label, sizeof(device->label), "%.40s (%s)",
-		    gpu->label, gpu->missing ? "missing" : gpu->lost ? "lost" :
-		    gpu->denied ? "permission denied" :
-		    mismatch ? "driver mismatch" : "hung, not sampled");
+		str_fmt(device->label, sizeof(device->label), "%s (%s)",
+		    CLIP(gpu->label, 40),
+		    gpu->missing ? "missing" : gpu->lost ? "lost" :
+		    gpu->denied ? "permission denied" : mismatch ?
+		    "driver mismatch" : "hung, not sampled");
 	else
 		derive_memory(sampler, gpu, value);
 	if (asleep && !gpu->lost)

@@ -21,7 +21,7 @@ read_text(const struct sampler_gpu *gpu, const char *file, char *text)
 	char path[PATH_MAX];
 
 	text[0] = '\0';
-	snprintf(path, sizeof(path), "%s/%s%s", gpu->path,
+	str_fmt(path, sizeof(path), "%s/%s%s", gpu->path,
 	    hwmon ? gpu->hwmon : "", file + (hwmon ? strlen("hwmon") : 0));
 	if (gpu->path[0] != '\0')
 		(void)file_read_text(path, O_NONBLOCK, text, TEXT_BYTES);
@@ -91,13 +91,13 @@ sysfs_read(const struct sampler_gpu *gpu, const struct sysfs_metric *table,
 			value[table->metric] = number;
 	}
 	for (int i = SENSORS_MAX; i > 0; i--) {
-		snprintf(file, sizeof(file), "hwmon/temp%d_input", i);
+		str_fmt(file, sizeof(file), "hwmon/temp%d_input", i);
 		number = sysfs_number(gpu, file, "") / 1000;
 		/* A sensor that is not connected reads as 0 or 511. */
 		if (!(number > 0 && number <= 200))
 			continue;
 		value[DEVICE_METRIC_temperature] = number;
-		snprintf(file, sizeof(file), "hwmon/temp%d_crit", i);
+		str_fmt(file, sizeof(file), "hwmon/temp%d_crit", i);
 		limit = sysfs_number(gpu, file, "") / 1000;
 		if (limit >= 60 && limit <= 150)
 			*margin = fmin(*margin, limit - number);
@@ -110,9 +110,9 @@ read_link(const struct sampler_gpu *gpu, const char *end, const char *name)
 {
 	char card[64], now[64], slot[64];
 
-	snprintf(now, sizeof(now), "%s/current_link_%s", end, name);
-	snprintf(card, sizeof(card), "%s/max_link_%s", end, name);
-	snprintf(slot, sizeof(slot), "%s/../max_link_%s", end, name);
+	str_fmt(now, sizeof(now), "%s/current_link_%s", end, name);
+	str_fmt(card, sizeof(card), "%s/max_link_%s", end, name);
+	str_fmt(slot, sizeof(slot), "%s/../max_link_%s", end, name);
 	return sysfs_number(gpu, now, "") / sysfs_number(gpu, card, "") *
 	    fmax(1, sysfs_number(gpu, card, "") / sysfs_number(gpu, slot, ""));
 }
@@ -144,7 +144,7 @@ find_name(const char *share, const char *file, const char *vendor,
 	char line[PATH_MAX];
 	FILE *stream;
 
-	snprintf(line, sizeof(line), "%s/%s", share, file);
+	str_fmt(line, sizeof(line), "%s/%s", share, file);
 	if (name[0] != '\0' || (stream = fopen(line, "re")) == NULL)
 		return;
 	while (name[0] == '\0' && fgets(line, sizeof(line), stream) != NULL)
@@ -152,7 +152,7 @@ find_name(const char *share, const char *file, const char *vendor,
 			inside = strncasecmp(line, vendor, 4) == 0;
 		else if (inside &&
 		    strncasecmp(line, prefix, strlen(prefix)) == 0)
-			str_copy(name, TEXT_BYTES, line + strlen(prefix));
+			str_clip(name, TEXT_BYTES, line + strlen(prefix));
 	fclose(stream);
 }
 
@@ -166,26 +166,26 @@ name_card(const char *share, struct sampler_gpu *gpu, const char *uevent)
 	(void)sscanf(find_value(uevent, "PCI_ID="), "%9[0-9A-Fa-f:]", id);
 	(void)sscanf(find_value(uevent, "PCI_SLOT_NAME="), "%15[0-9a-f:.]",
 	    gpu->address);
-	str_copy(gpu->id, sizeof(gpu->id), gpu->address);
+	str_clip(gpu->id, sizeof(gpu->id), gpu->address);
 	read_text(gpu, "device/product_name", name);
 	name[strcspn(name, "\n")] = '\0';
 	/* Only libdrm's list tells apart the products that share a chip. */
 	read_text(gpu, "device/revision", revision);
-	snprintf(prefix, sizeof(prefix), "%.4s,\t%.2s,\t", id + 5,
-	    find_value(revision, "0x"));
+	str_fmt(prefix, sizeof(prefix), "%s,\t%s,\t", CLIP(id + 5, 4),
+	    CLIP(find_value(revision, "0x"), 2));
 	if (str_has_prefix(id, "1002:"))
 		find_name(share, "libdrm/amdgpu.ids", NULL, prefix, name);
-	snprintf(prefix, sizeof(prefix), "\t%.4s  ", id + 5);
+	str_fmt(prefix, sizeof(prefix), "\t%s  ", CLIP(id + 5, 4));
 	find_name(share, "hwdata/pci.ids", id, prefix, name);
 	find_name(share, "misc/pci.ids", id, prefix, name);
 	if (name[0] == '\0')
-		snprintf(name, sizeof(name), "GPU%s%s", id[0] ? " " : "", id);
+		str_fmt(name, sizeof(name), "GPU%s%s", id[0] ? " " : "", id);
 	/* pci.ids has the form "CHIP [PRODUCT]". */
 	start = strchr(name, '[') != NULL ? strchr(name, '[') + 1 : name;
 	while (start[length] >= ' ' && start[length] <= '~' &&
 	    start[length] != ']')
 		length++;
-	snprintf(gpu->label, sizeof(gpu->label), "%s%.*s",
+	str_fmt(gpu->label, sizeof(gpu->label), "%s%.*s",
 	    str_has_prefix(start, vendor) ? "" : vendor, length, start);
 }
 
@@ -198,7 +198,7 @@ sysfs_open(struct sampler *sampler, const struct gpu_driver *driver, char *why)
 	struct sampler_gpu *gpu;
 
 	(void)why;
-	snprintf(drm, sizeof(drm), "%s/class/drm", root);
+	str_fmt(drm, sizeof(drm), "%s/class/drm", root);
 	/* A copy of sysfs may have the cardN directories in its root. */
 	root = access(drm, F_OK) == 0 ? drm : root;
 	directory_read(&cards, "%s", root);
@@ -208,10 +208,11 @@ sysfs_open(struct sampler *sampler, const struct gpu_driver *driver, char *why)
 		if (!str_has_prefix(name, "card") || strchr(name, '-') ||
 		    (gpu = sampler_add(sampler, driver)) == NULL)
 			continue;
-		snprintf(gpu->path, sizeof(gpu->path), "%s/%.32s", root, name);
+		str_fmt(gpu->path, sizeof(gpu->path), "%s/%s", root,
+		    CLIP(name, 32));
 		directory_read(&chips, "%s/device/hwmon", gpu->path);
-		snprintf(gpu->hwmon, sizeof(gpu->hwmon), "device/hwmon/%.32s",
-		    chips.count > 0 ? chips.entries[0]->d_name : "");
+		str_fmt(gpu->hwmon, sizeof(gpu->hwmon), "device/hwmon/%s",
+		    CLIP(chips.count > 0 ? chips.entries[0]->d_name : "", 32));
 		directory_free(&chips);
 		read_text(gpu, "device/uevent", uevent);
 		name = find_value(uevent, "DRIVER=");

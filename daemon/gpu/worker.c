@@ -35,7 +35,7 @@ is_marked(const struct gpu_worker *worker, const char *name, int seconds)
 	char path[PATH_MAX];
 	struct stat status;
 
-	snprintf(path, sizeof(path), "%s/%s", worker->options.runtime, name);
+	str_fmt(path, sizeof(path), "%s/%s", worker->options.runtime, name);
 	return stat(path, &status) == 0 &&
 	    llabs(time(NULL) - status.st_mtime) < seconds;
 }
@@ -47,7 +47,7 @@ get_hung_gpus(const struct gpu_worker *worker)
 	char name[32];
 
 	for (int gpu = 0; gpu < SAMPLER_GPUS_MAX; gpu++) {
-		snprintf(name, sizeof(name), "gpu.hung.%d", gpu);
+		str_fmt(name, sizeof(name), "gpu.hung.%d", gpu);
 		gpus |= (uint32_t)is_marked(worker, name, HUNG_S) << gpu;
 	}
 	return gpus;
@@ -59,7 +59,7 @@ gpu_worker_mark_hung(struct gpu_worker *worker)
 	int gpu = atomic_load(&worker->call.gpu);
 	char path[PATH_MAX];
 
-	snprintf(path, sizeof(path), "%s/gpu.hung.%d", worker->options.runtime,
+	str_fmt(path, sizeof(path), "%s/gpu.hung.%d", worker->options.runtime,
 	    gpu);
 	return gpu < 0 ? 0 : file_replace(path, 0666, NULL, 0, FILE_UNSYNCED);
 }
@@ -96,7 +96,7 @@ prepare_sampler(struct gpu_worker *worker, char *why)
 {
 	/* Only a new process is certain to load the new library. */
 	if (nvml_is_replaced(&worker->sampler.nvml)) {
-		str_copy(why, SAMPLER_WHY_BYTES, "NVML has been upgraded");
+		str_clip(why, SAMPLER_WHY_BYTES, "NVML has been upgraded");
 		return -ESTALE;
 	}
 	if (!must_reopen(worker))
@@ -128,7 +128,7 @@ run_worker(void *argument)
 			memcpy(report.holders[i],
 			    worker->sampler.gpus[i].holders,
 			    sizeof(report.holders[i]));
-		str_copy(report.driver, sizeof(report.driver),
+		str_clip(report.driver, sizeof(report.driver),
 		    worker->sampler.driver);
 		(void)send(worker->out, &report, sizeof(report), MSG_NOSIGNAL);
 		/* After a delay, do not try to catch up on missed samples. */
@@ -177,8 +177,8 @@ gpu_worker_stuck(struct gpu_worker *worker, int64_t timeout_ns, char *text,
 	if (symbol == NULL || age_ns <= timeout_ns)
 		return false;
 	if (gpu >= 0)
-		snprintf(where, sizeof(where), " on gpu/%d", gpu);
-	snprintf(text, size, "%s%s has not returned for %.1f s", symbol, where,
+		str_fmt(where, sizeof(where), " on gpu/%d", gpu);
+	str_fmt(text, size, "%s%s has not returned for %.1f s", symbol, where,
 	    (double)age_ns / NS_PER_S);
 	return true;
 }

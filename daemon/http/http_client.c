@@ -258,7 +258,7 @@ on_failed(struct stream *stream, const char *why)
 	}
 	/* If there is no session, start_tls() has stored the reason. */
 	if (http->connected || stream->tls != NULL)
-		str_copy(client->why, sizeof(client->why), why);
+		str_clip(client->why, sizeof(client->why), why);
 	handle_broken_connection(client, !http->connected &&
 	    (stream->tls == NULL || tls_why(stream->tls)[0] != '\0') ? -EPROTO :
 	    -ECONNRESET);
@@ -451,7 +451,7 @@ client_begin(struct http_client *client)
 void
 http_client_key(struct http_client *client, const char *key)
 {
-	str_copy(client->key, sizeof(client->key), key);
+	str_clip(client->key, sizeof(client->key), key);
 }
 
 int
@@ -463,8 +463,8 @@ http_client_post(struct http_client *client, const char *path,
 	if (strlen(path) >= sizeof(client->path) ||
 	    strlen(body) >= sizeof(client->body))
 		return -EINVAL;
-	str_copy(client->path, sizeof(client->path), path);
-	str_copy(client->body, sizeof(client->body), body);
+	str_clip(client->path, sizeof(client->path), path);
+	str_clip(client->body, sizeof(client->body), body);
 	uv_update_time(client->loop);
 	client->busy = true;
 	client->late_counted = late_ms >= timeout_ms;

@@ -95,7 +95,7 @@ http_connection_session(const struct http_url *url, char why[TLS_DETAIL_BYTES])
 	SSL_CTX *context;
 	struct tls *tls;
 
-	str_copy(why, TLS_DETAIL_BYTES, "out of memory");
+	str_clip(why, TLS_DETAIL_BYTES, "out of memory");
 	pthread_mutex_lock(&mutex);
 	context = find_context(url->ca, why);
 	tls = context == NULL ? NULL : tls_new_client_of(context, url->host);
@@ -206,7 +206,7 @@ http_connection_use_proxy(struct http_connection *connection,
 	tunnel = calloc(1, sizeof(*tunnel));
 	if (tunnel == NULL)
 		return UV_ENOMEM;
-	snprintf(tunnel->text, sizeof(tunnel->text),
+	str_fmt(tunnel->text, sizeof(tunnel->text),
 	    "CONNECT %s HTTP/1.1\r\nHost: %s%s%s\r\n\r\n", url->authority,
 	    url->authority, url->proxy->credentials[0] != '\0' ?
 	    "\r\nProxy-Authorization: " : "", url->proxy->credentials);

@@ -28,14 +28,14 @@ load_library(void)
 	if (dlsym(library, "curl_easy_init") == NULL &&
 	    (library = dlopen("libcurl.so.4", RTLD_NOW)) == NULL) {
 		/* If both names fail, report the error for the usual one. */
-		str_copy(libcurl.why, sizeof(libcurl.why), dlerror());
+		str_clip(libcurl.why, sizeof(libcurl.why), dlerror());
 		if ((library = dlopen("libcurl-gnutls.so.4", RTLD_NOW)) == NULL)
 			return;
 		libcurl.why[0] = '\0';
 	}
 #define CALL(name)							\
 	if ((*(void **)&libcurl.name = dlsym(library, "curl_" #name)) == NULL) \
-		str_copy(libcurl.why, sizeof(libcurl.why), dlerror());
+		str_clip(libcurl.why, sizeof(libcurl.why), dlerror());
 	CALLS
 #undef CALL
 }

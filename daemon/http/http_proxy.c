@@ -43,7 +43,7 @@ http_proxy_parse(struct http_proxy *proxy, const char *text)
 	    sizeof(proxy->credentials));
 	at = strrchr(text, '@');
 	if (at != NULL)
-		snprintf(whole, sizeof(whole), "http://%.700s", at + 1);
+		str_fmt(whole, sizeof(whole), "http://%s", CLIP(at + 1, 700));
 	return http_url_parse(&proxy->url, whole);
 }
 
@@ -103,7 +103,7 @@ http_proxy_excludes(const char *list, const char *host)
 
 	for (; *(list += strspn(list, ", ")) != '\0'; list += length) {
 		length = strcspn(list, ", ");
-		str_copy(entry, MIN(length + 1, sizeof(entry)), list);
+		str_clip(entry, MIN(length + 1, sizeof(entry)), list);
 		if (strcmp(entry, "*") == 0 || (numeric ?
 		    is_in_network(entry, family, address) :
 		    is_in_domain(entry, host)))

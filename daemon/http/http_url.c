@@ -40,7 +40,7 @@ check_ipv6(struct http_url *url)
 	char bare[sizeof(url->host)];
 	struct in6_addr address;
 
-	str_copy(bare, sizeof(bare), url->host);
+	str_clip(bare, sizeof(bare), url->host);
 	bare[strcspn(bare, "%")] = '\0';
 	if (uv_inet_pton(AF_INET6, bare, &address) != 0)
 		return -EINVAL;
@@ -49,7 +49,7 @@ check_ipv6(struct http_url *url)
 	if (strspn(strchrnul(url->host, '%'), "%" NAME_CHARACTERS) !=
 	    strlen(strchrnul(url->host, '%')))
 		return -EINVAL;
-	snprintf(url->authority, sizeof(url->authority), "[%s]", bare);
+	str_fmt(url->authority, sizeof(url->authority), "[%s]", bare);
 	return 0;
 }
 
@@ -73,7 +73,7 @@ parse_host(struct http_url *url, const char **text)
 	*text = begin + length;
 	error = copy_host(url, begin, length);
 	if (error == 0)
-		str_copy(url->authority, sizeof(url->authority), url->host);
+		str_clip(url->authority, sizeof(url->authority), url->host);
 	return error;
 }
 
@@ -83,7 +83,7 @@ parse_port(struct http_url *url, const char **text)
 	size_t digits;
 	long port;
 
-	str_copy(url->port, sizeof(url->port), url->secure ? "443" : "80");
+	str_clip(url->port, sizeof(url->port), url->secure ? "443" : "80");
 	if (**text != ':')
 		return 0;
 	(*text)++;
@@ -93,7 +93,7 @@ parse_port(struct http_url *url, const char **text)
 	port = strtol(*text, NULL, 10);
 	if (port < 1 || port > 65535)
 		return -EINVAL;
-	snprintf(url->port, sizeof(url->port), "%ld", port);
+	str_fmt(url->port, sizeof(url->port), "%ld", port);
 	*text += digits;
 	return 0;
 }
@@ -135,7 +135,7 @@ http_url_parse(struct http_url *url, const char *text)
 	if (parse_host(url, &text) != 0 || parse_port(url, &text) != 0)
 		return -EINVAL;
 	length = strlen(url->authority);
-	snprintf(url->authority + length, sizeof(url->authority) - length,
+	str_fmt(url->authority + length, sizeof(url->authority) - length,
 	    ":%s", url->port);
 	return parse_path(url, text);
 }
@@ -171,7 +171,7 @@ http_url_credentials(const char *text, char *key, size_t size)
 	/* The header uses the standard alphabet, with padding. */
 	for (at = encoded; (at = strpbrk(at, "-_")) != NULL; at++)
 		*at = *at == '-' ? '+' : '/';
-	snprintf(key, size, "Basic %s%.*s", encoded,
+	str_fmt(key, size, "Basic %s%.*s", encoded,
 	    (int)((3 - length % 3) % 3), "==");
 	explicit_bzero(plain, sizeof(plain));
 	explicit_bzero(encoded, sizeof(encoded));
@@ -184,7 +184,7 @@ http_url_of_ollama_host(const char *value, char *url, size_t size)
 	long port, given;
 	bool secure;
 
-	str_copy(text, sizeof(text), value == NULL ? "" :
+	str_clip(text, sizeof(text), value == NULL ? "" :
 	    value + strspn(value, BLANKS_AND_QUOTES));
 	for (end = strchr(text, '\0'); end > text &&
 	    strchr(BLANKS_AND_QUOTES "/", end[-1]) != NULL && (end - text < 3 ||
@@ -195,7 +195,7 @@ http_url_of_ollama_host(const char *value, char *url, size_t size)
 	port = secure ? 443 : str_has_prefix(text, "http://") ? 80 : 11434;
 	host = strstr(text, "://") != NULL ? strstr(text, "://") + 3 : text;
 	end = strchrnul(host, '/');
-	str_copy(path, sizeof(path), end);
+	str_clip(path, sizeof(path), end);
 	*end = '\0';
 	/* An IPv6 address without brackets has no port. */
 	colon = strrchr(host, ':');
@@ -211,7 +211,7 @@ http_url_of_ollama_host(const char *value, char *url, size_t size)
 	if (*host == '\0' || strcmp(host, "0.0.0.0") == 0 ||
 	    strcmp(host, "::") == 0)
 		host = strcpy(text, "127.0.0.1");
-	snprintf(url, size, strchr(host, ':') != NULL ? "%s://[%s]:%ld%s" :
+	str_fmt(url, size, strchr(host, ':') != NULL ? "%s://[%s]:%ld%s" :
 	    "%s://%s:%ld%s", secure ? "https" : "http", host, port, path);
 }
 
@@ -231,7 +231,7 @@ http_url_of_typed(const char *typed, char *text, size_t size)
 	at = whole + strlen("http://");
 	at += strcspn(at, *at == '[' ? "]" : ":/");
 	if (bare && at[*at == ']'] != ':')
-		str_copy(url.port, sizeof(url.port), "11434");
+		str_clip(url.port, sizeof(url.port), "11434");
 	/* Drop the path of a pasted endpoint, such as /v1/models. */
 	if (str_has_prefix(url.prefix, "/v1/") || strcmp(url.prefix, "/api") ==
 	    0 || str_has_prefix(url.prefix, "/api/"))

@@ -95,7 +95,7 @@ connect_to_host(struct conversation *with, const char *address,
 	assert(error == 0);
 	error = getaddrinfo(host, port, &wanted, &found);
 	if (error != 0) {
-		str_copy(detail, TLS_DETAIL_BYTES, gai_strerror(error));
+		str_clip(detail, TLS_DETAIL_BYTES, gai_strerror(error));
 		return -EHOSTUNREACH;
 	}
 	error = -EHOSTUNREACH;
@@ -110,7 +110,7 @@ connect_to_host(struct conversation *with, const char *address,
 	freeaddrinfo(found);
 	if (error == 0)
 		return 0;
-	str_copy(detail, TLS_DETAIL_BYTES, strerror(-error));
+	str_clip(detail, TLS_DETAIL_BYTES, strerror(-error));
 	/* A firewall can cause EACCES, which means a refusal to our callers. */
 	return -EHOSTUNREACH;
 }
@@ -248,7 +248,7 @@ end_conversation(struct conversation *with, int error,
     char detail[TLS_DETAIL_BYTES])
 {
 	if (error != 0 && detail[0] == '\0')
-		str_copy(detail, TLS_DETAIL_BYTES, describe_error(with, error));
+		str_clip(detail, TLS_DETAIL_BYTES, describe_error(with, error));
 	tls_free(with->tls);
 	link_frames_free(&with->heard);
 	if (with->socket != -1)
@@ -317,7 +317,7 @@ format_detail(char detail[TLS_DETAIL_BYTES], const char *text, const char *more)
 {
 	char *at;
 
-	snprintf(detail, TLS_DETAIL_BYTES, "%s%s%s", text,
+	str_fmt(detail, TLS_DETAIL_BYTES, "%s%s%s", text,
 	    more[0] != '\0' ? ": " : "", more);
 	for (at = detail; *at != '\0'; at++)
 		if ((unsigned char)*at < ' ' || *at == '\x7f')
@@ -364,7 +364,7 @@ answer_read(const char *text, struct join_response *response,
 	int error;
 
 	memset(response, 0, sizeof(*response));
-	snprintf(detail, TLS_DETAIL_BYTES, "invalid response");
+	str_fmt(detail, TLS_DETAIL_BYTES, "invalid response");
 	response->json = json_loads(text, JSON_REJECT_DUPLICATES, NULL);
 	error = response->json == NULL ? -EBADMSG :
 	    parse_response(response, detail);

@@ -105,13 +105,13 @@ leave_cluster(const struct join *join)
 
 	if (status != 0)
 		return status;
-	snprintf(path, sizeof(path), "%s/cluster", join->directory);
+	str_fmt(path, sizeof(path), "%s/cluster", join->directory);
 	error = authority_node(path, &node, detail);
 	if (error == -ENOENT)
 		return report_error("this node is not in a cluster");
 	/* Remove the certificate even if it cannot be read. */
 	if (error != 0)
-		str_copy(node.identity.node, sizeof(node.identity.node),
+		str_clip(node.identity.node, sizeof(node.identity.node),
 		    join->name);
 	error = join_unsettle(join->directory, &settled);
 	status = report_kept_files(join, error, &settled, "the cluster state");
@@ -252,7 +252,7 @@ commit_join(struct join *join)
 	    detail) != 0)
 		return report_error(detail);
 	/* A new node must not keep the CA key of the member that it was. */
-	snprintf(key, sizeof(key), "%s/cluster/ca.key", join->directory);
+	str_fmt(key, sizeof(key), "%s/cluster/ca.key", join->directory);
 	if (renamed)
 		(void)unlink(key);
 	status = complete_join(join);

@@ -14,6 +14,7 @@
 #include "cluster/link_frame.h"
 #include "join/join.h"
 #include "lib/file.h"
+#include "lib/str.h"
 
 #define CLUSTER		"cluster"
 #define STAGE		CLUSTER "/joining.new"
@@ -23,7 +24,7 @@
 static int
 format_error(const char *path, int error, char detail[TLS_DETAIL_BYTES])
 {
-	snprintf(detail, TLS_DETAIL_BYTES, "%.150s: %s", path,
+	str_fmt(detail, TLS_DETAIL_BYTES, "%s: %s", CLIP(path, 150),
 	    strerror(-error));
 	return error;
 }
@@ -32,7 +33,7 @@ static int
 make_directory(const char *directory, const char *name, char path[PATH_MAX],
     char detail[TLS_DETAIL_BYTES])
 {
-	snprintf(path, PATH_MAX, "%s/%s", directory, name);
+	str_fmt(path, PATH_MAX, "%s/%s", directory, name);
 	return mkdir(path, 0700) == 0 || errno == EEXIST ? 0 :
 	    format_error(path, -errno, detail);
 }
@@ -55,7 +56,7 @@ check_free(const char *path, const char *fingerprint,
 		error = authority_fingerprint(path, own, detail);
 	if (error != 0 || strcmp(own, fingerprint) == 0)
 		return error;
-	snprintf(detail, TLS_DETAIL_BYTES, "this node is already in cluster "
+	str_fmt(detail, TLS_DETAIL_BYTES, "this node is already in cluster "
 	    "%s as %s; run \"droverd leave\" first",
 	    node.identity.cluster, node.identity.node);
 	return -EEXIST;
@@ -81,7 +82,7 @@ stage_request_router(const char *directory, char request[PEM_BYTES],
 {
 	char path[PATH_MAX];
 
-	snprintf(path, sizeof(path), "%s/" STAGE, directory);
+	str_fmt(path, sizeof(path), "%s/" STAGE, directory);
 	return authority_request_router(path, request, detail);
 }
 
@@ -93,11 +94,11 @@ stage_knows(const char *directory, const struct identity *member)
 	json_t *roster;
 	bool knows;
 
-	snprintf(path, sizeof(path), "%s/" CLUSTER, directory);
+	str_fmt(path, sizeof(path), "%s/" CLUSTER, directory);
 	if (authority_node(path, &node, detail) != 0 ||
 	    strcmp(node.identity.cluster, member->cluster) != 0)
 		return false;
-	snprintf(path, sizeof(path), "%s/" CLUSTER "/" ROSTER, directory);
+	str_fmt(path, sizeof(path), "%s/" CLUSTER "/" ROSTER, directory);
 	roster = json_load_file(path, JSON_REJECT_DUPLICATES, NULL);
 	knows = roster_has(roster, member, true);
 	json_decref(roster);
@@ -113,7 +114,7 @@ write_text(const char *stage, const char *name, const char *text,
 	char path[PATH_MAX];
 	int error;
 
-	snprintf(path, sizeof(path), "%s/%s", stage, name);
+	str_fmt(path, sizeof(path), "%s/%s", stage, name);
 	error = file_save(path, 0600, pieces, 2);
 	return error == 0 ? 0 : format_error(path, error, detail);
 }
@@ -136,7 +137,7 @@ check_staged_identity(const char *stage, const char *name,
 	if (strcmp(found, fingerprint) == 0 &&
 	    strcmp(identity->node, name) == 0)
 		return 0;
-	snprintf(detail, TLS_DETAIL_BYTES, "received certificate for node %s "
+	str_fmt(detail, TLS_DETAIL_BYTES, "received certificate for node %s "
 	    "of cluster %s does not match the request",
 	    identity->node, identity->cluster);
 	return -EKEYREJECTED;
@@ -152,9 +153,9 @@ install_router(const char *stage, const struct stage_response *response,
 	if (response->router != NULL)
 		return authority_install_router(stage, response->router,
 		    response->authority, detail);
-	snprintf(path, sizeof(path), "%s/" ROUTER_KEY_NEW, stage);
+	str_fmt(path, sizeof(path), "%s/" ROUTER_KEY_NEW, stage);
 	(void)unlink(path);
-	snprintf(path, sizeof(path), "%s/" ROUTER_PEM, stage);
+	str_fmt(path, sizeof(path), "%s/" ROUTER_PEM, stage);
 	(void)unlink(path);
 	return 0;
 }
@@ -167,8 +168,8 @@ stage_commit(const char *directory, const char *name,
 	char stage[PATH_MAX], joining[PATH_MAX];
 	int error;
 
-	snprintf(stage, sizeof(stage), "%s/" STAGE, directory);
-	snprintf(joining, sizeof(joining), "%s/" JOINING, directory);
+	str_fmt(stage, sizeof(stage), "%s/" STAGE, directory);
+	str_fmt(joining, sizeof(joining), "%s/" JOINING, directory);
 	error = install_router(stage, response, detail);
 	if (error == 0)
 		error = authority_install(stage, response->certificate,

@@ -194,7 +194,7 @@ read_list(struct jwt_keys *keys, const json_t *list,
 		error = keys->count == JWT_KEYS_MAX ? -E2BIG :
 		    read_key(&keys->list[keys->count], object, algorithm);
 		if (error != 0) {
-			snprintf(detail, JWT_DETAIL_BYTES, error == -EINVAL ?
+			str_fmt(detail, JWT_DETAIL_BYTES, error == -EINVAL ?
 			    "key %zu is incomplete or too short" :
 			    "key %zu exceeds the limit on the number of keys",
 			    i + 1);
@@ -204,7 +204,7 @@ read_list(struct jwt_keys *keys, const json_t *list,
 	}
 	if (keys->count > 0)
 		return 0;
-	snprintf(detail, JWT_DETAIL_BYTES,
+	str_fmt(detail, JWT_DETAIL_BYTES,
 	    "no usable key for HS256, RS256 or ES256");
 	return -EINVAL;
 }
@@ -220,17 +220,17 @@ jwt_keys_read(const char *text, size_t length, struct jwt_keys **keys,
 
 	*keys = calloc(1, sizeof(**keys));
 	if (root == NULL)
-		snprintf(detail, JWT_DETAIL_BYTES, "line %d: %.100s",
-		    why.line, why.text);
+		str_fmt(detail, JWT_DETAIL_BYTES, "line %d: %s",
+		    why.line, CLIP(why.text, 100));
 	else if (!json_is_array(list))
-		snprintf(detail, JWT_DETAIL_BYTES, "missing \"keys\" array");
+		str_fmt(detail, JWT_DETAIL_BYTES, "missing \"keys\" array");
 	else if (*keys == NULL)
 		error = -ENOMEM;
 	else
 		error = read_list(*keys, list, detail);
 	json_decref(root);
 	if (error == -ENOMEM)
-		str_copy(detail, JWT_DETAIL_BYTES, strerror(ENOMEM));
+		str_clip(detail, JWT_DETAIL_BYTES, strerror(ENOMEM));
 	if (error != 0) {
 		jwt_keys_free(*keys);
 		*keys = NULL;
@@ -255,7 +255,7 @@ jwt_keys_load(const char *path, struct jwt_keys **keys,
 		    length == FILE_BYTES_MAX ? -EFBIG : 0;
 	}
 	if (error != 0)
-		str_copy(detail, JWT_DETAIL_BYTES, strerror(-error));
+		str_clip(detail, JWT_DETAIL_BYTES, strerror(-error));
 	else
 		error = jwt_keys_read(text, length, keys, detail);
 	if (file != NULL)

@@ -13,6 +13,7 @@
 #include "lib/hash.h"
 #include "lib/protected.h"
 #include "lib/spawn.h"
+#include "lib/str.h"
 #include "process/log.h"
 
 #define LINKS_MAX	8
@@ -31,7 +32,7 @@ is_controlled_by_root(const char *path, int links)
 
 	while (path[end] != '\0') {
 		end += 1 + strcspn(path + end + 1, "/");
-		snprintf(prefix, sizeof(prefix), "%.*s", (int)end, path);
+		str_fmt(prefix, sizeof(prefix), "%.*s", (int)end, path);
 		if (lstat(prefix, &status) != 0 || status.st_uid != 0)
 			return false;
 		length = readlink(prefix, target, sizeof(target));
@@ -76,7 +77,7 @@ broker_listen(const char *runtime, const struct process_identity *owner)
 	char directory[PATH_MAX];
 	int fd;
 
-	snprintf(directory, sizeof(directory), "%s/protected", runtime);
+	str_fmt(directory, sizeof(directory), "%s/protected", runtime);
 	if (snprintf(address.sun_path, sizeof(address.sun_path), "%s/s",
 	    directory) >= (int)sizeof(address.sun_path) ||
 	    identity_borrow(owner) != 0)
@@ -139,9 +140,9 @@ broker_accept(int listener, const struct settings *settings,
 		from = broker_open(path, owner);
 	if (from < 0 || seteuid(0) != 0 || identity_assume(owner) != 0)
 		_exit(1);
-	snprintf(copy, sizeof(copy), "%s/protected/%016llx", runtime,
+	str_fmt(copy, sizeof(copy), "%s/protected/%016llx", runtime,
 	    (unsigned long long)hash_string(HASH_START, path));
-	snprintf(new, sizeof(new), "%s.XXXXXX", copy);
+	str_fmt(new, sizeof(new), "%s.XXXXXX", copy);
 	if (file_copy(from, mkstemp(new)) == 0 && rename(new, copy) == 0)
 		(void)send(STDIN_FILENO, copy, strlen(copy) + 1, 0);
 	_exit(unlink(new) == 0);

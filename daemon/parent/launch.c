@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "lib/spawn.h"
+#include "lib/str.h"
 #include "process/child.h"
 
 #define EXIT_NOT_RUN	127
@@ -142,7 +143,7 @@ child_run(const struct launch_plan *plan, pid_t parent, int control)
 		execv(plan->path, plan->arguments);
 		error = -errno;
 	}
-	snprintf(message, sizeof(message), "cannot %s %s: %s", stage,
+	str_fmt(message, sizeof(message), "cannot %s %s: %s", stage,
 	    plan->path, strerror(-error));
 	if (child_attach(&attended) == 0)
 		(void)child_report(DROVER_PROCESS_STATE_STOPPED, message);

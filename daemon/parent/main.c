@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "config/node_name.h"
+#include "lib/str.h"
 #include "lib/version.h"
 #include "parent/program.h"
 #include "parent/replace.h"
@@ -62,12 +63,13 @@ find_router(const struct droverd_options *options,
 	int error = identity_find(router, user);
 
 	if (error != 0 && options->router_user_given)
-		fatal(DROVERD_EXIT_NO_USER, "cannot find router user %.64s: %s",
-		    user, error == -ENOENT ? "no such user" : strerror(-error));
+		fatal(DROVERD_EXIT_NO_USER, "cannot find router user %s: %s",
+		    CLIP(user, 64),
+		    error == -ENOENT ? "no such user" : strerror(-error));
 	if (error != 0)
-		log_warnx("the router runs as user %.64s: "
+		log_warnx("the router runs as user %s: "
 		    "user %s does not exist; create it with systemd-sysusers",
-		    options->user, user);
+		    CLIP(options->user, 64), user);
 	return error == 0 && router->uid != identity->uid;
 }
 
@@ -88,8 +90,8 @@ isolate_router(struct process_setup *setup, struct settings *settings,
 	error = lend_begin(&lend, setup->runtime_directory,
 	    setup->state_directory, identity, &router);
 	if (error != 0) {
-		log_warnx("the router runs as user %.64s: cannot grant another "
-		    "user access to %s and %s: %s", options->user,
+		log_warnx("the router runs as user %s: cannot grant another "
+		    "user access to %s and %s: %s", CLIP(options->user, 64),
 		    setup->runtime_directory, setup->state_directory,
 		    strerror(-error));
 		lend_nothing(setup->runtime_directory, identity);
@@ -272,8 +274,8 @@ main(int argc, char **argv)
 		error = identity_find(&identity, options.user);
 		if (error != 0)
 			fatal(DROVERD_EXIT_NO_USER,
-			    "cannot find service user %.64s: %s", options.user,
-			    error == -ENOENT ?
+			    "cannot find service user %s: %s",
+			    CLIP(options.user, 64), error == -ENOENT ?
 			    "no such user" : strerror(-error));
 	}
 	umask(027);

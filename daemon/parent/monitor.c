@@ -11,6 +11,7 @@
 #include <linux/seccomp.h>
 
 #include "lib/file.h"
+#include "lib/str.h"
 #include "process/log.h"
 
 /* Calls refused at a time, so that the router cannot starve the parent. */
@@ -105,7 +106,7 @@ monitor_publish(struct monitor *monitor, pid_t pid, bool shares_user,
 	if (!monitor->unpublished)
 		return;
 	monitor->unpublished = false;
-	snprintf(path, sizeof(path), "%s/" MONITOR_FILE, runtime);
+	str_fmt(path, sizeof(path), "%s/" MONITOR_FILE, runtime);
 	piece.length = (size_t)snprintf(text, sizeof(text), "{\"pid\":%ld,"
 	    "\"filter\":%d,\"filter_error\":%d,\"landlock\":%d,"
 	    "\"landlock_error\":%d,\"unexpected_calls\":%zu,"
@@ -122,6 +123,6 @@ monitor_unpublish(const char *runtime)
 {
 	char path[PATH_MAX];
 
-	snprintf(path, sizeof(path), "%s/" MONITOR_FILE, runtime);
+	str_fmt(path, sizeof(path), "%s/" MONITOR_FILE, runtime);
 	(void)unlink(path);
 }

@@ -4,6 +4,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "lib/str.h"
 #include "lib/version.h"
 #include "usage.h"
 
@@ -85,8 +86,8 @@ check_combinations(int argc, char **argv, const struct droverd_options *options)
 	if (options->name != NULL && !options->join)
 		usage_error("--name can only be used with join");
 	if (optind != argc) {
-		snprintf(why, sizeof(why), "unexpected argument \"%.100s\"",
-		    argv[optind]);
+		str_fmt(why, sizeof(why), "unexpected argument \"%s\"",
+		    CLIP(argv[optind], 100));
 		usage_error(why);
 	}
 	if ((options->user != NULL || options->router_user != NULL) &&

@@ -84,7 +84,7 @@ collect_sockets(const struct ports *ports, int *sockets, char counts[PORTS][8])
 		memcpy(sockets + count, ports->ports[i].sockets,
 		    ports->ports[i].count * sizeof(sockets[0]));
 		count += ports->ports[i].count;
-		snprintf(counts[i], sizeof(counts[i]), "%zu",
+		str_fmt(counts[i], sizeof(counts[i]), "%zu",
 		    ports->ports[i].count);
 	}
 	return count;
@@ -171,7 +171,7 @@ process_start(struct process *process, int64_t now_ns)
 	int error = process_launch(process, path);
 
 	if (error != 0) {
-		snprintf(why, sizeof(why), "cannot fork: %s", strerror(-error));
+		str_fmt(why, sizeof(why), "cannot fork: %s", strerror(-error));
 		process_act(process, supervise_failed(&process->supervised,
 		    now_ns, why), now_ns);
 		return;
@@ -350,7 +350,7 @@ void
 process_status(const struct process *process, struct child_status *status)
 {
 	memset(status, 0, sizeof(*status));
-	str_copy(status->name, sizeof(status->name), process->name);
+	str_clip(status->name, sizeof(status->name), process->name);
 	/* A hung process has no exit message yet, so use its last report. */
 	memcpy(status->message,
 	    process->supervised.state == DROVER_PROCESS_STATE_HUNG ?

@@ -5,6 +5,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "lib/str.h"
+
 static bool
 is_found(char *path, const char *directory, const char *below,
     const char *program)
@@ -23,7 +25,7 @@ program_path(const char *directory, const char *program, char *path)
 	char own[PROGRAM_PATH_BYTES] = "", *slash = NULL;
 
 	if (directory != NULL) {
-		snprintf(path, PROGRAM_PATH_BYTES, "%s/%s", directory, program);
+		str_fmt(path, PROGRAM_PATH_BYTES, "%s/%s", directory, program);
 		return;
 	}
 	/* Unlike argv[0], this names the running executable reliably. */
@@ -34,5 +36,5 @@ program_path(const char *directory, const char *program, char *path)
 	    is_found(path, own, "/../sbin", program) ||
 	    is_found(path, own, "/../" DROVER_LIBEXEC_DIR, program)))
 		return;
-	snprintf(path, PROGRAM_PATH_BYTES, "%s/%s", DROVER_LIBEXEC, program);
+	str_fmt(path, PROGRAM_PATH_BYTES, "%s/%s", DROVER_LIBEXEC, program);
 }

@@ -122,7 +122,8 @@ peer_address(const char *listen)
 	if (fd == -1)
 		return listen;
 	close(fd);
-	snprintf(address, sizeof(address), "[::]:%.8s", listen + strlen(any));
+	str_fmt(address, sizeof(address), "[::]:%s",
+	    CLIP(listen + strlen(any), 8));
 	return address;
 }
 
@@ -151,7 +152,7 @@ update_ports(struct parent *parent, int64_t now_ns)
 		if (replace_is_over(&parent->replace))
 			lend_prune(settings->lend);
 	}
-	snprintf(certificate, sizeof(certificate), "%s/cluster/node.pem",
+	str_fmt(certificate, sizeof(certificate), "%s/cluster/node.pem",
 	    parent->plan->setup->state_directory);
 	wanted.addresses[PORT_CLIENTS] = config->router.listen;
 	wanted.addresses[PORT_PEERS] = access(certificate, F_OK) == 0 ?
@@ -194,7 +195,7 @@ stop_router(struct parent *parent, int64_t now_ns)
 	    stop_ns, ""), now_ns);
 	parent->give_up_ns = now_ns + GIVE_UP_NS + stop_ns;
 	ports_close(&parent->ports);
-	snprintf(text, sizeof(text), "STOPPING=1\nSTATUS=stopping\n"
+	str_fmt(text, sizeof(text), "STOPPING=1\nSTATUS=stopping\n"
 	    "EXTEND_TIMEOUT_USEC=%lld\n",
 	    (long long)(GIVE_UP_NS + NS_PER_S + stop_ns) / 1000);
 	notify_send(parent->plan->notify, text);
@@ -293,7 +294,7 @@ reload_all(struct parent *parent, const struct process *who)
 	bool taken;
 	int i;
 
-	snprintf(text, sizeof(text), "RELOADING=1\nMONOTONIC_USEC=%lld\n",
+	str_fmt(text, sizeof(text), "RELOADING=1\nMONOTONIC_USEC=%lld\n",
 	    (long long)(clock_ns(CLOCK_MONOTONIC) / 1000));
 	notify_send(parent->plan->notify, text);
 	taken = settings_load(parent->plan->settings) == 0;
@@ -480,7 +481,7 @@ abandon_dead_router(struct parent *parent, int64_t now_ns)
 	struct process *router = &parent->processes[PROCESS_router];
 	char path[32], text[64];
 
-	snprintf(path, sizeof(path), "/proc/%ld/stat", (long)router->pid);
+	str_fmt(path, sizeof(path), "/proc/%ld/stat", (long)router->pid);
 	if (file_read_text(path, 0, text, sizeof(text)) <= 0 ||
 	    strstr(text, ") Z ") == NULL)
 		parent->dead_router = 0;

@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "lib/str.h"
 #include "process/grant.h"
 #include "process/log.h"
 
@@ -41,7 +42,7 @@ has_lock(const struct runtime_watch *watch)
 	struct stat held, named;
 	char path[PATH_MAX];
 
-	snprintf(path, sizeof(path), "%s/droverd.pid",
+	str_fmt(path, sizeof(path), "%s/droverd.pid",
 	    watch->setup->runtime_directory);
 	return fstat(watch->lock, &held) == 0 && lstat(path, &named) == 0 &&
 	    held.st_dev == named.st_dev && held.st_ino == named.st_ino;
@@ -78,7 +79,7 @@ furnish_directory(struct runtime_watch *watch,
 	    setup->runtime_directory);
 
 	if (error != 0) {
-		snprintf(diagnostic->text, sizeof(diagnostic->text),
+		str_fmt(diagnostic->text, sizeof(diagnostic->text),
 		    "cannot give the router access: %s", strerror(-error));
 		return error;
 	}
@@ -102,7 +103,7 @@ is_missing(const struct runtime_watch *watch, const struct runtime_file *file)
 	if (file->process == PROCESS_router)
 		(void)grant_segment(directory, path, sizeof(path));
 	else
-		snprintf(path, sizeof(path), "%s/%s", directory, file->name);
+		str_fmt(path, sizeof(path), "%s/%s", directory, file->name);
 	return access(path, F_OK) != 0 && errno == ENOENT;
 }
 

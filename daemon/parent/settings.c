@@ -28,7 +28,7 @@ make_absolute(char absolute[PATH_MAX], const char *path)
 		if (length > 1)
 			absolute[length++] = '/';
 	}
-	str_copy(absolute + length, PATH_MAX - length,
+	str_clip(absolute + length, PATH_MAX - length,
 	    str_has_prefix(path, "./") ? path + 2 : path);
 }
 

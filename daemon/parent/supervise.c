@@ -25,7 +25,7 @@ extern const char *const sys_sigabbrev[NSIG];
 const struct supervise_rules supervise_rules_default = RULES(250, 60);
 const struct supervise_rules supervise_rules_prompt = RULES(10, 10);
 
-#define SET_MESSAGE(to, text)	str_copy(to, sizeof(to), text)
+#define SET_MESSAGE(to, text)	str_clip(to, sizeof(to), text)
 
 static int64_t
 jittered(struct supervised *process, int64_t delay_ns)
@@ -149,7 +149,7 @@ describe_end(struct supervised *process, int status)
 	}
 	if (WIFSIGNALED(status)) {
 		name = sigabbrev_np(WTERMSIG(status));
-		snprintf(process->message, sizeof(process->message),
+		str_fmt(process->message, sizeof(process->message),
 		    "killed by signal %d (SIG%s)%s", WTERMSIG(status),
 		    name != NULL ? name : "?",
 		    WCOREDUMP(status) ? ", core dumped" : "");
@@ -158,7 +158,7 @@ describe_end(struct supervised *process, int status)
 	/* Prefer the process's own message to the meaning of its exit code. */
 	meaning = process->last_message[0] != '\0' ? process->last_message :
 	    exit_meaning(WEXITSTATUS(status));
-	snprintf(process->message, sizeof(process->message), "exit %d%s%.*s",
+	str_fmt(process->message, sizeof(process->message), "exit %d%s%.*s",
 	    WEXITSTATUS(status), meaning[0] != '\0' ? ": " : "",
 	    SUPERVISE_MESSAGE_BYTES - 16, meaning);
 }
@@ -228,7 +228,7 @@ handle_missed_heartbeat(struct supervised *process, int64_t late_ns,
 		return 0;
 	}
 	process->state = DROVER_PROCESS_STATE_HUNG;
-	snprintf(process->last_message, sizeof(process->last_message),
+	str_fmt(process->last_message, sizeof(process->last_message),
 	    "no heartbeat for %d s, killed",
 	    (int)(process->rules->life_ns / NS_PER_S));
 	return SUPERVISE_KILL | SUPERVISE_TELL;

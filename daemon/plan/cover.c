@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/str.h"
 #include "rules/plan_work.h"
 #include "rules/strategy.h"
 
@@ -47,7 +48,7 @@ keeps_drained(const struct cluster_state *state, const struct row_plan *plan,
 	    !has_remedy(fault, STRATEGY_DRAIN))
 		return false;
 	node = state_node(state, plan->node);
-	snprintf(owner, sizeof(owner), "plan/%" PRId64, plan->id);
+	str_fmt(owner, sizeof(owner), "plan/%" PRId64, plan->id);
 	return node != NULL && node->drain != DRAIN_NONE &&
 	    strcmp(node->drain_who, owner) == 0;
 }

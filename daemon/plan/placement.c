@@ -8,6 +8,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "lib/str.h"
 #include "lib/util.h"
 
 #define LABEL_ENDS	", \t"
@@ -166,7 +167,7 @@ add_move(struct placement_work *work, enum placement_kind kind, size_t model,
 		.site = site, .wanted = work->tallies[model].min,
 		.ready = work->tallies[model].ready };
 	va_start(list, format);
-	(void)vsnprintf(move->text, sizeof(move->text), format, list);
+	str_vfmt(move->text, sizeof(move->text), format, list);
 	va_end(list);
 }
 

@@ -8,6 +8,7 @@
 #include <drover/enums.h>
 
 #include "detect/fault.h"
+#include "lib/str.h"
 #include "lib/util.h"
 #include "plan/draw.h"
 #include "plan/history.h"
@@ -247,7 +248,7 @@ seed_generator(const struct planner_input *asked, struct draw *draw)
 {
 	char text[256];
 
-	snprintf(text, sizeof(text), "%s %lld %lld %zu", asked->seed,
+	str_fmt(text, sizeof(text), "%s %lld %lld %zu", asked->seed,
 	    (long long)asked->fault->id, (long long)asked->fault->flaps,
 	    plans_of_fault(asked));
 	return draw_seed(draw, text, strlen(text));
@@ -515,7 +516,7 @@ suggest_setting(const struct planner_input *asked,
 		    plan->arms[i].strategy->number);
 		if (missing == NULL)
 			continue;
-		snprintf(reason, 513, "see %s(7); cannot use %s: %s",
+		str_fmt(reason, 513, "see %s(7); cannot use %s: %s",
 		    kind == NULL || kind->page[0] == '\0' ?
 		    "drover-faults" : kind->page,
 		    plan->arms[i].strategy->name, missing);
@@ -570,7 +571,7 @@ explain_no_plan(const struct planner_input *asked,
 	size_t length, i;
 
 	if (plan->arm_count == 0) {
-		snprintf(reason, 513,
+		str_fmt(reason, 513,
 		    "no repair strategy exists for this fault");
 		return;
 	}
@@ -601,7 +602,7 @@ planner_make(const struct planner_input *asked, struct planner_plan *plan)
 		return error;
 	if (asked->wanted == STRATEGY_NONE &&
 	    asked->diagnosis.cause == DIAGNOSIS_PENDING) {
-		snprintf(plan->reason, sizeof(plan->reason),
+		str_fmt(plan->reason, sizeof(plan->reason),
 		    "the diagnosis has not finished");
 		plan->waits = true;
 		return -ENOENT;
@@ -609,7 +610,7 @@ planner_make(const struct planner_input *asked, struct planner_plan *plan)
 	error = choose_strategy(asked, plan, tried < PLANNER_TRIES_MAX);
 	if (error != 0 && asked->wanted == STRATEGY_NONE &&
 	    tried >= PLANNER_TRIES_MAX) {
-		snprintf(plan->reason, sizeof(plan->reason),
+		str_fmt(plan->reason, sizeof(plan->reason),
 		    "the fault persists or has recurred after %lld plans "
 		    "within an hour", (long long)tried);
 		plan->waits = false;

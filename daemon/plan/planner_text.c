@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "detect/fault.h"
+#include "lib/str.h"
 #include "plan/draw.h"
 #include "plan/planner_parts.h"
 #include "plan/strategies/ops.h"
@@ -88,11 +89,11 @@ add_retry(const struct planner_input *asked, struct planner_plan *plan)
 	present = measurements_decode(plan->measurements);
 	change = terms_compare(&former, &present);
 	if (change != NULL)
-		snprintf(plan->reason + length, sizeof(plan->reason) - length,
+		str_fmt(plan->reason + length, sizeof(plan->reason) - length,
 		    "; plan %lld failed, but %s", (long long)failed->id,
 		    change);
 	else
-		snprintf(plan->reason + length, sizeof(plan->reason) - length,
+		str_fmt(plan->reason + length, sizeof(plan->reason) - length,
 		    "; the obstacle to plan %lld has been removed",
 		    (long long)failed->id);
 }
@@ -114,13 +115,13 @@ planner_explain(const struct planner_input *asked, struct planner_plan *plan)
 
 	if (asked->backend.owner[0] != '\0' && strategy_effect(
 	    arm->strategy->number)->needs == STRATEGY_NEEDS_RESTART)
-		snprintf(owner, sizeof(owner), " through the %s %s",
+		str_fmt(owner, sizeof(owner), " through the %s %s",
 		    asked->backend.repair == DROVER_REPAIR_UNIT ? "unit" :
 		    "container", asked->backend.owner);
 	else if (asked->backend.repair == DROVER_REPAIR_HOOK && strategy_effect(
 	    arm->strategy->number)->needs == STRATEGY_NEEDS_RESTART)
-		snprintf(owner, sizeof(owner), " through a hook");
-	snprintf(plan->reason, sizeof(plan->reason),
+		str_fmt(owner, sizeof(owner), " through a hook");
+	str_fmt(plan->reason, sizeof(plan->reason),
 	    "%s of %s%s%s: %s%s; estimated success rate %.0f%%, cost %lld "
 	    "slot-second%s%s%s", kind == NULL ? "?" : kind->name, fault->target,
 	    fault->device[0] != '\0' ? " " : "", fault->device,
@@ -149,7 +150,8 @@ planner_explain(const struct planner_input *asked, struct planner_plan *plan)
 	add(&json, ",\"slots\":{\"target\":%lld,\"ready\":%lld,"
 	    "\"needed\":%lld}", takes ? (long long)asked->target_slots : 0,
 	    (long long)asked->ready_slots, (long long)asked->needed_slots);
-	add(&json, ",\"policy\":\"%.60s\",\"drawn\":%s,\"explores\":%s}",
-	    asked->policy.name, asked->wanted == STRATEGY_NONE ? "true" :
+	add(&json, ",\"policy\":\"%s\",\"drawn\":%s,\"explores\":%s}",
+	    CLIP(asked->policy.name, 60),
+	    asked->wanted == STRATEGY_NONE ? "true" :
 	    "false", plan->explores ? "true" : "false");
 }

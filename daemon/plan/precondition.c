@@ -113,7 +113,7 @@ precondition_holds(enum precondition precondition, const char *operation,
 	if (precondition == PRECONDITION_NONE || (evidence->proven && unloads))
 		return true;
 	if (conflict != NULL) {
-		str_copy(reason, size, conflict);
+		str_clip(reason, size, conflict);
 		return false;
 	}
 	if (precondition == PRECONDITION_OWNER ||
@@ -121,16 +121,16 @@ precondition_holds(enum precondition precondition, const char *operation,
 	    (evidence->stalled || evidence->proven)))
 		return true;
 	if (precondition != PRECONDITION_IDLE && !evidence->proven) {
-		str_copy(reason, size, evidence->doubt);
+		str_clip(reason, size, evidence->doubt);
 		return false;
 	}
 	/* One hung model does not justify aborting other models' requests. */
 	if (isnan(evidence->in_flight))
-		snprintf(reason, size, "cannot tell whether requests are in "
+		str_fmt(reason, size, "cannot tell whether requests are in "
 		    "flight; use droverctl restart to restart the backend "
 		    "anyway");
 	else if (evidence->in_flight > 0)
-		snprintf(reason, size, "%s would cut %.0f request%s in flight",
+		str_fmt(reason, size, "%s would cut %.0f request%s in flight",
 		    operation, evidence->in_flight,
 		    evidence->in_flight == 1 ? "" : "s");
 	return evidence->in_flight <= 0;

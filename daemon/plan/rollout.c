@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/str.h"
 #include "plan/trial.h"
 #include "rules/plan.h"
 
@@ -37,7 +38,7 @@ judge_metric(const struct rollout_results *results, size_t metric,
 	char control[48] = "no peer";
 
 	if (isfinite(shared)) {
-		snprintf(control, sizeof(control), "peer %+.0f%%",
+		str_fmt(control, sizeof(control), "peer %+.0f%%",
 		    100 * expm1(shared));
 		noise = hypot(noise, fmin(2 * noise,
 		    hypot(peer[0].noise[metric], peer[1].noise[metric])));
@@ -46,7 +47,7 @@ judge_metric(const struct rollout_results *results, size_t metric,
 	if (own[0].value[metric] == 0 || (own[1].value[metric] > 0 &&
 	    change - excused + noise >= log1p(-tolerance / 100)))
 		return true;
-	snprintf(text, 257, "%s is %.0f%% slower: %.1f -> %.1f %s (%s, noise "
+	str_fmt(text, 257, "%s is %.0f%% slower: %.1f -> %.1f %s (%s, noise "
 	    "%.0f%%, tolerance %.0f%%)", names[metric],
 	    own[1].value[metric] > 0 ? -100 * expm1(change) : 100,
 	    own[0].value[metric], own[1].value[metric],
@@ -63,7 +64,7 @@ rollout_judge(const struct rollout_results *results, double tolerance,
 	size_t i, length;
 
 	if (after->output < before->output) {
-		snprintf(text, 257, "the output was %s and is now %s",
+		str_fmt(text, 257, "the output was %s and is now %s",
 		    bench_output_words[before->output],
 		    bench_output_words[after->output]);
 		return false;
@@ -71,7 +72,7 @@ rollout_judge(const struct rollout_results *results, double tolerance,
 	if (after->gpu_percent >= 0 && after->gpu_percent <
 	    before->gpu_percent - (before->gpu_percent == 100 ? 0 :
 	    GPU_SLACK_PERCENT)) {
-		snprintf(text, 257, "the share of the model in GPU memory fell "
+		str_fmt(text, 257, "the share of the model in GPU memory fell "
 		    "from %d%% to %d%%", before->gpu_percent,
 		    after->gpu_percent);
 		return false;
@@ -115,7 +116,7 @@ rollout_check(const struct cluster_state *state, const struct row_step *check,
 		if (bench_decode(&bench, step->measurements)) {
 			(own ? results.own : results.peer)[restarted] = bench;
 		} else if (own) {
-			snprintf(text, 257, "step %d has no measurement",
+			str_fmt(text, 257, "step %d has no measurement",
 			    (int)n);
 			return STEP_CODE_REFUSED;
 		}

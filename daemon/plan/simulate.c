@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "detect/fault.h"
+#include "lib/str.h"
 #include "rules/apply.h"
 #include "rules/fault.h"
 #include "rules/kind.h"
@@ -41,7 +42,7 @@ obstacle_format(const struct guard_result *response, char text[OBSTACLE_BYTES])
 	const struct guard_kind *guard = guard_find(response->guard);
 	char reason[GUARD_TEXT_BYTES];
 
-	snprintf(text, OBSTACLE_BYTES, "%s %s: %s", guard->id, guard->name,
+	str_fmt(text, OBSTACLE_BYTES, "%s %s: %s", guard->id, guard->name,
 	    guard_text(guard->id, response->have, response->need, reason));
 }
 
@@ -105,7 +106,7 @@ apply_entry(struct simulation *simulation, struct entry *entry, const char *who,
 	size_t length;
 	int reply;
 
-	snprintf(request, sizeof(request), "simulated.%d",
+	str_fmt(request, sizeof(request), "simulated.%d",
 	    simulation->entries++);
 	entry->version = ENTRY_VERSION;
 	entry->request = request;
@@ -204,8 +205,8 @@ make_plan(struct simulation *simulation)
 	if (error == -ENOENT && simulation->made->waits)
 		return -EBUSY;
 	if (error == -ENOENT) {
-		snprintf(text, sizeof(text), "%.250s",
-		    simulation->made->reason);
+		str_fmt(text, sizeof(text), "%s",
+		    CLIP(simulation->made->reason, 250));
 		(void)entry_add_number(&entry, ARGUMENT_ID, fault->id);
 		(void)entry_add_text(&entry, ARGUMENT_TEXT, text);
 		(void)apply_as_system(simulation, &entry);

@@ -325,7 +325,7 @@ backend_read(const json_t *value)
 		.owner_state = (enum drover_owner_state)json_get_integer(value,
 		    "owner_state") };
 
-	str_copy(backend.owner, sizeof(backend.owner),
+	str_clip(backend.owner, sizeof(backend.owner),
 	    json_get_text(value, "owner"));
 	return backend;
 }
@@ -344,11 +344,11 @@ cause_read(struct planner_input *asked, const json_t *value)
 	    "restart_is_useless");
 	diagnosis->blames_settings = json_get_flag(found, "blames_settings");
 	diagnosis->offer = json_get_integer(found, "offer");
-	str_copy(diagnosis->explanation, sizeof(diagnosis->explanation),
+	str_clip(diagnosis->explanation, sizeof(diagnosis->explanation),
 	    json_get_text(found, "explanation"));
-	str_copy(diagnosis->restores, sizeof(diagnosis->restores),
+	str_clip(diagnosis->restores, sizeof(diagnosis->restores),
 	    json_get_text(found, "restores"));
-	str_copy(asked->traffic.blocker, sizeof(asked->traffic.blocker),
+	str_clip(asked->traffic.blocker, sizeof(asked->traffic.blocker),
 	    json_get_text(traffic, "blocker"));
 	asked->traffic.overloaded = json_get_flag(traffic, "overloaded");
 	asked->retry = json_get_integer(value, "retry");

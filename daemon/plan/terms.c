@@ -53,7 +53,7 @@ add_method(struct measurements *set, const struct planner_backend *backend)
 	    backend->repair != DROVER_REPAIR_CONTAINER)
 		return;
 	measurements_set(set, MEASUREMENT_METHOD, backend->repair);
-	str_copy(owner, sizeof(owner), backend->owner);
+	str_clip(owner, sizeof(owner), backend->owner);
 	/* The configuration may omit the suffix of a unit. */
 	if (backend->repair == DROVER_REPAIR_UNIT &&
 	    str_has_suffix(owner, ".service"))
@@ -99,7 +99,7 @@ terms_put_offer(struct row_step *step, int64_t offer)
 {
 	char word[32];
 
-	snprintf(word, sizeof(word), OFFER_PREFIX "%" PRIx64, (uint64_t)offer);
+	str_fmt(word, sizeof(word), OFFER_PREFIX "%" PRIx64, (uint64_t)offer);
 	step_set_input(step, word, 0, 0);
 }
 

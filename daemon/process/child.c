@@ -104,7 +104,7 @@ child_report(enum drover_process_state state, const char *message)
 {
 	struct child_status status = { .state = (uint8_t)state };
 
-	str_copy(status.message, sizeof(status.message), message);
+	str_clip(status.message, sizeof(status.message), message);
 	return send_status(&status);
 }
 

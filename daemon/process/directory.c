@@ -17,7 +17,7 @@ set_error(struct directory_diagnostic *diagnostic, int error,
 	va_list list;
 
 	va_start(list, format);
-	vsnprintf(diagnostic->text, sizeof(diagnostic->text), format, list);
+	str_vfmt(diagnostic->text, sizeof(diagnostic->text), format, list);
 	va_end(list);
 	return -error;
 }
@@ -34,11 +34,12 @@ path_set(char *path, struct directory_diagnostic *diagnostic,
 	va_end(list);
 	if (length < 0 || length >= DIRECTORY_PATH_BYTES)
 		return set_error(diagnostic, ENAMETOOLONG,
-		    "the path %.64s... is longer than %d bytes", path,
+		    "the path %s... is longer than %d bytes", CLIP(path, 64),
 		    DIRECTORY_PATH_BYTES - 1);
 	if (path[0] != '/')
 		return set_error(diagnostic, EINVAL,
-		    "the directory %.900s must be an absolute path", path);
+		    "the directory %s must be an absolute path",
+		    CLIP(path, 900));
 	/* A final slash would make the directory count as its own parent. */
 	while (length > 1 && path[length - 1] == '/')
 		path[--length] = '\0';
@@ -66,8 +67,8 @@ resolve_path(const char *wanted, char *path,
 		return path_set(path, diagnostic, "%s", wanted);
 	if (getcwd(here, sizeof(here)) == NULL)
 		return set_error(diagnostic, errno,
-		    "cannot resolve relative directory %.900s: "
-		    "cannot get the current directory: %s", wanted,
+		    "cannot resolve relative directory %s: "
+		    "cannot get the current directory: %s", CLIP(wanted, 900),
 		    strerror(errno));
 	return path_set(path, diagnostic, "%s/%s", here, wanted);
 }
@@ -123,7 +124,7 @@ make_parents(const char *path, struct directory_diagnostic *diagnostic)
 
 	if (strlen(path) >= sizeof(part))
 		return set_error(diagnostic, ENAMETOOLONG,
-		    "the path %.64s... is too long", path);
+		    "the path %s... is too long", CLIP(path, 64));
 	strcpy(part, path);
 	for (slash = strchr(part + 1, '/'); slash != NULL;
 	    slash = strchr(slash + 1, '/')) {
@@ -132,7 +133,7 @@ make_parents(const char *path, struct directory_diagnostic *diagnostic)
 		error = mkdir(part, 0755) == -1 ? errno : 0;
 		if (error != 0 && error != EEXIST && access(part, F_OK) == -1)
 			return set_error(diagnostic, error,
-			    "cannot create directory %.900s: %s", part,
+			    "cannot create directory %s: %s", CLIP(part, 900),
 			    strerror(error));
 		*slash = '/';
 	}
@@ -147,7 +148,7 @@ parent_is_shared(const char *path, uid_t uid)
 	struct stat status;
 	char *slash;
 
-	str_copy(part, sizeof(part), path);
+	str_clip(part, sizeof(part), path);
 	slash = strrchr(part, '/');
 	if (slash == NULL)
 		return true;
@@ -165,17 +166,18 @@ check_status(int fd, const char *path, const struct directory_owner *owner,
 	struct stat status;
 
 	if (fstat(fd, &status) == -1)
-		return set_error(diagnostic, errno, "%.900s: %s", path,
+		return set_error(diagnostic, errno, "%s: %s", CLIP(path, 900),
 		    strerror(errno));
 	if (status.st_uid != owner->uid)
 		return set_error(diagnostic, EPERM,
-		    "%.900s belongs to uid %lu, not to uid %lu; "
-		    "change its owner or use another directory", path,
-		    (unsigned long)status.st_uid, (unsigned long)owner->uid);
+		    "%s belongs to uid %lu, not to uid %lu; "
+		    "change its owner or use another directory",
+		    CLIP(path, 900), (unsigned long)status.st_uid,
+		    (unsigned long)owner->uid);
 	if ((status.st_mode & (S_IWGRP | S_IWOTH)) != 0)
 		return set_error(diagnostic, EPERM,
-		    "%.900s is writable by other users (mode %04o); "
-		    "run chmod go-w on it", path,
+		    "%s is writable by other users (mode %04o); "
+		    "run chmod go-w on it", CLIP(path, 900),
 		    (unsigned int)(status.st_mode & 07777));
 	return 0;
 }
@@ -190,12 +192,13 @@ set_ownership(int fd, const char *path, const struct directory_owner *owner,
 {
 	if (geteuid() == 0 && fchown(fd, owner->uid, owner->gid) == -1)
 		return set_error(diagnostic, errno,
-		    "cannot change the owner of %.900s to uid %lu: %s", path,
-		    (unsigned long)owner->uid, strerror(errno));
+		    "cannot change the owner of %s to uid %lu: %s",
+		    CLIP(path, 900), (unsigned long)owner->uid,
+		    strerror(errno));
 	/* mkdir() applied the umask, so set the mode explicitly. */
 	if (fchmod(fd, owner->mode) == -1)
 		return set_error(diagnostic, errno,
-		    "cannot set the mode of %.900s: %s", path,
+		    "cannot set the mode of %s: %s", CLIP(path, 900),
 		    strerror(errno));
 	return 0;
 }
@@ -212,12 +215,12 @@ directory_check(const char *path, const struct directory_owner *owner,
 	fd = open(path, flags);
 	if (fd == -1 && (errno == ELOOP || errno == ENOTDIR))
 		return set_error(diagnostic, ENOTDIR,
-		    "%.900s is not a directory%s", path,
+		    "%s is not a directory%s", CLIP(path, 900),
 		    (flags & O_NOFOLLOW) != 0 ? ", or is a symbolic link that "
 		    "another user could have created" : "");
 	if (fd == -1)
 		return set_error(diagnostic, errno,
-		    "cannot open the directory %.900s: %s", path,
+		    "cannot open the directory %s: %s", CLIP(path, 900),
 		    strerror(errno));
 	error = made ? set_ownership(fd, path, owner, diagnostic) : 0;
 	if (error == 0)
@@ -244,7 +247,7 @@ directory_make(const char *path, const struct directory_owner *owner,
 	made = mkdir(path, owner->mode) == 0;
 	if (!made && errno != EEXIST)
 		return set_error(diagnostic, errno,
-		    "cannot create directory %.900s: %s", path,
+		    "cannot create directory %s: %s", CLIP(path, 900),
 		    strerror(errno));
 	return directory_check(path, owner, made, diagnostic);
 }
@@ -262,10 +265,10 @@ report_lock_holder(int fd, const char *path,
 	if (fcntl(fd, F_GETLK, &lock) == 0 && lock.l_type != F_UNLCK &&
 	    lock.l_pid > 0)
 		return set_error(diagnostic, EBUSY,
-		    "another droverd (process %ld) is already using %.900s",
-		    (long)lock.l_pid, path);
+		    "another droverd (process %ld) is already using %s",
+		    (long)lock.l_pid, CLIP(path, 900));
 	return set_error(diagnostic, EBUSY,
-	    "another droverd is already using %.900s", path);
+	    "another droverd is already using %s", CLIP(path, 900));
 }
 
 static int
@@ -276,16 +279,16 @@ lock_open(const char *file, int *fd, struct directory_diagnostic *diagnostic)
 	*fd = open(file, O_RDWR | O_CREAT | O_NOFOLLOW | O_NONBLOCK |
 	    O_CLOEXEC, 0644);
 	if (*fd == -1)
-		return set_error(diagnostic, errno, "cannot open %.900s: %s",
-		    file, strerror(errno));
+		return set_error(diagnostic, errno, "cannot open %s: %s",
+		    CLIP(file, 900), strerror(errno));
 	/* We may be root in another user's directory, so refuse hard links. */
 	if (fstat(*fd, &status) == 0 && S_ISREG(status.st_mode) &&
 	    status.st_nlink == 1)
 		return 0;
 	close(*fd);
 	return set_error(diagnostic, EPERM,
-	    "%.900s is not a regular file or has multiple hard links; "
-	    "remove it", file);
+	    "%s is not a regular file or has multiple hard links; "
+	    "remove it", CLIP(file, 900));
 }
 
 int
@@ -296,7 +299,7 @@ directory_lock(const char *path, int *lock,
 	struct flock request = { .l_type = F_WRLCK, .l_whence = SEEK_SET };
 	int error, fd, length;
 
-	snprintf(file, sizeof(file), "%s/droverd.pid", path);
+	str_fmt(file, sizeof(file), "%s/droverd.pid", path);
 	error = lock_open(file, &fd, diagnostic);
 	if (error != 0)
 		return error;
@@ -305,14 +308,15 @@ directory_lock(const char *path, int *lock,
 			error = report_lock_holder(fd, path, diagnostic);
 		else
 			error = set_error(diagnostic, errno,
-			    "cannot lock %.900s: %s", file, strerror(errno));
+			    "cannot lock %s: %s", CLIP(file, 900),
+			    strerror(errno));
 		goto out;
 	}
 	/* Overwrite first, because a full disk may not return a freed block. */
 	length = dprintf(fd, "%ld\n", (long)getpid());
 	if (length < 0 || ftruncate(fd, length) == -1) {
-		error = set_error(diagnostic, errno, "cannot write %.900s: %s",
-		    file, strerror(errno));
+		error = set_error(diagnostic, errno, "cannot write %s: %s",
+		    CLIP(file, 900), strerror(errno));
 		goto out;
 	}
 	*lock = fd;

@@ -12,6 +12,8 @@
 #include <linux/posix_acl.h>
 #include <linux/posix_acl_xattr.h>
 
+#include "lib/str.h"
+
 #define ENTRIES_MAX	64
 #define ATTRIBUTE	"system.posix_acl_access"
 
@@ -126,7 +128,7 @@ grant_router(const char *path, unsigned int permissions)
 
 	if (name == NULL || (size_t)(name - path) >= sizeof(directory))
 		return -EINVAL;
-	snprintf(directory, sizeof(directory), "%.*s", (int)(name - path),
+	str_fmt(directory, sizeof(directory), "%.*s", (int)(name - path),
 	    path);
 	if (!find_router_user(directory, &uid))
 		return 0;
@@ -141,7 +143,7 @@ grant_segment(const char *runtime_directory, char *path, size_t size)
 	uid_t uid;
 	bool own = find_router_user(runtime_directory, &uid);
 
-	snprintf(path, size, "%s%s/router.seg", runtime_directory,
+	str_fmt(path, size, "%s%s/router.seg", runtime_directory,
 	    own ? "/" GRANT_DIRECTORY : "");
 	return own;
 }

@@ -10,6 +10,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "lib/str.h"
 #include "process/io_thread.h"
 #include "process/line_queue.h"
 
@@ -140,7 +141,7 @@ report_dropped(size_t count)
 	pthread_mutex_lock(&fork_mutex);
 	used = line_begin(line, sizeof(line), PRIORITY_WARNING);
 	pthread_mutex_unlock(&fork_mutex);
-	snprintf(line + used, sizeof(line) - used, "%zu log lines were "
+	str_fmt(line + used, sizeof(line) - used, "%zu log lines were "
 	    "dropped because the log was blocked\n", count);
 	write_line(line, strlen(line));
 }
@@ -206,7 +207,7 @@ log_line(enum priority priority, int error, const char *format, va_list list)
 	char text[LINE_BYTES], line[LINE_BYTES];
 	size_t used;
 
-	vsnprintf(text, sizeof(text), format, list);
+	str_vfmt(text, sizeof(text), format, list);
 	used = line_begin(line, sizeof(line), priority);
 	used = line_add(line, used, sizeof(line) - 1, text);
 	if (error != 0) {

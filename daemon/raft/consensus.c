@@ -65,7 +65,7 @@ value_or(uint32_t value, uint32_t otherwise)
 static int
 set_error(struct consensus_text *diagnostic, const char *what, int error)
 {
-	str_copy(diagnostic->text, sizeof(diagnostic->text), what);
+	str_clip(diagnostic->text, sizeof(diagnostic->text), what);
 	return error;
 }
 
@@ -76,7 +76,7 @@ on_fatal_error(void *context, const char *text)
 	struct consensus *consensus = context;
 
 	if (consensus->failure[0] == '\0')
-		str_copy(consensus->failure, sizeof(consensus->failure), text);
+		str_clip(consensus->failure, sizeof(consensus->failure), text);
 	/* During startup, consensus_start() returns the error instead. */
 	if (consensus->phase == PHASE_STARTED ||
 	    consensus->phase == PHASE_CLOSING)
@@ -247,17 +247,17 @@ ensure_log(struct consensus *consensus,
 		return 0;
 	index = applied_index(consensus);
 	if (index > 0) {
-		snprintf(diagnostic->text, sizeof(diagnostic->text),
-		    "%.300s: the log is missing, but entry %" PRIu64
-		    " was applied", options->directory, index);
+		str_fmt(diagnostic->text, sizeof(diagnostic->text),
+		    "%s: the log is missing, but entry %" PRIu64
+		    " was applied", CLIP(options->directory, 300), index);
 		return -ESTALE;
 	}
 	if (options->join)
 		return log_directory_make_empty(&consensus->directory,
 		    diagnostic);
 	if (!options->bootstrap) {
-		snprintf(diagnostic->text, sizeof(diagnostic->text),
-		    "%.300s: log not found", options->directory);
+		str_fmt(diagnostic->text, sizeof(diagnostic->text),
+		    "%s: log not found", CLIP(options->directory, 300));
 		return -ENOENT;
 	}
 	return log_directory_bootstrap(&consensus->directory, options->id,
@@ -461,7 +461,7 @@ notice_corrupt_files(struct consensus *consensus, int before)
 
 	if (before < 0 || files <= before || consensus->watch.damaged == NULL)
 		return;
-	snprintf(text, sizeof(text),
+	str_fmt(text, sizeof(text),
 	    "replicated log: %d damaged file%s set aside (corrupt-*); "
 	    "the log now ends at entry %" PRIu64, files - before,
 	    files - before == 1 ? " was" : "s were",
@@ -480,9 +480,9 @@ start_error(struct consensus *consensus, int raft_error,
 	set_error(diagnostic, raft_errmsg(&consensus->raft), 0);
 	/* The engine sets no message if the transport cannot listen. */
 	if (diagnostic->text[0] == '\0')
-		snprintf(diagnostic->text, sizeof(diagnostic->text),
-		    "cannot listen as %.200s",
-		    engine_address(&consensus->raft));
+		str_fmt(diagnostic->text, sizeof(diagnostic->text),
+		    "cannot listen as %s",
+		    CLIP(engine_address(&consensus->raft), 200));
 	if (consensus->disk.behind)
 		return -ESTALE;
 	return errno_of(raft_error);
@@ -506,9 +506,9 @@ consensus_start(struct consensus *consensus, struct consensus_text *diagnostic)
 	if (engine_servers(raft)->n > 0 && raft_role(raft) == -1 &&
 	    !consensus->joins) {
 		consensus->phase = PHASE_FAILED;
-		snprintf(diagnostic->text, sizeof(diagnostic->text),
-		    "%.300s: this log belongs to server %llu, not %llu",
-		    consensus->directory.path,
+		str_fmt(diagnostic->text, sizeof(diagnostic->text),
+		    "%s: this log belongs to server %llu, not %llu",
+		    CLIP(consensus->directory.path, 300),
 		    engine_servers(raft)->servers[0].id, engine_id(raft));
 		return -EUCLEAN;
 	}
@@ -627,7 +627,7 @@ consensus_status(struct consensus *consensus, struct consensus_status *status)
 	status->snapshot_index = consensus->replica.snapshot_index;
 	status->snapshot_applied = consensus->replica.snapshot_applied;
 	status->leader_id = leader;
-	str_copy(status->leader_address, sizeof(status->leader_address),
+	str_clip(status->leader_address, sizeof(status->leader_address),
 	    address);
 	status->contact_ms = contact_ms(consensus);
 	status->time_ms = consensus->replica.time_ms;

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "lib/clock.h"
+#include "lib/str.h"
 #include "lib/util.h"
 #include "raft/engine.h"
 #include "raft/log_directory.h"
@@ -37,7 +38,7 @@ fail_on_error(struct log_disk *disk, int error, const char *what)
 
 	if (error == 0)
 		return 0;
-	snprintf(text, sizeof(text), "cannot write %s: %s", what,
+	str_fmt(text, sizeof(text), "cannot write %s: %s", what,
 	    disk->io.errmsg[0] != '\0' ? disk->io.errmsg :
 	    raft_strerror(error));
 	disk->fail(disk->context, text);
@@ -419,7 +420,7 @@ check_applied_index(struct log_disk *disk)
 	if (applied <= disk->loaded_index)
 		return 0;
 	disk->behind = true;
-	snprintf(disk->io.errmsg, sizeof(disk->io.errmsg),
+	str_fmt(disk->io.errmsg, sizeof(disk->io.errmsg),
 	    "the log ends at entry %" PRIu64 ", but entry %" PRIu64
 	    " was applied: entries have been lost", disk->loaded_index,
 	    applied);
@@ -629,7 +630,7 @@ handle_trace(struct log_disk *disk, const char *message)
 	char text[RAFT_ERRMSG_BUF_SIZE + 64];
 
 	if (engine_reports(message, ENGINE_WRITE_FAILED)) {
-		snprintf(text, sizeof(text), "cannot write entries: %s",
+		str_fmt(text, sizeof(text), "cannot write entries: %s",
 		    message);
 		disk->fail(disk->context, text);
 	} else if (engine_reports(message, ENGINE_SEGMENT_FAILED)) {
@@ -649,7 +650,7 @@ handle_trace(struct log_disk *disk, const char *message)
 		disk->snapshot_starved = true;
 	} else if (engine_reports(message, ENGINE_SEGMENT_TORN) ||
 	    engine_reports(message, ENGINE_SNAPSHOT_SKIPPED)) {
-		snprintf(text, sizeof(text), "replicated log: %s", message);
+		str_fmt(text, sizeof(text), "replicated log: %s", message);
 		disk->notice(disk->context, text);
 	}
 }

@@ -86,8 +86,8 @@ log_files_open(const char *path, uint64_t id, const char *address,
 		}
 	}
 	if (error != 0)
-		snprintf(diagnostic->text, sizeof(diagnostic->text),
-		    "%.200s: %.300s", path, io.errmsg);
+		str_fmt(diagnostic->text, sizeof(diagnostic->text),
+		    "%s: %s", CLIP(path, 200), CLIP(io.errmsg, 300));
 	uv_loop_close(&loop);
 	return errno_of(error);
 }
@@ -175,8 +175,8 @@ static int
 set_error(struct consensus_text *diagnostic, const char *path,
     const char *why, int error)
 {
-	snprintf(diagnostic->text, sizeof(diagnostic->text), "%.200s: %.300s",
-	    path, why != NULL ? why : strerror(-error));
+	str_fmt(diagnostic->text, sizeof(diagnostic->text), "%s: %s",
+	    CLIP(path, 200), CLIP(why != NULL ? why : strerror(-error), 300));
 	return error;
 }
 
@@ -195,12 +195,12 @@ log_directory_open(const char *path, struct log_directory *directory,
 	if (strlen(path) > 880)
 		return set_error(diagnostic, path, "the path is too long",
 		    -ENAMETOOLONG);
-	snprintf(directory->path, sizeof(directory->path), "%s/log", path);
-	snprintf(directory->reserve, sizeof(directory->reserve),
+	str_fmt(directory->path, sizeof(directory->path), "%s/log", path);
+	str_fmt(directory->reserve, sizeof(directory->reserve),
 	    "%s/reserve", path);
-	snprintf(directory->taking, sizeof(directory->taking),
+	str_fmt(directory->taking, sizeof(directory->taking),
 	    "%s/taking", path);
-	snprintf(lock, sizeof(lock), "%s/lock", path);
+	str_fmt(lock, sizeof(lock), "%s/lock", path);
 	directory->lock = open(lock, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
 	if (directory->lock == -1)
 		return set_error(diagnostic, lock, NULL, -errno);
@@ -257,7 +257,7 @@ log_directory_bootstrap(const struct log_directory *directory, uint64_t id,
 	char new[PATH_MAX + 8];
 	int error;
 
-	snprintf(new, sizeof(new), "%s.new", directory->path);
+	str_fmt(new, sizeof(new), "%s.new", directory->path);
 	/* Remove the remains of an interrupted attempt. */
 	log_files_remove(new);
 	if (mkdir(new, 0700) != 0)

@@ -35,7 +35,7 @@ describe_servers(const struct raft_configuration *all,
 		server->id = all->servers[i].id;
 		server->raft_role = consensus_seat_of(all->servers[i].role);
 		server->answered_ms = INT64_MAX;
-		str_copy(server->address, sizeof(server->address),
+		str_clip(server->address, sizeof(server->address),
 		    all->servers[i].address);
 	}
 }
@@ -80,7 +80,7 @@ inspect_or_recover(struct raft_io *io, void *context)
 	if (error != 0 || recovery->id == 0)
 		return error;
 	if (recovery->report->last_index == 0) {
-		snprintf(io->errmsg, sizeof(io->errmsg),
+		str_fmt(io->errmsg, sizeof(io->errmsg),
 		    "the log has no entries");
 		return RAFT_NOTFOUND;
 	}
@@ -103,7 +103,7 @@ work_on_copy(const struct log_directory *directory,
 	struct log_directory copy = { .lock = -1 };
 	int error;
 
-	snprintf(copy.path, sizeof(copy.path), "%.*s.new", PATH_MAX - 8,
+	str_fmt(copy.path, sizeof(copy.path), "%.*s.new", PATH_MAX - 8,
 	    directory->path);
 	log_files_remove(copy.path);
 	error = log_files_copy(directory->path, copy.path);
@@ -116,8 +116,8 @@ work_on_copy(const struct log_directory *directory,
 		error = log_directory_replace(directory, copy.path, "forsaken");
 	log_files_remove(copy.path);
 	if (error != 0 && diagnostic->text[0] == '\0')
-		snprintf(diagnostic->text, sizeof(diagnostic->text),
-		    "%.300s: %s", directory->path, strerror(-error));
+		str_fmt(diagnostic->text, sizeof(diagnostic->text),
+		    "%s: %s", CLIP(directory->path, 300), strerror(-error));
 	return error;
 }
 
@@ -136,8 +136,8 @@ run_recovery(const char *path, struct recovery *recovery,
 		error = work_on_copy(&directory, recovery, diagnostic);
 	} else {
 		error = -ENOENT;
-		snprintf(diagnostic->text, sizeof(diagnostic->text),
-		    "%.300s: log not found", path);
+		str_fmt(diagnostic->text, sizeof(diagnostic->text),
+		    "%s: log not found", CLIP(path, 300));
 	}
 	log_directory_close(&directory);
 	return error;

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/str.h"
 #include "raft/engine.h"
 
 /*
@@ -134,7 +135,7 @@ report_failure(struct replica *replica, const char *what, uint64_t index,
 {
 	char text[160];
 
-	snprintf(text, sizeof(text), "%s %" PRIu64 ": %s", what, index,
+	str_fmt(text, sizeof(text), "%s %" PRIu64 ": %s", what, index,
 	    strerror(-error));
 	replica->damaged = error == -EUCLEAN || error == -EBADMSG;
 	replica->fail(replica->context, text);
@@ -207,7 +208,7 @@ snapshot(struct raft_fsm *fsm, struct raft_buffer *buffers[],
 	replica->snapshot_error = machine->freeze != NULL ?
 	    machine->freeze(machine->context) : replica_serialize(replica);
 	if (replica->snapshot_error != 0) {
-		snprintf(text, sizeof(text), "cannot take a snapshot: %s",
+		str_fmt(text, sizeof(text), "cannot take a snapshot: %s",
 		    strerror(-replica->snapshot_error));
 		replica->notice(replica->context, text);
 		return RAFT_IOERR;

@@ -15,6 +15,7 @@
 #include <rrd.h>
 
 #include "detect/anomaly/baselines.h"
+#include "lib/str.h"
 #include "store/series_header.h"
 #include "store/usual_file.h"
 
@@ -105,7 +106,7 @@ learn_backends(struct baselines *baselines, const char *pattern)
 		return;
 	for (i = 0; i < found.gl_pathc; i++) {
 		file = strrchr(found.gl_pathv[i], '/') + 1 + strlen(BACKEND);
-		snprintf(name, sizeof(name), "%.*s",
+		str_fmt(name, sizeof(name), "%.*s",
 		    (int)(strlen(file) - strlen(".rrd")), file);
 		learn_file(baselines, name, found.gl_pathv[i]);
 	}
@@ -125,7 +126,7 @@ main(int argc, char **argv)
 		fputs("usage: drover-learn state_directory node\n", stderr);
 		return 64;
 	}
-	snprintf(directory, sizeof(directory), "%.3900s/rrd", argv[1]);
+	str_fmt(directory, sizeof(directory), "%s/rrd", CLIP(argv[1], 3900));
 	if (series_path(directory, argv[2], "node", path, sizeof(path)) == 0)
 		learn_file(&baselines, "", path);
 	if (series_path(directory, argv[2], BACKEND "?*", path,

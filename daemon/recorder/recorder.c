@@ -155,7 +155,7 @@ queue_report(struct recorder *recorder, enum recorder_response_kind kind,
 		recorder->report_count++;
 	report = &recorder->reports[recorder->report_count - 1];
 	*report = (struct recorder_response){ .kind = kind, .error = error };
-	str_copy(report->text, sizeof(report->text), text);
+	str_clip(report->text, sizeof(report->text), text);
 	send_reports(recorder);
 }
 
@@ -179,10 +179,10 @@ report_result(struct recorder *recorder, const char *what, int error)
 	if (error == recorder->reported)
 		return;
 	if (error != 0) {
-		snprintf(text, sizeof(text), "%.30s: write failed: %.40s",
-		    what, strerror(-error));
+		str_fmt(text, sizeof(text), "%s: write failed: %s",
+		    CLIP(what, 30), CLIP(strerror(-error), 40));
 	} else {
-		snprintf(text, sizeof(text), "recording resumed; %" PRIu64
+		str_fmt(text, sizeof(text), "recording resumed; %" PRIu64
 		    " records were lost", recorder->missed);
 		recorder->missed = 0;
 	}
@@ -262,7 +262,7 @@ on_record(struct recorder_connection *connection,
 	char node[64];
 
 	if (record->kind == RECORDER_FLUSH) {
-		snprintf(node, sizeof(node), "%.*s",
+		str_fmt(node, sizeof(node), "%.*s",
 		    (int)MIN(record->payload_bytes, sizeof(node) - 1),
 		    (const char *)flight_payload(record));
 		if (recorder->series != NULL)
@@ -437,7 +437,7 @@ check_size(struct recorder *recorder)
 		return;
 	recorder->oversized = !recorder->oversized;
 	if (recorder->oversized)
-		snprintf(text, sizeof(text), "store.size is too small: %" PRId64
+		str_fmt(text, sizeof(text), "store.size is too small: %" PRId64
 		    " MiB of files cannot be deleted",
 		    recorder->retention.other_bytes >> 20);
 	log_warnx("%s", text);
@@ -470,7 +470,7 @@ report_damage(struct recorder *recorder, const struct flight_damage *damage)
 		return;
 	if (damage->last_good_ns != 0)
 		utc_text(when, damage->last_good_ns / 1000000000);
-	snprintf(text, sizeof(text), "flight log: removed %" PRIu64
+	str_fmt(text, sizeof(text), "flight log: removed %" PRIu64
 	    " corrupt bytes after %s", damage->lost_bytes, when);
 	report_to_core(recorder, -EUCLEAN, text);
 	log_warnx("flight log: removed the last %" PRIu64
@@ -486,7 +486,7 @@ check_next(uv_timer_t *timer)
 	char path[PATH_MAX], name[FLIGHT_NAME_BYTES], text[96];
 	int damaged;
 
-	snprintf(path, sizeof(path), "%s/flight",
+	str_fmt(path, sizeof(path), "%s/flight",
 	    recorder->options->state_directory);
 	if (image == NULL || coverage_is_member(image, recorder->node))
 		recorder->retention.non_member_checks = 0;
@@ -498,8 +498,8 @@ check_next(uv_timer_t *timer)
 	memory_give_back();
 	if (damaged != 1)
 		return;
-	snprintf(text, sizeof(text), "flight log: %.40s is partly corrupt",
-	    name);
+	str_fmt(text, sizeof(text), "flight log: %s is partly corrupt",
+	    CLIP(name, 40));
 	report_to_core(recorder, -EUCLEAN, text);
 	log_warnx("%s", text);
 }
@@ -512,7 +512,7 @@ open_flight(struct recorder *recorder)
 	char path[PATH_MAX];
 	int error;
 
-	snprintf(path, sizeof(path), "%s/flight",
+	str_fmt(path, sizeof(path), "%s/flight",
 	    recorder->options->state_directory);
 	error = flight_log_open(&recorder->flight, path, &none, &damage);
 	if (error != 0) {
@@ -520,7 +520,7 @@ open_flight(struct recorder *recorder)
 		return error;
 	}
 	report_damage(recorder, &damage);
-	snprintf(path, sizeof(path), "%s/flight.tail",
+	str_fmt(path, sizeof(path), "%s/flight.tail",
 	    recorder->options->runtime_directory);
 	flight_log_use_tail(recorder->flight, path);
 	uv_timer_init(&recorder->loop, &recorder->syncs);
@@ -569,7 +569,7 @@ report_series_error(void *context, int error, const char *file,
 	char text[96];
 
 	log_warnx("%s/%s: %s", recorder->series_directory, file, what);
-	snprintf(text, sizeof(text), "%.35s: %.58s", file, what);
+	str_fmt(text, sizeof(text), "%s: %s", CLIP(file, 35), CLIP(what, 58));
 	report_to_core(recorder, error, text);
 }
 
@@ -589,9 +589,9 @@ open_series(struct recorder *recorder)
 		    CONFIG_SERIES_ALL };
 	int error;
 
-	snprintf(recorder->series_directory, sizeof(recorder->series_directory),
-	    "%.3900s/rrd", state);
-	snprintf(flight, sizeof(flight), "%.3900s/flight", state);
+	str_fmt(recorder->series_directory, sizeof(recorder->series_directory),
+	    "%s/rrd", CLIP(state, 3900));
+	str_fmt(flight, sizeof(flight), "%s/flight", CLIP(state, 3900));
 	error = series_open(&recorder->series, &options);
 	if (error == 0) {
 		catch_up(recorder, flight, last);
@@ -609,9 +609,9 @@ link_beside_segments(const struct recorder *recorder, const char *name)
 {
 	char path[PATH_MAX], there[PATH_MAX];
 
-	snprintf(path, sizeof(path), "%s/%s",
+	str_fmt(path, sizeof(path), "%s/%s",
 	    recorder->options->runtime_directory, name);
-	snprintf(there, sizeof(there), "%s/%s",
+	str_fmt(there, sizeof(there), "%s/%s",
 	    recorder->options->state_directory, name);
 	(void)unlink(path);
 	if (symlink(there, path) != 0)
@@ -626,7 +626,7 @@ open_server(struct recorder *recorder)
 	mode_t mask;
 	int error;
 
-	snprintf(path, sizeof(path), "%s/%s",
+	str_fmt(path, sizeof(path), "%s/%s",
 	    recorder->options->runtime_directory, RECORDER_SOCKET);
 	(void)unlink(path);
 	uv_pipe_init(&recorder->loop, &recorder->server, 0);

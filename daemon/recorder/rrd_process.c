@@ -10,6 +10,7 @@
 
 #include "lib/clock.h"
 #include "lib/spawn.h"
+#include "lib/str.h"
 #include "parent/program.h"
 #include "store/series_rrd.h"
 
@@ -107,11 +108,11 @@ static void
 describe_exit(int status, char diagnostic[SERIES_DIAGNOSTIC_BYTES])
 {
 	if (WIFSIGNALED(status))
-		snprintf(diagnostic, SERIES_DIAGNOSTIC_BYTES, RRD_PROGRAM
+		str_fmt(diagnostic, SERIES_DIAGNOSTIC_BYTES, RRD_PROGRAM
 		    " was killed by signal %d", WTERMSIG(status));
 	else
 		/* Status 127 means that a shared library is missing. */
-		snprintf(diagnostic, SERIES_DIAGNOSTIC_BYTES, RRD_PROGRAM
+		str_fmt(diagnostic, SERIES_DIAGNOSTIC_BYTES, RRD_PROGRAM
 		    " exited with status %d%s", WEXITSTATUS(status),
 		    WEXITSTATUS(status) == 127 ?
 		    ": a shared library is missing" : "");
@@ -127,7 +128,7 @@ series_rrd(const struct series_rrd_call *call,
 	    start_helper() : 0;
 
 	if (error != 0)
-		snprintf(diagnostic, SERIES_DIAGNOSTIC_BYTES,
+		str_fmt(diagnostic, SERIES_DIAGNOSTIC_BYTES,
 		    "cannot start " RRD_PROGRAM ": %s", strerror(error));
 	else if (!transfer_bytes(request, length, true) ||
 	    !transfer_bytes(diagnostic, SERIES_DIAGNOSTIC_BYTES, false))

@@ -76,7 +76,7 @@ model_name_shorten(char to[MODEL_NAME_BYTES], const char *name)
 
 	if (length >= MODEL_NAME_BYTES)
 		length = model_name_key(&name, to);
-	str_copy(to, length + 1, name);
+	str_clip(to, length + 1, name);
 }
 
 /* Return the "~HASH~" of a shortened name, or NULL. */
@@ -132,7 +132,7 @@ model_name_split(char *part, size_t size, const char *name, const char *id)
 	part[0] = '\0';
 	if (length > kept && length - kept < size &&
 	    (mark != NULL || str_has_suffix(id, name)))
-		str_copy(part, length - kept + 1,
+		str_clip(part, length - kept + 1,
 		    id + (mark != NULL ? mark - name : 0));
 }
 
@@ -141,7 +141,7 @@ model_name_join(char id[MODEL_ID_BYTES], const char *name, const char *part)
 {
 	const char *mark = part[0] != '\0' ? find_mark(name) : NULL;
 
-	snprintf(id, MODEL_ID_BYTES, "%.*s%s%s",
+	str_fmt(id, MODEL_ID_BYTES, "%.*s%s%s",
 	    mark != NULL ? (int)(mark - name) : 0, name, part,
 	    mark != NULL ? mark + MARK_BYTES : name);
 }

@@ -81,7 +81,7 @@ name_matches(const char *pattern, const char *model)
 	if (strcmp(pattern, "*") == 0)
 		return true;
 	name_length = model_name_key(&model, buffer);
-	str_copy(name, name_length + 1, model);
+	str_clip(name, name_length + 1, model);
 	if (strchr(pattern, '*') != NULL && !has_defaults_of(pattern, name))
 		return false;
 	length = model_name_key(&pattern, buffer);

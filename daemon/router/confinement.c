@@ -81,11 +81,11 @@ visit_changing_paths(const struct path_visitor *visitor,
 
 	/* In a service, these are links out of the router's directory. */
 	for (i = 0; i < ARRAY_SIZE(directories); i++) {
-		snprintf(path, sizeof(path), "%s%s", options->state_directory,
+		str_fmt(path, sizeof(path), "%s%s", options->state_directory,
 		    directories[i]);
 		visit_path(visitor, path, PATH_OWN_TREE);
 	}
-	snprintf(path, sizeof(path), "%s/access.log", options->state_directory);
+	str_fmt(path, sizeof(path), "%s/access.log", options->state_directory);
 	visit_path(visitor, path, PATH_LOG);
 	for (i = 0; i < ARRAY_SIZE(resolver_files); i++)
 		visit_path(visitor, resolver_files[i], PATH_FILE);
@@ -135,7 +135,7 @@ is_too_broad(const char *directory)
 	if (strchr(directory + 1, '/') == NULL ||
 	    stat(directory, &status) != 0 || (status.st_mode & S_ISVTX) != 0)
 		return true;
-	str_copy(parent, sizeof(parent), directory);
+	str_clip(parent, sizeof(parent), directory);
 	if (realpath("/home", homes) != NULL &&
 	    strcmp(dirname(parent), homes) == 0)
 		return true;
@@ -175,7 +175,7 @@ find_link_directory(const char *path, char directory[PATH_MAX])
 	if (readlink(path, target, sizeof(target) - 1) <= 0)
 		return false;
 	if (realpath(path, file) == NULL)
-		snprintf(file, sizeof(file), "%.*s%s",
+		str_fmt(file, sizeof(file), "%.*s%s",
 		    target[0] == '/' ? 0 : length, path, target);
 	return realpath(dirname(file), directory) != NULL;
 }
@@ -238,7 +238,7 @@ permit_list(struct landlock *landlock, const char *list)
 	for (; list != NULL && *list != '\0';
 	    list += length + (list[length] == ':')) {
 		length = strcspn(list, ":");
-		str_copy(path, MIN(length + 1, sizeof(path)), list);
+		str_clip(path, MIN(length + 1, sizeof(path)), list);
 		landlock_permit(landlock, path, LANDLOCK_BROWSE);
 	}
 }
@@ -333,7 +333,7 @@ search_path(void *context, const char *path, enum path_kind kind)
 	for (size_t i = 0; i < confinement->excused_count; i++)
 		if (confinement->excused[i] == identity)
 			return;
-	str_copy(search->denied, sizeof(search->denied), path);
+	str_clip(search->denied, sizeof(search->denied), path);
 }
 
 static void

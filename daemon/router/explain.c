@@ -56,11 +56,11 @@ join_detail(char *detail, const char *first, const char *link,
 	size_t space = DETAIL_BYTES - 1 - strlen(link);
 	size_t reserved = MIN(strlen(second), space / 2), length;
 
-	str_copy(detail, space - reserved + 1, first);
+	str_clip(detail, space - reserved + 1, first);
 	length = strlen(detail);
-	str_copy(detail + length, DETAIL_BYTES - length, link);
+	str_clip(detail + length, DETAIL_BYTES - length, link);
 	length += strlen(link);
-	str_copy(detail + length, DETAIL_BYTES - length, second);
+	str_clip(detail + length, DETAIL_BYTES - length, second);
 }
 
 static void
@@ -92,7 +92,7 @@ observe_model(struct table *table, const struct drover_model_row *row,
 		return;
 	if (resident && !replica->resident) {
 		backend->loaded_ms = now_ms;
-		str_copy(backend->other, sizeof(backend->other), row->name);
+		str_clip(backend->other, sizeof(backend->other), row->name);
 	} else if (!resident && replica->resident) {
 		replica->other[0] = '\0';
 		replica->evicted_ms = replica->expires_ms == 0 ||
@@ -111,7 +111,7 @@ observe_model(struct table *table, const struct drover_model_row *row,
 	if (!loaded || !replica->used_gpu ||
 	    !(row->memory_gpu < 0.9 * row->memory))
 		return;
-	snprintf(text, sizeof(text), "only %.0f %% was in the GPU",
+	str_fmt(text, sizeof(text), "only %.0f %% was in the GPU",
 	    100 * row->memory_gpu / row->memory);
 	set_condition(table, row->node, row->backend, row->name,
 	    DROVER_DELAY_CPU, text);
@@ -137,7 +137,7 @@ add_gpu_user(struct gpu_users *users, const struct drover_backend_row *backend,
     const char *program)
 {
 	if (backend == NULL)
-		str_copy(users->foreign, sizeof(users->foreign), program);
+		str_clip(users->foreign, sizeof(users->foreign), program);
 	else if (users->count < GPU_BACKENDS_MAX)
 		users->backends[users->count++] = backend;
 }
@@ -292,10 +292,10 @@ describe_eviction(char *detail, const struct history *replica, int64_t sent_ms)
 	    age_s >= EVICTION_AGE_S)
 		return;
 	if (age_s < 120)
-		snprintf(detail, DETAIL_BYTES, "%s %d s earlier",
+		str_fmt(detail, DETAIL_BYTES, "%s %d s earlier",
 		    replica->other, (int)age_s);
 	else
-		snprintf(detail, DETAIL_BYTES, "%s %d min earlier",
+		str_fmt(detail, DETAIL_BYTES, "%s %d min earlier",
 		    replica->other, (int)(age_s / 60));
 }
 
@@ -315,10 +315,10 @@ describe_cause(struct journal_entry *entry, const struct delay_verdict *verdict,
 
 	switch (verdict->cause) {
 	case DROVER_DELAY_RETRY:
-		str_copy(detail, DETAIL_BYTES, facts->failed_on);
+		str_clip(detail, DETAIL_BYTES, facts->failed_on);
 		break;
 	case DROVER_DELAY_CLIENT:
-		str_copy(detail, DETAIL_BYTES,
+		str_clip(detail, DETAIL_BYTES,
 		    facts->upload_ms > facts->paused_ms ?
 		    "send the request" : "read the response");
 		break;
@@ -326,7 +326,7 @@ describe_cause(struct journal_entry *entry, const struct delay_verdict *verdict,
 		describe_eviction(detail, replica, sent_ms);
 		break;
 	case DROVER_DELAY_PROMPT:
-		snprintf(detail, DETAIL_BYTES, "%u tokens",
+		str_fmt(detail, DETAIL_BYTES, "%u tokens",
 		    facts->prompt_tokens);
 		break;
 	case DROVER_DELAY_CACHE:
@@ -373,7 +373,7 @@ explain_request(struct table *table, struct journal_entry *entry,
 
 	row->cause = (uint8_t)verdict.cause;
 	row->cause_time = (int64_t)verdict.ms[verdict.cause];
-	str_copy(row->cause_detail, DETAIL_BYTES, details[verdict.cause]);
+	str_clip(row->cause_detail, DETAIL_BYTES, details[verdict.cause]);
 	describe_cause(entry, &verdict, replica, sent_ms);
 	if (verdict.cause != DROVER_DELAY_NONE)
 		tally_delays(tally, row, verdict.ms, dispatch_now_ms());

@@ -29,7 +29,7 @@ old_process_begin(struct old_router *old_router, struct router *router)
 	(void)grant_segment(router->options.runtime_directory, old_router->path,
 	    sizeof(old_router->path));
 	length = strlen(old_router->path) - strlen(last);
-	snprintf(old_router->path + length, sizeof(old_router->path) - length,
+	str_fmt(old_router->path + length, sizeof(old_router->path) - length,
 	    ".%ld%s", (long)getpid(), last);
 	error = publish_create(&old_router->writer, old_router->path, 0, rows);
 	if (error != 0)
@@ -55,8 +55,9 @@ old_process_report(struct old_router *old_router)
 		if (route.in_flight == 0)
 			continue;
 		memset(&row, 0, sizeof(row));
-		snprintf(row.model, sizeof(row.model), "%.95s", route.model);
-		str_copy(row.backend, sizeof(row.backend), route.backend);
+		str_fmt(row.model, sizeof(row.model), "%s",
+		    CLIP(route.model, 95));
+		str_clip(row.backend, sizeof(row.backend), route.backend);
 		row.in_flight = route.in_flight;
 		(void)segment_put(old_router->writer, DROVER_TABLE_ROUTE,
 		    count++, &row);
@@ -154,7 +155,7 @@ old_processes_poll(struct table_rows *routes, const char *runtime_directory,
 		if (!str_has_prefix(entry->d_name, first) ||
 		    strspn(entry->d_name + strlen(first), "0123456789") == 0)
 			continue;
-		str_copy(name, sizeof(path) - (size_t)(name - path),
+		str_clip(name, sizeof(path) - (size_t)(name - path),
 		    entry->d_name);
 		read_segment(&now, path, true);
 	}

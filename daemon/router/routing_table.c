@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "lib/clock.h"
+#include "lib/str.h"
 #include "process/log.h"
 #include "router/cache/filter.h"
 #include "router/catalog/catalog.h"
@@ -25,7 +26,7 @@ table_init(struct table *table, struct router *router)
 	atomic_store(&router->starting, true);
 	peer_watch_init(&table->peers);
 	table->began_ms = clock_ms(CLOCK_MONOTONIC);
-	snprintf(table->path, sizeof(table->path), "%s/core.seg",
+	str_fmt(table->path, sizeof(table->path), "%s/core.seg",
 	    router->options.runtime_directory);
 }
 

@@ -98,7 +98,7 @@ describe_drain(const struct row_node *node, char text[1025])
 	};
 
 	if (node->drain == DRAIN_NONE)
-		str_copy(text, 1025, names[DRAIN_NONE]);
+		str_set(text, 1025, names[DRAIN_NONE]);
 	else
 		snprintf(text, 1025, "%s by %s%s: %s", names[node->drain],
 		    node->drain_who, node->drain_forced ? ", forced" : "",

@@ -54,7 +54,7 @@ static int
 finish(const struct plan_work *work, char result[257], const char *legacy,
     const char *current)
 {
-	str_copy(result, 257, applying_words(work->applying, legacy, current));
+	str_set(result, 257, applying_words(work->applying, legacy, current));
 	return STEP_CODE_DONE;
 }
 
@@ -157,7 +157,7 @@ drain_node(struct plan_work *work, const struct row_step *step,
 	char who[65];
 
 	if (before == NULL || before->drain != DRAIN_NONE) {
-		str_copy(result, 257, before == NULL ?
+		str_set(result, 257, before == NULL ?
 		    "there is no such node" : applying_words(applying,
 		    "it is drained by another", "the node is already drained"));
 		return STEP_CODE_REFUSED;
@@ -500,7 +500,7 @@ apply_step_result(struct applying *applying)
 	if (reply != REPLY_OK)
 		return reply;
 	/* Replace overlong text, as truncation could split a character. */
-	str_copy(result, sizeof(result), strlen(text) < sizeof(result) ? text :
+	str_set(result, sizeof(result), strlen(text) < sizeof(result) ? text :
 	    plan_message(applying, PLAN_MESSAGE_TOO_LONG));
 	if (!step_is_open(step->state) ||
 	    probed != (step->state == STEP_STATE_UNKNOWN))

@@ -576,7 +576,7 @@ lock_of(const struct row_step *step, bool in_batch, char resource[129])
 	if (needs_node(step) && !in_batch)
 		snprintf(resource, 129, "node/%s", step->node);
 	else
-		str_copy(resource, 129, step->target);
+		str_set(resource, 129, step->target);
 }
 
 static bool

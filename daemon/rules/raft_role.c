@@ -262,7 +262,7 @@ change(enum role_action action, size_t node, const char *why)
 {
 	struct role_change change = { .action = action, .node = node };
 
-	str_copy(change.why, sizeof(change.why), why);
+	str_set(change.why, sizeof(change.why), why);
 	return change;
 }
 

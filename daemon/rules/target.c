@@ -28,7 +28,7 @@ static void
 shorten_name(char *to, size_t max, const char *name)
 {
 	if (strlen(name) <= max)
-		str_copy(to, max + 1, name);
+		str_set(to, max + 1, name);
 	else
 		snprintf(to, max + 1, "%.*s_%08x", (int)(max - DIGEST_MAX),
 		    name, digest_of(name));

@@ -74,7 +74,7 @@ void
 typed_set_absence(struct row_node *node, const char *reason,
     const struct absence *absence)
 {
-	str_copy(node->state_reason, sizeof(node->state_reason), reason);
+	str_set(node->state_reason, sizeof(node->state_reason), reason);
 	node->absence = absence->kind;
 	put_text(node->wake_address, absence->wake_address);
 	node->silent_ms = absence->silent_ms;
@@ -287,7 +287,7 @@ step_set_input(struct row_step *step, const char *operand, int64_t flags,
 {
 	struct step_input input = { .flags = flags, .number = number };
 
-	str_copy(input.operand, sizeof(input.operand), operand);
+	str_set(input.operand, sizeof(input.operand), operand);
 	copy_input(step, &input);
 	legacy_format_argument(step->argument, sizeof(step->argument),
 	    operation_name(step), &input);
@@ -315,7 +315,7 @@ void
 typed_set_result(struct row_step *step, const struct entry *entry,
     const char *result)
 {
-	str_copy(step->result, sizeof(step->result), result);
+	str_set(step->result, sizeof(step->result), result);
 	put_text(step->measurements, entry_text(entry, ARGUMENT_MEASUREMENTS));
 	if (entry->kind == ENTRY_STEP_RESULT && is_legacy(entry))
 		upgrade_result(step);

@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 
+#include "lib/str.h"
 #include "lib/time_scale.h"
 
 /*
@@ -219,25 +220,25 @@ describe_reason(const struct sched_route *route,
 {
 	switch (reason->mask) {
 	case AVOID_FAILING:
-		snprintf(text, size, "%s: %.74s", reason->message,
-		    route->failure->error.message);
+		str_fmt(text, size, "%s: %s", reason->message,
+		    CLIP(route->failure->error.message, 74));
 		break;
 	case AVOID_BREAKER_OPEN:
-		snprintf(text, size, "%s; next trial in %.1f s",
+		str_fmt(text, size, "%s; next trial in %.1f s",
 		    reason->message,
 		    (double)(route->breaker.until_ms - now_ms) / 1000);
 		break;
 	case AVOID_BREAKER_HALF_OPEN:
-		snprintf(text, size, "%s; trials in progress: %u",
+		str_fmt(text, size, "%s; trials in progress: %u",
 		    reason->message, route->breaker.trials);
 		break;
 	case AVOID_OUTLIER:
 		/* An ejection that is over lasts until the next comparison. */
-		snprintf(text, size, "%s; ejected for %.0f s", reason->message,
+		str_fmt(text, size, "%s; ejected for %.0f s", reason->message,
 		    (double)MAX(0, route->outlier.until_ms - now_ms) / 1000);
 		break;
 	default:
-		snprintf(text, size, "%s", reason->message);
+		str_fmt(text, size, "%s", reason->message);
 	}
 }
 
@@ -260,7 +261,7 @@ describe_state(const struct sched_route *route, struct schedule_route *row,
 		}
 	row->message[0] = '\0';
 	if (route->breaker.ramp > 0)
-		snprintf(row->message, sizeof(row->message),
+		str_fmt(row->message, sizeof(row->message),
 		    "recovering; concurrency limited to %u",
 		    route->breaker.ramp);
 }
@@ -285,7 +286,7 @@ avoid_describe(const struct sched_route *route, struct schedule_route *row,
 	}
 	row->error[0] = '\0';
 	if ((row->avoided & AVOID_FAILING) != 0)
-		snprintf(row->error, sizeof(row->error), "%.159s",
-		    route->failure->error.message);
+		str_fmt(row->error, sizeof(row->error), "%s",
+		    CLIP(route->failure->error.message, 159));
 	describe_state(route, row, now_ms);
 }

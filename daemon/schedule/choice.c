@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/str.h"
 #include "schedule/internal.h"
 
 /*
@@ -43,7 +44,7 @@ describe_wait(struct ticket *ticket, enum hold hold)
 	};
 	size_t length = strlen(ticket->result.why);
 
-	snprintf(ticket->result.why + length, SCHEDULE_WHY_BYTES - length,
+	str_fmt(ticket->result.why + length, SCHEDULE_WHY_BYTES - length,
 	    "; waited for %s", texts[hold]);
 }
 

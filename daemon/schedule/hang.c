@@ -5,6 +5,7 @@
  */
 #include <stdio.h>
 
+#include "lib/str.h"
 #include "schedule/internal.h"
 
 #define AILING_MS	2000	/* wait before leaving an unhealthy backend */
@@ -212,7 +213,7 @@ ticket_refuse_hung(struct sched_model *model, struct ticket *ticket,
 {
 	char why[SCHEDULE_WHY_BYTES];
 
-	snprintf(why, sizeof(why), "no backend that has the model is "
+	str_fmt(why, sizeof(why), "no backend that has the model is "
 	    "responding; waited %.1f s",
 	    (double)(now_ms - ticket->requested_ms) / 1000);
 	return ticket_refuse(model, ticket, TICKET_NO_BACKEND, why,

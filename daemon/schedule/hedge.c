@@ -1,6 +1,7 @@
 /* Hedging: send a request to a second backend if its first byte is late. */
 #include <stdio.h>
 
+#include "lib/str.h"
 #include "lib/util.h"
 #include "schedule/internal.h"
 
@@ -71,8 +72,8 @@ ticket_hedge(struct schedule *schedule, const struct ticket *first,
 		return false;
 	model->hedges -= 1;
 	ticket_give(schedule, second, &search, now_ms);
-	snprintf(second->result.why, sizeof(second->result.why),
-	    "hedged because %.38s on %.38s was slow to respond",
-	    first->result.backend, first->result.node);
+	str_fmt(second->result.why, sizeof(second->result.why),
+	    "hedged because %s on %s was slow to respond",
+	    CLIP(first->result.backend, 38), CLIP(first->result.node, 38));
 	return true;
 }

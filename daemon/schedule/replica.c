@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/str.h"
 #include "lib/util.h"
 #include "schedule/internal.h"
 
@@ -226,7 +227,7 @@ describe_exclusion(const struct sched_route *route, const struct ticket *ticket,
 		return describe_missing(missing_for(route, needs));
 	if (verdict != REPLICA_TOO_SMALL)
 		return reasons[verdict];
-	snprintf(text, 32, "context %u", context_for(route, needs));
+	str_fmt(text, 32, "context %u", context_for(route, needs));
 	return text;
 }
 

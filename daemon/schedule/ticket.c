@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "lib/hash.h"
+#include "lib/str.h"
 #include "lib/util.h"
 #include "schedule/internal.h"
 
@@ -88,7 +89,8 @@ ticket_refuse(struct sched_model *model, struct ticket *ticket,
 	    DROVER_REQUEST_OUTCOME_NO_BACKEND : DROVER_REQUEST_OUTCOME_REFUSED;
 	ticket->result.retry_after_ms = after_ms <= 0 ? 0 :
 	    MIN(MAX(after_ms, AFTER_MIN_MS), AFTER_MAX_MS);
-	snprintf(ticket->result.why, sizeof(ticket->result.why), "%.127s", why);
+	str_fmt(ticket->result.why, sizeof(ticket->result.why), "%s",
+	    CLIP(why, 127));
 	if (model != NULL && !ticket->forwarded)
 		model->clients.refused++;
 	return ticket->state;
@@ -165,27 +167,27 @@ ticket_refuse_late(struct sched_model *model, struct ticket *ticket,
 
 	ticket_count_wait(ticket, now_ms);
 	if (ticket->result.refusal == TICKET_FULL)
-		snprintf(why, sizeof(why), "the queue is full; "
+		str_fmt(why, sizeof(why), "the queue is full; "
 		    "other requests have priority");
 	else if (ticket->result.refusal == TICKET_OVERLOAD)
-		snprintf(why, sizeof(why), "no slot was free within %.1f s, "
+		str_fmt(why, sizeof(why), "no slot was free within %.1f s, "
 		    "and requests arrive faster than they are served",
 		    (double)ticket->result.waited_ms / 1000);
 	else if (model->sleeper != NULL)
-		snprintf(why, sizeof(why), "the backend that has the model did "
+		str_fmt(why, sizeof(why), "the backend that has the model did "
 		    "not %s within %.1f s", model->sleeper->sleep ==
 		    SCHEDULE_RESTARTING ? "restart" : "wake",
 		    (double)ticket->result.waited_ms / 1000);
 	else if (ticket_meets_only(model, ticket, is_silent, now_ms)) {
 		no_backend = true;
-		snprintf(why, sizeof(why), "no backend that has the model "
+		str_fmt(why, sizeof(why), "no backend that has the model "
 		    "is responding; waited %.1f s",
 		    (double)ticket->result.waited_ms / 1000);
 	} else if (ticket_meets_only(model, ticket, is_down, now_ms)) {
 		no_backend = true;
 		strcpy(why, "no backend that has the model is in service");
 	} else
-		snprintf(why, sizeof(why), "no slot was free within %.1f s",
+		str_fmt(why, sizeof(why), "no slot was free within %.1f s",
 		    (double)ticket->result.waited_ms / 1000);
 	(void)ticket_refuse(model, ticket, ticket->result.refusal, why,
 	    queue_ends_ms(model));

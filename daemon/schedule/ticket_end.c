@@ -2,6 +2,7 @@
 #include <assert.h>
 #include <stdio.h>
 
+#include "lib/str.h"
 #include "lib/util.h"
 #include "schedule/internal.h"
 
@@ -117,8 +118,9 @@ try_another(struct schedule *schedule, struct sched_model *model,
 static void
 describe_failure(struct ticket *ticket, enum ticket_outcome outcome)
 {
-	snprintf(ticket->result.why, sizeof(ticket->result.why),
-	    "%.38s on %.38s %s%s", ticket->result.backend, ticket->result.node,
+	str_fmt(ticket->result.why, sizeof(ticket->result.why),
+	    "%s on %s %s%s", CLIP(ticket->result.backend, 38),
+	    CLIP(ticket->result.node, 38),
 	    outcome == TICKET_UNREACHED ? "could not be reached" : "failed",
 	    ticket->result.attempts > 1 ? ", after another had failed" : "");
 	ticket->result.outcome = DROVER_REQUEST_OUTCOME_BACKEND_FAILED;

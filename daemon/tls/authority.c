@@ -72,7 +72,7 @@ check_cluster(const char *directory, const X509 *authority,
 		strcpy(found, "?");
 	if (strcmp(found, cluster) == 0)
 		return 0;
-	snprintf(why, sizeof(why), "belongs to cluster %s", found);
+	str_fmt(why, sizeof(why), "belongs to cluster %s", found);
 	return files_complain(directory, CA_CRT, -EEXIST, why, detail);
 }
 
@@ -85,8 +85,8 @@ authority_make(const char *directory, const char *cluster,
 	int error;
 
 	if (!identity_name_is_valid(cluster)) {
-		snprintf(detail, TLS_DETAIL_BYTES,
-		    "invalid cluster name \"%.80s\"", cluster);
+		str_fmt(detail, TLS_DETAIL_BYTES,
+		    "invalid cluster name \"%s\"", CLIP(cluster, 80));
 		return -EINVAL;
 	}
 	error = files_certificate(directory, CA_CRT, &authority, detail);
@@ -170,7 +170,7 @@ remove_file(const char *directory, const char *name,
 {
 	char path[PATH_MAX];
 
-	snprintf(path, sizeof(path), "%s/%s", directory, name);
+	str_fmt(path, sizeof(path), "%s/%s", directory, name);
 	return unlink(path) == 0 || errno == ENOENT ? 0 :
 	    files_complain(directory, name, -errno, NULL, detail);
 }
@@ -275,7 +275,7 @@ read_request(const char *text, X509_REQ **request, EVP_PKEY **key,
 	    sizeof(curve), NULL) == 1 && strcmp(curve, CURVE) == 0 &&
 	    X509_REQ_verify(*request, *key) == 1)
 		return 0;
-	snprintf(detail, TLS_DETAIL_BYTES, "invalid node certificate request");
+	str_fmt(detail, TLS_DETAIL_BYTES, "invalid node certificate request");
 	return -EBADMSG;
 }
 
@@ -321,7 +321,7 @@ check_identity(const struct identity *identity, const X509 *authority,
 	    identity_read_cluster(authority, cluster) == 0 &&
 	    strcmp(cluster, identity->cluster) == 0)
 		return 0;
-	snprintf(detail, TLS_DETAIL_BYTES,
+	str_fmt(detail, TLS_DETAIL_BYTES,
 	    "%s/%s is not a valid node of this cluster",
 	    identity->cluster, identity->node);
 	return -EINVAL;
@@ -346,7 +346,7 @@ authority_sign(const char *directory, const char *request,
 		error = made == NULL ? -ENOMEM :
 		    pem_certificate_text(made, certificate);
 		if (error != 0)
-			str_copy(detail, TLS_DETAIL_BYTES, strerror(-error));
+			str_clip(detail, TLS_DETAIL_BYTES, strerror(-error));
 	}
 	ERR_clear_error();
 	X509_free(made);

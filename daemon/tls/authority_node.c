@@ -8,6 +8,7 @@
 #include <openssl/evp.h>
 #include <openssl/x509v3.h>
 
+#include "lib/str.h"
 #include "tls/authority.h"
 #include "tls/pairing.h"
 #include "tls/pem.h"
@@ -39,7 +40,7 @@ remove_pending_key(const char *directory, const struct holder *holder)
 {
 	char path[PATH_MAX];
 
-	snprintf(path, sizeof(path), "%s/%s", directory, holder->pending);
+	str_fmt(path, sizeof(path), "%s/%s", directory, holder->pending);
 	return unlink(path) == 0 || errno == ENOENT ? 0 : -errno;
 }
 
@@ -125,7 +126,7 @@ load_authority(const char *directory, const char *text, X509 **authority,
 		return files_certificate(directory, CA_CRT, authority, detail);
 	if (pem_certificate(text, authority) == 0)
 		return 0;
-	snprintf(detail, TLS_DETAIL_BYTES,
+	str_fmt(detail, TLS_DETAIL_BYTES,
 	    "received an invalid cluster CA certificate");
 	return -EKEYREJECTED;
 }
@@ -149,7 +150,7 @@ check_match(const struct holder *holder, X509 *certificate, EVP_PKEY *key,
 		why = holder->is_router ? "not for a router" : "for a router";
 	if (why == NULL)
 		return 0;
-	snprintf(detail, TLS_DETAIL_BYTES, "received certificate is %s", why);
+	str_fmt(detail, TLS_DETAIL_BYTES, "received certificate is %s", why);
 	return -EKEYREJECTED;
 }
 
@@ -183,7 +184,7 @@ install(const char *directory, const struct holder *holder,
 	if (error == 0)
 		error = load_authority(directory, authority, &issuer, detail);
 	if (error == 0 && pem_certificate(certificate, &response) != 0) {
-		snprintf(detail, TLS_DETAIL_BYTES,
+		str_fmt(detail, TLS_DETAIL_BYTES,
 		    "received an invalid node certificate");
 		error = -EKEYREJECTED;
 	}
@@ -240,7 +241,7 @@ authority_renewed(const char *directory, const char *certificate,
 	if (has_identity(certificate, &node.identity))
 		return authority_install(directory, certificate, authority,
 		    detail);
-	snprintf(detail, TLS_DETAIL_BYTES,
+	str_fmt(detail, TLS_DETAIL_BYTES,
 	    "received certificate is not for node %s", node.identity.node);
 	return -EKEYREJECTED;
 }

@@ -72,7 +72,7 @@ format_alt_names(const char *names, char *list, size_t size)
 
 	used = (size_t)snprintf(list, size,
 	    "DNS:localhost,IP:127.0.0.1,IP:0:0:0:0:0:0:0:1");
-	str_copy(copy, sizeof(copy), names);
+	str_clip(copy, sizeof(copy), names);
 	for (name = strtok_r(copy, " ", &rest); name != NULL && used < size;
 	    name = strtok_r(NULL, " ", &rest))
 		used += (size_t)snprintf(list + used, size - used, ",%s:%s",
@@ -88,7 +88,7 @@ fill_certificate(X509 *certificate, EVP_PKEY *key, const char *names)
 	X509_NAME *name = X509_get_subject_name(certificate);
 
 	format_alt_names(names, list, sizeof(list));
-	snprintf(common, sizeof(common), "%.*s",
+	str_fmt(common, sizeof(common), "%.*s",
 	    (int)strcspn(names, " "), names);
 	return issue_begin(certificate, key, DAY_S, LIFE_S) == 1 &&
 	    X509_NAME_add_entry_by_txt(name, "CN", MBSTRING_UTF8,
@@ -132,12 +132,12 @@ certificate_own(const char *directory, const char *names,
 {
 	int error = 0;
 
-	snprintf(certificate, CERTIFICATE_PATH_BYTES, "%s/api.crt", directory);
-	snprintf(key, CERTIFICATE_PATH_BYTES, "%s/api.key", directory);
+	str_fmt(certificate, CERTIFICATE_PATH_BYTES, "%s/api.crt", directory);
+	str_fmt(key, CERTIFICATE_PATH_BYTES, "%s/api.key", directory);
 	if (access(certificate, F_OK) != 0 || access(key, F_OK) != 0)
 		error = create_certificate(names, certificate, key);
 	if (error != 0)
-		snprintf(detail, TLS_DETAIL_BYTES, "%.150s: %s", certificate,
-		    strerror(-error));
+		str_fmt(detail, TLS_DETAIL_BYTES, "%s: %s",
+		    CLIP(certificate, 150), strerror(-error));
 	return error;
 }

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "lib/file.h"
+#include "lib/str.h"
 #include "tls/base64url.h"
 
 #define FILE_BYTES	8192
@@ -57,7 +58,7 @@ read_name(const char *directory, const char *file, char name[64])
 	unsigned char der[FILE_BYTES];
 	ssize_t size;
 
-	snprintf(path, sizeof(path), "%s/cluster/%s", directory, file);
+	str_fmt(path, sizeof(path), "%s/cluster/%s", directory, file);
 	(void)file_read_text(path, O_NONBLOCK | O_NOFOLLOW, text, sizeof(text));
 	size = decode_certificate(text, der);
 	/* The file also contains the private key. */

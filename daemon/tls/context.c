@@ -10,6 +10,7 @@
 #include <openssl/x509v3.h>
 
 #include "lib/protected.h"
+#include "lib/str.h"
 #include "tls/context.h"
 #include "tls/pairing.h"
 #include "tls/pem.h"
@@ -46,7 +47,8 @@ create_context(const SSL_METHOD *method)
 static SSL_CTX *
 fail_context(SSL_CTX *context, const char *what, char detail[TLS_DETAIL_BYTES])
 {
-	snprintf(detail, TLS_DETAIL_BYTES, "%.150s: %.90s", what, tls_reason());
+	str_fmt(detail, TLS_DETAIL_BYTES, "%s: %s", CLIP(what, 150),
+	    CLIP(tls_reason(), 90));
 	ERR_clear_error();
 	SSL_CTX_free(context);
 	return NULL;
@@ -317,7 +319,7 @@ create_mutual_context(const char *directory, const char *name,
 
 	if (files_certificate(directory, CA_CRT, &authority, detail) != 0)
 		return NULL;
-	snprintf(own, sizeof(own), "%s/%s", directory, name);
+	str_fmt(own, sizeof(own), "%s/%s", directory, name);
 	context = create_context(TLS_method());
 	if (context == NULL ||
 	    SSL_CTX_use_certificate_chain_file(context, own) != 1 ||
@@ -375,7 +377,7 @@ tls_router_context(const char *directory, char detail[TLS_DETAIL_BYTES])
 	char router[PATH_MAX];
 	SSL_CTX *context;
 
-	snprintf(router, sizeof(router), "%s/" ROUTER_PEM, directory);
+	str_fmt(router, sizeof(router), "%s/" ROUTER_PEM, directory);
 	context = create_mutual_context(directory, access(router, F_OK) == 0 ?
 	    ROUTER_PEM : NODE_PEM, on_peer_verified, detail);
 	if (context != NULL)

@@ -175,9 +175,9 @@ identity_write(X509 *certificate, const struct identity *identity)
 
 	if (!identity_is_valid(identity))
 		return -EINVAL;
-	snprintf(address, sizeof(address), "URI:" SCHEME "%s/%s",
+	str_fmt(address, sizeof(address), "URI:" SCHEME "%s/%s",
 	    identity->is_router ? ROUTER : identity->cluster, identity->node);
-	snprintf(number, sizeof(number), "%" PRIu64, identity->number);
+	str_fmt(number, sizeof(number), "%" PRIu64, identity->number);
 	written = add_name(certificate, "CN", identity->node) == 1 &&
 	    add_name(certificate, "serialNumber", number) == 1 &&
 	    (!identity->is_router ||
@@ -222,7 +222,7 @@ write_sum(const unsigned char *sum, unsigned int length,
 	unsigned int i;
 
 	for (i = 0; i < length; i++)
-		snprintf(text + 2 * i, 3, "%02x", sum[i]);
+		str_fmt(text + 2 * i, 3, "%02x", sum[i]);
 }
 
 void

@@ -13,6 +13,8 @@
 #include <strings.h>
 #include <unistd.h>
 
+#include "lib/str.h"
+
 #define HOST_BYTES	64
 /* Documentation addresses (RFC 5737, RFC 3849), which use the default route. */
 #define WORLD_IPV4	"192.0.2.1:9"
@@ -94,7 +96,7 @@ listener_host(const struct sockaddr *address, char host[LISTENER_HOST_BYTES])
 	    IN6_IS_ADDR_UNSPECIFIED(&six->sin6_addr))
 		return false;
 	inet_ntop(AF_INET6, &six->sin6_addr, text, sizeof(text));
-	snprintf(host, LISTENER_HOST_BYTES, "[%s]", text);
+	str_fmt(host, LISTENER_HOST_BYTES, "[%s]", text);
 	return true;
 }
 
@@ -195,7 +197,7 @@ names_add(char names[NAMES_BYTES], const char *name)
 	if (!is_valid_name(name) || contains_name(names, name) ||
 	    length + strlen(name) + 2 > NAMES_BYTES)
 		return;
-	snprintf(names + length, NAMES_BYTES - length, "%s%s",
+	str_fmt(names + length, NAMES_BYTES - length, "%s%s",
 	    length > 0 ? " " : "", name);
 }
 
@@ -210,7 +212,7 @@ names_add_place(char names[NAMES_BYTES], const char *place)
 		length = strcspn(++place, "%]");
 	else if (colon != NULL && strchr(colon + 1, ':') == NULL)
 		length = (size_t)(colon - place);
-	snprintf(host, sizeof(host), "%.*s", (int)length, place);
+	str_fmt(host, sizeof(host), "%.*s", (int)length, place);
 	if (strcmp(host, "0.0.0.0") != 0 && strcmp(host, "::") != 0)
 		names_add(names, host);
 }
@@ -293,7 +295,7 @@ names_add_host(char names[NAMES_BYTES], const char *host, const char *hosts,
 	if (host[0] == '\0')
 		return;
 	names_add(names, host);
-	snprintf(alone, sizeof(alone), "%.*s", (int)strcspn(host, "."), host);
+	str_fmt(alone, sizeof(alone), "%.*s", (int)strcspn(host, "."), host);
 	names_add(names, alone);
 	if (strchr(host, '.') == NULL && !add_from_hosts(names, host, hosts))
 		add_from_resolver(names, host, resolver);

@@ -9,6 +9,7 @@
 #include <openssl/err.h>
 #include <openssl/evp.h>
 
+#include "lib/str.h"
 #include "tls/certificate.h"
 #include "tls/pem.h"
 
@@ -46,7 +47,7 @@ has_other_issuer(const char *directory, X509 *router, X509 *core)
 	X509 *authority;
 	bool other;
 
-	snprintf(pending, sizeof(pending), "%s/" NODE_KEY_NEW, directory);
+	str_fmt(pending, sizeof(pending), "%s/" NODE_KEY_NEW, directory);
 	if (access(pending, F_OK) == 0 ||
 	    files_certificate(directory, CA_CRT, &authority, detail) != 0)
 		return false;

@@ -12,6 +12,7 @@
 #include <openssl/pem.h>
 
 #include "lib/file.h"
+#include "lib/str.h"
 #include "tls/pem.h"
 
 /* Read a file.  Returns -EFBIG if it does not fit. */
@@ -139,8 +140,8 @@ int
 files_complain(const char *directory, const char *name, int error,
     const char *why, char detail[TLS_DETAIL_BYTES])
 {
-	snprintf(detail, TLS_DETAIL_BYTES, "%.120s/%s: %.90s", directory,
-	    name, why != NULL ? why : strerror(-error));
+	str_fmt(detail, TLS_DETAIL_BYTES, "%s/%s: %s", CLIP(directory, 120),
+	    name, CLIP(why != NULL ? why : strerror(-error), 90));
 	return error;
 }
 
@@ -151,7 +152,7 @@ files_text(const char *directory, const char *name, char text[PEM_BYTES],
 	char path[PATH_MAX];
 	int error;
 
-	snprintf(path, sizeof(path), "%s/%s", directory, name);
+	str_fmt(path, sizeof(path), "%s/%s", directory, name);
 	error = pem_read(path, text);
 	return error == 0 ? 0 : files_complain(directory, name, error, NULL,
 	    detail);
@@ -194,7 +195,7 @@ files_save(const char *directory, const char *name, const EVP_PKEY *key,
 	char path[PATH_MAX];
 	int error;
 
-	snprintf(path, sizeof(path), "%s/%s", directory, name);
+	str_fmt(path, sizeof(path), "%s/%s", directory, name);
 	error = pem_save(path, key, certificate);
 	return error == 0 ? 0 : files_complain(directory, name, error, NULL,
 	    detail);

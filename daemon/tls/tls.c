@@ -203,7 +203,7 @@ static int
 fail_session(struct tls *tls, int error)
 {
 	if (error == -EPROTO)
-		str_copy(tls->why, sizeof(tls->why),
+		str_clip(tls->why, sizeof(tls->why),
 		    describe_failure(tls->ssl));
 	ERR_clear_error();
 	tls->input_bytes = 0;

@@ -56,7 +56,7 @@ token_address(const char *address, char host[TOKEN_TEXT_BYTES],
 	if (length <= 2 * brackets || (brackets && colon[-1] != ']') ||
 	    (!brackets && memchr(address, ':', length) != NULL))
 		return -EINVAL;
-	snprintf(host, TOKEN_TEXT_BYTES, "%.*s", (int)(length - 2 * brackets),
+	str_fmt(host, TOKEN_TEXT_BYTES, "%.*s", (int)(length - 2 * brackets),
 	    address + brackets);
 	strcpy(port, colon + 1);
 	return 0;
@@ -146,7 +146,7 @@ read_raw(const struct raw *raw, struct token *token)
 	size_t at, i = 0;
 
 	for (at = 0; at < FINGERPRINT && at < raw->length; at++)
-		snprintf(token->fingerprint + 2 * at, 3, "%02x",
+		str_fmt(token->fingerprint + 2 * at, 3, "%02x",
 		    raw->bytes[at]);
 	if (!get_text(raw, &at, token->secret))
 		return -EBADMSG;

@@ -58,7 +58,7 @@ send_http(const json_t *body)
 		http_curl_header(&request, "%s", json_string_value(line));
 	if ((why = http_curl_perform(&request)) != NULL)
 		errx(1, "%s", why);
-	snprintf(response, sizeof(response), "%s",
+	str_fmt(response, sizeof(response), "%s",
 	    http_buffer_text(&request.response));
 	http_curl_free(&request);
 	free(dumped);
@@ -70,8 +70,8 @@ send_http(const json_t *body)
 		mask(response, part, strcspn(part, "/?&"));
 	}
 	errx(webhook_exit_status(request.status),
-	    "receiver returned HTTP status %ld%s%.160s", request.status,
-	    response[0] != '\0' ? ": " : "", response);
+	    "receiver returned HTTP status %ld%s%s", request.status,
+	    response[0] != '\0' ? ": " : "", CLIP(response, 160));
 }
 
 /* Return the address of "Name <address>" or of " address ", in place. */
@@ -118,8 +118,8 @@ send_smtp(FILE *mail)
 	struct curl_slist *recipients = NULL;
 	CURLcode code;
 
-	snprintf(from, sizeof(from), "%s", member("from"));
-	snprintf(to, sizeof(to), "%s", member("to"));
+	str_fmt(from, sizeof(from), "%s", member("from"));
+	str_fmt(to, sizeof(to), "%s", member("to"));
 	blank_quoted_commas(to);
 	for (rest = to; (address = strsep(&rest, ",")) != NULL;)
 		if (*(address = bare_address(address)) != '\0')

@@ -83,7 +83,7 @@ int
 __wrap_tls_peer(const struct tls *tls, struct tls_peer *peer)
 {
 	(void)tls;
-	str_copy(peer->identity.node, sizeof(peer->identity.node),
+	str_clip(peer->identity.node, sizeof(peer->identity.node),
 	    names[connecting & PEER_Z]);
 	return 0;
 }

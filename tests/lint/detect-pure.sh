@@ -6,7 +6,7 @@ set -u
 . "$(dirname "$0")/pure-library.sh"
 look_at detect
 
-allowed='calloc|free|reallocarray|mem(chr|cmp|cpy|move|set)|snprintf'
+allowed='calloc|free|reallocarray|mem(chr|cmp|cpy|move|set)|str_[a-z]+'
 allowed="$allowed|fnmatch|str(chr|cmp|len|ncmp|nlen|spn)|__.*"
 allowed="$allowed|erfc?|exp|expm1|fabs|fmax|fmin|log|log1p|nearbyint|pow|sqrt"
 # The time scale is constant while a process runs.

@@ -5,7 +5,7 @@ set -u
 . "$(dirname "$0")/pure-library.sh"
 look_at rules
 
-allowed='calloc|free|malloc|realloc|mem(chr|cmp|cpy|move|set)|v?snprintf'
+allowed='calloc|free|malloc|realloc|mem(chr|cmp|cpy|move|set)|str_[a-z]+'
 allowed="$allowed|llabs|qsort"
 allowed="$allowed|str(r?chr|cmp|cpy|cspn|len|ncmp|nlen|sep|spn)|__.*"
 allowed="$allowed|SHA256_(Init|Update|Final)"

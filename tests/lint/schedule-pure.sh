@@ -5,7 +5,7 @@ set -u
 . "$(dirname "$0")/pure-library.sh"
 look_at schedule
 
-allowed='calloc|free|malloc|realloc|mem(chr|cmp|cpy|move|set)|snprintf'
+allowed='calloc|free|malloc|realloc|mem(chr|cmp|cpy|move|set)|str_[a-z]+'
 allowed="$allowed|st[pr]n?cpy|str(n?casecmp|r?chr|cmp|c?spn|dup|len|ncmp)|__.*"
 allowed="$allowed|expf?|fabs|fmaxf?|fminf?|roundf?"
 allowed="$allowed|(map|name|model_name)_[a-z_]*"

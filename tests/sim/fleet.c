@@ -200,7 +200,7 @@ update_node(const struct fleet_server *server)
 		return;
 	node = calloc(1, sizeof(*node));
 	CU_ASSERT_PTR_NOT_NULL_FATAL(node);
-	str_copy(node->name, sizeof(node->name), server->node);
+	str_clip(node->name, sizeof(node->name), server->node);
 	node->zone[0] = (char)('a' + server->zone);
 	node->member = MEMBER_PLAIN;
 	node->state = state;
@@ -221,8 +221,8 @@ publish_server(const struct fleet_server *server)
 	/* At boot, the server's unit starts it. */
 	if (server->state == SERVER_STARTING && server->job == JOB_NONE)
 		row.owner_state = DROVER_OWNER_STATE_STARTING;
-	str_copy(row.name, sizeof(row.name), server->name);
-	str_copy(row.node, sizeof(row.node), server->node);
+	str_clip(row.name, sizeof(row.name), server->name);
+	str_clip(row.node, sizeof(row.node), server->node);
 	CU_ASSERT_EQUAL(table_image_name(&backends, server->target, &row), 0);
 	rows_name_model(&models, server->node, server->name, model,
 	    server->state == SERVER_UP ? DROVER_MODEL_STATE_LOADED :

@@ -102,7 +102,7 @@ legacy_parse_absence(const char *reason)
 		absence.kind = ABSENCE_STOPPED;
 	} else if (skip(&reason, ASLEEP)) {
 		absence.kind = ABSENCE_ASLEEP;
-		str_copy(absence.wake_address, sizeof(absence.wake_address),
+		str_clip(absence.wake_address, sizeof(absence.wake_address),
 		    reason);
 	}
 	return absence;
@@ -113,15 +113,15 @@ legacy_format_absence(char *text, size_t size, enum absence_kind kind,
     const char *wake_address, const char *reason)
 {
 	if (kind == ABSENCE_ASLEEP)
-		snprintf(text, size, ASLEEP "%s", wake_address);
+		str_fmt(text, size, ASLEEP "%s", wake_address);
 	else if (legacy_parse_absence(reason).kind == kind)
-		str_copy(text, size, reason);
+		str_clip(text, size, reason);
 	else if (kind == ABSENCE_CUT_OFF)
-		snprintf(text, size, CUT_OFF ": %s", reason);
+		str_fmt(text, size, CUT_OFF ": %s", reason);
 	else if (kind == ABSENCE_STOPPED)
-		snprintf(text, size, STOPPED ": %s", reason);
+		str_fmt(text, size, STOPPED ": %s", reason);
 	else
-		snprintf(text, size, "reason: %s", reason);
+		str_fmt(text, size, "reason: %s", reason);
 }
 
 /* Faults and predictions. */
@@ -279,7 +279,7 @@ legacy_parse_series(const char *why, struct plan_series *series)
 	while (json_scan_next(&scan, &key, &item) == 1) {
 		copy_json_text(item, target, sizeof(target));
 		length = strlen(series->rest);
-		snprintf(series->rest + length, sizeof(series->rest) - length,
+		str_fmt(series->rest + length, sizeof(series->rest) - length,
 		    "%s%s", length > 0 ? " " : "", target);
 	}
 }
@@ -323,7 +323,7 @@ legacy_parse_argument(const char *operation, const char *argument)
 			suffix_bytes = strlen(word);
 		}
 	}
-	snprintf(input.operand, sizeof(input.operand), "%.*s",
+	str_fmt(input.operand, sizeof(input.operand), "%.*s",
 	    (int)(strlen(argument) - suffix_bytes), argument);
 	return input;
 }
@@ -339,14 +339,14 @@ legacy_format_argument(char *text, size_t size, const char *operation,
 		if ((input->flags & flag_words[i].flag) != 0)
 			word = flag_words[i].word;
 	if (strcmp(operation, "rollout.check") == 0)
-		snprintf(text, size, "%" PRId64 "%%", input->number);
+		str_fmt(text, size, "%" PRId64 "%%", input->number);
 	else if (word == NULL)
-		str_copy(text, size, input->operand);
+		str_clip(text, size, input->operand);
 	else if (strcmp(operation, "drill.begin") == 0)
-		snprintf(text, size, "%" PRId64 "%s%s", input->number, word,
+		str_fmt(text, size, "%" PRId64 "%s%s", input->number, word,
 		    input->operand);
 	else
-		snprintf(text, size, "%.240s%s", input->operand, word);
+		str_fmt(text, size, "%s%s", CLIP(input->operand, 240), word);
 }
 
 static const struct {
@@ -377,7 +377,7 @@ read_bench(const char *at, struct measurements *set)
 		if (skip(&at, bench_outputs[i]))
 			measurements_set(set, MEASUREMENT_OUTPUT, (int64_t)i);
 	(void)read_figure(&at, ", GPU ", 1, set, MEASUREMENT_GPU);
-	str_copy(set->version, sizeof(set->version),
+	str_clip(set->version, sizeof(set->version),
 	    text_after(at, ", version "));
 	return set->has[MEASUREMENT_OUTPUT];
 }
@@ -395,15 +395,15 @@ legacy_format_bench(char *text, size_t size, const struct measurements *set)
 		unit = bench_figures[i].scale / 100;
 		hundredths = (set->value[bench_figures[i].key] + unit / 2) /
 		    unit;
-		snprintf(text + length, size - length, "%s%" PRId64 ".%02d",
+		str_fmt(text + length, size - length, "%s%" PRId64 ".%02d",
 		    bench_figures[i].label, hundredths / 100,
 		    (int)(hundredths % 100));
 		length = strlen(text);
 	}
 	if (set->has[MEASUREMENT_GPU])
-		snprintf(gpu, sizeof(gpu), ", GPU %" PRId64 "%%",
+		str_fmt(gpu, sizeof(gpu), ", GPU %" PRId64 "%%",
 		    set->value[MEASUREMENT_GPU]);
-	snprintf(text + length, size - length, "%s%s%s%s",
+	str_fmt(text + length, size - length, "%s%s%s%s",
 	    bench_outputs[output], gpu,
 	    set->version[0] != '\0' ? ", version " : "", set->version);
 }
@@ -480,7 +480,7 @@ legacy_parse_delivery(const char *text)
 	if (at == NULL)
 		return delivery;
 	delivery.kind = (enum delivery_kind)kind;
-	snprintf(delivery.receiver, sizeof(delivery.receiver), "%.*s",
+	str_fmt(delivery.receiver, sizeof(delivery.receiver), "%.*s",
 	    (int)(at - text), text);
 	delivery.plan = strtoll(text_after(at, " P"), NULL, 10);
 	at = text_after(at, " as ");
@@ -497,11 +497,11 @@ legacy_format_delivery(char *text, size_t size,
 	char plan[24] = "", severity[24] = "";
 
 	if (delivery->plan != 0)
-		snprintf(plan, sizeof(plan), " P%" PRId64, delivery->plan);
+		str_fmt(plan, sizeof(plan), " P%" PRId64, delivery->plan);
 	if (delivery->severity >= 0)
-		snprintf(severity, sizeof(severity), " as %s",
+		str_fmt(severity, sizeof(severity), " as %s",
 		    severity_word(delivery->severity));
-	snprintf(text, size, "%s%s%s%s", delivery->receiver,
+	str_fmt(text, size, "%s%s%s%s", delivery->receiver,
 	    delivery_words[delivery->kind], plan, severity);
 }
 
@@ -534,7 +534,7 @@ legacy_next_gpu_process(const char **text, char name[64])
 
 	if (bracket == NULL)
 		return false;
-	snprintf(name, 64, "%.*s", (int)(bracket - *text), *text);
+	str_fmt(name, 64, "%.*s", (int)(bracket - *text), *text);
 	*text = text_after(bracket, ", ");
 	return true;
 }
@@ -544,12 +544,12 @@ legacy_format_link_cause(char *text, size_t size, const char *receiver,
     const struct link_cause *cause)
 {
 	if (cause->code == LINK_CAUSE_SHUTDOWN)
-		str_copy(text, size, SHUTDOWN);
+		str_clip(text, size, SHUTDOWN);
 	else if (cause->epoch == 0)
-		snprintf(text, size, "%.64s" REMOVED, receiver);
+		str_fmt(text, size, "%s" REMOVED, CLIP(receiver, 64));
 	else
-		snprintf(text, size, "%.64s" REMOVED IN_EPOCH "%016" PRIx64
-		    "%s%s", receiver, cause->epoch,
+		str_fmt(text, size, "%s" REMOVED IN_EPOCH "%016" PRIx64
+		    "%s%s", CLIP(receiver, 64), cause->epoch,
 		    cause->recoveries[0] != '\0' ? " " : "", cause->recoveries);
 }
 
@@ -563,7 +563,7 @@ legacy_parse_link_cause(const char *text, const char *sender)
 		cause.code = LINK_CAUSE_REMOVED;
 		cause.epoch = strtoull(text_after(text, REMOVED IN_EPOCH),
 		    &rest, 16);
-		str_copy(cause.recoveries, sizeof(cause.recoveries),
+		str_clip(cause.recoveries, sizeof(cause.recoveries),
 		    rest + strspn(rest, " "));
 	} else if (skip(&text, sender) && strcmp(text, ": " SHUTDOWN) == 0)
 		cause.code = LINK_CAUSE_SHUTDOWN;

@@ -58,7 +58,7 @@ measurements_encode(const struct measurements *set,
 	for (key = 0; key < MEASUREMENT_KEYS; key++) {
 		if (!set->has[key])
 			continue;
-		snprintf(digits, sizeof(digits), "%" PRId64, set->value[key]);
+		str_fmt(digits, sizeof(digits), "%" PRId64, set->value[key]);
 		append_item(encoded, names[key], digits);
 	}
 	if (set->version[0] != '\0')
@@ -101,7 +101,7 @@ measurements_decode(const char *encoded)
 	while (*item != '\0') {
 		version = item_value(item, "version");
 		if (version != NULL) {
-			str_copy(set.version, sizeof(set.version), version);
+			str_clip(set.version, sizeof(set.version), version);
 			break;
 		}
 		decode_number(&set, item);

@@ -157,12 +157,12 @@ run_job(struct async_client *async_client, struct async_job *job)
 	int fault = perform_request(async_client, job);
 
 	if (fault == CLIENT_LATE)
-		snprintf(job->response.problem, sizeof(job->response.problem),
+		str_fmt(job->response.problem, sizeof(job->response.problem),
 		    "%s: no complete response within %g s",
 		    async_client->client.name,
 		    async_client->timeout_ms / 1000.0);
 	else if (fault > CLIENT_OK)
-		str_copy(job->response.problem, sizeof(job->response.problem),
+		str_clip(job->response.problem, sizeof(job->response.problem),
 		    async_client->client.diagnostic);
 	job->response.sent = async_client->client.sent;
 	if (fault != CLIENT_OK ||

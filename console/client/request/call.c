@@ -65,7 +65,7 @@ append_items(struct verb_call *call, enum verb_option option,
 		if ((size_t)snprintf(call->list + used, VERB_LIST_BYTES - used,
 		    "%s%.*s", used > 0 ? separator : "", (int)length, items) >=
 		    VERB_LIST_BYTES - used) {
-			snprintf(diagnostic, VERB_DIAGNOSTIC_BYTES,
+			str_fmt(diagnostic, VERB_DIAGNOSTIC_BYTES,
 			    "--%s is too long: at most %d bytes",
 			    verb_options[option].name, VERB_LIST_BYTES - 1);
 			return -EINVAL;
@@ -93,7 +93,7 @@ apply_option(struct verb_call *call, int code, const struct verb_own *own,
 		return append_items(call, option, value, diagnostic);
 	if (call->options[option] != NULL &&
 	    strcmp(call->options[option], value) != 0) {
-		snprintf(diagnostic, VERB_DIAGNOSTIC_BYTES,
+		str_fmt(diagnostic, VERB_DIAGNOSTIC_BYTES,
 		    "--%s was given twice, but takes only one value",
 		    verb_options[option].name);
 		return -EINVAL;
@@ -132,7 +132,7 @@ verb_read_options(struct verb_call *call, int argc, char **argv,
 			swap_words(argv, ++words, optind - 1);
 		} else if (error == 0 && code == '?') {
 			first = latest;
-			str_copy(diagnostic, VERB_DIAGNOSTIC_BYTES,
+			str_clip(diagnostic, VERB_DIAGNOSTIC_BYTES,
 			    first.message);
 			error = -EINVAL;
 		} else if (error == 0) {
@@ -162,7 +162,7 @@ check_opposite(const struct verb_call *call, enum verb_option option,
 		if (i == option || call->options[i] == NULL ||
 		    strcmp(verb_options[i].member, row->member) != 0)
 			continue;
-		snprintf(diagnostic, VERB_DIAGNOSTIC_BYTES,
+		str_fmt(diagnostic, VERB_DIAGNOSTIC_BYTES,
 		    "--%s and --%s cannot be combined", verb_options[i].name,
 		    row->name);
 		return -EINVAL;
@@ -182,7 +182,7 @@ check_request_id(const struct verb_call *call,
 	    strlen(id) > LIMIT_DIGITS_MAX ||
 	    id[strspn(id, "0123456789")] != '\0')
 		return 0;
-	snprintf(diagnostic, VERB_DIAGNOSTIC_BYTES, "--request takes an ID for "
+	str_fmt(diagnostic, VERB_DIAGNOSTIC_BYTES, "--request takes an ID for "
 	    "retries, such as r%s; did you mean --requests %s?", id, id);
 	return -EINVAL;
 }
@@ -197,7 +197,7 @@ check_options(const struct verb_call *call,
 		if (call->options[i] == NULL)
 			continue;
 		if (!verb_takes(call->verb, i)) {
-			snprintf(diagnostic, VERB_DIAGNOSTIC_BYTES,
+			str_fmt(diagnostic, VERB_DIAGNOSTIC_BYTES,
 			    "%s cannot be used with %s",
 			    verb_option_text(i, text), call->verb->name);
 			suggest_option(call->verb, NULL, verb_options[i].name,
@@ -211,7 +211,7 @@ check_options(const struct verb_call *call,
 	}
 	if (call->options[VERB_OPTION_PLAN] != NULL &&
 	    call->options[VERB_OPTION_INJECT] != NULL) {
-		str_copy(diagnostic, VERB_DIAGNOSTIC_BYTES,
+		str_clip(diagnostic, VERB_DIAGNOSTIC_BYTES,
 		    "--plan and --inject cannot be combined");
 		return -EINVAL;
 	}
@@ -225,7 +225,7 @@ verb_read_words(struct verb_call *call, int count, char **words,
 	int used;
 
 	if (count == 0) {
-		snprintf(diagnostic, VERB_DIAGNOSTIC_BYTES,
+		str_fmt(diagnostic, VERB_DIAGNOSTIC_BYTES,
 		    "no verb was given");
 		return -EINVAL;
 	}

@@ -45,7 +45,7 @@ open_host(struct api_client *client, const struct client_place *place)
 		return place_complain(client, CLIENT_MISUSED, "--ca",
 		    strerror(ENAMETOOLONG));
 	if (place->ca != NULL)
-		str_copy(client->ca, sizeof(client->ca), place->ca);
+		str_clip(client->ca, sizeof(client->ca), place->ca);
 	if (fault == CLIENT_OK && token_file != NULL && token_file[0] != '\0')
 		fault = place_token(client, token_file);
 	return fault;
@@ -116,7 +116,7 @@ set_socket_error(struct api_client *client, long error)
 	switch (error) {
 	case EACCES:
 	case EPERM:
-		snprintf(text, sizeof(text), "permission denied; %s",
+		str_fmt(text, sizeof(text), "permission denied; %s",
 		    who_may(client->name, who));
 		return set_error(client, CLIENT_FORBIDDEN, text);
 	case ECONNREFUSED:
@@ -144,8 +144,8 @@ set_connect_error(struct api_client *client)
 	if (error == ECONNREFUSED)
 		return set_error(client, CLIENT_NOBODY, "connection refused; "
 		    "check that droverd is running and api.listen is set");
-	snprintf(text, sizeof(text), "cannot connect: %.200s", error != 0 ?
-	    strerror((int)error) : client->detail);
+	str_fmt(text, sizeof(text), "cannot connect: %s", CLIP(error != 0 ?
+	    strerror((int)error) : client->detail, 200));
 	return set_error(client, CLIENT_NOBODY, text);
 }
 
@@ -155,7 +155,7 @@ get_host(const struct api_client *client, char host[256])
 {
 	const char *port = strrchr(client->name, ':');
 
-	snprintf(host, 256, "%.*s", port == NULL ? 255 :
+	str_fmt(host, 256, "%.*s", port == NULL ? 255 :
 	    (int)(port - client->name), client->name);
 	return host;
 }
@@ -172,16 +172,16 @@ set_certificate_error(struct api_client *client)
 	 * that the name did not match.
 	 */
 	if (why == X509_V_OK || why == X509_V_ERR_UNSPECIFIED)
-		snprintf(text, sizeof(text), "the server certificate is not "
+		str_fmt(text, sizeof(text), "the server certificate is not "
 		    "valid for %s; connect with a name that the certificate "
 		    "lists", get_host(client, host));
 	else if (why == X509_V_ERR_CERT_HAS_EXPIRED ||
 	    why == X509_V_ERR_CERT_NOT_YET_VALID)
-		snprintf(text, sizeof(text), "invalid server certificate: %s; "
+		str_fmt(text, sizeof(text), "invalid server certificate: %s; "
 		    "renew it or correct the clock",
 		    X509_verify_cert_error_string(why));
 	else
-		snprintf(text, sizeof(text),
+		str_fmt(text, sizeof(text),
 		    "the server certificate is not trusted (%s); %s",
 		    X509_verify_cert_error_string(why), client->ca[0] != '\0' ?
 		    "it is not signed by a CA in the --ca file" :
@@ -207,7 +207,7 @@ set_tls_error(struct api_client *client, CURLcode code)
 		return place_complain(client, CLIENT_MISUSED, client->ca,
 		    "cannot read PEM certificates from this file");
 	default:
-		snprintf(text, sizeof(text),
+		str_fmt(text, sizeof(text),
 		    "cannot negotiate TLS 1.2 or later (%s)",
 		    client->detail[0] != '\0' ?
 		    client->detail : curl_easy_strerror(code));
@@ -243,7 +243,7 @@ set_transfer_error(struct api_client *client, CURLcode code)
 	case CURLE_COULDNT_CONNECT:
 		return set_connect_error(client);
 	case CURLE_OPERATION_TIMEDOUT:
-		snprintf(text, sizeof(text),
+		str_fmt(text, sizeof(text),
 		    "no complete response within %g s; use -t to wait longer%s",
 		    client->timeout_ms / 1000.0,
 		    client->base[0] != '\0' ? "" : ", or droverstat -t process "
@@ -265,7 +265,7 @@ set_transfer_error(struct api_client *client, CURLcode code)
 	case CURLE_OUT_OF_MEMORY:
 		return set_error(client, CLIENT_FAILED, "out of memory");
 	default:
-		snprintf(text, sizeof(text),
+		str_fmt(text, sizeof(text),
 		    "invalid response; the server may not be droverd (%s)",
 		    curl_easy_strerror(code));
 		return set_error(client, CLIENT_GARBLED, text);
@@ -351,7 +351,7 @@ set_request(struct api_client *client, const struct client_request *request)
 	char url[VERB_TARGET_BYTES + sizeof(client->base)];
 	struct http_curl *http = &client->request;
 
-	snprintf(url, sizeof(url), "%s%s", client->base[0] != '\0' ?
+	str_fmt(url, sizeof(url), "%s%s", client->base[0] != '\0' ?
 	    client->base : "http://localhost", request->target);
 	*http = (struct http_curl){ .url = url, .method = request->method,
 		.ca = client->ca, .timeout_ms = (long)client->timeout_ms +
@@ -412,7 +412,7 @@ finish_request(struct api_client *client, CURLcode code)
 	curl_easy_getinfo(client->handle, CURLINFO_RESPONSE_CODE,
 	    &response->status);
 	curl_easy_getinfo(client->handle, CURLINFO_CONTENT_TYPE, &type);
-	snprintf(response->type, sizeof(response->type), "%.*s",
+	str_fmt(response->type, sizeof(response->type), "%.*s",
 	    type == NULL ? 0 : (int)strcspn(type, "; "),
 	    type == NULL ? "" : type);
 	response->length = body->length;

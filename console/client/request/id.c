@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "call.h"
+#include "lib/str.h"
 #include "lib/util.h"
 #include "text.h"
 
@@ -67,9 +68,9 @@ check_id_kind(const char *taker, enum id_kind wanted, const char *word,
 
 	if (kind == ID_NONE || kind == wanted)
 		return 0;
-	snprintf(diagnostic, VERB_DIAGNOSTIC_BYTES,
-	    "%s does not accept the %s %.32s: expected a %s ID", taker,
-	    kinds[kind].name, word, kinds[wanted].name);
+	str_fmt(diagnostic, VERB_DIAGNOSTIC_BYTES,
+	    "%s does not accept the %s %s: expected a %s ID", taker,
+	    kinds[kind].name, CLIP(word, 32), kinds[wanted].name);
 	return -EINVAL;
 }
 
@@ -97,7 +98,7 @@ parse_several(const struct verb_call *call, char **words,
 	size_t length;
 
 	if (call->options[VERB_OPTION_HASH] != NULL) {
-		snprintf(diagnostic, VERB_DIAGNOSTIC_BYTES,
+		str_fmt(diagnostic, VERB_DIAGNOSTIC_BYTES,
 		    "--hash can be used only with one plan");
 		return -EINVAL;
 	}
@@ -110,7 +111,7 @@ parse_several(const struct verb_call *call, char **words,
 		if (length > ID_DIGITS_MAX || digits[length] != '\0' ||
 		    strspn(digits, "0") == length) {
 			text_clean(clean, sizeof(clean), words[i]);
-			snprintf(diagnostic, VERB_DIAGNOSTIC_BYTES,
+			str_fmt(diagnostic, VERB_DIAGNOSTIC_BYTES,
 			    "invalid ID \"%s\": expected plans, such as P49 "
 			    "P50, or one group, such as G20", clean);
 			return -EINVAL;
@@ -160,7 +161,7 @@ verb_object(const struct verb_call *call, char text[VERB_OBJECT_BYTES])
 
 	if (kind != ID_FAULT && kind != ID_PLAN)
 		return word;
-	snprintf(text, VERB_OBJECT_BYTES, "%s/%.20s", kinds[kind].name,
-	    word + 1);
+	str_fmt(text, VERB_OBJECT_BYTES, "%s/%s", kinds[kind].name,
+	    CLIP(word + 1, 20));
 	return text;
 }

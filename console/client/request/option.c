@@ -34,9 +34,9 @@ verb_option_text(enum verb_option option, char text[32])
 	const struct verb_option_row *row = &verb_options[option];
 
 	if (row->letter != 0)
-		snprintf(text, 32, "-%c", row->letter);
+		str_fmt(text, 32, "-%c", row->letter);
 	else
-		snprintf(text, 32, "--%s", row->name);
+		str_fmt(text, 32, "--%s", row->name);
 	return text;
 }
 
@@ -99,7 +99,7 @@ verb_option_check(const struct verb *verb, enum verb_option option,
 	if (why == NULL)
 		return 0;
 	text_clean(clean, sizeof(clean), value);
-	snprintf(diagnostic, VERB_DIAGNOSTIC_BYTES, "%s \"%s\" %s%s",
+	str_fmt(diagnostic, VERB_DIAGNOSTIC_BYTES, "%s \"%s\" %s%s",
 	    verb_option_text(option, text), clean, why,
 	    verb_options[option].type == VERB_TYPE_SPAN ?
 	    "; expected " WHEN_DURATION_ALLOWED : "");

@@ -26,8 +26,8 @@ place_complain(struct api_client *client, enum client_fault fault,
 	char clean[CLIENT_PATH_BYTES];
 
 	text_clean(clean, sizeof(clean), name);
-	snprintf(client->diagnostic, sizeof(client->diagnostic), "%s: %.500s",
-	    clean, what);
+	str_fmt(client->diagnostic, sizeof(client->diagnostic), "%s: %s",
+	    clean, CLIP(what, 500));
 	return fault;
 }
 
@@ -36,7 +36,7 @@ set_permission_error(struct api_client *client, const char *path)
 {
 	char text[WHO_MAY_BYTES + 32], who[WHO_MAY_BYTES];
 
-	snprintf(text, sizeof(text), "%s; %s", strerror(EACCES),
+	str_fmt(text, sizeof(text), "%s; %s", strerror(EACCES),
 	    who_may(path, who));
 	return place_complain(client, CLIENT_FORBIDDEN, path, text);
 }
@@ -50,7 +50,7 @@ droverd_runs(const char *socket)
 	int file;
 	bool held;
 
-	snprintf(path, sizeof(path), "%.*s" PID_FILE,
+	str_fmt(path, sizeof(path), "%.*s" PID_FILE,
 	    (int)(strrchr(socket, '/') - socket), socket);
 	file = open(path, O_RDONLY | O_CLOEXEC);
 	if (file == -1)
@@ -241,7 +241,7 @@ place_host(struct api_client *client, const char *text)
 
 	if (strncasecmp(text, scheme, strlen(scheme)) == 0)
 		text += strlen(scheme);
-	str_copy(copy, sizeof(copy), text);
+	str_clip(copy, sizeof(copy), text);
 	length = strlen(copy);
 	if (length > 0 && copy[length - 1] == '/')
 		copy[length - 1] = '\0';
@@ -253,10 +253,10 @@ place_host(struct api_client *client, const char *text)
 		    "[ADDRESS]:PORT");
 	if (port == NULL)
 		port = CLIENT_PORT_USUAL;
-	snprintf(client->name, sizeof(client->name), "%s%s%s:%s",
+	str_fmt(client->name, sizeof(client->name), "%s%s%s:%s",
 	    wide ? "[" : "", host, wide ? "]" : "", port);
-	snprintf(client->base, sizeof(client->base), "https://%.300s",
-	    client->name);
+	str_fmt(client->base, sizeof(client->base), "https://%s",
+	    CLIP(client->name, 300));
 	return CLIENT_OK;
 }
 
@@ -275,7 +275,7 @@ check_file(struct api_client *client, int file, const char *path)
 		    "the token file is not a regular file");
 	if ((status.st_mode & 077) == 0)
 		return CLIENT_OK;
-	snprintf(text, sizeof(text), "the token file is accessible to other "
+	str_fmt(text, sizeof(text), "the token file is accessible to other "
 	    "users (mode %04o); run chmod 600 on it, and replace the token if "
 	    "it may have been read", (unsigned int)status.st_mode & 07777);
 	return place_complain(client, CLIENT_MISUSED, path, text);
@@ -312,7 +312,7 @@ place_token(struct api_client *client, const char *path)
 	enum client_fault fault;
 	int file = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
 
-	str_copy(client->token_file, sizeof(client->token_file), path);
+	str_clip(client->token_file, sizeof(client->token_file), path);
 	if (file == -1)
 		return place_complain(client, errno == EACCES ?
 		    CLIENT_FORBIDDEN : CLIENT_MISUSED, path,

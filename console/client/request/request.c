@@ -8,6 +8,7 @@
 
 #include "call.h"
 #include "lib/clock.h"
+#include "lib/str.h"
 #include "lib/util.h"
 #include "option.h"
 #include "request.h"
@@ -171,7 +172,7 @@ verb_new_id(char id[VERB_ID_BYTES])
 	if (getrandom(bytes, sizeof(bytes), 0) != (ssize_t)sizeof(bytes))
 		return -errno;
 	for (i = 0; i < sizeof(bytes); i++)
-		snprintf(id + 2 * i, 3, "%02x", bytes[i]);
+		str_fmt(id + 2 * i, 3, "%02x", bytes[i]);
 	return 0;
 }
 
@@ -183,7 +184,7 @@ set_text(json_t *body, const char *member, const char *text,
 	json_t *value = json_string(text);
 
 	if (value == NULL) {
-		snprintf(diagnostic, VERB_DIAGNOSTIC_BYTES,
+		str_fmt(diagnostic, VERB_DIAGNOSTIC_BYTES,
 		    "%s is not valid UTF-8", member);
 		return -EINVAL;
 	}
@@ -204,7 +205,7 @@ set_joined(json_t *body, const char *member, const struct verb_call *call,
 		    sizeof(joined) - length, "%s%s", i > first ? " " : "",
 		    call->arguments[i]);
 		if (length >= sizeof(joined)) {
-			snprintf(diagnostic, VERB_DIAGNOSTIC_BYTES,
+			str_fmt(diagnostic, VERB_DIAGNOSTIC_BYTES,
 			    "%s is too long", member);
 			return -EINVAL;
 		}
@@ -224,7 +225,7 @@ set_other_names(json_t *body, const struct verb_call *call,
 		    json_string(call->arguments[i])) == 0)
 			continue;
 		json_decref(list);
-		snprintf(diagnostic, VERB_DIAGNOSTIC_BYTES,
+		str_fmt(diagnostic, VERB_DIAGNOSTIC_BYTES,
 		    "a name is not valid UTF-8");
 		return -EINVAL;
 	}
@@ -296,13 +297,13 @@ query_value(const struct verb_option_row *row, const char *value,
 		return "yes";
 	if (row->type == VERB_TYPE_SPAN) {
 		(void)verb_span(value, &span_ms);
-		snprintf(number, 24, "%" PRId64, (span_ms - 1) / 1000 + 1);
+		str_fmt(number, 24, "%" PRId64, (span_ms - 1) / 1000 + 1);
 		return number;
 	}
 	if (row->type != VERB_TYPE_MOMENT)
 		return value;
 	(void)when_parse(value, clock_ns(CLOCK_REALTIME), &wall_ns);
-	snprintf(number, 24, "%" PRId64, wall_ns);
+	str_fmt(number, 24, "%" PRId64, wall_ns);
 	return number;
 }
 
@@ -346,7 +347,7 @@ fill_decision(struct verb_request *request, const struct verb_call *call)
 {
 	json_t *plans;
 
-	snprintf(request->target, sizeof(request->target), "/api/v1/plans/%s",
+	str_fmt(request->target, sizeof(request->target), "/api/v1/plans/%s",
 	    call->verb->name);
 	if (!isdigit((unsigned char)call->arguments[0][0])) {
 		request->body = json_pack("{s:I}", "group",
@@ -390,7 +391,7 @@ verb_request(struct verb_request *request, const struct verb_call *call,
 	memset(request, 0, sizeof(*request));
 	request->method = call->verb->method;
 	if (missing != VERB_OPTIONS) {
-		snprintf(diagnostic, VERB_DIAGNOSTIC_BYTES,
+		str_fmt(diagnostic, VERB_DIAGNOSTIC_BYTES,
 		    "%s: %s %s is missing: %s", call->verb->name,
 		    verb_option_text(missing, text),
 		    verb_options[missing].argument,
@@ -401,10 +402,10 @@ verb_request(struct verb_request *request, const struct verb_call *call,
 	if (error == 0)
 		return 0;
 	if (error == -ENAMETOOLONG)
-		snprintf(diagnostic, VERB_DIAGNOSTIC_BYTES,
+		str_fmt(diagnostic, VERB_DIAGNOSTIC_BYTES,
 		    "the name is too long");
 	if (error == -ENOMEM)
-		snprintf(diagnostic, VERB_DIAGNOSTIC_BYTES, "out of memory");
+		str_fmt(diagnostic, VERB_DIAGNOSTIC_BYTES, "out of memory");
 	verb_request_release(request);
 	return error == -ENOMEM ? -ENOMEM : -EINVAL;
 }

@@ -152,7 +152,7 @@ append_text(char diagnostic[VERB_DIAGNOSTIC_BYTES], const char *text)
 {
 	size_t length = strlen(diagnostic);
 
-	str_copy(diagnostic + length, VERB_DIAGNOSTIC_BYTES - length, text);
+	str_clip(diagnostic + length, VERB_DIAGNOSTIC_BYTES - length, text);
 }
 
 bool
@@ -186,7 +186,8 @@ count_typos(const char *name, int count, char *const *words)
 		return 0;
 	if (space == NULL || count == 1)
 		return spelling_typos(words[0], name);
-	snprintf(both, sizeof(both), "%.30s %.30s", words[0], words[1]);
+	str_fmt(both, sizeof(both), "%s %s", CLIP(words[0], 30),
+	    CLIP(words[1], 30));
 	return MIN(spelling_typos(words[0], name), spelling_typos(both, name));
 }
 
@@ -220,14 +221,14 @@ set_lookup_error(char diagnostic[VERB_DIAGNOSTIC_BYTES], int count,
 
 	for (i = 0; i < count && i < 2; i++)
 		text_clean(clean[i], sizeof(clean[i]), words[i]);
-	snprintf(diagnostic, VERB_DIAGNOSTIC_BYTES, "%s%s%s: %s%.300s",
+	str_fmt(diagnostic, VERB_DIAGNOSTIC_BYTES, "%s%s%s: %s%s",
 	    clean[0],
 	    count > 1 ? " " : "", clean[1], names == NULL ? "no such verb" :
-	    "ambiguous verb; could be ", names == NULL ? "" : names);
+	    "ambiguous verb; could be ", CLIP(names == NULL ? "" : names, 300));
 	/* After a word such as "incident", list the verbs that it starts. */
 	for (i = 0; names == NULL && count > 0 && i < VERBS; i++)
 		if (match_word(words[0], verbs[i].name) != FIT_NONE)
-			snprintf(strchr(diagnostic, '\0'),
+			str_fmt(strchr(diagnostic, '\0'),
 			    VERB_DIAGNOSTIC_BYTES -
 			    strlen(diagnostic), "%s%s", listed++ > 0 ? ", " :
 			    "; try ", verbs[i].name);
@@ -299,10 +300,10 @@ verb_check(const struct verb *verb, int count,
 	if (count >= min && count <= max)
 		return 0;
 	if (max == 0)
-		snprintf(diagnostic, VERB_DIAGNOSTIC_BYTES,
+		str_fmt(diagnostic, VERB_DIAGNOSTIC_BYTES,
 		    "%s takes no argument", verb->name);
 	else
-		snprintf(diagnostic, VERB_DIAGNOSTIC_BYTES,
+		str_fmt(diagnostic, VERB_DIAGNOSTIC_BYTES,
 		    "%s: too %s arguments; expected %s", verb->name,
 		    count < min ? "few" : "many", verb->arguments);
 	return -EINVAL;
@@ -326,7 +327,7 @@ verb_argument(const struct verb *verb, int i, char name[32])
 	}
 	if (i >= 0 && !more)
 		last = "";
-	snprintf(name, 32, "%.*s", (int)strcspn(last, " ]"), last);
+	str_fmt(name, 32, "%.*s", (int)strcspn(last, " ]"), last);
 	return name;
 }
 
@@ -345,7 +346,7 @@ verb_completion(const struct verb *verb, int i,
 		at += strcspn(at, ";");
 		at += *at == ';';
 	}
-	snprintf(sources, VERB_COMPLETION_BYTES, "%.*s", (int)strcspn(at, ";"),
+	str_fmt(sources, VERB_COMPLETION_BYTES, "%.*s", (int)strcspn(at, ";"),
 	    at);
 	return sources;
 }

@@ -3,6 +3,7 @@
 
 #include "capacity.h"
 #include "lib/json_get.h"
+#include "lib/str.h"
 #include "list.h"
 #include "text.h"
 
@@ -68,9 +69,9 @@ format_amount(const json_t *row, double value, double like, bool with_unit,
 	}
 	value /= by;
 	if (isnan(value))
-		snprintf(text, AMOUNT_BYTES, "-");
+		str_fmt(text, AMOUNT_BYTES, "-");
 	else
-		snprintf(text, AMOUNT_BYTES, "%.*f%s", value == floor(value) ||
+		str_fmt(text, AMOUNT_BYTES, "%.*f%s", value == floor(value) ||
 		    value >= 99.95 ? 0 : value >= 0.995 ? 1 : 2,
 		    fmin(value, 1e15), with_unit ? unit : "");
 	return text;
@@ -89,10 +90,10 @@ format_when(const json_t *response, const json_t *row, const char *member,
 	if (isnan(ahead_s))
 		return NULL;
 	if (ahead_s < 1)
-		snprintf(text, CAPACITY_CELL_BYTES, "now");
+		str_fmt(text, CAPACITY_CELL_BYTES, "now");
 	else
-		snprintf(text, CAPACITY_CELL_BYTES, "in %.40s",
-		    capacity_span(span, fmax(ahead_s, HOUR_S)));
+		str_fmt(text, CAPACITY_CELL_BYTES, "in %s",
+		    CLIP(capacity_span(span, fmax(ahead_s, HOUR_S)), 40));
 	return text;
 }
 
@@ -106,14 +107,14 @@ format_reached(const json_t *response, const json_t *row,
 	if (format_when(response, row, "reached", text) != NULL)
 		return;
 	if (format_when(response, row, "earliest", when) != NULL)
-		snprintf(text, CAPACITY_CELL_BYTES, "maybe %.40s", when);
+		str_fmt(text, CAPACITY_CELL_BYTES, "maybe %s", CLIP(when, 40));
 	else if (!(ahead_s > 0) || isnan(json_get_number(row, "limit")))
-		snprintf(text, CAPACITY_CELL_BYTES, "unknown");
+		str_fmt(text, CAPACITY_CELL_BYTES, "unknown");
 	else if (ahead_s < json_get_number(response, "in_seconds"))
-		snprintf(text, CAPACITY_CELL_BYTES, "not in %.40s",
-		    capacity_span(when, ahead_s));
+		str_fmt(text, CAPACITY_CELL_BYTES, "not in %s",
+		    CLIP(capacity_span(when, ahead_s), 40));
 	else
-		snprintf(text, CAPACITY_CELL_BYTES, "no");
+		str_fmt(text, CAPACITY_CELL_BYTES, "no");
 }
 
 bool
@@ -149,9 +150,9 @@ capacity_cells(const json_t *response, const json_t *row,
 	format_amount(row, json_get_number(row, "peak_high"), size, false,
 	    high);
 	if (isnan(json_get_number(row, "peak")))
-		snprintf(cells[CAPACITY_BAND], CAPACITY_CELL_BYTES, "-");
+		str_fmt(cells[CAPACITY_BAND], CAPACITY_CELL_BYTES, "-");
 	else
-		snprintf(cells[CAPACITY_BAND], CAPACITY_CELL_BYTES, "%s-%s",
+		str_fmt(cells[CAPACITY_BAND], CAPACITY_CELL_BYTES, "%s-%s",
 		    low, high);
 	format_reached(response, row, cells[CAPACITY_REACHED]);
 }
@@ -171,11 +172,11 @@ capacity_help(const json_t *row, char text[CAPACITY_LINE_BYTES])
 	format_amount(row, high, high, true, max);
 	format_amount(row, need > 0 ? need : high, high, true, some);
 	if (!(need > 0))
-		snprintf(more, sizeof(more), ", only in the worst case");
+		str_fmt(more, sizeof(more), ", only in the worst case");
 	else if (strcmp(some, max) != 0)
-		snprintf(more, sizeof(more), "; %s in the worst case", max);
+		str_fmt(more, sizeof(more), "; %s in the worst case", max);
 	get_text(row, "node", "", node);
-	snprintf(text, CAPACITY_LINE_BYTES, "%s more %s%s%s%s", some,
+	str_fmt(text, CAPACITY_LINE_BYTES, "%s more %s%s%s%s", some,
 	    one ? "slot" : format_resource(row, resource),
 	    node[0] != '\0' ? " on " : "", node, more);
 	return true;
@@ -204,10 +205,10 @@ capacity_verdict(const json_t *response, char text[CAPACITY_LINE_BYTES])
 
 	if (format_when(response, first, "earliest", early) == NULL) {
 		if (ahead_s > 0)
-			snprintf(text, CAPACITY_LINE_BYTES, "no known limit is "
+			str_fmt(text, CAPACITY_LINE_BYTES, "no known limit is "
 			    "reached within %s", capacity_span(when, ahead_s));
 		else
-			snprintf(text, CAPACITY_LINE_BYTES,
+			str_fmt(text, CAPACITY_LINE_BYTES,
 			    "no forecast: not enough history");
 		return;
 	}
@@ -216,10 +217,10 @@ capacity_verdict(const json_t *response, char text[CAPACITY_LINE_BYTES])
 	    format_resource(first, what), node[0] != '\0' ? " of " : "", node);
 	text += length;
 	if (format_when(response, first, "reached", when) == NULL)
-		snprintf(text, (size_t)(CAPACITY_LINE_BYTES - length),
+		str_fmt(text, (size_t)(CAPACITY_LINE_BYTES - length),
 		    "not expected, but possible %s", early);
 	else
-		snprintf(text, (size_t)(CAPACITY_LINE_BYTES - length),
+		str_fmt(text, (size_t)(CAPACITY_LINE_BYTES - length),
 		    strcmp(when, early) == 0 ? "%s" : "%s; at the earliest %s",
 		    when, early);
 }
@@ -246,10 +247,10 @@ format_nodes(const json_t *response, const char *member, char text[NAMES_BYTES])
 		    i + 1 == count ? " and " : ", ", clean);
 	}
 	if (i == 0)
-		snprintf(text, NAMES_BYTES, "%lld node%s", count,
+		str_fmt(text, NAMES_BYTES, "%lld node%s", count,
 		    count == 1 ? "" : "s");
 	else if (i < count)
-		snprintf(text + length, (size_t)(NAMES_BYTES - length),
+		str_fmt(text + length, (size_t)(NAMES_BYTES - length),
 		    " and %lld more", count - i);
 	return count;
 }
@@ -269,23 +270,23 @@ note_history(const json_t *response, char text[CAPACITY_LINE_BYTES])
 	capacity_span(spans[1], in_s);
 	capacity_span(spans[2], fmax(least_s, ceil(2 * in_s / DAY_S) * DAY_S));
 	if (ahead_s == 0 && history_s >= least_s)
-		snprintf(text, CAPACITY_LINE_BYTES,
+		str_fmt(text, CAPACITY_LINE_BYTES,
 		    "the history is too old or has too many gaps");
 	else if (ahead_s == 0)
-		snprintf(text, CAPACITY_LINE_BYTES, "%.20s of history; a "
-		    "forecast needs at least %.20s, and a %.20s forecast needs "
-		    "%.20s",
-		    spans[0], capacity_span(spans[3], least_s), spans[1],
-		    spans[2]);
+		str_fmt(text, CAPACITY_LINE_BYTES, "%s of history; a "
+		    "forecast needs at least %s, and a %s forecast needs "
+		    "%s",
+		    CLIP(spans[0], 20), CLIP(capacity_span(spans[3],
+		    least_s), 20), CLIP(spans[1], 20), CLIP(spans[2], 20));
 	else if (ahead_s < in_s)
-		snprintf(text, CAPACITY_LINE_BYTES, "%.20s of history: the "
-		    "forecast covers %.20s; a %.20s forecast needs %.20s",
-		    spans[0], capacity_span(spans[3], ahead_s), spans[1],
-		    spans[2]);
+		str_fmt(text, CAPACITY_LINE_BYTES, "%s of history: the "
+		    "forecast covers %s; a %s forecast needs %s",
+		    CLIP(spans[0], 20), CLIP(capacity_span(spans[3],
+		    ahead_s), 20), CLIP(spans[1], 20), CLIP(spans[2], 20));
 	else if (young > 0)
-		snprintf(text, CAPACITY_LINE_BYTES, "%s %s too little "
-		    "history for %.20s", nodes, young == 1 ? "has" : "have",
-		    spans[1]);
+		str_fmt(text, CAPACITY_LINE_BYTES, "%s %s too little "
+		    "history for %s", nodes, young == 1 ? "has" : "have",
+		    CLIP(spans[1], 20));
 	else
 		return false;
 	return true;
@@ -322,15 +323,15 @@ capacity_notes(const json_t *response,
 	int count = note_history(response, notes[0]);
 
 	if (unrecorded > 0)
-		snprintf(notes[count++], CAPACITY_LINE_BYTES, "%s %s no series "
+		str_fmt(notes[count++], CAPACITY_LINE_BYTES, "%s %s no series "
 		    "here yet; see store.series in drover.conf(5)", nodes,
 		    unrecorded == 1 ? "has" : "have");
 	if (format_nodes(response, "nodes_without_slots", nodes) > 0)
-		snprintf(notes[count++], CAPACITY_LINE_BYTES,
+		str_fmt(notes[count++], CAPACITY_LINE_BYTES,
 		    "the slot count of %s is unknown; set backends[].slots",
 		    nodes);
 	if (count_unlisted(response) > 0)
-		snprintf(notes[count++], CAPACITY_LINE_BYTES,
+		str_fmt(notes[count++], CAPACITY_LINE_BYTES,
 		    "limits reached later and not listed: %lld",
 		    count_unlisted(response));
 	return count;

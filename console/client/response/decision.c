@@ -31,7 +31,7 @@ emit_line(const struct decision_output *output, const char *label, bool warns,
 	va_list arguments;
 
 	va_start(arguments, format);
-	vsnprintf(text, sizeof(text), format, arguments);
+	str_vfmt(text, sizeof(text), format, arguments);
 	va_end(arguments);
 	text_clean(clean, sizeof(clean), text);
 	output->line(output->context, label, warns, clean);
@@ -84,16 +84,17 @@ name_plans(const json_t *plans, bool targets, char text[NAMES_BYTES])
 	for (i = 0; i < MIN(count, NAMED_MAX); i++) {
 		plan = json_array_get(plans, i);
 		if (targets)
-			snprintf(text + length, NAMES_BYTES - length, "%s%.48s",
-			    i > 0 ? ", " : "", json_get_text(plan, "target"));
+			str_fmt(text + length, NAMES_BYTES - length, "%s%s",
+			    i > 0 ? ", " : "", CLIP(json_get_text(plan,
+			    "target"), 48));
 		else
-			snprintf(text + length, NAMES_BYTES - length, "%sP%lld",
+			str_fmt(text + length, NAMES_BYTES - length, "%sP%lld",
 			    i > 0 ? ", " : "",
 			    (long long)json_get_integer(plan, "id"));
 		length = strlen(text);
 	}
 	if (count > NAMED_MAX)
-		snprintf(text + length, NAMES_BYTES - length, " and %zu more",
+		str_fmt(text + length, NAMES_BYTES - length, " and %zu more",
 		    count - NAMED_MAX);
 	return text;
 }
@@ -128,9 +129,10 @@ key_refusal(const json_t *plan, char text[LINE_BYTES])
 	/* The detail of this reply only repeats the ID. */
 	if (code == DECISION_NO_PLAN)
 		detail = "";
-	snprintf(text, LINE_BYTES, "%lld %.128s%s%.192s%s", code,
-	    json_get_text(result, "text"), detail[0] != '\0' ? ": " : "",
-	    detail, json_get_integer(plan, "replaced_by") == 0 ? "" :
+	str_fmt(text, LINE_BYTES, "%lld %s%s%s%s", code,
+	    CLIP(json_get_text(result, "text"), 128),
+	    detail[0] != '\0' ? ": " : "", CLIP(detail, 192),
+	    json_get_integer(plan, "replaced_by") == 0 ? "" :
 	    "; replaced by a newer plan, which needs its own decision");
 }
 
@@ -142,7 +144,7 @@ key_unstarted(const json_t *plan, char text[LINE_BYTES])
 
 	if (get_code(plan) == DECISION_PLAN_STATE &&
 	    (strcmp(state, "approved") == 0 || strcmp(state, "proposed") == 0))
-		snprintf(text, LINE_BYTES, "not started yet; use reject to "
+		str_fmt(text, LINE_BYTES, "not started yet; use reject to "
 		    "keep a plan from starting");
 }
 
@@ -150,7 +152,7 @@ static void
 key_last_replica(const json_t *plan, char text[LINE_BYTES])
 {
 	if (get_code(plan) == DECISION_LAST_COPY)
-		snprintf(text, LINE_BYTES, "to accept that, roll back one plan "
+		str_fmt(text, LINE_BYTES, "to accept that, roll back one plan "
 		    "at a time and confirm it");
 }
 
@@ -159,7 +161,7 @@ key_waiting(const json_t *plan, char text[LINE_BYTES])
 {
 	if (is_accepted(plan) && strcmp(json_get_text(json_object_get(plan,
 	    "result"), "subject"), "waiting") == 0)
-		snprintf(text, LINE_BYTES, "starts in its turn, unless a model "
+		str_fmt(text, LINE_BYTES, "starts in its turn, unless a model "
 		    "would then lose its last ready replica");
 }
 
@@ -167,7 +169,7 @@ static void
 key_second_approval(const json_t *plan, char text[LINE_BYTES])
 {
 	if (json_get_integer(plan, "approvals_missing") > 0)
-		snprintf(text, LINE_BYTES, "a second approval is needed, from "
+		str_fmt(text, LINE_BYTES, "a second approval is needed, from "
 		    "another operator");
 }
 
@@ -179,18 +181,19 @@ key_guard(const json_t *plan, char text[LINE_BYTES])
 	if (!is_accepted(plan) || guard[0] == '\0')
 		return;
 	if (str_has_suffix(guard, "batch-stop"))
-		snprintf(text, LINE_BYTES, "stopped after a failure, until "
+		str_fmt(text, LINE_BYTES, "stopped after a failure, until "
 		    "this approval");
 	else
-		snprintf(text, LINE_BYTES, "%.256s (%.32s)",
-		    json_get_text(plan, "guard_reason"), guard);
+		str_fmt(text, LINE_BYTES, "%s (%s)",
+		    CLIP(json_get_text(plan, "guard_reason"), 256),
+		    CLIP(guard, 32));
 }
 
 static void
 key_retry(const json_t *plan, char text[LINE_BYTES])
 {
 	if (is_accepted(plan) && json_get_flag(plan, "retry"))
-		snprintf(text, LINE_BYTES, "failed before, and will run again");
+		str_fmt(text, LINE_BYTES, "failed before, and will run again");
 }
 
 /* Select an impact other than lost slots, such as the files to be removed. */
@@ -200,8 +203,8 @@ key_other_impact(const json_t *plan, char text[LINE_BYTES])
 	const json_t *impact = json_object_get(plan, "impact");
 
 	if (is_accepted(plan) && json_get_flag(impact, "other_effects"))
-		snprintf(text, LINE_BYTES, "%.400s",
-		    json_get_text(impact, "text"));
+		str_fmt(text, LINE_BYTES, "%s",
+		    CLIP(json_get_text(impact, "text"), 400));
 }
 
 static void
@@ -210,9 +213,9 @@ key_action(const json_t *plan, char text[LINE_BYTES])
 	const char *class = json_get_text(plan, "class");
 
 	if (is_accepted(plan))
-		snprintf(text, LINE_BYTES, "%.64s%s%.64s",
-		    json_get_text(plan, "strategy"),
-		    class[0] != '\0' ? " for " : "", class);
+		str_fmt(text, LINE_BYTES, "%s%s%s",
+		    CLIP(json_get_text(plan, "strategy"), 64),
+		    class[0] != '\0' ? " for " : "", CLIP(class, 64));
 }
 
 /*
@@ -268,7 +271,7 @@ describe_model(const json_t *model, const char *label,
 		return;
 	}
 	if (together < after)
-		snprintf(all, sizeof(all), ", or %lld if all plans ran at once",
+		str_fmt(all, sizeof(all), ", or %lld if all plans ran at once",
 		    together);
 	emit_line(output, label, true, "%s: %lld -> %lld slots during one "
 	    "plan%s", json_get_text(model, "name"),

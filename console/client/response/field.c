@@ -3,6 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/str.h"
+
 const struct segment_column *
 field_find(const char *table, const char *name)
 {
@@ -82,9 +84,9 @@ field_exact(char text[FIGURE_BYTES], const struct segment_column *field,
 	struct value typed = field_read(field, value);
 
 	if (typed.type == VALUE_REAL && typed.unit == UNIT_count)
-		snprintf(text, FIGURE_BYTES, "%.15g", typed.real);
+		str_fmt(text, FIGURE_BYTES, "%.15g", typed.real);
 	else if (typed.type == VALUE_REAL && typed.unit == UNIT_percent)
-		snprintf(text, FIGURE_BYTES, "%.1f percent", typed.real);
+		str_fmt(text, FIGURE_BYTES, "%.1f percent", typed.real);
 	else
 		value_format(text, FIGURE_BYTES, &typed, STYLE_EXACT);
 }

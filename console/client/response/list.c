@@ -203,7 +203,7 @@ list_key_models(FILE *stream, const json_t *key)
 	fprintf(stream, "\nmodels of %s:\n", LIST_WORD(key, "name"));
 	for (; *(at += strspn(at, " ,;")) != '\0'; at += length) {
 		length = strcspn(at, " ,;");
-		str_copy(name, MIN(length + 1, sizeof(name)), at);
+		str_clip(name, MIN(length + 1, sizeof(name)), at);
 		text_clean(clean, sizeof(clean), name);
 		fprintf(stream, "  %s\n", clean);
 	}

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "lib/json_get.h"
+#include "lib/str.h"
 #include "list.h"
 
 /* List at most this many backends per line; the JSON output has all of them. */
@@ -22,7 +23,7 @@ format_ready(const json_t *row)
 	for (i = 0; i < count && i < NAMED_MAX; i++) {
 		target = json_string_value(json_array_get(ready, i));
 		length += (size_t)snprintf(text + length, sizeof(text) - length,
-		    " %.64s", target == NULL ? "" : target);
+		    " %s", CLIP(target == NULL ? "" : target, 64));
 	}
 	return json_sprintf("%s%s", text, count > NAMED_MAX ? " ..." : "");
 }

@@ -2,6 +2,7 @@
 
 #include "guard_text.h"
 #include "lib/json_get.h"
+#include "lib/str.h"
 #include "list.h"
 
 void
@@ -55,7 +56,8 @@ print_head(FILE *stream, const json_t *response, const json_t *plan,
 	char a[LIST_WORD_BYTES];
 
 	/* The reason may begin with the cause, and may be shorter. */
-	snprintf(a, sizeof(a), "%.60s", json_get_text(plan, "explanation"));
+	str_fmt(a, sizeof(a), "%s", CLIP(json_get_text(plan,
+	    "explanation"), 60));
 	if (strstr(json_get_text(plan, "reason"), a) == NULL &&
 	    list_word(plan, "explanation", a)[0] != '\0')
 		fprintf(stream, "Likeliest cause: %s\n", a);
@@ -199,7 +201,8 @@ effect_line(const json_t *effect, char line[EFFECT_BYTES])
 	list_word(effect, "object", object);
 	list_word(effect, "old", old);
 	list_word(effect, "new", new);
-	snprintf(line, EFFECT_BYTES, "%.128s: %.440s%s%.440s", object, old,
-	    old[0] != '\0' ? " -> " : "", new[0] != '\0' ? new : "none");
+	str_fmt(line, EFFECT_BYTES, "%s: %s%s%s", CLIP(object, 128),
+	    CLIP(old, 440), old[0] != '\0' ? " -> " : "",
+	    CLIP(new[0] != '\0' ? new : "none", 440));
 	return line;
 }

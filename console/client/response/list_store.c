@@ -2,6 +2,7 @@
 #include <math.h>
 
 #include "lib/json_get.h"
+#include "lib/str.h"
 #include "list.h"
 #include "text/value.h"
 
@@ -20,7 +21,7 @@ format_period(char text[TEXT_BYTES], const json_t *response, const json_t *log)
 	if (seconds >= 3600)
 		return value_format_real(text, TEXT_BYTES, seconds,
 		    UNIT_seconds, STYLE_DAYS);
-	snprintf(text, TEXT_BYTES, "%.0f min", ceil(fmax(seconds, 0) / 60));
+	str_fmt(text, TEXT_BYTES, "%.0f min", ceil(fmax(seconds, 0) / 60));
 	return text;
 }
 

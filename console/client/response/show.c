@@ -49,14 +49,14 @@ show_members(FILE *stream, const json_t *object, const char *before, int depth)
 	json_t *value;
 
 	json_object_foreach((json_t *)object, name, value) {
-		snprintf(key, sizeof(key), "%s%s%s", before,
+		str_fmt(key, sizeof(key), "%s%s%s", before,
 		    before[0] != '\0' ? "." : "", name);
 		if (json_is_object(value) && depth < SHOW_DEPTH_MAX) {
 			show_members(stream, value, key, depth + 1);
 			continue;
 		}
 		if (json_is_array(value))
-			snprintf(text, sizeof(text), "%zu entries",
+			str_fmt(text, sizeof(text), "%zu entries",
 			    json_array_size(value));
 		else if (json_is_string(value))
 			format_text(text, NULL, value);
@@ -84,7 +84,7 @@ show_text(FILE *stream, const char *text)
 		if (length >= sizeof(line))
 			length = MAX(utf8_boundary(text, sizeof(line) - 1),
 			    sizeof(line) - 4);
-		snprintf(line, sizeof(line), "%.*s", (int)length, text);
+		str_fmt(line, sizeof(line), "%.*s", (int)length, text);
 		text_clean(clean, sizeof(clean), line);
 		fprintf(stream, "%s\n", clean);
 		text += length + (text[length] == '\n');

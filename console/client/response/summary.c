@@ -72,7 +72,7 @@ print_line(const struct summary *summary, const char *label,
 	bool cut;
 
 	va_start(arguments, format);
-	vsnprintf(text, sizeof(text), format, arguments);
+	str_vfmt(text, sizeof(text), format, arguments);
 	va_end(arguments);
 	text_clean(clean, sizeof(clean), text);
 	cut = text_columns(clean, false) > spare;
@@ -112,12 +112,12 @@ join_names(json_t *set, int width, char text[LINE_BYTES])
 		if (i > 0 && (int)(length + 2 + strlen(names[i]) + reserve) >
 		    MIN(width, LINE_BYTES / 2))
 			break;
-		snprintf(text + length, LINE_BYTES - length, "%s%.160s",
-		    i > 0 ? ", " : "", names[i]);
+		str_fmt(text + length, LINE_BYTES - length, "%s%s",
+		    i > 0 ? ", " : "", CLIP(names[i], 160));
 		length = strlen(text);
 	}
 	if (i < count)
-		snprintf(text + length, LINE_BYTES - length, " and %zu more",
+		str_fmt(text + length, LINE_BYTES - length, " and %zu more",
 		    count - i);
 	free(names);
 	return text;
@@ -273,9 +273,9 @@ summary_print_waiting(FILE *stream, const json_t *plans)
 		if (json_get_integer(plan, "group") == 0 ||
 		    !awaits_approval(plan))
 			continue;
-		snprintf(name, sizeof(name), "G%lld",
+		str_fmt(name, sizeof(name), "G%lld",
 		    (long long)json_get_integer(plan, "group"));
-		snprintf(id, sizeof(id), "%zu", i);
+		str_fmt(id, sizeof(id), "%zu", i);
 		add_name(groups, name, id);
 	}
 	json_object_foreach(groups, group, waiting) {
@@ -436,13 +436,14 @@ print_totals(const struct summary *summary, const char *table,
 		/* A node serves requests until its drain starts. */
 		up += is_one_of(row, "state", "up") &&
 		    (state == NULL || is_one_of(row, "drain", "waiting"));
-		snprintf(name, sizeof(name), "%.64s%s%.64s", node,
-		    node[0] != '\0' ? "/" : "", json_get_text(row, "name"));
+		str_fmt(name, sizeof(name), "%s%s%s", CLIP(node, 64),
+		    node[0] != '\0' ? "/" : "", CLIP(json_get_text(row,
+		    "name"), 64));
 		if (state != NULL && !is_one_of(row, "state", "absent"))
 			add_name(sets, state, name);
 	}
 	set = json_object_get(sets, "on unreachable nodes");
-	snprintf(name, sizeof(name), "; %zu on unreachable nodes",
+	str_fmt(name, sizeof(name), "; %zu on unreachable nodes",
 	    json_object_size(set));
 	print_line(summary, label, "%zu of %zu up%s", up, total,
 	    set != NULL ? name : "");
@@ -465,8 +466,9 @@ count_replicas(const struct summary *summary)
 	size_t i;
 
 	json_array_foreach(get_rows(summary, "backend"), i, row) {
-		snprintf(backend, sizeof(backend), "%.64s/%.64s",
-		    json_get_text(row, "node"), json_get_text(row, "name"));
+		str_fmt(backend, sizeof(backend), "%s/%s",
+		    CLIP(json_get_text(row, "node"), 64),
+		    CLIP(json_get_text(row, "name"), 64));
 		if (!is_absent(summary, row) &&
 		    !is_one_of(row, "state", "down silent error unknown"))
 			json_object_set_new_nocheck(serving, backend,
@@ -475,8 +477,9 @@ count_replicas(const struct summary *summary)
 	json_array_foreach(get_rows(summary, "model"), i, row) {
 		const char *name = json_get_text(row, "name");
 
-		snprintf(backend, sizeof(backend), "%.64s/%.64s",
-		    json_get_text(row, "node"), json_get_text(row, "backend"));
+		str_fmt(backend, sizeof(backend), "%s/%s",
+		    CLIP(json_get_text(row, "node"), 64),
+		    CLIP(json_get_text(row, "backend"), 64));
 		state = json_object_get(serving, backend) == NULL ? "lost" :
 		    is_one_of(row, "state", "loaded") ? "loaded" : "stored";
 		if (json_object_get(models, name) == NULL)

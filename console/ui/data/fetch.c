@@ -93,7 +93,7 @@ static void
 start_target(char target[VERB_TARGET_BYTES], const char *resource,
     const struct history_query *query)
 {
-	snprintf(target, VERB_TARGET_BYTES, "/api/v1/%s?start=%" PRId64
+	str_fmt(target, VERB_TARGET_BYTES, "/api/v1/%s?start=%" PRId64
 	    "&step=%" PRId64 "&columns=%d", resource, query->start_s,
 	    query->column_s, query->columns);
 }
@@ -175,11 +175,12 @@ add_part(struct fetch_parts *parts, const struct graph *graph, const char *name)
 		if (by_model ? model_name_same(parts->curves[i].part, name) :
 		    strcmp(parts->curves[i].part, name) == 0)
 			return;
-	str_copy(part.part, sizeof(part.part), name);
+	str_clip(part.part, sizeof(part.part), name);
 	if (by_model)
-		snprintf(part.object, sizeof(part.object), "model/%.95s", name);
+		str_fmt(part.object, sizeof(part.object), "model/%s",
+		    CLIP(name, 95));
 	else
-		str_copy(part.node, sizeof(part.node), name);
+		str_clip(part.node, sizeof(part.node), name);
 	if (name[0] != '\0' && strcmp(name, TRAFFIC_TOTAL) != 0 &&
 	    vec_reserve(&parts->curves, &parts->capacity,
 	    parts->count + 1) == 0)
@@ -230,7 +231,7 @@ note_cluster(struct fetch *fetch, const struct ui_data *data)
 	fetch->own[0] = '\0';
 	ROW_EACH(node, data, node) {
 		if (node->here)
-			str_copy(fetch->own, sizeof(fetch->own), node->name);
+			str_clip(fetch->own, sizeof(fetch->own), node->name);
 		nodes++;
 	}
 	fetch->attached = data->attached;

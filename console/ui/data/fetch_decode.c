@@ -7,6 +7,7 @@
 
 #include "data/fetch.h"
 #include "lib/json_get.h"
+#include "lib/str.h"
 #include "lib/util.h"
 #include "store/counts.h"
 #include "text.h"
@@ -150,15 +151,15 @@ explain_usage(const json_t *body, char notice[GRAPH_SPEC_BYTES])
 	char text[GRAPH_SPEC_BYTES] = "";
 
 	if (curves == NULL)
-		snprintf(text, sizeof(text), "cannot get the usage counters: "
-		    "%.160s", reply == NULL ? "no response from droverd" :
+		str_fmt(text, sizeof(text), "cannot get the usage counters: "
+		    "%s", CLIP(reply == NULL ? "no response from droverd" :
 		    strcmp(json_get_text(reply, "name"), "NO_RESOURCE") == 0 ?
 		    "the node that has them runs an older release" :
-		    json_get_text(reply, "text"));
+		    json_get_text(reply, "text"), 160));
 	else if (first != NULL)
-		snprintf(text, sizeof(text), "incomplete: %.64s %.120s%s",
-		    json_get_text(first, "node"),
-		    json_get_text(first, "reason"),
+		str_fmt(text, sizeof(text), "incomplete: %s %s%s",
+		    CLIP(json_get_text(first, "node"), 64),
+		    CLIP(json_get_text(first, "reason"), 120),
 		    json_array_size(missing) > 1 ?
 		    "; droverctl usage lists further nodes" : "");
 	else if (json_array_size(curves) == 0)

@@ -20,9 +20,9 @@ find_prediction(const struct ui_data *data, const struct graph_curve *curve)
 	char own[GRAPH_SPEC_BYTES], spec[GRAPH_SPEC_BYTES];
 
 	if (strcmp(curve->object, "node") == 0)
-		str_copy(own, sizeof(own), curve->metric);
+		str_clip(own, sizeof(own), curve->metric);
 	else
-		snprintf(own, sizeof(own), "%s:%s", curve->object,
+		str_fmt(own, sizeof(own), "%s:%s", curve->object,
 		    curve->metric);
 	while ((row = data_next(data, DROVER_TABLE_PREDICTION,
 	    row)) != NULL) {
@@ -195,7 +195,7 @@ find_metric_in_text(const char *text, bool backend)
 
 	while (metric == NULL && *text != '\0') {
 		length = strspn(text, "abcdefghijklmnopqrstuvwxyz_0123456789");
-		snprintf(word, sizeof(word), "%.*s", (int)length, text);
+		str_fmt(word, sizeof(word), "%.*s", (int)length, text);
 		metric = graph_metric_find(backend ? "backend/" : "node", word);
 		text += length == 0 ? 1 : length;
 	}
@@ -235,14 +235,14 @@ fault_metric(const char *class, const char *target, const char *device,
 	if (name == NULL)
 		name = "";
 	if (kind->scope == DROVER_METRIC_SCOPE_MODEL)
-		snprintf(spec, size, "model/%s", *device != '\0' ? device :
+		str_fmt(spec, size, "model/%s", *device != '\0' ? device :
 		    TRAFFIC_TOTAL);
 	else if (kind->scope == DROVER_METRIC_SCOPE_BACKEND && backend != NULL)
-		snprintf(spec, size, "backend/%s:%s", backend + 1, name);
+		str_fmt(spec, size, "backend/%s:%s", backend + 1, name);
 	else if (kind->scope == DROVER_METRIC_SCOPE_DEVICE && *device != '\0')
-		snprintf(spec, size, "%s:%s", device, name);
+		str_fmt(spec, size, "%s:%s", device, name);
 	else
-		str_copy(spec, size, name);
+		str_clip(spec, size, name);
 }
 
 double

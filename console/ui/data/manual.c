@@ -99,7 +99,7 @@ run_man(char *path, int width, bool ascii, int *length)
 	if (environment == NULL)
 		return NULL;
 	memcpy(environment, own, sizeof(own));
-	snprintf(columns, sizeof(columns), "MANWIDTH=%d", width);
+	str_fmt(columns, sizeof(columns), "MANWIDTH=%d", width);
 	for (size_t i = 0; i < count; i++)
 		if (strncmp(environ[i], "MAN", 3) != 0)
 			environment[kept++] = environ[i];
@@ -166,7 +166,7 @@ add_link(struct manual *manual, int line, int from, int to)
 		return 0;
 	memcpy(link.name, text + from, (size_t)(to - from));
 	link.columns = to - from;
-	snprintf(before, sizeof(before), "%.*s", from, text);
+	str_fmt(before, sizeof(before), "%.*s", from, text);
 	link.column = text_columns(before, false);
 	if (page_file_find(link.name, path, sizeof(path)) != 0)
 		return 0;
@@ -234,7 +234,7 @@ manual_load(struct manual *manual, const char *name, int width, bool ascii)
 	error = page_file_find(name, path, sizeof(path));
 	if (error != 0)
 		return error;
-	snprintf(columns, sizeof(columns), "width=%d", width);
+	str_fmt(columns, sizeof(columns), "width=%d", width);
 	text = capture_output(mandoc, environ, &length);
 	if (text == NULL)
 		text = run_man(path, width, ascii, &length);
@@ -246,7 +246,7 @@ manual_load(struct manual *manual, const char *name, int width, bool ascii)
 		manual_release(&fresh);
 		return error;
 	}
-	str_copy(fresh.name, sizeof(fresh.name), name);
+	str_clip(fresh.name, sizeof(fresh.name), name);
 	fresh.width = width;
 	manual_release(manual);
 	*manual = fresh;
@@ -258,7 +258,7 @@ static char own_path[PATH_MAX];
 void
 manual_set_path(const char *path)
 {
-	str_copy(own_path, sizeof(own_path), path);
+	str_clip(own_path, sizeof(own_path), path);
 }
 
 /* Search a list of directories for a page in any of the given sections. */
@@ -271,7 +271,7 @@ search_path(const char *list, const char *name, const char *sections,
 		length = strcspn(list, ":");
 		/* Try each section without and with compression. */
 		for (int i = 0; length > 0 && sections[i / 2] != '\0'; i++) {
-			snprintf(path, size, "%.*s/man%c/%s.%c%s", (int)length,
+			str_fmt(path, size, "%.*s/man%c/%s.%c%s", (int)length,
 			    list, sections[i / 2], name, sections[i / 2],
 			    i % 2 == 0 ? "" : ".gz");
 			if (access(path, R_OK) == 0)
@@ -297,11 +297,11 @@ page_file_find(const char *page, char *path, size_t size)
 	    memchr(page, '/', length) != NULL ||
 	    strchr("123456789", section[0]) == NULL)
 		return -EINVAL;
-	str_copy(name, length + 1, page);
+	str_clip(name, length + 1, page);
 	/* The pages are in ../man in a build tree, and else in ../share/man. */
 	if (readlink("/proc/self/exe", program, sizeof(program) - 1) > 0) {
 		*strrchr(program, '/') = '\0';
-		snprintf(near, sizeof(near), "%s/../man:%s/../share/man",
+		str_fmt(near, sizeof(near), "%s/../man:%s/../share/man",
 		    program, program);
 	}
 	for (size_t i = 0; i < ARRAY_SIZE(lists); i++)

@@ -53,7 +53,7 @@ get_model(struct ui_serving *serving, const char *name)
 		return NULL;
 	model = &serving->models[serving->count];
 	*model = unknown;
-	str_copy(model->name, sizeof(model->name), name);
+	str_clip(model->name, sizeof(model->name), name);
 	model->key = name_hash_model(name);
 	lookup_put(&serving->by_name, model->key, serving->count++);
 	return model;
@@ -169,7 +169,7 @@ serving_explain(const struct ui_data *data,
 	bool node;
 	const char *why = classify_replica(data, replica, &state, &node);
 
-	snprintf(text, size, "%s%s%s %s", replica->node, node ? "" : "/",
+	str_fmt(text, size, "%s%s%s %s", replica->node, node ? "" : "/",
 	    node ? "" : replica->backend, why != NULL ? why : "is up");
 }
 

@@ -53,7 +53,7 @@ source_open_bytes(struct ui_source *source, void *bytes, size_t length,
 	source_prepare(source);
 	source->image = true;
 	source->bytes = bytes;
-	str_copy(source->path, sizeof(source->path), path);
+	str_clip(source->path, sizeof(source->path), path);
 	error = drover_segment_attach_image(&source->segment, bytes, length);
 	if (error == 0)
 		source_bind(source);
@@ -111,7 +111,7 @@ set_problem(struct ui_data *data, int error)
 	default:
 		why = strerror(-error);
 	}
-	str_copy(data->problem, sizeof(data->problem), why);
+	str_clip(data->problem, sizeof(data->problem), why);
 }
 
 static int
@@ -122,7 +122,7 @@ attach_segment(struct ui_source *source, struct ui_data *data)
 
 	error = segment_place(source->directory, "core", source->path,
 	    sizeof(source->path));
-	str_copy(data->path, sizeof(data->path), source->path);
+	str_clip(data->path, sizeof(data->path), source->path);
 	if (error == 0 && stat(source->path, &status) != 0)
 		error = -errno;
 	if (error == 0)
@@ -268,7 +268,7 @@ source_refresh(struct ui_source *source, struct ui_data *data)
 	changed = follow_writer(source, data) || first;
 	if (source->segment == NULL)
 		return false;
-	str_copy(data->path, sizeof(data->path), source->path);
+	str_clip(data->path, sizeof(data->path), source->path);
 	drover_segment_info(source->segment, &info);
 	if (changed || info.version != data->version) {
 		int error = source_read_snapshot(source, data);

@@ -27,14 +27,15 @@ source_open_api(struct ui_source *source, const struct client_place *place,
 	enum client_fault fault = client_open(&client, place, TIMEOUT_MS);
 
 	source_prepare(source);
-	snprintf(source->path, sizeof(source->path), "%.255s", client.name);
-	str_copy(diagnostic, CLIENT_DIAGNOSTIC_BYTES, client.diagnostic);
+	str_fmt(source->path, sizeof(source->path), "%s",
+	    CLIP(client.name, 255));
+	str_clip(diagnostic, CLIENT_DIAGNOSTIC_BYTES, client.diagnostic);
 	client_close(&client);
 	if (fault != CLIENT_OK)
 		return fault;
 	if (async_client_open(&source->async_client, place, TIMEOUT_MS) == 0)
 		return CLIENT_OK;
-	snprintf(diagnostic, CLIENT_DIAGNOSTIC_BYTES, "cannot create a thread");
+	str_fmt(diagnostic, CLIENT_DIAGNOSTIC_BYTES, "cannot create a thread");
 	return CLIENT_FAILED;
 }
 
@@ -65,7 +66,7 @@ source_explain_reply(const struct client_response *response, char *problem,
 	text_clean(clean, sizeof(clean), text != NULL ? text :
 	    "invalid response from droverd");
 	text_clean(more, sizeof(more), json_get_text(reply, "detail"));
-	snprintf(problem, size, "%lld %s%s%s", text != NULL ?
+	str_fmt(problem, size, "%lld %s%s%s", text != NULL ?
 	    (long long)json_get_integer(reply, "number") :
 	    (long long)response->status, clean, *more != '\0' ? ": " : "",
 	    more);
@@ -122,7 +123,7 @@ show_image(struct ui_source *source, struct ui_data *data,
 	if (error == 0)
 		error = source_read_snapshot(source, data);
 	if (error != 0) {
-		snprintf(data->problem, sizeof(data->problem),
+		str_fmt(data->problem, sizeof(data->problem),
 		    error == -EPROTONOSUPPORT ?
 		    "unsupported segment version; upgrade drover" :
 		    "not a valid segment image");
@@ -154,8 +155,8 @@ handle_response(struct ui_source *source, struct ui_data *data,
 
 	source->asking = false;
 	if (response->fault != CLIENT_OK)
-		snprintf(data->problem, sizeof(data->problem), "%.255s",
-		    strip_path(response->problem, source->path));
+		str_fmt(data->problem, sizeof(data->problem), "%s",
+		    CLIP(strip_path(response->problem, source->path), 255));
 	else if (response->response.status != HTTP_OK)
 		source_explain_reply(&response->response, data->problem,
 		    sizeof(data->problem));
@@ -173,9 +174,9 @@ source_api_refresh(struct ui_source *source, struct ui_data *data)
 	bool changed = false;
 
 	data->remote = true;
-	str_copy(data->path, sizeof(data->path), source->path);
+	str_clip(data->path, sizeof(data->path), source->path);
 	if (!data->attached && !data->lost)
-		snprintf(data->problem, sizeof(data->problem),
+		str_fmt(data->problem, sizeof(data->problem),
 		    "connecting ...");
 	while (async_client_receive(source->async_client, &response)) {
 		handle_response(source, data, &response);
@@ -185,7 +186,7 @@ source_api_refresh(struct ui_source *source, struct ui_data *data)
 	if (source->asking && !data->lost &&
 	    data->now_ns - source->asked_ns > LATE_NS) {
 		data->lost = changed = true;
-		snprintf(data->problem, sizeof(data->problem),
+		str_fmt(data->problem, sizeof(data->problem),
 		    "no response yet");
 	}
 	return changed;

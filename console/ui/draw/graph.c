@@ -51,11 +51,11 @@ graph_curve_warning(const struct graph_curve *curve,
     char text[GRAPH_SPEC_BYTES])
 {
 	if (curve->partial != NULL)
-		snprintf(text, GRAPH_SPEC_BYTES,
+		str_fmt(text, GRAPH_SPEC_BYTES,
 		    "%s %s; showing what the members have recorded",
 		    curve->node, curve->partial);
 	else if (curve->incomplete)
-		str_copy(text, GRAPH_SPEC_BYTES, "the history is incomplete: "
+		str_clip(text, GRAPH_SPEC_BYTES, "the history is incomplete: "
 		    "some nodes cannot be reached");
 	return curve->partial != NULL || curve->incomplete;
 }
@@ -64,7 +64,7 @@ bool
 graph_warning(const struct graph *graph, char text[GRAPH_SPEC_BYTES])
 {
 	if (graph->mode != GRAPH_PLAIN && graph->notice[0] != '\0') {
-		str_copy(text, GRAPH_SPEC_BYTES, graph->notice);
+		str_clip(text, GRAPH_SPEC_BYTES, graph->notice);
 		return true;
 	}
 	for (int i = 0; i < graph->count; i++)
@@ -73,7 +73,7 @@ graph_warning(const struct graph *graph, char text[GRAPH_SPEC_BYTES])
 	for (int i = 0; i < graph->count; i++)
 		if (graph_curve_warning(&graph->curves[i], text))
 			return true;
-	str_copy(text, GRAPH_SPEC_BYTES, "no data in this period");
+	str_clip(text, GRAPH_SPEC_BYTES, "no data in this period");
 	return is_empty(graph);
 }
 
@@ -134,10 +134,10 @@ expand_backend_name(char text[GRAPH_SPEC_BYTES])
 	for (size_t i = 0; i < ARRAY_SIZE(usual_curves); i++)
 		if (str_has_prefix(text, usual_curves[i].prefix))
 			return;
-	str_copy(rest, sizeof(rest), text + length);
-	str_copy(text + length, GRAPH_SPEC_BYTES - length, ":backend");
+	str_clip(rest, sizeof(rest), text + length);
+	str_clip(text + length, GRAPH_SPEC_BYTES - length, ":backend");
 	length = strlen(text);
-	str_copy(text + length, GRAPH_SPEC_BYTES - length, rest);
+	str_clip(text + length, GRAPH_SPEC_BYTES - length, rest);
 }
 
 static void
@@ -147,13 +147,13 @@ report_unknown_metric(const char *object, const char *metric, char *diagnostic,
 	const char *similar = graph_metric_suggest(object, metric);
 
 	if (similar != NULL)
-		snprintf(diagnostic, size,
-		    "unknown metric %.40s for %.40s; did you mean %s?", metric,
-		    object, similar);
+		str_fmt(diagnostic, size,
+		    "unknown metric %s for %s; did you mean %s?",
+		    CLIP(metric, 40), CLIP(object, 40), similar);
 	else
-		snprintf(diagnostic, size,
-		    "unknown metric %.40s for %.40s; see drover-metrics(7)",
-		    metric, object);
+		str_fmt(diagnostic, size,
+		    "unknown metric %s for %s; see drover-metrics(7)",
+		    CLIP(metric, 40), CLIP(object, 40));
 }
 
 static int
@@ -163,7 +163,7 @@ add_curve(struct graph *graph, const struct graph_curve *like,
 	if (graph->count > 0 && graph->curves[graph->count - 1].is_extra)
 		graph_curve_free(&graph->curves[--graph->count]);
 	if (graph->count == GRAPH_CURVES) {
-		snprintf(diagnostic, size, "a graph has at most %d curves",
+		str_fmt(diagnostic, size, "a graph has at most %d curves",
 		    GRAPH_CURVES);
 		return -E2BIG;
 	}
@@ -172,7 +172,7 @@ add_curve(struct graph *graph, const struct graph_curve *like,
 		return -EINVAL;
 	}
 	graph->curves[graph->count] = *like;
-	str_copy(graph->curves[graph->count++].metric, sizeof(like->metric),
+	str_clip(graph->curves[graph->count++].metric, sizeof(like->metric),
 	    metric);
 	graph->stale = true;
 	return 0;
@@ -189,20 +189,20 @@ graph_add(struct graph *graph, const char *spec, const char *node,
 	int error = 0;
 	size_t i;
 
-	str_copy(text, sizeof(text), spec);
+	str_clip(text, sizeof(text), spec);
 	at = strrchr(text, '@');
 	/* The name of a model may contain "@" too. */
 	if (at != NULL && parse_before(at + 1, &curve.before_s) == 0) {
 		*at = '\0';
 	} else if (at != NULL && strstr(text, "model/") == NULL) {
-		snprintf(diagnostic, size, "%.40s: expected a duration "
-		    "after @, such as 90s, 10m, 2h, 1d or 1w", spec);
+		str_fmt(diagnostic, size, "%s: expected a duration "
+		    "after @, such as 90s, 10m, 2h, 1d or 1w", CLIP(spec, 40));
 		return -EINVAL;
 	}
 	expand_backend_name(text);
 	split_spec(text, &node, &object, &metric);
-	str_copy(curve.object, sizeof(curve.object), object);
-	str_copy(curve.node, sizeof(curve.node), graph_is_model(&curve) ?
+	str_clip(curve.object, sizeof(curve.object), object);
+	str_clip(curve.node, sizeof(curve.node), graph_is_model(&curve) ?
 	    TRAFFIC_NODE : node);
 	for (i = 0; i < ARRAY_SIZE(usual_curves); i++)
 		if (*metric == '\0' &&
@@ -226,7 +226,7 @@ graph_default_node(struct graph *graph, const char *node)
 
 	for (i = 0; i < graph->count; i++)
 		if (graph->curves[i].node[0] == '\0') {
-			str_copy(graph->curves[i].node,
+			str_clip(graph->curves[i].node,
 			    sizeof(graph->curves[i].node), node);
 			graph->stale = true;
 		}
@@ -269,22 +269,22 @@ graph_spec(const struct graph_curve *curve, char text[GRAPH_SPEC_BYTES])
 	char before[24] = "", spec[GRAPH_SPEC_BYTES];
 
 	if (curve->is_rest) {
-		str_copy(text, GRAPH_SPEC_BYTES, "other");
+		str_clip(text, GRAPH_SPEC_BYTES, "other");
 		return;
 	}
 	/* No spec selects such a curve, so this one only names it. */
 	if (curve->is_usage) {
-		snprintf(text, GRAPH_SPEC_BYTES, "%s:%s[%s]", curve->object,
+		str_fmt(text, GRAPH_SPEC_BYTES, "%s:%s[%s]", curve->object,
 		    curve->metric, curve->part);
 		return;
 	}
 	if (seconds % 60 != 0)
-		snprintf(before, sizeof(before), "@%llds", seconds);
+		str_fmt(before, sizeof(before), "@%llds", seconds);
 	else if (seconds % DAY_S != 0)
-		snprintf(before, sizeof(before), "@%lldm", seconds / 60);
+		str_fmt(before, sizeof(before), "@%lldm", seconds / 60);
 	else if (seconds != 0)
-		snprintf(before, sizeof(before), "@%lldd", seconds / DAY_S);
-	snprintf(spec, sizeof(spec), "%s%s%s%s%s%s",
+		str_fmt(before, sizeof(before), "@%lldd", seconds / DAY_S);
+	str_fmt(spec, sizeof(spec), "%s%s%s%s%s%s",
 	    model ? "" : curve->node, model ? "" : ":",
 	    whole ? "" : curve->object, whole ? "" : ":", curve->metric,
 	    before);
@@ -298,11 +298,11 @@ graph_label(const struct graph *graph, int curve, char text[GRAPH_SPEC_BYTES])
 	const struct graph_curve *named = &graph->curves[curve];
 
 	if (named->is_rest && !graph_is_summable(graph))
-		str_copy(text, GRAPH_SPEC_BYTES, "highest of the others");
+		str_clip(text, GRAPH_SPEC_BYTES, "highest of the others");
 	else if (!named->is_rest && named->part[0] != '\0')
 		text_clean(text, GRAPH_SPEC_BYTES, named->part);
 	else if (graph->mode == GRAPH_HEAT_MAP)
-		str_copy(text, GRAPH_SPEC_BYTES, named->object);
+		str_clip(text, GRAPH_SPEC_BYTES, named->object);
 	else
 		graph_spec(named, text);
 }
@@ -367,7 +367,7 @@ graph_step_metric(struct graph *graph, int step)
 			continue;
 		/* Each other curve with the same series keeps its own copy. */
 		if (i == 0 || twins-- <= 0)
-			str_copy(curves[i].metric, sizeof(curves[i].metric),
+			str_clip(curves[i].metric, sizeof(curves[i].metric),
 			    next->name);
 	}
 	graph->stale = true;

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "draw/graph_heat.h"
+#include "lib/str.h"
 #include "lib/util.h"
 #include "store/counts.h"
 
@@ -115,9 +116,9 @@ heat_shade_text(const struct heat_map *map, int shade,
 	double from = shade == 0 ? 1 : map->limits[shade - 1] + 1;
 
 	if (from == map->limits[shade])
-		snprintf(text, HEAT_TEXT_BYTES, "%.0f", from);
+		str_fmt(text, HEAT_TEXT_BYTES, "%.0f", from);
 	else
-		snprintf(text, HEAT_TEXT_BYTES, "%.0f-%.0f", from,
+		str_fmt(text, HEAT_TEXT_BYTES, "%.0f-%.0f", from,
 		    map->limits[shade]);
 }
 

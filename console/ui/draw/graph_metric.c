@@ -178,7 +178,7 @@ describe_curve(const struct graph_curve *curve, char *text, size_t size)
 
 	if (help == NULL)
 		help = metric->title;
-	snprintf(text, size, "%.*s%s", (int)strcspn(help, ";"), help,
+	str_fmt(text, size, "%.*s%s", (int)strcspn(help, ";"), help,
 	    unit != UNIT_per_s && unit != UNIT_bytes_per_s ? "" :
 	    strchr(help, ',') != NULL ? " (per second)" : " per second");
 }
@@ -192,7 +192,7 @@ append_text(char text[GRAPH_SPEC_BYTES], const char *before, const char *part)
 	if (used >= GRAPH_SPEC_BYTES)
 		return;
 	strcat(text, before);
-	str_copy(text + used, GRAPH_SPEC_BYTES - used, part);
+	str_clip(text + used, GRAPH_SPEC_BYTES - used, part);
 }
 
 /* List each different metric by its description, or only by its name. */
@@ -206,7 +206,7 @@ list_metrics(const struct graph *graph, bool briefly,
 	text[0] = '\0';
 	for (int i = 0; i < graph->count; i++) {
 		if (briefly)
-			str_copy(parts[i], sizeof(parts[i]),
+			str_clip(parts[i], sizeof(parts[i]),
 			    graph->curves[i].metric);
 		else
 			describe_curve(&graph->curves[i], parts[i],
@@ -225,7 +225,7 @@ describe_object(const char *object, char text[GRAPH_SPEC_BYTES])
 {
 	text[0] = '\0';
 	if (strcmp(object, "node") != 0)
-		snprintf(text, GRAPH_SPEC_BYTES, "%s: ", strcmp(object,
+		str_fmt(text, GRAPH_SPEC_BYTES, "%s: ", strcmp(object,
 		    "model/" TRAFFIC_TOTAL) == 0 ? "all models" : object);
 }
 
@@ -243,7 +243,7 @@ describe_subject(const struct graph *graph, char text[GRAPH_SPEC_BYTES])
 		    graph_latency(subject)->title);
 		return;
 	}
-	snprintf(text, GRAPH_SPEC_BYTES, "by %s%s: ", usage &&
+	str_fmt(text, GRAPH_SPEC_BYTES, "by %s%s: ", usage &&
 	    graph->mode == GRAPH_BY_NODE ? "receiving " : "",
 	    graph_split_name(graph));
 	describe_curve(subject, part, sizeof(part));
@@ -302,10 +302,10 @@ graph_unit_text(const struct graph_curve *curve, char text[GRAPH_UNIT_BYTES])
 
 	text[0] = '\0';
 	if (metric != NULL && table == of_model)
-		str_copy(text, GRAPH_UNIT_BYTES, metric->unit == UNIT_ms ?
+		str_clip(text, GRAPH_UNIT_BYTES, metric->unit == UNIT_ms ?
 		    "ms" : metric->unit == UNIT_per_s ? "/s" : "");
 	else if (metric != NULL)
-		snprintf(text, GRAPH_UNIT_BYTES, "%s%s", detect_metric(scope,
+		str_fmt(text, GRAPH_UNIT_BYTES, "%s%s", detect_metric(scope,
 		    (size_t)(metric - table))->unit, metric->counter ? "/s" :
 		    "");
 }

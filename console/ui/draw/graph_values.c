@@ -213,11 +213,11 @@ graph_format(char text[FORMAT_BYTES], double value, enum unit unit)
 	/* A mean of flags or bits has no meaningful digits. */
 	if (value == 0 || unit == UNIT_bits || strtod(rounded, &suffix) != 0 ||
 	    suffix == rounded)
-		str_copy(text, FORMAT_BYTES, rounded);
+		str_clip(text, FORMAT_BYTES, rounded);
 	else
-		snprintf(text, FORMAT_BYTES, "%.1g%.4s", value,
-		    unit == UNIT_ms ? "ms" : unit == UNIT_us ? "us" :
-		    unit == UNIT_ns ? "ns" : suffix);
+		str_fmt(text, FORMAT_BYTES, "%.1g%s", value,
+		    CLIP(unit == UNIT_ms ? "ms" : unit == UNIT_us ? "us" :
+		    unit == UNIT_ns ? "ns" : suffix, 4));
 	return text;
 }
 
@@ -225,15 +225,15 @@ void
 graph_format_span(int64_t seconds, char text[24])
 {
 	if (seconds % 86400 == 0)
-		snprintf(text, 24, "%lld d", (long long)(seconds / 86400));
+		str_fmt(text, 24, "%lld d", (long long)(seconds / 86400));
 	else if (seconds % 3600 == 0)
-		snprintf(text, 24, "%lld h", (long long)(seconds / 3600));
+		str_fmt(text, 24, "%lld h", (long long)(seconds / 3600));
 	else if (seconds % 60 == 0)
-		snprintf(text, 24, "%lld min", (long long)(seconds / 60));
+		str_fmt(text, 24, "%lld min", (long long)(seconds / 60));
 	else if (seconds > 2 * 86400)
-		snprintf(text, 24, "%.1f d", (double)seconds / 86400);
+		str_fmt(text, 24, "%.1f d", (double)seconds / 86400);
 	else if (seconds > 2 * 3600)
-		snprintf(text, 24, "%.1f h", (double)seconds / 3600);
+		str_fmt(text, 24, "%.1f h", (double)seconds / 3600);
 	else
-		snprintf(text, 24, "%lld s", (long long)seconds);
+		str_fmt(text, 24, "%lld s", (long long)seconds);
 }

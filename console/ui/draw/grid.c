@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/str.h"
 #include "text.h"
 
 #define LINE_BYTES	512
@@ -159,7 +160,7 @@ grid_print(struct grid *grid, int y, int x, enum role role,
 	va_list arguments;
 
 	va_start(arguments, format);
-	vsnprintf(text, sizeof(text), format, arguments);
+	str_vfmt(text, sizeof(text), format, arguments);
 	va_end(arguments);
 	return grid_text(grid, y, x, grid->width - x, role, text);
 }
@@ -289,7 +290,7 @@ grid_wrapped(struct grid *grid, int y, int rows, enum role role,
 		if (bytes == 0)
 			break;
 		/* Give the last row all the rest, so it ends in an ellipsis. */
-		snprintf(line, sizeof(line), "%.*s", row + 1 < rows ? bytes :
+		str_fmt(line, sizeof(line), "%.*s", row + 1 < rows ? bytes :
 		    (int)sizeof(line) - 1, text);
 		grid_text(grid, y + row, 0, grid->width, role, line);
 		text += bytes;

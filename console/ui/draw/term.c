@@ -1,4 +1,5 @@
 #include "draw/term.h"
+#include "lib/str.h"
 #include "lib/util.h"
 
 #include <errno.h>
@@ -54,7 +55,7 @@ reopen_terminal(int fd)
 {
 	char path[64];
 
-	snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
+	str_fmt(path, sizeof(path), "/proc/self/fd/%d", fd);
 	return open(path, O_RDWR | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
 }
 
@@ -167,8 +168,8 @@ new_screen(struct term *term, const char *type)
 	SCREEN *screen;
 
 	term_size(term, &width, &height);
-	snprintf(columns, sizeof(columns), "%d", width);
-	snprintf(lines, sizeof(lines), "%d", height);
+	str_fmt(columns, sizeof(columns), "%d", width);
+	str_fmt(lines, sizeof(lines), "%d", height);
 	setenv("COLUMNS", columns, 1);
 	setenv("LINES", lines, 1);
 	screen = newterm(type, term->output, term->input);

@@ -92,7 +92,7 @@ theme_own_line(const char *line, char *diagnostic, size_t size)
 	short *colour = &look.fg;
 	int role;
 
-	str_copy(copy, sizeof(copy), line);
+	str_clip(copy, sizeof(copy), line);
 	word = strtok_r(copy, SPACE, &rest);
 	if (word == NULL || *word == '#')
 		return 0;
@@ -100,8 +100,9 @@ theme_own_line(const char *line, char *diagnostic, size_t size)
 		if (strcasecmp(role_names[role], word) == 0)
 			break;
 	if (role == ROLES) {
-		snprintf(diagnostic, size,
-		    "unknown theme element \"%.40s\"; see drover(1)", word);
+		str_fmt(diagnostic, size,
+		    "unknown theme element \"%s\"; see drover(1)",
+		    CLIP(word, 40));
 		return -EINVAL;
 	}
 	while ((word = strtok_r(NULL, SPACE, &rest)) != NULL) {
@@ -110,8 +111,9 @@ theme_own_line(const char *line, char *diagnostic, size_t size)
 		} else if (parse_attribute(word) != LOOK_NONE) {
 			look.attributes |= parse_attribute(word);
 		} else if ((*colour = parse_colour(word)) == COLOUR_NONE) {
-			snprintf(diagnostic, size, "invalid colour \"%.40s\": "
-			    "expected a name or a number up to 255", word);
+			str_fmt(diagnostic, size, "invalid colour \"%s\": "
+			    "expected a name or a number up to 255",
+			    CLIP(word, 40));
 			return -EINVAL;
 		}
 	}

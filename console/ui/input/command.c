@@ -154,9 +154,10 @@ show_man(struct ui *ui, int count, char **words)
 	if (count < 2)
 		return report_error(ui, "man", "a page name is required");
 	if (count > 2)
-		snprintf(name, sizeof(name), "%.70s(%.4s)", words[1], words[2]);
+		str_fmt(name, sizeof(name), "%s(%s)", CLIP(words[1], 70),
+		    CLIP(words[2], 4));
 	else
-		str_copy(name, sizeof(name), words[1]);
+		str_clip(name, sizeof(name), words[1]);
 	ui_show_page(ui, name);
 	return 0;
 }
@@ -243,7 +244,7 @@ run_command(struct ui *ui, enum command command, int count, char **words,
 	case COMMAND_TREND:
 		return set_trend(ui, count, words);
 	case COMMAND_FILTER:
-		str_copy(ui->filter[ui->screen],
+		str_clip(ui->filter[ui->screen],
 		    sizeof(ui->filter[ui->screen]), rest);
 		return 0;
 	case COMMAND_FREEZE:
@@ -261,12 +262,12 @@ run_command(struct ui *ui, enum command command, int count, char **words,
 		if (*rest == '\0')
 			return report_error(ui, "dump",
 			    "a file name is required");
-		str_copy(ui->want_path, sizeof(ui->want_path), rest);
+		str_clip(ui->want_path, sizeof(ui->want_path), rest);
 		ui->want |= WANT_DUMP;
 		return 0;
 	case COMMAND_AT:
 	case COMMAND_INCIDENT:
-		str_copy(ui->want_path, sizeof(ui->want_path), rest);
+		str_clip(ui->want_path, sizeof(ui->want_path), rest);
 		ui->want |= command == COMMAND_AT ? WANT_TIME : WANT_EXPORT;
 		return 0;
 	case COMMAND_QUIT:
@@ -355,7 +356,7 @@ run_words(struct ui *ui, const char *line)
 	char copy[COMMAND_LINE_BYTES], *words[WORDS_MOST] = { copy };
 	int command, count;
 
-	str_copy(copy, sizeof(copy), line);
+	str_clip(copy, sizeof(copy), line);
 	count = words_split(copy, words, WORDS_MOST);
 	if (count < 0)
 		return report_error(ui, count == -E2BIG ? "too many words" :
@@ -382,7 +383,7 @@ command_run(struct ui *ui, const char *line)
 	if (*line == '\0')
 		return 0;
 	rest = line + strcspn(line, " \t");
-	snprintf(first, sizeof(first), "%.*s", (int)(rest - line), line);
+	str_fmt(first, sizeof(first), "%.*s", (int)(rest - line), line);
 	command = command_find(1, words);
 	if (!takes_rest(command))
 		return run_words(ui, line);

@@ -30,10 +30,10 @@ offer_word(struct completion *completion, const char *word)
 	if (strncmp(word, completion->prefix, length) != 0)
 		return;
 	used = strlen(completion->list);
-	snprintf(completion->list + used, sizeof(completion->list) - used,
+	str_fmt(completion->list + used, sizeof(completion->list) - used,
 	    "%s%s", used > 0 ? " " : "", word);
 	if (completion->count++ == 0) {
-		str_copy(completion->common, sizeof(completion->common), word);
+		str_clip(completion->common, sizeof(completion->common), word);
 		return;
 	}
 	for (i = 0; completion->common[i] == word[i] && word[i] != '\0'; i++)
@@ -128,7 +128,7 @@ offer_list(struct completion *completion, const char *list)
 	for (list += *list == '='; *list != '\0'; list += length) {
 		list += strspn(list, " ");
 		length = strcspn(list, " ");
-		snprintf(word, sizeof(word), "%.*s", (int)length, list);
+		str_fmt(word, sizeof(word), "%.*s", (int)length, list);
 		offer_word(completion, word);
 	}
 }
@@ -153,7 +153,7 @@ offer_verbs(struct completion *completion, int i, const char *first)
 			name += length + 1;
 			length = strlen(name);
 		}
-		snprintf(word, sizeof(word), "%.*s", (int)length, name);
+		str_fmt(word, sizeof(word), "%.*s", (int)length, name);
 		/* Skip duplicates, since several verbs start with "config". */
 		if (strcmp(word, last) != 0 && (i == 1 ||
 		    !command_exists(word)))
@@ -171,7 +171,7 @@ offer_options(struct completion *completion, const struct verb *verb)
 	for (option = 0; option < VERB_OPTIONS; option++) {
 		if (!verb_takes(verb, option))
 			continue;
-		snprintf(text, sizeof(text), "--%s", verb_options[option].name);
+		str_fmt(text, sizeof(text), "--%s", verb_options[option].name);
 		offer_word(completion, text);
 	}
 }
@@ -186,7 +186,7 @@ option_before(const struct verb *verb, const char *word)
 	char text[64];
 
 	for (option = 0; option < VERB_OPTIONS; option++) {
-		snprintf(text, sizeof(text), "--%s", verb_options[option].name);
+		str_fmt(text, sizeof(text), "--%s", verb_options[option].name);
 		if (verb_takes(verb, option) && strcmp(word, text) == 0 &&
 		    verb_options[option].argument[0] != '\0')
 			break;
@@ -208,7 +208,7 @@ offer_sources(struct completion *completion, const struct ui_data *data,
 	/* Where a node is valid too, its backends wait for the slash. */
 	if (strstr(sources, "backends") != NULL && completion->count == 0)
 		ROW_EACH(backend, data, backend) {
-			snprintf(name, sizeof(name), "%s/%s", backend->node,
+			str_fmt(name, sizeof(name), "%s/%s", backend->node,
 			    backend->name);
 			offer_word(completion, name);
 		}
@@ -278,7 +278,7 @@ find_completions(const struct ui *ui, const struct ui_data *data,
 	memset(completion, 0, sizeof(*completion));
 	completion->sheet = views[ui->screen]->sheet;
 	completion->prefix = word != NULL ? word + 1 : line;
-	snprintf(before, sizeof(before), "%.*s",
+	str_fmt(before, sizeof(before), "%.*s",
 	    (int)(completion->prefix - line), line);
 	count = words_split(before, words, COMPLETE_WORDS);
 	/* There is no completion inside an open quote. */
@@ -330,7 +330,7 @@ command_complete(struct ui *ui, const struct ui_data *data, char *line,
 	(void)find_completions(ui, data, line, &completion);
 	if (completion.count == 0)
 		return;
-	snprintf(word, (size_t)(size - (word - line)), "%s%s",
+	str_fmt(word, (size_t)(size - (word - line)), "%s%s",
 	    completion.common, completion.count == 1 ? " " : "");
 	if (completion.count > 1)
 		ui_say(ui, false, "%s", completion.list);

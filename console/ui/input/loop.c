@@ -115,7 +115,7 @@ load_runbook(struct ui *ui, const struct ui_data *data)
 
 	if (fault == NULL || state->runbook_width == width)
 		return;
-	snprintf(name, sizeof(name), "%s(7)", fault->page);
+	str_fmt(name, sizeof(name), "%s(7)", fault->page);
 	state->runbook_width = width;
 	state->runbook_error = manual_load(&state->runbook, name, width,
 	    ui->glyphs == GLYPH_MODE_ASCII);
@@ -142,7 +142,7 @@ load_page(struct ui *ui)
 	char previous[MANUAL_NAME_BYTES];
 	int error, top = ui->list[SCREEN_MANUAL].top;
 
-	str_copy(previous, sizeof(previous), ui->manual.name);
+	str_clip(previous, sizeof(previous), ui->manual.name);
 	error = manual_load(&ui->manual, ui->want_page, ui->width,
 	    ui->glyphs == GLYPH_MODE_ASCII);
 	if (error == 0)

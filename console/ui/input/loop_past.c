@@ -6,6 +6,7 @@
 
 #include "draw/format.h"
 #include "input/loop_parts.h"
+#include "lib/str.h"
 #include "lib/util.h"
 #include "when.h"
 
@@ -177,8 +178,8 @@ loop_travel(struct loop *loop, unsigned int want)
 		seek_to(loop, ui->want_ns, 0);
 	if ((want & WANT_TIME) && past_parse(ui->want_path,
 	    get_origin(loop, ui->want_path), &ui->want_ns) != 0)
-		ui_say(ui, true, "at: invalid time \"%.40s\": expected "
-		    WHEN_ALLOWED, ui->want_path);
+		ui_say(ui, true, "at: invalid time \"%s\": expected "
+		    WHEN_ALLOWED, CLIP(ui->want_path, 40));
 	else if (want & WANT_TIME)
 		seek_to(loop, ui->want_ns, 0);
 	if (want & WANT_BEFORE)

@@ -98,8 +98,8 @@ loop_visit(struct loop *loop, const char *cluster)
 		return;
 	}
 	if (access(token, R_OK) != 0) {
-		ui_say(loop->ui, true, "%s: no token; store it in %.160s",
-		    cluster, token);
+		ui_say(loop->ui, true, "%s: no token; store it in %s",
+		    cluster, CLIP(token, 160));
 		return;
 	}
 	memcpy(connect, peer->api, sizeof(connect));
@@ -127,9 +127,9 @@ loop_export(struct loop *loop, char *what)
 		    "node of the cluster");
 		return;
 	}
-	str_copy(subject, sizeof(subject), what);
+	str_clip(subject, sizeof(subject), what);
 	past_convert_period(subject, sizeof(subject), clock_ns(CLOCK_REALTIME));
-	snprintf(file, sizeof(file), "%s/droverctl", dirname(self));
+	str_fmt(file, sizeof(file), "%s/droverctl", dirname(self));
 	(void)dirname(strcpy(run, loop->source->path));
 	run_program(loop, file, arguments);
 }

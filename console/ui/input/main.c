@@ -55,7 +55,7 @@ apply_setting(struct ui *ui, const char *command, const char *value)
 	char line[UI_LINE_BYTES];
 	int error;
 
-	snprintf(line, sizeof(line), "%s %s", command, value);
+	str_fmt(line, sizeof(line), "%s %s", command, value);
 	error = command_run(ui, line);
 	ui->saved.theme = theme;
 	ui->saved.glyphs = glyphs;

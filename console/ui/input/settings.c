@@ -21,9 +21,9 @@ build_path(char *path, size_t size, const char *variable, const char *usual,
 	const char *home = getenv("HOME");
 
 	if (directory != NULL && *directory == '/')
-		snprintf(path, size, "%s/drover/%s", directory, name);
+		str_fmt(path, size, "%s/drover/%s", directory, name);
 	else if (home != NULL && *home == '/')
-		snprintf(path, size, "%s/%s/drover/%s", home, usual, name);
+		str_fmt(path, size, "%s/%s/drover/%s", home, usual, name);
 	else
 		return -ENOENT;
 	return 0;
@@ -41,7 +41,7 @@ settings_token_path(char *path, size_t size, const char *cluster)
 {
 	char name[80];
 
-	snprintf(name, sizeof(name), "%.64s.token", cluster);
+	str_fmt(name, sizeof(name), "%s.token", CLIP(cluster, 64));
 	return build_path(path, size, "XDG_CONFIG_HOME", ".config", name);
 }
 
@@ -54,8 +54,8 @@ settings_load_theme(struct ui *ui)
 	FILE *file = error == 0 ? fopen(path, "re") : NULL;
 
 	if (file == NULL) {
-		ui_say(ui, true, "theme: %.200s: %s", error == 0 ? path :
-		    "no home directory", strerror(errno));
+		ui_say(ui, true, "theme: %s: %s", CLIP(error == 0 ? path :
+		    "no home directory", 200), strerror(errno));
 		return -ENOENT;
 	}
 	theme_own_reset();
@@ -65,7 +65,7 @@ settings_load_theme(struct ui *ui)
 	}
 	fclose(file);
 	if (error != 0)
-		ui_say(ui, true, "theme: %.100s:%d: %s", path, number,
+		ui_say(ui, true, "theme: %s:%d: %s", CLIP(path, 100), number,
 		    diagnostic);
 	return error;
 }
@@ -87,8 +87,9 @@ ui_settings_load(struct ui *ui)
 		line[strcspn(line, "\n")] = '\0';
 		if (line[0] == '#' || command_run(ui, line) == 0)
 			continue;
-		str_copy(problem, sizeof(problem), ui->message.text);
-		ui_say(ui, true, "%.100s:%d: %.140s", path, number, problem);
+		str_clip(problem, sizeof(problem), ui->message.text);
+		ui_say(ui, true, "%s:%d: %s", CLIP(path, 100), number,
+		    CLIP(problem, 140));
 	}
 	fclose(file);
 	/*
@@ -167,7 +168,7 @@ settings_save(const struct ui *ui)
 		error = make_directories(path);
 	if (error != 0)
 		return error;
-	snprintf(fresh, sizeof(fresh), "%s.%ld", path, (long)getpid());
+	str_fmt(fresh, sizeof(fresh), "%s.%ld", path, (long)getpid());
 	file = fopen(fresh, "we");
 	if (file == NULL)
 		return -errno;

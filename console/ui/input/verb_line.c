@@ -88,7 +88,7 @@ apply_selection(struct ui *ui, const struct verb_call *call, enum screen screen)
 	if (text == NULL)
 		text = call->options[VERB_OPTION_ACTOR];
 	if (text != NULL)
-		str_copy(ui->filter[screen], sizeof(ui->filter[screen]), text);
+		str_clip(ui->filter[screen], sizeof(ui->filter[screen]), text);
 }
 
 /* The Audit screen has only recent records, so these options need a query. */
@@ -128,8 +128,8 @@ verb_line_show_fault(struct ui *ui, const char *id)
 	size_t length = strspn(digits, "0123456789");
 
 	if (length == 0 || length > 18 || digits[length] != '\0') {
-		ui_say(ui, true, "invalid fault ID \"%.40s\": expected a "
-		    "number, such as 12 or F12", id);
+		ui_say(ui, true, "invalid fault ID \"%s\": expected a "
+		    "number, such as 12 or F12", CLIP(id, 40));
 		return -EINVAL;
 	}
 	ui_show_fault(ui, strtoll(digits, NULL, 10));
@@ -187,7 +187,7 @@ verb_line_run(struct ui *ui, int count, char **words)
 	    argv + first, diagnostic) != 0)
 		return ui_refuse(ui, diagnostic);
 	if (!verb_is_offered(call.verb)) {
-		snprintf(diagnostic, sizeof(diagnostic),
+		str_fmt(diagnostic, sizeof(diagnostic),
 		    "use droverctl %s for this", call.verb->name);
 		return ui_refuse(ui, diagnostic);
 	}
@@ -213,7 +213,7 @@ add_name(struct names *names, const char *name)
 {
 	if (names->count > UI_MARKS)
 		return;
-	str_copy(names->text[names->count], sizeof(names->text[0]), name);
+	str_clip(names->text[names->count], sizeof(names->text[0]), name);
 	names->pointers[names->count] = names->text[names->count];
 	names->count++;
 }
@@ -268,7 +268,7 @@ undrain_nodes(struct ui *ui, const struct ui_data *data,
 		act_on_nodes(ui, data, here, VERB_UNDRAIN);
 		return;
 	}
-	snprintf(id, sizeof(id), "%lld", (long long)here->hold->id);
+	str_fmt(id, sizeof(id), "%lld", (long long)here->hold->id);
 	flow_begin_verb(ui, &call);
 }
 
@@ -310,7 +310,7 @@ add_plan_id(struct names *names, long long id)
 {
 	char text[32];
 
-	snprintf(text, sizeof(text), "%lld", id);
+	str_fmt(text, sizeof(text), "%lld", id);
 	add_name(names, text);
 }
 
@@ -386,7 +386,7 @@ act_on_plan(struct ui *ui, const struct ui_data *data,
 		    (long long)plan->id);
 		return;
 	}
-	snprintf(id, sizeof(id), "%lld", (long long)plan->id);
+	str_fmt(id, sizeof(id), "%lld", (long long)plan->id);
 	/* Send the hash, so that the approval applies to the plan as shown. */
 	if (verb == VERB_APPROVE)
 		call.options[VERB_OPTION_HASH] = plan->hash;
@@ -436,7 +436,7 @@ open_line(struct ui *ui, const char *verb, const char *name,
 	}
 	prompt_open(ui, PROMPT_COMMAND);
 	escape_word(name, word, sizeof(word));
-	snprintf(ui->prompt.text, sizeof(ui->prompt.text), "%s %s%s",
+	str_fmt(ui->prompt.text, sizeof(ui->prompt.text), "%s %s%s",
 	    verb, word, options);
 	ui->prompt.cursor = (int)strlen(ui->prompt.text);
 }
@@ -477,7 +477,7 @@ prefill_wrong(struct ui *ui, const struct selection *here)
 		    "no fault is selected");
 		return;
 	}
-	snprintf(id, sizeof(id), "%lld", (long long)here->fault->id);
+	str_fmt(id, sizeof(id), "%lld", (long long)here->fault->id);
 	open_line(ui, "fault wrong", id, "");
 }
 
@@ -511,7 +511,7 @@ toggle_load(struct ui *ui, const struct selection *here)
 		return;
 	}
 	view_log_name(here, name);
-	str_copy(copy, sizeof(copy), here->copy->name);
+	str_clip(copy, sizeof(copy), here->copy->name);
 	call.verb = &verbs[copy_is_loaded(here->copy) ? VERB_UNLOAD :
 	    VERB_LOAD];
 	flow_begin_verb(ui, &call);
@@ -583,20 +583,20 @@ warn_if_moved(struct ui *ui, const struct ui_data *data,
 	if (here->group != 0)
 		(void)group_format(here->group, name);
 	else if (here->plan != NULL)
-		snprintf(name, sizeof(name), "P%lld",
+		str_fmt(name, sizeof(name), "P%lld",
 		    (long long)here->plan->id);
 	else if (about_plan && here->waits != NULL)
-		snprintf(name, sizeof(name), "P%lld",
+		str_fmt(name, sizeof(name), "P%lld",
 		    (long long)here->waits->id);
 	else if (here->hold != NULL)
-		snprintf(name, sizeof(name), "hold %lld",
+		str_fmt(name, sizeof(name), "hold %lld",
 		    (long long)here->hold->id);
 	else if (here->copy != NULL && ui->screen != SCREEN_MODEL)
-		snprintf(name, sizeof(name), "%.79s", here->copy->name);
+		str_fmt(name, sizeof(name), "%s", CLIP(here->copy->name, 79));
 	else if (here->backend != NULL)
 		view_log_name(here, name);
 	else if (here->node != NULL)
-		str_copy(name, sizeof(name), here->node->name);
+		str_clip(name, sizeof(name), here->node->name);
 	ui_say(ui, true,
 	    "the selection just moved to %s; check it and press the key again",
 	    name);

@@ -113,8 +113,8 @@ abandon_flow(struct ui *ui)
 		    sizeof(flow->left_title));
 		memcpy(flow->left_done, flow->action.done,
 		    sizeof(flow->left_done));
-		ui_say(ui, false, "%.100s: already sent and not cancelled; the "
-		    "result will appear here", flow->action.title);
+		ui_say(ui, false, "%s: already sent and not cancelled; the "
+		    "result will appear here", CLIP(flow->action.title, 100));
 	} else if (flow->state == FLOW_PREVIEW_WAIT) {
 		flow->dropped = flow->number;
 		ui->want |= WANT_DROP;
@@ -167,7 +167,7 @@ submit_action(struct ui *ui)
 	char id[FLOW_ID_BYTES + 16];
 
 	/* A refused request has used up its ID, so a retry needs a new one. */
-	snprintf(id, sizeof(id), flow->looks > 1 ? "%s-%d" : "%s",
+	str_fmt(id, sizeof(id), flow->looks > 1 ? "%s-%d" : "%s",
 	    flow->action.id, flow->looks);
 	if (flow->action.id[0] != '\0' &&
 	    json_object_get(body, "request") == NULL)
@@ -224,9 +224,10 @@ flow_next(struct ui *ui)
 		flow_end(ui);
 		return;
 	}
-	snprintf(action->title, sizeof(action->title), "%s %.96s %.80s",
-	    verbs[action->verb].name, action->name, json_string_value(node));
-	str_copy(action->done, sizeof(action->done), action->title);
+	str_fmt(action->title, sizeof(action->title), "%s %s %s",
+	    verbs[action->verb].name, CLIP(action->name, 96),
+	    CLIP(json_string_value(node), 80));
+	str_clip(action->done, sizeof(action->done), action->title);
 	json_object_set(action->body, "node", node);
 	json_object_del(action->body, "request");
 	/* A name typed in the dialog overrides only the limits it showed. */
@@ -252,7 +253,7 @@ static void
 prompt_again(struct ui *ui, enum prompt_mode mode, const char *typed)
 {
 	prompt_open(ui, mode);
-	str_copy(ui->prompt.text, sizeof(ui->prompt.text), typed);
+	str_clip(ui->prompt.text, sizeof(ui->prompt.text), typed);
 	ui->prompt.cursor = (int)strlen(ui->prompt.text);
 }
 
@@ -307,8 +308,8 @@ handle_enter(struct ui *ui)
 		if (json_array_size(flow->action.rest) > 0)
 			flow_next(ui);
 	} else if (flow->state == FLOW_PREVIEW && flow_is_idle(flow)) {
-		ui_say(ui, false, "%.100s: no change needed; nothing was done",
-		    flow->action.title);
+		ui_say(ui, false, "%s: no change needed; nothing was done",
+		    CLIP(flow->action.title, 100));
 		flow_end(ui);
 	} else if (flow->state == FLOW_PREVIEW) {
 		advance_flow(ui);
@@ -373,7 +374,7 @@ trim_input(const char *line, char text[UI_LINE_BYTES])
 	length = strlen(line);
 	while (length > 0 && line[length - 1] == ' ')
 		length--;
-	snprintf(text, UI_LINE_BYTES, "%.*s", (int)length, line);
+	str_fmt(text, UI_LINE_BYTES, "%.*s", (int)length, line);
 	for (at = text; text_next(&at) != 0; )
 		count++;
 	return count;
@@ -389,7 +390,7 @@ accept_reason(struct ui *ui, const char *line)
 	if (count < FLOW_REASON_LEAST &&
 	    (count > 0 || flow->action.reason == FLOW_MUST)) {
 		prompt_again(ui, PROMPT_REASON, text);
-		snprintf(flow->note, sizeof(flow->note),
+		str_fmt(flow->note, sizeof(flow->note),
 		    "the reason must have at least %d characters",
 		    FLOW_REASON_LEAST);
 		return;
@@ -422,9 +423,9 @@ accept_deadline(struct ui *ui, const char *line)
 		return;
 	}
 	prompt_again(ui, PROMPT_DEADLINE, text);
-	snprintf(flow->note, sizeof(flow->note),
-	    "\"%.32s\" %s; expected a duration such as 90s, 10m or 2h",
-	    text, why);
+	str_fmt(flow->note, sizeof(flow->note),
+	    "\"%s\" %s; expected a duration such as 90s, 10m or 2h",
+	    CLIP(text, 32), why);
 }
 
 static void
@@ -436,10 +437,10 @@ accept_name(struct ui *ui, const char *line)
 	trim_input(line, text);
 	if (strcmp(text, flow->action.name) != 0) {
 		prompt_again(ui, PROMPT_TYPED, text);
-		snprintf(flow->note, sizeof(flow->note),
-		    "the %s does not match %.64s",
+		str_fmt(flow->note, sizeof(flow->note),
+		    "the %s does not match %s",
 		    flow->action.thing == FLOW_PLAN ? "number" : "name",
-		    flow->action.name);
+		    CLIP(flow->action.name, 64));
 		return;
 	}
 	/* droverd accepts a typed name only for a single target. */

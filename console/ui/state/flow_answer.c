@@ -6,6 +6,7 @@
 
 #include "draw/sign.h"
 #include "lib/json_get.h"
+#include "lib/str.h"
 #include "state/flow.h"
 #include "state/ui.h"
 #include "status/status.h"
@@ -26,9 +27,9 @@ format_reply(const json_t *response, char text[TEXT_BYTES])
 	const char *detail = json_get_text(reply, "detail");
 
 	if (reply_code(response) == 0)
-		snprintf(text, TEXT_BYTES, "invalid response from droverd");
+		str_fmt(text, TEXT_BYTES, "invalid response from droverd");
 	else
-		snprintf(text, TEXT_BYTES, "%lld %s%s%s",
+		str_fmt(text, TEXT_BYTES, "%lld %s%s%s",
 		    (long long)reply_code(response),
 		    json_get_text(reply, "text"),
 		    *detail != '\0' ? ": " : "", detail);
@@ -42,7 +43,7 @@ format_entry(const json_t *response, char entry[64])
 
 	entry[0] = '\0';
 	if (index > 0)
-		snprintf(entry, 64, " (entry %lld%s)", index,
+		str_fmt(entry, 64, " (entry %lld%s)", index,
 		    json_is_true(json_object_get(response, "repeated")) ?
 		    ", from an earlier request" : "");
 }
@@ -59,25 +60,25 @@ report_result(struct ui *ui, const char *title, const char *done,
 	format_entry(response, entry);
 	if (number == FLOW_ACCEPTED &&
 	    json_get_integer(response, "confirm_by") != 0)
-		ui_say(ui, false, "%.160s: run :config confirm to keep the "
-		    "change", title);
+		ui_say(ui, false, "%s: run :config confirm to keep the "
+		    "change", CLIP(title, 160));
 	else if (number == FLOW_ACCEPTED)
-		ui_say(ui, false, "%.160s: created plan P%lld", done,
+		ui_say(ui, false, "%s: created plan P%lld", CLIP(done, 160),
 		    (long long)json_get_integer(response, "index"));
 	else if (number == FLOW_DONE &&
 	    (json_get_integer(response, "approvals_missing") > 0 ||
 	    json_get_integer(response, "awaiting_approval") > 0))
-		ui_say(ui, false, "%.160s; a second operator must approve too",
-		    done);
+		ui_say(ui, false, "%s; a second operator must approve too",
+		    CLIP(done, 160));
 	else if (number == FLOW_DONE &&
 	    strcmp(json_get_text(response, "subject"), "waiting") == 0)
-		ui_say(ui, false, "%.160s: waiting for its turn%s", title,
-		    entry);
+		ui_say(ui, false, "%s: waiting for its turn%s",
+		    CLIP(title, 160), entry);
 	else if (number == FLOW_DONE)
-		ui_say(ui, false, "%.160s%s", done, entry);
+		ui_say(ui, false, "%s%s", CLIP(done, 160), entry);
 	else
 		ui_say(ui, number >= FLOW_REFUSED || number == 0,
-		    "%.160s: %s%s", title, text, entry);
+		    "%s: %s%s", CLIP(title, 160), text, entry);
 }
 
 /*
@@ -204,12 +205,12 @@ handle_abandoned(struct ui *ui, const struct flow_response *response,
 
 	flow->left_number = 0;
 	if (response->problem != NULL)
-		ui_say(ui, true, "%.80s: %s: %.120s", flow->left_title,
+		ui_say(ui, true, "%s: %s: %s", CLIP(flow->left_title, 80),
 		    response->sent || flow->left_in_doubt ? "outcome unknown" :
-		    "not done", response->problem);
+		    "not done", CLIP(response->problem, 120));
 	else if (json_object_get(object, "token") != NULL)
-		ui_say(ui, true, "%.80s: the new secret was discarded with "
-		    "the dialog; replace it", flow->left_title);
+		ui_say(ui, true, "%s: the new secret was discarded with "
+		    "the dialog; replace it", CLIP(flow->left_title, 80));
 	else
 		report_result(ui, flow->left_title, flow->left_done, object);
 }

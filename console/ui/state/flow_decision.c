@@ -5,6 +5,7 @@
 
 #include "decision.h"
 #include "lib/json_get.h"
+#include "lib/str.h"
 #include "state/flow.h"
 #include "state/ui.h"
 
@@ -45,7 +46,7 @@ flow_decision_preview(struct ui *ui, json_t *preview)
 	flow->action.shown = json_incref(preview);
 	flow->predicted_reply = json_get_integer(preview, "done") > 0 ?
 	    FLOW_DONE : json_get_integer(would, "number");
-	snprintf(flow->why, sizeof(flow->why), "%lld %s",
+	str_fmt(flow->why, sizeof(flow->why), "%lld %s",
 	    (long long)flow->predicted_reply, json_get_text(would, "text"));
 	decision_describe_preview(flow->action.verb, preview,
 	    &(struct decision_output){ add_line, ui });

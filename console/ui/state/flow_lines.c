@@ -66,9 +66,9 @@ flow_add(struct ui *ui, enum role role, const char *label,
 	if (line == NULL)
 		return;
 	line->role = role;
-	str_copy(line->label, sizeof(line->label), label);
+	str_clip(line->label, sizeof(line->label), label);
 	va_start(arguments, format);
-	vsnprintf(line->text, sizeof(line->text), format, arguments);
+	str_vfmt(line->text, sizeof(line->text), format, arguments);
 	va_end(arguments);
 }
 
@@ -98,12 +98,12 @@ add_targets(struct ui *ui, const json_t *targets)
 	json_array_foreach(targets, i, target) {
 		in_flight = json_object_get(target, "in_flight");
 		if (json_is_number(in_flight))
-			snprintf(flight, sizeof(flight), "%s%lld in flight",
+			str_fmt(flight, sizeof(flight), "%s%lld in flight",
 			    json_get_flag(target,
 			    "in_flight_bound") ? "at most " : "",
 			    get_int(target, "in_flight"));
 		else
-			snprintf(flight, sizeof(flight), "in flight: unknown");
+			str_fmt(flight, sizeof(flight), "in flight: unknown");
 		flow_add(ui, ROLE_TEXT, label_at("nodes", i), "%s  %s, %s, "
 		    "%s", json_get_text(target, "name"),
 		    json_get_text(target, "state"),
@@ -243,7 +243,7 @@ add_verdict(struct ui *ui, const json_t *would)
 			    "a policy allows it; see :placements");
 		return;
 	}
-	snprintf(flow->why, sizeof(flow->why), "%lld %s%s%s",
+	str_fmt(flow->why, sizeof(flow->why), "%lld %s%s%s",
 	    (long long)flow->predicted_reply, json_get_text(would, "text"),
 	    detail[0] != '\0' ? ": " : "", detail);
 	flow_add(ui, ROLE_MAJOR, "would be", "! refused: %s", flow->why);
@@ -337,14 +337,14 @@ static void
 format_value(const json_t *value, char *text, size_t size)
 {
 	if (json_is_string(value))
-		str_copy(text, size, json_string_value(value));
+		str_clip(text, size, json_string_value(value));
 	else if (json_is_integer(value))
-		snprintf(text, size, "%" JSON_INTEGER_FORMAT,
+		str_fmt(text, size, "%" JSON_INTEGER_FORMAT,
 		    json_integer_value(value));
 	else if (json_is_real(value))
-		snprintf(text, size, "%g", json_real_value(value));
+		str_fmt(text, size, "%g", json_real_value(value));
 	else
-		str_copy(text, size, json_is_true(value) ? "yes" :
+		str_clip(text, size, json_is_true(value) ? "yes" :
 		    json_is_false(value) ? "no" : "-");
 }
 
@@ -391,14 +391,14 @@ add_member(struct ui *ui, const char *path, const json_t *value, int depth)
 
 	if (json_is_object(value) && depth < DEPTH_MOST) {
 		json_object_foreach((json_t *)value, name, each) {
-			snprintf(below, sizeof(below), "%.*s%s%.64s",
+			str_fmt(below, sizeof(below), "%.*s%s%s",
 			    PATH_BYTES - 70, path, *path != '\0' ? "." : "",
-			    name);
+			    CLIP(name, 64));
 			add_member(ui, below, each, depth + 1);
 		}
 	} else if (json_is_array(value) && depth < DEPTH_MOST) {
 		json_array_foreach(value, i, each) {
-			snprintf(below, sizeof(below), "%.*s %zu",
+			str_fmt(below, sizeof(below), "%.*s %zu",
 			    PATH_BYTES - 32, path, i + 1);
 			if (is_flat(each))
 				add_row(ui, i == 0 ? path : "", each);

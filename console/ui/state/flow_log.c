@@ -23,7 +23,7 @@ flow_show_log(struct ui *ui, json_t *response)
 			    (sizeof(ui->flow.lines->text) / 2 - 1)));
 			flow_add_text(ui, json_string_value(line));
 		}
-	str_copy(ui->flow.cursor, sizeof(ui->flow.cursor),
+	str_clip(ui->flow.cursor, sizeof(ui->flow.cursor),
 	    json_get_text(response, "cursor"));
 }
 
@@ -35,7 +35,7 @@ flow_follow(struct ui *ui)
 	/* Skip this if the log was refused or a response is still pending. */
 	if (flow->cursor[0] == '\0' || flow->following)
 		return;
-	str_copy(flow->next, sizeof(flow->next), flow->action.target);
+	str_clip(flow->next, sizeof(flow->next), flow->action.target);
 	if (verb_query(flow->next, "after", flow->cursor) != 0)
 		return;
 	flow->following = true;
@@ -55,7 +55,7 @@ flow_followed(struct ui *ui, const struct flow_response *response,
 	if (json_is_string(json_object_get(object, "cursor")))
 		flow_show_log(ui, object);
 	else
-		snprintf(flow->note, sizeof(flow->note), "log paused: %.120s",
-		    response->problem != NULL ? response->problem :
-		    "droverd cannot read the log at the moment");
+		str_fmt(flow->note, sizeof(flow->note), "log paused: %s",
+		    CLIP(response->problem != NULL ? response->problem :
+		    "droverd cannot read the log at the moment", 120));
 }

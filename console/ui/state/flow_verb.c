@@ -35,10 +35,10 @@ format_title(const struct verb_call *call, char title[FLOW_TITLE_BYTES])
 
 	if (verb_decides_several(call)) {
 		if (call->count > 1)
-			snprintf(title + length, FLOW_TITLE_BYTES - length,
+			str_fmt(title + length, FLOW_TITLE_BYTES - length,
 			    " %d plans", call->count);
 		else if (call->count == 1)
-			snprintf(title + length, FLOW_TITLE_BYTES - length,
+			str_fmt(title + length, FLOW_TITLE_BYTES - length,
 			    " the plans of %s", call->arguments[0]);
 		return;
 	}
@@ -58,38 +58,41 @@ format_success(const struct verb_call *call, const char *title,
 	bool one = call->count == 1;
 
 	if (call->verb->id == VERB_DRAIN)
-		snprintf(done, FLOW_TITLE_BYTES, "%.160s %s", title + name,
+		str_fmt(done, FLOW_TITLE_BYTES, "%s %s",
+		    CLIP(title + name, 160),
 		    one ? "is draining" : "are draining");
 	else if (call->verb->id == VERB_UNDRAIN)
-		snprintf(done, FLOW_TITLE_BYTES, "%.160s %s back in service",
-		    title + name, one ? "is" : "are");
+		str_fmt(done, FLOW_TITLE_BYTES, "%s %s back in service",
+		    CLIP(title + name, 160), one ? "is" : "are");
 	else if (call->verb->id == VERB_CLUSTER_REMOVE)
-		snprintf(done, FLOW_TITLE_BYTES,
-		    "%.140s %s no longer in the cluster",
-		    title + name, one ? "is" : "are");
+		str_fmt(done, FLOW_TITLE_BYTES,
+		    "%s %s no longer in the cluster",
+		    CLIP(title + name, 140), one ? "is" : "are");
 	else if (call->verb->id == VERB_APPROVE)
 		/* The plan may still need another approval. */
-		snprintf(done, FLOW_TITLE_BYTES, "approval of %.160s recorded",
-		    title + name);
+		str_fmt(done, FLOW_TITLE_BYTES, "approval of %s recorded",
+		    CLIP(title + name, 160));
 	else if (call->verb->id == VERB_RESTART ||
 	    call->verb->id == VERB_START || call->verb->id == VERB_LOAD ||
 	    call->verb->id == VERB_UNLOAD || verb_is_per_node(call->verb))
-		snprintf(done, FLOW_TITLE_BYTES, "%.160s", title);
+		str_fmt(done, FLOW_TITLE_BYTES, "%s", CLIP(title, 160));
 	else if (call->verb->id == VERB_BENCH || call->verb->id == VERB_ROLLOUT)
-		snprintf(done, FLOW_TITLE_BYTES, "%.140s started; see :%s",
-		    title, call->verb->id == VERB_BENCH ? "benchmarks" :
+		str_fmt(done, FLOW_TITLE_BYTES, "%s started; see :%s",
+		    CLIP(title, 140),
+		    call->verb->id == VERB_BENCH ? "benchmarks" :
 		    "rollouts");
 	else if (call->verb->id == VERB_NOTIFY_TEST)
-		snprintf(done, FLOW_TITLE_BYTES,
-		    "%.140s: see :notify for the result", title);
+		str_fmt(done, FLOW_TITLE_BYTES,
+		    "%s: see :notify for the result", CLIP(title, 140));
 	else if (call->verb->id == VERB_REJECT)
-		snprintf(done, FLOW_TITLE_BYTES, "%.160s rejected",
-		    title + name);
+		str_fmt(done, FLOW_TITLE_BYTES, "%s rejected",
+		    CLIP(title + name, 160));
 	else if (call->verb->id == VERB_ROLLBACK)
-		snprintf(done, FLOW_TITLE_BYTES, "%.160s %s being rolled back",
-		    title + name, verb_decides_several(call) ? "are" : "is");
+		str_fmt(done, FLOW_TITLE_BYTES, "%s %s being rolled back",
+		    CLIP(title + name, 160),
+		    verb_decides_several(call) ? "are" : "is");
 	else
-		snprintf(done, FLOW_TITLE_BYTES, "%.180s: done", title);
+		str_fmt(done, FLOW_TITLE_BYTES, "%s: done", CLIP(title, 180));
 }
 
 /* Adopt the body, removing the members that were added only for the preview. */
@@ -136,10 +139,11 @@ show_record(struct ui *ui, const json_t *action)
 	bool refused = reply >= FLOW_REFUSED;
 
 	if (refused)
-		snprintf(what, sizeof(what), "! refused %lld", reply);
+		str_fmt(what, sizeof(what), "! refused %lld", reply);
 	else
-		snprintf(what, sizeof(what), "%.120s -> %.120s",
-		    *old != '\0' ? old : "-", *new != '\0' ? new : "-");
+		str_fmt(what, sizeof(what), "%s -> %s",
+		    CLIP(*old != '\0' ? old : "-", 120),
+		    CLIP(*new != '\0' ? new : "-", 120));
 	flow_add(ui, refused ? ROLE_MAJOR : ROLE_TEXT, "",
 	    "%s  %s  %s  %s  %s%s%s",
 	    FORMAT_DATE(json_get_integer(action, "time")), json_get_text(action,
@@ -192,16 +196,16 @@ flow_begin_verb(struct ui *ui, struct verb_call *call)
 	    call->options[VERB_OPTION_AFTER] != NULL;
 	format_title(call, action.title);
 	format_success(call, action.title, action.done);
-	str_copy(action.method, sizeof(action.method), request.method);
-	str_copy(action.target, sizeof(action.target), request.target);
+	str_clip(action.method, sizeof(action.method), request.method);
+	str_clip(action.target, sizeof(action.target), request.target);
 	if (verb_is_action(call->verb) && verb_new_id(id) == 0)
-		str_copy(action.id, sizeof(action.id), id);
+		str_clip(action.id, sizeof(action.id), id);
 	action.deadline = verb_takes(call->verb, VERB_OPTION_DEADLINE);
 	action.guarded = verb_takes(call->verb, VERB_OPTION_FORCE) &&
 	    !verb_decides_several(call);
 	action.forced = call->options[VERB_OPTION_FORCE] != NULL;
 	if (call->count > 0)
-		str_copy(action.name, sizeof(action.name), call->arguments[0]);
+		str_clip(action.name, sizeof(action.name), call->arguments[0]);
 	action.thing = call->verb->id == VERB_RELEASE ? FLOW_HOLD :
 	    verb_decides_several(call) ? FLOW_PLANS :
 	    is_plan_verb(call->verb) ? FLOW_PLAN : FLOW_NODE;
@@ -229,7 +233,7 @@ flow_ask_audit(struct ui *ui, int64_t before)
 	char id[32];
 	struct verb_call call = {.verb = &verbs[VERB_AUDIT]};
 
-	snprintf(id, sizeof(id), "%lld", (long long)before);
+	str_fmt(id, sizeof(id), "%lld", (long long)before);
 	call.options[VERB_OPTION_BEFORE] = id;
 	call.options[VERB_OPTION_LIMIT] = AUDIT_LIMIT;
 	call.options[VERB_OPTION_PEOPLE] = ui->audit_all ? NULL : "";

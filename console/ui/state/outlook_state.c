@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "detect/season/season.h"
+#include "lib/str.h"
 #include "lib/util.h"
 #include "list.h"
 #include "state/ui.h"
@@ -53,13 +54,13 @@ outlook_ask(struct outlook_state *outlook, char target[OUTLOOK_TARGET_BYTES])
 	outlook->asked_s = outlook->in_s;
 	outlook->waiting = true;
 	if (outlook->path != NULL)
-		snprintf(target, OUTLOOK_TARGET_BYTES, "%s", outlook->path);
+		str_fmt(target, OUTLOOK_TARGET_BYTES, "%s", outlook->path);
 	else if (outlook->grouping > 0)
-		snprintf(target, OUTLOOK_TARGET_BYTES,
+		str_fmt(target, OUTLOOK_TARGET_BYTES,
 		    "/api/v1/usage?since=%llds&by=%s", (long long)outlook->in_s,
 		    groupings[outlook->grouping - 1]);
 	else
-		snprintf(target, OUTLOOK_TARGET_BYTES, "/api/v1/capacity?in="
+		str_fmt(target, OUTLOOK_TARGET_BYTES, "/api/v1/capacity?in="
 		    "%lld&curves=yes", (long long)outlook->in_s);
 	return true;
 }
@@ -114,7 +115,8 @@ outlook_answered(struct outlook_state *outlook, const char *problem,
 	if (problem == NULL)
 		problem = reply == NULL ? "the response contains no report" :
 		    list_word(reply, "text", text);
-	snprintf(outlook->problem, sizeof(outlook->problem), "%.160s%s%.90s",
-	    problem, detail[0] != '\0' ? ": " : "", detail);
+	str_fmt(outlook->problem, sizeof(outlook->problem), "%s%s%s",
+	    CLIP(problem, 160), detail[0] != '\0' ? ": " : "",
+	    CLIP(detail, 90));
 	json_decref(response);
 }

@@ -46,18 +46,18 @@ static void
 format_error(const struct past *past, int error, char *diagnostic, size_t size)
 {
 	if (error == -ENOTSUP)
-		snprintf(diagnostic, size,
+		str_fmt(diagnostic, size,
 		    "replay is not available when viewing an image");
 	else if (past->reader == NULL)
-		snprintf(diagnostic, size, "%.200s: %s", past->directory,
+		str_fmt(diagnostic, size, "%s: %s", CLIP(past->directory, 200),
 		    error == -ENOENT ?
 		    "no flight log found; is the recorder running?" :
 		    strerror(-error));
 	else if (error == -ENOENT && flight_reader_first(past->reader) != 0) {
-		snprintf(diagnostic, size, "the flight log starts at %s",
+		str_fmt(diagnostic, size, "the flight log starts at %s",
 		    FORMAT_DATE(flight_reader_first(past->reader)));
 	} else {
-		snprintf(diagnostic, size, "flight log: %s", strerror(-error));
+		str_fmt(diagnostic, size, "flight log: %s", strerror(-error));
 	}
 }
 
@@ -211,7 +211,7 @@ past_ask(struct past *past, const struct client_place *place,
 		return error;
 	/* Only the latest request matters. */
 	past_cancel(past);
-	snprintf(target, sizeof(target), "/api/v1/image?at=%lld",
+	str_fmt(target, sizeof(target), "/api/v1/image?at=%lld",
 	    (long long)wall_ns + later_ns);
 	request.number = ++past->asked;
 	request.target = target;
@@ -229,7 +229,7 @@ handle_response(struct past *past, const struct ui_source *source,
 
 	past->asking = false;
 	if (response->fault != CLIENT_OK) {
-		str_copy(diagnostic, size, response->problem);
+		str_clip(diagnostic, size, response->problem);
 		return -EIO;
 	}
 	if (response->response.status != HTTP_OK) {
@@ -240,7 +240,7 @@ handle_response(struct past *past, const struct ui_source *source,
 	    response->response.length, past->asked_ns);
 	response->response.body = NULL;
 	if (error != 0)
-		snprintf(diagnostic, size, "not a valid segment image");
+		str_fmt(diagnostic, size, "not a valid segment image");
 	return error != 0 ? error : 1;
 }
 
@@ -334,7 +334,7 @@ past_convert_period(char *text, size_t size, int64_t now_ns)
 	if (when_parse_period(NULL, text, now_ns, &utc_ns[0],
 	    &utc_ns[1]) != 0 || local_ns[0] != utc_ns[0] ||
 	    local_ns[1] != utc_ns[1])
-		snprintf(text, size, "@%lld @%lld",
+		str_fmt(text, size, "@%lld @%lld",
 		    (long long)(local_ns[0] / NS_PER_S),
 		    (long long)(local_ns[1] / NS_PER_S));
 }

@@ -78,7 +78,7 @@ start_drain(struct ui *ui, const struct ui_data *data, struct verb_call *call,
 		length += (size_t)snprintf(action->title + length,
 		    sizeof(action->title) - length, ", then %s", node->name);
 	if (marked > 2 && length < sizeof(action->title))
-		snprintf(action->title + length, sizeof(action->title) - length,
+		str_fmt(action->title + length, sizeof(action->title) - length,
 		    " and %d more", marked - 2);
 }
 
@@ -98,14 +98,14 @@ roll_accepted(struct ui *ui)
 	uint64_t mark = data_node_hash(flow->action.name);
 
 	memset(&ui->roll, 0, sizeof(ui->roll));
-	str_copy(ui->roll.reason, sizeof(ui->roll.reason),
+	str_clip(ui->roll.reason, sizeof(ui->roll.reason),
 	    json_get_text(flow->action.body, "reason"));
 	ui->roll.deadline_s = flow_deadline_s(flow);
 	if (ui_has(ui->marks, ui->mark_count, mark))
 		ui_toggle(ui->marks, &ui->mark_count, mark);
 	if (ui->mark_count > 0)
-		snprintf(ui->roll.node, sizeof(ui->roll.node), "%.63s",
-		    flow->action.name);
+		str_fmt(ui->roll.node, sizeof(ui->roll.node), "%s",
+		    CLIP(flow->action.name, 63));
 }
 
 static void
@@ -115,7 +115,7 @@ drain_next(struct ui *ui, const struct ui_data *data)
 	struct verb_call call = {0};
 
 	call.options[VERB_OPTION_REASON] = ui->roll.reason;
-	snprintf(deadline, sizeof(deadline), "%llds",
+	str_fmt(deadline, sizeof(deadline), "%llds",
 	    (long long)ui->roll.deadline_s);
 	if (ui->roll.deadline_s > 0)
 		call.options[VERB_OPTION_DEADLINE] = deadline;

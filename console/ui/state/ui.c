@@ -70,7 +70,7 @@ ui_say(struct ui *ui, bool bad, const char *format, ...)
 	va_list arguments;
 
 	va_start(arguments, format);
-	vsnprintf(ui->message.text, sizeof(ui->message.text), format,
+	str_vfmt(ui->message.text, sizeof(ui->message.text), format,
 	    arguments);
 	va_end(arguments);
 	ui->message.is_error = bad;
@@ -113,7 +113,7 @@ show_object_screen(struct ui *ui, enum screen screen, char *shown, size_t size,
 	struct ui_list *list = &ui->list[screen];
 
 	if (strcmp(shown, name) != 0) {
-		str_copy(shown, size, name);
+		str_clip(shown, size, name);
 		list->cursor = list->top = 0;
 		list->cursor_key = 0;
 	}
@@ -170,7 +170,7 @@ ui_show_plan(struct ui *ui, int64_t id)
 void
 ui_show_page(struct ui *ui, const char *name)
 {
-	str_copy(ui->want_page, sizeof(ui->want_page), name);
+	str_clip(ui->want_page, sizeof(ui->want_page), name);
 	ui->want |= WANT_PAGE;
 }
 
@@ -182,7 +182,7 @@ prompt_open(struct ui *ui, enum prompt_mode mode)
 	prompt->mode = mode;
 	prompt->text[0] = '\0';
 	if (mode == PROMPT_FILTER)
-		str_copy(prompt->text, sizeof(prompt->text),
+		str_clip(prompt->text, sizeof(prompt->text),
 		    ui->filter[ui->screen]);
 	prompt->cursor = (int)strlen(prompt->text);
 	prompt->history_at = prompt->history_count;

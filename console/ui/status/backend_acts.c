@@ -30,23 +30,23 @@ backend_method(const struct ui_data *data,
 	char pairs[sizeof(node->launchers)], *rest = pairs, *pair;
 	const char *name = NULL;
 
-	str_copy(pairs, sizeof(pairs), node == NULL ? "" : node->launchers);
+	str_clip(pairs, sizeof(pairs), node == NULL ? "" : node->launchers);
 	while (node != NULL && (pair = strsep(&rest, ";")) != NULL)
 		if (strcmp(strsep(&pair, "="), backend->name) == 0)
 			name = pair;
 	if (repair == DROVER_REPAIR_COMMAND)
-		snprintf(text, BACKEND_METHOD_BYTES, name == NULL ?
+		str_fmt(text, BACKEND_METHOD_BYTES, name == NULL ?
 		    "its process is stopped and its command is run" :
 		    "stop its process and run \"%s\"", name);
 	else if (repair == DROVER_REPAIR_UNIT)
-		snprintf(text, BACKEND_METHOD_BYTES, name == NULL ?
+		str_fmt(text, BACKEND_METHOD_BYTES, name == NULL ?
 		    "systemd restarts its unit" : "systemctl restart %s", name);
 	else if (repair == DROVER_REPAIR_CONTAINER)
-		snprintf(text, BACKEND_METHOD_BYTES, name == NULL ?
+		str_fmt(text, BACKEND_METHOD_BYTES, name == NULL ?
 		    "its container is restarted" : "restart the container %s",
 		    name);
 	else
-		str_copy(text, BACKEND_METHOD_BYTES,
+		str_clip(text, BACKEND_METHOD_BYTES,
 		    repair == DROVER_REPAIR_HOOK ?
 		    "the node's backend.restart hook is run" :
 		    "the method configured on its node");

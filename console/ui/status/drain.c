@@ -30,12 +30,12 @@ drain_describe(const struct drover_node_row *node, int64_t now_ns)
 	char until[FORMAT_BYTES + 16] = "";
 
 	if (node->drain_deadline != 0)
-		snprintf(until, sizeof(until), " (until %s)",
+		str_fmt(until, sizeof(until), " (until %s)",
 		    FORMAT_MOMENT(node->drain_deadline, now_ns));
-	snprintf(text.title, sizeof(text.title), "%s%s by %s since %s%s",
+	str_fmt(text.title, sizeof(text.title), "%s%s by %s since %s%s",
 	    drain_word(node), node->drain_forced ? ", forced," : "",
 	    node->drain_who, FORMAT_MOMENT(node->drain_since, now_ns), until);
-	snprintf(text.detail, sizeof(text.detail), "%s - in flight %s",
+	str_fmt(text.detail, sizeof(text.detail), "%s - in flight %s",
 	    node->drain_reason, FORMAT_SHORT(node->in_flight, UNIT_count));
 	return text;
 }
@@ -43,7 +43,7 @@ drain_describe(const struct drover_node_row *node, int64_t now_ns)
 static void
 join_parts(struct action_text text, char line[DRAIN_LINE_BYTES])
 {
-	snprintf(line, DRAIN_LINE_BYTES, "%s: %s", text.title, text.detail);
+	str_fmt(line, DRAIN_LINE_BYTES, "%s: %s", text.title, text.detail);
 }
 
 void
@@ -70,11 +70,11 @@ hold_describe(const struct drover_hold_row *hold, int64_t now_ns)
 {
 	struct action_text text;
 
-	snprintf(text.title, sizeof(text.title),
+	str_fmt(text.title, sizeof(text.title),
 	    "hold %lld, %s of %s by %s until %s", (long long)hold->id,
 	    sign_of(SIGN_HOLD_KIND, hold->kind).word, hold->scope, hold->who,
 	    FORMAT_MOMENT(hold->until, now_ns));
-	str_copy(text.detail, sizeof(text.detail), hold->reason);
+	str_clip(text.detail, sizeof(text.detail), hold->reason);
 	return text;
 }
 
@@ -90,10 +90,10 @@ note_describe(const struct drover_note_row *note, int64_t now_ns)
 {
 	struct action_text text;
 
-	snprintf(text.title, sizeof(text.title), "note %lld on %s by %s, %s",
+	str_fmt(text.title, sizeof(text.title), "note %lld on %s by %s, %s",
 	    (long long)note->id, note->object, note->who,
 	    FORMAT_MOMENT(note->time, now_ns));
-	str_copy(text.detail, sizeof(text.detail), note->text);
+	str_clip(text.detail, sizeof(text.detail), note->text);
 	return text;
 }
 

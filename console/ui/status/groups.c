@@ -1,6 +1,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/str.h"
 #include "status/status.h"
 
 int64_t
@@ -49,6 +50,6 @@ group_format(int64_t group, char text[GROUP_ID_BYTES])
 {
 	text[0] = '\0';
 	if (group != 0)
-		snprintf(text, GROUP_ID_BYTES, "G%lld", (long long)group);
+		str_fmt(text, GROUP_ID_BYTES, "G%lld", (long long)group);
 	return text;
 }

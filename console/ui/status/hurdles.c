@@ -36,10 +36,10 @@ route_why(const struct drover_route_row *row, int64_t now_ns, char *text,
 
 	*text = '\0';
 	if (closed && !row->ejected) {
-		str_copy(text, size, row->message);
+		str_clip(text, size, row->message);
 		return;
 	}
-	snprintf(text, size, "%s since %s, %s%s%s",
+	str_fmt(text, size, "%s since %s, %s%s%s",
 	    closed ? "ejected" : sign_of(SIGN_BREAKER, row->breaker).word,
 	    FORMAT_MOMENT(row->since, now_ns), FORMAT_SPAN(now_ns - row->since),
 	    row->message[0] != '\0' ? ": " : "", row->message);
@@ -62,7 +62,7 @@ find_routes(const struct ui_data *data, bool ejected, struct found *found)
 		    ejected ? GLYPH_AWAY : sign.glyph);
 		if (hurdle == NULL)
 			continue;
-		snprintf(hurdle->text, sizeof(hurdle->text), "%s on %s/%s: "
+		str_fmt(hurdle->text, sizeof(hurdle->text), "%s on %s/%s: "
 		    "%s%s for %s: %s", row->model, row->node, row->backend,
 		    ejected ? "" : "breaker ", ejected ? "ejected" : sign.word,
 		    FORMAT_SPAN(data->now_ns - row->since), row->message);
@@ -83,7 +83,7 @@ find_queues(const struct ui_data *data, struct found *found)
 		hurdle = add_hurdle(found, ROLE_WARNING, GLYPH_BUSY);
 		if (hurdle == NULL)
 			continue;
-		snprintf(hurdle->text, sizeof(hurdle->text), served->routes >
+		str_fmt(hurdle->text, sizeof(hurdle->text), served->routes >
 		    0 ? "%s: %s queued, oldest for %s; %s of %s slots busy" :
 		    "%s: %s queued, oldest for %s; no backend has it",
 		    served->name, FORMAT_SHORT(served->waiting, UNIT_count),
@@ -132,7 +132,7 @@ find_keys(const struct ui_data *data, struct found *found)
 		length += append_usage(text + length, sizeof(text) -
 		    (size_t)length, use->tokens_minute, key->tokens_limit,
 		    "tokens/min");
-		snprintf(hurdle->text, sizeof(hurdle->text), "key %s is %s"
+		str_fmt(hurdle->text, sizeof(hurdle->text), "key %s is %s"
 		    "%s", key->name, use->refused_minute > 0 ?
 		    "being throttled" : "near its limit",
 		    length > 0 ? text : "");

@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/str.h"
 #include "lib/util.h"
 #include "status/status.h"
 
@@ -81,10 +82,10 @@ member_chain(const struct ui_data *data, const void *row,
 	const struct drover_member_row *member = row;
 
 	if (member->diverged) {
-		snprintf(text, FORMAT_BYTES, "DIFFERS");
+		str_fmt(text, FORMAT_BYTES, "DIFFERS");
 		*role = ROLE_CRITICAL;
 	} else if (member->chain[0] != '\0' && is_current(data, member)) {
-		snprintf(text, FORMAT_BYTES, "same");
+		str_fmt(text, FORMAT_BYTES, "same");
 	}
 }
 
@@ -96,7 +97,7 @@ member_link(const struct ui_data *data, const void *row,
 
 	(void)role;
 	if (quorum_is_here(data, member))
-		snprintf(text, FORMAT_BYTES, "here");
+		str_fmt(text, FORMAT_BYTES, "here");
 	else if (is_current(data, member))
 		format_short(text, member->latency, UNIT_ms);
 }
@@ -112,11 +113,11 @@ member_certificate(const struct ui_data *data, const void *row,
 	if (left_s < CERTIFICATE_LOW_S)
 		*role = ROLE_MAJOR;
 	if (left_s <= 0)
-		snprintf(text, FORMAT_BYTES, "! exp.");
+		str_fmt(text, FORMAT_BYTES, "! exp.");
 	else if (left_s < 86400)
-		snprintf(text, FORMAT_BYTES, "! %.0fh", left_s / 3600);
+		str_fmt(text, FORMAT_BYTES, "! %.0fh", left_s / 3600);
 	else
-		snprintf(text, FORMAT_BYTES, "%s%.0fd", *role == ROLE_MAJOR ?
+		str_fmt(text, FORMAT_BYTES, "%s%.0fd", *role == ROLE_MAJOR ?
 		    "! " : "", left_s / 86400);
 }
 

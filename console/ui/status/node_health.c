@@ -1,6 +1,7 @@
 #include <stdio.h>
 
 #include "draw/format.h"
+#include "lib/str.h"
 #include "lib/util.h"
 #include "status/status.h"
 
@@ -74,7 +75,7 @@ node_health_line(const struct drover_node_row *node, int64_t now_ns,
 
 	line[0] = '\0';
 	if (node->state == DROVER_NODE_STATE_UNKNOWN) {
-		snprintf(line, STANDING_LINE_BYTES, "no contact yet");
+		str_fmt(line, STANDING_LINE_BYTES, "no contact yet");
 		return;
 	}
 	if (node_health_is_up(node) && node->state != DROVER_NODE_STATE_AWAY)
@@ -87,6 +88,6 @@ node_health_line(const struct drover_node_row *node, int64_t now_ns,
 		    FORMAT_MOMENT(node->state_since, now_ns),
 		    FORMAT_SPAN(now_ns - node->state_since));
 	if (node->state_reason[0] != '\0')
-		snprintf(line + length, STANDING_LINE_BYTES - (size_t)length,
+		str_fmt(line + length, STANDING_LINE_BYTES - (size_t)length,
 		    ": %s", node->state_reason);
 }

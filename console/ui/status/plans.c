@@ -98,7 +98,7 @@ plan_steps(const struct ui_data *data, const struct drover_plan_row *plan,
 void
 step_text(const struct drover_step_row *step, char *text, size_t size)
 {
-	snprintf(text, size, "%s %s%s%s%s%s", step->operation, step->target,
+	str_fmt(text, size, "%s %s%s%s%s%s", step->operation, step->target,
 	    step->argument[0] != '\0' ? " " : "", step->argument,
 	    step->result[0] != '\0' ? ": " : "", step->result);
 }
@@ -174,7 +174,7 @@ count_running(const struct ui_data *data, const struct drover_step_row *step)
 	bool found = false;
 
 	while ((row = data_next(data, DROVER_TABLE_BACKEND, row)) != NULL) {
-		snprintf(target, sizeof(target), "%s/%s", row->node, row->name);
+		str_fmt(target, sizeof(target), "%s/%s", row->node, row->name);
 		if (strcmp(target, step->target) != 0 &&
 		    strcmp(row->node, step->target) != 0)
 			continue;
@@ -203,15 +203,15 @@ plan_cuts(const struct ui_data *data,
 			continue;
 		running = count_running(data, steps[i]);
 		if (isnan(running))
-			snprintf(text, PLAN_CUTS_BYTES,
+			str_fmt(text, PLAN_CUTS_BYTES,
 			    "requests running on %s will be interrupted",
 			    steps[i]->target);
 		else if (!(running > 0))
-			snprintf(text, PLAN_CUTS_BYTES,
+			str_fmt(text, PLAN_CUTS_BYTES,
 			    "none interrupted: no requests are running on %s",
 			    steps[i]->target);
 		else
-			snprintf(text, PLAN_CUTS_BYTES, "requests running on "
+			str_fmt(text, PLAN_CUTS_BYTES, "requests running on "
 			    "%s will be interrupted: %.0f now",
 			    steps[i]->target, running);
 		return true;
@@ -226,10 +226,10 @@ plan_decision(const struct drover_plan_row *plan, int64_t now_ns, char *text,
 	const char *state = sign_of(SIGN_PLAN_STATE, plan->state).word;
 
 	if (plan->decided == 0 || plan->decided_by[0] == '\0') {
-		str_copy(text, size, state);
+		str_clip(text, size, state);
 		return;
 	}
-	snprintf(text, size, plan->state == DROVER_PLAN_STATE_REJECTED ?
+	str_fmt(text, size, plan->state == DROVER_PLAN_STATE_REJECTED ?
 	    "%s by %s %s ago" : "%s; approved by %s %s ago", state,
 	    plan->decided_by, FORMAT_SPAN(now_ns - plan->decided));
 }
@@ -253,10 +253,10 @@ format_proposed(const struct drover_plan_row *plan, int64_t now_ns,
     char *text, size_t size)
 {
 	if (plan->veto_until != 0)
-		snprintf(text, size, "starts in %s unless rejected",
+		str_fmt(text, size, "starts in %s unless rejected",
 		    FORMAT_SPAN(plan->veto_until - now_ns));
 	else
-		snprintf(text, size,
+		str_fmt(text, size,
 		    "awaits approval, %lld of %lld given, %s left",
 		    (long long)plan->approvals,
 		    (long long)plan->approvals_needed,
@@ -277,7 +277,7 @@ format_blocked(const struct drover_plan_row *plan, char *text, size_t size)
 	for (i = 0; plan_row_get_guard(plan, i, &guard); i++)
 		if (strcmp(guard.name, plan->blocked_by) == 0)
 			chosen = i;
-	snprintf(text, size, "%sblocked: %s",
+	str_fmt(text, size, "%sblocked: %s",
 	    plan_awaits_rollback(plan) ? "rollback " : "",
 	    guard_phrase(plan, chosen, phrase) ? phrase : plan->blocked_by);
 }
@@ -299,10 +299,10 @@ plan_phrase(const struct drover_plan_row *plan, int64_t now_ns, char *text,
 	} else if (plan->blocked_by[0] != '\0' && !plan->guards_pass) {
 		format_blocked(plan, text, size);
 	} else if (plan->kept) {
-		snprintf(text, size, "%s; review it, then :plan release %lld",
+		str_fmt(text, size, "%s; review it, then :plan release %lld",
 		    plan->end_reason, (long long)plan->id);
 	} else {
-		str_copy(text, size, plan->state < ARRAY_SIZE(progress) &&
+		str_clip(text, size, plan->state < ARRAY_SIZE(progress) &&
 		    progress[plan->state] != NULL ? progress[plan->state] :
 		    plan->end_reason);
 	}
@@ -316,6 +316,6 @@ guard_phrase(const struct drover_plan_row *plan, size_t i,
 
 	if (!plan_row_get_guard(plan, i, &guard))
 		return false;
-	snprintf(text, GUARD_PHRASE_BYTES, "%s (%s)", guard.reason, guard.name);
+	str_fmt(text, GUARD_PHRASE_BYTES, "%s (%s)", guard.reason, guard.name);
 	return true;
 }

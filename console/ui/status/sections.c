@@ -373,30 +373,30 @@ section_row_note(const struct section *section, const struct ui_data *data,
 	const struct drover_node_row *node;
 
 	if (section->fields == NULL) {
-		str_copy(note, SECTION_NOTE_BYTES, node_metrics[i].help);
+		str_clip(note, SECTION_NOTE_BYTES, node_metrics[i].help);
 	} else if (section->table == DROVER_TABLE_HOLD) {
 		hold = data_row(data, section->table, i);
-		snprintf(note, SECTION_NOTE_BYTES, "%s: %s", hold->who,
+		str_fmt(note, SECTION_NOTE_BYTES, "%s: %s", hold->who,
 		    hold->reason);
 	} else if (section->table == DROVER_TABLE_FAULT) {
 		fault = data_row(data, section->table, i);
-		snprintf(note, SECTION_NOTE_BYTES, "%s%s%s: %s",
+		str_fmt(note, SECTION_NOTE_BYTES, "%s%s%s: %s",
 		    fault->target, fault->device[0] != '\0' ? " " : "",
 		    fault->device, FAULT_SUMMARY(fault));
 	} else if (section->table == DROVER_TABLE_NODE) {
 		node = data_row(data, section->table, i);
-		snprintf(note, SECTION_NOTE_BYTES, "%s: %s",
+		str_fmt(note, SECTION_NOTE_BYTES, "%s: %s",
 		    node->drain_who, node->drain_reason);
 	} else if (section->device == DROVER_DEVICE_KIND_GPU) {
 		gpu = data_row(data, section->table, i);
-		snprintf(note, SECTION_NOTE_BYTES, "%s%s%s", gpu->label,
+		str_fmt(note, SECTION_NOTE_BYTES, "%s%s%s", gpu->label,
 		    gpu->processes[0] != '\0' ? ": " : "", gpu->processes);
 	} else if (section->table == DROVER_TABLE_MODEL) {
 		replica = data_row(data, section->table, i);
-		snprintf(note, SECTION_NOTE_BYTES, "on %s  %s",
+		str_fmt(note, SECTION_NOTE_BYTES, "on %s  %s",
 		    replica->backend, replica->quantization);
 	} else {
-		str_copy(note, SECTION_NOTE_BYTES, row_note(section,
+		str_clip(note, SECTION_NOTE_BYTES, row_note(section,
 		    data_row(data, section->table, i)));
 	}
 }

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/str.h"
 #include "lib/util.h"
 #include "status/status.h"
 #include "view/fault_panels.h"
@@ -41,7 +42,7 @@ is_on_target(const struct drover_model_row *replica, const char *target)
 {
 	char backend[sizeof(replica->node) + sizeof(replica->backend)];
 
-	snprintf(backend, sizeof(backend), "%s/%s", replica->node,
+	str_fmt(backend, sizeof(backend), "%s/%s", replica->node,
 	    replica->backend);
 	return strcmp(target, replica->node) == 0 ||
 	    strcmp(target, backend) == 0;
@@ -156,15 +157,15 @@ draw_model(const struct model_summary *served, struct panel panel,
 
 	cell_ready(&ready, served);
 	if (served->errors > 0)
-		snprintf(traffic, sizeof(traffic), ", %s fail",
+		str_fmt(traffic, sizeof(traffic), ", %s fail",
 		    FORMAT_SHORT(served_error_percent(served), UNIT_percent));
 	else if (served->waiting > 0)
-		snprintf(traffic, sizeof(traffic), ", %s queued",
+		str_fmt(traffic, sizeof(traffic), ", %s queued",
 		    FORMAT_SHORT(served->waiting, UNIT_count));
 	else if (served->requests > 0)
-		snprintf(traffic, sizeof(traffic), ", %s req/s",
+		str_fmt(traffic, sizeof(traffic), ", %s req/s",
 		    FORMAT_SHORT(served->requests, UNIT_per_s));
-	snprintf(text, sizeof(text), "%s up%s", ready.made, traffic);
+	str_fmt(text, sizeof(text), "%s up%s", ready.made, traffic);
 	draw_entry(grid, panel, y, served->name,
 	    served->errors > 0 ? ROLE_MAJOR : ready.role, text);
 }
@@ -199,8 +200,8 @@ draw_client(const struct affected_client *client, struct panel panel,
 {
 	char name[96], text[64];
 
-	snprintf(name, sizeof(name), "client %.80s", client->name);
-	snprintf(text, sizeof(text), "%d failed, %d queued", client->failed,
+	str_fmt(name, sizeof(name), "client %s", CLIP(client->name, 80));
+	str_fmt(text, sizeof(text), "%d failed, %d queued", client->failed,
 	    client->queued);
 	draw_entry(grid, panel, y, name,
 	    client->failed > 0 ? ROLE_MAJOR : ROLE_WARNING, text);
@@ -226,7 +227,7 @@ draw_set(const struct affected_set *set, const struct ui_data *data,
 		grid_text(grid, y, panel.x + 2, panel.width - 4, ROLE_DIM,
 		    models == 0 ? "no model is known to be affected" :
 		    "no recent request failed or is queued");
-	snprintf(text, sizeof(text), "%d more", hidden);
+	str_fmt(text, sizeof(text), "%d more", hidden);
 	if (hidden > 0)
 		panel_footer(grid, panel, ROLE_TEXT, text);
 	else if (clients > 0)

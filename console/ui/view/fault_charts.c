@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/str.h"
 #include "lib/util.h"
 #include "view/fault_panels.h"
 
@@ -44,7 +45,7 @@ draw_period(const struct graph *graph, const struct drover_fault_row *fault,
 	int bottom = panel.y + panel.height - 1, x;
 	char span[32];
 
-	snprintf(span, sizeof(span), "%lld min",
+	str_fmt(span, sizeof(span), "%lld min",
 	    (long long)graph->span_s / 60);
 	x = panel_label(grid, panel, bottom, panel.x + 1, ROLE_DIM, span);
 	if (start - (int)strlen(label) - 2 >= x)
@@ -69,7 +70,7 @@ format_title(const struct graph_curve *curve, char title[GRAPH_SPEC_BYTES])
 		name = curve->object;	/* "gpu/0", not "0" */
 	else if (slash != NULL)
 		name = slash + 1;
-	snprintf(title, GRAPH_SPEC_BYTES, "%s %s", name, curve->metric);
+	str_fmt(title, GRAPH_SPEC_BYTES, "%s %s", name, curve->metric);
 }
 
 static void
@@ -95,7 +96,7 @@ draw_chart(const struct graph *graph, int index, struct panel panel,
 		    "no history recorded");
 		return;
 	}
-	snprintf(text, sizeof(text), "peak %s", FORMAT_LONG(peak, unit));
+	str_fmt(text, sizeof(text), "peak %s", FORMAT_LONG(peak, unit));
 	panel_label(grid, panel, panel.y, x, ROLE_TEXT, text);
 	panel_chart(grid, panel, values, FAULT_GRAPH_COLUMNS,
 	    peak > 0 ? peak : 1, true, (enum role)(ROLE_CURVE_1 + index));

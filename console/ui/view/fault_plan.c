@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/str.h"
 #include "lib/util.h"
 #include "status/status.h"
 #include "view/fault_panels.h"
@@ -88,9 +89,9 @@ write_step(struct plan_writer *writer, const struct ui_data *data,
 		return;
 	view_describe_step(data, step, action);
 	if (step->undo_of > 0)
-		snprintf(text, sizeof(text), "undo: %s", action);
+		str_fmt(text, sizeof(text), "undo: %s", action);
 	else
-		snprintf(text, sizeof(text), "%lld. %s", (long long)step->n,
+		str_fmt(text, sizeof(text), "%lld. %s", (long long)step->n,
 		    action);
 	write_entry(writer, sign_of(SIGN_STEP_STATE, step->state), ROLE_TEXT,
 	    text);
@@ -172,10 +173,10 @@ fault_plan_draw(const struct ui_data *data, const struct ui *ui,
 		draw_no_plan(data, ui, panel, grid);
 		return;
 	}
-	snprintf(text, sizeof(text), "Plan P%lld", (long long)plan->id);
+	str_fmt(text, sizeof(text), "Plan P%lld", (long long)plan->id);
 	x = panel_frame(grid, panel, plan_waits(plan) ? ROLE_NOTICE : ROLE_RULE,
 	    text);
-	snprintf(text, sizeof(text), "%s of %s, risk %lld of 100",
+	str_fmt(text, sizeof(text), "%s of %s, risk %lld of 100",
 	    plan->strategy, plan->target, (long long)plan->risk);
 	panel_label(grid, panel, panel.y, x, ROLE_TEXT, text);
 	writer.truncates =
@@ -186,7 +187,7 @@ fault_plan_draw(const struct ui_data *data, const struct ui *ui,
 	writer.skipped = MAX(0, counted.current + 1 - rows);
 	write_plan(&writer, data, plan);
 	if (counted.lines > rows && panel.width >= VIEW_WIDE) {
-		snprintf(text, sizeof(text), "%d more", counted.lines - rows);
+		str_fmt(text, sizeof(text), "%d more", counted.lines - rows);
 		panel_label(grid, panel, panel.y + rows + 1, panel.x + 1,
 		    ROLE_DIM, text);
 	}

@@ -21,7 +21,7 @@ find_hold(const struct ui_data *data, const char *id)
 	char text[32];
 
 	ROW_EACH(hold, data, hold) {
-		snprintf(text, sizeof(text), "%lld", (long long)hold->id);
+		str_fmt(text, sizeof(text), "%lld", (long long)hold->id);
 		if (strcmp(text, id) == 0)
 			return hold;
 	}
@@ -66,8 +66,8 @@ update_now_line(struct flow *flow, const struct ui_data *data)
 			drain_line(node, data->now_ns, text);
 	}
 	flow->now.role = ROLE_WARNING;
-	snprintf(flow->now.label, sizeof(flow->now.label), "now");
-	snprintf(flow->now.text, sizeof(flow->now.text), "%.255s", text);
+	str_fmt(flow->now.label, sizeof(flow->now.label), "now");
+	str_fmt(flow->now.text, sizeof(flow->now.text), "%s", CLIP(text, 255));
 }
 
 static void __attribute__((format(printf, 4, 5)))
@@ -81,9 +81,9 @@ add_line(struct flow *flow, enum role role, const char *label,
 		return;
 	flow->about_count++;
 	line->role = role;
-	str_copy(line->label, sizeof(line->label), label);
+	str_clip(line->label, sizeof(line->label), label);
 	va_start(arguments, format);
-	vsnprintf(line->text, sizeof(line->text), format, arguments);
+	str_vfmt(line->text, sizeof(line->text), format, arguments);
 	va_end(arguments);
 }
 
@@ -96,9 +96,9 @@ expand_placeholder(char text[STEP_BYTES], const char *placeholder,
 
 	if (at == NULL)
 		return false;
-	str_copy(rest, sizeof(rest), at + strlen(placeholder));
-	snprintf(at, STEP_BYTES - (size_t)(at - text), "%.128s%.100s", value,
-	    rest);
+	str_clip(rest, sizeof(rest), at + strlen(placeholder));
+	str_fmt(at, STEP_BYTES - (size_t)(at - text), "%s%s", CLIP(value, 128),
+	    CLIP(rest, 100));
 	return true;
 }
 
@@ -126,23 +126,23 @@ view_describe_step(const struct ui_data *data,
 	bool target;
 	size_t i, length;
 
-	str_copy(text, STEP_BYTES, step->operation);
+	str_clip(text, STEP_BYTES, step->operation);
 	for (i = 0; i < ARRAY_SIZE(operations); i++)
 		if (strcmp(operations[i][0], step->operation) == 0)
-			str_copy(text, STEP_BYTES, operations[i][1]);
+			str_clip(text, STEP_BYTES, operations[i][1]);
 	target = expand_placeholder(text, "{target}", step->target);
 	method[0] = '\0';
 	if (!expand_placeholder(text, "{model}",
 	    step->operand[0] != '\0' ? step->operand : "a model"))
-		str_copy(method, sizeof(method), step->argument);
+		str_clip(method, sizeof(method), step->argument);
 	if (step->force)
-		str_copy(method, sizeof(method), "kill its runner process");
-	str_copy(node, strcspn(step->target, "/") + 1, step->target);
+		str_clip(method, sizeof(method), "kill its runner process");
+	str_clip(node, strcspn(step->target, "/") + 1, step->target);
 	if (name != NULL && strcmp(step->operation, "backend.restart") == 0)
 		backend_method(data, data_backend(data, node, name + 1),
 		    method);
 	length = strlen(text);
-	snprintf(text + length, STEP_BYTES - length, "%s%s%s%s",
+	str_fmt(text + length, STEP_BYTES - length, "%s%s%s%s",
 	    target ? "" : " on ", target ? "" : step->target,
 	    method[0] != '\0' ? ": " : "", method);
 }
@@ -362,15 +362,16 @@ add_backend(struct flow *flow, const struct ui_data *data)
 	    (flow->action.verb != VERB_RESTART &&
 	    flow->action.verb != VERB_START))
 		return;
-	snprintf(node, sizeof(node), "%.*s", (int)(name - flow->action.name),
+	str_fmt(node, sizeof(node), "%.*s", (int)(name - flow->action.name),
 	    flow->action.name);
 	backend = data_backend(data, node, name + 1);
 	if (backend == NULL)
 		return;
 	backend_method(data, backend, text);
 	add_line(flow, ROLE_TEXT, "method", "%s", text);
-	snprintf(step.operation, sizeof(step.operation), "backend.restart");
-	snprintf(step.target, sizeof(step.target), "%.63s", flow->action.name);
+	str_fmt(step.operation, sizeof(step.operation), "backend.restart");
+	str_fmt(step.target, sizeof(step.target), "%s",
+	    CLIP(flow->action.name, 63));
 	if (plan_cuts(data, &(const struct drover_step_row *){&step}, 1, text))
 		add_line(flow, ROLE_WARNING, "requests", "%s", text);
 }

@@ -1,6 +1,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/str.h"
 #include "lib/util.h"
 #include "status/status.h"
 #include "text.h"
@@ -56,7 +57,7 @@ filter_text(const struct ui *ui, char *text, size_t size)
 
 	if (ui->filter[ui->screen][0] == '\0')
 		return 0;
-	snprintf(text, size, "filter \\%s", ui->filter[ui->screen]);
+	str_fmt(text, size, "filter \\%s", ui->filter[ui->screen]);
 	width = text_columns(text, ui->glyphs == GLYPH_MODE_ASCII);
 	return MIN(width, frame_top(ui) - frame_tabs(ui) > 1 ?
 	    ui->width - FIRST_TABS_WIDTH : ui->width / 2);
@@ -97,7 +98,7 @@ walk_tabs(const struct ui *ui, const struct ui_data *data, struct grid *grid,
 	char label[48], fresh[24] = "";
 
 	if (count > 0)
-		snprintf(fresh, sizeof(fresh), "!%d ", count);
+		str_fmt(fresh, sizeof(fresh), "!%d ", count);
 	untitled = wraps ? SCREENS : first_untitled(ui, fresh);
 	/* At 80 columns, the lower row has no space for anything extra. */
 	tight = FRAME_TABS_WRAP + (int)strlen(fresh) +
@@ -272,7 +273,7 @@ frame_prompt_column(const struct ui *ui)
 
 	if (ui->prompt.mode == PROMPT_NONE)
 		return -1;
-	snprintf(before, sizeof(before), "%.*s", ui->prompt.cursor - skip,
+	str_fmt(before, sizeof(before), "%.*s", ui->prompt.cursor - skip,
 	    ui->prompt.text + skip);
 	return (int)strlen(prompt_sign(ui)) + text_columns(before,
 	    ui->glyphs == GLYPH_MODE_ASCII);

@@ -35,7 +35,7 @@ describe_error(int error, char *text, size_t size)
 	case -ENOTCONN:
 		return "droverd did not provide the history";
 	default:
-		str_copy(text, size, strerror(-error));
+		str_clip(text, size, strerror(-error));
 		return text;
 	}
 }
@@ -60,7 +60,7 @@ draw_name(struct grid *grid, int y, int width, enum role role, const char *name)
 		if (passed <= LEGEND_HEAD)
 			head_end = tail;
 	}
-	snprintf(text, sizeof(text), "%.*s..%s", (int)(head_end - name), name,
+	str_fmt(text, sizeof(text), "%.*s..%s", (int)(head_end - name), name,
 	    tail);
 	grid_text(grid, y, 2, width, role, text);
 }

@@ -7,6 +7,7 @@
 #include "data/throughput.h"
 #include "draw/sign.h"
 #include "detect/alarm.h"
+#include "lib/str.h"
 #include "lib/util.h"
 #include "state/past.h"
 #include "status/status.h"
@@ -87,7 +88,7 @@ draw_writer(const struct ui *ui, const struct ui_data *data, bool crowded,
 
 	if (ui->replay.active) {
 		format_date(when, ui->replay.time_ns);
-		snprintf(text, sizeof(text), "%s %s, by %s",
+		str_fmt(text, sizeof(text), "%s %s, by %s",
 		    ui->replay.playing ?
 		    "REPLAY plays" : "REPLAY", when, past_pace_name(ui));
 		return put_writer(grid, ROLE_REPLAY, text);
@@ -95,7 +96,7 @@ draw_writer(const struct ui *ui, const struct ui_data *data, bool crowded,
 	if (data->attached && data->lost) {
 		format_age(when, (double)(data->now_ns - data->seen_ns) /
 		    NS_PER_S);
-		snprintf(text, sizeof(text), "LOST%s%s%s", ui->plain ? "" :
+		str_fmt(text, sizeof(text), "LOST%s%s%s", ui->plain ? "" :
 		    " seen ", ui->plain ? "" : when, ui->plain ? "" :
 		    " ago");
 		return put_writer(grid, ROLE_MAJOR, text);
@@ -107,28 +108,28 @@ draw_writer(const struct ui *ui, const struct ui_data *data, bool crowded,
 			format_date(when, data->now_ns);
 		else if (!ui->plain)
 			format_clock(when, data->now_ns);
-		snprintf(text, sizeof(text), "LIVE%s%s",
+		str_fmt(text, sizeof(text), "LIVE%s%s",
 		    *when != '\0' ? " " : "", when);
 		break;
 	case DROVER_WRITER_HUNG:
 		role = ROLE_MAJOR;
 		format_age(when, age);
-		snprintf(text, sizeof(text), "HUNG%s%s", ui->plain ? "" :
+		str_fmt(text, sizeof(text), "HUNG%s%s", ui->plain ? "" :
 		    " ", ui->plain ? "" : when);
 		break;
 	case DROVER_WRITER_DEAD:
 		role = ROLE_MAJOR;
 		format_clock(when, data->heartbeat_ns);
-		snprintf(text, sizeof(text), "DEAD since %s", when);
+		str_fmt(text, sizeof(text), "DEAD since %s", when);
 		break;
 	case DROVER_WRITER_IMAGE:
 		role = ROLE_NOTICE;
-		snprintf(text, sizeof(text), "IMAGE");
+		str_fmt(text, sizeof(text), "IMAGE");
 		break;
 	default:
 		role = ROLE_NOTICE;
 		format_clock(when, data->heartbeat_ns);
-		snprintf(text, sizeof(text), data->attached ?
+		str_fmt(text, sizeof(text), data->attached ?
 		    "CLOSED at %s" : "WAITING", when);
 	}
 	return put_writer(grid, role, text);
@@ -169,7 +170,7 @@ draw_states(const struct totals *sum, struct grid *grid, int x, int end)
 	/* If even that does not fit, drop the total too. */
 	if (length > available && sum->nodes > 1)
 		total[0] = '\0';
-	snprintf(text, sizeof(text), "%s%s", total, states);
+	str_fmt(text, sizeof(text), "%s%s", total, states);
 	if (end - x >= MIN(STATES_LEAST, (int)strlen(text)))
 		grid_text(grid, 0, x, end - x, ROLE_TEXT, text);
 }
@@ -183,10 +184,10 @@ draw_plans(const struct cluster_health *health, struct grid *grid, int x,
 
 	if (count == 0)
 		return x;
-	snprintf(text, sizeof(text), "%d plan%s %s", count, count == 1 ?
+	str_fmt(text, sizeof(text), "%d plan%s %s", count, count == 1 ?
 	    " needs" : "s need", health->proposed > 0 ? "approval" : "review");
 	if ((int)strlen(text) > end - x)
-		snprintf(text, sizeof(text), "%d plan%s", count,
+		str_fmt(text, sizeof(text), "%d plan%s", count,
 		    count == 1 ? "" : "s");
 	return x + 2 + grid_text(grid, 0, x, end - x, ROLE_WARNING, text);
 }
@@ -200,10 +201,10 @@ draw_outage(const struct ui_serving *serving, struct grid *grid, int x, int end)
 	if (serving->worst == NULL)
 		return x;
 	if (serving->outages > 1)
-		snprintf(text, sizeof(text), "%d models affected",
+		str_fmt(text, sizeof(text), "%d models affected",
 		    serving->outages);
 	else
-		snprintf(text, sizeof(text), "%s %s", serving->worst->name,
+		str_fmt(text, sizeof(text), "%s %s", serving->worst->name,
 		    served_is_unavailable(serving->worst) ? "is unavailable" :
 		    served_is_stalled(serving->worst) ? "is stalled" :
 		    "has errors");
@@ -223,7 +224,7 @@ draw_process(const struct cluster_health *health, struct grid *grid, int x,
 	if (process == NULL || (!health->hidden &&
 	    process->state != DROVER_PROCESS_STATE_HUNG))
 		return x;
-	snprintf(text, sizeof(text), "%s on %s %s", process->name,
+	str_fmt(text, sizeof(text), "%s on %s %s", process->name,
 	    process->node, process_trouble(process));
 	return x + 2 + grid_text(grid, 0, x, end - x, ROLE_MINOR, text);
 }
@@ -240,7 +241,7 @@ draw_notes(const struct ui *ui, const struct ui_data *data,
 	int i;
 
 	if (next != NULL) {
-		snprintf(text, sizeof(text), "rolling, next %s", next->name);
+		str_fmt(text, sizeof(text), "rolling, next %s", next->name);
 		x += 2 + grid_text(grid, 0, x, end - x, ROLE_WARNING, text);
 	}
 	for (i = 0; i < 3; i++)
@@ -268,7 +269,7 @@ draw_age(const struct ui *ui, int64_t age_ns, struct grid *grid, int x, int end)
 
 	if (age_ns == 0)
 		return x;
-	snprintf(text, sizeof(text), "others %s%sold",
+	str_fmt(text, sizeof(text), "others %s%sold",
 	    ui->plain ? "" : FORMAT_SPAN(age_ns), ui->plain ? "" : " ");
 	return x + 2 + grid_text(grid, 0, x, end - x, ROLE_WARNING, text);
 }
@@ -347,9 +348,10 @@ draw_quorum(const struct quorum *quorum, bool old, struct grid *grid)
 	if (quorum->voters < 2 && !quorum->removed)
 		return grid->width;
 	if (!quorum->removed)
-		snprintf(text, sizeof(text), "%s%.24s  quorum %d/%d",
+		str_fmt(text, sizeof(text), "%s%s  quorum %d/%d",
 		    quorum->leader[0] == '\0' ? "no leader" : "leader ",
-		    quorum->leader, quorum->reachable, quorum->voters);
+		    CLIP(quorum->leader, 24), quorum->reachable,
+		    quorum->voters);
 	x = grid->width - text_columns(text, ascii);
 	if (quorum->removed || !quorum_decides(quorum))
 		role = ROLE_MAJOR;
@@ -397,7 +399,7 @@ draw_serving(const struct totals *sum, struct grid *grid, int end)
 	format_short(text, sum->errors, UNIT_percent);
 	x = draw_total(grid, x, end, "errors ", text, sum->errors > 0 ?
 	    ROLE_MAJOR : ROLE_TEXT, "");
-	snprintf(text, sizeof(text), "%d/%d%s", sum->backends_up, sum->backends,
+	str_fmt(text, sizeof(text), "%d/%d%s", sum->backends_up, sum->backends,
 	    sum->unseen ? "+?" : "");
 	x = draw_total(grid, x, end, "backends ", text, sum->unseen ||
 	    sum->backends_up + sum->backends_asleep < sum->backends ?

@@ -4,6 +4,7 @@
 
 #include "draw/format.h"
 #include "draw/sign.h"
+#include "lib/str.h"
 #include "status/status.h"
 #include "view/nodes.h"
 #include "view/view.h"
@@ -106,7 +107,7 @@ put_quorum(const struct ui_data *data, struct rows *rows)
 
 	if (!quorum_is_lost(&quorum))
 		return;
-	snprintf(line, sizeof(line),
+	str_fmt(line, sizeof(line),
 	    "no quorum (%d of %d voters, %d needed): healing is stopped  m %s",
 	    quorum.reachable, quorum.voters, quorum.needed,
 	    event_page("leader.none"));
@@ -132,13 +133,13 @@ put_fault(const struct ui_data *data, const struct drover_node_row *node,
 	/* Name the runbook only if it fits; the m key works either way. */
 	if (fault->page[0] != '\0' && length + 4 +
 	    (int)strlen(fault->page) <= rows->grid->width)
-		snprintf(line + length, sizeof(line) - (size_t)length,
+		str_fmt(line + length, sizeof(line) - (size_t)length,
 		    "  m %s", fault->page);
 	put_wrapped(rows, sign_severity(fault->severity).role, line);
 	if (plan == NULL || !plan_waits(plan))
 		return;
 	plan_phrase(plan, data->now_ns, phrase, sizeof(phrase));
-	snprintf(line, sizeof(line), "?P%lld %s of %s: %s",
+	str_fmt(line, sizeof(line), "?P%lld %s of %s: %s",
 	    (long long)plan->id, plan->strategy, plan->target, phrase);
 	put_line(rows, ROLE_WARNING, line);
 }
@@ -152,7 +153,7 @@ put_predictions(const struct ui_data *data, const char *node, struct rows *rows)
 		if (row->outcome != DROVER_OUTCOME_OPEN ||
 		    strcmp(row->node, node) != 0)
 			continue;
-		snprintf(line, sizeof(line), "~%lld %s %s until %s, "
+		str_fmt(line, sizeof(line), "~%lld %s %s until %s, "
 		    "%.0f%% likely: %s", (long long)row->id, row->class,
 		    row->device, FORMAT_MOMENT(row->due, data->now_ns),
 		    row->latest, row->text);
@@ -169,7 +170,7 @@ put_processes(const struct ui_data *data, const char *node, struct rows *rows)
 	ROW_EACH(row, data, process) {
 		if (strcmp(row->node, node) != 0 || !process_is_ill(data, row))
 			continue;
-		snprintf(line, sizeof(line), "droverd process %s %s%s%s",
+		str_fmt(line, sizeof(line), "droverd process %s %s%s%s",
 		    row->name, process_trouble(row), row->message[0] != '\0' ?
 		    ": " : "", row->message);
 		put_line(rows, ROLE_MINOR, line);
@@ -222,7 +223,7 @@ put_machine(const struct drover_node_row *node, struct rows *rows)
 {
 	char line[LINE_BYTES];
 
-	snprintf(line, sizeof(line), "%s CPUs  %s of %s available  up %s",
+	str_fmt(line, sizeof(line), "%s CPUs  %s of %s available  up %s",
 	    FORMAT_SHORT(node->cpus, UNIT_count),
 	    FORMAT_LONG(node->memory_available, UNIT_bytes),
 	    FORMAT_LONG(node->memory_total, UNIT_bytes),
@@ -238,7 +239,7 @@ put_pressure(const struct drover_node_row *node, struct rows *rows)
 	format_short(some[0], node->psi_cpu_some, UNIT_percent);
 	format_short(some[1], node->psi_memory_some, UNIT_percent);
 	format_short(some[2], node->psi_io_some, UNIT_percent);
-	snprintf(line, sizeof(line), "pressure: CPU %s, memory %s, I/O %s",
+	str_fmt(line, sizeof(line), "pressure: CPU %s, memory %s, I/O %s",
 	    some[0], some[1], some[2]);
 	put_line(rows, ROLE_TEXT, line);
 }
@@ -268,7 +269,7 @@ put_identity(const struct drover_node_row *node, struct rows *rows)
 {
 	char line[LINE_BYTES];
 
-	snprintf(line, sizeof(line), "%s  %s %s  %s%s%s", node->system,
+	str_fmt(line, sizeof(line), "%s  %s %s  %s%s%s", node->system,
 	    node->agentless ? "watched by" : "droverd",
 	    node->agentless ? node->router : node->version, node->address,
 	    node->zone[0] != '\0' ? "  in " : "", node->zone);

@@ -184,13 +184,13 @@ describe_outage(const struct ui_data *data, const struct model_summary *served,
 	if (replica != NULL)
 		serving_explain(data, replica, cause, sizeof(cause));
 	if (served_is_stalled(served))
-		snprintf(text, size, "%s is stalled: a request has been queued "
+		str_fmt(text, size, "%s is stalled: a request has been queued "
 		    "for %s", served->name, FORMAT_AGE(served->longest / 1000));
 	else if (served_is_unavailable(served))
-		snprintf(text, size, "%s is unavailable: %s", served->name,
+		str_fmt(text, size, "%s is unavailable: %s", served->name,
 		    replica != NULL ? cause : "no backend has it");
 	else
-		snprintf(text, size, "%s fails %s of its requests%s%s",
+		str_fmt(text, size, "%s fails %s of its requests%s%s",
 		    served->name, FORMAT_SHORT(served_error_percent(served),
 		    UNIT_percent), replica != NULL ? ": " : "", cause);
 }
@@ -208,12 +208,12 @@ overview_attention_text(const struct ui_data *data, const struct item *item,
 
 	switch (item->kind) {
 	case OVERVIEW_STALE:
-		str_copy(text, size,
+		str_clip(text, size,
 		    "droverd is not responding; these are its last values");
 		break;
 	case OVERVIEW_QUORUM:
 		quorum = quorum_of(data);
-		snprintf(text, size, "quorum is lost: %d of %d voters "
+		str_fmt(text, size, "quorum is lost: %d of %d voters "
 		    "reachable, %d needed", quorum.reachable, quorum.voters,
 		    quorum.needed);
 		break;
@@ -225,20 +225,20 @@ overview_attention_text(const struct ui_data *data, const struct item *item,
 		break;
 	case OVERVIEW_MEMBER:
 	case OVERVIEW_FAULT:
-		snprintf(text, size, "%s%s%s %s: %s", fault->target,
+		str_fmt(text, size, "%s%s%s %s: %s", fault->target,
 		    fault->device[0] != '\0' ? " " : "", fault->device,
 		    fault->class, FAULT_SUMMARY(fault));
 		break;
 	case OVERVIEW_NODE:
 		node_health_line(node, data->now_ns, line);
-		snprintf(text, size, "%s: %s", node->name, line);
+		str_fmt(text, size, "%s: %s", node->name, line);
 		break;
 	case OVERVIEW_PROCESS:
-		snprintf(text, size, "drover's %s process on %s %s",
+		str_fmt(text, size, "drover's %s process on %s %s",
 		    process->name, process->node, process_trouble(process));
 		break;
 	default:
-		snprintf(text, size, "%s of %s: %s", plan->strategy,
+		str_fmt(text, size, "%s of %s: %s", plan->strategy,
 		    plan->target, plan->reason);
 	}
 }
@@ -273,7 +273,7 @@ select_cause(const struct ui_data *data, const struct model_summary *served,
 
 	selection->page = served_is_stalled(served) ? "" :
 	    "drover-model-unavailable";
-	snprintf(selection->graph, sizeof(selection->graph), "model/%s",
+	str_fmt(selection->graph, sizeof(selection->graph), "model/%s",
 	    served->name);
 	if (replica == NULL)
 		return;
@@ -288,7 +288,7 @@ select_cause(const struct ui_data *data, const struct model_summary *served,
 	else
 		selection->backend = data_backend(data, replica->node,
 		    replica->backend);
-	snprintf(target, sizeof(target), "%s/%s", replica->node,
+	str_fmt(target, sizeof(target), "%s/%s", replica->node,
 	    replica->backend);
 	ROW_EACH(plan, data, plan)
 		if (plan_goes_on(plan) && (down ?
@@ -366,7 +366,7 @@ describe_affected(const struct ui_data *data, const struct selection *about,
 		    "%s %s (%d/%d up)", i == 0 ? "affects" : ",",
 		    named[i]->name, named[i]->ready, named[i]->expected);
 	if (count > MODELS_NAMED)
-		snprintf(text + length, TEXT_BYTES - (size_t)length,
+		str_fmt(text + length, TEXT_BYTES - (size_t)length,
 		    " and %d more", count - MODELS_NAMED);
 }
 
@@ -378,30 +378,30 @@ describe_impact(const struct ui_data *data, const struct item *item,
 
 	text[0] = '\0';
 	if (item->kind == OVERVIEW_QUORUM) {
-		str_copy(text, TEXT_BYTES,
+		str_clip(text, TEXT_BYTES,
 		    "no repairs or drains until a majority is back");
 	} else if (item->kind == OVERVIEW_GROUP) {
 		overview_group_impact(data, about->group, text, TEXT_BYTES);
 	} else if (item->kind == OVERVIEW_OUTAGE) {
 		if (served->errors > 0)
-			snprintf(text, TEXT_BYTES, "%s of %s req/s fail",
+			str_fmt(text, TEXT_BYTES, "%s of %s req/s fail",
 			    FORMAT_SHORT(served_error_percent(served),
 			    UNIT_percent),
 			    FORMAT_SHORT(served->requests, UNIT_per_s));
 		else if (served->waiting > 0)
-			snprintf(text, TEXT_BYTES, "queued requests: %.0f",
+			str_fmt(text, TEXT_BYTES, "queued requests: %.0f",
 			    served->waiting);
 		else
-			str_copy(text, TEXT_BYTES, "no request has failed in "
+			str_clip(text, TEXT_BYTES, "no request has failed in "
 			    "the last 10 s");
 	} else if (about->fault != NULL &&
 	    strcmp(about->fault->class, "disk.full") == 0) {
-		snprintf(text, TEXT_BYTES, "%s %s fail; loaded models keep "
+		str_fmt(text, TEXT_BYTES, "%s %s fail; loaded models keep "
 		    "serving", strstr(about->fault->device, "/state") != NULL ?
 		    "drover's writes on" : "downloads to", about->fault->node);
 	} else if (about->fault != NULL &&
 	    str_has_prefix(about->fault->class, "check.")) {
-		str_copy(text, TEXT_BYTES, "routing is not affected");
+		str_clip(text, TEXT_BYTES, "routing is not affected");
 	} else if (about->node != NULL && item->kind != OVERVIEW_PROCESS) {
 		describe_affected(data, about, text);
 	}
@@ -428,7 +428,7 @@ choose_key(const struct ui_data *data, const struct ui *ui,
 		    TEXT_BYTES);
 	if (acts && plan != NULL && plan_takes(plan, "APPROVE")) {
 		/* Leave the space in a member's row to its fault. */
-		snprintf(text, TEXT_BYTES, item->kind == OVERVIEW_MEMBER ?
+		str_fmt(text, TEXT_BYTES, item->kind == OVERVIEW_MEMBER ?
 		    "approve P%lld" : "approve P%lld %s", (long long)plan->id,
 		    plan->strategy);
 		return KEY_APPROVE;
@@ -436,23 +436,23 @@ choose_key(const struct ui_data *data, const struct ui *ui,
 	if (plan != NULL && (plan_goes_on(plan) || plan->kept)) {
 		plan_phrase(plan, data->now_ns, phrase, sizeof(phrase));
 		if (plan->state == DROVER_PLAN_STATE_VERIFYING)
-			str_copy(phrase, sizeof(phrase), "is being verified");
-		snprintf(text, TEXT_BYTES, "P%lld %s", (long long)plan->id,
+			str_clip(phrase, sizeof(phrase), "is being verified");
+		str_fmt(text, TEXT_BYTES, "P%lld %s", (long long)plan->id,
 		    phrase);
 		return KEY_ENTER;
 	}
 	if (acts && about->copy != NULL && about->node != NULL &&
 	    drain_state(about->node) == DROVER_NODE_STATE_DRAIN) {
-		snprintf(text, TEXT_BYTES, "undrain %s", about->node->name);
+		str_fmt(text, TEXT_BYTES, "undrain %s", about->node->name);
 		return KEY_UNDRAIN;
 	}
 	if (acts && about->backend != NULL &&
 	    backend_restarts(about->backend) &&
 	    about->backend->state == DROVER_BACKEND_STATE_DOWN) {
-		snprintf(text, TEXT_BYTES, "start %s", about->backend->name);
+		str_fmt(text, TEXT_BYTES, "start %s", about->backend->name);
 		return KEY_START;
 	}
-	str_copy(text, TEXT_BYTES, about->page[0] != '\0' ? "runbook" : "show");
+	str_clip(text, TEXT_BYTES, about->page[0] != '\0' ? "runbook" : "show");
 	return about->page[0] != '\0' ? KEY_MANUAL : KEY_ENTER;
 }
 

@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "data/throughput.h"
+#include "lib/str.h"
 #include "lib/util.h"
 #include "view/overview.h"
 
@@ -101,10 +102,10 @@ draw_chart(const struct chart *chart, int steps, struct panel panel,
 	/* A cell has one colour, so the line must replace the area there. */
 	panel_chart(grid, panel, values, steps, top, chart->front == NULL,
 	    chart->role);
-	snprintf(text, sizeof(text), "%d min", steps / MINUTE_STEPS);
+	str_fmt(text, sizeof(text), "%d min", steps / MINUTE_STEPS);
 	panel_label(grid, panel, panel.y + panel.height - 1, panel.x + 1,
 	    ROLE_DIM, text);
-	snprintf(text, sizeof(text), "0 to %s", FORMAT_SHORT(top, chart->unit));
+	str_fmt(text, sizeof(text), "0 to %s", FORMAT_SHORT(top, chart->unit));
 	panel_footer(grid, panel, ROLE_DIM, text);
 }
 
@@ -112,7 +113,7 @@ static void
 set_now(struct chart *chart, int i, const char *before, double value,
     enum unit unit, const char *after)
 {
-	snprintf(chart->now[i], sizeof(chart->now[i]), "%s%s%s", before,
+	str_fmt(chart->now[i], sizeof(chart->now[i]), "%s%s%s", before,
 	    FORMAT_SHORT(value, unit), after);
 }
 

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/str.h"
 #include "lib/util.h"
 #include "state/ui.h"
 #include "status/status.h"
@@ -143,7 +144,7 @@ draw_value(struct grid *grid, int y, int x, double value, enum unit unit,
 
 	format_short(text, round(value), unit);
 	if (unit == UNIT_percent && value >= 0 && value < 10)
-		snprintf(text, sizeof(text), "%.0f%%", value);
+		str_fmt(text, sizeof(text), "%.0f%%", value);
 	if (unit == UNIT_percent && strlen(text) > 3)
 		grid_put(grid, y, x - 1, ROLE_TEXT, ' ');
 	grid_right(grid, y, x, 4, isnan(value) ? ROLE_DIM : role, text);
@@ -162,7 +163,7 @@ draw_row(const struct meters *meters, struct meter_widths width,
 {
 	char text[160];
 
-	snprintf(text, sizeof(text), "%s%s", width.single ? "" : meters->node,
+	str_fmt(text, sizeof(text), "%s%s", width.single ? "" : meters->node,
 	    meters->device + (width.single && meters->device[0] != '\0'));
 	grid_text(grid, y, x, width.name - 1, meters->lost ? ROLE_MAJOR :
 	    ROLE_NAME, text);
@@ -187,7 +188,7 @@ draw_row(const struct meters *meters, struct meter_widths width,
 	    meters->share >= FULL_PERCENT ? ROLE_NOTICE : ROLE_TREND);
 	x = draw_value(grid, y, x + width.bar, meters->share, UNIT_percent,
 	    ROLE_TEXT);
-	snprintf(text, sizeof(text), "%s/%s", FORMAT_SHORT(meters->used,
+	str_fmt(text, sizeof(text), "%s/%s", FORMAT_SHORT(meters->used,
 	    UNIT_bytes), FORMAT_SHORT(meters->size, UNIT_bytes));
 	if (width.sizes > 0 && meters->size > 0)
 		grid_right(grid, y, x, width.sizes - 1, ROLE_DIM, text);
@@ -215,7 +216,7 @@ overview_gpus_draw(const struct ui_data *data, const struct overview_list *list,
 		if (!isnan(meters.temperature))
 			width.temperature = 5;
 	}
-	snprintf(title, sizeof(title), "%s%s", gpus == 0 ? "" : "GPUs of ",
+	str_fmt(title, sizeof(title), "%s%s", gpus == 0 ? "" : "GPUs of ",
 	    meters.node);
 	panel_frame(grid, list->panel, ROLE_RULE, width.single ? title :
 	    gpus > 0 ? "GPUs" : "Nodes");

@@ -64,7 +64,7 @@ find_outage_group(const struct ui_data *data,
 
 	if (replica == NULL || !served_is_unavailable(served))
 		return 0;
-	snprintf(backend, sizeof(backend), "%s/%s", replica->node,
+	str_fmt(backend, sizeof(backend), "%s/%s", replica->node,
 	    replica->backend);
 	ROW_EACH(fault, data, fault)
 		if (fault->group != 0 && (strcmp(fault->target, backend) == 0 ||
@@ -225,7 +225,7 @@ overview_group_text(const struct ui_data *data, const struct item *item,
 	char summary[FAULT_TALLY_BYTES];
 
 	count_classes(data, worst->group, &tally);
-	snprintf(text, size, "G%lld %s", (long long)worst->group,
+	str_fmt(text, size, "G%lld %s", (long long)worst->group,
 	    fault_tally_format(&tally, worst->shared, summary,
 	    sizeof(summary)));
 }
@@ -256,7 +256,7 @@ append_name(char *text, size_t size, const char *name, int index, int limit)
 	size_t length = strlen(text);
 
 	if (index < limit)
-		snprintf(text + length, size - length, "%s%s",
+		str_fmt(text + length, size - length, "%s%s",
 		    index > 0 ? ", " : "", name);
 }
 
@@ -266,7 +266,7 @@ append_rest(char *text, size_t size, int count, int limit)
 	size_t length = strlen(text);
 
 	if (count > limit)
-		snprintf(text + length, size - length, " and %d more",
+		str_fmt(text + length, size - length, " and %d more",
 		    count - limit);
 }
 
@@ -320,7 +320,7 @@ overview_group_impact(const struct ui_data *data, int64_t group, char *text,
 	ROW_EACH(fault, data, fault)
 		ended += fault->group == group && fault_is_over(fault);
 	if (ended > 0)
-		snprintf(text + strlen(text), size - strlen(text),
+		str_fmt(text + strlen(text), size - strlen(text),
 		    "; %d ended", ended);
 }
 
@@ -332,19 +332,19 @@ overview_group_key(const struct ui_data *data, const struct ui *ui,
 	    get_fault(data, item)->group);
 
 	if (acts && plans.waiting > 0) {
-		snprintf(text, size, "approve %d plan%s%s", plans.waiting,
+		str_fmt(text, size, "approve %d plan%s%s", plans.waiting,
 		    plans.waiting == 1 ? "" : "s", plans.half_approved > 0 ?
 		    " (2nd approval)" : "");
 		return KEY_APPROVE;
 	}
 	if (plans.running > 0)
-		snprintf(text, size, plans.queued == 0 ? "%d repairing" :
+		str_fmt(text, size, plans.queued == 0 ? "%d repairing" :
 		    "%d repairing, %d queued", plans.running, plans.queued);
 	else if (plans.queued > 0)
-		snprintf(text, size, plans.guard == NULL ? "%d queued" :
+		str_fmt(text, size, plans.guard == NULL ? "%d queued" :
 		    "%d held by %s", plans.queued, plans.guard);
 	else
-		str_copy(text, size, overview_group_is_open(ui, item) ?
+		str_clip(text, size, overview_group_is_open(ui, item) ?
 		    "hide the faults" : "list the faults");
 	return KEY_ENTER;
 }

@@ -80,7 +80,7 @@ static const char *
 shorten_name(const struct model_summary *served,
     char text[sizeof(served->name)])
 {
-	str_copy(text, strlen(served->name) + 1 - (str_has_suffix(served->name,
+	str_clip(text, strlen(served->name) + 1 - (str_has_suffix(served->name,
 	    ":latest") ? strlen(":latest") : 0), served->name);
 	return text;
 }

@@ -2,6 +2,7 @@
 
 #include "draw/format.h"
 #include "draw/sign.h"
+#include "lib/str.h"
 #include "view/nodes.h"
 
 /* Totals over all nodes that send requests to a peer. */
@@ -73,7 +74,7 @@ peer_draw(const struct ui_data *data, const struct drover_peer_row *peer,
 	struct total total = compute_totals(data, peer->name);
 	int x = 2;
 
-	x += 1 + grid_print(grid, y, x, ROLE_TEXT, "@%.20s", peer->name);
+	x += 1 + grid_print(grid, y, x, ROLE_TEXT, "@%s", CLIP(peer->name, 20));
 	x += 2 + sign_draw(sign_of(SIGN_BACKEND_STATE, worst->state), grid, y,
 	    x, grid->width - x);
 	x += 2 + grid_print(grid, y, x, ROLE_TEXT, "%s model%s",

@@ -1,6 +1,7 @@
 #include <math.h>
 #include <stdio.h>
 
+#include "lib/str.h"
 #include "lib/util.h"
 #include "state/ui.h"
 #include "view/table_view.h"
@@ -87,7 +88,7 @@ fill_cell(const struct ui_data *data, const void *of, int column,
 		if (row->backend[0] == '\0')
 			cell_value(cell, NAN, UNIT_none);
 		else
-			snprintf(cell->made, sizeof(cell->made), "%s/%s",
+			str_fmt(cell->made, sizeof(cell->made), "%s/%s",
 			    row->backend_node, row->backend);
 		break;
 	case REQUEST_KEY:

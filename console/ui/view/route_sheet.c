@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/str.h"
 #include "state/ui.h"
 #include "status/status.h"
 #include "text.h"
@@ -16,7 +17,7 @@ cell_share(struct table_cell *cell, double part, double whole)
 		cell_value(cell, NAN, UNIT_count);
 		return;
 	}
-	snprintf(cell->made, sizeof(cell->made), "%s/%s",
+	str_fmt(cell->made, sizeof(cell->made), "%s/%s",
 	    FORMAT_SHORT(part, UNIT_count), FORMAT_SHORT(whole, UNIT_count));
 	if (part >= whole && whole > 0)
 		cell->role = ROLE_NOTICE;
@@ -114,7 +115,7 @@ served_state(const struct model_summary *served, struct table_cell *cell)
 
 	cell_sign(cell, statuses[status].sign, -statuses[status].urgency);
 	if (status == STATUS_ALL_OPEN || status == STATUS_SOME_OPEN) {
-		snprintf(cell->made, sizeof(cell->made), "%d %s", served->open,
+		str_fmt(cell->made, sizeof(cell->made), "%d %s", served->open,
 		    statuses[status].sign.word);
 		cell->text = cell->made;
 	}
@@ -191,12 +192,12 @@ fill_cell(const struct ui_data *data, const void *of, int column,
 		backend = data_backend(data, row->node, row->backend);
 		if (backend != NULL && backend_version_differs(data, backend))
 			cell->role = ROLE_WARNING;
-		snprintf(cell->made, sizeof(cell->made), "%s%s",
+		str_fmt(cell->made, sizeof(cell->made), "%s%s",
 		    cell->role == ROLE_WARNING ? "!" : "",
 		    backend != NULL ? backend->version : "");
 		break;
 	case ROUTE_BACKEND:
-		snprintf(cell->made, sizeof(cell->made), "%s/%s", row->node,
+		str_fmt(cell->made, sizeof(cell->made), "%s/%s", row->node,
 		    row->backend);
 		cell->role = ROLE_NAME;
 		break;

@@ -179,7 +179,7 @@ cell_sign(struct table_cell *cell, struct sign sign, double order)
 void
 cell_id(struct table_cell *cell, char prefix, int64_t id)
 {
-	snprintf(cell->made, sizeof(cell->made), "%c%lld", prefix,
+	str_fmt(cell->made, sizeof(cell->made), "%c%lld", prefix,
 	    (long long)id);
 	cell->role = ROLE_DIM;
 }
@@ -206,7 +206,7 @@ cell_clock(struct table_cell *cell, int64_t time_ns, int64_t now_ns)
 void
 cell_target(struct table_cell *cell, const char *target, const char *device)
 {
-	snprintf(cell->made, sizeof(cell->made), "%s%s%s", target,
+	str_fmt(cell->made, sizeof(cell->made), "%s%s%s", target,
 	    *device != '\0' ? " " : "", device);
 	cell->role = ROLE_NAME;
 }
@@ -255,7 +255,7 @@ read_cell(const struct table_view *sheet, const struct ui_data *data,
 	struct table_cell cell = {.text = cell.made, .order = NAN};
 
 	sheet->fill(data, row, column, &cell);
-	str_copy(text, TEXT_BYTES, cell.text);
+	str_clip(text, TEXT_BYTES, cell.text);
 	return cell.order;
 }
 

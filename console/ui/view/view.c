@@ -228,10 +228,10 @@ void
 view_log_name(const struct selection *selection, char name[160])
 {
 	if (selection->backend != NULL)
-		snprintf(name, 160, "%s/%s", selection->backend->node,
+		str_fmt(name, 160, "%s/%s", selection->backend->node,
 		    selection->backend->name);
 	else
-		str_copy(name, 160, selection->node == NULL ? "" :
+		str_clip(name, 160, selection->node == NULL ? "" :
 		    selection->node->name);
 }
 
@@ -286,14 +286,14 @@ view_graph_selection(struct ui *ui, const struct ui_data *data)
 		return;
 	}
 	if (selection.graph[0] != '\0')
-		str_copy(spec, sizeof(spec), selection.graph);
+		str_clip(spec, sizeof(spec), selection.graph);
 	else if (selection.copy != NULL)
-		snprintf(spec, sizeof(spec), "model/%s", selection.copy->name);
+		str_fmt(spec, sizeof(spec), "model/%s", selection.copy->name);
 	else if (selection.backend != NULL)
-		snprintf(spec, sizeof(spec), "backend/%s",
+		str_fmt(spec, sizeof(spec), "backend/%s",
 		    selection.backend->name);
 	else
-		str_copy(spec, sizeof(spec), node_metrics[ui->trend].name);
+		str_clip(spec, sizeof(spec), node_metrics[ui->trend].name);
 	graph_clear(&ui->graph);
 	if (graph_add(&ui->graph, spec, node != NULL ? node->name : "",
 	    diagnostic, sizeof(diagnostic)) != 0)

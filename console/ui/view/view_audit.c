@@ -38,7 +38,7 @@ audit_row(const struct ui_data *data, const struct item *item)
 static void
 row_text(const struct drover_audit_row *row, char *text, size_t size)
 {
-	snprintf(text, size, "%s %s %s %s %lld %s %s %s",
+	str_fmt(text, size, "%s %s %s %s %lld %s %s %s",
 	    sign_reply(row->reply).word, row->actor, row->verb, row->object,
 	    (long long)row->reply, row->before, row->after, row->note);
 }
@@ -85,7 +85,7 @@ audit_text(const struct ui_data *data, const struct ui *ui,
 	const struct drover_audit_row *row = audit_row(data, item);
 
 	(void)ui;
-	str_copy(text, size, older);
+	str_clip(text, size, older);
 	if (row != NULL)
 		row_text(row, text, size);
 }
@@ -164,7 +164,7 @@ draw_detail(const struct ui_data *data, const struct item *item,
 
 	if (item->kind != KIND_ROW)
 		return;
-	snprintf(title, sizeof(title), "%s %s", row->verb, row->object);
+	str_fmt(title, sizeof(title), "%s %s", row->verb, row->object);
 	grid_rule(grid, y, title);
 	grid_print(grid, y + 1, 0, ROLE_TEXT, "%s by %s%s%s, entry %lld",
 	    FORMAT_DATE(row->time), row->actor, row->origin[0] != '\0' ? ", " :

@@ -12,6 +12,7 @@
 #include "draw/canvas.h"
 #include "draw/graph.h"
 #include "lib/json_get.h"
+#include "lib/str.h"
 #include "state/ui.h"
 #include "text.h"
 #include "view/view.h"
@@ -52,8 +53,8 @@ head_lines(const struct ui *ui,
 
 	capacity_verdict(response, lines[0]);
 	if (capacity_help(json_object_get(response, "first"), help))
-		snprintf(lines[count++], CAPACITY_LINE_BYTES,
-		    "recommended: %.300s", help);
+		str_fmt(lines[count++], CAPACITY_LINE_BYTES,
+		    "recommended: %s", CLIP(help, 300));
 	count += capacity_notes(response, &lines[count]);
 	return count < frame_body(ui) / 3 ? count : frame_body(ui) / 3;
 }
@@ -82,7 +83,7 @@ capacity_text(const struct ui_data *data, const struct ui *ui,
 
 	(void)data;
 	capacity_cells(get_forecast(ui), get_row(ui, item), cells);
-	snprintf(text, size, "%s %s", cells[CAPACITY_RESOURCE],
+	str_fmt(text, size, "%s %s", cells[CAPACITY_RESOURCE],
 	    cells[CAPACITY_WHERE]);
 }
 
@@ -276,7 +277,7 @@ draw_curve(const struct ui *ui, const json_t *row, struct grid *grid)
 
 	capacity_cells(get_forecast(ui), row, cells);
 	if (!capacity_help(row, title))
-		snprintf(title, sizeof(title), "%s of %s",
+		str_fmt(title, sizeof(title), "%s of %s",
 		    cells[CAPACITY_RESOURCE], cells[CAPACITY_WHERE]);
 	grid_rule(grid, y, title);
 	plot.now = (int)json_array_size(json_object_get(plot.curve, "past"));
@@ -290,7 +291,7 @@ draw_curve(const struct ui *ui, const json_t *row, struct grid *grid)
 	grid_print(grid, y, GRAPH_AXIS, ROLE_DIM, "%s ago", span);
 	grid_text(grid, y, (GRAPH_AXIS + grid->width) / 2 - 2, 3, ROLE_DIM,
 	    "now");
-	snprintf(title, sizeof(title), "in %s", span);
+	str_fmt(title, sizeof(title), "in %s", span);
 	grid_right(grid, y, grid->width - 13, 12, ROLE_DIM, title);
 }
 

@@ -27,11 +27,11 @@ consensus_text(const struct ui_data *data, const struct ui *ui,
 
 	(void)ui;
 	if (item->index == ITEM_TITLE) {
-		str_copy(text, size, part->title);
+		str_clip(text, size, part->title);
 		return;
 	}
 	section_row_note(part, data, item->index, note);
-	snprintf(text, size, "%s %s %s",
+	str_fmt(text, size, "%s %s %s",
 	    section_row_name(part, data, item->index), part->sign == NULL ?
 	    "" : part->sign(data, data_row(data, part->table,
 	    item->index)).word, note);
@@ -76,7 +76,7 @@ draw_detail(const struct ui_data *data, const struct item *item,
 	} else {
 		text = note_describe(row, data->now_ns);
 	}
-	snprintf(title, sizeof(title), "%s%s%s", node, *node != '\0' ? " " : "",
+	str_fmt(title, sizeof(title), "%s%s%s", node, *node != '\0' ? " " : "",
 	    text.title);
 	grid_rule(grid, y, title);
 	(void)grid_wrapped(grid, y + 1, DETAIL_ROWS - 1, ROLE_TEXT,
@@ -131,7 +131,7 @@ consensus_enter(struct ui *ui, const struct ui_data *data,
 	char node[sizeof(ui->subject.node)];
 
 	/* A hold or a note may name an object on a node, or no node at all. */
-	str_copy(node, sizeof(node), name);
+	str_clip(node, sizeof(node), name);
 	node[strcspn(node, "/")] = '\0';
 	if (data_node(data, node) != NULL)
 		ui_show_node(ui, node);

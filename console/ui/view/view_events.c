@@ -115,7 +115,7 @@ event_line(const struct ui_data *data, const struct data_event *shown,
 static void
 row_text(const struct drover_event *event, char *text, size_t size)
 {
-	snprintf(text, size, "%s %s %s %s %s",
+	str_fmt(text, size, "%s %s %s %s %s",
 	    sign_severity(event->severity).word, event->node, event->kind,
 	    event->object, event->text);
 }

@@ -50,7 +50,7 @@ describe_fault(const struct drover_fault_row *fault,
 	const char *cause = fault_text_cause(fault->diagnosis, "");
 	bool lacks_cause = cause[0] != '\0' && fault->explanation[0] == '\0';
 
-	snprintf(text, DESCRIPTION_BYTES, "%s%s%s%s%s", FAULT_SUMMARY(fault),
+	str_fmt(text, DESCRIPTION_BYTES, "%s%s%s%s%s", FAULT_SUMMARY(fault),
 	    lacks_cause ? "; cause " : "", lacks_cause ? cause : "",
 	    fault->evidence[0] != '\0' ? "; " : "", fault->evidence);
 	return text;
@@ -220,7 +220,7 @@ runbook_text(const struct ui_data *data, const struct ui *ui,
     const struct item *item, char *text, size_t size)
 {
 	(void)data;
-	str_copy(text, size, item->index == ITEM_TITLE ? "" :
+	str_clip(text, size, item->index == ITEM_TITLE ? "" :
 	    ui->fault.runbook.lines[item->index].text);
 }
 
@@ -270,7 +270,7 @@ draw_runbook(const struct ui *ui, const struct drover_fault_row *fault,
 	int rows = MIN(panel.height - 2, list->count - list->top);
 	char text[64];
 
-	snprintf(text, sizeof(text), "%s(7)", fault->page);
+	str_fmt(text, sizeof(text), "%s(7)", fault->page);
 	if (fault->page[0] != '\0')
 		x = panel_label(grid, panel, panel.y, x, ROLE_TEXT, text);
 	if (rows <= 0 || list->items[0].index == ITEM_TITLE) {
@@ -359,7 +359,7 @@ request_record(struct ui *ui)
 	struct verb_call call = {.verb = &verbs[VERB_FAULT],
 		.arguments = arguments, .count = 1};
 
-	snprintf(id, sizeof(id), "%lld", (long long)ui->fault.id);
+	str_fmt(id, sizeof(id), "%lld", (long long)ui->fault.id);
 	flow_begin_verb(ui, &call);
 }
 

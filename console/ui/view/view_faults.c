@@ -8,6 +8,7 @@
 #include "data/foreseen.h"
 #include "detect/fault.h"
 #include "draw/sign.h"
+#include "lib/str.h"
 #include "state/ui.h"
 #include "status/status.h"
 #include "view/view.h"
@@ -32,7 +33,7 @@ faults_text(const struct ui_data *data, const struct ui *ui,
 	const struct drover_fault_row *row = fault_row(data, item);
 
 	(void)ui;
-	snprintf(text, size, "%s %s %s %s %s %s %s %s %s %s",
+	str_fmt(text, size, "%s %s %s %s %s %s %s %s %s %s",
 	    group_format(row->group, (char[GROUP_ID_BYTES]){""}),
 	    sign_of(SIGN_FAULT_STATE, row->state).word,
 	    sign_severity(row->severity).word, row->class, row->target,
@@ -152,7 +153,7 @@ draw_detail(const struct ui_data *data, const struct item *item,
 	char title[176];
 	int x, end = y + VIEW_DETAIL_ROWS - page;
 
-	snprintf(title, sizeof(title), "%s of %s%s%s", row->class,
+	str_fmt(title, sizeof(title), "%s of %s%s%s", row->class,
 	    row->target, row->device[0] != '\0' ? " " : "", row->device);
 	grid_rule(grid, y++, title);
 	y += grid_wrapped(grid, y, end - y, ROLE_STRONG, row->text);

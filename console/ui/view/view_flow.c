@@ -6,6 +6,7 @@
 
 #include "draw/canvas.h"
 #include "draw/format.h"
+#include "lib/str.h"
 #include "lib/util.h"
 #include "text.h"
 #include "view/view.h"
@@ -40,19 +41,19 @@ format_title(const struct ui *ui, char title[FLOW_TITLE_BYTES + 32])
 	const char *what = "";
 
 	if (flow->action.thing == FLOW_PLANS && flow->state != FLOW_RESULT) {
-		snprintf(title, FLOW_TITLE_BYTES + 32, "%s?",
+		str_fmt(title, FLOW_TITLE_BYTES + 32, "%s?",
 		    flow->action.title);
 		title[0] = (char)toupper((unsigned char)title[0]);
 		return;
 	}
 	if (flow->action.verb == VERB_APPROVE && flow->state != FLOW_RESULT) {
-		snprintf(title, FLOW_TITLE_BYTES + 32, "Approve plan P%s?",
+		str_fmt(title, FLOW_TITLE_BYTES + 32, "Approve plan P%s?",
 		    flow->action.name);
 		return;
 	}
 	if (!flow->action.reads && flow->state != FLOW_RESULT)
 		what = flow->action.previews ? ": preview" : "";
-	snprintf(title, FLOW_TITLE_BYTES + 32, "%s%s", flow->action.title,
+	str_fmt(title, FLOW_TITLE_BYTES + 32, "%s%s", flow->action.title,
 	    what);
 }
 
@@ -65,14 +66,14 @@ format_status(const struct ui *ui, char text[256])
 
 	text[0] = '\0';
 	if (flow->waited_s > 0)
-		snprintf(waited, sizeof(waited), ", %d s", flow->waited_s);
+		str_fmt(waited, sizeof(waited), ", %d s", flow->waited_s);
 	switch (flow->state) {
 	case FLOW_PREVIEW_WAIT:
-		snprintf(text, 256, "%s%s ...", flow->action.reads ?
+		str_fmt(text, 256, "%s%s ...", flow->action.reads ?
 		    "loading" : "requesting a preview", waited);
 		break;
 	case FLOW_REASON:
-		snprintf(text, 256, "%s (at least %d characters%s)",
+		str_fmt(text, 256, "%s (at least %d characters%s)",
 		    flow->action.verb == VERB_APPROVE ?
 		    "Not approved yet. Give a reason" :
 		    "Reason for the audit log",
@@ -80,20 +81,20 @@ format_status(const struct ui *ui, char text[256])
 		    flow->action.reason == FLOW_MUST ? "" : ", or none");
 		break;
 	case FLOW_DEADLINE:
-		snprintf(text, 256,
+		str_fmt(text, 256,
 		    "Deadline, such as 90s, 10m or 2h; leave empty for none");
 		break;
 	case FLOW_TYPED:
 		if (flow->action.count > 1)
-			snprintf(text, 256, "%d nodes selected: to continue, "
+			str_fmt(text, 256, "%d nodes selected: to continue, "
 			    "type the name of the first, %s",
 			    flow->action.count, flow->action.name);
 		else
-			snprintf(text, 256, "To proceed anyway, type %s",
+			str_fmt(text, 256, "To proceed anyway, type %s",
 			    flow->action.name);
 		break;
 	case FLOW_SUBMIT:
-		snprintf(text, 256, "sent; waiting for the response%s ...",
+		str_fmt(text, 256, "sent; waiting for the response%s ...",
 		    waited);
 		break;
 	default:
@@ -125,7 +126,7 @@ next_row(const char **text, int width, bool ascii, char row[ROW_BYTES])
 		blank = before;
 	else if (blank == NULL || blank == *text)
 		blank = before;
-	snprintf(row, ROW_BYTES, "%.*s", (int)(blank - *text), *text);
+	str_fmt(row, ROW_BYTES, "%.*s", (int)(blank - *text), *text);
 	*text = blank + strspn(blank, " ");
 	return true;
 }
@@ -207,9 +208,9 @@ draw_line(const struct ui *ui, const struct flow_line *line,
 	const char *rest = text;
 	bool label = ui->width < NARROW && line->label[0] != '\0';
 
-	snprintf(text, ROW_BYTES, "%s%s%s", label ? line->label : "",
+	str_fmt(text, ROW_BYTES, "%s%s%s", label ? line->label : "",
 	    label ? ": " : "", line->text);
-	snprintf(row, sizeof(row), "%s", line->label);
+	str_fmt(row, sizeof(row), "%s", line->label);
 	if (ui->flow.action.thing == FLOW_PLAN ||
 	    ui->flow.action.thing == FLOW_PLANS)
 		row[0] = (char)toupper((unsigned char)row[0]);
@@ -281,7 +282,7 @@ draw_status(const struct ui *ui, struct grid *grid, int y)
 	format_status(ui, text);
 	if (text[0] == '\0' && flow->state == FLOW_PREVIEW &&
 	    flow_deadline_s(flow) > 0)
-		snprintf(text, sizeof(text), "deadline %s",
+		str_fmt(text, sizeof(text), "deadline %s",
 		    FORMAT_AGE((double)flow_deadline_s(flow)));
 	/* On a very short screen, the status line replaces the content. */
 	if (frame_body(ui) < 3 && text[0] == '\0' && flow->note[0] == '\0')
@@ -289,7 +290,7 @@ draw_status(const struct ui *ui, struct grid *grid, int y)
 	for (i = x; i < end; i++)
 		grid_put(grid, y, i, ROLE_TEXT, ' ');
 	if (hidden > 0 && text[0] == '\0')
-		snprintf(text, sizeof(text), "%d more lines: j", hidden);
+		str_fmt(text, sizeof(text), "%d more lines: j", hidden);
 	/* Put the error first, in case both do not fit. */
 	if (flow->note[0] != '\0')
 		x += 2 + grid_text(grid, y, x, end - x, ROLE_MAJOR, flow->note);

@@ -11,6 +11,7 @@
 #include "data/foreseen.h"
 #include "draw/canvas.h"
 #include "draw/graph.h"
+#include "lib/str.h"
 #include "lib/util.h"
 #include "view/graph_parts.h"
 #include "view/mark_row.h"
@@ -344,7 +345,7 @@ draw_title(const struct graph *graph, struct grid *grid, int y)
 	if (graph->logarithmic && graph->mode != GRAPH_HEAT_MAP)
 		x += 2 + grid_text(grid, y, x, width - x, ROLE_DIM, "log");
 	x += 2 + grid_text(grid, y, x, width - x, ROLE_TEXT, title);
-	snprintf(source, sizeof(source), "%s, step %s; %s per column",
+	str_fmt(source, sizeof(source), "%s, step %s; %s per column",
 	    first->data.flight ? "flight log" : graph_is_from_usage(graph) ?
 	    "usage" : "archive", step, column);
 	if (first->error == 0 && x + (int)strlen(source) <= width)

@@ -38,7 +38,7 @@ format_term(const struct item *item, char *text, size_t size)
 	const char *name = "", *arguments = "";
 
 	if (item->kind == KIND_KEY) {
-		str_copy(text, size, keys[item->index].keys);
+		str_clip(text, size, keys[item->index].keys);
 		return;
 	}
 	if (item->kind == KIND_COMMAND) {
@@ -48,7 +48,7 @@ format_term(const struct item *item, char *text, size_t size)
 		name = verbs[item->index].name;
 		arguments = verbs[item->index].arguments;
 	}
-	snprintf(text, size, ":%s %s", name, arguments);
+	str_fmt(text, size, ":%s %s", name, arguments);
 }
 
 static const char *
@@ -152,12 +152,12 @@ help_text(const struct ui_data *data, const struct ui *ui,
 	(void)ui;
 	*text = '\0';
 	if (item->kind == KIND_SIGN)
-		str_copy(text, size, signs[item->index]);
+		str_clip(text, size, signs[item->index]);
 	if (item->kind != KIND_KEY && item->kind != KIND_COMMAND &&
 	    item->kind != KIND_VERB)
 		return;
 	format_term(item, left, sizeof(left));
-	snprintf(text, size, "%s %s", item->key == 0 ? left : "",
+	str_fmt(text, size, "%s %s", item->key == 0 ? left : "",
 	    get_help(item) + item->key);
 }
 
@@ -198,7 +198,7 @@ draw_item(const struct ui *ui, const struct item *item, struct grid *grid,
 	if (item->key == 0)
 		grid_rest(grid, y, 2, ROLE_KEY, left);
 	text = get_help(item) + item->key;
-	snprintf(row, sizeof(row), "%.*s", grid_fit(text, grid->width - x,
+	str_fmt(row, sizeof(row), "%.*s", grid_fit(text, grid->width - x,
 	    grid->mode == GLYPH_MODE_ASCII), text);
 	grid_rest(grid, y, x, ROLE_TEXT, row);
 }

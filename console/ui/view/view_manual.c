@@ -23,7 +23,7 @@ manual_text(const struct ui_data *data, const struct ui *ui,
     const struct item *item, char *text, size_t size)
 {
 	(void)data;
-	str_copy(text, size, ui->manual.lines[item->index].text);
+	str_clip(text, size, ui->manual.lines[item->index].text);
 }
 
 static enum role
@@ -125,7 +125,7 @@ manual_loaded(struct ui *ui, const char *previous, int top)
 	    strcmp(previous, ui->manual.name) != 0) {
 		if (ui->browser.back_count == UI_BACK)
 			drop_oldest_page(&ui->browser);
-		str_copy(ui->browser.back[ui->browser.back_count],
+		str_clip(ui->browser.back[ui->browser.back_count],
 		    MANUAL_NAME_BYTES, previous);
 		ui->browser.back_top[ui->browser.back_count++] = top;
 	}

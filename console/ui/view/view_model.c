@@ -164,11 +164,11 @@ model_text(const struct ui_data *data, const struct ui *ui,
 		const struct drover_model_row *row = data_row(data,
 		    DROVER_TABLE_MODEL, item->index);
 
-		snprintf(text, size, "%s/%s", row->node, row->backend);
+		str_fmt(text, size, "%s/%s", row->node, row->backend);
 		return;
 	}
 	sheet->fill(data, table_view_get(sheet, data, item), 0, &cell);
-	str_copy(text, size, cell.text);
+	str_clip(text, size, cell.text);
 }
 
 /* Return the node that an item refers to, and store its backend, or NULL. */
@@ -207,7 +207,8 @@ draw_copy(const struct ui_data *data, const struct drover_model_row *row,
 	char name[TABLE_VIEW_CELL_BYTES];
 	int x = 2;
 
-	snprintf(name, sizeof(name), "%.63s/%.63s", row->node, row->backend);
+	str_fmt(name, sizeof(name), "%s/%s", CLIP(row->node, 63),
+	    CLIP(row->backend, 63));
 	x += 2 + grid_text(grid, y, x, grid->width / 2, ROLE_NAME, name);
 	x += 2 + sign_draw(sign_of(SIGN_MODEL_STATE, row->state), grid, y, x,
 	    grid->width - x);
@@ -330,7 +331,7 @@ draw_delays(const struct ui_data *data, const struct model_summary *served,
 			max = seconds[i] > seconds[max] ? i : max;
 		if (max == 0)
 			break;
-		snprintf(text + strlen(text), sizeof(text) - strlen(text),
+		str_fmt(text + strlen(text), sizeof(text) - strlen(text),
 		    "%s %s %.0f s", str_has_suffix(text, ":") ? "" : ",",
 		    delay_words[max], seconds[max]);
 		seconds[max] = 0;
@@ -387,7 +388,7 @@ model_about(const struct ui_data *data, const struct ui *ui,
 
 	selection->page = served_page(served);
 	selection->copy = served_copy(served, data);
-	snprintf(selection->graph, sizeof(selection->graph), "%s/%s",
+	str_fmt(selection->graph, sizeof(selection->graph), "%s/%s",
 	    backend != NULL && *backend != '\0' ? "backend" : "model",
 	    backend != NULL && *backend != '\0' ? backend : ui->subject.model);
 	if (node == NULL)

@@ -81,7 +81,7 @@ progress_text(const struct ui_data *data,
 	*text = '\0';
 	if (!(row->done > 0) || !(row->size >= row->done))
 		return;
-	snprintf(text, size, "%s of %s, %s left", FORMAT_SHORT(row->done,
+	str_fmt(text, size, "%s of %s, %s left", FORMAT_SHORT(row->done,
 	    UNIT_bytes), FORMAT_SHORT(row->size, UNIT_bytes),
 	    FORMAT_AGE(seconds * (row->size - row->done) / row->done));
 }
@@ -244,7 +244,7 @@ models_text(const struct ui_data *data, const struct ui *ui,
 	    item);
 
 	(void)ui;
-	str_copy(text, size, row == NULL ? "" : row->name);
+	str_clip(text, size, row == NULL ? "" : row->name);
 }
 
 /* Draw the routes that fit, explaining unhealthy ones. Returns their number. */
@@ -283,7 +283,7 @@ draw_backends(const struct ui_data *data, const struct model_summary *served,
 	route_items(data, served, 0, &routes);
 	shown = routes.count == 0 ? 0 : draw_routes(data, &routes, grid,
 	    y + 1, rows - 1);
-	snprintf(title, sizeof(title), shown < routes.count ?
+	str_fmt(title, sizeof(title), shown < routes.count ?
 	    "%s, %d of %d backends" : "%s", served->name, shown,
 	    routes.count);
 	grid_rule(grid, y, title);
@@ -339,7 +339,7 @@ models_about(const struct ui_data *data, const struct ui *ui,
 	(void)ui;
 	selection->page = served_page(served);
 	selection->copy = served_copy(served, data);
-	snprintf(selection->graph, sizeof(selection->graph), "model/%s",
+	str_fmt(selection->graph, sizeof(selection->graph), "model/%s",
 	    served != NULL ? served->name : TRAFFIC_TOTAL);
 	selection->wrong = served != NULL && (served_is_missing(served) ||
 	    served_severity(served) > DROVER_SEVERITY_INFO ||

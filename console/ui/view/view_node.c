@@ -85,7 +85,7 @@ unusual_label(const struct drover_fault_row *fault,
 {
 	const char *backend = strchr(fault->target, '/');
 
-	snprintf(label, SECTION_NOTE_BYTES, "unusual%s%s:", backend == NULL ?
+	str_fmt(label, SECTION_NOTE_BYTES, "unusual%s%s:", backend == NULL ?
 	    "" : " on ", backend == NULL ? "" : backend + 1);
 }
 
@@ -145,11 +145,11 @@ node_text(const struct ui_data *data, const struct ui *ui,
 
 	(void)ui;
 	if (item->index == ITEM_TITLE) {
-		str_copy(text, size, part->title);
+		str_clip(text, size, part->title);
 		return;
 	}
 	section_row_note(part, data, item->index, note);
-	snprintf(text, size, "%s %s",
+	str_fmt(text, size, "%s %s",
 	    section_row_name(part, data, item->index), note);
 }
 
@@ -353,13 +353,13 @@ name_graph(const struct section *part, const struct ui_data *data,
 	const struct drover_backend_row *backend;
 
 	if (part->fields == NULL) {
-		str_copy(graph, size, node_metrics[index].name);
+		str_clip(graph, size, node_metrics[index].name);
 	} else if (part->table == DROVER_TABLE_DEVICE) {
 		device = data_row(data, part->table, index);
-		str_copy(graph, size, device->name);
+		str_clip(graph, size, device->name);
 	} else if (part->table == DROVER_TABLE_BACKEND) {
 		backend = data_row(data, part->table, index);
-		snprintf(graph, size, "backend/%s", backend->name);
+		str_fmt(graph, size, "backend/%s", backend->name);
 	}
 }
 

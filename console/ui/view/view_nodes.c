@@ -82,7 +82,7 @@ compare_nodes(const void *one, const void *other, void *context)
 static void
 row_text(const struct drover_node_row *node, char *text, size_t size)
 {
-	snprintf(text, size, "%s %s %s %s %s %s %s %s", node->name,
+	str_fmt(text, size, "%s %s %s %s %s %s %s %s", node->name,
 	    node_health_sign(node).word, node->model, node->zone,
 	    node->address, node->system, node->drain_who,
 	    node->drain_reason);
@@ -136,7 +136,7 @@ add_backends(const struct ui_data *data, struct ui_list *list, const char *node,
 static void
 peer_text(const struct drover_peer_row *peer, char *text, size_t size)
 {
-	snprintf(text, size, "@%s %s", peer->name, peer->url);
+	str_fmt(text, size, "@%s %s", peer->name, peer->url);
 }
 
 /* Peer clusters are listed after all nodes. */
@@ -201,10 +201,10 @@ nodes_text(const struct ui_data *data, const struct ui *ui,
 		    text, size);
 	} else if (item->kind == KIND_BACKEND) {
 		backend = data_row(data, DROVER_TABLE_BACKEND, item->index);
-		snprintf(text, size, "%s %s", backend->name, backend->url);
+		str_fmt(text, size, "%s %s", backend->name, backend->url);
 	} else {
 		loaded = data_row(data, DROVER_TABLE_MODEL, item->index);
-		str_copy(text, size, loaded->name);
+		str_clip(text, size, loaded->name);
 	}
 }
 
@@ -221,9 +221,9 @@ draw_titles(const struct ui *ui, const struct placed *placed, int count,
 		enum role role = column == by->column ? ROLE_SORTED : ROLE_HEAD;
 		int width = placed[i].width, x = placed[i].x;
 
-		str_copy(title, sizeof(title), node_column_title(column));
+		str_clip(title, sizeof(title), node_column_title(column));
 		if (column == NODE_COLUMN_TREND)
-			snprintf(title, sizeof(title), "%s %ds",
+			str_fmt(title, sizeof(title), "%s %ds",
 			    node_metrics[ui->trend].title,
 			    trend_seconds(width));
 		if (node_column_is_text(column))
@@ -386,7 +386,7 @@ nodes_enter(struct ui *ui, const struct ui_data *data, const struct item *item)
 		return;
 	}
 	peer = data_row(data, DROVER_TABLE_PEER, item->index);
-	str_copy(ui->want_path, sizeof(ui->want_path), peer->name);
+	str_clip(ui->want_path, sizeof(ui->want_path), peer->name);
 	ui->want |= WANT_VISIT;
 }
 

@@ -134,13 +134,13 @@ overview_text(const struct ui_data *data, const struct ui *ui,
 	(void)ui;
 	if (item->kind == OVERVIEW_GPU) {
 		gpu = data_row(data, DROVER_TABLE_DEVICE, item->index);
-		snprintf(text, size, "%s%s %s", gpu->node, strchrnul(gpu->name,
+		str_fmt(text, size, "%s%s %s", gpu->node, strchrnul(gpu->name,
 		    '/'), gpu->label);
 	} else if (item->kind == OVERVIEW_HOST) {
 		node = data_row(data, DROVER_TABLE_NODE, item->index);
-		str_copy(text, size, node->name);
+		str_clip(text, size, node->name);
 	} else if (item->kind == OVERVIEW_MODEL) {
-		str_copy(text, size, data->serving.models[item->index].name);
+		str_clip(text, size, data->serving.models[item->index].name);
 	} else {
 		overview_attention_text(data, item, text, size);
 	}
@@ -287,17 +287,17 @@ overview_about(const struct ui_data *data, const struct ui *ui,
 	if (item->kind == OVERVIEW_GPU) {
 		gpu = data_row(data, DROVER_TABLE_DEVICE, item->index);
 		selection->node = data_node(data, gpu->node);
-		str_copy(selection->graph, sizeof(selection->graph), gpu->name);
+		str_clip(selection->graph, sizeof(selection->graph), gpu->name);
 	} else if (item->kind == OVERVIEW_HOST) {
 		selection->node = data_row(data, DROVER_TABLE_NODE,
 		    item->index);
-		str_copy(selection->graph, sizeof(selection->graph),
+		str_clip(selection->graph, sizeof(selection->graph),
 		    "cpu_busy");
 	} else if (item->kind == OVERVIEW_MODEL) {
 		served = &data->serving.models[item->index];
 		selection->page = served_page(served);
 		selection->copy = served_copy(served, data);
-		snprintf(selection->graph, sizeof(selection->graph),
+		str_fmt(selection->graph, sizeof(selection->graph),
 		    "model/%s", served->name);
 		/* The keys that the attention panel offers work here too. */
 		if (served_is_unavailable(served))

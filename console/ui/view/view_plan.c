@@ -169,13 +169,13 @@ plan_text(const struct ui_data *data, const struct ui *ui,
 
 	*text = '\0';
 	if (item->kind == LINE_REASON && item->index == 0 && plan != NULL) {
-		str_copy(text, size, plan->reason);
+		str_clip(text, size, plan->reason);
 	} else if (item->kind == LINE_STEP) {
 		step_text(data_row(data, DROVER_TABLE_STEP, item->index),
 		    text, size);
 	} else if (item->kind == LINE_ACT) {
 		action = data_row(data, DROVER_TABLE_AUDIT, item->index);
-		snprintf(text, size, "%s %s %s", action->actor, action->verb,
+		str_fmt(text, size, "%s %s %s", action->actor, action->verb,
 		    action->after);
 	}
 }
@@ -436,7 +436,7 @@ plan_draw(const struct ui_data *data, const struct ui *ui, struct grid *grid)
 		    "this plan is no longer listed; use droverctl plan");
 		return;
 	}
-	snprintf(title, sizeof(title), "P%lld  %s of %s",
+	str_fmt(title, sizeof(title), "P%lld  %s of %s",
 	    (long long)plan->id, plan->strategy, plan->target);
 	grid_rule(grid, y++, title);
 	for (i = 0; i < list->page && list->top + i < list->count; i++) {

@@ -8,6 +8,7 @@
 
 #include "draw/format.h"
 #include "draw/sign.h"
+#include "lib/str.h"
 #include "state/ui.h"
 #include "status/status.h"
 #include "view/view.h"
@@ -46,7 +47,7 @@ plans_text(const struct ui_data *data, const struct ui *ui,
 	const struct drover_plan_row *row = plan_row(data, item);
 
 	(void)ui;
-	snprintf(text, size, "%s %s %s %s %s %s %s %s",
+	str_fmt(text, size, "%s %s %s %s %s %s %s %s",
 	    group_format(group_of_plan(data, row),
 	    (char[GROUP_ID_BYTES]){""}),
 	    sign_of(SIGN_PLAN_STATE, row->state).word, row->strategy,
@@ -109,12 +110,12 @@ draw_detail(const struct ui_data *data, const struct item *item,
 	const struct drover_plan_row *row = plan_row(data, item);
 	char title[160], phrase[192], fault[64] = "";
 
-	snprintf(title, sizeof(title), "P%lld  %s of %s",
+	str_fmt(title, sizeof(title), "P%lld  %s of %s",
 	    (long long)row->id, row->strategy, row->target);
 	grid_rule(grid, y, title);
 	grid_rest(grid, y + 1, 0, ROLE_STRONG, row->reason);
 	if (!plan_is_manual(row))
-		snprintf(fault, sizeof(fault), " for fault %lld, %s",
+		str_fmt(fault, sizeof(fault), " for fault %lld, %s",
 		    (long long)row->fault, row->class);
 	grid_print(grid, y + 2, 0, ROLE_TEXT, "%s at %s%s, risk %lld, mode %s",
 	    plan_is_manual(row) ? "requested" : "proposed",

@@ -81,11 +81,11 @@ predictions_text(const struct ui_data *data, const struct ui *ui,
 	const struct drover_prediction_row *row = prediction_row(data, item);
 
 	(void)ui;
-	snprintf(text, size, "%s %s %s %s %s %s",
+	str_fmt(text, size, "%s %s %s %s %s %s",
 	    sign_of(SIGN_OUTCOME, row->outcome).word, row->class, row->target,
 	    row->device, row->node, row->text);
 	if (row->outcome == DROVER_OUTCOME_OPEN && row->unproven)
-		snprintf(text + strlen(text), size - strlen(text), " %s",
+		str_fmt(text + strlen(text), size - strlen(text), " %s",
 		    sign_prediction(row).word);
 }
 
@@ -269,7 +269,7 @@ draw_detail(const struct ui_data *data, const struct item *item,
 	char title[176];
 	int x;
 
-	snprintf(title, sizeof(title), "%s of %s %s", row->class,
+	str_fmt(title, sizeof(title), "%s of %s %s", row->class,
 	    row->target, row->device);
 	grid_rule(grid, y, title);
 	(void)grid_wrapped(grid, y + 1, TEXT_ROWS, ROLE_STRONG, row->text);

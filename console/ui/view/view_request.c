@@ -56,53 +56,53 @@ line_text(const struct ui_data *data, const struct drover_request_row *row,
 	*text = '\0';
 	switch (line) {
 	case LINE_STATE:
-		snprintf(text, size, row->status != 0 ? "%s, HTTP %lld" : "%s",
+		str_fmt(text, size, row->status != 0 ? "%s, HTTP %lld" : "%s",
 		    sign_of(SIGN_REQUEST_STATE, row->state).word,
 		    (long long)row->status);
 		break;
 	case LINE_MODEL:
-		snprintf(text, size, "%s via %s", row->model, row->endpoint);
+		str_fmt(text, size, "%s via %s", row->model, row->endpoint);
 		break;
 	case LINE_CALLER:
-		str_copy(text, size, row->key);
+		str_clip(text, size, row->key);
 		break;
 	case LINE_CAME:
-		snprintf(text, size, "%s on %s", FORMAT_DATE(row->started),
+		str_fmt(text, size, "%s on %s", FORMAT_DATE(row->started),
 		    row->node);
 		break;
 	case LINE_WAIT:
-		snprintf(text, size, "%s in the queue",
+		str_fmt(text, size, "%s in the queue",
 		    FORMAT_SHORT(row->wait, UNIT_ms));
 		break;
 	case LINE_BACKEND:
 		if (row->backend[0] != '\0')
-			snprintf(text, size, "%s/%s%s", row->backend_node,
+			str_fmt(text, size, "%s/%s%s", row->backend_node,
 			    row->backend, row->attempts > 1 ?
 			    ", after another failed" : "");
 		else
-			str_copy(text, size,
+			str_clip(text, size,
 			    request_is_over(row) ? "none" : "none yet");
 		break;
 	case LINE_WHY:
-		str_copy(text, size, row->why);
+		str_clip(text, size, row->why);
 		break;
 	case LINE_FIRST:
-		snprintf(text, size, "after %s",
+		str_fmt(text, size, "after %s",
 		    FORMAT_SHORT(row->ttft, UNIT_ms));
 		break;
 	case LINE_TOKENS:
-		snprintf(text, size, "%s generated, %s in the prompt; %s per "
+		str_fmt(text, size, "%s generated, %s in the prompt; %s per "
 		    "second", FORMAT_SHORT(row->tokens, UNIT_tokens),
 		    FORMAT_SHORT(row->prompt_tokens, UNIT_tokens),
 		    FORMAT_SHORT(request_speed(row), UNIT_per_s));
 		break;
 	case LINE_TOOK:
-		snprintf(text, size, "%s%s", FORMAT_SHORT(request_is_over(row) ?
+		str_fmt(text, size, "%s%s", FORMAT_SHORT(request_is_over(row) ?
 		    row->duration : request_age(row, data->now_ns), UNIT_ms),
 		    request_is_over(row) ? "" : " so far");
 		break;
 	case LINE_ID:
-		str_copy(text, size, row->id);
+		str_clip(text, size, row->id);
 		break;
 	default:
 		break;

@@ -5,6 +5,7 @@
 
 #include <stdio.h>
 
+#include "lib/str.h"
 #include "lib/util.h"
 #include "state/ui.h"
 #include "status/status.h"
@@ -36,7 +37,7 @@ requests_first(const struct ui_data *data, const struct ui *ui)
 static void
 row_text(const struct drover_request_row *row, char *text, size_t size)
 {
-	snprintf(text, size, "%s %s %s %s %s/%s %s %lld %s",
+	str_fmt(text, size, "%s %s %s %s %s/%s %s %lld %s",
 	    sign_of(SIGN_REQUEST_STATE, row->state).word, row->model, row->key,
 	    row->endpoint, row->backend_node, row->backend, row->id,
 	    (long long)row->status, row->why);

@@ -20,7 +20,7 @@ usage_text(const struct ui_data *data, const struct ui *ui,
     const struct item *item, char *text, size_t size)
 {
 	(void)data;
-	str_copy(text, size, get_line(ui, item->index));
+	str_clip(text, size, get_line(ui, item->index));
 }
 
 static void

@@ -53,8 +53,8 @@ find_route_to_members(const json_t *members, const char *self,
 		if (name == NULL || address == NULL)
 			continue;
 		if (strcmp(name, self) == 0 && before[0] == '\0')
-			snprintf(before, CLUSTER_ADDRESS_BYTES, "%.128s",
-			    address);
+			str_fmt(before, CLUSTER_ADDRESS_BYTES, "%s",
+			    CLIP(address, 128));
 		others = others || strcmp(name, self) != 0;
 		/* Routes may differ by member; prefer the current address. */
 		if (strcmp(name, self) != 0 && listener_own(address, own) &&
@@ -75,17 +75,17 @@ find_address(const struct cluster *cluster, const char *port, char *address,
 	if (roster == NULL && mark_read(cluster->shared,
 	    "cluster/roster.json", text, sizeof(text)) == 0)
 		roster = roster_read(text);
-	str_copy(before, sizeof(before), cluster->hello.address);
+	str_clip(before, sizeof(before), cluster->hello.address);
 	if (!find_route_to_members(json_object_get(roster, "members"),
 	    cluster->name, before, host) && !listener_own_any(host))
 		host[0] = '\0';
 	json_decref(roster);
 	if (host[0] == '\0' && before[0] != '\0')
-		str_copy(address, size, before);
+		str_clip(address, size, before);
 	else if (host[0] != '\0' || listener_own_any(host))
-		snprintf(address, size, "%s%s", host, port);
+		str_fmt(address, size, "%s%s", host, port);
 	else
-		snprintf(address, size, "127.0.0.1%s", port);
+		str_fmt(address, size, "127.0.0.1%s", port);
 }
 
 /* Return true for addresses like "192.0.2.1:7433" and "[2001:db8::1]:7433". */
@@ -108,16 +108,16 @@ cluster_address(struct cluster *cluster, char *address, size_t size)
 	if (port == NULL)
 		;
 	else if (has_port(given))
-		str_copy(found, sizeof(found), given);
+		str_clip(found, sizeof(found), given);
 	else if (given[0] != '\0')
-		snprintf(found, sizeof(found), strchr(given, ':') != NULL &&
+		str_fmt(found, sizeof(found), strchr(given, ':') != NULL &&
 		    given[0] != '[' ? "[%s]%s" : "%s%s", given, port);
 	else if (!str_has_prefix(listen, ANY_IPV4) &&
 	    !str_has_prefix(listen, ANY_IPV6))
-		str_copy(found, sizeof(found), listen);
+		str_clip(found, sizeof(found), listen);
 	else
 		find_address(cluster, port, found, sizeof(found));
-	str_copy(address, size, found);
+	str_clip(address, size, found);
 }
 
 void
@@ -128,10 +128,10 @@ cluster_listen(const struct cluster *cluster, char *address, size_t size)
 	/* The IPv6 wildcard address also accepts IPv4 connections. */
 	if (str_has_prefix(listen, ANY_IPV4) &&
 	    cluster->hello.address[0] == '[')
-		snprintf(address, size, ANY_IPV6 "%s",
+		str_fmt(address, size, ANY_IPV6 "%s",
 		    listen + strlen(ANY_IPV4));
 	else
-		str_copy(address, size, listen);
+		str_clip(address, size, listen);
 }
 
 /*
@@ -156,9 +156,9 @@ find_external_address(const struct cluster *cluster,
 		return false;
 	discovery_outer(cluster->rosters.discovery, ipv4, ipv6);
 	if (ipv4[0] != '\0')
-		snprintf(address, ADDRESS_BYTES, "%s%s", ipv4, port);
+		str_fmt(address, ADDRESS_BYTES, "%s%s", ipv4, port);
 	else
-		snprintf(address, ADDRESS_BYTES, "[%.45s]%s", ipv6, port);
+		str_fmt(address, ADDRESS_BYTES, "[%s]%s", CLIP(ipv6, 45), port);
 	return ipv4[0] != '\0' || ipv6[0] != '\0';
 }
 
@@ -198,7 +198,7 @@ cluster_open_port(struct cluster *cluster)
 		log_info("cluster.listen: listening on %s", address);
 	else
 		event_emit(cluster->sink, EVENT_CLUSTER_UNREACHABLE,
-		    "node/cluster", "cannot listen on %.100s", detail);
+		    "node/cluster", "cannot listen on %s", CLIP(detail, 100));
 }
 
 /* Switch to IPv6 after IPv4 is lost.  An IPv6 socket accepts both families. */
@@ -219,7 +219,7 @@ has_moved(struct cluster *cluster, const char *address)
 {
 	if (strcmp(address, cluster->address.candidate) != 0)
 		cluster->address.sightings = 0;
-	str_copy(cluster->address.candidate, sizeof(cluster->address.candidate),
+	str_clip(cluster->address.candidate, sizeof(cluster->address.candidate),
 	    address);
 	return strcmp(address, cluster->hello.address) != 0 &&
 	    ++cluster->address.sightings >= POLLS;
@@ -256,7 +256,7 @@ external_address_check(struct cluster *cluster)
 		return;
 	log_info("address of this node changed to %s", address);
 	warn_unless_numeric(address);
-	str_copy(cluster->hello.address, sizeof(cluster->hello.address),
+	str_clip(cluster->hello.address, sizeof(cluster->hello.address),
 	    address);
 	listen_again(cluster);
 	announce_address(cluster);
@@ -266,6 +266,6 @@ void
 external_address_receive(struct peers_node *node, const char *text)
 {
 	if (address_is_valid(text))
-		str_copy(node->about.address, sizeof(node->about.address),
+		str_clip(node->about.address, sizeof(node->about.address),
 		    text);
 }

@@ -38,7 +38,7 @@ cluster_authority_send(const struct cluster *cluster, const char *node)
 {
 	char text[40];
 
-	snprintf(text, sizeof(text), AUTHORITY "%" PRId64,
+	str_fmt(text, sizeof(text), AUTHORITY "%" PRId64,
 	    cluster->renewal.authority_s);
 	if (cluster->hello.has_log &&
 	    mark_is_there(cluster->shared, MARK_AUTHORITY))
@@ -141,14 +141,14 @@ get_own_identity(const struct shared *shared, struct identity *identity,
 	    state_node(state, shared->node);
 
 	if (node == NULL || node->number == 0 || state_cluster(state) == NULL) {
-		snprintf(detail, TLS_DETAIL_BYTES, "%s is not in a cluster",
+		str_fmt(detail, TLS_DETAIL_BYTES, "%s is not in a cluster",
 		    shared->node);
 		return -ENOENT;
 	}
 	*identity = (struct identity){ .number = (uint64_t)node->number };
-	str_copy(identity->cluster, sizeof(identity->cluster),
+	str_clip(identity->cluster, sizeof(identity->cluster),
 	    state_cluster(state)->name);
-	str_copy(identity->node, sizeof(identity->node), node->name);
+	str_clip(identity->node, sizeof(identity->node), node->name);
 	return 0;
 }
 
@@ -223,14 +223,14 @@ cluster_authority_renew(struct cluster *cluster, enum api_rekey how,
 	char path[PATH_MAX], detail[TLS_DETAIL_BYTES];
 	int error;
 
-	snprintf(text, API_OPEN_BYTES, "this node is not in a cluster");
+	str_fmt(text, API_OPEN_BYTES, "this node is not in a cluster");
 	if (!cluster_is_joined(cluster) || cluster->shared->current == NULL)
 		return REPLY_NO_CLUSTER;
 	lost = find_incompatible_node(cluster);
 	if (lost != NULL) {
-		snprintf(text, API_OPEN_BYTES,
-		    "%.64s must first be upgraded and started, or removed",
-		    lost->name);
+		str_fmt(text, API_OPEN_BYTES,
+		    "%s must first be upgraded and started, or removed",
+		    CLIP(lost->name, 64));
 		return REPLY_LEVEL_TOO_LOW;
 	}
 	text[0] = '\0';
@@ -246,7 +246,7 @@ cluster_authority_renew(struct cluster *cluster, enum api_rekey how,
 	if (error == 0)
 		error = cluster_certify_self(cluster->shared, detail);
 	if (error != 0) {
-		snprintf(text, API_OPEN_BYTES, "%.250s", detail);
+		str_fmt(text, API_OPEN_BYTES, "%s", CLIP(detail, 250));
 		return REPLY_FAILED;
 	}
 	event_emit(cluster->sink, EVENT_AUTHORITY_CHANGE, "cluster/authority",
@@ -301,9 +301,9 @@ revoke_stale_invitations(struct cluster *cluster)
 		row = state_at(shared->current, ROW_TABLE_INVITATION, i);
 		if (!is_stale_invitation(shared, row))
 			continue;
-		str_copy(id, sizeof(id), row->id);
-		snprintf(request, sizeof(request), "%" PRId64 ".%.40s",
-		    shared_applied(shared), id);
+		str_clip(id, sizeof(id), row->id);
+		str_fmt(request, sizeof(request), "%" PRId64 ".%s",
+		    shared_applied(shared), CLIP(id, 40));
 		(void)entry_add_target(&entry, id);
 		(void)entry_add_text(&entry, ARGUMENT_REASON,
 		    "the certificate authority was replaced");

@@ -18,6 +18,7 @@
 #include "core/state/shared_marks.h"
 #include "lib/clock.h"
 #include "lib/json_get.h"
+#include "lib/str.h"
 #include "process/log.h"
 #include "tls/authority.h"
 
@@ -39,7 +40,7 @@ report_failure(struct cluster *cluster, const char *what, const char *detail)
 	cluster->renewal.checked_ms += RETRY_MS;
 	log_warnx("%s: %s", what, detail);
 	event_emit(cluster->sink, EVENT_CLUSTER_UNREACHABLE,
-	    "node/certificate", "%.78s", detail);
+	    "node/certificate", "%s", CLIP(detail, 78));
 }
 
 /*

@@ -52,8 +52,8 @@ get_rival(struct cluster *cluster, const struct link_claim *claim,
 	}
 	*oldest = (struct cluster_rival){ .instance = instance,
 		.claimed_us = now_us };
-	str_copy(oldest->node, sizeof(oldest->node), claim->node);
-	str_copy(oldest->host, sizeof(oldest->host), claim->host);
+	str_clip(oldest->node, sizeof(oldest->node), claim->node);
+	str_clip(oldest->host, sizeof(oldest->host), claim->host);
 	return oldest;
 }
 
@@ -131,9 +131,9 @@ clones_screen(void *context, struct link_claim *claim)
 	if (holder == NULL && !about.clone)
 		return LINK_SCREEN_ACCEPT;
 	if (holder == NULL) {
-		snprintf(claim->detail, sizeof(claim->detail),
-		    "the host at %s is a clone of %.64s", claim->host,
-		    claim->node);
+		str_fmt(claim->detail, sizeof(claim->detail),
+		    "the host at %s is a clone of %s", claim->host,
+		    CLIP(claim->node, 64));
 		if (may_succeed(cluster, claim->node))
 			claim->code = CLONE_SUCCEED;
 		return LINK_SCREEN_REFUSE;
@@ -141,8 +141,9 @@ clones_screen(void *context, struct link_claim *claim)
 	same = about.instance == holder->about.instance;
 	if (same && strcmp(claim->host, claim->holder) == 0)
 		return LINK_SCREEN_ACCEPT;
-	snprintf(claim->detail, sizeof(claim->detail),
-	    "%.64s is already connected from %s", claim->node, claim->holder);
+	str_fmt(claim->detail, sizeof(claim->detail),
+	    "%s is already connected from %s", CLIP(claim->node, 64),
+	    claim->holder);
 	if ((about.clone || count_proofs(cluster, claim, about.instance) >=
 	    (same ? SAME_INSTANCE_PROOFS : 1)) &&
 	    may_judge(cluster, claim->node)) {
@@ -201,10 +202,11 @@ clones_receive_report(struct cluster *cluster, const char *text)
 
 	if (object == NULL)
 		return;
-	snprintf(cluster->clones.finding, sizeof(cluster->clones.finding),
-	    "%.64s at %.46s has a clone at %.46s, which is refused; "
-	    "run there: droverd join --name NAME TOKEN", cluster->name,
-	    json_get_text(object, "holder"), json_get_text(object, "clone"));
+	str_fmt(cluster->clones.finding, sizeof(cluster->clones.finding),
+	    "%s at %s has a clone at %s, which is refused; "
+	    "run there: droverd join --name NAME TOKEN",
+	    CLIP(cluster->name, 64), CLIP(json_get_text(object, "holder"), 46),
+	    CLIP(json_get_text(object, "clone"), 46));
 	cluster->clones.until_ms = uv_now(cluster->loop) + FORGET_MS;
 	json_decref(object);
 }

@@ -49,7 +49,7 @@ format_removal(const struct cluster *cluster, const char *node,
 
 	if (cluster->hello.has_log) {
 		cause.epoch = cluster->hello.epoch;
-		str_copy(cause.recoveries, sizeof(cause.recoveries),
+		str_clip(cause.recoveries, sizeof(cause.recoveries),
 		    cluster->hello.recoveries);
 	}
 	legacy_format_link_cause(detail, LINKS_DETAIL_BYTES, node, &cause);
@@ -70,8 +70,8 @@ admit_peer(void *context, const struct identity *identity,
 	const struct cluster_state *state = shared_current(shared);
 	const struct row_node *row;
 
-	snprintf(detail, LINKS_DETAIL_BYTES, "%.64s is not a node of %.64s",
-	    identity->node, cluster->identity.cluster);
+	str_fmt(detail, LINKS_DETAIL_BYTES, "%s is not a node of %s",
+	    CLIP(identity->node, 64), CLIP(cluster->identity.cluster, 64));
 	if (!is_cluster_peer(cluster, identity))
 		return false;
 	/* An empty log lists no nodes, but its entries arrive over links. */
@@ -79,14 +79,14 @@ admit_peer(void *context, const struct identity *identity,
 		return cluster_roster_has(cluster, identity);
 	row = state_node(state, identity->node);
 	if (row != NULL && row->number == (int64_t)identity->number) {
-		snprintf(detail, LINKS_DETAIL_BYTES,
-		    "%.64s presented a key that differs from its pinned key",
-		    identity->node);
+		str_fmt(detail, LINKS_DETAIL_BYTES,
+		    "%s presented a key that differs from its pinned key",
+		    CLIP(identity->node, 64));
 		return cluster_key_is_accepted(state, identity);
 	}
 	if ((int64_t)identity->number > shared_applied(shared)) {
-		snprintf(detail, LINKS_DETAIL_BYTES,
-		    "%.64s is not known here yet", identity->node);
+		str_fmt(detail, LINKS_DETAIL_BYTES,
+		    "%s is not known here yet", CLIP(identity->node, 64));
 		return false;
 	}
 	format_removal(cluster, identity->node, detail);
@@ -206,7 +206,7 @@ handle_link_failed(void *context, const char *name, const char *why)
 	if (node == NULL || strncmp(node->failed, why,
 	    sizeof(node->failed) - 1) == 0)
 		return;
-	str_copy(node->failed, sizeof(node->failed), why);
+	str_clip(node->failed, sizeof(node->failed), why);
 	node->refusal = legacy_parse_link_cause(why, name);
 	log_info("cannot link to %s: %s", name, why);
 }
@@ -353,7 +353,7 @@ describe_self(struct cluster *cluster)
 {
 	struct hello *about = &cluster->hello;
 
-	str_copy(about->version, sizeof(about->version), DROVER_VERSION);
+	str_clip(about->version, sizeof(about->version), DROVER_VERSION);
 	about->level = FEATURE_NEWEST;
 	/* The request counter starts at a random value. */
 	about->instance = (uint32_t)cluster->forward.request_count | 1;
@@ -363,9 +363,9 @@ describe_self(struct cluster *cluster)
 	    mark_is_there(cluster->shared, MARK_SEAT));
 	about->schema = cluster->report->now.schema_hash;
 	cluster_epoch_load(cluster);
-	snprintf(about->zone, sizeof(about->zone), "%.64s",
-	    cluster->config->node.zone);
-	str_copy(about->address, sizeof(about->address),
+	str_fmt(about->zone, sizeof(about->zone), "%s",
+	    CLIP(cluster->config->node.zone, 64));
+	str_clip(about->address, sizeof(about->address),
 	    cluster->config->node.address);
 }
 
@@ -389,7 +389,7 @@ start_links(struct cluster *cluster, const char *directory,
 
 	cluster_members_prove(cluster);
 	hello = hello_encode(&cluster->hello);
-	snprintf(detail, LINKS_DETAIL_BYTES, "out of memory");
+	str_fmt(detail, LINKS_DETAIL_BYTES, "out of memory");
 	options.hello = hello;
 	error = hello == NULL ? -ENOMEM :
 	    links_start(&cluster->links, &options, detail);
@@ -448,14 +448,14 @@ start_networking(struct cluster *cluster, const char *directory)
 
 	cluster_address(cluster, cluster->hello.address,
 	    sizeof(cluster->hello.address));
-	snprintf(detail, sizeof(detail), "cannot get the Raft server id: %s",
+	str_fmt(detail, sizeof(detail), "cannot get the Raft server id: %s",
 	    strerror(-error));
 	if (error == 0)
 		error = start_links(cluster, directory, detail);
 	if (error != 0) {
 		log_warnx("cannot start cluster links: %s", detail);
 		event_emit(cluster->sink, EVENT_CLUSTER_UNREACHABLE,
-		    "node/cluster", "%.78s", detail);
+		    "node/cluster", "%s", CLIP(detail, 78));
 	}
 	if (cluster->links == NULL)
 		return;
@@ -506,12 +506,12 @@ cluster_start(struct cluster *cluster)
 	if (error != 0) {
 		log_warnx("this node cannot join its cluster: %s", detail);
 		event_emit(cluster->sink, EVENT_CLUSTER_UNREACHABLE,
-		    "node/cluster", "%.78s", detail);
+		    "node/cluster", "%s", CLIP(detail, 78));
 		return;
 	}
 	cluster->identity = self.identity;
 	cluster->expires_s = self.expires_s;
-	str_copy(cluster->suspicions.name, sizeof(cluster->suspicions.name),
+	str_clip(cluster->suspicions.name, sizeof(cluster->suspicions.name),
 	    cluster->name);
 	start_networking(cluster, path);
 }

@@ -12,6 +12,7 @@
 #include "core/publish/publish.h"
 #include "core/publish/row_text.h"
 #include "detect/fault.h"
+#include "lib/str.h"
 #include "rules/fault.h"
 
 /* An election takes a second or two, and may fail once. */
@@ -86,12 +87,13 @@ describe_quorum(const struct cluster *cluster, char text[257])
 	count_voters(cluster, &heard, &voters);
 	/* The voters are unknown unless the log is running. */
 	if (voters == 0)
-		snprintf(text, 257, "no member reachable%s%.90s",
-		    why[0] != '\0' ? ": " : "", why);
+		str_fmt(text, 257, "no member reachable%s%s",
+		    why[0] != '\0' ? ": " : "", CLIP(why, 90));
 	else
-		snprintf(text, 257,
-		    "%d of %d voters reachable, %d needed%s%.70s", heard,
-		    voters, voters / 2 + 1, why[0] != '\0' ? ": " : "", why);
+		str_fmt(text, 257,
+		    "%d of %d voters reachable, %d needed%s%s", heard,
+		    voters, voters / 2 + 1, why[0] != '\0' ? ": " : "",
+		    CLIP(why, 70));
 }
 
 void
@@ -112,8 +114,8 @@ report_no_leader(struct cluster *cluster)
 	char object[80], text[257];
 
 	describe_quorum(cluster, text);
-	snprintf(object, sizeof(object), "cluster/%.64s",
-	    cluster->identity.cluster);
+	str_fmt(object, sizeof(object), "cluster/%s",
+	    CLIP(cluster->identity.cluster, 64));
 	event_emit(cluster->applied_sink, EVENT_LEADER_NONE, object, "%s",
 	    text);
 	cluster->leadership.reported[0] = '\0';
@@ -125,7 +127,7 @@ report_leader(struct cluster *cluster)
 {
 	char object[80];
 
-	snprintf(object, sizeof(object), "node/%.64s", cluster->leader);
+	str_fmt(object, sizeof(object), "node/%s", CLIP(cluster->leader, 64));
 	if (cluster->leadership.reported[0] != '\0' || cluster->leadership.lost)
 		event_emit(cluster->applied_sink, EVENT_LEADER_CHANGE,
 		    object, "elected leader (previous: %s)",
@@ -145,8 +147,8 @@ report_cut_off(struct cluster *cluster)
 	/* A removal has already been reported. */
 	if (!cluster->leadership.removed)
 		event_emit(cluster->sink, EVENT_CLUSTER_UNREACHABLE,
-		    "node/cluster", "no member reachable%s%.90s",
-		    why[0] != '\0' ? ": " : "", why);
+		    "node/cluster", "no member reachable%s%s",
+		    why[0] != '\0' ? ": " : "", CLIP(why, 90));
 }
 
 /* A node without the log is cut off if no member supplies the view. */
@@ -169,9 +171,9 @@ cluster_is_removed(struct cluster *cluster, char line[CLUSTER_REMOVAL_BYTES])
 	size_t i, linked = 0, refused = 0;
 
 	if (cluster->hello.clone) {
-		snprintf(line, CLUSTER_REMOVAL_BYTES, "this host is a clone of "
-		    "%.40s; run \"droverd join --name NAME TOKEN\"",
-		    cluster->name);
+		str_fmt(line, CLUSTER_REMOVAL_BYTES, "this host is a clone of "
+		    "%s; run \"droverd join --name NAME TOKEN\"",
+		    CLIP(cluster->name, 40));
 		return true;
 	}
 	PEERS_EACH(node, &cluster->peers)
@@ -184,8 +186,8 @@ cluster_is_removed(struct cluster *cluster, char line[CLUSTER_REMOVAL_BYTES])
 	/* A member that refuses the link may itself have been removed. */
 	if (refused <= linked || !cluster_is_settled(cluster))
 		return false;
-	snprintf(line, CLUSTER_REMOVAL_BYTES, "%.64s was removed from the "
-	    "cluster; run \"droverd join\" to rejoin", cluster->name);
+	str_fmt(line, CLUSTER_REMOVAL_BYTES, "%s was removed from the "
+	    "cluster; run \"droverd join\" to rejoin", CLIP(cluster->name, 64));
 	return true;
 }
 
@@ -244,11 +246,11 @@ quorum_fault_get(const struct cluster *cluster, struct row_fault *fault)
 		.first_wall_ms = cluster->leadership.lost_wall_ms };
 	COPY(fault->node, cluster->name);
 	if (voters == 0)
-		snprintf(fault->text, sizeof(fault->text), "quorum lost: no "
+		str_fmt(fault->text, sizeof(fault->text), "quorum lost: no "
 		    "voter is reachable from %s; see %s(7)", fault->node,
 		    kind->page);
 	else
-		snprintf(fault->text, sizeof(fault->text), "quorum lost: %d of "
+		str_fmt(fault->text, sizeof(fault->text), "quorum lost: %d of "
 		    "%d voters are reachable from %s, %d needed; see %s(7)",
 		    reachable, voters, fault->node, voters / 2 + 1, kind->page);
 	return true;

@@ -10,6 +10,7 @@
 
 #include "config/config.h"
 #include "core/cluster/cluster.h"
+#include "lib/str.h"
 #include "process/log.h"
 #include "rules/typed.h"
 
@@ -36,8 +37,8 @@ start_watching(struct cluster *cluster, const struct row_node *row)
 	node->found_ms = now_ms - (age_ms > 0 ? age_ms : 0);
 	suspicion_assume(&cluster->suspicions, node->suspicion, node->found,
 	    node->found_ms, now_ms);
-	snprintf(node->reason, sizeof(node->reason), "%.190s",
-	    row->state_reason);
+	str_fmt(node->reason, sizeof(node->reason), "%s",
+	    CLIP(row->state_reason, 190));
 	node->absence = typed_get_absence(row);
 }
 
@@ -129,8 +130,8 @@ apply_decision(struct cluster *cluster,
 	if (node->found == DROVER_NODE_STATE_UP)
 		node->woken_ms = 0;
 	node->found_ms = (int64_t)uv_now(cluster->loop);
-	snprintf(node->reason, sizeof(node->reason), "%.190s",
-	    decision->reason);
+	str_fmt(node->reason, sizeof(node->reason), "%s",
+	    CLIP(decision->reason, 190));
 	node->absence = decision->absence;
 	if (decision->cause == SUSPICION_STOPPED)
 		node->absence.kind = ABSENCE_STOPPED;
@@ -221,7 +222,8 @@ liveness_handle_query(struct cluster *cluster, struct peers_node *node,
 	if (asked != NULL && asked->suspicion >= 0 && asked->linked)
 		ago_ms = suspicion_heard_ago_ms(&cluster->suspicions,
 		    asked->suspicion, (int64_t)uv_now(cluster->loop));
-	snprintf(response, sizeof(response), "%" PRId64 " %.64s", ago_ms, name);
+	str_fmt(response, sizeof(response), "%" PRId64 " %s", ago_ms,
+	    CLIP(name, 64));
 	(void)links_offer(cluster->links, node->name, MESSAGE_HEARD, response,
 	    strlen(response));
 }

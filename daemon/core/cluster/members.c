@@ -16,6 +16,7 @@
 #include "cluster/link_frame.h"
 #include "core/cluster/cluster.h"
 #include "core/state/shared_marks.h"
+#include "lib/str.h"
 #include "process/log.h"
 #include "rules/raft_role.h"
 
@@ -25,7 +26,7 @@ static void
 write_claim(const struct cluster *cluster, const char *node,
     const struct hello *about, char claim[CLAIM_BYTES])
 {
-	snprintf(claim, CLAIM_BYTES, "member %s/%s %" PRIu64 " %016" PRIx64,
+	str_fmt(claim, CLAIM_BYTES, "member %s/%s %" PRIu64 " %016" PRIx64,
 	    cluster->identity.cluster, node, about->server, about->epoch);
 }
 

@@ -28,7 +28,7 @@ repair_audit_send(struct cluster *cluster)
 	if (shared->repairs[0] == '\0' || now_ms < cluster->repair_resend_ms ||
 	    shared_current(shared) == NULL || shared_leads(shared))
 		return;
-	snprintf(text, sizeof(text), MENDED "%s", shared->repairs);
+	str_fmt(text, sizeof(text), MENDED "%s", shared->repairs);
 	if (links_send(cluster->links, cluster->leader, MESSAGE_SEAT, text,
 	    strlen(text)) == 0)
 		cluster->repair_resend_ms = now_ms + AGAIN_MS;
@@ -55,9 +55,9 @@ repair_audit_receive(struct cluster *cluster, const struct peers_node *node,
 		return false;
 	if (!shared_leads(cluster->shared))
 		return true;
-	str_copy(text, sizeof(text), word + strlen(MENDED));
+	str_clip(text, sizeof(text), word + strlen(MENDED));
 	line_make(text);
-	snprintf(request, sizeof(request), "%" PRId64 ".mended",
+	str_fmt(request, sizeof(request), "%" PRId64 ".mended",
 	    shared_applied(cluster->shared));
 	entry.request = request;
 	(void)entry_add_target(&entry, node->name);

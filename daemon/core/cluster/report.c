@@ -222,8 +222,8 @@ cluster_report_receive_event(struct cluster *cluster, struct peers_node *node,
 		event.severity = (enum drover_severity)severity;
 		/* Only non-members accept events relayed for another node. */
 		if (cluster->hello.has_log)
-			snprintf(event.node, sizeof(event.node), "%.63s",
-			    node->name);
+			str_fmt(event.node, sizeof(event.node), "%s",
+			    CLIP(node->name, 63));
 		else if (str_has_prefix(event.kind, "fault.") ||
 		    str_has_prefix(event.kind, "plan."))
 			log_info("%s %s: %s", event.kind, event.object,

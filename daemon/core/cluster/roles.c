@@ -116,7 +116,7 @@ log_change(struct cluster *cluster, const struct role_change *change)
 {
 	if (strcmp(cluster->roles.reason, change->why) == 0)
 		return;
-	str_copy(cluster->roles.reason, sizeof(cluster->roles.reason),
+	str_clip(cluster->roles.reason, sizeof(cluster->roles.reason),
 	    change->why);
 	log_info("Raft roles: %s", change->why);
 }
@@ -354,7 +354,7 @@ advise_zone(const struct cluster *cluster, const char *name, const char *why)
 	if (node == NULL || node->zone_told)
 		return;
 	node->zone_told = true;
-	snprintf(object, sizeof(object), "node/%.64s", name);
+	str_fmt(object, sizeof(object), "node/%s", CLIP(name, 64));
 	event_emit(cluster->sink, EVENT_SEAT_ZONE, object,
 	    "droverctl cluster role %s member # %s", name, why);
 }
@@ -368,8 +368,8 @@ advise_names(struct cluster *cluster, const struct cluster_state *state)
 	bool vacant = role_lacks_names(state, config->cluster.voters +
 	    config->cluster.standbys, shared_time_ms(cluster->shared), advice);
 
-	snprintf(object, sizeof(object), "cluster/%.64s",
-	    cluster->identity.cluster);
+	str_fmt(object, sizeof(object), "cluster/%s",
+	    CLIP(cluster->identity.cluster, 64));
 	if (vacant && !cluster->roles.vacancy_reported)
 		event_emit(cluster->sink, EVENT_SEAT_FREE, object, "%s",
 		    advice);

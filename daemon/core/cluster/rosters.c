@@ -20,6 +20,7 @@
 #include "core/cluster/cluster.h"
 #include "core/state/shared_marks.h"
 #include "lib/json_get.h"
+#include "lib/str.h"
 #include "process/log.h"
 
 #define ROSTER		"cluster/roster.json"
@@ -151,8 +152,8 @@ use_roster(struct cluster *cluster, char *text)
 	cluster->rosters.text = text;
 	json_decref(cluster->rosters.current);
 	cluster->rosters.current = roster;
-	snprintf(cluster->leader, sizeof(cluster->leader), "%.64s",
-	    roster_leader(roster));
+	str_fmt(cluster->leader, sizeof(cluster->leader), "%s",
+	    CLIP(roster_leader(roster), 64));
 }
 
 static void
@@ -429,8 +430,8 @@ cluster_roster_poll(struct cluster *cluster)
 	if (state == NULL || state_count(state, ROW_TABLE_NODE) == 0)
 		return;
 	consensus_status(shared->consensus, &status);
-	snprintf(cluster->leader, sizeof(cluster->leader), "%.64s",
-	    status.leader_id == 0 ? "" : status.leader_address);
+	str_fmt(cluster->leader, sizeof(cluster->leader), "%s",
+	    CLIP(status.leader_id == 0 ? "" : status.leader_address, 64));
 	/*
 	 * Build the roster with the old index, so that only a change of members
 	 * or leader counts as a difference.

@@ -145,7 +145,7 @@ send_orders(struct cluster *cluster, const struct cluster_state *state)
 		key = find_shared_key(state, node->name);
 		if (key == NULL || is_too_old(node))
 			continue;
-		snprintf(text, sizeof(text), "%s%s", replace ? REPLACE : SHARE,
+		str_fmt(text, sizeof(text), "%s%s", replace ? REPLACE : SHARE,
 		    key);
 		if (strcmp(node->name, cluster->name) == 0)
 			apply_order(cluster, replace, key);

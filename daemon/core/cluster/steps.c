@@ -9,6 +9,7 @@
 
 #include "core/cluster/cluster.h"
 #include "core/publish/publish.h"
+#include "lib/str.h"
 #include "rules/plan.h"
 
 /* Return value for a step that has not finished. */
@@ -29,14 +30,14 @@ transfer_leadership(struct cluster *cluster, const struct row_step *step,
 	int error;
 
 	if (strcmp(step->target, cluster->name) != 0) {
-		snprintf(text, 257, "%s is the leader", cluster->name);
+		str_fmt(text, 257, "%s is the leader", cluster->name);
 		return STEP_CODE_DONE;
 	}
 	error = consensus_transfer(cluster->shared->consensus, 0, transfer_done,
 	    NULL);
 	if (error == 0 || error == -EALREADY || error == -EBUSY)
 		return RUNNING;
-	snprintf(text, 257, "cannot transfer leadership: %s", strerror(-error));
+	str_fmt(text, 257, "cannot transfer leadership: %s", strerror(-error));
 	return STEP_CODE_NOT_NOW;
 }
 
@@ -67,7 +68,7 @@ repair_replica(struct cluster *cluster, const struct row_step *step,
 	    step->target);
 
 	if (strcmp(step->target, cluster->name) == 0) {
-		snprintf(text, 257,
+		str_fmt(text, 257,
 		    "the node is the leader; transfer leadership first");
 		return STEP_CODE_REFUSED;
 	}
@@ -77,7 +78,7 @@ repair_replica(struct cluster *cluster, const struct row_step *step,
 		roles_dismiss_node(cluster, step->target);
 		return RUNNING;
 	}
-	snprintf(text, 257, node->about.has_log ?
+	str_fmt(text, 257, node->about.has_log ?
 	    "its state matches the other members" :
 	    "it abandoned its state and will resynchronize from the other "
 	    "members");
@@ -94,7 +95,7 @@ cluster_carry_out(struct cluster *cluster, const struct row_step *step,
 	case OPERATION_REPLICA_REPAIR:
 		return repair_replica(cluster, step, text);
 	default:
-		snprintf(text, 257,
+		str_fmt(text, 257,
 		    "this version of drover does not support the operation");
 		return STEP_CODE_REFUSED;
 	}

@@ -98,7 +98,7 @@ explain_sleep(const struct cluster *cluster, struct peers_node *node,
 		    state_step(state, plan->id, 0)->begin_ms == 0)
 			return false;
 		node->absence = (struct absence){ .kind = ABSENCE_ASLEEP };
-		str_copy(node->absence.wake_address,
+		str_clip(node->absence.wake_address,
 		    sizeof(node->absence.wake_address), plan->device);
 		/* An older non-member node finds the address in the text. */
 		legacy_format_absence(node->reason, sizeof(node->reason),
@@ -110,11 +110,11 @@ explain_sleep(const struct cluster *cluster, struct peers_node *node,
 		node->woken_ms = now_ms;
 	if (node->woken_ms == 0 || now_ms - node->woken_ms < limit_ms) {
 		node->absence = typed_get_absence(row);
-		snprintf(node->reason, sizeof(node->reason), "%.190s",
-		    row->state_reason);
+		str_fmt(node->reason, sizeof(node->reason), "%s",
+		    CLIP(row->state_reason, 190));
 	} else {
 		node->absence = (struct absence){ .kind = ABSENCE_NONE };
-		snprintf(node->reason, sizeof(node->reason), "did not wake "
+		str_fmt(node->reason, sizeof(node->reason), "did not wake "
 		    "within %d s of Wake-on-LAN; see drover-sleep(7)",
 		    (int)(limit_ms / 1000));
 	}

@@ -67,7 +67,7 @@ static void
 spool_path(const struct usage_sync *sync, const struct dirent *file,
     char path[PATH_MAX])
 {
-	snprintf(path, PATH_MAX, "%.3800s/%s", sync->spool, file->d_name);
+	str_fmt(path, PATH_MAX, "%s/%s", CLIP(sync->spool, 3800), file->d_name);
 }
 
 static bool
@@ -276,7 +276,7 @@ usage_sync_start(struct cluster *cluster, const char *state_directory)
 	sync->db.directory = state_directory;
 	sync->db.node = cluster->name;
 	sync->current = json_object();
-	snprintf(sync->spool, sizeof(sync->spool), "%s/" GRANT_USAGE,
+	str_fmt(sync->spool, sizeof(sync->spool), "%s/" GRANT_USAGE,
 	    state_directory);
 	(void)mkdir(sync->spool, 0700);
 	uv_timer_init(cluster->loop, &sync->timer);

@@ -108,7 +108,7 @@ adjust_member(const struct cluster *cluster, struct drover_member_row *row)
 		format_verdict(cluster, node, row->problem,
 		    sizeof(row->problem));
 		if (row->problem[0] == '\0')
-			str_copy(row->problem, sizeof(row->problem),
+			str_clip(row->problem, sizeof(row->problem),
 			    "no link to this node");
 	}
 	row->diverged = replicas_differ(cluster->replicas, row->name,
@@ -288,9 +288,11 @@ add_silent_node(struct cluster *cluster, const struct row_node *node)
 	struct drover_node_row row;
 
 	memset(&row, 0, sizeof(row));
-	snprintf(row.name, sizeof(row.name), "%.63s", node->name);
-	snprintf(row.address, sizeof(row.address), "%.63s", node->address);
-	snprintf(row.version, sizeof(row.version), "%.23s", node->version);
+	str_fmt(row.name, sizeof(row.name), "%s", CLIP(node->name, 63));
+	str_fmt(row.address, sizeof(row.address), "%s",
+	    CLIP(node->address, 63));
+	str_fmt(row.version, sizeof(row.version), "%s",
+	    CLIP(node->version, 23));
 	adjust_node(cluster, &row);
 	gaps_clear(DROVER_TABLE_NODE, &row, true);
 	return table_image_name(image, row.name, &row);
@@ -385,7 +387,7 @@ mark_stale(enum drover_core_table table, void *row)
 	} else if (table == DROVER_TABLE_MEMBER) {
 		member->role = DROVER_MEMBER_ROLE_STOPPED;
 		member->leader[0] = '\0';
-		snprintf(member->problem, sizeof(member->problem),
+		str_fmt(member->problem, sizeof(member->problem),
 		    "no link to any member");
 	}
 }

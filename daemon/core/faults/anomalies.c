@@ -101,8 +101,8 @@ start_learner(struct anomalies *tracker, uv_loop_t *loop)
 		(char *)tracker->node, NULL }, *const none[] = { NULL };
 	int error;
 
-	snprintf(series, sizeof(series), "%.3900s/rrd/%.64s/node.rrd",
-	    tracker->state_directory, tracker->node);
+	str_fmt(series, sizeof(series), "%s/rrd/%s/node.rrd",
+	    CLIP(tracker->state_directory, 3900), CLIP(tracker->node, 64));
 	if (access(series, R_OK) != 0)
 		return;
 	program_path(NULL, "drover-learn", program);
@@ -146,7 +146,7 @@ report_alarm(struct anomalies *tracker, struct anomalies_alarm *alarm,
 	char object[TARGET_BYTES];
 
 	if (alarm->backend[0] == '\0')
-		str_copy(object, sizeof(object), tracker->node);
+		str_clip(object, sizeof(object), tracker->node);
 	else
 		target_of_backend(object, tracker->node, alarm->backend);
 	alarm->finding.edge = edge;
@@ -174,8 +174,8 @@ describe_causes(char *text, size_t size, const char *backend,
 		    cause->metric);
 		finding_text(value, sizeof(value), cause->value, metric->unit);
 		finding_text(level, sizeof(level), cause->level, metric->unit);
-		snprintf(one, sizeof(one), "%s%.32s %s%s (usual %s)",
-		    length > 0 ? ", " : "", metric->name, value,
+		str_fmt(one, sizeof(one), "%s%s %s%s (usual %s)",
+		    length > 0 ? ", " : "", CLIP(metric->name, 32), value,
 		    metrics[cause->metric].counter ? "/s" : "", level);
 		if (length + strlen(one) >= size ||
 		    (length > 0 && cause->share < NAMED_SHARE))
@@ -206,7 +206,7 @@ apply_verdict(struct anomalies *tracker, const char *backend,
 			FAULT_BACKEND_UNUSUAL, .device = "", .metric = "score",
 			.unit = "", .since_ms = now_ms,
 			.confidence_ppm = CONFIDENCE_PPM } };
-		str_copy(alarm->backend, sizeof(alarm->backend), backend);
+		str_clip(alarm->backend, sizeof(alarm->backend), backend);
 	}
 	finding = &alarm->finding;
 	finding->at_ms = alarm->judged_ms = now_ms;

@@ -76,7 +76,7 @@ watch_memory(struct faults *faults, const char *device, double percent,
 		    &culprits->capacity);
 		if (watch == NULL)
 			return;
-		str_copy(watch->device, sizeof(watch->device), device);
+		str_clip(watch->device, sizeof(watch->device), device);
 		watch->outdated = true;
 	}
 	watch->percent = percent;
@@ -140,9 +140,9 @@ set_cause(struct culprit_watch *watch, const char *prefix,
 	char size[16];
 
 	finding_text(size, sizeof(size), consumer->bytes, "B");
-	snprintf(watch->cause, sizeof(watch->cause),
-	    "%.24s%.32s (pid %d) %.20s %s", prefix, consumer->name,
-	    consumer->pid, verb, size);
+	str_fmt(watch->cause, sizeof(watch->cause),
+	    "%s%s (pid %d) %s %s", CLIP(prefix, 24), CLIP(consumer->name, 32),
+	    consumer->pid, CLIP(verb, 20), size);
 }
 
 /* Name the consumer that explains the growth, or else the largest one. */

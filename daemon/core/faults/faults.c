@@ -154,7 +154,7 @@ faults_note_suspect(struct faults_object *looked,
 		model = status->nonsense_model;
 	else
 		return;
-	str_copy(looked->suspect, sizeof(looked->suspect),
+	str_clip(looked->suspect, sizeof(looked->suspect),
 	    model != NULL ? model : "");
 }
 
@@ -219,14 +219,14 @@ faults_prove_hang(const struct faults *faults, const char *backend,
 	    recovery_is_failing(faults, backend))
 		return true;
 	if (judge == NULL)
-		snprintf(reason, size, "%s has not been checked yet", backend);
+		str_fmt(reason, size, "%s has not been checked yet", backend);
 	else if (judge->verdict.kind == HANG_NONE)
-		snprintf(reason, size, "%s accepts connections and is not hung",
+		str_fmt(reason, size, "%s accepts connections and is not hung",
 		    backend);
 	else if (model[0] != '\0' && !hang_affects(&judge->hang, model))
-		snprintf(reason, size, "model %s is not hung", model);
+		str_fmt(reason, size, "model %s is not hung", model);
 	else if (!judge->verdict.proven)
-		snprintf(reason, size, "no failed canary confirms that %s is "
+		str_fmt(reason, size, "no failed canary confirms that %s is "
 		    "hung", backend);
 	else
 		return true;

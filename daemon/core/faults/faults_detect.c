@@ -234,8 +234,8 @@ add_looked(struct faults *faults, const struct detect_subject *subject)
 	paced.gap_ms = faults->gap_ms;
 	faults->looked = more;
 	more = &faults->looked[faults->looked_count];
-	str_copy(more->object, sizeof(more->object), subject->object);
-	str_copy(more->device, sizeof(more->device), subject->device);
+	str_clip(more->object, sizeof(more->object), subject->object);
+	str_clip(more->device, sizeof(more->device), subject->device);
 	/* Keep an entry even if no detector applies to the object. */
 	if (detect_new(&more->detect, &paced) == -ENOMEM)
 		return NULL;
@@ -507,7 +507,7 @@ faults_set_condition(struct faults *faults, struct faults_object *looked,
 	    faults->checked_ms, text, &sink);
 	now.object = looked->object;
 	now.device = looked->device;
-	str_copy(now.text, sizeof(now.text), text);
+	str_clip(now.text, sizeof(now.text), text);
 	if (verdict == VERDICT_BAD)
 		update_text(faults, &now);
 }
@@ -521,11 +521,11 @@ step_copy(struct faults *faults, const char *backend, const char *model)
 	char text[80] = "";
 
 	if (copy != NULL && copy->busy)
-		snprintf(text, sizeof(text),
+		str_fmt(text, sizeof(text),
 		    "requests are queued and all %u replica(s) are at capacity",
 		    copy->have);
 	else if (copy != NULL)
-		snprintf(text, sizeof(text),
+		str_fmt(text, sizeof(text),
 		    "the model has %u of %u wanted replicas",
 		    copy->have, copy->wanted);
 	looked = faults_track_model(faults, backend, model);
@@ -559,7 +559,7 @@ step_models(struct faults *faults, const struct backend_status *status,
 		length = strcspn(names, NAME_ENDS);
 		if (length == 0)
 			return;
-		snprintf(model, sizeof(model), "%.*s", (int)length, names);
+		str_fmt(model, sizeof(model), "%.*s", (int)length, names);
 		step_model(faults, status, model);
 		names += length;
 	}

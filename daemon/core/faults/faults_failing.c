@@ -10,6 +10,7 @@
 #include "core/faults/faults_parts.h"
 #include "core/publish/row_text.h"
 #include "core/sample/doubt.h"
+#include "lib/str.h"
 #include "replica/alias_list.h"
 #include "replica/model_name.h"
 #include "rules/line.h"
@@ -127,7 +128,7 @@ check_canaries(struct faults *faults, const struct backend_status *status)
 	findings_set_place(&place, object, model);
 	standing = findings_find(&faults->findings, FAULT_MODEL_FAILING,
 	    place.object, place.device);
-	snprintf(text, sizeof(text), "every request fails: %s",
+	str_fmt(text, sizeof(text), "every request fails: %s",
 	    status->canary_error);
 	if (standing == NULL || standing->stale)
 		faults_confirm(faults, FAULT_MODEL_FAILING, status->name, model,
@@ -141,7 +142,7 @@ faults_check_failing(struct faults *faults, const struct progress_row *rows,
 	char text[sizeof(rows->error) + 32];
 
 	for (; count-- > 0; rows++) {
-		snprintf(text, sizeof(text), "every request fails: %s",
+		str_fmt(text, sizeof(text), "every request fails: %s",
 		    rows->error);
 		if (alias_hosted_part(rows->model) == NULL)
 			faults_confirm(faults, FAULT_MODEL_FAILING,

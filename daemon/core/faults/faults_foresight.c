@@ -9,6 +9,7 @@
 #include "core/faults/faults_parts.h"
 #include "lib/file.h"
 #include "lib/hash.h"
+#include "lib/str.h"
 #include "process/log.h"
 
 /* The suffix of FAULTS_FILE for the file that holds the routines. */
@@ -124,7 +125,7 @@ load_routines(struct faults *faults)
 	char path[PATH_MAX + sizeof(ROUTINES_SUFFIX)];
 	int error;
 
-	snprintf(path, sizeof(path), "%s" ROUTINES_SUFFIX, faults->file);
+	str_fmt(path, sizeof(path), "%s" ROUTINES_SUFFIX, faults->file);
 	error = (int)file_read_text(path, 0, bytes, sizeof(bytes));
 	if (error >= 0)
 		error = routines_load(&faults->foresight.routines, bytes,
@@ -170,7 +171,7 @@ save_file(const struct faults *faults, const char *suffix, const void *bytes,
 	char path[PATH_MAX + sizeof(ROUTINES_SUFFIX)];
 	int error;
 
-	snprintf(path, sizeof(path), "%s%s", faults->file, suffix);
+	str_fmt(path, sizeof(path), "%s%s", faults->file, suffix);
 	error = file_save(path, 0600, &(struct file_piece){ bytes, length }, 1);
 	if (error != 0 && !faults->save_failed)
 		log_warnx("cannot write %s: %s", path, strerror(-error));

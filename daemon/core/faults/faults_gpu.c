@@ -43,7 +43,7 @@ check_model(struct faults *faults, const struct backend_status *status,
 	if (share > looked->gpu_share)
 		looked->gpu_share = share;
 	fell = share <= looked->gpu_share - FELL_SHARE;
-	snprintf(text, sizeof(text),
+	str_fmt(text, sizeof(text),
 	    "%.0f %% of the model is in GPU memory, down from %.0f %%",
 	    100 * share, 100 * looked->gpu_share);
 	faults_set_condition(faults, looked, FAULT_MODEL_OFFGPU,
@@ -135,7 +135,7 @@ set_text(struct faults *faults, const struct sample_device *gpu,
 	standing->orphaned = false;
 	if (strcmp(standing->text, text) == 0)
 		return;
-	str_copy(standing->text, sizeof(standing->text), text);
+	str_clip(standing->text, sizeof(standing->text), text);
 	faults->findings.revision++;
 }
 
@@ -154,11 +154,11 @@ faults_explain_gpu(struct faults *faults, const struct sample_device *gpu)
 	    "faulty memory will be replaced at the next reset of the GPU");
 	set_text(faults, gpu, FAULT_GPU_DRIVER, "the NVIDIA driver and its "
 	    "library differ in version; reboot, and do not restart backends");
-	snprintf(text, sizeof(text), "%.*s (%s) was not found",
+	str_fmt(text, sizeof(text), "%.*s (%s) was not found",
 	    (int)strlen(gpu->label) - (int)strlen(" (missing)"), gpu->label,
 	    gpu->id);
 	set_text(faults, gpu, FAULT_GPU_MISSING, text);
-	snprintf(text, sizeof(text), "the PCIe link has %.0f %% of its "
+	str_fmt(text, sizeof(text), "the PCIe link has %.0f %% of its "
 	    "bandwidth under load", gpu->value[DEVICE_METRIC_link_share]);
 	if (gpu->value[DEVICE_METRIC_link_share] > 0)
 		set_text(faults, gpu, FAULT_GPU_LINK, text);

@@ -9,6 +9,7 @@
 #include "core/publish/wording.h"
 #include "detect/fault.h"
 #include "detect/health/diagnosis.h"
+#include "lib/str.h"
 #include "lib/util.h"
 #include "replica/model_name.h"
 
@@ -194,7 +195,7 @@ append_cause(char text[GROUP_SHARED_BYTES], const struct group_comparison *pass)
 	char part[2 * GROUP_SHARED_BYTES];
 
 	if (cause[0] != '\0' && count < pass->count) {
-		snprintf(part, sizeof(part), "%.48s in %zu of %zu", cause,
+		str_fmt(part, sizeof(part), "%s in %zu of %zu", CLIP(cause, 48),
 		    count, pass->count);
 		cause = part;
 	}

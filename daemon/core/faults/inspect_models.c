@@ -18,6 +18,7 @@
 #include "core/publish/row_text.h"
 #include "lib/file.h"
 #include "lib/json_get.h"
+#include "lib/str.h"
 #include "lib/vec.h"
 
 /* After this time, an empty backend is accepted as intended. */
@@ -114,10 +115,10 @@ report_loss(struct model_inspection *stock,
 		json_object_set_new(record, "lost", json_integer(time(NULL)));
 		save_record(path, record);
 	}
-	snprintf(text, sizeof(text), "the server lists no models, but had "
-	    "%lld; check that %.80s is mounted and readable",
+	str_fmt(text, sizeof(text), "the server lists no models, but had "
+	    "%lld; check that %s is mounted and readable",
 	    json_get_integer(record, "models"),
-	    store[0] != '\0' ? store : "its model directory");
+	    CLIP(store[0] != '\0' ? store : "its model directory", 80));
 	inspection_add(&stock->inspection, FAULT_BACKEND_EMPTY, backend->name,
 	    "", text);
 }
@@ -133,7 +134,7 @@ run_checks(void *context)
 
 	for (i = 0; i < stock->count; i++) {
 		backend = &stock->backends[i];
-		snprintf(path, sizeof(path), "%s/models-%s.json",
+		str_fmt(path, sizeof(path), "%s/models-%s.json",
 		    stock->directory, backend->name);
 		record = json_load_file(path, 0, NULL);
 		if (backend->models > 0)

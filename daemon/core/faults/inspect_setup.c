@@ -73,8 +73,9 @@ check_configuration(struct setup_inspection *setup, const char *path)
 	if (config_load(&config, path, &errors) == 0) {
 		setup->valid = status.st_ctim;
 	} else {
-		snprintf(text, sizeof(text), "cannot load %.80s, so droverd "
-		    "would not start again; run \"droverd -n\"", path);
+		str_fmt(text, sizeof(text), "cannot load %s, so droverd "
+		    "would not start again; run \"droverd -n\"",
+		    CLIP(path, 80));
 		inspection_add(&setup->inspection, FAULT_SETUP_INVALID, "",
 		    "configuration", text);
 	}
@@ -92,8 +93,8 @@ report_expiry(struct setup_inspection *setup, const char *setting,
 	if (gmtime_r(&expires, &fields) == NULL ||
 	    strftime(date, sizeof(date), "%F %T UTC", &fields) == 0)
 		return;
-	snprintf(text, sizeof(text), "the certificate %.79s expires at %s; %s",
-	    path, date, str_has_prefix(setting, "cluster/") ?
+	str_fmt(text, sizeof(text), "the certificate %s expires at %s; %s",
+	    CLIP(path, 79), date, str_has_prefix(setting, "cluster/") ?
 	    "see drover-certificates(7)" : "renew it and reload droverd");
 	inspection_add(&setup->inspection, FAULT_CERTIFICATE_EXPIRING, "",
 	    setting, text);
@@ -112,8 +113,8 @@ check_certificate(struct setup_inspection *setup, const char *setting,
 		report_expiry(setup, setting, path, found.expires);
 	if (found.problem == NULL)
 		return;
-	snprintf(text, sizeof(text), "the certificate %.90s %s; run "
-	    "\"droverctl doctor\"", path, found.problem);
+	str_fmt(text, sizeof(text), "the certificate %s %s; run "
+	    "\"droverctl doctor\"", CLIP(path, 90), found.problem);
 	inspection_add(&setup->inspection, FAULT_SETUP_INVALID, "", setting,
 	    text);
 }
@@ -123,7 +124,7 @@ check_cluster_certificate(struct setup_inspection *setup, const char *name)
 {
 	char path[PATH_MAX];
 
-	snprintf(path, sizeof(path), "%s/%s", setup->paths.state_directory,
+	str_fmt(path, sizeof(path), "%s/%s", setup->paths.state_directory,
 	    name);
 	check_certificate(setup, name, path, "");
 }
@@ -139,7 +140,7 @@ awaits_renewal(struct setup_inspection *setup)
 	struct certificate_diagnosis found;
 	char path[PATH_MAX];
 
-	snprintf(path, sizeof(path), "%s/cluster/node.pem",
+	str_fmt(path, sizeof(path), "%s/cluster/node.pem",
 	    setup->paths.state_directory);
 	found = diagnose_certificate(path, NULL);
 	if (!found.expired && !found.renewal_overdue) {
@@ -203,7 +204,7 @@ inspect_setup(struct setup_inspection *setup, struct faults *faults,
 	add_certificate(setup, "router.certificate", config->router.certificate,
 	    config->router.key);
 	for (i = 0; i < config->certificate_count; i++) {
-		snprintf(setting, sizeof(setting), "certificates/%zu", i);
+		str_fmt(setting, sizeof(setting), "certificates/%zu", i);
 		add_certificate(setup, setting,
 		    config->certificates[i].certificate,
 		    config->certificates[i].key);

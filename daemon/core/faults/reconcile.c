@@ -9,6 +9,7 @@
 #include "core/faults/reconcile_parts.h"
 #include "core/publish/wording.h"
 #include "detect/predict/learned/predictor.h"
+#include "lib/str.h"
 #include "lib/vec.h"
 #include "process/log.h"
 #include "rules/priority.h"
@@ -348,7 +349,7 @@ reconcile_propose(struct reconciler *watch, struct shared *shared,
 	    !reconcile_build_entry(watch, state, shared_time_ms(shared), now_ms,
 	    &entry))
 		return;
-	snprintf(request, sizeof(request), "fault.%" PRId64 ".%d.%" PRIu64,
+	str_fmt(request, sizeof(request), "fault.%" PRId64 ".%d.%" PRIu64,
 	    shared_applied(shared), (int)getpid(), ++watch->proposals);
 	if (entry.request == NULL)
 		entry.request = request;

@@ -217,8 +217,9 @@ begin_entry(struct comparison *pass, const char *node, const char *finder)
 {
 	struct reconciler *watch = pass->watch;
 
-	str_copy(watch->asked, sizeof(watch->asked), node);
-	snprintf(watch->caller, sizeof(watch->caller), "drover/%.57s", finder);
+	str_clip(watch->asked, sizeof(watch->asked), node);
+	str_fmt(watch->caller, sizeof(watch->caller), "drover/%s",
+	    CLIP(finder, 57));
 	pass->entry->caller = (struct entry_caller){ .name = watch->caller,
 		.origin = "", .role = ROLE_SYSTEM, .via = VIA_SYSTEM };
 }
@@ -400,9 +401,9 @@ describe_node_finding(struct comparison *pass, enum fault_class class,
 	findings_set_place(&found->place, row->name,
 	    class == FAULT_SETUP_INVALID ? VERSION_DEVICE : "");
 	if (class == FAULT_SETUP_INVALID)
-		snprintf(found->text, sizeof(found->text), "%.40s cannot apply "
+		str_fmt(found->text, sizeof(found->text), "%s cannot apply "
 		    "the replicated log: its version does not support "
-		    "feature level %d; upgrade it", row->name,
+		    "feature level %d; upgrade it", CLIP(row->name, 40),
 		    (int)state_meta(pass->state)->feature_level);
 	if (class == FAULT_NODE_DOWN && is_planned_shutdown(pass, row))
 		found->value_milli = ABSENCE_PLANNED_MILLI;
@@ -602,7 +603,7 @@ is_settled(struct comparison *pass, const struct reconcile_node *one,
 	    !all_voters_know(pass, reached->class))
 		return true;
 	begin_entry(pass, one->node, one->node);
-	snprintf(watch->request, sizeof(watch->request), "reached.%" PRId64,
+	str_fmt(watch->request, sizeof(watch->request), "reached.%" PRId64,
 	    reached->number);
 	return state_request(pass->state, watch->caller, watch->request) !=
 	    NULL || !predictions_should_count(pass->state, reached, fresh,
@@ -660,7 +661,7 @@ next_node_down(struct comparison *pass)
 		    !could_predict(one))
 			continue;
 		begin_entry(pass, one->node, one->node);
-		snprintf(watch->request, sizeof(watch->request),
+		str_fmt(watch->request, sizeof(watch->request),
 		    "down.%" PRId64, row->state_ms);
 		if (state_request(pass->state, watch->caller,
 		    watch->request) != NULL)

@@ -243,7 +243,7 @@ describe_failure(struct faults *faults, struct finding_standing *standing,
 		reason = "its output is garbled";
 	else if (status->canary == CANARY_OUTCOME_FAILED)
 		reason = "a canary got no response";
-	snprintf(whole, sizeof(whole),
+	str_fmt(whole, sizeof(whole),
 	    "the server has given no valid response yet: %s", reason);
 	COPY(text, whole);
 	line_make(text);

@@ -7,6 +7,7 @@
 #include "core/faults/faults_parts.h"
 #include "detect/download.h"
 #include "detect/threshold.h"
+#include "lib/str.h"
 
 /* A cleanup is useful if it postpones a predicted fault by this long. */
 #define USEFUL_MINUTES	60
@@ -69,11 +70,11 @@ shortfall_describe(char text[SHORTFALL_BYTES], const struct sample_device *disk,
 	after[DEVICE_METRIC_used_share] -= freed_percent;
 	text[0] = '\0';
 	if (stays_full(before, after))
-		snprintf(text, SHORTFALL_BYTES,
+		str_fmt(text, SHORTFALL_BYTES,
 		    "frees too little: the disk stays %.0f %% full; " ADVICE,
 		    after[DEVICE_METRIC_used_share]);
 	else if (minutes < USEFUL_MINUTES)
-		snprintf(text, SHORTFALL_BYTES,
+		str_fmt(text, SHORTFALL_BYTES,
 		    "frees too little: the space refills within %.0f min; "
 		    ADVICE, floor(minutes) + 1);
 	return strlen(text);

@@ -9,6 +9,7 @@
 #include "config/backend_kind.h"
 #include "core/publish/row_text.h"
 #include "core/publish/wording.h"
+#include "lib/str.h"
 #include "lib/time_scale.h"
 #include "replica/model_name.h"
 #include "rules/fault.h"
@@ -315,9 +316,9 @@ availability_add(struct availability *availability, enum fault_class class,
 static const char *
 describe_outage(const struct outage *outage, char text[OUTAGE_BYTES])
 {
-	snprintf(text, OUTAGE_BYTES, "%s %.28s %s",
+	str_fmt(text, OUTAGE_BYTES, "%s %s %s",
 	    outage->target == outage->node ? "node" : "backend",
-	    outage->target, reasons[outage->reason]);
+	    CLIP(outage->target, 28), reasons[outage->reason]);
 	return text;
 }
 
@@ -339,15 +340,15 @@ report_models(struct availability *availability, const struct lost_model *lost,
 		stpcpy(stpcpy(names + length, ", "), lost[i].name);
 	}
 	if (i < count)
-		snprintf(more, sizeof(more), " and %zu more", count - i);
+		str_fmt(more, sizeof(more), " and %zu more", count - i);
 	describe_outage(outage, first);
 	for (i = 0; i < count && lost[i].second.reason == REASON_NONE; i++)
 		continue;
 	if (i == count)
-		snprintf(text, sizeof(text), "no usable replica of %s%s: %s",
+		str_fmt(text, sizeof(text), "no usable replica of %s%s: %s",
 		    names, more, first);
 	else
-		snprintf(text, sizeof(text), "all replicas of %s%s are out of "
+		str_fmt(text, sizeof(text), "all replicas of %s%s are out of "
 		    "service: %s, %s%s", names, more, first,
 		    describe_outage(&lost[i].second, second),
 		    lost[i].more ? ", and others" : "");

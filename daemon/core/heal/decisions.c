@@ -7,6 +7,7 @@
 #include "core/heal/impact.h"
 #include "core/heal/policies.h"
 #include "detect/fault.h"
+#include "lib/str.h"
 #include "rules/rollback.h"
 
 #define IMPACT_BYTES	256
@@ -31,11 +32,11 @@ add_retry_facts(const struct healer *healer, const struct cluster_state *state,
 		return REFUSE(asked, "the fault_tolerance settings exclude "
 		    "this fault from repair");
 	if (policy.stage == POLICY_OBSERVE)
-		return REFUSE(asked, "policy %.64s only observes this fault",
-		    policy.name);
+		return REFUSE(asked, "policy %s only observes this fault",
+		    CLIP(policy.name, 64));
 	if (!policy_allows(&policy, strategy))
-		return REFUSE(asked, "policy %.64s does not allow %.32s",
-		    policy.name, strategy);
+		return REFUSE(asked, "policy %s does not allow %s",
+		    CLIP(policy.name, 64), CLIP(strategy, 32));
 	/* Older nodes cannot decode the fact. */
 	if (state_meta(state)->feature_level >= FEATURE_BOUNDARIES)
 		(void)entry_add_fact(entry, FACT_APPROVAL_MODE, policy.name,

@@ -94,7 +94,7 @@ get_symptom(char symptom[FAULT_TEXT_BYTES], struct table_image *image,
 	}
 	/* The text of a hang has advice about processes that may be gone. */
 	if (fault->class == FAULT_BACKEND_STUCK && fault->end_ms != 0) {
-		str_copy(symptom, FAULT_TEXT_BYTES, "the backend was hung");
+		str_clip(symptom, FAULT_TEXT_BYTES, "the backend was hung");
 		return;
 	}
 	if (healer != NULL && fault->end_ms == 0 &&
@@ -105,7 +105,7 @@ get_symptom(char symptom[FAULT_TEXT_BYTES], struct table_image *image,
 		return;
 	}
 	if (finding != NULL) {
-		str_copy(symptom, FAULT_TEXT_BYTES, finding->text);
+		str_clip(symptom, FAULT_TEXT_BYTES, finding->text);
 		return;
 	}
 	wording_get_symptom(symptom, NULL, fault);
@@ -114,7 +114,7 @@ get_symptom(char symptom[FAULT_TEXT_BYTES], struct table_image *image,
 		return;
 	wording_get_symptom(published, image, fault);
 	if (wording_is_same(published, symptom))
-		str_copy(symptom, FAULT_TEXT_BYTES, published);
+		str_clip(symptom, FAULT_TEXT_BYTES, published);
 }
 
 static double
@@ -137,7 +137,7 @@ fill_text(struct drover_fault_row *row, struct table_image *image,
 	get_symptom(symptom, image, healer, state, fault);
 	if (fault->end_ms != 0 && healer != NULL && healer->watch != NULL &&
 	    reconcile_is_unverified(healer->watch, fault))
-		str_copy(symptom + strlen(symptom),
+		str_clip(symptom + strlen(symptom),
 		    sizeof(symptom) - strlen(symptom), "; not verified");
 	row->typed = true;
 	row->note_bytes = (int64_t)fault_text_format(row->text,
@@ -249,7 +249,7 @@ set_fault_row(struct table_image *image, const struct healer *healer,
 		COPY(row.shared, all->shared[group - all->groups.list]);
 	}
 	fill_weight(&row, healer, state, fault);
-	snprintf(key, sizeof(key), "%" PRId64, fault->id);
+	str_fmt(key, sizeof(key), "%" PRId64, fault->id);
 	fill_diagnosis(&row, table_image_row(image, key), healer, state, fault);
 	return table_image_name(image, key, &row);
 }

@@ -15,6 +15,7 @@
 #include "core/heal/policies.h"
 #include "core/heal/impact.h"
 #include "core/publish/wording.h"
+#include "lib/str.h"
 #include "lib/time_scale.h"
 #include "plan/planner.h"
 #include "process/log.h"
@@ -114,7 +115,7 @@ healer_propose(struct healer *healer, struct entry *entry)
 {
 	char request[ENTRY_NAME_MAX + 1];
 
-	snprintf(request, sizeof(request), "heal.%" PRId64 ".%d.%" PRIu64,
+	str_fmt(request, sizeof(request), "heal.%" PRId64 ".%d.%" PRIu64,
 	    shared_applied(healer->shared), (int)getpid(),
 	    ++healer->proposals);
 	entry->request = request;
@@ -307,14 +308,14 @@ why_unneeded(struct healer *healer, const struct cluster_state *state,
 	if ((why = replan_why_outdated(healer, state, plan)) != NULL)
 		return why;
 	if (other != NULL)
-		snprintf(healer->text, sizeof(healer->text),
+		str_fmt(healer->text, sizeof(healer->text),
 		    "plan %" PRId64 " takes the same action", other->id);
 	/*
 	 * If the cause is an absent node, the plan will still be needed when
 	 * that node returns.
 	 */
 	else if (cause != NULL && !absence_is_class(cause->class))
-		snprintf(healer->text, sizeof(healer->text),
+		str_fmt(healer->text, sizeof(healer->text),
 		    "the fault is caused by fault %" PRId64, cause->id);
 	else
 		return NULL;

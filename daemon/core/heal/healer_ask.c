@@ -118,14 +118,14 @@ static void
 adopt_name(const struct drover_model_row *replica, struct entry *entry,
     struct healer_request *asked)
 {
-	str_copy(asked->plan.device, sizeof(asked->plan.device), replica->name);
+	str_clip(asked->plan.device, sizeof(asked->plan.device), replica->name);
 	entry_replace_text(entry, ARGUMENT_DEVICE, replica->name);
 }
 
 static enum reply
 refuse_unknown_model(const struct entry *entry, struct healer_request *asked)
 {
-	str_copy(asked->subject, sizeof(asked->subject),
+	str_clip(asked->subject, sizeof(asked->subject),
 	    entry_text(entry, ARGUMENT_DEVICE));
 	return REPLY_NO_MODEL;
 }
@@ -162,7 +162,7 @@ check_pull(const char *model, struct healer_request *asked)
 	if (model[0] == '\0' || strchr(model, ' ') != NULL)
 		return REFUSE(asked,
 		    "a model name has 1 to 95 bytes and no spaces");
-	str_copy(asked->plan.device, sizeof(asked->plan.device), model);
+	str_clip(asked->plan.device, sizeof(asked->plan.device), model);
 	return REPLY_OK;
 }
 
@@ -177,7 +177,8 @@ check_copy(const struct service *service, const char *node, struct entry *entry,
 	if (replica_index_model(&service->replicas, model) == NULL)
 		return refuse_unknown_model(entry, asked);
 	if (source == NULL)
-		return REFUSE(asked, "no other node can supply %.100s", model);
+		return REFUSE(asked, "no other node can supply %s",
+		    CLIP(model, 100));
 	adopt_name(source, entry, asked);
 	return REPLY_OK;
 }
@@ -266,7 +267,7 @@ make_steps(struct healer *healer, const struct cluster_state *state,
 	/* The target does not serve the model until it is loaded. */
 	if (strategy == STRATEGY_MODEL_LOAD)
 		planned.ready_slots -= planned.target_slots;
-	snprintf(made->why, sizeof(made->why), "{\"slots\":{\"target\":%lld,"
+	str_fmt(made->why, sizeof(made->why), "{\"slots\":{\"target\":%lld,"
 	    "\"ready\":%lld,\"needed\":%lld}}", (long long)
 	    (strategy_effect(strategy)->takes == STRATEGY_TAKES_NOTHING ? 0 :
 	    planned.target_slots), (long long)planned.ready_slots,
@@ -274,7 +275,7 @@ make_steps(struct healer *healer, const struct cluster_state *state,
 	/* Omit the slot counts, which these plans do not affect. */
 	if (strategy == STRATEGY_MODEL_PULL ||
 	    strategy == STRATEGY_MODEL_REMOVE)
-		str_copy(made->why, sizeof(made->why), "{}");
+		str_clip(made->why, sizeof(made->why), "{}");
 	else
 		planner_measure(&planned, strategy, NULL, made);
 	return plan_text_write(made->steps, made->step_count, made->text,
@@ -318,10 +319,10 @@ healer_plan_request(struct healer *healer, struct entry *entry,
 	if (entry->kind == ENTRY_DRILL)
 		return drill_request(healer, state, entry, asked);
 	backend = service_backend(service, entry->targets[0]);
-	str_copy(asked->subject, sizeof(asked->subject), entry->targets[0]);
+	str_clip(asked->subject, sizeof(asked->subject), entry->targets[0]);
 	if (backend == NULL)
 		return REPLY_NO_BACKEND;
-	str_copy(plan->node, sizeof(plan->node), backend->row->node);
+	str_clip(plan->node, sizeof(plan->node), backend->row->node);
 	if (backend->row->repair == DROVER_REPAIR_AGENTLESS)
 		return REFUSE(asked, "the host does not run droverd; "
 		    "manage its server and models on the host itself");
@@ -331,7 +332,7 @@ healer_plan_request(struct healer *healer, struct entry *entry,
 	reply = check_request(healer, service, backend->row, entry, asked);
 	if (reply != REPLY_OK)
 		return reply;
-	str_copy(plan->target, sizeof(plan->target), entry->targets[0]);
+	str_clip(plan->target, sizeof(plan->target), entry->targets[0]);
 	if (entry->kind == ENTRY_MODEL_REMOVE)
 		reply = check_removal(healer, state, entry, asked);
 	if (reply == REPLY_OK)

@@ -174,7 +174,7 @@ find_notification(struct healer *healer, const struct drill_progress *progress)
 		.after = progress->inject->token };
 	int64_t notified_ms = 0;
 
-	snprintf(object, sizeof(object), "fault/%" PRId64,
+	str_fmt(object, sizeof(object), "fault/%" PRId64,
 	    progress->first_fault->id);
 	shared_commit(healer->shared);
 	(void)state_audit_read(healer->shared->state, &query, note_delivery,
@@ -209,10 +209,10 @@ format_time(char text[TIME_BYTES], const char *event,
     const struct measurements *times, enum measurement_key key)
 {
 	if (times->has[key])
-		snprintf(text, TIME_BYTES, "%s after %.1f s", event,
+		str_fmt(text, TIME_BYTES, "%s after %.1f s", event,
 		    measurements_scale(times, key, 1000));
 	else
-		snprintf(text, TIME_BYTES, "not %s", event);
+		str_fmt(text, TIME_BYTES, "not %s", event);
 }
 
 /* Describe the response to the first fault that the drill caused. */
@@ -231,11 +231,11 @@ describe_response(struct healer *healer, const struct drill_progress *progress,
 	else
 		format_time(ended, "repaired", times, MEASUREMENT_REPAIRED);
 	if (repair != NULL)
-		snprintf(how, sizeof(how), " (P%" PRId64 " %s, %s)", repair->id,
+		str_fmt(how, sizeof(how), " (P%" PRId64 " %s, %s)", repair->id,
 		    strategy_find((unsigned int)repair->strategy)->name,
 		    repair->state == PLAN_STATE_PROPOSED ? "not approved" :
 		    plan_state_word(repair->state));
-	snprintf(healer->text, sizeof(healer->text),
+	str_fmt(healer->text, sizeof(healer->text),
 	    "%s (F%" PRId64 "); %s; %s%s", detected, progress->first_fault->id,
 	    notified, ended, how);
 }
@@ -337,7 +337,7 @@ drill_observe(struct healer *healer, const struct cluster_state *state,
 		    STEP_CODE_DONE;
 	}
 	if (progress.strategy == STRATEGY_DRILL_ROUTER) {
-		snprintf(healer->text, sizeof(healer->text), "replaced by "
+		str_fmt(healer->text, sizeof(healer->text), "replaced by "
 		    "droverd after %.0f s, without a fault; not notified",
 		    (double)(progress.inject->end_ms - injected_ms) / 1000);
 		return STEP_CODE_DONE;

@@ -70,7 +70,7 @@ healer_receive(struct healer *healer, const char *node,
 		return;
 	said = &healer->heard[healer->heard_count++];
 	*said = *message;
-	str_copy(said->node, sizeof(said->node), node);
+	str_clip(said->node, sizeof(said->node), node);
 	/*
 	 * Do not recurse: a step on the leader's own node can be declined from
 	 * within healer_run().
@@ -111,9 +111,9 @@ add_precondition(const struct healer *healer, const struct row_plan *plan,
 	    !precondition_needs_proof(plan->class))
 		return;
 	if (step->operation == OPERATION_MODEL_UNLOAD)
-		str_copy(message->text, sizeof(message->text), step->operand);
+		str_clip(message->text, sizeof(message->text), step->operand);
 	else
-		str_copy(message->text, sizeof(message->text), plan->device);
+		str_clip(message->text, sizeof(message->text), plan->device);
 }
 
 /*
@@ -282,7 +282,7 @@ send_step(struct healer *healer, const struct row_plan *plan,
 	    healer->now_ms, type == EFFECTOR_PROBE ? 5 * HEALER_SEND_MS :
 	    HEALER_SEND_MS))
 		return;
-	str_copy(message.op, sizeof(message.op), operation->name);
+	str_clip(message.op, sizeof(message.op), operation->name);
 	memcpy(message.node, step->node, sizeof(message.node));
 	memcpy(message.target, step->target, sizeof(message.target));
 	memcpy(message.argument, step->argument, sizeof(message.argument));
@@ -321,7 +321,7 @@ static bool
 withdraw_late(struct healer *healer, const struct row_plan *plan,
     const struct row_step *step)
 {
-	snprintf(healer->text, sizeof(healer->text), "%s still has requests "
+	str_fmt(healer->text, sizeof(healer->text), "%s still has requests "
 	    "in flight after %" PRId64 " s", step->target,
 	    step->timeout_ms / 1000);
 	return withdraw(healer, plan, healer->text);
@@ -377,7 +377,7 @@ run_core_step(struct healer *healer, const struct cluster_state *state,
 		    "stopped waiting");
 		return true;
 	}
-	snprintf(healer->text, sizeof(healer->text),
+	str_fmt(healer->text, sizeof(healer->text),
 	    "the leader cannot carry out this step");
 	if (step->operation == OPERATION_DRILL_OBSERVE)
 		code = drill_observe(healer, state, plan, step, &times);

@@ -3,6 +3,8 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "lib/str.h"
+
 void
 hook_env_add(struct hook_env *variables, const char *name, const char *value)
 {
@@ -10,7 +12,7 @@ hook_env_add(struct hook_env *variables, const char *name, const char *value)
 
 	if (variables->count == HOOK_ENV_MAX)
 		return;
-	snprintf(text, HOOK_ENV_BYTES, "%s=%s", name, value);
+	str_fmt(text, HOOK_ENV_BYTES, "%s=%s", name, value);
 	variables->list[variables->count++] = text;
 	variables->list[variables->count] = NULL;
 }
@@ -22,7 +24,7 @@ hook_env_init(struct hook_env *variables,
 	char id[32];
 
 	variables->count = 0;
-	snprintf(id, sizeof(id), "%" PRId64, subject->id);
+	str_fmt(id, sizeof(id), "%" PRId64, subject->id);
 	hook_env_add(variables, "DROVER_WHAT", subject->what);
 	hook_env_add(variables, "DROVER_ID", id);
 	hook_env_add(variables, "DROVER_STATE", subject->state);

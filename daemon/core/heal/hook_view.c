@@ -9,6 +9,7 @@
 #include "core/sample/backends.h"
 #include "effector/hook.h"
 #include "lib/hash.h"
+#include "lib/str.h"
 #include "lib/util.h"
 
 /* A query starts a process, so only a closed directory is polled. */
@@ -38,7 +39,7 @@ survey_hook(struct hook_survey *survey, const char *directory,
 	char path[PATH_MAX + 64];
 	struct stat status;
 
-	snprintf(path, sizeof(path), "%s/%s", directory,
+	str_fmt(path, sizeof(path), "%s/%s", directory,
 	    operation_find(operation)->name);
 	if (hook_is_absent(path))
 		return;

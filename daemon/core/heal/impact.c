@@ -11,6 +11,7 @@
 
 #include "core/heal/hooks.h"
 #include "core/serving/serving.h"
+#include "lib/str.h"
 #include "lib/util.h"
 #include "plan/precondition.h"
 #include "replica/model_name.h"
@@ -360,9 +361,9 @@ format_model(const struct impact *impact, size_t i, char text[TEXT_BYTES])
 	else if (model->unavailable != impact->models[i - 1].unavailable)
 		before = "; reduced: ";
 	if (model->unavailable)
-		snprintf(text, TEXT_BYTES, "%s%s", before, valid_name(model));
+		str_fmt(text, TEXT_BYTES, "%s%s", before, valid_name(model));
 	else
-		snprintf(text, TEXT_BYTES, "%s%s (%" PRId64 " -> %" PRId64
+		str_fmt(text, TEXT_BYTES, "%s%s (%" PRId64 " -> %" PRId64
 		    " slots)", before, valid_name(model), model->ready,
 		    slots_after(model));
 }
@@ -373,11 +374,11 @@ impact_format(const struct impact *impact, char *text, size_t size)
 	char item[TEXT_BYTES];
 	size_t length = 0, i;
 
-	snprintf(text, size, "no model loses capacity");
+	str_fmt(text, size, "no model loses capacity");
 	for (i = 0; i < impact->count; i++) {
 		format_model(impact, i, item);
 		if (length + strlen(item) + MORE_BYTES > size) {
-			snprintf(text + length, size - length, " and %zu more",
+			str_fmt(text + length, size - length, " and %zu more",
 			    impact->count - i);
 			return;
 		}

@@ -70,9 +70,9 @@ check_model(struct availability *availability,
 		usual = odd;
 		odd = replicas;
 	}
-	snprintf(text, sizeof(text), "%.60s has the weights %s here, but %s on "
-	    "%.60s", odd->row->name, odd->row->weights, usual->row->weights,
-	    usual->backend->target);
+	str_fmt(text, sizeof(text), "%s has the weights %s here, but %s on "
+	    "%s", CLIP(odd->row->name, 60), odd->row->weights,
+	    usual->row->weights, CLIP(usual->backend->target, 60));
 	availability_add(availability, FAULT_MODEL_MISMATCH, odd->row->node,
 	    odd->backend->target, odd->row->name, text, now_ms);
 }

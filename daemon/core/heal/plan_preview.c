@@ -4,6 +4,7 @@
 #include <drover/rows.h>
 
 #include "core/heal/impact.h"
+#include "lib/str.h"
 #include "plan/simulate.h"
 #include "rules/kind.h"
 #include "rules/strategy.h"
@@ -56,7 +57,7 @@ describe_guards(struct drover_plan_row *row, const struct healer *healer,
 		response = guard_ask_one(&asked, guard->number);
 		if (response.guard == GUARD_NONE)
 			continue;
-		snprintf(name, sizeof(name), "%s %s", guard->id, guard->name);
+		str_fmt(name, sizeof(name), "%s %s", guard->id, guard->name);
 		(void)guard_text(guard->id, response.have, response.need,
 		    reason);
 		plan_row_add_guard(row, name, reason);
@@ -67,7 +68,7 @@ describe_guards(struct drover_plan_row *row, const struct healer *healer,
 	}
 	row->guards_pass = length == 0;
 	if (row->guards_pass)
-		snprintf(row->guards, sizeof(row->guards), "all pass");
+		str_fmt(row->guards, sizeof(row->guards), "all pass");
 }
 
 static void

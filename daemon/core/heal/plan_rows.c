@@ -9,6 +9,7 @@
 #include "core/heal/impact.h"
 #include "core/publish/row_text.h"
 #include "detect/fault.h"
+#include "lib/str.h"
 #include "lib/util.h"
 #include "plan/draw.h"
 #include "plan/trial.h"
@@ -102,10 +103,10 @@ fill_end_reason(struct drover_plan_row *row, const struct cluster_state *state,
 	char text[sizeof(plan->end_reason) + 40];
 
 	if (other != NULL)
-		snprintf(text, sizeof(text), "replaced by P%" PRId64 "; %s",
+		str_fmt(text, sizeof(text), "replaced by P%" PRId64 "; %s",
 		    other->id, plan->end_reason);
 	else
-		snprintf(text, sizeof(text), "%s%s", rollback_is_waiting(plan) ?
+		str_fmt(text, sizeof(text), "%s%s", rollback_is_waiting(plan) ?
 		    "a rollback is waiting: " : "", plan->end_reason);
 	COPY(row->end_reason, text);
 }
@@ -133,7 +134,7 @@ fill_plan(struct drover_plan_row *row, const struct shared *shared,
 	row->approvals_needed = plan->mode == PLAN_MODE_TWO ? 2 :
 	    plan->mode == PLAN_MODE_MANUAL ? 1 : 0;
 	if (guard != NULL)
-		snprintf(row->blocked_by, sizeof(row->blocked_by), "%s %s",
+		str_fmt(row->blocked_by, sizeof(row->blocked_by), "%s %s",
 		    guard->id, guard->name);
 	row->blocked_have = plan->blocked_have;
 	row->blocked_need = plan->blocked_need;
@@ -189,7 +190,7 @@ set_step_row(struct table_image *image, const struct row_plan *plan,
 	row.force = (step->flags & STEP_FORCE) != 0;
 	COPY(row.operand, step->operand);
 	COPY(row.result, step->result);
-	snprintf(key, sizeof(key), "%" PRId64 ".%" PRId64, step->plan, step->n);
+	str_fmt(key, sizeof(key), "%" PRId64 ".%" PRId64, step->plan, step->n);
 	return table_image_name(image, key, &row);
 }
 
@@ -205,7 +206,7 @@ set_plan_row(struct table_image *plans, struct table_image *steps,
 	int error;
 
 	fill_plan(&row, shared, healer, state, plan);
-	snprintf(key, sizeof(key), "%" PRId64, plan->id);
+	str_fmt(key, sizeof(key), "%" PRId64, plan->id);
 	error = table_image_name(plans, key, &row);
 	for (n = 0; error == 0 &&
 	    (step = state_step(state, plan->id, n)) != NULL; n++)
@@ -232,7 +233,7 @@ set_arm_row(struct table_image *image, const struct shared *shared,
 	row.cost = arm->cost_slot_s;
 	row.duration = (double)arm->duration_ms / 1000;
 	row.last = to_wall_ns(shared, arm->last_ms);
-	snprintf(key, sizeof(key), "%s %s", row.class, row.strategy);
+	str_fmt(key, sizeof(key), "%s %s", row.class, row.strategy);
 	return table_image_name(image, key, &row);
 }
 

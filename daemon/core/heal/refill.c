@@ -3,6 +3,7 @@
 #include <math.h>
 #include <stdio.h>
 
+#include "lib/str.h"
 #include "lib/util.h"
 #include "text/figure.h"
 #include "text/value.h"
@@ -53,9 +54,9 @@ refill_check(struct refill *refill, double free_bytes, int64_t now_ms,
 		    REFILL_PENDING : REFILL_NONE;
 	value_format_real(written, sizeof(written),
 	    refill->peak_bytes - free_bytes, UNIT_bytes, STYLE_ROUNDED);
-	snprintf(why, 257, "the disk %s again: %.32s was written within "
+	str_fmt(why, 257, "the disk %s again: %s was written within "
 	    "%lld s of the cleanup; see drover-disk-full(7)",
-	    gone ? "is full" : "is filling", written,
+	    gone ? "is full" : "is filling", CLIP(written, 32),
 	    (long long)(watched_ms / 1000 + 1));
 	return REFILL_FULL;
 }

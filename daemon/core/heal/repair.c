@@ -16,11 +16,11 @@ describe_launcher(const struct config_backend_entry *entry, char *line,
 	struct secret_set known = { .digest_count = 0 };
 
 	if (entry->command[0] == '\0') {
-		str_copy(line, size, entry->unit[0] != '\0' ? entry->unit :
+		str_clip(line, size, entry->unit[0] != '\0' ? entry->unit :
 		    entry->container);
 		return;
 	}
-	str_copy(line, size, entry->command);
+	str_clip(line, size, entry->command);
 	secret_set_add_command(&known, entry->command);
 	secret_remove(line, size, &known, "***");
 	secret_set_free(&known);
@@ -96,6 +96,6 @@ repair_find_launcher(const char *list, const char *backend, char *name,
 	for (; *list != '\0'; list += length + (list[length] == ';')) {
 		length = strcspn(list, ";");
 		if (str_has_prefix(list, backend) && list[key] == '=')
-			str_copy(name, MIN(size, length - key), list + key + 1);
+			str_clip(name, MIN(size, length - key), list + key + 1);
 	}
 }

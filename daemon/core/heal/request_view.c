@@ -170,7 +170,7 @@ request_view_fill(const struct healer *healer,
 	const struct drover_backend_row *row = backend->row;
 
 	if (has_blocker(&traffic)) {
-		str_copy(input->traffic.blocker, sizeof(input->traffic.blocker),
+		str_clip(input->traffic.blocker, sizeof(input->traffic.blocker),
 		    traffic.oldest->id);
 		return;
 	}

@@ -48,7 +48,7 @@ next_target(const char **list, char target[ENTRY_NAME_MAX + 1])
 {
 	size_t length = strcspn(*list, " ");
 
-	snprintf(target, ENTRY_NAME_MAX + 1, "%.*s", (int)length, *list);
+	str_fmt(target, ENTRY_NAME_MAX + 1, "%.*s", (int)length, *list);
 	*list += length + strspn(*list + length, " ");
 	return length > 0;
 }
@@ -169,12 +169,12 @@ plan_next_backend(struct healer *healer, const struct cluster_state *state,
 	struct planner_input input;
 
 	(void)next_target(&rest, place.target);
-	str_copy(series->rest, sizeof(series->rest), rest);
+	str_clip(series->rest, sizeof(series->rest), rest);
 	backend = service_backend(service, place.target);
 	replica = backend == NULL ? NULL : healer_find_replica(healer,
 	    backend->row, wanted_model(series));
 	if (has_long_name(healer, replica))
-		return REFUSE(asked, "%.48s: " LONG_NAME, place.target);
+		return REFUSE(asked, "%s: " LONG_NAME, CLIP(place.target, 48));
 	put_text(place.device, replica != NULL ? replica->name : series->model);
 	put_text(place.node, backend == NULL ? place.target :
 	    backend->row->node);
@@ -228,7 +228,7 @@ check_backend(const struct healer *healer,
 		why = "its hook backend.upgrade or backend.downgrade is "
 		    "missing or lacks mode 755";
 	return why == NULL ? REPLY_OK :
-	    REFUSE(asked, "%.48s: %.78s", backend->target, why);
+	    REFUSE(asked, "%s: %s", CLIP(backend->target, 48), CLIP(why, 78));
 }
 
 /* Return a model whose last ready replica is on the backend, or NULL. */
@@ -260,7 +260,7 @@ add_last_replica(const struct healer *healer, const char *rest,
 		name = find_last_replica(healer, target);
 	if (name == NULL)
 		return;
-	snprintf(asked->subject, sizeof(asked->subject), "%s on %s", name,
+	str_fmt(asked->subject, sizeof(asked->subject), "%s on %s", name,
 	    target);
 	(void)entry_add_fact(entry, FACT_READY_AFTER, asked->subject, 0);
 	(void)entry_add_fact(entry, FACT_TARGET_SLOTS, asked->subject, 1);
@@ -295,17 +295,18 @@ select_backends(const struct healer *healer, const struct service *service,
 		first = first_backend(service, series->rest);
 		if (series->version[0] != '\0' && first != NULL &&
 		    first->row->kind != backend->row->kind)
-			return REFUSE(asked, "%.30s and %.30s are different "
+			return REFUSE(asked, "%s and %s are different "
 			    "servers; name the backends to upgrade",
-			    first->target, backend->target);
+			    CLIP(first->target, 30), CLIP(backend->target, 30));
 	}
 	if (found)
 		return REPLY_OK;
 	if (asked->plan.strategy == STRATEGY_BENCH)
-		return REFUSE(asked, "\"%.30s\" matches no backend that has "
-		    "%.40s; see droverctl models", word, series->model);
-	return REFUSE(asked, "\"%.30s\" matches no backend run by droverd; "
-	    "expected all, NODE, BACKEND or NODE/BACKEND", word);
+		return REFUSE(asked, "\"%s\" matches no backend that has "
+		    "%s; see droverctl models", CLIP(word, 30),
+		    CLIP(series->model, 40));
+	return REFUSE(asked, "\"%s\" matches no backend run by droverd; "
+	    "expected all, NODE, BACKEND or NODE/BACKEND", CLIP(word, 30));
 }
 
 enum reply
@@ -320,16 +321,16 @@ series_begin(struct healer *healer, const struct cluster_state *state,
 
 	if (!is_version(version) || (version[0] == '\0' &&
 	    entry_argument(entry, ARGUMENT_VALUE) != NULL))
-		return REFUSE(asked, "invalid version \"%.32s\": expected 1 to "
-		    "64 letters, digits and . _ + : ~ -", version);
+		return REFUSE(asked, "invalid version \"%s\": expected 1 to "
+		    "64 letters, digits and . _ + : ~ -", CLIP(version, 32));
 	if (entry_argument(entry, ARGUMENT_DEVICE) != NULL &&
 	    entry_text(entry, ARGUMENT_DEVICE)[0] == '\0')
 		return REFUSE(asked, "the name of the model is empty");
-	str_copy(words, sizeof(words), entry_text(entry, ARGUMENT_TEXT));
+	str_clip(words, sizeof(words), entry_text(entry, ARGUMENT_TEXT));
 	if (entry->kind == ENTRY_BENCH && words[0] == '\0')
 		strcpy(words, "all");
 	memset(series, 0, sizeof(*series));
-	str_copy(series->model, sizeof(series->model),
+	str_clip(series->model, sizeof(series->model),
 	    entry_text(entry, ARGUMENT_DEVICE));
 	put_text(series->version, version);
 	series->tolerance = entry_number(entry, ARGUMENT_TOLERANCE,

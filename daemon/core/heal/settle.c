@@ -82,19 +82,19 @@ settle_check(const struct healer *healer, const struct row_step *step,
 	    backend->row->state == DROVER_BACKEND_STATE_DOWN) ||
 	    (step->undo_of > 0 &&
 	    has_fault(state, FAULT_BACKEND_BADOUTPUT, step->target))) {
-		str_copy(text, 257, "the backend is not working");
+		str_clip(text, 257, "the backend is not working");
 		return STEP_CODE_DONE;
 	}
 	if (backend != NULL && waited_ms >= SPREAD_MS +
 	    2 * (int64_t)healer->config->collect.interval_ms &&
 	    count_requests(healer, backend->row, step->operand, proceeds &&
 	    has_fault(state, FAULT_BACKEND_STUCK, step->target)) == 0) {
-		str_copy(text, 257, "no requests in flight");
+		str_clip(text, 257, "no requests in flight");
 		return STEP_CODE_DONE;
 	}
 	if (waited_ms < step->timeout_ms)
 		return -1;
-	snprintf(text, 257, "requests are still in flight after %" PRId64 " s",
+	str_fmt(text, 257, "requests are still in flight after %" PRId64 " s",
 	    step->timeout_ms / 1000);
 	return proceeds ? STEP_CODE_DONE : STEP_CODE_REFUSED;
 }

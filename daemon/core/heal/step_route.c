@@ -99,7 +99,7 @@ on_dead_response(void *context, const char *json)
 	if (json_get_flag(response, "dead")) {
 		effector_link_send(&route->link, &message);
 	} else if (response != NULL && !query->is_looping) {
-		str_copy(message.text, sizeof(message.text),
+		str_clip(message.text, sizeof(message.text),
 		    "the server may have a process again");
 		decline_step(route, &message);
 	}

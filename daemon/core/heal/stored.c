@@ -12,6 +12,7 @@
 #include "core/serving/copies.h"
 #include "core/serving/serving.h"
 #include "core/serving/service.h"
+#include "lib/str.h"
 #include "lib/util.h"
 #include "rules/plan_work.h"
 #include "replica/model_name.h"
@@ -171,10 +172,11 @@ describe_removal(const struct healer *healer, const struct cluster_state *state,
 {
 	struct stored_loss loss = stored_measure(healer, state, plan);
 
-	snprintf(text, size, "deletes %.64s (%.0f MB) from %.64s; usable "
-	    "replicas left: %u%s", plan->device, ceil(loss.bytes / 1e6),
-	    plan->target, loss.remaining, loss.remaining > 0 ? "" :
-	    loss.used ? "; the model is in use" : loss.wanted > 0 ?
+	str_fmt(text, size, "deletes %s (%.0f MB) from %s; usable "
+	    "replicas left: %u%s", CLIP(plan->device, 64),
+	    ceil(loss.bytes / 1e6), CLIP(plan->target, 64), loss.remaining,
+	    loss.remaining > 0 ? "" : loss.used ? "; the model is in use" :
+	    loss.wanted > 0 ?
 	    "; the model is wanted" : "; this is the last one");
 	return true;
 }

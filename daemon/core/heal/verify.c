@@ -178,7 +178,7 @@ blame_failures(const struct verify *verify, enum plan_verdict verdict,
 	const struct verify_clients *total = &verify->total;
 
 	/* Some failed requests may have arrived before the plan acted. */
-	snprintf(why, 257, "%" PRId64 " of %" PRId64 " client requests failed "
+	str_fmt(why, 257, "%" PRId64 " of %" PRId64 " client requests failed "
 	    "after the plan acted", total->failed,
 	    total->requests > total->failed ? total->requests : total->failed);
 	return verdict;
@@ -192,13 +192,13 @@ no_effect(const struct row_plan *plan, const struct verify_facts *facts,
 	    "the model is not back in GPU memory" : "the fault persists";
 
 	if (facts->stands)
-		str_copy(why, 257, persists);
+		str_clip(why, 257, persists);
 	else if (facts->unchecked)
-		str_copy(why, 257, "the node's detectors keep restarting");
+		str_clip(why, 257, "the node's detectors keep restarting");
 	else if (!facts->answers)
-		str_copy(why, 257, "the backend does not respond");
+		str_clip(why, 257, "the backend does not respond");
 	else
-		str_copy(why, 257,
+		str_clip(why, 257,
 		    "the backend responds but produces no output");
 	return PLAN_VERDICT_NO_EFFECT;
 }
@@ -294,7 +294,7 @@ blame_new_fault(const struct row_fault *fault, char why[257])
 	const struct fault_kind *kind = fault_kind_find(
 	    (unsigned int)fault->class);
 
-	snprintf(why, 257, "%s developed %s after the plan started",
+	str_fmt(why, 257, "%s developed %s after the plan started",
 	    fault->target, kind == NULL ? "another fault" : kind->name);
 	return PLAN_VERDICT_WORSE;
 }
@@ -327,7 +327,7 @@ judge_window(struct verify *verify, const struct row_plan *plan,
     const struct verify_facts *facts, char why[257])
 {
 	if (clients_are_served(verify)) {
-		str_copy(why, 257, describe_success(plan, facts));
+		str_clip(why, 257, describe_success(plan, facts));
 		return PLAN_VERDICT_HELPED;
 	}
 	if (strategy_isolates(plan->strategy) &&
@@ -367,7 +367,7 @@ verify_judge_plan(struct verify *verify, const struct cluster_state *state,
 			return verdict;
 	}
 	if (has_ended(verify, plan, facts)) {
-		snprintf(why, 257, "the backend responded and then exited");
+		str_fmt(why, 257, "the backend responded and then exited");
 		return PLAN_VERDICT_NO_EFFECT;
 	}
 	if (is_overdue(verify, plan, facts) && verify->good_ms < 0)

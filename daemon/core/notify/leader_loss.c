@@ -31,7 +31,7 @@
 static const char *
 get_path(const struct outlet *outlet, char path[PATH_MAX])
 {
-	snprintf(path, PATH_MAX, "%s/notify-%s.leaderless",
+	str_fmt(path, PATH_MAX, "%s/notify-%s.leaderless",
 	    outlet->notify->options.state_directory, outlet->name);
 	return path;
 }
@@ -54,7 +54,7 @@ start_loss(struct outlet *outlet)
 	outlet->unsent = true;
 	outlet->released = false;
 	outlet->told = (struct notices_told){ .reported_ms = 0 };
-	snprintf(line, sizeof(line), "%" PRId64, outlet->lost_ms);
+	str_fmt(line, sizeof(line), "%" PRId64, outlet->lost_ms);
 	(void)file_replace(get_path(outlet, path), 0600,
 	    &(struct file_piece){ line, strlen(line) }, 1, 0);
 }
@@ -87,7 +87,7 @@ leader_loss_update(struct notifier *notify, const struct notify_nobody *nobody)
 	if (!linked)
 		return;
 	notify->nobody.since_ms = notify->changed_ms;
-	str_copy(notify->nobody.text, sizeof(notify->nobody.text),
+	str_clip(notify->nobody.text, sizeof(notify->nobody.text),
 	    "the reachable members have no leader");
 }
 
@@ -218,13 +218,13 @@ leader_loss_poll(struct outlet *outlet)
 	if (outlet->lost_ms == 0 || (nobody->led && awaits_release(outlet)))
 		return;
 	notice.since_ms = outlet->lost_ms;
-	snprintf(text, sizeof(text), "%s%s%.64s cannot reach a leader",
+	str_fmt(text, sizeof(text), "%s%s%s cannot reach a leader",
 	    nobody->since_ms != 0 ? nobody->text : "",
-	    nobody->since_ms != 0 ? "; " : "", notice.node);
+	    nobody->since_ms != 0 ? "; " : "", CLIP(notice.node, 64));
 	if (nobody->led || told->over) {
 		notice.kind = NOTICE_OVER;
-		snprintf(text, sizeof(text), "%.64s can reach a leader again",
-		    notice.node);
+		str_fmt(text, sizeof(text), "%s can reach a leader again",
+		    CLIP(notice.node, 64));
 		notice.end_ms = nobody->led ? notify->changed_ms :
 		    told->reported_ms;
 	}

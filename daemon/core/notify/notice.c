@@ -45,27 +45,28 @@ notice_title(const struct fault_notice *notice, char title[NOTICE_TITLE_BYTES])
 	char prefix[64], subject[180];
 
 	if (notice->kind == NOTICE_PLAN)
-		snprintf(prefix, sizeof(prefix), "approval needed for %c%"
+		str_fmt(prefix, sizeof(prefix), "approval needed for %c%"
 		    PRId64 ": %s", notice->group != NULL ? 'G' : 'P',
 		    notice->group != NULL ? get_group_id(notice) : notice->plan,
 		    severity);
 	else if (notice->batch_stopped)
-		snprintf(prefix, sizeof(prefix), "%srestart batch stopped: %s",
+		str_fmt(prefix, sizeof(prefix), "%srestart batch stopped: %s",
 		    notice->worse ? "worse: " : "", severity);
 	else if (notice->came_true)
-		str_copy(prefix, sizeof(prefix), "came true");
+		str_clip(prefix, sizeof(prefix), "came true");
 	else
-		snprintf(prefix, sizeof(prefix), "%s%s", notice->worse ?
+		str_fmt(prefix, sizeof(prefix), "%s%s", notice->worse ?
 		    "worse: " : notice->kind == NOTICE_AGAIN ? "still " : "",
 		    notice->kind == NOTICE_OVER ? "resolved" : severity);
 	if (notice->group != NULL)
-		str_copy(subject, sizeof(subject),
+		str_clip(subject, sizeof(subject),
 		    json_get_text(notice->group, "summary"));
 	else
-		snprintf(subject, sizeof(subject), "%.40s of %.64s%s%.24s",
-		    notice->class, notice->target,
-		    notice->device[0] != '\0' ? " " : "", notice->device);
-	snprintf(title, NOTICE_TITLE_BYTES, "%s%s: %s%s",
+		str_fmt(subject, sizeof(subject), "%s of %s%s%s",
+		    CLIP(notice->class, 40), CLIP(notice->target, 64),
+		    notice->device[0] != '\0' ? " " : "",
+		    CLIP(notice->device, 24));
+	str_fmt(title, NOTICE_TITLE_BYTES, "%s%s: %s%s",
 	    notice->drill ? "[drill] " : "", prefix, subject,
 	    notice->leader_restored ? "; leader restored" : "");
 	if (notice->kind == NOTICE_TEST)
@@ -80,7 +81,7 @@ format_command(const struct fault_notice *notice, char command[COMMAND_BYTES])
 {
 	if (notice->fault == 0)
 		return "drover";
-	snprintf(command, COMMAND_BYTES, "drover --fault %" PRId64,
+	str_fmt(command, COMMAND_BYTES, "drover --fault %" PRId64,
 	    notice->fault);
 	return command;
 }
@@ -88,7 +89,7 @@ format_command(const struct fault_notice *notice, char command[COMMAND_BYTES])
 static const char *
 format_approval(const struct fault_notice *notice, char command[COMMAND_BYTES])
 {
-	snprintf(command, COMMAND_BYTES, "droverctl approve %s%" PRId64,
+	str_fmt(command, COMMAND_BYTES, "droverctl approve %s%" PRId64,
 	    notice->group != NULL ? "G" : "",
 	    notice->group != NULL ? get_group_id(notice) : notice->plan);
 	return command;
@@ -282,7 +283,7 @@ encode_header(const char *text, const char *fold, char *to, size_t size)
 	for (i = 0; i < length && from[i] < 0x80; i++)
 		continue;
 	if (i == length && strstr(text, "=?") == NULL) {
-		str_copy(to, size, text);
+		str_clip(to, size, text);
 		return;
 	}
 	while (length > 0 && used + 80 < size) {
@@ -316,7 +317,7 @@ build_mail_request(const struct fault_notice *notice,
 	    gmtime_r(&now, &utc));
 	/* Without a configured sender, sendmail adds these headers. */
 	if (domain != NULL)
-		snprintf(sender, sizeof(sender), "From: %s\nMessage-ID: <%"
+		str_fmt(sender, sizeof(sender), "From: %s\nMessage-ID: <%"
 		    PRId64 ".%" PRId64 ".%s%.*s>\n", entry->from,
 		    notice->sent_ms, notice->fault, entry->name,
 		    (int)strcspn(domain, "> "), domain);
@@ -342,7 +343,7 @@ build_slack_payload(const char *title, const char *body)
 	struct buf buf = { .text = escaped, .capacity = sizeof(escaped) };
 	const char *c;
 
-	snprintf(text, sizeof(text), " %s\n%s", title, body);
+	str_fmt(text, sizeof(text), " %s\n%s", title, body);
 	for (c = text + 1; *c != '\0'; c++) {
 		if (strchr("&<>", *c) != NULL)
 			buf_text(&buf, *c == '&' ? "&amp;" : *c == '<' ?
@@ -391,7 +392,7 @@ build_alertmanager_payload(const struct fault_notice *notice, const char *title,
 	utc_text(since, notice->since_ms / 1000);
 	/* Alertmanager rejects an alert that ends before it starts. */
 	utc_text(end, MAX(end_ms, notice->since_ms) / 1000);
-	snprintf(fault, sizeof(fault), "%" PRId64, notice->fault);
+	str_fmt(fault, sizeof(fault), "%" PRId64, notice->fault);
 	for (i = 0; i <= DROVER_SEVERITY_CRITICAL; i++) {
 		current = i == notice->severity;
 		if (!current && i != notice->previous && !notice->legacy)
@@ -421,11 +422,12 @@ build_pagerduty_payload(const struct fault_notice *notice, const char *title,
 	char dedup[200], since[UTC_BYTES];
 
 	if (notice->legacy)
-		snprintf(dedup, sizeof(dedup), "drover/%.80s/%" PRId64,
-		    notice->cluster, notice->fault);
+		str_fmt(dedup, sizeof(dedup), "drover/%s/%" PRId64,
+		    CLIP(notice->cluster, 80), notice->fault);
 	else
-		snprintf(dedup, sizeof(dedup), "drover/%.128s/%" PRId64 "/%"
-		    PRId64, notice->target, notice->fault, notice->since_ms);
+		str_fmt(dedup, sizeof(dedup), "drover/%s/%" PRId64 "/%"
+		    PRId64, CLIP(notice->target, 128), notice->fault,
+		    notice->since_ms);
 	utc_text(since, notice->since_ms / 1000);
 	return json_pack("{s:s, s:s, s:s, s:{s:s, s:s, s:s, s:s, s:s, s:s, "
 	    "s:{s:s}}}", "routing_key", key, "event_action", notice->kind ==

@@ -346,31 +346,31 @@ describe_fault(const struct notices_now *now, const struct row_fault *fault,
 		    fault->id));
 	/* The text of a hang has advice about processes that may be gone. */
 	if (fault->class == FAULT_BACKEND_STUCK && (over || repair != NULL))
-		str_copy(text, FAULT_TEXT_BYTES,
+		str_clip(text, FAULT_TEXT_BYTES,
 		    over ? "the backend was hung" : "the backend is hung");
 	else if (notice->came_true)
 		(void)wording_of_hit(text, correlate_hit(now->state, fault));
 	else if (fault->text[0] == '\0')
-		str_copy(text, FAULT_TEXT_BYTES,
+		str_clip(text, FAULT_TEXT_BYTES,
 		    fault_kind_find((unsigned int)fault->class)->help);
 	else
 		(void)fault_text_format(text, FAULT_TEXT_BYTES, symptom,
 		    over ? "" : fault->repair_note);
 	length = strlen(text);
 	if (unverified)
-		str_copy(text + length, FAULT_TEXT_BYTES - length,
+		str_clip(text + length, FAULT_TEXT_BYTES - length,
 		    "; not verified: no request has tested the replica");
 	else if (repair != NULL && !notice->came_true)
-		snprintf(text + length, FAULT_TEXT_BYTES - length,
+		str_fmt(text + length, FAULT_TEXT_BYTES - length,
 		    "; %s by P%" PRId64 " (%s)",
 		    over ? "repaired" : "being repaired", repair->id,
 		    strategy_find((unsigned int)repair->strategy)->name);
 	if (failed != NULL)
-		snprintf(text + length, FAULT_TEXT_BYTES - length,
-		    "; P%" PRId64 " (%s) %s: %.256s", failed->id,
+		str_fmt(text + length, FAULT_TEXT_BYTES - length,
+		    "; P%" PRId64 " (%s) %s: %s", failed->id,
 		    strategy_find((unsigned int)failed->strategy)->name,
 		    plan_has_failed(failed) ? "failed" : "was withdrawn",
-		    failed->end_reason);
+		    CLIP(failed->end_reason, 256));
 	/* A character that was cut in two would be invalid in JSON. */
 	line_make(text);
 	return text;
@@ -412,7 +412,7 @@ add_diagnosis(const struct notices_now *now, const struct row_fault *fault,
 		(void)fault_text_summarize(summary, FAULT_SUMMARY_BYTES,
 		    row->explanation, row->advice, notice->symptom);
 	else
-		snprintf(summary, FAULT_SUMMARY_BYTES,
+		str_fmt(summary, FAULT_SUMMARY_BYTES,
 		    "%s; cause unknown%s%s", notice->symptom,
 		    row->evidence[0] != '\0' ? "; " : "", row->evidence);
 }

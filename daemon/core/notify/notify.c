@@ -83,7 +83,7 @@ load_history(void *context, struct notices_told *told)
 	char object[32];
 	const struct state_audit_query query = { .object = object };
 
-	snprintf(object, sizeof(object), "fault/%" PRId64, told->fault);
+	str_fmt(object, sizeof(object), "fault/%" PRId64, told->fault);
 	receiver->loading = told;
 	shared_commit(notify->options.shared);
 	(void)state_audit_read(notify->options.shared->state, &query,
@@ -127,9 +127,9 @@ propose_record(const struct receiver *receiver, int64_t fault,
 	char request[ENTRY_NAME_MAX + 1], text[128];
 	struct entry entry = { .kind = ENTRY_NOTICE_SENT, .request = request };
 
-	snprintf(request, sizeof(request), "%d.notice.%" PRIu64,
+	str_fmt(request, sizeof(request), "%d.notice.%" PRIu64,
 	    (int)getpid(), ++notify->proposals);
-	str_copy(delivery->receiver, sizeof(delivery->receiver),
+	str_clip(delivery->receiver, sizeof(delivery->receiver),
 	    receiver->entry.name);
 	legacy_format_delivery(text, sizeof(text), delivery);
 	typed_add_delivery(&entry, delivery);
@@ -166,7 +166,7 @@ notifier_note_result(struct notifier *notify, const char *name,
 	else if (problem[0] != '\0' && retry->problem[0] == '\0')
 		event_emit(notify->options.sink, EVENT_NOTIFY_FAILED, "notify",
 		    "cannot notify %s: %s", name, problem);
-	str_copy(retry->problem, sizeof(retry->problem), problem);
+	str_clip(retry->problem, sizeof(retry->problem), problem);
 	line_make(retry->problem);
 	if (problem[0] == '\0')
 		retry->wait_ms = retry->next_ms = 0;
@@ -267,8 +267,8 @@ finish_order(struct receiver *receiver, const char *problem)
 	    receiver->composed_ms);
 	if (problem[0] != '\0' &&
 	    strcmp(receiver->holder, notify->options.node) != 0) {
-		snprintf(located, sizeof(located), "%.64s: %.180s",
-		    receiver->holder, problem);
+		str_fmt(located, sizeof(located), "%s: %s",
+		    CLIP(receiver->holder, 64), CLIP(problem, 180));
 		problem = located;
 	}
 	notifier_note_result(notify, receiver->entry.name, &receiver->retry,
@@ -370,7 +370,7 @@ order_delivery(struct receiver *receiver, const struct fault_notice *notice)
 	receiver->order = ++notify->orders;
 	receiver->ordered_ms = uv_now(notify->options.loop);
 	receiver->composed_ms = shared_time_ms(notify->options.shared);
-	str_copy(receiver->holder, sizeof(receiver->holder),
+	str_clip(receiver->holder, sizeof(receiver->holder),
 	    get_holder(receiver));
 	notifier_send(notify, receiver->holder,
 	    json_pack("{s:s, s:I, s:s, s:o}", "type", "order",

@@ -16,6 +16,7 @@
 #include "core/notify/notifier.h"
 #include "core/state/shared_marks.h"
 #include "lib/json_get.h"
+#include "lib/str.h"
 #include "process/log.h"
 #include "rules/line.h"
 
@@ -33,7 +34,7 @@ offers_start(struct notifier *notify)
 {
 	char path[PATH_MAX];
 
-	snprintf(path, sizeof(path), "%s/" DIRECTORY,
+	str_fmt(path, sizeof(path), "%s/" DIRECTORY,
 	    notify->options.state_directory);
 	notify->directory = json_load_file(path, 0, NULL);
 	notify->offers = json_object();

@@ -74,7 +74,7 @@ outlets_sync(struct notifier *notify)
 			outlet++;
 		outlet->notify = notify;
 		outlet->entry = &config->notify[i];
-		str_copy(outlet->name, sizeof(outlet->name),
+		str_clip(outlet->name, sizeof(outlet->name),
 		    outlet->entry->name);
 		leader_loss_load(outlet);
 	}
@@ -95,7 +95,7 @@ make_variables(const struct fault_notice *notice, struct hook_env *variables)
 	notice_title(notice, title);
 	hook_env_init(variables, &subject);
 	hook_env_add(variables, "DROVER_TITLE", title);
-	snprintf(group, sizeof(group), "%" PRId64,
+	str_fmt(group, sizeof(group), "%" PRId64,
 	    (int64_t)json_get_integer(notice->group, "id"));
 	if (notice->group != NULL)
 		hook_env_add(variables, "DROVER_GROUP", group);
@@ -123,13 +123,13 @@ record_failure(struct outlet *outlet, const char *detail, const char *summary,
 {
 	char line[SPAWN_SAID_BYTES];
 
-	str_copy(line, sizeof(line), detail);
+	str_clip(line, sizeof(line), detail);
 	line_make(line);
 	if (strcmp(line, outlet->detail) != 0)
 		log_warnx("cannot notify %s: %s", outlet->name, line);
 	memcpy(outlet->detail, line, sizeof(line));
-	snprintf(problem, SPAWN_SAID_BYTES, "%.100s; see the log of %.64s",
-	    summary, outlet->notify->options.node);
+	str_fmt(problem, SPAWN_SAID_BYTES, "%s; see the log of %s",
+	    CLIP(summary, 100), CLIP(outlet->notify->options.node, 64));
 }
 
 struct spawn *
@@ -147,8 +147,9 @@ outlets_run(struct outlet *outlet, const struct fault_notice *notice,
 	json_t *object;
 
 	if (error != 0) {
-		snprintf(problem, SPAWN_SAID_BYTES, "cannot read %.180s: %s",
-		    file, error == -ENODATA ? "it is empty" : strerror(-error));
+		str_fmt(problem, SPAWN_SAID_BYTES, "cannot read %s: %s",
+		    CLIP(file, 180),
+		    error == -ENODATA ? "it is empty" : strerror(-error));
 		record_failure(outlet, problem, "cannot read the credentials",
 		    problem);
 		return NULL;
@@ -174,9 +175,9 @@ outlets_run(struct outlet *outlet, const struct fault_notice *notice,
 	}
 	free(input);
 	if (spawn == NULL) {
-		snprintf(problem, SPAWN_SAID_BYTES, "cannot run %s: %s",
+		str_fmt(problem, SPAWN_SAID_BYTES, "cannot run %s: %s",
 		    own ? "drover-webhook" : "the command", strerror(-error));
-		str_copy(outlet->detail, sizeof(outlet->detail), problem);
+		str_clip(outlet->detail, sizeof(outlet->detail), problem);
 	}
 	return spawn;
 }
@@ -192,12 +193,12 @@ outlets_get_problem(struct outlet *outlet, int status, const char *said,
 		return problem;
 	}
 	if (outlet->runs_helper && webhook_http_status(status) != 0)
-		snprintf(summary, sizeof(summary), "receiver returned HTTP "
+		str_fmt(summary, sizeof(summary), "receiver returned HTTP "
 		    "status %d", webhook_http_status(status));
 	else if (outlet->runs_helper)
-		str_copy(summary, sizeof(summary), "the delivery failed");
+		str_clip(summary, sizeof(summary), "the delivery failed");
 	else
-		snprintf(summary, sizeof(summary), "exited with status %d",
+		str_fmt(summary, sizeof(summary), "exited with status %d",
 		    status);
 	if (str_has_prefix(said, HELPER_PREFIX))
 		said += strlen(HELPER_PREFIX);
@@ -240,13 +241,13 @@ outlets_handle_order(struct notifier *notify, const char *leader,
 	struct fault_notice notice;
 
 	if (!notice_decode(&notice, &row, json_object_get(order, "notice"))) {
-		str_copy(problem, sizeof(problem), "invalid notification");
+		str_clip(problem, sizeof(problem), "invalid notification");
 	} else if (outlet != NULL) {
 		/* The leader that gave an earlier order has given up on it. */
 		if (outlet->ordered != NULL)
 			spawn_forget(outlet->ordered);
 		outlet->order = number;
-		str_copy(outlet->leader, sizeof(outlet->leader), leader);
+		str_clip(outlet->leader, sizeof(outlet->leader), leader);
 		notice.sent_ms = notifier_wall_ms();
 		outlet->ordered = outlets_run(outlet, &notice, on_order_done,
 		    problem);

@@ -189,12 +189,12 @@ describe_destination(const struct config_notify_entry *entry, char to[288])
 		host += 3;
 		at = memrchr(host, '@', strcspn(host, "/?#"));
 		host = at != NULL ? at + 1 : host;
-		snprintf(to, 288, "%s %.*s", format_form(entry, form),
+		str_fmt(to, 288, "%s %.*s", format_form(entry, form),
 		    (int)strcspn(host, "/?#"), host);
 	} else if (entry->mail[0] != '\0') {
-		snprintf(to, 288, "mail %s", entry->mail);
+		str_fmt(to, 288, "mail %s", entry->mail);
 	} else {
-		snprintf(to, 288, "command %.*s", (int)strcspn(entry->command,
+		str_fmt(to, 288, "command %.*s", (int)strcspn(entry->command,
 		    " "), entry->command);
 	}
 }
@@ -224,15 +224,15 @@ receivers_describe(const struct receiver *receiver, bool testing)
 	    receiver->holders : receiver->absent, 0));
 	char to[288], problem[SPAWN_SAID_BYTES], form[FORM_BYTES];
 
-	snprintf(to, sizeof(to), "%s on %.64s",
+	str_fmt(to, sizeof(to), "%s on %s",
 	    json_get_flag(receiver->offer, "command") ? "command" :
 	    json_get_flag(receiver->offer, "mail") ? "mail" :
-	    format_form(entry, form), holder);
+	    format_form(entry, form), CLIP(holder, 64));
 	if (reachable)
-		str_copy(problem, sizeof(problem), receiver->retry.problem);
+		str_clip(problem, sizeof(problem), receiver->retry.problem);
 	else
-		snprintf(problem, sizeof(problem), "%.64s is unreachable",
-		    holder);
+		str_fmt(problem, sizeof(problem), "%s is unreachable",
+		    CLIP(holder, 64));
 	return json_pack("{s:s, s:s, s:s, s:s, s:s, s:I, s:b, s:b, s:s, s:b, "
 	    "s:o, s:o*}", "name", entry->name, "to", to,
 	    "severity", severity_word(entry->severity), "class", entry->class,
@@ -263,12 +263,12 @@ notify_lacks_receiver(const struct notifier *notify,
 	    entry) {
 		if (json_get_flag(entry, "plain"))
 			continue;
-		snprintf(text, NOTIFY_TEXT_BYTES, "no notification can be "
-		    "sent: %.64s is unreachable, and no running node has a "
-		    "receiver; see drover-notify(7)", node);
+		str_fmt(text, NOTIFY_TEXT_BYTES, "no notification can be "
+		    "sent: %s is unreachable, and no running node has a "
+		    "receiver; see drover-notify(7)", CLIP(node, 64));
 		return true;
 	}
-	str_copy(text, NOTIFY_TEXT_BYTES, "no notification can be sent: the "
+	str_clip(text, NOTIFY_TEXT_BYTES, "no notification can be sent: the "
 	    "last receiver was removed; see drover-notify(7)");
 	return emptied_ms != 0 && notifier_wall_ms() - emptied_ms < REMOVED_MS;
 }

@@ -90,7 +90,7 @@ tuner_want_track(struct tuner *tuner, const char *target)
 	struct tuner_track *track = tuner_find_track(tuner, target);
 
 	if (track == NULL && (track = calloc(1, sizeof(*track))) != NULL) {
-		str_copy(track->target, sizeof(track->target), target);
+		str_clip(track->target, sizeof(track->target), target);
 		track->begin_ms = -1;
 		track->next = tuner->tracks;
 		tuner->tracks = track;
@@ -272,7 +272,7 @@ set_verdict(struct tuner_track *track, enum plan_verdict verdict,
     const char *why)
 {
 	track->verdict = verdict;
-	str_copy(track->why, sizeof(track->why), why);
+	str_clip(track->why, sizeof(track->why), why);
 }
 
 static void
@@ -290,7 +290,7 @@ judge_trial(struct tuner_track *track)
 	    trial_judge(&track->before, &track->after);
 
 	track->verdict = verdicts[result.outcome];
-	snprintf(track->why, sizeof(track->why), "%s%+.0f %% %s (%+.0f to "
+	str_fmt(track->why, sizeof(track->why), "%s%+.0f %% %s (%+.0f to "
 	    "%+.0f), in %zu windows", result.outcome == TRIAL_FAILS ?
 	    "more requests fail; " : "", 100 * result.gain, result.queued ?
 	    "tokens per second" : "response speed", 100 * result.lower,
@@ -442,14 +442,16 @@ tuner_judge_trial(const struct tuner *tuner, const struct row_plan *plan,
 	const struct tuner_track *track = tuner_find_track(tuner, plan->target);
 
 	if (track == NULL || track->before.count < TRIAL_BEFORE_MIN) {
-		snprintf(why, 257, "%.24s is undone: the current leader has no "
-		    "measurements from before the change", plan->device);
+		str_fmt(why, 257, "%s is undone: the current leader has no "
+		    "measurements from before the change",
+		    CLIP(plan->device, 24));
 		return PLAN_VERDICT_UNKNOWN;
 	}
 	if (track->plan != plan->id)
 		return PLAN_VERDICT_NONE;
-	snprintf(why, 257, "%.24s is %s: %s", plan->device, track->verdict ==
-	    PLAN_VERDICT_HELPED ? "kept" : "undone", track->why);
+	str_fmt(why, 257, "%s is %s: %s", CLIP(plan->device, 24),
+	    track->verdict == PLAN_VERDICT_HELPED ? "kept" : "undone",
+	    track->why);
 	return track->verdict;
 }
 

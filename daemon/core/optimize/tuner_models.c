@@ -38,7 +38,7 @@ get_model(struct tuner_track *track, const struct drover_route_row *route)
 		return NULL;
 	track->model_count++;
 	*model = (struct tuner_model){ .name = "" };
-	str_copy(model->name, sizeof(model->name), route->model);
+	str_clip(model->name, sizeof(model->name), route->model);
 	return model;
 }
 
@@ -136,8 +136,8 @@ tuner_judge_models(struct tuner_track *track)
 		if ((harm = find_harm(track, &track->models[i])) == NULL)
 			continue;
 		track->verdict = PLAN_VERDICT_WORSE;
-		snprintf(track->why, sizeof(track->why), "%.95s %s",
-		    track->models[i].name, harm);
+		str_fmt(track->why, sizeof(track->why), "%s %s",
+		    CLIP(track->models[i].name, 95), harm);
 		return;
 	}
 }

@@ -11,6 +11,7 @@
 #include "core/optimize/tuner_parts.h"
 #include "effector/server/owner.h"
 #include "effector/tuned.h"
+#include "lib/str.h"
 #include "plan/trial.h"
 #include "process/log.h"
 #include "rules/fault.h"
@@ -103,7 +104,7 @@ static void
 set_default_value(char value[KNOB_VALUE_BYTES], double number)
 {
 	if (value[0] == '\0' && number >= 1 && number < INT_MAX)
-		snprintf(value, KNOB_VALUE_BYTES, "%d", (int)number);
+		str_fmt(value, KNOB_VALUE_BYTES, "%d", (int)number);
 }
 
 static void
@@ -112,7 +113,7 @@ read_tuned(const struct tuner *tuner, const struct config_backend_entry *entry,
 {
 	char directory[PATH_MAX];
 
-	snprintf(directory, sizeof(directory), "%s/" TUNED_DIRECTORY,
+	str_fmt(directory, sizeof(directory), "%s/" TUNED_DIRECTORY,
 	    tuner->healer->state_directory);
 	tuned_read(tuned, directory, entry);
 }
@@ -126,7 +127,7 @@ read_given(const struct tuner *tuner, const struct config_backend_entry *entry,
 	struct owner_record record;
 	char directory[PATH_MAX];
 
-	snprintf(directory, sizeof(directory), "%s/" OWNER_DIRECTORY,
+	str_fmt(directory, sizeof(directory), "%s/" OWNER_DIRECTORY,
 	    tuner->healer->state_directory);
 	if (entry->command[0] == '\0' &&
 	    owner_record_read(&record, directory, entry->name))
@@ -158,8 +159,8 @@ apply_routing(const struct tuner *tuner,
 		if (strcmp(row->backend, entry->name) != 0)
 			continue;
 		row->tuned_limit = strtod(values.of[KNOB_LIMIT], NULL);
-		snprintf(row->tuned_affinity, sizeof(row->tuned_affinity),
-		    "%.7s", values.of[KNOB_AFFINITY]);
+		str_fmt(row->tuned_affinity, sizeof(row->tuned_affinity),
+		    "%s", CLIP(values.of[KNOB_AFFINITY], 7));
 	}
 }
 
@@ -175,7 +176,7 @@ show_obstacle(const struct tuner *tuner, const struct tuner_track *track,
 		target_of_backend(target, tuner->healer->node, row->backend);
 		if (strcmp(target, track->target) == 0 &&
 		    row->message[0] == '\0')
-			snprintf(row->message, sizeof(row->message),
+			str_fmt(row->message, sizeof(row->message),
 			    "no tuning trial: %s", track->obstacle);
 	}
 }
@@ -287,10 +288,10 @@ find_trial(const struct tuner *tuner, const struct config_backend_entry *entry,
 		.threshold_milli = FINDING_NO_VALUE };
 	knob_write(&next, device);
 	findings_set_place(&standing->place, target, device);
-	snprintf(standing->text, sizeof(standing->text),
-	    "uses %s=%s; %s%s may serve %.64s better", knobs[next.knob].name,
+	str_fmt(standing->text, sizeof(standing->text),
+	    "uses %s=%s; %s%s may serve %s better", knobs[next.knob].name,
 	    asked.values.of[next.knob], next.value, reason == TUNING_OF_PEER ?
-	    ", which a peer has kept," : "", track->model);
+	    ", which a peer has kept," : "", CLIP(track->model, 64));
 	return NULL;
 }
 

@@ -47,8 +47,8 @@ static void
 get_marker_path(const struct tuner *tuner, const char *backend,
     char path[PATH_MAX])
 {
-	snprintf(path, PATH_MAX, "%.4000s/tuning-offered.%.63s",
-	    tuner->healer->state_directory, backend);
+	str_fmt(path, PATH_MAX, "%s/tuning-offered.%s",
+	    CLIP(tuner->healer->state_directory, 4000), CLIP(backend, 63));
 }
 
 static bool
@@ -99,7 +99,7 @@ read_slots(const struct tuner *tuner, const struct drover_backend_row *row,
 	struct knob_values values;
 	char directory[PATH_MAX];
 
-	snprintf(directory, sizeof(directory), "%s/" OWNER_DIRECTORY,
+	str_fmt(directory, sizeof(directory), "%s/" OWNER_DIRECTORY,
 	    tuner->healer->state_directory);
 	(void)owner_record_read(record, directory, row->name);
 	knob_given(&given, &values);
@@ -112,7 +112,7 @@ get_next_slots(double slots, struct knob_setting *next)
 {
 	char value[KNOB_VALUE_BYTES];
 
-	snprintf(value, sizeof(value), "%d", (int)slots);
+	str_fmt(value, sizeof(value), "%d", (int)slots);
 	return knob_step(KNOB_SLOTS, value, true, next);
 }
 
@@ -312,7 +312,7 @@ raise_finding(const struct tuner *tuner, struct findings *findings,
 
 	knob_write(setting, device);
 	findings_set_place(&standing.place, target, device);
-	snprintf(standing.text, sizeof(standing.text),
+	str_fmt(standing.text, sizeof(standing.text),
 	    "keeps queueing requests; %s=%s may serve more of them",
 	    knobs[setting->knob].variable, setting->value);
 	tuner_set_finding(findings, target, &standing);

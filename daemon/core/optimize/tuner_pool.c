@@ -47,7 +47,7 @@ tuner_choose_model(const struct tuner *tuner, const char *target,
 		    tuner_find_replica(tuner, target, route->model) == NULL)
 			continue;
 		max = route->requests;
-		str_copy(model, TUNER_MODEL_BYTES, route->model);
+		str_clip(model, TUNER_MODEL_BYTES, route->model);
 	}
 }
 

@@ -2,6 +2,7 @@
 #include <stdio.h>
 
 #include "core/publish/events.h"
+#include "lib/str.h"
 
 static const struct event_kind kinds[EVENTS] = {
 #define EVENT(NAME, kind, severity, page, help)				\
@@ -24,7 +25,7 @@ event_emit(const struct event_sink *sink, enum event_id id,
 	va_list arguments;
 
 	va_start(arguments, format);
-	vsnprintf(text, sizeof(text), format, arguments);
+	str_vfmt(text, sizeof(text), format, arguments);
 	va_end(arguments);
 	sink->emit(sink->context, id, object, text);
 }

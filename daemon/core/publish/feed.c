@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "lib/clock.h"
+#include "lib/str.h"
 #include "process/log.h"
 #include "shm/build.h"
 #include "store/flight_record.h"
@@ -168,8 +169,8 @@ feed_start(struct feed *feed, uv_loop_t *loop, const char *runtime_directory,
 	memset(feed, 0, sizeof(*feed));
 	feed->report = told;
 	feed->context = context;
-	snprintf(feed->segment_path, sizeof(feed->segment_path),
-	    "%.4000s/core.seg", runtime_directory);
+	str_fmt(feed->segment_path, sizeof(feed->segment_path),
+	    "%s/core.seg", CLIP(runtime_directory, 4000));
 	pipe_link_start(&feed->link, loop, runtime_directory,
 	    RECORDER_SOCKET, RETRY_MS, &calls, feed);
 }

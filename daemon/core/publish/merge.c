@@ -1,4 +1,5 @@
 #include "core/publish/publish.h"
+#include "lib/str.h"
 #include "lib/util.h"
 
 #include <inttypes.h>
@@ -74,7 +75,7 @@ add_table(struct publisher *publisher, enum drover_core_table id,
 				    publisher->node) == 0;
 			if (filter != NULL && !filter(context, id, row))
 				continue;
-			snprintf(key, sizeof(key), "%s#%" PRIu32 ".%" PRIu32,
+			str_fmt(key, sizeof(key), "%s#%" PRIu32 ".%" PRIu32,
 			    node, base + slot, generation);
 			error = table_image_name(image, key, row);
 		}

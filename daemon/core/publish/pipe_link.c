@@ -1,4 +1,5 @@
 #include "core/publish/pipe_link.h"
+#include "lib/str.h"
 #include "process/read_room.h"
 
 #include <stdio.h>
@@ -84,7 +85,8 @@ pipe_link_start(struct pipe_link *link, uv_loop_t *loop,
 	link->loop = loop;
 	link->calls = calls;
 	link->context = context;
-	snprintf(link->path, sizeof(link->path), "%.4000s/%s", directory, name);
+	str_fmt(link->path, sizeof(link->path), "%s/%s", CLIP(directory, 4000),
+	    name);
 	uv_timer_init(loop, &link->retry);
 	link->retry.data = link;
 	uv_timer_start(&link->retry, retry_fired, 0, retry_ms);

@@ -8,6 +8,7 @@
 #include <drover/rows.h>
 
 #include "core/publish/row_text.h"
+#include "lib/str.h"
 
 #define DIGITS	"0123456789"
 
@@ -22,7 +23,7 @@ wording_find_row(struct table_image *shown, int64_t fault)
 {
 	char key[24];
 
-	snprintf(key, sizeof(key), "%" PRId64, fault);
+	str_fmt(key, sizeof(key), "%" PRId64, fault);
 	return shown == NULL ? NULL : table_image_row(shown, key);
 }
 
@@ -81,11 +82,11 @@ static void
 format_duration(char *text, size_t size, int64_t seconds)
 {
 	if (seconds < 120)
-		snprintf(text, size, "%" PRId64 " s", seconds / 5 * 5);
+		str_fmt(text, size, "%" PRId64 " s", seconds / 5 * 5);
 	else if (seconds < 7200)
-		snprintf(text, size, "%" PRId64 " min", seconds / 60);
+		str_fmt(text, size, "%" PRId64 " min", seconds / 60);
 	else
-		snprintf(text, size, "%" PRId64 " h", seconds / 3600);
+		str_fmt(text, size, "%" PRId64 " h", seconds / 3600);
 }
 
 void
@@ -104,7 +105,7 @@ wording_of_node(char *text, size_t size, const struct row_node *node,
 	}
 	format_duration(silence, sizeof(silence),
 	    seconds + node->silent_ms / 1000);
-	snprintf(text, size, "%.*s%s%s", (int)node->silent_offset, reason,
+	str_fmt(text, size, "%.*s%s%s", (int)node->silent_offset, reason,
 	    silence, reason + end);
 }
 
@@ -129,7 +130,7 @@ wording_of_hit(char text[FAULT_TEXT_BYTES], const struct row_prediction *hit)
 
 	format_duration(lead, sizeof(lead),
 	    (hit->settled_ms - hit->made_ms) / 1000);
-	snprintf(text, FAULT_TEXT_BYTES,
+	str_fmt(text, FAULT_TEXT_BYTES,
 	    "the prediction came true after %s%s%s", lead,
 	    hit->text[0] != '\0' ? "; the forecast was: " : "", hit->text);
 	return text;

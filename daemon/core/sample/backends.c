@@ -116,7 +116,7 @@ default_url(size_t index, char url[USUAL_URL_BYTES])
 	for (earlier = 0; earlier < index; earlier++)
 		if (default_port(earlier) == port)
 			return false;
-	snprintf(url, USUAL_URL_BYTES, "http://127.0.0.1:%u", port);
+	str_fmt(url, USUAL_URL_BYTES, "http://127.0.0.1:%u", port);
 	return port != 0 && !backend_traits(index % BACKEND_KINDS)->ollama_api;
 }
 
@@ -159,7 +159,7 @@ name_discovered(struct backend_entry *entry,
 			traits = backend_traits(
 			    backend_kind_published(status->kind));
 		port = default_port(i);
-		snprintf(name, sizeof(name), "%s-%u", traits->name, port);
+		str_fmt(name, sizeof(name), "%s-%u", traits->name, port);
 		backend_watch_name(entry->watch,
 		    port == traits->port ? traits->name : name);
 	}
@@ -317,7 +317,7 @@ backends_recall(struct backends *backends, const char *state_directory)
 	struct owner_record record;
 	char directory[PATH_MAX];
 
-	snprintf(directory, sizeof(directory), "%s/" OWNER_DIRECTORY,
+	str_fmt(directory, sizeof(directory), "%s/" OWNER_DIRECTORY,
 	    state_directory);
 	for (; entry < backends->entries + backends->count; entry++) {
 		if (entry->published)
@@ -455,7 +455,7 @@ backends_test_recovery(struct backends *backends, size_t which,
 {
 	struct backend_entry *entry = shown_entry(backends, which);
 
-	str_copy(entry->recovering, sizeof(entry->recovering), model);
+	str_clip(entry->recovering, sizeof(entry->recovering), model);
 	if (model[0] != '\0')
 		backend_watch_doubt(entry->watch, model);
 	backend_watch_want_canary(entry->watch);
@@ -541,7 +541,7 @@ show_stopped(const struct backend_entry *entry, struct backend_status *status)
 	    status->state != DROVER_BACKEND_STATE_SILENT))
 		return;
 	status->state = DROVER_BACKEND_STATE_SILENT;
-	snprintf(status->message, sizeof(status->message),
+	str_fmt(status->message, sizeof(status->message),
 	    "a server process is stopped (by SIGSTOP or a debugger)");
 }
 
@@ -566,7 +566,7 @@ show_long_request(const struct backend_entry *entry,
 	if (status->state == DROVER_BACKEND_STATE_UP &&
 	    status->message[0] == '\0' &&
 	    entry->waiting.silent_s >= LONG_REQUEST_S)
-		snprintf(status->message, sizeof(status->message),
+		str_fmt(status->message, sizeof(status->message),
 		    "a request has been running for %.0f s without output",
 		    entry->waiting.silent_s);
 }
@@ -670,7 +670,7 @@ check_model_count(struct backend_entry *entry,
 	if (crowded == entry->crowded)
 		return;
 	entry->crowded = crowded;
-	snprintf(object, sizeof(object), "backend/%s", status->name);
+	str_fmt(object, sizeof(object), "backend/%s", status->name);
 	if (crowded)
 		event_emit(sink, EVENT_TABLE_FULL, object,
 		    "backend has %zu models; only %zu are used",

@@ -87,7 +87,7 @@ update_disk(struct dwell *full, const struct sample_device *device,
 	if (change == 0)
 		return;
 	if (!isnan(value[DEVICE_METRIC_inodes_free]))
-		snprintf(inodes, sizeof(inodes), ", %.1f %% of the inodes",
+		str_fmt(inodes, sizeof(inodes), ", %.1f %% of the inodes",
 		    value[DEVICE_METRIC_inodes_free]);
 	event_emit(sink, change > 0 ? EVENT_DISK_FULL : EVENT_DISK_RELIEVED,
 	    device->name, "free: %.0f MiB, %.1f %%%s",
@@ -119,7 +119,7 @@ update_disks(struct machine_conditions *conditions, const struct sample *sample,
 		if (device->kind != DROVER_DEVICE_KIND_FILESYSTEM)
 			continue;
 		disk = &disks[count++];
-		str_copy(disk->name, sizeof(disk->name), device->name);
+		str_clip(disk->name, sizeof(disk->name), device->name);
 		disk->full = get_disk_state(conditions, device->name);
 		update_disk(&disk->full, device, sample, sink);
 	}
@@ -221,7 +221,7 @@ backend_changes(enum drover_backend_state before,
 	if (after->state == before ||
 	    after->state == DROVER_BACKEND_STATE_UNKNOWN)
 		return;
-	snprintf(object, sizeof(object), "backend/%s", after->name);
+	str_fmt(object, sizeof(object), "backend/%s", after->name);
 	if (after->state == DROVER_BACKEND_STATE_UP)
 		event_emit(sink, EVENT_BACKEND_UP, object, "responding at %s",
 		    after->url);
@@ -253,7 +253,7 @@ is_silenced(const struct table_image *holds, const char *node,
 	char shown[sizeof(hold->scope)];
 
 	/* Truncate the target in the same way as the scope in the row. */
-	str_copy(shown, sizeof(shown), target);
+	str_clip(shown, sizeof(shown), target);
 	TABLE_IMAGE_EACH(hold, holds)
 		if (hold->kind == DROVER_HOLD_KIND_SILENCE &&
 		    target_is_held(hold->scope, node, shown))

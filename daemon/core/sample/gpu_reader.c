@@ -161,9 +161,9 @@ find_backend(struct drover_gpu_process_row *holder, struct backends *backends)
 		    .model_count = status->model_count,
 		    .now_ns = clock_ns(CLOCK_MONOTONIC) }, (int)holder->pid);
 		if (model != NULL) {
-			str_copy(holder->backend, sizeof(holder->backend),
+			str_clip(holder->backend, sizeof(holder->backend),
 			    status->name);
-			str_copy(holder->model, sizeof(holder->model), model);
+			str_clip(holder->model, sizeof(holder->model), model);
 		}
 		status++;
 	}
@@ -176,9 +176,9 @@ find_program(struct drover_gpu_process_row *holder)
 
 	if (process_read_file((int)holder->pid, "comm", name,
 	    sizeof(name)) == 0)
-		str_copy(name, sizeof(name), "?");
+		str_clip(name, sizeof(name), "?");
 	name[strcspn(name, "\n")] = '\0';
-	str_copy(holder->program, sizeof(holder->program), name);
+	str_clip(holder->program, sizeof(holder->program), name);
 	line_make(holder->program);
 }
 

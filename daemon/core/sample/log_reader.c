@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "effector/logs/log_request.h"
+#include "lib/str.h"
 #include "process/read_room.h"
 
 /* Slightly longer than the effector's own time limit. */
@@ -110,8 +111,8 @@ log_reader_start(struct log_reader *reader, uv_loop_t *loop,
 {
 	reader->loop = loop;
 	reader->readings = NULL;
-	snprintf(reader->path, sizeof(reader->path), "%.4000s/%s",
-	    runtime_directory, LOG_SOCKET);
+	str_fmt(reader->path, sizeof(reader->path), "%s/%s",
+	    CLIP(runtime_directory, 4000), LOG_SOCKET);
 }
 
 void

@@ -62,7 +62,7 @@ on_response(void *context, const char *json)
 		watch->restarts = (int)json_get_integer(object, "restarts");
 		watch->retired = json_get_flag(object, "retired");
 		watch->is_container = json_get_string(object, "store") != NULL;
-		str_copy(watch->store, sizeof(watch->store),
+		str_clip(watch->store, sizeof(watch->store),
 		    json_get_text(object, "store"));
 	}
 	watch->pid = (int)json_get_integer(object, "pid");
@@ -103,9 +103,10 @@ show_owner(struct owner_watch *watch, struct backend_status *status)
 	status->owner_is_stale = !watch->current &&
 	    watch->state != DROVER_OWNER_STATE_UNKNOWN;
 	if (down && status->owner_state == DROVER_OWNER_STATE_LOOPING)
-		snprintf(status->message, sizeof(status->message),
-		    "%.48s is in a crash loop; see droverctl logs",
-		    watch->name[0] != '\0' ? watch->name : "its unit");
+		str_fmt(status->message, sizeof(status->message),
+		    "%s is in a crash loop; see droverctl logs",
+		    CLIP(watch->name[0] != '\0' ? watch->name : "its unit",
+		    48));
 	else if (watch->message[0] == '\0')
 		return;
 	else if (!watch->known) {

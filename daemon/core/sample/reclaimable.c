@@ -58,7 +58,7 @@ reclaimable_poll(struct reclaimable_scan *scan,
 		return scan->last;
 	scan->started_ms = now_ms;
 	scan->reader = *store;
-	str_copy(scan->state, sizeof(scan->state), state);
+	str_clip(scan->state, sizeof(scan->state), state);
 	atomic_store(&scan->busy, true);
 	if (pthread_create(&thread, NULL, scan_store, scan) == 0)
 		(void)pthread_detach(thread);

@@ -21,7 +21,7 @@ static const enum drover_core_table core_table[ROUTER_TABLES] = {
 void
 router_reader_init(struct router_reader *reader, const char *path)
 {
-	str_copy(reader->path, sizeof(reader->path), path);
+	str_clip(reader->path, sizeof(reader->path), path);
 }
 
 static void
@@ -248,10 +248,12 @@ report_requests(const struct router_reader *router, const char *node,
 			    strcmp(request->backend_node, node) == 0;
 		if (!affected || ++count >= INTERRUPTED_MAX)
 			continue;
-		snprintf(object, sizeof(object), "request/%.39s", request->id);
-		event_emit(sink, id, object, "%.40s for %.30s", request->model,
-		    request->key[0] == '\0' ? "an anonymous client" :
-		    request->key);
+		str_fmt(object, sizeof(object), "request/%s",
+		    CLIP(request->id, 39));
+		event_emit(sink, id, object, "%s for %s",
+		    CLIP(request->model, 40),
+		    CLIP(request->key[0] == '\0' ? "an anonymous client" :
+		    request->key, 30));
 	}
 	if (count >= INTERRUPTED_MAX)
 		event_emit(sink, id, "process/router", "%zu more request(s)",

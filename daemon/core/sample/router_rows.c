@@ -1,4 +1,5 @@
 #include "core/sample/router_reader.h"
+#include "lib/str.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -172,7 +173,7 @@ set_request_rows(struct table_image *image, const struct router_reader *reader,
 
 	table_image_begin(image);
 	for (i = 0; error == 0 && i < count; i++) {
-		snprintf(key, sizeof(key), "%s/%" PRId64, chosen[i]->id,
+		str_fmt(key, sizeof(key), "%s/%" PRId64, chosen[i]->id,
 		    chosen[i]->started);
 		error = table_image_name(image, key, chosen[i]);
 	}
@@ -209,6 +210,6 @@ router_rows_address(const char *node, const char *peers, char *address,
 
 	address[0] = '\0';
 	if (host_end != NULL && port != NULL && strcmp(port, ":0") != 0)
-		snprintf(address, size, "%.*s%s", (int)(host_end - node),
+		str_fmt(address, size, "%.*s%s", (int)(host_end - node),
 		    node, port);
 }

@@ -32,10 +32,10 @@ row_of_backend(struct drover_backend_row *row,
 	COPY(row->message, status->message);
 	row->kind = (uint8_t)backend_kind_published(status->kind);
 	if (row->kind != status->kind) {
-		snprintf(version, sizeof(version), "%s%s%s",
+		str_fmt(version, sizeof(version), "%s%s%s",
 		    backend_traits(status->kind)->name,
 		    status->version[0] != '\0' ? " " : "", status->version);
-		str_copy(row->version, sizeof(row->version), version);
+		str_clip(row->version, sizeof(row->version), version);
 	}
 	row->state = (uint8_t)status->state;
 	row->canary = (uint8_t)(status->canaries ? canaries[status->canary] :

@@ -63,7 +63,7 @@ scrub_new(const struct store_reader *store, const char *file)
 	if (scrub == NULL)
 		return NULL;
 	scrub->store = *store;
-	str_copy(scrub->file, sizeof(scrub->file), file);
+	str_clip(scrub->file, sizeof(scrub->file), file);
 	return scrub;
 }
 
@@ -125,10 +125,10 @@ add_damage(struct scrub_report *report, const char *model, const char *blob,
 	for (size_t i = 0; i < report->count; i++)
 		if (strcmp(report->damage[i].model, model) == 0)
 			return;
-	str_copy(damage->model, sizeof(damage->model), model);
-	str_copy(damage->blob, sizeof(damage->blob), blob);
-	snprintf(damage->text, sizeof(damage->text), "file %.19s %s", blob,
-	    what);
+	str_clip(damage->model, sizeof(damage->model), model);
+	str_clip(damage->blob, sizeof(damage->blob), blob);
+	str_fmt(damage->text, sizeof(damage->text), "file %s %s",
+	    CLIP(blob, 19), what);
 	report->count++;
 }
 
@@ -263,7 +263,7 @@ begin_check(struct scrub *scrub, const struct scrub_order *order)
 	scrub->readable = store_reader_stat(&scrub->store, "", &blobs) == 0;
 	if (!scrub->readable)
 		return false;
-	str_copy(scrub->checked, sizeof(scrub->checked), name);
+	str_clip(scrub->checked, sizeof(scrub->checked), name);
 	file = store_reader_open(&scrub->store, name);
 	scrub->absent = file == -ENOENT;
 	scrub->check = blob_check_begin(file, name);
@@ -380,7 +380,7 @@ scrubber_suspect(struct scrubber *scrubber, const char *model,
 		return;
 	scrubber->suspected_ms = now_ms;
 	scrubber->scans = true;
-	str_copy(scrubber->suspect, sizeof(scrubber->suspect), model);
+	str_clip(scrubber->suspect, sizeof(scrubber->suspect), model);
 }
 
 void
@@ -415,7 +415,7 @@ scrubber_poll(struct scrubber *scrubber, const struct config *config,
 		    config->collect.interval_ms / 1000 /
 		    (input->busy ? SCRUBBER_BUSY_SHARE : 1)) };
 	if (scrubber->scans)
-		str_copy(scrubber->order.suspect,
+		str_clip(scrubber->order.suspect,
 		    sizeof(scrubber->order.suspect), scrubber->suspect);
 	scrubber->scans = false;
 	atomic_store(&scrubber->runs, true);

@@ -10,6 +10,7 @@
 #include "collect/clients.h"
 #include "config/backend_kind.h"
 #include "core/sample/startup.h"
+#include "lib/str.h"
 #include "lib/util.h"
 
 /* A process that has not listened after this long is considered hung. */
@@ -102,7 +103,7 @@ static void
 set_loading(struct backend_status *status, int pid)
 {
 	status->state = DROVER_BACKEND_STATE_LOADING;
-	snprintf(status->message, sizeof(status->message),
+	str_fmt(status->message, sizeof(status->message),
 	    "is starting; process %d does not listen yet", pid);
 }
 

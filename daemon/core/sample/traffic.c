@@ -227,7 +227,7 @@ track_garbled_output(struct traffic *traffic,
 	else if (!anew)
 		traffic->sense_ms = now_ms;
 	traffic->nonsense_ns = sums->nonsense_ns;
-	str_copy(traffic->nonsense_model, sizeof(traffic->nonsense_model),
+	str_clip(traffic->nonsense_model, sizeof(traffic->nonsense_model),
 	    sums->nonsense_model);
 }
 

@@ -130,7 +130,7 @@ add_model(struct backend_waiting *waiting, const char *name, int64_t now_ns)
 	*model = (struct waiting_model){ .asked_ns = now_ns,
 		.unloaded_ns = waiting->changed_ns == 0 ? 0 :
 		    waiting->changed_ns - POLL_LAG_NS };
-	str_copy(model->name, sizeof(model->name), name);
+	str_clip(model->name, sizeof(model->name), name);
 	return model;
 }
 

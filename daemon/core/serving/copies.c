@@ -298,7 +298,7 @@ add_model(const struct table_image *tables, const struct sites *sites,
 			.wanted = wanted, .busy = busy };
 		memcpy(copies[count].backend, site->backend->name,
 		    sizeof(copies[count].backend));
-		str_copy(copies[count++].model, sizeof(copies[0].model), model);
+		str_clip(copies[count++].model, sizeof(copies[0].model), model);
 	}
 	return count;
 }

@@ -99,8 +99,8 @@ names_settle(const struct service *service, const char *given,
 	    find_node(service, node);
 	struct match match = { .detail = detail };
 
-	str_copy(detail, NAMES_DETAIL_BYTES, given);
-	str_copy(name, ENTRY_NAME_MAX + 1, given);
+	str_clip(detail, NAMES_DETAIL_BYTES, given);
+	str_clip(name, ENTRY_NAME_MAX + 1, given);
 	if (place != NULL && kind == API_NAMED_STORE)
 		find_store(service, place, &match);
 	else if (place != NULL)
@@ -108,13 +108,13 @@ names_settle(const struct service *service, const char *given,
 	if (match.count == 0 && kind != API_NAMED_NODE && node == given)
 		find_backend(service, backend, &match);
 	if (match.count == 1) {
-		str_copy(name, ENTRY_NAME_MAX + 1, match.name);
+		str_clip(name, ENTRY_NAME_MAX + 1, match.name);
 		return REPLY_OK;
 	}
 	if (match.count > 1)
 		return REPLY_SEVERAL;
 	if (place != NULL)
-		snprintf(detail, NAMES_DETAIL_BYTES, "%s has no Ollama", place);
+		str_fmt(detail, NAMES_DETAIL_BYTES, "%s has no Ollama", place);
 	return kind == API_NAMED_BACKEND || place != NULL ||
 	    strchr(node, '/') != NULL ? REPLY_NO_BACKEND : REPLY_NO_NODE;
 }
@@ -143,7 +143,7 @@ names_settle_model(const struct service *service,
     const struct cluster_state *shared, const char *given,
     char name[ENTRY_MODEL_MAX + 1], char detail[NAMES_DETAIL_BYTES])
 {
-	str_copy(detail, NAMES_DETAIL_BYTES, given);
+	str_clip(detail, NAMES_DETAIL_BYTES, given);
 	return wanted_name(given, name) &&
 	    entry_target_is_valid(ENTRY_PLACEMENT_PUT, name) &&
 	    (state_placement(shared, name) != NULL ||

@@ -9,6 +9,7 @@
 #include <drover/rows.h>
 
 #include "config/backend_kind.h"
+#include "lib/str.h"
 #include "lib/words.h"
 #include "rules/line.h"
 
@@ -98,7 +99,7 @@ copy_name(char name[97], const char *from)
 {
 	size_t i;
 
-	snprintf(name, 97, "%.96s", from);
+	str_fmt(name, 97, "%s", CLIP(from, 96));
 	if (line_is_valid(name, strlen(name)))
 		return;
 	for (i = 0; name[i] != '\0'; i++)

@@ -82,7 +82,7 @@ propose_entry(struct leader_tasks *tasks, struct entry *entry)
 {
 	char request[ENTRY_NAME_MAX + 1];
 
-	snprintf(request, sizeof(request), "%" PRId64 ".%d.%" PRIu64,
+	str_fmt(request, sizeof(request), "%" PRId64 ".%d.%" PRIu64,
 	    shared_applied(tasks->shared), (int)getpid(),
 	    ++tasks->proposals);
 	entry->request = request;
@@ -95,7 +95,7 @@ static void
 propose_on_node(struct leader_tasks *tasks, struct entry *entry,
     const char *node)
 {
-	str_copy(tasks->about, sizeof(tasks->about), node);
+	str_clip(tasks->about, sizeof(tasks->about), node);
 	(void)entry_add_target(entry, tasks->about);
 	propose_entry(tasks, entry);
 }
@@ -142,7 +142,7 @@ admit_self(struct leader_tasks *tasks, const struct cluster_state *state,
 	struct entry entry = { .kind = ENTRY_INVITATION_REVOKE };
 	char hash[DIGEST_TEXT];
 
-	snprintf(hash, sizeof(hash), "%064d", 0);
+	str_fmt(hash, sizeof(hash), "%064d", 0);
 	if (invitation == NULL) {
 		entry.kind = ENTRY_INVITATION_PUT;
 		(void)entry_add_text(&entry, ARGUMENT_HASH, hash);
@@ -162,7 +162,7 @@ admit_self(struct leader_tasks *tasks, const struct cluster_state *state,
 		return;
 	}
 	/* The invitation of an earlier restore is revoked to free its ID. */
-	str_copy(tasks->about, sizeof(tasks->about), node->name);
+	str_clip(tasks->about, sizeof(tasks->about), node->name);
 	(void)entry_add_target(&entry, OWN_INVITATION);
 	propose_entry(tasks, &entry);
 }
@@ -267,7 +267,7 @@ get_drain(struct leader_tasks *tasks, const char *node)
 			free_one = &tasks->drains[i];
 	}
 	if (free_one != NULL)
-		str_copy(free_one->node, sizeof(free_one->node), node);
+		str_clip(free_one->node, sizeof(free_one->node), node);
 	return free_one;
 }
 

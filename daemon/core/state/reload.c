@@ -119,7 +119,7 @@ reload_judge(const struct reload *reload, const char *name,
 	enum config_fit fit = CONFIG_UNFIT;
 	size_t count, i;
 
-	snprintf(detail, size, "out of memory");
+	str_fmt(detail, size, "out of memory");
 	settings = collect_settings(reload_model(reload), &count);
 	if (settings == NULL || config_load_text(&config,
 	    reload_text_name(&reload->taken), reload->taken.text,
@@ -136,7 +136,7 @@ reload_judge(const struct reload *reload, const char *name,
 	(void)config_override(config, settings, count, &errors);
 	fit = settings[count - 1].fit;
 	if (errors.count > 0)
-		str_copy(detail, size, errors.errors[errors.count - 1].text);
+		str_clip(detail, size, errors.errors[errors.count - 1].text);
 out:
 	if (fit == CONFIG_FITS)
 		detail[0] = '\0';
@@ -167,14 +167,16 @@ report_saved_config(const struct reload *reload)
 
 	if (reload->found == RELOAD_KEPT_TAKEN)
 		event_emit(sink, EVENT_CONFIG_UNCONFIRMED, OBJECT,
-		    "%.30s was not confirmed; using previous configuration",
-		    name);
+		    "%s was not confirmed; using previous configuration",
+		    CLIP(name, 30));
 	else if (reload->found == RELOAD_KEPT_EDITED)
 		event_emit(sink, EVENT_CONFIG_RELOAD, OBJECT,
-		    "%.30s was edited after an unconfirmed change", name);
+		    "%s was edited after an unconfirmed change",
+		    CLIP(name, 30));
 	else if (reload->found == RELOAD_KEPT_DAMAGED)
 		event_emit(sink, EVENT_CONFIG_UNCONFIRMED, OBJECT,
-		    "using %.30s: the previous configuration is damaged", name);
+		    "using %s: the previous configuration is damaged",
+		    CLIP(name, 30));
 }
 
 void
@@ -395,8 +397,8 @@ on_deadline(uv_timer_t *timer)
 
 	if (roll_back(reload, &report) == RELOAD_DONE) {
 		event_emit(reload->options.sink, EVENT_CONFIG_UNCONFIRMED,
-		    OBJECT, "%zu change(s) by %.24s rolled back", report.count,
-		    reload->who);
+		    OBJECT, "%zu change(s) by %s rolled back", report.count,
+		    CLIP(reload->who, 24));
 		reload->options.undone(reload->options.context);
 	} else {
 		/* Out of memory; retry shortly. */
@@ -410,7 +412,7 @@ has_saved_text(const struct reload *reload)
 {
 	char path[PATH_MAX];
 
-	snprintf(path, sizeof(path), "%s/" RELOAD_KEPT_NAME,
+	str_fmt(path, sizeof(path), "%s/" RELOAD_KEPT_NAME,
 	    reload->options.directory);
 	return access(path, F_OK) == 0;
 }
@@ -475,7 +477,7 @@ apply_reload(struct reload *reload, struct reload_text *text,
 	move_text(&reload->taken, text);
 	apply_config(reload, config, report);
 	if (end == RELOAD_WAITS)
-		str_copy(reload->who, sizeof(reload->who), who);
+		str_clip(reload->who, sizeof(reload->who), who);
 	else
 		reload->options.settled(reload->options.context);
 	return end;
@@ -487,19 +489,19 @@ report_reload(const struct reload *reload, enum reload_end end,
 {
 	if (end == RELOAD_WAITS)
 		event_emit(reload->options.sink, EVENT_CONFIG_PENDING, OBJECT,
-		    "%zu change(s) by %.20s in %lld us, to be confirmed "
-		    "in %lld s", report->count, who,
+		    "%zu change(s) by %s in %lld us, to be confirmed "
+		    "in %lld s", report->count, CLIP(who, 20),
 		    (long long)report->apply_us,
 		    (long long)((confirm_ms + 999) / 1000));
 	else if (end == RELOAD_DONE || end == RELOAD_UNCHANGED)
 		event_emit(reload->options.sink, EVENT_CONFIG_RELOAD, OBJECT,
-		    "%zu change(s) by %.24s in %lld us, %zu pending restart",
-		    report->count, who, (long long)report->apply_us,
+		    "%zu change(s) by %s in %lld us, %zu pending restart",
+		    report->count, CLIP(who, 24), (long long)report->apply_us,
 		    report->for_restart);
 	else if (end == RELOAD_FAILED)
 		event_emit(reload->options.sink, EVENT_CONFIG_REFUSED, OBJECT,
-		    "reload by %.24s failed: cannot save configuration state",
-		    who);
+		    "reload by %s failed: cannot save configuration state",
+		    CLIP(who, 24));
 }
 
 enum reload_end
@@ -513,7 +515,8 @@ reload_run(struct reload *reload, bool preview, int64_t confirm_ms,
 	if (reload->confirm_by_ns != 0 && !preview) {
 		report->confirm_by_ns = reload->confirm_by_ns;
 		event_emit(reload->options.sink, EVENT_CONFIG_REFUSED, OBJECT,
-		    "a change by %.24s is awaiting confirmation", reload->who);
+		    "a change by %s is awaiting confirmation",
+		    CLIP(reload->who, 24));
 		return RELOAD_PENDING;
 	}
 	if (reload_text_read(reload->options.path, &text, &report->errors) == 0)
@@ -557,7 +560,8 @@ reload_confirm(struct reload *reload, const char *who)
 		return RELOAD_FAILED;
 	stop_waiting(reload);
 	event_emit(reload->options.sink, EVENT_CONFIG_CONFIRMED, OBJECT,
-	    "change by %.24s confirmed by %.24s", reload->who, who);
+	    "change by %s confirmed by %s", CLIP(reload->who, 24),
+	    CLIP(who, 24));
 	reload->options.settled(reload->options.context);
 	return RELOAD_DONE;
 }
@@ -573,8 +577,8 @@ reload_rollback(struct reload *reload, const char *who,
 	end = roll_back(reload, report);
 	if (end == RELOAD_DONE)
 		event_emit(reload->options.sink, EVENT_CONFIG_UNCONFIRMED,
-		    OBJECT, "%zu change(s) by %.24s rolled back by %.24s",
-		    report->count, reload->who, who);
+		    OBJECT, "%zu change(s) by %s rolled back by %s",
+		    report->count, CLIP(reload->who, 24), CLIP(who, 24));
 	return end;
 }
 

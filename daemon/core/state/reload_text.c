@@ -26,7 +26,7 @@ reload_text_name(const struct reload_text *text)
 static void
 kept_path(const char *directory, char path[PATH_MAX])
 {
-	snprintf(path, PATH_MAX, "%s/" RELOAD_KEPT_NAME, directory);
+	str_fmt(path, PATH_MAX, "%s/" RELOAD_KEPT_NAME, directory);
 }
 
 void
@@ -42,7 +42,7 @@ reload_text_read(const char *path, struct reload_text *text,
 {
 	memset(text, 0, sizeof(*text));
 	if (path != NULL)
-		str_copy(text->path, sizeof(text->path), path);
+		str_clip(text->path, sizeof(text->path), path);
 	else if (config_find(text->path, false) != 0)
 		text->path[0] = '\0';
 	return config_read(text->path[0] == '\0' ? NULL : text->path,
@@ -60,7 +60,7 @@ make_head(const struct reload_text *refused, char head[HEAD_BYTES + 1])
 	if (error != 0)
 		return error;
 	digest_text(result, DIGEST_BYTES, hexadecimal);
-	snprintf(head, HEAD_BYTES + 1, HEAD "%s\n", hexadecimal);
+	str_fmt(head, HEAD_BYTES + 1, HEAD "%s\n", hexadecimal);
 	return 0;
 }
 

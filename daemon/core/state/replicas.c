@@ -13,7 +13,7 @@ replicas_note(struct replicas *replicas, int64_t index, const char *chain)
 		return;
 	last = &replicas->retained[replicas->next++ % REPLICAS_KEPT];
 	last->index = index;
-	str_copy(last->chain, sizeof(last->chain), chain);
+	str_clip(last->chain, sizeof(last->chain), chain);
 }
 
 /*
@@ -33,7 +33,7 @@ get_member(struct replicas *replicas, const char *node)
 			spare = member;
 	}
 	memset(spare, 0, sizeof(*spare));
-	str_copy(spare->node, sizeof(spare->node), node);
+	str_clip(spare->node, sizeof(spare->node), node);
 	return spare;
 }
 

@@ -11,6 +11,7 @@
 #include "core/state/refusals.h"
 #include "detect/alarm.h"
 #include "lib/clock.h"
+#include "lib/str.h"
 #include "rules/kind.h"
 #include "rules/typed.h"
 
@@ -158,7 +159,8 @@ watch_disk(struct shared *shared, bool starved)
 	shared->starved = starved;
 	if (starved)
 		event_emit(shared->sink, EVENT_LOG_FULL, "log",
-		    "no space for log entries in %.60s", shared->directory);
+		    "no space for log entries in %s",
+		    CLIP(shared->directory, 60));
 	else
 		event_emit(shared->sink, EVENT_LOG_RELIEVED, "log",
 		    "disk space is available for log entries again");
@@ -169,9 +171,9 @@ shared_report_expired_hold(struct shared *shared, const struct row_hold *hold)
 {
 	char object[48];
 
-	snprintf(object, sizeof(object), "hold/%" PRId64, hold->id);
+	str_fmt(object, sizeof(object), "hold/%" PRId64, hold->id);
 	event_emit(shared->applied_sink, EVENT_HOLD_END, object,
-	    "expired: %.30s by %.30s", hold->scope, hold->who);
+	    "expired: %s by %s", CLIP(hold->scope, 30), CLIP(hold->who, 30));
 }
 
 /*
@@ -287,7 +289,7 @@ send_reply(shared_done *done, void *context, enum reply reply, const char *what)
 {
 	struct rules_result result = { .reply = (int)reply };
 
-	snprintf(result.subject, sizeof(result.subject), "%.128s", what);
+	str_fmt(result.subject, sizeof(result.subject), "%s", CLIP(what, 128));
 	done(context, &result);
 }
 

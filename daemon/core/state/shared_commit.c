@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "core/state/shared.h"
+#include "lib/str.h"
 
 static void
 run_checkpoint(uv_work_t *work)
@@ -54,7 +55,7 @@ shared_commit(struct shared *shared)
 	error = state_end(shared->state);
 	if (error != 0) {
 		meta = state_meta(shared->current);
-		snprintf(text, sizeof(text), "cannot apply entry %" PRId64
+		str_fmt(text, sizeof(text), "cannot apply entry %" PRId64
 		    ": %s", meta->applied_index - meta->log_base,
 		    strerror(-error));
 		shared_fail(text);

@@ -308,8 +308,8 @@ report_fault(struct shared *shared, const struct entry *entry,
 		(void)wording_of_fault(shown, NULL, fault);
 	else if ((hit = correlate_hit(shared->current, fault)) != NULL)
 		(void)wording_of_hit(shown, hit);
-	snprintf(object, sizeof(object), "fault/%" PRId64, fault->id);
-	snprintf(text, sizeof(text), "%s: %s on %s%s%s%s%s",
+	str_fmt(object, sizeof(object), "fault/%" PRId64, fault->id);
+	str_fmt(text, sizeof(text), "%s: %s on %s%s%s%s%s",
 	    hit != NULL ? "came true" : strchr(event_kind(id)->kind, '.') + 1,
 	    fault_kind_find((unsigned int)fault->class)->name, fault->target,
 	    fault->device[0] != '\0' ? " " : "", fault->device,
@@ -329,8 +329,8 @@ emit_plan(struct shared *shared, const struct entry *entry,
 	if (ended && plan->end_code == PLAN_END_WITHDRAWN &&
 	    id != EVENT_PLAN_FAILED)
 		id = EVENT_PLAN_WITHDRAWN;
-	snprintf(object, sizeof(object), "plan/%" PRId64, plan->id);
-	snprintf(text, sizeof(text), "%s%s%s: %s of %s%s%s",
+	str_fmt(object, sizeof(object), "plan/%" PRId64, plan->id);
+	str_fmt(text, sizeof(text), "%s%s%s: %s of %s%s%s",
 	    id == EVENT_PLAN_ROLLED_BACK ? "rolled back" :
 	    strchr(event_kind(id)->kind, '.') + 1, *who != '\0' ? " by " : "",
 	    who, strategy_find((unsigned int)plan->strategy)->name,

@@ -5,6 +5,7 @@
 
 #include "core/state/shared_marks.h"
 #include "lib/file.h"
+#include "lib/str.h"
 #include "lib/util.h"
 #include "process/log.h"
 #include "rules/line.h"
@@ -14,7 +15,7 @@
 void
 mark_path(const struct shared *shared, const char *name, char path[PATH_MAX])
 {
-	snprintf(path, PATH_MAX, "%s/%s", shared->directory, name);
+	str_fmt(path, PATH_MAX, "%s/%s", shared->directory, name);
 }
 
 bool
@@ -70,7 +71,7 @@ append_repair(struct shared *shared, const char *text)
 
 	if (text[0] == '\0' || strstr(shared->repairs, text) != NULL)
 		return;
-	snprintf(shared->repairs + used, sizeof(shared->repairs) - used,
+	str_fmt(shared->repairs + used, sizeof(shared->repairs) - used,
 	    "%s%s", used > 0 ? "; " : "", text);
 	line_make(shared->repairs);
 }

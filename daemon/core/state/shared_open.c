@@ -53,14 +53,14 @@ report_unavailable(struct shared *shared, enum reply why, const char *detail)
 	    strncmp(shared->detail, detail, sizeof(shared->detail) - 1) != 0;
 
 	shared->why = why;
-	str_copy(shared->detail, sizeof(shared->detail), detail);
+	str_clip(shared->detail, sizeof(shared->detail), detail);
 	if (!news)
 		return;
 	/* Mark the disk as full, so that its recovery is reported too. */
 	if (why == REPLY_NO_ROOM)
 		shared->starved = true;
 	event_emit(shared->sink, why == REPLY_NO_ROOM ? EVENT_LOG_FULL :
-	    EVENT_LOG_UNAVAILABLE, "log", "%.78s", shared->detail);
+	    EVENT_LOG_UNAVAILABLE, "log", "%s", CLIP(shared->detail, 78));
 }
 
 static void
@@ -98,11 +98,12 @@ report_store_damaged(struct shared *shared, const struct state_report *report)
 {
 	char text[320];
 
-	snprintf(text, sizeof(text), "state.db was damaged (%.120s) and is "
-	    "kept as %.80s", report->why, base_name(report->aside));
+	str_fmt(text, sizeof(text), "state.db was damaged (%s) and is "
+	    "kept as %s", CLIP(report->why, 120),
+	    CLIP(base_name(report->aside), 80));
 	repair_note(shared, text);
-	event_emit(shared->sink, EVENT_STATE_DAMAGED, "state", "%.32s; kept "
-	    "as %.32s", report->why, base_name(report->aside));
+	event_emit(shared->sink, EVENT_STATE_DAMAGED, "state", "%s; kept "
+	    "as %s", CLIP(report->why, 32), CLIP(base_name(report->aside), 32));
 	log_warnx("%s", text);
 }
 
@@ -168,10 +169,10 @@ open_state(struct shared *shared)
 	}
 	state_close(shared->state);
 	shared->state = NULL;
-	snprintf(detail, sizeof(detail), "state.db: %.120s",
-	    error == -EBUSY ? "in use by another process" :
+	str_fmt(detail, sizeof(detail), "state.db: %s",
+	    CLIP(error == -EBUSY ? "in use by another process" :
 	    error == -ENOTSUP ? "written by a newer version of drover" :
-	    report.why[0] != '\0' ? report.why : strerror(-error));
+	    report.why[0] != '\0' ? report.why : strerror(-error), 120));
 	handle_open_error(shared, error, detail);
 	return error;
 }
@@ -198,7 +199,7 @@ make_id(struct shared *shared, uint64_t *id)
 			return -EIO;
 		*id &= INT64_MAX;
 	} while (*id == 0);
-	snprintf(text, sizeof(text), "%016" PRIx64 "\n", *id);
+	str_fmt(text, sizeof(text), "%016" PRIx64 "\n", *id);
 	/* Write atomically: the log cannot be opened without a valid id. */
 	return mark_write(shared, MARK_ID, text);
 }
@@ -222,7 +223,7 @@ shared_fail(const char *text)
 	char line[96];
 
 	log_warnx("replicated log failed, exiting: %s", text);
-	snprintf(line, sizeof(line), "log failed: %.80s", text);
+	str_fmt(line, sizeof(line), "log failed: %s", CLIP(text, 80));
 	(void)child_report(DROVER_PROCESS_STATE_STOPPED, line);
 	log_flush();
 	_exit(CHILD_EXIT_LOG);
@@ -261,7 +262,8 @@ handle_damage(void *context, const char *text)
 	if (shared->state_lost)
 		shared->log_short = true;
 	repair_note(shared, text);
-	event_emit(shared->sink, EVENT_LOG_DAMAGED, "log", "%.78s", text);
+	event_emit(shared->sink, EVENT_LOG_DAMAGED, "log", "%s",
+	    CLIP(text, 78));
 }
 
 static void
@@ -269,9 +271,9 @@ report_log_set_aside(struct shared *shared, const char *why, const char *aside)
 {
 	char text[400];
 
-	snprintf(text, sizeof(text), "%.200s; %s%.80s%sa new log starts "
-	    "after entry %" PRId64, why, aside[0] != '\0' ?
-	    "it was saved as " : "", base_name(aside),
+	str_fmt(text, sizeof(text), "%s; %s%s%sa new log starts "
+	    "after entry %" PRId64, CLIP(why, 200), aside[0] != '\0' ?
+	    "it was saved as " : "", CLIP(base_name(aside), 80),
 	    aside[0] != '\0' ? ", and " : "",
 	    state_meta(shared->current)->log_base);
 	log_warnx("%s", text);
@@ -279,8 +281,8 @@ report_log_set_aside(struct shared *shared, const char *why, const char *aside)
 		return;
 	repair_note(shared, text);
 	event_emit(shared->sink, EVENT_LOG_DAMAGED, "log",
-	    "%.30s; new log starts after entry %" PRId64,
-	    aside[0] != '\0' ? base_name(aside) : "log is missing",
+	    "%s; new log starts after entry %" PRId64,
+	    CLIP(aside[0] != '\0' ? base_name(aside) : "log is missing", 30),
 	    state_meta(shared->current)->log_base);
 }
 
@@ -297,7 +299,7 @@ set_log_aside(struct shared *shared, const char *why)
 	int error;
 
 	/* After a restore, the effector has seen tokens of later entries. */
-	snprintf(index, sizeof(index), "%" PRId64 "\n",
+	str_fmt(index, sizeof(index), "%" PRId64 "\n",
 	    state_meta(shared->current)->applied_index);
 	error = mark_write(shared, JOURNAL_REWIND, index);
 	mark_path(shared, "cluster", directory);
@@ -330,11 +332,11 @@ abandon_replica(struct shared *shared, const char *why)
 {
 	char text[256];
 
-	snprintf(text, sizeof(text), "the local log was abandoned and will "
-	    "be copied from the other members: %.160s", why);
+	str_fmt(text, sizeof(text), "the local log was abandoned and will "
+	    "be copied from the other members: %s", CLIP(why, 160));
 	repair_note(shared, text);
 	event_emit(shared->sink, EVENT_LOG_DAMAGED, "log",
-	    "local log abandoned, will resync: %.45s", why);
+	    "local log abandoned, will resync: %s", CLIP(why, 45));
 	state_close(shared->state);
 	shared->state = NULL;
 	if (shared_forget(shared, why) != 0 || mark_set(shared, MARK_SEAT) != 0)
@@ -351,7 +353,7 @@ repair_log(struct shared *shared)
 {
 	char why[160];
 
-	str_copy(why, sizeof(why), shared->failure);
+	str_clip(why, sizeof(why), shared->failure);
 	shared->mending = false;
 	if (shared->others && shared->transport != NULL)
 		abandon_replica(shared, why);
@@ -394,8 +396,8 @@ handle_log_error(struct shared *shared, int error,
     const struct consensus_text *diagnostic)
 {
 	log_warnx("%s", diagnostic->text);
-	snprintf(shared->failure, sizeof(shared->failure), "%.158s",
-	    diagnostic->text);
+	str_fmt(shared->failure, sizeof(shared->failure), "%s",
+	    CLIP(diagnostic->text, 158));
 	shared->mending = is_damage(shared, error);
 	if (shared->consensus != NULL)
 		consensus_close(shared->consensus, log_closed, shared);
@@ -415,7 +417,7 @@ schedule_snapshot(struct shared *shared)
 	if (!shared->incomplete)
 		return;
 	consensus_set_snapshot_threshold(shared->consensus, 1);
-	snprintf(text, sizeof(text), "a new log started after entry %"
+	str_fmt(text, sizeof(text), "a new log started after entry %"
 	    PRId64, state_meta(shared->current)->log_base);
 	if (shared->repairs[0] == '\0')
 		repair_note(shared, text);
@@ -510,7 +512,7 @@ start_log(struct shared *shared, const struct consensus_options *options,
 		return error;
 	/* Log files were set aside.  Remember that for the next start. */
 	error = mark_set(shared, MARK_INCOMPLETE);
-	str_copy(diagnostic->text, sizeof(diagnostic->text),
+	str_clip(diagnostic->text, sizeof(diagnostic->text),
 	    error != 0 ? strerror(-error) : LOG_SHORT);
 	return error != 0 ? error : -EUCLEAN;
 }
@@ -531,13 +533,13 @@ open_log(struct shared *shared)
 	mark_path(shared, "cluster", directory);
 	options.directory = directory;
 	if (shared->state_lost && mark_is_there(shared, MARK_INCOMPLETE)) {
-		snprintf(shared->failure, sizeof(shared->failure), LOG_SHORT);
+		str_fmt(shared->failure, sizeof(shared->failure), LOG_SHORT);
 		repair_log(shared);
 		return;
 	}
 	error = shared_identify(shared, &options.id);
 	if (error != 0)
-		snprintf(diagnostic.text, sizeof(diagnostic.text),
+		str_fmt(diagnostic.text, sizeof(diagnostic.text),
 		    "%s: %s", MARK_ID, error == -EUCLEAN ?
 		    "invalid server id" : strerror(-error));
 	else
@@ -571,9 +573,9 @@ shared_open(struct shared *shared)
 	shared->phase = SHARED_OPENING;
 	error = make_directory(shared);
 	if (error != 0) {
-		snprintf(detail, sizeof(detail),
-		    "cannot create %.100s/cluster: %s",
-		    shared->directory, strerror(-error));
+		str_fmt(detail, sizeof(detail),
+		    "cannot create %s/cluster: %s",
+		    CLIP(shared->directory, 100), strerror(-error));
 		handle_open_error(shared, error, detail);
 		return;
 	}

@@ -2,6 +2,7 @@
 #include <stdio.h>
 
 #include "core/state/shared.h"
+#include "lib/str.h"
 
 void
 shared_propose_own(struct shared *shared, const char *node,
@@ -9,7 +10,7 @@ shared_propose_own(struct shared *shared, const char *node,
 {
 	char name[ENTRY_NAME_MAX + 1];
 
-	snprintf(name, sizeof(name), "drover/%.57s", node);
+	str_fmt(name, sizeof(name), "drover/%s", CLIP(node, 57));
 	entry->caller = (struct entry_caller){ .name = name, .origin = "",
 		.role = ROLE_SYSTEM, .via = VIA_SYSTEM };
 	entry->measured_index = shared_applied(shared);

@@ -444,7 +444,8 @@ _Static_assert(sizeof(((struct drover_key_row *)0)->models) == KEY_HEAD_BYTES &&
 static const char *
 format_part_key(char key[TABLE_IMAGE_KEY_BYTES], const char *name, int64_t part)
 {
-	snprintf(key, TABLE_IMAGE_KEY_BYTES, "%.64s#%" PRId64, name, part);
+	str_fmt(key, TABLE_IMAGE_KEY_BYTES, "%s#%" PRId64, CLIP(name, 64),
+	    part);
 	return key;
 }
 
@@ -552,12 +553,12 @@ format_key(enum row_table table, const void *row,
 	const struct row_audit *action = row;
 
 	if (row_kind(table)->fields[0].capacity > 0)
-		str_copy(key, TABLE_IMAGE_KEY_BYTES, row);
+		str_clip(key, TABLE_IMAGE_KEY_BYTES, row);
 	else if (table == ROW_TABLE_AUDIT)
-		snprintf(key, TABLE_IMAGE_KEY_BYTES, "%" PRId64 ".%" PRId64,
+		str_fmt(key, TABLE_IMAGE_KEY_BYTES, "%" PRId64 ".%" PRId64,
 		    action->id, action->n);
 	else
-		snprintf(key, TABLE_IMAGE_KEY_BYTES, "%" PRId64,
+		str_fmt(key, TABLE_IMAGE_KEY_BYTES, "%" PRId64,
 		    *(const int64_t *)row);
 }
 

@@ -4,6 +4,7 @@
 
 #include "detect/health/judge.h"
 #include "detect/metric.h"
+#include "lib/str.h"
 
 /* Minimum interval between baseline samples, to reduce their correlation. */
 #define LEARN_MS		10000
@@ -203,8 +204,9 @@ describe_symptom(struct judge *judge, const struct hang_row *row)
 	for (i = 0; row != NULL && i < row->task_count; i++)
 		if (row->tasks[i].model == judge->verdict.model)
 			model = row->tasks[i].name;
-	snprintf(judge->symptom, sizeof(judge->symptom), "%s%.40s has %s",
-	    model != NULL ? "model " : "the server", model != NULL ? model : "",
+	str_fmt(judge->symptom, sizeof(judge->symptom), "%s%s has %s",
+	    model != NULL ? "model " : "the server",
+	    CLIP(model != NULL ? model : "", 40),
 	    judge->verdict.kind == HANG_IDLE ?
 	    "been idle with requests waiting" : "produced no output");
 	return judge->symptom;
@@ -221,10 +223,10 @@ describe_remedy(struct judge *judge, const struct hang_row *row)
 
 	if (judge->verdict.kind == HANG_STOPPED && row != NULL &&
 	    row->stopped_pids != NULL && row->stopped_pids[0] != '\0')
-		snprintf(judge->remedy, sizeof(judge->remedy),
+		str_fmt(judge->remedy, sizeof(judge->remedy),
 		    "resume it with kill -CONT %s", row->stopped_pids);
 	else if (requests > 0)
-		snprintf(judge->remedy, sizeof(judge->remedy),
+		str_fmt(judge->remedy, sizeof(judge->remedy),
 		    "%u request%s affected", requests, requests > 1 ? "s" : "");
 	else
 		return judge->verdict.kind == HANG_LATE ? "a canary failed" :
@@ -241,7 +243,7 @@ revise_advice(struct judge *judge, const struct judgement *stuck)
 {
 	char advice[sizeof(judge->advice)];
 
-	snprintf(advice, sizeof(advice), "%.90s; %s", stuck->metric,
+	str_fmt(advice, sizeof(advice), "%s; %s", CLIP(stuck->metric, 90),
 	    judge->verdict.kind == HANG_STOPPED && stuck->remedy != NULL ?
 	    stuck->remedy : "");
 	if (strcmp(advice, judge->advice) == 0)

@@ -22,7 +22,7 @@ clue_append(char *text, size_t size, const char *format, ...)
 	va_list arguments;
 
 	va_start(arguments, format);
-	vsnprintf(text + length, size - length, format, arguments);
+	str_vfmt(text + length, size - length, format, arguments);
 	va_end(arguments);
 }
 
@@ -46,7 +46,7 @@ clue_process_name(pid_t pid, char text[PROCESS_NAME_BYTES])
 	char name[HOLDER_NAME_BYTES];
 
 	holder_name(pid, name);
-	snprintf(text, PROCESS_NAME_BYTES, "%s (pid %d)",
+	str_fmt(text, PROCESS_NAME_BYTES, "%s (pid %d)",
 	    name[0] != '\0' ? name : "a process", (int)pid);
 	return text;
 }
@@ -167,7 +167,7 @@ advise(char text[DRAFT_BYTES], const struct examination *exam,
 	    &exam->changes[__builtin_ctz(suspects)];
 
 	if (best != NULL)
-		str_copy(text, DRAFT_BYTES, best->advice);
+		str_clip(text, DRAFT_BYTES, best->advice);
 	if (change == NULL)
 		return;
 	if (text[0] != '\0')

@@ -224,8 +224,8 @@ examine_accept(struct examination *exam, struct analysis *analysis)
 	exam->clue_count = analysis->clue_count;
 	memcpy(exam->clues, analysis->clues,
 	    exam->clue_count * sizeof(*exam->clues));
-	str_copy(exam->message, sizeof(exam->message), analysis->message);
-	str_copy(exam->checked, sizeof(exam->checked), analysis->checked);
+	str_clip(exam->message, sizeof(exam->message), analysis->message);
+	str_clip(exam->checked, sizeof(exam->checked), analysis->checked);
 	exam->has_log = analysis->has_log;
 	return true;
 }

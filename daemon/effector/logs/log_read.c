@@ -20,15 +20,15 @@ static void
 select_unit(const struct log_source *source, char *words[], char terms[3][600])
 {
 	if (!source->of_user || source->user == geteuid()) {
-		snprintf(terms[0], sizeof(terms[0]), "--%s=%s",
+		str_fmt(terms[0], sizeof(terms[0]), "--%s=%s",
 		    source->of_user ? "user-unit" : "unit", source->name);
 		words[0] = terms[0];
 		return;
 	}
-	snprintf(terms[0], sizeof(terms[0]), "_SYSTEMD_USER_UNIT=%s",
+	str_fmt(terms[0], sizeof(terms[0]), "_SYSTEMD_USER_UNIT=%s",
 	    source->name);
-	snprintf(terms[1], sizeof(terms[1]), "USER_UNIT=%s", source->name);
-	snprintf(terms[2], sizeof(terms[2]), "_UID=%u", source->user);
+	str_fmt(terms[1], sizeof(terms[1]), "USER_UNIT=%s", source->name);
+	str_fmt(terms[2], sizeof(terms[2]), "_UID=%u", source->user);
 	words[0] = terms[0];
 	words[1] = words[4] = terms[2];
 	words[2] = (char *)"+";
@@ -46,8 +46,8 @@ start_journalctl(const struct log_source *source, size_t limit,
 		(char *)"--output=short-iso", (char *)"--show-cursor", lines };
 	size_t count = 7;
 
-	snprintf(lines, sizeof(lines), "--lines=%zu", limit);
-	snprintf(cursor, sizeof(cursor), "--after-cursor=%s", after);
+	str_fmt(lines, sizeof(lines), "--lines=%zu", limit);
+	str_fmt(cursor, sizeof(cursor), "--after-cursor=%s", after);
 	if (after[0] != '\0')
 		words[count++] = cursor;
 	select_unit(source, words + count, terms);
@@ -112,7 +112,7 @@ read_journal(const struct log_source *source, struct log_input *input,
 	if (status == 0 || json_get_integer(reply, "hidden") > 0 ||
 	    json_array_size(json_object_get(reply, "lines")) > 0)
 		return reply;
-	snprintf(problem, 512, status == 127 ?
+	str_fmt(problem, 512, status == 127 ?
 	    "cannot read the log of %.64s: journalctl not found" :
 	    "journalctl cannot read the log of %.64s", source->name);
 	json_decref(reply);
@@ -133,7 +133,7 @@ read_container(struct container container, struct log_input *input,
 	    (size_t)LOG_LINES_MAX), &input->text))
 		reply = run_parser(input);
 	else
-		str_copy(problem, 512, container.problem);
+		str_clip(problem, 512, container.problem);
 	free(input->text.text);
 	return reply;
 }
@@ -153,7 +153,7 @@ log_tail_accept(struct log_tail *tail, const json_t *reply)
 		if (!json_is_string(line))
 			return false;
 	tail->lines = json_incref(lines);
-	str_copy(tail->cursor, sizeof(tail->cursor), cursor);
+	str_clip(tail->cursor, sizeof(tail->cursor), cursor);
 	tail->hidden = (size_t)json_get_integer(reply, "hidden");
 	return true;
 }
@@ -170,7 +170,8 @@ log_tail_read(struct log_tail *tail, const struct log_source *source,
 	bool done;
 
 	tail->lines = NULL;
-	snprintf(problem, 512, "cannot parse the log of %.400s", source->name);
+	str_fmt(problem, 512, "cannot parse the log of %s",
+	    CLIP(source->name, 400));
 	if (source->container.id[0] != '\0')
 		reply = read_container(source->container, &input, problem);
 	else if (source->file != -1)
@@ -179,7 +180,7 @@ log_tail_read(struct log_tail *tail, const struct log_source *source,
 		reply = read_journal(source, &input, problem);
 	failure = json_get_text(reply, "problem");
 	if (failure[0] != '\0')
-		str_copy(problem, 512, failure);
+		str_clip(problem, 512, failure);
 	done = failure[0] == '\0' && log_tail_accept(tail, reply);
 	json_decref(reply);
 	return done;

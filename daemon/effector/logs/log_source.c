@@ -40,7 +40,7 @@ keep_file(struct log_source *source, int file, const char *shown)
 	if (file >= 0 && error != 0)
 		close(file);
 	source->file = error == 0 ? file : -1;
-	str_copy(source->name, sizeof(source->name), shown);
+	str_clip(source->name, sizeof(source->name), shown);
 	return error;
 }
 
@@ -118,7 +118,7 @@ open_named(const char *path)
 
 	if (strlen(path) >= sizeof(parent))
 		return -ENAMETOOLONG;
-	snprintf(parent, sizeof(parent), "%.*s", (int)(name - path), path);
+	str_fmt(parent, sizeof(parent), "%.*s", (int)(name - path), path);
 	directory = path_walk(parent, &owners);
 	if (owners.link != 0)
 		return open_as_owner(owners.link, path);
@@ -149,7 +149,7 @@ open_output(struct log_source *source, const struct server_user *user, int fd)
 	ssize_t length;
 	int held;
 
-	snprintf(path, sizeof(path), "/proc/%d/fd/%d", user->server, fd);
+	str_fmt(path, sizeof(path), "/proc/%d/fd/%d", user->server, fd);
 	length = readlink(path, shown, sizeof(shown) - 1);
 	/* The link's mode reflects the descriptor's access mode. */
 	if (length <= 0 || lstat(path, &link) != 0 ||
@@ -160,7 +160,7 @@ open_output(struct log_source *source, const struct server_user *user, int fd)
 	if (held == -1)
 		return false;
 	if (fstat(held, &status) == 0 && S_ISREG(status.st_mode)) {
-		snprintf(path, sizeof(path), "/proc/self/fd/%d", held);
+		str_fmt(path, sizeof(path), "/proc/self/fd/%d", held);
 		taken = keep_file(source, open_as_user(user, path, 0, held),
 		    shown) == 0;
 		source->closed = !taken;
@@ -178,7 +178,7 @@ log_source_unit(struct log_source *source, const char *group)
 	for (; *group != '\0'; group += length) {
 		group += strspn(group, "/");
 		length = strcspn(group, "/");
-		snprintf(source->name, sizeof(source->name), "%.*s",
+		str_fmt(source->name, sizeof(source->name), "%.*s",
 		    (int)length, group);
 		/* Control groups below this one are named by the user. */
 		if (!source->of_user && sscanf(group, "user@%u.service",
@@ -231,8 +231,8 @@ open_own_log(struct log_source *source, const struct log_backend *backend)
 {
 	char path[512], shown[512];
 
-	snprintf(path, sizeof(path), "%s/%s.log", backend->logs, backend->name);
-	snprintf(shown, sizeof(shown), "%s/backends/%s.log",
+	str_fmt(path, sizeof(path), "%s/%s.log", backend->logs, backend->name);
+	str_fmt(shown, sizeof(shown), "%s/backends/%s.log",
 	    backend->state_directory, backend->name);
 	return keep_file(source, open_log(AT_FDCWD, path, O_NOFOLLOW),
 	    shown) == 0;
@@ -262,14 +262,14 @@ find_owner_log(struct log_source *source, const struct owner *owner,
 	if (owner->kind == DROVER_REPAIR_UNIT) {
 		source->user = owner->user;
 		source->of_user = owner->of_user;
-		str_copy(source->name, sizeof(source->name), owner->name);
+		str_clip(source->name, sizeof(source->name), owner->name);
 		return true;
 	}
-	snprintf(source->name, sizeof(source->name), "container %s",
+	str_fmt(source->name, sizeof(source->name), "container %s",
 	    owner->name);
 	if (container_find(&source->container, owner))
 		return true;
-	str_copy(problem, 512, source->container.problem);
+	str_clip(problem, 512, source->container.problem);
 	return false;
 }
 
@@ -286,13 +286,13 @@ log_source_find(struct log_source *source, const struct config *config,
 
 	*source = (struct log_source){ .file = -1 };
 	if (entry == NULL) {
-		snprintf(problem, 512, "there is no backend named "
-		    "%.64s", backend->name);
+		str_fmt(problem, 512, "there is no backend named "
+		    "%s", CLIP(backend->name, 64));
 		return false;
 	}
 	if (entry->log[0] != '\0') {
 		error = log_source_open(source, entry->log);
-		snprintf(problem, 512, "%.400s: %s", entry->log,
+		str_fmt(problem, 512, "%s: %s", CLIP(entry->log, 400),
 		    error == -EINVAL || error == -ELOOP ?
 		    "not a regular file" : strerror(-error));
 		return error == 0;
@@ -310,8 +310,9 @@ log_source_find(struct log_source *source, const struct config *config,
 	    owner_find(&search, backend->state_directory, entry) &&
 	    (search.server == 0 || search.owner.kind != DROVER_REPAIR_UNIT))
 		return find_owner_log(source, &search.owner, problem);
-	snprintf(problem, 512, "cannot find the log of %.64s: set its "
-	    "container, unit or log in the configuration", backend->name);
+	str_fmt(problem, 512, "cannot find the log of %s: set its "
+	    "container, unit or log in the configuration",
+	    CLIP(backend->name, 64));
 	return find_holder_log(source, backend->state_directory, entry);
 }
 
@@ -323,7 +324,7 @@ log_source_own(struct log_source *source, char problem[512])
 	bool is_file;
 
 	*source = (struct log_source){ .file = -1 };
-	snprintf(problem, 512, "droverd logs to its standard error, which is "
+	str_fmt(problem, 512, "droverd logs to its standard error, which is "
 	    "neither a file nor the journal");
 	is_file = server_user_of_process(&user, getpid()) == 0 &&
 	    open_output(source, &user, STDERR_FILENO);

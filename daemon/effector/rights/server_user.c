@@ -15,6 +15,7 @@
 #include "effector/server/unit.h"
 #include "lib/file.h"
 #include "lib/json_get.h"
+#include "lib/str.h"
 
 #define RECORD	"user"
 
@@ -52,7 +53,7 @@ server_user_of_process(struct server_user *user, pid_t server)
 	int error;
 
 	clear_user(user);
-	snprintf(name, sizeof(name), "/proc/%d", (int)server);
+	str_fmt(name, sizeof(name), "/proc/%d", (int)server);
 	user->process = open(name, O_PATH | O_DIRECTORY | O_CLOEXEC);
 	if (user->process == -1)
 		return -ESRCH;
@@ -107,7 +108,8 @@ get_record_path(char path[PATH_MAX], const char *state, const char *backend,
 	if (state == NULL || (directory[0] == '\0' &&
 	    place_open(state, SERVER_USER_DIRECTORY, directory) != 0))
 		return false;
-	snprintf(path, PATH_MAX, "%s/%.63s.%s.json", directory, backend, kind);
+	str_fmt(path, PATH_MAX, "%s/%s.%s.json", directory, CLIP(backend, 63),
+	    kind);
 	return strchr(backend, '/') == NULL;
 }
 

@@ -48,10 +48,10 @@ check_socket(struct container *container)
 	else if (stat(container->owner.socket, &status) == 0 &&
 	    status.st_gid != 0 && (status.st_mode & S_IWGRP) != 0 &&
 	    (group = getgrgid(status.st_gid)) != NULL)
-		snprintf(fix, sizeof(fix), "add droverd's user to the group "
-		    "%.32s", group->gr_name);
-	CONTAINER_PROBLEM(container, "cannot open %s: %.32s; %s",
-	    container->owner.socket, strerror(error), fix);
+		str_fmt(fix, sizeof(fix), "add droverd's user to the group "
+		    "%s", CLIP(group->gr_name, 32));
+	CONTAINER_PROBLEM(container, "cannot open %s: %s; %s",
+	    container->owner.socket, CLIP(strerror(error), 32), fix);
 	return false;
 }
 
@@ -81,7 +81,7 @@ relay_request(void *context, int output)
 	struct engine_outcome outcome = { .status = request->status };
 	int error;
 
-	str_copy(outcome.failure, sizeof(outcome.failure),
+	str_clip(outcome.failure, sizeof(outcome.failure),
 	    failure != NULL ? failure : "");
 	error = file_write_all(output, &outcome, sizeof(outcome));
 	return error != 0 ? error : file_write_all(output,
@@ -120,7 +120,7 @@ perform_as_user(uid_t uid, struct http_curl *request,
 		    bytes.length - sizeof(*outcome), RESPONSE_BYTES_MAX);
 	}
 	if (error != 0)
-		str_copy(outcome->failure, sizeof(outcome->failure),
+		str_clip(outcome->failure, sizeof(outcome->failure),
 		    strerror(-error));
 	free(bytes.text);
 }
@@ -189,7 +189,7 @@ run_parser(struct container *container, parser_function *parse,
 		*container = parsed;
 	} else
 		CONTAINER_PROBLEM(container, "invalid response about container "
-		    "%.100s from its engine", container->owner.name);
+		    "%s from its engine", CLIP(container->owner.name, 100));
 }
 
 /*
@@ -207,7 +207,7 @@ call_engine(struct container *container, const char *name, const char *path,
 
 	if (!check_socket(container))
 		return false;
-	snprintf(url, sizeof(url), "http://localhost/containers/%s/%s", name,
+	str_fmt(url, sizeof(url), "http://localhost/containers/%s/%s", name,
 	    path);
 	request->url = url;
 	request->socket = container->owner.socket;
@@ -216,8 +216,8 @@ call_engine(struct container *container, const char *name, const char *path,
 	failure = perform(&container->owner, request, &outcome);
 	request->url = NULL;
 	if (failure != NULL) {
-		CONTAINER_PROBLEM(container, "no response from %s: %.100s",
-		    container->owner.socket, failure);
+		CONTAINER_PROBLEM(container, "no response from %s: %s",
+		    container->owner.socket, CLIP(failure, 100));
 		return false;
 	}
 	/* 304 means that the container is already in the requested state. */
@@ -247,9 +247,9 @@ choose_socket(char *path, size_t size)
 	size_t i;
 
 	for (i = 0; i < ARRAY_SIZE(names); i++) {
-		snprintf(path, size, "/run/user/%u/%s", geteuid(), names[i]);
+		str_fmt(path, size, "/run/user/%u/%s", geteuid(), names[i]);
 		if (access(path, F_OK) != 0)
-			snprintf(path, size, "/run/%s", names[i]);
+			str_fmt(path, size, "/run/%s", names[i]);
 		if (access(path, F_OK) == 0)
 			return;
 	}
@@ -260,8 +260,8 @@ container_configured(const struct config_backend_entry *backend)
 {
 	struct owner owner = { .kind = DROVER_REPAIR_CONTAINER };
 
-	str_copy(owner.name, sizeof(owner.name), backend->container);
-	str_copy(owner.socket, sizeof(owner.socket), backend->container_socket);
+	str_clip(owner.name, sizeof(owner.name), backend->container);
+	str_clip(owner.socket, sizeof(owner.socket), backend->container_socket);
 	if (owner.socket[0] == '\0')
 		choose_socket(owner.socket, sizeof(owner.socket));
 	return owner;
@@ -301,8 +301,8 @@ run_podman(struct container *container, const char *verb, struct buf *text)
 		(void)http_buffer_add(text, output, strlen(output),
 		    sizeof(output));
 	if (status != 0)
-		CONTAINER_PROBLEM(container, "podman %.16s %s exited with "
-		    "status %d", verb, owner->name, status);
+		CONTAINER_PROBLEM(container, "podman %s %s exited with "
+		    "status %d", CLIP(verb, 16), owner->name, status);
 	return status == 0;
 }
 
@@ -355,7 +355,7 @@ post_action(struct container *container, const char *action)
 	if (needs_command(&container->owner))
 		return run_podman(container, action, NULL) ? STEP_CODE_DONE :
 		    STEP_CODE_REFUSED;
-	snprintf(path, sizeof(path), "%s?t=10", action);
+	str_fmt(path, sizeof(path), "%s?t=10", action);
 	done = call_engine(container, container->id, path, &request);
 	http_curl_free(&request);
 	return done ? STEP_CODE_DONE : request.status == 0 ? STEP_CODE_UNKNOWN :
@@ -392,7 +392,7 @@ request_log(struct container *container, int64_t since_s, size_t lines,
 	char path[96];
 	bool done;
 
-	snprintf(path, sizeof(path), "logs?stdout=1&stderr=1&timestamps=1&"
+	str_fmt(path, sizeof(path), "logs?stdout=1&stderr=1&timestamps=1&"
 	    "%s=%" PRId64, since_s < 0 ? "tail" : "since",
 	    since_s < 0 ? (int64_t)lines : since_s);
 	done = call_engine(container, container->id, path, &request);

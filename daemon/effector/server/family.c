@@ -99,7 +99,8 @@ family_is_started(pid_t pid, const char *name)
 {
 	char mark[128];
 
-	snprintf(mark, sizeof(mark), CHILD_BACKEND_ENVIRONMENT "=%.100s", name);
+	str_fmt(mark, sizeof(mark), CHILD_BACKEND_ENVIRONMENT "=%s",
+	    CLIP(name, 100));
 	return has_word(pid, "environ", mark);
 }
 
@@ -147,13 +148,13 @@ read_program(pid_t pid, struct program_file *program)
 	struct process_stat process;
 	struct stat status;
 
-	snprintf(path, sizeof(path), "/proc/%d/exe", (int)pid);
+	str_fmt(path, sizeof(path), "/proc/%d/exe", (int)pid);
 	if (stat(path, &status) != 0 || !process_read(pid, &process))
 		return false;
 	*program = (struct program_file){ status.st_dev, status.st_ino,
 		process.uid, netns_of_process(pid), "" };
 	/* Runners inherit the environment of their server. */
-	str_copy(program->address, sizeof(program->address),
+	str_clip(program->address, sizeof(program->address),
 	    find_word(words, length, "OLLAMA_HOST="));
 	return true;
 }

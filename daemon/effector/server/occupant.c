@@ -16,6 +16,7 @@
 #include "effector/server/container.h"
 #include "effector/settings/server_state.h"
 #include "http/http_url.h"
+#include "lib/str.h"
 #include "process/command_line.h"
 
 static bool
@@ -72,7 +73,7 @@ is_in_unit(const char *unit, pid_t pid)
 	if (unit[0] == '\0' ||
 	    process_read_file(pid, "cgroup", text, sizeof(text)) == 0)
 		return false;
-	snprintf(name, sizeof(name), "/%s%s", unit,
+	str_fmt(name, sizeof(name), "/%s%s", unit,
 	    strstr(unit, ".service") == NULL ? ".service" : "");
 	at = strstr(text, name);
 	return at != NULL && strchr("/\n", at[strlen(name)]) != NULL;

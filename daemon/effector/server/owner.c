@@ -38,7 +38,7 @@ owner_configured(const struct config_backend_entry *backend)
 	if (backend->unit[0] != '\0') {
 		owner.kind = DROVER_REPAIR_UNIT;
 		owner.of_user = owner.user != 0;
-		str_copy(owner.name, sizeof(owner.name), backend->unit);
+		str_clip(owner.name, sizeof(owner.name), backend->unit);
 	} else if (backend->container[0] != '\0')
 		owner = container_configured(backend);
 	return owner;
@@ -52,7 +52,7 @@ owner_open_directory(const char *state, char *path)
 
 	if (opened[0] == '\0')
 		error = place_open(state, OWNER_DIRECTORY, opened);
-	str_copy(path, PLACE_BYTES, opened);
+	str_clip(path, PLACE_BYTES, opened);
 	return error;
 }
 
@@ -60,10 +60,10 @@ void
 owner_describe(const struct owner *owner, char text[OWNER_TEXT_BYTES])
 {
 	if (owner->of_user)
-		snprintf(text, OWNER_TEXT_BYTES, "%s of user %u", owner->name,
+		str_fmt(text, OWNER_TEXT_BYTES, "%s of user %u", owner->name,
 		    owner->user);
 	else
-		str_copy(text, OWNER_TEXT_BYTES, owner->name);
+		str_clip(text, OWNER_TEXT_BYTES, owner->name);
 }
 
 int
@@ -74,7 +74,7 @@ owner_get_identity(const struct owner *owner, struct process_identity *identity)
 
 	if (entry == NULL)
 		return -ENOENT;
-	str_copy(name, sizeof(name), entry->pw_name);
+	str_clip(name, sizeof(name), entry->pw_name);
 	return identity_find(identity, name);
 }
 
@@ -88,8 +88,8 @@ owner_make_backend(const char *name, const char *url)
 		.user = "", .log = "", .models = "", .key_file = "", .ca = "",
 		.spread = "", .tune = "" };
 
-	str_copy(own_name, sizeof(own_name), name);
-	str_copy(own_url, sizeof(own_url), url);
+	str_clip(own_name, sizeof(own_name), name);
+	str_clip(own_url, sizeof(own_url), url);
 	return &backend;
 }
 
@@ -211,7 +211,7 @@ find_first_process(struct owner_search *search, struct owner *owner)
 		}
 		/* Unlike the ID, the name survives an update of the image. */
 		if (container.name[0] != '\0')
-			str_copy(owner->name, sizeof(owner->name),
+			str_clip(owner->name, sizeof(owner->name),
 			    container.name);
 		return container.pid;
 	}

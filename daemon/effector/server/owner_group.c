@@ -44,7 +44,7 @@ parse_container(struct owner *owner, const char *text)
 	size_t i;
 
 	if (owner->of_user)
-		snprintf(directory, sizeof(directory), "/run/user/%u",
+		str_fmt(directory, sizeof(directory), "/run/user/%u",
 		    owner->user);
 	for (i = 0; i < ARRAY_SIZE(container_groups); i++) {
 		known = &container_groups[i];
@@ -55,8 +55,8 @@ parse_container(struct owner *owner, const char *text)
 			continue;
 		owner->kind = DROVER_REPAIR_CONTAINER;
 		owner->podman = known->podman;
-		str_copy(owner->name, ID_LENGTH + 1, id);
-		snprintf(owner->socket, sizeof(owner->socket), "%s/%s",
+		str_clip(owner->name, ID_LENGTH + 1, id);
+		str_fmt(owner->socket, sizeof(owner->socket), "%s/%s",
 		    directory,
 		    known->podman ? "podman/podman.sock" : "docker.sock");
 		return strlen(known->prefix) + strcspn(id, "/");
@@ -74,7 +74,7 @@ parse_service(struct owner_group *group, const char *text)
 	if (length >= sizeof(owner->name) ||
 	    strspn(text, UNIT_CHARACTERS) != length)
 		return 0;
-	str_copy(owner->name, length + 1, text);
+	str_clip(owner->name, length + 1, text);
 	if (!str_has_suffix(owner->name, ".service"))
 		return 0;
 	owner->kind = DROVER_REPAIR_UNIT;
@@ -101,7 +101,7 @@ owner_group_parse(struct owner_group *group, const char *path)
 		return false;
 	while (*at == '/') {
 		at++;
-		str_copy(name, strcspn(at, "/") + 1, at);
+		str_clip(name, strcspn(at, "/") + 1, at);
 		if (!owner->of_user &&
 		    sscanf(name, "user@%u.service", &owner->user) == 1)
 			owner->of_user = true;
@@ -113,7 +113,7 @@ owner_group_parse(struct owner_group *group, const char *path)
 	length = parse_container(owner, at);
 	if (length == 0)
 		length = parse_service(group, at);
-	str_copy(group->path, (size_t)(at - path) + length + 1, path);
+	str_clip(group->path, (size_t)(at - path) + length + 1, path);
 	return length > 0;
 }
 
@@ -129,7 +129,7 @@ read_path(pid_t pid, char path[OWNER_PATH_BYTES])
 		if (str_has_prefix(line, "0::") ||
 		    (sscanf(line, "%*u:%31[^:]", controllers) == 1 &&
 		    strcmp(controllers, "name=systemd") == 0))
-			str_copy(path, OWNER_PATH_BYTES, strchr(line, '/'));
+			str_clip(path, OWNER_PATH_BYTES, strchr(line, '/'));
 }
 
 bool
@@ -160,14 +160,14 @@ read_program(pid_t pid, char name[NAME_MAX])
 	struct program_line line;
 	ssize_t length;
 
-	snprintf(link, sizeof(link), "/proc/%d/exe", (int)pid);
+	str_fmt(link, sizeof(link), "/proc/%d/exe", (int)pid);
 	length = readlink(link, path, sizeof(path) - 1);
 	path[MAX(length, 0)] = '\0';
-	str_copy(name, NAME_MAX, basename(path));
+	str_clip(name, NAME_MAX, basename(path));
 	/* The kernel appends " (deleted)" after an upgrade. */
 	name[strcspn(name, " ")] = '\0';
 	if (str_has_prefix(name, "python") && program_line_read(&line, pid))
-		str_copy(name, NAME_MAX, program_line_name(&line));
+		str_clip(name, NAME_MAX, program_line_name(&line));
 }
 
 static bool

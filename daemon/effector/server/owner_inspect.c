@@ -24,7 +24,7 @@ is_on_port(const char *url, uint16_t port)
 {
 	char usual[128];
 
-	snprintf(usual, sizeof(usual), "http://127.0.0.1:%u", port);
+	str_fmt(usual, sizeof(usual), "http://127.0.0.1:%u", port);
 	return port != 0 && strcmp(url, usual) == 0;
 }
 
@@ -74,8 +74,8 @@ remember(const char *state, const struct config_backend_entry *backend,
 	char directory[PLACE_BYTES];
 	int error = owner_open_directory(state, directory);
 
-	str_copy(record.backend, sizeof(record.backend), backend->name);
-	str_copy(record.url, sizeof(record.url), backend->url);
+	str_clip(record.backend, sizeof(record.backend), backend->name);
+	str_clip(record.url, sizeof(record.url), backend->url);
 	if (owner_configured(backend).kind == DROVER_REPAIR_UNKNOWN)
 		record.owner = search->owner;
 	owner_read_variables(search->server, record.variables);
@@ -119,7 +119,7 @@ report_unit(const struct owner *owner, bool *missing)
 
 	if (!unit_read(&status, owner)) {
 		*missing = status.missing;
-		snprintf(text, sizeof(text), "%s %s", status.missing ?
+		str_fmt(text, sizeof(text), "%s %s", status.missing ?
 		    "there is no unit" : "cannot query systemd for",
 		    owner->name);
 		return report_text("problem", text);

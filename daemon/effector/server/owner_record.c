@@ -18,7 +18,8 @@
 static void
 get_path(char path[PATH_MAX], const char *directory, const char *backend)
 {
-	snprintf(path, PATH_MAX, "%.4000s/%.63s" SUFFIX, directory, backend);
+	str_fmt(path, PATH_MAX, "%s/%s" SUFFIX, CLIP(directory, 4000),
+	    CLIP(backend, 63));
 }
 
 bool
@@ -34,20 +35,20 @@ owner_record_read(struct owner_record *record, const char *directory,
 	object = json_load_file(path, 0, NULL);
 	if (object == NULL)
 		return false;
-	str_copy(record->backend, sizeof(record->backend), backend);
-	str_copy(record->url, sizeof(record->url),
+	str_clip(record->backend, sizeof(record->backend), backend);
+	str_clip(record->url, sizeof(record->url),
 	    json_get_text(object, "url"));
 	record->discovered = json_get_flag(object, "discovered");
-	str_copy(record->variables, sizeof(record->variables),
+	str_clip(record->variables, sizeof(record->variables),
 	    json_get_text(object, "variables"));
 	record->tunable = json_get_flag(object, "tunable");
 	record->memory_limit_bytes = json_get_integer(object, "memory_limit");
 	owner->kind = (enum drover_repair)json_get_integer(object, "kind");
-	str_copy(owner->name, sizeof(owner->name),
+	str_clip(owner->name, sizeof(owner->name),
 	    json_get_text(object, "name"));
 	owner->of_user = json_get_flag(object, "of_user");
 	owner->user = (uid_t)json_get_integer(object, "user");
-	str_copy(owner->socket, sizeof(owner->socket),
+	str_clip(owner->socket, sizeof(owner->socket),
 	    json_get_text(object, "socket"));
 	owner->podman = json_get_flag(object, "podman");
 	json_decref(object);
@@ -74,7 +75,7 @@ owner_record_find(struct owner_record *record, const char *directory,
 	while (!found && (entry = readdir(list)) != NULL) {
 		if (!str_has_suffix(entry->d_name, SUFFIX))
 			continue;
-		str_copy(name, strlen(entry->d_name) - strlen(SUFFIX) + 1,
+		str_clip(name, strlen(entry->d_name) - strlen(SUFFIX) + 1,
 		    entry->d_name);
 		found = owner_record_read(record, directory, name) &&
 		    record->discovered && test(record, context);

@@ -17,6 +17,7 @@
 #include "lib/clock.h"
 #include "lib/file.h"
 #include "lib/spawn.h"
+#include "lib/str.h"
 #include "process/child.h"
 #include "process/log.h"
 
@@ -63,7 +64,7 @@ supervised_read(const char *directory, const char *name,
 	stream = fopen(path, "re");
 	if (stream == NULL)
 		return -errno;
-	snprintf(child->run, sizeof(child->run), "-");
+	str_fmt(child->run, sizeof(child->run), "-");
 	got = fscanf(stream, "%d %" SCNu64 " %" SCNd64 " %39s %39s", &pid,
 	    &child->start_ticks, &child->started_ms, child->boot, child->run);
 	fclose(stream);
@@ -179,7 +180,7 @@ supervised_record(const char *directory, const char *name, pid_t pid)
 		error = record_path(directory, name, path);
 	if (error != 0)
 		return error;
-	snprintf(line, sizeof(line), "%d %" PRIu64 " %" PRId64 " %s %s\n",
+	str_fmt(line, sizeof(line), "%d %" PRIu64 " %" PRId64 " %s %s\n",
 	    (int)pid, read_start(pid), clock_ms(CLOCK_BOOTTIME), boot,
 	    this_run());
 	return file_save(path, 0666,

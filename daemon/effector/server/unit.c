@@ -45,7 +45,7 @@ find_user_manager(const void *context)
 
 	if (!owner->of_user)
 		return 0;
-	snprintf(directory, sizeof(directory), "/run/user/%u", owner->user);
+	str_fmt(directory, sizeof(directory), "/run/user/%u", owner->user);
 	return setenv("XDG_RUNTIME_DIR", directory, 0) == 0 ? 0 : -errno;
 }
 
@@ -243,10 +243,10 @@ unit_describe(const struct unit_status *status, const struct owner *owner,
 	if (status->exit_status != 0 &&
 	    (status->state == DROVER_OWNER_STATE_FAILED ||
 	    status->state == DROVER_OWNER_STATE_START_LIMIT))
-		snprintf(cause, sizeof(cause), " (%s %d)", status->killed ?
+		str_fmt(cause, sizeof(cause), " (%s %d)", status->killed ?
 		    "killed by signal" : "exit status", status->exit_status);
-	snprintf(text, OWNER_PROBLEM_BYTES, "%s %.40s%s", name,
-	    phrases[status->state], cause);
+	str_fmt(text, OWNER_PROBLEM_BYTES, "%s %s%s", name,
+	    CLIP(phrases[status->state], 40), cause);
 }
 
 int

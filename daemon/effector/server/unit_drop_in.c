@@ -32,7 +32,7 @@ add_variable(char text[TEXT_BYTES], const char *name, const char *value)
 {
 	size_t length = strlen(text);
 
-	snprintf(text + length, TEXT_BYTES - length, "%sEnvironment=%s=%s\n",
+	str_fmt(text + length, TEXT_BYTES - length, "%sEnvironment=%s=%s\n",
 	    length > 0 ? "" : "# Written by drover; see drover-tuning(7).\n"
 	    "[Service]\n", name, value);
 }
@@ -60,7 +60,7 @@ format_values(char text[TEXT_BYTES], const struct knob_values *values,
 static void
 get_drop_in_name(char name[NAME_BYTES], const struct owner *owner)
 {
-	snprintf(name, NAME_BYTES, "%s%s.d", owner->name,
+	str_fmt(name, NAME_BYTES, "%s%s.d", owner->name,
 	    str_has_suffix(owner->name, ".service") ? "" : ".service");
 }
 
@@ -73,16 +73,16 @@ get_directory(char path[PATH_MAX], const struct owner *owner, bool lasting,
 	const struct passwd *user;
 
 	if (!owner->of_user)
-		str_copy(base, sizeof(base), lasting ? "/etc" : "/run");
+		str_clip(base, sizeof(base), lasting ? "/etc" : "/run");
 	else if (!lasting)
-		snprintf(base, sizeof(base), "/run/user/%u", owner->user);
+		str_fmt(base, sizeof(base), "/run/user/%u", owner->user);
 	else {
 		user = getpwuid(owner->user);
-		snprintf(base, sizeof(base), "%.1000s/.config",
-		    user != NULL ? user->pw_dir : "/nonexistent");
+		str_fmt(base, sizeof(base), "%s/.config",
+		    CLIP(user != NULL ? user->pw_dir : "/nonexistent", 1000));
 	}
 	get_drop_in_name(name, owner);
-	snprintf(path, PATH_MAX, "%s/systemd/%s%s%s", base,
+	str_fmt(path, PATH_MAX, "%s/systemd/%s%s%s", base,
 	    owner->of_user ? "user" : "system", drop_in ? "/" : "",
 	    drop_in ? name : "");
 }
@@ -93,7 +93,7 @@ file_exists(const char *directory, const char *file)
 	char path[PATH_MAX + NAME_BYTES];
 	struct stat status;
 
-	snprintf(path, sizeof(path), "%s/%s", directory, file);
+	str_fmt(path, sizeof(path), "%s/%s", directory, file);
 	return lstat(path, &status) == 0;
 }
 
@@ -211,7 +211,7 @@ append_text(char text[RESTORE_BYTES], const char *format, ...)
 	va_list list;
 
 	va_start(list, format);
-	(void)vsnprintf(text + length, RESTORE_BYTES - length, format, list);
+	str_vfmt(text + length, RESTORE_BYTES - length, format, list);
 	va_end(list);
 }
 
@@ -221,7 +221,7 @@ get_check_name(char name[NAME_BYTES], const struct owner *owner)
 {
 	char *at;
 
-	snprintf(name, NAME_BYTES, "drover-restore-%s%s", owner->name,
+	str_fmt(name, NAME_BYTES, "drover-restore-%s%s", owner->name,
 	    str_has_suffix(owner->name, ".service") ? "" : ".service");
 	while ((at = strchr(name, '@')) != NULL)
 		*at = '_';
@@ -267,7 +267,7 @@ format_restore(struct restore_texts *texts, const struct owner *owner,
 	get_check_name(check, owner);
 	get_drop_in_name(drop_in, owner);
 	/* systemd expands %E and %t to the roots that get_directory() uses. */
-	snprintf(base, sizeof(base), "%s/systemd/%s/%s/" RESTORE_FILES,
+	str_fmt(base, sizeof(base), "%s/systemd/%s/%s/" RESTORE_FILES,
 	    unit_can_store_values(owner) ? "%E" : "%t", scope, drop_in);
 
 	append_text(texts->drop_in, RESTORE_HEADER

@@ -165,11 +165,11 @@ describe_file(struct server_change *change, const struct setting_pair *pair,
 	    STATE_MISSING) == 0;
 
 	change->topic = CHANGE_PROGRAM;
-	str_copy(change->name, sizeof(change->name), basename(path));
-	snprintf(change->text, sizeof(change->text), "%.160s was %s%s", path,
-	    missing ? "removed" : "replaced", when);
-	snprintf(change->remedy, sizeof(change->remedy),
-	    "reinstall the former %.160s", path);
+	str_clip(change->name, sizeof(change->name), basename(path));
+	str_fmt(change->text, sizeof(change->text), "%s was %s%s",
+	    CLIP(path, 160), missing ? "removed" : "replaced", when);
+	str_fmt(change->remedy, sizeof(change->remedy),
+	    "reinstall the former %s", CLIP(path, 160));
 }
 
 static void
@@ -184,20 +184,20 @@ describe_setting(struct server_change *change, const struct setting_pair *pair,
 
 	if (pair->former == NULL && is_shown(pair->present) &&
 	    present[0] != '\0')
-		snprintf(text, sizeof(text), "%s was set to %.160s%s", name,
-		    present, when);
+		str_fmt(text, sizeof(text), "%s was set to %s%s", name,
+		    CLIP(present, 160), when);
 	else if (pair->former == NULL)
-		snprintf(text, sizeof(text), "%s was added%s", name, when);
+		str_fmt(text, sizeof(text), "%s was added%s", name, when);
 	else if (pair->present == NULL)
-		snprintf(text, sizeof(text), "%s was removed%s", name, when);
+		str_fmt(text, sizeof(text), "%s was removed%s", name, when);
 	else if (is_shown(pair->former) && is_shown(pair->present))
-		snprintf(text, sizeof(text),
-		    "%s changed from %.90s to %.90s%s", name,
-		    former[0] != '\0' ? former : "\"\"",
-		    present[0] != '\0' ? present : "\"\"", when);
+		str_fmt(text, sizeof(text),
+		    "%s changed from %s to %s%s", name,
+		    CLIP(former[0] != '\0' ? former : "\"\"", 90),
+		    CLIP(present[0] != '\0' ? present : "\"\"", 90), when);
 	else
-		snprintf(text, sizeof(text), "%s changed%s", name, when);
-	str_copy(change->text, size, text);
+		str_fmt(text, sizeof(text), "%s changed%s", name, when);
+	str_clip(change->text, size, text);
 }
 
 static void
@@ -214,16 +214,17 @@ describe_remedy(struct server_change *change, const struct setting_pair *pair,
 	if (place == NULL && pair->defined)
 		place = json_get_string(state, "place");
 	if (place != NULL)
-		snprintf(where, sizeof(where), " %s %.159s",
-		    added ? "from" : "in", place);
+		str_fmt(where, sizeof(where), " %s %s",
+		    added ? "from" : "in", CLIP(place, 159));
 	if (added)
-		snprintf(text, sizeof(text), "remove %s%s", change->name,
+		str_fmt(text, sizeof(text), "remove %s%s", change->name,
 		    where);
 	else if (is_shown(pair->former))
-		snprintf(text, sizeof(text), "change %s back to %.160s%s",
-		    change->name, json_get_text(pair->former, "value"), where);
+		str_fmt(text, sizeof(text), "change %s back to %s%s",
+		    change->name, CLIP(json_get_text(pair->former,
+		    "value"), 160), where);
 	else
-		snprintf(text, sizeof(text), "undo the change of %s%s",
+		str_fmt(text, sizeof(text), "undo the change of %s%s",
 		    change->name, where);
 	text_clean(change->remedy, sizeof(change->remedy), text);
 }
@@ -255,12 +256,12 @@ describe_reversal(struct server_change *change, const struct setting_pair *pair)
 	    "invalid";
 	char text[sizeof(change->reversal)];
 
-	snprintf(text, sizeof(text), "%s%s%.42s", change->name,
+	str_fmt(text, sizeof(text), "%s%s%s", change->name,
 	    pair->former == NULL ? " unset" : "=",
-	    json_get_text(pair->former, "value"));
+	    CLIP(json_get_text(pair->former, "value"), 42));
 	change->reversal_brief_bytes = strlen(text);
-	snprintf(change->reversal, sizeof(change->reversal),
-	    "%.120s (now %.42s)", text, present);
+	str_fmt(change->reversal, sizeof(change->reversal),
+	    "%s (now %s)", CLIP(text, 120), CLIP(present, 42));
 }
 
 /* Return a lower number for a likelier cause. */
@@ -308,7 +309,7 @@ report_change(struct state_comparison *comparison,
 	if (name[0] == '\0')
 		name = pair->key[0] == SETTING_OPTION ? "an argument" :
 		    "a variable";
-	str_copy(change.name, sizeof(change.name), name);
+	str_clip(change.name, sizeof(change.name), name);
 	format_time(when, comparison, pair);
 	if (pair->key[0] == SETTING_FILE)
 		describe_file(&change, pair, when);
@@ -431,7 +432,7 @@ list_offer(const struct server_change *changes, size_t count,
 	for (size_t i = 0; i < count; i++) {
 		if (!changes[i].restorable)
 			continue;
-		str_copy(item, detail == OFFER_FORMER_VALUE ?
+		str_clip(item, detail == OFFER_FORMER_VALUE ?
 		    changes[i].reversal_brief_bytes + 1 : sizeof(item),
 		    detail == OFFER_NAME ? changes[i].name :
 		    changes[i].reversal);

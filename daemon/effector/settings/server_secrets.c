@@ -377,7 +377,8 @@ update_digests(struct secret_set *set, const char *state, const char *backend)
 	if (strchr(backend, '/') != NULL ||
 	    place_open(state, SERVER_SECRETS_DIRECTORY, directory) != 0)
 		return;
-	snprintf(path, sizeof(path), "%s/%.63s.digests", directory, backend);
+	str_fmt(path, sizeof(path), "%s/%s.digests", directory,
+	    CLIP(backend, 63));
 	(void)file_read_text(path, O_NOFOLLOW, stored, sizeof(stored));
 	load_digests(set, stored);
 	for (size_t at = 0; at < set->values.length; at += strlen(value) + 1) {
@@ -387,7 +388,7 @@ update_digests(struct secret_set *set, const char *state, const char *backend)
 	}
 	for (size_t i = 0; i < set->digest_count; i++) {
 		used = strlen(text);
-		snprintf(text + used, sizeof(text) - used, "%" PRIu64 " %"
+		str_fmt(text + used, sizeof(text) - used, "%" PRIu64 " %"
 		    PRIx64 "\n", set->digests[i].length, set->digests[i].hash);
 	}
 	if (strcmp(text, stored) != 0)
@@ -487,9 +488,9 @@ server_secrets_filter_error(const char *state,
 	if (strcmp(filter.backend, backend->name) != 0) {
 		secret_set_free(&filter.set);
 		server_secrets_find(&filter.set, state, backend);
-		str_copy(filter.backend, sizeof(filter.backend), backend->name);
+		str_clip(filter.backend, sizeof(filter.backend), backend->name);
 	}
-	str_copy(filter.text, utf8_boundary(json_string_value(error),
+	str_clip(filter.text, utf8_boundary(json_string_value(error),
 	    MIN(json_string_length(error), ERROR_BYTES - 1)) + 1,
 	    json_string_value(error));
 	done = server_user_run_fixed(NULL, &task, text, sizeof(text)) == 0;

@@ -44,7 +44,7 @@ settings_make_key(char key[SETTING_KEY_BYTES], enum setting_kind kind,
 {
 	key[0] = (char)kind;
 	key[1] = ':';
-	str_copy(key + 2, SETTING_KEY_BYTES - 2, name);
+	str_clip(key + 2, SETTING_KEY_BYTES - 2, name);
 }
 
 const char *
@@ -99,7 +99,7 @@ put_hash(json_t *set, const char *key, uint64_t hash)
 {
 	char text[17];
 
-	snprintf(text, sizeof(text), "%016" PRIx64, hash);
+	str_fmt(text, sizeof(text), "%016" PRIx64, hash);
 	(void)json_object_set_new(set, key, json_pack("{s:s, s:b}", "value",
 	    text, "hidden", 1));
 	return json_object_get(set, key);
@@ -143,7 +143,7 @@ settings_format_limit(char text[32], uint64_t number, bool bytes)
 		number /= 1024;
 		unit++;
 	}
-	snprintf(text, 32, "%" PRIu64 "%s", number, units[unit]);
+	str_fmt(text, 32, "%" PRIu64 "%s", number, units[unit]);
 }
 
 /*
@@ -171,7 +171,7 @@ settings_put_variable(json_t *set, const char *assignment)
 
 	if (assignment[length] == '\0')
 		return NULL;
-	str_copy(name, MIN(length + 1, sizeof(name)), assignment);
+	str_clip(name, MIN(length + 1, sizeof(name)), assignment);
 	for (size_t i = 0; i < ARRAY_SIZE(transient_variables); i++)
 		if (fnmatch(transient_variables[i], name, 0) == 0)
 			return NULL;
@@ -193,14 +193,14 @@ parse_option(const char *word, char name[NAME_BYTES])
 
 	if (word[0] != '-' || !islower((unsigned char)word[1 + is_long]))
 		return false;
-	snprintf(name, NAME_BYTES, "%.*s", (int)strcspn(word, "="), word);
+	str_fmt(name, NAME_BYTES, "%.*s", (int)strcspn(word, "="), word);
 	if (!consists_of(name, LOWER "-_", is_long ? WORD_LENGTH_MAX :
 	    SHORT_OPTION_LENGTH_MAX))
 		return false;
 	for (; setting < server_settings + server_settings_count; setting++)
 		if (setting->kind == SETTING_OPTION &&
 		    str_lists_word(setting->source, name, strlen(name))) {
-			str_copy(name, NAME_BYTES, setting->name);
+			str_clip(name, NAME_BYTES, setting->name);
 			break;
 		}
 	return true;

@@ -8,11 +8,13 @@
 #include <unistd.h>
 
 #include "lib/file.h"
+#include "lib/str.h"
 
 static void
 path_of(char path[PATH_MAX], const char *runtime, const char *backend)
 {
-	snprintf(path, PATH_MAX, "%.3900s/spread.%.64s", runtime, backend);
+	str_fmt(path, PATH_MAX, "%s/spread.%s", CLIP(runtime, 3900),
+	    CLIP(backend, 64));
 }
 
 int

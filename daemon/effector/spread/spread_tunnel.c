@@ -15,6 +15,7 @@
 
 #include "collect/socket_diag.h"
 #include "config/backend_kind.h"
+#include "lib/str.h"
 #include "shm/table_rows.h"
 #include "tls/context.h"
 #include "tls/listener_address.h"
@@ -83,7 +84,8 @@ exit_with(const struct tunnel *tunnel, bool for_good, const char *who,
 	struct tunnel_report report = {
 		.what = for_good ? TUNNEL_UNUSED : TUNNEL_LOST };
 
-	snprintf(report.text, sizeof(report.text), "%.63s: %.200s", who, why);
+	str_fmt(report.text, sizeof(report.text), "%s: %s", CLIP(who, 63),
+	    CLIP(why, 200));
 	(void)send(tunnel->report, &report, sizeof(report), MSG_NOSIGNAL);
 	_exit(1);
 }
@@ -479,7 +481,7 @@ find_members(struct tunnel *tunnel, const struct tunnel_options *options)
 	struct path *member = tunnel->members;
 	char path[PATH_MAX];
 
-	snprintf(path, sizeof(path), "%s/core.seg", options->runtime);
+	str_fmt(path, sizeof(path), "%s/core.seg", options->runtime);
 	if (drover_segment_attach(&tunnel->segment, path) != 0 ||
 	    read_rows(tunnel, DROVER_TABLE_NODE, &nodes) != 0)
 		exit_with(tunnel, false, "its members", "not known yet");
@@ -510,7 +512,7 @@ tunnel_run(const struct tunnel_options *options)
 	if (stat(options->state, &owner) != 0 || seteuid(owner.st_uid) != 0)
 		exit_with(&tunnel, false, "this node", strerror(errno));
 	find_members(&tunnel, options);
-	snprintf(directory, sizeof(directory), "%s/cluster", options->state);
+	str_fmt(directory, sizeof(directory), "%s/cluster", options->state);
 	tunnel.context = tls_router_context(directory, detail);
 	if (tunnel.context == NULL)
 		exit_with(&tunnel, false, "this node", detail);

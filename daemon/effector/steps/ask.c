@@ -145,7 +145,7 @@ perform(struct http_curl *request, const json_t *body, json_t **object)
 		log_warnx("cannot load libcurl to query model servers: %s",
 		    http_curl_load());
 	}
-	snprintf(ca_path, sizeof(ca_path), "/proc/self/fd/%d", ca);
+	str_fmt(ca_path, sizeof(ca_path), "/proc/self/fd/%d", ca);
 	if (ca != -1)
 		request->ca = ca_path;
 	request->body = text;
@@ -182,7 +182,7 @@ ask_backend(const struct config_backend_entry *backend, const char *method,
 
 	(void)http_url_parse(&base, backend->url);
 	/* The authority omits the zone of an IPv6 address, so copy the URL. */
-	snprintf(url, sizeof(url), "%.*s%s%s", (int)(strchrnul(backend->url +
+	str_fmt(url, sizeof(url), "%.*s%s%s", (int)(strchrnul(backend->url +
 	    strlen("https://"), '/') - backend->url), backend->url, base.prefix,
 	    http_url_target(&base, path));
 	/* If the key cannot be read, the server reports the error. */
@@ -247,7 +247,7 @@ ask_router(const struct config *config, const char *path, const char *header,
 	*object = NULL;
 	if (port == NULL)
 		return 0;
-	snprintf(url, sizeof(url), "%s://%s%s%s",
+	str_fmt(url, sizeof(url), "%s://%s%s%s",
 	    config->router.certificate[0] == '\0' ? "http" : "https",
 	    all ? "localhost" : "", all ? port : listen, path);
 	http_curl_header(&request, "%s", header);
@@ -284,8 +284,8 @@ ask_shorten_error(char *text, size_t size, const char *error)
 	size_t length = strlen(error);
 
 	if (length < size)
-		snprintf(text, size, "%s", error);
+		str_fmt(text, size, "%s", error);
 	else
-		snprintf(text, size, "...%s",
+		str_fmt(text, size, "...%s",
 		    error + length - (size - sizeof("...")));
 }

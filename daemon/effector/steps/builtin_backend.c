@@ -192,8 +192,8 @@ start_as(const struct step_context *asked,
 	warn_guessed_user(backend, runner);
 	tune_command(asked, backend, command);
 	if (runner->changes)
-		snprintf(as, sizeof(as), " as user %s", runner->name);
-	snprintf(log, sizeof(log), "%s/%s.log", asked->logs, backend->name);
+		str_fmt(as, sizeof(as), " as user %s", runner->name);
+	str_fmt(log, sizeof(log), "%s/%s.log", asked->logs, backend->name);
 	error = backend->spread[0] != '\0' ?
 	    spread_start_group(asked, backend, log) :
 	    run_command(asked, backend->name, command, log, runner);
@@ -460,7 +460,7 @@ find_models(const struct step_context *asked,
 {
 	enum drover_backend_kind kind = backend_kind(backend->kind);
 
-	str_copy(models, PROOF_MODELS, asked->argument);
+	str_clip(models, PROOF_MODELS, asked->argument);
 	if (models[0] == '\0' && (kind == DROVER_BACKEND_KIND_UNKNOWN ||
 	    backend_traits(kind)->manages_models))
 		proof_models(backend, models);
@@ -599,7 +599,7 @@ await_start(const struct step_context *asked,
 	    !supervised_is_of_boot(&child) || child.started_ms < began_ms)
 		return;
 	if (runner_find(&runner, asked, backend) == 0 && runner.changes)
-		snprintf(as, sizeof(as), " as user %.64s", runner.name);
+		str_fmt(as, sizeof(as), " as user %s", CLIP(runner.name, 64));
 	identity_free(&runner.identity);
 	if (wait_listening(asked, backend, began_ms + START_WAIT_MS))
 		(void)builtin_report(0, "started%s and listening at %s", as,

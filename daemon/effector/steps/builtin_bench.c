@@ -78,7 +78,7 @@ send_prompt(struct bench_run *run, const char *prompt, int tokens, double *ms)
 	    ask_error(response)[0] == '\0')
 		return response;
 	if (run->error[0] == '\0')
-		snprintf(run->error, sizeof(run->error), run->status == 0 ?
+		str_fmt(run->error, sizeof(run->error), run->status == 0 ?
 		    "no response" : "HTTP %ld %.100s", run->status,
 		    ask_error(response));
 	json_decref(response);
@@ -230,7 +230,7 @@ find_backend(const struct step_context *asked)
 	while (asked->config->backend_count == 0 && i-- > 0) {
 		target_of_backend(target, rows[i].node, rows[i].name);
 		if (strcmp(target, asked->target) == 0)
-			snprintf(url, sizeof(url), "%.127s", rows[i].url);
+			str_fmt(url, sizeof(url), "%s", CLIP(rows[i].url, 127));
 	}
 	free(rows);
 	return str_has_prefix(url, "http") ? &backend : builtin_backend(asked);
@@ -250,12 +250,12 @@ model_bench(const struct step_context *asked)
 
 	if (run.backend == NULL)
 		return failure;
-	str_copy(run.model, sizeof(run.model), asked->argument);
+	str_clip(run.model, sizeof(run.model), asked->argument);
 	run.ollama = proof_is_ollama(run.backend, STATUS_MS,
 	    run.result.version);
 	if (!warm_up(&run) || !measure(&run))
-		return builtin_report(failure, "cannot measure %.64s: %s",
-		    run.model, run.error);
+		return builtin_report(failure, "cannot measure %s: %s",
+		    CLIP(run.model, 64), run.error);
 	if (run.ollama)
 		read_gpu_share(&run);
 	figures = bench_to_measurements(&run.result);

@@ -130,7 +130,7 @@ list_servers(const struct step_context *asked, struct server_list *list)
 	list->rows = rows;
 	if (rows == NULL || count < 0)
 		return false;
-	str_copy(node, sizeof(node), asked->target);
+	str_clip(node, sizeof(node), asked->target);
 	node[strcspn(node, "/")] = '\0';
 	for (int64_t i = 0; i < count; i++) {
 		if (strncmp(rows[i].node, node, sizeof(node)) != 0 ||

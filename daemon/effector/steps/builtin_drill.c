@@ -66,7 +66,7 @@ map_record(const char *directory, int flags)
 
 	if (drill != NULL)
 		return true;
-	snprintf(path, sizeof(path), "%s/drill", directory);
+	str_fmt(path, sizeof(path), "%s/drill", directory);
 	if ((fd = open(path, O_RDWR | O_CLOEXEC | flags, 0600)) == -1)
 		return false;
 	/* Allocate the blocks now, so that a full disk cannot cause SIGBUS. */
@@ -151,8 +151,8 @@ clean_up(const struct step_context *asked)
 	char target[sizeof(drill->target)], model[sizeof(drill->model)];
 
 	/* Child processes use these, and do not inherit the record. */
-	str_copy(target, sizeof(target), drill->target);
-	str_copy(model, sizeof(model), drill->model);
+	str_clip(target, sizeof(target), drill->target);
+	str_clip(model, sizeof(model), drill->model);
 	restart.target = target;
 	restart.argument = model;
 	if (!drill->cleaned && (strcmp(asked->target, "-") == 0 ||
@@ -178,7 +178,7 @@ find_router(void)
 	pid_t pid, router = 0;
 
 	(void)process_read(drill->effector.pid, &effector);
-	snprintf(file, sizeof(file), "task/%d/children", effector.parent);
+	str_fmt(file, sizeof(file), "task/%d/children", effector.parent);
 	(void)process_read_file(effector.parent, file, children,
 	    sizeof(children));
 	while ((pid = (pid_t)strtol(at, &at, 10)) > 0) {
@@ -226,14 +226,14 @@ send_request(struct drill_request *request)
 
 	(void)key_file_read(config->healing.drill_key_file, key);
 	/* libcurl omits a header that has no value. */
-	snprintf(header, sizeof(header), "Authorization:%s%s",
+	str_fmt(header, sizeof(header), "Authorization:%s%s",
 	    key[0] != '\0' ? " Bearer " : "", key);
 	status = ask_router(config, drill->embeds ? "/v1/embeddings" :
 	    "/v1/chat/completions", header, body,
 	    drill->limit_s * 1000L + PLAN_DRILL_GRACE_MS, &object, stream);
 	if (stream != NULL)
 		fclose(stream);
-	snprintf(header, sizeof(header), "Drover-Backend: %s%c", drill->target,
+	str_fmt(header, sizeof(header), "Drover-Backend: %s%c", drill->target,
 	    is_fault("router") ? '/' : '\r');
 	drill->served_by_target += strstr(head, header) != NULL;
 	if (status == 200 && object != NULL && ask_error(object)[0] == '\0')
@@ -354,11 +354,11 @@ drill_begin(const struct step_context *asked)
 	drill->stopping = true;
 	(void)traffic_outlasts(asked, EXIT_WAIT_MS);
 	memset(drill, 0, sizeof(*drill));
-	str_copy(drill->target, sizeof(drill->target), asked->target);
+	str_clip(drill->target, sizeof(drill->target), asked->target);
 	(void)supervised_of_pid(&drill->effector, getppid());
 	drill->limit_s = (int)MIN(asked->number, LIMIT_MAX_S);
-	str_copy(drill->fault, sizeof(drill->fault), name_fault(asked->flags));
-	str_copy(drill->model, sizeof(drill->model), asked->argument);
+	str_clip(drill->fault, sizeof(drill->fault), name_fault(asked->flags));
+	str_clip(drill->model, sizeof(drill->model), asked->argument);
 	if (drill->fault[0] == '\0' || !find_victim(asked))
 		return STEP_CODE_REFUSED;
 	if ((status = measure_baseline()) != 200)
@@ -448,7 +448,7 @@ report_requests(void)
 	builtin_note(run == NORMAL_RUN ? "avoided after %.1f s" : "not avoided",
 	    (double)normal_ms / 1000);
 	if (drill->replaced_ms != 0)
-		snprintf(restart, sizeof(restart), "; restarted after %.1f s",
+		str_fmt(restart, sizeof(restart), "; restarted after %.1f s",
 		    (double)(drill->replaced_ms - drill->injected_ms) / 1000);
 	return builtin_report(STEP_CODE_DONE,
 	    "%s; %zu of %zu requests lost, %zu "

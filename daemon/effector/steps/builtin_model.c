@@ -68,7 +68,7 @@ query_state(const struct config_backend_entry *backend, const char *model,
 	json_t *object, *one, *status;
 	size_t i;
 
-	str_copy(name, NAME_BYTES, model);
+	str_clip(name, NAME_BYTES, model);
 	(void)ask(backend, "/v1/models", NULL, LIST_MS, &object);
 	json_array_foreach(json_object_get(object, "data"), i, one) {
 		status = json_object_get(one, "status");
@@ -77,7 +77,7 @@ query_state(const struct config_backend_entry *backend, const char *model,
 		state = LLAMA_MISSING;
 		if (!model_name_same(json_get_text(one, "id"), model))
 			continue;
-		str_copy(name, NAME_BYTES, json_get_text(one, "id"));
+		str_clip(name, NAME_BYTES, json_get_text(one, "id"));
 		state = state_of(json_get_text(status, "value"));
 		break;
 	}
@@ -124,8 +124,8 @@ verify_model(const struct config_backend_entry *backend, const char *name)
 		    "a server for %s is running and responding", name);
 	else
 		code = builtin_report(STEP_CODE_REFUSED,
-		    "the server for %s does not work (%ld): %.120s", name,
-		    status, ask_error(object));
+		    "the server for %s does not work (%ld): %s", name,
+		    status, CLIP(ask_error(object), 120));
 	json_decref(object);
 	return code;
 }
@@ -313,7 +313,7 @@ builtin_pull(const struct step_context *asked,
 	char header[192];
 	long status;
 
-	snprintf(header, sizeof(header), "Drover-Backend: %s", asked->target);
+	str_fmt(header, sizeof(header), "Drover-Backend: %s", asked->target);
 	status = ask_router(asked->config, "/api/pull", header, body, 0,
 	    object, NULL);
 	if (status != 0 && status != 401 && status != 403 && status != 404) {
@@ -416,7 +416,7 @@ find_blob(const struct config_backend_entry *backend, const char *model,
 	text = json_get_string(object, "modelfile");
 	at = text == NULL ? NULL : strstr(text, "\nFROM /");
 	if (at != NULL)
-		snprintf(blob, 1024, "%.*s", (int)strcspn(at + 6, "\n"),
+		str_fmt(blob, 1024, "%.*s", (int)strcspn(at + 6, "\n"),
 		    at + 6);
 	json_decref(object);
 	return blob[0] != '\0';
@@ -442,7 +442,7 @@ kill_runner(const struct config_backend_entry *backend, const char *model)
 	}
 	/* The MLX runner is given the name of its model instead of a file. */
 	if (!find_blob(backend, model, blob))
-		str_copy(blob, sizeof(blob), model);
+		str_clip(blob, sizeof(blob), model);
 	if (family_runner(&runner, occupant.server, blob) != 0)
 		return builtin_report(STEP_CODE_UNKNOWN, "%s is still in "
 		    "memory, and its runner cannot be found", model);

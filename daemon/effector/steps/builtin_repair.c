@@ -61,7 +61,7 @@ fetch(const struct step_context *asked,
 	json_t *object;
 
 	if (!copy(backend, repair->model, repair->retained)) {
-		snprintf(why, 129, "cannot back up its manifest");
+		str_fmt(why, 129, "cannot back up its manifest");
 		return;
 	}
 	(void)builtin_pull(asked, backend, true, &object);
@@ -89,7 +89,7 @@ repair_files(const struct step_context *asked,
 	if (error == 0)
 		fetch(asked, backend, repair, why);
 	else
-		snprintf(why, sizeof(why), "cannot move it aside: %s",
+		str_fmt(why, sizeof(why), "cannot move it aside: %s",
 		    strerror(-error));
 	if (run_on_files(repair, repair_files_put_back, NULL) != 0 ||
 	    error != 0)
@@ -130,7 +130,7 @@ find_damage(struct repair *repair)
 	struct buf output = { .text = (char *)&found,
 		.capacity = sizeof(found) };
 
-	str_copy(repair->damage.model, sizeof(found.model), repair->model);
+	str_clip(repair->damage.model, sizeof(found.model), repair->model);
 	if (run_on_files(repair, repair_files_find, &output) != 0 ||
 	    output.length != sizeof(found) || found.count > DAMAGED_MAX)
 		return false;
@@ -148,7 +148,7 @@ model_repair(const struct step_context *asked)
 
 	if (backend == NULL)
 		return STEP_CODE_REFUSED;
-	snprintf(repair.retained, sizeof(repair.retained),
+	str_fmt(repair.retained, sizeof(repair.retained),
 	    MANIFEST_KEPT "%016" PRIx64,
 	    name_hash(repair.model, strlen(repair.model)));
 	restore(backend, &repair);

@@ -58,7 +58,7 @@ describe_restored(const json_t *restored, char *text, size_t size)
 		if (!out.failed)
 			length = out.length;
 	}
-	snprintf(text + length, size - length, "%s; correct the unit, or roll "
+	str_fmt(text + length, size - length, "%s; correct the unit, or roll "
 	    "back plan %lld", out.failed ? ", ..." : "", (long long)plan);
 }
 

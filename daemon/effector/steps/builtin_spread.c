@@ -10,6 +10,7 @@
 
 #include "effector/builtin.h"
 #include "effector/spread/spread_status.h"
+#include "lib/str.h"
 #include "process/log.h"
 
 #define PROGRAM		"drover-spread"
@@ -60,7 +61,7 @@ spread_start_member(const struct step_context *asked)
 	char log[PATH_MAX];
 	int error = 0;
 
-	snprintf(log, sizeof(log), "%s/rpc-server.log", asked->logs);
+	str_fmt(log, sizeof(log), "%s/rpc-server.log", asked->logs);
 	if (asked->config->rpc.command[0] != '\0')
 		error = lives ? 0 : start(asked, MEMBER, NULL, log);
 	else if (lives)

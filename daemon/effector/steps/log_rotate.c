@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "effector/builtin.h"
+#include "lib/str.h"
 #include "rules/plan.h"
 
 /* Call "visit" for each full log.  Returns their number, or -1 without logs. */
@@ -25,7 +26,7 @@ visit_full_logs(const char *directory, void (*visit)(const char *path))
 	int count = 0;
 	size_t i;
 
-	snprintf(pattern, sizeof(pattern), "%.4000s/*.log", directory);
+	str_fmt(pattern, sizeof(pattern), "%s/*.log", CLIP(directory, 4000));
 	if (glob(pattern, 0, NULL, &found) != 0)
 		return -1;
 	for (i = 0; i < found.gl_pathc; i++) {
@@ -48,7 +49,7 @@ rotate(const char *path)
 
 	if (log == -1)
 		return;
-	snprintf(old, sizeof(old), "%s.1", path);
+	str_fmt(old, sizeof(old), "%s.1", path);
 	copy = open(old, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC,
 	    0600);
 	if (copy != -1) {
@@ -69,7 +70,7 @@ log_rotate_count(const char *state)
 {
 	char directory[PATH_MAX];
 
-	snprintf(directory, sizeof(directory), "%s/backends", state);
+	str_fmt(directory, sizeof(directory), "%s/backends", state);
 	return visit_full_logs(directory, NULL);
 }
 

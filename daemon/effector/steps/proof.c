@@ -39,7 +39,7 @@ proof_is_ollama(const struct config_backend_entry *backend, long wait_ms,
 	    ask(backend, "/api/version", NULL, wait_ms, &object) == 200 &&
 	    json_object_get(object, "version") != NULL;
 
-	str_copy(version, 33, json_get_text(object, "version"));
+	str_clip(version, 33, json_get_text(object, "version"));
 	json_decref(object);
 	return is;
 }
@@ -109,7 +109,7 @@ is_listed(const char *list, const char *model)
 	for (; *list != '\0'; list += word) {
 		list += strspn(list, ", \t");
 		word = strcspn(list, ", \t");
-		str_copy(name, MIN(word + 1, sizeof(name)), list);
+		str_clip(name, MIN(word + 1, sizeof(name)), list);
 		if (model_name_same(name, model))
 			return true;
 	}
@@ -126,7 +126,7 @@ ask_model(const struct config_backend_entry *backend, const char *path,
 	if (keep)
 		(void)json_object_set_new(body, "keep_alive", json_integer(-1));
 	status = ask_with(backend, path, body, 0, &object);
-	snprintf(error, 129, "%.128s", ask_error(object));
+	str_fmt(error, 129, "%s", CLIP(ask_error(object), 128));
 	json_decref(object);
 	return status;
 }
@@ -180,7 +180,7 @@ prove_ollama(const struct config_backend_entry *backend, const char *models)
 	int good = 0;
 	long status;
 
-	str_copy(copy, sizeof(copy), models);
+	str_clip(copy, sizeof(copy), models);
 	while ((model = strsep(&rest, " ")) != NULL) {
 		if (model[0] == '\0')
 			continue;
@@ -188,8 +188,8 @@ prove_ollama(const struct config_backend_entry *backend, const char *models)
 		if (status == 200)
 			good++;
 		else if (status != 404)
-			snprintf(failure, sizeof(failure),
-			    "%.80s does not generate (%ld): %s", model,
+			str_fmt(failure, sizeof(failure),
+			    "%s does not generate (%ld): %s", CLIP(model, 80),
 			    status, error);
 	}
 	if (good == 0 && failure[0] != '\0')
@@ -261,7 +261,7 @@ prove_embedding(const struct config_backend_entry *backend, const char *model)
 	else
 		code = builtin_report(STEP_CODE_REFUSED,
 		    "the backend responds but computes no embeddings "
-		    "(HTTP %ld): %.120s", status, ask_error(object));
+		    "(HTTP %ld): %s", status, CLIP(ask_error(object), 120));
 	json_decref(object);
 	return code;
 }
@@ -294,8 +294,8 @@ prove_other(const struct config_backend_entry *backend)
 	else
 		code = builtin_report(STEP_CODE_REFUSED,
 		    "the backend responds but does not generate (HTTP %ld): "
-		    "%.120s", status,
-		    ask_error(object));
+		    "%s", status,
+		    CLIP(ask_error(object), 120));
 	json_decref(object);
 	json_decref(list);
 	return code;

@@ -142,8 +142,8 @@ container_parse(struct container *container, const char *name,
 
 	if (strlen(own) < sizeof(container->name) &&
 	    own[strspn(own, CONTAINER_NAME_CHARACTERS)] == '\0')
-		str_copy(container->name, sizeof(container->name), own);
-	str_copy(container->id, sizeof(container->id),
+		str_clip(container->name, sizeof(container->name), own);
+	str_clip(container->id, sizeof(container->id),
 	    json_get_text(object, "Id"));
 	container->pid = (int)json_get_integer(state, "Pid");
 	container->started_ns = ollama_parse_time(json_get_text(state,
@@ -159,14 +159,14 @@ container_parse(struct container *container, const char *name,
 		container->state[0] = '\0';
 	else if (strcmp(status, "exited") == 0 ||
 	    strcmp(status, "stopped") == 0)
-		snprintf(container->state, sizeof(container->state),
+		str_fmt(container->state, sizeof(container->state),
 		    "container %s has exited with status %d%s", name,
 		    (int)json_get_integer(state, "ExitCode"),
 		    json_get_flag(state, "OOMKilled") ? " (out of memory)" :
 		    "");
 	else
-		snprintf(container->state, sizeof(container->state),
-		    "container %s is %.20s", name, status);
+		str_fmt(container->state, sizeof(container->state),
+		    "container %s is %s", name, CLIP(status, 20));
 }
 
 json_t *
@@ -186,9 +186,9 @@ container_parse_error(struct container *container,
 {
 	json_t *object = container_load(reply->text);
 
-	CONTAINER_PROBLEM(container, "%.60s: %.170s (HTTP %ld)",
-	    container->owner.socket, json_get_text(object, "message"),
-	    reply->status);
+	CONTAINER_PROBLEM(container, "%s: %s (HTTP %ld)",
+	    CLIP(container->owner.socket, 60), CLIP(json_get_text(object,
+	    "message"), 170), reply->status);
 	json_decref(object);
 }
 
@@ -219,12 +219,12 @@ container_parse_reply(struct container *container,
 	if (reply->status == STATUS_NOT_FOUND || (found &&
 	    strlen(name) < SHORT_ID_LENGTH &&
 	    strcmp(basename(json_get_text(object, "Name")), name) != 0)) {
-		CONTAINER_PROBLEM(container, "there is no container %.100s at "
-		    "%s", name, container->owner.socket);
+		CONTAINER_PROBLEM(container, "there is no container %s at "
+		    "%s", CLIP(name, 100), container->owner.socket);
 		container->missing = true;
 	} else if (found && object == NULL)
 		CONTAINER_PROBLEM(container, "invalid description of container "
-		    "%.100s from its engine", name);
+		    "%s from its engine", CLIP(name, 100));
 	json_decref(object);
 }
 

@@ -121,7 +121,7 @@ read_part(struct log_tail *tail, const struct stat *status, const char *text,
 		add_line(tail->lines, at, (size_t)(end - at));
 	if (endless)
 		at = end;
-	snprintf(tail->cursor, sizeof(tail->cursor), "file-%" PRIu64
+	str_fmt(tail->cursor, sizeof(tail->cursor), "file-%" PRIu64
 	    "-%" PRId64, (uint64_t)status->st_ino, offset + (at - text));
 }
 
@@ -137,7 +137,7 @@ read_file(struct log_tail *tail, int file, size_t limit, const char *after,
 
 	if (text == NULL || fstat(file, &status) != 0) {
 		free(text);
-		str_copy(problem, 512, strerror(errno));
+		str_clip(problem, 512, strerror(errno));
 		return;
 	}
 	place = place_of(after, &status);
@@ -147,7 +147,7 @@ read_file(struct log_tail *tail, int file, size_t limit, const char *after,
 		read_part(tail, &status, text, (size_t)length, offset,
 		    place < 0, limit);
 	else
-		str_copy(problem, 512, strerror(errno));
+		str_clip(problem, 512, strerror(errno));
 	free(text);
 }
 
@@ -168,7 +168,7 @@ parse_journal(struct log_tail *tail, FILE *stream, size_t window)
 		if (line[length - 1] == '\n')
 			line[--length] = '\0';
 		if (str_has_prefix(line, CURSOR_LINE)) {
-			str_copy(tail->cursor, sizeof(tail->cursor),
+			str_clip(tail->cursor, sizeof(tail->cursor),
 			    line + strlen(CURSOR_LINE));
 			continue;
 		}
@@ -205,7 +205,7 @@ log_tail_parse_container(struct log_tail *tail, const char *at, size_t length,
 	    (next = memchr(at, '\n', (size_t)(end - at))) != NULL &&
 	    at - from < (ptrdiff_t)window; at = next + 1) {
 		space = memchr(at, ' ', (size_t)(next - at));
-		snprintf(stamp, sizeof(stamp), "%.*s",
+		str_fmt(stamp, sizeof(stamp), "%.*s",
 		    space == NULL ? 0 : (int)(space - at), at);
 		line_s = ollama_parse_time(stamp) / NS_PER_S;
 		if (skip > 0 && line_s <= last_s) {
@@ -220,7 +220,7 @@ log_tail_parse_container(struct log_tail *tail, const char *at, size_t length,
 		if (at >= from)
 			add_line(tail->lines, space, (size_t)(next - space));
 	}
-	snprintf(tail->cursor, sizeof(tail->cursor), "container-%" PRId64
+	str_fmt(tail->cursor, sizeof(tail->cursor), "container-%" PRId64
 	    "-%" PRId64, last_s, count);
 }
 
@@ -279,7 +279,7 @@ read_stream(struct log_tail *tail, const struct log_input *input)
 	FILE *stream = fdopen(dup(input->file), "r");
 	bool dropped;
 
-	str_copy(tail->cursor, sizeof(tail->cursor), input->after);
+	str_clip(tail->cursor, sizeof(tail->cursor), input->after);
 	if (stream == NULL)
 		return false;
 	dropped = parse_journal(tail, stream, get_window(tail, input->after));
@@ -295,7 +295,7 @@ remove_secrets(json_t *lines, const struct secret_set *secrets)
 	size_t i;
 
 	json_array_foreach(lines, i, line) {
-		str_copy(text, sizeof(text), json_string_value(line));
+		str_clip(text, sizeof(text), json_string_value(line));
 		secret_remove(text, sizeof(text), secrets, SECRET_MARK);
 		if (json_string_set(line, text) != 0)
 			(void)json_string_set(line, SECRET_MARK);

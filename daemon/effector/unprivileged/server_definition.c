@@ -197,7 +197,7 @@ add_variable(json_t *state, json_t *values, const char *assignment)
 
 	if (assignment[length] == '\0')
 		return NULL;
-	str_copy(name, MIN(length + 1, sizeof(name)), assignment);
+	str_clip(name, MIN(length + 1, sizeof(name)), assignment);
 	(void)json_object_set_new(values, name,
 	    json_string(assignment + length + 1));
 	return settings_put_variable(server_state_set(state, STATE_DEFINITION),
@@ -339,8 +339,8 @@ locate_in_variable(json_t *set, const json_t *command, const json_t *values,
 
 	settings_make_key(own, SETTING_VARIABLE, name);
 	variable = json_object_get(set, own);
-	snprintf(place, sizeof(place), "%.159s in %.159s", name,
-	    json_get_text(variable, "place"));
+	str_fmt(place, sizeof(place), "%s in %s", CLIP(name, 159),
+	    CLIP(json_get_text(variable, "place"), 159));
 	settings_put_options(without, words);
 	json_object_foreach(set, key, item)
 		if (key[0] == SETTING_OPTION && settings_name(key)[0] != '\0' &&
@@ -382,7 +382,7 @@ format_cpu_quota(char text[32], const char *span)
 	    span = unit + strcspn(unit, " "))
 		percent += number * (str_has_prefix(unit, "min") ? 6000 :
 		    unit[0] == 's' ? 100 : unit[0] == 'm' ? 0.1 : 0.0001);
-	snprintf(text, 32, "%g%%", percent);
+	str_fmt(text, 32, "%g%%", percent);
 }
 
 /* Write a limit as it would appear in a unit file. */
@@ -399,7 +399,7 @@ format_limit(char text[32], const struct server_setting *setting,
 		settings_format_limit(text, number,
 		    setting->topic == CHANGE_MEMORY_LIMIT);
 	else
-		str_copy(text, 32, value);
+		str_clip(text, 32, value);
 }
 
 static void
@@ -416,7 +416,7 @@ read_limit(json_t *state, const struct server_setting *setting,
 	}
 	/* Only a list of CPUs can be this long, and it needs no conversion. */
 	if (strlen(value) >= sizeof(hard) - 1) {
-		str_copy(hard, sizeof(hard), value);
+		str_clip(hard, sizeof(hard), value);
 		settings_put_with_legacy(server_state_set(state, STATE_QUOTAS),
 		    SETTING_UNIT, setting->name, value, hard);
 		free(value);
@@ -424,10 +424,10 @@ read_limit(json_t *state, const struct server_setting *setting,
 	}
 	format_limit(hard, setting, value);
 	free(value);
-	snprintf(name, sizeof(name), "%.40sSoft", setting->name);
+	str_fmt(name, sizeof(name), "%sSoft", CLIP(setting->name, 40));
 	value = next_property(&text, name);
 	format_limit(soft, setting, value != NULL ? value : hard);
-	snprintf(both, sizeof(both), "%s:%s", soft, hard);
+	str_fmt(both, sizeof(both), "%s:%s", soft, hard);
 	(void)settings_put(server_state_set(state,
 	    setting->form == SETTING_FORM_QUOTA ? STATE_QUOTAS :
 	    STATE_DEFINITION), SETTING_UNIT, setting->name,
@@ -515,7 +515,7 @@ read_container_option(json_t *set, const struct server_setting *setting,
 
 	if (number > 0) {
 		if (strcmp(setting->name, "--cpus") == 0)
-			snprintf(text, sizeof(text), "%g",
+			str_fmt(text, sizeof(text), "%g",
 			    (double)number / 1e9);
 		else
 			settings_format_limit(text, (uint64_t)number,
@@ -546,14 +546,14 @@ server_definition_parse_container(json_t *state, const json_t *object)
 	(void)json_array_extend(words, json_object_get(object, "Args"));
 	add_command(state, words);
 	json_decref(words);
-	str_copy(id, sizeof(id), strchr(image, ':') != NULL ?
+	str_clip(id, sizeof(id), strchr(image, ':') != NULL ?
 	    strchr(image, ':') + 1 : image);
 	(void)settings_put(set, SETTING_PROPERTY, "the image ID", id);
 	for (; setting < server_settings + server_settings_count; setting++) {
 		if (setting->kind != SETTING_CONTAINER)
 			continue;
 		member = strchr(setting->source, '.') + 1;
-		str_copy(group, (size_t)(member - setting->source),
+		str_clip(group, (size_t)(member - setting->source),
 		    setting->source);
 		read_container_option(setting->form != SETTING_FORM_QUOTA ?
 		    set : server_state_set(state, STATE_QUOTAS), setting,

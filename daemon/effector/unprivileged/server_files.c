@@ -44,7 +44,7 @@ add_mapped_paths(json_t *paths, const char *maps)
 	for (; *maps != '\0' && json_object_size(paths) < FILES_MAX;
 	    maps += length + (maps[length] != '\0')) {
 		length = strcspn(maps, "\n");
-		snprintf(line, sizeof(line), "%.*s", (int)length, maps);
+		str_fmt(line, sizeof(line), "%.*s", (int)length, maps);
 		if (sscanf(line, "%*s %4s %*s %*s %*s %255[^\n]", modes,
 		    path) == 2 && strchr(modes, 'x') != NULL &&
 		    !str_has_suffix(path, STATE_DELETED) && is_visible(path))
@@ -87,7 +87,7 @@ get_change_time(const char *path)
 	char copy[PATH_MAX], *slash;
 	struct stat status;
 
-	str_copy(copy, sizeof(copy), path);
+	str_clip(copy, sizeof(copy), path);
 	while (stat(copy, &status) != 0) {
 		slash = strrchr(copy, '/');
 		if (slash == NULL)
@@ -105,7 +105,7 @@ read_file(json_t *state, const char *path)
 	struct stat status;
 
 	if (stat(path, &status) == 0)
-		snprintf(value, sizeof(value), "%lld %lld.%ld",
+		str_fmt(value, sizeof(value), "%lld %lld.%ld",
 		    (long long)status.st_size, (long long)status.st_mtim.tv_sec,
 		    status.st_mtim.tv_nsec);
 	else if (errno != ENOENT)
@@ -136,13 +136,13 @@ read_library_links(json_t *state, const char *library)
 		return;
 	version += strlen(".so.");
 	length = (int)(version - name) + (int)strcspn(version, ".");
-	snprintf(path, sizeof(path), "%.*s", (int)(name - library) + length,
+	str_fmt(path, sizeof(path), "%.*s", (int)(name - library) + length,
 	    library);
 	if (euidaccess(path, F_OK) == 0)
 		read_file(state, path);
 	if (bin == NULL)
 		return;
-	snprintf(path, sizeof(path), "%.*s/lib/%.*s", (int)(bin - program),
+	str_fmt(path, sizeof(path), "%.*s/lib/%.*s", (int)(bin - program),
 	    program, length, name);
 	if (settings_has_form(path, SETTING_FORM_PATH) &&
 	    euidaccess(path, F_OK) == 0)
@@ -163,7 +163,7 @@ read_store(json_t *set, const char *path)
 			    "the model store", STATE_MISSING);
 		return;
 	}
-	str_copy(parent, sizeof(parent), real);
+	str_clip(parent, sizeof(parent), real);
 	length = strlen(real);
 	while ((slash = strrchr(parent, '/')) != NULL) {
 		*slash = '\0';
@@ -172,7 +172,7 @@ read_store(json_t *set, const char *path)
 			break;
 		length = strlen(parent);
 	}
-	snprintf(text, sizeof(text), "%s (file system %.*s)", real,
+	str_fmt(text, sizeof(text), "%s (file system %.*s)", real,
 	    (int)MAX(length, (size_t)1), real);
 	(void)settings_put(set, SETTING_PROPERTY, "the model store", text);
 }

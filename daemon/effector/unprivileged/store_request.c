@@ -23,9 +23,9 @@ format_blob_path(char path[PATH_MAX], const char *name, const char *suffix)
 	char blob[BLOB_NAME_BYTES], valid[BLOB_NAME_BYTES];
 	const char *rest;
 
-	str_copy(blob, sizeof(blob), name);
+	str_clip(blob, sizeof(blob), name);
 	rest = name + strlen(blob);
-	snprintf(path, PATH_MAX, "blobs/%.255s", name);
+	str_fmt(path, PATH_MAX, "blobs/%s", CLIP(name, 255));
 	return manifest_blob_name(valid, blob) && strcmp(valid, blob) == 0 &&
 	    (rest[0] == '\0' || strcmp(rest, suffix) == 0);
 }
@@ -84,8 +84,8 @@ append_entry(void *context, const struct manifest_blob *blob)
 
 	if (lseek(*list, 0, SEEK_CUR) > LIST_BYTES_MAX)
 		return -EFBIG;
-	str_copy(entry.model, sizeof(entry.model), blob->model);
-	str_copy(entry.name, sizeof(entry.name), blob->name);
+	str_clip(entry.model, sizeof(entry.model), blob->model);
+	str_clip(entry.name, sizeof(entry.name), blob->name);
 	return file_write_all(*list, &entry, sizeof(entry));
 }
 

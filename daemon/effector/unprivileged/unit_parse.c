@@ -119,7 +119,7 @@ unit_parse_control(const char *text, const char *words, size_t length,
 	if (id == NULL || !is_one_of(text, "InvocationID", strchr(id, '=') + 1))
 		return false;
 	/* An EnvironmentFile or a script would override a drop-in file too. */
-	str_copy(settings, sizeof(settings), find_property(text,
+	str_clip(settings, sizeof(settings), find_property(text,
 	    "Environment"));
 	settings[strcspn(settings, "\n")] = '\0';
 	return assignment == NULL ||

@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #include "detect/fault.h"
+#include "lib/str.h"
 #include "lib/util.h"
 #include "plan/history.h"
 #include "plan/precondition.h"
@@ -180,8 +181,9 @@ describe_recover(const struct planner_input *asked, char *text, size_t size)
 	char reload[128] = "";
 
 	if (model != NULL)
-		snprintf(reload, sizeof(reload), "reload %.96s, then ", model);
-	snprintf(text, size, "%s of %s%s%s: %s%srestart the backend%s; the "
+		str_fmt(reload, sizeof(reload), "reload %s, then ",
+		    CLIP(model, 96));
+	str_fmt(text, size, "%s of %s%s%s: %s%srestart the backend%s; the "
 	    "plan can cut running requests, so it needs approval",
 	    fault_kind_find((unsigned int)fault->class)->name, fault->target,
 	    fault->device[0] != '\0' ? " " : "", fault->device,

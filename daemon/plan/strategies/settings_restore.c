@@ -5,6 +5,7 @@
  */
 #include <stdio.h>
 
+#include "lib/str.h"
 #include "plan/precondition.h"
 #include "plan/strategies/common.h"
 #include "plan/terms.h"
@@ -53,7 +54,7 @@ build_restore(const struct planner_input *asked, struct planner_plan *plan)
 static void
 describe_restore(const struct planner_input *asked, char *text, size_t size)
 {
-	snprintf(text, size, "restart %s with its last working settings: %s",
+	str_fmt(text, size, "restart %s with its last working settings: %s",
 	    asked->fault->target, asked->diagnosis.restores);
 }
 

@@ -96,16 +96,16 @@ describe_trial(const struct planner_input *asked, char *text, size_t size)
 	    (unsigned int)fault->class);
 
 	if (tuning_is_offer(fault)) {
-		snprintf(text, size, "%s %.128s.  Running requests finish, and "
+		str_fmt(text, size, "%s %s.  Running requests finish, and "
 		    "new ones wait for the restart.  The value is kept only if "
 		    "it helps.  This is offered only once", fault->target,
-		    fault->text);
+		    CLIP(fault->text, 128));
 		return;
 	}
-	snprintf(text, size, "%s of %s %s: %.256s; "
+	str_fmt(text, size, "%s of %s %s: %s; "
 	    "%s, and the value is kept only if performance improves",
 	    kind == NULL ? "?" : kind->name, fault->target, fault->device,
-	    fault->text, is_router_knob(asked) ?
+	    CLIP(fault->text, 256), is_router_knob(asked) ?
 	    "the backend stays in service" :
 	    "the backend is restarted when it is idle");
 }

@@ -121,8 +121,8 @@ load_tokens(struct callers *callers, struct auth_settings *settings,
 	error = jwt_keys_load(callers->path, &settings->tokens, detail);
 	callers->failed = error != 0;
 	if (error != 0)
-		snprintf(why, 256, "router.jwks: %.80s: %s", callers->path,
-		    detail);
+		str_fmt(why, 256, "router.jwks: %s: %s",
+		    CLIP(callers->path, 80), detail);
 	return error;
 }
 
@@ -147,15 +147,15 @@ callers_change(struct callers *callers, const struct config *config,
 	int error;
 
 	if (settings == NULL) {
-		str_copy(why, 256, strerror(ENOMEM));
+		str_clip(why, 256, strerror(ENOMEM));
 		return -ENOMEM;
 	}
 	settings->keys = config->router.keys;
-	str_copy(settings->issuer, sizeof(settings->issuer),
+	str_clip(settings->issuer, sizeof(settings->issuer),
 	    config->router.issuer);
-	str_copy(settings->audience, sizeof(settings->audience),
+	str_clip(settings->audience, sizeof(settings->audience),
 	    config->router.audience);
-	str_copy(callers->path, sizeof(callers->path), config->router.jwks);
+	str_clip(callers->path, sizeof(callers->path), config->router.jwks);
 	error = load_tokens(callers, settings, why);
 	install_settings(callers, settings);
 	return error;
@@ -407,7 +407,7 @@ admit_key(struct callers *callers, const struct caller_claim *claim,
 		*refusal = keys_not_loaded;
 	else if (grant != NULL &&
 	    !grant_is_replaced(grant, found, claim->arrived_ns)) {
-		str_copy(claim->caller->name, CALLER_NAME_BYTES,
+		str_clip(claim->caller->name, CALLER_NAME_BYTES,
 		    grant->row.name);
 		refusal->status = admit_grant(callers, claim, grant, now_ms,
 		    refusal);
@@ -515,7 +515,7 @@ admit_waiting(struct callers *callers, const struct caller_claim *claim,
 	refusal.status = admit_grant(callers, claim, grant, now_ms, &refusal);
 	uv_mutex_unlock(&callers->mutex);
 	*retry_after_s = refusal.retry_after_s;
-	str_copy(why, 128, refusal.why);
+	str_clip(why, 128, refusal.why);
 	return refusal.status;
 }
 
@@ -559,7 +559,7 @@ callers_admit(struct callers *callers, const struct caller_claim *claim,
 	release_settings(settings);
 	*retry_after_s = refusal.retry_after_s;
 	if (refusal.status != 0)
-		str_copy(why, 128, refusal.why);
+		str_clip(why, 128, refusal.why);
 	return refusal.status;
 }
 

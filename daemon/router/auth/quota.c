@@ -88,7 +88,7 @@ new_grant(const struct drover_key_row *row, int64_t now_ms)
 	    row->requests_limit), now_ms };
 	grant->tokens = (struct bucket){ local_share(row, row->tokens_limit),
 		now_ms };
-	str_copy(grant->usage.key, sizeof(grant->usage.key), row->name);
+	str_clip(grant->usage.key, sizeof(grant->usage.key), row->name);
 	return grant;
 }
 
@@ -500,7 +500,7 @@ grant_check_budgets(struct grant *grant, int64_t now_ns, char why[128])
 			spent->tokens = fmax(spent->tokens, totals[period]);
 		if (spent->tokens < limits[period])
 			continue;
-		snprintf(why, 128, "your key has used its %s budget of %.0f "
+		str_fmt(why, 128, "your key has used its %s budget of %.0f "
 		    "tokens, which resets at %s",
 		    period == BUDGET_DAY ? "daily" : "monthly", limits[period],
 		    utc_text(when, spent->end_ns / NS_PER_S));

@@ -4,6 +4,7 @@
 #include <openssl/ssl.h>
 
 #include "config/config.h"
+#include "lib/str.h"
 #include "process/log.h"
 #include "router/auth/file_stamp.h"
 #include "router/auth/tls_contexts.h"
@@ -85,7 +86,7 @@ make_one(const struct config *config, const char *certificate,
 	if (context == NULL || config->router.tls_version == CONFIG_TLS_1_3 ||
 	    tls_context_allow_1_2(context))
 		return context;
-	snprintf(detail, TLS_DETAIL_BYTES,
+	str_fmt(detail, TLS_DETAIL_BYTES,
 	    "router.tls_version: no ciphers are available for TLS 1.2");
 	SSL_CTX_free(context);
 	return NULL;
@@ -147,12 +148,14 @@ reload_peer_context(struct router_contexts *contexts)
 	SSL_CTX *context;
 	uint64_t now;
 
-	snprintf(directory, sizeof(directory), "%.4000s/cluster",
-	    contexts->state_directory);
-	snprintf(node, sizeof(node), "%.4050s/router.pem", directory);
+	str_fmt(directory, sizeof(directory), "%s/cluster",
+	    CLIP(contexts->state_directory, 4000));
+	str_fmt(node, sizeof(node), "%s/router.pem", CLIP(directory, 4050));
 	if (file_stamp(node) == FILE_STAMP_MISSING)
-		snprintf(node, sizeof(node), "%.4050s/node.pem", directory);
-	snprintf(authority, sizeof(authority), "%.4050s/ca.crt", directory);
+		str_fmt(node, sizeof(node), "%s/node.pem",
+		    CLIP(directory, 4050));
+	str_fmt(authority, sizeof(authority), "%s/ca.crt",
+	    CLIP(directory, 4050));
 	now = fingerprint_files(node, authority);
 	if (now == FILE_STAMP_MISSING ||
 	    (now == contexts->peers_fingerprint && !contexts->peers_failed))

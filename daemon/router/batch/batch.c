@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "http/http_response.h"
+#include "lib/str.h"
 #include "lib/util.h"
 #include "router/engine/client.h"
 #include "router/engine/request.h"
@@ -163,7 +164,7 @@ record_backend(struct batch *batch, const struct ticket *ticket)
 	char place[2 * SCHEDULE_NAME_BYTES + 2];
 	size_t length = strlen(batch->backends);
 
-	snprintf(place, sizeof(place), " %s/%s ", ticket->result.node,
+	str_fmt(place, sizeof(place), " %s/%s ", ticket->result.node,
 	    ticket->result.backend);
 	if (strstr(batch->backends, place) == NULL &&
 	    length + strlen(place) < sizeof(batch->backends))
@@ -253,7 +254,7 @@ copy_head(struct request *request, const struct request *parent, size_t number)
 	/* The deadline is relative to the parent's arrival. */
 	request->arrived_ns = parent->arrived_ns;
 	request->arrived_ms = parent->arrived_ms;
-	snprintf(request->id, sizeof(request->id), "%.60s.%u", parent->id,
+	str_fmt(request->id, sizeof(request->id), "%s.%u", CLIP(parent->id, 60),
 	    (unsigned int)(number % 100));
 	memcpy(request->trace, parent->trace, sizeof(request->trace));
 	request->head.target = parent->head.target;
@@ -353,11 +354,11 @@ send_merged(struct batch *batch)
 		response_error(request, 503, "out of memory");
 		return;
 	}
-	snprintf(first, sizeof(first), "%s/%s", ticket->result.node,
+	str_fmt(first, sizeof(first), "%s/%s", ticket->result.node,
 	    ticket->result.backend);
 	response_add_header(request, "Drover-Backend", first);
 	batch->backends[strlen(batch->backends) - 1] = '\0';
-	snprintf(ticket->result.why, sizeof(ticket->result.why),
+	str_fmt(ticket->result.why, sizeof(ticket->result.why),
 	    "%u parts, served by%s", (unsigned int)batch->count,
 	    batch->backends);
 	batch->request->cache.storable = batch->cacheable;

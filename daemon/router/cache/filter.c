@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/str.h"
 #include "lib/util.h"
 #include "router/cache/filter.h"
 #include "router/cache/store.h"
@@ -196,7 +197,7 @@ send_hit(struct request *request, int64_t now_ms)
 
 	set_result(request, CACHE_HIT);
 	response_add_number(request, "Age", (now_ms - entry->kept_ms) / 1000);
-	snprintf(request->ticket.result.why, SCHEDULE_WHY_BYTES,
+	str_fmt(request->ticket.result.why, SCHEDULE_WHY_BYTES,
 	    "from the cache");
 	request->ticket.result.outcome = DROVER_REQUEST_OUTCOME_NONE;
 	request->response.state = DROVER_REQUEST_STATE_RUNNING;

@@ -6,6 +6,7 @@
 
 #include "config/backend_kind.h"
 #include "lib/map.h"
+#include "lib/str.h"
 #include "lib/util.h"
 #include "lib/vec.h"
 #include "replica/model_name.h"
@@ -485,7 +486,7 @@ catalog_find_target(const struct catalog *catalog,
 {
 	char name[2 * SCHEDULE_NAME_BYTES];
 
-	snprintf(name, sizeof(name), "%s/%s", target->node, target->backend);
+	str_fmt(name, sizeof(name), "%s/%s", target->node, target->backend);
 	return catalog_find(catalog, name);
 }
 

@@ -9,6 +9,7 @@
 #include "backend/backend_llama.h"
 #include "backend/backend_ollama.h"
 #include "lib/json_get.h"
+#include "lib/str.h"
 #include "lib/util.h"
 #include "replica/model_name.h"
 #include "router/catalog/catalog.h"
@@ -58,7 +59,7 @@ ollama_entry(const char *listed, const struct backend_model *model,
 	const char *last = strrchr(listed, '/');
 
 	/* Ollama always includes the tag in a name. */
-	snprintf(name, sizeof(name), "%s%s", listed,
+	str_fmt(name, sizeof(name), "%s%s", listed,
 	    strchr(last == NULL ? listed : last, ':') == NULL ? ":latest" : "");
 	utc_text(when, created < TIME_MAX_S ? (int64_t)created : 0);
 	return json_pack("{s:s, s:s, s:s, s:I, s:s, s:{s:s, s:s, s:s, s:[],"
@@ -208,7 +209,7 @@ name_key(char key[SCHEDULE_MODEL_BYTES], const char *name)
 	size_t length = model_name_core(&name);
 	char *letter;
 
-	snprintf(key, SCHEDULE_MODEL_BYTES, "%.*s", (int)length, name);
+	str_fmt(key, SCHEDULE_MODEL_BYTES, "%.*s", (int)length, name);
 	for (letter = key; *letter != '\0'; letter++)
 		if (*letter >= 'A' && *letter <= 'Z')
 			*letter += 'a' - 'A';

@@ -7,6 +7,7 @@
 
 #include <openssl/ssl.h>
 
+#include "lib/str.h"
 #include "router/engine/body.h"
 #include "router/engine/endpoint.h"
 #include "router/engine/request.h"
@@ -63,7 +64,7 @@ on_refuse(struct httpd_connection *http, const struct http_refusal *refusal)
 	if (request->endpoint == NULL || endpoint_is_default(request->endpoint))
 		request->dialect = endpoint_dialect(request->head.path);
 	if (refusal->status == 413 && request->endpoint != NULL) {
-		snprintf(limit, sizeof(limit), "the request is too large: "
+		str_fmt(limit, sizeof(limit), "the request is too large: "
 		    "the limit is %zu bytes (%.4g MiB), %s",
 		    body_bytes_max(request),
 		    (double)body_bytes_max(request) / (1 << 20),
@@ -319,7 +320,7 @@ client_cut_all(struct worker *worker)
 			continue;
 		/* A queued ticket is protected by the scheduler's mutex. */
 		uv_mutex_lock(mutex);
-		snprintf(request->ticket.result.why, SCHEDULE_WHY_BYTES,
+		str_fmt(request->ticket.result.why, SCHEDULE_WHY_BYTES,
 		    "the router ended");
 		request->ticket.result.outcome =
 		    DROVER_REQUEST_OUTCOME_ROUTER_ENDED;

@@ -251,7 +251,7 @@ request_reply_type(const struct httpd_reply *reply, char *type, size_t size)
 	const char *line, *end;
 	size_t at, length;
 
-	str_copy(type, size, reply->type);
+	str_clip(type, size, reply->type);
 	for (at = 0; at < reply->lines_bytes; at += length + 2) {
 		line = reply->lines + at;
 		end = memchr(line, '\r', reply->lines_bytes - at);
@@ -259,7 +259,7 @@ request_reply_type(const struct httpd_reply *reply, char *type, size_t size)
 			return;
 		length = (size_t)(end - line);
 		if (length > skipped && strncasecmp(line, name, skipped) == 0)
-			snprintf(type, size, "%.*s", (int)(length - skipped),
+			str_fmt(type, size, "%.*s", (int)(length - skipped),
 			    line + skipped);
 	}
 }
@@ -314,8 +314,8 @@ count_request(const struct request *request)
 
 	record.client_errors = record.errors && !request_log_is_error(
 	    request->response.state, request->response.status);
-	str_copy(record.model, MIN(sizeof(record.model), length + 1), model);
-	str_copy(record.key, sizeof(record.key), request->response.status ==
+	str_clip(record.model, MIN(sizeof(record.model), length + 1), model);
+	str_clip(record.key, sizeof(record.key), request->response.status ==
 	    401 && !record.keyed ? "(invalid)" : request->caller.name);
 	if (request->response.state == DROVER_REQUEST_STATE_DONE &&
 	    request->started) {
@@ -384,10 +384,10 @@ log_request(const struct request *request)
 
 	if (entry != NULL) {
 		request_row(request, &entry->row);
-		str_copy(entry->method, sizeof(entry->method),
+		str_clip(entry->method, sizeof(entry->method),
 		    request->head.method);
 		memcpy(entry->trace, request->trace, TRACEPARENT_BYTES);
-		str_copy(entry->parent, sizeof(entry->parent), request->parent);
+		str_clip(entry->parent, sizeof(entry->parent), request->parent);
 		complete_facts(request, &entry->row, &entry->facts);
 		request_result_fill(request, entry);
 		entry->truncation = request->usage.truncation;
@@ -559,24 +559,24 @@ request_row(const struct request *request, struct drover_request_row *row)
 	const struct worker *worker = request->worker;
 
 	memset(row, 0, sizeof(*row));
-	str_copy(row->id, sizeof(row->id), request->id);
-	str_copy(row->node, sizeof(row->node), worker->router->node);
+	str_clip(row->id, sizeof(row->id), request->id);
+	str_clip(row->node, sizeof(row->node), worker->router->node);
 	if (request->client->node != NULL)
-		str_copy(row->passed_by, sizeof(row->passed_by),
+		str_clip(row->passed_by, sizeof(row->passed_by),
 		    request->client->node->node);
-	str_copy(row->endpoint, sizeof(row->endpoint), request->head.path);
+	str_clip(row->endpoint, sizeof(row->endpoint), request->head.path);
 	model_name_shorten(row->model, request->model);
-	str_copy(row->key, sizeof(row->key), request->caller.name);
-	str_copy(row->backend, sizeof(row->backend), ticket->result.backend);
-	str_copy(row->backend_node, sizeof(row->backend_node),
+	str_clip(row->key, sizeof(row->key), request->caller.name);
+	str_clip(row->backend, sizeof(row->backend), ticket->result.backend);
+	str_clip(row->backend_node, sizeof(row->backend_node),
 	    ticket->result.node);
-	str_copy(row->why, sizeof(row->why), ticket->result.why);
+	str_clip(row->why, sizeof(row->why), ticket->result.why);
 	row->outcome = (uint8_t)get_outcome(request);
-	str_copy(row->excluded, sizeof(row->excluded), ticket->result.excluded);
+	str_clip(row->excluded, sizeof(row->excluded), ticket->result.excluded);
 	if (request->alias != NULL) {
-		str_copy(row->alias, sizeof(row->alias),
+		str_clip(row->alias, sizeof(row->alias),
 		    request->alias->alias.name);
-		str_copy(row->passed_over, sizeof(row->passed_over),
+		str_clip(row->passed_over, sizeof(row->passed_over),
 		    request->alias->passed_over);
 	}
 	row->state = (uint8_t)request->response.state;
@@ -586,7 +586,7 @@ request_row(const struct request *request, struct drover_request_row *row)
 	row->wait = (double)(ticket->result.waited_ms +
 	    request->routing.lookup_ms + body_waited_ms(request));
 	if (request->body.claim.inbox != NULL)
-		str_copy(row->why, sizeof(row->why),
+		str_clip(row->why, sizeof(row->why),
 		    "waiting for the router's memory for request bodies");
 	row->ahead = NAN;
 	row->ttft = request->response.started_ms == 0 ? NAN :

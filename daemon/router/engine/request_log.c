@@ -122,9 +122,9 @@ request_log_count(struct access_journal *journal, struct usage_record *record)
 		    &hash);
 	if (sum == NULL && (journal->usage.used >= RECORDS_MAX ||
 	    (!record->completed && ++journal->failures > FAILURES_MAX))) {
-		str_copy(record->model, sizeof(record->model), "(other)");
+		str_clip(record->model, sizeof(record->model), "(other)");
 		if (!record->keyed)
-			str_copy(record->key, sizeof(record->key), "(other)");
+			str_clip(record->key, sizeof(record->key), "(other)");
 		sum = find_record(&journal->usage, record, &hash);
 	}
 	if (sum != NULL) {

@@ -40,7 +40,7 @@ response_add_number(struct request *request, const char *name, int64_t number)
 {
 	char text[24];
 
-	snprintf(text, sizeof(text), "%lld", (long long)number);
+	str_fmt(text, sizeof(text), "%lld", (long long)number);
 	response_add_header(request, name, text);
 }
 
@@ -142,7 +142,7 @@ response_fail(struct request *request, int status,
 	char *body = json_output_text(response_error_object(request, status,
 	    why));
 
-	str_copy(request->ticket.result.why, sizeof(request->ticket.result.why),
+	str_clip(request->ticket.result.why, sizeof(request->ticket.result.why),
 	    why);
 	request->ticket.result.outcome = outcome;
 	request->routing.own_error = true;
@@ -172,7 +172,7 @@ response_no_endpoint(struct request *request, const char *methods)
 		response_error(request, status, text + 4);
 		return;
 	}
-	str_copy(request->ticket.result.why, sizeof(request->ticket.result.why),
+	str_clip(request->ticket.result.why, sizeof(request->ticket.result.why),
 	    text + 4);
 	request->ticket.result.outcome = DROVER_REQUEST_OUTCOME_REFUSED;
 	response_send(request, status, "text/plain", strdup(text),

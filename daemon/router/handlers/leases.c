@@ -188,8 +188,8 @@ send_message(struct worker *worker, struct lease_message *message,
 	const struct subrequest_options options = { .method = "POST",
 		.path = "/api/v1/leases", .peer = &peer };
 
-	str_copy(peer.node, sizeof(peer.node), owner->node);
-	str_copy(peer.url.authority, sizeof(peer.url.authority),
+	str_clip(peer.node, sizeof(peer.node), owner->node);
+	str_clip(peer.url.authority, sizeof(peer.url.authority),
 	    owner->address);
 	if (listener_address(owner->address, &peer.addresses[0]) == 0)
 		peer.address_count = 1;

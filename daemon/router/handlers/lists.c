@@ -15,6 +15,7 @@
 #include "lib/clock.h"
 #include "lib/json_get.h"
 #include "lib/map.h"
+#include "lib/str.h"
 #include "replica/name.h"
 #include "router/catalog/catalog.h"
 #include "router/catalog/model_list.h"
@@ -184,7 +185,7 @@ handle_version(struct request *request)
 
 	(void)shared_state_catalog(request->worker->router->shared, &catalog);
 	version = catalog_version(&catalog);
-	snprintf(text, sizeof(text), "{\"version\":\"%s\"}",
+	str_fmt(text, sizeof(text), "{\"version\":\"%s\"}",
 	    version[0] != '\0' ? version : TRANSLATION_VERSION);
 	catalog_free(&catalog);
 	response_text(request, RESPONSE_JSON, strdup(text));

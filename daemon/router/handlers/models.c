@@ -56,7 +56,7 @@ handle_no_model(struct request *request, const struct catalog *catalog,
 		    "no backend that has the model is responding");
 		return;
 	}
-	snprintf(why, sizeof(why), "model %c%.*s%c not found", quote,
+	str_fmt(why, sizeof(why), "model %c%.*s%c not found", quote,
 	    SCHEDULE_MODEL_BYTES, model, quote);
 	response_error(request, 404, why);
 }
@@ -68,7 +68,7 @@ handle_allowed(struct request *request, const char *model)
 
 	if (alias_attach(request, model))
 		return alias_select(request);
-	str_copy(request->model, sizeof(request->model), model);
+	str_clip(request->model, sizeof(request->model), model);
 	if (alias_hosted_part(model) != NULL) {
 		response_error(request, 403, "a hosted model can only be used "
 		    "through an alias; see drover-aliases(7)");
@@ -77,7 +77,7 @@ handle_allowed(struct request *request, const char *model)
 	if (callers_allow(request->worker->router->callers,
 	    &request->caller, model))
 		return true;
-	snprintf(why, sizeof(why), "your key does not allow model '%s'", model);
+	str_fmt(why, sizeof(why), "your key does not allow model '%s'", model);
 	response_error(request, 403, why);
 	return false;
 }
@@ -100,7 +100,7 @@ handle_manages(struct request *request, const char *node)
 	if (!request->caller.local ||
 	    strcmp(node, request->worker->router->node) == 0)
 		return true;
-	snprintf(why, sizeof(why), "managing models on node %s requires a key, "
+	str_fmt(why, sizeof(why), "managing models on node %s requires a key, "
 	    "because it is not the local node; see drover-keys(7)", node);
 	response_error(request, 403, why);
 	return false;
@@ -127,7 +127,7 @@ handle_named(struct request *request, const struct catalog *catalog,
 	*backend = NULL;
 	if (name[0] == '\0')
 		return true;
-	snprintf(whole, sizeof(whole), "%s%s%s", request->caller.peer ?
+	str_fmt(whole, sizeof(whole), "%s%s%s", request->caller.peer ?
 	    request_header(request, "drover-node") : "",
 	    request->caller.peer ? "/" : "", name);
 	*backend = catalog_find(catalog, whole);
@@ -420,16 +420,16 @@ refuse_change(struct request *request, const struct fanout_response *response,
 	    why[sizeof(message) + sizeof(response->target) + 32];
 
 	if (response->error != 0)
-		snprintf(message, sizeof(message),
+		str_fmt(message, sizeof(message),
 		    "the backend is not responding");
 	else
 		llama_parse_error(response->body, response->body_bytes, message,
 		    sizeof(message));
 	secret_remove(message, sizeof(message), NULL, SECRET_MARK);
 	if (count == 1)
-		str_copy(why, sizeof(why), message);
+		str_clip(why, sizeof(why), message);
 	else
-		snprintf(why, sizeof(why), "failed on %s/%s: %s",
+		str_fmt(why, sizeof(why), "failed on %s/%s: %s",
 		    response->target.node, response->target.backend, message);
 	response_error(request, response->error != 0 ? 502 : response->status,
 	    why);
@@ -496,7 +496,7 @@ begin_change(struct request *request, enum change_kind kind, const char *model,
 	}
 	change->request = request;
 	change->kind = kind;
-	str_copy(change->model, sizeof(change->model), model);
+	str_clip(change->model, sizeof(change->model), model);
 	request->context = change;
 	request->gone = on_gone;
 }

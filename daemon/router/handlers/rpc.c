@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/str.h"
 #include "router/engine/client.h"
 #include "router/engine/request.h"
 #include "router/engine/response.h"
@@ -168,7 +169,7 @@ handle_rpc(struct request *request)
 	int error;
 
 	if (!is_head(request)) {
-		snprintf(why, sizeof(why), "its rpc.head is not %s",
+		str_fmt(why, sizeof(why), "its rpc.head is not %s",
 		    request->client->node->node);
 		response_error(request, 403, why);
 		return;

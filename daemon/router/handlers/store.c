@@ -115,17 +115,18 @@ refuse_file(struct store_reading *reading, int error)
 	char why[256];
 
 	if (error == -EACCES || error == -EPERM) {
-		snprintf(why, sizeof(why),
+		str_fmt(why, sizeof(why),
 		    "permission denied, see drover-model-stores(7): the "
-		    "drover-router user may not read %.160s",
-		    reading->path);
+		    "drover-router user may not read %s",
+		    CLIP(reading->path, 160));
 		refuse_reading(reading, 403, why);
 	} else if (error == -EBADMSG && reading->gguf) {
 		refuse_reading(reading, 403,
 		    "llama-server's model is not a GGUF file");
 	} else if (error == -ENOENT && reading->gguf && reading->file == -1) {
-		snprintf(why, sizeof(why),
-		    "the router's machine has no file %.180s", reading->path);
+		str_fmt(why, sizeof(why),
+		    "the router's machine has no file %s",
+		    CLIP(reading->path, 180));
 		refuse_reading(reading, 403, why);
 	} else
 		refuse_reading(reading, error == -ENOENT ? 404 : 500,
@@ -395,7 +396,7 @@ start_lookup(struct store_reading *reading)
 static void
 open_in_store(struct store_reading *reading, const char *store)
 {
-	str_copy(reading->path, sizeof(reading->path), store);
+	str_clip(reading->path, sizeof(reading->path), store);
 	store_reader_init(&reading->store,
 	    reading->worker->router->options.runtime_directory,
 	    request_header(reading->request, "drover-backend"), store);
@@ -407,9 +408,9 @@ own_backend(const struct store_reading *reading)
 {
 	struct backend_ref target;
 
-	str_copy(target.node, sizeof(target.node),
+	str_clip(target.node, sizeof(target.node),
 	    reading->worker->router->node);
-	str_copy(target.backend, sizeof(target.backend),
+	str_clip(target.backend, sizeof(target.backend),
 	    request_header(reading->request, "drover-backend"));
 	return target;
 }
@@ -590,7 +591,7 @@ handle_store(struct request *request)
 	reading->pause.data = reading;
 	request->context = reading;
 	request->gone = on_gone;
-	snprintf(reading->digest, sizeof(reading->digest), "%.*s",
+	str_fmt(reading->digest, sizeof(reading->digest), "%.*s",
 	    (int)length, digest);
 	if (http_query(request->head.query, "model", reading->model,
 	    sizeof(reading->model)) != 0 ||

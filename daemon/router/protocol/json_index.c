@@ -4,6 +4,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "lib/str.h"
 #include "router/protocol/json_index.h"
 
 #define WORD_BYTES	32
@@ -222,7 +223,7 @@ json_edit_number(struct edits *edits, struct json_part old, int64_t number)
 	struct edit *edit = insert(edits, old);
 
 	if (edit != NULL)
-		snprintf(edit->number, sizeof(edit->number), "%" PRId64,
+		str_fmt(edit->number, sizeof(edit->number), "%" PRId64,
 		    number);
 }
 

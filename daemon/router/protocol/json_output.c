@@ -7,6 +7,7 @@
 
 #include "lib/json_get.h"
 #include "lib/json_writer.h"
+#include "lib/str.h"
 #include "router/protocol/json_output.h"
 
 /* The names of an error in each API.  NULL stands for the API's default. */
@@ -113,6 +114,6 @@ sse_id(char id[SSE_ID_BYTES], const char *prefix)
 	 * harmless.
 	 */
 	(void)!getrandom(numbers, sizeof(numbers), GRND_NONBLOCK);
-	snprintf(id, SSE_ID_BYTES, "%.14s%08x%08x%08x", prefix, numbers[0],
-	    numbers[1], numbers[2]);
+	str_fmt(id, SSE_ID_BYTES, "%s%08x%08x%08x", CLIP(prefix, 14),
+	    numbers[0], numbers[1], numbers[2]);
 }

@@ -165,7 +165,7 @@ json_syntax_error(struct json_part json)
 		line += *at == '\n';
 		column = *at == '\n' ? 1 : column + ((*at & 0xc0) != 0x80);
 	}
-	snprintf(message, sizeof(message),
+	str_fmt(message, sizeof(message),
 	    "invalid JSON at line %zu, column %zu (offset %td): %s", line,
 	    column, cursor.at - json.at, error);
 	return message;

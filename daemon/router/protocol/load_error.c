@@ -7,6 +7,7 @@
 
 #include "lib/hash.h"
 #include "lib/json_scan.h"
+#include "lib/str.h"
 #include "lib/util.h"
 #include "replica/name.h"
 #include "router/protocol/outcome.h"
@@ -91,7 +92,7 @@ load_error_parse(struct ticket_error *error, int status, const char *body,
 	if (error->message[0] == '\0')
 		copy_text(error->message, sizeof(error->message), body, length);
 	if (error->message[0] == '\0')
-		snprintf(error->message, sizeof(error->message),
+		str_fmt(error->message, sizeof(error->message),
 		    "the response is empty or incomplete");
 	line_make(error->message);
 	for (i = 0; i < ARRAY_SIZE(messages); i++) {

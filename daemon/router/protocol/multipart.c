@@ -4,6 +4,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "lib/str.h"
 #include "router/protocol/request_fields.h"
 #include "rules/line.h"
 
@@ -252,7 +253,7 @@ parse_boundary(char mark[BOUNDARY_BYTES + 5], const char *type)
 	}
 	if (boundary.at == NULL || boundary.length > BOUNDARY_BYTES)
 		return -EINVAL;
-	snprintf(mark, BOUNDARY_BYTES + 5, LINE_END "--%.*s",
+	str_fmt(mark, BOUNDARY_BYTES + 5, LINE_END "--%.*s",
 	    (int)boundary.length, boundary.at);
 	return 0;
 }

@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "lib/str.h"
 #include "router/protocol/request_fields.h"
 
 /* Ollama ignores an option whose name is in another case. */
@@ -23,7 +24,7 @@ parse_num_ctx(struct json_part number)
 		return 0;
 	if (number.length >= sizeof(text))
 		return -1;
-	snprintf(text, sizeof(text), "%.*s", (int)number.length, number.at);
+	str_fmt(text, sizeof(text), "%.*s", (int)number.length, number.at);
 	/* Ollama accepts any notation, such as 1e+05. */
 	tokens = strtod(text, NULL);
 	return tokens >= 1 && tokens < (double)LONG_MAX ? (long)tokens : -1;
@@ -66,18 +67,18 @@ num_ctx_set(struct context *context, const struct json_index *body,
 	if (tokens == 0)
 		return false;
 	if (options.at == NULL) {
-		snprintf(text, CONTEXT_TEXT_BYTES,
+		str_fmt(text, CONTEXT_TEXT_BYTES,
 		    "\"options\":{\"num_ctx\":%u},", tokens);
 		old = json_part_inside(body->json);
 	} else if (json_part_none(options)) {
-		snprintf(text, CONTEXT_TEXT_BYTES, "{\"num_ctx\":%u}", tokens);
+		str_fmt(text, CONTEXT_TEXT_BYTES, "{\"num_ctx\":%u}", tokens);
 		old = options;
 	} else if (number.at == NULL) {
-		snprintf(text, CONTEXT_TEXT_BYTES, "\"num_ctx\":%u%s", tokens,
+		str_fmt(text, CONTEXT_TEXT_BYTES, "\"num_ctx\":%u%s", tokens,
 		    json_part_empty(options, '{') ? "" : ",");
 		old = json_part_inside(options);
 	} else {
-		snprintf(text, CONTEXT_TEXT_BYTES, "%u", tokens);
+		str_fmt(text, CONTEXT_TEXT_BYTES, "%u", tokens);
 		old = number;
 	}
 	*patch = (struct json_patch){ old, text };

@@ -391,7 +391,7 @@ outcome_message(const char *body, size_t length, char *message, size_t size)
 	/* Decoding never makes a string longer. */
 	whole = malloc(text.length + 1);
 	if (whole != NULL && json_part_text(text, whole, text.length + 1) >= 0)
-		str_copy(message, size, whole);
+		str_clip(message, size, whole);
 	free(whole);
 	for (at = message; *at != '\0'; at++)
 		if ((unsigned char)*at < ' ')

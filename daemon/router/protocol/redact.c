@@ -181,6 +181,6 @@ redact_message(char *message, size_t size, const struct redact_request *request)
 		*first = '\0';
 		return;
 	}
-	str_copy(first + mark, size - mark, rest);
+	str_clip(first + mark, size - mark, rest);
 	memcpy(first, OMISSION, mark);
 }

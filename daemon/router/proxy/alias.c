@@ -114,10 +114,10 @@ query_scheduler(struct request *request, const char *model)
 	struct prospect prospect;
 
 	/* forward_set_needs() looks up request->model in "routes". */
-	str_copy(current, sizeof(current), request->model);
-	str_copy(request->model, sizeof(request->model), model);
+	str_clip(current, sizeof(current), request->model);
+	str_clip(request->model, sizeof(request->model), model);
 	forward_set_needs(request, &ticket.needs);
-	str_copy(request->model, sizeof(request->model), current);
+	str_clip(request->model, sizeof(request->model), current);
 	uv_mutex_lock(&dispatch->mutex);
 	prospect = prospect_of(dispatch->schedule, &ticket,
 	    ticket.wait.queued_ms);
@@ -252,7 +252,7 @@ rewrite_body(struct request *request)
 		return false;
 	}
 	request_set_body(request, body.bytes, body.length);
-	str_copy(request->fields.model, sizeof(request->fields.model),
+	str_clip(request->fields.model, sizeof(request->fields.model),
 	    request->model);
 	(void)json_index_build(&request->fields.index, request_body(request));
 	return true;
@@ -263,7 +263,7 @@ refuse_request(struct request *request, int status, const char *reason)
 {
 	char why[256];
 
-	snprintf(why, sizeof(why), "'%s' is an alias, %s",
+	str_fmt(why, sizeof(why), "'%s' is an alias, %s",
 	    request->alias->alias.name, reason);
 	request->model[0] = '\0';
 	response_error(request, status, why);
@@ -285,7 +285,7 @@ alias_select(struct request *request)
 		    "serve this request is allowed for your key; see "
 		    "drover-aliases(7)");
 	describe_choice(state, ratings);
-	str_copy(request->model, sizeof(request->model),
+	str_clip(request->model, sizeof(request->model),
 	    alias_list_name(&state->alias.models, state->chosen));
 	request->model_replaced = true;
 	if (rewrite_body(request))

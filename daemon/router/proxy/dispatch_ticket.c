@@ -145,7 +145,7 @@ dispatch_repeat_error(struct forward *forward)
 	struct dispatch *dispatch = &forward->worker->router->dispatch;
 	struct ticket_error error = { .status = 500 };
 
-	str_copy(error.message, sizeof(error.message),
+	str_clip(error.message, sizeof(error.message),
 	    forward->ticket->result.why);
 	(void)DISPATCH_LOCKED(dispatch, schedule_load_error(dispatch->schedule,
 	    forward->ticket, &error, dispatch_now_ms()));
@@ -272,9 +272,9 @@ log_outcome(const struct forward *forward, enum ticket_outcome outcome)
 	request->response.facts.retry_ms +=
 	    (float)(dispatch_now_ms() - (ticket->attempt.began ?
 	    (int64_t)forward->progress_ms : ticket->attempt.dispatched_ms));
-	snprintf(request->response.facts.failed_on,
-	    sizeof(request->response.facts.failed_on), "%.22s/%.23s",
-	    ticket->result.node, ticket->result.backend);
+	str_fmt(request->response.facts.failed_on,
+	    sizeof(request->response.facts.failed_on), "%s/%s",
+	    CLIP(ticket->result.node, 22), CLIP(ticket->result.backend, 23));
 }
 
 enum ticket_state

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/str.h"
 #include "lib/util.h"
 #include "replica/alias_list.h"
 #include "router/engine/client.h"
@@ -39,9 +40,9 @@ forward_refuse_key(struct forward *forward)
 	const struct ticket *ticket = &request->ticket;
 	char why[SCHEDULE_WHY_BYTES];
 
-	snprintf(why, sizeof(why),
-	    "%.38s on %.38s refuses the key that drover sends",
-	    ticket->result.backend, ticket->result.node);
+	str_fmt(why, sizeof(why),
+	    "%s on %s refuses the key that drover sends",
+	    CLIP(ticket->result.backend, 38), CLIP(ticket->result.node, 38));
 	/*
 	 * A peer would take 503 to mean "no free slot", and would keep
 	 * retrying.
@@ -124,7 +125,7 @@ forward_interrupt(struct forward *forward, const char *why)
 {
 	struct request *request = forward->request;
 
-	snprintf(request->ticket.result.why, SCHEDULE_WHY_BYTES,
+	str_fmt(request->ticket.result.why, SCHEDULE_WHY_BYTES,
 	    "interrupted: %s", why);
 	request->ticket.result.outcome = DROVER_REQUEST_OUTCOME_INTERRUPTED;
 	request->response.state = DROVER_REQUEST_STATE_FAILED;

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/str.h"
 #include "lib/utf8.h"
 #include "lib/util.h"
 #include "router/engine/response.h"
@@ -35,7 +36,7 @@ forward_wrap_long_error(struct forward *forward)
 	if (forward->error_bytes < OUTCOME_BYTES_MAX || forward->status < 400 ||
 	    forward->error[0] != '{')
 		return;
-	snprintf(message, sizeof(message), PREFACE "%.*s",
+	str_fmt(message, sizeof(message), PREFACE "%.*s",
 	    (int)utf8_boundary(forward->error, QUOTED_BYTES), forward->error);
 	body = json_output_text(response_error_object(forward->request,
 	    forward->status, message));

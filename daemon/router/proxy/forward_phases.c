@@ -24,7 +24,7 @@ refuse_unserved(struct request *request)
 {
 	char why[SCHEDULE_MODEL_BYTES + 160];
 
-	snprintf(why, sizeof(why), "model \"%s\" not found, try pulling it "
+	str_fmt(why, sizeof(why), "model \"%s\" not found, try pulling it "
 	    "first%s", request->model, request->alias == NULL ? "" : "; the "
 	    "other models of the alias are missing or not allowed for this "
 	    "request; see drover-aliases(7)");
@@ -36,7 +36,7 @@ refuse_unable(struct request *request)
 {
 	char why[SCHEDULE_MODEL_BYTES + 128];
 
-	snprintf(why, sizeof(why), "no server that has the model "
+	str_fmt(why, sizeof(why), "no server that has the model "
 	    "\"%s\" supports %s %s; it requires llama-server", request->model,
 	    request->head.method, request->endpoint->path);
 	response_error(request, 501, why);
@@ -416,7 +416,7 @@ forward_peer(struct request *request)
 	const char *model = request_header(request, "drover-model");
 	struct backend_ref target;
 
-	str_copy(request->caller.name, CALLER_NAME_BYTES,
+	str_clip(request->caller.name, CALLER_NAME_BYTES,
 	    request_header(request, "drover-key"));
 	if (backend[0] == '\0' ||
 	    (strcmp(node, request->worker->router->node) != 0 && !is_for_host(
@@ -427,7 +427,7 @@ forward_peer(struct request *request)
 	if (ticket->class == SCHEDULE_CLASSES)
 		ticket->class = SCHEDULE_NORMAL;
 	if (model[0] != '\0') {
-		str_copy(request->model, sizeof(request->model), model);
+		str_clip(request->model, sizeof(request->model), model);
 		ticket->prompt_tokens = count_in(request,
 		    "drover-prompt-tokens");
 		ticket->cached_tokens = count_in(request,
@@ -441,7 +441,7 @@ forward_peer(struct request *request)
 		ticket->deadline_ms = dispatch_now_ms() + FORWARD_PEER_WAIT_MS;
 		return PHASE_SCHEDULE;
 	}
-	str_copy(target.node, sizeof(target.node), node);
-	str_copy(target.backend, sizeof(target.backend), backend);
+	str_clip(target.node, sizeof(target.node), node);
+	str_clip(target.backend, sizeof(target.backend), backend);
 	return pin_backend(request, &target);
 }

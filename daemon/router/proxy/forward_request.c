@@ -42,10 +42,10 @@ forward_choose_name(char name[MODEL_ID_BYTES], const char *requested,
 	else if (model_name_is_shortened(id)) {
 		/* The ID is too long for the tables; remove the default tag. */
 		length = model_name_core(&requested);
-		str_copy(name, length + 1, requested);
+		str_clip(name, length + 1, requested);
 		return;
 	}
-	str_copy(name, MODEL_ID_BYTES, id);
+	str_clip(name, MODEL_ID_BYTES, id);
 }
 
 /*
@@ -91,14 +91,14 @@ forward_set_model(struct forward *forward, const struct upstream *upstream,
 	forward_choose_name(name, request->model, forward->ticket->result.id,
 	    ollama);
 	if (alias_hosted_part(name) != NULL && strchr(name, '/') != NULL)
-		str_copy(name, sizeof(name), strchr(name, '/') + 1);
+		str_clip(name, sizeof(name), strchr(name, '/') + 1);
 	if (forward->body == NULL && strcmp(name, request->fields.model) == 0)
 		return;
 	/* A translation names request->model, and is too long to scan again. */
 	if (request->translation != NULL && strcmp(name, request->model) == 0)
 		return;
 	if (form)
-		str_copy(given, old.length + 1, old.at);
+		str_clip(given, old.length + 1, old.at);
 	else
 		old = json_index_get(json_index_reuse(&request->fields.index,
 		    (struct json_part){ options->body, options->body_bytes },
@@ -416,7 +416,7 @@ forward_send(struct forward *forward)
 	    request->head.target;
 	/* Like a header, a query can hold a key or identify a user. */
 	if (upstream.hosted) {
-		str_copy(path, sizeof(path), options.target);
+		str_clip(path, sizeof(path), options.target);
 		path[strcspn(path, "?")] = '\0';
 		options.target = path;
 	}

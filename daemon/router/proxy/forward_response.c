@@ -496,9 +496,9 @@ record_error(struct forward *forward)
 	if (message[0] == '\0')
 		return;
 	length = (size_t)snprintf(ticket->result.why,
-	    sizeof(ticket->result.why), "%.24s on %.24s: ",
-	    ticket->result.backend, ticket->result.node);
-	str_copy(ticket->result.why + length,
+	    sizeof(ticket->result.why), "%s on %s: ",
+	    CLIP(ticket->result.backend, 24), CLIP(ticket->result.node, 24));
+	str_clip(ticket->result.why + length,
 	    sizeof(ticket->result.why) - length, message);
 	ticket->result.outcome = get_request_outcome(forward, message);
 }
@@ -612,7 +612,7 @@ report_outcome(struct forward *forward)
 	forward_redact(forward, message, sizeof(message));
 	if (outcome != TICKET_FAILED && message[0] == '\0')
 		return;
-	snprintf(request->ticket.result.why, SCHEDULE_WHY_BYTES,
+	str_fmt(request->ticket.result.why, SCHEDULE_WHY_BYTES,
 	    "interrupted: %s", message[0] != '\0' ? message :
 	    "the response is incomplete");
 	request->ticket.result.outcome = DROVER_REQUEST_OUTCOME_INTERRUPTED;

@@ -95,7 +95,7 @@ forward_resume(struct forward *forward, enum ticket_outcome outcome,
 	    &forward->worker->loop) - request->response.started_ms), &length);
 	if (text == NULL)
 		return false;
-	str_copy(resume->why, sizeof(resume->why), why);
+	str_clip(resume->why, sizeof(resume->why), why);
 	log_debug("%s: %s on %s failed after %u tokens: %s", request->id,
 	    forward->ticket->result.backend, forward->ticket->result.node,
 	    resume->tokens, why);

@@ -1,3 +1,4 @@
+#include "lib/str.h"
 #include "lib/util.h"
 #include "router/report/access_log.h"
 
@@ -67,7 +68,7 @@ rotate_if_full(struct access_log *log)
 
 	if (lseek(log->fd, 0, SEEK_END) < CHILD_ACCESS_BYTES_MAX(store_bytes))
 		return;
-	snprintf(previous, sizeof(previous), "%s.1", log->path);
+	str_fmt(previous, sizeof(previous), "%s.1", log->path);
 	(void)rename(log->path, previous);
 	(void)open_file(log);
 }
@@ -96,7 +97,8 @@ access_open(struct access_log *log, const char *directory)
 {
 	memset(log, 0, sizeof(*log));
 	log->fd = -1;
-	snprintf(log->path, sizeof(log->path), "%.4000s/access.log", directory);
+	str_fmt(log->path, sizeof(log->path), "%s/access.log",
+	    CLIP(directory, 4000));
 	line_queue_init(&log->queue, QUEUE_BYTES);
 	io_thread_init(&log->writer, write_queued, log);
 	(void)io_thread_wake(&log->writer);

@@ -79,8 +79,8 @@ handover_save(struct tally *tally, const char *directory, bool last)
 	int error;
 
 	put_rows(tally, NULL, rows);
-	snprintf(path, sizeof(path), "%.4000s/" PREFIX "%ld%s" SUFFIX,
-	    directory, (long)getpid(), last ? ".last" : "");
+	str_fmt(path, sizeof(path), "%s/" PREFIX "%ld%s" SUFFIX,
+	    CLIP(directory, 4000), (long)getpid(), last ? ".last" : "");
 	if (rows[DROVER_TABLE_TRAFFIC] == 0 ||
 	    (!last && access(path, F_OK) == 0))
 		return;

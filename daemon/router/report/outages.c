@@ -89,7 +89,7 @@ add_model(struct outages *outages, const char *name)
 				model = &outages->models[i];
 	if (model != NULL) {
 		*model = (struct outage_model){ .key = name_hash_model(name) };
-		str_copy(model->name, sizeof(model->name), name);
+		str_clip(model->name, sizeof(model->name), name);
 	}
 	return model;
 }
@@ -153,26 +153,26 @@ static void
 describe_error(struct outage_error *error, const struct drover_request_row *row)
 {
 	if (error->result == RESULT_ABANDONED)
-		snprintf(error->text, sizeof(error->text),
+		str_fmt(error->text, sizeof(error->text),
 		    "clients time out before the response starts");
 	else if (error->result == RESULT_NO_MODEL)
-		snprintf(error->text, sizeof(error->text),
+		str_fmt(error->text, sizeof(error->text),
 		    "404 no backend has the model any more");
 	else if (error->result == RESULT_BACKEND_ERROR)
-		snprintf(error->text, sizeof(error->text),
+		str_fmt(error->text, sizeof(error->text),
 		    "status %d from the backend", error->status);
 	else if (error->status >= 400)
-		snprintf(error->text, sizeof(error->text), "%d %.58s",
-		    error->status, row->why);
+		str_fmt(error->text, sizeof(error->text), "%d %s",
+		    error->status, CLIP(row->why, 58));
 	else
-		str_copy(error->text, sizeof(error->text), row->why);
+		str_clip(error->text, sizeof(error->text), row->why);
 	if (error->result == RESULT_NO_MODEL)
-		snprintf(error->check, sizeof(error->check), "models");
+		str_fmt(error->check, sizeof(error->check), "models");
 	else if (row->backend[0] != '\0')
-		snprintf(error->check, sizeof(error->check), "logs %.40s/%.40s",
-		    row->backend_node, row->backend);
+		str_fmt(error->check, sizeof(error->check), "logs %s/%s",
+		    CLIP(row->backend_node, 40), CLIP(row->backend, 40));
 	else
-		snprintf(error->check, sizeof(error->check), "%s",
+		str_fmt(error->check, sizeof(error->check), "%s",
 		    row->model[0] != '\0' ? "backends" : "doctor");
 }
 
@@ -244,8 +244,8 @@ record_success(struct outage_model *model, const struct journal_entry *entry)
 	if (entry->row.ttft > *slowest_ms)
 		*slowest_ms = entry->row.ttft;
 	model->longest_prompt = MAX(model->longest_prompt, entry->shape_tokens);
-	str_copy(model->node, sizeof(model->node), entry->row.backend_node);
-	str_copy(model->backend, sizeof(model->backend), entry->row.backend);
+	str_clip(model->node, sizeof(model->node), entry->row.backend_node);
+	str_clip(model->backend, sizeof(model->backend), entry->row.backend);
 	if (model->series.failures > 0)
 		update_share(&model->series, false);
 }
@@ -292,8 +292,9 @@ report_model(const struct outage_model *model, const char *node,
 			error = &model->series.errors[i];
 	/* Shorten the error rather than the advice. */
 	space = (int)sizeof(row->text) - 1;
-	space -= snprintf(start, sizeof(start), "requests for %.32s fail at "
-	    "router %.20s: ", named ? model->name : "any model", node);
+	space -= snprintf(start, sizeof(start), "requests for %s fail at "
+	    "router %s: ", CLIP(named ? model->name : "any model", 32),
+	    CLIP(node, 20));
 	space -= snprintf(end, sizeof(end), "; check \"droverctl %s\"",
 	    error->check);
 	row = trouble_add(list, FAULT_REQUESTS_FAILING,
@@ -302,8 +303,8 @@ report_model(const struct outage_model *model, const char *node,
 	if (row == NULL)
 		return;
 	row->last = model->series.last_ms;
-	str_copy(row->node, sizeof(row->node), model->node);
-	str_copy(row->backend, sizeof(row->backend), model->backend);
+	str_clip(row->node, sizeof(row->node), model->node);
+	str_clip(row->backend, sizeof(row->backend), model->backend);
 }
 
 void

@@ -47,7 +47,7 @@ add_model(struct tally *tally, const char *name)
 				model = &tally->models[i];
 	}
 	*model = (struct tally_model){ .key = name_hash_model(name) };
-	str_copy(model->name, sizeof(model->name), name);
+	str_clip(model->name, sizeof(model->name), name);
 	return model;
 }
 
@@ -94,10 +94,10 @@ touch_counters(struct tally_model *model, int64_t now_ns)
 	if (counters->since != 0)
 		return counters;
 	counters->since = now_ns;
-	str_copy(counters->model, sizeof(counters->model), model->name);
+	str_clip(counters->model, sizeof(counters->model), model->name);
 	for (size_t i = 0; i < COUNTS_HISTOGRAMS; i++, row++) {
-		str_copy(row->model, sizeof(row->model), model->name);
-		str_copy(row->measure, sizeof(row->measure),
+		str_clip(row->model, sizeof(row->model), model->name);
+		str_clip(row->measure, sizeof(row->measure),
 		    counts_measures[i]);
 	}
 	return counters;
@@ -297,7 +297,7 @@ tally_adopt_counters(struct tally *tally, const struct drover_traffic_row *row,
 		return;
 	/* Readers identify a row by its start and the spelling of its name. */
 	counters->since = row->since;
-	str_copy(counters->model, sizeof(counters->model), row->model);
+	str_clip(counters->model, sizeof(counters->model), row->model);
 }
 
 void
@@ -316,7 +316,7 @@ tally_adopt_histogram(struct tally *tally,
 	if (!continues && histogram->since != 0)
 		return;
 	histogram->since = row->since;
-	str_copy(histogram->model, sizeof(histogram->model), row->model);
+	str_clip(histogram->model, sizeof(histogram->model), row->model);
 }
 
 void

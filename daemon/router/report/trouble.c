@@ -26,9 +26,9 @@ trouble_add(struct trouble_list *list, enum fault_class class,
 		return NULL;
 	row = memset(&list->rows[list->count++], 0, sizeof(*row));
 	row->class = class;
-	str_copy(row->device, sizeof(row->device), device);
+	str_clip(row->device, sizeof(row->device), device);
 	va_start(arguments, format);
-	vsnprintf(row->text, sizeof(row->text), format, arguments);
+	str_vfmt(row->text, sizeof(row->text), format, arguments);
 	va_end(arguments);
 	return row;
 }
@@ -76,9 +76,9 @@ check_overload(struct trouble_watch *watch, const struct router *router,
 	if (!watch->overloaded)
 		return;
 	row = trouble_add(list, FAULT_REQUESTS_FAILING, TROUBLE_OVERLOAD,
-	    "router %.24s is short of CPU time and refuses some requests; "
+	    "router %s is short of CPU time and refuses some requests; "
 	    "give it more CPU time, or spread the clients over more nodes",
-	    router->node);
+	    CLIP(router->node, 24));
 	if (row != NULL)
 		row->last = watch->shed_ms;
 }

@@ -18,7 +18,7 @@ find_entry(struct truncations *truncations, const char *name)
 		if (model->last_ms < oldest->last_ms)
 			oldest = model;
 	}
-	str_copy(oldest->name, sizeof(oldest->name), name);
+	str_clip(oldest->name, sizeof(oldest->name), name);
 	return oldest;
 }
 
@@ -31,8 +31,8 @@ truncations_record(struct truncations *truncations,
 	if (!entry->truncation.happened)
 		return;
 	model = find_entry(truncations, entry->row.model);
-	str_copy(model->node, sizeof(model->node), entry->row.backend_node);
-	str_copy(model->backend, sizeof(model->backend), entry->row.backend);
+	str_clip(model->node, sizeof(model->node), entry->row.backend_node);
+	str_clip(model->backend, sizeof(model->backend), entry->row.backend);
 	model->last = entry->truncation;
 	model->last_ms = now_ms;
 }
@@ -47,10 +47,11 @@ truncations_report(const struct truncations *truncations,
 		if (model->name[0] != '\0' &&
 		    now_ms - model->last_ms < TRUNCATIONS_QUIET_MS)
 			(void)trouble_add(list, FAULT_PROMPT_TRUNCATED,
-			    model->name, "%.16s/%.16s truncates prompts for "
-			    "%.32s to its context of %u tokens; raise %s",
-			    model->node, model->backend, model->name,
-			    model->last.context, model->last.requested ?
+			    model->name, "%s/%s truncates prompts for "
+			    "%s to its context of %u tokens; raise %s",
+			    CLIP(model->node, 16), CLIP(model->backend, 16),
+			    CLIP(model->name, 32), model->last.context,
+			    model->last.requested ?
 			    "num_ctx in the requests" :
 			    "OLLAMA_CONTEXT_LENGTH or num_ctx");
 }

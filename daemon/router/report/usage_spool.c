@@ -6,6 +6,7 @@
 
 #include "lib/clock.h"
 #include "lib/file.h"
+#include "lib/str.h"
 #include "lib/util.h"
 #include "process/grant.h"
 #include "process/log.h"
@@ -56,8 +57,8 @@ collect_records(struct usage_spool *spool, struct router *router)
 		}
 		map_free(&records);
 	}
-	snprintf(spool->path, sizeof(spool->path), "%.4000s/" GRANT_USAGE
-	    "/%lld-%ld.json", router->options.state_directory,
+	str_fmt(spool->path, sizeof(spool->path), "%s/" GRANT_USAGE
+	    "/%lld-%ld.json", CLIP(router->options.state_directory, 4000),
 	    (long long)clock_ns(CLOCK_REALTIME), (long)getpid());
 	return spool->text.length > 0;
 }

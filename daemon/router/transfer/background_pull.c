@@ -12,6 +12,7 @@
 
 #include <jansson.h>
 
+#include "lib/str.h"
 #include "process/grant.h"
 #include "process/log.h"
 #include "router/engine/shared_state.h"
@@ -40,8 +41,8 @@ const char *
 downloads_directory(const struct worker *worker, bool create,
     char path[PATH_MAX])
 {
-	snprintf(path, PATH_MAX, "%.3700s/" GRANT_DOWNLOADS,
-	    worker->router->options.state_directory);
+	str_fmt(path, PATH_MAX, "%s/" GRANT_DOWNLOADS,
+	    CLIP(worker->router->options.state_directory, 3700));
 	return !create || disk_gate_is_open(path) ? path : NULL;
 }
 
@@ -56,8 +57,8 @@ lock_record(const struct worker *worker, const char *name, bool create)
 	    (download = malloc(sizeof(*download))) == NULL)
 		return NULL;
 	download->worker = worker;
-	snprintf(download->path, sizeof(download->path), "%.3800s/%.255s",
-	    directory, name);
+	str_fmt(download->path, sizeof(download->path), "%s/%s",
+	    CLIP(directory, 3800), CLIP(name, 255));
 	download->file = open(download->path, O_RDWR | O_CLOEXEC | O_NOFOLLOW |
 	    (create ? O_CREAT | O_EXCL : 0), 0600);
 	/* A scanner that locks a new file releases it at once. */
@@ -94,7 +95,7 @@ find_replicas(struct worker *worker, const struct download_order *order,
 	const struct catalog_backend *backend;
 	bool responsive;
 
-	snprintf(name, sizeof(name), "%s/%s", worker->router->node,
+	str_fmt(name, sizeof(name), "%s/%s", worker->router->node,
 	    order->backend);
 	(void)shared_state_catalog(worker->router->shared, &catalog);
 	backend = catalog_find(&catalog, name);
@@ -118,7 +119,7 @@ download_begin(struct worker *worker, const struct download_order *order)
 	struct download *download;
 	char name[24];
 
-	snprintf(name, sizeof(name), "%016llx",
+	str_fmt(name, sizeof(name), "%016llx",
 	    (unsigned long long)worker_random(worker));
 	download = text == NULL ? NULL : lock_record(worker, name, true);
 	if (download != NULL && json_dumpfd(text, download->file, 0) != 0) {

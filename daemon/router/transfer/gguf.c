@@ -8,6 +8,7 @@
 #include <jansson.h>
 
 #include "lib/json_get.h"
+#include "lib/str.h"
 #include "replica/model_name.h"
 
 /* The naming scheme of llama-gguf-split. */
@@ -74,8 +75,8 @@ gguf_manifest(char manifest[GGUF_MANIFEST_BYTES], const char *digest,
 	return (size_t)snprintf(manifest, GGUF_MANIFEST_BYTES,
 	    "{\"schemaVersion\":2,\"mediaType\":\"application/vnd.docker."
 	    "distribution.manifest.v2+json\",\"layers\":[{\"mediaType\":"
-	    "\"application/vnd.ollama.image.model\",\"digest\":\"%.71s\","
-	    "\"size\":%" PRId64 "}]}", digest, size);
+	    "\"application/vnd.ollama.image.model\",\"digest\":\"%s\","
+	    "\"size\":%" PRId64 "}]}", CLIP(digest, 71), size);
 }
 
 bool

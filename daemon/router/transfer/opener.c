@@ -101,8 +101,8 @@ request_file(enum opener_operation operation, const char *path,
 	if (strlen(path) >= sizeof(request.path) ||
 	    strlen(name) >= sizeof(request.name))
 		return -ENAMETOOLONG;
-	str_copy(request.path, sizeof(request.path), path);
-	str_copy(request.name, sizeof(request.name), name);
+	str_clip(request.path, sizeof(request.path), path);
+	str_clip(request.name, sizeof(request.name), name);
 	/* The spare opener may have exited. */
 	return exchange(atomic_exchange(&spare, -1), &request, &result) ||
 	    exchange(start_opener(), &request, &result) ? result : -EACCES;

@@ -51,7 +51,7 @@ parse_line(struct progress *progress)
 
 	progress->complete = true;
 	if (error != NULL) {
-		str_copy(progress->error, sizeof(progress->error), error);
+		str_clip(progress->error, sizeof(progress->error), error);
 		secret_mask(progress->line, progress->line_bytes,
 		    progress->key);
 		/* A failed download names its signed URL, or the proxy. */

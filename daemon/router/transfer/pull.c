@@ -135,7 +135,7 @@ report_line(struct model_fetch *fetch, const char *kind, const char *before,
 {
 	char text[256];
 
-	snprintf(text, sizeof(text), "%s%s", before, what);
+	str_fmt(text, sizeof(text), "%s%s", before, what);
 	line_make(text);
 	report_json(fetch, json_pack("{s:s}", kind, text));
 }
@@ -243,15 +243,15 @@ fail_peer_pull(struct model_fetch *fetch, const char *why)
 
 	/* Ollama's message lacks the source, and often ends with the cause. */
 	if (strstr(why, "digest mismatch") != NULL)
-		snprintf(fetch->why, sizeof(fetch->why), "digest mismatch: a "
+		str_fmt(fetch->why, sizeof(fetch->why), "digest mismatch: a "
 		    "file of the model on node %s is damaged", source);
 	else if (strstr(why, "max retries") != NULL &&
 	    fetch->source_error[0] != '\0')
 		strcpy(fetch->why, fetch->source_error);
 	else
-		snprintf(fetch->why, sizeof(fetch->why), "the receiving Ollama "
-		    "reports: %s%.90s", length > 90 ? "..." : "",
-		    why + (length > 90 ? length - 90 : 0));
+		str_fmt(fetch->why, sizeof(fetch->why), "the receiving Ollama "
+		    "reports: %s%s", length > 90 ? "..." : "",
+		    CLIP(why + (length > 90 ? length - 90 : 0), 90));
 	if (strstr(why, "dial tcp") != NULL)
 		fetch->peers = (struct source_peers){ .count = 0 };
 	registry_stop(fetch->registry);
@@ -478,7 +478,7 @@ upload_next(struct model_fetch *fetch)
 	while (fetch->blob != NULL && !fetch->corrupt) {
 		fetch->digest = json_object_iter_key(fetch->blob);
 		fetch->blob = json_object_iter_next(fetch->blobs, fetch->blob);
-		snprintf(path, sizeof(path), "/api/blobs/%s", fetch->digest);
+		str_fmt(path, sizeof(path), "/api/blobs/%s", fetch->digest);
 		if (!should_upload(fetch, fetch->digest) ||
 		    (fetch->subrequest = subrequest_start(fetch->worker,
 		    &(struct subrequest_options){ .target = fetch->query.target,
@@ -579,8 +579,8 @@ on_surveyed(void *context, json_t *absent, double needed)
 		try_next_source(fetch);
 		return;
 	}
-	snprintf(text, sizeof(text), "%.1f MB needed, %.1f MB free in %.80s",
-	    needed / 1e6, fetch->free_bytes / 1e6, fetch->store);
+	str_fmt(text, sizeof(text), "%.1f MB needed, %.1f MB free in %s",
+	    needed / 1e6, fetch->free_bytes / 1e6, CLIP(fetch->store, 80));
 	finish_pull(fetch, "error", "no space left for the model: ", text);
 }
 
@@ -626,11 +626,11 @@ on_found(void *context, const struct sources *found)
 	fetch->peers = *found->peers;
 	fetch->blobs = parse_blob_sizes(found->manifest, found->manifest_bytes);
 	if (found->peers->count == 0 && found->why[0] != '\0') {
-		str_copy(fetch->why, sizeof(fetch->why), found->why);
+		str_clip(fetch->why, sizeof(fetch->why), found->why);
 		report_line(fetch, "status", PEER_FAILURE, found->why);
 	} else if (found->peers->count == 0 && fetch->repair &&
 	    fetch->why[0] == '\0') {
-		str_copy(fetch->why, sizeof(fetch->why),
+		str_clip(fetch->why, sizeof(fetch->why),
 		    "no other node that is up has the file");
 	}
 	fetch->blob = json_object_iter(fetch->blobs);
@@ -663,7 +663,7 @@ pull_start(struct worker *worker, const struct subrequest_options *query,
 	request = json_loadb(body, query->length, 0, NULL);
 	fetch->repair = json_get_flag(request, "repair");
 	json_decref(request);
-	str_copy(fetch->model, sizeof(fetch->model), model);
+	str_clip(fetch->model, sizeof(fetch->model), model);
 	report_line(fetch, "status", "looking for the model on other nodes",
 	    "");
 	if (begin_search(fetch, false) || pull_from_origin(fetch))

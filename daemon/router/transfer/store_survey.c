@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "backend/manifest_file.h"
+#include "lib/str.h"
 
 struct store_survey {
 	uv_work_t		 work;
@@ -30,7 +31,7 @@ add_blob(struct store_survey *survey, const char *digest, double size)
 	error = store_reader_stat(&survey->store, name, &status);
 	if (error != -ENOENT)
 		return error == 0;
-	snprintf(partial, sizeof(partial), "%s" STORE_PARTIAL, name);
+	str_fmt(partial, sizeof(partial), "%s" STORE_PARTIAL, name);
 	error = store_reader_stat(&survey->store, partial, &status);
 	survey->bytes += size;
 	if (error == 0)

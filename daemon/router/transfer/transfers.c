@@ -1,3 +1,4 @@
+#include "lib/str.h"
 #include "router/transfer/state.h"
 
 #include <assert.h>
@@ -67,7 +68,7 @@ make_unique(struct transfers *transfers, struct drover_transfer_row *row)
 
 	memcpy(id, row->id, sizeof(id));
 	for (number = 2; find_transfer(transfers, row->id) != NULL; number++)
-		snprintf(row->id, sizeof(row->id), "%.*s.%u",
+		str_fmt(row->id, sizeof(row->id), "%.*s.%u",
 		    (int)sizeof(id) - 12, id, number);
 }
 

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "lib/hash.h"
+#include "lib/str.h"
 #include "lib/util.h"
 #include "replica/model_name.h"
 #include "replica/name.h"
@@ -112,7 +113,7 @@ clamp_value(const struct option_rule *rule, struct json_part value, char *text,
 		return value;
 	if (number < rule->min && rule->below != NULL)
 		return part_of(rule->below);
-	snprintf(text, size, "%g", number < rule->min ? rule->min : rule->max);
+	str_fmt(text, size, "%g", number < rule->min ? rule->min : rule->max);
 	return part_of(text);
 }
 
@@ -281,7 +282,7 @@ put_short_id(struct json_writer *to, struct json_part id)
 		json_template(to, "%v", id);
 		return;
 	}
-	snprintf(text, sizeof(text), "%09" PRIx64,
+	str_fmt(text, sizeof(text), "%09" PRIx64,
 	    hash_mix(name_hash(id.at, id.length)) & UINT64_C(0xfffffffff));
 	json_writer_string(to, text);
 }

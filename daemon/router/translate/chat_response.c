@@ -39,7 +39,7 @@ void
 chat_response_fail(struct chat_response *response, int status, const char *why)
 {
 	response->status = status;
-	str_copy(response->error, sizeof(response->error), why);
+	str_clip(response->error, sizeof(response->error), why);
 }
 
 /* Record an error, which is either a string or an object with "message". */
@@ -148,7 +148,7 @@ parse_reason(struct chat_response *response, const char *word)
 		chat_response_fail(response, 502, OUTCOME_ABORTED);
 		return;
 	}
-	str_copy(response->reason, sizeof(response->reason),
+	str_clip(response->reason, sizeof(response->reason),
 	    reason == FINISH_LENGTH ? "length" : word);
 	response->ended = true;
 }

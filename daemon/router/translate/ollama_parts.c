@@ -9,6 +9,7 @@
 #include <jansson.h>
 
 #include "lib/json_get.h"
+#include "lib/str.h"
 #include "router/protocol/json_index.h"
 #include "router/translate/chat.h"
 #include "router/translate/ollama.h"
@@ -204,7 +205,7 @@ next_number(struct json_scan *scan, double *number)
 	if (json_scan_next(scan, &none, &value) != 1 ||
 	    value.length >= sizeof(text))
 		return false;
-	snprintf(text, sizeof(text), "%.*s", (int)value.length, value.at);
+	str_fmt(text, sizeof(text), "%.*s", (int)value.length, value.at);
 	*number = strtod(text, &end);
 	return end != text;
 }
@@ -226,7 +227,7 @@ add_truncated(struct json_writer *to, struct json_part vector,
 	if (json_scan_begin(&scan, vector, '[') == 0)
 		for (i = 0; i < dimensions && next_number(&scan, &number);
 		    i++) {
-			snprintf(text, sizeof(text), "%s%.9g",
+			str_fmt(text, sizeof(text), "%s%.9g",
 			    i > 0 ? "," : "", sum > 0 ? number / sqrt(sum) : 0);
 			json_writer_text(to, text);
 		}

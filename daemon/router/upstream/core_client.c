@@ -93,7 +93,7 @@ add_line(struct request *request, const char *line, size_t length)
 		if (length <= name + 2 || line[name] != ':' ||
 		    strncasecmp(line, kept[i], name) != 0)
 			continue;
-		snprintf(value, sizeof(value), "%.*s",
+		str_fmt(value, sizeof(value), "%.*s",
 		    (int)(length - name - 2), line + name + 2);
 		response_add_header(request, kept[i], value);
 	}
@@ -106,7 +106,7 @@ on_head(void *context, const struct http_response_head *head)
 	const char *line = head->lines, *end = line + head->lines_bytes, *next;
 
 	call->status = head->status;
-	str_copy(call->type, sizeof(call->type), head->type);
+	str_clip(call->type, sizeof(call->type), head->type);
 	for (; line < end; line = next + 2) {
 		next = memmem(line, (size_t)(end - line), "\r\n", 2);
 		if (next == NULL)
@@ -176,7 +176,7 @@ upstream_to_core(const struct router *router, struct upstream *upstream)
 
 	memset(upstream, 0, sizeof(*upstream));
 	address->sun_family = AF_UNIX;
-	snprintf(address->sun_path, sizeof(address->sun_path), "%s/%s",
+	str_fmt(address->sun_path, sizeof(address->sun_path), "%s/%s",
 	    router->options.runtime_directory, API_INNER_NAME);
 	strcpy(upstream->url.authority, "drover");
 	upstream->address_count = 1;
@@ -271,7 +271,7 @@ core_token(const struct request *request, const char *other,
 		text += sizeof(scheme) - 1;
 	else
 		text = other;
-	snprintf(token, API_TOKEN_BYTES_MAX, "%.*s",
+	str_fmt(token, API_TOKEN_BYTES_MAX, "%.*s",
 	    (int)strspn(text, plain), text);
 }
 
@@ -287,7 +287,7 @@ core_caller(int status, const char *body, size_t length,
 	(void)json_unpack(reply, "{s:{s:s, s:s}}", "caller", "name", &found,
 	    "role", &word);
 	role = role_of_account(word);
-	str_copy(name, CALLER_NAME_BYTES, found);
+	str_clip(name, CALLER_NAME_BYTES, found);
 	json_decref(reply);
 	return role;
 }

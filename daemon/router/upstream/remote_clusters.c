@@ -68,19 +68,19 @@ init_cluster(struct member *member, const struct config_peer_entry *entry)
 	struct remote_cluster *cluster = &member->cluster;
 	char detail[TLS_DETAIL_BYTES];
 
-	snprintf(cluster->name, sizeof(cluster->name), "%c%s", CLUSTERS_MARK,
+	str_fmt(cluster->name, sizeof(cluster->name), "%c%s", CLUSTERS_MARK,
 	    entry->name);
-	str_copy(cluster->url, sizeof(cluster->url), entry->url);
+	str_clip(cluster->url, sizeof(cluster->url), entry->url);
 	cluster->limit = (unsigned int)entry->limit;
 	cluster->since_ns = clock_ns(CLOCK_REALTIME);
 	if (http_url_parse(&cluster->address, cluster->url) != 0)
 		log_warnx("cluster %s: invalid router address \"%s\"",
 		    entry->name, entry->url);
 	/* A router also serves the management API. */
-	snprintf(cluster->api, sizeof(cluster->api), "%.127s",
-	    entry->api[0] != '\0' || !cluster->address.secure ?
-	    entry->api : cluster->address.authority);
-	str_copy(cluster->ca, sizeof(cluster->ca), entry->ca);
+	str_fmt(cluster->api, sizeof(cluster->api), "%s",
+	    CLIP(entry->api[0] != '\0' || !cluster->address.secure ?
+	    entry->api : cluster->address.authority, 127));
+	str_clip(cluster->ca, sizeof(cluster->ca), entry->ca);
 	if (!cluster->address.secure)
 		return;
 	member->context = tls_public_context(entry->ca, detail);
@@ -193,7 +193,7 @@ set_state(struct clusters *clusters, struct member *member,
 	if (cluster->state != state)
 		cluster->since_ns = clock_ns(CLOCK_REALTIME);
 	cluster->state = state;
-	str_copy(cluster->message, sizeof(cluster->message), message);
+	str_clip(cluster->message, sizeof(cluster->message), message);
 	clusters->changed = true;
 	log_info("cluster %s: %s", cluster->name + 1,
 	    state == DROVER_BACKEND_STATE_UP ? "the router is responding" :
@@ -227,7 +227,7 @@ store_models(struct clusters *clusters, struct member *member,
 	if (models == NULL)
 		return;
 	for (i = 0; i < list->count; i++)
-		str_copy(models[i], sizeof(models[i]), list->models[i].name);
+		str_clip(models[i], sizeof(models[i]), list->models[i].name);
 	free(member->models);
 	member->models = models;
 	member->cluster.model_count = list->count;
@@ -253,7 +253,7 @@ handle_response(struct clusters *clusters, struct member *member,
 		/* The polls share the key's limits with the requests. */
 		set_state(clusters, member, DROVER_BACKEND_STATE_UP, "");
 	} else if (response->status != 200) {
-		snprintf(message, sizeof(message), response->status == 401 ?
+		str_fmt(message, sizeof(message), response->status == 401 ?
 		    "the router refuses the key (status %d)" :
 		    "the router responds with status %d", response->status);
 		set_state(clusters, member, DROVER_BACKEND_STATE_ERROR,

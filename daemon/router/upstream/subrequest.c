@@ -108,7 +108,7 @@ on_head(void *context, const struct http_response_head *head)
 	struct subrequest *subrequest = context;
 
 	subrequest->status = head->status;
-	str_copy(subrequest->type, sizeof(subrequest->type), head->type);
+	str_clip(subrequest->type, sizeof(subrequest->type), head->type);
 	if (subrequest->events.head != NULL)
 		subrequest->events.head(subrequest->events.context,
 		    head->status, head->type);

@@ -115,7 +115,7 @@ fail_request(struct upstream_request *outgoing, bool unreached, const char *why)
 		return;
 	}
 	/* Copy the message, which may point into the connection. */
-	str_copy(text, sizeof(text), why);
+	str_clip(text, sizeof(text), why);
 	upstream_stop(outgoing);
 	events->failed(context, unreached, text);
 }

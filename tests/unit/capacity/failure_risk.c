@@ -20,7 +20,7 @@ begin(void)
 	state_drop(state);
 	state = state_new();
 	CU_ASSERT_TRUE_FATAL(state != NULL && node != NULL);
-	str_copy(node->name, sizeof(node->name), "n1");
+	str_clip(node->name, sizeof(node->name), "n1");
 	CU_ASSERT_EQUAL(state_put(state, ROW_TABLE_NODE, node), 0);
 }
 
@@ -34,8 +34,8 @@ add_fault(enum fault_class class, const char *node, const char *device,
 	fault->id = fault->first_ms = fault->open_ms = DAYS(start_day);
 	fault->end_ms = DAYS(end_day);
 	fault->class = class;
-	str_copy(fault->node, sizeof(fault->node), node);
-	str_copy(fault->device, sizeof(fault->device), device);
+	str_clip(fault->node, sizeof(fault->node), node);
+	str_clip(fault->device, sizeof(fault->device), device);
 	CU_ASSERT_EQUAL(state_put(state, ROW_TABLE_FAULT, fault), 0);
 }
 

@@ -22,7 +22,7 @@ begin(const char *name, enum drover_device_kind kind)
 		.state = DROVER_BACKEND_STATE_UP };
 	seen = (struct faults_input){ .gpus = &device, .backends = &backend,
 		.backend_count = 1 };
-	str_copy(device.name, sizeof(device.name), name);
+	str_clip(device.name, sizeof(device.name), name);
 	if (kind == DROVER_DEVICE_KIND_GPU)
 		seen.gpu_count = 1;
 	else if (name[0] != '\0')
@@ -116,7 +116,7 @@ static bool
 are_carrier_changes_a_fault(const char *label)
 {
 	begin("nic/a", DROVER_DEVICE_KIND_NIC);
-	str_copy(device.label, sizeof(device.label), label);
+	str_clip(device.label, sizeof(device.label), label);
 	device.value[DEVICE_METRIC_carrier] = 1;
 	for (int i = 0; i < 5; i++) {
 		device.value[DEVICE_METRIC_carrier_changes] = 2 * i;

@@ -74,7 +74,7 @@ publish_backend(const char *node, enum drover_backend_state state,
 		.tokens = tokens };
 	char key[TARGET_BYTES];
 
-	str_copy(row.node, sizeof(row.node), node);
+	str_clip(row.node, sizeof(row.node), node);
 	target_of_backend(key, node, "a");
 	healer_forget_rows(&healer);
 	CU_ASSERT_EQUAL(table_image_name(&backends, key, &row), 0);
@@ -579,9 +579,9 @@ publish_failure(const char *id, const char *node, const char *model)
 		.state = DROVER_REQUEST_STATE_FAILED,
 		.outcome = DROVER_REQUEST_OUTCOME_BACKEND_ERROR };
 
-	str_copy(row.id, sizeof(row.id), id);
-	str_copy(row.backend_node, sizeof(row.backend_node), node);
-	str_copy(row.model, sizeof(row.model), model);
+	str_clip(row.id, sizeof(row.id), id);
+	str_clip(row.backend_node, sizeof(row.backend_node), node);
+	str_clip(row.model, sizeof(row.model), model);
 	CU_ASSERT_EQUAL(table_image_name(&requests, row.id, &row), 0);
 }
 

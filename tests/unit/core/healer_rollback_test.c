@@ -71,7 +71,7 @@ publish_backend(const char *node, enum drover_backend_state state)
 		.repair = DROVER_REPAIR_UNIT, .canary = DROVER_CANARY_OFF };
 	char key[TARGET_BYTES];
 
-	str_copy(row.node, sizeof(row.node), node);
+	str_clip(row.node, sizeof(row.node), node);
 	target_of_backend(key, node, "a");
 	healer_forget_rows(&healer);
 	CU_ASSERT_EQUAL(table_image_name(&backends, key, &row), 0);
@@ -124,8 +124,8 @@ add_success(enum strategy_number strategy, const char *node, const char *device)
 		.state = PLAN_STATE_SUCCEEDED, .verdict = PLAN_VERDICT_HELPED,
 		.start_ms = door.now_ms, .end_ms = door.now_ms };
 
-	str_copy(fault.node, sizeof(fault.node), node);
-	str_copy(fault.device, sizeof(fault.device), device);
+	str_clip(fault.node, sizeof(fault.node), node);
+	str_clip(fault.device, sizeof(fault.device), device);
 	target_of_backend(fault.target, node, "a");
 	memcpy(plan.node, fault.node, sizeof(plan.node));
 	memcpy(plan.target, fault.target, sizeof(plan.target));

@@ -75,7 +75,7 @@ publish_owner(enum drover_repair repair, const char *launchers)
 			backend->kind = DROVER_BACKEND_KIND_OLLAMA;
 		}
 	TABLE_IMAGE_EACH(node, &nodes)
-		str_copy(node->launchers, sizeof(node->launchers), launchers);
+		str_clip(node->launchers, sizeof(node->launchers), launchers);
 }
 
 static void
@@ -85,7 +85,7 @@ publish_offer(int64_t offer, const char *restores)
 
 	*diagnosis = (struct diagnosis){ .cause = DIAGNOSIS_CHANGE,
 		.blames_settings = true, .offer = offer };
-	str_copy(diagnosis->restores, sizeof(diagnosis->restores), restores);
+	str_clip(diagnosis->restores, sizeof(diagnosis->restores), restores);
 	findings[1].revision++;
 }
 

@@ -191,7 +191,7 @@ deliver(const struct fault_notice *notice)
 	json_decref(last);
 	last = notice_object(&decoded);
 	request = notice_request(&decoded, &entry, "");
-	str_copy(last_body, sizeof(last_body), json_get_text(request, "body"));
+	str_clip(last_body, sizeof(last_body), json_get_text(request, "body"));
 	json_decref(request);
 	json_decref(encoded);
 	snprintf(heard + strlen(heard), sizeof(heard) - strlen(heard), "%s%s",
@@ -513,9 +513,9 @@ publish_server(struct table_image *tables, const struct row_fault *fault,
 	char key[24];
 
 	snprintf(key, sizeof(key), "%d", (int)fault->id);
-	str_copy(row.diagnosis, sizeof(row.diagnosis), diagnosis);
-	str_copy(backend.node, sizeof(backend.node), fault->node);
-	str_copy(model.node, sizeof(model.node), fault->node);
+	str_clip(row.diagnosis, sizeof(row.diagnosis), diagnosis);
+	str_clip(backend.node, sizeof(backend.node), fault->node);
+	str_clip(model.node, sizeof(model.node), fault->node);
 	(void)table_image_name(&tables[DROVER_TABLE_FAULT], key, &row);
 	(void)table_image_name(&tables[DROVER_TABLE_BACKEND], key, &backend);
 	(void)table_image_name(&tables[DROVER_TABLE_MODEL], key, &model);
@@ -591,7 +591,7 @@ the_end_of_one_member_does_not_hide_the_others(void)
 	begin();
 	first = open_major(FAULT_BACKEND_CRASH, 1);
 	second = open_major(FAULT_BACKEND_CRASH, 2);
-	str_copy(second->node, sizeof(second->node), "n1");
+	str_clip(second->node, sizeof(second->node), "n1");
 	run(20);
 	end_fault(second);
 	run(20);

@@ -70,7 +70,7 @@ save_result(void *context, int status, const char *line)
 	struct run *run = context;
 
 	run->status = status;
-	str_copy(run->line, sizeof(run->line), line);
+	str_clip(run->line, sizeof(run->line), line);
 	uv_close((uv_handle_t *)&run->deadline, NULL);
 }
 

@@ -76,7 +76,7 @@ send_step(const char *operation, enum precondition precondition)
 	struct effector_message message = { .type = EFFECTOR_DISPATCH,
 		.plan = 7, .token = 9, .target = "n2/a", .code = precondition };
 
-	str_copy(message.op, sizeof(message.op), operation);
+	str_clip(message.op, sizeof(message.op), operation);
 	step_route_send(&route, "n2", &message);
 	step_route_release(&route);
 }

@@ -13,7 +13,7 @@ make_fault(int64_t id, const char *class, int64_t since_s, int64_t cause)
 	struct drover_fault_row row = { .id = id, .since = since_s * NS_PER_S,
 		.cause = cause, .state = DROVER_FAULT_STATE_OPEN };
 
-	str_copy(row.class, sizeof(row.class), class);
+	str_clip(row.class, sizeof(row.class), class);
 	return row;
 }
 

@@ -138,7 +138,7 @@ follow_log(uint64_t seed)
 		if (next < 0)
 			next = MAX(0, count - (int)limit);
 		log = (struct buf){ .text = text, .capacity = sizeof(text) };
-		str_copy(after, sizeof(after), tail.cursor);
+		str_clip(after, sizeof(after), tail.cursor);
 		(void)sscanf(after, "container-%d", &since_s);
 		write_log(&log, seconds, count, since_s, style);
 		json_array_clear(tail.lines);

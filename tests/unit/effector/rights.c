@@ -354,7 +354,7 @@ start_engine(struct owner *owner, const char *id, pid_t pid)
 	*owner = (struct owner){ .kind = DROVER_REPAIR_CONTAINER,
 		.name = "ai" };
 	snprintf(owner->socket, sizeof(owner->socket), "%s/engine", place);
-	str_copy(address.sun_path, sizeof(address.sun_path), owner->socket);
+	str_clip(address.sun_path, sizeof(address.sun_path), owner->socket);
 	(void)unlink(owner->socket);
 	CU_ASSERT_FATAL(bind(listener, (struct sockaddr *)&address,
 	    sizeof(address)) == 0 && listen(listener, 4) == 0 &&

@@ -67,7 +67,7 @@ write_file(char path[32], const char *text)
 {
 	int file;
 
-	str_copy(path, 32, "/tmp/drover-change-XXXXXX");
+	str_clip(path, 32, "/tmp/drover-change-XXXXXX");
 	file = mkstemp(path);
 	CU_ASSERT_EQUAL(file_write_all(file, text, strlen(text)), 0);
 	close(file);

@@ -91,7 +91,7 @@ __wrap_unit_run_tool(const struct owner *owner, const char *const words[],
 {
 	(void)owner;
 	(void)words;
-	str_copy(output, size, unit);
+	str_clip(output, size, unit);
 	return 0;
 }
 
@@ -623,7 +623,7 @@ is_store_served(void)
 	bool served;
 	pid_t pid;
 
-	str_copy(selection.path, sizeof(selection.path), store);
+	str_clip(selection.path, sizeof(selection.path), store);
 	CU_ASSERT_FATAL(socketpair(AF_UNIX, SOCK_STREAM, 0, ends) == 0 &&
 	    file_write_all(ends[0], &selection, sizeof(selection)) == 0 &&
 	    file_write_all(ends[0], &request, sizeof(request)) == 0);

@@ -33,7 +33,7 @@ make_parents(const char *path)
 	char parent[PATH_MAX];
 
 	for (const char *at = path; (at = strchr(at, '/')) != NULL; at++) {
-		str_copy(parent, (size_t)(at - path) + 1, path);
+		str_clip(parent, (size_t)(at - path) + 1, path);
 		(void)mkdir(parent, 0755);
 	}
 }
@@ -58,7 +58,7 @@ add_blob(const char *text)
 	CU_ASSERT_EQUAL(digest(text, strlen(text), sum), 0);
 	digest_text(sum, sizeof(sum), blob.digits);
 	snprintf(blob.path, sizeof(blob.path), "blobs/sha256-%s", blob.digits);
-	str_copy(blob.text, sizeof(blob.text), text);
+	str_clip(blob.text, sizeof(blob.text), text);
 	write_old(blob.path, text);
 	return blob;
 }

@@ -146,7 +146,7 @@ request(enum store_operation operation, const char *name)
 	int file;
 
 	memset(contents, 0, sizeof(contents));
-	str_copy(message.name, sizeof(message.name), name);
+	str_clip(message.name, sizeof(message.name), name);
 	if (send(connection, &message, sizeof(message), MSG_NOSIGNAL) == -1 ||
 	    !store_protocol_receive(connection, &reply, &file))
 		return CLOSED;

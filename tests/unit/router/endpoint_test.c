@@ -55,7 +55,7 @@ get_download_model(const char *path)
 	if (request.endpoint->handler != handle_download)
 		return "";
 	part = endpoint_part(&request, 0, &length);
-	str_copy(model, length + 1, part);
+	str_clip(model, length + 1, part);
 	return model;
 }
 
@@ -128,7 +128,7 @@ make_request(enum request_kind kind, const char *model)
 	request->head.method = "POST";
 	request->filter = &filter;
 	request->part = (struct batch_part *)request;
-	str_copy(request->fields.model, sizeof(request->fields.model), model);
+	str_clip(request->fields.model, sizeof(request->fields.model), model);
 	sent_status = 0;
 	return request;
 }

@@ -14,7 +14,7 @@ observe_throttles(const char *name, double throttles)
 {
 	static struct drover_node_row node;
 
-	str_copy(node.name, sizeof(node.name), name);
+	str_clip(node.name, sizeof(node.name), name);
 	node.core_throttles = throttles;
 	table.image.nodes = (struct table_rows){ .rows = (void *)&node,
 		.binding.row_bytes = sizeof(node), .count = 1 };
@@ -30,7 +30,7 @@ explain_slow_request(const char *node)
 		.facts = { .total_ms = 10000, .backend_ms = 10000,
 		    .report.generation_ms = 10000, .tokens = 100 } };
 
-	str_copy(entry.row.backend_node, sizeof(entry.row.backend_node), node);
+	str_clip(entry.row.backend_node, sizeof(entry.row.backend_node), node);
 	explain_request(&table, &entry, &tally);
 	return entry.row;
 }

@@ -18,7 +18,7 @@ expect(const char *body, const char *message, const char *wanted)
 		&header, 1, "tenant=acme", "llama3" };
 	char text[48];
 
-	str_copy(text, sizeof(text), message);
+	str_clip(text, sizeof(text), message);
 	redact_message(text, sizeof(text), &request);
 	CU_ASSERT_STRING_EQUAL(text, wanted != NULL ? wanted : message);
 }

@@ -13,7 +13,7 @@ static const struct token_evidence complete = { .complete = true };
 static size_t
 to_json(char json[512], const char *text)
 {
-	str_copy(json, 512, text);
+	str_clip(json, 512, text);
 	for (char *at = json; (at = strchr(at, '\'')) != NULL;)
 		*at = '"';
 	return strlen(json);

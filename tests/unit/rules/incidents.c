@@ -59,10 +59,10 @@ make_fault(int64_t id, const struct sketch *sketch)
 		fault.state = FAULT_STATE_CLEARED;
 		fault.end_ms = START_MS + sketch->end_ms;
 	}
-	str_copy(fault.target, sizeof(fault.target), sketch->target);
+	str_clip(fault.target, sizeof(fault.target), sketch->target);
 	memcpy(fault.node, sketch->target, strcspn(sketch->target, "/"));
 	if (sketch->device != NULL)
-		str_copy(fault.device, sizeof(fault.device), sketch->device);
+		str_clip(fault.device, sizeof(fault.device), sketch->device);
 	return fault;
 }
 
@@ -72,7 +72,7 @@ put_fault(int64_t id, const struct sketch *sketch)
 	struct row_fault fault = make_fault(id, sketch);
 	struct row_node node = { .state = NODE_UP };
 
-	str_copy(node.name, sizeof(node.name), fault.node);
+	str_clip(node.name, sizeof(node.name), fault.node);
 	if (node.name[0] != 'n')
 		node.zone[0] = node.name[0];
 	put_row(ROW_TABLE_NODE, &node);

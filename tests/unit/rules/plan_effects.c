@@ -47,7 +47,7 @@ new_proposal(const char *target, const char *steps)
 		.state = FAULT_STATE_OPEN, .revision = 1, .first_ms = now_ms,
 		.since_ms = now_ms, .open_ms = now_ms };
 
-	str_copy(fault.target, sizeof(fault.target), target);
+	str_clip(fault.target, sizeof(fault.target), target);
 	put_row(ROW_TABLE_FAULT, &fault);
 	new_system_entry(&entry, ENTRY_PLAN_PROPOSE);
 	entry_add_number(&entry, ARGUMENT_FAULT, fault.id);
@@ -277,7 +277,7 @@ plan_ends_only_its_own_drain(void)
 
 	id = drain_by_plan();
 	node = *state_node(rows, "n1");
-	str_copy(node.drain_who, sizeof(node.drain_who), "alice");
+	str_clip(node.drain_who, sizeof(node.drain_who), "alice");
 	put_row(ROW_TABLE_NODE, &node);
 	roll_back(id);
 	CU_ASSERT_EQUAL(dispatch(id, 1)->state, STEP_STATE_DONE);

@@ -251,7 +251,7 @@ put_refused_step(int64_t plan, int64_t n, int64_t code, const char *result)
 	struct row_step step = { .plan = plan, .n = n, .code = code,
 		.state = STEP_STATE_FAILED };
 
-	str_copy(step.result, sizeof(step.result), result);
+	str_clip(step.result, sizeof(step.result), result);
 	put_row(ROW_TABLE_STEP, &step);
 }
 
@@ -324,7 +324,7 @@ drill_explains_faults_that_open_during_it(void)
 	}
 	CU_ASSERT_PTR_NULL(drill_at(rows, "n1/b", 150));
 	/* A router drill causes no fault on its node. */
-	str_copy(drill.target, sizeof(drill.target), "n1");
+	str_clip(drill.target, sizeof(drill.target), "n1");
 	put_row(ROW_TABLE_PLAN, &drill);
 	CU_ASSERT_PTR_NULL(drill_at(rows, "n1", 150));
 }

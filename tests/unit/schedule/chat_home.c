@@ -20,7 +20,7 @@ make_router(struct bed *bed, size_t backends, size_t local)
 {
 	bed_make(bed, backends);
 	for (size_t i = 0; i < backends; i++) {
-		str_copy(bed->backends[i].node, sizeof(bed->backends[i].node),
+		str_clip(bed->backends[i].node, sizeof(bed->backends[i].node),
 		    (char[]){ 'n', (char)('a' + i), '\0' });
 		bed->backends[i].is_local = i == local;
 	}
@@ -120,7 +120,7 @@ a_lookup_needs_a_missed_turn_and_a_choice(void)
 
 	make_router(&bed, 3, 0);
 	CU_ASSERT_EQUAL(count_sources(&bed, turn_of(0, 0)), 0);
-	str_copy(bed.backends[2].node, sizeof(bed.backends[2].node), "nb");
+	str_clip(bed.backends[2].node, sizeof(bed.backends[2].node), "nb");
 	bed_take(&bed);
 	CU_ASSERT_EQUAL(count_sources(&bed, turn_of(0, 1)), 1);
 	bed_free(&bed);

@@ -374,7 +374,7 @@ static void
 check_wait_after_busy(const char *node, const char *reason)
 {
 	bed_make(&bed, 1);
-	str_copy(bed.backends[0].node, sizeof(bed.backends[0].node), node);
+	str_clip(bed.backends[0].node, sizeof(bed.backends[0].node), node);
 	bed_take(&bed);
 	queued = running[0] = running[1] = bed_ticket();
 	bed_ask(&bed, &queued);

@@ -138,7 +138,7 @@ filter_bundle(char *text, const struct entry *entry)
 	scratch_make(directory, "secret-corpus");
 	snprintf(path, sizeof(path), "%s/bundle.tar.gz", directory);
 	CU_ASSERT_EQUAL(act_bundle(path, documents, NULL), 0);
-	str_copy(text, TEXT_BYTES, json_get_text(check, "summary"));
+	str_clip(text, TEXT_BYTES, json_get_text(check, "summary"));
 	json_decref(documents);
 	scratch_remove(directory);
 }
@@ -152,7 +152,7 @@ check_entry(const struct entry *entry, const char *rules,
 	const char *field;
 	bool stays;
 
-	str_copy(text, sizeof(text), entry->message);
+	str_clip(text, sizeof(text), entry->message);
 	filter(text, entry);
 	for (size_t i = 0; i < entry->count; i++) {
 		field = entry->fields[i];

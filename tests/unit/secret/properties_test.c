@@ -163,7 +163,7 @@ ordinary_text_is_unchanged(void)
 			buf_text(&out, " ");
 		}
 		buf_add(&out, "", 1);
-		str_copy(before, sizeof(before), text);
+		str_clip(before, sizeof(before), text);
 		secret_remove(text, sizeof(text), NULL, SECRET_MARK);
 		expect(strcmp(text, before) == 0, seed, text);
 	}

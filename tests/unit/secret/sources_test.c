@@ -20,7 +20,7 @@ expect(struct secret_set *set, const char *message, const char *wanted)
 {
 	char text[256];
 
-	str_copy(text, sizeof(text), message);
+	str_clip(text, sizeof(text), message);
 	secret_remove(text, sizeof(text), set, "*");
 	CU_ASSERT_STRING_EQUAL(text, wanted);
 	secret_set_free(set);

@@ -38,8 +38,8 @@ add_request(const char *key, const char *name, int status, int64_t age_s)
 		.state = DROVER_REQUEST_STATE_REFUSED,
 		.started = FIXTURE_NOW_NS - age_s * NS_PER_S};
 
-	str_copy(row.key, sizeof(row.key), key);
-	str_copy(row.model, sizeof(row.model), name);
+	str_clip(row.key, sizeof(row.key), key);
+	str_clip(row.model, sizeof(row.model), name);
 	model_add(&stage.data, DROVER_TABLE_REQUEST, &row);
 	stage_draw(&stage);
 }

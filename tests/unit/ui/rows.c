@@ -408,7 +408,7 @@ prepared_command_names_whole_model(void)
 			.state = DROVER_MODEL_STATE_LOADED};
 
 		open_stage(120, 24);
-		str_copy(model.name, sizeof(model.name), names[i]);
+		str_clip(model.name, sizeof(model.name), names[i]);
 		model_add(&stage.data, DROVER_TABLE_MODEL, &model);
 		data_note(&stage.data);
 		ui_show_model(&stage.ui, names[i]);

@@ -18,14 +18,14 @@ describe_cleanup(const struct healer *healer, const struct cluster_state *state,
 	    healer_get_service(healer, state), plan->node);
 
 	if (node != NULL && node->row->cleanup[0] != '\0')
-		str_copy(text, size, node->row->cleanup);
+		str_clip(text, size, node->row->cleanup);
 	else if (node != NULL && node->row->garbage > 0)
-		snprintf(text, size, "removes %.0f bytes: this node's version "
+		str_fmt(text, size, "removes %.0f bytes: this node's version "
 		    "does not list the files", node->row->garbage);
 	else if (node != NULL && node->row->garbage == 0)
-		snprintf(text, size, "removes no files");
+		str_fmt(text, size, "removes no files");
 	else
-		snprintf(text, size, "removes unused files: they cannot be "
+		str_fmt(text, size, "removes unused files: they cannot be "
 		    "listed now");
 	return node == NULL || node->row->garbage != 0;
 }

@@ -25,14 +25,14 @@ describe_cuts(const struct healer *healer, const struct cluster_state *state,
 	/* Only the server knows of the requests that bypass the routers. */
 	count = fmax(backend->row->in_flight, (double)traffic.running);
 	if (traffic.oldest != NULL)
-		snprintf(oldest, sizeof(oldest), " (the oldest has run %.0f s)",
+		str_fmt(oldest, sizeof(oldest), " (the oldest has run %.0f s)",
 		    fmax(traffic.oldest->duration, 0) / 1000);
-	str_copy(models, sizeof(models), text);
+	str_clip(models, sizeof(models), text);
 	if (count > 0)
-		snprintf(text, size, "may cut %.0f request%s in flight%s; %s",
+		str_fmt(text, size, "may cut %.0f request%s in flight%s; %s",
 		    count, count == 1 ? "" : "s", oldest, models);
 	else
-		snprintf(text, size, "no known request is in flight; %s",
+		str_fmt(text, size, "no known request is in flight; %s",
 		    models);
 	return count > 0;
 }

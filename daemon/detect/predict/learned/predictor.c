@@ -99,7 +99,7 @@ add_reasons(const struct learned_predictor *predictor,
 		if (share[best] <= (told == 0 ? 0 : REASON_LEAST) ||
 		    used + 2 + strlen(words) >= size)
 			return;
-		snprintf(text + used, size - used, "%s %s",
+		str_fmt(text + used, size - used, "%s %s",
 		    told == 0 ? ";" : ",", words);
 		share[best] = 0;
 	}
@@ -121,7 +121,7 @@ add_explanation(const struct learned_predictor *predictor,
 	add_reasons(predictor, foresight, text,
 	    PREDICTOR_TEXT_BYTES - strlen("unproven: ") - strlen(action));
 	used = strlen(text);
-	str_copy(text + used, PREDICTOR_TEXT_BYTES - used, action);
+	str_clip(text + used, PREDICTOR_TEXT_BYTES - used, action);
 }
 
 static void
@@ -156,9 +156,9 @@ report_finding(const struct learned_predictor *predictor,
 	if (edge == FINDING_REACHED) {
 		finding.since_ms = features->failed.since_ms;
 		finding.at_ms = features->row_ms;
-		str_copy(finding.text, sizeof(finding.text), rule->what);
+		str_clip(finding.text, sizeof(finding.text), rule->what);
 	} else if (edge == FINDING_CLEAR) {
-		snprintf(finding.text, sizeof(finding.text),
+		str_fmt(finding.text, sizeof(finding.text),
 		    "no longer predicted: %s", rule->what);
 	} else {
 		finding_foresee(&finding, rule->what, &span);

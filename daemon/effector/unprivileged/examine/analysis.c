@@ -48,8 +48,8 @@ analysis_run(struct examination *exam, struct analysis *analysis)
 			    ", " : "", checks[i].subject);
 	memcpy(analysis->clues, exam->clues, sizeof(analysis->clues));
 	analysis->clue_count = exam->clue_count;
-	str_copy(analysis->message, sizeof(analysis->message), exam->message);
-	str_copy(analysis->checked, sizeof(analysis->checked), exam->checked);
+	str_clip(analysis->message, sizeof(analysis->message), exam->message);
+	str_clip(analysis->checked, sizeof(analysis->checked), exam->checked);
 	analysis->has_log = exam->has_log;
 	history_release(exam);
 }

@@ -192,7 +192,7 @@ describe_setup_failure(const struct examination *exam, struct clue *clue)
 		if (clue->weight == CLUE_CERTAIN)
 			return;
 		clue->topics = setup_failures[i].topics;
-		snprintf(clue->advice, sizeof(clue->advice), "check %s in its "
+		str_fmt(clue->advice, sizeof(clue->advice), "check %s in its "
 		    "unit", setup_failures[i].setting);
 	}
 }
@@ -271,10 +271,10 @@ add_response(struct examination *exam)
 	bool is_in_log;
 
 	quote_make(response, exam->complaint.error, QUOTE_PLAIN, exam);
-	str_copy(head, sizeof(head), response);
+	str_clip(head, sizeof(head), response);
 	is_in_log = strstr(exam->message, head) != NULL;
 	if (exam->message[0] == '\0' || (kind != NULL && !is_in_log)) {
-		str_copy(exam->message, sizeof(exam->message), response);
+		str_clip(exam->message, sizeof(exam->message), response);
 		exam->message_kind = kind;
 		exam->message_is_response = true;
 		is_in_log = true;

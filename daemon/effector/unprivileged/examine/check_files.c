@@ -23,9 +23,9 @@ format_user(uid_t user, char text[64])
 	const struct passwd *entry = getpwuid(user);
 
 	if (entry != NULL)
-		str_copy(text, 64, entry->pw_name);
+		str_clip(text, 64, entry->pw_name);
 	else
-		snprintf(text, 64, "%u", (unsigned int)user);
+		str_fmt(text, 64, "%u", (unsigned int)user);
 	return text;
 }
 
@@ -49,7 +49,7 @@ find_mount(const char *table, const char *path, char found[EXAMINE_PATH_BYTES])
 	while (stream != NULL && (entry = getmntent(stream)) != NULL)
 		if (is_below(path, entry->mnt_dir) &&
 		    strlen(entry->mnt_dir) > strlen(found))
-			str_copy(found, EXAMINE_PATH_BYTES, entry->mnt_dir);
+			str_clip(found, EXAMINE_PATH_BYTES, entry->mnt_dir);
 	if (stream != NULL)
 		endmntent(stream);
 }
@@ -190,7 +190,7 @@ find_path(const char *text, char path[EXAMINE_PATH_BYTES])
 		/* A number after the path marks a line of source code. */
 		if (at[length] == ':' && at[length + 1] != ' ')
 			continue;
-		snprintf(path, EXAMINE_PATH_BYTES, "%.*s", (int)length, at);
+		str_fmt(path, EXAMINE_PATH_BYTES, "%.*s", (int)length, at);
 		return length > 1 && strstr(path, OMISSION) == NULL &&
 		    !str_has_prefix(at + length, " " OMISSION);
 	}
@@ -240,7 +240,7 @@ explain_environment_file(struct examination *exam, struct clue *clue)
 
 	for (; *at != '\0'; at += length + (at[length] != '\0')) {
 		length = strcspn(at, "\n");
-		snprintf(line, sizeof(line), "%.*s", (int)length, at);
+		str_fmt(line, sizeof(line), "%.*s", (int)length, at);
 		/* A pattern is not the name of a file. */
 		if (strstr(line, "ignore_errors=no") == NULL ||
 		    strpbrk(line, "*?[") != NULL || !find_path(line, path))

@@ -49,7 +49,7 @@ parse_entry(struct tcp_entry *entry, const char *line)
 	if (inet_ntop(count == 1 ? AF_INET : AF_INET6, words, text,
 	    sizeof(text)) == NULL)
 		return false;
-	snprintf(entry->address, sizeof(entry->address), count == 1 ? "%s" :
+	str_fmt(entry->address, sizeof(entry->address), count == 1 ? "%s" :
 	    "[%s]", text);
 	entry->is_loopback = str_has_prefix(text, "127.") ||
 	    strcmp(text, "::1") == 0;
@@ -66,7 +66,7 @@ find_socket(const struct examination *exam, pid_t pid, tcp_test *test,
 	FILE *stream;
 
 	for (int i = 0; !found && i < 2; i++) {
-		snprintf(path, sizeof(path), "/proc/%d/net/tcp%s", pid,
+		str_fmt(path, sizeof(path), "/proc/%d/net/tcp%s", pid,
 		    i == 0 ? "" : "6");
 		stream = fopen(path, "re");
 		if (stream == NULL)

@@ -156,7 +156,7 @@ parse_manager_entry(struct examination *exam, struct journal_state *state,
 	} else if (json_get_string(entry, "UNIT_RESULT") != NULL) {
 		note_exit(exam, state, at_ms);
 		if (exam->exit.result[0] == '\0')
-			str_copy(exam->exit.result, sizeof(exam->exit.result),
+			str_clip(exam->exit.result, sizeof(exam->exit.result),
 			    json_get_text(entry, "UNIT_RESULT"));
 	} else if (json_get_string(entry, "N_RESTARTS") != NULL) {
 		/* systemd does not log an exit that it considers clean. */
@@ -265,7 +265,7 @@ complete_exit(struct examination *exam, const struct unit_status *status)
 	if (exit->status < 0 && exit->signal == 0 && exit->result[0] == '\0') {
 		*(status->killed ? &exit->signal : &exit->status) =
 		    status->exit_status;
-		str_copy(exit->result, sizeof(exit->result), result);
+		str_clip(exit->result, sizeof(exit->result), result);
 	}
 }
 
@@ -304,7 +304,7 @@ parse_container_log(struct examination *exam, int64_t from_ms, int64_t until_ms)
 		space = memchr(at, ' ', (size_t)(next - at));
 		if (space == NULL)
 			continue;
-		snprintf(stamp, sizeof(stamp), "%.*s", (int)(space - at), at);
+		str_fmt(stamp, sizeof(stamp), "%.*s", (int)(space - at), at);
 		at_ms = ollama_parse_time(stamp) / NS_PER_MS;
 		if (at_ms >= from_ms && at_ms <= until_ms)
 			history_add_line(exam, at_ms, space + 1,
@@ -332,7 +332,7 @@ parse_container(struct examination *exam)
 	if (exit->status > 128 && exit->status < 128 + NSIG)
 		exit->signal = exit->status - 128;
 	if (container->pid == 0 && json_get_flag(state, "OOMKilled"))
-		str_copy(exit->result, sizeof(exit->result), "oom-kill");
+		str_clip(exit->result, sizeof(exit->result), "oom-kill");
 	if (!is_exit_relevant(exam, container->pid))
 		*exit = (struct exit_record){ 0 };
 	if (exit->count == 0 || container->pid == 0)

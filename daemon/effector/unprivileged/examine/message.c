@@ -159,7 +159,7 @@ parse_line(struct parsed_line *parsed, const char *line)
 		return;
 	}
 	line = skip_prefix(line, &level);
-	str_copy(parsed->text, sizeof(parsed->text), line);
+	str_clip(parsed->text, sizeof(parsed->text), line);
 	if (level == 'D' || level == 'W' || str_has_prefix(line, "[GIN]") ||
 	    has_word(line, "warn warning") || line[0] == '\0')
 		return;
@@ -279,7 +279,7 @@ find_recent_record(const struct examination *exam)
 	int64_t newest_ms = 0;
 	char head[25];
 
-	str_copy(head, sizeof(head), error);
+	str_clip(head, sizeof(head), error);
 	for (size_t i = exam->log_count; i-- > start;) {
 		record = &exam->log[i];
 		parse_line(&parsed, record->text);

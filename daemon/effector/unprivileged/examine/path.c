@@ -64,7 +64,7 @@ resolve(struct path_walk *walk, const char *path)
 	ssize_t bytes;
 	int links = 0;
 
-	str_copy(rest, sizeof(rest), path);
+	str_clip(rest, sizeof(rest), path);
 	while (*(at += strspn(at, "/")) != '\0') {
 		length = strcspn(at, "/");
 		if (length == 2 && str_has_prefix(at, ".."))
@@ -87,7 +87,7 @@ resolve(struct path_walk *walk, const char *path)
 		remove_last_component(done);
 		if (target[0] == '/')
 			done[0] = '\0';
-		str_copy(rest, sizeof(rest), target);
+		str_clip(rest, sizeof(rest), target);
 		at = rest;
 	}
 	return 0;

@@ -74,7 +74,7 @@ classify_letters(const char *letters, size_t length)
 	    i++) {
 		if (!str_has_suffix(word, endings[i].inflected))
 			continue;
-		snprintf(stem, sizeof(stem), "%.*s%s", (int)(length -
+		str_fmt(stem, sizeof(stem), "%.*s%s", (int)(length -
 		    strlen(endings[i].inflected)), word, endings[i].plain);
 		if (look_up(stem, strlen(stem)) == WORD_TERM)
 			class = WORD_TERM;
@@ -278,7 +278,7 @@ remove_unknown_words(char text[WORK_BYTES])
 	}
 	buf_text(&state.out, state.copied);
 	out[state.out.length] = '\0';
-	str_copy(text, WORK_BYTES, out);
+	str_clip(text, WORK_BYTES, out);
 }
 
 /*
@@ -298,7 +298,7 @@ remove_quotations(char text[WORK_BYTES])
 		length = strcspn(at + 1, TOKEN_ENDS) + 2;
 		if (load == NULL || load > at || at[length - 1] != *at ||
 		    (length > QUOTED_NAME_MAX + 2 && at[1] != '/')) {
-			str_copy(at, WORK_BYTES - (size_t)(at - text),
+			str_clip(at, WORK_BYTES - (size_t)(at - text),
 			    OMISSION);
 			return;
 		}
@@ -328,13 +328,13 @@ remove_addresses(char text[WORK_BYTES])
 
 	for (const char *at = text; *at != '\0'; at += length) {
 		length = MAX(strcspn(at, TOKEN_ENDS), 1);
-		str_copy(token, length + 1, at);
+		str_clip(token, length + 1, at);
 		sign = strchr(token, '@');
 		APPEND(out, "%s", sign != NULL && sign > token &&
 		    strchr(token, '/') == NULL && strchr(sign, '.') != NULL &&
 		    strstr(sign, ".service") == NULL ? OMISSION : token);
 	}
-	str_copy(text, WORK_BYTES, out);
+	str_clip(text, WORK_BYTES, out);
 }
 
 /* Skip the process, level, time and place that vLLM puts before each line. */
@@ -363,7 +363,7 @@ quote_make(char quote[QUOTE_BYTES], const char *text, enum quote_trust trust,
 	size_t length;
 
 	/* The rest of the buffer is for omissions that lengthen the text. */
-	str_copy(work, LOG_LINE_BYTES, skip_log_prefix(text));
+	str_clip(work, LOG_LINE_BYTES, skip_log_prefix(text));
 	/* Secrets come first, while they and their labels are still whole. */
 	if (trust == QUOTE_PLAIN)
 		secret_remove(work, sizeof(work), &exam->secrets, OMISSION);
@@ -380,7 +380,7 @@ quote_make(char quote[QUOTE_BYTES], const char *text, enum quote_trust trust,
 	for (length = strlen(work); length > 0 && work[length - 1] == ' ';)
 		work[--length] = '\0';
 	if (length < QUOTE_BYTES) {
-		str_copy(quote, QUOTE_BYTES, work);
+		str_clip(quote, QUOTE_BYTES, work);
 		return;
 	}
 	/* Wrapped errors have their cause at the end. */

@@ -28,7 +28,7 @@ set_journal(const char *entries)
 	char copy[1024], *rest = copy, *fields, *name, *line;
 	json_t *entry;
 
-	str_copy(copy, sizeof(copy), entries);
+	str_clip(copy, sizeof(copy), entries);
 	while ((fields = strsep(&rest, ";")) != NULL && fields[0] != '\0') {
 		entry = json_pack("{s:s}", "__REALTIME_TIMESTAMP", host_format(
 		    "17000000%s000000", strsep(&fields, " ")));

@@ -176,7 +176,7 @@ host_json(const char *text)
 
 	if (text == NULL)
 		return NULL;
-	str_copy(copy, sizeof(copy), text);
+	str_clip(copy, sizeof(copy), text);
 	while ((quote = strchr(quote, '\'')) != NULL)
 		*quote = '"';
 	value = json_loads(copy, 0, NULL);
@@ -285,7 +285,7 @@ __wrap_file_read_text(const char *path, int flags, char *text, size_t size)
 	contents = json_string_value(json_object_get(replaced_files, key));
 	if (contents == NULL && !str_has_prefix(key, "/sys/"))
 		return __real_file_read_text(path, flags, text, size);
-	str_copy(text, size, contents != NULL ? contents : "");
+	str_clip(text, size, contents != NULL ? contents : "");
 	length = strlen(text);
 	if (length > 0 && (str_has_suffix(key, "/cmdline") ||
 	    str_has_suffix(key, "/environ"))) {
@@ -365,7 +365,7 @@ __wrap_spawn_program(const struct spawn_options *options, int in, int out,
 	if (count < 3)
 		abort();
 	if (strcmp(argv[0], "systemd-run") == 0 && count > 5)
-		str_copy(command, sizeof(command), update_file(argv, count));
+		str_clip(command, sizeof(command), update_file(argv, count));
 	else if (strcmp(argv[0], "journalctl") == 0)
 		dprintf(out, "%s", host.journal);
 	else if (strcmp(argv[2], "cat") == 0)

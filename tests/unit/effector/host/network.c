@@ -228,7 +228,7 @@ explains(const char *message)
 {
 	struct clue clue = { .text = "" };
 
-	str_copy(exam.message, sizeof(exam.message), message);
+	str_clip(exam.message, sizeof(exam.message), message);
 	exam.message_kind = message_classify(message);
 	return network_explain_message(&exam, &clue);
 }

@@ -278,7 +278,7 @@ approve_offer(void)
 	size_t count = compare();
 
 	terms_put_offer(&step, server_change_digest_offer(changes, count));
-	str_copy(operand, sizeof(operand), step.operand);
+	str_clip(operand, sizeof(operand), step.operand);
 	return count;
 }
 

@@ -45,7 +45,7 @@ tuned_values_become_drop_ins(void)
 	    "user/a@b.service.d/zz-drover-trial.conf\n" TUNING_HEADER
 	    "Environment=OLLAMA_NUM_PARALLEL=4\n" RELOAD, geteuid()));
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-		str_copy(values.of[KNOB_KV], KNOB_VALUE_BYTES, cases[i].kv);
+		str_clip(values.of[KNOB_KV], KNOB_VALUE_BYTES, cases[i].kv);
 		CU_ASSERT_TRUE(unit_set_values(&owner, &values, &none,
 		    cases[i].variables));
 		EXPECT_TEXT(host_read(DROP_INS "zz-drover-kept.conf"),
