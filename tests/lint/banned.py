@@ -1,0 +1,105 @@
+#!/usr/bin/env python3
+"""Reject raw calls in the product where a function owns the rule.
+
+CONTRIBUTING.md lists the replacements.  Each rule has an example that it must
+reject, so that a rule cannot stop working unnoticed.
+"""
+
+import re
+import subprocess
+import sys
+from collections.abc import Iterator
+from dataclasses import dataclass
+
+from c_tokens import TOKEN
+
+# These programs and tests are not built from the base library.
+OUTSIDE = ("tests/", "tools/", "examples/", "packaging/")
+# An argument, which may contain two levels of brackets.
+ARGUMENT = r"(?:[^(),]|\((?:[^()]|\([^()]*\))*\))*"
+INDEX = r"(?:\[[^][]*(?:\[[^][]*\][^][]*)*\])*"
+NAMES = ("name|node|model|backend|alias|path|directory|file|socket|url|host|"
+         "address|key|token|secret|id|target|unit|zone")
+# A variable or member that holds a model's name, judging by its own name.
+MODEL = (r"(?<!\w)(?:(?:\w+_)?(?:model|alias)(?:_name|_id)?|"
+         rf"(?:\w+_)?(?:models?|alias(?:es)?){INDEX}(?:\.|->)(?:name|id))")
+COMPARE = r"\b(?:strn?(?:case)?cmp)\("
+
+
+@dataclass(frozen=True)
+class Rule:
+    pattern: str
+    remedy: str
+    example: str
+    owners: tuple[str, ...] = ()    # the prefixes of the files that may use it
+    in_strings: bool = False
+
+
+RULES = [
+    Rule(r"\b(?:st[rp]n?cpy|strn?cat|strl(?:cpy|cat)|v?sprintf)\(",
+         "use a function of lib/str.h", "strcpy(to, from);"),
+    # libdrover cannot link the base library.
+    Rule(r"\bv?snprintf\(", "use str_fmt(), str_build() or str_setf()",
+         "snprintf(text, size, format);", ("lib/str.c", "shm/")),
+    Rule(r"\+=\s*(?:\(\w+\))?\s*v?snprintf\(", "use str_add()",
+         "length += (size_t)snprintf(text, size, format);"),
+    Rule(r"%-?\d*\.\d+s", "use CLIP(), which cuts at a character",
+         'printf("%.40s", text);', in_strings=True),
+    Rule(rf"\bstr_(?:clip|v?fmt|v?add)\((?:[^(),]*\W)?(?:\w+_)?(?:{NAMES})s?"
+         rf"{INDEX},", "a name or path must not be cut; see lib/str.h",
+         "str_clip(row->node, sizeof(row->node), name);"),
+    Rule(rf"{COMPARE}(?:[^(),]*{MODEL},(?!\s*\")|"
+         rf"(?!\"){ARGUMENT},[^(),]*{MODEL}[,)])",
+         "compare models with a function of replica/model_name.h",
+         "strcmp(name, models[i].name)", ("daemon/replica/model_name.c",)),
+    Rule(r"\b(?:uv_)?getaddrinfo\(|\bgethostbyname\w*\(",
+         "use the resolver", "uv_getaddrinfo(loop);", ()),
+    Rule(r"\bTCP_USER_TIMEOUT\b", "use the dialler", "TCP_USER_TIMEOUT", ()),
+]
+
+
+def blank(text: str, strings: bool) -> str:
+    """Blank the comments, and the contents of strings, but keep the offsets."""
+    def replace(token: re.Match) -> str:
+        if token.lastgroup == "comment":
+            return re.sub(".", " ", token[0])
+        if strings and token.lastgroup in ("string", "character"):
+            return token[0][0] + " " * (len(token[0]) - 2) + token[0][-1]
+        return token[0]
+    return TOKEN.sub(replace, text)
+
+
+def find_violations(path: str, text: str) -> Iterator[tuple[int, str, Rule]]:
+    """Yield the line, the code and the rule of each violation in a file."""
+    code = {in_strings: blank(text, not in_strings)
+            for in_strings in (False, True)}
+    for rule in RULES:
+        if path.startswith(rule.owners):
+            continue
+        for found in re.finditer(rule.pattern, code[rule.in_strings]):
+            yield (text.count("\n", 0, found.start()) + 1,
+                   " ".join(found[0].split()), rule)
+
+
+def main(prefixes: list[str]) -> int:
+    """Check the files that start with one of the prefixes, or all files."""
+    for rule in RULES:
+        if rule not in (found[2] for found in
+                        find_violations("example.c", rule.example)):
+            sys.exit(f"FAIL: no rule rejects {rule.example}")
+    count = 0
+    for path in subprocess.check_output(
+            ["tests/lint/files", "*.c", "*.h", "*.def"], text=True).split():
+        if (path.startswith(OUTSIDE) or
+                (prefixes and not path.startswith(tuple(prefixes)))):
+            continue
+        with open(path, encoding="utf-8") as file:
+            for line, code, rule in find_violations(path, file.read()):
+                print(f"{path}:{line}: {code}: {rule.remedy}")
+                count += 1
+    print(f"{count} violations")
+    return count > 0
+
+
+if __name__ == "__main__":
+    sys.exit(main(sys.argv[1:]))
