@@ -8,10 +8,22 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <string.h>
 
-#define MODEL_NAME_BYTES	96	/* a name in a table, with NUL */
-#define MODEL_BRIEF_BYTES	64	/* the device of a published row */
-#define MODEL_ID_BYTES		256	/* a name in a request, with NUL */
+/*
+ * A model's name is stored in an array of one of three types.  Always declare
+ * it with one of these sizes, because tests/lint/model_names.py then follows
+ * the name through the code, and rejects plain comparisons of it and copies
+ * that could cut it.
+ *
+ * char[MODEL_ID_BYTES]		The ID, as a client or backend spells it.
+ * char[MODEL_NAME_BYTES]	The name in a table; see model_name_shorten().
+ * char[MODEL_BRIEF_BYTES]	The device of a fault, plan or prediction; see
+ *				model_name_abbreviate().
+ */
+#define MODEL_ID_BYTES		256
+#define MODEL_NAME_BYTES	96
+#define MODEL_BRIEF_BYTES	64
 
 /* Skip the default prefixes in *name.  Returns the length without ":latest". */
 size_t	model_name_core(const char **name);
@@ -40,5 +52,17 @@ void	model_name_abbreviate(char to[MODEL_BRIEF_BYTES], const char *name);
 bool	model_name_denotes(const char *brief, const char *name);
 /* Check for a tag such as ":cloud" or ":120b-cloud", which needs no pull. */
 bool	model_name_is_cloud(const char *name);
+
+/*
+ * Compare the exact spelling.  This is right only if another spelling of the
+ * same model must count as different: to detect that a row or setting has
+ * changed, to decide whether a request must be rewritten, or to find a name
+ * again in the list that it was copied from.  Otherwise, use model_name_same().
+ */
+static inline bool
+model_name_identical(const char *one, const char *other)
+{
+	return strcmp(one, other) == 0;
+}
 
 #endif
