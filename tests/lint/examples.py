@@ -4,8 +4,9 @@
 usage: examples.py [--apply HEADING...]
 
 The examples are applied to a copy of the sources.  They must compile, use no
-number or key that is taken, and move no published column.  With --apply, the
-examples under the given headings are applied to the source tree instead.
+number, key or feature level that is taken, make no banned call, and move no
+published column.  With --apply, the examples under the given headings are
+applied to the source tree instead.
 """
 import collections
 import json
@@ -17,6 +18,9 @@ import subprocess
 import sys
 import tempfile
 from pathlib import Path
+
+from banned import find_violations
+from levels import check_levels
 
 PAGE = Path("docs/extending.md")
 GUIDES = (PAGE, Path("docs/architecture.md"))
@@ -143,6 +147,11 @@ def check_examples(root, edits):
              for path in root.rglob("*.[ch]")}
     commands = read_commands(root)
     yield from check_unique(root)
+    yield from (f"{PAGE}: {mistake}" for mistake in check_levels(root))
+    for edit in edits:
+        if edit.path.suffix in (".c", ".h"):
+            for _, code, rule in find_violations(str(edit.path), edit.new):
+                yield f'{PAGE}: "{edit.heading}": {code}: {rule.remedy}'
     yield from check_rows(root, commands[Path("lib")][0])
     yield from check_references(texts)
     for path in list_affected(edits, texts):

@@ -1,0 +1,66 @@
+#!/usr/bin/env python3
+"""Check the feature levels in the tables against the last release.
+
+A row that the last release lacks needs a level that this release does not
+support.  Otherwise, a new leader would send it to members that cannot apply it.
+"""
+
+import re
+import subprocess
+import sys
+from collections.abc import Iterator
+from pathlib import Path
+
+STATE = "daemon/rules/cluster_state.h"
+# Each pattern captures the name of a row and its level.
+TABLES = {
+    "include/drover/tables/entries.def": r"^ENTRY\((\w+), \d+, (\d+),",
+    "include/drover/tables/faults.def": r"^FAULT_SINCE\((\w+), (\d+)\)",
+    "include/drover/tables/strategies.def":
+        r"^STRATEGY_EFFECT\((\w+),[\w\s,]*,\s+(\d+)\)",
+}
+
+
+def read_released(path: str) -> str:
+    """Return a file of the last release, or skip the test without history."""
+    release = Path("tests/releases").read_text().split()[-1]
+    try:
+        return subprocess.run(["git", "show", f"{release}:{path}"], check=True,
+                              text=True, capture_output=True).stdout
+    except (subprocess.CalledProcessError, FileNotFoundError):
+        print(f"SKIP: this tree has no git history with {release}:{path}")
+        sys.exit(77)
+
+
+def newest_level(header: str) -> int:
+    return int(re.findall(r"^#define FEATURE_NEWEST\s+(\d+)", header, re.M)[0])
+
+
+def read_levels(path: str, text: str) -> dict[str, int]:
+    rows = re.findall(TABLES[path], text, re.M)
+    if not rows:
+        sys.exit(f"{path}: found no levels")
+    return {name: int(level) for name, level in rows}
+
+
+def check_levels(root: Path) -> Iterator[str]:
+    """Yield the mistakes in the source tree under root."""
+    released = newest_level(read_released(STATE))
+    newest = newest_level((root / STATE).read_text())
+    for path in TABLES:
+        before = read_levels(path, read_released(path))
+        for name, level in read_levels(path, (root / path).read_text()).items():
+            if name in before:
+                if level != before[name]:
+                    yield (f"{path}: {name} was released with the feature "
+                           f"level {before[name]}, which must not change")
+            elif level <= released:
+                yield (f"{path}: {name} is new, so it needs a feature level "
+                       f"above {released}, which is released")
+            elif level > newest:
+                yield (f"{path}: {name} has the feature level {level}; raise "
+                       f"FEATURE_NEWEST in {STATE}")
+
+
+if __name__ == "__main__":
+    sys.exit("\n".join(check_levels(Path("."))) or 0)
