@@ -31,6 +31,19 @@ cp -a "$tree" "$work/copy"
 "$work/copy/tools/build" one
 [ ! -e "$work/copy/build/one/object" ] || fail "a copy uses the old directory"
 
+# A long build shows its progress, and a failure is not lost in the pipe.
+cat >>"$work/copy/CMakeLists.txt" <<'END'
+foreach(step RANGE 1 120)
+	add_custom_target(step${step} ALL true)
+endforeach()
+END
+"$work/copy/tools/build" one 2>"$work/progress.log"
+[ "$(grep -c '^ *[0-9]*0% after' "$work/progress.log")" -eq 10 ] ||
+    fail "the build does not report each tenth of its progress"
+echo 'add_custom_target(broken ALL false)' >>"$work/copy/CMakeLists.txt"
+! "$work/copy/tools/build" one 2>"$work/failure.log" ||
+    fail "a failed build succeeds"
+
 sed -i "s|/etc/os-release|$work/os-release|" "$tree/tools/package"
 touch "$work/sysroot/inputs"
 mock "$tree/tools/install-packages" :
