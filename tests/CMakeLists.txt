@@ -28,38 +28,42 @@ if(NOT DROVER_SANITIZE)
 	set_tests_properties(runner PROPERTIES LABELS runner)
 endif()
 
-# Each of these installs drover in a fresh Debian.
-foreach(name bare-root bare-package)
-	set(script ${CMAKE_CURRENT_SOURCE_DIR}/${name}.sh)
-	add_test(NAME ${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/once
-		-i "'${script}' inputs" ${name} ${script})
+# add_bare_test(NAME SCRIPT LABEL [WRAPPER...]) adds a test that installs drover
+# in a fresh Debian.
+function(add_bare_test name script label)
+	add_test(NAME ${name} COMMAND ${ARGN} tests/${script}.sh
+		WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
 	set_tests_properties(${name} PROPERTIES
-		TIMEOUT 3600 LABELS "root;cpu" SKIP_RETURN_CODE 77)
+		TIMEOUT 3600 LABELS "${label};cpu" SKIP_RETURN_CODE 77)
+	# The tests of portable packages share build/tarball-amd64 and
+	# build/packages; see docs/packaging.md.
+	if(NOT script MATCHES "^bare-(root|package)$")
+		set_tests_properties(${name} PROPERTIES RESOURCE_LOCK portable
+			ENVIRONMENT DROVER_BUILD=${CMAKE_BINARY_DIR})
+	endif()
+endfunction()
+
+# CI runs these tests only if the build or one of their own inputs has changed.
+set(build_inputs cmake CMakePresets.json tools/build tools/install-packages
+	tools/managers tools/packages tests/bare-library.sh)
+set(bare-root_inputs quickstart tests/run)
+set(bare-package_inputs packaging tools/package tests/bare-service.sh)
+set(bare-tarball_inputs packaging tools/package tests/bare-platform-library.sh)
+foreach(name bare-root bare-package bare-tarball)
+	set(inputs ${build_inputs} ${${name}_inputs} tests/${name}.sh)
+	list(TRANSFORM inputs PREPEND -c)
+	add_bare_test(${name} ${name} root tests/once ${inputs} ${name})
+	add_bare_test(${name}-nightly ${name} nightly)
+endforeach()
+foreach(name bare-cluster bare-arm64 bare-image)
+	add_bare_test(${name} ${name} nightly)
 endforeach()
 
-# The same on other releases.  Debian 11 has libraries that are too old.
+# Other releases of Debian.  Debian 11 has libraries that are too old.
 foreach(release bullseye trixie testing)
 	add_test(NAME bare-root-${release}
 		COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/bare-root.sh)
 	set_tests_properties(bare-root-${release} PROPERTIES
 		TIMEOUT 7200 LABELS "nightly;cpu" SKIP_RETURN_CODE 77
 		ENVIRONMENT DROVER_BARE_RELEASE=${release})
-endforeach()
-
-# Each of these installs a portable package; see docs/packaging.md.
-foreach(name bare-tarball bare-cluster bare-arm64 bare-image)
-	set(script ${CMAKE_CURRENT_SOURCE_DIR}/${name}.sh)
-	if(name STREQUAL "bare-tarball")
-		add_test(NAME ${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/once
-			-i "'${script}' inputs" ${name} ${script})
-		set(labels root cpu)
-	else()
-		add_test(NAME ${name} COMMAND ${script})
-		set(labels nightly cpu)
-	endif()
-	# They share build/tarball-amd64 and build/packages.
-	set_tests_properties(${name} PROPERTIES
-		TIMEOUT 3600 LABELS "${labels}" SKIP_RETURN_CODE 77
-		ENVIRONMENT DROVER_BUILD=${CMAKE_BINARY_DIR}
-		RESOURCE_LOCK portable)
 endforeach()

@@ -3,9 +3,8 @@
 # its own copy from a cache.  Everything in it runs in a mount and a PID
 # namespace, so no mount or process is left when the copy is removed.
 #
-# The script that sources this file defines inside(), which is the test, and
-# inputs(), which prints everything that its result depends on.  It may set
-# private_network to run inside() in a network namespace too, and
+# The script that sources this file defines inside(), which is the test.  It may
+# set private_network to run inside() in a network namespace too, and
 # other_release to use another Debian release than this machine's.
 # shellcheck shell=bash
 set -eu
@@ -45,15 +44,6 @@ mount_what_programs_need()
 	mount -t sysfs -o ro sysfs "$root/sys"
 	mount --rbind /dev "$root/dev"
 	mount -t tmpfs -o mode=1777 tmpfs "$root/tmp"
-}
-
-# Print the versions that apt offers for the packages of the given sets.
-package_versions()
-{
-	awk -v sets=" $* " '!/^#/ && NF >= 2 && index(sets, " " $1 " ") {
-		print $2
-	}' tools/packages | LC_ALL=C xargs apt-cache policy |
-	    sed -n '/^[^ ]/p; s/^  Candidate: //p'
 }
 
 # Set $archive to a tar file of the bare system.  Build it unless the cache has
@@ -162,14 +152,12 @@ finish()
 	exit $status
 }
 
-# bare [inputs | prefetch]: the main function of the including script.
+# bare [prefetch]: the main function of the including script.
 bare()
 {
 	cd "$source_tree"
 	case ${1:-} in
 	'')		bare_run
-			return ;;
-	inputs)		inputs
 			return ;;
 	prefetch)	set_up
 			find_archive

@@ -5,14 +5,6 @@
 . "$(dirname "$0")/bare-library.sh"
 . "$(dirname "$0")/bare-service.sh"
 
-inputs()
-{
-	tests/lint/files | grep -v '^tests/' | xargs -d '\n' sha256sum
-	cat tests/bare-{library,package,service}.sh \
-	    tests/process/helpers/held-server
-	package_versions build package root
-}
-
 # Repackage a .deb with a higher version number.
 make_later()
 {

@@ -9,15 +9,6 @@ request='{"model": "llama3", "prompt": "Hi", "stream": false,
     "options": {"num_predict": 3}}'
 [ $# -gt 0 ] || "$source_tree/tools/install-packages" root
 
-# A change to the programs alone does not repeat these tests.
-inputs()
-{
-	tests/lint/files | grep -E '^(packaging|cmake|examples/compose)/' |
-	    xargs -d '\n' sha256sum
-	cat CMakePresets.json tools/package "tests/$name.sh" \
-	    tests/bare-library.sh tests/bare-platform-library.sh
-}
-
 # Make the root a Debian 11, whose glibc 2.31 is the oldest that is supported.
 # The arguments are options for mmdebstrap.
 use_debian_11()

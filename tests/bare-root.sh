@@ -14,15 +14,6 @@ as_user()
 	    DROVER_DEBIAN11_MIRROR='${DROVER_DEBIAN11_MIRROR-}'; cd '$tree' && $*"
 }
 
-# The tests in the root only configure the process tests, and do not run them.
-inputs()
-{
-	git ls-tree -r HEAD |
-	    grep -vE '	(tests/process/.*\.(sh|py|awk)|.*\.md)$'
-	cat tests/bare-library.sh tests/bare-root.sh
-	package_versions build unit
-}
-
 # Give the builds in the root a compiler cache that outlives it.  The cache
 # receives the objects that this machine has used lately, but must be
 # writable, because newer system headers in the root make many of them useless.

@@ -17,10 +17,10 @@ set(label_tsan router-batch router-cache router-chaos router-http2
 set(label_long api-idle core-hung demo quickstart router-abandoned
 	chaos-backend chaos-node
 	router-host-lost router-progress router-memory)
-set(label_root avahi systemd-offer systemd-owners systemd-repair systemd-upgrade)
+set(label_root avahi systemd-offer systemd-owners systemd-repair)
 set(label_nightly systemd-diagnosis
 	cluster-fifteen hang-nightly healing-soak repair-real
-	effector-recover history-partition
+	history-partition
 	drill-real exhaustion incident-long mishap-soak
 	containers containers-real hosts-real hung-model-real models-pull
 	rollout-nightly rollout-real sleep-node sleep-real
@@ -140,6 +140,12 @@ foreach(script ${scripts})
 	cmake_path(GET script STEM name)
 	if(name MATCHES "^released")
 		add_upgrade_tests(${name} ${script})
+	elseif(name STREQUAL systemd-upgrade)
+		add_process_test(${name} ${script} ${DROVER_LAST_RELEASE} unit
+			LABELS root)
+		# This is the last release that cannot find a server's owner.
+		add_process_test(${name}-9b523067 ${script} 9b523067 unlisted
+			LABELS nightly)
 	elseif(name STREQUAL runbook)
 		add_runbook_tests(${name} ${script})
 	elseif(name STREQUAL hang-nightly)

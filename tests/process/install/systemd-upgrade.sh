@@ -1,14 +1,16 @@
 #!/bin/bash
-# Three machines with real systemd are upgraded from release 0.5.1, one at a
+# Three machines with real systemd are upgraded from an earlier release, one at a
 # time, without losing a request.  Their servers, which are mocks, can then be
 # repaired without configuration, even while the leader has the old version.
+# The further arguments are the release's commit, and the value that it shows in
+# the column "repair".
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/machine-library.sh"
 time_scale 4
 
-# This is the last release that cannot find the owner of a server.
-release=$("$tests/helpers/build-release" 9b523067) ||
-    skip "cannot build release 0.5.1"
+release=$("$tests/helpers/build-release" "$2") ||
+    skip "cannot build release $2"
+old_repair=$3
 cp -al "$work/share/drover" "$work/share/old"
 for program in "$work"/share/old/{bin,sbin,libexec/drover}/drover*; do
 	rm "$program"
@@ -48,8 +50,8 @@ done
 clients=()
 for machine in n1 n2 n3; do
 	await 120 "$machine to list all servers" has $machine backends \
-	    '.backends | map(select(.state == "up" and .repair == "unlisted")) |
-	    length == 3'
+	    ".backends | map(select(.state == \"up\" and
+	    .repair == \"$old_repair\")) | length == 3"
 	await 60 "$machine to serve" request $machine 1 -f
 	start "$machine-client" send_traffic $machine
 	clients+=("$last")
