@@ -11,7 +11,7 @@ target_link_libraries(drover-ctl PUBLIC drover-answer drover-client drover-text
 	drover-verb PkgConfig::JANSSON PRIVATE drover-cluster drover-incident
 	drover-backend-kind drover-recorder-client drover-replica drover-store
 	drover-http-curl drover-router-translate
-	drover-config drover-diagnose drover-parent drover-tls PkgConfig::ZLIB)
+	drover-config drover-checkup drover-parent drover-tls PkgConfig::ZLIB)
 
 add_executable(droverctl main.c)
 target_link_libraries(droverctl PRIVATE drover-ctl)

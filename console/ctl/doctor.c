@@ -12,10 +12,10 @@
 #include <unistd.h>
 
 #include "act.h"
+#include "checkup/checkup.h"
+#include "checkup/path_probe.h"
 #include "config/config.h"
 #include "detect/fault.h"
-#include "diagnose/diagnose.h"
-#include "diagnose/path_probe.h"
 #include "doctor_router_key.h"
 #include "lib/clock.h"
 #include "lib/json_get.h"

@@ -64,7 +64,7 @@ target_link_libraries(drover-core-parts PUBLIC
 	drover-static drover-plan drover-effector-message drover-api
 	drover-cluster drover-collect drover-config drover-join-parts
 	drover-parent drover-process drover-replica drover-store drover-text
-	drover-baselines drover-diagnose drover-usual-file PkgConfig::LIBUV)
+	drover-baselines drover-checkup drover-usual-file PkgConfig::LIBUV)
 
 add_executable(drover-core main.c)
 target_link_libraries(drover-core PRIVATE drover-core-parts)

@@ -3,11 +3,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "checkup/checkup.h"
 #include "core/healing.h"
 #include "core/notify/notify.h"
 #include "core/publish/row_text.h"
 #include "core/state/shared_marks.h"
-#include "diagnose/diagnose.h"
 #include "lib/clock.h"
 #include "lib/json_get.h"
 #include "lib/str.h"

@@ -6,7 +6,7 @@
 #ifndef DROVER_ROUTER_PEER_WATCH_H
 #define DROVER_ROUTER_PEER_WATCH_H
 
-#include "diagnose/path_probe.h"
+#include "checkup/path_probe.h"
 #include "process/io_thread.h"
 #include "router/catalog/core_snapshot.h"
 #include "shm/trouble_table.h"

@@ -5,9 +5,9 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "checkup/checkup.h"
 #include "core/faults/inspection.h"
 #include "core/publish/row_text.h"
-#include "diagnose/diagnose.h"
 #include "lib/clock.h"
 #include "lib/protected.h"
 #include "lib/str.h"

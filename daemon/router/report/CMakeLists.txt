@@ -3,4 +3,4 @@
 add_library(drover-router-report STATIC access_log.c handover.c outages.c
 	publish.c tally.c trouble.c truncations.c usage_spool.c)
 target_link_libraries(drover-router-report PUBLIC drover-router-handlers
-	drover-child-configuration drover-collect drover-diagnose drover-flight)
+	drover-child-configuration drover-collect drover-checkup drover-flight)

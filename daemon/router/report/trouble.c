@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "diagnose/diagnose.h"
+#include "checkup/checkup.h"
 #include "lib/str.h"
 #include "lib/time_scale.h"
 #include "router/engine/router.h"

@@ -1,4 +1,4 @@
-#include "diagnose/path_probe.h"
+#include "checkup/path_probe.h"
 
 #include <assert.h>
 #include <errno.h>

@@ -4,7 +4,7 @@
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 
-#include "diagnose/diagnose.h"
+#include "checkup/checkup.h"
 
 #define EXPIRY_WARNING_S	((time_t)14 * 86400)
 /*

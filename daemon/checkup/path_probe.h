@@ -3,8 +3,8 @@
  * small and a few full-sized packets, which together form an invalid TLS
  * record.  A working server reads all of it and then closes the connection.
  */
-#ifndef DROVER_DIAGNOSE_PATH_PROBE_H
-#define DROVER_DIAGNOSE_PATH_PROBE_H
+#ifndef DROVER_CHECKUP_PATH_PROBE_H
+#define DROVER_CHECKUP_PATH_PROBE_H
 
 #include <stddef.h>
 

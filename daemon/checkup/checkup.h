@@ -3,8 +3,8 @@
  * "droverctl doctor" prints them.  Those that take a path can block on its file
  * system.  Any thread may call them.
  */
-#ifndef DROVER_DIAGNOSE_DIAGNOSE_H
-#define DROVER_DIAGNOSE_DIAGNOSE_H
+#ifndef DROVER_CHECKUP_CHECKUP_H
+#define DROVER_CHECKUP_CHECKUP_H
 
 #include <stdbool.h>
 #include <sys/types.h>

@@ -10,7 +10,7 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-#include "diagnose/diagnose.h"
+#include "checkup/checkup.h"
 #include "lib/str.h"
 
 /* The space to require if there is no segment whose size could be used. */
