@@ -38,9 +38,11 @@ class Rule:
 RULES = [
     Rule(r"\b(?:st[rp]n?cpy|strn?cat|strl(?:cpy|cat)|v?sprintf)\(",
          "use a function of lib/str.h", "strcpy(to, from);"),
-    # libdrover cannot link the base library.
+    # libdrover cannot link the base library, and replicated text must be cut
+    # at the same byte as in earlier releases.
     Rule(r"\bv?snprintf\(", "use str_fmt(), str_build() or str_setf()",
-         "snprintf(text, size, format);", ("lib/str.c", "shm/")),
+         "snprintf(text, size, format);",
+         ("lib/str.c", "shm/", "text/stored/stored_text.c")),
     Rule(r"\+=\s*(?:\(\w+\))?\s*v?snprintf\(", "use str_add()",
          "length += (size_t)snprintf(text, size, format);"),
     Rule(r"%-?\d*\.\d+s", "use CLIP(), which cuts at a character",
@@ -53,8 +55,10 @@ RULES = [
          "compare models with a function of replica/model_name.h",
          "strcmp(name, models[i].name)", ("daemon/replica/model_name.c",)),
     Rule(r"\b(?:uv_)?getaddrinfo\(|\bgethostbyname\w*\(",
-         "use the resolver", "uv_getaddrinfo(loop);", ()),
-    Rule(r"\bTCP_USER_TIMEOUT\b", "use the dialler", "TCP_USER_TIMEOUT", ()),
+         "use net/resolve.h", "uv_getaddrinfo(loop);",
+         ("daemon/net/resolve.c",)),
+    Rule(r"\bTCP_USER_TIMEOUT\b", "use net/liveness.h", "TCP_USER_TIMEOUT",
+         ("daemon/net/liveness.c",)),
 ]
 
 
