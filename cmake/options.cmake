@@ -8,8 +8,16 @@ if(NOT CMAKE_BUILD_TYPE)
 endif()
 
 # Keep assertions enabled in releases.  They catch bugs at no measurable cost,
-# and droverd restarts a process that aborts.
+# and droverd restarts a process that aborts.  Backtraces need only line
+# numbers; the build type Debug describes variables too.
 set(CMAKE_C_FLAGS_RELWITHDEBINFO "-O2 -g1")
+
+# Add a module that handles neither inference requests nor bulk data.  -O1
+# compiles it a fifth faster.
+function(add_cold_subdirectory directory)
+	set(CMAKE_C_FLAGS_RELWITHDEBINFO "-O1 -g1")
+	add_subdirectory(${directory})
+endfunction()
 
 option(DROVER_TESTS "build the tests and benchmarks" OFF)
 option(DROVER_WERROR "treat warnings as errors" OFF)

@@ -42,6 +42,8 @@ foreach(target drover drover-static)
 	set_target_properties(${target} PROPERTIES OUTPUT_NAME drover
 		POSITION_INDEPENDENT_CODE ON)
 endforeach()
+# With equal options, the compiler cache gives both the same objects.
+set_target_properties(drover PROPERTIES DEFINE_SYMBOL "")
 set_target_properties(drover PROPERTIES VERSION 1.0.0 SOVERSION 1
 	LINK_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/drover.map)
 target_link_options(drover PRIVATE
