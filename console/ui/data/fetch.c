@@ -93,7 +93,7 @@ static void
 start_target(char target[VERB_TARGET_BYTES], const char *resource,
     const struct history_query *query)
 {
-	str_fmt(target, VERB_TARGET_BYTES, "/api/v1/%s?start=%" PRId64
+	str_setf(target, VERB_TARGET_BYTES, "/api/v1/%s?start=%" PRId64
 	    "&step=%" PRId64 "&columns=%d", resource, query->start_s,
 	    query->column_s, query->columns);
 }
@@ -125,7 +125,7 @@ request_usage(struct fetch *fetch, struct graph *graph)
 	if (verb_query(target, "by", graph_split_name(graph)) != 0 ||
 	    verb_query(target, "metric",
 	    graph_usage_counter(&graph->subject)) != 0 ||
-	    (strcmp(model, TRAFFIC_TOTAL) != 0 &&
+	    (!model_name_identical(model, TRAFFIC_TOTAL) &&
 	    verb_query(target, "model", model) != 0) ||
 	    !send_target(fetch, 0, target))
 		fetch_decode_usage(&query, NULL, graph);
@@ -175,12 +175,11 @@ add_part(struct fetch_parts *parts, const struct graph *graph, const char *name)
 		if (by_model ? model_name_same(parts->curves[i].part, name) :
 		    strcmp(parts->curves[i].part, name) == 0)
 			return;
-	str_clip(part.part, sizeof(part.part), name);
-	if (by_model)
-		str_fmt(part.object, sizeof(part.object), "model/%s",
-		    CLIP(name, 95));
-	else
-		str_clip(part.node, sizeof(part.node), name);
+	/* The names of recorded curves come from files or from a server. */
+	if (str_copy(part.part, sizeof(part.part), name) != 0 || (by_model ?
+	    str_build(part.object, sizeof(part.object), "model/%s", name) :
+	    str_copy(part.node, sizeof(part.node), name)) != 0)
+		return;
 	if (name[0] != '\0' && strcmp(name, TRAFFIC_TOTAL) != 0 &&
 	    vec_reserve(&parts->curves, &parts->capacity,
 	    parts->count + 1) == 0)
@@ -231,7 +230,7 @@ note_cluster(struct fetch *fetch, const struct ui_data *data)
 	fetch->own[0] = '\0';
 	ROW_EACH(node, data, node) {
 		if (node->here)
-			str_clip(fetch->own, sizeof(fetch->own), node->name);
+			str_set(fetch->own, sizeof(fetch->own), node->name);
 		nodes++;
 	}
 	fetch->attached = data->attached;

@@ -163,7 +163,8 @@ explain_usage(const json_t *body, char notice[GRAPH_SPEC_BYTES])
 		    json_array_size(missing) > 1 ?
 		    "; droverctl usage lists further nodes" : "");
 	else if (json_array_size(curves) == 0)
-		strcpy(text, "none were counted in this period");
+		str_clip(text, sizeof(text),
+		    "none were counted in this period");
 	text_clean(notice, GRAPH_SPEC_BYTES, text);
 }
 

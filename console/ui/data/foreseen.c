@@ -20,9 +20,9 @@ find_prediction(const struct ui_data *data, const struct graph_curve *curve)
 	char own[GRAPH_SPEC_BYTES], spec[GRAPH_SPEC_BYTES];
 
 	if (strcmp(curve->object, "node") == 0)
-		str_clip(own, sizeof(own), curve->metric);
+		str_set(own, sizeof(own), curve->metric);
 	else
-		str_fmt(own, sizeof(own), "%s:%s", curve->object,
+		str_setf(own, sizeof(own), "%s:%s", curve->object,
 		    curve->metric);
 	while ((row = data_next(data, DROVER_TABLE_PREDICTION,
 	    row)) != NULL) {
@@ -235,14 +235,14 @@ fault_metric(const char *class, const char *target, const char *device,
 	if (name == NULL)
 		name = "";
 	if (kind->scope == DROVER_METRIC_SCOPE_MODEL)
-		str_fmt(spec, size, "model/%s", *device != '\0' ? device :
+		str_setf(spec, size, "model/%s", *device != '\0' ? device :
 		    TRAFFIC_TOTAL);
 	else if (kind->scope == DROVER_METRIC_SCOPE_BACKEND && backend != NULL)
-		str_fmt(spec, size, "backend/%s:%s", backend + 1, name);
+		str_setf(spec, size, "backend/%s:%s", backend + 1, name);
 	else if (kind->scope == DROVER_METRIC_SCOPE_DEVICE && *device != '\0')
-		str_fmt(spec, size, "%s:%s", device, name);
+		str_setf(spec, size, "%s:%s", device, name);
 	else
-		str_clip(spec, size, name);
+		str_set(spec, size, name);
 }
 
 double

@@ -246,19 +246,19 @@ manual_load(struct manual *manual, const char *name, int width, bool ascii)
 		manual_release(&fresh);
 		return error;
 	}
-	str_clip(fresh.name, sizeof(fresh.name), name);
+	str_set(fresh.name, sizeof(fresh.name), name);
 	fresh.width = width;
 	manual_release(manual);
 	*manual = fresh;
 	return 0;
 }
 
-static char own_path[PATH_MAX];
+static const char *own_path;
 
 void
 manual_set_path(const char *path)
 {
-	str_clip(own_path, sizeof(own_path), path);
+	own_path = path;
 }
 
 /* Search a list of directories for a page in any of the given sections. */
@@ -271,10 +271,10 @@ search_path(const char *list, const char *name, const char *sections,
 		length = strcspn(list, ":");
 		/* Try each section without and with compression. */
 		for (int i = 0; length > 0 && sections[i / 2] != '\0'; i++) {
-			str_fmt(path, size, "%.*s/man%c/%s.%c%s", (int)length,
-			    list, sections[i / 2], name, sections[i / 2],
-			    i % 2 == 0 ? "" : ".gz");
-			if (access(path, R_OK) == 0)
+			if (str_build(path, size, "%.*s/man%c/%s.%c%s",
+			    (int)length, list, sections[i / 2], name,
+			    sections[i / 2], i % 2 == 0 ? "" : ".gz") == 0 &&
+			    access(path, R_OK) == 0)
 				return true;
 		}
 	}
@@ -297,11 +297,11 @@ page_file_find(const char *page, char *path, size_t size)
 	    memchr(page, '/', length) != NULL ||
 	    strchr("123456789", section[0]) == NULL)
 		return -EINVAL;
-	str_clip(name, length + 1, page);
+	str_setf(name, sizeof(name), "%.*s", (int)length, page);
 	/* The pages are in ../man in a build tree, and else in ../share/man. */
 	if (readlink("/proc/self/exe", program, sizeof(program) - 1) > 0) {
 		*strrchr(program, '/') = '\0';
-		str_fmt(near, sizeof(near), "%s/../man:%s/../share/man",
+		str_setf(near, sizeof(near), "%s/../man:%s/../share/man",
 		    program, program);
 	}
 	for (size_t i = 0; i < ARRAY_SIZE(lists); i++)

@@ -39,7 +39,7 @@ struct manual {
 /*
  * Set a colon-separated list of directories to search first. They are followed
  * by $DROVER_MAN_PATH, the directories next to the executable, $MANPATH and the
- * system directories.
+ * system directories.  The string is not copied.
  */
 void	manual_set_path(const char *path);
 

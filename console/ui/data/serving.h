@@ -12,6 +12,8 @@
 
 #include <drover/rows.h>
 
+#include "replica/model_name.h"
+
 /*
  * lookup.c: An open-addressing hash table from name hashes to indexes, used to
  * join tables with thousands of rows.
@@ -84,7 +86,7 @@ enum replica_state {
 
 /* The totals of one model. Unknown values are NaN. */
 struct model_summary {
-	char		name[96];
+	char		name[MODEL_NAME_BYTES];
 	uint64_t	key;		/* hash of the normalized name */
 	/* replicas on nodes that are not down */
 	int		replica_count;

@@ -53,8 +53,10 @@ source_open_bytes(struct ui_source *source, void *bytes, size_t length,
 	source_prepare(source);
 	source->image = true;
 	source->bytes = bytes;
-	str_clip(source->path, sizeof(source->path), path);
-	error = drover_segment_attach_image(&source->segment, bytes, length);
+	error = str_copy(source->path, sizeof(source->path), path);
+	if (error == 0)
+		error = drover_segment_attach_image(&source->segment, bytes,
+		    length);
 	if (error == 0)
 		source_bind(source);
 	else
@@ -122,7 +124,7 @@ attach_segment(struct ui_source *source, struct ui_data *data)
 
 	error = segment_place(source->directory, "core", source->path,
 	    sizeof(source->path));
-	str_clip(data->path, sizeof(data->path), source->path);
+	str_set(data->path, sizeof(data->path), source->path);
 	if (error == 0 && stat(source->path, &status) != 0)
 		error = -errno;
 	if (error == 0)
@@ -268,7 +270,7 @@ source_refresh(struct ui_source *source, struct ui_data *data)
 	changed = follow_writer(source, data) || first;
 	if (source->segment == NULL)
 		return false;
-	str_clip(data->path, sizeof(data->path), source->path);
+	str_set(data->path, sizeof(data->path), source->path);
 	drover_segment_info(source->segment, &info);
 	if (changed || info.version != data->version) {
 		int error = source_read_snapshot(source, data);

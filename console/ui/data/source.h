@@ -6,6 +6,7 @@
 #ifndef DROVER_UI_SOURCE_H
 #define DROVER_UI_SOURCE_H
 
+#include <limits.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -19,7 +20,7 @@
 struct ui_source {
 	/* NULL to search for it */
 	const char			*directory;
-	char				 path[256];
+	char				 path[PATH_MAX];
 	struct drover_segment		*segment;
 	struct drover_binding		 binding[DROVER_TABLES];
 	bool				 bound[DROVER_TABLES];

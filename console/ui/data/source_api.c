@@ -27,8 +27,7 @@ source_open_api(struct ui_source *source, const struct client_place *place,
 	enum client_fault fault = client_open(&client, place, TIMEOUT_MS);
 
 	source_prepare(source);
-	str_fmt(source->path, sizeof(source->path), "%s",
-	    CLIP(client.name, 255));
+	str_set(source->path, sizeof(source->path), client.name);
 	str_clip(diagnostic, CLIENT_DIAGNOSTIC_BYTES, client.diagnostic);
 	client_close(&client);
 	if (fault != CLIENT_OK)
@@ -155,8 +154,8 @@ handle_response(struct ui_source *source, struct ui_data *data,
 
 	source->asking = false;
 	if (response->fault != CLIENT_OK)
-		str_fmt(data->problem, sizeof(data->problem), "%s",
-		    CLIP(strip_path(response->problem, source->path), 255));
+		str_clip(data->problem, sizeof(data->problem),
+		    strip_path(response->problem, source->path));
 	else if (response->response.status != HTTP_OK)
 		source_explain_reply(&response->response, data->problem,
 		    sizeof(data->problem));
@@ -174,7 +173,7 @@ source_api_refresh(struct ui_source *source, struct ui_data *data)
 	bool changed = false;
 
 	data->remote = true;
-	str_clip(data->path, sizeof(data->path), source->path);
+	str_set(data->path, sizeof(data->path), source->path);
 	if (!data->attached && !data->lost)
 		str_fmt(data->problem, sizeof(data->problem),
 		    "connecting ...");

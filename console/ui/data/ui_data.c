@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "data/ui_data.h"
+#include "rules/target.h"
 #include "text.h"
 #include "text/stored/legacy_rows.h"
 
@@ -171,6 +172,20 @@ data_backend(const struct ui_data *data, const char *node, const char *name)
 		if (strcmp(row->name, name) == 0 &&
 		    strcmp(row->node, node) == 0)
 			return row;
+	return NULL;
+}
+
+const struct drover_backend_row *
+data_target_backend(const struct ui_data *data, const char *target)
+{
+	char own[TARGET_BYTES];
+
+	/* A long target contains hashes, so it cannot be split into names. */
+	ROW_EACH(row, data, backend) {
+		target_in_segment(own, row->node, row->name);
+		if (strcmp(own, target) == 0)
+			return row;
+	}
 	return NULL;
 }
 

@@ -6,6 +6,7 @@
 #ifndef DROVER_UI_UI_DATA_H
 #define DROVER_UI_UI_DATA_H
 
+#include <limits.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -154,7 +155,7 @@ struct ui_data {
 	bool			 lost;
 	/* Unix time of its last response */
 	int64_t			 seen_ns;
-	char			 path[256];	/* source of the data */
+	char			 path[PATH_MAX]; /* source of the data */
 	char			 problem[256];	/* why it is detached or lost */
 };
 
@@ -189,6 +190,9 @@ const struct drover_node_row *data_node(const struct ui_data *data,
 	    const char *name);
 const struct drover_backend_row *data_backend(const struct ui_data *data,
 	    const char *node, const char *name);
+/* Return the backend that a fault, plan or step targets, or NULL. */
+const struct drover_backend_row *data_target_backend(const struct ui_data *data,
+	    const char *target);
 bool	data_has_others(const struct ui_data *data);
 /* Return event i, where 0 is the newest, or NULL if it is no longer kept. */
 const struct data_event *data_event(const struct ui_data *data, uint64_t i);

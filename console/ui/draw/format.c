@@ -1,4 +1,5 @@
 #include "draw/format.h"
+#include "lib/str.h"
 #include "lib/util.h"
 
 #include <stdbool.h>
@@ -58,7 +59,7 @@ format_date(char text[FORMAT_BYTES], int64_t time_ns)
 
 	if (!split_time(time_ns, &parts) || strftime(text, FORMAT_BYTES,
 	    shown_local ? "%m-%d %H:%M:%S" : "%m-%d %H:%M:%SZ", &parts) == 0)
-		strcpy(text, "-");
+		str_clip(text, FORMAT_BYTES, "-");
 	return text;
 }
 
@@ -69,7 +70,7 @@ format_clock(char text[FORMAT_BYTES], int64_t time_ns)
 
 	if (!split_time(time_ns, &parts) || strftime(text, FORMAT_BYTES,
 	    "%H:%M:%S", &parts) == 0)
-		strcpy(text, "-");
+		str_clip(text, FORMAT_BYTES, "-");
 	return text;
 }
 
@@ -80,12 +81,12 @@ format_moment(char text[FORMAT_BYTES], int64_t time_ns, int64_t now_ns)
 	bool dated;
 
 	if (!split_time(time_ns, &parts))
-		return strcpy(text, "-");
+		return str_clip(text, FORMAT_BYTES, "-");
 	dated = !split_time(now_ns, &today) || parts.tm_yday != today.tm_yday ||
 	    parts.tm_year != today.tm_year;
 	if (strftime(text, FORMAT_BYTES, dated ? "%m-%d %H:%M" : "%H:%M",
 	    &parts) == 0)
-		strcpy(text, "-");
+		str_clip(text, FORMAT_BYTES, "-");
 	return text;
 }
 

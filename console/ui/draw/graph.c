@@ -1,6 +1,7 @@
 #include "draw/graph.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "replica/model_name.h"
 
 #include <errno.h>
 #include <math.h>
@@ -122,22 +123,50 @@ split_spec(char *text, const char **node, const char **object,
 	}
 }
 
-/* Rewrite NODE/BACKEND, as droverctl names it, to NODE:backend/BACKEND. */
-static void
+/*
+ * Rewrite NODE/BACKEND, as droverctl names it, to NODE:backend/BACKEND.
+ * Returns 0 or -ENAMETOOLONG.
+ */
+static int
 expand_backend_name(char text[GRAPH_SPEC_BYTES])
 {
 	size_t length = strcspn(text, ":/");
 	char rest[GRAPH_SPEC_BYTES];
 
 	if (text[length] != '/')
-		return;
+		return 0;
 	for (size_t i = 0; i < ARRAY_SIZE(usual_curves); i++)
 		if (str_has_prefix(text, usual_curves[i].prefix))
-			return;
-	str_clip(rest, sizeof(rest), text + length);
-	str_clip(text + length, GRAPH_SPEC_BYTES - length, ":backend");
-	length = strlen(text);
-	str_clip(text + length, GRAPH_SPEC_BYTES - length, rest);
+			return 0;
+	str_set(rest, sizeof(rest), text + length);
+	text[length] = '\0';
+	return str_extend(text, GRAPH_SPEC_BYTES, ":backend%s", rest);
+}
+
+/* Store a curve's node and object.  Returns 0 or -ENAMETOOLONG. */
+static int
+name_curve(struct graph_curve *curve, const char *node, const char *object)
+{
+	const char *model = series_traffic_model(object);
+	char name[MODEL_NAME_BYTES];
+
+	if (model != NULL) {
+		/* The history is stored under the name in the tables. */
+		model_name_shorten(name, model);
+		str_setf(curve->object, sizeof(curve->object), "model/%s",
+		    name);
+		node = TRAFFIC_NODE;
+	} else if (str_copy(curve->object, sizeof(curve->object), object) != 0)
+		return -ENAMETOOLONG;
+	return str_copy(curve->node, sizeof(curve->node), node);
+}
+
+static int
+report_long_name(const char *spec, char *diagnostic, size_t size)
+{
+	str_fmt(diagnostic, size, "%s...: the name of the node or object is "
+	    "too long", CLIP(spec, 40));
+	return -EINVAL;
 }
 
 static void
@@ -172,7 +201,7 @@ add_curve(struct graph *graph, const struct graph_curve *like,
 		return -EINVAL;
 	}
 	graph->curves[graph->count] = *like;
-	str_clip(graph->curves[graph->count++].metric, sizeof(like->metric),
+	str_set(graph->curves[graph->count++].metric, sizeof(like->metric),
 	    metric);
 	graph->stale = true;
 	return 0;
@@ -189,7 +218,8 @@ graph_add(struct graph *graph, const char *spec, const char *node,
 	int error = 0;
 	size_t i;
 
-	str_clip(text, sizeof(text), spec);
+	if (str_copy(text, sizeof(text), spec) != 0)
+		return report_long_name(spec, diagnostic, size);
 	at = strrchr(text, '@');
 	/* The name of a model may contain "@" too. */
 	if (at != NULL && parse_before(at + 1, &curve.before_s) == 0) {
@@ -199,11 +229,11 @@ graph_add(struct graph *graph, const char *spec, const char *node,
 		    "after @, such as 90s, 10m, 2h, 1d or 1w", CLIP(spec, 40));
 		return -EINVAL;
 	}
-	expand_backend_name(text);
+	if (expand_backend_name(text) != 0)
+		return report_long_name(spec, diagnostic, size);
 	split_spec(text, &node, &object, &metric);
-	str_clip(curve.object, sizeof(curve.object), object);
-	str_clip(curve.node, sizeof(curve.node), graph_is_model(&curve) ?
-	    TRAFFIC_NODE : node);
+	if (name_curve(&curve, node, object) != 0)
+		return report_long_name(spec, diagnostic, size);
 	for (i = 0; i < ARRAY_SIZE(usual_curves); i++)
 		if (*metric == '\0' &&
 		    str_has_prefix(object, usual_curves[i].prefix))
@@ -226,7 +256,7 @@ graph_default_node(struct graph *graph, const char *node)
 
 	for (i = 0; i < graph->count; i++)
 		if (graph->curves[i].node[0] == '\0') {
-			str_clip(graph->curves[i].node,
+			str_set(graph->curves[i].node,
 			    sizeof(graph->curves[i].node), node);
 			graph->stale = true;
 		}
@@ -367,7 +397,7 @@ graph_step_metric(struct graph *graph, int step)
 			continue;
 		/* Each other curve with the same series keeps its own copy. */
 		if (i == 0 || twins-- <= 0)
-			str_clip(curves[i].metric, sizeof(curves[i].metric),
+			str_set(curves[i].metric, sizeof(curves[i].metric),
 			    next->name);
 	}
 	graph->stale = true;

@@ -183,18 +183,6 @@ describe_curve(const struct graph_curve *curve, char *text, size_t size)
 	    strchr(help, ',') != NULL ? " (per second)" : " per second");
 }
 
-static void
-append_text(char text[GRAPH_SPEC_BYTES], const char *before, const char *part)
-{
-	size_t used = strlen(text);
-
-	used += strlen(before);
-	if (used >= GRAPH_SPEC_BYTES)
-		return;
-	strcat(text, before);
-	str_clip(text + used, GRAPH_SPEC_BYTES - used, part);
-}
-
 /* List each different metric by its description, or only by its name. */
 static void
 list_metrics(const struct graph *graph, bool briefly,
@@ -215,7 +203,8 @@ list_metrics(const struct graph *graph, bool briefly,
 			if (strcmp(parts[earlier], parts[i]) == 0)
 				break;
 		if (earlier == i)
-			append_text(text, i == 0 ? "" : briefly ? ", " : "; ",
+			str_add(text, GRAPH_SPEC_BYTES, "%s%s",
+			    i == 0 ? "" : briefly ? ", " : "; ",
 			    parts[i]);
 	}
 }
@@ -239,7 +228,7 @@ describe_subject(const struct graph *graph, char text[GRAPH_SPEC_BYTES])
 
 	if (graph->mode == GRAPH_HEAT_MAP) {
 		describe_object(subject->object, text);
-		append_text(text, "requests by ",
+		str_add(text, GRAPH_SPEC_BYTES, "requests by %s",
 		    graph_latency(subject)->title);
 		return;
 	}
@@ -247,10 +236,10 @@ describe_subject(const struct graph *graph, char text[GRAPH_SPEC_BYTES])
 	    graph->mode == GRAPH_BY_NODE ? "receiving " : "",
 	    graph_split_name(graph));
 	describe_curve(subject, part, sizeof(part));
-	append_text(text, "", part);
+	str_add(text, GRAPH_SPEC_BYTES, "%s", part);
 	if (strcmp(subject->object, "node") != 0 &&
 	    strcmp(subject->object, "model/" TRAFFIC_TOTAL) != 0)
-		append_text(text, ", ", subject->object);
+		str_add(text, GRAPH_SPEC_BYTES, ", %s", subject->object);
 }
 
 void
@@ -274,7 +263,7 @@ graph_title(const struct graph *graph, char text[GRAPH_SPEC_BYTES])
 	list_metrics(graph, false, metrics);
 	if (several && strlen(text) + strlen(metrics) > TITLE_MAX)
 		list_metrics(graph, true, metrics);
-	append_text(text, "", metrics);
+	str_add(text, GRAPH_SPEC_BYTES, "%s", metrics);
 }
 
 enum unit

@@ -44,8 +44,8 @@ graph_is_from_usage(const struct graph *graph)
 static void
 select_all_models(struct graph_curve *curve)
 {
-	str_clip(curve->node, sizeof(curve->node), TRAFFIC_NODE);
-	str_clip(curve->object, sizeof(curve->object), ALL_MODELS);
+	str_set(curve->node, sizeof(curve->node), TRAFFIC_NODE);
+	str_set(curve->object, sizeof(curve->object), ALL_MODELS);
 }
 
 /* Change a curve into the subject of a mode.  Returns false if it has none. */
@@ -60,7 +60,7 @@ find_subject(struct graph_curve *curve, enum graph_mode mode)
 		if (!model)
 			select_all_models(curve);
 		if (graph_percentile(curve) == NULL)
-			str_clip(curve->metric, sizeof(curve->metric),
+			str_set(curve->metric, sizeof(curve->metric),
 			    "ttft_p95");
 		return true;
 	}
@@ -100,7 +100,7 @@ get_origin(const struct graph *graph)
 		first = &graph->subject;
 	memcpy(origin.node, first->node, sizeof(origin.node));
 	memcpy(origin.object, first->object, sizeof(origin.object));
-	str_clip(origin.metric, sizeof(origin.metric), metric);
+	str_set(origin.metric, sizeof(origin.metric), metric);
 	return origin;
 }
 
@@ -152,7 +152,7 @@ graph_step_subject(struct graph *graph, int step)
 
 	/* The loop ends at the current metric if no other one fits. */
 	do {
-		str_clip(next.metric, sizeof(next.metric), graph_metric_step(
+		str_set(next.metric, sizeof(next.metric), graph_metric_step(
 		    next.object, next.metric, step)->name);
 		percentile = graph_percentile(&next);
 		if (graph->mode == GRAPH_HEAT_MAP)

@@ -55,7 +55,7 @@ reopen_terminal(int fd)
 {
 	char path[64];
 
-	str_fmt(path, sizeof(path), "/proc/self/fd/%d", fd);
+	str_setf(path, sizeof(path), "/proc/self/fd/%d", fd);
 	return open(path, O_RDWR | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
 }
 

@@ -92,7 +92,11 @@ theme_own_line(const char *line, char *diagnostic, size_t size)
 	short *colour = &look.fg;
 	int role;
 
-	str_clip(copy, sizeof(copy), line);
+	if (str_copy(copy, sizeof(copy), line) != 0) {
+		str_fmt(diagnostic, size, "a line has at most %zu bytes",
+		    sizeof(copy) - 1);
+		return -EINVAL;
+	}
 	word = strtok_r(copy, SPACE, &rest);
 	if (word == NULL || *word == '#')
 		return 0;

@@ -129,7 +129,7 @@ open_manual(struct ui *ui, const struct ui_data *data)
 
 	view_selection(ui, data, &selection);
 	page = selection.page[0] != '\0' ? selection.page : "drover";
-	str_fmt(name, sizeof(name), "%s%s", page,
+	str_setf(name, sizeof(name), "%s%s", page,
 	    strchr(page, '(') == NULL ? "(7)" : "");
 	ui->browser.back_count = 0;
 	ui_show_page(ui, name);

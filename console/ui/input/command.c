@@ -21,6 +21,19 @@ report_error(struct ui *ui, const char *what, const char *word)
 	return -EINVAL;
 }
 
+/* Store the argument of a command that takes the rest of the line. */
+static int
+store_argument(struct ui *ui, char to[UI_LINE_BYTES], const char *argument)
+{
+	if (strlen(argument) >= UI_LINE_BYTES) {
+		ui_say(ui, true, "the argument must have at most %d bytes",
+		    UI_LINE_BYTES - 1);
+		return -EINVAL;
+	}
+	str_set(to, UI_LINE_BYTES, argument);
+	return 0;
+}
+
 static int
 set_sort(struct ui *ui, int count, char **words)
 {
@@ -153,11 +166,9 @@ show_man(struct ui *ui, int count, char **words)
 
 	if (count < 2)
 		return report_error(ui, "man", "a page name is required");
-	if (count > 2)
-		str_fmt(name, sizeof(name), "%s(%s)", CLIP(words[1], 70),
-		    CLIP(words[2], 4));
-	else
-		str_clip(name, sizeof(name), words[1]);
+	if (str_copy(name, sizeof(name), words[1]) != 0 || (count > 2 &&
+	    str_extend(name, sizeof(name), "(%s)", words[2]) != 0))
+		return report_error(ui, "no manual page", words[1]);
 	ui_show_page(ui, name);
 	return 0;
 }
@@ -244,9 +255,7 @@ run_command(struct ui *ui, enum command command, int count, char **words,
 	case COMMAND_TREND:
 		return set_trend(ui, count, words);
 	case COMMAND_FILTER:
-		str_clip(ui->filter[ui->screen],
-		    sizeof(ui->filter[ui->screen]), rest);
-		return 0;
+		return store_argument(ui, ui->filter[ui->screen], rest);
 	case COMMAND_FREEZE:
 		ui->frozen = !ui->frozen;
 		return 0;
@@ -262,12 +271,14 @@ run_command(struct ui *ui, enum command command, int count, char **words,
 		if (*rest == '\0')
 			return report_error(ui, "dump",
 			    "a file name is required");
-		str_clip(ui->want_path, sizeof(ui->want_path), rest);
+		if (store_argument(ui, ui->want_path, rest) != 0)
+			return -EINVAL;
 		ui->want |= WANT_DUMP;
 		return 0;
 	case COMMAND_AT:
 	case COMMAND_INCIDENT:
-		str_clip(ui->want_path, sizeof(ui->want_path), rest);
+		if (store_argument(ui, ui->want_path, rest) != 0)
+			return -EINVAL;
 		ui->want |= command == COMMAND_AT ? WANT_TIME : WANT_EXPORT;
 		return 0;
 	case COMMAND_QUIT:
@@ -356,7 +367,8 @@ run_words(struct ui *ui, const char *line)
 	char copy[COMMAND_LINE_BYTES], *words[WORDS_MOST] = { copy };
 	int command, count;
 
-	str_clip(copy, sizeof(copy), line);
+	if (str_copy(copy, sizeof(copy), line) != 0)
+		return report_error(ui, "the command is too long", line);
 	count = words_split(copy, words, WORDS_MOST);
 	if (count < 0)
 		return report_error(ui, count == -E2BIG ? "too many words" :

@@ -25,15 +25,15 @@ struct completion {
 static void
 offer_word(struct completion *completion, const char *word)
 {
-	size_t length = strlen(completion->prefix), used, i;
+	size_t length = strlen(completion->prefix), i;
 
-	if (strncmp(word, completion->prefix, length) != 0)
+	if (strncmp(word, completion->prefix, length) != 0 ||
+	    strlen(word) >= sizeof(completion->common))
 		return;
-	used = strlen(completion->list);
-	str_fmt(completion->list + used, sizeof(completion->list) - used,
-	    "%s%s", used > 0 ? " " : "", word);
+	str_add(completion->list, sizeof(completion->list), "%s%s",
+	    completion->count > 0 ? " " : "", word);
 	if (completion->count++ == 0) {
-		str_clip(completion->common, sizeof(completion->common), word);
+		str_set(completion->common, sizeof(completion->common), word);
 		return;
 	}
 	for (i = 0; completion->common[i] == word[i] && word[i] != '\0'; i++)
@@ -208,7 +208,7 @@ offer_sources(struct completion *completion, const struct ui_data *data,
 	/* Where a node is valid too, its backends wait for the slash. */
 	if (strstr(sources, "backends") != NULL && completion->count == 0)
 		ROW_EACH(backend, data, backend) {
-			str_fmt(name, sizeof(name), "%s/%s", backend->node,
+			str_setf(name, sizeof(name), "%s/%s", backend->node,
 			    backend->name);
 			offer_word(completion, name);
 		}
@@ -325,13 +325,17 @@ command_complete(struct ui *ui, const struct ui_data *data, char *line,
 {
 	char *word = strrchr(line, ' ');
 	struct completion completion;
+	size_t capacity;
 
 	word = word != NULL ? word + 1 : line;
 	(void)find_completions(ui, data, line, &completion);
-	if (completion.count == 0)
+	capacity = (size_t)(size - (word - line));
+	/* A part of the word could name something else. */
+	if (completion.count == 0 || strlen(completion.common) >= capacity)
 		return;
-	str_fmt(word, (size_t)(size - (word - line)), "%s%s",
-	    completion.common, completion.count == 1 ? " " : "");
+	str_set(word, capacity, completion.common);
+	if (completion.count == 1)
+		str_add(word, capacity, " ");
 	if (completion.count > 1)
 		ui_say(ui, false, "%s", completion.list);
 }

@@ -115,7 +115,7 @@ load_runbook(struct ui *ui, const struct ui_data *data)
 
 	if (fault == NULL || state->runbook_width == width)
 		return;
-	str_fmt(name, sizeof(name), "%s(7)", fault->page);
+	str_setf(name, sizeof(name), "%s(7)", fault->page);
 	state->runbook_width = width;
 	state->runbook_error = manual_load(&state->runbook, name, width,
 	    ui->glyphs == GLYPH_MODE_ASCII);
@@ -142,7 +142,7 @@ load_page(struct ui *ui)
 	char previous[MANUAL_NAME_BYTES];
 	int error, top = ui->list[SCREEN_MANUAL].top;
 
-	str_clip(previous, sizeof(previous), ui->manual.name);
+	str_set(previous, sizeof(previous), ui->manual.name);
 	error = manual_load(&ui->manual, ui->want_page, ui->width,
 	    ui->glyphs == GLYPH_MODE_ASCII);
 	if (error == 0)
@@ -346,7 +346,7 @@ handle_tick(struct loop *loop)
 	}
 	format_date(now, data->now_ns);
 	if (strcmp(now, loop->clock) != 0) {
-		strcpy(loop->clock, now);
+		str_clip(loop->clock, sizeof(loop->clock), now);
 		loop->stale = true;
 	}
 }

@@ -19,7 +19,7 @@ start_fetch(struct loop *loop, struct fetch *fetch, struct graph *graph)
 	char *slash;
 
 	if (loop->source->async_client == NULL)
-		str_clip(fetch->directory, sizeof(fetch->directory),
+		str_set(fetch->directory, sizeof(fetch->directory),
 		    loop->source->path);
 	if ((slash = strrchr(fetch->directory, '/')) != NULL)
 		*slash = '\0';
@@ -80,7 +80,7 @@ request_recent(struct loop *loop, int64_t start_s)
 	char spec[GRAPH_SPEC_BYTES];
 
 	while (graph->count < TRAFFIC_METRICS) {
-		str_fmt(spec, sizeof(spec), "model/" TRAFFIC_TOTAL ":%s",
+		str_setf(spec, sizeof(spec), "model/" TRAFFIC_TOTAL ":%s",
 		    series_traffic_names[graph->count]);
 		if (graph_add(graph, spec, "", NULL, 0) != 0)
 			return;

@@ -82,6 +82,7 @@ loop_visit(struct loop *loop, const char *cluster)
 	char name[sizeof(peer->name)], token[PATH_MAX];
 	char *arguments[10] = { "drover", "-c", connect, "--visit", name,
 		"--token-file", token };
+	int error;
 
 	/* A file from someone else must not choose where a token is sent. */
 	if (peer == NULL || loop->term == NULL || loop->source->image)
@@ -92,9 +93,11 @@ loop_visit(struct loop *loop, const char *cluster)
 		    cluster);
 		return;
 	}
-	if (settings_token_path(token, sizeof(token), cluster) != 0) {
-		ui_say(loop->ui, true, "%s: cannot look for a token: HOME is "
-		    "not set", cluster);
+	error = settings_token_path(token, sizeof(token), cluster);
+	if (error != 0) {
+		ui_say(loop->ui, true, "%s: cannot look for a token: %s",
+		    cluster,
+		    error == -ENOENT ? "HOME is not set" : strerror(-error));
 		return;
 	}
 	if (access(token, R_OK) != 0) {
@@ -127,9 +130,10 @@ loop_export(struct loop *loop, char *what)
 		    "node of the cluster");
 		return;
 	}
-	str_clip(subject, sizeof(subject), what);
+	str_set(subject, sizeof(subject), what);
 	past_convert_period(subject, sizeof(subject), clock_ns(CLOCK_REALTIME));
-	str_fmt(file, sizeof(file), "%s/droverctl", dirname(self));
-	(void)dirname(strcpy(run, loop->source->path));
+	str_setf(file, sizeof(file), "%s/droverctl", dirname(self));
+	str_set(run, sizeof(run), loop->source->path);
+	(void)dirname(run);
 	run_program(loop, file, arguments);
 }

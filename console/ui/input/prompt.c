@@ -74,7 +74,7 @@ recall_history(struct prompt *prompt, int step)
 	    at > prompt->history_count)
 		return;
 	prompt->history_at = at;
-	str_clip(prompt->text, sizeof(prompt->text),
+	str_set(prompt->text, sizeof(prompt->text),
 	    at < prompt->history_count ? prompt->history[at] : "");
 	prompt->cursor = (int)strlen(prompt->text);
 }
@@ -122,7 +122,7 @@ submit_prompt(struct ui *ui, const struct ui_data *data)
 		memcpy(line, prompt->text, sizeof(line));
 		flow_typed(ui, line);
 	} else if (mode == PROMPT_TIME) {
-		str_clip(ui->want_path, sizeof(ui->want_path), prompt->text);
+		str_set(ui->want_path, sizeof(ui->want_path), prompt->text);
 		ui->want |= prompt->text[0] != '\0' ? WANT_TIME : 0;
 	} else if (mode == PROMPT_FILTER) {
 		memcpy(ui->filter[ui->screen], prompt->text,

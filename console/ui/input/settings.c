@@ -21,12 +21,11 @@ build_path(char *path, size_t size, const char *variable, const char *usual,
 	const char *home = getenv("HOME");
 
 	if (directory != NULL && *directory == '/')
-		str_fmt(path, size, "%s/drover/%s", directory, name);
-	else if (home != NULL && *home == '/')
-		str_fmt(path, size, "%s/%s/drover/%s", home, usual, name);
-	else
-		return -ENOENT;
-	return 0;
+		return str_build(path, size, "%s/drover/%s", directory, name);
+	if (home != NULL && *home == '/')
+		return str_build(path, size, "%s/%s/drover/%s", home, usual,
+		    name);
+	return -ENOENT;
 }
 
 static int
@@ -41,7 +40,8 @@ settings_token_path(char *path, size_t size, const char *cluster)
 {
 	char name[80];
 
-	str_fmt(name, sizeof(name), "%s.token", CLIP(cluster, 64));
+	if (str_build(name, sizeof(name), "%s.token", cluster) != 0)
+		return -ENAMETOOLONG;
 	return build_path(path, size, "XDG_CONFIG_HOME", ".config", name);
 }
 
@@ -55,7 +55,8 @@ settings_load_theme(struct ui *ui)
 
 	if (file == NULL) {
 		ui_say(ui, true, "theme: %s: %s", CLIP(error == 0 ? path :
-		    "no home directory", 200), strerror(errno));
+		    "no usable home directory", 200),
+		    strerror(error == 0 ? errno : -error));
 		return -ENOENT;
 	}
 	theme_own_reset();
@@ -168,7 +169,7 @@ settings_save(const struct ui *ui)
 		error = make_directories(path);
 	if (error != 0)
 		return error;
-	str_fmt(fresh, sizeof(fresh), "%s.%ld", path, (long)getpid());
+	str_setf(fresh, sizeof(fresh), "%s.%ld", path, (long)getpid());
 	file = fopen(fresh, "we");
 	if (file == NULL)
 		return -errno;

@@ -213,7 +213,7 @@ add_name(struct names *names, const char *name)
 {
 	if (names->count > UI_MARKS)
 		return;
-	str_clip(names->text[names->count], sizeof(names->text[0]), name);
+	str_set(names->text[names->count], sizeof(names->text[0]), name);
 	names->pointers[names->count] = names->text[names->count];
 	names->count++;
 }
@@ -268,7 +268,7 @@ undrain_nodes(struct ui *ui, const struct ui_data *data,
 		act_on_nodes(ui, data, here, VERB_UNDRAIN);
 		return;
 	}
-	str_fmt(id, sizeof(id), "%lld", (long long)here->hold->id);
+	str_setf(id, sizeof(id), "%lld", (long long)here->hold->id);
 	flow_begin_verb(ui, &call);
 }
 
@@ -386,7 +386,7 @@ act_on_plan(struct ui *ui, const struct ui_data *data,
 		    (long long)plan->id);
 		return;
 	}
-	str_fmt(id, sizeof(id), "%lld", (long long)plan->id);
+	str_setf(id, sizeof(id), "%lld", (long long)plan->id);
 	/* Send the hash, so that the approval applies to the plan as shown. */
 	if (verb == VERB_APPROVE)
 		call.options[VERB_OPTION_HASH] = plan->hash;
@@ -436,7 +436,7 @@ open_line(struct ui *ui, const char *verb, const char *name,
 	}
 	prompt_open(ui, PROMPT_COMMAND);
 	escape_word(name, word, sizeof(word));
-	str_fmt(ui->prompt.text, sizeof(ui->prompt.text), "%s %s%s",
+	str_setf(ui->prompt.text, sizeof(ui->prompt.text), "%s %s%s",
 	    verb, word, options);
 	ui->prompt.cursor = (int)strlen(ui->prompt.text);
 }
@@ -477,7 +477,7 @@ prefill_wrong(struct ui *ui, const struct selection *here)
 		    "no fault is selected");
 		return;
 	}
-	str_fmt(id, sizeof(id), "%lld", (long long)here->fault->id);
+	str_setf(id, sizeof(id), "%lld", (long long)here->fault->id);
 	open_line(ui, "fault wrong", id, "");
 }
 
@@ -511,7 +511,7 @@ toggle_load(struct ui *ui, const struct selection *here)
 		return;
 	}
 	view_log_name(here, name);
-	str_clip(copy, sizeof(copy), here->copy->name);
+	str_set(copy, sizeof(copy), here->copy->name);
 	call.verb = &verbs[copy_is_loaded(here->copy) ? VERB_UNLOAD :
 	    VERB_LOAD];
 	flow_begin_verb(ui, &call);
@@ -572,7 +572,7 @@ warn_if_moved(struct ui *ui, const struct ui_data *data,
 	bool about_plan = key == KEY_APPROVE || key == KEY_REJECT ||
 	    key == KEY_ROLLBACK;
 	struct ui_list *list = &ui->list[ui->screen];
-	char name[160] = "another row";
+	char shown[160] = "another row";
 
 	if (list->strange == 0 || acts_on_marked(ui, data, key) ||
 	    (about_plan && count_marked_plans(ui) > 0) ||
@@ -581,25 +581,25 @@ warn_if_moved(struct ui *ui, const struct ui_data *data,
 	if (key == KEY_APPROVE && is_expected_plan(ui, data, here))
 		return false;
 	if (here->group != 0)
-		(void)group_format(here->group, name);
+		(void)group_format(here->group, shown);
 	else if (here->plan != NULL)
-		str_fmt(name, sizeof(name), "P%lld",
+		str_fmt(shown, sizeof(shown), "P%lld",
 		    (long long)here->plan->id);
 	else if (about_plan && here->waits != NULL)
-		str_fmt(name, sizeof(name), "P%lld",
+		str_fmt(shown, sizeof(shown), "P%lld",
 		    (long long)here->waits->id);
 	else if (here->hold != NULL)
-		str_fmt(name, sizeof(name), "hold %lld",
+		str_fmt(shown, sizeof(shown), "hold %lld",
 		    (long long)here->hold->id);
 	else if (here->copy != NULL && ui->screen != SCREEN_MODEL)
-		str_fmt(name, sizeof(name), "%s", CLIP(here->copy->name, 79));
+		str_clip(shown, sizeof(shown), here->copy->name);
 	else if (here->backend != NULL)
-		view_log_name(here, name);
+		view_log_name(here, shown);
 	else if (here->node != NULL)
-		str_clip(name, sizeof(name), here->node->name);
+		str_clip(shown, sizeof(shown), here->node->name);
 	ui_say(ui, true,
 	    "the selection just moved to %s; check it and press the key again",
-	    name);
+	    shown);
 	list_confirm(list);
 	return true;
 }

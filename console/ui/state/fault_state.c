@@ -39,7 +39,7 @@ add_curves(struct graph *graph, const struct drover_fault_row *fault)
 	/* An object may have several default curves; none is loaded yet. */
 	graph->count = MIN(graph->count, 1);
 	for (size_t i = 0; i < ARRAY_SIZE(effects); i++) {
-		str_fmt(spec, sizeof(spec), "%s:%s", traffic, effects[i]);
+		str_setf(spec, sizeof(spec), "%s:%s", traffic, effects[i]);
 		(void)graph_add(graph, spec, "", NULL, 0);
 	}
 }

@@ -167,7 +167,7 @@ submit_action(struct ui *ui)
 	char id[FLOW_ID_BYTES + 16];
 
 	/* A refused request has used up its ID, so a retry needs a new one. */
-	str_fmt(id, sizeof(id), flow->looks > 1 ? "%s-%d" : "%s",
+	str_setf(id, sizeof(id), flow->looks > 1 ? "%s-%d" : "%s",
 	    flow->action.id, flow->looks);
 	if (flow->action.id[0] != '\0' &&
 	    json_object_get(body, "request") == NULL)

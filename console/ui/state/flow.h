@@ -28,7 +28,7 @@
 #define FLOW_TITLE_BYTES	192
 #define FLOW_TARGET_BYTES	2048
 #define FLOW_CURSOR_BYTES	512
-#define FLOW_NAME_BYTES		128
+#define FLOW_NAME_BYTES		2048	/* any word of a command line */
 #define FLOW_ID_BYTES		80
 #define FLOW_REASON_LEAST	3	/* in characters */
 /* lines; enough for a plan and its steps */

@@ -9,6 +9,7 @@
 #include "draw/format.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
+#include "lib/utf8.h"
 #include "lib/vec.h"
 #include "list.h"
 #include "reply_detail.h"
@@ -353,16 +354,13 @@ static void
 add_row(struct ui *ui, const char *label, const json_t *row)
 {
 	char line[256] = "", text[256];
-	size_t length = 0;
 	const char *name;
 	json_t *value;
 
 	json_object_foreach((json_t *)row, name, value) {
 		format_value(value, text, sizeof(text));
-		if (length < sizeof(line))
-			length += (size_t)snprintf(line + length,
-			    sizeof(line) - length, "%s%s %s",
-			    length > 0 ? "  " : "", name, text);
+		str_add(line, sizeof(line), "%s%s %s",
+		    line[0] != '\0' ? "  " : "", name, text);
 	}
 	flow_add(ui, ROLE_TEXT, label, "%s", line);
 }
@@ -391,15 +389,15 @@ add_member(struct ui *ui, const char *path, const json_t *value, int depth)
 
 	if (json_is_object(value) && depth < DEPTH_MOST) {
 		json_object_foreach((json_t *)value, name, each) {
-			str_fmt(below, sizeof(below), "%.*s%s%s",
-			    PATH_BYTES - 70, path, *path != '\0' ? "." : "",
-			    CLIP(name, 64));
+			str_fmt(below, sizeof(below), "%s%s%s",
+			    CLIP(path, PATH_BYTES - 70),
+			    *path != '\0' ? "." : "", CLIP(name, 64));
 			add_member(ui, below, each, depth + 1);
 		}
 	} else if (json_is_array(value) && depth < DEPTH_MOST) {
 		json_array_foreach(value, i, each) {
-			str_fmt(below, sizeof(below), "%.*s %zu",
-			    PATH_BYTES - 32, path, i + 1);
+			str_fmt(below, sizeof(below), "%s %zu",
+			    CLIP(path, PATH_BYTES - 32), i + 1);
 			if (is_flat(each))
 				add_row(ui, i == 0 ? path : "", each);
 			else
@@ -461,10 +459,8 @@ flow_add_text(struct ui *ui, const char *text)
 		end = strchrnul(text, '\n');
 		if ((size_t)(end - text) > capacity) {
 			blank = memrchr(text + capacity / 2, ' ', capacity / 2);
-			end = blank != NULL ? blank : text + capacity;
-			/* Do not split a UTF-8 sequence. */
-			while (end > text + 1 && (*end & 0xc0) == 0x80)
-				end--;
+			end = blank != NULL ? blank :
+			    text + utf8_whole_length(text, capacity);
 		}
 		flow_add(ui, ROLE_TEXT, "", "%.*s", (int)(end - text), text);
 		text = end + (*end == '\n' || *end == ' ');

@@ -23,8 +23,10 @@ flow_show_log(struct ui *ui, json_t *response)
 			    (sizeof(ui->flow.lines->text) / 2 - 1)));
 			flow_add_text(ui, json_string_value(line));
 		}
-	str_clip(ui->flow.cursor, sizeof(ui->flow.cursor),
-	    json_get_text(response, "cursor"));
+	if (str_copy(ui->flow.cursor, sizeof(ui->flow.cursor),
+	    json_get_text(response, "cursor")) != 0)
+		str_clip(ui->flow.note, sizeof(ui->flow.note),
+		    "cannot follow the log: its position is too long");
 }
 
 void
@@ -35,7 +37,7 @@ flow_follow(struct ui *ui)
 	/* Skip this if the log was refused or a response is still pending. */
 	if (flow->cursor[0] == '\0' || flow->following)
 		return;
-	str_clip(flow->next, sizeof(flow->next), flow->action.target);
+	str_set(flow->next, sizeof(flow->next), flow->action.target);
 	if (verb_query(flow->next, "after", flow->cursor) != 0)
 		return;
 	flow->following = true;

@@ -28,25 +28,22 @@ is_plan_verb(const struct verb *verb)
 static void
 format_title(const struct verb_call *call, char title[FLOW_TITLE_BYTES])
 {
-	size_t length = (size_t)snprintf(title, FLOW_TITLE_BYTES, "%s",
-	    call->verb->name);
 	bool names = takes_several_names(call->verb);
-	int i;
 
+	str_clip(title, FLOW_TITLE_BYTES, call->verb->name);
 	if (verb_decides_several(call)) {
 		if (call->count > 1)
-			str_fmt(title + length, FLOW_TITLE_BYTES - length,
-			    " %d plans", call->count);
+			str_add(title, FLOW_TITLE_BYTES, " %d plans",
+			    call->count);
 		else if (call->count == 1)
-			str_fmt(title + length, FLOW_TITLE_BYTES - length,
-			    " the plans of %s", call->arguments[0]);
+			str_add(title, FLOW_TITLE_BYTES, " the plans of %s",
+			    call->arguments[0]);
 		return;
 	}
-	for (i = 0; i < call->count && length < FLOW_TITLE_BYTES; i++)
-		length += (size_t)snprintf(title + length,
-		    FLOW_TITLE_BYTES - length, "%s %s%s", i > 0 && names ?
-		    "," : "", is_plan_verb(call->verb) ? "P" : "",
-		    call->arguments[i]);
+	for (int i = 0; i < call->count; i++)
+		str_add(title, FLOW_TITLE_BYTES, "%s %s%s",
+		    i > 0 && names ? "," : "",
+		    is_plan_verb(call->verb) ? "P" : "", call->arguments[i]);
 }
 
 /* Build the message that is shown on success. */
@@ -75,7 +72,7 @@ format_success(const struct verb_call *call, const char *title,
 	else if (call->verb->id == VERB_RESTART ||
 	    call->verb->id == VERB_START || call->verb->id == VERB_LOAD ||
 	    call->verb->id == VERB_UNLOAD || verb_is_per_node(call->verb))
-		str_fmt(done, FLOW_TITLE_BYTES, "%s", CLIP(title, 160));
+		str_clip(done, FLOW_TITLE_BYTES, title);
 	else if (call->verb->id == VERB_BENCH || call->verb->id == VERB_ROLLOUT)
 		str_fmt(done, FLOW_TITLE_BYTES, "%s started; see :%s",
 		    CLIP(title, 140),
@@ -196,16 +193,16 @@ flow_begin_verb(struct ui *ui, struct verb_call *call)
 	    call->options[VERB_OPTION_AFTER] != NULL;
 	format_title(call, action.title);
 	format_success(call, action.title, action.done);
-	str_clip(action.method, sizeof(action.method), request.method);
-	str_clip(action.target, sizeof(action.target), request.target);
+	str_set(action.method, sizeof(action.method), request.method);
+	str_set(action.target, sizeof(action.target), request.target);
 	if (verb_is_action(call->verb) && verb_new_id(id) == 0)
-		str_clip(action.id, sizeof(action.id), id);
+		str_set(action.id, sizeof(action.id), id);
 	action.deadline = verb_takes(call->verb, VERB_OPTION_DEADLINE);
 	action.guarded = verb_takes(call->verb, VERB_OPTION_FORCE) &&
 	    !verb_decides_several(call);
 	action.forced = call->options[VERB_OPTION_FORCE] != NULL;
 	if (call->count > 0)
-		str_clip(action.name, sizeof(action.name), call->arguments[0]);
+		str_set(action.name, sizeof(action.name), call->arguments[0]);
 	action.thing = call->verb->id == VERB_RELEASE ? FLOW_HOLD :
 	    verb_decides_several(call) ? FLOW_PLANS :
 	    is_plan_verb(call->verb) ? FLOW_PLAN : FLOW_NODE;
@@ -233,7 +230,7 @@ flow_ask_audit(struct ui *ui, int64_t before)
 	char id[32];
 	struct verb_call call = {.verb = &verbs[VERB_AUDIT]};
 
-	str_fmt(id, sizeof(id), "%lld", (long long)before);
+	str_setf(id, sizeof(id), "%lld", (long long)before);
 	call.options[VERB_OPTION_BEFORE] = id;
 	call.options[VERB_OPTION_LIMIT] = AUDIT_LIMIT;
 	call.options[VERB_OPTION_PEOPLE] = ui->audit_all ? NULL : "";

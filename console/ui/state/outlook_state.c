@@ -54,13 +54,13 @@ outlook_ask(struct outlook_state *outlook, char target[OUTLOOK_TARGET_BYTES])
 	outlook->asked_s = outlook->in_s;
 	outlook->waiting = true;
 	if (outlook->path != NULL)
-		str_fmt(target, OUTLOOK_TARGET_BYTES, "%s", outlook->path);
+		str_setf(target, OUTLOOK_TARGET_BYTES, "%s", outlook->path);
 	else if (outlook->grouping > 0)
-		str_fmt(target, OUTLOOK_TARGET_BYTES,
+		str_setf(target, OUTLOOK_TARGET_BYTES,
 		    "/api/v1/usage?since=%llds&by=%s", (long long)outlook->in_s,
 		    groupings[outlook->grouping - 1]);
 	else
-		str_fmt(target, OUTLOOK_TARGET_BYTES, "/api/v1/capacity?in="
+		str_setf(target, OUTLOOK_TARGET_BYTES, "/api/v1/capacity?in="
 		    "%lld&curves=yes", (long long)outlook->in_s);
 	return true;
 }

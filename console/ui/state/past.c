@@ -211,7 +211,7 @@ past_ask(struct past *past, const struct client_place *place,
 		return error;
 	/* Only the latest request matters. */
 	past_cancel(past);
-	str_fmt(target, sizeof(target), "/api/v1/image?at=%lld",
+	str_setf(target, sizeof(target), "/api/v1/image?at=%lld",
 	    (long long)wall_ns + later_ns);
 	request.number = ++past->asked;
 	request.target = target;

@@ -60,7 +60,6 @@ start_drain(struct ui *ui, const struct ui_data *data, struct verb_call *call,
 	struct flow_action *action = &ui->flow.action;
 	char name[sizeof(node->name)], *arguments[] = {name};
 	int marked = roll_marked(ui, data);
-	size_t length;
 
 	if (node == NULL)
 		return;
@@ -72,14 +71,13 @@ start_drain(struct ui *ui, const struct ui_data *data, struct verb_call *call,
 		return;
 	action->rolls = true;
 	action->unasked = unasked;
-	length = strlen(action->title);
 	node = next_marked(ui, data, node);
 	if (node != NULL)
-		length += (size_t)snprintf(action->title + length,
-		    sizeof(action->title) - length, ", then %s", node->name);
-	if (marked > 2 && length < sizeof(action->title))
-		str_fmt(action->title + length, sizeof(action->title) - length,
-		    " and %d more", marked - 2);
+		str_add(action->title, sizeof(action->title), ", then %s",
+		    node->name);
+	if (marked > 2)
+		str_add(action->title, sizeof(action->title), " and %d more",
+		    marked - 2);
 }
 
 void
@@ -104,8 +102,8 @@ roll_accepted(struct ui *ui)
 	if (ui_has(ui->marks, ui->mark_count, mark))
 		ui_toggle(ui->marks, &ui->mark_count, mark);
 	if (ui->mark_count > 0)
-		str_fmt(ui->roll.node, sizeof(ui->roll.node), "%s",
-		    CLIP(flow->action.name, 63));
+		str_set(ui->roll.node, sizeof(ui->roll.node),
+		    flow->action.name);
 }
 
 static void

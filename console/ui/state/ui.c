@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "lib/str.h"
+#include "replica/model_name.h"
 #include "state/ui.h"
 
 const char *const screen_names[SCREENS] = {
@@ -112,8 +113,13 @@ show_object_screen(struct ui *ui, enum screen screen, char *shown, size_t size,
 {
 	struct ui_list *list = &ui->list[screen];
 
+	if (strlen(name) >= size) {
+		ui_say(ui, true, "invalid name \"%s...\": expected at most %zu "
+		    "bytes", CLIP(name, 20), size - 1);
+		return;
+	}
 	if (strcmp(shown, name) != 0) {
-		str_clip(shown, size, name);
+		str_set(shown, size, name);
 		list->cursor = list->top = 0;
 		list->cursor_key = 0;
 	}
@@ -130,9 +136,11 @@ ui_show_node(struct ui *ui, const char *name)
 void
 ui_show_model(struct ui *ui, const char *name)
 {
+	char listed[MODEL_NAME_BYTES];
+
+	model_name_shorten(listed, name);
 	show_object_screen(ui, SCREEN_MODEL, ui->subject.model,
-	    sizeof(ui->subject.model),
-	    name);
+	    sizeof(ui->subject.model), listed);
 }
 
 void
@@ -170,7 +178,7 @@ ui_show_plan(struct ui *ui, int64_t id)
 void
 ui_show_page(struct ui *ui, const char *name)
 {
-	str_clip(ui->want_page, sizeof(ui->want_page), name);
+	str_set(ui->want_page, sizeof(ui->want_page), name);
 	ui->want |= WANT_PAGE;
 }
 
@@ -182,7 +190,7 @@ prompt_open(struct ui *ui, enum prompt_mode mode)
 	prompt->mode = mode;
 	prompt->text[0] = '\0';
 	if (mode == PROMPT_FILTER)
-		str_clip(prompt->text, sizeof(prompt->text),
+		str_set(prompt->text, sizeof(prompt->text),
 		    ui->filter[ui->screen]);
 	prompt->cursor = (int)strlen(prompt->text);
 	prompt->history_at = prompt->history_count;

@@ -202,7 +202,7 @@ struct ui_replay {
 struct ui_subject {
 	char	node[64];
 	int64_t	plan;
-	char	model[96];
+	char	model[MODEL_NAME_BYTES];
 	char	request[64];
 };
 

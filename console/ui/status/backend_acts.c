@@ -30,7 +30,7 @@ backend_method(const struct ui_data *data,
 	char pairs[sizeof(node->launchers)], *rest = pairs, *pair;
 	const char *name = NULL;
 
-	str_clip(pairs, sizeof(pairs), node == NULL ? "" : node->launchers);
+	str_set(pairs, sizeof(pairs), node == NULL ? "" : node->launchers);
 	while (node != NULL && (pair = strsep(&rest, ";")) != NULL)
 		if (strcmp(strsep(&pair, "="), backend->name) == 0)
 			name = pair;

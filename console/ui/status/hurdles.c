@@ -94,14 +94,13 @@ find_queues(const struct ui_data *data, struct found *found)
 }
 
 /* Append ", 12 of 10 concurrent" or similar, if that limit is set. */
-static int
-append_usage(char *text, size_t size, double used, double limit,
-    const char *what)
+static void
+append_usage(struct hurdle *hurdle, double used, double limit, const char *what)
 {
-	if (!(limit > 0) || isnan(used))
-		return 0;
-	return snprintf(text, size, ", %s of %s %s", FORMAT_SHORT(used,
-	    UNIT_count), FORMAT_SHORT(limit, UNIT_count), what);
+	if (limit > 0 && !isnan(used))
+		str_add(hurdle->text, sizeof(hurdle->text), ", %s of %s %s",
+		    FORMAT_SHORT(used, UNIT_count),
+		    FORMAT_SHORT(limit, UNIT_count), what);
 }
 
 static void
@@ -110,8 +109,6 @@ find_keys(const struct ui_data *data, struct found *found)
 	const struct drover_key_row *key;
 	const struct key_use *use;
 	struct hurdle *hurdle;
-	char text[160];
-	int length;
 	uint32_t i;
 
 	for (i = 0; i < data->serving.key_count; i++) {
@@ -124,18 +121,15 @@ find_keys(const struct ui_data *data, struct found *found)
 		    ROLE_WARNING : ROLE_NOTICE, GLYPH_SHUT);
 		if (hurdle == NULL)
 			continue;
-		length = append_usage(text, sizeof(text), use->in_flight,
-		    key->concurrency, "concurrent");
-		length += append_usage(text + length, sizeof(text) -
-		    (size_t)length, use->requests_minute,
-		    key->requests_limit, "requests/min");
-		length += append_usage(text + length, sizeof(text) -
-		    (size_t)length, use->tokens_minute, key->tokens_limit,
+		str_fmt(hurdle->text, sizeof(hurdle->text), "key %s is %s",
+		    key->name, use->refused_minute > 0 ? "being throttled" :
+		    "near its limit");
+		append_usage(hurdle, use->in_flight, key->concurrency,
+		    "concurrent");
+		append_usage(hurdle, use->requests_minute, key->requests_limit,
+		    "requests/min");
+		append_usage(hurdle, use->tokens_minute, key->tokens_limit,
 		    "tokens/min");
-		str_fmt(hurdle->text, sizeof(hurdle->text), "key %s is %s"
-		    "%s", key->name, use->refused_minute > 0 ?
-		    "being throttled" : "near its limit",
-		    length > 0 ? text : "");
 	}
 }
 

@@ -71,8 +71,6 @@ void
 node_health_line(const struct drover_node_row *node, int64_t now_ns,
     char line[STANDING_LINE_BYTES])
 {
-	int length;
-
 	line[0] = '\0';
 	if (node->state == DROVER_NODE_STATE_UNKNOWN) {
 		str_fmt(line, STANDING_LINE_BYTES, "no contact yet");
@@ -80,14 +78,12 @@ node_health_line(const struct drover_node_row *node, int64_t now_ns,
 	}
 	if (node_health_is_up(node) && node->state != DROVER_NODE_STATE_AWAY)
 		return;
-	length = snprintf(line, STANDING_LINE_BYTES, "%s",
+	str_clip(line, STANDING_LINE_BYTES,
 	    sign_of(SIGN_NODE_STATE, node->state).word);
 	if (node->state_since != 0)
-		length += snprintf(line + length,
-		    STANDING_LINE_BYTES - (size_t)length, " since %s, %s",
+		str_add(line, STANDING_LINE_BYTES, " since %s, %s",
 		    FORMAT_MOMENT(node->state_since, now_ns),
 		    FORMAT_SPAN(now_ns - node->state_since));
 	if (node->state_reason[0] != '\0')
-		str_fmt(line + length, STANDING_LINE_BYTES - (size_t)length,
-		    ": %s", node->state_reason);
+		str_add(line, STANDING_LINE_BYTES, ": %s", node->state_reason);
 }

@@ -7,6 +7,7 @@
 #include "draw/sign.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "rules/target.h"
 #include "status/status.h"
 #include "text/guard_text.h"
 #include "text/plan_row.h"
@@ -169,12 +170,12 @@ static double
 count_running(const struct ui_data *data, const struct drover_step_row *step)
 {
 	const struct drover_backend_row *row = NULL;
-	char target[2 * sizeof(row->name)];
+	char target[TARGET_BYTES];
 	double running = 0;
 	bool found = false;
 
 	while ((row = data_next(data, DROVER_TABLE_BACKEND, row)) != NULL) {
-		str_fmt(target, sizeof(target), "%s/%s", row->node, row->name);
+		target_in_segment(target, row->node, row->name);
 		if (strcmp(target, step->target) != 0 &&
 		    strcmp(row->node, step->target) != 0)
 			continue;

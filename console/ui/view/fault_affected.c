@@ -6,6 +6,7 @@
 
 #include "lib/str.h"
 #include "lib/util.h"
+#include "rules/target.h"
 #include "status/status.h"
 #include "view/fault_panels.h"
 
@@ -40,10 +41,9 @@ add_model(struct affected_set *set, const struct ui_data *data,
 static bool
 is_on_target(const struct drover_model_row *replica, const char *target)
 {
-	char backend[sizeof(replica->node) + sizeof(replica->backend)];
+	char backend[TARGET_BYTES];
 
-	str_fmt(backend, sizeof(backend), "%s/%s", replica->node,
-	    replica->backend);
+	target_in_segment(backend, replica->node, replica->backend);
 	return strcmp(target, replica->node) == 0 ||
 	    strcmp(target, backend) == 0;
 }
@@ -198,12 +198,12 @@ static void
 draw_client(const struct affected_client *client, struct panel panel,
     struct grid *grid, int y)
 {
-	char name[96], text[64];
+	char label[96], text[64];
 
-	str_fmt(name, sizeof(name), "client %s", CLIP(client->name, 80));
+	str_fmt(label, sizeof(label), "client %s", client->name);
 	str_fmt(text, sizeof(text), "%d failed, %d queued", client->failed,
 	    client->queued);
-	draw_entry(grid, panel, y, name,
+	draw_entry(grid, panel, y, label,
 	    client->failed > 0 ? ROLE_MAJOR : ROLE_WARNING, text);
 }
 

@@ -8,6 +8,7 @@
 #include "draw/format.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "rules/target.h"
 #include "status/status.h"
 #include "view/view.h"
 
@@ -67,7 +68,7 @@ update_now_line(struct flow *flow, const struct ui_data *data)
 	}
 	flow->now.role = ROLE_WARNING;
 	str_fmt(flow->now.label, sizeof(flow->now.label), "now");
-	str_fmt(flow->now.text, sizeof(flow->now.text), "%s", CLIP(text, 255));
+	str_clip(flow->now.text, sizeof(flow->now.text), text);
 }
 
 static void __attribute__((format(printf, 4, 5)))
@@ -97,8 +98,8 @@ expand_placeholder(char text[STEP_BYTES], const char *placeholder,
 	if (at == NULL)
 		return false;
 	str_clip(rest, sizeof(rest), at + strlen(placeholder));
-	str_fmt(at, STEP_BYTES - (size_t)(at - text), "%s%s", CLIP(value, 128),
-	    CLIP(rest, 100));
+	*at = '\0';
+	str_add(text, STEP_BYTES, "%s%s", CLIP(value, 128), rest);
 	return true;
 }
 
@@ -121,10 +122,9 @@ view_describe_step(const struct ui_data *data,
 #include <drover/tables/operations.def>
 #undef OPERATION
 	};
-	const char *name = strchr(step->target, '/');
-	char node[sizeof(step->target)], method[BACKEND_METHOD_BYTES];
+	char method[BACKEND_METHOD_BYTES];
 	bool target;
-	size_t i, length;
+	size_t i;
 
 	str_clip(text, STEP_BYTES, step->operation);
 	for (i = 0; i < ARRAY_SIZE(operations); i++)
@@ -137,12 +137,11 @@ view_describe_step(const struct ui_data *data,
 		str_clip(method, sizeof(method), step->argument);
 	if (step->force)
 		str_clip(method, sizeof(method), "kill its runner process");
-	str_clip(node, strcspn(step->target, "/") + 1, step->target);
-	if (name != NULL && strcmp(step->operation, "backend.restart") == 0)
-		backend_method(data, data_backend(data, node, name + 1),
+	if (strchr(step->target, '/') != NULL &&
+	    strcmp(step->operation, "backend.restart") == 0)
+		backend_method(data, data_target_backend(data, step->target),
 		    method);
-	length = strlen(text);
-	str_fmt(text + length, STEP_BYTES - length, "%s%s%s%s",
+	str_add(text, STEP_BYTES, "%s%s%s%s",
 	    target ? "" : " on ", target ? "" : step->target,
 	    method[0] != '\0' ? ": " : "", method);
 }
@@ -356,22 +355,24 @@ add_backend(struct flow *flow, const struct ui_data *data)
 	const char *name = strchr(flow->action.name, '/');
 	const struct drover_backend_row *backend;
 	struct drover_step_row step = {.undo_of = 0};
-	char node[sizeof(backend->node)], text[PLAN_CUTS_BYTES];
+	char node[sizeof(backend->node)], target[TARGET_BYTES];
+	char text[PLAN_CUTS_BYTES];
 
 	if (flow->state == FLOW_NONE || name == NULL ||
 	    (flow->action.verb != VERB_RESTART &&
 	    flow->action.verb != VERB_START))
 		return;
-	str_fmt(node, sizeof(node), "%.*s", (int)(name - flow->action.name),
-	    flow->action.name);
+	if (str_build(node, sizeof(node), "%.*s",
+	    (int)(name - flow->action.name), flow->action.name) != 0)
+		return;
 	backend = data_backend(data, node, name + 1);
 	if (backend == NULL)
 		return;
 	backend_method(data, backend, text);
 	add_line(flow, ROLE_TEXT, "method", "%s", text);
 	str_fmt(step.operation, sizeof(step.operation), "backend.restart");
-	str_fmt(step.target, sizeof(step.target), "%s",
-	    CLIP(flow->action.name, 63));
+	target_in_segment(target, backend->node, backend->name);
+	str_set(step.target, sizeof(step.target), target);
 	if (plan_cuts(data, &(const struct drover_step_row *){&step}, 1, text))
 		add_line(flow, ROLE_WARNING, "requests", "%s", text);
 }

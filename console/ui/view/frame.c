@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "lib/str.h"
+#include "lib/utf8.h"
 #include "lib/util.h"
 #include "status/status.h"
 #include "text.h"
@@ -36,10 +37,12 @@ tab_label(const struct ui *ui, int screen, int untitled, char *label,
 	char key[3] = {screen_keys[screen], ' ', '\0'};
 
 	if (!here && screen >= untitled)
-		return snprintf(label, size, " %c ", key[0]);
-	return snprintf(label, size, "%s%s%s%s", here ? "[" : " ",
-	    key[0] != '\0' ? key : "", screen_titles[screen],
-	    here ? "]" : screen == SCREEN_HELP ? "" : " ");
+		str_fmt(label, size, " %c ", key[0]);
+	else
+		str_fmt(label, size, "%s%s%s%s", here ? "[" : " ",
+		    key[0] != '\0' ? key : "", screen_titles[screen],
+		    here ? "]" : screen == SCREEN_HELP ? "" : " ");
+	return (int)strlen(label);
 }
 
 /* A screen without a key has a tab only while it is shown. */
@@ -258,9 +261,9 @@ prompt_skip(const struct ui *ui)
 	int capacity = ui->width - 1 - (int)strlen(prompt_sign(ui));
 	int skip = MAX(ui->prompt.cursor - MAX(capacity, 0), 0);
 
-	/* Do not start in the middle of a UTF-8 sequence. */
+	/* Skip a whole character rather than a part of it. */
 	while (skip < ui->prompt.cursor &&
-	    ((unsigned char)ui->prompt.text[skip] & 0xc0) == 0x80)
+	    utf8_boundary(ui->prompt.text, (size_t)skip) != (size_t)skip)
 		skip++;
 	return skip;
 }
@@ -348,8 +351,8 @@ draw_position(const struct ui *ui, struct grid *grid)
 
 	if (ui->plain || view->has_panels || list->count <= list->page)
 		return;
-	x = grid->width - snprintf(text, sizeof(text), " %d/%d", line,
-	    list->count);
+	str_fmt(text, sizeof(text), " %d/%d", line, list->count);
+	x = grid->width - (int)strlen(text);
 	for (int i = MAX(x, 0); i < grid->width; i++)
 		if (grid->cells[y * grid->width + i].code != ' ')
 			return;

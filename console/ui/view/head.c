@@ -145,26 +145,26 @@ states_text(const struct totals *sum, bool whole, char *text, size_t size)
 		DROVER_NODE_STATE_AWAY, DROVER_NODE_STATE_ASLEEP,
 		DROVER_NODE_STATE_UNKNOWN};
 	bool all_up = sum->by_state[DROVER_NODE_STATE_UP] == sum->nodes;
-	int i, length = 0;
+	int i;
 
 	text[0] = '\0';
 	for (i = whole || all_up ? 0 : 1; i < STATES; i++)
 		if (sum->by_state[order[i]] > 0)
-			length += snprintf(text + length, size - (size_t)length,
-			    "%s%d %s", length > 0 ? " " : "",
+			str_add(text, size, "%s%d %s", *text != '\0' ? " " : "",
 			    sum->by_state[order[i]],
 			    sign_of(SIGN_NODE_STATE, order[i]).word);
-	return length;
+	return (int)strlen(text);
 }
 
 static void
 draw_states(const struct totals *sum, struct grid *grid, int x, int end)
 {
 	char total[32], states[160], text[sizeof(total) + sizeof(states)];
-	int available = end - x - snprintf(total, sizeof(total), "%d node%s: ",
-	    sum->nodes, sum->nodes == 1 ? "" : "s");
-	int length = states_text(sum, true, states, sizeof(states));
+	int available, length = states_text(sum, true, states, sizeof(states));
 
+	str_fmt(total, sizeof(total), "%d node%s: ", sum->nodes,
+	    sum->nodes == 1 ? "" : "s");
+	available = end - x - (int)strlen(total);
 	if (length > available)
 		length = states_text(sum, false, states, sizeof(states));
 	/* If even that does not fit, drop the total too. */

@@ -123,18 +123,16 @@ put_fault(const struct ui_data *data, const struct drover_node_row *node,
 	/* Do not repeat the reason why the node is down. */
 	bool said = strcmp(fault->text, node->state_reason) == 0;
 	char line[LINE_BYTES], phrase[192];
-	int length;
 
-	length = snprintf(line, sizeof(line), "%sF%lld %s of %s%s%s since "
+	str_fmt(line, sizeof(line), "%sF%lld %s of %s%s%s since "
 	    "%s%s%s", fault_is_trouble(fault) ? "!" : "", (long long)fault->id,
 	    fault->class, fault->target, fault->device[0] != '\0' ? " " : "",
 	    fault->device, FORMAT_MOMENT(fault->since, data->now_ns),
 	    said ? "" : ": ", said ? "" : fault->text);
 	/* Name the runbook only if it fits; the m key works either way. */
-	if (fault->page[0] != '\0' && length + 4 +
+	if (fault->page[0] != '\0' && (int)strlen(line) + 4 +
 	    (int)strlen(fault->page) <= rows->grid->width)
-		str_fmt(line + length, sizeof(line) - (size_t)length,
-		    "  m %s", fault->page);
+		str_add(line, sizeof(line), "  m %s", fault->page);
 	put_wrapped(rows, sign_severity(fault->severity).role, line);
 	if (plan == NULL || !plan_waits(plan))
 		return;

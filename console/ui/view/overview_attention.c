@@ -10,6 +10,7 @@
 #include "lib/str.h"
 #include "detect/alarm.h"
 #include "lib/util.h"
+#include "rules/target.h"
 #include "state/ui.h"
 #include "status/status.h"
 #include "text.h"
@@ -268,12 +269,12 @@ select_cause(const struct ui_data *data, const struct model_summary *served,
     struct selection *selection)
 {
 	const struct drover_model_row *replica = served_broken(served, data);
-	char target[2 * sizeof(replica->node)];
+	char target[TARGET_BYTES];
 	bool down;
 
 	selection->page = served_is_stalled(served) ? "" :
 	    "drover-model-unavailable";
-	str_fmt(selection->graph, sizeof(selection->graph), "model/%s",
+	str_setf(selection->graph, sizeof(selection->graph), "model/%s",
 	    served->name);
 	if (replica == NULL)
 		return;
@@ -288,8 +289,7 @@ select_cause(const struct ui_data *data, const struct model_summary *served,
 	else
 		selection->backend = data_backend(data, replica->node,
 		    replica->backend);
-	str_fmt(target, sizeof(target), "%s/%s", replica->node,
-	    replica->backend);
+	target_in_segment(target, replica->node, replica->backend);
 	ROW_EACH(plan, data, plan)
 		if (plan_goes_on(plan) && (down ?
 		    strcmp(plan->class, "node.down") == 0 &&
@@ -339,7 +339,7 @@ describe_affected(const struct ui_data *data, const struct selection *about,
 	const struct model_summary *only = about->fault == NULL ? NULL :
 	    serving_find(&data->serving, about->fault->device);
 	struct lookup counted = {0};
-	int count = 0, length = 0, pass, i;
+	int count = 0, pass, i;
 
 	if (lookup_begin(&counted, data->serving.count) != 0)
 		return;
@@ -362,12 +362,11 @@ describe_affected(const struct ui_data *data, const struct selection *about,
 		}
 	lookup_release(&counted);
 	for (i = 0; i < MIN(count, MODELS_NAMED); i++)
-		length += snprintf(text + length, TEXT_BYTES - (size_t)length,
-		    "%s %s (%d/%d up)", i == 0 ? "affects" : ",",
-		    named[i]->name, named[i]->ready, named[i]->expected);
+		str_add(text, TEXT_BYTES, "%s %s (%d/%d up)",
+		    i == 0 ? "affects" : ",", named[i]->name, named[i]->ready,
+		    named[i]->expected);
 	if (count > MODELS_NAMED)
-		str_fmt(text + length, TEXT_BYTES - (size_t)length,
-		    " and %d more", count - MODELS_NAMED);
+		str_add(text, TEXT_BYTES, " and %d more", count - MODELS_NAMED);
 }
 
 static void

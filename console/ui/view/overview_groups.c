@@ -9,6 +9,7 @@
 
 #include "lib/str.h"
 #include "lib/util.h"
+#include "rules/target.h"
 #include "status/status.h"
 #include "text/fault_tally.h"
 #include "view/overview.h"
@@ -60,12 +61,11 @@ find_outage_group(const struct ui_data *data,
     const struct model_summary *served)
 {
 	const struct drover_model_row *replica = served_broken(served, data);
-	char backend[2 * sizeof(replica->node)];
+	char backend[TARGET_BYTES];
 
 	if (replica == NULL || !served_is_unavailable(served))
 		return 0;
-	str_fmt(backend, sizeof(backend), "%s/%s", replica->node,
-	    replica->backend);
+	target_in_segment(backend, replica->node, replica->backend);
 	ROW_EACH(fault, data, fault)
 		if (fault->group != 0 && (strcmp(fault->target, backend) == 0 ||
 		    (strcmp(fault->target, replica->node) == 0 &&
@@ -253,21 +253,15 @@ overview_group_about(const struct ui_data *data, const struct item *item,
 static void
 append_name(char *text, size_t size, const char *name, int index, int limit)
 {
-	size_t length = strlen(text);
-
 	if (index < limit)
-		str_fmt(text + length, size - length, "%s%s",
-		    index > 0 ? ", " : "", name);
+		str_add(text, size, "%s%s", index > 0 ? ", " : "", name);
 }
 
 static void
 append_rest(char *text, size_t size, int count, int limit)
 {
-	size_t length = strlen(text);
-
 	if (count > limit)
-		str_fmt(text + length, size - length, " and %d more",
-		    count - limit);
+		str_add(text, size, " and %d more", count - limit);
 }
 
 static void
@@ -320,8 +314,7 @@ overview_group_impact(const struct ui_data *data, int64_t group, char *text,
 	ROW_EACH(fault, data, fault)
 		ended += fault->group == group && fault_is_over(fault);
 	if (ended > 0)
-		str_fmt(text + strlen(text), size - strlen(text),
-		    "; %d ended", ended);
+		str_add(text, size, "; %d ended", ended);
 }
 
 enum key

@@ -174,8 +174,9 @@ draw_counts(const struct model_summary *served,
 	char text[16];
 
 	for (state = REPLICA_STATES - 1; state >= 0; state--) {
-		if (served->replicas[state] == 0 || x + 1 + snprintf(text,
-		    sizeof(text), "%d", served->replicas[state]) > columns->end)
+		str_fmt(text, sizeof(text), "%d", served->replicas[state]);
+		if (served->replicas[state] == 0 ||
+		    x + 1 + (int)strlen(text) > columns->end)
 			continue;
 		x += grid_glyph(grid, y, x, signs[state].role,
 		    signs[state].glyph);

@@ -228,10 +228,10 @@ void
 view_log_name(const struct selection *selection, char name[160])
 {
 	if (selection->backend != NULL)
-		str_fmt(name, 160, "%s/%s", selection->backend->node,
+		str_setf(name, 160, "%s/%s", selection->backend->node,
 		    selection->backend->name);
 	else
-		str_clip(name, 160, selection->node == NULL ? "" :
+		str_set(name, 160, selection->node == NULL ? "" :
 		    selection->node->name);
 }
 
@@ -286,14 +286,14 @@ view_graph_selection(struct ui *ui, const struct ui_data *data)
 		return;
 	}
 	if (selection.graph[0] != '\0')
-		str_clip(spec, sizeof(spec), selection.graph);
+		str_set(spec, sizeof(spec), selection.graph);
 	else if (selection.copy != NULL)
-		str_fmt(spec, sizeof(spec), "model/%s", selection.copy->name);
+		str_setf(spec, sizeof(spec), "model/%s", selection.copy->name);
 	else if (selection.backend != NULL)
-		str_fmt(spec, sizeof(spec), "backend/%s",
+		str_setf(spec, sizeof(spec), "backend/%s",
 		    selection.backend->name);
 	else
-		str_clip(spec, sizeof(spec), node_metrics[ui->trend].name);
+		str_set(spec, sizeof(spec), node_metrics[ui->trend].name);
 	graph_clear(&ui->graph);
 	if (graph_add(&ui->graph, spec, node != NULL ? node->name : "",
 	    diagnostic, sizeof(diagnostic)) != 0)

@@ -131,9 +131,8 @@ consensus_enter(struct ui *ui, const struct ui_data *data,
 	char node[sizeof(ui->subject.node)];
 
 	/* A hold or a note may name an object on a node, or no node at all. */
-	str_clip(node, sizeof(node), name);
-	node[strcspn(node, "/")] = '\0';
-	if (data_node(data, node) != NULL)
+	if (str_build(node, sizeof(node), "%.*s", (int)strcspn(name, "/"),
+	    name) == 0 && data_node(data, node) != NULL)
 		ui_show_node(ui, node);
 	else
 		ui_say(ui, false, "there is no screen for %s", name);

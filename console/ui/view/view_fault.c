@@ -359,7 +359,7 @@ request_record(struct ui *ui)
 	struct verb_call call = {.verb = &verbs[VERB_FAULT],
 		.arguments = arguments, .count = 1};
 
-	str_fmt(id, sizeof(id), "%lld", (long long)ui->fault.id);
+	str_setf(id, sizeof(id), "%lld", (long long)ui->fault.id);
 	flow_begin_verb(ui, &call);
 }
 

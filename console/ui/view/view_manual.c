@@ -125,7 +125,7 @@ manual_loaded(struct ui *ui, const char *previous, int top)
 	    strcmp(previous, ui->manual.name) != 0) {
 		if (ui->browser.back_count == UI_BACK)
 			drop_oldest_page(&ui->browser);
-		str_clip(ui->browser.back[ui->browser.back_count],
+		str_set(ui->browser.back[ui->browser.back_count],
 		    MANUAL_NAME_BYTES, previous);
 		ui->browser.back_top[ui->browser.back_count++] = top;
 	}

@@ -207,8 +207,7 @@ draw_copy(const struct ui_data *data, const struct drover_model_row *row,
 	char name[TABLE_VIEW_CELL_BYTES];
 	int x = 2;
 
-	str_fmt(name, sizeof(name), "%s/%s", CLIP(row->node, 63),
-	    CLIP(row->backend, 63));
+	str_setf(name, sizeof(name), "%s/%s", row->node, row->backend);
 	x += 2 + grid_text(grid, y, x, grid->width / 2, ROLE_NAME, name);
 	x += 2 + sign_draw(sign_of(SIGN_MODEL_STATE, row->state), grid, y, x,
 	    grid->width - x);
@@ -331,9 +330,9 @@ draw_delays(const struct ui_data *data, const struct model_summary *served,
 			max = seconds[i] > seconds[max] ? i : max;
 		if (max == 0)
 			break;
-		str_fmt(text + strlen(text), sizeof(text) - strlen(text),
-		    "%s %s %.0f s", str_has_suffix(text, ":") ? "" : ",",
-		    delay_words[max], seconds[max]);
+		str_add(text, sizeof(text), "%s %s %.0f s",
+		    str_has_suffix(text, ":") ? "" : ",", delay_words[max],
+		    seconds[max]);
 		seconds[max] = 0;
 	}
 	grid_wrapped(grid, y, DELAY_ROWS, ROLE_TEXT, str_has_suffix(text, ":") ?
@@ -388,7 +387,7 @@ model_about(const struct ui_data *data, const struct ui *ui,
 
 	selection->page = served_page(served);
 	selection->copy = served_copy(served, data);
-	str_fmt(selection->graph, sizeof(selection->graph), "%s/%s",
+	str_setf(selection->graph, sizeof(selection->graph), "%s/%s",
 	    backend != NULL && *backend != '\0' ? "backend" : "model",
 	    backend != NULL && *backend != '\0' ? backend : ui->subject.model);
 	if (node == NULL)

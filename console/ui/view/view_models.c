@@ -339,7 +339,7 @@ models_about(const struct ui_data *data, const struct ui *ui,
 	(void)ui;
 	selection->page = served_page(served);
 	selection->copy = served_copy(served, data);
-	str_fmt(selection->graph, sizeof(selection->graph), "model/%s",
+	str_setf(selection->graph, sizeof(selection->graph), "model/%s",
 	    served != NULL ? served->name : TRAFFIC_TOTAL);
 	selection->wrong = served != NULL && (served_is_missing(served) ||
 	    served_severity(served) > DROVER_SEVERITY_INFO ||

@@ -353,13 +353,13 @@ name_graph(const struct section *part, const struct ui_data *data,
 	const struct drover_backend_row *backend;
 
 	if (part->fields == NULL) {
-		str_clip(graph, size, node_metrics[index].name);
+		str_set(graph, size, node_metrics[index].name);
 	} else if (part->table == DROVER_TABLE_DEVICE) {
 		device = data_row(data, part->table, index);
-		str_clip(graph, size, device->name);
+		str_set(graph, size, device->name);
 	} else if (part->table == DROVER_TABLE_BACKEND) {
 		backend = data_row(data, part->table, index);
-		str_fmt(graph, size, "backend/%s", backend->name);
+		str_setf(graph, size, "backend/%s", backend->name);
 	}
 }
 

@@ -386,7 +386,7 @@ nodes_enter(struct ui *ui, const struct ui_data *data, const struct item *item)
 		return;
 	}
 	peer = data_row(data, DROVER_TABLE_PEER, item->index);
-	str_clip(ui->want_path, sizeof(ui->want_path), peer->name);
+	str_set(ui->want_path, sizeof(ui->want_path), peer->name);
 	ui->want |= WANT_VISIT;
 }
 

@@ -219,8 +219,9 @@ decorate_list(const struct ui *ui, const struct overview_list *list,
 	int i, x;
 
 	if (list->visible < list->count) {
-		x = snprintf(text, sizeof(text), "%d-%d of %d", list->top + 1,
+		str_fmt(text, sizeof(text), "%d-%d of %d", list->top + 1,
 		    list->top + list->visible, list->count);
+		x = (int)strlen(text);
 		panel_label(grid, panel, panel.y, panel.x + panel.width - 3 - x,
 		    ROLE_TEXT, text);
 	}
@@ -287,17 +288,17 @@ overview_about(const struct ui_data *data, const struct ui *ui,
 	if (item->kind == OVERVIEW_GPU) {
 		gpu = data_row(data, DROVER_TABLE_DEVICE, item->index);
 		selection->node = data_node(data, gpu->node);
-		str_clip(selection->graph, sizeof(selection->graph), gpu->name);
+		str_set(selection->graph, sizeof(selection->graph), gpu->name);
 	} else if (item->kind == OVERVIEW_HOST) {
 		selection->node = data_row(data, DROVER_TABLE_NODE,
 		    item->index);
-		str_clip(selection->graph, sizeof(selection->graph),
+		str_set(selection->graph, sizeof(selection->graph),
 		    "cpu_busy");
 	} else if (item->kind == OVERVIEW_MODEL) {
 		served = &data->serving.models[item->index];
 		selection->page = served_page(served);
 		selection->copy = served_copy(served, data);
-		str_fmt(selection->graph, sizeof(selection->graph),
+		str_setf(selection->graph, sizeof(selection->graph),
 		    "model/%s", served->name);
 		/* The keys that the attention panel offers work here too. */
 		if (served_is_unavailable(served))

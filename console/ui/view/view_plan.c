@@ -53,8 +53,8 @@ is_about(const struct drover_audit_row *action, int64_t plan)
 	char object[32];
 	size_t length;
 
-	length = (size_t)snprintf(object, sizeof(object), "plan/%" PRId64,
-	    plan);
+	str_setf(object, sizeof(object), "plan/%" PRId64, plan);
+	length = strlen(object);
 	return strncmp(action->object, object, length) == 0 &&
 	    (action->object[length] == '\0' || action->object[length] == '.');
 }

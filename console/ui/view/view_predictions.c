@@ -85,8 +85,7 @@ predictions_text(const struct ui_data *data, const struct ui *ui,
 	    sign_of(SIGN_OUTCOME, row->outcome).word, row->class, row->target,
 	    row->device, row->node, row->text);
 	if (row->outcome == DROVER_OUTCOME_OPEN && row->unproven)
-		str_fmt(text + strlen(text), size - strlen(text), " %s",
-		    sign_prediction(row).word);
+		str_add(text, size, " %s", sign_prediction(row).word);
 }
 
 static void

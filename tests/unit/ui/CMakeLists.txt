@@ -63,3 +63,5 @@ drover_unit_test(ui-picture SOURCES picture.c stage.c fixture.c
 target_link_options(test-ui-picture PRIVATE -Wl,--wrap=rrd_graph_v)
 drover_unit_test(ui-groups SOURCES groups.c asked.c stage.c fixture.c
 	fixture_served.c LIBS drover-ui)
+drover_unit_test(ui-long-names SOURCES long_names.c stage.c fixture.c
+	fixture_served.c LIBS drover-rules drover-ui)
