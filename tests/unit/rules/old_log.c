@@ -208,28 +208,88 @@ replay_history(enum history_theme theme, int64_t level, uint64_t seed)
 }
 
 static void
-released_levels_yield_original_chains(void)
+check_chains(enum history_theme theme)
 {
 	uint32_t chain;
 
-	for (size_t row = 0; row < ARRAY_SIZE(released); row++)
-		for (int theme = 0; theme < THEMES; theme++) {
-			chain = replay_history(theme, released[row].level,
-			    100 * row + (size_t)theme);
-			if (chain != released[row].chains[theme])
-				printf("\nrow %zu, level %d, theme %d: the "
-				    "chain is 0x%08x\n", row,
-				    (int)released[row].level, theme, chain);
-			CU_ASSERT_EQUAL(chain, released[row].chains[theme]);
-		}
+	for (size_t row = 0; row < ARRAY_SIZE(released); row++) {
+		chain = replay_history(theme, released[row].level,
+		    100 * row + theme);
+		if (chain != released[row].chains[theme])
+			printf("\nrow %zu, level %d, theme %d: the chain is "
+			    "0x%08x\n", row, (int)released[row].level, theme,
+			    chain);
+		CU_ASSERT_EQUAL(chain, released[row].chains[theme]);
+	}
 	history_free();
+}
+
+static void
+repairs_are_unchanged(void)
+{
+	check_chains(THEME_REPAIRS);
+}
+
+static void
+batches_are_unchanged(void)
+{
+	check_chains(THEME_BATCHES);
+}
+
+static void
+rollbacks_are_unchanged(void)
+{
+	check_chains(THEME_ROLLBACKS);
+}
+
+static void
+operator_plans_are_unchanged(void)
+{
+	check_chains(THEME_OPERATOR_PLANS);
+}
+
+static void
+members_are_unchanged(void)
+{
+	check_chains(THEME_MEMBERS);
+}
+
+static void
+drains_are_unchanged(void)
+{
+	check_chains(THEME_DRAINS);
+}
+
+static void
+credentials_are_unchanged(void)
+{
+	check_chains(THEME_CREDENTIALS);
+}
+
+static void
+findings_are_unchanged(void)
+{
+	check_chains(THEME_FINDINGS);
+}
+
+static void
+records_are_unchanged(void)
+{
+	check_chains(THEME_RECORDS);
 }
 
 static const struct suite_test tests[] = {
 	{ "an old log yields its original chain",
 	    old_log_yields_original_chain },
-	{ "released levels yield their original chains",
-	    released_levels_yield_original_chains },
+	{ "repairs are unchanged", repairs_are_unchanged },
+	{ "batches are unchanged", batches_are_unchanged },
+	{ "rollbacks are unchanged", rollbacks_are_unchanged },
+	{ "operator plans are unchanged", operator_plans_are_unchanged },
+	{ "members are unchanged", members_are_unchanged },
+	{ "drains are unchanged", drains_are_unchanged },
+	{ "credentials are unchanged", credentials_are_unchanged },
+	{ "findings are unchanged", findings_are_unchanged },
+	{ "records are unchanged", records_are_unchanged },
 };
 
 SUITE_MAIN("rules-old-log", tests)
