@@ -41,3 +41,8 @@ drover_unit_test(schedule-patient SOURCES patient.c LIBS schedule-bed)
 drover_unit_test(schedule-crowd SOURCES crowd.c LIBS replay-crowd)
 drover_unit_test(schedule-slots SOURCES slots.c LIBS drover-schedule)
 drover_unit_test(schedule-recovery SOURCES recovery.c LIBS schedule-bed)
+drover_unit_test(schedule-conditions SOURCES conditions/scene.c
+	conditions/cache.c conditions/estimate.c conditions/health.c
+	conditions/learn.c conditions/limit.c conditions/load.c
+	conditions/search.c conditions/table.c conditions/wait.c
+	LIBS schedule-bed)
