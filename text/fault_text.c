@@ -5,6 +5,8 @@
 
 #include "lib/str.h"
 #include "lib/utf8.h"
+#include "lib/util.h"
+#include "stored/stored_text.h"
 
 #define CUT	" ..."
 
@@ -29,8 +31,8 @@ fault_text_join(char *text, size_t size, const char *symptom,
 
 	if (symptom_bytes == 0 || note[0] == '\0')
 		separator = "";
-	if ((size_t)snprintf(text, size, "%s%s%s", symptom, separator, note) >=
-	    size)
+	str_fmt(text, size, "%s%s%s", symptom, separator, note);
+	if (symptom_bytes + strlen(separator) + strlen(note) >= size)
 		mark_cut(text, size);
 	length = strlen(text);
 	return length > symptom_bytes ? length - symptom_bytes : 0;
@@ -50,7 +52,7 @@ fault_text_symptom(char symptom[FAULT_TEXT_BYTES], const char *text,
 {
 	size_t length;
 
-	str_clip(symptom, FAULT_TEXT_BYTES, text);
+	stored_copy(symptom, FAULT_TEXT_BYTES, text);
 	length = strlen(symptom);
 	if (note_bytes > 0 && (size_t)note_bytes <= length)
 		symptom[length - (size_t)note_bytes] = '\0';
@@ -63,11 +65,17 @@ fault_text_summarize(char *text, size_t size, const char *explanation,
 {
 	bool is_explained = explanation[0] != '\0';
 	bool has_advice = is_explained && advice[0] != '\0';
+	const char *parts[] = { explanation,
+		has_advice ? "; next action: " : "", has_advice ? advice : "",
+		is_explained && symptom[0] != '\0' ? "; symptom: " : "",
+		symptom };
+	size_t length = 0;
 
-	if ((size_t)snprintf(text, size, "%s%s%s%s%s", explanation,
-	    has_advice ? "; next action: " : "", has_advice ? advice : "",
-	    is_explained && symptom[0] != '\0' ? "; symptom: " : "",
-	    symptom) >= size)
+	str_fmt(text, size, "%s%s%s%s%s", parts[0], parts[1], parts[2],
+	    parts[3], parts[4]);
+	for (size_t i = 0; i < ARRAY_SIZE(parts); i++)
+		length += strlen(parts[i]);
+	if (length >= size)
 		mark_cut(text, size);
 	return text;
 }

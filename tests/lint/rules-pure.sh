@@ -14,7 +14,7 @@ allowed="$allowed|fault_kind_(find|is_predicted|is_placement|is_routine)"
 allowed="$allowed|outcome_(word|when_due|when_reached)"
 allowed="$allowed|accuracy_(settle|unforeseen)"
 # These functions only convert between values and text.
-allowed="$allowed|legacy_.*|measurements_encode|fault_text_join"
+allowed="$allowed|legacy_.*|measurements_encode|stored_(copy|format)|fault_text_join"
 # The time scale is constant while a process runs.
 calls_only "$allowed|policy_time|vec_grow"
 has_no 'float|double|time_t|FILE' "$sources"/*.[ch]

@@ -86,5 +86,5 @@ legacy_fill_step(struct drover_step_row *row)
 		return;
 	input = legacy_parse_argument(row->operation, row->argument);
 	row->force = (input.flags & STEP_FORCE) != 0;
-	str_clip(row->operand, sizeof(row->operand), input.operand);
+	str_set(row->operand, sizeof(row->operand), input.operand);
 }

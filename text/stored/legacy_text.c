@@ -8,7 +8,12 @@
 #include "lib/json_scan.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "stored/stored_text.h"
 #include "text/fault_text.h"
+
+/* The bytes of an operand and of a node's name that a text includes. */
+#define OPERAND_MAX	240
+#define RECEIVER_MAX	64
 
 #define DIGITS		"0123456789"
 #define SHUTDOWN	"droverd stops"
@@ -102,7 +107,7 @@ legacy_parse_absence(const char *reason)
 		absence.kind = ABSENCE_STOPPED;
 	} else if (skip(&reason, ASLEEP)) {
 		absence.kind = ABSENCE_ASLEEP;
-		str_clip(absence.wake_address, sizeof(absence.wake_address),
+		stored_copy(absence.wake_address, sizeof(absence.wake_address),
 		    reason);
 	}
 	return absence;
@@ -113,15 +118,15 @@ legacy_format_absence(char *text, size_t size, enum absence_kind kind,
     const char *wake_address, const char *reason)
 {
 	if (kind == ABSENCE_ASLEEP)
-		str_fmt(text, size, ASLEEP "%s", wake_address);
+		stored_format(text, size, ASLEEP "%s", wake_address);
 	else if (legacy_parse_absence(reason).kind == kind)
-		str_clip(text, size, reason);
+		stored_copy(text, size, reason);
 	else if (kind == ABSENCE_CUT_OFF)
-		str_fmt(text, size, CUT_OFF ": %s", reason);
+		stored_format(text, size, CUT_OFF ": %s", reason);
 	else if (kind == ABSENCE_STOPPED)
-		str_fmt(text, size, STOPPED ": %s", reason);
+		stored_format(text, size, STOPPED ": %s", reason);
 	else
-		str_fmt(text, size, "reason: %s", reason);
+		stored_format(text, size, "reason: %s", reason);
 }
 
 /* Faults and predictions. */
@@ -279,8 +284,8 @@ legacy_parse_series(const char *why, struct plan_series *series)
 	while (json_scan_next(&scan, &key, &item) == 1) {
 		copy_json_text(item, target, sizeof(target));
 		length = strlen(series->rest);
-		str_fmt(series->rest + length, sizeof(series->rest) - length,
-		    "%s%s", length > 0 ? " " : "", target);
+		stored_format(series->rest + length, sizeof(series->rest) -
+		    length, "%s%s", length > 0 ? " " : "", target);
 	}
 }
 
@@ -323,7 +328,7 @@ legacy_parse_argument(const char *operation, const char *argument)
 			suffix_bytes = strlen(word);
 		}
 	}
-	str_fmt(input.operand, sizeof(input.operand), "%.*s",
+	stored_format(input.operand, sizeof(input.operand), "%.*s",
 	    (int)(strlen(argument) - suffix_bytes), argument);
 	return input;
 }
@@ -339,14 +344,15 @@ legacy_format_argument(char *text, size_t size, const char *operation,
 		if ((input->flags & flag_words[i].flag) != 0)
 			word = flag_words[i].word;
 	if (strcmp(operation, "rollout.check") == 0)
-		str_fmt(text, size, "%" PRId64 "%%", input->number);
+		stored_format(text, size, "%" PRId64 "%%", input->number);
 	else if (word == NULL)
-		str_clip(text, size, input->operand);
+		stored_copy(text, size, input->operand);
 	else if (strcmp(operation, "drill.begin") == 0)
-		str_fmt(text, size, "%" PRId64 "%s%s", input->number, word,
-		    input->operand);
+		stored_format(text, size, "%" PRId64 "%s%s", input->number,
+		    word, input->operand);
 	else
-		str_fmt(text, size, "%s%s", CLIP(input->operand, 240), word);
+		stored_format(text, size, "%.*s%s", OPERAND_MAX, input->operand,
+		    word);
 }
 
 static const struct {
@@ -377,7 +383,7 @@ read_bench(const char *at, struct measurements *set)
 		if (skip(&at, bench_outputs[i]))
 			measurements_set(set, MEASUREMENT_OUTPUT, (int64_t)i);
 	(void)read_figure(&at, ", GPU ", 1, set, MEASUREMENT_GPU);
-	str_clip(set->version, sizeof(set->version),
+	stored_copy(set->version, sizeof(set->version),
 	    text_after(at, ", version "));
 	return set->has[MEASUREMENT_OUTPUT];
 }
@@ -395,15 +401,15 @@ legacy_format_bench(char *text, size_t size, const struct measurements *set)
 		unit = bench_figures[i].scale / 100;
 		hundredths = (set->value[bench_figures[i].key] + unit / 2) /
 		    unit;
-		str_fmt(text + length, size - length, "%s%" PRId64 ".%02d",
-		    bench_figures[i].label, hundredths / 100,
-		    (int)(hundredths % 100));
+		stored_format(text + length, size - length,
+		    "%s%" PRId64 ".%02d", bench_figures[i].label,
+		    hundredths / 100, (int)(hundredths % 100));
 		length = strlen(text);
 	}
 	if (set->has[MEASUREMENT_GPU])
-		str_fmt(gpu, sizeof(gpu), ", GPU %" PRId64 "%%",
+		stored_format(gpu, sizeof(gpu), ", GPU %" PRId64 "%%",
 		    set->value[MEASUREMENT_GPU]);
-	str_fmt(text + length, size - length, "%s%s%s%s",
+	stored_format(text + length, size - length, "%s%s%s%s",
 	    bench_outputs[output], gpu,
 	    set->version[0] != '\0' ? ", version " : "", set->version);
 }
@@ -480,7 +486,7 @@ legacy_parse_delivery(const char *text)
 	if (at == NULL)
 		return delivery;
 	delivery.kind = (enum delivery_kind)kind;
-	str_fmt(delivery.receiver, sizeof(delivery.receiver), "%.*s",
+	stored_format(delivery.receiver, sizeof(delivery.receiver), "%.*s",
 	    (int)(at - text), text);
 	delivery.plan = strtoll(text_after(at, " P"), NULL, 10);
 	at = text_after(at, " as ");
@@ -497,11 +503,11 @@ legacy_format_delivery(char *text, size_t size,
 	char plan[24] = "", severity[24] = "";
 
 	if (delivery->plan != 0)
-		str_fmt(plan, sizeof(plan), " P%" PRId64, delivery->plan);
+		stored_format(plan, sizeof(plan), " P%" PRId64, delivery->plan);
 	if (delivery->severity >= 0)
-		str_fmt(severity, sizeof(severity), " as %s",
+		stored_format(severity, sizeof(severity), " as %s",
 		    severity_word(delivery->severity));
-	str_fmt(text, size, "%s%s%s%s", delivery->receiver,
+	stored_format(text, size, "%s%s%s%s", delivery->receiver,
 	    delivery_words[delivery->kind], plan, severity);
 }
 
@@ -534,7 +540,7 @@ legacy_next_gpu_process(const char **text, char name[64])
 
 	if (bracket == NULL)
 		return false;
-	str_fmt(name, 64, "%.*s", (int)(bracket - *text), *text);
+	stored_format(name, 64, "%.*s", (int)(bracket - *text), *text);
 	*text = text_after(bracket, ", ");
 	return true;
 }
@@ -544,12 +550,13 @@ legacy_format_link_cause(char *text, size_t size, const char *receiver,
     const struct link_cause *cause)
 {
 	if (cause->code == LINK_CAUSE_SHUTDOWN)
-		str_clip(text, size, SHUTDOWN);
+		stored_copy(text, size, SHUTDOWN);
 	else if (cause->epoch == 0)
-		str_fmt(text, size, "%s" REMOVED, CLIP(receiver, 64));
+		stored_format(text, size, "%.*s" REMOVED, RECEIVER_MAX,
+		    receiver);
 	else
-		str_fmt(text, size, "%s" REMOVED IN_EPOCH "%016" PRIx64
-		    "%s%s", CLIP(receiver, 64), cause->epoch,
+		stored_format(text, size, "%.*s" REMOVED IN_EPOCH "%016"
+		    PRIx64 "%s%s", RECEIVER_MAX, receiver, cause->epoch,
 		    cause->recoveries[0] != '\0' ? " " : "", cause->recoveries);
 }
 
@@ -563,7 +570,7 @@ legacy_parse_link_cause(const char *text, const char *sender)
 		cause.code = LINK_CAUSE_REMOVED;
 		cause.epoch = strtoull(text_after(text, REMOVED IN_EPOCH),
 		    &rest, 16);
-		str_clip(cause.recoveries, sizeof(cause.recoveries),
+		stored_copy(cause.recoveries, sizeof(cause.recoveries),
 		    rest + strspn(rest, " "));
 	} else if (skip(&text, sender) && strcmp(text, ": " SHUTDOWN) == 0)
 		cause.code = LINK_CAUSE_SHUTDOWN;

@@ -8,6 +8,7 @@
 
 #include "lib/str.h"
 #include "lib/util.h"
+#include "stored/stored_text.h"
 
 static const char *const names[] = {
 #define MEASUREMENT(NAME, name, help)	name,
@@ -42,8 +43,8 @@ append_item(char encoded[MEASUREMENTS_BYTES], const char *name,
 {
 	size_t length = strlen(encoded), space = MEASUREMENTS_BYTES - length;
 
-	if ((size_t)snprintf(encoded + length, space, "%s%s=%s",
-	    length > 0 ? " " : "", name, value) >= space)
+	if (str_build(encoded + length, space, "%s%s=%s", length > 0 ? " " : "",
+	    name, value) != 0)
 		encoded[length] = '\0';
 }
 
@@ -58,7 +59,7 @@ measurements_encode(const struct measurements *set,
 	for (key = 0; key < MEASUREMENT_KEYS; key++) {
 		if (!set->has[key])
 			continue;
-		str_fmt(digits, sizeof(digits), "%" PRId64, set->value[key]);
+		str_setf(digits, sizeof(digits), "%" PRId64, set->value[key]);
 		append_item(encoded, names[key], digits);
 	}
 	if (set->version[0] != '\0')
@@ -101,7 +102,7 @@ measurements_decode(const char *encoded)
 	while (*item != '\0') {
 		version = item_value(item, "version");
 		if (version != NULL) {
-			str_clip(set.version, sizeof(set.version), version);
+			stored_copy(set.version, sizeof(set.version), version);
 			break;
 		}
 		decode_number(&set, item);
