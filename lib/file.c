@@ -32,7 +32,7 @@ file_sync_name(const char *path)
 {
 	char name[PATH_MAX];
 
-	if ((size_t)snprintf(name, sizeof(name), "%s", path) >= sizeof(name))
+	if (str_copy(name, sizeof(name), path) != 0)
 		return -ENAMETOOLONG;
 	return file_sync(dirname(name));
 }
@@ -129,7 +129,7 @@ file_replace(const char *path, mode_t mode,
 	int file, error;
 	size_t i;
 
-	if ((size_t)snprintf(new, sizeof(new), "%s+new", path) >= sizeof(new))
+	if (str_build(new, sizeof(new), "%s+new", path) != 0)
 		return -ENAMETOOLONG;
 	if (unlink(new) != 0 && errno != ENOENT)
 		return -errno;
@@ -164,8 +164,8 @@ file_aside_name(const char *path, const char *ending, char *aside)
 	int i;
 
 	for (i = 1; i <= ASIDE_MAX; i++) {
-		if ((size_t)snprintf(aside, PATH_MAX, "%s.%s.%d", path,
-		    ending, i) >= PATH_MAX)
+		if (str_build(aside, PATH_MAX, "%s.%s.%d", path, ending,
+		    i) != 0)
 			return -ENAMETOOLONG;
 		if (access(aside, F_OK) != 0)
 			return 0;
@@ -188,8 +188,8 @@ rename_with(const char *path, const char *to, const char *ending)
 {
 	char from_name[PATH_MAX + 8], to_name[PATH_MAX + 8];
 
-	str_fmt(from_name, sizeof(from_name), "%s%s", path, ending);
-	str_fmt(to_name, sizeof(to_name), "%s%s", to, ending);
+	str_setf(from_name, sizeof(from_name), "%s%s", path, ending);
+	str_setf(to_name, sizeof(to_name), "%s%s", to, ending);
 	return rename(from_name, to_name) == 0 ||
 	    (errno == ENOENT && ending[0] != '\0') ? 0 : -errno;
 }

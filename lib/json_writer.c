@@ -104,7 +104,7 @@ json_writer_real(struct json_writer *text, double value)
 	}
 	str_fmt(digits, sizeof(digits), "%.15g", value);
 	if (strpbrk(digits, ".e") == NULL)
-		strcat(digits, ".0");
+		str_add(digits, sizeof(digits), ".0");
 	json_writer_text(text, digits);
 }
 

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "lib/file.h"
+#include "lib/str.h"
 
 /* Unlike mkstemp(3), this applies the umask and default ACLs to the mode. */
 static int
@@ -21,8 +22,8 @@ create_temporary(struct output *output, const char *start, const char *end,
 
 	if (getrandom(&suffix, sizeof(suffix), 0) != sizeof(suffix))
 		return -errno;
-	if (snprintf(output->temporary, PATH_MAX, "%s%s.%016" PRIx64, start,
-	    end, suffix) >= PATH_MAX)
+	if (str_build(output->temporary, PATH_MAX, "%s%s.%016" PRIx64, start,
+	    end, suffix) != 0)
 		return -ENAMETOOLONG;
 	fd = open(output->temporary, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC,
 	    mode);
@@ -95,7 +96,7 @@ output_open(struct output *output, const char *path, mode_t mode,
 	struct stat status;
 
 	*output = (struct output){ .mode = mode, .flags = flags };
-	if (snprintf(output->target, PATH_MAX, "%s", path) >= PATH_MAX)
+	if (str_copy(output->target, PATH_MAX, path) != 0)
 		return -ENAMETOOLONG;
 	if (lstat(path, &status) == 0)
 		return (flags & OUTPUT_NEW) ? -EEXIST : open_existing(output);

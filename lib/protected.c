@@ -19,12 +19,12 @@ protected_path(const char *path, char copy[PATH_MAX])
 	ssize_t length = 0;
 	int fd;
 
-	if (broker == NULL || access(path, R_OK) == 0 || errno != EACCES)
+	if (broker == NULL || access(path, R_OK) == 0 || errno != EACCES ||
+	    str_copy(address.sun_path, sizeof(address.sun_path), broker) != 0)
 		return path;
 	fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0);
 	if (fd == -1)
 		return path;
-	str_clip(address.sun_path, sizeof(address.sun_path), broker);
 	(void)setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout,
 	    sizeof(timeout));
 	if (connect(fd, (struct sockaddr *)&address, sizeof(address)) == 0 &&

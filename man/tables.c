@@ -469,9 +469,8 @@ file_print(const char *page, const char *name, size_t length)
 	char path[4096], line[1024];
 	FILE *file;
 
-	str_fmt(path, sizeof(path), "%.*s%.*s",
-	    slash == NULL ? 0 : (int)(slash + 1 - page), page,
-	    (int)length, name);
+	str_setf(path, sizeof(path), "%.*s%.*s", slash == NULL ? 0 :
+	    (int)(slash + 1 - page), page, (int)length, name);
 	file = fopen(path, "r");
 	if (file == NULL)
 		return -1;

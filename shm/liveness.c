@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "lib/clock.h"
+#include "lib/str.h"
 #include "shm/access.h"
 #include "shm/file.h"
 #include "shm/place.h"
@@ -135,18 +136,14 @@ try_directory(char *path, size_t size, const char *directory, const char *below,
 	    name);
 	if (error != 0 || strlen(candidate) >= size)
 		return -ENAMETOOLONG;
-	if (usable && access(candidate, F_OK) == 0) {
-		strcpy(path, candidate);
-		return 0;
-	}
+	if (usable && access(candidate, F_OK) == 0)
+		return str_copy(path, size, candidate);
 	/* Under a service manager, the router has its own subdirectory. */
 	if (usable && (size_t)snprintf(own, sizeof(own), "%s%s/%s/%s.seg",
-	    directory, below, name, name) < size && access(own, F_OK) == 0) {
-		strcpy(path, own);
-		return 0;
-	}
-	if (path[0] == '\0')
-		strcpy(path, candidate);
+	    directory, below, name, name) < size && access(own, F_OK) == 0)
+		return str_copy(path, size, own);
+	if (path[0] == '\0' && str_copy(path, size, candidate) != 0)
+		return -ENAMETOOLONG;
 	return -ENOENT;
 }
 
@@ -221,6 +218,5 @@ segment_place(const char *directory, const char *name, char *path, size_t size)
 	    strlen(candidate) >= size || access(candidate, F_OK) == 0 ||
 	    errno != EACCES)
 		return error;
-	strcpy(path, candidate);
-	return -EACCES;
+	return str_copy(path, size, candidate) == 0 ? -EACCES : error;
 }

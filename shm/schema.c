@@ -212,12 +212,19 @@ key_column(const struct segment_table *table)
 	return 0;
 }
 
+/* The lengths of the texts have been checked with text_fits(). */
+static void
+store_text(char *stored, const char *text)
+{
+	memcpy(stored, text, strlen(text) + 1);
+}
+
 static void
 store_table(const struct segment_table *table, uint32_t first_column,
     struct segment_schema_table *stored)
 {
-	strcpy(stored->name, table->name);
-	strcpy(stored->help, table->help);
+	store_text(stored->name, table->name);
+	store_text(stored->help, table->help);
 	stored->row_bytes = table->row_bytes;
 	stored->rows_max = table->rows_max;
 	stored->rows_per_leaf = segment_rows_per_leaf(table->row_bytes);
@@ -231,11 +238,11 @@ store_column(const struct segment_schema *schema,
     const struct segment_column *column, uint32_t table,
     struct segment_schema_column *stored)
 {
-	strcpy(stored->name, column->name);
+	store_text(stored->name, column->name);
 	/* Table definitions use "none" for a column without a unit. */
 	if (strcmp(column->unit, "none") != 0)
-		strcpy(stored->unit, column->unit);
-	strcpy(stored->help, column->help);
+		store_text(stored->unit, column->unit);
+	store_text(stored->help, column->help);
 	stored->type = column->type;
 	stored->semantics = column->semantics;
 	stored->offset = column->offset;
@@ -255,11 +262,11 @@ store_dictionaries(const struct segment_schema *schema,
 
 	for (i = 0; i < schema->dictionary_count; i++) {
 		dictionary = &schema->dictionaries[i];
-		strcpy(stored[i].name, dictionary->name);
+		store_text(stored[i].name, dictionary->name);
 		stored[i].first_word = next;
 		stored[i].words = dictionary->word_count;
 		for (j = 0; j < dictionary->word_count; j++, next++)
-			strcpy(words[next].text, dictionary->words[j]);
+			store_text(words[next].text, dictionary->words[j]);
 	}
 }
 

@@ -64,9 +64,8 @@ counts_metric_find(const char *name, struct counts_metric *metric)
 			return true;
 	for (metric->part = 0; metric->part < COUNTS_HISTOGRAMS; metric->part++)
 		for (size_t i = 0; i < ARRAY_SIZE(percents); i++) {
-			str_fmt(known, sizeof(known), "%s_p%d",
-			    CLIP(counts_measures[metric->part], 16),
-			    percents[i]);
+			str_setf(known, sizeof(known), "%s_p%d",
+			    counts_measures[metric->part], percents[i]);
 			metric->share = percents[i] / 100.0;
 			if (strcmp(name, known) == 0)
 				return true;

@@ -114,15 +114,15 @@ create_file(struct counts_batch *batch, char *diagnostic)
 		words[count] = bucket_sources[count];
 		if (batch->part != COUNTS_COUNTERS)
 			continue;
-		str_fmt(text[texts], ARGUMENT_BYTES, "DS:%s" SOURCE_FORMAT,
-		    CLIP(counts_counters[count], 19));
+		str_setf(text[texts], ARGUMENT_BYTES, "DS:%s" SOURCE_FORMAT,
+		    counts_counters[count]);
 		words[count] = text[texts++];
 	}
 	for (size_t i = 0; i < ARRAY_SIZE(archives); i++) {
 		if (!has_archive(batch->part, i))
 			continue;
-		str_fmt(text[texts], ARGUMENT_BYTES, "RRA:%s:0.5:%u:%u",
-		    CLIP(archives[i].consolidation, 7), archives[i].seconds /
+		str_setf(text[texts], ARGUMENT_BYTES, "RRA:%s:0.5:%u:%u",
+		    archives[i].consolidation, archives[i].seconds /
 		    (unsigned int)(COUNTS_STEP_MS / MS_PER_S),
 		    archives[i].rows);
 		words[count++] = text[texts++];
@@ -186,7 +186,8 @@ format_update(const struct counts_batch *batch, int64_t start_ms,
     int64_t end_ms, int64_t now_ms, bool is_total)
 {
 	size_t width = counts_width(batch->part);
-	char *text = malloc((width + 1) * VALUE_BYTES), *at = text;
+	size_t size = (width + 1) * VALUE_BYTES;
+	char *text = malloc(size);
 	double values[COUNTS_BUCKETS] = { 0 }, share;
 	int64_t from_ms, to_ms;
 
@@ -201,13 +202,12 @@ format_update(const struct counts_batch *batch, int64_t start_ms,
 	}
 	if (is_total && start_ms >= batch->last_ms)
 		values[COUNTER_RECORDED] = (double)(end_ms - start_ms) / 1000;
-	at += sprintf(at, "%" PRId64, end_ms / MS_PER_S);
+	str_setf(text, size, "%" PRId64, end_ms / MS_PER_S);
 	/* librrd could round a fraction of zero down into the previous step. */
 	if (end_ms % MS_PER_S != 0)
-		at += sprintf(at, ".%03d", (int)(end_ms % MS_PER_S));
+		str_add(text, size, ".%03d", (int)(end_ms % MS_PER_S));
 	for (size_t i = 0; i < width; i++)
-		at = values[i] > 0 ? at + sprintf(at, ":%.15g", values[i]) :
-		    stpcpy(at, ":0");
+		str_add(text, size, ":%.15g", values[i] > 0 ? values[i] : 0);
 	return text;
 }
 

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "lib/str.h"
 #include "lib/util.h"
 #include "store/series_header.h"
 
@@ -38,10 +39,9 @@ counts_file_path(const char *directory, const char *model,
 	bool is_histogram = part != COUNTS_COUNTERS;
 
 	series_model_file(model, name);
-	return (size_t)snprintf(path, PATH_MAX, "%s/" COUNTS_DIRECTORY
-	    "/%s%s%s.rrd", directory, name, is_histogram ? "." : "",
-	    is_histogram ? counts_measures[part] : "") < PATH_MAX ? 0 :
-	    -ENAMETOOLONG;
+	return str_build(path, PATH_MAX, "%s/" COUNTS_DIRECTORY "/%s%s%s.rrd",
+	    directory, name, is_histogram ? "." : "",
+	    is_histogram ? counts_measures[part] : "");
 }
 
 static int

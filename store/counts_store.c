@@ -153,7 +153,7 @@ delete_model(const char *counters)
 	char path[PATH_MAX + 32];
 
 	for (size_t i = 0; i < COUNTS_HISTOGRAMS; i++) {
-		str_fmt(path, sizeof(path), "%.*s.%s.rrd", length, counters,
+		str_setf(path, sizeof(path), "%.*s.%s.rrd", length, counters,
 		    counts_measures[i]);
 		(void)unlink(path);
 	}
@@ -176,7 +176,7 @@ has_counters(const struct counts_batch *batch)
 	size_t suffix = strlen(counts_measures[batch->part]) + strlen("..rrd");
 	char path[PATH_MAX + 8];
 
-	str_fmt(path, sizeof(path), "%.*s.rrd",
+	str_setf(path, sizeof(path), "%.*s.rrd",
 	    (int)(strlen(batch->path) - suffix), batch->path);
 	return access(path, F_OK) == 0;
 }
@@ -189,10 +189,10 @@ prepare_file(const struct counts_store *store, const struct counts_entry *entry)
 	enum counts_part part = entry->batch.part;
 	char directory[PATH_MAX], victim[PATH_MAX] = "";
 
-	str_fmt(directory, sizeof(directory), "%s/" TRAFFIC_NODE,
+	str_setf(directory, sizeof(directory), "%s/" TRAFFIC_NODE,
 	    store->set->directory);
 	(void)mkdir(directory, 0750);
-	str_fmt(directory, sizeof(directory), "%s/" COUNTS_DIRECTORY,
+	str_setf(directory, sizeof(directory), "%s/" COUNTS_DIRECTORY,
 	    store->set->directory);
 	if (mkdir(directory, 0750) != 0 && errno != EEXIST)
 		return -errno;
@@ -298,7 +298,7 @@ write_entries(struct counts_store *store)
 				error = one;
 		}
 	if (error == 0 && store->complained) {
-		str_fmt(path, sizeof(path), "%s/" COUNTS_DIRECTORY,
+		str_setf(path, sizeof(path), "%s/" COUNTS_DIRECTORY,
 		    store->set->directory);
 		report_problem(store, 0, path, "writes have resumed");
 		store->complained = false;

@@ -50,11 +50,11 @@ struct coverage {
 	size_t			 count, capacity;
 };
 
-static void
+static int
 format_path(const char *directory, char path[PATH_MAX])
 {
-	str_fmt(path, PATH_MAX, "%s/" TRAFFIC_NODE "/coverage",
-	    CLIP(directory, 4000));
+	return str_build(path, PATH_MAX, "%s/" TRAFFIC_NODE "/coverage",
+	    directory);
 }
 
 /* Return the number of changes.  The caller frees *changes. */
@@ -80,10 +80,11 @@ coverage_open(const char *directory, const char *node, int64_t last_ns)
 	struct coverage_change *changes;
 	size_t count;
 
-	if (coverage == NULL)
+	if (coverage == NULL || format_path(directory, coverage->path) != 0) {
+		free(coverage);
 		return NULL;
-	format_path(directory, coverage->path);
-	str_clip(coverage->node, sizeof(coverage->node), node);
+	}
+	str_set(coverage->node, sizeof(coverage->node), node);
 	coverage->last_ns = last_ns;
 	count = load_changes(coverage->path, &changes);
 	coverage->newest = count > 0 ? changes[count - 1] :
@@ -136,7 +137,7 @@ record_change(struct coverage *coverage, int64_t from_s, double share)
 	    (share == coverage->newest.share ||
 	    (isnan(share) && isnan(coverage->newest.share))))
 		return;
-	str_clip(directory, sizeof(directory), coverage->path);
+	str_set(directory, sizeof(directory), coverage->path);
 	*strrchr(directory, '/') = '\0';
 	(void)mkdir(directory, 0750);
 	file = open(coverage->path, O_WRONLY | O_CREAT | O_CLOEXEC, 0640);
@@ -294,12 +295,12 @@ void
 coverage_read(const struct coverage_query *query, double *shares)
 {
 	int64_t step_s = MAX(query->step_s, 1), from_s, to_s;
-	struct coverage_change *changes;
+	struct coverage_change *changes = NULL;
 	char path[PATH_MAX];
-	size_t count, first = 0;
+	size_t count = 0, first = 0;
 
-	format_path(query->directory, path);
-	count = load_changes(path, &changes);
+	if (format_path(query->directory, path) == 0)
+		count = load_changes(path, &changes);
 	for (int i = 0; i < query->columns; i++) {
 		from_s = query->start_s + i * query->column_s;
 		to_s = (from_s + query->column_s + step_s - 1) / step_s *
@@ -319,7 +320,8 @@ coverage_silent_since(const char *directory)
 	char path[PATH_MAX];
 	int64_t since_s = 0;
 
-	format_path(directory, path);
+	if (format_path(directory, path) != 0)
+		return 0;
 	for (size_t count = load_changes(path, &changes);
 	    count > 0 && changes[count - 1].share < 1; count--)
 		since_s = changes[count - 1].from_s;

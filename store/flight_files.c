@@ -34,8 +34,8 @@ parse_name(const char *name, struct flight_file *file)
 void
 flight_file_name(const struct flight_file *file, char *name)
 {
-	str_fmt(name, FLIGHT_NAME_BYTES, "%08" PRIu64 "-%013" PRId64
-	    ".flight", file->sequence, file->first_ms);
+	str_setf(name, FLIGHT_NAME_BYTES, "%08" PRIu64 "-%013" PRId64 ".flight",
+	    file->sequence, file->first_ms);
 }
 
 static int
@@ -458,9 +458,8 @@ flight_check_next(struct flight_check *check, const char *directory,
 	if (file != NULL) {
 		flight_file_name(file, name);
 		check->next = file->sequence;
-		result = (size_t)snprintf(path, sizeof(path), "%s/%s",
-		    directory, name) < sizeof(path) ? check_file(path) :
-		    -ENAMETOOLONG;
+		result = str_build(path, sizeof(path), "%s/%s", directory,
+		    name) == 0 ? check_file(path) : -ENAMETOOLONG;
 	}
 	if (result == 1 && is_known(check, file->sequence))
 		result = 0;

@@ -17,7 +17,7 @@ load_column(struct flight_table *table, const struct drover_segment *segment,
 
 	if (error != 0)
 		return error;
-	str_clip(table->columns[i].name, sizeof(table->columns[i].name),
+	str_set(table->columns[i].name, sizeof(table->columns[i].name),
 	    column.name);
 	table->columns[i].counter =
 	    column.semantics == DROVER_SEMANTICS_COUNTER;
@@ -38,7 +38,7 @@ load_table(struct flight_table *table, const struct drover_segment *segment,
 	error = drover_table_describe(segment, number, &description);
 	if (error != 0)
 		return error;
-	str_clip(table->name, sizeof(table->name), description.name);
+	str_set(table->name, sizeof(table->name), description.name);
 	table->row_bytes = description.row_bytes;
 	table->rows_max = description.rows_max;
 	table->column_count = description.columns;

@@ -75,7 +75,7 @@ path_of(const struct flight_log *log, const struct flight_file *file,
 	char name[FLIGHT_NAME_BYTES];
 
 	flight_file_name(file, name);
-	str_fmt(path, PATH_MAX, "%s/%s", log->directory, name);
+	str_setf(path, PATH_MAX, "%s/%s", log->directory, name);
 }
 
 /* Open the newest file.  If its schema is corrupt, try the previous file's. */
@@ -207,8 +207,8 @@ flight_log_open(struct flight_log **log, const char *directory,
 		return -ENOMEM;
 	made->file = made->tail = -1;
 	flight_log_limit(made, limits);
-	if ((size_t)snprintf(made->directory, sizeof(made->directory), "%s",
-	    directory) >= sizeof(made->directory)) {
+	if (str_copy(made->directory, sizeof(made->directory),
+	    directory) != 0) {
 		free(made);
 		return -ENAMETOOLONG;
 	}
@@ -231,12 +231,12 @@ flight_log_use_tail(struct flight_log *log, const char *path)
 {
 	char link[PATH_MAX];
 
-	str_fmt(link, sizeof(link), "%s/" FLIGHT_TAIL_LINK, log->directory);
+	str_setf(link, sizeof(link), "%s/" FLIGHT_TAIL_LINK, log->directory);
 	(void)unlink(link);
 	if (symlink(path, link) != 0)
 		return;
 	(void)unlink(path);
-	str_clip(log->tail_path, sizeof(log->tail_path), path);
+	str_set(log->tail_path, sizeof(log->tail_path), path);
 }
 
 static void

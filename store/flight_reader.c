@@ -34,10 +34,8 @@ flight_reader_open(struct flight_reader **reader, const char *directory)
 
 	if (made == NULL)
 		return -ENOMEM;
-	if ((size_t)snprintf(made->directory, sizeof(made->directory), "%s",
-	    directory) >= sizeof(made->directory))
-		error = -ENAMETOOLONG;
-	else
+	error = str_copy(made->directory, sizeof(made->directory), directory);
+	if (error == 0)
 		error = flight_files_list(&made->files, directory);
 	if (error == 0 && made->files.count == 0)
 		error = -ENOENT;
@@ -67,7 +65,7 @@ open_map(const struct flight_reader *reader, const struct flight_file *file,
 	char path[PATH_MAX], name[FLIGHT_NAME_BYTES];
 
 	flight_file_name(file, name);
-	str_fmt(path, sizeof(path), "%s/%s", reader->directory, name);
+	str_setf(path, sizeof(path), "%s/%s", reader->directory, name);
 	return flight_map_open(map, path, other);
 }
 
@@ -396,8 +394,8 @@ replay_directory(const char *segment_path, char *directory, size_t size)
 	const char *slash = strrchr(segment_path, '/');
 	int length = slash == NULL ? 1 : (int)(slash - segment_path);
 
-	return (size_t)snprintf(directory, size, "%.*s/flight", length,
-	    slash == NULL ? "." : segment_path) < size ? 0 : -ENAMETOOLONG;
+	return str_build(directory, size, "%.*s/flight", length,
+	    slash == NULL ? "." : segment_path);
 }
 
 int

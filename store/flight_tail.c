@@ -78,8 +78,9 @@ flight_tail_open(const char *log_path)
 	const char *slash = strrchr(log_path, '/');
 	char path[PATH_MAX];
 
-	str_fmt(path, sizeof(path), "%.*s" FLIGHT_TAIL_LINK,
-	    slash == NULL ? 0 : (int)(slash + 1 - log_path), log_path);
+	if (str_build(path, sizeof(path), "%.*s" FLIGHT_TAIL_LINK,
+	    slash == NULL ? 0 : (int)(slash + 1 - log_path), log_path) != 0)
+		return -1;
 	return open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
 }
 

@@ -330,8 +330,9 @@ history_read_flight(const struct history_query *query,
 
 	if (sums == NULL)
 		return -ENOMEM;
-	str_fmt(path, sizeof(path), "%s/flight", CLIP(query->directory, 4000));
-	error = flight_reader_open(&reader, path);
+	error = str_build(path, sizeof(path), "%s/flight", query->directory);
+	if (error == 0)
+		error = flight_reader_open(&reader, path);
 	if (error != 0) {
 		free(sums);
 		return error;
@@ -468,8 +469,9 @@ history_read_rrd(const struct history_query *query, int64_t until_s,
 	size_t count = 0;
 	int error;
 
-	str_fmt(directory, sizeof(directory), "%s/rrd",
-	    CLIP(query->directory, 3800));
+	if (str_build(directory, sizeof(directory), "%s/rrd",
+	    query->directory) != 0)
+		return -ENAMETOOLONG;
 	error = series_path(directory, query->node, query->object, path,
 	    sizeof(path));
 	if (error != 0 ||

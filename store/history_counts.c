@@ -127,9 +127,9 @@ read_files(struct counts_reading *reading)
 	char directory[PATH_MAX], path[PATH_MAX], total[PATH_MAX];
 	int64_t ignored;
 
-	str_fmt(directory, sizeof(directory), "%s/rrd",
-	    CLIP(reading->query->directory, 3800));
-	if (counts_file_path(directory, reading->model, COUNTS_COUNTERS,
+	if (str_build(directory, sizeof(directory), "%s/rrd",
+	    reading->query->directory) != 0 ||
+	    counts_file_path(directory, reading->model, COUNTS_COUNTERS,
 	    path) != 0 ||
 	    counts_file_last(path, COUNTS_COUNTERS, &ignored) != 0 ||
 	    counts_file_path(directory, reading->model, reading->metric.part,
@@ -161,7 +161,7 @@ add_increase(void *context, const struct counts_increase *increase)
 			    reading->total_ms), increase->to_ms, period_ms);
 		return;
 	}
-	if (strcmp(reading->model, TRAFFIC_TOTAL) != 0 &&
+	if (!series_traffic_is_total(reading->model) &&
 	    !model_name_same(reading->model, increase->model))
 		return;
 	reading->found = true;
@@ -325,8 +325,8 @@ history_read_counts(const struct history_query *query,
 		history_counts_free(counts);
 		return -ENOMEM;
 	}
-	str_fmt(path, sizeof(path), "%s/flight", CLIP(query->directory, 4000));
-	if (flight_reader_open(&reader, path) != 0)
+	if (str_build(path, sizeof(path), "%s/flight", query->directory) != 0 ||
+	    flight_reader_open(&reader, path) != 0)
 		reader = NULL;
 	read_sources(&reading, reader);
 	if (reader != NULL)

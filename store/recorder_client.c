@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "lib/clock.h"
+#include "lib/str.h"
 #include "store/flight_record.h"
 #include "store/recorder_message.h"
 
@@ -18,9 +19,8 @@ open_socket(const char *directory)
 	struct sockaddr_un address = { .sun_family = AF_UNIX };
 	int made, error;
 
-	if ((size_t)snprintf(address.sun_path, sizeof(address.sun_path),
-	    "%s/%s", directory, RECORDER_SOCKET) >=
-	    sizeof(address.sun_path))
+	if (str_build(address.sun_path, sizeof(address.sun_path), "%s/%s",
+	    directory, RECORDER_SOCKET) != 0)
 		return -ENAMETOOLONG;
 	made = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 	if (made == -1)

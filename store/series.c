@@ -22,6 +22,7 @@
 #include "store/series_header.h"
 #include "store/series_parts.h"
 
+#define ROW_NAME_MAX	63	/* a peer's row may lack the terminator */
 #define BATCH		60u
 /* The rows of another node are written once it has been silent this long. */
 #define SILENT_S	90
@@ -123,7 +124,7 @@ series_path_of(const struct series_set *set, const struct series *series,
 	const char *slash = strchr(series->key, '/');
 	char node[SERIES_KEY_BYTES];
 
-	str_fmt(node, sizeof(node), "%.*s", (int)(slash - series->key),
+	str_setf(node, sizeof(node), "%.*s", (int)(slash - series->key),
 	    series->key);
 	return series_path(set->directory, node, slash + 1, path, PATH_MAX);
 }
@@ -138,12 +139,12 @@ series_open(struct series_set **set, const struct series_options *options)
 	made->options = *options;
 	if (made->options.batch == 0)
 		made->options.batch = BATCH;
-	if ((size_t)snprintf(made->directory, sizeof(made->directory), "%s",
-	    options->directory) >= sizeof(made->directory)) {
+	if (str_copy(made->directory, sizeof(made->directory),
+	    options->directory) != 0) {
 		free(made);
 		return -ENAMETOOLONG;
 	}
-	str_clip(made->node, sizeof(made->node), options->node);
+	str_set(made->node, sizeof(made->node), options->node);
 	if (mkdir(made->directory, 0750) != 0 && errno != EEXIST) {
 		free(made);
 		return -errno;
@@ -315,7 +316,7 @@ make_series(struct series_set *set, const char *key, enum series_kind kind,
 	if (vec_reserve(&set->series, &set->capacity, set->count + 1) != 0 ||
 	    (series = calloc(1, sizeof(*series))) == NULL)
 		return NULL;
-	str_clip(series->key, sizeof(series->key), key);
+	str_set(series->key, sizeof(series->key), key);
 	series->kind = kind;
 	series->metrics = metrics;
 	series->places = calloc(metrics->count + 1, sizeof(int));
@@ -476,8 +477,8 @@ add_object_samples(struct series_set *set, const struct flight_image *image,
 		    63) != 0 ||
 		    !(own || is_stored_remotely(metrics, prefix, row)))
 			continue;
-		str_fmt(key, sizeof(key), "%s/%s%s", CLIP(node, 63), prefix,
-		    CLIP((const char *)row + metrics->name_offset, 63));
+		str_setf(key, sizeof(key), "%s/%s%.*s", node, prefix,
+		    ROW_NAME_MAX, (const char *)row + metrics->name_offset);
 		series = series_find(set, key, own ? SERIES_DEVICE :
 		    SERIES_REMOTE, metrics);
 		if (series == NULL)
@@ -501,12 +502,12 @@ add_node_samples(struct series_set *set, const struct flight_image *image,
 	if (metrics->sampled_offset != UINT32_MAX)
 		memcpy(&wall_ns, row + metrics->sampled_offset,
 		    sizeof(wall_ns));
-	str_fmt(node, sizeof(node), "%s",
-	    CLIP((const char *)row + metrics->name_offset, 63));
+	str_setf(node, sizeof(node), "%.*s", ROW_NAME_MAX,
+	    (const char *)row + metrics->name_offset);
 	own = strcmp(node, set->node) == 0;
 	if (!own && !(set->options.devices && member))
 		return;
-	str_fmt(key, sizeof(key), "%s/node", node);
+	str_setf(key, sizeof(key), "%s/node", node);
 	series = series_find(set, key, own ? SERIES_NODE : SERIES_OTHER,
 	    metrics);
 	/* Skip a sample that was only published again. */
@@ -624,8 +625,8 @@ oldest_end(const char *directory, int64_t stale, int64_t oldest)
 		if (!str_has_suffix(entry->d_name, ".rrd") &&
 		    !str_has_suffix(entry->d_name, ".rrd.undo"))
 			continue;
-		if ((size_t)snprintf(path, sizeof(path), "%s/%s", directory,
-		    entry->d_name) >= sizeof(path))
+		if (str_build(path, sizeof(path), "%s/%s", directory,
+		    entry->d_name) != 0)
 			continue;
 		/* A rollback changes the time of the last update. */
 		if (str_has_suffix(path, ".undo"))
@@ -662,7 +663,7 @@ series_since(struct series_set *set)
 	while (opened != NULL && (entry = readdir(opened)) != NULL) {
 		if (entry->d_name[0] == '.')
 			continue;
-		str_fmt(path, sizeof(path), "%s/%s", set->directory,
+		str_setf(path, sizeof(path), "%s/%s", set->directory,
 		    entry->d_name);
 		/* A dead node must not cause a whole day to be replayed. */
 		own = strcmp(entry->d_name, set->node) == 0 ||

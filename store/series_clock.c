@@ -65,7 +65,7 @@ series_clock_unpark(const char *path, int64_t now_s)
 	int64_t last;
 
 	for (int i = 1; i <= PARKED_MAX; i++) {
-		str_fmt(parked, sizeof(parked), "%s." SERIES_PARKED ".%d",
+		str_setf(parked, sizeof(parked), "%s." SERIES_PARKED ".%d",
 		    path, i);
 		last = read_last_update(parked);
 		if (last == 0 || last > now_s + SERIES_FUTURE_S ||

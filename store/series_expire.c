@@ -58,8 +58,8 @@ delete_files(const struct series_set *set, const char *directory,
 	while (opened != NULL && (entry = readdir(opened)) != NULL) {
 		if (!str_has_prefix(entry->d_name, "nic-") ||
 		    !str_has_suffix(entry->d_name, ".rrd") ||
-		    (size_t)snprintf(path, sizeof(path), "%s/%s", directory,
-		    entry->d_name) >= sizeof(path) || is_recorded(set, path) ||
+		    str_build(path, sizeof(path), "%s/%s", directory,
+		    entry->d_name) != 0 || is_recorded(set, path) ||
 		    series_header_read(path, &header) != 0)
 			continue;
 		if (header.last < oldest_s && unlink(path) == 0)

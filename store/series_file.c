@@ -58,7 +58,7 @@ static void
 source_argument(char text[ARGUMENT_BYTES], const char *name,
     enum series_kind kind)
 {
-	str_fmt(text, ARGUMENT_BYTES, "DS:%s:GAUGE:%u:U:U", CLIP(name, 19),
+	str_setf(text, ARGUMENT_BYTES, "DS:%s:GAUGE:%u:U:U", name,
 	    series_step_s(kind));
 }
 
@@ -79,7 +79,7 @@ archive_arguments(char (*text)[ARGUMENT_BYTES], enum series_kind kind)
 
 	for (i = 0; i < ARRAY_SIZE(archives); i++)
 		if (archives[i].kind == kind)
-			str_fmt(text[count++], ARGUMENT_BYTES,
+			str_setf(text[count++], ARGUMENT_BYTES,
 			    "RRA:%s:0.5:%u:%u", archives[i].consolidation,
 			    archives[i].seconds / series_step_s(kind),
 			    archives[i].rows);
@@ -119,7 +119,7 @@ create_rrd(const char *path, enum series_kind kind, const char *const *names,
 	/* Device files are cheap to rewrite, so they get no spares. */
 	for (i = 0; (kind == SERIES_NODE || kind == SERIES_OTHER) &&
 	    i < SPARES; i++) {
-		str_fmt(spare, sizeof(spare), "spare%zu", i);
+		str_setf(spare, sizeof(spare), "spare%zu", i);
 		source_argument(text[n++], spare, kind);
 	}
 	n += archive_arguments(text + n, kind);
@@ -159,7 +159,7 @@ series_file_open(struct series_file *file, const char *path,
 	if (count + SPARES > SERIES_SOURCES_MAX ||
 	    strlen(path) >= sizeof(file->path))
 		return -EINVAL;
-	strcpy(file->path, path);
+	str_set(file->path, sizeof(file->path), path);
 	file->kind = kind;
 	found = series_header_undo(path);
 	if (found < 0)
@@ -213,8 +213,7 @@ series_file_add(struct series_file *file, const char *name)
 		if (strncmp(file->names[i], "spare", 5) == 0)
 			break;
 	if (i < file->count) {
-		str_fmt(text, sizeof(text), "%s:%s", file->names[i],
-		    CLIP(name, 19));
+		str_setf(text, sizeof(text), "%s:%s", file->names[i], name);
 		error = tune_rrd(file, "--data-source-rename", text);
 	} else if (file->count == SERIES_SOURCES_MAX) {
 		return -ENOSPC;
@@ -270,7 +269,8 @@ put_row(char *text, const struct series_file *file,
 	char *at = text;
 	size_t i;
 
-	at += sprintf(at, "%lld", (long long)row->time);
+	str_setf(at, VALUE_BYTES, "%lld", (long long)row->time);
+	at += strlen(at);
 	for (i = 0; i < file->count; i++) {
 		*at++ = ':';
 		at = put_value(at, row->values[i]);

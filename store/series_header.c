@@ -219,8 +219,7 @@ series_header_names(const struct series_header *header,
 static int
 undo_path(const char *path, char undo[PATH_MAX])
 {
-	return (size_t)snprintf(undo, PATH_MAX, "%s.undo", path) < PATH_MAX ?
-	    0 : -ENAMETOOLONG;
+	return str_build(undo, PATH_MAX, "%s.undo", path);
 }
 
 int
@@ -440,8 +439,9 @@ series_model_file(const char *model, char name[SERIES_MODEL_FILE_BYTES])
 		safe[i] = (char)(byte < 0x80 && (isalnum(byte) || byte == '.') ?
 		    byte : '-');
 	}
-	str_fmt(name, SERIES_MODEL_FILE_BYTES, "model-%s-%08x", strcmp(model,
-	    TRAFFIC_TOTAL) == 0 ? "all" : safe, (uint32_t)hash_mix(hash));
+	str_setf(name, SERIES_MODEL_FILE_BYTES, "model-%s-%08x",
+	    series_traffic_is_total(model) ? "all" : safe,
+	    (uint32_t)hash_mix(hash));
 }
 
 int
@@ -451,15 +451,15 @@ series_path(const char *directory, const char *node, const char *object,
 	char name[SERIES_MODEL_FILE_BYTES];
 	size_t i;
 
-	str_clip(name, sizeof(name), object);
 	if (series_traffic_model(object) != NULL) {
 		series_model_file(series_traffic_model(object), name);
 		node = TRAFFIC_NODE;
+	} else if (str_copy(name, sizeof(name), object) != 0) {
+		return -ENAMETOOLONG;
 	}
 	for (i = 0; name[i] != '\0'; i++)
 		if (strchr("/ \t:", name[i]) != NULL ||
 		    (unsigned char)name[i] < ' ')
 			name[i] = '-';
-	return (size_t)snprintf(path, size, "%s/%s/%s.rrd", directory, node,
-	    name) < size ? 0 : -ENAMETOOLONG;
+	return str_build(path, size, "%s/%s/%s.rrd", directory, node, name);
 }

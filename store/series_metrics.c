@@ -77,7 +77,7 @@ series_metrics_list(struct series_metrics *metrics,
 		if (table->column_count >= TRAFFIC_METRICS)
 			metrics->count = TRAFFIC_METRICS;
 		for (i = 0; i < metrics->count; i++) {
-			str_clip(metrics->columns[i].name,
+			str_set(metrics->columns[i].name,
 			    sizeof(metrics->columns[i].name),
 			    series_traffic_names[i]);
 			metrics->columns[i].offset = i * sizeof(double);
@@ -147,7 +147,8 @@ mark_used(struct series_set *set, const char *name, int64_t wall_ns)
 	}
 	if (spare == NULL)
 		return;
-	str_fmt(key, sizeof(key), KEY_PREFIX "%s", CLIP(name, 95));
+	str_setf(key, sizeof(key), KEY_PREFIX "%.*s", MODEL_NAME_BYTES - 1,
+	    name);
 	*spare = (struct series_model){ series_find(set, key, SERIES_DEVICE,
 	    &set->metrics[OF_MODEL]), wall_ns };
 }
@@ -192,14 +193,14 @@ series_models_admit(const char *directory, const char *pattern, size_t limit,
 	bool full;
 
 	victim[0] = '\0';
-	str_fmt(whole, sizeof(whole), "%s/%s", directory, pattern);
+	str_setf(whole, sizeof(whole), "%s/%s", directory, pattern);
 	if (glob(whole, GLOB_NOESCAPE, NULL, &files) != 0)
 		return true;
 	full = files.gl_pathc >= limit;
 	for (size_t i = 0; full && i < files.gl_pathc; i++)
 		if (stat(files.gl_pathv[i], &status) == 0 &&
 		    status.st_mtime < before_s) {
-			str_clip(victim, PATH_MAX, files.gl_pathv[i]);
+			str_set(victim, PATH_MAX, files.gl_pathv[i]);
 			before_s = status.st_mtime;
 		}
 	globfree(&files);

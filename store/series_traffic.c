@@ -23,6 +23,12 @@ const char *const series_traffic_names[TRAFFIC_METRICS] = {
 #undef METRIC
 };
 
+bool
+series_traffic_is_total(const char *name)
+{
+	return strcmp(name, TRAFFIC_TOTAL) == 0;
+}
+
 const char *
 series_traffic_model(const char *object)
 {
@@ -93,7 +99,7 @@ series_traffic_sum(const struct flight_table *queues,
     const struct flight_table *workers, const char *model,
     double values[TRAFFIC_METRICS])
 {
-	bool all = strcmp(model, TRAFFIC_TOTAL) == 0;
+	bool all = series_traffic_is_total(model);
 	bool known = queues != NULL && has_router(workers);
 	const struct drover_queue_row *row;
 	struct spread *spreads = NULL;
@@ -158,7 +164,7 @@ lists_model(const struct flight_image *image, const char *table_name,
 bool
 series_traffic_lists(const struct flight_image *image, const char *model)
 {
-	return strcmp(model, TRAFFIC_TOTAL) == 0 ||
+	return series_traffic_is_total(model) ||
 	    lists_model(image, "traffic", model) ||
 	    lists_model(image, "queue", model) ||
 	    lists_model(image, "model", model);

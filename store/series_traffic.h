@@ -45,4 +45,7 @@ bool	series_traffic_has_router(const struct flight_image *image);
 bool	series_traffic_lists(const struct flight_image *image,
 	    const char *model);
 
+/* Check whether a name is TRAFFIC_TOTAL, which has only one spelling. */
+bool	series_traffic_is_total(const char *name);
+
 #endif

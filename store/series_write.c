@@ -26,7 +26,7 @@ create_file(struct series_set *set, struct series *series,
 
 	if (error != 0)
 		return error;
-	str_fmt(parent, sizeof(parent), "%.*s",
+	str_setf(parent, sizeof(parent), "%.*s",
 	    (int)(strrchr(path, '/') - path), path);
 	if (mkdir(parent, 0750) != 0 && errno != EEXIST)
 		return -errno;

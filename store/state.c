@@ -85,8 +85,7 @@ state_acquire_lock(const char *path, int *lock)
 {
 	char name[PATH_MAX];
 
-	if ((size_t)snprintf(name, sizeof(name), "%s-lock", path) >=
-	    sizeof(name))
+	if (str_build(name, sizeof(name), "%s-lock", path) != 0)
 		return -ENAMETOOLONG;
 	*lock = open(name, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
 	if (*lock < 0)
@@ -118,7 +117,7 @@ set_version(sqlite3 *db, int64_t version)
 {
 	char sql[64];
 
-	str_fmt(sql, sizeof(sql), "PRAGMA user_version = %d", (int)version);
+	str_setf(sql, sizeof(sql), "PRAGMA user_version = %d", (int)version);
 	return sql_run(db, sql);
 }
 
@@ -188,12 +187,12 @@ add_missing_column(sqlite3 *db, const char *table,
 	char sql[192];
 	int error;
 
-	str_fmt(sql, sizeof(sql), "SELECT count(*) FROM "
+	str_setf(sql, sizeof(sql), "SELECT count(*) FROM "
 	    "pragma_table_info('%s') WHERE name = '%s'", table, field->name);
 	error = sql_number(db, sql, &count);
 	if (error != 0 || count > 0)
 		return error;
-	str_fmt(sql, sizeof(sql), "ALTER TABLE %s ADD COLUMN %s %s", table,
+	str_setf(sql, sizeof(sql), "ALTER TABLE %s ADD COLUMN %s %s", table,
 	    field->name, field->capacity > 0 ? "TEXT NOT NULL DEFAULT ''" :
 	    "INTEGER NOT NULL DEFAULT 0");
 	return sql_run(db, sql);

@@ -137,7 +137,7 @@ make_part(const char *path, char part[PATH_MAX])
 {
 	int file;
 
-	if ((size_t)snprintf(part, PATH_MAX, "%s.part", path) >= PATH_MAX)
+	if (str_build(part, PATH_MAX, "%s.part", path) != 0)
 		return -ENAMETOOLONG;
 	unlink(part);
 	file = open(part, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
@@ -153,7 +153,7 @@ set_wal_aside(const char *path)
 {
 	char wal[PATH_MAX + 8], aside[PATH_MAX];
 
-	str_fmt(wal, sizeof(wal), "%s-wal", path);
+	str_setf(wal, sizeof(wal), "%s-wal", path);
 	return access(wal, F_OK) != 0 ? 0 :
 	    file_set_aside(wal, "replaced", aside);
 }

@@ -127,8 +127,9 @@ usage_sql_open(struct usage_db *db, int flags)
 {
 	char path[PATH_MAX];
 
-	str_fmt(path, sizeof(path), "%s/usage.db", db->directory);
-	db->status = sqlite3_open_v2(path, &db->handle, flags, NULL);
+	db->status = SQLITE_CANTOPEN;
+	if (str_build(path, sizeof(path), "%s/usage.db", db->directory) == 0)
+		db->status = sqlite3_open_v2(path, &db->handle, flags, NULL);
 	str_clip(db->error, sizeof(db->error), sqlite3_errstr(db->status));
 	(void)usage_sql_run(db, NULL, "PRAGMA busy_timeout = 2000; "
 	    "PRAGMA cache_size = -128");
@@ -237,8 +238,8 @@ usage_db_commit(struct usage_db *db)
 	if (db->status == SQLITE_OK)
 		return true;
 	usage_db_close(db);
-	str_fmt(path, sizeof(path), "%s/usage.db", db->directory);
 	if ((db->status == SQLITE_CORRUPT || db->status == SQLITE_NOTADB) &&
+	    str_build(path, sizeof(path), "%s/usage.db", db->directory) == 0 &&
 	    file_set_aside_database(path, "damaged", aside) == 0)
 		str_fmt(db->error, sizeof(db->error), "the file is damaged "
 		    "and was renamed to %s", CLIP(aside, 200));
@@ -290,7 +291,7 @@ prepare_addition(struct usage_db *db, enum usage_period period)
 	const struct usage_table *table = &usage_tables[period];
 	char own[96], *sql;
 
-	str_fmt(own, sizeof(own), "FROM %s WHERE %s = ?2 AND node = ?3 AND "
+	str_setf(own, sizeof(own), "FROM %s WHERE %s = ?2 AND node = ?3 AND "
 	    "run = ?4", table->name, table->period);
 	sql = sqlite3_mprintf(ADD_RECORD, own, own, table->rows, own,
 	    MODELS_PER_KEY, table->name, table->period, usage_sql_names, values,
@@ -439,7 +440,7 @@ usage_db_merge(struct usage_db *db, const char *peer, bool trusted,
 	char cursor[128];
 
 	while (++table < usage_tables + USAGE_PERIODS) {
-		str_fmt(cursor, sizeof(cursor), "%s/%s", peer, table->name);
+		str_setf(cursor, sizeof(cursor), "%s/%s", peer, table->name);
 		json_object_set_new(request, table->name, merge_table(db, table,
 		    cursor, only_node, json_object_get(changes, table->name)));
 	}

@@ -24,7 +24,7 @@ static const char sums[] =
 
 /* The counts of one key, model or node in each column of a graph. */
 struct usage_curve {
-	char	 name[128];
+	char	 label[128];
 	double	 peak;
 	double	*counts;
 };
@@ -62,10 +62,10 @@ usage_report_rows(struct usage_db *db, const struct usage_range *range,
 	begin_reading(db);
 	for (at = by; *at != '\0'; at += length + (at[length] == ',')) {
 		length = (int)strcspn(at, ",");
-		str_fmt(labels + strlen(labels), sizeof(labels) -
-		    strlen(labels), "'%.*s', %.*s, ", length, at, length, at);
+		str_add(labels, sizeof(labels), "'%.*s', %.*s, ", length, at,
+		    length, at);
 	}
-	str_fmt(time, sizeof(time), "%s * %d, 'unixepoch'", table->period,
+	str_setf(time, sizeof(time), "%s * %d, 'unixepoch'", table->period,
 	    table->seconds);
 	(void)usage_sql_run(db, &text, "SELECT CASE WHEN count(*) <= %d THEN "
 	    "json_group_array(json_object(%s%s, 'ttft_ms', ttft_sum_ms / "
@@ -206,7 +206,7 @@ rank_curve(struct usage_ranking *ranking)
 
 	for (int x = 0; x < ranking->graph->columns; x++)
 		last->peak = fmax(last->peak, compute_rate(ranking, last, x));
-	if (last->peak == 0 || strcmp(last->name, "(other)") == 0) {
+	if (last->peak == 0 || strcmp(last->label, "(other)") == 0) {
 		fold_curve(ranking, last);
 		return;
 	}
@@ -247,10 +247,11 @@ read_curves(struct usage_db *db, struct usage_ranking *ranking,
 		name = (const char *)sqlite3_column_text(rows, 0);
 		if (name == NULL)
 			continue;
-		if (curve != NULL && compare(curve->name, name) != 0)
+		if (curve != NULL && compare(curve->label,
+		    CLIP(name, sizeof(curve->label) - 1)) != 0)
 			rank_curve(ranking);
 		curve = &ranking->curves[ranking->count];
-		str_clip(curve->name, sizeof(curve->name), name);
+		str_clip(curve->label, sizeof(curve->label), name);
 		add_count(graph, curve, sqlite3_column_int64(rows, 1) *
 		    table->seconds, table->seconds,
 		    sqlite3_column_double(rows, 2));
@@ -273,7 +274,7 @@ encode_curve(const struct usage_ranking *ranking,
 		total += curve->counts[x];
 	}
 	return json_pack("{s:o?, s:I, s:o}", "name", curve == &ranking->rest ?
-	    NULL : json_string(curve->name), "total",
+	    NULL : json_string(curve->label), "total",
 	    (json_int_t)llround(total), "values", values);
 }
 

@@ -11,12 +11,11 @@
 #include "lib/file.h"
 #include "lib/str.h"
 
-static void
+static int
 path_of(char path[PATH_MAX], const char *state, const char *node,
     const char *ending)
 {
-	str_fmt(path, PATH_MAX, "%s/usual/%s.%s", CLIP(state, 3900),
-	    CLIP(node, 64), CLIP(ending, 16));
+	return str_build(path, PATH_MAX, "%s/usual/%s.%s", state, node, ending);
 }
 
 int
@@ -24,7 +23,8 @@ usual_file_begin(const char *state)
 {
 	char path[PATH_MAX];
 
-	str_fmt(path, sizeof(path), "%s/usual", CLIP(state, 3900));
+	if (str_build(path, sizeof(path), "%s/usual", state) != 0)
+		return -ENAMETOOLONG;
 	return mkdir(path, 0700) == 0 || errno == EEXIST ? 0 : -errno;
 }
 
@@ -34,7 +34,8 @@ usual_file_write(const char *state, const char *node, const char *ending,
 {
 	char path[PATH_MAX];
 
-	path_of(path, state, node, ending);
+	if (path_of(path, state, node, ending) != 0)
+		return -ENAMETOOLONG;
 	return file_replace(path, 0666,
 	    &(struct file_piece){ bytes, length }, 1, FILE_UNSYNCED);
 }
@@ -48,7 +49,8 @@ usual_file_read(const char *state, const char *node, const char *ending,
 	int file;
 
 	*bytes = NULL;
-	path_of(path, state, node, ending);
+	if (path_of(path, state, node, ending) != 0)
+		return -ENAMETOOLONG;
 	if ((file = open(path, O_RDONLY | O_CLOEXEC)) == -1)
 		return -errno;
 	got = file_load(file, BASELINES_BYTES_MAX, bytes);
@@ -62,6 +64,6 @@ usual_file_remove(const char *state, const char *node, const char *ending)
 {
 	char path[PATH_MAX];
 
-	path_of(path, state, node, ending);
-	(void)unlink(path);
+	if (path_of(path, state, node, ending) == 0)
+		(void)unlink(path);
 }

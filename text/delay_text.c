@@ -32,11 +32,9 @@ append_delay(char text[DELAY_TEXT_BYTES], const char *before,
     const struct drover_request_row *row)
 {
 	const char *phrase = causes[row->cause].phrase;
-	size_t used = strlen(text);
 
-	str_fmt(text + used, DELAY_TEXT_BYTES - used,
-	    "%s%.1f s of %.1f s went to %s%s%s%s.", before,
-	    row->cause_time / 1000, row->duration / 1000, phrase,
+	str_add(text, DELAY_TEXT_BYTES, "%s%.1f s of %.1f s went to %s%s%s%s.",
+	    before, row->cause_time / 1000, row->duration / 1000, phrase,
 	    str_has_suffix(phrase, " ") ? row->model : "",
 	    row->cause_detail[0] != '\0' ? causes[row->cause].link : "",
 	    row->cause_detail);

@@ -17,12 +17,11 @@ fault_tally_add(struct fault_tally *tally, const char *class)
 	tally->total++;
 	while (i < tally->class_count && strcmp(classes[i].name, class) != 0)
 		i++;
-	if (i == FAULT_TALLY_CLASSES)
+	if (i == FAULT_TALLY_CLASSES || strlen(class) >= sizeof(moved.name))
 		return;
 	if (i == tally->class_count) {
 		tally->class_count++;
-		str_fmt(classes[i].name, sizeof(classes[i].name), "%s",
-		    CLIP(class, 31));
+		str_set(classes[i].name, sizeof(classes[i].name), class);
 	}
 	classes[i].count++;
 	moved = classes[i];
@@ -35,20 +34,17 @@ const char *
 fault_tally_format(const struct fault_tally *tally, const char *shared,
     char *text, size_t size)
 {
-	size_t rest = tally->total, used = 0;
+	size_t rest = tally->total;
 
 	text[0] = '\0';
 	for (size_t i = 0; i < tally->class_count && i < NAMED_CLASSES; i++) {
-		str_fmt(text + used, size - used, "%s%zu %s",
-		    i > 0 ? ", " : "", tally->classes[i].count,
-		    tally->classes[i].name);
-		used = strlen(text);
+		str_add(text, size, "%s%zu %s", i > 0 ? ", " : "",
+		    tally->classes[i].count, tally->classes[i].name);
 		rest -= tally->classes[i].count;
 	}
 	if (rest > 0)
-		str_fmt(text + used, size - used, ", %zu more", rest);
-	used = strlen(text);
+		str_add(text, size, ", %zu more", rest);
 	if (shared[0] != '\0')
-		str_fmt(text + used, size - used, " (%s)", shared);
+		str_add(text, size, " (%s)", shared);
 	return text;
 }

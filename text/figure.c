@@ -11,7 +11,7 @@ void
 figure_time(char text[FIGURE_BYTES], int64_t time_ns)
 {
 	if (time_ns == 0 || utc_text(text, time_ns / 1000000000)[0] == '\0')
-		strcpy(text, "-");
+		str_clip(text, FIGURE_BYTES, "-");
 }
 
 void

@@ -6,6 +6,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/str.h"
+
 enum guard_number {
 	GUARD_NONE,
 #define GUARD(NAME, number, id, name, help)	GUARD_##NAME = (number),
@@ -112,21 +114,19 @@ guard_text(const char *guard, int64_t have, int64_t need,
 {
 	enum guard_number number = find_guard(guard);
 	const char *at = choose_template(number, have, need);
-	size_t length = 0;
 
-	for (; *at != '\0' && length < GUARD_TEXT_BYTES - 1; at++) {
+	text[0] = '\0';
+	for (; *at != '\0'; at++) {
 		if (*at != '{') {
-			text[length++] = *at;
+			str_add(text, GUARD_TEXT_BYTES, "%c", *at);
 			continue;
 		}
 		if (at[1] != 's')
-			length += (size_t)snprintf(text + length,
-			    GUARD_TEXT_BYTES - length, "%" PRId64,
+			str_add(text, GUARD_TEXT_BYTES, "%" PRId64,
 			    scale(number, have, need, at[1] == 'n'));
 		else if (have != 1)
-			text[length++] = 's';
+			str_add(text, GUARD_TEXT_BYTES, "s");
 		at = strchr(at, '}');
 	}
-	text[length < GUARD_TEXT_BYTES ? length : GUARD_TEXT_BYTES - 1] = '\0';
 	return text;
 }

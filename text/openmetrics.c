@@ -78,7 +78,8 @@ void
 openmetrics_family(struct openmetrics_family *family, const char *table,
     const struct drover_column *column)
 {
-	size_t i, length;
+	char stem[sizeof(family->name)];
+	size_t i;
 
 	family->unit = "";
 	family->scale = 1;
@@ -88,16 +89,16 @@ openmetrics_family(struct openmetrics_family *family, const char *table,
 			family->scale = base_units[i].scale;
 		}
 	}
-	str_fmt(family->name, sizeof(family->name), "drover_%s_%s%s", table,
+	str_setf(family->name, sizeof(family->name), "drover_%s_%s%s", table,
 	    column->name, column_is_time(column) ? "_timestamp" : "");
 	sanitize_name(family->name);
 	if (family->unit[0] == '\0' ||
 	    column->semantics == DROVER_SEMANTICS_COUNTER)
 		strip_reserved(family->name);
-	length = strlen(family->name);
+	str_set(stem, sizeof(stem), family->name);
 	if (family->unit[0] != '\0')
-		str_fmt(family->name + length, sizeof(family->name) -
-		    length, "_%s", family->unit);
+		str_setf(family->name, sizeof(family->name), "%s_%s", stem,
+		    family->unit);
 }
 
 void
@@ -159,7 +160,7 @@ print_label(FILE *stream, const char **separator, const char *name,
 {
 	char escaped[VALUE_BYTES * 2], clean[VALUE_BYTES];
 
-	str_clip(clean, sizeof(clean), name);
+	str_set(clean, sizeof(clean), name);
 	sanitize_name(clean);
 	openmetrics_escape(escaped, sizeof(escaped), text);
 	fprintf(stream, "%s%s=\"%s\"", *separator, clean, escaped);
@@ -233,7 +234,7 @@ print_bucket_label(FILE *stream, const char **separator, double bound)
 
 	figure_digits(text, bound);
 	if (strpbrk(text, ".e") == NULL)
-		strcat(text, ".0");
+		str_add(text, sizeof(text), ".0");
 	print_label(stream, separator, "le", isinf(bound) ? "+Inf" : text);
 }
 
@@ -293,7 +294,7 @@ print_state_family(const struct table_samples *samples,
 	unsigned int value;
 	uint32_t i;
 
-	str_fmt(name, sizeof(name), "drover_%s_%s",
+	str_setf(name, sizeof(name), "drover_%s_%s",
 	    samples->table->table->name, column->name);
 	sanitize_name(name);
 	print_metadata(samples->stream, samples->format, name, STATES, "",
@@ -384,7 +385,7 @@ print_info_family(const struct table_samples *samples)
 
 	if (!any_info(table))
 		return;
-	str_fmt(name, sizeof(name), "drover_%s", table->table->name);
+	str_setf(name, sizeof(name), "drover_%s", table->table->name);
 	sanitize_name(name);
 	print_metadata(samples->stream, samples->format, name, INFO, "",
 	    table->table->help);
@@ -488,7 +489,7 @@ print_histogram_family(const struct table_samples *samples)
 		return false;
 	openmetrics_family(&family, table->table->name, sum != NULL ? sum :
 	    &table->columns[i]);
-	str_fmt(family.name, sizeof(family.name), "drover_%s_%s",
+	str_setf(family.name, sizeof(family.name), "drover_%s_%s",
 	    table->table->name, family.unit);
 	sanitize_name(family.name);
 	print_metadata(samples->stream, samples->format, family.name, HISTOGRAM,

@@ -19,7 +19,7 @@ plan_row_add_guard(struct drover_plan_row *row, const char *name,
 	for (i = 0; i < ARRAY_SIZE(names); i++) {
 		if (names[i][0] != '\0')
 			continue;
-		str_clip(names[i], sizeof(row->guard_1), name);
+		str_set(names[i], sizeof(row->guard_1), name);
 		str_clip(reasons[i], sizeof(row->guard_1_reason), reason);
 		return;
 	}
@@ -44,11 +44,8 @@ plan_row_get_guard(const struct drover_plan_row *row, size_t i,
 static void
 append_factor(char *text, size_t size, double factor, const char *label)
 {
-	size_t length = strlen(text);
-
 	if (fabs(factor - 1) > 0.0005)
-		str_fmt(text + length, size - length, " x %.2f %s", factor,
-		    label);
+		str_add(text, size, " x %.2f %s", factor, label);
 }
 
 void

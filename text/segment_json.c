@@ -31,7 +31,7 @@ encode_hex(uint64_t value)
 {
 	char text[32];
 
-	str_fmt(text, sizeof(text), "%016" PRIx64, value);
+	str_setf(text, sizeof(text), "%016" PRIx64, value);
 	return json_string(text);
 }
 

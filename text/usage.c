@@ -73,16 +73,13 @@ usage_option(FILE *stream, char letter, const char *name,
     const char *argument, const char *help)
 {
 	char head[128];
-	int length;
 
 	if (letter != 0)
-		length = snprintf(head, sizeof(head), "-%c, --%s", letter,
-		    name);
+		str_fmt(head, sizeof(head), "-%c, --%s", letter, name);
 	else
-		length = snprintf(head, sizeof(head), "    --%s", name);
+		str_fmt(head, sizeof(head), "    --%s", name);
 	if (argument[0] != '\0')
-		str_fmt(head + length, sizeof(head) - (size_t)length, " %s",
-		    argument);
+		str_add(head, sizeof(head), " %s", argument);
 	usage_item(stream, head, help);
 }
 
@@ -120,19 +117,16 @@ usage_suggest(char *message, size_t size, const char *typed,
 {
 	unsigned int best = find_best_score(typed, options);
 	const char *before = "; did you mean";
-	size_t length = strlen(message);
 
 	if (best == SPELLING_UNLIKE)
 		return;
 	for (; options->name != NULL; options++) {
 		if (score_name(typed, options->name) != best)
 			continue;
-		str_fmt(message + length, size - length, "%s --%s", before,
-		    options->name);
-		length = strlen(message);
+		str_add(message, size, "%s --%s", before, options->name);
 		before = " or";
 	}
-	str_clip(message + length, size - length, "?");
+	str_add(message, size, "?");
 }
 
 static const struct option *
@@ -151,13 +145,13 @@ find_code(const struct option *options, int code)
 static bool
 looks_like_option(const char *word, const struct option *options)
 {
-	char name[64];
+	char typed[64];
 
 	if (str_has_prefix(word, "--")) {
-		str_fmt(name, sizeof(name), "%.*s",
+		str_fmt(typed, sizeof(typed), "%.*s",
 		    (int)strcspn(word + 2, "="), word + 2);
-		return word[2] == '\0' || (strchr(name, ' ') == NULL &&
-		    find_best_score(name, options) != SPELLING_UNLIKE);
+		return word[2] == '\0' || (strchr(typed, ' ') == NULL &&
+		    find_best_score(typed, options) != SPELLING_UNLIKE);
 	}
 	if (word[0] != '-' || strlen(word) > strlen("-abc"))
 		return false;
@@ -220,10 +214,12 @@ int
 usage_next(const char *prefix, int argc, char **argv,
     const struct option *options, struct usage_error *error)
 {
-	char letters[128], *end = stpcpy(stpcpy(letters, prefix), ":");
+	char letters[128], *end;
 	const struct option *option;
 	int code;
 
+	str_setf(letters, sizeof(letters), "%s:", prefix);
+	end = strchr(letters, '\0');
 	for (option = options; option->name != NULL; option++) {
 		if (option->val > CHAR_MAX)
 			continue;

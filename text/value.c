@@ -24,7 +24,7 @@ static const struct prefixes decimal = { 1000, "kMGTPE" };
 static const struct prefixes decimal_capitals = { 1000, "KMGTPE" };
 
 /* This is a macro so that the compiler can check each format string. */
-#define PRINT(text, ...)	snprintf(text, FIGURE_BYTES, __VA_ARGS__)
+#define PRINT(text, ...)	str_fmt(text, FIGURE_BYTES, __VA_ARGS__)
 
 enum unit
 value_find_unit(const char *name)
@@ -140,13 +140,9 @@ print_days(char *text, double ms)
 static void
 print_exact(char *text, const struct value *value)
 {
-	size_t length;
-
 	figure_digits(text, value->real);
-	length = strlen(text);
 	if (value->unit != UNIT_none && value->unit_name != NULL)
-		str_fmt(text + length, FIGURE_BYTES - length, " %s",
-		    value->unit_name);
+		str_add(text, FIGURE_BYTES, " %s", value->unit_name);
 }
 
 static void

@@ -100,7 +100,7 @@ copy_distance(char distance[TEXT_BYTES], const char *text)
 		return false;
 	if (str_has_prefix(text, "now-"))
 		text += strlen("now");
-	str_clip(distance, TEXT_BYTES, text + (*text == '-'));
+	str_set(distance, TEXT_BYTES, text + (*text == '-'));
 	for (char *at = distance; *at != '\0'; at++)
 		if (*at != 'M' || isalpha((unsigned char)at[1]))
 			*at = (char)tolower((unsigned char)*at);
@@ -398,7 +398,8 @@ when_parse_period(when_zone *zone, const char *text, int64_t now_ns,
 	/* Prefer two times, because "2h 30m" is also a single duration. */
 	while ((end = strpbrk(end, " -")) != NULL) {
 		end++;
-		str_clip(start, (size_t)(end - text), text);
+		str_setf(start, sizeof(start), "%.*s", (int)(end - text) - 1,
+		    text);
 		if (when_parse_in(zone, start, now_ns, start_ns) == 0 &&
 		    parse_end(zone, end, now_ns, *start_ns, end_ns) == 0 &&
 		    !is_one_time(start, end) &&

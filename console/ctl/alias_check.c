@@ -61,7 +61,7 @@ find_hosted_model(struct alias_check *check, const json_t *aliases,
 		    "hosted model; droverctl aliases lists them\n", name);
 		return CTL_EXIT_WRONG;
 	}
-	str_clip(check->hosted, sizeof(check->hosted), hosted);
+	str_set(check->hosted, sizeof(check->hosted), hosted);
 	return 0;
 }
 
@@ -130,7 +130,7 @@ send_request(struct alias_check *check, const char *target, const char *text)
 	const char *why;
 	bool again = false;
 
-	str_fmt(url, sizeof(url), "http%s://%s%s%s",
+	str_setf(url, sizeof(url), "http%s://%s%s%s",
 	    check->url.secure ? "s" : "", check->url.authority,
 	    check->url.prefix, http_url_target(&check->url, target));
 	(void)adapt_request(&check->adaptation,

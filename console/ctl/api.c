@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "act.h"
+#include "lib/str.h"
 #include "request.h"
 
 #define METHOD_BYTES	16
@@ -44,8 +45,8 @@ read_path(const char *path, char target[VERB_TARGET_BYTES])
 	if (*c != '\0' || c == path)
 		return report_usage_error("invalid path: spaces and special "
 		    "characters must be encoded as %XX");
-	if (snprintf(target, VERB_TARGET_BYTES, "%s%s", path[0] == '/' ? "" :
-	    "/api/v1/", path) >= VERB_TARGET_BYTES)
+	if (str_build(target, VERB_TARGET_BYTES, "%s%s",
+	    path[0] == '/' ? "" : "/api/v1/", path) != 0)
 		return report_usage_error("the path is too long");
 	return 0;
 }

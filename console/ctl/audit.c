@@ -49,9 +49,9 @@ fetch_page(struct session *session, const struct ctl_options *options,
 	struct verb_request asked;
 	int status;
 
-	str_fmt(count, sizeof(count), "%llu", limit);
+	str_setf(count, sizeof(count), "%llu", limit);
 	page.call.options[VERB_OPTION_LIMIT] = count;
-	str_fmt(from, sizeof(from), "%lld", before);
+	str_setf(from, sizeof(from), "%lld", before);
 	if (before > 0)
 		page.call.options[VERB_OPTION_BEFORE] = from;
 	if (verb_request(&asked, &page.call, diagnostic) != 0) {

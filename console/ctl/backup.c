@@ -10,6 +10,7 @@
 
 #include "act.h"
 #include "lib/output.h"
+#include "lib/str.h"
 #include "lib/util.h"
 #include "store/state.h"
 #include "text.h"
@@ -50,8 +51,7 @@ remove_side_files(const char *path)
 	size_t i;
 
 	for (i = 0; i < ARRAY_SIZE(ends); i++)
-		if (snprintf(name, sizeof(name), "%s%s", path, ends[i]) <
-		    (int)sizeof(name))
+		if (str_build(name, sizeof(name), "%s%s", path, ends[i]) == 0)
 			unlink(name);
 }
 

@@ -71,14 +71,14 @@ add_file(gzFile archive, const char *name, const char *suffix, char *text)
 	unsigned int i, sum = 0, length = text == NULL ? 0 : strlen(text);
 	char head[BLOCK] = "";
 
-	str_fmt(head, 100, "drover-bundle/%s%s", name, suffix);
+	str_setf(head, 100, "drover-bundle/%s%s", name, suffix);
 	/* The mode, owner, group, size, time, a blank checksum and the type. */
-	str_fmt(head + 100, 100, "%07o %07o %07o %011o %011llo %8s0", 0600, 0,
+	str_setf(head + 100, 100, "%07o %07o %07o %011o %011llo %8s0", 0600, 0,
 	    0, length, (unsigned long long)time(NULL), "");
 	memcpy(head + 257, "ustar\00000", 8);
 	for (i = 0; i < BLOCK; i++)
 		sum += (unsigned char)head[i];
-	str_fmt(head + 148, 8, "%06o", sum);
+	str_setf(head + 148, 8, "%06o", sum);
 	gzwrite(archive, head, BLOCK);
 	gzwrite(archive, text, length);
 	gzwrite(archive, zeros, -length % BLOCK);

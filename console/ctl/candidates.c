@@ -81,17 +81,20 @@ add_row(struct candidates *candidates, const struct listing *listing,
 {
 	const char *text = json_get_string(row, listing->name);
 	char name[NAME_BYTES];
+	int error;
 
 	if (text == NULL)
-		str_fmt(name, sizeof(name), "%s%" JSON_INTEGER_FORMAT,
+		error = str_build(name, sizeof(name), "%s%" JSON_INTEGER_FORMAT,
 		    isdigit((unsigned char)candidates->part[0]) ? "" :
 		    listing->letter, json_get_integer(row, listing->name));
 	else if (listing->verb == VERB_BACKENDS)
-		str_fmt(name, sizeof(name), "%s/%s",
+		error = str_build(name, sizeof(name), "%s/%s",
 		    json_get_text(row, "node"), text);
 	else
-		str_clip(name, sizeof(name), text);
-	candidates_add(candidates, name, json_get_text(row, listing->help));
+		error = str_copy(name, sizeof(name), text);
+	if (error == 0)
+		candidates_add(candidates, name,
+		    json_get_text(row, listing->help));
 }
 
 static void
@@ -122,7 +125,7 @@ add_schema(struct candidates *candidates, bool columns)
 		if (!columns)
 			candidates_add(candidates, table->name, "");
 		for (uint32_t j = 0; columns && j < table->column_count; j++) {
-			str_fmt(name, sizeof(name), "%s.%s", table->name,
+			str_setf(name, sizeof(name), "%s.%s", table->name,
 			    table->columns[j].name);
 			candidates_add(candidates, name, "");
 		}

@@ -71,7 +71,7 @@ add_option(struct candidates *candidates, const struct verb_option_row *row)
 {
 	char name[64];
 
-	str_fmt(name, sizeof(name), "--%s", row->name);
+	str_setf(name, sizeof(name), "--%s", row->name);
 	candidates_add(candidates, name, row->help);
 }
 
@@ -84,7 +84,7 @@ add_verbs(struct candidates *candidates, const char *first)
 	for (const struct verb *verb = verbs; verb < verbs + VERBS; verb++) {
 		const char *rest = strchrnul(verb->name, ' ');
 
-		str_fmt(word, sizeof(word), "%.*s", (int)(rest - verb->name),
+		str_setf(word, sizeof(word), "%.*s", (int)(rest - verb->name),
 		    verb->name);
 		if (first == NULL)
 			candidates_add(candidates, word, *rest == '\0' ?

@@ -40,7 +40,7 @@ struct copy_receiver {
 void
 perform_copy_id(const char *whole, const char *node, char id[PERFORM_ID_BYTES])
 {
-	str_fmt(id, PERFORM_ID_BYTES, "%.*s/%016" PRIx64, VERB_ID_BYTES - 1,
+	str_setf(id, PERFORM_ID_BYTES, "%.*s/%016" PRIx64, VERB_ID_BYTES - 1,
 	    whole, text_hash(text_hash(TEXT_HASH_START, whole), node));
 }
 
@@ -91,7 +91,7 @@ report_progress(struct copy_receiver *receiver, const json_t *transfer)
 		str_fmt(text, sizeof(text), "%s: %s", name, message);
 	if (strcmp(text, receiver->seen) == 0)
 		return;
-	strcpy(receiver->seen, text);
+	str_clip(receiver->seen, sizeof(receiver->seen), text);
 	fprintf(stderr, "%s\n", text);
 }
 

@@ -284,8 +284,9 @@ check_paths(struct doctor *doctor, json_t *addresses)
 	json_t *node;
 
 	json_object_foreach(addresses, address, node) {
-		str_clip(probes[count++].address, sizeof(probes->address),
-		    address);
+		if (str_copy(probes[count].address, sizeof(probes->address),
+		    address) == 0)
+			count++;
 		if (count == PATH_PROBES_MAX) {
 			probe_paths(doctor, addresses, probes, count);
 			count = 0;
@@ -311,7 +312,8 @@ check_connections(struct doctor *doctor, json_t *addresses)
 		(void)setrlimit(RLIMIT_NOFILE, &(struct rlimit){ limit.rlim_max,
 		    limit.rlim_max });
 	json_object_foreach(addresses, address, node) {
-		str_fmt(url, sizeof(url), "http://%s", address);
+		if (str_build(url, sizeof(url), "http://%s", address) != 0)
+			continue;
 		handle = curl_easy_init();
 		curl_easy_setopt(handle, CURLOPT_URL, url);
 		curl_easy_setopt(handle, CURLOPT_PROXY, "");
@@ -420,11 +422,11 @@ check_cluster(struct doctor *doctor, const struct config *config)
 
 	if (!certified_name_read(doctor->state, doctor->node))
 		config_node_name(config, doctor->node);
-	str_fmt(path, sizeof(path), "%s/cluster/node.pem", doctor->state);
+	str_setf(path, sizeof(path), "%s/cluster/node.pem", doctor->state);
 	check_certificate(doctor, path, NULL);
-	str_fmt(path, sizeof(path), "%s/cluster/ca.crt", doctor->state);
+	str_setf(path, sizeof(path), "%s/cluster/ca.crt", doctor->state);
 	check_certificate(doctor, path, NULL);
-	str_fmt(path, sizeof(path), "%s/cluster/roster.json", doctor->state);
+	str_setf(path, sizeof(path), "%s/cluster/roster.json", doctor->state);
 	roster = json_load_file(path, 0, NULL);
 	json_array_foreach(json_object_get(roster, "members"), i, row)
 		if (!is(row, "name", doctor->node))
@@ -715,7 +717,7 @@ query_daemon(struct doctor *doctor, const struct ctl_options *options)
 	size_t i;
 
 	for (i = 0; fault == CLIENT_OK && i < ARRAY_SIZE(targets); i++) {
-		str_fmt(target, sizeof(target), "/api/v1/%s", targets[i]);
+		str_setf(target, sizeof(target), "/api/v1/%s", targets[i]);
 		response = session_read(&session, target);
 		if (response == NULL && session.client.diagnostic[0] != '\0')
 			fault = CLIENT_FAILED;

@@ -18,13 +18,10 @@ struct name_list {
 static void
 add_name(struct name_list *list, const char *name)
 {
-	size_t length = strlen(list->text);
-
 	if (name == NULL || ++list->count > NAMES_MAX + 1)
 		return;
-	str_fmt(list->text + length, sizeof(list->text) - length, "%s%s",
-	    length > 0 ? ", " : "",
-	    CLIP(list->count > NAMES_MAX ? "..." : name, 64));
+	str_add(list->text, sizeof(list->text), "%s%s", list->text[0] != '\0' ?
+	    ", " : "", CLIP(list->count > NAMES_MAX ? "..." : name, 64));
 }
 
 bool

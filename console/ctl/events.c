@@ -6,6 +6,7 @@
 #include "act.h"
 #include "answer.h"
 #include "lib/clock.h"
+#include "lib/hash.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
 #include "request.h"
@@ -18,7 +19,7 @@
 struct place {
 	json_int_t	since;
 	int64_t		from_ns;	/* earlier events are skipped */
-	char		instance[32];	/* ID of the segment being read */
+	uint64_t	instance;	/* hash of the segment's ID, or 0 */
 };
 
 /* Detect a new segment, in which the sequence numbers start again. */
@@ -27,12 +28,11 @@ segment_changed(struct place *place, const json_t *response)
 {
 	const char *instance = json_get_string(json_object_get(response,
 	    "segment"), "instance");
-	bool other = instance != NULL && place->instance[0] != '\0' &&
-	    strcmp(instance, place->instance) != 0;
+	uint64_t before = place->instance;
 
 	if (instance != NULL)
-		str_clip(place->instance, sizeof(place->instance), instance);
-	return other;
+		place->instance = hash_string(HASH_START, instance);
+	return before != 0 && before != place->instance;
 }
 
 static int
@@ -87,7 +87,7 @@ fetch_page(struct session *session, const struct ctl_options *options,
 	json_t *document = NULL;
 	int status;
 
-	str_fmt(target, sizeof(target), "%s?since=%" JSON_INTEGER_FORMAT
+	str_setf(target, sizeof(target), "%s?since=%" JSON_INTEGER_FORMAT
 	    "&limit=%d&wait=%d", options->call.verb->pattern, place->since,
 	    PAGE_EVENTS, waiting ? WAIT_SECONDS : 0);
 	status = session_ask(session, &request, &response);

@@ -56,10 +56,10 @@ select_period(struct export *export, const struct verb_call *call)
 	if (*end != '\0' || export->fault <= 0 || call->count > 1 ||
 	    when_parse(word, at, &export->from_ns) == 0) {
 		export->fault = 0;
-		str_fmt(text, sizeof(text), "%s%s%s", word, call->count > 1 ?
-		    " " : "", call->count > 1 ? call->arguments[1] : "");
-		if (when_parse_period(NULL, text, at, &export->from_ns,
-		    &export->to_ns) == 0)
+		if (str_build(text, sizeof(text), "%s%s%s", word,
+		    call->count > 1 ? " " : "", call->count > 1 ?
+		    call->arguments[1] : "") == 0 && when_parse_period(NULL,
+		    text, at, &export->from_ns, &export->to_ns) == 0)
 			return true;
 		fputs("droverctl: invalid period: expected a fault such as "
 		    "F12, or a start and a later end in UTC: " WHEN_ALLOWED
@@ -97,7 +97,7 @@ note_faults(struct export *export, const struct flight_image *image)
 			continue;
 		json_object_set_new(export->logs, fault->node, json_null());
 		INCIDENT_EACH(row, image, backend) {
-			str_fmt(name, sizeof(name), "%s/%s", row->node,
+			str_setf(name, sizeof(name), "%s/%s", row->node,
 			    row->name);
 			if (strcmp(row->node, fault->node) == 0)
 				json_object_set_new(export->logs, name,
@@ -175,10 +175,10 @@ add_log(const struct export *export, struct session *session, const char *name,
 	int64_t time_ns = 0;
 	size_t i;
 
-	str_fmt(text, sizeof(text), "/api/v1/logs/%.*s%s%s?limit=1000",
+	if (str_build(text, sizeof(text), "/api/v1/logs/%.*s%s%s?limit=1000",
 	    (int)(backend - name), name, *backend ? "%2F" : "",
-	    backend + (*backend == '/'));
-	if ((document = session_read(session, text)) == NULL) {
+	    backend + (*backend == '/')) != 0 ||
+	    (document = session_read(session, text)) == NULL) {
 		fprintf(stderr, "droverctl: warning: cannot read the log of "
 		    "%s; see droverctl logs %s\n", name, name);
 		return;
@@ -304,7 +304,7 @@ act_export(const struct ctl_options *options)
 		flight_reader_close(export.reader);
 		return export.fault != 0 ? CTL_EXIT_WRONG : CTL_EXIT_USAGE;
 	}
-	sprintf(name, "F%lld.incident", (long long)export.fault);
+	str_setf(name, sizeof(name), "F%lld.incident", (long long)export.fault);
 	if (export.fault == 0)
 		strftime(name, sizeof(name), "%Y%m%d-%H%M%S.incident",
 		    gmtime(&(time_t){ export.from_ns / NS_PER_S }));

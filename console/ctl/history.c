@@ -30,7 +30,7 @@ act_report(const struct ctl_options *options)
 	/* The value was validated during option parsing. */
 	if (last != NULL)
 		(void)verb_span(last, &span_ms);
-	str_fmt(start, sizeof(start), "-%llds",
+	str_setf(start, sizeof(start), "-%llds",
 	    (long long)(span_ms / 1000 > 0 ? span_ms / 1000 : 1));
 	arguments[count++] = "-s";
 	arguments[count++] = start;

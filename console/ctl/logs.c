@@ -82,8 +82,8 @@ handle_page(const struct ctl_options *options, const json_t *response,
 {
 	const char *cursor = json_get_string(response, "cursor");
 
-	if (cursor == NULL || !json_is_array(json_object_get(response,
-	    "lines"))) {
+	if (cursor == NULL || strlen(cursor) >= sizeof(place->cursor) ||
+	    !json_is_array(json_object_get(response, "lines"))) {
 		fputs("droverctl: the response does not contain a log\n",
 		    stderr);
 		return CTL_EXIT_PROTOCOL;
@@ -94,7 +94,7 @@ handle_page(const struct ctl_options *options, const json_t *response,
 	/* When following, skip empty responses after the first. */
 	if (*count > 0 || !place->started)
 		print_lines(options, response);
-	str_clip(place->cursor, sizeof(place->cursor), cursor);
+	str_set(place->cursor, sizeof(place->cursor), cursor);
 	place->started = true;
 	place->full = is_full(response);
 	place->missing = false;

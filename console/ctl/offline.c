@@ -93,7 +93,7 @@ lock_directory(struct offline *offline)
 	struct flock lock = { .l_type = F_WRLCK, .l_whence = SEEK_SET };
 	char path[PATH_MAX];
 
-	str_fmt(path, sizeof(path), "%s/droverd.pid", offline->directory);
+	str_setf(path, sizeof(path), "%s/droverd.pid", offline->directory);
 	offline->lock = open(path, O_RDWR | O_NOFOLLOW | O_CLOEXEC);
 	if (offline->lock == -1)
 		return errno == ENOENT ? 0 : offline_complain(path, errno);
@@ -196,7 +196,7 @@ offline_read(const struct offline *offline, const char *name, char *line,
 {
 	char path[PATH_MAX];
 
-	str_fmt(path, sizeof(path), "%s/%s", offline->directory, name);
+	str_setf(path, sizeof(path), "%s/%s", offline->directory, name);
 	(void)file_read_line(path, line, size);
 }
 
@@ -208,7 +208,7 @@ offline_write(const struct offline *offline, const char *name, const char *line)
 	char path[PATH_MAX];
 	int error;
 
-	str_fmt(path, sizeof(path), "%s/%s", offline->directory, name);
+	str_setf(path, sizeof(path), "%s/%s", offline->directory, name);
 	error = file_save(path, 0600, &piece, 1);
 	return error != 0 ? offline_complain(path, -error) :
 	    offline_give(offline, path);

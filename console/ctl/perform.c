@@ -498,11 +498,13 @@ confirm_plan(struct verb_action *action, json_t *document)
 	bool retries = strcmp(state, "failed") == 0 ||
 	    strcmp(state, "rolled-back") == 0;
 
+	if (hash != NULL &&
+	    str_copy(action->hash, sizeof(action->hash), hash) != 0)
+		hash = NULL;
 	if (hash == NULL && action->options.json)
 		act_print_json(json_incref(document));
 	if (hash == NULL)
 		return report_refusal(action, document);
-	str_clip(action->hash, sizeof(action->hash), hash);
 	action->options.call.options[VERB_OPTION_HASH] = action->hash;
 	if (!shows && !is_preview(action) && !action->options.json)
 		report_cleanup(stderr, document);

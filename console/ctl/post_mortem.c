@@ -84,7 +84,7 @@ note_faults(struct draft *draft, const struct flight_image *image)
 			episode->drill = true;
 		if (is_in_period(draft, row) &&
 		    (row->id == draft->fault || draft->node[0] == '\0'))
-			str_clip(draft->node, sizeof(draft->node), row->node);
+			str_set(draft->node, sizeof(draft->node), row->node);
 	}
 	episode_link(draft->episodes, image->moment.wall_ns);
 }
@@ -100,8 +100,8 @@ describe_episode(struct draft *draft, const struct episode *episode)
 	    "; recorded only as suspected";
 
 	/* Unconfirmed faults sort last. */
-	sprintf(key, "%d%020" PRId64 "%020" PRId64, !episode->confirmed,
-	    episode->start_ns, row->id);
+	str_setf(key, sizeof(key), "%d%020" PRId64 "%020" PRId64,
+	    !episode->confirmed, episode->start_ns, row->id);
 	SET(draft->impact, key, "F%" PRId64 ", %s on %s, from %s%s for "
 	    "%s%.0f s: %s%s", row->id, CODE(row->class), CODE(row->target),
 	    TIME(episode->start_ns), episode->start_unknown ? " or earlier" :
@@ -109,14 +109,15 @@ describe_episode(struct draft *draft, const struct episode *episode)
 	    fmax((double)end_ns - (double)episode->start_ns, 0) / 1e9,
 	    CODE(row->text), doubt);
 	if (episode->cause != 0)
-		sprintf(origin, "caused by F%" PRId64, episode->cause);
+		str_fmt(origin, sizeof(origin), "caused by F%" PRId64,
+		    episode->cause);
 	else if (episode->drill)
-		strcpy(origin, "injected by a drill");
+		str_clip(origin, sizeof(origin), "injected by a drill");
 	else if (episode->related != 0)
-		sprintf(origin, "possibly related to F%" PRId64 ", which was "
-		    "not detected first", episode->related);
+		str_fmt(origin, sizeof(origin), "possibly related to F%"
+		    PRId64 ", which was not detected first", episode->related);
 	else if (is_explained)
-		strcpy(origin, "symptom");
+		str_clip(origin, sizeof(origin), "symptom");
 	SET(draft->cause, key, "F%" PRId64 " on %s, %s%s%s%s: %s (%s)%s",
 	    row->id, CODE(row->target), is_explained ? "likeliest cause " : "",
 	    is_explained ? CODE(row->explanation) : "",
@@ -160,7 +161,7 @@ note_state(struct draft *draft, const struct flight_image *image)
 	draft->last_ns = image->moment.wall_ns;
 	note_faults(draft, image);
 	INCIDENT_EACH(row, image, plan) {
-		sprintf(key, "%020" PRId64, row->id);
+		str_setf(key, sizeof(key), "%020" PRId64, row->id);
 		if (row->ended == 0 || row->ended >= draft->from_ns)
 			SET(draft->actions, key, "%s %s P%" PRId64 ", %s on "
 			    "%s; outcome: %s", TIME(row->proposed),
@@ -170,7 +171,8 @@ note_state(struct draft *draft, const struct flight_image *image)
 			    CODE(row->end_reason) : "none yet");
 	}
 	INCIDENT_EACH(row, image, audit) {
-		sprintf(key, "%020" PRId64 ".%" PRId64, row->id, row->n);
+		str_setf(key, sizeof(key), "%020" PRId64 ".%" PRId64, row->id,
+		    row->n);
 		if (row->time >= draft->from_ns && row->origin[0] != '\0')
 			SET(draft->actions, key, "%s %s %s %s on %s%s%s",
 			    TIME(row->time), CODE(row->actor),
@@ -181,8 +183,8 @@ note_state(struct draft *draft, const struct flight_image *image)
 	for (size_t i = 0; i < MIN(image->event_count, FLIGHT_EVENTS); i++) {
 		const struct drover_event *event = &image->events[i];
 
-		sprintf(key, "%020" PRId64 "%s%s%s", event->time_ns,
-		    event->node, event->kind, event->object);
+		str_setf(key, sizeof(key), "%020" PRId64 "%s%s%s",
+		    event->time_ns, event->node, event->kind, event->object);
 		if (event->time_ns >= draft->from_ns &&
 		    json_object_get(draft->timeline, key) == NULL)
 			SET(draft->timeline, key, "%s %s %s %s: %s",
@@ -218,9 +220,11 @@ print_graph(struct incident *incident, struct draft *draft, char *title,
 		start, "-e", end, "-t", title, "-o", file, first, second,
 		draft->node[0] != '\0' ? "-n" : NULL, draft->node, NULL };
 
-	sprintf(start, "%" PRId64, incident->from_ns / NS_PER_S);
-	sprintf(end, "%" PRId64, incident->to_ns / NS_PER_S + 1);
-	sprintf(file, "%s-%s.png", CLIP(basename(draft->path), 100), title);
+	str_setf(start, sizeof(start), "%" PRId64,
+	    incident->from_ns / NS_PER_S);
+	str_setf(end, sizeof(end), "%" PRId64, incident->to_ns / NS_PER_S + 1);
+	str_setf(file, sizeof(file), "%s-%s.png",
+	    CLIP(basename(draft->path), 100), title);
 	for (char *at = file; *at != '\0'; at++)
 		if (!isalnum((unsigned char)*at) && strchr(".-", *at) == NULL)
 			*at = '_';

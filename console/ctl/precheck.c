@@ -87,7 +87,7 @@ act_precheck(int count, char **words)
 	}
 	if (offline_locate(words[used], true, directory) != 0)
 		return CTL_EXIT_FAILED;
-	str_fmt(path, sizeof(path), "%s/state.db", directory);
+	str_setf(path, sizeof(path), "%s/state.db", directory);
 	error = state_peek(path, &state, &format);
 	if (installs && (error == 0 || error == -ENOTSUP))
 		status = check_version(words[1], state, format);

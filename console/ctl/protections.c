@@ -58,7 +58,7 @@ protections_read(const char *socket, const json_t *processes)
 	json_t *record, *protections;
 	char path[PATH_MAX];
 
-	str_fmt(path, sizeof(path), "%.*s" MONITOR_FILE,
+	str_setf(path, sizeof(path), "%.*s" MONITOR_FILE,
 	    name == NULL ? 0 : (int)(name + 1 - socket), socket);
 	record = json_load_file(path, 0, NULL);
 	protections = is_current(record, processes) ? describe_record(record) :

@@ -58,7 +58,7 @@ read_id(struct recovering *recovering)
 	char path[PATH_MAX + 4], text[32];
 	int error;
 
-	str_fmt(path, sizeof(path), "%s/id", recovering->directory);
+	str_setf(path, sizeof(path), "%s/id", recovering->directory);
 	if ((error = file_read_line(path, text, sizeof(text))) != 0)
 		return offline_complain(path, -error);
 	recovering->id = strtoull(text, NULL, 16);
@@ -71,7 +71,7 @@ read_base(struct recovering *recovering)
 {
 	char path[PATH_MAX];
 
-	str_fmt(path, sizeof(path), "%s/state.db",
+	str_setf(path, sizeof(path), "%s/state.db",
 	    recovering->offline.directory);
 	if (state_log_base(path, &recovering->base) != 0)
 		recovering->base = -1;
@@ -99,7 +99,8 @@ inspect_log(struct recovering *recovering)
 		return report_error(error, &diagnostic);
 	for (i = 0; i < report->count; i++)
 		if (report->servers[i].id == recovering->id)
-			strcpy(recovering->name, report->servers[i].address);
+			str_set(recovering->name, sizeof(recovering->name),
+			    report->servers[i].address);
 	if (recovering->name[0] != '\0')
 		return 0;
 	fprintf(stderr, "droverctl: %s: this node is not a Raft member\n",
@@ -124,9 +125,9 @@ lacks_key(const struct recovering *recovering)
 {
 	char certificate[PATH_MAX + 8], key[PATH_MAX + 8];
 
-	str_fmt(certificate, sizeof(certificate), "%s/ca.crt",
+	str_setf(certificate, sizeof(certificate), "%s/ca.crt",
 	    recovering->directory);
-	str_fmt(key, sizeof(key), "%s/ca.key", recovering->directory);
+	str_setf(key, sizeof(key), "%s/ca.key", recovering->directory);
 	return access(certificate, F_OK) == 0 && access(key, F_OK) != 0;
 }
 
@@ -233,19 +234,18 @@ begin_epoch(const struct recovering *recovering)
 		return offline_complain("cannot generate a random number",
 		    errno);
 	before = strtoull(text, &more, 16);
-	str_clip(recoveries, sizeof(recoveries), more);
+	str_set(recoveries, sizeof(recoveries), more);
 	epoch = (uint64_t)clock_ms(CLOCK_REALTIME) << 20 | (draw & 0xfffff);
 	/* The epoch must increase even if the clock is behind. */
 	if (epoch <= before)
 		epoch = before + 1;
 	/* The list is optional, so omit it if it cannot be extended. */
 	if (authority_node(recovering->directory, &node, detail) != 0 ||
-	    strlen(recoveries) + NUMBER_BYTES > RECOVERIES_BYTES)
+	    strlen(recoveries) + NUMBER_BYTES > RECOVERIES_BYTES ||
+	    str_extend(recoveries, sizeof(recoveries), " %" PRIu64,
+	    node.identity.number) != 0)
 		recoveries[0] = '\0';
-	else
-		str_fmt(recoveries + strlen(recoveries), NUMBER_BYTES,
-		    " %" PRIu64, node.identity.number);
-	str_fmt(text, sizeof(text), "%016" PRIx64 "%.*s\n", epoch,
+	str_setf(text, sizeof(text), "%016" PRIx64 "%.*s\n", epoch,
 	    RECOVERIES_BYTES, recoveries);
 	return offline_write(&recovering->offline, EPOCH, text);
 }
@@ -285,7 +285,7 @@ run_recovery(struct recovering *recovering, const struct ctl_options *options)
 	bool recovers = options->call.options[VERB_OPTION_YES] != NULL;
 	int status = offline_become_owner(&recovering->offline);
 
-	str_fmt(recovering->directory, sizeof(recovering->directory),
+	str_setf(recovering->directory, sizeof(recovering->directory),
 	    "%s/cluster", recovering->offline.directory);
 	if (status == 0)
 		status = read_id(recovering);

@@ -4,6 +4,7 @@
 
 #include "config/idle.h"
 #include "lib/json_get.h"
+#include "lib/str.h"
 #include "lib/util.h"
 #include "perform.h"
 #include "text.h"
@@ -16,7 +17,7 @@ get_text(const json_t *object, const char *name, char text[TEXT_BYTES])
 {
 	text_clean(text, TEXT_BYTES, json_get_text(object, name));
 	if (text[0] == '\0')
-		strcpy(text, "''");
+		str_clip(text, TEXT_BYTES, "''");
 	return text;
 }
 

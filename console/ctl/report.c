@@ -2,6 +2,7 @@
 
 #include "config/idle.h"
 #include "lib/json_get.h"
+#include "lib/str.h"
 #include "lib/util.h"
 #include "list.h"
 #include "perform.h"
@@ -23,13 +24,11 @@ static const char *
 join_arguments(const struct ctl_options *options, char text[NAMES_BYTES])
 {
 	char word[WORD_BYTES];
-	size_t length = 0;
 	int i;
 
 	text[0] = '\0';
-	for (i = 0; i < options->call.count && length < NAMES_BYTES; i++)
-		length += (size_t)snprintf(text + length,
-		    NAMES_BYTES - length, "%s%s", i > 0 ? ", " : "",
+	for (i = 0; i < options->call.count; i++)
+		str_add(text, NAMES_BYTES, "%s%s", i > 0 ? ", " : "",
 		    get_argument(options, i, word));
 	return text;
 }

@@ -127,15 +127,14 @@ set_log_aside(void *context)
 	struct tm when;
 	char stamp[32];
 
-	str_fmt(log, sizeof(log), "%s/cluster/log",
+	str_setf(log, sizeof(log), "%s/cluster/log",
 	    restoring->offline.directory);
 	if (access(log, F_OK) != 0)
 		return 0;
 	gmtime_r(&now, &when);
 	strftime(stamp, sizeof(stamp), "%Y%m%dT%H%M%SZ", &when);
-	str_fmt(restoring->aside, sizeof(restoring->aside),
-	    "%s/cluster/log.replaced-%s", restoring->offline.directory,
-	    stamp);
+	str_setf(restoring->aside, sizeof(restoring->aside),
+	    "%s/cluster/log.replaced-%s", restoring->offline.directory, stamp);
 	if (rename(log, restoring->aside) != 0)
 		return -errno;
 	return file_sync_name(log);
@@ -201,8 +200,8 @@ give_files(const struct offline *offline)
 	int status = 0;
 
 	for (size_t i = 0; status == 0 && i < ARRAY_SIZE(names); i++) {
-		str_fmt(path, sizeof(path), "%s/%s", offline->directory,
-		    CLIP(names[i], 32));
+		str_setf(path, sizeof(path), "%s/%s", offline->directory,
+		    names[i]);
 		status = offline_give(offline, path);
 	}
 	return status;
@@ -238,7 +237,7 @@ act_restore(const struct ctl_options *options)
 	struct state_report report;
 	int status = offline_open(&restoring.offline, options);
 
-	str_fmt(restoring.path, sizeof(restoring.path), "%s/state.db",
+	str_setf(restoring.path, sizeof(restoring.path), "%s/state.db",
 	    restoring.offline.directory);
 	if (status == 0)
 		status = check_standalone(&restoring);

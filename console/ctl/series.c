@@ -105,7 +105,7 @@ print_progress(struct series_progress *progress, const json_t *plan,
 	if (strcmp(list_word(plan, "blocked_by", state),
 	    progress->seen[PLAN_STEPS_MAX]) != 0)
 		list_plan_guard(stderr, plan);
-	strcpy(progress->seen[PLAN_STEPS_MAX], state);
+	str_clip(progress->seen[PLAN_STEPS_MAX], LIST_WORD_BYTES, state);
 	json_array_foreach(steps, i, step) {
 		running = strcmp(list_word(step, "state", state),
 		    "running") == 0;
@@ -113,7 +113,7 @@ print_progress(struct series_progress *progress, const json_t *plan,
 		    strcmp(state, progress->seen[i]) == 0 ||
 		    (!running && json_get_integer(step, "end_ms") == 0))
 			continue;
-		strcpy(progress->seen[i], state);
+		str_clip(progress->seen[i], LIST_WORD_BYTES, state);
 		add_figures(progress->figures, step);
 		fprintf(stderr, "%s: %s%s: %s%s\n", LIST_WORD(step, "target"),
 		    json_get_integer(step, "undo_of") > 0 ? "undo: " : "",
@@ -154,7 +154,7 @@ poll_series(void *context)
 	bool ended;
 	int status;
 
-	str_fmt(target, sizeof(target), "/api/v1/plans/%" JSON_INTEGER_FORMAT,
+	str_setf(target, sizeof(target), "/api/v1/plans/%" JSON_INTEGER_FORMAT,
 	    progress->plan);
 	status = perform_fetch(progress->session, progress->options, target,
 	    &progress->not_found, &document);
@@ -204,7 +204,7 @@ print_rows(struct session *session, enum verb_id verb, const char *member,
 	json_t *document, *rows;
 	size_t i;
 
-	str_fmt(target, sizeof(target), "/api/v1/%s", verbs[verb].name);
+	str_setf(target, sizeof(target), "/api/v1/%s", verbs[verb].name);
 	document = session_read(session, target);
 	rows = json_object_get(document, verbs[verb].name);
 	for (i = json_array_size(rows); i-- > 0;)

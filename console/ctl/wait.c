@@ -101,16 +101,15 @@ add_backends(const struct waiting *waiting, const char *node, char *text,
 	    verbs[VERB_BACKENDS].pattern);
 	const char *before = ": ";
 	const json_t *backend;
-	size_t i, length;
+	size_t i;
 	double flight;
 
 	json_array_foreach(json_object_get(document, "backends"), i, backend) {
 		flight = json_number_value(json_object_get(backend,
 		    "in_flight"));
-		length = strlen(text);
 		if (!column_equals(backend, "node", node) || !(flight > 0))
 			continue;
-		str_fmt(text + length, size - length, "%s%s %g", before,
+		str_add(text, size, "%s%s %g", before,
 		    LIST_WORD(backend, "name"), flight);
 		before = ", ";
 	}
@@ -124,22 +123,20 @@ report_progress(const struct waiting *waiting, struct watched *watched,
 {
 	const json_t *flight = json_object_get(node, "in_flight");
 	char text[SEEN_BYTES], clean[NAME_BYTES], word[NAME_BYTES];
-	size_t length;
 
 	text_clean(clean, sizeof(clean), watched->name);
 	text_clean(word, sizeof(word), drain);
-	length = (size_t)snprintf(text, sizeof(text), "%s: %s", clean, word);
+	str_fmt(text, sizeof(text), "%s: %s", clean, word);
 	if (json_is_number(flight))
-		str_fmt(text + length, sizeof(text) - length,
-		    ", %s%g in flight", json_get_flag(node,
-		    "in_flight_bound") ? "at most " : "",
+		str_add(text, sizeof(text), ", %s%g in flight",
+		    json_get_flag(node, "in_flight_bound") ? "at most " : "",
 		    json_number_value(flight));
 	if (json_number_value(flight) > 0)
 		add_backends(waiting, json_get_text(node, "name"), text,
 		    sizeof(text));
 	if (strcmp(text, watched->seen) == 0)
 		return;
-	strcpy(watched->seen, text);
+	str_clip(watched->seen, sizeof(watched->seen), text);
 	if (!waiting->options->json)
 		fprintf(stderr, "%s\n", text);
 }
@@ -212,10 +209,10 @@ perform_names(const char *given, const char *node, const char *backend)
 		return true;
 	if (backend == NULL)
 		return false;
-	str_fmt(target, sizeof(target), "%s/%s", node, backend);
 	given = strip_prefix(given, "backend/");
-	return strcasecmp(given, target) == 0 ||
-	    strcasecmp(given, backend) == 0;
+	return strcasecmp(given, backend) == 0 ||
+	    (str_build(target, sizeof(target), "%s/%s", node, backend) == 0 &&
+	    strcasecmp(given, target) == 0);
 }
 
 static const json_t *

@@ -192,7 +192,7 @@ layout_time(const struct table_layout *layout, const struct csv_record *record,
 	if (!layout->dated)
 		return cell_epoch(cell, time_ms) ? 0 : -EINVAL;
 	if (layout->split) {
-		str_fmt(joined, sizeof(joined), "%s %s", cell,
+		str_setf(joined, sizeof(joined), "%s %s", cell,
 		    csv_cell(record, layout->time + 1));
 		cell = joined;
 	}

@@ -77,10 +77,10 @@ column_name(const struct table_layout *layout, size_t column,
 	while (strcmp(csv_cell(&layout->header, first), given) != 0)
 		first++;
 	if (*given == '\0' || first < column)
-		str_fmt(name, USUAL_NAME_MAX + 1, "%s#%u", given,
+		str_setf(name, USUAL_NAME_MAX + 1, "%s#%u", given,
 		    (unsigned)column + 1);
 	else
-		str_clip(name, USUAL_NAME_MAX + 1, given);
+		str_set(name, USUAL_NAME_MAX + 1, given);
 }
 
 static bool
@@ -117,6 +117,16 @@ choose_metrics(struct table_reader *reader)
 	return readings->width > 0;
 }
 
+/* End a long name with the metric's number, which keeps it unique. */
+static void
+abbreviate_name(char text[USUAL_NAME_MAX + 1], const char *column,
+    const char *labels, size_t number)
+{
+	str_fmt(text, USUAL_NAME_MAX + 1 - strlen("#0000"), "%s%s", column,
+	    labels);
+	str_add(text, USUAL_NAME_MAX + 1, "#%04zu", number % 10000);
+}
+
 /* Name the metrics of a new series, such as "power.draw [W]{index=1}". */
 static void
 add_series(struct table_reader *reader, const char *labels)
@@ -129,10 +139,10 @@ add_series(struct table_reader *reader, const char *labels)
 		char *name = readings->names[readings->metric_count];
 
 		column_name(&reader->layout, reader->columns[i], column);
-		if (snprintf(name, sizeof(column), "%s%s", column,
-		    labels) > USUAL_NAME_MAX)
-			str_fmt(name + USUAL_NAME_MAX - 5, 6, "#%04u",
-			    (unsigned)readings->metric_count % 10000);
+		if (str_build(name, sizeof(column), "%s%s", column,
+		    labels) != 0)
+			abbreviate_name(name, column, labels,
+			    readings->metric_count);
 		/* A name such as "rate(x_total[5m])" is not a counter. */
 		readings->metrics[readings->metric_count++] =
 		    (struct usual_metric){ name, matches_any(counters, name) ||
@@ -147,23 +157,24 @@ static bool
 find_series(struct table_reader *reader, size_t *series)
 {
 	struct readings *readings = reader->readings;
-	size_t count = readings->metric_count / readings->width, length = 0;
+	size_t count = readings->metric_count / readings->width;
 	char labels[4 * CSV_CELL_BYTES] = "";
-	uint64_t hash;
+	uint64_t hash = HASH_START;
 
 	for (size_t i = 0; i < reader->layout.columns; i++) {
 		const char *name = csv_cell(&reader->layout.header, i);
+		const char *value = csv_cell(&reader->record, i);
 
-		if (reader->kinds[i].label && length < sizeof(labels))
-			length += (size_t)snprintf(labels + length,
-			    sizeof(labels) - length, "%c%s%s%s",
-			    length == 0 ? '{' : ',', name + strspn(name, "# "),
-			    *name != '\0' ? "=" : "",
-			    csv_cell(&reader->record, i));
+		if (!reader->kinds[i].label)
+			continue;
+		/* The text may be cut, so it cannot identify the series. */
+		hash = hash_mix(hash_string(hash, value));
+		str_add(labels, sizeof(labels), "%c%s%s%s",
+		    labels[0] == '\0' ? '{' : ',', name + strspn(name, "# "),
+		    *name != '\0' ? "=" : "", value);
 	}
-	if (length > 0 && length < sizeof(labels) - 1)
-		memcpy(labels + length, "}", 2);
-	hash = hash_string(HASH_START, labels);
+	if (labels[0] != '\0')
+		str_add(labels, sizeof(labels), "}");
 	for (*series = 0; *series < count; ++*series)
 		if (reader->series[*series] == hash)
 			return true;

@@ -23,7 +23,7 @@ find_path(const struct graph_place *place, struct catalogue_entry *entry)
 {
 	char directory[PATH_MAX + 8];
 
-	str_fmt(directory, sizeof(directory), "%s/rrd", place->directory);
+	str_setf(directory, sizeof(directory), "%s/rrd", place->directory);
 	if (series_path(directory, entry->curve.node, entry->curve.object,
 	    entry->path, sizeof(entry->path)) != 0)
 		entry->path[0] = '\0';
@@ -52,8 +52,8 @@ add_model(struct catalogue *catalogue, const struct graph_place *place,
 {
 	struct catalogue_entry entry = { .curve.node = TRAFFIC_NODE };
 
-	str_fmt(entry.curve.object, sizeof(entry.curve.object),
-	    MODEL_PREFIX "%s", CLIP(name, 95));
+	str_setf(entry.curve.object, sizeof(entry.curve.object),
+	    MODEL_PREFIX "%s", name);
 	find_path(place, &entry);
 	if (!has_path(catalogue, entry.path))
 		add_entry(catalogue, &entry);
@@ -67,8 +67,8 @@ find_installed_model(const struct graph_place *place,
 	struct catalogue_entry named = *entry;
 
 	ROW_EACH(model, &place->data, model) {
-		str_fmt(named.curve.object, sizeof(named.curve.object),
-		    MODEL_PREFIX "%s", CLIP(model->name, 95));
+		str_setf(named.curve.object, sizeof(named.curve.object),
+		    MODEL_PREFIX "%s", model->name);
 		find_path(place, &named);
 		if (strcmp(named.path, entry->path) != 0)
 			continue;
@@ -114,15 +114,16 @@ add_file(struct catalogue *catalogue, const struct graph_place *place,
 	struct catalogue_entry entry = { .curve.error = 0 };
 	char *dash;
 
-	if (has_path(catalogue, path))
+	/* The recorder does not write files with longer names. */
+	if (has_path(catalogue, path) ||
+	    str_copy(entry.path, sizeof(entry.path), path) != 0 ||
+	    str_build(entry.curve.node, sizeof(entry.curve.node), "%.*s",
+	    (int)(object - node - 1), node) != 0 ||
+	    str_build(entry.curve.object, sizeof(entry.curve.object), "%.*s",
+	    (int)(strlen(object) - strlen(".rrd")), object) != 0)
 		return;
-	str_fmt(entry.curve.node, sizeof(entry.curve.node), "%.*s",
-	    (int)(object - node - 1), node);
-	str_fmt(entry.curve.object, sizeof(entry.curve.object), "%.*s",
-	    (int)(strlen(object) - strlen(".rrd")), object);
 	if ((dash = strchr(entry.curve.object, '-')) != NULL)
 		*dash = '/';
-	str_clip(entry.path, sizeof(entry.path), path);
 	if (!graph_is_model(&entry.curve) ||
 	    find_installed_model(place, &entry) ||
 	    restore_model_name(place, &entry, path))
@@ -139,9 +140,8 @@ add_counted(struct catalogue *catalogue, const struct graph_place *place)
 	(void)place_glob(place, COUNTS_DIRECTORY "/model-*-????????.rrd",
 	    &found);
 	for (size_t i = 0; i < found.gl_pathc; i++) {
-		str_fmt(path, sizeof(path), "%s/rrd/" TRAFFIC_NODE "%s",
-		    place->directory, CLIP(strrchr(found.gl_pathv[i],
-		    '/'), 256));
+		str_setf(path, sizeof(path), "%s/rrd/" TRAFFIC_NODE "%s",
+		    place->directory, strrchr(found.gl_pathv[i], '/'));
 		add_file(catalogue, place, path);
 	}
 	globfree(&found);
@@ -175,7 +175,7 @@ print_model(struct graph_curve curve, FILE *stream)
 	char spec[GRAPH_SPEC_BYTES];
 
 	do {
-		str_clip(curve.metric, sizeof(curve.metric), metric->name);
+		str_set(curve.metric, sizeof(curve.metric), metric->name);
 		graph_spec(&curve, spec);
 		fprintf(stream, "%s\n", spec);
 		metric = graph_metric_step(curve.object, metric->name, 1);
@@ -200,7 +200,7 @@ print_entry(const struct catalogue_entry *entry, FILE *stream)
 	for (size_t i = 0; i < count; i++) {
 		if (!graph_metric_applies(curve.object, names[i]))
 			continue;
-		str_clip(curve.metric, sizeof(curve.metric), names[i]);
+		str_set(curve.metric, sizeof(curve.metric), names[i]);
 		graph_spec(&curve, spec);
 		fprintf(stream, "%s\n", spec);
 	}
@@ -213,7 +213,7 @@ catalogue_print(const struct graph_place *place, FILE *stream)
 	struct catalogue catalogue;
 	char path[PATH_MAX + 8];
 
-	str_fmt(path, sizeof(path), "%s/rrd", place->directory);
+	str_setf(path, sizeof(path), "%s/rrd", place->directory);
 	if (access(path, R_OK) != 0) {
 		fprintf(stderr,
 		    "drovergraph: cannot read directory \"%s\": %s\n", path,
@@ -270,7 +270,7 @@ catalogue_suggest(const struct graph_place *place,
 		    !graph_metric_applies(similar.object, curve->metric))
 			continue;
 		best = score;
-		str_clip(similar.metric, sizeof(similar.metric), curve->metric);
+		str_set(similar.metric, sizeof(similar.metric), curve->metric);
 		graph_spec(&similar, spec);
 	}
 	free(catalogue.entries);

@@ -23,8 +23,11 @@
 /* Narrower cells would hold too few requests to show their distribution. */
 #define HEAT_COLUMNS	120
 
-/* Complete the metric of a split or a heat map, which may be abbreviated. */
-static void
+/*
+ * Complete the metric of a split or a heat map, which may be abbreviated.
+ * Returns 0 or -ENAMETOOLONG.
+ */
+static int
 expand_subject(enum graph_mode mode, const char *typed,
     char spec[GRAPH_SPEC_BYTES])
 {
@@ -34,13 +37,13 @@ expand_subject(enum graph_mode mode, const char *typed,
 	    (mode != GRAPH_BY_NODE ||
 	    (graph_metric_find("node", typed) == NULL &&
 	    graph_metric_find(last.object, typed) != NULL));
-	const struct graph_latency *latency;
+	const struct graph_latency *latency = NULL;
 
-	str_clip(last.metric, sizeof(last.metric), colon != NULL ? colon + 1 :
-	    typed);
-	latency = graph_latency(&last);
-	str_fmt(spec, GRAPH_SPEC_BYTES, "%s%s%s", of_models ? "model/*:" : "",
-	    typed, mode == GRAPH_HEAT_MAP && latency != NULL &&
+	if (str_copy(last.metric, sizeof(last.metric),
+	    colon != NULL ? colon + 1 : typed) == 0)
+		latency = graph_latency(&last);
+	return str_build(spec, GRAPH_SPEC_BYTES, "%s%s%s", of_models ?
+	    "model/*:" : "", typed, mode == GRAPH_HEAT_MAP && latency != NULL &&
 	    strcmp(latency->name, last.metric) == 0 ? "_p95" : "");
 }
 
@@ -81,8 +84,10 @@ add_subject(struct graph *graph, const struct graph_options *options,
 	    options->mode == GRAPH_HEAT_MAP ? "ttft" : "requests";
 	char diagnostic[192], spec[GRAPH_SPEC_BYTES];
 
-	expand_subject(options->mode, typed, spec);
-	if (graph_add(graph, spec, place->node, diagnostic,
+	if (expand_subject(options->mode, typed, spec) != 0)
+		fprintf(stderr, "drovergraph: invalid metric \"%s...\": the "
+		    "name is too long\n", CLIP(typed, 40));
+	else if (graph_add(graph, spec, place->node, diagnostic,
 	    sizeof(diagnostic)) != 0)
 		fprintf(stderr, "drovergraph: %s\n", diagnostic);
 	else if (!is_subject(graph, options->mode) ||

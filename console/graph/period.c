@@ -32,7 +32,7 @@ spell_minutes(char spelled[TEXT_BYTES], const char *text)
 		*end++ = *text;
 		if (after_number && !after_years && *text == 'm' &&
 		    !isalpha((unsigned char)text[1]))
-			end = stpcpy(end, "in");
+			end = mempcpy(end, "in", strlen("in"));
 		if (after_number && isalpha((unsigned char)*text))
 			after_years = *text == 'y' && text[-1] != ' ';
 		if (*text != ' ')

@@ -136,8 +136,8 @@ compute_axis(const struct graph *graph, int curve)
 	if (unit == UNIT_per_s &&
 	    strstr(graph->curves[curve].metric, "tokens") != NULL)
 		str_clip(text, sizeof(text), i > 0 ? " tokens/s" : "tokens/s");
-	str_fmt(axis.unit, sizeof(axis.unit), "%s%s%s", bytes && i == 1 ?
-	    "K" : signs[i], bytes && i > 0 ? "i" : "", text);
+	str_setf(axis.unit, sizeof(axis.unit), "%s%s%s",
+	    bytes && i == 1 ? "K" : signs[i], bytes && i > 0 ? "i" : "", text);
 	return axis;
 }
 

@@ -55,7 +55,7 @@ format_zoned(char text[MOMENT_BYTES], int64_t second)
 
 	if (localtime_r(&(time_t){ second }, &parts) == NULL ||
 	    strftime(text, MOMENT_BYTES, "%Y-%m-%d %H:%M:%S %Z", &parts) == 0)
-		strcpy(text, "-");
+		str_clip(text, MOMENT_BYTES, "-");
 }
 
 void
@@ -98,7 +98,6 @@ picture_text_name(const struct graph *graph, int curve,
 {
 	char spec[GRAPH_SPEC_BYTES];
 	int widest = 0;
-	size_t used;
 
 	for (int i = 0; i < graph->count; i++) {
 		graph_label(graph, i, spec);
@@ -106,8 +105,7 @@ picture_text_name(const struct graph *graph, int curve,
 	}
 	graph_label(graph, curve, spec);
 	escape_field(legend, PICTURE_LEGEND_BYTES, spec);
-	used = strlen(legend);
-	str_fmt(legend + used, PICTURE_LEGEND_BYTES - used, "%*s",
+	str_add(legend, PICTURE_LEGEND_BYTES, "%*s",
 	    widest - text_columns(spec, false), "");
 }
 

@@ -20,7 +20,7 @@ place_glob(const struct graph_place *place, const char *pattern, glob_t *found)
 			*at++ = '\\';
 		*at++ = *from;
 	}
-	sprintf(at, "/rrd/%s", pattern);
+	str_setf(at, sizeof(path) - (size_t)(at - path), "/rrd/%s", pattern);
 	return glob(path, 0, NULL, found);
 }
 
@@ -37,10 +37,12 @@ find_node(struct graph_place *place)
 
 	/* The pattern excludes TRAFFIC_NODE. */
 	if (node != NULL)
-		str_clip(place->node, sizeof(place->node), node->name);
+		str_set(place->node, sizeof(place->node), node->name);
 	else if (place_glob(place, "[!@]*", &found) == 0)
-		str_clip(place->node, sizeof(place->node),
-		    strrchr(found.gl_pathv[0], '/') + 1);
+		for (size_t i = 0; i < found.gl_pathc; i++)
+			if (str_copy(place->node, sizeof(place->node),
+			    strrchr(found.gl_pathv[i], '/') + 1) == 0)
+				break;
 	globfree(&found);
 }
 
@@ -49,7 +51,7 @@ is_known(const struct graph_place *place)
 {
 	char path[PATH_MAX + 80];
 
-	str_fmt(path, sizeof(path), "%s/rrd/%s", place->directory,
+	str_setf(path, sizeof(path), "%s/rrd/%s", place->directory,
 	    place->node);
 	return data_node(&place->data, place->node) != NULL ||
 	    access(path, F_OK) == 0;
@@ -78,19 +80,19 @@ graph_place_open(struct graph_place *place, const char *wanted,
 		return GRAPH_EXIT_NONE;
 	}
 	*slash = '\0';
-	str_clip(place->directory, sizeof(place->directory), path);
+	str_set(place->directory, sizeof(place->directory), path);
 	/* History can be read while droverd is stopped, so ignore errors. */
 	source_open(&source, wanted);
 	(void)source_refresh(&source, &place->data);
 	source_close(&source);
-	str_clip(place->node, sizeof(place->node), node);
-	if (place->node[0] == '\0')
+	if (str_copy(place->node, sizeof(place->node), node) == 0 &&
+	    place->node[0] == '\0')
 		find_node(place);
 	if (place->node[0] != '\0' && (node == NULL || is_known(place)))
 		return 0;
 	if (node != NULL) {
 		fprintf(stderr, "drovergraph: no history for node \"%s\"; use "
-		    "-l to list the recorded nodes\n", place->node);
+		    "-l to list the recorded nodes\n", node);
 		return GRAPH_EXIT_NONE;
 	}
 	fprintf(stderr,
@@ -113,7 +115,7 @@ place_load(const struct graph_place *place, struct graph *graph)
 	    sizeof(*recorded));
 	for (size_t i = 0; recorded != NULL && i < catalogue.count; i++)
 		recorded[fetch.recorded_count++] = catalogue.entries[i].curve;
-	str_clip(fetch.directory, sizeof(fetch.directory), place->directory);
+	str_set(fetch.directory, sizeof(fetch.directory), place->directory);
 	fetch_start(&fetch, graph, &place->data, &socket);
 	fetch_apply(&fetch, graph, true);
 	fetch_close(&fetch);

@@ -51,13 +51,16 @@ create_log(struct incident *incident)
 	void *bytes;
 	int error;
 
-	str_fmt(incident->directory, sizeof(incident->directory), "%s"
-	    HISTORY_INCIDENT "XXXXXX",
-	    parent != NULL && parent[0] != '\0' ? parent : "/tmp");
+	if (str_build(incident->directory, sizeof(incident->directory),
+	    "%s" HISTORY_INCIDENT "XXXXXX",
+	    parent != NULL && parent[0] != '\0' ? parent : "/tmp") != 0)
+		return -ENOTEMPTY;
 	if (mkdtemp(incident->directory) == NULL)
 		return -ENOTEMPTY;
-	sprintf(incident->flight, "%s/flight", incident->directory);
-	sprintf(incident->segment, "%s/core.seg", incident->directory);
+	str_setf(incident->flight, sizeof(incident->flight), "%s/flight",
+	    incident->directory);
+	str_setf(incident->segment, sizeof(incident->segment), "%s/core.seg",
+	    incident->directory);
 	if ((bytes = malloc(size)) == NULL)
 		return -ENOMEM;
 	segment_schema_store(schema, bytes);
@@ -254,11 +257,13 @@ incident_add(struct incident *incident, const struct flight_image *source)
 static void
 finish_log(struct incident *incident, char path[PATH_MAX])
 {
+	char name[FLIGHT_NAME_BYTES];
+
 	flight_log_close(incident->log);
 	incident->log = NULL;
 	flight_file_name(&(struct flight_file){ .sequence = 1,
-	    .first_ms = incident->from_ns / NS_PER_MS },
-	    path + sprintf(path, "%s/", incident->flight));
+	    .first_ms = incident->from_ns / NS_PER_MS }, name);
+	str_setf(path, PATH_MAX, "%s/%s", incident->flight, name);
 }
 
 int

@@ -341,11 +341,11 @@ scrub_filter(const char *table, const char *column, const void *row,
 	    (privacy.class == PRIVACY_PRIVATE && anonymous))
 		text[0] = '\0';
 	else if (privacy.kind == PRIVACY_KIND_error)
-		strcpy(text, reduce_to_symptom(text));
+		str_set(text, INCIDENT_TEXT_BYTES, reduce_to_symptom(text));
 	else if (anonymous && privacy.kind == PRIVACY_KIND_endpoint)
 		anonymize_endpoint(text);
 	else if (anonymous && is_opaque(privacy.kind))
-		strcpy(text, get_pseudonym(values,
+		str_set(text, INCIDENT_TEXT_BYTES, get_pseudonym(values,
 		    privacy_kind_name(privacy.kind), text));
 	else
 		filter_text(privacy.kind, text);

@@ -331,7 +331,7 @@ selection_make(struct stat_selection *selection,
 		status = for_each_name(options->tables, "-t", choose_table,
 		    &choice);
 		if (status == 0)
-			str_clip(choice.table, sizeof(choice.table),
+			str_set(choice.table, sizeof(choice.table),
 			    selection->tables[0].table.name);
 	}
 	if (status == 0 && options->columns != NULL)

@@ -92,8 +92,8 @@ read_image(struct stat_source *source, const char *path)
 		    strerror(errno));
 		return STAT_EXIT_NONE;
 	}
-	str_clip(source->path, sizeof(source->path), piped ? "standard input" :
-	    path);
+	str_set(source->path, sizeof(source->path),
+	    piped ? "standard input" : path);
 	error = read_all(source, file);
 	close(file);
 	return error == 0 ? 0 : report_error(source->path, error);
@@ -154,9 +154,9 @@ fetch_replay(struct stat_source *source, const char *flight, int64_t wall_ns)
 	pid_t child;
 
 	program_path(NULL, "droverctl", program);
-	str_fmt(directory, sizeof(directory), "%.*s",
+	str_setf(directory, sizeof(directory), "%.*s",
 	    (int)(strrchr(flight, '/') - flight), flight);
-	str_fmt(at, sizeof(at), "@%lld", (long long)(wall_ns / NS_PER_S));
+	str_setf(at, sizeof(at), "@%lld", (long long)(wall_ns / NS_PER_S));
 	if (pipe2(ends, O_CLOEXEC) != 0)
 		return false;
 	child = spawn_program(&(struct spawn_options){
@@ -207,10 +207,8 @@ stat_source_open(struct stat_source *source, const struct stat_options *options)
 	if (options->image == NULL && strchr(name, '/') == NULL)
 		error = segment_place(options->directory, name, source->path,
 		    sizeof(source->path));
-	else if (strlen(name) >= sizeof(source->path))
+	else if (str_copy(source->path, sizeof(source->path), name) != 0)
 		return report_error(name, -ENAMETOOLONG);
-	else
-		strcpy(source->path, name);
 	if (options->at != NULL)
 		return open_replay(source, options->at);
 	if (error == 0)

@@ -31,7 +31,7 @@ output_state(FILE *stream, const struct stat_source *source)
 		return;
 	}
 	if (isnan(source->silent_seconds))
-		strcpy(since, "before the last reboot");
+		str_clip(since, sizeof(since), "before the last reboot");
 	else
 		figure_time(since, source->time_ns -
 		    (int64_t)(source->silent_seconds * 1e9));

@@ -189,24 +189,23 @@ add_name(struct json_writer *text, const json_t *entry, const char *operation)
 	const char *path = json_get_text(entry, "path");
 	const char *model = json_get_text(entry, "model");
 	size_t words;
-	char name[160];
+	char title[160];
 
 	if (operation != NULL) {
-		str_fmt(name, sizeof(name), "%s%s%s", operation,
+		str_fmt(title, sizeof(title), "%s%s%s", operation,
 		    model[0] != '\0' ? " " : "", CLIP(model, 100));
 	} else if (json_get_integer(entry, "status") != 404 &&
 	    (strncmp(path, "/api/", 5) == 0 ||
 	    strncmp(path, "/v1/", 4) == 0)) {
 		words = (size_t)(strchr(path + 1, '/') - path) + 1;
 		words += strcspn(path + words, "/");
-		str_fmt(name, sizeof(name), "%s %.*s",
+		str_fmt(title, sizeof(title), "%s %.*s",
 		    CLIP(json_get_text(entry, "method"), 15),
 		    words < 32 ? (int)words : 32, path);
 	} else {
-		str_fmt(name, sizeof(name), "%s",
-		    CLIP(json_get_text(entry, "method"), 15));
+		str_clip(title, 16, json_get_text(entry, "method"));
 	}
-	json_writer_string(text, name);
+	json_writer_string(text, title);
 }
 
 static void

@@ -98,9 +98,9 @@ events_open(struct events *events, const char *runtime_directory,
     const char *node, int64_t last_ns)
 {
 	memset(events, 0, sizeof(*events));
-	str_fmt(events->path, sizeof(events->path), "%s/core.seg",
-	    CLIP(runtime_directory, 4000));
-	str_clip(events->node, sizeof(events->node), node);
+	str_setf(events->path, sizeof(events->path), "%s/core.seg",
+	    runtime_directory);
+	str_set(events->node, sizeof(events->node), node);
 	events->last_ns = last_ns;
 }
 
@@ -239,9 +239,9 @@ save_position(struct exporter *exporter)
 
 	if (request == NULL)
 		request = &exporter->tail.place;
-	str_fmt(text, sizeof(text), "%-20" PRIu64 " %-20" PRIu64 " %-20"
-	    PRIu64 "\n", request->file, request->offset, event != NULL ?
-	    event->offset : (uint64_t)exporter->events.last_ns);
+	str_setf(text, sizeof(text), "%-20" PRIu64 " %-20" PRIu64 " %-20"
+	    PRIu64 "\n", request->file, request->offset,
+	    event != NULL ? event->offset : (uint64_t)exporter->events.last_ns);
 	if (memcmp(text, exporter->placed, PLACE_BYTES) == 0 ||
 	    pwrite(exporter->place, text, PLACE_BYTES, 0) != PLACE_BYTES)
 		return;
@@ -313,9 +313,9 @@ start_post(struct exporter *exporter, enum telemetry_signal signal)
 	if (exporter->body.failed)
 		return false;
 	post_address(post, config->telemetry.endpoint, flow->word);
-	str_clip(post->headers, sizeof(post->headers),
+	str_set(post->headers, sizeof(post->headers),
 	    config->telemetry.headers);
-	str_clip(post->certificate, sizeof(post->certificate),
+	str_set(post->certificate, sizeof(post->certificate),
 	    config->telemetry.certificate);
 	post->body = exporter->body.bytes;
 	post->length = exporter->body.length;
@@ -404,13 +404,13 @@ describe_source(struct exporter *exporter)
 		return;
 	source->port = (unsigned int)strtoul(port + 1, NULL, 10);
 	listen += *listen == '[';
-	str_fmt(source->address, sizeof(source->address), "%.*s",
-	    (int)(port - listen) - (port[-1] == ']'), listen);
+	if (str_build(source->address, sizeof(source->address), "%.*s",
+	    (int)(port - listen) - (port[-1] == ']'), listen) != 0)
+		return;
 	/* Report a wildcard address as the host name. */
 	if (strcmp(source->address, "0.0.0.0") == 0 ||
 	    strcmp(source->address, "::") == 0)
-		str_clip(source->address, sizeof(source->address),
-		    source->host);
+		str_set(source->address, sizeof(source->address), source->host);
 }
 
 static void
@@ -443,8 +443,8 @@ restore_position(struct exporter *exporter)
 	uint64_t event_ns;
 	bool known;
 
-	str_fmt(path, sizeof(path), "%s/telemetry.place",
-	    CLIP(exporter->options->state_directory, 4000));
+	str_setf(path, sizeof(path), "%s/telemetry.place",
+	    exporter->options->state_directory);
 	exporter->place = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0640);
 	known = exporter->place != -1 &&
 	    fstat(exporter->place, &status) == 0 &&

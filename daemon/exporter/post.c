@@ -35,7 +35,7 @@ post_address(struct post *post, const char *endpoint, const char *signal)
 		    ends[i]) == 0)
 			length -= end;
 	}
-	str_fmt(post->url, sizeof(post->url), "%.*s/v1/%s", (int)length,
+	str_setf(post->url, sizeof(post->url), "%.*s/v1/%s", (int)length,
 	    endpoint, signal);
 }
 
@@ -111,7 +111,7 @@ perform_request(struct post *post, struct http_curl *request)
 	curl_off_t wait_s = 0;
 
 	if (why != NULL)
-		str_fmt(post->why, sizeof(post->why), "%s", CLIP(why, 90));
+		str_clip(post->why, sizeof(post->why), why);
 	else
 		(void)curl_easy_getinfo(request->handle, CURLINFO_RETRY_AFTER,
 		    &wait_s);

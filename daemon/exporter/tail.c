@@ -23,7 +23,7 @@ file_at(const char *path, const char *suffix)
 	char name[PATH_MAX + 4];
 	struct stat status;
 
-	str_fmt(name, sizeof(name), "%s%s", path, suffix);
+	str_setf(name, sizeof(name), "%s%s", path, suffix);
 	return stat(name, &status) == 0 ? status.st_ino : 0;
 }
 
@@ -35,7 +35,7 @@ open_file(struct tail *tail, const char *suffix, bool at_end)
 
 	if (tail->fd != -1)
 		close(tail->fd);
-	str_fmt(name, sizeof(name), "%s%s", tail->path, suffix);
+	str_setf(name, sizeof(name), "%s%s", tail->path, suffix);
 	tail->fd = open(name, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
 	tail->begin = tail->end = 0;
 	tail->quiet = 0;
@@ -54,8 +54,8 @@ tail_open(struct tail *tail, const char *state_directory,
 {
 	memset(tail, 0, sizeof(*tail));
 	tail->fd = -1;
-	str_fmt(tail->path, sizeof(tail->path), "%s/access.log",
-	    CLIP(state_directory, 4000));
+	str_setf(tail->path, sizeof(tail->path), "%s/access.log",
+	    state_directory);
 	tail->bytes = malloc(TAIL_LINE_BYTES_MAX);
 	if (tail->bytes == NULL)
 		return -ENOMEM;
@@ -128,7 +128,7 @@ has_missed_file(const struct tail *tail)
 	char name[PATH_MAX + 4];
 	struct stat current, previous;
 
-	str_fmt(name, sizeof(name), "%s.1", tail->path);
+	str_setf(name, sizeof(name), "%s.1", tail->path);
 	return fstat(tail->fd, &current) == 0 && stat(name, &previous) == 0 &&
 	    previous.st_ino != current.st_ino &&
 	    previous.st_mtime >= current.st_mtime;

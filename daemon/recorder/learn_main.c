@@ -106,9 +106,9 @@ learn_backends(struct baselines *baselines, const char *pattern)
 		return;
 	for (i = 0; i < found.gl_pathc; i++) {
 		file = strrchr(found.gl_pathv[i], '/') + 1 + strlen(BACKEND);
-		str_fmt(name, sizeof(name), "%.*s",
-		    (int)(strlen(file) - strlen(".rrd")), file);
-		learn_file(baselines, name, found.gl_pathv[i]);
+		if (str_build(name, sizeof(name), "%.*s",
+		    (int)(strlen(file) - strlen(".rrd")), file) == 0)
+			learn_file(baselines, name, found.gl_pathv[i]);
 	}
 	globfree(&found);
 }
@@ -126,7 +126,11 @@ main(int argc, char **argv)
 		fputs("usage: drover-learn state_directory node\n", stderr);
 		return 64;
 	}
-	str_fmt(directory, sizeof(directory), "%s/rrd", CLIP(argv[1], 3900));
+	if (str_build(directory, sizeof(directory), "%s/rrd", argv[1]) != 0) {
+		fprintf(stderr, "%s: the directory's path is too long\n",
+		    argv[0]);
+		return 2;
+	}
 	if (series_path(directory, argv[2], "node", path, sizeof(path)) == 0)
 		learn_file(&baselines, "", path);
 	if (series_path(directory, argv[2], BACKEND "?*", path,

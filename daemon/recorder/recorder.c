@@ -262,7 +262,7 @@ on_record(struct recorder_connection *connection,
 	char node[64];
 
 	if (record->kind == RECORDER_FLUSH) {
-		str_fmt(node, sizeof(node), "%.*s",
+		str_setf(node, sizeof(node), "%.*s",
 		    (int)MIN(record->payload_bytes, sizeof(node) - 1),
 		    (const char *)flight_payload(record));
 		if (recorder->series != NULL)
@@ -486,7 +486,7 @@ check_next(uv_timer_t *timer)
 	char path[PATH_MAX], name[FLIGHT_NAME_BYTES], text[96];
 	int damaged;
 
-	str_fmt(path, sizeof(path), "%s/flight",
+	str_setf(path, sizeof(path), "%s/flight",
 	    recorder->options->state_directory);
 	if (image == NULL || coverage_is_member(image, recorder->node))
 		recorder->retention.non_member_checks = 0;
@@ -512,7 +512,7 @@ open_flight(struct recorder *recorder)
 	char path[PATH_MAX];
 	int error;
 
-	str_fmt(path, sizeof(path), "%s/flight",
+	str_setf(path, sizeof(path), "%s/flight",
 	    recorder->options->state_directory);
 	error = flight_log_open(&recorder->flight, path, &none, &damage);
 	if (error != 0) {
@@ -520,7 +520,7 @@ open_flight(struct recorder *recorder)
 		return error;
 	}
 	report_damage(recorder, &damage);
-	str_fmt(path, sizeof(path), "%s/flight.tail",
+	str_setf(path, sizeof(path), "%s/flight.tail",
 	    recorder->options->runtime_directory);
 	flight_log_use_tail(recorder->flight, path);
 	uv_timer_init(&recorder->loop, &recorder->syncs);
@@ -589,9 +589,9 @@ open_series(struct recorder *recorder)
 		    CONFIG_SERIES_ALL };
 	int error;
 
-	str_fmt(recorder->series_directory, sizeof(recorder->series_directory),
-	    "%s/rrd", CLIP(state, 3900));
-	str_fmt(flight, sizeof(flight), "%s/flight", CLIP(state, 3900));
+	str_setf(recorder->series_directory, sizeof(recorder->series_directory),
+	    "%s/rrd", state);
+	str_setf(flight, sizeof(flight), "%s/flight", state);
 	error = series_open(&recorder->series, &options);
 	if (error == 0) {
 		catch_up(recorder, flight, last);
@@ -609,9 +609,9 @@ link_beside_segments(const struct recorder *recorder, const char *name)
 {
 	char path[PATH_MAX], there[PATH_MAX];
 
-	str_fmt(path, sizeof(path), "%s/%s",
+	str_setf(path, sizeof(path), "%s/%s",
 	    recorder->options->runtime_directory, name);
-	str_fmt(there, sizeof(there), "%s/%s",
+	str_setf(there, sizeof(there), "%s/%s",
 	    recorder->options->state_directory, name);
 	(void)unlink(path);
 	if (symlink(there, path) != 0)
@@ -626,7 +626,7 @@ open_server(struct recorder *recorder)
 	mode_t mask;
 	int error;
 
-	str_fmt(path, sizeof(path), "%s/%s",
+	str_setf(path, sizeof(path), "%s/%s",
 	    recorder->options->runtime_directory, RECORDER_SOCKET);
 	(void)unlink(path);
 	uv_pipe_init(&recorder->loop, &recorder->server, 0);

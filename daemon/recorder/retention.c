@@ -37,7 +37,7 @@ flight_space(struct retention *retention, const struct config *config)
 
 	if (size == 0)
 		return INT64_MAX;
-	str_fmt(path, sizeof(path), "%s/.", retention->state_directory);
+	str_setf(path, sizeof(path), "%s/.", retention->state_directory);
 	other_bytes = 0;
 	(void)nftw(path, count_file, 8, FTW_PHYS | FTW_MOUNT);
 	retention->other_bytes = other_bytes;
@@ -55,7 +55,7 @@ flight_size(const struct retention *retention, const struct config *config)
 
 	if (config->store.flight_size_bytes > 0)
 		return config->store.flight_size_bytes;
-	str_fmt(path, sizeof(path), "%s/flight", retention->state_directory);
+	str_setf(path, sizeof(path), "%s/flight", retention->state_directory);
 	if (statvfs(path, &disk) == 0)
 		available = (uint64_t)disk.f_bavail * disk.f_frsize;
 	if (flight_files_list(&files, path) == 0) {

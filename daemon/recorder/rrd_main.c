@@ -7,6 +7,7 @@
 #include <sys/prctl.h>
 #include <unistd.h>
 
+#include "lib/str.h"
 #include "process/child.h"
 #include "recorder/rrd_process.h"
 #include "store/series_rrd.h"
@@ -32,7 +33,7 @@ run_request(const struct rrd_request *request, const char *text,
 		words[i] = at;
 	}
 	if (!series_rrd(&call, diagnostic) && diagnostic[0] == '\0')
-		strcpy(diagnostic, "librrd failed");
+		str_clip(diagnostic, sizeof(diagnostic), "librrd failed");
 	return write(STDIN_FILENO, diagnostic, sizeof(diagnostic)) ==
 	    (ssize_t)sizeof(diagnostic);
 }

@@ -98,9 +98,10 @@ make_request(const struct series_rrd_call *call, size_t *length)
 	bytes = malloc(*length);
 	if (bytes == NULL)
 		return NULL;
-	at = stpcpy(mempcpy(bytes, &request, sizeof(request)), call->path);
+	at = mempcpy(bytes, &request, sizeof(request));
+	at = mempcpy(at, call->path, strlen(call->path) + 1);
 	for (i = 0; i < call->count; i++)
-		at = stpcpy(at + 1, call->words[i]);
+		at = mempcpy(at, call->words[i], strlen(call->words[i]) + 1);
 	return bytes;
 }
 

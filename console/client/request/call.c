@@ -60,11 +60,11 @@ append_items(struct verb_call *call, enum verb_option option,
 
 	call->options[option] = call->list;
 	while (*(items += strspn(items, ", ")) != '\0') {
-		size_t used = strlen(call->list), length = strcspn(items, ", ");
+		size_t length = strcspn(items, ", ");
 
-		if ((size_t)snprintf(call->list + used, VERB_LIST_BYTES - used,
-		    "%s%.*s", used > 0 ? separator : "", (int)length, items) >=
-		    VERB_LIST_BYTES - used) {
+		if (str_extend(call->list, VERB_LIST_BYTES, "%s%.*s",
+		    call->list[0] != '\0' ? separator : "", (int)length,
+		    items) != 0) {
 			str_fmt(diagnostic, VERB_DIAGNOSTIC_BYTES,
 			    "--%s is too long: at most %d bytes",
 			    verb_options[option].name, VERB_LIST_BYTES - 1);

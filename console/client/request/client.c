@@ -10,6 +10,7 @@
 #include "request.h"
 #include "who_may.h"
 
+#define HOST_BYTES	258	/* 255 characters, brackets and NUL */
 #define WAIT_MS_MAX	1000	/* maximum time between progress checks */
 
 static enum client_fault
@@ -40,12 +41,10 @@ open_host(struct api_client *client, const struct client_place *place)
 	    place->token_file : getenv("DROVER_TOKEN_FILE");
 	enum client_fault fault = place_host(client, place->connect);
 
-	if (fault == CLIENT_OK && place->ca != NULL &&
-	    strlen(place->ca) >= sizeof(client->ca))
+	if (fault == CLIENT_OK &&
+	    str_copy(client->ca, sizeof(client->ca), place->ca) != 0)
 		return place_complain(client, CLIENT_MISUSED, "--ca",
 		    strerror(ENAMETOOLONG));
-	if (place->ca != NULL)
-		str_clip(client->ca, sizeof(client->ca), place->ca);
 	if (fault == CLIENT_OK && token_file != NULL && token_file[0] != '\0')
 		fault = place_token(client, token_file);
 	return fault;
@@ -151,11 +150,11 @@ set_connect_error(struct api_client *client)
 
 /* Return the host name without the port. */
 static const char *
-get_host(const struct api_client *client, char host[256])
+get_host(const struct api_client *client, char host[HOST_BYTES])
 {
 	const char *port = strrchr(client->name, ':');
 
-	str_fmt(host, 256, "%.*s", port == NULL ? 255 :
+	str_setf(host, HOST_BYTES, "%.*s", port == NULL ? HOST_BYTES - 1 :
 	    (int)(port - client->name), client->name);
 	return host;
 }
@@ -163,7 +162,7 @@ get_host(const struct api_client *client, char host[256])
 static enum client_fault
 set_certificate_error(struct api_client *client)
 {
-	char text[480], host[256];
+	char text[480], host[HOST_BYTES];
 	long why = X509_V_OK;
 
 	curl_easy_getinfo(client->handle, CURLINFO_SSL_VERIFYRESULT, &why);
@@ -351,8 +350,9 @@ set_request(struct api_client *client, const struct client_request *request)
 	char url[VERB_TARGET_BYTES + sizeof(client->base)];
 	struct http_curl *http = &client->request;
 
-	str_fmt(url, sizeof(url), "%s%s", client->base[0] != '\0' ?
-	    client->base : "http://localhost", request->target);
+	if (str_build(url, sizeof(url), "%s%s", client->base[0] != '\0' ?
+	    client->base : "http://localhost", request->target) != 0)
+		return -ENAMETOOLONG;
 	*http = (struct http_curl){ .url = url, .method = request->method,
 		.ca = client->ca, .timeout_ms = (long)client->timeout_ms +
 		(long)request->wait_ms };
@@ -375,6 +375,8 @@ enum client_fault
 client_begin(struct api_client *client, const struct client_request *request,
     struct client_response *response)
 {
+	int error;
+
 	client_cancel(client);
 	memset(response, 0, sizeof(*response));
 	client->response = response;
@@ -384,11 +386,13 @@ client_begin(struct api_client *client, const struct client_request *request,
 	/* Do not retry a long poll; its caller must learn of a restart. */
 	client->again = request->wait_ms > 0;
 	client->detail[0] = client->diagnostic[0] = '\0';
-	if (set_request(client, request) != 0 ||
-	    curl_multi_add_handle(client->multi, client->handle) !=
-	    CURLM_OK) {
+	error = set_request(client, request);
+	if (error != 0 ||
+	    curl_multi_add_handle(client->multi, client->handle) != CURLM_OK) {
 		client_cancel(client);
-		return set_error(client, CLIENT_FAILED, "out of memory");
+		return error == -ENAMETOOLONG ? set_error(client,
+		    CLIENT_MISUSED, "the request's URL is too long") :
+		    set_error(client, CLIENT_FAILED, "out of memory");
 	}
 	client->busy = true;
 	return CLIENT_OK;

@@ -161,7 +161,6 @@ verb_object(const struct verb_call *call, char text[VERB_OBJECT_BYTES])
 
 	if (kind != ID_FAULT && kind != ID_PLAN)
 		return word;
-	str_fmt(text, VERB_OBJECT_BYTES, "%s/%s", kinds[kind].name,
-	    CLIP(word + 1, 20));
-	return text;
+	return str_build(text, VERB_OBJECT_BYTES, "%s/%s", kinds[kind].name,
+	    word + 1) == 0 ? text : word;
 }

@@ -50,7 +50,7 @@ droverd_runs(const char *socket)
 	int file;
 	bool held;
 
-	str_fmt(path, sizeof(path), "%.*s" PID_FILE,
+	str_setf(path, sizeof(path), "%.*s" PID_FILE,
 	    (int)(strrchr(socket, '/') - socket), socket);
 	file = open(path, O_RDONLY | O_CLOEXEC);
 	if (file == -1)
@@ -109,7 +109,8 @@ socket_path(char path[CLIENT_PATH_BYTES], const char *directory)
 	length = strlen(path);
 	if (length < strlen(segment))
 		return -ENOENT;
-	strcpy(path + length - strlen(segment), name);
+	length -= strlen(segment);
+	str_set(path + length, CLIENT_PATH_BYTES - length, name);
 	return access(path, F_OK) == 0 ? 0 : -errno;
 }
 
@@ -120,10 +121,9 @@ nobody_listens(const char *path)
 	bool nobody;
 	int peer;
 
-	if (strlen(path) >= sizeof(address.sun_path) ||
+	if (str_copy(address.sun_path, sizeof(address.sun_path), path) != 0 ||
 	    (peer = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0)) == -1)
 		return false;
-	strcpy(address.sun_path, path);
 	nobody = connect(peer, (const struct sockaddr *)&address,
 	    sizeof(address)) != 0 && (errno == ECONNREFUSED ||
 	    errno == ENOENT);
@@ -241,7 +241,9 @@ place_host(struct api_client *client, const char *text)
 
 	if (strncasecmp(text, scheme, strlen(scheme)) == 0)
 		text += strlen(scheme);
-	str_clip(copy, sizeof(copy), text);
+	if (str_copy(copy, sizeof(copy), text) != 0)
+		return place_complain(client, CLIENT_MISUSED, text,
+		    "invalid address: a host name has at most 255 bytes");
 	length = strlen(copy);
 	if (length > 0 && copy[length - 1] == '/')
 		copy[length - 1] = '\0';
@@ -253,10 +255,10 @@ place_host(struct api_client *client, const char *text)
 		    "[ADDRESS]:PORT");
 	if (port == NULL)
 		port = CLIENT_PORT_USUAL;
-	str_fmt(client->name, sizeof(client->name), "%s%s%s:%s",
+	str_setf(client->name, sizeof(client->name), "%s%s%s:%s",
 	    wide ? "[" : "", host, wide ? "]" : "", port);
-	str_fmt(client->base, sizeof(client->base), "https://%s",
-	    CLIP(client->name, 300));
+	str_setf(client->base, sizeof(client->base), "https://%s",
+	    client->name);
 	return CLIENT_OK;
 }
 
@@ -312,11 +314,11 @@ place_token(struct api_client *client, const char *path)
 	enum client_fault fault;
 	int file = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
 
-	str_clip(client->token_file, sizeof(client->token_file), path);
 	if (file == -1)
 		return place_complain(client, errno == EACCES ?
 		    CLIENT_FORBIDDEN : CLIENT_MISUSED, path,
 		    strerror(errno));
+	str_set(client->token_file, sizeof(client->token_file), path);
 	fault = check_file(client, file, path);
 	if (fault == CLIENT_OK)
 		fault = read_token(client, file, path);

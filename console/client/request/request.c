@@ -143,24 +143,17 @@ verb_target(const struct verb *verb, const char *argument,
 	}
 	error = append_encoded(target, argument);
 	after += strcspn(after, "/");
-	if (error == 0 && strlen(target) + strlen(after) >= VERB_TARGET_BYTES)
-		error = -ENAMETOOLONG;
-	if (error == 0)
-		strcat(target, after);
-	return error;
+	return error != 0 ? error :
+	    str_extend(target, VERB_TARGET_BYTES, "%s", after);
 }
 
 int
 verb_query(char target[VERB_TARGET_BYTES], const char *name, const char *value)
 {
-	size_t length = strlen(target);
-	int written;
+	int error = str_extend(target, VERB_TARGET_BYTES, "%c%s=",
+	    strchr(target, '?') == NULL ? '?' : '&', name);
 
-	written = snprintf(target + length, VERB_TARGET_BYTES - length,
-	    "%c%s=", strchr(target, '?') == NULL ? '?' : '&', name);
-	if ((size_t)written >= VERB_TARGET_BYTES - length)
-		return -ENAMETOOLONG;
-	return append_encoded(target, value);
+	return error != 0 ? error : append_encoded(target, value);
 }
 
 int
@@ -172,7 +165,7 @@ verb_new_id(char id[VERB_ID_BYTES])
 	if (getrandom(bytes, sizeof(bytes), 0) != (ssize_t)sizeof(bytes))
 		return -errno;
 	for (i = 0; i < sizeof(bytes); i++)
-		str_fmt(id + 2 * i, 3, "%02x", bytes[i]);
+		str_setf(id + 2 * i, 3, "%02x", bytes[i]);
 	return 0;
 }
 
@@ -196,15 +189,12 @@ static int
 set_joined(json_t *body, const char *member, const struct verb_call *call,
     int first, char diagnostic[VERB_DIAGNOSTIC_BYTES])
 {
-	char joined[JOINED_BYTES];
-	size_t length = 0;
+	char joined[JOINED_BYTES] = "";
 	int i;
 
 	for (i = first; i < call->count; i++) {
-		length += (size_t)snprintf(joined + length,
-		    sizeof(joined) - length, "%s%s", i > first ? " " : "",
-		    call->arguments[i]);
-		if (length >= sizeof(joined)) {
+		if (str_extend(joined, sizeof(joined), "%s%s",
+		    i > first ? " " : "", call->arguments[i]) != 0) {
 			str_fmt(diagnostic, VERB_DIAGNOSTIC_BYTES,
 			    "%s is too long", member);
 			return -EINVAL;
@@ -297,13 +287,13 @@ query_value(const struct verb_option_row *row, const char *value,
 		return "yes";
 	if (row->type == VERB_TYPE_SPAN) {
 		(void)verb_span(value, &span_ms);
-		str_fmt(number, 24, "%" PRId64, (span_ms - 1) / 1000 + 1);
+		str_setf(number, 24, "%" PRId64, (span_ms - 1) / 1000 + 1);
 		return number;
 	}
 	if (row->type != VERB_TYPE_MOMENT)
 		return value;
 	(void)when_parse(value, clock_ns(CLOCK_REALTIME), &wall_ns);
-	str_fmt(number, 24, "%" PRId64, wall_ns);
+	str_setf(number, 24, "%" PRId64, wall_ns);
 	return number;
 }
 
@@ -347,7 +337,7 @@ fill_decision(struct verb_request *request, const struct verb_call *call)
 {
 	json_t *plans;
 
-	str_fmt(request->target, sizeof(request->target), "/api/v1/plans/%s",
+	str_setf(request->target, sizeof(request->target), "/api/v1/plans/%s",
 	    call->verb->name);
 	if (!isdigit((unsigned char)call->arguments[0][0])) {
 		request->body = json_pack("{s:I}", "group",

@@ -97,11 +97,12 @@ match_verb(const char *name, char *const *words)
  */
 static int
 find_candidates(int count, char *const *words, const struct verb **found,
-    char *names, size_t size)
+    char *list, size_t size)
 {
 	int best = 0, oldest = 0, several = 0, fit;
-	size_t i, length = 0;
+	size_t i;
 
+	list[0] = '\0';
 	for (i = 0; i < ARRAY_SIZE(spellings); i++) {
 		const struct spelling *spelling = &spellings[i];
 
@@ -114,11 +115,11 @@ find_candidates(int count, char *const *words, const struct verb **found,
 			best = fit;
 			oldest = since[i];
 			several = 0;
-			length = 0;
+			list[0] = '\0';
 		}
 		*found = &verbs[spelling->verb];
-		length += (size_t)snprintf(names + length, size - length,
-		    "%s%s", several++ > 0 ? ", " : "", spelling->name);
+		str_add(list, size, "%s%s", several++ > 0 ? ", " : "",
+		    spelling->name);
 	}
 	return several;
 }
@@ -150,9 +151,7 @@ starts_two_word_verb(const char *word)
 static void
 append_text(char diagnostic[VERB_DIAGNOSTIC_BYTES], const char *text)
 {
-	size_t length = strlen(diagnostic);
-
-	str_clip(diagnostic + length, VERB_DIAGNOSTIC_BYTES - length, text);
+	str_add(diagnostic, VERB_DIAGNOSTIC_BYTES, "%s", text);
 }
 
 bool
@@ -228,10 +227,8 @@ set_lookup_error(char diagnostic[VERB_DIAGNOSTIC_BYTES], int count,
 	/* After a word such as "incident", list the verbs that it starts. */
 	for (i = 0; names == NULL && count > 0 && i < VERBS; i++)
 		if (match_word(words[0], verbs[i].name) != FIT_NONE)
-			str_fmt(strchr(diagnostic, '\0'),
-			    VERB_DIAGNOSTIC_BYTES -
-			    strlen(diagnostic), "%s%s", listed++ > 0 ? ", " :
-			    "; try ", verbs[i].name);
+			str_add(diagnostic, VERB_DIAGNOSTIC_BYTES, "%s%s",
+			    listed++ > 0 ? ", " : "; try ", verbs[i].name);
 	return NULL;
 }
 
@@ -327,7 +324,7 @@ verb_argument(const struct verb *verb, int i, char name[32])
 	}
 	if (i >= 0 && !more)
 		last = "";
-	str_fmt(name, 32, "%.*s", (int)strcspn(last, " ]"), last);
+	str_setf(name, 32, "%.*s", (int)strcspn(last, " ]"), last);
 	return name;
 }
 
@@ -346,7 +343,7 @@ verb_completion(const struct verb *verb, int i,
 		at += strcspn(at, ";");
 		at += *at == ';';
 	}
-	str_fmt(sources, VERB_COMPLETION_BYTES, "%.*s", (int)strcspn(at, ";"),
+	str_setf(sources, VERB_COMPLETION_BYTES, "%.*s", (int)strcspn(at, ";"),
 	    at);
 	return sources;
 }

@@ -93,7 +93,7 @@ format_when(const json_t *response, const json_t *row, const char *member,
 		str_fmt(text, CAPACITY_CELL_BYTES, "now");
 	else
 		str_fmt(text, CAPACITY_CELL_BYTES, "in %s",
-		    CLIP(capacity_span(span, fmax(ahead_s, HOUR_S)), 40));
+		    capacity_span(span, fmax(ahead_s, HOUR_S)));
 	return text;
 }
 
@@ -107,12 +107,12 @@ format_reached(const json_t *response, const json_t *row,
 	if (format_when(response, row, "reached", text) != NULL)
 		return;
 	if (format_when(response, row, "earliest", when) != NULL)
-		str_fmt(text, CAPACITY_CELL_BYTES, "maybe %s", CLIP(when, 40));
+		str_fmt(text, CAPACITY_CELL_BYTES, "maybe %s", when);
 	else if (!(ahead_s > 0) || isnan(json_get_number(row, "limit")))
 		str_fmt(text, CAPACITY_CELL_BYTES, "unknown");
 	else if (ahead_s < json_get_number(response, "in_seconds"))
 		str_fmt(text, CAPACITY_CELL_BYTES, "not in %s",
-		    CLIP(capacity_span(when, ahead_s), 40));
+		    capacity_span(when, ahead_s));
 	else
 		str_fmt(text, CAPACITY_CELL_BYTES, "no");
 }
@@ -201,7 +201,6 @@ capacity_verdict(const json_t *response, char text[CAPACITY_LINE_BYTES])
 	char what[CAPACITY_CELL_BYTES], node[CAPACITY_CELL_BYTES];
 	char when[CAPACITY_CELL_BYTES], early[CAPACITY_CELL_BYTES];
 	double ahead_s = find_maximum(response, "ahead_seconds");
-	int length;
 
 	if (format_when(response, first, "earliest", early) == NULL) {
 		if (ahead_s > 0)
@@ -213,16 +212,14 @@ capacity_verdict(const json_t *response, char text[CAPACITY_LINE_BYTES])
 		return;
 	}
 	get_text(first, "node", "", node);
-	length = snprintf(text, CAPACITY_LINE_BYTES, "first limit: %s%s%s, ",
+	str_fmt(text, CAPACITY_LINE_BYTES, "first limit: %s%s%s, ",
 	    format_resource(first, what), node[0] != '\0' ? " of " : "", node);
-	text += length;
 	if (format_when(response, first, "reached", when) == NULL)
-		str_fmt(text, (size_t)(CAPACITY_LINE_BYTES - length),
+		str_add(text, CAPACITY_LINE_BYTES,
 		    "not expected, but possible %s", early);
 	else
-		str_fmt(text, (size_t)(CAPACITY_LINE_BYTES - length),
-		    strcmp(when, early) == 0 ? "%s" : "%s; at the earliest %s",
-		    when, early);
+		str_add(text, CAPACITY_LINE_BYTES, strcmp(when, early) == 0 ?
+		    "%s" : "%s; at the earliest %s", when, early);
 }
 
 /*
@@ -237,21 +234,20 @@ format_nodes(const json_t *response, const char *member, char text[NAMES_BYTES])
 	long long count = json_get_integer(response, member);
 	const char *name;
 	char clean[64];
-	int length = 0, i;
+	int i;
 
+	text[0] = '\0';
 	for (i = 0; i < NAMES_MAX && i < count && (name = json_string_value(
 	    json_array_get(names, (size_t)i))) != NULL; i++) {
 		text_clean(clean, sizeof(clean), name);
-		length += snprintf(text + length,
-		    (size_t)(NAMES_BYTES - length), "%s%s", i == 0 ? "" :
-		    i + 1 == count ? " and " : ", ", clean);
+		str_add(text, NAMES_BYTES, "%s%s",
+		    i == 0 ? "" : i + 1 == count ? " and " : ", ", clean);
 	}
 	if (i == 0)
 		str_fmt(text, NAMES_BYTES, "%lld node%s", count,
 		    count == 1 ? "" : "s");
 	else if (i < count)
-		str_fmt(text + length, (size_t)(NAMES_BYTES - length),
-		    " and %lld more", count - i);
+		str_add(text, NAMES_BYTES, " and %lld more", count - i);
 	return count;
 }
 
@@ -273,20 +269,17 @@ note_history(const json_t *response, char text[CAPACITY_LINE_BYTES])
 		str_fmt(text, CAPACITY_LINE_BYTES,
 		    "the history is too old or has too many gaps");
 	else if (ahead_s == 0)
-		str_fmt(text, CAPACITY_LINE_BYTES, "%s of history; a "
-		    "forecast needs at least %s, and a %s forecast needs "
-		    "%s",
-		    CLIP(spans[0], 20), CLIP(capacity_span(spans[3],
-		    least_s), 20), CLIP(spans[1], 20), CLIP(spans[2], 20));
+		str_fmt(text, CAPACITY_LINE_BYTES, "%s of history; a forecast "
+		    "needs at least %s, and a %s forecast needs %s", spans[0],
+		    capacity_span(spans[3], least_s), spans[1], spans[2]);
 	else if (ahead_s < in_s)
 		str_fmt(text, CAPACITY_LINE_BYTES, "%s of history: the "
-		    "forecast covers %s; a %s forecast needs %s",
-		    CLIP(spans[0], 20), CLIP(capacity_span(spans[3],
-		    ahead_s), 20), CLIP(spans[1], 20), CLIP(spans[2], 20));
+		    "forecast covers %s; a %s forecast needs %s", spans[0],
+		    capacity_span(spans[3], ahead_s), spans[1], spans[2]);
 	else if (young > 0)
-		str_fmt(text, CAPACITY_LINE_BYTES, "%s %s too little "
-		    "history for %s", nodes, young == 1 ? "has" : "have",
-		    CLIP(spans[1], 20));
+		str_fmt(text, CAPACITY_LINE_BYTES,
+		    "%s %s too little history for %s", nodes,
+		    young == 1 ? "has" : "have", spans[1]);
 	else
 		return false;
 	return true;

@@ -77,25 +77,21 @@ partition_plans(const json_t *response,
 static const char *
 name_plans(const json_t *plans, bool targets, char text[NAMES_BYTES])
 {
-	size_t count = json_array_size(plans), length = 0, i;
+	size_t count = json_array_size(plans), i;
 	const json_t *plan;
 
 	text[0] = '\0';
 	for (i = 0; i < MIN(count, NAMED_MAX); i++) {
 		plan = json_array_get(plans, i);
 		if (targets)
-			str_fmt(text + length, NAMES_BYTES - length, "%s%s",
-			    i > 0 ? ", " : "", CLIP(json_get_text(plan,
-			    "target"), 48));
+			str_add(text, NAMES_BYTES, "%s%s", i > 0 ? ", " : "",
+			    CLIP(json_get_text(plan, "target"), 48));
 		else
-			str_fmt(text + length, NAMES_BYTES - length, "%sP%lld",
-			    i > 0 ? ", " : "",
+			str_add(text, NAMES_BYTES, "%sP%lld", i > 0 ? ", " : "",
 			    (long long)json_get_integer(plan, "id"));
-		length = strlen(text);
 	}
 	if (count > NAMED_MAX)
-		str_fmt(text + length, NAMES_BYTES - length, " and %zu more",
-		    count - NAMED_MAX);
+		str_add(text, NAMES_BYTES, " and %zu more", count - NAMED_MAX);
 	return text;
 }
 
@@ -203,8 +199,7 @@ key_other_impact(const json_t *plan, char text[LINE_BYTES])
 	const json_t *impact = json_object_get(plan, "impact");
 
 	if (is_accepted(plan) && json_get_flag(impact, "other_effects"))
-		str_fmt(text, LINE_BYTES, "%s",
-		    CLIP(json_get_text(impact, "text"), 400));
+		str_clip(text, LINE_BYTES, json_get_text(impact, "text"));
 }
 
 static void

@@ -197,14 +197,14 @@ static void
 list_key_models(FILE *stream, const json_t *key)
 {
 	const char *at = json_get_text(key, "models");
-	char name[256], clean[sizeof(name)];
+	char shown[256], clean[sizeof(shown)];
 	size_t length;
 
 	fprintf(stream, "\nmodels of %s:\n", LIST_WORD(key, "name"));
 	for (; *(at += strspn(at, " ,;")) != '\0'; at += length) {
 		length = strcspn(at, " ,;");
-		str_clip(name, MIN(length + 1, sizeof(name)), at);
-		text_clean(clean, sizeof(clean), name);
+		str_clip(shown, MIN(length + 1, sizeof(shown)), at);
+		text_clean(clean, sizeof(clean), shown);
 		fprintf(stream, "  %s\n", clean);
 	}
 }

@@ -14,16 +14,15 @@ static json_t *
 format_ready(const json_t *row)
 {
 	const json_t *ready = json_object_get(row, "ready");
-	size_t count = json_array_size(ready), length, i;
+	size_t count = json_array_size(ready), i;
 	char text[LIST_WORD_BYTES];
 	const char *target;
 
-	length = (size_t)snprintf(text, sizeof(text), "%zu%s", count,
-	    count > 0 ? ":" : "");
+	str_fmt(text, sizeof(text), "%zu%s", count, count > 0 ? ":" : "");
 	for (i = 0; i < count && i < NAMED_MAX; i++) {
 		target = json_string_value(json_array_get(ready, i));
-		length += (size_t)snprintf(text + length, sizeof(text) - length,
-		    " %s", CLIP(target == NULL ? "" : target, 64));
+		str_add(text, sizeof(text), " %s",
+		    CLIP(target == NULL ? "" : target, 64));
 	}
 	return json_sprintf("%s%s", text, count > NAMED_MAX ? " ..." : "");
 }

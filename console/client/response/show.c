@@ -43,16 +43,16 @@ show_row(FILE *stream, const char *table, const json_t *row)
 static void
 show_members(FILE *stream, const json_t *object, const char *before, int depth)
 {
-	char key[SHOW_KEY_BYTES];
+	char label[SHOW_KEY_BYTES];
 	char text[SHOW_TEXT_BYTES];
 	const char *name;
 	json_t *value;
 
 	json_object_foreach((json_t *)object, name, value) {
-		str_fmt(key, sizeof(key), "%s%s%s", before,
+		str_fmt(label, sizeof(label), "%s%s%s", before,
 		    before[0] != '\0' ? "." : "", name);
 		if (json_is_object(value) && depth < SHOW_DEPTH_MAX) {
-			show_members(stream, value, key, depth + 1);
+			show_members(stream, value, label, depth + 1);
 			continue;
 		}
 		if (json_is_array(value))
@@ -62,7 +62,7 @@ show_members(FILE *stream, const json_t *object, const char *before, int depth)
 			format_text(text, NULL, value);
 		else
 			field_short(text, NULL, value);
-		table_print_pair(stream, 26, key, text);
+		table_print_pair(stream, 26, label, text);
 	}
 }
 

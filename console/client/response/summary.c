@@ -96,7 +96,7 @@ static const char *
 join_names(json_t *set, int width, char text[LINE_BYTES])
 {
 	const char **names = calloc(json_object_size(set) + 1, sizeof(*names));
-	size_t count = 0, length = 0, i;
+	size_t count = 0, i;
 	const char *name;
 	json_t *value;
 
@@ -109,16 +109,14 @@ join_names(json_t *set, int width, char text[LINE_BYTES])
 	for (i = 0; i < count; i++) {
 		size_t reserve = i + 1 < count ? sizeof(" and 999 more") : 0;
 
-		if (i > 0 && (int)(length + 2 + strlen(names[i]) + reserve) >
-		    MIN(width, LINE_BYTES / 2))
+		if (i > 0 && (int)(strlen(text) + 2 + strlen(names[i]) +
+		    reserve) > MIN(width, LINE_BYTES / 2))
 			break;
-		str_fmt(text + length, LINE_BYTES - length, "%s%s",
-		    i > 0 ? ", " : "", CLIP(names[i], 160));
-		length = strlen(text);
+		str_add(text, LINE_BYTES, "%s%s", i > 0 ? ", " : "",
+		    CLIP(names[i], 160));
 	}
 	if (i < count)
-		str_fmt(text + length, LINE_BYTES - length, " and %zu more",
-		    count - i);
+		str_add(text, LINE_BYTES, " and %zu more", count - i);
 	free(names);
 	return text;
 }
@@ -273,9 +271,9 @@ summary_print_waiting(FILE *stream, const json_t *plans)
 		if (json_get_integer(plan, "group") == 0 ||
 		    !awaits_approval(plan))
 			continue;
-		str_fmt(name, sizeof(name), "G%lld",
+		str_setf(name, sizeof(name), "G%lld",
 		    (long long)json_get_integer(plan, "group"));
-		str_fmt(id, sizeof(id), "%zu", i);
+		str_setf(id, sizeof(id), "%zu", i);
 		add_name(groups, name, id);
 	}
 	json_object_foreach(groups, group, waiting) {
@@ -424,7 +422,7 @@ print_totals(const struct summary *summary, const char *table,
     const char *label)
 {
 	json_t *sets = json_object(), *set;
-	char name[160], names[LINE_BYTES];
+	char item[160], list[LINE_BYTES];
 	size_t up = 0, total = 0, i;
 	const char *state, *node;
 	const json_t *row;
@@ -436,22 +434,22 @@ print_totals(const struct summary *summary, const char *table,
 		/* A node serves requests until its drain starts. */
 		up += is_one_of(row, "state", "up") &&
 		    (state == NULL || is_one_of(row, "drain", "waiting"));
-		str_fmt(name, sizeof(name), "%s%s%s", CLIP(node, 64),
+		str_fmt(item, sizeof(item), "%s%s%s", CLIP(node, 64),
 		    node[0] != '\0' ? "/" : "", CLIP(json_get_text(row,
 		    "name"), 64));
 		if (state != NULL && !is_one_of(row, "state", "absent"))
-			add_name(sets, state, name);
+			add_name(sets, state, item);
 	}
 	set = json_object_get(sets, "on unreachable nodes");
-	str_fmt(name, sizeof(name), "; %zu on unreachable nodes",
+	str_fmt(item, sizeof(item), "; %zu on unreachable nodes",
 	    json_object_size(set));
 	print_line(summary, label, "%zu of %zu up%s", up, total,
-	    set != NULL ? name : "");
+	    set != NULL ? item : "");
 	json_object_del(sets, "on unreachable nodes");
 	json_object_foreach(sets, state, set)
 		print_line(summary, "", "%zu %s: %s", json_object_size(set),
 		    state, join_names(set, summary->width - LABEL_WIDTH - 6 -
-		    (int)strlen(state), names));
+		    (int)strlen(state), list));
 	json_decref(sets);
 }
 
@@ -466,9 +464,10 @@ count_replicas(const struct summary *summary)
 	size_t i;
 
 	json_array_foreach(get_rows(summary, "backend"), i, row) {
-		str_fmt(backend, sizeof(backend), "%s/%s",
-		    CLIP(json_get_text(row, "node"), 64),
-		    CLIP(json_get_text(row, "name"), 64));
+		if (str_build(backend, sizeof(backend), "%s/%s",
+		    json_get_text(row, "node"),
+		    json_get_text(row, "name")) != 0)
+			continue;
 		if (!is_absent(summary, row) &&
 		    !is_one_of(row, "state", "down silent error unknown"))
 			json_object_set_new_nocheck(serving, backend,
@@ -477,11 +476,14 @@ count_replicas(const struct summary *summary)
 	json_array_foreach(get_rows(summary, "model"), i, row) {
 		const char *name = json_get_text(row, "name");
 
-		str_fmt(backend, sizeof(backend), "%s/%s",
-		    CLIP(json_get_text(row, "node"), 64),
-		    CLIP(json_get_text(row, "backend"), 64));
-		state = json_object_get(serving, backend) == NULL ? "lost" :
-		    is_one_of(row, "state", "loaded") ? "loaded" : "stored";
+		if (str_build(backend, sizeof(backend), "%s/%s",
+		    json_get_text(row, "node"),
+		    json_get_text(row, "backend")) != 0 ||
+		    json_object_get(serving, backend) == NULL)
+			state = "lost";
+		else
+			state = is_one_of(row, "state", "loaded") ? "loaded" :
+			    "stored";
 		if (json_object_get(models, name) == NULL)
 			json_object_set_new(models, name, json_object());
 		json_object_set_new(json_object_get(models, name), state,
