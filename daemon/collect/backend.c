@@ -17,6 +17,7 @@
 #include "http/http_proxy.h"
 #include "lib/secret.h"
 #include "lib/str.h"
+#include "replica/model_name.h"
 
 /*
  * Ollama sends nothing while a model generates a tool call.  That can take
@@ -70,7 +71,7 @@ estimate_keep_alive_s(const struct canary_question *before,
 	/* An earlier expiry means that a client has set a shorter time. */
 	if (model->expires_ns < before->expires_ns)
 		return left_s;
-	return strcmp(before->model, model->name) == 0 &&
+	return model_name_identical(before->model, model->name) &&
 	    before->stay_s > left_s ? before->stay_s : left_s;
 }
 
@@ -94,7 +95,7 @@ select_canary_model(const struct backend_watch *watch)
 			return NULL;
 		if (model->state == DROVER_MODEL_STATE_LOADED &&
 		    ((any && chosen == NULL) ||
-		    strcmp(model->name, watch->canary.model) == 0))
+		    model_name_identical(model->name, watch->canary.model)))
 			chosen = model;
 	}
 	return chosen;
@@ -112,10 +113,10 @@ backend_canary_question(struct backend_watch *watch)
 	question->several = watch->props.several;
 	if (model == NULL)
 		return;
-	str_clip(question->model, sizeof(question->model), model->name);
-	str_clip(question->id, sizeof(question->id), backend_model_id(model));
+	str_set(question->model, sizeof(question->model), model->name);
+	str_set(question->id, sizeof(question->id), backend_model_id(model));
 	/* A rejection of canaries applied only to the previous model. */
-	if (strcmp(before.model, question->model) != 0)
+	if (!model_name_identical(before.model, question->model))
 		canary_forget(watch->canary.sender);
 	question->context_tokens = model->context_tokens;
 	question->expires_ns = model->expires_ns;
@@ -360,7 +361,7 @@ backend_watch_start(struct backend_watch **watch, uv_loop_t *loop,
 	made = watch_create(loop, options);
 	if (made == NULL)
 		return -ENOMEM;
-	str_clip(url.ca, sizeof(url.ca), options->ca);
+	str_set(url.ca, sizeof(url.ca), options->ca);
 	if (options->hosted)
 		url.proxy = http_proxy_for(&url);
 	made->status.hosted = options->hosted;
@@ -411,7 +412,7 @@ backend_watch_stop(struct backend_watch *watch)
 void
 backend_watch_name(struct backend_watch *watch, const char *name)
 {
-	str_clip(watch->status.name, sizeof(watch->status.name), name);
+	str_set(watch->status.name, sizeof(watch->status.name), name);
 }
 
 void
@@ -429,7 +430,7 @@ backend_watch_key(struct backend_watch *watch, const char *key, int error)
 	watch->round_ms = 0;
 	http_client_key(watch->client, key);
 	canary_key(watch->canary.sender, key);
-	str_clip(watch->details.key, sizeof(watch->details.key), key);
+	str_set(watch->details.key, sizeof(watch->details.key), key);
 }
 
 void
@@ -478,9 +479,9 @@ backend_watch_need_canary(struct backend_watch *watch)
 void
 backend_watch_doubt(struct backend_watch *watch, const char *model)
 {
-	if (strcmp(watch->canary.model, model) == 0)
+	if (model_name_identical(watch->canary.model, model))
 		return;
-	str_clip(watch->canary.model, sizeof(watch->canary.model), model);
+	str_set(watch->canary.model, sizeof(watch->canary.model), model);
 	/* The model of the next canary is chosen when the models are polled. */
 	if (model[0] != '\0')
 		backend_watch_refresh(watch, NULL);
@@ -507,7 +508,7 @@ backend_watch_status(struct backend_watch *watch, struct backend_status *status)
 	status->canary = canary_outcome(watch->canary.sender,
 	    &status->canary_ms);
 	status->canary_late = canary_is_late(watch->canary.sender);
-	str_clip(status->canary_model, sizeof(status->canary_model),
+	str_set(status->canary_model, sizeof(status->canary_model),
 	    canary_model(watch->canary.sender));
 	status->canary_errors = canary_errors(watch->canary.sender, &error);
 	str_clip(status->canary_error, sizeof(status->canary_error), error);

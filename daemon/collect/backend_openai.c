@@ -125,16 +125,13 @@ static void
 drop_unlisted(struct model_list *states, const struct model_list *listed)
 {
 	const struct backend_model *model;
-	size_t i, at = 0, kept = 0;
+	size_t i, kept = 0;
 
 	for (i = 0; i < states->count; i++) {
 		model = &states->models[i];
-		while (at < listed->count &&
-		    strcmp(listed->models[at].name, model->name) < 0)
-			at++;
 		if (model->state != DROVER_MODEL_STATE_STORED ||
-		    (at < listed->count &&
-		    strcmp(listed->models[at].name, model->name) == 0))
+		    backend_model_find(listed->models, listed->count,
+		    model->name) != NULL)
 			states->models[kept++] = *model;
 	}
 	states->seen -= states->count - kept;

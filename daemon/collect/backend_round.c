@@ -329,7 +329,7 @@ send_request(struct backend_watch *watch,
 	char path[HTTP_PATH_BYTES];
 
 	if (endpoint->question == NULL)
-		str_clip(path, sizeof(path), endpoint->path);
+		str_set(path, sizeof(path), endpoint->path);
 	if (endpoint->question == NULL ? nth > 0 :
 	    !endpoint->question(watch, nth, path))
 		return false;

@@ -15,6 +15,7 @@
 #include "lib/secret.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "replica/model_name.h"
 
 /* A late canary is abandoned after this many timeouts. */
 #define ABANDON_TIMEOUTS	20
@@ -319,7 +320,7 @@ canary_ask(struct canary *canary, const struct canary_question *question,
 		return -ENOTSUP;
 	if (question->model[0] == '\0')
 		return -EINVAL;
-	if (strcmp(canary->question.model, question->model) != 0) {
+	if (!model_name_identical(canary->question.model, question->model)) {
 		canary->embeds = false;
 		canary->errors = 0;
 		canary->wrong = 0;

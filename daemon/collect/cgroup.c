@@ -12,6 +12,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "lib/str.h"
+
 /* A smaller container is presumed to hold drover without a model server. */
 #define CONTAINER_BYTES_MIN	(1024.0 * 1024 * 1024)
 
@@ -112,9 +114,9 @@ exists(const char *root, const char *mount, struct collect_text path,
 {
 	char name[4096];
 
-	return snprintf(name, sizeof(name), "%s/sys/fs/cgroup%s%.*s/%s", root,
-	    mount, (int)text_length(path), path.at, file) <
-	    (int)sizeof(name) && access(name, F_OK) == 0;
+	return str_build(name, sizeof(name), "%s/sys/fs/cgroup%s%.*s/%s", root,
+	    mount, (int)text_length(path), path.at, file) == 0 &&
+	    access(name, F_OK) == 0;
 }
 
 static void

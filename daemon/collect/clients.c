@@ -100,7 +100,7 @@ read_inodes(struct held *held, int pid)
 	int error = 0;
 
 	held->inode_count = 0;
-	str_fmt(path, sizeof(path), "/proc/%d/fd", pid);
+	str_setf(path, sizeof(path), "/proc/%d/fd", pid);
 	directory = opendir(path);
 	if (directory == NULL)
 		return -errno;
@@ -173,7 +173,7 @@ user_of(int pid)
 	struct stat status;
 	char path[32];
 
-	str_fmt(path, sizeof(path), "/proc/%d", pid);
+	str_setf(path, sizeof(path), "/proc/%d", pid);
 	return stat(path, &status) == 0 ? status.st_uid : 0;
 }
 

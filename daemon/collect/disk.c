@@ -62,8 +62,8 @@ is_hardware(const char *root, const char *name)
 {
 	char path[512];
 
-	return snprintf(path, sizeof(path), "%s/sys/block/%s/device", root,
-	    name) < (int)sizeof(path) && access(path, F_OK) == 0;
+	return str_build(path, sizeof(path), "%s/sys/block/%s/device", root,
+	    name) == 0 && access(path, F_OK) == 0;
 }
 
 static double
@@ -115,8 +115,7 @@ disk_open(struct disk *disk, const char *root, const char *name,
 	disk->size = read_size(root, name, buffer);
 	if (disk->size == 0)
 		return false;
-	if (snprintf(disk->name, sizeof(disk->name), PREFIX "%s", name) >=
-	    (int)sizeof(disk->name))
+	if (str_build(disk->name, sizeof(disk->name), PREFIX "%s", name) != 0)
 		return false;
 	read_label(disk, root, name, buffer);
 	source_file_open(&disk->stat, "%s/sys/block/%s/stat", root, name);

@@ -44,19 +44,21 @@ is_url_safe(char c)
 
 /*
  * Build the path of a request about one model.  Such a request normally loads
- * the model, which may evict a busy one, so autoload is turned off.
+ * the model, which may evict a busy one, so autoload is turned off.  Returns
+ * false if the path does not fit.
  */
-static void
+static bool
 format_model_path(char path[HTTP_PATH_BYTES], const char *about,
     const char *model)
 {
-	size_t length = (size_t)snprintf(path, HTTP_PATH_BYTES,
-	    "%s?autoload=false&model=", about);
+	int error = str_build(path, HTTP_PATH_BYTES, "%s?autoload=false&model=",
+	    about);
 
-	for (; *model != '\0' && length + 4 < HTTP_PATH_BYTES; model++)
-		length += (size_t)snprintf(path + length, 4,
-		    is_url_safe(*model) ?
-		    "%c" : "%%%02X", (unsigned char)*model);
+	for (; error == 0 && *model != '\0'; model++)
+		error = str_extend(path, HTTP_PATH_BYTES,
+		    is_url_safe(*model) ? "%c" : "%%%02X",
+		    (unsigned char)*model);
+	return error == 0;
 }
 
 static bool
@@ -67,14 +69,14 @@ nth_model_path(const struct backend_watch *watch, const char *about, size_t nth,
 	size_t i;
 
 	if (!watch->props.several) {
-		str_clip(path, HTTP_PATH_BYTES, about);
+		str_set(path, HTTP_PATH_BYTES, about);
 		return nth == 0;
 	}
 	for (i = 0; i < watch->loaded.count; i++, model++)
-		if (model->state == DROVER_MODEL_STATE_LOADED && nth-- == 0) {
-			format_model_path(path, about, backend_model_id(model));
+		if (model->state == DROVER_MODEL_STATE_LOADED &&
+		    format_model_path(path, about, backend_model_id(model)) &&
+		    nth-- == 0)
 			return true;
-		}
 	return false;
 }
 

@@ -200,8 +200,8 @@ query_next(struct backend_watch *watch)
 	    &details->client, watch->loop, &watch->url, &events) != 0)
 		return;
 	details->left--;
-	str_clip(details->name, sizeof(details->name), model->name);
-	str_clip(details->digest, sizeof(details->digest), model->digest);
+	str_set(details->name, sizeof(details->name), model->name);
+	str_set(details->digest, sizeof(details->digest), model->digest);
 	http_client_key(details->client, details->key);
 	query = json_pack("{s:s}", "model", backend_model_id(model));
 	body = json_dumps(query, JSON_COMPACT);

@@ -18,6 +18,7 @@
 #include "backend/store_reader.h"
 #include "collect/background.h"
 #include "lib/clock.h"
+#include "lib/elide.h"
 #include "lib/str.h"
 #include "lib/util.h"
 
@@ -44,18 +45,6 @@ struct filesystem_context {
 	struct store_reader	reader;
 	int64_t			retry_ns, pause_ns;
 };
-
-/* Truncate a path on the left, because its end is more informative. */
-static void
-shorten(char *label, size_t size, const char *path)
-{
-	size_t length = strlen(path);
-
-	if (length < size)
-		strcpy(label, path);
-	else
-		str_fmt(label, size, "...%s", path + length - (size - 4));
-}
 
 /* Return 0 or an errno.  Even after an error, *status may be valid. */
 static int
@@ -99,7 +88,7 @@ filesystem_round(struct background *background, void *argument)
 		    (double)status.f_favail / (double)status.f_files * 100;
 		space.known = status.f_bfree <= status.f_blocks &&
 		    status.f_bavail <= status.f_blocks;
-		shorten(space.directory, sizeof(space.directory),
+		elide_start(space.directory, sizeof(space.directory),
 		    context->reader.store.path);
 	}
 	background_lock(background);
@@ -149,7 +138,7 @@ filesystem_open_store(struct filesystem *filesystem, const char *root,
 	struct store_reader reader;
 	char usual[PATH_MAX];
 
-	str_fmt(usual, sizeof(usual), "%s/usr/share/ollama/.ollama/models",
+	str_setf(usual, sizeof(usual), "%s/usr/share/ollama/.ollama/models",
 	    root);
 	store_reader_init(&reader, NULL, "",
 	    directory != NULL && directory[0] != '\0' ? directory : usual);

@@ -248,8 +248,7 @@ scan_speeds(struct hardware_context *context)
 		reading = speed > 0 ? report_add(&context->speeds) : NULL;
 		if (reading == NULL)
 			continue;
-		str_fmt(reading->name, sizeof(reading->name), "nic/%s",
-		    CLIP(name, 59));
+		str_setf(reading->name, sizeof(reading->name), "nic/%s", name);
 		reading->is_speed = true;
 		reading->value = speed * 1e6;
 	}
@@ -327,7 +326,7 @@ hardware_open(struct hardware *hardware, const char *root, const char *sysfs)
 	if (context == NULL)
 		return;
 	context->root = strdup(root);
-	str_fmt(context->sysfs, sizeof(context->sysfs), "%s%s",
+	str_setf(context->sysfs, sizeof(context->sysfs), "%s%s",
 	    sysfs != NULL ? sysfs : root, sysfs != NULL ? "" : "/sys");
 	hardware->context = context;
 	if (context->root == NULL ||

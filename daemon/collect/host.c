@@ -185,7 +185,7 @@ round_device(struct collect_round *round, enum drover_device_kind kind,
 	if (device == NULL)
 		return NULL;
 	device->kind = kind;
-	str_clip(device->name, sizeof(device->name), name);
+	str_set(device->name, sizeof(device->name), name);
 	str_clip(device->label, sizeof(device->label), label);
 	for (i = 0; i < DEVICE_METRICS; i++)
 		device->value[i] = NAN;
@@ -232,29 +232,28 @@ read_os_release(const char *root, const char *file, char *text, size_t size)
 {
 	char path[PATH_MAX];
 
-	return snprintf(path, sizeof(path), "%s%s", root, file) <
-	    (int)sizeof(path) &&
+	return str_build(path, sizeof(path), "%s%s", root, file) == 0 &&
 	    file_read_text(path, O_NONBLOCK, text, size) > 0;
 }
 
 static void
-distribution(const char *root, char *name, size_t size)
+distribution(const char *root, char *label, size_t size)
 {
 	char text[4096], title[64], version[64] = "";
 
-	name[0] = '\0';
+	label[0] = '\0';
 	if (!read_os_release(root, "/etc/os-release", text, sizeof(text)) &&
 	    !read_os_release(root, "/usr/lib/os-release", text, sizeof(text)))
 		return;
 	if (!os_release_value(text, "NAME=", title, sizeof(title)))
 		return;
 	if (os_release_value(text, "VERSION_ID=", version, sizeof(version)))
-		str_fmt(name, size, "%s %s, ", title, version);
+		str_fmt(label, size, "%s %s, ", title, version);
 	else
-		str_fmt(name, size, "%s, ", title);
-	for (; *name != '\0'; name++)
-		if ((unsigned char)*name < ' ' || *name == 127)
-			*name = '?';
+		str_fmt(label, size, "%s, ", title);
+	for (; *label != '\0'; label++)
+		if ((unsigned char)*label < ' ' || *label == 127)
+			*label = '?';
 }
 
 void
@@ -262,10 +261,10 @@ host_system(const struct host_options *options, char *text, size_t size)
 {
 	const char *root = options->root != NULL ? options->root : "";
 	struct utsname kernel;
-	char name[160];
+	char label[160];
 
-	distribution(root, name, sizeof(name));
+	distribution(root, label, sizeof(label));
 	if (uname(&kernel) != 0)
-		strcpy(kernel.release, "?");
-	str_fmt(text, size, "%sLinux %s", name, kernel.release);
+		str_set(kernel.release, sizeof(kernel.release), "?");
+	str_fmt(text, size, "%sLinux %s", label, kernel.release);
 }

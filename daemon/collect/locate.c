@@ -45,7 +45,7 @@ parse_docker_proxy(struct forwarder *forwarder,
 		return;
 	forwarder->port = program_parse_port(program_line_option(line,
 	    "-container-port"));
-	str_clip(forwarder->address, sizeof(forwarder->address), address);
+	str_set(forwarder->address, sizeof(forwarder->address), address);
 }
 
 /*
@@ -78,8 +78,8 @@ parse_namespace(struct forwarder *forwarder, const char *argument)
 {
 	if (argument == NULL)
 		return;
-	if (argument[0] == '/')
-		str_clip(forwarder->netns, sizeof(forwarder->netns), argument);
+	if (argument[0] == '/' && strlen(argument) < sizeof(forwarder->netns))
+		str_set(forwarder->netns, sizeof(forwarder->netns), argument);
 	else if (argument[strspn(argument, "0123456789")] == '\0')
 		forwarder->pid = atoi(argument);
 }
@@ -222,7 +222,7 @@ is_in_other_cgroup(int pid, uint64_t cgroup)
 	    (line = strstr(text, "0::/")) == NULL ||
 	    strncmp(line + 3, "/..", 3) == 0)
 		return false;
-	str_fmt(path, sizeof(path), "/sys/fs/cgroup%.*s",
+	str_setf(path, sizeof(path), "/sys/fs/cgroup%.*s",
 	    (int)strcspn(line + 3, "\n"), line + 3);
 	return stat(path, &status) == 0 && status.st_ino != cgroup;
 }
@@ -327,7 +327,7 @@ is_in_named_netns(int pid, const char *path)
 	struct stat named, actual;
 	char link[64];
 
-	str_fmt(link, sizeof(link), "/proc/%d/ns/net", pid);
+	str_setf(link, sizeof(link), "/proc/%d/ns/net", pid);
 	/* Outside the mount namespace of Podman, path is a plain file. */
 	if (path[0] == '\0' || stat(link, &actual) != 0 ||
 	    stat(path, &named) != 0 || named.st_dev != actual.st_dev)

@@ -129,8 +129,8 @@ is_hardware(const char *root, const char *name)
 {
 	char path[512];
 
-	return snprintf(path, sizeof(path), "%s/sys/class/net/%s/device",
-	    root, name) < (int)sizeof(path) && access(path, F_OK) == 0;
+	return str_build(path, sizeof(path), "%s/sys/class/net/%s/device",
+	    root, name) == 0 && access(path, F_OK) == 0;
 }
 
 /*
@@ -142,7 +142,7 @@ has_physical_master(const struct nic *nic, const char *root)
 {
 	char master[sizeof(nic->name) + sizeof("/master")];
 
-	str_fmt(master, sizeof(master), "%s/master",
+	str_setf(master, sizeof(master), "%s/master",
 	    nic->name + PREFIX_LENGTH);
 	return nic->physical && is_hardware(root, master);
 }
@@ -152,7 +152,7 @@ nic_open(struct nic *nic, const char *root, const char *name,
     struct source_buffer *buffer)
 {
 	memset(nic, 0, sizeof(*nic));
-	str_fmt(nic->name, sizeof(nic->name), PREFIX "%s", name);
+	str_setf(nic->name, sizeof(nic->name), PREFIX "%s", name);
 	nic->physical = is_hardware(root, name);
 	read_type(nic, root, name, buffer);
 	nic->operstate.fd = nic->carrier_changes.fd = -1;
@@ -188,7 +188,7 @@ find(const struct nics *nics, const char *name)
 
 	if (nics->count == 0)
 		return NULL;
-	str_fmt(key.name, sizeof(key.name), PREFIX "%s", name);
+	str_setf(key.name, sizeof(key.name), PREFIX "%s", name);
 	return bsearch(&key, nics->nics, nics->count, sizeof(key),
 	    compare_nics);
 }

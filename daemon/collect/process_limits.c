@@ -37,8 +37,8 @@ read_number(const char *directory, const char *name, const char *key)
 	const char *line = text;
 	double value;
 
-	if (snprintf(path, sizeof(path), "%s/%s", directory, name) >=
-	    PATH_MAX || file_read_text(path, 0, text, sizeof(text)) <= 0)
+	if (str_build(path, sizeof(path), "%s/%s", directory, name) != 0 ||
+	    file_read_text(path, 0, text, sizeof(text)) <= 0)
 		return NAN;
 	while (strncmp(line, key, strlen(key)) != 0) {
 		line = strchr(line, '\n');
@@ -60,7 +60,7 @@ count_files(const char *root, int pid)
 	DIR *directory;
 	double count = 0;
 
-	str_fmt(path, sizeof(path), "%s/proc/%d/fd", root, pid);
+	str_setf(path, sizeof(path), "%s/proc/%d/fd", root, pid);
 	/* Since Linux 6.2, the size of the directory is the number of files. */
 	if (stat(path, &status) == 0 && status.st_size > 0)
 		return (double)status.st_size;
@@ -79,7 +79,7 @@ process_limits_files(const char *root, int pid)
 	char directory[PATH_MAX];
 	double limit;
 
-	str_fmt(directory, sizeof(directory), "%s/proc/%d", root, pid);
+	str_setf(directory, sizeof(directory), "%s/proc/%d", root, pid);
 	limit = read_number(directory, "limits", "Max open files");
 	return limit > 0 ? 100 * count_files(root, pid) / limit : NAN;
 }
@@ -100,7 +100,7 @@ is_outside_mount(const char *root, const struct memory_controller *controller,
 
 	if (TEXT_IS(group, "/..") || TEXT_STARTS(group, "/../"))
 		return true;
-	str_fmt(path, sizeof(path), "%s/proc/self/cgroup", root);
+	str_setf(path, sizeof(path), "%s/proc/self/cgroup", root);
 	if (access(directory, F_OK) == 0 ||
 	    file_read_text(path, 0, text, sizeof(text)) <= 0)
 		return false;
@@ -119,20 +119,20 @@ process_limits_memory(const char *root, int pid)
 	char path[PATH_MAX], text[4096], *slash;
 	struct collect_text membership, group;
 	double limit;
-	int length;
+	size_t length;
 
-	str_fmt(path, sizeof(path), "%s/proc/%d/cgroup", root, pid);
+	str_setf(path, sizeof(path), "%s/proc/%d/cgroup", root, pid);
 	if (file_read_text(path, 0, text, sizeof(text)) <= 0)
 		return none;
 	membership = (struct collect_text){ text, text + strlen(text) };
 	if (text_length(cgroup_path(membership, controller->name)) == 0)
 		controller = &version_2;
 	group = cgroup_path(membership, controller->name);
-	length = snprintf(path, sizeof(path), "%s/sys/fs/cgroup%s%.*s", root,
-	    controller->mount, (int)text_length(group), group.at);
-	if (length >= PATH_MAX ||
+	if (str_build(path, sizeof(path), "%s/sys/fs/cgroup%s%.*s", root,
+	    controller->mount, (int)text_length(group), group.at) != 0 ||
 	    is_outside_mount(root, controller, group, path))
 		return none;
+	length = strlen(path);
 	for (;;) {
 		limit = read_number(path, controller->limit_file, "");
 		if (limit > 0 && limit < UNLIMITED_BYTES)

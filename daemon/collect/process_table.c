@@ -23,7 +23,7 @@ process_read_file(int pid, const char *name, char *text, size_t size)
 	ssize_t length;
 	char path[96];
 
-	str_fmt(path, sizeof(path), "/proc/%d/%s", pid, name);
+	str_setf(path, sizeof(path), "/proc/%d/%s", pid, name);
 	length = file_read_text(path, 0, text, size);
 	return length < 0 ? 0 : (size_t)length;
 }
@@ -37,7 +37,7 @@ process_read(int pid, struct process_stat *process)
 	const char *rest;
 
 	/* The files of a process that cannot dump core belong to root. */
-	str_fmt(text, sizeof(text), "/proc/%d", pid);
+	str_setf(text, sizeof(text), "/proc/%d", pid);
 	if (stat(text, &status) != 0 ||
 	    process_read_file(pid, "stat", text, sizeof(text)) == 0)
 		return false;
@@ -73,7 +73,7 @@ process_has_open(int pid, const char *const prefixes[])
 	ssize_t length;
 	int found = 0;
 
-	str_fmt(path, sizeof(path), "/proc/%d/fd", pid);
+	str_setf(path, sizeof(path), "/proc/%d/fd", pid);
 	directory = opendir(path);
 	if (directory == NULL)
 		return -1;
@@ -170,7 +170,7 @@ holder_holds(int pid, uint64_t inode)
 {
 	char link[48];
 
-	str_fmt(link, sizeof(link), "socket:[%" PRIu64 "]", inode);
+	str_setf(link, sizeof(link), "socket:[%" PRIu64 "]", inode);
 	return process_has_open(pid, (const char *const[]){ link, NULL });
 }
 
@@ -232,7 +232,7 @@ holder_name(int pid, char name[HOLDER_NAME_BYTES])
 {
 	char path[64];
 
-	str_fmt(path, sizeof(path), "/proc/%d/comm", pid);
+	str_setf(path, sizeof(path), "/proc/%d/comm", pid);
 	(void)file_read_line(path, name, HOLDER_NAME_BYTES);
 }
 

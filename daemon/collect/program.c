@@ -187,7 +187,7 @@ classify_process(int pid)
 
 	if (!program_line_read(&line, pid))
 		return (struct program_info){ .role = PROGRAM_UNKNOWN };
-	str_fmt(link, sizeof(link), "/proc/%d/exe", pid);
+	str_setf(link, sizeof(link), "/proc/%d/exe", pid);
 	length = readlink(link, executable, sizeof(executable) - 1);
 	executable[length > 0 ? length : 0] = '\0';
 	/* An upgrade replaces the file while the server keeps running. */

@@ -39,7 +39,7 @@ read_sleeps(int pid, int id)
 	char name[64], text[4096];
 	const char *line;
 
-	str_fmt(name, sizeof(name), "task/%d/status", id);
+	str_setf(name, sizeof(name), "task/%d/status", id);
 	if (process_read_file(pid, name, text, sizeof(text)) == 0 ||
 	    (line = strstr(text, SLEEPS_FIELD)) == NULL)
 		return 0;
@@ -62,7 +62,7 @@ sample_thread(struct run_queue *queue, int pid, int id, int64_t now_ns,
 	struct run_queue_thread now = { .id = id, .sampled_ns = now_ns };
 	char name[64], text[128], *rest;
 
-	str_fmt(name, sizeof(name), "task/%d/schedstat", id);
+	str_setf(name, sizeof(name), "task/%d/schedstat", id);
 	if (process_read_file(pid, name, text, sizeof(text)) == 0)
 		return;
 	now.ran_ns = strtoull(text, &rest, 10);
@@ -86,7 +86,7 @@ run_queue_sample(struct run_queue *queue, int pid, int64_t now_ns)
 	char path[64];
 	int id;
 
-	str_fmt(path, sizeof(path), "/proc/%d/task", pid);
+	str_setf(path, sizeof(path), "/proc/%d/task", pid);
 	directory = opendir(path);
 	if (directory == NULL)
 		return times;

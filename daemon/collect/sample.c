@@ -5,7 +5,7 @@
 #include "lib/str.h"
 
 #define COPY(column)							\
-	str_clip(to->column, sizeof(to->column), from->column)
+	str_set(to->column, sizeof(to->column), from->column)
 #define COPY_TEXTS()	(COPY(name), COPY(label), COPY(id), COPY(address), \
 	COPY(message), COPY(processes))
 
@@ -15,7 +15,7 @@ row_of_device(struct drover_device_row *to, const struct sample_device *from,
 {
 	memset(to, 0, sizeof(*to));
 	COPY_TEXTS();
-	str_clip(to->node, sizeof(to->node), node);
+	str_set(to->node, sizeof(to->node), node);
 	to->kind = (uint8_t)from->kind;
 #define METRIC(name, unit, semantics, key, title, help)			\
 	to->name = from->value[DEVICE_METRIC_##name];

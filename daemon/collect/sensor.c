@@ -83,15 +83,14 @@ name_is_taken(const struct sensors *sensors, const char *name)
 static void
 make_unique(const struct sensors *sensors, struct sensor *sensor)
 {
-	char stem[sizeof(sensor->name)];
+	char stem[sizeof(sensor->name) - sizeof("#999")];
 	int number;
 
-	memcpy(stem, sensor->name, sizeof(stem));
-	stem[sizeof(stem) - 5] = '\0';
+	str_clip(stem, sizeof(stem), sensor->name);
 	for (number = 2; number < 1000 &&
 	    name_is_taken(sensors, sensor->name); number++)
-		str_fmt(sensor->name, sizeof(sensor->name), "%s#%d",
-		    CLIP(stem, 58), number);
+		str_setf(sensor->name, sizeof(sensor->name), "%s#%d", stem,
+		    number);
 }
 
 /* Add a sensor, taking ownership of its input. */
@@ -115,8 +114,8 @@ read_device(struct chip *chip, const char *sysfs)
 	ssize_t length;
 
 	chip->device[0] = '\0';
-	if (snprintf(path, sizeof(path), "%s/class/hwmon/%s/device", sysfs,
-	    chip->directory) >= (int)sizeof(path))
+	if (str_build(path, sizeof(path), "%s/class/hwmon/%s/device", sysfs,
+	    chip->directory) != 0)
 		return;
 	length = readlink(path, target, sizeof(target) - 1);
 	if (length <= 0)
@@ -137,9 +136,8 @@ read_chips(const char *sysfs, const struct directory *directory,
 
 	for (i = 0; i < directory->count; i++) {
 		chip = &chips[count];
-		if (snprintf(chip->directory, sizeof(chip->directory), "%s",
-		    directory->entries[i]->d_name) >=
-		    (int)sizeof(chip->directory))
+		if (str_copy(chip->directory, sizeof(chip->directory),
+		    directory->entries[i]->d_name) != 0)
 			continue;
 		copy_name(source_read_once(buffer,
 		    "%s/class/hwmon/%s/name", sysfs, chip->directory),
@@ -169,13 +167,13 @@ find_disk(const struct chip *chip, const char *sysfs, char *disk, size_t size)
 
 	disk[0] = '\0';
 	if (strcmp(chip->name, "nvme") == 0 && chip->device[0] != '\0') {
-		str_fmt(disk, size, "%sn", CLIP(chip->device, 28));
+		str_setf(disk, size, "%sn", CLIP(chip->device, 28));
 	} else if (strcmp(chip->name, "drivetemp") == 0) {
 		directory_read(&directory, "%s/class/hwmon/%s/device/block",
 		    sysfs, chip->directory);
-		if (directory.count > 0)
-			str_fmt(disk, size, "%s",
-			    CLIP(directory.entries[0]->d_name, 31));
+		if (directory.count > 0 &&
+		    strlen(directory.entries[0]->d_name) < size)
+			str_set(disk, size, directory.entries[0]->d_name);
 		directory_free(&directory);
 	}
 }
@@ -205,8 +203,8 @@ add_input(struct sensors *sensors, const char *sysfs, const struct chip *chip,
 	    sysfs, chip->directory, number);
 	copy_name(text, label, sizeof(label));
 	if (label[0] == '\0')
-		str_fmt(label, sizeof(label), "temp%u", number);
-	str_fmt(sensor.name, sizeof(sensor.name), "sensor/%s%s%s/%s",
+		str_setf(label, sizeof(label), "temp%u", number);
+	str_setf(sensor.name, sizeof(sensor.name), "sensor/%s%s%s/%s",
 	    CLIP(chip->name, 18), chip->shares_name ? "@" : "",
 	    CLIP(chip->shares_name ? chip->device : "", 14), CLIP(label, 20));
 	str_clip(sensor.label, sizeof(sensor.label), label);
@@ -263,7 +261,7 @@ scan_zones(struct sensors *sensors, const char *sysfs,
 		    sensor.label, WORD_SIZE);
 		if (sensor.label[0] == '\0')
 			continue;
-		str_fmt(sensor.name, sizeof(sensor.name),
+		str_setf(sensor.name, sizeof(sensor.name),
 		    "sensor/thermal/%s", CLIP(sensor.label, 31));
 		source_file_open(&sensor.input, "%s/class/thermal/%s/temp",
 		    sysfs, zone);

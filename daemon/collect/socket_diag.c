@@ -434,7 +434,7 @@ netns_of_process(int pid)
 	struct stat status;
 	char path[64];
 
-	str_fmt(path, sizeof(path), "/proc/%d/net/dev", pid);
+	str_setf(path, sizeof(path), "/proc/%d/net/dev", pid);
 	return stat(path, &status) == 0 ? status.st_ino : 0;
 }
 
@@ -443,7 +443,7 @@ open_table(int pid, const char *name)
 {
 	char path[64];
 
-	str_fmt(path, sizeof(path), "/proc/%d/net/%s", pid, name);
+	str_setf(path, sizeof(path), "/proc/%d/net/%s", pid, name);
 	return fopen(path, "re");
 }
 

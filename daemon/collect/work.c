@@ -91,8 +91,8 @@ read_store_file(int root, const char *blob, const char *directory,
 	int store_length = (int)(strstr(blob, BLOB_MARK) - blob);
 	char path[PATH_MAX];
 
-	return snprintf(path, sizeof(path), "%.*s/%s%s", store_length, blob,
-	    directory, name) < PATH_MAX && read_cached(root, path, text);
+	return str_build(path, sizeof(path), "%.*s/%s%s", store_length, blob,
+	    directory, name) == 0 && read_cached(root, path, text);
 }
 
 /* Check whether a manifest, or one of its variants, lists the blob. */
@@ -139,7 +139,7 @@ open_root(int pid)
 	char path[64];
 	int root;
 
-	str_fmt(path, sizeof(path), "/proc/%d/root", pid);
+	str_setf(path, sizeof(path), "/proc/%d/root", pid);
 	root = open(path, O_PATH | O_CLOEXEC);
 	return root >= 0 ? root : open("/", O_PATH | O_CLOEXEC);
 }
@@ -344,13 +344,12 @@ sum_over_threads(int pid, const char *name, uint64_t (*parse)(const char *text))
 	uint64_t sum = 0;
 	DIR *directory;
 
-	str_fmt(path, sizeof(path), "/proc/%d/task", pid);
+	str_setf(path, sizeof(path), "/proc/%d/task", pid);
 	directory = pid == 0 ? NULL : opendir(path);
 	if (directory == NULL)
 		return 0;
 	while ((entry = readdir(directory)) != NULL) {
-		str_fmt(path, sizeof(path), "task/%s/%s",
-		    CLIP(entry->d_name, 20), name);
+		str_setf(path, sizeof(path), "task/%s/%s", entry->d_name, name);
 		if (isdigit((unsigned char)entry->d_name[0]) &&
 		    process_read_file(pid, path, text, sizeof(text)) > 0)
 			sum += parse(text);
@@ -401,12 +400,13 @@ name_runner(struct work_runner *runner, const struct work_question *question)
 	    question->now_ns - runner->named_ns < WORK_LIST_NS)
 		return;
 	if (runner->named_ns == 0 && program_line_read(&line, runner->pid) &&
-	    (text = program_line_option(&line, "--model")) != NULL)
-		str_clip(runner->blob, sizeof(runner->blob), text);
+	    (text = program_line_option(&line, "--model")) != NULL &&
+	    strlen(text) < sizeof(runner->blob))
+		str_set(runner->blob, sizeof(runner->blob), text);
 	runner->named_ns = question->now_ns;
 	text = runner_model_find(runner->pid, runner->blob, question->models,
 	    question->model_count);
-	str_clip(runner->model, sizeof(runner->model), text);
+	str_set(runner->model, sizeof(runner->model), text);
 }
 
 static void
@@ -426,7 +426,7 @@ sample_runner(struct work *work, const struct work_member *member,
 	runner_traffic_sample(&runner->traffic, &member->program, engine);
 	if (question->in_doubt)
 		name_runner(runner, question);
-	str_clip(engine->model, sizeof(engine->model), runner->model);
+	str_set(engine->model, sizeof(engine->model), runner->model);
 }
 
 const char *
@@ -524,7 +524,8 @@ add_stopped(struct work_report *report, const struct process_stat *process)
 	str_fmt(word, sizeof(word), "%s%d", length > 0 ? " " : "",
 	    process->pid);
 	if (length + strlen(word) < sizeof(report->stopped_pids))
-		memcpy(report->stopped_pids + length, word, strlen(word) + 1);
+		str_add(report->stopped_pids, sizeof(report->stopped_pids),
+		    "%s", word);
 }
 
 /* Sample the server's processes.  Returns false if one of them has exited. */

@@ -253,7 +253,7 @@ count_active(const struct detect *detect, enum fault_class number)
 void
 detect_set_path(struct detect *detect, const char *path)
 {
-	str_clip(detect->disk.path, sizeof(detect->disk.path), path);
+	str_set(detect->disk.path, sizeof(detect->disk.path), path);
 }
 
 /* Wraps the caller's sink, adding the object's names to each finding. */

@@ -138,12 +138,10 @@ latch_describe(const struct latch *latch, enum finding_edge edge,
 static void
 append_text(struct finding *finding, const char *first, const char *second)
 {
-	size_t used = strlen(finding->text);
-	size_t left = sizeof(finding->text) - used;
-
-	if ((size_t)snprintf(finding->text + used, left, "%s%s", first,
-	    second) >= left)
-		finding->text[used] = '\0';
+	if (strlen(finding->text) + strlen(first) + strlen(second) <
+	    sizeof(finding->text))
+		str_add(finding->text, sizeof(finding->text), "%s%s", first,
+		    second);
 }
 
 void

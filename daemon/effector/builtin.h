@@ -6,6 +6,7 @@
 #ifndef DROVER_EFFECTOR_BUILTIN_H
 #define DROVER_EFFECTOR_BUILTIN_H
 
+#include <limits.h>
 #include <stdbool.h>
 #include <sys/types.h>
 
@@ -284,8 +285,8 @@ struct runner {
 	/* The user is a fallback, neither configured nor observed. */
 	bool		guessed;
 	bool		serves;		/* droverd runs as a service */
-	char		name[64];
-	char		home[256];
+	char		name[LOGIN_NAME_MAX];
+	char		home[PATH_MAX];
 	struct process_identity	identity;
 };
 

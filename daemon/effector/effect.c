@@ -113,7 +113,7 @@ keep_line(char *to, size_t size, const char *line)
 		length--;
 	if (length == 0)
 		return;
-	str_clip(to, utf8_boundary(line, MIN(length, size - 1)) + 1, line);
+	str_fmt(to, size, "%.*s", (int)length, line);
 	for (char *tab = to; (tab = strchr(tab, '\t')) != NULL;)
 		*tab = ' ';
 	line_make(to);
@@ -246,10 +246,10 @@ spawn(struct effect *effect, int64_t started_ms)
 		.flags = UV_PROCESS_DETACHED, .stdio_count = ACT_COPY_FD + 1,
 		.stdio = streams };
 
-	str_fmt(id, sizeof(id), "%" PRId64 ".%" PRId64 ".%" PRId64,
+	str_setf(id, sizeof(id), "%" PRId64 ".%" PRId64 ".%" PRId64,
 	    message->plan, message->step, message->attempt);
-	str_fmt(token, sizeof(token), "%" PRId64, message->token);
-	str_fmt(started, sizeof(started), "%" PRId64, started_ms);
+	str_setf(token, sizeof(token), "%" PRId64, message->token);
+	str_setf(started, sizeof(started), "%" PRId64, started_ms);
 	return uv_spawn(effect->setup->loop, &effect->process, &options);
 }
 

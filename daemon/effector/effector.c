@@ -119,17 +119,16 @@ note_effect(struct effector *effector,
     const struct effector_message *message, const char *what)
 {
 	char line[512];
-	int length;
 
 	if (effector->ledger == -1)
 		return;
-	length = snprintf(line, sizeof(line), "{\"at_ms\":%" PRId64
+	str_setf(line, sizeof(line), "{\"at_ms\":%" PRId64
 	    ",\"plan\":%" PRId64 ",\"step\":%" PRId64 ",\"attempt\":%" PRId64
 	    ",\"token\":%" PRId64 ",\"op\":\"%s\",\"target\":\"%s\","
 	    "\"what\":\"%s\"}\n", now_ms(), message->plan, message->step,
 	    message->attempt, message->token, message->op, message->target,
 	    what);
-	if (write(effector->ledger, line, (size_t)length) != length)
+	if (file_write_all(effector->ledger, line, strlen(line)) != 0)
 		log_warnx("cannot write the effect ledger");
 }
 
@@ -354,7 +353,7 @@ rewind_if_log_replaced(struct effector *effector)
 	char path[PATH_MAX], text[32];
 	int error;
 
-	str_fmt(path, sizeof(path), "%s/" JOURNAL_REWIND,
+	str_setf(path, sizeof(path), "%s/" JOURNAL_REWIND,
 	    effector->options->state_directory);
 	if (file_read_text(path, O_NOFOLLOW | O_NONBLOCK, text,
 	    sizeof(text)) <= 0 || unlink(path) != 0)
@@ -494,7 +493,7 @@ start_task(struct effector *effector, const char *op, int64_t timeout_ms)
 	struct effector_message message = { .timeout_ms = timeout_ms,
 		.node = "-", .target = "-" };
 
-	str_clip(message.op, sizeof(message.op), op);
+	str_set(message.op, sizeof(message.op), op);
 	if (effect_begin(&effector->setup, &message, false, 0) != 0)
 		log_warnx("cannot start the task %s", op);
 }

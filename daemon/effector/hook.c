@@ -35,8 +35,7 @@ hook_directory(char *path, size_t size)
 	}
 	if (home == NULL || is_foreign_home(home))
 		return -ENOENT;
-	return (size_t)snprintf(path, size, "%s/%s", home, below) < size ?
-	    0 : -ENAMETOOLONG;
+	return str_build(path, size, "%s/%s", home, below);
 }
 
 /* Return true if only root or this user could have written the file. */
@@ -64,8 +63,8 @@ hook_is_absent(const char *path)
 	char ancestor[PATH_MAX], *slash;
 	struct stat status;
 
-	str_clip(ancestor, sizeof(ancestor), path);
-	if (lstat(ancestor, &status) == 0)
+	if (str_copy(ancestor, sizeof(ancestor), path) != 0 ||
+	    lstat(ancestor, &status) == 0)
 		return false;
 	while ((slash = strrchr(ancestor, '/')) != NULL) {
 		if (errno != ENOENT && errno != ENOTDIR)
@@ -82,8 +81,8 @@ report_unreachable(char why[257], const char *path, int error)
 {
 	/* A hook that is simply absent is not reported. */
 	str_fmt(why, 257, "cannot reach hook %s: %s", CLIP(path, 150),
-	    CLIP(error == ENOENT ? "its path contains a broken symbolic link" :
-	    strerror(error), 60));
+	    error == ENOENT ? "its path contains a broken symbolic link" :
+	    strerror(error));
 	return -ENOEXEC;
 }
 
@@ -96,8 +95,8 @@ hook_find(const char *directory, const char *op, bool probe, char *path,
 
 	if (strchr(op, '/') != NULL || op[0] == '.')
 		return -ENOENT;
-	if ((size_t)snprintf(path, size, "%s/%s%s", directory, op,
-	    probe ? ".probe" : "") >= size)
+	if (str_build(path, size, "%s/%s%s", directory, op,
+	    probe ? ".probe" : "") != 0)
 		return report_unreachable(why, path, ENAMETOOLONG);
 	if (stat(path, &status) != 0) {
 		error = errno;
@@ -131,7 +130,7 @@ hook_list(const char *configured)
 	json_t *hooks = json_object();
 	int error;
 
-	str_clip(directory, sizeof(directory), configured);
+	str_set(directory, sizeof(directory), configured);
 	if (configured[0] == '\0' &&
 	    hook_directory(directory, sizeof(directory)) != 0)
 		return json_pack("{s:o}", "hooks", hooks);

@@ -58,7 +58,7 @@ raise_fence(struct journal *journal, const char *target, int64_t token)
 	if (fence == NULL) {
 		fence = &journal->fences[journal->fence_count++];
 		memset(fence, 0, sizeof(*fence));
-		memcpy(fence->target, target, strlen(target));
+		str_set(fence->target, sizeof(fence->target), target);
 	}
 	if (token > fence->token)
 		fence->token = token;
@@ -73,16 +73,18 @@ write_line(int fd, const char *word, const struct effector_message *message,
     bool sync)
 {
 	char line[EFFECTOR_LINE_MAX + 16];
-	int length = snprintf(line, sizeof(line), "%s ", word), more;
+	size_t length = strlen(word) + 1;
 	ssize_t written;
+	int more;
 
+	str_setf(line, sizeof(line), "%s ", word);
 	more = effector_message_write(message, line + length,
-	    sizeof(line) - (size_t)length);
+	    sizeof(line) - length);
 	if (more < 0)
 		return more;
-	length += more;
-	written = write(fd, line, (size_t)length);
-	if (written != length)
+	length += (size_t)more;
+	written = write(fd, line, length);
+	if (written != (ssize_t)length)
 		return written < 0 ? -errno : -ENOSPC;
 	return sync && fdatasync(fd) != 0 ? -errno : 0;
 }
@@ -228,7 +230,7 @@ rewrite(struct journal *journal)
 	char path[sizeof(journal->path) + 8];
 	int fd, error;
 
-	str_fmt(path, sizeof(path), "%s.new", journal->path);
+	str_setf(path, sizeof(path), "%s.new", journal->path);
 	fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_APPEND |
 	    O_NOFOLLOW | O_CLOEXEC, 0600);
 	if (fd == -1)
@@ -270,8 +272,8 @@ journal_open(struct journal *journal, const char *directory)
 	/* Initialize entries on first use, since most are never needed. */
 	journal->job_count = journal->fence_count = 0;
 	journal->fd = -1;
-	if ((size_t)snprintf(journal->path, sizeof(journal->path),
-	    "%s/journal", directory) >= sizeof(journal->path))
+	if (str_build(journal->path, sizeof(journal->path), "%s/journal",
+	    directory) != 0)
 		return -ENAMETOOLONG;
 	error = load(journal, &valid_bytes);
 	if (error != 0)
@@ -341,7 +343,7 @@ journal_bar(struct journal *journal, const char *target, int64_t token)
 
 	if (token <= journal_fence(journal, target))
 		return 0;
-	str_clip(message.target, sizeof(message.target), target);
+	str_set(message.target, sizeof(message.target), target);
 	error = append(journal, words[WORD_FENCE], &message);
 	if (error == 0)
 		raise_fence(journal, target, token);

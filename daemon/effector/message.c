@@ -62,8 +62,7 @@ read_text(const json_t *object, const char *member, char *to, size_t size)
 {
 	const char *text = json_get_string(object, member);
 
-	str_clip(to, size, text);
-	return text != NULL && strlen(text) < size;
+	return str_copy(to, size, text) == 0 && text != NULL;
 }
 
 static bool

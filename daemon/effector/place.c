@@ -86,7 +86,7 @@ set_aside(int parent, const char *state, const char *name)
 	int i;
 
 	for (i = 1; i <= FORMERS_MAX; i++) {
-		str_fmt(aside, sizeof(aside), "%s.former.%d", name, i);
+		str_setf(aside, sizeof(aside), "%s.former.%d", name, i);
 		if (renameat2(parent, name, parent, aside,
 		    RENAME_NOREPLACE) == 0) {
 			log_warnx("%s/%s can be written by others: set aside "
@@ -137,6 +137,6 @@ place_open(const char *state, const char *name, char path[PLACE_BYTES])
 	close(parent);
 	if (fd < 0)
 		return fd;
-	str_fmt(path, PLACE_BYTES, "/proc/self/fd/%d", fd);
+	str_setf(path, PLACE_BYTES, "/proc/self/fd/%d", fd);
 	return 0;
 }

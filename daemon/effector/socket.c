@@ -102,7 +102,7 @@ socket_open(struct effector_socket *socket, uv_loop_t *loop,
 	if (stat(runtime_directory, &status) != 0)
 		return -errno;
 	socket->owner = status.st_uid;
-	str_fmt(path, sizeof(path), "%s/%s", runtime_directory, name);
+	str_setf(path, sizeof(path), "%s/%s", runtime_directory, name);
 	uv_pipe_init(loop, &socket->server, 0);
 	socket->server.data = context;
 	error = bind_server(socket, path, status.st_gid);

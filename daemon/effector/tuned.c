@@ -22,7 +22,7 @@ tuned_read(struct tuned *tuned, const char *directory,
 	FILE *stream;
 
 	memset(tuned, 0, sizeof(*tuned));
-	str_fmt(path, sizeof(path), "%s/%s", directory, backend->name);
+	str_setf(path, sizeof(path), "%s/%s", directory, backend->name);
 	stream = fopen(path, "re");
 	if (stream == NULL)
 		return;
@@ -71,7 +71,7 @@ tuned_write(const struct tuned *tuned, const char *directory,
 	if (stream == NULL)
 		return -errno;
 	print(stream, tuned, backend->command);
-	str_fmt(path, sizeof(path), "%s/%s", directory, backend->name);
+	str_setf(path, sizeof(path), "%s/%s", directory, backend->name);
 	/* The core may run as another user and must be able to read it. */
 	error = fclose(stream) != 0 || chmod(directory, 0755) != 0 ? -errno :
 	    file_replace(path, 0644,

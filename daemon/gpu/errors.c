@@ -33,7 +33,7 @@ classify(struct gpu_error *error, const char *line)
 	const char *part;
 	size_t i, length;
 
-	str_fmt(number, sizeof(number), "%u", error->xid);
+	str_setf(number, sizeof(number), "%u", error->xid);
 	for (i = 0; i < ARRAY_SIZE(classes); i++) {
 		if (str_lists_word(classes[i].xids, number, strlen(number)))
 			class = &classes[i];
@@ -117,7 +117,7 @@ find_address(const char *line, char address[16])
 	while ((line = strpbrk(line, " :(")) != NULL)
 		if (hex_digit(*++line) >= 0 && sscanf(line, "%4x:%2x:%2x%n",
 		    &domain, &bus, &device, &length) == 3 && length == 10) {
-			str_fmt(address, 16, "%04x:%02x:%02x", domain, bus,
+			str_setf(address, 16, "%04x:%02x:%02x", domain, bus,
 			    device);
 			return;
 		}
@@ -140,7 +140,7 @@ parse_line(struct kernel_log *log, const char *line, struct gpu_error *error)
 	if ((part = strstr(line, "NVRM: ")) != NULL) {
 		/* Some messages continue over several lines. */
 		find_address(part, log->address);
-		str_clip(error->address, sizeof(error->address), log->address);
+		str_set(error->address, sizeof(error->address), log->address);
 		(void)sscanf(part, "NVRM: Xid (%*[^)]): %4u", &error->xid);
 	} else if ((part = strstr(line, "amdgpu")) != NULL)
 		find_address(part, error->address);

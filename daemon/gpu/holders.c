@@ -81,7 +81,7 @@ read_client(struct sampler *sampler, struct drm_clients *clients,
 
 	if (readlink(link, text, 16) < 0 || !str_has_prefix(text, "/dev/dri/"))
 		return;
-	str_fmt(path, sizeof(path), "%.*sinfo%s", (int)(fd - link), link, fd);
+	str_setf(path, sizeof(path), "%.*sinfo%s", (int)(fd - link), link, fd);
 	/* The driver writes this file, and can block if its GPU hangs. */
 	nvml_call_begin(sampler->call, "a read of fdinfo", -1);
 	(void)file_read_text(path, 0, text, sizeof(text));
@@ -114,19 +114,19 @@ read_rocm_node(struct sampler *sampler, const char *node)
 	struct directory pids;
 	uint64_t location;
 
-	str_fmt(path, sizeof(path), "%s/properties", node);
+	str_setf(path, sizeof(path), "%s/properties", node);
 	(void)file_read_text(path, 0, text, sizeof(text));
 	location = (uint64_t)VALUE(text, "location_id ");
-	str_fmt(address, sizeof(address), "%04x:%02x:%02x.0",
+	str_setf(address, sizeof(address), "%04x:%02x:%02x.0",
 	    (uint16_t)(uint64_t)VALUE(text, "domain "),
 	    (uint8_t)(location >> 8), (uint8_t)location >> 3);
-	str_fmt(path, sizeof(path), "%s/gpu_id", node);
+	str_setf(path, sizeof(path), "%s/gpu_id", node);
 	if ((gpu = find_gpu(sampler, address)) == NULL ||
 	    file_read_line(path, id, sizeof(id)) != 0)
 		return;
 	directory_read(&pids, "%s/../../../proc", node);
 	for (size_t i = 0; i < pids.count; i++) {
-		str_fmt(path, sizeof(path), "%s/../../../proc/%s/vram_%s",
+		str_setf(path, sizeof(path), "%s/../../../proc/%s/vram_%s",
 		    node, pids.entries[i]->d_name, id);
 		if (file_read_text(path, 0, text, sizeof(text)) > 0 &&
 		    VALUE(text, "") > 0)
@@ -145,15 +145,15 @@ holders_scan(struct sampler *sampler)
 	glob_t found;
 
 	/* A recording may include processes. */
-	str_fmt(pattern, sizeof(pattern), "%s/proc", root);
-	str_fmt(pattern, sizeof(pattern), "%s/proc/[0-9]*/fd/*",
+	str_setf(pattern, sizeof(pattern), "%s/proc", root);
+	str_setf(pattern, sizeof(pattern), "%s/proc/[0-9]*/fd/*",
 	    access(pattern, F_OK) == 0 ? root : "");
 	(void)glob(pattern, GLOB_NOSORT, NULL, &found);
 	/* Go backwards, because logind keeps copies of clients' descriptors. */
 	for (size_t i = found.gl_pathc; i-- > 0;)
 		read_client(sampler, &clients, found.gl_pathv[i]);
 	globfree(&found);
-	str_fmt(pattern, sizeof(pattern), "%s/class/kfd/kfd/topology/nodes/*",
+	str_setf(pattern, sizeof(pattern), "%s/class/kfd/kfd/topology/nodes/*",
 	    root);
 	(void)glob(pattern, 0, NULL, &found);
 	for (size_t i = 0; i < found.gl_pathc; i++)

@@ -17,8 +17,7 @@ static const struct gpu_driver no_driver;
 static const char *
 make_path(char path[PATH_MAX], const struct sampler *sampler, const char *id)
 {
-	str_fmt(path, PATH_MAX, "%s/gpus/%s", sampler->options->state,
-	    CLIP(id, 64));
+	str_setf(path, PATH_MAX, "%s/gpus/%s", sampler->options->state, id);
 	return path;
 }
 
@@ -34,8 +33,8 @@ static void
 set_identity(struct sampler_gpu *gpu, const char *id, const char *address,
     const char *label)
 {
-	str_clip(gpu->id, sizeof(gpu->id), id);
-	str_clip(gpu->address, sizeof(gpu->address), address);
+	str_set(gpu->id, sizeof(gpu->id), id);
+	str_set(gpu->address, sizeof(gpu->address), address);
 	str_clip(gpu->label, sizeof(gpu->label), label);
 }
 
@@ -61,6 +60,8 @@ match_record(struct sampler *sampler, const char *id)
 	char address[16] = "", label[64] = "GPU", line[128], path[PATH_MAX];
 	struct sampler_gpu *gpu, *end = sampler->gpus + sampler->count;
 
+	if (strlen(id) >= sizeof(gpu->id))
+		return;
 	for (gpu = sampler->gpus; gpu < end; gpu++)
 		if (strcmp(gpu->id, id) == 0)
 			return;
@@ -109,7 +110,7 @@ inventory_update(struct sampler *sampler)
 		if (gpu->id[0] == '\0' || gpu->missing || (gpu->driver ==
 		    &intel_driver && gpu->memory_kind == GPU_MEMORY_BORROWED))
 			continue;
-		str_fmt(line, sizeof(line), "%s %s\n", gpu->address[0] !=
+		str_setf(line, sizeof(line), "%s %s\n", gpu->address[0] !=
 		    '\0' ? gpu->address : "-", gpu->label);
 		(void)mkdir(make_path(path, sampler, ""), 0750);
 		(void)file_read_text(make_path(path, sampler, gpu->id), 0, old,

@@ -58,7 +58,7 @@ begin_publishing(struct gpu_process *process)
 	char path[1280], why[SAMPLER_WHY_BYTES];
 	int error;
 
-	str_fmt(path, sizeof(path), "%s/gpu.seg",
+	str_setf(path, sizeof(path), "%s/gpu.seg",
 	    process->options.runtime_directory);
 	error = gpu_publisher_open(&process->publisher, path, process->node);
 	str_fmt(why, sizeof(why), "cannot create gpu.seg: %s",
@@ -196,10 +196,10 @@ configure_worker(struct gpu_process *process)
 		.runtime = process->options.runtime_directory,
 		.state = process->options.state_directory,
 		.all = config->collect.gpu == CONFIG_GPU_ALL };
-	str_clip(options->library, sizeof(options->library),
+	str_set(options->library, sizeof(options->library),
 	    config->collect.nvml_library);
 	if (config->collect.sysfs_root[0] != '\0')
-		str_clip(options->sysfs, sizeof(options->sysfs),
+		str_set(options->sysfs, sizeof(options->sysfs),
 		    config->collect.sysfs_root);
 	process->worker.interval_ns = config->collect.interval_ms * NS_PER_MS;
 	process->worker.news = -1;

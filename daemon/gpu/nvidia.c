@@ -46,9 +46,9 @@ find_gpu(struct sampler *sampler, struct sampler_gpu *gpu)
 		gpu->memory_kind = GPU_MEMORY_UNIFIED;
 	if (NVML_CALL(&sampler->nvml, index, pci, gpu->device, &pci) ==
 	    NVML_SUCCESS) {
-		str_fmt(gpu->address, sizeof(gpu->address), "%04x:%02x:%02x.0",
+		str_setf(gpu->address, sizeof(gpu->address), "%04x:%02x:%02x.0",
 		    pci.domain & 0xffffff, pci.bus & 0xff, pci.device & 0xff);
-		str_fmt(gpu->path, sizeof(gpu->path), "%s/bus/pci/devices/%s",
+		str_setf(gpu->path, sizeof(gpu->path), "%s/bus/pci/devices/%s",
 		    sampler->options->sysfs, gpu->address);
 	}
 	if (NVML_CALL(&sampler->nvml, index, uuid, gpu->device, uuid,

@@ -40,7 +40,7 @@ raise_event(struct gpu_publisher *publisher, enum event_index index,
 	event.severity = harmless ? DROVER_SEVERITY_INFO :
 	    event_entries[index].severity;
 	memcpy(event.node, publisher->node, sizeof(event.node));
-	str_clip(event.kind, sizeof(event.kind), event_entries[index].kind);
+	str_set(event.kind, sizeof(event.kind), event_entries[index].kind);
 	str_clip(event.object, sizeof(event.object), object);
 	str_clip(event.text, sizeof(event.text), text);
 	segment_event(publisher->writer, &event);
@@ -64,8 +64,8 @@ put_holder(struct gpu_publisher *publisher, const struct worker_report *report,
 	if (gpu >= report->count || holder->pid <= 0)
 		return segment_remove(publisher->writer,
 		    DROVER_TABLE_GPU_PROCESS, slot);
-	str_clip(row.gpu, sizeof(row.gpu), report->devices[gpu].name);
-	str_clip(row.node, sizeof(row.node), publisher->node);
+	str_set(row.gpu, sizeof(row.gpu), report->devices[gpu].name);
+	str_set(row.node, sizeof(row.node), publisher->node);
 	return segment_put(publisher->writer, DROVER_TABLE_GPU_PROCESS, slot,
 	    &row);
 }
@@ -112,7 +112,7 @@ gpu_publisher_open(struct gpu_publisher *publisher, const char *path,
 	uint32_t rows[DROVER_TABLES] = { 0 };
 
 	memset(publisher, 0, sizeof(*publisher));
-	str_clip(publisher->node, sizeof(publisher->node), node);
+	str_set(publisher->node, sizeof(publisher->node), node);
 	publisher->started_ns = clock_ns(CLOCK_REALTIME);
 	rows[DROVER_TABLE_DEVICE] = SAMPLER_GPUS_MAX;
 	rows[DROVER_TABLE_PROCESS] = 1;
@@ -215,7 +215,7 @@ add_errors(struct gpu_publisher *publisher, struct worker_report *report)
 
 		if (strcmp(state->id, id) != 0)
 			*state = (struct gpu_error_state){ 0 };
-		str_clip(state->id, sizeof(state->id), id);
+		str_set(state->id, sizeof(state->id), id);
 		if (!(value[DEVICE_METRIC_xid_errors] > 0))
 			continue;
 		state->reported += value[DEVICE_METRIC_xid_errors];

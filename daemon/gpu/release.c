@@ -42,7 +42,7 @@ is_in_service(const char *runtime, const char *node)
 	char path[PATH_MAX];
 	bool found;
 
-	str_fmt(path, sizeof(path), "%s/core.seg", runtime);
+	str_setf(path, sizeof(path), "%s/core.seg", runtime);
 	if (drover_segment_attach(&segment, path) != 0)
 		return false;
 	found = find_in_service(segment, node);
@@ -55,7 +55,7 @@ release_is_requested(const char *runtime, const char *node)
 {
 	char path[PATH_MAX];
 
-	str_fmt(path, sizeof(path), "%s/gpu.release", runtime);
+	str_setf(path, sizeof(path), "%s/gpu.release", runtime);
 	if (access(path, F_OK) != 0)
 		return false;
 	if (!is_in_service(runtime, node))

@@ -82,8 +82,8 @@ static void
 describe_gpu(const struct sampler_gpu *gpu, struct sample_device *device)
 {
 	str_clip(device->label, sizeof(device->label), gpu->label);
-	str_clip(device->id, sizeof(device->id), gpu->id);
-	str_clip(device->address, sizeof(device->address), gpu->address);
+	str_set(device->id, sizeof(device->id), gpu->id);
+	str_set(device->address, sizeof(device->address), gpu->address);
 }
 
 static void
@@ -97,7 +97,7 @@ sample_gpu(struct sampler *sampler, size_t index, struct sample_device *device)
 	double *value = device->value;
 
 	memset(device, 0, sizeof(*device));
-	str_fmt(device->name, sizeof(device->name), "gpu/%zu", index);
+	str_setf(device->name, sizeof(device->name), "gpu/%zu", index);
 	device->kind = DROVER_DEVICE_KIND_GPU;
 	for (size_t i = 0; i < DEVICE_METRICS; i++)
 		value[i] = NAN;

@@ -21,7 +21,7 @@ read_text(const struct sampler_gpu *gpu, const char *file, char *text)
 	char path[PATH_MAX];
 
 	text[0] = '\0';
-	str_fmt(path, sizeof(path), "%s/%s%s", gpu->path,
+	str_setf(path, sizeof(path), "%s/%s%s", gpu->path,
 	    hwmon ? gpu->hwmon : "", file + (hwmon ? strlen("hwmon") : 0));
 	if (gpu->path[0] != '\0')
 		(void)file_read_text(path, O_NONBLOCK, text, TEXT_BYTES);
@@ -91,13 +91,13 @@ sysfs_read(const struct sampler_gpu *gpu, const struct sysfs_metric *table,
 			value[table->metric] = number;
 	}
 	for (int i = SENSORS_MAX; i > 0; i--) {
-		str_fmt(file, sizeof(file), "hwmon/temp%d_input", i);
+		str_setf(file, sizeof(file), "hwmon/temp%d_input", i);
 		number = sysfs_number(gpu, file, "") / 1000;
 		/* A sensor that is not connected reads as 0 or 511. */
 		if (!(number > 0 && number <= 200))
 			continue;
 		value[DEVICE_METRIC_temperature] = number;
-		str_fmt(file, sizeof(file), "hwmon/temp%d_crit", i);
+		str_setf(file, sizeof(file), "hwmon/temp%d_crit", i);
 		limit = sysfs_number(gpu, file, "") / 1000;
 		if (limit >= 60 && limit <= 150)
 			*margin = fmin(*margin, limit - number);
@@ -110,9 +110,9 @@ read_link(const struct sampler_gpu *gpu, const char *end, const char *name)
 {
 	char card[64], now[64], slot[64];
 
-	str_fmt(now, sizeof(now), "%s/current_link_%s", end, name);
-	str_fmt(card, sizeof(card), "%s/max_link_%s", end, name);
-	str_fmt(slot, sizeof(slot), "%s/../max_link_%s", end, name);
+	str_setf(now, sizeof(now), "%s/current_link_%s", end, name);
+	str_setf(card, sizeof(card), "%s/max_link_%s", end, name);
+	str_setf(slot, sizeof(slot), "%s/../max_link_%s", end, name);
 	return sysfs_number(gpu, now, "") / sysfs_number(gpu, card, "") *
 	    fmax(1, sysfs_number(gpu, card, "") / sysfs_number(gpu, slot, ""));
 }
@@ -138,50 +138,50 @@ sysfs_link_share(const struct sampler_gpu *gpu)
  */
 static void
 find_name(const char *share, const char *file, const char *vendor,
-    const char *prefix, char *name)
+    const char *prefix, char *title)
 {
 	bool inside = vendor == NULL;
 	char line[PATH_MAX];
 	FILE *stream;
 
-	str_fmt(line, sizeof(line), "%s/%s", share, file);
-	if (name[0] != '\0' || (stream = fopen(line, "re")) == NULL)
+	str_setf(line, sizeof(line), "%s/%s", share, file);
+	if (title[0] != '\0' || (stream = fopen(line, "re")) == NULL)
 		return;
-	while (name[0] == '\0' && fgets(line, sizeof(line), stream) != NULL)
+	while (title[0] == '\0' && fgets(line, sizeof(line), stream) != NULL)
 		if (vendor != NULL && strchr("\t#\n", line[0]) == NULL)
 			inside = strncasecmp(line, vendor, 4) == 0;
 		else if (inside &&
 		    strncasecmp(line, prefix, strlen(prefix)) == 0)
-			str_clip(name, TEXT_BYTES, line + strlen(prefix));
+			str_clip(title, TEXT_BYTES, line + strlen(prefix));
 	fclose(stream);
 }
 
 static void
 name_card(const char *share, struct sampler_gpu *gpu, const char *uevent)
 {
-	char id[10] = "", name[TEXT_BYTES], prefix[32], revision[TEXT_BYTES];
+	char id[10] = "", title[TEXT_BYTES], prefix[32], revision[TEXT_BYTES];
 	const char *start, *vendor = gpu->driver->vendor;
 	int length = 0;
 
 	(void)sscanf(find_value(uevent, "PCI_ID="), "%9[0-9A-Fa-f:]", id);
 	(void)sscanf(find_value(uevent, "PCI_SLOT_NAME="), "%15[0-9a-f:.]",
 	    gpu->address);
-	str_clip(gpu->id, sizeof(gpu->id), gpu->address);
-	read_text(gpu, "device/product_name", name);
-	name[strcspn(name, "\n")] = '\0';
+	str_set(gpu->id, sizeof(gpu->id), gpu->address);
+	read_text(gpu, "device/product_name", title);
+	title[strcspn(title, "\n")] = '\0';
 	/* Only libdrm's list tells apart the products that share a chip. */
 	read_text(gpu, "device/revision", revision);
 	str_fmt(prefix, sizeof(prefix), "%s,\t%s,\t", CLIP(id + 5, 4),
 	    CLIP(find_value(revision, "0x"), 2));
 	if (str_has_prefix(id, "1002:"))
-		find_name(share, "libdrm/amdgpu.ids", NULL, prefix, name);
+		find_name(share, "libdrm/amdgpu.ids", NULL, prefix, title);
 	str_fmt(prefix, sizeof(prefix), "\t%s  ", CLIP(id + 5, 4));
-	find_name(share, "hwdata/pci.ids", id, prefix, name);
-	find_name(share, "misc/pci.ids", id, prefix, name);
-	if (name[0] == '\0')
-		str_fmt(name, sizeof(name), "GPU%s%s", id[0] ? " " : "", id);
+	find_name(share, "hwdata/pci.ids", id, prefix, title);
+	find_name(share, "misc/pci.ids", id, prefix, title);
+	if (title[0] == '\0')
+		str_fmt(title, sizeof(title), "GPU%s%s", id[0] ? " " : "", id);
 	/* pci.ids has the form "CHIP [PRODUCT]". */
-	start = strchr(name, '[') != NULL ? strchr(name, '[') + 1 : name;
+	start = strchr(title, '[') != NULL ? strchr(title, '[') + 1 : title;
 	while (start[length] >= ' ' && start[length] <= '~' &&
 	    start[length] != ']')
 		length++;
@@ -198,7 +198,7 @@ sysfs_open(struct sampler *sampler, const struct gpu_driver *driver, char *why)
 	struct sampler_gpu *gpu;
 
 	(void)why;
-	str_fmt(drm, sizeof(drm), "%s/class/drm", root);
+	str_setf(drm, sizeof(drm), "%s/class/drm", root);
 	/* A copy of sysfs may have the cardN directories in its root. */
 	root = access(drm, F_OK) == 0 ? drm : root;
 	directory_read(&cards, "%s", root);
@@ -208,10 +208,10 @@ sysfs_open(struct sampler *sampler, const struct gpu_driver *driver, char *why)
 		if (!str_has_prefix(name, "card") || strchr(name, '-') ||
 		    (gpu = sampler_add(sampler, driver)) == NULL)
 			continue;
-		str_fmt(gpu->path, sizeof(gpu->path), "%s/%s", root,
+		str_setf(gpu->path, sizeof(gpu->path), "%s/%s", root,
 		    CLIP(name, 32));
 		directory_read(&chips, "%s/device/hwmon", gpu->path);
-		str_fmt(gpu->hwmon, sizeof(gpu->hwmon), "device/hwmon/%s",
+		str_setf(gpu->hwmon, sizeof(gpu->hwmon), "device/hwmon/%s",
 		    CLIP(chips.count > 0 ? chips.entries[0]->d_name : "", 32));
 		directory_free(&chips);
 		read_text(gpu, "device/uevent", uevent);

@@ -35,7 +35,7 @@ is_marked(const struct gpu_worker *worker, const char *name, int seconds)
 	char path[PATH_MAX];
 	struct stat status;
 
-	str_fmt(path, sizeof(path), "%s/%s", worker->options.runtime, name);
+	str_setf(path, sizeof(path), "%s/%s", worker->options.runtime, name);
 	return stat(path, &status) == 0 &&
 	    llabs(time(NULL) - status.st_mtime) < seconds;
 }
@@ -47,7 +47,7 @@ get_hung_gpus(const struct gpu_worker *worker)
 	char name[32];
 
 	for (int gpu = 0; gpu < SAMPLER_GPUS_MAX; gpu++) {
-		str_fmt(name, sizeof(name), "gpu.hung.%d", gpu);
+		str_setf(name, sizeof(name), "gpu.hung.%d", gpu);
 		gpus |= (uint32_t)is_marked(worker, name, HUNG_S) << gpu;
 	}
 	return gpus;
@@ -59,7 +59,7 @@ gpu_worker_mark_hung(struct gpu_worker *worker)
 	int gpu = atomic_load(&worker->call.gpu);
 	char path[PATH_MAX];
 
-	str_fmt(path, sizeof(path), "%s/gpu.hung.%d", worker->options.runtime,
+	str_setf(path, sizeof(path), "%s/gpu.hung.%d", worker->options.runtime,
 	    gpu);
 	return gpu < 0 ? 0 : file_replace(path, 0666, NULL, 0, FILE_UNSYNCED);
 }

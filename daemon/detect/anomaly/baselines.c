@@ -75,7 +75,7 @@ store_baseline(struct baselines *baselines, size_t i, const char *backend,
 	else
 		usual_free(baseline->baseline);
 	memset(baseline, 0, sizeof(*baseline));
-	str_clip(baseline->backend, sizeof(baseline->backend), backend);
+	str_set(baseline->backend, sizeof(baseline->backend), backend);
 	baseline->baseline = usual;
 }
 

@@ -3,6 +3,8 @@
 #include <math.h>
 #include <string.h>
 
+#include "replica/model_name.h"
+
 #define MIB		1048576.0
 /* Minimum growth in memory use or bytes read that counts as activity. */
 #define MEMORY_BYTES	(4 * MIB)
@@ -178,7 +180,7 @@ hang_engine_of(const struct hang_engines *engines,
 	for (i = 0; model != NULL && i < processes->count; i++) {
 		index = find_engine(engines, processes->engines[i].pid);
 		if (index < engines->count &&
-		    strcmp(processes->engines[i].model, model) == 0)
+		    model_name_identical(processes->engines[i].model, model))
 			return &engines->engine[index];
 	}
 	return NULL;

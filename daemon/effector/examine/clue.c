@@ -142,7 +142,7 @@ list_changes(char text[DRAFT_BYTES], const struct examination *exam,
 	for (size_t i = 0; i < exam->change_count; i++) {
 		if ((set & 1U << i) == 0)
 			continue;
-		clue_append(text, DRAFT_BYTES, "%s%s%s", text[0] != '\0' ?
+		str_add(text, DRAFT_BYTES, "%s%s%s", text[0] != '\0' ?
 		    "; " : "", introduction, exam->changes[i].text);
 		introduction = "";
 	}
@@ -171,17 +171,17 @@ advise(char text[DRAFT_BYTES], const struct examination *exam,
 	if (change == NULL)
 		return;
 	if (text[0] != '\0')
-		clue_append(text, DRAFT_BYTES, ", or ");
+		str_add(text, DRAFT_BYTES, ", or ");
 	else if (best == NULL || !message_names(exam->message, change->name))
-		clue_append(text, DRAFT_BYTES, "if that is the reason, ");
+		str_add(text, DRAFT_BYTES, "if that is the reason, ");
 	if (change->remedy[0] != '\0' && __builtin_popcount(suspects) == 1) {
-		clue_append(text, DRAFT_BYTES, "%s", change->remedy);
+		str_add(text, DRAFT_BYTES, "%s", change->remedy);
 		return;
 	}
 	/* The evidence does not single out one of several suspects. */
-	clue_append(text, DRAFT_BYTES, "undo the change of %s", change->name);
+	str_add(text, DRAFT_BYTES, "undo the change of %s", change->name);
 	while ((suspects &= suspects - 1) != 0)
-		clue_append(text, DRAFT_BYTES, " and of %s",
+		str_add(text, DRAFT_BYTES, " and of %s",
 		    exam->changes[__builtin_ctz(suspects)].name);
 }
 

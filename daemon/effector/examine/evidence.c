@@ -33,11 +33,11 @@ read_journal(const struct examination *exam)
 	static const char fields[] = FIELDS;
 	char *text = malloc(JOURNAL_BYTES);
 
-	str_fmt(unit, sizeof(unit), "--%s=%s", exam->owner.of_user ?
+	str_setf(unit, sizeof(unit), "--%s=%s", exam->owner.of_user ?
 	    "user-unit" : "unit", exam->owner.name);
-	str_fmt(since, sizeof(since), "--since=@%" PRId64,
+	str_setf(since, sizeof(since), "--since=@%" PRId64,
 	    MAX(examine_failure_start_ms(exam) - LOG_LEAD_MS, 0) / MS_PER_S);
-	str_fmt(lines, sizeof(lines), "--lines=%d", LOG_RECORDS);
+	str_setf(lines, sizeof(lines), "--lines=%d", LOG_RECORDS);
 	if (text != NULL)
 		(void)unit_run_tool(&exam->owner, (const char *[]){
 		    "journalctl", "--quiet", "--no-pager", "--reverse",

@@ -75,7 +75,7 @@ examine_path(const struct examination *exam, const struct query *query,
 	if (error != -ETIMEDOUT || !task.blocked)
 		return;
 	report->problem = PATH_HANGS;
-	str_clip(report->path, sizeof(report->path), query->path);
+	str_set(report->path, sizeof(report->path), query->path);
 }
 
 static size_t
@@ -110,16 +110,16 @@ inspect_process(const struct query *query, union query_response *response)
 		    sizeof(response->text));
 	case QUERY_SYSTEM_CALL:
 	case QUERY_WAIT_CHANNEL:
-		str_fmt(path, sizeof(path), "task/%" PRIu64 "/%s",
+		str_setf(path, sizeof(path), "task/%" PRIu64 "/%s",
 		    query->number, query->subject == QUERY_SYSTEM_CALL ?
 		    "syscall" : "wchan");
 		return process_read_file(pid, path, response->text,
 		    sizeof(response->text));
 	case QUERY_EXECUTABLE:
-		str_fmt(path, sizeof(path), "/proc/%d/exe", pid);
+		str_setf(path, sizeof(path), "/proc/%d/exe", pid);
 		return read_link(path, response);
 	case QUERY_DESCRIPTOR:
-		str_fmt(path, sizeof(path), "/proc/%d/fd/%" PRIu64, pid,
+		str_setf(path, sizeof(path), "/proc/%d/fd/%" PRIu64, pid,
 		    query->number);
 		return read_link(path, response);
 	default:

@@ -20,15 +20,15 @@ static void
 select_unit(const struct log_source *source, char *words[], char terms[3][600])
 {
 	if (!source->of_user || source->user == geteuid()) {
-		str_fmt(terms[0], sizeof(terms[0]), "--%s=%s",
+		str_setf(terms[0], sizeof(terms[0]), "--%s=%s",
 		    source->of_user ? "user-unit" : "unit", source->name);
 		words[0] = terms[0];
 		return;
 	}
-	str_fmt(terms[0], sizeof(terms[0]), "_SYSTEMD_USER_UNIT=%s",
+	str_setf(terms[0], sizeof(terms[0]), "_SYSTEMD_USER_UNIT=%s",
 	    source->name);
-	str_fmt(terms[1], sizeof(terms[1]), "USER_UNIT=%s", source->name);
-	str_fmt(terms[2], sizeof(terms[2]), "_UID=%u", source->user);
+	str_setf(terms[1], sizeof(terms[1]), "USER_UNIT=%s", source->name);
+	str_setf(terms[2], sizeof(terms[2]), "_UID=%u", source->user);
 	words[0] = terms[0];
 	words[1] = words[4] = terms[2];
 	words[2] = (char *)"+";
@@ -46,8 +46,8 @@ start_journalctl(const struct log_source *source, size_t limit,
 		(char *)"--output=short-iso", (char *)"--show-cursor", lines };
 	size_t count = 7;
 
-	str_fmt(lines, sizeof(lines), "--lines=%zu", limit);
-	str_fmt(cursor, sizeof(cursor), "--after-cursor=%s", after);
+	str_setf(lines, sizeof(lines), "--lines=%zu", limit);
+	str_setf(cursor, sizeof(cursor), "--after-cursor=%s", after);
 	if (after[0] != '\0')
 		words[count++] = cursor;
 	select_unit(source, words + count, terms);
@@ -113,8 +113,8 @@ read_journal(const struct log_source *source, struct log_input *input,
 	    json_array_size(json_object_get(reply, "lines")) > 0)
 		return reply;
 	str_fmt(problem, 512, status == 127 ?
-	    "cannot read the log of %.64s: journalctl not found" :
-	    "journalctl cannot read the log of %.64s", source->name);
+	    "cannot read the log of %s: journalctl not found" :
+	    "journalctl cannot read the log of %s", CLIP(source->name, 64));
 	json_decref(reply);
 	return NULL;
 }
@@ -152,8 +152,9 @@ log_tail_accept(struct log_tail *tail, const json_t *reply)
 	json_array_foreach(lines, i, line)
 		if (!json_is_string(line))
 			return false;
+	if (str_copy(tail->cursor, sizeof(tail->cursor), cursor) != 0)
+		return false;
 	tail->lines = json_incref(lines);
-	str_clip(tail->cursor, sizeof(tail->cursor), cursor);
 	tail->hidden = (size_t)json_get_integer(reply, "hidden");
 	return true;
 }
@@ -170,6 +171,11 @@ log_tail_read(struct log_tail *tail, const struct log_source *source,
 	bool done;
 
 	tail->lines = NULL;
+	if (strlen(after) >= LOG_CURSOR_BYTES) {
+		str_fmt(problem, 512, "invalid cursor: expected at most %d "
+		    "bytes", LOG_CURSOR_BYTES - 1);
+		return false;
+	}
 	str_fmt(problem, 512, "cannot parse the log of %s",
 	    CLIP(source->name, 400));
 	if (source->container.id[0] != '\0')

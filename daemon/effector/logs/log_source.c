@@ -19,6 +19,7 @@
 #include "effector/builtin.h"
 #include "effector/rights/path_walk.h"
 #include "effector/rights/server_user.h"
+#include "lib/elide.h"
 #include "lib/str.h"
 
 #define OPEN_MS	5000
@@ -40,7 +41,8 @@ keep_file(struct log_source *source, int file, const char *shown)
 	if (file >= 0 && error != 0)
 		close(file);
 	source->file = error == 0 ? file : -1;
-	str_clip(source->name, sizeof(source->name), shown);
+	/* The name of an open file is only shown. */
+	elide_start(source->name, sizeof(source->name), shown);
 	return error;
 }
 
@@ -118,7 +120,7 @@ open_named(const char *path)
 
 	if (strlen(path) >= sizeof(parent))
 		return -ENAMETOOLONG;
-	str_fmt(parent, sizeof(parent), "%.*s", (int)(name - path), path);
+	str_setf(parent, sizeof(parent), "%.*s", (int)(name - path), path);
 	directory = path_walk(parent, &owners);
 	if (owners.link != 0)
 		return open_as_owner(owners.link, path);
@@ -149,7 +151,7 @@ open_output(struct log_source *source, const struct server_user *user, int fd)
 	ssize_t length;
 	int held;
 
-	str_fmt(path, sizeof(path), "/proc/%d/fd/%d", user->server, fd);
+	str_setf(path, sizeof(path), "/proc/%d/fd/%d", user->server, fd);
 	length = readlink(path, shown, sizeof(shown) - 1);
 	/* The link's mode reflects the descriptor's access mode. */
 	if (length <= 0 || lstat(path, &link) != 0 ||
@@ -160,7 +162,7 @@ open_output(struct log_source *source, const struct server_user *user, int fd)
 	if (held == -1)
 		return false;
 	if (fstat(held, &status) == 0 && S_ISREG(status.st_mode)) {
-		str_fmt(path, sizeof(path), "/proc/self/fd/%d", held);
+		str_setf(path, sizeof(path), "/proc/self/fd/%d", held);
 		taken = keep_file(source, open_as_user(user, path, 0, held),
 		    shown) == 0;
 		source->closed = !taken;
@@ -178,8 +180,9 @@ log_source_unit(struct log_source *source, const char *group)
 	for (; *group != '\0'; group += length) {
 		group += strspn(group, "/");
 		length = strcspn(group, "/");
-		str_fmt(source->name, sizeof(source->name), "%.*s",
-		    (int)length, group);
+		if (str_build(source->name, sizeof(source->name), "%.*s",
+		    (int)length, group) != 0)
+			return false;
 		/* Control groups below this one are named by the user. */
 		if (!source->of_user && sscanf(group, "user@%u.service",
 		    &source->user) == 1)
@@ -229,9 +232,9 @@ log_source_backend(const struct config *config, const char *name)
 static bool
 open_own_log(struct log_source *source, const struct log_backend *backend)
 {
-	char path[512], shown[512];
+	char path[512], shown[PATH_MAX];
 
-	str_fmt(path, sizeof(path), "%s/%s.log", backend->logs, backend->name);
+	str_setf(path, sizeof(path), "%s/%s.log", backend->logs, backend->name);
 	str_fmt(shown, sizeof(shown), "%s/backends/%s.log",
 	    backend->state_directory, backend->name);
 	return keep_file(source, open_log(AT_FDCWD, path, O_NOFOLLOW),
@@ -262,10 +265,10 @@ find_owner_log(struct log_source *source, const struct owner *owner,
 	if (owner->kind == DROVER_REPAIR_UNIT) {
 		source->user = owner->user;
 		source->of_user = owner->of_user;
-		str_clip(source->name, sizeof(source->name), owner->name);
+		str_set(source->name, sizeof(source->name), owner->name);
 		return true;
 	}
-	str_fmt(source->name, sizeof(source->name), "container %s",
+	str_setf(source->name, sizeof(source->name), "container %s",
 	    owner->name);
 	if (container_find(&source->container, owner))
 		return true;

@@ -8,6 +8,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "lib/str.h"
+
 /* The kernel has the same limit. */
 #define LINKS_MAX	40
 
@@ -118,8 +120,8 @@ path_walk(const char *path, struct path_owners *owners)
 	if (stat("/", &root) != 0)
 		return -errno;
 	walk.root = root.st_uid;
-	if (snprintf(walk.rest, sizeof(walk.rest), "%s%s",
-	    path[0] == '/' ? "" : "./", path) >= (int)sizeof(walk.rest))
+	if (str_build(walk.rest, sizeof(walk.rest), "%s%s",
+	    path[0] == '/' ? "" : "./", path) != 0)
 		return -ENAMETOOLONG;
 	while (error == 0 && walk.rest[0] != '\0')
 		error = advance(&walk);

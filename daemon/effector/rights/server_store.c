@@ -99,14 +99,15 @@ server_store_verify(struct server_store *store, const char *path,
 
 	if (contained < 0)
 		return contained;
-	str_clip(store->path, sizeof(store->path), path);
+	if (str_copy(store->path, sizeof(store->path), path) != 0)
+		return -ENAMETOOLONG;
 	if (configured && !contained)
 		return 0;
 	read_own_path(store->user.server, own);
 	if (own[0] == '\0' || (!contained && !leads_to(path, own)))
 		return -EACCES;
 	/* From here on, the core cannot change where the path leads. */
-	str_clip(contained ? store->inner_path : store->path, sizeof(own), own);
+	str_set(contained ? store->inner_path : store->path, sizeof(own), own);
 	return contained ? error : 0;
 }
 
@@ -123,7 +124,7 @@ write_real_path(void *context, int output)
 	char link[32], path[SERVER_STORE_PATH_BYTES] = "";
 	struct stat one, other;
 
-	str_fmt(link, sizeof(link), "/proc/self/fd/%d", outer);
+	str_setf(link, sizeof(link), "/proc/self/fd/%d", outer);
 	if (inner < 0 || outer == -1 || fstat(inner, &one) != 0 ||
 	    fstat(outer, &other) != 0 || !is_same_file(&one, &other) ||
 	    readlink(link, path, sizeof(path)) == (ssize_t)sizeof(path))
@@ -189,10 +190,10 @@ recall_store(struct server_store *store, const char *state,
 	json_t *record = server_record_read(state, backend, RECORD);
 	bool matches;
 
-	str_clip(store->path, sizeof(store->path),
-	    json_get_text(record, "path"));
 	store->refuses_links = json_get_flag(record, "contained");
-	matches = store->path[0] == '/' && leads_to(path, store->path) &&
+	matches = str_copy(store->path, sizeof(store->path),
+	    json_get_text(record, "path")) == 0 &&
+	    store->path[0] == '/' && leads_to(path, store->path) &&
 	    json_get_integer(record, "uid") == store->user.identity.uid;
 	json_decref(record);
 	return matches ? 0 : -EACCES;
@@ -202,7 +203,8 @@ recall_store(struct server_store *store, const char *state,
 static int
 use_own_rights(struct server_store *store, const char *path)
 {
-	str_clip(store->path, sizeof(store->path), path);
+	if (str_copy(store->path, sizeof(store->path), path) != 0)
+		return -ENAMETOOLONG;
 	return server_user_of_owner(&store->user, &(struct owner){ 0 });
 }
 
@@ -245,7 +247,8 @@ server_store_of_path(struct server_store *store, const char *path)
 	*store = (struct server_store){ .user.process = -1 };
 	if (geteuid() != 0)
 		return use_own_rights(store, path);
-	str_clip(store->path, sizeof(store->path), path);
+	if (str_copy(store->path, sizeof(store->path), path) != 0)
+		return -ENAMETOOLONG;
 	store->refuses_links = true;
 	found = find_without_links(path);
 	if (found < 0)

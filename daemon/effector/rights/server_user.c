@@ -53,7 +53,7 @@ server_user_of_process(struct server_user *user, pid_t server)
 	int error;
 
 	clear_user(user);
-	str_fmt(name, sizeof(name), "/proc/%d", (int)server);
+	str_setf(name, sizeof(name), "/proc/%d", (int)server);
 	user->process = open(name, O_PATH | O_DIRECTORY | O_CLOEXEC);
 	if (user->process == -1)
 		return -ESRCH;
@@ -108,8 +108,7 @@ get_record_path(char path[PATH_MAX], const char *state, const char *backend,
 	if (state == NULL || (directory[0] == '\0' &&
 	    place_open(state, SERVER_USER_DIRECTORY, directory) != 0))
 		return false;
-	str_fmt(path, PATH_MAX, "%s/%s.%s.json", directory, CLIP(backend, 63),
-	    kind);
+	str_setf(path, PATH_MAX, "%s/%s.%s.json", directory, backend, kind);
 	return strchr(backend, '/') == NULL;
 }
 

@@ -44,7 +44,8 @@ check_socket(struct container *container)
 		return true;
 	error = errno;
 	if (error != EACCES)
-		strcpy(fix, "start the engine or set container_socket");
+		str_clip(fix, sizeof(fix),
+		    "start the engine or set container_socket");
 	else if (stat(container->owner.socket, &status) == 0 &&
 	    status.st_gid != 0 && (status.st_mode & S_IWGRP) != 0 &&
 	    (group = getgrgid(status.st_gid)) != NULL)
@@ -207,7 +208,7 @@ call_engine(struct container *container, const char *name, const char *path,
 
 	if (!check_socket(container))
 		return false;
-	str_fmt(url, sizeof(url), "http://localhost/containers/%s/%s", name,
+	str_setf(url, sizeof(url), "http://localhost/containers/%s/%s", name,
 	    path);
 	request->url = url;
 	request->socket = container->owner.socket;
@@ -247,9 +248,9 @@ choose_socket(char *path, size_t size)
 	size_t i;
 
 	for (i = 0; i < ARRAY_SIZE(names); i++) {
-		str_fmt(path, size, "/run/user/%u/%s", geteuid(), names[i]);
+		str_setf(path, size, "/run/user/%u/%s", geteuid(), names[i]);
 		if (access(path, F_OK) != 0)
-			str_fmt(path, size, "/run/%s", names[i]);
+			str_setf(path, size, "/run/%s", names[i]);
 		if (access(path, F_OK) == 0)
 			return;
 	}
@@ -260,8 +261,8 @@ container_configured(const struct config_backend_entry *backend)
 {
 	struct owner owner = { .kind = DROVER_REPAIR_CONTAINER };
 
-	str_clip(owner.name, sizeof(owner.name), backend->container);
-	str_clip(owner.socket, sizeof(owner.socket), backend->container_socket);
+	str_set(owner.name, sizeof(owner.name), backend->container);
+	str_set(owner.socket, sizeof(owner.socket), backend->container_socket);
 	if (owner.socket[0] == '\0')
 		choose_socket(owner.socket, sizeof(owner.socket));
 	return owner;
@@ -355,7 +356,7 @@ post_action(struct container *container, const char *action)
 	if (needs_command(&container->owner))
 		return run_podman(container, action, NULL) ? STEP_CODE_DONE :
 		    STEP_CODE_REFUSED;
-	str_fmt(path, sizeof(path), "%s?t=10", action);
+	str_setf(path, sizeof(path), "%s?t=10", action);
 	done = call_engine(container, container->id, path, &request);
 	http_curl_free(&request);
 	return done ? STEP_CODE_DONE : request.status == 0 ? STEP_CODE_UNKNOWN :
@@ -392,7 +393,7 @@ request_log(struct container *container, int64_t since_s, size_t lines,
 	char path[96];
 	bool done;
 
-	str_fmt(path, sizeof(path), "logs?stdout=1&stderr=1&timestamps=1&"
+	str_setf(path, sizeof(path), "logs?stdout=1&stderr=1&timestamps=1&"
 	    "%s=%" PRId64, since_s < 0 ? "tail" : "since",
 	    since_s < 0 ? (int64_t)lines : since_s);
 	done = call_engine(container, container->id, path, &request);

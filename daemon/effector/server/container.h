@@ -14,12 +14,13 @@
 #include "config/config.h"
 #include "effector/server/owner.h"
 #include "lib/buf.h"
+#include "lib/str.h"
 
 #define CONTAINER_PORTS_MAX	32
 #define CONTAINER_NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyz" \
 	"ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_."
 #define CONTAINER_PROBLEM(container, ...)				\
-	snprintf((container)->problem, sizeof((container)->problem),	\
+	str_fmt((container)->problem, sizeof((container)->problem),	\
 	    __VA_ARGS__)
 
 struct container {

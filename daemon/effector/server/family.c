@@ -99,8 +99,7 @@ family_is_started(pid_t pid, const char *name)
 {
 	char mark[128];
 
-	str_fmt(mark, sizeof(mark), CHILD_BACKEND_ENVIRONMENT "=%s",
-	    CLIP(name, 100));
+	str_setf(mark, sizeof(mark), CHILD_BACKEND_ENVIRONMENT "=%s", name);
 	return has_word(pid, "environ", mark);
 }
 
@@ -148,15 +147,14 @@ read_program(pid_t pid, struct program_file *program)
 	struct process_stat process;
 	struct stat status;
 
-	str_fmt(path, sizeof(path), "/proc/%d/exe", (int)pid);
+	str_setf(path, sizeof(path), "/proc/%d/exe", (int)pid);
 	if (stat(path, &status) != 0 || !process_read(pid, &process))
 		return false;
 	*program = (struct program_file){ status.st_dev, status.st_ino,
 		process.uid, netns_of_process(pid), "" };
 	/* Runners inherit the environment of their server. */
-	str_clip(program->address, sizeof(program->address),
-	    find_word(words, length, "OLLAMA_HOST="));
-	return true;
+	return str_copy(program->address, sizeof(program->address),
+	    find_word(words, length, "OLLAMA_HOST=")) == 0;
 }
 
 /*
@@ -237,8 +235,8 @@ runs_model(pid_t pid, const char *model)
 	if (!program_line_read(&line, pid))
 		return false;
 	value = program_line_option(&line, "--model");
-	return value != NULL && (model[0] == '/' ? strcmp(value, model) == 0 :
-	    model_name_same(value, model));
+	return value != NULL && (model[0] == '/' ?
+	    model_name_identical(value, model) : model_name_same(value, model));
 }
 
 int

@@ -18,7 +18,7 @@
 #include "lib/str.h"
 
 #define SET_PROBLEM(search, ...)					\
-	snprintf((search)->problem, sizeof((search)->problem), __VA_ARGS__)
+	str_fmt((search)->problem, sizeof((search)->problem), __VA_ARGS__)
 
 /* The default start of net.ipv4.ip_local_port_range. */
 #define EPHEMERAL_PORT_MIN	32768
@@ -38,7 +38,7 @@ owner_configured(const struct config_backend_entry *backend)
 	if (backend->unit[0] != '\0') {
 		owner.kind = DROVER_REPAIR_UNIT;
 		owner.of_user = owner.user != 0;
-		str_clip(owner.name, sizeof(owner.name), backend->unit);
+		str_set(owner.name, sizeof(owner.name), backend->unit);
 	} else if (backend->container[0] != '\0')
 		owner = container_configured(backend);
 	return owner;
@@ -52,7 +52,7 @@ owner_open_directory(const char *state, char *path)
 
 	if (opened[0] == '\0')
 		error = place_open(state, OWNER_DIRECTORY, opened);
-	str_clip(path, PLACE_BYTES, opened);
+	str_set(path, PLACE_BYTES, opened);
 	return error;
 }
 
@@ -74,22 +74,23 @@ owner_get_identity(const struct owner *owner, struct process_identity *identity)
 
 	if (entry == NULL)
 		return -ENOENT;
-	str_clip(name, sizeof(name), entry->pw_name);
+	if (str_copy(name, sizeof(name), entry->pw_name) != 0)
+		return -ENAMETOOLONG;
 	return identity_find(identity, name);
 }
 
 const struct config_backend_entry *
 owner_make_backend(const char *name, const char *url)
 {
-	static char own_name[64], own_url[128];
+	static char own_name[OWNER_BACKEND_BYTES], own_url[128];
 	static const struct config_backend_entry backend = { .name = own_name,
 		.url = own_url, .kind = CONFIG_BACKEND_AUTO, .unit = "",
 		.container = "", .container_socket = "", .command = "",
 		.user = "", .log = "", .models = "", .key_file = "", .ca = "",
 		.spread = "", .tune = "" };
 
-	str_clip(own_name, sizeof(own_name), name);
-	str_clip(own_url, sizeof(own_url), url);
+	str_set(own_name, sizeof(own_name), name);
+	str_set(own_url, sizeof(own_url), url);
 	return &backend;
 }
 
@@ -119,14 +120,13 @@ write_variables(void *context, int output)
 	char text[OWNER_VARIABLES_BYTES] = "";
 	char name[32], value[KNOB_VALUE_BYTES];
 	const char *words = environment->text;
-	size_t at, used = 0;
+	size_t at;
 
-	for (at = 0; at < environment->length && used < sizeof(text);
-	    at += strlen(words + at) + 1)
-		if (parse_variable(words + at, name, value) && is_tunable(name))
-			used += (size_t)snprintf(text + used,
-			    sizeof(text) - used, "%s%s=%s", used > 0 ? " " : "",
-			    name, value);
+	for (at = 0; at < environment->length; at += strlen(words + at) + 1)
+		if (parse_variable(words + at, name, value) &&
+		    is_tunable(name) && str_extend(text, sizeof(text),
+		    "%s%s=%s", text[0] != '\0' ? " " : "", name, value) != 0)
+			break;
 	return file_write_all(output, text, sizeof(text));
 }
 
@@ -211,7 +211,7 @@ find_first_process(struct owner_search *search, struct owner *owner)
 		}
 		/* Unlike the ID, the name survives an update of the image. */
 		if (container.name[0] != '\0')
-			str_clip(owner->name, sizeof(owner->name),
+			str_set(owner->name, sizeof(owner->name),
 			    container.name);
 		return container.pid;
 	}

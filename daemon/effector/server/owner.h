@@ -17,6 +17,7 @@
 #include "process/identity.h"
 
 #define OWNER_DIRECTORY		"owners"
+#define OWNER_BACKEND_BYTES	64
 #define OWNER_TEXT_BYTES	160
 #define OWNER_PROBLEM_BYTES	256
 #define OWNER_VARIABLES_BYTES	256
@@ -36,7 +37,7 @@ struct owner {
 
 /* The contents of STATE/owners/BACKEND.json. */
 struct owner_record {
-	char		backend[64];
+	char		backend[OWNER_BACKEND_BYTES];
 	char		url[128];
 	bool		discovered;	/* the backend is not configured */
 	struct owner	owner;		/* empty if it is configured */

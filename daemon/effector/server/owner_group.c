@@ -14,6 +14,7 @@
 #include "lib/str.h"
 #include "lib/util.h"
 
+#define CGROUP_BYTES	8192
 #define ID_LENGTH	64
 #define UNIT_CHARACTERS	"abcdefghijklmnopqrstuvwxyz" \
 	"ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789:-_.\\@"
@@ -44,7 +45,7 @@ parse_container(struct owner *owner, const char *text)
 	size_t i;
 
 	if (owner->of_user)
-		str_fmt(directory, sizeof(directory), "/run/user/%u",
+		str_setf(directory, sizeof(directory), "/run/user/%u",
 		    owner->user);
 	for (i = 0; i < ARRAY_SIZE(container_groups); i++) {
 		known = &container_groups[i];
@@ -55,8 +56,9 @@ parse_container(struct owner *owner, const char *text)
 			continue;
 		owner->kind = DROVER_REPAIR_CONTAINER;
 		owner->podman = known->podman;
-		str_clip(owner->name, ID_LENGTH + 1, id);
-		str_fmt(owner->socket, sizeof(owner->socket), "%s/%s",
+		str_setf(owner->name, sizeof(owner->name), "%.*s", ID_LENGTH,
+		    id);
+		str_setf(owner->socket, sizeof(owner->socket), "%s/%s",
 		    directory,
 		    known->podman ? "podman/podman.sock" : "docker.sock");
 		return strlen(known->prefix) + strcspn(id, "/");
@@ -71,11 +73,9 @@ parse_service(struct owner_group *group, const char *text)
 	size_t length = strcspn(text, "/");
 	struct owner *owner = &group->owner;
 
-	if (length >= sizeof(owner->name) ||
-	    strspn(text, UNIT_CHARACTERS) != length)
-		return 0;
-	str_clip(owner->name, length + 1, text);
-	if (!str_has_suffix(owner->name, ".service"))
+	if (strspn(text, UNIT_CHARACTERS) != length ||
+	    str_build(owner->name, sizeof(owner->name), "%.*s", (int)length,
+	    text) != 0 || !str_has_suffix(owner->name, ".service"))
 		return 0;
 	owner->kind = DROVER_REPAIR_UNIT;
 	group->payload = str_has_prefix(text + length, "/libpod-payload-");
@@ -97,11 +97,11 @@ owner_group_parse(struct owner_group *group, const char *path)
 	size_t length;
 
 	memset(group, 0, sizeof(*group));
-	if (strlen(path) >= sizeof(group->path))
-		return false;
 	while (*at == '/') {
 		at++;
-		str_clip(name, strcspn(at, "/") + 1, at);
+		if (str_build(name, sizeof(name), "%.*s", (int)strcspn(at, "/"),
+		    at) != 0)
+			return false;
 		if (!owner->of_user &&
 		    sscanf(name, "user@%u.service", &owner->user) == 1)
 			owner->of_user = true;
@@ -113,15 +113,15 @@ owner_group_parse(struct owner_group *group, const char *path)
 	length = parse_container(owner, at);
 	if (length == 0)
 		length = parse_service(group, at);
-	str_clip(group->path, (size_t)(at - path) + length + 1, path);
-	return length > 0;
+	return str_build(group->path, sizeof(group->path), "%.*s",
+	    (int)(at + length - path), path) == 0 && length > 0;
 }
 
 /* systemd uses a named hierarchy of cgroup version 1, or the unified one. */
 static void
-read_path(pid_t pid, char path[OWNER_PATH_BYTES])
+read_path(pid_t pid, char path[CGROUP_BYTES])
 {
-	char text[8192], controllers[32], *rest = text, *line;
+	char text[CGROUP_BYTES], controllers[32], *rest = text, *line;
 
 	path[0] = '\0';
 	(void)process_read_file(pid, "cgroup", text, sizeof(text));
@@ -129,13 +129,13 @@ read_path(pid_t pid, char path[OWNER_PATH_BYTES])
 		if (str_has_prefix(line, "0::") ||
 		    (sscanf(line, "%*u:%31[^:]", controllers) == 1 &&
 		    strcmp(controllers, "name=systemd") == 0))
-			str_clip(path, OWNER_PATH_BYTES, strchr(line, '/'));
+			str_set(path, CGROUP_BYTES, strchr(line, '/'));
 }
 
 bool
 owner_group_read(struct owner_group *group, pid_t pid)
 {
-	char path[OWNER_PATH_BYTES];
+	char path[CGROUP_BYTES];
 
 	read_path(pid, path);
 	return owner_group_parse(group, path);
@@ -145,7 +145,7 @@ bool
 owner_group_contains(const struct owner_group *group, pid_t pid)
 {
 	size_t length = strlen(group->path);
-	char path[OWNER_PATH_BYTES] = "";
+	char path[CGROUP_BYTES] = "";
 
 	read_path(pid, path);
 	return str_has_prefix(path, group->path) &&
@@ -154,26 +154,26 @@ owner_group_contains(const struct owner_group *group, pid_t pid)
 
 /* Get the name of the executable, or of the script that Python runs. */
 static void
-read_program(pid_t pid, char name[NAME_MAX])
+read_program(pid_t pid, char name[PROGRAM_LINE_BYTES])
 {
 	char link[64], path[PATH_MAX];
 	struct program_line line;
 	ssize_t length;
 
-	str_fmt(link, sizeof(link), "/proc/%d/exe", (int)pid);
+	str_setf(link, sizeof(link), "/proc/%d/exe", (int)pid);
 	length = readlink(link, path, sizeof(path) - 1);
 	path[MAX(length, 0)] = '\0';
-	str_clip(name, NAME_MAX, basename(path));
+	str_set(name, PROGRAM_LINE_BYTES, basename(path));
 	/* The kernel appends " (deleted)" after an upgrade. */
 	name[strcspn(name, " ")] = '\0';
 	if (str_has_prefix(name, "python") && program_line_read(&line, pid))
-		str_clip(name, NAME_MAX, program_line_name(&line));
+		str_set(name, PROGRAM_LINE_BYTES, program_line_name(&line));
 }
 
 static bool
 runs_one_of(pid_t pid, const char *programs)
 {
-	char name[NAME_MAX];
+	char name[PROGRAM_LINE_BYTES];
 
 	read_program(pid, name);
 	return str_lists_word(programs, name, strlen(name));

@@ -24,7 +24,7 @@ is_on_port(const char *url, uint16_t port)
 {
 	char usual[128];
 
-	str_fmt(usual, sizeof(usual), "http://127.0.0.1:%u", port);
+	str_setf(usual, sizeof(usual), "http://127.0.0.1:%u", port);
 	return port != 0 && strcmp(url, usual) == 0;
 }
 
@@ -48,7 +48,7 @@ owner_resolve_backend(const struct config *config, const char *name,
     const char *url)
 {
 	if (config->backend_count == 0 && strchr(name, '/') == NULL &&
-	    is_discoverable(url))
+	    strlen(name) < OWNER_BACKEND_BYTES && is_discoverable(url))
 		return owner_make_backend(name, url);
 	return log_source_backend(config, name);
 }
@@ -74,8 +74,8 @@ remember(const char *state, const struct config_backend_entry *backend,
 	char directory[PLACE_BYTES];
 	int error = owner_open_directory(state, directory);
 
-	str_clip(record.backend, sizeof(record.backend), backend->name);
-	str_clip(record.url, sizeof(record.url), backend->url);
+	str_set(record.backend, sizeof(record.backend), backend->name);
+	str_set(record.url, sizeof(record.url), backend->url);
 	if (owner_configured(backend).kind == DROVER_REPAIR_UNKNOWN)
 		record.owner = search->owner;
 	owner_read_variables(search->server, record.variables);

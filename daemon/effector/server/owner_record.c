@@ -18,9 +18,11 @@
 static void
 get_path(char path[PATH_MAX], const char *directory, const char *backend)
 {
-	str_fmt(path, PATH_MAX, "%s/%s" SUFFIX, CLIP(directory, 4000),
-	    CLIP(backend, 63));
+	str_setf(path, PATH_MAX, "%s/%s" SUFFIX, directory, backend);
 }
+
+#define READ_TEXT(to, object, member)					\
+	(str_copy(to, sizeof(to), json_get_text(object, member)) == 0)
 
 bool
 owner_record_read(struct owner_record *record, const char *directory,
@@ -29,30 +31,28 @@ owner_record_read(struct owner_record *record, const char *directory,
 	struct owner *owner = &record->owner;
 	char path[PATH_MAX];
 	json_t *object;
+	bool valid;
 
 	memset(record, 0, sizeof(*record));
+	if (str_copy(record->backend, sizeof(record->backend), backend) != 0)
+		return false;
 	get_path(path, directory, backend);
 	object = json_load_file(path, 0, NULL);
-	if (object == NULL)
-		return false;
-	str_clip(record->backend, sizeof(record->backend), backend);
-	str_clip(record->url, sizeof(record->url),
-	    json_get_text(object, "url"));
 	record->discovered = json_get_flag(object, "discovered");
-	str_clip(record->variables, sizeof(record->variables),
-	    json_get_text(object, "variables"));
 	record->tunable = json_get_flag(object, "tunable");
 	record->memory_limit_bytes = json_get_integer(object, "memory_limit");
 	owner->kind = (enum drover_repair)json_get_integer(object, "kind");
-	str_clip(owner->name, sizeof(owner->name),
-	    json_get_text(object, "name"));
 	owner->of_user = json_get_flag(object, "of_user");
 	owner->user = (uid_t)json_get_integer(object, "user");
-	str_clip(owner->socket, sizeof(owner->socket),
-	    json_get_text(object, "socket"));
 	owner->podman = json_get_flag(object, "podman");
+	valid = object != NULL && READ_TEXT(record->url, object, "url") &&
+	    READ_TEXT(record->variables, object, "variables") &&
+	    READ_TEXT(owner->name, object, "name") &&
+	    READ_TEXT(owner->socket, object, "socket");
 	json_decref(object);
-	return true;
+	if (!valid)
+		memset(record, 0, sizeof(*record));
+	return valid;
 }
 
 bool
@@ -75,8 +75,8 @@ owner_record_find(struct owner_record *record, const char *directory,
 	while (!found && (entry = readdir(list)) != NULL) {
 		if (!str_has_suffix(entry->d_name, SUFFIX))
 			continue;
-		str_clip(name, strlen(entry->d_name) - strlen(SUFFIX) + 1,
-		    entry->d_name);
+		str_set(name, sizeof(name), entry->d_name);
+		name[strlen(name) - strlen(SUFFIX)] = '\0';
 		found = owner_record_read(record, directory, name) &&
 		    record->discovered && test(record, context);
 	}

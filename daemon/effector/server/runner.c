@@ -34,8 +34,9 @@ set_user(struct runner *runner, const struct passwd *entry)
 {
 	if (entry == NULL)
 		return errno != 0 ? -errno : -ENOENT;
-	str_clip(runner->name, sizeof(runner->name), entry->pw_name);
-	str_clip(runner->home, sizeof(runner->home), entry->pw_dir);
+	if (str_copy(runner->name, sizeof(runner->name), entry->pw_name) != 0 ||
+	    str_copy(runner->home, sizeof(runner->home), entry->pw_dir) != 0)
+		return -ENAMETOOLONG;
 	return identity_find(&runner->identity, runner->name);
 }
 
@@ -43,7 +44,7 @@ static void
 path_of(const struct step_context *asked,
     const struct config_backend_entry *backend, char path[4096])
 {
-	str_fmt(path, 4096, "%s/users/%s", asked->directory, backend->name);
+	str_setf(path, 4096, "%s/users/%s", asked->directory, backend->name);
 }
 
 /* Return the user that last ran the backend, or 0 if unknown or root. */
@@ -128,10 +129,10 @@ runner_seen(const struct step_context *asked,
 	    sscanf(line, " Uid: %*u %u", &uid) != 1 || uid == 0 ||
 	    uid == last_seen(asked, backend))
 		return;
-	str_fmt(path, sizeof(path), "%s/users", asked->directory);
+	str_setf(path, sizeof(path), "%s/users", asked->directory);
 	(void)mkdir(path, 0700);
 	path_of(asked, backend, path);
-	str_fmt(text, sizeof(text), "%u\n", uid);
+	str_setf(text, sizeof(text), "%u\n", uid);
 	(void)file_save(path, 0666, &(struct file_piece){ text, strlen(text) },
 	    1);
 }

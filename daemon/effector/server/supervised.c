@@ -46,8 +46,7 @@ read_start(pid_t pid)
 static int
 record_path(const char *directory, const char *name, char path[4096])
 {
-	return snprintf(path, 4096, "%s/children/%s", directory, name) <
-	    4096 ? 0 : -ENAMETOOLONG;
+	return str_build(path, 4096, "%s/children/%s", directory, name);
 }
 
 int
@@ -64,7 +63,7 @@ supervised_read(const char *directory, const char *name,
 	stream = fopen(path, "re");
 	if (stream == NULL)
 		return -errno;
-	str_fmt(child->run, sizeof(child->run), "-");
+	str_setf(child->run, sizeof(child->run), "-");
 	got = fscanf(stream, "%d %" SCNu64 " %" SCNd64 " %39s %39s", &pid,
 	    &child->start_ticks, &child->started_ms, child->boot, child->run);
 	fclose(stream);
@@ -180,7 +179,7 @@ supervised_record(const char *directory, const char *name, pid_t pid)
 		error = record_path(directory, name, path);
 	if (error != 0)
 		return error;
-	str_fmt(line, sizeof(line), "%d %" PRIu64 " %" PRId64 " %s %s\n",
+	str_setf(line, sizeof(line), "%d %" PRIu64 " %" PRId64 " %s %s\n",
 	    (int)pid, read_start(pid), clock_ms(CLOCK_BOOTTIME), boot,
 	    this_run());
 	return file_save(path, 0666,

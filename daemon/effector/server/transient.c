@@ -67,7 +67,7 @@ write_request(const struct step_context *asked, const char *name,
 	if (text == NULL)
 		return -ENOMEM;
 	(void)mkdir(DIRECTORY, 0700);
-	str_fmt(path, sizeof(path), DIRECTORY "/%s", name);
+	str_setf(path, sizeof(path), DIRECTORY "/%s", name);
 	error = file_replace(path, 0600,
 	    &(struct file_piece){ text, strlen(text) }, 1, FILE_UNSYNCED);
 	free(text);
@@ -106,8 +106,8 @@ transient_run(const struct step_context *asked, const char *name,
 	char *at;
 
 	if (is_in_service()) {
-		str_fmt(unit.name, sizeof(unit.name),
-		    UNIT_PREFIX "%s.service", CLIP(name, 63));
+		str_setf(unit.name, sizeof(unit.name), UNIT_PREFIX "%s.service",
+		    name);
 		for (at = unit.name; *at != '\0'; at++)
 			if (!isalnum((unsigned char)*at) &&
 			    strchr("-_.", *at) == NULL)
@@ -132,9 +132,9 @@ read_runner(struct runner *runner, const json_t *request)
 	size_t i;
 
 	memset(runner, 0, sizeof(*runner));
-	str_clip(runner->name, sizeof(runner->name),
+	str_set(runner->name, sizeof(runner->name),
 	    json_get_text(request, "user"));
-	str_clip(runner->home, sizeof(runner->home),
+	str_set(runner->home, sizeof(runner->home),
 	    json_get_text(request, "home"));
 	runner->changes = runner->name[0] != '\0';
 	/* Only root loses capabilities; nvidia-modprobe may need them all. */
@@ -161,7 +161,8 @@ transient_main(const char *name)
 	size_t i;
 
 	log_init("effector", LOG_LEVEL_INFO);
-	str_fmt(path, sizeof(path), DIRECTORY "/%s", name);
+	if (str_build(path, sizeof(path), DIRECTORY "/%s", name) != 0)
+		fatal(CHILD_EXIT_USAGE, "the backend's name is too long");
 	request = json_load_file(path, 0, NULL);
 	for (i = 0; i < COMMAND_WORDS_MAX; i++)
 		words[i] = (char *)json_string_value(json_array_get(
@@ -176,7 +177,7 @@ transient_main(const char *name)
 	if (error == 0)
 		error = place_open(state, "backends", logs);
 	if (error == 0) {
-		str_fmt(path, sizeof(path), "%s/%s", logs,
+		str_setf(path, sizeof(path), "%s/%s", logs,
 		    json_get_text(request, "log"));
 		error = supervised_exec(name, words, path, &runner);
 	}

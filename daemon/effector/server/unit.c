@@ -45,7 +45,7 @@ find_user_manager(const void *context)
 
 	if (!owner->of_user)
 		return 0;
-	str_fmt(directory, sizeof(directory), "/run/user/%u", owner->user);
+	str_setf(directory, sizeof(directory), "/run/user/%u", owner->user);
 	return setenv("XDG_RUNTIME_DIR", directory, 0) == 0 ? 0 : -errno;
 }
 
@@ -246,7 +246,7 @@ unit_describe(const struct unit_status *status, const struct owner *owner,
 		str_fmt(cause, sizeof(cause), " (%s %d)", status->killed ?
 		    "killed by signal" : "exit status", status->exit_status);
 	str_fmt(text, OWNER_PROBLEM_BYTES, "%s %s%s", name,
-	    CLIP(phrases[status->state], 40), cause);
+	    phrases[status->state], cause);
 }
 
 int

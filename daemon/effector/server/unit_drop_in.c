@@ -30,11 +30,12 @@
 static void
 add_variable(char text[TEXT_BYTES], const char *name, const char *value)
 {
-	size_t length = strlen(text);
+	char before[TEXT_BYTES];
 
-	str_fmt(text + length, TEXT_BYTES - length, "%sEnvironment=%s=%s\n",
-	    length > 0 ? "" : "# Written by drover; see drover-tuning(7).\n"
-	    "[Service]\n", name, value);
+	str_set(before, sizeof(before), text[0] != '\0' ? text :
+	    "# Written by drover; see drover-tuning(7).\n[Service]\n");
+	str_setf(text, TEXT_BYTES, "%sEnvironment=%s=%s\n", before, name,
+	    value);
 }
 
 static void
@@ -60,7 +61,7 @@ format_values(char text[TEXT_BYTES], const struct knob_values *values,
 static void
 get_drop_in_name(char name[NAME_BYTES], const struct owner *owner)
 {
-	str_fmt(name, NAME_BYTES, "%s%s.d", owner->name,
+	str_setf(name, NAME_BYTES, "%s%s.d", owner->name,
 	    str_has_suffix(owner->name, ".service") ? "" : ".service");
 }
 
@@ -73,16 +74,17 @@ get_directory(char path[PATH_MAX], const struct owner *owner, bool lasting,
 	const struct passwd *user;
 
 	if (!owner->of_user)
-		str_clip(base, sizeof(base), lasting ? "/etc" : "/run");
+		str_set(base, sizeof(base), lasting ? "/etc" : "/run");
 	else if (!lasting)
-		str_fmt(base, sizeof(base), "/run/user/%u", owner->user);
+		str_setf(base, sizeof(base), "/run/user/%u", owner->user);
 	else {
 		user = getpwuid(owner->user);
-		str_fmt(base, sizeof(base), "%s/.config",
-		    CLIP(user != NULL ? user->pw_dir : "/nonexistent", 1000));
+		if (user == NULL || str_build(base, sizeof(base), "%s/.config",
+		    user->pw_dir) != 0)
+			str_set(base, sizeof(base), "/nonexistent/.config");
 	}
 	get_drop_in_name(name, owner);
-	str_fmt(path, PATH_MAX, "%s/systemd/%s%s%s", base,
+	str_setf(path, PATH_MAX, "%s/systemd/%s%s%s", base,
 	    owner->of_user ? "user" : "system", drop_in ? "/" : "",
 	    drop_in ? name : "");
 }
@@ -93,7 +95,7 @@ file_exists(const char *directory, const char *file)
 	char path[PATH_MAX + NAME_BYTES];
 	struct stat status;
 
-	str_fmt(path, sizeof(path), "%s/%s", directory, file);
+	str_setf(path, sizeof(path), "%s/%s", directory, file);
 	return lstat(path, &status) == 0;
 }
 
@@ -202,18 +204,12 @@ struct restore_texts {
 	char	environment[RESTORE_BYTES];
 	char	script[RESTORE_BYTES];
 	char	check[RESTORE_BYTES];
+	bool	too_long;
 };
 
-static void __attribute__((format(printf, 2, 3)))
-append_text(char text[RESTORE_BYTES], const char *format, ...)
-{
-	size_t length = strlen(text);
-	va_list list;
-
-	va_start(list, format);
-	str_vfmt(text + length, RESTORE_BYTES - length, format, list);
-	va_end(list);
-}
+#define APPEND_TEXT(texts, file, ...)					\
+	((texts)->too_long |= str_extend((texts)->file, RESTORE_BYTES,	\
+	    __VA_ARGS__) != 0)
 
 /* The name must not be that of a template's instance. */
 static void
@@ -221,7 +217,7 @@ get_check_name(char name[NAME_BYTES], const struct owner *owner)
 {
 	char *at;
 
-	str_fmt(name, NAME_BYTES, "drover-restore-%s%s", owner->name,
+	str_setf(name, NAME_BYTES, "drover-restore-%s%s", owner->name,
 	    str_has_suffix(owner->name, ".service") ? "" : ".service");
 	while ((at = strchr(name, '@')) != NULL)
 		*at = '_';
@@ -245,15 +241,15 @@ format_setting(struct restore_texts *texts,
 	const char *name = restored->setting->name, *value = restored->value;
 
 	if (value == NULL)
-		append_text(texts->drop_in, "UnsetEnvironment=%s\n", name);
+		APPEND_TEXT(texts, drop_in, "UnsetEnvironment=%s\n", name);
 	else if (restored->setting->kind == SETTING_VARIABLE) {
-		append_text(texts->drop_in, "Environment=%s=%s\n", name, value);
-		append_text(texts->environment, "%s=%s\n", name, value);
+		APPEND_TEXT(texts, drop_in, "Environment=%s=%s\n", name, value);
+		APPEND_TEXT(texts, environment, "%s=%s\n", name, value);
 	} else if (strcmp(name, "CPUQuota") == 0 &&
 	    strcmp(value, "infinity") == 0)
-		append_text(texts->drop_in, "%s=\n", name);
+		APPEND_TEXT(texts, drop_in, "%s=\n", name);
 	else
-		append_text(texts->drop_in, "%s=%s\n", name, value);
+		APPEND_TEXT(texts, drop_in, "%s=%s\n", name, value);
 }
 
 static void
@@ -267,29 +263,29 @@ format_restore(struct restore_texts *texts, const struct owner *owner,
 	get_check_name(check, owner);
 	get_drop_in_name(drop_in, owner);
 	/* systemd expands %E and %t to the roots that get_directory() uses. */
-	str_fmt(base, sizeof(base), "%s/systemd/%s/%s/" RESTORE_FILES,
+	str_setf(base, sizeof(base), "%s/systemd/%s/%s/" RESTORE_FILES,
 	    unit_can_store_values(owner) ? "%E" : "%t", scope, drop_in);
 
-	append_text(texts->drop_in, RESTORE_HEADER
+	APPEND_TEXT(texts, drop_in, RESTORE_HEADER
 	    "# It is removed when you edit one of these settings elsewhere.\n"
 	    "[Unit]\nWants=%s\nAfter=%s\n[Service]\n", check, check);
 	for (i = 0; i < count; i++)
 		format_setting(texts, &list[i]);
 	/* Only a later environment file can override an environment file. */
 	if (environment_files && texts->environment[0] != '\0')
-		append_text(texts->drop_in, "EnvironmentFile=-%s.env\n", base);
+		APPEND_TEXT(texts, drop_in, "EnvironmentFile=-%s.env\n", base);
 	else
 		texts->environment[0] = '\0';
 
-	append_text(texts->script, RESTORE_HEADER
+	APPEND_TEXT(texts, script, RESTORE_HEADER
 	    "scope=--%s\nunit=%s\ncheck=%s\nnames='", scope, owner->name,
 	    check);
 	for (i = 0; i < count; i++)
-		append_text(texts->script, "%s%s", i > 0 ? "|" : "",
+		APPEND_TEXT(texts, script, "%s%s", i > 0 ? "|" : "",
 		    list[i].setting->name);
-	append_text(texts->script, "'\n%s", check_script);
+	APPEND_TEXT(texts, script, "'\n%s", check_script);
 
-	append_text(texts->check, RESTORE_HEADER
+	APPEND_TEXT(texts, check, RESTORE_HEADER
 	    "[Unit]\nDescription=drover: check %s for edits\n"
 	    "DefaultDependencies=no\nAfter=local-fs.target\n"
 	    "StartLimitIntervalSec=0\n"
@@ -331,6 +327,9 @@ unit_restore(const struct owner *owner, const struct restored_setting *list,
 			    "setting that cannot be restored", owner->name);
 	if (count > 0)
 		format_restore(&texts, owner, list, count, environment_files);
+	if (texts.too_long)
+		return builtin_report(false, "cannot restore the settings of "
+		    "%s: they exceed %d bytes", owner->name, RESTORE_BYTES - 1);
 	if (!write_restore(&texts, owner))
 		return false;
 	if (!unit_reload_files(owner))

@@ -156,6 +156,14 @@ format_time(char text[32], const struct state_comparison *comparison,
 	}
 }
 
+/* The name is only shown, and sought in the server's messages. */
+static void
+set_name(struct server_change *change, const char *name)
+{
+	str_set(change->name, sizeof(change->name),
+	    CLIP(name, sizeof(change->name) - 1));
+}
+
 static void
 describe_file(struct server_change *change, const struct setting_pair *pair,
     const char *when)
@@ -165,7 +173,7 @@ describe_file(struct server_change *change, const struct setting_pair *pair,
 	    STATE_MISSING) == 0;
 
 	change->topic = CHANGE_PROGRAM;
-	str_clip(change->name, sizeof(change->name), basename(path));
+	set_name(change, basename(path));
 	str_fmt(change->text, sizeof(change->text), "%s was %s%s",
 	    CLIP(path, 160), missing ? "removed" : "replaced", when);
 	str_fmt(change->remedy, sizeof(change->remedy),
@@ -309,7 +317,7 @@ report_change(struct state_comparison *comparison,
 	if (name[0] == '\0')
 		name = pair->key[0] == SETTING_OPTION ? "an argument" :
 		    "a variable";
-	str_clip(change.name, sizeof(change.name), name);
+	set_name(&change, name);
 	format_time(when, comparison, pair);
 	if (pair->key[0] == SETTING_FILE)
 		describe_file(&change, pair, when);

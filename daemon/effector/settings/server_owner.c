@@ -103,8 +103,8 @@ load_unit_file(json_t *list, const char *path)
 	char directory[PATH_MAX];
 	struct stat status;
 
-	str_clip(directory, sizeof(directory), path);
-	if (str_has_suffix(dirname(directory), ".d") &&
+	if (str_copy(directory, sizeof(directory), path) == 0 &&
+	    str_has_suffix(dirname(directory), ".d") &&
 	    stat(directory, &status) == 0)
 		(void)json_object_set_new(entry, "directory_ms",
 		    json_integer(server_state_change_time(&status)));

@@ -372,13 +372,11 @@ update_digests(struct secret_set *set, const char *state, const char *backend)
 	char stored[SECRET_DIGESTS_MAX * DIGEST_LINE_BYTES + 1];
 	char text[sizeof(stored)] = "";
 	const char *value;
-	size_t used;
 
 	if (strchr(backend, '/') != NULL ||
 	    place_open(state, SERVER_SECRETS_DIRECTORY, directory) != 0)
 		return;
-	str_fmt(path, sizeof(path), "%s/%s.digests", directory,
-	    CLIP(backend, 63));
+	str_setf(path, sizeof(path), "%s/%s.digests", directory, backend);
 	(void)file_read_text(path, O_NOFOLLOW, stored, sizeof(stored));
 	load_digests(set, stored);
 	for (size_t at = 0; at < set->values.length; at += strlen(value) + 1) {
@@ -386,11 +384,10 @@ update_digests(struct secret_set *set, const char *state, const char *backend)
 		secret_set_add_digest(set, secret_digest_of(value,
 		    strlen(value)));
 	}
-	for (size_t i = 0; i < set->digest_count; i++) {
-		used = strlen(text);
-		str_fmt(text + used, sizeof(text) - used, "%" PRIu64 " %"
-		    PRIx64 "\n", set->digests[i].length, set->digests[i].hash);
-	}
+	for (size_t i = 0; i < set->digest_count; i++)
+		if (str_extend(text, sizeof(text), "%" PRIu64 " %" PRIx64 "\n",
+		    set->digests[i].length, set->digests[i].hash) != 0)
+			break;
 	if (strcmp(text, stored) != 0)
 		(void)file_save(path, 0600,
 		    &(struct file_piece){ text, strlen(text) }, 1);
@@ -488,11 +485,9 @@ server_secrets_filter_error(const char *state,
 	if (strcmp(filter.backend, backend->name) != 0) {
 		secret_set_free(&filter.set);
 		server_secrets_find(&filter.set, state, backend);
-		str_clip(filter.backend, sizeof(filter.backend), backend->name);
+		str_set(filter.backend, sizeof(filter.backend), backend->name);
 	}
-	str_clip(filter.text, utf8_boundary(json_string_value(error),
-	    MIN(json_string_length(error), ERROR_BYTES - 1)) + 1,
-	    json_string_value(error));
+	str_clip(filter.text, sizeof(filter.text), json_string_value(error));
 	done = server_user_run_fixed(NULL, &task, text, sizeof(text)) == 0;
 	text[ERROR_BYTES - 1] = '\0';
 	if (!done || json_string_set(error, text) != 0)

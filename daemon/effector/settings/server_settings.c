@@ -44,6 +44,7 @@ settings_make_key(char key[SETTING_KEY_BYTES], enum setting_kind kind,
 {
 	key[0] = (char)kind;
 	key[1] = ':';
+	/* Stored records contain the keys, so a long name must stay cut. */
 	str_clip(key + 2, SETTING_KEY_BYTES - 2, name);
 }
 
@@ -99,7 +100,7 @@ put_hash(json_t *set, const char *key, uint64_t hash)
 {
 	char text[17];
 
-	str_fmt(text, sizeof(text), "%016" PRIx64, hash);
+	str_setf(text, sizeof(text), "%016" PRIx64, hash);
 	(void)json_object_set_new(set, key, json_pack("{s:s, s:b}", "value",
 	    text, "hidden", 1));
 	return json_object_get(set, key);
@@ -143,7 +144,7 @@ settings_format_limit(char text[32], uint64_t number, bool bytes)
 		number /= 1024;
 		unit++;
 	}
-	str_fmt(text, 32, "%" PRIu64 "%s", number, units[unit]);
+	str_setf(text, 32, "%" PRIu64 "%s", number, units[unit]);
 }
 
 /*
@@ -171,7 +172,9 @@ settings_put_variable(json_t *set, const char *assignment)
 
 	if (assignment[length] == '\0')
 		return NULL;
-	str_clip(name, MIN(length + 1, sizeof(name)), assignment);
+	/* The start of a long name is enough to match these patterns. */
+	str_setf(name, sizeof(name), "%.*s", (int)MIN(length, sizeof(name) - 1),
+	    assignment);
 	for (size_t i = 0; i < ARRAY_SIZE(transient_variables); i++)
 		if (fnmatch(transient_variables[i], name, 0) == 0)
 			return NULL;
@@ -193,14 +196,16 @@ parse_option(const char *word, char name[NAME_BYTES])
 
 	if (word[0] != '-' || !islower((unsigned char)word[1 + is_long]))
 		return false;
-	str_fmt(name, NAME_BYTES, "%.*s", (int)strcspn(word, "="), word);
+	if (str_build(name, NAME_BYTES, "%.*s", (int)strcspn(word, "="),
+	    word) != 0)
+		return false;
 	if (!consists_of(name, LOWER "-_", is_long ? WORD_LENGTH_MAX :
 	    SHORT_OPTION_LENGTH_MAX))
 		return false;
 	for (; setting < server_settings + server_settings_count; setting++)
 		if (setting->kind == SETTING_OPTION &&
 		    str_lists_word(setting->source, name, strlen(name))) {
-			str_clip(name, NAME_BYTES, setting->name);
+			str_set(name, NAME_BYTES, setting->name);
 			break;
 		}
 	return true;

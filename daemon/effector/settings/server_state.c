@@ -100,8 +100,8 @@ server_state_get_owner(const json_t *object)
 		.user = (uid_t)json_get_integer(packed, "user"),
 		.podman = json_get_flag(packed, "podman") };
 
-	str_clip(owner.name, sizeof(owner.name), json_get_text(packed, "name"));
-	str_clip(owner.socket, sizeof(owner.socket),
+	str_set(owner.name, sizeof(owner.name), json_get_text(packed, "name"));
+	str_set(owner.socket, sizeof(owner.socket),
 	    json_get_text(packed, "socket"));
 	return owner;
 }
@@ -149,7 +149,7 @@ read_identity(json_t *state, pid_t pid)
 	if (supervised_of_pid(&child, pid) != 0 ||
 	    identity_of_process(&identity, pid) != 0)
 		return false;
-	str_fmt(id, sizeof(id), "%s %d %" PRIu64, child.boot, (int)pid,
+	str_setf(id, sizeof(id), "%s %d %" PRIu64, child.boot, (int)pid,
 	    child.start_ticks);
 	(void)json_object_set_new(state, "id", json_string(id));
 	(void)json_object_set_new(state, "uid", json_integer(identity.uid));
@@ -168,7 +168,7 @@ read_user(json_t *set, pid_t pid, uid_t uid)
 	char text[4096], groups[SETTING_VALUE_BYTES] = "none";
 	const char *line;
 
-	str_fmt(text, sizeof(text), "%u", uid);
+	str_setf(text, sizeof(text), "%u", uid);
 	(void)settings_put(set, SETTING_UNIT, "User",
 	    user != NULL ? user->pw_name : text);
 	(void)process_read_file(pid, "status", text, sizeof(text));
@@ -205,7 +205,7 @@ format_host(void *context, const struct socket_seen *seen)
 		(void)inet_ntop(AF_INET, address->s6_addr + 12, search->host,
 		    sizeof(search->host));
 	else if (inet_ntop(AF_INET6, address, text, sizeof(text)) != NULL)
-		str_fmt(search->host, sizeof(search->host), "[%s]", text);
+		str_setf(search->host, sizeof(search->host), "[%s]", text);
 }
 
 /* A server with several ports usually chooses some of them at random. */
@@ -222,7 +222,7 @@ read_address(json_t *set, pid_t pid)
 	(void)socket_diag_dump(&diag, 1U << TCP_LISTEN, SOCKET_DIAG_LOCAL,
 	    &search.found.local.port, 1, format_host, &search);
 	socket_diag_close(&diag);
-	str_fmt(text, sizeof(text), "%s%s%u", search.host,
+	str_setf(text, sizeof(text), "%s%s%u", search.host,
 	    search.host[0] != '\0' ? ":" : "port ", search.found.local.port);
 	(void)settings_put(set, SETTING_PROPERTY, "the address", text);
 }
@@ -250,7 +250,7 @@ read_process(json_t *state, pid_t pid)
 		.environment = environment, .arguments = arguments };
 	json_t *set;
 
-	str_fmt(link, sizeof(link), "/proc/%d/exe", (int)pid);
+	str_setf(link, sizeof(link), "/proc/%d/exe", (int)pid);
 	/* Only root can inspect the process of another user. */
 	if (readlink(link, program, sizeof(program) - 1) <= 0)
 		return;
@@ -292,7 +292,7 @@ read_limits(json_t *state, pid_t pid)
 		    "%31s", value) != 1)
 			continue;
 		if (strcmp(value, "unlimited") == 0)
-			str_clip(value, sizeof(value), "infinity");
+			str_set(value, sizeof(value), "infinity");
 		else
 			settings_format_limit(value, strtoull(value, NULL, 10),
 			    limits[i].bytes);
@@ -308,7 +308,7 @@ shares_root(pid_t pid)
 	struct stat own, other;
 	char path[32];
 
-	str_fmt(path, sizeof(path), "/proc/%d/root", (int)pid);
+	str_setf(path, sizeof(path), "/proc/%d/root", (int)pid);
 	return stat("/", &own) == 0 && stat(path, &other) == 0 &&
 	    own.st_dev == other.st_dev && own.st_ino == other.st_ino;
 }
@@ -338,7 +338,7 @@ collect_maps(struct buf *maps, pid_t pid)
 	ssize_t length;
 	int file;
 
-	str_fmt(path, sizeof(path), "/proc/%d/maps", (int)pid);
+	str_setf(path, sizeof(path), "/proc/%d/maps", (int)pid);
 	file = open(path, O_RDONLY | O_CLOEXEC);
 	if (file == -1)
 		return;

@@ -35,9 +35,9 @@ working_record_open(struct working_record *record, const char *state_directory,
 
 	if (error != 0)
 		return error;
-	str_fmt(record->path, sizeof(record->path), "%s/%s.json", directory,
-	    CLIP(backend, 63));
-	str_fmt(lock, sizeof(lock), "%s/%s.lock", directory, CLIP(backend, 63));
+	str_setf(record->path, sizeof(record->path), "%s/%s.json", directory,
+	    backend);
+	str_setf(lock, sizeof(lock), "%s/%s.lock", directory, backend);
 	record->lock = open(lock, O_RDONLY | O_CREAT | O_CLOEXEC, 0600);
 	if (record->lock == -1)
 		return -errno;
@@ -217,7 +217,7 @@ is_server(pid_t pid, const json_t *working)
 		return false;
 	if (program_of_process(pid).role == PROGRAM_SERVER)
 		return true;
-	str_fmt(link, sizeof(link), "/proc/%d/exe", (int)pid);
+	str_setf(link, sizeof(link), "/proc/%d/exe", (int)pid);
 	return readlink(link, program, sizeof(program) - 1) > 0 &&
 	    str_has_prefix(program, json_get_text(json_object_get(
 	    json_object_get(working, STATE_PROCESS), "p:the program"),

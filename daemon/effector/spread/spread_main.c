@@ -87,8 +87,7 @@ set_status(struct keeper *keeper, const char *prefix, const char *text)
 {
 	char status[SPREAD_STATUS_BYTES];
 
-	str_fmt(status, sizeof(status), "%s%.*s", CLIP(prefix, 16),
-	    (int)(sizeof(status) - 1 - strlen(prefix)), text);
+	str_fmt(status, sizeof(status), "%s%s", prefix, text);
 	if (text[0] != '\0' && strcmp(status, keeper->status) != 0)
 		log_warnx("%s%s", prefix, text);
 	memcpy(keeper->status, status, sizeof(status));
@@ -292,7 +291,7 @@ try_group(struct keeper *keeper, const struct config *config, bool *started)
 	if (strcmp(keeper->command, backend->command) != 0 &&
 	    !has_rpc(keeper, backend->command))
 		return false;
-	str_clip(keeper->command, sizeof(keeper->command), backend->command);
+	str_set(keeper->command, sizeof(keeper->command), backend->command);
 	return !keeper->ends && run_group(keeper, backend, started);
 }
 
@@ -331,7 +330,7 @@ run_member(struct keeper *keeper)
 	if (child_configuration(&config, keeper->configuration) != 0)
 		return true;
 	server.user = config->rpc.user;
-	str_fmt(port, sizeof(port), "%" PRIu64, (uint64_t)config->rpc.port);
+	str_setf(port, sizeof(port), "%" PRIu64, (uint64_t)config->rpc.port);
 	find_runner(keeper, &server);
 	if (config->rpc.command[0] != '\0')
 		pid = spawn(keeper, config->rpc.command, (const char *[]){

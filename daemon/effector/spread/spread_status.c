@@ -13,8 +13,7 @@
 static void
 path_of(char path[PATH_MAX], const char *runtime, const char *backend)
 {
-	str_fmt(path, PATH_MAX, "%s/spread.%s", CLIP(runtime, 3900),
-	    CLIP(backend, 64));
+	str_setf(path, PATH_MAX, "%s/spread.%s", runtime, backend);
 }
 
 int

@@ -245,13 +245,14 @@ static void
 report_ready(struct tunnel *tunnel)
 {
 	struct tunnel_report report = { .what = TUNNEL_READY };
-	size_t i, length = 0;
+	size_t i;
 
+	_Static_assert(sizeof(report.text) >=
+	    GROUP_MEMBERS_MAX * sizeof("127.0.0.1:65535"), "all members fit");
 	for (i = 0; i < tunnel->count; i++) {
 		if (!tunnel->members[i].open)
 			return;
-		length += (size_t)snprintf(report.text + length,
-		    sizeof(report.text) - length, "%s127.0.0.1:%u",
+		str_add(report.text, sizeof(report.text), "%s127.0.0.1:%u",
 		    i == 0 ? "" : ",", tunnel->members[i].port);
 	}
 	tunnel->ready = true;
@@ -481,7 +482,7 @@ find_members(struct tunnel *tunnel, const struct tunnel_options *options)
 	struct path *member = tunnel->members;
 	char path[PATH_MAX];
 
-	str_fmt(path, sizeof(path), "%s/core.seg", options->runtime);
+	str_setf(path, sizeof(path), "%s/core.seg", options->runtime);
 	if (drover_segment_attach(&tunnel->segment, path) != 0 ||
 	    read_rows(tunnel, DROVER_TABLE_NODE, &nodes) != 0)
 		exit_with(tunnel, false, "its members", "not known yet");
@@ -512,7 +513,7 @@ tunnel_run(const struct tunnel_options *options)
 	if (stat(options->state, &owner) != 0 || seteuid(owner.st_uid) != 0)
 		exit_with(&tunnel, false, "this node", strerror(errno));
 	find_members(&tunnel, options);
-	str_fmt(directory, sizeof(directory), "%s/cluster", options->state);
+	str_setf(directory, sizeof(directory), "%s/cluster", options->state);
 	tunnel.context = tls_router_context(directory, detail);
 	if (tunnel.context == NULL)
 		exit_with(&tunnel, false, "this node", detail);

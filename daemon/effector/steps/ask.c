@@ -15,6 +15,7 @@
 #include "http/http_curl.h"
 #include "http/http_url.h"
 #include "lib/clock.h"
+#include "lib/elide.h"
 #include "lib/file.h"
 #include "lib/str.h"
 #include "lib/util.h"
@@ -145,7 +146,7 @@ perform(struct http_curl *request, const json_t *body, json_t **object)
 		log_warnx("cannot load libcurl to query model servers: %s",
 		    http_curl_load());
 	}
-	str_fmt(ca_path, sizeof(ca_path), "/proc/self/fd/%d", ca);
+	str_setf(ca_path, sizeof(ca_path), "/proc/self/fd/%d", ca);
 	if (ca != -1)
 		request->ca = ca_path;
 	request->body = text;
@@ -182,7 +183,7 @@ ask_backend(const struct config_backend_entry *backend, const char *method,
 
 	(void)http_url_parse(&base, backend->url);
 	/* The authority omits the zone of an IPv6 address, so copy the URL. */
-	str_fmt(url, sizeof(url), "%.*s%s%s", (int)(strchrnul(backend->url +
+	str_setf(url, sizeof(url), "%.*s%s%s", (int)(strchrnul(backend->url +
 	    strlen("https://"), '/') - backend->url), backend->url, base.prefix,
 	    http_url_target(&base, path));
 	/* If the key cannot be read, the server reports the error. */
@@ -247,7 +248,7 @@ ask_router(const struct config *config, const char *path, const char *header,
 	*object = NULL;
 	if (port == NULL)
 		return 0;
-	str_fmt(url, sizeof(url), "%s://%s%s%s",
+	str_setf(url, sizeof(url), "%s://%s%s%s",
 	    config->router.certificate[0] == '\0' ? "http" : "https",
 	    all ? "localhost" : "", all ? port : listen, path);
 	http_curl_header(&request, "%s", header);
@@ -281,11 +282,5 @@ ask_error(const json_t *object)
 void
 ask_shorten_error(char *text, size_t size, const char *error)
 {
-	size_t length = strlen(error);
-
-	if (length < size)
-		str_fmt(text, size, "%s", error);
-	else
-		str_fmt(text, size, "...%s",
-		    error + length - (size - sizeof("...")));
+	elide_start(text, size, error);
 }

@@ -79,8 +79,8 @@ send_prompt(struct bench_run *run, const char *prompt, int tokens, double *ms)
 		return response;
 	if (run->error[0] == '\0')
 		str_fmt(run->error, sizeof(run->error), run->status == 0 ?
-		    "no response" : "HTTP %ld %.100s", run->status,
-		    ask_error(response));
+		    "no response" : "HTTP %ld %s", run->status,
+		    CLIP(ask_error(response), 100));
 	json_decref(response);
 	return NULL;
 }
@@ -128,14 +128,14 @@ add_sample(struct bench_run *run, double sums[BENCH_METRICS])
 {
 	char prompt[16 + SENTENCES * sizeof(SENTENCE)];
 	json_t *response;
-	size_t length, i;
+	size_t i;
 	double ms;
 
 	/* A new first word keeps the server from using its prompt cache. */
-	length = (size_t)sprintf(prompt, "%06d",
+	str_fmt(prompt, sizeof(prompt), "%06d",
 	    (int)(clock_ns(CLOCK_MONOTONIC) % 999983));
 	for (i = 0; i < SENTENCES; i++)
-		length += (size_t)sprintf(prompt + length, SENTENCE);
+		str_add(prompt, sizeof(prompt), SENTENCE);
 	response = send_prompt(run, prompt, 1, &ms);
 	if (response == NULL)
 		return false;
@@ -230,7 +230,7 @@ find_backend(const struct step_context *asked)
 	while (asked->config->backend_count == 0 && i-- > 0) {
 		target_of_backend(target, rows[i].node, rows[i].name);
 		if (strcmp(target, asked->target) == 0)
-			str_fmt(url, sizeof(url), "%s", CLIP(rows[i].url, 127));
+			str_set(url, sizeof(url), rows[i].url);
 	}
 	free(rows);
 	return str_has_prefix(url, "http") ? &backend : builtin_backend(asked);
@@ -250,7 +250,7 @@ model_bench(const struct step_context *asked)
 
 	if (run.backend == NULL)
 		return failure;
-	str_clip(run.model, sizeof(run.model), asked->argument);
+	str_set(run.model, sizeof(run.model), asked->argument);
 	run.ollama = proof_is_ollama(run.backend, STATUS_MS,
 	    run.result.version);
 	if (!warm_up(&run) || !measure(&run))

@@ -128,10 +128,9 @@ list_servers(const struct step_context *asked, struct server_list *list)
 	char node[sizeof(rows->node)];
 
 	list->rows = rows;
-	if (rows == NULL || count < 0)
+	if (rows == NULL || count < 0 || str_build(node, sizeof(node), "%.*s",
+	    (int)strcspn(asked->target, "/"), asked->target) != 0)
 		return false;
-	str_clip(node, sizeof(node), asked->target);
-	node[strcspn(node, "/")] = '\0';
 	for (int64_t i = 0; i < count; i++) {
 		if (strncmp(rows[i].node, node, sizeof(node)) != 0 ||
 		    !backend_traits(rows[i].kind)->manages_models)

@@ -22,6 +22,7 @@
 #include "lib/clock.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "replica/model_name.h"
 #include "rules/plan.h"
 
 /* The name under which the traffic process is recorded; no backend has it. */
@@ -40,7 +41,9 @@
 
 /* A file that all processes of the drill map.  Times are CLOCK_BOOTTIME. */
 static struct drill_record {
-	char			fault[8], target[65], model[65];
+	char			fault[8], target[65];
+	/* An upgrade must find the members of an abandoned drill in place. */
+	char			reserved[65];
 	char			cleanup[32];	/* what the cleanup did */
 	bool			embeds;		/* the model cannot chat */
 	int			limit_s;
@@ -54,6 +57,7 @@ static struct drill_record {
 	struct drill_request {
 		int64_t	sent_ms, served_ms;	/* served_ms is 0 if lost */
 	}			requests[REQUESTS_MAX];
+	char			model[MODEL_ID_BYTES + 1];
 } *drill;
 static const struct config *config;
 
@@ -66,7 +70,7 @@ map_record(const char *directory, int flags)
 
 	if (drill != NULL)
 		return true;
-	str_fmt(path, sizeof(path), "%s/drill", directory);
+	str_setf(path, sizeof(path), "%s/drill", directory);
 	if ((fd = open(path, O_RDWR | O_CLOEXEC | flags, 0600)) == -1)
 		return false;
 	/* Allocate the blocks now, so that a full disk cannot cause SIGBUS. */
@@ -114,7 +118,8 @@ drill_resume(const char *directory)
 		return false;
 	if (!is_fault("kill") && supervised_lives(&drill->victim) &&
 	    kill(drill->victim.pid, SIGCONT) == 0)
-		strcpy(drill->cleanup, "the drill resumed it");
+		str_clip(drill->cleanup, sizeof(drill->cleanup),
+		    "the drill resumed it");
 	return true;
 }
 
@@ -151,8 +156,8 @@ clean_up(const struct step_context *asked)
 	char target[sizeof(drill->target)], model[sizeof(drill->model)];
 
 	/* Child processes use these, and do not inherit the record. */
-	str_clip(target, sizeof(target), drill->target);
-	str_clip(model, sizeof(model), drill->model);
+	str_set(target, sizeof(target), drill->target);
+	str_set(model, sizeof(model), drill->model);
 	restart.target = target;
 	restart.argument = model;
 	if (!drill->cleaned && (strcmp(asked->target, "-") == 0 ||
@@ -162,7 +167,8 @@ clean_up(const struct step_context *asked)
 	    (backend = builtin_backend(&restart)) != NULL &&
 	    find_server(asked, backend) == 0) {
 		code = backend_restart(&restart);
-		strcpy(drill->cleanup, "the drill restarted it");
+		str_clip(drill->cleanup, sizeof(drill->cleanup),
+		    "the drill restarted it");
 	}
 	drill->cleaned = code == STEP_CODE_DONE;
 	close(lock);
@@ -178,7 +184,7 @@ find_router(void)
 	pid_t pid, router = 0;
 
 	(void)process_read(drill->effector.pid, &effector);
-	str_fmt(file, sizeof(file), "task/%d/children", effector.parent);
+	str_setf(file, sizeof(file), "task/%d/children", effector.parent);
 	(void)process_read_file(effector.parent, file, children,
 	    sizeof(children));
 	while ((pid = (pid_t)strtol(at, &at, 10)) > 0) {
@@ -226,14 +232,14 @@ send_request(struct drill_request *request)
 
 	(void)key_file_read(config->healing.drill_key_file, key);
 	/* libcurl omits a header that has no value. */
-	str_fmt(header, sizeof(header), "Authorization:%s%s",
+	str_setf(header, sizeof(header), "Authorization:%s%s",
 	    key[0] != '\0' ? " Bearer " : "", key);
 	status = ask_router(config, drill->embeds ? "/v1/embeddings" :
 	    "/v1/chat/completions", header, body,
 	    drill->limit_s * 1000L + PLAN_DRILL_GRACE_MS, &object, stream);
 	if (stream != NULL)
 		fclose(stream);
-	str_fmt(header, sizeof(header), "Drover-Backend: %s%c", drill->target,
+	str_setf(header, sizeof(header), "Drover-Backend: %s%c", drill->target,
 	    is_fault("router") ? '/' : '\r');
 	drill->served_by_target += strstr(head, header) != NULL;
 	if (status == 200 && object != NULL && ask_error(object)[0] == '\0')
@@ -354,11 +360,11 @@ drill_begin(const struct step_context *asked)
 	drill->stopping = true;
 	(void)traffic_outlasts(asked, EXIT_WAIT_MS);
 	memset(drill, 0, sizeof(*drill));
-	str_clip(drill->target, sizeof(drill->target), asked->target);
+	str_set(drill->target, sizeof(drill->target), asked->target);
 	(void)supervised_of_pid(&drill->effector, getppid());
 	drill->limit_s = (int)MIN(asked->number, LIMIT_MAX_S);
-	str_clip(drill->fault, sizeof(drill->fault), name_fault(asked->flags));
-	str_clip(drill->model, sizeof(drill->model), asked->argument);
+	str_set(drill->fault, sizeof(drill->fault), name_fault(asked->flags));
+	str_set(drill->model, sizeof(drill->model), asked->argument);
 	if (drill->fault[0] == '\0' || !find_victim(asked))
 		return STEP_CODE_REFUSED;
 	if ((status = measure_baseline()) != 200)

@@ -68,16 +68,17 @@ query_state(const struct config_backend_entry *backend, const char *model,
 	json_t *object, *one, *status;
 	size_t i;
 
-	str_clip(name, NAME_BYTES, model);
+	str_set(name, NAME_BYTES, model);
 	(void)ask(backend, "/v1/models", NULL, LIST_MS, &object);
 	json_array_foreach(json_object_get(object, "data"), i, one) {
 		status = json_object_get(one, "status");
 		if (!json_is_object(status))
 			continue;
 		state = LLAMA_MISSING;
-		if (!model_name_same(json_get_text(one, "id"), model))
+		if (!model_name_same(json_get_text(one, "id"), model) ||
+		    strlen(json_get_text(one, "id")) >= NAME_BYTES)
 			continue;
-		str_clip(name, NAME_BYTES, json_get_text(one, "id"));
+		str_set(name, NAME_BYTES, json_get_text(one, "id"));
 		state = state_of(json_get_text(status, "value"));
 		break;
 	}
@@ -313,7 +314,7 @@ builtin_pull(const struct step_context *asked,
 	char header[192];
 	long status;
 
-	str_fmt(header, sizeof(header), "Drover-Backend: %s", asked->target);
+	str_setf(header, sizeof(header), "Drover-Backend: %s", asked->target);
 	status = ask_router(asked->config, "/api/pull", header, body, 0,
 	    object, NULL);
 	if (status != 0 && status != 401 && status != 403 && status != 404) {
@@ -405,21 +406,20 @@ wait_unloaded(const struct config_backend_entry *backend, const char *model,
 /* Get the model's file from the line "FROM /DIRECTORY/blobs/..". */
 static bool
 find_blob(const struct config_backend_entry *backend, const char *model,
-    char blob[1024])
+    char blob[PATH_MAX])
 {
 	const char *text, *at;
 	json_t *object;
+	bool found;
 
-	blob[0] = '\0';
 	(void)ask_with(backend, "/api/show", json_pack("{s:s}", "model",
 	    model), LIST_MS, &object);
 	text = json_get_string(object, "modelfile");
 	at = text == NULL ? NULL : strstr(text, "\nFROM /");
-	if (at != NULL)
-		str_fmt(blob, 1024, "%.*s", (int)strcspn(at + 6, "\n"),
-		    at + 6);
+	found = at != NULL && str_build(blob, PATH_MAX, "%.*s",
+	    (int)strcspn(at + 6, "\n"), at + 6) == 0;
 	json_decref(object);
-	return blob[0] != '\0';
+	return found;
 }
 
 /*
@@ -430,7 +430,7 @@ static int
 kill_runner(const struct config_backend_entry *backend, const char *model)
 {
 	struct occupant occupant = occupant_find(backend);
-	char blob[1024], name[HOLDER_NAME_BYTES];
+	char blob[PATH_MAX], name[HOLDER_NAME_BYTES];
 	struct supervised_child runner;
 
 	if (occupant.server == 0 && occupant.holder != 0) {
@@ -442,7 +442,7 @@ kill_runner(const struct config_backend_entry *backend, const char *model)
 	}
 	/* The MLX runner is given the name of its model instead of a file. */
 	if (!find_blob(backend, model, blob))
-		str_clip(blob, sizeof(blob), model);
+		str_set(blob, sizeof(blob), model);
 	if (family_runner(&runner, occupant.server, blob) != 0)
 		return builtin_report(STEP_CODE_UNKNOWN, "%s is still in "
 		    "memory, and its runner cannot be found", model);

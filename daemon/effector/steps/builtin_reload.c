@@ -30,9 +30,9 @@ backend_record_url(const struct step_context *asked,
 	const struct file_piece url = { backend->url, strlen(backend->url) };
 	char path[PATH_MAX];
 
-	str_fmt(path, sizeof(path), "%s/urls", asked->directory);
+	str_setf(path, sizeof(path), "%s/urls", asked->directory);
 	(void)mkdir(path, 0700);
-	str_fmt(path, sizeof(path), "%s/urls/%s", asked->directory,
+	str_setf(path, sizeof(path), "%s/urls/%s", asked->directory,
 	    backend->name);
 	if (replace || access(path, F_OK) != 0)
 		(void)file_save(path, 0600, &url, 1);
@@ -108,7 +108,7 @@ stop_if_obsolete(const struct step_context *asked, const char *name)
 	char path[PATH_MAX];
 	int waited_s, error = 0;
 
-	str_fmt(path, sizeof(path), "%s/urls/%s", asked->directory, name);
+	str_setf(path, sizeof(path), "%s/urls/%s", asked->directory, name);
 	for (waited_s = 0; is_obsolete(asked, name, path); waited_s++) {
 		if (waited_s < SETTLE_S ||
 		    (waited_s < FINISH_S && is_busy(asked, name))) {
@@ -119,7 +119,7 @@ stop_if_obsolete(const struct step_context *asked, const char *name)
 		    supervised_lives(&child))
 			(void)backend_stop_child(&child, &error);
 		if (error == 0 && unlink(path) == 0) {
-			str_fmt(path, sizeof(path), "%s/children/%s",
+			str_setf(path, sizeof(path), "%s/children/%s",
 			    asked->directory, name);
 			(void)unlink(path);
 		}
@@ -141,7 +141,7 @@ backend_reload(const struct step_context *asked)
 	DIR *urls;
 
 	(void)backend_start(asked);
-	str_fmt(path, sizeof(path), "%s/urls", asked->directory);
+	str_setf(path, sizeof(path), "%s/urls", asked->directory);
 	urls = opendir(path);
 	if (urls == NULL)
 		return STEP_CODE_DONE;

@@ -130,8 +130,9 @@ find_damage(struct repair *repair)
 	struct buf output = { .text = (char *)&found,
 		.capacity = sizeof(found) };
 
-	str_clip(repair->damage.model, sizeof(found.model), repair->model);
-	if (run_on_files(repair, repair_files_find, &output) != 0 ||
+	if (str_copy(repair->damage.model, sizeof(found.model),
+	    repair->model) != 0 ||
+	    run_on_files(repair, repair_files_find, &output) != 0 ||
 	    output.length != sizeof(found) || found.count > DAMAGED_MAX)
 		return false;
 	repair->damage = found;
@@ -148,7 +149,7 @@ model_repair(const struct step_context *asked)
 
 	if (backend == NULL)
 		return STEP_CODE_REFUSED;
-	str_fmt(repair.retained, sizeof(repair.retained),
+	str_setf(repair.retained, sizeof(repair.retained),
 	    MANIFEST_KEPT "%016" PRIx64,
 	    name_hash(repair.model, strlen(repair.model)));
 	restore(backend, &repair);

@@ -58,8 +58,9 @@ describe_restored(const json_t *restored, char *text, size_t size)
 		if (!out.failed)
 			length = out.length;
 	}
-	str_fmt(text + length, size - length, "%s; correct the unit, or roll "
-	    "back plan %lld", out.failed ? ", ..." : "", (long long)plan);
+	text[length] = '\0';
+	str_add(text, size, "%s; correct the unit, or roll back plan %lld",
+	    out.failed ? ", ..." : "", (long long)plan);
 }
 
 void

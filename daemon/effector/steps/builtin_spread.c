@@ -61,7 +61,7 @@ spread_start_member(const struct step_context *asked)
 	char log[PATH_MAX];
 	int error = 0;
 
-	str_fmt(log, sizeof(log), "%s/rpc-server.log", asked->logs);
+	str_setf(log, sizeof(log), "%s/rpc-server.log", asked->logs);
 	if (asked->config->rpc.command[0] != '\0')
 		error = lives ? 0 : start(asked, MEMBER, NULL, log);
 	else if (lives)

@@ -110,8 +110,8 @@ has_setting(const struct tune_step *step, pid_t server)
 	char variables[OWNER_VARIABLES_BYTES], wanted[64];
 
 	owner_read_variables(server, variables);
-	str_fmt(wanted, sizeof(wanted), "%s=%s",
-	    CLIP(knobs[step->setting.knob].variable, 40), step->setting.value);
+	str_setf(wanted, sizeof(wanted), "%s=%s",
+	    knobs[step->setting.knob].variable, step->setting.value);
 	return str_lists_word(variables, wanted, strlen(wanted));
 }
 

@@ -26,7 +26,7 @@ visit_full_logs(const char *directory, void (*visit)(const char *path))
 	int count = 0;
 	size_t i;
 
-	str_fmt(pattern, sizeof(pattern), "%s/*.log", CLIP(directory, 4000));
+	str_setf(pattern, sizeof(pattern), "%s/*.log", directory);
 	if (glob(pattern, 0, NULL, &found) != 0)
 		return -1;
 	for (i = 0; i < found.gl_pathc; i++) {
@@ -49,7 +49,7 @@ rotate(const char *path)
 
 	if (log == -1)
 		return;
-	str_fmt(old, sizeof(old), "%s.1", path);
+	str_setf(old, sizeof(old), "%s.1", path);
 	copy = open(old, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC,
 	    0600);
 	if (copy != -1) {
@@ -70,7 +70,7 @@ log_rotate_count(const char *state)
 {
 	char directory[PATH_MAX];
 
-	str_fmt(directory, sizeof(directory), "%s/backends", state);
+	str_setf(directory, sizeof(directory), "%s/backends", state);
 	return visit_full_logs(directory, NULL);
 }
 

@@ -109,8 +109,8 @@ is_listed(const char *list, const char *model)
 	for (; *list != '\0'; list += word) {
 		list += strspn(list, ", \t");
 		word = strcspn(list, ", \t");
-		str_clip(name, MIN(word + 1, sizeof(name)), list);
-		if (model_name_same(name, model))
+		if (str_build(name, sizeof(name), "%.*s", (int)word,
+		    list) == 0 && model_name_same(name, model))
 			return true;
 	}
 	return false;
@@ -126,7 +126,7 @@ ask_model(const struct config_backend_entry *backend, const char *path,
 	if (keep)
 		(void)json_object_set_new(body, "keep_alive", json_integer(-1));
 	status = ask_with(backend, path, body, 0, &object);
-	str_fmt(error, 129, "%s", CLIP(ask_error(object), 128));
+	str_clip(error, 129, ask_error(object));
 	json_decref(object);
 	return status;
 }
@@ -153,17 +153,17 @@ proof_models(const struct config_backend_entry *backend,
 {
 	json_t *object, *one;
 	const char *name;
-	size_t length = 0, i;
+	size_t i;
 
 	models[0] = '\0';
 	if (ask(backend, "/api/ps", NULL, ANSWER_MS, &object) == 200)
 		json_array_foreach(json_object_get(object, "models"), i, one) {
 			name = json_get_string(one, "name");
-			if (name == NULL || strchr(name, ' ') != NULL ||
-			    length + strlen(name) + 2 > PROOF_MODELS)
+			if (name == NULL || strchr(name, ' ') != NULL)
 				continue;
-			length += (size_t)sprintf(models + length, "%s%s",
-			    length == 0 ? "" : " ", name);
+			if (str_extend(models, PROOF_MODELS, "%s%s",
+			    models[0] == '\0' ? "" : " ", name) != 0)
+				break;
 		}
 	json_decref(object);
 }
@@ -180,7 +180,7 @@ prove_ollama(const struct config_backend_entry *backend, const char *models)
 	int good = 0;
 	long status;
 
-	str_clip(copy, sizeof(copy), models);
+	str_set(copy, sizeof(copy), models);
 	while ((model = strsep(&rest, " ")) != NULL) {
 		if (model[0] == '\0')
 			continue;

@@ -60,8 +60,8 @@ find_store(struct container *container, const json_t *object, const char *home)
 		longest = length;
 		outside = json_get_text(mount, "Source");
 		/* A tmpfs has no path on the host. */
-		if (snprintf(container->store, sizeof(container->store), "%s%s",
-		    outside, path + length) >= (int)sizeof(path) ||
+		if (str_build(container->store, sizeof(container->store),
+		    "%s%s", outside, path + length) != 0 ||
 		    outside[0] != '/')
 			container->store[0] = '\0';
 	}
@@ -142,9 +142,10 @@ container_parse(struct container *container, const char *name,
 
 	if (strlen(own) < sizeof(container->name) &&
 	    own[strspn(own, CONTAINER_NAME_CHARACTERS)] == '\0')
-		str_clip(container->name, sizeof(container->name), own);
-	str_clip(container->id, sizeof(container->id),
-	    json_get_text(object, "Id"));
+		str_set(container->name, sizeof(container->name), own);
+	if (strlen(json_get_text(object, "Id")) < sizeof(container->id))
+		str_set(container->id, sizeof(container->id),
+		    json_get_text(object, "Id"));
 	container->pid = (int)json_get_integer(state, "Pid");
 	container->started_ns = ollama_parse_time(json_get_text(state,
 	    "StartedAt"));

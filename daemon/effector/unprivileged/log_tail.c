@@ -121,7 +121,7 @@ read_part(struct log_tail *tail, const struct stat *status, const char *text,
 		add_line(tail->lines, at, (size_t)(end - at));
 	if (endless)
 		at = end;
-	str_fmt(tail->cursor, sizeof(tail->cursor), "file-%" PRIu64
+	str_setf(tail->cursor, sizeof(tail->cursor), "file-%" PRIu64
 	    "-%" PRId64, (uint64_t)status->st_ino, offset + (at - text));
 }
 
@@ -168,8 +168,10 @@ parse_journal(struct log_tail *tail, FILE *stream, size_t window)
 		if (line[length - 1] == '\n')
 			line[--length] = '\0';
 		if (str_has_prefix(line, CURSOR_LINE)) {
-			str_clip(tail->cursor, sizeof(tail->cursor),
-			    line + strlen(CURSOR_LINE));
+			if (strlen(line + strlen(CURSOR_LINE)) <
+			    sizeof(tail->cursor))
+				str_set(tail->cursor, sizeof(tail->cursor),
+				    line + strlen(CURSOR_LINE));
 			continue;
 		}
 		add_line(tail->lines, line, (size_t)length);
@@ -220,7 +222,7 @@ log_tail_parse_container(struct log_tail *tail, const char *at, size_t length,
 		if (at >= from)
 			add_line(tail->lines, space, (size_t)(next - space));
 	}
-	str_fmt(tail->cursor, sizeof(tail->cursor), "container-%" PRId64
+	str_setf(tail->cursor, sizeof(tail->cursor), "container-%" PRId64
 	    "-%" PRId64, last_s, count);
 }
 
@@ -279,7 +281,7 @@ read_stream(struct log_tail *tail, const struct log_input *input)
 	FILE *stream = fdopen(dup(input->file), "r");
 	bool dropped;
 
-	str_clip(tail->cursor, sizeof(tail->cursor), input->after);
+	str_set(tail->cursor, sizeof(tail->cursor), input->after);
 	if (stream == NULL)
 		return false;
 	dropped = parse_journal(tail, stream, get_window(tail, input->after));

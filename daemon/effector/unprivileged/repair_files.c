@@ -53,7 +53,7 @@ repair_files_find(int store, void *context, int output)
 static const char *
 aside_of(const char *name, char aside[ASIDE_BYTES])
 {
-	str_fmt(aside, ASIDE_BYTES, ASIDE "%s", name);
+	str_setf(aside, ASIDE_BYTES, ASIDE "%s", name);
 	return aside;
 }
 

@@ -197,9 +197,9 @@ add_variable(json_t *state, json_t *values, const char *assignment)
 
 	if (assignment[length] == '\0')
 		return NULL;
-	str_clip(name, MIN(length + 1, sizeof(name)), assignment);
-	(void)json_object_set_new(values, name,
-	    json_string(assignment + length + 1));
+	if (str_build(name, sizeof(name), "%.*s", (int)length, assignment) == 0)
+		(void)json_object_set_new(values, name,
+		    json_string(assignment + length + 1));
 	return settings_put_variable(server_state_set(state, STATE_DEFINITION),
 	    assignment);
 }
@@ -424,10 +424,10 @@ read_limit(json_t *state, const struct server_setting *setting,
 	}
 	format_limit(hard, setting, value);
 	free(value);
-	str_fmt(name, sizeof(name), "%sSoft", CLIP(setting->name, 40));
+	str_setf(name, sizeof(name), "%sSoft", setting->name);
 	value = next_property(&text, name);
 	format_limit(soft, setting, value != NULL ? value : hard);
-	str_fmt(both, sizeof(both), "%s:%s", soft, hard);
+	str_setf(both, sizeof(both), "%s:%s", soft, hard);
 	(void)settings_put(server_state_set(state,
 	    setting->form == SETTING_FORM_QUOTA ? STATE_QUOTAS :
 	    STATE_DEFINITION), SETTING_UNIT, setting->name,
@@ -546,15 +546,15 @@ server_definition_parse_container(json_t *state, const json_t *object)
 	(void)json_array_extend(words, json_object_get(object, "Args"));
 	add_command(state, words);
 	json_decref(words);
-	str_clip(id, sizeof(id), strchr(image, ':') != NULL ?
-	    strchr(image, ':') + 1 : image);
+	str_setf(id, sizeof(id), "%.*s", SHORT_ID_LENGTH,
+	    strchr(image, ':') != NULL ? strchr(image, ':') + 1 : image);
 	(void)settings_put(set, SETTING_PROPERTY, "the image ID", id);
 	for (; setting < server_settings + server_settings_count; setting++) {
 		if (setting->kind != SETTING_CONTAINER)
 			continue;
 		member = strchr(setting->source, '.') + 1;
-		str_clip(group, (size_t)(member - setting->source),
-		    setting->source);
+		str_setf(group, sizeof(group), "%.*s",
+		    (int)strcspn(setting->source, "."), setting->source);
 		read_container_option(setting->form != SETTING_FORM_QUOTA ?
 		    set : server_state_set(state, STATE_QUOTAS), setting,
 		    json_object_get(json_object_get(object, group), member));

@@ -87,7 +87,8 @@ get_change_time(const char *path)
 	char copy[PATH_MAX], *slash;
 	struct stat status;
 
-	str_clip(copy, sizeof(copy), path);
+	if (str_copy(copy, sizeof(copy), path) != 0)
+		return 0;
 	while (stat(copy, &status) != 0) {
 		slash = strrchr(copy, '/');
 		if (slash == NULL)
@@ -136,15 +137,15 @@ read_library_links(json_t *state, const char *library)
 		return;
 	version += strlen(".so.");
 	length = (int)(version - name) + (int)strcspn(version, ".");
-	str_fmt(path, sizeof(path), "%.*s", (int)(name - library) + length,
-	    library);
-	if (euidaccess(path, F_OK) == 0)
+	if (str_build(path, sizeof(path), "%.*s",
+	    (int)(name - library) + length, library) == 0 &&
+	    euidaccess(path, F_OK) == 0)
 		read_file(state, path);
 	if (bin == NULL)
 		return;
-	str_fmt(path, sizeof(path), "%.*s/lib/%.*s", (int)(bin - program),
-	    program, length, name);
-	if (settings_has_form(path, SETTING_FORM_PATH) &&
+	if (str_build(path, sizeof(path), "%.*s/lib/%.*s", (int)(bin - program),
+	    program, length, name) == 0 &&
+	    settings_has_form(path, SETTING_FORM_PATH) &&
 	    euidaccess(path, F_OK) == 0)
 		read_file(state, path);
 }

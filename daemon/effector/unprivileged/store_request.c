@@ -25,8 +25,8 @@ format_blob_path(char path[PATH_MAX], const char *name, const char *suffix)
 
 	str_clip(blob, sizeof(blob), name);
 	rest = name + strlen(blob);
-	str_fmt(path, PATH_MAX, "blobs/%s", CLIP(name, 255));
-	return manifest_blob_name(valid, blob) && strcmp(valid, blob) == 0 &&
+	return str_build(path, PATH_MAX, "blobs/%s", name) == 0 &&
+	    manifest_blob_name(valid, blob) && strcmp(valid, blob) == 0 &&
 	    (rest[0] == '\0' || strcmp(rest, suffix) == 0);
 }
 
@@ -84,8 +84,10 @@ append_entry(void *context, const struct manifest_blob *blob)
 
 	if (lseek(*list, 0, SEEK_CUR) > LIST_BYTES_MAX)
 		return -EFBIG;
-	str_clip(entry.model, sizeof(entry.model), blob->model);
-	str_clip(entry.name, sizeof(entry.name), blob->name);
+	/* No request can name such a model. */
+	if (str_copy(entry.model, sizeof(entry.model), blob->model) != 0)
+		return 0;
+	str_set(entry.name, sizeof(entry.name), blob->name);
 	return file_write_all(*list, &entry, sizeof(entry));
 }
 

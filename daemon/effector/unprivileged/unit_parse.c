@@ -110,6 +110,7 @@ unit_parse_control(const char *text, const char *words, size_t length,
 {
 	const char *id = find_variable(words, length, "INVOCATION_ID");
 	const char *assignment = find_variable(words, length, variable);
+	const char *list = find_property(text, "Environment");
 	char settings[UNIT_CONTROL_BYTES];
 
 	if (!is_one_of(text, "RefuseManualStart", "no") ||
@@ -119,11 +120,9 @@ unit_parse_control(const char *text, const char *words, size_t length,
 	if (id == NULL || !is_one_of(text, "InvocationID", strchr(id, '=') + 1))
 		return false;
 	/* An EnvironmentFile or a script would override a drop-in file too. */
-	str_clip(settings, sizeof(settings), find_property(text,
-	    "Environment"));
-	settings[strcspn(settings, "\n")] = '\0';
-	return assignment == NULL ||
-	    str_lists_word(settings, assignment, strlen(assignment));
+	return assignment == NULL || (str_build(settings, sizeof(settings),
+	    "%.*s", (int)strcspn(list, "\n"), list) == 0 &&
+	    str_lists_word(settings, assignment, strlen(assignment)));
 }
 
 size_t

@@ -99,8 +99,7 @@ add_reasons(const struct learned_predictor *predictor,
 		if (share[best] <= (told == 0 ? 0 : REASON_LEAST) ||
 		    used + 2 + strlen(words) >= size)
 			return;
-		str_fmt(text + used, size - used, "%s %s",
-		    told == 0 ? ";" : ",", words);
+		str_add(text, size, "%s %s", told == 0 ? ";" : ",", words);
 		share[best] = 0;
 	}
 }
@@ -111,7 +110,6 @@ add_explanation(const struct learned_predictor *predictor,
     const struct foresight *foresight, char *text)
 {
 	const char *action = advice[predictor->features.predictor];
-	size_t used;
 
 	if (action == NULL) {
 		add_reasons(predictor, foresight, text, PREDICTOR_TEXT_BYTES);
@@ -120,8 +118,7 @@ add_explanation(const struct learned_predictor *predictor,
 	/* The leader adds a prefix in shadow mode. */
 	add_reasons(predictor, foresight, text,
 	    PREDICTOR_TEXT_BYTES - strlen("unproven: ") - strlen(action));
-	used = strlen(text);
-	str_clip(text + used, PREDICTOR_TEXT_BYTES - used, action);
+	str_add(text, PREDICTOR_TEXT_BYTES, "%s", action);
 }
 
 static void

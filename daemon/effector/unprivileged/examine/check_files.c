@@ -48,8 +48,9 @@ find_mount(const char *table, const char *path, char found[EXAMINE_PATH_BYTES])
 	found[0] = '\0';
 	while (stream != NULL && (entry = getmntent(stream)) != NULL)
 		if (is_below(path, entry->mnt_dir) &&
-		    strlen(entry->mnt_dir) > strlen(found))
-			str_clip(found, EXAMINE_PATH_BYTES, entry->mnt_dir);
+		    strlen(entry->mnt_dir) > strlen(found) &&
+		    str_copy(found, EXAMINE_PATH_BYTES, entry->mnt_dir) != 0)
+			break;
 	if (stream != NULL)
 		endmntent(stream);
 }
@@ -190,8 +191,8 @@ find_path(const char *text, char path[EXAMINE_PATH_BYTES])
 		/* A number after the path marks a line of source code. */
 		if (at[length] == ':' && at[length + 1] != ' ')
 			continue;
-		str_fmt(path, EXAMINE_PATH_BYTES, "%.*s", (int)length, at);
-		return length > 1 && strstr(path, OMISSION) == NULL &&
+		return str_build(path, EXAMINE_PATH_BYTES, "%.*s", (int)length,
+		    at) == 0 && length > 1 && strstr(path, OMISSION) == NULL &&
 		    !str_has_prefix(at + length, " " OMISSION);
 	}
 	return false;
@@ -240,7 +241,8 @@ explain_environment_file(struct examination *exam, struct clue *clue)
 
 	for (; *at != '\0'; at += length + (at[length] != '\0')) {
 		length = strcspn(at, "\n");
-		str_fmt(line, sizeof(line), "%.*s", (int)length, at);
+		if (str_build(line, sizeof(line), "%.*s", (int)length, at) != 0)
+			continue;
 		/* A pattern is not the name of a file. */
 		if (strstr(line, "ignore_errors=no") == NULL ||
 		    strpbrk(line, "*?[") != NULL || !find_path(line, path))

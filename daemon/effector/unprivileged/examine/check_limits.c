@@ -59,11 +59,11 @@ group_open(struct group_directory *group, pid_t pid, const char *controller)
 		path = cgroup_path(membership, NULL);
 	if (text_length(path) == 0)
 		return false;
-	str_fmt(group->path, sizeof(group->path), "/sys/fs/cgroup/%s",
+	str_setf(group->path, sizeof(group->path), "/sys/fs/cgroup/%s",
 	    group->is_version_2 ? "" : controller);
 	group->root_length = strlen(group->path);
-	APPEND(group->path, "%.*s", (int)text_length(path), path.at);
-	return true;
+	return str_extend(group->path, sizeof(group->path), "%.*s",
+	    (int)text_length(path), path.at) == 0;
 }
 
 /* Move to the parent group.  Returns false at the root. */
@@ -83,7 +83,7 @@ group_read_text(const struct group_directory *group, const char *name,
 {
 	char path[PATH_MAX + 64];
 
-	str_fmt(path, sizeof(path), "%s/%s", group->path, name);
+	str_setf(path, sizeof(path), "%s/%s", group->path, name);
 	(void)file_read_text(path, 0, text, 4096);
 }
 

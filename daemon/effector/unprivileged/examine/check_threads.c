@@ -51,7 +51,7 @@ read_thread_file(const struct thread_watch *thread, const char *name,
 {
 	char path[64];
 
-	str_fmt(path, sizeof(path), "task/%d/%s", thread->id, name);
+	str_setf(path, sizeof(path), "task/%d/%s", thread->id, name);
 	text[0] = '\0';
 	return process_read_file(thread->pid, path, text, size);
 }
@@ -131,7 +131,7 @@ list_threads(struct thread_survey *survey, pid_t pid)
 	DIR *directory;
 	char path[48];
 
-	str_fmt(path, sizeof(path), "/proc/%d/task", pid);
+	str_setf(path, sizeof(path), "/proc/%d/task", pid);
 	directory = opendir(path);
 	if (directory == NULL)
 		return;

@@ -8,6 +8,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <stdio.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
@@ -57,21 +58,22 @@ allows(const struct path_walk *walk, int mode)
 static int
 resolve(struct path_walk *walk, const char *path)
 {
-	char rest[EXAMINE_PATH_BYTES], target[EXAMINE_PATH_BYTES];
+	char rest[EXAMINE_PATH_BYTES], target[PATH_MAX];
 	char *done = walk->report->path, *at = rest;
 	struct stat status;
 	size_t length;
 	ssize_t bytes;
 	int links = 0;
 
-	str_clip(rest, sizeof(rest), path);
+	if (str_copy(rest, sizeof(rest), path) != 0)
+		return ENAMETOOLONG;
 	while (*(at += strspn(at, "/")) != '\0') {
 		length = strcspn(at, "/");
 		if (length == 2 && str_has_prefix(at, ".."))
 			remove_last_component(done);
-		else if (length != 1 || at[0] != '.')
-			clue_append(done, EXAMINE_PATH_BYTES, "/%.*s",
-			    (int)length, at);
+		else if ((length != 1 || at[0] != '.') && str_extend(done,
+		    EXAMINE_PATH_BYTES, "/%.*s", (int)length, at) != 0)
+			return ENAMETOOLONG;
 		at += length;
 		if (fstatat(walk->root, relative(done), &status,
 		    AT_SYMLINK_NOFOLLOW) != 0)
@@ -83,11 +85,12 @@ resolve(struct path_walk *walk, const char *path)
 		if (bytes <= 0 || ++links > LINKS_MAX)
 			return ELOOP;
 		target[bytes] = '\0';
-		APPEND(target, "%s", at);
+		if (str_extend(target, sizeof(target), "%s", at) != 0 ||
+		    str_copy(rest, sizeof(rest), target) != 0)
+			return ENAMETOOLONG;
 		remove_last_component(done);
 		if (target[0] == '/')
 			done[0] = '\0';
-		str_clip(rest, sizeof(rest), target);
 		at = rest;
 	}
 	return 0;
@@ -117,7 +120,11 @@ find_unreadable(struct path_walk *walk, int depth, bool in_manifests)
 		if (entry->d_name[0] == '.' || (depth == 0 && !is_manifest &&
 		    strcmp(entry->d_name, "blobs") != 0))
 			continue;
-		clue_append(path, EXAMINE_PATH_BYTES, "/%s", entry->d_name);
+		if (str_extend(path, EXAMINE_PATH_BYTES, "/%s",
+		    entry->d_name) != 0) {
+			walk->manifests += is_manifest;
+			continue;
+		}
 		found = find_unreadable(walk, depth + 1, is_manifest);
 		if (!found)
 			path[length] = '\0';
@@ -202,6 +209,6 @@ path_test(int root, const char *path, enum path_use use)
 		report.mode = status.st_mode & 07777;
 	}
 	if (report.path[0] == '\0')
-		strcpy(report.path, "/");
+		str_set(report.path, sizeof(report.path), "/");
 	return report;
 }

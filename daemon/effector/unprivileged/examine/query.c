@@ -70,7 +70,7 @@ path_examine(const struct examination *exam, const char *path,
 {
 	struct query query = { .subject = QUERY_PATH, .number = use };
 
-	str_clip(query.path, sizeof(query.path), path);
-	return send_query(exam, &query) > 0 ? response.report :
+	return str_copy(query.path, sizeof(query.path), path) == 0 &&
+	    send_query(exam, &query) > 0 ? response.report :
 	    (struct path_report){ .problem = PATH_UNKNOWN };
 }

@@ -328,7 +328,7 @@ remove_addresses(char text[WORK_BYTES])
 
 	for (const char *at = text; *at != '\0'; at += length) {
 		length = MAX(strcspn(at, TOKEN_ENDS), 1);
-		str_clip(token, length + 1, at);
+		str_setf(token, sizeof(token), "%.*s", (int)length, at);
 		sign = strchr(token, '@');
 		APPEND(out, "%s", sign != NULL && sign > token &&
 		    strchr(token, '/') == NULL && strchr(sign, '.') != NULL &&
@@ -385,7 +385,7 @@ quote_make(char quote[QUOTE_BYTES], const char *text, enum quote_trust trust,
 	}
 	/* Wrapped errors have their cause at the end. */
 	quote[0] = '\0';
-	clue_append(quote, QUOTE_BYTES, "%.*s" OMISSION "%s",
+	str_add(quote, QUOTE_BYTES, "%.*s" OMISSION "%s",
 	    (int)utf8_boundary(work, head), work, work + utf8_boundary(work,
 	    length - (QUOTE_BYTES - head - 2 * sizeof(OMISSION))));
 }
