@@ -2,7 +2,6 @@
 
 #include <errno.h>
 #include <limits.h>
-#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -53,7 +52,7 @@ listen_remote(struct api_endpoint *endpoint, const struct config *config,
 
 	if (error != 0)
 		return error;
-	str_clip(endpoint->listening, sizeof(endpoint->listening),
+	str_set(endpoint->listening, sizeof(endpoint->listening),
 	    remote.listen);
 	endpoint->listen_error[0] = '\0';
 	log_info("API listening on %s", endpoint->listening);
@@ -90,7 +89,7 @@ api_endpoint_open(struct api_endpoint *endpoint,
 	int error = api_start(&endpoint->api, &options);
 
 	core->cluster->api = endpoint->api;
-	str_fmt(inner, sizeof(inner), "%s/" API_INNER_NAME, options.directory);
+	str_setf(inner, sizeof(inner), "%s/" API_INNER_NAME, options.directory);
 	if (error == 0)
 		error = grant_router(inner, GRANT_READ | GRANT_WRITE);
 	if (error != 0)
@@ -202,7 +201,7 @@ endpoint_poll(void *state)
 	if (core->cluster->address.listen_error[0] != '\0')
 		raise_finding(core, "cluster.listen",
 		    core->cluster->address.listen_error);
-	str_fmt(path, sizeof(path), "%s/" API_SOCKET_NAME,
+	str_setf(path, sizeof(path), "%s/" API_SOCKET_NAME,
 	    core->options->runtime_directory);
 	if (endpoint->api != NULL && access(path, F_OK) != 0) {
 		str_fmt(why, sizeof(why), "%s: %s", CLIP(path, 110),

@@ -1,7 +1,6 @@
 #include "core/audit.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <sys/random.h>
 
@@ -166,14 +165,14 @@ audit_add(struct audit *audit, enum entry_kind kind, const struct peer *peer,
 	}
 	record->kind = kind;
 	record->peer = (struct peer){ .role = ROLE_SYSTEM, .via = VIA_SYSTEM };
-	str_fmt(record->peer.name, sizeof(record->peer.name), "drover/%s",
+	str_setf(record->peer.name, sizeof(record->peer.name), "drover/%s",
 	    CLIP(core->name, 57));
 	if (peer != NULL)
 		record->peer = *peer;
 	/* Use a random ID, because a repeated ID marks a retry. */
 	if (getrandom(&number, sizeof(number), GRND_NONBLOCK) < 0)
 		number = uv_hrtime();
-	str_fmt(record->request, sizeof(record->request), "%s.%016" PRIx64,
+	str_setf(record->request, sizeof(record->request), "%s.%016" PRIx64,
 	    CLIP(core->name, 20), number);
 	str_clip(record->text, sizeof(record->text), text);
 	/*

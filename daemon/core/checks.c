@@ -76,13 +76,13 @@ start_check(struct checks *checks, const char *name)
 
 	if (error == -ENOEXEC && !may_be_script(path))
 		return;
-	str_fmt(device, sizeof(device), "check/%s", CLIP(name, 58));
+	str_setf(device, sizeof(device), "check/%s", CLIP(name, 58));
 	if ((check = find_check(checks, device)) == NULL &&
 	    (check = find_check(checks, "")) == NULL) {
 		checks->problem = "more than 64 checks";
 		return;
 	}
-	strcpy(check->device, device);
+	str_set(check->device, sizeof(check->device), device);
 	check->listed_ms = checks->scanned_ms;
 	if (check->spawn != NULL)
 		return;

@@ -1,7 +1,6 @@
 #include <errno.h>
 #include <limits.h>
 #include <math.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -271,12 +270,12 @@ open_segments(struct core *core)
 	uint32_t table;
 	int error;
 
-	str_fmt(core->gpus.path, sizeof(core->gpus.path), "%s/gpu.seg",
+	str_setf(core->gpus.path, sizeof(core->gpus.path), "%s/gpu.seg",
 	    core->options.runtime_directory);
 	(void)grant_segment(core->options.runtime_directory, path,
 	    sizeof(path));
 	router_reader_init(&core->router, path);
-	str_fmt(path, sizeof(path), "%s/core.seg",
+	str_setf(path, sizeof(path), "%s/core.seg",
 	    core->options.runtime_directory);
 	for (table = 0; table < DROVER_TABLES; table++)
 		table_image_init(&core->local_rows[table], table,

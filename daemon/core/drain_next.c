@@ -1,7 +1,6 @@
 #include "core/drain_next.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -32,7 +31,7 @@ propose_entry(struct drain_next *next, struct entry *entry)
 	const struct core_services *core = next->core;
 	char request[ENTRY_NAME_MAX + 1];
 
-	str_fmt(request, sizeof(request), "drain.%" PRId64 ".%d",
+	str_setf(request, sizeof(request), "drain.%" PRId64 ".%d",
 	    shared_applied(core->shared), (int)getpid());
 	entry->request = request;
 	next->proposed = true;

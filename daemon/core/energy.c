@@ -33,7 +33,7 @@ add_energy(struct energy *energy, const char *key, const char *model,
 		energy->records = json_object();
 		energy->due_ns = INT64_MAX;
 	}
-	str_fmt(id, sizeof(id), "%lld %s\n%s", (long long)day, key, model);
+	str_setf(id, sizeof(id), "%lld %s\n%s", (long long)day, key, model);
 	millijoules += json_get_integer(json_object_get(energy->records, id),
 	    "energy_mj");
 	json_object_set_new(energy->records, id, json_pack(
@@ -119,8 +119,8 @@ write_records(struct energy *energy)
 	json_object_foreach(energy->records, id, record)
 		json_array_append(list, record);
 	text = json_dumps(list, JSON_COMPACT);
-	str_fmt(path, sizeof(path), "%s/" GRANT_USAGE "/%lld-energy.json",
-	    CLIP(energy->core->options->state_directory, 4000),
+	str_setf(path, sizeof(path), "%s/" GRANT_USAGE "/%lld-energy.json",
+	    energy->core->options->state_directory,
 	    (long long)clock_ns(CLOCK_REALTIME));
 	if (text != NULL && file_replace(path, 0600, &(struct file_piece){ text,
 	    strlen(text) }, 1, FILE_UNSYNCED) == 0) {

@@ -2,7 +2,6 @@
 
 #include <errno.h>
 #include <math.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "core/cluster/cluster.h"
@@ -270,8 +269,8 @@ start_healer(struct healing *healing)
 		.judge_trial = judge_trial, .context = healing };
 	healer->state_room_mib = -1;
 	healer->state_directory = core->options->state_directory;
-	str_fmt(healer->store, sizeof(healer->store), "%s",
-	    CLIP(core->config->collect.model_store, 1000));
+	str_set(healer->store, sizeof(healer->store),
+	    core->config->collect.model_store);
 	healing->tuner = tuner_new(healer, &(struct tuner_tables){
 	    .routes = CORE_TABLE(core, ROUTE),
 	    .queues = CORE_TABLE(core, QUEUE),

@@ -1,7 +1,6 @@
 #include "core/hosts.h"
 
 #include <math.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -19,9 +18,14 @@
 /* A host is suspect for this long, because it may be busy or restarting. */
 #define DOWN_MS		30000
 #define AWAY_MS		10000
-/* The router's statistics need a backend name that is unique on this node. */
-#define BACKEND_FORMAT	"%.28s-server"
 #define BACKEND_BYTES	40
+
+/* The router's statistics need a backend name that is unique on this node. */
+static void
+format_backend(const struct row_node *host, char name[BACKEND_BYTES])
+{
+	str_setf(name, BACKEND_BYTES, "%s-server", CLIP(host->name, 28));
+}
 
 static const struct row_node *
 next_host(const struct core_services *core, size_t *at)
@@ -68,7 +72,7 @@ configure_hosts(struct hosts *hosts, size_t count)
 	config->backend.discover = false;
 	name = (char *)(entry + count);
 	for (; (row = next_host(core, &at)) != NULL; name += BACKEND_BYTES) {
-		str_fmt(name, BACKEND_BYTES, BACKEND_FORMAT, row->name);
+		format_backend(row, name);
 		*entry++ = (struct config_backend_entry){ .name = name,
 			.url = (char *)row->address, .command = "",
 			.container = "", .key_file = "", .ca = "" };
@@ -129,10 +133,10 @@ report_host(const struct hosts *hosts, const char *backend, const char *symptom)
 	size_t at = 0;
 
 	while ((host = next_host(core, &at)) != NULL) {
-		str_fmt(name, sizeof(name), BACKEND_FORMAT, host->name);
+		format_backend(host, name);
 		if (strcmp(name, backend) != 0)
 			continue;
-		str_fmt(device, sizeof(device), TROUBLE_HOST "%s",
+		str_setf(device, sizeof(device), TROUBLE_HOST "%s",
 		    CLIP(host->name, 58));
 		standing = findings_find(&core->faults->findings,
 		    FAULT_REQUESTS_FAILING, core->name, device);
@@ -289,7 +293,7 @@ hosts_add_rows(const struct hosts *hosts)
 	int error = 0;
 
 	while (error == 0 && (host = next_host(core, &at)) != NULL) {
-		str_fmt(name, sizeof(name), BACKEND_FORMAT, host->name);
+		format_backend(host, name);
 		status = hosts_find_backend(hosts, name);
 		error = add_host_rows(core, host, status != NULL ? status :
 		    &unpolled);

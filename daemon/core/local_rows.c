@@ -1,12 +1,12 @@
 #include "core/local_rows.h"
 
 #include <math.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "core/core.h"
 #include "core/faults/shortfall.h"
 #include "core/heal/policies.h"
+#include "core/publish/row_text.h"
 #include "core/sample/rows.h"
 #include "core/serving/service.h"
 #include "core/state/shared_rows.h"
@@ -76,7 +76,7 @@ describe_cleanup(struct core *core, struct drover_node_row *row)
 
 	/* Omit a path that does not fit, instead of truncating it. */
 	if (strlen(store->store.path) < sizeof(row->model_store))
-		str_clip(row->model_store, sizeof(row->model_store),
+		str_set(row->model_store, sizeof(row->model_store),
 		    store->store.path);
 	row->garbage = NAN;
 	row->store_shared = report.shared;
@@ -99,12 +99,10 @@ set_node_row(struct core *core)
 
 	memset(&row, 0, sizeof(row));
 	row_of_sample(&row, &core->sample);
-	str_clip(row.name, sizeof(row.name), core->name);
-	str_clip(row.address, sizeof(row.address), core->config->node.address);
-	str_fmt(row.zone, sizeof(row.zone), "%s",
-	    CLIP(core->config->node.zone, 63));
-	str_fmt(row.labels, sizeof(row.labels), "%s",
-	    CLIP(core->config->node.labels, 127));
+	str_set(row.name, sizeof(row.name), core->name);
+	COPY(row.address, core->config->node.address);
+	COPY(row.zone, core->config->node.zone);
+	str_clip(row.labels, sizeof(row.labels), core->config->node.labels);
 	str_clip(row.system, sizeof(row.system), core->system);
 	str_clip(row.version, sizeof(row.version), DROVER_VERSION);
 	describe_cleanup(core, &row);
@@ -123,7 +121,7 @@ set_node_row(struct core *core)
 	model = summary_model(core->backends.statuses,
 	    core->backends.published);
 	if (model != NULL)
-		str_fmt(row.model, sizeof(row.model), "%s", CLIP(model, 63));
+		COPY(row.model, model);
 	row.state = DROVER_NODE_STATE_UP;
 	if (core->modules.sleep.idle)
 		str_clip(row.idle_mac, sizeof(row.idle_mac),
@@ -231,7 +229,7 @@ local_rows_add_models(const struct core_services *core,
 	image = &core->local_rows[DROVER_TABLE_MODEL];
 	for (i = 0, error = 0; error == 0 && i < status->model_count; i++) {
 		model = &status->models[i];
-		str_fmt(key, sizeof(key), "%s/%s", status->name, model->name);
+		str_setf(key, sizeof(key), "%s/%s", status->name, model->name);
 		str_fmt(object, sizeof(object), "model/%s",
 		    CLIP(model->name, 40));
 		before = table_image_row(image, key);
@@ -243,7 +241,7 @@ local_rows_add_models(const struct core_services *core,
 		for (aliases = model->aliases; error == 0 &&
 		    backend_model_next_alias(&aliases, alias);) {
 			row_of_alias(&row, alias);
-			str_fmt(key, sizeof(key), "%s/%s", status->name,
+			str_setf(key, sizeof(key), "%s/%s", status->name,
 			    row.name);
 			error = table_image_name(image, key, &row);
 		}
@@ -263,8 +261,8 @@ describe_group(const struct core *core, struct drover_backend_row *row)
 
 	for (i = 0; i < config->backend_count; i++)
 		if (strcmp(config->backends[i].name, row->name) == 0)
-			str_fmt(row->spread, sizeof(row->spread), "%s",
-			    CLIP(config->backends[i].spread, 71));
+			str_clip(row->spread, sizeof(row->spread),
+			    config->backends[i].spread);
 	if (row->spread[0] != '\0' && row->state != DROVER_BACKEND_STATE_UP)
 		(void)spread_status_read(core->options.runtime_directory,
 		    row->name, row->message);
@@ -302,7 +300,8 @@ set_backend_rows(struct core *core)
 		if (status->contained && row.message[0] == '\0' &&
 		    (row.repair == DROVER_REPAIR_NONE ||
 		    row.repair == DROVER_REPAIR_UNLISTED))
-			strcpy(row.message, "in a container; set backends[]."
+			str_clip(row.message, sizeof(row.message),
+			    "in a container; set backends[]."
 			    "container to enable repairs; see "
 			    "drover-containers(7)");
 		describe_group(core, &row);
@@ -349,8 +348,8 @@ set_gpu_process_rows(struct core *core)
 	table_image_begin(image);
 	for (size_t i = 0; error == 0 && i < processes->count; i++) {
 		row = table_rows_at(processes, i);
-		str_clip(row->node, sizeof(row->node), core->name);
-		str_fmt(key, sizeof(key), "%s/%d", row->gpu, (int)row->pid);
+		str_set(row->node, sizeof(row->node), core->name);
+		str_setf(key, sizeof(key), "%s/%d", row->gpu, (int)row->pid);
 		error = table_image_name(image, key, row);
 	}
 	table_image_end(image, NULL, NULL);

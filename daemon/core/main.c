@@ -1,9 +1,13 @@
 /* drover-core is started by droverd; see process/child.h. */
+#include <limits.h>
 #include <signal.h>
+#include <string.h>
 
 #include "core/core.h"
 #include "process/log.h"
 #include "process/memory.h"
+
+#define DIRECTORY_MAX	(PATH_MAX - 512)
 
 int
 main(int argc, char **argv)
@@ -22,6 +26,11 @@ main(int argc, char **argv)
 		fatal(CHILD_EXIT_USAGE, "usage: drover-core "
 		    "-r RUNTIME_DIRECTORY -s STATE_DIRECTORY "
 		    "[-f CONFIGURATION]");
+	/* Paths below these directories are built without further checks. */
+	if (strlen(options.runtime_directory) > DIRECTORY_MAX ||
+	    strlen(options.state_directory) > DIRECTORY_MAX)
+		fatal(CHILD_EXIT_USAGE, "the paths of the runtime and state "
+		    "directories must not exceed %d bytes", DIRECTORY_MAX);
 	if (reload_load(options.configuration, options.state_directory,
 	    &text, &config, &errors) != 0) {
 		for (size_t i = 0; i < errors.count; i++)

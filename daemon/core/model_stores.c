@@ -78,7 +78,7 @@ locate_store(const struct core_services *core, struct model_store *store,
 		if (store->server != 0)
 			read_environment(store, core->loop);
 	}
-	str_clip(store->backend, sizeof(store->backend), status->name);
+	str_set(store->backend, sizeof(store->backend), status->name);
 	if (store->query != NULL || path[0] == '\0')
 		path = other ? "" : store->linked;
 	/* A path inside a container means nothing on the host. */
@@ -87,7 +87,7 @@ locate_store(const struct core_services *core, struct model_store *store,
 	if (other || strcmp(store->linked, path) != 0)
 		(void)manifests_link_store(core->options->runtime_directory,
 		    store->backend, path);
-	str_clip(store->linked, sizeof(store->linked), path);
+	str_set(store->linked, sizeof(store->linked), path);
 }
 
 /*
@@ -153,7 +153,7 @@ monitor_store(struct model_stores *stores, struct model_store *store,
 		filesystem_open_reader(filesystem, &store->monitored);
 	else if (store == stores->list)
 		filesystem_open_store(filesystem, "", "");
-	str_fmt(store->filesystem.name, sizeof(filesystem->name),
+	str_setf(store->filesystem.name, sizeof(filesystem->name),
 	    "filesystem/models-%s", CLIP(store->backend, 45));
 }
 
@@ -223,7 +223,7 @@ model_stores_sample(void *state)
 			owner++;
 		monitor_store(stores, store, owner == store ? path : "",
 		    status->state == DROVER_BACKEND_STATE_UP);
-		str_fmt(file, sizeof(file), "%s/scrub%s%s.json",
+		str_setf(file, sizeof(file), "%s/scrub%s%s.json",
 		    core->options->state_directory,
 		    store == stores->list ? "" : "-",
 		    store == stores->list ? "" : store->backend);

@@ -1,4 +1,3 @@
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -320,7 +319,7 @@ count_rows(json_t *object, const struct cluster_state *shared)
 	for (table = 0; table < ROW_TABLES; table++) {
 		if (!row_kind((enum row_table)table)->in_memory)
 			continue;
-		str_fmt(name, sizeof(name), "%ss",
+		str_setf(name, sizeof(name), "%ss",
 		    row_kind((enum row_table)table)->name);
 		json_object_set_new(object, name, json_integer(
 		    (json_int_t)state_count(shared, (enum row_table)table)));
@@ -333,17 +332,13 @@ add_named(json_t *object, const struct cluster_state *shared)
 {
 	const struct row_node *node;
 	char names[1024] = "";
-	size_t length = 0;
 
-	STATE_EACH(node, shared, NODE) {
-		if (node->seat != SEAT_MEMBER ||
-		    length + strlen(node->name) + 2 > sizeof(names))
-			continue;
-		length += (size_t)snprintf(names + length,
-		    sizeof(names) - length, "%s%s", length > 0 ? " " : "",
-		    node->name);
-	}
-	if (length > 0)
+	STATE_EACH(node, shared, NODE)
+		if (node->seat == SEAT_MEMBER && str_extend(names,
+		    sizeof(names), "%s%s", names[0] != '\0' ? " " : "",
+		    node->name) != 0)
+			break;
+	if (names[0] != '\0')
 		json_object_set_new(object, "named", json_string(names));
 }
 

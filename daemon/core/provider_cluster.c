@@ -1,7 +1,6 @@
 /* API callbacks for the cluster and its CA. */
 #include <errno.h>
 #include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -87,8 +86,8 @@ transfer_leadership(void *context, const char *node, api_done *done,
 		if (error == 0)
 			return;
 		outcome.result.reply = status_to_reply(error);
-		str_fmt(outcome.result.subject,
-		    sizeof(outcome.result.subject), "%s", CLIP(node, 64));
+		str_clip(outcome.result.subject, sizeof(outcome.result.subject),
+		    node);
 	}
 	free(pending);
 	done(done_context, &outcome);
@@ -151,8 +150,8 @@ mark_next_down(struct marking *marking)
 		free(marking);
 		return;
 	}
-	str_clip(marking->node, sizeof(marking->node), row->name);
-	str_fmt(request, sizeof(request), "%" PRId64 ".%d.begin",
+	str_set(marking->node, sizeof(marking->node), row->name);
+	str_setf(request, sizeof(request), "%" PRId64 ".%d.begin",
 	    shared_applied(&core->shared), (int)getpid());
 	entry.request = request;
 	(void)entry_add_target(&entry, marking->node);
@@ -185,11 +184,11 @@ open_cluster(void *context, char text[API_OPEN_BYTES])
 
 	/* The request is a repeat, and the cluster already exists. */
 	if (cluster_is_joined(&core->cluster)) {
-		str_clip(text, API_OPEN_BYTES, core->cluster.hello.address);
+		str_set(text, API_OPEN_BYTES, core->cluster.hello.address);
 		return REPLY_OK;
 	}
 	if (cluster_certify_self(&core->shared, detail) != 0) {
-		str_fmt(text, API_OPEN_BYTES, "%s", CLIP(detail, 250));
+		str_clip(text, API_OPEN_BYTES, detail);
 		return REPLY_FAILED;
 	}
 	cluster_address(&core->cluster, address, sizeof(address));
@@ -207,9 +206,9 @@ address(void *context, const char *name, char text[API_OPEN_BYTES])
 	const struct peers_node *node = peers_find(&cluster->peers, name);
 
 	if (cluster_is_joined(cluster) && strcmp(name, core->name) == 0)
-		str_clip(text, API_OPEN_BYTES, cluster->hello.address);
+		str_set(text, API_OPEN_BYTES, cluster->hello.address);
 	else if (node != NULL && node->linked)
-		str_clip(text, API_OPEN_BYTES, node->about.address);
+		str_set(text, API_OPEN_BYTES, node->about.address);
 }
 
 /* Return the time since the last contact with the leader, or -1 if none. */
@@ -257,7 +256,7 @@ update_text(void *context, enum row_table table, void *row)
 		return;
 	}
 	prediction->outcome = prediction_outcome(prediction);
-	str_fmt(text, sizeof(text), "%lld", (long long)prediction->id);
+	str_setf(text, sizeof(text), "%lld", (long long)prediction->id);
 	shown = table_image_row(PUBLISHED(core, PREDICTION), text);
 	if (shown != NULL && !str_has_prefix(prediction->text, shown->text))
 		COPY(prediction->text, shown->text);
@@ -313,7 +312,7 @@ void
 provide_cluster(struct core *core, struct api_provider *provider)
 {
 	/* The directory layout is described in shared.h. */
-	str_fmt(provider->authority, sizeof(provider->authority),
+	str_setf(provider->authority, sizeof(provider->authority),
 	    "%s/cluster", core->options.state_directory);
 	provider->open = open_cluster;
 	provider->address = address;

@@ -1,6 +1,5 @@
 /* API callbacks for the configuration. */
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "core/core.h"
@@ -98,20 +97,19 @@ describe_change(const struct config_change *change, char *text, size_t size)
 static void
 add_changes(const struct reload_report *report, char text[AUDIT_TEXT_BYTES])
 {
-	size_t i, length = strlen(text);
 	char one[2 * sizeof(struct config_change)];
 
-	for (i = 0; i < report->count; i++) {
-		strcpy(one, i == 0 ? ": " : ", ");
-		describe_change(&report->changes[i], one + 2, sizeof(one) - 2);
-		if (length + strlen(one) + MORE_BYTES > AUDIT_TEXT_BYTES)
-			break;
-		strcpy(text + length, one);
-		length += strlen(one);
+	for (size_t i = 0; i < report->count; i++) {
+		describe_change(&report->changes[i], one, sizeof(one));
+		if (strlen(text) + strlen(", ") + strlen(one) + MORE_BYTES >
+		    AUDIT_TEXT_BYTES) {
+			str_add(text, AUDIT_TEXT_BYTES, " and %zu more",
+			    report->count - i);
+			return;
+		}
+		str_add(text, AUDIT_TEXT_BYTES, "%s%s", i == 0 ? ": " : ", ",
+		    one);
 	}
-	if (i < report->count)
-		str_fmt(text + length, MORE_BYTES, " and %zu more",
-		    report->count - i);
 }
 
 static void

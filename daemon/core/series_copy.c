@@ -1,7 +1,6 @@
 #include "core/series_copy.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -32,8 +31,8 @@ static void
 format_path(const struct series_copy *copy, const char *name,
     char path[PATH_MAX])
 {
-	str_fmt(path, PATH_MAX, "%s/rrd/%s",
-	    CLIP(copy->core->options->state_directory, 3700), CLIP(name, 255));
+	str_setf(path, PATH_MAX, "%s/rrd/%s",
+	    copy->core->options->state_directory, name);
 }
 
 /* Accept a series of the cluster, or of another node that is still in it. */
@@ -47,7 +46,7 @@ is_wanted(const struct series_copy *copy, const char *name)
 	    strstr(name, "/.") != NULL || strchr(name, '/') == NULL ||
 	    strcspn(name, "/") >= sizeof(node) || !str_has_suffix(name, ".rrd"))
 		return false;
-	str_fmt(node, sizeof(node), "%.*s", (int)strcspn(name, "/"), name);
+	str_setf(node, sizeof(node), "%.*s", (int)strcspn(name, "/"), name);
 	return strcmp(node, TRAFFIC_NODE) == 0 ||
 	    (strcmp(node, copy->core->name) != 0 &&
 	    cluster_node_row(copy->core->cluster, node) != NULL);
@@ -214,7 +213,7 @@ choose_source(struct series_copy *copy)
 	}
 	if (next == NULL)
 		return false;
-	str_clip(copy->source, sizeof(copy->source), next->name);
+	str_set(copy->source, sizeof(copy->source), next->name);
 	copy->number = next->number;
 	return true;
 }

@@ -2,7 +2,6 @@
 
 #include <ifaddrs.h>
 #include <net/if.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -210,11 +209,11 @@ send_task(const struct core_services *core, struct backend_sleep *sleep,
 	if (sleep->sent || !core->healing->route.link.link.up ||
 	    (!stops && sleep->phase != SLEEP_STARTING))
 		return;
-	str_clip(task.op, sizeof(task.op),
+	str_set(task.op, sizeof(task.op),
 	    stops ? "backend.stop" : "backend.wake");
-	str_clip(task.node, sizeof(task.node), core->name);
+	str_set(task.node, sizeof(task.node), core->name);
 	target_of_backend(task.target, core->name, backend);
-	str_clip(task.argument, sizeof(task.argument), backend);
+	str_set(task.argument, sizeof(task.argument), backend);
 	effector_link_send(&core->healing->route.link, &task);
 	sleep->sent = true;
 }

@@ -4,7 +4,6 @@
 #include <libgen.h>
 #include <limits.h>
 #include <math.h>
-#include <stdio.h>
 #include <string.h>
 #include <time.h>
 
@@ -93,7 +92,7 @@ core_watch_router(struct core *core)
 {
 	char path[PATH_MAX];
 
-	str_clip(path, sizeof(path), core->router.path);
+	str_set(path, sizeof(path), core->router.path);
 	uv_async_init(&core->loop, &core->models_listed, on_models_listed);
 	uv_fs_event_init(&core->loop, &core->router_watch);
 	core->models_listed.data = core->router_watch.data = core;
@@ -147,7 +146,7 @@ file_bytes(const struct core *core, const char *name)
 	char path[PATH_MAX];
 	struct stat status;
 
-	str_fmt(path, sizeof(path), "%s/%s", core->options.state_directory,
+	str_setf(path, sizeof(path), "%s/%s", core->options.state_directory,
 	    name);
 	return stat(path, &status) == 0 ? (double)status.st_blocks * 512 : 0;
 }

@@ -30,7 +30,7 @@ on_response(void *context, const char *json)
 		server->current = false;
 		return;
 	}
-	copy_line(server->restored, sizeof(server->restored),
+	str_clip(server->restored, sizeof(server->restored),
 	    json_get_text(object, "restored"));
 	json_decref(object);
 }
@@ -47,7 +47,7 @@ find_server(struct working_watch *watch, const char *name)
 	server = calloc(1, sizeof(*server));
 	if (server == NULL)
 		return NULL;
-	str_clip(server->name, sizeof(server->name), name);
+	str_set(server->name, sizeof(server->name), name);
 	server->next = watch->servers;
 	watch->servers = server;
 	return server;

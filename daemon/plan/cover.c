@@ -6,7 +6,6 @@
 #include "plan/planner.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "lib/str.h"
@@ -48,7 +47,7 @@ keeps_drained(const struct cluster_state *state, const struct row_plan *plan,
 	    !has_remedy(fault, STRATEGY_DRAIN))
 		return false;
 	node = state_node(state, plan->node);
-	str_fmt(owner, sizeof(owner), "plan/%" PRId64, plan->id);
+	str_setf(owner, sizeof(owner), "plan/%" PRId64, plan->id);
 	return node != NULL && node->drain != DRAIN_NONE &&
 	    strcmp(node->drain_who, owner) == 0;
 }

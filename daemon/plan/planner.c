@@ -2,7 +2,6 @@
 
 #include <errno.h>
 #include <math.h>
-#include <stdio.h>
 #include <string.h>
 
 #include <drover/enums.h>
@@ -533,34 +532,30 @@ exclusion_of(const struct planner_arm *arm)
 
 /*
  * List all strategies that are excluded for the same reason as the one at index
- * "first".  Write nothing if that reason has already been listed.
+ * "first".  Append nothing if that reason has already been listed.
  */
-static size_t
+static void
 list_excluded(const struct planner_input *asked,
-    const struct planner_plan *plan, size_t first, char *text, size_t size)
+    const struct planner_plan *plan, size_t first, char reason[513])
 {
 	const char *why = exclusion_of(&plan->arms[first]), *separator = "";
-	size_t length = 0, i;
+	size_t i;
 
 	if (!is_listed(asked, &plan->arms[first]))
-		return 0;
+		return;
 	for (i = 0; i < first; i++) {
 		if (!is_listed(asked, &plan->arms[i]))
 			continue;
 		if (strcmp(exclusion_of(&plan->arms[i]), why) == 0)
-			return 0;
+			return;
 		separator = "; ";
 	}
-	for (i = first; i < plan->arm_count && length < size; i++)
+	for (i = first; i < plan->arm_count; i++)
 		if (is_listed(asked, &plan->arms[i]) &&
 		    strcmp(exclusion_of(&plan->arms[i]), why) == 0)
-			length += (size_t)snprintf(text + length,
-			    size - length, "%s%s", i == first ? separator :
+			str_add(reason, 513, "%s%s", i == first ? separator :
 			    ", ", plan->arms[i].strategy->name);
-	if (length < size)
-		length += (size_t)snprintf(text + length, size - length,
-		    ": %s", why);
-	return length;
+	str_add(reason, 513, ": %s", why);
 }
 
 static void
@@ -568,7 +563,7 @@ explain_no_plan(const struct planner_input *asked,
     struct planner_plan *plan, char reason[513])
 {
 	const char *refusal;
-	size_t length, i;
+	size_t i;
 
 	if (plan->arm_count == 0) {
 		str_fmt(reason, 513,
@@ -582,11 +577,9 @@ explain_no_plan(const struct planner_input *asked,
 	/* Start with the effector's refusal, which an operator can fix. */
 	refusal = plan_refusal(asked->state, asked->fault);
 	plan->cites_refusal = refusal[0] != '\0';
-	length = (size_t)snprintf(reason, 513, "%s%s", refusal,
-	    refusal[0] == '\0' ? "" : "; ");
-	for (i = 0; i < plan->arm_count && length < 513; i++)
-		length += list_excluded(asked, plan, i, reason + length,
-		    513 - length);
+	str_fmt(reason, 513, "%s%s", refusal, refusal[0] == '\0' ? "" : "; ");
+	for (i = 0; i < plan->arm_count; i++)
+		list_excluded(asked, plan, i, reason);
 }
 
 int

@@ -1,6 +1,5 @@
 /* Explain a plan, as one sentence for operators and in full as JSON. */
 #include <stdarg.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "detect/fault.h"
@@ -10,32 +9,25 @@
 #include "plan/strategies/ops.h"
 #include "plan/terms.h"
 
-struct json {
-	char	*at;
-	char	*end;
-};
-
+/* Append to the JSON that explains the plan. */
 static void __attribute__((format(printf, 2, 3)))
-add(struct json *json, const char *format, ...)
+add(struct planner_plan *plan, const char *format, ...)
 {
 	va_list list;
-	int length;
 
 	va_start(list, format);
-	length = vsnprintf(json->at, (size_t)(json->end - json->at), format,
-	    list);
+	str_vadd(plan->why, sizeof(plan->why), format, list);
 	va_end(list);
-	json->at = length >= json->end - json->at ? json->end - 1 :
-	    json->at + length;
 }
 
 /* None of these strings needs JSON escaping. */
 static void
-explain_arm(struct json *json, const struct planner_arm *arm, bool first)
+explain_arm(struct planner_plan *plan, const struct planner_arm *arm,
+    bool first)
 {
 	const struct row_arm *row = &arm->arm;
 
-	add(json, "%s{\"strategy\":\"%s\",\"tried\":%lld,\"helped\":%lld,"
+	add(plan, "%s{\"strategy\":\"%s\",\"tried\":%lld,\"helped\":%lld,"
 	    "\"worse\":%lld,\"low\":%.3f,\"high\":%.3f,\"cost\":%lld,"
 	    "\"risk\":%lld", first ? "" : ",", arm->strategy->name,
 	    (long long)row->tried, (long long)row->helped,
@@ -43,9 +35,9 @@ explain_arm(struct json *json, const struct planner_arm *arm, bool first)
 	    arm_upper_bound(row), (long long)row->cost_slot_s,
 	    (long long)arm->risk.points);
 	if (arm->excluded != NULL)
-		add(json, ",\"barred\":\"%s\"}", arm->excluded);
+		add(plan, ",\"barred\":\"%s\"}", arm->excluded);
 	else
-		add(json, ",\"success\":%.3f,\"score\":%.1f}", arm->success,
+		add(plan, ",\"success\":%.3f,\"score\":%.1f}", arm->success,
 		    arm->score);
 }
 
@@ -78,7 +70,6 @@ static void
 add_retry(const struct planner_input *asked, struct planner_plan *plan)
 {
 	const struct row_plan *failed = state_plan(asked->state, asked->retry);
-	size_t length = strlen(plan->reason);
 	struct measurements former, present;
 	const char *change;
 
@@ -89,11 +80,11 @@ add_retry(const struct planner_input *asked, struct planner_plan *plan)
 	present = measurements_decode(plan->measurements);
 	change = terms_compare(&former, &present);
 	if (change != NULL)
-		str_fmt(plan->reason + length, sizeof(plan->reason) - length,
+		str_add(plan->reason, sizeof(plan->reason),
 		    "; plan %lld failed, but %s", (long long)failed->id,
 		    change);
 	else
-		str_fmt(plan->reason + length, sizeof(plan->reason) - length,
+		str_add(plan->reason, sizeof(plan->reason),
 		    "; the obstacle to plan %lld has been removed",
 		    (long long)failed->id);
 }
@@ -107,7 +98,6 @@ planner_explain(const struct planner_input *asked, struct planner_plan *plan)
 	const struct row_fault *fault = asked->fault;
 	const struct fault_kind *kind = fault_kind_find(
 	    (unsigned int)fault->class);
-	struct json json = { plan->why, plan->why + sizeof(plan->why) };
 	bool takes = strategy_effect(arm->strategy->number)->takes !=
 	    STRATEGY_TAKES_NOTHING;
 	char owner[96] = "";
@@ -139,18 +129,19 @@ planner_explain(const struct planner_input *asked, struct planner_plan *plan)
 		ops->describe(asked, plan->reason, sizeof(plan->reason));
 	planner_measure(asked, arm->strategy->number, &arm->risk, plan);
 	add_retry(asked, plan);
-	add(&json, "{\"arms\":[");
+	plan->why[0] = '\0';
+	add(plan, "{\"arms\":[");
 	for (i = 0; i < plan->arm_count; i++)
-		explain_arm(&json, &plan->arms[i], i == 0);
-	add(&json, "],\"risk\":{\"base\":%lld,\"scope\":%lld,\"state\":%lld,"
+		explain_arm(plan, &plan->arms[i], i == 0);
+	add(plan, "],\"risk\":{\"base\":%lld,\"scope\":%lld,\"state\":%lld,"
 	    "\"novelty\":%lld,\"trust\":%lld,\"points\":%lld}",
 	    (long long)arm->risk.base, (long long)arm->risk.scope,
 	    (long long)arm->risk.state, (long long)arm->risk.novelty,
 	    (long long)arm->risk.trust, (long long)arm->risk.points);
-	add(&json, ",\"slots\":{\"target\":%lld,\"ready\":%lld,"
+	add(plan, ",\"slots\":{\"target\":%lld,\"ready\":%lld,"
 	    "\"needed\":%lld}", takes ? (long long)asked->target_slots : 0,
 	    (long long)asked->ready_slots, (long long)asked->needed_slots);
-	add(&json, ",\"policy\":\"%s\",\"drawn\":%s,\"explores\":%s}",
+	add(plan, ",\"policy\":\"%s\",\"drawn\":%s,\"explores\":%s}",
 	    CLIP(asked->policy.name, 60),
 	    asked->wanted == STRATEGY_NONE ? "true" :
 	    "false", plan->explores ? "true" : "false");

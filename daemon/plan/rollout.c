@@ -1,6 +1,5 @@
 /* Decides whether a backend may return to service during a rollout. */
 #include <math.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "lib/str.h"
@@ -61,7 +60,7 @@ rollout_judge(const struct rollout_results *results, double tolerance,
     char text[257])
 {
 	const struct bench *before = &results->own[0], *after = before + 1;
-	size_t i, length;
+	size_t i;
 
 	if (after->output < before->output) {
 		str_fmt(text, 257, "the output was %s and is now %s",
@@ -80,15 +79,14 @@ rollout_judge(const struct rollout_results *results, double tolerance,
 	for (i = BENCH_METRICS; i-- > 0;)
 		if (!judge_metric(results, i, tolerance, text))
 			return false;
-	length = (size_t)snprintf(text, 257, "passed%s%s; change in speed:",
+	str_fmt(text, 257, "passed%s%s; change in speed:",
 	    after->version[0] == '\0' ? "" : strcmp(before->version,
 	    after->version) == 0 ? ", version still " : ", version now ",
 	    after->version);
 	for (i = 0; i < BENCH_METRICS; i++)
 		if (before->value[i] > 0)
-			length += (size_t)snprintf(text + length, 257 - length,
-			    "%s %s %+.0f%%", i > 0 ? "," : "", names[i],
-			    100 * expm1(change_of(results->own, i)));
+			str_add(text, 257, "%s %s %+.0f%%", i > 0 ? "," : "",
+			    names[i], 100 * expm1(change_of(results->own, i)));
 	return true;
 }
 
@@ -107,7 +105,7 @@ rollout_check(const struct cluster_state *state, const struct row_step *check,
 		own = strcmp(step->target, check->target) == 0;
 		restarted |= step->operation == OPERATION_BACKEND_RESTART;
 		if (restarted && step->state == STEP_STATE_FAILED) {
-			strcpy(text, "the backend stays out of service");
+			str_clip(text, 257, "the backend stays out of service");
 			return STEP_CODE_REFUSED;
 		}
 		if (step->operation != OPERATION_MODEL_BENCH ||
@@ -121,7 +119,7 @@ rollout_check(const struct cluster_state *state, const struct row_step *check,
 			return STEP_CODE_REFUSED;
 		}
 	}
-	strcpy(text, "no check has failed");
+	str_clip(text, 257, "no check has failed");
 	return check->undo_of > 0 || rollout_judge(&results,
 	    (double)check->number, text) ? STEP_CODE_DONE :
 	    STEP_CODE_REFUSED;

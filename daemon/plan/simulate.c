@@ -1,7 +1,6 @@
 #include "plan/simulate.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -106,7 +105,7 @@ apply_entry(struct simulation *simulation, struct entry *entry, const char *who,
 	size_t length;
 	int reply;
 
-	str_fmt(request, sizeof(request), "simulated.%d",
+	str_setf(request, sizeof(request), "simulated.%d",
 	    simulation->entries++);
 	entry->version = ENTRY_VERSION;
 	entry->request = request;
@@ -205,8 +204,7 @@ make_plan(struct simulation *simulation)
 	if (error == -ENOENT && simulation->made->waits)
 		return -EBUSY;
 	if (error == -ENOENT) {
-		str_fmt(text, sizeof(text), "%s",
-		    CLIP(simulation->made->reason, 250));
+		str_clip(text, sizeof(text), simulation->made->reason);
 		(void)entry_add_number(&entry, ARGUMENT_ID, fault->id);
 		(void)entry_add_text(&entry, ARGUMENT_TEXT, text);
 		(void)apply_as_system(simulation, &entry);

@@ -1,7 +1,6 @@
 #include "plan/terms.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -53,7 +52,7 @@ add_method(struct measurements *set, const struct planner_backend *backend)
 	    backend->repair != DROVER_REPAIR_CONTAINER)
 		return;
 	measurements_set(set, MEASUREMENT_METHOD, backend->repair);
-	str_clip(owner, sizeof(owner), backend->owner);
+	str_set(owner, sizeof(owner), backend->owner);
 	/* The configuration may omit the suffix of a unit. */
 	if (backend->repair == DROVER_REPAIR_UNIT &&
 	    str_has_suffix(owner, ".service"))
@@ -99,7 +98,7 @@ terms_put_offer(struct row_step *step, int64_t offer)
 {
 	char word[32];
 
-	str_fmt(word, sizeof(word), OFFER_PREFIX "%" PRIx64, (uint64_t)offer);
+	str_setf(word, sizeof(word), OFFER_PREFIX "%" PRIx64, (uint64_t)offer);
 	step_set_input(step, word, 0, 0);
 }
 

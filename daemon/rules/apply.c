@@ -4,12 +4,13 @@
  */
 #include <errno.h>
 #include <stdarg.h>
-#include <stdio.h>
 #include <stdlib.h>
 
+#include "lib/str.h"
 #include "lib/vec.h"
 #include "rules/applying.h"
 #include "rules/typed.h"
+#include "text/stored/stored_text.h"
 
 /* Maximum number of expired rows that one entry removes from a table. */
 #define EXPIRED_MAX	16
@@ -181,10 +182,14 @@ applying_auditf(struct applying *applying, const char *old, const char *new,
 {
 	char object[129];
 	va_list arguments;
+	int error;
 
 	va_start(arguments, format);
-	vsnprintf(object, sizeof(object), format, arguments);
+	error = str_vbuild(object, sizeof(object), format, arguments);
 	va_end(arguments);
+	/* An object is a short prefix followed by a number or a name. */
+	assert(error == 0);
+	(void)error;
 	applying_audit(applying, object, old, new);
 }
 
@@ -336,10 +341,10 @@ refused_object(const struct applying *applying, char object[129])
 
 	object[0] = '\0';
 	if (entry->target_count > 0)
-		snprintf(object, 129, "%s%s", prefix == NULL ? "" : prefix,
+		stored_format(object, 129, "%s%s", prefix == NULL ? "" : prefix,
 		    entry->targets[0]);
 	else if (prefix != NULL && id > 0)
-		snprintf(object, 129, "%s%lld", prefix, (long long)id);
+		str_setf(object, 129, "%s%lld", prefix, (long long)id);
 }
 
 /* Record a refusal and discard all other changes; see R3 in docs/apply.md. */

@@ -1,6 +1,7 @@
 /* Rules for accounts and their tokens. */
 #include <stdio.h>
 
+#include "lib/str.h"
 #include "rules/applying.h"
 #include "rules/eviction.h"
 
@@ -86,7 +87,7 @@ apply_account_remove(struct applying *applying)
 
 	if (account == NULL)
 		return refuse(applying, REPLY_NO_ACCOUNT, name, 0, 0);
-	snprintf(old, sizeof(old), "%s with %lld tokens",
+	str_setf(old, sizeof(old), "%s with %lld tokens",
 	    role_name((int)account->role),
 	    (long long)count_tokens(applying, name));
 	remove_tokens_of(applying, name);

@@ -4,6 +4,7 @@
  */
 #include <stdio.h>
 
+#include "lib/str.h"
 #include "rules/applying.h"
 
 /* Format the audit text, e.g. "llama3:70b llama3:8b, queue limit 4". */
@@ -15,7 +16,7 @@ describe_alias(const struct row_alias *alias, char text[1025])
 	else if (alias->queue_limit < 0)
 		copy_text(text, 1025, alias->models);
 	else
-		snprintf(text, 1025, "%s, queue limit %lld", alias->models,
+		str_setf(text, 1025, "%s, queue limit %lld", alias->models,
 		    (long long)alias->queue_limit);
 }
 

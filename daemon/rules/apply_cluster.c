@@ -1,7 +1,7 @@
 /* Rules for creating a cluster and for its invitations. */
 #include <inttypes.h>
-#include <stdio.h>
 
+#include "lib/str.h"
 #include "rules/applying.h"
 #include "rules/eviction.h"
 
@@ -30,7 +30,7 @@ apply_cluster_init(struct applying *applying)
 	put_text(cluster.who, entry->caller.name);
 	node = *before;
 	node.number = applying->index;
-	snprintf(new, sizeof(new), applying_words(applying,
+	str_setf(new, sizeof(new), applying_words(applying,
 	    "begun with %s, number %" PRId64,
 	    "created with %s as node number %" PRId64), node.name, node.number);
 	applying_put(applying, ROW_TABLE_CLUSTER, &cluster);
@@ -77,8 +77,8 @@ static void
 describe_invitation(const struct row_invitation *invitation, char object[129],
     char text[1025])
 {
-	snprintf(object, 129, "invitation/%s", invitation->id);
-	snprintf(text, 1025, "for %" PRId64 " node%s%s", invitation->uses,
+	str_setf(object, 129, "invitation/%s", invitation->id);
+	str_setf(text, 1025, "for %" PRId64 " node%s%s", invitation->uses,
 	    invitation->uses == 1 ? "" : "s",
 	    invitation->seat == SEAT_PLAIN ? ", never a voter" : "");
 }

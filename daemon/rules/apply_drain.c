@@ -1,5 +1,4 @@
 /* Rules for draining nodes and returning them to service. */
-#include <stdio.h>
 
 #include "lib/str.h"
 #include "rules/applying.h"
@@ -100,7 +99,7 @@ describe_drain(const struct row_node *node, char text[1025])
 	if (node->drain == DRAIN_NONE)
 		str_set(text, 1025, names[DRAIN_NONE]);
 	else
-		snprintf(text, 1025, "%s by %s%s: %s", names[node->drain],
+		str_setf(text, 1025, "%s by %s%s: %s", names[node->drain],
 		    node->drain_who, node->drain_forced ? ", forced" : "",
 		    node->drain_reason);
 }

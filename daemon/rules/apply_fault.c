@@ -1,7 +1,7 @@
 /* Rules that create faults from findings, and that clear and close them. */
-#include <stdio.h>
 
 #include "detect/fault.h"
+#include "lib/str.h"
 #include "lib/time_scale.h"
 #include "rules/applying.h"
 #include "rules/eviction.h"
@@ -24,7 +24,7 @@ state_fault_text_bytes(const struct cluster_state *state)
 static const char *
 object_of(const struct row_fault *fault, char object[129])
 {
-	snprintf(object, 129, "fault/%lld", (long long)fault->id);
+	str_setf(object, 129, "fault/%lld", (long long)fault->id);
 	return object;
 }
 
@@ -35,7 +35,7 @@ describe_fault(const struct row_fault *fault, char text[1025])
 	const struct fault_kind *kind =
 	    fault_kind_find((unsigned int)fault->class);
 
-	snprintf(text, 1025, "%s: %s of %s%s%s%s%s",
+	str_setf(text, 1025, "%s: %s of %s%s%s%s%s",
 	    fault_state_word(fault->state), kind == NULL ? "?" : kind->name,
 	    fault->target, fault->device[0] != '\0' ? " " : "",
 	    fault->device, fault->text[0] != '\0' ? ": " : "", fault->text);

@@ -1,6 +1,7 @@
 /* Rules for holds and notes. */
 #include <stdio.h>
 
+#include "lib/str.h"
 #include "rules/applying.h"
 #include "rules/eviction.h"
 
@@ -27,7 +28,7 @@ describe_span(int64_t span_ms, char text[32])
 	while (units[i].s > 1 && (span_s < units[i].s ||
 	    span_s % units[i].s != 0))
 		i++;
-	snprintf(text, 32, "%lld %s", (long long)(span_s / units[i].s),
+	str_setf(text, 32, "%lld %s", (long long)(span_s / units[i].s),
 	    units[i].unit);
 }
 
@@ -38,8 +39,8 @@ describe_hold(const struct row_hold *hold, char object[129], char text[1025])
 	char span[32];
 
 	describe_span(hold->until_ms - hold->from_ms, span);
-	snprintf(object, 129, "hold/%lld", (long long)hold->id);
-	snprintf(text, 1025, "%s of %s by %s for %s: %s",
+	str_setf(object, 129, "hold/%lld", (long long)hold->id);
+	str_setf(text, 1025, "%s of %s by %s for %s: %s",
 	    kind_names[hold->kind], hold->scope, hold->who, span,
 	    hold->reason);
 }

@@ -1,8 +1,8 @@
 /* Rules for API keys, which authorize and limit inference requests. */
-#include <stdio.h>
 
 #include <drover/enums.h>
 
+#include "lib/str.h"
 #include "rules/applying.h"
 #include "rules/eviction.h"
 #include "rules/expiry.h"
@@ -38,8 +38,7 @@ describe_models(const char *list, char text[LISTED_BYTES])
 	more = key_list_count_names(key_list_take(list, text,
 	    LISTED_BYTES - MORE_BYTES), &longest);
 	if (more > 0)
-		snprintf(text + strlen(text), MORE_BYTES, " and %zu more",
-		    more);
+		str_add(text, LISTED_BYTES, " and %zu more", more);
 }
 
 /*
@@ -54,11 +53,11 @@ describe_key(const struct row_key *key, char text[1025])
 
 	describe_models(key->models, models);
 	if (key->tokens_per_day != 0 || key->tokens_per_month != 0)
-		snprintf(budgets, sizeof(budgets),
+		str_setf(budgets, sizeof(budgets),
 		    ", %lld tokens a day and %lld a month",
 		    (long long)key->tokens_per_day,
 		    (long long)key->tokens_per_month);
-	snprintf(text, 1025, "%s%s, %lld requests and %lld tokens a minute, "
+	str_setf(text, 1025, "%s%s, %lld requests and %lld tokens a minute, "
 	    "%lld at once%s%s%s%s%s", class_word(key->class),
 	    key->hash[0] == '\0' ? ", of JSON Web Tokens" : "",
 	    (long long)key->requests_per_minute,
@@ -323,7 +322,7 @@ apply_key_rotate(struct applying *applying)
 	put_text(key.old_hash, overlap_ms > 0 ? before->hash : "");
 	key.old_expires_ms = overlap_ms > 0 ? applying->now_ms + overlap_ms : 0;
 	put_text(key.who, entry->caller.name);
-	snprintf(new, sizeof(new), "new secret; the old one expires in %lld s",
+	str_setf(new, sizeof(new), "new secret; the old one expires in %lld s",
 	    (long long)overlap_ms / 1000);
 	applying_put(applying, ROW_TABLE_KEY, &key);
 	applying_auditf(applying, "", new, "key/%s", name);

@@ -3,9 +3,11 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/str.h"
 #include "rules/applying.h"
 #include "rules/expiry.h"
 #include "rules/raft_role.h"
+#include "text/stored/stored_text.h"
 
 const char *
 seat_word(int64_t raft_role)
@@ -28,10 +30,10 @@ static void
 describe_node(const struct row_node *node, char text[1025])
 {
 	if (node->agentless)
-		snprintf(text, 1025, "%shost at %s",
+		str_setf(text, 1025, "%shost at %s",
 		    node->intermittent ? "intermittent " : "", node->address);
 	else
-		snprintf(text, 1025, "number %" PRId64 "%s%s, version %s",
+		str_setf(text, 1025, "number %" PRId64 "%s%s, version %s",
 		    node->number, node->address[0] != '\0' ? " at " : "",
 		    node->address, node->version);
 }
@@ -189,7 +191,7 @@ apply_host_add(struct applying *applying)
 		if (same ? other->agentless :
 		    strcmp(other->address, node.address) != 0)
 			continue;
-		snprintf(new, sizeof(new), "%s %s", other->name,
+		str_setf(new, sizeof(new), "%s %s", other->name,
 		    same ? "runs droverd" : "has the same address");
 		return refuse(applying, REPLY_EXISTS, new, 0, 0);
 	}
@@ -342,7 +344,8 @@ pin_router(struct applying *applying, const char *node, const char *key)
 
 	if (strcmp(before == NULL ? "" : before->key, key) == 0)
 		return;
-	snprintf(pin.node, sizeof(pin.node), "%.63s" ROUTER_PIN_SUFFIX, node);
+	stored_format(pin.node, sizeof(pin.node), "%.*s" ROUTER_PIN_SUFFIX, 63,
+	    node);
 	put_text(pin.key, key);
 	applying_auditf(applying, before == NULL ? "" : before->key, key,
 	    "node/%s/router", node);

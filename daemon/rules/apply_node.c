@@ -1,6 +1,6 @@
 /* Rules for registering nodes and marking them up, suspect or down. */
-#include <stdio.h>
 
+#include "lib/str.h"
 #include "rules/absence.h"
 #include "rules/applying.h"
 #include "rules/typed.h"
@@ -25,7 +25,7 @@ find_node(const struct applying *applying, size_t target)
 const char *
 object_of_node(const struct applying *applying, size_t target, char object[129])
 {
-	snprintf(object, 129, "node/%s", applying->entry->targets[target]);
+	str_setf(object, 129, "node/%s", applying->entry->targets[target]);
 	return object;
 }
 
@@ -48,7 +48,7 @@ describe_node(const struct row_node *node, char text[1025])
 {
 	text[0] = '\0';
 	if (node != NULL)
-		snprintf(text, 1025, "%s%s%s, version %s%s%s",
+		str_setf(text, 1025, "%s%s%s, version %s%s%s",
 		    member_names[node->member],
 		    node->address[0] != '\0' ? " at " : "", node->address,
 		    node->version, node->zone[0] != '\0' ? ", zone " : "",

@@ -1,6 +1,7 @@
 /* Rules for placements, which set a model's replica count and locations. */
 #include <stdio.h>
 
+#include "lib/str.h"
 #include "rules/applying.h"
 
 #define IDLE_MS	600000
@@ -10,7 +11,7 @@ static void
 describe_placement(const struct applying *applying,
     const struct row_placement *placement, char text[1025])
 {
-	snprintf(text, 1025, applying_words(applying,
+	str_setf(text, 1025, applying_words(applying,
 	    "%lld to %lld copies%s%s, idle for %lld s",
 	    "%lld to %lld replicas%s%s, idle timeout %lld s"),
 	    (long long)placement->least, (long long)placement->most,

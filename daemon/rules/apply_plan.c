@@ -1,9 +1,9 @@
 /* Rules for proposing, approving, starting and rolling back plans. */
 #include <errno.h>
 #include <inttypes.h>
-#include <stdio.h>
 
 #include "detect/fault.h"
+#include "lib/str.h"
 #include "lib/util.h"
 #include "rules/batch.h"
 #include "rules/eviction.h"
@@ -13,6 +13,7 @@
 #include "rules/rollback.h"
 #include "rules/strategy.h"
 #include "rules/typed.h"
+#include "text/stored/stored_text.h"
 
 /* Maximum number of ended plans removed to make space for a new one. */
 #define ENDED_MAX	16
@@ -174,7 +175,7 @@ approve_by_policy(struct plan_work *work)
 {
 	char who[65];
 
-	snprintf(who, sizeof(who), "policy/%.57s",
+	stored_format(who, sizeof(who), "policy/%s",
 	    work->plan.policy[0] == '\0' ? "default" : work->plan.policy);
 	put_approval(work, who, plan_mode_word(work->plan.mode));
 	put_text(work->plan.decided_by, who);
@@ -280,7 +281,7 @@ check_operator_plan(struct applying *applying, const struct plan_work *work)
 	if (plan_is_lost(applying->state, &work->plan))
 		return refuse(applying, REPLY_NOT_ABLE, PLAN_LOST, 0, 0);
 	if (other != NULL) {
-		snprintf(name, sizeof(name), "plan %" PRId64, other->id);
+		str_setf(name, sizeof(name), "plan %" PRId64, other->id);
 		return refuse(applying, REPLY_PLANNED, name, other->id, 0);
 	}
 	if (held.guard != GUARD_NONE)
@@ -479,7 +480,7 @@ check_retry(struct plan_work *work)
 		return reply;
 	/* Only the reason says what some plans change, such as a restore. */
 	if (has_boundaries(work->applying)) {
-		snprintf(text, sizeof(text), "retry of plan %" PRId64 ": %s",
+		str_setf(text, sizeof(text), "retry of plan %" PRId64 ": %s",
 		    id_of(work->applying), work->plan.reason);
 		applying_auditf(work->applying, "", text, "plan/%" PRId64,
 		    work->plan.id);
@@ -529,7 +530,7 @@ apply_plan_approve(struct applying *applying)
 		put_text(work.plan.decided_by, who);
 		(void)plan_work_go(&work, PLAN_EVENT_APPROVE);
 	} else {
-		snprintf(text, sizeof(text), "proposed: %" PRId64 " of %"
+		str_setf(text, sizeof(text), "proposed: %" PRId64 " of %"
 		    PRId64 " approvals", have, need);
 		applying_auditf(applying, "proposed", text, "plan/%" PRId64,
 		    work.plan.id);

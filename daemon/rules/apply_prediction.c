@@ -2,8 +2,8 @@
  * Rules for making, settling and scoring predictions; see
  * detect/predict/accuracy.h.
  */
-#include <stdio.h>
 
+#include "lib/str.h"
 #include "rules/applying.h"
 #include "rules/eviction.h"
 #include "rules/fault.h"
@@ -21,7 +21,7 @@ audit_prediction(struct applying *applying,
 	    fault_kind_find((unsigned int)prediction->class);
 	char new[1025];
 
-	snprintf(new, sizeof(new), "%s: %s of %s%s%s, %lld %%%s%s",
+	str_setf(new, sizeof(new), "%s: %s of %s%s%s, %lld %%%s%s",
 	    outcome_word(prediction->outcome),
 	    kind == NULL ? "?" : kind->name, prediction->target,
 	    prediction->device[0] != '\0' ? " " : "", prediction->device,

@@ -1,6 +1,6 @@
 /* Rules for cluster-wide settings, the feature level and audit-only entries. */
-#include <stdio.h>
 
+#include "lib/str.h"
 #include "rules/applying.h"
 #include "rules/plan_work.h"
 
@@ -86,8 +86,8 @@ apply_feature_level(struct applying *applying)
 	if (level > voters->value)
 		return refuse(applying, REPLY_LEVEL_UNSUPPORTED, "",
 		    voters->value, level);
-	snprintf(old, sizeof(old), "%lld", (long long)meta->feature_level);
-	snprintf(new, sizeof(new), "%lld", (long long)level);
+	str_setf(old, sizeof(old), "%lld", (long long)meta->feature_level);
+	str_setf(new, sizeof(new), "%lld", (long long)level);
 	if (meta->feature_level < FEATURE_MISHAPS &&
 	    level >= FEATURE_MISHAPS)
 		apply_key_forgive_downtime(applying);

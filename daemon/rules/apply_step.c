@@ -4,7 +4,6 @@
  * attempt number or fencing token is refused.
  */
 #include <inttypes.h>
-#include <stdio.h>
 
 #include "detect/fault.h"
 #include "lib/str.h"
@@ -12,6 +11,7 @@
 #include "rules/plan_work.h"
 #include "rules/strategy.h"
 #include "rules/typed.h"
+#include "text/stored/stored_text.h"
 
 /* Time allowed for probing a step whose outcome is unknown. */
 #define PROBE_MS	60000
@@ -136,7 +136,7 @@ release_target(struct plan_work *work, const struct row_step *step,
 		put_curb(work, &curb);
 	}
 	if (holder != NULL) {
-		snprintf(result, 257, applying_words(work->applying,
+		str_setf(result, 257, applying_words(work->applying,
 		    "plan %" PRId64 " goes on holding it back",
 		    "still quarantined by plan %" PRId64), holder->id);
 		return STEP_CODE_DONE;
@@ -162,7 +162,7 @@ drain_node(struct plan_work *work, const struct row_step *step,
 		    "it is drained by another", "the node is already drained"));
 		return STEP_CODE_REFUSED;
 	}
-	snprintf(who, sizeof(who), "plan/%" PRId64, work->plan.id);
+	str_setf(who, sizeof(who), "plan/%" PRId64, work->plan.id);
 	node_drain_by(applying, before, who, work->plan.reason,
 	    applying->now_ms + step->timeout_ms);
 	return -1;
@@ -176,7 +176,7 @@ undrain_node(struct plan_work *work, const struct row_step *step,
 	    step->target);
 	char who[65];
 
-	snprintf(who, sizeof(who), "plan/%" PRId64, work->plan.id);
+	str_setf(who, sizeof(who), "plan/%" PRId64, work->plan.id);
 	/* Leave the drain in place if an operator has taken it over. */
 	if (before == NULL || before->drain == DRAIN_NONE ||
 	    strcmp(before->drain_who, who) != 0) {
@@ -196,13 +196,13 @@ roll_back_setting(struct plan_work *work, const struct row_step *step,
 	    work->applying->state, step->operand);
 
 	if (setting == NULL) {
-		snprintf(result, 257, "there is no such setting");
+		str_setf(result, 257, "there is no such setting");
 		return STEP_CODE_REFUSED;
 	}
 	applying_delete(work->applying, ROW_TABLE_SETTING, setting);
-	snprintf(result, 257, applying_words(work->applying,
-	    "%.60s is %.150s no more", "%.60s was reset from %.150s"),
-	    setting->name, setting->value);
+	stored_format(result, 257, applying_words(work->applying,
+	    "%.*s is %.*s no more", "%.*s was reset from %.*s"),
+	    60, setting->name, 150, setting->value);
 	return STEP_CODE_DONE;
 }
 
@@ -224,7 +224,7 @@ step_effect(struct plan_work *work, const struct row_step *step,
 		curb.limit_ppm = curb.limit_ppm * LIMIT_LOWER_NUM /
 		    LIMIT_LOWER_DEN;
 		put_curb(work, &curb);
-		snprintf(result, 257, applying_words(work->applying,
+		str_setf(result, 257, applying_words(work->applying,
 		    "limit is %" PRId64 " %% of the usual one",
 		    "the limit is now %" PRId64 " %% of normal"),
 		    curb.limit_ppm / 10000);
@@ -238,7 +238,7 @@ step_effect(struct plan_work *work, const struct row_step *step,
 		if (curb.quarantined == 0)
 			curb.quarantined = work->plan.id;
 		put_curb(work, &curb);
-		snprintf(result, 257, "no new requests");
+		str_setf(result, 257, "no new requests");
 		return STEP_CODE_DONE;
 	case OPERATION_RELEASE:
 		return release_target(work, step, result);

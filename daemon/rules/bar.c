@@ -1,11 +1,12 @@
 #include "rules/bar.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "detect/fault.h"
 #include "detect/threshold.h"
+#include "lib/str.h"
 #include "lib/util.h"
+#include "text/stored/stored_text.h"
 
 #define WHOLE_PPM	INT64_C(1000000)
 /*
@@ -71,17 +72,17 @@ describe_bar(struct row_bar *bar)
 	char what[64];
 
 	if (bar->kind == BAR_LASTING)
-		snprintf(what, sizeof(what), "after %lld s", min / 1000);
+		str_setf(what, sizeof(what), "after %lld s", min / 1000);
 	else if (bar->kind == BAR_LIKELY)
-		snprintf(what, sizeof(what), "when %lld %% likely",
+		str_setf(what, sizeof(what), "when %lld %% likely",
 		    min / 10000);
 	else
-		snprintf(what, sizeof(what), "%s %lld.%lld %% of its threshold",
+		str_setf(what, sizeof(what), "%s %lld.%lld %% of its threshold",
 		    bar->kind == BAR_ABOVE ? "from" : "at or below",
 		    min / 10000, min / 1000 % 10);
-	snprintf(bar->text, sizeof(bar->text), "%.32s of %s%s%.80s only %s",
-	    fault_kind_find((unsigned int)bar->class)->name, bar->target,
-	    bar->device[0] != '\0' ? " " : "", bar->device, what);
+	stored_format(bar->text, sizeof(bar->text), "%.*s of %s%s%.*s only %s",
+	    32, fault_kind_find((unsigned int)bar->class)->name, bar->target,
+	    bar->device[0] != '\0' ? " " : "", 80, bar->device, what);
 }
 
 bool

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "detect/predict/accuracy.h"
+#include "lib/str.h"
 #include "lib/vec.h"
 #include "rules/cluster_state.h"
 #include "rules/fault.h"
@@ -251,11 +252,9 @@ state_fault_of(const struct cluster_state *state, int64_t class,
 	const struct row_fault *fault;
 	size_t i;
 
-	if (strlen(target) >= sizeof(key.target) ||
-	    strlen(device) >= sizeof(key.device))
+	if (str_copy(key.target, sizeof(key.target), target) != 0 ||
+	    str_copy(key.device, sizeof(key.device), device) != 0)
 		return NULL;
-	strcpy(key.target, target);
-	strcpy(key.device, device);
 	for (i = subject_place(state, &key); i < state->subjects.count; i++) {
 		fault = state->subjects.rows[i];
 		key.id = fault->id;
@@ -493,8 +492,8 @@ state_router_pin(const struct cluster_state *state, const char *node)
 {
 	struct row_pin key;
 
-	if (snprintf(key.node, sizeof(key.node), "%s" ROUTER_PIN_SUFFIX,
-	    node) >= (int)sizeof(key.node))
+	if (str_build(key.node, sizeof(key.node), "%s" ROUTER_PIN_SUFFIX,
+	    node) != 0)
 		return NULL;
 	return state_pin(state, key.node);
 }

@@ -1,6 +1,6 @@
 /* Convert an entry with typed values for members that parse its text. */
-#include <stdio.h>
 
+#include "lib/str.h"
 #include "rules/typed.h"
 #include "text/fault_text.h"
 #include "text/stored/legacy_text.h"
@@ -23,7 +23,7 @@ embed_values(const struct cluster_state *state, struct entry *entry, char *text,
 		entry_replace_text(entry, ARGUMENT_REASON, text);
 	} else if (entry_number(entry, ARGUMENT_END_CODE, PLAN_END_NONE) ==
 	    PLAN_END_WITHDRAWN) {
-		snprintf(text, size, LEGACY_WITHDRAWN "%s", reason);
+		str_fmt(text, size, LEGACY_WITHDRAWN "%s", reason);
 		entry_replace_text(entry, ARGUMENT_REASON, text);
 	} else if (entry_argument(entry, ARGUMENT_REPAIR_NOTE) != NULL) {
 		(void)fault_text_join(text, state_fault_text_bytes(state),

@@ -5,11 +5,12 @@
 #include "rules/plan_work.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
+#include "lib/str.h"
 #include "rules/strategy.h"
 #include "rules/typed.h"
+#include "text/stored/stored_text.h"
 
 static const struct {
 	/* The wording of older releases, which is hashed below level 16. */
@@ -61,7 +62,7 @@ describe_step(const struct row_step *step, char text[513])
 {
 	const struct operation *operation = operation_find(step->operation);
 
-	snprintf(text, 513, "%s of %s%s%s",
+	str_setf(text, 513, "%s of %s%s%s",
 	    operation == NULL ? "?" : operation->name, step->target,
 	    step->argument[0] != '\0' ? " " : "", step->argument);
 }
@@ -79,7 +80,7 @@ plan_audit_step(struct plan_work *work, const struct row_step *step,
 	    step->state == STEP_STATE_READY)
 		return;
 	describe_step(step, what);
-	snprintf(new, sizeof(new), "%s: %s%s%s",
+	str_setf(new, sizeof(new), "%s: %s%s%s",
 	    step_state_word(step->state), what,
 	    step->result[0] != '\0' ? ": " : "", step->result);
 	applying_auditf(work->applying, step_state_word(before->state), new,
@@ -99,13 +100,14 @@ describe_block(const struct plan_work *work, const struct guard_kind *guard,
 	const char *given = entry_text(work->applying->entry, ARGUMENT_TEXT);
 
 	if (!plan_has_availability(work->applying->state))
-		snprintf(text, 1025, "%s: %s %s stands against it: "
+		str_setf(text, 1025, "%s: %s %s stands against it: "
 		    "have %" PRId64 ", need %" PRId64, state, guard->id,
 		    guard->name, plan->blocked_have, plan->blocked_need);
 	else if (typed_explains_guard(work->applying->entry, guard))
-		snprintf(text, 1025, "%s: blocked by guard %s", state, given);
+		stored_format(text, 1025, "%s: blocked by guard %s", state,
+		    given);
 	else
-		snprintf(text, 1025, "%s: blocked by guard %s %s", state,
+		str_setf(text, 1025, "%s: blocked by guard %s %s", state,
 		    guard->id, guard->name);
 }
 
@@ -121,7 +123,7 @@ plan_audit(struct plan_work *work)
 	if (guard != NULL)
 		describe_block(work, guard, new);
 	else
-		snprintf(new, sizeof(new), "%s: %s of %s%s%s",
+		str_setf(new, sizeof(new), "%s: %s of %s%s%s",
 		    plan_state_word(plan->state),
 		    strategy == NULL ? "?" : strategy->name, plan->target,
 		    plan->end_reason[0] != '\0' ? ": " : "",

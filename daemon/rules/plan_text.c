@@ -12,7 +12,6 @@
  */
 #include <errno.h>
 #include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -179,15 +178,13 @@ static char *
 write_step(const struct row_step *step, char *at, const char *end)
 {
 	const char *texts[] = { step->node, step->target, step->argument };
-	int length;
 	size_t i;
 
-	length = snprintf(at, (size_t)(end - at), "%s%" PRId64 " %" PRId64
+	if (str_build(at, (size_t)(end - at), "%s%" PRId64 " %" PRId64
 	    " %s", step->n == 0 ? "" : ";", step->n, step->phase,
-	    operation_find(step->operation)->name);
-	if (length >= end - at)
+	    operation_find(step->operation)->name) != 0)
 		return NULL;
-	at += length;
+	at += strlen(at);
 	for (i = 0; i < ARRAY_SIZE(texts); i++) {
 		if (at == end)
 			return NULL;
@@ -196,10 +193,11 @@ write_step(const struct row_step *step, char *at, const char *end)
 		if (at == NULL)
 			return NULL;
 	}
-	length = snprintf(at, (size_t)(end - at), " %" PRId64 " %" PRId64
+	if (str_build(at, (size_t)(end - at), " %" PRId64 " %" PRId64
 	    " %" PRId64 " %" PRId64, step->timeout_ms, step->tries,
-	    step->after, step->undo_of);
-	return length >= end - at ? NULL : at + length;
+	    step->after, step->undo_of) != 0)
+		return NULL;
+	return at + strlen(at);
 }
 
 int

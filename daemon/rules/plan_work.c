@@ -1,5 +1,3 @@
-#include <stdio.h>
-
 #include "detect/fault.h"
 #include "lib/str.h"
 #include "rules/batch.h"
@@ -574,7 +572,7 @@ static void
 lock_of(const struct row_step *step, bool in_batch, char resource[129])
 {
 	if (needs_node(step) && !in_batch)
-		snprintf(resource, 129, "node/%s", step->node);
+		str_setf(resource, 129, "node/%s", step->node);
 	else
 		str_set(resource, 129, step->target);
 }

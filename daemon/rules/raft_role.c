@@ -262,7 +262,7 @@ change(enum role_action action, size_t node, const char *why)
 {
 	struct role_change change = { .action = action, .node = node };
 
-	str_set(change.why, sizeof(change.why), why);
+	str_clip(change.why, sizeof(change.why), why);
 	return change;
 }
 
@@ -271,18 +271,18 @@ static void
 describe_replacement(const struct role_node *node, char why[192])
 {
 	if (node->excluded)
-		snprintf(why, 192, "%.64s is not eligible for Raft membership",
+		str_fmt(why, 192, "%s is not eligible for Raft membership",
 		    node->name);
 	else if (!node->up)
-		snprintf(why, 192, node->silent ? "Raft on %.64s has not "
-		    "responded for %" PRId64 " s" : "%.64s has been down for %"
+		str_fmt(why, 192, node->silent ? "Raft on %s has not "
+		    "responded for %" PRId64 " s" : "%s has been down for %"
 		    PRId64 " s", node->name, node->since_ms / 1000);
 	else if (node->only_dials)
-		snprintf(why, 192,
-		    "%.64s has no address, so other nodes cannot connect to it",
+		str_fmt(why, 192,
+		    "%s has no address, so other nodes cannot connect to it",
 		    node->name);
 	else
-		snprintf(why, 192, "%.64s is drained or in maintenance",
+		str_fmt(why, 192, "%s is drained or in maintenance",
 		    node->name);
 }
 
@@ -574,7 +574,7 @@ role_lacks_names(const struct cluster_state *state, size_t seats,
 	}
 	if (other == NULL || filled >= seats || !role_is_closed(state))
 		return false;
-	snprintf(advice, ROLE_ADVICE_BYTES, "droverctl cluster role %s "
+	str_fmt(advice, ROLE_ADVICE_BYTES, "droverctl cluster role %s "
 	    "member # %zu of %zu seats can be filled", other->name, filled,
 	    seats);
 	return true;
@@ -645,13 +645,13 @@ role_find_crowding(const struct cluster_state *state,
 	if (!third_zone)
 		return false;
 	if (best == NULL || outside < majority(found->voters))
-		snprintf(found->advice, sizeof(found->advice), "add nodes to "
+		str_fmt(found->advice, sizeof(found->advice), "add nodes to "
 		    "the other zones, or set cluster.voters to 3");
 	else if (best->member == MEMBER_PLAIN && !role_is_open_to(state, best))
-		snprintf(found->advice, sizeof(found->advice),
+		str_fmt(found->advice, sizeof(found->advice),
 		    "run \"droverctl cluster role %s member\"", best->name);
 	else
-		snprintf(found->advice, sizeof(found->advice), "wait until all "
+		str_fmt(found->advice, sizeof(found->advice), "wait until all "
 		    "voters are up and %s has been stable for a few minutes; "
 		    "see drover-cluster(7)", best->name);
 	return true;

@@ -2,9 +2,9 @@
 #include "rules/rollback.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
+#include "lib/str.h"
 #include "rules/batch.h"
 #include "rules/strategy.h"
 
@@ -308,7 +308,7 @@ names_plan(const char *typed, const struct row_plan *plan)
 {
 	char id[24];
 
-	snprintf(id, sizeof(id), "P%" PRId64, plan->id);
+	str_setf(id, sizeof(id), "P%" PRId64, plan->id);
 	return strcmp(typed, plan->target) == 0 || strcmp(typed, id) == 0 ||
 	    strcmp(typed, id + 1) == 0;
 }

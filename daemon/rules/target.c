@@ -3,7 +3,6 @@
 
 #include <stddef.h>
 #include <stdint.h>
-#include <stdio.h>
 #include <string.h>
 
 /* Maximum lengths of the shortened names, including the hash suffix. */
@@ -30,7 +29,7 @@ shorten_name(char *to, size_t max, const char *name)
 	if (strlen(name) <= max)
 		str_set(to, max + 1, name);
 	else
-		snprintf(to, max + 1, "%.*s_%08x", (int)(max - DIGEST_MAX),
+		str_setf(to, max + 1, "%.*s_%08x", (int)(max - DIGEST_MAX),
 		    name, digest_of(name));
 }
 
@@ -40,12 +39,11 @@ target_of_backend(char target[TARGET_BYTES], const char *node,
 {
 	char node_part[NODE_MAX + 1], backend_part[BACKEND_MAX + 1];
 
-	if (snprintf(target, TARGET_BYTES, "%s/%s", node, backend) <
-	    TARGET_BYTES)
+	if (str_build(target, TARGET_BYTES, "%s/%s", node, backend) == 0)
 		return;
 	shorten_name(node_part, NODE_MAX, node);
 	shorten_name(backend_part, BACKEND_MAX, backend);
-	snprintf(target, TARGET_BYTES, "%s/%s", node_part, backend_part);
+	str_setf(target, TARGET_BYTES, "%s/%s", node_part, backend_part);
 }
 
 void

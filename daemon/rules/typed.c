@@ -1,11 +1,10 @@
 #include "rules/typed.h"
 
-#include <stdio.h>
-
 #include "lib/str.h"
 #include "rules/applying.h"
 #include "text/fault_text.h"
 #include "text/stored/legacy_text.h"
+#include "text/stored/stored_text.h"
 
 /* This is hashed, so rewording it needs a feature level. */
 #define NOT_REPAIRED	"; not repaired: "
@@ -241,7 +240,7 @@ typed_set_end_reason(struct row_plan *plan, const struct cluster_state *state,
 	    entry->caller.via == VIA_SYSTEM;
 
 	plan->end_code = entry_number(entry, ARGUMENT_END_CODE, PLAN_END_NONE);
-	snprintf(plan->end_reason, sizeof(plan->end_reason), "%s%s",
+	stored_format(plan->end_reason, sizeof(plan->end_reason), "%s%s",
 	    end_label(plan), reason);
 	/* Older members also parse the words of an operator or of a hook. */
 	if (is_legacy(entry) && (by_leader || !typed_is_enabled(state)))

@@ -4,7 +4,6 @@
  * members.  If there is no such route, for example because the network is
  * down, the node keeps its previous address.
  */
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -21,6 +20,16 @@
 
 #define ANY_IPV4	"0.0.0.0:"
 #define ANY_IPV6	"[::]:"
+#define PORT_BYTES	16
+
+/* The setting is checked strictly only on a reload, so it may be malformed. */
+static const char *
+find_port(const struct cluster *cluster)
+{
+	const char *port = strrchr(cluster->config->cluster.listen, ':');
+
+	return port != NULL && strlen(port) < PORT_BYTES ? port : NULL;
+}
 
 static bool
 is_host_of(const char *host, const char *address)
@@ -52,14 +61,14 @@ find_route_to_members(const json_t *members, const char *self,
 		address = json_get_string(member, "address");
 		if (name == NULL || address == NULL)
 			continue;
-		if (strcmp(name, self) == 0 && before[0] == '\0')
-			str_fmt(before, CLUSTER_ADDRESS_BYTES, "%s",
-			    CLIP(address, 128));
+		if (strcmp(name, self) == 0 && before[0] == '\0' &&
+		    strlen(address) < CLUSTER_ADDRESS_BYTES)
+			str_set(before, CLUSTER_ADDRESS_BYTES, address);
 		others = others || strcmp(name, self) != 0;
 		/* Routes may differ by member; prefer the current address. */
 		if (strcmp(name, self) != 0 && listener_own(address, own) &&
 		    (host[0] == '\0' || is_host_of(own, before)))
-			strcpy(host, own);
+			str_set(host, LISTENER_HOST_BYTES, own);
 	}
 	return others;
 }
@@ -75,17 +84,17 @@ find_address(const struct cluster *cluster, const char *port, char *address,
 	if (roster == NULL && mark_read(cluster->shared,
 	    "cluster/roster.json", text, sizeof(text)) == 0)
 		roster = roster_read(text);
-	str_clip(before, sizeof(before), cluster->hello.address);
+	str_set(before, sizeof(before), cluster->hello.address);
 	if (!find_route_to_members(json_object_get(roster, "members"),
 	    cluster->name, before, host) && !listener_own_any(host))
 		host[0] = '\0';
 	json_decref(roster);
 	if (host[0] == '\0' && before[0] != '\0')
-		str_clip(address, size, before);
+		str_set(address, size, before);
 	else if (host[0] != '\0' || listener_own_any(host))
-		str_fmt(address, size, "%s%s", host, port);
+		str_setf(address, size, "%s%s", host, port);
 	else
-		str_fmt(address, size, "127.0.0.1%s", port);
+		str_setf(address, size, "127.0.0.1%s", port);
 }
 
 /* Return true for addresses like "192.0.2.1:7433" and "[2001:db8::1]:7433". */
@@ -102,22 +111,22 @@ cluster_address(struct cluster *cluster, char *address, size_t size)
 {
 	const char *listen = cluster->config->cluster.listen;
 	const char *given = cluster->config->node.address;
-	const char *port = strrchr(listen, ':');
+	const char *port = find_port(cluster);
 	char found[CLUSTER_ADDRESS_BYTES] = "";
 
 	if (port == NULL)
 		;
 	else if (has_port(given))
-		str_clip(found, sizeof(found), given);
+		str_set(found, sizeof(found), given);
 	else if (given[0] != '\0')
-		str_fmt(found, sizeof(found), strchr(given, ':') != NULL &&
+		str_setf(found, sizeof(found), strchr(given, ':') != NULL &&
 		    given[0] != '[' ? "[%s]%s" : "%s%s", given, port);
 	else if (!str_has_prefix(listen, ANY_IPV4) &&
 	    !str_has_prefix(listen, ANY_IPV6))
-		str_clip(found, sizeof(found), listen);
+		str_set(found, sizeof(found), listen);
 	else
 		find_address(cluster, port, found, sizeof(found));
-	str_clip(address, size, found);
+	str_set(address, size, found);
 }
 
 void
@@ -128,10 +137,10 @@ cluster_listen(const struct cluster *cluster, char *address, size_t size)
 	/* The IPv6 wildcard address also accepts IPv4 connections. */
 	if (str_has_prefix(listen, ANY_IPV4) &&
 	    cluster->hello.address[0] == '[')
-		str_fmt(address, size, ANY_IPV6 "%s",
+		str_setf(address, size, ANY_IPV6 "%s",
 		    listen + strlen(ANY_IPV4));
 	else
-		str_clip(address, size, listen);
+		str_set(address, size, listen);
 }
 
 /*
@@ -149,16 +158,16 @@ static bool
 find_external_address(const struct cluster *cluster,
     char address[ADDRESS_BYTES])
 {
-	const char *port = strrchr(cluster->config->cluster.listen, ':');
+	const char *port = find_port(cluster);
 	char ipv4[ADDRESS_BYTES], ipv6[ADDRESS_BYTES];
 
 	if (port == NULL)
 		return false;
 	discovery_outer(cluster->rosters.discovery, ipv4, ipv6);
 	if (ipv4[0] != '\0')
-		str_fmt(address, ADDRESS_BYTES, "%s%s", ipv4, port);
+		str_setf(address, ADDRESS_BYTES, "%s%s", ipv4, port);
 	else
-		str_fmt(address, ADDRESS_BYTES, "[%s]%s", CLIP(ipv6, 45), port);
+		str_setf(address, ADDRESS_BYTES, "[%s]%s", ipv6, port);
 	return ipv4[0] != '\0' || ipv6[0] != '\0';
 }
 
@@ -190,10 +199,12 @@ cluster_open_port(struct cluster *cluster)
 	cluster_listen(cluster, address, sizeof(address));
 	if (address[0] != '\0' &&
 	    links_listen(cluster->links, address, detail) == 0)
-		strcpy(cluster->address.listening, address);
+		str_set(cluster->address.listening,
+		    sizeof(cluster->address.listening), address);
 	if (strcmp(detail, cluster->address.listen_error) == 0)
 		return;
-	strcpy(cluster->address.listen_error, detail);
+	str_set(cluster->address.listen_error,
+	    sizeof(cluster->address.listen_error), detail);
 	if (detail[0] == '\0')
 		log_info("cluster.listen: listening on %s", address);
 	else
@@ -219,7 +230,7 @@ has_moved(struct cluster *cluster, const char *address)
 {
 	if (strcmp(address, cluster->address.candidate) != 0)
 		cluster->address.sightings = 0;
-	str_clip(cluster->address.candidate, sizeof(cluster->address.candidate),
+	str_set(cluster->address.candidate, sizeof(cluster->address.candidate),
 	    address);
 	return strcmp(address, cluster->hello.address) != 0 &&
 	    ++cluster->address.sightings >= POLLS;
@@ -256,7 +267,7 @@ external_address_check(struct cluster *cluster)
 		return;
 	log_info("address of this node changed to %s", address);
 	warn_unless_numeric(address);
-	str_clip(cluster->hello.address, sizeof(cluster->hello.address),
+	str_set(cluster->hello.address, sizeof(cluster->hello.address),
 	    address);
 	listen_again(cluster);
 	announce_address(cluster);
@@ -265,7 +276,7 @@ external_address_check(struct cluster *cluster)
 void
 external_address_receive(struct peers_node *node, const char *text)
 {
-	if (address_is_valid(text))
-		str_clip(node->about.address, sizeof(node->about.address),
-		    text);
+	if (address_is_valid(text) &&
+	    strlen(text) < sizeof(node->about.address))
+		str_set(node->about.address, sizeof(node->about.address), text);
 }

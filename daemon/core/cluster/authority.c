@@ -38,7 +38,7 @@ cluster_authority_send(const struct cluster *cluster, const char *node)
 {
 	char text[40];
 
-	str_fmt(text, sizeof(text), AUTHORITY "%" PRId64,
+	str_setf(text, sizeof(text), AUTHORITY "%" PRId64,
 	    cluster->renewal.authority_s);
 	if (cluster->hello.has_log &&
 	    mark_is_there(cluster->shared, MARK_AUTHORITY))
@@ -146,9 +146,9 @@ get_own_identity(const struct shared *shared, struct identity *identity,
 		return -ENOENT;
 	}
 	*identity = (struct identity){ .number = (uint64_t)node->number };
-	str_clip(identity->cluster, sizeof(identity->cluster),
+	str_set(identity->cluster, sizeof(identity->cluster),
 	    state_cluster(state)->name);
-	str_clip(identity->node, sizeof(identity->node), node->name);
+	str_set(identity->node, sizeof(identity->node), node->name);
 	return 0;
 }
 
@@ -246,7 +246,7 @@ cluster_authority_renew(struct cluster *cluster, enum api_rekey how,
 	if (error == 0)
 		error = cluster_certify_self(cluster->shared, detail);
 	if (error != 0) {
-		str_fmt(text, API_OPEN_BYTES, "%s", CLIP(detail, 250));
+		str_clip(text, API_OPEN_BYTES, detail);
 		return REPLY_FAILED;
 	}
 	event_emit(cluster->sink, EVENT_AUTHORITY_CHANGE, "cluster/authority",
@@ -301,8 +301,8 @@ revoke_stale_invitations(struct cluster *cluster)
 		row = state_at(shared->current, ROW_TABLE_INVITATION, i);
 		if (!is_stale_invitation(shared, row))
 			continue;
-		str_clip(id, sizeof(id), row->id);
-		str_fmt(request, sizeof(request), "%" PRId64 ".%s",
+		str_set(id, sizeof(id), row->id);
+		str_setf(request, sizeof(request), "%" PRId64 ".%s",
 		    shared_applied(shared), CLIP(id, 40));
 		(void)entry_add_target(&entry, id);
 		(void)entry_add_text(&entry, ARGUMENT_REASON,

@@ -5,7 +5,6 @@
  * a clone if the holder echoes a heartbeat that was sent after the rival's
  * claim.  A clone records that, and closes its log, so that it cannot vote.
  */
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -52,8 +51,8 @@ get_rival(struct cluster *cluster, const struct link_claim *claim,
 	}
 	*oldest = (struct cluster_rival){ .instance = instance,
 		.claimed_us = now_us };
-	str_clip(oldest->node, sizeof(oldest->node), claim->node);
-	str_clip(oldest->host, sizeof(oldest->host), claim->host);
+	str_set(oldest->node, sizeof(oldest->node), claim->node);
+	str_set(oldest->host, sizeof(oldest->host), claim->host);
 	return oldest;
 }
 

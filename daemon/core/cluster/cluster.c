@@ -3,7 +3,6 @@
 
 #include <errno.h>
 #include <limits.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
@@ -49,7 +48,7 @@ format_removal(const struct cluster *cluster, const char *node,
 
 	if (cluster->hello.has_log) {
 		cause.epoch = cluster->hello.epoch;
-		str_clip(cause.recoveries, sizeof(cause.recoveries),
+		str_set(cause.recoveries, sizeof(cause.recoveries),
 		    cluster->hello.recoveries);
 	}
 	legacy_format_link_cause(detail, LINKS_DETAIL_BYTES, node, &cause);
@@ -353,7 +352,7 @@ describe_self(struct cluster *cluster)
 {
 	struct hello *about = &cluster->hello;
 
-	str_clip(about->version, sizeof(about->version), DROVER_VERSION);
+	str_set(about->version, sizeof(about->version), DROVER_VERSION);
 	about->level = FEATURE_NEWEST;
 	/* The request counter starts at a random value. */
 	about->instance = (uint32_t)cluster->forward.request_count | 1;
@@ -363,9 +362,8 @@ describe_self(struct cluster *cluster)
 	    mark_is_there(cluster->shared, MARK_SEAT));
 	about->schema = cluster->report->now.schema_hash;
 	cluster_epoch_load(cluster);
-	str_fmt(about->zone, sizeof(about->zone), "%s",
-	    CLIP(cluster->config->node.zone, 64));
-	str_clip(about->address, sizeof(about->address),
+	str_set(about->zone, sizeof(about->zone), cluster->config->node.zone);
+	str_set(about->address, sizeof(about->address),
 	    cluster->config->node.address);
 }
 
@@ -511,7 +509,7 @@ cluster_start(struct cluster *cluster)
 	}
 	cluster->identity = self.identity;
 	cluster->expires_s = self.expires_s;
-	str_clip(cluster->suspicions.name, sizeof(cluster->suspicions.name),
+	str_set(cluster->suspicions.name, sizeof(cluster->suspicions.name),
 	    cluster->name);
 	start_networking(cluster, path);
 }

@@ -15,7 +15,6 @@
  * not treat its epoch as later.
  */
 #include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -57,7 +56,7 @@ read_epoch(const char *text, struct hello *about)
 static void
 write_epoch(const struct hello *about, char text[EPOCH_BYTES])
 {
-	str_fmt(text, EPOCH_BYTES, "%016" PRIx64 "%s%s", about->epoch,
+	str_setf(text, EPOCH_BYTES, "%016" PRIx64 "%s%s", about->epoch,
 	    about->recoveries[0] != '\0' ? " " : "", about->recoveries);
 }
 
@@ -80,7 +79,7 @@ save_epoch(const struct cluster *cluster, const struct hello *about)
 	char text[EPOCH_BYTES + 1];
 
 	write_epoch(about, text);
-	strcat(text, "\n");
+	str_add(text, sizeof(text), "\n");
 	return mark_write(cluster->shared, MARK_EPOCH, text) == 0;
 }
 
@@ -211,7 +210,7 @@ send_verdict(struct cluster *cluster, struct peers_node *node)
 	char text[32] = "none";
 
 	if (is_in_configuration(cluster, node))
-		str_fmt(text, sizeof(text), EPOCH "%016" PRIx64,
+		str_setf(text, sizeof(text), EPOCH "%016" PRIx64,
 		    cluster->hello.epoch);
 	else if (!may_dismiss(cluster, node))
 		return;
@@ -259,7 +258,7 @@ check_refusal(struct cluster *cluster, const struct peers_node *node)
 	if (node->refusal.code != LINK_CAUSE_REMOVED || node->linked ||
 	    !cluster->hello.has_log || !cluster_is_member(cluster, node))
 		return;
-	str_clip(later.recoveries, sizeof(later.recoveries),
+	str_set(later.recoveries, sizeof(later.recoveries),
 	    node->refusal.recoveries);
 	if (later.epoch > cluster->hello.epoch && !is_foreign(cluster, &later))
 		yield_to_epoch(cluster, node->name, &later);
@@ -319,9 +318,9 @@ cluster_epoch_check_leader(struct cluster *cluster)
 		return;
 	cluster->obeyed = (struct cluster_obeyed){ epoch, true };
 	/* Save the epoch first, as a second rewind would forget valid steps. */
-	str_fmt(text, sizeof(text), "%016" PRIx64 "\n", epoch);
+	str_setf(text, sizeof(text), "%016" PRIx64 "\n", epoch);
 	error = mark_write(cluster->shared, LEADER_EPOCH, text);
-	str_fmt(text, sizeof(text), "%" PRId64 "\n", roster_index(roster));
+	str_setf(text, sizeof(text), "%" PRId64 "\n", roster_index(roster));
 	if (error == 0 && before.known)
 		error = mark_write(cluster->shared, JOURNAL_REWIND, text);
 	if (error != 0)

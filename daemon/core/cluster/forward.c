@@ -348,7 +348,7 @@ fragment_send_response(struct cluster *cluster, const char *node,
 	cluster->forward.parts_bytes += length;
 	*parts = (struct parts){ .cluster = cluster, .number = number,
 		.length = length };
-	str_clip(parts->node, sizeof(parts->node), node);
+	str_set(parts->node, sizeof(parts->node), node);
 	memcpy(parts->bytes, bytes, length);
 	uv_timer_init(cluster->loop, &parts->timer);
 	parts->timer.data = parts;

@@ -37,8 +37,7 @@ start_watching(struct cluster *cluster, const struct row_node *row)
 	node->found_ms = now_ms - (age_ms > 0 ? age_ms : 0);
 	suspicion_assume(&cluster->suspicions, node->suspicion, node->found,
 	    node->found_ms, now_ms);
-	str_fmt(node->reason, sizeof(node->reason), "%s",
-	    CLIP(row->state_reason, 190));
+	str_clip(node->reason, sizeof(node->reason), row->state_reason);
 	node->absence = typed_get_absence(row);
 }
 
@@ -130,8 +129,7 @@ apply_decision(struct cluster *cluster,
 	if (node->found == DROVER_NODE_STATE_UP)
 		node->woken_ms = 0;
 	node->found_ms = (int64_t)uv_now(cluster->loop);
-	str_fmt(node->reason, sizeof(node->reason), "%s",
-	    CLIP(decision->reason, 190));
+	str_clip(node->reason, sizeof(node->reason), decision->reason);
 	node->absence = decision->absence;
 	if (decision->cause == SUSPICION_STOPPED)
 		node->absence.kind = ABSENCE_STOPPED;

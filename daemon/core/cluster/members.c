@@ -9,7 +9,6 @@
  */
 #include <errno.h>
 #include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -26,7 +25,7 @@ static void
 write_claim(const struct cluster *cluster, const char *node,
     const struct hello *about, char claim[CLAIM_BYTES])
 {
-	str_fmt(claim, CLAIM_BYTES, "member %s/%s %" PRIu64 " %016" PRIx64,
+	str_setf(claim, CLAIM_BYTES, "member %s/%s %" PRIu64 " %016" PRIx64,
 	    cluster->identity.cluster, node, about->server, about->epoch);
 }
 

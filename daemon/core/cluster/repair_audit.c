@@ -4,7 +4,6 @@
  * because the leader may change or run out of disk space.
  */
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "core/cluster/cluster.h"
@@ -57,7 +56,7 @@ repair_audit_receive(struct cluster *cluster, const struct peers_node *node,
 		return true;
 	str_clip(text, sizeof(text), word + strlen(MENDED));
 	line_make(text);
-	str_fmt(request, sizeof(request), "%" PRId64 ".mended",
+	str_setf(request, sizeof(request), "%" PRId64 ".mended",
 	    shared_applied(cluster->shared));
 	entry.request = request;
 	(void)entry_add_target(&entry, node->name);

@@ -1,6 +1,5 @@
 /* Sends this node's rows, findings and events, and receives those of others. */
 #include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -10,6 +9,7 @@
 #include "core/cluster/cluster.h"
 #include "core/faults/faults.h"
 #include "core/publish/publish.h"
+#include "core/publish/row_text.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
 #include "process/log.h"
@@ -222,8 +222,7 @@ cluster_report_receive_event(struct cluster *cluster, struct peers_node *node,
 		event.severity = (enum drover_severity)severity;
 		/* Only non-members accept events relayed for another node. */
 		if (cluster->hello.has_log)
-			str_fmt(event.node, sizeof(event.node), "%s",
-			    CLIP(node->name, 63));
+			COPY(event.node, node->name);
 		else if (str_has_prefix(event.kind, "fault.") ||
 		    str_has_prefix(event.kind, "plan."))
 			log_info("%s %s: %s", event.kind, event.object,

@@ -11,7 +11,6 @@
  * saved members are dialed and accepted too.
  */
 #include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -136,6 +135,14 @@ update_links(struct cluster *cluster)
 	drop_former_members(cluster);
 }
 
+static void
+set_leader(struct cluster *cluster, const char *name)
+{
+	if (str_copy(cluster->leader, sizeof(cluster->leader), name) != 0)
+		log_warnx("ignoring the leader \"%s...\": its name is too long",
+		    CLIP(name, 32));
+}
+
 /* Make this the current roster.  Takes ownership of text. */
 static void
 use_roster(struct cluster *cluster, char *text)
@@ -152,8 +159,7 @@ use_roster(struct cluster *cluster, char *text)
 	cluster->rosters.text = text;
 	json_decref(cluster->rosters.current);
 	cluster->rosters.current = roster;
-	str_fmt(cluster->leader, sizeof(cluster->leader), "%s",
-	    CLIP(roster_leader(roster), 64));
+	set_leader(cluster, roster_leader(roster));
 }
 
 static void
@@ -430,8 +436,7 @@ cluster_roster_poll(struct cluster *cluster)
 	if (state == NULL || state_count(state, ROW_TABLE_NODE) == 0)
 		return;
 	consensus_status(shared->consensus, &status);
-	str_fmt(cluster->leader, sizeof(cluster->leader), "%s",
-	    CLIP(status.leader_id == 0 ? "" : status.leader_address, 64));
+	set_leader(cluster, status.leader_id == 0 ? "" : status.leader_address);
 	/*
 	 * Build the roster with the old index, so that only a change of members
 	 * or leader counts as a difference.

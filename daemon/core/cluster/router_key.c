@@ -8,7 +8,6 @@
  * and the leader pins it only once it is in use.  A crash or a lost message can
  * therefore not lock the node out.
  */
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -145,7 +144,7 @@ send_orders(struct cluster *cluster, const struct cluster_state *state)
 		key = find_shared_key(state, node->name);
 		if (key == NULL || is_too_old(node))
 			continue;
-		str_fmt(text, sizeof(text), "%s%s", replace ? REPLACE : SHARE,
+		str_setf(text, sizeof(text), "%s%s", replace ? REPLACE : SHARE,
 		    key);
 		if (strcmp(node->name, cluster->name) == 0)
 			apply_order(cluster, replace, key);

@@ -168,7 +168,7 @@ cluster_view_poll(struct cluster *cluster)
 		want_view(cluster, node->name, "0");
 	node = told ? choose_view_source(cluster, cluster->views.supplier) :
 	    NULL;
-	str_clip(cluster->views.supplier, sizeof(cluster->views.supplier),
+	str_set(cluster->views.supplier, sizeof(cluster->views.supplier),
 	    node == NULL ? "" : node->name);
 	cluster->views.active_ms = now_ms;
 	reported_begin(&cluster->views.member_view);

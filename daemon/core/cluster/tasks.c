@@ -1,6 +1,5 @@
 /* Collects the information about each node that the leader's tasks need. */
 #include <math.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -98,7 +97,7 @@ explain_sleep(const struct cluster *cluster, struct peers_node *node,
 		    state_step(state, plan->id, 0)->begin_ms == 0)
 			return false;
 		node->absence = (struct absence){ .kind = ABSENCE_ASLEEP };
-		str_clip(node->absence.wake_address,
+		str_set(node->absence.wake_address,
 		    sizeof(node->absence.wake_address), plan->device);
 		/* An older non-member node finds the address in the text. */
 		legacy_format_absence(node->reason, sizeof(node->reason),
@@ -110,8 +109,7 @@ explain_sleep(const struct cluster *cluster, struct peers_node *node,
 		node->woken_ms = now_ms;
 	if (node->woken_ms == 0 || now_ms - node->woken_ms < limit_ms) {
 		node->absence = typed_get_absence(row);
-		str_fmt(node->reason, sizeof(node->reason), "%s",
-		    CLIP(row->state_reason, 190));
+		str_clip(node->reason, sizeof(node->reason), row->state_reason);
 	} else {
 		node->absence = (struct absence){ .kind = ABSENCE_NONE };
 		str_fmt(node->reason, sizeof(node->reason), "did not wake "

@@ -3,7 +3,6 @@
  * report or, on a node without the log, from the view of a member.
  */
 #include <math.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "collect/sample.h"
@@ -11,6 +10,7 @@
 #include "core/cluster/cluster.h"
 #include "core/cluster/subscription.h"
 #include "core/publish/publish.h"
+#include "core/publish/row_text.h"
 #include "core/publish/wording.h"
 #include "core/state/shared.h"
 #include "core/sample/router_reader.h"
@@ -288,11 +288,9 @@ add_silent_node(struct cluster *cluster, const struct row_node *node)
 	struct drover_node_row row;
 
 	memset(&row, 0, sizeof(row));
-	str_fmt(row.name, sizeof(row.name), "%s", CLIP(node->name, 63));
-	str_fmt(row.address, sizeof(row.address), "%s",
-	    CLIP(node->address, 63));
-	str_fmt(row.version, sizeof(row.version), "%s",
-	    CLIP(node->version, 23));
+	COPY(row.name, node->name);
+	COPY(row.address, node->address);
+	str_clip(row.version, sizeof(row.version), node->version);
 	adjust_node(cluster, &row);
 	gaps_clear(DROVER_TABLE_NODE, &row, true);
 	return table_image_name(image, row.name, &row);

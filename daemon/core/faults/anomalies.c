@@ -101,8 +101,8 @@ start_learner(struct anomalies *tracker, uv_loop_t *loop)
 		(char *)tracker->node, NULL }, *const none[] = { NULL };
 	int error;
 
-	str_fmt(series, sizeof(series), "%s/rrd/%s/node.rrd",
-	    CLIP(tracker->state_directory, 3900), CLIP(tracker->node, 64));
+	str_setf(series, sizeof(series), "%s/rrd/%s/node.rrd",
+	    tracker->state_directory, tracker->node);
 	if (access(series, R_OK) != 0)
 		return;
 	program_path(NULL, "drover-learn", program);
@@ -165,9 +165,10 @@ describe_causes(char *text, size_t size, const char *backend,
 	const struct usual_cause *cause = verdict->causes;
 	const struct detect_metric *metric;
 	char value[32], level[32], one[128];
-	size_t count, length = 0;
+	size_t count;
 	const struct usual_metric *metrics = baseline_metrics(backend, &count);
 
+	text[0] = '\0';
 	for (; cause < verdict->causes + verdict->cause_count; cause++) {
 		metric = detect_metric(backend[0] == '\0' ?
 		    DROVER_METRIC_SCOPE_NODE : DROVER_METRIC_SCOPE_BACKEND,
@@ -175,13 +176,11 @@ describe_causes(char *text, size_t size, const char *backend,
 		finding_text(value, sizeof(value), cause->value, metric->unit);
 		finding_text(level, sizeof(level), cause->level, metric->unit);
 		str_fmt(one, sizeof(one), "%s%s %s%s (usual %s)",
-		    length > 0 ? ", " : "", CLIP(metric->name, 32), value,
+		    text[0] != '\0' ? ", " : "", CLIP(metric->name, 32), value,
 		    metrics[cause->metric].counter ? "/s" : "", level);
-		if (length + strlen(one) >= size ||
-		    (length > 0 && cause->share < NAMED_SHARE))
+		if ((text[0] != '\0' && cause->share < NAMED_SHARE) ||
+		    str_extend(text, size, "%s", one) != 0)
 			return;
-		length += (size_t)snprintf(text + length, size - length, "%s",
-		    one);
 	}
 }
 
@@ -206,7 +205,7 @@ apply_verdict(struct anomalies *tracker, const char *backend,
 			FAULT_BACKEND_UNUSUAL, .device = "", .metric = "score",
 			.unit = "", .since_ms = now_ms,
 			.confidence_ppm = CONFIDENCE_PPM } };
-		str_clip(alarm->backend, sizeof(alarm->backend), backend);
+		str_set(alarm->backend, sizeof(alarm->backend), backend);
 	}
 	finding = &alarm->finding;
 	finding->at_ms = alarm->judged_ms = now_ms;

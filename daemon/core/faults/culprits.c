@@ -1,7 +1,6 @@
 #include "core/faults/culprits.h"
 
 #include <math.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "core/faults/faults_parts.h"
@@ -76,7 +75,7 @@ watch_memory(struct faults *faults, const char *device, double percent,
 		    &culprits->capacity);
 		if (watch == NULL)
 			return;
-		str_clip(watch->device, sizeof(watch->device), device);
+		str_set(watch->device, sizeof(watch->device), device);
 		watch->outdated = true;
 	}
 	watch->percent = percent;

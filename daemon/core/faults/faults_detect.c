@@ -2,7 +2,6 @@
 #include <assert.h>
 #include <errno.h>
 #include <math.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -13,6 +12,7 @@
 #include "lib/str.h"
 #include "lib/time_scale.h"
 #include "process/log.h"
+#include "replica/model_name.h"
 #include "rules/cluster_state.h"
 
 /* Maximum number of peers with the same model to compare a backend with. */
@@ -234,8 +234,8 @@ add_looked(struct faults *faults, const struct detect_subject *subject)
 	paced.gap_ms = faults->gap_ms;
 	faults->looked = more;
 	more = &faults->looked[faults->looked_count];
-	str_clip(more->object, sizeof(more->object), subject->object);
-	str_clip(more->device, sizeof(more->device), subject->device);
+	str_set(more->object, sizeof(more->object), subject->object);
+	str_set(more->device, sizeof(more->device), subject->device);
 	/* Keep an entry even if no detector applies to the object. */
 	if (detect_new(&more->detect, &paced) == -ENOMEM)
 		return NULL;
@@ -463,7 +463,7 @@ find_wanted_copy(const struct faults *faults, const char *backend,
 
 	for (i = 0; i < faults->copy_count; i++)
 		if (strcmp(faults->replicas[i].backend, backend) == 0 &&
-		    strcmp(faults->replicas[i].model, model) == 0)
+		    model_name_same(faults->replicas[i].model, model))
 			return &faults->replicas[i];
 	return NULL;
 }
@@ -551,7 +551,7 @@ static void
 step_models(struct faults *faults, const struct backend_status *status,
     const char *names)
 {
-	char model[FINDING_NAME_MAX];
+	char id[MODEL_ID_BYTES], model[MODEL_NAME_BYTES];
 	size_t length;
 
 	for (;;) {
@@ -559,8 +559,11 @@ step_models(struct faults *faults, const struct backend_status *status,
 		length = strcspn(names, NAME_ENDS);
 		if (length == 0)
 			return;
-		str_fmt(model, sizeof(model), "%.*s", (int)length, names);
-		step_model(faults, status, model);
+		if (str_build(id, sizeof(id), "%.*s", (int)length,
+		    names) == 0) {
+			model_name_shorten(model, id);
+			step_model(faults, status, model);
+		}
 		names += length;
 	}
 }

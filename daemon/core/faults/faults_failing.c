@@ -2,7 +2,6 @@
  * Findings that need no detector, such as model.failing for the models that
  * the local router reports, and the error messages of crashed backends.
  */
-#include <stdio.h>
 #include <string.h>
 
 #include <drover/rows.h>
@@ -168,7 +167,7 @@ faults_explain_crashes(struct faults *faults,
 		target_of_backend(object, faults->node, row->name);
 		standing = findings_find(&faults->findings,
 		    FAULT_BACKEND_CRASH, object, "");
-		copy_line(text, sizeof(text), row->message);
+		str_clip(text, sizeof(text), row->message);
 		/* Once the cause is known, a normal start is ruled out. */
 		if (standing != NULL &&
 		    standing->diagnosis.explanation[0] != '\0' &&
@@ -176,7 +175,7 @@ faults_explain_crashes(struct faults *faults,
 			COPY(text, "the backend cannot be reached");
 		if (standing == NULL || strcmp(standing->text, text) == 0)
 			continue;
-		strcpy(standing->text, text);
+		str_clip(standing->text, sizeof(standing->text), text);
 		faults->findings.revision++;
 	}
 }

@@ -1,7 +1,6 @@
 /* The predictors' inputs, and the files that hold their learned state. */
 #include <errno.h>
 #include <math.h>
-#include <stdio.h>
 #include <string.h>
 
 #include <drover/rows.h>
@@ -125,7 +124,7 @@ load_routines(struct faults *faults)
 	char path[PATH_MAX + sizeof(ROUTINES_SUFFIX)];
 	int error;
 
-	str_fmt(path, sizeof(path), "%s" ROUTINES_SUFFIX, faults->file);
+	str_setf(path, sizeof(path), "%s" ROUTINES_SUFFIX, faults->file);
 	error = (int)file_read_text(path, 0, bytes, sizeof(bytes));
 	if (error >= 0)
 		error = routines_load(&faults->foresight.routines, bytes,
@@ -144,11 +143,9 @@ faults_load_state(struct faults *faults, const char *directory)
 	char bytes[FORESIGHT_IMAGE_BYTES_MAX + 2];
 	int error;
 
-	if ((size_t)snprintf(faults->file, sizeof(faults->file),
-	    "%s/" FAULTS_FILE, directory) >= sizeof(faults->file)) {
-		faults->file[0] = '\0';
+	if (str_build(faults->file, sizeof(faults->file), "%s/" FAULTS_FILE,
+	    directory) != 0)
 		return;
-	}
 	error = (int)file_read_text(faults->file, 0, bytes, sizeof(bytes));
 	if (error >= 0)
 		error = foresight_load(&faults->foresight, bytes,
@@ -171,7 +168,7 @@ save_file(const struct faults *faults, const char *suffix, const void *bytes,
 	char path[PATH_MAX + sizeof(ROUTINES_SUFFIX)];
 	int error;
 
-	str_fmt(path, sizeof(path), "%s%s", faults->file, suffix);
+	str_setf(path, sizeof(path), "%s%s", faults->file, suffix);
 	error = file_save(path, 0600, &(struct file_piece){ bytes, length }, 1);
 	if (error != 0 && !faults->save_failed)
 		log_warnx("cannot write %s: %s", path, strerror(-error));

@@ -9,6 +9,7 @@
 #include "core/publish/row_text.h"
 #include "detect/fault.h"
 #include "effector/diagnosis_json.h"
+#include "lib/str.h"
 #include "lib/util.h"
 #include "rules/cluster_state.h"
 #include "rules/line.h"
@@ -68,7 +69,7 @@ findings_has_predictor(const struct findings *findings, const char *object,
 static void
 put_line(char *to, size_t capacity, const char *from)
 {
-	copy_line(to, capacity, from);
+	str_clip(to, capacity, from);
 	line_make(to);
 }
 

@@ -1,6 +1,5 @@
 #include "core/faults/group_shared.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -182,7 +181,7 @@ append(char text[GROUP_SHARED_BYTES], const char *label, const char *value)
 
 	if (value[0] != '\0' && strlen(text) + strlen(separator) +
 	    strlen(label) + strlen(value) < GROUP_SHARED_BYTES)
-		stpcpy(stpcpy(stpcpy(text + strlen(text), separator), label),
+		str_add(text, GROUP_SHARED_BYTES, "%s%s%s", separator, label,
 		    value);
 }
 

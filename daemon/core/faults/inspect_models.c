@@ -5,7 +5,6 @@
  */
 #include <limits.h>
 #include <math.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <time.h>
@@ -134,7 +133,7 @@ run_checks(void *context)
 
 	for (i = 0; i < stock->count; i++) {
 		backend = &stock->backends[i];
-		str_fmt(path, sizeof(path), "%s/models-%s.json",
+		str_setf(path, sizeof(path), "%s/models-%s.json",
 		    stock->directory, backend->name);
 		record = json_load_file(path, 0, NULL);
 		if (backend->models > 0)

@@ -1,5 +1,4 @@
 /* Raises faults for the errors that "droverctl doctor" finds in local files. */
-#include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <time.h>
@@ -124,7 +123,7 @@ check_cluster_certificate(struct setup_inspection *setup, const char *name)
 {
 	char path[PATH_MAX];
 
-	str_fmt(path, sizeof(path), "%s/%s", setup->paths.state_directory,
+	str_setf(path, sizeof(path), "%s/%s", setup->paths.state_directory,
 	    name);
 	check_certificate(setup, name, path, "");
 }
@@ -140,7 +139,7 @@ awaits_renewal(struct setup_inspection *setup)
 	struct certificate_diagnosis found;
 	char path[PATH_MAX];
 
-	str_fmt(path, sizeof(path), "%s/cluster/node.pem",
+	str_setf(path, sizeof(path), "%s/cluster/node.pem",
 	    setup->paths.state_directory);
 	found = diagnose_certificate(path, NULL);
 	if (!found.expired && !found.renewal_overdue) {

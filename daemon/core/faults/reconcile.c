@@ -1,6 +1,5 @@
 #include <errno.h>
 #include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -349,7 +348,7 @@ reconcile_propose(struct reconciler *watch, struct shared *shared,
 	    !reconcile_build_entry(watch, state, shared_time_ms(shared), now_ms,
 	    &entry))
 		return;
-	str_fmt(request, sizeof(request), "fault.%" PRId64 ".%d.%" PRIu64,
+	str_setf(request, sizeof(request), "fault.%" PRId64 ".%d.%" PRIu64,
 	    shared_applied(shared), (int)getpid(), ++watch->proposals);
 	if (entry.request == NULL)
 		entry.request = request;

@@ -1,6 +1,5 @@
 /* Compares the nodes' findings with the shared state. */
 #include <inttypes.h>
-#include <stdio.h>
 
 #include "core/faults/predictions.h"
 #include "core/faults/reconcile_parts.h"
@@ -217,8 +216,8 @@ begin_entry(struct comparison *pass, const char *node, const char *finder)
 {
 	struct reconciler *watch = pass->watch;
 
-	str_clip(watch->asked, sizeof(watch->asked), node);
-	str_fmt(watch->caller, sizeof(watch->caller), "drover/%s",
+	str_set(watch->asked, sizeof(watch->asked), node);
+	str_setf(watch->caller, sizeof(watch->caller), "drover/%s",
 	    CLIP(finder, 57));
 	pass->entry->caller = (struct entry_caller){ .name = watch->caller,
 		.origin = "", .role = ROLE_SYSTEM, .via = VIA_SYSTEM };
@@ -603,7 +602,7 @@ is_settled(struct comparison *pass, const struct reconcile_node *one,
 	    !all_voters_know(pass, reached->class))
 		return true;
 	begin_entry(pass, one->node, one->node);
-	str_fmt(watch->request, sizeof(watch->request), "reached.%" PRId64,
+	str_setf(watch->request, sizeof(watch->request), "reached.%" PRId64,
 	    reached->number);
 	return state_request(pass->state, watch->caller, watch->request) !=
 	    NULL || !predictions_should_count(pass->state, reached, fresh,
@@ -661,7 +660,7 @@ next_node_down(struct comparison *pass)
 		    !could_predict(one))
 			continue;
 		begin_entry(pass, one->node, one->node);
-		str_fmt(watch->request, sizeof(watch->request),
+		str_setf(watch->request, sizeof(watch->request),
 		    "down.%" PRId64, row->state_ms);
 		if (state_request(pass->state, watch->caller,
 		    watch->request) != NULL)

@@ -1,6 +1,5 @@
 #include "core/heal/availability.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -330,15 +329,12 @@ report_models(struct availability *availability, const struct lost_model *lost,
 	const struct outage *outage = &lost[0].outage;
 	char names[NAMES_BYTES], more[32] = "", text[320];
 	char first[OUTAGE_BYTES], second[OUTAGE_BYTES];
-	size_t i, length;
+	size_t i;
 
 	COPY(names, lost[0].name);
-	for (i = 1; i < count; i++) {
-		length = strlen(names);
-		if (length + 2 + strlen(lost[i].name) >= sizeof(names))
+	for (i = 1; i < count; i++)
+		if (str_extend(names, sizeof(names), ", %s", lost[i].name) != 0)
 			break;
-		stpcpy(stpcpy(names + length, ", "), lost[i].name);
-	}
 	if (i < count)
 		str_fmt(more, sizeof(more), " and %zu more", count - i);
 	describe_outage(outage, first);

@@ -3,7 +3,6 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <math.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -137,8 +136,7 @@ fill_text(struct drover_fault_row *row, struct table_image *image,
 	get_symptom(symptom, image, healer, state, fault);
 	if (fault->end_ms != 0 && healer != NULL && healer->watch != NULL &&
 	    reconcile_is_unverified(healer->watch, fault))
-		str_clip(symptom + strlen(symptom),
-		    sizeof(symptom) - strlen(symptom), "; not verified");
+		str_add(symptom, sizeof(symptom), "; not verified");
 	row->typed = true;
 	row->note_bytes = (int64_t)fault_text_format(row->text,
 	    sizeof(row->text), symptom, fault->repair_note);
@@ -249,7 +247,7 @@ set_fault_row(struct table_image *image, const struct healer *healer,
 		COPY(row.shared, all->shared[group - all->groups.list]);
 	}
 	fill_weight(&row, healer, state, fault);
-	str_fmt(key, sizeof(key), "%" PRId64, fault->id);
+	str_setf(key, sizeof(key), "%" PRId64, fault->id);
 	fill_diagnosis(&row, table_image_row(image, key), healer, state, fault);
 	return table_image_name(image, key, &row);
 }

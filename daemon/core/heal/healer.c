@@ -2,7 +2,6 @@
 
 #include <errno.h>
 #include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -115,7 +114,7 @@ healer_propose(struct healer *healer, struct entry *entry)
 {
 	char request[ENTRY_NAME_MAX + 1];
 
-	str_fmt(request, sizeof(request), "heal.%" PRId64 ".%d.%" PRIu64,
+	str_setf(request, sizeof(request), "heal.%" PRId64 ".%d.%" PRIu64,
 	    shared_applied(healer->shared), (int)getpid(),
 	    ++healer->proposals);
 	entry->request = request;

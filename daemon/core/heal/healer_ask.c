@@ -2,7 +2,6 @@
 #include "lib/str.h"
 #include "lib/util.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include <drover/rows.h>
@@ -118,7 +117,7 @@ static void
 adopt_name(const struct drover_model_row *replica, struct entry *entry,
     struct healer_request *asked)
 {
-	str_clip(asked->plan.device, sizeof(asked->plan.device), replica->name);
+	str_set(asked->plan.device, sizeof(asked->plan.device), replica->name);
 	entry_replace_text(entry, ARGUMENT_DEVICE, replica->name);
 }
 
@@ -159,10 +158,11 @@ check_load_or_unload(const struct drover_backend_row *backend,
 static enum reply
 check_pull(const char *model, struct healer_request *asked)
 {
-	if (model[0] == '\0' || strchr(model, ' ') != NULL)
+	if (model[0] == '\0' || strchr(model, ' ') != NULL ||
+	    str_copy(asked->plan.device, sizeof(asked->plan.device),
+	    model) != 0)
 		return REFUSE(asked,
 		    "a model name has 1 to 95 bytes and no spaces");
-	str_clip(asked->plan.device, sizeof(asked->plan.device), model);
 	return REPLY_OK;
 }
 
@@ -267,7 +267,7 @@ make_steps(struct healer *healer, const struct cluster_state *state,
 	/* The target does not serve the model until it is loaded. */
 	if (strategy == STRATEGY_MODEL_LOAD)
 		planned.ready_slots -= planned.target_slots;
-	str_fmt(made->why, sizeof(made->why), "{\"slots\":{\"target\":%lld,"
+	str_setf(made->why, sizeof(made->why), "{\"slots\":{\"target\":%lld,"
 	    "\"ready\":%lld,\"needed\":%lld}}", (long long)
 	    (strategy_effect(strategy)->takes == STRATEGY_TAKES_NOTHING ? 0 :
 	    planned.target_slots), (long long)planned.ready_slots,
@@ -275,7 +275,7 @@ make_steps(struct healer *healer, const struct cluster_state *state,
 	/* Omit the slot counts, which these plans do not affect. */
 	if (strategy == STRATEGY_MODEL_PULL ||
 	    strategy == STRATEGY_MODEL_REMOVE)
-		str_clip(made->why, sizeof(made->why), "{}");
+		str_set(made->why, sizeof(made->why), "{}");
 	else
 		planner_measure(&planned, strategy, NULL, made);
 	return plan_text_write(made->steps, made->step_count, made->text,
@@ -322,7 +322,7 @@ healer_plan_request(struct healer *healer, struct entry *entry,
 	str_clip(asked->subject, sizeof(asked->subject), entry->targets[0]);
 	if (backend == NULL)
 		return REPLY_NO_BACKEND;
-	str_clip(plan->node, sizeof(plan->node), backend->row->node);
+	str_set(plan->node, sizeof(plan->node), backend->row->node);
 	if (backend->row->repair == DROVER_REPAIR_AGENTLESS)
 		return REFUSE(asked, "the host does not run droverd; "
 		    "manage its server and models on the host itself");
@@ -332,7 +332,7 @@ healer_plan_request(struct healer *healer, struct entry *entry,
 	reply = check_request(healer, service, backend->row, entry, asked);
 	if (reply != REPLY_OK)
 		return reply;
-	str_clip(plan->target, sizeof(plan->target), entry->targets[0]);
+	str_set(plan->target, sizeof(plan->target), entry->targets[0]);
 	if (entry->kind == ENTRY_MODEL_REMOVE)
 		reply = check_removal(healer, state, entry, asked);
 	if (reply == REPLY_OK)

@@ -1,6 +1,5 @@
 /* The leader's part of a drill: planning it, and timing drover's response. */
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
 #include <drover/rows.h>
@@ -114,7 +113,7 @@ add_plan(struct healer *healer, const struct cluster_state *state,
 	else
 		step_set_input(&made->steps[0], asked->plan.device,
 		    faults[strategy - STRATEGY_DRILL_KILL].flag, limit_s);
-	strcpy(made->why, "{}");
+	str_set(made->why, sizeof(made->why), "{}");
 	/* So few steps always fit. */
 	(void)plan_text_write(made->steps, made->step_count, made->text,
 	    sizeof(made->text));
@@ -359,7 +358,7 @@ verify_injection(struct healer *healer, const struct cluster_state *state,
 {
 	(void)state;
 	(void)plan;
-	strcpy(healer->text, "the fault was injected");
+	str_clip(healer->text, sizeof(healer->text), "the fault was injected");
 	return PLAN_VERDICT_HELPED;
 }
 

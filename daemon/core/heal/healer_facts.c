@@ -374,9 +374,9 @@ add_cause(const struct healer *healer, const struct service_backend *backend,
 	    input->diagnosis.is_dead && has_other_crash(input->state, fault);
 	if (strcmp(fault->target, backend->target) != 0) {
 		*located = *fault;
-		str_clip(located->node, sizeof(located->node),
+		str_set(located->node, sizeof(located->node),
 		    backend->row->node);
-		str_clip(located->target, sizeof(located->target),
+		str_set(located->target, sizeof(located->target),
 		    backend->target);
 		input->fault = located;
 	}

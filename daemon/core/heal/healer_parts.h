@@ -6,9 +6,10 @@
 #define DROVER_CORE_HEALER_PARTS_H
 
 #include "core/heal/healer.h"
+#include "lib/str.h"
 
 /* Store why an operator's request is refused, and yield the reply. */
-#define REFUSE(asked, ...)	(snprintf((asked)->subject, \
+#define REFUSE(asked, ...)	(str_fmt((asked)->subject, \
 	sizeof((asked)->subject), __VA_ARGS__), REPLY_NOT_ABLE)
 
 /* Retry interval for an action that a guard has blocked. */

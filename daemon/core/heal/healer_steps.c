@@ -1,6 +1,5 @@
 /* Dispatches the steps of plans, and records their start and result. */
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "core/heal/healer_parts.h"
@@ -70,7 +69,7 @@ healer_receive(struct healer *healer, const char *node,
 		return;
 	said = &healer->heard[healer->heard_count++];
 	*said = *message;
-	str_clip(said->node, sizeof(said->node), node);
+	str_set(said->node, sizeof(said->node), node);
 	/*
 	 * Do not recurse: a step on the leader's own node can be declined from
 	 * within healer_run().
@@ -111,9 +110,9 @@ add_precondition(const struct healer *healer, const struct row_plan *plan,
 	    !precondition_needs_proof(plan->class))
 		return;
 	if (step->operation == OPERATION_MODEL_UNLOAD)
-		str_clip(message->text, sizeof(message->text), step->operand);
+		str_set(message->text, sizeof(message->text), step->operand);
 	else
-		str_clip(message->text, sizeof(message->text), plan->device);
+		str_set(message->text, sizeof(message->text), plan->device);
 }
 
 /*
@@ -282,7 +281,7 @@ send_step(struct healer *healer, const struct row_plan *plan,
 	    healer->now_ms, type == EFFECTOR_PROBE ? 5 * HEALER_SEND_MS :
 	    HEALER_SEND_MS))
 		return;
-	str_clip(message.op, sizeof(message.op), operation->name);
+	str_set(message.op, sizeof(message.op), operation->name);
 	memcpy(message.node, step->node, sizeof(message.node));
 	memcpy(message.target, step->target, sizeof(message.target));
 	memcpy(message.argument, step->argument, sizeof(message.argument));

@@ -1,7 +1,7 @@
 #include "core/heal/hook_env.h"
 
 #include <inttypes.h>
-#include <stdio.h>
+#include <unistd.h>
 
 #include "lib/str.h"
 
@@ -18,13 +18,28 @@ hook_env_add(struct hook_env *variables, const char *name, const char *value)
 }
 
 void
+hook_env_inherit(struct hook_env *variables, const char *name)
+{
+	size_t length = strlen(name);
+
+	for (char **entry = environ; *entry != NULL &&
+	    variables->count < HOOK_ENV_MAX; entry++) {
+		if (!str_has_prefix(*entry, name) || (*entry)[length] != '=')
+			continue;
+		variables->list[variables->count++] = *entry;
+		variables->list[variables->count] = NULL;
+		return;
+	}
+}
+
+void
 hook_env_init(struct hook_env *variables,
     const struct hook_env_subject *subject)
 {
 	char id[32];
 
 	variables->count = 0;
-	str_fmt(id, sizeof(id), "%" PRId64, subject->id);
+	str_setf(id, sizeof(id), "%" PRId64, subject->id);
 	hook_env_add(variables, "DROVER_WHAT", subject->what);
 	hook_env_add(variables, "DROVER_ID", id);
 	hook_env_add(variables, "DROVER_STATE", subject->state);

@@ -37,5 +37,7 @@ void	hook_env_init(struct hook_env *variables,
 /* Add a variable.  A value that is too long is truncated. */
 void	hook_env_add(struct hook_env *variables, const char *name,
 	    const char *value);
+/* Pass on a variable of this process, if it is set.  It is never truncated. */
+void	hook_env_inherit(struct hook_env *variables, const char *name);
 
 #endif

@@ -2,7 +2,6 @@
 
 #include <errno.h>
 #include <limits.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 
@@ -39,7 +38,7 @@ survey_hook(struct hook_survey *survey, const char *directory,
 	char path[PATH_MAX + 64];
 	struct stat status;
 
-	str_fmt(path, sizeof(path), "%s/%s", directory,
+	str_setf(path, sizeof(path), "%s/%s", directory,
 	    operation_find(operation)->name);
 	if (hook_is_absent(path))
 		return;

@@ -372,18 +372,16 @@ void
 impact_format(const struct impact *impact, char *text, size_t size)
 {
 	char item[TEXT_BYTES];
-	size_t length = 0, i;
 
-	str_fmt(text, size, "no model loses capacity");
-	for (i = 0; i < impact->count; i++) {
+	str_clip(text, size, impact->count == 0 ? "no model loses capacity" :
+	    "");
+	for (size_t i = 0; i < impact->count; i++) {
 		format_model(impact, i, item);
-		if (length + strlen(item) + MORE_BYTES > size) {
-			str_fmt(text + length, size - length, " and %zu more",
-			    impact->count - i);
+		if (strlen(text) + strlen(item) + MORE_BYTES > size) {
+			str_add(text, size, " and %zu more", impact->count - i);
 			return;
 		}
-		length += (size_t)snprintf(text + length, size - length, "%s",
-		    item);
+		str_add(text, size, "%s", item);
 	}
 }
 

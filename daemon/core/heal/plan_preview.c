@@ -48,25 +48,24 @@ describe_guards(struct drover_plan_row *row, const struct healer *healer,
 		.now_ms = shared_time_ms(healer->shared) };
 	const struct guard_kind *guard;
 	struct guard_result response;
-	char name[sizeof(row->guard_1)], reason[GUARD_TEXT_BYTES];
-	size_t length = 0, i;
+	char label[sizeof(row->guard_1)], reason[GUARD_TEXT_BYTES];
+	size_t i;
 
+	row->guards[0] = '\0';
 	healer_add_facts(healer, state, plan, &entry);
 	asked.count = state_steps(state, plan->id, steps, PLAN_STEPS_MAX);
 	for (i = 0; (guard = guard_at(i)) != NULL; i++) {
 		response = guard_ask_one(&asked, guard->number);
 		if (response.guard == GUARD_NONE)
 			continue;
-		str_fmt(name, sizeof(name), "%s %s", guard->id, guard->name);
+		str_fmt(label, sizeof(label), "%s %s", guard->id, guard->name);
 		(void)guard_text(guard->id, response.have, response.need,
 		    reason);
-		plan_row_add_guard(row, name, reason);
-		if (length < sizeof(row->guards))
-			length += (size_t)snprintf(row->guards + length,
-			    sizeof(row->guards) - length, "%s%s: %s",
-			    length > 0 ? "; " : "", name, reason);
+		plan_row_add_guard(row, label, reason);
+		str_add(row->guards, sizeof(row->guards), "%s%s: %s",
+		    row->guards[0] != '\0' ? "; " : "", label, reason);
 	}
-	row->guards_pass = length == 0;
+	row->guards_pass = row->guards[0] == '\0';
 	if (row->guards_pass)
 		str_fmt(row->guards, sizeof(row->guards), "all pass");
 }

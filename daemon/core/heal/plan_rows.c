@@ -1,7 +1,6 @@
 #include "core/heal/healer.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
 #include <drover/rows.h>
@@ -54,7 +53,7 @@ copy_class_name(char *text, size_t capacity, int64_t class)
 	const struct fault_kind *kind = fault_kind_find((unsigned int)class);
 
 	if (kind != NULL)
-		copy_line(text, capacity, kind->name);
+		str_clip(text, capacity, kind->name);
 }
 
 static void
@@ -63,7 +62,7 @@ copy_strategy_name(char *text, size_t capacity, int64_t number)
 	const struct strategy *strategy = strategy_find((unsigned int)number);
 
 	if (strategy != NULL)
-		copy_line(text, capacity, strategy->name);
+		str_clip(text, capacity, strategy->name);
 }
 
 static int64_t
@@ -83,16 +82,15 @@ static void
 fill_reason(struct drover_plan_row *row, const struct row_plan *plan)
 {
 	char mark[64];
-	size_t length;
 
 	if (strlen(plan->reason) < sizeof(row->reason)) {
 		COPY(row->reason, plan->reason);
 		return;
 	}
-	length = (size_t)snprintf(mark, sizeof(mark),
+	str_fmt(mark, sizeof(mark),
 	    "... (truncated; see droverctl plan %" PRId64 ")", plan->id);
-	copy_line(row->reason, sizeof(row->reason) - length, plan->reason);
-	memcpy(row->reason + strlen(row->reason), mark, length + 1);
+	str_clip(row->reason, sizeof(row->reason) - strlen(mark), plan->reason);
+	str_add(row->reason, sizeof(row->reason), "%s", mark);
 }
 
 static void
@@ -190,7 +188,7 @@ set_step_row(struct table_image *image, const struct row_plan *plan,
 	row.force = (step->flags & STEP_FORCE) != 0;
 	COPY(row.operand, step->operand);
 	COPY(row.result, step->result);
-	str_fmt(key, sizeof(key), "%" PRId64 ".%" PRId64, step->plan, step->n);
+	str_setf(key, sizeof(key), "%" PRId64 ".%" PRId64, step->plan, step->n);
 	return table_image_name(image, key, &row);
 }
 
@@ -206,7 +204,7 @@ set_plan_row(struct table_image *plans, struct table_image *steps,
 	int error;
 
 	fill_plan(&row, shared, healer, state, plan);
-	str_fmt(key, sizeof(key), "%" PRId64, plan->id);
+	str_setf(key, sizeof(key), "%" PRId64, plan->id);
 	error = table_image_name(plans, key, &row);
 	for (n = 0; error == 0 &&
 	    (step = state_step(state, plan->id, n)) != NULL; n++)
@@ -233,7 +231,7 @@ set_arm_row(struct table_image *image, const struct shared *shared,
 	row.cost = arm->cost_slot_s;
 	row.duration = (double)arm->duration_ms / 1000;
 	row.last = to_wall_ns(shared, arm->last_ms);
-	str_fmt(key, sizeof(key), "%s %s", row.class, row.strategy);
+	str_setf(key, sizeof(key), "%s %s", row.class, row.strategy);
 	return table_image_name(image, key, &row);
 }
 

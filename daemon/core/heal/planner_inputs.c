@@ -112,10 +112,10 @@ planner_inputs_save(const char *state_directory, const char *name,
 	char directory[PATH_MAX], path[PATH_MAX + 64], *text;
 	int error;
 
-	str_fmt(directory, sizeof(directory), "%s/inputs", state_directory);
+	str_setf(directory, sizeof(directory), "%s/inputs", state_directory);
 	if (mkdir(directory, 0700) != 0 && errno != EEXIST)
 		return -errno;
-	str_fmt(path, sizeof(path), "%s/%s.json", directory, name);
+	str_setf(path, sizeof(path), "%s/%s.json", directory, name);
 	text = json_dumps(input, JSON_COMPACT);
 	if (text == NULL)
 		return -ENOMEM;
@@ -137,7 +137,7 @@ planner_inputs_load(const char *state_directory, const char *name)
 
 	if (!planner_inputs_is_name(name))
 		return NULL;
-	str_fmt(path, sizeof(path), "%s/inputs/%s.json", state_directory,
+	str_setf(path, sizeof(path), "%s/inputs/%s.json", state_directory,
 	    name);
 	if (stat(path, &status) != 0 || status.st_size > BYTES_MAX)
 		return NULL;
@@ -169,9 +169,9 @@ healer_save_input(struct healer *healer, int64_t plan)
 	if (healer->input == NULL)
 		return;
 	if (plan != 0)
-		str_fmt(name, sizeof(name), "%" PRId64, plan);
+		str_setf(name, sizeof(name), "%" PRId64, plan);
 	else
-		str_fmt(name, sizeof(name), "f%" PRId64, healer->input_fault);
+		str_setf(name, sizeof(name), "f%" PRId64, healer->input_fault);
 	error = planner_inputs_save(healer->state_directory, name,
 	    healer->input);
 	if (error != 0)

@@ -31,10 +31,12 @@ repair_list_launchers(const struct config *config, char *text, size_t size)
 {
 	const struct config_backend_entry *entry = config->backends;
 	char line[512], *word, *rest;
-	size_t i, end, words, used = 0;
+	size_t i, end, words, used;
 
+	text[0] = '\0';
 	for (i = 0; i < config->backend_count; i++, entry++) {
 		describe_launcher(entry, line, sizeof(line));
+		used = strlen(text);
 		/* Each backend gets an equal share of the remaining space. */
 		end = used + (size - used) / (config->backend_count - i);
 		word = strtok_r(line, " \t\n", &rest);
@@ -48,28 +50,26 @@ repair_list_launchers(const struct config *config, char *text, size_t size)
 			    end + (rest == NULL || !*rest ? 4 : 0)))
 				break;
 			if (words == 0)
-				used += (size_t)snprintf(text + used,
-				    size - used, "%s%s", used > 0 ? ";" : "",
+				str_add(text, size, "%s%s", used > 0 ? ";" : "",
 				    entry->name);
-			used += (size_t)snprintf(text + used, size - used,
-			    "%c%s", words == 0 ? '=' : ' ', word);
+			str_add(text, size, "%c%s", words == 0 ? '=' : ' ',
+			    word);
+			used = strlen(text);
 			word = strtok_r(NULL, " \t\n", &rest);
 		}
 		if (word != NULL && words > 0)
-			used += (size_t)snprintf(text + used, size - used,
-			    " ...");
+			str_add(text, size, " ...");
 	}
 }
 
 static void
 add_owner(const struct backend_status *status, char *text, size_t size)
 {
-	size_t used = strlen(text);
-
 	if (status->owner_kind != DROVER_REPAIR_UNKNOWN &&
-	    (size_t)snprintf(text + used, size - used, "%s%s=%s",
-	    used > 0 ? ";" : "", status->name, status->owner) >= size - used)
-		memset(text + used, 0, size - used);
+	    strlen(text) + (text[0] != '\0') + strlen(status->name) + 1 +
+	    strlen(status->owner) < size)
+		str_add(text, size, "%s%s=%s", text[0] != '\0' ? ";" : "",
+		    status->name, status->owner);
 }
 
 void
@@ -87,15 +87,15 @@ repair_list_owners(const struct backend_status *backends, size_t count,
 }
 
 void
-repair_find_launcher(const char *list, const char *backend, char *name,
+repair_find_launcher(const char *list, const char *backend, char *text,
     size_t size)
 {
 	size_t key = strlen(backend), length;
 
-	name[0] = '\0';
+	text[0] = '\0';
 	for (; *list != '\0'; list += length + (list[length] == ';')) {
 		length = strcspn(list, ";");
 		if (str_has_prefix(list, backend) && list[key] == '=')
-			str_clip(name, MIN(size, length - key), list + key + 1);
+			str_clip(text, MIN(size, length - key), list + key + 1);
 	}
 }

@@ -47,10 +47,11 @@ static bool
 next_target(const char **list, char target[ENTRY_NAME_MAX + 1])
 {
 	size_t length = strcspn(*list, " ");
+	int error = str_build(target, ENTRY_NAME_MAX + 1, "%.*s", (int)length,
+	    *list);
 
-	str_fmt(target, ENTRY_NAME_MAX + 1, "%.*s", (int)length, *list);
 	*list += length + strspn(*list + length, " ");
-	return length > 0;
+	return length > 0 && error == 0;
 }
 
 /* Return the first backend of a list, or NULL if its rows are missing. */
@@ -67,12 +68,9 @@ first_backend(const struct service *service, const char *list)
 static bool
 append_target(struct plan_series *series, const char *target)
 {
-	size_t length = strlen(series->rest);
-	size_t space = sizeof(series->rest) - length;
-
 	return is_listed(series->rest, target) ||
-	    (size_t)snprintf(series->rest + length, space, "%s%s",
-	    length > 0 ? " " : "", target) < space;
+	    str_extend(series->rest, sizeof(series->rest), "%s%s",
+	    series->rest[0] != '\0' ? " " : "", target) == 0;
 }
 
 /* Return the model to measure, or NULL if any will do. */
@@ -326,12 +324,17 @@ series_begin(struct healer *healer, const struct cluster_state *state,
 	if (entry_argument(entry, ARGUMENT_DEVICE) != NULL &&
 	    entry_text(entry, ARGUMENT_DEVICE)[0] == '\0')
 		return REFUSE(asked, "the name of the model is empty");
-	str_clip(words, sizeof(words), entry_text(entry, ARGUMENT_TEXT));
+	if (str_copy(words, sizeof(words),
+	    entry_text(entry, ARGUMENT_TEXT)) != 0)
+		return REFUSE(asked, "the list of targets is longer than %zu "
+		    "bytes", sizeof(words) - 1);
 	if (entry->kind == ENTRY_BENCH && words[0] == '\0')
-		strcpy(words, "all");
+		str_set(words, sizeof(words), "all");
 	memset(series, 0, sizeof(*series));
-	str_clip(series->model, sizeof(series->model),
-	    entry_text(entry, ARGUMENT_DEVICE));
+	if (str_copy(series->model, sizeof(series->model),
+	    entry_text(entry, ARGUMENT_DEVICE)) != 0)
+		return REFUSE(asked, "the name of the model is longer than %zu "
+		    "bytes", sizeof(series->model) - 1);
 	put_text(series->version, version);
 	series->tolerance = entry_number(entry, ARGUMENT_TOLERANCE,
 	    TOLERANCE_PERCENT);
@@ -385,7 +388,8 @@ verify_bench(struct healer *healer, const struct cluster_state *state,
 {
 	(void)state;
 	(void)plan;
-	strcpy(healer->text, "the replica was measured");
+	str_clip(healer->text, sizeof(healer->text),
+	    "the replica was measured");
 	return PLAN_VERDICT_HELPED;
 }
 

@@ -5,7 +5,6 @@
 #include <fnmatch.h>
 #include <inttypes.h>
 #include <limits.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -31,7 +30,7 @@
 static const char *
 get_path(const struct outlet *outlet, char path[PATH_MAX])
 {
-	str_fmt(path, PATH_MAX, "%s/notify-%s.leaderless",
+	str_setf(path, PATH_MAX, "%s/notify-%s.leaderless",
 	    outlet->notify->options.state_directory, outlet->name);
 	return path;
 }

@@ -12,6 +12,7 @@
 
 #include "lib/buf.h"
 #include "lib/json_get.h"
+#include "lib/utf8.h"
 #include "lib/util.h"
 #include "rules/line.h"
 #include "text/fault_text.h"
@@ -70,7 +71,8 @@ notice_title(const struct fault_notice *notice, char title[NOTICE_TITLE_BYTES])
 	    notice->drill ? "[drill] " : "", prefix, subject,
 	    notice->leader_restored ? "; leader restored" : "");
 	if (notice->kind == NOTICE_TEST)
-		strcpy(title, "test: notification from drover");
+		str_clip(title, NOTICE_TITLE_BYTES,
+		    "test: notification from drover");
 	/* A character that was cut in two would be invalid in JSON. */
 	line_make(title);
 }
@@ -96,8 +98,7 @@ format_approval(const struct fault_notice *notice, char command[COMMAND_BYTES])
 }
 
 /* Append to the body. */
-#define ADD(...)							\
-	snprintf(body + strlen(body), BODY_BYTES - strlen(body), __VA_ARGS__)
+#define ADD(...)	str_add(body, BODY_BYTES, __VA_ARGS__)
 
 static void
 add_duration(char body[BODY_BYTES], const char *label, int64_t ms)
@@ -278,7 +279,8 @@ static void
 encode_header(const char *text, const char *fold, char *to, size_t size)
 {
 	const unsigned char *from = (const unsigned char *)text;
-	size_t length = strlen(text), used = 0, i, word;
+	size_t length = strlen(text), i, word;
+	unsigned char encoded[61];
 
 	for (i = 0; i < length && from[i] < 0x80; i++)
 		continue;
@@ -286,20 +288,16 @@ encode_header(const char *text, const char *fold, char *to, size_t size)
 		str_clip(to, size, text);
 		return;
 	}
-	while (length > 0 && used + 80 < size) {
-		word = length < 45 ? length : 45;
-		/* Do not split a UTF-8 character. */
-		while (word < length && (from[word] & 0xc0) == 0x80)
-			word--;
-		used += (size_t)snprintf(to + used, size - used, "%s=?UTF-8?B?",
-		    used > 0 ? fold : "");
-		used += (size_t)EVP_EncodeBlock((unsigned char *)to + used,
-		    from, (int)word);
-		used += (size_t)snprintf(to + used, size - used, "?=");
+	to[0] = '\0';
+	while (length > 0 && strlen(to) + 80 < size) {
+		word = length <= 45 ? length :
+		    utf8_boundary((const char *)from, 45);
+		(void)EVP_EncodeBlock(encoded, from, (int)word);
+		str_add(to, size, "%s=?UTF-8?B?%s?=", to[0] != '\0' ? fold : "",
+		    (const char *)encoded);
 		from += word;
 		length -= word;
 	}
-	to[used] = '\0';
 }
 
 static json_t *

@@ -2,7 +2,6 @@
 
 #include <fnmatch.h>
 #include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -337,7 +336,6 @@ describe_fault(const struct notices_now *now, const struct row_fault *fault,
 	bool unverified = over && now->is_unverified != NULL &&
 	    now->is_unverified(now->context, fault);
 	char symptom[FAULT_TEXT_BYTES];
-	size_t length;
 
 	/* The published text may already have the remark that is added here. */
 	wording_get_symptom(symptom, unverified ? NULL : now->published, fault);
@@ -356,17 +354,16 @@ describe_fault(const struct notices_now *now, const struct row_fault *fault,
 	else
 		(void)fault_text_format(text, FAULT_TEXT_BYTES, symptom,
 		    over ? "" : fault->repair_note);
-	length = strlen(text);
 	if (unverified)
-		str_clip(text + length, FAULT_TEXT_BYTES - length,
+		str_add(text, FAULT_TEXT_BYTES,
 		    "; not verified: no request has tested the replica");
 	else if (repair != NULL && !notice->came_true)
-		str_fmt(text + length, FAULT_TEXT_BYTES - length,
+		str_add(text, FAULT_TEXT_BYTES,
 		    "; %s by P%" PRId64 " (%s)",
 		    over ? "repaired" : "being repaired", repair->id,
 		    strategy_find((unsigned int)repair->strategy)->name);
 	if (failed != NULL)
-		str_fmt(text + length, FAULT_TEXT_BYTES - length,
+		str_add(text, FAULT_TEXT_BYTES,
 		    "; P%" PRId64 " (%s) %s: %s", failed->id,
 		    strategy_find((unsigned int)failed->strategy)->name,
 		    plan_has_failed(failed) ? "failed" : "was withdrawn",

@@ -1,6 +1,5 @@
 /* The leader's part of the notifier, and the dispatch of its messages. */
 #include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -127,9 +126,9 @@ propose_record(const struct receiver *receiver, int64_t fault,
 	char request[ENTRY_NAME_MAX + 1], text[128];
 	struct entry entry = { .kind = ENTRY_NOTICE_SENT, .request = request };
 
-	str_fmt(request, sizeof(request), "%d.notice.%" PRIu64,
+	str_setf(request, sizeof(request), "%d.notice.%" PRIu64,
 	    (int)getpid(), ++notify->proposals);
-	str_clip(delivery->receiver, sizeof(delivery->receiver),
+	str_set(delivery->receiver, sizeof(delivery->receiver),
 	    receiver->entry.name);
 	legacy_format_delivery(text, sizeof(text), delivery);
 	typed_add_delivery(&entry, delivery);
@@ -370,7 +369,7 @@ order_delivery(struct receiver *receiver, const struct fault_notice *notice)
 	receiver->order = ++notify->orders;
 	receiver->ordered_ms = uv_now(notify->options.loop);
 	receiver->composed_ms = shared_time_ms(notify->options.shared);
-	str_clip(receiver->holder, sizeof(receiver->holder),
+	str_set(receiver->holder, sizeof(receiver->holder),
 	    get_holder(receiver));
 	notifier_send(notify, receiver->holder,
 	    json_pack("{s:s, s:I, s:s, s:o}", "type", "order",

@@ -34,7 +34,7 @@ offers_start(struct notifier *notify)
 {
 	char path[PATH_MAX];
 
-	str_fmt(path, sizeof(path), "%s/" DIRECTORY,
+	str_setf(path, sizeof(path), "%s/" DIRECTORY,
 	    notify->options.state_directory);
 	notify->directory = json_load_file(path, 0, NULL);
 	notify->offers = json_object();

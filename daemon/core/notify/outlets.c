@@ -1,7 +1,6 @@
 /* Delivers notifications to the receivers in this node's configuration. */
 #include <errno.h>
 #include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -74,7 +73,7 @@ outlets_sync(struct notifier *notify)
 			outlet++;
 		outlet->notify = notify;
 		outlet->entry = &config->notify[i];
-		str_clip(outlet->name, sizeof(outlet->name),
+		str_set(outlet->name, sizeof(outlet->name),
 		    outlet->entry->name);
 		leader_loss_load(outlet);
 	}
@@ -95,13 +94,12 @@ make_variables(const struct fault_notice *notice, struct hook_env *variables)
 	notice_title(notice, title);
 	hook_env_init(variables, &subject);
 	hook_env_add(variables, "DROVER_TITLE", title);
-	str_fmt(group, sizeof(group), "%" PRId64,
+	str_setf(group, sizeof(group), "%" PRId64,
 	    (int64_t)json_get_integer(notice->group, "id"));
 	if (notice->group != NULL)
 		hook_env_add(variables, "DROVER_GROUP", group);
 	for (i = 0; i < ARRAY_SIZE(passed); i++)
-		if (getenv(passed[i]) != NULL)
-			hook_env_add(variables, passed[i], getenv(passed[i]));
+		hook_env_inherit(variables, passed[i]);
 }
 
 /* Read the first line, because a password may contain spaces. */

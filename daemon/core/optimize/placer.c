@@ -78,12 +78,13 @@ follow_placements(struct placer *placer, const struct cluster_state *shared)
 		return false;
 	for (i = 0; i < count; i++) {
 		row = state_at(shared, ROW_TABLE_PLACEMENT, i);
+		/* Both lists are sorted, so skip only the removed models. */
 		while (old < placer->model_count &&
-		    strcmp(placer->models[old].name, row->model) < 0)
+		    state_placement(shared, placer->models[old].name) == NULL)
 			old++;
 		if (old < placer->model_count &&
-		    strcmp(placer->models[old].name, row->model) == 0)
-			models[i] = placer->models[old];
+		    model_name_identical(placer->models[old].name, row->model))
+			models[i] = placer->models[old++];
 		else
 			COPY(models[i].name, row->model);
 	}

@@ -1,5 +1,4 @@
 #include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -90,7 +89,7 @@ tuner_want_track(struct tuner *tuner, const char *target)
 	struct tuner_track *track = tuner_find_track(tuner, target);
 
 	if (track == NULL && (track = calloc(1, sizeof(*track))) != NULL) {
-		str_clip(track->target, sizeof(track->target), target);
+		str_set(track->target, sizeof(track->target), target);
 		track->begin_ms = -1;
 		track->next = tuner->tracks;
 		tuner->tracks = track;

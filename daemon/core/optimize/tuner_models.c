@@ -3,7 +3,6 @@
  * measured for only one.  This file checks that none of them is harmed.
  */
 #include <math.h>
-#include <stdio.h>
 #include <string.h>
 
 #include <drover/rows.h>
@@ -32,13 +31,13 @@ get_model(struct tuner_track *track, const struct drover_route_row *route)
 	struct tuner_model *model = track->models;
 
 	for (; model < track->models + track->model_count; model++)
-		if (strcmp(model->name, route->model) == 0)
+		if (model_name_identical(model->name, route->model))
 			return model;
 	if (track->model_count == TUNER_MODELS_MAX)
 		return NULL;
 	track->model_count++;
 	*model = (struct tuner_model){ .name = "" };
-	str_clip(model->name, sizeof(model->name), route->model);
+	str_set(model->name, sizeof(model->name), route->model);
 	return model;
 }
 

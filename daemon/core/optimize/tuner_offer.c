@@ -1,6 +1,5 @@
 /* Read the knobs of the local backends, and choose trials to propose. */
 #include <limits.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -104,7 +103,7 @@ static void
 set_default_value(char value[KNOB_VALUE_BYTES], double number)
 {
 	if (value[0] == '\0' && number >= 1 && number < INT_MAX)
-		str_fmt(value, KNOB_VALUE_BYTES, "%d", (int)number);
+		str_setf(value, KNOB_VALUE_BYTES, "%d", (int)number);
 }
 
 static void
@@ -113,7 +112,7 @@ read_tuned(const struct tuner *tuner, const struct config_backend_entry *entry,
 {
 	char directory[PATH_MAX];
 
-	str_fmt(directory, sizeof(directory), "%s/" TUNED_DIRECTORY,
+	str_setf(directory, sizeof(directory), "%s/" TUNED_DIRECTORY,
 	    tuner->healer->state_directory);
 	tuned_read(tuned, directory, entry);
 }
@@ -127,7 +126,7 @@ read_given(const struct tuner *tuner, const struct config_backend_entry *entry,
 	struct owner_record record;
 	char directory[PATH_MAX];
 
-	str_fmt(directory, sizeof(directory), "%s/" OWNER_DIRECTORY,
+	str_setf(directory, sizeof(directory), "%s/" OWNER_DIRECTORY,
 	    tuner->healer->state_directory);
 	if (entry->command[0] == '\0' &&
 	    owner_record_read(&record, directory, entry->name))
@@ -159,8 +158,8 @@ apply_routing(const struct tuner *tuner,
 		if (strcmp(row->backend, entry->name) != 0)
 			continue;
 		row->tuned_limit = strtod(values.of[KNOB_LIMIT], NULL);
-		str_fmt(row->tuned_affinity, sizeof(row->tuned_affinity),
-		    "%s", CLIP(values.of[KNOB_AFFINITY], 7));
+		str_clip(row->tuned_affinity, sizeof(row->tuned_affinity),
+		    values.of[KNOB_AFFINITY]);
 	}
 }
 

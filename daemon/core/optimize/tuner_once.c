@@ -5,7 +5,6 @@
  */
 #include <limits.h>
 #include <math.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -47,8 +46,8 @@ static void
 get_marker_path(const struct tuner *tuner, const char *backend,
     char path[PATH_MAX])
 {
-	str_fmt(path, PATH_MAX, "%s/tuning-offered.%s",
-	    CLIP(tuner->healer->state_directory, 4000), CLIP(backend, 63));
+	str_setf(path, PATH_MAX, "%s/tuning-offered.%s",
+	    tuner->healer->state_directory, backend);
 }
 
 static bool
@@ -99,7 +98,7 @@ read_slots(const struct tuner *tuner, const struct drover_backend_row *row,
 	struct knob_values values;
 	char directory[PATH_MAX];
 
-	str_fmt(directory, sizeof(directory), "%s/" OWNER_DIRECTORY,
+	str_setf(directory, sizeof(directory), "%s/" OWNER_DIRECTORY,
 	    tuner->healer->state_directory);
 	(void)owner_record_read(record, directory, row->name);
 	knob_given(&given, &values);
@@ -112,7 +111,7 @@ get_next_slots(double slots, struct knob_setting *next)
 {
 	char value[KNOB_VALUE_BYTES];
 
-	str_fmt(value, sizeof(value), "%d", (int)slots);
+	str_setf(value, sizeof(value), "%d", (int)slots);
 	return knob_step(KNOB_SLOTS, value, true, next);
 }
 

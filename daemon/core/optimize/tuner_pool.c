@@ -1,6 +1,5 @@
 /* Reads the state of a backend and its peers from the published rows. */
 #include <math.h>
-#include <stdio.h>
 #include <string.h>
 
 #include <drover/rows.h>
@@ -47,7 +46,7 @@ tuner_choose_model(const struct tuner *tuner, const char *target,
 		    tuner_find_replica(tuner, target, route->model) == NULL)
 			continue;
 		max = route->requests;
-		str_clip(model, TUNER_MODEL_BYTES, route->model);
+		str_set(model, TUNER_MODEL_BYTES, route->model);
 	}
 }
 

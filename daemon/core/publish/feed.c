@@ -1,7 +1,6 @@
 #include "core/publish/feed.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -169,8 +168,8 @@ feed_start(struct feed *feed, uv_loop_t *loop, const char *runtime_directory,
 	memset(feed, 0, sizeof(*feed));
 	feed->report = told;
 	feed->context = context;
-	str_fmt(feed->segment_path, sizeof(feed->segment_path),
-	    "%s/core.seg", CLIP(runtime_directory, 4000));
+	str_setf(feed->segment_path, sizeof(feed->segment_path), "%s/core.seg",
+	    runtime_directory);
 	pipe_link_start(&feed->link, loop, runtime_directory,
 	    RECORDER_SOCKET, RETRY_MS, &calls, feed);
 }

@@ -3,7 +3,6 @@
 #include "lib/util.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
 static const enum drover_core_table own[] = {
@@ -75,7 +74,7 @@ add_table(struct publisher *publisher, enum drover_core_table id,
 				    publisher->node) == 0;
 			if (filter != NULL && !filter(context, id, row))
 				continue;
-			str_fmt(key, sizeof(key), "%s#%" PRIu32 ".%" PRIu32,
+			str_setf(key, sizeof(key), "%s#%" PRIu32 ".%" PRIu32,
 			    node, base + slot, generation);
 			error = table_image_name(image, key, row);
 		}

@@ -50,7 +50,7 @@ peers_add(struct peers *known, const char *name)
 		node = calloc(1, sizeof(*node));
 	if (node == NULL)
 		return NULL;
-	str_fmt(node->name, sizeof(node->name), "%s", CLIP(name, 64));
+	str_set(node->name, sizeof(node->name), name);
 	node->suspicion = -1;
 	reported_init(&node->rows, known->schema);
 	i = find_index(known, name);
@@ -103,8 +103,8 @@ hello_encode(const struct hello *about)
 	char *text;
 
 	/* Use hex strings: not every JSON parser preserves 64-bit integers. */
-	str_fmt(schema, sizeof(schema), "%016" PRIx64, about->schema);
-	str_fmt(epoch, sizeof(epoch), "%016" PRIx64, about->epoch);
+	str_setf(schema, sizeof(schema), "%016" PRIx64, about->schema);
+	str_setf(epoch, sizeof(epoch), "%016" PRIx64, about->epoch);
 	object = json_pack("{s:s, s:I, s:I, s:b, s:s, s:s, s:s, s:s, s:s, "
 	    "s:s, s:I, s:b}",
 	    "version", about->version, "level", (json_int_t)about->level,

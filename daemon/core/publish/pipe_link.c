@@ -2,7 +2,6 @@
 #include "lib/str.h"
 #include "process/read_room.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -85,8 +84,7 @@ pipe_link_start(struct pipe_link *link, uv_loop_t *loop,
 	link->loop = loop;
 	link->calls = calls;
 	link->context = context;
-	str_fmt(link->path, sizeof(link->path), "%s/%s", CLIP(directory, 4000),
-	    name);
+	str_setf(link->path, sizeof(link->path), "%s/%s", directory, name);
 	uv_timer_init(loop, &link->retry);
 	link->retry.data = link;
 	uv_timer_start(&link->retry, retry_fired, 0, retry_ms);

@@ -1,7 +1,6 @@
 #include <assert.h>
 #include <errno.h>
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
 #include <drover/segment.h>
@@ -168,14 +167,14 @@ add_metrics(struct table_image *image)
 	table_image_begin(image);
 	for (i = 0; error == 0 && i < ARRAY_SIZE(metrics); i++) {
 		memset(&row, 0, sizeof(row));
-		str_clip(row.name, sizeof(row.name), metrics[i].name);
-		str_clip(row.unit, sizeof(row.unit), metrics[i].unit);
+		str_set(row.name, sizeof(row.name), metrics[i].name);
+		str_set(row.unit, sizeof(row.unit), metrics[i].unit);
 		str_clip(row.title, sizeof(row.title), metrics[i].title);
 		str_clip(row.help, sizeof(row.help), metrics[i].help);
 		row.scope = (uint8_t)metrics[i].scope;
 		row.semantics = (uint8_t)metrics[i].semantics;
 		row.key = (uint8_t)metrics[i].key;
-		str_fmt(id, sizeof(id), "%d/%s", row.scope, metrics[i].name);
+		str_setf(id, sizeof(id), "%d/%s", row.scope, metrics[i].name);
 		error = table_image_name(image, id, &row);
 	}
 	table_image_end(image, NULL, NULL);
@@ -191,8 +190,8 @@ publisher_open(struct publisher *publisher, const char *path, const char *node)
 	memset(publisher, 0, sizeof(*publisher));
 	publisher->max = UINT32_MAX;
 	publisher->opened_ns = clock_ns(CLOCK_REALTIME);
-	str_clip(publisher->path, sizeof(publisher->path), path);
-	str_clip(publisher->node, sizeof(publisher->node), node);
+	str_set(publisher->path, sizeof(publisher->path), path);
+	str_set(publisher->node, sizeof(publisher->node), node);
 	for (table = 0; table < DROVER_TABLES; table++)
 		table_image_init(&publisher->tables[table], table,
 		    &segment_core_schema.tables[table]);
@@ -352,8 +351,8 @@ publisher_event(struct publisher *publisher, enum event_id id,
 	memset(event, 0, sizeof(*event));
 	event->time_ns = wall_ns;
 	event->severity = kind->severity;
-	str_clip(event->node, sizeof(event->node), publisher->node);
-	str_clip(event->kind, sizeof(event->kind), kind->kind);
+	str_set(event->node, sizeof(event->node), publisher->node);
+	str_set(event->kind, sizeof(event->kind), kind->kind);
 	str_clip(event->object, sizeof(event->object), object);
 	COPY(event->text, text);
 	replace_invalid_utf8(event->object);
@@ -376,7 +375,7 @@ publisher_relay(struct publisher *publisher, const struct drover_event *event)
 	if (publisher->writer == NULL ||
 	    event->time_ns <= publisher->carried_ns)
 		return false;
-	str_clip(relayed.node, sizeof(relayed.node), publisher->node);
+	str_set(relayed.node, sizeof(relayed.node), publisher->node);
 	segment_event(publisher->writer, &relayed);
 	return true;
 }

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "core/publish/table_image.h"
+#include "lib/str.h"
 #include "replica/name.h"
 
 void
@@ -162,8 +163,7 @@ allocate_slot(struct table_image *image, const char *key,
 	row->row = calloc(1, image->row_bytes);
 	if (row->row == NULL)
 		return -ENOMEM;
-	strncpy(row->key, key, sizeof(row->key) - 1);
-	row->key[sizeof(row->key) - 1] = '\0';
+	str_set(row->key, sizeof(row->key), key);
 	row->filled++;
 	link_slot(image, slot);
 	image->next = image->taken = slot + 1;

@@ -2,7 +2,6 @@
 
 #include <ctype.h>
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
 #include <drover/rows.h>
@@ -23,7 +22,7 @@ wording_find_row(struct table_image *shown, int64_t fault)
 {
 	char key[24];
 
-	str_fmt(key, sizeof(key), "%" PRId64, fault);
+	str_setf(key, sizeof(key), "%" PRId64, fault);
 	return shown == NULL ? NULL : table_image_row(shown, key);
 }
 
@@ -100,7 +99,7 @@ wording_of_node(char *text, size_t size, const struct row_node *node,
 
 	if (node->silent_bytes == 0 || end > strlen(reason) || seconds < 5 ||
 	    node->state == NODE_UP) {
-		copy_line(text, size, reason);
+		str_clip(text, size, reason);
 		return;
 	}
 	format_duration(silence, sizeof(silence),

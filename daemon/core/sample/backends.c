@@ -1,6 +1,5 @@
 #include <errno.h>
 #include <math.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -116,7 +115,7 @@ default_url(size_t index, char url[USUAL_URL_BYTES])
 	for (earlier = 0; earlier < index; earlier++)
 		if (default_port(earlier) == port)
 			return false;
-	str_fmt(url, USUAL_URL_BYTES, "http://127.0.0.1:%u", port);
+	str_setf(url, USUAL_URL_BYTES, "http://127.0.0.1:%u", port);
 	return port != 0 && !backend_traits(index % BACKEND_KINDS)->ollama_api;
 }
 
@@ -159,7 +158,7 @@ name_discovered(struct backend_entry *entry,
 			traits = backend_traits(
 			    backend_kind_published(status->kind));
 		port = default_port(i);
-		str_fmt(name, sizeof(name), "%s-%u", traits->name, port);
+		str_setf(name, sizeof(name), "%s-%u", traits->name, port);
 		backend_watch_name(entry->watch,
 		    port == traits->port ? traits->name : name);
 	}
@@ -317,7 +316,7 @@ backends_recall(struct backends *backends, const char *state_directory)
 	struct owner_record record;
 	char directory[PATH_MAX];
 
-	str_fmt(directory, sizeof(directory), "%s/" OWNER_DIRECTORY,
+	str_setf(directory, sizeof(directory), "%s/" OWNER_DIRECTORY,
 	    state_directory);
 	for (; entry < backends->entries + backends->count; entry++) {
 		if (entry->published)
@@ -455,7 +454,7 @@ backends_test_recovery(struct backends *backends, size_t which,
 {
 	struct backend_entry *entry = shown_entry(backends, which);
 
-	str_clip(entry->recovering, sizeof(entry->recovering), model);
+	str_set(entry->recovering, sizeof(entry->recovering), model);
 	if (model[0] != '\0')
 		backend_watch_doubt(entry->watch, model);
 	backend_watch_want_canary(entry->watch);

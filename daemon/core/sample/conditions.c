@@ -1,6 +1,5 @@
 #include <assert.h>
 #include <math.h>
-#include <stdio.h>
 #include <string.h>
 
 #include <drover/rows.h>
@@ -119,7 +118,7 @@ update_disks(struct machine_conditions *conditions, const struct sample *sample,
 		if (device->kind != DROVER_DEVICE_KIND_FILESYSTEM)
 			continue;
 		disk = &disks[count++];
-		str_clip(disk->name, sizeof(disk->name), device->name);
+		str_set(disk->name, sizeof(disk->name), device->name);
 		disk->full = get_disk_state(conditions, device->name);
 		update_disk(&disk->full, device, sample, sink);
 	}

@@ -33,7 +33,7 @@ add_process(struct consumer_totals *totals, const char *name, bool is_backend,
 		    &totals->capacity);
 	if (one == NULL)
 		return;
-	str_clip(one->name, sizeof(one->name), name);
+	str_set(one->name, sizeof(one->name), name);
 	one->is_backend = is_backend;
 	one->bytes += bytes;
 	if (bytes > one->pid_bytes) {

@@ -23,7 +23,7 @@ doubt_sample(struct backend_outcomes *outcomes,
 	struct model_outcomes *one = outcomes->models;
 
 	for (int i = 0; i < count; i++, one++) {
-		str_clip(one->model, sizeof(one->model), rows[i].model);
+		str_set(one->model, sizeof(one->model), rows[i].model);
 		one->served_ms = convert_time(rows[i].served, offset_ns);
 		one->failed_ms = convert_time(rows[i].failed, offset_ns);
 		one->failures = (unsigned int)rows[i].failures;

@@ -1,5 +1,4 @@
 #include <math.h>
-#include <stdio.h>
 
 #include <drover/rows.h>
 
@@ -161,9 +160,9 @@ find_backend(struct drover_gpu_process_row *holder, struct backends *backends)
 		    .model_count = status->model_count,
 		    .now_ns = clock_ns(CLOCK_MONOTONIC) }, (int)holder->pid);
 		if (model != NULL) {
-			str_clip(holder->backend, sizeof(holder->backend),
+			str_set(holder->backend, sizeof(holder->backend),
 			    status->name);
-			str_clip(holder->model, sizeof(holder->model), model);
+			str_set(holder->model, sizeof(holder->model), model);
 		}
 		status++;
 	}
@@ -176,7 +175,7 @@ find_program(struct drover_gpu_process_row *holder)
 
 	if (process_read_file((int)holder->pid, "comm", name,
 	    sizeof(name)) == 0)
-		str_clip(name, sizeof(name), "?");
+		str_set(name, sizeof(name), "?");
 	name[strcspn(name, "\n")] = '\0';
 	str_clip(holder->program, sizeof(holder->program), name);
 	line_make(holder->program);
@@ -189,16 +188,20 @@ describe_holder(const struct drover_gpu_process_row *holder, char *text,
 	char memory[FIGURE_BYTES] = "";
 	const char *name = holder->backend[0] != '\0' ? holder->backend :
 	    holder->program;
-	size_t length = strlen(text);
+	char item[256];
 
 	if (holder->memory > 0)
 		value_format_real(memory, sizeof(memory), holder->memory,
 		    UNIT_bytes, STYLE_ROUNDED);
-	if (snprintf(text + length, size - length, "%s%s[%d]%s%s%s%s",
-	    length > 0 ? ", " : "", name, (int)holder->pid,
+	str_fmt(item, sizeof(item), "%s%s[%d]%s%s%s%s",
+	    text[0] != '\0' ? ", " : "", name, (int)holder->pid,
 	    holder->model[0] != '\0' ? " " : "", holder->model,
-	    memory[0] != '\0' ? " " : "", memory) >= (int)(size - length))
-		memcpy(text + size - 4, "...", 4);
+	    memory[0] != '\0' ? " " : "", memory);
+	if (str_extend(text, size, "%s", item) != 0) {
+		str_add(text, size, "%s", item);
+		str_clip(text, size - strlen("..."), text);
+		str_add(text, size, "...");
+	}
 	line_make(text);
 }
 

@@ -111,8 +111,8 @@ log_reader_start(struct log_reader *reader, uv_loop_t *loop,
 {
 	reader->loop = loop;
 	reader->readings = NULL;
-	str_fmt(reader->path, sizeof(reader->path), "%s/%s",
-	    CLIP(runtime_directory, 4000), LOG_SOCKET);
+	str_setf(reader->path, sizeof(reader->path), "%s/%s", runtime_directory,
+	    LOG_SOCKET);
 }
 
 void

@@ -6,6 +6,7 @@
 #include "collect/backend.h"
 #include "config/backend_kind.h"
 #include "process/log.h"
+#include "replica/model_name.h"
 
 static bool
 has_same_models(const struct backend_status *one,
@@ -14,7 +15,8 @@ has_same_models(const struct backend_status *one,
 	if (one->model_count != other->model_count)
 		return false;
 	for (size_t i = 0; i < one->model_count; i++)
-		if (strcmp(one->models[i].name, other->models[i].name) != 0 ||
+		if (!model_name_identical(one->models[i].name,
+		    other->models[i].name) ||
 		    strcmp(one->models[i].digest, other->models[i].digest) != 0)
 			return false;
 	return true;

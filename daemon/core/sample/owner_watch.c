@@ -2,7 +2,6 @@
 
 #include <errno.h>
 #include <signal.h>
-#include <stdio.h>
 
 #include "core/publish/row_text.h"
 #include "lib/hash.h"
@@ -25,7 +24,7 @@ log_once(struct owner_watch *watch, const char *what, const char *text)
 	uint64_t hash = hash_string(HASH_START, text);
 	char line[sizeof(watch->message)];
 
-	copy_line(line, sizeof(line), text);
+	str_clip(line, sizeof(line), text);
 	if (watch->logged != hash && line[0] != '\0')
 		log_warnx("%s: %s; see drover-owners(7)", what, line);
 	watch->logged = hash;
@@ -41,7 +40,7 @@ on_response(void *context, const char *json)
 
 	watch->pending = false;
 	watch->known = state != NULL || unowned != NULL;
-	copy_line(watch->message, sizeof(watch->message), state != NULL ?
+	str_clip(watch->message, sizeof(watch->message), state != NULL ?
 	    state : json_get_text(object, "problem"));
 	if (unowned != NULL)
 		log_once(watch, "a server cannot be restarted automatically",
@@ -53,17 +52,20 @@ on_response(void *context, const char *json)
 		watch->current = true;
 		watch->retry = (unowned != NULL && unowned[0] != '\0') ||
 		    json_get_flag(object, "unstarted");
-		copy_line(watch->name, sizeof(watch->name),
-		    json_get_text(object, "owner"));
-		watch->kind = (enum drover_repair)json_get_integer(object,
-		    "kind");
+		/* A part of a name could denote another unit or container. */
+		watch->kind = str_copy(watch->name, sizeof(watch->name),
+		    json_get_text(object, "owner")) != 0 ?
+		    DROVER_REPAIR_UNKNOWN :
+		    (enum drover_repair)json_get_integer(object, "kind");
 		watch->state = (enum drover_owner_state)json_get_integer(object,
 		    "owner_state");
 		watch->restarts = (int)json_get_integer(object, "restarts");
 		watch->retired = json_get_flag(object, "retired");
 		watch->is_container = json_get_string(object, "store") != NULL;
-		str_clip(watch->store, sizeof(watch->store),
-		    json_get_text(object, "store"));
+		if (str_copy(watch->store, sizeof(watch->store),
+		    json_get_text(object, "store")) != 0)
+			log_warnx("ignoring the model store of %s: its path is "
+			    "too long", watch->name);
 	}
 	watch->pid = (int)json_get_integer(object, "pid");
 	json_decref(object);

@@ -56,9 +56,10 @@ reclaimable_poll(struct reclaimable_scan *scan,
 	scan->last = same ? scan->next : unknown;
 	if (same && now_ms - scan->started_ms < every_ms)
 		return scan->last;
+	if (str_copy(scan->state, sizeof(scan->state), state) != 0)
+		return unknown;
 	scan->started_ms = now_ms;
 	scan->reader = *store;
-	str_clip(scan->state, sizeof(scan->state), state);
 	atomic_store(&scan->busy, true);
 	if (pthread_create(&thread, NULL, scan_store, scan) == 0)
 		(void)pthread_detach(thread);

@@ -2,7 +2,9 @@
 
 #include <string.h>
 
+#include "lib/str.h"
 #include "lib/util.h"
+#include "replica/model_name.h"
 #include "shm/sigbus.h"
 
 #define ATTEMPTS	4
@@ -32,7 +34,8 @@ is_wanted(const struct progress_row *row, const struct row_query *selection)
 		return row->error[0] != '\0';
 	return strncmp(row->backend, selection->backend,
 	    sizeof(row->backend)) == 0 && (selection->model == NULL ||
-	    strncmp(row->model, selection->model, sizeof(row->model)) == 0);
+	    model_name_identical(CLIP(row->model, sizeof(row->model) - 1),
+	    selection->model));
 }
 
 static int64_t

@@ -1,5 +1,4 @@
 #include <errno.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "core/publish/publish.h"
@@ -21,7 +20,7 @@ static const enum drover_core_table core_table[ROUTER_TABLES] = {
 void
 router_reader_init(struct router_reader *reader, const char *path)
 {
-	str_clip(reader->path, sizeof(reader->path), path);
+	str_set(reader->path, sizeof(reader->path), path);
 }
 
 static void
@@ -145,7 +144,8 @@ fail_requests(const struct table_rows *rows)
 			continue;
 		request->state = DROVER_REQUEST_STATE_FAILED;
 		request->outcome = DROVER_REQUEST_OUTCOME_ROUTER_ENDED;
-		strcpy(request->why, "the router ended");
+		str_clip(request->why, sizeof(request->why),
+		    "the router ended");
 		count++;
 	}
 	return count;

@@ -2,7 +2,6 @@
 #include "lib/str.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
 enum kind {
@@ -107,17 +106,16 @@ format_key(const struct segment_table *schema, const void *row,
     char key[TABLE_IMAGE_KEY_BYTES])
 {
 	const struct segment_column *column;
-	size_t i, length = 0;
+	size_t i;
 
 	key[0] = '\0';
 	for (i = 0; i < schema->column_count; i++) {
 		column = &schema->columns[i];
 		if (column->semantics != DROVER_SEMANTICS_ID)
 			continue;
-		length += (size_t)snprintf(key + length,
-		    TABLE_IMAGE_KEY_BYTES - length, "%.*s/",
-		    (int)column->width, (const char *)row + column->offset);
-		if (length >= TABLE_IMAGE_KEY_BYTES)
+		if (str_extend(key, TABLE_IMAGE_KEY_BYTES, "%.*s/",
+		    (int)column->width,
+		    (const char *)row + column->offset) != 0)
 			return;
 	}
 }
@@ -173,7 +171,7 @@ set_request_rows(struct table_image *image, const struct router_reader *reader,
 
 	table_image_begin(image);
 	for (i = 0; error == 0 && i < count; i++) {
-		str_fmt(key, sizeof(key), "%s/%" PRId64, chosen[i]->id,
+		str_setf(key, sizeof(key), "%s/%" PRId64, chosen[i]->id,
 		    chosen[i]->started);
 		error = table_image_name(image, key, chosen[i]);
 	}
@@ -208,8 +206,8 @@ router_rows_address(const char *node, const char *peers, char *address,
 	const char *host_end = strrchr(node, ':');
 	const char *port = strrchr(peers, ':');
 
-	address[0] = '\0';
-	if (host_end != NULL && port != NULL && strcmp(port, ":0") != 0)
-		str_fmt(address, size, "%.*s%s", (int)(host_end - node),
-		    node, port);
+	if (host_end == NULL || port == NULL || strcmp(port, ":0") == 0 ||
+	    str_build(address, size, "%.*s%s", (int)(host_end - node), node,
+	    port) != 0)
+		address[0] = '\0';
 }

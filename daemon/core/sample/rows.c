@@ -1,15 +1,13 @@
 #include <math.h>
-#include <stdio.h>
 #include <string.h>
 
 #include <drover/rows.h>
 
 #include "config/backend_kind.h"
+#include "core/publish/row_text.h"
 #include "core/sample/rows.h"
 #include "lib/str.h"
-
-#define COPY(to, from)	snprintf(to, sizeof(to), "%.*s",		\
-	(int)sizeof(to) - 1, from)
+#include "replica/model_name.h"
 
 static const enum drover_canary canaries[] = {
 	[CANARY_OUTCOME_NONE] = DROVER_CANARY_NONE,

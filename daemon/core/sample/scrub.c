@@ -5,7 +5,6 @@
 #include <limits.h>
 #include <pthread.h>
 #include <stdatomic.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
@@ -63,7 +62,7 @@ scrub_new(const struct store_reader *store, const char *file)
 	if (scrub == NULL)
 		return NULL;
 	scrub->store = *store;
-	str_clip(scrub->file, sizeof(scrub->file), file);
+	str_set(scrub->file, sizeof(scrub->file), file);
 	return scrub;
 }
 
@@ -123,9 +122,9 @@ add_damage(struct scrub_report *report, const char *model, const char *blob,
 	    strlen(model) >= sizeof(damage->model))
 		return;
 	for (size_t i = 0; i < report->count; i++)
-		if (strcmp(report->damage[i].model, model) == 0)
+		if (model_name_same(report->damage[i].model, model))
 			return;
-	str_clip(damage->model, sizeof(damage->model), model);
+	model_name_shorten(damage->model, model);
 	str_clip(damage->blob, sizeof(damage->blob), blob);
 	str_fmt(damage->text, sizeof(damage->text), "file %s %s",
 	    CLIP(blob, 19), what);
@@ -380,7 +379,7 @@ scrubber_suspect(struct scrubber *scrubber, const char *model,
 		return;
 	scrubber->suspected_ms = now_ms;
 	scrubber->scans = true;
-	str_clip(scrubber->suspect, sizeof(scrubber->suspect), model);
+	str_set(scrubber->suspect, sizeof(scrubber->suspect), model);
 }
 
 void
@@ -415,7 +414,7 @@ scrubber_poll(struct scrubber *scrubber, const struct config *config,
 		    config->collect.interval_ms / 1000 /
 		    (input->busy ? SCRUBBER_BUSY_SHARE : 1)) };
 	if (scrubber->scans)
-		str_clip(scrubber->order.suspect,
+		str_set(scrubber->order.suspect,
 		    sizeof(scrubber->order.suspect), scrubber->suspect);
 	scrubber->scans = false;
 	atomic_store(&scrubber->runs, true);

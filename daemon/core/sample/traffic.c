@@ -125,7 +125,7 @@ has_working_neighbour(const struct backend_status *status, const char *model)
 
 	for (size_t i = 0; i < status->outcome_count; i++) {
 		one = &status->outcomes[i];
-		if (strcmp(one->model, model) == 0)
+		if (model_name_identical(one->model, model))
 			own_ms = one->failed_ms - TRAFFIC_WINDOW_MS;
 		else if (one->failures == 0)
 			other_ms = MAX(other_ms, one->served_ms);
@@ -227,7 +227,7 @@ track_garbled_output(struct traffic *traffic,
 	else if (!anew)
 		traffic->sense_ms = now_ms;
 	traffic->nonsense_ns = sums->nonsense_ns;
-	str_clip(traffic->nonsense_model, sizeof(traffic->nonsense_model),
+	str_set(traffic->nonsense_model, sizeof(traffic->nonsense_model),
 	    sums->nonsense_model);
 }
 

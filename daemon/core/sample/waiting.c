@@ -105,7 +105,7 @@ find_model(struct backend_waiting *waiting, const char *name)
 	size_t i;
 
 	for (i = 0; i < waiting->count; i++)
-		if (strcmp(waiting->models[i].name, name) == 0)
+		if (model_name_identical(waiting->models[i].name, name))
 			return &waiting->models[i];
 	return NULL;
 }
@@ -130,7 +130,7 @@ add_model(struct backend_waiting *waiting, const char *name, int64_t now_ns)
 	*model = (struct waiting_model){ .asked_ns = now_ns,
 		.unloaded_ns = waiting->changed_ns == 0 ? 0 :
 		    waiting->changed_ns - POLL_LAG_NS };
-	str_clip(model->name, sizeof(model->name), name);
+	str_set(model->name, sizeof(model->name), name);
 	return model;
 }
 

@@ -2,7 +2,6 @@
 #include "lib/str.h"
 
 #include <math.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -157,10 +156,10 @@ static uint64_t
 rank_site(const struct site *site, const char *model)
 {
 	char text[256];
-	int length = snprintf(text, sizeof(text), "%s/%s/%s",
-	    site->backend->node, site->backend->name, model);
 
-	return name_hash(text, (size_t)length);
+	str_setf(text, sizeof(text), "%s/%s/%s", site->backend->node,
+	    site->backend->name, model);
+	return name_hash(text, strlen(text));
 }
 
 /*
@@ -298,7 +297,7 @@ add_model(const struct table_image *tables, const struct sites *sites,
 			.wanted = wanted, .busy = busy };
 		memcpy(copies[count].backend, site->backend->name,
 		    sizeof(copies[count].backend));
-		str_clip(copies[count++].model, sizeof(copies[0].model), model);
+		str_set(copies[count++].model, sizeof(copies[0].model), model);
 	}
 	return count;
 }

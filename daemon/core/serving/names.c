@@ -1,7 +1,6 @@
 #include "core/serving/serving.h"
 #include "lib/str.h"
 
-#include <stdio.h>
 #include <string.h>
 #include <strings.h>
 
@@ -34,16 +33,16 @@ find_node(const struct service *service, const char *given)
 struct match {
 	const char	*name;
 	char		*detail;
-	size_t		 count, used;
+	size_t		 count;
 };
 
 static void
 add_candidate(struct match *match, const char *name)
 {
-	if (match->used < NAMES_DETAIL_BYTES)
-		match->used += (size_t)snprintf(match->detail + match->used,
-		    NAMES_DETAIL_BYTES - match->used, "%s%s",
-		    match->count > 0 ? " or " : "", name);
+	if (match->count == 0)
+		str_clip(match->detail, NAMES_DETAIL_BYTES, name);
+	else
+		str_add(match->detail, NAMES_DETAIL_BYTES, " or %s", name);
 	match->name = name;
 	match->count++;
 }
@@ -100,7 +99,7 @@ names_settle(const struct service *service, const char *given,
 	struct match match = { .detail = detail };
 
 	str_clip(detail, NAMES_DETAIL_BYTES, given);
-	str_clip(name, ENTRY_NAME_MAX + 1, given);
+	name[0] = '\0';
 	if (place != NULL && kind == API_NAMED_STORE)
 		find_store(service, place, &match);
 	else if (place != NULL)
@@ -108,7 +107,7 @@ names_settle(const struct service *service, const char *given,
 	if (match.count == 0 && kind != API_NAMED_NODE && node == given)
 		find_backend(service, backend, &match);
 	if (match.count == 1) {
-		str_clip(name, ENTRY_NAME_MAX + 1, match.name);
+		str_set(name, ENTRY_NAME_MAX + 1, match.name);
 		return REPLY_OK;
 	}
 	if (match.count > 1)

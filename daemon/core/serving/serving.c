@@ -2,7 +2,6 @@
 
 #include <errno.h>
 #include <math.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -99,7 +98,7 @@ copy_name(char name[97], const char *from)
 {
 	size_t i;
 
-	str_fmt(name, 97, "%s", CLIP(from, 96));
+	str_set(name, 97, from);
 	if (line_is_valid(name, strlen(name)))
 		return;
 	for (i = 0; name[i] != '\0'; i++)

@@ -1,4 +1,5 @@
 #include "core/serving/shares.h"
+#include "lib/str.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -45,10 +46,9 @@ find_key(const struct shares *shares, const char *name)
 {
 	struct shares_key key;
 
-	if (shares->key_count == 0)
+	if (shares->key_count == 0 ||
+	    str_copy(key.name, sizeof(key.name), name) != 0)
 		return NULL;
-	strncpy(key.name, name, sizeof(key.name) - 1);
-	key.name[sizeof(key.name) - 1] = '\0';
 	return bsearch(&key, shares->keys, shares->key_count, sizeof(key),
 	    compare_keys);
 }

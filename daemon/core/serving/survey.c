@@ -206,15 +206,13 @@ static struct placement_model *
 find_model(const struct survey_work *work, const char *model)
 {
 	size_t first = 0, last = work->survey->asked.model_count, middle;
-	const struct row_placement *row;
-	char name[ENTRY_MODEL_MAX + 1];
+	struct row_placement key;
 	int order;
 
-	while (first < last && wanted_name(model, name)) {
+	while (first < last && wanted_name(model, key.model)) {
 		middle = first + (last - first) / 2;
-		row = state_at(work->source->shared, ROW_TABLE_PLACEMENT,
-		    middle);
-		order = strcmp(row->model, name);
+		order = row_compare(ROW_TABLE_PLACEMENT, state_at(
+		    work->source->shared, ROW_TABLE_PLACEMENT, middle), &key);
 		if (order == 0)
 			return &work->survey->models[middle];
 		if (order < 0)

@@ -3,7 +3,6 @@
 
 #include <inttypes.h>
 #include <math.h>
-#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -82,7 +81,7 @@ propose_entry(struct leader_tasks *tasks, struct entry *entry)
 {
 	char request[ENTRY_NAME_MAX + 1];
 
-	str_fmt(request, sizeof(request), "%" PRId64 ".%d.%" PRIu64,
+	str_setf(request, sizeof(request), "%" PRId64 ".%d.%" PRIu64,
 	    shared_applied(tasks->shared), (int)getpid(),
 	    ++tasks->proposals);
 	entry->request = request;
@@ -95,7 +94,7 @@ static void
 propose_on_node(struct leader_tasks *tasks, struct entry *entry,
     const char *node)
 {
-	str_clip(tasks->about, sizeof(tasks->about), node);
+	str_set(tasks->about, sizeof(tasks->about), node);
 	(void)entry_add_target(entry, tasks->about);
 	propose_entry(tasks, entry);
 }
@@ -142,7 +141,7 @@ admit_self(struct leader_tasks *tasks, const struct cluster_state *state,
 	struct entry entry = { .kind = ENTRY_INVITATION_REVOKE };
 	char hash[DIGEST_TEXT];
 
-	str_fmt(hash, sizeof(hash), "%064d", 0);
+	str_setf(hash, sizeof(hash), "%064d", 0);
 	if (invitation == NULL) {
 		entry.kind = ENTRY_INVITATION_PUT;
 		(void)entry_add_text(&entry, ARGUMENT_HASH, hash);
@@ -162,7 +161,7 @@ admit_self(struct leader_tasks *tasks, const struct cluster_state *state,
 		return;
 	}
 	/* The invitation of an earlier restore is revoked to free its ID. */
-	str_clip(tasks->about, sizeof(tasks->about), node->name);
+	str_set(tasks->about, sizeof(tasks->about), node->name);
 	(void)entry_add_target(&entry, OWN_INVITATION);
 	propose_entry(tasks, &entry);
 }
@@ -267,7 +266,7 @@ get_drain(struct leader_tasks *tasks, const char *node)
 			free_one = &tasks->drains[i];
 	}
 	if (free_one != NULL)
-		str_clip(free_one->node, sizeof(free_one->node), node);
+		str_set(free_one->node, sizeof(free_one->node), node);
 	return free_one;
 }
 

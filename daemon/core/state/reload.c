@@ -4,7 +4,6 @@
 
 #include <errno.h>
 #include <limits.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -412,7 +411,7 @@ has_saved_text(const struct reload *reload)
 {
 	char path[PATH_MAX];
 
-	str_fmt(path, sizeof(path), "%s/" RELOAD_KEPT_NAME,
+	str_setf(path, sizeof(path), "%s/" RELOAD_KEPT_NAME,
 	    reload->options.directory);
 	return access(path, F_OK) == 0;
 }

@@ -1,7 +1,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -26,7 +25,7 @@ reload_text_name(const struct reload_text *text)
 static void
 kept_path(const char *directory, char path[PATH_MAX])
 {
-	str_fmt(path, PATH_MAX, "%s/" RELOAD_KEPT_NAME, directory);
+	str_setf(path, PATH_MAX, "%s/" RELOAD_KEPT_NAME, directory);
 }
 
 void
@@ -41,10 +40,14 @@ reload_text_read(const char *path, struct reload_text *text,
     struct config_errors *errors)
 {
 	memset(text, 0, sizeof(*text));
-	if (path != NULL)
-		str_clip(text->path, sizeof(text->path), path);
-	else if (config_find(text->path, false) != 0)
+	if (path == NULL && config_find(text->path, false) != 0)
 		text->path[0] = '\0';
+	if (path != NULL &&
+	    str_copy(text->path, sizeof(text->path), path) != 0) {
+		log_warnx("cannot read %s...: the path is longer than %zu "
+		    "bytes", CLIP(path, 64), sizeof(text->path) - 1);
+		return -ENAMETOOLONG;
+	}
 	return config_read(text->path[0] == '\0' ? NULL : text->path,
 	    &text->text, &text->length, errors);
 }
@@ -60,7 +63,7 @@ make_head(const struct reload_text *refused, char head[HEAD_BYTES + 1])
 	if (error != 0)
 		return error;
 	digest_text(result, DIGEST_BYTES, hexadecimal);
-	str_fmt(head, HEAD_BYTES + 1, HEAD "%s\n", hexadecimal);
+	str_setf(head, HEAD_BYTES + 1, HEAD "%s\n", hexadecimal);
 	return 0;
 }
 

@@ -33,7 +33,7 @@ get_member(struct replicas *replicas, const char *node)
 			spare = member;
 	}
 	memset(spare, 0, sizeof(*spare));
-	str_clip(spare->node, sizeof(spare->node), node);
+	str_set(spare->node, sizeof(spare->node), node);
 	return spare;
 }
 

@@ -3,7 +3,6 @@
 
 #include <errno.h>
 #include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -289,7 +288,7 @@ send_reply(shared_done *done, void *context, enum reply reply, const char *what)
 {
 	struct rules_result result = { .reply = (int)reply };
 
-	str_fmt(result.subject, sizeof(result.subject), "%s", CLIP(what, 128));
+	str_clip(result.subject, sizeof(result.subject), what);
 	done(context, &result);
 }
 

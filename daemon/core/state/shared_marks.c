@@ -1,5 +1,4 @@
 #include <errno.h>
-#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -15,7 +14,7 @@
 void
 mark_path(const struct shared *shared, const char *name, char path[PATH_MAX])
 {
-	str_fmt(path, PATH_MAX, "%s/%s", shared->directory, name);
+	str_setf(path, PATH_MAX, "%s/%s", shared->directory, name);
 }
 
 bool
@@ -67,12 +66,11 @@ mark_read(const struct shared *shared, const char *name, char *text,
 static void
 append_repair(struct shared *shared, const char *text)
 {
-	size_t used = strlen(shared->repairs);
 
 	if (text[0] == '\0' || strstr(shared->repairs, text) != NULL)
 		return;
-	str_fmt(shared->repairs + used, sizeof(shared->repairs) - used,
-	    "%s%s", used > 0 ? "; " : "", text);
+	str_add(shared->repairs, sizeof(shared->repairs),
+	    "%s%s", shared->repairs[0] != '\0' ? "; " : "", text);
 	line_make(shared->repairs);
 }
 

@@ -199,7 +199,7 @@ make_id(struct shared *shared, uint64_t *id)
 			return -EIO;
 		*id &= INT64_MAX;
 	} while (*id == 0);
-	str_fmt(text, sizeof(text), "%016" PRIx64 "\n", *id);
+	str_setf(text, sizeof(text), "%016" PRIx64 "\n", *id);
 	/* Write atomically: the log cannot be opened without a valid id. */
 	return mark_write(shared, MARK_ID, text);
 }
@@ -299,7 +299,7 @@ set_log_aside(struct shared *shared, const char *why)
 	int error;
 
 	/* After a restore, the effector has seen tokens of later entries. */
-	str_fmt(index, sizeof(index), "%" PRId64 "\n",
+	str_setf(index, sizeof(index), "%" PRId64 "\n",
 	    state_meta(shared->current)->applied_index);
 	error = mark_write(shared, JOURNAL_REWIND, index);
 	mark_path(shared, "cluster", directory);
@@ -396,8 +396,7 @@ handle_log_error(struct shared *shared, int error,
     const struct consensus_text *diagnostic)
 {
 	log_warnx("%s", diagnostic->text);
-	str_fmt(shared->failure, sizeof(shared->failure), "%s",
-	    CLIP(diagnostic->text, 158));
+	str_clip(shared->failure, sizeof(shared->failure), diagnostic->text);
 	shared->mending = is_damage(shared, error);
 	if (shared->consensus != NULL)
 		consensus_close(shared->consensus, log_closed, shared);

@@ -1,5 +1,4 @@
 /* This is separate from shared.c, which unit tests replace with a mock. */
-#include <stdio.h>
 
 #include "core/state/shared.h"
 #include "lib/str.h"
@@ -10,7 +9,7 @@ shared_propose_own(struct shared *shared, const char *node,
 {
 	char name[ENTRY_NAME_MAX + 1];
 
-	str_fmt(name, sizeof(name), "drover/%s", CLIP(node, 57));
+	str_setf(name, sizeof(name), "drover/%s", CLIP(node, 57));
 	entry->caller = (struct entry_caller){ .name = name, .origin = "",
 		.role = ROLE_SYSTEM, .via = VIA_SYSTEM };
 	entry->measured_index = shared_applied(shared);

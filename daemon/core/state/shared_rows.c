@@ -4,7 +4,6 @@
 
 #include <inttypes.h>
 #include <math.h>
-#include <stdio.h>
 #include <string.h>
 
 #include <drover/rows.h>
@@ -395,7 +394,8 @@ copy_key_name(char name[KEY_NAME_BYTES], const struct row_key *key)
 {
 	if (key->hash[0] == '\0')
 		return key_name_of_subject(name, key->name);
-	copy_line(name, KEY_NAME_BYTES, key->name);
+	/* An older release accepted a name that is one byte too long. */
+	str_set(name, KEY_NAME_BYTES, CLIP(key->name, KEY_NAME_BYTES - 1));
 	return 0;
 }
 
@@ -444,8 +444,7 @@ _Static_assert(sizeof(((struct drover_key_row *)0)->models) == KEY_HEAD_BYTES &&
 static const char *
 format_part_key(char key[TABLE_IMAGE_KEY_BYTES], const char *name, int64_t part)
 {
-	str_fmt(key, TABLE_IMAGE_KEY_BYTES, "%s#%" PRId64, CLIP(name, 64),
-	    part);
+	str_setf(key, TABLE_IMAGE_KEY_BYTES, "%s#%" PRId64, name, part);
 	return key;
 }
 
@@ -553,12 +552,12 @@ format_key(enum row_table table, const void *row,
 	const struct row_audit *action = row;
 
 	if (row_kind(table)->fields[0].capacity > 0)
-		str_clip(key, TABLE_IMAGE_KEY_BYTES, row);
+		str_set(key, TABLE_IMAGE_KEY_BYTES, row);
 	else if (table == ROW_TABLE_AUDIT)
-		str_fmt(key, TABLE_IMAGE_KEY_BYTES, "%" PRId64 ".%" PRId64,
+		str_setf(key, TABLE_IMAGE_KEY_BYTES, "%" PRId64 ".%" PRId64,
 		    action->id, action->n);
 	else
-		str_fmt(key, TABLE_IMAGE_KEY_BYTES, "%" PRId64,
+		str_setf(key, TABLE_IMAGE_KEY_BYTES, "%" PRId64,
 		    *(const int64_t *)row);
 }
 

@@ -1,4 +1,3 @@
-#include <stdio.h>
 #include <string.h>
 
 #include "config/backend_kind.h"
@@ -70,8 +69,8 @@ strategy_add_step(struct planner_plan *plan, enum step_phase phase,
 	step->timeout_ms = operation_find(operation)->timeout_ms;
 	step->tries = operation_find(operation)->idempotence < 3 ? TRIES : 1;
 	step->state = STEP_STATE_WAITING;
-	str_clip(step->node, sizeof(step->node), node);
-	str_clip(step->target, sizeof(step->target), target);
+	str_set(step->node, sizeof(step->node), node);
+	str_set(step->target, sizeof(step->target), target);
 	/* Depend on all earlier steps.  Undo steps are always added last. */
 	step->after = (INT64_C(1) << plan->step_count) - 1;
 	return plan->step_count++;

@@ -1,8 +1,8 @@
 /* The strategies backend.restart and model.unload+restart. */
-#include <stdio.h>
 #include <string.h>
 
 #include "detect/fault.h"
+#include "lib/str.h"
 #include "plan/precondition.h"
 #include "plan/strategies/common.h"
 #include "replica/model_name.h"
@@ -79,10 +79,10 @@ static void
 add_model(struct row_step *step, const char *model, size_t spare)
 {
 	char models[sizeof(step->operand)];
-	int length = snprintf(models, sizeof(models), "%s%s%s", step->operand,
-	    step->operand[0] == '\0' ? "" : " ", model);
 
-	if ((size_t)length + spare < sizeof(models))
+	if (str_build(models, sizeof(models), "%s%s%s", step->operand,
+	    step->operand[0] == '\0' ? "" : " ", model) == 0 &&
+	    strlen(models) + spare < sizeof(models))
 		step_set_input(step, models, 0, 0);
 }
 

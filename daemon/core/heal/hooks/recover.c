@@ -1,6 +1,5 @@
 /* The leader's hooks for backend.recover, which run its checks. */
 #include <math.h>
-#include <stdio.h>
 #include <string.h>
 
 #include <drover/rows.h>
@@ -15,7 +14,7 @@ describe_cuts(const struct healer *healer, const struct cluster_state *state,
 {
 	const struct service_backend *backend = service_backend(
 	    healer_get_service(healer, state), plan->target);
-	char models[128], oldest[48] = "";
+	char loss[128], oldest[48] = "";
 	struct request_view traffic;
 	double count;
 
@@ -27,13 +26,13 @@ describe_cuts(const struct healer *healer, const struct cluster_state *state,
 	if (traffic.oldest != NULL)
 		str_fmt(oldest, sizeof(oldest), " (the oldest has run %.0f s)",
 		    fmax(traffic.oldest->duration, 0) / 1000);
-	str_clip(models, sizeof(models), text);
+	str_clip(loss, sizeof(loss), text);
 	if (count > 0)
 		str_fmt(text, size, "may cut %.0f request%s in flight%s; %s",
-		    count, count == 1 ? "" : "s", oldest, models);
+		    count, count == 1 ? "" : "s", oldest, loss);
 	else
 		str_fmt(text, size, "no known request is in flight; %s",
-		    models);
+		    loss);
 	return count > 0;
 }
 
@@ -57,10 +56,12 @@ await_cancellation(struct healer *healer, const struct row_step *step,
     bool is_late)
 {
 	if (!is_in_flight(healer, step->operand)) {
-		strcpy(healer->text, "the request has ended");
+		str_clip(healer->text, sizeof(healer->text),
+		    "the request has ended");
 		return STEP_CODE_DONE;
 	}
-	strcpy(healer->text, "the router has not cancelled the request");
+	str_clip(healer->text, sizeof(healer->text),
+	    "the router has not cancelled the request");
 	return is_late ? STEP_CODE_REFUSED : -1;
 }
 
@@ -72,11 +73,12 @@ await_recovery(struct healer *healer, const struct cluster_state *state,
 
 	if (fault != NULL && healer->watch != NULL &&
 	    reconcile_is_cleared(healer->watch, state, fault, healer->now_ms)) {
-		strcpy(healer->text, "the fault has cleared");
+		str_clip(healer->text, sizeof(healer->text),
+		    "the fault has cleared");
 		return STEP_CODE_DONE;
 	}
 	healer_want_canary(healer, plan);
-	strcpy(healer->text, "the fault persists");
+	str_clip(healer->text, sizeof(healer->text), "the fault persists");
 	return is_late ? STEP_CODE_REFUSED : -1;
 }
 
