@@ -205,7 +205,7 @@ apply_fault_seen(struct applying *applying)
 	const struct entry *entry = applying->entry;
 	int64_t class = entry_number(entry, ARGUMENT_CLASS, 0);
 	const char *device = entry_text(entry, ARGUMENT_DEVICE);
-	const struct row_fault *before = state_fault_of(applying->state,
+	const struct row_fault *before = state_recent_fault_of(applying->state,
 	    class, entry->targets[0], device);
 	struct row_fault fault = { .id = applying->index, .class = class,
 		.first_ms = applying->now_ms,

@@ -217,6 +217,5 @@ bar_stops(const struct cluster_state *state, const struct bar_finding *finding)
 		return false;
 	fault = state_fault_of(state, finding->class, finding->target,
 	    finding->device);
-	return fault == NULL || fault->end_ms != 0 ||
-	    fault->open_ms <= bar->made_ms;
+	return fault == NULL || fault->open_ms <= bar->made_ms;
 }

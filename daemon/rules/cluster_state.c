@@ -245,7 +245,7 @@ subject_place(const struct cluster_state *state, const struct row_fault *fault)
 }
 
 const struct row_fault *
-state_fault_of(const struct cluster_state *state, int64_t class,
+state_recent_fault_of(const struct cluster_state *state, int64_t class,
     const char *target, const char *device)
 {
 	struct row_fault key = { .id = INT64_MIN, .class = class };
@@ -264,6 +264,16 @@ state_fault_of(const struct cluster_state *state, int64_t class,
 			return fault;
 	}
 	return NULL;
+}
+
+const struct row_fault *
+state_fault_of(const struct cluster_state *state, int64_t class,
+    const char *target, const char *device)
+{
+	const struct row_fault *fault = state_recent_fault_of(state, class,
+	    target, device);
+
+	return fault != NULL && fault->end_ms == 0 ? fault : NULL;
 }
 
 /* Add the row to its table's secondary index, if there is one. */

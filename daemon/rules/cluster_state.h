@@ -117,7 +117,13 @@ const void *state_at(const struct cluster_state *state, enum row_table table,
 const void *state_row(const struct cluster_state *state, enum row_table table,
 	    const void *key);
 
-/* Look up a row.  Returns NULL if it does not exist or the name is too long. */
+/*
+ * Look up a row by its key, even if it has ended or expired; rules/expiry.h
+ * decides whether a credential is valid.  Returns NULL if the row does not
+ * exist or the name is too long.  In contrast, the functions that search by
+ * subject, state_*_of() and state_*_on(), return only what is current, unless
+ * their names say "recent" or "last".
+ */
 const struct row_node *state_node(const struct cluster_state *state,
 	    const char *name);
 const struct row_setting *state_setting(const struct cluster_state *state,
@@ -153,8 +159,14 @@ const struct row_note *state_note(const struct cluster_state *state,
 	    int64_t id);
 const struct row_fault *state_fault(const struct cluster_state *state,
 	    int64_t id);
-/* Return the live fault with this class, target and device, or NULL. */
+/* Return the ongoing fault with this class, target and device, or NULL. */
 const struct row_fault *state_fault_of(const struct cluster_state *state,
+	    int64_t class, const char *target, const char *device);
+/*
+ * Like state_fault_of(), but also return a fault that has ended and is not yet
+ * closed.  A recurrence continues such a fault.
+ */
+const struct row_fault *state_recent_fault_of(const struct cluster_state *state,
 	    int64_t class, const char *target, const char *device);
 const struct row_prediction *state_prediction(const struct cluster_state *state,
 	    int64_t id);

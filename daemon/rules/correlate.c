@@ -134,7 +134,8 @@ correlate_is_symptom(const struct cluster_state *state,
 	for (i = 0; i < CAUSES && fault->class == FAULT_MODEL_UNAVAILABLE;
 	    i++) {
 		root = causes[i].fault != fault->class ? NULL :
-		    state_fault_of(state, causes[i].root, fault->target, "");
+		    state_recent_fault_of(state, causes[i].root, fault->target,
+		    "");
 		if (root != NULL && root->open_ms != 0 &&
 		    root->end_ms >= fault->since_ms &&
 		    now_ms - root->end_ms < TOGETHER_MS)

@@ -288,7 +288,7 @@ needs_update(const struct comparison *pass,
     const struct finding_standing *standing)
 {
 	const struct fault_kind *kind = fault_kind_find(standing->class);
-	const struct row_fault *fault = state_fault_of(pass->state,
+	const struct row_fault *fault = state_recent_fault_of(pass->state,
 	    standing->class, standing->place.object, standing->place.device);
 
 	if ((pass->urgent && kind->severity < DROVER_SEVERITY_MAJOR) ||
@@ -379,7 +379,7 @@ next_for_node(struct comparison *pass, const struct reconcile_node *one)
 static bool
 is_planned_shutdown(const struct comparison *pass, const struct row_node *row)
 {
-	const struct row_fault *fault = state_fault_of(pass->state,
+	const struct row_fault *fault = state_recent_fault_of(pass->state,
 	    FAULT_NODE_DOWN, row->name, "");
 
 	return row->absence == ABSENCE_STOPPED &&

@@ -217,8 +217,7 @@ is_overtaken(const struct healer *healer, const struct cluster_state *state,
 	    state_fault_of(state, FAULT_BACKEND_CRASH, target, "");
 	const struct service_backend *backend;
 
-	if (crash == NULL || crash->end_ms != 0 ||
-	    crash->state == FAULT_STATE_ESCALATED ||
+	if (crash == NULL || crash->state == FAULT_STATE_ESCALATED ||
 	    is_untreated(healer, crash))
 		return false;
 	backend = service_backend(healer_get_service(healer, state), target);

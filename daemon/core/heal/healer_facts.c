@@ -306,10 +306,8 @@ fill_placement_case(const struct service *service,
 static bool
 has_driver_mismatch(const struct planner_input *input)
 {
-	const struct row_fault *fault = state_fault_of(input->state,
-	    FAULT_GPU_DRIVER, input->fault->node, "gpu/0");
-
-	return fault != NULL && fault->end_ms == 0;
+	return state_fault_of(input->state, FAULT_GPU_DRIVER,
+	    input->fault->node, "gpu/0") != NULL;
 }
 
 static void

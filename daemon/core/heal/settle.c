@@ -2,7 +2,6 @@
 
 #include <inttypes.h>
 #include <math.h>
-#include <stdio.h>
 #include <string.h>
 
 #include <drover/rows.h>
@@ -20,10 +19,7 @@ static bool
 has_fault(const struct cluster_state *state, enum fault_class class,
     const char *target)
 {
-	const struct row_fault *fault = state_fault_of(state, class, target,
-	    "");
-
-	return fault != NULL && fault->end_ms == 0;
+	return state_fault_of(state, class, target, "") != NULL;
 }
 
 /*

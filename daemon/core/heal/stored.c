@@ -1,7 +1,6 @@
 /* The leader's hooks for model.pull, model.repair and model.remove. */
 #include <errno.h>
 #include <math.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -46,10 +45,8 @@ static bool
 is_damaged(const struct cluster_state *state, const char *target,
     const struct drover_model_row *replica)
 {
-	const struct row_fault *damage = state_fault_of(state,
-	    FAULT_MODEL_DAMAGED, target, replica->name);
-
-	return damage != NULL && damage->end_ms == 0;
+	return state_fault_of(state, FAULT_MODEL_DAMAGED, target,
+	    replica->name) != NULL;
 }
 
 struct stored_loss

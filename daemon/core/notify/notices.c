@@ -153,7 +153,7 @@ needs_operator(const struct cluster_state *state, const struct row_fault *fault)
 	/* That fault is a symptom of this one, so it is not reported itself. */
 	outage = state_fault_of(state, FAULT_MODEL_UNAVAILABLE, fault->target,
 	    "");
-	if (outage != NULL && outage->end_ms == 0 && outage->open_ms != 0)
+	if (outage != NULL && outage->open_ms != 0)
 		return true;
 	return family == FAULT_FAMILY_SERVER &&
 	    (fault->state == FAULT_STATE_ESCALATED ||

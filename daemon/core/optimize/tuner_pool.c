@@ -76,14 +76,11 @@ is_broken(const struct cluster_state *shared,
 {
 	static const enum fault_class classes[] = { FAULT_BACKEND_STUCK,
 		FAULT_BACKEND_BADOUTPUT };
-	const struct row_fault *fault;
-	size_t i;
 
-	for (i = 0; i < ARRAY_SIZE(classes); i++) {
-		fault = state_fault_of(shared, classes[i], backend->target, "");
-		if (fault != NULL && fault->end_ms == 0)
+	for (size_t i = 0; i < ARRAY_SIZE(classes); i++)
+		if (state_fault_of(shared, classes[i], backend->target,
+		    "") != NULL)
 			return true;
-	}
 	return backend->row->state == DROVER_BACKEND_STATE_DOWN;
 }
 

@@ -157,10 +157,8 @@ loads_on_request(const struct drover_backend_row *row)
 static bool
 is_saturating(const struct cluster_state *shared, const char *backend)
 {
-	const struct row_fault *fault = state_fault_of(shared,
-	    FAULT_PREDICTED_CAP_SATURATED, backend, "");
-
-	return fault != NULL && fault->end_ms == 0;
+	return state_fault_of(shared, FAULT_PREDICTED_CAP_SATURATED, backend,
+	    "") != NULL;
 }
 
 static void

@@ -342,7 +342,7 @@ set_prediction_row(struct table_image *image, const char *key,
 		row.settled = shared_wall_ns(shared, shared_time_ms(shared));
 	if (shown == NULL || !pending)
 		fill_first_forecast(&row, prediction);
-	if (fault != NULL && fault->end_ms == 0)
+	if (fault != NULL)
 		follow_fault(&row, shared, fault);
 	return table_image_name(image, key, &row);
 }

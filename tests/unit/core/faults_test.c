@@ -699,7 +699,7 @@ a_true_prediction_is_never_withdrawn(void)
 		CU_ASSERT_NOT_EQUAL(prediction_outcome(one), OUTCOME_WITHDRAWN);
 		/* The fault must not end before the outcome is known. */
 		CU_ASSERT_TRUE(one->outcome == OUTCOME_HIT ||
-		    state_fault_of(state, one->class, one->target,
+		    state_recent_fault_of(state, one->class, one->target,
 		    one->device)->end_ms == 0);
 	}
 	CU_ASSERT_PTR_NOT_NULL_FATAL(one);

@@ -208,7 +208,7 @@ an_informational_fault_is_never_escalated(void)
 	find(FAULT_PLACEMENT_IDLE, "n3/a", "big");
 	run(120000);
 	CU_ASSERT_EQUAL(count_plans(), 0);
-	CU_ASSERT_EQUAL(state_fault_of(door.state, FAULT_BACKEND_PREFILL,
+	CU_ASSERT_EQUAL(state_recent_fault_of(door.state, FAULT_BACKEND_PREFILL,
 	    "n2/a", "")->state, FAULT_STATE_OPEN);
 	end();
 }
@@ -309,11 +309,11 @@ a_fault_shows_the_plan_of_another_class(void)
 	find(FAULT_DISK_FULL, "n2", "/");
 	run(5000);
 	for (i = 0; i < 2; i++)
-		CU_ASSERT_PTR_EQUAL(cover_find_shown(door.state, state_fault_of(
-		    door.state, standing[1][i].class, "n2",
-		    standing[1][i].place.device)), plan_at(0));
+		CU_ASSERT_PTR_EQUAL(cover_find_shown(door.state,
+		    state_recent_fault_of( door.state, standing[1][i].class,
+		    "n2", standing[1][i].place.device)), plan_at(0));
 	CU_ASSERT_PTR_NULL(cover_find_shown(door.state,
-	    state_fault_of(door.state, FAULT_DISK_FULL, "n2", "/")));
+	    state_recent_fault_of(door.state, FAULT_DISK_FULL, "n2", "/")));
 	end();
 }
 
@@ -434,7 +434,7 @@ judge_slow_drain(enum fault_class class, const char *device, int64_t age_ms)
 	find(class, "n2/a", device);
 	standing[1][1].since_ms = door.now_ms - age_ms;
 	run(40000);
-	CU_ASSERT_TRUE(state_fault_of(door.state, class, "n2/a",
+	CU_ASSERT_TRUE(state_recent_fault_of(door.state, class, "n2/a",
 	    device)->state > FAULT_STATE_OPEN);
 	drain_end = DRAIN_DONE;
 	run(20000);
@@ -505,8 +505,8 @@ a_fault_text_follows_the_finding(void)
 	strcpy(standing[1][0].text, "kill -CONT 6944");
 	findings[1].revision++;
 	run(1000);
-	CU_ASSERT_STRING_EQUAL(state_fault_of(door.state, FAULT_BACKEND_STUCK,
-	    "n2/a", "")->text, "kill -CONT 6944");
+	CU_ASSERT_STRING_EQUAL(state_recent_fault_of(door.state,
+	    FAULT_BACKEND_STUCK, "n2/a", "")->text, "kill -CONT 6944");
 	end();
 }
 

@@ -220,7 +220,7 @@ all_plans_count_while_a_voter_is_older(void)
 {
 	lose_node_after_heat(FEATURE_LEARNING);
 	CU_ASSERT_EQUAL(count_plans(), 3);
-	CU_ASSERT_EQUAL(state_fault_of(door.state, FAULT_NODE_DOWN, "n2",
+	CU_ASSERT_EQUAL(state_recent_fault_of(door.state, FAULT_NODE_DOWN, "n2",
 	    "")->state, FAULT_STATE_ESCALATED);
 	end();
 }
@@ -310,8 +310,8 @@ a_rejection_applies_to_every_gpu(void)
 	decide(ENTRY_PLAN_REJECT, plan_at(0));
 	run(60000);
 	CU_ASSERT_EQUAL(count_plans(), 1);
-	CU_ASSERT_EQUAL(state_fault_of(door.state, FAULT_GPU_THERMAL, "n2",
-	    "gpu/2")->state, FAULT_STATE_ESCALATED);
+	CU_ASSERT_EQUAL(state_recent_fault_of(door.state, FAULT_GPU_THERMAL,
+	    "n2", "gpu/2")->state, FAULT_STATE_ESCALATED);
 	end();
 }
 
@@ -542,11 +542,11 @@ a_working_backend_is_cleared_soon_after_a_restart(void)
 		 * fault again.
 		 */
 		run(2000);
-		CU_ASSERT_EQUAL(state_fault_of(door.state, cases[i].class,
-		    "n2/a", "")->end_ms, 0);
+		CU_ASSERT_EQUAL(state_recent_fault_of(door.state,
+		    cases[i].class, "n2/a", "")->end_ms, 0);
 		run(8000);
-		CU_ASSERT_EQUAL(state_fault_of(door.state, cases[i].class,
-		    "n2/a", "")->state == FAULT_STATE_CLEARED,
+		CU_ASSERT_EQUAL(state_recent_fault_of(door.state,
+		    cases[i].class, "n2/a", "")->state == FAULT_STATE_CLEARED,
 		    cases[i].cleared);
 		end();
 	}

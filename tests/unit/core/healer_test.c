@@ -485,7 +485,7 @@ lose_node(int64_t later_ms)
 		go_on();
 	check_healed();
 	CU_ASSERT_EQUAL(only_plan()->strategy, STRATEGY_FAILOVER);
-	CU_ASSERT_EQUAL(state_fault_of(door.state, FAULT_NODE_DOWN, "n3",
+	CU_ASSERT_EQUAL(state_recent_fault_of(door.state, FAULT_NODE_DOWN, "n3",
 	    "")->severity, DROVER_SEVERITY_CRITICAL);
 	end();
 }
@@ -506,7 +506,8 @@ briefly_unrepairable_fault_not_escalated(void)
 static const struct row_fault *
 fault_of_disk(void)
 {
-	return state_fault_of(door.state, FAULT_DISK_FULL, "n3", "state");
+	return state_recent_fault_of(door.state, FAULT_DISK_FULL, "n3",
+	    "state");
 }
 
 /* The explanation must remain when new evidence updates the fault text. */

@@ -531,7 +531,8 @@ every_reported_fault_ends_with_its_finding(void)
 		findings[1].standing_count = 0;
 		findings[1].revision++;
 		advance(180000);
-		fault = state_fault_of(door.state, kind->number, target, "");
+		fault = state_recent_fault_of(door.state, kind->number, target,
+		    "");
 		CU_ASSERT_TRUE(fault != NULL && fault->end_ms != 0);
 		CU_ASSERT_PTR_NULL(state_plan_on(door.state, target));
 		CU_ASSERT_PTR_NULL(state_curb(door.state, target));

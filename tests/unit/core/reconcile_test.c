@@ -204,7 +204,7 @@ pass(int64_t ms)
 static const struct row_fault *
 fault_of(size_t node)
 {
-	return state_fault_of(rows, FAULT_DISK_FULL, name_of(node),
+	return state_recent_fault_of(rows, FAULT_DISK_FULL, name_of(node),
 	    "disk");
 }
 
@@ -311,7 +311,7 @@ faults_kept_without_report(void)
 static const struct row_fault *
 down_of(size_t node)
 {
-	return state_fault_of(rows, FAULT_NODE_DOWN, name_of(node), "");
+	return state_recent_fault_of(rows, FAULT_NODE_DOWN, name_of(node), "");
 }
 
 static void
@@ -346,14 +346,14 @@ member_with_diverged_state_fault(void)
 	put_node(1, NODE_UP);
 	other = 1;
 	CU_ASSERT_EQUAL(lead(0), 1);
-	fault = state_fault_of(rows, FAULT_STATE_DIVERGED, "n1", "");
+	fault = state_recent_fault_of(rows, FAULT_STATE_DIVERGED, "n1", "");
 	CU_ASSERT_PTR_NOT_NULL_FATAL(fault);
 	CU_ASSERT_EQUAL(fault->state, FAULT_STATE_OPEN);
 	CU_ASSERT_EQUAL(lead(0), 0);
 	other = SIZE_MAX;
 	CU_ASSERT_EQUAL(lead(0), 1);
-	CU_ASSERT_PTR_NULL(state_fault_of(rows, FAULT_STATE_DIVERGED, "n0",
-	    ""));
+	CU_ASSERT_PTR_NULL(state_recent_fault_of(rows, FAULT_STATE_DIVERGED,
+	    "n0", ""));
 	end();
 }
 
@@ -369,7 +369,8 @@ downgraded_member_is_a_fault(void)
 	CU_ASSERT_EQUAL(lead(0), 1);
 	pass(fault_kind_find(FAULT_SETUP_INVALID)->confirm_ms);
 	CU_ASSERT_EQUAL(lead(0), 1);
-	fault = state_fault_of(rows, FAULT_SETUP_INVALID, "n1", "version");
+	fault = state_recent_fault_of(rows, FAULT_SETUP_INVALID, "n1",
+	    "version");
 	CU_ASSERT_PTR_NOT_NULL_FATAL(fault);
 	CU_ASSERT_EQUAL(fault->state, FAULT_STATE_OPEN);
 	/* The node's own reports do not mention the fault. */
@@ -377,7 +378,8 @@ downgraded_member_is_a_fault(void)
 	CU_ASSERT_EQUAL(lead(0), 0);
 	downgraded = false;
 	CU_ASSERT_EQUAL(lead(0), 1);
-	fault = state_fault_of(rows, FAULT_SETUP_INVALID, "n1", "version");
+	fault = state_recent_fault_of(rows, FAULT_SETUP_INVALID, "n1",
+	    "version");
 	CU_ASSERT_EQUAL(fault->state, FAULT_STATE_CLEARED);
 	end();
 }
@@ -614,7 +616,7 @@ a_fault_waits_until_all_voters_know_its_class(void)
 	CU_ASSERT_EQUAL(lead(0), 0);
 	set_level(rows, since);
 	CU_ASSERT_EQUAL(lead(0), 1);
-	CU_ASSERT_PTR_NOT_NULL(state_fault_of(rows, FAULT_MODEL_OFFGPU,
+	CU_ASSERT_PTR_NOT_NULL(state_recent_fault_of(rows, FAULT_MODEL_OFFGPU,
 	    "n1", "llama3"));
 	end();
 }
@@ -668,8 +670,8 @@ full_table_does_not_delay_a_crash(void)
 	find(1, FAULT_BACKEND_CRASH, "");
 	CU_ASSERT_EQUAL(report(1, 0, true), 0);
 	CU_ASSERT_EQUAL(lead(0), 1);
-	CU_ASSERT_PTR_NOT_NULL(state_fault_of(rows, FAULT_BACKEND_CRASH, "n1",
-	    ""));
+	CU_ASSERT_PTR_NOT_NULL(state_recent_fault_of(rows, FAULT_BACKEND_CRASH,
+	    "n1", ""));
 	end();
 }
 
@@ -687,8 +689,8 @@ crash_overtakes_the_end_of_a_storm(void)
 		    cluster_ms, now_ms, &entry));
 		apply(0, &entry, REPLY_OK);
 	}
-	CU_ASSERT_PTR_NOT_NULL(state_fault_of(rows, FAULT_BACKEND_CRASH, "n1",
-	    ""));
+	CU_ASSERT_PTR_NOT_NULL(state_recent_fault_of(rows, FAULT_BACKEND_CRASH,
+	    "n1", ""));
 	end();
 }
 
