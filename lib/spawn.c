@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "lib/file.h"
+#include "lib/shortage.h"
 #include "lib/spawn.h"
 
 #define EXIT_NOT_RUN	127
@@ -118,8 +119,7 @@ spawn_wait(pid_t pid)
 {
 	int status;
 
-	if (pid == -EAGAIN || pid == -ENOMEM || pid == -EMFILE ||
-	    pid == -ENFILE)
+	if (is_shortage(-pid))
 		return -1;
 	if (pid <= 0)
 		return EXIT_NOT_RUN;
