@@ -253,6 +253,19 @@ model_in_question(const struct planner_input *input)
 	return input->model_count == 0 ? "" : input->models[0];
 }
 
+void
+healer_fill_owner(const struct service_backend *backend,
+    struct planner_input *input)
+{
+	input->backend.repair = backend->row->repair;
+	if (backend->node != NULL &&
+	    (backend->row->repair == DROVER_REPAIR_UNIT ||
+	    backend->row->repair == DROVER_REPAIR_CONTAINER))
+		repair_find_launcher(backend->node->row->launchers,
+		    backend->row->name, input->backend.owner,
+		    sizeof(input->backend.owner));
+}
+
 static void
 fill_backend_case(const struct service *service,
     const struct service_backend *backend, struct planner_input *input)
@@ -274,14 +287,8 @@ fill_backend_case(const struct service *service,
 		input->backend.bytes += bytes_of(named->row);
 	input->backend.kind = backend->row->kind;
 	input->backend.state = backend->row->state;
-	input->backend.repair = backend->row->repair;
 	input->backend.owner_state = backend->row->owner_state;
-	if (backend->node != NULL &&
-	    (backend->row->repair == DROVER_REPAIR_UNIT ||
-	    backend->row->repair == DROVER_REPAIR_CONTAINER))
-		repair_find_launcher(backend->node->row->launchers,
-		    backend->row->name, input->backend.owner,
-		    sizeof(input->backend.owner));
+	healer_fill_owner(backend, input);
 	slots = service_slots(service, backend, model_in_question(input));
 	input->target_slots = slots.target;
 	input->ready_slots = slots.ready;

@@ -156,5 +156,8 @@ int	drill_observe(struct healer *healer, const struct cluster_state *state,
  */
 bool	drill_undo_response(struct healer *healer,
 	    const struct cluster_state *state, const struct row_plan *plan);
+/* Fill in how a backend is restarted, and by which unit or container. */
+void	healer_fill_owner(const struct service_backend *backend,
+	    struct planner_input *input);
 
 #endif

@@ -72,7 +72,7 @@ struct backend_status;
 void	repair_list_owners(const struct backend_status *backends, size_t count,
 	    char *text, size_t size);
 /* Copy the name that the list has for a backend, or "". */
-void	repair_find_launcher(const char *list, const char *backend, char *name,
+void	repair_find_launcher(const char *list, const char *backend, char *text,
 	    size_t size);
 
 #endif

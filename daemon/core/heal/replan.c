@@ -116,13 +116,7 @@ get_present_terms(const struct healer *healer, const struct row_plan *plan,
 		return;
 	if (strcmp(fault->node, backend->row->node) == 0)
 		input->diagnosis = *replan_get_diagnosis(healer, fault);
-	input->backend.repair = backend->row->repair;
-	if (backend->node != NULL &&
-	    (backend->row->repair == DROVER_REPAIR_UNIT ||
-	    backend->row->repair == DROVER_REPAIR_CONTAINER))
-		repair_find_launcher(backend->node->row->launchers,
-		    backend->row->name, input->backend.owner,
-		    sizeof(input->backend.owner));
+	healer_fill_owner(backend, input);
 }
 
 const char *
