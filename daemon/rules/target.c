@@ -1,15 +1,22 @@
-#include "lib/str.h"
 #include "rules/target.h"
 
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>
 
+#include <drover/rows.h>
+
+#include "lib/str.h"
+
 /* Maximum lengths of the shortened names, including the hash suffix. */
 #define NODE_MAX	30
 #define BACKEND_MAX	(TARGET_BYTES - 2 - NODE_MAX)
 /* Length of a hash suffix such as "_0123abcd". */
 #define DIGEST_MAX	9
+
+_Static_assert(sizeof(((struct drover_fault_row *)0)->target) ==
+    TARGET_BYTES - 1 && sizeof(((struct drover_plan_row *)0)->target) ==
+    TARGET_BYTES - 1, "target_in_segment() must match the columns");
 
 /* 32-bit FNV-1a. */
 static uint32_t

@@ -12,7 +12,7 @@
 
 void	target_of_backend(char target[TARGET_BYTES], const char *node,
 	    const char *backend);
-/* Likewise, but truncated as in the segment's rows, which hold a byte less. */
+/* Build the target as a segment shows it.  Its columns hold one byte less. */
 void	target_in_segment(char target[TARGET_BYTES], const char *node,
 	    const char *backend);
 /* Return whether a hold with this scope covers the target on the node. */
