@@ -29,7 +29,8 @@ add_library(drover-core-parts STATIC
 	faults/culprits.c sample/consumers.c
 	faults/faults_foresight.c faults/faults_gpu.c
 	faults/findings.c faults/oom_filter.c faults/predictions.c
-	faults/reconcile.c faults/reconcile_diagnosis.c faults/reconcile_next.c
+	faults/reconcile.c faults/reconcile_diagnosis.c
+	faults/reconcile_evidence.c faults/reconcile_next.c
 	faults/group_shared.c faults/recovery.c
 	faults/inspect_models.c faults/inspect_setup.c faults/inspection.c
 	faults/router_faults.c faults/shortfall.c faults/spawn.c

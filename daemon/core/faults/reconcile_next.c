@@ -1,4 +1,4 @@
-/* Compares the nodes' findings with the shared state. */
+/* Builds the entries that bring the shared state in line with the findings. */
 #include <inttypes.h>
 
 #include "core/faults/predictions.h"
@@ -7,7 +7,6 @@
 #include "lib/str.h"
 #include "lib/time_scale.h"
 #include "rules/absence.h"
-#include "rules/bar.h"
 #include "rules/correlate.h"
 #include "rules/fault.h"
 #include "rules/kind.h"
@@ -18,13 +17,10 @@
 /* Confidence of the findings that the leader makes itself. */
 #define FOUND_HERE_PPM	990000
 
-#define LISTEN_GRACE_MS	policy_time(20000)
 
 /* After this many entries since the last sample, the worst faults go first. */
 #define BACKLOG_ENTRIES	4
 
-/* The device of a setup.invalid fault about a version that is too old. */
-#define VERSION_DEVICE	"version"
 
 /* The context of one comparison. */
 struct comparison {
@@ -37,175 +33,6 @@ struct comparison {
 	/* Consider only the start of major and critical faults. */
 	bool			 urgent;
 };
-
-static bool
-would_be_found(const struct reconcile_node *one, const struct row_fault *fault,
-    int64_t now_ms)
-{
-	return now_ms - one->findings.begun_ms >= RECONCILE_GRACE_MS ||
-	    (one->met_ms >= 0 && fault->last_ms > one->met_ms);
-}
-
-/*
- * Return true if there is direct evidence that the fault is over.  Detectors
- * that have just started report only what is wrong, so their silence proves
- * nothing.  Evidence of health counts once they have run long enough to
- * confirm and to clear a fault of this class.
- */
-static bool
-is_disproved(const struct reconciler *watch, const struct reconcile_node *one,
-    const struct row_fault *fault)
-{
-	const struct fault_kind *kind = fault_kind_find(
-	    (unsigned int)fault->class);
-
-	return kind != NULL && watch->calls.disproves != NULL &&
-	    one->taken_ms - one->findings.begun_ms >=
-	    policy_time(kind->confirm_ms + kind->clear_ms) &&
-	    watch->calls.disproves(watch->calls.context, fault);
-}
-
-/* Return true if shadow mode or a false-alarm threshold hides the finding. */
-static bool
-is_barred(const struct cluster_state *state,
-    const struct finding_standing *standing, int64_t now_ms)
-{
-	return predictions_is_unproven(state, standing) ||
-	    bar_stops(state, &(struct bar_finding){
-	    .class = standing->class, .target = standing->place.object,
-	    .device = standing->place.device,
-	    .value_milli = standing->value_milli,
-	    .threshold_milli = standing->threshold_milli,
-	    .confidence_ppm = standing->confidence_ppm,
-	    .age_ms = now_ms - standing->since_ms });
-}
-
-static bool
-is_found(const struct reconcile_node *one, const struct cluster_state *state,
-    const struct row_fault *fault, int64_t now_ms)
-{
-	const struct finding_standing *standing = findings_find(&one->findings,
-	    fault->class, fault->target, fault->device);
-
-	return standing != NULL && !is_barred(state, standing, now_ms);
-}
-
-static bool
-is_version_fault(int64_t class, const char *device)
-{
-	return class == FAULT_SETUP_INVALID &&
-	    strcmp(device, VERSION_DEVICE) == 0;
-}
-
-/* Return true for the faults that the leader detects itself. */
-static bool
-is_found_here(int64_t class, const char *device)
-{
-	return absence_is_class(class) || class == FAULT_STATE_DIVERGED ||
-	    reconcile_is_replica_class(class) ||
-	    is_version_fault(class, device);
-}
-
-/* Return true if the leader detects this fault.  Removed nodes have none. */
-static bool
-leader_sees(const struct reconciler *watch, const struct cluster_state *state,
-    int64_t class, const char *target, const char *device)
-{
-	const struct row_node *row = state_node(state, target);
-	const struct reconcile_finding *findings;
-	size_t count;
-
-	if (reconcile_is_replica_class(class)) {
-		findings = reconcile_get_findings(watch, class, &count);
-		return findings == NULL || reconcile_find_finding(findings,
-		    count, class, target, device) != NULL;
-	}
-	if (absence_is_class(class))
-		return absence_stands(row, class);
-	if (is_version_fault(class, device))
-		return row != NULL && watch->calls.too_old != NULL &&
-		    watch->calls.too_old(watch->calls.context, target);
-	return row != NULL && watch->calls.diverged != NULL &&
-	    watch->calls.diverged(watch->calls.context, target);
-}
-
-bool
-reconcile_is_detected(const struct reconciler *watch,
-    const struct cluster_state *state,
-    const struct row_fault *fault, int64_t now_ms)
-{
-	const struct reconcile_node *one = reconcile_find_node(watch,
-	    fault->node);
-
-	if (is_found_here(fault->class, fault->device))
-		return leader_sees(watch, state, fault->class, fault->target,
-		    fault->device);
-	return reconcile_is_reporting(one, now_ms) &&
-	    !reconcile_node_is_down(state, fault->node) &&
-	    !reconcile_is_recovering(watch, fault) &&
-	    is_found(one, state, fault, now_ms);
-}
-
-bool
-reconcile_is_cleared(const struct reconciler *watch,
-    const struct cluster_state *state,
-    const struct row_fault *fault, int64_t now_ms)
-{
-	const struct reconcile_node *one = reconcile_find_node(watch,
-	    fault->node);
-
-	if (is_found_here(fault->class, fault->device))
-		return !leader_sees(watch, state, fault->class, fault->target,
-		    fault->device);
-	if (!reconcile_is_reporting(one, now_ms) ||
-	    reconcile_node_is_down(state, fault->node) ||
-	    is_found(one, state, fault, now_ms))
-		return false;
-	/*
-	 * A port is briefly closed while a node joins, just before its core
-	 * restarts.  Ports are checked at once, so do not keep the suspicion,
-	 * and keep an open fault only until the router has reported too.
-	 */
-	if (fault->class == FAULT_LISTEN_FAILED &&
-	    (fault->state == FAULT_STATE_SUSPECTED ||
-	    one->taken_ms - one->findings.begun_ms >= LISTEN_GRACE_MS))
-		return true;
-	/* A finding below its false-alarm threshold needs no grace period. */
-	return would_be_found(one, fault, now_ms) ||
-	    is_disproved(watch, one, fault) || findings_find(
-	    &one->findings, fault->class, fault->target, fault->device) != NULL;
-}
-
-bool
-reconcile_fault_persists(const struct reconciler *watch,
-    const struct cluster_state *state,
-    const struct row_plan *plan, int64_t now_ms)
-{
-	/* The plan for a router's fault acts on a backend. */
-	const struct row_fault *fault = state_fault(state, plan->fault);
-	const char *node = fault != NULL ? fault->node : plan->node;
-	const struct reconcile_node *one = reconcile_find_node(watch, node);
-
-	if (is_found_here(plan->class, plan->device))
-		return leader_sees(watch, state, plan->class, plan->target,
-		    plan->device);
-	return !reconcile_is_reporting(one, now_ms) ||
-	    reconcile_node_is_down(state, node) ||
-	    findings_find(&one->findings, plan->class,
-	    fault != NULL ? fault->target : plan->target,
-	    fault != NULL ? fault->device : plan->device) != NULL;
-}
-
-int64_t
-reconcile_last_check_ms(const struct reconciler *watch, int64_t class,
-    const char *node, int64_t now_ms)
-{
-	const struct reconcile_node *one = reconcile_find_node(watch, node);
-
-	if (is_found_here(class, ""))
-		return now_ms;
-	return one == NULL ? -1 : one->taken_ms;
-}
 
 /*
  * Propose on behalf of the node that made the finding, so that the entry's
@@ -295,7 +122,7 @@ needs_update(const struct comparison *pass,
 	    !all_voters_know(pass, standing->class) ||
 	    (fault == NULL && !reconcile_can_store(pass->watch, pass->state,
 	    &pass->space, standing)) ||
-	    is_barred(pass->state, standing, pass->now_ms))
+	    reconcile_is_barred(pass->state, standing, pass->now_ms))
 		return false;
 	if (fault == NULL || fault->state == FAULT_STATE_CLEARED ||
 	    fault->state == FAULT_STATE_RESOLVED)
@@ -398,7 +225,7 @@ describe_node_finding(struct comparison *pass, enum fault_class class,
 		.value_milli = FINDING_NO_VALUE,
 		.threshold_milli = FINDING_NO_VALUE };
 	findings_set_place(&found->place, row->name,
-	    class == FAULT_SETUP_INVALID ? VERSION_DEVICE : "");
+	    class == FAULT_SETUP_INVALID ? RECONCILE_VERSION_DEVICE : "");
 	if (class == FAULT_SETUP_INVALID)
 		str_fmt(found->text, sizeof(found->text), "%s cannot apply "
 		    "the replicated log: its version does not support "
@@ -421,10 +248,10 @@ get_node_class(const struct comparison *pass, const struct row_node *row)
 
 	if (class != FAULT_NONE)
 		return class;
-	if (leader_sees(pass->watch, pass->state, FAULT_SETUP_INVALID,
-	    row->name, VERSION_DEVICE))
+	if (reconcile_leader_sees(pass->watch, pass->state, FAULT_SETUP_INVALID,
+	    row->name, RECONCILE_VERSION_DEVICE))
 		return FAULT_SETUP_INVALID;
-	return row->member != MEMBER_PLAIN && leader_sees(pass->watch,
+	return row->member != MEMBER_PLAIN && reconcile_leader_sees(pass->watch,
 	    pass->state, FAULT_STATE_DIVERGED, row->name, "") ?
 	    FAULT_STATE_DIVERGED : FAULT_NONE;
 }
@@ -518,7 +345,7 @@ get_ending_kind(const struct comparison *pass, const struct row_fault *fault)
 	    fault->state == FAULT_STATE_RESOLVED) {
 		one = reconcile_find_node(pass->watch, fault->node);
 		return pass->cluster_ms - fault->end_ms >= FAULT_QUIET_MS &&
-		    (one == NULL || !is_found(one, pass->state, fault,
+		    (one == NULL || !reconcile_is_found(one, pass->state, fault,
 		    pass->now_ms)) ? ENTRY_FAULT_CLOSE : 0;
 	}
 	return fault_next((enum fault_state)fault->state,
@@ -530,8 +357,8 @@ get_ending_kind(const struct comparison *pass, const struct row_fault *fault)
 static const char *
 finder_of(const struct comparison *pass, const struct row_fault *fault)
 {
-	return is_found_here(fault->class, fault->device) ? pass->watch->node :
-	    fault->node;
+	return reconcile_is_found_here(fault->class,
+	    fault->device) ? pass->watch->node : fault->node;
 }
 
 /*

@@ -1,7 +1,7 @@
 /*
  * Declarations shared within the reconciler.  reconcile.c stores the nodes'
- * reports and proposes entries, and reconcile_next.c builds those entries by
- * comparing the reports with the shared state.
+ * reports and proposes entries, reconcile_evidence.c judges a fault by those
+ * reports, and reconcile_next.c builds the entries.
  */
 #ifndef DROVER_CORE_RECONCILE_PARTS_H
 #define DROVER_CORE_RECONCILE_PARTS_H
@@ -11,6 +11,9 @@
 #include "core/faults/reconcile.h"
 #include "core/publish/wording.h"
 #include "rules/eviction.h"
+
+/* The device of a setup.invalid fault about a version that is too old. */
+#define RECONCILE_VERSION_DEVICE	"version"
 
 struct reconcile_node {
 	char		node[65];
@@ -92,5 +95,19 @@ bool	reconcile_text_is_stale(const struct finding_standing *standing,
 	    const struct row_fault *fault, int64_t cluster_ms);
 bool	reconcile_node_is_down(const struct cluster_state *state,
 	    const char *node);
+
+/* Return true if shadow mode or a false-alarm threshold hides the finding. */
+bool	reconcile_is_barred(const struct cluster_state *state,
+	    const struct finding_standing *standing, int64_t now_ms);
+/* Return true if the node reports a finding for the fault that counts. */
+bool	reconcile_is_found(const struct reconcile_node *one,
+	    const struct cluster_state *state, const struct row_fault *fault,
+	    int64_t now_ms);
+/* Return true for the faults that the leader detects itself. */
+bool	reconcile_is_found_here(int64_t class, const char *device);
+/* Return true if the leader detects this fault.  Removed nodes have none. */
+bool	reconcile_leader_sees(const struct reconciler *watch,
+	    const struct cluster_state *state, int64_t class,
+	    const char *target, const char *device);
 
 #endif
