@@ -50,6 +50,13 @@ enum fault_state fault_void(enum fault_state state);
 /* Return the state's name, such as "open", or "none" if it is invalid. */
 const char *fault_state_word(int64_t state);
 
+/* Return why the fault is not repaired, or "" once it needs no repair. */
+static inline const char *
+fault_repair_note(const struct row_fault *fault)
+{
+	return fault->end_ms == 0 ? fault->repair_note : "";
+}
+
 /* Read prediction accuracy from the shared state.  Thread-safe. */
 
 struct accuracy prediction_accuracy(const struct row_accuracy *row);

@@ -139,7 +139,7 @@ fill_text(struct drover_fault_row *row, struct table_image *image,
 		str_add(symptom, sizeof(symptom), "; not verified");
 	row->typed = true;
 	row->note_bytes = (int64_t)fault_text_format(row->text,
-	    sizeof(row->text), symptom, fault->repair_note);
+	    sizeof(row->text), symptom, fault_repair_note(fault));
 	row->expected_in = forecast_seconds(finding, MEASUREMENT_EXPECTED);
 	row->soonest_in = forecast_seconds(finding, MEASUREMENT_SOONEST);
 	row->latest_in = forecast_seconds(finding, MEASUREMENT_LATEST);

@@ -353,7 +353,7 @@ describe_fault(const struct notices_now *now, const struct row_fault *fault,
 		    fault_kind_find((unsigned int)fault->class)->help);
 	else
 		(void)fault_text_format(text, FAULT_TEXT_BYTES, symptom,
-		    over ? "" : fault->repair_note);
+		    over ? "" : fault_repair_note(fault));
 	if (unverified)
 		str_add(text, FAULT_TEXT_BYTES,
 		    "; not verified: no request has tested the replica");

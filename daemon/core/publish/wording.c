@@ -8,6 +8,7 @@
 
 #include "core/publish/row_text.h"
 #include "lib/str.h"
+#include "rules/fault.h"
 
 #define DIGITS	"0123456789"
 
@@ -117,7 +118,7 @@ wording_of_fault(char text[FAULT_TEXT_BYTES], struct table_image *shown,
 
 	wording_get_symptom(symptom, shown, fault);
 	(void)fault_text_format(noted, sizeof(noted), symptom,
-	    fault->repair_note);
+	    fault_repair_note(fault));
 	return fault_text_summarize(text, FAULT_TEXT_BYTES,
 	    row != NULL ? row->explanation : "", "", noted);
 }

@@ -5,6 +5,7 @@
 #include <drover/rows.h>
 
 #include "core/heal/impact.h"
+#include "core/publish/wording.h"
 #include "plan/planner.h"
 #include "plan/simulate.h"
 #include "rules/correlate.h"
@@ -511,6 +512,21 @@ a_fault_text_follows_the_finding(void)
 }
 
 static void
+an_ended_fault_is_not_called_unrepaired(void)
+{
+	struct row_fault fault = { .id = 7, .state = FAULT_STATE_ESCALATED,
+		.text = "the port is closed", .repair_note = "no hook" };
+	char text[FAULT_TEXT_BYTES];
+
+	CU_ASSERT_STRING_EQUAL(wording_of_fault(text, NULL, &fault),
+	    "the port is closed; not repaired: no hook");
+	fault.state = FAULT_STATE_RESOLVED;
+	fault.end_ms = 1000;
+	CU_ASSERT_STRING_EQUAL(wording_of_fault(text, NULL, &fault),
+	    "the port is closed");
+}
+
+static void
 a_rollback_preview_warns_of_its_limits(void)
 {
 	struct row_plan plan = { .id = 6, .class = FAULT_BACKEND_CRASH,
@@ -723,6 +739,8 @@ static const struct suite_test tests[] = {
 	    a_fault_shows_the_plan_of_another_class },
 	{ "a guard explains itself with units",
 	    a_guard_explains_itself_with_units },
+	{ "an ended fault is not called unrepaired",
+	    an_ended_fault_is_not_called_unrepaired },
 };
 
 SUITE_MAIN("core-healer_outcome", tests)
