@@ -153,6 +153,17 @@ healer_room_milli(const struct healer *healer, int64_t class,
 	return MIN(weight.room_milli, PRIORITY_AMPLE_MILLI - 1);
 }
 
+/* Return true if a server responds, and no canary can show more than that. */
+static bool
+is_up_but_untestable(const struct drover_backend_row *row)
+{
+	if (row->state != DROVER_BACKEND_STATE_UP &&
+	    row->state != DROVER_BACKEND_STATE_LOADING)
+		return false;
+	return row->canary == DROVER_CANARY_OFF ||
+	    (row->canary == DROVER_CANARY_NONE && !(row->models_loaded >= 1));
+}
+
 bool
 healer_disproves(const struct healer *healer, const struct row_fault *fault)
 {
@@ -168,12 +179,14 @@ healer_disproves(const struct healer *healer, const struct row_fault *fault)
 	if (backend == NULL)
 		return false;
 	row = backend->row;
-	if (fault->class != FAULT_BACKEND_STUCK)
+	if (fault->class == FAULT_BACKEND_KEY)
 		return row->state == DROVER_BACKEND_STATE_UP ||
 		    row->state == DROVER_BACKEND_STATE_LOADING;
-	/* A hung server may still respond to health checks. */
-	return row->state == DROVER_BACKEND_STATE_UP &&
-	    (row->canary == DROVER_CANARY_GOOD || row->tokens > 0);
+	/* A hung or broken server may still respond to health checks. */
+	if (row->state == DROVER_BACKEND_STATE_UP &&
+	    (row->canary == DROVER_CANARY_GOOD || row->tokens > 0))
+		return true;
+	return fault->class == FAULT_BACKEND_CRASH && is_up_but_untestable(row);
 }
 
 /*

@@ -490,7 +490,8 @@ restart_with(enum fault_class class, enum drover_backend_state state,
     enum drover_canary canary)
 {
 	struct drover_backend_row row = { .node = "n2", .name = "a",
-		.state = (uint8_t)state, .canary = (uint8_t)canary };
+		.state = (uint8_t)state, .canary = (uint8_t)canary,
+		.models_loaded = state == DROVER_BACKEND_STATE_UP };
 
 	begin(FEATURE_NEWEST);
 	config->policies[1].stage = CONFIG_STAGE_PROPOSE;
@@ -518,6 +519,14 @@ a_working_backend_is_cleared_soon_after_a_restart(void)
 		    DROVER_CANARY_OFF, true },
 		{ FAULT_BACKEND_CRASH, DROVER_BACKEND_STATE_LOADING,
 		    DROVER_CANARY_OFF, true },
+		{ FAULT_BACKEND_CRASH, DROVER_BACKEND_STATE_UP,
+		    DROVER_CANARY_GOOD, true },
+		{ FAULT_BACKEND_CRASH, DROVER_BACKEND_STATE_UP,
+		    DROVER_CANARY_NONE, false },
+		{ FAULT_BACKEND_CRASH, DROVER_BACKEND_STATE_UP,
+		    DROVER_CANARY_FAILED, false },
+		{ FAULT_BACKEND_CRASH, DROVER_BACKEND_STATE_LOADING,
+		    DROVER_CANARY_NONE, true },
 		{ FAULT_BACKEND_CRASH, DROVER_BACKEND_STATE_UNKNOWN,
 		    DROVER_CANARY_OFF, false },
 		{ FAULT_BACKEND_CRASH, DROVER_BACKEND_STATE_DOWN,
