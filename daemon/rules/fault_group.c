@@ -41,34 +41,13 @@ typedef bool	entry_test(struct fault_group_entry *,
 enum fault_family
 fault_group_family(int64_t class)
 {
-	switch (class) {
-	case FAULT_NODE_DOWN:
-	case FAULT_NODE_ISOLATED:
-		return FAULT_FAMILY_ABSENCE;
-	case FAULT_BACKEND_BADOUTPUT:
-	case FAULT_BACKEND_CRASH:
-	case FAULT_BACKEND_EMPTY:
-	case FAULT_BACKEND_KEY:
-	case FAULT_BACKEND_STUCK:
-	case FAULT_MODEL_DAMAGED:
-	case FAULT_MODEL_FAILING:
-	case FAULT_MODEL_MISSING:
-		return FAULT_FAMILY_SERVER;
-	case FAULT_BACKEND_SLOW:
-	case FAULT_CAP_KVPRESSURE:
-	case FAULT_CAP_SATURATED:
-	case FAULT_MODEL_COPIES:
-	case FAULT_MODEL_UNAVAILABLE:
-	case FAULT_PEER_UNREACHABLE:
-	case FAULT_PLACEMENT_SHORT:
-	case FAULT_PLACEMENT_UNMET:
-	case FAULT_PREDICTED_BACKEND_SLOW:
-	case FAULT_PREDICTED_CAP_SATURATED:
-	case FAULT_REQUESTS_FAILING:
-		return FAULT_FAMILY_EFFECT;
-	default:
-		return FAULT_FAMILY_OTHER;
-	}
+#define FAULT(...)
+#define FAULT_FAMILY(NAME, FAMILY)					\
+	if (class == FAULT_##NAME)					\
+		return FAULT_FAMILY_##FAMILY;
+#include <drover/tables/faults.def>
+#undef FAULT
+	return FAULT_FAMILY_OTHER;
 }
 
 static struct fault_group_entry *

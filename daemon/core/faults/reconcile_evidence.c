@@ -8,12 +8,33 @@
 #include "rules/bar.h"
 #include "rules/fault.h"
 
-#define LISTEN_GRACE_MS	policy_time(20000)
+/* Return the grace period of a class that is checked at once, or else 0. */
+static int64_t
+get_short_grace_ms(int64_t class)
+{
+#define FAULT(...)
+#define FAULT_GRACE(NAME, ms)						\
+	if (class == FAULT_##NAME)					\
+		return policy_time(ms);
+#include <drover/tables/faults.def>
+#undef FAULT
+	return 0;
+}
 
+/* Return true if the detectors have run long enough to find the fault again. */
 static bool
 would_be_found(const struct reconcile_node *one, const struct row_fault *fault,
     int64_t now_ms)
 {
+	int64_t grace_ms = get_short_grace_ms(fault->class);
+
+	/*
+	 * A suspicion needs no grace period.  For example, a port is briefly
+	 * closed while a node joins, just before its core restarts.
+	 */
+	if (grace_ms != 0 && (fault->state == FAULT_STATE_SUSPECTED ||
+	    one->taken_ms - one->findings.begun_ms >= grace_ms))
+		return true;
 	return now_ms - one->findings.begun_ms >= RECONCILE_GRACE_MS ||
 	    (one->met_ms >= 0 && fault->last_ms > one->met_ms);
 }
@@ -133,15 +154,6 @@ reconcile_is_cleared(const struct reconciler *watch,
 	    reconcile_node_is_down(state, fault->node) ||
 	    reconcile_is_found(one, state, fault, now_ms))
 		return false;
-	/*
-	 * A port is briefly closed while a node joins, just before its core
-	 * restarts.  Ports are checked at once, so do not keep the suspicion,
-	 * and keep an open fault only until the router has reported too.
-	 */
-	if (fault->class == FAULT_LISTEN_FAILED &&
-	    (fault->state == FAULT_STATE_SUSPECTED ||
-	    one->taken_ms - one->findings.begun_ms >= LISTEN_GRACE_MS))
-		return true;
 	/* A finding below its false-alarm threshold needs no grace period. */
 	return would_be_found(one, fault, now_ms) ||
 	    is_disproved(watch, one, fault) || findings_find(

@@ -171,7 +171,6 @@ healer_disproves(const struct healer *healer, const struct row_fault *fault)
 	const struct drover_backend_row *row;
 
 	if ((fault->class != FAULT_BACKEND_CRASH &&
-	    fault->class != FAULT_BACKEND_KEY &&
 	    fault->class != FAULT_BACKEND_STUCK) || fault->device[0] != '\0')
 		return false;
 	backend = service_backend(healer_get_service(healer,
@@ -179,9 +178,6 @@ healer_disproves(const struct healer *healer, const struct row_fault *fault)
 	if (backend == NULL)
 		return false;
 	row = backend->row;
-	if (fault->class == FAULT_BACKEND_KEY)
-		return row->state == DROVER_BACKEND_STATE_UP ||
-		    row->state == DROVER_BACKEND_STATE_LOADING;
 	/* A hung or broken server may still respond to health checks. */
 	if (row->state == DROVER_BACKEND_STATE_UP &&
 	    (row->canary == DROVER_CANARY_GOOD || row->tokens > 0))

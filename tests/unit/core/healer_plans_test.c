@@ -535,10 +535,6 @@ a_working_backend_is_cleared_soon_after_a_restart(void)
 		    DROVER_CANARY_GOOD, true },
 		{ FAULT_BACKEND_STUCK, DROVER_BACKEND_STATE_UP,
 		    DROVER_CANARY_OFF, false },
-		{ FAULT_BACKEND_KEY, DROVER_BACKEND_STATE_UP,
-		    DROVER_CANARY_OFF, true },
-		{ FAULT_BACKEND_KEY, DROVER_BACKEND_STATE_ERROR,
-		    DROVER_CANARY_OFF, false },
 		{ FAULT_BACKEND_SLOW, DROVER_BACKEND_STATE_UP,
 		    DROVER_CANARY_GOOD, false },
 	};
@@ -559,6 +555,22 @@ a_working_backend_is_cleared_soon_after_a_restart(void)
 		    cases[i].cleared);
 		end();
 	}
+}
+
+static void
+a_class_may_have_a_short_grace_period(void)
+{
+	restart_with(FAULT_BACKEND_KEY, DROVER_BACKEND_STATE_UP,
+	    DROVER_CANARY_OFF);
+	run(19000);
+	CU_ASSERT_PTR_NOT_NULL(state_fault_of(door.state, FAULT_BACKEND_KEY,
+	    "n2/a", ""));
+	run(2000);
+	CU_ASSERT_PTR_NULL(state_fault_of(door.state, FAULT_BACKEND_KEY,
+	    "n2/a", ""));
+	CU_ASSERT_PTR_NOT_NULL(state_recent_fault_of(door.state,
+	    FAULT_BACKEND_KEY, "n2/a", ""));
+	end();
 }
 
 static bool
@@ -738,6 +750,8 @@ static const struct suite_test tests[] = {
 	    a_cause_that_is_only_observed_does_not_block_for_ever },
 	{ "a working backend is cleared soon after a restart",
 	    a_working_backend_is_cleared_soon_after_a_restart },
+	{ "a class may have a short grace period",
+	    a_class_may_have_a_short_grace_period },
 };
 
 SUITE_MAIN("core-healer_plans", tests)
