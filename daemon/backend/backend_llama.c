@@ -177,9 +177,10 @@ parse_model_name(struct backend_model *model, const json_t *entry)
 	backend_json_text(entry, "id", id, sizeof(id));
 	backend_json_text(entry, "owned_by", owner, sizeof(owner));
 	if (id[0] == '/' && strrchr(id, '/')[1] != '\0' &&
+	    strlen(strrchr(id, '/') + 1) < sizeof(model->id) &&
 	    (strcmp(owner, "llamacpp") == 0 ||
 	    (owner[0] == '\0' && json_object_get(entry, "meta") != NULL))) {
-		str_clip(model->id, sizeof(model->id), strrchr(id, '/') + 1);
+		str_set(model->id, sizeof(model->id), strrchr(id, '/') + 1);
 		model_name_shorten(model->name, model->id);
 	}
 }

@@ -8,6 +8,7 @@
 #include "backend/backend_models.h"
 #include "lib/str.h"
 #include "lib/vec.h"
+#include "replica/name.h"
 
 void
 backend_model_init(struct backend_model *model, enum drover_model_state state)
@@ -34,11 +35,11 @@ name_adapter(struct backend_model *model, const json_t *entry)
 	backend_json_text(entry, "owned_by", owner, sizeof(owner));
 	backend_json_text(entry, "parent", base, sizeof(base));
 	if (strcmp(owner, "sglang") != 0 || base[0] == '\0' ||
-	    strcmp(model->id, model->name) != 0)
+	    !model_name_identical(model->id, model->name))
 		return;
-	str_fmt(model->id, sizeof(model->id), "%s:%s", CLIP(base, 47),
+	str_setf(model->id, sizeof(model->id), "%s:%s", CLIP(base, 47),
 	    model->name);
-	str_fmt(model->aliases, sizeof(model->aliases), "%s:%s", base,
+	str_setf(model->aliases, sizeof(model->aliases), "%s:%s", base,
 	    model->name);
 }
 
@@ -87,7 +88,7 @@ backend_model_next_alias(const char **cursor, char alias[MODEL_ID_BYTES])
 {
 	size_t length = strcspn(*cursor, ",");
 
-	str_clip(alias, length + 1, *cursor);
+	str_setf(alias, MODEL_ID_BYTES, "%.*s", (int)length, *cursor);
 	*cursor += length + ((*cursor)[length] == ',');
 	return length > 0;
 }
@@ -95,7 +96,8 @@ backend_model_next_alias(const char **cursor, char alias[MODEL_ID_BYTES])
 static int
 compare_to_name(const void *name, const void *model)
 {
-	return strcmp(name, ((const struct backend_model *)model)->name);
+	return name_compare_spelling(name,
+	    ((const struct backend_model *)model)->name);
 }
 
 struct backend_model *
@@ -125,7 +127,7 @@ by_name(const void *one, const void *other)
 {
 	const struct backend_model *left = one, *right = other;
 
-	return strcmp(left->name, right->name);
+	return name_compare_spelling(left->name, right->name);
 }
 
 static void

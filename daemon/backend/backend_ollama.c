@@ -225,7 +225,8 @@ sum_blobs(const char *line)
 		if (blob == NULL || (!str_has_prefix(line, "FROM ") &&
 		    !str_has_prefix(line, "ADAPTER ")))
 			continue;
-		str_clip(digits, sizeof(digits), blob + 7);
+		str_setf(digits, sizeof(digits), "%.*s",
+		    (int)sizeof(digits) - 1, blob + 7);
 		sum += strtoul(digits, NULL, 16);
 	}
 	return sum;
@@ -264,16 +265,16 @@ ollama_parse_show(const char *body, size_t length, struct backend_model *model,
 	double tokens;
 
 	if (sum != 0)
-		str_fmt(model->weights, sizeof(model->weights), "%07x",
+		str_setf(model->weights, sizeof(model->weights), "%07x",
 		    (unsigned int)(sum & 0xfffffff));
 	else
-		str_fmt(model->weights, sizeof(model->weights), "%s",
-		    CLIP(model->digest, 7));
+		str_setf(model->weights, sizeof(model->weights), "%.*s",
+		    (int)sizeof(model->weights) - 1, model->digest);
 	(void)manifests_parse_store(json_get_string(root, "modelfile"), store);
 	parse_capabilities(model, json_object_get(root, "capabilities"));
 	backend_json_text(info, "general.architecture", architecture,
 	    sizeof(architecture));
-	str_fmt(key, sizeof(key), "%s.context_length", architecture);
+	str_setf(key, sizeof(key), "%s.context_length", architecture);
 	model->context_limit = backend_json_amount(info, key);
 	set = set != NULL ? strstr(set, "num_ctx ") : NULL;
 	tokens = set != NULL ? strtod(set + strlen("num_ctx "), NULL) : 0;

@@ -32,7 +32,7 @@ bench_to_measurements(const struct bench *bench)
 	measurements_set(&set, MEASUREMENT_OUTPUT, bench->output);
 	if (bench->gpu_percent >= 0)
 		measurements_set(&set, MEASUREMENT_GPU, bench->gpu_percent);
-	str_clip(set.version, sizeof(set.version), bench->version);
+	str_set(set.version, sizeof(set.version), bench->version);
 	line_make(set.version);
 	return set;
 }
@@ -54,6 +54,6 @@ bench_decode(struct bench *bench, const char *measurements)
 	bench->gpu_percent = -1;
 	if (set.has[MEASUREMENT_GPU])
 		bench->gpu_percent = (int)MIN(set.value[MEASUREMENT_GPU], 100);
-	str_clip(bench->version, sizeof(bench->version), set.version);
+	str_set(bench->version, sizeof(bench->version), set.version);
 	return true;
 }

@@ -43,10 +43,11 @@ blob_check_begin(int file, const char *name)
 			close(file);
 		return NULL;
 	}
-	str_clip(check->name, sizeof(check->name), name);
 	check->fd = file < 0 ? -1 : file;
 	check->error = file < 0 ? -file : fstat(file, &status) != 0 ?
 	    errno : S_ISREG(status.st_mode) ? 0 : EINVAL;
+	if (str_copy(check->name, sizeof(check->name), name) != 0)
+		check->error = ENAMETOOLONG;
 	if (check->error == 0)
 		(void)fcntl(check->fd, F_SETFL, O_DIRECT);
 	check->piece = aligned_alloc(ALIGNMENT, PIECE_BYTES);

@@ -115,8 +115,8 @@ is_downloading(const struct clean *clean, int directory, const char *name)
 	char data[BLOB_NAME_BYTES + sizeof(STORE_PARTIAL)];
 	struct stat status;
 
-	str_clip(data, strlen(BLOB_PREFIX STORE_PARTIAL) + BLOB_DIGITS + 1,
-	    name);
+	str_setf(data, sizeof(data), "%.*s",
+	    (int)strlen(BLOB_PREFIX STORE_PARTIAL) + BLOB_DIGITS, name);
 	return fstatat(directory, data, &status, AT_SYMLINK_NOFOLLOW) == 0 &&
 	    clean->now - status.st_mtime < PARTIAL_S;
 }
@@ -159,8 +159,7 @@ remove_file(int directory, const char *name, const struct stat *known)
 	char aside[NAME_MAX + 1];
 	struct stat status;
 
-	if ((size_t)snprintf(aside, sizeof(aside), "%s-partial-old", name) >=
-	    sizeof(aside))
+	if (str_build(aside, sizeof(aside), "%s-partial-old", name) != 0)
 		return -ENAMETOOLONG;
 	if (renameat(directory, name, directory, aside) != 0)
 		return -errno;
@@ -177,9 +176,9 @@ add_file(struct garbage *found, const char *name, long long bytes)
 	size_t prefix = strlen(BLOB_PREFIX), i;
 	struct garbage_file file = { .bytes = bytes }, smaller;
 
-	str_fmt(file.name, sizeof(file.name), "%.*s*%s",
-	    (int)(prefix + SHORT_DIGITS), name,
-	    CLIP(name + strnlen(name, prefix + BLOB_DIGITS), 20));
+	str_setf(file.name, sizeof(file.name), "%.*s*%s",
+	    (int)(prefix + SHORT_DIGITS), name, CLIP(name + strnlen(name,
+	    prefix + BLOB_DIGITS), 20));
 	sanitize_name(file.name);
 	for (i = 0; i < GARBAGE_NAMED; i++)
 		if (found->largest[i].name[0] == '\0' ||
@@ -264,25 +263,21 @@ garbage_format(const struct garbage *found, const char *verb, char *text,
 {
 	const struct garbage_file *file = found->largest;
 	char figure[FIGURE_BYTES], item[96];
-	size_t length;
 	long long i;
 
 	value_format_real(figure, sizeof(figure), (double)found->bytes,
 	    UNIT_bytes, STYLE_ROUNDED);
-	length = (size_t)snprintf(text, size,
-	    "%s %lld file%s, %lld bytes (%s)", verb, found->files,
-	    found->files == 1 ? "" : "s", found->bytes, CLIP(figure, 12));
+	str_fmt(text, size, "%s %lld file%s, %lld bytes (%s)", verb,
+	    found->files, found->files == 1 ? "" : "s", found->bytes, figure);
 	for (i = 0; i < found->files && i < GARBAGE_NAMED; i++, file++) {
 		value_format_real(figure, sizeof(figure), (double)file->bytes,
 		    UNIT_bytes, STYLE_ROUNDED);
 		str_fmt(item, sizeof(item), "%s %s (%s)",
-		    i == 0 ? ":" : ",", CLIP(file->name, 47), CLIP(figure, 12));
-		if (length + strlen(item) + MORE_BYTES > size)
+		    i == 0 ? ":" : ",", file->name, figure);
+		if (strlen(text) + strlen(item) + MORE_BYTES > size)
 			break;
-		length += (size_t)snprintf(text + length, size - length, "%s",
-		    item);
+		str_add(text, size, "%s", item);
 	}
 	if (i > 0 && i < found->files)
-		str_fmt(text + length, size - length, " and %lld more",
-		    found->files - i);
+		str_add(text, size, " and %lld more", found->files - i);
 }

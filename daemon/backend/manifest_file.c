@@ -54,9 +54,9 @@ manifest_decode_host(char host[NAME_MAX + 1], const char *directory)
 	if (strcasecmp(directory, trees[MANIFEST_TREE_V2].default_host) == 0)
 		directory = trees[MANIFEST_TREE_V1].default_host;
 	if (colon == NULL)
-		str_clip(host, NAME_MAX + 1, directory);
+		str_set(host, NAME_MAX + 1, directory);
 	else
-		str_fmt(host, NAME_MAX + 1, "%.*s:%s",
+		str_setf(host, NAME_MAX + 1, "%.*s:%s",
 		    (int)(colon - directory), directory,
 		    colon + strlen(ENCODED_COLON));
 }
@@ -73,24 +73,30 @@ is_safe_name(const char *name)
 	return name[strcspn(name, "\\%")] == '\0';
 }
 
-/* Store the HOST directory of a name, and return the rest of the name. */
+/*
+ * Store the HOST directory of a name.  Returns the rest of the name, or NULL if
+ * the host is too long.
+ */
 static const char *
 encode_host(char host[NAME_MAX + 1], enum manifest_tree tree, const char *model)
 {
 	const char *slash = strchr(model, '/'), *colon = strchr(model, ':');
+	int error;
 
-	str_clip(host, NAME_MAX + 1, trees[tree].default_host);
+	str_set(host, NAME_MAX + 1, trees[tree].default_host);
 	if (slash == NULL || slash == strrchr(model, '/'))
 		return model;
 	if (colon != NULL && colon < slash)
-		str_fmt(host, NAME_MAX + 1, "%.*s%s%.*s", (int)(colon - model),
-		    model, trees[tree].port_separator, (int)(slash - colon - 1),
-		    colon + 1);
+		error = str_build(host, NAME_MAX + 1, "%.*s%s%.*s",
+		    (int)(colon - model), model, trees[tree].port_separator,
+		    (int)(slash - colon - 1), colon + 1);
 	else
-		str_fmt(host, NAME_MAX + 1, "%.*s", (int)(slash - model),
-		    model);
+		error = str_build(host, NAME_MAX + 1, "%.*s",
+		    (int)(slash - model), model);
+	if (error != 0)
+		return NULL;
 	if (strcasecmp(host, trees[MANIFEST_TREE_V1].default_host) == 0)
-		str_clip(host, NAME_MAX + 1, trees[tree].default_host);
+		str_set(host, NAME_MAX + 1, trees[tree].default_host);
 	return slash + 1;
 }
 
@@ -100,20 +106,20 @@ manifest_name_path(char path[PATH_MAX], enum manifest_tree tree,
 {
 	const char *slash, *colon, *tag;
 	char host[NAME_MAX + 1];
-	int length;
 
 	if (!is_safe_name(model))
 		return -EINVAL;
 	model = encode_host(host, tree, model);
+	if (model == NULL)
+		return -ENAMETOOLONG;
 	slash = strrchr(model, '/');
 	colon = strchrnul(slash == NULL ? model : slash, ':');
 	tag = *colon == ':' ? colon + 1 : "latest";
 	if (tag[0] == '.' || tag[0] == '\0')
 		return -EINVAL;
-	length = snprintf(path, PATH_MAX, "%s/%s/%s%.*s/%s", trees[tree].name,
+	return str_build(path, PATH_MAX, "%s/%s/%s%.*s/%s", trees[tree].name,
 	    host, slash == NULL ? "library/" : "", (int)(colon - model), model,
 	    tag);
-	return length < 0 || length >= PATH_MAX ? -ENAMETOOLONG : 0;
 }
 
 bool
@@ -126,8 +132,7 @@ manifest_blob_name(char name[BLOB_NAME_BYTES], const char *digest)
 		return false;
 	if (!digest_text_is_valid(digest + prefix))
 		return false;
-	str_fmt(name, BLOB_NAME_BYTES, BLOB_PREFIX "%s",
-	    CLIP(digest + prefix, 64));
+	str_setf(name, BLOB_NAME_BYTES, BLOB_PREFIX "%s", digest + prefix);
 	return true;
 }
 
@@ -218,7 +223,7 @@ load_blob(struct manifest_file *file, int store, const char *name)
 	if (!manifest_blob_name(file->blob, name))
 		return -EBADMSG;
 	file->in_blob = true;
-	str_fmt(path, sizeof(path), "blobs/%s", file->blob);
+	str_setf(path, sizeof(path), "blobs/%s", file->blob);
 	return load_file(file, store, path);
 }
 

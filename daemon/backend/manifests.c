@@ -145,9 +145,9 @@ read_entry(struct manifest_walk *walk, int directory, const char *name,
 		return skip_entry(walk, -errno);
 	if (depth == 0)
 		manifest_decode_host(walk->model, name);
-	else
-		str_fmt(walk->model + length, sizeof(walk->model) - length,
-		    "%c%s", S_ISDIR(status.st_mode) ? '/' : ':', name);
+	else if (str_extend(walk->model, sizeof(walk->model), "%c%s",
+	    S_ISDIR(status.st_mode) ? '/' : ':', name) != 0)
+		return skip_entry(walk, -ENAMETOOLONG);
 	if (S_ISDIR(status.st_mode))
 		error = read_directory(walk, directory, name, depth + 1);
 	else if (S_ISREG(status.st_mode) || S_ISLNK(status.st_mode))
@@ -214,7 +214,8 @@ manifests_link_store(const char *runtime, const char *backend,
 {
 	char link[PATH_MAX];
 
-	str_fmt(link, sizeof(link), "%s/store.%s", runtime, backend);
+	if (str_build(link, sizeof(link), "%s/store.%s", runtime, backend) != 0)
+		return -ENAMETOOLONG;
 	(void)unlink(link);
 	return store[0] == '\0' || symlink(store, link) == 0 ? 0 : -errno;
 }
@@ -226,7 +227,8 @@ manifests_find_store(const char *runtime, const char *backend,
 	char link[PATH_MAX];
 	ssize_t length;
 
-	str_fmt(link, sizeof(link), "%s/store.%s", runtime, backend);
+	if (str_build(link, sizeof(link), "%s/store.%s", runtime, backend) != 0)
+		return false;
 	length = readlink(link, store, MANIFEST_STORE_BYTES - 1);
 	if (length > 0)
 		store[length] = '\0';
@@ -244,7 +246,7 @@ manifests_parse_store(const char *modelfile, char store[MANIFEST_STORE_BYTES])
 	if (end == NULL || end > strchrnul(at, '\n') ||
 	    end - at >= MANIFEST_STORE_BYTES)
 		return false;
-	str_clip(store, (size_t)(end - at) + 1, at);
+	str_setf(store, MANIFEST_STORE_BYTES, "%.*s", (int)(end - at), at);
 	return true;
 }
 

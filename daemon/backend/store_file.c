@@ -29,9 +29,8 @@ store_file_find(int directory, const char *path)
 	char copy[PATH_MAX], *rest = NULL;
 	int fd, parent;
 
-	if (strlen(path) >= sizeof(copy))
+	if (str_copy(copy, sizeof(copy), path) != 0)
 		return -ENAMETOOLONG;
-	str_clip(copy, sizeof(copy), path);
 	fd = find_component(directory, ".");
 	for (const char *name = strtok_r(copy, "/", &rest);
 	    name != NULL && fd >= 0; name = strtok_r(NULL, "/", &rest)) {
@@ -52,7 +51,7 @@ store_file_open(int directory, const char *path)
 
 	if (found < 0)
 		return found;
-	str_fmt(link, sizeof(link), "/proc/self/fd/%d", found);
+	str_setf(link, sizeof(link), "/proc/self/fd/%d", found);
 	if (fstat(found, &status) == 0 && S_ISREG(status.st_mode)) {
 		fd = open(link, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
 		if (fd == -1)

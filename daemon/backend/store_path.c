@@ -21,17 +21,17 @@ bool
 store_path_format(char *path, size_t size, const char *models, const char *home)
 {
 	size_t given = models != NULL ? strlen(models) : 0;
-	int length = -1;
+	int error = -ENOENT;
 
 	/* Ollama strips spaces and then quotes from its own variables. */
 	trim_text(&models, &given, SPACES);
 	trim_text(&models, &given, QUOTES);
 	if (given > 0)
-		length = snprintf(path, size, "%.*s", (int)given, models);
+		error = str_build(path, size, "%.*s", (int)given, models);
 	else if (home != NULL && home[0] != '\0')
-		length = snprintf(path, size, "%s%s.ollama/models", home,
+		error = str_build(path, size, "%s%s.ollama/models", home,
 		    str_has_suffix(home, "/") ? "" : "/");
-	if (length > 0 && (size_t)length < size && path[0] == '/')
+	if (error == 0 && path[0] == '/')
 		return true;
 	path[0] = '\0';
 	return false;

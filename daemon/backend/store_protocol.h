@@ -13,6 +13,7 @@
 #include <sys/statvfs.h>
 
 #include "backend/manifests.h"
+#include "replica/model_name.h"
 
 #define STORE_SOCKET		"stores.sock"
 #define STORE_TIMEOUT_S		10	/* for one request */
@@ -50,7 +51,7 @@ struct store_reply {
 
 /* A struct manifest_blob without pointers. */
 struct store_entry {
-	char	model[STORE_NAME_BYTES];
+	char	model[MODEL_ID_BYTES];
 	char	name[BLOB_NAME_BYTES];
 	int64_t	size;
 	int64_t	optional;

@@ -20,8 +20,10 @@ store_reader_init(struct store_reader *reader, const char *runtime,
     const char *backend, const char *path)
 {
 	*reader = (struct store_reader){ .runtime = runtime, .socket = -1 };
-	str_clip(reader->store.backend, sizeof(reader->store.backend), backend);
-	str_clip(reader->store.path, sizeof(reader->store.path), path);
+	/* A path that is too long is left empty, so that nothing is opened. */
+	if (str_copy(reader->store.path, sizeof(reader->store.path), path) == 0)
+		str_set(reader->store.backend, sizeof(reader->store.backend),
+		    backend);
 }
 
 void
@@ -40,8 +42,8 @@ connect_effector(struct store_reader *reader)
 	int fd;
 
 	if (reader->runtime == NULL ||
-	    (size_t)snprintf(address.sun_path, sizeof(address.sun_path),
-	    "%s/" STORE_SOCKET, reader->runtime) >= sizeof(address.sun_path))
+	    str_build(address.sun_path, sizeof(address.sun_path),
+	    "%s/" STORE_SOCKET, reader->runtime) != 0)
 		return false;
 	fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
 	if (fd == -1)
@@ -73,9 +75,8 @@ query_effector(struct store_reader *reader, enum store_operation operation,
 	struct store_request request = { .operation = operation };
 
 	*file = -1;
-	if (strlen(name) >= sizeof(request.name))
+	if (str_copy(request.name, sizeof(request.name), name) != 0)
 		return -ENAMETOOLONG;
-	str_clip(request.name, sizeof(request.name), name);
 	/* The effector may have closed an earlier connection. */
 	if (reader->socket != -1 && exchange(reader, &request, reply, file))
 		return reply->error;
@@ -140,8 +141,7 @@ static const char *
 format_blob_path(char path[PATH_MAX], const struct store_reader *reader,
     const char *name)
 {
-	str_fmt(path, PATH_MAX, "%s/blobs/%s", reader->store.path,
-	    CLIP(name, 255));
+	str_setf(path, PATH_MAX, "%s/blobs/%s", reader->store.path, name);
 	return path;
 }
 

@@ -19,9 +19,8 @@ void
 temporary_name(char name[TEMPORARY_NAME_BYTES], unsigned int port,
     const uint64_t word[2])
 {
-	str_fmt(name, TEMPORARY_NAME_BYTES,
-	    HOST "%u" BEFORE "%016" PRIx64 "%016" PRIx64 AFTER, port, word[0],
-	    word[1]);
+	str_setf(name, TEMPORARY_NAME_BYTES, HOST "%u" BEFORE "%016"
+	    PRIx64 "%016" PRIx64 AFTER, port, word[0], word[1]);
 }
 
 bool

@@ -167,10 +167,9 @@ read_key(struct jwt_key *key, const json_t *object, int algorithm)
 {
 	const char *id = json_get_text(object, "kid");
 
-	if (strlen(id) >= sizeof(key->id))
-		return -EINVAL;
 	memset(key, 0, sizeof(*key));
-	strcpy(key->id, id);
+	if (str_copy(key->id, sizeof(key->id), id) != 0)
+		return -EINVAL;
 	key->algorithm = (enum jwt_algorithm)algorithm;
 	if (algorithm == JWT_HS256)
 		return read_secret(key, object);

@@ -6,6 +6,7 @@
 
 #include "jwt/keys.h"
 #include "lib/json_get.h"
+#include "lib/str.h"
 #include "tls/base64url.h"
 
 #define SIGNATURE_BYTES_MAX	1024
@@ -137,7 +138,7 @@ copy_claim(const json_t *object, const char *member, char text[JWT_TEXT_BYTES])
 	    json_string_length(value) >= JWT_TEXT_BYTES ||
 	    !is_one_line(json_string_value(value)))
 		return -EINVAL;
-	strcpy(text, json_string_value(value));
+	str_set(text, JWT_TEXT_BYTES, json_string_value(value));
 	return 0;
 }
 

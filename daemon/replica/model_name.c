@@ -1,4 +1,3 @@
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -52,8 +51,9 @@ replace_middle(char *to, const char *name, size_t length, size_t head,
 		head--;
 	while (tail > 0 && is_inside_character(name[length - tail]))
 		tail--;
-	return (size_t)snprintf(to, size, "%.*s~%08x~%.*s", (int)head, name,
+	str_setf(to, size, "%.*s~%08x~%.*s", (int)head, name,
 	    (unsigned int)hash, (int)tail, name + length - tail);
+	return head + MARK_BYTES + tail;
 }
 
 size_t
@@ -76,7 +76,8 @@ model_name_shorten(char to[MODEL_NAME_BYTES], const char *name)
 
 	if (length >= MODEL_NAME_BYTES)
 		length = model_name_key(&name, to);
-	str_clip(to, length + 1, name);
+	memmove(to, name, length);
+	to[length] = '\0';
 }
 
 /* Return the "~HASH~" of a shortened name, or NULL. */
@@ -132,7 +133,7 @@ model_name_split(char *part, size_t size, const char *name, const char *id)
 	part[0] = '\0';
 	if (length > kept && length - kept < size &&
 	    (mark != NULL || str_has_suffix(id, name)))
-		str_clip(part, length - kept + 1,
+		str_setf(part, size, "%.*s", (int)(length - kept),
 		    id + (mark != NULL ? mark - name : 0));
 }
 
@@ -141,7 +142,7 @@ model_name_join(char id[MODEL_ID_BYTES], const char *name, const char *part)
 {
 	const char *mark = part[0] != '\0' ? find_mark(name) : NULL;
 
-	str_fmt(id, MODEL_ID_BYTES, "%.*s%s%s",
+	str_setf(id, MODEL_ID_BYTES, "%.*s%s%s",
 	    mark != NULL ? (int)(mark - name) : 0, name, part,
 	    mark != NULL ? mark + MARK_BYTES : name);
 }

@@ -2,7 +2,6 @@
 #include <strings.h>
 
 #include "lib/hash.h"
-#include "lib/str.h"
 #include "replica/model_name.h"
 #include "replica/name.h"
 
@@ -81,7 +80,7 @@ name_matches(const char *pattern, const char *model)
 	if (strcmp(pattern, "*") == 0)
 		return true;
 	name_length = model_name_key(&model, buffer);
-	str_clip(name, name_length + 1, model);
+	memcpy(name, model, name_length);
 	if (strchr(pattern, '*') != NULL && !has_defaults_of(pattern, name))
 		return false;
 	length = model_name_key(&pattern, buffer);

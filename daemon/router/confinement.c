@@ -81,11 +81,11 @@ visit_changing_paths(const struct path_visitor *visitor,
 
 	/* In a service, these are links out of the router's directory. */
 	for (i = 0; i < ARRAY_SIZE(directories); i++) {
-		str_fmt(path, sizeof(path), "%s%s", options->state_directory,
+		str_setf(path, sizeof(path), "%s%s", options->state_directory,
 		    directories[i]);
 		visit_path(visitor, path, PATH_OWN_TREE);
 	}
-	str_fmt(path, sizeof(path), "%s/access.log", options->state_directory);
+	str_setf(path, sizeof(path), "%s/access.log", options->state_directory);
 	visit_path(visitor, path, PATH_LOG);
 	for (i = 0; i < ARRAY_SIZE(resolver_files); i++)
 		visit_path(visitor, resolver_files[i], PATH_FILE);
@@ -135,7 +135,7 @@ is_too_broad(const char *directory)
 	if (strchr(directory + 1, '/') == NULL ||
 	    stat(directory, &status) != 0 || (status.st_mode & S_ISVTX) != 0)
 		return true;
-	str_clip(parent, sizeof(parent), directory);
+	str_set(parent, sizeof(parent), directory);
 	if (realpath("/home", homes) != NULL &&
 	    strcmp(dirname(parent), homes) == 0)
 		return true;
@@ -175,7 +175,7 @@ find_link_directory(const char *path, char directory[PATH_MAX])
 	if (readlink(path, target, sizeof(target) - 1) <= 0)
 		return false;
 	if (realpath(path, file) == NULL)
-		str_fmt(file, sizeof(file), "%.*s%s",
+		str_setf(file, sizeof(file), "%.*s%s",
 		    target[0] == '/' ? 0 : length, path, target);
 	return realpath(dirname(file), directory) != NULL;
 }
@@ -238,8 +238,9 @@ permit_list(struct landlock *landlock, const char *list)
 	for (; list != NULL && *list != '\0';
 	    list += length + (list[length] == ':')) {
 		length = strcspn(list, ":");
-		str_clip(path, MIN(length + 1, sizeof(path)), list);
-		landlock_permit(landlock, path, LANDLOCK_BROWSE);
+		if (str_build(path, sizeof(path), "%.*s", (int)length,
+		    list) == 0)
+			landlock_permit(landlock, path, LANDLOCK_BROWSE);
 	}
 }
 

@@ -54,13 +54,10 @@ join_detail(char *detail, const char *first, const char *link,
     const char *second)
 {
 	size_t space = DETAIL_BYTES - 1 - strlen(link);
-	size_t reserved = MIN(strlen(second), space / 2), length;
+	size_t reserved = MIN(strlen(second), space / 2);
 
 	str_clip(detail, space - reserved + 1, first);
-	length = strlen(detail);
-	str_clip(detail + length, DETAIL_BYTES - length, link);
-	length += strlen(link);
-	str_clip(detail + length, DETAIL_BYTES - length, second);
+	str_add(detail, DETAIL_BYTES, "%s%s", link, second);
 }
 
 static void

@@ -6,6 +6,7 @@
 #include "lib/str.h"
 #include "process/grant.h"
 #include "process/log.h"
+#include "replica/model_name.h"
 #include "router/engine/router.h"
 #include "router/report/publish.h"
 #include "router/routing_table.h"
@@ -21,16 +22,15 @@ old_process_begin(struct old_router *old_router, struct router *router)
 	static const uint32_t rows[DROVER_TABLES] = {
 		[DROVER_TABLE_ROUTE] = ROUTES_MAX
 	};
-	size_t length;
+	char path[sizeof(old_router->path)];
 	int error;
 
 	old_router->router = router;
 	old_router->published = 0;
-	(void)grant_segment(router->options.runtime_directory, old_router->path,
-	    sizeof(old_router->path));
-	length = strlen(old_router->path) - strlen(last);
-	str_fmt(old_router->path + length, sizeof(old_router->path) - length,
-	    ".%ld%s", (long)getpid(), last);
+	(void)grant_segment(router->options.runtime_directory, path,
+	    sizeof(path));
+	str_setf(old_router->path, sizeof(old_router->path), "%.*s.%ld%s",
+	    (int)(strlen(path) - strlen(last)), path, (long)getpid(), last);
 	error = publish_create(&old_router->writer, old_router->path, 0, rows);
 	if (error != 0)
 		log_warnx("cannot create %s: %s", old_router->path,
@@ -55,9 +55,8 @@ old_process_report(struct old_router *old_router)
 		if (route.in_flight == 0)
 			continue;
 		memset(&row, 0, sizeof(row));
-		str_fmt(row.model, sizeof(row.model), "%s",
-		    CLIP(route.model, 95));
-		str_clip(row.backend, sizeof(row.backend), route.backend);
+		str_set(row.model, sizeof(row.model), route.model);
+		str_set(row.backend, sizeof(row.backend), route.backend);
 		row.in_flight = route.in_flight;
 		(void)segment_put(old_router->writer, DROVER_TABLE_ROUTE,
 		    count++, &row);
@@ -128,7 +127,7 @@ routes_differ(const struct table_rows *routes, const struct table_rows *before)
 		then = table_rows_at(before, i);
 		if (now->in_flight != then->in_flight ||
 		    strcmp(now->backend, then->backend) != 0 ||
-		    strcmp(now->model, then->model) != 0)
+		    !model_name_identical(now->model, then->model))
 			return true;
 	}
 	return false;
@@ -139,7 +138,7 @@ old_processes_poll(struct table_rows *routes, const char *runtime_directory,
     bool begins)
 {
 	struct table_rows now = { 0 };
-	char path[PATH_MAX], *name;
+	char path[PATH_MAX], file[PATH_MAX];
 	const struct dirent *entry;
 	DIR *directory;
 	bool changed;
@@ -147,17 +146,15 @@ old_processes_poll(struct table_rows *routes, const char *runtime_directory,
 	(void)grant_segment(runtime_directory, path, sizeof(path));
 	if (begins)
 		read_segment(&now, path, false);
-	name = strrchr(path, '/') + 1;
-	name[-1] = '\0';
+	*strrchr(path, '/') = '\0';
 	directory = opendir(path);
-	name[-1] = '/';
 	while (directory != NULL && (entry = readdir(directory)) != NULL) {
 		if (!str_has_prefix(entry->d_name, first) ||
 		    strspn(entry->d_name + strlen(first), "0123456789") == 0)
 			continue;
-		str_clip(name, sizeof(path) - (size_t)(name - path),
-		    entry->d_name);
-		read_segment(&now, path, true);
+		if (str_build(file, sizeof(file), "%s/%s", path,
+		    entry->d_name) == 0)
+			read_segment(&now, file, true);
 	}
 	if (directory != NULL)
 		closedir(directory);
@@ -178,7 +175,7 @@ old_processes_in_flight(const struct table_rows *routes,
 	for (i = 0; (route = table_rows_at(routes, i)) != NULL; i++)
 		if (route->in_flight > 0 &&
 		    strcmp(route->backend, backend) == 0 &&
-		    strcmp(route->model, model) == 0)
+		    model_name_same(route->model, model))
 			count += route->in_flight;
 	return (unsigned int)count;
 }

@@ -103,8 +103,8 @@ update_peer(struct watched_peer *peer, const struct watched_peer *before,
 	} else {
 		*peer = (struct watched_peer){ .probed_ms = now_ms,
 			.up = true };
-		str_clip(peer->name, sizeof(peer->name), node->name);
-		str_clip(peer->last.address, sizeof(peer->last.address),
+		str_set(peer->name, sizeof(peer->name), node->name);
+		str_set(peer->last.address, sizeof(peer->last.address),
 		    node->router);
 	}
 	if (peer->up && !up) {
@@ -220,7 +220,7 @@ report_peer(const struct watched_peer *peer, const char *node,
 	const struct path_probe *probe = &peer->last;
 	char device[96];
 
-	str_fmt(device, sizeof(device), TROUBLE_PEER "%s", peer->name);
+	str_setf(device, sizeof(device), TROUBLE_PEER "%s", peer->name);
 	if (probe->result == PATH_BLACK_HOLE)
 		(void)trouble_add(list, FAULT_NET_MTU, device, "packets of %d "
 		    "bytes from %s to %s are lost, but small ones arrive; "

@@ -26,7 +26,7 @@ table_init(struct table *table, struct router *router)
 	atomic_store(&router->starting, true);
 	peer_watch_init(&table->peers);
 	table->began_ms = clock_ms(CLOCK_MONOTONIC);
-	str_fmt(table->path, sizeof(table->path), "%s/core.seg",
+	str_setf(table->path, sizeof(table->path), "%s/core.seg",
 	    router->options.runtime_directory);
 }
 

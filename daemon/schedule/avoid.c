@@ -286,7 +286,7 @@ avoid_describe(const struct sched_route *route, struct schedule_route *row,
 	}
 	row->error[0] = '\0';
 	if ((row->avoided & AVOID_FAILING) != 0)
-		str_fmt(row->error, sizeof(row->error), "%s",
-		    CLIP(route->failure->error.message, 159));
+		str_clip(row->error, sizeof(row->error),
+		    route->failure->error.message);
 	describe_state(route, row, now_ms);
 }

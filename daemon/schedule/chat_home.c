@@ -63,9 +63,9 @@ chat_home_sources(struct schedule *schedule, const struct ticket *ticket,
 	now_ms = schedule_now(schedule, now_ms);
 	while (count < CHAT_HOME_SOURCES && (route = find_next_source(model,
 	    ticket, sources, count, now_ms)) != NULL) {
-		str_clip(sources[count].node, sizeof(sources[count].node),
+		str_set(sources[count].node, sizeof(sources[count].node),
 		    route->backend->node);
-		str_clip(sources[count].backend, sizeof(sources[count].backend),
+		str_set(sources[count].backend, sizeof(sources[count].backend),
 		    route->backend->name);
 		count++;
 	}

@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/buf.h"
 #include "lib/str.h"
 #include "schedule/internal.h"
 
@@ -20,19 +21,6 @@ describe_residency(const struct sched_route *route, unsigned int load)
 	return load > 0 ? "loading, " : "not loaded yet, ";
 }
 
-static char *
-put_number(char *at, unsigned int number)
-{
-	char digits[10];
-	size_t first = sizeof(digits);
-
-	do
-		digits[--first] = (char)('0' + number % 10);
-	while ((number /= 10) > 0);
-	memcpy(at, digits + first, sizeof(digits) - first);
-	return at + sizeof(digits) - first;
-}
-
 /* Name the cause of a wait.  The text is cut if it does not fit. */
 static void
 describe_wait(struct ticket *ticket, enum hold hold)
@@ -42,16 +30,12 @@ describe_wait(struct ticket *ticket, enum hold hold)
 #include "schedule/holds.def"
 #undef HOLD
 	};
-	size_t length = strlen(ticket->result.why);
 
-	str_fmt(ticket->result.why + length, SCHEDULE_WHY_BYTES - length,
-	    "; waited for %s", texts[hold]);
+	str_add(ticket->result.why, SCHEDULE_WHY_BYTES, "; waited for %s",
+	    texts[hold]);
 }
 
-/*
- * This runs under the lock for every request, so it avoids printf.  The
- * longest text must fit in SCHEDULE_WHY_BYTES.
- */
+/* This runs under the lock for every request, so it avoids printf. */
 void
 choice_describe(const struct schedule *schedule, struct ticket *ticket,
     const struct route_search *search, int64_t now_ms)
@@ -71,7 +55,8 @@ choice_describe(const struct schedule *schedule, struct ticket *ticket,
 	    ", no local backend available" : reasons[search->reason];
 	unsigned int load = route->in_flight + route->others;
 	unsigned int limit = route_limit(route);
-	char *at;
+	struct buf why = { .text = ticket->result.why,
+	    .capacity = SCHEDULE_WHY_BYTES - 1 };
 
 	if (route->in_remote_cluster)
 		;
@@ -92,18 +77,23 @@ choice_describe(const struct schedule *schedule, struct ticket *ticket,
 	    ticket->cache.affinity_backend != route->id &&
 	    route->model->rule->policy == SCHEDULE_AUTO)
 		reason = ", chosen by predicted delay";
-	at = stpcpy(ticket->result.why, describe_residency(route, load));
-	if (route_is_open(route))
-		at = stpcpy(put_number(at, load), " running");
-	else {
-		at = put_number(at, limit > load ? limit - load : 0);
-		at = put_number(stpcpy(at, " of "), limit);
-		at = stpcpy(at, " slots free");
+	buf_text(&why, describe_residency(route, load));
+	if (route_is_open(route)) {
+		buf_number(&why, load);
+		buf_text(&why, " running");
+	} else {
+		buf_number(&why, limit > load ? limit - load : 0);
+		buf_text(&why, " of ");
+		buf_number(&why, limit);
+		buf_text(&why, " slots free");
 	}
-	at = stpcpy(at, reason);
-	if (ticket->retry.tries > 0)
-		stpcpy(stpcpy(at, ticket->report.resumes ? ", resumed" : ","),
-		    " after another backend failed");
-	else if (ticket->wait.held_ms == 0 && now_ms > ticket->wait.queued_ms)
+	buf_text(&why, reason);
+	if (ticket->retry.tries > 0) {
+		buf_text(&why, ticket->report.resumes ? ", resumed" : ",");
+		buf_text(&why, " after another backend failed");
+	}
+	why.text[why.length] = '\0';
+	if (ticket->retry.tries == 0 && ticket->wait.held_ms == 0 &&
+	    now_ms > ticket->wait.queued_ms)
 		describe_wait(ticket, route->model->hold);
 }

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "lib/hash.h"
+#include "lib/str.h"
 #include "lib/util.h"
 #include "schedule/internal.h"
 
@@ -97,7 +98,8 @@ ticket_give(struct schedule *schedule, struct ticket *ticket,
 	pace_given(ticket, now_ms);
 	prompt_given(schedule, ticket, now_ms);
 	replica_explain(ticket, search, now_ms);
-	stpcpy(ticket->result.id, route_model_id(route));
+	str_set(ticket->result.id, sizeof(ticket->result.id),
+	    route_model_id(route));
 	ticket->result.cloud = route->replica.cloud;
 	ticket->result.is_local = route->is_local;
 	ticket->result.loaded_context = route->replica.context;

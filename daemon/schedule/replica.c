@@ -238,9 +238,8 @@ replica_explain(struct ticket *ticket, const struct route_search *search,
 	const struct sched_route *chosen = ticket->route, *route;
 	const struct sched_model *model = chosen->model;
 	struct replica_needs needs = replica_relax(model, ticket, now_ms);
-	size_t used = 0, size = sizeof(ticket->result.excluded);
+	char text[32], list[2 * sizeof(ticket->result.excluded)];
 	const char *reason;
-	char text[32];
 	uint32_t i;
 
 	ticket->result.load_only = is_unverified(chosen, &needs) &&
@@ -249,18 +248,21 @@ replica_explain(struct ticket *ticket, const struct route_search *search,
 	ticket->result.excluded[0] = '\0';
 	if (search->all_usable)
 		return;
-	for (i = 0; i < model->count && i < EXPLAINED_MAX && used < size; i++) {
+	list[0] = '\0';
+	for (i = 0; i < model->count && i < EXPLAINED_MAX; i++) {
 		route = model->routes[i];
 		reason = route == chosen ? NULL :
 		    describe_exclusion(route, ticket, &needs, text, now_ms);
 		if (reason != NULL)
-			used += (size_t)snprintf(ticket->result.excluded + used,
-			    size - used, "%s%s/%s: %s", used > 0 ? "; " : "",
-			    route->backend->node, route->backend->name, reason);
+			str_add(list, sizeof(list), "%s%s/%s: %s",
+			    list[0] != '\0' ? "; " : "", route->backend->node,
+			    route->backend->name, reason);
 	}
-	if (used >= size)
-		memcpy(ticket->result.excluded + size - sizeof("..."), "...",
-		    3);
+	if (str_copy(ticket->result.excluded, sizeof(ticket->result.excluded),
+	    list) != 0)
+		str_fmt(ticket->result.excluded,
+		    sizeof(ticket->result.excluded), "%s...", CLIP(list,
+		    sizeof(ticket->result.excluded) - sizeof("...")));
 }
 
 void

@@ -117,8 +117,8 @@ routes_add_backend(struct routes *routes, const char *node, const char *name)
 	    sizeof(*backend));
 	if (backend == NULL)
 		return NULL;
-	str_clip(backend->node, sizeof(backend->node), node);
-	str_clip(backend->name, sizeof(backend->name), name);
+	str_set(backend->node, sizeof(backend->node), node);
+	str_set(backend->name, sizeof(backend->name), name);
 	backend->id = hash;
 	backend->canary_ms = INT64_MIN;
 	return backend;

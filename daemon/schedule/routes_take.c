@@ -208,7 +208,7 @@ update_properties(struct sched_route *route, const struct schedule_model *given)
 		model_name_join(joined, given->name, given->id_part);
 		id = joined;
 	}
-	if (id[0] == '\0' || strcmp(id, route_model_id(route)) == 0)
+	if (id[0] == '\0' || model_name_identical(id, route_model_id(route)))
 		return;
 	free(route->replica.model_id);
 	route->replica.model_id = strdup(id);
@@ -500,7 +500,7 @@ resolve_row(struct routes *routes, const struct schedule_options *options,
 	struct sched_model *model;
 
 	if (route != NULL && route->backend == backend &&
-	    strcmp(route->model->name, given->name) == 0)
+	    model_name_identical(route->model->name, given->name))
 		return route;
 	model = resolve_model(routes, options, given->name);
 	return model == NULL ? NULL : routes_add(routes, backend, model);

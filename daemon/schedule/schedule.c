@@ -49,8 +49,8 @@ schedule_change(struct schedule *schedule,
 		return -ENOMEM;
 	if (bytes > 0)
 		memcpy(rules, options->rules, bytes);
-	str_clip(schedule->node, sizeof(schedule->node), options->node);
-	str_clip(schedule->zone, sizeof(schedule->zone), options->zone);
+	str_set(schedule->node, sizeof(schedule->node), options->node);
+	str_set(schedule->zone, sizeof(schedule->zone), options->zone);
 	schedule->options = *options;
 	schedule->options.rules = rules;
 	schedule->options.node = schedule->node;
@@ -261,7 +261,7 @@ schedule_replica(const struct schedule *schedule, const char *node,
 
 	if (route == NULL)
 		return false;
-	str_clip(replica->id, sizeof(replica->id), route_model_id(route));
+	str_set(replica->id, sizeof(replica->id), route_model_id(route));
 	replica->supports = route->replica.supports;
 	replica->unsupported = route->replica.unsupported;
 	replica->token_ms = route->speed.token_ms > 0 ? route->speed.token_ms :

@@ -106,9 +106,9 @@ schedule_queue(const struct schedule *schedule, size_t index,
 	queue->tokens = model->clients.tokens;
 	queue->wait_p90 = quantile(model->waits, 0.9, now_ms);
 	sleeper = queue->waiting > 0 ? model->sleeper : NULL;
-	str_clip(queue->wake_node, sizeof(queue->wake_node),
+	str_set(queue->wake_node, sizeof(queue->wake_node),
 	    sleeper != NULL ? sleeper->node : "");
-	str_clip(queue->wake_backend, sizeof(queue->wake_backend),
+	str_set(queue->wake_backend, sizeof(queue->wake_backend),
 	    sleeper != NULL ? sleeper->name : "");
 	return true;
 }

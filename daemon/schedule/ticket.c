@@ -89,8 +89,7 @@ ticket_refuse(struct sched_model *model, struct ticket *ticket,
 	    DROVER_REQUEST_OUTCOME_NO_BACKEND : DROVER_REQUEST_OUTCOME_REFUSED;
 	ticket->result.retry_after_ms = after_ms <= 0 ? 0 :
 	    MIN(MAX(after_ms, AFTER_MIN_MS), AFTER_MAX_MS);
-	str_fmt(ticket->result.why, sizeof(ticket->result.why), "%s",
-	    CLIP(why, 127));
+	str_clip(ticket->result.why, sizeof(ticket->result.why), why);
 	if (model != NULL && !ticket->forwarded)
 		model->clients.refused++;
 	return ticket->state;
@@ -185,7 +184,8 @@ ticket_refuse_late(struct sched_model *model, struct ticket *ticket,
 		    (double)ticket->result.waited_ms / 1000);
 	} else if (ticket_meets_only(model, ticket, is_down, now_ms)) {
 		no_backend = true;
-		strcpy(why, "no backend that has the model is in service");
+		str_clip(why, sizeof(why),
+		    "no backend that has the model is in service");
 	} else
 		str_fmt(why, sizeof(why), "no slot was free within %.1f s",
 		    (double)ticket->result.waited_ms / 1000);

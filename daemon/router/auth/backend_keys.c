@@ -96,7 +96,7 @@ add_key(struct backend_key *keys, size_t *count, const char *backend,
 
 	if (path[0] == '\0' && url == NULL)
 		return 0;
-	str_clip(key->backend, sizeof(key->backend), backend);
+	str_set(key->backend, sizeof(key->backend), backend);
 	key->path = strdup(path);
 	if (key->path == NULL)
 		return -ENOMEM;
@@ -123,7 +123,7 @@ backend_keys_change(struct backend_keys *keys, const struct config *config)
 		    config->backends[i].key_file,
 		    config->backends[i].url_secret);
 	for (i = 0; error == 0 && i < config->peer_count; i++) {
-		str_fmt(name, sizeof(name), "%c%s", CLUSTERS_MARK,
+		str_setf(name, sizeof(name), "%c%s", CLUSTERS_MARK,
 		    config->peers[i].name);
 		error = add_key(loaded, &count, name, config->peers[i].key_file,
 		    NULL);

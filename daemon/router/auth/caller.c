@@ -151,11 +151,11 @@ callers_change(struct callers *callers, const struct config *config,
 		return -ENOMEM;
 	}
 	settings->keys = config->router.keys;
-	str_clip(settings->issuer, sizeof(settings->issuer),
+	str_set(settings->issuer, sizeof(settings->issuer),
 	    config->router.issuer);
-	str_clip(settings->audience, sizeof(settings->audience),
+	str_set(settings->audience, sizeof(settings->audience),
 	    config->router.audience);
-	str_clip(callers->path, sizeof(callers->path), config->router.jwks);
+	str_set(callers->path, sizeof(callers->path), config->router.jwks);
 	error = load_tokens(callers, settings, why);
 	install_settings(callers, settings);
 	return error;
@@ -407,7 +407,7 @@ admit_key(struct callers *callers, const struct caller_claim *claim,
 		*refusal = keys_not_loaded;
 	else if (grant != NULL &&
 	    !grant_is_replaced(grant, found, claim->arrived_ns)) {
-		str_clip(claim->caller->name, CALLER_NAME_BYTES,
+		str_set(claim->caller->name, CALLER_NAME_BYTES,
 		    grant->row.name);
 		refusal->status = admit_grant(callers, claim, grant, now_ms,
 		    refusal);

@@ -47,8 +47,8 @@ key_owner_list(struct key_owners *owners, const struct drover_node_row *nodes,
 		    owners->count == KEY_OWNERS_MAX)
 			continue;
 		owner = &owners->list[owners->count++];
-		str_clip(owner->node, sizeof(owner->node), node->name);
-		str_clip(owner->address, sizeof(owner->address), node->router);
+		str_set(owner->node, sizeof(owner->node), node->name);
+		str_set(owner->address, sizeof(owner->address), node->router);
 	}
 	if (daemons < 2 || mixed || 2 * reached <= voters)
 		owners->count = 0;

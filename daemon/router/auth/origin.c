@@ -193,7 +193,7 @@ origin_host_is_own(const char *host, const char *hosts)
 
 	/* Remove the port.  A name that is too long is left empty. */
 	if (length < sizeof(name))
-		str_clip(name, length + 1, host);
+		memcpy(name, host, length);
 	return host[0] == '\0' || name[0] == '[' ||
 	    strcasecmp(name, "localhost") == 0 ||
 	    inet_pton(AF_INET, name, &four) == 1 ||

@@ -88,7 +88,7 @@ new_grant(const struct drover_key_row *row, int64_t now_ms)
 	    row->requests_limit), now_ms };
 	grant->tokens = (struct bucket){ local_share(row, row->tokens_limit),
 		now_ms };
-	str_clip(grant->usage.key, sizeof(grant->usage.key), row->name);
+	str_set(grant->usage.key, sizeof(grant->usage.key), row->name);
 	return grant;
 }
 
@@ -288,9 +288,9 @@ quota_of_name(const struct grants *grants, const char *name)
 {
 	struct grant key, *wanted = &key, **found;
 
-	if (grants->count == 0 || strlen(name) >= sizeof(key.row.name))
+	if (grants->count == 0 ||
+	    str_copy(key.row.name, sizeof(key.row.name), name) != 0)
 		return NULL;
-	strcpy(key.row.name, name);
 	found = bsearch(&wanted, grants->list, grants->count, sizeof(wanted),
 	    compare_names);
 	return found == NULL ? NULL : *found;

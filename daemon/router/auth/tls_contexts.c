@@ -148,14 +148,12 @@ reload_peer_context(struct router_contexts *contexts)
 	SSL_CTX *context;
 	uint64_t now;
 
-	str_fmt(directory, sizeof(directory), "%s/cluster",
-	    CLIP(contexts->state_directory, 4000));
-	str_fmt(node, sizeof(node), "%s/router.pem", CLIP(directory, 4050));
+	str_setf(directory, sizeof(directory), "%s/cluster",
+	    contexts->state_directory);
+	str_setf(node, sizeof(node), "%s/router.pem", directory);
 	if (file_stamp(node) == FILE_STAMP_MISSING)
-		str_fmt(node, sizeof(node), "%s/node.pem",
-		    CLIP(directory, 4050));
-	str_fmt(authority, sizeof(authority), "%s/ca.crt",
-	    CLIP(directory, 4050));
+		str_setf(node, sizeof(node), "%s/node.pem", directory);
+	str_setf(authority, sizeof(authority), "%s/ca.crt", directory);
 	now = fingerprint_files(node, authority);
 	if (now == FILE_STAMP_MISSING ||
 	    (now == contexts->peers_fingerprint && !contexts->peers_failed))

@@ -164,7 +164,7 @@ record_backend(struct batch *batch, const struct ticket *ticket)
 	char place[2 * SCHEDULE_NAME_BYTES + 2];
 	size_t length = strlen(batch->backends);
 
-	str_fmt(place, sizeof(place), " %s/%s ", ticket->result.node,
+	str_setf(place, sizeof(place), " %s/%s ", ticket->result.node,
 	    ticket->result.backend);
 	if (strstr(batch->backends, place) == NULL &&
 	    length + strlen(place) < sizeof(batch->backends))
@@ -254,8 +254,8 @@ copy_head(struct request *request, const struct request *parent, size_t number)
 	/* The deadline is relative to the parent's arrival. */
 	request->arrived_ns = parent->arrived_ns;
 	request->arrived_ms = parent->arrived_ms;
-	str_fmt(request->id, sizeof(request->id), "%s.%u", CLIP(parent->id, 60),
-	    (unsigned int)(number % 100));
+	str_setf(request->id, sizeof(request->id), "%s.%u", CLIP(parent->id,
+	    60), (unsigned int)(number % 100));
 	memcpy(request->trace, parent->trace, sizeof(request->trace));
 	request->head.target = parent->head.target;
 	request->head.lists_hop_headers = parent->head.lists_hop_headers;
@@ -354,7 +354,7 @@ send_merged(struct batch *batch)
 		response_error(request, 503, "out of memory");
 		return;
 	}
-	str_fmt(first, sizeof(first), "%s/%s", ticket->result.node,
+	str_setf(first, sizeof(first), "%s/%s", ticket->result.node,
 	    ticket->result.backend);
 	response_add_header(request, "Drover-Backend", first);
 	batch->backends[strlen(batch->backends) - 1] = '\0';

@@ -22,7 +22,7 @@ alias_table_load(struct alias_table *table, const struct core_image *image)
 	if (aliases == NULL)
 		return -ENOMEM;
 	for (i = 0; (row = table_rows_at(&image->aliases, i)) != NULL; i++) {
-		str_clip(alias->name, sizeof(alias->name), row->name);
+		str_set(alias->name, sizeof(alias->name), row->name);
 		alias->hash = name_hash_model(row->name);
 		alias->queue_limit = row->queue_limit;
 		if (alias_list_parse(&alias->models, row->models) == NULL)
@@ -65,9 +65,9 @@ add_backend(const struct alias_table *table, struct table_rows *models,
 		*row = (struct drover_model_row){
 			.state = DROVER_MODEL_STATE_LOADED,
 			.cloud = DROVER_FLAG_YES, .size = NAN, .memory = NAN };
-		str_clip(row->name, sizeof(row->name), name);
-		str_clip(row->node, sizeof(row->node), backend->node);
-		str_clip(row->backend, sizeof(row->backend), backend->name);
+		model_name_shorten(row->name, name);
+		str_set(row->node, sizeof(row->node), backend->node);
+		str_set(row->backend, sizeof(row->backend), backend->name);
 	}
 	return 0;
 }

@@ -486,7 +486,7 @@ catalog_find_target(const struct catalog *catalog,
 {
 	char name[2 * SCHEDULE_NAME_BYTES];
 
-	str_fmt(name, sizeof(name), "%s/%s", target->node, target->backend);
+	str_setf(name, sizeof(name), "%s/%s", target->node, target->backend);
 	return catalog_find(catalog, name);
 }
 

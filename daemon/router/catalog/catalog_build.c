@@ -49,14 +49,14 @@ add_backend(struct catalog *catalog, const struct replica_backend *indexed)
 	char kind[sizeof(source->version)];
 
 	/* The version of a generic server starts with its exact kind. */
-	str_clip(kind, strcspn(source->version, " ") + 1, source->version);
+	str_setf(kind, sizeof(kind), "%.*s", (int)strcspn(source->version, " "),
+	    source->version);
 	backend.hides_models =
 	    backend_traits(backend_kind_of_name(kind))->hides_models;
-	str_clip(backend.target.node, sizeof(backend.target.node),
-	    source->node);
-	str_clip(backend.target.backend, sizeof(backend.target.backend),
+	str_set(backend.target.node, sizeof(backend.target.node), source->node);
+	str_set(backend.target.backend, sizeof(backend.target.backend),
 	    source->name);
-	str_clip(backend.version, sizeof(backend.version), source->version);
+	str_set(backend.version, sizeof(backend.version), source->version);
 	if (indexed->node != NULL)
 		apply_node_row(&backend, indexed->node);
 	return catalog_add_backend(catalog, &backend);
@@ -137,7 +137,7 @@ add_model(struct catalog *catalog, struct catalog_model *model,
 		if (!is_backend_at(catalog, i, node, backend))
 			return 0;
 	}
-	str_clip(model->name, sizeof(model->name), name);
+	model_name_shorten(model->name, name);
 	model->backend = (uint32_t)i;
 	return catalog_add_model(catalog, model);
 }
@@ -157,7 +157,7 @@ add_transfer_row(struct catalog *catalog, const struct drover_transfer_row *row)
 {
 	struct catalog_model model = { 0 };
 
-	str_clip(model.transfer, sizeof(model.transfer), row->id);
+	str_set(model.transfer, sizeof(model.transfer), row->id);
 	model.receiving = row->size > 0;
 	if (row->state != DROVER_TRANSFER_STATE_RUNNING)
 		return 0;

@@ -1,5 +1,7 @@
 #include "lib/hash.h"
 #include "lib/util.h"
+#include "replica/model_name.h"
+#include "replica/name.h"
 #include "router/catalog/core_snapshot.h"
 
 #include <errno.h>
@@ -81,7 +83,7 @@ key_of(const char *node, const char *backend, const char *model)
 {
 	uint64_t hash = hash_string(HASH_START, node);
 
-	return hash_mix(hash_string(hash_string(hash, backend), model));
+	return hash_mix(hash_string(hash, backend)) ^ name_hash_model(model);
 }
 
 /*
@@ -155,7 +157,7 @@ core_image_route(const struct core_image *image,
 	size_t cursor = 0;
 
 	while ((route = map_next(&image->by_route, key, &cursor)) != NULL)
-		if (strcmp(route->model, of->name) == 0 &&
+		if (model_name_same(route->model, of->name) &&
 		    strcmp(route->backend, of->backend) == 0 &&
 		    strcmp(route->node, of->node) == 0)
 			break;

@@ -59,8 +59,10 @@ ollama_entry(const char *listed, const struct backend_model *model,
 	const char *last = strrchr(listed, '/');
 
 	/* Ollama always includes the tag in a name. */
-	str_fmt(name, sizeof(name), "%s%s", listed,
-	    strchr(last == NULL ? listed : last, ':') == NULL ? ":latest" : "");
+	if (str_build(name, sizeof(name), "%s%s", listed,
+	    strchr(last != NULL ? last : listed, ':') != NULL ? "" :
+	    ":latest") != 0)
+		return NULL;
 	utc_text(when, created < TIME_MAX_S ? (int64_t)created : 0);
 	return json_pack("{s:s, s:s, s:s, s:I, s:s, s:{s:s, s:s, s:s, s:[],"
 	    " s:s, s:s}}", "name", name, "model", name, "modified_at", when,
@@ -206,10 +208,10 @@ entry_order(enum merge_list list, const json_t *entry)
 static const char *
 name_key(char key[SCHEDULE_MODEL_BYTES], const char *name)
 {
-	size_t length = model_name_core(&name);
-	char *letter;
+	char shortened[MODEL_NAME_BYTES], *letter;
+	size_t length = model_name_key(&name, shortened);
 
-	str_fmt(key, SCHEDULE_MODEL_BYTES, "%.*s", (int)length, name);
+	str_setf(key, SCHEDULE_MODEL_BYTES, "%.*s", (int)length, name);
 	for (letter = key; *letter != '\0'; letter++)
 		if (*letter >= 'A' && *letter <= 'Z')
 			*letter += 'a' - 'A';

@@ -39,7 +39,7 @@ dispatch_queue_ms(const struct config *config, int64_t none_ms)
 static void
 make_rule(struct schedule_rule *rule, const struct config_route_entry *entry)
 {
-	str_clip(rule->model, sizeof(rule->model), entry->model);
+	str_set(rule->model, sizeof(rule->model), entry->model);
 	rule->policy = (enum schedule_policy)entry->policy;
 	rule->zone = entry->zone;
 	rule->ttft_ms = duration_or(entry->ttft_ms, 0);
@@ -325,8 +325,9 @@ dispatch_upstream(struct dispatch *dispatch, const char *node,
 	const struct upstream *found = NULL;
 	struct upstream key;
 
-	str_clip(key.node, sizeof(key.node), node);
-	str_clip(key.backend, sizeof(key.backend), backend);
+	if (str_copy(key.node, sizeof(key.node), node) != 0 ||
+	    str_copy(key.backend, sizeof(key.backend), backend) != 0)
+		return false;
 	uv_mutex_lock(&dispatch->mutex);
 	if (dispatch->upstream_count > 0)
 		found = bsearch(&key, dispatch->upstreams,

@@ -34,8 +34,8 @@ static const struct endpoint *
 search_table(const struct endpoint *endpoints, const char *method,
     const char *path, char others[ENDPOINT_METHODS_BYTES])
 {
-	size_t i, length = 0;
-	bool is_default;
+	bool is_default, listed = false;
+	size_t i;
 
 	for (i = 0; endpoints[i].path != NULL; i++) {
 		if (!path_matches(endpoints[i].path, path))
@@ -43,11 +43,12 @@ search_table(const struct endpoint *endpoints, const char *method,
 		/* A catch-all row must not hide the 405 for a listed path. */
 		is_default = endpoint_is_default(&endpoints[i]);
 		if (strcmp(endpoints[i].method, method) == 0)
-			return is_default && length > 0 ? NULL : &endpoints[i];
-		if (!is_default && strstr(others, endpoints[i].method) == NULL)
-			length += (size_t)snprintf(others + length,
-			    ENDPOINT_METHODS_BYTES - length, "%s%s",
-			    length == 0 ? "" : ", ", endpoints[i].method);
+			return is_default && listed ? NULL : &endpoints[i];
+		if (is_default || strstr(others, endpoints[i].method) != NULL)
+			continue;
+		str_add(others, ENDPOINT_METHODS_BYTES, "%s%s",
+		    others[0] == '\0' ? "" : ", ", endpoints[i].method);
+		listed = true;
 	}
 	return NULL;
 }

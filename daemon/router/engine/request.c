@@ -314,9 +314,10 @@ count_request(const struct request *request)
 
 	record.client_errors = record.errors && !request_log_is_error(
 	    request->response.state, request->response.status);
-	str_clip(record.model, MIN(sizeof(record.model), length + 1), model);
-	str_clip(record.key, sizeof(record.key), request->response.status ==
-	    401 && !record.keyed ? "(invalid)" : request->caller.name);
+	memcpy(record.model, model, length);
+	str_set(record.key, sizeof(record.key),
+	    request->response.status == 401 && !record.keyed ? "(invalid)"
+	    : request->caller.name);
 	if (request->response.state == DROVER_REQUEST_STATE_DONE &&
 	    request->started) {
 		record.completed = 1;
@@ -387,7 +388,7 @@ log_request(const struct request *request)
 		str_clip(entry->method, sizeof(entry->method),
 		    request->head.method);
 		memcpy(entry->trace, request->trace, TRACEPARENT_BYTES);
-		str_clip(entry->parent, sizeof(entry->parent), request->parent);
+		str_set(entry->parent, sizeof(entry->parent), request->parent);
 		complete_facts(request, &entry->row, &entry->facts);
 		request_result_fill(request, entry);
 		entry->truncation = request->usage.truncation;
@@ -559,22 +560,22 @@ request_row(const struct request *request, struct drover_request_row *row)
 	const struct worker *worker = request->worker;
 
 	memset(row, 0, sizeof(*row));
-	str_clip(row->id, sizeof(row->id), request->id);
-	str_clip(row->node, sizeof(row->node), worker->router->node);
+	str_set(row->id, sizeof(row->id), request->id);
+	str_set(row->node, sizeof(row->node), worker->router->node);
 	if (request->client->node != NULL)
 		str_clip(row->passed_by, sizeof(row->passed_by),
 		    request->client->node->node);
 	str_clip(row->endpoint, sizeof(row->endpoint), request->head.path);
 	model_name_shorten(row->model, request->model);
-	str_clip(row->key, sizeof(row->key), request->caller.name);
-	str_clip(row->backend, sizeof(row->backend), ticket->result.backend);
-	str_clip(row->backend_node, sizeof(row->backend_node),
+	str_set(row->key, sizeof(row->key), request->caller.name);
+	str_set(row->backend, sizeof(row->backend), ticket->result.backend);
+	str_set(row->backend_node, sizeof(row->backend_node),
 	    ticket->result.node);
 	str_clip(row->why, sizeof(row->why), ticket->result.why);
 	row->outcome = (uint8_t)get_outcome(request);
 	str_clip(row->excluded, sizeof(row->excluded), ticket->result.excluded);
 	if (request->alias != NULL) {
-		str_clip(row->alias, sizeof(row->alias),
+		str_set(row->alias, sizeof(row->alias),
 		    request->alias->alias.name);
 		str_clip(row->passed_over, sizeof(row->passed_over),
 		    request->alias->passed_over);

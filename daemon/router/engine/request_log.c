@@ -6,6 +6,8 @@
 #include "lib/str.h"
 #include "lib/util.h"
 #include "lib/vec.h"
+#include "replica/model_name.h"
+#include "replica/name.h"
 #include "router/engine/request_log.h"
 
 #define ENTRIES_FIRST	64
@@ -93,7 +95,7 @@ is_same_record(const struct usage_record *one, const struct usage_record *other)
 {
 	return one->minute == other->minute && one->keyed == other->keyed &&
 	    strcmp(one->key, other->key) == 0 &&
-	    strcmp(one->model, other->model) == 0;
+	    model_name_same(one->model, other->model);
 }
 
 static struct usage_record *
@@ -103,8 +105,8 @@ find_record(const struct map *usage, const struct usage_record *wanted,
 	struct usage_record *record;
 	size_t cursor = 0;
 
-	*hash = hash_mix(hash_string(hash_string(HASH_START, wanted->key),
-	    wanted->model));
+	*hash = hash_mix(hash_string(HASH_START, wanted->key)) ^
+	    name_hash_model(wanted->model);
 	while ((record = map_next(usage, *hash, &cursor)) != NULL)
 		if (is_same_record(record, wanted))
 			break;
@@ -122,9 +124,9 @@ request_log_count(struct access_journal *journal, struct usage_record *record)
 		    &hash);
 	if (sum == NULL && (journal->usage.used >= RECORDS_MAX ||
 	    (!record->completed && ++journal->failures > FAILURES_MAX))) {
-		str_clip(record->model, sizeof(record->model), "(other)");
+		str_set(record->model, sizeof(record->model), "(other)");
 		if (!record->keyed)
-			str_clip(record->key, sizeof(record->key), "(other)");
+			str_set(record->key, sizeof(record->key), "(other)");
 		sum = find_record(&journal->usage, record, &hash);
 	}
 	if (sum != NULL) {

@@ -15,6 +15,7 @@
 #include <drover/rows.h>
 
 #include "lib/map.h"
+#include "replica/model_name.h"
 #include "router/protocol/cache_result.h"
 #include "router/protocol/traceparent.h"
 #include "router/protocol/truncation.h"
@@ -104,7 +105,7 @@ struct usage_record {
 	int64_t	minute;		/* since 1970 */
 	bool	keyed;		/* "key" is an API key, not an address */
 	char	key[64];
-	char	model[96];
+	char	model[MODEL_NAME_BYTES];
 #define COUNTER(name)	int64_t name;
 #include "store/usage_counters.def"
 #undef COUNTER

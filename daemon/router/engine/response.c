@@ -40,7 +40,7 @@ response_add_number(struct request *request, const char *name, int64_t number)
 {
 	char text[24];
 
-	str_fmt(text, sizeof(text), "%lld", (long long)number);
+	str_setf(text, sizeof(text), "%lld", (long long)number);
 	response_add_header(request, name, text);
 }
 

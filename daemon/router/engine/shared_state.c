@@ -152,7 +152,7 @@ shared_state_only_model(struct shared_state *shared, unsigned int kinds,
 	uv_mutex_lock(&shared->mutex);
 	only = catalog_only(&shared->catalog, kinds);
 	if (only != NULL)
-		str_clip(model, SCHEDULE_MODEL_BYTES, only);
+		str_set(model, SCHEDULE_MODEL_BYTES, only);
 	uv_mutex_unlock(&shared->mutex);
 	return only != NULL;
 }
@@ -222,7 +222,7 @@ shared_state_changed(struct shared_state *shared, const char *backend)
 	uv_mutex_lock(&shared->mutex);
 	forget_lists(shared);
 	if (shared->changed_count < CHANGED_MAX)
-		str_clip(shared->changed[shared->changed_count++],
+		str_set(shared->changed[shared->changed_count++],
 		    SCHEDULE_NAME_BYTES, backend);
 	uv_mutex_unlock(&shared->mutex);
 }

@@ -188,9 +188,8 @@ send_message(struct worker *worker, struct lease_message *message,
 	const struct subrequest_options options = { .method = "POST",
 		.path = "/api/v1/leases", .peer = &peer };
 
-	str_clip(peer.node, sizeof(peer.node), owner->node);
-	str_clip(peer.url.authority, sizeof(peer.url.authority),
-	    owner->address);
+	str_set(peer.node, sizeof(peer.node), owner->node);
+	str_set(peer.url.authority, sizeof(peer.url.authority), owner->address);
 	if (listener_address(owner->address, &peer.addresses[0]) == 0)
 		peer.address_count = 1;
 	if (subrequest_json(worker, options, json_pack("{s:I, s:O}", "process",

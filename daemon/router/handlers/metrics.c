@@ -429,11 +429,11 @@ handle_metrics(struct request *request)
 		scrape->job.run = run_scrape;
 		scrape->format = wanted_format(request);
 		cache_counts(router->cache, &scrape->cache);
-		str_fmt(scrape->core, sizeof(scrape->core), "%s/core.seg",
+		str_setf(scrape->core, sizeof(scrape->core), "%s/core.seg",
 		    router->options.runtime_directory);
 		(void)grant_segment(router->options.runtime_directory,
 		    scrape->router, sizeof(scrape->router));
-		str_clip(scrape->node, sizeof(scrape->node), router->node);
+		str_set(scrape->node, sizeof(scrape->node), router->node);
 	}
 	thread_job_start(request, (struct thread_job *)scrape);
 }

@@ -56,8 +56,8 @@ handle_no_model(struct request *request, const struct catalog *catalog,
 		    "no backend that has the model is responding");
 		return;
 	}
-	str_fmt(why, sizeof(why), "model %c%.*s%c not found", quote,
-	    SCHEDULE_MODEL_BYTES, model, quote);
+	str_fmt(why, sizeof(why), "model %c%s%c not found", quote, model,
+	    quote);
 	response_error(request, 404, why);
 }
 
@@ -68,7 +68,10 @@ handle_allowed(struct request *request, const char *model)
 
 	if (alias_attach(request, model))
 		return alias_select(request);
-	str_clip(request->model, sizeof(request->model), model);
+	if (str_copy(request->model, sizeof(request->model), model) != 0) {
+		response_error(request, 404, "the model name is too long");
+		return false;
+	}
 	if (alias_hosted_part(model) != NULL) {
 		response_error(request, 403, "a hosted model can only be used "
 		    "through an alias; see drover-aliases(7)");
@@ -127,10 +130,10 @@ handle_named(struct request *request, const struct catalog *catalog,
 	*backend = NULL;
 	if (name[0] == '\0')
 		return true;
-	str_fmt(whole, sizeof(whole), "%s%s%s", request->caller.peer ?
+	if (str_build(whole, sizeof(whole), "%s%s%s", request->caller.peer ?
 	    request_header(request, "drover-node") : "",
-	    request->caller.peer ? "/" : "", name);
-	*backend = catalog_find(catalog, whole);
+	    request->caller.peer ? "/" : "", name) == 0)
+		*backend = catalog_find(catalog, whole);
 	if (*backend != NULL)
 		return true;
 	response_error(request, 404,
@@ -496,7 +499,7 @@ begin_change(struct request *request, enum change_kind kind, const char *model,
 	}
 	change->request = request;
 	change->kind = kind;
-	str_clip(change->model, sizeof(change->model), model);
+	str_set(change->model, sizeof(change->model), model);
 	request->context = change;
 	request->gone = on_gone;
 }

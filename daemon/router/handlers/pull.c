@@ -276,9 +276,9 @@ create_pull(struct worker *worker, const struct backend_ref *target,
 	pull->target = *target;
 	subrequest_get_key(worker, target, pull->progress.key);
 	pull->row.size = NAN;
-	str_clip(pull->row.id, sizeof(pull->row.id), id);
-	str_clip(pull->row.node, sizeof(pull->row.node), target->node);
-	str_clip(pull->row.backend, sizeof(pull->row.backend), target->backend);
+	str_set(pull->row.id, sizeof(pull->row.id), id);
+	str_set(pull->row.node, sizeof(pull->row.node), target->node);
+	str_set(pull->row.backend, sizeof(pull->row.backend), target->backend);
 	model_name_shorten(pull->row.model, model);
 	uv_async_init(&pull->worker->loop, &pull->cancel, on_cancel);
 	return pull;
@@ -358,8 +358,8 @@ resume_pull(struct worker *worker, struct download *download,
 	struct backend_ref *target = &query.target;
 	struct pull *pull;
 
-	str_clip(target->node, SCHEDULE_NAME_BYTES, worker->router->node);
-	str_clip(target->backend, SCHEDULE_NAME_BYTES, order->backend);
+	str_set(target->node, SCHEDULE_NAME_BYTES, worker->router->node);
+	str_set(target->backend, SCHEDULE_NAME_BYTES, order->backend);
 	pull = create_pull(worker, target, order->id, order->model);
 	if (pull != NULL && start_pull(pull, &query, order->model))
 		pull->download = download;
@@ -601,7 +601,7 @@ handle_download(struct request *request)
 		response_error(request, 400, "invalid model name");
 		return;
 	}
-	str_fmt(model, sizeof(model), "%.*s", (int)length, name);
+	str_setf(model, sizeof(model), "%.*s", (int)length, name);
 	if (!handle_allowed(request, model) || !check_download_body(request) ||
 	    !find_target(request, NULL, &target))
 		return;
@@ -669,8 +669,9 @@ handle_cancel(struct request *request)
 	const char *name = endpoint_part(request, 0, &length);
 	int error;
 
-	str_fmt(id, sizeof(id), "%.*s", (int)length, name);
-	if (find_row(transfers, id, &row)) {
+	if (str_build(id, sizeof(id), "%.*s", (int)length, name) != 0)
+		reply(request, REPLY_NO_TRANSFER, NULL);
+	else if (find_row(transfers, id, &row)) {
 		if (!handle_allowed(request, row.model))
 			return;
 		error = transfers_cancel(transfers, id);

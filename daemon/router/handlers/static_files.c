@@ -107,7 +107,7 @@ load_file(struct thread_job *job)
 		close(file);
 		return;
 	}
-	str_fmt(job->tag, sizeof(job->tag), "\"%llx-%lx-%llx\"",
+	str_setf(job->tag, sizeof(job->tag), "\"%llx-%lx-%llx\"",
 	    (unsigned long long)status.st_mtim.tv_sec,
 	    (unsigned long)status.st_mtim.tv_nsec,
 	    (unsigned long long)status.st_size);
@@ -149,13 +149,13 @@ handle_file(struct request *request)
 	wanted = calloc(1, sizeof(*wanted));
 	if (wanted != NULL) {
 		wanted->job.run = length == 1 ? load_front : load_file;
-		str_clip(wanted->directory, sizeof(wanted->directory),
+		str_set(wanted->directory, sizeof(wanted->directory),
 		    directory);
-		str_fmt(wanted->path, sizeof(wanted->path), "%s%s",
+		str_setf(wanted->path, sizeof(wanted->path), "%s%s",
 		    request->head.path + 1,
 		    request->head.path[length - 1] == '/' ? "index.html" : "");
 		if (strlen(known) < sizeof(wanted->known))
-			strcpy(wanted->known, known);
+			str_set(wanted->known, sizeof(wanted->known), known);
 	}
 	thread_job_start(request, (struct thread_job *)wanted);
 }

@@ -396,7 +396,7 @@ start_lookup(struct store_reading *reading)
 static void
 open_in_store(struct store_reading *reading, const char *store)
 {
-	str_clip(reading->path, sizeof(reading->path), store);
+	str_set(reading->path, sizeof(reading->path), store);
 	store_reader_init(&reading->store,
 	    reading->worker->router->options.runtime_directory,
 	    request_header(reading->request, "drover-backend"), store);
@@ -408,9 +408,9 @@ own_backend(const struct store_reading *reading)
 {
 	struct backend_ref target;
 
-	str_clip(target.node, sizeof(target.node),
+	str_set(target.node, sizeof(target.node),
 	    reading->worker->router->node);
-	str_clip(target.backend, sizeof(target.backend),
+	str_set(target.backend, sizeof(target.backend),
 	    request_header(reading->request, "drover-backend"));
 	return target;
 }
@@ -591,9 +591,11 @@ handle_store(struct request *request)
 	reading->pause.data = reading;
 	request->context = reading;
 	request->gone = on_gone;
-	str_fmt(reading->digest, sizeof(reading->digest), "%.*s",
-	    (int)length, digest);
-	if (http_query(request->head.query, "model", reading->model,
+	if (str_build(reading->digest, sizeof(reading->digest), "%.*s",
+	    (int)length, digest) != 0 || strlen(request_header(request,
+	    "drover-backend")) >= SCHEDULE_NAME_BYTES)
+		refuse_reading(reading, 404, "not found");
+	else if (http_query(request->head.query, "model", reading->model,
 	    sizeof(reading->model)) != 0 ||
 	    !parse_number(request->head.query, "from", &reading->at) ||
 	    !parse_number(request->head.query, "to", &reading->end))

@@ -322,10 +322,10 @@ add_accept(struct request *request)
 	unsigned char sum[EVP_MAX_MD_SIZE], text[64];
 	unsigned int bytes = 0;
 	char joined[128];
-	int length = snprintf(joined, sizeof(joined), "%s%s",
-	    request_header(request, "sec-websocket-key"), magic);
 
-	(void)EVP_Digest(joined, (size_t)length, sum, &bytes, EVP_sha1(), NULL);
+	str_setf(joined, sizeof(joined), "%s%s",
+	    request_header(request, "sec-websocket-key"), magic);
+	(void)EVP_Digest(joined, strlen(joined), sum, &bytes, EVP_sha1(), NULL);
 	(void)EVP_EncodeBlock(text, sum, (int)bytes);
 	response_add_header(request, "Sec-WebSocket-Accept", (char *)text);
 }

@@ -223,7 +223,7 @@ json_edit_number(struct edits *edits, struct json_part old, int64_t number)
 	struct edit *edit = insert(edits, old);
 
 	if (edit != NULL)
-		str_fmt(edit->number, sizeof(edit->number), "%" PRId64,
+		str_setf(edit->number, sizeof(edit->number), "%" PRId64,
 		    number);
 }
 

@@ -114,6 +114,6 @@ sse_id(char id[SSE_ID_BYTES], const char *prefix)
 	 * harmless.
 	 */
 	(void)!getrandom(numbers, sizeof(numbers), GRND_NONBLOCK);
-	str_fmt(id, SSE_ID_BYTES, "%s%08x%08x%08x", CLIP(prefix, 14),
-	    numbers[0], numbers[1], numbers[2]);
+	str_setf(id, SSE_ID_BYTES, "%s%08x%08x%08x", prefix, numbers[0],
+	    numbers[1], numbers[2]);
 }

@@ -253,7 +253,7 @@ parse_boundary(char mark[BOUNDARY_BYTES + 5], const char *type)
 	}
 	if (boundary.at == NULL || boundary.length > BOUNDARY_BYTES)
 		return -EINVAL;
-	str_fmt(mark, BOUNDARY_BYTES + 5, LINE_END "--%.*s",
+	str_setf(mark, BOUNDARY_BYTES + 5, LINE_END "--%.*s",
 	    (int)boundary.length, boundary.at);
 	return 0;
 }

@@ -24,7 +24,7 @@ parse_num_ctx(struct json_part number)
 		return 0;
 	if (number.length >= sizeof(text))
 		return -1;
-	str_fmt(text, sizeof(text), "%.*s", (int)number.length, number.at);
+	str_setf(text, sizeof(text), "%.*s", (int)number.length, number.at);
 	/* Ollama accepts any notation, such as 1e+05. */
 	tokens = strtod(text, NULL);
 	return tokens >= 1 && tokens < (double)LONG_MAX ? (long)tokens : -1;
@@ -67,18 +67,18 @@ num_ctx_set(struct context *context, const struct json_index *body,
 	if (tokens == 0)
 		return false;
 	if (options.at == NULL) {
-		str_fmt(text, CONTEXT_TEXT_BYTES,
+		str_setf(text, CONTEXT_TEXT_BYTES,
 		    "\"options\":{\"num_ctx\":%u},", tokens);
 		old = json_part_inside(body->json);
 	} else if (json_part_none(options)) {
-		str_fmt(text, CONTEXT_TEXT_BYTES, "{\"num_ctx\":%u}", tokens);
+		str_setf(text, CONTEXT_TEXT_BYTES, "{\"num_ctx\":%u}", tokens);
 		old = options;
 	} else if (number.at == NULL) {
-		str_fmt(text, CONTEXT_TEXT_BYTES, "\"num_ctx\":%u%s", tokens,
+		str_setf(text, CONTEXT_TEXT_BYTES, "\"num_ctx\":%u%s", tokens,
 		    json_part_empty(options, '{') ? "" : ",");
 		old = json_part_inside(options);
 	} else {
-		str_fmt(text, CONTEXT_TEXT_BYTES, "%u", tokens);
+		str_setf(text, CONTEXT_TEXT_BYTES, "%u", tokens);
 		old = number;
 	}
 	*patch = (struct json_patch){ old, text };

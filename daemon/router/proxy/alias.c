@@ -8,6 +8,7 @@
 #include "lib/hash.h"
 #include "lib/json_writer.h"
 #include "lib/str.h"
+#include "replica/model_name.h"
 #include "replica/name.h"
 #include "router/engine/endpoint.h"
 #include "router/engine/request.h"
@@ -114,10 +115,10 @@ query_scheduler(struct request *request, const char *model)
 	struct prospect prospect;
 
 	/* forward_set_needs() looks up request->model in "routes". */
-	str_clip(current, sizeof(current), request->model);
-	str_clip(request->model, sizeof(request->model), model);
+	str_set(current, sizeof(current), request->model);
+	str_set(request->model, sizeof(request->model), model);
 	forward_set_needs(request, &ticket.needs);
-	str_clip(request->model, sizeof(request->model), current);
+	str_set(request->model, sizeof(request->model), current);
 	uv_mutex_lock(&dispatch->mutex);
 	prospect = prospect_of(dispatch->schedule, &ticket,
 	    ticket.wait.queued_ms);
@@ -209,16 +210,17 @@ static void
 describe_choice(struct request_alias *state, const struct rating *ratings)
 {
 	const struct alias_list *list = &state->alias.models;
-	size_t i, length = 0, size = sizeof(state->passed_over);
+	char *text = state->passed_over;
 	const char *why;
+	size_t i;
 
-	state->passed_over[0] = '\0';
-	for (i = 0; i < list->count && length < size; i++) {
+	text[0] = '\0';
+	for (i = 0; i < list->count; i++) {
 		why = state->failures[i] != NULL ? state->failures[i] :
 		    reasons[ratings[i].fitness];
 		if (why != NULL && i != state->chosen)
-			length += (size_t)snprintf(state->passed_over + length,
-			    size - length, "%s%s: %s", length > 0 ? "; " : "",
+			str_add(text, sizeof(state->passed_over), "%s%s: %s",
+			    text[0] != '\0' ? "; " : "",
 			    alias_list_name(list, i), why);
 	}
 }
@@ -235,7 +237,7 @@ rewrite_body(struct request *request)
 	struct json_part values[2], old, whole = request_body(request);
 	struct json_writer body = { 0 };
 
-	if (strcmp(request->fields.model, request->model) == 0 ||
+	if (model_name_identical(request->fields.model, request->model) ||
 	    json_members(whole, names, values, 2, NULL) != 0)
 		return true;
 	old = values[json_part_has_text(values[0]) ? 0 : 1];
@@ -252,7 +254,7 @@ rewrite_body(struct request *request)
 		return false;
 	}
 	request_set_body(request, body.bytes, body.length);
-	str_clip(request->fields.model, sizeof(request->fields.model),
+	str_set(request->fields.model, sizeof(request->fields.model),
 	    request->model);
 	(void)json_index_build(&request->fields.index, request_body(request));
 	return true;
@@ -285,7 +287,7 @@ alias_select(struct request *request)
 		    "serve this request is allowed for your key; see "
 		    "drover-aliases(7)");
 	describe_choice(state, ratings);
-	str_clip(request->model, sizeof(request->model),
+	str_set(request->model, sizeof(request->model),
 	    alias_list_name(&state->alias.models, state->chosen));
 	request->model_replaced = true;
 	if (rewrite_body(request))

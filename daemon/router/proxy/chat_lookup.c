@@ -69,7 +69,7 @@ query_sources(struct request *request, const struct chat_home_source *sources,
 	char path[sizeof(PATH) + 16];
 	size_t sent = 0;
 
-	str_fmt(path, sizeof(path), PATH "%" PRIx64, request->ticket.chat);
+	str_setf(path, sizeof(path), PATH "%" PRIx64, request->ticket.chat);
 	for (size_t i = 0; i < count; i++) {
 		/* The query is for routers, and must never reach a server. */
 		if (!dispatch_upstream(dispatch, sources[i].node,
@@ -112,7 +112,7 @@ chat_lookup_add_header(const struct request *request, struct buf *lines)
 
 	if (request->ticket.chat == 0)
 		return;
-	str_fmt(value, sizeof(value), "%" PRIx64 " %" PRIu32,
+	str_setf(value, sizeof(value), "%" PRIx64 " %" PRIu32,
 	    request->ticket.chat, request->ticket.replies);
 	buf_header(lines, "Drover-Chat", value);
 }
@@ -143,7 +143,7 @@ chat_lookup_respond(struct request *request)
 	uv_mutex_lock(&dispatch->mutex);
 	home = chat_home_get(dispatch->schedule, chat);
 	uv_mutex_unlock(&dispatch->mutex);
-	str_fmt(backend, sizeof(backend), "%" PRIx64, home.backend);
+	str_setf(backend, sizeof(backend), "%" PRIx64, home.backend);
 	request->internal = true;
 	response_text(request, "application/json", json_output_text(
 	    home.backend == 0 ? json_object() : json_pack("{s:s, s:I, s:I}",

@@ -278,7 +278,6 @@ send_queue_position(struct forward *forward)
 	struct httpd_connection *http = &request->client->http;
 	char text[96];
 	int64_t ahead;
-	int length;
 
 	if (http->framing.old || request->started || http->slow ||
 	    request->part != NULL ||
@@ -290,9 +289,9 @@ send_queue_position(struct forward *forward)
 	if (ahead < 0 || request->routing.ahead == ahead)
 		return;
 	request->routing.ahead = ahead;
-	length = snprintf(text, sizeof(text), "HTTP/1.1 102 Processing\r\n"
+	str_setf(text, sizeof(text), "HTTP/1.1 102 Processing\r\n"
 	    "Drover-Queue: %lld\r\n\r\n", (long long)ahead);
-	(void)stream_say(&http->stream, text, (size_t)length);
+	(void)stream_say(&http->stream, text, strlen(text));
 }
 
 /* Check for a hung backend on a request that bypassed the scheduler. */

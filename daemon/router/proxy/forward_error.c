@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "lib/str.h"
-#include "lib/utf8.h"
 #include "lib/util.h"
 #include "router/engine/response.h"
 #include "router/protocol/json_output.h"
@@ -36,8 +35,8 @@ forward_wrap_long_error(struct forward *forward)
 	if (forward->error_bytes < OUTCOME_BYTES_MAX || forward->status < 400 ||
 	    forward->error[0] != '{')
 		return;
-	str_fmt(message, sizeof(message), PREFACE "%.*s",
-	    (int)utf8_boundary(forward->error, QUOTED_BYTES), forward->error);
+	str_fmt(message, sizeof(message), PREFACE "%s",
+	    CLIP(forward->error, QUOTED_BYTES));
 	body = json_output_text(response_error_object(forward->request,
 	    forward->status, message));
 	if (body == NULL)

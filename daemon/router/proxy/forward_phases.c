@@ -416,9 +416,14 @@ forward_peer(struct request *request)
 	const char *model = request_header(request, "drover-model");
 	struct backend_ref target;
 
-	str_clip(request->caller.name, CALLER_NAME_BYTES,
-	    request_header(request, "drover-key"));
+	if (str_copy(request->caller.name, CALLER_NAME_BYTES,
+	    request_header(request, "drover-key")) != 0 ||
+	    strlen(model) >= sizeof(request->model))
+		return response_refuse(request, 400,
+		    "the name of the key or model is too long");
 	if (backend[0] == '\0' ||
+	    str_copy(target.node, sizeof(target.node), node) != 0 ||
+	    str_copy(target.backend, sizeof(target.backend), backend) != 0 ||
 	    (strcmp(node, request->worker->router->node) != 0 && !is_for_host(
 	    request->worker->router, node, backend, model[0] != '\0')))
 		return response_refuse(request, 421,
@@ -427,7 +432,7 @@ forward_peer(struct request *request)
 	if (ticket->class == SCHEDULE_CLASSES)
 		ticket->class = SCHEDULE_NORMAL;
 	if (model[0] != '\0') {
-		str_clip(request->model, sizeof(request->model), model);
+		str_set(request->model, sizeof(request->model), model);
 		ticket->prompt_tokens = count_in(request,
 		    "drover-prompt-tokens");
 		ticket->cached_tokens = count_in(request,
@@ -441,7 +446,5 @@ forward_peer(struct request *request)
 		ticket->deadline_ms = dispatch_now_ms() + FORWARD_PEER_WAIT_MS;
 		return PHASE_SCHEDULE;
 	}
-	str_clip(target.node, sizeof(target.node), node);
-	str_clip(target.backend, sizeof(target.backend), backend);
 	return pin_backend(request, &target);
 }

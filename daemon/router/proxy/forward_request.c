@@ -42,10 +42,10 @@ forward_choose_name(char name[MODEL_ID_BYTES], const char *requested,
 	else if (model_name_is_shortened(id)) {
 		/* The ID is too long for the tables; remove the default tag. */
 		length = model_name_core(&requested);
-		str_clip(name, length + 1, requested);
+		str_setf(name, MODEL_ID_BYTES, "%.*s", (int)length, requested);
 		return;
 	}
-	str_clip(name, MODEL_ID_BYTES, id);
+	str_set(name, MODEL_ID_BYTES, id);
 }
 
 /*
@@ -91,14 +91,16 @@ forward_set_model(struct forward *forward, const struct upstream *upstream,
 	forward_choose_name(name, request->model, forward->ticket->result.id,
 	    ollama);
 	if (alias_hosted_part(name) != NULL && strchr(name, '/') != NULL)
-		str_clip(name, sizeof(name), strchr(name, '/') + 1);
-	if (forward->body == NULL && strcmp(name, request->fields.model) == 0)
+		str_set(name, sizeof(name), strchr(name, '/') + 1);
+	if (forward->body == NULL &&
+	    model_name_identical(name, request->fields.model))
 		return;
 	/* A translation names request->model, and is too long to scan again. */
-	if (request->translation != NULL && strcmp(name, request->model) == 0)
+	if (request->translation != NULL &&
+	    model_name_identical(name, request->model))
 		return;
 	if (form)
-		str_clip(given, old.length + 1, old.at);
+		str_setf(given, sizeof(given), "%.*s", (int)old.length, old.at);
 	else
 		old = json_index_get(json_index_reuse(&request->fields.index,
 		    (struct json_part){ options->body, options->body_bytes },
@@ -108,7 +110,7 @@ forward_set_model(struct forward *forward, const struct upstream *upstream,
 	 */
 	if (old.at == NULL ||
 	    (!form && json_part_text(old, given, sizeof(given)) <= 0) ||
-	    strcmp(given, name) == 0 || (!request->model_replaced &&
+	    model_name_identical(given, name) || (!request->model_replaced &&
 	    !model_name_same(given, request->model)))
 		return;
 	(form ? json_writer_text : json_writer_string)(&text, name);
@@ -416,8 +418,9 @@ forward_send(struct forward *forward)
 	    request->head.target;
 	/* Like a header, a query can hold a key or identify a user. */
 	if (upstream.hosted) {
-		str_clip(path, sizeof(path), options.target);
-		path[strcspn(path, "?")] = '\0';
+		if (str_build(path, sizeof(path), "%.*s",
+		    (int)strcspn(options.target, "?"), options.target) != 0)
+			return false;
 		options.target = path;
 	}
 	options.upstream = &upstream;

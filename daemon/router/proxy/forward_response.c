@@ -486,7 +486,6 @@ record_error(struct forward *forward)
 {
 	struct ticket *ticket = forward->ticket;
 	char message[SCHEDULE_WHY_BYTES];
-	size_t length;
 
 	if (forward->error == NULL)
 		return;
@@ -495,11 +494,9 @@ record_error(struct forward *forward)
 	forward_redact(forward, message, sizeof(message));
 	if (message[0] == '\0')
 		return;
-	length = (size_t)snprintf(ticket->result.why,
-	    sizeof(ticket->result.why), "%s on %s: ",
-	    CLIP(ticket->result.backend, 24), CLIP(ticket->result.node, 24));
-	str_clip(ticket->result.why + length,
-	    sizeof(ticket->result.why) - length, message);
+	str_fmt(ticket->result.why, sizeof(ticket->result.why), "%s on %s: %s",
+	    CLIP(ticket->result.backend, 24), CLIP(ticket->result.node, 24),
+	    message);
 	ticket->result.outcome = get_request_outcome(forward, message);
 }
 

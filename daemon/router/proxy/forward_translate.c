@@ -143,8 +143,8 @@ start_job(struct request *request)
 		return response_refuse(request, 503, "out of memory");
 	job->request = request;
 	job->router = request->worker->router;
-	str_clip(job->path, sizeof(job->path), request->head.path);
-	str_clip(job->model, sizeof(job->model), request->model);
+	str_set(job->path, sizeof(job->path), request->head.path);
+	str_set(job->model, sizeof(job->model), request->model);
 	job->input = request_for(request);
 	job->index = request->fields.index;
 	job->input.index = &job->index;

@@ -79,7 +79,7 @@ add_load(const struct forward *forward)
 	struct load *load;
 
 	LIST_FOREACH(load, &worker->loads, of_worker)
-		if (strcmp(load->model, forward->request->model) == 0 &&
+		if (model_name_same(load->model, forward->request->model) &&
 		    strcmp(load->target.backend, ticket->result.backend) == 0 &&
 		    strcmp(load->target.node, ticket->result.node) == 0)
 			break;

@@ -70,9 +70,9 @@ stored_response_record(const struct forward *forward, const char *bytes,
 		return;
 	stored.key = key_of(request, id, (size_t)(quote - id));
 	stored.model = name_hash_model(request->model);
-	str_clip(stored.target.node, SCHEDULE_NAME_BYTES,
+	str_set(stored.target.node, SCHEDULE_NAME_BYTES,
 	    forward->ticket->result.node);
-	str_clip(stored.target.backend, SCHEDULE_NAME_BYTES,
+	str_set(stored.target.backend, SCHEDULE_NAME_BYTES,
 	    forward->ticket->result.backend);
 	pthread_mutex_lock(&mutex);
 	responses[recorded++ % RESPONSES_MAX] = stored;
@@ -109,9 +109,9 @@ stored_response_pin(struct request *request)
 	if (!find_previous(request, &stored) ||
 	    stored.model != name_hash_model(request->model))
 		return;
-	str_clip(request->routing.pin_node, SCHEDULE_NAME_BYTES,
+	str_set(request->routing.pin_node, SCHEDULE_NAME_BYTES,
 	    stored.target.node);
-	str_clip(request->routing.pin_backend, SCHEDULE_NAME_BYTES,
+	str_set(request->routing.pin_backend, SCHEDULE_NAME_BYTES,
 	    stored.target.backend);
 	request->ticket.pin_node = request->routing.pin_node;
 	request->ticket.pin_backend = request->routing.pin_backend;

@@ -68,7 +68,7 @@ rotate_if_full(struct access_log *log)
 
 	if (lseek(log->fd, 0, SEEK_END) < CHILD_ACCESS_BYTES_MAX(store_bytes))
 		return;
-	str_fmt(previous, sizeof(previous), "%s.1", log->path);
+	str_setf(previous, sizeof(previous), "%s.1", log->path);
 	(void)rename(log->path, previous);
 	(void)open_file(log);
 }
@@ -97,8 +97,7 @@ access_open(struct access_log *log, const char *directory)
 {
 	memset(log, 0, sizeof(*log));
 	log->fd = -1;
-	str_fmt(log->path, sizeof(log->path), "%s/access.log",
-	    CLIP(directory, 4000));
+	str_setf(log->path, sizeof(log->path), "%s/access.log", directory);
 	line_queue_init(&log->queue, QUEUE_BYTES);
 	io_thread_init(&log->writer, write_queued, log);
 	(void)io_thread_wake(&log->writer);

@@ -79,8 +79,8 @@ handover_save(struct tally *tally, const char *directory, bool last)
 	int error;
 
 	put_rows(tally, NULL, rows);
-	str_fmt(path, sizeof(path), "%s/" PREFIX "%ld%s" SUFFIX,
-	    CLIP(directory, 4000), (long)getpid(), last ? ".last" : "");
+	str_setf(path, sizeof(path), "%s/" PREFIX "%ld%s" SUFFIX, directory,
+	    (long)getpid(), last ? ".last" : "");
 	if (rows[DROVER_TABLE_TRAFFIC] == 0 ||
 	    (!last && access(path, F_OK) == 0))
 		return;
@@ -128,8 +128,8 @@ collect_files(struct tally *tally, const char *directory)
 	while ((entry = readdir(opened)) != NULL) {
 		if (!str_has_prefix(entry->d_name, PREFIX) ||
 		    !str_has_suffix(entry->d_name, SUFFIX) ||
-		    (size_t)snprintf(path, sizeof(path), "%s/%s", directory,
-		    entry->d_name) >= sizeof(path))
+		    str_build(path, sizeof(path), "%s/%s", directory,
+		    entry->d_name) != 0)
 			continue;
 		collect_file(tally, path);
 		found = true;

@@ -11,6 +11,7 @@
 #include "router/report/trouble.h"
 #include "schedule/blame.h"
 
+#define REASON_BYTES_MIN 25	/* in the text of a fault, with NUL */
 #define MODELS_MAX	500
 #define ERRORS_MAX	4
 /* An outage needs this many failures, over this time, with this share. */
@@ -47,7 +48,8 @@ struct outage_series {
 
 struct outage_model {
 	uint64_t		key;
-	char			name[96];	/* "" if it was not read yet */
+	/* "" if it was not read yet. */
+	char			name[MODEL_NAME_BYTES];
 	int64_t			used_ms;
 	/* What is known from successful requests. */
 	bool			served;
@@ -89,7 +91,7 @@ add_model(struct outages *outages, const char *name)
 				model = &outages->models[i];
 	if (model != NULL) {
 		*model = (struct outage_model){ .key = name_hash_model(name) };
-		str_clip(model->name, sizeof(model->name), name);
+		model_name_shorten(model->name, name);
 	}
 	return model;
 }
@@ -172,7 +174,7 @@ describe_error(struct outage_error *error, const struct drover_request_row *row)
 		str_fmt(error->check, sizeof(error->check), "logs %s/%s",
 		    CLIP(row->backend_node, 40), CLIP(row->backend, 40));
 	else
-		str_fmt(error->check, sizeof(error->check), "%s",
+		str_set(error->check, sizeof(error->check),
 		    row->model[0] != '\0' ? "backends" : "doctor");
 }
 
@@ -244,8 +246,8 @@ record_success(struct outage_model *model, const struct journal_entry *entry)
 	if (entry->row.ttft > *slowest_ms)
 		*slowest_ms = entry->row.ttft;
 	model->longest_prompt = MAX(model->longest_prompt, entry->shape_tokens);
-	str_clip(model->node, sizeof(model->node), entry->row.backend_node);
-	str_clip(model->backend, sizeof(model->backend), entry->row.backend);
+	str_set(model->node, sizeof(model->node), entry->row.backend_node);
+	str_set(model->backend, sizeof(model->backend), entry->row.backend);
 	if (model->series.failures > 0)
 		update_share(&model->series, false);
 }
@@ -283,28 +285,26 @@ report_model(const struct outage_model *model, const char *node,
 	const struct outage_error *error = model->series.errors;
 	bool named = model->name[0] != '\0';
 	struct trouble_row *row;
-	char start[128], end[128];
-	size_t i;
-	int space;
+	char start[128], end[128], reason[sizeof(error->text)];
+	size_t i, size;
 
 	for (i = 1; i < ERRORS_MAX; i++)
 		if (model->series.errors[i].count > error->count)
 			error = &model->series.errors[i];
 	/* Shorten the error rather than the advice. */
-	space = (int)sizeof(row->text) - 1;
-	space -= snprintf(start, sizeof(start), "requests for %s fail at "
-	    "router %s: ", CLIP(named ? model->name : "any model", 32),
-	    CLIP(node, 20));
-	space -= snprintf(end, sizeof(end), "; check \"droverctl %s\"",
-	    error->check);
+	str_fmt(start, sizeof(start), "requests for %s fail at router %s: ",
+	    CLIP(named ? model->name : "any model", 32), CLIP(node, 20));
+	str_fmt(end, sizeof(end), "; check \"droverctl %s\"", error->check);
+	size = sizeof(row->text) - MIN(strlen(start) + strlen(end),
+	    sizeof(row->text) - REASON_BYTES_MIN);
+	str_clip(reason, MIN(size, sizeof(reason)), error->text);
 	row = trouble_add(list, FAULT_REQUESTS_FAILING,
-	    named ? model->name : TROUBLE_ROUTER, "%s%.*s%s", start,
-	    MAX(space, 24), error->text, end);
+	    named ? model->name : TROUBLE_ROUTER, "%s%s%s", start, reason, end);
 	if (row == NULL)
 		return;
 	row->last = model->series.last_ms;
-	str_clip(row->node, sizeof(row->node), model->node);
-	str_clip(row->backend, sizeof(row->backend), model->backend);
+	str_set(row->node, sizeof(row->node), model->node);
+	str_set(row->backend, sizeof(row->backend), model->backend);
 }
 
 void

@@ -221,10 +221,11 @@ publish_changed(struct seg_publisher *publisher, const char *backend)
 
 	if (publisher->writer == NULL)
 		return;
-	str_clip(event.node, sizeof(event.node), publisher->router->node);
-	str_clip(event.kind, sizeof(event.kind), event_kinds.MODELS_CHANGED);
-	str_fmt(event.object, sizeof(event.object), "backend/%s",
-	    CLIP(backend, 39));
+	str_set(event.node, sizeof(event.node), publisher->router->node);
+	str_set(event.kind, sizeof(event.kind), event_kinds.MODELS_CHANGED);
+	/* The core polls every backend whose name starts with this. */
+	str_setf(event.object, sizeof(event.object), "backend/%s", CLIP(backend,
+	    39));
 	segment_event(publisher->writer, &event);
 	/* Wake the core.  inotify does not report writes to a mapping. */
 	(void)grant_segment(publisher->router->options.runtime_directory, path,
@@ -274,9 +275,9 @@ put_route(struct seg_publisher *publisher, const struct schedule_route *route,
 	struct drover_route_row row;
 
 	memset(&row, 0, sizeof(row));
-	str_fmt(row.model, sizeof(row.model), "%s", CLIP(route->model, 95));
-	str_clip(row.backend, sizeof(row.backend), route->backend);
-	str_clip(row.node, sizeof(row.node), route->node);
+	str_set(row.model, sizeof(row.model), route->model);
+	str_set(row.backend, sizeof(row.backend), route->backend);
+	str_set(row.node, sizeof(row.node), route->node);
 	str_clip(row.message, sizeof(row.message), route->message);
 	row.breaker = (uint8_t)route->breaker;
 	row.ejected = route->ejected;
@@ -309,8 +310,8 @@ put_progress(struct seg_publisher *publisher,
 	    *count == PROGRESS_ROWS_MAX)
 		return;
 	memset(&row, 0, sizeof(row));
-	str_fmt(row.model, sizeof(row.model), "%s", CLIP(route->model, 95));
-	str_clip(row.backend, sizeof(row.backend), route->backend);
+	str_set(row.model, sizeof(row.model), route->model);
+	str_set(row.backend, sizeof(row.backend), route->backend);
 	row.last = wall_ns(publisher, route->progress_ms, now_ms);
 	row.abandoned = route->abandoned;
 	row.served = wall_ns(publisher, route->evidence.served_ms, now_ms);
@@ -328,8 +329,8 @@ put_queue(struct seg_publisher *publisher, const struct schedule_queue *queue)
 	struct drover_queue_row row;
 
 	memset(&row, 0, sizeof(row));
-	str_fmt(row.model, sizeof(row.model), "%s", CLIP(queue->model, 95));
-	str_clip(row.node, sizeof(row.node), publisher->router->node);
+	str_set(row.model, sizeof(row.model), queue->model);
+	str_set(row.node, sizeof(row.node), publisher->router->node);
 	row.waiting = queue->waiting;
 	row.longest = (double)queue->longest_ms;
 	row.in_flight = queue->in_flight;
@@ -355,10 +356,10 @@ put_latency(struct seg_publisher *publisher,
 	if (histogram->all == 0)
 		return;
 	memset(&row, 0, sizeof(row));
-	str_clip(row.measure, sizeof(row.measure), latency->measure);
-	str_fmt(row.model, sizeof(row.model), "%s", CLIP(latency->model, 95));
-	str_clip(row.backend, sizeof(row.backend), latency->backend);
-	str_clip(row.node, sizeof(row.node), publisher->router->node);
+	str_set(row.measure, sizeof(row.measure), latency->measure);
+	str_set(row.model, sizeof(row.model), latency->model);
+	str_set(row.backend, sizeof(row.backend), latency->backend);
+	str_set(row.node, sizeof(row.node), publisher->router->node);
 	row.count = (double)histogram->all;
 	row.sum = histogram->sum_ms;
 #define BOUND(milliseconds)						\
@@ -394,12 +395,12 @@ put_counts(struct seg_publisher *publisher, bool recent)
 		if (model->counters.since == 0 ||
 		    (model->counters.updated > limit_ns) != recent)
 			continue;
-		str_clip(model->counters.node, sizeof(model->counters.node),
+		str_set(model->counters.node, sizeof(model->counters.node),
 		    node);
 		put_row(publisher, DROVER_TABLE_TRAFFIC, &model->counters);
 		for (size_t j = 0; j < COUNTS_HISTOGRAMS; j++) {
 			row = &model->histograms[j];
-			str_clip(row->node, sizeof(row->node), node);
+			str_set(row->node, sizeof(row->node), node);
 			if (row->count > 0)
 				put_row(publisher, DROVER_TABLE_RESPONSE_TIME,
 				    row);
@@ -479,7 +480,7 @@ put_queues(struct seg_publisher *publisher)
 		if (model->filled || now_ms - model->used_ms > UNLISTED_MS)
 			continue;
 		queue = (struct schedule_queue){ .wait_p90 = NAN };
-		str_clip(queue.model, sizeof(queue.model), model->name);
+		str_set(queue.model, sizeof(queue.model), model->name);
 		put_queue(publisher, &queue);
 	}
 	finish_table(publisher, DROVER_TABLE_QUEUE);
@@ -531,8 +532,8 @@ put_workers(struct seg_publisher *publisher)
 		counters = &router->workers[i].counters;
 		http = &router->workers[i].http.counters;
 		memset(&row, 0, sizeof(row));
-		str_fmt(row.name, sizeof(row.name), "%zu", i);
-		str_clip(row.node, sizeof(row.node), router->node);
+		str_setf(row.name, sizeof(row.name), "%zu", i);
+		str_set(row.node, sizeof(row.node), router->node);
 		row.connections = (double)http->connections;
 		row.in_flight = (double)counters->in_flight;
 		row.accepted = (double)http->accepted;
@@ -553,7 +554,7 @@ put_usage(struct seg_publisher *publisher)
 	size_t i;
 
 	for (i = 0; callers_usage(publisher->router->callers, i, &usage); i++) {
-		str_clip(usage.node, sizeof(usage.node),
+		str_set(usage.node, sizeof(usage.node),
 		    publisher->router->node);
 		put_row(publisher, DROVER_TABLE_USAGE, &usage);
 	}
@@ -584,7 +585,7 @@ put_clusters(struct seg_publisher *publisher)
 		    dispatch->schedule, publisher->router->node, cluster->name,
 		    &counts));
 		memcpy(row.name, cluster->name + 1, sizeof(row.name) - 1);
-		str_clip(row.node, sizeof(row.node), publisher->router->node);
+		str_set(row.node, sizeof(row.node), publisher->router->node);
 		memcpy(row.url, cluster->url, sizeof(row.url));
 		memcpy(row.api, cluster->api, sizeof(row.api));
 		memcpy(row.ca, cluster->ca, sizeof(row.ca));
@@ -609,7 +610,7 @@ put_process(struct seg_publisher *publisher)
 
 	memset(&row, 0, sizeof(row));
 	memcpy(row.name, "router", sizeof("router"));
-	str_clip(row.node, sizeof(row.node), publisher->router->node);
+	str_set(row.node, sizeof(row.node), publisher->router->node);
 	row.state = DROVER_PROCESS_STATE_UP;
 	row.pid = getpid();
 	row.started = publisher->started_ns;

@@ -13,6 +13,7 @@
 
 #include <drover/rows.h>
 
+#include "replica/model_name.h"
 #include "router/engine/request_log.h"
 #include "router/engine/router.h"
 #include "schedule/histogram.h"
@@ -36,7 +37,7 @@ struct tally_counts {
 
 struct tally_model {
 	uint64_t		key;
-	char			name[96];
+	char			name[MODEL_NAME_BYTES];
 	int64_t			used_ms;
 	struct tally_counts	ended;
 	double			running;	/* tokens of running requests */

@@ -47,7 +47,7 @@ add_model(struct tally *tally, const char *name)
 				model = &tally->models[i];
 	}
 	*model = (struct tally_model){ .key = name_hash_model(name) };
-	str_clip(model->name, sizeof(model->name), name);
+	model_name_shorten(model->name, name);
 	return model;
 }
 
@@ -94,11 +94,10 @@ touch_counters(struct tally_model *model, int64_t now_ns)
 	if (counters->since != 0)
 		return counters;
 	counters->since = now_ns;
-	str_clip(counters->model, sizeof(counters->model), model->name);
+	str_set(counters->model, sizeof(counters->model), model->name);
 	for (size_t i = 0; i < COUNTS_HISTOGRAMS; i++, row++) {
-		str_clip(row->model, sizeof(row->model), model->name);
-		str_clip(row->measure, sizeof(row->measure),
-		    counts_measures[i]);
+		str_set(row->model, sizeof(row->model), model->name);
+		str_set(row->measure, sizeof(row->measure), counts_measures[i]);
 	}
 	return counters;
 }
@@ -189,19 +188,18 @@ static void
 fill_delays(const struct tally_model *model, struct drover_queue_row *row,
     int64_t now_ms)
 {
-	size_t length = 0;
-
-	for (int cause = DROVER_DELAY_UNKNOWN; cause < DELAY_CAUSES &&
-	    length < sizeof(row->delays); cause++) {
+	row->delays[0] = '\0';
+	for (int cause = DROVER_DELAY_UNKNOWN; cause < DELAY_CAUSES; cause++) {
 		double ms = 0;
 
 		for (int i = 0; i < TALLY_PERIODS; i++)
 			if (now_ms / PERIOD_MS - model->delays[i].number <
 			    TALLY_PERIODS)
 				ms += model->delays[i].ms[cause];
-		length += (size_t)snprintf(row->delays + length,
-		    sizeof(row->delays) - length, "%s%.0f",
-		    length > 0 ? " " : "", ms / 1000);
+		/* A part of a number would be read as a smaller one. */
+		if (str_extend(row->delays, sizeof(row->delays), "%s%.0f",
+		    row->delays[0] != '\0' ? " " : "", ms / 1000) != 0)
+			break;
 	}
 }
 
@@ -297,7 +295,7 @@ tally_adopt_counters(struct tally *tally, const struct drover_traffic_row *row,
 		return;
 	/* Readers identify a row by its start and the spelling of its name. */
 	counters->since = row->since;
-	str_clip(counters->model, sizeof(counters->model), row->model);
+	str_set(counters->model, sizeof(counters->model), row->model);
 }
 
 void
@@ -316,7 +314,7 @@ tally_adopt_histogram(struct tally *tally,
 	if (!continues && histogram->since != 0)
 		return;
 	histogram->since = row->since;
-	str_clip(histogram->model, sizeof(histogram->model), row->model);
+	str_set(histogram->model, sizeof(histogram->model), row->model);
 }
 
 void

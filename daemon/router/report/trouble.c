@@ -7,6 +7,7 @@
 #include "checkup/checkup.h"
 #include "lib/str.h"
 #include "lib/time_scale.h"
+#include "replica/model_name.h"
 #include "router/engine/router.h"
 #include "router/engine/worker.h"
 
@@ -26,7 +27,7 @@ trouble_add(struct trouble_list *list, enum fault_class class,
 		return NULL;
 	row = memset(&list->rows[list->count++], 0, sizeof(*row));
 	row->class = class;
-	str_clip(row->device, sizeof(row->device), device);
+	model_name_shorten(row->device, device);
 	va_start(arguments, format);
 	str_vfmt(row->text, sizeof(row->text), format, arguments);
 	va_end(arguments);

@@ -18,7 +18,7 @@ find_entry(struct truncations *truncations, const char *name)
 		if (model->last_ms < oldest->last_ms)
 			oldest = model;
 	}
-	str_clip(oldest->name, sizeof(oldest->name), name);
+	model_name_shorten(oldest->name, name);
 	return oldest;
 }
 
@@ -31,8 +31,8 @@ truncations_record(struct truncations *truncations,
 	if (!entry->truncation.happened)
 		return;
 	model = find_entry(truncations, entry->row.model);
-	str_clip(model->node, sizeof(model->node), entry->row.backend_node);
-	str_clip(model->backend, sizeof(model->backend), entry->row.backend);
+	str_set(model->node, sizeof(model->node), entry->row.backend_node);
+	str_set(model->backend, sizeof(model->backend), entry->row.backend);
 	model->last = entry->truncation;
 	model->last_ms = now_ms;
 }

@@ -6,6 +6,7 @@
 #define DROVER_ROUTER_TRUNCATIONS_H
 
 #include "lib/time_scale.h"
+#include "replica/model_name.h"
 #include "router/engine/request_log.h"
 #include "shm/trouble_table.h"
 
@@ -16,7 +17,8 @@
 /* Must be zeroed before first use. */
 struct truncations {
 	struct truncated_model {
-		char			name[96];	/* "" if unused */
+		/* "" if unused. */
+		char			name[MODEL_NAME_BYTES];
 		char			node[64], backend[64];
 		struct truncation	last;
 		int64_t			last_ms;

@@ -57,8 +57,8 @@ collect_records(struct usage_spool *spool, struct router *router)
 		}
 		map_free(&records);
 	}
-	str_fmt(spool->path, sizeof(spool->path), "%s/" GRANT_USAGE
-	    "/%lld-%ld.json", CLIP(router->options.state_directory, 4000),
+	str_setf(spool->path, sizeof(spool->path), "%s/"
+	    GRANT_USAGE "/%lld-%ld.json", router->options.state_directory,
 	    (long long)clock_ns(CLOCK_REALTIME), (long)getpid());
 	return spool->text.length > 0;
 }

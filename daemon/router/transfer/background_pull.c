@@ -41,8 +41,8 @@ const char *
 downloads_directory(const struct worker *worker, bool create,
     char path[PATH_MAX])
 {
-	str_fmt(path, PATH_MAX, "%s/" GRANT_DOWNLOADS,
-	    CLIP(worker->router->options.state_directory, 3700));
+	str_setf(path, PATH_MAX, "%s/" GRANT_DOWNLOADS,
+	    worker->router->options.state_directory);
 	return !create || disk_gate_is_open(path) ? path : NULL;
 }
 
@@ -57,8 +57,8 @@ lock_record(const struct worker *worker, const char *name, bool create)
 	    (download = malloc(sizeof(*download))) == NULL)
 		return NULL;
 	download->worker = worker;
-	str_fmt(download->path, sizeof(download->path), "%s/%s",
-	    CLIP(directory, 3800), CLIP(name, 255));
+	str_setf(download->path, sizeof(download->path), "%s/%s", directory,
+	    name);
 	download->file = open(download->path, O_RDWR | O_CLOEXEC | O_NOFOLLOW |
 	    (create ? O_CREAT | O_EXCL : 0), 0600);
 	/* A scanner that locks a new file releases it at once. */
@@ -95,7 +95,7 @@ find_replicas(struct worker *worker, const struct download_order *order,
 	const struct catalog_backend *backend;
 	bool responsive;
 
-	str_fmt(name, sizeof(name), "%s/%s", worker->router->node,
+	str_setf(name, sizeof(name), "%s/%s", worker->router->node,
 	    order->backend);
 	(void)shared_state_catalog(worker->router->shared, &catalog);
 	backend = catalog_find(&catalog, name);
@@ -119,7 +119,7 @@ download_begin(struct worker *worker, const struct download_order *order)
 	struct download *download;
 	char name[24];
 
-	str_fmt(name, sizeof(name), "%016llx",
+	str_setf(name, sizeof(name), "%016llx",
 	    (unsigned long long)worker_random(worker));
 	download = text == NULL ? NULL : lock_record(worker, name, true);
 	if (download != NULL && json_dumpfd(text, download->file, 0) != 0) {
@@ -160,7 +160,10 @@ resume_download(struct worker *worker, const char *name,
 	text = json_loadfd(download->file, 0, NULL);
 	if (json_unpack(text, "{s:s, s:s, s:s, s:s, s:b}", "id", &order.id,
 	    "backend", &order.backend, "model", &order.model, "body",
-	    &order.body, "near", &from_peers) != 0)
+	    &order.body, "near", &from_peers) != 0 ||
+	    strlen(order.id) >= REQUEST_ID_BYTES ||
+	    strlen(order.backend) >= SCHEDULE_NAME_BYTES ||
+	    strlen(order.model) >= MODEL_ID_BYTES)
 		download_end(download, age_s > NEW_S);
 	else if (!find_replicas(worker, &order, &holders))
 		download_end(download, age_s > OLD_S);

@@ -98,7 +98,7 @@ catalog_wait_start(struct worker *worker, const char *model, bool present,
 	catalog_wait->context = context;
 	catalog_wait->count = count;
 	memcpy(catalog_wait->targets, targets, count * sizeof(targets[0]));
-	str_clip(catalog_wait->model, sizeof(catalog_wait->model), model);
+	str_set(catalog_wait->model, sizeof(catalog_wait->model), model);
 	for (i = 0; i < count; i++)
 		if (strcmp(targets[i].node, worker->router->node) == 0)
 			shared_state_changed(worker->router->shared,

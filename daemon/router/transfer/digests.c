@@ -8,6 +8,7 @@
 
 #include <openssl/evp.h>
 
+#include "lib/str.h"
 #include "rules/digest.h"
 
 #define MAGIC		"GGUF"
@@ -88,7 +89,8 @@ on_worked(uv_work_t *work, int status)
 	if (job->result.error == 0 &&
 	    EVP_DigestFinal_ex(job->sum, sum, NULL) != 1)
 		job->result.error = -EIO;
-	digest_text(sum, DIGEST_BYTES, stpcpy(job->result.digest, "sha256:"));
+	str_set(job->result.digest, sizeof(job->result.digest), "sha256:");
+	digest_text(sum, DIGEST_BYTES, strchr(job->result.digest, '\0'));
 	uv_mutex_lock(&digests->mutex);
 	digests->known[digests->count++ % DIGESTS_MAX] = job->result;
 	digests->reads = false;

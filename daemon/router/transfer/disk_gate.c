@@ -25,7 +25,7 @@ disk_gate_is_open(const char *directory)
 
 	pthread_mutex_lock(&mutex);
 	if (path[0] == '\0') {
-		str_clip(path, sizeof(path), directory);
+		str_set(path, sizeof(path), directory);
 		io_thread_init(&thread, touch_directory, path);
 	}
 	pthread_mutex_unlock(&mutex);

@@ -72,11 +72,12 @@ size_t
 gguf_manifest(char manifest[GGUF_MANIFEST_BYTES], const char *digest,
     int64_t size)
 {
-	return (size_t)snprintf(manifest, GGUF_MANIFEST_BYTES,
+	str_setf(manifest, GGUF_MANIFEST_BYTES,
 	    "{\"schemaVersion\":2,\"mediaType\":\"application/vnd.docker."
 	    "distribution.manifest.v2+json\",\"layers\":[{\"mediaType\":"
 	    "\"application/vnd.ollama.image.model\",\"digest\":\"%s\","
-	    "\"size\":%" PRId64 "}]}", CLIP(digest, 71), size);
+	    "\"size\":%" PRId64 "}]}", digest, size);
+	return strlen(manifest);
 }
 
 bool

@@ -98,11 +98,9 @@ request_file(enum opener_operation operation, const char *path,
 	struct opener_request request = { .operation = operation };
 	int result;
 
-	if (strlen(path) >= sizeof(request.path) ||
-	    strlen(name) >= sizeof(request.name))
+	if (str_copy(request.path, sizeof(request.path), path) != 0 ||
+	    str_copy(request.name, sizeof(request.name), name) != 0)
 		return -ENAMETOOLONG;
-	str_clip(request.path, sizeof(request.path), path);
-	str_clip(request.name, sizeof(request.name), name);
 	/* The spare opener may have exited. */
 	return exchange(atomic_exchange(&spare, -1), &request, &result) ||
 	    exchange(start_opener(), &request, &result) ? result : -EACCES;
@@ -194,9 +192,7 @@ provide_blob(const char *store, const char *digest)
 
 	if (!manifest_blob_name(name, digest))
 		return -ENOENT;
-	/* A truncated path could name any file. */
-	if ((size_t)snprintf(path, sizeof(path), "%s/blobs/%s", store, name) >=
-	    sizeof(path))
+	if (str_build(path, sizeof(path), "%s/blobs/%s", store, name) != 0)
 		return -ENAMETOOLONG;
 	return open_regular(path);
 }

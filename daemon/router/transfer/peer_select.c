@@ -75,7 +75,7 @@ holders_find(struct holders *holders, const struct catalog *catalog,
 		    !copy->memory_only && local &&
 		    strcmp(backend->target.backend, target->backend) == 0;
 		peer.target = backend->target;
-		str_clip(peer.model, sizeof(peer.model),
+		str_set(peer.model, sizeof(peer.model),
 		    model_name_is_shortened(copy->name) ? model : copy->name);
 		if (copy->transfer[0] != '\0' && !local &&
 		    (backend->kind & SCHEDULE_OLLAMA) != 0 &&

@@ -15,6 +15,7 @@
 #include "lib/json_get.h"
 #include "lib/secret.h"
 #include "lib/str.h"
+#include "lib/utf8.h"
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
 #include "router/protocol/json_output.h"
@@ -247,11 +248,11 @@ fail_peer_pull(struct model_fetch *fetch, const char *why)
 		    "file of the model on node %s is damaged", source);
 	else if (strstr(why, "max retries") != NULL &&
 	    fetch->source_error[0] != '\0')
-		strcpy(fetch->why, fetch->source_error);
+		str_clip(fetch->why, sizeof(fetch->why), fetch->source_error);
 	else
 		str_fmt(fetch->why, sizeof(fetch->why), "the receiving Ollama "
 		    "reports: %s%s", length > 90 ? "..." : "",
-		    CLIP(why + (length > 90 ? length - 90 : 0), 90));
+		    why + (length > 90 ? utf8_boundary(why, length - 90) : 0));
 	if (strstr(why, "dial tcp") != NULL)
 		fetch->peers = (struct source_peers){ .count = 0 };
 	registry_stop(fetch->registry);
@@ -478,7 +479,7 @@ upload_next(struct model_fetch *fetch)
 	while (fetch->blob != NULL && !fetch->corrupt) {
 		fetch->digest = json_object_iter_key(fetch->blob);
 		fetch->blob = json_object_iter_next(fetch->blobs, fetch->blob);
-		str_fmt(path, sizeof(path), "/api/blobs/%s", fetch->digest);
+		str_setf(path, sizeof(path), "/api/blobs/%s", fetch->digest);
 		if (!should_upload(fetch, fetch->digest) ||
 		    (fetch->subrequest = subrequest_start(fetch->worker,
 		    &(struct subrequest_options){ .target = fetch->query.target,
@@ -663,7 +664,7 @@ pull_start(struct worker *worker, const struct subrequest_options *query,
 	request = json_loadb(body, query->length, 0, NULL);
 	fetch->repair = json_get_flag(request, "repair");
 	json_decref(request);
-	str_clip(fetch->model, sizeof(fetch->model), model);
+	str_set(fetch->model, sizeof(fetch->model), model);
 	report_line(fetch, "status", "looking for the model on other nodes",
 	    "");
 	if (begin_search(fetch, false) || pull_from_origin(fetch))

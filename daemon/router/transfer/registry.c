@@ -272,7 +272,7 @@ fetch_blob(struct blob_connection *connection, const char *digest, int64_t size)
 {
 	const struct registry *registry = connection->registry;
 
-	str_clip(connection->digest, sizeof(connection->digest), digest);
+	str_set(connection->digest, sizeof(connection->digest), digest);
 	connection->size = (uint64_t)size;
 	connection->seed = worker_random(registry->worker);
 	connection->failed = 0;
@@ -366,7 +366,7 @@ send_blob(struct blob_connection *connection,
 		send_whole(connection, &found);
 		return;
 	}
-	str_fmt(range, sizeof(range), "bytes %llu-%llu/%lld",
+	str_setf(range, sizeof(range), "bytes %llu-%llu/%lld",
 	    (unsigned long long)connection->at,
 	    (unsigned long long)connection->end - 1, (long long)size);
 	buf_header(&lines, "Content-Range", range);
@@ -517,7 +517,7 @@ listen_on_loopback(struct registry *registry)
 		error = uv_tcp_getsockname(&registry->listener,
 		    (struct sockaddr *)&address, &length);
 	temporary_name(registry->name, ntohs(address.sin_port), word);
-	str_fmt(registry->path, sizeof(registry->path), "/v2%s",
+	str_setf(registry->path, sizeof(registry->path), "/v2%s",
 	    strchr(registry->name, '/'));
 	*strrchr(registry->path, ':') = '\0';
 	return error;

@@ -217,7 +217,7 @@ sources_search(struct worker *worker, const struct backend_ref *target,
 	search->begun_ms = search->progress_ms = uv_now(&worker->loop);
 	search->found = found;
 	search->context = context;
-	str_clip(search->model, sizeof(search->model), model);
+	str_set(search->model, sizeof(search->model), model);
 	begin_round(search);
 	if (search->holders.on_target) {
 		free(search);

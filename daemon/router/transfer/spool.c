@@ -71,7 +71,7 @@ place_blobs(struct spool *spool, json_t *sizes)
 
 	json_object_foreach(sizes, digest, size) {
 		blob = &spool->blobs[spool->blob_count++];
-		str_clip(blob->digest, sizeof(blob->digest), digest);
+		str_set(blob->digest, sizeof(blob->digest), digest);
 		blob->at = spool->size;
 		blob->size = json_integer_value(size);
 		if (__builtin_add_overflow(blob->at, blob->size, &spool->size))
@@ -124,8 +124,8 @@ spool_begin(struct spools *spools, uv_loop_t *loop,
 	}
 	spool->spools = spools;
 	spool->file = file;
-	str_clip(spool->backend, sizeof(spool->backend), options->backend);
-	str_clip(spool->model, sizeof(spool->model), options->model);
+	str_set(spool->backend, sizeof(spool->backend), options->backend);
+	str_set(spool->model, sizeof(spool->model), options->model);
 	spool->manifest = memcpy(manifest, options->manifest,
 	    options->manifest_bytes);
 	spool->manifest_bytes = options->manifest_bytes;
@@ -325,7 +325,7 @@ spool_follow(struct spool *spool, const char *node)
 	uv_mutex_lock(&spool->spools->mutex);
 	place = find_follower(spool, node);
 	if (place != NULL)
-		str_clip(place, SCHEDULE_NAME_BYTES, node);
+		str_set(place, SCHEDULE_NAME_BYTES, node);
 	uv_mutex_unlock(&spool->spools->mutex);
 	return place != NULL;
 }

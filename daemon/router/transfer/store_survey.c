@@ -31,7 +31,7 @@ add_blob(struct store_survey *survey, const char *digest, double size)
 	error = store_reader_stat(&survey->store, name, &status);
 	if (error != -ENOENT)
 		return error == 0;
-	str_fmt(partial, sizeof(partial), "%s" STORE_PARTIAL, name);
+	str_setf(partial, sizeof(partial), "%s" STORE_PARTIAL, name);
 	error = store_reader_stat(&survey->store, partial, &status);
 	survey->bytes += size;
 	if (error == 0)

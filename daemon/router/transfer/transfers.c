@@ -68,8 +68,8 @@ make_unique(struct transfers *transfers, struct drover_transfer_row *row)
 
 	memcpy(id, row->id, sizeof(id));
 	for (number = 2; find_transfer(transfers, row->id) != NULL; number++)
-		str_fmt(row->id, sizeof(row->id), "%.*s.%u",
-		    (int)sizeof(id) - 12, id, number);
+		str_setf(row->id, sizeof(row->id), "%s.%u",
+		    CLIP(id, sizeof(id) - 12), number);
 }
 
 int

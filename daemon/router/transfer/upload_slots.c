@@ -29,7 +29,7 @@ upload_slots_acquire(struct upload_slots *upload_slots, const char *receiver,
 	if (own == NULL && (others < UPLOAD_SLOTS_PER_MODEL || force))
 		own = oldest;
 	if (own != NULL) {
-		str_clip(own->receiver, sizeof(own->receiver), receiver);
+		str_set(own->receiver, sizeof(own->receiver), receiver);
 		own->model = number;
 		own->used_ms = now_ms;
 	}

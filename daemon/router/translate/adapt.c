@@ -113,7 +113,7 @@ clamp_value(const struct option_rule *rule, struct json_part value, char *text,
 		return value;
 	if (number < rule->min && rule->below != NULL)
 		return part_of(rule->below);
-	str_fmt(text, size, "%g", number < rule->min ? rule->min : rule->max);
+	str_setf(text, size, "%g", number < rule->min ? rule->min : rule->max);
 	return part_of(text);
 }
 
@@ -282,8 +282,8 @@ put_short_id(struct json_writer *to, struct json_part id)
 		json_template(to, "%v", id);
 		return;
 	}
-	str_fmt(text, sizeof(text), "%09" PRIx64,
-	    hash_mix(name_hash(id.at, id.length)) & UINT64_C(0xfffffffff));
+	str_setf(text, sizeof(text), "%09" PRIx64, hash_mix(name_hash(id.at,
+	    id.length)) & UINT64_C(0xfffffffff));
 	json_writer_string(to, text);
 }
 

@@ -123,7 +123,7 @@ drop_mentioned(struct amendments *amendments, struct json_part sent,
 	    json_scan_next(&scan, &key, &value) > 0)
 		if (json_part_text(key, name, sizeof(name)) > 0 &&
 		    mentions(error, name) && !matches_any(essential, name))
-			str_clip(amendments->refused[
+			str_set(amendments->refused[
 			    amendments->refused_count++], sizeof(name), name);
 	return amendments->refused_count > before;
 }

@@ -96,7 +96,7 @@ new_translation(enum translated kind, const struct json_index *from,
 	translation->top_count = count_of(from, "top_logprobs");
 	translation->dimensions = count_of(from, "dimensions");
 	translation->made_ns = clock_ns(CLOCK_MONOTONIC);
-	str_clip(translation->model, sizeof(translation->model), model);
+	str_set(translation->model, sizeof(translation->model), model);
 	return translation;
 }
 
@@ -475,7 +475,7 @@ translation_loaded(const char *path, const char *model)
 	struct translation translation = {
 		.kind = paths[find_path(path, false)].kind };
 
-	str_clip(translation.model, sizeof(translation.model), model);
+	str_set(translation.model, sizeof(translation.model), model);
 	return json_output_text(build_loaded(&translation));
 }
 

@@ -205,7 +205,7 @@ next_number(struct json_scan *scan, double *number)
 	if (json_scan_next(scan, &none, &value) != 1 ||
 	    value.length >= sizeof(text))
 		return false;
-	str_fmt(text, sizeof(text), "%.*s", (int)value.length, value.at);
+	str_setf(text, sizeof(text), "%.*s", (int)value.length, value.at);
 	*number = strtod(text, &end);
 	return end != text;
 }
@@ -227,8 +227,8 @@ add_truncated(struct json_writer *to, struct json_part vector,
 	if (json_scan_begin(&scan, vector, '[') == 0)
 		for (i = 0; i < dimensions && next_number(&scan, &number);
 		    i++) {
-			str_fmt(text, sizeof(text), "%s%.9g",
-			    i > 0 ? "," : "", sum > 0 ? number / sqrt(sum) : 0);
+			str_setf(text, sizeof(text), "%s%.9g", i > 0 ? "," : "",
+			    sum > 0 ? number / sqrt(sum) : 0);
 			json_writer_text(to, text);
 		}
 	json_writer_text(to, "]");

@@ -176,10 +176,11 @@ upstream_to_core(const struct router *router, struct upstream *upstream)
 
 	memset(upstream, 0, sizeof(*upstream));
 	address->sun_family = AF_UNIX;
-	str_fmt(address->sun_path, sizeof(address->sun_path), "%s/%s",
-	    router->options.runtime_directory, API_INNER_NAME);
-	strcpy(upstream->url.authority, "drover");
-	upstream->address_count = 1;
+	if (str_build(address->sun_path, sizeof(address->sun_path), "%s/%s",
+	    router->options.runtime_directory, API_INNER_NAME) == 0)
+		upstream->address_count = 1;
+	str_set(upstream->url.authority, sizeof(upstream->url.authority),
+	    "drover");
 	upstream->is_local = true;
 }
 
@@ -271,8 +272,10 @@ core_token(const struct request *request, const char *other,
 		text += sizeof(scheme) - 1;
 	else
 		text = other;
-	str_fmt(token, API_TOKEN_BYTES_MAX, "%.*s",
-	    (int)strspn(text, plain), text);
+	/* No valid token is that long, so the core rejects the substitute. */
+	if (str_build(token, API_TOKEN_BYTES_MAX, "%.*s",
+	    (int)strspn(text, plain), text) != 0)
+		str_set(token, API_TOKEN_BYTES_MAX, "invalid");
 }
 
 int
@@ -287,7 +290,7 @@ core_caller(int status, const char *body, size_t length,
 	(void)json_unpack(reply, "{s:{s:s, s:s}}", "caller", "name", &found,
 	    "role", &word);
 	role = role_of_account(word);
-	str_clip(name, CALLER_NAME_BYTES, found);
+	str_set(name, CALLER_NAME_BYTES, found);
 	json_decref(reply);
 	return role;
 }

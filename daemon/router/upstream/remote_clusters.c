@@ -68,19 +68,19 @@ init_cluster(struct member *member, const struct config_peer_entry *entry)
 	struct remote_cluster *cluster = &member->cluster;
 	char detail[TLS_DETAIL_BYTES];
 
-	str_fmt(cluster->name, sizeof(cluster->name), "%c%s", CLUSTERS_MARK,
+	str_setf(cluster->name, sizeof(cluster->name), "%c%s", CLUSTERS_MARK,
 	    entry->name);
-	str_clip(cluster->url, sizeof(cluster->url), entry->url);
+	str_set(cluster->url, sizeof(cluster->url), entry->url);
 	cluster->limit = (unsigned int)entry->limit;
 	cluster->since_ns = clock_ns(CLOCK_REALTIME);
 	if (http_url_parse(&cluster->address, cluster->url) != 0)
 		log_warnx("cluster %s: invalid router address \"%s\"",
 		    entry->name, entry->url);
 	/* A router also serves the management API. */
-	str_fmt(cluster->api, sizeof(cluster->api), "%s",
-	    CLIP(entry->api[0] != '\0' || !cluster->address.secure ?
-	    entry->api : cluster->address.authority, 127));
-	str_clip(cluster->ca, sizeof(cluster->ca), entry->ca);
+	str_set(cluster->api, sizeof(cluster->api),
+	    entry->api[0] != '\0' || !cluster->address.secure ?
+	    entry->api : cluster->address.authority);
+	str_set(cluster->ca, sizeof(cluster->ca), entry->ca);
 	if (!cluster->address.secure)
 		return;
 	member->context = tls_public_context(entry->ca, detail);
@@ -208,7 +208,8 @@ has_models(const struct member *member, const struct model_list *list)
 	if (member->cluster.model_count != list->count)
 		return false;
 	for (i = 0; i < list->count; i++)
-		if (strcmp(member->models[i], list->models[i].name) != 0)
+		if (!model_name_identical(member->models[i],
+		    list->models[i].name))
 			return false;
 	return true;
 }
@@ -227,7 +228,7 @@ store_models(struct clusters *clusters, struct member *member,
 	if (models == NULL)
 		return;
 	for (i = 0; i < list->count; i++)
-		str_clip(models[i], sizeof(models[i]), list->models[i].name);
+		str_set(models[i], sizeof(models[i]), list->models[i].name);
 	free(member->models);
 	member->models = models;
 	member->cluster.model_count = list->count;

@@ -78,6 +78,9 @@ must_give 404 /v1/load_lora_adapter -d '{"lora_name": "m"}'
     fail 'an administrative request reached a backend'
 must_give 200 /v1/load_lora_adapter -d '{"model": "m"}'
 
+must_give 404 "/v1/models/$(printf 'm%.0s' {1..300})"
+must_say 'the model name is too long'
+
 # Each request differs, so that only the ID can lead to the right backend.
 must_give 200 /v1/responses "${ann[@]}" -d '{"model": "s", "input": "a"}'
 for i in $(seq 8); do

@@ -681,7 +681,26 @@ background_load_sends_full_name(void)
 	close(listener);
 }
 
+/* A peer's header can hold a name of any length. */
+static void
+long_name_does_not_select_backend_by_its_start(void)
+{
+	struct upstream known = { .node = "n1", .address_count = 1 }, found;
+	struct dispatch dispatch = { .upstreams = &known, .upstream_count = 1 };
+	char name[SCHEDULE_NAME_BYTES + 1] = "";
+
+	uv_mutex_init(&dispatch.mutex);
+	memset(name, 'b', SCHEDULE_NAME_BYTES - 1);
+	memcpy(known.backend, name, sizeof(known.backend));
+	CU_ASSERT_TRUE(dispatch_upstream(&dispatch, "n1", name, &found));
+	name[SCHEDULE_NAME_BYTES - 1] = 'x';
+	CU_ASSERT_FALSE(dispatch_upstream(&dispatch, "n1", name, &found));
+	uv_mutex_destroy(&dispatch.mutex);
+}
+
 static const struct suite_test tests[] = {
+	{ "a long name does not select a backend by its start",
+	    long_name_does_not_select_backend_by_its_start },
 	{ "a background load sends the full name of the model",
 	    background_load_sends_full_name },
 	{ "a subrequest tries the second address",
