@@ -1,10 +1,22 @@
-/* Lookup in short arrays of words. */
+/* Words of a text, and lookup in short arrays of words. */
 #ifndef DROVER_LIB_WORDS_H
 #define DROVER_LIB_WORDS_H
 
+#include <ctype.h>
 #include <string.h>
 
 #include "lib/util.h"
+
+/* Measure the word that starts a text.  Non-ASCII bytes count as letters. */
+static inline size_t
+words_length(const char *text)
+{
+	const unsigned char *at = (const unsigned char *)text;
+
+	while (isalnum(*at) || *at == '_' || *at >= 0x80)
+		at++;
+	return (size_t)((const char *)at - text);
+}
 
 /* Return the index of the first word that compares equal, or -1. */
 static inline int

@@ -8,6 +8,7 @@
 #include "lib/secret.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "lib/words.h"
 #include "router/protocol/json_index.h"
 
 #define OMISSION	SECRET_MARK
@@ -33,16 +34,6 @@ static const char usual_words[] =
     "terminated than the this timed timeout to token tokens too tool tools "
     "type unable unavailable unexpected unexpectedly unknown unsupported "
     "upstream value was while with ";
-
-static size_t
-word_length(const char *text)
-{
-	const unsigned char *at = (const unsigned char *)text;
-
-	while (isalnum(*at) || *at == '_' || *at >= 0x80)
-		at++;
-	return (size_t)((const char *)at - text);
-}
 
 static bool
 is_usual(const char *word, size_t length)
@@ -164,7 +155,7 @@ redact_message(char *message, size_t size, const struct redact_request *request)
 		length = quoted ? 0 : cause_length(request, message, at);
 		if (length > 0)
 			continue;
-		length = word_length(at);
+		length = words_length(at);
 		if (length == 0) {
 			length = quoted_name_length(request, at);
 			quoted |= length == 0 && starts_quotation(message, at);
