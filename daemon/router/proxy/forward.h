@@ -140,11 +140,10 @@ void	forward_redact(const struct forward *forward, char *message,
 /* forward_error.c: append to the error body, up to OUTCOME_BYTES_MAX. */
 void	forward_save_error(struct forward *forward, const char *bytes,
 	    size_t length);
-/*
- * Replace a JSON error that was truncated at that limit, which no client could
- * parse, with a valid one that quotes its start.
- */
-void	forward_wrap_long_error(struct forward *forward);
+/* Classify a response that was not relayed to the client. */
+enum ticket_outcome forward_classify_error(const struct forward *forward);
+/* Log the saved error, and settle the status and body that the client gets. */
+void	forward_prepare_error(struct forward *forward);
 /* forward_response.c: the response callbacks, whose context is the forward. */
 extern const struct upstream_events forward_events;
 /* Reset the response state before trying another backend. */

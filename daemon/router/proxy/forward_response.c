@@ -22,7 +22,6 @@
 #include "router/proxy/forward.h"
 #include "router/translate/translator.h"
 #include "router/upstream/upstream.h"
-#include "text/stored/legacy_text.h"
 
 #define CACHE_LINE_BYTES	64
 
@@ -467,39 +466,6 @@ parse_usage(struct forward *forward)
 		    token_repeat_in_tail(forward->tail, forward->tail_bytes);
 }
 
-static enum drover_request_outcome
-get_request_outcome(const struct forward *forward, const char *message)
-{
-	/* A 503 with Drover-Busy comes from another router, not a backend. */
-	if (!forward->busy || forward->status != 503)
-		return DROVER_REQUEST_OUTCOME_BACKEND_ERROR;
-	if (forward->no_backend)
-		return DROVER_REQUEST_OUTCOME_NO_BACKEND;
-	/* A router before 0.7.0 gives the reason only in its message. */
-	return legacy_request_outcome(DROVER_REQUEST_OUTCOME_UNRECORDED,
-	    message, forward->status);
-}
-
-/* Record the backend's error message as the reason in the request log. */
-static void
-record_error(struct forward *forward)
-{
-	struct ticket *ticket = forward->ticket;
-	char message[SCHEDULE_WHY_BYTES];
-
-	if (forward->error == NULL)
-		return;
-	outcome_message(forward->error, forward->error_bytes, message,
-	    sizeof(message));
-	forward_redact(forward, message, sizeof(message));
-	if (message[0] == '\0')
-		return;
-	str_fmt(ticket->result.why, sizeof(ticket->result.why), "%s on %s: %s",
-	    CLIP(ticket->result.backend, 24), CLIP(ticket->result.node, 24),
-	    message);
-	ticket->result.outcome = get_request_outcome(forward, message);
-}
-
 void
 forward_reply_error(struct forward *forward)
 {
@@ -507,13 +473,7 @@ forward_reply_error(struct forward *forward)
 	const char *part;
 	size_t reported;
 
-	record_error(forward);
-	forward_wrap_long_error(forward);
-	if (forward->status == 200) {
-		request->response.state = DROVER_REQUEST_STATE_FAILED;
-		if (!forward->streams)
-			forward->status = 502;
-	}
+	forward_prepare_error(forward);
 	if (request->translation != NULL) {
 		part = translator_part(request->translation, forward->error,
 		    forward->error_bytes, &reported);
@@ -548,27 +508,6 @@ forward_end_incomplete(struct forward *forward)
 	} else if (!forward_report_stall(forward)) {
 		client_cut(request->client);
 	}
-}
-
-/* Classify a response that was not relayed to the client. */
-static enum ticket_outcome
-classify_error(const struct forward *forward)
-{
-	const char *error = forward->error != NULL ? forward->error : "";
-
-	/*
-	 * The backend did no work, so the retry is free.  It must not count as
-	 * a failure, which would get the backend restarted.
-	 */
-	if (forward->key_rejected)
-		return TICKET_MOVED;
-	if (forward->busy)
-		return TICKET_BUSY;
-	if (forward->status != 200)
-		return outcome_of_error(forward->status, error,
-		    forward->error_bytes);
-	return outcome_of_stream(error, forward->error_bytes) ==
-	    TICKET_NEUTRAL ? TICKET_NEUTRAL : TICKET_ERROR;
 }
 
 /* Check whether the backend's API has "finish_reason", as Ollama's does not. */
@@ -693,7 +632,7 @@ on_done(void *context)
 			prepare_other_kind(forward);
 		note_missing_api(forward);
 		record_fingerprint(forward);
-		forward_retry(forward, classify_error(forward));
+		forward_retry(forward, forward_classify_error(forward));
 		return;
 	}
 	if (forward->key_rejected) {
