@@ -89,10 +89,12 @@ check_permission(const struct request *request, size_t index)
 
 	/*
 	 * Vectors and scores from different models cannot be compared, so never
-	 * fall back for embeddings or for endpoints that may return them.
+	 * fall back for embeddings or for endpoints that may return them,
+	 * unless the request refers to a conversation on that model.
 	 */
 	if (request->alias->failures[index] != NULL || (list->rank[index] > 0 &&
-	    (request->kind == KIND_EMBED || request->kind == KIND_PASS)))
+	    (request->kind == KIND_EMBED || request->kind == KIND_PASS) &&
+	    !stored_response_continues(request, model)))
 		return FIT_EXCLUDED;
 	/* An unlisted path could manage the account at a hosted provider. */
 	if (alias_hosted_part(model) != NULL &&

@@ -82,9 +82,11 @@ stored_response_record(const struct forward *forward, const char *bytes,
 static bool
 find_previous(const struct request *request, struct stored *stored)
 {
-	struct json_part id = json_index_get(&request->fields.index,
-	    "previous_response_id");
+	struct json_part id;
 
+	if (request->kind != KIND_AGENT && request->kind != KIND_PASS)
+		return false;
+	id = json_index_get(&request->fields.index, "previous_response_id");
 	return json_part_has_text(id) &&
 	    find_response(key_of(request, id.at + 1, id.length - 2), stored);
 }
@@ -94,7 +96,7 @@ stored_response_continues(const struct request *request, const char *model)
 {
 	struct stored stored;
 
-	return request->kind == KIND_AGENT && find_previous(request, &stored) &&
+	return find_previous(request, &stored) &&
 	    stored.model == name_hash_model(model);
 }
 

@@ -106,6 +106,18 @@ done
 must_give 500 /v1/responses -d '{"model": "talk", "input": "b",
     "previous_response_id": "'"$id"'"}'
 must_say 'engine error'
+# Compaction needs the conversation too, although the alias prefers another
+# model by now.
+"$bin/droverctl" -d "$work/run" alias set talk own s >"$work/alias.log" 2>&1 ||
+    fail "$(cat "$work/alias.log")"
+prefers_own() {
+	gives 200 /v1/responses -d '{"model": "talk", "input": "c"}' &&
+	    [ "$(jq -r .model "$work/response")" = own ]
+}
+await 30 'the changed alias' prefers_own
+must_give 500 /v1/responses/compact -d '{"model": "talk",
+    "previous_response_id": "'"$id"'"}'
+must_say 'engine error'
 
 # llama-server reports the prompt only in the first event.  With some of these
 # lengths, the router's tail cuts that event in two.
