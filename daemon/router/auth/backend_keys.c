@@ -3,7 +3,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 
 #include "http/http_url.h"
 #include "lib/str.h"
@@ -27,29 +26,24 @@ backend_keys_init(struct backend_keys *keys)
 	uv_mutex_init(&keys->mutex);
 }
 
-static void
+/*
+ * Returns false if the previous key must be kept.  A file in a closed directory
+ * is reread although it may not have changed, so a failure to get a copy from
+ * the supervisor does not mean that the key was withdrawn.
+ */
+static bool
 read_key(struct backend_key *key, char text[KEY_FILE_BYTES])
 {
+	bool hidden;
 	int error;
 
-	key->stamp = file_stamp(key->path);
+	key->stamp = file_stamp_examine(key->path, &hidden);
 	error = key_file_read(key->path, text);
 	if (error != 0 && error != key->error)
 		log_warnx("cannot read the key of backend %s from %s: %s",
 		    key->backend, key->path, strerror(-error));
 	key->error = error;
-}
-
-/*
- * Such a file is reread although it may not have changed, so a failure to get
- * a copy from the supervisor does not mean that the key was withdrawn.
- */
-static bool
-is_in_closed_directory(const char *path)
-{
-	struct stat status;
-
-	return stat(path, &status) != 0 && errno == EACCES;
+	return error == 0 || !hidden;
 }
 
 /* Read the files without holding the mutex, since that can block. */
@@ -64,9 +58,7 @@ backend_keys_poll(struct backend_keys *keys)
 		if (keys->keys[i].error == 0 &&
 		    keys->keys[i].stamp == file_stamp(keys->keys[i].path))
 			continue;
-		read_key(&keys->keys[i], text);
-		if (keys->keys[i].error != 0 &&
-		    is_in_closed_directory(keys->keys[i].path))
+		if (!read_key(&keys->keys[i], text))
 			continue;
 		uv_mutex_lock(&keys->mutex);
 		memcpy(keys->keys[i].key, text, sizeof(text));
@@ -101,7 +93,7 @@ add_key(struct backend_key *keys, size_t *count, const char *backend,
 	if (key->path == NULL)
 		return -ENOMEM;
 	(*count)++;
-	read_key(key, key->key);
+	(void)read_key(key, key->key);
 	http_url_credentials(url, key->key, sizeof(key->key));
 	return 0;
 }

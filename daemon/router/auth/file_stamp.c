@@ -21,15 +21,25 @@ stamp_of_hidden_file(void)
 
 /* The modification time is not enough, because a copy can preserve it. */
 uint64_t
-file_stamp(const char *path)
+file_stamp_examine(const char *path, bool *hidden)
 {
 	struct stat status;
 	uint64_t hash;
 
-	if (stat(path, &status) != 0)
-		return errno == EACCES ? stamp_of_hidden_file() :
-		    FILE_STAMP_MISSING;
+	*hidden = false;
+	if (stat(path, &status) != 0) {
+		*hidden = errno == EACCES;
+		return *hidden ? stamp_of_hidden_file() : FILE_STAMP_MISSING;
+	}
 	hash = hash_mix(hash_mix(status.st_ino) ^ (uint64_t)status.st_size);
 	hash = hash_mix(hash ^ (uint64_t)status.st_ctim.tv_sec);
 	return hash_mix(hash ^ (uint64_t)status.st_ctim.tv_nsec) | 1;
+}
+
+uint64_t
+file_stamp(const char *path)
+{
+	bool hidden;
+
+	return file_stamp_examine(path, &hidden);
 }

@@ -2,6 +2,7 @@
 #ifndef DROVER_ROUTER_AUTH_FILE_STAMP_H
 #define DROVER_ROUTER_AUTH_FILE_STAMP_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #define FILE_STAMP_MISSING	0
@@ -13,5 +14,7 @@
  * if stat() fails for another reason.
  */
 uint64_t file_stamp(const char *path);
+/* Likewise, and store whether the file is in a directory that is closed. */
+uint64_t file_stamp_examine(const char *path, bool *hidden);
 
 #endif
