@@ -348,7 +348,8 @@ grow_limit(struct limit *limit, float right, int64_t now_ms)
 		value++;
 	else
 		value *= GROW;
-	if (late && value > limit->good + LATE_MORE &&
+	/* Responses that end at their first token never yield a good value. */
+	if (late && limit->tokens > 0 && value > limit->good + LATE_MORE &&
 	    rule_is_on(RULE_LATE_MORE))
 		value = limit->good + LATE_MORE;
 	if (limit->back > 0 && value > limit->back) {
