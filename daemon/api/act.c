@@ -303,8 +303,7 @@ make_entry(struct api_action *action, char detail[FIELDS_DETAIL_BYTES])
 {
 	enum reply reply = parse_target(action);
 
-	str_fmt(detail, FIELDS_DETAIL_BYTES, "%s",
-	    CLIP(action->exchange->match.name, 60));
+	str_clip(detail, FIELDS_DETAIL_BYTES, action->exchange->match.name);
 	if (reply == REPLY_OK)
 		reply = api_fields_read(&action->fields, &action->entry,
 		    action->object, action->now_ms, detail);

@@ -49,7 +49,7 @@ act_make_authority(struct api_action *action, char detail[FIELDS_DETAIL_BYTES])
 	error = authority_make(provider->authority, name, why);
 	if (error == 0)
 		return REPLY_OK;
-	str_fmt(detail, FIELDS_DETAIL_BYTES, "%s", CLIP(why, 180));
+	str_clip(detail, FIELDS_DETAIL_BYTES, why);
 	if (error == -EEXIST)
 		return REPLY_EXISTS;
 	return error == -ENOSPC ? REPLY_NO_ROOM : REPLY_INTERNAL;
@@ -167,7 +167,7 @@ begin_handing_over(struct api_exchange *exchange, const char *node)
 		return;
 	}
 	handing->exchange = exchange;
-	str_clip(handing->node, sizeof(handing->node), node);
+	str_set(handing->node, sizeof(handing->node), node);
 	if (is_for_audit(exchange_state(exchange)))
 		audit_transfer(handing);
 	else
@@ -205,7 +205,7 @@ rekey(struct api_action *action, enum api_rekey how,
 	    provider->rekey(provider->context, how, text);
 
 	if (reply != REPLY_OK)
-		str_fmt(detail, FIELDS_DETAIL_BYTES, "%s", CLIP(text, 180));
+		str_clip(detail, FIELDS_DETAIL_BYTES, text);
 	return reply;
 }
 
@@ -239,7 +239,7 @@ find_open(const struct api_action *action, const struct cluster_state *state,
 
 	STATE_EACH(row, state, INVITATION)
 		if (row->uses > 0 && row->expires_ms > now_ms)
-			str_clip(found[count++], sizeof(*found), row->id);
+			str_set(found[count++], sizeof(*found), row->id);
 	return count;
 }
 

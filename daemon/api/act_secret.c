@@ -47,7 +47,7 @@ make_secret(struct api_action *action, const char *prefix)
 	if (getrandom(secret, sizeof(secret), 0) != (ssize_t)sizeof(secret))
 		return -EIO;
 	digest_text(secret, sizeof(secret), text);
-	str_fmt(action->secret, sizeof(action->secret), "%s%s-%s", prefix,
+	str_setf(action->secret, sizeof(action->secret), "%s%s-%s", prefix,
 	    action->id, text);
 	error = digest(action->secret, strlen(action->secret), result);
 	digest_text(result, DIGEST_BYTES, action->hash);

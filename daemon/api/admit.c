@@ -165,10 +165,11 @@ parse_address(struct peer *peer, const char *origin)
 {
 	const char *first = origin + (origin[0] == '[');
 	char host[INET6_ADDRSTRLEN];
+	int length = (int)strcspn(first, first == origin ? ": " : "%]");
 
-	str_fmt(host, sizeof(host), "%.*s", (int)strcspn(first,
-	    first == origin ? ": " : "%]"), first);
-	peer_of_text(peer, host);
+	peer_of_text(peer,
+	    str_build(host, sizeof(host), "%.*s", length, first) == 0 ?
+	    host : "");
 }
 
 bool

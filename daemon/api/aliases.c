@@ -46,7 +46,7 @@ act_check_alias(struct api_action *action, char detail[FIELDS_DETAIL_BYTES])
 	size_t i;
 
 	if (alias != NULL) {
-		str_clip(action->names[0], sizeof(action->names[0]),
+		str_set(action->names[0], sizeof(action->names[0]),
 		    alias->name);
 		entry->targets[0] = action->names[0];
 	}
@@ -77,7 +77,7 @@ act_check_alias(struct api_action *action, char detail[FIELDS_DETAIL_BYTES])
 static const char *
 format_key(char key[20], const char *name, bool hosted)
 {
-	str_fmt(key, 20, "%d%llx", hosted, (unsigned long long)(hosted ?
+	str_setf(key, 20, "%d%llx", hosted, (unsigned long long)(hosted ?
 	    name_hash(name, strcspn(name, "/")) : name_hash_model(name)));
 	return key;
 }
@@ -130,7 +130,7 @@ find_missing(const json_t *names, const char *models)
 	char missing[ALIAS_LIST_BYTES + 1] = "", key[20];
 	const char *name, *hosted;
 	struct alias_list list;
-	size_t i, length = 0;
+	size_t i;
 
 	(void)alias_list_parse(&list, models);
 	for (i = 0; i < list.count; i++) {
@@ -138,9 +138,8 @@ find_missing(const json_t *names, const char *models)
 		hosted = alias_hosted_part(name);
 		if (json_object_get(names, format_key(key,
 		    hosted != NULL ? hosted : name, hosted != NULL)) == NULL)
-			length += (size_t)snprintf(missing + length,
-			    sizeof(missing) - length, "%s%s",
-			    length > 0 ? " " : "", name);
+			str_add(missing, sizeof(missing), "%s%s",
+			    missing[0] != '\0' ? " " : "", name);
 	}
 	return json_string(missing);
 }

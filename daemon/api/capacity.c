@@ -68,7 +68,7 @@ fill_node(struct outlook_node *node, const json_t *row, const json_t *gpus)
 	bool down = strcmp(state, "down") == 0;
 	size_t i;
 
-	str_clip(node->name, sizeof(node->name), json_get_text(row, "name"));
+	str_set(node->name, sizeof(node->name), json_get_text(row, "name"));
 	node->serving = !down && strcmp(state, "quarantine") != 0 &&
 	    json_get_number(row, "drain_since") == 0 && json_get_number(row,
 	    "backends_up") > 0;
@@ -138,7 +138,7 @@ on_work(void *context)
 	char directory[sizeof(job->view.path) + 8];
 	struct outlook *outlook = NULL;
 
-	str_fmt(directory, sizeof(directory), "%.*s/rrd",
+	str_setf(directory, sizeof(directory), "%.*s/rrd",
 	    (int)(strrchr(path, '/') - path), path);
 	job->query.directory = directory;
 	job->query.now_s = clock_ns(CLOCK_REALTIME) / 1000000000;

@@ -31,9 +31,9 @@ next_member(const struct api_provider *provider,
 
 	while (*at < state_count(state, ROW_TABLE_NODE)) {
 		node = state_at(state, ROW_TABLE_NODE, (*at)++);
-		if (node->member == MEMBER_PLAIN)
+		if (node->member == MEMBER_PLAIN ||
+		    str_copy(address, API_OPEN_BYTES, node->address) != 0)
 			continue;
-		str_clip(address, API_OPEN_BYTES, node->address);
 		if (provider->address != NULL)
 			provider->address(provider->context, node->name,
 			    address);
@@ -60,20 +60,20 @@ cluster_word(const struct api_exchange *exchange, char secret[TOKEN_BYTES],
 	    why);
 	/* A restored cluster has no CA until it is initialized again. */
 	if (error == -ENOENT) {
-		str_fmt(detail, FIELDS_DETAIL_BYTES, "%s",
-		    CLIP(state_cluster(state)->name, 64));
+		str_clip(detail, FIELDS_DETAIL_BYTES,
+		    state_cluster(state)->name);
 		return REPLY_NO_CLUSTER;
 	}
 	while (token.address_count < TOKEN_ADDRESSES_MAX &&
 	    next_member(provider, state, &at, address) != NULL)
-		str_fmt(token.addresses[token.address_count++],
-		    TOKEN_TEXT_BYTES, "%s", CLIP(address, 127));
+		str_set(token.addresses[token.address_count++],
+		    TOKEN_TEXT_BYTES, address);
 	str_fmt(detail, FIELDS_DETAIL_BYTES, "an address of a member");
 	if (token.address_count == 0)
 		return REPLY_NOT_MEASURED;
-	str_fmt(token.secret, sizeof(token.secret), "%s", CLIP(secret, 127));
+	str_set(token.secret, sizeof(token.secret), secret);
 	if (error != 0 || token_encode(&token, secret) != 0) {
-		str_fmt(detail, FIELDS_DETAIL_BYTES, "%s", CLIP(why, 180));
+		str_clip(detail, FIELDS_DETAIL_BYTES, why);
 		return REPLY_INTERNAL;
 	}
 	return REPLY_OK;
@@ -119,9 +119,9 @@ cluster_certify(struct api_exchange *exchange, const struct row_node *node,
 	struct identity identity = { .number = (uint64_t)node->number };
 	int error;
 
-	str_clip(identity.cluster, sizeof(identity.cluster),
+	str_set(identity.cluster, sizeof(identity.cluster),
 	    state_cluster(state)->name);
-	str_clip(identity.node, sizeof(identity.node), node->name);
+	str_set(identity.node, sizeof(identity.node), node->name);
 	error = authority_sign(provider->authority, request, &identity,
 	    API_CERTIFICATE_S, certificate, detail);
 	/* Below this level, the router's key could not be pinned. */
@@ -158,7 +158,7 @@ add_roles(const struct api_exchange *exchange,
 	if (role_of_account(role) <= ROLE_NONE)
 		return;
 	peer.role = (enum role)role_of_account(role);
-	str_clip(peer.name, sizeof(peer.name), name);
+	str_set(peer.name, sizeof(peer.name), name);
 	caller_of_group(state, &peer);
 	json_object_set_new(body, "here",
 	    json_string(role_name((int)peer.role)));
@@ -188,8 +188,9 @@ resource_cluster_caller(struct api_exchange *exchange)
 		return;
 	(void)json_unpack(body, "{s?s, s?s, s?s}", "token", &token, "name",
 	    &name, "role", &role);
-	str_clip(peer.name, sizeof(peer.name), name);
-	if (token != NULL)
+	if (str_copy(peer.name, sizeof(peer.name), name) != 0)
+		reply = REPLY_BAD_NAME;
+	else if (token != NULL)
 		reply = caller_of_token(state,
 		    exchange_time_ms(exchange), token, &peer);
 	else if ((account = rights_account(state, name,
@@ -265,8 +266,7 @@ pin_key(struct certifying *certifying, int64_t number)
 	const struct api_provider *provider = &exchange->api->provider;
 	struct entry entry = { .kind = ENTRY_NODE_PIN, .measured_index = -1 };
 
-	str_fmt(certifying->actor, sizeof(certifying->actor),
-	    "drover/%s", CLIP(exchange->node, 57));
+	rights_name_node(certifying->actor, exchange->node);
 	entry.request = exchange->id;
 	entry.caller = (struct entry_caller){ .name = certifying->actor,
 		.origin = exchange->peer.origin, .role = ROLE_SYSTEM,

@@ -59,7 +59,7 @@ format_request(const struct decision *decision, int64_t plan,
 		digest_text(sum, DIGEST_BYTES, text);
 		whole = text;
 	}
-	str_fmt(request, ENTRY_NAME_MAX + 1, "%.*s/%" PRId64,
+	str_setf(request, ENTRY_NAME_MAX + 1, "%.*s/%" PRId64,
 	    ENTRY_NAME_MAX - SUFFIX_BYTES, whole, plan);
 }
 

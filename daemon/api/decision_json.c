@@ -194,11 +194,10 @@ static void
 format_detail(const struct decision *decision,
     const struct decision_totals *totals, char detail[FIELDS_DETAIL_BYTES])
 {
-	int length = snprintf(detail, FIELDS_DETAIL_BYTES, "%zu of %zu plans",
-	    totals->done, decision->count);
-
+	str_fmt(detail, FIELDS_DETAIL_BYTES, "%zu of %zu plans", totals->done,
+	    decision->count);
 	if (totals->waiting > 0)
-		str_fmt(detail + length, FIELDS_DETAIL_BYTES - (size_t)length,
+		str_add(detail, FIELDS_DETAIL_BYTES,
 		    "; %zu need%s a second approval", totals->waiting,
 		    totals->waiting == 1 ? "s" : "");
 }

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include <drover/rows.h>
+#include <errno.h>
 
 #include "api/resources.h"
 #include "api/server.h"
@@ -120,7 +121,7 @@ gather_add_node(struct gather *gather, const char *node, enum gather_role role)
 	*source = (struct gather_source){ .gather = gather, .role = role,
 		.local = local, .state = !local && is_silent(row) ?
 		GATHER_UNREACHABLE : GATHER_IDLE };
-	str_clip(source->node, sizeof(source->node), node);
+	str_set(source->node, sizeof(source->node), node);
 }
 
 /*
@@ -264,11 +265,12 @@ encode_request(const struct gather_source *source, void **bytes, size_t *length)
 	char query[API_REQUEST_LINE_BYTES_MAX + 32];
 
 	peer_name(&exchange->peer);
-	str_clip(caller.name, sizeof(caller.name), exchange->peer.name);
-	str_clip(caller.origin, sizeof(caller.origin), exchange->peer.origin);
-	str_clip(request.path, sizeof(request.path), exchange->request.path);
-	str_fmt(query, sizeof(query), "%s%s", exchange->request.query,
-	    source->role == GATHER_DELEGATE ? "" : source->gather->suffix);
+	str_set(caller.name, sizeof(caller.name), exchange->peer.name);
+	str_set(caller.origin, sizeof(caller.origin), exchange->peer.origin);
+	str_set(request.path, sizeof(request.path), exchange->request.path);
+	if (str_build(query, sizeof(query), "%s%s", exchange->request.query,
+	    source->role == GATHER_DELEGATE ? "" : source->gather->suffix) != 0)
+		return -ENAMETOOLONG;
 	request.query = query;
 	return passed_request_encode(&request, &caller, "", bytes, length);
 }

@@ -114,7 +114,7 @@ add_coverage(const struct history_query *query, json_t *body)
 	json_object_set_new(body, "coverage", list);
 	if (shares == NULL)
 		return;
-	str_fmt(directory, sizeof(directory), "%s/rrd", query->directory);
+	str_setf(directory, sizeof(directory), "%s/rrd", query->directory);
 	coverage_read(&(struct coverage_query){ directory, query->start_s,
 	    query->column_s, query->columns, step_s }, shares);
 	for (int i = 0; i < query->columns; i++)
@@ -275,15 +275,15 @@ resource_history(struct api_exchange *exchange)
 		return;
 	}
 	trace_own_node(exchange, own);
-	str_clip(job->node, sizeof(job->node), own);
-	str_clip(job->object, sizeof(job->object), "node");
+	str_set(job->node, sizeof(job->node), own);
+	str_set(job->object, sizeof(job->object), "node");
 	if (!parse_query(&exchange->request, job, local)) {
 		exchange_refuse(exchange, REPLY_BAD_FIELD,
 		    exchange->match.route->query);
 		free(job);
 		return;
 	}
-	str_clip(job->directory, sizeof(job->directory),
+	str_set(job->directory, sizeof(job->directory),
 	    exchange->api->view.path);
 	*strrchr(job->directory, '/') = '\0';
 	job->local = local[0] != '\0';
@@ -295,10 +295,10 @@ resource_history(struct api_exchange *exchange)
 		/* Without "node", each source would describe itself. */
 		if (route_query(&exchange->request, "node", named,
 		    sizeof(named)) == 0)
-			str_clip(job->suffix, sizeof(job->suffix),
+			str_set(job->suffix, sizeof(job->suffix),
 			    "&local=yes");
 		else
-			str_fmt(job->suffix, sizeof(job->suffix),
+			str_setf(job->suffix, sizeof(job->suffix),
 			    "&local=yes&node=%s", own);
 		gather->suffix = job->suffix;
 		if (shared || strcmp(job->node, own) != 0)

@@ -12,6 +12,7 @@
 
 #include "api/act.h"
 #include "api/resources.h"
+#include "api/rights.h"
 #include "api/server.h"
 #include "lib/clock.h"
 #include "lib/json_get.h"
@@ -81,8 +82,9 @@ read_secret(struct join_call *joining)
 {
 	unsigned char result[DIGEST_BYTES];
 
-	str_fmt(joining->invitation, sizeof(joining->invitation), "%.*s",
-	    (int)strcspn(joining->secret, "-"), joining->secret);
+	if (str_build(joining->invitation, sizeof(joining->invitation), "%.*s",
+	    (int)strcspn(joining->secret, "-"), joining->secret) != 0)
+		return -ENAMETOOLONG;
 	if (digest(joining->secret, strlen(joining->secret), result) != 0)
 		return -ENOMEM;
 	digest_text(result, DIGEST_BYTES, joining->hash);
@@ -117,8 +119,7 @@ make_entry(struct join_call *joining)
 {
 	struct entry *entry = &joining->entry;
 
-	str_fmt(joining->actor, sizeof(joining->actor), "drover/%s",
-	    CLIP(joining->name, 57));
+	rights_name_node(joining->actor, joining->name);
 	*entry = (struct entry){ .kind = ENTRY_NODE_JOIN,
 		.request = joining->exchange->id, .measured_index = -1,
 		.caller = { .name = joining->actor,
@@ -376,7 +377,7 @@ api_join(struct api *api, const char *address, const char *json,
 	}
 	*joiner = (struct joiner){ .api = api, .done = done,
 		.context = context };
-	str_clip(joiner->address, sizeof(joiner->address), address);
+	str_set(joiner->address, sizeof(joiner->address), address);
 	exchange->request = (struct api_request){ .method = REQUEST_POST,
 		.body = body, .body_bytes = strlen(body), .json = true };
 	(void)request_set_target(&exchange->request, JOIN_PATH,

@@ -21,7 +21,7 @@ parse_name(const char *text, struct log_name *name)
 {
 	size_t length = strcspn(text, "/");
 
-	str_fmt(name->node, sizeof(name->node), "%.*s", (int)length, text);
+	str_setf(name->node, sizeof(name->node), "%.*s", (int)length, text);
 	name->backend = text[length] == '/' ? text + length + 1 : "";
 }
 

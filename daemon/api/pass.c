@@ -283,7 +283,7 @@ name_home(struct api_exchange *exchange)
 	    strcmp(peer->home, exchange->node) == 0 ||
 	    exchange->request.token[0] != '\0'))
 		return;
-	str_clip(peer->home, sizeof(peer->home), exchange->node);
+	str_set(peer->home, sizeof(peer->home), exchange->node);
 	peer->home_role = peer->role;
 }
 
@@ -405,12 +405,11 @@ read_caller(const void *bytes, size_t length, struct peer *peer)
 	body = json_loadb(response.body, response.body_bytes, 0, NULL);
 	(void)json_unpack(body, "{s:s, s:s}", "name", &name, "role", &word);
 	role = role_of_account(word);
-	if (name != NULL && role > ROLE_NONE) {
-		str_clip(peer->name, sizeof(peer->name), name);
+	if (name != NULL && role > ROLE_NONE &&
+	    str_copy(peer->name, sizeof(peer->name), name) == 0)
 		peer->role = (enum role)role;
-	} else {
+	else
 		reply = REPLY_INTERNAL;
-	}
 	json_decref(body);
 	return reply;
 }

@@ -81,8 +81,9 @@ passed_request_encode(const struct api_request *request,
 	char target[API_REQUEST_LINE_BYTES_MAX + 1];
 	json_t *head;
 
-	str_fmt(target, sizeof(target), "%s%s%s", request->path,
-	    request->query[0] != '\0' ? "?" : "", request->query);
+	if (str_build(target, sizeof(target), "%s%s%s", request->path,
+	    request->query[0] != '\0' ? "?" : "", request->query) != 0)
+		return -ENAMETOOLONG;
 	head = json_pack("{s:s, s:s, s:s, s:o, s:b}", "method",
 	    request_method_name(request->method), "target", target, "id",
 	    id, "origin", json_string_lossy(caller->origin), "parts", 1);

@@ -45,15 +45,16 @@ peer_name(struct peer *peer)
 	if (peer->via != VIA_LOCAL || peer->name[0] != '\0')
 		return;
 	file = fopen("/etc/passwd", "re");
-	str_fmt(peer->name, sizeof(peer->name), "uid-%lu",
+	str_setf(peer->name, sizeof(peer->name), "uid-%lu",
 	    (unsigned long)peer->uid);
 	if (file == NULL)
 		return;
 	while ((found = fgetpwent(file)) != NULL) {
 		if (found->pw_uid != peer->uid)
 			continue;
-		str_fmt(peer->name, sizeof(peer->name), "%s",
-		    CLIP(found->pw_name, 63));
+		/* A part of the name could be that of another account. */
+		if (strlen(found->pw_name) < sizeof(peer->name))
+			str_set(peer->name, sizeof(peer->name), found->pw_name);
 		break;
 	}
 	fclose(file);

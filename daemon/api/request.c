@@ -77,7 +77,7 @@ parse_authorization(struct api_request *request, const char *value,
 	if (value[strspn(value, allowed)] != '\0')
 		return refuse(refusal, REPLY_BAD_CREDENTIALS,
 		    "invalid character in the token");
-	strcpy(request->token, value);
+	str_set(request->token, sizeof(request->token), value);
 	return 0;
 }
 
@@ -129,7 +129,8 @@ parse_headers(struct api_request *request, const struct http_request *http,
 	if (own.from != NULL && strlen(own.from) >= sizeof(request->from))
 		return refuse(refusal, REPLY_BAD_HTTP,
 		    "Drover-From is not an address");
-	strcpy(request->from, own.from != NULL ? own.from : "");
+	str_set(request->from, sizeof(request->from), own.from != NULL ?
+	    own.from : "");
 	return own.authorization == NULL ? 0 :
 	    parse_authorization(request, own.authorization, refusal);
 }

@@ -125,7 +125,7 @@ resource_table(struct api_exchange *exchange)
 
 	if (!resource_asked_node(exchange, node))
 		return;
-	str_fmt(table, sizeof(table), "%.*s", (int)strlen(member) - ending,
+	str_setf(table, sizeof(table), "%.*s", (int)strlen(member) - ending,
 	    member);
 	error = add_table(exchange, &rows, ",", member, table,
 	    node[0] != '\0' ? node : NULL);

@@ -34,8 +34,14 @@ rights_name(char name[ENTRY_NAME_MAX + 1], const char *user, const char *node)
 	int capacity = ENTRY_NAME_MAX - 1 - (int)strnlen(node,
 	    ENTRY_NAME_MAX / 2);
 
-	str_fmt(name, ENTRY_NAME_MAX + 1, "%.*s@%.*s", capacity, user,
+	str_setf(name, ENTRY_NAME_MAX + 1, "%.*s@%.*s", capacity, user,
 	    ENTRY_NAME_MAX - 1 - (int)strnlen(user, (size_t)capacity), node);
+}
+
+void
+rights_name_node(char actor[ENTRY_NAME_MAX + 1], const char *node)
+{
+	str_fmt(actor, ENTRY_NAME_MAX + 1, "drover/%s", node);
 }
 
 const struct row_account *
@@ -341,7 +347,7 @@ parse_id(const char *token, char *id, size_t size)
 		return;
 	length = strcspn(token + skip, "-");
 	if (length < size && token[skip + length] == '-')
-		str_fmt(id, size, "%.*s", (int)length, token + skip);
+		str_setf(id, size, "%.*s", (int)length, token + skip);
 }
 
 /*
@@ -382,7 +388,7 @@ caller_of_token(const struct cluster_state *state, int64_t now_ms,
 		return REPLY_BAD_CREDENTIALS;
 	if (!expiry_token_is_valid(row, now_ms, clock_ms(CLOCK_REALTIME)))
 		return REPLY_EXPIRED;
-	str_clip(peer->name, sizeof(peer->name), account->name);
+	str_set(peer->name, sizeof(peer->name), account->name);
 	peer->role = (enum role)account->role;
 	peer->via = VIA_TOKEN;
 	return REPLY_OK;

@@ -56,6 +56,8 @@ bool	rights_believe(const struct api_exchange *exchange);
 /* Format "USER@NODE", truncated if necessary. */
 void	rights_name(char name[ENTRY_NAME_MAX + 1], const char *user,
 	    const char *node);
+/* Name a node that acts by itself, for the audit log.  A long name is cut. */
+void	rights_name_node(char actor[ENTRY_NAME_MAX + 1], const char *node);
 /*
  * Return the account USER@NODE, or NULL if there is none or it was created for
  * an earlier node of the same name.

@@ -64,15 +64,10 @@ static void
 allow_add(struct route_match *match, const struct route *route)
 {
 	const char *name = request_method_name(route->method);
-	size_t used = strlen(match->allow);
 
-	if (used + strlen(name) + sizeof(", , HEAD") > sizeof(match->allow))
-		return;
-	if (used > 0)
-		strcat(match->allow, ", ");
-	strcat(match->allow, name);
-	if (route->method == REQUEST_GET)
-		strcat(match->allow, ", HEAD");
+	str_add(match->allow, sizeof(match->allow), "%s%s%s",
+	    match->allow[0] != '\0' ? ", " : "", name,
+	    route->method == REQUEST_GET ? ", HEAD" : "");
 }
 
 /* Return true if a query parameter is in a route's list of "name=VALUE". */

@@ -52,7 +52,7 @@ list_files(const struct series_files_job *job)
 	const char *name;
 
 	for (size_t i = 0; i < sizeof(patterns) / sizeof(patterns[0]); i++) {
-		str_fmt(pattern, sizeof(pattern), "%s/rrd/%s", job->directory,
+		str_setf(pattern, sizeof(pattern), "%s/rrd/%s", job->directory,
 		    patterns[i]);
 		if (glob(pattern, GLOB_NOESCAPE, NULL, &found) != 0)
 			continue;
@@ -85,7 +85,7 @@ is_consistent(const char *path, const void *bytes, size_t length)
 	char undo[PATH_MAX + 8];
 	bool same;
 
-	str_fmt(undo, sizeof(undo), "%s.undo", path);
+	str_setf(undo, sizeof(undo), "%s.undo", path);
 	if (access(undo, F_OK) == 0 || series_header_read(path, &header) != 0)
 		return false;
 	same = header.bytes_used <= length &&
@@ -103,7 +103,7 @@ compress_file(struct series_files_job *job)
 	ssize_t length;
 	int file, error = 0;
 
-	str_fmt(path, sizeof(path), "%s/rrd/%s", job->directory, job->name);
+	str_setf(path, sizeof(path), "%s/rrd/%s", job->directory, job->name);
 	file = open(path, O_RDONLY | O_CLOEXEC);
 	if (file == -1)
 		return -errno;
@@ -138,9 +138,9 @@ on_work(uv_work_t *work)
 		job->error = -ENOENT;
 		return;
 	}
-	str_fmt(node, sizeof(node), "%.*s", (int)strcspn(job->name, "/"),
-	    job->name);
-	(void)recorder_flush_node(job->directory, node, FLUSH_MS);
+	if (str_build(node, sizeof(node), "%.*s", (int)strcspn(job->name, "/"),
+	    job->name) == 0)
+		(void)recorder_flush_node(job->directory, node, FLUSH_MS);
 	job->error = compress_file(job);
 }
 
@@ -183,13 +183,16 @@ resource_cluster_series(struct api_exchange *exchange)
 	job = calloc(1, sizeof(*job));
 	if (job == NULL) {
 		exchange_refuse(exchange, REPLY_INTERNAL, "out of memory");
+	} else if (str_copy(job->name, sizeof(job->name),
+	    json_get_text(body, "file")) != 0) {
+		exchange_refuse(exchange, REPLY_BAD_FIELD,
+		    "file: expected at most 255 bytes");
+		free(job);
 	} else {
 		job->work.data = job;
 		job->exchange = exchange;
 		trace_own_node(exchange, job->own);
-		str_clip(job->name, sizeof(job->name),
-		    json_get_text(body, "file"));
-		str_clip(job->directory, sizeof(job->directory),
+		str_set(job->directory, sizeof(job->directory),
 		    exchange->api->view.path);
 		*strrchr(job->directory, '/') = '\0';
 		/* A request from another node keeps the API alive. */

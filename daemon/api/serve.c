@@ -146,7 +146,7 @@ perform_respond(struct api_exchange *exchange, const struct reply_row *row,
 		    "directly");
 		return;
 	}
-	str_clip(response.type, sizeof(response.type), type);
+	str_set(response.type, sizeof(response.type), type);
 	/* If this fails, the empty response is treated as an error. */
 	(void)passed_reply_encode(&response, &bytes, &count);
 	free(body);
@@ -164,14 +164,14 @@ perform_respond(struct api_exchange *exchange, const struct reply_row *row,
 static void
 name_origin(struct peer *peer, const char *node)
 {
-	size_t used = strlen(peer->origin);
+	bool has_origin = peer->origin[0] != '\0';
 
 	if (peer->via == VIA_SYSTEM)
-		str_fmt(peer->name, sizeof(peer->name), "drover/%s",
-		    CLIP(peer->home[0] != '\0' ? peer->home : node, 57));
-	if (peer->via != VIA_SYSTEM || used > 0 || peer->home[0] != '\0')
-		str_fmt(peer->origin + used, sizeof(peer->origin) - used,
-		    "%sat %s", used > 0 ? " " : "", CLIP(node, 60));
+		rights_name_node(peer->name,
+		    peer->home[0] != '\0' ? peer->home : node);
+	if (peer->via != VIA_SYSTEM || has_origin || peer->home[0] != '\0')
+		str_add(peer->origin, sizeof(peer->origin), "%sat %s",
+		    has_origin ? " " : "", node);
 }
 
 /* Return true if a trusted node forwards this request for a non-member node. */
@@ -190,12 +190,12 @@ name_node(struct api_exchange *exchange, const char *node)
 {
 	struct peer *peer = &exchange->peer;
 
-	str_clip(exchange->node, sizeof(exchange->node), node);
+	str_set(exchange->node, sizeof(exchange->node), node);
 	name_origin(peer, node);
 	if (peer->via != VIA_SYSTEM || peer->home[0] == '\0')
 		return;
 	if (is_at_home(exchange))
-		str_clip(exchange->node, sizeof(exchange->node), peer->home);
+		str_set(exchange->node, sizeof(exchange->node), peer->home);
 	else
 		peer->role = ROLE_NONE;
 	peer->home[0] = '\0';

@@ -135,7 +135,7 @@ came_elsewhere(struct api_exchange *exchange, char node[ROUTE_NAME_BYTES])
 
 	if (end == NULL)
 		return false;
-	str_fmt(node, ROUTE_NAME_BYTES, "%.*s", (int)(end - id), id);
+	str_setf(node, ROUTE_NAME_BYTES, "%.*s", (int)(end - id), id);
 	trace_own_node(exchange, own);
 	found = view_rows(&exchange->api->view, "node", node, &rows);
 	json_writer_free(&rows);

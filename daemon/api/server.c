@@ -91,11 +91,10 @@ static int
 bind_socket(const char *path, mode_t mode, int *descriptor)
 {
 	struct sockaddr_un address = { .sun_family = AF_UNIX };
-	int error = 0, length;
+	int error = 0;
 
-	length = snprintf(address.sun_path, sizeof(address.sun_path),
-	    "%s.new", path);
-	if (length < 0 || (size_t)length >= sizeof(address.sun_path))
+	if (str_build(address.sun_path, sizeof(address.sun_path), "%s.new",
+	    path) != 0)
 		return -ENAMETOOLONG;
 	*descriptor = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC |
 	    SOCK_NONBLOCK, 0);
@@ -120,9 +119,7 @@ bind_socket(const char *path, mode_t mode, int *descriptor)
 static int
 path_of(const char *directory, const char *name, char path[API_SUN_BYTES])
 {
-	int length = snprintf(path, API_SUN_BYTES, "%s/%s", directory, name);
-
-	return length < 0 || length >= (int)API_SUN_BYTES ? -ENAMETOOLONG : 0;
+	return str_build(path, API_SUN_BYTES, "%s/%s", directory, name);
 }
 
 static int
@@ -211,10 +208,9 @@ api_start(struct api **api, const struct api_options *options)
 	made->limits = options->limits != NULL ? *options->limits :
 	    api_limits_usual;
 	if (options->state_directory != NULL)
-		str_fmt(made->access_log, sizeof(made->access_log),
-		    "%.*s/access.log", API_PATH_BYTES,
-		    options->state_directory);
-	str_clip(made->state_directory, sizeof(made->state_directory),
+		str_setf(made->access_log, sizeof(made->access_log),
+		    "%s/access.log", options->state_directory);
+	str_set(made->state_directory, sizeof(made->state_directory),
 	    options->state_directory);
 	raise_files(&made->limits);
 	error = api_view_init(&made->view, options->directory,
@@ -299,8 +295,8 @@ api_certificate(struct api *api, const struct api_remote *remote,
 		error = certificate_own(remote->directory, remote->names,
 		    certificate, key, detail);
 	} else {
-		str_clip(certificate, sizeof(certificate), remote->certificate);
-		str_clip(key, sizeof(key), remote->key);
+		str_set(certificate, sizeof(certificate), remote->certificate);
+		str_set(key, sizeof(key), remote->key);
 	}
 	if (error != 0)
 		return error;

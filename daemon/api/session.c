@@ -8,6 +8,7 @@
 #include "api/resources.h"
 #include "api/server.h"
 #include "lib/json_get.h"
+#include "lib/str.h"
 #include "rules/digest.h"
 
 #define SECRET_BYTES	32
@@ -63,7 +64,7 @@ resolve_secret(struct api_exchange *exchange)
 	/* An unknown session secret is later refused as an invalid token. */
 	if (session == NULL)
 		return;
-	strcpy(request->token, session->token);
+	str_set(request->token, sizeof(request->token), session->token);
 	exchange->session = session->number;
 }
 
@@ -85,7 +86,8 @@ parse_login(struct api_exchange *exchange)
 	known = known && (token == NULL ||
 	    strlen(token) < sizeof(exchange->request.token));
 	if (known && token != NULL)
-		strcpy(exchange->request.token, token);
+		str_set(exchange->request.token,
+		    sizeof(exchange->request.token), token);
 	json_decref(body);
 	if (!known)
 		exchange_refuse(exchange, REPLY_BAD_FIELD,
@@ -135,7 +137,7 @@ create_session(struct api_exchange *exchange, char secret[API_TOKEN_BYTES_MAX])
 
 	if (getrandom(bytes, sizeof(bytes), 0) != (ssize_t)sizeof(bytes))
 		return REPLY_INTERNAL;
-	strcpy(secret, API_SESSION_PREFIX);
+	str_set(secret, API_TOKEN_BYTES_MAX, API_SESSION_PREFIX);
 	digest_text(bytes, sizeof(bytes), secret +
 	    sizeof(API_SESSION_PREFIX) - 1);
 	explicit_bzero(bytes, sizeof(bytes));
@@ -148,7 +150,8 @@ create_session(struct api_exchange *exchange, char secret[API_TOKEN_BYTES_MAX])
 	session->until_ms = uv_now(exchange->api->loop) +
 	    UINT64_C(1000) * API_SESSION_S;
 	memcpy(session->hash, hash, DIGEST_BYTES);
-	strcpy(session->token, exchange->request.token);
+	str_set(session->token, sizeof(session->token),
+	    exchange->request.token);
 	return REPLY_OK;
 }
 

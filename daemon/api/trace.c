@@ -56,7 +56,7 @@ trace_line(const char *path, const char *id)
 	/* These characters never occur in an ID, and are special in the log. */
 	if (fd == -1 || strpbrk(id, "\"\\\n") != NULL || *id == '\0')
 		goto out;
-	str_fmt(key, sizeof(key), "\"id\":\"%s\"", id);
+	str_setf(key, sizeof(key), "\"id\":\"%s\"", id);
 	/* The log is append-only and is rotated by renaming. */
 	if (fstat(fd, &status) != 0 || status.st_size == 0)
 		goto out;
@@ -83,7 +83,7 @@ on_work(void *context)
 	search->line = trace_line(search->path, search->id);
 	if (search->line != NULL)
 		return;
-	str_fmt(previous, sizeof(previous), "%s.1", search->path);
+	str_setf(previous, sizeof(previous), "%s.1", search->path);
 	search->line = trace_line(previous, search->id);
 }
 
@@ -167,8 +167,8 @@ trace_find(struct api_exchange *exchange)
 	search->queued = (struct api_job){ .context = search, .run = on_work,
 		.done = on_done, .exchange = exchange };
 	search->exchange = exchange;
-	str_clip(search->path, sizeof(search->path), api->access_log);
-	str_clip(search->id, sizeof(search->id), exchange->match.name);
+	str_set(search->path, sizeof(search->path), api->access_log);
+	str_set(search->id, sizeof(search->id), exchange->match.name);
 	if (api_job_add(api, API_QUEUE_REPORTS, &search->queued))
 		return;
 	free(search);

@@ -198,8 +198,8 @@ parse_by(char *text, char by[BY_BYTES], json_t *list)
 			return -EINVAL;
 		if (strstr(by, dimensions[i]) != NULL)
 			continue;
-		str_fmt(by + strlen(by), BY_BYTES - strlen(by), "%s%s",
-		    *by != '\0' ? "," : "", dimensions[i]);
+		str_add(by, BY_BYTES, "%s%s", *by != '\0' ? "," : "",
+		    dimensions[i]);
 		json_array_append_new(list, json_string(dimensions[i]));
 	}
 	return 0;
@@ -267,7 +267,7 @@ parse_report(const struct api_request *request, struct usage_query *query)
 		if (strstr(query->by, usage_tables[i].period) != NULL)
 			range->period = (enum usage_period)i;
 	table = &usage_tables[range->period];
-	str_clip(since, sizeof(since), texts[range->period].since);
+	str_set(since, sizeof(since), texts[range->period].since);
 	if (!route_query_optional(request, "since", since, sizeof(since)) ||
 	    !parse_period(since, now_ns, table->seconds, false, &range->first))
 		return "since: expected " WHEN_DAY_ALLOWED;
@@ -299,7 +299,7 @@ parse_choice(const struct api_request *request, const char *name,
 	char text[VALUE_BYTES];
 	int i = -1;
 
-	str_clip(text, sizeof(text), words[0]);
+	str_set(text, sizeof(text), words[0]);
 	if (route_query_optional(request, name, text, sizeof(text)))
 		i = words_find(words, count, text, strcmp);
 	return i < 0 ? NULL : words[i];
@@ -336,7 +336,9 @@ parse_graph(const struct api_request *request, struct usage_query *query)
 	if (start + step * columns > TIME_MAX)
 		return "step: the last column is too far in the future";
 	length = model_name_key(&model, shortened);
-	str_clip(query->model, MIN(sizeof(query->model), length + 1), model);
+	if (str_build(query->model, sizeof(query->model), "%.*s", (int)length,
+	    model) != 0)
+		return "model: expected the name of a model";
 	graph->start_s = (int64_t)start;
 	graph->column_s = (int64_t)step;
 	graph->columns = (int)columns;
@@ -399,8 +401,9 @@ index_row(json_t *index, json_t *row)
 {
 	char id[256];
 
-	str_fmt(id, sizeof(id), "%s %s", json_get_string(row, "key"),
-	    json_get_string(row, "node"));
+	if (str_build(id, sizeof(id), "%s %s", json_get_text(row, "key"),
+	    json_get_text(row, "node")) != 0)
+		return row;
 	if (json_object_get(index, id) == NULL)
 		json_object_set(index, id, row);
 	return json_object_get(index, id);

@@ -6,6 +6,7 @@
 
 #include "api/view.h"
 #include "lib/clock.h"
+#include "lib/str.h"
 #include "text/segment_json.h"
 
 #define ATTEMPTS		8
@@ -13,13 +14,9 @@
 int
 api_view_init(struct api_view *view, const char *directory, const char *name)
 {
-	int length;
-
 	memset(view, 0, sizeof(*view));
-	length = snprintf(view->path, sizeof(view->path), "%s/%s", directory,
+	return str_build(view->path, sizeof(view->path), "%s/%s", directory,
 	    name);
-	return length < 0 || (size_t)length >= sizeof(view->path) ?
-	    -ENAMETOOLONG : 0;
 }
 
 void

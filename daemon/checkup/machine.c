@@ -28,7 +28,7 @@ diagnose_runtime_full(const char *directory, char text[DIAGNOSE_TEXT_BYTES])
 	/* A file system without a size limit reports no blocks. */
 	if (statvfs(directory, &disk) != 0 || disk.f_blocks == 0)
 		return false;
-	str_fmt(path, sizeof(path), "%s/core.seg", CLIP(directory, 1024));
+	str_setf(path, sizeof(path), "%s/core.seg", directory);
 	if (stat(path, &status) == 0)
 		needed = (uint64_t)status.st_size;
 	if ((uint64_t)disk.f_bavail * disk.f_frsize < needed)
@@ -65,9 +65,8 @@ diagnose_foreign_file(const char *state, uid_t owner,
 	glob_t found;
 	size_t i;
 
-	str_fmt(pattern, sizeof(pattern), "%s/{state.db*,usage.db*,"
-	    "api.key,{cluster,flight,rrd}{,/*},cluster/log/*}",
-	    CLIP(state, 1024));
+	str_setf(pattern, sizeof(pattern), "%s/{state.db*,usage.db*,"
+	    "api.key,{cluster,flight,rrd}{,/*},cluster/log/*}", state);
 	(void)glob(pattern, GLOB_BRACE, NULL, &found);
 	for (i = 0; !foreign && i < found.gl_pathc; i++) {
 		foreign = stat(found.gl_pathv[i], &status) == 0 &&
@@ -86,7 +85,7 @@ diagnose_has_nvidia(const char *sysfs)
 {
 	char path[PATH_MAX];
 
-	str_fmt(path, sizeof(path), "%s/module/nvidia",
+	str_setf(path, sizeof(path), "%s/module/nvidia",
 	    sysfs[0] != '\0' ? sysfs : "/sys");
 	return access(path, F_OK) == 0;
 }
@@ -117,5 +116,5 @@ diagnose_files_text(const char *process, char text[DIAGNOSE_TEXT_BYTES])
 {
 	str_fmt(text, DIAGNOSE_TEXT_BYTES, "the %s has too many open files "
 	    "for its limit of %lu; raise LimitNOFILE or \"ulimit -Hn\" and "
-	    "restart droverd", CLIP(process, 24), get_files_limit());
+	    "restart droverd", process, get_files_limit());
 }

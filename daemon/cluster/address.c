@@ -67,7 +67,6 @@ address_write_bare(const struct sockaddr *address, char text[ADDRESS_BYTES])
 	const struct sockaddr_in6 *six = (const struct sockaddr_in6 *)address;
 	const struct sockaddr_in *four = (const struct sockaddr_in *)address;
 	char zone[IF_NAMESIZE];
-	size_t length;
 
 	text[0] = '\0';
 	if (address->sa_family == AF_INET)
@@ -75,10 +74,9 @@ address_write_bare(const struct sockaddr *address, char text[ADDRESS_BYTES])
 	if (address->sa_family != AF_INET6)
 		return;
 	inet_ntop(AF_INET6, &six->sin6_addr, text, ADDRESS_BYTES);
-	length = strlen(text);
 	if (six->sin6_scope_id != 0 &&
 	    if_indextoname(six->sin6_scope_id, zone) != NULL)
-		str_fmt(text + length, ADDRESS_BYTES - length, "%%%s", zone);
+		str_add(text, ADDRESS_BYTES, "%%%s", zone);
 }
 
 void
@@ -94,6 +92,6 @@ address_write(const struct sockaddr *address, char text[ADDRESS_BYTES])
 		str_fmt(text, ADDRESS_BYTES, "[%s]:%u", CLIP(bare, 55),
 		    ntohs(six->sin6_port));
 	if (address->sa_family == AF_INET)
-		str_fmt(text, ADDRESS_BYTES, "%s:%u", CLIP(bare, 56),
+		str_setf(text, ADDRESS_BYTES, "%s:%u", bare,
 		    ntohs(four->sin_port));
 }

@@ -83,7 +83,7 @@ add_address(const char *address, char addresses[][ADDRESS_BYTES], size_t count,
 		if (strcmp(addresses[i], address) == 0)
 			return count;
 	if (count < max)
-		str_clip(addresses[count++], ADDRESS_BYTES, address);
+		str_set(addresses[count++], ADDRESS_BYTES, address);
 	return count;
 }
 

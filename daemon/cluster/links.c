@@ -463,7 +463,7 @@ links_new(const struct links_options *options)
 		free(links);
 		return NULL;
 	}
-	str_clip(links->directory, sizeof(links->directory),
+	str_set(links->directory, sizeof(links->directory),
 	    options->directory);
 	links->server = options->server;
 	links->events = options->events;

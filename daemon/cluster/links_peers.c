@@ -34,7 +34,7 @@ peer_get(struct links *links, const char *node)
 	peer = calloc(1, sizeof(*peer));
 	if (peer == NULL)
 		return NULL;
-	strcpy(peer->name, node);
+	str_set(peer->name, sizeof(peer->name), node);
 	peer->links = links;
 	if (tsearch(peer, &links->by_name, compare_names) == NULL) {
 		free(peer);

@@ -90,18 +90,18 @@ split_fields(const char *line, struct mdns_part parts[FIELDS])
 	return count;
 }
 
-/* Copy the value of a "KEY=VALUE" TXT entry, or "" if there is none. */
-static void
+/* Copy the value of a "KEY=VALUE" TXT entry.  Returns false on failure. */
+static bool
 find_text(const struct mdns_part *texts, const char *key, char *value,
     size_t size)
 {
 	const char *found = strstr(texts->begin, key);
 
-	value[0] = '\0';
 	if (found == NULL)
-		return;
+		return false;
 	found += strlen(key);
-	str_fmt(value, size, "%.*s", (int)strcspn(found, "\""), found);
+	return str_build(value, size, "%.*s", (int)strcspn(found, "\""),
+	    found) == 0;
 }
 
 static struct mdns_service *
@@ -115,7 +115,7 @@ find_service(struct mdns_services *services, const char *key)
 	return NULL;
 }
 
-static void
+static int
 write_address(const struct mdns_part parts[FIELDS], char address[ADDRESS_BYTES])
 {
 	const struct mdns_part *bare = &parts[FIELD_ADDRESS];
@@ -123,15 +123,14 @@ write_address(const struct mdns_part parts[FIELDS], char address[ADDRESS_BYTES])
 	const struct mdns_part *zone = &parts[FIELD_INTERFACE];
 
 	if (memchr(bare->begin, ':', (size_t)bare->length) == NULL)
-		str_fmt(address, ADDRESS_BYTES, "%.*s:%.*s", bare->length,
-		    bare->begin, port->length, port->begin);
-	else if (str_has_prefix(bare->begin, "fe80:"))
-		str_fmt(address, ADDRESS_BYTES, "[%.*s%%%.*s]:%.*s",
+		return str_build(address, ADDRESS_BYTES, "%.*s:%.*s",
+		    bare->length, bare->begin, port->length, port->begin);
+	if (str_has_prefix(bare->begin, "fe80:"))
+		return str_build(address, ADDRESS_BYTES, "[%.*s%%%.*s]:%.*s",
 		    bare->length, bare->begin, zone->length, zone->begin,
 		    port->length, port->begin);
-	else
-		str_fmt(address, ADDRESS_BYTES, "[%.*s]:%.*s", bare->length,
-		    bare->begin, port->length, port->begin);
+	return str_build(address, ADDRESS_BYTES, "[%.*s]:%.*s", bare->length,
+	    bare->begin, port->length, port->begin);
 }
 
 static void
@@ -141,10 +140,11 @@ add_service(struct mdns_services *services,
 	struct mdns_service found, *known = find_service(services, key);
 	char cluster[MDNS_NAME_BYTES];
 
-	find_text(&parts[FIELD_TEXTS], "\"cluster=", cluster, sizeof(cluster));
-	find_text(&parts[FIELD_TEXTS], "\"node=", found.node,
-	    sizeof(found.node));
-	write_address(parts, found.address);
+	if (!find_text(&parts[FIELD_TEXTS], "\"cluster=", cluster,
+	    sizeof(cluster)) ||
+	    !find_text(&parts[FIELD_TEXTS], "\"node=", found.node,
+	    sizeof(found.node)) || write_address(parts, found.address) != 0)
+		return;
 	if (strcmp(cluster, services->cluster) != 0 ||
 	    found.node[0] == '\0' || !address_is_valid(found.address))
 		return;
@@ -153,7 +153,7 @@ add_service(struct mdns_services *services,
 			return;
 		known = &services->list[services->count++];
 	}
-	str_clip(found.key, sizeof(found.key), key);
+	str_set(found.key, sizeof(found.key), key);
 	*known = found;
 }
 
@@ -171,7 +171,7 @@ mdns_services_line(struct mdns_services *services, const char *line)
 	    parts[FIELD_NAME].length;
 	if ((size_t)length >= sizeof(key))
 		return;
-	str_fmt(key, sizeof(key), "%.*s", length,
+	str_setf(key, sizeof(key), "%.*s", length,
 	    parts[FIELD_INTERFACE].begin);
 	if (line[0] == '=' && count == FIELDS)
 		add_service(services, parts, key);
@@ -320,13 +320,13 @@ mdns_start(struct mdns **mdns, uv_loop_t *loop, const char *cluster,
 	if (made == NULL)
 		return -ENOMEM;
 	made->loop = loop;
-	str_clip(made->services.cluster, sizeof(made->services.cluster),
+	str_set(made->services.cluster, sizeof(made->services.cluster),
 	    cluster);
-	str_fmt(made->port, sizeof(made->port), "%u", port & 0xffffU);
-	str_clip(made->node, sizeof(made->node), node);
-	str_fmt(made->node_text, sizeof(made->node_text), "node=%s",
+	str_setf(made->port, sizeof(made->port), "%u", port & 0xffffU);
+	str_set(made->node, sizeof(made->node), node);
+	str_setf(made->node_text, sizeof(made->node_text), "node=%s",
 	    made->node);
-	str_fmt(made->cluster_text, sizeof(made->cluster_text),
+	str_setf(made->cluster_text, sizeof(made->cluster_text),
 	    "cluster=%s", made->services.cluster);
 	helper_init(made, &made->browser, browse);
 	helper_init(made, &made->publisher, (const char *[]){

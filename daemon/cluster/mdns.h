@@ -21,7 +21,7 @@ struct mdns;
 
 /* Each node is listed once for every interface and protocol. */
 #define MDNS_SERVICES_MAX	1024
-#define MDNS_NAME_BYTES		64
+#define MDNS_NAME_BYTES		65
 
 struct mdns_service {
 	char	key[160];	/* interface, protocol and name */

@@ -30,7 +30,7 @@ read_target(const ns_msg *message, const ns_rr *record,
 		return false;
 	target->priority = ns_get16(data);
 	target->weight = ns_get16(data + 2);
-	str_fmt(target->host.port, sizeof(target->host.port), "%u",
+	str_setf(target->host.port, sizeof(target->host.port), "%u",
 	    ns_get16(data + 4) & 0xffffU);
 	return ns_name_uncompress(ns_msg_base(*message),
 	    ns_msg_end(*message), data + HEAD_BYTES, target->host.name,

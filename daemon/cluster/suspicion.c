@@ -195,12 +195,10 @@ suspicion_count_device(struct suspicion_counters *counters,
 static void __attribute__((format(printf, 2, 3)))
 append_reason(struct suspicion_decision *decision, const char *format, ...)
 {
-	size_t length = strlen(decision->reason);
 	va_list arguments;
 
 	va_start(arguments, format);
-	str_vfmt(decision->reason + length,
-	    sizeof(decision->reason) - length, format, arguments);
+	str_vadd(decision->reason, sizeof(decision->reason), format, arguments);
 	va_end(arguments);
 }
 
@@ -355,7 +353,7 @@ suspicion_add(struct suspicions *suspicions, const char *name, int64_t now_ms)
 	memset(node, 0, sizeof(*node));
 	node->used = true;
 	node->machine_ms = now_ms - MACHINE_ANSWERS_MS;
-	str_clip(node->name, sizeof(node->name), name);
+	str_set(node->name, sizeof(node->name), name);
 	suspicions->count++;
 	suspicion_assume(suspicions, (int)i, DROVER_NODE_STATE_UNKNOWN,
 	    now_ms, now_ms);

@@ -42,7 +42,7 @@
 #include "text/stored/typed_values.h"
 
 #define SUSPICION_WITNESSES_MAX	3
-#define SUSPICION_NAME_BYTES	64
+#define SUSPICION_NAME_BYTES	65
 /* Upper bound on the memory per node, including its name. */
 #define SUSPICION_BYTES_MAX	272
 

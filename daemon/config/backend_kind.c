@@ -56,8 +56,9 @@ backend_kind_exact(enum drover_backend_kind published, const char *version)
 	enum drover_backend_kind kind;
 	char name[32];
 
-	str_fmt(name, sizeof(name), "%.*s", (int)strcspn(version, " "),
-	    version);
+	if (str_build(name, sizeof(name), "%.*s", (int)strcspn(version, " "),
+	    version) != 0)
+		return published;
 	kind = backend_kind_of_name(name);
 	return backend_kind_published(kind) == published ? kind : published;
 }
@@ -95,7 +96,9 @@ group_next(const char **members, char name[GROUP_NAME_BYTES])
 	const char *at = *members + strspn(*members, BETWEEN);
 	size_t length = strcspn(at, BETWEEN);
 
-	str_fmt(name, GROUP_NAME_BYTES, "%.*s", (int)length, at);
+	/* The brackets keep a word that is too long from matching a name. */
+	if (str_build(name, GROUP_NAME_BYTES, "%.*s", (int)length, at) != 0)
+		str_setf(name, GROUP_NAME_BYTES, "%s[...]", CLIP(at, 32));
 	*members = at + length;
 	return length > 0;
 }

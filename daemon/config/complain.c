@@ -24,21 +24,20 @@ error_new(struct diagnostics *diagnostics)
 }
 
 /* Write "FILE:LINE:COLUMN: ".  A long path is shortened from the left. */
-static size_t
+static void
 write_position(const struct diagnostics *diagnostics, const struct mark *mark,
     char *text, size_t size)
 {
 	const char *file = diagnostics->file;
-	size_t length = strlen(file), used;
+	size_t length = strlen(file);
 
 	if (length > FILE_CHARACTERS_MAX)
 		file += length - FILE_CHARACTERS_MAX;
-	used = (size_t)snprintf(text, size, "%s%s: ",
-	    file != diagnostics->file ? "..." : "", file);
+	str_fmt(text, size, "%s%s:", file != diagnostics->file ? "..." : "",
+	    file);
 	if (mark->line != 0)
-		used += (size_t)snprintf(text + used - 1, size - used,
-		    "%u:%u: ", mark->line, mark->column) - 1;
-	return used;
+		str_add(text, size, "%u:%u:", mark->line, mark->column);
+	str_add(text, size, " ");
 }
 
 /* Keep the message on one printable line, whatever the file name contains. */
@@ -58,7 +57,6 @@ complain(struct diagnostics *diagnostics, const struct mark *mark,
 	bool last = diagnostics->errors->count == CONFIG_ERRORS_MAX;
 	struct config_error *error;
 	va_list arguments;
-	size_t used;
 
 	if (diagnostics->errors->count > CONFIG_ERRORS_MAX)
 		return;
@@ -69,16 +67,14 @@ complain(struct diagnostics *diagnostics, const struct mark *mark,
 		mark = &nowhere;
 	error->line = mark->line;
 	error->column = mark->column;
-	used = write_position(diagnostics, mark, error->text,
-	    sizeof(error->text));
+	write_position(diagnostics, mark, error->text, sizeof(error->text));
 	va_start(arguments, format);
 	if (last)
-		str_fmt(error->text + used, sizeof(error->text) - used,
+		str_add(error->text, sizeof(error->text),
 		    "more than %d errors; the others are not shown",
 		    CONFIG_ERRORS_MAX);
 	else
-		str_vfmt(error->text + used, sizeof(error->text) - used,
-		    format, arguments);
+		str_vadd(error->text, sizeof(error->text), format, arguments);
 	va_end(arguments);
 	make_printable(error->text);
 }
@@ -125,8 +121,7 @@ struct name_search {
 	unsigned int	 distance;
 	/* The key is the first word of a valid key, as gpu is of gpu_lost. */
 	bool		 is_prefix;
-	char		 names[HINT_BYTES];
-	size_t		 used;
+	char		 allowed[HINT_BYTES];
 };
 
 static void
@@ -147,10 +142,8 @@ consider(struct name_search *search, const char *name)
 	if (str_has_prefix(name, search->key) &&
 	    name[strlen(search->key)] == '_')
 		search->is_prefix = true;
-	if (search->used < sizeof(search->names))
-		search->used += (size_t)snprintf(search->names + search->used,
-		    sizeof(search->names) - search->used, "%s%s",
-		    search->used > 0 ? ", " : "", name);
+	str_add(search->allowed, sizeof(search->allowed), "%s%s",
+	    search->allowed[0] != '\0' ? ", " : "", name);
 }
 
 /* Return the last component of a path if "section" is its parent, or NULL. */
@@ -220,7 +213,7 @@ complain_unknown(struct diagnostics *diagnostics, const struct mark *mark,
 	else if (home != NULL && !search.is_prefix)
 		str_fmt(hint, sizeof(hint), "it belongs under %s", home);
 	else
-		str_fmt(hint, sizeof(hint), "allowed: %s", search.names);
+		str_fmt(hint, sizeof(hint), "allowed: %s", search.allowed);
 	complain(diagnostics, mark, "unknown key %s%s%s; %s",
 	    text_quote(key, strlen(key), quoted, sizeof(quoted)),
 	    section[0] != '\0' ? " in " : "", section, hint);

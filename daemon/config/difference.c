@@ -17,24 +17,14 @@ struct difference_report {
 	size_t	 count;
 };
 
-/* Format or redact a value, truncating it at a UTF-8 character boundary. */
+/* Format or redact a value. */
 static void
 write_side(const struct config_parameter *parameter, const void *field,
     char text[CONFIG_CHANGE_BYTES])
 {
-	size_t end = CONFIG_CHANGE_BYTES - 1;
-	size_t length = value_write(parameter, field, text, end + 1);
-
-	if (parameter->type == CONFIG_SECRET && length > 0)
-		strcpy(text, VALUE_REDACTED);
-	if (strlen(text) < end || length == end)
-		return;
-	/* The last character may be incomplete, so drop it. */
-	while (end > 0 && ((unsigned char)text[end - 1] & 0xc0) == 0x80)
-		end--;
-	if (end > 0 && ((unsigned char)text[end - 1] & 0x80) != 0)
-		end--;
-	text[end] = '\0';
+	value_write(parameter, field, text, CONFIG_CHANGE_BYTES);
+	if (parameter->type == CONFIG_SECRET && text[0] != '\0')
+		str_set(text, CONFIG_CHANGE_BYTES, VALUE_REDACTED);
 }
 
 bool
@@ -61,7 +51,7 @@ compare(struct difference_report *report,
 
 	if (from != NULL && to != NULL && value_equal(parameter, from, to))
 		return;
-	str_fmt(change.path, sizeof(change.path), "%s.%s", path,
+	str_setf(change.path, sizeof(change.path), "%s.%s", path,
 	    parameter->name);
 	if (from != NULL)
 		write_side(parameter, from, change.old_text);
@@ -83,7 +73,7 @@ compare_items(struct difference_report *report, const struct config_list *list,
 	char path[64];
 	size_t i;
 
-	str_fmt(path, sizeof(path), "%s[%zu]", list->name, index);
+	str_setf(path, sizeof(path), "%s[%zu]", list->name, index);
 	for (i = 0; i < list->members; i++, member++)
 		compare(report, member, path,
 		    from == NULL ? NULL : from + member->offset,
@@ -156,7 +146,7 @@ config_idle(const struct config *config,
 	for (i = 0; i < CONFIG_PARAMETERS; i++) {
 		parameter = &config_parameters[i];
 		change = (struct config_change){ .live = parameter->live };
-		str_fmt(change.path, sizeof(change.path), "%s.%s",
+		str_setf(change.path, sizeof(change.path), "%s.%s",
 		    parameter->section, parameter->name);
 		if (!idle_parameter(change.path) || defaults_equal(parameter,
 		    config_field_of(config, parameter)))

@@ -329,9 +329,8 @@ read_key(struct document *document, const char *prefix, char *path,
 		length = event->data.scalar.length;
 		if (strlen(key) == length && length > 0 &&
 		    !text_has_control(key, length) &&
-		    !has_hard_blank(event) && (size_t)snprintf(path,
-		    PATH_BYTES, "%s%s%s", prefix, prefix[0] != '\0' ? "." : "",
-		    key) < PATH_BYTES)
+		    !has_hard_blank(event) && str_build(path, PATH_BYTES,
+		    "%s%s%s", prefix, prefix[0] != '\0' ? "." : "", key) == 0)
 			return true;
 		complain(document->diagnostics, mark, "unknown key %s%s",
 		    text_quote(key, length, quoted, sizeof(quoted)),
@@ -465,7 +464,7 @@ read_item(struct document *document, size_t list)
 	item = item_new(document, list);
 	if (item == NULL)
 		return;
-	str_fmt(path, sizeof(path), "%s[%zu]", schema->name, number);
+	str_setf(path, sizeof(path), "%s[%zu]", schema->name, number);
 	while (next_event(document) &&
 	    document->event.type != YAML_MAPPING_END_EVENT)
 		read_member(document, path, list, item, number);

@@ -43,8 +43,12 @@ key_file_read_text(const char *path, char text[KEY_FILE_BYTES])
 	/* UTF-16 without a mark would be cut off at its first zero byte. */
 	if (length > 0 && strlen(raw) + 1 < (size_t)length)
 		length = -EBADMSG;
-	str_clip(text, KEY_FILE_BYTES, length < 0 ? "" :
-	    raw + (str_has_prefix(raw, UTF8_MARK) ? strlen(UTF8_MARK) : 0));
+	if (length < 0)
+		raw[0] = '\0';
+	/* Callers recognize a key that is too long by a full buffer. */
+	memcpy(text, raw + (str_has_prefix(raw, UTF8_MARK) ?
+	    strlen(UTF8_MARK) : 0), KEY_FILE_BYTES - 1);
+	text[KEY_FILE_BYTES - 1] = '\0';
 	explicit_bzero(raw, sizeof(raw));
 	return length < 0 ? (int)length : 0;
 }

@@ -88,26 +88,26 @@ knob_read(struct knob_setting *setting, const char *text)
 
 	if (text[length] == '\0' || length >= sizeof(name))
 		return false;
-	str_fmt(name, sizeof(name), "%.*s", (int)length, text);
+	str_setf(name, sizeof(name), "%.*s", (int)length, text);
 	setting->knob = knob_find(name);
 	if (setting->knob == KNOBS ||
 	    !group_has(knobs[setting->knob].values, text + length + 1))
 		return false;
-	str_clip(setting->value, sizeof(setting->value), text + length + 1);
+	str_set(setting->value, sizeof(setting->value), text + length + 1);
 	return true;
 }
 
 void
 knob_write(const struct knob_setting *setting, char text[KNOB_SETTING_BYTES])
 {
-	str_fmt(text, KNOB_SETTING_BYTES, "%s=%s", knobs[setting->knob].name,
+	str_setf(text, KNOB_SETTING_BYTES, "%s=%s", knobs[setting->knob].name,
 	    setting->value);
 }
 
 void
 knob_set(struct knob_values *values, const struct knob_setting *setting)
 {
-	str_clip(values->of[setting->knob], KNOB_VALUE_BYTES, setting->value);
+	str_set(values->of[setting->knob], KNOB_VALUE_BYTES, setting->value);
 	if (setting->knob == KNOB_SLOTS)
 		values->of[KNOB_LIMIT][0] = '\0';
 }
@@ -153,7 +153,7 @@ knob_step(enum knob_number knob, const char *from, bool up,
 		if (knob_compare(knob, word, from) != (up ? 1 : -1))
 			continue;
 		next->knob = knob;
-		str_fmt(next->value, sizeof(next->value), "%s", CLIP(word, 11));
+		str_set(next->value, sizeof(next->value), word);
 		found = true;
 	}
 	return found;
@@ -268,7 +268,7 @@ knob_given(const struct config_backend_entry *backend,
 	for (knob = 0; knob < KNOBS; knob++) {
 		value = values->of[knob];
 		if (!read_given(backend, knob, value))
-			str_clip(value, KNOB_VALUE_BYTES,
+			str_set(value, KNOB_VALUE_BYTES,
 			    knobs[knob].default_value);
 		/* llama-server may divide its context among the slots. */
 		if (rank_of(knob, value) == 0 || (knob == KNOB_CONTEXT &&
@@ -277,15 +277,14 @@ knob_given(const struct config_backend_entry *backend,
 	}
 }
 
+/* The buffer has space for the longest command with every knob. */
 static void __attribute__((format(printf, 2, 3)))
 append(char command[KNOB_COMMAND_BYTES], const char *format, ...)
 {
-	size_t length = strlen(command);
 	va_list list;
 
 	va_start(list, format);
-	str_vfmt(command + length, KNOB_COMMAND_BYTES - length, format,
-	    list);
+	str_vadd(command, KNOB_COMMAND_BYTES, format, list);
 	va_end(list);
 }
 
@@ -353,7 +352,7 @@ knob_command(const struct config_backend_entry *backend,
 	bool variables = backend_traits_configured(backend)->tuned_by_variables;
 	enum knob_number knob;
 
-	str_clip(command, KNOB_COMMAND_BYTES, backend->command);
+	str_set(command, KNOB_COMMAND_BYTES, backend->command);
 	for (knob = 0; knob < KNOBS; knob++) {
 		if (values->of[knob][0] == '\0' || knob_is_of_router(knob))
 			continue;

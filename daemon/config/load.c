@@ -99,14 +99,14 @@ config_node_name(const struct config *config, char name[64])
 {
 	const char *chosen = getenv(NODE_NAME_ENVIRONMENT);
 
-	if (chosen != NULL)
-		str_clip(name, 64, chosen);
-	else if (config->node.name[0] != '\0')
-		str_clip(name, 64, config->node.name);
+	if (chosen != NULL && str_copy(name, 64, chosen) == 0)
+		return;
+	if (config->node.name[0] != '\0')
+		str_set(name, 64, config->node.name);
 	else if (gethostname(name, 64) == 0)
 		name[strcspn(name, ".")] = '\0';
 	else
-		str_clip(name, 64, "localhost");
+		str_set(name, 64, "localhost");
 }
 
 int

@@ -241,17 +241,13 @@ static void
 write_duration(uint64_t number, char *text, size_t size)
 {
 	const struct unit *unit;
-	size_t used = 0;
 
-	if (number == 0)
-		str_fmt(text, size, "0s");
+	str_clip(text, size, number == 0 ? "0s" : "");
 	for (unit = duration_units; unit->factor > 0; unit++) {
 		if (number < unit->factor)
 			continue;
-		if (used < size)
-			used += (size_t)snprintf(text + used, size - used,
-			    "%" PRIu64 "%s", number / unit->factor,
-			    unit->name);
+		str_add(text, size, "%" PRIu64 "%s", number / unit->factor,
+		    unit->name);
 		number %= unit->factor;
 	}
 }

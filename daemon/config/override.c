@@ -83,16 +83,16 @@ refuse_unknown(struct overlay *overlay, size_t index)
 {
 	const struct config_setting *setting = &overlay->settings[index];
 	char subject[SUBJECT_BYTES], section[WORD_BYTES] = "";
-	char path[WORD_BYTES], *word = path, *end;
+	char typed[WORD_BYTES], *word = typed, *end;
 	struct diagnostics diagnostics = diagnostics_about(setting,
 	    overlay->errors, subject);
 
-	str_clip(path, sizeof(path), setting->path);
+	str_clip(typed, sizeof(typed), setting->path);
 	while ((end = strchr(word, '.')) != NULL) {
 		*end = '\0';
-		if (config_section_find(path) < 0)
+		if (config_section_find(typed) < 0)
 			break;
-		str_clip(section, sizeof(section), path);
+		str_clip(section, sizeof(section), typed);
 		*end = '.';
 		word = end + 1;
 	}
@@ -101,14 +101,14 @@ refuse_unknown(struct overlay *overlay, size_t index)
 	 * if it has a dot in place of an underscore, as in gpu.lost.
 	 */
 	if (end != NULL) {
-		bool whole = config_parameter_find(path) >= 0;
+		bool whole = config_parameter_find(typed) >= 0;
 
 		*end = '_';
-		*end = whole || config_parameter_find(path) >= 0 ? '.' : '\0';
+		*end = whole || config_parameter_find(typed) >= 0 ? '.' : '\0';
 	}
-	if (config_section_find(path) >= 0)
+	if (config_section_find(typed) >= 0)
 		complain(&diagnostics, NULL, "%s is a section; name one of its "
-		    "parameters instead", path);
+		    "parameters instead", typed);
 	else
 		complain_unknown(&diagnostics, NULL, section, word);
 	mark_skipped(overlay, index, CONFIG_UNKNOWN, diagnostics.error);

@@ -69,13 +69,13 @@ print_value(const struct config_parameter *parameter, const void *field,
 {
 	char value[VALUE_BYTES], path[CONFIG_PATH_BYTES];
 
-	str_fmt(path, sizeof(path), "%s.%s", parameter->section,
+	str_setf(path, sizeof(path), "%s.%s", parameter->section,
 	    parameter->name);
 	value_write(parameter, field, value, sizeof(value));
 	if (value[0] != '\0' &&
 	    ((audience == AUDIENCE_NODE && parameter->type == CONFIG_SECRET) ||
 	    (audience == AUDIENCE_PUBLIC && config_is_private(parameter))))
-		strcpy(value, VALUE_REDACTED);
+		str_set(value, sizeof(value), VALUE_REDACTED);
 	fprintf(stream, "%*s%s: ", indent, "", parameter->name);
 	if (value_is_text(parameter->type) || parameter->type == CONFIG_WORD)
 		print_text(value, stream);
@@ -173,14 +173,12 @@ static bool
 find_in(char path[CONFIG_PATH_BYTES], const char *base, const char *middle)
 {
 	char copy[PATH_MAX];
-	int length;
 
 	/* The XDG specification says to ignore relative paths. */
 	if (base == NULL || base[0] != '/')
 		return false;
-	length = snprintf(path, CONFIG_PATH_BYTES, "%s/%sdrover/drover.conf",
-	    base, middle);
-	return length > 0 && length < CONFIG_PATH_BYTES &&
+	return str_build(path, CONFIG_PATH_BYTES, "%s/%sdrover/drover.conf",
+	    base, middle) == 0 &&
 	    access(protected_path(path, copy), F_OK) == 0;
 }
 

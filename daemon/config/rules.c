@@ -278,9 +278,9 @@ check_certificate(const struct config *config, const struct origin *origin,
 	size_t i;
 
 	for (i = 0; i < ARRAY_SIZE(pairs); i++) {
-		str_fmt(path[0], sizeof(path[0]), "%s.certificate",
+		str_setf(path[0], sizeof(path[0]), "%s.certificate",
 		    pairs[i].section);
-		str_fmt(path[1], sizeof(path[1]), "%s.key", pairs[i].section);
+		str_setf(path[1], sizeof(path[1]), "%s.key", pairs[i].section);
 		certificate = mark_of(origin, path[0]);
 		key = mark_of(origin, path[1]);
 		check_file(diagnostics, certificate, path[0],
@@ -307,14 +307,14 @@ check_backend_access(const struct config *config, const struct origin *origin,
 	size_t i;
 
 	for (i = 0; i < config->backend_count; i++, entry++) {
-		str_fmt(path, sizeof(path), "backends[%zu].key_file", i);
+		str_setf(path, sizeof(path), "backends[%zu].key_file", i);
 		mark = rules_mark(origin, "backends", i, "key_file");
 		check_file(diagnostics, mark, path, entry->key_file);
 		if (entry->url_secret != NULL && entry->key_file[0] != '\0')
 			complain(diagnostics, mark,
 			    "%s: the URL also has credentials; "
 			    "allowed: only one of them", path);
-		str_fmt(path, sizeof(path), "backends[%zu].ca", i);
+		str_setf(path, sizeof(path), "backends[%zu].ca", i);
 		check_file(diagnostics, rules_mark(origin, "backends", i, "ca"),
 		    path, entry->ca);
 	}
@@ -461,12 +461,12 @@ static void
 list_knobs(const struct config_backend_entry *backend, char *text, size_t size)
 {
 	enum knob_number knob;
-	size_t length = 0;
 
-	for (knob = 0; knob < KNOBS && length < size; knob++)
+	text[0] = '\0';
+	for (knob = 0; knob < KNOBS; knob++)
 		if (knob_is_of(knob, backend))
-			length += (size_t)snprintf(text + length, size - length,
-			    "%s%s", length == 0 ? "" : ", ", knobs[knob].name);
+			str_add(text, size, "%s%s", text[0] == '\0' ? "" : ", ",
+			    knobs[knob].name);
 }
 
 static void

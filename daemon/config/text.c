@@ -197,11 +197,11 @@ text_quote(const char *text, size_t length, char *quoted, size_t size)
 		end = i + (bytes > 4 ? 4 : bytes);
 		for (escape = is_control(text + i, bytes); i < end; i++) {
 			if (escape)
-				used += (size_t)snprintf(quoted + used,
-				    size - used, "\\x%02x",
+				str_setf(quoted + used, size - used, "\\x%02x",
 				    (unsigned char)text[i]);
 			else
-				quoted[used++] = text[i];
+				quoted[used] = text[i];
+			used += escape ? strlen("\\x00") : 1;
 		}
 	}
 	str_fmt(quoted + used, size - used, "%s\"", i < length ? "..." : "");

@@ -166,14 +166,16 @@ form_text(const struct config_parameter *parameter, const char *text,
 	return copy;
 }
 
+#define HOST_BYTES	144
+
 /* Extract the host from HOST:PORT, without brackets. */
 static void
-host_of(const char *text, char host[96])
+host_of(const char *text, char host[HOST_BYTES])
 {
 	const char *port = strrchr(text, ':');
 
 	text += *text == '[';
-	str_fmt(host, 96, "%.*s", port == NULL || port < text ? 0 :
+	str_setf(host, HOST_BYTES, "%.*s", port == NULL || port < text ? 0 :
 	    (int)(port - text) - (port[-1] == ']'), text);
 }
 
@@ -204,12 +206,12 @@ config_is_own_router(const struct config *config, const char *url)
 {
 	const char *listen = config->router.listen;
 	const char *port = strrchr(listen, ':');
-	char own[96], host[96], authority[128 + sizeof(":443")];
+	char own[HOST_BYTES], host[HOST_BYTES], authority[128 + sizeof(":443")];
 
 	if (port == NULL || sscanf(url, "%*[htps]://%127[^/]", authority) != 1)
 		return false;
 	if (strchr(authority, ':') == NULL || str_has_suffix(authority, "]"))
-		str_clip(authority + strlen(authority), sizeof(":443"),
+		str_add(authority, sizeof(authority), "%s",
 		    str_has_prefix(url, "https:") ? ":443" : ":80");
 	if (!str_has_suffix(authority, port))
 		return false;
@@ -229,7 +231,7 @@ config_normal(const char *path, const char *value, char *text, size_t size)
 	    value_read(&config_parameters[index], value, strlen(value), &field,
 	    message) != 0)
 		return false;
-	(void)value_write(&config_parameters[index], &field, text, size);
+	value_write(&config_parameters[index], &field, text, size);
 	return true;
 }
 
@@ -495,7 +497,7 @@ write_word(const char *choices, const void *field, char *text, size_t size)
 	str_fmt(text, size, "%.*s", (int)strcspn(choices, "|"), choices);
 }
 
-size_t
+void
 value_write(const struct config_parameter *parameter, const void *field,
     char *text, size_t size)
 {
@@ -504,9 +506,8 @@ value_write(const struct config_parameter *parameter, const void *field,
 
 	if (value_is_text(parameter->type)) {
 		memcpy(&string, field, sizeof(string));
-		return (size_t)snprintf(text, size, "%s", string);
-	}
-	if (parameter->type == CONFIG_FLAG) {
+		str_clip(text, size, string);
+	} else if (parameter->type == CONFIG_FLAG) {
 		memcpy(&flag, field, sizeof(flag));
 		str_clip(text, size, flag ? "true" : "false");
 	} else if (parameter->type == CONFIG_WORD) {
@@ -518,7 +519,6 @@ value_write(const struct config_parameter *parameter, const void *field,
 		value_number_write(parameter->type,
 		    value_number(parameter, field), text, size);
 	}
-	return strlen(text);
 }
 
 void
@@ -608,15 +608,13 @@ kind_of(enum config_type type)
 static void
 allowed_words(const char *choices, char *text, size_t size)
 {
-	size_t used = (size_t)snprintf(text, size, "%s", kind_of(CONFIG_WORD));
 	size_t length;
 
+	str_clip(text, size, kind_of(CONFIG_WORD));
 	for (;; choices += length + 1) {
 		length = strcspn(choices, "|");
-		if (used < size)
-			used += (size_t)snprintf(text + used, size - used,
-			    " %.*s%s", (int)length, choices,
-			    choices[length] != '\0' ? "," : "");
+		str_add(text, size, " %.*s%s", (int)length, choices,
+		    choices[length] != '\0' ? "," : "");
 		if (choices[length] == '\0')
 			return;
 	}

@@ -26,11 +26,8 @@ int	value_read(const struct config_parameter *parameter, const char *text,
 void	value_allowed(const struct config_parameter *parameter, char *text,
 	    size_t size);
 
-/*
- * Format a value in canonical form, without YAML quoting.  Returns the length,
- * as snprintf() does.
- */
-size_t	value_write(const struct config_parameter *parameter,
+/* Format a value in canonical form, without YAML quoting. */
+void	value_write(const struct config_parameter *parameter,
 	    const void *field, char *text, size_t size);
 
 /* Free the string in a text field.  Other types are ignored. */

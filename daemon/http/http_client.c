@@ -451,7 +451,7 @@ client_begin(struct http_client *client)
 void
 http_client_key(struct http_client *client, const char *key)
 {
-	str_clip(client->key, sizeof(client->key), key);
+	str_set(client->key, sizeof(client->key), key);
 }
 
 int
@@ -463,8 +463,8 @@ http_client_post(struct http_client *client, const char *path,
 	if (strlen(path) >= sizeof(client->path) ||
 	    strlen(body) >= sizeof(client->body))
 		return -EINVAL;
-	str_clip(client->path, sizeof(client->path), path);
-	str_clip(client->body, sizeof(client->body), body);
+	str_set(client->path, sizeof(client->path), path);
+	str_set(client->body, sizeof(client->body), body);
 	uv_update_time(client->loop);
 	client->busy = true;
 	client->late_counted = late_ms >= timeout_ms;

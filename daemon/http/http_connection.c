@@ -206,7 +206,7 @@ http_connection_use_proxy(struct http_connection *connection,
 	tunnel = calloc(1, sizeof(*tunnel));
 	if (tunnel == NULL)
 		return UV_ENOMEM;
-	str_fmt(tunnel->text, sizeof(tunnel->text),
+	str_setf(tunnel->text, sizeof(tunnel->text),
 	    "CONNECT %s HTTP/1.1\r\nHost: %s%s%s\r\n\r\n", url->authority,
 	    url->authority, url->proxy->credentials[0] != '\0' ?
 	    "\r\nProxy-Authorization: " : "", url->proxy->credentials);

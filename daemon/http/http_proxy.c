@@ -35,15 +35,15 @@ http_proxy_parse(struct http_proxy *proxy, const char *text)
 
 	if (strncasecmp(text, "http://", strlen("http://")) == 0)
 		text += strlen("http://");
-	if (strstr(text, "://") != NULL || snprintf(whole, sizeof(whole),
-	    "http://%s", text) >= (int)sizeof(whole))
+	if (strstr(text, "://") != NULL ||
+	    str_build(whole, sizeof(whole), "http://%s", text) != 0)
 		return -EINVAL;
 	proxy->credentials[0] = '\0';
 	http_url_credentials(whole, proxy->credentials,
 	    sizeof(proxy->credentials));
 	at = strrchr(text, '@');
 	if (at != NULL)
-		str_fmt(whole, sizeof(whole), "http://%s", CLIP(at + 1, 700));
+		str_setf(whole, sizeof(whole), "http://%s", at + 1);
 	return http_url_parse(&proxy->url, whole);
 }
 
@@ -103,7 +103,9 @@ http_proxy_excludes(const char *list, const char *host)
 
 	for (; *(list += strspn(list, ", ")) != '\0'; list += length) {
 		length = strcspn(list, ", ");
-		str_clip(entry, MIN(length + 1, sizeof(entry)), list);
+		if (str_build(entry, sizeof(entry), "%.*s", (int)length,
+		    list) != 0)
+			continue;
 		if (strcmp(entry, "*") == 0 || (numeric ?
 		    is_in_network(entry, family, address) :
 		    is_in_domain(entry, host)))

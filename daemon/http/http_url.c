@@ -40,7 +40,7 @@ check_ipv6(struct http_url *url)
 	char bare[sizeof(url->host)];
 	struct in6_addr address;
 
-	str_clip(bare, sizeof(bare), url->host);
+	str_set(bare, sizeof(bare), url->host);
 	bare[strcspn(bare, "%")] = '\0';
 	if (uv_inet_pton(AF_INET6, bare, &address) != 0)
 		return -EINVAL;
@@ -49,7 +49,7 @@ check_ipv6(struct http_url *url)
 	if (strspn(strchrnul(url->host, '%'), "%" NAME_CHARACTERS) !=
 	    strlen(strchrnul(url->host, '%')))
 		return -EINVAL;
-	str_fmt(url->authority, sizeof(url->authority), "[%s]", bare);
+	str_setf(url->authority, sizeof(url->authority), "[%s]", bare);
 	return 0;
 }
 
@@ -73,7 +73,7 @@ parse_host(struct http_url *url, const char **text)
 	*text = begin + length;
 	error = copy_host(url, begin, length);
 	if (error == 0)
-		str_clip(url->authority, sizeof(url->authority), url->host);
+		str_set(url->authority, sizeof(url->authority), url->host);
 	return error;
 }
 
@@ -83,7 +83,7 @@ parse_port(struct http_url *url, const char **text)
 	size_t digits;
 	long port;
 
-	str_clip(url->port, sizeof(url->port), url->secure ? "443" : "80");
+	str_set(url->port, sizeof(url->port), url->secure ? "443" : "80");
 	if (**text != ':')
 		return 0;
 	(*text)++;
@@ -93,7 +93,7 @@ parse_port(struct http_url *url, const char **text)
 	port = strtol(*text, NULL, 10);
 	if (port < 1 || port > 65535)
 		return -EINVAL;
-	str_fmt(url->port, sizeof(url->port), "%ld", port);
+	str_setf(url->port, sizeof(url->port), "%ld", port);
 	*text += digits;
 	return 0;
 }
@@ -125,8 +125,6 @@ parse_path(struct http_url *url, const char *path)
 int
 http_url_parse(struct http_url *url, const char *text)
 {
-	size_t length;
-
 	memset(url, 0, sizeof(*url));
 	url->secure = strncasecmp(text, "https://", 8) == 0;
 	if (!url->secure && strncasecmp(text, "http://", 7) != 0)
@@ -134,9 +132,9 @@ http_url_parse(struct http_url *url, const char *text)
 	text += url->secure ? 8 : 7;
 	if (parse_host(url, &text) != 0 || parse_port(url, &text) != 0)
 		return -EINVAL;
-	length = strlen(url->authority);
-	str_fmt(url->authority + length, sizeof(url->authority) - length,
-	    ":%s", url->port);
+	if (str_extend(url->authority, sizeof(url->authority), ":%s",
+	    url->port) != 0)
+		return -EINVAL;
 	return parse_path(url, text);
 }
 
@@ -171,21 +169,23 @@ http_url_credentials(const char *text, char *key, size_t size)
 	/* The header uses the standard alphabet, with padding. */
 	for (at = encoded; (at = strpbrk(at, "-_")) != NULL; at++)
 		*at = *at == '-' ? '+' : '/';
-	str_fmt(key, size, "Basic %s%.*s", encoded,
+	str_setf(key, size, "Basic %s%.*s", encoded,
 	    (int)((3 - length % 3) % 3), "==");
 	explicit_bzero(plain, sizeof(plain));
 	explicit_bzero(encoded, sizeof(encoded));
 }
 
-void
+int
 http_url_of_ollama_host(const char *value, char *url, size_t size)
 {
 	char text[256], path[256], *host, *colon, *end;
 	long port, given;
 	bool secure;
 
-	str_clip(text, sizeof(text), value == NULL ? "" :
-	    value + strspn(value, BLANKS_AND_QUOTES));
+	url[0] = '\0';
+	if (str_copy(text, sizeof(text), value == NULL ? "" :
+	    value + strspn(value, BLANKS_AND_QUOTES)) != 0)
+		return -ENAMETOOLONG;
 	for (end = strchr(text, '\0'); end > text &&
 	    strchr(BLANKS_AND_QUOTES "/", end[-1]) != NULL && (end - text < 3 ||
 	    strncmp(end - 3, "://", 3) != 0); end--)
@@ -195,7 +195,7 @@ http_url_of_ollama_host(const char *value, char *url, size_t size)
 	port = secure ? 443 : str_has_prefix(text, "http://") ? 80 : 11434;
 	host = strstr(text, "://") != NULL ? strstr(text, "://") + 3 : text;
 	end = strchrnul(host, '/');
-	str_clip(path, sizeof(path), end);
+	str_set(path, sizeof(path), end);
 	*end = '\0';
 	/* An IPv6 address without brackets has no port. */
 	colon = strrchr(host, ':');
@@ -210,9 +210,10 @@ http_url_of_ollama_host(const char *value, char *url, size_t size)
 	host[strcspn(host, "]")] = '\0';
 	if (*host == '\0' || strcmp(host, "0.0.0.0") == 0 ||
 	    strcmp(host, "::") == 0)
-		host = strcpy(text, "127.0.0.1");
-	str_fmt(url, size, strchr(host, ':') != NULL ? "%s://[%s]:%ld%s" :
-	    "%s://%s:%ld%s", secure ? "https" : "http", host, port, path);
+		host = "127.0.0.1";
+	return str_build(url, size, strchr(host, ':') != NULL ?
+	    "%s://[%s]:%ld%s" : "%s://%s:%ld%s", secure ? "https" : "http",
+	    host, port, path);
 }
 
 int
@@ -223,20 +224,19 @@ http_url_of_typed(const char *typed, char *text, size_t size)
 	struct http_url url;
 	char whole[256], *at;
 
-	if (snprintf(whole, sizeof(whole), uv_inet_pton(AF_INET6, typed,
+	if (str_build(whole, sizeof(whole), uv_inet_pton(AF_INET6, typed,
 	    &address) == 0 ? "http://[%s]" : bare ? "http://%s" : "%s",
-	    typed) >= (int)sizeof(whole) || http_url_parse(&url, whole) != 0 ||
-	    url.secure)
+	    typed) != 0 || http_url_parse(&url, whole) != 0 || url.secure)
 		return -EINVAL;
 	at = whole + strlen("http://");
 	at += strcspn(at, *at == '[' ? "]" : ":/");
 	if (bare && at[*at == ']'] != ':')
-		str_clip(url.port, sizeof(url.port), "11434");
+		str_set(url.port, sizeof(url.port), "11434");
 	/* Drop the path of a pasted endpoint, such as /v1/models. */
 	if (str_has_prefix(url.prefix, "/v1/") || strcmp(url.prefix, "/api") ==
 	    0 || str_has_prefix(url.prefix, "/api/"))
 		url.prefix[0] = '\0';
-	return snprintf(text, size, strchr(url.host, ':') != NULL ?
+	return str_build(text, size, strchr(url.host, ':') != NULL ?
 	    "http://[%s]:%s%s" : "http://%s:%s%s", url.host, url.port,
-	    url.prefix) < (int)size ? 0 : -EINVAL;
+	    url.prefix) == 0 ? 0 : -EINVAL;
 }

@@ -39,9 +39,10 @@ const char *http_url_target(const struct http_url *url, const char *target);
 void	http_url_credentials(const char *text, char *key, size_t size);
 /*
  * Write the URL that Ollama's client derives from a value of OLLAMA_HOST, which
- * may be NULL.  A wildcard address becomes the loopback address.
+ * may be NULL.  A wildcard address becomes the loopback address.  Returns 0, or
+ * -ENAMETOOLONG with an empty URL.
  */
-void	http_url_of_ollama_host(const char *value, char *url, size_t size);
+int	http_url_of_ollama_host(const char *value, char *url, size_t size);
 /*
  * Write the http URL for an address as people type it: "mac.local", "::1",
  * "pc:1234" or a URL of the server's API.  Without a scheme, the port defaults

@@ -14,6 +14,7 @@
 #include "join/settle.h"
 #include "lib/clock.h"
 #include "lib/str.h"
+#include "process/directory.h"
 #include "tls/certified_name.h"
 #include "tls/context.h"
 #include "tls/token.h"
@@ -105,13 +106,13 @@ leave_cluster(const struct join *join)
 
 	if (status != 0)
 		return status;
-	str_fmt(path, sizeof(path), "%s/cluster", join->directory);
+	str_setf(path, sizeof(path), "%s/cluster", join->directory);
 	error = authority_node(path, &node, detail);
 	if (error == -ENOENT)
 		return report_error("this node is not in a cluster");
 	/* Remove the certificate even if it cannot be read. */
 	if (error != 0)
-		str_clip(node.identity.node, sizeof(node.identity.node),
+		str_set(node.identity.node, sizeof(node.identity.node),
 		    join->name);
 	error = join_unsettle(join->directory, &settled);
 	status = report_kept_files(join, error, &settled, "the cluster state");
@@ -252,7 +253,7 @@ commit_join(struct join *join)
 	    detail) != 0)
 		return report_error(detail);
 	/* A new node must not keep the CA key of the member that it was. */
-	str_fmt(key, sizeof(key), "%s/cluster/ca.key", join->directory);
+	str_setf(key, sizeof(key), "%s/cluster/ca.key", join->directory);
 	if (renamed)
 		(void)unlink(key);
 	status = complete_join(join);
@@ -288,7 +289,9 @@ main(int argc, char **argv)
 
 	/* The environment keeps the token out of process listings. */
 	token = getenv("DROVER_JOIN_TOKEN");
-	if (argc != 4) {
+	/* These limits let every path and name below fit in its buffer. */
+	if (argc != 4 || strlen(argv[1]) >= DIRECTORY_PATH_BYTES ||
+	    (token == NULL && strlen(argv[2]) >= IDENTITY_NAME_BYTES)) {
 		(void)report_error("drover-join is run by \"droverd join\"");
 		return JOIN_EXIT_USAGE;
 	}

@@ -36,7 +36,7 @@ static const char *const staged[] = { "name", "roster.json", "ca.crt",
 static void
 path_of(const char *directory, const char *name, char path[PATH_MAX])
 {
-	str_fmt(path, PATH_MAX, "%s/%s", directory, name);
+	str_setf(path, PATH_MAX, "%s/%s", directory, name);
 }
 
 /* Treat a missing file as success. */
@@ -112,9 +112,9 @@ install_staged_files(const char *directory)
 	size_t i;
 
 	for (i = 0; error == 0 && i < ARRAY_SIZE(staged); i++) {
-		str_fmt(from, sizeof(from), "%s/" JOINING "/%s", directory,
+		str_setf(from, sizeof(from), "%s/" JOINING "/%s", directory,
 		    staged[i]);
-		str_fmt(to, sizeof(to), "%s/cluster/%s", directory, staged[i]);
+		str_setf(to, sizeof(to), "%s/cluster/%s", directory, staged[i]);
 		if (rename(from, to) != 0 && errno != ENOENT)
 			error = -errno;
 		else
@@ -160,7 +160,7 @@ join_unsettle(const char *directory, struct settled *settled)
 	if (error == 0)
 		error = set_log_aside(directory, FORMER, settled->log);
 	for (i = 0; error == 0 && i < ARRAY_SIZE(staged); i++) {
-		str_fmt(path, sizeof(path), "%s/cluster/%s", directory,
+		str_setf(path, sizeof(path), "%s/cluster/%s", directory,
 		    staged[i]);
 		if (unlink(path) != 0 && errno != ENOENT)
 			error = -errno;

@@ -33,7 +33,7 @@ static int
 make_directory(const char *directory, const char *name, char path[PATH_MAX],
     char detail[TLS_DETAIL_BYTES])
 {
-	str_fmt(path, PATH_MAX, "%s/%s", directory, name);
+	str_setf(path, PATH_MAX, "%s/%s", directory, name);
 	return mkdir(path, 0700) == 0 || errno == EEXIST ? 0 :
 	    format_error(path, -errno, detail);
 }
@@ -82,7 +82,7 @@ stage_request_router(const char *directory, char request[PEM_BYTES],
 {
 	char path[PATH_MAX];
 
-	str_fmt(path, sizeof(path), "%s/" STAGE, directory);
+	str_setf(path, sizeof(path), "%s/" STAGE, directory);
 	return authority_request_router(path, request, detail);
 }
 
@@ -94,11 +94,11 @@ stage_knows(const char *directory, const struct identity *member)
 	json_t *roster;
 	bool knows;
 
-	str_fmt(path, sizeof(path), "%s/" CLUSTER, directory);
+	str_setf(path, sizeof(path), "%s/" CLUSTER, directory);
 	if (authority_node(path, &node, detail) != 0 ||
 	    strcmp(node.identity.cluster, member->cluster) != 0)
 		return false;
-	str_fmt(path, sizeof(path), "%s/" CLUSTER "/" ROSTER, directory);
+	str_setf(path, sizeof(path), "%s/" CLUSTER "/" ROSTER, directory);
 	roster = json_load_file(path, JSON_REJECT_DUPLICATES, NULL);
 	knows = roster_has(roster, member, true);
 	json_decref(roster);
@@ -114,7 +114,7 @@ write_text(const char *stage, const char *name, const char *text,
 	char path[PATH_MAX];
 	int error;
 
-	str_fmt(path, sizeof(path), "%s/%s", stage, name);
+	str_setf(path, sizeof(path), "%s/%s", stage, name);
 	error = file_save(path, 0600, pieces, 2);
 	return error == 0 ? 0 : format_error(path, error, detail);
 }
@@ -153,9 +153,9 @@ install_router(const char *stage, const struct stage_response *response,
 	if (response->router != NULL)
 		return authority_install_router(stage, response->router,
 		    response->authority, detail);
-	str_fmt(path, sizeof(path), "%s/" ROUTER_KEY_NEW, stage);
+	str_setf(path, sizeof(path), "%s/" ROUTER_KEY_NEW, stage);
 	(void)unlink(path);
-	str_fmt(path, sizeof(path), "%s/" ROUTER_PEM, stage);
+	str_setf(path, sizeof(path), "%s/" ROUTER_PEM, stage);
 	(void)unlink(path);
 	return 0;
 }
@@ -168,8 +168,8 @@ stage_commit(const char *directory, const char *name,
 	char stage[PATH_MAX], joining[PATH_MAX];
 	int error;
 
-	str_fmt(stage, sizeof(stage), "%s/" STAGE, directory);
-	str_fmt(joining, sizeof(joining), "%s/" JOINING, directory);
+	str_setf(stage, sizeof(stage), "%s/" STAGE, directory);
+	str_setf(joining, sizeof(joining), "%s/" JOINING, directory);
 	error = install_router(stage, response, detail);
 	if (error == 0)
 		error = authority_install(stage, response->certificate,

@@ -32,8 +32,9 @@ is_controlled_by_root(const char *path, int links)
 
 	while (path[end] != '\0') {
 		end += 1 + strcspn(path + end + 1, "/");
-		str_fmt(prefix, sizeof(prefix), "%.*s", (int)end, path);
-		if (lstat(prefix, &status) != 0 || status.st_uid != 0)
+		if (str_build(prefix, sizeof(prefix), "%.*s", (int)end,
+		    path) != 0 || lstat(prefix, &status) != 0 ||
+		    status.st_uid != 0)
 			return false;
 		length = readlink(prefix, target, sizeof(target));
 		if (length == -1) {
@@ -77,10 +78,9 @@ broker_listen(const char *runtime, const struct process_identity *owner)
 	char directory[PATH_MAX];
 	int fd;
 
-	str_fmt(directory, sizeof(directory), "%s/protected", runtime);
-	if (snprintf(address.sun_path, sizeof(address.sun_path), "%s/s",
-	    directory) >= (int)sizeof(address.sun_path) ||
-	    identity_borrow(owner) != 0)
+	str_setf(directory, sizeof(directory), "%s/protected", runtime);
+	if (str_build(address.sun_path, sizeof(address.sun_path), "%s/s",
+	    directory) != 0 || identity_borrow(owner) != 0)
 		return -1;
 	(void)mkdir(directory, 0700);
 	(void)unlink(address.sun_path);
@@ -140,9 +140,9 @@ broker_accept(int listener, const struct settings *settings,
 		from = broker_open(path, owner);
 	if (from < 0 || seteuid(0) != 0 || identity_assume(owner) != 0)
 		_exit(1);
-	str_fmt(copy, sizeof(copy), "%s/protected/%016llx", runtime,
+	str_setf(copy, sizeof(copy), "%s/protected/%016llx", runtime,
 	    (unsigned long long)hash_string(HASH_START, path));
-	str_fmt(new, sizeof(new), "%s.XXXXXX", copy);
+	str_setf(new, sizeof(new), "%s.XXXXXX", copy);
 	if (file_copy(from, mkstemp(new)) == 0 && rename(new, copy) == 0)
 		(void)send(STDIN_FILENO, copy, strlen(copy) + 1, 0);
 	_exit(unlink(new) == 0);

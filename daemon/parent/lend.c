@@ -41,7 +41,7 @@ give_directory(const char *runtime, uid_t uid, gid_t gid)
 	struct stat status;
 	int fd, error = 0;
 
-	str_fmt(path, sizeof(path), "%s/" GRANT_DIRECTORY, runtime);
+	str_setf(path, sizeof(path), "%s/" GRANT_DIRECTORY, runtime);
 	fd = open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
 	if (fd == -1)
 		return -errno;
@@ -67,8 +67,8 @@ link_to_state(const struct lend *lend, const char *name)
 {
 	char path[PATH_ROOM], target[PATH_ROOM];
 
-	str_fmt(path, sizeof(path), "%s/%s", lend->directory, name);
-	str_fmt(target, sizeof(target), "%s/%s", lend->state, name);
+	str_setf(path, sizeof(path), "%s/%s", lend->directory, name);
+	str_setf(target, sizeof(target), "%s/%s", lend->state, name);
 	(void)unlink(path);
 	return symlink(target, path) == 0 ? 0 : -errno;
 }
@@ -80,7 +80,7 @@ share_directory(const struct lend *lend, const char *name)
 	char path[PATH_ROOM];
 	int error;
 
-	str_fmt(path, sizeof(path), "%s/%s", lend->state, name);
+	str_setf(path, sizeof(path), "%s/%s", lend->state, name);
 	error = make_directory(path, 0700);
 	if (error == 0)
 		error = grant(path, lend->router->uid, GRANT_READ |
@@ -97,13 +97,13 @@ make_directories(struct lend *lend, const char *runtime)
 	int error;
 
 	/* Remove a segment left by a router that ran as the service's user. */
-	str_fmt(path, sizeof(path), "%s/router.seg", runtime);
+	str_setf(path, sizeof(path), "%s/router.seg", runtime);
 	(void)unlink(path);
-	str_fmt(path, sizeof(path), "%s/" GRANT_DIRECTORY, runtime);
+	str_setf(path, sizeof(path), "%s/" GRANT_DIRECTORY, runtime);
 	error = make_directory(path, 0750);
 	if (error == 0)
 		error = make_directory(lend->directory, 0700);
-	str_fmt(path, sizeof(path), "%s/cluster", lend->directory);
+	str_setf(path, sizeof(path), "%s/cluster", lend->directory);
 	if (error == 0)
 		error = make_directory(path, 0700);
 	if (error == 0)
@@ -130,7 +130,7 @@ try_as_router(const struct lend *lend, const char *runtime)
 
 	if (error != 0)
 		return error;
-	str_fmt(path, sizeof(path), "%s/" GRANT_DIRECTORY, runtime);
+	str_setf(path, sizeof(path), "%s/" GRANT_DIRECTORY, runtime);
 	if (faccessat(AT_FDCWD, path, R_OK | W_OK | X_OK, AT_EACCESS) != 0 ||
 	    faccessat(AT_FDCWD, lend->log, W_OK, AT_EACCESS) != 0)
 		error = -errno;
@@ -147,10 +147,10 @@ lend_begin(struct lend *lend, const char *runtime, const char *state,
 	lend->owner = owner;
 	lend->router = router;
 	lend->state = state;
-	str_fmt(lend->directory, sizeof(lend->directory), "%s/lent", runtime);
-	str_fmt(lend->configuration, sizeof(lend->configuration),
-	    "%.*s/" NAME_CONFIGURATION, CONFIG_PATH_BYTES, lend->directory);
-	str_fmt(lend->log, sizeof(lend->log), "%s/access.log", state);
+	str_setf(lend->directory, sizeof(lend->directory), "%s/lent", runtime);
+	str_setf(lend->configuration, sizeof(lend->configuration),
+	    "%s/" NAME_CONFIGURATION, lend->directory);
+	str_setf(lend->log, sizeof(lend->log), "%s/access.log", state);
 	return lend_restore(lend, runtime);
 }
 
@@ -206,7 +206,7 @@ copy_file(const struct lend *lend, int from, const char *path)
 	char new[PATH_ROOM + 8];
 	int to, error;
 
-	str_fmt(new, sizeof(new), "%s.new", path);
+	str_setf(new, sizeof(new), "%s.new", path);
 	to = open(new, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC,
 	    0600);
 	error = to == -1 ? -errno : file_copy(from, to);
@@ -228,7 +228,7 @@ open_source(const struct lend *lend, const struct lent *lent)
 
 	if (fd < 0 || strcmp(lent->name, NAME_IDENTITY) != 0)
 		return fd;
-	str_fmt(path, sizeof(path), "%s/cluster/router.pem", lend->state);
+	str_setf(path, sizeof(path), "%s/cluster/router.pem", lend->state);
 	router = broker_open(path, lend->owner);
 	if (router == -ENOENT)
 		return fd;
@@ -245,7 +245,7 @@ refresh_copy(const struct lend *lend, struct lent *lent)
 	int from = open_source(lend, lent);
 	int error = from < 0 ? from : fstat(from, &status) != 0 ? -errno : 0;
 
-	str_fmt(path, sizeof(path), "%s/%s", lend->directory, lent->name);
+	str_setf(path, sizeof(path), "%s/%s", lend->directory, lent->name);
 	if (error == 0 && (status.st_ino != seen->inode ||
 	    status.st_mtim.tv_sec != seen->changed.tv_sec ||
 	    status.st_mtim.tv_nsec != seen->changed.tv_nsec))
@@ -366,7 +366,7 @@ maintain_access_log(struct lend *lend)
 	close(fd);
 	if (error == 0 &&
 	    status.st_size >= CHILD_ACCESS_BYTES_MAX(lend->store_bytes)) {
-		str_fmt(previous, sizeof(previous), "%s.1", lend->log);
+		str_setf(previous, sizeof(previous), "%s.1", lend->log);
 		return rename(lend->log, previous) == 0 ?
 		    maintain_access_log(lend) :
 		    -errno;
@@ -400,8 +400,8 @@ add_file(struct lend *lend, const char *name, const char *source)
 	struct lent *lent = &lend->files[lend->count++];
 
 	memset(lent, 0, sizeof(*lent));
-	str_clip(lent->name, sizeof(lent->name), name);
-	str_clip(lent->source, sizeof(lent->source), source);
+	str_set(lent->name, sizeof(lent->name), name);
+	str_set(lent->source, sizeof(lent->source), source);
 	return lent;
 }
 
@@ -420,7 +420,7 @@ redirect_setting(struct lend *lend, struct told_copy *told, char **parameter,
 	told->own = *parameter;
 	if (told->own[0] == '\0')
 		return;
-	str_fmt(told->path, sizeof(told->path), "%s/%s", lend->directory,
+	str_setf(told->path, sizeof(told->path), "%s/%s", lend->directory,
 	    add_file(lend, name, told->own)->name);
 	*parameter = told->path;
 }
@@ -433,9 +433,9 @@ static void
 format_name(char name[32], const char *kind, const char *source,
     const char *ending)
 {
-	str_fmt(name, 32, "%s-%016llx.%s", CLIP(kind, 7),
+	str_setf(name, 32, "%s-%016llx.%s", kind,
 	    (unsigned long long)hash_string(HASH_START, source),
-	    CLIP(ending, 3));
+	    ending);
 }
 
 static size_t
@@ -453,10 +453,10 @@ redirect_settings(struct lend *lend, struct config *config,
 	    "router.jwks");
 	for (i = 0; i < config->certificate_count &&
 	    i < LEND_CERTIFICATES_MAX; i++) {
-		str_fmt(name, sizeof(name), "%zu.crt", i);
+		str_setf(name, sizeof(name), "%zu.crt", i);
 		redirect_setting(lend, &told[count++],
 		    &config->certificates[i].certificate, name);
-		str_fmt(name, sizeof(name), "%zu.key", i);
+		str_setf(name, sizeof(name), "%zu.key", i);
 		redirect_setting(lend, &told[count++],
 		    &config->certificates[i].key, name);
 	}
@@ -510,7 +510,7 @@ write_configuration(const struct lend *lend, const struct config *config)
 	FILE *stream;
 	int error;
 
-	str_fmt(new, sizeof(new), "%s.new", lend->configuration);
+	str_setf(new, sizeof(new), "%s.new", lend->configuration);
 	stream = fopen(new, "we");
 	if (stream == NULL)
 		return -errno;
@@ -544,9 +544,9 @@ lend_configuration(struct lend *lend, struct config *config)
 	stop_copier(lend);
 	lend->count = 0;
 	lend->store_bytes = config->store.size_bytes;
-	str_fmt(source, sizeof(source), "%s/cluster/ca.crt", lend->state);
+	str_setf(source, sizeof(source), "%s/cluster/ca.crt", lend->state);
 	add_file(lend, "cluster/ca.crt", source);
-	str_fmt(source, sizeof(source), "%s/cluster/node.pem", lend->state);
+	str_setf(source, sizeof(source), "%s/cluster/node.pem", lend->state);
 	add_file(lend, NAME_IDENTITY, source);
 	count = redirect_settings(lend, config, told);
 	error = identity_borrow(lend->owner);

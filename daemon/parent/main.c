@@ -112,7 +112,7 @@ choose_node_name(const struct config *config, const char *state)
 
 	config_node_name(config, configured);
 	if (!certified_name_read(state, name))
-		strcpy(name, configured);
+		str_set(name, sizeof(name), configured);
 	if (strcmp(name, configured) != 0)
 		log_warnx("using the node name %s from the cluster certificate "
 		    "instead of %s; see drover-join(7) to rename a node", name,

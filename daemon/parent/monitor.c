@@ -106,13 +106,14 @@ monitor_publish(struct monitor *monitor, pid_t pid, bool shares_user,
 	if (!monitor->unpublished)
 		return;
 	monitor->unpublished = false;
-	str_fmt(path, sizeof(path), "%s/" MONITOR_FILE, runtime);
-	piece.length = (size_t)snprintf(text, sizeof(text), "{\"pid\":%ld,"
+	str_setf(path, sizeof(path), "%s/" MONITOR_FILE, runtime);
+	str_setf(text, sizeof(text), "{\"pid\":%ld,"
 	    "\"filter\":%d,\"filter_error\":%d,\"landlock\":%d,"
 	    "\"landlock_error\":%d,\"unexpected_calls\":%zu,"
 	    "\"shares_user\":%s}\n", (long)pid, active->filter,
 	    active->filter_error, active->landlock, active->landlock_error,
 	    monitor->call_count, shares_user ? "true" : "false");
+	piece.length = strlen(text);
 	error = file_replace(path, 0600, &piece, 1, FILE_UNSYNCED);
 	if (error != 0)
 		log_warnx("cannot write %s: %s", path, strerror(-error));
@@ -123,6 +124,6 @@ monitor_unpublish(const char *runtime)
 {
 	char path[PATH_MAX];
 
-	str_fmt(path, sizeof(path), "%s/" MONITOR_FILE, runtime);
+	str_setf(path, sizeof(path), "%s/" MONITOR_FILE, runtime);
 	(void)unlink(path);
 }

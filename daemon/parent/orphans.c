@@ -26,7 +26,7 @@ is_backend(long pid)
 	size_t size = 0;
 	FILE *stream;
 
-	str_fmt(path, sizeof(path), "/proc/%ld/environ", pid);
+	str_setf(path, sizeof(path), "/proc/%ld/environ", pid);
 	stream = fopen(path, "re");
 	if (stream == NULL)
 		return errno == EACCES;
@@ -66,7 +66,7 @@ orphans_end(int signals, int64_t give_up_ns)
 	struct signalfd_siginfo info;
 	char list[64];
 
-	str_fmt(list, sizeof(list), "/proc/self/task/%ld/children",
+	str_setf(list, sizeof(list), "/proc/self/task/%ld/children",
 	    (long)getpid());
 	while (kill_children(list) > 0 &&
 	    clock_ns(CLOCK_MONOTONIC) < give_up_ns) {

@@ -110,7 +110,7 @@ port_move(struct port *port, const char *address, size_t count)
 	struct port made = { .error = port->error };
 	int error;
 
-	str_clip(made.address, sizeof(made.address), address);
+	str_set(made.address, sizeof(made.address), address);
 	/* The new sockets must share an unchanged port with the old ones. */
 	error = port_fill(&made, count, port->count == 0 ||
 	    port_number(address) != port_number(port->address));

@@ -84,7 +84,7 @@ collect_sockets(const struct ports *ports, int *sockets, char counts[PORTS][8])
 		memcpy(sockets + count, ports->ports[i].sockets,
 		    ports->ports[i].count * sizeof(sockets[0]));
 		count += ports->ports[i].count;
-		str_fmt(counts[i], sizeof(counts[i]), "%zu",
+		str_setf(counts[i], sizeof(counts[i]), "%zu",
 		    ports->ports[i].count);
 	}
 	return count;
@@ -350,7 +350,7 @@ void
 process_status(const struct process *process, struct child_status *status)
 {
 	memset(status, 0, sizeof(*status));
-	str_clip(status->name, sizeof(status->name), process->name);
+	str_set(status->name, sizeof(status->name), process->name);
 	/* A hung process has no exit message yet, so use its last report. */
 	memcpy(status->message,
 	    process->supervised.state == DROVER_PROCESS_STATE_HUNG ?

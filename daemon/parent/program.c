@@ -11,23 +11,18 @@ static bool
 is_found(char *path, const char *directory, const char *below,
     const char *program)
 {
-	int length;
-
-	length = snprintf(path, PROGRAM_PATH_BYTES, "%s%s/%s", directory,
-	    below, program);
-	return length > 0 && length < PROGRAM_PATH_BYTES &&
-	    access(path, X_OK) == 0;
+	return str_build(path, PROGRAM_PATH_BYTES, "%s%s/%s", directory, below,
+	    program) == 0 && access(path, X_OK) == 0;
 }
 
-void
+int
 program_path(const char *directory, const char *program, char *path)
 {
 	char own[PROGRAM_PATH_BYTES] = "", *slash = NULL;
 
-	if (directory != NULL) {
-		str_fmt(path, PROGRAM_PATH_BYTES, "%s/%s", directory, program);
-		return;
-	}
+	if (directory != NULL)
+		return str_build(path, PROGRAM_PATH_BYTES, "%s/%s", directory,
+		    program);
 	/* Unlike argv[0], this names the running executable reliably. */
 	if (readlink("/proc/self/exe", own, sizeof(own) - 1) > 0 &&
 	    (slash = strrchr(own, '/')) != NULL)
@@ -35,6 +30,7 @@ program_path(const char *directory, const char *program, char *path)
 	if (slash != NULL && (is_found(path, own, "", program) ||
 	    is_found(path, own, "/../sbin", program) ||
 	    is_found(path, own, "/../" DROVER_LIBEXEC_DIR, program)))
-		return;
-	str_fmt(path, PROGRAM_PATH_BYTES, "%s/%s", DROVER_LIBEXEC, program);
+		return 0;
+	return str_build(path, PROGRAM_PATH_BYTES, "%s/%s", DROVER_LIBEXEC,
+	    program);
 }

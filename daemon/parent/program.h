@@ -8,7 +8,10 @@
 
 #define PROGRAM_PATH_BYTES	4096
 
-/* Store the path in a buffer of PROGRAM_PATH_BYTES.  directory may be NULL. */
-void	program_path(const char *directory, const char *program, char *path);
+/*
+ * Store the path in a buffer of PROGRAM_PATH_BYTES.  directory may be NULL.
+ * Returns 0, or -ENAMETOOLONG with an empty path, which cannot be executed.
+ */
+int	program_path(const char *directory, const char *program, char *path);
 
 #endif

@@ -321,7 +321,7 @@ replace_init(struct replace *replace, struct process *router,
 		    &fd) == 3 && index < PORTS &&
 		    ports->ports[index].count < PORT_SOCKETS_MAX) {
 			port = &ports->ports[index];
-			str_clip(port->address, sizeof(port->address), address);
+			str_set(port->address, sizeof(port->address), address);
 			port->sockets[port->count++] = fd;
 		}
 	}

@@ -122,9 +122,8 @@ peer_address(const char *listen)
 	if (fd == -1)
 		return listen;
 	close(fd);
-	str_fmt(address, sizeof(address), "[::]:%s",
-	    CLIP(listen + strlen(any), 8));
-	return address;
+	return str_build(address, sizeof(address), "[::]:%s",
+	    listen + strlen(any)) == 0 ? address : listen;
 }
 
 /*
@@ -152,7 +151,7 @@ update_ports(struct parent *parent, int64_t now_ns)
 		if (replace_is_over(&parent->replace))
 			lend_prune(settings->lend);
 	}
-	str_fmt(certificate, sizeof(certificate), "%s/cluster/node.pem",
+	str_setf(certificate, sizeof(certificate), "%s/cluster/node.pem",
 	    parent->plan->setup->state_directory);
 	wanted.addresses[PORT_CLIENTS] = config->router.listen;
 	wanted.addresses[PORT_PEERS] = access(certificate, F_OK) == 0 ?
@@ -195,7 +194,7 @@ stop_router(struct parent *parent, int64_t now_ns)
 	    stop_ns, ""), now_ns);
 	parent->give_up_ns = now_ns + GIVE_UP_NS + stop_ns;
 	ports_close(&parent->ports);
-	str_fmt(text, sizeof(text), "STOPPING=1\nSTATUS=stopping\n"
+	str_setf(text, sizeof(text), "STOPPING=1\nSTATUS=stopping\n"
 	    "EXTEND_TIMEOUT_USEC=%lld\n",
 	    (long long)(GIVE_UP_NS + NS_PER_S + stop_ns) / 1000);
 	notify_send(parent->plan->notify, text);
@@ -294,7 +293,7 @@ reload_all(struct parent *parent, const struct process *who)
 	bool taken;
 	int i;
 
-	str_fmt(text, sizeof(text), "RELOADING=1\nMONOTONIC_USEC=%lld\n",
+	str_setf(text, sizeof(text), "RELOADING=1\nMONOTONIC_USEC=%lld\n",
 	    (long long)(clock_ns(CLOCK_MONOTONIC) / 1000));
 	notify_send(parent->plan->notify, text);
 	taken = settings_load(parent->plan->settings) == 0;
@@ -430,22 +429,19 @@ notify_status(const struct parent *parent)
 {
 	const struct process *process;
 	char text[512];
-	size_t used;
 	int i;
 
-	used = (size_t)snprintf(text, sizeof(text), "%sSTATUS=",
+	str_fmt(text, sizeof(text), "%sSTATUS=",
 	    parent->ready ? "READY=1\n" : "");
-	for (i = 0; i < PROCESSES && used < sizeof(text); i++) {
+	for (i = 0; i < PROCESSES; i++) {
 		process = &parent->processes[i];
-		used += (size_t)snprintf(text + used, sizeof(text) - used,
-		    "%s%s %s", i == 0 ? "" : ", ", process->name,
+		str_add(text, sizeof(text), "%s%s %s", i == 0 ? "" : ", ",
+		    process->name,
 		    process_state_word(process->supervised.state));
-		if (process->supervised.state == DROVER_PROCESS_STATE_UP ||
-		    process->supervised.message[0] == '\0' ||
-		    used >= sizeof(text))
-			continue;
-		used += (size_t)snprintf(text + used, sizeof(text) - used,
-		    " (%s)", process->supervised.message);
+		if (process->supervised.state != DROVER_PROCESS_STATE_UP &&
+		    process->supervised.message[0] != '\0')
+			str_add(text, sizeof(text), " (%s)",
+			    process->supervised.message);
 	}
 	notify_send(parent->plan->notify, text);
 }
@@ -481,7 +477,7 @@ abandon_dead_router(struct parent *parent, int64_t now_ns)
 	struct process *router = &parent->processes[PROCESS_router];
 	char path[32], text[64];
 
-	str_fmt(path, sizeof(path), "/proc/%ld/stat", (long)router->pid);
+	str_setf(path, sizeof(path), "/proc/%ld/stat", (long)router->pid);
 	if (file_read_text(path, 0, text, sizeof(text)) <= 0 ||
 	    strstr(text, ") Z ") == NULL)
 		parent->dead_router = 0;

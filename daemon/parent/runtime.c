@@ -42,7 +42,7 @@ has_lock(const struct runtime_watch *watch)
 	struct stat held, named;
 	char path[PATH_MAX];
 
-	str_fmt(path, sizeof(path), "%s/droverd.pid",
+	str_setf(path, sizeof(path), "%s/droverd.pid",
 	    watch->setup->runtime_directory);
 	return fstat(watch->lock, &held) == 0 && lstat(path, &named) == 0 &&
 	    held.st_dev == named.st_dev && held.st_ino == named.st_ino;
@@ -103,7 +103,7 @@ is_missing(const struct runtime_watch *watch, const struct runtime_file *file)
 	if (file->process == PROCESS_router)
 		(void)grant_segment(directory, path, sizeof(path));
 	else
-		str_fmt(path, sizeof(path), "%s/%s", directory, file->name);
+		str_setf(path, sizeof(path), "%s/%s", directory, file->name);
 	return access(path, F_OK) != 0 && errno == ENOENT;
 }
 

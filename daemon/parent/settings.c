@@ -15,20 +15,16 @@
  * the next reload.  Only a name such as /dev/stdin must be resolved, since it
  * means something else in a child.
  */
-static void
+static int
 make_absolute(char absolute[PATH_MAX], const char *path)
 {
-	size_t length = 0;
-
 	if ((str_has_prefix(path, "/dev/") || str_has_prefix(path, "/proc/")) &&
 	    realpath(path, absolute) != NULL)
-		return;
-	if (path[0] != '/' && getcwd(absolute, PATH_MAX - 1) != NULL) {
-		length = strlen(absolute);
-		if (length > 1)
-			absolute[length++] = '/';
-	}
-	str_clip(absolute + length, PATH_MAX - length,
+		return 0;
+	if (path[0] == '/' || getcwd(absolute, PATH_MAX) == NULL)
+		absolute[0] = '\0';
+	return str_extend(absolute, PATH_MAX, "%s%s",
+	    strlen(absolute) > 1 ? "/" : "",
 	    str_has_prefix(path, "./") ? path + 2 : path);
 }
 
@@ -44,10 +40,9 @@ settings_find(struct settings *settings, const char *wanted)
 		return 0;
 	}
 	/* Use an absolute path, for messages and for the children. */
-	make_absolute(absolute, wanted);
-	if (strlen(absolute) >= sizeof(settings->path))
+	if (make_absolute(absolute, wanted) != 0 ||
+	    str_copy(settings->path, sizeof(settings->path), absolute) != 0)
 		return -ENAMETOOLONG;
-	strcpy(settings->path, absolute);
 	settings->file = settings->path;
 	return 0;
 }

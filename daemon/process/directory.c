@@ -26,21 +26,23 @@ static int __attribute__((format(printf, 3, 4)))
 path_set(char *path, struct directory_diagnostic *diagnostic,
     const char *format, ...)
 {
+	char text[2 * DIRECTORY_PATH_BYTES];
+	size_t length;
 	va_list list;
-	int length;
 
 	va_start(list, format);
-	length = vsnprintf(path, DIRECTORY_PATH_BYTES, format, list);
+	str_vfmt(text, sizeof(text), format, list);
 	va_end(list);
-	if (length < 0 || length >= DIRECTORY_PATH_BYTES)
+	if (str_copy(path, DIRECTORY_PATH_BYTES, text) != 0)
 		return set_error(diagnostic, ENAMETOOLONG,
-		    "the path %s... is longer than %d bytes", CLIP(path, 64),
+		    "the path %s... is longer than %d bytes", CLIP(text, 64),
 		    DIRECTORY_PATH_BYTES - 1);
 	if (path[0] != '/')
 		return set_error(diagnostic, EINVAL,
 		    "the directory %s must be an absolute path",
 		    CLIP(path, 900));
 	/* A final slash would make the directory count as its own parent. */
+	length = strlen(path);
 	while (length > 1 && path[length - 1] == '/')
 		path[--length] = '\0';
 	return 0;
@@ -125,7 +127,7 @@ make_parents(const char *path, struct directory_diagnostic *diagnostic)
 	if (strlen(path) >= sizeof(part))
 		return set_error(diagnostic, ENAMETOOLONG,
 		    "the path %s... is too long", CLIP(path, 64));
-	strcpy(part, path);
+	str_set(part, sizeof(part), path);
 	for (slash = strchr(part + 1, '/'); slash != NULL;
 	    slash = strchr(slash + 1, '/')) {
 		*slash = '\0';
@@ -148,7 +150,7 @@ parent_is_shared(const char *path, uid_t uid)
 	struct stat status;
 	char *slash;
 
-	str_clip(part, sizeof(part), path);
+	str_set(part, sizeof(part), path);
 	slash = strrchr(part, '/');
 	if (slash == NULL)
 		return true;
@@ -299,7 +301,7 @@ directory_lock(const char *path, int *lock,
 	struct flock request = { .l_type = F_WRLCK, .l_whence = SEEK_SET };
 	int error, fd, length;
 
-	str_fmt(file, sizeof(file), "%s/droverd.pid", path);
+	str_setf(file, sizeof(file), "%s/droverd.pid", path);
 	error = lock_open(file, &fd, diagnostic);
 	if (error != 0)
 		return error;

@@ -111,8 +111,8 @@ find_router_user(const char *runtime_directory, uid_t *uid)
 	char path[PATH_MAX];
 	struct stat status;
 
-	if ((size_t)snprintf(path, sizeof(path), "%s/" GRANT_DIRECTORY,
-	    runtime_directory) >= sizeof(path) || lstat(path, &status) != 0)
+	if (str_build(path, sizeof(path), "%s/" GRANT_DIRECTORY,
+	    runtime_directory) != 0 || lstat(path, &status) != 0)
 		return false;
 	*uid = status.st_uid;
 	return S_ISDIR(status.st_mode);
@@ -128,7 +128,7 @@ grant_router(const char *path, unsigned int permissions)
 
 	if (name == NULL || (size_t)(name - path) >= sizeof(directory))
 		return -EINVAL;
-	str_fmt(directory, sizeof(directory), "%.*s", (int)(name - path),
+	str_setf(directory, sizeof(directory), "%.*s", (int)(name - path),
 	    path);
 	if (!find_router_user(directory, &uid))
 		return 0;
@@ -143,7 +143,7 @@ grant_segment(const char *runtime_directory, char *path, size_t size)
 	uid_t uid;
 	bool own = find_router_user(runtime_directory, &uid);
 
-	str_fmt(path, size, "%s%s/router.seg", runtime_directory,
+	str_setf(path, size, "%s%s/router.seg", runtime_directory,
 	    own ? "/" GRANT_DIRECTORY : "");
 	return own;
 }

@@ -79,7 +79,7 @@ identity_of_process(struct process_identity *identity, pid_t pid)
 	FILE *stream;
 
 	*identity = (struct process_identity){ 0 };
-	str_fmt(path, sizeof(path), "/proc/%d/status", (int)pid);
+	str_setf(path, sizeof(path), "/proc/%d/status", (int)pid);
 	stream = fopen(path, "re");
 	if (stream == NULL)
 		return -errno;

@@ -83,21 +83,19 @@ line_begin(char *line, size_t size, enum priority priority)
 	struct timespec now;
 	struct tm local;
 	char stamp[32];
-	int length;
 
 	if (log_journal) {
-		length = snprintf(line, size, "<%d>%s: ", (int)priority,
-		    log_process);
-		return (size_t)length;
+		str_fmt(line, size, "<%d>%s: ", (int)priority, log_process);
+		return strlen(line);
 	}
 	clock_gettime(CLOCK_REALTIME, &now);
 	localtime_r(&now.tv_sec, &local);
 	strftime(stamp, sizeof(stamp), "%Y-%m-%dT%H:%M:%S", &local);
-	length = snprintf(line, size, "%s.%03ld %s[%ld]: %s", stamp,
+	str_fmt(line, size, "%s.%03ld %s[%ld]: %s", stamp,
 	    now.tv_nsec / 1000000, log_process, (long)getpid(),
 	    priority == PRIORITY_ERROR ? "error: " :
 	    priority == PRIORITY_WARNING ? "warning: " : "");
-	return (size_t)length;
+	return strlen(line);
 }
 
 /* Append text, escaping control characters to prevent log injection. */
@@ -136,12 +134,11 @@ static void
 report_dropped(size_t count)
 {
 	char line[LINE_BYTES];
-	size_t used;
 
 	pthread_mutex_lock(&fork_mutex);
-	used = line_begin(line, sizeof(line), PRIORITY_WARNING);
+	(void)line_begin(line, sizeof(line), PRIORITY_WARNING);
 	pthread_mutex_unlock(&fork_mutex);
-	str_fmt(line + used, sizeof(line) - used, "%zu log lines were "
+	str_add(line, sizeof(line), "%zu log lines were "
 	    "dropped because the log was blocked\n", count);
 	write_line(line, strlen(line));
 }

@@ -627,7 +627,7 @@ consensus_status(struct consensus *consensus, struct consensus_status *status)
 	status->snapshot_index = consensus->replica.snapshot_index;
 	status->snapshot_applied = consensus->replica.snapshot_applied;
 	status->leader_id = leader;
-	str_clip(status->leader_address, sizeof(status->leader_address),
+	str_set(status->leader_address, sizeof(status->leader_address),
 	    address);
 	status->contact_ms = contact_ms(consensus);
 	status->time_ms = consensus->replica.time_ms;

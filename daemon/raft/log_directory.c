@@ -195,12 +195,12 @@ log_directory_open(const char *path, struct log_directory *directory,
 	if (strlen(path) > 880)
 		return set_error(diagnostic, path, "the path is too long",
 		    -ENAMETOOLONG);
-	str_fmt(directory->path, sizeof(directory->path), "%s/log", path);
-	str_fmt(directory->reserve, sizeof(directory->reserve),
+	str_setf(directory->path, sizeof(directory->path), "%s/log", path);
+	str_setf(directory->reserve, sizeof(directory->reserve),
 	    "%s/reserve", path);
-	str_fmt(directory->taking, sizeof(directory->taking),
+	str_setf(directory->taking, sizeof(directory->taking),
 	    "%s/taking", path);
-	str_fmt(lock, sizeof(lock), "%s/lock", path);
+	str_setf(lock, sizeof(lock), "%s/lock", path);
 	directory->lock = open(lock, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
 	if (directory->lock == -1)
 		return set_error(diagnostic, lock, NULL, -errno);
@@ -257,7 +257,7 @@ log_directory_bootstrap(const struct log_directory *directory, uint64_t id,
 	char new[PATH_MAX + 8];
 	int error;
 
-	str_fmt(new, sizeof(new), "%s.new", directory->path);
+	str_setf(new, sizeof(new), "%s.new", directory->path);
 	/* Remove the remains of an interrupted attempt. */
 	log_files_remove(new);
 	if (mkdir(new, 0700) != 0)

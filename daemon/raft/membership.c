@@ -58,7 +58,7 @@ describe_server(struct consensus *consensus, const struct raft_server *from,
 		.id = from->id, .raft_role = consensus_seat_of(from->role),
 		.answered_ms = INT64_MAX,
 	};
-	str_clip(server->address, sizeof(server->address), from->address);
+	str_set(server->address, sizeof(server->address), from->address);
 	if (!consensus_leads(consensus))
 		return;
 	(void)raft_match_index(raft, from->id, &match);
@@ -223,7 +223,7 @@ consensus_add(struct consensus *consensus, uint64_t id, const char *address,
 	if (id == 0 || address[0] == '\0' ||
 	    strlen(address) >= sizeof(change.address))
 		return -EINVAL;
-	str_clip(change.address, sizeof(change.address), address);
+	str_set(change.address, sizeof(change.address), address);
 	return start_change(consensus, &change);
 }
 

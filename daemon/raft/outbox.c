@@ -106,7 +106,7 @@ begin_bundle(const struct raft_message *message)
 	bundle->request.data = bundle;
 	bundle->part_count = 0;
 	/* Copy the address, since the server may be removed in the meantime. */
-	str_clip(bundle->address, sizeof(bundle->address),
+	str_set(bundle->address, sizeof(bundle->address),
 	    message->server_address);
 	bundle->message = *message;
 	bundle->message.server_address = bundle->address;

@@ -35,7 +35,7 @@ describe_servers(const struct raft_configuration *all,
 		server->id = all->servers[i].id;
 		server->raft_role = consensus_seat_of(all->servers[i].role);
 		server->answered_ms = INT64_MAX;
-		str_clip(server->address, sizeof(server->address),
+		str_set(server->address, sizeof(server->address),
 		    all->servers[i].address);
 	}
 }
@@ -103,8 +103,7 @@ work_on_copy(const struct log_directory *directory,
 	struct log_directory copy = { .lock = -1 };
 	int error;
 
-	str_fmt(copy.path, sizeof(copy.path), "%.*s.new", PATH_MAX - 8,
-	    directory->path);
+	str_setf(copy.path, sizeof(copy.path), "%s.new", directory->path);
 	log_files_remove(copy.path);
 	error = log_files_copy(directory->path, copy.path);
 	if (error == 0) {

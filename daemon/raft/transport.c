@@ -12,6 +12,7 @@
 #include <raft/uv.h>
 
 #include "cluster/links_internal.h"
+#include "lib/str.h"
 
 #define CHANNEL_READ_BYTES	((size_t)64 << 10)
 
@@ -262,9 +263,11 @@ get_server(struct transport *transport, const char *node)
 	if (server != NULL)
 		return server;
 	server = calloc(1, sizeof(*server));
-	if (server == NULL)
+	if (server == NULL ||
+	    str_copy(server->name, sizeof(server->name), node) != 0) {
+		free(server);
 		return NULL;
-	strcpy(server->name, node);
+	}
 	SLIST_INSERT_HEAD(&transport->servers, server, others);
 	return server;
 }

@@ -155,11 +155,11 @@ make_upstream(struct table *table, struct upstream *upstream,
 	size_t i;
 
 	memset(upstream, 0, sizeof(*upstream));
-	str_clip(upstream->node, sizeof(upstream->node), backend->node);
-	str_clip(upstream->backend, sizeof(upstream->backend), backend->name);
+	str_set(upstream->node, sizeof(upstream->node), backend->node);
+	str_set(upstream->backend, sizeof(upstream->backend), backend->name);
 	upstream->is_local = strcmp(backend->node, router->node) == 0;
 	if (node != NULL && node->agentless) {
-		str_clip(upstream->watcher, sizeof(upstream->watcher),
+		str_set(upstream->watcher, sizeof(upstream->watcher),
 		    node->router);
 		upstream->is_local = strcmp(node->router, router->node) == 0;
 		node = core_image_node(image, node->router);
@@ -173,7 +173,7 @@ make_upstream(struct table *table, struct upstream *upstream,
 		for (i = 0; i < config->backend_count; i++)
 			if (strcmp(config->backends[i].name,
 			    backend->name) == 0)
-				str_clip(upstream->url.ca,
+				str_set(upstream->url.ca,
 				    sizeof(upstream->url.ca),
 				    config->backends[i].ca);
 		if (backend->hosted)
@@ -182,7 +182,7 @@ make_upstream(struct table *table, struct upstream *upstream,
 	} else if (!upstream->is_local && node != NULL && listener_address(
 	    node->router, &upstream->addresses[0]) == 0) {
 		upstream->address_count = 1;
-		str_clip(upstream->url.authority,
+		str_set(upstream->url.authority,
 		    sizeof(upstream->url.authority), node->router);
 	}
 }
@@ -263,8 +263,8 @@ make_backend(struct schedule_backend *built,
     const struct upstream *upstream)
 {
 	memset(built, 0, sizeof(*built));
-	str_clip(built->node, sizeof(built->node), row->node);
-	str_clip(built->name, sizeof(built->name), row->name);
+	str_set(built->node, sizeof(built->node), row->node);
+	str_set(built->name, sizeof(built->name), row->name);
 	built->kind = upstream->kind;
 	built->is_local = upstream->is_local;
 	if (backend_state_sleeps(row->state))
@@ -293,7 +293,7 @@ make_backend(struct schedule_backend *built,
 	    row->state == DROVER_BACKEND_STATE_SILENT;
 	if (node == NULL)
 		return;
-	str_clip(built->zone, sizeof(built->zone), node->zone);
+	str_set(built->zone, sizeof(built->zone), node->zone);
 	built->draining = is_drained(node);
 	if (node->state == DROVER_NODE_STATE_ASLEEP)
 		built->sleep = SCHEDULE_SUSPENDED;
@@ -465,7 +465,7 @@ make_model(const struct table *table, struct schedule_model *built,
 	const struct drover_route_row *route = core_image_route(image, row);
 
 	memset(built, 0, sizeof(*built));
-	str_clip(built->name, sizeof(built->name), row->name);
+	str_set(built->name, sizeof(built->name), row->name);
 	built->loaded = row->state == DROVER_MODEL_STATE_LOADED;
 	built->size = row->memory > 0 ? row->memory : row->size;
 	built->context = row->context > 0 ? (unsigned int)row->context : 0;
@@ -566,10 +566,12 @@ mark_replicas(struct dispatch_table *built, const struct core_image *image)
 static void
 make_node(struct router_node *built, const struct drover_node_row *row)
 {
-	str_clip(built->name, sizeof(built->name), row->name);
+	str_set(built->name, sizeof(built->name), row->name);
 	built->number = row->joined;
-	str_fmt(built->key, sizeof(built->key), "%s", CLIP(row->key, 64));
-	str_clip(built->router, sizeof(built->router), row->router);
+	/* An empty key would mean that the node has no pinned key. */
+	if (str_copy(built->key, sizeof(built->key), row->key) != 0)
+		str_set(built->key, sizeof(built->key), "invalid");
+	str_set(built->router, sizeof(built->router), row->router);
 	built->up = row->state == DROVER_NODE_STATE_UP;
 	built->down = row->state == DROVER_NODE_STATE_DOWN ||
 	    row->state == DROVER_NODE_STATE_AWAY;

@@ -69,7 +69,7 @@ check_cluster(const char *directory, const X509 *authority,
 	char found[IDENTITY_NAME_BYTES], why[96];
 
 	if (identity_read_cluster(authority, found) != 0)
-		strcpy(found, "?");
+		str_set(found, sizeof(found), "?");
 	if (strcmp(found, cluster) == 0)
 		return 0;
 	str_fmt(why, sizeof(why), "belongs to cluster %s", found);
@@ -170,7 +170,7 @@ remove_file(const char *directory, const char *name,
 {
 	char path[PATH_MAX];
 
-	str_fmt(path, sizeof(path), "%s/%s", directory, name);
+	str_setf(path, sizeof(path), "%s/%s", directory, name);
 	return unlink(path) == 0 || errno == ENOENT ? 0 :
 	    files_complain(directory, name, -errno, NULL, detail);
 }

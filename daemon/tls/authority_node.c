@@ -40,7 +40,7 @@ remove_pending_key(const char *directory, const struct holder *holder)
 {
 	char path[PATH_MAX];
 
-	str_fmt(path, sizeof(path), "%s/%s", directory, holder->pending);
+	str_setf(path, sizeof(path), "%s/%s", directory, holder->pending);
 	return unlink(path) == 0 || errno == ENOENT ? 0 : -errno;
 }
 

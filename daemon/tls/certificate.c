@@ -68,17 +68,16 @@ format_alt_names(const char *names, char *list, size_t size)
 {
 	unsigned char address[16];
 	char copy[NAMES_BYTES], *rest, *name;
-	size_t used;
 
-	used = (size_t)snprintf(list, size,
-	    "DNS:localhost,IP:127.0.0.1,IP:0:0:0:0:0:0:0:1");
-	str_clip(copy, sizeof(copy), names);
-	for (name = strtok_r(copy, " ", &rest); name != NULL && used < size;
+	str_set(list, size, "DNS:localhost,IP:127.0.0.1,IP:0:0:0:0:0:0:0:1");
+	str_set(copy, sizeof(copy), names);
+	for (name = strtok_r(copy, " ", &rest); name != NULL;
 	    name = strtok_r(NULL, " ", &rest))
-		used += (size_t)snprintf(list + used, size - used, ",%s:%s",
+		if (str_extend(list, size, ",%s:%s",
 		    inet_pton(AF_INET, name, address) == 1 ||
 		    inet_pton(AF_INET6, name, address) == 1 ? "IP" : "DNS",
-		    name);
+		    name) != 0)
+			break;
 }
 
 static int
@@ -132,8 +131,8 @@ certificate_own(const char *directory, const char *names,
 {
 	int error = 0;
 
-	str_fmt(certificate, CERTIFICATE_PATH_BYTES, "%s/api.crt", directory);
-	str_fmt(key, CERTIFICATE_PATH_BYTES, "%s/api.key", directory);
+	str_setf(certificate, CERTIFICATE_PATH_BYTES, "%s/api.crt", directory);
+	str_setf(key, CERTIFICATE_PATH_BYTES, "%s/api.key", directory);
 	if (access(certificate, F_OK) != 0 || access(key, F_OK) != 0)
 		error = create_certificate(names, certificate, key);
 	if (error != 0)

@@ -47,7 +47,7 @@ find_name(const unsigned char *der, size_t size, char name[64])
 	if (sscanf(uri, URI_SCHEME "%*[^/]/%63[A-Za-z0-9._-]%c", found,
 	    &excess) != 1 || found[0] == '.')
 		return false;
-	strcpy(name, found);
+	str_set(name, 64, found);
 	return true;
 }
 
@@ -58,7 +58,7 @@ read_name(const char *directory, const char *file, char name[64])
 	unsigned char der[FILE_BYTES];
 	ssize_t size;
 
-	str_fmt(path, sizeof(path), "%s/cluster/%s", directory, file);
+	str_setf(path, sizeof(path), "%s/cluster/%s", directory, file);
 	(void)file_read_text(path, O_NONBLOCK | O_NOFOLLOW, text, sizeof(text));
 	size = decode_certificate(text, der);
 	/* The file also contains the private key. */

@@ -319,7 +319,7 @@ create_mutual_context(const char *directory, const char *name,
 
 	if (files_certificate(directory, CA_CRT, &authority, detail) != 0)
 		return NULL;
-	str_fmt(own, sizeof(own), "%s/%s", directory, name);
+	str_setf(own, sizeof(own), "%s/%s", directory, name);
 	context = create_context(TLS_method());
 	if (context == NULL ||
 	    SSL_CTX_use_certificate_chain_file(context, own) != 1 ||
@@ -377,7 +377,7 @@ tls_router_context(const char *directory, char detail[TLS_DETAIL_BYTES])
 	char router[PATH_MAX];
 	SSL_CTX *context;
 
-	str_fmt(router, sizeof(router), "%s/" ROUTER_PEM, directory);
+	str_setf(router, sizeof(router), "%s/" ROUTER_PEM, directory);
 	context = create_mutual_context(directory, access(router, F_OK) == 0 ?
 	    ROUTER_PEM : NODE_PEM, on_peer_verified, detail);
 	if (context != NULL)

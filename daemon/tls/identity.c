@@ -74,8 +74,8 @@ read_names(char *path, struct identity *identity)
 	*slash = '\0';
 	if (!identity_name_is_valid(path) || !identity_name_is_valid(slash + 1))
 		return false;
-	strcpy(identity->cluster, path);
-	strcpy(identity->node, slash + 1);
+	str_set(identity->cluster, sizeof(identity->cluster), path);
+	str_set(identity->node, sizeof(identity->node), slash + 1);
 	return true;
 }
 
@@ -175,9 +175,9 @@ identity_write(X509 *certificate, const struct identity *identity)
 
 	if (!identity_is_valid(identity))
 		return -EINVAL;
-	str_fmt(address, sizeof(address), "URI:" SCHEME "%s/%s",
+	str_setf(address, sizeof(address), "URI:" SCHEME "%s/%s",
 	    identity->is_router ? ROUTER : identity->cluster, identity->node);
-	str_fmt(number, sizeof(number), "%" PRIu64, identity->number);
+	str_setf(number, sizeof(number), "%" PRIu64, identity->number);
 	written = add_name(certificate, "CN", identity->node) == 1 &&
 	    add_name(certificate, "serialNumber", number) == 1 &&
 	    (!identity->is_router ||

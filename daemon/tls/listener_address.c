@@ -96,7 +96,7 @@ listener_host(const struct sockaddr *address, char host[LISTENER_HOST_BYTES])
 	    IN6_IS_ADDR_UNSPECIFIED(&six->sin6_addr))
 		return false;
 	inet_ntop(AF_INET6, &six->sin6_addr, text, sizeof(text));
-	str_fmt(host, LISTENER_HOST_BYTES, "[%s]", text);
+	str_setf(host, LISTENER_HOST_BYTES, "[%s]", text);
 	return true;
 }
 
@@ -197,7 +197,7 @@ names_add(char names[NAMES_BYTES], const char *name)
 	if (!is_valid_name(name) || contains_name(names, name) ||
 	    length + strlen(name) + 2 > NAMES_BYTES)
 		return;
-	str_fmt(names + length, NAMES_BYTES - length, "%s%s",
+	str_setf(names + length, NAMES_BYTES - length, "%s%s",
 	    length > 0 ? " " : "", name);
 }
 
@@ -212,8 +212,8 @@ names_add_place(char names[NAMES_BYTES], const char *place)
 		length = strcspn(++place, "%]");
 	else if (colon != NULL && strchr(colon + 1, ':') == NULL)
 		length = (size_t)(colon - place);
-	str_fmt(host, sizeof(host), "%.*s", (int)length, place);
-	if (strcmp(host, "0.0.0.0") != 0 && strcmp(host, "::") != 0)
+	if (str_build(host, sizeof(host), "%.*s", (int)length, place) == 0 &&
+	    strcmp(host, "0.0.0.0") != 0 && strcmp(host, "::") != 0)
 		names_add(names, host);
 }
 
@@ -277,9 +277,9 @@ add_from_resolver(char names[NAMES_BYTES], const char *host, const char *path)
 			domain = strtok_r(NULL, " \t", &rest);
 	/* "search ." means that there is no domain. */
 	if (domain != NULL && domain[0] != '.' &&
-	    snprintf(name, sizeof(name), "%s.%.*s", host,
+	    str_build(name, sizeof(name), "%s.%.*s", host,
 	    (int)(strlen(domain) - (domain[strlen(domain) - 1] == '.')),
-	    domain) < (int)sizeof(name))
+	    domain) == 0)
 		names_add(names, name);
 	free(line);
 	if (file != NULL)
@@ -295,8 +295,9 @@ names_add_host(char names[NAMES_BYTES], const char *host, const char *hosts,
 	if (host[0] == '\0')
 		return;
 	names_add(names, host);
-	str_fmt(alone, sizeof(alone), "%.*s", (int)strcspn(host, "."), host);
-	names_add(names, alone);
+	if (str_build(alone, sizeof(alone), "%.*s", (int)strcspn(host, "."),
+	    host) == 0)
+		names_add(names, alone);
 	if (strchr(host, '.') == NULL && !add_from_hosts(names, host, hosts))
 		add_from_resolver(names, host, resolver);
 }

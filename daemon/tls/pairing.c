@@ -47,7 +47,7 @@ has_other_issuer(const char *directory, X509 *router, X509 *core)
 	X509 *authority;
 	bool other;
 
-	str_fmt(pending, sizeof(pending), "%s/" NODE_KEY_NEW, directory);
+	str_setf(pending, sizeof(pending), "%s/" NODE_KEY_NEW, directory);
 	if (access(pending, F_OK) == 0 ||
 	    files_certificate(directory, CA_CRT, &authority, detail) != 0)
 		return false;

@@ -152,7 +152,7 @@ files_text(const char *directory, const char *name, char text[PEM_BYTES],
 	char path[PATH_MAX];
 	int error;
 
-	str_fmt(path, sizeof(path), "%s/%s", directory, name);
+	str_setf(path, sizeof(path), "%s/%s", directory, name);
 	error = pem_read(path, text);
 	return error == 0 ? 0 : files_complain(directory, name, error, NULL,
 	    detail);
@@ -195,7 +195,7 @@ files_save(const char *directory, const char *name, const EVP_PKEY *key,
 	char path[PATH_MAX];
 	int error;
 
-	str_fmt(path, sizeof(path), "%s/%s", directory, name);
+	str_setf(path, sizeof(path), "%s/%s", directory, name);
 	error = pem_save(path, key, certificate);
 	return error == 0 ? 0 : files_complain(directory, name, error, NULL,
 	    detail);

@@ -56,9 +56,9 @@ token_address(const char *address, char host[TOKEN_TEXT_BYTES],
 	if (length <= 2 * brackets || (brackets && colon[-1] != ']') ||
 	    (!brackets && memchr(address, ':', length) != NULL))
 		return -EINVAL;
-	str_fmt(host, TOKEN_TEXT_BYTES, "%.*s", (int)(length - 2 * brackets),
+	str_setf(host, TOKEN_TEXT_BYTES, "%.*s", (int)(length - 2 * brackets),
 	    address + brackets);
-	strcpy(port, colon + 1);
+	str_set(port, TOKEN_PORT_BYTES, colon + 1);
 	return 0;
 }
 
@@ -134,7 +134,7 @@ token_encode(const struct token *token, char word[TOKEN_BYTES])
 		return -ENOMEM;
 	memcpy(raw.bytes + raw.length, sum, SUM_BYTES);
 	raw.length += SUM_BYTES;
-	strcpy(word, PREFIX);
+	str_set(word, TOKEN_BYTES, PREFIX);
 	base64url_write(raw.bytes, raw.length, word + strlen(PREFIX));
 	return 0;
 }

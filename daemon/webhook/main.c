@@ -58,7 +58,7 @@ send_http(const json_t *body)
 		http_curl_header(&request, "%s", json_string_value(line));
 	if ((why = http_curl_perform(&request)) != NULL)
 		errx(1, "%s", why);
-	str_fmt(response, sizeof(response), "%s",
+	str_clip(response, sizeof(response),
 	    http_buffer_text(&request.response));
 	http_curl_free(&request);
 	free(dumped);
@@ -118,8 +118,9 @@ send_smtp(FILE *mail)
 	struct curl_slist *recipients = NULL;
 	CURLcode code;
 
-	str_fmt(from, sizeof(from), "%s", member("from"));
-	str_fmt(to, sizeof(to), "%s", member("to"));
+	if (str_copy(from, sizeof(from), member("from")) != 0 ||
+	    str_copy(to, sizeof(to), member("to")) != 0)
+		errx(1, "cannot send mail: \"from\" or \"to\" is too long");
 	blank_quoted_commas(to);
 	for (rest = to; (address = strsep(&rest, ",")) != NULL;)
 		if (*(address = bare_address(address)) != '\0')

@@ -55,9 +55,10 @@ runs_command(const struct config_backend_entry *backend, pid_t pid)
 
 	if (command_split(backend->command, list) < 0)
 		return false;
-	for (i = 0; list[i] != NULL; i++)
-		length += (size_t)snprintf(wanted + length,
-		    sizeof(wanted) - length, "%s", list[i]) + 1;
+	for (i = 0; list[i] != NULL; i++) {
+		str_set(wanted + length, sizeof(wanted) - length, list[i]);
+		length += strlen(list[i]) + 1;
+	}
 	free(list[0]);
 	return has >= length && memcmp(words + has - length, wanted,
 	    length) == 0 && (has == length ||
@@ -73,8 +74,9 @@ is_in_unit(const char *unit, pid_t pid)
 	if (unit[0] == '\0' ||
 	    process_read_file(pid, "cgroup", text, sizeof(text)) == 0)
 		return false;
-	str_fmt(name, sizeof(name), "/%s%s", unit,
-	    strstr(unit, ".service") == NULL ? ".service" : "");
+	if (str_build(name, sizeof(name), "/%s%s", unit,
+	    strstr(unit, ".service") == NULL ? ".service" : "") != 0)
+		return false;
 	at = strstr(text, name);
 	return at != NULL && strchr("/\n", at[strlen(name)]) != NULL;
 }

@@ -193,7 +193,7 @@ start_as(const struct step_context *asked,
 	tune_command(asked, backend, command);
 	if (runner->changes)
 		str_fmt(as, sizeof(as), " as user %s", runner->name);
-	str_fmt(log, sizeof(log), "%s/%s.log", asked->logs, backend->name);
+	str_setf(log, sizeof(log), "%s/%s.log", asked->logs, backend->name);
 	error = backend->spread[0] != '\0' ?
 	    spread_start_group(asked, backend, log) :
 	    run_command(asked, backend->name, command, log, runner);
@@ -460,7 +460,7 @@ find_models(const struct step_context *asked,
 {
 	enum drover_backend_kind kind = backend_kind(backend->kind);
 
-	str_clip(models, PROOF_MODELS, asked->argument);
+	str_set(models, PROOF_MODELS, asked->argument);
 	if (models[0] == '\0' && (kind == DROVER_BACKEND_KIND_UNKNOWN ||
 	    backend_traits(kind)->manages_models))
 		proof_models(backend, models);

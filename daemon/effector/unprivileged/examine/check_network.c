@@ -49,7 +49,7 @@ parse_entry(struct tcp_entry *entry, const char *line)
 	if (inet_ntop(count == 1 ? AF_INET : AF_INET6, words, text,
 	    sizeof(text)) == NULL)
 		return false;
-	str_fmt(entry->address, sizeof(entry->address), count == 1 ? "%s" :
+	str_setf(entry->address, sizeof(entry->address), count == 1 ? "%s" :
 	    "[%s]", text);
 	entry->is_loopback = str_has_prefix(text, "127.") ||
 	    strcmp(text, "::1") == 0;
@@ -66,7 +66,7 @@ find_socket(const struct examination *exam, pid_t pid, tcp_test *test,
 	FILE *stream;
 
 	for (int i = 0; !found && i < 2; i++) {
-		str_fmt(path, sizeof(path), "/proc/%d/net/tcp%s", pid,
+		str_setf(path, sizeof(path), "/proc/%d/net/tcp%s", pid,
 		    i == 0 ? "" : "6");
 		stream = fopen(path, "re");
 		if (stream == NULL)
@@ -156,7 +156,7 @@ find_published_port(const struct examination *exam, uint16_t port, char *others,
 			    serves_url(host, exam->backend->url))
 				return (uint16_t)atoi(inside);
 			if (others[0] == '\0')
-				clue_append(others, size, "%s:%s", host,
+				str_add(others, size, "%s:%s", host,
 				    json_get_text(binding, "HostPort"));
 		}
 	return 0;
