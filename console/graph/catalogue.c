@@ -66,7 +66,7 @@ find_installed_model(const struct graph_place *place,
 {
 	struct catalogue_entry named = *entry;
 
-	ROW_EACH(model, &place->data, model) {
+	ROW_EACH_WITH_DOWN(model, &place->data, model) {
 		str_setf(named.curve.object, sizeof(named.curve.object),
 		    MODEL_PREFIX "%s", model->name);
 		find_path(place, &named);
@@ -154,9 +154,9 @@ catalogue_read(const struct graph_place *place)
 	glob_t found = { 0 };
 
 	add_model(&catalogue, place, TRAFFIC_TOTAL);
-	ROW_EACH(queue, &place->data, queue)
+	ROW_EACH_WITH_DOWN(queue, &place->data, queue)
 		add_model(&catalogue, place, queue->model);
-	ROW_EACH(traffic, &place->data, traffic)
+	ROW_EACH_WITH_DOWN(traffic, &place->data, traffic)
 		add_model(&catalogue, place, traffic->model);
 	(void)place_glob(place, "*/*.rrd", &found);
 	for (size_t i = 0; i < found.gl_pathc; i++)

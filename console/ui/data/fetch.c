@@ -194,10 +194,10 @@ list_parts(struct fetch *fetch, const struct graph *graph,
 	const struct graph_curve *known;
 
 	if (by_model) {
-		ROW_EACH(queue, data, queue)
+		ROW_EACH_WITH_DOWN(queue, data, queue)
 			add_part(&fetch->parts, graph, queue->model);
 		/* A restarted router has no queue for an idle model. */
-		ROW_EACH(traffic, data, traffic)
+		ROW_EACH_WITH_DOWN(traffic, data, traffic)
 			add_part(&fetch->parts, graph, traffic->model);
 	} else {
 		ROW_EACH(node, data, node)

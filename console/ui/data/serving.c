@@ -62,23 +62,22 @@ get_model(struct ui_serving *serving, const char *name)
 bool
 serving_is_away(const struct ui_serving *serving, const char *node)
 {
-	return lookup_find(&serving->away, name_key(node)) != LOOKUP_NONE;
+	/* ROW_EACH() calls this for every row, so avoid hashing the name. */
+	return serving->away_count > 0 &&
+	    lookup_find(&serving->away, name_key(node)) != LOOKUP_NONE;
 }
 
-static void
-note_nodes(struct ui_serving *serving, const struct ui_data *data)
+void
+serving_note_nodes(struct ui_serving *serving, const struct ui_data *data)
 {
-	const struct data_table *nodes = &data->table[DROVER_TABLE_NODE];
-	const struct drover_node_row *node;
-	uint32_t slot;
-
-	if (lookup_begin(&serving->away, nodes->slots) != 0)
+	serving->away_count = 0;
+	if (lookup_begin(&serving->away,
+	    data->table[DROVER_TABLE_NODE].slots) != 0)
 		return;
-	for (slot = 0; slot < nodes->slots; slot++) {
-		node = data_row(data, DROVER_TABLE_NODE, slot);
-		if (node != NULL && node->state == DROVER_NODE_STATE_DOWN)
-			lookup_put(&serving->away, name_key(node->name), slot);
-	}
+	ROW_EACH(node, data, node)
+		if (node->state == DROVER_NODE_STATE_DOWN)
+			lookup_put(&serving->away, name_key(node->name),
+			    serving->away_count++);
 }
 
 static const void *
@@ -173,14 +172,6 @@ serving_explain(const struct ui_data *data,
 	    node ? "" : replica->backend, why != NULL ? why : "is up");
 }
 
-bool
-serving_is_pulling(const struct ui_serving *serving,
-    const struct drover_transfer_row *transfer)
-{
-	return transfer->state == DROVER_TRANSFER_STATE_RUNNING &&
-	    !serving_is_away(serving, transfer->node);
-}
-
 static void
 note_replica(struct ui_serving *serving, const struct ui_data *data,
     const struct replica_entry *replica)
@@ -233,7 +224,7 @@ note_replicas(struct ui_serving *serving, const struct ui_data *data)
 		note_replica(serving, data, &index.entries[i]);
 	replica_index_free(&index);
 	ROW_EACH(transfer, data, transfer)
-		if (serving_is_pulling(serving, transfer) &&
+		if (transfer->state == DROVER_TRANSFER_STATE_RUNNING &&
 		    (served = get_model(serving, transfer->model)) != NULL)
 			served->replicas[REPLICA_PULLING]++;
 }
@@ -280,8 +271,7 @@ note_routes(struct ui_serving *serving, const struct ui_data *data)
 	(void)lookup_begin(&serving->blocked,
 	    data->table[DROVER_TABLE_ROUTE].slots);
 	ROW_EACH(row, data, route) {
-		served = serving_is_away(serving, row->node) ? NULL :
-		    get_model(serving, row->model);
+		served = get_model(serving, row->model);
 		if (served == NULL)
 			continue;
 		key = replica_key(row->model, row->node, row->backend);
@@ -331,8 +321,7 @@ note_queues(struct ui_serving *serving, const struct ui_data *data)
 	struct model_summary *served;
 
 	ROW_EACH(row, data, queue) {
-		served = serving_is_away(serving, row->node) ? NULL :
-		    get_model(serving, row->model);
+		served = get_model(serving, row->model);
 		if (served == NULL)
 			continue;
 		add_queue(served, row, rates_note(&serving->queues,
@@ -356,7 +345,8 @@ note_failures(struct ui_serving *serving, const struct ui_data *data)
 	if (lookup_begin(&counted,
 	    data->table[DROVER_TABLE_TRAFFIC].slots) != 0)
 		return;
-	ROW_EACH(row, data, traffic) {
+	/* A total must not shrink when a node goes down. */
+	ROW_EACH_WITH_DOWN(row, data, traffic) {
 		served = find_model(serving, row->model);
 		if (served == NULL)
 			continue;
@@ -365,9 +355,8 @@ note_failures(struct ui_serving *serving, const struct ui_data *data)
 	}
 	ROW_EACH(row, data, queue) {
 		served = find_model(serving, row->model);
-		if (served == NULL || serving_is_away(serving, row->node) ||
-		    lookup_find(&counted, text_hash(served->key, row->node)) !=
-		    LOOKUP_NONE)
+		if (served == NULL || lookup_find(&counted,
+		    text_hash(served->key, row->node)) != LOOKUP_NONE)
 			continue;
 		served->failed = metric_plus(served->failed, row->failures);
 	}
@@ -465,8 +454,6 @@ note_usage(struct ui_serving *serving, const struct ui_data *data)
 	uint64_t key;
 
 	ROW_EACH(row, data, usage) {
-		if (serving_is_away(serving, row->node))
-			continue;
 		key = name_key(row->key);
 		found = lookup_find(&serving->by_key, key);
 		if (found == LOOKUP_NONE)
@@ -503,7 +490,6 @@ serving_note(struct ui_serving *serving, const struct ui_data *data)
 	    data->table[DROVER_TABLE_FAULT].slots +
 	    data->table[DROVER_TABLE_QUEUE].slots) != 0)
 		return;
-	note_nodes(serving, data);
 	note_routes(serving, data);
 	note_replicas(serving, data);
 	note_queues(serving, data);

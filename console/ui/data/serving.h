@@ -148,6 +148,7 @@ struct ui_serving {
 	struct lookup	 by_name;	/* index into models */
 	struct lookup	 by_key;	/* index into keys */
 	struct lookup	 away;		/* nodes that are down */
+	uint32_t	 away_count;
 	/* The enum replica_status of each slot in the model table. */
 	uint8_t		*statuses;
 	size_t		 status_count;
@@ -157,6 +158,9 @@ struct ui_serving {
 	struct rates	 usage;		/* requests, refused, tokens */
 };
 
+/* Record which nodes are down.  ROW_EACH() and serving_note() rely on this. */
+void	serving_note_nodes(struct ui_serving *serving,
+	    const struct ui_data *data);
 void	serving_note(struct ui_serving *serving, const struct ui_data *data);
 void	serving_release(struct ui_serving *serving);
 /* Find a model by any form of its name. Returns NULL if it is unknown. */
@@ -185,9 +189,6 @@ enum replica_state serving_replica(const struct ui_data *data,
 /* Say why a replica is not usable, as in "n1 is drained". */
 void	serving_explain(const struct ui_data *data,
 	    const struct drover_model_row *replica, char *text, size_t size);
-/* Return true if the transfer is running on a node that is not down. */
-bool	serving_is_pulling(const struct ui_serving *serving,
-	    const struct drover_transfer_row *transfer);
 /* Return true if the model was requested but no backend has it. */
 bool	served_is_missing(const struct model_summary *served);
 /* Return true if all backends that have the model are unresponsive. */

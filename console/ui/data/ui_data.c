@@ -5,6 +5,7 @@
 
 #include "data/ui_data.h"
 #include "rules/target.h"
+#include "shm/schema.h"
 #include "text.h"
 #include "text/stored/legacy_rows.h"
 
@@ -15,14 +16,28 @@ const uint32_t model_row_bytes[DROVER_TABLES] = {
 #undef TABLE
 };
 
+/* A table holds the reports of nodes if the node is a part of its key. */
+static size_t
+find_reporter(const struct segment_table *table)
+{
+	for (size_t i = 0; i < table->column_count; i++)
+		if (strcmp(table->columns[i].name, "node") == 0 &&
+		    table->columns[i].semantics == DROVER_SEMANTICS_ID)
+			return table->columns[i].offset;
+	return 0;
+}
+
 int
 data_init(struct ui_data *data)
 {
 	int i;
 
 	memset(data, 0, sizeof(*data));
-	for (i = 0; i < DROVER_TABLES; i++)
+	for (i = 0; i < DROVER_TABLES; i++) {
 		data->table[i].row_bytes = model_row_bytes[i];
+		data->reporter_offset[i] =
+		    find_reporter(&segment_core_schema.tables[i]);
+	}
 	data->events = calloc(DATA_EVENTS, sizeof(*data->events));
 	return data->events == NULL ? -ENOMEM : 0;
 }
@@ -99,6 +114,54 @@ upgrade_rows(struct ui_data *data)
 		legacy_fill_step((struct drover_step_row *)row);
 }
 
+#define CLEAR_CHAR(name)
+#define CLEAR_ENUM8(name)
+#define CLEAR_I64(name)
+#define CLEAR_F64(name)		row->name = NAN;
+#define COLUMN(name, type, ...)	CLEAR_##type(name)
+
+/* Loop over the rows of a table that belong to nodes that are down. */
+#define ROW_EACH_DOWN(table, TABLE)					\
+	for (struct drover_##table##_row *row = NULL; (row = (void *)	\
+	    data_next_with_down(data, DROVER_TABLE_##TABLE, row)) != NULL;) \
+		if (serving_is_away(&data->serving, row->node))
+
+/*
+ * Discard the last measurements and states of the nodes that are down, and
+ * their unfinished requests.  Older daemons and their flight logs keep them.
+ */
+static void
+clear_down_rows(struct ui_data *data)
+{
+	ROW_EACH_DOWN(device, DEVICE) {
+#include <drover/tables/device.def>
+	}
+	ROW_EACH_DOWN(backend, BACKEND) {
+#include <drover/tables/backend.def>
+		row->state = DROVER_BACKEND_STATE_UNKNOWN;
+	}
+	ROW_EACH_DOWN(model, MODEL) {
+		row->memory = row->memory_gpu = NAN;
+		row->expires = 0;
+		if (row->state != DROVER_MODEL_STATE_STORED)
+			row->state = DROVER_MODEL_STATE_UNKNOWN;
+	}
+	ROW_EACH_DOWN(route, ROUTE) {
+#include <drover/tables/route.def>
+	}
+	ROW_EACH_DOWN(queue, QUEUE) {
+#include <drover/tables/queue.def>
+	}
+	ROW_EACH_DOWN(process, PROCESS) {
+#include <drover/tables/process.def>
+		row->state = DROVER_PROCESS_STATE_UNKNOWN;
+	}
+	ROW_EACH_DOWN(request, REQUEST) {
+		if (row->state <= DROVER_REQUEST_STATE_RUNNING)
+			row->header.generation = 0;
+	}
+}
+
 void
 data_note(struct ui_data *data)
 {
@@ -116,9 +179,10 @@ data_note(struct ui_data *data)
 	}
 	if (news || !others)
 		data->others_ns = others ? data->now_ns : 0;
+	serving_note_nodes(&data->serving, data);
+	clear_down_rows(data);
 	serving_note(&data->serving, data);
 	recent_note(data);
-	gaps_apply(data);
 }
 
 const void *
@@ -145,7 +209,7 @@ data_slot(const struct ui_data *data, enum drover_core_table table,
 }
 
 const void *
-data_next(const struct ui_data *data, enum drover_core_table table,
+data_next_with_down(const struct ui_data *data, enum drover_core_table table,
     const void *row)
 {
 	uint32_t slot = row == NULL ? 0 : data_slot(data, table, row) + 1;
@@ -154,6 +218,19 @@ data_next(const struct ui_data *data, enum drover_core_table table,
 	while (next == NULL && slot < data->table[table].slots)
 		next = data_row(data, table, slot++);
 	return next;
+}
+
+const void *
+data_next(const struct ui_data *data, enum drover_core_table table,
+    const void *row)
+{
+	size_t offset = data->reporter_offset[table];
+
+	do
+		row = data_next_with_down(data, table, row);
+	while (row != NULL && offset != 0 &&
+	    serving_is_away(&data->serving, (const char *)row + offset));
+	return row;
 }
 
 const struct drover_node_row *
@@ -168,7 +245,15 @@ data_node(const struct ui_data *data, const char *name)
 const struct drover_backend_row *
 data_backend(const struct ui_data *data, const char *node, const char *name)
 {
-	ROW_EACH(row, data, backend)
+	return serving_is_away(&data->serving, node) ? NULL :
+	    data_backend_with_down(data, node, name);
+}
+
+const struct drover_backend_row *
+data_backend_with_down(const struct ui_data *data, const char *node,
+    const char *name)
+{
+	ROW_EACH_WITH_DOWN(row, data, backend)
 		if (strcmp(row->name, name) == 0 &&
 		    strcmp(row->node, node) == 0)
 			return row;
@@ -176,12 +261,12 @@ data_backend(const struct ui_data *data, const char *node, const char *name)
 }
 
 const struct drover_backend_row *
-data_target_backend(const struct ui_data *data, const char *target)
+data_target_with_down(const struct ui_data *data, const char *target)
 {
 	char own[TARGET_BYTES];
 
 	/* A long target contains hashes, so it cannot be split into names. */
-	ROW_EACH(row, data, backend) {
+	ROW_EACH_WITH_DOWN(row, data, backend) {
 		target_in_segment(own, row->node, row->name);
 		if (strcmp(own, target) == 0)
 			return row;
@@ -217,46 +302,4 @@ uint64_t
 data_node_hash(const char *name)
 {
 	return text_hash(TEXT_HASH_START, name);
-}
-
-#define CLEAR_CHAR(name)
-#define CLEAR_ENUM8(name)
-#define CLEAR_I64(name)
-#define CLEAR_F64(name)		row->name = NAN;
-#define COLUMN(name, type, ...)	CLEAR_##type(name)
-
-/* Loop over the rows of a table that belong to nodes that are down. */
-#define FOR_EACH_LOST(table, TABLE)					\
-	for (struct drover_##table##_row *row = NULL; (row = (void *)	\
-	    data_next(data, DROVER_TABLE_##TABLE, row)) != NULL;)	\
-		if (serving_is_away(&data->serving, row->node))
-
-void
-gaps_apply(struct ui_data *data)
-{
-	FOR_EACH_LOST(device, DEVICE) {
-#include <drover/tables/device.def>
-	}
-	FOR_EACH_LOST(backend, BACKEND) {
-#include <drover/tables/backend.def>
-	}
-	FOR_EACH_LOST(model, MODEL) {
-		row->memory = row->memory_gpu = NAN;
-		row->expires = 0;
-		if (row->state != DROVER_MODEL_STATE_STORED)
-			row->state = DROVER_MODEL_STATE_UNKNOWN;
-	}
-	FOR_EACH_LOST(route, ROUTE) {
-#include <drover/tables/route.def>
-	}
-	FOR_EACH_LOST(queue, QUEUE) {
-#include <drover/tables/queue.def>
-	}
-	FOR_EACH_LOST(process, PROCESS) {
-#include <drover/tables/process.def>
-	}
-	FOR_EACH_LOST(request, REQUEST) {
-		if (row->state <= DROVER_REQUEST_STATE_RUNNING)
-			row->header.generation = 0;
-	}
 }

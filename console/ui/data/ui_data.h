@@ -135,6 +135,8 @@ struct data_event {
 
 struct ui_data {
 	struct data_table	 table[DROVER_TABLES];
+	/* The offset of the node that reports a row, or 0 for shared state. */
+	size_t			 reporter_offset[DROVER_TABLES];
 	struct data_event	*events;	/* ring buffer */
 	uint64_t		 event_count;	/* total number ever added */
 	struct trends		 trends;
@@ -174,39 +176,51 @@ void	data_add_event(struct ui_data *data, const struct drover_event *event);
 /* Update the node trends and serving totals from the current snapshot. */
 void	data_note(struct ui_data *data);
 
-/* Return the row in a slot, or NULL if the slot is empty. */
-const void *data_row(const struct ui_data *data,
-	    enum drover_core_table table, uint32_t slot);
+/*
+ * Each node reports its own devices, backends, models, routes and so on.  Those
+ * rows remain while the node is down, but are then out of date, so the plain
+ * iterators and lookups skip them.  The forms "with down" include them, for
+ * callers that need names or history, or that mark the row's node as down.
+ * Both forms return all nodes and all shared state, such as faults and plans.
+ */
+
 /* Return the next used row, or NULL at the end. Pass NULL to get the first. */
 const void *data_next(const struct ui_data *data,
 	    enum drover_core_table table, const void *row);
+const void *data_next_with_down(const struct ui_data *data,
+	    enum drover_core_table table, const void *row);
+
 /* Run the following statement with a new variable "row" for each used row. */
 #define ROW_EACH(row, data, table)					\
+	ROW_LOOP(data_next, row, data, table)
+#define ROW_EACH_WITH_DOWN(row, data, table)				\
+	ROW_LOOP(data_next_with_down, row, data, table)
+#define ROW_LOOP(next, row, data, table)				\
 	for (const struct drover_##table##_row *row = NULL;		\
-	    (row = data_next(data, (int)DATA_TABLE_##table, row)) != NULL;)
+	    (row = next(data, (int)DATA_TABLE_##table, row)) != NULL;)
+
+/*
+ * Return the row in a slot that data_slot() gave, or NULL if the slot is empty.
+ * The row's node may be down.
+ */
+const void *data_row(const struct ui_data *data,
+	    enum drover_core_table table, uint32_t slot);
 uint32_t data_slot(const struct ui_data *data, enum drover_core_table table,
 	    const void *row);
 const struct drover_node_row *data_node(const struct ui_data *data,
 	    const char *name);
 const struct drover_backend_row *data_backend(const struct ui_data *data,
 	    const char *node, const char *name);
+const struct drover_backend_row *data_backend_with_down(
+	    const struct ui_data *data, const char *node, const char *name);
 /* Return the backend that a fault, plan or step targets, or NULL. */
-const struct drover_backend_row *data_target_backend(const struct ui_data *data,
-	    const char *target);
+const struct drover_backend_row *data_target_with_down(
+	    const struct ui_data *data, const char *target);
 bool	data_has_others(const struct ui_data *data);
 /* Return event i, where 0 is the newest, or NULL if it is no longer kept. */
 const struct data_event *data_event(const struct ui_data *data, uint64_t i);
 uint64_t data_events(const struct ui_data *data);
 
 uint64_t data_node_hash(const char *name);
-
-/* Discard the last values of nodes that are down. */
-
-/*
- * Set the measurements of such nodes to NaN, and remove their unfinished
- * requests.  Older daemons and their flight logs keep these values.  Call this
- * after serving_note().
- */
-void	gaps_apply(struct ui_data *data);
 
 #endif

@@ -207,7 +207,7 @@ offer_sources(struct completion *completion, const struct ui_data *data,
 		offer_words(completion, data, WORDS_MODELS);
 	/* Where a node is valid too, its backends wait for the slash. */
 	if (strstr(sources, "backends") != NULL && completion->count == 0)
-		ROW_EACH(backend, data, backend) {
+		ROW_EACH_WITH_DOWN(backend, data, backend) {
 			str_setf(name, sizeof(name), "%s/%s", backend->node,
 			    backend->name);
 			offer_word(completion, name);

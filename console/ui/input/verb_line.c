@@ -161,7 +161,8 @@ verb_line_expand_all(struct ui *ui, const struct ui_data *data)
 	    strcmp(json_get_text(action->body, "node"), "all") != 0)
 		return;
 	action->rest = json_array();
-	ROW_EACH(row, data, backend)
+	/* As in droverctl, no backend is left out silently. */
+	ROW_EACH_WITH_DOWN(row, data, backend)
 		if (backend_traits(row->kind)->manages_models &&
 		    row->repair != DROVER_REPAIR_AGENTLESS)
 			json_array_append_new(action->rest,

@@ -54,8 +54,7 @@ find_routes(const struct ui_data *data, bool ejected, struct found *found)
 
 	ROW_EACH(row, data, route) {
 		if ((row->breaker == DROVER_BREAKER_CLOSED) != ejected ||
-		    (ejected && !row->ejected) ||
-		    serving_is_away(&data->serving, row->node))
+		    (ejected && !row->ejected))
 			continue;
 		sign = sign_of(SIGN_BREAKER, row->breaker);
 		hurdle = add_hurdle(found, ejected ? ROLE_WARNING : sign.role,

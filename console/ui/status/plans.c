@@ -169,12 +169,11 @@ stops_servers(const struct drover_step_row *step)
 static double
 count_running(const struct ui_data *data, const struct drover_step_row *step)
 {
-	const struct drover_backend_row *row = NULL;
 	char target[TARGET_BYTES];
 	double running = 0;
 	bool found = false;
 
-	while ((row = data_next(data, DROVER_TABLE_BACKEND, row)) != NULL) {
+	ROW_EACH(row, data, backend) {
 		target_in_segment(target, row->node, row->name);
 		if (strcmp(target, step->target) != 0 &&
 		    strcmp(row->node, step->target) != 0)

@@ -56,7 +56,7 @@ find_models(struct affected_set *set, const struct ui_data *data,
 	add_model(set, data, serving_find(&data->serving, fault->device));
 	if (set->model_count > 0)
 		return;
-	ROW_EACH(replica, data, model)
+	ROW_EACH_WITH_DOWN(replica, data, model)
 		if (is_on_target(replica, fault->target))
 			add_model(set, data,
 			    serving_find(&data->serving, replica->name));
@@ -110,7 +110,7 @@ static void
 find_clients(struct affected_set *set, const struct ui_data *data,
     const struct drover_fault_row *fault)
 {
-	ROW_EACH(request, data, request) {
+	ROW_EACH_WITH_DOWN(request, data, request) {
 		bool queued = request->state == DROVER_REQUEST_STATE_WAITING;
 		const struct model_summary *served;
 		struct affected_client *client;

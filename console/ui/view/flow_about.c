@@ -139,7 +139,7 @@ view_describe_step(const struct ui_data *data,
 		str_clip(method, sizeof(method), "kill its runner process");
 	if (strchr(step->target, '/') != NULL &&
 	    strcmp(step->operation, "backend.restart") == 0)
-		backend_method(data, data_target_backend(data, step->target),
+		backend_method(data, data_target_with_down(data, step->target),
 		    method);
 	str_add(text, STEP_BYTES, "%s%s%s%s",
 	    target ? "" : " on ", target ? "" : step->target,
@@ -365,7 +365,7 @@ add_backend(struct flow *flow, const struct ui_data *data)
 	if (str_build(node, sizeof(node), "%.*s",
 	    (int)(name - flow->action.name), flow->action.name) != 0)
 		return;
-	backend = data_backend(data, node, name + 1);
+	backend = data_backend_with_down(data, node, name + 1);
 	if (backend == NULL)
 		return;
 	backend_method(data, backend, text);

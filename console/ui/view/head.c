@@ -53,12 +53,11 @@ compute_totals(const struct ui_data *data)
 		sum.memory = fmax(sum.memory, node->memory_used);
 	}
 	/* Count the rows, because a node that is down reports no totals. */
-	ROW_EACH(backend, data, backend) {
+	ROW_EACH_WITH_DOWN(backend, data, backend) {
 		sum.backends++;
 		sum.backends_asleep +=
 		    backend->state == DROVER_BACKEND_STATE_ASLEEP;
-		sum.backends_up += backend->state == DROVER_BACKEND_STATE_UP &&
-		    !serving_is_away(&data->serving, backend->node);
+		sum.backends_up += backend->state == DROVER_BACKEND_STATE_UP;
 	}
 	if (!isnan(data->recent.now[TRAFFIC_ttft_p50]))
 		sum.ttft = data->recent.now[TRAFFIC_ttft_p50];

@@ -344,7 +344,7 @@ describe_affected(const struct ui_data *data, const struct selection *about,
 	if (lookup_begin(&counted, data->serving.count) != 0)
 		return;
 	for (pass = 0; pass < 2; pass++)
-		ROW_EACH(row, data, model) {
+		ROW_EACH_WITH_DOWN(row, data, model) {
 			if (strcmp(row->node, about->node->name) != 0 ||
 			    (about->backend != NULL &&
 			    strcmp(row->backend, about->backend->name) != 0))

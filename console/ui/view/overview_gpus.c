@@ -89,7 +89,7 @@ overview_gpus_items(const struct ui_data *data, int many, struct ui_list *list)
 	uint64_t key;
 
 	(void)lookup_begin(&equipped, data->table[DROVER_TABLE_DEVICE].slots);
-	ROW_EACH(gpu, data, device) {
+	ROW_EACH_WITH_DOWN(gpu, data, device) {
 		if (gpu->kind != DROVER_DEVICE_KIND_GPU)
 			continue;
 		key = data_node_hash(gpu->node);

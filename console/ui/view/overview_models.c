@@ -141,20 +141,18 @@ static void
 draw_replicas(const struct ui_data *data, const struct overview_list *list,
     const struct model_grid *columns, struct grid *grid)
 {
-	const struct drover_model_row *row;
 	int state, x, y;
 
 	/* Draw worse states last, for nodes with several replicas. */
 	for (state = 0; state < REPLICA_STATES; state++)
-		for (row = NULL; (row = data_next(data, DROVER_TABLE_MODEL,
-		    row)) != NULL;)
+		ROW_EACH_WITH_DOWN(row, data, model)
 			if ((int)serving_replica(data, row) == state &&
 			    locate_cell(data, list, columns, row->name,
 			    row->node, &y, &x))
 				grid_glyph(grid, y, x, signs[state].role,
 				    signs[state].glyph);
 	ROW_EACH(transfer, data, transfer) {
-		if (!serving_is_pulling(&data->serving, transfer) ||
+		if (transfer->state != DROVER_TRANSFER_STATE_RUNNING ||
 		    !locate_cell(data, list, columns, transfer->model,
 		    transfer->node, &y, &x))
 			continue;

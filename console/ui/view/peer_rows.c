@@ -35,8 +35,7 @@ peer_worst(const struct ui_data *data, const struct drover_peer_row *peer)
 	const struct drover_peer_row *worst = peer;
 
 	ROW_EACH(row, data, peer) {
-		if (strcmp(row->name, peer->name) != 0 ||
-		    serving_is_away(&data->serving, row->node))
+		if (strcmp(row->name, peer->name) != 0)
 			continue;
 		worst = row;
 		if (row->state != DROVER_BACKEND_STATE_UP)
@@ -50,7 +49,7 @@ compute_totals(const struct ui_data *data, const char *name)
 {
 	struct total total = { 0 };
 
-	ROW_EACH(row, data, peer) {
+	ROW_EACH_WITH_DOWN(row, data, peer) {
 		if (strcmp(row->name, name) != 0)
 			continue;
 		total.requests += row->requests;
@@ -102,7 +101,7 @@ peer_detail_draw(const struct ui_data *data,
 		return;
 	grid_rule(grid, y++, peer->name);
 	grid_print(grid, y++, 0, ROLE_DIM, "peer cluster at %s", peer->url);
-	while (y < end && (row = data_next(data, DROVER_TABLE_PEER,
+	while (y < end && (row = data_next_with_down(data, DROVER_TABLE_PEER,
 	    row)) != NULL)
 		if (strcmp(row->name, peer->name) == 0)
 			grid_print(grid, y++, 0, ROLE_TEXT, "%s: %s", row->node,

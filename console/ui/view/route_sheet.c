@@ -241,7 +241,10 @@ route_draw_why(const struct ui_data *data, const struct drover_route_row *row,
 {
 	char why[TABLE_VIEW_CELL_BYTES];
 
-	route_why(row, data->now_ns, why, sizeof(why));
+	if (get_trouble(data, row) == TROUBLE_AWAY)
+		str_clip(why, sizeof(why), "its node is down");
+	else
+		route_why(row, data->now_ns, why, sizeof(why));
 	grid_glyph(grid, y, TABLE_VIEW_FIRST, ROLE_DIM, GLYPH_BRANCH);
 	grid_rest(grid, y, TABLE_VIEW_FIRST + 2, row->breaker ==
 	    DROVER_BREAKER_OPEN ? ROLE_MAJOR : ROLE_WARNING, why);
@@ -270,7 +273,7 @@ route_items(const struct ui_data *data, const struct model_summary *served,
 {
 	int first = list->count;
 
-	ROW_EACH(row, data, route)
+	ROW_EACH_WITH_DOWN(row, data, route)
 		if (serving_find(&data->serving, row->model) == served)
 			list_add(list, kind, data_slot(data,
 			    DROVER_TABLE_ROUTE, row), text_hash(text_hash(

@@ -192,7 +192,7 @@ view_fault_about(const struct ui_data *data,
 	selection->fault = fault;
 	selection->node = data_node(data, fault->node);
 	if (strchr(fault->target, '/') != NULL)
-		selection->backend = data_target_backend(data, fault->target);
+		selection->backend = data_target_with_down(data, fault->target);
 	selection->page = fault->page;
 	selection->wrong = fault_is_trouble(fault);
 	selection->waits = plan_of_fault(data, fault->id);

@@ -111,7 +111,8 @@ view_copy_about(const struct ui_data *data, const struct drover_model_row *copy,
     struct selection *selection)
 {
 	selection->copy = copy;
-	selection->backend = data_backend(data, copy->node, copy->backend);
+	selection->backend = data_backend_with_down(data, copy->node,
+	    copy->backend);
 }
 
 void

@@ -99,7 +99,7 @@ add_copies(const struct ui_data *data, const struct model_summary *served,
 		return;
 	for (i = 0; i < list->count; i++)
 		lookup_put(&known, list->items[i].key, 0);
-	ROW_EACH(row, data, model) {
+	ROW_EACH_WITH_DOWN(row, data, model) {
 		if (!names_model(data, served, row->name))
 			continue;
 		key = text_hash(text_hash(TEXT_HASH_START, row->node),
@@ -369,7 +369,7 @@ static const struct drover_model_row *
 find_replica(const struct ui_data *data, const struct model_summary *served,
     const struct drover_backend_row *backend)
 {
-	ROW_EACH(row, data, model)
+	ROW_EACH_WITH_DOWN(row, data, model)
 		if (strcmp(row->node, backend->node) == 0 &&
 		    strcmp(row->backend, backend->name) == 0 &&
 		    names_model(data, served, row->name))
@@ -394,7 +394,8 @@ model_about(const struct ui_data *data, const struct ui *ui,
 		return;
 	selection->node = data_node(data, node);
 	if (backend != NULL)
-		selection->backend = data_backend(data, node, backend);
+		selection->backend = data_backend_with_down(data, node,
+		    backend);
 	if (selection->backend != NULL)
 		selection->copy = find_replica(data, served,
 		    selection->backend);

@@ -44,7 +44,7 @@ pick_transfers(const struct ui_data *data, int max,
 	int count = 0, i;
 
 	max = max < TRANSFERS_MOST ? max : TRANSFERS_MOST;
-	ROW_EACH(row, data, transfer) {
+	ROW_EACH_WITH_DOWN(row, data, transfer) {
 		if (!is_running(row) && data->now_ns - row->ended > SHOWN_NS)
 			continue;
 		for (i = count; i > 0 && sorts_before(row, picked[i - 1]); i--)
@@ -94,7 +94,8 @@ transfer_draw(const struct ui_data *data,
 	double share = row->size > 0 ? row->done / row->size : NAN;
 	int x = 2, wide = grid->width / 5;
 	struct sign sign = sign_of(SIGN_TRANSFER_STATE, row->state);
-	bool pulling = serving_is_pulling(&data->serving, row);
+	bool pulling = is_running(row) &&
+	    !serving_is_away(&data->serving, row->node);
 	char text[3 * FORMAT_BYTES + 16];
 
 	if (is_running(row) && !pulling)

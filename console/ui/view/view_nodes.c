@@ -117,7 +117,7 @@ add_backends(const struct ui_data *data, struct ui_list *list, const char *node,
 {
 	uint64_t key;
 
-	ROW_EACH(row, data, backend) {
+	ROW_EACH_WITH_DOWN(row, data, backend) {
 		if (strcmp(row->node, node) != 0)
 			continue;
 		key = text_hash(node_key, row->name);

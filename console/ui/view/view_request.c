@@ -31,7 +31,7 @@ static const char *const labels[LINES] = {
 static const struct drover_request_row *
 request_find(const struct ui_data *data, const char *id)
 {
-	ROW_EACH(row, data, request)
+	ROW_EACH_WITH_DOWN(row, data, request)
 		if (strcmp(row->id, id) == 0)
 			return row;
 	return NULL;

@@ -49,7 +49,7 @@ requests_items(const struct ui_data *data, const struct ui *ui,
 {
 	char text[640];
 
-	ROW_EACH(row, data, request) {
+	ROW_EACH_WITH_DOWN(row, data, request) {
 		if (ui->filter[SCREEN_REQUESTS][0] != '\0') {
 			row_text(row, text, sizeof(text));
 			if (!text_contains(text, ui->filter[SCREEN_REQUESTS]))

@@ -356,7 +356,7 @@ status_line_shows_worst_problem(void)
 	}
 	set_plan(0, DROVER_PLAN_STATE_SUCCEEDED);
 	stage.data.table[DROVER_TABLE_QUEUE].slots = 0;
-	serving_note(&stage.data.serving, &stage.data);
+	data_note(&stage.data);
 	stage_draw(&stage);
 	CU_ASSERT(stage_shows(&stage,
 	    "!minor  gpu on n02 keeps exiting"));

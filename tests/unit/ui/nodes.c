@@ -142,7 +142,7 @@ values_that_stop_updating_marked_stale(void)
 	cluster_node(&stage, "n2")->severity = DROVER_SEVERITY_INFO;
 	cluster_node(&stage, "n3")->state = DROVER_NODE_STATE_UP;
 	stage.data.table[DROVER_TABLE_MODEL].slots = 0;
-	serving_note(&stage.data.serving, &stage.data);
+	data_note(&stage.data);
 	/* An open fault would take precedence over stale data. */
 	CU_ASSERT_FALSE(stage_shows(&stage, "\342\227\217 ok"));
 	clear_trouble();

@@ -30,7 +30,7 @@ row_of(enum drover_core_table table, uint32_t slot)
 static void
 note(void)
 {
-	serving_note(&stage.data.serving, &stage.data);
+	data_note(&stage.data);
 	stage_draw(&stage);
 }
 
