@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "lib/util.h"
+#include "traits.h"
 
 /* States that are further apart do not show when a fault returned. */
 #define GAP_NS	(15 * NS_PER_S)
@@ -67,10 +68,9 @@ static bool
 can_explain(const struct drover_fault_row *root,
     const struct drover_fault_row *fault)
 {
-	if (strcmp(root->class, "node.down") != 0 &&
-	    strcmp(root->class, "node.isolated") != 0)
+	if (!traits_class_is_absence(root->class))
 		return true;
-	return strcmp(fault->class, "model.unavailable") == 0 &&
+	return traits_class_has(fault->class, CLASS_OUTAGE) &&
 	    strcmp(fault->target, root->target) == 0;
 }
 

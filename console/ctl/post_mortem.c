@@ -18,6 +18,7 @@
 #include "store/counts_tracker.h"
 #include "store/flight_reader.h"
 #include "text.h"
+#include "traits.h"
 #include "utc.h"
 
 #define CODE(text)	format_code((char[512]){ "" }, text)
@@ -56,7 +57,7 @@ static bool
 is_drill(const struct flight_image *image, const struct episode *episode)
 {
 	INCIDENT_EACH(plan, image, plan)
-		if (strcmp(plan->strategy, "drill.observe") == 0 &&
+		if (traits_plan_observes_drill(plan->strategy) &&
 		    strcmp(plan->target, episode->last.target) == 0 &&
 		    strcmp(plan->target, plan->node) != 0 &&
 		    episode->start_ns >= plan->proposed - DRILL_LEAD_NS &&

@@ -12,6 +12,7 @@
 #include "perform.h"
 #include "reply_detail.h"
 #include "text.h"
+#include "traits.h"
 
 static double
 get_number(const json_t *object, const char *member)
@@ -175,7 +176,7 @@ report_cleanup(FILE *stream, const json_t *response)
 	const json_t *plan = json_array_get(json_object_get(response,
 	    "plans"), 0);
 
-	if (strcmp(json_get_text(plan, "strategy"), "disk.clean") == 0)
+	if (traits_plan_has(json_get_text(plan, "strategy"), PLAN_LISTS_FILES))
 		list_impact(stream, response);
 }
 

@@ -14,6 +14,7 @@
 #include "perform.h"
 #include "rules/plan.h"
 #include "text/stored/legacy_text.h"
+#include "traits.h"
 
 #define POLL_MS		250
 
@@ -168,7 +169,7 @@ poll_series(void *context)
 	}
 	plan = json_array_get(json_object_get(document, "plans"), 0);
 	print_progress(progress, plan, json_object_get(document, "steps"));
-	if (strcmp(json_get_text(plan, "strategy"), "drill.observe") == 0)
+	if (traits_plan_observes_drill(json_get_text(plan, "strategy")))
 		print_proposal(progress, plan);
 	ended = json_get_integer(plan, "end_ms") != 0 &&
 	    !json_get_flag(document, "continues");
@@ -185,7 +186,8 @@ poll_series(void *context)
 		    "see drover-rollout(7)\n");
 	if (json_get_integer(plan, "successor") != 0) {
 		progress->plan = json_get_integer(plan, "successor");
-		if (str_has_prefix(json_get_text(plan, "strategy"), "drill."))
+		if (traits_plan_has(json_get_text(plan, "strategy"),
+		    PLAN_DRILL))
 			fprintf(stderr, "to stop the drill: droverctl rollback "
 			    "%lld -r REASON\n", (long long)progress->plan);
 		memset(progress->seen, 0, sizeof(progress->seen));

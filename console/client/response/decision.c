@@ -10,6 +10,7 @@
 #include "list.h"
 #include "reply_detail.h"
 #include "text.h"
+#include "traits.h"
 
 #define LINE_BYTES	512
 #define NAMES_BYTES	256
@@ -224,8 +225,8 @@ describe_reasons(const json_t *plans, const struct decision_output *output)
 	size_t i;
 
 	json_array_foreach(plans, i, plan)
-		if (i == 0 || strcmp(json_get_text(plan, "strategy"),
-		    "settings.restore") == 0)
+		if (i == 0 || traits_plan_has(json_get_text(plan, "strategy"),
+		    PLAN_LISTS_SETTINGS))
 			emit_line(output, "", false, "P%lld: %s",
 			    (long long)json_get_integer(plan, "id"),
 			    json_get_text(plan, "reason"));

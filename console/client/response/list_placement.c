@@ -5,6 +5,7 @@
 #include "lib/json_get.h"
 #include "lib/str.h"
 #include "list.h"
+#include "traits.h"
 
 /* List at most this many backends per line; the JSON output has all of them. */
 #define NAMED_MAX	4
@@ -41,9 +42,9 @@ print_move(FILE *stream, const char *model, const json_t *move)
 
 	list_word(move, "class", class);
 	list_word(move, "target", target);
-	if (strcmp(class, "placement.short") == 0)
+	if (traits_class_has(class, CLASS_ADDS_REPLICA))
 		fprintf(stream, "%s will be added to %s", model, target);
-	else if (strcmp(class, "placement.idle") == 0)
+	else if (traits_class_has(class, CLASS_REMOVES_REPLICA))
 		fprintf(stream, "%s will be removed from %s", model, target);
 	else
 		fprintf(stream, "%s cannot be placed", model);

@@ -14,6 +14,7 @@
 #include "text.h"
 #include "text/fault_tally.h"
 #include "text/fault_text.h"
+#include "traits.h"
 
 #define LINE_BYTES	1024
 #define LABEL_WIDTH	10
@@ -302,7 +303,8 @@ print_repair(const struct summary *summary,
 		if (awaits_approval(plan)) {
 			waiting++;
 			id = json_get_integer(plan, "id");
-		} else if (!is_one_of(plan, "strategy", "watch")) {
+		} else if (!traits_plan_waits(json_get_text(plan,
+		    "strategy"))) {
 			active++;
 		}
 	}
@@ -330,7 +332,8 @@ print_group(const struct summary *summary,
 	json_array_foreach(problem->faults, i, fault) {
 		json_object_set_new(targets, json_get_text(fault, "target"),
 		    json_null());
-		if (is_one_of(fault, "class", "model.unavailable"))
+		if (traits_class_has(json_get_text(fault, "class"),
+		    CLASS_OUTAGE))
 			outage = json_get_text(fault, "text");
 	}
 	print_line(summary, severity_word(problem->severity), "G%lld %s",

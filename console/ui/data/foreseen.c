@@ -12,6 +12,7 @@
 #include "lib/str.h"
 #include "lib/util.h"
 #include "store/series_traffic.h"
+#include "traits.h"
 
 static const struct drover_prediction_row *
 find_prediction(const struct ui_data *data, const struct graph_curve *curve)
@@ -178,13 +179,6 @@ forecast_at(const struct forecast *forecast, int column)
 	};
 }
 
-bool
-fault_class_is_unusual(const char *class)
-{
-	return strcmp(class, "unusual") == 0 ||
-	    strcmp(class, "backend.unusual") == 0;
-}
-
 /* Return the first metric that is named in a text, or NULL. */
 static const char *
 find_metric_in_text(const char *text, bool backend)
@@ -230,7 +224,7 @@ fault_metric(const char *class, const char *target, const char *device,
 	spec[0] = '\0';
 	if (kind == NULL)
 		return;
-	if (fault_class_is_unusual(class))
+	if (traits_class_has(class, CLASS_ANOMALY))
 		name = find_metric_in_text(text, backend != NULL);
 	if (name == NULL)
 		name = "";

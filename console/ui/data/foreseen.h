@@ -57,11 +57,6 @@ int64_t	foreseen_until(const struct ui_data *data, const struct graph *graph);
 struct scale foreseen_scale(const struct ui_data *data,
 	    const struct graph *graph, int curve);
 
-/*
- * Map a fault or a prediction to the metric that illustrates
- * it.
- */
-bool	fault_class_is_unusual(const char *class);
 
 /*
  * Write a graph spec, such as "filesystem/models:used_share", for the metric

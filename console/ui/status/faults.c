@@ -2,6 +2,7 @@
 
 #include "data/foreseen.h"
 #include "status/status.h"
+#include "traits.h"
 
 const struct drover_fault_row *
 fault_with_id(const struct ui_data *data, int64_t id)
@@ -24,7 +25,7 @@ fault_next_unusual(const struct ui_data *data, const char *node,
 {
 	while ((row = data_next(data, DROVER_TABLE_FAULT, row)) != NULL)
 		if (!fault_is_over(row) && strcmp(row->node, node) == 0 &&
-		    fault_class_is_unusual(row->class))
+		    traits_class_has(row->class, CLASS_ANOMALY))
 			break;
 	return row;
 }

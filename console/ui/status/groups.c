@@ -3,6 +3,7 @@
 
 #include "lib/str.h"
 #include "status/status.h"
+#include "traits.h"
 
 int64_t
 group_of_plan(const struct ui_data *data, const struct drover_plan_row *plan)
@@ -37,7 +38,7 @@ group_count_plans(const struct ui_data *data, int64_t group)
 			plans.queued++;
 			if (plan->blocked_by[0] != '\0' && !plan->guards_pass)
 				plans.guard = plan->blocked_by;
-		} else if (strcmp(plan->strategy, "watch") != 0) {
+		} else if (!traits_plan_waits(plan->strategy)) {
 			plans.running++;
 		}
 	}

@@ -11,6 +11,7 @@
 #include "status/status.h"
 #include "text/guard_text.h"
 #include "text/plan_row.h"
+#include "traits.h"
 
 bool
 plan_is_manual(const struct drover_plan_row *plan)
@@ -156,27 +157,17 @@ plan_goes_back(const struct ui_data *data, const struct drover_plan_row *plan)
 	return false;
 }
 
-/* Return true if the step stops a backend or a whole machine. */
-static bool
-stops_servers(const struct drover_step_row *step)
-{
-	return strcmp(step->operation, "backend.restart") == 0 ||
-	    strcmp(step->operation, "settings.restore") == 0 ||
-	    strcmp(step->operation, "node.fence") == 0;
-}
-
 /* Return the number of requests running on the target, or NaN if unknown. */
 static double
-count_running(const struct ui_data *data, const struct drover_step_row *step)
+count_running(const struct ui_data *data, const char *target)
 {
-	char target[TARGET_BYTES];
+	char own[TARGET_BYTES];
 	double running = 0;
 	bool found = false;
 
 	ROW_EACH(row, data, backend) {
-		target_in_segment(target, row->node, row->name);
-		if (strcmp(target, step->target) != 0 &&
-		    strcmp(row->node, step->target) != 0)
+		target_in_segment(own, row->node, row->name);
+		if (strcmp(own, target) != 0 && strcmp(row->node, target) != 0)
 			continue;
 		found = true;
 		running += isnan(row->in_flight) ? row->slots_busy :
@@ -185,36 +176,36 @@ count_running(const struct ui_data *data, const struct drover_step_row *step)
 	return found ? running : NAN;
 }
 
+void
+plan_describe_cut(const struct ui_data *data, const char *target,
+    char text[PLAN_CUTS_BYTES])
+{
+	double running = count_running(data, target);
+
+	if (isnan(running))
+		str_fmt(text, PLAN_CUTS_BYTES,
+		    "requests running on %s will be interrupted", target);
+	else if (!(running > 0))
+		str_fmt(text, PLAN_CUTS_BYTES,
+		    "none interrupted: no requests are running on %s", target);
+	else
+		str_fmt(text, PLAN_CUTS_BYTES, "requests running on %s will be "
+		    "interrupted: %.0f now", target, running);
+}
+
 bool
 plan_cuts(const struct ui_data *data,
     const struct drover_step_row *const *steps, int count,
     char text[PLAN_CUTS_BYTES])
 {
-	double running;
-	int i;
-
-	for (i = 0; i < count; i++) {
-		/* These steps wait until no requests are running. */
-		if (strcmp(steps[i]->operation, "drain") == 0 ||
-		    strcmp(steps[i]->operation, "backend.settle") == 0)
+	for (int i = 0; i < count; i++) {
+		if (traits_step_has(steps[i]->operation, STEP_AWAITS_IDLE))
 			break;
-		if (!stops_servers(steps[i]) ||
-		    steps[i]->state == DROVER_STEP_STATE_DONE)
-			continue;
-		running = count_running(data, steps[i]);
-		if (isnan(running))
-			str_fmt(text, PLAN_CUTS_BYTES,
-			    "requests running on %s will be interrupted",
-			    steps[i]->target);
-		else if (!(running > 0))
-			str_fmt(text, PLAN_CUTS_BYTES,
-			    "none interrupted: no requests are running on %s",
-			    steps[i]->target);
-		else
-			str_fmt(text, PLAN_CUTS_BYTES, "requests running on "
-			    "%s will be interrupted: %.0f now",
-			    steps[i]->target, running);
-		return true;
+		if (traits_step_has(steps[i]->operation, STEP_INTERRUPTS) &&
+		    steps[i]->state != DROVER_STEP_STATE_DONE) {
+			plan_describe_cut(data, steps[i]->target, text);
+			return true;
+		}
 	}
 	return false;
 }

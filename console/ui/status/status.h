@@ -215,6 +215,9 @@ bool	plan_goes_back(const struct ui_data *data,
 bool	plan_cuts(const struct ui_data *data,
 	    const struct drover_step_row *const *steps, int count,
 	    char text[PLAN_CUTS_BYTES]);
+/* Describe the requests that stopping a backend or node would interrupt. */
+void	plan_describe_cut(const struct ui_data *data, const char *target,
+	    char text[PLAN_CUTS_BYTES]);
 /* Format the state and decision, as in "running; approved by alice 5s ago". */
 void	plan_decision(const struct drover_plan_row *plan, int64_t now_ns,
 	    char *text, size_t size);

@@ -10,6 +10,7 @@
 #include "lib/util.h"
 #include "rules/target.h"
 #include "status/status.h"
+#include "traits.h"
 #include "view/view.h"
 
 /* The risk scores from which a plan is shown as medium or high risk. */
@@ -138,7 +139,7 @@ view_describe_step(const struct ui_data *data,
 	if (step->force)
 		str_clip(method, sizeof(method), "kill its runner process");
 	if (strchr(step->target, '/') != NULL &&
-	    strcmp(step->operation, "backend.restart") == 0)
+	    traits_step_has(step->operation, STEP_RESTARTS))
 		backend_method(data, data_target_with_down(data, step->target),
 		    method);
 	str_add(text, STEP_BYTES, "%s%s%s%s",
@@ -167,17 +168,6 @@ add_steps(struct flow *flow, const struct ui_data *data,
 			    "%lld. %s", (long long)steps[i]->n, text);
 	}
 	return added;
-}
-
-static bool
-is_reversible(const struct drover_plan_row *plan)
-{
-#define STRATEGY(NAME, number, name, risk, duration_ms, cost, undo, ...) \
-	(undo && strcmp(plan->strategy, name) == 0) ||
-	return
-#include <drover/tables/strategies.def>
-	    false;
-#undef STRATEGY
 }
 
 static const struct drover_arm_row *
@@ -291,7 +281,7 @@ add_plan(struct flow *flow, const struct ui_data *data)
 	fault = plan_fault(data, plan);
 	/* Only the reason lists the settings that the approval covers. */
 	if (fault != NULL && flow->action.verb == VERB_APPROVE &&
-	    strcmp(plan->strategy, "settings.restore") == 0)
+	    traits_plan_has(plan->strategy, PLAN_LISTS_SETTINGS))
 		add_line(flow, ROLE_STRONG, "settings", "%s", plan->reason);
 	if (fault != NULL)
 		add_fault(flow, fault);
@@ -309,7 +299,7 @@ add_plan(struct flow *flow, const struct ui_data *data)
 		add_group(flow, data, plan);
 	}
 	count = add_steps(flow, data, steps, count, true);
-	if (count == 0 || !is_reversible(plan))
+	if (count == 0 || !traits_plan_is_reversible(plan->strategy))
 		add_line(flow, ROLE_WARNING, count == 0 ? "undo" : "",
 		    "%s cannot be undone", plan->strategy);
 }
@@ -354,7 +344,6 @@ add_backend(struct flow *flow, const struct ui_data *data)
 {
 	const char *name = strchr(flow->action.name, '/');
 	const struct drover_backend_row *backend;
-	struct drover_step_row step = {.undo_of = 0};
 	char node[sizeof(backend->node)], target[TARGET_BYTES];
 	char text[PLAN_CUTS_BYTES];
 
@@ -370,11 +359,9 @@ add_backend(struct flow *flow, const struct ui_data *data)
 		return;
 	backend_method(data, backend, text);
 	add_line(flow, ROLE_TEXT, "method", "%s", text);
-	str_fmt(step.operation, sizeof(step.operation), "backend.restart");
 	target_in_segment(target, backend->node, backend->name);
-	str_set(step.target, sizeof(step.target), target);
-	if (plan_cuts(data, &(const struct drover_step_row *){&step}, 1, text))
-		add_line(flow, ROLE_WARNING, "requests", "%s", text);
+	plan_describe_cut(data, target, text);
+	add_line(flow, ROLE_WARNING, "requests", "%s", text);
 }
 
 void

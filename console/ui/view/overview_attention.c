@@ -14,6 +14,7 @@
 #include "state/ui.h"
 #include "status/status.h"
 #include "text.h"
+#include "traits.h"
 #include "view/overview.h"
 
 #define TEXT_BYTES	512
@@ -89,13 +90,13 @@ is_listed(const struct ui_data *data, const struct drover_fault_row *fault,
 		return false;
 	/* The other faults of a node that is down are out of date. */
 	if (serving_is_away(&data->serving, fault->node))
-		return strcmp(fault->class, "node.down") == 0;
+		return traits_class_has(fault->class, CLASS_NODE_LOST);
 	/*
 	 * Skip faults that the quorum entry or a model's entry already covers.
 	 */
-	if (strcmp(fault->class, "quorum.lost") == 0)
+	if (traits_class_has(fault->class, CLASS_NO_QUORUM))
 		return !lost;
-	return strcmp(fault->class, "model.unavailable") != 0 ||
+	return !traits_class_has(fault->class, CLASS_OUTAGE) ||
 	    data->serving.outages == 0;
 }
 
@@ -115,7 +116,7 @@ add_faults(const struct ui_data *data, bool lost, struct ui_list *list)
 	ROW_EACH(fault, data, fault) {
 		if (!fault_is_over(fault) &&
 		    fault->state != DROVER_FAULT_STATE_SUSPECTED &&
-		    strcmp(fault->class, "node.down") == 0)
+		    traits_class_has(fault->class, CLASS_NODE_LOST))
 			lookup_put(&reported, data_node_hash(fault->node), 0);
 		if (is_listed(data, fault, lost))
 			add_item(list, OVERVIEW_FAULT, data_slot(data,
@@ -256,9 +257,9 @@ is_plan_for(const struct ui_data *data, const struct drover_plan_row *plan,
 	for (i = 0; i < count; i++) {
 		if (serving_find(&data->serving, steps[i]->operand) ==
 		    served ||
-		    strcmp(steps[i]->operation, "backend.restart") == 0)
+		    traits_step_has(steps[i]->operation, STEP_RESTARTS))
 			return true;
-		others |= str_has_prefix(steps[i]->operation, "model.");
+		others |= traits_step_has(steps[i]->operation, STEP_PER_MODEL);
 	}
 	return !others;
 }
@@ -292,7 +293,7 @@ select_cause(const struct ui_data *data, const struct model_summary *served,
 	target_in_segment(target, replica->node, replica->backend);
 	ROW_EACH(plan, data, plan)
 		if (plan_goes_on(plan) && (down ?
-		    strcmp(plan->class, "node.down") == 0 &&
+		    traits_class_has(plan->class, CLASS_NODE_LOST) &&
 		    plan_fault(data, plan) != NULL &&
 		    strcmp(plan_fault(data, plan)->node, replica->node) == 0 :
 		    strcmp(plan->target, target) == 0) &&
@@ -394,12 +395,12 @@ describe_impact(const struct ui_data *data, const struct item *item,
 			str_clip(text, TEXT_BYTES, "no request has failed in "
 			    "the last 10 s");
 	} else if (about->fault != NULL &&
-	    strcmp(about->fault->class, "disk.full") == 0) {
+	    traits_class_has(about->fault->class, CLASS_BLOCKS_WRITES)) {
 		str_fmt(text, TEXT_BYTES, "%s %s fail; loaded models keep "
 		    "serving", strstr(about->fault->device, "/state") != NULL ?
 		    "drover's writes on" : "downloads to", about->fault->node);
 	} else if (about->fault != NULL &&
-	    str_has_prefix(about->fault->class, "check.")) {
+	    traits_class_has(about->fault->class, CLASS_SPARES_ROUTING)) {
 		str_clip(text, TEXT_BYTES, "routing is not affected");
 	} else if (about->node != NULL && item->kind != OVERVIEW_PROCESS) {
 		describe_affected(data, about, text);

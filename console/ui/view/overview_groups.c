@@ -12,6 +12,7 @@
 #include "rules/target.h"
 #include "status/status.h"
 #include "text/fault_tally.h"
+#include "traits.h"
 #include "view/overview.h"
 
 #define NODES_NAMED	3
@@ -26,7 +27,7 @@ get_fault(const struct ui_data *data, const struct item *item)
 static bool
 is_outage(const struct drover_fault_row *fault)
 {
-	return strcmp(fault->class, "model.unavailable") == 0;
+	return traits_class_has(fault->class, CLASS_OUTAGE);
 }
 
 /* Return true if the fault is listed as a member of the group. */
@@ -38,7 +39,7 @@ is_member(const struct ui_data *data, const struct drover_fault_row *fault,
 	return fault->group == group && fault_is_trouble(fault) &&
 	    fault_is_confirmed(fault) && (is_outage(fault) ||
 	    !serving_is_away(&data->serving, fault->node) ||
-	    strcmp(fault->class, "node.down") == 0);
+	    traits_class_has(fault->class, CLASS_NODE_LOST));
 }
 
 /* Return the most severe member, or NULL if fewer than two are listed. */

@@ -12,6 +12,7 @@
 #include "lib/str.h"
 #include "lib/util.h"
 #include "status/status.h"
+#include "traits.h"
 #include "view/fault_panels.h"
 #include "view/overview.h"
 
@@ -374,7 +375,7 @@ fault_enter(struct ui *ui, const struct ui_data *data, const struct item *item)
 		request_record(ui);
 	else if (plan_find(data, ui->fault.plan) != NULL)
 		ui_show_plan(ui, ui->fault.plan);
-	else if (strcmp(fault->class, "placement.unmet") == 0)
+	else if (traits_class_has(fault->class, CLASS_OPENS_MODEL))
 		ui_show_model(ui,
 		    serving_full_name(&data->serving, fault->device));
 	else

@@ -67,3 +67,4 @@ drover_unit_test(ui-long-names SOURCES long_names.c stage.c fixture.c
 	fixture_served.c LIBS drover-rules drover-ui)
 drover_unit_test(ui-lost-node SOURCES lost_node.c asked.c stage.c fixture.c
 	fixture_served.c LIBS drover-ui)
+drover_unit_test(ui-traits SOURCES traits.c LIBS drover-answer)
