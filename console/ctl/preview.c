@@ -6,11 +6,11 @@
 #include <string.h>
 
 #include "act.h"
+#include "action_text.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
 #include "list.h"
 #include "perform.h"
-#include "reply_detail.h"
 #include "text.h"
 #include "traits.h"
 
@@ -24,14 +24,10 @@ get_number(const json_t *object, const char *member)
 static json_t *
 format_in_flight(const json_t *target)
 {
-	const json_t *flight = json_object_get(target, "in_flight");
-	char text[48] = "unknown";
+	char text[ACTION_TEXT_BYTES];
 
-	if (json_is_number(flight))
-		str_fmt(text, sizeof(text), "%s%g", json_get_flag(target,
-		    "in_flight_bound") ? "at most " : "",
-		    json_number_value(flight));
-	return json_string(text);
+	return json_string(action_text_in_flight(target, text) != NULL ? text :
+	    "unknown");
 }
 
 static json_t *
@@ -82,55 +78,50 @@ print_targets(FILE *stream, const json_t *preview)
 static void
 print_capacity(FILE *stream, const json_t *preview)
 {
-	const json_t *nodes = json_object_get(preview, "nodes");
-	const json_t *slots = json_object_get(preview, "slots");
-	const json_t *before = json_object_get(slots, "before");
-	const json_t *after = json_object_get(slots, "after");
+	struct action_capacity capacity = action_text_get_capacity(preview);
 
-	fprintf(stream, "nodes in service: %g now, %g afterwards\n",
-	    get_number(nodes, "before"), get_number(nodes, "after"));
-	if (!json_is_object(before)) {
+	fprintf(stream, "nodes in service: %lld now, %lld afterwards\n",
+	    capacity.nodes_before, capacity.nodes_after);
+	if (!capacity.before.known) {
 		fputs("slots: not reported by any backend\n", stream);
 		return;
 	}
-	fprintf(stream, "slots: %g of %g free now", get_number(before,
-	    "free"), get_number(before, "total"));
-	if (json_is_object(after))
+	fprintf(stream, "slots: %lld of %lld free now", capacity.before.free,
+	    capacity.before.total);
+	if (capacity.after.known)
 		fprintf(stream,
-		    ", %g of %g afterwards, before counting moved load\n",
-		    get_number(after, "free"), get_number(after, "total"));
+		    ", %lld of %lld afterwards, before counting moved load\n",
+		    capacity.after.free, capacity.after.total);
 	else
-		fputs(", none afterwards\n", stream);
+		fprintf(stream, ", %s afterwards\n", capacity.remainder);
 }
 
 static void
 print_limits(FILE *stream, const json_t *limits)
 {
+	char text[ACTION_TEXT_BYTES], clean[ACTION_TEXT_BYTES];
 	const json_t *limit;
 	size_t i;
 
 	if (json_array_size(limits) == 0)
 		fputs("limits: none violated\n", stream);
-	json_array_foreach(limits, i, limit)
-		fprintf(stream, "limit violated: %s%s%s: %s\n",
-		    LIST_WORD(limit, "limit"), json_string_length(
-		    json_object_get(limit, "subject")) > 0 ? " of " : "",
-		    LIST_WORD(limit, "subject"),
-		    reply_limit_effect(json_get_text(limit, "limit")));
+	json_array_foreach(limits, i, limit) {
+		text_clean(clean, sizeof(clean),
+		    action_text_limit(limit, text));
+		fprintf(stream, "limit violated: %s\n", clean);
+	}
 }
 
 static void
 print_plan(FILE *stream, const json_t *plan)
 {
-	const json_t *slots = json_object_get(json_object_get(plan, "why"),
-	    "slots");
+	struct action_plan_slots slots;
+	char text[ACTION_TEXT_BYTES];
 
 	list_steps_to_be(stream, json_object_get(plan, "steps"));
-	if (json_is_object(slots))
-		fprintf(stream, "\nslots: %g ready now, %g while the plan "
-		    "runs; %g required\n", get_number(slots, "ready"),
-		    get_number(slots, "ready") - get_number(slots, "target"),
-		    get_number(slots, "needed"));
+	if (action_text_get_plan_slots(plan, &slots))
+		fprintf(stream, "\nslots: %s\n",
+		    action_text_plan_slots(&slots, text));
 }
 
 static void
@@ -190,8 +181,9 @@ report_would(FILE *stream, const struct ctl_options *options,
 
 	if (refusal_status(number) == CTL_EXIT_DONE)
 		fprintf(stream, "%s would %s; nothing was done\n",
-		    options->call.verb->name, number == 1001 ?
-		    "change nothing" : "succeed");
+		    options->call.verb->name,
+		    number == REPLY_CODE_UNCHANGED ? "change nothing" :
+		    "succeed");
 	else
 		fprintf(stream, "%s would be refused: %s\n",
 		    options->call.verb->name, refusal_line(options, would,

@@ -8,6 +8,7 @@
 #include <time.h>
 
 #include "act.h"
+#include "action_text.h"
 #include "lib/clock.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
@@ -123,14 +124,13 @@ report_progress(const struct waiting *waiting, struct watched *watched,
 {
 	const json_t *flight = json_object_get(node, "in_flight");
 	char text[SEEN_BYTES], clean[NAME_BYTES], word[NAME_BYTES];
+	char count[ACTION_TEXT_BYTES];
 
 	text_clean(clean, sizeof(clean), watched->name);
 	text_clean(word, sizeof(word), drain);
 	str_fmt(text, sizeof(text), "%s: %s", clean, word);
-	if (json_is_number(flight))
-		str_add(text, sizeof(text), ", %s%g in flight",
-		    json_get_flag(node, "in_flight_bound") ? "at most " : "",
-		    json_number_value(flight));
+	if (action_text_in_flight(node, count) != NULL)
+		str_add(text, sizeof(text), ", %s in flight", count);
 	if (json_number_value(flight) > 0)
 		add_backends(waiting, json_get_text(node, "name"), text,
 		    sizeof(text));

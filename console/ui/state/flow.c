@@ -1,3 +1,4 @@
+#include "action_text.h"
 #include "lib/str.h"
 #include "state/flow.h"
 
@@ -19,8 +20,10 @@ static bool
 can_be_forced(const struct flow *flow)
 {
 	return flow->action.guarded && flow->action.count == 1 &&
-	    (flow->predicted_reply == 3001 || flow->predicted_reply == 3004 ||
-	    flow->predicted_reply == 3005 || flow->predicted_reply == 3030);
+	    (flow->predicted_reply == REPLY_CODE_LAST_COPY ||
+	    flow->predicted_reply == REPLY_CODE_NOT_MEASURED ||
+	    flow->predicted_reply == REPLY_CODE_STALE_FACTS ||
+	    flow->predicted_reply == REPLY_CODE_IN_SERVICE);
 }
 
 bool

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "action_text.h"
 #include "answer.h"
 #include "draw/format.h"
 #include "lib/json_get.h"
@@ -12,7 +13,6 @@
 #include "lib/utf8.h"
 #include "lib/vec.h"
 #include "list.h"
-#include "reply_detail.h"
 #include "state/flow.h"
 #include "state/ui.h"
 
@@ -92,23 +92,18 @@ label_at(const char *label, size_t i)
 static void
 add_targets(struct ui *ui, const json_t *targets)
 {
-	const json_t *target, *in_flight;
-	char flight[64];
+	char count[ACTION_TEXT_BYTES];
+	const json_t *target;
 	size_t i;
 
 	json_array_foreach(targets, i, target) {
-		in_flight = json_object_get(target, "in_flight");
-		if (json_is_number(in_flight))
-			str_fmt(flight, sizeof(flight), "%s%lld in flight",
-			    json_get_flag(target,
-			    "in_flight_bound") ? "at most " : "",
-			    get_int(target, "in_flight"));
-		else
-			str_fmt(flight, sizeof(flight), "in flight: unknown");
-		flow_add(ui, ROLE_TEXT, label_at("nodes", i), "%s  %s, %s, "
-		    "%s", json_get_text(target, "name"),
+		bool known = action_text_in_flight(target, count) != NULL;
+
+		flow_add(ui, ROLE_TEXT, label_at("nodes", i),
+		    "%s  %s, %s, %s%s", json_get_text(target, "name"),
 		    json_get_text(target, "state"),
-		    json_get_text(target, "drain"), flight);
+		    json_get_text(target, "drain"), known ? count : "",
+		    known ? " in flight" : "in flight: unknown");
 	}
 }
 
@@ -134,63 +129,49 @@ add_models(struct ui *ui, const json_t *models)
 static void
 add_capacity(struct ui *ui, const json_t *preview)
 {
-	const json_t *slots = json_object_get(preview, "slots");
-	const json_t *nodes = json_object_get(preview, "nodes");
-	const json_t *before = json_object_get(slots, "before");
-	const json_t *after = json_object_get(slots, "after");
+	struct action_capacity capacity = action_text_get_capacity(preview);
 
-	if (json_is_object(before) && json_is_object(after))
-		flow_add(ui, ROLE_TEXT, "slots", "%lld with %lld free -> "
-		    "%lld with %lld free", get_int(before, "total"),
-		    get_int(before, "free"), get_int(after, "total"),
-		    get_int(after, "free"));
-	else if (json_is_object(before))
-		flow_add(ui, ROLE_TEXT, "slots", "%lld with %lld free -> %s",
-		    get_int(before, "total"), get_int(before, "free"),
-		    get_int(nodes, "after") == 0 ? "none" : "unknown");
-	else
+	if (!capacity.before.known)
 		flow_add(ui, ROLE_DIM, "slots", "not reported by any backend");
+	else if (capacity.after.known)
+		flow_add(ui, ROLE_TEXT, "slots", "%lld with %lld free -> "
+		    "%lld with %lld free", capacity.before.total,
+		    capacity.before.free, capacity.after.total,
+		    capacity.after.free);
+	else
+		flow_add(ui, ROLE_TEXT, "slots", "%lld with %lld free -> %s",
+		    capacity.before.total, capacity.before.free,
+		    capacity.remainder);
 	flow_add(ui, ROLE_TEXT, "in service", "nodes: %lld -> %lld",
-	    get_int(nodes, "before"), get_int(nodes, "after"));
+	    capacity.nodes_before, capacity.nodes_after);
 }
 
 static void
 add_limits(struct ui *ui, const json_t *limits)
 {
+	char text[ACTION_TEXT_BYTES];
 	const json_t *limit;
 	size_t i;
 
 	json_array_foreach(limits, i, limit) {
 		ui->flow.limited = true;
-		flow_add(ui, ROLE_MAJOR, label_at("violates", i),
-		    "! %s%s%s: %s", json_get_text(limit, "limit"),
-		    json_get_text(limit, "subject")[0] != '\0' ? " of " : "",
-		    json_get_text(limit, "subject"),
-		    reply_limit_effect(json_get_text(limit, "limit")));
+		flow_add(ui, ROLE_MAJOR, label_at("violates", i), "! %s",
+		    action_text_limit(limit, text));
 	}
 	if (json_array_size(limits) == 0)
 		flow_add(ui, ROLE_GOOD, "violates", "no limits");
 }
 
-static const char *
-get_setting(const json_t *change, const char *name)
-{
-	const char *value = json_get_text(change, name);
-
-	return *value != '\0' ? value : "(none)";
-}
-
 void
 flow_add_changes(struct ui *ui, const json_t *response)
 {
+	char text[ACTION_TEXT_BYTES];
 	const json_t *item;
 	size_t i;
 
 	json_array_foreach(json_object_get(response, "changes"), i, item)
-		flow_add(ui, ROLE_TEXT, label_at("changes", i),
-		    "%s: %s -> %s%s", json_get_text(item, "path"),
-		    get_setting(item, "old"), get_setting(item, "new"),
-		    json_get_flag(item, "live") ? "" : " (requires a restart)");
+		flow_add(ui, ROLE_TEXT, label_at("changes", i), "%s",
+		    action_text_change(item, NULL, text));
 	json_array_foreach(json_object_get(response, "errors"), i, item)
 		flow_add(ui, ROLE_MAJOR, label_at("errors", i),
 		    "! line %lld, column %lld: %s", get_int(item, "line"),
@@ -205,17 +186,17 @@ static void
 add_advice(struct ui *ui)
 {
 	struct flow *flow = &ui->flow;
+	bool limited = flow->predicted_reply == REPLY_CODE_LAST_COPY ||
+	    flow->predicted_reply == REPLY_CODE_IN_SERVICE;
 
-	if (flow->predicted_reply == 3003)
+	if (flow->predicted_reply == REPLY_CODE_DRAINED_BY_ANOTHER)
 		flow_add(ui, ROLE_TEXT, "",
 		    "To take over the drain: :drain %s --replace",
 		    flow->action.name);
-	else if ((flow->predicted_reply == 3001 ||
-	    flow->predicted_reply == 3030) && flow->action.count > 1)
+	else if (limited && flow->action.count > 1)
 		flow_add(ui, ROLE_TEXT, "",
 		    "To force this, select one node at a time.");
-	else if ((flow->predicted_reply == 3001 ||
-	    flow->predicted_reply == 3030) && flow->action.guarded)
+	else if (limited && flow->action.guarded)
 		flow_add(ui, ROLE_TEXT, "", "You can force this by typing %s.",
 		    flow->action.thing == FLOW_PLAN ? "the plan's number" :
 		    "the name");
@@ -274,20 +255,17 @@ add_steps(struct ui *ui, const json_t *steps, const char *label, bool undo)
 static void
 add_plan(struct ui *ui, const json_t *plan, const json_t *impact)
 {
-	const json_t *slots = json_object_get(json_object_get(plan, "why"),
-	    "slots");
-	long long ready = get_int(slots, "ready");
-	long long rest = ready - get_int(slots, "target");
+	struct action_plan_slots slots;
+	char text[ACTION_TEXT_BYTES];
 
 	if (json_is_object(impact))
 		flow_add(ui, json_array_size(json_object_get(impact,
 		    "models")) > 0 ? ROLE_WARNING : ROLE_TEXT, "impact", "%s",
 		    json_get_text(impact, "text"));
-	if (json_is_object(slots))
-		flow_add(ui, rest < get_int(slots, "needed") ? ROLE_WARNING :
-		    ROLE_TEXT, "slots",
-		    "%lld ready now, %lld during the plan; %lld required",
-		    ready, rest, get_int(slots, "needed"));
+	if (action_text_get_plan_slots(plan, &slots))
+		flow_add(ui, slots.during < slots.needed ? ROLE_WARNING :
+		    ROLE_TEXT, "slots", "%s",
+		    action_text_plan_slots(&slots, text));
 	add_steps(ui, json_object_get(plan, "steps"), "steps", false);
 	add_steps(ui, json_object_get(plan, "steps"), "rollback", true);
 }
@@ -434,13 +412,14 @@ flow_add_object(struct ui *ui, const json_t *object)
 {
 	const char *token = json_string_value(json_object_get(object, "token"));
 	int64_t confirm_by_ns = json_get_integer(object, "confirm_by");
+	char text[ACTION_TEXT_BYTES];
 	const char *name;
 	json_t *value;
 
 	if (confirm_by_ns != 0)
-		flow_add(ui, ROLE_WARNING, "warning", "the change will be "
-		    "rolled back at %s unless you run :config confirm",
-		    FORMAT_DATE(confirm_by_ns));
+		flow_add(ui, ROLE_WARNING, "warning", "%s",
+		    action_text_confirm_by(FORMAT_DATE(confirm_by_ns), ":",
+		    text));
 	flow_add_changes(ui, object);
 	if (token != NULL)
 		add_token(ui, token);

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "action_text.h"
 #include "draw/format.h"
 #include "lib/str.h"
 #include "lib/util.h"
@@ -186,7 +187,9 @@ add_impact(struct flow *flow, const struct ui_data *data,
     const struct drover_plan_row *plan,
     const struct drover_step_row *const *steps, int count)
 {
-	char text[PLAN_CUTS_BYTES];
+	const struct action_plan_slots slots = { plan->slots_before,
+		plan->slots_while, plan->slots_needed };
+	char text[ACTION_TEXT_BYTES];
 
 	add_line(flow, plan->has_impact ? ROLE_WARNING : ROLE_TEXT,
 	    "impact", "%s", plan->impact[0] != '\0' ? plan->impact :
@@ -194,12 +197,9 @@ add_impact(struct flow *flow, const struct ui_data *data,
 	if (plan_cuts(data, steps, count, text))
 		add_line(flow, ROLE_TEXT, "", "%s", text);
 	if (plan->slots_before >= 0)
-		add_line(flow, plan->slots_while < plan->slots_needed ?
-		    ROLE_WARNING : ROLE_TEXT, "",
-		    "slots: %lld ready now, %lld during the plan; %lld "
-		    "required", (long long)plan->slots_before,
-		    (long long)plan->slots_while,
-		    (long long)plan->slots_needed);
+		add_line(flow, slots.during < slots.needed ? ROLE_WARNING :
+		    ROLE_TEXT, "", "slots: %s",
+		    action_text_plan_slots(&slots, text));
 }
 
 /* Add the risk, the past results, and the guards that would delay the plan. */

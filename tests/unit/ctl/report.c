@@ -98,6 +98,11 @@ moving_models_shown_in_columns(void)
 	CU_ASSERT_PTR_NOT_NULL(strstr(printed(&options, "{\"plan\":{\"steps\":"
 	    "[{\"n\":3,\"operation\":\"release\",\"undo_of\":1}]}}"),
 	    "runs only on rollback"));
+	/* The nodes that remain may have slots that they do not report. */
+	CU_ASSERT_PTR_NOT_NULL(strstr(printed(&options, "{\"preview\":{"
+	    "\"slots\":{\"before\":{\"total\":8,\"free\":5}},"
+	    "\"nodes\":{\"before\":3,\"after\":1}}}"),
+	    "5 of 8 free now, unknown afterwards"));
 	/* Other actions have no preview table. */
 	CU_ASSERT_STRING_EQUAL(printed(&options, "{\"would\":{}}"), "");
 	/* A malformed preview must be handled safely. */
@@ -212,7 +217,7 @@ reload_marks_ineffective_settings(void)
 	    "\"new\":\"20s\",\"live\":true},"
 	    "{\"path\":\"collect.interval\",\"old\":\"1s\","
 	    "\"new\":\"2s\",\"live\":true}]}"),
-	    "fault_tolerance.retry_delay: 1s -> 20s  (this parameter has no "
+	    "fault_tolerance.retry_delay: 1s -> 20s (this parameter has no "
 	    "effect)\ncollect.interval: 1s -> 2s\nchanges applied\n");
 }
 
