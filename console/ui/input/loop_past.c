@@ -176,7 +176,7 @@ loop_travel(struct loop *loop, unsigned int want)
 
 	if (want & WANT_PAST)
 		seek_to(loop, ui->want_ns, 0);
-	if ((want & WANT_TIME) && past_parse(ui->want_path,
+	if ((want & WANT_TIME) && when_parse_in(format_offset_s, ui->want_path,
 	    get_origin(loop, ui->want_path), &ui->want_ns) != 0)
 		ui_say(ui, true, "at: invalid time \"%s\": expected "
 		    WHEN_ALLOWED, CLIP(ui->want_path, 40));

@@ -87,8 +87,6 @@ struct flow_action {
 	bool		 rolls;		/* part of a rolling drain (ui.h) */
 	bool		 unasked;	/* skip the confirmation if possible */
 	bool		 confirmed;	/* an earlier node was confirmed */
-	bool		 people;	/* audit has --people */
-	bool		 filtered;	/* audit has another filter */
 	bool		 follows;	/* poll for more lines (flow_log.c) */
 	/* Formats the response. If NULL, a default format is used. */
 	void		(*show)(struct ui *ui, json_t *response);

@@ -151,10 +151,10 @@ show_record(struct ui *ui, const json_t *action)
 
 /* Show audit records, followed by the command that fetches older ones. */
 static void
-show_audit(struct ui *ui, json_t *response)
+show_records(struct ui *ui, const json_t *response, const char *command,
+    const char *option)
 {
 	const json_t *before = json_object_get(response, "next_before");
-	bool filtered = ui->flow.action.filtered;
 	const json_t *action;
 	size_t i;
 
@@ -162,9 +162,39 @@ show_audit(struct ui *ui, json_t *response)
 		show_record(ui, action);
 	if (i > 0 && json_is_integer(before))
 		flow_add(ui, ROLE_DIM, "", "older records: %s --before %lld%s",
-		    filtered ? "repeat the command with" : ":audit",
-		    (long long)json_integer_value(before),
-		    !filtered && ui->flow.action.people ? " --people" : "");
+		    command, (long long)json_integer_value(before), option);
+}
+
+static void
+show_whole_audit(struct ui *ui, json_t *response)
+{
+	show_records(ui, response, ":audit", "");
+}
+
+static void
+show_people_audit(struct ui *ui, json_t *response)
+{
+	show_records(ui, response, ":audit", " --people");
+}
+
+static void
+show_filtered_audit(struct ui *ui, json_t *response)
+{
+	show_records(ui, response, "repeat the command with", "");
+}
+
+/* The command for older records must keep the filters of this one. */
+static void
+choose_audit_format(struct flow_action *action, const struct verb_call *call)
+{
+	if (call->options[VERB_OPTION_ACTOR] != NULL ||
+	    call->options[VERB_OPTION_OBJECT] != NULL ||
+	    call->options[VERB_OPTION_AFTER] != NULL)
+		action->show = show_filtered_audit;
+	else if (call->options[VERB_OPTION_PEOPLE] != NULL)
+		action->show = show_people_audit;
+	else
+		action->show = show_whole_audit;
 }
 
 int
@@ -187,10 +217,6 @@ flow_begin_verb(struct ui *ui, struct verb_call *call)
 	if (verb_request(&request, call, diagnostic) != 0)
 		return ui_refuse(ui, diagnostic);
 	action.verb = call->verb->id;
-	action.people = call->options[VERB_OPTION_PEOPLE] != NULL;
-	action.filtered = call->options[VERB_OPTION_ACTOR] != NULL ||
-	    call->options[VERB_OPTION_OBJECT] != NULL ||
-	    call->options[VERB_OPTION_AFTER] != NULL;
 	format_title(call, action.title);
 	format_success(call, action.title, action.done);
 	str_set(action.method, sizeof(action.method), request.method);
@@ -211,7 +237,7 @@ flow_begin_verb(struct ui *ui, struct verb_call *call)
 	if (call->verb->id == VERB_CONFIG)
 		action.show = show_config;
 	else if (call->verb->id == VERB_AUDIT)
-		action.show = show_audit;
+		choose_audit_format(&action, call);
 	else if (call->verb->id == VERB_LOGS)
 		action.show = flow_show_log;
 	action.follows = call->verb->id == VERB_LOGS;

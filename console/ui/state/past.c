@@ -317,12 +317,6 @@ past_change(const struct ui_data *live, const struct ui_data *past,
 	return found;
 }
 
-int
-past_parse(const char *text, int64_t now_ns, int64_t *wall_ns)
-{
-	return when_parse_in(format_offset_s, text, now_ns, wall_ns);
-}
-
 void
 past_convert_period(char *text, size_t size, int64_t now_ns)
 {

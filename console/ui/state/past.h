@@ -67,11 +67,6 @@ int64_t	past_change(const struct ui_data *live, const struct ui_data *past,
 	    int64_t wall_ns, bool before);
 
 /*
- * Parse a time entered by the user. It is in the displayed time zone unless it
- * names its own zone. Returns 0 or -EINVAL.
- */
-int	past_parse(const char *text, int64_t now_ns, int64_t *wall_ns);
-/*
  * Rewrite a period that was entered in local time as two Unix times, because
  * droverctl assumes UTC.  Any other text is left unchanged.
  */

@@ -14,6 +14,7 @@
 #include "tests/unit/suite.h"
 #include "tests/unit/ui/fixture.h"
 #include "tests/unit/ui/stage.h"
+#include "when.h"
 
 #define SECOND_NS	INT64_C(1000000000)
 #define STEPS		700
@@ -228,8 +229,8 @@ times_entered_in_displayed_zone(void)
 	setenv("TZ", "CET-1CEST,M3.5.0,M10.5.0/3", 1);
 	format_set_local(true);
 	for (i = 0; i < sizeof(times) / sizeof(times[0]); i++) {
-		CU_ASSERT_EQUAL(past_parse(times[i].typed, FIXTURE_NOW_NS,
-		    &wall_ns), 0);
+		CU_ASSERT_EQUAL(when_parse_in(format_offset_s, times[i].typed,
+		    FIXTURE_NOW_NS, &wall_ns), 0);
 		CU_ASSERT_EQUAL(wall_ns / 1000000000, times[i].second);
 	}
 	format_date(text, FIXTURE_NOW_NS);
