@@ -96,6 +96,7 @@ struct flow_line {
 	char		label[12];
 	char		text[512];
 	enum role	role;
+	int		rows;	/* when last laid out, or 0 before that */
 };
 
 struct flow {

@@ -11,6 +11,7 @@
 #include "lib/json_get.h"
 #include "lib/str.h"
 #include "lib/utf8.h"
+#include "lib/util.h"
 #include "lib/vec.h"
 #include "list.h"
 #include "state/flow.h"
@@ -42,6 +43,9 @@ flow_make_room(struct ui *ui, int lines)
 		return;
 	if (gone > flow->line_count)
 		gone = flow->line_count;
+	/* Keep showing the same lines if the view is scrolled back. */
+	for (int i = 0; i < gone; i++)
+		flow->top = MAX(flow->top - flow->lines[i].rows, 0);
 	flow->line_count -= gone;
 	memmove(flow->lines, flow->lines + gone,
 	    (size_t)flow->line_count * sizeof(*flow->lines));
@@ -67,6 +71,7 @@ flow_add(struct ui *ui, enum role role, const char *label,
 	if (line == NULL)
 		return;
 	line->role = role;
+	line->rows = 0;
 	str_clip(line->label, sizeof(line->label), label);
 	va_start(arguments, format);
 	str_vfmt(line->text, sizeof(line->text), format, arguments);

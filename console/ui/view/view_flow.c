@@ -240,8 +240,10 @@ flow_settle(struct ui *ui, const struct ui_data *data)
 		    flow->lines[i].label[0] != '\0';
 	flow->rows = flow->now.text[0] != '\0' ?
 	    draw_line(ui, &flow->now, NULL, 0) : 0;
-	for (i = 0; i < flow->line_count; i++)
-		flow->rows += draw_line(ui, &flow->lines[i], NULL, 0);
+	for (i = 0; i < flow->line_count; i++) {
+		flow->lines[i].rows = draw_line(ui, &flow->lines[i], NULL, 0);
+		flow->rows += flow->lines[i].rows;
+	}
 	for (i = 0; i < flow->about_count; i++)
 		flow->rows += draw_line(ui, &flow->about[i], NULL, 0);
 	flow->page = box_rows(ui) - rows_around(ui);

@@ -3,6 +3,7 @@
  * view.
  */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "answers.h"
@@ -94,6 +95,42 @@ end_of_log_stays_visible(void)
 	take();
 	answer(DONE ",\"cursor\":\"c\",\"lines\":[\"line 61.\"]}");
 	CU_ASSERT_TRUE(stage_shows(&stage, "line 61."));
+	close_stage();
+}
+
+/* Supply numbered lines to the followed log.  Every other line wraps. */
+static void
+answer_lines(int first, int count)
+{
+	json_t *lines = json_array();
+	json_t *response = json_pack("{s{si}ssso}", "reply", "number", 1000,
+	    "cursor", "a", "lines", lines);
+	char *text;
+
+	for (int i = first; i < first + count; i++)
+		json_array_append_new(lines,
+		    json_sprintf("line %d. %0*d", i, i % 2 * 100, 0));
+	text = json_dumps(response, 0);
+	CU_ASSERT_TRUE(take());
+	answer(text);
+	free(text);
+	json_decref(response);
+}
+
+static void
+full_log_does_not_drift(void)
+{
+	int row;
+
+	open_stage(80, 24);
+	stage_type(&stage, ":logs n02\r");
+	answer_lines(0, 5000);
+	stage_type(&stage, "kkkkkk");
+	row = stage_row_of(&stage, "line 4994.");
+	CU_ASSERT_TRUE(row >= 0);
+	ui_tick(&stage.ui);
+	answer_lines(5000, 7);
+	CU_ASSERT_EQUAL(stage_row_of(&stage, "line 4994."), row);
 	close_stage();
 }
 
@@ -629,6 +666,8 @@ static const struct suite_test tests[] = {
 	{"a discarded secret is reported", discarded_secret_reported},
 	{"a long invitation is shown in full", long_invitation_shown_in_full},
 	{"\"all\" omits agentless backends", all_omits_agentless_backends},
+	{ "a full log that is scrolled back does not drift",
+	    full_log_does_not_drift },
 };
 
 SUITE_MAIN("ui-rows", tests)
