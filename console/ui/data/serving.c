@@ -53,7 +53,7 @@ get_model(struct ui_serving *serving, const char *name)
 		return NULL;
 	model = &serving->models[serving->count];
 	*model = unknown;
-	str_set(model->name, sizeof(model->name), name);
+	model_name_shorten(model->name, name);
 	model->key = name_hash_model(name);
 	lookup_put(&serving->by_name, model->key, serving->count++);
 	return model;

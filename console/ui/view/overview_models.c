@@ -7,6 +7,7 @@
 
 #include "lib/str.h"
 #include "lib/util.h"
+#include "replica/name.h"
 #include "state/ui.h"
 #include "status/status.h"
 #include "text.h"
@@ -55,7 +56,7 @@ compare_models(const void *one, const void *other, void *models)
 
 	if (order == 0)
 		order = b->used - a->used;
-	return order != 0 ? order : strcmp(a->name, b->name);
+	return order != 0 ? order : name_compare_spelling(a->name, b->name);
 }
 
 void
