@@ -12,8 +12,6 @@ struct ticket ticket, queued[QUEUED_MAX];
 struct chat *chat;
 struct route_search search;
 
-static void (*selected_build)(void);
-static double (*selected_measure)(void);
 static int queued_count;
 
 static struct sched_route *
@@ -96,68 +94,14 @@ number_of(const struct sched_route *found)
 	return found == NULL ? 0 : found == route ? 1 : found == other ? 2 : 3;
 }
 
-void
-scene_select(void (*build)(void), double (*measure)(void))
-{
-	selected_build = build;
-	selected_measure = measure;
-}
-
-void
-scene_build(void)
-{
-	selected_build();
-}
-
-double
-scene_measure(void)
-{
-	return selected_measure();
-}
-
-/* Allow for the rounding of floats, but never for a whole millisecond. */
-void
-scene_check(const char *file, int line, double expected, double actual)
-{
-	double tolerance = fmin(0.4, 0.001 * fmax(1, fabs(expected)));
-	bool equal = isnan(expected) ? isnan(actual) :
-	    fabs(actual - expected) <= tolerance;
-
-	if (!equal)
-		printf("\n%s:%d: got %.9g, expected %.9g\n", file, line, actual,
-		    expected);
-	CU_ASSERT(equal);
-}
-
-void
-scene_check_text(const char *file, int line, const char *expected,
-    const char *actual)
-{
-	bool equal = strcmp(actual, expected) == 0;
-
-	if (!equal)
-		printf("\n%s:%d: got \"%s\", expected \"%s\"\n", file, line,
-		    actual, expected);
-	CU_ASSERT(equal);
-}
-
 int
 main(int argc, char **argv)
 {
 	const struct suite_test *const lists[] = { cache_tests, estimate_tests,
 		health_tests, learn_tests, limit_tests, load_tests,
-		search_tests, table_tests, wait_tests };
-	struct suite_test tests[256];
-	size_t count = 0;
-	int status;
+		search_tests, table_tests, wait_tests, NULL };
+	int status = vary_run("schedule conditions", lists, argc, argv);
 
-	for (size_t i = 0; i < ARRAY_SIZE(lists); i++)
-		for (size_t j = 0; lists[i][j].run != NULL; j++) {
-			if (count == ARRAY_SIZE(tests))
-				abort();
-			tests[count++] = lists[i][j];
-		}
-	status = suite_run("schedule conditions", tests, count, argc, argv);
 	bed_free(&bed);
 	return status;
 }

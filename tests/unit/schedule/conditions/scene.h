@@ -1,34 +1,16 @@
 /*
- * Test each condition of a scheduling decision on its own.  A scene is a
- * scheduler whose private state is set directly.  BASELINE() names the function
- * that builds a scene, the function that measures the decision, and the result.
- * Each VARY() then builds the scene again, changes it, and states the result:
- *
- *	BASELINE(2000, busy_cpu, hold_ms);
- *	VARY(0, ticket.class = SCHEDULE_URGENT);
- *
- * CHECK() examines the scene that the last measurement has left behind.
+ * A scene is a scheduler whose private state is set directly, so that each
+ * condition of a decision can be tested on its own; see vary.h.
  */
 #ifndef DROVER_TESTS_SCHEDULE_SCENE_H
 #define DROVER_TESTS_SCHEDULE_SCENE_H
 
-#include <math.h>
-
 #include "schedule/route_scan.h"
 #include "tests/unit/schedule/bed.h"
-#include "tests/unit/suite.h"
+#include "tests/unit/vary.h"
 
 #define NOW		INT64_C(1000000)
 #define QUEUED_MAX	100
-
-#define CHECK(expected, actual)						\
-	scene_check(__FILE__, __LINE__, (double)(expected), (double)(actual))
-#define CHECK_TEXT(expected, actual)					\
-	scene_check_text(__FILE__, __LINE__, expected, actual)
-#define VARY(expected, ...)						\
-	(scene_build(), (void)(__VA_ARGS__), CHECK(expected, scene_measure()))
-#define BASELINE(expected, build, measure)				\
-	(scene_select(build, measure), VARY(expected, 0))
 
 extern struct bed		 bed;
 extern struct schedule		*schedule;
@@ -55,13 +37,6 @@ void	set_prompt_cost(struct sched_route *measured, bool cached, float ms);
 void	make_unhealthy(struct sched_route *changed);
 /* Return 1, 2 or 3 for one of the routes above, and 0 for NULL. */
 int	number_of(const struct sched_route *found);
-
-void	scene_select(void (*build)(void), double (*measure)(void));
-void	scene_build(void);
-double	scene_measure(void);
-void	scene_check(const char *file, int line, double expected, double actual);
-void	scene_check_text(const char *file, int line, const char *expected,
-	    const char *actual);
 
 /* The tests of each file.  Each list ends with an empty entry. */
 extern const struct suite_test cache_tests[], estimate_tests[], health_tests[],
