@@ -37,3 +37,9 @@ target_link_options(test-store-series_lost PRIVATE -Wl,--wrap=send)
 add_dependencies(test-store-series_lost drover-rrd)
 drover_unit_test(store-series_models SOURCES series_models.c LIBS store-moments
 	drover-history drover-series)
+drover_unit_test(store-conditions SOURCES conditions/scene.c conditions/counts.c
+	conditions/flight.c conditions/history.c conditions/series.c
+	LIBS store-moments drover-history drover-recorder-client drover-series
+	drover-usual-file)
+target_link_options(test-store-conditions PRIVATE -Wl,--wrap=calloc
+	-Wl,--wrap=malloc -Wl,--wrap=fdatasync -Wl,--wrap=fsync)
