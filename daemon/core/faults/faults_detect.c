@@ -235,7 +235,7 @@ add_looked(struct faults *faults, const struct detect_subject *subject)
 	faults->looked = more;
 	more = &faults->looked[faults->looked_count];
 	str_set(more->object, sizeof(more->object), subject->object);
-	str_set(more->device, sizeof(more->device), subject->device);
+	model_name_shorten(more->device, subject->device);
 	/* Keep an entry even if no detector applies to the object. */
 	if (detect_new(&more->detect, &paced) == -ENOMEM)
 		return NULL;

@@ -10,6 +10,7 @@
 #include "lib/hash.h"
 #include "lib/str.h"
 #include "process/log.h"
+#include "replica/name.h"
 
 /* The suffix of FAULTS_FILE for the file that holds the routines. */
 #define ROUTINES_SUFFIX	".peaks"
@@ -95,7 +96,7 @@ faults_watch_loads(struct faults *faults, const struct faults_input *seen)
 			const struct backend_model *model = &one->models[j];
 
 			if (model->state == DROVER_MODEL_STATE_LOADED)
-				loaded += (size_t)hash_mix(hash_string(
+				loaded += (size_t)hash_mix(name_hash_spelling(
 				    hash_string(HASH_START, one->name),
 				    model->name));
 			loading |= model->state == DROVER_MODEL_STATE_LOADING;

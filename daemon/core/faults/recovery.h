@@ -9,6 +9,7 @@
 
 #include "core/faults/faults.h"
 #include "lib/time_scale.h"
+#include "replica/model_name.h"
 
 #define RECOVERY_MAX		64
 /* How long to wait for a canary or a running request that shows nothing. */
@@ -30,7 +31,8 @@ struct retest {
 	struct finding_place	place;
 	enum fault_class	class;
 	enum recovery_state	state;
-	char			model[96];	/* "" if any model will do */
+	/* The model to test, or "" if any model will do. */
+	char			model[MODEL_NAME_BYTES];
 	int64_t			since_ms;	/* start of the symptom */
 	int64_t			ended_ms;	/* when its end was reported */
 	int64_t			ready_ms;	/* when the server came up */

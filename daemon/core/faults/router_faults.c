@@ -62,7 +62,7 @@ has_device(const struct drover_fault_row *fault, const char *device)
 	char brief[MODEL_BRIEF_BYTES];
 
 	model_name_abbreviate(brief, device);
-	return strcmp(fault->device, brief) == 0;
+	return model_name_identical(fault->device, brief);
 }
 
 static bool

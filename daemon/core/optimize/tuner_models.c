@@ -31,7 +31,7 @@ get_model(struct tuner_track *track, const struct drover_route_row *route)
 	struct tuner_model *model = track->models;
 
 	for (; model < track->models + track->model_count; model++)
-		if (model_name_identical(model->name, route->model))
+		if (model_name_same(model->name, route->model))
 			return model;
 	if (track->model_count == TUNER_MODELS_MAX)
 		return NULL;

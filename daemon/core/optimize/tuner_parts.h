@@ -10,8 +10,8 @@
 #include "core/heal/healer.h"
 #include "core/optimize/tuner.h"
 #include "plan/trial.h"
+#include "replica/model_name.h"
 
-#define TUNER_MODEL_BYTES	96
 #define TUNER_MODELS_MAX	64
 
 /* The routers' counters, and the requests currently in flight. */
@@ -41,7 +41,7 @@ struct tuner_model_period {
 };
 
 struct tuner_model {
-	char				name[TUNER_MODEL_BYTES];
+	char				name[MODEL_NAME_BYTES];
 	struct tuner_counts		last;
 	struct tuner_model_period	before, after;
 };
@@ -50,7 +50,7 @@ struct tuner_model {
 struct tuner_track {
 	struct tuner_track	*next;
 	char			 target[TARGET_BYTES];
-	char			 model[TUNER_MODEL_BYTES];
+	char			 model[MODEL_NAME_BYTES];
 	/* The backend needed measuring at the last check. */
 	bool			 wanted;
 	struct trial_windows	 before, after;
@@ -105,7 +105,7 @@ int64_t	tuner_window_ms(const struct config *config);
 
 /* tuner_pool.c: get the target's most requested model, or "". */
 void	tuner_choose_model(const struct tuner *tuner, const char *target,
-	    char model[TUNER_MODEL_BYTES]);
+	    char model[MODEL_NAME_BYTES]);
 /* Return the target's replica of the model, or NULL if it is not loaded. */
 const struct drover_model_row *tuner_find_replica(const struct tuner *tuner,
 	    const char *target, const char *model);

@@ -33,7 +33,7 @@ tuner_find_replica(const struct tuner *tuner, const char *target,
 
 void
 tuner_choose_model(const struct tuner *tuner, const char *target,
-    char model[TUNER_MODEL_BYTES])
+    char model[MODEL_NAME_BYTES])
 {
 	const struct drover_route_row *route;
 	char of[TARGET_BYTES];
@@ -46,7 +46,7 @@ tuner_choose_model(const struct tuner *tuner, const char *target,
 		    tuner_find_replica(tuner, target, route->model) == NULL)
 			continue;
 		max = route->requests;
-		str_set(model, TUNER_MODEL_BYTES, route->model);
+		model_name_shorten(model, route->model);
 	}
 }
 

@@ -454,7 +454,7 @@ backends_test_recovery(struct backends *backends, size_t which,
 {
 	struct backend_entry *entry = shown_entry(backends, which);
 
-	str_set(entry->recovering, sizeof(entry->recovering), model);
+	model_name_shorten(entry->recovering, model);
 	if (model[0] != '\0')
 		backend_watch_doubt(entry->watch, model);
 	backend_watch_want_canary(entry->watch);

@@ -25,6 +25,7 @@
 #include "core/sample/router_reader.h"
 #include "detect/health/hang.h"
 #include "detect/health/speed.h"
+#include "replica/model_name.h"
 
 /*
  * log_reader.c: request log lines from the local effector; see log_request.h.
@@ -157,8 +158,8 @@ struct traffic {
 	/* Counters at the start of this window. */
 	struct traffic_sum	begin;
 	int64_t			begin_ms;
-	char			nonsense_model[96]; /* model with garbled
-						       output, or "" */
+	/* The model with garbled output, or "". */
+	char			nonsense_model[MODEL_NAME_BYTES];
 	double			given;		/* total requests so far */
 	/* Requests finished since the last step. */
 	double			ended;

@@ -4,6 +4,7 @@
 
 #include "core/sample/gpu_reader.h"
 #include "figure.h"
+#include "replica/model_name.h"
 #include "text/value.h"
 #include "lib/clock.h"
 #include "lib/str.h"
@@ -162,7 +163,7 @@ find_backend(struct drover_gpu_process_row *holder, struct backends *backends)
 		if (model != NULL) {
 			str_set(holder->backend, sizeof(holder->backend),
 			    status->name);
-			str_set(holder->model, sizeof(holder->model), model);
+			model_name_shorten(holder->model, model);
 		}
 		status++;
 	}

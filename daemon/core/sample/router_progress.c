@@ -34,7 +34,7 @@ is_wanted(const struct progress_row *row, const struct row_query *selection)
 		return row->error[0] != '\0';
 	return strncmp(row->backend, selection->backend,
 	    sizeof(row->backend)) == 0 && (selection->model == NULL ||
-	    model_name_identical(CLIP(row->model, sizeof(row->model) - 1),
+	    model_name_same(CLIP(row->model, sizeof(row->model) - 1),
 	    selection->model));
 }
 

@@ -7,6 +7,7 @@
 #include "lib/util.h"
 #include "replica/avoid_mask.h"
 #include "replica/model_name.h"
+#include "replica/name.h"
 
 #include <math.h>
 #include <string.h>
@@ -125,7 +126,7 @@ has_working_neighbour(const struct backend_status *status, const char *model)
 
 	for (size_t i = 0; i < status->outcome_count; i++) {
 		one = &status->outcomes[i];
-		if (model_name_identical(one->model, model))
+		if (model_name_same(one->model, model))
 			own_ms = one->failed_ms - TRAFFIC_WINDOW_MS;
 		else if (one->failures == 0)
 			other_ms = MAX(other_ms, one->served_ms);
@@ -227,8 +228,7 @@ track_garbled_output(struct traffic *traffic,
 	else if (!anew)
 		traffic->sense_ms = now_ms;
 	traffic->nonsense_ns = sums->nonsense_ns;
-	str_set(traffic->nonsense_model, sizeof(traffic->nonsense_model),
-	    sums->nonsense_model);
+	model_name_shorten(traffic->nonsense_model, sums->nonsense_model);
 }
 
 /* Measure a response.  Returns false if it does not show the server's speed. */
@@ -241,7 +241,7 @@ measure_response(const struct drover_request_row *request,
 	if (!(request->tokens >= SPEED_TOKENS_MIN) || request->attempts > 1 ||
 	    request->cause == DROVER_DELAY_CLIENT)
 		return false;
-	sample->model = hash_string(HASH_START, request->model);
+	sample->model = name_hash_model(request->model);
 	sample->tpot_ms = streamed_ms / (request->tokens - 1);
 	if (request->state == DROVER_REQUEST_STATE_RUNNING) {
 		sample->kind = SPEED_RUNNING;

@@ -105,7 +105,7 @@ find_model(struct backend_waiting *waiting, const char *name)
 	size_t i;
 
 	for (i = 0; i < waiting->count; i++)
-		if (model_name_identical(waiting->models[i].name, name))
+		if (model_name_same(waiting->models[i].name, name))
 			return &waiting->models[i];
 	return NULL;
 }
@@ -130,7 +130,7 @@ add_model(struct backend_waiting *waiting, const char *name, int64_t now_ns)
 	*model = (struct waiting_model){ .asked_ns = now_ns,
 		.unloaded_ns = waiting->changed_ns == 0 ? 0 :
 		    waiting->changed_ns - POLL_LAG_NS };
-	str_set(model->name, sizeof(model->name), name);
+	model_name_shorten(model->name, name);
 	return model;
 }
 
@@ -298,8 +298,12 @@ scan_loaded(struct backend_waiting *waiting,
 }
 
 static struct hang_probe
-describe_probe(const struct backend_status *status, const struct hang_row *row)
+describe_probe(struct backend_waiting *waiting,
+    const struct backend_status *status, const struct hang_row *row)
 {
+	/* The ID depends on the spelling, so use that of the model's task. */
+	const struct waiting_model *model = find_model(waiting,
+	    status->canary_model);
 	double slots = status->value[BACKEND_METRIC_slots_total], busy = 0;
 	size_t i;
 
@@ -309,7 +313,8 @@ describe_probe(const struct backend_status *status, const struct hang_row *row)
 	return (struct hang_probe){
 		.result = status->canary_late ? HANG_PROBE_LATE :
 		    HANG_PROBE_NONE,
-		.model = hang_model_id(status->canary_model),
+		.model = hang_model_id(model != NULL ? model->name :
+		    status->canary_model),
 		.answered = status->canary_errors > 0,
 		.possible = status->canaries,
 		.has_slot = slots > 0 ? busy < slots : status->batches };
@@ -367,7 +372,7 @@ waiting_sample(struct backend_waiting *waiting,
 		.steps_in_prompt = traits->steps_in_prompt,
 		.prompt_speed = NAN, .context_tokens = NAN };
 	describe_requests(waiting, input, row);
-	row->probe = describe_probe(status, row);
+	row->probe = describe_probe(waiting, status, row);
 }
 
 const char *

@@ -297,7 +297,7 @@ add_model(const struct table_image *tables, const struct sites *sites,
 			.wanted = wanted, .busy = busy };
 		memcpy(copies[count].backend, site->backend->name,
 		    sizeof(copies[count].backend));
-		str_set(copies[count++].model, sizeof(copies[0].model), model);
+		model_name_shorten(copies[count++].model, model);
 	}
 	return count;
 }
@@ -312,7 +312,7 @@ choose_name(const struct replica_list *model)
 	const char *name = model->first->row->name;
 
 	REPLICA_EACH_FROM(replica, model->first)
-		if (strcmp(replica->row->name, name) > 0)
+		if (name_compare_spelling(replica->row->name, name) > 0)
 			name = replica->row->name;
 	return name;
 }

@@ -20,6 +20,7 @@
 
 #include "config/config.h"
 #include "core/publish/table_image.h"
+#include "replica/model_name.h"
 
 /* Maximum number of replicas that one node requests at a time. */
 #define COPIES_MAX	16
@@ -27,7 +28,7 @@
 /* A model that a backend of this node should receive. */
 struct copy_wanted {
 	char		backend[64];
-	char		model[96];
+	char		model[MODEL_NAME_BYTES];
 	unsigned int	have, wanted;	/* replica counts, cluster-wide */
 	/* The replica is wanted because requests are queued. */
 	bool		busy;

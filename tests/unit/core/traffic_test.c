@@ -305,9 +305,8 @@ rates_continue_after_a_router_restart(void)
 	CU_ASSERT_EQUAL(traffic.ended, 2);
 }
 
-/* Return the count of outputs that the hang detector sees at a UNIX time. */
-static double
-count_output(struct backend_waiting *waiting, int64_t seconds)
+static struct hang_row
+sample_waiting(struct backend_waiting *waiting, int64_t seconds)
 {
 	static const struct work_report processes;
 	static const struct client_count clients;
@@ -316,7 +315,14 @@ count_output(struct backend_waiting *waiting, int64_t seconds)
 	waiting_sample(waiting, &(struct waiting_input){ .router = &router,
 	    .status = &status, .processes = &processes, .clients = &clients,
 	    .now_ns = seconds * SECOND_NS }, &row);
-	return row.tasks[0].output;
+	return row;
+}
+
+/* Return the count of outputs that the hang detector sees at a UNIX time. */
+static double
+count_output(struct backend_waiting *waiting, int64_t seconds)
+{
+	return sample_waiting(waiting, seconds).tasks[0].output;
 }
 
 static void
@@ -338,7 +344,49 @@ clock_step_is_not_output(void)
 	CU_ASSERT_EQUAL(count_output(&waiting, 5404), 2);
 }
 
+static void
+a_canary_counts_for_its_model_in_any_spelling(void)
+{
+	static struct backend_waiting waiting;
+	struct hang_row row;
+
+	begin();
+	routes[0].in_flight = 1;
+	(void)count_output(&waiting, 9000);
+	snprintf(status.canary_model, sizeof(status.canary_model), "m0:latest");
+	row = sample_waiting(&waiting, 9001);
+	CU_ASSERT_EQUAL(waiting.count, 1);
+	CU_ASSERT_STRING_EQUAL(waiting_model_name(&waiting, row.probe.model),
+	    "m0");
+}
+
+/* Return the ID under which the speed of a running request is recorded. */
+static uint64_t
+get_speed_id(const char *model)
+{
+	begin();
+	(void)look(1000, BACKEND_METRIC_tokens);
+	snprintf(request.model, sizeof(request.model), "%s", model);
+	request.early = true;
+	request.tokens = 500;
+	request.duration = 60000;
+	(void)look(1000, BACKEND_METRIC_tokens);
+	CU_ASSERT_EQUAL_FATAL(traffic.speed.count, 1);
+	return traffic.speed.samples[0].model;
+}
+
+static void
+all_spellings_of_a_model_share_a_speed_baseline(void)
+{
+	CU_ASSERT_EQUAL(get_speed_id("m0"), get_speed_id("m0:latest"));
+	CU_ASSERT_NOT_EQUAL(get_speed_id("m0"), get_speed_id("m1"));
+}
+
 static const struct suite_test tests[] = {
+	{ "all spellings of a model share a speed baseline",
+	    all_spellings_of_a_model_share_a_speed_baseline },
+	{ "a canary counts for its model in any spelling",
+	    a_canary_counts_for_its_model_in_any_spelling },
 	{ "a clock step is not output", clock_step_is_not_output },
 	{ "a long response counts as continuous progress",
 	    long_response_counts_as_continuous_progress },
