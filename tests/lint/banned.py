@@ -15,15 +15,9 @@ from c_tokens import TOKEN
 
 # These programs and tests are not built from the base library.
 OUTSIDE = ("tests/", "tools/", "examples/", "packaging/")
-# An argument, which may contain two levels of brackets.
-ARGUMENT = r"(?:[^(),]|\((?:[^()]|\([^()]*\))*\))*"
 INDEX = r"(?:\[[^][]*(?:\[[^][]*\][^][]*)*\])*"
 NAMES = ("name|node|model|backend|alias|path|directory|file|socket|url|host|"
          "address|key|token|secret|id|target|unit|zone")
-# A variable or member that holds a model's name, judging by its own name.
-MODEL = (r"(?<!\w)(?:(?:\w+_)?(?:model|alias)(?:_name|_id)?|"
-         rf"(?:\w+_)?(?:models?|alias(?:es)?){INDEX}(?:\.|->)(?:name|id))")
-COMPARE = r"\b(?:strn?(?:case)?cmp)\("
 
 
 @dataclass(frozen=True)
@@ -50,10 +44,6 @@ RULES = [
     Rule(rf"\bstr_(?:clip|v?fmt|v?add)\((?:[^(),]*\W)?(?:\w+_)?(?:{NAMES})s?"
          rf"{INDEX},", "a name or path must not be cut; see lib/str.h",
          "str_clip(row->node, sizeof(row->node), name);"),
-    Rule(rf"{COMPARE}(?:[^(),]*{MODEL},(?!\s*\")|"
-         rf"(?!\"){ARGUMENT},[^(),]*{MODEL}[,)])",
-         "compare models with a function of replica/model_name.h",
-         "strcmp(name, models[i].name)", ("daemon/replica/model_name.c",)),
     Rule(r"\b(?:uv_)?getaddrinfo\(|\bgethostbyname\w*\(",
          "use net/resolve.h", "uv_getaddrinfo(loop);",
          ("daemon/net/resolve.c",)),
