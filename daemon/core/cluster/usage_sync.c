@@ -16,6 +16,7 @@
 
 #include "core/cluster/cluster.h"
 #include "lib/clock.h"
+#include "lib/shortage.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "process/grant.h"
@@ -67,13 +68,7 @@ static void
 spool_path(const struct usage_sync *sync, const struct dirent *file,
     char path[PATH_MAX])
 {
-	str_fmt(path, PATH_MAX, "%s/%s", CLIP(sync->spool, 3800), file->d_name);
-}
-
-static bool
-is_shortage(int error)
-{
-	return error == EMFILE || error == ENFILE || error == ENOMEM;
+	str_setf(path, PATH_MAX, "%s/%s", sync->spool, file->d_name);
 }
 
 /*
@@ -276,7 +271,7 @@ usage_sync_start(struct cluster *cluster, const char *state_directory)
 	sync->db.directory = state_directory;
 	sync->db.node = cluster->name;
 	sync->current = json_object();
-	str_fmt(sync->spool, sizeof(sync->spool), "%s/" GRANT_USAGE,
+	str_setf(sync->spool, sizeof(sync->spool), "%s/" GRANT_USAGE,
 	    state_directory);
 	(void)mkdir(sync->spool, 0700);
 	uv_timer_init(cluster->loop, &sync->timer);
