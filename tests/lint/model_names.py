@@ -36,9 +36,10 @@ MIXED = """
     daemon/core/faults/findings.c:is_at
     daemon/router/catalog/alias_table.c:add_backend
     daemon/schedule/routes.c:omits_default_tag""".split()
-# These arrays hold a path in a model store, or a word that is only printed.
+# These arrays hold a path in a model store or a word that is only printed, or
+# are in a layer that cannot include replica/model_name.h.
 OTHER_ARRAYS = ("console/ctl/report.c", "daemon/backend/manifests.c",
-                "daemon/core/sample/scrub.h")
+                "daemon/core/sample/scrub.h", "text/stored/typed_values.h")
 COMPARISONS = ("strcmp", "strncmp", "strcasecmp", "strncasecmp", "strcoll",
                "memcmp")
 HASHES = ("hash_string", "name_hash", "text_hash")
