@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/hash.h"
 #include "lib/secret.h"
 #include "lib/str.h"
 #include "process/log.h"
@@ -162,7 +163,7 @@ dispatch_submit(struct forward *forward)
 	    &dispatch->load_error_ms, memory_order_relaxed);
 	enum ticket_state state;
 
-	forward->ticket->caller = name_hash(caller, strlen(caller));
+	forward->ticket->caller = hash_mix(hash_string(HASH_START, caller));
 	/* The key requires a scan of the body, so skip it if no load failed. */
 	forward->ticket->load_key = error_ms != 0 && dispatch_now_ms() -
 	    error_ms < BACKOFF_MAX_MS ? options_of(forward).key : 0;

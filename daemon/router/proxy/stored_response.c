@@ -30,9 +30,7 @@ static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
 static uint64_t
 key_of(const struct request *request, const char *id, size_t length)
 {
-	const char *caller = request->caller.name;
-
-	return hash_mix(name_hash(caller, strlen(caller))) ^
+	return hash_mix(hash_string(HASH_START, request->caller.name)) ^
 	    name_hash(id, length);
 }
 
