@@ -10,6 +10,7 @@
 #include "lib/str.h"
 #include "lib/util.h"
 #include "rules/correlate.h"
+#include "rules/key_rows.h"
 #include "rules/kind.h"
 #include "text/reply_detail.h"
 
@@ -236,11 +237,37 @@ parse_id(struct api_action *action)
 	return REPLY_OK;
 }
 
+/*
+ * Replace a token's subject that is not a valid name by the name of its key.  A
+ * new key with a secret still needs a valid name.
+ */
+static enum reply
+resolve_subject(struct api_action *action)
+{
+	char *given = action->exchange->match.name, name[KEY_NAME_BYTES];
+	unsigned int kind = action->entry.kind;
+
+	if ((kind != ENTRY_KEY_PUT && kind != ENTRY_KEY_REVOKE &&
+	    kind != ENTRY_KEY_ROTATE) || entry_name_is_valid(given))
+		return REPLY_OK;
+	if (key_name_for_limits(name, given) != 0)
+		return REPLY_INTERNAL;
+	if (kind == ENTRY_KEY_PUT &&
+	    !json_is_true(json_object_get(action->object, "subject")) &&
+	    state_key(exchange_state(action->exchange), name) == NULL)
+		return REPLY_BAD_NAME;
+	str_set(given, ROUTE_NAME_BYTES, name);
+	return REPLY_OK;
+}
+
 static enum reply
 parse_target(struct api_action *action)
 {
 	const struct route_match *match = &action->exchange->match;
+	enum reply reply = resolve_subject(action);
 
+	if (reply != REPLY_OK)
+		return reply;
 	if (match->route->target == ROUTE_TARGET_ID)
 		return parse_id(action);
 	if (match->route->target == ROUTE_TARGET_BODY)

@@ -14,6 +14,7 @@
 #include "lib/words.h"
 #include "process/log.h"
 #include "replica/model_name.h"
+#include "rules/key_rows.h"
 #include "store/history.h"
 #include "store/usage_report.h"
 #include "text/utc.h"
@@ -42,7 +43,7 @@ struct usage_query {
 	struct usage_range	 range;
 	char			 by[BY_BYTES];
 	struct usage_graph	 graph;
-	char			 model[VALUE_BYTES];	/* of the graph */
+	char			 model[MODEL_NAME_BYTES]; /* of the graph */
 	json_t			*body;
 	json_t			*curves, *daily_nodes;
 	char			*rows, *total;	/* JSON arrays */
@@ -415,7 +416,8 @@ send_keys(struct usage_query *query)
 	json_t *stored = json_loads(query->rows != NULL ? query->rows : "", 0,
 	    NULL), *live = json_object_get(query->body, "usage");
 	json_t *index = json_object(), *names = json_object(), *sums, *row;
-	json_t *key, *fresh;
+	char name[KEY_NAME_BYTES];
+	json_t *fresh;
 	size_t i;
 
 	json_array_foreach(json_object_get(query->body, "keys"), i, row)
@@ -423,11 +425,12 @@ send_keys(struct usage_query *query)
 	json_array_foreach(live, i, row)
 		(void)index_row(index, row);
 	json_array_foreach(stored, i, sums) {
-		key = json_object_get(sums, "key");
-		if (json_object_get(names, json_string_value(key)) == NULL ||
+		if (key_name_for_limits(name,
+		    json_get_text(sums, "key")) != 0 ||
+		    json_object_get(names, name) == NULL ||
 		    json_get_integer(sums, "requests") == 0)
 			continue;
-		fresh = json_pack("{s:O, s:O, s:i, s:n, s:n}", "key", key,
+		fresh = json_pack("{s:s, s:O, s:i, s:n, s:n}", "key", name,
 		    "node", json_object_get(sums, "node"), "in_flight", 0,
 		    "share", "last");
 		row = index_row(index, fresh);

@@ -2,12 +2,15 @@
 
 #include <string.h>
 
+#include "lib/str.h"
 #include "lib/util.h"
 #include "rules/digest.h"
 #include "rules/entry.h"
 
 #define HASH_BYTES	8
-#define PREFIX_LENGTH	(KEY_NAME_BYTES - 2 * HASH_BYTES - 2)
+#define SUFFIX_LENGTH	(1 + 2 * HASH_BYTES)	/* a dot and the hash */
+#define PREFIX_LENGTH	(KEY_NAME_BYTES - 1 - SUFFIX_LENGTH)
+#define SUBJECT_MARK	"jwt:"
 
 static const char *
 skip_separators(const char *list)
@@ -76,27 +79,50 @@ key_list_count_names(const char *list, size_t *longest)
 	return count;
 }
 
+/* Store the mark, the valid form of the subject's start, and its hash. */
+static int
+derive_name(char name[KEY_NAME_BYTES], const char *mark, const char *subject)
+{
+	unsigned char hash[DIGEST_BYTES];
+	size_t length = strlen(mark);
+	int error = digest(subject, strlen(subject), hash);
+
+	if (error != 0)
+		return error;
+	memcpy(name, mark, length);
+	for (; length < PREFIX_LENGTH && *subject != '\0'; length++) {
+		name[length] = *subject++;
+		name[length + 1] = '\0';
+		if (!entry_name_is_valid(name))
+			name[length] = '_';
+	}
+	name[length] = '.';
+	digest_text(hash, HASH_BYTES, name + length + 1);
+	return 0;
+}
+
 int
 key_name_of_subject(char name[KEY_NAME_BYTES], const char *subject)
 {
-	size_t length = strlen(subject);
-	unsigned char hash[DIGEST_BYTES];
-	int error;
+	return str_copy(name, KEY_NAME_BYTES, subject) == 0 ? 0 :
+	    derive_name(name, "", subject);
+}
 
-	if (length < KEY_NAME_BYTES) {
-		memcpy(name, subject, length + 1);
-		return 0;
-	}
-	error = digest(subject, length, hash);
-	if (error != 0)
-		return error;
-	for (size_t i = 0; i < PREFIX_LENGTH; i++) {
-		name[i] = subject[i];
-		name[i + 1] = '\0';
-		if (!entry_name_is_valid(name))
-			name[i] = '_';
-	}
-	name[PREFIX_LENGTH] = '.';
-	digest_text(hash, HASH_BYTES, name + PREFIX_LENGTH + 1);
-	return 0;
+int
+key_name_for_limits(char name[KEY_NAME_BYTES], const char *subject)
+{
+	if (strlen(subject) < KEY_NAME_BYTES && !entry_name_is_valid(subject))
+		return derive_name(name, SUBJECT_MARK, subject);
+	return key_name_of_subject(name, subject);
+}
+
+bool
+key_name_is_derived(const char *name)
+{
+	const char *dot = strrchr(name, '.');
+
+	return dot != NULL && strlen(dot) == SUFFIX_LENGTH &&
+	    strspn(dot + 1, "0123456789abcdef") == SUFFIX_LENGTH - 1 &&
+	    strlen(name) < KEY_NAME_BYTES && entry_name_is_valid(name) &&
+	    (dot - name == PREFIX_LENGTH || str_has_prefix(name, SUBJECT_MARK));
 }

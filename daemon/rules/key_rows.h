@@ -8,6 +8,7 @@
 #ifndef DROVER_RULES_KEY_ROWS_H
 #define DROVER_RULES_KEY_ROWS_H
 
+#include <stdbool.h>
 #include <stddef.h>
 
 #define KEY_NAME_BYTES		64	/* these sizes include the NUL */
@@ -31,10 +32,21 @@ size_t	key_list_count_parts(const char *list);
 size_t	key_list_count_names(const char *list, size_t *longest);
 
 /*
- * Store the name under which a token's subject is counted and limited.  That is
+ * Store the name under which a token's subject is logged and counted.  That is
  * the subject itself if it fits, and otherwise its start and a hash, which form
  * a valid key name.  Returns 0 or -ENOMEM.
  */
 int	key_name_of_subject(char name[KEY_NAME_BYTES], const char *subject);
+/*
+ * Store the name of the key that limits a subject, given the subject or the
+ * name under which it is counted.  If that name is not a valid key name, the
+ * result is "jwt:START.HASH".  Returns 0 or -ENOMEM.
+ */
+int	key_name_for_limits(char name[KEY_NAME_BYTES], const char *subject);
+/*
+ * Check whether a name has the form that those functions give to another
+ * subject.  A subject with such a name would share that subject's key.
+ */
+bool	key_name_is_derived(const char *name);
 
 #endif

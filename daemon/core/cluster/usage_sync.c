@@ -21,6 +21,7 @@
 #include "lib/util.h"
 #include "process/grant.h"
 #include "process/log.h"
+#include "rules/key_rows.h"
 #include "store/usage_db.h"
 #include "text/utc.h"
 
@@ -36,7 +37,7 @@ struct usage_job {
 	json_t	*received;	/* [trusted, changes to merge] */
 	json_t	*wanted;	/* requests; replaced by their responses */
 	json_t	*asks;		/* result: the next requests */
-	json_t	*totals;	/* result: see usage_db_totals() */
+	json_t	*totals;	/* result: see read_totals() */
 	int64_t	 day;
 	int	 files;		/* how many to read at most */
 	bool	 failed, behind;
@@ -104,6 +105,22 @@ add_file(struct usage_sync *sync, const struct dirent *file)
 	return true;
 }
 
+/* A token's subject can be counted under another name than that of its key. */
+static json_t *
+read_totals(struct usage_db *db, int64_t day)
+{
+	json_t *counted = usage_db_totals(db, day), *value;
+	json_t *totals = counted != NULL ? json_object() : NULL;
+	char name[KEY_NAME_BYTES];
+	const char *caller;
+
+	json_object_foreach(counted, caller, value)
+		if (key_name_for_limits(name, caller) == 0)
+			json_object_set(totals, name, value);
+	json_decref(counted);
+	return totals;
+}
+
 static void
 run_job(uv_work_t *work)
 {
@@ -131,7 +148,7 @@ run_job(uv_work_t *work)
 	json_object_foreach(job->wanted, node, value)
 		json_object_set_new(value, "changes", usage_db_changes(
 		    &sync->db, value));
-	job->totals = usage_db_totals(&sync->db, job->day);
+	job->totals = read_totals(&sync->db, job->day);
 	job->failed = !usage_db_commit(&sync->db);
 	for (i = 0; i < count; i++) {
 		spool_path(sync, files[i], path);

@@ -417,24 +417,31 @@ admit_key(struct callers *callers, const struct caller_claim *claim,
 }
 
 /*
- * A subject gets the limits of the key with the same name, if one exists.  A
- * key that has a secret is excluded, so that a token issuer cannot impersonate
- * its owner.
+ * A subject gets the limits of the key that is named after it, if one exists.
+ * A key that has a secret is excluded, so that a token issuer cannot
+ * impersonate its owner.
  */
 static int
 admit_subject(struct callers *callers, const struct caller_claim *claim,
     const char *subject, int64_t now_ms, struct grant_refusal *refusal)
 {
+	char name[KEY_NAME_BYTES];
 	struct grant *grant;
 
-	if (key_name_of_subject(claim->caller->name, subject) != 0) {
+	if (key_name_is_derived(subject)) {
+		*refusal = (struct grant_refusal){ 401,
+			"the token's subject has a reserved form" KEY_PAGE, 0 };
+		return refusal->status;
+	}
+	if (key_name_of_subject(claim->caller->name, subject) != 0 ||
+	    key_name_for_limits(name, claim->caller->name) != 0) {
 		*refusal = (struct grant_refusal){ 503, "out of memory", 1 };
 		return refusal->status;
 	}
 	claim->caller->tenant = true;
 	*refusal = (struct grant_refusal){ 0, "", 0 };
 	uv_mutex_lock(&callers->mutex);
-	grant = quota_of_name(&callers->grants, claim->caller->name);
+	grant = quota_of_name(&callers->grants, name);
 	if (!callers->keys_loaded)
 		*refusal = keys_not_loaded;
 	else if (grant != NULL && grant->row.digest[0] != '\0')

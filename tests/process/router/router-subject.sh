@@ -1,8 +1,10 @@
 #!/bin/bash
 # A JWT subject is locked out when its key expires.  This also holds on a
 # non-member node, even if that node starts while no member is reachable.
+# A subject that is not a valid key name can be limited and blocked too.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
+. "$tests/lib/mock-library.sh"
 
 # shellcheck disable=SC2034 # for cluster-library.sh
 routers=yes
@@ -32,7 +34,8 @@ gives() {
 	    "http://$(router_of n2)/metrics" 2>"$work/curl.err")" = "$1" ]
 }
 
-found_cluster
+mock_server one vllm 0 m cpu=0 prompt_tokens=3 tokens=7
+found_cluster 'backends:' '  - name: one' "    url: $mock_url"
 # shellcheck disable=SC2034 # for join_node
 seat=--plain
 join_node n2
@@ -41,6 +44,52 @@ await 30 "eve to have a key" ctl n1 key put eve --subject --expires 2s
 await 30 "her to be locked out" gives 401 eve
 grep -q 'your key has expired' "$work/answer" || fail "$(<"$work/answer")"
 gives 200 bo || fail "bo is refused: $(<"$work/answer")"
+
+# posts STATUS SUBJECT: check the status of an inference request to n2.
+posts() {
+	[ "$(curl -sS --max-time 10 -o "$work/answer" -w '%{http_code}' \
+	    -H "Authorization: Bearer $(token "$2")" \
+	    -d '{"model": "m", "input": "a"}' \
+	    "http://$(router_of n2)/v1/responses" 2>"$work/curl.err")" = "$1" ]
+}
+# 255 bytes, each of which must be encoded in a URL.
+long=$(printf '\303\251%.0s' {1..127})'|'
+for subject in 'google-oauth2|1' 'Ann Lee+x@example.org' \
+    'https://example.org/u?id=1#a' "$long"; do
+	await 30 "a response for $subject" posts 200 "$subject"
+	ctl n1 key put "$subject" --subject --models none >"$work/put" ||
+	    fail "cannot limit $subject"
+	await 30 "$subject to be blocked" posts 403 "$subject"
+	ctl n1 key revoke "$subject" >"$work/put" ||
+	    fail "cannot revoke the key of $subject"
+	await 30 "$subject to be admitted" posts 200 "$subject"
+done
+! ctl n1 key put 'auth0|123' >"$work/put" 2>&1 ||
+    fail 'a key with a secret got an invalid name'
+
+# Subjects that differ in case do not share stored responses.
+await 30 'a response for Bo' posts 200 Bo
+id=$(jq -r .id "$work/answer")
+for reader in Bo:200 bo:404; do
+	[ "$(curl -sS --max-time 10 -o "$work/answer" -w '%{http_code}' \
+	    -H "Authorization: Bearer $(token "${reader%:*}")" \
+	    "http://$(router_of n2)/v1/responses/$id")" = "${reader#*:}" ] ||
+	    fail "expected $reader: $(<"$work/answer")"
+done
+
+# The usage keeps the subject's name, and counts against the key's budget.
+ctl n1 key put 'auth0|123' --subject >"$work/put" &&
+    ctl n1 key put 'auth0|123' --daily-tokens 5 >"$work/put" ||
+    fail 'cannot set a budget'
+await 30 'the budget to be used up' posts 429 'auth0|123'
+posts 200 'auth0_123' || fail "another subject is refused: $(<"$work/answer")"
+await 90 'the usage of the subject' has n1 'usage?by=key' \
+    'any(.. | objects; .key == "auth0|123" and .output_tokens > 0)'
+counts_budget() {
+	"$bin/droverstat" -1 -d "$work/n1/run" -j -t key | jq -e 'any(
+	    .tables.key[]; .day_limit == 5 and .day_tokens > 0)' >"$work/row"
+}
+await 30 "the cluster's total for the key" counts_budget
 
 # If only the core restarts, the router keeps the keys, even after it has
 # noticed the new core.
@@ -60,3 +109,6 @@ grep -q 'has not received the cluster' "$work/answer" || fail "$(<"$work/answer"
 run_node n1
 await 60 "n2 to have the keys again" gives 401 eve
 gives 200 bo || fail "bo is refused: $(<"$work/answer")"
+# The restarted router has no counts, so these come from the stored usage.
+await 30 "the usage of the key" has n1 keys 'any(.usage[];
+    (.key | startswith("jwt:auth0_123.")) and .tokens > 0)'

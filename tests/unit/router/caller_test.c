@@ -12,6 +12,7 @@
 #include <openssl/ssl.h>
 
 #include "http/request.h"
+#include "lib/util.h"
 #include "router/auth/caller.h"
 #include "router/auth/origin.h"
 #include "router/auth/tls_contexts.h"
@@ -534,6 +535,53 @@ long_subject_gets_its_key_and_long_list(void)
 	callers = NULL;
 }
 
+/* With one more byte, this is the longest subject that needs no hash. */
+#define LONG \
+	"samlp|01234567890123456789012345678901234567890123456789012345"
+
+static void
+every_subject_has_a_key_of_its_own(void)
+{
+	static const char *const subjects[] = { "auth0|123", "auth0_123",
+		"auth0 123", "Auth0|123", "google-oauth2|1", "ann@example.org",
+		"Ann@example.org", "ann+x@example.org", "urn:uuid:1", " ann",
+		"https://example.org/u?id=1#a", "-ann", "/ann", "\xc3\xa9",
+		"\xc3\xa8", "|", LONG "a", LONG "b", LONG "ab" };
+	struct drover_key_row row = { .expires = 1, .share = 100 };
+	char path[64];
+
+	snprintf(path, sizeof(path), "/tmp/drover-caller-%d.json", getpid());
+	write_secret(path, "AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA");
+	configure("always", path);
+	unlink(path);
+	for (size_t i = 0; i < ARRAY_SIZE(subjects); i++) {
+		CU_ASSERT_EQUAL(key_name_for_limits(row.name, subjects[i]), 0);
+		CU_ASSERT_TRUE(entry_name_is_valid(row.name));
+		CU_ASSERT_EQUAL(callers_load(callers, &row, 1, 0), 0);
+		/* The expired key blocks this subject, and no other. */
+		for (size_t k = 0; k < ARRAY_SIZE(subjects); k++) {
+			CU_ASSERT_EQUAL(admit_token(subjects[k], 60, 0),
+			    k == i ? 401 : 0);
+			if (strlen(subjects[k]) < KEY_NAME_BYTES)
+				CU_ASSERT_STRING_EQUAL(caller.name,
+				    subjects[k]);
+			release();
+		}
+		/* A subject cannot claim that key by spelling its name. */
+		CU_ASSERT_EQUAL(callers_load(callers, NULL, 0, 0), 0);
+		CU_ASSERT_EQUAL(admit_token(row.name, 60, 0),
+		    strcmp(row.name, subjects[i]) == 0 ? 0 : 401);
+		release();
+	}
+	/* Keys are stored under this name, so it must never change. */
+	CU_ASSERT_EQUAL(key_name_for_limits(row.name, "auth0|123"), 0);
+	CU_ASSERT_STRING_EQUAL(row.name, "jwt:auth0_123.4043445eadeeeb2a");
+	CU_ASSERT_EQUAL(admit_token("user.0123456789abcdef", 60, 0), 0);
+	release();
+	callers_free(callers);
+	callers = NULL;
+}
+
 static void
 keys_loaded_after_transient_failure(void)
 {
@@ -600,6 +648,8 @@ static const struct suite_test tests[] = {
 	    keys_loaded_after_transient_failure },
 	{ "a long subject gets its key, with all of its models",
 	    long_subject_gets_its_key_and_long_list },
+	{ "every subject has a key of its own",
+	    every_subject_has_a_key_of_its_own },
 	{ "remote clients need a key", remote_clients_need_key },
 	{ "proxied requests are not treated as local",
 	    proxied_requests_not_treated_as_local },
