@@ -29,7 +29,8 @@
 #define PROPERTIES	"--property=ActiveEnterTimestampMonotonic," \
 	"ActiveExitTimestampMonotonic,ActiveState,ExecMainCode," \
 	"ExecMainExitTimestampMonotonic,ExecMainStartTimestampMonotonic," \
-	"ExecMainStatus,Job,LoadState,MainPID,NRestarts,Result,UnitFileState"
+	"ExecMainStatus,InactiveExitTimestampMonotonic,Job,LoadState," \
+	"MainPID,NRestarts,RestartMode,Result,UnitFileState"
 
 struct tool_call {
 	const struct owner	*owner;

@@ -24,6 +24,8 @@ struct unit_status {
 	bool	enabled;
 	bool	missing;	/* systemd has no such unit */
 	int64_t	active_ms;	/* last start in CLOCK_MONOTONIC, or 0 */
+	/* How long the main process ran, or at most 0 if it has not exited. */
+	int64_t	last_run_ms;
 };
 
 /*

@@ -6,6 +6,10 @@
 
 #include "lib/str.h"
 
+/* The default start limit of systemd. */
+#define START_LIMIT_BURST	5
+#define START_LIMIT_MS		10000
+
 /* Return the rest of the line "NAME=VALUE", or "". */
 static const char *
 find_property(const char *text, const char *name)
@@ -49,6 +53,26 @@ failed_while_stopping(const char *text)
 	    !is_one_of(text, "Result", "oom-kill start-limit-hit watchdog");
 }
 
+/*
+ * When systemd refuses to restart a unit, Result still describes the last exit.
+ * NRestarts does not show it either, because that counts restarts of any age.
+ */
+static bool
+is_at_start_limit(const struct unit_status *status, const char *text)
+{
+	int64_t exit_us = get_number(text, "ExecMainExitTimestampMonotonic");
+	int64_t resumed_us = get_number(text, "InactiveExitTimestampMonotonic");
+
+	if (is_one_of(text, "Result", "start-limit-hit"))
+		return true;
+	/* A unit leaves the failed state as soon as a restart is scheduled. */
+	if (exit_us != 0 && resumed_us != 0 &&
+	    !is_one_of(text, "RestartMode", "direct"))
+		return resumed_us > exit_us;
+	return status->restarts >= START_LIMIT_BURST &&
+	    status->last_run_ms < START_LIMIT_MS;
+}
+
 static enum drover_owner_state
 classify(const struct unit_status *status, const char *text, int64_t now_ms)
 {
@@ -69,10 +93,8 @@ classify(const struct unit_status *status, const char *text, int64_t now_ms)
 	if (is_one_of(text, "LoadState", "masked") ||
 	    failed_while_stopping(text))
 		return DROVER_OWNER_STATE_STOPPED;
-	/* After a crash loop, Result still describes the last exit. */
-	return is_one_of(text, "Result", "start-limit-hit") ||
-	    status->restarts > 0 ? DROVER_OWNER_STATE_START_LIMIT :
-	    DROVER_OWNER_STATE_FAILED;
+	return is_at_start_limit(status, text) ?
+	    DROVER_OWNER_STATE_START_LIMIT : DROVER_OWNER_STATE_FAILED;
 }
 
 void
@@ -87,7 +109,10 @@ unit_parse(struct unit_status *status, const char *text, int64_t now_ms)
 		    "enabled generated"),
 		.missing = is_one_of(text, "LoadState", "not-found"),
 		.active_ms = get_number(text,
-		    "ActiveEnterTimestampMonotonic") / 1000 };
+		    "ActiveEnterTimestampMonotonic") / 1000,
+		.last_run_ms = get_number(text,
+		    "ExecMainExitTimestampMonotonic") / 1000 - get_number(text,
+		    "ExecMainStartTimestampMonotonic") / 1000 };
 	if (!status->missing)
 		status->state = classify(status, text, now_ms);
 }

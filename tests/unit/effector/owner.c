@@ -15,6 +15,8 @@
 	"ExecMainStartTimestampMonotonic=" #start "\n"			\
 	"ActiveExitTimestampMonotonic=" #left "\n"			\
 	"ExecMainExitTimestampMonotonic=" #exited "\n"
+#define RESUMED(us)	"InactiveExitTimestampMonotonic=" #us "\n"
+#define RESTARTS(count)	"ActiveState=failed\nNRestarts=" #count "\n"
 
 static void
 groups_name_their_owner(void)
@@ -93,7 +95,19 @@ unit_states_are_distinguished(void)
 		CASE(FAILED, "ActiveState=failed\n" TIMES(2, 1, 3)),
 		CASE(FAILED, "ActiveState=failed\nResult=oom-kill\n"
 		    TIMES(1, 2, 3)),
-		CASE(START_LIMIT, "ActiveState=failed\nNRestarts=5\n"),
+		/* systemd scheduled a restart after the exit, or did not. */
+		CASE(START_LIMIT, RESTARTS(1) TIMES(2, 4, 3) RESUMED(5)),
+		CASE(FAILED, RESTARTS(9) TIMES(2, 4, 3) RESUMED(1)),
+		CASE(FAILED, RESTARTS(9) TIMES(3, 4, 3) RESUMED(3)),
+		/* A command of ExecStartPre has failed. */
+		CASE(START_LIMIT, RESTARTS(5) RESUMED(5)),
+		CASE(FAILED, RESTARTS(4) RESUMED(5)),
+		CASE(START_LIMIT, RESTARTS(5) "RestartMode=direct\n"
+		    TIMES(2000, 10001000, 10001000) RESUMED(1)),
+		CASE(FAILED, RESTARTS(5) "RestartMode=direct\n"
+		    TIMES(2000, 10002000, 10002000) RESUMED(1)),
+		CASE(START_LIMIT, RESTARTS(5) TIMES(2, 4, 3)),
+		CASE(FAILED, RESTARTS(1) TIMES(2, 86400000001, 86400000000)),
 		CASE(START_LIMIT, "ActiveState=failed\nResult=start-limit-hit"),
 #undef CASE
 	};

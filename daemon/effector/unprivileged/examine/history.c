@@ -248,6 +248,13 @@ history_parse_properties(char *text)
 	return object;
 }
 
+/* Restarts that preceded a long run are no part of the present failure. */
+static int
+count_recent_restarts(int restarts, int64_t last_run_ms)
+{
+	return last_run_ms < UNIT_STARTUP_MS ? restarts : 0;
+}
+
 /* The journal has no status for a clean exit, and may be disabled. */
 static void
 complete_exit(struct examination *exam, const struct unit_status *status)
@@ -260,8 +267,9 @@ complete_exit(struct examination *exam, const struct unit_status *status)
 	    atoi(json_get_text(exam->unit, "ExecMainCode")) == 0)
 		return;
 	if (exit->count == 0)
-		*exit = (struct exit_record){ .count = 1 + status->restarts,
-			.status = -1 };
+		*exit = (struct exit_record){ .status = -1,
+			.count = 1 + count_recent_restarts(status->restarts,
+			    status->last_run_ms) };
 	if (exit->status < 0 && exit->signal == 0 && exit->result[0] == '\0') {
 		*(status->killed ? &exit->signal : &exit->status) =
 		    status->exit_status;
@@ -326,9 +334,12 @@ parse_container(struct examination *exam)
 	started_ms = get_time_ms(state, "StartedAt");
 	/* The engine forgets the status when it starts the container again. */
 	*exit = (struct exit_record){ .at_ms = get_time_ms(state, "FinishedAt"),
-		.count = container->restarts + (container->pid == 0),
+		.count = container->restarts,
 		.status = container->pid != 0 ? -1 :
 		(int)json_get_integer(state, "ExitCode") };
+	if (container->pid == 0)
+		exit->count = 1 + count_recent_restarts(container->restarts,
+		    exit->at_ms - started_ms);
 	if (exit->status > 128 && exit->status < 128 + NSIG)
 		exit->signal = exit->status - 128;
 	if (container->pid == 0 && json_get_flag(state, "OOMKilled"))

@@ -119,6 +119,9 @@ failed_run_is_taken_from_journal(void)
 		    "1 x status 2 signal 0 exit-code: a" },
 		{ FAILED(2, 9) "NRestarts=4\n", 0, "",
 		    "5 x status -1 signal 9 exit-code:" },
+		{ FAILED(1, 78) "NRestarts=4\n"
+		    "ExecMainExitTimestampMonotonic=600000000\n", 0, "",
+		    "1 x status 78 signal 0 exit-code:" },
 		{ FAILED(0, 0), 0, "", ":" },
 		{ ACTIVE "ExecMainCode=1\n", 0, "", ":" },
 		{ INACTIVE "ExecMainCode=1\n", 0, "", ":" },
@@ -183,6 +186,8 @@ failed_run_is_taken_from_container(void)
 		    "1 x status 1 signal 0 : c d" },
 		{ CONTAINER(DOWN(128), 1, "14:06.2", "14:09"),
 		    "2 x status 128 signal 0 (startup): d" },
+		{ CONTAINER(DOWN(1), 3, "04:09", "14:09"),
+		    "1 x status 1 signal 0 : a b c d" },
 		{ CONTAINER(DOWN(255), 0, "14:07", "14:09"),
 		    "1 x status 255 signal 0 : d" },
 		{ CONTAINER(DOWN(137) ",'OOMKilled':true", 0, "00:00", "00:01"),

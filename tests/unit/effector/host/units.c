@@ -195,7 +195,9 @@ unit_is_described_and_restarted(void)
 		{ "ActiveState=failed\nExecMainCode=1\nExecMainStatus=2\n",
 		    "a@b has failed (exit status 2)" },
 		{ "ActiveState=failed\nExecMainCode=2\nExecMainStatus=9\n"
-		    "NRestarts=1\n", "a@b has reached systemd's start limit "
+		    "NRestarts=1\nExecMainExitTimestampMonotonic=1\n"
+		    "InactiveExitTimestampMonotonic=2\n",
+		    "a@b has reached systemd's start limit "
 		    "(killed by signal 9)" },
 	};
 	char text[OWNER_PROBLEM_BYTES];
