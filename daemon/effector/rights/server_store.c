@@ -8,6 +8,7 @@
 #include "backend/store_file.h"
 #include "backend/store_path.h"
 #include "collect/process_table.h"
+#include "effector/rights/parser.h"
 #include "effector/rights/path_walk.h"
 #include "lib/file.h"
 #include "lib/json_get.h"
@@ -41,15 +42,13 @@ is_same_file(const struct stat *one, const struct stat *other)
 	return one->st_dev == other->st_dev && one->st_ino == other->st_ino;
 }
 
-static int
-parse_environment(void *context, int output)
+static void
+parse_environment(void *path, const void *input)
 {
-	const struct environment *environment = context;
-	char path[SERVER_STORE_PATH_BYTES] = "";
+	const struct environment *environment = input;
 
-	(void)store_path_of_environment(path, sizeof(path), environment->text,
-	    environment->length, "/root");
-	return file_write_all(output, path, sizeof(path));
+	(void)store_path_of_environment(path, SERVER_STORE_PATH_BYTES,
+	    environment->text, environment->length, "/root");
 }
 
 /* Derive the store's path from the server's environment, as Ollama does. */
@@ -60,10 +59,9 @@ read_own_path(pid_t server, char path[SERVER_STORE_PATH_BYTES])
 
 	environment.length = process_read_file(server, "environ",
 	    environment.text, sizeof(environment.text));
-	if (server_user_run_fixed(NULL, &(struct server_task){
-	    .run = parse_environment, .context = &environment }, path,
-	    SERVER_STORE_PATH_BYTES) != 0)
-		path[0] = '\0';
+	memset(path, 0, SERVER_STORE_PATH_BYTES);
+	(void)parser_run(parse_environment, &environment, path,
+	    SERVER_STORE_PATH_BYTES);
 	path[SERVER_STORE_PATH_BYTES - 1] = '\0';
 }
 

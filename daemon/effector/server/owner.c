@@ -10,11 +10,11 @@
 
 #include "collect/process_table.h"
 #include "effector/builtin.h"
+#include "effector/rights/parser.h"
 #include "effector/rights/server_user.h"
 #include "effector/server/container.h"
 #include "effector/server/unit.h"
 #include "http/http_url.h"
-#include "lib/file.h"
 #include "lib/str.h"
 
 #define SET_PROBLEM(search, ...)					\
@@ -113,21 +113,19 @@ parse_variable(const char *word, char name[32], char value[KNOB_VALUE_BYTES])
 	    sscanf(word, "%31[A-Z_]=%*[ \"']%11[a-zA-Z0-9_]", name, value) == 2;
 }
 
-static int
-write_variables(void *context, int output)
+static void
+list_variables(void *result, const void *input)
 {
-	const struct buf *environment = context;
-	char text[OWNER_VARIABLES_BYTES] = "";
-	char name[32], value[KNOB_VALUE_BYTES];
+	const struct buf *environment = input;
+	char name[32], value[KNOB_VALUE_BYTES], *text = result;
 	const char *words = environment->text;
 	size_t at;
 
 	for (at = 0; at < environment->length; at += strlen(words + at) + 1)
 		if (parse_variable(words + at, name, value) &&
-		    is_tunable(name) && str_extend(text, sizeof(text),
+		    is_tunable(name) && str_extend(text, OWNER_VARIABLES_BYTES,
 		    "%s%s=%s", text[0] != '\0' ? " " : "", name, value) != 0)
 			break;
-	return file_write_all(output, text, sizeof(text));
 }
 
 void
@@ -137,10 +135,9 @@ owner_read_variables(pid_t pid, char text[OWNER_VARIABLES_BYTES])
 	struct buf environment = { .text = words, .length = process_read_file(
 		pid, "environ", words, sizeof(words)) };
 
-	if (server_user_run_fixed(NULL, &(struct server_task){
-	    .run = write_variables, .context = &environment }, text,
-	    OWNER_VARIABLES_BYTES) != 0)
-		text[0] = '\0';
+	memset(text, 0, OWNER_VARIABLES_BYTES);
+	(void)parser_run(list_variables, &environment, text,
+	    OWNER_VARIABLES_BYTES);
 	text[OWNER_VARIABLES_BYTES - 1] = '\0';
 }
 

@@ -666,7 +666,7 @@ static const struct suite_test tests[] = {
 	{ "a task that could regain root is not run",
 	    task_that_could_regain_root_not_run },
 	{ "a walk finds the first user", walk_finds_first_user },
-	{ "an engine belongs to the first user on its path",
+	{ "an engine's socket is used as the first non-root owner in its path",
 	    engine_belongs_to_first_user_on_path },
 	{ "a user's engine cannot name root's server",
 	    engine_cannot_name_roots_server },
