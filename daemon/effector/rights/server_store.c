@@ -8,6 +8,7 @@
 #include "backend/store_file.h"
 #include "backend/store_path.h"
 #include "collect/process_table.h"
+#include "effector/builtin.h"
 #include "effector/rights/parser.h"
 #include "effector/rights/path_walk.h"
 #include "lib/file.h"
@@ -158,8 +159,9 @@ resolve_volume(const struct server_user *user, const char *outer_path,
 }
 
 void
-server_store_remember(const char *state,
-    const struct config_backend_entry *backend, const char *volume)
+server_store_remember_occupant(const char *state,
+    const struct config_backend_entry *backend,
+    const struct occupant *occupant, const char *volume)
 {
 	char path[SERVER_STORE_PATH_BYTES];
 	struct server_user user;
@@ -167,7 +169,7 @@ server_store_remember(const char *state,
 
 	if (geteuid() != 0)
 		return;
-	if (server_user_find_running(&user, state, backend) == 0 &&
+	if (server_user_of_occupant(&user, state, backend, occupant, 0) == 0 &&
 	    (contained = is_contained(&user)) >= 0) {
 		read_own_path(user.server, path);
 		if (!contained || path[0] == '\0' ||
@@ -178,6 +180,18 @@ server_store_remember(const char *state,
 			    "path", path, "contained", contained));
 	}
 	server_user_free(&user);
+}
+
+void
+server_store_remember(const char *state,
+    const struct config_backend_entry *backend, const char *volume)
+{
+	struct occupant occupant;
+
+	if (geteuid() != 0)
+		return;
+	occupant = occupant_find(backend);
+	server_store_remember_occupant(state, backend, &occupant, volume);
 }
 
 /* The record counts only for the user whose server it describes. */

@@ -48,6 +48,10 @@ void	server_store_close(struct server_store *store);
  */
 void	server_store_remember(const char *state,
 	    const struct config_backend_entry *backend, const char *volume);
+/* Likewise, given the result of occupant_find() for the backend. */
+void	server_store_remember_occupant(const char *state,
+	    const struct config_backend_entry *backend,
+	    const struct occupant *occupant, const char *volume);
 
 /* Like server_task.run, with a descriptor of the store. */
 typedef int	server_store_work(int store, void *context, int output);

@@ -305,24 +305,33 @@ find_former_user(struct server_user *user, const char *state,
 	return engine != 0 ? server_user_of_id(user, engine) : -ESRCH;
 }
 
-static int
-find_running_user(struct server_user *user, const char *state,
-    const struct config_backend_entry *backend, pid_t known)
+int
+server_user_of_occupant(struct server_user *user, const char *state,
+    const struct config_backend_entry *backend,
+    const struct occupant *occupant, pid_t known)
 {
-	struct occupant occupant = occupant_find(backend);
-	pid_t server = known > 1 ? known : occupant.server;
+	pid_t server = known > 1 ? known : occupant->server;
 	int error;
 
 	clear_user(user);
 	if (server <= 1)
 		return -ESRCH;
 	error = server_user_of_process(user, server);
-	if (error == 0 && occupant.port != 0 &&
-	    (server == occupant.server || server == occupant.holder))
-		error = verify_port(user, &occupant);
-	if (error == 0 && server == occupant.server)
+	if (error == 0 && occupant->port != 0 &&
+	    (server == occupant->server || server == occupant->holder))
+		error = verify_port(user, occupant);
+	if (error == 0 && server == occupant->server)
 		remember_user(user, state, backend);
 	return error;
+}
+
+static int
+find_running_user(struct server_user *user, const char *state,
+    const struct config_backend_entry *backend, pid_t known)
+{
+	struct occupant occupant = occupant_find(backend);
+
+	return server_user_of_occupant(user, state, backend, &occupant, known);
 }
 
 int

@@ -50,6 +50,14 @@ int	server_user_find(struct server_user *user, const char *state,
 /* Like server_user_find(), but only for a server that listens. */
 int	server_user_find_running(struct server_user *user, const char *state,
 	    const struct config_backend_entry *backend);
+/*
+ * Likewise, given the result of occupant_find() for the backend.  "known" is
+ * the server's process if the caller knows it, or 0.
+ */
+struct occupant;
+int	server_user_of_occupant(struct server_user *user, const char *state,
+	    const struct config_backend_entry *backend,
+	    const struct occupant *occupant, pid_t known);
 /* Take the user of a process that is already known to be a server. */
 int	server_user_of_process(struct server_user *user, pid_t server);
 /* Take the user whose systemd instance or container engine has the owner. */

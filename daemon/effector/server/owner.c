@@ -371,28 +371,31 @@ displaces(pid_t server, const struct owner *remembered,
 	return program_line_read(&line, server);
 }
 
+static bool
+may_have_owner(const struct config_backend_entry *backend)
+{
+	return backend->command[0] == '\0' && !backend->hosted;
+}
+
 bool
-owner_find(struct owner_search *search, const char *state,
-    const struct config_backend_entry *backend)
+owner_of_occupant(struct owner_search *search, const char *state,
+    const struct config_backend_entry *backend, const struct occupant *occupant)
 {
 	struct owner rejected = { .kind = DROVER_REPAIR_UNKNOWN };
 	char directory[PLACE_BYTES];
 	struct owner_record record;
-	struct occupant occupant;
 	struct http_url url;
 	bool found;
 
 	memset(search, 0, sizeof(*search));
-	if (backend->command[0] != '\0' || backend->hosted ||
-	    http_url_parse(&url, backend->url) != 0)
+	if (!may_have_owner(backend) || http_url_parse(&url, backend->url) != 0)
 		return false;
-	occupant = occupant_find(backend);
 	search->owner = owner_configured(backend);
-	search->server = occupant.server;
+	search->server = occupant->server;
 	if (search->owner.kind != DROVER_REPAIR_UNKNOWN)
 		return true;
-	found = identify(search, &occupant, &rejected);
-	if (found && occupant.server != 0)
+	found = identify(search, occupant, &rejected);
+	if (found && occupant->server != 0)
 		return true;
 	if (owner_open_directory(state, directory) != 0 ||
 	    !owner_record_read(&record, directory, backend->name) ||
@@ -403,8 +406,19 @@ owner_find(struct owner_search *search, const char *state,
 		owner_record_remove(directory, backend->name);
 		return false;
 	}
-	if (displaces(occupant.server, &record.owner, &rejected))
+	if (displaces(occupant->server, &record.owner, &rejected))
 		return false;
-	return recall(search, &record, &occupant,
+	return recall(search, &record, occupant,
 	    program_parse_port(url.port)) || found;
+}
+
+bool
+owner_find(struct owner_search *search, const char *state,
+    const struct config_backend_entry *backend)
+{
+	struct occupant occupant = { .holder = 0 };
+
+	if (may_have_owner(backend))
+		occupant = occupant_find(backend);
+	return owner_of_occupant(search, state, backend, &occupant);
 }

@@ -111,6 +111,11 @@ struct owner owner_configured(const struct config_backend_entry *backend);
  */
 bool	owner_find(struct owner_search *search, const char *state,
 	    const struct config_backend_entry *backend);
+/* Like owner_find(), given the result of occupant_find() for the backend. */
+struct occupant;
+bool	owner_of_occupant(struct owner_search *search, const char *state,
+	    const struct config_backend_entry *backend,
+	    const struct occupant *occupant);
 /*
  * Return true if a main process, which may be a wrapper, or one of its
  * descendants listens on another port than the given one.

@@ -184,7 +184,7 @@ report_command(const struct config_backend_entry *backend, const char *state)
 
 static json_t *
 report_owner(const struct config_backend_entry *backend, const char *state,
-    bool discovered)
+    bool discovered, const struct occupant *occupant)
 {
 	struct owner_search search;
 	char text[OWNER_TEXT_BYTES];
@@ -193,7 +193,7 @@ report_owner(const struct config_backend_entry *backend, const char *state,
 
 	if (backend->command[0] != '\0' && backend->container[0] == '\0')
 		return report_command(backend, state);
-	if (!owner_find(&search, state, backend))
+	if (!owner_of_occupant(&search, state, backend, occupant))
 		return report_text("unowned", search.problem);
 	if (search.server != 0)
 		remember(state, backend, discovered, &search);
@@ -221,11 +221,15 @@ owner_inspect(const struct config *config, const char *state, const char *name,
 {
 	const struct config_backend_entry *backend = owner_resolve_backend(
 	    config, name, url);
+	struct occupant occupant;
 	json_t *response;
 
 	if (backend == NULL)
 		return NULL;
-	response = report_owner(backend, state, config->backend_count == 0);
-	server_store_remember(state, backend, json_get_text(response, "store"));
+	occupant = occupant_find(backend);
+	response = report_owner(backend, state, config->backend_count == 0,
+	    &occupant);
+	server_store_remember_occupant(state, backend, &occupant,
+	    json_get_text(response, "store"));
 	return response;
 }
