@@ -9,7 +9,9 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "effector/server/supervised.h"
 #include "lib/file.h"
+#include "lib/json_get.h"
 
 static const char *const words[] = {
 	"accepted", "started", "finished", "forgotten", "fence"
@@ -65,14 +67,51 @@ raise_fence(struct journal *journal, const char *target, int64_t token)
 }
 
 /*
- * Write one line: the record type, a space and the message.  Returns 0 or a
- * negative errno.
+ * Add the start time to a message, so that a probe after a crash can tell
+ * whether the server is newer than the step.  Returns the new length.
+ */
+static int
+add_start_time(char *text, size_t size, int length, int64_t started_ms)
+{
+	json_t *object = json_loadb(text, (size_t)length, 0, NULL);
+	char boot[40], *longer = NULL;
+
+	if (supervised_read_boot(boot) == 0 &&
+	    json_object_update_new(object, json_pack("{s:I, s:s}", "started_ms",
+	    (json_int_t)started_ms, "boot", boot)) == 0)
+		longer = json_dumps(object, JSON_COMPACT);
+	if (longer != NULL)
+		length = str_build(text, size, "%s\n", longer) == 0 ?
+		    (int)strlen(text) : -ENOSPC;
+	free(longer);
+	json_decref(object);
+	return length;
+}
+
+/* A time of CLOCK_BOOTTIME means nothing after another boot. */
+static int64_t
+read_start_time(const char *text, size_t length)
+{
+	json_t *object = json_loadb(text, length, 0, NULL);
+	int64_t started_ms = 0;
+	char boot[40];
+
+	if (supervised_read_boot(boot) == 0 &&
+	    strcmp(json_get_text(object, "boot"), boot) == 0)
+		started_ms = json_get_integer(object, "started_ms");
+	json_decref(object);
+	return started_ms;
+}
+
+/*
+ * Write one line: the record type, a space and the message, with the start time
+ * unless that is 0.  Returns 0 or a negative errno.
  */
 static int
 write_line(int fd, const char *word, const struct effector_message *message,
-    bool sync)
+    int64_t started_ms)
 {
-	char line[EFFECTOR_LINE_MAX + 16];
+	char line[EFFECTOR_LINE_MAX + 128];
 	size_t length = strlen(word) + 1;
 	ssize_t written;
 	int more;
@@ -80,13 +119,16 @@ write_line(int fd, const char *word, const struct effector_message *message,
 	str_setf(line, sizeof(line), "%s ", word);
 	more = effector_message_write(message, line + length,
 	    sizeof(line) - length);
+	if (more >= 0 && started_ms != 0)
+		more = add_start_time(line + length, sizeof(line) - length,
+		    more, started_ms);
 	if (more < 0)
 		return more;
 	length += (size_t)more;
 	written = write(fd, line, length);
 	if (written != (ssize_t)length)
 		return written < 0 ? -errno : -ENOSPC;
-	return sync && fdatasync(fd) != 0 ? -errno : 0;
+	return 0;
 }
 
 /*
@@ -94,11 +136,13 @@ write_line(int fd, const char *word, const struct effector_message *message,
  */
 static int
 append(struct journal *journal, const char *word,
-    const struct effector_message *message)
+    const struct effector_message *message, int64_t started_ms)
 {
 	off_t end = lseek(journal->fd, 0, SEEK_END);
-	int error = write_line(journal->fd, word, message, true);
+	int error = write_line(journal->fd, word, message, started_ms);
 
+	if (error == 0 && fdatasync(journal->fd) != 0)
+		error = -errno;
 	if (error != 0 && end >= 0 && ftruncate(journal->fd, end) != 0)
 		return -errno;
 	return error;
@@ -115,7 +159,7 @@ remove_job(struct journal *journal, struct job *job)
 
 static int
 replay_word(struct journal *journal, size_t word,
-    const struct effector_message *message)
+    const struct effector_message *message, int64_t started_ms)
 {
 	struct job *job = journal_job(journal, message);
 
@@ -132,8 +176,10 @@ replay_word(struct journal *journal, size_t word,
 	}
 	if (job == NULL)
 		return -EUCLEAN;
-	if (word == JOB_STARTED)
+	if (word == JOB_STARTED) {
 		raise_fence(journal, message->target, message->token);
+		job->started_ms = started_ms;
+	}
 	if (word == JOB_FORGOTTEN) {
 		remove_job(journal, job);
 		return 0;
@@ -151,11 +197,15 @@ replay_line(struct journal *journal, const char *line, size_t length)
 
 	for (i = 0; i < ARRAY_SIZE(words); i++) {
 		word = strlen(words[i]);
-		if (length > word && memcmp(line, words[i], word) == 0 &&
-		    line[word] == ' ')
-			return effector_message_read(&message,
-			    line + word + 1, length - word - 1) != 0 ?
-			    -EUCLEAN : replay_word(journal, i, &message);
+		if (length <= word || memcmp(line, words[i], word) != 0 ||
+		    line[word] != ' ')
+			continue;
+		line += word + 1;
+		length -= word + 1;
+		if (effector_message_read(&message, line, length) != 0)
+			return -EUCLEAN;
+		return replay_word(journal, i, &message,
+		    i == JOB_STARTED ? read_start_time(line, length) : 0);
 	}
 	return -EUCLEAN;
 }
@@ -209,13 +259,13 @@ write_all(const struct journal *journal, int fd)
 		message.token = journal->fences[i].token;
 		memcpy(message.target, journal->fences[i].target,
 		    sizeof(message.target));
-		error = write_line(fd, words[WORD_FENCE], &message, false);
+		error = write_line(fd, words[WORD_FENCE], &message, 0);
 	}
 	for (i = 0; error == 0 && i < journal->job_count; i++) {
 		job = &journal->jobs[i];
 		for (state = 0; error == 0 && state <= job->state; state++)
 			error = write_line(fd, words[state], &job->message,
-			    false);
+			    state == JOB_STARTED ? job->started_ms : 0);
 	}
 	return error == 0 && fsync(fd) != 0 ? -errno : error;
 }
@@ -304,7 +354,7 @@ journal_accept(struct journal *journal,
 		return -EEXIST;
 	if (journal->job_count == JOURNAL_JOBS_MAX)
 		return -ENOSPC;
-	error = append(journal, words[JOB_ACCEPTED], message);
+	error = append(journal, words[JOB_ACCEPTED], message, 0);
 	if (error == 0)
 		journal->jobs[journal->job_count++] = (struct job){
 			.message = *message, .accepted_ms = now_ms };
@@ -314,7 +364,7 @@ journal_accept(struct journal *journal,
 int
 journal_start(struct journal *journal, struct job *job, int64_t now_ms)
 {
-	int error = append(journal, words[JOB_STARTED], &job->message);
+	int error = append(journal, words[JOB_STARTED], &job->message, now_ms);
 
 	if (error != 0)
 		return error;
@@ -331,7 +381,7 @@ journal_finish(struct journal *journal, struct job *job, int64_t code,
 	job->message.code = code;
 	str_clip(job->message.text, sizeof(job->message.text), text);
 	job->state = JOB_FINISHED;
-	return append(journal, words[JOB_FINISHED], &job->message);
+	return append(journal, words[JOB_FINISHED], &job->message, 0);
 }
 
 int
@@ -344,7 +394,7 @@ journal_bar(struct journal *journal, const char *target, int64_t token)
 	if (token <= journal_fence(journal, target))
 		return 0;
 	str_set(message.target, sizeof(message.target), target);
-	error = append(journal, words[WORD_FENCE], &message);
+	error = append(journal, words[WORD_FENCE], &message, 0);
 	if (error == 0)
 		raise_fence(journal, target, token);
 	return error;
@@ -353,7 +403,7 @@ journal_bar(struct journal *journal, const char *target, int64_t token)
 int
 journal_forget(struct journal *journal, struct job *job)
 {
-	int error = append(journal, words[JOB_FORGOTTEN], &job->message);
+	int error = append(journal, words[JOB_FORGOTTEN], &job->message, 0);
 
 	if (error != 0)
 		return error;

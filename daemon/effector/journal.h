@@ -7,6 +7,9 @@
  *	finished   the operation ended with this code and text
  *	forgotten  the core has acknowledged the result
  *	fence      the highest token used on a target
+ *
+ * The message of a "started" line may also have the members "started_ms" and
+ * "boot", which older versions ignore.
  */
 #ifndef DROVER_EFFECTOR_JOURNAL_H
 #define DROVER_EFFECTOR_JOURNAL_H
@@ -37,6 +40,7 @@ struct job {
 	struct effector_message	message; /* the step, and later its result */
 	enum job_state		state;
 	int64_t			accepted_ms;	/* CLOCK_BOOTTIME */
+	/* This is 0 if the job started before the last boot. */
 	int64_t			started_ms;
 	/* The job was started by this effector process. */
 	bool			lives;

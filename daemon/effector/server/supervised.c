@@ -25,8 +25,8 @@
 
 #define BOOT_ID		"/proc/sys/kernel/random/boot_id"
 
-static int
-read_boot(char boot[40])
+int
+supervised_read_boot(char boot[40])
 {
 	int error = file_read_line(BOOT_ID, boot, 40);
 
@@ -76,7 +76,7 @@ supervised_is_of_boot(const struct supervised_child *child)
 {
 	char boot[40];
 
-	return read_boot(boot) == 0 && strcmp(boot, child->boot) == 0;
+	return supervised_read_boot(boot) == 0 && strcmp(boot, child->boot) == 0;
 }
 
 /* Return systemd's invocation ID for this run of the service, or "-". */
@@ -100,7 +100,8 @@ supervised_of_pid(struct supervised_child *child, pid_t pid)
 {
 	*child = (struct supervised_child){ .pid = pid,
 		.start_ticks = read_start(pid) };
-	return child->start_ticks == 0 ? -ESRCH : read_boot(child->boot);
+	return child->start_ticks == 0 ? -ESRCH :
+	    supervised_read_boot(child->boot);
 }
 
 bool
@@ -170,7 +171,7 @@ int
 supervised_record(const char *directory, const char *name, pid_t pid)
 {
 	char path[4096], boot[40], line[160];
-	int error = read_boot(boot);
+	int error = supervised_read_boot(boot);
 
 	/* If this fails, file_save() reports the error. */
 	if (record_path(directory, "", path) == 0)

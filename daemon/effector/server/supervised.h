@@ -36,6 +36,8 @@ bool	supervised_lives(const struct supervised_child *child);
 bool	supervised_is_stopped(const struct supervised_child *child);
 /* Wait for the process to exit.  Returns false on timeout. */
 bool	supervised_ends(const struct supervised_child *child, int64_t wait_ms);
+/* Read the ID of this boot.  Returns 0 or a negative errno. */
+int	supervised_read_boot(char boot[40]);
 /* Return true if the process was started during this boot. */
 bool	supervised_is_of_boot(const struct supervised_child *child);
 /*

@@ -4,6 +4,7 @@
 #include <drover/rows.h>
 
 #include "backend/manifests.h"
+#include "effector/journal.h"
 #include "lib/json_get.h"
 #include "tests/unit/effector/host/host.h"
 
@@ -284,7 +285,38 @@ unsafe_directory_is_set_aside(void)
 	    S_ISDIR(status.st_mode));
 }
 
+static void
+journal_keeps_start_time_until_next_boot(void)
+{
+	static struct journal journal;
+	const struct effector_message message = { .token = 1, .op = "a",
+		.node = "n1", .target = "n1/a" };
+	const char *line;
+
+	host_reset();
+	CU_ASSERT_FATAL(journal_open(&journal, host_scratch) == 0 &&
+	    journal_accept(&journal, &message, 1) == 0 &&
+	    journal_start(&journal, journal.jobs, 4321) == 0 &&
+	    journal_finish(&journal, journal.jobs, STEP_CODE_UNKNOWN, "") == 0);
+	/* The reader of older versions accepts the line. */
+	line = strstr(host_read("journal"), "started {") + strlen("started ");
+	CU_ASSERT_EQUAL(effector_message_read(&(struct effector_message){ 0 },
+	    line, strcspn(line, "\n")), 0);
+	/* Each opening rewrites the file. */
+	for (int i = 0; i < 3; i++) {
+		if (i == 2)
+			host_put("/proc/sys/kernel/random/boot_id", "other\n");
+		journal_close(&journal);
+		CU_ASSERT_FATAL(journal_open(&journal, host_scratch) == 0);
+		CU_ASSERT_EQUAL(journal.jobs[0].started_ms, i < 2 ? 4321 : 0);
+	}
+	journal_close(&journal);
+	host_remove("journal");
+}
+
 const struct suite_test stores_tests[] = {
+	{ "the journal keeps a start time until the next boot",
+	    journal_keeps_start_time_until_next_boot },
 	{ "a damaged file is replaced or kept",
 	    damaged_file_is_replaced_or_kept },
 	{ "cleaning needs agreement with the server",
