@@ -158,12 +158,45 @@ a_full_disk_is_described_with_its_path(void)
 	values[DETECT_DEVICE_inodes_free] = 2;
 	for (int64_t at_ms = 0; at_ms <= 20000; at_ms += 1000)
 		row(detect, at_ms, NAN);
-	CU_ASSERT_EQUAL_FATAL(found.count, 2);
+	CU_ASSERT_EQUAL_FATAL(found_count(&found, FINDING_RAISED,
+	    FAULT_DISK_FULL), 2);
 	CU_ASSERT_STRING_EQUAL(found.list[0].text,
 	    "2 % of the inodes are free on /srv");
 	CU_ASSERT_STRING_EQUAL(found.list[1].text,
 	    "disk usage is 83 %; 256 MiB free on /srv");
 	detect_free(detect);
+}
+
+static void
+a_disk_prediction_comes_true_with_its_fault(void)
+{
+	static const struct {
+		double	bytes;
+		int64_t	limit_milli;
+	} cases[] = { { 100 * GIB, 95000 }, { 5 * GIB, 90000 },
+		{ GIB, 80000 } };
+	const struct finding *finding;
+	struct detect *detect;
+	double share;
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
+		detect = begin(DROVER_METRIC_SCOPE_DEVICE,
+		    DROVER_DEVICE_KIND_FILESYSTEM);
+		for (int64_t at_ms = 0; found_count(&found, FINDING_RAISED,
+		    FAULT_DISK_FULL) == 0; at_ms += 5000) {
+			share = 50 + (double)at_ms / 600000;
+			CU_ASSERT_FATAL(share < 100);
+			values[DETECT_DEVICE_used_share] = share;
+			values[DETECT_DEVICE_free] = cases[i].bytes *
+			    (1 - share / 100);
+			row(detect, at_ms, NAN);
+		}
+		finding = found_last(&found, FINDING_REACHED,
+		    FAULT_PREDICTED_DISK_FULL);
+		CU_ASSERT(finding != NULL &&
+		    finding->threshold_milli == cases[i].limit_milli);
+		detect_free(detect);
+	}
 }
 
 static void
@@ -662,6 +695,8 @@ a_hot_gpu_recovers_once_it_reports_its_margin(void)
 }
 
 static const struct suite_test tests[] = {
+	{ "a disk prediction comes true with its fault",
+	    a_disk_prediction_comes_true_with_its_fault },
 	{ "stale readings show a lost gpu",
 	    stale_readings_show_a_lost_gpu },
 	{ "a stopped process is reported with a remedy",
