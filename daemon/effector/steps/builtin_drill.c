@@ -386,14 +386,9 @@ drill_begin(const struct step_context *asked)
 	    (size_t)drill->served_by_target, (size_t)drill->finished);
 }
 
-int
-drill_inject(const struct step_context *asked)
+static int
+signal_victim(const struct step_context *asked, char name[HOLDER_NAME_BYTES])
 {
-	/* The lock keeps a cleanup from overtaking the signal. */
-	int lock = builtin_lock(asked);
-	struct measurements figures = { .version = "" };
-	char name[HOLDER_NAME_BYTES];
-
 	if (!map_record(asked->directory, 0) || drill->cleaned ||
 	    !traffic_outlasts(asked, 0))
 		return builtin_report(STEP_CODE_REFUSED,
@@ -405,7 +400,21 @@ drill_inject(const struct step_context *asked)
 	if (kill(drill->victim.pid, is_fault("kill") ? SIGKILL : SIGSTOP) != 0)
 		return builtin_report(STEP_CODE_REFUSED, "cannot signal %s: %s",
 		    name, strerror(errno));
+	return STEP_CODE_DONE;
+}
+
+int
+drill_inject(const struct step_context *asked)
+{
+	struct measurements figures = { .version = "" };
+	char name[HOLDER_NAME_BYTES];
+	/* The lock keeps a cleanup from overtaking the signal. */
+	int lock = builtin_lock(asked);
+	int code = signal_victim(asked, name);
+
 	close(lock);
+	if (code != STEP_CODE_DONE)
+		return code;
 	builtin_note("%s %s (pid %d)", is_fault("kill") ? "killed" : "froze",
 	    name, (int)drill->victim.pid);
 	if (!is_fault("router"))
