@@ -12,6 +12,7 @@
 #include "backend/store_path.h"
 #include "collect/backend_driver.h"
 #include "collect/backend_progress.h"
+#include "collect/backend_watch.h"
 
 static void
 check_clean(const char *from, const char *wanted)
@@ -490,7 +491,29 @@ store_path_follows_environment(void)
 	HAS_STORE("HOME=/a/path/that/is/too/long", NULL, "");
 }
 
+static void
+no_prefix_of_a_model_is_polled(void)
+{
+	static struct backend_model models[] = {
+		{ .name = "long", .state = DROVER_MODEL_STATE_LOADED },
+		{ .name = "a:b", .state = DROVER_MODEL_STATE_LOADED } };
+	static struct backend_watch watch = { .props.several = true,
+		.loaded = { .models = models, .count = 2 } };
+	const struct backend_endpoint *endpoint =
+	    backend_driver(DROVER_BACKEND_KIND_LLAMA_SERVER)->endpoints;
+	char path[HTTP_PATH_BYTES];
+
+	/* Each of these bytes needs three in a path. */
+	memset(models[0].id, '+', HTTP_PATH_BYTES / 3);
+	while (endpoint->question == NULL)
+		endpoint++;
+	CU_ASSERT_TRUE(endpoint->question(&watch, 0, path));
+	CU_ASSERT_STRING_EQUAL(path, "/metrics?autoload=false&model=a%3Ab");
+	CU_ASSERT_FALSE(endpoint->question(&watch, 1, path));
+}
+
 static const struct suite_test tests[] = {
+	{ "no prefix of a model is polled", no_prefix_of_a_model_is_polled },
 	{ "the store's path follows the environment",
 	    store_path_follows_environment },
 	{ "the details of a model are parsed", test_model_details_parsed },

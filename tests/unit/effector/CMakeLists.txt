@@ -31,8 +31,8 @@ target_link_options(test-effector-model PRIVATE
 # These files share one program, which simulates the host; see host/host.h.
 drover_unit_test(effector-host SOURCES host/failure.c host/family.c
 	host/files.c host/history.c host/host.c host/network.c host/owners.c
-	host/records.c host/resources.c host/stores.c host/tuning.c
-	host/units.c LIBS drover-effector-room)
+	host/records.c host/resources.c host/stores.c host/texts.c
+	host/tuning.c host/units.c LIBS drover-effector-room)
 foreach(function ask ask_delete ask_unload ask_with backend_restart
 	builtin_copy_table builtin_pull builtin_report clock_gettime connect
 	container_describe container_find container_read_log file_read_line
@@ -56,3 +56,31 @@ foreach(function analysis_run container_parse_reply log_tail_parse
 endforeach()
 drover_unit_test(effector-ask SOURCES ask.c LIBS drover-effector-room)
 target_link_options(test-effector-ask PRIVATE -Wl,--wrap=http_curl_perform)
+# These files share one program, which scripts the server; see steps/world.h.
+drover_unit_test(effector-steps SOURCES steps/backend.c steps/drill.c
+	steps/model.c steps/proof.c steps/world.c LIBS drover-effector-room)
+foreach(function ask ask_delete ask_filter_error ask_router ask_unload
+	ask_with clock_gettime container_control container_find
+	drover_segment_attach drover_segment_detach drover_segment_path
+	drover_table_copy drover_table_describe drover_table_find family_end
+	family_of family_of_session family_orphans family_runner holder_is_proxy
+	holder_name kill nanosleep occupant_find occupant_find_holder
+	owner_find poll runner_find runner_seen server_store_remember sleep
+	supervised_ends supervised_is_of_boot supervised_is_of_run
+	supervised_is_stopped supervised_lives supervised_of_pid
+	supervised_read supervised_run supervised_stop transient_run tune_unit
+	unit_control unit_read unit_restart)
+	target_link_options(test-effector-steps PRIVATE -Wl,--wrap=${function})
+endforeach()
+drover_unit_test(effector-jobs SOURCES jobs.c
+	LIBS drover-child-configuration drover-effector-room)
+foreach(function clock_gettime effect_begin fdatasync log_rotate_count uv_write)
+	target_link_options(test-effector-jobs PRIVATE -Wl,--wrap=${function})
+endforeach()
+drover_unit_test(effector-launch SOURCES launch.c LIBS drover-effector-room)
+foreach(function access builtin_report euidaccess file_read_line
+	file_read_text file_replace file_save geteuid getpwnam getpwuid
+	http_curl_perform identity_find identity_join_devices mkdir parser_run
+	path_walk stat supervised_record supervised_run unit_read unit_run_tool)
+	target_link_options(test-effector-launch PRIVATE -Wl,--wrap=${function})
+endforeach()

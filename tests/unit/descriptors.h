@@ -1,0 +1,18 @@
+/* Lets a test check that a call leaves no descriptor open. */
+#ifndef DROVER_TESTS_DESCRIPTORS_H
+#define DROVER_TESTS_DESCRIPTORS_H
+
+#include <fcntl.h>
+
+/* The kernel assigns the lowest free number, so a leak shows among these. */
+static inline int
+descriptors_count(void)
+{
+	int count = 0;
+
+	for (int fd = 0; fd < 256; fd++)
+		count += fcntl(fd, F_GETFD) != -1;
+	return count;
+}
+
+#endif
