@@ -95,7 +95,7 @@ select_canary_model(const struct backend_watch *watch)
 			return NULL;
 		if (model->state == DROVER_MODEL_STATE_LOADED &&
 		    ((any && chosen == NULL) ||
-		    model_name_identical(model->name, watch->canary.model)))
+		    model_name_same(model->name, watch->canary.model)))
 			chosen = model;
 	}
 	return chosen;
@@ -481,7 +481,7 @@ backend_watch_doubt(struct backend_watch *watch, const char *model)
 {
 	if (model_name_identical(watch->canary.model, model))
 		return;
-	str_set(watch->canary.model, sizeof(watch->canary.model), model);
+	model_name_shorten(watch->canary.model, model);
 	/* The model of the next canary is chosen when the models are polled. */
 	if (model[0] != '\0')
 		backend_watch_refresh(watch, NULL);

@@ -20,6 +20,7 @@
 #include "collect/clients.h"
 #include "collect/sample.h"
 #include "detect/health/hang.h"
+#include "replica/model_name.h"
 
 #define BACKEND_REST_MS		10000
 
@@ -43,7 +44,7 @@ struct backend_options {
 
 /* How the routed requests for a model have ended; see schedule/evidence.h. */
 struct model_outcomes {
-	char		model[96];
+	char		model[MODEL_NAME_BYTES];
 	int64_t		served_ms, failed_ms;	/* CLOCK_BOOTTIME, or 0 */
 	unsigned int	failures;
 	bool		timed_out;
@@ -70,7 +71,7 @@ struct backend_status {
 	bool			listens;
 	bool			contained;	/* see locate_is_contained() */
 	bool			canary_late;	/* see canary_is_late() */
-	char			canary_model[96]; /* see canary_model() */
+	char			canary_model[MODEL_NAME_BYTES]; /* see canary_model() */
 	unsigned int		canary_errors;	/* see canary_errors() */
 	char			canary_error[96];
 	/* The server can process a new request while others are running. */

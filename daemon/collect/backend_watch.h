@@ -16,6 +16,7 @@
 #include "collect/backend.h"
 #include "collect/backend_progress.h"
 #include "http/http_client.h"
+#include "replica/model_name.h"
 
 /* The effect of a response on the round. */
 enum verdict {
@@ -82,7 +83,7 @@ struct canary_schedule {
 	/* The parameters from the last successful round. */
 	struct canary_question	 question;
 	/* The model suspected of hanging, or "". */
-	char			 model[96];
+	char			 model[MODEL_NAME_BYTES];
 	uint64_t		 interval_ms;
 	uint64_t		 timeout_ms;
 	uint64_t		 due_ms;

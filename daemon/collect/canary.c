@@ -43,7 +43,7 @@ struct canary {
 	struct canary_question	 question;	/* of the last canary */
 	uint64_t		 timeout_ms;
 	/* Model that the outcome refers to. */
-	char			 model[96];
+	char			 model[MODEL_NAME_BYTES];
 	bool			 out;
 	bool			 late;
 	bool			 refused;

@@ -22,6 +22,7 @@
 
 #include "collect/sample.h"
 #include "http/http_url.h"
+#include "replica/model_name.h"
 
 #define CANARY_PROMPT	"1, 2, 3, 4, 5, 6,"
 #define CANARY_TOKENS	16
@@ -41,8 +42,8 @@ enum canary_outcome {
 
 /* The model to send a canary to, and its current settings. */
 struct canary_question {
-	char				model[96];
-	char				id[256];	/* for the request */
+	char				model[MODEL_NAME_BYTES];
+	char				id[MODEL_ID_BYTES];	/* for the request */
 	double				context_tokens;	/* NaN if unknown */
 	/* When the model will be unloaded, in UNIX time, or 0. */
 	int64_t				expires_ns;

@@ -12,6 +12,7 @@
 #include "lib/hash.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "replica/name.h"
 
 static enum verdict
 take_ps(struct backend_watch *watch, const struct http_result *result)
@@ -28,7 +29,7 @@ sum_names(const struct model_list *list)
 	uint64_t sum = 0;
 
 	for (size_t i = 0; i < list->count; i++)
-		sum += hash_string(HASH_START, list->models[i].name);
+		sum += name_hash_spelling(HASH_START, list->models[i].name);
 	return sum;
 }
 

@@ -23,6 +23,7 @@
 #include "collect/socket_diag.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
+#include "replica/model_name.h"
 
 struct backend_model;
 
@@ -406,7 +407,7 @@ name_runner(struct work_runner *runner, const struct work_question *question)
 	runner->named_ns = question->now_ns;
 	text = runner_model_find(runner->pid, runner->blob, question->models,
 	    question->model_count);
-	str_set(runner->model, sizeof(runner->model), text);
+	model_name_shorten(runner->model, text != NULL ? text : "");
 }
 
 static void

@@ -15,6 +15,7 @@
 #include "collect/process_table.h"
 #include "collect/run_queue.h"
 #include "detect/health/hang.h"
+#include "replica/model_name.h"
 
 #define WORK_PROCESSES_MAX	32
 /* Interval between reads of the process table while no hang is suspected. */
@@ -80,7 +81,7 @@ struct work {
 		struct runner_traffic	traffic;
 		/* Model file, from --model. */
 		char			blob[512];
-		char			model[96];
+		char			model[MODEL_NAME_BYTES];
 		/* Time of the last model name lookup, or 0. */
 		int64_t			named_ns;
 	}		runners[HANG_ENGINES_MAX];

@@ -12,7 +12,7 @@ target_sources(drover-detect PRIVATE predict/learned/features.c
 	predict/learned/predictor.c)
 target_sources(drover-detect PRIVATE season/season.c
 	season/season_fit.c)
-target_link_libraries(drover-detect PUBLIC drover-lib m)
+target_link_libraries(drover-detect PUBLIC drover-replica drover-lib m)
 
 # Anomaly detection is separate, because it needs no tables.
 add_library(drover-usual STATIC anomaly/usual.c anomaly/usual_channels.c

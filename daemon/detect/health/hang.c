@@ -5,6 +5,7 @@
 
 #include "lib/hash.h"
 #include "lib/util.h"
+#include "replica/name.h"
 
 _Static_assert(sizeof(struct hang) <= HANG_BYTES_MAX, "grew");
 
@@ -41,7 +42,7 @@ struct sample_signs {
 uint64_t
 hang_model_id(const char *name)
 {
-	return hash_string(HASH_START, name) | 1;
+	return name_hash_model(name) | 1;
 }
 
 static bool

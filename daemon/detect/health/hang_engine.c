@@ -180,7 +180,7 @@ hang_engine_of(const struct hang_engines *engines,
 	for (i = 0; model != NULL && i < processes->count; i++) {
 		index = find_engine(engines, processes->engines[i].pid);
 		if (index < engines->count &&
-		    model_name_identical(processes->engines[i].model, model))
+		    model_name_same(processes->engines[i].model, model))
 			return &engines->engine[index];
 	}
 	return NULL;

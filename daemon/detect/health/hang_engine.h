@@ -10,6 +10,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "replica/model_name.h"
+
 #define HANG_ENGINES_MAX	8
 /* An engine is idle if its CPU demand is below this percentage of one CPU. */
 #define HANG_IDLE_PERCENT	5.0
@@ -36,7 +38,7 @@ struct hang_engine {
 	bool		requests_known;	/* the requests field is measured */
 	/* Number of unfinished requests from the front end. */
 	unsigned int	requests;
-	char		model[96];	/* the name of the model it runs */
+	char		model[MODEL_NAME_BYTES];	/* the name of the model it runs */
 };
 
 struct hang_processes {

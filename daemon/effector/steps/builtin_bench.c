@@ -40,7 +40,7 @@
 
 struct bench_run {
 	const struct config_backend_entry	*backend;
-	char					 model[257];
+	char					 model[MODEL_ID_BYTES];
 	bool					 ollama;
 	bool					 embeds;
 	long					 timeout_ms;
@@ -250,7 +250,9 @@ model_bench(const struct step_context *asked)
 
 	if (run.backend == NULL)
 		return failure;
-	str_set(run.model, sizeof(run.model), asked->argument);
+	if (str_copy(run.model, sizeof(run.model), asked->argument) != 0)
+		return builtin_report(failure, "invalid model name: expected "
+		    "at most %d bytes", MODEL_ID_BYTES - 1);
 	run.ollama = proof_is_ollama(run.backend, STATUS_MS,
 	    run.result.version);
 	if (!warm_up(&run) || !measure(&run))

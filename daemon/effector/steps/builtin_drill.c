@@ -57,7 +57,7 @@ static struct drill_record {
 	struct drill_request {
 		int64_t	sent_ms, served_ms;	/* served_ms is 0 if lost */
 	}			requests[REQUESTS_MAX];
-	char			model[MODEL_ID_BYTES + 1];
+	char			model[MODEL_ID_BYTES];
 } *drill;
 static const struct config *config;
 
@@ -364,7 +364,9 @@ drill_begin(const struct step_context *asked)
 	(void)supervised_of_pid(&drill->effector, getppid());
 	drill->limit_s = (int)MIN(asked->number, LIMIT_MAX_S);
 	str_set(drill->fault, sizeof(drill->fault), name_fault(asked->flags));
-	str_set(drill->model, sizeof(drill->model), asked->argument);
+	if (str_copy(drill->model, sizeof(drill->model), asked->argument) != 0)
+		return builtin_report(STEP_CODE_REFUSED, "invalid model name: "
+		    "expected at most %d bytes", MODEL_ID_BYTES - 1);
 	if (drill->fault[0] == '\0' || !find_victim(asked))
 		return STEP_CODE_REFUSED;
 	if ((status = measure_baseline()) != 200)

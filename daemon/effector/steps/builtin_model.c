@@ -45,7 +45,6 @@ enum llama_state {
 #define POLLS		50
 #define POLLS_BY_FORCE	20
 #define POLL_MS		100
-#define NAME_BYTES	257
 #define ERROR_BYTES	160
 /* Interval for polling llama-server.  The step's timeout ends the polling. */
 #define LOOK_MS		200
@@ -62,13 +61,14 @@ state_of(const char *value)
 /* Get a model's state and the server's name for it, which has no ":latest". */
 static enum llama_state
 query_state(const struct config_backend_entry *backend, const char *model,
-    char name[NAME_BYTES])
+    char name[MODEL_ID_BYTES])
 {
 	enum llama_state state = LLAMA_UNKNOWN;
 	json_t *object, *one, *status;
 	size_t i;
 
-	str_set(name, NAME_BYTES, model);
+	if (str_copy(name, MODEL_ID_BYTES, model) != 0)
+		return LLAMA_UNKNOWN;
 	(void)ask(backend, "/v1/models", NULL, LIST_MS, &object);
 	json_array_foreach(json_object_get(object, "data"), i, one) {
 		status = json_object_get(one, "status");
@@ -76,9 +76,9 @@ query_state(const struct config_backend_entry *backend, const char *model,
 			continue;
 		state = LLAMA_MISSING;
 		if (!model_name_same(json_get_text(one, "id"), model) ||
-		    strlen(json_get_text(one, "id")) >= NAME_BYTES)
+		    strlen(json_get_text(one, "id")) >= MODEL_ID_BYTES)
 			continue;
-		str_set(name, NAME_BYTES, json_get_text(one, "id"));
+		str_set(name, MODEL_ID_BYTES, json_get_text(one, "id"));
 		state = state_of(json_get_text(status, "value"));
 		break;
 	}
@@ -89,7 +89,7 @@ query_state(const struct config_backend_entry *backend, const char *model,
 static enum llama_state
 llama_get_state(const struct config_backend_entry *backend, const char *model)
 {
-	char name[NAME_BYTES];
+	char name[MODEL_ID_BYTES];
 
 	return query_state(backend, model, name);
 }
@@ -135,7 +135,7 @@ verify_model(const struct config_backend_entry *backend, const char *name)
 static int
 llama_load(const struct config_backend_entry *backend, const char *model)
 {
-	char name[NAME_BYTES];
+	char name[MODEL_ID_BYTES];
 	enum llama_state state;
 
 	if (query_state(backend, model, name) <= LLAMA_MISSING)
@@ -154,7 +154,7 @@ llama_load(const struct config_backend_entry *backend, const char *model)
 static int
 llama_unload(const struct config_backend_entry *backend, const char *model)
 {
-	char name[NAME_BYTES];
+	char name[MODEL_ID_BYTES];
 	enum llama_state state = query_state(backend, model, name);
 
 	if (state == LLAMA_MISSING || state == LLAMA_STORED)

@@ -6,11 +6,12 @@
 #define DROVER_EFFECTOR_REPAIR_FILES_H
 
 #include "backend/manifests.h"
+#include "replica/model_name.h"
 
 #define DAMAGED_MAX	16
 
 struct damage {
-	char	model[256];
+	char	model[MODEL_ID_BYTES];
 	size_t	seen;		/* the number of the model's files */
 	char	names[DAMAGED_MAX][BLOB_NAME_BYTES];
 	size_t	count;

@@ -512,7 +512,24 @@ no_prefix_of_a_model_is_polled(void)
 	CU_ASSERT_FALSE(endpoint->question(&watch, 1, path));
 }
 
+static void
+canary_finds_another_spelling_of_the_suspect(void)
+{
+	static struct backend_model models[] = {
+		{ .name = "a:latest", .state = DROVER_MODEL_STATE_LOADED },
+		{ .name = "b:latest", .state = DROVER_MODEL_STATE_LOADED } };
+	static struct backend_watch watch = {
+		.status.kind = DROVER_BACKEND_KIND_OLLAMA,
+		.models = { .models = models, .count = 2 },
+		.canary = { .model = "B", .question.model = "b:latest" } };
+
+	backend_canary_question(&watch);
+	CU_ASSERT_STRING_EQUAL(watch.canary.question.model, "b:latest");
+}
+
 static const struct suite_test tests[] = {
+	{ "a canary finds another spelling of the suspect",
+	    canary_finds_another_spelling_of_the_suspect },
 	{ "no prefix of a model is polled", no_prefix_of_a_model_is_polled },
 	{ "the store's path follows the environment",
 	    store_path_follows_environment },

@@ -508,7 +508,16 @@ a_suspended_machine_did_not_hang(void)
 	CU_ASSERT_EQUAL(until_found(10), 10);
 }
 
+static void
+spellings_of_a_model_share_an_id(void)
+{
+	CU_ASSERT_EQUAL(hang_model_id("Tiny"), hang_model_id("tiny:latest"));
+	CU_ASSERT_NOT_EQUAL(hang_model_id("tiny"), hang_model_id("tiny:1b"));
+}
+
 static const struct suite_test tests[] = {
+	{ "the spellings of a model share an ID",
+	    spellings_of_a_model_share_an_id },
 #define TEST(name)	{ #name, name }
 	TEST(a_server_without_requests_is_left_alone),
 	TEST(a_stopped_process_is_found_without_a_request),
