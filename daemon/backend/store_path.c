@@ -17,15 +17,22 @@ trim_text(const char **text, size_t *length, const char *unwanted)
 		(*text)++;
 }
 
+size_t
+store_path_trim(const char **value)
+{
+	size_t length = *value != NULL ? strlen(*value) : 0;
+
+	trim_text(value, &length, SPACES);
+	trim_text(value, &length, QUOTES);
+	return length;
+}
+
 bool
 store_path_format(char *path, size_t size, const char *models, const char *home)
 {
-	size_t given = models != NULL ? strlen(models) : 0;
+	size_t given = store_path_trim(&models);
 	int error = -ENOENT;
 
-	/* Ollama strips spaces and then quotes from its own variables. */
-	trim_text(&models, &given, SPACES);
-	trim_text(&models, &given, QUOTES);
 	if (given > 0)
 		error = str_build(path, size, "%.*s", (int)given, models);
 	else if (home != NULL && home[0] != '\0')

@@ -6,6 +6,11 @@
 #include <stddef.h>
 
 /*
+ * Skip the spaces and then the quotes around a value, as Ollama does for all of
+ * its variables.  *value may be NULL.  Returns the length that remains.
+ */
+size_t	store_path_trim(const char **value);
+/*
  * Format the path as Ollama does, from the values of OLLAMA_MODELS and HOME,
  * which may be NULL or empty.  Returns false, and an empty path, if the result
  * is unknown, relative or too long.

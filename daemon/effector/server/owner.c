@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "backend/store_path.h"
 #include "collect/process_table.h"
 #include "effector/builtin.h"
 #include "effector/rights/parser.h"
@@ -105,12 +106,21 @@ is_tunable(const char *variable)
 	return strcmp(variable, KNOB_FLASH_VARIABLE) == 0;
 }
 
-/* Parse NAME=VALUE.  Like Ollama, skip spaces and quotes around the value. */
+/* Parse NAME=VALUE.  A part of a long number would be another number. */
 static bool
 parse_variable(const char *word, char name[32], char value[KNOB_VALUE_BYTES])
 {
-	return sscanf(word, "%31[A-Z_]=%11[a-zA-Z0-9_]", name, value) == 2 ||
-	    sscanf(word, "%31[A-Z_]=%*[ \"']%11[a-zA-Z0-9_]", name, value) == 2;
+	int start = 0, end = 0;
+	const char *text;
+	size_t length;
+
+	if (sscanf(word, "%31[A-Z_]=%n", name, &start) != 1 || start == 0)
+		return false;
+	text = word + start;
+	length = store_path_trim(&text);
+	(void)sscanf(text, "%*[a-zA-Z0-9_]%n", &end);
+	return length > 0 && end > 0 &&
+	    str_build(value, KNOB_VALUE_BYTES, "%.*s", end, text) == 0;
 }
 
 static void

@@ -14,6 +14,7 @@
 #include "lib/str.h"
 #include "lib/utf8.h"
 #include "lib/util.h"
+#include "lib/words.h"
 
 #define WORK_BYTES	(2 * LOG_LINE_BYTES)
 #define TOKEN_ENDS	" \t\"'`,;()[]{}<>"
@@ -129,16 +130,6 @@ classify_word(const char *word, size_t length)
 	/* Single letters and digits can spell any code. */
 	return class == WORD_NUMBER && length > NUMBER_DIGITS_MAX + 1 ?
 	    WORD_UNKNOWN : class;
-}
-
-static size_t
-word_length(const char *text)
-{
-	const unsigned char *at = (const unsigned char *)text;
-
-	while (isalnum(*at) || *at == '_' || *at >= 0x80)
-		at++;
-	return (size_t)((const char *)at - text);
 }
 
 /* A long number could identify someone, unless it is evidently a size. */
@@ -262,7 +253,7 @@ remove_unknown_words(char text[WORK_BYTES])
 			state.terms += CLAUSE_TERMS_MIN;
 			continue;
 		}
-		length = word_length(at);
+		length = words_length(at);
 		quoted |= starts_quotation(text, at);
 		if (length == 0)
 			continue;

@@ -354,6 +354,19 @@ damaged_files_are_set_aside_and_put_back(void)
 }
 
 static void
+variables_are_read_as_ollama_does(void)
+{
+	char text[OWNER_VARIABLES_BYTES];
+
+	host_reset();
+	host_put_proc(7, "environ", "OLLAMA_NUM_PARALLEL=\t'4' HOME=a "
+	    "OLLAMA_CONTEXT_LENGTH=123456789012 OLLAMA_CONTEXT_LENGTH "
+	    "OLLAMA_CONTEXT_LENGTH='' OLLAMA_KV_CACHE_TYPE=\"q8_0\"");
+	owner_read_variables(7, text);
+	EXPECT_TEXT(text, "OLLAMA_NUM_PARALLEL=4 OLLAMA_KV_CACHE_TYPE=q8_0");
+}
+
+static void
 long_names_are_refused(void)
 {
 	static const struct config discovering;
@@ -399,6 +412,8 @@ const struct suite_test texts_tests[] = {
 	{ "a log is split into lines", log_is_split_into_lines },
 	{ "damaged files are set aside and put back",
 	    damaged_files_are_set_aside_and_put_back },
+	{ "variables are read as Ollama does",
+	    variables_are_read_as_ollama_does },
 	{ "long names are refused", long_names_are_refused },
 	{ NULL, NULL }
 };
