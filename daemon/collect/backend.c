@@ -508,7 +508,7 @@ backend_watch_status(struct backend_watch *watch, struct backend_status *status)
 	status->canary = canary_outcome(watch->canary.sender,
 	    &status->canary_ms);
 	status->canary_late = canary_is_late(watch->canary.sender);
-	str_set(status->canary_model, sizeof(status->canary_model),
+	model_name_shorten(status->canary_model,
 	    canary_model(watch->canary.sender));
 	status->canary_errors = canary_errors(watch->canary.sender, &error);
 	str_clip(status->canary_error, sizeof(status->canary_error), error);

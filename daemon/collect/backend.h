@@ -71,7 +71,8 @@ struct backend_status {
 	bool			listens;
 	bool			contained;	/* see locate_is_contained() */
 	bool			canary_late;	/* see canary_is_late() */
-	char			canary_model[MODEL_NAME_BYTES]; /* see canary_model() */
+	/* See canary_model(). */
+	char			canary_model[MODEL_NAME_BYTES];
 	unsigned int		canary_errors;	/* see canary_errors() */
 	char			canary_error[96];
 	/* The server can process a new request while others are running. */

@@ -43,7 +43,8 @@ enum canary_outcome {
 /* The model to send a canary to, and its current settings. */
 struct canary_question {
 	char				model[MODEL_NAME_BYTES];
-	char				id[MODEL_ID_BYTES];	/* for the request */
+	/* For the request. */
+	char				id[MODEL_ID_BYTES];
 	double				context_tokens;	/* NaN if unknown */
 	/* When the model will be unloaded, in UNIX time, or 0. */
 	int64_t				expires_ns;

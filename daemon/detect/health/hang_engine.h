@@ -38,7 +38,8 @@ struct hang_engine {
 	bool		requests_known;	/* the requests field is measured */
 	/* Number of unfinished requests from the front end. */
 	unsigned int	requests;
-	char		model[MODEL_NAME_BYTES];	/* the name of the model it runs */
+	/* The name of the model it runs. */
+	char		model[MODEL_NAME_BYTES];
 };
 
 struct hang_processes {

@@ -76,7 +76,8 @@ supervised_is_of_boot(const struct supervised_child *child)
 {
 	char boot[40];
 
-	return supervised_read_boot(boot) == 0 && strcmp(boot, child->boot) == 0;
+	return supervised_read_boot(boot) == 0 &&
+	    strcmp(boot, child->boot) == 0;
 }
 
 /* Return systemd's invocation ID for this run of the service, or "-". */

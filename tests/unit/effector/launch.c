@@ -153,7 +153,8 @@ MOCK(int, file_save, const char *path, UNUSED mode_t mode,
 }
 
 MOCK(int, file_replace, const char *path, mode_t mode,
-    const struct file_piece *pieces, UNUSED size_t count, UNUSED unsigned int flags)
+    const struct file_piece *pieces, UNUSED size_t count,
+    UNUSED unsigned int flags)
 {
 	CU_ASSERT_EQUAL(mode, 0600);
 	NOTE("%s=%s;", path, (const char *)pieces->bytes);
