@@ -15,17 +15,6 @@
 /* The texts of a diagnosis are built at full length, and shortened once. */
 #define DRAFT_BYTES	2048
 
-void
-clue_append(char *text, size_t size, const char *format, ...)
-{
-	size_t length = strlen(text);
-	va_list arguments;
-
-	va_start(arguments, format);
-	str_vfmt(text + length, size - length, format, arguments);
-	va_end(arguments);
-}
-
 struct clue *
 clue_add(struct examination *exam, enum diagnosis_cause cause,
     enum clue_weight weight, unsigned int topics)

@@ -23,6 +23,7 @@
 #include "effector/server/unit.h"
 #include "effector/settings/server_change.h"
 #include "lib/secret.h"
+#include "lib/str.h"
 
 #define CLUES_MAX		16
 #define EXAMINE_PROCESSES_MAX	64
@@ -199,15 +200,12 @@ bool	examine_is_stalled(const struct examination *exam);
 /* Each check returns false if it had nothing to examine. */
 #define CHECK(name, subject)	bool check_##name(struct examination *exam);
 #include "effector/unprivileged/examine/checks.def"
-#include "lib/str.h"
 #undef CHECK
 
 /* clue.c */
 
 /* Append to the text in an array, as far as it fits. */
 #define APPEND(text, ...)	str_add(text, sizeof(text), __VA_ARGS__)
-void	clue_append(char *text, size_t size, const char *format, ...)
-	    __attribute__((format(printf, 3, 4)));
 /* Add a clue without texts.  If the list is full, the last one is replaced. */
 struct clue *clue_add(struct examination *exam, enum diagnosis_cause cause,
 	    enum clue_weight weight, unsigned int topics);
