@@ -17,10 +17,11 @@ from dataclasses import dataclass, field
 from banned import OUTSIDE, blank
 
 FORMS = ("MODEL_ID_BYTES", "MODEL_NAME_BYTES", "MODEL_BRIEF_BYTES")
-# The public headers cannot use those constants.  "node.model" is hardware.
+# The public headers cannot use those constants.
 COLUMNS = """alias.name gpu_process.model latency.model model.name queue.model
     request.alias request.model response_time.model route.model traffic.model
     transfer.model""".split()
+# This column is only shown, and has the start of a name.
 OTHER_COLUMNS = ["node.model"]
 # These files define the rules of spelling, or treat all text alike.
 EXEMPT = ("daemon/replica/model_name.", "daemon/replica/name.", "lib/",
@@ -44,7 +45,7 @@ COMPARISONS = ("strcmp", "strncmp", "strcasecmp", "strncasecmp", "strcoll",
                "memcmp")
 HASHES = ("hash_string", "name_hash", "text_hash")
 # The position of the source; the destination is always the first argument.
-COPIES = {"str_clip": 2, "str_set": 2, "memcpy": 1, "memmove": 1}
+COPIES = {"str_clip": 2, "str_set": 2, "memcpy": 1, "memmove": 1, "COPY": 1}
 FORMATS = ("str_fmt", "str_add")
 # The functions that take any name, and the positions of those arguments.
 CONSUMERS = {"model_name_same": (0, 1), "model_name_compare": (0, 1),
@@ -52,6 +53,7 @@ CONSUMERS = {"model_name_same": (0, 1), "model_name_compare": (0, 1),
              "name_hash_model": (0,)}
 
 WORD = re.compile(r'"[^"]*"|\'[^\']*\'|\w+|->|[=!<>]=|\S')
+CONSTANT = re.compile(r"^#define (\w+)[ \t]+(\S.*?)[ \t]*$", re.M)
 FUNCTION = re.compile(
     r"^(static )?([^\n#]*)\n(\w+)\(([^{};]*)\)\n\{\n(.*?)^\}", re.M | re.S)
 DECLARATION = re.compile(
@@ -66,6 +68,7 @@ class Value:
     """A variable, a member, or the result of a function."""
     struct: str = ""            # the tag, unless this is text
     size: str = ""              # of an array of char
+    count: int | None = None    # the size, if it is a sum of known constants
     is_model: bool = False
     flows: list["Value"] = field(default_factory=list)
 
@@ -120,11 +123,14 @@ class Program:
         self.uses: list[tuple[Function, int, str, list[Words]]] = []
         self.faults: list[tuple[str, int, str]] = []
         files = {path: blank(text, True) for path, text in files.items()}
-        for text in files.values():
-            self.constants.update(re.findall(
-                r"^#define (\w+)[ \t]+(\S.*?)\s*$", text, re.M))
+        shared: dict[str, str] = {}
         for path, text in files.items():
+            if path.endswith(".h"):
+                shared.update(CONSTANT.findall(text))
+        for path, text in files.items():
+            self.constants = shared | dict(CONSTANT.findall(text))
             self.read_file(path, text)
+        self.longest = int(self.constants[FORMS[0]])
         for function in self.functions.values():
             self.read_body(function)
         pending = [value for value in self.values if value.is_model]
@@ -138,7 +144,10 @@ class Program:
         """Create a value.  A size may be another name for a model's size."""
         while self.constants.get(size, "").isidentifier():
             size = self.constants[size]
-        self.values.append(Value(struct, size, size in FORMS))
+        terms = [self.constants.get(term.strip(), term).strip()
+                 for term in size.split("+")]
+        count = sum(map(int, terms)) if all(map(str.isdigit, terms)) else None
+        self.values.append(Value(struct, size, count, size in FORMS))
         return self.values[-1]
 
     def declare(self, scope: Scope, text: str) -> Value | None:
@@ -302,20 +311,14 @@ class Program:
                     self.connect(function, words[
                         i + 1:find_end(words, i, (";", ","))], target)
 
-    def count_bytes(self, value: Value) -> int | None:
-        """Return the size of an array, if it is a sum of known constants."""
-        terms = [self.constants.get(term.strip(), term).strip()
-                 for term in value.size.split("+")]
-        return sum(map(int, terms)) if all(map(str.isdigit, terms)) else None
-
     def could_cut(self, target: Value, source: Value, name: str) -> bool:
         """Check a copy.  Only text for people may hold a part of a name."""
-        room, length = self.count_bytes(target), self.count_bytes(source)
-        if room is None or (name == "str_clip" and not target.is_model):
+        room, length = target.count, source.count
+        if room is None or (name in ("str_clip", "COPY") and
+                            not target.is_model):
             return False
         if length is None:
-            return (name != "memcpy" and
-                    room < int(self.constants[FORMS[0]]))
+            return name != "memcpy" and room < self.longest
         return room < length
 
     def judge(self, function: Function, name: str,
@@ -335,7 +338,7 @@ class Program:
         elif name in FORMATS and any(
                 value.size for value in models(arguments[0])):
             return "a model's name must not be cut"
-        elif name in COPIES and any(
+        elif name in COPIES and len(arguments) > 1 and any(
                 self.could_cut(target, source, name)
                 for source in models(arguments[COPIES[name]])
                 for target in self.resolve(function, arguments[0])):
