@@ -168,7 +168,8 @@ for url in "$at_n1" "http://$(router_of n2)" "$at_n3"; do
 done
 
 # A transfer shows its progress and can be cancelled from another node.
-post /api/pull '{"model": "endless"}' >"$work/slow" &
+post /api/pull '{"model": "endless"}' \
+    -H "X-Request-Id: $(printf 'i%.0s' {1..63})" >"$work/slow" &
 slow=$!
 await 20 'the transfer to be shown' running endless
 id=$(running endless)
@@ -177,6 +178,8 @@ await 20 'its progress' row "$id" '.done > 0 and .done < .size'
 for url in "$at_n1" "http://$(router_of n2)" "$at_n3"; do
 	await 20 "the key to be refused at $url" refused "$url" "$other" "$id"
 done
+post "/api/v1/transfers/${id}2/cancel" '{}' | grep -q 'no such transfer' ||
+    fail 'a longer ID was taken for that of the transfer'
 post "/api/v1/transfers/$id/cancel" '{}' | grep -q '"number":1000' ||
     fail 'the cancellation failed'
 wait $slow || fail 'the stream broke off'

@@ -681,6 +681,34 @@ background_load_sends_full_name(void)
 	close(listener);
 }
 
+static void
+spellings_share_one_background_load(void)
+{
+	static struct request request = { .model = "m",
+		.ticket.result = { .id = "m", .node = "n1", .backend = "a" } };
+	static struct forward forward = { .request = &request,
+		.ticket = &request.ticket };
+	struct sockaddr_in address;
+	int listener = bind_loopback(&address, true), server;
+	struct config *config = make_config("");
+	const void *first;
+
+	forward.worker = open_worker(config, 1, &address);
+	config->router.silence_time_ms = 3600000;
+	load_start(&forward);
+	server = await_request(forward.worker, listener);
+	first = LIST_FIRST(&forward.worker->loads);
+	CU_ASSERT_PTR_NOT_NULL(first);
+	strcpy(request.model, "M:latest");
+	load_start(&forward);
+	CU_ASSERT_PTR_EQUAL(LIST_FIRST(&forward.worker->loads), first);
+	load_keeper_module.worker_stop(forward.worker);
+	close_worker(forward.worker);
+	config_free(config);
+	close(server);
+	close(listener);
+}
+
 /* A peer's header can hold a name of any length. */
 static void
 long_name_does_not_select_backend_by_its_start(void)
@@ -699,6 +727,8 @@ long_name_does_not_select_backend_by_its_start(void)
 }
 
 static const struct suite_test tests[] = {
+	{ "two spellings of a model share one background load",
+	    spellings_share_one_background_load },
 	{ "a long name does not select a backend by its start",
 	    long_name_does_not_select_backend_by_its_start },
 	{ "a background load sends the full name of the model",
