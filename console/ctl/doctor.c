@@ -22,13 +22,13 @@
 #include "lib/spawn.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "net/listener_address.h"
 #include "parent/program.h"
 #include "process/directory.h"
 #include "process/identity.h"
 #include "protections.h"
 #include "text.h"
 #include "tls/certified_name.h"
-#include "tls/listener_address.h"
 
 /* With fewer descriptors, a router serves only a few hundred clients. */
 #define FILES_MIN		4096

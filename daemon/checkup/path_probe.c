@@ -13,7 +13,7 @@
 
 #include "lib/clock.h"
 #include "lib/util.h"
-#include "tls/listener_address.h"
+#include "net/listener_address.h"
 
 #define CONNECT_MS	3000
 /* This must be shorter than the time that a server allows for a handshake. */

@@ -4,7 +4,6 @@ target_link_libraries(drover-frames PUBLIC PkgConfig::JANSSON)
 
 # Node links, failure detection and discovery.  daemon/raft adds the log.
 add_library(drover-cluster STATIC
-	address.c
 	phi_accrual.c
 	discovery.c
 	link.c

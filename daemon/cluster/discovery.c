@@ -5,13 +5,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cluster/address.h"
 #include "cluster/discovery.h"
 #include "cluster/mdns.h"
+#include "cluster/srv.h"
 #include "cluster/stun.h"
 #include "collect/background.h"
 #include "lib/clock.h"
 #include "lib/str.h"
+#include "net/address.h"
 
 enum source {
 	SOURCE_SEEDS,

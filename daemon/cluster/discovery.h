@@ -14,7 +14,7 @@
 
 #include <uv.h>
 
-#include "cluster/address.h"
+#include "net/address.h"
 
 struct discovery;
 

@@ -23,8 +23,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "cluster/address.h"
 #include "cluster/link_frame.h"
+#include "net/address.h"
 
 #define LINKS_DETAIL_BYTES	256
 #define LINKS_ADDRESSES_MAX	40	/* maximum addresses per node */

@@ -15,7 +15,7 @@
 
 #include <uv.h>
 
-#include "cluster/address.h"
+#include "net/address.h"
 
 struct mdns;
 

@@ -12,8 +12,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cluster/address.h"
+#include "cluster/srv.h"
 #include "lib/str.h"
+#include "net/address.h"
 
 /* Size of the priority, weight and port, which precede the target name. */
 #define HEAD_BYTES	6

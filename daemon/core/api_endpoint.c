@@ -8,7 +8,7 @@
 #include "lib/str.h"
 #include "process/grant.h"
 #include "process/log.h"
-#include "tls/listener_address.h"
+#include "tls/alt_names.h"
 
 #define RETRY_MS	2000
 

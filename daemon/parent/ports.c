@@ -6,9 +6,9 @@
 #include <netinet/in.h>
 #include <unistd.h>
 
+#include "net/listener_address.h"
 #include "parent/process.h"
 #include "process/log.h"
-#include "tls/listener_address.h"
 
 #define BACKLOG	4096
 

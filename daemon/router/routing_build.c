@@ -17,6 +17,7 @@
 #include "lib/hash.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "net/listener_address.h"
 #include "replica/model_name.h"
 #include "router/catalog/catalog.h"
 #include "router/engine/dispatch.h"
@@ -24,7 +25,6 @@
 #include "router/routing_table.h"
 #include "router/translate/profile.h"
 #include "router/upstream/remote_clusters.h"
-#include "tls/listener_address.h"
 
 /* The default for a backend that does not report its slots. */
 #define SLOTS_DEFAULT	4

@@ -8,9 +8,10 @@ target_link_libraries(drover-tls PUBLIC drover-flight PkgConfig::SSL
 # The parts that work without OpenSSL.
 add_library(drover-certified-name STATIC base64url.c certified_name.c)
 
-add_library(drover-address STATIC listener_address.c)
+add_library(drover-alt-names STATIC alt_names.c)
+target_link_libraries(drover-alt-names PUBLIC drover-address)
 
 # Listeners and TLS streams on a libuv loop.
 add_library(drover-stream STATIC listener.c stream.c)
-target_link_libraries(drover-stream PUBLIC drover-address drover-tls
+target_link_libraries(drover-stream PUBLIC drover-alt-names drover-tls
 	PkgConfig::LIBUV)

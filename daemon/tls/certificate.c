@@ -10,8 +10,8 @@
 #include <openssl/x509v3.h>
 
 #include "lib/str.h"
+#include "tls/alt_names.h"
 #include "tls/certificate.h"
-#include "tls/listener_address.h"
 #include "tls/pem.h"
 
 #define DAY_S		86400

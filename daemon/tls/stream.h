@@ -9,7 +9,7 @@
 #include <stddef.h>
 #include <uv.h>
 
-#include "tls/listener_address.h"
+#include "net/listener_address.h"
 #include "tls/tls.h"
 
 #define STREAM_READ_BYTES	((size_t)64 << 10)

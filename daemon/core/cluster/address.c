@@ -15,8 +15,8 @@
 #include "core/state/shared_marks.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
+#include "net/listener_address.h"
 #include "process/log.h"
-#include "tls/listener_address.h"
 
 #define ANY_IPV4	"0.0.0.0:"
 #define ANY_IPV6	"[::]:"

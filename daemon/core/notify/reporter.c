@@ -14,9 +14,9 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "cluster/address.h"
 #include "core/notify/notifier.h"
 #include "lib/json_get.h"
+#include "net/address.h"
 
 #define PROBE_MS	3000
 /* Interval at which a silent node checks that the reporter is still running. */

@@ -16,9 +16,9 @@
 #include "collect/socket_diag.h"
 #include "config/backend_kind.h"
 #include "lib/str.h"
+#include "net/listener_address.h"
 #include "shm/table_rows.h"
 #include "tls/context.h"
-#include "tls/listener_address.h"
 #include "tls/stream.h"
 
 #define POLL_MS		1000

@@ -4,9 +4,9 @@
 
 #include "lib/clock.h"
 #include "lib/str.h"
+#include "net/listener_address.h"
 #include "router/engine/dispatch.h"
 #include "router/engine/worker.h"
-#include "tls/listener_address.h"
 
 _Static_assert((int)SCHEDULE_LATENCY == (int)CONFIG_BALANCE_LATENCY,
     "the policies must match those of the configuration");

@@ -11,12 +11,12 @@
 #include "lib/hash.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
+#include "net/listener_address.h"
 #include "router/engine/client.h"
 #include "router/engine/response.h"
 #include "router/engine/worker.h"
 #include "router/handlers/common.h"
 #include "router/upstream/subrequest.h"
-#include "tls/listener_address.h"
 
 /* Keeps the owner's sums finite, whatever a peer sends. */
 #define AMOUNT_MAX	1e18

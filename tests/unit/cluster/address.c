@@ -5,7 +5,7 @@
 #include <errno.h>
 #include <string.h>
 
-#include "cluster/address.h"
+#include "net/address.h"
 #include "tests/unit/suite.h"
 
 static void

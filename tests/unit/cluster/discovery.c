@@ -8,9 +8,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cluster/address.h"
 #include "cluster/discovery.h"
 #include "cluster/mdns.h"
+#include "cluster/srv.h"
+#include "net/address.h"
 #include "tests/unit/cluster/name_server.h"
 #include "tests/unit/collect/loop_await.h"
 #include "tests/unit/scratch.h"

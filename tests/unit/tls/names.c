@@ -7,8 +7,8 @@
 
 #include "../scratch.h"
 #include "../suite.h"
+#include "tls/alt_names.h"
 #include "tls/certificate.h"
-#include "tls/listener_address.h"
 
 static void
 save(const char *directory, const char *name, const char *text)

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cluster/address.h"
+#include "net/address.h"
 #include "lib/str.h"
 
 static int

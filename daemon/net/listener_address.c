@@ -1,0 +1,150 @@
+#include "net/listener_address.h"
+
+#include <arpa/inet.h>
+#include <errno.h>
+#include <ifaddrs.h>
+#include <net/if.h>
+#include <netinet/in.h>
+#include <stdbool.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "lib/str.h"
+
+#define HOST_BYTES	64
+/* Documentation addresses (RFC 5737, RFC 3849), which use the default route. */
+#define WORLD_IPV4	"192.0.2.1:9"
+#define WORLD_IPV6	"[2001:db8::1]:9"
+/* IPV6_PREFER_SRC_PUBLIC; linux/in6.h conflicts with netinet/in.h. */
+#define PREFER_PUBLIC	0x0002
+#define AUTOMATIC	0xa9fe0000	/* 169.254.0.0/16 */
+
+static int
+read_ip6(char *host, in_port_t port, struct sockaddr_in6 *address)
+{
+	char *zone = strchr(host, '%');
+
+	address->sin6_family = AF_INET6;
+	address->sin6_port = port;
+	if (zone != NULL) {
+		*zone++ = '\0';
+		address->sin6_scope_id = if_nametoindex(zone);
+		if (address->sin6_scope_id == 0)
+			address->sin6_scope_id = (uint32_t)strtoul(zone, NULL,
+			    10);
+	}
+	return inet_pton(AF_INET6, host, &address->sin6_addr) == 1 ? 0 :
+	    -EINVAL;
+}
+
+static int
+read_ip4(const char *host, in_port_t port, struct sockaddr_in *address)
+{
+	address->sin_family = AF_INET;
+	address->sin_port = port;
+	return inet_pton(AF_INET, host, &address->sin_addr) == 1 ? 0 : -EINVAL;
+}
+
+int
+listener_address(const char *text, struct sockaddr_storage *address)
+{
+	const char *colon = strrchr(text, ':');
+	size_t length = colon == NULL ? 0 : (size_t)(colon - text);
+	char host[HOST_BYTES], *end;
+	in_port_t port;
+	long number;
+
+	if (length == 0 || length >= sizeof(host))
+		return -EINVAL;
+	number = strtol(colon + 1, &end, 10);
+	if (end == colon + 1 || *end != '\0' || number < 0 || number > 65535)
+		return -EINVAL;
+	port = htons((in_port_t)number);
+	memset(address, 0, sizeof(*address));
+	memcpy(host, text, length);
+	host[length] = '\0';
+	if (host[0] != '[')
+		return read_ip4(host, port, (struct sockaddr_in *)address);
+	if (host[length - 1] != ']')
+		return -EINVAL;
+	host[length - 1] = '\0';
+	return read_ip6(host + 1, port, (struct sockaddr_in6 *)address);
+}
+
+bool
+listener_host(const struct sockaddr *address, char host[LISTENER_HOST_BYTES])
+{
+	const struct sockaddr_in6 *six = (const void *)address;
+	const struct sockaddr_in *four = (const void *)address;
+	char text[INET6_ADDRSTRLEN];
+
+	if (address->sa_family == AF_INET) {
+		inet_ntop(AF_INET, &four->sin_addr, host, INET_ADDRSTRLEN);
+		return four->sin_addr.s_addr != INADDR_ANY &&
+		    (ntohl(four->sin_addr.s_addr) & 0xffff0000) != AUTOMATIC;
+	}
+	if (address->sa_family != AF_INET6 ||
+	    IN6_IS_ADDR_LINKLOCAL(&six->sin6_addr) ||
+	    IN6_IS_ADDR_UNSPECIFIED(&six->sin6_addr))
+		return false;
+	inet_ntop(AF_INET6, &six->sin6_addr, text, sizeof(text));
+	str_setf(host, LISTENER_HOST_BYTES, "[%s]", text);
+	return true;
+}
+
+bool
+listener_own(const char *other, char host[LISTENER_HOST_BYTES])
+{
+	struct sockaddr_storage there = { 0 }, here = { 0 };
+	socklen_t length = sizeof(here);
+	bool found = false;
+	int fd;
+
+	if (listener_address(other, &there) != 0)
+		return false;
+	fd = socket(there.ss_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	if (fd == -1)
+		return false;
+	/* Avoid temporary privacy addresses, which expire. */
+	if (there.ss_family == AF_INET6)
+		(void)setsockopt(fd, IPPROTO_IPV6, IPV6_ADDR_PREFERENCES,
+		    &(int){ PREFER_PUBLIC }, sizeof(int));
+	if (connect(fd, (const struct sockaddr *)&there, sizeof(there)) == 0 &&
+	    getsockname(fd, (struct sockaddr *)&here, &length) == 0)
+		found = listener_host((const struct sockaddr *)&here, host);
+	close(fd);
+	return found;
+}
+
+static bool
+find_first(const struct ifaddrs *list, sa_family_t family,
+    char host[LISTENER_HOST_BYTES])
+{
+	const struct ifaddrs *one;
+
+	for (one = list; one != NULL; one = one->ifa_next)
+		if (one->ifa_addr != NULL &&
+		    one->ifa_addr->sa_family == family &&
+		    (one->ifa_flags & IFF_UP) != 0 &&
+		    (one->ifa_flags & IFF_LOOPBACK) == 0 &&
+		    listener_host(one->ifa_addr, host))
+			return true;
+	return false;
+}
+
+bool
+listener_own_any(char host[LISTENER_HOST_BYTES])
+{
+	struct ifaddrs *list = NULL;
+	bool found;
+
+	if (listener_own(WORLD_IPV4, host) || listener_own(WORLD_IPV6, host))
+		return true;
+	if (getifaddrs(&list) != 0)
+		return false;
+	found = find_first(list, AF_INET, host) ||
+	    find_first(list, AF_INET6, host);
+	freeifaddrs(list);
+	return found;
+}
