@@ -71,10 +71,11 @@ stop_node n1
 run_node n1
 run_node n2
 run_node n3
-await 60 "a notification that there is a leader again" \
-    came night '.class == "leader.none" and
-    .what == "over"'
-[ "$(heard night '.class == "leader.none" and .what == "over"')" = 1 ] ||
+# If n2 starts after the election, the leader reports that it is down, and that
+# notification replaces the separate one.
+restored='.leader_restored or (.class == "leader.none" and .what == "over")'
+await 60 "a notification that there is a leader again" came night "$restored"
+[ "$(heard night "$restored")" = 1 ] ||
     fail "the event was not reported exactly once: $(cat "$work/seen")"
 
 # The next leader knows what was already sent.  The receiver is unavailable when
