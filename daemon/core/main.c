@@ -1,18 +1,41 @@
 /* drover-core is started by droverd; see process/child.h. */
 #include <limits.h>
 #include <signal.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "core/core.h"
+#include "process/config_copy.h"
 #include "process/log.h"
 #include "process/memory.h"
 
 #define DIRECTORY_MAX	(PATH_MAX - 512)
 
+static int
+load_configuration(const struct child_options *options,
+    struct reload_text *text, struct config **config)
+{
+	struct config_errors errors = { 0 };
+	size_t length = 0;
+	char *copy = config_copy_receive(options, &length);
+	int error = reload_load(options->configuration,
+	    options->state_directory, text, config, &errors);
+
+	for (size_t i = 0; error != 0 && i < errors.count; i++)
+		log_warnx("%s", errors.errors[i].text);
+	config_errors_free(&errors);
+	if (error != 0 && copy != NULL && options->configuration != NULL) {
+		log_warnx("using the last valid configuration");
+		error = reload_load_copy(options->configuration,
+		    options->state_directory, copy, length, text, config);
+	}
+	free(copy);
+	return error;
+}
+
 int
 main(int argc, char **argv)
 {
-	struct config_errors errors = { 0 };
 	struct child_options options;
 	struct reload_text text;
 	struct config *config;
@@ -31,13 +54,8 @@ main(int argc, char **argv)
 	    strlen(options.state_directory) > DIRECTORY_MAX)
 		fatal(CHILD_EXIT_USAGE, "the paths of the runtime and state "
 		    "directories must not exceed %d bytes", DIRECTORY_MAX);
-	if (reload_load(options.configuration, options.state_directory,
-	    &text, &config, &errors) != 0) {
-		for (size_t i = 0; i < errors.count; i++)
-			log_warnx("%s", errors.errors[i].text);
-		config_errors_free(&errors);
+	if (load_configuration(&options, &text, &config) != 0)
 		return CHILD_EXIT_CONFIGURATION;
-	}
 	log_level_set((enum log_level)config->log.level);
 	log_start_thread();
 	return core_run(&options, config, &text);

@@ -130,6 +130,7 @@ run_daemon(const struct droverd_options *options, struct settings *settings,
 	struct process_setup setup = { .directory = options->libexec_directory,
 		.runtime_directory = runtime, .state_directory = state,
 		.configuration = settings->file,
+		.configuration_copy = &settings->copy,
 		.identities = { [SERVICE] = identity, [ROUTER] = identity } };
 	struct runtime_watch watch = { .setup = &setup, .settings = settings,
 		.broker = -1 };
@@ -242,7 +243,7 @@ open_standard_descriptors(void)
 int
 main(int argc, char **argv)
 {
-	struct settings settings = { 0 };
+	struct settings settings = { .copy = -1 };
 	struct process_identity identity;
 	struct droverd_options options;
 	int error, status;

@@ -90,12 +90,18 @@ collect_sockets(const struct ports *ports, int *sockets, char counts[PORTS][8])
 	return count;
 }
 
+static bool
+reads_lent_files(const struct process *process)
+{
+	return process->user == ROUTER && process->setup->router_state != NULL;
+}
+
 /* Build the common arguments specified in process/child.h. */
 static int
 add_common_arguments(const struct process *process, char **arguments)
 {
 	const struct process_setup *setup = process->setup;
-	bool lent = process->user == ROUTER && setup->router_state != NULL;
+	bool lent = reads_lent_files(process);
 	const char *configuration = lent ? setup->router_configuration :
 	    setup->configuration;
 	int count = 0;
@@ -137,7 +143,7 @@ launch_gpu(struct process *process, struct launch_plan plan)
 static int
 process_launch(struct process *process, char *path)
 {
-	int sockets[PORTS * PORT_SOCKETS_MAX], count;
+	int sockets[PORTS * PORT_SOCKETS_MAX + 1], count;
 	const struct process_setup *setup = process->setup;
 	char *arguments[ARGUMENTS_MAX], counts[PORTS][8];
 	struct launch_plan plan = { .sockets = sockets };
@@ -152,6 +158,9 @@ process_launch(struct process *process, char *path)
 		arguments[count++] = (char *)"-p";
 		arguments[count++] = counts[PORT_PEERS];
 	}
+	if (setup->configuration_copy != NULL &&
+	    *setup->configuration_copy >= 0 && !reads_lent_files(process))
+		sockets[plan.socket_count++] = *setup->configuration_copy;
 	if (process->optional)
 		arguments[count++] = (char *)"-o";
 	arguments[count] = NULL;

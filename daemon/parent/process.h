@@ -75,6 +75,8 @@ struct process_setup {
 	const char		*runtime_directory;
 	const char		*state_directory;
 	const char		*configuration;	/* file, or NULL */
+	/* NULL or negative if there is none; see process/config_copy.h. */
+	const int		*configuration_copy;
 	/* A NULL entry means the user who runs droverd. */
 	const struct process_identity	*identities[PROCESS_USERS];
 	/* The router's paths if it has its own user; otherwise NULL. */

@@ -68,6 +68,7 @@ struct settings {
 	char		 path[CONFIG_PATH_BYTES];
 	const char	*file;		/* path, or NULL for the defaults */
 	const char	**passed_file;	/* file passed to children, or NULL */
+	int		 copy;		/* see config_copy.h; negative: none */
 	/* NULL unless files are copied for the router; see lend.h. */
 	struct lend	*lend;
 	bool		 service;

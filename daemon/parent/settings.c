@@ -8,6 +8,7 @@
 
 #include "config/idle.h"
 #include "parent/run.h"
+#include "process/config_copy.h"
 #include "process/log.h"
 
 /*
@@ -59,34 +60,53 @@ warn_idle(const struct config_change *change, void *context)
  * so that the node is not left without a configuration.
  */
 static int
-load_lenient(struct config **config, const char *file)
+load_lenient(struct config **config, const char *file, char **text,
+    size_t *length)
 {
 	struct config_errors errors = { .strict = true };
-	int error = config_load(config, file, &errors);
-	size_t i, count = errors.count;
+	const char *name = file != NULL ? file : "defaults";
+	int error = config_read(file, text, length, &errors);
+	size_t i, count;
 
+	if (error == 0)
+		error = config_load_text(config, name, *text, *length, &errors);
+	count = errors.count;
 	for (i = 0; i < count; i++)
 		log_warnx("%s", errors.errors[i].text);
 	config_errors_free(&errors);
-	if (error == 0 || count == 0)
+	if (error == 0 || count == 0 || *text == NULL)
 		return error;
 	errors = (struct config_errors){ 0 };
-	error = config_load(config, file, &errors);
+	error = config_load_text(config, name, *text, *length, &errors);
 	config_errors_free(&errors);
 	return error;
+}
+
+/* The old copy is dropped even if no new one can be made: it is outdated. */
+static void
+replace_copy(struct settings *settings, const char *text, size_t length)
+{
+	if (settings->copy >= 0)
+		close(settings->copy);
+	settings->copy = config_copy_create(text, length);
 }
 
 int
 settings_load(struct settings *settings)
 {
 	struct config *config;
+	size_t length;
+	char *text;
 	int error;
 
 	/* A file may have been created since the last load. */
 	if (settings->file == NULL &&
 	    config_find(settings->path, settings->service) == 0)
 		settings->file = settings->path;
-	error = load_lenient(&config, settings->file);
+	error = load_lenient(&config, settings->file, &text, &length);
+	if (error == 0)
+		replace_copy(settings, text, length);
+	free(text);
 	if (error != 0)
 		return error;
 	(void)config_idle(config, warn_idle, NULL);

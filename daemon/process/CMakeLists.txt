@@ -1,6 +1,6 @@
 # Code shared by the parent and its child processes.
-add_library(drover-process STATIC child.c command_line.c directory.c
-	grant.c identity.c io_thread.c line_queue.c log.c memory.c)
+add_library(drover-process STATIC child.c command_line.c config_copy.c
+	directory.c grant.c identity.c io_thread.c line_queue.c log.c memory.c)
 
 # Support for child processes that run a libuv loop.
 add_library(drover-child-loop STATIC child_loop.c)

@@ -14,6 +14,10 @@
  * directory with copies of the files that it needs; see parent/lend.h.  With
  * -o, the router is optional: the one that it replaces can keep running.
  *
+ * The descriptor after the sockets, or 4 in another child, holds a copy of the
+ * configuration; see process/config_copy.h.  A router that has its own user
+ * does not get it, because it must not read the secrets of other processes.
+ *
  * Each message on the control socket is one struct child_status.  A child
  * reports that it is ready, or why it is about to exit.  The parent sends the
  * status of every process to the core, and resends them all to a restarted

@@ -13,6 +13,12 @@
  */
 int	child_configuration(struct config **config, const char *path);
 /*
+ * Do the same at startup, but fall back to droverd's copy if the file cannot be
+ * loaded; see process/config_copy.h.
+ */
+int	child_first_configuration(struct config **config,
+	    const struct child_options *options);
+/*
  * Initialize logging, parse the arguments, attach to the parent and load the
  * configuration, which the caller then owns.  Exits on any failure.  name
  * identifies this process in the log (e.g. "gpu"), and parent names its parent

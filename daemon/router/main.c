@@ -464,7 +464,7 @@ main(int argc, char **argv)
 		    "[-f configuration] [-l sockets] [-p sockets] [-o]");
 	if (child_attach(&thread.attended) != 0)
 		fatal(1, "cannot attach to the parent: %s", strerror(errno));
-	if (child_configuration(&config, router->options.configuration) != 0)
+	if (child_first_configuration(&config, &router->options) != 0)
 		return CHILD_EXIT_CONFIGURATION;
 	signal(SIGPIPE, SIG_IGN);
 	/* Threads that already existed would not be confined. */

@@ -15,6 +15,19 @@
 
 #define OBJECT	"node/configuration"
 
+/* Load the text, or the saved text that replaces it. */
+static int
+load_confirmed(const char *directory, struct reload_text *text,
+    struct config **config, struct config_errors *errors)
+{
+	int error = reload_text_restore(directory, text);
+
+	if (error != 0)
+		return error;
+	return config_load_text(config, reload_text_name(text), text->text,
+	    text->length, errors);
+}
+
 int
 reload_load(const char *path, const char *directory,
     struct reload_text *text, struct config **config,
@@ -24,10 +37,29 @@ reload_load(const char *path, const char *directory,
 
 	*config = NULL;
 	if (error == 0)
-		error = reload_text_restore(directory, text);
+		error = load_confirmed(directory, text, config, errors);
+	if (error != 0)
+		reload_text_free(text);
+	return error;
+}
+
+int
+reload_load_copy(const char *path, const char *directory, const char *copy,
+    size_t length, struct reload_text *text, struct config **config)
+{
+	struct config_errors errors = { 0 };
+	int error = -ENOMEM;
+
+	*config = NULL;
+	*text = (struct reload_text){ .text = calloc(1, length + 1),
+		.length = length };
+	if (text->text != NULL) {
+		memcpy(text->text, copy, length);
+		error = str_copy(text->path, sizeof(text->path), path);
+	}
 	if (error == 0)
-		error = config_load_text(config, reload_text_name(text),
-		    text->text, text->length, errors);
+		error = load_confirmed(directory, text, config, &errors);
+	config_errors_free(&errors);
 	if (error != 0)
 		reload_text_free(text);
 	return error;

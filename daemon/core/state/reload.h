@@ -117,6 +117,10 @@ enum reload_end {
 int	reload_load(const char *path, const char *directory,
 	    struct reload_text *text, struct config **config,
 	    struct config_errors *errors);
+/* Do the same with a copy of the file's last valid contents. */
+int	reload_load_copy(const char *path, const char *directory,
+	    const char *copy, size_t length, struct reload_text *text,
+	    struct config **config);
 void	reload_text_free(struct reload_text *text);
 
 /*

@@ -20,6 +20,7 @@
 #include <unistd.h>
 
 #include "process/child.h"
+#include "process/config_copy.h"
 
 static const char *directory, *self;
 static bool stubborn;
@@ -151,12 +152,14 @@ main(int argc, char **argv)
 	struct child_options options;
 	struct pollfd slots[2];
 	bool attended;
+	size_t length;
 	sigset_t set;
 
 	self = strrchr(argv[0], '-');
 	self = self != NULL ? self + 1 : argv[0];
 	if (child_arguments(argc, argv, &options) != 0)
 		return CHILD_EXIT_USAGE;
+	free(config_copy_receive(&options, &length));
 	directory = options.runtime_directory;
 	sigemptyset(&set);
 	sigaddset(&set, SIGHUP);
