@@ -35,3 +35,8 @@ set_target_properties(nss_odd PROPERTIES SUFFIX .so.2
 add_library(hung-file MODULE hung-file.c)
 set_target_properties(hung-file PROPERTIES
 	LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests/programs)
+
+# This steps the wall clock of the processes that preload it.
+add_library(step-clock MODULE step-clock.c)
+set_target_properties(step-clock PROPERTIES C_VISIBILITY_PRESET default
+	LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests/programs)
