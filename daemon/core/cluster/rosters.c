@@ -237,10 +237,15 @@ count_supporters(const struct cluster *cluster, const json_t *roster)
 	return count;
 }
 
+/* A former member has itself in the saved roster, but reports no roster. */
 static bool
 is_majority(const struct cluster *cluster, size_t tellers)
 {
-	return 2 * tellers > roster_count(cluster->rosters.saved);
+	size_t others = roster_count(cluster->rosters.saved);
+
+	if (roster_address(cluster->rosters.saved, cluster->name) != NULL)
+		others--;
+	return 2 * tellers > others;
 }
 
 /*

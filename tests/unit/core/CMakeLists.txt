@@ -30,6 +30,7 @@ foreach(subject cluster leader_tasks members provider publish report serving sha
 	drover_unit_test(core-${subject} SOURCES ${subject}_test.c
 		LIBS core-node)
 endforeach()
+target_link_options(test-core-members PRIVATE -Wl,--wrap=links_identity)
 target_link_options(test-core-cluster PRIVATE -Wl,--wrap=fdopen)
 drover_unit_test(core-router-key SOURCES router_key_test.c
 	LIBS drover-core-parts)

@@ -13,6 +13,7 @@
 
 #include "core/core.h"
 #include "lib/file.h"
+#include "lib/str.h"
 #include "lib/version.h"
 #include "rules/raft_role.h"
 #include "tests/unit/core/node.h"
@@ -388,7 +389,67 @@ failed_roster_write_retried(void)
 	end();
 }
 
+int	__wrap_links_identity(const struct links *links, const char *name,
+	    struct identity *identity);
+
+int
+__wrap_links_identity(const struct links *links, const char *name,
+    struct identity *identity)
+{
+	(void)links;
+	*identity = (struct identity){ .number = 0 };
+	str_set(identity->node, sizeof(identity->node), name);
+	return 0;
+}
+
+/* Return a roster with the first "count" of the nodes n2, n1, n3 and n4. */
+static json_t *
+make_roster(size_t count)
+{
+	static const char *const names[] = { "n2", "n1", "n3", "n4" };
+	json_t *members = json_array();
+
+	for (size_t i = 0; i < count; i++)
+		json_array_append_new(members, json_pack("{s:s, s:s}",
+		    "name", names[i], "address", "192.0.2.2:7433"));
+	return json_pack("{s:o}", "members", members);
+}
+
+/* Return whether n1 trusts n2, which says that it is now the only member. */
+static bool
+trusts_last_member(size_t saved_count)
+{
+	struct peers_node n2 = { .name = "n2", .linked = true };
+	struct peers_node *linked[] = { &n2 };
+	bool sure;
+
+	cluster.peers = (struct peers){ .nodes = linked, .count = 1 };
+	cluster.rosters = (struct cluster_rosters){
+		.saved = make_roster(saved_count), .current = make_roster(1),
+		.unopposed_ms = uv_now(&node.loop) };
+	n2.roster = cluster.rosters.current;
+	sure = cluster_roster_is_sure(&cluster);
+	cluster_roster_free(&cluster);
+	cluster.peers = (struct peers){ .count = 0 };
+	return sure;
+}
+
+static void
+former_member_does_not_wait_for_itself(void)
+{
+	begin();
+	node.shared->catching_up = true;
+	CU_ASSERT_TRUE(trusts_last_member(1));
+	CU_ASSERT_TRUE(trusts_last_member(2));
+	CU_ASSERT_FALSE(trusts_last_member(3));
+	CU_ASSERT_FALSE(trusts_last_member(4));
+	node.shared->catching_up = false;
+	end();
+}
+
 static const struct suite_test tests[] = {
+	{ "a former member does not wait for its own roster",
+	    former_member_does_not_wait_for_itself },
 	{ "a failed write of the roster is retried",
 	    failed_roster_write_retried },
 	{ "a host name as address is reported", host_name_as_address_reported },
