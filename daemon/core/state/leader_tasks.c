@@ -113,6 +113,8 @@ raise_level(struct leader_tasks *tasks, int64_t level)
 static void
 register_node(struct leader_tasks *tasks, const struct leader_tasks_node *node)
 {
+	const struct row_node *row = state_node(shared_current(tasks->shared),
+	    node->name);
 	struct entry entry = { .kind = ENTRY_NODE_REGISTER };
 
 	(void)entry_add_text(&entry, ARGUMENT_ADDRESS, node->address);
@@ -121,7 +123,8 @@ register_node(struct leader_tasks *tasks, const struct leader_tasks_node *node)
 	if (node->server != 0)
 		(void)entry_add_number(&entry, ARGUMENT_SERVER,
 		    (int64_t)node->server);
-	if (node->zone[0] != '\0')
+	/* An entry without the argument would keep the former zone. */
+	if (node->zone[0] != '\0' || (row != NULL && row->zone[0] != '\0'))
 		(void)entry_add_text(&entry, ARGUMENT_ZONE, node->zone);
 	propose_on_node(tasks, &entry, node->name);
 }

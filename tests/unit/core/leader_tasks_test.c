@@ -33,6 +33,12 @@ end(void)
 	node_remove(&node);
 }
 
+static bool
+is_idle(struct node *it)
+{
+	return !it->tasks.busy;
+}
+
 static void
 node_registers_once_and_reports_up(void)
 {
@@ -69,6 +75,20 @@ changed_node_registers_again(void)
 	node_settle(&node, NAN);
 	CU_ASSERT_STRING_EQUAL(node_self(&node)->address, "192.0.2.77");
 	CU_ASSERT_EQUAL(damage_audit(&node, "node.register", text), 2);
+	end();
+}
+
+static void
+removed_zone_is_registered(void)
+{
+	begin();
+	node.self.zone = "east";
+	node_settle(&node, NAN);
+	CU_ASSERT_STRING_EQUAL(node_self(&node)->zone, "east");
+	node.self.zone = "";
+	node_look(&node, NAN);
+	CU_ASSERT_TRUE_FATAL(node_await(&node, is_idle));
+	CU_ASSERT_STRING_EQUAL(node_self(&node)->zone, "");
 	end();
 }
 
@@ -396,6 +416,7 @@ static const struct suite_test tests[] = {
 	{ "a changed node registers again", changed_node_registers_again },
 	{ "only one entry is in flight at a time",
 	    only_one_entry_in_flight_at_time },
+	{ "the removal of a zone is registered", removed_zone_is_registered },
 	{ "an old feature level is raised", old_feature_level_raised },
 	{ "a state repair is reported once", state_repair_reported_once },
 	{ "no tasks run without shared state",
