@@ -16,7 +16,7 @@ set(label_tsan router-batch router-cache router-chaos router-http2
 
 set(label_long api-idle core-hung demo quickstart router-abandoned
 	chaos-backend chaos-node
-	router-host-lost router-progress router-memory)
+	router-host-lost router-progress router-memory settle)
 set(label_root avahi systemd-offer systemd-owners systemd-repair)
 set(label_nightly systemd-diagnosis
 	cluster-fifteen hang-nightly healing-soak repair-real
@@ -54,6 +54,7 @@ set(timeout_quickstart 1200)
 set(timeout_reproducible-build 1200)
 set(timeout_rollout-real 3600)
 set(timeout_router-campaign 900)
+set(timeout_settle 900)
 set(timeout_systemd-campaign 1800)
 set(timeout_router-litellm 1200)
 set(timeout_tuning-confined 1000)
@@ -153,6 +154,11 @@ foreach(script ${scripts})
 	elseif(NOT (DROVER_SANITIZE AND name STREQUAL libdrover-install))
 		add_process_test(${name} ${script})
 	endif()
+endforeach()
+
+# CI runs process-settle with a fixed seed.  Each of these draws its own.
+foreach(run RANGE 1 8)
+	add_process_test(settle-${run} cluster/settle.sh random LABELS nightly)
 endforeach()
 
 add_subdirectory(helpers)
