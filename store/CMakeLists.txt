@@ -30,9 +30,9 @@ add_library(drover-history STATIC history.c history_counts.c)
 target_link_libraries(drover-history PUBLIC drover-flight)
 
 # The time series, for programs that supply their own series_rrd().
-add_library(drover-series-files STATIC counts_batch.c counts_store.c
-	series.c series_file.c
-	series_clock.c series_expire.c series_metrics.c series_write.c)
+add_library(drover-series-files STATIC counts_batch.c counts_clock.c
+	counts_store.c series.c series_clock.c series_expire.c series_file.c
+	series_leap.c series_metrics.c series_replay.c series_write.c)
 target_link_libraries(drover-series-files PUBLIC drover-flight)
 
 # The only library that links against librrd, and the time series that use it.

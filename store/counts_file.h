@@ -16,6 +16,8 @@
 #define COUNTS_STEP_MS		INT64_C(60000)
 /* The recorder holds counts in memory for at most this long. */
 #define COUNTS_BATCH_MS		INT64_C(600000)
+/* A clock that shows a time before 2020 has certainly not been set. */
+#define COUNTS_PLAUSIBLE_MS	INT64_C(1577836800000)
 /* The part of the flight log that is sure to include such counts. */
 #define COUNTS_UNWRITTEN_MS	(COUNTS_BATCH_MS + 120000)
 

@@ -1,7 +1,7 @@
 #include "store/counts_store.h"
 
 #include <errno.h>
-#include <stdio.h>
+#include <math.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -13,6 +13,7 @@
 #include "lib/vec.h"
 #include "replica/name.h"
 #include "store/counts_batch.h"
+#include "store/counts_clock.h"
 #include "store/counts_file.h"
 #include "store/series_header.h"
 #include "store/series_parts.h"
@@ -36,6 +37,10 @@ struct counts_store {
 	int64_t			 due_ms;	/* 0 if nothing is pending */
 	int64_t			 observed_ms;	/* the start of a new file */
 	int64_t			 steady_ms;	/* when the clock went back */
+	/* The last update of the total, or else the start of the recording. */
+	int64_t			 written_ms;
+	bool			 rewound;	/* since the previous image */
+	bool			 is_live;	/* the replay has ended */
 	bool			 has_total;
 	bool			 complained;
 };
@@ -52,20 +57,23 @@ report_problem(const struct counts_store *store, int error, const char *path,
 }
 
 /*
- * Find out how far a file reaches.  A file that is far ahead of the clock is
- * handled as in series_clock.c.
+ * An RRD file cannot go back in time.  While the clock is behind the files, all
+ * counts are added at their end, and each batch advances them by 1 ms.
  */
+static bool
+is_behind(const struct counts_store *store)
+{
+	return store->tracker.now_ms <= store->written_ms;
+}
+
+/* Find out how far a file reaches. */
 static void
 open_file(struct counts_store *store, struct counts_batch *batch)
 {
-	int64_t now_ms = store->tracker.now_ms;
 	char aside[PATH_MAX];
 	int error;
 
 	(void)series_header_undo(batch->path);
-	if (series_clock_unpark(batch->path, now_ms / MS_PER_S))
-		report_problem(store, 0, batch->path,
-		    "restored, because the clock was corrected");
 	error = counts_file_last(batch->path, batch->part, &batch->last_ms);
 	if (error == -EUCLEAN &&
 	    file_set_aside(batch->path, "damaged", aside) == 0) {
@@ -73,16 +81,10 @@ open_file(struct counts_store *store, struct counts_batch *batch)
 		    "not a valid RRD file; renamed with suffix .damaged");
 		error = -ENOENT;
 	}
-	if (batch->last_ms > now_ms + DAY_MS &&
-	    now_ms - store->steady_ms >= COUNTS_BATCH_MS &&
-	    file_set_aside(batch->path, SERIES_PARKED, aside) == 0) {
-		report_problem(store, -EOVERFLOW, batch->path, "last update "
-		    "is in the future; renamed with suffix ." SERIES_PARKED);
-		error = -ENOENT;
-	}
 	batch->exists = error != -ENOENT;
 	if (error != 0)
-		batch->last_ms = store->observed_ms;
+		batch->last_ms = is_behind(store) ? store->written_ms :
+		    store->observed_ms;
 }
 
 /* Return the batch of a file, or NULL if out of memory. */
@@ -113,12 +115,22 @@ add_to_file(struct counts_store *store, const char *model,
     const struct counts_increase *increase)
 {
 	struct counts_batch *batch = find_batch(store, model, increase->part);
+	bool is_live = store->set->origin == SERIES_LIVE;
+	struct counts_increase dated = *increase;
 
 	if (store->due_ms == 0)
 		store->due_ms = store->tracker.now_ms + COUNTS_BATCH_MS;
-	/* A file already has the images up to its last update. */
-	if (batch != NULL && store->tracker.now_ms > batch->last_ms)
-		(void)counts_batch_add(batch, increase);
+	if (is_live && is_behind(store)) {
+		/* A replay would skip these counts, so write them soon. */
+		store->due_ms = MIN(store->due_ms,
+		    store->tracker.now_ms + COUNTS_STEP_MS);
+		dated.from_ms = store->written_ms;
+		dated.to_ms = store->written_ms + 1;
+	}
+	/* A file already has the replayed images up to its last update. */
+	if (batch != NULL &&
+	    (is_live || store->tracker.now_ms > batch->last_ms))
+		(void)counts_batch_add(batch, &dated);
 }
 
 static void
@@ -128,6 +140,9 @@ add_increase(void *context, const struct counts_increase *increase)
 	struct counts_increase missed = *increase;
 	double values[COUNTS_COUNTER_COUNT] = { 0 };
 
+	/* The counts were written when the clock was set back. */
+	if (store->set->origin == SERIES_SUPERSEDED)
+		return;
 	if (increase->model != NULL) {
 		store->has_total = true;
 		add_to_file(store, TRAFFIC_TOTAL, increase);
@@ -137,7 +152,14 @@ add_increase(void *context, const struct counts_increase *increase)
 		return;
 	}
 	/* Only the gaps are collected, so that an idle node writes nothing. */
-	values[COUNTER_MISSED] = increase->values[COUNTER_MISSED];
+	if (!is_behind(store))
+		values[COUNTER_MISSED] = increase->values[COUNTER_MISSED];
+	/* Much of a gap may be a jump of the clock up to the files. */
+	if (store->has_total && missed.from_ms < store->written_ms) {
+		missed.from_ms = store->written_ms;
+		values[COUNTER_MISSED] = fmin(values[COUNTER_MISSED],
+		    (double)(missed.to_ms - missed.from_ms) / 1000);
+	}
 	missed.values = values;
 	if (values[COUNTER_MISSED] > 0 && store->has_total)
 		add_to_file(store, TRAFFIC_TOTAL, &missed);
@@ -230,19 +252,25 @@ write_entry(struct counts_store *store, struct counts_entry *entry,
 {
 	struct counts_batch *batch = &entry->batch;
 	char diagnostic[SERIES_DIAGNOSTIC_BYTES] = "";
+	int64_t now_ms = store->tracker.now_ms;
 	int error = 0;
 
 	if (batch->count == 0 && !is_total)
 		return 0;
 	/* The file may have been deleted or copied here in the meantime. */
 	open_file(store, batch);
-	if (store->tracker.now_ms <= batch->last_ms)
+	if (now_ms <= batch->last_ms && batch->count == 0)
 		return 0;
-	if (!batch->exists)
+	now_ms = MAX(now_ms, MAX(batch->last_ms, store->written_ms) + 1);
+	if (batch->exists)
+		series_leap_save(store->set, batch->path,
+		    batch->last_ms / MS_PER_S, now_ms / MS_PER_S);
+	else
 		error = prepare_file(store, entry);
 	if (error == 0)
-		error = counts_batch_write(batch, store->tracker.now_ms,
-		    is_total, diagnostic);
+		error = counts_batch_write(batch, now_ms, is_total, diagnostic);
+	if (error == 0 && is_total)
+		store->written_ms = now_ms;
 	if ((error == -EMFILE && !has_unwritten_counters(store, entry)) ||
 	    batch->count > PIECES_MAX)
 		batch->count = 0;
@@ -284,6 +312,10 @@ write_entries(struct counts_store *store)
 	int error = 0, one, rank;
 	char path[PATH_MAX];
 
+	/* A first file that was dated by an unset clock would soon expire. */
+	if (MAX(store->tracker.now_ms, store->written_ms) <=
+	    COUNTS_PLAUSIBLE_MS)
+		return 0;
 	if (!store->has_total ||
 	    find_batch(store, TRAFFIC_TOTAL, COUNTS_COUNTERS) == NULL)
 		return 0;
@@ -340,44 +372,131 @@ read_node_ms(const struct series_set *set)
 	return last_ms;
 }
 
+int64_t
+counts_store_reached(const struct series_set *set)
+{
+	int64_t total_ms = read_total_ms(set), node_ms = read_node_ms(set);
+
+	return MAX(total_ms, node_ms);
+}
+
+/* Read the time of the files, which may have been replaced. */
+static void
+reload_files(struct counts_store *store, int64_t now_ms)
+{
+	int64_t total_ms = read_total_ms(store->set);
+
+	store->has_total |= total_ms != 0;
+	store->observed_ms = store->steady_ms = now_ms - 1;
+	store->written_ms = total_ms != 0 ? total_ms :
+	    MAX(now_ms - 1, COUNTS_PLAUSIBLE_MS);
+}
+
 static struct counts_store *
 open_store(struct series_set *set, int64_t now_ms)
 {
 	struct counts_store *store = calloc(1, sizeof(*store));
-	int64_t total_ms = read_total_ms(set), node_ms = read_node_ms(set);
 
 	if (store == NULL)
 		return NULL;
 	store->set = set;
-	store->has_total = total_ms != 0;
-	store->observed_ms = store->steady_ms = now_ms - 1;
+	reload_files(store, now_ms);
 	store->tracker = (struct counts_tracker){ .report = add_increase,
 		.context = store,
-		.now_ms = store->has_total ? MAX(total_ms, node_ms) : 0 };
+		.now_ms = store->has_total ? counts_store_reached(set) : 0 };
 	return store;
+}
+
+void
+counts_store_rewound(struct series_set *set)
+{
+	if (set->counts != NULL)
+		set->counts->rewound = true;
+}
+
+/* The gaps that were measured with a fast clock have not happened. */
+static void
+forget_gaps(struct counts_store *store, int64_t now_ms)
+{
+	struct counts_batch *batch;
+
+	for (size_t i = 0; i < store->count; i++) {
+		batch = &store->entries[i].batch;
+		for (size_t j = 0; j < batch->count; j++)
+			if (batch->part == COUNTS_COUNTERS &&
+			    batch->pieces[j].to_ms > now_ms)
+				batch->pieces[j].values[COUNTER_MISSED] = 0;
+	}
+}
+
+/*
+ * Write everything when the clock is set back, because a replay skips the
+ * earlier images.  If the files can take the new time, the old one may have
+ * been wrong, and the counts are moved back.
+ */
+static void
+add_after_setback(struct counts_store *store, const struct flight_image *image)
+{
+	int64_t now_ms = counts_image_ms(image);
+
+	if (now_ms > store->written_ms || store->rewound)
+		forget_gaps(store, now_ms);
+	else if (store->due_ms != 0)
+		(void)write_entries(store);
+	reload_files(store, now_ms);
+	counts_tracker_add(&store->tracker, image);
+	if (store->due_ms != 0)
+		(void)write_entries(store);
+}
+
+/* If the clock stays far behind the files, their time is probably wrong. */
+static void
+check_parking(struct counts_store *store)
+{
+	int64_t now_ms = store->tracker.now_ms;
+
+	if (now_ms <= COUNTS_PLAUSIBLE_MS ||
+	    store->written_ms <= now_ms + DAY_MS ||
+	    now_ms - store->steady_ms < COUNTS_BATCH_MS)
+		return;
+	counts_clock_park(store->set, now_ms);
+	reload_files(store, now_ms);
 }
 
 void
 counts_store_add(struct series_set *set, const struct flight_image *image)
 {
-	int64_t now_ms = counts_image_ms(image), passed_ms;
+	int64_t now_ms = counts_image_ms(image), passed_ms = 0, total_ms;
 	struct counts_store *store = set->counts;
+	bool is_live = set->origin == SERIES_LIVE;
 
-	if (store == NULL) {
-		store = set->counts = open_store(set, now_ms);
-		if (store != NULL)
-			counts_tracker_add(&store->tracker, image);
+	if (store != NULL)
+		passed_ms = now_ms - store->tracker.now_ms;
+	else if ((store = set->counts = open_store(set, now_ms)) == NULL)
 		return;
-	}
-	passed_ms = now_ms - store->tracker.now_ms;
-	if (passed_ms < -COUNTS_SETBACK_MS) {
-		drop_entries(store, true);
-		store->observed_ms = store->steady_ms = now_ms - 1;
-	} else if (passed_ms > JUMP_MS && store->due_ms != 0) {
-		/* This delays the next batch until the clock has settled. */
+	/* This delays the next batch until the clock has settled. */
+	if (passed_ms > JUMP_MS && store->due_ms != 0)
 		(void)write_entries(store);
+	if (is_live && (passed_ms > JUMP_MS || !store->is_live)) {
+		counts_clock_unpark(set, now_ms);
+		total_ms = read_total_ms(set);
+		store->written_ms = MAX(store->written_ms, total_ms);
+		store->steady_ms = now_ms;
 	}
-	counts_tracker_add(&store->tracker, image);
+	if (is_live && passed_ms < -COUNTS_SETBACK_MS) {
+		add_after_setback(store, image);
+	} else {
+		/* These were written at the setback; see above. */
+		if (passed_ms < -COUNTS_SETBACK_MS)
+			drop_entries(store, true);
+		if (passed_ms > JUMP_MS || passed_ms < -COUNTS_SETBACK_MS)
+			reload_files(store, now_ms);
+		counts_tracker_add(&store->tracker, image);
+	}
+	store->is_live = is_live;
+	store->rewound = false;
+	if (is_live)
+		check_parking(store);
 	if (store->due_ms != 0 && store->tracker.now_ms >= store->due_ms)
 		(void)write_entries(store);
 }

@@ -17,9 +17,13 @@
 
 struct series_set;
 
-/* Add the increases in an image, unless the files already have them. */
+/* Add the increases in an image, unless it is replayed and was written. */
 void	counts_store_add(struct series_set *set,
 	    const struct flight_image *image);
+/* Note that the files were replaced because a leap of the clock was undone. */
+void	counts_store_rewound(struct series_set *set);
+/* Return the UNIX time in ms up to which this node has recorded, or 0. */
+int64_t	counts_store_reached(const struct series_set *set);
 /* Write everything that was added.  Returns 0, or the last error. */
 int	counts_store_flush(struct series_set *set);
 /* Write everything that was added, and free the store. */

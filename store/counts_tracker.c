@@ -15,10 +15,11 @@
 /* Forget a row that is missing for this long while its node has others. */
 #define UNLISTED_MS	3600000
 /* Forget the rows of a node that has been silent for this long. */
-#define SILENT_MS	(7 * INT64_C(86400000))
+#define SILENT_MS	WEEK_MS
 
 struct tracked_node {
 	int64_t	sampled_ns;
+	int64_t	lag_ms;		/* of its clock behind ours, if notable */
 	int64_t	fresh_ms;	/* the last image with a new sample */
 	int64_t	listed_ms;	/* the last image with rows of counts */
 	int64_t	heard_ms;	/* the last image with both */
@@ -101,11 +102,16 @@ track_nodes(struct counts_tracker *tracker, const struct flight_image *image)
 	    FLIGHT_ROW_THROUGH(struct drover_node_row, sampled));
 	const struct drover_node_row *row;
 	struct tracked_node *node;
+	int64_t lag_ms;
 
 	FLIGHT_EACH(row, table) {
 		node = find_node(tracker, row->name);
 		if (node == NULL || node->sampled_ns == row->sampled)
 			continue;
+		/* The first sample that we see may be old. */
+		lag_ms = node->sampled_ns == 0 || row->sampled == 0 ? 0 :
+		    tracker->now_ms - row->sampled / NS_PER_MS;
+		node->lag_ms = llabs(lag_ms) > PROMPT_MS ? lag_ms : 0;
 		node->sampled_ns = row->sampled;
 		node->fresh_ms = tracker->now_ms;
 	}
@@ -143,6 +149,21 @@ report_row(struct counts_tracker *tracker, const struct counted_row *row,
 	    values);
 }
 
+/*
+ * Check whether an unknown row is new, and so counts from zero.  A row that
+ * starts in the future is from before a setback of the clock.  It is new only
+ * if it appeared together with the setback.
+ */
+static bool
+is_new_row(const struct counts_tracker *tracker,
+    const struct tracked_node *node, int64_t since_ms)
+{
+	if (since_ms <= tracker->now_ms + PROMPT_MS)
+		return since_ms >= node->horizon_ms;
+	return tracker->now_ms == tracker->resumed_ms &&
+	    since_ms >= tracker->left_ms;
+}
+
 static void
 track_row(struct counts_tracker *tracker, const struct counted_row *row)
 {
@@ -152,6 +173,7 @@ track_row(struct counts_tracker *tracker, const struct counted_row *row)
 	struct tracked_row *last = find_item(&tracker->baselines, hash);
 	size_t width = counts_width(row->part);
 	double increase[COUNTS_BUCKETS], sum = 0;
+	int64_t since_ms;
 	bool counts;
 
 	if (node == NULL)
@@ -164,9 +186,10 @@ track_row(struct counts_tracker *tracker, const struct counted_row *row)
 		if (last == NULL)
 			return;
 		last->node = node;
-		last->heard_ms = MIN(row->since_ns / NS_PER_MS,
+		since_ms = row->since_ns / NS_PER_MS + node->lag_ms;
+		last->heard_ms = MIN(MAX(since_ms, tracker->resumed_ms),
 		    tracker->now_ms);
-		counts = last->heard_ms >= node->horizon_ms;
+		counts = is_new_row(tracker, node, since_ms);
 	}
 	for (size_t i = 0; i < width; i++) {
 		increase[i] = row->values[i] - last->values[i];
@@ -290,21 +313,52 @@ sweep_baselines(struct counts_tracker *tracker)
 	tracker->baselines = kept;
 }
 
+/*
+ * Continue after a setback or a leap of the clock.  The rows keep their values,
+ * so that no increase is lost, but their times no longer apply.
+ */
+static void
+resume_at(struct counts_tracker *tracker, int64_t now_ms)
+{
+	int64_t horizon_ms = now_ms - COUNTS_SILENCE_MS;
+	struct tracked_node *node;
+	struct tracked_row *row;
+
+	tracker->left_ms = tracker->now_ms;
+	tracker->resumed_ms = tracker->swept_ms = now_ms;
+	tracker->started_ms = MIN(tracker->started_ms, now_ms);
+	tracker->horizon_ms = MIN(tracker->horizon_ms, horizon_ms);
+	for (size_t i = 0; i < tracker->nodes.size; i++)
+		if ((node = tracker->nodes.at[i].item) != NULL)
+			*node = (struct tracked_node){ .heard_ms = now_ms,
+			    .sampled_ns = node->sampled_ns,
+			    .horizon_ms = MIN(node->horizon_ms, horizon_ms) };
+	for (size_t i = 0; i < tracker->baselines.size; i++)
+		if ((row = tracker->baselines.at[i].item) != NULL)
+			row->heard_ms = now_ms;
+}
+
 /* Advance the time, which increases despite small corrections of the clock. */
 static void
 advance_time(struct counts_tracker *tracker, int64_t now_ms)
 {
 	int64_t before_ms = tracker->now_ms;
+	bool is_setback = now_ms < before_ms - COUNTS_SETBACK_MS;
 
-	if (now_ms < before_ms - COUNTS_SETBACK_MS)
-		counts_tracker_free(tracker);
+	if (is_setback ||
+	    (before_ms != 0 && now_ms > before_ms + COUNTS_LEAP_MS))
+		resume_at(tracker, now_ms);
 	if (tracker->started_ms == 0) {
 		tracker->horizon_ms = before_ms != 0 ? MIN(before_ms, now_ms) :
 		    now_ms - PROMPT_MS;
+		/* No row is known yet, so none can be seen to have appeared. */
+		tracker->left_ms = INT64_MAX;
 		if (before_ms >= now_ms)
 			before_ms = 0;
 		tracker->swept_ms = tracker->started_ms = now_ms;
 	}
+	if (is_setback)
+		before_ms = 0;
 	tracker->before_ms = before_ms;
 	tracker->now_ms = MAX(now_ms, before_ms + 1);
 }

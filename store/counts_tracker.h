@@ -9,6 +9,7 @@
 #include <stdint.h>
 
 #include "lib/map.h"
+#include "lib/util.h"
 #include "store/counts.h"
 #include "store/flight_image.h"
 
@@ -16,6 +17,8 @@
 #define COUNTS_SILENCE_MS	75000
 /* The clock is assumed to have been wrong if it goes back further than this. */
 #define COUNTS_SETBACK_MS	60000
+/* The clock may be wrong after an advance of this size; see series_leap.c. */
+#define COUNTS_LEAP_MS		(26 * HOUR_MS)
 
 /* An increase, spread evenly over a period.  Times are UNIX times in ms. */
 struct counts_increase {
@@ -42,6 +45,8 @@ struct counts_tracker {
 	int64_t		 horizon_ms;
 	int64_t		 started_ms;
 	int64_t		 swept_ms;
+	/* The times before and after the last setback or leap of the clock. */
+	int64_t		 left_ms, resumed_ms;
 	int64_t		 writer_started_ns;
 	struct map	 nodes;
 	struct map	 baselines;

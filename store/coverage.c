@@ -15,6 +15,7 @@
 #include "lib/str.h"
 #include "lib/util.h"
 #include "lib/vec.h"
+#include "store/counts_file.h"
 #include "store/series_traffic.h"
 
 /* At this many changes, the older half is dropped. */
@@ -235,6 +236,8 @@ measure_image(struct coverage *coverage, const struct flight_image *image,
 static bool
 awaits_clock(struct coverage *coverage, int64_t now_ns)
 {
+	if (now_ns < COUNTS_PLAUSIBLE_MS * NS_PER_MS)
+		return true;
 	if (now_ns >= coverage->last_ns - CORRECTION_NS) {
 		coverage->setback_ns = 0;
 		return false;

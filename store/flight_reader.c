@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "lib/str.h"
+#include "lib/util.h"
 #include "store/flight_files.h"
 
 /* Number of files on each side of a corrupt one to search for its schema. */
@@ -244,25 +245,50 @@ flight_reader_next(struct flight_reader *reader)
 }
 
 /* The writer starts a new file whenever the clock is set back. */
-int
-flight_reader_next_until(struct flight_reader *reader, int64_t until_ms)
+static const struct flight_file *
+find_later_file(const struct flight_reader *reader, int64_t from_ms,
+    int64_t until_ms)
 {
-	int64_t last_ms = reader->image.moment.wall_ns / 1000000;
+	const struct flight_file *file;
+
+	for (size_t i = 0; i < reader->files.count; i++) {
+		file = &reader->files.files[i];
+		if (file->sequence > reader->sequence &&
+		    file->first_ms >= from_ms && file->first_ms < until_ms)
+			return file;
+	}
+	return NULL;
+}
+
+bool
+flight_reader_returns_before(const struct flight_reader *reader,
+    int64_t until_ms)
+{
+	return find_later_file(reader, INT64_MIN, until_ms) != NULL;
+}
+
+int
+flight_reader_next_within(struct flight_reader *reader, int64_t from_ms,
+    int64_t until_ms)
+{
 	int result = flight_reader_next(reader);
 	const struct flight_file *file;
 
-	if (result != 1 || reader->image.moment.wall_ns / 1000000 < until_ms)
+	if (result != 1 || reader->image.moment.wall_ns / NS_PER_MS < until_ms)
 		return result;
-	for (size_t i = 0; i < reader->files.count; i++) {
-		file = &reader->files.files[i];
-		if (file->sequence <= reader->sequence ||
-		    file->first_ms < last_ms || file->first_ms >= until_ms)
-			continue;
-		flight_map_close(&reader->map);
-		reader->sequence = file->sequence - 1;
-		return flight_reader_next(reader);
-	}
-	return 1;
+	file = find_later_file(reader, from_ms, until_ms);
+	if (file == NULL)
+		return 1;
+	flight_map_close(&reader->map);
+	reader->sequence = file->sequence - 1;
+	return flight_reader_next(reader);
+}
+
+int
+flight_reader_next_until(struct flight_reader *reader, int64_t until_ms)
+{
+	return flight_reader_next_within(reader,
+	    reader->image.moment.wall_ns / NS_PER_MS, until_ms);
 }
 
 /*

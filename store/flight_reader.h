@@ -14,6 +14,7 @@
 #ifndef DROVER_STORE_FLIGHT_READER_H
 #define DROVER_STORE_FLIGHT_READER_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -43,6 +44,15 @@ int	flight_reader_next(struct flight_reader *reader);
  * Skips records beyond that time if the clock was later set back to before it.
  */
 int	flight_reader_next_until(struct flight_reader *reader,
+	    int64_t until_ms);
+/*
+ * Like flight_reader_next_until(), but also return to times that were already
+ * read, unless they are before from_ms.
+ */
+int	flight_reader_next_within(struct flight_reader *reader, int64_t from_ms,
+	    int64_t until_ms);
+/* Check whether the clock is later set back to before the UNIX time. */
+bool	flight_reader_returns_before(const struct flight_reader *reader,
 	    int64_t until_ms);
 /* Return the step number of the last record applied. */
 uint64_t flight_reader_step(const struct flight_reader *reader);

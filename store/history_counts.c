@@ -197,7 +197,8 @@ read_flight(struct counts_reading *reading, struct flight_reader *reader,
 		/* Requests in the range can be reported after its end. */
 		if (now_ms >= reading->end_ms + COUNTS_SILENCE_MS)
 			break;
-		more = flight_reader_next_until(reader, reading->end_ms);
+		more = flight_reader_next_within(reader, from_ms,
+		    reading->end_ms);
 	}
 	counts_tracker_free(&reading->tracker);
 }

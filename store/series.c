@@ -580,6 +580,7 @@ series_add_image(struct series_set *set, const struct flight_image *image)
 
 	if (adopt_schema(set, image) != 0 || set->metrics[OF_NODE].table < 0)
 		return;
+	series_leap_check(set, image->moment.wall_ns / NS_PER_S);
 	table = &image->tables[set->metrics[OF_NODE].table];
 	FLIGHT_EACH(row, table)
 		add_node_samples(set, image, row, member);

@@ -28,6 +28,7 @@
 /* The longest time for which a row of another node waits for its batch. */
 #define SERIES_BUFFERED_S	6000
 
+struct flight_reader;
 struct series_set;
 
 struct series_options {
@@ -79,5 +80,11 @@ int	series_flush(struct series_set *set, const char *node);
  * a restart, or 0 to replay all of it.
  */
 int64_t	series_since(struct series_set *set);
+/*
+ * Add the images of the flight log from that time on, and return their number.
+ * Unlike series_add_image(), this skips the counts that the files already have.
+ */
+uint64_t series_replay(struct series_set *set, struct flight_reader *reader,
+	    int64_t since_ns);
 
 #endif

@@ -45,8 +45,8 @@ read_last_update(const char *path)
 	return last;
 }
 
-static void
-close_file(struct series *series)
+void
+series_clock_reopen(struct series *series)
 {
 	free(series->file);
 	series->file = NULL;
@@ -89,7 +89,7 @@ series_clock_restore(struct series_set *set, struct series *series)
 	if (series_path_of(set, series, path) != 0 ||
 	    !series_clock_unpark(path, series_now_s(set)))
 		return;
-	close_file(series);
+	series_clock_reopen(series);
 	report_change(set, series, 0,
 	    "restored, because the clock was corrected");
 }
@@ -114,7 +114,7 @@ series_clock_check(struct series_set *set, struct series *series,
 	if (series->blocked_s < CORRECTION_S ||
 	    file_set_aside(series->file->path, SERIES_PARKED, parked) != 0)
 		return;
-	close_file(series);
+	series_clock_reopen(series);
 	report_change(set, series, -EOVERFLOW, "last update is in the "
 	    "future; renamed with suffix ." SERIES_PARKED);
 }

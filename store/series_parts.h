@@ -19,6 +19,7 @@
 #define SERIES_KEY_BYTES	136
 /* Limit on the number of model series and files, including the total. */
 #define SERIES_MODELS_MAX	64
+#define SERIES_LEAPS_MAX	2
 
 struct series_cell {
 	double		sum;
@@ -85,6 +86,26 @@ struct series_model {
 	int64_t		 used_ns;	/* when the model last had requests */
 };
 
+/* The clock moved from one time to a much later one between two images. */
+struct series_leap {
+	int64_t	from_s, to_s;
+};
+
+struct series_leaps {
+	/* The leaps that can still be undone, the latest first. */
+	struct series_leap	list[SERIES_LEAPS_MAX];
+	size_t			count;
+	int64_t			reached_s;	/* the latest time recorded */
+	bool			loaded;
+};
+
+/* Where the current image comes from. */
+enum series_origin {
+	SERIES_LIVE,
+	SERIES_REPLAYED,	/* from the flight log */
+	SERIES_SUPERSEDED	/* likewise, but the clock was later set back */
+};
+
 struct series_set {
 	struct series_options	 options;
 	char			 directory[PATH_MAX - 256];
@@ -104,6 +125,8 @@ struct series_set {
 	uint64_t		 rows;
 	int64_t			 expired_s;	/* last series_expire() check */
 	int64_t			 settled_s;	/* last check for silence */
+	struct series_leaps	 leaps;
+	enum series_origin	 origin;
 };
 
 /* Free a series, which the caller removes from its set. */
@@ -157,6 +180,20 @@ void	series_clock_check(struct series_set *set, struct series *series,
 void	series_clock_restore(struct series_set *set, struct series *series);
 /* Do the same for a path, and return whether its file was replaced. */
 bool	series_clock_unpark(const char *path, int64_t now_s);
+/* Close the file of a series, because it has been replaced. */
+void	series_clock_reopen(struct series *series);
+
+/* Call before adding an image.  Notes a leap of the clock, or undoes one. */
+void	series_leap_check(struct series_set *set, int64_t now_s);
+/* Call before updating a file.  Copies it if the update crosses a leap. */
+void	series_leap_save(const struct series_set *set, const char *path,
+	    int64_t last_s, int64_t update_s);
+
+typedef void series_visitor(struct series_set *set, const char *path,
+	    void *context);
+/* Visit every file of the set.  The visitor may rename and delete files. */
+void	series_visit_files(struct series_set *set, series_visitor *visit,
+	    void *context);
 
 /* Write all buffered rows of a series. */
 int	series_write(struct series_set *set, struct series *series);

@@ -152,6 +152,8 @@ write_rows(struct series_set *set, struct series *series, size_t count,
 	for (i = 0; i < sources; i++)
 		unknown[i] = NAN;
 	n = make_rows(series, count, metric_count, rows, values, unknown);
+	series_leap_save(set, series->file->path, series->file->last,
+	    rows[n - 1].time);
 	error = series_file_update(series->file, rows, n);
 	if (error == 0)
 		set->rows += count;

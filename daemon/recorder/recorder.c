@@ -538,7 +538,7 @@ catch_up(const struct recorder *recorder, const char *flight,
 	int64_t since_ns = series_since(series);
 	struct flight_reader *reader;
 	int error = flight_reader_open(&reader, flight);
-	unsigned long long steps = 0;
+	unsigned long long steps;
 
 	if (error != 0)
 		return;
@@ -547,12 +547,7 @@ catch_up(const struct recorder *recorder, const char *flight,
 	    coverage_is_member(last, recorder->node))
 		since_ns = MIN(since_ns,
 		    last->moment.wall_ns - SERIES_BUFFERED_S * NS_PER_S);
-	if (since_ns == 0 || flight_reader_seek(reader, since_ns) != 0)
-		(void)flight_reader_seek(reader, 0);
-	while (flight_reader_next(reader) == 1) {
-		series_add_image(series, flight_reader_image(reader));
-		steps++;
-	}
+	steps = series_replay(series, reader, since_ns);
 	if (flight_reader_damaged(reader) > 0)
 		log_warnx("%s: "
 		    "%llu corrupt regions are missing from the time series",

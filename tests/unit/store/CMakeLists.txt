@@ -24,6 +24,8 @@ drover_unit_test(store-cluster SOURCES cluster.c LIBS store-moments
 drover_unit_test(store-merge SOURCES merge.c LIBS drover-api)
 drover_unit_test(store-counts SOURCES counts.c LIBS store-moments
 	drover-history drover-series)
+drover_unit_test(store-counts_clock SOURCES counts_clock.c LIBS store-moments
+	drover-history drover-series)
 drover_unit_test(store-history SOURCES history.c
 	${CMAKE_SOURCE_DIR}/daemon/recorder/retention.c LIBS store-moments
 	drover-history drover-recorder-client drover-series)

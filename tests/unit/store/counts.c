@@ -31,6 +31,7 @@ static struct {
 	struct drover_queue_row		queue;
 	bool				silent;
 	int64_t				sampled_s;
+	int64_t				ahead_s;	/* of its clock */
 } routers[NODES];
 
 static struct {
@@ -114,7 +115,8 @@ build_image(void)
 		snprintf(node.name, sizeof(node.name), "n%d", i);
 		if (!routers[i].silent)
 			routers[i].sampled_s = now_s;
-		node.sampled = routers[i].sampled_s * NS_PER_S;
+		node.sampled = (routers[i].sampled_s + routers[i].ahead_s) *
+		    NS_PER_S;
 		node.here = i == 0;
 		/* A node counts as down a few seconds after its last report. */
 		node.cpu_busy = now_s - routers[i].sampled_s > 5 ? NAN : 70;
@@ -158,7 +160,8 @@ serve(int node, int model, double ttft_ms)
 {
 	struct drover_traffic_row *counters = &routers[node].counters[model];
 	struct drover_response_time_row *ttft = &routers[node].ttft[model];
-	int64_t now_ns = now_s * NS_PER_S + NS_PER_S / 2;
+	int64_t now_ns = (now_s + routers[node].ahead_s) * NS_PER_S +
+	    NS_PER_S / 2;
 
 	CU_ASSERT_FATAL(ledger_count < LEDGER_MAX);
 	ledger[ledger_count].second = now_s;
@@ -373,10 +376,11 @@ late_reports_and_restarts_lose_nothing(void)
 static void
 replay_counts_nothing_twice(void)
 {
-	struct series_set *crashed;
+	char hidden[sizeof(rrd) + 8];
 	int64_t start_s;
 
 	start(false);
+	snprintf(hidden, sizeof(hidden), "%s-hidden", rrd);
 	start_s = now_s;
 	for (int run = 0; run < 2; run++) {
 		memset(routers, 0, sizeof(routers));
@@ -389,13 +393,12 @@ replay_counts_nothing_twice(void)
 		serve_randomly(50, 500);
 		if (run > 0)
 			break;
-		/* Lose the counts in memory, by making the store give up. */
-		crashed = set;
+		/* Without its directory, the set loses what is in memory. */
+		CU_ASSERT_EQUAL(rename(rrd, hidden), 0);
+		series_close(set);
+		CU_ASSERT_EQUAL(rename(hidden, rrd), 0);
 		open_recorder();
-		now_s -= DAY_S;
-		build_image();
-		counts_store_add(crashed, &moments.now);
-		series_close(crashed);
+		set->origin = SERIES_REPLAYED;
 	}
 	CU_ASSERT_EQUAL(counts_store_flush(set), 0);
 	check_period(start_s - start_s % 60, 60, 30, true);
@@ -650,7 +653,30 @@ requests_after_a_fast_clock_are_counted(void)
 	finish();
 }
 
+static void
+wrong_clocks_of_other_nodes_lose_nothing(void)
+{
+	int64_t start_s;
+
+	start(false);
+	routers[1].ahead_s = HOUR_S;
+	routers[2].ahead_s = -365 * DAY_S;
+	advance(0);
+	start_s = now_s - now_s % 60;
+	serve_randomly(60, 100);
+	/* A new recorder must not count the existing rows from zero. */
+	series_close(set);
+	open_recorder();
+	advance(10);
+	serve_randomly(60, 100);
+	CU_ASSERT_EQUAL(counts_store_flush(set), 0);
+	check_period(start_s, 60, 30, false);
+	finish();
+}
+
 static const struct suite_test tests[] = {
+	{ "wrong clocks of other nodes lose nothing",
+	    wrong_clocks_of_other_nodes_lose_nothing },
 	{ "every latency is within a tenth", every_latency_is_within_a_tenth },
 	{ "periods from a minute to a year agree with the ledger",
 	    periods_from_a_minute_to_a_year_agree },

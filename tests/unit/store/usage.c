@@ -7,6 +7,7 @@
 
 #include "lib/file.h"
 #include "lib/json_get.h"
+#include "lib/util.h"
 #include "store/usage_report.h"
 #include "tests/unit/suite.h"
 
@@ -249,6 +250,26 @@ old_days_expire(void)
 	 */
 	usage_db_begin(&a.db, DAY + 5000);
 	expect(&a, "day", USAGE_DAYS, USAGE_DAYS);
+	stop(&a);
+}
+
+static void
+setting_the_clock_loses_nothing(void)
+{
+	static const int days[] = { DAY, DAY - 1, DAY + 5000, 0, DAY };
+	struct node a;
+
+	start(&a, "a");
+	for (size_t i = 0; i < ARRAY_SIZE(days); i++) {
+		CU_ASSERT(usage_db_commit(&a.db));
+		/* Every other change of the clock coincides with a restart. */
+		if (i % 2 == 1)
+			usage_db_close(&a.db);
+		usage_db_begin(&a.db, days[i]);
+		add(&a, days[i], "k", "m", 0);
+	}
+	expect(&a, "day", 4, ARRAY_SIZE(days));
+	expect(&a, "hour", 4, ARRAY_SIZE(days));
 	stop(&a);
 }
 
@@ -682,6 +703,7 @@ failed_export_reports_error(void)
 }
 
 static const struct suite_test tests[] = {
+	{ "setting the clock loses nothing", setting_the_clock_loses_nothing },
 	{ "a graph of errors can omit those of clients",
 	    graph_of_errors_can_omit_those_of_clients },
 	{ "hours and minutes add up to the day",
