@@ -26,7 +26,8 @@ target_link_libraries(drover-flight PUBLIC drover-replica drover-static
 	PkgConfig::ZLIB m)
 
 # Metric history for graphs.
-add_library(drover-history STATIC history.c history_counts.c)
+add_library(drover-history STATIC history.c history_counts.c
+	history_flight.c history_rrd.c)
 target_link_libraries(drover-history PUBLIC drover-flight)
 
 # The time series, for programs that supply their own series_rrd().
