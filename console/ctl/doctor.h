@@ -1,0 +1,80 @@
+/* Internal definitions shared by the files of "droverctl doctor". */
+#ifndef DROVER_CTL_DOCTOR_H
+#define DROVER_CTL_DOCTOR_H
+
+#include <string.h>
+#include <sys/types.h>
+
+#include "act.h"
+#include "config/config.h"
+#include "detect/fault.h"
+#include "lib/json_get.h"
+#include "process/directory.h"
+
+#define EACH_ROW(table)							\
+	json_array_foreach(json_object_get(json_object_get(doctor->answers, \
+	    table), table), i, row)
+
+/* An error has the fault class that droverd raises for it. */
+struct problem_kind {
+	const char		*check;
+	bool			 error;
+	enum fault_class	 class;
+};
+
+#define DOCTOR_ALARM(NAME, check, CLASS)				\
+	static const struct problem_kind error_##NAME =			\
+	    { check, true, FAULT_##CLASS };
+#include "detect/alarms.def"
+
+#define ERROR(NAME)	error_##NAME
+#define WARNING(check)	((struct problem_kind){ check, false, FAULT_NONE })
+
+struct doctor {
+	json_t		*problems;
+	json_t		*answers;	/* API responses by resource name */
+	json_t		*protections;	/* the router's, or NULL */
+	struct config	*config;
+	const struct ctl_options *options;
+	int		 errors;
+	uid_t		 uid;		/* of droverd's parent process */
+	bool		 running, service;
+	char		 node[64];
+	char		 state[DIRECTORY_PATH_BYTES];
+};
+
+static inline bool
+row_is(const json_t *row, const char *member, const char *value)
+{
+	return strcmp(json_get_text(row, member), value) == 0;
+}
+
+/*
+ * Record a problem.  Text from a file or from another program belongs in
+ * "detail", which is left out of bundles, and never in the summary.
+ */
+void	doctor_report(struct doctor *doctor, struct problem_kind kind,
+	    const char *detail, const char *fix, const char *format, ...)
+	    __attribute__((format(printf, 5, 6)));
+
+/* doctor_node.c */
+void	doctor_check_node(struct doctor *doctor, const struct verb_call *call);
+void	doctor_check_certificate(struct doctor *doctor, const char *path,
+	    const char *key);
+void	doctor_check_listen(struct doctor *doctor, const char *setting,
+	    const char *text);
+
+/* doctor_cluster.c */
+void	doctor_check_cluster(struct doctor *doctor,
+	    const struct config *config);
+void	doctor_check_membership(struct doctor *doctor);
+
+/* doctor_daemon.c */
+void	doctor_check_daemon(struct doctor *doctor);
+void	doctor_check_protections(struct doctor *doctor);
+void	doctor_check_prompt_caches(struct doctor *doctor);
+void	doctor_check_receiver(struct doctor *doctor, const char *name);
+void	doctor_check_senders(struct doctor *doctor,
+	    const struct config *config);
+
+#endif
