@@ -32,6 +32,41 @@ doctor_report(struct doctor *doctor, struct problem_kind kind,
 	    fault != NULL ? fault->name : ""));
 }
 
+static json_t *
+get_rows(const struct doctor *doctor, const char *table)
+{
+	return json_object_get(json_object_get(doctor->answers, table), table);
+}
+
+static bool
+is_current(const struct doctor *doctor, const char *table, const json_t *row)
+{
+	const json_t *node;
+	size_t i;
+
+	/* A fault belongs to the cluster, even if its node is down. */
+	if (strcmp(table, "faults") == 0)
+		return !row_is(row, "state", "resolved") &&
+		    !row_is(row, "state", "cleared");
+	json_array_foreach(get_rows(doctor, "nodes"), i, node)
+		if (row_is(node, "name", json_get_text(row, "node")))
+			return !row_is(node, "state", "down");
+	return true;
+}
+
+json_t *
+doctor_next_row(const struct doctor *doctor, const char *table, size_t *index)
+{
+	json_t *rows = get_rows(doctor, table), *row;
+
+	while ((row = json_array_get(rows, *index)) != NULL) {
+		++*index;
+		if (is_current(doctor, table, row))
+			break;
+	}
+	return row;
+}
+
 static void
 query_daemon(struct doctor *doctor, const struct ctl_options *options)
 {

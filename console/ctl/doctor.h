@@ -11,9 +11,9 @@
 #include "lib/json_get.h"
 #include "process/directory.h"
 
+/* Loop over the rows of a response; see doctor_next_row(). */
 #define EACH_ROW(table)							\
-	json_array_foreach(json_object_get(json_object_get(doctor->answers, \
-	    table), table), i, row)
+	for (i = 0; (row = doctor_next_row(doctor, table, &i)) != NULL;)
 
 /* An error has the fault class that droverd raises for it. */
 struct problem_kind {
@@ -56,6 +56,14 @@ row_is(const json_t *row, const char *member, const char *value)
 void	doctor_report(struct doctor *doctor, struct problem_kind kind,
 	    const char *detail, const char *fix, const char *format, ...)
 	    __attribute__((format(printf, 5, 6)));
+
+/*
+ * Return the first current row of a response from *index on, and advance past
+ * it.  Faults that have ended, and what a node reported before it went down,
+ * are not current.  Returns NULL at the end.
+ */
+json_t	*doctor_next_row(const struct doctor *doctor, const char *table,
+	    size_t *index);
 
 /* doctor_node.c */
 void	doctor_check_node(struct doctor *doctor, const struct verb_call *call);

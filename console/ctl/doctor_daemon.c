@@ -50,8 +50,8 @@ doctor_check_daemon(struct doctor *doctor)
 			    json_get_text(row, "name"));
 	EACH_ROW("faults") {
 		if (row_is(row, "severity", "info") ||
-		    strstr("suspected silenced resolved cleared",
-		    json_get_text(row, "state")) != NULL)
+		    row_is(row, "state", "suspected") ||
+		    row_is(row, "state", "silenced"))
 			continue;
 		str_fmt(fix, sizeof(fix), "see droverctl fault %lld",
 		    json_get_integer(row, "id"));
