@@ -42,28 +42,28 @@ spell_minutes(char spelled[TEXT_BYTES], const char *text)
 	return true;
 }
 
-/*
- * "wall_ns" is the local time from which drover's syntax counts back, and
- * "offset_ns" is how far that is ahead of UTC.
- */
-static int
-parse_time(const char *name, const char *text, int64_t wall_ns,
-    int64_t offset_ns, rrd_time_value_t *value)
+static int64_t
+find_offset_s(int64_t second)
 {
-	bool zoneless = when_is_zoneless(text);
+	struct tm parts = { 0 };
+
+	localtime_r(&(time_t){ second }, &parts);
+	return parts.tm_gmtoff;
+}
+
+static int
+parse_time(const char *name, const char *text, int64_t now_ns,
+    rrd_time_value_t *value)
+{
 	char spelled[TEXT_BYTES];
 	int64_t time_ns;
 
-	if (when_parse(text, zoneless ? wall_ns - offset_ns : wall_ns,
-	    &time_ns) == 0) {
+	if (when_parse_in(find_offset_s, text, now_ns, &time_ns) == 0) {
 		*value = (rrd_time_value_t){ .type = ABSOLUTE_TIME };
-		if (zoneless) {
-			localtime_r(&(time_t){ time_ns / NS_PER_S },
-			    &value->tm);
-			return 0;
-		}
-		gmtime_r(&(time_t){ time_ns / NS_PER_S }, &value->tm);
-		value->tm.tm_isdst = -1;
+		localtime_r(&(time_t){ time_ns / NS_PER_S }, &value->tm);
+		/* A day before a local time is the same time of day. */
+		if (!when_is_zoneless(text))
+			value->tm.tm_isdst = -1;
 		return 0;
 	}
 	if (spell_minutes(spelled, text) &&
@@ -83,36 +83,35 @@ static int64_t
 find_latest_end(const char *start, int64_t now_ns)
 {
 	const char *colon;
-	int64_t start_ns;
+	int64_t start_ns = now_ns, end_ns;
 
 	if (start == NULL)
 		return now_ns;
 	colon = strchr(start, ':');
 	if (colon == NULL || strchr(colon, ' ') != NULL ||
-	    when_parse(start, now_ns, &start_ns) != 0)
-		start_ns = now_ns - now_ns % UTC_DAY_NS;
-	return start_ns + UTC_DAY_NS - 1;
+	    when_parse_in(find_offset_s, start, now_ns, &start_ns) != 0)
+		(void)when_parse_in(find_offset_s, "today", now_ns, &start_ns);
+	/* A local day is shorter or longer if the clocks change during it. */
+	end_ns = start_ns + UTC_DAY_NS - 1;
+	return end_ns + (find_offset_s(start_ns / NS_PER_S) -
+	    find_offset_s(end_ns / NS_PER_S)) * NS_PER_S;
 }
 
 int
 period_parse(const char *start, const char *end, int64_t now_s,
     int64_t *start_s, int64_t *end_s)
 {
-	struct tm now = { 0 };
-	int64_t offset_ns, wall_ns;
+	int64_t now_ns = now_s * NS_PER_S;
 	rrd_time_value_t from, to;
 	time_t first, last;
 
 	tzset();
-	localtime_r(&(time_t){ now_s }, &now);
-	offset_ns = now.tm_gmtoff * NS_PER_S;
-	wall_ns = now_s * NS_PER_S + offset_ns;
 	if (end == NULL)
 		end = "now";
-	if (parse_time("start", start == NULL ? "end-1h" : start, wall_ns,
-	    offset_ns, &from) != 0 ||
+	if (parse_time("start", start == NULL ? "end-1h" : start, now_ns,
+	    &from) != 0 ||
 	    parse_time("end", end, when_is_time_of_day(end) ?
-	    find_latest_end(start, wall_ns) : wall_ns, offset_ns, &to) != 0)
+	    find_latest_end(start, now_ns) : now_ns, &to) != 0)
 		return -EINVAL;
 	if (rrd_proc_start_end(&from, &to, &first, &last) != 0) {
 		fprintf(stderr, "drovergraph: %s\n", rrd_get_error());
