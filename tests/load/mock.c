@@ -2,12 +2,7 @@
  * mock-backend [-acl] [-k ollama|llama-server] [-n NAME] [-m MODEL] [-s SLOTS]
  * [-u USEFUL] [-p PORTS] PORT
  *
- * See mock.h.  NAME must have four characters.  -u slows all requests down
- * when more than USEFUL run at once.  -p listens on that many ports, starting
- * at PORT, to imitate several backends.  -l logs the progress of each request
- * to standard output, unbuffered, so that the log is complete if the process
- * is killed.  -a listens on all addresses instead of loopback.  -c reports
- * that the model uses no GPU memory.
+ * See mock.h.  The usage message describes the options.
  */
 #include "load/mock.h"
 
@@ -22,6 +17,18 @@
 
 /* The coarsest resolution of the times in TCP_INFO. */
 #define JIFFY_MS	10
+
+static const char usage[] =
+    "usage: mock-backend [OPTION]... PORT\n"
+    "  -a         listen on all addresses instead of loopback\n"
+    "  -c         report that the model uses no GPU memory\n"
+    "  -k KIND    imitate ollama (the default) or llama-server\n"
+    "  -l         log each request's progress to standard output, unbuffered\n"
+    "  -m MODEL   serve this model (default: mock:latest)\n"
+    "  -n NAME    sign responses with these four characters (default: b001)\n"
+    "  -p PORTS   listen on this many ports, starting at PORT (default: 1)\n"
+    "  -s SLOTS   run this many requests at once (default: 100000)\n"
+    "  -u USEFUL  slow all requests down when more than this many run\n";
 
 static const char *listen_address = "127.0.0.1";
 
@@ -354,9 +361,7 @@ main(int argc, char **argv)
 	int error = 0, i;
 
 	if (read_options(&mock, argc, argv) != 0) {
-		fputs("usage: mock-backend [-acl] [-k ollama|llama-server] "
-		    "[-n NAME] [-m MODEL] [-s SLOTS] [-u USEFUL] [-p PORTS] "
-		    "PORT\n", stderr);
+		fputs(usage, stderr);
 		return 2;
 	}
 	signal(SIGPIPE, SIG_IGN);
