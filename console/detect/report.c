@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "lib/str.h"
+#include "lib/util.h"
 #include "text.h"
 #include "utc.h"
 
@@ -115,7 +116,7 @@ report_alarms(const struct readings *readings, struct usual *usual)
 		    USUAL_LEARN_MS / 3600000, USUAL_LEARN_PERIODS);
 	else
 		printf("%zu alarm%s in %.1f days\n", alarms, plural(alarms),
-		    (double)usual_learned(usual).span_ms / 86400000);
+		    (double)usual_learned(usual).span_ms / (double)DAY_MS);
 }
 
 void

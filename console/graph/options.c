@@ -5,13 +5,14 @@
 
 #include "draw/theme.h"
 #include "drovergraph.h"
+#include "lib/util.h"
 #include "lib/words.h"
 #include "usage.h"
 #include "when.h"
 
 /* Two axes and four columns of data; see graph_columns(). */
 #define TEXT_WIDTH_MIN	21
-#define STEP_MS_MAX	(366 * INT64_C(86400000))
+#define STEP_MS_MAX	(366 * DAY_MS)
 #define LONG_ONLY	0x100
 #define OPTION_CODE(letter, name)					\
 	((letter) != 0 ? (letter) : (LONG_ONLY | (name)[1]))
