@@ -422,6 +422,17 @@ confirm_by_name(struct verb_action *action)
 	return build_request(action);
 }
 
+/* Only a preview names the steps that a rollback cannot undo. */
+static void
+warn_of_rollback(const json_t *preview)
+{
+	json_t *warnings = json_pack("{s:O*}", "warnings",
+	    json_object_get(preview, "warnings"));
+
+	report_moves(stderr, warnings);
+	json_decref(warnings);
+}
+
 static int
 confirm_preview(struct verb_action *action, const json_t *document)
 {
@@ -431,8 +442,10 @@ confirm_preview(struct verb_action *action, const json_t *document)
 
 	/* A rollback may be urgent, so it prompts only for a last replica. */
 	if (action->options.call.verb->id == VERB_ROLLBACK &&
-	    number != NUMBER_LAST_COPY)
+	    number != NUMBER_LAST_COPY) {
+		warn_of_rollback(document);
 		return 0;
+	}
 	report_moves(stderr, document);
 	if (refusal_status(number) != CTL_EXIT_DONE ||
 	    number == NUMBER_UNCHANGED)
@@ -454,27 +467,51 @@ confirm_preview(struct verb_action *action, const json_t *document)
 	return status;
 }
 
+/* The caller releases *document. */
 static int
-run_preview(struct verb_action *action)
+fetch_preview(struct verb_action *action, json_t **document)
 {
 	struct client_response response = { 0 };
-	json_t *document = NULL, *body = action->request.body;
+	json_t *body = action->request.body;
 	int status;
 
 	/* A preview must not use up the request ID of the real action. */
 	action->request.body = json_copy(body);
 	json_object_set_new(action->request.body, "preview", json_true());
 	json_object_del(action->request.body, "request");
-	status = send_once(action, &response, &document);
+	status = send_once(action, &response, document);
 	json_decref(action->request.body);
 	action->request.body = body;
+	response_release(&response);
+	return status;
+}
+
+static int
+run_preview(struct verb_action *action)
+{
+	json_t *document;
+	int status = fetch_preview(action, &document);
+
 	if (status == 0 && refusal_number(document) != NUMBER_PREVIEW)
 		status = report_refusal(action, document);
 	if (status == 0)
 		status = confirm_preview(action, document);
 	json_decref(document);
-	response_release(&response);
 	return status;
+}
+
+/* Without a prompt, a failed preview must not prevent the rollback. */
+static void
+preview_rollback(struct verb_action *action)
+{
+	bool quiet = action->session->quiet;
+	json_t *document;
+
+	action->session->quiet = true;
+	if (fetch_preview(action, &document) == 0)
+		warn_of_rollback(document);
+	action->session->quiet = quiet;
+	json_decref(document);
 }
 
 static bool
@@ -558,6 +595,9 @@ perform_once(struct verb_action *action)
 
 	if (status == 0 && should_preview(action))
 		status = run_preview(action);
+	else if (status == 0 && !is_preview(action) && !action->options.json &&
+	    action->options.call.verb->id == VERB_ROLLBACK)
+		preview_rollback(action);
 	return status == 0 ? run_action(action) : status;
 }
 

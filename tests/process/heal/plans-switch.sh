@@ -65,4 +65,12 @@ crash llama
 await 90 "drover restarts the backend" plan '.state == "succeeded" and
     .strategy == "backend.restart"' backend.crash
 backend_is up || fail "the backend is not up: $("$ctl" backends)"
+
+echo "a rollback warns of a step that it cannot undo, even without a preview"
+id=$("$ctl" -j plans --ended |
+    jq '[.plans[] | select(.class == "backend.crash")][-1].id')
+"$ctl" rollback "$id" -r test 2>"$work/error" </dev/null ||
+    fail "the rollback was refused: $(cat "$work/error")"
+grep -q '^warning: backend.restart of n1/llama cannot be undone' \
+    "$work/error" || fail "no warning: $(cat "$work/error")"
 finish
