@@ -185,6 +185,15 @@ refused 64 'expected memory, gpu-memory' --predict swap leak.csv
 refused 64 'cannot be combined' --predict disk --scores leak.csv
 refused 65 'expected a percentage' --predict disk plain.csv
 
+echo "labels that differ only after a thousand bytes are different series"
+awk -F, -v long="$(printf 'x%.0s' {1..220})" '
+    NR == 1 { print "time,job,name,device,instance,node,host,load"; next }
+    { label = long (NR > 400) ","; labels = label label label label label }
+    { print $1 "," labels "h1," $2; print $1 "," labels "h2," $2 }' \
+    plain.csv >long.csv
+output_has ' 4 metrics' detect long.csv ||
+    fail "long labels were merged: $(detect long.csv 2>&1)"
+
 sed '1s/load/lo\x1b[2Jad/' plain.csv | detect >shown
 finds -F '[2Jad: ' <shown && ! finds $'\e' <shown ||
     fail "a name put an escape sequence on the terminal"
