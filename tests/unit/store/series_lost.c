@@ -38,11 +38,12 @@ static int complaints;
 ssize_t	__real_send(int socket, const void *bytes, size_t length, int flags);
 ssize_t	__wrap_send(int socket, const void *bytes, size_t length, int flags);
 
-void
+int
 program_path(const char *directory, const char *program, char *path)
 {
 	(void)directory;
 	snprintf(path, PROGRAM_PATH_BYTES, DROVER_BIN "/%s", program);
+	return 0;
 }
 
 /* Kill the helper and wait for it to die, but let the tested code reap it. */
