@@ -37,7 +37,7 @@ struct export {
 static const struct drover_fault_row *
 find_fault(const struct export *export)
 {
-	INCIDENT_EACH(row, flight_reader_image(export->reader), fault)
+	INCIDENT_EACH_WITH_DOWN(row, flight_reader_image(export->reader), fault)
 		if (row->id == export->fault)
 			return row;
 	return NULL;
@@ -90,13 +90,13 @@ note_faults(struct export *export, const struct flight_image *image)
 
 	if (export->focus_ns == 0 && (!export->fault || find_fault(export)))
 		export->focus_ns = image->moment.wall_ns;
-	INCIDENT_EACH(fault, image, fault) {
+	INCIDENT_EACH_WITH_DOWN(fault, image, fault) {
 		if (fault->ended != 0 || fault->node[0] == '\0' ||
 		    (export->fault != 0 && fault->id != export->fault) ||
 		    json_object_get(export->logs, fault->node) != NULL)
 			continue;
 		json_object_set_new(export->logs, fault->node, json_null());
-		INCIDENT_EACH(row, image, backend) {
+		INCIDENT_EACH_WITH_DOWN(row, image, backend) {
 			str_setf(name, sizeof(name), "%s/%s", row->node,
 			    row->name);
 			if (strcmp(row->node, fault->node) == 0)

@@ -56,7 +56,7 @@ format_code(char code[512], const char *text)
 static bool
 is_drill(const struct flight_image *image, const struct episode *episode)
 {
-	INCIDENT_EACH(plan, image, plan)
+	INCIDENT_EACH_WITH_DOWN(plan, image, plan)
 		if (traits_plan_observes_drill(plan->strategy) &&
 		    strcmp(plan->target, episode->last.target) == 0 &&
 		    strcmp(plan->target, plan->node) != 0 &&
@@ -75,7 +75,7 @@ is_in_period(const struct draft *draft, const struct drover_fault_row *row)
 static void
 note_faults(struct draft *draft, const struct flight_image *image)
 {
-	INCIDENT_EACH(row, image, fault) {
+	INCIDENT_EACH_WITH_DOWN(row, image, fault) {
 		struct episode *episode = episode_record(&draft->episodes, row,
 		    image->moment.wall_ns);
 
@@ -161,7 +161,7 @@ note_state(struct draft *draft, const struct flight_image *image)
 
 	draft->last_ns = image->moment.wall_ns;
 	note_faults(draft, image);
-	INCIDENT_EACH(row, image, plan) {
+	INCIDENT_EACH_WITH_DOWN(row, image, plan) {
 		str_setf(key, sizeof(key), "%020" PRId64, row->id);
 		if (row->ended == 0 || row->ended >= draft->from_ns)
 			SET(draft->actions, key, "%s %s P%" PRId64 ", %s on "
@@ -171,7 +171,7 @@ note_state(struct draft *draft, const struct flight_image *image)
 			    CODE(row->strategy), CODE(row->target), row->ended ?
 			    CODE(row->end_reason) : "none yet");
 	}
-	INCIDENT_EACH(row, image, audit) {
+	INCIDENT_EACH_WITH_DOWN(row, image, audit) {
 		str_setf(key, sizeof(key), "%020" PRId64 ".%" PRId64, row->id,
 		    row->n);
 		if (row->time >= draft->from_ns && row->origin[0] != '\0')

@@ -13,8 +13,11 @@
 
 #define INCIDENT_TEXT_BYTES	DROVER_ROW_BYTES_MAX
 
-/* Loop over the rows of a trusted image. Released columns never move. */
-#define INCIDENT_EACH(row, image, table)				\
+/*
+ * Loop over all rows of a trusted image, including ended faults and the rows of
+ * nodes that are down.  Released columns never move.
+ */
+#define INCIDENT_EACH_WITH_DOWN(row, image, table)			\
 	for (const struct drover_##table##_row *row = NULL;		\
 	    (row = incident_next(image, #table, row)) != NULL;)
 const void *incident_next(const struct flight_image *image, const char *table,

@@ -74,7 +74,7 @@ replay_trends(struct past *past, int64_t wall_ns, struct trends *trends)
 		    flight_reader_first(past->reader) + NS_PER_MS);
 	for (bool more = error == 0; more; more = image->moment.wall_ns <
 	    wall_ns && flight_reader_next(past->reader) == 1)
-		INCIDENT_EACH(row, image, node)
+		INCIDENT_EACH_WITH_DOWN(row, image, node)
 			/* The rows of an older release are shorter. */
 			if (image->tables[DROVER_TABLE_NODE].row_bytes ==
 			    sizeof(*row))
