@@ -84,3 +84,9 @@ foreach(function access builtin_report euidaccess file_read_line
 	path_walk stat supervised_record supervised_run unit_read unit_run_tool)
 	target_link_options(test-effector-launch PRIVATE -Wl,--wrap=${function})
 endforeach()
+drover_unit_test(effector-conditions SOURCES conditions/scene.c
+	conditions/diagnosis.c conditions/files.c conditions/logs.c
+	conditions/owners.c conditions/quotes.c conditions/settings.c
+	LIBS drover-effector-room)
+target_link_options(test-effector-conditions PRIVATE -Wl,--wrap=faccessat
+	-Wl,--wrap=fstatvfs)
