@@ -235,6 +235,15 @@ reconcile_text_is_stale(const struct finding_standing *standing,
 	    !wording_is_same(stored, standing->text);
 }
 
+/* A missing row means nothing until the leader has registered itself. */
+bool
+reconcile_node_is_removed(const struct reconciler *watch,
+    const struct cluster_state *state, const char *node)
+{
+	return state_node(state, node) == NULL &&
+	    state_node(state, watch->node) != NULL;
+}
+
 bool
 reconcile_node_is_down(const struct cluster_state *state, const char *node)
 {

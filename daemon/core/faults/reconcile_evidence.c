@@ -150,6 +150,9 @@ reconcile_is_cleared(const struct reconciler *watch,
 	if (reconcile_is_found_here(fault->class, fault->device))
 		return !reconcile_leader_sees(watch, state, fault->class,
 		    fault->target, fault->device);
+	/* An entry that was in flight can open a fault after the removal. */
+	if (reconcile_node_is_removed(watch, state, fault->node))
+		return true;
 	if (!reconcile_is_reporting(one, now_ms) ||
 	    reconcile_node_is_down(state, fault->node) ||
 	    reconcile_is_found(one, state, fault, now_ms))

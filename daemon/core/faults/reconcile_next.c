@@ -313,6 +313,7 @@ next_finding(struct comparison *pass)
 		    pass->now_ms < one->paused_ms ||
 		    !reconcile_is_reporting(one, pass->now_ms) ||
 		    reconcile_node_is_down(pass->state, one->node) ||
+		    reconcile_node_is_removed(watch, pass->state, one->node) ||
 		    !next_for_node(pass, one))
 			continue;
 		watch->turn = at + 1;

@@ -93,6 +93,8 @@ reconcile_can_store(const struct reconciler *watch,
 /* Return true if the fault's stored text must be updated without delay. */
 bool	reconcile_text_is_stale(const struct finding_standing *standing,
 	    const struct row_fault *fault, int64_t cluster_ms);
+bool	reconcile_node_is_removed(const struct reconciler *watch,
+	    const struct cluster_state *state, const char *node);
 bool	reconcile_node_is_down(const struct cluster_state *state,
 	    const char *node);
 

@@ -492,6 +492,23 @@ other_faults_of_a_node_that_is_down_stay(void)
 	end();
 }
 
+/* The leader still has the last report of n1, which has no row any more. */
+static void
+removed_node_has_no_faults(void)
+{
+	begin(2);
+	find(1, FAULT_DISK_FULL, "disk");
+	report_all(true);
+	CU_ASSERT_EQUAL(lead(0), 1);
+	put_node(0, NODE_UP);
+	CU_ASSERT_EQUAL(lead(0), 1);
+	CU_ASSERT_EQUAL(fault_of(1)->state, FAULT_STATE_CLEARED);
+	find(1, FAULT_DISK_FULL, "another disk");
+	report_all(true);
+	CU_ASSERT_EQUAL(lead(0), 0);
+	end();
+}
+
 static void
 restarted_detectors_get_grace_period(void)
 {
@@ -725,6 +742,7 @@ static const struct suite_test tests[] = {
 	    a_fault_waits_until_all_voters_know_its_class },
 	{ "reports of many nodes are all processed",
 	    reports_of_many_nodes_all_processed },
+	{ "a removed node has no faults", removed_node_has_no_faults },
 	{ "a full table does not delay a crash",
 	    full_table_does_not_delay_a_crash },
 	{ "a crash overtakes the end of a storm",
