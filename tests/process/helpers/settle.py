@@ -70,7 +70,7 @@ def find_rule(subject, field=None):
 
 def applies(rule, row):
     return not rule.conditions or any(
-        fnmatch.fnmatchcase(str(row[name]), pattern)
+        fnmatch.fnmatchcase(str(row.get(name)), pattern)
         for name, pattern in rule.conditions)
 
 
@@ -162,14 +162,14 @@ class Facts:
             return
         table = self.schema.find_table(row)
         subject = table or subject
-        rule = find_rule(subject)
-        if rule.test == "skip" and applies(rule, row):
+        if any(rule.test == "skip" and rule.subject == subject and
+               applies(rule, row) for rule in RULES):
             return
         names = self.schema.name_fields(table) if table else NAME_FIELDS
         path += "[" + " ".join(
             str(row[name]) for name in names if name in row and
             find_rule(subject, name).test == "equal") + "]"
-        if rule.test == "counts" and all(
+        if find_rule(subject).test == "counts" and all(
                 row[kind] in existing for kind, existing in
                 self.existing.items() if row.get(kind)):
             row = {name: value for name, value in row.items()
