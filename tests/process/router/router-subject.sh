@@ -78,8 +78,8 @@ for reader in Bo:200 bo:404; do
 done
 
 # The usage keeps the subject's name, and counts against the key's budget.
-ctl n1 key put 'auth0|123' --subject >"$work/put" &&
-    ctl n1 key put 'auth0|123' --daily-tokens 5 >"$work/put" ||
+ctl n1 key put 'auth0|123' --subject >"$work/put" || fail 'cannot create a key'
+ctl n1 key put 'auth0|123' --daily-tokens 5 >"$work/put" ||
     fail 'cannot set a budget'
 await 30 'the budget to be used up' posts 429 'auth0|123'
 posts 200 'auth0_123' || fail "another subject is refused: $(<"$work/answer")"
