@@ -13,6 +13,7 @@
 
 #include "lib/clock.h"
 #include "lib/util.h"
+#include "net/dial.h"
 #include "net/listener_address.h"
 
 #define CONNECT_MS	3000
@@ -42,21 +43,20 @@ start_attempt(struct path_attempt *attempt)
 {
 	const struct linger discard = { .l_onoff = 1 };
 	struct sockaddr_storage address;
-	int fd = -1, one = 1;
+	int error, fd = -1;
 
 	attempt->probe->result = PATH_UNKNOWN;
 	if (listener_address(attempt->probe->address, &address) == 0)
-		fd = socket(address.ss_family,
-		    SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-	*attempt->slot = (struct pollfd){ .fd = fd, .events = POLLOUT };
-	if (fd == -1)
+		fd = dial_open(&address);
+	*attempt->slot = (struct pollfd){ .fd = MAX(fd, -1),
+	    .events = POLLOUT };
+	if (fd < 0)
 		return;
-	(void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &one, sizeof(one));
 	(void)setsockopt(fd, SOL_SOCKET, SO_LINGER, &discard, sizeof(discard));
 	attempt->deadline_ms = clock_ms(CLOCK_MONOTONIC) + CONNECT_MS;
-	if (connect(fd, (struct sockaddr *)&address, sizeof(address)) != 0 &&
-	    errno != EINPROGRESS)
-		finish_attempt(attempt, PATH_CLOSED, errno);
+	error = dial_start(fd, &address);
+	if (error != 0)
+		finish_attempt(attempt, PATH_CLOSED, -error);
 }
 
 static void

@@ -14,4 +14,5 @@ add_library(drover-cluster STATIC
 	stun.c
 	suspicion.c)
 target_link_libraries(drover-cluster PUBLIC drover-rules drover-collect
-	drover-frames drover-stream PkgConfig::LIBUV PkgConfig::ZLIB resolv m)
+	drover-frames drover-resolve drover-stream PkgConfig::LIBUV
+	PkgConfig::ZLIB resolv m)

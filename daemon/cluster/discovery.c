@@ -1,5 +1,4 @@
 #include <errno.h>
-#include <netdb.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,7 +11,12 @@
 #include "collect/background.h"
 #include "lib/clock.h"
 #include "lib/str.h"
+#include "lib/util.h"
 #include "net/address.h"
+#include "net/resolve.h"
+
+/* A silent address delays the next lookup of the seeds by several seconds. */
+#define STUN_ADDRESSES_MAX	4
 
 enum source {
 	SOURCE_SEEDS,
@@ -88,37 +92,30 @@ add_address(const char *address, char addresses[][ADDRESS_BYTES], size_t count,
 	return count;
 }
 
-/* Resolve a host.  On failure, returns NULL and stores a message in problem. */
-static struct addrinfo *
-resolve_host(const struct address_host *host, int type, const char *what,
-    char problem[FINDER_TEXT_BYTES])
+/* Resolve a host.  On failure, stores no address, and a message in problem. */
+static void
+find_addresses(struct resolved *list, const struct address_host *host,
+    const char *what, char problem[FINDER_TEXT_BYTES])
 {
-	const struct addrinfo hints = { .ai_socktype = type };
-	struct addrinfo *list = NULL;
-	int error = getaddrinfo(host->name, host->port, &hints, &list);
+	int error = resolve_host(list, host->name, host->port);
 
-	if (error == 0)
-		return list;
-	str_fmt(problem, FINDER_TEXT_BYTES, "%s %s: %s", what,
-	    CLIP(host->name, 100), gai_strerror(error));
-	return NULL;
+	if (error != 0)
+		str_fmt(problem, FINDER_TEXT_BYTES, "%s %s: %s", what,
+		    CLIP(host->name, 100), resolve_strerror(error));
 }
 
 static void
 find_host(struct finder_found *found, const struct address_host *host)
 {
-	struct addrinfo *list = resolve_host(host, SOCK_STREAM, "seed",
-	    found->seed_problem), *one;
 	char text[ADDRESS_BYTES];
+	struct resolved list;
 
-	for (one = list; one != NULL; one = one->ai_next) {
-		address_write(one->ai_addr, text);
-		if (text[0] != '\0')
-			found->count = add_address(text, found->addresses,
-			    found->count, FINDER_ADDRESSES_MAX);
+	find_addresses(&list, host, "seed", found->seed_problem);
+	for (size_t i = 0; i < list.count; i++) {
+		address_write((struct sockaddr *)&list.addresses[i], text);
+		found->count = add_address(text, found->addresses, found->count,
+		    FINDER_ADDRESSES_MAX);
 	}
-	if (list != NULL)
-		freeaddrinfo(list);
 }
 
 static void
@@ -149,29 +146,22 @@ publish_results(struct background *background, struct finder_work *work)
 	background_unlock(background);
 }
 
-/*
- * Query the STUN server at its first address of the given family.  On failure,
- * returns false and leaves "outer" unchanged.
- */
+/* Query a STUN server.  On failure, returns false and keeps "outer". */
 static bool
-ask_stun(const struct addrinfo *list, int family,
-    char outer[ADDRESS_BYTES], char problem[FINDER_TEXT_BYTES])
+ask_stun(const struct sockaddr_storage *at, char outer[ADDRESS_BYTES],
+    char problem[FINDER_TEXT_BYTES])
 {
 	struct sockaddr_storage address;
 	char server[ADDRESS_BYTES];
 	int error, code;
 
-	while (list != NULL && list->ai_family != family)
-		list = list->ai_next;
-	if (list == NULL)
-		return false;
-	error = stun_ask(list->ai_addr, list->ai_addrlen, STUN_FIRST_MS,
-	    &address, &code);
+	error = stun_ask((const struct sockaddr *)at, address_length(at),
+	    STUN_FIRST_MS, &address, &code);
 	if (error == 0) {
 		address_write_bare((struct sockaddr *)&address, outer);
 		return true;
 	}
-	address_write(list->ai_addr, server);
+	address_write((const struct sockaddr *)at, server);
 	if (error == -EPROTO)
 		str_fmt(problem, FINDER_TEXT_BYTES,
 		    "STUN server %s returned error %d", server, code);
@@ -185,18 +175,23 @@ static void
 find_outer(struct finder_work *work)
 {
 	struct finder_found *next = &work->next;
-	struct addrinfo *list;
-	bool four, six;
+	const struct sockaddr_storage *at;
+	bool four = false, six = false;
+	struct resolved list;
 
-	list = resolve_host(&work->stun, SOCK_DGRAM, "STUN server",
-	    next->stun_problem);
-	four = ask_stun(list, AF_INET, next->outer_ipv4, next->stun_problem);
-	six = ask_stun(list, AF_INET6, next->outer_ipv6, next->stun_problem);
+	find_addresses(&list, &work->stun, "STUN server", next->stun_problem);
+	for (size_t i = 0; i < MIN(list.count, STUN_ADDRESSES_MAX); i++) {
+		at = &list.addresses[i];
+		if (at->ss_family == AF_INET && !four)
+			four = ask_stun(at, next->outer_ipv4,
+			    next->stun_problem);
+		if (at->ss_family == AF_INET6 && !six)
+			six = ask_stun(at, next->outer_ipv6,
+			    next->stun_problem);
+	}
 	/* Most networks have only one family, so one success is enough. */
 	if (four || six)
 		next->stun_problem[0] = '\0';
-	if (list != NULL)
-		freeaddrinfo(list);
 }
 
 static void

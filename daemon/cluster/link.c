@@ -13,6 +13,7 @@
 #include "lib/str.h"
 #include "lib/util.h"
 #include "lib/vec.h"
+#include "net/liveness.h"
 
 /* Initial size of the output buffer.  A buffer of this size is reused. */
 #define OUTPUT_BYTES	512
@@ -380,8 +381,7 @@ set_send_timeout(struct link *link, bool enabled)
 	    uv_fileno(&link->stream.uv.handle, &descriptor) != 0)
 		return;
 	link->has_send_timeout = enabled;
-	(void)setsockopt(descriptor, IPPROTO_TCP, TCP_USER_TIMEOUT,
-	    &timeout_ms, sizeof(timeout_ms));
+	liveness_limit_sending(descriptor, timeout_ms);
 }
 
 /* Send small frames immediately, and time out a peer that does not ACK them. */

@@ -19,6 +19,7 @@
 #include "lib/secret.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "net/resolve.h"
 
 /*
  * An unanswered probe makes the server SILENT after one timeout, but the
@@ -43,7 +44,7 @@ resolve_message(char *text, size_t size,
 		    question->authority, question->timeout_ms);
 	else
 		str_fmt(text, size, "cannot resolve %s: %s",
-		    question->authority, uv_strerror(error));
+		    question->authority, resolve_strerror(error));
 }
 
 static void

@@ -14,7 +14,7 @@ target_link_libraries(drover-http2 PUBLIC drover-httpd PkgConfig::NGHTTP2)
 add_library(drover-http-client STATIC http_client.c http_connection.c
 	http_proxy.c http_response.c http_url.c)
 target_link_libraries(drover-http-client PUBLIC drover-head drover-lib
-	drover-stream llhttp Threads::Threads)
+	drover-resolve drover-stream llhttp Threads::Threads)
 
 # The client on libcurl, which it loads unless the program is linked with it.
 # Packages depend on libcurl through droverctl.

@@ -9,18 +9,11 @@
 #include "lib/str.h"
 #include "lib/util.h"
 #include "lib/version.h"
+#include "net/dial.h"
+#include "net/resolve.h"
 
 #define ADDRESSES_MAX	8
 #define JSON_TYPE	"Content-Type: application/json\r\n"
-
-/*
- * A lookup can outlive its client.  Its client pointer is then NULL, and it is
- * freed in the final libuv callback.
- */
-struct http_lookup {
-	uv_getaddrinfo_t	 request;
-	struct http_client	*client;
-};
 
 struct client_connection {
 	struct http_connection	 http;		/* must be first */
@@ -32,7 +25,7 @@ struct http_client {
 	uv_timer_t		 timer;
 	struct http_url		 url;
 	struct http_events	 events;
-	struct http_lookup	*lookup;
+	struct resolve_request	*lookup;
 	struct client_connection *connection;
 	struct sockaddr_storage	 addresses[ADDRESSES_MAX];
 	size_t			 address_count;
@@ -321,15 +314,15 @@ connect_to(struct http_client *client, const struct sockaddr *address)
 static void
 connect_next(struct http_client *client, int error)
 {
-	uint64_t now = uv_now(client->loop), left;
+	uint64_t now = uv_now(client->loop);
 	const struct sockaddr_storage *address;
 
 	connection_drop(client);
 	client->grace = false;
 	while (client->address_next < client->address_count) {
-		left = client->late_at_ms > now ? client->late_at_ms - now : 0;
-		client->attempt_until_ms = now + left /
-		    (client->address_count - client->address_next);
+		client->attempt_until_ms = now + (uint64_t)dial_share_ms(
+		    (int64_t)(client->late_at_ms - now),
+		    client->address_count - client->address_next);
 		address = &client->addresses[client->address_next++];
 		error = connect_to(client, (const struct sockaddr *)address);
 		if (error == 0) {
@@ -349,44 +342,34 @@ connect_first(struct http_client *client)
 }
 
 static void
-store_addresses(struct http_client *client, const struct addrinfo *list)
+store_addresses(struct http_client *client, const struct resolved *found)
 {
-	client->address_count = 0;
-	for (; list != NULL && client->address_count < ADDRESSES_MAX;
-	    list = list->ai_next)
-		if (list->ai_addrlen <= sizeof(client->addresses[0]))
-			memcpy(&client->addresses[client->address_count++],
-			    list->ai_addr, list->ai_addrlen);
+	client->address_count = MIN(found->count, ADDRESSES_MAX);
+	memcpy(client->addresses, found->addresses,
+	    client->address_count * sizeof(client->addresses[0]));
 }
 
 static void
-on_resolved(uv_getaddrinfo_t *request, int status, struct addrinfo *list)
+on_resolved(void *context, int error, const struct resolved *found)
 {
-	struct http_lookup *lookup = request->data;
-	struct http_client *client = lookup->client;
+	struct http_client *client = context;
 
-	if (client != NULL) {
-		client->lookup = NULL;
-		if (status == 0)
-			store_addresses(client, list);
-	}
-	uv_freeaddrinfo(list);
-	free(lookup);
-	if (client == NULL || !client->busy)
+	client->lookup = NULL;
+	if (error == 0)
+		store_addresses(client, found);
+	if (!client->busy)
 		return;
 	client->grace = false;
-	if (status == 0)
+	if (error == 0)
 		connect_first(client);
 	else
-		client_end(client, status);
+		client_end(client, error);
 }
 
 static int
 resolve(struct http_client *client)
 {
 	const struct http_url *hop = http_proxy_first_hop(&client->url);
-	const struct addrinfo hints = { .ai_socktype = SOCK_STREAM };
-	int error;
 
 	/*
 	 * Reuse a pending lookup, so that a dead name server cannot fill the
@@ -394,18 +377,8 @@ resolve(struct http_client *client)
 	 */
 	if (client->lookup != NULL)
 		return 0;
-	client->lookup = malloc(sizeof(*client->lookup));
-	if (client->lookup == NULL)
-		return -ENOMEM;
-	client->lookup->client = client;
-	client->lookup->request.data = client->lookup;
-	error = uv_getaddrinfo(client->loop, &client->lookup->request,
-	    on_resolved, hop->host, hop->port, &hints);
-	if (error != 0) {
-		free(client->lookup);
-		client->lookup = NULL;
-	}
-	return error;
+	return resolve_start(&client->lookup, client->loop, hop->host,
+	    hop->port, on_resolved, client);
 }
 
 /* Use a numeric address without a lookup.  Returns false for a name. */
@@ -413,17 +386,11 @@ static bool
 use_numeric_address(struct http_client *client)
 {
 	const struct http_url *hop = http_proxy_first_hop(&client->url);
-	struct sockaddr_storage address;
-	int port = atoi(hop->port);
+	struct resolved found;
 
-	memset(&address, 0, sizeof(address));
-	if (uv_ip4_addr(hop->host, port,
-	    (struct sockaddr_in *)&address) != 0 &&
-	    uv_ip6_addr(hop->host, port,
-	    (struct sockaddr_in6 *)&address) != 0)
+	if (resolve_literal(&found, hop->host, hop->port) != 0)
 		return false;
-	client->addresses[0] = address;
-	client->address_count = 1;
+	store_addresses(client, &found);
 	return true;
 }
 
@@ -518,10 +485,8 @@ void
 http_client_close(struct http_client *client)
 {
 	connection_drop(client);
-	if (client->lookup != NULL) {
-		client->lookup->client = NULL;
-		uv_cancel((uv_req_t *)&client->lookup->request);
-	}
+	if (client->lookup != NULL)
+		resolve_cancel(client->lookup);
 	client->busy = false;
 	uv_close((uv_handle_t *)&client->timer, on_client_closed);
 }

@@ -9,6 +9,7 @@
 
 #include "http/http_url.h"
 #include "lib/str.h"
+#include "net/address.h"
 #include "tls/base64url.h"
 
 #define NAME_CHARACTERS							\
@@ -208,8 +209,7 @@ http_url_of_ollama_host(const char *value, char *url, size_t size)
 	}
 	host += *host == '[';
 	host[strcspn(host, "]")] = '\0';
-	if (*host == '\0' || strcmp(host, "0.0.0.0") == 0 ||
-	    strcmp(host, "::") == 0)
+	if (*host == '\0' || address_is_wildcard(host))
 		host = "127.0.0.1";
 	return str_build(url, size, strchr(host, ':') != NULL ?
 	    "%s://[%s]:%ld%s" : "%s://%s:%ld%s", secure ? "https" : "http",

@@ -5,8 +5,6 @@
  */
 #include <assert.h>
 #include <errno.h>
-#include <netdb.h>
-#include <netinet/tcp.h>
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -18,7 +16,10 @@
 #include "join/join.h"
 #include "lib/clock.h"
 #include "lib/str.h"
+#include "lib/util.h"
 #include "lib/version.h"
+#include "net/dial.h"
+#include "net/resolve.h"
 #include "tls/token.h"
 
 #define ANSWER_BYTES_MAX	((size_t)1 << 20)
@@ -46,71 +47,28 @@ wait_for_socket(const struct conversation *with, short events)
 	return ready == 1 ? 0 : -errno;
 }
 
-static int
-connect_to(struct conversation *with, const struct addrinfo *to)
-{
-	socklen_t length = sizeof(int);
-	int error = 0;
-
-	with->socket = socket(to->ai_family, SOCK_STREAM | SOCK_NONBLOCK |
-	    SOCK_CLOEXEC, 0);
-	if (with->socket == -1)
-		return -errno;
-	/* Nagle's algorithm would delay the request by 40 ms. */
-	(void)setsockopt(with->socket, IPPROTO_TCP, TCP_NODELAY, &(int){ 1 },
-	    sizeof(int));
-	if (connect(with->socket, to->ai_addr, to->ai_addrlen) == 0)
-		return 0;
-	if (errno != EINPROGRESS)
-		return -errno;
-	error = wait_for_socket(with, POLLOUT);
-	if (error != 0)
-		return error;
-	return getsockopt(with->socket, SOL_SOCKET, SO_ERROR, &error,
-	    &length) == 0 ? -error : -errno;
-}
-
-/* Divide the remaining time, so that a silent address cannot use it all. */
-static int64_t
-share_deadline(int64_t until_ns, const struct addrinfo *addresses)
-{
-	int64_t now_ns = clock_ns(CLOCK_MONOTONIC), count = 1;
-
-	while ((addresses = addresses->ai_next) != NULL)
-		count++;
-	return now_ns + (until_ns - now_ns) / count;
-}
-
 /* Resolve the host and connect to the first address that accepts. */
 static int
 connect_to_host(struct conversation *with, const char *address,
     char detail[TLS_DETAIL_BYTES])
 {
-	const struct addrinfo wanted = { .ai_socktype = SOCK_STREAM };
 	char host[TOKEN_TEXT_BYTES], port[TOKEN_PORT_BYTES];
-	const int64_t until_ns = with->until_ns;
-	struct addrinfo *found, *each;
-	int error = token_address(address, host, port);
+	int fd, error = token_address(address, host, port);
+	struct resolved found;
 
 	assert(error == 0);
-	error = getaddrinfo(host, port, &wanted, &found);
+	error = resolve_host(&found, host, port);
 	if (error != 0) {
-		str_clip(detail, TLS_DETAIL_BYTES, gai_strerror(error));
+		str_clip(detail, TLS_DETAIL_BYTES, resolve_strerror(error));
 		return -EHOSTUNREACH;
 	}
-	error = -EHOSTUNREACH;
-	for (each = found; error != 0 && each != NULL;
-	    each = each->ai_next) {
-		if (with->socket != -1)
-			close(with->socket);
-		with->until_ns = share_deadline(until_ns, each);
-		error = connect_to(with, each);
-	}
-	with->until_ns = until_ns;
-	freeaddrinfo(found);
-	if (error == 0)
+	fd = dial_any(found.addresses, found.count,
+	    (with->until_ns - clock_ns(CLOCK_MONOTONIC)) / NS_PER_MS);
+	if (fd >= 0) {
+		with->socket = fd;
 		return 0;
-	str_clip(detail, TLS_DETAIL_BYTES, strerror(-error));
+	}
+	str_clip(detail, TLS_DETAIL_BYTES, strerror(-fd));
 	/* A firewall can cause EACCES, which means a refusal to our callers. */
 	return -EHOSTUNREACH;
 }

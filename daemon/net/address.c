@@ -46,19 +46,60 @@ address_host_read(struct address_host *host, const char *text, const char *port)
 	return read_port(host, colon != NULL ? colon + 1 : port);
 }
 
+int
+address_of_literal(struct sockaddr_storage *address, const char *host,
+    uint16_t port)
+{
+	struct sockaddr_in6 *six = (struct sockaddr_in6 *)address;
+	struct sockaddr_in *four = (struct sockaddr_in *)address;
+	const char *zone = strchrnul(host, '%');
+	char bare[INET6_ADDRSTRLEN];
+
+	memset(address, 0, sizeof(*address));
+	if (inet_pton(AF_INET, host, &four->sin_addr) == 1) {
+		four->sin_family = AF_INET;
+		four->sin_port = htons(port);
+		return 0;
+	}
+	if (str_build(bare, sizeof(bare), "%.*s", (int)(zone - host),
+	    host) != 0 || inet_pton(AF_INET6, bare, &six->sin6_addr) != 1)
+		return -EINVAL;
+	six->sin6_family = AF_INET6;
+	six->sin6_port = htons(port);
+	/* The interface may appear later, so an unknown one is not an error. */
+	if (*zone != '\0' &&
+	    (six->sin6_scope_id = if_nametoindex(zone + 1)) == 0)
+		six->sin6_scope_id = (uint32_t)strtoul(zone + 1, NULL, 10);
+	return 0;
+}
+
+bool
+address_is_wildcard(const char *host)
+{
+	struct in6_addr six;
+
+	return strcmp(host, "0.0.0.0") == 0 ||
+	    (inet_pton(AF_INET6, host, &six) == 1 &&
+	    IN6_IS_ADDR_UNSPECIFIED(&six));
+}
+
+socklen_t
+address_length(const struct sockaddr_storage *address)
+{
+	return address->ss_family == AF_INET6 ? sizeof(struct sockaddr_in6) :
+	    sizeof(struct sockaddr_in);
+}
+
 bool
 address_is_valid(const char *text)
 {
-	unsigned char address[16];
+	struct sockaddr_storage address;
 	struct address_host host;
 
-	if (strlen(text) >= ADDRESS_BYTES ||
-	    address_host_read(&host, text, "") != 0)
-		return false;
-	if (text[0] != '[')
-		return inet_pton(AF_INET, host.name, address) == 1;
-	host.name[strcspn(host.name, "%")] = '\0';
-	return inet_pton(AF_INET6, host.name, address) == 1;
+	return strlen(text) < ADDRESS_BYTES &&
+	    address_host_read(&host, text, "") == 0 &&
+	    address_of_literal(&address, host.name, 0) == 0 &&
+	    (address.ss_family == AF_INET6) == (text[0] == '[');
 }
 
 void

@@ -10,6 +10,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
 #define ADDRESS_BYTES		64	/* longest form, including NUL */
 #define ADDRESS_HOST_BYTES	256
@@ -25,6 +26,16 @@ struct address_host {
  */
 int	address_host_read(struct address_host *host, const char *text,
 	    const char *port);
+/*
+ * Parse an IPv4 or IPv6 address without brackets.  An IPv6 address may end in
+ * %ZONE, the name or index of an interface.  Returns 0 or -EINVAL.
+ */
+int	address_of_literal(struct sockaddr_storage *address, const char *host,
+	    uint16_t port);
+/* Return true if a host is a literal that stands for all local addresses. */
+bool	address_is_wildcard(const char *host);
+/* Return the length of an IPv4 or IPv6 address, for system calls. */
+socklen_t address_length(const struct sockaddr_storage *address);
 /* Check that text is a numeric address with a port. */
 bool	address_is_valid(const char *text);
 /* Format an IPv4 or IPv6 address with its port.  Other families yield "". */

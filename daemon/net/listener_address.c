@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "lib/str.h"
+#include "net/address.h"
 
 #define HOST_BYTES	64
 /* Documentation addresses (RFC 5737, RFC 3849), which use the default route. */
@@ -20,39 +21,13 @@
 #define PREFER_PUBLIC	0x0002
 #define AUTOMATIC	0xa9fe0000	/* 169.254.0.0/16 */
 
-static int
-read_ip6(char *host, in_port_t port, struct sockaddr_in6 *address)
-{
-	char *zone = strchr(host, '%');
-
-	address->sin6_family = AF_INET6;
-	address->sin6_port = port;
-	if (zone != NULL) {
-		*zone++ = '\0';
-		address->sin6_scope_id = if_nametoindex(zone);
-		if (address->sin6_scope_id == 0)
-			address->sin6_scope_id = (uint32_t)strtoul(zone, NULL,
-			    10);
-	}
-	return inet_pton(AF_INET6, host, &address->sin6_addr) == 1 ? 0 :
-	    -EINVAL;
-}
-
-static int
-read_ip4(const char *host, in_port_t port, struct sockaddr_in *address)
-{
-	address->sin_family = AF_INET;
-	address->sin_port = port;
-	return inet_pton(AF_INET, host, &address->sin_addr) == 1 ? 0 : -EINVAL;
-}
-
 int
 listener_address(const char *text, struct sockaddr_storage *address)
 {
 	const char *colon = strrchr(text, ':');
 	size_t length = colon == NULL ? 0 : (size_t)(colon - text);
+	bool brackets = text[0] == '[';
 	char host[HOST_BYTES], *end;
-	in_port_t port;
 	long number;
 
 	if (length == 0 || length >= sizeof(host))
@@ -60,16 +35,13 @@ listener_address(const char *text, struct sockaddr_storage *address)
 	number = strtol(colon + 1, &end, 10);
 	if (end == colon + 1 || *end != '\0' || number < 0 || number > 65535)
 		return -EINVAL;
-	port = htons((in_port_t)number);
-	memset(address, 0, sizeof(*address));
 	memcpy(host, text, length);
-	host[length] = '\0';
-	if (host[0] != '[')
-		return read_ip4(host, port, (struct sockaddr_in *)address);
-	if (host[length - 1] != ']')
+	if (brackets && host[--length] != ']')
 		return -EINVAL;
-	host[length - 1] = '\0';
-	return read_ip6(host + 1, port, (struct sockaddr_in6 *)address);
+	host[length] = '\0';
+	if (address_of_literal(address, host + brackets, (uint16_t)number) != 0)
+		return -EINVAL;
+	return (address->ss_family == AF_INET6) == brackets ? 0 : -EINVAL;
 }
 
 bool

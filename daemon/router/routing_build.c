@@ -3,7 +3,6 @@
 
 #include <errno.h>
 #include <math.h>
-#include <netdb.h>
 #include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -18,6 +17,7 @@
 #include "lib/str.h"
 #include "lib/util.h"
 #include "net/listener_address.h"
+#include "net/resolve.h"
 #include "replica/model_name.h"
 #include "router/catalog/catalog.h"
 #include "router/engine/dispatch.h"
@@ -49,34 +49,21 @@
 #define NAMES_SLOW_MS	1000
 #define NAMES_PAUSE_MS	60000
 
-/* Add the first address of a family, if there is one. */
-static void
-add_address(struct upstream *upstream, const struct addrinfo *found, int family)
-{
-	while (found != NULL && found->ai_family != family)
-		found = found->ai_next;
-	if (found != NULL)
-		memcpy(&upstream->addresses[upstream->address_count++],
-		    found->ai_addr, found->ai_addrlen);
-}
-
 /* Returns false and leaves *upstream unchanged on failure. */
 static bool
-resolve_url(struct upstream *upstream, int flags)
+resolve_url(struct upstream *upstream, bool may_block)
 {
 	const struct http_url *url = http_proxy_first_hop(&upstream->url);
-	struct addrinfo hints = { .ai_socktype = SOCK_STREAM,
-		.ai_flags = flags };
-	struct addrinfo *found;
+	struct resolved found;
 
-	if (getaddrinfo(url->host, url->port, &hints, &found) != 0)
+	if ((may_block ? resolve_host(&found, url->host, url->port) :
+	    resolve_literal(&found, url->host, url->port)) != 0)
 		return false;
 	memset(upstream->addresses, 0, sizeof(upstream->addresses));
-	upstream->address_count = 0;
-	/* Most backends listen on IPv4, so try it first. */
-	add_address(upstream, found, AF_INET);
-	add_address(upstream, found, AF_INET6);
-	freeaddrinfo(found);
+	upstream->address_count = (unsigned int)MIN(found.count,
+	    HOP_ADDRESSES_MAX);
+	memcpy(upstream->addresses, found.addresses,
+	    upstream->address_count * sizeof(found.addresses[0]));
 	return true;
 }
 
@@ -91,7 +78,7 @@ resolve_upstream(struct table *table, struct upstream *upstream, bool reached)
 	int64_t now_ms = clock_ms(CLOCK_MONOTONIC), took_ms;
 	struct upstream cached;
 
-	if (resolve_url(upstream, AI_NUMERICHOST))
+	if (resolve_url(upstream, false))
 		return;
 	if (dispatch_upstream(
 		dispatch, upstream->node, upstream->backend, &cached) &&
@@ -110,7 +97,7 @@ resolve_upstream(struct table *table, struct upstream *upstream, bool reached)
 	    (upstream->address_count > 0 &&
 	    now_ms < upstream->resolved_ms + RESOLVED_MS))
 		return;
-	(void)resolve_url(upstream, 0);
+	(void)resolve_url(upstream, true);
 	upstream->resolved_ms = clock_ms(CLOCK_MONOTONIC);
 	took_ms = upstream->resolved_ms - now_ms;
 	if (took_ms <= NAMES_SLOW_MS)

@@ -10,6 +10,7 @@
 #include <strings.h>
 
 #include "lib/str.h"
+#include "net/address.h"
 #include "net/listener_address.h"
 
 #define HOST_NAME_BYTES	256
@@ -64,7 +65,7 @@ names_add_place(char names[NAMES_BYTES], const char *place)
 	else if (colon != NULL && strchr(colon + 1, ':') == NULL)
 		length = (size_t)(colon - place);
 	if (str_build(host, sizeof(host), "%.*s", (int)length, place) == 0 &&
-	    strcmp(host, "0.0.0.0") != 0 && strcmp(host, "::") != 0)
+	    !address_is_wildcard(host))
 		names_add(names, host);
 }
 

@@ -10,7 +10,10 @@
 
 #include "lib/util.h"
 #include "lib/vec.h"
+#include "net/liveness.h"
 #include "tls/stream.h"
+
+#define STREAM_DEAD_MS	20000
 
 /* Writes up to this size are coalesced into one buffer. */
 #define TOGETHER_BYTES	4096
@@ -595,16 +598,19 @@ on_closed(uv_handle_t *handle)
 void
 stream_keep_alive(struct stream *stream)
 {
-	const int quiet_s = 5, between_s = 3, patience_ms = 20000;
 	uv_os_fd_t socket;
 
-	if (uv_tcp_keepalive(&stream->uv.tcp, 1, quiet_s) != 0 ||
-	    uv_fileno(&stream->uv.handle, &socket) != 0)
-		return;
-	(void)setsockopt(socket, IPPROTO_TCP, TCP_KEEPINTVL, &between_s,
-	    sizeof(between_s));
-	(void)setsockopt(socket, IPPROTO_TCP, TCP_USER_TIMEOUT, &patience_ms,
-	    sizeof(patience_ms));
+	if (uv_fileno(&stream->uv.handle, &socket) == 0)
+		liveness_watch(socket, STREAM_DEAD_MS);
+}
+
+bool
+stream_peer_is_dead(const struct stream *stream)
+{
+	uv_os_fd_t socket;
+
+	return uv_fileno(&stream->uv.handle, &socket) == 0 &&
+	    liveness_is_dead(socket, STREAM_DEAD_MS);
 }
 
 void

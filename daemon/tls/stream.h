@@ -129,8 +129,12 @@ size_t	stream_unsent(const struct stream *stream);
 size_t	stream_capacity(const struct stream *stream);
 /* Write a short message that is expected to fit in the socket buffer. */
 int	stream_say(struct stream *stream, const char *bytes, size_t count);
-/* Enable TCP keepalive, so that a dead peer is detected within 20 s. */
+/*
+ * Detect within 20 s that the peer's host is gone.  An idle stream then fails
+ * by itself.  For one with output, the owner must poll stream_peer_is_dead().
+ */
 void	stream_keep_alive(struct stream *stream);
+bool	stream_peer_is_dead(const struct stream *stream);
 /* Shut down the sending side.  Reading continues. */
 int	stream_finish(struct stream *stream);
 void	stream_close(struct stream *stream);

@@ -20,8 +20,8 @@ add_compile_options(-O0 -U_FORTIFY_SOURCE)
 # Support for killing a process at its Nth system call.
 add_library(killing STATIC killing.c)
 
-foreach(room lib shm config rules detect schedule store capacity tls jwt http
-	api collect cluster process join core effector exporter plan gpu router
-	replica parent text verb ctl stat ui secret)
+foreach(room lib shm config rules detect schedule store capacity net tls jwt
+	http api collect cluster process join core effector exporter plan gpu
+	router replica parent text verb ctl stat ui secret)
 	add_subdirectory(${room})
 endforeach()

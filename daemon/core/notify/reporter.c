@@ -8,15 +8,14 @@
  * leader that reports this node.
  */
 #include <errno.h>
-#include <netdb.h>
-#include <poll.h>
 #include <string.h>
-#include <sys/socket.h>
 #include <unistd.h>
 
 #include "core/notify/notifier.h"
 #include "lib/json_get.h"
 #include "net/address.h"
+#include "net/dial.h"
+#include "net/resolve.h"
 
 #define PROBE_MS	3000
 /* Interval at which a silent node checks that the reporter is still running. */
@@ -74,24 +73,18 @@ could_cover(const struct notifier *notify, const char *node)
 static int
 open_probe(const char *address)
 {
-	const struct addrinfo hints = { .ai_socktype = SOCK_STREAM,
-		.ai_flags = AI_NUMERICHOST | AI_NUMERICSERV };
 	struct address_host host;
-	struct addrinfo *found;
+	struct resolved found;
 	int fd;
 
 	if (address_host_read(&host, address, "") != 0 ||
-	    getaddrinfo(host.name, host.port, &hints, &found) != 0)
+	    resolve_literal(&found, host.name, host.port) != 0 ||
+	    (fd = dial_open(&found.addresses[0])) < 0)
 		return -1;
-	fd = socket(found->ai_family, SOCK_STREAM | SOCK_NONBLOCK |
-	    SOCK_CLOEXEC, 0);
-	if (fd >= 0 && connect(fd, found->ai_addr, found->ai_addrlen) != 0 &&
-	    errno != EINPROGRESS) {
-		close(fd);
-		fd = -1;
-	}
-	freeaddrinfo(found);
-	return fd;
+	if (dial_start(fd, &found.addresses[0]) == 0)
+		return fd;
+	close(fd);
+	return -1;
 }
 
 static const char *
@@ -129,16 +122,13 @@ static bool
 check_probe(struct notifier *notify, const struct reporter_probe *probe)
 {
 	const char *node = get_candidate(&notify->search, probe->candidate);
-	struct pollfd ready = { .fd = probe->fd, .events = POLLOUT };
+	int error = dial_wait(probe->fd, 0);
 	struct outlet *outlet;
-	socklen_t length = sizeof(int);
-	int error = 0;
 
-	if (poll(&ready, 1, 0) <= 0)
+	if (error == -ETIMEDOUT)
 		return uv_now(notify->options.loop) - notify->search.batch_ms >=
 		    PROBE_MS;
-	if (getsockopt(probe->fd, SOL_SOCKET, SO_ERROR, &error, &length) != 0 ||
-	    error != 0)
+	if (error != 0)
 		return true;
 	for (size_t i = 0; i < NOTIFIER_OUTLETS; i++) {
 		outlet = &notify->outlets[i];

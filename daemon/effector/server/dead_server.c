@@ -1,6 +1,5 @@
 #include "effector/server/dead_server.h"
 
-#include <netdb.h>
 #include <poll.h>
 #include <string.h>
 
@@ -10,6 +9,7 @@
 #include "effector/server/container.h"
 #include "effector/server/unit.h"
 #include "http/http_url.h"
+#include "net/resolve.h"
 
 /* A unit in a crash loop has a process for a moment after each restart. */
 #define LOOP_RESTARTS	2
@@ -19,20 +19,17 @@
 static bool
 is_local(const char *text)
 {
-	struct addrinfo *address, hints = { .ai_socktype = SOCK_STREAM };
-	struct sockaddr_storage storage = { 0 };
 	struct socket_diag diag;
+	struct resolved found;
 	struct http_url url;
-	bool local;
+	bool local = false;
 
 	if (http_url_parse(&url, text) != 0 ||
-	    getaddrinfo(url.host, url.port, &hints, &address) != 0)
+	    resolve_host(&found, url.host, url.port) != 0 ||
+	    socket_diag_open(&diag) != 0)
 		return false;
-	memcpy(&storage, address->ai_addr, address->ai_addrlen);
-	freeaddrinfo(address);
-	if (socket_diag_open(&diag) != 0)
-		return false;
-	local = socket_diag_is_here(&diag, &storage);
+	for (size_t i = 0; i < found.count && !local; i++)
+		local = socket_diag_is_here(&diag, &found.addresses[i]);
 	socket_diag_close(&diag);
 	return local;
 }

@@ -5,7 +5,6 @@
  */
 #include "effector/builtin.h"
 
-#include <netdb.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,27 +16,22 @@
 #include "effector/settings/server_state.h"
 #include "http/http_url.h"
 #include "lib/str.h"
+#include "net/resolve.h"
 #include "process/command_line.h"
 
 static bool
 find_listener(const char *text, struct socket_seen *listener)
 {
-	struct addrinfo *list, *address, hints = { .ai_socktype = SOCK_STREAM };
-	struct sockaddr_storage storage = { 0 };
+	struct resolved found;
 	struct http_url url;
-	bool found = false;
 
 	if (http_url_parse(&url, text) != 0 ||
-	    getaddrinfo(url.host, url.port, &hints, &list) != 0)
+	    resolve_host(&found, url.host, url.port) != 0)
 		return false;
-	/* "localhost" may resolve to ::1 first, where nothing listens. */
-	for (address = list; address != NULL && !found;
-	    address = address->ai_next) {
-		memcpy(&storage, address->ai_addr, address->ai_addrlen);
-		found = holder_find_listener(&storage, listener);
-	}
-	freeaddrinfo(list);
-	return found;
+	for (size_t i = 0; i < found.count; i++)
+		if (holder_find_listener(&found.addresses[i], listener))
+			return true;
+	return false;
 }
 
 /*

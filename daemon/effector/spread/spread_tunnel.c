@@ -451,6 +451,8 @@ on_poll(uv_timer_t *timer)
 	for (; member < tunnel->members + tunnel->count; member++) {
 		if (!member->open && now_ms - member->requested_ms > CONNECT_MS)
 			lose(member, "the connection timed out");
+		if (stream_peer_is_dead(&member->far->stream))
+			lose(member, "its host does not respond");
 		if (member->near == NULL && member->left_ms != 0 &&
 		    now_ms - member->left_ms > UNUSED_MS &&
 		    is_backend_up(tunnel))

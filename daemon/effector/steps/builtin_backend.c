@@ -1,14 +1,12 @@
 /* Starts and restarts backends from their command, unit or container. */
 #include <errno.h>
 #include <fcntl.h>
-#include <netdb.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
-#include <sys/socket.h>
 #include <unistd.h>
 
 #include "collect/process_table.h"
@@ -21,6 +19,8 @@
 #include "http/http_url.h"
 #include "lib/clock.h"
 #include "lib/str.h"
+#include "net/dial.h"
+#include "net/resolve.h"
 #include "process/command_line.h"
 #include "process/log.h"
 #include "rules/plan.h"
@@ -36,6 +36,7 @@
 /* Time in which an engine notices that a container has exited. */
 #define ENGINE_LAG_MS	1000
 /* Polling interval.  No deadline is needed, because the step has a timeout. */
+#define CONNECT_MS	1000	/* for each address */
 #define POLL_MS		100
 /*
  * Number of polls for which a restart waits for the other nodes of a
@@ -103,17 +104,14 @@ builtin_lock(const struct step_context *asked)
 }
 
 static bool
-accepts_connection(const struct addrinfo *address)
+accepts_connection(const struct resolved *server)
 {
-	/* Linux also applies this timeout to connect(). */
-	const struct timeval timeout = { .tv_sec = 1 };
-	int fd = socket(address->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-	bool accepts = setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout,
-	    sizeof(timeout)) == 0 &&
-	    connect(fd, address->ai_addr, address->ai_addrlen) == 0;
+	int fd = dial_any(server->addresses, server->count,
+	    CONNECT_MS * (int64_t)server->count);
 
-	close(fd);
-	return accepts;
+	if (fd >= 0)
+		close(fd);
+	return fd >= 0;
 }
 
 static bool
@@ -129,7 +127,7 @@ static bool
 wait_listening(const struct step_context *asked,
     const struct config_backend_entry *backend, int64_t until_ms)
 {
-	struct addrinfo *address, hints = { .ai_socktype = SOCK_STREAM };
+	struct resolved server;
 	struct http_url url;
 	struct supervised_child child;
 	char why[SPREAD_STATUS_BYTES];
@@ -137,21 +135,17 @@ wait_listening(const struct step_context *asked,
 	int blocked = 0;
 
 	if (http_url_parse(&url, backend->url) != 0 ||
-	    getaddrinfo(url.host, url.port, &hints, &address) != 0)
+	    resolve_host(&server, url.host, url.port) != 0)
 		return false;
 	while (!listens && blocked < MEMBER_POLLS &&
 	    clock_ms(CLOCK_BOOTTIME) < until_ms &&
 	    supervised_read(asked->directory, backend->name, &child) == 0 &&
 	    supervised_lives(&child)) {
 		blocked += is_blocked(asked, backend, why);
-		/* "localhost" may resolve to ::1, where nothing listens. */
-		for (const struct addrinfo *one = address;
-		    one != NULL && !listens; one = one->ai_next)
-			listens = accepts_connection(one);
+		listens = accepts_connection(&server);
 		if (!listens)
 			(void)poll(NULL, 0, POLL_MS);
 	}
-	freeaddrinfo(address);
 	return listens;
 }
 

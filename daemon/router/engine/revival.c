@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "lib/util.h"
+#include "net/dial.h"
 
 /* How long an open port overrides the core's report. */
 #define REVIVED_MS	3000
@@ -25,24 +26,18 @@ is_loopback(const struct sockaddr_storage *address)
 }
 
 /*
- * Connect without blocking, and return 0 or an errno.  On the loopback
+ * Connect without blocking, and return 0 or a negative errno.  On the loopback
  * interface, the handshake has normally ended when connect() returns.
  */
 static int
 try_connect(const struct upstream *upstream)
 {
-	const struct sockaddr_storage *address = &upstream->addresses[0];
-	int fd = socket(address->ss_family,
-	    SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-	int error = EINPROGRESS;
+	int fd = dial_any(upstream->addresses, upstream->address_count, 0);
 
 	if (fd < 0)
-		return errno;
-	for (int i = 0; i < 2 && error == EINPROGRESS; i++)
-		error = connect(fd, (const struct sockaddr *)address,
-		    sizeof(*address)) == 0 ? 0 : errno;
+		return fd;
 	close(fd);
-	return error;
+	return 0;
 }
 
 bool
@@ -60,7 +55,7 @@ revival_watch(struct dispatch *dispatch, struct upstream *upstream)
 		*revival = previous.revival;
 	if (revival->until_ms != 0 && revival->until_ms <= now_ms)
 		return false;
-	if (try_connect(upstream) == ECONNREFUSED)
+	if (try_connect(upstream) == -ECONNREFUSED)
 		*revival = (struct port_watch){ .until_ms = INT64_MAX };
 	else if (revival->until_ms == 0)
 		revival->until_ms = now_ms;

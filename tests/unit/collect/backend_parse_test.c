@@ -421,7 +421,7 @@ test_messages_are_one_clean_line(void)
 	result.phase = HTTP_PHASE_RESOLVE;
 	backend_message(message, sizeof(message), &asked, &result);
 	CU_ASSERT_STRING_EQUAL(message, "cannot resolve h:1: "
-	    "unknown node or service");
+	    "Name or service not known");
 	CU_ASSERT_EQUAL(backend_failure_state(&result),
 	    DROVER_BACKEND_STATE_DOWN);
 }

@@ -79,9 +79,15 @@ int
 __wrap_getaddrinfo(const char *host, const char *port,
     const struct addrinfo *wanted, struct addrinfo **found)
 {
-	static struct addrinfo second = { .ai_family = AF_INET };
+	static struct sockaddr_in addresses[2] = {
+		{ .sin_family = AF_INET, .sin_port = 1 },
+		{ .sin_family = AF_INET, .sin_port = 2 } };
+	static struct addrinfo second = { .ai_family = AF_INET,
+		.ai_addr = (struct sockaddr *)&addresses[1],
+		.ai_addrlen = sizeof(addresses[1]) };
 	static struct addrinfo first = { .ai_family = AF_INET,
-		.ai_next = &second };
+		.ai_addr = (struct sockaddr *)&addresses[0],
+		.ai_addrlen = sizeof(addresses[0]), .ai_next = &second };
 
 	(void)host;
 	(void)port;

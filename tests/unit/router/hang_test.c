@@ -13,6 +13,7 @@
 
 #include "lib/protected.h"
 #include "router/auth/file_stamp.h"
+#include "router/engine/revival.h"
 #include "router/engine/worker.h"
 #include "router/routing_table.h"
 #include "router/upstream/remote_clusters.h"
@@ -40,17 +41,21 @@ __wrap_clock_gettime(clockid_t clock, struct timespec *now)
 	return result;
 }
 
-/* Resolve every name to the loopback address, which takes 5 s for "slow". */
+/*
+ * Resolve every name to the loopback address, which takes 5 s for "slow".  The
+ * name "twice" first has an address at which nothing listens.
+ */
 int
 __wrap_getaddrinfo(const char *host, const char *port,
     const struct addrinfo *hints, struct addrinfo **found)
 {
-	if ((hints->ai_flags & AI_NUMERICHOST) != 0)
-		return __real_getaddrinfo(host, port, hints, found);
 	if (strcmp(host, "slow") == 0) {
 		skipped_s += 5;
 		slow_lookups++;
 	}
+	if (strcmp(host, "twice") == 0 &&
+	    __real_getaddrinfo("127.0.0.2", port, hints, found) == 0)
+		found = &(*found)->ai_next;
 	return __real_getaddrinfo("127.0.0.1", port, hints, found);
 }
 
@@ -214,6 +219,35 @@ file_in_closed_directory_is_reread(void)
 	scratch_remove(directory);
 }
 
+static void
+second_address_is_tried(void)
+{
+	static struct router router;
+	static struct table table;
+	struct sockaddr_in address = { .sin_family = AF_INET,
+		.sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
+	int listener = socket(AF_INET, SOCK_STREAM, 0);
+	socklen_t length = sizeof(address);
+	struct upstream upstream;
+	char text[128];
+
+	CU_ASSERT_FATAL(bind(listener, (void *)&address, length) == 0 &&
+	    listen(listener, 4) == 0 &&
+	    getsockname(listener, (void *)&address, &length) == 0);
+	snprintf(text, sizeof(text), "peers:\n  - name: a\n"
+	    "    url: http://twice:%u\n", ntohs(address.sin_port));
+	open_table(&table, &router, text);
+	(void)rebuild_table(&table);
+	CU_ASSERT_TRUE_FATAL(dispatch_upstream(&router.dispatch, "n1", "@a",
+	    &upstream));
+	CU_ASSERT_EQUAL(upstream.address_count, 2);
+	/* The port does not count as closed. */
+	(void)revival_watch(&router.dispatch, &upstream);
+	CU_ASSERT(upstream.revival.until_ms != 0 &&
+	    upstream.revival.until_ms != INT64_MAX);
+	close(listener);
+}
+
 static const struct suite_test tests[] = {
 	{ "only a certain hang counts as a full hang",
 	    only_certain_hang_counts_as_full_hang },
@@ -223,6 +257,7 @@ static const struct suite_test tests[] = {
 	    cluster_stays_in_service_at_key_limit },
 	{ "a file in a closed directory is reread",
 	    file_in_closed_directory_is_reread },
+	{ "a second address of one family is tried", second_address_is_tried },
 };
 
 SUITE_MAIN("router hang", tests)

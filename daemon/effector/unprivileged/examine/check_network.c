@@ -6,8 +6,6 @@
 
 #include <errno.h>
 #include <inttypes.h>
-#include <netdb.h>
-#include <poll.h>
 #include <pwd.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -17,6 +15,8 @@
 #include "lib/json_get.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "net/dial.h"
+#include "net/resolve.h"
 
 #define CONNECT_MS	1200
 
@@ -196,32 +196,23 @@ check_container_address(struct examination *exam, struct tcp_entry *listener)
 	}
 }
 
-/* Connect to the backend.  Returns 0 or an errno. */
+/* Return the errno of connecting to the backend, or 0 if there is none. */
 static int
 try_connection(const struct examination *exam)
 {
-	struct addrinfo *address, hints = { .ai_socktype = SOCK_STREAM,
-		.ai_flags = AI_NUMERICHOST };
-	struct pollfd wait = { .events = POLLOUT };
-	socklen_t length = sizeof(int);
+	struct resolved found;
 	struct http_url url;
-	int error = 0;
+	int error, fd;
 
 	if (http_url_parse(&url, exam->backend->url) != 0 ||
-	    getaddrinfo(url.host, url.port, &hints, &address) != 0)
+	    resolve_literal(&found, url.host, url.port) != 0 ||
+	    (fd = dial_open(&found.addresses[0])) < 0)
 		return 0;
-	wait.fd = socket(address->ai_family, SOCK_STREAM | SOCK_NONBLOCK |
-	    SOCK_CLOEXEC, 0);
-	if (wait.fd != -1 && connect(wait.fd, address->ai_addr,
-	    address->ai_addrlen) != 0)
-		error = errno;
-	if (error == EINPROGRESS && (poll(&wait, 1, CONNECT_MS) != 1 ||
-	    getsockopt(wait.fd, SOL_SOCKET, SO_ERROR, &error, &length) != 0))
-		error = ETIMEDOUT;
-	if (wait.fd != -1)
-		close(wait.fd);
-	freeaddrinfo(address);
-	return error;
+	error = dial_start(fd, &found.addresses[0]);
+	if (error == 0)
+		error = dial_wait(fd, CONNECT_MS);
+	close(fd);
+	return -error;
 }
 
 /* The kernel completes connections for a listener whose queue has space. */
