@@ -141,7 +141,7 @@ apply_setting(struct overlay *overlay, size_t index)
 	if (is_of_list(setting->path) ||
 	    (found >= 0 && !config_parameters[found].shared)) {
 		refuse(overlay, index, CONFIG_NOT_LIVE,
-		    found >= 0 && config_parameters[found].live ?
+		    found < 0 || config_parameters[found].live ?
 		    "this parameter is specific to a node" OWN : "this "
 		    "parameter is read only at startup" OWN);
 		return;

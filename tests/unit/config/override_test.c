@@ -117,7 +117,6 @@ static void
 startup_parameters_cannot_be_set(void)
 {
 	static const char *const paths[] = { "node.name", "log.target",
-		"backends", "backends[0].url", "backends.url",
 		"backend.discover" };
 	char line[256];
 	size_t i;
@@ -140,7 +139,8 @@ node_local_parameters_cannot_be_set(void)
 {
 	static const char *const paths[] = { "api.listen",
 		"api.certificate", "api.key", "router.bandwidth",
-		"transfers.bandwidth" };
+		"transfers.bandwidth", "backends", "backends[0].slots",
+		"backends.url", "policies[0].stage", "notify[0].delay" };
 	char line[256];
 	size_t i;
 
