@@ -120,10 +120,25 @@ response_round_trip(void)
 	free(bytes);
 }
 
+static void
+long_query_is_not_cut(void)
+{
+	char query[API_REQUEST_LINE_BYTES_MAX] = "";
+	struct api_request sent = { .method = REQUEST_GET,
+		.path = "/api/v1/history", .query = query };
+	size_t length;
+	void *bytes;
+
+	memset(query, 'q', sizeof(query) - 1);
+	CU_ASSERT_EQUAL(passed_request_encode(&sent, &ann, "r1", &bytes,
+	    &length), -ENAMETOOLONG);
+}
+
 static const struct suite_test tests[] = {
 	{ "a request survives a round trip", request_round_trip },
 	{ "a malformed request is rejected", malformed_request_rejected },
 	{ "a response survives a round trip", response_round_trip },
+	{ "a long query is not cut", long_query_is_not_cut },
 };
 
 SUITE_MAIN("api-passed", tests)

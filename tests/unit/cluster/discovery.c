@@ -488,6 +488,20 @@ large_cluster_is_listed_in_full(void)
 	CU_ASSERT_EQUAL(services.count, 4 * 256);
 }
 
+static void
+long_cluster_name_is_not_cut(void)
+{
+	static struct mdns_services services;
+	char line[256];
+
+	memset(services.cluster, 'c', sizeof(services.cluster) - 1);
+	snprintf(line, sizeof(line), "=;eth0;IPv4;n2;_drover._tcp;local;"
+	    "n2.local;192.0.2.2;7433;\"node=n2\" \"cluster=%sx\"",
+	    services.cluster);
+	mdns_services_line(&services, line);
+	CU_ASSERT_EQUAL(services.count, 0);
+}
+
 static const struct suite_test tests[] = {
 	{ "SRV records are sorted by preference",
 	    srv_records_are_sorted_by_preference },
@@ -510,6 +524,7 @@ static const struct suite_test tests[] = {
 	    failed_start_is_not_missing_avahi },
 	{ "a service that leaves is forgotten",
 	    a_service_that_leaves_is_forgotten },
+	{ "a long cluster name is not cut", long_cluster_name_is_not_cut },
 };
 
 /* tests/process/cluster/avahi.sh starts Avahi and runs this with --avahi. */

@@ -54,6 +54,9 @@ invalid_key_reported_and_not_sent(void)
 	CU_ASSERT_STRING_EQUAL(key, "");
 	CU_ASSERT_EQUAL(read_text(text, KEY_FILE_BYTES - 2, key), 0);
 	CU_ASSERT_EQUAL(strlen(key), KEY_FILE_BYTES - 2);
+	/* The limit falls within a character. */
+	memcpy(text + KEY_FILE_BYTES - 2, "\xc3\xa9", 2);
+	CU_ASSERT_EQUAL(read_text(text, KEY_FILE_BYTES, key), -EMSGSIZE);
 	CU_ASSERT_EQUAL(key_file_read("/nowhere/key", key), -ENOENT);
 	CU_ASSERT_EQUAL(key_file_read("/", key), -EISDIR);
 	CU_ASSERT_STRING_EQUAL(key, "");

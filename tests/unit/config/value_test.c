@@ -2,9 +2,11 @@
  * Check the parsing and formatting of numbers with units, and the helpers for
  * error messages.
  */
+#include "config/backend_kind.h"
 #include "config/loader.h"
 #include "config/value.h"
 #include "lib/spelling.h"
+#include "lib/str.h"
 #include "tests/unit/suite.h"
 
 struct number_case {
@@ -175,6 +177,17 @@ quoting_escapes_unprintable_characters(void)
 	    "\"012345678901234567890123456789012345678\xc3\xa9...\"");
 }
 
+static void
+long_member_is_not_cut(void)
+{
+	char members[GROUP_NAME_BYTES + 1] = "", name[GROUP_NAME_BYTES];
+	const char *rest = members;
+
+	memset(members, 'n', GROUP_NAME_BYTES);
+	CU_ASSERT_TRUE(group_next(&rest, name));
+	CU_ASSERT_FALSE(str_has_prefix(members, name));
+}
+
 static const struct suite_test tests[] = {
 	{ "numbers with units are parsed", numbers_with_units_parsed },
 	{ "numbers are written with their units",
@@ -184,6 +197,7 @@ static const struct suite_test tests[] = {
 	    edit_distance_counts_single_typos },
 	{ "quoting escapes unprintable characters",
 	    quoting_escapes_unprintable_characters },
+	{ "a long member of a group is not cut", long_member_is_not_cut },
 };
 
 SUITE_MAIN("config value", tests)

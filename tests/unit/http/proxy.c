@@ -37,9 +37,24 @@ exclusions_are_matched(void)
 	CU_ASSERT_FALSE(http_proxy_excludes("", "api.test"));
 }
 
+static void
+long_value_is_not_cut(void)
+{
+	char text[300], url[32];
+
+	/* The start of this entry would be "a.test". */
+	memset(text, '.', 249);
+	strcpy(text + 249, "a.test.example");
+	CU_ASSERT_FALSE(http_proxy_excludes(text, "a.test"));
+	/* The start of this URL would have the port 11. */
+	http_url_of_ollama_host("gpu-1.example.invalid", url, sizeof(url));
+	CU_ASSERT_STRING_EQUAL(url, "");
+}
+
 static const struct suite_test tests[] = {
 	{ "proxies are parsed", proxies_are_parsed },
 	{ "exclusions are matched", exclusions_are_matched },
+	{ "a long value is not cut", long_value_is_not_cut },
 };
 
 SUITE_MAIN("http-proxy", tests)
