@@ -128,7 +128,7 @@ add_fault_text(struct json_writer *text, const struct row_fault *fault)
 
 	(void)fault_text_symptom(symptom, fault->text, fault->note_bytes);
 	(void)fault_text_format(joined, sizeof(joined), symptom,
-	    fault->repair_note);
+	    fault_repair_note(fault));
 	json_writer_string(text, joined);
 }
 
