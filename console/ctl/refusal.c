@@ -147,25 +147,17 @@ advise_plan(long long id, char detail[PART_BYTES], char advice[PART_BYTES])
 	    "reject %lld if it has not started", id, id);
 }
 
-/* The detail is the name of the plan's state, or else the reason. */
+/* The state is empty if the detail gives another reason. */
 static void
-explain_rollback(char text[PART_BYTES], char detail[PART_BYTES],
-    char advice[PART_BYTES])
+explain_rollback(const char *state, char text[PART_BYTES],
+    char detail[PART_BYTES], char advice[PART_BYTES])
 {
-	static const char *const states[] = {
-#define PLAN_STATE(NAME, number, word, live, help)	word,
-#include "drover/tables/plan_states.def"
-#undef PLAN_STATE
-	};
-
 	str_clip(text, PART_BYTES, "cannot roll back the plan");
-	if (strcmp(detail, "proposed") == 0)
+	if (state[0] != '\0')
+		str_fmt(detail, PART_BYTES, "its state is \"%s\"", state);
+	if (strcmp(state, "proposed") == 0)
 		str_clip(advice, PART_BYTES,
 		    "it has not started, so cancel it with droverctl reject");
-	for (size_t i = 0; i < ARRAY_SIZE(states); i++)
-		if (strcmp(detail, states[i]) == 0)
-			str_fmt(detail, PART_BYTES, "its state is \"%s\"",
-			    states[i]);
 }
 
 const char *
@@ -175,8 +167,9 @@ refusal_line(const struct ctl_options *options, const json_t *reply,
 	json_int_t number = json_get_integer(reply, "number");
 	long long replacement = json_get_integer(result, "replaced_by");
 	char name[PART_BYTES], text[PART_BYTES], detail[PART_BYTES];
-	char advice[PART_BYTES];
+	char advice[PART_BYTES], state[PART_BYTES];
 
+	get_text(result, "plan_state", state);
 	get_text(reply, "name", name);
 	get_text(reply, "text", text);
 	get_text(reply, "detail", detail);
@@ -192,7 +185,7 @@ refusal_line(const struct ctl_options *options, const json_t *reply,
 		advise_plan(json_get_integer(result, "have"), detail, advice);
 	if (number == NUMBER_PLAN_STATE &&
 	    options->call.verb->id == VERB_ROLLBACK)
-		explain_rollback(text, detail, advice);
+		explain_rollback(state, text, detail, advice);
 	if (replacement != 0)
 		str_fmt(advice, sizeof(advice), "plan %lld replaces it; "
 		    "review it with droverctl plan %lld", replacement,

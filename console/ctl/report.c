@@ -206,6 +206,9 @@ report_done(FILE *stream, const struct ctl_options *options, const json_t *body,
 	char model[LIST_WORD_BYTES], clean[NAMES_BYTES];
 
 	print_action(stream, options, index);
+	if (json_get_integer(response, "retried_as") != 0)
+		fprintf(stream, "; it is retried as plan %" JSON_INTEGER_FORMAT,
+		    json_get_integer(response, "retried_as"));
 	if (options->call.verb->id == VERB_DRAIN &&
 	    list_word(response, "subject", model)[0] != '\0')
 		fprintf(stream, " once %s is ready on another node", model);

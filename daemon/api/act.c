@@ -12,6 +12,7 @@
 #include "rules/correlate.h"
 #include "rules/key_rows.h"
 #include "rules/kind.h"
+#include "rules/plan.h"
 #include "text/reply_detail.h"
 
 static const struct {
@@ -117,7 +118,10 @@ act_result_object(const struct rules_result *result)
 	    "need", (json_int_t)result->need);
 }
 
-/* If the action was refused because its plan is obsolete, name the new plan. */
+/*
+ * If the action was refused because of its plan's state, add that state, and
+ * name the plan that has replaced an obsolete one.
+ */
 static json_t *
 add_replacement(json_t *body, const struct api_action *action, int reply)
 {
@@ -128,10 +132,29 @@ add_replacement(json_t *body, const struct api_action *action, int reply)
 	    (state = exchange_state(action->exchange)) == NULL)
 		return body;
 	plan = state_plan(state, entry_number(&action->entry, ARGUMENT_ID, 0));
-	if (plan != NULL && (plan = correlate_replacement(state, plan)) != NULL)
+	if (plan == NULL)
+		return body;
+	/* A rollback is also refused if there is nothing to undo. */
+	if (action->entry.kind != ENTRY_PLAN_ROLLBACK ||
+	    plan_next((enum plan_state)plan->state, PLAN_EVENT_BACK) ==
+	    PLAN_STATE_NONE)
+		json_object_set_new(body, "plan_state",
+		    json_string(plan_state_word(plan->state)));
+	if ((plan = correlate_replacement(state, plan)) != NULL)
 		json_object_set_new(body, "replaced_by",
 		    json_integer(plan->id));
 	return body;
+}
+
+void
+act_add_retry(json_t *body, const struct cluster_state *state,
+    const struct rules_result *result)
+{
+	/* A plan's ID is the index of the entry that created it. */
+	if (reply_is_done(result->reply) && state != NULL &&
+	    state_plan(state, result->index) != NULL)
+		json_object_set_new(body, "retried_as",
+		    json_integer(result->index));
 }
 
 static void
@@ -161,6 +184,8 @@ outcome_body(struct api_action *action, const struct api_outcome *outcome)
 	if (!reply_is_done(result->reply))
 		return add_replacement(body, action, result->reply);
 	add_approvals(body, action, result);
+	if (action->entry.kind == ENTRY_PLAN_APPROVE)
+		act_add_retry(body, exchange_state(action->exchange), result);
 	if (action->entry.kind == ENTRY_CLUSTER_INIT)
 		act_open_cluster(action, body);
 	if (action->entry.kind == ENTRY_ALIAS_PUT)

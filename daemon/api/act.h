@@ -45,6 +45,9 @@ struct api_action {
 json_t	*act_result_object(const struct rules_result *result);
 /* Return the number of approvals that a plan still needs after this one. */
 int64_t	act_approvals_missing(const struct rules_result *result);
+/* If an approval has retried a failed plan, add the new plan's ID to body. */
+void	act_add_retry(json_t *body, const struct cluster_state *state,
+	    const struct rules_result *result);
 
 /*
  * Prepare an entry before it is proposed or previewed.  Each function returns

@@ -107,6 +107,9 @@ plan_object(const struct decision_plan *plan, const struct cluster_state *state)
 	if (!plan->decision->fields.preview)
 		json_object_set_new(object, "index",
 		    json_integer(result->index));
+	if (!plan->decision->fields.preview &&
+	    plan->decision->kind == ENTRY_PLAN_APPROVE)
+		act_add_retry(object, state, result);
 	if (row != NULL)
 		add_identity(object, plan->decision, state, row);
 	if (row != NULL && !reply_is_done(result->reply))

@@ -193,6 +193,14 @@ key_retry(const json_t *plan, char text[LINE_BYTES])
 		str_fmt(text, LINE_BYTES, "failed before, and will run again");
 }
 
+static void
+key_retried(const json_t *plan, char text[LINE_BYTES])
+{
+	if (json_get_integer(plan, "retried_as") != 0)
+		str_fmt(text, LINE_BYTES, "retried as plan %lld",
+		    (long long)json_get_integer(plan, "retried_as"));
+}
+
 /* Select an impact other than lost slots, such as the files to be removed. */
 static void
 key_other_impact(const json_t *plan, char text[LINE_BYTES])
@@ -416,6 +424,7 @@ decision_describe_result(enum verb_id verb, const json_t *result,
 	    "%s for %lld of %zu plan%s", verb == VERB_APPROVE ?
 	    "approval recorded" : verb == VERB_REJECT ? "rejection recorded" :
 	    "rollback requested", done, count, count == 1 ? "" : "s");
+	describe_each(result, "retry", key_retried, output);
 	describe_each(result, "waiting", verb == VERB_ROLLBACK ? key_waiting :
 	    key_second_approval, output);
 	describe_refusals(verb, result, output);

@@ -416,6 +416,11 @@ group_retries_the_failed_pilot(void)
 	CU_ASSERT_EQUAL(decide("carol", "approve", body), REPLY_OK);
 	retry = state_plan_of(fixture.shared, FIRST_FAULT);
 	CU_ASSERT(retry != NULL && retry->state == PLAN_STATE_APPROVED);
+	plans = json_object_get(response, "plans");
+	CU_ASSERT(retry != NULL && retry->id ==
+	    json_get_integer(json_array_get(plans, 2), "retried_as"));
+	CU_ASSERT_PTR_NULL(json_object_get(json_array_get(plans, 0),
+	    "retried_as"));
 	free(body);
 	close_cluster();
 }
@@ -504,6 +509,24 @@ preview_lists_the_settings_of_each_plan(void)
 	close_cluster();
 }
 
+static void
+refused_rollback_carries_state(void)
+{
+	char verb[32];
+
+	open_cluster(1, PLAN_MODE_MANUAL);
+	snprintf(verb, sizeof(verb), "%d/rollback", FIRST_PLAN);
+	CU_ASSERT_EQUAL(decide("alice", verb, "{\"reason\":\"why\"}"),
+	    REPLY_PLAN_STATE);
+	CU_ASSERT_STRING_EQUAL(json_get_text(response, "plan_state"),
+	    "proposed");
+	get_plan(0)->state = PLAN_STATE_SUCCEEDED;
+	CU_ASSERT_EQUAL(decide("alice", verb, "{\"reason\":\"why\"}"),
+	    REPLY_PLAN_STATE);
+	CU_ASSERT_PTR_NULL(json_object_get(response, "plan_state"));
+	close_cluster();
+}
+
 static const struct suite_test tests[] = {
 	{ "only the plans that were shown are approved",
 	    only_shown_plans_are_approved },
@@ -519,6 +542,8 @@ static const struct suite_test tests[] = {
 	{ "a group resumes a stopped batch", group_resumes_a_stopped_batch },
 	{ "a group retries the failed pilot", group_retries_the_failed_pilot },
 	{ "a group is rolled back in turn", group_is_rolled_back },
+	{ "a refused rollback carries the state",
+	    refused_rollback_carries_state },
 };
 
 SUITE_MAIN("api-decision", tests)

@@ -520,24 +520,43 @@ refusal_names_token_file_from_environment(void)
 }
 
 static void
+show_done(FILE *stream, const struct ctl_options *options, const json_t *value)
+{
+	report_done(stream, options, NULL, value);
+}
+
+static void
 refused_rollback_gives_reason(void)
 {
-	static const char *const cases[][2] = {
-		{ "failed", "roll back the plan: its state is \"failed\"" },
-		{ "proposed", "cancel it with droverctl reject" },
-		{ "nothing to undo", "roll back the plan: nothing to undo" },
+	/* The field plan_state, the detail, and the expected text. */
+	static const char *const cases[][3] = {
+		{ "failed", "x", "the plan: its state is \"failed\"" },
+		{ "proposed", "x", "cancel it with droverctl reject" },
+		{ NULL, "nothing to undo", "the plan: nothing to undo" },
 	};
 	struct ctl_options options = options_of(VERB_ROLLBACK, NULL, 0);
 	char line[REFUSAL_BYTES];
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		json_t *reply = json_pack("{s:i, s:s}", "number",
-		    NUMBER_PLAN_STATE, "detail", cases[i][0]);
+		    NUMBER_PLAN_STATE, "detail", cases[i][1]);
+		json_t *body = json_pack("{s:s*}", "plan_state", cases[i][0]);
 
 		CU_ASSERT_PTR_NOT_NULL(strstr(refusal_line(&options, reply,
-		    NULL, line), cases[i][1]));
+		    body, line), cases[i][2]));
 		json_decref(reply);
+		json_decref(body);
 	}
+}
+
+static void
+retry_names_the_new_plan(void)
+{
+	struct ctl_options options = options_of(VERB_APPROVE, nodes, 1);
+
+	shown = show_done;
+	CU_ASSERT_PTR_NOT_NULL(strstr(printed(&options, "{\"retried_as\":15}"),
+	    "recorded; it is retried as plan 15"));
 }
 
 static const struct suite_test tests[] = {
@@ -574,6 +593,7 @@ static const struct suite_test tests[] = {
 	{ "the deadline of a reload is in UTC", reload_deadline_is_in_utc },
 	{ "a refusal names the token file from the environment",
 	    refusal_names_token_file_from_environment },
+	{ "a retry names the new plan", retry_names_the_new_plan },
 };
 
 int
