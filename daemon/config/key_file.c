@@ -44,7 +44,7 @@ key_file_read_text(const char *path, char text[KEY_FILE_BYTES])
 	if (length > 0 && strlen(raw) + 1 < (size_t)length)
 		length = -EBADMSG;
 	if (length < 0)
-		raw[0] = '\0';
+		explicit_bzero(raw, sizeof(raw));
 	/* Callers recognize a key that is too long by a full buffer. */
 	memcpy(text, raw + (str_has_prefix(raw, UTF8_MARK) ?
 	    strlen(UTF8_MARK) : 0), KEY_FILE_BYTES - 1);
