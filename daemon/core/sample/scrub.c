@@ -379,7 +379,7 @@ scrubber_suspect(struct scrubber *scrubber, const char *model,
 		return;
 	scrubber->suspected_ms = now_ms;
 	scrubber->scans = true;
-	str_set(scrubber->suspect, sizeof(scrubber->suspect), model);
+	model_name_shorten(scrubber->suspect, model);
 }
 
 void

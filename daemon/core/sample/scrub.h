@@ -15,6 +15,7 @@
 
 #include "backend/store_reader.h"
 #include "config/config.h"
+#include "replica/model_name.h"
 
 #define SCRUB_DAMAGE_MAX	32
 /*
@@ -48,7 +49,7 @@ struct scrub_order {
 	int64_t	bytes;		/* read budget for this step */
 	bool	scans;		/* scan the manifests now */
 	/* That scan makes the files of this model due, unless it is "". */
-	char	suspect[96];
+	char	suspect[MODEL_NAME_BYTES];
 };
 
 struct scrub;
@@ -83,7 +84,7 @@ struct scrubber {
 	/* See scrubber_suspect().  The times are from CLOCK_BOOTTIME. */
 	int64_t			 suspected_ms;
 	bool			 scans;
-	char			 suspect[96];
+	char			 suspect[MODEL_NAME_BYTES];
 };
 
 struct scrubber_input {
