@@ -27,7 +27,7 @@ doctor_check_daemon(struct doctor *doctor)
 		if (row_is(row, "state", "backoff") || row_is(row, "state",
 		    "hung") || (row_is(row, "state", "absent") && row_is(row,
 		    "name", "gpu") && row_is(row, "node", doctor->node) &&
-		    diagnose_has_nvidia(doctor->config->collect.sysfs_root)))
+		    checkup_has_nvidia(doctor->config->collect.sysfs_root)))
 			doctor_report(doctor, row_is(row, "name", "gpu") ?
 			    ERROR(GPU) : row_is(row, "name", "router") ?
 			    ERROR(ROUTER) : ERROR(PROCESS), json_get_text(row,

@@ -51,7 +51,7 @@ static void
 check_state(struct doctor *doctor, const struct directory_owner *owner)
 {
 	struct directory_diagnostic diagnostic;
-	char text[DIAGNOSE_TEXT_BYTES];
+	char text[CHECKUP_TEXT_BYTES];
 
 	if (access(doctor->state, F_OK) != 0)
 		return;
@@ -59,11 +59,11 @@ check_state(struct doctor *doctor, const struct directory_owner *owner)
 		doctor_report(doctor, ERROR(PERMISSIONS), "",
 		    "give the directory to droverd's user, with mode 0750",
 		    "%s", diagnostic.text);
-	else if (diagnose_unwritable(doctor->state, text))
+	else if (checkup_unwritable(doctor->state, text))
 		doctor_report(doctor, ERROR(UNWRITABLE), "",
 		    "check the disk with dmesg; see drover-node-setup(7)", "%s",
 		    text);
-	if (diagnose_foreign_file(doctor->state, owner->uid, text))
+	if (checkup_foreign_file(doctor->state, owner->uid, text))
 		doctor_report(doctor, ERROR(PERMISSIONS), "",
 		    "give it to the owner of the state directory with chown "
 		    "-R, and run doctor again", "%s", text);
@@ -73,7 +73,7 @@ static void
 check_limits(struct doctor *doctor)
 {
 	const char *given = doctor->options->place.directory;
-	char runtime[DIRECTORY_PATH_BYTES], text[DIAGNOSE_TEXT_BYTES];
+	char runtime[DIRECTORY_PATH_BYTES], text[CHECKUP_TEXT_BYTES];
 	struct directory_diagnostic diagnostic;
 	struct rlimit limit;
 	json_t *row;
@@ -81,7 +81,7 @@ check_limits(struct doctor *doctor)
 
 	if (directory_runtime(given != NULL ? given :
 	    doctor->config->node.runtime_directory, doctor->service, runtime,
-	    &diagnostic) == 0 && diagnose_runtime_full(runtime, text))
+	    &diagnostic) == 0 && checkup_runtime_full(runtime, text))
 		doctor_report(doctor, ERROR(RUNTIME), "", "remove other files "
 		    "from it, or enlarge it; see drover-node-setup(7)", "%s",
 		    text);
@@ -142,7 +142,7 @@ doctor_check_certificate(struct doctor *doctor, const char *path,
 	const char *fix = key != NULL ? "install a valid certificate and its "
 	    "key, and reload droverd" : "check this node's clock, and then see "
 	    "drover-certificates(7)";
-	struct certificate_diagnosis found = diagnose_certificate(path, key);
+	struct certificate_diagnosis found = checkup_certificate(path, key);
 
 	if (found.problem != NULL)
 		doctor_report(doctor, ERROR(CERTIFICATE), found.detail, fix,

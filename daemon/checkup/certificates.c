@@ -22,7 +22,7 @@ to_unix_time(const ASN1_TIME *when)
 }
 
 struct certificate_diagnosis
-diagnose_certificate(const char *path, const char *key)
+checkup_certificate(const char *path, const char *key)
 {
 	struct certificate_diagnosis result = { .problem = NULL };
 	time_t soon = time(NULL) + EXPIRY_WARNING_S;

@@ -11,26 +11,26 @@
 
 #include "tls/context.h"
 
-#define DIAGNOSE_TEXT_BYTES	1280
+#define CHECKUP_TEXT_BYTES	1280
 
 /* These return true if the problem is present, and describe it in "text". */
 
 /* The runtime directory has no space for the segment of a restarted core. */
-bool	diagnose_runtime_full(const char *directory,
-	    char text[DIAGNOSE_TEXT_BYTES]);
+bool	checkup_runtime_full(const char *directory,
+	    char text[CHECKUP_TEXT_BYTES]);
 /* The caller cannot write to the state directory. */
-bool	diagnose_unwritable(const char *state, char text[DIAGNOSE_TEXT_BYTES]);
+bool	checkup_unwritable(const char *state, char text[CHECKUP_TEXT_BYTES]);
 /* A command or a copy has left a file of another user in the directory. */
-bool	diagnose_foreign_file(const char *state, uid_t owner,
-	    char text[DIAGNOSE_TEXT_BYTES]);
+bool	checkup_foreign_file(const char *state, uid_t owner,
+	    char text[CHECKUP_TEXT_BYTES]);
 
 /* Return true if NVIDIA's driver is loaded.  sysfs is "" for /sys. */
-bool	diagnose_has_nvidia(const char *sysfs);
+bool	checkup_has_nvidia(const char *sysfs);
 /* Return true if this process has used nearly all of its file descriptors. */
-bool	diagnose_files_exhausted(void);
+bool	checkup_files_exhausted(void);
 /* Describe how to raise the calling process's limit on open files. */
-void	diagnose_files_text(const char *process,
-	    char text[DIAGNOSE_TEXT_BYTES]);
+void	checkup_files_text(const char *process,
+	    char text[CHECKUP_TEXT_BYTES]);
 
 struct certificate_diagnosis {
 	const char	*problem;	/* such as "has expired", or NULL */
@@ -43,7 +43,7 @@ struct certificate_diagnosis {
 };
 
 /* Check a certificate, if it is readable, and its key unless that is NULL. */
-struct certificate_diagnosis diagnose_certificate(const char *path,
+struct certificate_diagnosis checkup_certificate(const char *path,
 	    const char *key);
 
 #endif

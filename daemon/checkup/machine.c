@@ -18,7 +18,7 @@
 #define SPARE_INODES	4
 
 bool
-diagnose_runtime_full(const char *directory, char text[DIAGNOSE_TEXT_BYTES])
+checkup_runtime_full(const char *directory, char text[CHECKUP_TEXT_BYTES])
 {
 	uint64_t needed = SEGMENT_BYTES;
 	char path[PATH_MAX];
@@ -32,12 +32,12 @@ diagnose_runtime_full(const char *directory, char text[DIAGNOSE_TEXT_BYTES])
 	if (stat(path, &status) == 0)
 		needed = (uint64_t)status.st_size;
 	if ((uint64_t)disk.f_bavail * disk.f_frsize < needed)
-		str_fmt(text, DIAGNOSE_TEXT_BYTES, "the file system of the "
+		str_fmt(text, CHECKUP_TEXT_BYTES, "the file system of the "
 		    "runtime directory %s is full; droverd needs %llu MiB "
 		    "of free space to start a process", CLIP(directory, 1024),
 		    (unsigned long long)(needed + (1 << 20) - 1) >> 20);
 	else if (disk.f_files > 0 && disk.f_favail < SPARE_INODES)
-		str_fmt(text, DIAGNOSE_TEXT_BYTES, "the file system of the "
+		str_fmt(text, CHECKUP_TEXT_BYTES, "the file system of the "
 		    "runtime directory %s is full; it has no free inodes",
 		    CLIP(directory, 1024));
 	else
@@ -46,18 +46,18 @@ diagnose_runtime_full(const char *directory, char text[DIAGNOSE_TEXT_BYTES])
 }
 
 bool
-diagnose_unwritable(const char *state, char text[DIAGNOSE_TEXT_BYTES])
+checkup_unwritable(const char *state, char text[CHECKUP_TEXT_BYTES])
 {
 	if (faccessat(AT_FDCWD, state, W_OK, AT_EACCESS) == 0)
 		return false;
-	str_fmt(text, DIAGNOSE_TEXT_BYTES, "cannot write to the state "
+	str_fmt(text, CHECKUP_TEXT_BYTES, "cannot write to the state "
 	    "directory %s: %s", CLIP(state, 1024), strerror(errno));
 	return true;
 }
 
 bool
-diagnose_foreign_file(const char *state, uid_t owner,
-    char text[DIAGNOSE_TEXT_BYTES])
+checkup_foreign_file(const char *state, uid_t owner,
+    char text[CHECKUP_TEXT_BYTES])
 {
 	char pattern[PATH_MAX];
 	struct stat status;
@@ -72,7 +72,7 @@ diagnose_foreign_file(const char *state, uid_t owner,
 		foreign = stat(found.gl_pathv[i], &status) == 0 &&
 		    status.st_uid != owner;
 		if (foreign)
-			str_fmt(text, DIAGNOSE_TEXT_BYTES, "%s belongs "
+			str_fmt(text, CHECKUP_TEXT_BYTES, "%s belongs "
 			    "to another user", CLIP(found.gl_pathv[i], 1200));
 	}
 	globfree(&found);
@@ -81,7 +81,7 @@ diagnose_foreign_file(const char *state, uid_t owner,
 
 /* The driver creates this directory even if its library is missing. */
 bool
-diagnose_has_nvidia(const char *sysfs)
+checkup_has_nvidia(const char *sysfs)
 {
 	char path[PATH_MAX];
 
@@ -101,7 +101,7 @@ get_files_limit(void)
 
 /* A new descriptor gets the lowest free number, so all below it are in use. */
 bool
-diagnose_files_exhausted(void)
+checkup_files_exhausted(void)
 {
 	int fd = fcntl(STDERR_FILENO, F_DUPFD_CLOEXEC, 0);
 
@@ -112,9 +112,9 @@ diagnose_files_exhausted(void)
 }
 
 void
-diagnose_files_text(const char *process, char text[DIAGNOSE_TEXT_BYTES])
+checkup_files_text(const char *process, char text[CHECKUP_TEXT_BYTES])
 {
-	str_fmt(text, DIAGNOSE_TEXT_BYTES, "the %s has too many open files "
+	str_fmt(text, CHECKUP_TEXT_BYTES, "the %s has too many open files "
 	    "for its limit of %lu; raise LimitNOFILE or \"ulimit -Hn\" and "
 	    "restart droverd", process, get_files_limit());
 }

@@ -105,14 +105,14 @@ check_log(struct self_check *self)
 static void
 check_files(struct self_check *self)
 {
-	char text[DIAGNOSE_TEXT_BYTES];
+	char text[CHECKUP_TEXT_BYTES];
 
-	if (diagnose_files_exhausted())
+	if (checkup_files_exhausted())
 		self->files_until_ms =
 		    clock_ms(CLOCK_MONOTONIC) + FILES_QUIET_MS;
 	if (clock_ms(CLOCK_MONOTONIC) >= self->files_until_ms)
 		return;
-	diagnose_files_text("core", text);
+	checkup_files_text("core", text);
 	faults_confirm(self->core->faults, FAULT_FILES_LIMIT, NULL,
 	    "process/core", text);
 }
@@ -130,7 +130,7 @@ is_failing(const struct core_services *core, const struct child_status *process)
 		    process->started_ns) < STABLE_MS * NS_PER_MS;
 	case DROVER_PROCESS_STATE_ABSENT:
 		return strcmp(process->name, "gpu") == 0 &&
-		    diagnose_has_nvidia(core->config->collect.sysfs_root);
+		    checkup_has_nvidia(core->config->collect.sysfs_root);
 	default:
 		return false;
 	}

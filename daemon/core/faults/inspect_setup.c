@@ -38,20 +38,20 @@ check_directories(struct setup_inspection *setup)
 	const struct directory_owner owner = { .uid = geteuid() };
 	const char *state = setup->paths.state_directory;
 	struct directory_diagnostic diagnostic;
-	char text[DIAGNOSE_TEXT_BYTES];
+	char text[CHECKUP_TEXT_BYTES];
 
 	/* disk.full covers the file system of the state directory. */
-	if (diagnose_runtime_full(setup->paths.runtime_directory, text) &&
+	if (checkup_runtime_full(setup->paths.runtime_directory, text) &&
 	    !share_file_system(setup->paths.runtime_directory, state))
 		inspection_add(&setup->inspection, FAULT_RUNTIME_FULL, "", "",
 		    text);
-	if (diagnose_unwritable(state, text))
+	if (checkup_unwritable(state, text))
 		inspection_add(&setup->inspection, FAULT_STATE_UNWRITABLE, "",
 		    "", text);
 	else if (directory_check(state, &owner, false, &diagnostic) != 0)
 		inspection_add(&setup->inspection, FAULT_SETUP_INVALID, "",
 		    "permissions", diagnostic.text);
-	else if (diagnose_foreign_file(state, owner.uid, text))
+	else if (checkup_foreign_file(state, owner.uid, text))
 		inspection_add(&setup->inspection, FAULT_SETUP_INVALID, "",
 		    "permissions", text);
 }
@@ -105,7 +105,7 @@ check_certificate(struct setup_inspection *setup, const char *setting,
     const char *path, const char *key)
 {
 	char copy[PATH_MAX], text[256];
-	const struct certificate_diagnosis found = diagnose_certificate(
+	const struct certificate_diagnosis found = checkup_certificate(
 	    protected_path(path, copy), access(key, R_OK) == 0 ? key : NULL);
 
 	if (found.renewal_overdue)
@@ -141,7 +141,7 @@ awaits_renewal(struct setup_inspection *setup)
 
 	str_setf(path, sizeof(path), "%s/cluster/node.pem",
 	    setup->paths.state_directory);
-	found = diagnose_certificate(path, NULL);
+	found = checkup_certificate(path, NULL);
 	if (!found.expired && !found.renewal_overdue) {
 		setup->renewable_ms = 0;
 		return false;

@@ -89,7 +89,7 @@ trouble_check_router(struct trouble_watch *watch, struct router *router,
     struct trouble_list *list, int64_t now_ms)
 {
 	const struct config *config = atomic_load(&router->config);
-	char text[DIAGNOSE_TEXT_BYTES];
+	char text[CHECKUP_TEXT_BYTES];
 
 	check_port(list, "router.listen", config->router.listen,
 	    router->options.client_sockets);
@@ -97,10 +97,10 @@ trouble_check_router(struct trouble_watch *watch, struct router *router,
 		check_port(list, "router.peers", config->router.peers,
 		    router->options.peer_sockets);
 	if (atomic_exchange(&router->turned_away, 0) > 0 ||
-	    diagnose_files_exhausted())
+	    checkup_files_exhausted())
 		watch->files_until_ms = now_ms + FILES_QUIET_MS;
 	if (now_ms < watch->files_until_ms) {
-		diagnose_files_text("router", text);
+		checkup_files_text("router", text);
 		(void)trouble_add(list, FAULT_FILES_LIMIT, TROUBLE_ROUTER, "%s",
 		    text);
 	}
