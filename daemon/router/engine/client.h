@@ -57,8 +57,8 @@ unsigned int client_sweep(struct worker *worker, bool checks_backends);
 
 /*
  * Detect that the host at the other end of a connection between routers is
- * gone.  TCP_USER_TIMEOUT is not used: it also aborts a connection whose peer
- * is alive but does not read, as happens whenever a client reads slowly.
+ * gone; see net/liveness.h.  A peer that is alive but does not read, as happens
+ * whenever a client reads slowly, keeps its connection.
  */
 
 /* A peer that acknowledges nothing for this long is dead. */
