@@ -29,10 +29,10 @@ target_link_options(test-effector-model PRIVATE
 	-Wl,--wrap=ask -Wl,--wrap=ask_with -Wl,--wrap=builtin_copy_table
 	-Wl,--wrap=nanosleep)
 # These files share one program, which simulates the host; see host/host.h.
-drover_unit_test(effector-host SOURCES host/failure.c host/family.c
-	host/files.c host/history.c host/host.c host/network.c host/owners.c
-	host/records.c host/resources.c host/stores.c host/texts.c
-	host/tuning.c host/units.c LIBS drover-effector-room)
+drover_unit_test(effector-host SOURCES host/children.c host/failure.c
+	host/family.c host/files.c host/history.c host/host.c host/network.c
+	host/owners.c host/records.c host/resources.c host/stores.c
+	host/texts.c host/tuning.c host/units.c LIBS drover-effector-room)
 foreach(function ask ask_delete ask_unload ask_with backend_restart
 	builtin_copy_table builtin_pull builtin_report clock_gettime connect
 	container_describe container_find container_read_log file_read_line

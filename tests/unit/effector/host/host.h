@@ -100,8 +100,8 @@ void	host_expect_clue(const struct clue *expected, const char *file,
 
 /* The tests of each file.  A list ends with an empty entry. */
 #define HOST_SUITES(X)							\
-	X(failure) X(family) X(files) X(history) X(network) X(owners)	\
-	X(records) X(resources) X(stores) X(texts) X(tuning) X(units)
+	X(children) X(failure) X(family) X(files) X(history) X(network)	\
+	X(owners) X(records) X(resources) X(stores) X(texts) X(tuning) X(units)
 #define HOST_DECLARE(name)	extern const struct suite_test name##_tests[];
 HOST_SUITES(HOST_DECLARE)
 
