@@ -44,5 +44,5 @@ drover_unit_test(schedule-recovery SOURCES recovery.c LIBS schedule-bed)
 drover_unit_test(schedule-conditions SOURCES conditions/scene.c
 	conditions/cache.c conditions/estimate.c conditions/health.c
 	conditions/learn.c conditions/limit.c conditions/load.c
-	conditions/search.c conditions/table.c conditions/wait.c
-	LIBS schedule-bed)
+	conditions/policy.c conditions/search.c conditions/table.c
+	conditions/wait.c LIBS schedule-bed)

@@ -304,7 +304,8 @@ late_first_tokens_lower_limit(void)
 	VARY(8, limit.first_count = 1);
 	VARY(6.8, limit.fell_ms = sent_ms);
 	VARY(8, limit.fell_ms = sent_ms + 1);
-	VARY(10, first_ms = 100, limit.from_ms--);
+	VARY(10, first_ms = 100, limit.from_ms--, limit.tokens = 1);
+	VARY(12, first_ms = 100, limit.from_ms--, limit.tokens = 0);
 
 	VARY(8, first_ms = 501);
 	CHECK(1, limit.waited);

@@ -99,7 +99,7 @@ main(int argc, char **argv)
 {
 	const struct suite_test *const lists[] = { cache_tests, estimate_tests,
 		health_tests, learn_tests, limit_tests, load_tests,
-		search_tests, table_tests, wait_tests, NULL };
+		policy_tests, search_tests, table_tests, wait_tests, NULL };
 	int status = vary_run("schedule conditions", lists, argc, argv);
 
 	bed_free(&bed);

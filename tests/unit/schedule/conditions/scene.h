@@ -40,7 +40,7 @@ int	number_of(const struct sched_route *found);
 
 /* The tests of each file.  Each list ends with an empty entry. */
 extern const struct suite_test cache_tests[], estimate_tests[], health_tests[],
-    learn_tests[], limit_tests[], load_tests[], search_tests[], table_tests[],
-    wait_tests[];
+    learn_tests[], limit_tests[], load_tests[], policy_tests[], search_tests[],
+    table_tests[], wait_tests[];
 
 #endif
