@@ -12,6 +12,7 @@
 #include "core/publish/wording.h"
 #include "core/self_check.h"
 #include "lib/str.h"
+#include "process/log.h"
 #include "rules/fault.h"
 #include "text/stored/typed_values.h"
 #include "tls/authority.h"
@@ -312,8 +313,11 @@ void
 provide_cluster(struct core *core, struct api_provider *provider)
 {
 	/* The directory layout is described in shared.h. */
-	str_setf(provider->authority, sizeof(provider->authority),
-	    "%s/cluster", core->options.state_directory);
+	if (str_build(provider->authority, sizeof(provider->authority),
+	    "%s/cluster", core->options.state_directory) != 0)
+		log_warnx("other nodes cannot join: the path of the state "
+		    "directory is longer than %zu bytes",
+		    sizeof(provider->authority) - sizeof("/cluster"));
 	provider->open = open_cluster;
 	provider->address = address;
 	provider->age_ms = get_age_ms;

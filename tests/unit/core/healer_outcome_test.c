@@ -311,7 +311,7 @@ a_fault_shows_the_plan_of_another_class(void)
 	run(5000);
 	for (i = 0; i < 2; i++)
 		CU_ASSERT_PTR_EQUAL(cover_find_shown(door.state,
-		    state_recent_fault_of( door.state, standing[1][i].class,
+		    state_recent_fault_of(door.state, standing[1][i].class,
 		    "n2", standing[1][i].place.device)), plan_at(0));
 	CU_ASSERT_PTR_NULL(cover_find_shown(door.state,
 	    state_recent_fault_of(door.state, FAULT_DISK_FULL, "n2", "/")));

@@ -10,7 +10,9 @@
 
 #include "core/core.h"
 #include "core/provider.h"
+#include "lib/str.h"
 #include "lib/version.h"
+#include "process/directory.h"
 #include "tests/unit/core/damage.h"
 #include "tests/unit/core/rows.h"
 #include "tests/unit/suite.h"
@@ -307,6 +309,23 @@ without_shared_state_everything_is_refused(void)
 	end();
 }
 
+static void
+authority_path_is_never_cut(void)
+{
+	char directory[DIRECTORY_PATH_BYTES];
+
+	begin();
+	core.options.state_directory = "/state";
+	provider = provider_of(&core);
+	CU_ASSERT_STRING_EQUAL(provider.authority, "/state/cluster");
+	str_setf(directory, sizeof(directory), "/%0*d",
+	    DIRECTORY_PATH_BYTES - 2, 0);
+	core.options.state_directory = directory;
+	provider = provider_of(&core);
+	CU_ASSERT_STRING_EQUAL(provider.authority, "");
+	end();
+}
+
 static const struct suite_test tests[] = {
 	{ "a preview changes nothing", preview_changes_nothing },
 	{ "the last replica is protected in previews too",
@@ -323,6 +342,8 @@ static const struct suite_test tests[] = {
 	    the_state_shows_what_was_applied },
 	{ "without shared state everything is refused",
 	    without_shared_state_everything_is_refused },
+	{ "the path of the authority is never cut",
+	    authority_path_is_never_cut },
 };
 
 SUITE_MAIN("provider", tests)
