@@ -84,14 +84,15 @@ find_installed_model(const struct graph_place *place,
  */
 static bool
 restore_model_name(const struct graph_place *place,
-    struct catalogue_entry *entry, const char *path)
+    struct catalogue_entry *entry, const char *stem, const char *path)
 {
 	char *name = entry->curve.object, *dashes[DASHES_MAX];
 	unsigned int count = 0;
 
-	if (strlen(name) <= strlen(MODEL_PREFIX) + HASH_BYTES)
+	if (strlen(stem) <= strlen(MODEL_PREFIX) + HASH_BYTES ||
+	    str_build(name, sizeof(entry->curve.object), "%.*s",
+	    (int)(strlen(stem) - HASH_BYTES), stem) != 0)
 		return false;
-	name[strlen(name) - HASH_BYTES] = '\0';
 	for (; (name = strchr(name, '-')) != NULL && count < DASHES_MAX; name++)
 		dashes[count++] = name;
 	for (unsigned int guess = 0; guess < 1U << 2 * count; guess++) {
@@ -112,21 +113,26 @@ add_file(struct catalogue *catalogue, const struct graph_place *place,
 	const char *node = path + strlen(place->directory) + strlen("/rrd/");
 	const char *object = strchr(node, '/') + 1;
 	struct catalogue_entry entry = { .curve.error = 0 };
-	char *dash;
+	char stem[SERIES_MODEL_FILE_BYTES], *dash;
+	bool named;
 
 	/* The recorder does not write files with longer names. */
 	if (has_path(catalogue, path) ||
 	    str_copy(entry.path, sizeof(entry.path), path) != 0 ||
 	    str_build(entry.curve.node, sizeof(entry.curve.node), "%.*s",
 	    (int)(object - node - 1), node) != 0 ||
-	    str_build(entry.curve.object, sizeof(entry.curve.object), "%.*s",
+	    str_build(stem, sizeof(stem), "%.*s",
 	    (int)(strlen(object) - strlen(".rrd")), object) != 0)
 		return;
-	if ((dash = strchr(entry.curve.object, '-')) != NULL)
+	if ((dash = strchr(stem, '-')) != NULL)
 		*dash = '/';
-	if (!graph_is_model(&entry.curve) ||
-	    find_installed_model(place, &entry) ||
-	    restore_model_name(place, &entry, path))
+	if (series_traffic_model(stem) != NULL)
+		named = find_installed_model(place, &entry) ||
+		    restore_model_name(place, &entry, stem, path);
+	else
+		named = str_copy(entry.curve.object,
+		    sizeof(entry.curve.object), stem) == 0;
+	if (named)
 		add_entry(catalogue, &entry);
 }
 

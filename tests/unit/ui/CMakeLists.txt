@@ -68,3 +68,6 @@ drover_unit_test(ui-long-names SOURCES long_names.c stage.c fixture.c
 drover_unit_test(ui-lost-node SOURCES lost_node.c asked.c stage.c fixture.c
 	fixture_served.c LIBS drover-ui)
 drover_unit_test(ui-traits SOURCES traits.c LIBS drover-answer)
+drover_unit_test(ui-catalogue SOURCES catalogue.c stage.c fixture.c
+	fixture_served.c ${CMAKE_SOURCE_DIR}/console/graph/catalogue.c
+	${CMAKE_SOURCE_DIR}/console/graph/place.c LIBS drover-ui drover-series)
