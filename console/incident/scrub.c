@@ -277,7 +277,8 @@ apply_rule(size_t rule, char *text)
 
 	while (regexec(&compiled_rules[rule], text + offset, ARRAY_SIZE(match),
 	    match, offset > 0 ? REG_NOTBOL : 0) == 0) {
-		str_clip(matched, (size_t)(match[0].rm_eo - match[0].rm_so) + 1,
+		str_setf(matched, sizeof(matched), "%.*s",
+		    (int)(match[0].rm_eo - match[0].rm_so),
 		    text + offset + match[0].rm_so);
 		found = matched + (match[1].rm_eo - match[0].rm_so);
 		offset = replace_span(text, offset + (size_t)match[1].rm_eo,

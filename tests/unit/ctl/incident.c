@@ -65,6 +65,8 @@ secrets_are_removed(void)
 		{ "it's sent {\"prompt\":1}", "it's sent [removed]" },
 		{ "every request fails: diary", "every request fails: "
 		    "[removed]" },
+		/* A stored text may end in the middle of a character. */
+		{ "bad input \"my diary \xe2\x82", "bad input [removed]" },
 		{ "every request fails: diary is out of memory",
 		    "every request fails: out of memory" },
 		{ LONG_NODE "/llama is down", LONG_NODE "/llama is down" },
