@@ -47,7 +47,8 @@ endfunction()
 set(build_inputs cmake CMakePresets.json tools/build tools/install-packages
 	tools/managers tools/packages tests/bare-library.sh)
 set(bare-root_inputs quickstart tests/run)
-set(bare-package_inputs packaging tools/package tests/bare-service.sh)
+set(bare-package_inputs packaging tools/package tests/bare-service.sh
+	man/CMakeLists.txt shm/CMakeLists.txt tests/process/helpers/held-server)
 set(bare-tarball_inputs packaging tools/package tests/bare-platform-library.sh)
 foreach(name bare-root bare-package bare-tarball)
 	set(inputs ${build_inputs} ${${name}_inputs} tests/${name}.sh)

@@ -152,17 +152,14 @@ finish()
 	exit $status
 }
 
-# bare [prefetch]: the main function of the including script.
+# The main function of the including script.
 bare()
 {
 	cd "$source_tree"
-	case ${1:-} in
-	'')		bare_run
-			return ;;
-	prefetch)	set_up
-			find_archive
-			return ;;
-	esac
+	if [ $# -eq 0 ]; then
+		bare_run
+		return
+	fi
 	root=$2
 	mount_what_programs_need
 	! in_root sh -c 'command -v gcc || command -v cmake' ||
