@@ -90,3 +90,4 @@ drover_unit_test(effector-conditions SOURCES conditions/scene.c
 	LIBS drover-effector-room)
 target_link_options(test-effector-conditions PRIVATE -Wl,--wrap=faccessat
 	-Wl,--wrap=fstatvfs)
+add_subdirectory(actions)
