@@ -39,6 +39,29 @@ ten_minutes_of_waiting_add_fifty_points(void)
 	CU_ASSERT_TRUE(priority_of(&small) > priority_of(&bad));
 }
 
+/* The formula of docs/healing.md, in thousandths of a point. */
+static void
+each_term_of_the_priority_has_its_weight(void)
+{
+	static const struct {
+		struct priority_case	input;
+		int64_t			priority;
+	} cases[] = {
+		{ { 1, 0, 1300, 1000000, 0 }, 11250 },
+		{ { 2, 0, 2000, 1000000, 0 }, 22500 },
+		{ { 3, 0, 1300, 500000, 0 }, 18000 },
+		{ { 5, 0, 1300, 1000000, 0 }, 0 },
+		{ { 0, 500000, 1300, 1000000, 0 }, 17500 },
+		{ { 0, 0, 900, 1000000, 0 }, 10000 },
+		{ { 0, 0, 0, 1000000, 0 }, 20000 },
+		{ { 4, 1000000, 500, 1000000, 12000 }, 101000 },
+	};
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
+		CU_ASSERT_EQUAL(priority_of(&cases[i].input),
+		    cases[i].priority);
+}
+
 static void
 waiting_fault_eventually_ranks_first(void)
 {
@@ -315,6 +338,8 @@ static const struct suite_test tests[] = {
 	    severity_depends_on_remaining_replicas },
 	{ "ten minutes of waiting add fifty points",
 	    ten_minutes_of_waiting_add_fifty_points },
+	{ "each term of the priority has its weight",
+	    each_term_of_the_priority_has_its_weight },
 	{ "a waiting fault eventually ranks first",
 	    waiting_fault_eventually_ranks_first },
 	{ "nothing is its own cause", nothing_is_its_own_cause },
