@@ -177,7 +177,7 @@ MOCK(const char *, http_curl_load, void)
 	return trace_error("libcurl") != 0 ? "not found" : NULL;
 }
 
-MOCK(void, http_curl_header, UNUSED struct http_curl *request,
+MOCK(void FORMATS(2), http_curl_header, UNUSED struct http_curl *request,
     const char *format, ...)
 {
 	char line[256];

@@ -33,7 +33,7 @@ static struct scene {
 	size_t				 damage_bytes;
 } scene;
 
-MOCK(int, builtin_report, int code, const char *format, ...)
+MOCK(int FORMATS(2), builtin_report, int code, const char *format, ...)
 {
 	char text[512];
 	va_list list;

@@ -70,22 +70,22 @@ trace_leave(void)
 	longjmp(trace_exit, 1);
 }
 
-MOCK(void, log_info, const char *format, ...)
+MOCK(void FORMATS(1), log_info, const char *format, ...)
 {
 	ADD_ENTRY("info ", format);
 }
 
-MOCK(void, log_warn, const char *format, ...)
+MOCK(void FORMATS(1), log_warn, const char *format, ...)
 {
 	ADD_ENTRY("warn ", format);
 }
 
-MOCK(void, log_warnx, const char *format, ...)
+MOCK(void FORMATS(1), log_warnx, const char *format, ...)
 {
 	ADD_ENTRY("warn ", format);
 }
 
-MOCK(void, fatal, int status, const char *format, ...)
+MOCK(void FORMATS(2), fatal, int status, const char *format, ...)
 {
 	ADD_ENTRY("fatal ", format);
 	trace_note("exit %d", status);

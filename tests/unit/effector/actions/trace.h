@@ -16,6 +16,7 @@
 	extern __typeof__(name) __wrap_##name, __real_##name;		\
 	type __wrap_##name(__VA_ARGS__)
 #define UNUSED	__attribute__((unused))
+#define FORMATS(n)	__attribute__((format(printf, n, (n) + 1)))
 
 /* The name of the call that should fail, or "". */
 extern const char *trace_failing;
