@@ -456,7 +456,20 @@ short_responses_raise_fully_used_limit(void)
 	CU_ASSERT(limit_now(&server.limit) > LIMIT_START);
 }
 
+static void
+short_responses_raise_limit_before_any_window(void)
+{
+	begin(20, 0.3);
+	for (int i = 0; i < 8 * LIMIT_FIRSTS_MIN; i++) {
+		follow();
+		first_token(100, 100, true);
+	}
+	CU_ASSERT(limit_now(&server.limit) >= 2 * LIMIT_START);
+}
+
 static const struct suite_test tests[] = {
+	{ "short responses raise the limit before any window",
+	    short_responses_raise_limit_before_any_window },
 	{ "one slow stream is no overload", one_slow_stream_is_no_overload },
 	{ "the limit starts at four or the slot count",
 	    limit_starts_at_four_or_slot_count },
