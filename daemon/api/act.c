@@ -262,24 +262,48 @@ parse_id(struct api_action *action)
 	return REPLY_OK;
 }
 
+/* Find the key without a secret that routers know by this name. */
+static const struct row_key *
+find_subject_key(const struct cluster_state *state, const char *name)
+{
+	char published[KEY_NAME_BYTES];
+	const struct row_key *key;
+
+	STATE_EACH(key, state, KEY)
+		if (key->hash[0] == '\0' &&
+		    key_name_of_subject(published, key->name) == 0 &&
+		    strcmp(published, name) == 0)
+			return key;
+	return NULL;
+}
+
 /*
- * Replace a token's subject that is not a valid name by the name of its key.  A
- * new key with a secret still needs a valid name.
+ * Replace a token's subject by the name of its key.  A valid subject of 64
+ * bytes can have its key under either its own or the derived name, and must not
+ * get a second one.  A new key with a secret still needs a valid name.
  */
 static enum reply
 resolve_subject(struct api_action *action)
 {
+	const struct cluster_state *state = exchange_state(action->exchange);
 	char *given = action->exchange->match.name, name[KEY_NAME_BYTES];
 	unsigned int kind = action->entry.kind;
+	const struct row_key *key;
 
 	if ((kind != ENTRY_KEY_PUT && kind != ENTRY_KEY_REVOKE &&
-	    kind != ENTRY_KEY_ROTATE) || entry_name_is_valid(given))
+	    kind != ENTRY_KEY_ROTATE) || state_key(state, given) != NULL)
 		return REPLY_OK;
 	if (key_name_for_limits(name, given) != 0)
 		return REPLY_INTERNAL;
+	key = find_subject_key(state, name);
+	if (key != NULL) {
+		str_set(given, ROUTE_NAME_BYTES, key->name);
+		return REPLY_OK;
+	}
+	if (entry_name_is_valid(given))
+		return REPLY_OK;
 	if (kind == ENTRY_KEY_PUT &&
-	    !json_is_true(json_object_get(action->object, "subject")) &&
-	    state_key(exchange_state(action->exchange), name) == NULL)
+	    !json_is_true(json_object_get(action->object, "subject")))
 		return REPLY_BAD_NAME;
 	str_set(given, ROUTE_NAME_BYTES, name);
 	return REPLY_OK;

@@ -67,6 +67,22 @@ done
 ! ctl n1 key put 'auth0|123' >"$work/put" 2>&1 ||
     fail 'a key with a secret got an invalid name'
 
+# A subject of 64 bytes is a valid key name, but routers know it by a derived
+# one.  Both names must denote one key, whichever it is stored under.
+subject=$(printf 'a%.0s' {1..64})
+derived=${subject:0:46}.$(printf %s "$subject" | sha256sum | cut -c 1-16)
+# blocks_and_admits ONE OTHER: block the subject by one name, and revoke its key
+# by the other.
+blocks_and_admits() {
+	ctl n1 key put "$1" --subject --models none >"$work/put" ||
+	    fail "cannot limit $1"
+	await 30 "$1 to be blocked" posts 403 "$subject"
+	ctl n1 key revoke "$2" >"$work/put" || fail "cannot revoke $1 as $2"
+	await 30 "$1 to be admitted" posts 200 "$subject"
+}
+blocks_and_admits "$derived" "$subject"
+blocks_and_admits "$subject" "$derived"
+
 # Subjects that differ in case do not share stored responses.
 await 30 'a response for Bo' posts 200 Bo
 id=$(jq -r .id "$work/answer")
