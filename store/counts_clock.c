@@ -91,6 +91,21 @@ write_sum(const char *path, const struct counts_sum *sum, int64_t now_ms)
 	return error;
 }
 
+/*
+ * Check whether a file is newer than its copy without having crossed the leap.
+ * An older version, which ignores the copy, has then started it anew.
+ */
+static bool
+is_replacement(const char *path, const char *copy, int64_t leap_ms)
+{
+	enum counts_part part = find_part(path);
+	int64_t file_ms, copy_ms;
+
+	return counts_file_last(path, part, &file_ms) == 0 &&
+	    counts_file_last(copy, part, &copy_ms) == 0 &&
+	    file_ms > copy_ms && file_ms < leap_ms;
+}
+
 void
 counts_clock_rewind(const char *path, const char *copy, int64_t leap_ms,
     int64_t now_ms)
@@ -98,12 +113,19 @@ counts_clock_rewind(const char *path, const char *copy, int64_t leap_ms,
 	/* A leap is longer than a day, so this midnight lies within it. */
 	int64_t midnight_ms = leap_ms - leap_ms % DAY_MS;
 	struct counts_sum later = sum_rows(path, midnight_ms, INT64_MAX);
+	bool has_copy = access(copy, F_OK) == 0;
+	char parked[PATH_MAX];
 
 	/* Without space for a copy, the file has the only earlier counts. */
-	if (access(copy, F_OK) != 0 &&
+	if (!has_copy &&
 	    (!later.found || sum_rows(path, 0, midnight_ms).found))
 		return;
-	if (write_sum(copy, &later, now_ms) == 0)
+	(void)series_header_undo(copy);
+	if (has_copy && is_replacement(path, copy, midnight_ms))
+		return;
+	/* On a full disk, the history matters more than the latest counts. */
+	if (write_sum(copy, &later, now_ms) == 0 ||
+	    (has_copy && file_set_aside(path, SERIES_PARKED, parked) == 0))
 		(void)rename(copy, path);
 }
 

@@ -54,6 +54,8 @@ struct series_options {
 			    const char *file, const char *what);
 	/* Returns whether a file of this size may be created.  May be NULL. */
 	bool		(*reserve)(void *context, uint64_t bytes);
+	/* Likewise for a copy, which must not displace other data. */
+	bool		(*can_spare)(void *context, uint64_t bytes);
 	void		*context;
 };
 

@@ -22,6 +22,7 @@
 
 /* The name of a copy continues with the times before and after the leap. */
 #define COPY_INFIX	".rrd.before."
+#define PARTIAL_SUFFIX	".part"
 /* The clock is trusted once it has run for this long since a leap. */
 #define TRUSTED_S	(3 * DAY_MS / MS_PER_S)
 /* A smaller correction does not move the clock across either end of a leap. */
@@ -117,6 +118,7 @@ remember_leap(struct series_leaps *leaps, const struct series_leap *leap)
 		leaps->list[at] = *leap;
 }
 
+/* Note the leap of a copy, or delete a copy that a crash has interrupted. */
 static void
 find_leap(struct series_set *set, const char *path, void *context)
 {
@@ -125,6 +127,9 @@ find_leap(struct series_set *set, const char *path, void *context)
 	(void)context;
 	if (parse_copy(path, &leap))
 		remember_leap(&set->leaps, &leap);
+	else if (strstr(strrchr(path, '/'), COPY_INFIX) != NULL &&
+	    str_has_suffix(path, PARTIAL_SUFFIX))
+		(void)unlink(path);
 }
 
 static void
@@ -163,9 +168,9 @@ copy_file(const struct series_set *set, const char *path, const char *copy)
 
 	if (file == -1)
 		return;
-	str_setf(partial, sizeof(partial), "%s.part", path);
-	if (fstat(file, &status) == 0 && (options->reserve == NULL ||
-	    options->reserve(options->context, (uint64_t)status.st_size)) &&
+	str_setf(partial, sizeof(partial), "%s" PARTIAL_SUFFIX, copy);
+	if (fstat(file, &status) == 0 && (options->can_spare == NULL ||
+	    options->can_spare(options->context, (uint64_t)status.st_size)) &&
 	    write_copy(file, partial) == 0 && rename(partial, copy) == 0)
 		(void)file_sync_name(copy);
 	else
@@ -183,6 +188,9 @@ series_leap_save(const struct series_set *set, const char *path, int64_t last_s,
 	if (set->leaps.count == 0 || last_s >= leap->to_s - SLACK_S ||
 	    update_s < leap->to_s - SLACK_S ||
 	    format_copy(copy, path, leap) != 0)
+		return;
+	/* An interrupted update may have expired rows that the copy has. */
+	if (access(copy, F_OK) == 0)
 		return;
 	/* The clock is usually right, so a failure must not stop the update. */
 	copy_file(set, path, copy);
@@ -207,6 +215,25 @@ rewind_file(struct series_set *set, const char *path, void *context)
 		(void)rename(copy, path);
 }
 
+/* The original is missing after a crash between the two renames above. */
+static void
+restore_orphan(struct series_set *set, const char *copy, void *context)
+{
+	const struct series_leap *undone = &set->leaps.list[0];
+	struct series_leap leap;
+	char path[PATH_MAX];
+
+	(void)context;
+	if (!parse_copy(copy, &leap) || leap.from_s != undone->from_s ||
+	    leap.to_s != undone->to_s)
+		return;
+	str_setf(path, sizeof(path), "%.*s.rrd",
+	    (int)(strstr(strrchr(copy, '/'), COPY_INFIX) - copy), copy);
+	if (access(path, F_OK) != 0 && errno == ENOENT &&
+	    series_header_disarm(path) == 0)
+		(void)rename(copy, path);
+}
+
 /* Undo the latest leap. */
 static void
 rewind_files(struct series_set *set, int64_t now_s)
@@ -215,6 +242,7 @@ rewind_files(struct series_set *set, int64_t now_s)
 
 	series_visit_files(set, rewind_file,
 	    &(struct leap_rewind){ &leaps->list[0], now_s });
+	series_visit_files(set, restore_orphan, NULL);
 	leaps->count--;
 	memmove(leaps->list, leaps->list + 1,
 	    leaps->count * sizeof(*leaps->list));

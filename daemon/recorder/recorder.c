@@ -426,6 +426,15 @@ reserve_for_series(void *context, uint64_t bytes)
 	return retention_reserve(&recorder->retention, recorder->config, bytes);
 }
 
+static bool
+can_spare_for_copy(void *context, uint64_t bytes)
+{
+	struct recorder *recorder = context;
+
+	return retention_can_spare(&recorder->retention, recorder->config,
+	    bytes);
+}
+
 /* Apply the limits, and report when store.size can no longer be met. */
 static void
 check_size(struct recorder *recorder)
@@ -579,7 +588,7 @@ open_series(struct recorder *recorder)
 		.context = recorder, .along = ALONG, .node = recorder->node,
 		.interval_ms = (int64_t)recorder->config->collect.interval_ms,
 		.directory = recorder->series_directory,
-		.reserve = reserve_for_series,
+		.reserve = reserve_for_series, .can_spare = can_spare_for_copy,
 		.devices = recorder->config->store.series ==
 		    CONFIG_SERIES_ALL };
 	int error;

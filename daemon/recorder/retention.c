@@ -12,6 +12,8 @@
 
 /* The flight log never gets less than this; see store.flight_size. */
 #define FLIGHT_BYTES_MIN	((int64_t)16 << 20)
+/* An optional file leaves at least this much of the disk free. */
+#define FREE_BYTES_MIN		(UINT64_C(1) << 30)
 
 static int64_t other_bytes;
 
@@ -108,4 +110,18 @@ retention_reserve(struct retention *retention, const struct config *config,
 		return false;
 	limit_flight(retention, config, space);
 	return true;
+}
+
+/* The flight log keeps its full size, and a quarter remains for new series. */
+bool
+retention_can_spare(struct retention *retention, const struct config *config,
+    uint64_t bytes)
+{
+	struct statvfs disk;
+
+	if (statvfs(retention->state_directory, &disk) != 0 ||
+	    (uint64_t)disk.f_bavail * disk.f_frsize < FREE_BYTES_MIN + bytes)
+		return false;
+	return flight_space(retention, config) >= (int64_t)(bytes +
+	    flight_size(retention, config) + config->store.size_bytes / 4);
 }

@@ -23,5 +23,8 @@ bool	retention_apply(struct retention *retention,
 /* Free space for a new series, and return false if that is not allowed. */
 bool	retention_reserve(struct retention *retention,
 	    const struct config *config, uint64_t bytes);
+/* Check whether an optional file fits without displacing any other data. */
+bool	retention_can_spare(struct retention *retention,
+	    const struct config *config, uint64_t bytes);
 
 #endif

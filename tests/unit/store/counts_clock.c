@@ -7,6 +7,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include <drover/rows.h>
 
@@ -45,12 +47,21 @@ static int64_t true_s, offset_s;
 static double served[MODELS];
 /* The node's own file is slow to create, so most tests do without it. */
 static bool has_samples;
+static bool is_disk_tight;
 
 static bool
 admit_file(void *context, uint64_t bytes)
 {
 	(void)context;
 	return has_samples || bytes < (16 << 20);
+}
+
+static bool
+admit_copy(void *context, uint64_t bytes)
+{
+	(void)context;
+	(void)bytes;
+	return !is_disk_tight;
 }
 
 static int64_t
@@ -73,7 +84,7 @@ start_recorder(void)
 	CU_ASSERT_EQUAL_FATAL(series_open(&set, &(struct series_options){
 	    .directory = rrd, .node = "n0", .devices = true,
 	    .interval_ms = INTERVAL_S * MS_PER_S, .now_ns = read_clock,
-	    .reserve = admit_file }), 0);
+	    .reserve = admit_file, .can_spare = admit_copy }), 0);
 	if (flight_reader_open(&reader, log_path) != 0)
 		return;
 	(void)series_replay(set, reader, series_since(set));
@@ -112,7 +123,7 @@ static void
 finish(void)
 {
 	stop_recorder(false);
-	has_samples = false;
+	has_samples = is_disk_tight = false;
 	moments_end(&moments);
 	scratch_remove(directory);
 }
@@ -403,6 +414,20 @@ long_shutdown_is_not_undone(void)
 }
 
 static void
+shutdown_needs_no_space(void)
+{
+	is_disk_tight = true;
+	start(0);
+	run(INTERVAL_S, 0);
+	run(1500, 1);
+	shut_down(14 * DAY_S);
+	run(900, 2);
+	CU_ASSERT_EQUAL(count_copies(), 0);
+	CU_ASSERT(has_all_requests(true_s + 60));
+	finish();
+}
+
+static void
 two_leaps_are_undone(void)
 {
 	has_samples = true;
@@ -419,6 +444,151 @@ two_leaps_are_undone(void)
 	finish();
 }
 
+/* Record some history, and then let the clock leap ahead by five years. */
+static void
+start_with_leap(void)
+{
+	start(0);
+	run(INTERVAL_S, 0);
+	run(1500, 1);
+	set_clock(5 * YEAR_S, NONE);
+	run(900, 1);
+	(void)series_flush(set, NULL);
+}
+
+/* Call a function with each copy and with the file that it was made from. */
+static void
+visit_copies(void (*visit)(const char *copy, const char *original))
+{
+	char path[PATH_MAX];
+	glob_t found = { 0 };
+	const char *copy;
+
+	str_setf(path, sizeof(path), "%s/*/*.before.*[0-9]", rrd);
+	(void)glob(path, 0, NULL, &found);
+	str_setf(path, sizeof(path), "%s/*/*/*.before.*[0-9]", rrd);
+	CU_ASSERT_EQUAL(glob(path, GLOB_APPEND, NULL, &found), 0);
+	for (size_t i = 0; i < found.gl_pathc; i++) {
+		copy = found.gl_pathv[i];
+		str_setf(path, sizeof(path), "%.*s",
+		    (int)(strstr(copy, ".before.") - copy), copy);
+		visit(copy, path);
+	}
+	globfree(&found);
+}
+
+static void
+delete_original(const char *copy, const char *original)
+{
+	(void)copy;
+	CU_ASSERT_EQUAL(unlink(original), 0);
+}
+
+/* A crash between the two renames leaves a copy without its original. */
+static void
+copy_without_original_is_put_back(void)
+{
+	has_samples = true;
+	start_with_leap();
+	visit_copies(delete_original);
+	set_clock(0, NONE);
+	CU_ASSERT_EQUAL(count_copies(), 0);
+	CU_ASSERT(has_early_history());
+	finish();
+}
+
+/* An update fails if its undo file cannot be written, as on a full disk. */
+static void
+block_updates(const char *copy, const char *original)
+{
+	char undo[PATH_MAX];
+
+	(void)original;
+	str_setf(undo, sizeof(undo), "%s.undo", copy);
+	CU_ASSERT_EQUAL(mkdir(undo, 0700), 0);
+}
+
+static void
+unwritable_copy_is_put_back(void)
+{
+	start_with_leap();
+	visit_copies(block_updates);
+	set_clock(0, NONE);
+	CU_ASSERT(has_early_history());
+	finish();
+}
+
+static void
+rename_with_suffix(const char *path, const char *from, const char *to)
+{
+	char old[PATH_MAX], new[PATH_MAX];
+
+	str_setf(old, sizeof(old), "%s%s", path, from);
+	str_setf(new, sizeof(new), "%s%s", path, to);
+	CU_ASSERT_EQUAL(rename(old, new), 0);
+}
+
+static void
+hide_copy(const char *copy, const char *original)
+{
+	(void)original;
+	rename_with_suffix(copy, "", ".0");
+}
+
+static void
+reveal_copy(const char *hidden, const char *original)
+{
+	char copy[PATH_MAX];
+
+	(void)original;
+	str_set(copy, sizeof(copy), hidden);
+	*strrchr(copy, '.') = '\0';
+	rename_with_suffix(copy, ".0", "");
+}
+
+/* An older version ignores the copies, and starts new files instead. */
+static void
+stale_copy_does_not_replace_newer_counts(void)
+{
+	int64_t from_s;
+	double recent;
+
+	start_with_leap();
+	visit_copies(hide_copy);
+	set_clock(0, REBOOT);
+	run(2 * HOUR_S, 1);
+	from_s = true_s / 600 * 600 - HOUR_S;
+	recent = read_sum("model/m0", "requests", from_s, from_s + 1800);
+	CU_ASSERT(recent > 0);
+	visit_copies(reveal_copy);
+	set_clock(0, RESTART);
+	CU_ASSERT_DOUBLE_EQUAL(read_sum("model/m0", "requests", from_s,
+	    from_s + 1800), recent, 1e-3);
+	finish();
+}
+
+static void
+add_partial_copy(const char *copy, const char *original)
+{
+	char partial[PATH_MAX];
+
+	str_setf(partial, sizeof(partial), "%s.part", copy);
+	CU_ASSERT_EQUAL(link(original, partial), 0);
+}
+
+static void
+partial_copy_is_deleted(void)
+{
+	size_t complete;
+
+	start_with_leap();
+	complete = count_copies();
+	visit_copies(add_partial_copy);
+	set_clock(offset_s, RESTART);
+	CU_ASSERT_EQUAL(count_copies(), complete);
+	finish();
+}
+
 static const struct suite_test tests[] = {
 	{ "a wrong clock is corrected", wrong_clock_is_corrected },
 	{ "a clock stays behind", clock_stays_behind },
@@ -426,7 +596,14 @@ static const struct suite_test tests[] = {
 	    short_range_shows_repeated_minutes },
 	{ "the first start has an unset clock", first_start_with_unset_clock },
 	{ "a long shutdown is not undone", long_shutdown_is_not_undone },
+	{ "a shutdown needs no space", shutdown_needs_no_space },
 	{ "two leaps are undone", two_leaps_are_undone },
+	{ "a copy without its original is put back",
+	    copy_without_original_is_put_back },
+	{ "an unwritable copy is put back", unwritable_copy_is_put_back },
+	{ "a stale copy does not replace newer counts",
+	    stale_copy_does_not_replace_newer_counts },
+	{ "a partial copy is deleted", partial_copy_is_deleted },
 };
 
 SUITE_MAIN("counts and the clock", tests)

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/statvfs.h>
 #include <sys/time.h>
 #include <sys/un.h>
 #include <unistd.h>
@@ -304,6 +305,30 @@ lower_limit_frees_space_at_once(void)
 	scratch_remove(directory);
 }
 
+/* The copies after a long shutdown must not shorten the flight log. */
+static void
+copies_leave_space_for_flight_log(void)
+{
+	static struct config config = { .store.size_bytes = 256 << 20,
+		.store.flight_size_bytes = 16 << 20 };
+	struct retention retention = { .state_directory = directory };
+	struct statvfs disk;
+	uint64_t free_bytes;
+
+	scratch_make(directory, "history");
+	CU_ASSERT_EQUAL_FATAL(statvfs(directory, &disk), 0);
+	free_bytes = (uint64_t)disk.f_bavail * disk.f_frsize;
+	/* A scratch directory on a small file system has nothing to spare. */
+	CU_ASSERT(retention_can_spare(&retention, &config, 32 << 20) ||
+	    free_bytes < (UINT64_C(2) << 30));
+	config.store.flight_size_bytes = 150 << 20;
+	CU_ASSERT_FALSE(retention_can_spare(&retention, &config, 32 << 20));
+	config.store.size_bytes = 0;
+	CU_ASSERT_FALSE(retention_can_spare(&retention, &config,
+	    (uint64_t)disk.f_blocks * disk.f_frsize));
+	scratch_remove(directory);
+}
+
 static void
 on_alarm(int number)
 {
@@ -455,6 +480,8 @@ static const struct suite_test tests[] = {
 	{ "a replay skips pruned files", replay_skips_pruned_files },
 	{ "a lower limit frees space at once",
 	    lower_limit_frees_space_at_once },
+	{ "copies leave space for the flight log",
+	    copies_leave_space_for_flight_log },
 	{ "a flush by a stalled recorder times out",
 	    flush_by_stalled_recorder_times_out },
 	{ "a curve continues after a fast clock",
