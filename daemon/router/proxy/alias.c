@@ -104,6 +104,14 @@ check_permission(const struct request *request, size_t index)
 	    model) ? FIT_READY : FIT_FORBIDDEN;
 }
 
+/* An alias can list a name that is too long for a request. */
+static void
+set_model(struct request *request, const char *model)
+{
+	if (str_copy(request->model, sizeof(request->model), model) != 0)
+		model_name_shorten(request->model, model);
+}
+
 static struct prospect
 query_scheduler(struct request *request, const char *model)
 {
@@ -118,7 +126,7 @@ query_scheduler(struct request *request, const char *model)
 
 	/* forward_set_needs() looks up request->model in "routes". */
 	str_set(current, sizeof(current), request->model);
-	str_set(request->model, sizeof(request->model), model);
+	set_model(request, model);
 	forward_set_needs(request, &ticket.needs);
 	str_set(request->model, sizeof(request->model), current);
 	uv_mutex_lock(&dispatch->mutex);
@@ -289,7 +297,7 @@ alias_select(struct request *request)
 		    "serve this request is allowed for your key; see "
 		    "drover-aliases(7)");
 	describe_choice(state, ratings);
-	str_set(request->model, sizeof(request->model),
+	set_model(request,
 	    alias_list_name(&state->alias.models, state->chosen));
 	request->model_replaced = true;
 	if (rewrite_body(request))

@@ -22,6 +22,7 @@
 #include "router/engine/worker.h"
 #include "router/upstream/core_client.h"
 #include "router/upstream/upstream.h"
+#include "rules/key_rows.h"
 #include "rules/reply.h"
 
 /* A long poll for events can last API_WAIT_SECONDS_MAX. */
@@ -290,7 +291,9 @@ core_caller(int status, const char *body, size_t length,
 	(void)json_unpack(reply, "{s:{s:s, s:s}}", "caller", "name", &found,
 	    "role", &word);
 	role = role_of_account(word);
-	str_set(name, CALLER_NAME_BYTES, found);
+	/* An account's name can be one byte too long for the buffer. */
+	if (key_name_of_subject(name, found) != 0)
+		role = ROLE_NONE;
 	json_decref(reply);
 	return role;
 }

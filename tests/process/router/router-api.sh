@@ -70,6 +70,27 @@ session=$(jq -r .token <<<"$answer")
 must_own DELETE "tokens/$id" ''
 must_give 4041 GET holds "$session"
 
+# posts STATUS PATH BODY [TOKEN]
+posts() {
+	[ "$(curl -sS --max-time 20 -o "$work/body" -w '%{http_code}' \
+	    ${4:+-H "Authorization: Bearer $4"} -d "$3" "$router$2")" = "$1" ]
+}
+# An account's name can be longer than that of a caller in the request log.
+account=$(printf 'a%.0s' {1..64})
+must_own PUT "accounts/$account" '{"role": "viewer"}'
+must_own POST "accounts/$account/tokens" '{"expires_seconds": 600}'
+posts 403 /api/v1/models/m/download '{}' "$(jq -r .token <<<"$answer")" ||
+    fail "a long account name is not handled: $(<"$work/body")"
+
+# An alias can list a name that is too long for a request.
+model=$(printf 'm%.0s' {1..300})
+must_own PUT aliases/long '{"models": "'"$model"'"}'
+resolves_alias() {
+	posts 404 /v1/completions '{"model": "long", "prompt": "a"}' &&
+	    grep -q 'model .*mmmm.* not found' "$work/body"
+}
+await 20 "the alias to be resolved" resolves_alias
+
 # The router responds with an error if there is no core.
 core=$(pid_of core)
 kill -STOP "$last"
