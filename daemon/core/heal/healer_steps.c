@@ -390,7 +390,7 @@ run_core_step(struct healer *healer, const struct cluster_state *state,
 		return false;
 	if (step->operation == OPERATION_BACKEND_SETTLE &&
 	    code != STEP_CODE_DONE && plan->state == PLAN_STATE_RUNNING)
-		return withdraw_late(healer, plan, step);
+		return withdraw(healer, plan, healer->text);
 	propose_measured(healer, step, code, healer->text,
 	    measurements_encode(&times, encoded));
 	return true;

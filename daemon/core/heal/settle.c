@@ -13,6 +13,8 @@
 
 /* Time for all routers to see a quarantine, in addition to two samples. */
 #define SPREAD_MS	2000
+/* Time for a node that has just started to discover its backends. */
+#define REMOVED_MS	10000
 
 /* Include suspected faults, because they stay suspected while a plan acts. */
 static bool
@@ -63,13 +65,24 @@ must_proceed(const struct row_plan *plan, const struct row_step *step)
 	    plan_is_asked(plan) ? TRAIT_INSISTS : TRAIT_ATTENDED);
 }
 
+/* Return true if the step's node has sent its rows, and lacks the backend. */
+static bool
+is_removed(const struct service *service, const struct row_step *step)
+{
+	const struct service_node *node = service_node(service, step->node);
+
+	return service_backend(service, step->target) == NULL &&
+	    node != NULL && node->row->sampled != 0;
+}
+
 int
 settle_check(const struct healer *healer, const struct row_step *step,
     char text[257])
 {
 	const struct cluster_state *state = shared_current(healer->shared);
-	const struct service_backend *backend = service_backend(
-	    healer_get_service(healer, state), step->target);
+	const struct service *service = healer_get_service(healer, state);
+	const struct service_backend *backend = service_backend(service,
+	    step->target);
 	const struct row_node *node = state_node(state, step->node);
 	int64_t waited_ms = shared_time_ms(healer->shared) - step->begin_ms;
 	bool proceeds = must_proceed(state_plan(state, step->plan), step);
@@ -88,9 +101,13 @@ settle_check(const struct healer *healer, const struct row_step *step,
 		str_clip(text, 257, "no requests in flight");
 		return STEP_CODE_DONE;
 	}
+	if (waited_ms >= REMOVED_MS && is_removed(service, step)) {
+		str_fmt(text, 257, "%s no longer exists", step->target);
+		return step->undo_of > 0 ? STEP_CODE_DONE : STEP_CODE_REFUSED;
+	}
 	if (waited_ms < step->timeout_ms)
 		return -1;
-	str_fmt(text, 257, "requests are still in flight after %" PRId64 " s",
-	    step->timeout_ms / 1000);
+	str_fmt(text, 257, "%s still has requests in flight after %" PRId64
+	    " s", step->target, step->timeout_ms / 1000);
 	return proceeds ? STEP_CODE_DONE : STEP_CODE_REFUSED;
 }

@@ -354,6 +354,28 @@ requests_that_never_finish_withdraw_the_restart(void)
 }
 
 static void
+removing_the_backend_withdraws_the_restart(void)
+{
+	struct drover_node_row *node;
+
+	set_up(FEATURE_NEWEST);
+	publish_in_flight(2);
+	approve_restart(FAULT_BACKEND_SLOW);
+	advance(5000);
+	healer_forget_rows(&healer);
+	table_image_begin(&backends);
+	table_image_end(&backends, NULL, NULL);
+	/* Without the node's rows, the backend may merely be unknown. */
+	advance(60000);
+	CU_ASSERT_PTR_NOT_NULL(state_plan_on(door.state, "n2/a"));
+	TABLE_IMAGE_EACH(node, &nodes)
+		node->sampled = 1;
+	advance(10000);
+	check_withdrawn("n2/a no longer exists");
+	tear_down();
+}
+
+static void
 the_node_checks_for_requests_once_more(void)
 {
 	set_up(FEATURE_NEWEST);
@@ -594,6 +616,8 @@ static const struct suite_test tests[] = {
 	    a_requested_restart_proceeds_at_its_limit },
 	{ "a requested restart does not wait for a hang",
 	    a_requested_restart_does_not_wait_for_a_hang },
+	{ "removing the backend withdraws the restart",
+	    removing_the_backend_withdraws_the_restart },
 	{ "an unload waits only for its own model",
 	    an_unload_waits_only_for_its_own_model },
 	{ "every reported fault ends with its finding",
