@@ -10,6 +10,7 @@
 
 #include "effector/rights/parser.h"
 #include "effector/rights/path_walk.h"
+#include "effector/rights/server_store.h"
 #include "effector/settings/server_state.h"
 #include "lib/clock.h"
 #include "lib/file.h"
@@ -250,6 +251,71 @@ walk_has_the_limits_of_the_kernel(void)
 	    geteuid() == 0 ? 0 : -ELOOP);
 	CU_ASSERT_EQUAL(walk(host_path("walk/41")), -ELOOP);
 	host_remove("walk");
+}
+
+static int
+look_for_marker(int store, void *kept, int output)
+{
+	(void)output;
+	return fcntl(*(int *)kept, F_GETFD) != -1 &&
+	    faccessat(store, "marker", F_OK, 0) == 0 ? 0 : -EDOM;
+}
+
+static int
+run_in_store(const struct server_store *store)
+{
+	int kept = open("/dev/null", O_RDONLY | O_CLOEXEC);
+	int descriptors = descriptors_count();
+	int error = server_store_run(store, look_for_marker,
+	    &(struct server_task){ .context = &kept, .files = { kept } });
+
+	CU_ASSERT_EQUAL(descriptors_count(), descriptors);
+	close(kept);
+	return error;
+}
+
+static void
+store_is_opened_by_each_route(void)
+{
+	int descriptors = descriptors_count();
+	struct server_store store = { .user.process = -1 };
+	pid_t server;
+
+	host_reset();
+	host_write("store/marker", "");
+	host_write("store/blobs/a", "");
+	CU_ASSERT_EQUAL(symlink("store", host_path("link")), 0);
+	str_set(store.path, sizeof(store.path), host_path("link"));
+	CU_ASSERT_EQUAL(run_in_store(&store), 0);
+	store.refuses_links = true;
+	CU_ASSERT(run_in_store(&store) < 0);
+	CU_ASSERT_EQUAL(server_store_of_path(&store, host_path("store")), 0);
+	CU_ASSERT_EQUAL(run_in_store(&store), 0);
+	server_store_close(&store);
+
+	server = host_spawn(NULL);
+	store = (struct server_store){ .user.process = -1 };
+	CU_ASSERT_EQUAL(server_user_of_process(&store.user, server), 0);
+	host_put_proc(server, "environ", host_format("OLLAMA_MODELS=%s",
+	    host_path("store")));
+	CU_ASSERT_EQUAL(server_store_verify(&store, "/tmp", false), -EACCES);
+	CU_ASSERT_EQUAL(server_store_verify(&store, "/tmp", true), 0);
+	CU_ASSERT_EQUAL(run_in_store(&store), -EDOM);
+	CU_ASSERT_EQUAL(server_store_verify(&store, host_path("link"), false),
+	    0);
+	EXPECT_TEXT(store.path, host_path("store"));
+	CU_ASSERT_EQUAL(run_in_store(&store), 0);
+	/* In a container, the directory must be the one that was verified. */
+	str_set(store.inner_path, sizeof(store.inner_path), store.path);
+	CU_ASSERT_EQUAL(run_in_store(&store), 0);
+	store.directory.st_ino++;
+	CU_ASSERT_EQUAL(run_in_store(&store), -EACCES);
+	host_reset();
+	CU_ASSERT_EQUAL(run_in_store(&store), -ESRCH);
+	server_store_close(&store);
+	CU_ASSERT_EQUAL(descriptors_count(), descriptors);
+	host_remove("link");
+	host_remove("store");
 }
 
 static void
@@ -597,6 +663,7 @@ const struct suite_test children_tests[] = {
 	    stop_kills_only_after_the_grace_period },
 	{ "a walk has the limits of the kernel",
 	    walk_has_the_limits_of_the_kernel },
+	{ "a store is opened by each route", store_is_opened_by_each_route },
 	{ "an analysis is validated", analysis_is_validated },
 	{ "a unit and a container are validated",
 	    unit_and_container_are_validated },

@@ -4,6 +4,7 @@
 #include <inttypes.h>
 
 #include "detect/health/diagnosis.h"
+#include "effector/diagnosis_json.h"
 #include "effector/settings/server_state.h"
 #include "effector/settings/working_state.h"
 #include "lib/clock.h"
@@ -251,6 +252,92 @@ state_that_served_becomes_working(void)
 	    &host_backend, changes), 0);
 	host_write("working/one.json", "[damaged");
 	EXPECT_TEXT(observe(10, 0), "");
+	host_remove("working");
+}
+
+static json_t *
+load_record(void)
+{
+	return json_load_file(host_path("working/one.json"), 0, NULL);
+}
+
+static void
+only_a_changed_working_state_ends_an_offer(void)
+{
+	static const struct {
+		const char	*members, *summary;
+		bool		 keeps_offer;
+	} cases[] = {
+		{ "'working':" STATE(w, 1, 2), "/b/b", true },
+		{ "'working':" STATE(w, 1, 1), "w/b/b", false },
+		{ "'restored':{},'working':" STATE(w, 1, 1), "/b/b", false },
+	};
+	json_t *record;
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		host_reset();
+		store_record(host_format("{'offer':{},'seen':[" STATE(b, 2, 2)
+		    "],%s}", cases[i].members));
+		(void)observe(20, 0);
+		EXPECT_TEXT(summarize_record(), cases[i].summary);
+		record = load_record();
+		CU_ASSERT_EQUAL(json_object_get(record, "offer") != NULL,
+		    cases[i].keeps_offer);
+		CU_ASSERT_EQUAL(json_get_integer(record, "served_ms"), 20);
+		json_decref(record);
+	}
+	host_remove("working");
+}
+
+static void
+three_recent_states_are_kept(void)
+{
+	json_t *request = host_json("{'backend':'one','version':'1.2'}");
+	json_t *record, *seen, *latest;
+
+	host_reset();
+	host.occupant.server = host_spawn_as(1, "ollama serve");
+	store_record("{'seen':[" STATE(a, 1, 1) "," STATE(b, 2, 2) ","
+	    STATE(c, 3, 3) "]}");
+	/* The second observation of a process replaces the first. */
+	for (int i = 0; i < 2; i++)
+		json_decref(working_state_observe(&host_config, host_scratch,
+		    request));
+	record = load_record();
+	seen = json_object_get(record, "seen");
+	latest = json_array_get(seen, 2);
+	CU_ASSERT_EQUAL(json_array_size(seen), 3);
+	EXPECT_TEXT(json_get_text(json_array_get(seen, 0), "id"), "b");
+	EXPECT_TEXT(get_value(latest, STATE_PROCESS, "p:the version"), "1.2");
+	CU_ASSERT(json_get_integer(latest, "seen_ms") >=
+	    json_get_integer(latest, "since_ms"));
+	json_decref(record);
+	json_decref(request);
+	host_remove("working");
+}
+
+static void
+only_a_slow_server_is_compared_with_its_earlier_state(void)
+{
+	static const enum fault_class classes[] = { FAULT_BACKEND_SLOW,
+		FAULT_MODEL_OFFGPU, FAULT_BACKEND_STUCK };
+	struct diagnosis diagnosis;
+	json_t *request, *response;
+
+	for (size_t i = 0; i < ARRAY_SIZE(classes); i++) {
+		host_reset();
+		store_record(host_format("{'changed_ms':%" PRId64 ",'earlier':"
+		    STATE(a, 1, 1) ",'working':" STATE(b, 2, 2) "}",
+		    clock_ms(CLOCK_REALTIME)));
+		request = json_pack("{s:i}", "class", (int)classes[i]);
+		response = examine_backend(&host_config, host_scratch,
+		    &host_backend, request);
+		diagnosis_from_json(&diagnosis, response);
+		CU_ASSERT_EQUAL(strstr(diagnosis.explanation,
+		    "GOMAXPROCS changed from 1 to 2") != NULL, i < 2);
+		json_decref(response);
+		json_decref(request);
+	}
 	host_remove("working");
 }
 
@@ -583,6 +670,11 @@ unchanged_server_is_recorded_once(void)
 }
 
 const struct suite_test records_tests[] = {
+	{ "only a changed working state ends an offer",
+	    only_a_changed_working_state_ends_an_offer },
+	{ "three recent states are kept", three_recent_states_are_kept },
+	{ "only a slow server is compared with its earlier state",
+	    only_a_slow_server_is_compared_with_its_earlier_state },
 	{ "a state describes the process", state_describes_process },
 	{ "settings are traced to their files", settings_are_traced_to_files },
 	{ "the state that served becomes the working one",
