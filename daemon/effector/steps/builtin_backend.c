@@ -35,8 +35,8 @@
 #define FORWARDER_EXIT_MS 2000
 /* Time in which an engine notices that a container has exited. */
 #define ENGINE_LAG_MS	1000
-/* Polling interval.  No deadline is needed, because the step has a timeout. */
 #define CONNECT_MS	1000	/* for each address */
+/* Polling interval.  No deadline is needed, because the step has a timeout. */
 #define POLL_MS		100
 /*
  * Number of polls for which a restart waits for the other nodes of a
