@@ -146,6 +146,16 @@ load_text(const char *path, const char *text, size_t length)
 }
 
 void
+act_adopt_configuration(void)
+{
+	int seals = fcntl(CHILD_SOCKETS_FD, F_GET_SEALS);
+
+	if (seals != -1 && (seals & COPY_SEALS) == COPY_SEALS)
+		config_copy = fcntl(CHILD_SOCKETS_FD, F_DUPFD_CLOEXEC,
+		    CHILD_SOCKETS_FD + 1);
+}
+
+void
 act_save_configuration(const char *path)
 {
 	struct config_errors errors = { 0 };

@@ -163,6 +163,11 @@ struct config *act_configuration(const char *path);
  * copy.  "uses_copy" may be NULL.
  */
 struct config *act_inherit_configuration(const char *path, bool *uses_copy);
+/*
+ * In the effector, start with droverd's copy, because the file may already be
+ * invalid.  Call this before child_begin(), which closes that descriptor.
+ */
+void	act_adopt_configuration(void);
 /* In the effector, replace the copy if the file is valid.  NULL is ignored. */
 void	act_save_configuration(const char *path);
 /* Return the descriptor to pass to a child as ACT_COPY_FD, or -1. */

@@ -590,6 +590,7 @@ main(int argc, char **argv)
 		store_main(argc, argv);
 	if (argc == 3 && strcmp(argv[1], "--serve") == 0)
 		transient_main(argv[2]);
+	act_adopt_configuration();
 	config = child_begin("effector", "parent", argc, argv, &options,
 	    &attended);
 	/* Each operation loads the current configuration itself. */

@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
@@ -18,6 +19,7 @@
 
 #include "effector/logs/log_request.h"
 #include "effector/message.h"
+#include "process/child.h"
 #include "rules/plan.h"
 #include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"
@@ -27,6 +29,8 @@
 static char place[SCRATCH_BYTES], ledger[96];
 static pid_t effector;
 static int core = -1;
+/* The copy of the configuration that droverd would pass, or -1. */
+static int parent_copy = -1;
 static struct effector_lines lines;
 static struct effector_message heard;
 static bool has_heard;
@@ -64,6 +68,10 @@ launch(void)
 
 		(void)setenv("DROVER_EFFECT_LEDGER", ledger, 1);
 		(void)dup2(null, 2);
+		if (parent_copy != -1) {
+			(void)dup2(parent_copy, CHILD_SOCKETS_FD);
+			(void)fcntl(CHILD_SOCKETS_FD, F_SETFD, 0);
+		}
 		/* There is no parent link, so descriptor 3 must be closed. */
 		(void)close(3);
 		execl(EFFECTOR, "drover-effector", "-r", run, "-s", state,
@@ -569,6 +577,27 @@ steps_run_despite_invalid_configuration(void)
 	end();
 }
 
+static void
+steps_run_after_start_with_invalid_configuration(void)
+{
+	begin();
+	kill_effector();
+	parent_copy = memfd_create("configuration", MFD_CLOEXEC |
+	    MFD_ALLOW_SEALING);
+	dprintf(parent_copy, "healing:\n  hooks: %s/hooks\n", place);
+	CU_ASSERT_EQUAL_FATAL(fcntl(parent_copy, F_ADD_SEALS,
+	    F_SEAL_SHRINK | F_SEAL_GROW | F_SEAL_WRITE), 0);
+	write_file("conf", "healing:\n  hoks: [\n", 0600);
+	launch();
+	close(parent_copy);
+	parent_copy = -1;
+	connect_core();
+	carry_out("ls -l /proc/$$/fd | grep memfd: || echo reset");
+	CU_ASSERT_EQUAL(heard.code, STEP_CODE_DONE);
+	CU_ASSERT_STRING_EQUAL(heard.text, "reset");
+	end();
+}
+
 static const struct suite_test tests[] = {
 	{ "a hook's result is reported", hook_result_reported },
 	{ "a hook gets the documented input", hook_gets_documented_input },
@@ -592,6 +621,8 @@ static const struct suite_test tests[] = {
 	{ "a burst of queries is queued", burst_of_queries_is_queued },
 	{ "steps run despite an invalid configuration file",
 	    steps_run_despite_invalid_configuration },
+	{ "steps run after a start with an invalid configuration file",
+	    steps_run_after_start_with_invalid_configuration },
 };
 
 SUITE_MAIN("effector-process", tests)
