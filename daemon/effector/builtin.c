@@ -37,6 +37,7 @@ static const struct builtin builtins[] = {
 	{ "model.unload", model_unload, model_unload_probe },
 	{ "disk.clean", disk_clean, NULL },
 	{ "backend.start", backend_start, NULL },
+	{ "backend.prune", backend_prune, NULL },
 	{ "backend.reload", backend_reload, NULL },
 	{ "backend.stop", backend_stop, NULL },
 	{ "backend.wake", backend_wake, NULL },

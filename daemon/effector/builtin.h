@@ -121,6 +121,8 @@ builtin_function	backend_restart_probe;
 builtin_function	backend_start;
 /* Also stop the servers of backends that were removed or changed their URL. */
 builtin_function	backend_reload;
+/* Stop the servers that the configuration no longer has at their URL. */
+builtin_function	backend_prune;
 builtin_function	backend_stop;
 builtin_function	backend_wake;
 builtin_function	node_suspend;

@@ -557,6 +557,8 @@ effector_run(const struct child_options *options, bool attended)
 	child_loop_start(&effector.child, &effector.loop, attended,
 	    reload_backends, &effector);
 	start_task(&effector, "backend.start", 60000);
+	/* The file may have changed while no effector was running. */
+	start_task(&effector, "backend.prune", 3600000);
 	/* The previous effector may have exited during a drill. */
 	if (drill_resume(effector.place))
 		start_task(&effector, "drill.end", 600000);

@@ -13,6 +13,7 @@
 #include <drover/rows.h>
 #include <drover/segment.h>
 
+#include "core/state/reload.h"
 #include "effector/builtin.h"
 #include "lib/file.h"
 #include "lib/str.h"
@@ -101,7 +102,8 @@ is_obsolete(const struct step_context *asked, const char *name,
 	return obsolete;
 }
 
-static void
+/* Returns true if the server was obsolete. */
+static bool
 stop_if_obsolete(const struct step_context *asked, const char *name)
 {
 	struct supervised_child child;
@@ -125,8 +127,51 @@ stop_if_obsolete(const struct step_context *asked, const char *name)
 		}
 		(void)builtin_report(0, "%s the server of %s",
 		    error == 0 ? "stopped" : "cannot stop", name);
-		return;
+		return true;
 	}
+	return false;
+}
+
+static bool
+stop_obsolete(const struct step_context *asked)
+{
+	const struct dirent *entry;
+	char path[PATH_MAX];
+	bool found = false;
+	DIR *urls;
+
+	str_setf(path, sizeof(path), "%s/urls", asked->directory);
+	urls = opendir(path);
+	if (urls == NULL)
+		return false;
+	while ((entry = readdir(urls)) != NULL)
+		found |= stop_if_obsolete(asked, entry->d_name);
+	closedir(urls);
+	return found;
+}
+
+static void
+start_latest(const struct step_context *asked)
+{
+	struct step_context latest = *asked;
+
+	latest.config = act_configuration(asked->configuration);
+	if (latest.config != NULL)
+		(void)backend_start(&latest);
+	config_free((struct config *)latest.config);
+}
+
+int
+backend_prune(const struct step_context *asked)
+{
+	char path[PATH_MAX];
+
+	/* The core does not use a file whose change is unconfirmed. */
+	str_setf(path, sizeof(path), "%s/" RELOAD_KEPT_NAME,
+	    asked->state_directory);
+	if (access(path, F_OK) != 0 && stop_obsolete(asked))
+		start_latest(asked);
+	return STEP_CODE_DONE;
 }
 
 /*
@@ -135,22 +180,8 @@ stop_if_obsolete(const struct step_context *asked, const char *name)
 int
 backend_reload(const struct step_context *asked)
 {
-	struct step_context latest = *asked;
-	const struct dirent *entry;
-	char path[PATH_MAX];
-	DIR *urls;
-
 	(void)backend_start(asked);
-	str_setf(path, sizeof(path), "%s/urls", asked->directory);
-	urls = opendir(path);
-	if (urls == NULL)
-		return STEP_CODE_DONE;
-	while ((entry = readdir(urls)) != NULL)
-		stop_if_obsolete(asked, entry->d_name);
-	closedir(urls);
-	latest.config = act_configuration(asked->configuration);
-	if (latest.config != NULL)
-		(void)backend_start(&latest);
-	config_free((struct config *)latest.config);
+	(void)stop_obsolete(asked);
+	start_latest(asked);
 	return STEP_CODE_DONE;
 }

@@ -83,6 +83,23 @@ reload
 await 30 "the old server of b to stop" closed "$b"
 await 30 "b to serve on its new port" generate b
 
+# A change also takes effect if droverd is restarted instead of reloaded.
+stop_node n1
+backends "$(backend b "$a")"
+run_node n1
+await 30 "the server of the former file to stop" closed "$c"
+await 30 "b to serve after the restart" generate b
+
+# An unconfirmed removal does not, because the restart rolls it back.
+backends '  - name: other' "    url: http://127.0.0.1:$dead"
+reload --confirm-within 1h
+stop_node n1
+run_node n1
+await 30 "b to be listed again" listed b
+# An obsolete server would be stopped after three seconds without requests.
+sleep 5
+! closed "$a" || fail "the server of b was stopped"
+
 # The router keeps the old credentials until a change is confirmed.
 (umask 077 && echo sesame >"$work/key")
 for old in "url: 'http://ann:sesame@127.0.0.1:$c'" \
