@@ -11,11 +11,14 @@
 /* For the same reason, a larger body is identified by its size and its ends. */
 #define SCAN_BYTES_MAX	((size_t)8 << 20)
 #define END_BYTES	4096
+/* Shorter texts are all considered to have the same size. */
+#define SHORT_BYTES	1024
 
 enum part {
 	PART_AS_IT_IS,
 	PART_NONE,		/* ignored */
 	PART_CONTENT,		/* only its presence and type count */
+	PART_UNMEASURED,	/* likewise, and also its rough size */
 	PART_MESSAGES,
 	PART_OPTIONS
 };
@@ -31,6 +34,15 @@ static const struct {
 	{ "\"system\"", PART_CONTENT },
 	{ "\"suffix\"", PART_CONTENT },
 	{ "\"context\"", PART_CONTENT },
+	{ "\"instructions\"", PART_CONTENT },
+	{ "\"previous_response_id\"", PART_CONTENT },
+	{ "\"query\"", PART_UNMEASURED },
+	{ "\"documents\"", PART_UNMEASURED },
+	{ "\"texts\"", PART_UNMEASURED },
+	{ "\"content\"", PART_UNMEASURED },
+	{ "\"input_prefix\"", PART_UNMEASURED },
+	{ "\"input_suffix\"", PART_UNMEASURED },
+	{ "\"input_extra\"", PART_UNMEASURED },
 	{ "\"options\"", PART_OPTIONS },
 	{ "\"seed\"", PART_NONE },
 	{ "\"user\"", PART_NONE },
@@ -60,11 +72,19 @@ part_of(struct json_part key)
 {
 	size_t i;
 
-#pragma GCC unroll 16
+#pragma GCC unroll 32
 	for (i = 0; i < ARRAY_SIZE(parts); i++)
 		if (json_part_reads(key, parts[i].name))
 			return parts[i].part;
 	return PART_AS_IT_IS;
+}
+
+static uint64_t
+type_of(struct json_part value)
+{
+	unsigned char first = (unsigned char)value.at[0];
+
+	return first >= '0' && first <= '9' ? '0' : first;
 }
 
 /* Return the type of a value and, for a list, that of its first element. */
@@ -73,14 +93,27 @@ kind_of(struct json_part value)
 {
 	struct json_part none, first;
 	struct json_scan scan;
-	uint64_t kind = (unsigned char)value.at[0];
+	uint64_t kind = type_of(value);
 
-	if (kind >= '0' && kind <= '9')
-		return '0';
 	if (kind == '[' && json_scan_begin(&scan, value, '[') == 0 &&
 	    json_scan_next(&scan, &none, &first) > 0)
-		kind = kind << 8 | (unsigned char)first.at[0];
+		kind = kind << 8 | type_of(first);
 	return kind;
+}
+
+/*
+ * The scheduler compares the lengths of prompts, but does not measure the texts
+ * of a request without one.  Distinguish those by powers of two, so that a text
+ * that is too long for the server does not count against the backend.
+ */
+static uint64_t
+size_class_of(struct json_part value)
+{
+	uint64_t class = 0;
+
+	for (size_t left = value.length / SHORT_BYTES; left > 0; left /= 2)
+		class++;
+	return class;
 }
 
 /* Map a feature of a message to one bit, so that repetitions do not count. */
@@ -140,6 +173,9 @@ hash_member(struct json_part key, struct json_part value, bool option)
 		return 0;
 	case PART_CONTENT:
 		return hash_mix(hash ^ kind_of(value));
+	case PART_UNMEASURED:
+		return hash_mix(hash_mix(hash ^ kind_of(value)) ^
+		    size_class_of(value));
 	case PART_MESSAGES:
 		return hash_mix(hash ^ bits_of_messages(value));
 	case PART_OPTIONS:

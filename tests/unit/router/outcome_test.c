@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/util.h"
 #include "router/protocol/outcome.h"
 #include "router/protocol/request_fields.h"
 #include "tests/unit/suite.h"
@@ -212,6 +213,35 @@ similar_requests_have_same_shape(void)
 }
 
 static void
+text_of_other_endpoints_is_ignored(void)
+{
+	static const char *const pairs[][2] = {
+		{ "{\"query\":\"a\",\"documents\":[\"b\"]}",
+		    "{\"query\":\"c\",\"documents\":[\"d\",\"e\"]}" },
+		{ "{\"texts\":[\"a\"]}", "{\"texts\":[\"b\"]}" },
+		{ "{\"input_prefix\":\"a\",\"input_suffix\":\"b\"}",
+		    "{\"input_prefix\":\"c\",\"input_suffix\":\"d\"}" },
+		{ "{\"input_extra\":[{\"text\":\"a\"}]}",
+		    "{\"input_extra\":[{\"text\":\"b\"}]}" },
+		{ "{\"content\":\"a\"}", "{\"content\":\"b\"}" },
+		{ "{\"instructions\":\"a\"}", "{\"instructions\":\"b\"}" },
+		{ "{\"previous_response_id\":\"resp_1\"}",
+		    "{\"previous_response_id\":\"resp_2\"}" },
+		{ "{\"prompt\":[1,2]}", "{\"prompt\":[30,4]}" },
+	};
+	char large[4096];
+
+	for (size_t i = 0; i < ARRAY_SIZE(pairs); i++)
+		CU_ASSERT_EQUAL(shape(pairs[i][0]), shape(pairs[i][1]));
+	CU_ASSERT_NOT_EQUAL(shape("{\"documents\":[\"a\"]}"),
+	    shape("{\"documents\":[]}"));
+	CU_ASSERT_NOT_EQUAL(shape("{\"prompt\":[1]}"),
+	    shape("{\"prompt\":[-1]}"));
+	snprintf(large, sizeof(large), "{\"documents\":[\"%4000s\"]}", "a");
+	CU_ASSERT_NOT_EQUAL(shape("{\"documents\":[\"a\"]}"), shape(large));
+}
+
+static void
 spacing_does_not_change_the_outcome(void)
 {
 	CU_ASSERT_EQUAL(of_stream(CHUNK("a") "data:[DONE]\n\n"), TICKET_DONE);
@@ -320,6 +350,8 @@ static const struct suite_test tests[] = {
 	    server_message_reduced_to_one_line },
 	{ "similar requests have the same shape",
 	    similar_requests_have_same_shape },
+	{ "the text of other endpoints does not change the shape",
+	    text_of_other_endpoints_is_ignored },
 	{ "a long message is truncated", long_message_truncated },
 };
 
