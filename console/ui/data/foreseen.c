@@ -99,7 +99,7 @@ foreseen_scale(const struct ui_data *data, const struct graph *graph, int curve)
 	enum unit unit = graph_unit(&graph->curves[curve]);
 	struct scale scale = graph_scale(graph, curve);
 	struct foreseen foreseen;
-	double max = scale.high;
+	double min = scale.low, max = scale.high;
 	int i;
 
 	for (i = 0; i < graph->count; i++) {
@@ -107,16 +107,20 @@ foreseen_scale(const struct ui_data *data, const struct graph *graph, int curve)
 		    find_prediction(data, &graph->curves[i]) == NULL)
 			continue;
 		foreseen = foreseen_curve(data, graph, i);
-		if (!isnan(foreseen.limit))
+		if (!isnan(foreseen.limit)) {
+			min = fmin(min, foreseen.limit);
 			max = fmax(max, foreseen.limit);
-		else if (foreseen.forecast.known && graph->now < graph->columns)
+		} else if (foreseen.forecast.known &&
+		    graph->now < graph->columns) {
 			max = fmax(max, forecast_at(&foreseen.forecast,
 			    graph->columns - 1).max);
+		}
 	}
-	if (max <= scale.high)
+	if (min >= scale.low && max <= scale.high)
 		return scale;
-	return scale.logarithmic ? scale_make_logarithmic(2 * scale.low, max) :
-	    scale_make(scale.low, max, unit);
+	return scale.logarithmic ?
+	    scale_make_logarithmic(min < scale.low ? min : 2 * scale.low, max) :
+	    scale_make(min, max, unit);
 }
 
 #define SHARE		3	/* fit the last third of the columns */

@@ -216,6 +216,27 @@ graph_shows_limit_and_crossing(void)
 }
 
 static void
+graph_includes_limit_below_curve(void)
+{
+	struct graph *graph = &stage.ui.graph;
+	struct history_curve *data = &graph->curves[0].data;
+	int columns;
+
+	open_stage();
+	predict("predicted.gpu.thermal", "n03", "gpu/0");
+	columns = graph_columns(graph, stage.ui.width, stage.ui.glyphs);
+	graph_settle(graph, columns, FIXTURE_NOW_NS / 1000000000);
+	*data = (struct history_curve){ .count = graph->now,
+	    .columns = calloc((size_t)columns, sizeof(*data->columns)) };
+	for (int i = 0; i < data->count; i++)
+		data->columns[i] = (struct history_column){ 90, 90.5, 91 };
+	CU_ASSERT(foreseen_scale(&stage.data, graph, 0).low <= 88);
+	stage_draw(&stage);
+	CU_ASSERT_TRUE(stage_shows(&stage, "limit 88C"));
+	stage_close(&stage);
+}
+
+static void
 graph_leaves_space_for_prediction(void)
 {
 	struct graph *graph = &stage.ui.graph;
@@ -402,6 +423,8 @@ static const struct suite_test tests[] = {
 	{"usage is shown and regrouped", usage_is_shown_and_regrouped},
 	{ "a graph shows the limit and the expected crossing",
 	    graph_shows_limit_and_crossing },
+	{ "a graph includes a limit that is below its curve",
+	    graph_includes_limit_below_curve },
 	{"the forecast is requested once per time range",
 	    forecast_requested_once_per_time_range},
 	{"rows lead to their node, and a filter finds the rest",
