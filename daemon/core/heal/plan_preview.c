@@ -112,6 +112,18 @@ note_credit(json_t *notes, const struct cluster_state *state,
 	}
 }
 
+static bool
+has_undo_step(const struct cluster_state *state, const struct row_step *done)
+{
+	const struct row_step *step;
+
+	for (int64_t n = done->n + 1;
+	    (step = state_step(state, done->plan, n)) != NULL; n++)
+		if (step->undo_of == done->n + 1)
+			return true;
+	return false;
+}
+
 json_t *
 plan_preview_rollback(const struct cluster_state *state, int64_t id,
     const struct changes *changes)
@@ -122,7 +134,7 @@ plan_preview_rollback(const struct cluster_state *state, int64_t id,
 	const struct operation *operation;
 	const struct row_step *step;
 	json_t *notes = json_array();
-	int64_t n, noted = OPERATION_WATCH;
+	int64_t n, noted = OPERATION_NONE;
 
 	if (strategy == NULL || changes->result.reply != REPLY_OK)
 		return notes;
@@ -131,6 +143,9 @@ plan_preview_rollback(const struct cluster_state *state, int64_t id,
 		operation = operation_find(step->operation);
 		if (step->phase != STEP_PHASE_ACT || step->begin_ms == 0 ||
 		    step->operation == noted || operation == NULL)
+			continue;
+		/* A read-only operation leaves nothing to undo. */
+		if (operation->idempotence == 0 || has_undo_step(state, step))
 			continue;
 		noted = step->operation;
 		(void)json_array_append_new(notes, json_sprintf(

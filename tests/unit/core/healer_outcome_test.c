@@ -558,6 +558,32 @@ a_rollback_preview_warns_of_its_limits(void)
 }
 
 static void
+a_rollback_preview_names_only_lasting_steps(void)
+{
+	static const enum operation_number operations[] = {
+		OPERATION_REPAIR_CHECK, OPERATION_QUARANTINE,
+		OPERATION_BACKEND_RESTART };
+	struct changes changes = { .result.reply = REPLY_OK };
+	json_t *warnings;
+
+	begin(FEATURE_NEWEST);
+	put(ROW_TABLE_PLAN, &(struct row_plan){ .id = 6,
+	    .strategy = STRATEGY_BACKEND_RECOVER });
+	for (int n = 0; n < 3; n++)
+		put(ROW_TABLE_STEP, &(struct row_step){ .plan = 6, .n = n,
+		    .phase = STEP_PHASE_ACT, .operation = operations[n],
+		    .begin_ms = 1000, .target = "n2/a" });
+	put(ROW_TABLE_STEP, &(struct row_step){ .plan = 6, .n = 3, .undo_of = 2,
+	    .phase = STEP_PHASE_RESTORE, .operation = OPERATION_RELEASE });
+	warnings = plan_preview_rollback(door.state, 6, &changes);
+	CU_ASSERT_EQUAL(json_array_size(warnings), 1);
+	CU_ASSERT_STRING_EQUAL(json_string_value(json_array_get(warnings, 0)),
+	    "backend.restart of n2/a cannot be undone");
+	json_decref(warnings);
+	end();
+}
+
+static void
 a_superseded_plan_has_a_replacement(void)
 {
 	begin(FEATURE_NEWEST);
@@ -703,6 +729,8 @@ static const struct suite_test tests[] = {
 	    an_operators_pull_succeeds_once_listed },
 	{ "a rollback preview warns of its limits",
 	    a_rollback_preview_warns_of_its_limits },
+	{ "a rollback preview names only the steps that last",
+	    a_rollback_preview_names_only_lasting_steps },
 	{ "a fault's text follows the finding",
 	    a_fault_text_follows_the_finding },
 	{ "a plan is blamed only for what it can cause",
