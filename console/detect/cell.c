@@ -3,6 +3,7 @@
 #include "lib/util.h"
 #include "lib/words.h"
 
+#include <arpa/inet.h>
 #include <ctype.h>
 #include <errno.h>
 #include <math.h>
@@ -115,6 +116,14 @@ cell_number(const char *text, char mark, double *value)
 	*value = strtod(plain, &end);
 	return end != plain && *end == '\0' && isfinite(*value) ?
 	    unit_size(text + (*text == ' ')) : 0;
+}
+
+bool
+cell_is_address(const char *text)
+{
+	struct in_addr address;
+
+	return inet_pton(AF_INET, text, &address) == 1;
 }
 
 bool

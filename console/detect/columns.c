@@ -45,7 +45,7 @@ note_cell(struct table_column *column, struct column_changes *seen,
 	seen->changes += !first_row && hash != seen->previous;
 	seen->at_same_time += same_time && hash != seen->previous;
 	seen->previous = hash;
-	if (unit == 0)
+	if (unit == 0 || cell_is_address(cell))
 		return;
 	if (column->unit == 0) {
 		column->unit = unit;

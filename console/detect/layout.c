@@ -229,7 +229,8 @@ detect_decimal_mark(const struct table_layout *layout,
 		for (size_t i = 0; i < record->count; i++) {
 			const char *cell = record->cells[i];
 
-			if (i == layout->time || !is_number(cell))
+			if (i == layout->time || !is_number(cell) ||
+			    cell_is_address(cell))
 				continue;
 			if (cell_mark(cell) != 0)
 				return cell_mark(cell);

@@ -25,6 +25,11 @@ char	cell_mark(const char *text);
  * not a number.  The value is stored as written.
  */
 double	cell_number(const char *text, char mark, double *value);
+/*
+ * Return true for an IPv4 address.  One such as "192.168.178.101" is also a
+ * valid number, so it is no evidence for the format or type of a column.
+ */
+bool	cell_is_address(const char *text);
 /* Return true if the cell is empty or a placeholder such as "NaN" or "n/a". */
 bool	cell_unknown(const char *text);
 

@@ -66,6 +66,8 @@ sed -E '2,$s/,/000,/' plain.csv | same "milliseconds"
 sed '1s/^/Report,,\n\n# a, b, c, d, e\n/; $a Sum,1,2,3' plain.csv |
     same "title and sums"
 sed '1s/$/,host/; 2,$s/$/,"n1, rack 2"/' plain.csv | same "a column of text"
+awk -F, -v OFS=, '{ $1 = $1 (NR > 1 ? ",192.168.178.101" : ",host") }
+    NR > 1 && NR % 9 { $2 = $2 "0" } 1' plain.csv | same "an IP address"
 sed '400i time,load,bytes,sent_total' plain.csv | same "joined files"
 sed '400i time,load,bytes,sent_total' plain.csv |
     sed 's/^time/\xef\xbb\xbf&/' | same "joined files with a BOM each"
@@ -113,6 +115,8 @@ two 'Time,instance,Value' '%d,n%d,%.2f%.0s' | sort -s -t, -k2,2 |
 two 'time,gpu,load' '%d,%d,%.2f%.0s' | awk -F, -v OFS=, '
     $2 == 0 && $3 > 50 { $3 = 22 } $2 == 1 { $3 = 100 - $3 } 1' |
     apart 'load{gpu=1}'
+two 'time,host,load' '%d,192.168.178.10%d,%.3f%.0s' | sort -rs -t, -k2,2 |
+    apart 'load{host=192.168.178.100}'
 two 'time,rack,load' '%d,r%d,%.2f%.0s' | apart 'load{rack=r0}'
 two 'timestamp, power' '%d.12%d, %.2f%.0s' | detect 2>&1 |
     finds '864 rows share their time' || fail "mixed series are not reported"
