@@ -314,7 +314,37 @@ journal_keeps_start_time_until_next_boot(void)
 	host_remove("journal");
 }
 
+/* A message as release 0.11.0 writes it, without the closing brace. */
+#define RELEASED_MESSAGE "{\"type\":\"dispatch\",\"plan\":7,\"step\":1," \
+	"\"attempt\":1,\"token\":12,\"timeout_ms\":0,\"code\":0,"	\
+	"\"op\":\"backend.restart\",\"node\":\"n1\",\"target\":\"n1/a\"," \
+	"\"argument\":\"\",\"text\":\"\""
+
+static void
+journal_is_compatible_with_older_versions(void)
+{
+	static struct journal journal;
+
+	host_reset();
+	host_put("/proc/sys/kernel/random/boot_id", "b\n");
+	host_write("journal", "accepted " RELEASED_MESSAGE "}\n"
+	    "started " RELEASED_MESSAGE "}\n");
+	CU_ASSERT_FATAL(journal_open(&journal, host_scratch) == 0 &&
+	    journal.job_count == 1);
+	CU_ASSERT_EQUAL(journal.jobs[0].state, JOB_STARTED);
+	CU_ASSERT_EQUAL(journal.jobs[0].started_ms, 0);
+	CU_ASSERT_EQUAL(journal_fence(&journal, "n1/a"), 12);
+	/* An older version accepts further members, but no other change. */
+	CU_ASSERT_EQUAL(journal_start(&journal, journal.jobs, 4321), 0);
+	CU_ASSERT(str_has_suffix(host_read("journal"), "\nstarted "
+	    RELEASED_MESSAGE ",\"started_ms\":4321,\"boot\":\"b\"}\n"));
+	journal_close(&journal);
+	host_remove("journal");
+}
+
 const struct suite_test stores_tests[] = {
+	{ "the journal is compatible with older versions",
+	    journal_is_compatible_with_older_versions },
 	{ "the journal keeps a start time until the next boot",
 	    journal_keeps_start_time_until_next_boot },
 	{ "a damaged file is replaced or kept",
