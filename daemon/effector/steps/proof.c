@@ -163,7 +163,7 @@ proof_models(const struct config_backend_entry *backend,
 				continue;
 			if (str_extend(models, PROOF_MODELS, "%s%s",
 			    models[0] == '\0' ? "" : " ", name) != 0)
-				break;
+				continue;
 		}
 	json_decref(object);
 }

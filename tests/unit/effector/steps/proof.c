@@ -215,7 +215,21 @@ benchmark_measures_and_rates_the_output(void)
 	    "/api/version /api/generate /api/embed*21 /api/ps");
 }
 
+static void
+model_that_does_not_fit_is_skipped(void)
+{
+	char models[PROOF_MODELS], script[sizeof(world.script)];
+
+	str_setf(script, sizeof(script), "/api/ps 200 {'models':"
+	    "[{'name':'a'},{'name':'%0*d'},{'name':'b'}]};", PROOF_MODELS, 0);
+	world_reset(script);
+	proof_models(&world_backend, models);
+	EXPECT_TEXT(models, "a b");
+}
+
 const struct suite_test proof_tests[] = {
+	{ "a model that does not fit is skipped",
+	    model_that_does_not_fit_is_skipped },
 	{ "Ollama must generate with one of its models",
 	    ollama_must_generate_with_one_model },
 	{ "another server gets the request that it serves",
