@@ -581,6 +581,8 @@ static void
 steps_run_after_start_with_invalid_configuration(void)
 {
 	begin();
+	/* A task that is still being spawned would keep the old socket open. */
+	carry_out("exit 0");
 	kill_effector();
 	parent_copy = memfd_create("configuration", MFD_CLOEXEC |
 	    MFD_ALLOW_SEALING);
