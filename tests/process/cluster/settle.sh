@@ -315,12 +315,9 @@ begin_unconfirmed() {
 	write_configuration "$node"
 	await 120 "a reload of $node" \
 	    ctl "$node" config reload --confirm-within 2s
-	await 120 "the rollback" lacks_trial
+	# Another reload is refused until the rollback.
 	wanted[$name]=$before
 	reload "$node"
-}
-lacks_trial() {
-	has "$node" config '.text | contains("name: trial") | not'
 }
 
 begin_invalid_file() {
