@@ -1,10 +1,10 @@
 #include "effector/builtin.h"
 #include "effector/hook.h"
-#include "lib/file.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "plan/terms.h"
 #include "process/child.h"
+#include "process/config_copy.h"
 #include "rules/plan.h"
 #include "text/stored/legacy_text.h"
 
@@ -15,13 +15,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
-
-#define COPY_SEALS	(F_SEAL_SHRINK | F_SEAL_GROW | F_SEAL_WRITE)
 
 /* The last valid configuration.  It can hold passwords, so it has no file. */
 static int config_copy = -1;
@@ -149,9 +146,7 @@ load_text(const char *path, const char *text, size_t length)
 void
 act_adopt_configuration(void)
 {
-	int seals = fcntl(CHILD_SOCKETS_FD, F_GET_SEALS);
-
-	if (seals != -1 && (seals & COPY_SEALS) == COPY_SEALS)
+	if (config_copy_is_sealed(CHILD_SOCKETS_FD))
 		config_copy = fcntl(CHILD_SOCKETS_FD, F_DUPFD_CLOEXEC,
 		    CHILD_SOCKETS_FD + 1);
 }
@@ -170,14 +165,9 @@ act_save_configuration(const char *path)
 		/* An outdated copy could start a server that was removed. */
 		if (config_copy != -1)
 			close(config_copy);
-		config_copy = memfd_create("configuration",
-		    MFD_CLOEXEC | MFD_ALLOW_SEALING);
-		if (config_copy != -1 &&
-		    (file_write_all(config_copy, text, length) != 0 ||
-		    fcntl(config_copy, F_ADD_SEALS, COPY_SEALS) != 0)) {
-			close(config_copy);
+		config_copy = config_copy_create(text, length);
+		if (config_copy < 0)
 			config_copy = -1;
-		}
 	}
 	config_free(config);
 	config_errors_free(&errors);
@@ -207,12 +197,12 @@ load_copy(const char *path)
 struct config *
 act_inherit_configuration(const char *path, bool *uses_copy)
 {
-	int seals = fcntl(ACT_COPY_FD, F_GET_SEALS);
+	bool has_copy = config_copy_is_sealed(ACT_COPY_FD);
 	struct config *config = act_configuration(path);
 
 	if (uses_copy != NULL)
 		*uses_copy = config == NULL;
-	if (seals == -1 || (seals & COPY_SEALS) != COPY_SEALS)
+	if (!has_copy)
 		return config;
 	if (config == NULL)
 		config = load_copy(path);

@@ -28,17 +28,24 @@ config_copy_create(const char *text, size_t length)
 	return error;
 }
 
+bool
+config_copy_is_sealed(int fd)
+{
+	int seals = fcntl(fd, F_GET_SEALS);
+
+	return seals != -1 && (seals & SEALS) == SEALS;
+}
+
 char *
 config_copy_receive(const struct child_options *options, size_t *length)
 {
 	int fd = CHILD_SOCKETS_FD +
 	    (int)(options->client_sockets + options->peer_sockets);
-	int seals = fcntl(fd, F_GET_SEALS);
 	struct stat status;
 	char *text = NULL;
 
 	/* Without droverd, the descriptor may be closed or have another use. */
-	if (seals == -1 || (seals & SEALS) != SEALS)
+	if (!config_copy_is_sealed(fd))
 		return NULL;
 	if (fstat(fd, &status) == 0) {
 		*length = (size_t)status.st_size;

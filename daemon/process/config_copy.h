@@ -7,12 +7,15 @@
 #ifndef DROVER_PROCESS_CONFIG_COPY_H
 #define DROVER_PROCESS_CONFIG_COPY_H
 
+#include <stdbool.h>
 #include <stddef.h>
 
 #include "process/child.h"
 
 /* Return a close-on-exec descriptor with the text, or a negative errno. */
 int	config_copy_create(const char *text, size_t length);
+/* Return whether a descriptor can be a copy, which nobody can change. */
+bool	config_copy_is_sealed(int fd);
 /*
  * Read and close the copy that this process has inherited.  Call this once,
  * before opening any file.  Returns the text, which the caller frees, or NULL
