@@ -39,6 +39,7 @@ gaps_silence(enum drover_core_table table, void *row, bool down)
 {
 	struct drover_backend_row *backend = row;
 	struct drover_model_row *model = row;
+	struct drover_process_row *process = row;
 
 	if (table == DROVER_TABLE_ROUTE || table == DROVER_TABLE_QUEUE ||
 	    table == DROVER_TABLE_WORKER || table == DROVER_TABLE_GPU_PROCESS)
@@ -51,6 +52,8 @@ gaps_silence(enum drover_core_table table, void *row, bool down)
 	if (down && table == DROVER_TABLE_MODEL &&
 	    model->state != DROVER_MODEL_STATE_STORED)
 		model->state = DROVER_MODEL_STATE_UNKNOWN;
+	if (down && table == DROVER_TABLE_PROCESS)
+		process->state = DROVER_PROCESS_STATE_UNKNOWN;
 }
 
 /* Columns never move, so the rows of another version differ only in length. */

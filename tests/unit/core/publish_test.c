@@ -261,7 +261,20 @@ events_are_valid_utf8(void)
 	end();
 }
 
+static void
+processes_of_down_node_are_unknown(void)
+{
+	struct drover_process_row row = { .state = DROVER_PROCESS_STATE_UP };
+
+	gaps_silence(DROVER_TABLE_PROCESS, &row, false);
+	CU_ASSERT_EQUAL(row.state, DROVER_PROCESS_STATE_UP);
+	gaps_silence(DROVER_TABLE_PROCESS, &row, true);
+	CU_ASSERT_EQUAL(row.state, DROVER_PROCESS_STATE_UNKNOWN);
+}
+
 static const struct suite_test tests[] = {
+	{ "the processes of a down node are unknown",
+	    processes_of_down_node_are_unknown },
 	{ "events are valid UTF-8", events_are_valid_utf8 },
 	{ "a segment grows with any table", segment_grows_with_any_table },
 	{ "a large cluster has all of its models",
