@@ -189,15 +189,35 @@ check_value(const struct option *option, const char *word,
 	return error->message[0] == '\0';
 }
 
+/*
+ * getopt_long() reports only the first byte of a multibyte character.  It has
+ * not finished that word, so the rest of the character is in argv[optind].
+ */
 static void
-describe_error(int code, const char *word, const struct option *options,
+format_unknown_letter(char *text, size_t size, const char *unfinished)
+{
+	const char *start = NULL, *end;
+	char letter[8] = { '-', (char)optopt };
+
+	if ((unsigned char)optopt >= 0xc0 && unfinished[0] == '-')
+		start = strchr(unfinished, optopt);
+	if (start != NULL) {
+		end = start;
+		(void)text_next(&end);
+		str_fmt(letter, sizeof(letter), "-%.*s", (int)(end - start),
+		    start);
+	}
+	text_clean(text, size, letter);
+}
+
+static void
+describe_error(int code, int argc, char **argv, const struct option *options,
     struct usage_error *error)
 {
-	const char letter[] = { '-', (char)optopt, '\0' };
 	const char *why = "no such option";
 	char clean[64];
 
-	text_clean(clean, sizeof(clean), word);
+	text_clean(clean, sizeof(clean), argv[optind - 1]);
 	clean[strcspn(clean, "=")] = '\0';
 	if (code == ':')
 		why = "option requires an argument";
@@ -206,7 +226,8 @@ describe_error(int code, const char *word, const struct option *options,
 	else if (find_code(options, optopt) != NULL)
 		why = "option takes no argument";
 	else
-		text_clean(clean, sizeof(clean), letter);
+		format_unknown_letter(clean, sizeof(clean),
+		    optind < argc ? argv[optind] : "");
 	str_fmt(error->message, sizeof(error->message), "%s: %s", clean, why);
 }
 
@@ -232,7 +253,7 @@ usage_next(const char *prefix, int argc, char **argv,
 	opterr = 0;
 	code = getopt_long(argc, argv, letters, options, NULL);
 	if (code == '?' || code == ':') {
-		describe_error(code, argv[optind - 1], options, error);
+		describe_error(code, argc, argv, options, error);
 		return '?';
 	}
 	option = find_code(options, code);

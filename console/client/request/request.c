@@ -15,6 +15,8 @@
 #include "when.h"
 
 #define JOINED_BYTES	4096
+/* The API accepts no longer name in the path of a URL. */
+#define PATH_NAME_MAX	255
 
 /* The actions and the members of their request bodies. */
 static const struct {
@@ -196,7 +198,8 @@ set_joined(json_t *body, const char *member, const struct verb_call *call,
 		if (str_extend(joined, sizeof(joined), "%s%s",
 		    i > first ? " " : "", call->arguments[i]) != 0) {
 			str_fmt(diagnostic, VERB_DIAGNOSTIC_BYTES,
-			    "%s is too long", member);
+			    "%s is too long: at most %d bytes", member,
+			    JOINED_BYTES - 1);
 			return -EINVAL;
 		}
 	}
@@ -370,6 +373,35 @@ fill_request(struct verb_request *request, const struct verb_call *call,
 	return error == 0 ? set_options(request, call, diagnostic) : error;
 }
 
+/* Blame the longest of the values that the URL contains. */
+static void
+report_long_url(const struct verb_call *call,
+    char diagnostic[VERB_DIAGNOSTIC_BYTES])
+{
+	size_t longest = call->count > 0 ? strlen(call->arguments[0]) : 0;
+	enum verb_option blamed = VERB_OPTIONS;
+	char name[32];
+
+	for (enum verb_option i = 0; i < VERB_OPTIONS; i++) {
+		if (verb_options[i].place != VERB_PLACE_QUERY ||
+		    call->options[i] == NULL ||
+		    strlen(call->options[i]) <= longest)
+			continue;
+		longest = strlen(call->options[i]);
+		blamed = i;
+	}
+	if (blamed == VERB_OPTIONS)
+		str_fmt(diagnostic, VERB_DIAGNOSTIC_BYTES, "%s: the argument "
+		    "\"%s\" is too long: the API accepts at most %d bytes",
+		    call->verb->name, verb_argument(call->verb, 0, name),
+		    PATH_NAME_MAX);
+	else
+		str_fmt(diagnostic, VERB_DIAGNOSTIC_BYTES, "%s: --%s is too "
+		    "long: the request's URL can have at most %d bytes",
+		    call->verb->name, verb_options[blamed].name,
+		    VERB_TARGET_BYTES - 1);
+}
+
 int
 verb_request(struct verb_request *request, const struct verb_call *call,
     char diagnostic[VERB_DIAGNOSTIC_BYTES])
@@ -392,8 +424,7 @@ verb_request(struct verb_request *request, const struct verb_call *call,
 	if (error == 0)
 		return 0;
 	if (error == -ENAMETOOLONG)
-		str_fmt(diagnostic, VERB_DIAGNOSTIC_BYTES,
-		    "the name is too long");
+		report_long_url(call, diagnostic);
 	if (error == -ENOMEM)
 		str_fmt(diagnostic, VERB_DIAGNOSTIC_BYTES, "out of memory");
 	verb_request_release(request);

@@ -225,6 +225,9 @@ errors_reported_in_one_line(void)
 		{ "drain n1 -reason=x",
 		    "-reason=x: no such option; did you mean --reason=x?" },
 		{ "drain n1 -xy", "-x: no such option" },
+		{ "-\xc3\xa9", "-\xc3\xa9: no such option" },
+		{ "drain n1 -y\xe2\x82\xacx", "-\xe2\x82\xac: no such option" },
+		{ "nodes -\xc3", "-\xef\xbf\xbd: no such option" },
 		{ "drain n1 --yes=no", "--yes: option takes no argument" },
 		{ "rollout all --model a", "--models cannot be used with "
 		    "rollout; did you mean --check-model?" },
@@ -409,6 +412,26 @@ names_are_encoded_into_one_segment(void)
 }
 
 static void
+long_value_is_named_with_its_limit(void)
+{
+	char value[VERB_TARGET_BYTES] = "";
+	struct verb_request request;
+	struct line line;
+
+	memset(value, 'a', sizeof(value) - 1);
+	CU_ASSERT_EQUAL_FATAL(read_line(&line, "key put a", NULL), 0);
+	line.call.arguments = (char *[]){ value };
+	CU_ASSERT_EQUAL(verb_request(&request, &line.call, complaint), -EINVAL);
+	CU_ASSERT_STRING_EQUAL(complaint, "key put: the argument \"name\" is "
+	    "too long: the API accepts at most 255 bytes");
+	CU_ASSERT_EQUAL_FATAL(read_line(&line, "usage --by key", NULL), 0);
+	line.call.options[VERB_OPTION_BY] = value;
+	CU_ASSERT_EQUAL(verb_request(&request, &line.call, complaint), -EINVAL);
+	CU_ASSERT_STRING_EQUAL(complaint, "usage: --by is too long: the "
+	    "request's URL can have at most 2047 bytes");
+}
+
+static void
 text_that_is_not_utf_8_is_refused(void)
 {
 	struct verb_request request;
@@ -448,6 +471,8 @@ static const struct suite_test tests[] = {
 	    words_after_two_dashes_arguments },
 	{ "names are encoded into one segment",
 	    names_are_encoded_into_one_segment },
+	{ "a long value is named with its limit",
+	    long_value_is_named_with_its_limit },
 	{ "text that is not UTF-8 is refused",
 	    text_that_is_not_utf_8_is_refused },
 	{ "request IDs are unique", request_ids_unique },
