@@ -69,7 +69,9 @@ handle_allowed(struct request *request, const char *model)
 	if (alias_attach(request, model))
 		return alias_select(request);
 	if (str_copy(request->model, sizeof(request->model), model) != 0) {
-		response_error(request, 404, "the model name is too long");
+		str_fmt(why, sizeof(why), "the model name is too long: at most "
+		    "%zu bytes", sizeof(request->model) - 1);
+		response_error(request, 404, why);
 		return false;
 	}
 	if (alias_hosted_part(model) != NULL) {

@@ -8,6 +8,8 @@
 #include "router/protocol/request_fields.h"
 #include "rules/line.h"
 
+_Static_assert(SCHEDULE_MODEL_BYTES == 256, "a message states the limit");
+
 #define TYPE		"multipart/form-data"
 #define LINE_END	"\r\n"
 #define BOUNDARY_BYTES	70	/* RFC 2046 */
@@ -281,7 +283,7 @@ multipart_read(struct request_fields *fields, const char *type,
 		return 400;
 	model = values[MODEL];
 	if (model.length >= sizeof(fields->model)) {
-		*why = "the model name is too long";
+		*why = "the model name is too long: at most 255 bytes";
 		return 404;
 	}
 	if (model.length > 0 && !line_is_valid(model.at, model.length)) {

@@ -11,6 +11,8 @@
 #include "router/protocol/request_fields.h"
 #include "rules/line.h"
 
+_Static_assert(SCHEDULE_MODEL_BYTES == 256, "a message states the limit");
+
 /* The number of messages that are searched for the first user message. */
 #define FIRST_MESSAGES_MAX	8
 
@@ -258,7 +260,7 @@ parse_model(char model[SCHEDULE_MODEL_BYTES], struct json_part part,
 		length = json_part_text(part, model, SCHEDULE_MODEL_BYTES);
 	if (length == -ENAMETOOLONG) {
 		model[0] = '\0';
-		*why = "the model name is too long";
+		*why = "the model name is too long: at most 255 bytes";
 		return 404;
 	}
 	if (length > 0 && line_is_valid(model, (size_t)length))

@@ -79,7 +79,9 @@ must_give 404 /v1/load_lora_adapter -d '{"lora_name": "m"}'
 must_give 200 /v1/load_lora_adapter -d '{"model": "m"}'
 
 must_give 404 "/v1/models/$(printf 'm%.0s' {1..300})"
-must_say 'the model name is too long'
+must_say 'the model name is too long: at most 255 bytes'
+must_give 404 /v1/completions -d "{\"model\": \"$(printf 'm%.0s' {1..256})\"}"
+must_say 'the model name is too long: at most 255 bytes'
 
 # Each request differs, so that only the ID can lead to the right backend.
 must_give 200 /v1/responses "${ann[@]}" -d '{"model": "s", "input": "a"}'
