@@ -211,6 +211,17 @@ report_refusal(const struct verb_action *action, const json_t *document)
 	return refusal_status(number);
 }
 
+/* Print only the warnings of a response or a preview. */
+static void
+report_warnings(const json_t *document)
+{
+	json_t *warnings = json_pack("{s:O*}", "warnings",
+	    json_object_get(document, "warnings"));
+
+	report_moves(stderr, warnings);
+	json_decref(warnings);
+}
+
 static void
 print_result(const struct verb_action *action, const json_t *document)
 {
@@ -245,6 +256,9 @@ print_result(const struct verb_action *action, const json_t *document)
 	} else {
 		report_done(stdout, &action->options,
 		    action->request.body, document);
+		if (action->options.call.verb->id == VERB_KEY_REVOKE &&
+		    fflush(stdout) == 0)
+			report_warnings(document);
 		if (action->options.call.verb->id == VERB_CLUSTER_INIT)
 			report_cluster(document);
 		if (action->options.call.verb->id == VERB_CLUSTER_REMOVE)
@@ -422,17 +436,6 @@ confirm_by_name(struct verb_action *action)
 	return build_request(action);
 }
 
-/* Only a preview names the steps that a rollback cannot undo. */
-static void
-warn_of_rollback(const json_t *preview)
-{
-	json_t *warnings = json_pack("{s:O*}", "warnings",
-	    json_object_get(preview, "warnings"));
-
-	report_moves(stderr, warnings);
-	json_decref(warnings);
-}
-
 static int
 confirm_preview(struct verb_action *action, const json_t *document)
 {
@@ -443,7 +446,7 @@ confirm_preview(struct verb_action *action, const json_t *document)
 	/* A rollback may be urgent, so it prompts only for a last replica. */
 	if (action->options.call.verb->id == VERB_ROLLBACK &&
 	    number != NUMBER_LAST_COPY) {
-		warn_of_rollback(document);
+		report_warnings(document);
 		return 0;
 	}
 	report_moves(stderr, document);
@@ -509,7 +512,7 @@ preview_rollback(struct verb_action *action)
 
 	action->session->quiet = true;
 	if (fetch_preview(action, &document) == 0)
-		warn_of_rollback(document);
+		report_warnings(document);
 	action->session->quiet = quiet;
 	json_decref(document);
 }

@@ -9,6 +9,8 @@
 #include "text.h"
 
 #define PART_BYTES	256
+/* The refusal of a setting can list all the parameters of a section. */
+#define DETAIL_BYTES	512
 
 /* Advice for reply codes whose remedy is not obvious from their text. */
 static const struct {
@@ -129,6 +131,10 @@ choose_advice(const struct ctl_options *options, int number,
 	else if (number == NUMBER_ROLE && strcmp(role, "none") != 0)
 		str_fmt(advice, PART_BYTES, "%s requires the role %s",
 		    verb->name, role);
+	else if (number == NUMBER_BAD_NAME && verb->id == VERB_KEY_PUT &&
+	    options->call.options[VERB_OPTION_SUBJECT] == NULL)
+		str_fmt(advice, PART_BYTES, "if it is the subject of a JSON "
+		    "Web Token, add --subject");
 	else if (number == NUMBER_NOT_LEADER && name != NULL)
 		str_fmt(advice, PART_BYTES, "the leader is %s", clean);
 	else if (number == NUMBER_NO_CREDENTIALS ||
@@ -166,13 +172,13 @@ refusal_line(const struct ctl_options *options, const json_t *reply,
 {
 	json_int_t number = json_get_integer(reply, "number");
 	long long replacement = json_get_integer(result, "replaced_by");
-	char name[PART_BYTES], text[PART_BYTES], detail[PART_BYTES];
+	char name[PART_BYTES], text[PART_BYTES], detail[DETAIL_BYTES];
 	char advice[PART_BYTES], state[PART_BYTES];
 
 	get_text(result, "plan_state", state);
 	get_text(reply, "name", name);
 	get_text(reply, "text", text);
-	get_text(reply, "detail", detail);
+	text_clean(detail, sizeof(detail), json_get_text(reply, "detail"));
 	/*
 	 * Show the ID that was given; the detail of these replies adds nothing.
 	 */

@@ -103,6 +103,20 @@ print_simple_action(FILE *stream, const struct verb *verb, const char *name)
 	fprintf(stream, "%s: done", verb->name);
 }
 
+/* Say if a parameter's cluster-wide value does not have its full effect. */
+static const char *
+get_setting_caveat(const char *name)
+{
+	if (idle_parameter(name))
+		return ", and " IDLE_WORDS;
+	if (str_has_prefix(name, "router.") ||
+	    str_has_prefix(name, "circuit_breaker.") ||
+	    str_lists_word("fault_tolerance.retry_attempts "
+	    "fault_tolerance.circuit_breaker_enabled", name, strlen(name)))
+		return ", but each router uses only its configuration file";
+	return "";
+}
+
 static void
 print_action(FILE *stream, const struct ctl_options *options, json_int_t index)
 {
@@ -170,7 +184,7 @@ print_action(FILE *stream, const struct ctl_options *options, json_int_t index)
 		break;
 	case VERB_CONFIG_SET:
 		fprintf(stream, "%s is %s on all nodes%s", first, second,
-		    idle_parameter(first) ? ", and " IDLE_WORDS : "");
+		    get_setting_caveat(first));
 		break;
 	case VERB_ACCOUNT_PUT:
 		fprintf(stream, "account %s: %s", first, second);
@@ -212,6 +226,10 @@ report_done(FILE *stream, const struct ctl_options *options, const json_t *body,
 	if (options->call.verb->id == VERB_DRAIN &&
 	    list_word(response, "subject", model)[0] != '\0')
 		fprintf(stream, " once %s is ready on another node", model);
+	if (options->call.verb->id == VERB_KEY_PUT &&
+	    list_word(response, "key", model)[0] != '\0' &&
+	    strcmp(model, options->call.arguments[0]) != 0)
+		fprintf(stream, " under the name %s", model);
 	if (list_word(response, "missing", model)[0] != '\0')
 		fprintf(stream, ", but no backend has %s yet", model);
 	if (reason != NULL) {

@@ -15,6 +15,9 @@
 #include "rules/plan.h"
 #include "text/reply_detail.h"
 
+/* The refusal of a setting can list all the parameters of a section. */
+#define REFUSAL_DETAIL_BYTES	CONFIG_ERROR_BYTES
+
 static const struct {
 	enum entry_kind	entry;
 	enum api_named	named;
@@ -167,6 +170,22 @@ add_approvals(json_t *body, const struct api_action *action,
 		    json_integer(act_approvals_missing(result)));
 }
 
+/* Name the key, which may be derived from a subject, and add any warning. */
+static void
+add_key(json_t *body, const struct api_action *action,
+    const struct rules_result *result)
+{
+	if (!reply_is_done(result->reply))
+		return;
+	if (action->entry.kind == ENTRY_KEY_PUT)
+		json_object_set_new(body, "key",
+		    json_string(action->entry.targets[0]));
+	if (action->frees_subject)
+		json_object_set_new(body, "warnings", json_pack("[s]",
+		    "without its key, the subject is not blocked and has no "
+		    "limits; see drover-keys(7)"));
+}
+
 static json_t *
 outcome_body(struct api_action *action, const struct api_outcome *outcome)
 {
@@ -184,6 +203,7 @@ outcome_body(struct api_action *action, const struct api_outcome *outcome)
 	if (!reply_is_done(result->reply))
 		return add_replacement(body, action, result->reply);
 	add_approvals(body, action, result);
+	add_key(body, action, result);
 	if (action->entry.kind == ENTRY_PLAN_APPROVE)
 		act_add_retry(body, exchange_state(action->exchange), result);
 	if (action->entry.kind == ENTRY_CLUSTER_INIT)
@@ -329,7 +349,7 @@ parse_target(struct api_action *action)
 
 /* Validate a setting against the schema before it is replicated. */
 static enum reply
-check_setting(struct api_action *action, char detail[FIELDS_DETAIL_BYTES])
+check_setting(struct api_action *action, char detail[REFUSAL_DETAIL_BYTES])
 {
 	const struct api_provider *provider = &action->exchange->api->provider;
 
@@ -342,18 +362,27 @@ check_setting(struct api_action *action, char detail[FIELDS_DETAIL_BYTES])
 	return provider->setting == NULL ? REPLY_STARTING :
 	    provider->setting(provider->context, action->exchange->match.name,
 	    entry_text(&action->entry, ARGUMENT_VALUE), detail,
-	    FIELDS_DETAIL_BYTES);
+	    REFUSAL_DETAIL_BYTES);
+}
+
+/* Look at the key now, because it is gone when the response is built. */
+static void
+inspect_revoked_key(struct api_action *action)
+{
+	const struct row_key *key = state_key(exchange_state(action->exchange),
+	    action->entry.targets[0]);
+
+	action->frees_subject = key != NULL && key->hash[0] == '\0';
 }
 
 static enum reply
-prepare(struct api_action *action, char detail[FIELDS_DETAIL_BYTES])
+prepare(struct api_action *action, char detail[REFUSAL_DETAIL_BYTES])
 {
 	static const struct {
 		uint16_t	kind;
 		enum reply	(*prepare)(struct api_action *action,
 				    char detail[FIELDS_DETAIL_BYTES]);
 	} all[] = {
-		{ ENTRY_CONFIG_SET, check_setting },
 		{ ENTRY_TOKEN_PUT, act_make_token },
 		{ ENTRY_INVITATION_PUT, act_make_invitation },
 		{ ENTRY_KEY_PUT, act_make_key },
@@ -367,19 +396,39 @@ prepare(struct api_action *action, char detail[FIELDS_DETAIL_BYTES])
 	};
 	size_t i;
 
+	if (action->entry.kind == ENTRY_CONFIG_SET)
+		return check_setting(action, detail);
+	if (action->entry.kind == ENTRY_KEY_REVOKE)
+		inspect_revoked_key(action);
 	for (i = 0; i < ARRAY_SIZE(all); i++)
 		if (all[i].kind == action->entry.kind)
 			return all[i].prepare(action, detail);
 	return REPLY_OK;
 }
 
+/* The text of REPLY_BAD_NAME lists the valid characters, but not the limit. */
+static void
+describe_target(const struct api_action *action, enum reply reply,
+    char detail[REFUSAL_DETAIL_BYTES])
+{
+	const char *name = action->exchange->match.name;
+	size_t limit = action->entry.kind == ENTRY_PLACEMENT_PUT ||
+	    action->entry.kind == ENTRY_PLACEMENT_REMOVE ? ENTRY_MODEL_MAX :
+	    ENTRY_NAME_MAX;
+
+	str_clip(detail, FIELDS_DETAIL_BYTES, name);
+	if (reply == REPLY_BAD_NAME && strlen(name) > limit)
+		str_fmt(detail, REFUSAL_DETAIL_BYTES, "%s... is too long: at "
+		    "most %zu bytes", CLIP(name, 40), limit);
+}
+
 /* Build and authorize the log entry.  Returns REPLY_OK if it is complete. */
 static enum reply
-make_entry(struct api_action *action, char detail[FIELDS_DETAIL_BYTES])
+make_entry(struct api_action *action, char detail[REFUSAL_DETAIL_BYTES])
 {
 	enum reply reply = parse_target(action);
 
-	str_clip(detail, FIELDS_DETAIL_BYTES, action->exchange->match.name);
+	describe_target(action, reply, detail);
 	if (reply == REPLY_OK)
 		reply = api_fields_read(&action->fields, &action->entry,
 		    action->object, action->now_ms, detail);
@@ -428,6 +477,7 @@ show_preview(struct api_action *action)
 	json_object_set_new(body, "would",
 	    add_replacement(act_result_object(&result), action, result.reply));
 	add_approvals(body, action, &result);
+	add_key(body, action, &result);
 	exchange_reply(action->exchange, REPLY_PREVIEW, body);
 	act_free(action);
 }
@@ -436,7 +486,7 @@ void
 resource_act(struct api_exchange *exchange)
 {
 	const struct api_provider *provider = &exchange->api->provider;
-	char detail[FIELDS_DETAIL_BYTES];
+	char detail[REFUSAL_DETAIL_BYTES];
 	enum reply reply;
 	struct api_action *action;
 	json_t *object;

@@ -37,6 +37,8 @@ struct api_action {
 	char		 value[64];	/* canonical setting or URL */
 	char		 models[ALIAS_LIST_BYTES]; /* canonical alias list */
 	json_t		*response;
+	/* The key to be revoked has no secret, and limits a token's subject. */
+	bool		 frees_subject;
 	/* Storage for the canonical names of the targets. */
 	char		 names[ENTRY_TARGETS_MAX][ENTRY_MODEL_MAX + 1];
 };

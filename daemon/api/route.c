@@ -9,6 +9,8 @@
 #include "lib/util.h"
 #include "rules/kind.h"
 
+_Static_assert(ROUTE_NAME_BYTES == 256, "a message states the limit");
+
 /* The role that each entry requires. */
 enum {
 #define ENTRY(NAME, number, since, role, name, help)			\
@@ -119,7 +121,9 @@ route_find(const struct api_request *request, struct route_match *match,
 		if (result == 0)
 			continue;
 		if (result < 0) {
-			*detail = "the name in the path";
+			*detail = result == -ENAMETOOLONG ?
+			    "the name in the path is longer than 255 bytes" :
+			    "the name in the path";
 			return REPLY_BAD_FIELD;
 		}
 		if (routes[i].method == request->method ||

@@ -194,6 +194,10 @@ ends 4 bash -c 'echo "{" | "$0" api POST notes -' "$ctl"
 complains '4001 BAD_JSON'
 ends 4 "$ctl" config set collect.interval soon
 complains 'allowed'
+ends 4 "$ctl" config set router.max_body 1K
+complains 'allowed: listen, .*, confinement$'
+ends 4 "$ctl" config set log.level "$(printf 'x%.0s' {1..200})"
+complains 'allowed: one of warning, info, debug$'
 ends 0 "$ctl" config unset collect.interval
 sample_each 250ms
 ends 0 "$ctl" config reload --confirm-within 1m

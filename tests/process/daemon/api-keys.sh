@@ -45,7 +45,22 @@ grep -q 'shop.*urgent.*llama\* qwen\*' "$work/shown" ||
     fail "the key is not listed: $(cat "$work/shown")"
 ctl -j keys | grep -q "$digest" && fail "the digest is listed"
 
+# says PATTERN VERB...: check the output, whatever the exit status is.
+says() {
+	ctl "${@:2}" >"$work/shown" 2>&1 || true
+	grep -q -- "$1" "$work/shown" || fail "expected $1: $(<"$work/shown")"
+}
+says 'BAD_NAME.*add --subject$' key put 'auth0|123'
+says 'BAD_NAME.*too long: at most 64 bytes' key put "$(printf 'a%.0s' {1..65})"
+says 'longer than 255 bytes' key put "$(printf 'a%.0s' {1..256})"
+says '^key ann@example.org updated (' key put ann@example.org --requests 5
+says 'updated under the name jwt:auth0_123.4043445eadeeeb2a ' \
+    key put 'auth0|123' --subject --models none
+says '^warning: .*not blocked and has no limits' key revoke 'auth0|123' -p
+says '^warning: .*not blocked and has no limits' key revoke 'auth0|123'
+
 ctl key revoke shop >"$work/shown" 2>&1 || fail "$(cat "$work/shown")"
+! grep -q warning "$work/shown" || fail "needless warning: $(<"$work/shown")"
 await 30 "the key to be removed" published 'map(.name) == ["ann@example.org"]'
 ctl key revoke shop >"$work/shown" 2>&1 && fail "a missing key was revoked"
 grep -q 'no such key' "$work/shown" || fail "$(cat "$work/shown")"

@@ -169,8 +169,13 @@ command_result_one_line(void)
 	struct ctl_options unload = options_of(VERB_UNLOAD, pair, 2);
 	struct ctl_options idle = options_of(VERB_CONFIG_SET,
 	    (char *[]){ "fault_tolerance.retry_delay", "20s" }, 2);
+	struct ctl_options router = options_of(VERB_CONFIG_SET,
+	    (char *[]){ "router.queue_time", "5s" }, 2);
 
 	shown = done;
+	CU_ASSERT_STRING_EQUAL(printed(&router, "{\"index\":7}"),
+	    "router.queue_time is 5s on all nodes, but each router uses only "
+	    "its configuration file (entry 7)\n");
 	CU_ASSERT_STRING_EQUAL(printed(&one,
 	    "{\"body\":{\"reason\":\"new fans\"},"
 	    "\"reply\":{\"number\":1000},\"index\":7}"),
