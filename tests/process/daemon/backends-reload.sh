@@ -31,6 +31,9 @@ generate() {
 closed() {
 	! curl -s "http://127.0.0.1:$1/health" >/dev/null
 }
+pruned() {
+	! pgrep -f -- "--act $work/n1/state .* backend[.]prune "
+}
 reload() {
 	ctl n1 config reload "$@" >"$work/said" 2>&1 ||
 	    fail "$(cat "$work/said")"
@@ -96,8 +99,10 @@ reload --confirm-within 1h
 stop_node n1
 run_node n1
 await 30 "b to be listed again" listed b
-# An obsolete server would be stopped after three seconds without requests.
-sleep 5
+# The effector starts the task that stops obsolete servers before it is up.
+await 30 "the effector" has n1 processes \
+    'any(.processes[]; .name == "effector" and .state == "up")'
+await 30 "the effector's task to end" pruned
 ! closed "$a" || fail "the server of b was stopped"
 
 # The router keeps the old credentials until a change is confirmed.
