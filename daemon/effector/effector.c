@@ -520,12 +520,37 @@ reload_backends(void *context)
 	start_task(effector, "backend.reload", 3600000);
 }
 
+/*
+ * Return true if the file has the text that droverd accepted.  Call this before
+ * act_save_configuration(), which replaces droverd's copy.
+ */
+static bool
+is_file_accepted(const char *path)
+{
+	struct config_errors errors = { 0 };
+	char *text = NULL, *copy = NULL;
+	size_t length = 0;
+	bool equal;
+
+	if (path != NULL && config_read(path, &text, &length, &errors) == 0)
+		copy = malloc(length + 1);
+	/* The additional byte reveals a copy that is longer than the file. */
+	equal = copy != NULL && pread(act_saved_configuration(), copy,
+	    length + 1, 0) == (ssize_t)length &&
+	    memcmp(copy, text, length) == 0;
+	config_errors_free(&errors);
+	free(copy);
+	free(text);
+	return equal;
+}
+
 /* Run until SIGTERM or the parent's exit.  Returns an exit status. */
 static int
 effector_run(const struct child_options *options, bool attended)
 {
 	static struct effector effector;
 	const char *ledger = getenv("DROVER_EFFECT_LEDGER");
+	const bool accepted = is_file_accepted(options->configuration);
 
 	effector.options = options;
 	if (uv_loop_init(&effector.loop) != 0 || setenv(ACT_RUNTIME_ENVIRONMENT,
@@ -557,8 +582,12 @@ effector_run(const struct child_options *options, bool attended)
 	child_loop_start(&effector.child, &effector.loop, attended,
 	    reload_backends, &effector);
 	start_task(&effector, "backend.start", 60000);
-	/* The file may have changed while no effector was running. */
-	start_task(&effector, "backend.prune", 3600000);
+	/*
+	 * droverd may have accepted a change while no effector was running.  An
+	 * edit that has not been reloaded must not stop any server.
+	 */
+	if (accepted)
+		start_task(&effector, "backend.prune", 3600000);
 	/* The previous effector may have exited during a drill. */
 	if (drill_resume(effector.place))
 		start_task(&effector, "drill.end", 600000);

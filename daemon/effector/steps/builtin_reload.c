@@ -166,6 +166,9 @@ backend_prune(const struct step_context *asked)
 {
 	char path[PATH_MAX];
 
+	/* A missing file does not show that the servers are unwanted. */
+	if (strcmp(asked->configuration, "-") == 0)
+		return STEP_CODE_DONE;
 	/* The core does not use a file whose change is unconfirmed. */
 	str_setf(path, sizeof(path), "%s/" RELOAD_KEPT_NAME,
 	    asked->state_directory);

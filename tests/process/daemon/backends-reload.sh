@@ -93,7 +93,17 @@ run_node n1
 await 30 "the server of the former file to stop" closed "$c"
 await 30 "b to serve after the restart" generate b
 
-# An unconfirmed removal does not, because the restart rolls it back.
+# A restart of the effector alone does not apply an edit.
+effector=$(ask n1 processes |
+    jq '.processes[] | select(.name == "effector").pid')
+backends '  - name: other' "    url: http://127.0.0.1:$dead"
+kill -KILL "$effector"
+await 30 "a new effector" has n1 processes "any(.processes[];
+    .name == \"effector\" and .state == \"up\" and .pid != $effector)"
+await 30 "the new effector's task to end" pruned
+generate b >/dev/null || fail "an edit without a reload stopped b"
+
+# Nor does a restart of droverd apply an unconfirmed removal.
 backends '  - name: other' "    url: http://127.0.0.1:$dead"
 reload --confirm-within 1h
 stop_node n1

@@ -11,6 +11,8 @@ int	effector_main(int argc, char **argv);
 #include <sys/socket.h>
 #include <sys/stat.h>
 
+#include "lib/file.h"
+#include "process/config_copy.h"
 #include "process/grant.h"
 #include "tests/unit/effector/actions/trace.h"
 #include "tests/unit/scratch.h"
@@ -354,7 +356,8 @@ fire_timer(void)
 
 	CU_ASSERT_FATAL(callback != NULL);
 	scene.timer->timer_cb = NULL;
-	callback(scene.timer);
+	if (callback != NULL)
+		callback(scene.timer);
 }
 
 static void
@@ -676,6 +679,27 @@ startup_runs_each_stage(void)
 }
 
 static void
+only_an_accepted_file_is_pruned(void)
+{
+	static const char *const copies[] = { "#a", "#b", "#", "#a\n" };
+	char path[PATH_MAX];
+
+	scratch_make(state, "effector-loop");
+	str_setf(path, sizeof(path), "%s/drover.conf", state);
+	CHECK(0, file_save(path, 0600, &(struct file_piece){ "#a", 2 }, 1));
+	for (size_t i = 0; i < ARRAY_SIZE(copies); i++) {
+		reset();
+		scene.options.configuration = path;
+		scene.copy = config_copy_create(copies[i], strlen(copies[i]));
+		CHECK(i == 0, strstr(run("-r", RUNTIME), ".prune ") != NULL);
+		while (scene.process_count > 0)
+			end_process(STEP_CODE_DONE, 0);
+		close(scene.copy);
+	}
+	scratch_remove(state);
+}
+
+static void
 option_selects_the_mode(void)
 {
 	reset();
@@ -764,6 +788,7 @@ static const struct suite_test tests[] = {
 	{ "readers serve only allowed peers",
 	    readers_serve_only_allowed_peers },
 	{ "the startup runs each stage", startup_runs_each_stage },
+	{ "only an accepted file is pruned", only_an_accepted_file_is_pruned },
 	{ "an option selects the mode", option_selects_the_mode },
 	{ "the newest connection is the core", newest_connection_is_the_core },
 };

@@ -338,6 +338,13 @@ reload_stops_an_obsolete_server(void)
 	EXPECT_STEP(backend_reload, DONE, "cannot stop the server of one",
 	    NULL);
 	EXPECT_TEXT(world_read("children/one"), "record");
+	use_reload(REMOVED);
+	EXPECT_STEP(backend_prune, DONE, STOPPED, "stop(7,5000)");
+	/* A start without a configuration file stops nothing. */
+	use_reload(REMOVED);
+	step.configuration = "-";
+	EXPECT_STEP(backend_prune, DONE, "", "");
+	EXPECT_TEXT(world_read("children/one"), "record");
 }
 
 static void
