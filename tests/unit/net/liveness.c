@@ -2,7 +2,6 @@
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 
-#include <linux/filter.h>
 #include <poll.h>
 #include <unistd.h>
 
@@ -62,15 +61,19 @@ fill(struct connection connection)
 	while (poll(&slot, 1, 300) == 1 && slot.revents == POLLOUT);
 }
 
-/* Make the peer drop every packet, as a host without power does. */
+/*
+ * Make the peer drop every packet, as a host without power does, by requiring a
+ * higher TTL than ours.  A socket filter would need root on some kernels.
+ */
 static void
 power_off(struct connection connection)
 {
-	struct sock_filter drop = BPF_STMT(BPF_RET | BPF_K, 0);
-	const struct sock_fprog program = { .len = 1, .filter = &drop };
+	const int sent = 64, required = 255;
 
-	CU_ASSERT_EQUAL_FATAL(setsockopt(connection.theirs, SOL_SOCKET,
-	    SO_ATTACH_FILTER, &program, sizeof(program)), 0);
+	CU_ASSERT_EQUAL_FATAL(setsockopt(connection.ours, IPPROTO_IP, IP_TTL,
+	    &sent, sizeof(sent)), 0);
+	CU_ASSERT_EQUAL_FATAL(setsockopt(connection.theirs, IPPROTO_IP,
+	    IP_MINTTL, &required, sizeof(required)), 0);
 }
 
 /* Return true if the kernel or the poll gives up within the time. */

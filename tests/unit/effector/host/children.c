@@ -157,8 +157,10 @@ record_identifies_one_process(void)
 	};
 	struct supervised_child child;
 	int descriptors = descriptors_count();
+	pid_t pid;
 
 	host_reset();
+	pid = host_spawn(NULL);
 	host_put(BOOT_ID, "b\n");
 	for (size_t i = 0; i < ARRAY_SIZE(records); i++) {
 		host_write("children/a", records[i].text);
@@ -168,11 +170,12 @@ record_identifies_one_process(void)
 			EXPECT_TEXT(child.run, records[i].run);
 	}
 	host_remove("children");
-	host_put_stat(7, 't', 1, 0);
+	/* The process must exist, because only its files are simulated. */
+	host_put_stat(pid, 't', 1, 0);
 	for (int length = 0; length <= 40; length += length == 0 ? 39 : 1) {
 		(void)setenv("INVOCATION_ID", host_format("%.*d", length, 0),
 		    1);
-		CU_ASSERT(supervised_record(host_scratch, "a", 7) == 0 &&
+		CU_ASSERT(supervised_record(host_scratch, "a", pid) == 0 &&
 		    supervised_read(host_scratch, "a", &child) == 0);
 		CU_ASSERT_EQUAL(strlen(child.run), length == 39 ? 39 : 1);
 		CU_ASSERT_TRUE(supervised_is_of_run(&child));
@@ -187,7 +190,7 @@ record_identifies_one_process(void)
 	host_put(BOOT_ID, "c\n");
 	CU_ASSERT(!supervised_lives(&child) && !supervised_is_of_run(&child));
 	host_put(BOOT_ID, "\n");
-	CU_ASSERT_EQUAL(supervised_record(host_scratch, "a", 7), -EIO);
+	CU_ASSERT_EQUAL(supervised_record(host_scratch, "a", pid), -EIO);
 	CU_ASSERT_EQUAL(descriptors_count(), descriptors);
 	host_remove("children");
 }
