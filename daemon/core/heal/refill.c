@@ -57,6 +57,6 @@ refill_check(struct refill *refill, double free_bytes, int64_t now_ms,
 	str_fmt(why, 257, "the disk %s again: %s was written within "
 	    "%lld s of the cleanup; see drover-disk-full(7)",
 	    gone ? "is full" : "is filling", CLIP(written, 32),
-	    (long long)(watched_ms / 1000 + 1));
+	    (long long)watched_ms / 1000 + 1);
 	return REFILL_FULL;
 }

@@ -65,7 +65,7 @@ int
 __wrap_uv_write(uv_write_t *request, uv_stream_t *stream,
     const uv_buf_t buffers[], unsigned int count, uv_write_cb written)
 {
-	struct effector_message message;
+	struct effector_message message = { 0 };
 
 	(void)stream;
 	CU_ASSERT(count == 1 && effector_message_read(&message, buffers->base,

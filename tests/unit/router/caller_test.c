@@ -546,7 +546,7 @@ every_subject_has_a_key_of_its_own(void)
 		"auth0 123", "Auth0|123", "google-oauth2|1", "ann@example.org",
 		"Ann@example.org", "ann+x@example.org", "urn:uuid:1", " ann",
 		"https://example.org/u?id=1#a", "-ann", "/ann", "\xc3\xa9",
-		"\xc3\xa8", "|", LONG "a", LONG "b", LONG "ab" };
+		"\xc3\xa8", "|", (LONG "a"), (LONG "b"), (LONG "ab") };
 	struct drover_key_row row = { .expires = 1, .share = 100 };
 	char path[64];
 

@@ -218,6 +218,12 @@ size_of(const char *path)
 	return (size_t)status.st_size;
 }
 
+static int64_t
+seconds_since_start(int64_t time_ns)
+{
+	return time_ns / NS_PER_S - START_S;
+}
+
 /* Store the offsets of a file's KEY records, and return their number. */
 static size_t
 list_keys(size_t index, size_t offsets[KEYS_MAX])
@@ -339,7 +345,7 @@ header_is_validated(void)
 static void
 check_search(size_t corrupt, size_t byte, bool has_index)
 {
-	size_t offsets[KEYS_MAX], expected;
+	size_t offsets[KEYS_MAX] = { 0 }, expected;
 	struct flight_map map;
 	int64_t last_ns;
 
@@ -360,7 +366,7 @@ check_search(size_t corrupt, size_t byte, bool has_index)
 		CHECK(expected, flight_map_key(&map, START_NS + at_ns));
 	}
 	expected = flight_map_end(&map, &last_ns);
-	CHECK(corrupt == 2 ? 3 : 5, last_ns / NS_PER_S - START_S);
+	CHECK(corrupt == 2 ? 3 : 5, seconds_since_start(last_ns));
 	if (corrupt == 2)
 		CHECK(offsets[2], expected);
 	else
@@ -495,7 +501,7 @@ replay_finds_nearest_earlier_record(void)
 	VARY(30, at_ns = 20 * NS_PER_S + HOUR_NS + 1);
 	VARY(50, append_image(START_NS + 50 * NS_PER_S), at_ns = 99 * NS_PER_S);
 	VARY(-ENOENT, at_ns = 20 * NS_PER_S - 1);
-	CHECK(20, found.first_ns / NS_PER_S - START_S);
+	CHECK(20, seconds_since_start(found.first_ns));
 	VARY(-ENOENT, scene_make());
 	CHECK(0, found.first_ns);
 
@@ -574,7 +580,7 @@ only_unreadable_bytes_are_removed(void)
 	BASELINE(0, completed_file, bytes_lost_on_opening);
 	CHECK(6, flight_log_step(scene.log));
 	VARY(3, cut_file(size_of(file_path(0)) + 3));
-	CHECK(5, damage.last_good_ns / NS_PER_S - START_S);
+	CHECK(5, seconds_since_start(damage.last_good_ns));
 	CHECK(0, size_of(file_path(0)) % 8);
 	VARY(100, cut_file(100));
 	CHECK(0, count_files());
