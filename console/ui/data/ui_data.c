@@ -154,7 +154,8 @@ clear_down_rows(struct ui_data *data)
 	}
 	ROW_EACH_DOWN(process, PROCESS) {
 #include <drover/tables/process.def>
-		row->state = DROVER_PROCESS_STATE_UNKNOWN;
+		if (row->state != DROVER_PROCESS_STATE_ABSENT)
+			row->state = DROVER_PROCESS_STATE_UNKNOWN;
 	}
 	ROW_EACH_DOWN(request, REQUEST) {
 		if (row->state <= DROVER_REQUEST_STATE_RUNNING)

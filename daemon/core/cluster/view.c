@@ -236,7 +236,8 @@ mark_asleep(enum drover_core_table table, void *row)
 	    (backend->state == DROVER_BACKEND_STATE_UP ||
 	    backend_state_sleeps(backend->state));
 
-	gaps_silence(table, row, true);
+	/* The processes are only suspended, so they keep their states. */
+	gaps_silence(table, row, table != DROVER_TABLE_PROCESS);
 	if (works)
 		backend->state = DROVER_BACKEND_STATE_ASLEEP;
 	if (table == DROVER_TABLE_MODEL)

@@ -52,7 +52,8 @@ gaps_silence(enum drover_core_table table, void *row, bool down)
 	if (down && table == DROVER_TABLE_MODEL &&
 	    model->state != DROVER_MODEL_STATE_STORED)
 		model->state = DROVER_MODEL_STATE_UNKNOWN;
-	if (down && table == DROVER_TABLE_PROCESS)
+	if (down && table == DROVER_TABLE_PROCESS &&
+	    process->state != DROVER_PROCESS_STATE_ABSENT)
 		process->state = DROVER_PROCESS_STATE_UNKNOWN;
 }
 

@@ -117,7 +117,7 @@ int	merge_shared(struct publisher *publisher,
 void	gaps_clear(enum drover_core_table table, void *row, bool all);
 /*
  * Clear the measurements in a row of an unreachable node.  If "down" is true,
- * also set the state of its backends and loaded models to unknown.
+ * backends, loaded models and processes that are not absent become unknown.
  */
 void	gaps_silence(enum drover_core_table table, void *row, bool down);
 /*

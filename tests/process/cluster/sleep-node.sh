@@ -81,6 +81,9 @@ ctl n1 nodes
 ctl n1 plans --ended
 "$bin/drover" -d "$work/n1/run" --once | tee "$work/screen"
 grep -q '1 asleep' "$work/screen" || fail "the console does not say asleep"
+has n1 processes '[.processes[] | select(.node == "n2") | .state] |
+    length > 0 and all(. != "unknown")' ||
+    fail "the processes of a sleeping node are unknown"
 [ ! -s "$work/card.log" ] || fail "n2 was woken without a request"
 
 # A restarted core still knows the node's models and address.

@@ -270,6 +270,9 @@ processes_of_down_node_are_unknown(void)
 	CU_ASSERT_EQUAL(row.state, DROVER_PROCESS_STATE_UP);
 	gaps_silence(DROVER_TABLE_PROCESS, &row, true);
 	CU_ASSERT_EQUAL(row.state, DROVER_PROCESS_STATE_UNKNOWN);
+	row.state = DROVER_PROCESS_STATE_ABSENT;
+	gaps_silence(DROVER_TABLE_PROCESS, &row, true);
+	CU_ASSERT_EQUAL(row.state, DROVER_PROCESS_STATE_ABSENT);
 }
 
 static const struct suite_test tests[] = {

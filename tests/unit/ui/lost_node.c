@@ -70,6 +70,23 @@ only_reported_rows_are_skipped(void)
 }
 
 static void
+absent_process_stays_absent(void)
+{
+	struct drover_process_row *process;
+
+	open_stage(120, 40);
+	process = ROW(process, PROCESS, 0);
+	SET(process->node, "n02");
+	process->state = DROVER_PROCESS_STATE_ABSENT;
+	lose_node("n02");
+	CU_ASSERT_EQUAL(process->state, DROVER_PROCESS_STATE_ABSENT);
+	process->state = DROVER_PROCESS_STATE_UP;
+	lose_node("n02");
+	CU_ASSERT_EQUAL(process->state, DROVER_PROCESS_STATE_UNKNOWN);
+	close_stage();
+}
+
+static void
 traffic_omits_lost_router(void)
 {
 	struct drover_worker_row worker = { .node = "n03" };
@@ -181,6 +198,7 @@ history_and_losses_stay_visible(void)
 }
 
 static const struct suite_test tests[] = {
+	{ "an absent process stays absent", absent_process_stays_absent },
 	{"only the rows that the node reported are skipped",
 	    only_reported_rows_are_skipped},
 	{"the traffic omits a lost router", traffic_omits_lost_router},
