@@ -542,7 +542,8 @@ begin_setting() {
 # The cluster has too few servers for these replicas, or none with the model.
 begin_placement() {
 	claim placement
-	accepts model want mock 9 -r test || true
+	accepts model want mock 9 -r test ||
+	    say "  refused: $(cat "$work/command.log")"
 	lasts placement operate model unmanage mock -r test
 }
 

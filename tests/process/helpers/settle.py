@@ -24,6 +24,8 @@ RESOURCES = HERE.parents[2] / "include/drover/tables/resources.def"
 ROUTER_PATHS = ("/v1/models", "/api/tags", "/api/ps", "/health", "/metrics")
 TIMEOUT_S = int(os.environ.get("DROVER_SETTLE_S", 150))
 RECENT_S = 60
+# The lowest number of an error in replies.def.
+FIRST_ERROR = 3000
 # The fields that identify an element of a list that is not a table.
 NAME_FIELDS = ("name", "id", "class", "target", "resource", "node", "model")
 BLANK = (None, 0, "", [], "no", "none")
@@ -44,7 +46,8 @@ def read_rules():
             test, subject, *words = line.split()
             rules.append(Rule(
                 test, subject, [word for word in words if "=" not in word],
-                [word.split("=") for word in words if "=" in word]))
+                [[term.split("=") for term in word.split(",")]
+                 for word in words if "=" in word]))
         elif not line.startswith(("#", "    ")):
             sys.exit(f"invalid exemption: {line}")
     return rules
@@ -70,8 +73,17 @@ def find_rule(subject, field=None):
 
 def applies(rule, row):
     return not rule.conditions or any(
-        fnmatch.fnmatchcase(str(row.get(name)), pattern)
-        for name, pattern in rule.conditions)
+        all(fnmatch.fnmatchcase(str(row.get(name)), pattern)
+            for name, pattern in terms)
+        for terms in rule.conditions)
+
+
+def check_reply(subject, reply):
+    """Reject an error, because two equal errors do not show agreement."""
+    if reply["number"] >= FIRST_ERROR and not any(
+            rule.test == "refuses" and rule.subject == subject and
+            applies(rule, reply) for rule in RULES):
+        raise ValueError(f"error {reply['number']}: {reply['text']}")
 
 
 def reduce_value(test, value):
@@ -241,13 +253,16 @@ class Cluster:
         facts = Facts(schema, existing)
         if (source, name) == ("router", "metrics"):
             facts.add_metrics(text)
+            if not facts.lines:
+                raise ValueError(f"no metrics in {text[:80]!r}")
             return facts.lines
         document = json.loads(text)
+        if source == "api":
+            check_reply(f"api/{name}", document["reply"])
+        if source == "router" and "error" in document:
+            raise ValueError(f"error: {document['error']}")
         if name == "config":
             document["text"] = document["text"].splitlines()
-        # Two clusters that both lack a leader must not count as agreeing.
-        if source == "api" and document["reply"]["number"] >= 5000:
-            raise ValueError(document["reply"]["text"])
         facts.add_document(f"{source}/{name}", "", document)
         return facts.lines
 
