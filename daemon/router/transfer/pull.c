@@ -425,6 +425,7 @@ on_uploaded(void *context, const struct subrequest_response *response)
 {
 	struct model_fetch *fetch = context;
 	const char *actual = strstr(response->body, "got \\\"sha256:");
+	char digest[STORE_DIGEST_BYTES];
 
 	subrequest_stop(fetch->subrequest);
 	uv_timer_stop(&fetch->timer);
@@ -432,8 +433,12 @@ on_uploaded(void *context, const struct subrequest_response *response)
 	/* If Ollama now refuses the pull, wait for it to restart. */
 	fetch->upload_broke |= response->error == -EPIPE;
 	fetch->corrupt = actual != NULL;
-	if (fetch->corrupt)
-		registry_list_only(fetch->registry, strchr(actual, '"') + 1);
+	if (fetch->corrupt) {
+		/* The error's text continues after the digest. */
+		str_setf(digest, sizeof(digest), "%.*s", STORE_DIGEST_BYTES - 1,
+		    strchr(actual, '"') + 1);
+		registry_list_only(fetch->registry, digest);
+	}
 	upload_next(fetch);
 }
 

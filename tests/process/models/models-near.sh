@@ -155,6 +155,4 @@ pull n2 large
 curl -sS "$at_second/api/tags" >"$work/tags"
 ! grep -q large "$work/tags" ||
     fail "the damaged model is listed: $(cat "$work/tags")"
-# The client can get the error before the server has cleaned up.
-await 30 'the temporary name to be removed' no_name_is_left
-await 30 'the corrupt file to be removed' has_only_blobs 0
+no_name_is_left && has_only_blobs 0 || fail 'the corrupt file was kept'
