@@ -1,10 +1,10 @@
-#include "lib/str.h"
 #include "store/flight_image.h"
 
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/str.h"
 #include "shm/build.h"
 #include "shm/schema.h"
 

@@ -1,7 +1,8 @@
-#include "lib/str.h"
 #include "store/series_rrd.h"
 
 #include <rrd.h>
+
+#include "lib/str.h"
 
 #define TUNE_WORDS_MAX	2
 

@@ -1,4 +1,3 @@
-#include "lib/str.h"
 #include "who_may.h"
 
 #include <sys/stat.h>
@@ -8,6 +7,8 @@
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
+
+#include "lib/str.h"
 
 #define PATH_BYTES	4096
 

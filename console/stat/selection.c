@@ -1,4 +1,3 @@
-#include "lib/str.h"
 #include "lib/util.h"
 
 #include <math.h>
@@ -6,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/str.h"
 #include "openmetrics.h"
 #include "droverstat.h"
 #include "segment_value.h"

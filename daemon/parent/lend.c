@@ -1,4 +1,3 @@
-#include "lib/str.h"
 #include "parent/lend.h"
 
 #include <dirent.h>
@@ -19,6 +18,7 @@
 #include "lib/file.h"
 #include "lib/hash.h"
 #include "lib/spawn.h"
+#include "lib/str.h"
 #include "parent/run.h"
 #include "process/child.h"
 #include "process/grant.h"

@@ -1,4 +1,3 @@
-#include "lib/str.h"
 #include "lib/util.h"
 
 #include <errno.h>
@@ -6,6 +5,7 @@
 #include <netinet/in.h>
 #include <unistd.h>
 
+#include "lib/str.h"
 #include "net/listener_address.h"
 #include "parent/process.h"
 #include "process/log.h"

@@ -1,4 +1,3 @@
-#include "lib/str.h"
 #include "parent/supervise.h"
 
 #include <signal.h>
@@ -7,6 +6,7 @@
 #include <sys/wait.h>
 
 #include "lib/hash.h"
+#include "lib/str.h"
 #include "lib/util.h"
 #include "process/child.h"
 

@@ -1,4 +1,3 @@
-#include "lib/str.h"
 #include "plan/precondition.h"
 
 #include <math.h>
@@ -7,6 +6,7 @@
 
 #include "config/knob.h"
 #include "detect/fault.h"
+#include "lib/str.h"
 #include "rules/batch.h"
 #include "rules/plan_work.h"
 #include "rules/strategy.h"

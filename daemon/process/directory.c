@@ -1,4 +1,3 @@
-#include "lib/str.h"
 #include "process/directory.h"
 
 #include <errno.h>
@@ -9,6 +8,8 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+
+#include "lib/str.h"
 
 static int __attribute__((format(printf, 3, 4)))
 set_error(struct directory_diagnostic *diagnostic, int error,

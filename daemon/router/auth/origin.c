@@ -1,4 +1,3 @@
-#include "lib/str.h"
 #include "router/auth/origin.h"
 
 #include <arpa/inet.h>
@@ -12,6 +11,8 @@
 #include <unistd.h>
 
 #include <linux/rtnetlink.h>
+
+#include "lib/str.h"
 
 /* Convert an address to IPv6 form. Returns false if it is not IPv4 or IPv6. */
 static bool

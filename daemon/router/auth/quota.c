@@ -1,4 +1,3 @@
-#include "lib/str.h"
 #include "router/auth/quota.h"
 
 #include <errno.h>
@@ -9,6 +8,7 @@
 
 #include <openssl/crypto.h>
 
+#include "lib/str.h"
 #include "lib/util.h"
 #include "text/utc.h"
 

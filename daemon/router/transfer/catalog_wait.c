@@ -1,4 +1,3 @@
-#include "lib/str.h"
 #include "router/transfer/pull.h"
 
 #include <stdlib.h>
@@ -6,6 +5,7 @@
 
 #include <uv.h>
 
+#include "lib/str.h"
 #include "replica/model_name.h"
 #include "router/catalog/catalog.h"
 #include "router/engine/shared_state.h"

@@ -1,4 +1,3 @@
-#include "lib/str.h"
 #include "router/transfer/pull.h"
 
 #include <math.h>
@@ -7,6 +6,7 @@
 #include "backend/backend_json.h"
 #include "lib/json_get.h"
 #include "lib/secret.h"
+#include "lib/str.h"
 #include "replica/name.h"
 
 static struct progress_layer *

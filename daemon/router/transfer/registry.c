@@ -1,4 +1,3 @@
-#include "lib/str.h"
 #include "router/transfer/sources.h"
 
 #include <errno.h>
@@ -11,6 +10,7 @@
 #include "backend/backend_ollama.h"
 #include "http/httpd.h"
 #include "lib/json_get.h"
+#include "lib/str.h"
 #include "lib/util.h"
 #include "router/catalog/catalog.h"
 #include "router/engine/shared_state.h"

@@ -1,4 +1,3 @@
-#include "lib/str.h"
 #include "router/transfer/sources.h"
 
 #include <errno.h>
@@ -6,6 +5,7 @@
 #include <string.h>
 
 #include "lib/buf.h"
+#include "lib/str.h"
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
 #include "router/transfer/state.h"

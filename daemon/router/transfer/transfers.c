@@ -1,10 +1,11 @@
-#include "lib/str.h"
 #include "router/transfer/state.h"
 
 #include <assert.h>
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
+
+#include "lib/str.h"
 
 static struct transfer *
 find_transfer(struct transfers *transfers, const char *id)

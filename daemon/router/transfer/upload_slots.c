@@ -1,8 +1,8 @@
-#include "lib/str.h"
 #include "router/transfer/state.h"
 
 #include <string.h>
 
+#include "lib/str.h"
 #include "replica/name.h"
 
 unsigned int
