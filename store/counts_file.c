@@ -178,8 +178,9 @@ visit_rows(const struct counts_reader *reader, const struct counts_range *range)
 	row.from_ms = MAX(range->start_ms,
 	    reader->levels[reader->level_count - 1].oldest_ms);
 	for (; row.from_ms < end_ms; row.from_ms = row.to_ms) {
-		column_end_ms = row.from_ms + range->column_ms -
-		    (row.from_ms - range->start_ms) % range->column_ms;
+		column_end_ms = row.from_ms -
+		    (row.from_ms - range->start_ms) % range->column_ms +
+		    range->column_ms;
 		read_row(reader, choose_level(reader, row.from_ms,
 		    column_end_ms), &row, counts, peaks);
 		row.to_ms = MIN(row.end_ms, column_end_ms);
