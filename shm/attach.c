@@ -152,7 +152,7 @@ open_bytes(struct drover_segment **segment, const unsigned char *bytes,
 		return -EINVAL;
 	if (size < sizeof(header))
 		return -EBADMSG;
-	memcpy(&header, bytes, sizeof(header));
+	segment_copy_out(&header, bytes, sizeof(header));
 	error = check_header(&header, size);
 	if (error != 0)
 		return error;
