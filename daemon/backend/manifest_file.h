@@ -40,7 +40,10 @@ struct manifest_file {
 
 /* Return the name of a tree's directory. */
 const char *manifest_tree_name(enum manifest_tree tree);
-/* Convert the name of a HOST directory to the host in a model's name. */
+/*
+ * Convert the name of a HOST directory, which has at most NAME_MAX bytes, to
+ * the host in a model's name.
+ */
 void	manifest_decode_host(char host[NAME_MAX + 1], const char *directory);
 /*
  * Build the path of a model's name, relative to the store.  Returns -EINVAL if

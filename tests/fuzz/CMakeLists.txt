@@ -22,7 +22,8 @@ function(drover_fuzzer name)
 		if(FUZZ_BRIEF)
 			math(EXPR seconds "(2 * ${seconds} + 4) / 5")
 		endif()
-		set(options -seed=1 -max_total_time=${seconds}
+		# libFuzzer's own status for a crash, 77, would mean a skip.
+		set(options -seed=1 -max_total_time=${seconds} -error_exitcode=1
 			-timeout=5 -rss_limit_mb=1024 -print_final_stats=1)
 		string(JOIN " " check fuzz-${name} ${options})
 		add_test(NAME fuzz-${name}

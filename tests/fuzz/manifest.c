@@ -58,6 +58,8 @@ check_name(const char *name)
 	if (manifests_parse_store(name, store))
 		REQUIRE(strchr(store, '\n') == NULL &&
 		    strstr(name, store) != NULL);
+	if (strlen(name) > NAME_MAX)
+		return;
 	manifest_decode_host(host, name);
 	REQUIRE(IS_TERMINATED(host));
 }

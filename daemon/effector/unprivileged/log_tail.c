@@ -279,12 +279,15 @@ static bool
 read_stream(struct log_tail *tail, const struct log_input *input)
 {
 	FILE *stream = fdopen(dup(input->file), "r");
+	const char *after = input->after;
 	bool dropped;
 
-	str_set(tail->cursor, sizeof(tail->cursor), input->after);
+	/* A cursor that is too long names no line, so reading starts anew. */
+	if (str_copy(tail->cursor, sizeof(tail->cursor), after) != 0)
+		after = "";
 	if (stream == NULL)
 		return false;
-	dropped = parse_journal(tail, stream, get_window(tail, input->after));
+	dropped = parse_journal(tail, stream, get_window(tail, after));
 	fclose(stream);
 	return dropped;
 }
