@@ -95,8 +95,8 @@ if(DROVER_SYSROOT)
 		-L${DROVER_SYSROOT}/lib/${CMAKE_LIBRARY_ARCHITECTURE})
 endif()
 if(DROVER_CCACHE AND NOT CMAKE_C_COMPILER_LAUNCHER)
-	set(CMAKE_C_COMPILER_LAUNCHER
-		${CMAKE_SOURCE_DIR}/cmake/compile ${CMAKE_SOURCE_DIR})
+	set(CMAKE_C_COMPILER_LAUNCHER ${CMAKE_SOURCE_DIR}/cmake/compile
+		${CMAKE_SOURCE_DIR} ${CMAKE_C_COMPILER_ID})
 endif()
 # Keep the location of the source and build trees out of assertions, debug
 # information and search paths, so that builds are reproducible and can share
