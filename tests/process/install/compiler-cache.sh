@@ -11,7 +11,7 @@ compile() {
 	mkdir -p "$work/$1/build/$2"
 	echo 'int clean(void) { return 0; }' >"$work/$1/clean.c"
 	echo 'int warned(void) { int unused; return 0; }' >"$work/$1/warned.c"
-	(cd "$work/$1/build/$2" && "$DROVER_SOURCE/cmake/compile" "$work/$1" \
+	(cd "$work/$1/build/$2" && "$DROVER_SOURCE/cmake/compile" "$work/$1" GNU \
 	    cc -g -Wall "${@:4}" -c "$work/$1/$3.c" -o "$3.o") \
 	    2>"$work/compiler.log"
 }
