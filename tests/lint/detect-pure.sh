@@ -12,7 +12,7 @@ allowed="$allowed|erfc?|exp|expm1|fabs|fmax|fmin|log|log1p|nearbyint|pow|sqrt"
 # These functions only compare and hash the names of models.
 allowed="$allowed|model_name_same|name_hash_model"
 # The time scale is constant while a process runs.
-calls_only "$allowed|ceil|floor|l?lround|policy_time|vec_grow"
+calls_only "$allowed|ceil|floor|l?l?round|policy_time|vec_grow"
 keeps_nothing
 shopt -s globstar
 has_no 'time_t|FILE' "$sources"/**/*.[ch]
