@@ -185,6 +185,11 @@ struct drover_offload_row {
 #include <drover/tables/offload.def>
 };
 
+struct drover_bypass_row {
+	struct drover_row_header	header;
+#include <drover/tables/bypass.def>
+};
+
 #ifdef __cplusplus
 #undef class
 #endif

@@ -138,6 +138,7 @@ node_of(enum drover_core_table table, const void *row)
 	NODE_OF(backend, BACKEND)
 	NODE_OF(model, MODEL)
 	NODE_OF(offload, OFFLOAD)
+	NODE_OF(bypass, BYPASS)
 	NODE_OF(process, PROCESS)
 	ROUTER_TABLE_LIST(NODE_OF)
 #undef NODE_OF
