@@ -1,9 +1,12 @@
 # Files for systemd: the unit, the users and the directories.
 set(droverd ${CMAKE_INSTALL_FULL_SBINDIR}/droverd)
+set(drover_intercept ${CMAKE_INSTALL_FULL_LIBEXECDIR}/drover/drover-intercept)
 configure_file(droverd.service.in droverd.service @ONLY)
+configure_file(drover-intercept@.service.in drover-intercept@.service @ONLY)
 set(DROVER_SYSTEMD_DIR lib CACHE STRING
 	"parent of systemd/system, sysusers.d and tmpfiles.d")
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/droverd.service
+	${CMAKE_CURRENT_BINARY_DIR}/drover-intercept@.service
 	drover-mail.socket drover-mail@.service
 	DESTINATION ${DROVER_SYSTEMD_DIR}/systemd/system)
 # The packages are staged under another prefix than the one they run from.

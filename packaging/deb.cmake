@@ -45,7 +45,7 @@ set(CPACK_DEBIAN_DROVER_PACKAGE_SHLIBDEPS ON)
 set(CPACK_DEBIAN_DROVER_PACKAGE_DEPENDS
 	"systemd | systemd-standalone-sysusers, systemd | systemd-standalone-tmpfiles")
 # Messages refer to man(1), which the package mandoc does not provide.
-set(CPACK_DEBIAN_DROVER_PACKAGE_RECOMMENDS "man-db, mandoc")
+set(CPACK_DEBIAN_DROVER_PACKAGE_RECOMMENDS "man-db, mandoc, nftables")
 set(CPACK_DEBIAN_DROVER_PACKAGE_CONTROL_EXTRA
 	${scripts}/preinst ${scripts}/postinst ${scripts}/prerm ${scripts}/postrm)
 set(CPACK_COMPONENT_DROVER_DESCRIPTION

@@ -363,6 +363,7 @@ act(const struct ctl_options *options)
 	case VERB_HELP: return act_help(options);
 	case VERB_RESTORE: return act_restore(options);
 	case VERB_CLUSTER_RECOVER: return act_recover(options);
+	case VERB_INTERCEPT: return act_intercept(options);
 	case VERB_DOCTOR: return act_doctor(options);
 	case VERB_INCIDENT_EXPORT: return act_export(options);
 	case VERB_INCIDENT_REPORT: return act_post_mortem(options);

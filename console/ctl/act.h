@@ -133,6 +133,8 @@ int	act_restore(const struct ctl_options *options);
 int	act_precheck(int count, char **words);
 /* Recover a stopped node's Raft log after a loss of quorum (recover.c). */
 int	act_recover(const struct ctl_options *options);
+/* Begin or end the interception of a server's port (intercept.c). */
+int	act_intercept(const struct ctl_options *options);
 /* Check the installation, even if droverd is not running (doctor.c). */
 int	act_doctor(const struct ctl_options *options);
 /* Archive the documents, which lose their free text, and "config" if set. */

@@ -54,6 +54,18 @@ is_current(const struct doctor *doctor, const char *table, const json_t *row)
 	return true;
 }
 
+void
+doctor_note(struct doctor *doctor, const char *check, const char *summary,
+    const char *detail)
+{
+	char clean_summary[1024], clean_detail[1024];
+
+	text_clean(clean_summary, sizeof(clean_summary), summary);
+	text_clean(clean_detail, sizeof(clean_detail), detail);
+	json_array_append_new(doctor->notes, json_pack("{ss ss ss}", "check",
+	    check, "summary", clean_summary, "detail", clean_detail));
+}
+
 json_t *
 doctor_next_row(const struct doctor *doctor, const char *table, size_t *index)
 {
@@ -130,6 +142,7 @@ act_doctor(const struct ctl_options *options)
 	doctor_check_daemon(&doctor);
 	doctor_check_models(&doctor);
 	doctor_check_membership(&doctor);
+	doctor_check_interceptions(&doctor);
 	doctor_check_protections(&doctor);
 	if (doctor.protections != NULL)
 		json_object_set_new(result, "confinement", doctor.protections);

@@ -57,6 +57,9 @@ row_is(const json_t *row, const char *member, const char *value)
 void	doctor_report(struct doctor *doctor, struct problem_kind kind,
 	    const char *detail, const char *fix, const char *format, ...)
 	    __attribute__((format(printf, 5, 6)));
+/* Likewise, record a fact that needs no action. */
+void	doctor_note(struct doctor *doctor, const char *check,
+	    const char *summary, const char *detail);
 
 /*
  * Return the first current row of a response from *index on, and advance past
@@ -77,6 +80,9 @@ void	doctor_check_listen(struct doctor *doctor, const char *setting,
 void	doctor_check_cluster(struct doctor *doctor,
 	    const struct config *config);
 void	doctor_check_membership(struct doctor *doctor);
+
+/* doctor_intercept.c */
+void	doctor_check_interceptions(struct doctor *doctor);
 
 /* doctor_models.c */
 void	doctor_check_models(struct doctor *doctor);

@@ -38,17 +38,6 @@ has_fault(const struct doctor *doctor, const char *target, const char *model)
 }
 
 static void
-add_note(struct doctor *doctor, const char *summary, const char *detail)
-{
-	char clean_summary[1024], clean_detail[1024];
-
-	text_clean(clean_summary, sizeof(clean_summary), summary);
-	text_clean(clean_detail, sizeof(clean_detail), detail);
-	json_array_append_new(doctor->notes, json_pack("{ss ss ss}", "check",
-	    "models", "summary", clean_summary, "detail", clean_detail));
-}
-
-static void
 check_replica(struct doctor *doctor, const json_t *row)
 {
 	unsigned int reason = cpu_reason_find(json_get_text(row, "cpu_reason"));
@@ -77,7 +66,7 @@ check_replica(struct doctor *doctor, const json_t *row)
 	    reason == DROVER_CPU_REASON_NONE ? "reason unknown" :
 	    cpu_reason_word(reason), is_intended ? ", marked as intended" : "");
 	if (is_intended || cpu_reason_severity(reason) == DROVER_SEVERITY_INFO)
-		add_note(doctor, summary, json_get_text(row, "cpu_detail"));
+		doctor_note(doctor, "models", summary, json_get_text(row, "cpu_detail"));
 	else
 		doctor_report(doctor, WARNING("models"),
 		    json_get_text(row, "cpu_detail"),

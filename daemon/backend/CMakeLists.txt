@@ -13,7 +13,6 @@ add_library(drover-backend STATIC
 	manifests.c
 	store_file.c
 	store_path.c
-	store_protocol.c
 	store_reader.c
 	temporary_name.c)
 target_link_libraries(drover-backend PUBLIC drover-backend-kind drover-rules

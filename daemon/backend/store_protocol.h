@@ -13,6 +13,7 @@
 #include <sys/statvfs.h>
 
 #include "backend/manifests.h"
+#include "lib/descriptor.h"
 #include "replica/model_name.h"
 
 #define STORE_SOCKET		"stores.sock"
@@ -58,10 +59,17 @@ struct store_entry {
 };
 
 /* Send a reply, with a descriptor unless file is negative. */
-bool	store_protocol_send(int socket, const struct store_reply *reply,
-	    int file);
+static inline bool
+store_protocol_send(int socket, const struct store_reply *reply, int file)
+{
+	return descriptor_send(socket, reply, sizeof(*reply), file);
+}
+
 /* Receive a reply.  *file is its descriptor, which the caller closes, or -1. */
-bool	store_protocol_receive(int socket, struct store_reply *reply,
-	    int *file);
+static inline bool
+store_protocol_receive(int socket, struct store_reply *reply, int *file)
+{
+	return descriptor_receive(socket, reply, sizeof(*reply), file) == 0;
+}
 
 #endif

@@ -8,6 +8,7 @@ target_sources(drover-collect PRIVATE
 	filesystem.c
 	hardware.c
 	host.c
+	listeners.c
 	llama_context.c
 	locate.c
 	memory.c

@@ -57,6 +57,7 @@ struct counted_server {
 	size_t			brief;
 	uint32_t		idle_ms;
 	size_t			answered;
+	struct socket_end	active_client;
 };
 
 struct clients {
@@ -454,6 +455,8 @@ count_connection(void *context, const struct socket_seen *seen)
 		server->brief += has_brief_response(seen) &&
 		    seen->silent_ms < server->idle_ms;
 		server->answered += seen->sends && !seen->waits;
+		if (seen->waits || seen->sends)
+			server->active_client = seen->remote;
 	}
 }
 
@@ -534,6 +537,7 @@ store_counts(const struct clients *clients, const struct counted_server *server,
 	count->idle = server->idle;
 	count->brief = server->brief;
 	count->answered = server->answered;
+	count->active_client = server->active_client;
 	for (i = 0; i < server->address_count; i++) {
 		if (server->listener[i] == NO_LISTENER)
 			continue;

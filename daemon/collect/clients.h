@@ -18,6 +18,8 @@
 #include <stdint.h>
 #include <sys/socket.h>
 
+#include "collect/socket_diag.h"
+
 /* One connection each for polling, canaries and model details. */
 #define CLIENTS_OWN	3
 
@@ -51,6 +53,8 @@ struct client_count {
 	size_t	 brief;
 	/* Output: connections on which a response is being sent. */
 	size_t	 answered;
+	/* Output: one of the clients that are waiting or being answered. */
+	struct socket_end active_client;
 	/* Output: the listening socket.  The inode is 0 if none was found. */
 	uint64_t listener_inode;
 	uint32_t listener_uid;

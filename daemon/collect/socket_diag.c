@@ -142,6 +142,23 @@ socket_end_of(struct socket_end *end, const struct sockaddr_storage *address)
 	}
 }
 
+void
+socket_end_write(const struct socket_end *end, bool with_port,
+    char text[ADDRESS_BYTES])
+{
+	const struct sockaddr_in6 six = { .sin6_family = AF_INET6,
+		.sin6_port = htons(end->port), .sin6_addr = end->address };
+	struct sockaddr_in four = { .sin_family = AF_INET,
+		.sin_port = htons(end->port) };
+	const void *address = &six;
+
+	if (IN6_IS_ADDR_V4MAPPED(&end->address)) {
+		memcpy(&four.sin_addr, &end->address.s6_addr[12], 4);
+		address = &four;
+	}
+	(with_port ? address_write : address_write_bare)(address, text);
+}
+
 bool
 socket_end_is(const struct socket_end *end, const struct socket_end *other)
 {
@@ -180,12 +197,15 @@ dump_send(struct socket_diag *diag, unsigned int states,
     enum socket_diag_end end, const uint16_t *ports, size_t count)
 {
 	struct dump_request request;
-	size_t filter_bytes;
+	size_t filter_bytes = 0;
 
 	memset(&request, 0, sizeof(request));
-	filter_bytes = make_filter(request.filter, end, ports, count);
-	request.header.nlmsg_len = (uint32_t)(offsetof(struct dump_request,
-	    filter) + filter_bytes);
+	request.header.nlmsg_len = offsetof(struct dump_request, attribute);
+	if (count > 0) {
+		filter_bytes = make_filter(request.filter, end, ports, count);
+		request.header.nlmsg_len += (uint32_t)(NLA_HDRLEN +
+		    filter_bytes);
+	}
 	request.header.nlmsg_type = TCPDIAG_GETSOCK;
 	request.header.nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP;
 	request.header.nlmsg_seq = ++diag->sequence;
@@ -213,6 +233,7 @@ parse_attributes(const struct nlmsghdr *header, struct socket_seen *seen)
 	const char *at = (const char *)NLMSG_DATA(header) +
 	    NLMSG_ALIGN(sizeof(struct inet_diag_msg));
 	const char *end = (const char *)header + header->nlmsg_len;
+	struct inet_diag_sockopt options;
 	struct tcp_info info = { 0 };
 	struct rtattr attribute;
 	size_t length;
@@ -238,6 +259,11 @@ parse_attributes(const struct nlmsghdr *header, struct socket_seen *seen)
 			seen->bytes_out = info.tcpi_bytes_acked;
 			seen->segments_in = info.tcpi_data_segs_in;
 			seen->segments_out = info.tcpi_data_segs_out;
+		} else if (attribute.rta_type == INET_DIAG_SOCKOPT &&
+		    length >= sizeof(options)) {
+			memcpy(&options, at + RTA_LENGTH(0), sizeof(options));
+			seen->intercepted = options.transparent &&
+			    seen->state != LISTEN;
 		} else if (attribute.rta_type == INET_DIAG_CGROUP_ID &&
 		    length == sizeof(seen->cgroup))
 			memcpy(&seen->cgroup, at + RTA_LENGTH(0), length);
@@ -263,7 +289,8 @@ parse_socket(const struct dump *dump, const struct nlmsghdr *header)
 	seen.inode = message.idiag_inode;
 	seen.unread = message.idiag_rqueue;
 	parse_attributes(header, &seen);
-	dump->take(dump->context, &seen);
+	if (!seen.intercepted)
+		dump->take(dump->context, &seen);
 }
 
 /* Return the errno in the message that ends a dump, or else "otherwise". */
@@ -318,7 +345,7 @@ socket_diag_dump(struct socket_diag *diag, unsigned int states,
 	ssize_t length;
 	int result;
 
-	assert(count > 0 && count <= SOCKET_DIAG_PORTS_MAX);
+	assert(count <= SOCKET_DIAG_PORTS_MAX);
 	result = dump_send(diag, states, end, ports, count);
 	if (result == 0)
 		result = 1;

@@ -21,6 +21,8 @@
 #include <stdint.h>
 #include <sys/socket.h>
 
+#include "net/address.h"
+
 /* The maximum number of ports in one dump. */
 #define SOCKET_DIAG_PORTS_MAX	256
 
@@ -37,6 +39,8 @@ struct socket_seen {
 	/* The socket has received data and has sent nothing since. */
 	bool			waits;
 	bool			sends;	/* the socket sent data recently */
+	/* The router has it, through drover-intercept.  Needs Linux 5.10. */
+	bool			intercepted;
 	uint32_t		silent_ms; /* time since the last data */
 	uint32_t		uid;	/* owner */
 	uint64_t		inode;
@@ -69,7 +73,8 @@ enum socket_diag_end {
 
 /*
  * Call take for each IPv4 or IPv6 socket whose state is in the mask (for
- * example 1 << TCP_LISTEN) and whose port at the given end is in ports.
+ * example 1 << TCP_LISTEN) and whose port at the given end is in ports.  A
+ * count of 0 selects all ports.  Intercepted connections are omitted.
  * Returns 0, or a negative errno if the dump may be incomplete.
  */
 int	socket_diag_dump(struct socket_diag *diag, unsigned int states,
@@ -84,6 +89,9 @@ bool	socket_diag_is_here(struct socket_diag *diag,
 /* Convert an address.  Returns false if it is neither IPv4 nor IPv6. */
 bool	socket_end_of(struct socket_end *end,
 	    const struct sockaddr_storage *address);
+/* Write the address as people do, with or without its port. */
+void	socket_end_write(const struct socket_end *end, bool with_port,
+	    char text[ADDRESS_BYTES]);
 bool	socket_end_is(const struct socket_end *end,
 	    const struct socket_end *other);
 /*

@@ -69,6 +69,8 @@ struct backend_traits {
 	uint16_t			port;		/* default, or 0 */
 	/* The default port of newer versions, or 0 if it has not changed. */
 	uint16_t			newer_port;
+	/* drover-intercept(7) preserves the access to this server. */
+	bool		 interceptable;
 };
 
 /* Return the traits of a kind, never NULL.  UNKNOWN has no traits set. */

@@ -8,6 +8,7 @@ add_library(drover-core-parts STATIC
 	publish/gaps.c publish/summary.c publish/table_image.c
 	publish/wording.c
 
+	sample/candidates.c sample/direct_use.c
 	sample/backends.c sample/conditions.c sample/gpu_reader.c
 	sample/doubt.c sample/mirror.c sample/owner_watch.c
 	sample/log_reader.c sample/processes.c
@@ -60,13 +61,14 @@ add_library(drover-core-parts STATIC
 	drain_next.c energy.c gpu_clues.c gpu_resume.c offload.c resume_check.c
 	healing.c hosts.c model_stores.c self_check.c working_watch.c sleep.c
 
-	model_events.c series_copy.c server_exits.c start_watch.c
+	bypass.c model_events.c series_copy.c server_exits.c start_watch.c
 	core.c local_rows.c modules.c provider.c provider_cluster.c
 	provider_config.c provider_plans.c provider_simulate.c show.c tick.c)
 target_link_libraries(drover-core-parts PUBLIC
 	drover-static drover-plan drover-effector-message drover-api
 	drover-cluster drover-collect drover-config drover-join-parts
 	drover-parent drover-process drover-replica drover-store drover-text
+	drover-intercept-parts
 	drover-baselines drover-checkup drover-usual-file PkgConfig::LIBUV)
 
 add_executable(drover-core main.c)

@@ -392,6 +392,9 @@ local_rows_build(struct core *core)
 		error = offload_set_rows(&core->modules.offload,
 		    &core->local_rows[DROVER_TABLE_OFFLOAD]);
 	if (error == 0)
+		error = bypass_set_rows(&core->modules.bypass,
+		    &core->local_rows[DROVER_TABLE_BYPASS]);
+	if (error == 0)
 		error = router_rows_name(core->local_rows, &core->router,
 		    core->cluster.peers.count + 1, core->publisher.tables);
 	tuner_apply_routing(core->modules.healing.tuner,

@@ -401,9 +401,9 @@ cluster(void *context)
 	const struct core *core = context;
 	const struct cluster_state *shared = shared_current(&core->shared);
 
-	return json_pack("{s:o, s:o}", "state", shared == NULL ? json_null() :
-	    state_object(core, shared), "shared_keys",
-	    cluster_list_shared_keys(&core->cluster));
+	return json_pack("{s:o, s:o, s:s}", "state", shared == NULL ?
+	    json_null() : state_object(core, shared), "shared_keys",
+	    cluster_list_shared_keys(&core->cluster), "node", core->name);
 }
 
 static enum reply

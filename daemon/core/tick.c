@@ -119,7 +119,8 @@ take_sample(struct core *core)
 	const struct backends_requests requests = { &core->router,
 		router.pid > 0 ? router.pid : 0,
 		PUBLISHED(core, QUEUE),
-		sleep_update_backend, &core->modules.sleep, &core->logs };
+		sleep_update_backend, &core->modules.sleep, &core->logs,
+		PUBLISHED(core, PLAN), core->name };
 	struct sample *sample = &core->sample;
 	int64_t start_ns;
 

@@ -71,6 +71,12 @@ int	builtin_lock(const struct step_context *asked);
 /* Return the target's backend, or NULL after printing the reason. */
 const struct config_backend_entry *builtin_backend(
 	    const struct step_context *asked);
+/*
+ * Likewise, for a step that only sends HTTP requests.  It also accepts a
+ * discovered server that has no unit or container.
+ */
+const struct config_backend_entry *builtin_server(
+	    const struct step_context *asked);
 
 /*
  * Pull the model named by the step's argument.  If "again" is set, fetch it

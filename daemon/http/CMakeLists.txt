@@ -21,4 +21,4 @@ target_link_libraries(drover-http-client PUBLIC drover-head drover-lib
 add_library(drover-http-curl STATIC http_curl.c)
 target_include_directories(drover-http-curl SYSTEM PUBLIC ${CURL_INCLUDE_DIRS})
 target_link_libraries(drover-http-curl PUBLIC drover-lib Threads::Threads
-	${CMAKE_DL_LIBS})
+	drover-address ${CMAKE_DL_LIBS})

@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <sys/stat.h>
 #include <sys/un.h>
+#include <unistd.h>
 
 #include <openssl/ssl.h>
 
@@ -9,6 +10,7 @@
 #include "http/http_proxy.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "net/dial.h"
 #include "tls/context.h"
 
 /* The context for a CA file, shared because the system's CAs take megabytes. */
@@ -36,7 +38,9 @@ http_connection_head(struct buf *lines, const struct http_request_head *head)
 	buf_add(lines, " ", 1);
 	buf_text(lines, url->prefix);
 	buf_text(lines, http_url_target(url, head->target));
-	buf_text(lines, " HTTP/1.1\r\nHost: ");
+	buf_text(lines, " HTTP/1.1");
+	if (url->authority[0] != '\0')
+		buf_text(lines, "\r\nHost: ");
 	/* Some virtual hosts do not match a name with the default port. */
 	buf_add(lines, url->authority, strlen(url->authority) -
 	    (url->secure && strcmp(url->port, "443") == 0 ? 4 : 0));
@@ -243,6 +247,17 @@ on_connected(uv_connect_t *request, int error)
 	finish_connecting(connection, error);
 }
 
+static int
+open_socket(uv_tcp_t *tcp, sa_family_t family)
+{
+	int fd = dial_open(&(struct sockaddr_storage){ .ss_family = family });
+	int error = fd < 0 ? fd : uv_tcp_open(tcp, fd);
+
+	if (fd >= 0 && error != 0)
+		close(fd);
+	return error;
+}
+
 int
 http_connection_start(struct http_connection *connection,
     const struct sockaddr *address)
@@ -260,8 +275,10 @@ http_connection_start(struct http_connection *connection,
 		    on_connected);
 		return 0;
 	}
-	(void)uv_tcp_nodelay(&stream->uv.tcp, 1);
-	error = uv_tcp_connect(request, &stream->uv.tcp, address, on_connected);
+	error = open_socket(&stream->uv.tcp, address->sa_family);
+	if (error == 0)
+		error = uv_tcp_connect(request, &stream->uv.tcp, address,
+		    on_connected);
 	if (error != 0)
 		free(request);
 	return error;

@@ -32,6 +32,7 @@ struct http_connection {
 };
 
 struct http_request_head {
+	/* If its authority is empty, the headers must include Host. */
 	const struct http_url	*url;
 	const char		*method;
 	const char		*target;

@@ -7,6 +7,7 @@
 #include "lib/protected.h"
 #include "lib/str.h"
 #include "lib/version.h"
+#include "net/dial.h"
 
 #define CALLS								\
 	CALL(easy_init) CALL(easy_reset) CALL(easy_setopt)		\
@@ -81,6 +82,15 @@ save_response(char *bytes, size_t size, size_t count, void *context)
 	    request->limit) == 0 ? size * count : 0;
 }
 
+static int
+mark_socket(void *context, curl_socket_t fd, curlsocktype purpose)
+{
+	(void)context;
+	(void)purpose;
+	dial_mark_own(fd);
+	return CURL_SOCKOPT_OK;
+}
+
 void
 http_curl_prepare(struct http_curl *request, CURL *handle)
 {
@@ -101,6 +111,7 @@ http_curl_prepare(struct http_curl *request, CURL *handle)
 	SET(WRITEDATA, request);
 	SET(TIMEOUT_MS, request->timeout_ms);
 	SET(NOSIGNAL, 1L);
+	SET(SOCKOPTFUNCTION, mark_socket);
 	SET(HEADERDATA, request->head);
 	if (request->head != NULL)
 		SET(HEADERFUNCTION, fwrite);

@@ -55,7 +55,7 @@ is_name(const char *name, size_t length, const char *other, size_t other_length)
  * Drover-Reply comes from the core and is kept.
  */
 static bool
-is_for_client(const char *name, size_t length)
+is_for_client(const char *name, size_t length, bool keeps_cors)
 {
 	static const struct {
 		const char	*name;
@@ -80,7 +80,7 @@ is_for_client(const char *name, size_t length)
 	if (is_name(name, length, "drover-reply", 12))
 		return true;
 	return !has_prefix(name, length, "drover-", 7) &&
-	    !has_prefix(name, length, "access-control-", 15);
+	    (keeps_cors || !has_prefix(name, length, "access-control-", 15));
 }
 
 /* Copy the value of the header that has just ended, truncating it to fit. */
@@ -190,7 +190,7 @@ on_value_complete(llhttp_t *parser)
 	if (is_connection(name, length) &&
 	    names_headers(value, response->lines.length - response->value))
 		response->names = true;
-	else if (!is_for_client(name, length)) {
+	else if (!is_for_client(name, length, response->keeps_cors)) {
 		response->lines.length = response->line;
 		return 0;
 	}

@@ -50,6 +50,8 @@ struct http_response {
 	/* An idle connection occupies one of the server's threads. */
 	bool			 holds_thread;
 	bool			 bare;		/* response to HEAD */
+	/* Set by the caller: report the server's CORS headers too. */
+	bool			 keeps_cors;
 	struct buf		 lines, body;
 	size_t			 line, value;	/* start offsets in lines */
 	char			 type[HTTP_TYPE_BYTES];

@@ -2,6 +2,7 @@
 #include "http/httpd.h"
 
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "http/httpd_parts.h"
 
@@ -329,6 +330,22 @@ httpd_accept(struct httpd *server, struct httpd_connection *connection,
 	error = uv_accept(listener, &connection->stream.uv.stream);
 	return error != 0 || listener->type != UV_TCP ? error :
 	    uv_tcp_nodelay(&connection->stream.uv.tcp, 1);
+}
+
+int
+httpd_adopt(struct httpd *server, struct httpd_connection *connection,
+    int socket)
+{
+	int error;
+
+	add_connection(server, connection, UV_TCP);
+	atomic_fetch_add_explicit(&server->counters.accepted, 1,
+	    memory_order_relaxed);
+	error = uv_tcp_open(&connection->stream.uv.tcp, socket);
+	if (error == 0)
+		return uv_tcp_nodelay(&connection->stream.uv.tcp, 1);
+	close(socket);
+	return error;
 }
 
 void

@@ -176,6 +176,9 @@ struct httpd {
  */
 int	httpd_accept(struct httpd *server,
 	    struct httpd_connection *connection, uv_stream_t *listener);
+/* Like httpd_accept(), but take ownership of a connected TCP socket. */
+int	httpd_adopt(struct httpd *server, struct httpd_connection *connection,
+	    int socket);
 /*
  * Set up a connection, in zeroed memory, that is carried by another one.  It
  * serves a single request and is closed like any other.

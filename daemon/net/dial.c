@@ -12,6 +12,17 @@
 #include "lib/util.h"
 #include "net/address.h"
 
+/* An IPv6 socket can carry either protocol. */
+void
+dial_mark_own(int fd)
+{
+	const int hops = DIAL_OWN_HOPS;
+
+	(void)setsockopt(fd, IPPROTO_IP, IP_TTL, &hops, sizeof(hops));
+	(void)setsockopt(fd, IPPROTO_IPV6, IPV6_UNICAST_HOPS, &hops,
+	    sizeof(hops));
+}
+
 int
 dial_open(const struct sockaddr_storage *address)
 {
@@ -22,6 +33,7 @@ dial_open(const struct sockaddr_storage *address)
 		return -errno;
 	(void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &(int){ 1 },
 	    sizeof(int));
+	dial_mark_own(fd);
 	return fd;
 }
 

@@ -20,7 +20,16 @@ dial_share_ms(int64_t left_ms, size_t untried)
 	return left_ms > 0 ? left_ms / (int64_t)untried : 0;
 }
 
-/* Return a non-blocking socket for the address, without Nagle's delay. */
+/*
+ * drover's own connections have this unusual TTL, which exempts them from
+ * interception.  Unlike a packet mark, it needs no privileges and does not
+ * affect routing.  Any program can set it, but only gains direct access to a
+ * server that it could already use.
+ */
+#define DIAL_OWN_HOPS	97
+void	dial_mark_own(int fd);
+
+/* Return a marked, non-blocking socket, without Nagle's delay. */
 int	dial_open(const struct sockaddr_storage *address);
 /* Start to connect.  Returns 0 unless the attempt has already failed. */
 int	dial_start(int fd, const struct sockaddr_storage *address);

@@ -2,6 +2,7 @@
 
 #include <arpa/inet.h>
 #include <errno.h>
+#include <fnmatch.h>
 #include <ifaddrs.h>
 #include <net/if.h>
 #include <netinet/in.h>
@@ -11,6 +12,7 @@
 #include <unistd.h>
 
 #include "lib/str.h"
+#include "lib/util.h"
 #include "net/address.h"
 
 #define HOST_BYTES	64
@@ -89,34 +91,57 @@ listener_own(const char *other, char host[LISTENER_HOST_BYTES])
 	return found;
 }
 
-static bool
-find_first(const struct ifaddrs *list, sa_family_t family,
-    char host[LISTENER_HOST_BYTES])
-{
-	const struct ifaddrs *one;
+/* How likely other machines are to reach an interface, least likely first. */
+enum reach {
+	REACH_NONE,
+	REACH_GUESTS,		/* a bridge for containers or VMs */
+	REACH_TUNNEL,
+	REACH_NETWORK,
+	REACH_DEFAULT_ROUTE
+};
 
-	for (one = list; one != NULL; one = one->ifa_next)
-		if (one->ifa_addr != NULL &&
-		    one->ifa_addr->sa_family == family &&
-		    (one->ifa_flags & IFF_UP) != 0 &&
-		    (one->ifa_flags & IFF_LOOPBACK) == 0 &&
-		    listener_host(one->ifa_addr, host))
-			return true;
-	return false;
+static enum reach
+rate_interface(const struct ifaddrs *one, bool has_default_route)
+{
+	static const char *const for_guests[] = {
+		"br-????????????", "cni*", "docker*", "incusbr*", "lx[cd]br*",
+		"podman*", "virbr*"
+	};
+
+	if ((one->ifa_flags & (IFF_UP | IFF_LOOPBACK)) != IFF_UP)
+		return has_default_route ? REACH_DEFAULT_ROUTE : REACH_NONE;
+	if ((one->ifa_flags & IFF_POINTOPOINT) != 0)
+		return REACH_TUNNEL;
+	if (has_default_route)
+		return REACH_DEFAULT_ROUTE;
+	for (size_t i = 0; i < ARRAY_SIZE(for_guests); i++)
+		if (fnmatch(for_guests[i], one->ifa_name, 0) == 0)
+			return REACH_GUESTS;
+	return (one->ifa_flags & IFF_RUNNING) != 0 ? REACH_NETWORK :
+	    REACH_GUESTS;
 }
 
 bool
 listener_own_any(char host[LISTENER_HOST_BYTES])
 {
-	struct ifaddrs *list = NULL;
-	bool found;
+	char routed[LISTENER_HOST_BYTES] = "", own[LISTENER_HOST_BYTES];
+	enum reach reach, best = REACH_NONE;
+	struct ifaddrs *list, *one;
 
 	if (listener_own(WORLD_IPV4, host) || listener_own(WORLD_IPV6, host))
-		return true;
+		str_set(routed, sizeof(routed), host);
 	if (getifaddrs(&list) != 0)
-		return false;
-	found = find_first(list, AF_INET, host) ||
-	    find_first(list, AF_INET6, host);
+		return routed[0] != '\0';
+	/* The list has the IPv4 addresses first, so they win a tie. */
+	for (one = list; one != NULL; one = one->ifa_next) {
+		if (one->ifa_addr == NULL || !listener_host(one->ifa_addr, own))
+			continue;
+		reach = rate_interface(one, strcmp(own, routed) == 0);
+		if (reach > best) {
+			best = reach;
+			str_set(host, LISTENER_HOST_BYTES, own);
+		}
+	}
 	freeifaddrs(list);
-	return found;
+	return best != REACH_NONE || routed[0] != '\0';
 }

@@ -28,7 +28,10 @@ bool	listener_host(const struct sockaddr *address,
  * is currently no such address.
  */
 bool	listener_own(const char *other, char host[LISTENER_HOST_BYTES]);
-/* Find the address used for the default route, or else for any interface. */
+/*
+ * Find the address that other machines most likely reach.  It is that of the
+ * default route, unless that route leads into a VPN and there is a LAN too.
+ */
 bool	listener_own_any(char host[LISTENER_HOST_BYTES]);
 
 #endif

@@ -21,6 +21,7 @@
 #include "router/cache/filter.h"
 #include "router/cache/store.h"
 #include "router/config_files.h"
+#include "router/engine/interception.h"
 #include "router/engine/router.h"
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
@@ -59,6 +60,7 @@ static const struct router_module *const modules[] = {
 	&cache_module,
 	&lease_module,
 	&websocket_module,
+	&interception_module,
 	NULL
 };
 

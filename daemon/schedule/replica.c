@@ -69,6 +69,14 @@ is_like(const struct replica_identity *one, const struct replica_identity *like)
 	    (like->weights != 0 && one->weights == like->weights));
 }
 
+/* A cloud model would be billed to the other node's account. */
+static bool
+can_substitute(const struct sched_route *route)
+{
+	return !route->is_local && !route->in_remote_cluster &&
+	    !route->replica.cloud && route->replica.identity.digest != 0;
+}
+
 enum replica_verdict
 replica_check(const struct sched_route *route, const struct ticket *ticket,
     const struct replica_needs *needs)
@@ -95,7 +103,8 @@ replica_check(const struct sched_route *route, const struct ticket *ticket,
 		return REPLICA_SUITS;
 	if (route->draining)
 		return REPLICA_DRAINING;
-	if (!is_like(&route->replica.identity, &needs->like))
+	if (!is_like(&route->replica.identity, &needs->like) ||
+	    (needs->substitute && !can_substitute(route)))
 		return REPLICA_UNLIKE;
 	if (missing_for(route, needs) != 0)
 		return REPLICA_INCAPABLE;

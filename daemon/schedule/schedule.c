@@ -267,6 +267,10 @@ schedule_replica(const struct schedule *schedule, const char *node,
 	replica->token_ms = route->speed.token_ms > 0 ? route->speed.token_ms :
 	    route->speed.alone_token_ms;
 	replica->context = route->replica.context_limit;
+	replica->identity = route->replica.identity;
+	replica->is_hung = route_is_hung(route) || route->backend->silent;
+	replica->is_preferred = route->in_service && !route->draining &&
+	    !route->asleep && !replica->is_hung;
 	return true;
 }
 

@@ -111,6 +111,8 @@ struct replica_needs {
 	uint32_t	proven_context;
 	/* The replica that produces the other parts of the response. */
 	struct replica_identity like;
+	/* Require a replica on another node that is known to be like it. */
+	bool		substitute;
 	bool		ollama_api;	/* the request uses Ollama's API */
 	bool		sets_context;	/* the request sets the context size */
 	bool		verified;	/* require a confirmed context size */
@@ -485,6 +487,10 @@ struct schedule_replica {
 	unsigned int	supports, unsupported;
 	float		token_ms;	/* per output token; 0 if unknown */
 	uint32_t	context;	/* tokens, or 0 if unknown */
+	struct replica_identity identity;
+	/* It is in service, and neither draining, restarting nor hung. */
+	bool		is_preferred;
+	bool		is_hung;	/* the model or its server is hung */
 };
 bool	schedule_replica(const struct schedule *schedule, const char *node,
 	    const char *backend, const char *model,

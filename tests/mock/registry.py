@@ -1,7 +1,8 @@
 """A mock Ollama registry.  Usage: serve registry PORT-FILE MODELS [PEM]
 
 It serves the model tiny from the Ollama model directory MODELS.  The model
-"broken" and all pushes fail with a long error page, and "unknown" is not found.
+"broken" fails with a long error page, and so does a push of any model but
+"pushed".  The model "unknown" is not found.
 With PEM, a certificate and its key, it uses TLS.  Blob downloads are printed.
 """
 import pathlib
@@ -22,7 +23,10 @@ class Server(Service):
 
     def handle(self, request):
         blob = re.search(r"/blobs/(sha256:[0-9a-f]{64})$", request.path)
-        if "/broken/" in request.path or request.command not in ("GET", "HEAD"):
+        reads = request.command in ("GET", "HEAD")
+        if "/pushed/" in request.path and request.command == "PUT":
+            request.reply(status=201)
+        elif "/broken/" in request.path or not reads:
             request.reply(PAGE, 500)
         elif "/unknown/" in request.path:
             request.reply(status=404)

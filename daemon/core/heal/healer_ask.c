@@ -240,6 +240,19 @@ check_request(const struct healer *healer, const struct service *service,
 	}
 }
 
+/*
+ * Any local user can send these requests, so an operator may order them for a
+ * server that someone runs by hand.  drover's own plans leave that one alone.
+ */
+static bool
+is_plain_request(enum strategy_number strategy)
+{
+	return strategy == STRATEGY_MODEL_LOAD ||
+	    strategy == STRATEGY_MODEL_UNLOAD ||
+	    strategy == STRATEGY_MODEL_PULL ||
+	    strategy == STRATEGY_MODEL_REMOVE;
+}
+
 /* Build the plan's steps by passing the planner a synthetic fault. */
 static enum reply
 make_steps(struct healer *healer, const struct cluster_state *state,
@@ -260,6 +273,9 @@ make_steps(struct healer *healer, const struct cluster_state *state,
 		planned.models[0] = place.device;
 		planned.model_count = 1;
 	}
+	if (planned.backend.repair == DROVER_REPAIR_UNLISTED &&
+	    is_plain_request(strategy))
+		planned.backend.repair = DROVER_REPAIR_NONE;
 	missing = planner_lacks(&planned, strategy);
 	if (missing != NULL)
 		return REFUSE(asked, "%s", missing);

@@ -7,11 +7,10 @@
 #include "config/backend_kind.h"
 #include "config/key_file.h"
 #include "core/sample/backends.h"
+#include "core/sample/candidates.h"
 #include "core/sample/conditions.h"
-#include "core/sample/mirror.h"
 #include "core/sample/startup.h"
 #include "detect/health/judge.h"
-#include "effector/server/owner.h"
 #include "http/http_proxy.h"
 #include "http/http_url.h"
 #include "lib/clock.h"
@@ -20,10 +19,6 @@
 #include "lib/util.h"
 #include "process/log.h"
 #include "replica/model_name.h"
-
-#define USUAL_OLLAMA		"http://127.0.0.1:11434"
-#define USUAL_URL_BYTES		sizeof(USUAL_OLLAMA)
-#define DEFAULT_PORTS		((size_t)2 * BACKEND_KINDS)
 
 /*
  * Number of samples before a stopped process is reported.  A short stop may be
@@ -43,11 +38,11 @@ get_probe_options(const struct config *config)
 		.canary_timeout_ms = config->backend.canary_timeout_ms };
 }
 
-static int
-start_backend(struct backends *backends, const char *name, const char *url,
+int
+backends_watch(struct backends *backends, struct backend_entry *entry,
+    const char *name, const char *url,
     const struct config_backend_entry *listed)
 {
-	struct backend_entry *entry = &backends->entries[backends->count];
 	struct backend_options options = get_probe_options(backends->config);
 	int error;
 
@@ -68,100 +63,7 @@ start_backend(struct backends *backends, const char *name, const char *url,
 	entry->state = DROVER_BACKEND_STATE_UNKNOWN;
 	entry->starting_ms = listed != NULL && listed->command[0] != '\0' ?
 	    uv_now(backends->loop) + STARTING_MS : 0;
-	backends->count++;
 	return 0;
-}
-
-/* Probe an address.  Returns -EINVAL if the local router listens there. */
-static int
-start_candidate(struct backends *backends, const char *name, const char *url)
-{
-	return config_is_own_router(backends->config, url) ? -EINVAL :
-	    start_backend(backends, name, url, NULL);
-}
-
-/*
- * Ollama may use another server's default port, which must not be probed
- * twice.  Both URLs include a port.
- */
-static bool
-is_same_address(const char *ollama, const char *usual)
-{
-	return strcmp(ollama, usual) == 0 ||
-	    (str_has_prefix(ollama, "http://localhost:") &&
-	    strcmp(strrchr(ollama, ':'), strrchr(usual, ':')) == 0);
-}
-
-/* Return a default port, or 0.  Its kind is index % BACKEND_KINDS. */
-static uint16_t
-default_port(size_t index)
-{
-	const struct backend_traits *traits =
-	    backend_traits(index % BACKEND_KINDS);
-
-	return index < BACKEND_KINDS ? traits->port : traits->newer_port;
-}
-
-/*
- * Get the URL of a default port.  Returns false if there is none, if an earlier
- * kind shares it, or for Ollama, whose address comes from OLLAMA_HOST.
- */
-static bool
-default_url(size_t index, char url[USUAL_URL_BYTES])
-{
-	uint16_t port = default_port(index);
-	size_t earlier;
-
-	for (earlier = 0; earlier < index; earlier++)
-		if (default_port(earlier) == port)
-			return false;
-	str_setf(url, USUAL_URL_BYTES, "http://127.0.0.1:%u", port);
-	return port != 0 && !backend_traits(index % BACKEND_KINDS)->ollama_api;
-}
-
-static int
-discover_backends(struct backends *backends)
-{
-	char url[128], usual[USUAL_URL_BYTES];
-	size_t i;
-	int error;
-
-	http_url_of_ollama_host(getenv("OLLAMA_HOST"), url, sizeof(url));
-	error = start_candidate(backends, "ollama", url);
-	if (error == -EINVAL)
-		error = start_candidate(backends, "ollama", USUAL_OLLAMA);
-	for (i = 0; i < DEFAULT_PORTS && (error == 0 || error == -EINVAL); i++)
-		if (default_url(i, usual) && !is_same_address(url, usual))
-			error = start_candidate(backends,
-			    backend_traits(i % BACKEND_KINDS)->name, usual);
-	return error == -EINVAL ? 0 : error;
-}
-
-/*
- * Name a server on another kind's default port after its kind and port, so
- * that its name does not depend on which other servers are running.
- */
-static void
-name_discovered(struct backend_entry *entry,
-    const struct backend_status *status)
-{
-	const struct backend_traits *traits = backend_traits(status->kind);
-	char name[sizeof(status->name)], usual[USUAL_URL_BYTES];
-	uint16_t port;
-	size_t i;
-
-	for (i = 0; i < DEFAULT_PORTS; i++) {
-		if (!default_url(i, usual) || strcmp(usual, status->url) != 0)
-			continue;
-		/* Keep the names from 0.4, to which history and holds refer. */
-		if (i < BACKEND_KINDS && !backend_traits(i)->generic)
-			traits = backend_traits(
-			    backend_kind_published(status->kind));
-		port = default_port(i);
-		str_setf(name, sizeof(name), "%s-%u", traits->name, port);
-		backend_watch_name(entry->watch,
-		    port == traits->port ? traits->name : name);
-	}
 }
 
 /* A hosted API bills for canaries, and may limit the rate of other requests. */
@@ -240,13 +142,14 @@ fill_entries(struct backends *backends, struct backends *previous)
 		continue;
 	if (config->backend_count + backends->count == 0 &&
 	    config->backend.discover)
-		return discover_backends(backends);
+		return candidates_start(backends);
 	for (i = 0; i < config->backend_count; i++, listed++, entry++) {
 		if (!keep_entry(backends, previous, hash_settings(listed))) {
-			error = start_backend(backends, listed->name,
+			error = backends_watch(backends, entry, listed->name,
 			    listed->url, listed);
 			if (error != 0)
 				return error;
+			backends->count++;
 			entry->settings = hash_settings(listed);
 			if (listed->hosted)
 				set_hosted(entry);
@@ -281,7 +184,7 @@ free_entries(struct backends *backends)
 static int
 follow_config(struct backends *backends)
 {
-	size_t capacity = MAX(backends->config->backend_count, DEFAULT_PORTS);
+	size_t capacity = MAX(backends->config->backend_count, CANDIDATES_MAX);
 	struct backends previous = *backends;
 	int error = -ENOMEM;
 
@@ -303,36 +206,17 @@ backends_start(struct backends *backends, uv_loop_t *loop,
 {
 	int error;
 
-	*backends = (struct backends){ .loop = loop, .config = config };
+	*backends = (struct backends){ .loop = loop, .config = config,
+		.started_ns = clock_ns(CLOCK_REALTIME) };
 	error = clients_open(&backends->clients);
 	return error != 0 ? error : follow_config(backends);
-}
-
-void
-backends_recall(struct backends *backends, const char *state_directory)
-{
-	struct backend_entry *entry = backends->entries;
-	struct backend_status status;
-	struct owner_record record;
-	char directory[PATH_MAX];
-
-	str_setf(directory, sizeof(directory), "%s/" OWNER_DIRECTORY,
-	    state_directory);
-	for (; entry < backends->entries + backends->count; entry++) {
-		if (entry->published)
-			continue;
-		backend_watch_status(entry->watch, &status);
-		entry->remembered = owner_record_find(&record, directory,
-		    owner_record_has_url, status.url);
-		if (entry->remembered)
-			backend_watch_name(entry->watch, record.backend);
-	}
 }
 
 void
 backends_stop(struct backends *backends)
 {
 	free_entries(backends);
+	json_decref(backends->search.response);
 	clients_close(backends->clients);
 	memset(backends, 0, sizeof(*backends));
 }
@@ -680,32 +564,6 @@ check_model_count(struct backend_entry *entry,
 		    "all models of the backend are used again");
 }
 
-/* Return true if a model server responded, even if it demanded a key. */
-static bool
-is_found(const struct backend_status *status)
-{
-	return (status->state == DROVER_BACKEND_STATE_UP ||
-	    status->wants_key) && status->kind != DROVER_BACKEND_KIND_UNKNOWN;
-}
-
-/*
- * Return true if a remembered server should be running but does not respond.
- * A server that is starting during boot, or has been disabled, is not a fault.
- */
-static bool
-is_missed(struct backend_entry *entry, struct log_reader *effector,
-    struct backend_status *status)
-{
-	if (!entry->remembered || status->state == DROVER_BACKEND_STATE_UNKNOWN)
-		return false;
-	owner_watch_update(&entry->owner, effector, 0, status);
-	if (entry->owner.retired)
-		entry->remembered = false;
-	return entry->remembered && entry->owner.current &&
-	    status->owner_state != DROVER_OWNER_STATE_UNKNOWN &&
-	    status->owner_state != DROVER_OWNER_STATE_STARTING;
-}
-
 void
 backends_update(struct backends *backends,
     const struct backends_requests *requests, const struct event_sink *sink)
@@ -721,6 +579,7 @@ backends_update(struct backends *backends,
 	/* The statuses point into the entries, so replace both together. */
 	if (backends->reloaded && follow_config(backends) != 0)
 		log_warnx("cannot monitor all configured backends; retrying");
+	candidates_update(backends, requests);
 	backends->published = 0;
 	backends->known = true;
 	for (i = 0; i < backends->count; i++) {
@@ -737,12 +596,8 @@ backends_update(struct backends *backends,
 		if (i == 0)
 			ollama = *status;
 		if (!entry->published) {
-			if (i > 0 && !entry->remembered &&
-			    mirror_hides(&entry->mirrors, status, &ollama))
-				continue;
-			if (is_found(status))
-				name_discovered(entry, status);
-			else if (!is_missed(entry, requests->effector, status))
+			if (!candidates_admit(entry, status,
+			    i > 0 ? &ollama : NULL, requests->effector))
 				continue;
 			entry->published = true;
 			backend_watch_status(entry->watch, status);

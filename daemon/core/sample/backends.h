@@ -1,8 +1,6 @@
 /*
  * The model servers of this node.  These are the configured backends or, if
- * there are none, the servers discovered at their default addresses.  A
- * discovered address is published only after it has responded as a model
- * server.
+ * there are none, the discovered servers; see candidates.h.
  */
 #ifndef DROVER_CORE_BACKENDS_H
 #define DROVER_CORE_BACKENDS_H
@@ -23,6 +21,7 @@
 #include "config/knob.h"
 #include "core/publish/events.h"
 #include "core/publish/table_image.h"
+#include "core/sample/direct_use.h"
 #include "core/sample/doubt.h"
 #include "core/sample/router_reader.h"
 #include "detect/health/exit_history.h"
@@ -225,6 +224,7 @@ struct owner_watch {
 	bool		current;	/* it was sent after the last change */
 	bool		retry;		/* the owner may be identified later */
 	bool		retired;	/* it is stopped and not enabled */
+	bool		masked;		/* its unit cannot be started */
 	bool		pending;
 };
 
@@ -289,6 +289,10 @@ struct backend_entry {
 	bool				 has_command;
 	/* An earlier droverd found a server and its owner at this address. */
 	bool				 remembered;
+	/* It was discovered at another address than a default one. */
+	bool				 is_extra;
+	/* When a discovered server was last up (UNIX time), or 0. */
+	int64_t				 alive_ns;
 	bool				 mirrors;	/* see mirror.h */
 	struct owner_watch		 owner;
 	struct work			 work;
@@ -300,6 +304,7 @@ struct backend_entry {
 	int64_t				 engines;
 	struct traffic			 traffic;
 	struct traffic_demand	 demand;
+	struct direct_use		 direct;
 	struct backend_sleep		 sleep;
 	struct backend_startup		 startup;
 	struct exit_history		 exits;
@@ -310,6 +315,15 @@ struct backend_entry {
 	struct backend_outcomes		 outcomes;
 	/* The model whose recovery the next canary should test, or "". */
 	char				 recovering[96];
+};
+
+/* The effector's search for listening servers; see candidates.h. */
+struct server_search {
+	uint64_t	 digest;	/* of the listeners */
+	uint64_t	 due_ms;
+	unsigned int	 repeats;	/* searches that are still to come */
+	bool		 pending;
+	json_t		*response;	/* NULL once it has been used */
 };
 
 struct backends {
@@ -323,6 +337,8 @@ struct backends {
 	struct client_count	*counts;
 	struct clients		*clients;
 	struct work_round	 round;
+	struct server_search	 search;
+	int64_t			 started_ns;	/* UNIX time */
 	size_t			 count;
 	size_t			 published;
 	bool			 known; /* every backend has been probed once */
@@ -335,6 +351,10 @@ int	backends_start(struct backends *backends, uv_loop_t *loop,
  * published even if they are down.
  */
 void	backends_recall(struct backends *backends, const char *state_directory);
+/* Start to poll the backend of a zeroed entry.  "listed" may be NULL. */
+int	backends_watch(struct backends *backends, struct backend_entry *entry,
+	    const char *name, const char *url,
+	    const struct config_backend_entry *listed);
 void	backends_stop(struct backends *backends);
 /* Apply a reloaded configuration, which must remain valid. */
 void	backends_pace(struct backends *backends, const struct config *config);
@@ -365,6 +385,9 @@ struct backends_requests {
 		    struct backend_status *status);
 	void	*context;
 	struct log_reader		*effector;
+	/* Discovery needs the published plans, and this node's name. */
+	const struct table_image	*plans;
+	const char			*node;
 };
 
 /* Update the statuses and emit events for changes, unless sink is NULL. */

@@ -61,6 +61,7 @@ on_response(void *context, const char *json)
 		    "owner_state");
 		watch->restarts = (int)json_get_integer(object, "restarts");
 		watch->retired = json_get_flag(object, "retired");
+		watch->masked = json_get_flag(object, "masked");
 		watch->is_container = json_get_string(object, "store") != NULL;
 		if (str_copy(watch->store, sizeof(watch->store),
 		    json_get_text(object, "store")) != 0)

@@ -24,6 +24,7 @@
 #define PROPERTIES	"--property=Environment,EnvironmentFiles," \
 	"ExecMainCode,ExecStart,FreezerState,LimitAS,LimitNOFILESoft," \
 	"LimitNPROC,LoadState,MemoryMax,ProtectHome,ProtectSystem,Result," \
+	"UnitFileState," \
 	"TasksMax,User"
 #define FIELDS		"--output-fields=EXIT_CODE,EXIT_STATUS,JOB_RESULT," \
 	"JOB_TYPE,MESSAGE,N_RESTARTS,PRIORITY,UNIT,UNIT_RESULT,USER_UNIT"

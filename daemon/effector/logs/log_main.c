@@ -62,12 +62,14 @@ limit_of(const json_t *request)
 }
 
 static const struct config_backend_entry *
-get_backend(const struct config *config, const json_t *request)
+get_backend(const struct config *config, const char *state,
+    const json_t *request)
 {
 	const char *name = json_get_text(request, "backend");
 
 	return config == NULL || name[0] == '\0' ? NULL :
-	    owner_resolve_backend(config, name, json_get_text(request, "url"));
+	    owner_resolve_backend(config, state, name,
+	    json_get_text(request, "url"));
 }
 
 /* Read a log.  That of a server can leave the node only without its secrets. */
@@ -93,7 +95,7 @@ read_log(struct log_tail *tail, const struct log_source *source,
 static json_t *
 observe(const struct config *config, const char *state, const json_t *request)
 {
-	const struct config_backend_entry *backend = get_backend(config,
+	const struct config_backend_entry *backend = get_backend(config, state,
 	    request);
 
 	if (backend == NULL)
@@ -106,11 +108,15 @@ observe(const struct config *config, const char *state, const json_t *request)
 static json_t *
 examine(const struct config *config, const char *state, const json_t *request)
 {
-	const struct config_backend_entry *backend = get_backend(config,
+	const struct config_backend_entry *backend = get_backend(config, state,
 	    request);
 
 	if (backend == NULL)
 		return NULL;
+	if (json_get_flag(request, "forget")) {
+		owner_forget(state, backend->name);
+		return json_object();
+	}
 	if (json_get_flag(request, "confirm_dead"))
 		return json_pack("{s:b}", "dead",
 		    dead_server_confirm(backend, state));
@@ -143,6 +149,8 @@ log_main(int argc, char **argv)
 	if (json_get_flag(request, "hooks")) {
 		if (config != NULL)
 			response = hook_list(config->healing.hooks);
+	} else if (json_get_flag(request, "servers")) {
+		response = owner_list_servers();
 	} else if (json_get_flag(request, "inspect")) {
 		if (config != NULL)
 			response = owner_inspect(config, argv[LOG_STATE],
@@ -151,11 +159,12 @@ log_main(int argc, char **argv)
 	} else if (json_get_flag(request, "observe")) {
 		response = observe(config, argv[LOG_STATE], request);
 	} else if (json_get_flag(request, "diagnose") ||
+	    json_get_flag(request, "forget") ||
 	    json_get_flag(request, "confirm_dead")) {
 		response = examine(config, argv[LOG_STATE], request);
 	} else if (find(&source, config, request, argv[LOG_STATE], problem) &&
-	    read_log(&tail, &source, get_backend(config, request),
-	    argv[LOG_STATE], request, problem)) {
+	    read_log(&tail, &source, get_backend(config, argv[LOG_STATE],
+	    request), argv[LOG_STATE], request, problem)) {
 		text_valid(name, sizeof(name), source.name);
 		response = json_pack("{s:s, s:O, s:s, s:I}", "source", name,
 		    "lines", tail.lines, "cursor", tail.cursor,

@@ -13,8 +13,8 @@
  * The request {"backend": name, "url": address, "inspect": true} queries the
  * backend's unit or container instead; see owner.h.  The response has one of:
  *	"state"		a sentence, or "" while it runs; with "owner_state",
- *			"pid", "restarts", "retired" and, for a container,
- *			"store"
+ *			"pid", "restarts", "retired", and "masked" for a unit or
+ *			"store" for a container
  *	"unowned"	why its unit or container was not accepted, or ""
  *	"problem"	why the query failed
  * An owner that is not configured is described by "owner" and "kind".  For a
@@ -32,7 +32,10 @@
  * a survey instead; see gpu_survey.h.  With "confirm_dead", the response has
  * the flag "dead"; see dead_server.h.
  *
- * The request {"backend": "", "hooks": true} lists the hooks; see hook.h.
+ * The request {"backend": "", "hooks": true} lists the hooks; see hook.h.  With
+ * "servers" instead, the response has a list of that name, with the "name" and
+ * "url" of each server that collect/listeners.h finds.  A request with the flag
+ * "forget" removes the record of a backend's owner.
  *
  * No request names a file.  "url" is used only if no backend is configured, and
  * must then be an address at which drover discovers servers.

@@ -281,7 +281,7 @@ log_source_find(struct log_source *source, const struct config *config,
     const struct log_backend *backend, char problem[512])
 {
 	const struct config_backend_entry *entry = owner_resolve_backend(
-	    config, backend->name, backend->url);
+	    config, backend->state_directory, backend->name, backend->url);
 	char directory[PLACE_BYTES];
 	struct owner_record record;
 	struct owner_search search;

@@ -152,7 +152,12 @@ bool	owner_read_variables(pid_t pid, char text[OWNER_VARIABLES_BYTES]);
  * names, or NULL if drover would not discover a server at that URL.
  */
 const struct config_backend_entry *owner_resolve_backend(
-	    const struct config *config, const char *name, const char *url);
+	    const struct config *config, const char *state, const char *name,
+	    const char *url);
+/* Build the response to the request "servers" in log_request.h. */
+json_t	*owner_list_servers(void);
+/* Remove the record of a backend that owner_resolve_backend() has returned. */
+void	owner_forget(const char *state, const char *backend);
 /*
  * Find and remember the owner of a backend, and build the response that
  * log_request.h describes.  Returns NULL if the request is invalid.

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "collect/listeners.h"
 #include "collect/process_limits.h"
 #include "collect/process_table.h"
 #include "config/backend_kind.h"
@@ -28,9 +29,8 @@ is_on_port(const char *url, uint16_t port)
 	return port != 0 && strcmp(url, usual) == 0;
 }
 
-/* The core must not be able to direct the effector to an arbitrary service. */
 static bool
-is_discoverable(const char *url)
+is_default_address(const char *url)
 {
 	enum drover_backend_kind kind;
 	char usual[128];
@@ -43,12 +43,45 @@ is_discoverable(const char *url)
 	return strcmp(url, usual) == 0;
 }
 
+/* The core must not be able to direct the effector to an arbitrary service. */
+static bool
+is_discoverable(const char *state, const char *url)
+{
+	struct listening_server servers[LISTENERS_SERVERS_MAX];
+	char directory[PLACE_BYTES];
+	struct owner_record record;
+
+	if (is_default_address(url) ||
+	    (owner_open_directory(state, directory) == 0 &&
+	    owner_record_find(&record, directory, owner_record_has_url, url)))
+		return true;
+	for (size_t i = listeners_find_servers(servers); i-- > 0;)
+		if (strcmp(servers[i].url, url) == 0)
+			return true;
+	return false;
+}
+
+json_t *
+owner_list_servers(void)
+{
+	struct listening_server servers[LISTENERS_SERVERS_MAX];
+	size_t count = listeners_find_servers(servers);
+	json_t *list = json_array();
+
+	for (size_t i = 0; i < count; i++)
+		(void)json_array_append_new(list, json_pack("{s:o, s:s}",
+		    "name", json_sprintf("%s-%u",
+		    backend_traits(servers[i].kind)->name, servers[i].port),
+		    "url", servers[i].url));
+	return json_pack("{s:o}", "servers", list);
+}
+
 const struct config_backend_entry *
-owner_resolve_backend(const struct config *config, const char *name,
-    const char *url)
+owner_resolve_backend(const struct config *config, const char *state,
+    const char *name, const char *url)
 {
 	if (config->backend_count == 0 && strchr(name, '/') == NULL &&
-	    strlen(name) < OWNER_BACKEND_BYTES && is_discoverable(url))
+	    strlen(name) < OWNER_BACKEND_BYTES && is_discoverable(state, url))
 		return owner_make_backend(name, url);
 	return log_source_backend(config, name);
 }
@@ -93,8 +126,8 @@ remember(const char *state, const struct config_backend_entry *backend,
 		    backend->name, state, strerror(-error));
 }
 
-static void
-forget(const char *state, const char *backend)
+void
+owner_forget(const char *state, const char *backend)
 {
 	char directory[PLACE_BYTES];
 
@@ -125,10 +158,11 @@ report_unit(const struct owner *owner, bool *missing)
 		return report_text("problem", text);
 	}
 	unit_describe(&status, owner, text);
-	return json_pack("{s:s, s:i, s:i, s:i, s:b}", "state", text,
+	return json_pack("{s:s, s:i, s:i, s:i, s:b, s:b}", "state", text,
 	    "owner_state", (int)status.state, "pid", (int)status.pid,
 	    "restarts", status.restarts, "retired", !status.enabled &&
-	    status.state == DROVER_OWNER_STATE_STOPPED);
+	    status.state == DROVER_OWNER_STATE_STOPPED,
+	    "masked", status.masked);
 }
 
 static json_t *
@@ -204,7 +238,7 @@ report_owner(const struct config_backend_entry *backend, const char *state,
 	if (configured)
 		return response;
 	if (missing) {
-		forget(state, backend->name);
+		owner_forget(state, backend->name);
 		json_decref(response);
 		return report_text("unowned", "");
 	}
@@ -239,7 +273,7 @@ owner_inspect(const struct config *config, const char *state, const char *name,
     const char *url)
 {
 	const struct config_backend_entry *backend = owner_resolve_backend(
-	    config, name, url);
+	    config, state, name, url);
 	struct occupant occupant;
 	json_t *response;
 

@@ -158,6 +158,7 @@ unit_check_status(struct unit_status *status)
 {
 	parser_fix_flag(&status->killed);
 	parser_fix_flag(&status->enabled);
+	parser_fix_flag(&status->masked);
 	parser_fix_flag(&status->missing);
 	if (status->pid >= 0 && status->restarts >= 0 &&
 	    status->restarts < INT_MAX && status->active_ms >= 0 &&
@@ -246,6 +247,9 @@ unit_describe(const struct unit_status *status, const struct owner *owner,
 	    status->state == DROVER_OWNER_STATE_START_LIMIT))
 		str_fmt(cause, sizeof(cause), " (%s %d)", status->killed ?
 		    "killed by signal" : "exit status", status->exit_status);
+	/* systemd keeps no record of whether such a unit has run. */
+	if (status->state == DROVER_OWNER_STATE_STOPPED && !status->enabled)
+		str_clip(cause, sizeof(cause), ", or was not started at boot");
 	str_fmt(text, OWNER_PROBLEM_BYTES, "%s %s%s", name,
 	    phrases[status->state], cause);
 }

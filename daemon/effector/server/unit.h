@@ -22,6 +22,7 @@ struct unit_status {
 	int	exit_status;	/* or the number of the signal */
 	bool	killed;
 	bool	enabled;
+	bool	masked;
 	bool	missing;	/* systemd has no such unit */
 	int64_t	active_ms;	/* last start in CLOCK_MONOTONIC, or 0 */
 	/* How long the main process ran, or at most 0 if it has not exited. */

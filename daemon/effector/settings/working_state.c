@@ -175,7 +175,7 @@ working_state_observe(const struct config *config, const char *state_directory,
     const json_t *request)
 {
 	const struct config_backend_entry *backend = owner_resolve_backend(
-	    config, json_get_text(request, "backend"),
+	    config, state_directory, json_get_text(request, "backend"),
 	    json_get_text(request, "url"));
 	const char *version = json_get_text(request, "version");
 	struct working_record record;

@@ -9,6 +9,8 @@
 #include <sys/file.h>
 #include <unistd.h>
 
+#include <drover/rows.h>
+
 #include "collect/process_table.h"
 #include "config/backend_kind.h"
 #include "effector/builtin.h"
@@ -81,6 +83,28 @@ find_backend(const struct step_context *asked)
 	    owner_record_find(&record, directory, is_record_of_target, asked))
 		return owner_make_backend(record.backend, record.url);
 	return NULL;
+}
+
+/* The URL of a server without an owner is known only from the core's table. */
+const struct config_backend_entry *
+builtin_server(const struct step_context *asked)
+{
+	const struct config_backend_entry *backend = NULL;
+	struct drover_backend_row *rows = NULL;
+	char target[TARGET_BYTES];
+	int64_t count = 0;
+
+	if (asked->config->backend_count == 0)
+		rows = builtin_copy_table(asked, "backend", sizeof(*rows),
+		    &count);
+	for (int64_t i = 0; rows != NULL && i < count; i++) {
+		target_of_backend(target, rows[i].node, rows[i].name);
+		if (strcmp(target, asked->target) == 0)
+			backend = owner_resolve_backend(asked->config,
+			    asked->state_directory, rows[i].name, rows[i].url);
+	}
+	free(rows);
+	return backend != NULL ? backend : builtin_backend(asked);
 }
 
 const struct config_backend_entry *

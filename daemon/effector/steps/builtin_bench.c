@@ -216,30 +216,10 @@ read_gpu_share(struct bench_run *run)
 	json_decref(response);
 }
 
-/* The URL of a discovered backend is known only from the core's table. */
-static const struct config_backend_entry *
-find_backend(const struct step_context *asked)
-{
-	static char url[128], target[TARGET_BYTES];
-	static const struct config_backend_entry backend = { .url = url,
-		.kind = CONFIG_BACKEND_AUTO, .key_file = "", .ca = "" };
-	int64_t i;
-	struct drover_backend_row *rows = builtin_copy_table(asked, "backend",
-	    sizeof(*rows), &i);
-
-	while (asked->config->backend_count == 0 && i-- > 0) {
-		target_of_backend(target, rows[i].node, rows[i].name);
-		if (strcmp(target, asked->target) == 0)
-			str_set(url, sizeof(url), rows[i].url);
-	}
-	free(rows);
-	return str_has_prefix(url, "http") ? &backend : builtin_backend(asked);
-}
-
 int
 model_bench(const struct step_context *asked)
 {
-	struct bench_run run = { .backend = find_backend(asked),
+	struct bench_run run = { .backend = builtin_server(asked),
 		.timeout_ms = LOAD_MS,
 		.result = { .output = BENCH_PLAUSIBLE, .gpu_percent = -1 } };
 	bool peer = (asked->flags & STEP_PEER) != 0;

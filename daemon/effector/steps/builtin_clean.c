@@ -70,17 +70,19 @@ is_accounted_for(const struct step_context *asked,
 
 /* Returns NULL for an unknown backend.  Valid until the next call. */
 static const struct config_backend_entry *
-get_backend(const struct config *config, const struct drover_backend_row *row)
+get_backend(const struct step_context *asked,
+    const struct drover_backend_row *row)
 {
-	return owner_resolve_backend(config, row->name, row->url);
+	return owner_resolve_backend(asked->config, asked->state_directory,
+	    row->name, row->url);
 }
 
 /* The rows come from the core, which must not be able to invent a server. */
 static int
-check_rows(const struct config *config, const struct server_list *list)
+check_rows(const struct step_context *asked, const struct server_list *list)
 {
 	for (size_t i = 0; i < list->count; i++)
-		if (get_backend(config, &list->rows[i]) == NULL)
+		if (get_backend(asked, &list->rows[i]) == NULL)
 			return builtin_report(STEP_CODE_REFUSED,
 			    "nothing removed: %s is not a configured backend",
 			    list->rows[i].name);
@@ -91,7 +93,7 @@ static int
 check_server(const struct step_context *asked, const struct server_store *store,
     const struct drover_backend_row *row)
 {
-	const struct config_backend_entry *backend = get_backend(asked->config,
+	const struct config_backend_entry *backend = get_backend(asked,
 	    row);
 	json_t *response, *model;
 	long status = ask(backend, "/api/tags", NULL, LIST_TIMEOUT_MS,
@@ -152,7 +154,7 @@ find_store(struct server_store *store, const struct step_context *asked,
 
 	for (size_t i = 0; i < list->count; i++) {
 		if (server_store_find(store, asked->state_directory,
-		    get_backend(asked->config, &list->rows[i]), path,
+		    get_backend(asked, &list->rows[i]), path,
 		    false) == 0)
 			return STEP_CODE_DONE;
 		server_store_close(store);
@@ -224,7 +226,7 @@ disk_clean(const struct step_context *asked)
 		code = builtin_report(STEP_CODE_REFUSED,
 		    "nothing removed: cannot read the list of backends");
 	else
-		code = check_rows(asked->config, &list);
+		code = check_rows(asked, &list);
 	if (code == STEP_CODE_DONE)
 		code = find_store(&store, asked, &list);
 	for (size_t i = 0; i < list.count && code == STEP_CODE_DONE; i++)

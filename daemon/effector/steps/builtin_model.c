@@ -204,7 +204,7 @@ query_models(const struct config_backend_entry *backend, const char *path,
 static int
 probe_loaded(const struct step_context *asked, bool loaded)
 {
-	const struct config_backend_entry *backend = builtin_backend(asked);
+	const struct config_backend_entry *backend = builtin_server(asked);
 	enum llama_state state = LLAMA_UNKNOWN;
 	const char *model = asked->argument;
 	json_int_t bytes;
@@ -239,7 +239,7 @@ model_unload_probe(const struct step_context *asked)
 static int
 load(const struct step_context *asked, bool keep)
 {
-	const struct config_backend_entry *backend = builtin_backend(asked);
+	const struct config_backend_entry *backend = builtin_server(asked);
 	char error[129];
 	long status;
 
@@ -290,7 +290,7 @@ has_model(const struct config_backend_entry *backend, const char *model)
 int
 model_pull_probe(const struct step_context *asked)
 {
-	const struct config_backend_entry *backend = builtin_backend(asked);
+	const struct config_backend_entry *backend = builtin_server(asked);
 	int found = backend == NULL ? -1 : has_model(backend, asked->argument);
 
 	if (found < 0)
@@ -347,7 +347,7 @@ report_pull_error(const char *model, long status, const char *error)
 int
 model_pull(const struct step_context *asked)
 {
-	const struct config_backend_entry *backend = builtin_backend(asked);
+	const struct config_backend_entry *backend = builtin_server(asked);
 	json_t *object;
 	long status;
 	int code;
@@ -372,7 +372,7 @@ model_pull(const struct step_context *asked)
 int
 model_remove(const struct step_context *asked)
 {
-	const struct config_backend_entry *backend = builtin_backend(asked);
+	const struct config_backend_entry *backend = builtin_server(asked);
 
 	if (backend == NULL)
 		return STEP_CODE_REFUSED;
@@ -463,7 +463,7 @@ kill_runner(const struct config_backend_entry *backend, const char *model)
 int
 model_unload(const struct step_context *asked)
 {
-	const struct config_backend_entry *backend = builtin_backend(asked);
+	const struct config_backend_entry *backend = builtin_server(asked);
 	json_int_t bytes;
 	const char *model = asked->argument;
 	bool by_force = (asked->flags & STEP_FORCE) != 0, listed;

@@ -30,7 +30,8 @@ read_selection(struct store_selection *store)
 }
 
 static const struct config_backend_entry *
-find_backend(const struct config *config, const char *runtime, const char *name)
+find_backend(const struct config *config, const char *runtime,
+    const char *state, const char *name)
 {
 	const struct config_backend_entry *backend = log_source_backend(config,
 	    name);
@@ -47,7 +48,7 @@ find_backend(const struct config *config, const char *runtime, const char *name)
 		if (strncmp(rows[i].node, node, sizeof(rows[i].node)) == 0 &&
 		    strncmp(rows[i].name, name, sizeof(rows[i].name)) == 0 &&
 		    memchr(rows[i].url, '\0', sizeof(rows[i].url)) != NULL)
-			backend = owner_resolve_backend(config, name,
+			backend = owner_resolve_backend(config, state, name,
 			    rows[i].url);
 	free(rows);
 	return backend;
@@ -70,7 +71,8 @@ store_main(int argc, char **argv)
 		exit(CHILD_EXIT_USAGE);
 	config = act_inherit_configuration(argv[STORE_CONFIGURATION], NULL);
 	if (config != NULL)
-		backend = find_backend(config, runtime, selection.backend);
+		backend = find_backend(config, runtime, argv[STORE_STATE],
+		    selection.backend);
 	accepted = backend != NULL && server_user_find_running(&store.user,
 	    argv[STORE_STATE], backend) == 0 &&
 	    server_store_verify(&store, selection.path,

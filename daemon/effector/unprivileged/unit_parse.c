@@ -107,6 +107,7 @@ unit_parse(struct unit_status *status, const char *text, int64_t now_ms)
 		.killed = get_number(text, "ExecMainCode") > CLD_EXITED,
 		.enabled = is_one_of(text, "UnitFileState",
 		    "enabled generated"),
+		.masked = is_one_of(text, "LoadState", "masked"),
 		.missing = is_one_of(text, "LoadState", "not-found"),
 		.active_ms = get_number(text,
 		    "ActiveEnterTimestampMonotonic") / 1000,

@@ -214,7 +214,8 @@ body_complete(struct request *request)
 		return;
 	if (request->client->http.framing.chunked)
 		trim_buffer(request);
-	phase_run(request, PHASE_CONTENT);
+	phase_run(request, request->client->interception != NULL ?
+	    PHASE_INTERCEPT_BODY : PHASE_CONTENT);
 }
 
 int64_t

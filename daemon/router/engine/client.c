@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include <openssl/ssl.h>
 
@@ -107,10 +108,13 @@ on_head(struct httpd_connection *http, const char *bytes, size_t length)
 		httpd_refuse(http, &refusal);
 	} else {
 		http->framing = head.framing;
-		if (request_fill(request, &head, length) != 0)
+		request->head.is_odd = request_fill(request, &head,
+		    length) != 0;
+		if (request->head.is_odd && client->interception == NULL)
 			httpd_refuse(http, &refusal);
 		else
-			phase_run(request, PHASE_ROUTE);
+			phase_run(request, client->interception != NULL ?
+			    PHASE_INTERCEPT_HEAD : PHASE_ROUTE);
 	}
 }
 
@@ -143,14 +147,15 @@ on_ready(struct httpd_connection *http)
 		client_cut(client);
 }
 
-/* Switch a client to HTTP/2 if enabled. Peer routers always use HTTP/1.1. */
+/* Switch a client to HTTP/2 if enabled. Peers and servers use HTTP/1.1. */
 static bool
 on_preface(struct httpd_connection *http, const char *bytes, size_t length)
 {
 	const struct client *client = (const struct client *)http;
 	struct worker *worker = client->worker;
 
-	return !client->peer && worker->config->router.http2 &&
+	return !client->peer && client->interception == NULL &&
+	    worker->config->router.http2 &&
 	    http2_begin(&worker->http2, http, bytes, length);
 }
 
@@ -290,6 +295,26 @@ client_accept(struct listener *listener)
 		client_cut(client);
 }
 
+void
+client_adopt(struct worker *worker, int socket,
+    const struct interception *interception)
+{
+	struct client *client = calloc(1, sizeof(*client));
+	socklen_t length = sizeof(client->address);
+
+	if (client == NULL) {
+		close(socket);
+		return;
+	}
+	client->worker = worker;
+	client->interception = interception;
+	if (httpd_adopt(&worker->http, &client->http, socket) != 0 ||
+	    exceeds_limit(worker) ||
+	    getpeername(socket, &client->address.any, &length) != 0 ||
+	    httpd_start(&client->http, NULL) != 0)
+		client_cut(client);
+}
+
 bool
 client_any_busy(const struct worker *worker)
 {
@@ -398,7 +423,8 @@ client_sweep(struct worker *worker, bool checks_backends)
 			running += poll_request(request, checks_backends);
 		else if (http->phase == HTTPD_SESSION)
 			http2_poll(http, worker->left);
-		else if (worker->left && can_close_idle(http, now_ms))
+		else if ((worker->left || ((struct client *)http)->retired) &&
+		    can_close_idle(http, now_ms))
 			abort_connection(http);
 	}
 	return running;

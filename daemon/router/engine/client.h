@@ -31,12 +31,19 @@ struct client {
 	}			 address;
 	bool			 peer;		/* another node's router */
 	bool			 http2;		/* an HTTP/2 stream */
+	/* Its interception has ended, so it is closed when it becomes idle. */
+	bool			 retired;
 	struct identity		*node;		/* NULL unless a peer */
+	/* NULL unless the client has called a server's own port. */
+	const struct interception *interception;
 };
 
 /* Set up the worker's HTTP server.  Call this before accepting connections. */
 void	clients_init(struct worker *worker);
 void	client_accept(struct listener *listener);
+/* Serve an intercepted connection, taking ownership of its socket. */
+void	client_adopt(struct worker *worker, int socket,
+	    const struct interception *interception);
 /*
  * Abort the connection, so that a partial response does not look complete and
  * neither side keeps waiting.

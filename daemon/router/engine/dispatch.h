@@ -49,6 +49,8 @@ struct upstream {
 	bool			is_local;
 	bool			in_remote_cluster;
 	bool			hosted;		/* run by a third party */
+	/* Send no key of drover's, and relay the server's CORS headers. */
+	bool			verbatim;
 	unsigned int		kind;	/* the API, such as SCHEDULE_OLLAMA */
 	enum drover_backend_kind server;	/* the server program */
 	const struct server_profile *profile;	/* NULL if it needs none */

@@ -161,6 +161,8 @@ struct request_head {
 	size_t			 header_count;
 	/* The Connection header lists other headers. */
 	bool			 lists_hop_headers;
+	/* The target is not a plain path, so "path" may be incomplete. */
+	bool			 is_odd;
 };
 
 struct request_body {
@@ -188,6 +190,8 @@ struct request_routing {
 	bool			 backend_erred;
 	bool			 searched;	/* a model lookup has run */
 	bool			 context_probed; /* see context_probe.h */
+	/* It goes unchanged to its own server; see forward_intercepted.h. */
+	bool			 verbatim;
 };
 
 struct request_usage {

@@ -18,7 +18,8 @@ is_demanding(const struct request *request)
 	if (ticket->result.refusal == TICKET_LATE ||
 	    ticket->result.refusal == TICKET_FULL)
 		return request_header(request, "drover-deadline-ms")[0] != '\0';
-	return ticket->pin_backend != NULL || request->fields.has_dimensions;
+	return (ticket->pin_backend != NULL && !request->routing.verbatim) ||
+	    request->fields.has_dimensions;
 }
 
 static enum request_result
@@ -28,6 +29,9 @@ classify_error(const struct request *request)
 
 	if (status == 501 || is_demanding(request))
 		return RESULT_NEUTRAL;
+	if (status == 404 && request->routing.verbatim &&
+	    request->routing.searched)
+		return RESULT_NO_MODEL;
 	if (!request->routing.own_error)
 		return status >= 500 || status == 404 || status == 429 ||
 		    request->routing.backend_erred ? RESULT_BACKEND_ERROR :

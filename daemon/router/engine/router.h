@@ -124,6 +124,7 @@ struct router {
 	struct transfer_state	*transfer;
 	struct router_feed	*feed;
 	struct lease_exchange	*leases;
+	struct interceptions	*interceptions;
 
 	uv_async_t		 drain_logs;	/* wakes the main thread */
 	struct router_idle	 idle;

@@ -24,6 +24,9 @@ find_format(const struct request *request)
 	const struct request_silence *silence = &request->response.silence;
 	const struct heartbeat_format *format;
 
+	/* An intercepted client must get the server's own status. */
+	if (request->client->interception != NULL)
+		return NULL;
 	/* A non-streaming response may lack a length too. */
 	if (!request->ticket.streams &&
 	    (request->kind != KIND_OTHER || !request->started))

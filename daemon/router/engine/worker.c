@@ -158,6 +158,12 @@ leave_idle(struct worker *worker, uint64_t timeout_ms)
 	sweep_every(worker, WORKER_SWEEP_MS);
 }
 
+void
+worker_expect_client(struct worker *worker)
+{
+	leave_idle(worker, REFRESH_MS);
+}
+
 /* Check whether the worker has anything that needs regular sweeps. */
 static bool
 is_needed(const struct worker *worker)
@@ -254,7 +260,7 @@ on_connection(uv_stream_t *handle, int status)
 
 	if (status != 0)
 		return;
-	leave_idle(listener->worker, REFRESH_MS);
+	worker_expect_client(listener->worker);
 	if (listener->peers || can_accept(listener->worker))
 		client_accept(listener);
 	else

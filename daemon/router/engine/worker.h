@@ -114,6 +114,8 @@ int	worker_start(struct worker *worker);
  * worker_start().
  */
 int	worker_listen(struct worker *worker, int socket, bool peers);
+/* Leave idle mode before a new client is served. */
+void	worker_expect_client(struct worker *worker);
 /* Make the worker check its configuration and flags.  Thread-safe. */
 void	worker_wake(struct worker *worker);
 /* Stop the worker's loop at once, and join its thread. */

@@ -139,4 +139,11 @@ extern const struct router_module pull_module;
 /* Creates the feed and sends its updates to subscribers. */
 extern const struct router_module websocket_module;
 
+/* inference.c: fill in request->fields.  Returns 0 or an HTTP status. */
+int	inference_read_fields(struct request *request, const char **why);
+
+/* intercepted.c */
+enum request_phase intercepted_route(struct request *request);
+enum request_phase intercepted_content(struct request *request);
+
 #endif

@@ -180,18 +180,24 @@ check_unlisted(struct request *request)
 	    "does not allow managing models; see drover-keys(7)");
 }
 
+int
+inference_read_fields(struct request *request, const char **why)
+{
+	const char *type = request_header(request, "content-type");
+
+	if (multipart_is_form(type))
+		return multipart_read(&request->fields, type,
+		    request->body.data, request->body.bytes, why);
+	return fields_read(&request->fields, request->body.data,
+	    request->body.bytes, why);
+}
+
 enum request_phase
 inference_parse(struct request *request)
 {
-	const char *type = request_header(request, "content-type"), *why;
-	int status;
+	const char *why;
+	int status = inference_read_fields(request, &why);
 
-	if (multipart_is_form(type))
-		status = multipart_read(&request->fields, type,
-		    request->body.data, request->body.bytes, &why);
-	else
-		status = fields_read(&request->fields, request->body.data,
-		    request->body.bytes, &why);
 	/* Neither the prompt nor the progress of such a request is known. */
 	if (request->kind == KIND_PASS)
 		request->fields.empty = request->fields.streams = false;

@@ -16,6 +16,7 @@
 #include "router/engine/worker.h"
 #include "router/protocol/resume.h"
 #include "router/proxy/alias.h"
+#include "router/proxy/forward_intercepted.h"
 #include "router/upstream/upstream.h"
 
 #define HANG_CHECK_MS	2000	/* minimum silence before checking for a hang */
@@ -410,6 +411,24 @@ cancel(struct forward *forward)
 		    DROVER_REQUEST_OUTCOME_INTERRUPTED, why);
 }
 
+/*
+ * An intercepted client would have waited for its server as long as it liked,
+ * so the router's timeouts do not apply.  The scheduler still needs to see the
+ * progress.
+ */
+static void
+poll_verbatim(struct forward *forward, uint64_t stalled_ms)
+{
+	enum ticket_outcome outcome;
+
+	(void)is_lost(forward, stalled_ms, &outcome);
+	if (stalled_ms >= HANG_CHECK_MS &&
+	    forward_intercepted_should_move(forward)) {
+		upstream_stop(forward->outgoing);
+		forward_retry(forward, TICKET_MOVED);
+	}
+}
+
 /* Check timeouts, and whether another backend should be tried. */
 static void
 on_poll(struct forward *forward)
@@ -427,6 +446,8 @@ on_poll(struct forward *forward)
 	stalled_ms = time_stalled_ms(forward, silent_ms);
 	if (is_cancelled(forward)) {
 		cancel(forward);
+	} else if (forward->request->routing.verbatim) {
+		poll_verbatim(forward, stalled_ms);
 	} else if (is_lost(forward, stalled_ms, &outcome)) {
 		upstream_stop(outgoing);
 		forward_retry(forward, outcome);

@@ -62,7 +62,11 @@ forward_charge(struct forward *forward, bool complete)
 		.hosted = alias_hosted_part(request->model) != NULL,
 	};
 
-	if (forward->direct || request->caller.peer ||
+	/* Intercepted inference counts even if it was not scheduled. */
+	if (forward->direct && (!request->routing.verbatim ||
+	    request->kind == KIND_OTHER || !complete))
+		return;
+	if (request->caller.peer ||
 	    (!responded && !running && earlier == 0))
 		return;
 	request->usage.charged = true;

@@ -6,6 +6,7 @@
 #include "lib/str.h"
 #include "lib/util.h"
 #include "process/log.h"
+#include "router/engine/client.h"
 #include "router/engine/endpoint.h"
 #include "router/engine/response.h"
 #include "router/engine/shared_state.h"
@@ -16,6 +17,7 @@
 #include "router/proxy/chat_lookup.h"
 #include "router/proxy/context_probe.h"
 #include "router/proxy/forward.h"
+#include "router/proxy/forward_intercepted.h"
 #include "router/proxy/forward_phases.h"
 #include "router/upstream/remote_clusters.h"
 
@@ -89,8 +91,8 @@ forward_set_needs(const struct request *request, struct replica_needs *needs)
 	};
 }
 
-static void
-drop_forward(struct request *request)
+void
+forward_drop(struct request *request)
 {
 	struct forward *forward = request->forward;
 
@@ -155,7 +157,7 @@ forward_lookup_phase(struct request *request)
 	bool searched = request->routing.searched;
 
 	request->routing.searched = true;
-	drop_forward(request);
+	forward_drop(request);
 	request->response.state = DROVER_REQUEST_STATE_WAITING;
 	if (searched || request->translation != NULL) {
 		refuse_missing(request);
@@ -253,20 +255,22 @@ handle_no_backend(struct forward *forward)
 
 	if (request->started) {
 		forward_interrupt(forward, forward->resume->why);
+	} else if (request->client->interception != NULL) {
+		return forward_intercepted_recover(forward);
 	} else if (request->ticket.pin_backend == NULL &&
 	    needs_translation(forward)) {
 		/* A translation may fit, because its token limit is lowered. */
 		if (forward->lacks_api)
 			request->ticket.needs.proven_context = 0;
 		request->translates = true;
-		drop_forward(request);
+		forward_drop(request);
 		return PHASE_TRANSLATE;
 	} else if (alias_fall_back(request)) {
 		return PHASE_RESOLVE;
 	} else if (forward->key_rejected) {
 		forward_refuse_key(forward);
 	} else if (unsupported && request->dialect == DIALECT_SERVER) {
-		drop_forward(request);
+		forward_drop(request);
 		refuse_unable(request);
 	} else if (forward->is_error) {
 		/* A translated response has none of the backend's headers. */
@@ -316,7 +320,8 @@ submit_ticket(struct forward *forward)
 		ticket->kinds = SCHEDULE_ANY;
 	if (ticket->deadline_ms == 0)
 		ticket->deadline_ms = INT64_MAX;
-	ticket->local_only = ticket->spreads || (request->kind == KIND_PASS &&
+	ticket->local_only = ticket->spreads || ticket->needs.substitute ||
+	    (request->kind == KIND_PASS &&
 	    endpoint_is_default(request->endpoint)) ||
 	    request_header(request, CLUSTERS_HOPS_LOWER)[0] != '\0';
 	return dispatch_submit(forward);
@@ -358,7 +363,7 @@ forward_send_phase(struct request *request)
 		return PHASE_SCHEDULE;
 	}
 	/* The needs of a peer's request are not known. */
-	if (request->dialect != DIALECT_OLLAMA ||
+	if (request->dialect != DIALECT_OLLAMA || request->routing.verbatim ||
 	    (!request->ticket.needs.sets_context && !request->caller.peer))
 		context_probe_forget(forward);
 	else if (context_probe_start(forward))
@@ -379,8 +384,8 @@ forward_send_phase(struct request *request)
 	return PHASE_SCHEDULE;
 }
 
-static enum request_phase
-pin_backend(struct request *request, const struct backend_ref *target)
+enum request_phase
+forward_pin(struct request *request, const struct backend_ref *target)
 {
 	struct forward *forward = forward_create(request, NULL, 0);
 	struct schedule_replica replica;
@@ -401,7 +406,7 @@ pin_backend(struct request *request, const struct backend_ref *target)
 void
 forward_direct(struct request *request, const struct backend_ref *target)
 {
-	phase_run(request, pin_backend(request, target));
+	phase_run(request, forward_pin(request, target));
 }
 
 /*
@@ -467,5 +472,5 @@ forward_peer(struct request *request)
 		ticket->deadline_ms = dispatch_now_ms() + FORWARD_PEER_WAIT_MS;
 		return PHASE_SCHEDULE;
 	}
-	return pin_backend(request, &target);
+	return forward_pin(request, &target);
 }

@@ -24,6 +24,12 @@ enum request_phase forward_peer(struct request *request);
 void	forward_direct(struct request *request,
 	    const struct backend_ref *target);
 
+/* Like forward_direct(), but return the next phase instead of running it. */
+enum request_phase forward_pin(struct request *request,
+	    const struct backend_ref *target);
+/* Free the request's forward, so that another one can be created. */
+void	forward_drop(struct request *request);
+
 /* Derive what a parsed request requires of a replica of request->model. */
 void	forward_set_needs(const struct request *request,
 	    struct replica_needs *needs);

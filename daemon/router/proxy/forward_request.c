@@ -22,6 +22,7 @@
 #include "router/protocol/token_count.h"
 #include "router/proxy/chat_lookup.h"
 #include "router/proxy/forward.h"
+#include "router/proxy/forward_intercepted.h"
 #include "router/upstream/remote_clusters.h"
 #include "router/upstream/upstream.h"
 
@@ -356,7 +357,7 @@ forward_sends_key(const struct forward *forward)
 	char key[KEY_FILE_BYTES];
 
 	get_backend_key(forward, key);
-	return key[0] != '\0';
+	return key[0] != '\0' && !forward->request->routing.verbatim;
 }
 
 void
@@ -364,6 +365,9 @@ forward_mask_key(struct forward *forward)
 {
 	char key[KEY_FILE_BYTES];
 
+	/* A client could otherwise test guesses by having them quoted. */
+	if (forward->request->routing.verbatim)
+		return;
 	get_backend_key(forward, key);
 	secret_mask(forward->error, forward->error_bytes, key);
 }
@@ -381,6 +385,27 @@ forward_redact(const struct forward *forward, char *message, size_t size)
 	if (!request->started)
 		sent.body = request_body(request);
 	redact_message(message, size, &sent);
+}
+
+/* Write the headers, and adapt the body to the backend. */
+static bool
+prepare_request(struct forward *forward, struct upstream *upstream,
+    struct upstream_options *options, struct buf *lines)
+{
+	const struct request *request = forward->request;
+
+	if (request->routing.verbatim) {
+		forward->ticket->report.default_context = forward->direct ||
+		    num_ctx_get(&request->fields.index) == 0;
+		request_usage(forward, upstream, options);
+		return forward_intercepted_address(forward, upstream, lines);
+	}
+	forward_set_model(forward, upstream, options);
+	request_usage(forward, upstream, options);
+	set_context(forward, upstream, options);
+	forward_adapt(forward, upstream, options);
+	add_headers(forward, lines, upstream);
+	return true;
 }
 
 bool
@@ -420,11 +445,8 @@ forward_send(struct forward *forward)
 		if (!forward_probe_begin(forward, &upstream, &options))
 			return false;
 	}
-	forward_set_model(forward, &upstream, &options);
-	request_usage(forward, &upstream, &options);
-	set_context(forward, &upstream, &options);
-	forward_adapt(forward, &upstream, &options);
-	add_headers(forward, &lines, &upstream);
+	if (!prepare_request(forward, &upstream, &options, &lines))
+		return false;
 	options.target = forward->probing ? RESUME_PROBE_PATH :
 	    request->head.target;
 	/* Like a header, a query can hold a key or identify a user. */

@@ -20,6 +20,7 @@
 #include "router/protocol/token_count.h"
 #include "router/proxy/alias.h"
 #include "router/proxy/forward.h"
+#include "router/proxy/forward_intercepted.h"
 #include "router/translate/translator.h"
 #include "router/upstream/upstream.h"
 
@@ -100,6 +101,8 @@ on_head(void *context, const struct http_response_head *head)
 	if (head->status == 429)
 		forward->ticket->result.retry_after_ms = decline_retry_after_ms(
 		    head->lines, head->lines_bytes);
+	if (forward->request->routing.verbatim)
+		forward_intercepted_status(forward->request, head->status);
 	forward->status = head->status;
 	forward->length = head->length;
 	forward->busy = head->busy || head->status == 429;
@@ -280,7 +283,8 @@ check_start(struct forward *forward, const char *bytes, size_t length)
 {
 	enum ticket_outcome outcome;
 
-	if (forward->tail_bytes > 0 || forward->status != 200)
+	if (forward->tail_bytes > 0 || forward->status != 200 ||
+	    forward->request->routing.verbatim)
 		return true;
 	outcome = outcome_of_start(forward->json, bytes, length);
 	if (outcome == TICKET_ERROR && outcome_is_unknown_path(bytes, length)) {
@@ -586,7 +590,10 @@ refuse_invalid_json(struct forward *forward)
 	if (why == NULL)
 		return false;
 	(void)dispatch_end(forward, TICKET_NEUTRAL, false);
-	response_error(request, 400, why);
+	if (request->routing.verbatim)
+		forward_reply_error(forward);
+	else
+		response_error(request, 400, why);
 	return true;
 }
 
@@ -619,6 +626,7 @@ note_missing_api(struct forward *forward)
 
 	if (request->kind != KIND_AGENT || request->translates ||
 	    forward->ticket->pin_backend != NULL ||
+	    forward->ticket->needs.substitute ||
 	    (forward->status != 404 && forward->status != 501 &&
 	    !decline_is_for_limit(forward->error, forward->error_bytes)))
 		return;
@@ -671,6 +679,8 @@ on_done(void *context)
 		report_outcome(forward);
 	else
 		report_direct_error(forward);
+	if (forward->direct && request->routing.verbatim)
+		forward_intercepted_end(request);
 	if (forward->direct && request->caller.peer)
 		shared_state_peer_done(forward->worker->router->shared,
 		    request->head.path,

@@ -36,7 +36,8 @@ forward_resume_begin(struct forward *forward)
 	forward->resume = NULL;
 	/* A response with a fixed length cannot get a different ending. */
 	if (!forward->worker->config->router.resume || forward->direct ||
-	    request->caller.peer || !forward->framed ||
+	    request->caller.peer || request->routing.verbatim ||
+	    !forward->framed ||
 	    forward->length >= 0 || forward->status != 200 ||
 	    request->ticket.non_streaming ||
 	    request->translation != NULL || forward->body != NULL ||

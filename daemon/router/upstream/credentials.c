@@ -16,7 +16,8 @@ credentials_get_key(struct router *router, const struct upstream *upstream,
     char key[KEY_FILE_BYTES])
 {
 	key[0] = '\0';
-	if (upstream->is_local && upstream->watcher[0] == '\0')
+	if (upstream->is_local && upstream->watcher[0] == '\0' &&
+	    !upstream->verbatim)
 		backend_keys_get(&router->backend_keys, upstream->backend, key);
 }
 

@@ -35,6 +35,7 @@ struct upstream_request {
 	size_t				 body_bytes, read_limit;
 	struct json_patch		 patch;
 	void				(*more)(void *context);
+	bool				 keeps_cors;
 	bool				 resent; /* may have been sent twice */
 	bool				 starting;	/* suppress callbacks */
 	bool				 broken; /* failed while starting */
@@ -236,6 +237,7 @@ connection_send(struct connection *connection)
 	int sent = http_connection_send(&connection->http, parts,
 	    make_parts(outgoing, parts), outgoing->context);
 
+	connection->http.response.keeps_cors = outgoing->keeps_cors;
 	if (outgoing->read_limit > 0)
 		upstream_watch(outgoing, outgoing->read_limit);
 	if (sent < 0)
@@ -560,6 +562,7 @@ upstream_start(struct worker *worker, const struct upstream_options *options,
 		.read_limit = options->read_limit,
 		.patch = options->patch,
 		.more = options->more,
+		.keeps_cors = options->upstream->verbatim,
 		.active_ms = uv_now(&worker->loop),
 	};
 	outgoing->pending = options->upstream->address_count == 0 ? NULL :

@@ -21,6 +21,8 @@ drover_unit_test(core-diagnoser SOURCES diagnoser_test.c
 target_link_options(test-core-diagnoser PRIVATE -Wl,--wrap=log_reader_ask)
 drover_unit_test(core-offload SOURCES offload_test.c LIBS drover-core-parts)
 target_link_options(test-core-offload PRIVATE -Wl,--wrap=log_reader_ask)
+drover_unit_test(core-direct-use SOURCES direct_use_test.c
+	LIBS drover-core-parts)
 drover_unit_test(core-anomalies SOURCES anomalies_test.c LIBS drover-core-parts)
 drover_unit_test(core-reclaimable SOURCES reclaimable_test.c
 	LIBS drover-core-parts)

@@ -648,7 +648,8 @@ other_credentials_are_never_loaded(void)
 	json_decref(part.texts);
 	/* An unknown name must not make it seem that none is configured. */
 	CU_ASSERT_TRUE(log_config_load(&part, path, "three"));
-	CU_ASSERT_PTR_NULL(owner_resolve_backend(&part.config, "three",
+	CU_ASSERT_PTR_NULL(owner_resolve_backend(&part.config, "/nonexistent",
+	    "three",
 	    "http://127.0.0.1:11434"));
 	CU_ASSERT_PTR_NULL(part.backend.url_secret);
 	json_decref(part.texts);

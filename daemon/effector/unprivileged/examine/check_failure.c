@@ -81,6 +81,23 @@ advise_systemctl(struct clue *clue, const struct owner *owner, const char *verb)
 		APPEND(clue->advice, "run systemctl %s %s", verb, owner->name);
 }
 
+static void
+explain_stopped_unit(struct examination *exam)
+{
+	struct clue *clue = clue_add(exam, DIAGNOSIS_STOPPED, CLUE_LIKELY, 0);
+	const char *state = json_get_text(exam->unit, "UnitFileState");
+
+	if (strcmp(state, "disabled") == 0) {
+		APPEND(clue->text, "%s is stopped, and does not start at boot "
+		    "because it is not enabled", exam->subject);
+		advise_systemctl(clue, &exam->owner, "enable --now");
+		return;
+	}
+	APPEND(clue->text, "%s was stopped through systemd, and has not been "
+	    "started again", exam->subject);
+	advise_systemctl(clue, &exam->owner, "start");
+}
+
 bool
 check_owner(struct examination *exam)
 {
@@ -112,10 +129,7 @@ check_owner(struct examination *exam)
 	} else if (exam->unit != NULL && exam->exit.count == 0 &&
 	    exam->owner_state == DROVER_OWNER_STATE_STOPPED &&
 	    exam->message[0] == '\0') {
-		clue = clue_add(exam, DIAGNOSIS_STOPPED, CLUE_LIKELY, 0);
-		APPEND(clue->text, "%s was stopped through systemd, and has "
-		    "not been started again", exam->subject);
-		advise_systemctl(clue, &exam->owner, "start");
+		explain_stopped_unit(exam);
 	}
 	return true;
 }

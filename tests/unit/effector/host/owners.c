@@ -222,13 +222,18 @@ discovered_server_is_recorded_for_tuning(void)
 	struct owner_record record;
 
 	CU_ASSERT_EQUAL(unsetenv("OLLAMA_HOST"), 0);
-	CU_ASSERT_PTR_NULL(owner_resolve_backend(&none, "a", HOST_URL));
-	CU_ASSERT_PTR_NULL(owner_resolve_backend(&none, "a",
+	CU_ASSERT_PTR_NULL(owner_resolve_backend(&none, host_scratch,
+	    "a", HOST_URL));
+	CU_ASSERT_PTR_NULL(owner_resolve_backend(&none, host_scratch,
+	    "a",
 	    "http://127.0.0.1:0"));
-	CU_ASSERT_PTR_NULL(owner_resolve_backend(&none, "../a", OLLAMA_URL));
-	CU_ASSERT_PTR_NULL(owner_resolve_backend(&host_config, "a",
+	CU_ASSERT_PTR_NULL(owner_resolve_backend(&none, host_scratch,
+	    "../a", OLLAMA_URL));
+	CU_ASSERT_PTR_NULL(owner_resolve_backend(&host_config, host_scratch,
+	    "a",
 	    OLLAMA_URL));
-	CU_ASSERT_PTR_NOT_NULL(owner_resolve_backend(&none, "a",
+	CU_ASSERT_PTR_NOT_NULL(owner_resolve_backend(&none, host_scratch,
+	    "a",
 	    "http://127.0.0.1:8080"));
 
 	host_put_proc(server, "environ", "HF_TOKEN=a OLLAMA_NUM_PARALLEL=4 "

@@ -378,9 +378,10 @@ long_names_are_refused(void)
 	char problem[512];
 
 	host_reset();
-	CU_ASSERT_PTR_NOT_NULL(owner_resolve_backend(&discovering,
+	CU_ASSERT_PTR_NOT_NULL(owner_resolve_backend(&discovering, host_scratch,
 	    repeat('b', 63), url));
-	CU_ASSERT_PTR_NULL(owner_resolve_backend(&discovering, repeat('b', 64),
+	CU_ASSERT_PTR_NULL(owner_resolve_backend(&discovering, host_scratch,
+	    repeat('b', 64),
 	    url));
 	CU_ASSERT_FALSE(log_tail_read(&tail, &source, 1,
 	    repeat('c', LOG_CURSOR_BYTES), problem));

@@ -1,4 +1,4 @@
-#include "backend/store_protocol.h"
+#include "lib/descriptor.h"
 
 #include <errno.h>
 #include <string.h>
@@ -11,10 +11,10 @@ union descriptor_message {
 };
 
 bool
-store_protocol_send(int socket, const struct store_reply *reply, int file)
+descriptor_send(int socket, const void *bytes, size_t size, int file)
 {
 	union descriptor_message control = { .bytes = { 0 } };
-	struct iovec part = { (void *)reply, sizeof(*reply) };
+	struct iovec part = { (void *)bytes, size };
 	struct msghdr message = { .msg_iov = &part, .msg_iovlen = 1 };
 
 	if (file >= 0) {
@@ -25,14 +25,14 @@ store_protocol_send(int socket, const struct store_reply *reply, int file)
 		control.header.cmsg_len = CMSG_LEN(sizeof(file));
 		memcpy(control.bytes + CMSG_LEN(0), &file, sizeof(file));
 	}
-	return sendmsg(socket, &message, MSG_NOSIGNAL) == sizeof(*reply);
+	return sendmsg(socket, &message, MSG_NOSIGNAL) == (ssize_t)size;
 }
 
-bool
-store_protocol_receive(int socket, struct store_reply *reply, int *file)
+int
+descriptor_receive(int socket, void *bytes, size_t size, int *file)
 {
 	union descriptor_message control = { .bytes = { 0 } };
-	struct iovec part = { reply, sizeof(*reply) };
+	struct iovec part = { bytes, size };
 	struct msghdr message = { .msg_iov = &part, .msg_iovlen = 1,
 		.msg_control = &control, .msg_controllen = sizeof(control) };
 	ssize_t length = TEMP_FAILURE_RETRY(recvmsg(socket, &message,
@@ -42,10 +42,20 @@ store_protocol_receive(int socket, struct store_reply *reply, int *file)
 	if (length > 0 && control.header.cmsg_type == SCM_RIGHTS &&
 	    control.header.cmsg_len == CMSG_LEN(sizeof(*file)))
 		memcpy(file, control.bytes + CMSG_LEN(0), sizeof(*file));
-	if (length == sizeof(*reply))
-		return true;
+	if (length == (ssize_t)size)
+		return 0;
 	if (*file != -1)
 		close(*file);
 	*file = -1;
-	return false;
+	return length < 0 ? -errno : -EPIPE;
+}
+
+bool
+descriptor_peer_is(int socket, uid_t user)
+{
+	struct ucred peer;
+	socklen_t length = sizeof(peer);
+
+	return getsockopt(socket, SOL_SOCKET, SO_PEERCRED, &peer,
+	    &length) == 0 && peer.uid == user;
 }

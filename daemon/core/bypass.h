@@ -1,0 +1,22 @@
+/*
+ * Notices clients that call a local backend directly, whose requests the router
+ * cannot count, and publishes the table "bypass".
+ */
+#ifndef DROVER_CORE_BYPASS_H
+#define DROVER_CORE_BYPASS_H
+
+#include "core/module.h"
+
+struct bypass {
+	const struct core_services	*core;
+	struct log_reader		 effector;
+	/* The backend whose log is being read, or "". */
+	char				 pending[64];
+};
+
+extern const struct core_module bypass_module;
+
+/* Replace the rows of the bypass table.  Returns 0 or -ENOMEM. */
+int	bypass_set_rows(const struct bypass *bypass, struct table_image *image);
+
+#endif

@@ -1,0 +1,51 @@
+/*
+ * Decides whether clients use a backend without the router.  Does no I/O.  All
+ * times are UNIX times in nanoseconds.
+ */
+#ifndef DROVER_CORE_SAMPLE_DIRECT_USE_H
+#define DROVER_CORE_SAMPLE_DIRECT_USE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include <jansson.h>
+
+#include "effector/logs/log_request.h"
+
+struct direct_sample {
+	int64_t		 now_ns;
+	/* The address of a direct client that has a request open, or "". */
+	const char	*client;
+	/* The latest expiry time of a model, which each request advances. */
+	int64_t		 expires_ns;
+	/* drover itself has just used the backend, or is using it. */
+	bool		 has_own_use;
+	bool		 has_canary;	/* a canary has just ended */
+};
+
+/* The state for one backend.  Zero it before use. */
+struct direct_use {
+	/* These describe the current period of direct use, if there is one. */
+	struct {
+		int64_t		since_ns, seen_ns;	/* 0 if there is none */
+		char		clients[128];
+		unsigned int	canaries, requests, errors;
+		/* The position in the log, or "" if it has not been read. */
+		char		cursor[LOG_CURSOR_BYTES];
+		int64_t		read_ns;
+	}		period;
+	int64_t		sampled_ns, expires_ns, own_ns, canary_ns;
+	/* When the expiry time advanced without a known cause, or 0. */
+	int64_t		suspected_ns;
+	bool		had_client;
+};
+
+void	direct_use_update(struct direct_use *use,
+	    const struct direct_sample *sample);
+/* End the current period, unless the backend was used directly since then. */
+void	direct_use_expire(struct direct_use *use, int64_t before_ns);
+/* Count the requests in further lines of Ollama's log. */
+void	direct_use_read_log(struct direct_use *use, const json_t *lines,
+	    const char *cursor);
+
+#endif

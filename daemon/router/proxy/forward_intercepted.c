@@ -1,0 +1,221 @@
+#include "router/proxy/forward_intercepted.h"
+
+#include <string.h>
+
+#include "lib/buf.h"
+#include "lib/words.h"
+#include "router/engine/client.h"
+#include "router/engine/interception.h"
+#include "router/engine/response.h"
+#include "router/engine/shared_state.h"
+#include "router/engine/worker.h"
+#include "router/proxy/forward.h"
+#include "router/proxy/forward_phases.h"
+
+static bool
+find_own_replica(const struct request *request,
+    struct schedule_replica *replica)
+{
+	const struct backend_ref *own = &request->client->interception->target;
+
+	return dispatch_replica(&request->worker->router->dispatch, own->node,
+	    own->backend, request->model, replica);
+}
+
+bool
+forward_intercepted_has_model(const struct request *request)
+{
+	struct schedule_replica replica;
+
+	return find_own_replica(request, &replica);
+}
+
+enum request_phase
+forward_intercepted_pass(struct request *request)
+{
+	request->ticket.result.why[0] = '\0';
+	request->ticket.result.outcome = DROVER_REQUEST_OUTCOME_NONE;
+	return forward_pin(request, &request->client->interception->target);
+}
+
+/*
+ * Only the client's own server knows which origins it allows, so a browser's
+ * request stays there.  So does one that only loads a model, or that continues
+ * a stored response.
+ */
+static bool
+may_fail_over(const struct request *request)
+{
+	const struct client *client = request->client;
+
+	return request->routing.verbatim && client->interception->failover &&
+	    !client->retired && !request->fields.empty &&
+	    request_header(request, "origin")[0] == '\0' &&
+	    json_index_get(&request->fields.index,
+	    "previous_response_id").at == NULL;
+}
+
+static bool
+has_healthy_replica(const struct request *request, struct ticket *ticket)
+{
+	struct dispatch *dispatch = &request->worker->router->dispatch;
+
+	ticket->model = request->model;
+	ticket->kinds = request->client->interception->kind;
+	ticket->deadline_ms = INT64_MAX;
+	ticket->wait.queued_ms = dispatch_now_ms();
+	return DISPATCH_LOCKED(dispatch, prospect_of(dispatch->schedule, ticket,
+	    ticket->wait.queued_ms).healthy);
+}
+
+/* If another node can take the request, store what selects its replicas. */
+static bool
+find_substitute(const struct request *request, struct replica_needs *needs)
+{
+	struct ticket ticket = { .local_only = true };
+	struct schedule_replica own;
+
+	if (!may_fail_over(request) || !find_own_replica(request, &own) ||
+	    own.identity.digest == 0)
+		return false;
+	forward_set_needs(request, &ticket.needs);
+	ticket.needs.like = own.identity;
+	ticket.needs.like.server = 0;
+	ticket.needs.substitute = true;
+	*needs = ticket.needs;
+	return has_healthy_replica(request, &ticket);
+}
+
+/* The ticket must not be in the scheduler. */
+static enum request_phase
+fail_over(struct request *request, const struct replica_needs *needs)
+{
+	request->routing.verbatim = false;
+	request->ticket.pin_node = request->ticket.pin_backend = NULL;
+	request->ticket.needs = *needs;
+	return PHASE_SCHEDULE;
+}
+
+enum request_phase
+forward_intercepted_begin(struct request *request)
+{
+	const struct interception *interception = request->client->interception;
+	struct ticket *ticket = &request->ticket;
+	struct schedule_replica own;
+	struct replica_needs needs;
+
+	if (!find_own_replica(request, &own)) {
+		request->routing.searched = true;
+		return forward_intercepted_pass(request);
+	}
+	ticket->kinds = interception->kind;
+	if (!own.is_preferred && find_substitute(request, &needs))
+		return fail_over(request, &needs);
+	ticket->pin_node = interception->target.node;
+	ticket->pin_backend = interception->target.backend;
+	return PHASE_SCHEDULE;
+}
+
+enum request_phase
+forward_intercepted_recover(struct forward *forward)
+{
+	struct request *request = forward->request;
+	const struct ticket_result *result = &request->ticket.result;
+	struct replica_needs needs;
+
+	if ((!forward->is_error || forward->status >= 500) &&
+	    find_substitute(request, &needs)) {
+		forward_drop(request);
+		return fail_over(request, &needs);
+	}
+	if (forward->is_error) {
+		forward_reply_error(forward);
+	} else if (request->routing.verbatim && result->attempts == 0) {
+		forward_drop(request);
+		return forward_intercepted_pass(request);
+	} else {
+		response_fail(request, 502,
+		    DROVER_REQUEST_OUTCOME_BACKEND_FAILED,
+		    "the model server has failed or is unreachable");
+	}
+	return PHASE_DONE;
+}
+
+bool
+forward_intercepted_should_move(struct forward *forward)
+{
+	const struct request *request = forward->request;
+	struct schedule_replica own;
+	struct replica_needs needs;
+
+	return !forward->direct && !request->started &&
+	    may_fail_over(request) && find_own_replica(request, &own) &&
+	    own.is_hung && find_substitute(request, &needs);
+}
+
+/* Inference must not be compressed, because the router counts its tokens. */
+static bool
+is_passed_on(const struct request *request, const char *name)
+{
+	static const char *const of_connection[] = {
+		"connection", "content-length", "expect", "http2-settings",
+		"keep-alive", "te", "trailer", "transfer-encoding", "upgrade"
+	};
+
+	return !WORDS_HAVE(of_connection, name) &&
+	    (request->kind == KIND_OTHER ||
+	    strcmp(name, "accept-encoding") != 0);
+}
+
+bool
+forward_intercepted_address(const struct forward *forward,
+    struct upstream *upstream, struct buf *lines)
+{
+	const struct request *request = forward->request;
+	const struct header *header = request->head.headers;
+	int length = sizeof(upstream->addresses[0]);
+	bool has_host = false;
+
+	for (size_t i = 0; i < request->head.header_count; i++, header++) {
+		has_host = has_host || strcmp(header->name, "host") == 0;
+		if (is_passed_on(request, header->name))
+			buf_header(lines, header->name, header->value);
+	}
+	/* A client of HTTP/1.0 may omit this header. */
+	if (!has_host)
+		buf_header(lines, "Host", "");
+	/* This keeps the client's address in Ollama's log. */
+	if (request_header(request, "x-forwarded-for")[0] == '\0')
+		buf_header(lines, "X-Forwarded-For", request->caller.name);
+	if (request->body.streamed)
+		upload_add_framing(request, lines);
+	upstream->url = (struct http_url){ .secure = false };
+	upstream->is_local = upstream->verbatim = true;
+	upstream->address_count = 1;
+	memset(upstream->addresses, 0, sizeof(upstream->addresses[0]));
+	return uv_tcp_getsockname(&request->client->http.stream.uv.tcp,
+	    (struct sockaddr *)upstream->addresses, &length) == 0;
+}
+
+/* A name that the server has not accepted is arbitrary text, and no model. */
+void
+forward_intercepted_status(struct request *request, int status)
+{
+	if (request->routing.searched && status >= 400 && status != 404)
+		request->model[0] = '\0';
+}
+
+/* Have the core list the models again after a pull, a deletion or the like. */
+void
+forward_intercepted_end(const struct request *request)
+{
+	static const char *const changing[] = {
+		"/api/chat", "/api/copy", "/api/create", "/api/delete",
+		"/api/generate", "/api/pull", "/models/load", "/models/unload"
+	};
+
+	if (request->response.status == 200 &&
+	    WORDS_HAVE(changing, request->head.path))
+		shared_state_changed(request->worker->router->shared,
+		    request->client->interception->target.backend);
+}

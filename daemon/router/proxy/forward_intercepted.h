@@ -1,0 +1,37 @@
+/*
+ * Forwards intercepted requests; see drover-intercept(7).  Such a request waits
+ * for a slot of its own server, and goes there verbatim.  If the scheduler
+ * refuses it, the server still gets it, as it would without drover.  With
+ * failover, it can instead become an ordinary request for another node.
+ */
+#ifndef DROVER_ROUTER_PROXY_FORWARD_INTERCEPTED_H
+#define DROVER_ROUTER_PROXY_FORWARD_INTERCEPTED_H
+
+#include "router/engine/request.h"
+
+struct buf;
+struct upstream;
+struct upstream_options;
+
+/* Return true if the intercepted server is known to have request->model. */
+bool	forward_intercepted_has_model(const struct request *request);
+/* Send the request to its server, without the scheduler. */
+enum request_phase forward_intercepted_pass(struct request *request);
+/* Decide where a request whose ticket is filled in goes first. */
+enum request_phase forward_intercepted_begin(struct request *request);
+/* Continue after the scheduler has refused the request, or it has failed. */
+enum request_phase forward_intercepted_recover(struct forward *forward);
+/* Return true if the server hangs, and another node can take the request. */
+bool	forward_intercepted_should_move(struct forward *forward);
+
+/*
+ * Direct a verbatim request to the address that its client has called, and add
+ * the client's headers.  Returns false if the client's socket has failed.
+ */
+bool	forward_intercepted_address(const struct forward *forward,
+	    struct upstream *upstream, struct buf *lines);
+/* Take note of the status of an unscheduled request, and of its end. */
+void	forward_intercepted_status(struct request *request, int status);
+void	forward_intercepted_end(const struct request *request);
+
+#endif

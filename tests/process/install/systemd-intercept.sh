@@ -1,0 +1,94 @@
+#!/bin/bash
+# Unchanged clients of a real Ollama are counted after "droverctl intercept",
+# and no failure of drover cuts them off.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/machine-library.sh"
+. "$tests/lib/intercept-library.sh"
+
+bypass_has() {
+	on n1 droverstat -1 -j -t bypass >"$work/bypass.log" &&
+	    jq -e "[.. | objects | select(has(\"log_requests\"))] | $1" \
+	    "$work/bypass.log"
+}
+
+# Stop the runner, so that a response stays open until finish_response.
+begin_response() {
+	on n1 pkill -STOP -f 'ollama runner'
+	start response curl -sSv 10.77.0.1:11434/api/generate -d "$short"
+	response=$last
+	await 30 'the request' grep -q '^> POST' "$work/response.log"
+}
+
+finish_response() {
+	on n1 pkill -CONT -f 'ollama runner'
+	wait "$response" || fail "a response was cut by $1"
+}
+
+add_machine n1
+install_ollama n1
+set_ollama Environment=OLLAMA_HOST=0.0.0.0
+server=$(property n1 ollama MainPID)
+install_drover n1
+await 60 'the backend' backend_is n1 ollama '.repair == "unit"'
+
+# drover says what it knows about clients that bypass the router.
+expect 200 remote 11434/api/generate -d "$short"
+expect 404 remote 11434/api/generate -d '{"model": "absent"}'
+sends_directly() {
+	curl -s -m 3 10.77.0.1:11434/api/generate -d '{"model": "tiny",
+	    "prompt": "Hi", "options": {"num_predict": 2000}}'
+	bypass_has 'any(.clients == "10.77.0.100" and .log_requests >= 2 and
+	    .log_errors >= 1)'
+}
+await 60 'the direct client to be shown' sends_directly
+
+intercept n1/ollama --preview
+grep -q '10.77.0.1:11434' "$work/intercept.log" || fail 'wrong preview'
+is_direct || fail 'the preview has acted'
+begin_response
+intercept n1/ollama -r 'count tokens'
+finish_response 'the interception'
+expect '200 n1/ollama' local 11434/api/generate -d "$short"
+expect '200 n1/ollama' remote 11434/api/generate -d "$short"
+await 30 'both requests to be counted' has n1 requests '[.requests[] |
+    select(.tokens == 3) | .key] | sort == ["10.77.0.100", "127.0.0.1"]'
+has n1 requests '.requests | all(.endpoint == "/api/generate")' ||
+    fail "drover's own polls are intercepted"
+await 30 'the bypass to end' bypass_has 'length == 0'
+doctor_says 'ollama is in force' || fail 'the doctor does not show it'
+output_has 'count tokens' on n1 droverctl notes || fail 'no note was left'
+
+begin_response
+intercept --undo
+is_direct || fail 'the interception was not undone'
+finish_response '--undo'
+[ -z "$(on n1 nft list tables)" ] || fail 'the table remains'
+on n1 /srv/share/drover/install --intercept >"$work/install.log" 2>&1
+await 30 "the installer's interception" is_routed
+
+on n1 systemctl stop droverd
+await 5 'direct access after a stop' is_direct
+doctor_says 'ollama is suspended' || fail 'the doctor is silent'
+on n1 systemctl start droverd
+await 60 'the interception after a start' is_routed
+# With its supervisor frozen, nobody replaces the router.
+on n1 pkill -STOP -x 'droverd|drover-router'
+await 30 'direct access while the router hangs' is_direct
+on n1 pkill -CONT -x drover-router
+await 60 'the interception after a hang' is_routed
+on n1 pkill -KILL -x drover-router
+await 5 'direct access after a crash' is_direct
+on n1 pkill -CONT -x droverd
+await 60 'the interception after a crash' is_routed
+[ "$(property n1 ollama MainPID)" = "$server" ] || fail 'Ollama was restarted'
+
+reboot_machine n1
+await 90 'the interception after a reboot' is_routed
+on n1 systemctl kill -s STOP drover-intercept@ollama
+await 30 'the lease to end' is_direct
+on n1 systemctl kill -s CONT drover-intercept@ollama
+await 60 'the lease to be renewed' is_routed
+on n1 /opt/drover/uninstall >"$work/uninstall.log" 2>&1
+is_direct || fail 'clients are cut off after the removal'
+[ -z "$(on n1 sh -c 'nft list tables; find /etc -name "*intercept*"')" ] ||
+    fail 'the removal has left a part of the interception'

@@ -1,0 +1,104 @@
+#include "core/sample/direct_use.h"
+
+#include <string.h>
+
+#include "lib/util.h"
+#include "tests/unit/suite.h"
+
+static struct direct_use use;
+static struct direct_sample sample;
+
+/* Repeat the sample once a second, and return true if there is direct use. */
+static bool
+run(int seconds)
+{
+	while (seconds-- > 0) {
+		sample.now_ns += NS_PER_S;
+		direct_use_update(&use, &sample);
+	}
+	sample.client = "";
+	sample.has_own_use = sample.has_canary = false;
+	return use.period.since_ns != 0;
+}
+
+static void
+begin(void)
+{
+	memset(&use, 0, sizeof(use));
+	sample = (struct direct_sample){ .client = "", .expires_ns = 1 };
+	CU_ASSERT_FALSE(run(60));
+}
+
+static void
+open_request_counts(void)
+{
+	begin();
+	sample.client = "192.0.2.1";
+	CU_ASSERT_FALSE(run(1));
+	CU_ASSERT_FALSE(run(5));
+	sample.client = "192.0.2.1";
+	CU_ASSERT_TRUE(run(2));
+	sample.client = "::1";
+	CU_ASSERT_TRUE(run(2));
+	CU_ASSERT_STRING_EQUAL(use.period.clients, "192.0.2.1 ::1");
+	CU_ASSERT_TRUE(run(890));
+	CU_ASSERT_FALSE(run(20));
+}
+
+static void
+short_request_counts(void)
+{
+	begin();
+	sample.expires_ns++;
+	CU_ASSERT_TRUE(run(5));
+}
+
+static void
+own_requests_do_not_count(void)
+{
+	begin();
+	sample.has_canary = true;
+	(void)run(1);
+	(void)run(9);
+	sample.expires_ns++;
+	CU_ASSERT_FALSE(run(60));
+
+	/* The router reports its request after the server has. */
+	sample.expires_ns++;
+	(void)run(2);
+	sample.has_own_use = true;
+	(void)run(1);
+	CU_ASSERT_FALSE(run(60));
+}
+
+#define LINE(time, status, request)					\
+	"ollama[7]: [GIN] 2026/12/31 - " time " | " status " |  1.2s | " \
+	"      127.0.0.1 | " request
+
+static void
+log_is_counted_from_start(void)
+{
+	json_t *lines = json_pack("[s, s, s, s, s, s]",
+	    LINE("09:00:00", "200", "POST     \"/api/chat\""),
+	    LINE("10:00:00", "200", "POST     \"/v1/messages?beta=true\""),
+	    LINE("10:00:01", "500", "POST     \"/api/chat\""),
+	    LINE("10:00:02", "200", "POST     \"/api/show\""),
+	    LINE("10:00:03", "200", "GET      \"/api/ps\""), "[GIN] 2026");
+
+	begin();
+	direct_use_read_log(&use, lines, "first");
+	CU_ASSERT_EQUAL(use.period.requests, 2);
+	CU_ASSERT_EQUAL(use.period.errors, 1);
+	direct_use_read_log(&use, lines, "second");
+	CU_ASSERT_EQUAL(use.period.requests, 5);
+	json_decref(lines);
+}
+
+static const struct suite_test tests[] = {
+	{ "an open request counts for 15 minutes", open_request_counts },
+	{ "a request between two samples counts", short_request_counts },
+	{ "drover's own requests do not count", own_requests_do_not_count },
+	{ "the log is counted from the first use", log_is_counted_from_start },
+};
+
+SUITE_MAIN("core-direct-use", tests)
