@@ -66,7 +66,8 @@ check_replica(struct doctor *doctor, const json_t *row)
 	    reason == DROVER_CPU_REASON_NONE ? "reason unknown" :
 	    cpu_reason_word(reason), is_intended ? ", marked as intended" : "");
 	if (is_intended || cpu_reason_severity(reason) == DROVER_SEVERITY_INFO)
-		doctor_note(doctor, "models", summary, json_get_text(row, "cpu_detail"));
+		doctor_note(doctor, "models", summary,
+		    json_get_text(row, "cpu_detail"));
 	else
 		doctor_report(doctor, WARNING("models"),
 		    json_get_text(row, "cpu_detail"),

@@ -28,7 +28,7 @@
 #define START_MS	20000
 #define POLL_US		100000
 
-struct job {
+struct intercept_job {
 	const struct ctl_options *options;
 	struct session		 session;
 	char			 node[64];	/* "" if droverd is down */
@@ -56,7 +56,7 @@ fail(int status, const char *format, ...)
 
 /* A reload of systemd can take the GPUs from containers, so none is made. */
 static int
-run_systemctl(const struct job *job, const char *verb)
+run_systemctl(const struct intercept_job *job, const char *verb)
 {
 	char unit[INTERCEPT_NAME_BYTES + 32];
 	struct tool_result result;
@@ -71,7 +71,7 @@ run_systemctl(const struct job *job, const char *verb)
 }
 
 static int
-remove_instance(const struct job *job)
+remove_instance(const struct intercept_job *job)
 {
 	int status = run_systemctl(job, "stop"), error;
 
@@ -86,7 +86,7 @@ remove_instance(const struct job *job)
 
 /* A note enters the audit log.  The change stands even if droverd is down. */
 static void
-leave_note(struct job *job, const char *action)
+leave_note(struct intercept_job *job, const char *action)
 {
 	const char *reason = job->options->call.options[VERB_OPTION_REASON];
 	struct client_response response;
@@ -110,7 +110,7 @@ leave_note(struct job *job, const char *action)
 }
 
 static int
-print_json(const struct job *job, bool intercepted)
+print_json(const struct intercept_job *job, bool intercepted)
 {
 	act_print_json(json_pack("{s:s, s:b, s:b, s:b}",
 	    "backend", job->settings.backend, "intercepted", intercepted,
@@ -122,7 +122,7 @@ print_json(const struct job *job, bool intercepted)
 static void
 match_backend(void *context, const char *name)
 {
-	struct job *job = context;
+	struct intercept_job *job = context;
 
 	if (job->wanted != NULL && strcmp(job->wanted, name) != 0)
 		return;
@@ -131,7 +131,7 @@ match_backend(void *context, const char *name)
 }
 
 static int
-undo(struct job *job)
+undo(struct intercept_job *job)
 {
 	bool preview = HAS_OPTION(job, PREVIEW);
 	int status;
@@ -158,9 +158,10 @@ undo(struct job *job)
 }
 
 static int
-choose_backend(struct job *job)
+choose_backend(struct intercept_job *job)
 {
-	json_t *document = session_read(&job->session, "/api/v1/backends"), *row;
+	json_t *document = session_read(&job->session, "/api/v1/backends");
+	const json_t *row;
 	const char *name;
 	size_t i, before;
 
@@ -185,7 +186,7 @@ choose_backend(struct job *job)
 }
 
 static int
-find_router_user(struct job *job)
+find_router_user(struct intercept_job *job)
 {
 	char directory[PATH_MAX], path[PATH_MAX];
 	struct stat status;
@@ -202,7 +203,7 @@ find_router_user(struct job *job)
 }
 
 static bool
-always_needs_keys(struct job *job)
+always_needs_keys(struct intercept_job *job)
 {
 	json_t *document = session_read(&job->session, "/api/v1/config");
 	const char *text = json_get_text(document, "text");
@@ -219,7 +220,8 @@ always_needs_keys(struct job *job)
 
 /* Return the reason why failover is not allowed, or NULL. */
 static const char *
-check_failover(struct job *job, const struct intercept_server *server)
+check_failover(struct intercept_job *job,
+    const struct intercept_server *server)
 {
 	enum server_key key = server_test_key(server);
 
@@ -234,7 +236,7 @@ check_failover(struct job *job, const struct intercept_server *server)
 }
 
 static int
-check_server(struct job *job)
+check_server(struct intercept_job *job)
 {
 	struct intercept_server server = { .kind = 0 };
 	char why[INTERCEPT_TEXT_BYTES];
@@ -256,7 +258,7 @@ check_server(struct job *job)
 }
 
 static void
-print_preview(const struct job *job, FILE *stream)
+print_preview(const struct intercept_job *job, FILE *stream)
 {
 	const char *name = job->settings.backend;
 
@@ -272,7 +274,7 @@ print_preview(const struct job *job, FILE *stream)
 
 /* Wait until the new process diverts connections, or has refused to. */
 static int
-await_instance(struct job *job, int64_t started_ns)
+await_instance(struct intercept_job *job, int64_t started_ns)
 {
 	int64_t end_ms = clock_ms(CLOCK_MONOTONIC) + START_MS;
 	struct intercept_status status;
@@ -293,7 +295,8 @@ await_instance(struct job *job, int64_t started_ns)
 }
 
 static int
-start_instance(const struct job *job, const struct intercept_settings *settings)
+start_instance(const struct intercept_job *job,
+    const struct intercept_settings *settings)
 {
 	int status, error = intercept_settings_write(settings);
 
@@ -306,7 +309,7 @@ start_instance(const struct job *job, const struct intercept_settings *settings)
 
 /* After a failure, restore what was in force before. */
 static int
-install_instance(struct job *job)
+install_instance(struct intercept_job *job)
 {
 	int64_t started_ns = clock_ns(CLOCK_REALTIME);
 	struct intercept_settings former;
@@ -322,7 +325,7 @@ install_instance(struct job *job)
 }
 
 static int
-intercept(struct job *job)
+intercept(struct intercept_job *job)
 {
 	int status;
 
@@ -351,6 +354,8 @@ intercept(struct job *job)
 	if (job->options->json)
 		return print_json(job, true);
 	printf("New connections to %s now go through the router.\n"
+	    "A client that is already connected is counted once it "
+	    "reconnects.\n"
 	    "To reverse this, run: droverctl intercept --undo %s/%s\n",
 	    job->addresses, job->node, job->settings.backend);
 	return act_flush();
@@ -358,7 +363,7 @@ intercept(struct job *job)
 
 /* Learn this node's name.  --undo must also work while droverd is down. */
 static int
-identify_node(struct job *job)
+identify_node(struct intercept_job *job)
 {
 	json_t *document = NULL;
 	int status = session_open(&job->session, job->options);
@@ -376,7 +381,7 @@ identify_node(struct job *job)
 }
 
 static int
-read_argument(struct job *job, const char *argument)
+read_argument(struct intercept_job *job, const char *argument)
 {
 	size_t length = strcspn(argument, "/");
 
@@ -394,7 +399,7 @@ read_argument(struct job *job, const char *argument)
 int
 act_intercept(const struct ctl_options *options)
 {
-	struct job job = { .options = options };
+	struct intercept_job job = { .options = options };
 	int status;
 
 	if (options->place.connect != NULL || geteuid() != 0)

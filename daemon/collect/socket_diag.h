@@ -39,7 +39,7 @@ struct socket_seen {
 	/* The socket has received data and has sent nothing since. */
 	bool			waits;
 	bool			sends;	/* the socket sent data recently */
-	/* The router has it, through drover-intercept.  Needs Linux 5.10. */
+	/* drover-intercept has diverted the connection.  Needs Linux 5.10. */
 	bool			intercepted;
 	uint32_t		silent_ms; /* time since the last data */
 	uint32_t		uid;	/* owner */
@@ -89,7 +89,7 @@ bool	socket_diag_is_here(struct socket_diag *diag,
 /* Convert an address.  Returns false if it is neither IPv4 nor IPv6. */
 bool	socket_end_of(struct socket_end *end,
 	    const struct sockaddr_storage *address);
-/* Write the address as people do, with or without its port. */
+/* Format an endpoint.  A mapped IPv4 address is written in its plain form. */
 void	socket_end_write(const struct socket_end *end, bool with_port,
 	    char text[ADDRESS_BYTES]);
 bool	socket_end_is(const struct socket_end *end,

@@ -8,7 +8,7 @@
 #include "lib/str.h"
 #include "lib/util.h"
 
-/* Reading the log starts processes, so it is rare while nobody is seen. */
+/* Reading the log starts processes, so do it rarely without a client. */
 #define READ_BUSY_NS	(5 * NS_PER_S)
 #define READ_IDLE_NS	(60 * NS_PER_S)
 /* A request or a plan that has ended this recently still counts as running. */
@@ -58,9 +58,10 @@ is_plan_acting(const struct core_services *core, int64_t now_ns)
 	const struct drover_plan_row *plan;
 
 	TABLE_IMAGE_EACH(plan, CORE_TABLE(core, PLAN))
-		if (plan->state == DROVER_PLAN_STATE_RUNNING ||
+		if (strcmp(plan->node, core->name) == 0 &&
+		    (plan->state == DROVER_PLAN_STATE_RUNNING ||
 		    plan->state == DROVER_PLAN_STATE_ROLLING_BACK ||
-		    now_ns - plan->acted < RECENT_MS * NS_PER_MS)
+		    now_ns - plan->acted < RECENT_MS * NS_PER_MS))
 			return true;
 	return false;
 }

@@ -5,6 +5,7 @@
 #include <sys/syscall.h>
 
 #include <fcntl.h>
+#include <ifaddrs.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -12,7 +13,8 @@
 #include "lib/util.h"
 
 #define FIELD(name)	offsetof(struct bpf_sk_lookup, name)
-#define INSTRUCTIONS_MAX (64 + 2 * FIREWALL_ADDRESSES_MAX)
+#define ADDRESSES_MAX	256
+#define INSTRUCTIONS_MAX (64 + 2 * ADDRESSES_MAX)
 
 /* A helper function takes R1 to R3, returns R0, and preserves the others. */
 enum bpf_register { R0, R1, R2, R3, CONTEXT = 6, SOCKET, STACK = 10 };
@@ -22,9 +24,11 @@ struct lookup_program {
 	uint32_t	count;
 };
 
-/* An address of the server, and the one from which this machine calls it. */
-struct address_pair {
-	uint32_t	server, own;
+/* IPv4 addresses in network byte order. */
+struct address_list {
+	uint32_t	addresses[ADDRESSES_MAX];
+	int		count;
+	bool		is_incomplete;
 };
 
 static void
@@ -44,7 +48,7 @@ emit(struct lookup_program *program, uint8_t code, uint8_t target,
 				    FIELD(name), 0)
 #define CALL(name)		EMIT(BPF_JMP | BPF_CALL, 0, 0, 0, \
 				    BPF_FUNC_##name)
-/* Skip "count" instructions if a register compares so with a value. */
+/* Skip "count" instructions if a comparison with a constant is true. */
 #define SKIP_IF(what, test, value, count) \
 	EMIT(BPF_JMP32 | (test), what, 0, count, value)
 #define RETURN_LENGTH		2
@@ -65,22 +69,26 @@ emit_return(struct lookup_program *program)
 	EMIT(BPF_JMP | BPF_EXIT, 0, 0, 0, 0);
 }
 
-/* Return unless a client calls the server before the end of the lease. */
+/*
+ * Return unless another host calls the server before the end of the lease.  The
+ * router's connections can come from any local address, because Docker's NAT
+ * rules also apply to them.
+ */
 static void
 emit_conditions(struct lookup_program *program, uint16_t port,
-    const struct address_pair *pairs, int count)
+    const struct address_list *server, const struct address_list *own)
 {
 	MOVE(CONTEXT, R1);
 	LOAD(R1, local_port);
 	SKIP_IF(R1, BPF_JEQ, port, RETURN_LENGTH);
 	emit_return(program);
 
-	LOAD(R1, local_ip4);
-	LOAD(R2, remote_ip4);
-	for (int left = count - 1; left >= 0; left--) {
-		SKIP_IF(R1, BPF_JNE, pairs[left].server, 1);
-		SKIP_IF(R2, BPF_JNE, pairs[left].own, 2 * left + RETURN_LENGTH);
-	}
+	LOAD(R1, remote_ip4);
+	LOAD(R2, local_ip4);
+	for (int i = own->count - 1; i >= 0; i--)
+		SKIP_IF(R1, BPF_JEQ, own->addresses[i], i + server->count);
+	for (int i = server->count - 1; i >= 0; i--)
+		SKIP_IF(R2, BPF_JEQ, server->addresses[i], i + RETURN_LENGTH);
 	emit_return(program);
 
 	CALL(ktime_get_ns);
@@ -114,26 +122,32 @@ emit_assignment(struct lookup_program *program, int map)
 	emit_return(program);
 }
 
-/* Returns false for an address that no client behind a bridge can call. */
-static bool
-find_pair(struct address_pair *pair, const struct sockaddr_storage *address)
+/* Add a socket address if it is IPv4.  The rules cover the loopback network. */
+static void
+add_address(struct address_list *list, const void *address)
 {
-	struct sockaddr_in server, own = { 0 };
-	socklen_t length = sizeof(own);
-	bool found;
-	int fd;
+	const struct sockaddr_in *four = address;
 
-	memcpy(&server, address, sizeof(server));
-	if (server.sin_family != AF_INET ||
-	    ntohl(server.sin_addr.s_addr) >> 24 == IN_LOOPBACKNET ||
-	    (fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0)) == -1)
+	if (four == NULL || four->sin_family != AF_INET ||
+	    ntohl(four->sin_addr.s_addr) >> 24 == IN_LOOPBACKNET)
+		return;
+	if (list->count == ADDRESSES_MAX)
+		list->is_incomplete = true;
+	else
+		list->addresses[list->count++] = four->sin_addr.s_addr;
+}
+
+static bool
+list_own_addresses(struct address_list *own)
+{
+	struct ifaddrs *list;
+
+	if (getifaddrs(&list) != 0)
 		return false;
-	found = connect(fd, (void *)&server, sizeof(server)) == 0 &&
-	    getsockname(fd, (void *)&own, &length) == 0;
-	close(fd);
-	*pair = (struct address_pair){ server.sin_addr.s_addr,
-		own.sin_addr.s_addr };
-	return found;
+	for (const struct ifaddrs *one = list; one != NULL; one = one->ifa_next)
+		add_address(own, one->ifa_addr);
+	freeifaddrs(list);
+	return !own->is_incomplete;
 }
 
 /* The kernel requires unused bytes to be zero, so clear them for next time. */
@@ -213,22 +227,21 @@ attach_program(struct lookup_program *program, int listener)
 bool
 bridged_divert(int *link, const struct diversion *diversion, int listener)
 {
-	struct address_pair pairs[FIREWALL_ADDRESSES_MAX];
+	struct address_list server = { .count = 0 }, own = { .count = 0 };
 	struct lookup_program program = { .count = 0 };
-	int count = 0, attached = -1;
+	int attached = -1;
 
 	/* This directory exists while br_netfilter is loaded. */
 	if (access("/proc/sys/net/bridge", F_OK) == 0)
 		for (size_t i = 0; i < diversion->count; i++)
-			count += find_pair(&pairs[count],
-			    &diversion->addresses[i]);
-	if (count > 0) {
-		emit_conditions(&program, diversion->port, pairs, count);
+			add_address(&server, &diversion->addresses[i]);
+	if (server.count > 0 && list_own_addresses(&own)) {
+		emit_conditions(&program, diversion->port, &server, &own);
 		attached = attach_program(&program, listener);
 	}
 	bridged_withdraw(link);
 	*link = attached;
-	return count == 0 || attached != -1;
+	return server.count == 0 || attached != -1;
 }
 
 void

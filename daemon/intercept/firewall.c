@@ -17,7 +17,7 @@
 #define BY_OWNER	"depends on the user or control group of a socket, " \
 			"and would treat the router differently from the server"
 
-static const struct family {
+static const struct nft_family {
 	sa_family_t	 number;
 	const char	*protocol, *set, *type, *hops, *loopback, *target;
 } families[DIVERSION_FAMILIES] = {
@@ -28,7 +28,7 @@ static const struct family {
 };
 
 static void
-write_set(FILE *script, const char *table, const struct family *family,
+write_set(FILE *script, const char *table, const struct nft_family *family,
     const struct diversion *diversion)
 {
 	char text[ADDRESS_BYTES];
@@ -47,7 +47,7 @@ write_set(FILE *script, const char *table, const struct family *family,
 }
 
 static void
-write_rules(FILE *script, const char *table, const struct family *family,
+write_rules(FILE *script, const char *table, const struct nft_family *family,
     uint16_t port, uint16_t target)
 {
 	const char *ip = family->protocol;

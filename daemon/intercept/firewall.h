@@ -30,6 +30,8 @@ struct diversion {
 	struct sockaddr_storage	addresses[FIREWALL_ADDRESSES_MAX];
 	size_t			count;
 	uint16_t		port;
+	/* The number of addresses that this machine cannot connect to. */
+	size_t			blocked;
 };
 
 /*

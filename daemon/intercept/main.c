@@ -62,11 +62,11 @@ static bool
 allows_failover(const struct interceptor *self)
 {
 	return self->settings.failover && self->key == SERVER_KEY_NONE &&
-	    (self->router.answer & INTERCEPT_NEEDS_KEYS) == 0;
+	    (self->router.reply & INTERCEPT_NEEDS_KEYS) == 0;
 }
 
 static void
-tell_router(struct interceptor *self, enum intercept_message_type type,
+notify_router(struct interceptor *self, enum intercept_message_type type,
     int client)
 {
 	router_link_send(&self->router, &(struct intercept_message){
@@ -98,7 +98,7 @@ distrust_server(struct interceptor *self)
 {
 	self->diversion.count = 0;
 	self->key = SERVER_KEY_UNKNOWN;
-	tell_router(self, INTERCEPT_RETIRE, -1);
+	notify_router(self, INTERCEPT_RETIRE, -1);
 }
 
 /* A hung server accepts no connections, and so keeps its earlier addresses. */
@@ -178,8 +178,9 @@ pass_connections(struct interceptor *self, int listener)
 
 	for (int i = 0; listener != -1 && i < BACKLOG && (client = accept4(
 	    listener, (void *)&address, &length, SOCK_CLOEXEC)) != -1; i++) {
-		if (socket_end_of(&peer, &address) &&
-		    socket_end_is(&peer, &self->probe))
+		/* NAT may have changed the address of a test connection. */
+		if (socket_end_of(&peer, &address) && peer.port != 0 &&
+		    peer.port == self->probe.port)
 			refuse_loop(self);
 		watch_server(self, false);
 		/*
@@ -188,7 +189,7 @@ pass_connections(struct interceptor *self, int listener)
 		 */
 		(void)!fchown(client, self->server.listener.uid, (gid_t)-1);
 		if (was_diverted(self, client))
-			tell_router(self, INTERCEPT_CONNECTION, client);
+			notify_router(self, INTERCEPT_CONNECTION, client);
 		close(client);
 	}
 }
@@ -276,7 +277,7 @@ withdraw(struct interceptor *self, enum intercept_state state, const char *why)
 
 	close_listeners(self);
 	if (had_rules) {
-		tell_router(self, INTERCEPT_RETIRE, -1);
+		notify_router(self, INTERCEPT_RETIRE, -1);
 		firewall_remove(self->settings.backend);
 	}
 	set_status(self, state, why);
@@ -313,7 +314,7 @@ tick(struct interceptor *self, int64_t now_ms)
 
 	watch_server(self, now_ms >= self->examine_ms);
 	self->tick_ms = now_ms + TICK_MS;
-	tell_router(self, INTERCEPT_PING, -1);
+	notify_router(self, INTERCEPT_PING, -1);
 	due = now_ms >= self->renew_ms;
 	if (due)
 		self->renew_ms = now_ms + RENEW_MS;
@@ -322,7 +323,7 @@ tick(struct interceptor *self, int64_t now_ms)
 	if (self->diversion.count == 0)
 		withdraw(self, self->verdict == SERVER_REFUSED ?
 		    INTERCEPT_REFUSED : INTERCEPT_WAITING, self->why);
-	else if ((self->router.answer & INTERCEPT_READY) == 0)
+	else if ((self->router.reply & INTERCEPT_READY) == 0)
 		withdraw(self, INTERCEPT_WAITING, self->router.socket == -1 ?
 		    "the router is not running, or does not respond" :
 		    "the router is not ready for this backend");
@@ -340,8 +341,12 @@ watch_router(struct interceptor *self)
 		router_link_drop(&self->router);
 		firewall_remove(self->settings.backend);
 	}
+	/* Waiting for the next tick limits what a client can cause. */
+	if ((self->router.reply & INTERCEPT_RECHECK) != 0)
+		self->renew_ms = 0;
+	self->router.reply &= (uint8_t)~INTERCEPT_RECHECK;
 	if (self->router.socket != before.socket ||
-	    self->router.answer != before.answer)
+	    self->router.reply != before.reply)
 		self->tick_ms = 0;
 }
 

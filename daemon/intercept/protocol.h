@@ -1,8 +1,9 @@
 /*
  * The protocol between drover-intercept and the router; see
  * drover-intercept(7).  The router connects to the SOCK_SEQPACKET socket
- * INTERCEPT_RUNTIME/BACKEND.sock.  It answers each ping with one byte, and
- * sends nothing else.  Either side ends the interception by closing the socket.
+ * INTERCEPT_RUNTIME/BACKEND.sock.  It replies to each ping with one byte,
+ * and sends nothing else.  Either side ends the interception by closing the
+ * socket.
  *
  * The two programs can belong to different releases, so a change to the
  * messages needs another name for the socket.
@@ -29,12 +30,14 @@ struct intercept_message {
 	uint16_t	port;		/* the server's port */
 };
 
-/* The bits of the answer to a ping. */
-enum intercept_answer {
+/* The bits of the reply to a ping. */
+enum intercept_reply {
 	/* The router knows the backend, and can take more connections. */
 	INTERCEPT_READY = 1,
 	/* The configuration requires a key, which rules out failover. */
-	INTERCEPT_NEEDS_KEYS = 2
+	INTERCEPT_NEEDS_KEYS = 2,
+	/* A request has not reached the server, so test the addresses again. */
+	INTERCEPT_RECHECK = 4
 };
 
 #endif

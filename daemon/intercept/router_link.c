@@ -65,7 +65,7 @@ router_link_poll(struct router_link *link)
 		accept_router(link);
 		return true;
 	}
-	length = recv(link->socket, &link->answer, 1, MSG_DONTWAIT);
+	length = recv(link->socket, &link->reply, 1, MSG_DONTWAIT);
 	if (length == 1)
 		link->pinged_ms = 0;
 	else if (length == 0 || errno != EAGAIN)
@@ -92,6 +92,6 @@ router_link_drop(struct router_link *link)
 {
 	close(link->socket);
 	link->socket = -1;
-	link->answer = 0;
+	link->reply = 0;
 	link->pinged_ms = 0;
 }

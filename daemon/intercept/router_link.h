@@ -9,7 +9,7 @@ struct router_link {
 	int		listener;
 	int		socket;		/* -1 while no router is connected */
 	uid_t		user;
-	uint8_t		answer;		/* the latest enum intercept_answer */
+	uint8_t		reply;		/* the latest enum intercept_reply */
 	/* When the unanswered ping was sent, or 0. */
 	int64_t		pinged_ms;
 };
@@ -20,7 +20,7 @@ int	router_link_open(struct router_link *link,
 /* Return the descriptor to poll for input. */
 int	router_link_descriptor(const struct router_link *link);
 /*
- * Accept a router, or read its answers.  Returns false if the router is leaving
+ * Accept a router, or read its replies.  Returns false if the router is leaving
  * or hangs.  The caller must then call router_link_drop().
  */
 bool	router_link_poll(struct router_link *link);

@@ -205,8 +205,10 @@ add_address(struct diversion *diversion, const struct intercept_server *server,
 		    address_length(&address)) == 0)
 			return;
 	probe = server_dial(&address);
-	if (probe < 0)
+	if (probe < 0) {
+		diversion->blocked++;
 		return;
+	}
 	close(probe);
 	diversion->addresses[diversion->count++] = address;
 }
@@ -215,11 +217,15 @@ void
 server_find_addresses(const struct intercept_server *server,
     struct diversion *diversion)
 {
+	struct sockaddr_storage named;
 	struct ifaddrs *list;
 
-	diversion->count = 0;
+	diversion->count = diversion->blocked = 0;
 	diversion->port = server->listener.local.port;
 	add_address(diversion, server, (const void *)&server->address);
+	/* On Debian and Ubuntu, the host's own name has this address. */
+	if (address_of_literal(&named, "127.0.1.1", 0) == 0)
+		add_address(diversion, server, (const void *)&named);
 	if (getifaddrs(&list) != 0)
 		return;
 	for (const struct ifaddrs *one = list; one != NULL; one = one->ifa_next)
@@ -253,16 +259,19 @@ void
 server_describe_addresses(const struct diversion *diversion,
     char text[INTERCEPT_TEXT_BYTES])
 {
-	static const char more[] = " and others";
 	char address[ADDRESS_BYTES];
 
 	text[0] = '\0';
 	for (size_t i = 0; i < diversion->count; i++) {
 		address_write((const void *)&diversion->addresses[i], address);
-		if (str_extend(text, INTERCEPT_TEXT_BYTES - sizeof(more),
-		    "%s%s", i > 0 ? ", " : "", address) != 0) {
-			str_add(text, INTERCEPT_TEXT_BYTES, "%s", more);
-			return;
+		if (str_extend(text, INTERCEPT_TEXT_BYTES / 2, "%s%s",
+		    i > 0 ? ", " : "", address) != 0) {
+			str_add(text, INTERCEPT_TEXT_BYTES, " and others");
+			break;
 		}
 	}
+	if (diversion->blocked > 0)
+		str_add(text, INTERCEPT_TEXT_BYTES, " (but not %zu more, which "
+		    "the firewall blocks on the interface lo)",
+		    diversion->blocked);
 }

@@ -111,7 +111,7 @@ struct replica_needs {
 	uint32_t	proven_context;
 	/* The replica that produces the other parts of the response. */
 	struct replica_identity like;
-	/* Require a replica on another node that is known to be like it. */
+	/* Require a replica on another node, whose identity must be known. */
 	bool		substitute;
 	bool		ollama_api;	/* the request uses Ollama's API */
 	bool		sets_context;	/* the request sets the context size */

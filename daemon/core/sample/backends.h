@@ -293,6 +293,8 @@ struct backend_entry {
 	bool				 is_extra;
 	/* When a discovered server was last up (UNIX time), or 0. */
 	int64_t				 alive_ns;
+	/* A hash of the name of its last known owner, or 0. */
+	uint64_t			 last_owner;
 	bool				 mirrors;	/* see mirror.h */
 	struct owner_watch		 owner;
 	struct work			 work;

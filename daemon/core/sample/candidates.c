@@ -6,8 +6,10 @@
 #include "effector/server/owner.h"
 #include "http/http_url.h"
 #include "lib/clock.h"
+#include "lib/hash.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
+#include "lib/time_scale.h"
 #include "lib/util.h"
 #include "process/log.h"
 #include "rules/target.h"
@@ -18,6 +20,8 @@
 /* A container's port is open before its server listens, so search again. */
 #define SEARCH_REPEATS		120
 #define SEARCH_REPEAT_EVERY	12
+/* A move cuts off the clients of the old address, so it is a fault at first. */
+#define MOVED_MS		300000
 
 /* Probe an address.  Returns -EINVAL if the local router listens there. */
 static int
@@ -223,7 +227,7 @@ on_servers(void *context, const char *json)
 
 	search->pending = false;
 	search->response = json == NULL ? NULL : json_loads(json, 0, NULL);
-	/* The effector may still be starting, so ask again. */
+	/* The effector may still be starting, so repeat the request. */
 	if (search->response == NULL)
 		search->digest = 0;
 }
@@ -284,8 +288,8 @@ has_moved(const struct backends *backends, const struct backend_entry *entry)
 
 	for (; other < backends->entries + backends->count; other++)
 		if (other != entry && other->state == DROVER_BACKEND_STATE_UP &&
-		    other->owner.name[0] != '\0' &&
-		    strcmp(other->owner.name, entry->owner.name) == 0)
+		    other->last_owner != 0 &&
+		    other->last_owner == entry->last_owner)
 			return true;
 	return false;
 }
@@ -300,7 +304,8 @@ is_gone(const struct backends *backends, const struct backend_entry *entry,
 	/* It was run by hand, and another program may get its port. */
 	if (entry->is_extra && owner->kind == DROVER_REPAIR_UNKNOWN)
 		return !entry->remembered || owner->known;
-	if (entry->alive_ns == 0 && has_moved(backends, entry))
+	if (has_moved(backends, entry) && clock_ms(CLOCK_REALTIME) -
+	    entry->alive_ns / NS_PER_MS > policy_time(MOVED_MS))
 		return true;
 	return entry->published && owner->retired && was_rejected(requests,
 	    name, MAX(entry->alive_ns, backends->started_ns));
@@ -357,6 +362,9 @@ candidates_update(struct backends *backends,
 		backend_watch_status(entry->watch, &status);
 		if (status.state == DROVER_BACKEND_STATE_UP)
 			entry->alive_ns = clock_ns(CLOCK_REALTIME);
+		if (entry->owner.name[0] != '\0')
+			entry->last_owner = hash_string(HASH_START,
+			    entry->owner.name);
 		if (may_move && status.refuses &&
 		    is_gone(backends, entry, requests, status.name))
 			forget_server(backends, entry, &status,

@@ -61,19 +61,24 @@ void
 direct_use_update(struct direct_use *use, const struct direct_sample *sample)
 {
 	bool has_client = sample->client[0] != '\0';
-	bool has_served = use->sampled_ns != 0 && !sample->has_own_use &&
-	    !sample->has_canary && sample->expires_ns > use->expires_ns;
+	bool had_client = use->client_ns != 0 &&
+	    use->client_ns == use->sampled_ns;
+	bool has_served = !sample->has_own_use && !sample->has_canary &&
+	    sample->expires_ns > use->expires_ns;
 
 	/* A client that is seen only once may just have listed the models. */
 	if (has_unexplained_expiry(use, sample) ||
-	    (use->had_client && (has_client || has_served)))
+	    (had_client && (has_client || has_served)))
 		note_use(use, sample);
-	use->had_client = has_client;
 	use->sampled_ns = sample->now_ns;
-	if (has_client)
-		note_client(use, sample->client);
+	if (has_client) {
+		str_set(use->client, sizeof(use->client), sample->client);
+		use->client_ns = sample->now_ns;
+	}
 	if (use->period.since_ns == 0)
 		return;
+	if (sample->now_ns - use->client_ns < (LAG_S + CONFIRM_S) * NS_PER_S)
+		note_client(use, use->client);
 	use->period.canaries += sample->has_canary;
 	direct_use_expire(use, sample->now_ns - PERIOD_S * NS_PER_S);
 }

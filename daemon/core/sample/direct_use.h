@@ -11,6 +11,7 @@
 #include <jansson.h>
 
 #include "effector/logs/log_request.h"
+#include "net/address.h"
 
 struct direct_sample {
 	int64_t		 now_ns;
@@ -37,7 +38,9 @@ struct direct_use {
 	int64_t		sampled_ns, expires_ns, own_ns, canary_ns;
 	/* When the expiry time advanced without a known cause, or 0. */
 	int64_t		suspected_ns;
-	bool		had_client;
+	/* The client that was last seen with an open request, and when. */
+	char		client[ADDRESS_BYTES];
+	int64_t		client_ns;
 };
 
 void	direct_use_update(struct direct_use *use,

@@ -96,6 +96,14 @@ body_init(struct worker *worker)
 static void
 refuse_request(struct request *request)
 {
+	/* An intercepted request can go to its server without being read. */
+	if (request->routing.verbatim) {
+		request_free_body(request);
+		request->body.streamed = true;
+		request->kind = KIND_OTHER;
+		phase_run(request, PHASE_INTERCEPT_BODY);
+		return;
+	}
 	response_retry_after(request, RETRY_AFTER_MS);
 	response_error(request, 503,
 	    "the router is short of memory for request bodies");

@@ -22,6 +22,8 @@
 #define LEAVE_MS	2000
 /* Interval between checks for dead peers, each of which is a system call. */
 #define PEER_CHECK_MS	2000
+/* Intercepted requests have no timeouts, so probes must find dead clients. */
+#define KEEPALIVE_S	15
 
 void
 client_cut(struct client *client)
@@ -108,9 +110,9 @@ on_head(struct httpd_connection *http, const char *bytes, size_t length)
 		httpd_refuse(http, &refusal);
 	} else {
 		http->framing = head.framing;
-		request->head.is_odd = request_fill(request, &head,
+		request->head.has_bad_path = request_fill(request, &head,
 		    length) != 0;
-		if (request->head.is_odd && client->interception == NULL)
+		if (request->head.has_bad_path && client->interception == NULL)
 			httpd_refuse(http, &refusal);
 		else
 			phase_run(request, client->interception != NULL ?
@@ -297,7 +299,7 @@ client_accept(struct listener *listener)
 
 void
 client_adopt(struct worker *worker, int socket,
-    const struct interception *interception)
+    struct interception *interception)
 {
 	struct client *client = calloc(1, sizeof(*client));
 	socklen_t length = sizeof(client->address);
@@ -311,6 +313,8 @@ client_adopt(struct worker *worker, int socket,
 	if (httpd_adopt(&worker->http, &client->http, socket) != 0 ||
 	    exceeds_limit(worker) ||
 	    getpeername(socket, &client->address.any, &length) != 0 ||
+	    uv_tcp_keepalive(&client->http.stream.uv.tcp, 1,
+	    KEEPALIVE_S) != 0 ||
 	    httpd_start(&client->http, NULL) != 0)
 		client_cut(client);
 }
@@ -398,6 +402,14 @@ poll_request(struct request *request, bool checks_backends)
 	return running;
 }
 
+/* An intercepted upload holds no memory, so its server sets the time limit. */
+static bool
+may_upload_slowly(const struct request *request)
+{
+	return request != NULL && request->client->http.phase == HTTPD_BODY &&
+	    request->routing.verbatim && request->body.streamed;
+}
+
 unsigned int
 client_sweep(struct worker *worker, bool checks_backends)
 {
@@ -411,7 +423,8 @@ client_sweep(struct worker *worker, bool checks_backends)
 		/* Closed connections are freed when the loop runs. */
 		next = http->next;
 		request = ((struct client *)http)->request;
-		if (httpd_is_closing(http) || httpd_expire(http, now_ms))
+		if (httpd_is_closing(http) || (!may_upload_slowly(request) &&
+		    httpd_expire(http, now_ms)))
 			continue;
 		if (request != NULL)
 			silent_stream_poll(request);

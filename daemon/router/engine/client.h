@@ -35,7 +35,7 @@ struct client {
 	bool			 retired;
 	struct identity		*node;		/* NULL unless a peer */
 	/* NULL unless the client has called a server's own port. */
-	const struct interception *interception;
+	struct interception	*interception;
 };
 
 /* Set up the worker's HTTP server.  Call this before accepting connections. */
@@ -43,7 +43,7 @@ void	clients_init(struct worker *worker);
 void	client_accept(struct listener *listener);
 /* Serve an intercepted connection, taking ownership of its socket. */
 void	client_adopt(struct worker *worker, int socket,
-	    const struct interception *interception);
+	    struct interception *interception);
 /*
  * Abort the connection, so that a partial response does not look complete and
  * neither side keeps waiting.

@@ -39,9 +39,9 @@ has_capacity(const struct worker *worker)
 }
 
 static void
-answer_ping(struct interception *interception, uint16_t port)
+reply_to_ping(struct interception *interception, uint16_t port)
 {
-	uint8_t answer = needs_keys(interception) ? INTERCEPT_NEEDS_KEYS : 0;
+	uint8_t reply = needs_keys(interception) ? INTERCEPT_NEEDS_KEYS : 0;
 	struct upstream upstream;
 
 	if (dispatch_upstream(&interception->worker->router->dispatch,
@@ -49,10 +49,13 @@ answer_ping(struct interception *interception, uint16_t port)
 	    &upstream) && !upstream.url.secure && !upstream.hosted &&
 	    strtol(upstream.url.port, NULL, 10) == port &&
 	    has_capacity(interception->worker)) {
-		answer |= INTERCEPT_READY;
+		reply |= INTERCEPT_READY;
 		interception->kind = upstream.kind;
 	}
-	(void)send(interception->socket, &answer, 1, MSG_NOSIGNAL);
+	if (interception->needs_recheck)
+		reply |= INTERCEPT_RECHECK;
+	interception->needs_recheck = false;
+	(void)send(interception->socket, &reply, 1, MSG_NOSIGNAL);
 }
 
 static void
@@ -83,7 +86,7 @@ handle_message(struct interception *interception,
 		worker_expect_client(interception->worker);
 		client_adopt(interception->worker, client, interception);
 	} else if (message->type == INTERCEPT_PING) {
-		answer_ping(interception, message->port);
+		reply_to_ping(interception, message->port);
 	} else if (message->type == INTERCEPT_RETIRE) {
 		retire_clients(interception);
 	}

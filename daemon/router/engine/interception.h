@@ -1,7 +1,7 @@
 /*
  * Receives the connections that drover-intercept has diverted from a server's
  * port; see intercept/protocol.h.  The first worker serves all of them, so that
- * its answer to a ping shows that they are being served.
+ * its reply to a ping shows that they are being served.
  */
 #ifndef DROVER_ROUTER_ENGINE_INTERCEPTION_H
 #define DROVER_ROUTER_ENGINE_INTERCEPTION_H
@@ -16,6 +16,7 @@ struct interception {
 	struct backend_ref	 target;
 	unsigned int		 kind;	/* the API, such as SCHEDULE_OLLAMA */
 	bool			 failover;
+	bool			 needs_recheck;	/* see INTERCEPT_RECHECK */
 	int			 socket;	/* -1 while disconnected */
 	uv_poll_t		 poll;
 };

@@ -162,7 +162,7 @@ struct request_head {
 	/* The Connection header lists other headers. */
 	bool			 lists_hop_headers;
 	/* The target is not a plain path, so "path" may be incomplete. */
-	bool			 is_odd;
+	bool			 has_bad_path;
 };
 
 struct request_body {
@@ -190,7 +190,7 @@ struct request_routing {
 	bool			 backend_erred;
 	bool			 searched;	/* a model lookup has run */
 	bool			 context_probed; /* see context_probe.h */
-	/* It goes unchanged to its own server; see forward_intercepted.h. */
+	/* The request is sent unchanged; see proxy/forward_intercepted.h. */
 	bool			 verbatim;
 };
 

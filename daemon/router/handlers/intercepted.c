@@ -3,12 +3,12 @@
  * own endpoints, aliases or cache, and only its server decides on its access.
  * Whatever the router does not understand goes to that server unchanged.
  */
-#include "config/backend_kind.h"
 #include "lib/str.h"
 #include "router/auth/origin.h"
 #include "router/engine/body.h"
 #include "router/engine/client.h"
 #include "router/engine/interception.h"
+#include "router/engine/response.h"
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
 #include "router/handlers/common.h"
@@ -42,7 +42,7 @@ enum request_phase
 intercepted_route(struct request *request)
 {
 	struct client *client = request->client;
-	const struct endpoint *endpoint = request->head.is_odd ? NULL :
+	const struct endpoint *endpoint = request->head.has_bad_path ? NULL :
 	    find_inference(request);
 
 	request->routing.verbatim = true;
@@ -51,6 +51,12 @@ intercepted_route(struct request *request)
 	    sizeof(request->caller.name));
 	if (client->retired)
 		client->http.framing.keep = false;
+	if (strcmp(request_header(request, INTERCEPTED_HEADER),
+	    request->worker->router->node) == 0) {
+		forward_intercepted_recheck(request);
+		return response_refuse(request, 502, "the router has "
+		    "intercepted its own request; see droverctl doctor");
+	}
 	request->endpoint = endpoint != NULL ? endpoint : &any_endpoint;
 	request->dialect = request->endpoint->dialect;
 	request->kind = request->endpoint->kind;

@@ -144,6 +144,8 @@ forward_failed(void *context, bool unreached, const char *why)
 	struct forward *forward = context;
 	struct request *request = forward->request;
 
+	if (unreached && request->routing.verbatim)
+		forward_intercepted_recheck(request);
 	if (!request->started && !forward->direct) {
 		forward_retry(forward, unreached ? TICKET_UNREACHED :
 		    TICKET_FAILED);
@@ -413,16 +415,21 @@ cancel(struct forward *forward)
 
 /*
  * An intercepted client would have waited for its server as long as it liked,
- * so the router's timeouts do not apply.  The scheduler still needs to see the
+ * so only connecting has a time limit.  The scheduler still needs to see the
  * progress.
  */
 static void
-poll_verbatim(struct forward *forward, uint64_t stalled_ms)
+poll_verbatim(struct forward *forward, uint64_t stalled_ms, bool connected)
 {
 	enum ticket_outcome outcome;
 
 	(void)is_lost(forward, stalled_ms, &outcome);
-	if (stalled_ms >= HANG_CHECK_MS &&
+	if (!connected && stalled_ms >= WORKER_SWEEP_MS)
+		forward_intercepted_recheck(forward->request);
+	if (!connected && stalled_ms >= LONG_CONNECT_MS) {
+		upstream_stop(forward->outgoing);
+		forward_failed(forward, true, "the backend is not responding");
+	} else if (stalled_ms >= HANG_CHECK_MS &&
 	    forward_intercepted_should_move(forward)) {
 		upstream_stop(forward->outgoing);
 		forward_retry(forward, TICKET_MOVED);
@@ -447,7 +454,7 @@ on_poll(struct forward *forward)
 	if (is_cancelled(forward)) {
 		cancel(forward);
 	} else if (forward->request->routing.verbatim) {
-		poll_verbatim(forward, stalled_ms);
+		poll_verbatim(forward, stalled_ms, connected);
 	} else if (is_lost(forward, stalled_ms, &outcome)) {
 		upstream_stop(outgoing);
 		forward_retry(forward, outcome);

@@ -64,7 +64,7 @@ forward_charge(struct forward *forward, bool complete)
 
 	/* Intercepted inference counts even if it was not scheduled. */
 	if (forward->direct && (!request->routing.verbatim ||
-	    request->kind == KIND_OTHER || !complete))
+	    request->kind == KIND_OTHER))
 		return;
 	if (request->caller.peer ||
 	    (!responded && !running && earlier == 0))
@@ -74,7 +74,7 @@ forward_charge(struct forward *forward, bool complete)
 	if (request->dialect == DIALECT_OLLAMA && request->fields.empty)
 		request->usage.demand.prompt = 0;
 	/* A local stream shows all output, and a loading model has none. */
-	if (running && is_generating(request) &&
+	if (running && !forward->direct && is_generating(request) &&
 	    (evidence.hosted || (!ticket->streams && !ticket->attempt.cold)))
 		evidence.unseen = possible_tokens(forward, evidence.hosted);
 	/* The prompt of a resumed response includes the earlier output. */

@@ -33,6 +33,7 @@ forward_intercepted_has_model(const struct request *request)
 enum request_phase
 forward_intercepted_pass(struct request *request)
 {
+	request->routing.verbatim = true;
 	request->ticket.result.why[0] = '\0';
 	request->ticket.result.outcome = DROVER_REQUEST_OUTCOME_NONE;
 	return forward_pin(request, &request->client->interception->target);
@@ -128,16 +129,18 @@ forward_intercepted_recover(struct forward *forward)
 		forward_drop(request);
 		return fail_over(request, &needs);
 	}
-	if (forward->is_error) {
-		forward_reply_error(forward);
-	} else if (request->routing.verbatim && result->attempts == 0) {
+	/* The client's own server is also the last resort after a failover. */
+	if (!request->routing.verbatim ||
+	    (result->attempts == 0 && !forward->is_error)) {
 		forward_drop(request);
 		return forward_intercepted_pass(request);
-	} else {
+	}
+	if (forward->is_error)
+		forward_reply_error(forward);
+	else
 		response_fail(request, 502,
 		    DROVER_REQUEST_OUTCOME_BACKEND_FAILED,
 		    "the model server has failed or is unreachable");
-	}
 	return PHASE_DONE;
 }
 
@@ -159,7 +162,8 @@ is_passed_on(const struct request *request, const char *name)
 {
 	static const char *const of_connection[] = {
 		"connection", "content-length", "expect", "http2-settings",
-		"keep-alive", "te", "trailer", "transfer-encoding", "upgrade"
+		"keep-alive", "te", "trailer", "transfer-encoding", "upgrade",
+		INTERCEPTED_HEADER
 	};
 
 	return !WORDS_HAVE(of_connection, name) &&
@@ -187,6 +191,7 @@ forward_intercepted_address(const struct forward *forward,
 	/* This keeps the client's address in Ollama's log. */
 	if (request_header(request, "x-forwarded-for")[0] == '\0')
 		buf_header(lines, "X-Forwarded-For", request->caller.name);
+	buf_header(lines, INTERCEPTED_HEADER, request->worker->router->node);
 	if (request->body.streamed)
 		upload_add_framing(request, lines);
 	upstream->url = (struct http_url){ .secure = false };
@@ -197,7 +202,13 @@ forward_intercepted_address(const struct forward *forward,
 	    (struct sockaddr *)upstream->addresses, &length) == 0;
 }
 
-/* A name that the server has not accepted is arbitrary text, and no model. */
+void
+forward_intercepted_recheck(const struct request *request)
+{
+	request->client->interception->needs_recheck = true;
+}
+
+/* Keep unknown names that the server has rejected out of the statistics. */
 void
 forward_intercepted_status(struct request *request, int status)
 {

@@ -9,6 +9,9 @@
 
 #include "router/engine/request.h"
 
+/* This header names the node, whose router thereby recognizes a loop. */
+#define INTERCEPTED_HEADER	"drover-intercepted"
+
 struct buf;
 struct upstream;
 struct upstream_options;
@@ -30,7 +33,9 @@ bool	forward_intercepted_should_move(struct forward *forward);
  */
 bool	forward_intercepted_address(const struct forward *forward,
 	    struct upstream *upstream, struct buf *lines);
-/* Take note of the status of an unscheduled request, and of its end. */
+/* Have drover-intercept test whether the router can still reach the server. */
+void	forward_intercepted_recheck(const struct request *request);
+/* Handle the status of a verbatim request, and the end of a direct one. */
 void	forward_intercepted_status(struct request *request, int status);
 void	forward_intercepted_end(const struct request *request);
 

@@ -6,7 +6,6 @@
 #include "lib/str.h"
 #include "lib/util.h"
 #include "process/log.h"
-#include "router/engine/client.h"
 #include "router/engine/endpoint.h"
 #include "router/engine/response.h"
 #include "router/engine/shared_state.h"
@@ -255,7 +254,8 @@ handle_no_backend(struct forward *forward)
 
 	if (request->started) {
 		forward_interrupt(forward, forward->resume->why);
-	} else if (request->client->interception != NULL) {
+	} else if (request->routing.verbatim ||
+	    request->ticket.needs.substitute) {
 		return forward_intercepted_recover(forward);
 	} else if (request->ticket.pin_backend == NULL &&
 	    needs_translation(forward)) {

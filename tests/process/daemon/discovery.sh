@@ -45,8 +45,9 @@ await 30 'the managed server' answers_at 127.0.0.1:11701/mock
 echo 'node: {name: n1}' >"$work/drover.conf"
 start droverd "$bin/droverd" -r "$work/run" -s "$work/state" \
     -f "$work/drover.conf"
-await 30 'a cluster' ctl cluster init farm
-await 30 'the address on the LAN' output_has 192.168.7.1:7433 ctl -j cluster
+await 30 'the feature level' shows cluster '.state.feature_level >= 5'
+ctl cluster init farm >"$work/init.log" 2>&1
+grep -q 192.168.7.1:7433 "$work/init.log" || fail 'the address is not the LAN'
 
 real_command ollama 11500 OLLAMA_HOST=100.64.0.1:11500
 start ollama "$work/ollama-11500"
@@ -55,12 +56,13 @@ real_url=http://100.64.0.1:11500
 await 60 'Ollama' answers_at "$real_url/api/version"
 real_models tiny
 await 60 'its model' shows models '.models | any(.backend == "ollama-11500")'
-ctl load n1/ollama-11500 tiny >"$work/load.log" 2>&1
+ctl load n1/ollama-11500 tiny -r test >"$work/load.log" 2>&1
 await 60 'the load' shows models '.models[0].state == "loaded"'
 await 60 'the unloading to be accepted' ctl unload n1/ollama-11500 tiny \
-    --force n1/ollama-11500
+    -r test --force n1/ollama-11500
 await 60 'the unloading' shows models '.models[0].state == "stored"'
-await 60 'the removal to be accepted' ctl model remove tiny n1 --force tiny
+await 60 'the removal to be accepted' ctl model remove tiny n1 -r test \
+    --force tiny
 await 60 'the removal' shows models '.models == []'
 ctl model pull tiny n1 --preview >"$work/pull.log" 2>&1
 shows backends '.backends | length == 1' || fail 'a managed server is used'

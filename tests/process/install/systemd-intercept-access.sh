@@ -86,12 +86,23 @@ expect '200 n1/llama' remote 8080/health
 target=$(on n1 nft -j list table inet drover-intercept-llama |
     jq -r '[.. | .tproxy?.port? // empty][0]')
 expect 000 local "$((target))/health"
+
+# Later rules that stop the router's own connections do not cut clients off.
+set_firewall input 'ip saddr 10.77.0.1 tcp dport 8080 drop'
+patience=1 await 30 'direct access' gets 200 remote 8080/health
+await 30 'the skipped address' doctor_says 'firewall blocks'
+set_firewall postrouting 'tcp dport 8080 ip ttl set 65'
+await 30 'direct access' gets 200 local 8080/v1/health
+[ "$(on n1 grep -c /v1/health /var/lib/drover/access.log)" -lt 500 ] ||
+    fail 'a request has looped'
 on n1 nft flush ruleset
 await 30 'the table to be restored' is_routed
 
 # A change to the server's own restrictions applies at once.
 set_ollama Environment=OLLAMA_HOST=0.0.0.0
 await 30 'the new address' gets '200 n1/ollama' remote 11434/api/version
+output_has Drover-Backend on n1 curl -si n1:11434 ||
+    fail "the host's own name is not intercepted"
 set_ollama Environment=OLLAMA_HOST=127.0.0.1
 expect 000 remote 11434/api/version
 set_ollama IPAddressDeny=10.77.0.100

@@ -32,6 +32,11 @@ intercept llama-server
 on n1 python3 /srv/share/intercept-compare.py 127.0.0.1 1000
 await 30 'all requests to be counted' output_has '^1000$' logged .
 
+# An upload may pause for longer than the router's own clients may.
+digest=$(printf ab | sha256sum)
+expect '201 n1/ollama' remote "11434/api/blobs/sha256:${digest%% *}" -X POST \
+    -T - < <(printf a; sleep 35; printf b)
+
 on n1 systemd-run -q python3 /srv/share/mock/serve registry /srv/port \
     /usr/share/ollama/.ollama/models
 await 30 'the registry' on n1 test -s /srv/port

@@ -20,7 +20,8 @@ on n2 /srv/share/drover/install >"$work/join.log" 2>&1 \
 await 90 'the models of both nodes' has n1 models '.models | length == 5'
 
 # By default, not even a drain sends these clients elsewhere.
-on n1 droverctl drain n1 --force n1 </dev/null >"$work/drain.log" 2>&1
+on n1 droverctl drain n1 -r test --force n1 \
+    </dev/null >"$work/drain.log" 2>&1
 await 60 'the router to use n2' gets '200 n2/ollama' local 11435/api/generate \
     -d "$short"
 await 30 'the interception' is_routed

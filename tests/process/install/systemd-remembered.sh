@@ -60,3 +60,10 @@ on n1 test ! -e /var/lib/drover/owners/ollama.json ||
 [ "$(property n1 unwanted MainPID)" = 0 ] || fail 'the rejected server runs'
 on n1 systemctl start unwanted
 await 60 'the server to be found again' backend_is n1 ollama '.state == "up"'
+
+# The old address of a server that has moved is forgotten too.
+on n1 sed -i s/11434/11603/ /etc/systemd/system/unwanted.service
+on n1 systemctl daemon-reload
+await 60 'its owner' backend_is n1 ollama '.repair == "unit"'
+on n1 systemctl restart unwanted
+await 150 'the move' backends_are '["llama-server-11600", "llama-server-11603"]'

@@ -209,7 +209,12 @@ benchmark_finds_shortened_target(void)
 	completion_status = 500;
 	completion_error = "no logits are computed";
 	embedding_requests = 0;
+	/* The core cannot name an address at which nothing is discovered. */
 	(void)model_bench(&context);
+	CU_ASSERT_EQUAL(embedding_requests, 0);
+	setenv("OLLAMA_HOST", discovered.url, 1);
+	(void)model_bench(&context);
+	unsetenv("OLLAMA_HOST");
 	CU_ASSERT_EQUAL(embedding_requests, 2);
 }
 

@@ -195,7 +195,8 @@ unit_is_described_and_restarted(void)
 		{ "ActiveState=activating\nExecMainStatus=1\n",
 		    "a@b is being started by systemd" },
 		{ "ActiveState=inactive\nExecMainStatus=15\n",
-		    "a@b was stopped on purpose" },
+		    "a@b was stopped on purpose, "
+		    "or was not started at boot" },
 		{ "ActiveState=failed\n", "a@b has failed" },
 		{ "ActiveState=failed\nExecMainCode=1\nExecMainStatus=2\n",
 		    "a@b has failed (exit status 2)" },
