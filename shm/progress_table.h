@@ -29,6 +29,9 @@ struct progress_row {
 	int64_t				failures;
 	int64_t				timed_out;	/* 1 or 0 */
 	int64_t				gpu_layers;
+	/* The failures that the router attributes to the backend. */
+	int64_t				blamed;
+	double				speed;	/* tokens per second, or 0 */
 };
 
 #endif

@@ -10,6 +10,8 @@
 
 /* An increase that is seen within this time is dated by its router. */
 #define PROMPT_MS	5000
+/* Updates of a row that are this close belong to a continuous stream. */
+#define STREAM_MS	2500
 /* The rates of an older router lag behind its requests by up to this time. */
 #define LEGACY_LAG_MS	15000
 /* Forget a row that is missing for this long while its node has others. */
@@ -30,7 +32,7 @@ struct tracked_node {
 /* The last values of a row. */
 struct tracked_row {
 	struct tracked_node	*node;
-	int64_t			 heard_ms;
+	int64_t			 heard_ms, updated_ms;
 	double			 values[];
 };
 
@@ -136,14 +138,27 @@ report_values(struct counts_tracker *tracker, const char *model,
  */
 static void
 report_row(struct counts_tracker *tracker, const struct counted_row *row,
-    int64_t heard_ms, const double *values)
+    const struct tracked_row *last, double *values)
 {
+	double streamed[COUNTS_COUNTER_COUNT] = { 0 };
+	int64_t heard_ms = last->heard_ms;
 	int64_t updated_ms = row->updated_ns / NS_PER_MS;
 	int64_t to_ms = tracker->now_ms;
 
 	if (updated_ms <= to_ms && updated_ms >= MIN(heard_ms,
 	    to_ms - PROMPT_MS))
 		to_ms = updated_ms;
+	/*
+	 * The router and the core do not tick in step, so one second can have
+	 * two updates and the next one none.
+	 */
+	if (row->part == COUNTS_COUNTERS && values[COUNTER_TOKENS] > 0 &&
+	    updated_ms - last->updated_ms <= STREAM_MS) {
+		streamed[COUNTER_TOKENS] = values[COUNTER_TOKENS];
+		values[COUNTER_TOKENS] = 0;
+		report_values(tracker, row->model, row->part,
+		    to_ms - (updated_ms - last->updated_ms), to_ms, streamed);
+	}
 	report_values(tracker, row->model, row->part,
 	    tracker->now_ms - heard_ms <= PROMPT_MS ? to_ms : heard_ms, to_ms,
 	    values);
@@ -199,7 +214,8 @@ track_row(struct counts_tracker *tracker, const struct counted_row *row)
 		sum += increase[i];
 	}
 	if (counts && sum > 0)
-		report_row(tracker, row, last->heard_ms, increase);
+		report_row(tracker, row, last, increase);
+	last->updated_ms = row->updated_ns / NS_PER_MS;
 	memcpy(last->values, row->values, width * sizeof(double));
 	if (!counts || sum > 0 || node->fresh_ms == tracker->now_ms)
 		node->heard_ms = last->heard_ms = tracker->now_ms;

@@ -125,6 +125,19 @@ series_traffic_sum(const struct flight_table *queues,
 	free(spreads);
 }
 
+double
+series_traffic_deferred(const struct flight_table *routes, const char *model)
+{
+	const struct drover_route_row *row;
+	double count = 0;
+
+	FLIGHT_EACH(row, routes)
+		if (row->deferred > 0 && (series_traffic_is_total(model) ||
+		    model_name_same(row->model, model)))
+			count += row->deferred;
+	return count;
+}
+
 const struct flight_table *
 series_traffic_queues(const struct flight_image *image)
 {
@@ -138,6 +151,9 @@ series_traffic_read(const struct flight_image *image, const char *model,
 {
 	series_traffic_sum(series_traffic_queues(image),
 	    flight_table_get(image, "worker", 0), model, values);
+	values[TRAFFIC_waiting] += series_traffic_deferred(flight_table_get(
+	    image, "route",
+	    FLIGHT_ROW_THROUGH(struct drover_route_row, deferred)), model);
 }
 
 bool

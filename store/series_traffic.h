@@ -32,10 +32,13 @@ const char *series_traffic_model(const char *object);
 void	series_traffic_sum(const struct flight_table *queues,
 	    const struct flight_table *workers, const char *model,
 	    double values[TRAFFIC_METRICS]);
+/* Count the requests that wait inside servers.  The table may be NULL. */
+double	series_traffic_deferred(const struct flight_table *routes,
+	    const char *model);
 /* Return the queue table, or NULL if it lacks the traffic columns. */
 const struct flight_table *series_traffic_queues(
 	    const struct flight_image *image);
-/* Like series_traffic_sum(), for the tables of an image. */
+/* Compute the metrics of an image, including the requests inside servers. */
 void	series_traffic_read(const struct flight_image *image, const char *model,
 	    double values[TRAFFIC_METRICS]);
 /* Estimate the share of a row's first tokens that took at most this long. */

@@ -42,6 +42,11 @@ print_wrapped(FILE *stream, int indent, int width, const char *text)
 
 		while (length > 0 && text[length] != ' ')
 			length--;
+		/* A word that is longer than the line remains whole. */
+		if (length == 0)
+			length = (int)strcspn(text, " ");
+		if (text[length] == '\0')
+			break;
 		fprintf(stream, "%.*s\n%*s", length, text, indent, "");
 		text += length + 1;
 	}
@@ -57,6 +62,14 @@ usage_item(FILE *stream, const char *head, const char *help)
 		width = fprintf(stream, "\n") - 1;
 	fprintf(stream, "%*s", HELP_COLUMN - width, "");
 	print_wrapped(stream, HELP_COLUMN, LINE_WIDTH - HELP_COLUMN, help);
+	fputc('\n', stream);
+}
+
+void
+usage_paragraph(FILE *stream, int indent, const char *text)
+{
+	fprintf(stream, "%*s", indent, "");
+	print_wrapped(stream, indent, USAGE_PARAGRAPH_WIDTH - indent, text);
 	fputc('\n', stream);
 }
 

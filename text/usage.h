@@ -13,6 +13,12 @@ void	usage_option(FILE *stream, char letter, const char *name,
 /* Print a help text as a sentence, wrapped within 80 columns. */
 void	usage_sentence(FILE *stream, const char *help);
 
+/* A paragraph of this width also fits in a frame of 80 columns. */
+#define USAGE_PARAGRAPH_WIDTH	76
+
+/* Print a sanitized text as an indented and wrapped paragraph. */
+void	usage_paragraph(FILE *stream, int indent, const char *text);
+
 #define USAGE_MESSAGE_BYTES	320
 
 struct usage_error {

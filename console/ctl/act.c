@@ -366,7 +366,10 @@ act(const struct ctl_options *options)
 	case VERB_DOCTOR: return act_doctor(options);
 	case VERB_INCIDENT_EXPORT: return act_export(options);
 	case VERB_INCIDENT_REPORT: return act_post_mortem(options);
-	case VERB_REPORT: return act_report(options);
+	case VERB_REPORT:
+		if (options->place.connect == NULL && !options->json)
+			return act_report(options);
+		break;
 	case VERB_STORE_FLUSH: return act_store_flush(options);
 	default: break;
 	}

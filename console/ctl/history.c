@@ -1,6 +1,6 @@
 /*
- * Verbs that use the local history store: "report", which runs drovergraph(1),
- * and "store flush".
+ * Verbs that use the local history store: "report", which runs drovergraph(1)
+ * for a single node, and "store flush".
  */
 #include <errno.h>
 #include <limits.h>
@@ -9,17 +9,19 @@
 #include <unistd.h>
 
 #include "act.h"
+#include "answer.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "option.h"
 #include "parent/program.h"
+#include "request.h"
 #include "shm/place.h"
 #include "store/recorder_message.h"
 
 #define FLUSH_MS	30000
 
-int
-act_report(const struct ctl_options *options)
+static int
+report_node(const struct ctl_options *options)
 {
 	const char *last = options->call.options[VERB_OPTION_LAST];
 	const char *arguments[10] = { "drovergraph", "-r" };
@@ -47,6 +49,44 @@ act_report(const struct ctl_options *options)
 	fprintf(stderr, "droverctl: cannot execute \"%s\": %s\n",
 	    path, strerror(errno));
 	return CTL_EXIT_FAILED;
+}
+
+/* Return the cluster's report, or NULL if droverd cannot supply it. */
+static json_t *
+fetch_report(const struct ctl_options *options)
+{
+	char diagnostic[VERB_DIAGNOSTIC_BYTES];
+	struct session session = { .quiet = true };
+	struct verb_request request;
+	json_t *report = NULL;
+
+	if (verb_request(&request, &options->call, diagnostic) != 0)
+		return NULL;
+	if (client_open(&session.client, &options->place,
+	    options->timeout_ms) == CLIENT_OK)
+		report = session_read(&session, request.target);
+	session_close(&session);
+	verb_request_release(&request);
+	return report;
+}
+
+int
+act_report(const struct ctl_options *options)
+{
+	json_t *report;
+
+	if (options->call.count > 0)
+		return report_node(options);
+	report = fetch_report(options);
+	if (report == NULL) {
+		fputs("droverctl: cannot get the cluster's report from "
+		    "droverd; reporting on this node only\n", stderr);
+		return report_node(options);
+	}
+	act_warn_stale(report);
+	(void)answer_print(VERB_REPORT, stdout, report);
+	json_decref(report);
+	return act_flush();
 }
 
 int

@@ -74,17 +74,18 @@ static const char *
 find_conflict(const struct ctl_options *options)
 {
 	const struct verb *verb = options->call.verb;
+	bool reports_node = verb->id == VERB_REPORT && options->call.count > 0;
 
 	if (options->place.directory != NULL && options->place.connect != NULL)
 		return "-d (local) and -c (remote) cannot be combined";
 	if (options->place.connect != NULL &&
-	    strcmp(verb->method, "NONE") == 0 && verb->id != VERB_HELP &&
-	    verb->id != VERB_INCIDENT_REPORT)
+	    (strcmp(verb->method, "NONE") == 0 || reports_node) &&
+	    verb->id != VERB_HELP && verb->id != VERB_INCIDENT_REPORT)
 		return "this verb runs locally, so -c cannot be used";
 	if (options->json && options->call.options[VERB_OPTION_CSV] != NULL)
 		return "-j and --csv cannot be combined";
 	if (options->json &&
-	    (verb->id == VERB_REPORT || verb->id == VERB_INCIDENT_REPORT))
+	    (reports_node || verb->id == VERB_INCIDENT_REPORT))
 		return "this verb prints text, so -j cannot be used";
 	return NULL;
 }

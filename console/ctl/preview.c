@@ -12,6 +12,7 @@
 #include "list.h"
 #include "perform.h"
 #include "text.h"
+#include "text/usage.h"
 #include "traits.h"
 
 static double
@@ -144,6 +145,7 @@ report_moves(FILE *stream, const json_t *response)
 {
 	const json_t *preview = json_object_get(response, "preview");
 	const json_t *plan = json_object_get(response, "plan");
+	const json_t *fit = json_object_get(response, "fit");
 	const json_t *effect;
 	char line[EFFECT_BYTES];
 	size_t i;
@@ -151,6 +153,8 @@ report_moves(FILE *stream, const json_t *response)
 	if (json_is_object(plan))
 		print_plan(stream, plan);
 	list_impact(stream, response);
+	if (fit != NULL)
+		usage_paragraph(stream, 0, LIST_WORD(fit, "text"));
 	json_array_foreach(json_object_get(response, "effects"), i, effect)
 		fprintf(stream, "%s\n", effect_line(effect, line));
 	print_warnings(stream, json_object_get(response, "warnings"));

@@ -73,6 +73,7 @@ print_simple_action(FILE *stream, const struct verb *verb, const char *name)
 		{ VERB_REJECT, "plan ", " rejected" },
 		{ VERB_ROLLBACK, "rollback of plan ", " requested" },
 		{ VERB_PLAN_RELEASE, "locks of plan ", " released" },
+		{ VERB_CANCEL, "request ", " is being cancelled" },
 		{ VERB_UNNOTE, "note ", " removed" },
 		{ VERB_CONFIG_UNSET, "",
 		    " now comes from each node's configuration file" },

@@ -9,6 +9,7 @@ add_library(drover-ui STATIC
 	data/foreseen.c data/lookup.c
 	data/manual.c data/fetch.c data/fetch_decode.c data/recent.c
 	data/ui_data.c data/rates.c data/serving.c
+	data/serving_replica.c
 	data/source.c data/source_api.c data/trend.c
 
 	status/backend_acts.c status/cluster_health.c status/drain.c

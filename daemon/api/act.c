@@ -172,7 +172,7 @@ add_approvals(json_t *body, const struct api_action *action,
 
 /* Name the key, which may be derived from a subject, and add any warning. */
 static void
-add_key(json_t *body, const struct api_action *action,
+add_remarks(json_t *body, const struct api_action *action,
     const struct rules_result *result)
 {
 	if (!reply_is_done(result->reply))
@@ -184,6 +184,10 @@ add_key(json_t *body, const struct api_action *action,
 		json_object_set_new(body, "warnings", json_pack("[s]",
 		    "without its key, the subject is not blocked and has no "
 		    "limits; see drover-keys(7)"));
+	if (action->is_unverified)
+		json_object_set_new(body, "warnings", json_pack("[s]",
+		    "the request is not listed, so it is cancelled only if a "
+		    "router has it"));
 }
 
 static json_t *
@@ -203,7 +207,7 @@ outcome_body(struct api_action *action, const struct api_outcome *outcome)
 	if (!reply_is_done(result->reply))
 		return add_replacement(body, action, result->reply);
 	add_approvals(body, action, result);
-	add_key(body, action, result);
+	add_remarks(body, action, result);
 	if (action->entry.kind == ENTRY_PLAN_APPROVE)
 		act_add_retry(body, exchange_state(action->exchange), result);
 	if (action->entry.kind == ENTRY_CLUSTER_INIT)
@@ -448,6 +452,10 @@ make_entry(struct api_action *action, char detail[REFUSAL_DETAIL_BYTES])
 	action->entry.request = action->fields.request != NULL ?
 	    action->fields.request : action->exchange->id;
 	action->entry.measured_index = action->fields.version;
+	/* The caller's rights may depend on the request's node. */
+	if (action->entry.kind == ENTRY_REQUEST_CANCEL &&
+	    (reply = act_find_request(action, detail)) != REPLY_OK)
+		return reply;
 	reply = rights_of_action(action->exchange, &action->entry, detail);
 	return reply == REPLY_OK ? prepare(action, detail) : reply;
 }
@@ -477,7 +485,7 @@ show_preview(struct api_action *action)
 	json_object_set_new(body, "would",
 	    add_replacement(act_result_object(&result), action, result.reply));
 	add_approvals(body, action, &result);
-	add_key(body, action, &result);
+	add_remarks(body, action, &result);
 	exchange_reply(action->exchange, REPLY_PREVIEW, body);
 	act_free(action);
 }

@@ -39,6 +39,8 @@ struct api_action {
 	json_t		*response;
 	/* The key to be revoked has no secret, and limits a token's subject. */
 	bool		 frees_subject;
+	/* The request to be cancelled may be among those that are unlisted. */
+	bool		 is_unverified;
 	/* Storage for the canonical names of the targets. */
 	char		 names[ENTRY_TARGETS_MAX][ENTRY_MODEL_MAX + 1];
 };
@@ -77,6 +79,9 @@ enum reply act_check_alias(struct api_action *action,
     char detail[FIELDS_DETAIL_BYTES]);
 /* Validate a host without droverd, and normalize its address (hosts.c). */
 enum reply act_check_host(struct api_action *action,
+    char detail[FIELDS_DETAIL_BYTES]);
+/* Name the request to cancel, and its node if that is known (act_cancel.c). */
+enum reply act_find_request(struct api_action *action,
     char detail[FIELDS_DETAIL_BYTES]);
 /* Add a "missing" member that lists the alias's models that no backend has. */
 void	act_report_alias(const struct api_action *action, json_t *body);

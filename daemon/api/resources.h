@@ -41,6 +41,8 @@ void	resource_rows(struct api_exchange *exchange, json_t *body,
 	    struct json_writer *rows, int error);
 /* Return the shared state, or NULL after refusing the request (shared.c). */
 const struct cluster_state *resource_state(struct api_exchange *exchange);
+/* Add age_ms, because a follower may lag behind the leader (shared.c). */
+void	shared_add_age(const struct api_exchange *exchange, json_t *body);
 /* Return a new array that describes all aliases (aliases.c). */
 json_t	*resource_alias_rows(struct api_exchange *exchange,
 	    const struct cluster_state *state);
@@ -49,6 +51,12 @@ json_t	*resource_alias_rows(struct api_exchange *exchange,
  * days, and respond.  Takes ownership of the body (usage.c).
  */
 void	resource_keys_reply(struct api_exchange *exchange, json_t *body);
+/*
+ * Add each model's usage since a UNIX time to the cluster's report, take
+ * ownership of it, and respond.  The node must have the shared state.
+ */
+void	resource_report_reply(struct api_exchange *exchange, json_t *body,
+	    int64_t start_s, int64_t now_s);
 /* Add the usage counters to a backup, take ownership of it, and respond. */
 void	resource_backup_reply(struct api_exchange *exchange, void *image,
 	    size_t size);

@@ -296,6 +296,8 @@ affects_only(const struct cluster_state *state, const struct entry *entry,
 	case ENTRY_BENCH:
 	case ENTRY_ROLLOUT:
 		return are_backends_on(entry_text(entry, ARGUMENT_TEXT), node);
+	case ENTRY_REQUEST_CANCEL:
+		return strcmp(entry_text(entry, ARGUMENT_NODE), node) == 0;
 	case ENTRY_HOLD_RELEASE:
 		hold = state_hold(state, id);
 		return hold != NULL && target_is_on(hold->scope, node);

@@ -28,9 +28,8 @@ resource_state(struct api_exchange *exchange)
 	return state;
 }
 
-/* Add age_ms, because a follower may lag behind the leader. */
-static void
-add_age(const struct api_exchange *exchange, json_t *body)
+void
+shared_add_age(const struct api_exchange *exchange, json_t *body)
 {
 	const struct api_provider *provider = &exchange->api->provider;
 	int64_t age_ms = provider->age_ms == NULL ? 0 :
@@ -47,7 +46,7 @@ add_age(const struct api_exchange *exchange, json_t *body)
 static void
 answer(struct api_exchange *exchange, json_t *body, struct json_writer *text)
 {
-	add_age(exchange, body);
+	shared_add_age(exchange, body);
 	if (text->failed) {
 		json_decref(body);
 		exchange_refuse(exchange, REPLY_INTERNAL, "out of memory");
@@ -387,7 +386,7 @@ resource_keys(struct api_exchange *exchange)
 	body = text.failed ? NULL : json_loadb(text.bytes, text.length, 0,
 	    NULL);
 	json_writer_free(&text);
-	add_age(exchange, body);
+	shared_add_age(exchange, body);
 	if (json_object_set_new(body, "totals", totals) != 0)
 		exchange_refuse(exchange, REPLY_INTERNAL, "out of memory");
 	else

@@ -14,6 +14,7 @@
 #include "rules/expiry.h"
 #include "rules/fault.h"
 #include "rules/plan_work.h"
+#include "rules/rollback.h"
 #include "rules/strategy.h"
 #include "text/fault_text.h"
 #include "text/stored/measurements.h"
@@ -401,6 +402,8 @@ shared_add_table(struct api_exchange *exchange, struct json_writer *text,
 		}
 		if (table == ROW_TABLE_PLAN) {
 			add_replacement(text, state, row);
+			json_writer_text(text, rollback_has_effect(state, row) ?
+			    ",\"undoable\":true" : ",\"undoable\":false");
 			add_diagnosis(exchange, text,
 			    ((const struct row_plan *)row)->fault);
 			add_group(exchange, text,

@@ -353,6 +353,43 @@ parse_graph(const struct api_request *request, struct usage_query *query)
 	return NULL;
 }
 
+/* Name the nodes whose latest counters have not arrived. */
+static void
+add_gaps(const struct api_exchange *exchange, const struct cluster_state *state,
+    json_t *body)
+{
+	const struct api_provider *provider = &exchange->api->provider;
+	const struct row_node *node;
+	const char *why;
+
+	if (provider->usage_gap == NULL)
+		return;
+	STATE_EACH(node, state, NODE) {
+		why = node->agentless ? NULL :
+		    provider->usage_gap(provider->context, node->name);
+		if (why != NULL)
+			add_missing(body, node->name, why);
+	}
+}
+
+void
+resource_report_reply(struct api_exchange *exchange, json_t *body,
+    int64_t start_s, int64_t now_s)
+{
+	struct usage_query query = { .by = "model", .body = body,
+		.read = read_rows, .respond = send_report };
+
+	/* Columns of one second select the finest table that has the period. */
+	query.range = usage_report_range(&(struct usage_graph){
+	    .counter = "requests", .start_s = start_s, .now_s = now_s,
+	    .column_s = 1, .columns = (int)(now_s - start_s + 1) });
+	json_object_update_new(body, json_pack("{s:b, s:[], s:o}",
+	    "complete", true, "missing", "usage_since",
+	    name_period(&query.range, query.range.first)));
+	add_gaps(exchange, exchange_state(exchange), body);
+	start_query(exchange, &query);
+}
+
 /* Serve a report, or the same counters as a graph. */
 void
 resource_usage(struct api_exchange *exchange)
@@ -360,7 +397,6 @@ resource_usage(struct api_exchange *exchange)
 	const struct api_provider *provider = &exchange->api->provider;
 	const struct cluster_state *state = resource_state(exchange);
 	struct usage_query query = { .body = NULL };
-	const struct row_node *node;
 	const char *why;
 
 	if (state == NULL)
@@ -377,14 +413,7 @@ resource_usage(struct api_exchange *exchange)
 	}
 	query.db.energy_price = provider->config(provider->context,
 	    &why)->usage.energy_price;
-	for (size_t i = 0; provider->usage_gap != NULL &&
-	    i < state_count(state, ROW_TABLE_NODE); i++) {
-		node = state_at(state, ROW_TABLE_NODE, i);
-		why = node->agentless ? NULL :
-		    provider->usage_gap(provider->context, node->name);
-		if (why != NULL)
-			add_missing(query.body, node->name, why);
-	}
+	add_gaps(exchange, state, query.body);
 	start_query(exchange, &query);
 }
 

@@ -490,11 +490,16 @@ backend_watch_doubt(struct backend_watch *watch, const char *model)
 void
 backend_watch_status(struct backend_watch *watch, struct backend_status *status)
 {
+	const struct backend_progress *progress = &watch->progress;
 	const char *error;
 	double silent = 0;
 	size_t i;
 
 	*status = watch->status;
+	status->counted[BACKEND_COUNT_REQUESTS] = progress->requests.grown;
+	status->counted[BACKEND_COUNT_TOKENS] = isnan(progress->predicted) ?
+	    progress->slot_tokens.grown : progress->tokens.grown;
+	status->counted[BACKEND_COUNT_PROMPT] = progress->prompt.grown;
 	/* Each round replaces the list, but the caller keeps the status. */
 	model_list_clear(&watch->reported);
 	for (i = 0; i < watch->models.count; i++)

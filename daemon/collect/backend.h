@@ -51,6 +51,13 @@ struct model_outcomes {
 	bool		timed_out;
 };
 
+enum backend_count {
+	BACKEND_COUNT_REQUESTS,
+	BACKEND_COUNT_TOKENS,
+	BACKEND_COUNT_PROMPT,
+	BACKEND_COUNTS
+};
+
 struct backend_status {
 	char			name[64];
 	char			url[128];
@@ -113,6 +120,13 @@ struct backend_status {
 	/* The speed of routed responses, or NULL; see detect/health/speed.h. */
 	const struct speed_row	*speed;
 	double			value[BACKEND_METRICS];
+	/*
+	 * The server's work so far, and its rates; see sample/throughput.h.
+	 * The rates in "value" are only the detectors' evidence of progress at
+	 * the last poll, and must not be published or added up over time.
+	 */
+	double			counted[BACKEND_COUNTS];
+	double			rate[BACKEND_COUNTS];
 	/* The models, sorted by name.  Valid until the next status is read. */
 	const struct backend_model *models;
 	size_t			model_count;

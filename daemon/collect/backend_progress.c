@@ -35,6 +35,7 @@ progress_rate(struct progress_counter *counter, double value, uint64_t now_ns)
 	else if (now_ns > counter->since_ns)
 		rate = fmax(value - counter->high, 0) * 1e9 /
 		    (double)(now_ns - counter->since_ns);
+	counter->grown += fmax(value - counter->high, 0);
 	counter->high = fmax(counter->high, value);
 	counter->since_ns = now_ns;
 	return rate;

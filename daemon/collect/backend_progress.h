@@ -19,6 +19,7 @@
 struct progress_counter {
 	double		high;		/* high-water mark, or NaN */
 	uint64_t	since_ns;
+	double		grown;		/* sum of all increases */
 };
 
 /*

@@ -15,6 +15,7 @@ add_library(drover-core-parts STATIC
 	sample/router_rows.c sample/rows.c sample/scrub.c
 	sample/route_slots.c sample/router_trouble.c
 	sample/startup.c sample/traffic.c sample/waiting.c
+	sample/deferred.c sample/replica_past.c sample/throughput.c
 
 	state/leader_tasks.c state/refusals.c state/reload.c
 	state/reload_text.c state/replicas.c state/shared.c
@@ -57,7 +58,7 @@ add_library(drover-core-parts STATIC
 	cluster/subscription.c cluster/usage_sync.c cluster/view.c
 
 	api_endpoint.c audit.c backlog_view.c checks.c detection.c diagnoser.c
-	drain_next.c energy.c gpu_clues.c gpu_resume.c offload.c resume_check.c
+	drain_next.c energy.c gpu_clues.c gpu_resume.c offload.c offload_rows.c resume_check.c
 	healing.c hosts.c model_stores.c self_check.c working_watch.c sleep.c
 
 	model_events.c series_copy.c server_exits.c start_watch.c

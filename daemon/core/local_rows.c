@@ -8,6 +8,7 @@
 #include "core/heal/policies.h"
 #include "core/model_events.h"
 #include "core/publish/row_text.h"
+#include "core/sample/deferred.h"
 #include "core/sample/rows.h"
 #include "core/serving/service.h"
 #include "core/state/shared_rows.h"
@@ -400,6 +401,7 @@ local_rows_build(struct core *core)
 	fill_route_wanted(core);
 	route_slots_fill(&core->backends,
 	    &core->local_rows[DROVER_TABLE_ROUTE]);
+	deferred_mark(core->local_rows, core->publisher.tables, &core->router);
 	shares_fill_usage(&core->shares, &core->local_rows[DROVER_TABLE_USAGE]);
 	if (error == 0)
 		error = shared_member_name(

@@ -7,7 +7,6 @@
 
 #include "config/backend_kind.h"
 #include "core/faults/faults_parts.h"
-#include "core/publish/row_text.h"
 #include "lib/file.h"
 #include "lib/hash.h"
 #include "lib/json_get.h"
@@ -437,6 +436,8 @@ note_load(struct offload *offload, struct local_server *server,
 	replica->run = server->run;
 	replica->loaded_ms = now_ms - offload->core->faults->findings.begun_ms >
 	    BACKEND_REST_MS ? now_ms : 0;
+	if (replica->loaded_ms != 0)
+		replica->use.used_ns = offload->core->sample->wall_ns;
 	replica->judged_ms = replica->survey_due_ms = 0;
 	replica->failed_surveys = 0;
 }
@@ -501,6 +502,21 @@ raise_finding(struct offload *offload, const struct offload_replica *replica)
 }
 
 static void
+note_use(struct offload *offload, const struct backend_status *status,
+    struct offload_replica *replica, const struct backend_model *model)
+{
+	struct replica_sighting sighting = { status, model, NULL,
+		replica->held_bytes, offload->core->sample->wall_ns };
+	struct progress_row routed;
+
+	if (router_progress_read(offload->core->router, status->name,
+	    model->name, &routed))
+		sighting.routed = &routed;
+	offload->memory.changed |= replica_past_update(&replica->use,
+	    &sighting);
+}
+
+static void
 watch_replica(struct offload *offload, const struct local_server *server,
     struct offload_replica *replica)
 {
@@ -512,6 +528,8 @@ watch_replica(struct offload *offload, const struct local_server *server,
 	int64_t now_ms = get_now_ms(offload);
 
 	replica->is_listed = model != NULL;
+	if (model != NULL)
+		note_use(offload, status, replica, model);
 	if (model != NULL && model->state == DROVER_MODEL_STATE_LOADED &&
 	    replica->load != 0 && !backend_state_sleeps(status->state)) {
 		if (replica->judged_ms == 0 && replica->survey_due_ms == 0)
@@ -540,6 +558,22 @@ watch_replica(struct offload *offload, const struct local_server *server,
 	raise_finding(offload, replica);
 }
 
+/* With a keep_alive of 0, a model can come and go between two polls. */
+static void
+add_unseen(struct offload *offload, const struct backend_status *status)
+{
+	const struct backend_model *model;
+
+	for (size_t i = 0; i < status->outcome_count; i++) {
+		model = backend_model_find(status->models, status->model_count,
+		    status->outcomes[i].model);
+		if (model != NULL && offload_memory_find(&offload->memory,
+		    status->name, status->url, model->name) == NULL)
+			(void)offload_memory_use(&offload->memory, status->name,
+			    status->url, model->name);
+	}
+}
+
 static void
 watch_server(struct offload *offload, const struct backend_status *status)
 {
@@ -553,6 +587,7 @@ watch_server(struct offload *offload, const struct backend_status *status)
 		if (model->state == DROVER_MODEL_STATE_LOADED &&
 		    !model->elsewhere && !backend_state_sleeps(status->state))
 			note_load(offload, &server, model);
+	add_unseen(offload, status);
 	for (size_t i = 0; i < offload->memory.count; i++)
 		if (is_of(&offload->memory.replicas[i], status))
 			watch_replica(offload, &server,
@@ -577,47 +612,6 @@ offload_detect(void *state)
 			replica->load = 0;
 	faults_sweep(offload->core->faults, FAULT_MODEL_OFFGPU);
 	offload_memory_save(&offload->memory);
-}
-
-/* Rounding must not turn a part into all or nothing. */
-static double
-to_percent(double share)
-{
-	if (share >= OFFLOAD_FULL_SHARE)
-		return 100;
-	return share > 0 ? fmax(round(100 * share), 1) : share;
-}
-
-int
-offload_set_rows(const struct offload *offload, struct table_image *image)
-{
-	const struct offload_replica *replica = offload->memory.replicas;
-	char key[TABLE_IMAGE_KEY_BYTES];
-	struct drover_offload_row row;
-	int error = 0;
-
-	table_image_begin(image);
-	for (size_t i = 0; error == 0 && i < offload->memory.count;
-	    i++, replica++) {
-		if (!replica->is_listed ||
-		    (replica->load == 0 && isnan(replica->past.last_share)))
-			continue;
-		memset(&row, 0, sizeof(row));
-		COPY(row.model, replica->model);
-		COPY(row.backend, replica->backend);
-		COPY(row.node, offload->core->name);
-		row.gpu_share = to_percent(replica->share);
-		row.gpu_share_last = to_percent(replica->past.last_share);
-		if (replica->load != 0 && replica->judged_ms != 0) {
-			row.cpu_reason = (uint8_t)replica->verdict.reason;
-			str_clip(row.cpu_detail, sizeof(row.cpu_detail),
-			    replica->verdict.diagnosis.explanation);
-		}
-		str_setf(key, sizeof(key), "%s/%s", row.backend, row.model);
-		error = table_image_name(image, key, &row);
-	}
-	table_image_end(image, NULL, NULL);
-	return error;
 }
 
 double

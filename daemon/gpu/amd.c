@@ -18,6 +18,7 @@ static const struct sysfs_metric metrics[] = {
 	SOURCE(power, "hwmon/power1_input", "", 1e-6, 0, 4e3),
 	SOURCE(power_limit, "hwmon/power1_cap", "", 1e-6, 1, 4e3),
 	SOURCE(clock, "hwmon/freq1_input", "", 1e-6, 0, 1e4),
+	SOURCE(memory_clock, "hwmon/freq2_input", "", 1e-6, 0, 2e4),
 	SOURCE(ecc_corrected, "device/ras/umc_err_count", "ce:", 1, 0, 1e15),
 	SOURCE(ecc_uncorrected, "device/ras/umc_err_count", "ue:", 1, 0, 1e15),
 	SOURCE(pcie_replays, "device/pcie_replay_count", "", 1, 0, 1e15),

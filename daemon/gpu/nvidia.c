@@ -216,6 +216,8 @@ sample_usage(struct sampler *sampler, size_t index, double *value)
 		value[DEVICE_METRIC_power_limit] = number / 1000.0;
 	if (ASK(sampler, index, clock, NVML_CLOCK_SM, &number))
 		value[DEVICE_METRIC_clock] = number;
+	if (ASK(sampler, index, clock, NVML_CLOCK_MEMORY, &number))
+		value[DEVICE_METRIC_memory_clock] = number;
 	if (ASK(sampler, index, clock_max, NVML_CLOCK_SM, &number) &&
 	    number > 0)
 		value[DEVICE_METRIC_clock_max] = number;

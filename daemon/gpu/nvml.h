@@ -37,6 +37,7 @@ enum nvml_result {
 #define NVML_MARGIN_VERSION		0x1000008
 #define NVML_CLOCK_GRAPHICS		0	/* nvmlClockType_t */
 #define NVML_CLOCK_SM			1
+#define NVML_CLOCK_MEMORY		2
 #define NVML_ECC_CORRECTED		0	/* nvmlMemoryErrorType_t */
 #define NVML_ECC_UNCORRECTED		1
 #define NVML_ECC_AGGREGATE		1	/* nvmlEccCounterType_t */

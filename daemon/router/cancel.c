@@ -1,11 +1,18 @@
 /*
- * Cancels the request that a running request.cancel step names.  The main
- * thread finds the step in core.seg, and the workers check for it at each
- * sweep; see on_poll() in proxy/forward.c.
+ * Finds the requests to cancel in core.seg.  A plan names one in a running step
+ * (see on_poll() in proxy/forward.c), and an operator in an audit row (see
+ * client_sweep()).  The workers check for both at each sweep.
  */
 #include <string.h>
 
+#include "lib/clock.h"
+#include "lib/str.h"
+#include "lib/util.h"
 #include "router/routing_table.h"
+
+#define OBJECT_PREFIX	"request/"
+/* The leader's clock may be this far behind that of this node. */
+#define SKEW_NS		(300 * NS_PER_S)
 
 /* The steps are many, so they are read only while a repair is running. */
 static bool
@@ -34,6 +41,64 @@ find_request(const struct table_rows *steps)
 	return 0;
 }
 
+/* The row of a refusal has no new value.  The old one is the node, if known. */
+static void
+add_cancellation(struct router *router, const struct drover_audit_row *row)
+{
+	struct router_cancellation *next = &router->cancellations[
+	    router->cancellation_count % ROUTER_CANCELLATIONS];
+
+	if (strcmp(row->verb, "request.cancel") != 0 || row->after[0] == '\0' ||
+	    !str_has_prefix(row->object, OBJECT_PREFIX) ||
+	    (row->before[0] != '\0' && strcmp(row->before, router->node) != 0))
+		return;
+	next->key = router_cancel_key("", row->object + strlen(OBJECT_PREFIX));
+	next->until_ns = MIN(clock_ns(CLOCK_REALTIME) - SKEW_NS, row->time) +
+	    SKEW_NS;
+	router->cancellation_count++;
+}
+
+/* Return the ID of the latest audit row, without copying the table. */
+static int64_t
+find_latest_action(const struct drover_segment *segment,
+    const struct drover_snapshot *snapshot)
+{
+	int table = drover_table_find(segment, "audit");
+	struct drover_column id;
+	int64_t latest = 0;
+	const void *row;
+
+	if (table < 0 || drover_column_find(segment, table, "id", &id) != 0)
+		return 0;
+	for (uint32_t slot = drover_rows(snapshot, table); slot-- > 0;)
+		if ((row = drover_row(snapshot, table, slot)) != NULL)
+			latest = MAX(latest, drover_get_i64(&id, row));
+	return latest;
+}
+
+static void
+read_new_actions(struct table *table)
+{
+	struct table_rows rows = { .rows = NULL };
+	const struct drover_audit_row *row;
+	struct drover_snapshot snapshot;
+	int64_t latest;
+
+	if (drover_snapshot_begin(table->segment, &snapshot) != 0)
+		return;
+	latest = find_latest_action(table->segment, &snapshot);
+	if (latest != 0 && latest != table->audit_id &&
+	    table_rows_bind(&rows, table->segment, DROVER_TABLE_AUDIT) == 0 &&
+	    table_rows_add(&rows, &snapshot, UINT32_MAX) == 0 &&
+	    drover_snapshot_valid(&snapshot)) {
+		for (size_t i = 0; (row = table_rows_at(&rows, i)) != NULL; i++)
+			if (row->id > table->audit_id)
+				add_cancellation(table->router, row);
+		table->audit_id = latest;
+	}
+	table_rows_free(&rows);
+}
+
 void
 cancel_update(struct table *table)
 {
@@ -49,4 +114,5 @@ cancel_update(struct table *table)
 		key = find_request(&steps);
 	table_rows_free(&steps);
 	atomic_store(&table->router->cancelled, key);
+	read_new_actions(table);
 }

@@ -47,6 +47,11 @@
 /* The polling interval for core.seg, unless the router is idle. */
 #define POLL_MS		150
 #define PUBLISH_MS	1000
+/*
+ * The workers have this long to list their requests.  With older rows, the end
+ * of each stream would add a peak to the rate of tokens.
+ */
+#define ROWS_MS		30
 /* Descriptors reserved for other uses. */
 #define FILES_SPARE	256
 
@@ -81,6 +86,7 @@ struct main_thread {
 	struct child_loop	 child;
 	uv_loop_t		 loop;
 	uv_timer_t		 poll_timer, publish_timer, drain_timer;
+	uv_timer_t		 rows_timer;
 	uv_signal_t		 leave;
 	const char		*limit; /* the setting that limits draining */
 	int			 publish_error;	/* last error logged */
@@ -227,6 +233,33 @@ on_idle_end(uv_async_t *async)
 	uv_timer_start(&thread->poll_timer, on_poll, POLL_MS, POLL_MS);
 }
 
+/* Have the workers list their requests.  Returns false if all are idle. */
+static bool
+request_rows(struct router *router)
+{
+	bool any = false;
+
+	for (size_t i = 0; i < router->worker_count; i++) {
+		if (atomic_load(&router->workers[i].idle))
+			continue;
+		atomic_store(&router->workers[i].rows_wanted, true);
+		worker_wake(&router->workers[i]);
+		any = true;
+	}
+	return any;
+}
+
+static void
+on_rows(uv_timer_t *timer)
+{
+	struct main_thread *thread = timer->data;
+
+	/* List a request as finished as soon as its running row is gone. */
+	drain_journal(thread);
+	collect_trouble(thread);
+	publish_now(&thread->publisher);
+}
+
 static void
 on_publish(uv_timer_t *timer)
 {
@@ -239,12 +272,12 @@ on_publish(uv_timer_t *timer)
 	cache_sweep(thread->router.cache, dispatch_now_ms());
 	config_files_poll(&thread->files);
 	memory_watch_poll(&thread->memory, &thread->router, dispatch_now_ms());
-	/* List a request as finished as soon as its running row is gone. */
-	drain_journal(thread);
-	collect_trouble(thread);
-	/* This must precede publish_now(), which wakes the workers. */
+	/* This must precede request_rows(), which wakes the workers. */
 	(void)feed_poll(thread->router.feed);
-	publish_now(&thread->publisher);
+	if (request_rows(&thread->router))
+		uv_timer_start(&thread->rows_timer, on_rows, ROWS_MS, 0);
+	else
+		on_rows(timer);
 }
 
 static void
@@ -330,8 +363,9 @@ start_timers(struct main_thread *thread)
 	uv_timer_init(&thread->loop, &thread->poll_timer);
 	uv_timer_init(&thread->loop, &thread->publish_timer);
 	uv_timer_init(&thread->loop, &thread->drain_timer);
+	uv_timer_init(&thread->loop, &thread->rows_timer);
 	thread->poll_timer.data = thread->publish_timer.data =
-	    thread->drain_timer.data = thread;
+	    thread->drain_timer.data = thread->rows_timer.data = thread;
 	uv_timer_start(&thread->poll_timer, on_poll, 0, POLL_MS);
 	uv_timer_start(&thread->publish_timer, on_publish, 0, PUBLISH_MS);
 	uv_signal_init(&thread->loop, &thread->leave);

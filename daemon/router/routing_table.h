@@ -31,6 +31,7 @@ struct table {
 	int64_t			 seen_ms;	/* of the image, in UNIX time */
 	int64_t			 condition_ms;	/* likewise, of a condition */
 	uint64_t		 version;	/* last version applied */
+	int64_t			 audit_id;	/* last audit row read */
 	/*
 	 * The numbers of usable models and known nodes, and the time until
 	 * which lower numbers are ignored.
@@ -55,7 +56,7 @@ void	table_init(struct table *table, struct router *router);
 /* Apply any changes.  The flag is passed to old_processes_poll(). */
 void	routing_table_poll(struct table *table, bool begins);
 
-/* Set router->cancelled from table->image and the steps in core.seg. */
+/* Tell the workers which requests a plan or an operator has cancelled. */
 void	cancel_update(struct table *table);
 
 /* Record what has happened on the nodes, from table->image. */

@@ -95,6 +95,7 @@ static const struct {
 	[ENTRY_HOST_ADD] = { apply_host_add, "node/" },
 	[ENTRY_HOST_REMOVE] = { apply_node_remove, "node/" },
 	[ENTRY_KEY_ROTATE] = { apply_key_rotate, "key/" },
+	[ENTRY_REQUEST_CANCEL] = { apply_request_cancel, NULL },
 };
 
 static void
@@ -233,12 +234,14 @@ check_room(struct applying *applying, enum row_table table, int64_t limit)
 	    refuse(applying, REPLY_LIMIT, row_kind(table)->name, count, limit);
 }
 
-/* Return whether the leader adds this argument to a plan request. */
+/* Return whether the leader adds this argument to an operator's request. */
 static bool
 is_added_by_leader(const struct entry *entry, unsigned int argument)
 {
 	unsigned int kind = entry->kind;
 
+	if (kind == ENTRY_REQUEST_CANCEL)
+		return argument == ARGUMENT_NODE;
 	if (kind != ENTRY_BACKEND_RESTART && kind != ENTRY_BACKEND_START &&
 	    kind != ENTRY_MODEL_LOAD && kind != ENTRY_MODEL_UNLOAD &&
 	    kind != ENTRY_MODEL_PULL && kind != ENTRY_MODEL_REMOVE &&

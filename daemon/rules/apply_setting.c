@@ -107,6 +107,20 @@ apply_done_at_node(struct applying *applying)
 	return REPLY_OK;
 }
 
+/*
+ * Requests are not part of the shared state.  The routers act on this audit
+ * row; see daemon/router/cancel.c.
+ */
+int
+apply_request_cancel(struct applying *applying)
+{
+	const struct entry *entry = applying->entry;
+
+	applying_auditf(applying, entry_text(entry, ARGUMENT_NODE), "cancelled",
+	    "request/%s", entry_text(entry, ARGUMENT_DEVICE));
+	return REPLY_OK;
+}
+
 /* Audit a notification, so that the next leader knows that it was sent. */
 int
 apply_notice_sent(struct applying *applying)

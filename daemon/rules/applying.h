@@ -130,6 +130,7 @@ int	apply_token_revoke(struct applying *applying);
 int	apply_feature_level(struct applying *applying);
 int	apply_done_at_node(struct applying *applying);
 int	apply_notice_sent(struct applying *applying);
+int	apply_request_cancel(struct applying *applying);
 int	apply_fault_seen(struct applying *applying);
 int	apply_fault_clear(struct applying *applying);
 int	apply_fault_close(struct applying *applying);

@@ -18,7 +18,7 @@
 #include "rules/row.h"
 
 /* The highest feature level that this version supports. */
-#define FEATURE_NEWEST		23
+#define FEATURE_NEWEST		24
 /*
  * The initial level of every log, whichever version creates it, so that a
  * replay from the first entry gives the same state.  The leader raises it.
@@ -68,6 +68,8 @@
  * reason.
  */
 #define FEATURE_OFFLOAD		23
+/* From this level on, an operator can cancel a request. */
+#define FEATURE_CANCEL		24
 
 /* State that belongs to no table. */
 struct state_meta {

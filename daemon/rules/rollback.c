@@ -78,6 +78,40 @@ rollback_is_disrupting(const struct cluster_state *state,
 	    undo_disrupts(state, plan, UNDO_REACHABLE);
 }
 
+/* A restart, for example, has already ended its own quarantine. */
+static bool
+is_undone_by_plan(const struct cluster_state *state,
+    const struct row_step *undo)
+{
+	const struct row_step *step;
+
+	for (int64_t n = undo->undo_of;
+	    (step = state_step(state, undo->plan, n)) != NULL; n++)
+		if (step->undo_of == 0 && step->state == STEP_STATE_DONE &&
+		    step->operation == undo->operation &&
+		    strcmp(step->target, undo->target) == 0)
+			return true;
+	return false;
+}
+
+bool
+rollback_has_effect(const struct cluster_state *state,
+    const struct row_plan *plan)
+{
+	const struct row_step *step;
+
+	if (plan->state != PLAN_STATE_SUCCEEDED)
+		return plan_next((enum plan_state)plan->state,
+		    PLAN_EVENT_BACK) != PLAN_STATE_NONE;
+	for (int64_t n = 0; (step = state_step(state, plan->id, n)) != NULL;
+	    n++)
+		if (step->undo_of > 0 && state_step(state, plan->id,
+		    step->undo_of - 1)->state == STEP_STATE_DONE &&
+		    !is_undone_by_plan(state, step))
+			return true;
+	return false;
+}
+
 bool
 rollback_is_waiting(const struct row_plan *plan)
 {

@@ -31,6 +31,12 @@ bool	rollback_is_disrupting(const struct cluster_state *state,
 bool	rollback_is_recent(const struct guard_case *input);
 /* Return whether a rollback of the plan was requested and has not started. */
 bool	rollback_is_waiting(const struct row_plan *plan);
+/*
+ * Return whether a rollback would stop the plan or undo something.  This is
+ * only for display; the rules do not depend on it.
+ */
+bool	rollback_has_effect(const struct cluster_state *state,
+	    const struct row_plan *plan);
 /* Return whether a plan.start entry would change a waiting rollback. */
 bool	rollback_is_due(const struct cluster_state *state,
 	    const struct row_plan *plan, const struct entry *entry,

@@ -209,6 +209,9 @@ void	ticket_release(struct schedule *schedule, struct ticket *ticket,
  */
 enum breaker_event outcome_record(struct schedule *schedule,
 	    struct ticket *ticket, enum ticket_outcome outcome, int64_t now_ms);
+/* Update the errors and the speed that are shown, but not used for routing. */
+void	outcome_measure(const struct ticket *ticket,
+	    enum ticket_outcome outcome, unsigned int tokens, int64_t now_ms);
 /*
  * Handle an error response that will not be retried, and decide whether it
  * counts as a failure of the route; see blame.h.

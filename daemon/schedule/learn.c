@@ -633,6 +633,7 @@ ticket_release(struct schedule *schedule, struct ticket *ticket,
 		learn_silence(route, ticket, outcome, now_ms);
 	failure_record(schedule, ticket, outcome, tokens, now_ms);
 	route->stats.tokens += tokens;
+	outcome_measure(ticket, outcome, tokens, now_ms);
 	if (!ticket->forwarded)
 		model->clients.tokens += tokens;
 	if (outcome == TICKET_LEFT && ticket->attempt.cold &&

@@ -12,6 +12,8 @@
  * timeout.
  */
 #define SILENT_FACTOR	4
+/* The earlier responses keep this share of their weight in the speed. */
+#define SPEED_DECAY	0.5f
 
 /* Count a failure that was attributed after the request left the route. */
 static void
@@ -182,4 +184,31 @@ outcome_record(struct schedule *schedule, struct ticket *ticket,
 	default:
 		return BREAKER_NEUTRAL;
 	}
+}
+
+void
+outcome_measure(const struct ticket *ticket, enum ticket_outcome outcome,
+    unsigned int tokens, int64_t now_ms)
+{
+	struct sched_route *route = ticket->route;
+	struct evidence *evidence = &route->evidence;
+	const struct ticket_report *report = &ticket->report;
+	float ms = report->generation_ms;
+
+	evidence->errors += report->error != NULL ||
+	    outcome == TICKET_UNREACHED || outcome == TICKET_FAILED ||
+	    outcome == TICKET_CROWDED;
+	if ((outcome != TICKET_DONE && outcome != TICKET_LEFT) ||
+	    tokens < SPEED_TOKENS_MIN || report->client_paused)
+		return;
+	/* Without the server's own timing, only a stream shows the speed. */
+	if (!(ms > 0) && ticket->attempt.began && !ticket->non_streaming) {
+		ms = (float)(now_ms - ticket->attempt.token_ms);
+		tokens--;
+	}
+	if (!(ms > 0))
+		return;
+	evidence->timed_ms = SPEED_DECAY * evidence->timed_ms + ms;
+	evidence->timed_tokens = SPEED_DECAY * evidence->timed_tokens +
+	    (float)tokens;
 }

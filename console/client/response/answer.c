@@ -75,6 +75,7 @@ static const struct {
 	{ VERB_ACCOUNTS, list_accounts },
 	{ VERB_KEYS, list_keys },
 	{ VERB_USAGE, list_usage },
+	{ VERB_REPORT, list_report },
 	{ VERB_ALIASES, list_aliases },
 	{ VERB_ALIAS_LIST, list_aliases },
 	{ VERB_CLUSTER, list_cluster },

@@ -29,6 +29,7 @@ void	list_fault(FILE *stream, const json_t *response);
 void	list_faults(FILE *stream, const json_t *response);
 void	list_store(FILE *stream, const json_t *response);
 void	list_plans(FILE *stream, const json_t *response);
+void	list_report(FILE *stream, const json_t *response);
 void	list_cluster(FILE *stream, const json_t *response);
 /*
  * Print the tables of a preview. The caller adds the display texts "flight" and

@@ -19,11 +19,14 @@ recent_traffic(const struct ui_data *data, const char *name,
 	    wrap_table(&data->table[DROVER_TABLE_QUEUE]);
 	struct flight_table workers =
 	    wrap_table(&data->table[DROVER_TABLE_WORKER]);
+	struct flight_table routes =
+	    wrap_table(&data->table[DROVER_TABLE_ROUTE]);
 	bool stale = data->attached && (data->lost ||
 	    (data->liveness != DROVER_WRITER_ALIVE &&
 	    data->liveness != DROVER_WRITER_IMAGE));
 
 	series_traffic_sum(stale ? NULL : &queues, &workers, name, values);
+	values[TRAFFIC_waiting] += series_traffic_deferred(&routes, name);
 }
 
 void

@@ -25,7 +25,7 @@ static const struct model_summary unknown = {.wanted = NAN, .in_flight = NAN,
 	.tokens = NAN, .errors = NAN, .failing = NAN, .refusing = NAN,
 	.failed = NAN, .refused = NAN, .ttft_p50 = NAN, .tpot_p50 = NAN,
 	.ttft_p90 = NAN, .tpot_p90 = NAN, .ttft_p95 = NAN,
-	.broken = LOOKUP_NONE, .gpu.share = NAN};
+	.slots = NAN, .broken = LOOKUP_NONE, .gpu.share = NAN};
 
 static uint64_t
 name_key(const char *name)
@@ -97,12 +97,6 @@ describe_table(const struct ui_data *data, enum drover_core_table id)
 		table->row_bytes };
 }
 
-static uint64_t
-replica_key(const char *model, const char *node, const char *backend)
-{
-	return text_hash(text_hash(name_hash_model(model), backend), node);
-}
-
 static bool
 is_silent(const struct replica_backend *backend)
 {
@@ -122,7 +116,7 @@ classify_replica(const struct ui_data *data, const struct drover_model_row *row,
 	    serving->statuses[slot] : REPLICA_STATUS_UNKNOWN;
 	const struct drover_route_row *route = data_row(data,
 	    DROVER_TABLE_ROUTE, lookup_find(&serving->blocked,
-	    replica_key(row->name, row->node, row->backend)));
+	    serving_key(row->name, row->node, row->backend)));
 
 	*whole_node = true;
 	*state = REPLICA_DRAINED;
@@ -233,7 +227,7 @@ struct gpu_use
 serving_gpu_use(const struct ui_data *data, const char *model, const char *node,
     const char *backend)
 {
-	uint64_t key = replica_key(model, node, backend);
+	uint64_t key = serving_key(model, node, backend);
 	const struct drover_model_row *replica = data_row(data,
 	    DROVER_TABLE_MODEL, lookup_find(&data->serving.loaded, key));
 
@@ -264,14 +258,14 @@ note_gpu_use(struct ui_serving *serving, const struct ui_data *data)
 	(void)lookup_begin(&serving->loaded,
 	    data->table[DROVER_TABLE_MODEL].slots);
 	ROW_EACH(row, data, offload)
-		lookup_put(&serving->offloads, replica_key(row->model,
+		lookup_put(&serving->offloads, serving_key(row->model,
 		    row->node, row->backend),
 		    data_slot(data, DROVER_TABLE_OFFLOAD, row));
 	ROW_EACH(row, data, model) {
 		if (row->state != DROVER_MODEL_STATE_LOADED ||
 		    (served = get_model(serving, row->name)) == NULL)
 			continue;
-		key = replica_key(row->name, row->node, row->backend);
+		key = serving_key(row->name, row->node, row->backend);
 		lookup_put(&serving->loaded, key,
 		    data_slot(data, DROVER_TABLE_MODEL, row));
 		use = gpu_use_of(row, data_row(data, DROVER_TABLE_OFFLOAD,
@@ -297,12 +291,15 @@ add_route(struct model_summary *served, const struct drover_route_row *row)
 {
 	double more = row->requests + 1;
 
-	served->routes++;
+	served->slots = route_known_slots(row) +
+	    (served->routes++ > 0 ? served->slots : 0);
 	if (row->wanted > 0)
 		served->wanted = row->wanted;
 	served->open += row->breaker != DROVER_BREAKER_CLOSED;
 	served->ejected += row->ejected;
-	served->in_flight = metric_plus(served->in_flight, row->in_flight);
+	served->in_flight = metric_plus(served->in_flight, route_busy(row));
+	if (row->deferred > 0)
+		served->waiting = metric_plus(served->waiting, row->deferred);
 	served->limit = metric_plus(served->limit, row->limit);
 	served->peered |= row->backend[0] == '@' &&
 	    row->breaker == DROVER_BREAKER_CLOSED;
@@ -322,15 +319,19 @@ note_routes(struct ui_serving *serving, const struct ui_data *data)
 
 	(void)lookup_begin(&serving->blocked,
 	    data->table[DROVER_TABLE_ROUTE].slots);
+	(void)lookup_begin(&serving->routed,
+	    data->table[DROVER_TABLE_ROUTE].slots);
 	ROW_EACH(row, data, route) {
 		served = get_model(serving, row->model);
 		if (served == NULL)
 			continue;
-		key = replica_key(row->model, row->node, row->backend);
+		key = serving_key(row->model, row->node, row->backend);
 		if (row->breaker == DROVER_BREAKER_OPEN ||
 		    row->health == DROVER_HEALTH_HUNG)
 			lookup_put(&serving->blocked, key, data_slot(data,
 			    DROVER_TABLE_ROUTE, row));
+		lookup_put(&serving->routed, key,
+		    data_slot(data, DROVER_TABLE_ROUTE, row));
 		add_route(served, row);
 		(void)rates_note(&serving->routes,
 		    data_slot(data, DROVER_TABLE_ROUTE, row), key,
@@ -566,6 +567,7 @@ serving_release(struct ui_serving *serving)
 	lookup_release(&serving->blocked);
 	lookup_release(&serving->offloads);
 	lookup_release(&serving->loaded);
+	lookup_release(&serving->routed);
 	rates_release(&serving->routes);
 	rates_release(&serving->queues);
 	rates_release(&serving->usage);

@@ -12,6 +12,7 @@
 
 #include <drover/rows.h>
 
+#include "replica/fit.h"
 #include "replica/model_name.h"
 #include "text/gpu_use.h"
 
@@ -105,6 +106,7 @@ struct model_summary {
 	int		ejected;
 	double		in_flight;	/* requests at the backends */
 	double		limit;
+	double		slots;		/* NaN unless all of them are known */
 	double		waiting;
 	double		longest;	/* longest wait in ms */
 	double		requests;	/* per second, like the next four */
@@ -158,6 +160,7 @@ struct ui_serving {
 	struct lookup	 blocked;	/* slots of routes that are failing */
 	struct lookup	 offloads;	/* slots in the offload table */
 	struct lookup	 loaded;	/* slots of the loaded replicas */
+	struct lookup	 routed;	/* slots in the route table */
 	struct rates	 routes;	/* requests, failures, tokens */
 	struct rates	 queues;	/* see note_queues() */
 	struct rates	 usage;		/* requests, refused, tokens */
@@ -194,6 +197,26 @@ enum replica_state serving_replica(const struct ui_data *data,
 /* Return where a model runs on a backend.  The share is NaN if unknown. */
 struct gpu_use serving_gpu_use(const struct ui_data *data, const char *model,
 	    const char *node, const char *backend);
+
+/* How a replica is used.  Unknown numbers are NaN. */
+struct replica_use {
+	int64_t	last_used;	/* UNIX time in ns, or 0 if unknown */
+	double	speed;		/* tokens per second of one response */
+	double	busy;		/* routed requests that have a slot */
+	double	slots;
+};
+
+struct replica_use serving_replica_use(const struct ui_data *data,
+	    const struct drover_model_row *replica);
+/* Return a route's slots, or NaN if its limit is only the router's estimate. */
+double	route_known_slots(const struct drover_route_row *route);
+/* Return the requests of a route, without those that wait in its server. */
+double	route_busy(const struct drover_route_row *route);
+/* Estimate whether a stored replica would fit.  The text may be empty. */
+void	serving_fit(const struct ui_data *data,
+	    const struct drover_model_row *replica, struct model_fit *fit);
+/* Return the key of a replica in the lookups of struct ui_serving. */
+uint64_t serving_key(const char *model, const char *node, const char *backend);
 /* Say why a replica is not usable, as in "n1 is drained". */
 void	serving_explain(const struct ui_data *data,
 	    const struct drover_model_row *replica, char *text, size_t size);

@@ -8,6 +8,7 @@
 #include "lib/file.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
+#include "lib/util.h"
 #include "lib/vec.h"
 #include "process/log.h"
 
@@ -95,6 +96,11 @@ load_replica(struct offload_memory *memory, const json_t *object)
 		.best_share = get_amount(object, "best_share", 1),
 		.best_context = get_amount(object, "best_context", INT32_MAX),
 		.saw_gpu = json_get_flag(object, "saw_gpu") };
+	replica->use.used_ns = replica->use.saved_ns =
+	    MAX(json_get_integer(object, "last_used"), 0);
+	replica->use.speed = fmax(get_amount(object, "speed", INFINITY), 0);
+	replica->use.memory_bytes =
+	    fmax(get_amount(object, "memory", INFINITY), 0);
 	replica->surveyed_load = (uint64_t)json_get_integer(object, "load");
 	replica->gpu_run = (uint64_t)json_get_integer(object, "gpu_run");
 	replica->requested_layers = isnan(layers) ? -1 : (int64_t)layers;
@@ -144,7 +150,8 @@ save_replica(const struct offload_replica *replica)
 	const struct offload_past *past = &replica->past;
 
 	return json_pack("{s:s, s:s, s:s, s:o*, s:o*, s:o*, s:o*, s:b, s:I, "
-	    "s:I, s:I, s:o*}", "backend", replica->backend, "url", replica->url,
+	    "s:I, s:I, s:I, s:f, s:f, s:o*}",
+	    "backend", replica->backend, "url", replica->url,
 	    "model", replica->model, "size", json_real(replica->size_bytes),
 	    "last_share", json_real(past->last_share),
 	    "best_share", json_real(past->best_share),
@@ -153,6 +160,8 @@ save_replica(const struct offload_replica *replica)
 	    "load", (json_int_t)replica->surveyed_load,
 	    "gpu_run", (json_int_t)replica->gpu_run,
 	    "num_gpu", (json_int_t)replica->requested_layers,
+	    "last_used", (json_int_t)replica->use.used_ns,
+	    "speed", replica->use.speed, "memory", replica->use.memory_bytes,
 	    "survey", replica->surveyed_load == 0 ? NULL :
 	    gpu_survey_to_json(&replica->survey));
 }
@@ -180,6 +189,9 @@ offload_memory_save(struct offload_memory *memory)
 void
 offload_memory_close(struct offload_memory *memory)
 {
+	for (size_t i = 0; i < memory->count; i++)
+		memory->changed |= memory->replicas[i].use.used_ns !=
+		    memory->replicas[i].use.saved_ns;
 	if (io_thread_wait(&memory->thread, CLOSE_MS))
 		offload_memory_save(memory);
 	if (io_thread_wait(&memory->thread, CLOSE_MS)) {

@@ -8,6 +8,7 @@
 #include <limits.h>
 
 #include "core/faults/offload_judge.h"
+#include "core/sample/replica_past.h"
 #include "process/io_thread.h"
 
 #define OFFLOAD_FILE		"offload.json"
@@ -20,6 +21,7 @@ struct offload_replica {
 	char			model[MODEL_NAME_BYTES];
 	double			size_bytes;	/* of the weights, or NaN */
 	struct offload_past	past;
+	struct replica_past	use;
 	/* These identify the load that was surveyed, and the server's run. */
 	uint64_t		surveyed_load, gpu_run;
 	struct gpu_survey	survey;

@@ -7,6 +7,7 @@
 #include "lib/str.h"
 #include "plan/simulate.h"
 #include "rules/kind.h"
+#include "rules/rollback.h"
 #include "rules/strategy.h"
 #include "text/guard_text.h"
 #include "text/plan_row.h"
@@ -138,6 +139,9 @@ plan_preview_rollback(const struct cluster_state *state, int64_t id,
 
 	if (strategy == NULL || changes->result.reply != REPLY_OK)
 		return notes;
+	if (!rollback_has_effect(state, plan))
+		(void)json_array_append_new(notes,
+		    json_string("the plan has nothing to undo"));
 	for (n = 0; !strategy->undo &&
 	    (step = state_step(state, id, n)) != NULL; n++) {
 		operation = operation_find(step->operation);

@@ -124,6 +124,8 @@ fill_plan(struct drover_plan_row *row, const struct shared *shared,
 	row->mode = (uint8_t)plan->mode;
 	row->verdict = (uint8_t)plan->verdict;
 	row->kept = plan->kept != 0;
+	row->undoable = rollback_has_effect(state, plan) ? DROVER_SUPPORT_YES :
+	    DROVER_SUPPORT_NO;
 	row->risk = plan->risk;
 	row->priority = (double)plan->priority_milli / 1000;
 	row->cost = plan->cost_slot_s;

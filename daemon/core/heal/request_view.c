@@ -61,7 +61,7 @@ count_request(struct request_view *traffic,
     const struct service_backend *backend,
     const struct drover_request_row *request)
 {
-	if (request->state == DROVER_REQUEST_STATE_RUNNING) {
+	if (run_time_is_sent(request)) {
 		traffic->running++;
 		if (traffic->oldest == NULL ||
 		    request->duration > traffic->oldest->duration)

@@ -70,22 +70,28 @@ static const struct {
 	{ NODE_METRIC_slots_total, BACKEND_METRIC_slots_total, false },
 	{ NODE_METRIC_requests_deferred, BACKEND_METRIC_requests_deferred,
 	    false },
-	{ NODE_METRIC_requests, BACKEND_METRIC_requests, false },
-	{ NODE_METRIC_tokens, BACKEND_METRIC_tokens, false },
 	{ NODE_METRIC_ttft, BACKEND_METRIC_ttft, true },
 	{ NODE_METRIC_kv_used, BACKEND_METRIC_kv_used, true },
 };
 
-/* An idle backend must not make the node look idle while another is busy. */
-static void
-hide_false_zero(double *total, const struct backend_status *statuses,
-    size_t count, enum backend_metric rate)
+static double
+sum_rates(const struct backend_status *statuses, size_t count,
+    enum backend_count which)
 {
-	for (size_t i = 0; i < count && *total == 0; i++)
-		if (statuses[i].state == DROVER_BACKEND_STATE_UP &&
-		    statuses[i].value[BACKEND_METRIC_in_flight] >= 1 &&
-		    isnan(statuses[i].value[rate]))
-			*total = NAN;
+	bool has_unmeasured = false;
+	double total = NAN;
+
+	for (size_t i = 0; i < count; i++) {
+		if (statuses[i].state != DROVER_BACKEND_STATE_UP &&
+		    (statuses[i].state == DROVER_BACKEND_STATE_DOWN ||
+		    !(statuses[i].rate[which] > 0)))
+			continue;
+		add_to_sum(&total, statuses[i].rate[which]);
+		has_unmeasured |= isnan(statuses[i].rate[which]) &&
+		    statuses[i].value[BACKEND_METRIC_in_flight] >= 1;
+	}
+	/* An idle backend must not make a busy node look idle. */
+	return total == 0 && has_unmeasured ? NAN : total;
 }
 
 void
@@ -112,10 +118,10 @@ summary_of_backends(struct sample *sample,
 				add_to_sum(total, value);
 		}
 	}
-	hide_false_zero(&node[NODE_METRIC_tokens], statuses, count,
-	    BACKEND_METRIC_tokens);
-	hide_false_zero(&node[NODE_METRIC_requests], statuses, count,
-	    BACKEND_METRIC_requests);
+	node[NODE_METRIC_tokens] = sum_rates(statuses, count,
+	    BACKEND_COUNT_TOKENS);
+	node[NODE_METRIC_requests] = sum_rates(statuses, count,
+	    BACKEND_COUNT_REQUESTS);
 	node[NODE_METRIC_backends] = (double)count;
 	node[NODE_METRIC_backends_up] = (double)up;
 	node[NODE_METRIC_in_flight] = in_flight;
@@ -143,7 +149,7 @@ summary_model(const struct backend_status *statuses, size_t count)
 	max = -1;
 	for (i = 0; i < count; i++) {
 		model = loaded_model(&statuses[i]);
-		tokens = statuses[i].value[BACKEND_METRIC_tokens];
+		tokens = statuses[i].rate[BACKEND_COUNT_TOKENS];
 		if (isnan(tokens))
 			tokens = 0;
 		if (model != NULL && tokens > max) {

@@ -632,6 +632,7 @@ count_clients(struct backends *backends,
 {
 	struct client_count *counts = backends->counts;
 	struct backend_status *status;
+	struct backend_entry *entry;
 	size_t i, shown = 0, count = backends->published;
 
 	for (i = 0; i < backends->count; i++)
@@ -641,11 +642,10 @@ count_clients(struct backends *backends,
 	clients_count(backends->clients, counts, count, requests->router_pid);
 	for (i = 0; i < backends->published; i++) {
 		status = &backends->statuses[i];
-		doubt_sample(&backends_get_entry(backends, i)->outcomes,
-		    requests->router, status);
-		traffic_step(&backends_get_entry(backends, i)->traffic,
-		    requests->router, requests->queues,
-		    clock_ms(CLOCK_BOOTTIME), status);
+		entry = backends_get_entry(backends, i);
+		doubt_sample(&entry->outcomes, requests->router, status);
+		traffic_step(&entry->traffic, requests->router,
+		    requests->queues, clock_ms(CLOCK_BOOTTIME), status);
 		backend_status_conclude(status, counts[i].connections,
 		    (double)counts[i].idle,
 		    router_reader_in_flight(requests->router, status->name));
@@ -653,8 +653,12 @@ count_clients(struct backends *backends,
 		sample_work(backends, i, requests->router);
 		traffic_hide_unmeasured(status,
 		    router_reader_in_flight(requests->router, status->name));
-		traffic_average_demand(&backends_get_entry(backends, i)->demand,
+		traffic_average_demand(&entry->demand,
 		    clock_ms(CLOCK_BOOTTIME), status);
+		throughput_step(&entry->throughput, (double[BACKEND_COUNTS]){
+		    entry->traffic.requests.grown,
+		    entry->traffic.tokens.grown }, clock_ms(CLOCK_BOOTTIME),
+		    status);
 	}
 	work_round_end(&backends->round);
 }

@@ -25,6 +25,7 @@
 #include "core/publish/table_image.h"
 #include "core/sample/doubt.h"
 #include "core/sample/router_reader.h"
+#include "core/sample/throughput.h"
 #include "detect/health/exit_history.h"
 #include "detect/health/hang.h"
 #include "detect/health/speed.h"
@@ -299,6 +300,7 @@ struct backend_entry {
 	/* Sum of the engines' pids, to detect changes. */
 	int64_t				 engines;
 	struct traffic			 traffic;
+	struct throughput_meter		 throughput;
 	struct traffic_demand	 demand;
 	struct backend_sleep		 sleep;
 	struct backend_startup		 startup;

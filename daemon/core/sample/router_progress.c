@@ -63,7 +63,7 @@ copy_rows(const struct drover_snapshot *snapshot, uint32_t table,
 {
 	uint32_t slot, slots = drover_rows(snapshot, table);
 	const struct progress_row *source;
-	struct progress_row *row, copy = { .last = 0 };
+	struct progress_row *row, copy = { .blamed = -1 };
 	int count = 0;
 
 	for (slot = 0; slot < slots && slot < PROGRESS_ROWS_MAX; slot++) {
@@ -87,9 +87,12 @@ copy_rows(const struct drover_snapshot *snapshot, uint32_t table,
 static size_t
 get_row_bytes(const struct drover_segment *segment, int table)
 {
+	if (has_column(segment, table, "speed",
+	    offsetof(struct progress_row, speed), sizeof(double)))
+		return sizeof(struct progress_row);
 	if (has_column(segment, table, "gpu_layers",
 	    offsetof(struct progress_row, gpu_layers), sizeof(int64_t)))
-		return sizeof(struct progress_row);
+		return offsetof(struct progress_row, blamed);
 	if (has_column(segment, table, "timed_out",
 	    offsetof(struct progress_row, timed_out), sizeof(int64_t)))
 		return offsetof(struct progress_row, gpu_layers);
@@ -135,14 +138,32 @@ read_rows(const struct drover_segment *segment,
 	return count;
 }
 
+bool
+router_progress_read(const struct router_reader *reader, const char *backend,
+    const char *model, struct progress_row *row)
+{
+	const struct row_query selection = { .backend = backend,
+		.model = model };
+
+	return read_rows(reader->segment, &selection, row, 1) == 1;
+}
+
 static bool
 read_route(const struct router_reader *reader,
     const struct drover_route_row *route, struct progress_row *row)
 {
-	const struct row_query selection = { .backend = route->backend,
-		.model = route->model };
+	return router_progress_read(reader, route->backend, route->model, row);
+}
 
-	return read_rows(reader->segment, &selection, row, 1) == 1;
+/* An older router counts no other failures in its route table. */
+double
+router_progress_blamed(const struct router_reader *reader,
+    const struct drover_route_row *route)
+{
+	struct progress_row row;
+
+	return route->failures > 0 && read_route(reader, route, &row) &&
+	    row.blamed >= 0 ? (double)row.blamed : route->failures;
 }
 
 int64_t
@@ -168,11 +189,9 @@ int64_t
 router_progress_gpu_layers(const struct router_reader *reader,
     const char *backend, const char *model, int64_t since_ns)
 {
-	const struct row_query selection = { .backend = backend,
-		.model = model };
 	struct progress_row row;
 
-	return read_rows(reader->segment, &selection, &row, 1) == 1 &&
+	return router_progress_read(reader, backend, model, &row) &&
 	    MAX(row.last, last_outcome_ns(&row)) >= since_ns ?
 	    row.gpu_layers - 1 : -1;
 }

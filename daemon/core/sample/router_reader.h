@@ -89,6 +89,12 @@ double	router_reader_in_flight(const struct router_reader *reader,
  * shm/progress_table.h.
  */
 
+/* Copy the row of a replica.  Returns false if there is none. */
+bool	router_progress_read(const struct router_reader *reader,
+	    const char *backend, const char *model, struct progress_row *row);
+/* Return those failures of a route that its requests did not cause. */
+double	router_progress_blamed(const struct router_reader *reader,
+	    const struct drover_route_row *route);
 /*
  * Return the UNIX time in ns of the last response byte on a route, or 0 if the
  * route is idle or the time is not known.

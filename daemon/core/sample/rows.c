@@ -50,6 +50,9 @@ row_of_backend(struct drover_backend_row *row,
 	row->name = status->value[BACKEND_METRIC_##name];
 #include <drover/tables/metrics_backend.def>
 #undef METRIC
+	row->requests = status->rate[BACKEND_COUNT_REQUESTS];
+	row->tokens = status->rate[BACKEND_COUNT_TOKENS];
+	row->prompt_tokens = status->rate[BACKEND_COUNT_PROMPT];
 	/* Omit the traffic metrics of a backend that is down. */
 	if (status->state == DROVER_BACKEND_STATE_DOWN)
 		row->requests = row->tokens = row->ttft = row->tpot = NAN;

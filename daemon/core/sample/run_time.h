@@ -6,10 +6,20 @@
 #define DROVER_CORE_RUN_TIME_H
 
 #include <math.h>
+#include <stdbool.h>
 
 #include <drover/rows.h>
 
 #include "lib/util.h"
+
+/* Check whether a backend has the request, which may still wait there. */
+static inline bool
+run_time_is_sent(const struct drover_request_row *request)
+{
+	return request->state == DROVER_REQUEST_STATE_RUNNING ||
+	    (request->state == DROVER_REQUEST_STATE_WAITING &&
+	    request->given != 0);
+}
 
 /* Return when the request was sent, which a finished one no longer records. */
 static inline int64_t

@@ -60,7 +60,6 @@ add_route(struct backend_traffic *sums, const struct drover_route_row *route,
     const struct table_image *queues)
 {
 	sums->sum.requests += route->requests;
-	sums->sum.failures += route->failures;
 	sums->tokens += route->tokens;
 	sums->ended += route->requests - route->in_flight;
 	if (route->nonsense > sums->nonsense_ns) {
@@ -112,6 +111,8 @@ sum_routes(struct backend_traffic *sums, const struct router_reader *router,
 	ROUTER_READER_EACH(route, router, ROUTE)
 		if (strcmp(route->backend, backend) == 0) {
 			add_route(sums, route, queues);
+			sums->sum.failures += router_progress_blamed(router,
+			    route);
 			sums->node = route->node;
 		}
 	sums->tokens += count_running_tokens(router, sums->node, backend);

@@ -13,13 +13,8 @@
 #include "detect/fault.h"
 #include "lib/vec.h"
 #include "plan/planner.h"
+#include "replica/fit.h"
 #include "rules/plan.h"
-
-/*
- * Estimated memory use, including the KV cache, as a multiple of the file
- * size.  It applies until a backend reports the real value.
- */
-#define MEMORY_FACTOR	1.2
 
 /* One fact about a model on a backend. */
 struct survey_note {
@@ -454,7 +449,7 @@ merge_notes(struct survey_work *work)
 	}
 	for (i = 0; i < survey->asked.model_count; i++)
 		if (survey->models[i].memory == 0)
-			survey->models[i].memory = MEMORY_FACTOR *
+			survey->models[i].memory = FIT_MEMORY_FACTOR *
 			    survey->models[i].size;
 	return 0;
 }

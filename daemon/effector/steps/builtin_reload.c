@@ -75,7 +75,9 @@ is_busy(const struct step_context *asked, const char *name)
 
 	config_node_name(asked->config, node);
 	while (count > 0 &&
-	    (rows[count - 1].state != DROVER_REQUEST_STATE_RUNNING ||
+	    (rows[count - 1].state > DROVER_REQUEST_STATE_RUNNING ||
+	    (rows[count - 1].state == DROVER_REQUEST_STATE_WAITING &&
+	    rows[count - 1].given == 0) ||
 	    strncmp(rows[count - 1].backend, name, sizeof(node)) != 0 ||
 	    strncmp(rows[count - 1].backend_node, node, sizeof(node)) != 0))
 		count--;

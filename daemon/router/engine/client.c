@@ -373,6 +373,26 @@ poll_request(struct request *request, bool checks_backends)
 	return running;
 }
 
+/*
+ * Check the cancellations that the worker has not yet seen.  A forwarded
+ * request is left to its first router, which would otherwise retry it.
+ */
+static bool
+is_cancelled(const struct request *request, unsigned int count)
+{
+	const struct worker *worker = request->worker;
+	const struct router_cancellation *one;
+
+	for (unsigned int i = worker->cancellations_seen; i != count; i++) {
+		one = &worker->router->cancellations[i % ROUTER_CANCELLATIONS];
+		if (!request->caller.peer &&
+		    request->arrived_ns <= one->until_ns &&
+		    one->key == router_cancel_key("", request->id))
+			return true;
+	}
+	return false;
+}
+
 unsigned int
 client_sweep(struct worker *worker, bool checks_backends)
 {
@@ -381,6 +401,7 @@ client_sweep(struct worker *worker, bool checks_backends)
 	struct httpd_connection *http, *next;
 	struct request *request;
 	unsigned int running = 0;
+	unsigned int cancellations = worker->router->cancellation_count;
 
 	for (http = worker->http.connections; http != NULL; http = next) {
 		/* Closed connections are freed when the loop runs. */
@@ -394,6 +415,9 @@ client_sweep(struct worker *worker, bool checks_backends)
 		    ((struct client *)http)->peer &&
 		    peer_socket_is_dead(&http->stream.uv.tcp))
 			abort_connection(http);
+		else if (request != NULL &&
+		    is_cancelled(request, cancellations))
+			response_cancel(request);
 		else if (request != NULL)
 			running += poll_request(request, checks_backends);
 		else if (http->phase == HTTPD_SESSION)
@@ -401,5 +425,6 @@ client_sweep(struct worker *worker, bool checks_backends)
 		else if (worker->left && can_close_idle(http, now_ms))
 			abort_connection(http);
 	}
+	worker->cancellations_seen = cancellations;
 	return running;
 }

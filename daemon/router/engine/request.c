@@ -523,7 +523,9 @@ finish_request(struct request *request, bool client_left)
 	if (request->forward != NULL)
 		request->forward_ops->free(request->forward, client_left);
 	request->forward = NULL;
-	if (request->response.state != DROVER_REQUEST_STATE_FAILED &&
+	if (request->response.cancelled)
+		request->response.state = DROVER_REQUEST_STATE_CANCELLED;
+	else if (request->response.state != DROVER_REQUEST_STATE_FAILED &&
 	    request->response.state != DROVER_REQUEST_STATE_DONE)
 		request->response.state = end_state(request, client_left);
 	if (request->part != NULL) {

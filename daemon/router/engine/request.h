@@ -108,6 +108,8 @@ struct forward_ops {
 	bool	(*body_part)(struct request *request, const char *bytes,
 		    size_t length);
 	void	(*body_end)(struct request *request);
+	/* End a response that has started, with an error if possible. */
+	void	(*cancel)(struct forward *forward);
 	/* The request is ending, so free the forward. */
 	void	(*free)(struct forward *forward, bool client_left);
 };
@@ -228,6 +230,7 @@ struct request_response {
 	size_t			 added_bytes;
 	struct request_silence	 silence;
 	bool			 shed;		/* see overload.h */
+	bool			 cancelled;	/* by an operator */
 };
 
 struct request {

@@ -160,6 +160,36 @@ response_fail(struct request *request, int status,
 }
 
 void
+response_cancel(struct request *request)
+{
+	struct ticket_result *result = &request->ticket.result;
+	void (*gone)(struct request *request) = request->gone;
+
+	request->response.cancelled = true;
+	request->gone = NULL;
+	if (gone != NULL)
+		gone(request);
+	/* A queued ticket belongs to the scheduler until this has been done. */
+	if (request->forward != NULL && (!request->started ||
+	    request->response.state == DROVER_REQUEST_STATE_WAITING)) {
+		request->forward_ops->free(request->forward, false);
+		request->forward = NULL;
+	}
+	/* The client libraries would retry after a 5xx status. */
+	if (!request->started) {
+		response_fail(request, 499, DROVER_REQUEST_OUTCOME_REFUSED,
+		    RESPONSE_CANCELLED);
+		return;
+	}
+	str_set(result->why, sizeof(result->why), RESPONSE_CANCELLED);
+	result->outcome = DROVER_REQUEST_OUTCOME_REFUSED;
+	if (request->forward != NULL)
+		request->forward_ops->cancel(request->forward);
+	else
+		client_cut(request->client);
+}
+
+void
 response_record_failure(struct request *request, const char *why)
 {
 	/* Ollama's errors end with their cause. */

@@ -26,6 +26,9 @@ void	response_error(struct request *request, int status, const char *why);
 /* Like response_error(), with an outcome other than a refusal. */
 void	response_fail(struct request *request, int status,
 	    enum drover_request_outcome outcome, const char *why);
+#define RESPONSE_CANCELLED	"an operator cancelled the request"
+/* End a request in any phase, without a retry or any blame on its backend. */
+void	response_cancel(struct request *request);
 /* Record the error with which a response of status 200 is about to end. */
 void	response_record_failure(struct request *request, const char *why);
 

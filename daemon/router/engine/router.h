@@ -99,6 +99,8 @@ struct router_module;
 struct transfer_state;
 struct worker;
 
+#define ROUTER_CANCELLATIONS	256
+
 struct router {
 	struct child_options	 options;
 	char			 node[ROUTER_NODE_BYTES];
@@ -142,6 +144,13 @@ struct router {
 	atomic_uint		 turned_away;
 	/* The router_cancel_key() of a request that a plan cancels, or 0. */
 	_Atomic uint64_t	 cancelled;
+	/* The latest cancellations by operators, in a ring; see cancel.c. */
+	struct router_cancellation {
+		_Atomic uint64_t key;		/* with "" as the node */
+		/* A later request with the same ID is not affected. */
+		_Atomic int64_t	 until_ns;
+	}			 cancellations[ROUTER_CANCELLATIONS];
+	_Atomic unsigned int	 cancellation_count;	/* ever added */
 };
 
 /* Identify a request by its ID and by the node of its backend. */

@@ -100,6 +100,7 @@ struct worker {
 	uint64_t		 random;
 	/* Consecutive sweeps without work. */
 	unsigned int		 idle_sweeps;
+	unsigned int		 cancellations_seen;
 	atomic_bool		 idle; /* see struct router_idle */
 	atomic_bool		 rows_wanted; /* publish the running requests */
 	atomic_bool		 stopping;

@@ -513,5 +513,6 @@ static const struct forward_ops forward_ops = {
 	.describe = on_describe,
 	.body_part = upload_part,
 	.body_end = upload_end,
+	.cancel = forward_cancel,
 	.free = on_free,
 };

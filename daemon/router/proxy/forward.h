@@ -178,6 +178,8 @@ void	forward_interrupt(struct forward *forward, const char *why);
 
 /* forward_resume.c: give up on a response whose backend is hung. */
 void	forward_stalled(struct forward *forward);
+/* End a response that has started, because an operator has cancelled it. */
+void	forward_cancel(struct forward *forward);
 /* End a stalled stream with an error in the format of its API.  Returns false
    if the response has not stalled or cannot carry an error. */
 bool	forward_report_stall(struct forward *forward);

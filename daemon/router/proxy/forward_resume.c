@@ -228,6 +228,17 @@ stall_format(const struct forward *forward)
 }
 
 void
+forward_cancel(struct forward *forward)
+{
+	if (forward->outgoing != NULL)
+		upstream_stop(forward->outgoing);
+	forward->outgoing = NULL;
+	if (forward->tail_bytes > 0 && !forward->probing)
+		forward->stall = (uint8_t)stall_format(forward);
+	forward_end_incomplete(forward);
+}
+
+void
 forward_stalled(struct forward *forward)
 {
 	/* The format is unknown if this backend has not sent any body data. */
@@ -271,6 +282,7 @@ forward_report_stall(struct forward *forward)
 
 	if (forward->stall == FORWARD_STALL_NONE ||
 	    !write_error(forward->request, forward->stall,
+	    forward->request->response.cancelled ? RESPONSE_CANCELLED :
 	    resume != NULL && resume->why[0] != '\0' ? resume->why :
 	    STALL_MESSAGE))
 		return false;

@@ -70,7 +70,9 @@ static const struct segment_column progress_columns[] = {
 	COLUMN(failed, I64, STATE, "ns", "last failed request (UNIX time)"),
 	COLUMN(failures, I64, STATE, "count", "consecutive failed requests"),
 	COLUMN(timed_out, I64, STATE, "none", "1 if the last one timed out"),
-	COLUMN(gpu_layers, I64, STATE, "count", "num_gpu plus one; 0: not set")
+	COLUMN(gpu_layers, I64, STATE, "count", "num_gpu plus one; 0: not set"),
+	COLUMN(blamed, I64, STATE, "count", "failures caused by the backend"),
+	COLUMN(speed, F64, GAUGE, "per_s", "tokens per second; 0: unknown")
 #undef ROW
 };
 
@@ -290,10 +292,10 @@ put_route(struct seg_publisher *publisher, const struct schedule_route *route,
 	row.limit = route->limit;
 	row.limited_by = (uint8_t)route->limited_by;
 	row.cache_tokens = route->cache_tokens;
-	row.slots = NAN;
+	row.slots = row.deferred = NAN;
 	row.in_flight = route->in_flight + route->previous;
 	row.requests = (double)route->requests;
-	row.failures = (double)route->failures;
+	row.failures = (double)MAX(route->failures, route->evidence.errors);
 	row.tokens = (double)route->tokens;
 	row.ttft_p50 = route->ttft_p50;
 	row.ttft_p90 = route->ttft_p90;
@@ -324,6 +326,10 @@ put_progress(struct seg_publisher *publisher,
 	row.failures = route->evidence.failures;
 	row.timed_out = route->evidence.timed_out;
 	row.gpu_layers = route->evidence.gpu_layers;
+	row.blamed = (int64_t)route->failures;
+	if (route->evidence.timed_ms > 0)
+		row.speed = 1000 * route->evidence.timed_tokens /
+		    route->evidence.timed_ms;
 	if (!route->in_remote_cluster)
 		memcpy(row.error, route->error, strlen(route->error));
 	(void)segment_put(publisher->writer, TABLE_PROGRESS, (*count)++, &row);
@@ -512,11 +518,6 @@ put_requests(struct seg_publisher *publisher)
 			    &journal->running.rows[i], now_ms);
 		}
 		uv_mutex_unlock(&journal->mutex);
-		if (atomic_load(&router->workers[worker].idle))
-			continue;
-		/* Request the rows for the next update. */
-		atomic_store(&router->workers[worker].rows_wanted, true);
-		worker_wake(&router->workers[worker]);
 	}
 	for (i = 0; i < PUBLISH_ENDED; i++)
 		if (publisher->ended[i].started != 0)

@@ -16,7 +16,6 @@
 #include "replica/model_name.h"
 #include "router/engine/request_log.h"
 #include "router/engine/router.h"
-#include "schedule/histogram.h"
 #include "shm/trouble_table.h"
 #include "shm/writer.h"
 #include "store/counts.h"
@@ -39,10 +38,11 @@ struct tally_model {
 	uint64_t		key;
 	char			name[MODEL_NAME_BYTES];
 	int64_t			used_ms;
-	struct tally_counts	ended;
-	double			running;	/* tokens of running requests */
+	/* The tokens of finished and running requests, and those counted. */
+	double			ended, running, counted;
+	/* Earlier values of the counts below, for the queue table's gauges. */
 	struct tally_counts	past[TALLY_STEPS + 1];
-	struct histogram	ttft;
+	double			past_ttft[2][COUNTS_BUCKETS];
 	struct tally_period {
 		int64_t	number;
 		float	ms[DELAY_CAUSES];
@@ -60,6 +60,7 @@ struct tally {
 	int64_t			 offset_ns;	/* UNIX time at 0 ms */
 	size_t			 step;		/* newest entry of past_ms */
 	int64_t			 past_ms[TALLY_STEPS + 1];
+	int64_t			 turned_ms;	/* time of past_ttft[1] */
 };
 
 void	tally_ended(struct tally *tally, const struct journal_entry *entry,

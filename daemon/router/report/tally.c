@@ -9,12 +9,8 @@
 #include "replica/name.h"
 #include "router/report/publish.h"
 
-/*
- * Requests that run at least this long have their tokens counted as they run.
- */
-#define LONG_MS		1000
-/* Time scale of the TTFT histogram, which shortens its window to 15-30 s. */
-#define TTFT_PACE	4
+/* The percentiles cover between one and two of these periods. */
+#define TURN_MS		15000
 #define PERIOD_MS	(3600000 / TALLY_PERIODS)
 
 static struct tally_model *
@@ -161,11 +157,7 @@ tally_ended(struct tally *tally, const struct journal_entry *entry,
 	if (model == NULL)
 		return;
 	count_request(model, entry, ttft_ms, wall_ns(tally, now_ms));
-	model->ended.requests++;
-	model->ended.errors += is_error(request);
-	model->ended.tokens += request->tokens;
-	if (request->status == 200 && !isnan(ttft_ms))
-		histogram_add(&model->ttft, ttft_ms, now_ms * TTFT_PACE);
+	model->ended += request->tokens;
 }
 
 void
@@ -209,36 +201,67 @@ tally_running(struct tally *tally, const struct drover_request_row *request,
 {
 	struct tally_model *model;
 
-	if (request->tokens > 0 && request->duration >= LONG_MS &&
+	if (request->tokens > 0 &&
 	    (model = model_of(tally, request, now_ms)) != NULL)
 		model->running += request->tokens;
+}
+
+static void
+step_model(struct tally *tally, struct tally_model *model, int64_t now_ms)
+{
+	const struct drover_traffic_row *counters = &model->counters;
+	double tokens = model->ended + model->running - model->counted;
+
+	if (tokens > 0) {
+		touch_counters(model, wall_ns(tally, now_ms))->tokens += tokens;
+		model->counted += tokens;
+	}
+	model->past[tally->step] = (struct tally_counts){ counters->requests,
+		counters->errors, counters->tokens };
+	model->running = 0;
+	model->filled = false;
 }
 
 void
 tally_step(struct tally *tally, int64_t now_ms)
 {
-	size_t last = tally->step, i;
-	struct tally_model *model;
-	double tokens;
+	bool turns = now_ms - tally->turned_ms >= TURN_MS;
+	struct tally_model *model = tally->models;
 
-	for (i = 0; i <= TALLY_STEPS; i++)
+	for (size_t i = 0; i <= TALLY_STEPS; i++)
 		if (tally->past_ms[i] == 0)
 			tally->past_ms[i] = now_ms - 1000;
-	tally->step = (last + 1) % (TALLY_STEPS + 1);
+	tally->step = (tally->step + 1) % (TALLY_STEPS + 1);
 	tally->past_ms[tally->step] = now_ms;
-	for (i = 0; i < tally->count; i++) {
-		model = &tally->models[i];
-		model->past[tally->step] = model->ended;
-		model->past[tally->step].tokens = fmax(model->past[last].tokens,
-		    model->ended.tokens + model->running);
-		tokens = model->past[tally->step].tokens -
-		    model->past[last].tokens;
-		if (tokens > 0)
-			touch_counters(model, wall_ns(tally, now_ms))->tokens +=
-			    tokens;
-		model->running = 0;
-		model->filled = false;
+	if (turns)
+		tally->turned_ms = now_ms;
+	for (size_t i = 0; i < tally->count; i++, model++) {
+		step_model(tally, model, now_ms);
+		if (!turns)
+			continue;
+		memcpy(model->past_ttft[0], model->past_ttft[1],
+		    sizeof(model->past_ttft[0]));
+		counts_row_buckets(&model->histograms[COUNTS_TTFT],
+		    model->past_ttft[1]);
 	}
+}
+
+static void
+fill_percentiles(const struct tally_model *model, struct drover_queue_row *row)
+{
+	double recent[COUNTS_BUCKETS];
+
+	counts_row_buckets(&model->histograms[COUNTS_TTFT], recent);
+	row->ttft_samples = 0;
+	for (size_t i = 0; i < COUNTS_BUCKETS; i++) {
+		recent[i] -= model->past_ttft[0][i];
+		row->ttft_samples += recent[i];
+	}
+	row->ttft_min = counts_quantile(recent, 1 / fmax(row->ttft_samples, 1));
+	row->ttft_p50 = counts_quantile(recent, 0.5);
+	row->ttft_p75 = counts_quantile(recent, 0.75);
+	row->ttft_p95 = counts_quantile(recent, 0.95);
+	row->ttft_max = counts_quantile(recent, 1);
 }
 
 void
@@ -246,7 +269,6 @@ tally_fill(struct tally *tally, struct drover_queue_row *row)
 {
 	size_t first = (tally->step + 1) % (TALLY_STEPS + 1);
 	int64_t now_ms = tally->past_ms[tally->step];
-	int64_t paced_ms = now_ms * TTFT_PACE;
 	double seconds = fmax(1e-3 * (double)(now_ms - tally->past_ms[first]),
 	    1);
 	struct tally_model *model = find_model(tally, row->model);
@@ -258,22 +280,13 @@ tally_fill(struct tally *tally, struct drover_queue_row *row)
 		return;
 	model->filled = true;
 	fill_delays(model, row, now_ms);
+	fill_percentiles(model, row);
 	now = &model->past[tally->step];
 	then = &model->past[first];
 	row->errors = now->errors;
 	row->request_rate = (now->requests - then->requests) / seconds;
 	row->token_rate = (now->tokens - then->tokens) / seconds;
 	row->error_rate = (now->errors - then->errors) / seconds;
-	row->ttft_min = histogram_quantile(&model->ttft, 0, paced_ms);
-	if (isnan(row->ttft_min))
-		return;
-	row->ttft_p50 = histogram_quantile(&model->ttft, 0.5, paced_ms);
-	row->ttft_p75 = histogram_quantile(&model->ttft, 0.75, paced_ms);
-	row->ttft_p95 = histogram_quantile(&model->ttft, 0.95, paced_ms);
-	row->ttft_max = histogram_quantile(&model->ttft, 1, paced_ms);
-	row->ttft_samples = model->ttft.total[0];
-	if (paced_ms - model->ttft.turned_ms < HISTOGRAM_TURN_MS)
-		row->ttft_samples += model->ttft.total[1];
 }
 
 void
@@ -291,6 +304,12 @@ tally_adopt_counters(struct tally *tally, const struct drover_traffic_row *row,
 	counters->errors += row->errors;
 	counters->abandoned += row->abandoned;
 	counters->tokens += row->tokens;
+	/* These counts may be old, so they must not raise the rates. */
+	for (size_t i = 0; i <= TALLY_STEPS; i++) {
+		model->past[i].requests += row->requests;
+		model->past[i].errors += row->errors;
+		model->past[i].tokens += row->tokens;
+	}
 	if (!continues)
 		return;
 	/* Readers identify a row by its start and the spelling of its name. */
@@ -305,11 +324,17 @@ tally_adopt_histogram(struct tally *tally,
 	struct tally_model *model = find_model(tally, row->model);
 	enum counts_part part = counts_measure_find(row->measure);
 	struct drover_response_time_row *histogram;
+	double buckets[COUNTS_BUCKETS];
 
 	if (model == NULL || part == COUNTS_HISTOGRAMS)
 		return;
 	histogram = &model->histograms[part];
 	counts_row_merge(histogram, row);
+	counts_row_buckets(row, buckets);
+	for (size_t i = 0; part == COUNTS_TTFT && i < COUNTS_BUCKETS; i++) {
+		model->past_ttft[0][i] += buckets[i];
+		model->past_ttft[1][i] += buckets[i];
+	}
 	histogram->updated = MAX(histogram->updated, row->updated);
 	if (!continues && histogram->since != 0)
 		return;
@@ -325,5 +350,7 @@ tally_clear_counts(struct tally *tally)
 	for (size_t i = 0; i < tally->count; i++, model++) {
 		memset(&model->counters, 0, sizeof(model->counters));
 		memset(model->histograms, 0, sizeof(model->histograms));
+		memset(model->past, 0, sizeof(model->past));
+		memset(model->past_ttft, 0, sizeof(model->past_ttft));
 	}
 }

@@ -41,7 +41,7 @@ static const char *const device_elsewhere[] = {
 	"ecc_uncorrected", "remapped_rows", "remap_pending", "remap_failed",
 	"pcie_replays", "xid_errors", "xid_last", "lost", "temperature_margin",
 	"memory_kind", "recovery", "missing", "driver_mismatch", "link_share",
-	"fan", "memory_busy", "clock_max", "fan_rpm",
+	"fan", "memory_busy", "clock_max", "fan_rpm", "memory_clock",
 	NULL
 };
 

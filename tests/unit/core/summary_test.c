@@ -19,6 +19,7 @@ backend(enum drover_backend_state state, double tokens, double ttft)
 		status.value[i] = NAN;
 	status.state = state;
 	status.value[BACKEND_METRIC_tokens] = tokens;
+	status.rate[BACKEND_COUNT_TOKENS] = tokens;
 	status.value[BACKEND_METRIC_ttft] = ttft;
 	return status;
 }
@@ -58,6 +59,8 @@ direct_traffic_is_unknown_instead_of_zero(void)
 	value[BACKEND_METRIC_tokens_total] = NAN;
 	traffic_hide_unmeasured(&statuses[0], 1);
 	CU_ASSERT_TRUE(isnan(value[BACKEND_METRIC_tokens]));
+	throughput_step(&(struct throughput_meter){ 0 },
+	    (double[BACKEND_COUNTS]){ 0 }, 1000, &statuses[0]);
 	summary_of_backends(&sample, statuses, 2);
 	CU_ASSERT_TRUE(isnan(sample.node[NODE_METRIC_tokens]));
 }

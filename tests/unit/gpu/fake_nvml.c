@@ -305,7 +305,8 @@ int
 nvmlDeviceGetClockInfo(struct device *device, int clock,
     unsigned int *megahertz)
 {
-	*megahertz = clock == 1 ? get_value(device, "clock", 1410) : 0;
+	*megahertz = clock == 1 ? get_value(device, "clock", 1410) :
+	    clock == 2 ? 1593 : 0;
 	return result_of(__func__, device->index);
 }
 

@@ -105,6 +105,7 @@ every_gpu_metric_read_in_unit(void)
 	CU_ASSERT_EQUAL(value(0, DEVICE_METRIC_power), 251.5);
 	CU_ASSERT_EQUAL(value(0, DEVICE_METRIC_power_limit), 400);
 	CU_ASSERT_EQUAL(value(0, DEVICE_METRIC_clock), 1410);
+	CU_ASSERT_EQUAL(value(0, DEVICE_METRIC_memory_clock), 1593);
 	CU_ASSERT_EQUAL(value(0, DEVICE_METRIC_clock_reasons), 0x44);
 	CU_ASSERT_EQUAL(value(0, DEVICE_METRIC_ecc_corrected), 12);
 	CU_ASSERT_EQUAL(value(0, DEVICE_METRIC_ecc_uncorrected), 1);

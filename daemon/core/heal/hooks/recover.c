@@ -6,6 +6,7 @@
 
 #include "core/heal/healer_parts.h"
 #include "core/heal/hooks.h"
+#include "core/sample/run_time.h"
 #include "lib/str.h"
 
 static bool
@@ -44,7 +45,7 @@ is_in_flight(const struct healer *healer, const char *id)
 	if (healer->requests == NULL)
 		return false;
 	TABLE_IMAGE_EACH(request, healer->requests)
-		if (request->state == DROVER_REQUEST_STATE_RUNNING &&
+		if (run_time_is_sent(request) &&
 		    strcmp(request->id, id) == 0)
 			return true;
 	return false;

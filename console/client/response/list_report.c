@@ -1,0 +1,189 @@
+/* Print the report on the whole cluster; see drover-post-mortem(7). */
+#include <math.h>
+#include <string.h>
+
+#include "lib/json_get.h"
+#include "lib/str.h"
+#include "lib/util.h"
+#include "list.h"
+#include "text/usage.h"
+#include "text/utc.h"
+
+#define LINE_BYTES	2048
+#define HEAD_INDENT	2
+#define DETAIL_INDENT	6
+
+#define MINUTE(row, member)						\
+	format_minute((char[UTC_BYTES]){ "" }, json_get_integer(row, member))
+
+/* Format a time as "2026-11-21 00:12". */
+static const char *
+format_minute(char text[UTC_BYTES], int64_t wall_ms)
+{
+	if (strchr(utc_text(text, wall_ms / MS_PER_S), 'T') != NULL) {
+		*strchr(text, 'T') = ' ';
+		*strrchr(text, ':') = '\0';
+	}
+	return text;
+}
+
+static double
+get_count(const json_t *row, const char *member)
+{
+	return json_number_value(json_object_get(row, member));
+}
+
+static double
+count_served(const json_t *row)
+{
+	return fmax(0, get_count(row, "requests") - get_count(row, "errors") -
+	    get_count(row, "abandoned"));
+}
+
+/* Round down, so that only a period without failures has 100%. */
+static json_t *
+format_share(double part, double whole)
+{
+	return whole > 0 ?
+	    json_sprintf("%g%%", floor(1000 * part / whole) / 10) : json_null();
+}
+
+static void
+print_detail(FILE *stream, const json_t *row, const char *member)
+{
+	if (json_get_text(row, member)[0] != '\0')
+		usage_paragraph(stream, DETAIL_INDENT, LIST_WORD(row, member));
+}
+
+static void
+add_subject(char line[LINE_BYTES], const json_t *row)
+{
+	if (json_get_text(row, "device")[0] != '\0')
+		str_add(line, LINE_BYTES, " of %s", LIST_WORD(row, "device"));
+	str_add(line, LINE_BYTES, " on %s", LIST_WORD(row, "target"));
+}
+
+static void
+print_fault(FILE *stream, const json_t *fault)
+{
+	double end_ms = get_count(fault, "end_wall_ms");
+	char line[LINE_BYTES], span[32];
+
+	str_fmt(line, sizeof(line), "%s  F%.0f %s %s",
+	    MINUTE(fault, "first_wall_ms"), get_count(fault, "id"),
+	    LIST_WORD(fault, "severity"), LIST_WORD(fault, "class"));
+	add_subject(line, fault);
+	if (get_count(fault, "flaps") > 0)
+		str_add(line, sizeof(line), ", %.0f times",
+		    get_count(fault, "flaps") + 1);
+	if (end_ms == 0)
+		str_add(line, sizeof(line), ", still active");
+	else
+		str_add(line, sizeof(line), ", ended after %s",
+		    value_format_real(span, sizeof(span), round(fmax(0, end_ms -
+		    get_count(fault, "first_wall_ms")) / MS_PER_S),
+		    UNIT_seconds, STYLE_SHORT));
+	usage_paragraph(stream, HEAD_INDENT, line);
+	print_detail(stream, fault, "text");
+	print_detail(stream, fault, "explanation");
+}
+
+static void
+print_plan(FILE *stream, const json_t *plan)
+{
+	char line[LINE_BYTES];
+
+	str_fmt(line, sizeof(line), "%s  P%.0f %s",
+	    MINUTE(plan, "proposed_wall_ms"), get_count(plan, "id"),
+	    LIST_WORD(plan, "strategy"));
+	add_subject(line, plan);
+	if (json_get_integer(plan, "fault") == json_get_integer(plan, "id"))
+		str_add(line, sizeof(line), " by %s",
+		    LIST_WORD(plan, "decided_by"));
+	else
+		str_add(line, sizeof(line), " for F%.0f",
+		    get_count(plan, "fault"));
+	str_add(line, sizeof(line), ": %s", LIST_WORD(plan, "state"));
+	usage_paragraph(stream, HEAD_INDENT, line);
+	print_detail(stream, plan, "end_reason");
+}
+
+static void
+print_section(FILE *stream, const json_t *response, const char *title,
+    const char *member, void (*print)(FILE *stream, const json_t *row))
+{
+	const json_t *row;
+	size_t i;
+
+	fprintf(stream, "\n%s\n", title);
+	json_array_foreach(json_object_get(response, member), i, row)
+		print(stream, row);
+	if (i == 0)
+		usage_paragraph(stream, HEAD_INDENT,
+		    list_none(response, "none"));
+}
+
+/* Return a count of a row, or NULL if no row has any. */
+static json_t *
+get_optional(const json_t *row, const json_t *total, const char *member)
+{
+	return get_count(total, member) > 0 ? json_object_get(row, member) :
+	    NULL;
+}
+
+/* List the models that had requests, the busiest first. */
+static void
+print_models(FILE *stream, const json_t *response)
+{
+	const json_t *total = json_object_get(response, "total"), *row;
+	json_t *rows = json_array();
+	double requests;
+	size_t i, at;
+
+	json_array_foreach(json_object_get(response, "usage"), i, row) {
+		requests = get_count(row, "requests");
+		if (!(requests > 0))
+			continue;
+		for (at = 0; get_count(json_array_get(rows, at), "requests") >=
+		    requests; at++)
+			continue;
+		json_array_insert_new(rows, at, json_pack(
+		    "{s:s, s:f, s:o, s:f, s:O*, s:O*, s:o}",
+		    "model", json_get_text(row, "model"), "requests", requests,
+		    "served", format_share(count_served(row), requests),
+		    "failed", get_count(row, "errors") -
+		    get_count(row, "client_errors"),
+		    "rejected", get_optional(row, total, "client_errors"),
+		    "abandoned", get_optional(row, total, "abandoned"), "share",
+		    format_share(count_served(row), count_served(total))));
+	}
+	fputc('\n', stream);
+	list_rows(stream, &columns_reported_models, rows,
+	    "No requests passed through drover.");
+	list_usage_missing(stream, response);
+	json_decref(rows);
+}
+
+void
+list_report(FILE *stream, const json_t *response)
+{
+	const json_t *total = json_object_get(response, "total"), *fault;
+	size_t plans = json_array_size(json_object_get(response, "plans"));
+	size_t faults, active = 0;
+
+	json_array_foreach(json_object_get(response, "faults"), faults, fault)
+		active += json_get_integer(fault, "end_wall_ms") == 0;
+	fprintf(stream, "The cluster from %s to %s UTC\n",
+	    MINUTE(response, "since_wall_ms"),
+	    MINUTE(response, "until_wall_ms"));
+	fprintf(stream, "%zu fault%s", faults, faults == 1 ? "" : "s");
+	if (active > 0)
+		fprintf(stream, " (%zu still active)", active);
+	fprintf(stream, ", %zu plan%s, %.0f of %.0f requests served\n", plans,
+	    plans == 1 ? "" : "s", count_served(total),
+	    get_count(total, "requests"));
+	print_models(stream, response);
+	print_section(stream, response, "INCIDENTS", "faults", print_fault);
+	print_section(stream, response, "REPAIRS AND OTHER PLANS", "plans",
+	    print_plan);
+}

@@ -1,0 +1,53 @@
+/*
+ * Estimates from the published tables whether a model would fit on a backend,
+ * and which models the server would unload for it; see drover-models(7).
+ */
+#ifndef DROVER_REPLICA_FIT_H
+#define DROVER_REPLICA_FIT_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#include <drover/rows.h>
+
+/* A loaded model needs about this multiple of the size of its files. */
+#define FIT_MEMORY_FACTOR	1.2
+#define FIT_EVICTIONS_MAX	8
+
+enum fit_verdict {
+	FIT_UNKNOWN,
+	FIT_YES,
+	FIT_EVICTS,	/* it fits after other models have been unloaded */
+	FIT_PARTLY,	/* a part of it would run on the CPU */
+	FIT_NO,
+	FIT_NO_DISK
+};
+
+struct fit_query {
+	const char			*model;
+	const struct drover_backend_row	*backend;
+	/* The server unloads models when it needs their memory. */
+	bool				 evicts;
+	/* Return a table's next row, or NULL.  The cursor starts at 0. */
+	const void			*(*next_row)(const void *tables,
+					    enum drover_core_table table,
+					    size_t *cursor);
+	const void			*tables;
+};
+
+struct model_fit {
+	enum fit_verdict	 verdict;
+	/* These are bytes of GPU memory, or else of main memory, or NaN. */
+	double			 needed, free;
+	/* These rows belong to the tables. */
+	const struct drover_model_row *evicted[FIT_EVICTIONS_MAX];
+	size_t			 evicted_count;
+	char			 text[1280];	/* not sanitized */
+};
+
+/* Make the estimate for a model that the backend has not loaded. */
+void	fit_estimate(struct model_fit *fit, const struct fit_query *query);
+/* Return the verdict's name in the management API. */
+const char *fit_verdict_word(enum fit_verdict verdict);
+
+#endif
