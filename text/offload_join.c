@@ -6,6 +6,9 @@
 #include "gpu_use.h"
 #include "lib/hash.h"
 
+/* The columns from this one on also apply to a model that is not loaded. */
+#define LASTING_COLUMN	4
+
 static bool
 find_table(const struct drover_segment *segment, const char *name,
     struct drover_table *table)
@@ -29,9 +32,10 @@ find_columns(struct offload_join *join)
 {
 	static const char *const keys[OFFLOAD_JOIN_KEYS][2] = {
 	    { "name", "model" }, { "backend", "backend" }, { "node", "node" } };
-	/* offload_join_fill() expects the share first. */
+	/* offload_join_fill() depends on this order. */
 	static const char *const appended[OFFLOAD_JOIN_COLUMNS] = {
-	    "gpu_share", "cpu_reason", "cpu_detail", "intended" };
+	    "gpu_share", "cpu_reason", "cpu_detail", "intended", "last_used",
+	    "speed" };
 	const struct drover_table *models = &join->models;
 
 	for (size_t i = 0; i < OFFLOAD_JOIN_KEYS; i++)
@@ -42,10 +46,11 @@ find_columns(struct offload_join *join)
 	for (size_t i = 0; i < OFFLOAD_JOIN_COLUMNS; i++) {
 		if (!find_column(join, &join->offloads, appended[i],
 		    &join->columns[i]))
-			return false;
-		join->columns[i].offset += models->row_bytes;
+			break;
+		join->columns[join->column_count++].offset += models->row_bytes;
 	}
-	return join->columns[0].type == DROVER_TYPE_F64 &&
+	return join->column_count >= LASTING_COLUMN &&
+	    join->columns[0].type == DROVER_TYPE_F64 &&
 	    join->columns[0].width == sizeof(double) &&
 	    find_column(join, models, "state", &join->state) &&
 	    find_column(join, models, "memory", &join->memory) &&
@@ -92,23 +97,27 @@ offload_join_fill(const struct offload_join *join, const void *row,
     void *joined)
 {
 	unsigned char *bytes = joined;
-	const void *offload = NULL;
-	double share = NAN;
-	size_t cursor = 0;
+	bool is_loaded = drover_get_i64(&join->state, row) ==
+	    DROVER_MODEL_STATE_LOADED;
+	size_t cursor = 0, base = join->models.row_bytes;
+	const unsigned char *offload = map_next(&join->rows,
+	    hash_keys(join, join->model_keys, row), &cursor);
+	const struct drover_column *column = join->columns;
+	double value;
 
 	memset(joined, 0, join->row_bytes);
-	memcpy(joined, row, join->models.row_bytes);
-	if (drover_get_i64(&join->state, row) == DROVER_MODEL_STATE_LOADED) {
-		offload = map_next(&join->rows,
-		    hash_keys(join, join->model_keys, row), &cursor);
-		share = gpu_use_derive_share(drover_get_f64(&join->memory, row),
+	memcpy(joined, row, base);
+	for (size_t i = 0; i < join->column_count; i++, column++) {
+		value = i > 0 || !is_loaded ? NAN : gpu_use_derive_share(
+		    drover_get_f64(&join->memory, row),
 		    drover_get_f64(&join->memory_gpu, row));
+		if (offload != NULL && (is_loaded || i >= LASTING_COLUMN))
+			memcpy(bytes + column->offset,
+			    offload + (column->offset - base), column->width);
+		else if (column->type == DROVER_TYPE_F64 &&
+		    column->width == sizeof(value))
+			memcpy(bytes + column->offset, &value, sizeof(value));
 	}
-	if (offload != NULL)
-		memcpy(bytes + join->models.row_bytes, offload,
-		    join->offloads.row_bytes);
-	else
-		memcpy(bytes + join->columns[0].offset, &share, sizeof(share));
 }
 
 void

@@ -14,7 +14,7 @@
 #include "lib/map.h"
 
 #define OFFLOAD_JOIN_KEYS	3
-#define OFFLOAD_JOIN_COLUMNS	4
+#define OFFLOAD_JOIN_COLUMNS	6
 
 struct offload_join {
 	const struct drover_segment *segment;
@@ -24,6 +24,7 @@ struct offload_join {
 	struct drover_column	state, memory, memory_gpu;
 	/* The appended columns, with their offsets in a joined row. */
 	struct drover_column	columns[OFFLOAD_JOIN_COLUMNS];
+	size_t			column_count;	/* fewer in older segments */
 	size_t			row_bytes;	/* of a joined row */
 	struct map		rows;
 };

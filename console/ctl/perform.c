@@ -552,7 +552,7 @@ confirm_plan(struct verb_action *action, json_t *document)
 	/* A plan that has ended otherwise is refused, with the reason. */
 	if (!shows || (json_get_integer(plan, "end_ms") != 0 && !retries))
 		return 0;
-	list_plan(stderr, document);
+	list_plan_briefly(stderr, document);
 	report_cleanup(stderr, document);
 	if (json_get_integer(plan, "group") != 0)
 		fprintf(stderr, "To approve the plans of its whole group, use "

@@ -121,7 +121,8 @@ print_plan(FILE *stream, const json_t *plan)
 
 	list_steps_to_be(stream, json_object_get(plan, "steps"));
 	if (action_text_get_plan_slots(plan, &slots))
-		fprintf(stream, "\nslots: %s\n",
+		fprintf(stream, "\nslots: %s\n(a server that does not report "
+		    "its slots counts as one)\n",
 		    action_text_plan_slots(&slots, text));
 }
 

@@ -265,7 +265,9 @@ report_done(FILE *stream, const struct ctl_options *options, const json_t *body,
 	if (index == 0 && options->call.verb->id == VERB_START)
 		fputs("; if it has just exited, retry when droverctl backends "
 		    "shows it as down", stream);
-	if (index > 0)
+	/* Scripts may read the log index, but it means nothing to people. */
+	if (index > 0 && (!list_is_terminal(stream) ||
+	    json_get_flag(response, "repeated")))
 		fprintf(stream, " (entry %" JSON_INTEGER_FORMAT "%s)", index,
 		    json_get_flag(response, "repeated") ?
 		    ", already applied by an earlier request" : "");

@@ -8,6 +8,7 @@
 #include "lib/spelling.h"
 #include "lib/str.h"
 #include "lib/vec.h"
+#include "replica/model_name.h"
 #include "store/counts_file.h"
 #include "store/series_header.h"
 #include "store/series_traffic.h"
@@ -170,6 +171,44 @@ catalogue_read(const struct graph_place *place)
 	globfree(&found);
 	add_counted(&catalogue, place);
 	return catalogue;
+}
+
+static bool
+is_known_model(const struct graph_place *place, const char *name)
+{
+	struct catalogue catalogue;
+	bool found = false;
+	const char *model;
+
+	ROW_EACH_WITH_DOWN(row, &place->data, model)
+		if (model_name_same(row->name, name))
+			return true;
+	catalogue = catalogue_read(place);
+	for (size_t i = 0; !found && i < catalogue.count; i++) {
+		model = series_traffic_model(catalogue.entries[i].curve.object);
+		found = model != NULL && model_name_same(model, name);
+	}
+	free(catalogue.entries);
+	return found;
+}
+
+const char *
+catalogue_expand_model(const struct graph_place *place, const char *typed,
+    char spec[GRAPH_SPEC_BYTES])
+{
+	struct graph plain = { .count = 0 }, named = { .count = 0 };
+	char diagnostic[GRAPH_SPEC_BYTES];
+
+	if (graph_add(&plain, typed, place->node, diagnostic,
+	    sizeof(diagnostic)) == 0 && (graph_is_model(plain.curves) ||
+	    strcmp(plain.curves[0].node, place->node) == 0 ||
+	    data_node(&place->data, plain.curves[0].node) != NULL))
+		return typed;
+	return str_build(spec, GRAPH_SPEC_BYTES, MODEL_PREFIX "%s",
+	    typed) == 0 && graph_add(&named, spec, place->node, diagnostic,
+	    sizeof(diagnostic)) == 0 && graph_is_model(named.curves) &&
+	    is_known_model(place, series_traffic_model(named.curves->object)) ?
+	    spec : typed;
 }
 
 /* A model's metrics are computed from several files, or by other nodes. */

@@ -92,6 +92,12 @@ struct catalogue {
 struct catalogue catalogue_read(const struct graph_place *place);
 /* Print the name of each recorded metric. Returns 0 or an exit status. */
 int	catalogue_print(const struct graph_place *place, FILE *stream);
+/*
+ * If a metric starts with the name of a known model and has no other meaning,
+ * store it in spec with "model/" in front, and return that.  Else return typed.
+ */
+const char *catalogue_expand_model(const struct graph_place *place,
+	    const char *typed, char spec[GRAPH_SPEC_BYTES]);
 /* Name a similar curve that is recorded. Returns false if there is none. */
 bool	catalogue_suggest(const struct graph_place *place,
 	    const struct graph_curve *curve, char spec[GRAPH_SPEC_BYTES]);

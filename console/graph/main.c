@@ -82,9 +82,10 @@ add_subject(struct graph *graph, const struct graph_options *options,
 	};
 	const char *typed = options->count > 0 ? options->metrics[0] :
 	    options->mode == GRAPH_HEAT_MAP ? "ttft" : "requests";
-	char diagnostic[192], spec[GRAPH_SPEC_BYTES];
+	char diagnostic[192], spec[GRAPH_SPEC_BYTES], model[GRAPH_SPEC_BYTES];
 
-	if (expand_subject(options->mode, typed, spec) != 0)
+	if (expand_subject(options->mode,
+	    catalogue_expand_model(place, typed, model), spec) != 0)
 		fprintf(stderr, "drovergraph: invalid metric \"%s...\": the "
 		    "name is too long\n", CLIP(typed, 40));
 	else if (graph_add(graph, spec, place->node, diagnostic,
@@ -104,13 +105,14 @@ static int
 add_curves(struct graph *graph, const struct graph_options *options,
     const struct graph_place *place)
 {
-	char diagnostic[192];
+	char diagnostic[192], model[GRAPH_SPEC_BYTES];
 	int i;
 
 	if (options->mode != GRAPH_PLAIN)
 		return add_subject(graph, options, place);
 	for (i = 0; i < options->count; i++)
-		if (graph_add(graph, options->metrics[i], place->node,
+		if (graph_add(graph, catalogue_expand_model(place,
+		    options->metrics[i], model), place->node,
 		    diagnostic, sizeof(diagnostic)) != 0) {
 			fprintf(stderr, "drovergraph: %s\n", diagnostic);
 			return GRAPH_EXIT_USAGE;

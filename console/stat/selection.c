@@ -43,7 +43,7 @@ find_column(struct selection_table *to, const struct drover_segment *segment,
 	if (!offload_join_init(&join, segment) ||
 	    join.models.index != to->table.index)
 		return false;
-	for (size_t i = 0; i < OFFLOAD_JOIN_COLUMNS; i++)
+	for (size_t i = 0; i < join.column_count; i++)
 		if (strcmp(join.columns[i].name, name) == 0) {
 			*column = join.columns[i];
 			to->joined = true;

@@ -298,7 +298,7 @@ join_offloads(struct copy *copy, struct offload_join *join,
 	copy->table.row_bytes = (uint32_t)join->row_bytes;
 	memcpy(columns + copy->table.columns, join->columns,
 	    sizeof(join->columns));
-	copy->table.columns += OFFLOAD_JOIN_COLUMNS;
+	copy->table.columns += (uint32_t)join->column_count;
 	return 0;
 }
 

@@ -27,16 +27,17 @@
 static void	core_poll_soon(void *context);
 
 static void
-publish_event(struct core *core, enum event_id id, const char *object,
-    const char *text, bool members)
+publish_event(struct core *core, enum event_id id,
+    enum drover_severity severity, const char *object, const char *text,
+    bool members)
 {
 	struct drover_event event;
 
-	if (event_kind(id)->severity >= DROVER_SEVERITY_WARNING)
+	if (severity >= DROVER_SEVERITY_WARNING)
 		log_warnx("%s %s: %s", event_kind(id)->kind, object, text);
 	else
 		log_info("%s %s: %s", event_kind(id)->kind, object, text);
-	publisher_event(&core->publisher, id, object, text,
+	publisher_event(&core->publisher, id, severity, object, text,
 	    clock_ns(CLOCK_REALTIME), &event);
 	cluster_report_event(&core->cluster, &event, members);
 }
@@ -45,7 +46,8 @@ static void
 emit_event(void *context, enum event_id id, const char *object,
     const char *text)
 {
-	publish_event(context, id, object, text, true);
+	publish_event(context, id, event_kind(id)->severity, object, text,
+	    true);
 }
 
 /*
@@ -53,10 +55,17 @@ emit_event(void *context, enum event_id id, const char *object,
  * itself, so they are forwarded only to non-member nodes.
  */
 static void
+emit_graded(void *context, enum event_id id, enum drover_severity severity,
+    const char *object, const char *text)
+{
+	publish_event(context, id, severity, object, text, false);
+}
+
+static void
 emit_applied(void *context, enum event_id id, const char *object,
     const char *text)
 {
-	publish_event(context, id, object, text, false);
+	emit_graded(context, id, event_kind(id)->severity, object, text);
 }
 
 static void
@@ -684,7 +693,8 @@ core_run(const struct child_options *options, struct config *config,
 	core.config = config;
 	core.sink.emit = emit_event;
 	core.sink.context = &core;
-	core.applied_sink = (struct event_sink){ emit_applied, &core };
+	core.applied_sink = (struct event_sink){ emit_applied, &core,
+		emit_graded };
 	error = uv_loop_init(&core.loop);
 	if (error != 0)
 		fatal(CHILD_EXIT_OUTPUT, "cannot create the event loop: %s",

@@ -112,13 +112,11 @@ planner_explain(const struct planner_input *asked, struct planner_plan *plan)
 	    arm->strategy->number)->needs == STRATEGY_NEEDS_RESTART)
 		str_fmt(owner, sizeof(owner), " through a hook");
 	str_fmt(plan->reason, sizeof(plan->reason),
-	    "%s of %s%s%s: %s%s; estimated success rate %.0f%%, cost %lld "
-	    "slot-second%s%s%s", kind == NULL ? "?" : kind->name, fault->target,
+	    "%s of %s%s%s: %s%s; estimated success rate %.0f%%%s%s",
+	    kind == NULL ? "?" : kind->name, fault->target,
 	    fault->device[0] != '\0' ? " " : "", fault->device,
 	    arm->strategy->help, owner, 100 * (double)arm->arm.a_milli /
-	    (double)(arm->arm.a_milli + arm->arm.b_milli),
-	    (long long)arm->arm.cost_slot_s,
-	    arm->arm.cost_slot_s == 1 ? "" : "s", plan->explores ?
+	    (double)(arm->arm.a_milli + arm->arm.b_milli), plan->explores ?
 	    "; chosen at random to measure its success rate" : "",
 	    planner_overrides_stop(asked, arm->strategy->number) ?
 	    "; it was stopped on purpose, so the plan needs approval" :

@@ -61,7 +61,7 @@ ignore_change(void *context)
 static void
 open_server(struct server *server, const char *name, int usual)
 {
-	static const struct event_sink sink = { ignore_event, NULL };
+	static const struct event_sink sink = { ignore_event, NULL, NULL };
 	struct shared *shared = &server->node.own;
 
 	node_make(&server->node);

@@ -181,9 +181,7 @@ key_guard(const json_t *plan, char text[LINE_BYTES])
 		str_fmt(text, LINE_BYTES, "stopped after a failure, until "
 		    "this approval");
 	else
-		str_fmt(text, LINE_BYTES, "%s (%s)",
-		    CLIP(json_get_text(plan, "guard_reason"), 256),
-		    CLIP(guard, 32));
+		str_clip(text, LINE_BYTES, json_get_text(plan, "guard_reason"));
 }
 
 static void

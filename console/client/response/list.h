@@ -79,6 +79,8 @@ const char *list_word(const json_t *object, const char *member,
 
 /* Print the response of /plans/:name. */
 void	list_plan(FILE *stream, const json_t *response);
+/* Print only what an operator needs in order to approve the plan. */
+void	list_plan_briefly(FILE *stream, const json_t *response);
 /* Print the guard that blocks a plan, if any. */
 void	list_plan_guard(FILE *stream, const json_t *plan);
 /* Print the strategies that were considered for a plan. */

@@ -50,8 +50,7 @@ list_impact(FILE *stream, const json_t *object)
 }
 
 static void
-print_head(FILE *stream, const json_t *response, const json_t *plan,
-    const json_t *why)
+print_head(FILE *stream, const json_t *plan)
 {
 	char a[LIST_WORD_BYTES];
 
@@ -79,6 +78,15 @@ print_head(FILE *stream, const json_t *response, const json_t *plan,
 		    "fault"), list_word(plan, "class", a),
 		    LIST_WORD(plan, "mode"), LIST_WORD(plan, "policy"));
 	fprintf(stream, "%s\n", list_word(plan, "proposer", a));
+	if (json_is_false(json_object_get(plan, "undoable")) &&
+	    strcmp(json_get_text(plan, "state"), "succeeded") == 0)
+		fputs("the plan has nothing to undo\n", stream);
+}
+
+static void
+print_estimates(FILE *stream, const json_t *response, const json_t *plan,
+    const json_t *why)
+{
 	print_risk(stream, plan, why);
 	fprintf(stream, "estimated cost: %" JSON_INTEGER_FORMAT
 	    " slot-second%s (request slots out of service x seconds)\n"
@@ -89,7 +97,7 @@ print_head(FILE *stream, const json_t *response, const json_t *plan,
 	    json_get_integer(plan, "gain_slot_s"));
 	list_impact(stream, response);
 	list_plan_guard(stream, plan);
-	fprintf(stream, "hash %s\n\n", list_word(plan, "hash", a));
+	fprintf(stream, "hash %s\n\n", LIST_WORD(plan, "hash"));
 }
 
 void
@@ -145,7 +153,8 @@ list_plan(FILE *stream, const json_t *response)
 	const char *text = json_get_string(plan, "why");
 	json_t *why = text == NULL ? NULL : json_loads(text, 0, NULL);
 
-	print_head(stream, response, plan, why);
+	print_head(stream, plan);
+	print_estimates(stream, response, plan, why);
 	list_steps(stream, json_object_get(response, "steps"));
 	fputc('\n', stream);
 	if (why != NULL) {
@@ -156,6 +165,20 @@ list_plan(FILE *stream, const json_t *response)
 	    json_object_get(response, "approvals"),
 	    "no approvals yet");
 	json_decref(why);
+}
+
+void
+list_plan_briefly(FILE *stream, const json_t *response)
+{
+	json_t *plan = json_array_get(json_object_get(response, "plans"), 0);
+
+	print_head(stream, plan);
+	print_risk(stream, plan, NULL);
+	list_impact(stream, response);
+	list_plan_guard(stream, plan);
+	fputc('\n', stream);
+	list_steps(stream, json_object_get(response, "steps"));
+	fputc('\n', stream);
 }
 
 void

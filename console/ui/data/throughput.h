@@ -3,7 +3,7 @@
 #define DROVER_UI_THROUGHPUT_H
 
 /*
- * The backends and the routers measure over different periods, so a smaller
+ * The backends and the routers count at slightly different times, so a smaller
  * ratio between their rates is no sign of clients that bypass the routers.
  */
 #define DIRECT_RATIO	1.25

@@ -207,6 +207,19 @@ add_curve(struct graph *graph, const struct graph_curve *like,
 	return 0;
 }
 
+/* "vram" stands for the use of GPU memory, whose name depends on the object. */
+static const char *
+expand_metric(const char *object, const char *metric)
+{
+	if (strcasecmp(metric, "vram") != 0)
+		return metric;
+	if (str_has_prefix(object, "gpu/"))
+		return "used";
+	if (str_has_prefix(object, "backend/"))
+		return "memory_gpu";
+	return strcmp(object, "node") == 0 ? "gpu_memory_used" : metric;
+}
+
 int
 graph_add(struct graph *graph, const char *spec, const char *node,
     char *diagnostic, size_t size)
@@ -232,6 +245,7 @@ graph_add(struct graph *graph, const char *spec, const char *node,
 	if (expand_backend_name(text) != 0)
 		return report_long_name(spec, diagnostic, size);
 	split_spec(text, &node, &object, &metric);
+	metric = expand_metric(object, metric);
 	if (name_curve(&curve, node, object) != 0)
 		return report_long_name(spec, diagnostic, size);
 	for (i = 0; i < ARRAY_SIZE(usual_curves); i++)

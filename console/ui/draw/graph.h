@@ -301,7 +301,8 @@ void	graph_figures(const struct graph *graph, int curve,
 	    struct graph_figure figures[GRAPH_FIGURES]);
 /* Format a span of time, such as the step of a curve. */
 void	graph_format_span(int64_t seconds, char text[24]);
-/* Like format_short(), but never round a value to zero. */
+#define GRAPH_FIGURE_COLUMNS	7
+/* Like format_short(), but keep two significant digits if they fit. */
 const char *graph_format(char text[FORMAT_BYTES], double value, enum unit unit);
 
 /* The following functions implement the keys of the Graphs screen. */

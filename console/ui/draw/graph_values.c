@@ -207,17 +207,24 @@ graph_figures(const struct graph *graph, int curve,
 const char *
 graph_format(char text[FORMAT_BYTES], double value, enum unit unit)
 {
+	const char *symbol = unit == UNIT_ms ? "ms" : unit == UNIT_us ? "us" :
+	    unit == UNIT_ns ? "ns" : NULL;
 	char rounded[FORMAT_BYTES], *suffix;
+	double shown = strtod(format_short(rounded, value, unit), &suffix);
+	/* A short time is shown in a smaller unit, which keeps its digits. */
+	bool is_coarse = symbol != NULL ? shown == 0 : fabs(value) < 1 ||
+	    (fabs(value) < 10 && strchr(rounded, '.') == NULL);
 
-	format_short(rounded, value, unit);
+	str_clip(text, FORMAT_BYTES, rounded);
 	/* A mean of flags or bits has no meaningful digits. */
-	if (value == 0 || unit == UNIT_bits || strtod(rounded, &suffix) != 0 ||
-	    suffix == rounded)
-		str_clip(text, FORMAT_BYTES, rounded);
-	else
-		str_fmt(text, FORMAT_BYTES, "%.1g%s", value,
-		    CLIP(unit == UNIT_ms ? "ms" : unit == UNIT_us ? "us" :
-		    unit == UNIT_ns ? "ns" : suffix, 4));
+	if (value == 0 || unit == UNIT_bits || suffix == rounded || !is_coarse)
+		return text;
+	for (int digits = 2; digits > 0; digits--) {
+		str_fmt(text, FORMAT_BYTES, "%.*g%s", digits, value,
+		    CLIP(symbol != NULL ? symbol : suffix, 4));
+		if (strlen(text) <= GRAPH_FIGURE_COLUMNS)
+			break;
+	}
 	return text;
 }
 

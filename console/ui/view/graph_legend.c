@@ -17,9 +17,9 @@ draw_figure(struct grid *grid, int y, int x, const struct graph_figure *figure,
 {
 	x += 1 + MAX(grid_rest(grid, y, x, ROLE_DIM, figure->title),
 	    title_width);
-	grid_text(grid, y, x, 7, ROLE_TEXT, graph_format(FORMAT_BUFFER,
-	    figure->value, figure->unit));
-	return x + 8;
+	grid_text(grid, y, x, GRAPH_FIGURE_COLUMNS, ROLE_TEXT,
+	    graph_format(FORMAT_BUFFER, figure->value, figure->unit));
+	return x + GRAPH_FIGURE_COLUMNS + 1;
 }
 
 static const char *

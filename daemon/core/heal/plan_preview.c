@@ -139,7 +139,8 @@ plan_preview_rollback(const struct cluster_state *state, int64_t id,
 
 	if (strategy == NULL || changes->result.reply != REPLY_OK)
 		return notes;
-	if (!rollback_has_effect(state, plan))
+	if (plan->state == PLAN_STATE_SUCCEEDED &&
+	    !rollback_has_effect(state, plan))
 		(void)json_array_append_new(notes,
 		    json_string("the plan has nothing to undo"));
 	for (n = 0; !strategy->undo &&

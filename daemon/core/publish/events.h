@@ -28,6 +28,10 @@ struct event_sink {
 	void	(*emit)(void *context, enum event_id id, const char *object,
 		    const char *text);
 	void	*context;
+	/* Like emit, but with the severity of a fault.  This may be NULL. */
+	void	(*emit_graded)(void *context, enum event_id id,
+		    enum drover_severity severity, const char *object,
+		    const char *text);
 };
 
 void	event_emit(const struct event_sink *sink, enum event_id id,

@@ -343,14 +343,14 @@ replace_invalid_utf8(char *text)
 
 void
 publisher_event(struct publisher *publisher, enum event_id id,
-    const char *object, const char *text, int64_t wall_ns,
-    struct drover_event *event)
+    enum drover_severity severity, const char *object, const char *text,
+    int64_t wall_ns, struct drover_event *event)
 {
 	const struct event_kind *kind = event_kind(id);
 
 	memset(event, 0, sizeof(*event));
 	event->time_ns = wall_ns;
-	event->severity = kind->severity;
+	event->severity = severity;
 	str_set(event->node, sizeof(event->node), publisher->node);
 	str_set(event->kind, sizeof(event->kind), kind->kind);
 	str_clip(event->object, sizeof(event->object), object);

@@ -53,8 +53,8 @@ uint32_t publisher_left_out(const struct publisher *publisher,
 void	publisher_heartbeat(struct publisher *publisher);
 /* Append an event to the ring immediately, and store a copy in *event. */
 void	publisher_event(struct publisher *publisher, enum event_id id,
-	    const char *object, const char *text, int64_t wall_ns,
-	    struct drover_event *event);
+	    enum drover_severity severity, const char *object, const char *text,
+	    int64_t wall_ns, struct drover_event *event);
 /* Append an event from another node, unchanged. */
 void	publisher_foreign(struct publisher *publisher,
 	    struct drover_event *event);

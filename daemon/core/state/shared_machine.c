@@ -258,7 +258,7 @@ report_action(struct shared *shared, const struct entry *entry,
 /* Emit a fault or plan event.  Only automatic ones are rate-limited. */
 static void
 emit_limited(struct shared *shared, const struct entry *entry, enum event_id id,
-    const char *object, const char *text)
+    enum drover_severity severity, const char *object, const char *text)
 {
 	const struct event_sink *sink = shared->applied_sink;
 	int64_t now_ms = shared->changes.meta.cluster_ms;
@@ -267,12 +267,17 @@ emit_limited(struct shared *shared, const struct entry *entry, enum event_id id,
 		shared->window_end_ms = now_ms + WINDOW_MS;
 		shared->window_events = 0;
 	}
-	if (entry->caller.via != VIA_SYSTEM ||
-	    ++shared->window_events <= WINDOW_EVENTS)
+	if (entry->caller.via == VIA_SYSTEM &&
+	    ++shared->window_events > WINDOW_EVENTS) {
+		if (shared->window_events == WINDOW_EVENTS + 1)
+			event_emit(sink, EVENT_FAULT_STORM, "faults",
+			    "too many fault and plan events; omitting them for "
+			    "up to a minute");
+	} else if (sink->emit_graded != NULL) {
+		sink->emit_graded(sink->context, id, severity, object, text);
+	} else {
 		sink->emit(sink->context, id, object, text);
-	else if (shared->window_events == WINDOW_EVENTS + 1)
-		event_emit(sink, EVENT_FAULT_STORM, "faults", "too many fault "
-		    "and plan events; omitting them for up to a minute");
+	}
 }
 
 /* Return true if this occurrence of the fault is confirmed and not over. */
@@ -314,7 +319,8 @@ report_fault(struct shared *shared, const struct entry *entry,
 	    fault_kind_find((unsigned int)fault->class)->name, fault->target,
 	    fault->device[0] != '\0' ? " " : "", fault->device,
 	    shown[0] != '\0' ? ": " : "", shown);
-	emit_limited(shared, entry, id, object, text);
+	emit_limited(shared, entry, id, id == EVENT_FAULT_RESOLVED ?
+	    event_kind(id)->severity : fault->severity, object, text);
 }
 
 /* Emit a plan event.  "who" is the operator or policy that decided, or "". */
@@ -335,7 +341,7 @@ emit_plan(struct shared *shared, const struct entry *entry,
 	    strchr(event_kind(id)->kind, '.') + 1, *who != '\0' ? " by " : "",
 	    who, strategy_find((unsigned int)plan->strategy)->name,
 	    plan->target, *why != '\0' ? ": " : "", why);
-	emit_limited(shared, entry, id, object, text);
+	emit_limited(shared, entry, id, event_kind(id)->severity, object, text);
 }
 
 static void

@@ -294,6 +294,7 @@ fixture_event(struct fixture *fixture, const char *text)
 	struct drover_event event;
 
 	publisher_event(&fixture->publisher, EVENT_CONFIG_RELOAD,
+	    DROVER_SEVERITY_INFO,
 	    "node/test", text, 1000000000, &event);
 }
 

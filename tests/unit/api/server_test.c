@@ -76,6 +76,7 @@ every_resource_responds(void)
 		    strstr(route->pattern, "/history") != NULL ||
 		    strstr(route->pattern, "/logs/") != NULL ||
 		    strstr(route->pattern, "/usage") != NULL ||
+		    strstr(route->pattern, "/report") != NULL ||
 		    strstr(route->pattern, "/notify") != NULL ||
 		    strstr(route->pattern, "/policies") != NULL ||
 		    strstr(route->pattern, "/placements") != NULL ||

@@ -1,7 +1,8 @@
 foreach(subject authority backends conditions copies feed findings names notices pager
 		healer_clean policies processes
 		reload replicas roster router scrub share silence summary table_image
-		exit_history headline long_text router_faults traffic)
+		exit_history headline long_text router_faults traffic
+		deferred replica_past throughput)
 	drover_unit_test(core-${subject} SOURCES ${subject}_test.c
 		LIBS drover-core-parts)
 endforeach()

@@ -66,7 +66,7 @@ starting_server_not_reported_down(void)
 	    .sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
 	socklen_t length = sizeof(address);
 	int down = 0, fd = socket(AF_INET, SOCK_STREAM, 0);
-	struct event_sink sink = { count_down, &down };
+	struct event_sink sink = { count_down, &down, NULL };
 	struct config_errors errors = { 0 };
 	struct backends backends;
 	struct config *config;

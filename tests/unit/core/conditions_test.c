@@ -33,7 +33,7 @@ remember(void *context, enum event_id id, const char *object,
 	last.count++;
 }
 
-static const struct event_sink sink = { remember, NULL };
+static const struct event_sink sink = { remember, NULL, NULL };
 
 static struct sample
 quiet_sample(int64_t second)

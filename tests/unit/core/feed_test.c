@@ -298,7 +298,8 @@ old_events_are_not_recorded_again(void)
 
 	begin();
 	for (int i = 1; i <= 3 * FLIGHT_EVENTS; i++)
-		publisher_event(&publisher, EVENT_NIC_UP, "nic/eth0", "up", i,
+		publisher_event(&publisher, EVENT_NIC_UP,
+		    DROVER_SEVERITY_INFO, "nic/eth0", "up", i,
 		    &event);
 	publish();
 	CU_ASSERT_EQUAL(image->events[(image->event_count - 1) %

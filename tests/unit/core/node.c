@@ -125,7 +125,7 @@ void
 node_start(struct node *node)
 {
 	node->event_count = node->changed = 0;
-	node->sink = (struct event_sink){ emit, node };
+	node->sink = (struct event_sink){ emit, node, NULL };
 	if (uv_loop_init(&node->loop) != 0 ||
 	    uv_timer_init(&node->loop, &node->deadline) != 0)
 		abort();

@@ -254,7 +254,8 @@ events_are_valid_utf8(void)
 	struct drover_event event;
 
 	begin();
-	publisher_event(&publisher, EVENT_NIC_UP, "nic/\xc3",
+	publisher_event(&publisher, EVENT_NIC_UP,
+	    DROVER_SEVERITY_INFO, "nic/\xc3",
 	    "caf\xc3\xa9\t\xe2\x82 is up", 1, &event);
 	CU_ASSERT_STRING_EQUAL(event.object, "nic/?");
 	CU_ASSERT_STRING_EQUAL(event.text, "caf\xc3\xa9\t?? is up");

@@ -341,7 +341,7 @@ put_left(uint32_t slot, const char *node)
 static void
 requests_left_by_late_drain_reported_once(void)
 {
-	const struct event_sink sink = { hear, NULL };
+	const struct event_sink sink = { hear, NULL, NULL };
 	struct drover_node_row node = { .name = "n1", .drain_index = 7,
 		.drain = DROVER_NODE_DRAIN_RUNNING };
 	int64_t index = 0;

@@ -75,7 +75,7 @@ open_server(int number)
 
 	server->forgotten[0] = '\0';
 	server->changed = server->holds = 0;
-	server->sink = (struct event_sink){ emit, server };
+	server->sink = (struct event_sink){ emit, server, NULL };
 	server->shared = (struct shared){
 		.loop = &loop, .directory = server->node.directory,
 		.node = server->name, .sink = &server->sink,

@@ -1,1 +1,2 @@
 drover_unit_test(replica-index SOURCES index_test.c LIBS drover-replica)
+drover_unit_test(replica-fit SOURCES fit_test.c LIBS drover-replica m)

@@ -10,6 +10,7 @@ static int64_t image_ms;	/* since START_MS */
 static struct {
 	double	requests, missed_s, first_tokens;
 	int64_t	from_ms, to_ms;
+	double	token_rate;
 } reported;
 
 static void
@@ -58,6 +59,8 @@ record_increase(void *context, const struct counts_increase *increase)
 		reported.missed_s += increase->values[COUNTER_MISSED];
 	} else if (increase->part == COUNTS_COUNTERS) {
 		reported.requests += increase->values[COUNTER_REQUESTS];
+		reported.token_rate += 1000 * increase->values[COUNTER_TOKENS] /
+		    (double)(increase->to_ms - increase->from_ms);
 		reported.from_ms = increase->from_ms - START_MS;
 		reported.to_ms = increase->to_ms - START_MS;
 	} else {
@@ -107,6 +110,19 @@ second_image(void)
 	traffic->requests = 13;
 	traffic->updated = time_ns(4000);
 	image_ms = 5000;
+}
+
+/* An image can have two of the router's updates, and the one before it none. */
+static void
+steady_stream_has_no_peak(void)
+{
+	second_image();
+	(void)reported_requests();
+	traffic->tokens = 100;
+	traffic->updated = time_ns(6000);
+	image_ms = 6010;
+	(void)reported_requests();
+	CHECK(50, reported.token_rate);
 }
 
 static void
@@ -367,6 +383,7 @@ const struct suite_test counts_tests[] = {
 	    only_recent_counting_starts_from_zero },
 	{ "an increase is dated by its router",
 	    increase_is_dated_by_its_router },
+	{ "a steady stream has no peak", steady_stream_has_no_peak },
 	{ "a forgotten row is not counted again",
 	    forgotten_row_is_not_counted_again },
 	{ "the rates of an older router are counted",

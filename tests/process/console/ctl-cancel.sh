@@ -1,0 +1,73 @@
+#!/bin/bash
+# An operator cancels requests on either node, wherever they wait or run.  The
+# cluster's report and the audit log then agree with what the clients received.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/cluster-library.sh"
+
+# shellcheck disable=SC2034 # for cluster-library.sh
+routers=yes seat=--plain
+mock_server ollama ollama 0 m loaded=1 slots=1 token_time=0.05
+found_cluster
+join_node n2 "backends: [{name: o, url: \"$mock_url\", slots: 1}]"
+for node in n1 n2; do
+	await 30 "the model at $node" output_has '"m:latest' \
+	    curl -sSf "$(router_of $node)/api/tags"
+done
+
+# send NAME NODE ID [TOKENS]: write the response and its status to NAME.log.
+send() {
+	start "$1" curl -sSN -w '\nstatus %{http_code}\n' -H "X-Request-Id: $3" \
+	    "$(router_of "$2")/api/generate" -d '{"model": "m", "prompt": "hi",
+	    "options": {"num_predict": '"${4:-9000}"'}}'
+}
+# await_state ID STATE
+await_state() {
+	await 30 "$1 to be $2" has n1 requests \
+	    "any(.requests[]; .id == \"$1\" and .state == \"$2\")"
+}
+# await_cancellation NAME STATUS
+await_cancellation() {
+	await 30 "status $2 for $1" grep -q "^status $2" "$work/$1.log"
+	grep -q '"error".*an operator cancelled the request' "$work/$1.log" ||
+	    fail "the client $1 was not told why"
+}
+
+send stream n1 stream
+await 30 "the stream to start" grep -q response "$work/stream.log"
+send local n2 'a/b+c='
+send remote n1 remote
+await_state stream running
+await_state 'a/b+c=' waiting
+await_state remote waiting
+
+output_has 'would succeed' ctl n1 cancel stream --preview ||
+    fail "the preview fails"
+ctl n1 cancel 'a/b+c=' -r 'sent by mistake' >/dev/null
+ctl n2 cancel remote --request once >/dev/null
+await_cancellation local 499
+await_cancellation remote 499
+! grep -q ^status "$work/stream.log" || fail "the wrong request has ended"
+
+# The slot becomes free, and a later request with a cancelled ID is served.
+send again n1 remote 3
+ctl n2 cancel stream >/dev/null
+await_cancellation stream 200
+await 30 "the next request" grep -q '"done":true' "$work/again.log"
+await_state stream cancelled
+await_state remote 'done'
+output_has 'already applied' ctl n2 cancel remote --request once ||
+    fail "a retry is not recognized"
+
+is_refused() {
+	ask n1 "requests/$1/cancel" --json '{}' | jq -e '.reply.number == 4034'
+}
+for id in stream unknown a%20b; do
+	await 30 "the refusal of $id" is_refused $id
+done
+has n1 audit '[.audit[] | select(.verb == "request.cancel") |
+    [.object, .old, .note]] | sort == [
+    ["request/a/b+c=", "n2", "sent by mistake"],
+    ["request/remote", "n1", ""], ["request/stream", "n1", ""]]' ||
+    fail "the audit log is wrong: $(ctl n1 audit)"
+has n1 routes 'all(.routes[]; .failures == 0)' || fail "the backend was blamed"
+await 30 "the report" output_has '^m  *4  *50%  *0  *2  *100%' ctl n2 report
