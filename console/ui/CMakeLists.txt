@@ -9,17 +9,17 @@ add_library(drover-ui STATIC
 	data/foreseen.c data/lookup.c
 	data/manual.c data/fetch.c data/fetch_decode.c data/recent.c
 	data/ui_data.c data/rates.c data/serving.c
-	data/source.c data/source_api.c data/trend.c
+	data/source.c data/source_api.c data/trend.c data/residence.c
 
 	status/backend_acts.c status/cluster_health.c status/drain.c
 	status/faults.c status/groups.c status/hurdles.c status/members.c
 	status/node_health.c status/plans.c status/quorum.c
-	status/sections.c
+	status/sections.c status/clients.c status/gpus.c status/model_notes.c
 
 	state/command_table.c state/flow.c state/flow_answer.c
 	state/flow_decision.c state/flow_lines.c state/flow_log.c state/flow_verb.c
 	state/fault_state.c state/list.c state/outlook_state.c
-	state/past.c state/roll.c state/ui.c
+	state/gpu_history.c state/past.c state/roll.c state/ui.c
 
 	view/flow_about.c view/frame.c view/head.c view/keys.c view/mark_row.c
 	view/node_columns.c view/node_detail.c view/node_place.c view/peer_rows.c
@@ -32,14 +32,16 @@ add_library(drover-ui STATIC
 	view/view_predictions.c view/view_request.c view/view_requests.c
 	view/view_usage.c view/graph_cells.c view/graph_legend.c
 	view/view_fault.c view/fault_affected.c view/fault_charts.c
-	view/fault_plan.c
+	view/fault_plan.c view/tabs.c view/view_more.c view/search.c
+	view/view_gpus.c view/gpu_card.c view/model_sheet.c view/model_detail.c
+	view/hurdle_rows.c view/overview_activity.c
 	view/view_overview.c view/overview_attention.c view/overview_charts.c
 	view/overview_gpus.c view/overview_groups.c view/overview_models.c
 
 	input/act.c input/chooser.c input/command.c input/complete.c
 	input/loop.c input/loop_outlook.c input/loop_past.c input/loop_visit.c
 	input/loop_graph.c input/paste.c input/prompt.c input/settings.c
-	input/verb_line.c)
+	input/verb_key.c input/verb_line.c)
 target_include_directories(drover-ui PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(drover-ui PUBLIC drover-answer drover-client
 	drover-detect drover-flight drover-history drover-recorder-client

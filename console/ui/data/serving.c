@@ -450,6 +450,16 @@ note_wanted(struct ui_serving *serving, const struct ui_data *data)
 }
 
 static void
+note_residences(struct ui_serving *serving, const struct ui_data *data)
+{
+	struct model_summary *served;
+
+	ROW_EACH_WITH_DOWN(row, data, model)
+		if ((served = find_model(serving, row->name)) != NULL)
+			residence_add(&served->residence, data, row);
+}
+
+static void
 note_totals(struct ui_serving *serving)
 {
 	struct model_summary *served, *total = &serving->total;
@@ -549,6 +559,7 @@ serving_note(struct ui_serving *serving, const struct ui_data *data)
 	note_failures(serving, data);
 	combine_latencies(serving, data);
 	note_wanted(serving, data);
+	note_residences(serving, data);
 	note_totals(serving);
 	note_keys(serving, data);
 	note_usage(serving, data);

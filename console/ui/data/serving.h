@@ -12,6 +12,7 @@
 
 #include <drover/rows.h>
 
+#include "data/residence.h"
 #include "replica/model_name.h"
 #include "text/gpu_use.h"
 
@@ -123,6 +124,7 @@ struct model_summary {
 	int		timed;		/* routers that contribute to it */
 	double		ttft_weight;	/* total weights of the two means */
 	double		tpot_weight;
+	struct residence residence;
 	/* The replica that is furthest from the GPU; unwanted ones first. */
 	struct gpu_use	gpu;
 };

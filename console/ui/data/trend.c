@@ -195,6 +195,19 @@ compute_top(const struct ui_trend *trend, int metric, int64_t first)
 	return min == top ? 2.1 * top : top;
 }
 
+bool
+trend_varies(const struct ui_trend *trend, enum node_metric metric)
+{
+	double min = INFINITY, max = -INFINITY;
+
+	for (int i = 0; trend != NULL && i < TREND_STEPS; i++) {
+		min = fmin(min, trend->value[metric][i]);
+		max = fmax(max, trend->value[metric][i]);
+	}
+	/* The means of a constant differ by their rounding errors. */
+	return max - min > 1e-5 * fabs(max);
+}
+
 /* Return 0 for a gap, or a height from 1 to "levels". */
 static int
 compute_level(double value, double top, int levels)

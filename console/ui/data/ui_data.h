@@ -80,6 +80,8 @@ bool	trend_note(struct trends *trends, uint64_t node,
 	    const struct drover_node_row *row);
 void	trends_release(struct trends *trends);
 
+/* Return true if a metric has changed lately.  "trend" may be NULL. */
+bool	trend_varies(const struct ui_trend *trend, enum node_metric metric);
 /* Draw the latest values of a metric as a sparkline, leaving gaps blank. */
 void	trend_draw(const struct ui_trend *trend, enum node_metric metric,
 	    struct grid *grid, int y, int x, int columns);

@@ -10,7 +10,9 @@
 #include "lib/str.h"
 #include "text.h"
 
-#define LINE_BYTES	512
+#define LINE_BYTES	2048
+/* A longer word that starts with a digit is a name, such as an address. */
+#define NUMBER_BYTES	8
 
 static const struct {
 	uint32_t	code;
@@ -108,6 +110,16 @@ grid_glyph(struct grid *grid, int y, int x, enum role role, enum glyph glyph)
 	return 1;
 }
 
+/* Return the length of the number at the start of a word, or 0. */
+static int
+measure_number(const char *word)
+{
+	size_t length = strcspn(word, " ,;)");
+
+	return isdigit((unsigned char)*word) && length <= NUMBER_BYTES ?
+	    (int)length : 0;
+}
+
 int
 grid_text(struct grid *grid, int y, int x, int columns, enum role role,
     const char *text)
@@ -115,13 +127,19 @@ grid_text(struct grid *grid, int y, int x, int columns, enum role role,
 	bool ascii = grid->mode == GLYPH_MODE_ASCII;
 	bool cut = text_columns(text, ascii) > columns;
 	int used = 0, capacity = cut ? columns - 1 : columns;
-	uint32_t code;
+	uint32_t code = ' ';
 
 	if (columns <= 0)
 		return 0;
-	while ((code = text_next(&text)) != 0) {
-		int wide = text_columns_of(code, ascii);
+	while (*text != '\0') {
+		int wide;
 
+		/* The first digits of a number would read as another number. */
+		if (cut && (code == ' ' || code == '(') &&
+		    used + measure_number(text) > capacity)
+			break;
+		code = text_next(&text);
+		wide = text_columns_of(code, ascii);
 		if (used + wide > capacity)
 			break;
 		if (wide == 2)
@@ -278,21 +296,38 @@ grid_fit(const char *text, int columns, bool ascii)
 }
 
 int
+grid_count_rows(const char *text, int columns)
+{
+	int rows = 0, bytes;
+
+	for (; (bytes = grid_fit(text, columns, false)) > 0; rows++)
+		text += (size_t)bytes + strspn(text + bytes, " ");
+	return rows;
+}
+
+int
 grid_wrapped(struct grid *grid, int y, int rows, enum role role,
     const char *text)
+{
+	return grid_paragraph(grid, y, 0, rows, grid->width, role, text);
+}
+
+int
+grid_paragraph(struct grid *grid, int y, int x, int rows, int columns,
+    enum role role, const char *text)
 {
 	bool ascii = grid->mode == GLYPH_MODE_ASCII;
 	char line[LINE_BYTES];
 	int bytes, row;
 
 	for (row = 0; row < rows && *text != '\0'; row++) {
-		bytes = grid_fit(text, grid->width, ascii);
+		bytes = grid_fit(text, columns, ascii);
 		if (bytes == 0)
 			break;
 		/* Give the last row all the rest, so it ends in an ellipsis. */
 		str_fmt(line, sizeof(line), "%.*s", row + 1 < rows ? bytes :
 		    (int)sizeof(line) - 1, text);
-		grid_text(grid, y + row, 0, grid->width, role, line);
+		grid_text(grid, y + row, x, columns, role, line);
 		text += bytes;
 		text += strspn(text, " ");
 	}

@@ -62,7 +62,7 @@ void	grid_clear(struct grid *grid);
 
 /*
  * Draw text at column x, at most "columns" wide. Longer text ends in an
- * ellipsis. Returns the number of columns used.
+ * ellipsis, but never within a number. Returns the number of columns used.
  */
 int	grid_text(struct grid *grid, int y, int x, int columns,
 	    enum role role, const char *text);
@@ -73,6 +73,11 @@ int	grid_rest(struct grid *grid, int y, int x, enum role role,
  * Return how many bytes fit in "columns", breaking between words if possible.
  */
 int	grid_fit(const char *text, int columns, bool ascii);
+/* Return the number of rows that a text takes when it is word-wrapped. */
+int	grid_count_rows(const char *text, int columns);
+/* Like grid_wrapped(), but in so many columns from x. */
+int	grid_paragraph(struct grid *grid, int y, int x, int rows, int columns,
+	    enum role role, const char *text);
 /* Draw word-wrapped text on up to "rows" rows. Returns the number used. */
 int	grid_wrapped(struct grid *grid, int y, int rows, enum role role,
 	    const char *text);

@@ -22,36 +22,6 @@ is_scrolling(const struct ui *ui)
 	return views[ui->screen]->scrolls;
 }
 
-void
-act_find(struct ui *ui, const struct ui_data *data, bool from_here)
-{
-	struct ui_list *list = current_list(ui);
-	int at = is_scrolling(ui) ? list->top : MAX(list->cursor, 0), i, line;
-	char text[512];
-
-	/* The last page cannot scroll, so its matches are visible already. */
-	if (is_scrolling(ui) && !from_here && at >= list->count - list->page)
-		at = list->count - 1;
-	for (i = from_here ? 0 : 1; i <= list->count; i++) {
-		if (list->count == 0)
-			break;
-		line = (at + i) % list->count;
-		views[ui->screen]->text(data, ui, &list->items[line], text,
-		    sizeof(text));
-		if (strcasestr(text, ui->search) == NULL)
-			continue;
-		if (at + i >= list->count)
-			ui_say(ui, false, "search wrapped to the top");
-		list_go(list, line, is_scrolling(ui));
-		list_confirm(list);
-		/* Scroll so that the lines after the match are visible too. */
-		if (line < list->top || line >= list->top + list->page)
-			list->top = line - list->page / 3;
-		return;
-	}
-	ui_say(ui, true, "not found: %s", ui->search);
-}
-
 /* Return true if the item is a heading whose rows can be folded. */
 static bool
 is_head(const struct ui *ui, const struct item *item)
@@ -84,9 +54,9 @@ set_fold(struct ui *ui, bool open)
 
 	if (here == NULL)
 		return false;
-	/* Sections are unfolded by default; nodes are folded. */
-	is_open = ui_has(ui->turned, ui->turned_count, here->key) !=
-	    (views[ui->screen]->sections != NULL);
+	is_open = views[ui->screen]->sections != NULL ?
+	    !view_section_is_folded(ui, here) :
+	    ui_has(ui->turned, ui->turned_count, here->key);
 	if (is_head(ui, here) ? is_open == open : open)
 		return false;
 	toggle_fold(ui);
@@ -155,18 +125,13 @@ handle_click(struct ui *ui, const struct ui_data *data, int y, int x)
 	const struct view *view = views[ui->screen];
 	int tab = frame_tab_at(ui, data, y, x), line;
 	struct ui_list *list = current_list(ui);
-	int first = view_first(data, ui);
 
 	if (tab >= 0) {
 		ui_show(ui, (enum screen)tab);
 		return;
 	}
-	line = list->top + y - first;
-	if (view->item_at != NULL)
-		line = view->item_at(ui, y, x);
-	else if (y < first || line >= list->top + list->page)
-		return;
-	if (line < 0 || line >= list->count)
+	line = view_line_at(ui, data, y, x);
+	if (line < 0)
 		return;
 	if (view->click != NULL) {
 		view->click(ui, line);
@@ -207,7 +172,7 @@ chooser_open(struct ui *ui, enum chooser_mode mode)
 	    ui->order[ui->screen].column : 0;
 }
 
-/* Return the next screen that has a tab. */
+/* Return the next screen that has a key. */
 static enum screen
 next_screen(enum screen screen)
 {
@@ -264,7 +229,7 @@ handle_common_key(struct ui *ui, const struct ui_data *data, enum key key,
 			ui_say(ui, true,
 			    "no search is active; press / to search");
 		else
-			act_find(ui, data, false);
+			view_search(ui, data, false);
 		break;
 	case KEY_SORT:
 		chooser_open(ui, CHOOSER_SORT);

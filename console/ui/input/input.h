@@ -18,8 +18,6 @@
 void	act_key(struct ui *ui, const struct ui_data *data, uint32_t code,
 	    int y, int x);
 
-/* Move to the next line that contains the search text. */
-void	act_find(struct ui *ui, const struct ui_data *data, bool from_here);
 
 /* Handlers that act_key() uses while a prompt or the column chooser is open. */
 void	prompt_key(struct ui *ui, const struct ui_data *data, uint32_t code);

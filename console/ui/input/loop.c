@@ -95,6 +95,8 @@ loop_close(struct loop *loop)
 	fetch_close(&loop->curves);
 	fetch_close(&loop->fault);
 	fetch_close(&loop->totals);
+	for (int i = 0; i < GPU_MEASURES; i++)
+		fetch_close(&loop->gpus[i]);
 	graph_release(&loop->recent);
 	close(loop->timer);
 	close(loop->signals);
@@ -422,6 +424,13 @@ draw_frame(struct loop *loop)
 	ui->slow = loop->dropped = true;
 }
 
+static struct pollfd
+watch_fetch(const struct fetch *fetch)
+{
+	return (struct pollfd){async_client_descriptor(fetch->async_client),
+	    POLLIN, 0};
+}
+
 static void
 wait_for_work(struct loop *loop, int tty)
 {
@@ -434,10 +443,10 @@ wait_for_work(struct loop *loop, int tty)
 		    POLLIN, 0},
 		{async_client_descriptor(loop->past.async_client), POLLIN, 0},
 		{async_client_descriptor(loop->outlook_client), POLLIN, 0},
-		{async_client_descriptor(loop->curves.async_client), POLLIN, 0},
-		{async_client_descriptor(loop->fault.async_client), POLLIN, 0},
-		{async_client_descriptor(loop->totals.async_client), POLLIN,
-		    0}};
+		watch_fetch(&loop->curves), watch_fetch(&loop->fault),
+		watch_fetch(&loop->totals),
+		watch_fetch(&loop->gpus[GPU_MEASURE_BUSY]),
+		watch_fetch(&loop->gpus[GPU_MEASURE_MEMORY])};
 
 	if (loop->term != NULL && term_has_output(loop->term))
 		wait[2].events |= POLLOUT;
@@ -465,9 +474,9 @@ wait_for_work(struct loop *loop, int tty)
 		loop_apply_past(loop);
 	if (wait[6].revents != 0)
 		loop_apply_outlook(loop);
-	if (wait[7].revents != 0 || wait[8].revents != 0 ||
-	    wait[9].revents != 0)
-		loop_apply_history(loop);
+	for (size_t i = 7; i < ARRAY_SIZE(wait); i++)
+		if (wait[i].revents != 0)
+			loop_apply_history(loop);
 }
 
 int

@@ -1,4 +1,4 @@
-/* Load the history for the Graphs, Fault and Overview screens. */
+/* Load the history for the Graphs, Fault, GPUs and Overview screens. */
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
@@ -8,6 +8,7 @@
 #include "lib/str.h"
 #include "lib/util.h"
 #include "status/status.h"
+#include "view/gpus.h"
 #include "view/view.h"
 
 /* A split can take a request for every node, so it is reloaded less often. */
@@ -74,6 +75,25 @@ load_fault(struct loop *loop, bool wait)
 }
 
 static void
+load_gpus(struct loop *loop, bool wait)
+{
+	const struct drover_device_row *gpus[GRAPH_CURVES];
+	struct gpu_history *history = &loop->ui->gpus;
+	const struct ui_data *data = shown(loop);
+	int count;
+
+	view_settle(loop->ui, data);
+	count = gpus_get_cards(data, loop->ui, gpus);
+	for (enum gpu_measure i = 0; i < GPU_MEASURES; i++) {
+		if (!fetch_is_pending(&loop->gpus[i]) &&
+		    gpu_history_settle(history, i, gpus, count,
+		    data->now_ns / NS_PER_S))
+			start_fetch(loop, &loop->gpus[i], &history->graphs[i]);
+		fetch_apply(&loop->gpus[i], &history->graphs[i], wait);
+	}
+}
+
+static void
 request_recent(struct loop *loop, int64_t start_s)
 {
 	struct graph *graph = &loop->recent;
@@ -135,6 +155,8 @@ loop_load_history(struct loop *loop, bool wait)
 		load_graph(loop, wait);
 	else if (ui->screen == SCREEN_FAULT && !image)
 		load_fault(loop, wait);
+	else if (ui->screen == SCREEN_GPUS && !image)
+		load_gpus(loop, wait);
 	else if (ui->screen == SCREEN_OVERVIEW && shown(loop)->attached &&
 	    !image)
 		load_recent(loop, wait);
@@ -146,5 +168,7 @@ loop_apply_history(struct loop *loop)
 	fetch_apply(&loop->curves, &loop->ui->graph, false);
 	fetch_apply(&loop->fault, &loop->ui->fault.graph, false);
 	fetch_apply(&loop->totals, &loop->recent, false);
+	for (int i = 0; i < GPU_MEASURES; i++)
+		fetch_apply(&loop->gpus[i], &loop->ui->gpus.graphs[i], false);
 	loop->stale = true;
 }

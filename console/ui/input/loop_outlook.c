@@ -1,4 +1,4 @@
-/* Fetch the reports for the Capacity, Usage and Node screens. */
+/* Fetch the reports for the Capacity, Usage, Report and Node screens. */
 #include <errno.h>
 #include <poll.h>
 #include <string.h>
@@ -21,8 +21,12 @@ get_report(struct ui *ui)
 		return &ui->outlook;
 	if (ui->usage.waiting)
 		return &ui->usage;
+	if (ui->report.waiting)
+		return &ui->report;
 	if (ui->risks.waiting || ui->screen == SCREEN_NODE)
 		return &ui->risks;
+	if (ui->screen == SCREEN_REPORT)
+		return &ui->report;
 	return ui->screen == SCREEN_USAGE ? &ui->usage : &ui->outlook;
 }
 
@@ -35,11 +39,13 @@ loop_ask_outlook(struct loop *loop)
 
 	if ((loop->ui->screen != SCREEN_CAPACITY &&
 	    loop->ui->screen != SCREEN_NODE &&
+	    loop->ui->screen != SCREEN_REPORT &&
 	    loop->ui->screen != SCREEN_USAGE) || loop->ui->replay.active ||
 	    !outlook_ask(outlook, target))
 		return;
 	if (loop->place == NULL) {
 		outlook_answered(outlook,
+		    outlook->is_report ? "an image has no history to report" :
 		    outlook->grouping > 0 ? "an image has no usage report" :
 		    "an image has no history to forecast from", NULL, 0);
 		return;

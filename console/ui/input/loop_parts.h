@@ -31,6 +31,7 @@ struct loop {
 	struct async_client *outlook_client;
 	struct fetch	 curves;	/* loads ui->graph */
 	struct fetch	 fault;		/* loads ui->fault.graph */
+	struct fetch	 gpus[GPU_MEASURES];	/* load ui->gpus */
 	struct fetch	 totals;	/* loads "recent" */
 	struct graph	 recent;	/* the history for model->recent */
 	int		 signals;

@@ -5,6 +5,7 @@
 #include "input/input.h"
 #include "lib/str.h"
 #include "text.h"
+#include "view/view.h"
 
 #define CTRL(letter)	((letter) & 0x1f)
 
@@ -130,7 +131,7 @@ submit_prompt(struct ui *ui, const struct ui_data *data)
 	} else {
 		memcpy(ui->search, prompt->text, sizeof(prompt->text));
 		if (ui->search[0] != '\0')
-			act_find(ui, data, true);
+			view_search(ui, data, true);
 	}
 }
 

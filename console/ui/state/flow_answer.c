@@ -35,29 +35,17 @@ format_reply(const json_t *response, char text[TEXT_BYTES])
 		    *detail != '\0' ? ": " : "", detail);
 }
 
-/* Format the log index as " (entry 41)", or as "" if there is none. */
-static void
-format_entry(const json_t *response, char entry[64])
-{
-	long long index = json_get_integer(response, "index");
-
-	entry[0] = '\0';
-	if (index > 0)
-		str_fmt(entry, 64, " (entry %lld%s)", index,
-		    json_is_true(json_object_get(response, "repeated")) ?
-		    ", from an earlier request" : "");
-}
-
-/* Report the result in the status line, as in "n1 is draining (entry 41)". */
+/* Report the result in the status line, as in "n1 is draining". */
 static void
 report_result(struct ui *ui, const char *title, const char *done,
     const json_t *response)
 {
 	int64_t number = reply_code(response);
-	char text[TEXT_BYTES], entry[64];
+	const char *earlier = json_get_flag(response, "repeated") ?
+	    " (from an earlier request)" : "";
+	char text[TEXT_BYTES];
 
 	format_reply(response, text);
-	format_entry(response, entry);
 	if (number == FLOW_ACCEPTED &&
 	    json_get_integer(response, "confirm_by") != 0)
 		ui_say(ui, false, "%s: run :config confirm to keep the "
@@ -73,12 +61,12 @@ report_result(struct ui *ui, const char *title, const char *done,
 	else if (number == FLOW_DONE &&
 	    strcmp(json_get_text(response, "subject"), "waiting") == 0)
 		ui_say(ui, false, "%s: waiting for its turn%s",
-		    CLIP(title, 160), entry);
+		    CLIP(title, 160), earlier);
 	else if (number == FLOW_DONE)
-		ui_say(ui, false, "%s%s", CLIP(done, 160), entry);
+		ui_say(ui, false, "%s%s", CLIP(done, 160), earlier);
 	else
 		ui_say(ui, number >= FLOW_REFUSED || number == 0,
-		    "%s: %s%s", CLIP(title, 160), text, entry);
+		    "%s: %s%s", CLIP(title, 160), text, earlier);
 }
 
 /*

@@ -291,6 +291,9 @@ flow_add_preview(struct ui *ui, const json_t *response)
 	/* Put the verdict first, since a small screen may cut off the rest. */
 	if (json_is_object(would))
 		add_verdict(ui, would);
+	if (json_is_object(json_object_get(response, "fit")))
+		flow_add(ui, ROLE_STRONG, "memory", "%s",
+		    json_get_text(json_object_get(response, "fit"), "text"));
 	if (json_array_size(ui->flow.action.rest) > 0)
 		flow_add(ui, ROLE_TEXT, "then", "%zu more, beginning with %s",
 		    json_array_size(ui->flow.action.rest),

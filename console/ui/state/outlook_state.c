@@ -2,7 +2,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "answer.h"
 #include "detect/season/season.h"
+#include "lib/json_get.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "list.h"
@@ -26,14 +28,17 @@ void
 outlook_step(struct outlook_state *outlook, int longer)
 {
 	static const int64_t periods[][6] = {
-		{ 1, 3, 7, 14, 28, SEASON_AHEAD_MAX / SEASON_DAY },
-		{ 0, 1, 7, 30, 90, 365 } };
-	const int64_t *days = periods[outlook->grouping > 0];
+		{ 24, 3 * 24, 7 * 24, 14 * 24, 28 * 24,
+		    SEASON_AHEAD_MAX / SEASON_DAY * 24 },
+		{ 0, 24, 7 * 24, 30 * 24, 90 * 24, 365 * 24 },
+		{ 1, 12, 24, 3 * 24, 7 * 24, 30 * 24 } };
+	const int64_t *hours = periods[outlook->is_report ? 2 :
+	    outlook->grouping > 0];
 	int count = ARRAY_SIZE(periods[0]), i;
 
 	for (i = longer > 0 ? 0 : count - 1; i >= 0 && i < count; i += longer)
-		if ((days[i] * 86400 - outlook->in_s) * longer > 0) {
-			outlook->in_s = days[i] * 86400;
+		if ((hours[i] * 3600 - outlook->in_s) * longer > 0) {
+			outlook->in_s = hours[i] * 3600;
 			return;
 		}
 }
@@ -55,6 +60,9 @@ outlook_ask(struct outlook_state *outlook, char target[OUTLOOK_TARGET_BYTES])
 	outlook->waiting = true;
 	if (outlook->path != NULL)
 		str_setf(target, OUTLOOK_TARGET_BYTES, "%s", outlook->path);
+	else if (outlook->is_report)
+		str_setf(target, OUTLOOK_TARGET_BYTES,
+		    "/api/v1/report?last=%lld", (long long)outlook->in_s);
 	else if (outlook->grouping > 0)
 		str_setf(target, OUTLOOK_TARGET_BYTES,
 		    "/api/v1/usage?since=%llds&by=%s", (long long)outlook->in_s,
@@ -65,9 +73,9 @@ outlook_ask(struct outlook_state *outlook, char target[OUTLOOK_TARGET_BYTES])
 	return true;
 }
 
-/* Return the lines of the usage report as an array, and free the response. */
+/* Return the lines that droverctl prints as an array, and free the response. */
 static json_t *
-format_usage(json_t *response)
+format_lines(enum verb_id verb, json_t *response)
 {
 	json_t *lines = json_array();
 	char *text = NULL, *rest;
@@ -75,7 +83,7 @@ format_usage(json_t *response)
 	FILE *stream = open_memstream(&text, &length);
 
 	if (stream != NULL) {
-		list_usage(stream, response);
+		(void)answer_print(verb, stream, response);
 		fclose(stream);
 	}
 	for (rest = text; rest != NULL && *rest != '\0';)
@@ -108,7 +116,12 @@ outlook_answered(struct outlook_state *outlook, const char *problem,
 		return;
 	}
 	if (json_is_array(json_object_get(response, "usage"))) {
-		outlook->response = format_usage(response);
+		outlook->response = format_lines(VERB_USAGE, response);
+		return;
+	}
+	if (outlook->is_report &&
+	    json_get_integer(reply, "number") == FLOW_DONE) {
+		outlook->response = format_lines(VERB_REPORT, response);
 		return;
 	}
 	list_word(reply, "detail", detail);

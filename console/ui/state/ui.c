@@ -40,6 +40,7 @@ ui_init(struct ui *ui)
 	ui->outlook.in_s = OUTLOOK_USUAL_S;
 	ui->usage.in_s = OUTLOOK_USAGE_S;
 	outlook_regroup(&ui->usage);
+	ui->report = (struct outlook_state){.is_report = true, .in_s = 86400};
 	ui->risks.path = "/api/v1/risks";
 	ui->saved.theme = ui->saved.glyphs = -1;
 	ui->saved.mouse = ui->saved.local = -1;
@@ -60,8 +61,10 @@ ui_release(struct ui *ui)
 	flow_release(ui);
 	fault_state_release(&ui->fault);
 	graph_release(&ui->graph);
+	gpu_history_release(&ui->gpus);
 	outlook_release(&ui->outlook);
 	outlook_release(&ui->usage);
+	outlook_release(&ui->report);
 	outlook_release(&ui->risks);
 }
 
@@ -283,6 +286,7 @@ ui_tick(struct ui *ui)
 		ui->message.text[0] = '\0';
 	flow_tick(ui);
 	count_down(&ui->outlook.ticks);
+	count_down(&ui->report.ticks);
 	count_down(&ui->risks.ticks);
 	count_down(&ui->usage.ticks);
 }

@@ -19,6 +19,7 @@
 #include "draw/key_code.h"
 #include "state/fault_state.h"
 #include "state/flow.h"
+#include "state/gpu_history.h"
 
 /*
  * roll.c: A rolling drain takes the marked nodes out of service one at a time.
@@ -56,7 +57,7 @@ void	roll_advance(struct ui *ui, const struct ui_data *data);
 
 /*
  * outlook_state.c: The reports that the event loop fetches for the Capacity,
- * Usage and Node screens.
+ * Usage, Report and Node screens.
  */
 #define OUTLOOK_USUAL_S		(INT64_C(7) * 86400)
 #define OUTLOOK_USAGE_S		(INT64_C(30) * 86400)
@@ -66,10 +67,11 @@ struct outlook_state {
 	const char *path;	/* URL of a report without parameters */
 	int64_t	 in_s;		/* forecast horizon, or period of usage */
 	int	 grouping;	/* usage grouping from 1, or 0 */
+	bool	 is_report;	/* the cluster report */
 	int64_t	 asked_s;	/* horizon of the last request, or 0 */
 	int	 ticks;		/* ticks until the next refresh */
 	bool	 waiting;	/* a request is in progress */
-	json_t	*response;	/* forecast, risks, lines of usage, or NULL */
+	json_t	*response;	/* forecast, risks, lines of text, or NULL */
 	char	 problem[256];	/* error message, or "" */
 };
 
@@ -267,8 +269,10 @@ struct ui {
 	struct ui_subject subject;
 	struct fault_state fault;		/* on the Fault screen */
 	struct graph	 graph;			/* on the Graphs screen */
+	struct gpu_history gpus;	/* on the GPUs screen */
 	struct outlook_state outlook;		/* on the Capacity screen */
 	struct outlook_state usage;		/* on the Usage screen */
+	struct outlook_state report;	/* on the Report screen */
 	struct outlook_state risks;		/* on the Node screen */
 	bool		 audit_all;	/* list drover's own actions too */
 	/* number of events already viewed */

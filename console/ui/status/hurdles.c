@@ -1,6 +1,8 @@
 #include <math.h>
-#include <stdio.h>
+#include <stdarg.h>
+#include <stdlib.h>
 
+#include "delay_text.h"
 #include "draw/format.h"
 #include "draw/sign.h"
 #include "lib/str.h"
@@ -9,22 +11,21 @@
 
 #define NEAR		80	/* percentage of a limit */
 
-struct found {
-	struct hurdle	*hurdles;
-	int		 max;
-	int		 count;
-};
-
-/* Count an entry and return it, or return NULL if the array is full. */
-static struct hurdle *
-add_hurdle(struct found *found, enum role role, enum glyph glyph)
+struct hurdle *
+hurdles_add(struct hurdles *found, enum role role, enum glyph glyph,
+    const char *format, ...)
 {
-	struct hurdle *hurdle = &found->hurdles[found->count];
+	struct hurdle *hurdle;
+	va_list arguments;
 
-	if (found->count++ >= found->max)
+	if (found->count++ >= HURDLES_MOST)
 		return NULL;
+	hurdle = &found->entries[found->count - 1];
 	hurdle->role = role;
 	hurdle->glyph = glyph;
+	va_start(arguments, format);
+	str_vfmt(hurdle->text, sizeof(hurdle->text), format, arguments);
+	va_end(arguments);
 	return hurdle;
 }
 
@@ -45,11 +46,10 @@ route_why(const struct drover_route_row *row, int64_t now_ns, char *text,
 	    row->message[0] != '\0' ? ": " : "", row->message);
 }
 
-/* Find either the ejected routes or those whose breaker is not closed. */
-static void
-find_routes(const struct ui_data *data, bool ejected, struct found *found)
+void
+hurdles_add_routes(const struct ui_data *data, bool ejected,
+    struct hurdles *found)
 {
-	struct hurdle *hurdle;
 	struct sign sign;
 
 	ROW_EACH(row, data, route) {
@@ -57,38 +57,84 @@ find_routes(const struct ui_data *data, bool ejected, struct found *found)
 		    (ejected && !row->ejected))
 			continue;
 		sign = sign_of(SIGN_BREAKER, row->breaker);
-		hurdle = add_hurdle(found, ejected ? ROLE_WARNING : sign.role,
-		    ejected ? GLYPH_AWAY : sign.glyph);
-		if (hurdle == NULL)
-			continue;
-		str_fmt(hurdle->text, sizeof(hurdle->text), "%s on %s/%s: "
-		    "%s%s for %s: %s", row->model, row->node, row->backend,
-		    ejected ? "" : "breaker ", ejected ? "ejected" : sign.word,
+		hurdles_add(found, ejected ? ROLE_WARNING : sign.role,
+		    ejected ? GLYPH_AWAY : sign.glyph,
+		    "%s on %s/%s: %s for %s: %s", row->model, row->node,
+		    row->backend, row->breaker == DROVER_BREAKER_HALF_OPEN ?
+		    "on trial" : "avoided",
 		    FORMAT_SPAN(data->now_ns - row->since), row->message);
 	}
 }
 
 static void
-find_queues(const struct ui_data *data, struct found *found)
+find_queues(const struct ui_data *data, struct hurdles *found)
 {
-	const struct model_summary *served;
-	struct hurdle *hurdle;
-	uint32_t i;
+	for (uint32_t i = 0; i < data->serving.count; i++) {
+		const struct model_summary *served = &data->serving.models[i];
+		char reason[64] = "";
 
-	for (i = 0; i < data->serving.count; i++) {
-		served = &data->serving.models[i];
+		if (served->replicas[REPLICA_LOADING] > 0)
+			hurdles_add(found, ROLE_NOTICE, GLYPH_BUSY,
+			    "%s is being loaded", served->name);
 		if (!(served->waiting > 0))
 			continue;
-		hurdle = add_hurdle(found, ROLE_WARNING, GLYPH_BUSY);
-		if (hurdle == NULL)
+		if (served->routes == 0)
+			str_clip(reason, sizeof(reason), "; no backend has it");
+		else if (served->slots > 0)
+			str_fmt(reason, sizeof(reason),
+			    "; %.0f of %.0f slots busy",
+			    fmin(served->in_flight, served->slots),
+			    served->slots);
+		hurdles_add(found, ROLE_WARNING, GLYPH_BUSY,
+		    "%s: %s queued, oldest for %s%s", served->name,
+		    FORMAT_SHORT(served->waiting, UNIT_count),
+		    FORMAT_SHORT(served->longest, UNIT_ms), reason);
+	}
+}
+
+/* A GPU at its power limit works as designed, so it is not listed. */
+static void
+find_gpus(const struct ui_data *data, struct hurdles *found)
+{
+	const struct gpu_throttle *throttle;
+	char name[GPU_NAME_BYTES];
+
+	ROW_EACH(gpu, data, device)
+		if (gpu->kind == DROVER_DEVICE_KIND_GPU &&
+		    (throttle = gpu_find_throttle(gpu)) != NULL &&
+		    throttle->role == ROLE_WARNING)
+			hurdles_add(found, ROLE_WARNING, GLYPH_WARNING,
+			    "GPU %s is slowed by %s",
+			    gpu_format_name(gpu, name), throttle->phrase);
+}
+
+bool
+hurdles_sum_delays(const struct ui_data *data,
+    const struct model_summary *served, char text[HURDLE_BYTES])
+{
+	double seconds[DELAY_CAUSES] = {0};
+	int i, max;
+	char *end;
+
+	ROW_EACH(row, data, queue) {
+		const char *at = row->delays;
+
+		if (served != NULL &&
+		    serving_find(&data->serving, row->model) != served)
 			continue;
-		str_fmt(hurdle->text, sizeof(hurdle->text), served->routes >
-		    0 ? "%s: %s queued, oldest for %s; %s of %s slots busy" :
-		    "%s: %s queued, oldest for %s; no backend has it",
-		    served->name, FORMAT_SHORT(served->waiting, UNIT_count),
-		    FORMAT_SHORT(served->longest, UNIT_ms),
-		    FORMAT_SHORT(served->in_flight, UNIT_count),
-		    FORMAT_SHORT(served->limit, UNIT_count));
+		for (i = DROVER_DELAY_UNKNOWN; i < DELAY_CAUSES; i++, at = end)
+			seconds[i] += strtod(at, &end);
+	}
+	text[0] = '\0';
+	for (;;) {
+		for (i = max = 0; i < DELAY_CAUSES; i++)
+			max = seconds[i] > seconds[max] ? i : max;
+		if (max == 0)
+			return text[0] != '\0';
+		str_add(text, HURDLE_BYTES, "%s %s %.0f s", text[0] == '\0' ?
+		    "delays in the last hour:" : ",", delay_words[max],
+		    seconds[max]);
+		seconds[max] = 0;
 	}
 }
 
@@ -103,7 +149,7 @@ append_usage(struct hurdle *hurdle, double used, double limit, const char *what)
 }
 
 static void
-find_keys(const struct ui_data *data, struct found *found)
+find_keys(const struct ui_data *data, struct hurdles *found)
 {
 	const struct drover_key_row *key;
 	const struct key_use *use;
@@ -116,13 +162,12 @@ find_keys(const struct ui_data *data, struct found *found)
 		if (key == NULL || (key_use_share(use, key) < NEAR &&
 		    !(use->refused_minute > 0)))
 			continue;
-		hurdle = add_hurdle(found, use->refused_minute > 0 ?
-		    ROLE_WARNING : ROLE_NOTICE, GLYPH_SHUT);
-		if (hurdle == NULL)
-			continue;
-		str_fmt(hurdle->text, sizeof(hurdle->text), "key %s is %s",
+		hurdle = hurdles_add(found, use->refused_minute > 0 ?
+		    ROLE_WARNING : ROLE_NOTICE, GLYPH_SHUT, "key %s is %s",
 		    key->name, use->refused_minute > 0 ? "being throttled" :
 		    "near its limit");
+		if (hurdle == NULL)
+			continue;
 		append_usage(hurdle, use->in_flight, key->concurrency,
 		    "concurrent");
 		append_usage(hurdle, use->requests_minute, key->requests_limit,
@@ -132,16 +177,14 @@ find_keys(const struct ui_data *data, struct found *found)
 	}
 }
 
-int
-hurdles_find(const struct ui_data *data, int max,
-    struct hurdle hurdles[HURDLES_MOST])
+void
+hurdles_find(const struct ui_data *data, struct hurdles *found)
 {
-	struct found found = {.hurdles = hurdles,
-		.max = max < HURDLES_MOST ? max : HURDLES_MOST};
-
-	find_routes(data, false, &found);
-	find_queues(data, &found);
-	find_keys(data, &found);
-	find_routes(data, true, &found);
-	return found.count;
+	found->count = 0;
+	hurdles_add_routes(data, false, found);
+	find_queues(data, found);
+	model_notes_add_cpu(data, found);
+	find_gpus(data, found);
+	find_keys(data, found);
+	hurdles_add_routes(data, true, found);
 }

@@ -146,6 +146,9 @@ plan_goes_back(const struct ui_data *data, const struct drover_plan_row *plan)
 	const struct drover_step_row *steps[PLAN_STEPS_MOST];
 	int count = plan_steps(data, plan, steps), i, j;
 
+	if (plan->undoable != DROVER_SUPPORT_UNKNOWN)
+		return plan->undoable == DROVER_SUPPORT_YES;
+	/* Older nodes do not report whether a rollback has any effect. */
 	if (!plan_takes(plan, "BACK") ||
 	    plan->state != DROVER_PLAN_STATE_SUCCEEDED)
 		return plan_takes(plan, "BACK");
@@ -270,7 +273,7 @@ format_blocked(const struct drover_plan_row *plan, char *text, size_t size)
 			chosen = i;
 	str_fmt(text, size, "%sblocked: %s",
 	    plan_awaits_rollback(plan) ? "rollback " : "",
-	    guard_phrase(plan, chosen, phrase) ? phrase : plan->blocked_by);
+	    guard_phrase(plan, chosen, phrase) ? phrase : "a safety check");
 }
 
 void
@@ -307,6 +310,6 @@ guard_phrase(const struct drover_plan_row *plan, size_t i,
 
 	if (!plan_row_get_guard(plan, i, &guard))
 		return false;
-	str_fmt(text, GUARD_PHRASE_BYTES, "%s (%s)", guard.reason, guard.name);
+	str_clip(text, GUARD_PHRASE_BYTES, guard.reason);
 	return true;
 }

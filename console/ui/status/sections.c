@@ -92,6 +92,19 @@ static const struct section_field model_fields[] = {
 	FIELD(model, "VRAM", memory_gpu, bytes, 6, F64),
 };
 
+static void
+format_throttle(const struct ui_data *data, const void *row,
+    char text[FORMAT_BYTES], enum role *role)
+{
+	const struct gpu_throttle *throttle = gpu_find_throttle(row);
+
+	(void)data;
+	if (throttle == NULL)
+		return;
+	str_clip(text, FORMAT_BYTES, throttle->word);
+	*role = throttle->role;
+}
+
 static const struct section_field gpu_fields[] = {
 	DEVICE("busy", busy, percent, 5),
 	DEVICE("used%", used_share, percent, 5),
@@ -101,7 +114,7 @@ static const struct section_field gpu_fields[] = {
 	DEVICE("power", power, watts, 5),
 	DEVICE("cap", power_limit, watts, 5),
 	DEVICE("MHz", clock, mhz, 5),
-	DEVICE("reasons", clock_reasons, bits, 7),
+	{"slowed by", 0, UNIT_none, 11, FIELD_F64, format_throttle},
 	DEVICE("ECC", ecc_uncorrected, count, 4),
 	DEVICE("Xid", xid_errors, count, 4),
 };

@@ -238,15 +238,37 @@ void	plan_phrase(const struct drover_plan_row *plan, int64_t now_ns,
 #define GUARD_PHRASE_BYTES	128
 
 /*
- * Format blocking guard i of a plan, as in "hold 7 is in force (G10 hold)".
+ * Format blocking guard i of a plan, as in "hold 7 is in force".
  * Returns false, leaving the text unchanged, if there is none.
  */
 bool	guard_phrase(const struct drover_plan_row *plan, size_t i,
 	    char text[GUARD_PHRASE_BYTES]);
 
+/* gpus.c: The condition of a GPU. */
+#define GPU_HOT_CELSIUS		83	/* where most GPUs start to throttle */
+#define GPU_FULL_PERCENT	95
+#define GPU_NAME_BYTES		132
+
+struct gpu_throttle {
+	const char	*word;		/* for a column */
+	const char	*phrase;	/* completes "slowed by" */
+	enum role	 role;
+};
+
+/* Return the main reason why the driver lowers the clock, or NULL. */
+const struct gpu_throttle *gpu_find_throttle(
+	    const struct drover_device_row *gpu);
+/* Return why the GPU has no readings, or NULL if it has them. */
+const char *gpu_explain_absence(const struct ui_data *data,
+	    const struct drover_device_row *gpu);
+/* Format a name such as "n1/0".  Returns the text. */
+const char *gpu_format_name(const struct drover_device_row *gpu,
+	    char text[GPU_NAME_BYTES]);
+
 /*
  * hurdles.c: List what is currently delaying requests, worst first: open
- * breakers, queues, keys near their limits, and ejected backends.
+ * breakers, queues, models on the CPU, slowed GPUs, keys near their limits, and
+ * ejected backends.
  */
 #define HURDLES_MOST	16
 #define HURDLE_BYTES	416
@@ -257,12 +279,49 @@ struct hurdle {
 	enum glyph	glyph;
 };
 
-/* Fill in up to "max" entries and return the total number found. */
-int	hurdles_find(const struct ui_data *data, int max,
-	    struct hurdle hurdles[HURDLES_MOST]);
+/* The count includes the entries that did not fit. */
+struct hurdles {
+	struct hurdle	entries[HURDLES_MOST];
+	int		count;
+};
+
+void	hurdles_find(const struct ui_data *data, struct hurdles *found);
+/* Append an entry.  Returns it, or NULL if it was only counted. */
+struct hurdle *hurdles_add(struct hurdles *found, enum role role,
+	    enum glyph glyph, const char *format, ...)
+	    __attribute__((format(printf, 4, 5)));
+/* Append either the ejected routes or those whose breaker is not closed. */
+void	hurdles_add_routes(const struct ui_data *data, bool ejected,
+	    struct hurdles *found);
+/*
+ * Describe the delays of the last hour, for one model or, with NULL, for all.
+ * Returns false if there were none.
+ */
+bool	hurdles_sum_delays(const struct ui_data *data,
+	    const struct model_summary *served, char text[HURDLE_BYTES]);
 /* Explain a route's state, as in "open since 00:11, 1m05s: no connection". */
 void	route_why(const struct drover_route_row *row, int64_t now_ns,
 	    char *text, size_t size);
+
+/*
+ * model_notes.c: Explain why models are on the CPU or were unloaded, and
+ * whether others would fit.  "selected" may be NULL.
+ */
+void	model_notes_find(const struct ui_data *data,
+	    const struct model_summary *selected, struct hurdles *notes);
+/* Append the replicas that run on the CPU of a node that has a GPU. */
+void	model_notes_add_cpu(const struct ui_data *data, struct hurdles *notes);
+/* Copy a model's name without the default tag.  Returns the text. */
+const char *served_format_name(const char *name, char text[MODEL_NAME_BYTES]);
+
+/* clients.c: Who sends requests, through the routers or past them. */
+bool	bypass_exists(const struct ui_data *data);
+/* Return a figure of the routers, or NaN if it is 0 but clients bypass them. */
+double	bypass_mask(const struct ui_data *data, double value);
+/* Append what is known about direct clients, and how to count them. */
+void	bypass_add_notes(const struct ui_data *data, struct hurdles *notes);
+/* Append the clients of the listed requests, busiest first. */
+void	clients_add_note(const struct ui_data *data, struct hurdles *notes);
 
 /*
  * quorum.c: Derive the leader and the quorum from the member table. The last

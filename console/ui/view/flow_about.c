@@ -287,6 +287,10 @@ add_plan(struct flow *flow, const struct ui_data *data)
 		add_fault(flow, fault);
 	else
 		add_line(flow, ROLE_STRONG, "reason", "%s", plan->reason);
+	if (flow->action.verb == VERB_ROLLBACK && !plan_goes_back(data, plan)) {
+		add_line(flow, ROLE_WARNING, "undo", "nothing to undo");
+		return;
+	}
 	if (flow->action.verb == VERB_ROLLBACK)
 		add_line(flow, ROLE_TEXT, "action", "roll back %s of %s",
 		    plan->strategy, plan->target);
@@ -364,6 +368,25 @@ add_backend(struct flow *flow, const struct ui_data *data)
 	add_line(flow, ROLE_WARNING, "requests", "%s", text);
 }
 
+/* Describe the request, so that the user does not cancel a bare ID. */
+static void
+add_request(struct flow *flow, const struct ui_data *data)
+{
+	const struct drover_request_row *row;
+
+	if (flow->state == FLOW_NONE || flow->action.verb != VERB_CANCEL ||
+	    (row = request_find(data, flow->action.name)) == NULL)
+		return;
+	add_line(flow, ROLE_STRONG, "request", "%s from %s", row->model,
+	    row->key);
+	add_line(flow, ROLE_TEXT, "state", "%s; it arrived %s ago",
+	    sign_of(SIGN_REQUEST_STATE, row->state).word,
+	    FORMAT_SPAN(data->now_ns - row->started));
+	if (!request_is_over(row))
+		add_line(flow, ROLE_WARNING, "impact",
+		    "the client will receive an error");
+}
+
 void
 flow_note_about(struct flow *flow, const struct ui_data *data)
 {
@@ -372,4 +395,5 @@ flow_note_about(struct flow *flow, const struct ui_data *data)
 	add_plan(flow, data);
 	add_backend(flow, data);
 	add_voters(flow, data);
+	add_request(flow, data);
 }

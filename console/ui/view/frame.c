@@ -9,135 +9,6 @@
 #include "traits.h"
 #include "view/view.h"
 
-#define FIRST_TABS_WIDTH	65	/* of the upper row, if there are two */
-
-/* Count the unseen events of severity minor or higher. */
-static int
-count_unseen(const struct ui *ui, const struct ui_data *data)
-{
-	uint64_t fresh = data->attached ? data->event_count - ui->seen : 0;
-	uint64_t i;
-	int count = 0;
-
-	for (i = 0; i < fresh && i < data_events(data); i++)
-		if (data_event(data, i)->event.severity >=
-		    DROVER_SEVERITY_MINOR)
-			count++;
-	return count;
-}
-
-/*
- * Format a tab as "[1 Nodes]" or " 6 Events ". Tabs from "untitled" onwards
- * show only their key, unless they are current.
- */
-static int
-tab_label(const struct ui *ui, int screen, int untitled, char *label,
-    size_t size)
-{
-	bool here = screen == (int)ui->screen;
-	char key[3] = {screen_keys[screen], ' ', '\0'};
-
-	if (!here && screen >= untitled)
-		str_fmt(label, size, " %c ", key[0]);
-	else
-		str_fmt(label, size, "%s%s%s%s", here ? "[" : " ",
-		    key[0] != '\0' ? key : "", screen_titles[screen],
-		    here ? "]" : screen == SCREEN_HELP ? "" : " ");
-	return (int)strlen(label);
-}
-
-/* A screen without a key has a tab only while it is shown. */
-static bool
-has_tab(const struct ui *ui, int screen)
-{
-	return screen == (int)ui->screen || screen_keys[screen] != 0;
-}
-
-/* Format the filter indicator that follows the tabs. Returns its width. */
-static int
-filter_text(const struct ui *ui, char *text, size_t size)
-{
-	int width;
-
-	if (ui->filter[ui->screen][0] == '\0')
-		return 0;
-	str_fmt(text, size, "filter \\%s", ui->filter[ui->screen]);
-	width = text_columns(text, ui->glyphs == GLYPH_MODE_ASCII);
-	return MIN(width, frame_top(ui) - frame_tabs(ui) > 1 ?
-	    ui->width - FIRST_TABS_WIDTH : ui->width / 2);
-}
-
-/* Return the first tab that must drop its title for all tabs to fit. */
-static int
-first_untitled(const struct ui *ui, const char *fresh)
-{
-	char label[48], filter[UI_LINE_BYTES + 16];
-	int i, width, untitled = SCREENS;
-	int beside = filter_text(ui, filter, sizeof(filter));
-
-	for (; untitled > 0; untitled--) {
-		width = (int)strlen(fresh) + beside;
-		for (i = 0; i < SCREENS; i++)
-			if (has_tab(ui, i))
-				width += tab_label(ui, i, untitled, label,
-				    sizeof(label));
-		if (width <= ui->width)
-			break;
-	}
-	return untitled;
-}
-
-/*
- * Lay out the tabs, and draw them if "grid" is not NULL. Returns the tab at the
- * position given by "row" and "at".
- */
-static int
-walk_tabs(const struct ui *ui, const struct ui_data *data, struct grid *grid,
-    int row, int at)
-{
-	int i, length, untitled, x, y, ends[2] = {0, 0};
-	bool wraps = frame_top(ui) - frame_tabs(ui) > 1, lower, tight;
-	bool spaced = false;
-	int count = ui->plain ? 0 : count_unseen(ui, data);
-	char label[48], fresh[24] = "";
-
-	if (count > 0)
-		str_fmt(fresh, sizeof(fresh), "!%d ", count);
-	untitled = wraps ? SCREENS : first_untitled(ui, fresh);
-	/* At 80 columns, the lower row has no space for anything extra. */
-	tight = FRAME_TABS_WRAP + (int)strlen(fresh) +
-	    (ui->screen == SCREEN_HELP) > ui->width;
-	for (i = 0; i < SCREENS; i++) {
-		if (!has_tab(ui, i))
-			continue;
-		length = tab_label(ui, i, untitled, label, sizeof(label));
-		/* Tabs never change rows.  Only the upper one has room left. */
-		lower = wraps && i >= SCREEN_EVENTS && screen_keys[i] != 0;
-		y = frame_tabs(ui) + lower;
-		x = ends[lower] - (lower && tight && spaced && label[0] == ' ');
-		if (lower)
-			spaced = label[length - 1] == ' ';
-		if (grid != NULL)
-			grid_rest(grid, y, x, i == (int)ui->screen ?
-			    ROLE_TAB_HERE : ROLE_TAB, label);
-		if (grid != NULL && i != (int)ui->screen)
-			grid_put(grid, y, x + 1, ROLE_KEY, (uint32_t)label[1]);
-		if (row == y && at >= x && at < x + length)
-			return i;
-		x += length;
-		if (grid != NULL && i == SCREEN_EVENTS)
-			grid_rest(grid, y, x, ROLE_MAJOR, fresh);
-		ends[lower] = x + (i == SCREEN_EVENTS ? (int)strlen(fresh) : 0);
-	}
-	return -1;
-}
-
-int
-frame_tab_at(const struct ui *ui, const struct ui_data *data, int y, int x)
-{
-	return walk_tabs(ui, data, NULL, y, x);
-}
-
 /* Return true if the key decides on several plans. */
 static bool
 decides_several(const struct ui *ui, const struct ui_data *data, enum key key,
@@ -189,6 +60,10 @@ is_offered(const struct ui *ui, const struct ui_data *data, enum key key,
 		    plan_takes(here->plan, "APPROVE"));
 	case KEY_REJECT:
 		return here->plan != NULL && plan_takes(here->plan, "REJECT");
+	case KEY_CANCEL:
+		return here->request != NULL && !request_is_over(here->request);
+	case KEY_NEXT_ERROR:
+		return ui->screen == SCREEN_REQUESTS;
 	case KEY_ROLLBACK:
 		return here->plan != NULL && plan_goes_back(data, here->plan);
 	case KEY_DRAIN:
@@ -221,12 +96,28 @@ is_kept(enum key key)
 	    key == KEY_LEAVE || key == KEY_APPROVE_GROUP || key == KEY_INTENDED;
 }
 
+/* Show the position in a list that does not fit.  Returns the columns used. */
+static int
+draw_position(const struct ui *ui, struct grid *grid, int y)
+{
+	const struct ui_list *list = &ui->list[ui->screen];
+	const struct view *view = views[ui->screen];
+	int line = view->scrolls ? list->top + list->page : list->cursor + 1;
+	char text[32];
+
+	if (view->has_panels || list->count <= list->page ||
+	    grid->width < VIEW_WIDE)
+		return 0;
+	str_fmt(text, sizeof(text), " %d/%d", line, list->count);
+	return grid_right(grid, y, 0, grid->width, ROLE_DIM, text);
+}
+
 static void
 draw_keys(const struct ui *ui, const struct ui_data *data, struct grid *grid,
     int y)
 {
 	struct selection here;
-	int key, x = 0, kept = 0;
+	int key, x = 0, kept = draw_position(ui, grid, y);
 
 	view_selection(ui, data, &here);
 	for (key = 0; key < KEYS; key++)
@@ -343,37 +234,10 @@ draw_foot(const struct ui *ui, const struct ui_data *data, struct grid *grid)
 	}
 }
 
-/* Show the position in a list that does not fit, if the tabs leave space. */
-static void
-draw_position(const struct ui *ui, struct grid *grid)
-{
-	const struct ui_list *list = &ui->list[ui->screen];
-	const struct view *view = views[ui->screen];
-	int line = view->scrolls ? list->top + list->page : list->cursor + 1;
-	int y = frame_tabs(ui), x;
-	char text[32];
-
-	if (ui->plain || view->has_panels || list->count <= list->page)
-		return;
-	str_fmt(text, sizeof(text), " %d/%d", line, list->count);
-	x = grid->width - (int)strlen(text);
-	for (int i = MAX(x, 0); i < grid->width; i++)
-		if (grid->cells[y * grid->width + i].code != ' ')
-			return;
-	grid_rest(grid, y, x, ROLE_DIM, text);
-}
-
 void
 frame_draw(const struct ui *ui, const struct ui_data *data, struct grid *grid)
 {
-	char text[UI_LINE_BYTES + 16];
-	int width = filter_text(ui, text, sizeof(text));
-
 	head_draw(ui, data, grid);
-	walk_tabs(ui, data, grid, -1, -1);
-	if (width > 0)
-		grid_text(grid, frame_tabs(ui), grid->width - width, width,
-		    ROLE_NOTICE, text);
-	draw_position(ui, grid);
+	tabs_draw(ui, data, grid);
 	draw_foot(ui, data, grid);
 }

@@ -27,6 +27,7 @@ struct totals {
 	int	by_state[STATES];
 	double	requests, tokens, ttft, waiting, errors;
 	int	backends, backends_up, backends_asleep;
+	bool	is_partial;	/* clients bypass the routers */
 	bool	unseen;		/* a node has never reported */
 	double	cpu, memory;
 };
@@ -61,6 +62,12 @@ compute_totals(const struct ui_data *data)
 	}
 	if (!isnan(data->recent.now[TRAFFIC_ttft_p50]))
 		sum.ttft = data->recent.now[TRAFFIC_ttft_p50];
+	sum.is_partial = bypass_exists(data);
+	sum.requests = bypass_mask(data, sum.requests);
+	sum.tokens = bypass_mask(data, sum.tokens);
+	sum.waiting = bypass_mask(data, sum.waiting);
+	if (!(routed->requests > 0))
+		sum.errors = bypass_mask(data, sum.errors);
 	return sum;
 }
 
@@ -385,16 +392,28 @@ draw_value(struct grid *grid, int x, int end, const char *before,
 }
 
 static int
+draw_rates(const struct totals *sum, struct grid *grid, int end)
+{
+	int x;
+
+	if (sum->is_partial && isnan(sum->requests) && isnan(sum->tokens))
+		return draw_total(grid, 0, end, "traffic ", "unknown",
+		    ROLE_NOTICE, "");
+	x = draw_value(grid, 0, end, "", sum->requests, UNIT_per_s, " req/s");
+	return draw_value(grid, x, end, "", sum->tokens, UNIT_per_s,
+	    sum->is_partial ? " tok/s (partial)" : " tok/s");
+}
+
+static int
 draw_serving(const struct totals *sum, struct grid *grid, int end)
 {
 	char text[2 * FORMAT_BYTES];
-	int x = 0;
+	int x;
 
 	if (sum->backends == 0)
-		return draw_total(grid, x, end, "no model server", "",
+		return draw_total(grid, 0, end, "no model server", "",
 		    ROLE_TEXT, "");
-	x = draw_value(grid, x, end, "", sum->requests, UNIT_per_s, " req/s");
-	x = draw_value(grid, x, end, "", sum->tokens, UNIT_per_s, " tok/s");
+	x = draw_rates(sum, grid, end);
 	format_short(text, sum->errors, UNIT_percent);
 	x = draw_total(grid, x, end, "errors ", text, sum->errors > 0 ?
 	    ROLE_MAJOR : ROLE_TEXT, "");

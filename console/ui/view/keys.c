@@ -28,7 +28,7 @@ key_acts(enum key key)
 	    key == KEY_LEAD || key == KEY_REMOVE || key == KEY_APPROVE ||
 	    key == KEY_APPROVE_GROUP ||
 	    key == KEY_REJECT || key == KEY_ROLLBACK || key == KEY_WRONG ||
-	    key == KEY_INTENDED;
+	    key == KEY_INTENDED || key == KEY_CANCEL;
 }
 
 enum key

@@ -47,6 +47,9 @@ void	overview_attention_items(const struct ui_data *data,
 	    const struct ui *ui, struct ui_list *list);
 void	overview_attention_draw(const struct ui_data *data, const struct ui *ui,
 	    const struct overview_list *list, struct grid *grid);
+/* Return the rows that a problem needs, including the row of its key. */
+int	overview_attention_rows(const struct ui_data *data,
+	    const struct item *item, int width);
 /* Describe a problem in one line. */
 void	overview_attention_text(const struct ui_data *data,
 	    const struct item *item, char *text, size_t size);
@@ -86,8 +89,16 @@ void	overview_gpus_items(const struct ui_data *data, int many,
 void	overview_gpus_draw(const struct ui_data *data,
 	    const struct overview_list *list, struct grid *grid);
 
-/* Draw the charts side by side in an area. */
-void	overview_charts_draw(const struct ui_data *data, struct panel area,
+/* Return true if there are requests or recent events to show. */
+bool	overview_has_activity(const struct ui_data *data);
+void	overview_activity_draw(const struct ui_data *data, struct panel area,
+	    struct grid *grid);
+
+/*
+ * Draw the charts that are not flat side by side, and return their number.
+ * With a NULL grid, only count them.
+ */
+int	overview_charts_draw(const struct ui_data *data, struct panel area,
 	    struct grid *grid);
 
 #endif

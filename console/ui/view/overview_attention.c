@@ -41,6 +41,19 @@ get_row(const struct ui_data *data, const struct item *item)
 	}
 }
 
+/* A model's entry replaces its fault, so it must show the same severity. */
+static unsigned int
+get_outage_severity(const struct ui_data *data,
+    const struct model_summary *served)
+{
+	ROW_EACH(fault, data, fault)
+		if (fault_is_confirmed(fault) &&
+		    traits_class_has(fault->class, CLASS_OUTAGE) &&
+		    serving_find(&data->serving, fault->device) == served)
+			return fault->severity;
+	return served_severity(served);
+}
+
 static unsigned int
 get_severity(const struct ui_data *data, const struct item *item)
 {
@@ -52,7 +65,7 @@ get_severity(const struct ui_data *data, const struct item *item)
 	case OVERVIEW_QUORUM:
 		return ALARM_SEVERITY(NO_QUORUM);
 	case OVERVIEW_OUTAGE:
-		return served_severity(row);
+		return get_outage_severity(data, row);
 	case OVERVIEW_GROUP:
 		return overview_group_severity(data, item);
 	case OVERVIEW_MEMBER:
@@ -456,6 +469,17 @@ choose_key(const struct ui_data *data, const struct ui *ui,
 	return about->page[0] != '\0' ? KEY_MANUAL : KEY_ENTER;
 }
 
+int
+overview_attention_rows(const struct ui_data *data, const struct item *item,
+    int width)
+{
+	char problem[FAULT_SUMMARY_BYTES];
+
+	overview_attention_text(data, item, problem, sizeof(problem));
+	return 1 + grid_count_rows(problem, width - 4 - SEVERITY_WIDTH -
+	    (item->kind == OVERVIEW_GROUP ? 2 : 0));
+}
+
 static void
 draw_entry(const struct ui_data *data, const struct ui *ui,
     const struct overview_list *list, const struct item *item,
@@ -464,7 +488,8 @@ draw_entry(const struct ui_data *data, const struct ui *ui,
 	char problem[FAULT_SUMMARY_BYTES];
 	char impact[TEXT_BYTES], action[TEXT_BYTES];
 	struct sign sign = sign_severity(get_severity(data, item));
-	int end = list->panel.width - 2, last = y + list->lines - 1;
+	int end = list->panel.width - 2, last = y - 1 + MIN(list->lines,
+	    overview_attention_rows(data, item, list->panel.width));
 	int x = 2 + SEVERITY_WIDTH, width, key_x;
 	struct selection about = {.page = ""};
 	const char *key;
@@ -489,10 +514,13 @@ draw_entry(const struct ui_data *data, const struct ui *ui,
 	    item == list_here(&ui->list[SCREEN_OVERVIEW]) ? ROLE_KEY : ROLE_DIM,
 	    key);
 	grid_text(grid, last, end - width, width, ROLE_TEXT, action);
-	width = grid_text(grid, y, x, (last > y ? end : key_x - 2) - x,
-	    item->kind == OVERVIEW_MEMBER ? ROLE_TEXT : ROLE_STRONG, problem);
-	if (last == y)
-		x += width + 2;
+	if (last > y)
+		grid_paragraph(grid, y, x, last - y, end - x, ROLE_STRONG,
+		    problem);
+	else
+		x += 2 + grid_text(grid, y, x, key_x - 2 - x,
+		    item->kind == OVERVIEW_MEMBER ? ROLE_TEXT : ROLE_STRONG,
+		    problem);
 	if (key_x - 2 - x >= IMPACT_WIDTH_MIN)
 		grid_text(grid, last, x, key_x - 2 - x, ROLE_TEXT, impact);
 }

@@ -5,10 +5,11 @@
 #include "data/throughput.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "status/status.h"
 #include "view/overview.h"
 
 #define MINUTE_STEPS	6
-#define TWO_ROWS_LEAST	16	/* height needed for a second row of charts */
+#define CHART_WIDTH	40	/* the least, if there are more than three */
 
 struct chart {
 	const char	*title;
@@ -117,7 +118,35 @@ set_now(struct chart *chart, int i, const char *before, double value,
 	    FORMAT_SHORT(value, unit), after);
 }
 
-void
+static bool
+is_flat(const double values[RECENT_STEPS])
+{
+	for (int i = 0; i < RECENT_STEPS; i++)
+		if (values[i] > 0)
+			return false;
+	return true;
+}
+
+/* Draw the charts that are not flat, as far as they fit.  Returns how many. */
+static int
+draw_charts(struct chart *charts, int total, int steps, struct panel area,
+    struct grid *grid)
+{
+	int count = 0, most = MAX(3, area.width / CHART_WIDTH);
+	struct panel panel = area;
+
+	for (int i = 0; i < total && count < most; i++)
+		if (!is_flat(charts[i].values))
+			charts[count++] = charts[i];
+	for (int i = 0; grid != NULL && i < count; i++) {
+		panel.x = area.width * i / count;
+		panel.width = area.width * (i + 1) / count - panel.x;
+		draw_chart(&charts[i], steps, panel, grid);
+	}
+	return count;
+}
+
+int
 overview_charts_draw(const struct ui_data *data, struct panel area,
     struct grid *grid)
 {
@@ -133,14 +162,11 @@ overview_charts_draw(const struct ui_data *data, struct panel area,
 		    recent[TRAFFIC_ttft_p50], UNIT_ms, ROLE_CURVE_3, 100, {""}},
 		{"Errors", share, NULL, UNIT_percent, total->errors > 0 ?
 		    ROLE_MAJOR : ROLE_DIM, 10, {""}},
-		{"Requests", requests, NULL, UNIT_count, ROLE_TREND, 1, {""}},
 		{"Queued", recent[TRAFFIC_waiting], NULL, UNIT_count,
 		    ROLE_NOTICE, 5, {""}},
+		{"Requests", requests, NULL, UNIT_count, ROLE_TREND, 1, {""}},
 	};
-	int steps, i, across, column;
-	int upper = area.height < TWO_ROWS_LEAST ? area.height :
-	    area.height * 5 / 8;
-	struct panel panel;
+	int steps, i;
 
 	merge_direct(data, recent[TRAFFIC_tokens], NODE_METRIC_tokens, tokens);
 	merge_direct(data, recent[TRAFFIC_requests], NODE_METRIC_requests,
@@ -152,25 +178,16 @@ overview_charts_draw(const struct ui_data *data, struct panel area,
 		if (share[i] > 0)
 			charts[2].role = ROLE_MAJOR;
 	}
-	set_now(&charts[0], 0, "", total->tokens > 0 ? now.tokens :
-	    tokens[RECENT_STEPS - 1], UNIT_per_s, " tok/s");
+	set_now(&charts[0], 0, "", bypass_mask(data, now.tokens), UNIT_per_s,
+	    " tok/s");
 	set_now(&charts[1], 0, "p95 ", data->recent.now[TRAFFIC_ttft_p95],
 	    UNIT_ms, "");
 	set_now(&charts[1], 1, " p50 ", data->recent.now[TRAFFIC_ttft_p50],
 	    UNIT_ms, "");
 	set_now(&charts[2], 0, "", served_error_percent(total), UNIT_percent,
 	    "");
-	set_now(&charts[2], 1, " queued ", total->waiting, UNIT_count, "");
-	set_now(&charts[3], 0, "", total->requests > 0 ? now.requests :
-	    requests[RECENT_STEPS - 1], UNIT_per_s, " req/s");
-	set_now(&charts[4], 0, "", total->waiting, UNIT_count, "");
-	for (i = 0; i < (upper < area.height ? 5 : 3); i++) {
-		across = i < 3 ? 3 : 2;
-		column = i % 3;
-		panel.x = area.width * column / across;
-		panel.width = area.width * (column + 1) / across - panel.x;
-		panel.y = area.y + (i < 3 ? 0 : upper);
-		panel.height = i < 3 ? upper : area.height - upper;
-		draw_chart(&charts[i], steps, panel, grid);
-	}
+	set_now(&charts[4], 0, "", bypass_mask(data, now.requests), UNIT_per_s,
+	    " req/s");
+	set_now(&charts[3], 0, "", total->waiting, UNIT_count, "");
+	return draw_charts(charts, ARRAY_SIZE(charts), steps, area, grid);
 }

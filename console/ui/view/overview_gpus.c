@@ -18,8 +18,6 @@
 #define NAME_MOST	18
 #define LABEL_WIDTH	17
 #define SIZES_WIDTH	13
-#define FULL_PERCENT	95
-#define HOT_CELSIUS	83	/* where most GPUs start to throttle */
 
 /* The figures of a GPU, or of a node that has none. */
 struct meters {
@@ -41,9 +39,8 @@ get_meters(const struct ui_data *data, const struct item *item)
 		gpu = data_row(data, DROVER_TABLE_DEVICE, item->index);
 		return (struct meters){gpu->node, strchrnul(gpu->name, '/'),
 		    gpu->label, gpu->busy, gpu->used_share, gpu->used,
-		    gpu->size, gpu->temperature, gpu->lost > 0 ||
-		    gpu->missing > 0 || gpu->driver_mismatch > 0 ||
-		    serving_is_away(&data->serving, gpu->node), NULL};
+		    gpu->size, gpu->temperature,
+		    gpu_explain_absence(data, gpu) != NULL, NULL};
 	}
 	node = data_row(data, DROVER_TABLE_NODE, item->index);
 	return (struct meters){node->name, "", "CPU", node->cpu_busy,
@@ -64,7 +61,7 @@ rank_meters(const struct meters *meters, bool by_load)
 {
 	if (meters->lost || !by_load)
 		return 100 * meters->lost;
-	return 20 * (meters->temperature >= HOT_CELSIUS) +
+	return 20 * (meters->temperature >= GPU_HOT_CELSIUS) +
 	    (meters->busy > 0 ? (int)fmin(meters->busy, 100) / 10 : 0);
 }
 
@@ -128,8 +125,9 @@ draw_heat_map(const struct ui_data *data, const struct overview_list *list,
 
 	for (i = 0; i * group < list->count; i++) {
 		meters = get_meters(data, &list->items[(size_t)i * group]);
-		level = meters.lost ? 4 : meters.temperature >= HOT_CELSIUS ?
-		    3 : (meters.busy >= 10) + (meters.busy >= 70);
+		level = meters.lost ? 4 :
+		    meters.temperature >= GPU_HOT_CELSIUS ? 3 :
+		    (meters.busy >= 10) + (meters.busy >= 70);
 		grid_glyph(grid, list->panel.y + 1 + i / width,
 		    list->panel.x + 2 + i % width, levels[level].role,
 		    levels[level].glyph);
@@ -185,7 +183,7 @@ draw_row(const struct meters *meters, struct meter_widths width,
 	x = draw_value(grid, y, x + width.bar, meters->busy, UNIT_percent,
 	    ROLE_TEXT);
 	panel_meter(grid, y, x, width.bar, meters->share,
-	    meters->share >= FULL_PERCENT ? ROLE_NOTICE : ROLE_TREND);
+	    meters->share >= GPU_FULL_PERCENT ? ROLE_NOTICE : ROLE_TREND);
 	x = draw_value(grid, y, x + width.bar, meters->share, UNIT_percent,
 	    ROLE_TEXT);
 	str_fmt(text, sizeof(text), "%s/%s", FORMAT_SHORT(meters->used,
@@ -194,7 +192,7 @@ draw_row(const struct meters *meters, struct meter_widths width,
 		grid_right(grid, y, x, width.sizes - 1, ROLE_DIM, text);
 	if (width.temperature > 0)
 		draw_value(grid, y, x + width.sizes, meters->temperature,
-		    UNIT_celsius, meters->temperature >= HOT_CELSIUS ?
+		    UNIT_celsius, meters->temperature >= GPU_HOT_CELSIUS ?
 		    ROLE_WARNING : ROLE_TEXT);
 }
 

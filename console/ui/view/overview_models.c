@@ -11,6 +11,7 @@
 #include "state/ui.h"
 #include "status/status.h"
 #include "text.h"
+#include "view/models.h"
 #include "view/overview.h"
 #include "view/table_view.h"
 
@@ -20,22 +21,13 @@
 #define NODE_MOST	14
 #define NAME_LEAST	13
 #define NAME_MOST	36
-#define FIGURE_WIDTH	7
-
-static const struct sign signs[REPLICA_STATES] = {
-	[REPLICA_LOADED] = {"loaded", GLYPH_GOOD, ROLE_GOOD},
-	[REPLICA_STORED] = {"on disk", GLYPH_IDLE, ROLE_TEXT},
-	[REPLICA_LOADING] = {"loading", GLYPH_BUSY, ROLE_NOTICE},
-	[REPLICA_PULLING] = {"pulling", GLYPH_DOWNLOAD, ROLE_TREND},
-	[REPLICA_DRAINED] = {"drained", GLYPH_AWAY, ROLE_NOTICE},
-	[REPLICA_FAILING] = {"failing", GLYPH_BAD, ROLE_MAJOR},
-};
+#define FIGURE_WIDTH	6
 
 /* The figures to the right of the grid, most important first. */
-enum figure { FIGURE_UP, FIGURE_WANTED, FIGURE_TOKENS, FIGURE_ERRORS,
-	FIGURE_REQUESTS, FIGURE_WAITING, FIGURE_TTFT, FIGURES };
-static const char *const figure_titles[FIGURES] = {"UP", "WANT", "TOK/S",
-	"FAIL", "REQ/S", "QUEUE", "P95"};
+enum figure { FIGURE_UP, FIGURE_WANTED, FIGURE_GPU, FIGURE_SPEED,
+	FIGURE_ERRORS, FIGURE_REQUESTS, FIGURE_WAITING, FIGURE_TTFT, FIGURES };
+static const char *const figure_titles[FIGURES] = {"UP", "WANT", "GPU%",
+	"TOK/S", "FAIL", "REQ/S", "QUEUE", "P95"};
 
 struct model_grid {
 	const struct drover_node_row	*nodes[NODES_MOST];
@@ -54,6 +46,8 @@ compare_models(const void *one, const void *other, void *models)
 	    ((const struct item *)other)->index;
 	int order = (int)served_severity(b) - (int)served_severity(a);
 
+	if (order == 0)
+		order = b->residence.is_loaded - a->residence.is_loaded;
 	if (order == 0)
 		order = b->used - a->used;
 	return order != 0 ? order : name_compare_spelling(a->name, b->name);
@@ -74,16 +68,6 @@ overview_models_items(const struct ui_data *data, struct ui_list *list)
 		qsort_r(list->items + first, (size_t)(list->count - first),
 		    sizeof(*list->items), compare_models,
 		    data->serving.models);
-}
-
-/* Return a model's name without the default tag. */
-static const char *
-shorten_name(const struct model_summary *served,
-    char text[sizeof(served->name)])
-{
-	str_clip(text, strlen(served->name) + 1 - (str_has_suffix(served->name,
-	    ":latest") ? strlen(":latest") : 0), served->name);
-	return text;
 }
 
 /* Sort the nodes into columns, and return the width of the longest name. */
@@ -168,8 +152,9 @@ draw_replicas(const struct ui_data *data, const struct overview_list *list,
 			if ((int)serving_replica(data, row) == state &&
 			    locate_cell(data, list, columns, row->name,
 			    row->node, &y, &x))
-				grid_glyph(grid, y, x, signs[state].role,
-				    signs[state].glyph);
+				grid_glyph(grid, y, x,
+				    replica_signs[state].role,
+				    replica_signs[state].glyph);
 	}
 	ROW_EACH(transfer, data, transfer) {
 		if (transfer->state != DROVER_TRANSFER_STATE_RUNNING ||
@@ -196,35 +181,41 @@ draw_counts(const struct model_summary *served,
 		if (served->replicas[state] == 0 ||
 		    x + 1 + (int)strlen(text) > columns->end)
 			continue;
-		x += grid_glyph(grid, y, x, signs[state].role,
-		    signs[state].glyph);
-		x += 1 + grid_print(grid, y, x, signs[state].role, "%s", text);
+		x += grid_glyph(grid, y, x, replica_signs[state].role,
+		    replica_signs[state].glyph);
+		x += 1 + grid_print(grid, y, x, replica_signs[state].role, "%s",
+		    text);
 	}
 	if (served->gpu.is_unwanted && x < columns->end)
 		grid_glyph(grid, y, x, SIGN_ON_CPU.role, SIGN_ON_CPU.glyph);
 }
 
 static void
-draw_figure(const struct model_summary *served, enum figure figure,
-    struct grid *grid, int y, int x)
+draw_figure(const struct ui_data *data, const struct model_summary *served,
+    enum figure figure, struct grid *grid, int y, int x)
 {
 	static const enum unit units[FIGURES] = {
 		[FIGURE_ERRORS] = UNIT_percent, [FIGURE_TTFT] = UNIT_ms};
-	const double values[FIGURES] = {0, served->wanted, served->tokens,
+	const double values[FIGURES] = {0, served->wanted, served->gpu.share,
+		served->residence.count > 0 ? served->residence.speed : NAN,
 		served_error_percent(served), served->requests, served->waiting,
 		served->ttft_p95};
 	struct table_cell cell = {.role = ROLE_TEXT};
 
-	cell_value(&cell, values[figure], units[figure]);
+	cell_value(&cell, figure >= FIGURE_ERRORS && !(served->requests > 0) ?
+	    bypass_mask(data, values[figure]) : values[figure], units[figure]);
 	if (figure == FIGURE_UP)
 		cell_ready(&cell, served);
+	else if (figure == FIGURE_GPU)
+		cell_gpu_use(&cell, served->gpu, false);
 	else if (figure == FIGURE_ERRORS && served->errors > 0)
 		cell.role = ROLE_MAJOR;
 	else if ((figure == FIGURE_WAITING && served->waiting > 0) ||
 	    (figure == FIGURE_WANTED &&
 	    served->replicas[REPLICA_LOADED] < served->wanted))
 		cell.role = ROLE_WARNING;
-	grid_right(grid, y, x, FIGURE_WIDTH, cell.role, cell.made);
+	/* In a large cluster, the count of replicas extends to the left. */
+	grid_right(grid, y, 0, x + FIGURE_WIDTH, cell.role, cell.made);
 }
 
 /* Returns the width of the entry, which is 0 if it does not fit. */
@@ -258,7 +249,8 @@ draw_legend(const struct ui_data *data, struct panel panel, struct grid *grid)
 
 	for (state = REPLICA_STATES - 1; state >= 0; state--) {
 		if (data->serving.total.replicas[state] > 0)
-			x += draw_legend_entry(signs[state], panel, grid, x);
+			x += draw_legend_entry(replica_signs[state], panel,
+			    grid, x);
 		if (state == REPLICA_FAILING &&
 		    has_model_on_cpu(&data->serving))
 			x += draw_legend_entry(SIGN_ON_CPU, panel, grid, x);
@@ -285,9 +277,9 @@ overview_models_draw(const struct ui_data *data,
 		return;
 	}
 	for (i = 0; i < list->count; i++)
-		name = MAX(name, 1 + text_columns(shorten_name(
-		    &models[list->items[i].index], text), false));
-	name = MIN(name, MAX(NAME_LEAST, MIN(NAME_MOST, capacity / 3)));
+		name = MAX(name, 1 + text_columns(served_format_name(
+		    models[list->items[i].index].name, text), false));
+	name = MIN(name, MAX(NAME_LEAST, MIN(NAME_MOST, capacity * 2 / 5)));
 	if (min == 0 || name + min + FIGURE_WIDTH > capacity) {
 		columns.count = 0;
 		min = MIN(capacity / 4, 20);
@@ -319,14 +311,14 @@ overview_models_draw(const struct ui_data *data,
 		served = &models[list->items[list->top + i].index];
 		grid_text(grid, y, left, name - 1, served_severity(served) >=
 		    DROVER_SEVERITY_MAJOR ? ROLE_MAJOR : ROLE_NAME,
-		    shorten_name(served, text));
+		    served_format_name(served->name, text));
 		for (j = 0; j < columns.count; j++)
 			grid_glyph(grid, y, columns.x + j * columns.step,
 			    ROLE_DIM, GLYPH_INFO);
 		if (columns.count == 0)
 			draw_counts(served, &columns, grid, y);
 		for (j = 0; j < count; j++)
-			draw_figure(served, figures[j], grid, y,
+			draw_figure(data, served, figures[j], grid, y,
 			    columns.end + j * FIGURE_WIDTH);
 	}
 	if (columns.count > 0)

@@ -1,5 +1,5 @@
 #include <math.h>
-#include <stdio.h>
+#include <string.h>
 
 #include "lib/str.h"
 #include "lib/util.h"
@@ -7,6 +7,15 @@
 #include "view/table_view.h"
 
 #define FIRST		1e15	/* larger than any age in ms */
+
+const struct drover_request_row *
+request_find(const struct ui_data *data, const char *id)
+{
+	ROW_EACH_WITH_DOWN(row, data, request)
+		if (strcmp(row->id, id) == 0)
+			return row;
+	return NULL;
+}
 
 bool
 request_is_over(const struct drover_request_row *row)

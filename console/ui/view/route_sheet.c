@@ -24,6 +24,16 @@ cell_share(struct table_cell *cell, double part, double whole)
 }
 
 void
+cell_slots(struct table_cell *cell, double in_flight, double slots)
+{
+	/* The requests beyond a server's slots wait inside it. */
+	if (slots > 0)
+		cell_share(cell, in_flight > slots ? slots : in_flight, slots);
+	else
+		cell_value(cell, in_flight, UNIT_count);
+}
+
+void
 cell_ready(struct table_cell *cell, const struct model_summary *served)
 {
 	cell_share(cell, served->ready, served->expected);
@@ -48,7 +58,7 @@ enum model_status {
 	STATUS_SOME_OPEN, STATUS_MISSING, STATUS_ERRORS, STATUS_QUEUE,
 	STATUS_EJECTED, STATUS_PARTIAL, STATUS_UNUSED_DOWN,
 	STATUS_UNUSED_DRAINED, STATUS_UNUSED_MISSING, STATUS_PULLING, STATUS_OK,
-	STATUS_STORED, STATUS_ON_CPU
+	STATUS_STORED, STATUS_ON_CPU, STATUS_LOADING, STATUS_REMOTE
 };
 
 static const struct {
@@ -57,9 +67,9 @@ static const struct {
 } statuses[] = {
 	[STATUS_DOWN] = {{"down", GLYPH_BAD, ROLE_CRITICAL}, 8},
 	[STATUS_DRAINED] = {{"drained", GLYPH_BAD, ROLE_CRITICAL}, 8},
-	[STATUS_ALL_OPEN] = {{"open", GLYPH_BAD, ROLE_CRITICAL}, 7},
+	[STATUS_ALL_OPEN] = {{"failing", GLYPH_BAD, ROLE_CRITICAL}, 7},
 	[STATUS_SILENT] = {{"silent", GLYPH_BAD, ROLE_CRITICAL}, 7},
-	[STATUS_SOME_OPEN] = {{"open", GLYPH_BAD, ROLE_MAJOR}, 6},
+	[STATUS_SOME_OPEN] = {{"partial", GLYPH_BAD, ROLE_MAJOR}, 6},
 	[STATUS_MISSING] = {{"missing", GLYPH_BAD, ROLE_MAJOR}, 5},
 	[STATUS_ERRORS] = {{"errors", GLYPH_BAD, ROLE_MAJOR}, 5},
 	[STATUS_QUEUE] = {{"queue", GLYPH_BUSY, ROLE_WARNING}, 4},
@@ -70,8 +80,10 @@ static const struct {
 	[STATUS_UNUSED_DRAINED] = {{"drained", GLYPH_BAD, ROLE_WARNING}, 2},
 	[STATUS_UNUSED_MISSING] = {{"missing", GLYPH_BAD, ROLE_WARNING}, 2},
 	[STATUS_PULLING] = {{"pulling", GLYPH_DOWNLOAD, ROLE_NOTICE}, 1},
-	[STATUS_OK] = {{"ok", GLYPH_GOOD, ROLE_GOOD}, 1},
-	[STATUS_STORED] = {{"stored", GLYPH_IDLE, ROLE_TEXT}, 0},
+	[STATUS_LOADING] = {{"loading", GLYPH_BUSY, ROLE_NOTICE}, 1},
+	[STATUS_REMOTE] = {{"remote", GLYPH_GOOD, ROLE_TEXT}, 0},
+	[STATUS_OK] = {{"loaded", GLYPH_GOOD, ROLE_GOOD}, 1},
+	[STATUS_STORED] = {{"on disk", GLYPH_IDLE, ROLE_TEXT}, 0},
 };
 
 /* Classify a model whose replicas have all failed or been drained. */
@@ -101,8 +113,12 @@ classify_available(const struct model_summary *served)
 		return STATUS_ON_CPU;
 	if (served->expected == 0 && served->routes == 0)
 		return STATUS_PULLING;
-	if (served->replicas[REPLICA_LOADED] > 0 || served->in_flight > 0)
+	if (served->replicas[REPLICA_LOADED] > 0)
 		return STATUS_OK;
+	if (served->expected == 0)
+		return STATUS_REMOTE;
+	if (served->replicas[REPLICA_LOADING] > 0 || served->in_flight > 0)
+		return STATUS_LOADING;
 	return STATUS_STORED;
 }
 
@@ -128,9 +144,9 @@ served_state(const struct model_summary *served, struct table_cell *cell)
 	enum model_status status = classify_model(served);
 
 	cell_sign(cell, statuses[status].sign, -statuses[status].urgency);
-	if (status == STATUS_ALL_OPEN || status == STATUS_SOME_OPEN) {
-		str_fmt(cell->made, sizeof(cell->made), "%d %s", served->open,
-		    statuses[status].sign.word);
+	if (status == STATUS_QUEUE && served->waiting < 100) {
+		str_fmt(cell->made, sizeof(cell->made), "%.0f wait",
+		    served->waiting);
 		cell->text = cell->made;
 	}
 }
@@ -226,7 +242,7 @@ fill_cell(const struct ui_data *data, const void *of, int column,
 		    row->backend), column == ROUTE_CPU_REASON);
 		break;
 	case ROUTE_SLOTS:
-		cell_share(cell, row->in_flight, row->limit);
+		cell_slots(cell, row->in_flight, route_known_slots(row));
 		break;
 	case ROUTE_REQUESTS:
 		cell_value(cell, get_rate(data, row, 0), UNIT_per_s);

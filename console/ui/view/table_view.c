@@ -10,6 +10,9 @@
 #include "state/ui.h"
 #include "view/table_view.h"
 
+/* Even on a narrow screen, a name may displace columns up to this width. */
+#define NAME_WIDTH	16
+
 #define SHEET(set)	static const struct column set##_array[] = {
 #define SHEET_COLUMN(id, word, heading, side, min, max, order, text)	\
 	{ .name = (word), .title = (heading), .align = ALIGN_##side,	\
@@ -48,7 +51,8 @@ get_cell(void *source, size_t row, int column)
 {
 	struct sheet_rows *rows = source;
 
-	rows->cell = (struct table_cell){.text = rows->cell.made};
+	rows->cell = (struct table_cell){.text = rows->cell.made,
+		.glyph = GLYPHS};
 	rows->sheet->fill(rows->data, table_view_get(rows->sheet, rows->data,
 	    &rows->items[row]), rows->columns[column], &rows->cell);
 	return (struct value){.type = VALUE_TEXT, .text = rows->cell.text};
@@ -62,9 +66,29 @@ measure_values(struct sheet_rows *source, int row_count, int column)
 
 	for (int row = 0; row < row_count; row++) {
 		length = strlen(get_cell(source, (size_t)row, column).text);
+		length += source->cell.glyph != GLYPHS ? 2 : 0;
 		longest = MAX(longest, length);
 	}
 	return (int)longest;
+}
+
+/* Return the least width of a column, which is 0 if it is not shown. */
+static int
+choose_width(struct sheet_rows *source, int row_count,
+    const struct column *column, int at, int screen_width)
+{
+	int longest;
+
+	/* A column of numbers grows rather than cutting one. */
+	if (column->width > 0 && column->align == ALIGN_LEFT)
+		return column->width;
+	longest = measure_values(source, row_count, at);
+	if (column->width > 0 || longest == 0)
+		return MAX(column->width, longest);
+	if (column->max_width > 0)
+		longest = MIN(longest, MIN(column->max_width,
+		    MAX(screen_width / 4, NAME_WIDTH)));
+	return MAX((int)strlen(column->title), longest);
 }
 
 int
@@ -88,15 +112,9 @@ table_view_place(const struct table_view *sheet, const struct ui_data *data,
 
 		source.columns[at] = i;
 		columns[at] = sheet->columns->column[i];
-		if (columns[at].width == 0) {
-			int longest = measure_values(&source, row_count, at);
-
-			if (longest == 0)
-				continue;
-			columns[at].width = MAX((int)strlen(columns[at].title),
-			    columns[at].max_width == 0 ? longest : 0);
-		}
-		table.columns.count++;
+		columns[at].width = choose_width(&source, row_count,
+		    &columns[at], at, width);
+		table.columns.count += columns[at].width > 0;
 	}
 	table_fit(&table, TABLE_VIEW_FIRST, width);
 	for (int i = 0; i < table.placed_count; i++)
@@ -268,11 +286,10 @@ read_cell(const struct table_view *sheet, const struct ui_data *data,
 
 void
 table_view_sort(const struct table_view *sheet, const struct ui_data *data,
-    const struct ui *ui, struct ui_list *list)
+    const struct order *order, struct ui_list *list)
 {
-	int i, column = ui->order[ui->screen].column;
-	struct way way = {table_view_is_text(sheet, column),
-		ui->order[ui->screen].descending};
+	int i, column = order->column;
+	struct way way = {table_view_is_text(sheet, column), order->descending};
 	struct sorted *sorted = calloc((size_t)list->count + 1,
 	    sizeof(*sorted));
 	const void *row;

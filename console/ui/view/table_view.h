@@ -19,7 +19,7 @@
 
 struct item;
 struct ui_list;
-struct ui;
+struct order;
 
 #define SHEET(set)		enum set##_column {
 #define SHEET_COLUMN(id, ...)	id,
@@ -68,11 +68,11 @@ void	table_view_row(const struct table_view *sheet,
 	    const void *row, struct grid *grid, int y);
 
 /*
- * Sort the rows in the user's order. After a cursor move, the previous order is
+ * Sort the rows in the given order. After a cursor move, the previous order is
  * kept for a few seconds.
  */
 void	table_view_sort(const struct table_view *sheet,
-	    const struct ui_data *data, const struct ui *ui,
+	    const struct ui_data *data, const struct order *order,
 	    struct ui_list *list);
 /* Return the column with this name, or -1. */
 int	table_view_find(const struct table_view *sheet, const char *name);
@@ -95,6 +95,9 @@ void	cell_target(struct table_cell *cell, const char *target,
  */
 extern const struct table_view request_sheet;
 
+/* Return the request with this ID, or NULL if it is no longer listed. */
+const struct drover_request_row *request_find(const struct ui_data *data,
+	    const char *id);
 bool	request_is_over(const struct drover_request_row *row);
 /* Return the time since the request arrived, in ms. */
 double	request_age(const struct drover_request_row *row, int64_t now_ns);
@@ -127,6 +130,8 @@ void	served_state(const struct model_summary *served,
 const char *served_page(const struct model_summary *served);
 /* Fill a cell with a fraction such as "7/8". */
 void	cell_share(struct table_cell *cell, double part, double whole);
+/* Fill a cell with the busy slots, and with their total if it is known. */
+void	cell_slots(struct table_cell *cell, double in_flight, double slots);
 /* Fill a cell with the usable and the total number of replicas. */
 void	cell_ready(struct table_cell *cell, const struct model_summary *served);
 /* Show a share in GPU memory, or the reason why it is not 100 %. */

@@ -140,8 +140,22 @@ draw_waiting(const struct ui_data *data, const struct ui *ui, struct grid *grid)
 		    "If it runs elsewhere, use -d DIRECTORY or -c HOST.");
 }
 
-static void
-draw_body(const struct ui_data *data, const struct ui *ui, struct grid *grid)
+int
+view_line_at(const struct ui *ui, const struct ui_data *data, int y, int x)
+{
+	const struct ui_list *list = &ui->list[ui->screen];
+	int row;
+
+	if (views[ui->screen]->item_at != NULL)
+		return views[ui->screen]->item_at(data, ui, y, x);
+	row = y - view_first(data, ui);
+	return row >= 0 && row < list->page && list->top + row < list->count ?
+	    list->top + row : -1;
+}
+
+void
+view_draw_body(const struct ui_data *data, const struct ui *ui,
+    struct grid *grid)
 {
 	const struct view *view = views[ui->screen];
 	const struct item *here = list_here(&ui->list[ui->screen]);
@@ -169,7 +183,9 @@ view_draw(const struct ui *ui, const struct ui_data *data, struct grid *grid)
 	if (!data->attached && !views[ui->screen]->offline)
 		draw_waiting(data, ui, grid);
 	else
-		draw_body(data, ui, grid);
+		view_draw_body(data, ui, grid);
+	for (int y = frame_top(ui); y < grid->height - 1; y++)
+		grid_find(grid, y, ui->search, ROLE_FOUND);
 	if (data->attached && ui->chooser != CHOOSER_NONE)
 		chooser_draw(ui, data, grid);
 	if (ui->flow.state != FLOW_NONE)
@@ -247,7 +263,7 @@ view_is_of_row(const struct ui *ui, const struct ui_data *data, bool plan)
 	return plan ? here.plan != whole.plan || here.waits != whole.waits :
 	    here.node != whole.node || here.hold != whole.hold ||
 	    here.backend != whole.backend || here.copy != whole.copy ||
-	    here.fault != whole.fault;
+	    here.fault != whole.fault || here.request != whole.request;
 }
 
 void

@@ -49,6 +49,7 @@ struct selection {
 	const struct drover_node_row	*node;
 	const struct drover_plan_row	*plan;
 	const struct drover_plan_row	*waits;	/* related plan to approve */
+	const struct drover_request_row	*request;
 	const struct drover_hold_row	*hold;
 	const struct drover_fault_row	*fault;
 	const struct drover_backend_row	*backend;
@@ -117,7 +118,8 @@ struct view {
 	/* Handle a click on a screen that has no cursor. May be NULL. */
 	void	(*click)(struct ui *, int line);
 	/* Return the item at a position, or -1. NULL means one item per row. */
-	int	(*item_at)(const struct ui *, int y, int x);
+	int	(*item_at)(const struct ui_data *, const struct ui *,
+			    int y, int x);
 };
 
 #define SCREEN(NAME, name, title, key, help)				\
@@ -153,6 +155,17 @@ void	view_log_name(const struct selection *selection, char name[160]);
  */
 bool	view_is_of_row(const struct ui *ui, const struct ui_data *data,
 	    bool plan);
+/* Return the line of the list that is drawn at a position, or -1. */
+int	view_line_at(const struct ui *ui, const struct ui_data *data, int y,
+	    int x);
+/* Draw the current screen without its frame and dialogs. */
+void	view_draw_body(const struct ui_data *data, const struct ui *ui,
+	    struct grid *grid);
+/*
+ * Move to the next line that matches ui->search, and report the outcome.  The
+ * current line counts only if "from_here" is set (search.c).
+ */
+void	view_search(struct ui *ui, const struct ui_data *data, bool from_here);
 /* Move to the next line that needs attention. */
 void	view_next_wrong(struct ui *ui, const struct ui_data *data);
 /* Graph the selected metric, or the selected node's sparkline metric. */
@@ -173,6 +186,9 @@ bool	view_leave(struct ui *ui);
 void	event_line(const struct ui_data *data,
 	    const struct data_event *event, struct grid *grid, int y, int x,
 	    bool dated);
+/* Describe an event without its time and severity. */
+void	event_describe(const struct drover_event *event, char *text,
+	    size_t size);
 /* Return the runbook for a kind of event, or "" if there is none. */
 const char *event_page(const char *kind);
 
@@ -189,6 +205,13 @@ void	manual_draw_line(const struct manual_line *line, struct grid *grid,
 	    int y, int x, int end);
 /* Call this after a page has been loaded into ui->manual (view_manual.c). */
 void	manual_loaded(struct ui *ui, const char *previous, int top);
+
+struct hurdles;
+/* Return the rows that the entries need when wrapped (hurdle_rows.c). */
+int	hurdle_rows_count(const struct hurdles *hurdles, int width);
+/* Draw the entries that fit in so many rows, and count the others. */
+void	hurdle_rows_draw(const struct hurdles *hurdles, struct grid *grid,
+	    int y, int rows);
 
 /* Draw the column chooser over a table (view_chooser.c). */
 void	chooser_draw(const struct ui *ui, const struct ui_data *data,
@@ -212,10 +235,6 @@ const char *flow_hint(const struct ui *ui);
  * line.
  */
 
-/* The screen widths at which all tab titles fit on two rows and on one. */
-#define FRAME_TABS_WRAP		80
-#define FRAME_TABS_WIDTH	160
-
 /* Return the row of the tabs.  A short screen has no totals line above them. */
 static inline int
 frame_tabs(const struct ui *ui)
@@ -223,12 +242,11 @@ frame_tabs(const struct ui *ui)
 	return ui->height < 12 ? 1 : 2;
 }
 
-/* Return the first row of the body.  The tabs may take two rows. */
+/* Return the first row of the body. */
 static inline int
 frame_top(const struct ui *ui)
 {
-	return frame_tabs(ui) + 1 + (ui->height >= 20 &&
-	    ui->width >= FRAME_TABS_WRAP && ui->width < FRAME_TABS_WIDTH);
+	return frame_tabs(ui) + 1;
 }
 
 /* Return the number of rows in the body. */
@@ -245,6 +263,13 @@ void	head_draw(const struct ui *ui, const struct ui_data *data,
 	    struct grid *grid);
 /* Return the cursor column in the prompt, or -1 if no prompt is open. */
 int	frame_prompt_column(const struct ui *ui);
+
+/* tabs.c: The tab bar. */
+void	tabs_draw(const struct ui *ui, const struct ui_data *data,
+	    struct grid *grid);
+/* Return the number of items on a screen that an operator should see. */
+int	tabs_count_news(const struct ui *ui, const struct ui_data *data,
+	    enum screen screen);
 /* Return the screen whose tab is at a position, or -1. */
 int	frame_tab_at(const struct ui *ui, const struct ui_data *data, int y,
 	    int x);
@@ -274,7 +299,7 @@ void	view_sheet_draw(const struct ui_data *data, const struct ui *ui,
 /* If the list is empty, draw "nothing", or a hint if a filter is active. */
 void	view_list_nothing(const struct ui *ui, struct grid *grid, int y,
 	    const char *nothing);
-/* Highlight the search matches and the cursor in row y, after drawing it. */
+/* Highlight the cursor in row y, after drawing it. */
 void	view_list_mark(const struct ui *ui, int line, struct grid *grid, int y);
 /* Return the distance from a list's first row to the panel below it. */
 int	view_list_height(const struct ui_list *list);
@@ -287,6 +312,8 @@ int	view_detail_rows(const struct ui *ui);
 void	view_section_items(const struct ui_data *data, const struct ui *ui,
 	    struct ui_list *list, uint32_t section,
 	    const struct drover_node_row *node);
+/* Return true if the rows of the section with this title item are hidden. */
+bool	view_section_is_folded(const struct ui *ui, const struct item *title);
 /* Fill in the selection for a row of a section. */
 void	view_section_about(const struct section *part,
 	    const struct ui_data *data, const struct item *item,

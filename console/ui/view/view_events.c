@@ -69,6 +69,22 @@ event_node(const struct drover_event *event)
 	    event->node;
 }
 
+void
+event_describe(const struct drover_event *event, char *text, size_t size)
+{
+	const char *slash = strchr(event->object, '/');
+	const char *change = strchr(event->kind, '.');
+
+	if (slash != NULL && change != NULL &&
+	    (is_healing(event) || whole_node(event) != NULL))
+		str_fmt(text, size, "%.*s %s %s: %s",
+		    (int)(slash - event->object), event->object, slash + 1,
+		    change + 1, event->text);
+	else
+		str_fmt(text, size, "%s on %s: %s", event->object, event->node,
+		    event->text);
+}
+
 /* On a wide screen, the node and the object are padded to form columns. */
 #define ALIGNED_FROM	120
 #define NODE_WIDTH	12

@@ -62,17 +62,12 @@ count_text_rows(const struct ui *ui, const struct drover_fault_row *fault)
 {
 	char buffer[DESCRIPTION_BYTES];
 	const char *text = fault != NULL ? describe_fault(fault, buffer) : "";
-	int limit = MIN(TEXT_ROWS_MAX, frame_body(ui) / 6), rows = 0;
+	int limit = MIN(TEXT_ROWS_MAX, frame_body(ui) / 6);
 
 	/* The cause matters more than the panels below it. */
 	if (fault != NULL && fault->explanation[0] != '\0')
 		limit = frame_body(ui) / 2;
-	while (rows < limit && (rows == 0 || *text != '\0')) {
-		text += grid_fit(text, ui->width, false);
-		text += strspn(text, " ");
-		rows++;
-	}
-	return rows;
+	return MIN(limit, MAX(1, grid_count_rows(text, ui->width)));
 }
 
 /* Remove rows from the top of an area, and return them as a panel. */
@@ -286,7 +281,6 @@ draw_runbook(const struct ui *ui, const struct drover_fault_row *fault,
 
 		manual_draw_line(&ui->fault.runbook.lines[line], grid,
 		    panel.y + 1 + i, panel.x + 1, panel.x + panel.width - 1);
-		grid_find(grid, panel.y + 1 + i, ui->search, ROLE_FOUND);
 	}
 	if (!ui->plain)
 		panel_footer(grid, panel, ROLE_KEY, "j k scroll  m whole page");

@@ -33,7 +33,8 @@ faults_text(const struct ui_data *data, const struct ui *ui,
 	const struct drover_fault_row *row = fault_row(data, item);
 
 	(void)ui;
-	str_fmt(text, size, "%s %s %s %s %s %s %s %s %s %s",
+	str_fmt(text, size, "F%lld %s %s %s %s %s %s %s %s %s %s",
+	    (long long)row->id,
 	    group_format(row->group, (char[GROUP_ID_BYTES]){""}),
 	    sign_of(SIGN_FAULT_STATE, row->state).word,
 	    sign_severity(row->severity).word, row->class, row->target,
@@ -156,7 +157,7 @@ draw_detail(const struct ui_data *data, const struct item *item,
 	str_fmt(title, sizeof(title), "%s of %s%s%s", row->class,
 	    row->target, row->device[0] != '\0' ? " " : "", row->device);
 	grid_rule(grid, y++, title);
-	y += grid_wrapped(grid, y, end - y, ROLE_STRONG, row->text);
+	y += grid_wrapped(grid, y, end - y, ROLE_STRONG, FAULT_SUMMARY(row));
 	/*
 	 * A long text may displace these lines, which mostly repeat the table.
 	 */

@@ -212,8 +212,6 @@ help_draw(const struct ui_data *data, const struct ui *ui, struct grid *grid)
 	(void)data;
 	for (i = 0; i < list->page && list->top + i < list->count; i++) {
 		draw_item(ui, &list->items[list->top + i], grid, y + i);
-		if (ui->search[0] != '\0')
-			grid_find(grid, y + i, ui->search, ROLE_FOUND);
 	}
 }
 

@@ -51,8 +51,6 @@ view_list_items(const struct ui_data *data, const struct ui *ui,
 void
 view_list_mark(const struct ui *ui, int line, struct grid *grid, int y)
 {
-	if (ui->search[0] != '\0')
-		grid_find(grid, y, ui->search, ROLE_FOUND);
 	if (line != ui->list[ui->screen].cursor || ui->plain)
 		return;
 	grid_glyph(grid, y, 0, ROLE_KEY, GLYPH_CURSOR);
@@ -142,6 +140,19 @@ view_section_about(const struct section *part, const struct ui_data *data,
 		    part->sign(data, row).glyph == GLYPH_BAD;
 }
 
+bool
+view_section_is_folded(const struct ui *ui, const struct item *title)
+{
+	/* The kernel's counters are folded, unless the user looks for one. */
+	bool is_counters = views[ui->screen]->sections[title->kind].fields ==
+	    NULL;
+
+	if (is_counters &&
+	    (ui->search[0] != '\0' || ui->filter[ui->screen][0] != '\0'))
+		return false;
+	return is_counters != ui_has(ui->turned, ui->turned_count, title->key);
+}
+
 void
 view_section_items(const struct ui_data *data, const struct ui *ui,
     struct ui_list *list, uint32_t section, const struct drover_node_row *node)
@@ -154,7 +165,8 @@ view_section_items(const struct ui_data *data, const struct ui *ui,
 	char text[512];
 
 	list_add(list, section, ITEM_TITLE, key);
-	if (ui_has(ui->turned, ui->turned_count, key))
+	if (view_section_is_folded(ui,
+	    &(struct item){section, ITEM_TITLE, key}))
 		return;
 	for (; item.index < section_rows(part, data); item.index++) {
 		if (node == NULL ? !section_shows(part, data, item.index) :

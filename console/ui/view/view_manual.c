@@ -95,8 +95,6 @@ manual_draw(const struct ui_data *data, const struct ui *ui, struct grid *grid)
 		manual_draw_line(&manual->lines[list->top + i], grid, y + i,
 		    left, grid->width);
 	draw_links(ui, grid, left);
-	for (i = 0; i < list->page && ui->search[0] != '\0'; i++)
-		grid_find(grid, y + i, ui->search, ROLE_FOUND);
 }
 
 static void

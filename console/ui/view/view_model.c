@@ -8,9 +8,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "delay_text.h"
 #include "lib/str.h"
+#include "lib/util.h"
 #include "state/ui.h"
+#include "status/status.h"
 #include "text.h"
 #include "view/table_view.h"
 #include "view/view.h"
@@ -301,12 +302,17 @@ draw_head(const struct model_summary *served, struct grid *grid, int y)
 	    grid, y + 1, 0, grid->width);
 	x = put_share(grid, y + 1, x, served->ready, served->expected,
 	    " replicas up");
-	x = put_share(grid, y + 1, x, served->in_flight, served->limit,
-	    " slots busy");
+	if (served->slots > 0)
+		x = put_share(grid, y + 1, x, MIN(served->in_flight,
+		    served->slots), served->slots, " slots busy");
+	else
+		x = put_value(grid, y + 1, x, "", served->in_flight, UNIT_count,
+		    " in flight");
 	put_value(grid, y + 1, x, "", served->waiting, UNIT_count, " queued");
 	x = put_value(grid, y + 2, 0, "", served->requests, UNIT_per_s,
 	    " req/s");
-	x = put_value(grid, y + 2, x, "", served->tokens, UNIT_per_s, " tok/s");
+	x = put_value(grid, y + 2, x, "", served->tokens, UNIT_per_s,
+	    " tok/s in total");
 	x = put_value(grid, y + 2, x, "TTFT ", served->ttft_p50, UNIT_ms, "");
 	x = put_value(grid, y + 2, x, "TPOT ", served->tpot_p50, UNIT_ms, "");
 	x = put_value(grid, y + 2, x, "refused ", served->refused, UNIT_count,
@@ -314,34 +320,15 @@ draw_head(const struct model_summary *served, struct grid *grid, int y)
 	put_value(grid, y + 2, x, "failed ", served->failed, UNIT_count, "");
 }
 
-/* Sum the delays over all routers, and list the largest first. */
 static void
 draw_delays(const struct ui_data *data, const struct model_summary *served,
     struct grid *grid, int y)
 {
-	double seconds[DELAY_CAUSES] = {0};
-	char text[DELAY_TEXT_BYTES] = "delays in the last hour:", *end;
-	int i, max;
+	char text[HURDLE_BYTES];
 
-	ROW_EACH(row, data, queue) {
-		const char *at = names_model(data, served, row->model) ?
-		    row->delays : "";
-
-		for (i = DROVER_DELAY_UNKNOWN; i < DELAY_CAUSES; i++, at = end)
-			seconds[i] += strtod(at, &end);
-	}
-	for (;;) {
-		for (i = max = 0; i < DELAY_CAUSES; i++)
-			max = seconds[i] > seconds[max] ? i : max;
-		if (max == 0)
-			break;
-		str_add(text, sizeof(text), "%s %s %.0f s",
-		    str_has_suffix(text, ":") ? "" : ",", delay_words[max],
-		    seconds[max]);
-		seconds[max] = 0;
-	}
-	grid_wrapped(grid, y, DELAY_ROWS, ROLE_TEXT, str_has_suffix(text, ":") ?
-	    "no delays in the last hour" : text);
+	grid_wrapped(grid, y, DELAY_ROWS, ROLE_TEXT,
+	    hurdles_sum_delays(data, served, text) ? text :
+	    "no delays in the last hour");
 }
 
 static void
@@ -397,6 +384,8 @@ model_about(const struct ui_data *data, const struct ui *ui,
 	    backend != NULL && *backend != '\0' ? backend : ui->subject.model);
 	if (node == NULL)
 		return;
+	if (item->kind == KIND_REQUEST)
+		selection->request = table_view_get(&request_sheet, data, item);
 	selection->node = data_node(data, node);
 	if (backend != NULL)
 		selection->backend = data_backend_with_down(data, node,

@@ -1,6 +1,6 @@
 /*
- * The Models screen lists each model of the cluster, the backends of the
- * selected model, and model transfers.
+ * The Models screen lists each model of the cluster, followed by notes on their
+ * memory, the replicas of the selected model, and model transfers.
  */
 
 #include <math.h>
@@ -11,14 +11,16 @@
 #include "lib/str.h"
 #include "lib/util.h"
 #include "state/ui.h"
+#include "status/status.h"
 #include "text.h"
-#include "view/table_view.h"
-#include "view/view.h"
+#include "view/models.h"
 
 #define TRANSFERS_MOST	8
 /* after a transfer ends */
 #define SHOWN_NS	(600 * INT64_C(1000000000))
 #define BAR_MOST	30
+#define NOTES_LEAST	5
+#define DETAIL_LEAST	4
 
 static bool
 is_running(const struct drover_transfer_row *row)
@@ -121,9 +123,10 @@ transfer_draw(const struct ui_data *data,
 		grid_rest(grid, y, x, ROLE_DIM, row->message);
 }
 
-/* The heights of the model table, the backend panel and the transfer panel. */
+/* The heights of the parts of the screen. */
 struct models_panels {
 	int	table;
+	int	notes;
 	int	detail;
 	int	transfers;
 };
@@ -133,92 +136,19 @@ size_panels(const struct ui_data *data, const struct ui *ui)
 {
 	const struct drover_transfer_row *picked[TRANSFERS_MOST];
 	int body = frame_body(ui), max = body / 5;
-	struct models_panels panels = {body, 0, 0};
+	struct models_panels panels = {.table = body};
 
 	if (body < 14)
 		return panels;
 	panels.transfers = pick_transfers(data, max, picked);
 	panels.transfers += panels.transfers > 0;
-	panels.detail = body >= 30 ? 10 : 6;
-	panels.table = body - panels.detail - panels.transfers;
+	body -= panels.transfers;
+	panels.table = MIN(MAX(ui->list[SCREEN_MODELS].count + 2, 4),
+	    body - NOTES_LEAST - DETAIL_LEAST);
+	panels.detail = MAX(DETAIL_LEAST, (body - panels.table) * 2 / 5);
+	panels.notes = body - panels.table - panels.detail;
 	return panels;
 }
-
-/* Show an error count, highlighted while it is increasing. */
-static void
-fill_errors(struct table_cell *cell, double count, double per_s)
-{
-	cell_value(cell, count, UNIT_count);
-	if (per_s > 0)
-		cell->role = ROLE_WARNING;
-}
-
-static void
-fill_cell(const struct ui_data *data, const void *of, int column,
-    struct table_cell *cell)
-{
-	const struct model_summary *row = of;
-
-	(void)data;
-	switch ((enum model_column)column) {
-	case MODEL_STATE:
-		served_state(row, cell);
-		break;
-	case MODEL_COPIES:
-		cell_ready(cell, row);
-		break;
-	case MODEL_GPU:
-	case MODEL_CPU_REASON:
-		cell_gpu_use(cell, row->gpu, column == MODEL_CPU_REASON);
-		break;
-	case MODEL_ERRORS:
-		cell_value(cell, served_error_percent(row), UNIT_percent);
-		if (row->errors > 0)
-			cell->role = ROLE_MAJOR;
-		break;
-	case MODEL_SLOTS:
-		cell_share(cell, row->in_flight, row->limit);
-		break;
-	case MODEL_WAITING:
-		cell_value(cell, row->waiting, UNIT_count);
-		if (row->waiting > 0)
-			cell->role = ROLE_WARNING;
-		break;
-	case MODEL_LONGEST:
-		cell_value(cell, row->longest, UNIT_ms);
-		break;
-	case MODEL_REQUESTS:
-		cell_value(cell, row->requests, UNIT_per_s);
-		break;
-	case MODEL_TOKENS:
-		cell_value(cell, row->tokens, UNIT_per_s);
-		break;
-	case MODEL_TTFT:
-		cell_value(cell, row->ttft_p50, UNIT_ms);
-		break;
-	case MODEL_TTFT_90:
-		cell_value(cell, row->ttft_p90, UNIT_ms);
-		break;
-	case MODEL_TPOT:
-		cell_value(cell, row->tpot_p50, UNIT_ms);
-		break;
-	case MODEL_TPOT_90:
-		cell_value(cell, row->tpot_p90, UNIT_ms);
-		break;
-	case MODEL_REFUSED:
-		fill_errors(cell, row->refused, row->refusing);
-		break;
-	case MODEL_FAILED:
-		fill_errors(cell, row->failed, row->failing);
-		break;
-	default:
-		cell->text = row->name;
-		cell->role = ROLE_NAME;
-	}
-}
-
-static const struct table_view models_sheet = {&sheet_columns_model,
-	DROVER_TABLES, fill_cell, MODEL_STATE};
 
 static void
 models_items(const struct ui_data *data, const struct ui *ui,
@@ -232,7 +162,7 @@ models_items(const struct ui_data *data, const struct ui *ui,
 		if (text_contains(row->name, ui->filter[SCREEN_MODELS]))
 			list_add(list, 0, i, row->key);
 	}
-	table_view_sort(&models_sheet, data, ui, list);
+	table_view_sort(&models_sheet, data, &ui->order[ui->screen], list);
 }
 
 static int
@@ -252,55 +182,6 @@ models_text(const struct ui_data *data, const struct ui *ui,
 	str_clip(text, size, row == NULL ? "" : row->name);
 }
 
-/* Draw the routes that fit, explaining unhealthy ones. Returns their number. */
-static int
-draw_routes(const struct ui_data *data, const struct ui_list *routes,
-    struct grid *grid, int y, int rows)
-{
-	struct placed placed[TABLE_VIEW_COLUMNS];
-	int count = table_view_place(&route_sheet, data, routes->items,
-	    routes->count, grid->width, placed);
-	int i, end = y + rows;
-
-	table_view_titles(&route_sheet, placed, count, -1, false, grid, y++);
-	for (i = 0; i < routes->count && y < end; i++) {
-		const struct drover_route_row *row =
-		    table_view_get(&route_sheet, data, &routes->items[i]);
-
-		table_view_row(&route_sheet, placed, count, data, row, grid,
-		    y++);
-		if (route_is_ill(data, row) && y < end)
-			route_draw_why(data, row, grid, y++);
-	}
-	return i;
-}
-
-static void
-draw_backends(const struct ui_data *data, const struct model_summary *served,
-    struct grid *grid, int y, int rows)
-{
-	struct ui_list routes = {0};
-	char title[TABLE_VIEW_CELL_BYTES + 32];
-	int shown;
-
-	if (rows < 3)
-		return;
-	route_items(data, served, 0, &routes);
-	shown = routes.count == 0 ? 0 : draw_routes(data, &routes, grid,
-	    y + 1, rows - 1);
-	str_fmt(title, sizeof(title), shown < routes.count ?
-	    "%s, %d of %d backends" : "%s", served->name, shown,
-	    routes.count);
-	grid_rule(grid, y, title);
-	if (routes.count == 0)
-		grid_rest(grid, y + 1, 2, ROLE_DIM, served_is_missing(served) ?
-		    "no backend has it" :
-		    served->replica_count < served->expected ?
-		    "its node is down" :
-		    "no router has sent a request to it yet");
-	list_release(&routes);
-}
-
 static void
 draw_transfers(const struct ui_data *data, const struct ui *ui,
     struct grid *grid, int y, int rows)
@@ -315,6 +196,24 @@ draw_transfers(const struct ui_data *data, const struct ui *ui,
 		transfer_draw(data, picked[i], ui->plain, grid, y + 1 + i);
 }
 
+/* Draw the notes in up to so many rows, and return the number used. */
+static int
+draw_notes(const struct ui_data *data, const struct model_summary *selected,
+    struct grid *grid, int y, int rows)
+{
+	struct hurdles notes;
+
+	if (rows < 2)
+		return 0;
+	model_notes_find(data, selected, &notes);
+	if (notes.count == 0)
+		return 0;
+	rows = MIN(rows, 1 + hurdle_rows_count(&notes, grid->width));
+	grid_rule(grid, y, "notes");
+	hurdle_rows_draw(&notes, grid, y + 1, rows - 1);
+	return rows;
+}
+
 static void
 models_draw(const struct ui_data *data, const struct ui *ui, struct grid *grid)
 {
@@ -322,16 +221,15 @@ models_draw(const struct ui_data *data, const struct ui *ui, struct grid *grid)
 	const struct model_summary *served = here == NULL ? NULL :
 	    table_view_get(&models_sheet, data, here);
 	struct models_panels panels = size_panels(data, ui);
-	int y = frame_top(ui);
+	int y = frame_top(ui), end = y + frame_body(ui) - panels.transfers;
 
 	view_sheet_draw(data, ui, &models_sheet, grid, y,
 	    "no backend has a model yet");
-	if (served != NULL)
-		draw_backends(data, served, grid,
-		    y + 1 + view_list_height(&ui->list[SCREEN_MODELS]),
-		    panels.detail);
-	draw_transfers(data, ui, grid, y + panels.table + panels.detail,
-	    panels.transfers);
+	y += panels.table;
+	y += draw_notes(data, served, grid, y, panels.notes);
+	if (served != NULL && panels.detail > 0)
+		model_detail_draw(data, ui, served, grid, y, end - y);
+	draw_transfers(data, ui, grid, end, panels.transfers);
 }
 
 static void
@@ -344,6 +242,9 @@ models_about(const struct ui_data *data, const struct ui *ui,
 	(void)ui;
 	selection->page = served_page(served);
 	selection->copy = served_copy(served, data);
+	if (selection->copy != NULL && served->expected == 1)
+		selection->backend = data_backend(data, selection->copy->node,
+		    selection->copy->backend);
 	str_setf(selection->graph, sizeof(selection->graph), "model/%s",
 	    served != NULL ? served->name : TRAFFIC_TOTAL);
 	selection->wrong = served != NULL && (served_is_missing(served) ||

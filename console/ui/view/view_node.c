@@ -34,19 +34,12 @@ gpu_hint_rows(const struct ui_data *data, const struct ui *ui)
 {
 	const struct item *here = list_here(&ui->list[SCREEN_NODE]);
 	char note[SECTION_NOTE_BYTES];
-	const char *rest = note;
-	int rows;
 
 	if (here == NULL || here->index == ITEM_TITLE ||
 	    sections[here->kind].device != DROVER_DEVICE_KIND_GPU)
 		return 0;
 	section_row_note(&sections[here->kind], data, here->index, note);
-	for (rows = 0; *rest != '\0' && rows < frame_body(ui) / 3; rows++) {
-		rest += grid_fit(rest, ui->width,
-		    ui->glyphs == GLYPH_MODE_ASCII);
-		rest += strspn(rest, " ");
-	}
-	return rows;
+	return MIN(grid_count_rows(note, ui->width), frame_body(ui) / 3);
 }
 
 /*
@@ -221,7 +214,8 @@ draw_metric(const struct ui_data *data, const struct ui *ui,
 		grid_right(grid, y, x, RATE_WIDTH, ROLE_TEXT,
 		    FORMAT_LONG(trend->rate[index], UNIT_per_s));
 	x += RATE_WIDTH + 2;
-	if (!ui->plain && !isnan(value))
+	if (!ui->plain && !isnan(value) &&
+	    trend_varies(trend, (enum node_metric)index))
 		trend_draw(trend, (enum node_metric)index, grid, y, x,
 		    grid->width - x < columns ? grid->width - x : columns);
 	if (!has_help(grid->width) && !ui->plain)
@@ -247,6 +241,42 @@ measure_reasons(const struct ui_data *data, const struct ui_list *list,
 	return widest;
 }
 
+/* A folded section of metrics shows the most useful ones beside its title. */
+static void
+draw_title(const struct ui *ui, const struct drover_node_row *node,
+    const struct item *item, int reason_width, struct grid *grid, int y)
+{
+	static const struct {
+		enum node_metric	 metric;
+		const char		*label;
+	} summaries[] = {
+		{NODE_METRIC_cpu_busy, "busy"}, {NODE_METRIC_cpus, "CPUs"},
+		{NODE_METRIC_memory_available, "available"},
+		{NODE_METRIC_memory_total, "in total"},
+		{NODE_METRIC_temperature_max, "at most"},
+		{NODE_METRIC_store_free, "free for models"},
+		{NODE_METRIC_net_receive, "in"},
+		{NODE_METRIC_net_transmit, "out"},
+		{NODE_METRIC_uptime, "since boot"},
+	};
+	const struct section *part = &sections[item->kind];
+	bool folded = view_section_is_folded(ui, item);
+	char text[SECTION_NOTE_BYTES] = "";
+
+	section_draw_title(part, folded, reason_width, grid, y);
+	for (size_t i = 0; folded && i < ARRAY_SIZE(summaries); i++) {
+		uint32_t index = summaries[i].metric;
+		double value = metric_value(&node_metrics[index], node);
+
+		if (index >= part->first && index < part->end && !isnan(value))
+			str_add(text, sizeof(text), "%s%s %s",
+			    text[0] != '\0' ? ", " : "",
+			    FORMAT_LONG(value, node_metrics[index].unit),
+			    summaries[i].label);
+	}
+	grid_rest(grid, y, 3 + NAME_WIDTH, ROLE_TEXT, text);
+}
+
 static void
 draw_item(const struct ui_data *data, const struct ui *ui,
     const struct drover_node_row *node, const struct item *item,
@@ -257,8 +287,7 @@ draw_item(const struct ui_data *data, const struct ui *ui,
 	const struct drover_fault_row *fault;
 
 	if (item->index == ITEM_TITLE)
-		section_draw_title(part, ui_has(ui->turned, ui->turned_count,
-		    item->key), reasons, grid, y);
+		draw_title(ui, node, item, reasons, grid, y);
 	else if (part->fields == NULL)
 		draw_metric(data, ui, node, item->index, grid, y);
 	else if ((fault = fault_in_head(data, ui, item)) != NULL)

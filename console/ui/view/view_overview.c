@@ -10,22 +10,25 @@
 #include "lib/str.h"
 #include "lib/util.h"
 #include "state/ui.h"
+#include "status/status.h"
 #include "text.h"
 #include "view/overview.h"
 #include "view/table_view.h"
 #include "view/view.h"
 
 #define NARROW		72	/* below this width, only two panels fit */
-#define ONE_LINE_WIDTH	160	/* a problem and its impact fit on one line */
 #define LISTS_LEAST	6	/* height of the model and GPU panels */
-#define EVENTS_LEAST	5
+#define ACTIVITY_LEAST	4
+#define CHARTS_LEAST	4
 
 enum { ATTENTION, MODELS, GPUS, LISTS };
 
 struct layout {
 	struct panel		charts;
 	struct overview_list	lists[LISTS];
-	struct panel		events;
+	struct panel		activity;
+	struct hurdles		notes;		/* about direct clients */
+	int			note_rows;
 };
 
 /* Return the number of GPUs above which a heat map is shown. */
@@ -75,37 +78,60 @@ has_open_group(const struct overview_list *list)
 	return false;
 }
 
+/* Set the rows of each problem, and return the height of their panel. */
+static int
+size_attention(const struct ui_data *data, const struct ui *ui, int body,
+    struct overview_list *list)
+{
+	int max = MAX(2, body * 2 / 5), rows;
+
+	/* The members of an open group take the space of the charts. */
+	if (has_open_group(list)) {
+		max = MAX(max, body - LISTS_LEAST - 2);
+	} else if (body >= 12) {
+		for (int i = 0; i < MIN(list->count, max); i++) {
+			rows = overview_attention_rows(data, &list->items[i],
+			    ui->width);
+			list->lines = MAX(list->lines, rows);
+		}
+		/* One long cause must not hide the second problem. */
+		list->lines = MIN(list->lines, list->count > 1 ? max / 2 : max);
+	}
+	rows = list->lines * MIN(list->count, max / list->lines);
+	return MIN(body, 2 + MAX(1, rows));
+}
+
 /*
- * Problems get their space first.  The charts then take what the lists do not
- * need, and events fill the rest.
+ * Problems get their space first.  The charts then take a part of what the
+ * lists do not need, and the latest requests and events fill the rest.
  */
 static struct layout
-compute_layout(const struct ui *ui)
+compute_layout(const struct ui_data *data, const struct ui *ui)
 {
 	const struct item *cursor = list_here(&ui->list[SCREEN_OVERVIEW]);
 	struct layout layout = {0};
 	struct overview_list *lists = layout.lists;
 	int body = frame_body(ui), y = frame_top(ui), width = ui->width;
-	int max = MAX(2, body / 3), attention, charts = 0, lower, heat = 0;
+	int attention, charts = 0, lower, heat = 0;
 	int split = width < NARROW ? width : width * (width < 100 ? 23 : 21) /
 	    40;
 
 	split_items(&ui->list[SCREEN_OVERVIEW], lists);
-	/* The members of an open group take the space of the charts. */
-	if (has_open_group(&lists[ATTENTION]))
-		max = MAX(max, body - LISTS_LEAST - 2);
-	else if (width < ONE_LINE_WIDTH && body >= 12)
-		lists[ATTENTION].lines = 2;
-	attention = MIN(body, 2 + MAX(1, lists[ATTENTION].lines *
-	    MIN(lists[ATTENTION].count, max / lists[ATTENTION].lines)));
-	lower = MAX(LISTS_LEAST, 3 + MAX(lists[MODELS].count,
-	    lists[GPUS].count));
+	if (body >= 12)
+		bypass_add_notes(data, &layout.notes);
+	layout.note_rows = MIN(hurdle_rows_count(&layout.notes, width),
+	    body / 4);
+	y += layout.note_rows;
+	body -= layout.note_rows;
+	attention = size_attention(data, ui, body, &lists[ATTENTION]);
+	lower = 3 + MAX(1, MAX(lists[MODELS].count, lists[GPUS].count));
 	if (!ui->streamed && width >= NARROW &&
-	    body - attention >= LISTS_LEAST + 3)
-		charts = MIN(body * 9 / 20, MAX(body / 5 + 1,
-		    body - attention - lower));
-	charts = MAX(0, MIN(charts, body - attention - LISTS_LEAST));
-	if (body - attention - charts - lower < EVENTS_LEAST)
+	    body - attention >= LISTS_LEAST + CHARTS_LEAST &&
+	    overview_charts_draw(data, layout.charts, NULL) > 0)
+		charts = MAX(MAX(CHARTS_LEAST, body / 5),
+		    MIN(body / 3, body - attention - lower));
+	if (body - attention - charts - lower < ACTIVITY_LEAST ||
+	    !overview_has_activity(data))
 		lower = body - attention - charts;
 	if (lists[GPUS].count > many_gpus(ui) && split < width)
 		heat = MIN((lists[GPUS].count - 1) / (width - split - 4) + 1,
@@ -119,7 +145,7 @@ compute_layout(const struct ui *ui)
 	    cursor);
 	place_list(&lists[GPUS], (struct panel){y, split, split < width ?
 	    lower : 0, width - split}, 1 + heat, cursor);
-	layout.events = (struct panel){y + lower, 0,
+	layout.activity = (struct panel){y + lower, 0,
 	    body - charts - attention - lower, width};
 	return layout;
 }
@@ -187,28 +213,7 @@ overview_items(const struct ui_data *data, const struct ui *ui,
 	finish_panel(data, ui, list, first);
 }
 
-static void
-draw_events(const struct ui_data *data, struct panel panel, struct grid *grid)
-{
-	struct grid inside = {.mode = grid->mode};
-	int y;
-
-	panel_frame(grid, panel, ROLE_RULE, "Recent events");
-	/* event_line() fills the width of its grid, so give it a narrow one. */
-	if (grid_resize(&inside, panel.width - 4, 1) != 0)
-		return;
-	for (y = 0; y < panel.height - 2 &&
-	    data_event(data, (uint64_t)y) != NULL; y++) {
-		grid_clear(&inside);
-		event_line(data, data_event(data, (uint64_t)y), &inside, 0,
-		    0, false);
-		memcpy(&grid->cells[(panel.y + 1 + y) * grid->width + 2],
-		    inside.cells, (size_t)inside.width * sizeof(*inside.cells));
-	}
-	grid_release(&inside);
-}
-
-/* Draw the cursor, the search matches and the number of hidden rows. */
+/* Draw the cursor and the number of hidden rows. */
 static void
 decorate_list(const struct ui *ui, const struct overview_list *list,
     struct grid *grid)
@@ -226,7 +231,6 @@ decorate_list(const struct ui *ui, const struct overview_list *list,
 		    ROLE_TEXT, text);
 	}
 	for (i = 0; i < list->visible * list->lines; i++) {
-		grid_find(grid, list->y + i, ui->search, ROLE_FOUND);
 		if (ui->plain ||
 		    &list->items[list->top + i / list->lines] != here)
 			continue;
@@ -243,9 +247,10 @@ static void
 overview_draw(const struct ui_data *data, const struct ui *ui,
     struct grid *grid)
 {
-	struct layout layout = compute_layout(ui);
+	struct layout layout = compute_layout(data, ui);
 	int i;
 
+	hurdle_rows_draw(&layout.notes, grid, frame_top(ui), layout.note_rows);
 	if (layout.charts.height > 2)
 		overview_charts_draw(data, layout.charts, grid);
 	overview_attention_draw(data, ui, &layout.lists[ATTENTION], grid);
@@ -253,16 +258,16 @@ overview_draw(const struct ui_data *data, const struct ui *ui,
 		overview_models_draw(data, &layout.lists[MODELS], grid);
 	if (frame_body(ui) >= 8 && ui->width >= NARROW)
 		overview_gpus_draw(data, &layout.lists[GPUS], grid);
-	if (layout.events.height > 2)
-		draw_events(data, layout.events, grid);
+	if (layout.activity.height > 0)
+		overview_activity_draw(data, layout.activity, grid);
 	for (i = 0; i < LISTS; i++)
 		decorate_list(ui, &layout.lists[i], grid);
 }
 
 static int
-overview_item_at(const struct ui *ui, int y, int x)
+overview_item_at(const struct ui_data *data, const struct ui *ui, int y, int x)
 {
-	struct layout layout = compute_layout(ui);
+	struct layout layout = compute_layout(data, ui);
 	const struct overview_list *list;
 
 	for (list = layout.lists; list < layout.lists + LISTS; list++)

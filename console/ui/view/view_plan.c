@@ -25,7 +25,7 @@ enum line {
 	LINE_REASON,		/* index is the offset in the reason */
 	LINE_STATE,
 	LINE_RISK,
-	LINE_SERVICE,
+	LINE_TIMES,
 	LINE_USERS,
 	LINE_MODELS,
 	LINE_IMPACT,
@@ -135,7 +135,7 @@ plan_items(const struct ui_data *data, const struct ui *ui,
 	add_reason(plan, ui->width, list);
 	add_line(list, LINE_STATE, 0);
 	add_line(list, LINE_RISK, 0);
-	add_line(list, LINE_SERVICE, 0);
+	add_line(list, LINE_TIMES, 0);
 	count = plan_steps(data, plan, steps);
 	if (plan_goes_on(plan) && plan_cuts(data, steps, count, text))
 		add_line(list, LINE_USERS, 0);
@@ -216,12 +216,10 @@ draw_state(const struct ui_data *data, const struct drover_plan_row *plan,
 }
 
 static void
-draw_service(const struct drover_plan_row *plan, struct grid *grid, int y)
+draw_times(const struct drover_plan_row *plan, struct grid *grid, int y)
 {
-	int x = 2 + grid_print(grid, y, 2, ROLE_TEXT, "costs %lld "
-	    "slot-second%s (slots x time), may save %lld",
-	    (long long)plan->cost, plan->cost == 1 ? "" : "s",
-	    (long long)plan->gain);
+	int x = 2 + grid_print(grid, y, 2, ROLE_DIM, "proposed %s",
+	    FORMAT_CLOCK(plan->proposed));
 
 	if (plan->started == 0)
 		return;
@@ -293,10 +291,9 @@ draw_arm(const struct drover_plan_row *plan,
 	grid_text(grid, y, 4, 20, chosen ? ROLE_STRONG : ROLE_TEXT,
 	    arm->strategy);
 	grid_print(grid, y, 25, ROLE_TEXT, "tried %3lld  helped %3lld  "
-	    "worse %2lld  %3.0f..%3.0f%%  %4lld slot-s",
+	    "worse %2lld  %3.0f..%3.0f%% success",
 	    (long long)arm->tried, (long long)arm->helped,
-	    (long long)arm->worse, arm->low, arm->high,
-	    (long long)arm->cost);
+	    (long long)arm->worse, arm->low, arm->high);
 }
 
 static void
@@ -347,7 +344,7 @@ draw_guard(const struct drover_plan_row *plan, size_t i, struct grid *grid,
 	if (guard_phrase(plan, i, text))
 		grid_print(grid, y, 2, ROLE_NOTICE, "blocked now: %s", text);
 	else
-		grid_print(grid, y, 2, ROLE_TEXT, "guards: all pass");
+		grid_print(grid, y, 2, ROLE_TEXT, "all safety checks pass");
 }
 
 static void
@@ -377,8 +374,8 @@ draw_line(const struct ui_data *data, const struct drover_plan_row *plan,
 	case LINE_RISK:
 		draw_risk(plan, grid, y);
 		break;
-	case LINE_SERVICE:
-		draw_service(plan, grid, y);
+	case LINE_TIMES:
+		draw_times(plan, grid, y);
 		break;
 	case LINE_MODELS:
 		grid_print(grid, y, 2, plan->has_impact ? ROLE_NOTICE :

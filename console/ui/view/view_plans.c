@@ -47,7 +47,8 @@ plans_text(const struct ui_data *data, const struct ui *ui,
 	const struct drover_plan_row *row = plan_row(data, item);
 
 	(void)ui;
-	str_fmt(text, size, "%s %s %s %s %s %s %s %s",
+	str_fmt(text, size, "P%lld %s %s %s %s %s %s %s %s",
+	    (long long)row->id,
 	    group_format(group_of_plan(data, row),
 	    (char[GROUP_ID_BYTES]){""}),
 	    sign_of(SIGN_PLAN_STATE, row->state).word, row->strategy,
@@ -113,7 +114,8 @@ draw_detail(const struct ui_data *data, const struct item *item,
 	str_fmt(title, sizeof(title), "P%lld  %s of %s",
 	    (long long)row->id, row->strategy, row->target);
 	grid_rule(grid, y, title);
-	grid_rest(grid, y + 1, 0, ROLE_STRONG, row->reason);
+	if (grid_wrapped(grid, y + 1, 2, ROLE_STRONG, row->reason) > 1)
+		y++;
 	if (!plan_is_manual(row))
 		str_fmt(fault, sizeof(fault), " for fault %lld, %s",
 		    (long long)row->fault, row->class);
@@ -124,6 +126,10 @@ draw_detail(const struct ui_data *data, const struct item *item,
 	    DROVER_PLAN_MODE_VETO ? "veto" : row->mode == DROVER_PLAN_MODE_TWO ?
 	    "two" : "manual");
 	plan_phrase(row, data->now_ns, phrase, sizeof(phrase));
+	if (row->state == DROVER_PLAN_STATE_SUCCEEDED &&
+	    !plan_goes_back(data, row))
+		str_add(phrase, sizeof(phrase), "%snothing to undo",
+		    phrase[0] != '\0' ? "; " : "");
 	grid_rest(grid, y + 3, 0, ROLE_TEXT, phrase);
 	if (row->decided_by[0] != '\0')
 		grid_print(grid, y + 4, 0, ROLE_TEXT, "decided by %s",

@@ -13,11 +13,11 @@
 
 #define LABEL_WIDTH	12
 #define LINE_BYTES	320
-#define CAUSE_ROWS	2
+#define CAUSE_ROWS	3
 
 enum line { LINE_STATE, LINE_PARTS, LINE_LEGEND, LINE_MODEL, LINE_CALLER,
-	LINE_CAME, LINE_WAIT, LINE_BACKEND, LINE_WHY, LINE_FIRST, LINE_TOKENS,
-	LINE_TOOK, LINE_ID, LINES };
+	LINE_CAME, LINE_WAIT, LINE_BACKEND, LINE_FIRST, LINE_TOKENS, LINE_TOOK,
+	LINE_ID, LINE_WHY, LINES };
 
 static const char *const labels[LINES] = {
 	[LINE_STATE] = "state", [LINE_PARTS] = "timing", [LINE_LEGEND] = "",
@@ -27,15 +27,6 @@ static const char *const labels[LINES] = {
 	[LINE_FIRST] = "first byte", [LINE_TOKENS] = "tokens", [LINE_TOOK] =
 	"duration", [LINE_ID] = "id",
 };
-
-static const struct drover_request_row *
-request_find(const struct ui_data *data, const char *id)
-{
-	ROW_EACH_WITH_DOWN(row, data, request)
-		if (strcmp(row->id, id) == 0)
-			return row;
-	return NULL;
-}
 
 static void
 request_items(const struct ui_data *data, const struct ui *ui,
@@ -182,7 +173,9 @@ draw_line(const struct ui_data *data, const struct drover_request_row *row,
 		role = state.role;
 	}
 	line_text(data, row, line, text, sizeof(text));
-	grid_rest(grid, y, x, role, text);
+	/* The reason is the last line, so it can continue below the list. */
+	grid_paragraph(grid, y, x, line == LINE_WHY ? grid->height - 1 - y : 1,
+	    grid->width - x, role, text);
 }
 
 static void
@@ -215,8 +208,8 @@ static void
 request_about(const struct ui_data *data, const struct ui *ui,
     const struct item *item, struct selection *selection)
 {
-	(void)ui;
 	(void)item;
+	selection->request = request_find(data, ui->subject.request);
 	selection->page = requests_page_of(data);
 }
 

@@ -3,8 +3,9 @@
  * running and recently finished requests.
  */
 
-#include <stdio.h>
+#include <string.h>
 
+#include "delay_text.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "state/ui.h"
@@ -13,25 +14,30 @@
 #include "view/table_view.h"
 #include "view/view.h"
 
-#define DETAIL_ROWS	4
+#define DETAIL_ROWS	5
 
-/* Return the number of rows that list causes of delay; 0 on a short screen. */
+/* Collect the summary above the table.  Returns its rows, which may be 0. */
 static int
-hurdle_rows(const struct ui_data *data, const struct ui *ui)
+summarize(const struct ui_data *data, const struct ui *ui,
+    struct hurdles *notes)
 {
-	struct hurdle hurdles[HURDLES_MOST];
-	int max = MIN(frame_body(ui) / 4, HURDLES_MOST), count;
+	char delays[HURDLE_BYTES];
 
-	if (frame_body(ui) < 12)
-		return 0;
-	count = hurdles_find(data, max, hurdles);
-	return count < max ? count : max;
+	hurdles_find(data, notes);
+	bypass_add_notes(data, notes);
+	if (hurdles_sum_delays(data, NULL, delays))
+		hurdles_add(notes, ROLE_TEXT, GLYPH_INFO, "%s", delays);
+	clients_add_note(data, notes);
+	return frame_body(ui) < 12 ? 0 : MIN(frame_body(ui) * 7 / 20,
+	    hurdle_rows_count(notes, ui->width));
 }
 
 static int
 requests_first(const struct ui_data *data, const struct ui *ui)
 {
-	return frame_top(ui) + hurdle_rows(data, ui) + 1;
+	struct hurdles notes;
+
+	return frame_top(ui) + summarize(data, ui, &notes) + 1;
 }
 
 static void
@@ -58,7 +64,7 @@ requests_items(const struct ui_data *data, const struct ui *ui,
 		list_add(list, 0, data_slot(data, DROVER_TABLE_REQUEST,
 		    row), text_hash(TEXT_HASH_START, row->id));
 	}
-	table_view_sort(&request_sheet, data, ui, list);
+	table_view_sort(&request_sheet, data, &ui->order[ui->screen], list);
 }
 
 static void
@@ -81,37 +87,38 @@ draw_detail(const struct ui_data *data, const struct item *item,
 {
 	const struct drover_request_row *row =
 	    data_row(data, DROVER_TABLE_REQUEST, item->index);
-	int x;
+	char title[256], cause[DELAY_TEXT_BYTES] = "";
+	int end = y + DETAIL_ROWS;
 
-	grid_rule(grid, y, row->id);
-	x = grid_print(grid, y + 1, 0, ROLE_TEXT, "%s at %s, ", row->endpoint,
-	    FORMAT_CLOCK(row->started));
-	x += grid_print(grid, y + 1, x, ROLE_TEXT, "from ");
-	x += grid_print(grid, y + 1, x, ROLE_NAME, "%s", row->key);
-	grid_print(grid, y + 1, x, ROLE_TEXT, " via %s", row->node);
-	grid_rest(grid, y + 2, 0, ROLE_STRONG, row->model);
-	grid_rest(grid, y + 3, 0, ROLE_TEXT, row->why);
+	str_fmt(title, sizeof(title), "%s  %s", row->id, row->model);
+	grid_rule(grid, y++, title);
+	if (row->cause != DROVER_DELAY_UNRECORDED || row->status >= 400)
+		delay_text(cause, row);
+	y += grid_wrapped(grid, y, end - y, ROLE_STRONG, cause);
+	/* The description of a failure may quote the reason already. */
+	if (strstr(cause, row->why) == NULL)
+		y += grid_wrapped(grid, y, end - y, ROLE_TEXT, row->why);
+	if (y < end)
+		grid_print(grid, y++, 0, ROLE_DIM, "%s at %s, from %s via %s",
+		    row->endpoint, FORMAT_CLOCK(row->started), row->key,
+		    row->node);
+	if (y < end && row->tokens > 0)
+		grid_print(grid, y, 0, ROLE_DIM,
+		    "%s tokens in the prompt, %s generated",
+		    FORMAT_SHORT(row->prompt_tokens, UNIT_tokens),
+		    FORMAT_SHORT(row->tokens, UNIT_tokens));
 }
 
 static void
 requests_draw(const struct ui_data *data, const struct ui *ui,
     struct grid *grid)
 {
-	struct hurdle hurdles[HURDLES_MOST];
-	int rows = hurdle_rows(data, ui), y = frame_top(ui);
-	int count = hurdles_find(data, rows, hurdles), shown = rows;
+	struct hurdles notes;
+	int rows = summarize(data, ui, &notes), y = frame_top(ui);
 
-	/* Use the last row to count the hurdles that do not fit. */
-	if (count > rows && rows > 0) {
-		shown--;
-		grid_print(grid, y + shown, 2, ROLE_WARNING, "and %d more",
-		    count - shown);
-	}
-	for (int i = 0; i < shown; i++) {
-		grid_glyph(grid, y + i, 0, hurdles[i].role, hurdles[i].glyph);
-		grid_rest(grid, y + i, 2, hurdles[i].role, hurdles[i].text);
-	}
+	hurdle_rows_draw(&notes, grid, y, rows);
 	view_sheet_draw(data, ui, &request_sheet, grid, y + rows,
+	    bypass_exists(data) ? "the requests of direct clients are unknown" :
 	    "no requests yet; see drover-router(7)");
 }
 
@@ -124,8 +131,9 @@ requests_about(const struct ui_data *data, const struct ui *ui,
 
 	(void)ui;
 	selection->page = requests_page_of(data);
-	selection->wrong = row != NULL &&
-	    (row->state == DROVER_REQUEST_STATE_FAILED ||
+	selection->request = row;
+	selection->wrong = row != NULL && (row->status >= 400 ||
+	    row->state == DROVER_REQUEST_STATE_FAILED ||
 	    row->state == DROVER_REQUEST_STATE_REFUSED);
 }
 

@@ -1,0 +1,56 @@
+#include "data/residence.h"
+
+#include <math.h>
+#include <string.h>
+
+#include "data/ui_data.h"
+#include "lib/util.h"
+
+/* Ollama expresses "forever" as a time that is centuries away. */
+#define FOREVER_NS	(INT64_C(3650) * 86400 * NS_PER_S)
+
+static void
+add_node(struct residence *residence, const struct ui_data *data,
+    const struct drover_model_row *replica)
+{
+	for (int i = 0; i < residence->node_count; i++) {
+		const struct drover_model_row *known = data_row(data,
+		    DROVER_TABLE_MODEL, residence->slots[i]);
+
+		if (strcmp(known->node, replica->node) == 0)
+			return;
+	}
+	if (residence->node_count == RESIDENCE_NODES)
+		residence->has_more_nodes = true;
+	else
+		residence->slots[residence->node_count++] = data_slot(data,
+		    DROVER_TABLE_MODEL, replica);
+}
+
+void
+residence_add(struct residence *residence, const struct ui_data *data,
+    const struct drover_model_row *replica)
+{
+	struct replica_use use = serving_replica_use(data, replica);
+	bool is_loaded = replica->state == DROVER_MODEL_STATE_LOADED;
+	int64_t last_used_ns = MAX(residence->last_used_ns, use.last_used);
+	bool stays = replica->expires == 0 ||
+	    replica->expires > data->now_ns + FOREVER_NS;
+
+	if (residence->count == 0 || (is_loaded && !residence->is_loaded))
+		*residence = (struct residence){.is_loaded = is_loaded,
+		    .size = NAN, .context = NAN, .speed = NAN};
+	residence->last_used_ns = last_used_ns;
+	if (is_loaded != residence->is_loaded)
+		return;
+	residence->count++;
+	add_node(residence, data, replica);
+	residence->size = fmax(residence->size, is_loaded &&
+	    replica->memory > 0 ? replica->memory : replica->size);
+	residence->speed = fmin(residence->speed, use.speed);
+	if (!is_loaded)
+		return;
+	residence->context = fmin(residence->context, replica->context);
+	residence->expires_ns = stays ? RESIDENCE_NEVER :
+	    MAX(residence->expires_ns, replica->expires);
+}

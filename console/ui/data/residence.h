@@ -1,0 +1,37 @@
+/* Where a model resides, and how it is used: the figures of "ollama ps". */
+#ifndef DROVER_UI_RESIDENCE_H
+#define DROVER_UI_RESIDENCE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include <drover/rows.h>
+
+#define RESIDENCE_NODES	3
+#define RESIDENCE_NEVER	INT64_MAX
+
+struct ui_data;
+
+/*
+ * The loaded replicas of a model, or all of them if none is loaded.  The other
+ * members are valid only if "count" is not 0.  Unknown figures are NaN.
+ */
+struct residence {
+	int		count;
+	bool		is_loaded;
+	/* The slots of the first replicas that are on different nodes. */
+	uint32_t	slots[RESIDENCE_NODES];
+	int		node_count;
+	bool		has_more_nodes;
+	double		size;		/* the largest, in memory or on disk */
+	double		context;	/* the shortest */
+	double		speed;		/* the lowest, in tokens per second */
+	int64_t		expires_ns;	/* the latest, or RESIDENCE_NEVER */
+	int64_t		last_used_ns;	/* of any replica; 0 if unknown */
+};
+
+/* Add a replica to a residence, which must start zeroed. */
+void	residence_add(struct residence *residence, const struct ui_data *data,
+	    const struct drover_model_row *replica);
+
+#endif

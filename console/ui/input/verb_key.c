@@ -1,0 +1,520 @@
+/* Start the action of a key on the selected or marked objects. */
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "call.h"
+#include "config/backend_kind.h"
+#include "input/input.h"
+#include "lib/json_get.h"
+#include "lib/str.h"
+#include "lib/util.h"
+#include "state/command_table.h"
+#include "state/flow.h"
+#include "state/ui.h"
+#include "status/sections.h"
+#include "status/status.h"
+#include "view/view.h"
+
+/* Room for the names of all marked nodes and one more. */
+struct names {
+	char	 text[UI_MARKS + 1][64];
+	char	*pointers[UI_MARKS + 1];
+	int	 count;
+};
+
+static void
+add_name(struct names *names, const char *name)
+{
+	if (names->count > UI_MARKS)
+		return;
+	str_set(names->text[names->count], sizeof(names->text[0]), name);
+	names->pointers[names->count] = names->text[names->count];
+	names->count++;
+}
+
+/* Add the marked nodes to which the verb applies. */
+static void
+add_marked(struct names *names, const struct ui *ui,
+    const struct ui_data *data, enum verb_id verb)
+{
+	const struct drover_node_row *node = NULL;
+
+	while ((node = roll_next(ui, data, node)) != NULL)
+		if (verb != VERB_UNDRAIN ||
+		    node->drain != DROVER_NODE_DRAIN_NONE)
+			add_name(names, node->name);
+}
+
+static void
+act_on_nodes(struct ui *ui, const struct ui_data *data,
+    const struct selection *here, enum verb_id verb)
+{
+	struct verb_call call = {.verb = &verbs[verb]};
+	struct names names = {.count = 0};
+	bool marked;
+
+	if (ui->screen == SCREEN_NODES)
+		add_marked(&names, ui, data, verb);
+	marked = names.count > 0;
+	if (names.count == 0 && here->node != NULL)
+		add_name(&names, here->node->name);
+	if (names.count == 0) {
+		ui_say(ui, true, "no node is selected");
+		return;
+	}
+	/* The flow copies the names, so they can be on the stack. */
+	call.arguments = names.pointers;
+	call.count = names.count;
+	if (flow_begin_verb(ui, &call) == 0)
+		ui->flow.action.marked = marked;
+}
+
+/* Undrain the selected or marked nodes, or release the selected hold. */
+static void
+undrain_nodes(struct ui *ui, const struct ui_data *data,
+    const struct selection *here)
+{
+	char id[32], *arguments[] = {id};
+	struct verb_call call = {.verb = &verbs[VERB_RELEASE],
+		.arguments = arguments, .count = 1};
+
+	if (here->hold == NULL) {
+		act_on_nodes(ui, data, here, VERB_UNDRAIN);
+		return;
+	}
+	str_setf(id, sizeof(id), "%lld", (long long)here->hold->id);
+	flow_begin_verb(ui, &call);
+}
+
+/* No plan is selected, so go to the Plans screen if any plan is waiting. */
+static void
+find_plan(struct ui *ui, const struct ui_data *data)
+{
+	int count = plans_waiting(data);
+
+	if (ui->screen == SCREEN_FAULT) {
+		ui_say(ui, true, "this fault has no plan");
+		return;
+	}
+	if (ui->screen == SCREEN_PLANS || count == 0) {
+		ui_say(ui, true, "%s", count == 0 ? quorum_none(data,
+		    "no plan is waiting for approval") : "no plan is selected");
+		return;
+	}
+	ui_show(ui, SCREEN_PLANS);
+	ui_say(ui, false, "waiting plans are listed first; press a to approve "
+	    "the selected plan");
+}
+
+static void
+decide_on_group(struct ui *ui, int64_t group, enum verb_id verb)
+{
+	char name[GROUP_ID_BYTES], *arguments[] = {name};
+	struct verb_call call = {.verb = &verbs[verb],
+		.arguments = arguments, .count = 1};
+
+	if (group_format(group, name)[0] == '\0')
+		ui_say(ui, true, "the selection does not belong to a group");
+	else
+		flow_begin_verb(ui, &call);
+}
+
+static void
+add_plan_id(struct names *names, long long id)
+{
+	char text[32];
+
+	str_fmt(text, sizeof(text), "%lld", id);
+	add_name(names, text);
+}
+
+static void
+decide_on_plans(struct ui *ui, struct names *ids, enum verb_id verb)
+{
+	struct verb_call call = {.verb = &verbs[verb],
+		.arguments = ids->pointers, .count = ids->count};
+
+	flow_begin_verb(ui, &call);
+}
+
+/* Return the number of marked plans that the keys of this screen act on. */
+static int
+count_marked_plans(const struct ui *ui)
+{
+	return ui->screen == SCREEN_PLANS ? ui->plan_marks.count : 0;
+}
+
+/* Return true after starting a decision on the selected group or the marks. */
+static bool
+decide_on_several(struct ui *ui, const struct selection *here,
+    enum verb_id verb)
+{
+	struct names ids = {.count = 0};
+
+	if (here->group != 0) {
+		decide_on_group(ui, here->group, verb);
+		return true;
+	}
+	if (count_marked_plans(ui) < 2)
+		return false;
+	for (int i = 0; i < ui->plan_marks.count; i++)
+		add_plan_id(&ids, (long long)ui->plan_marks.ids[i]);
+	decide_on_plans(ui, &ids, verb);
+	return true;
+}
+
+/*
+ * Act on the marked plans, the selected plan or group, or the plan that waits
+ * for the selected object.
+ */
+static void
+act_on_plan(struct ui *ui, const struct ui_data *data,
+    const struct selection *here, enum verb_id verb)
+{
+	const char *event = verb == VERB_APPROVE ? "APPROVE" :
+	    verb == VERB_REJECT ? "REJECT" : "BACK";
+	char id[32], *arguments[] = {id};
+	struct verb_call call = {.verb = &verbs[verb],
+		.arguments = arguments, .count = 1};
+	const struct drover_plan_row *plan;
+	char state[128];
+
+	if (decide_on_several(ui, here, verb))
+		return;
+	plan = here->plan != NULL ? here->plan : here->waits;
+	if (count_marked_plans(ui) == 1)
+		plan = plan_find(data, (int64_t)ui->plan_marks.ids[0]);
+	if (plan == NULL) {
+		find_plan(ui, data);
+		return;
+	}
+	if (!plan_takes(plan, event)) {
+		plan_decision(plan, data->now_ns, state, sizeof(state));
+		ui_say(ui, true, "cannot %s P%lld: it is %s%s%s",
+		    verbs[verb].name, (long long)plan->id, state,
+		    plan->end_reason[0] != '\0' ? ": " : "", plan->end_reason);
+		return;
+	}
+	if (verb == VERB_ROLLBACK && !plan_goes_back(data, plan)) {
+		ui_say(ui, true, "P%lld has nothing to undo",
+		    (long long)plan->id);
+		return;
+	}
+	str_setf(id, sizeof(id), "%lld", (long long)plan->id);
+	/* Send the hash, so that the approval applies to the plan as shown. */
+	if (verb == VERB_APPROVE)
+		call.options[VERB_OPTION_HASH] = plan->hash;
+	flow_begin_verb(ui, &call);
+}
+
+void
+verb_line_reject(struct ui *ui)
+{
+	struct names ids = {.count = 0};
+	const json_t *plan;
+	size_t i;
+
+	json_array_foreach(json_object_get(ui->flow.action.body, "plans"), i,
+	    plan)
+		add_plan_id(&ids, json_get_integer(plan, "id"));
+	/* The name is that of the only plan, or of the group. */
+	if (ids.count == 0)
+		add_name(&ids, ui->flow.action.name);
+	decide_on_plans(ui, &ids, VERB_REJECT);
+}
+
+/* Escape the characters that words_split() would interpret. */
+static void
+escape_word(const char *word, char *text, size_t size)
+{
+	size_t length = 0;
+
+	for (; *word != '\0' && length + 2 < size; word++) {
+		if (strchr(" \t'\"\\", *word) != NULL)
+			text[length++] = '\\';
+		text[length++] = *word;
+	}
+	text[length] = '\0';
+}
+
+/* Open the ':' line with a command filled in, for the user to edit and run. */
+static void
+open_line(struct ui *ui, const char *verb, const char *name,
+    const char *options)
+{
+	char word[2 * sizeof(ui->subject.model)];
+
+	if (ui->no_acts != NULL) {
+		ui_say(ui, true, "%s", ui->no_acts);
+		return;
+	}
+	prompt_open(ui, PROMPT_COMMAND);
+	escape_word(name, word, sizeof(word));
+	str_setf(ui->prompt.text, sizeof(ui->prompt.text), "%s %s%s",
+	    verb, word, options);
+	ui->prompt.cursor = (int)strlen(ui->prompt.text);
+}
+
+/* Prefill a hold command for the selected node or the whole cluster. */
+static void
+prefill_hold(struct ui *ui, const struct selection *here)
+{
+	/* On a peer cluster's row, do not default to holding this cluster. */
+	if (here->node == NULL && ui->screen == SCREEN_NODES &&
+	    ui->list[SCREEN_NODES].count > 0)
+		ui_say(ui, true, "no node is selected");
+	else
+		open_line(ui, "hold", here->node == NULL ? "cluster" :
+		    here->node->name, " --for 1h");
+}
+
+/* Prefill a verb and the model name. The user adds the node or the count. */
+static void
+prefill_model(struct ui *ui, const struct selection *here, const char *verb)
+{
+	if (here->copy != NULL)
+		open_line(ui, verb, here->copy->name, " ");
+	else if (strcmp(verb, "model pull") == 0)
+		open_line(ui, verb, "", "");
+	else
+		ui_say(ui, true, "no model replica is selected");
+}
+
+static void
+prefill_fault(struct ui *ui, const struct selection *here, const char *verb)
+{
+	char id[32];
+
+	if (here->fault == NULL) {
+		ui_say(ui, true, "%s", ui->screen == SCREEN_PREDICTIONS ?
+		    "no prediction with a fault is selected" :
+		    "no fault is selected");
+		return;
+	}
+	str_setf(id, sizeof(id), "%lld", (long long)here->fault->id);
+	open_line(ui, verb, id, "");
+}
+
+/* Restart the selected backend, or start it if it is not up. */
+static void
+restart_backend(struct ui *ui, const struct selection *here)
+{
+	char name[160], *arguments[] = {name};
+	struct verb_call call = {.arguments = arguments, .count = 1};
+
+	if (here->backend == NULL) {
+		ui_say(ui, true, "no backend is selected; press t to show a "
+		    "node's backends");
+		return;
+	}
+	view_log_name(here, name);
+	call.verb = &verbs[backend_is_up(here->backend) ? VERB_RESTART :
+	    VERB_START];
+	flow_begin_verb(ui, &call);
+}
+
+static void
+toggle_load(struct ui *ui, const struct selection *here)
+{
+	char name[160], copy[sizeof(((struct drover_model_row *)0)->name)];
+	char *arguments[] = {name, copy};
+	struct verb_call call = {.arguments = arguments, .count = 2};
+
+	if (here->copy != NULL && here->backend == NULL) {
+		ui_show_model(ui, here->copy->name);
+		ui_say(ui, false, "select a backend, and press o again");
+		return;
+	}
+	if (here->copy == NULL) {
+		ui_say(ui, true, "no model replica is selected");
+		return;
+	}
+	view_log_name(here, name);
+	str_set(copy, sizeof(copy), here->copy->name);
+	call.verb = &verbs[copy_is_loaded(here->copy) ? VERB_UNLOAD :
+	    VERB_LOAD];
+	flow_begin_verb(ui, &call);
+}
+
+static void
+cancel_request(struct ui *ui, const struct drover_request_row *request)
+{
+	char id[sizeof(request->id)], *arguments[] = {id};
+	struct verb_call call = {.verb = &verbs[VERB_CANCEL],
+		.arguments = arguments, .count = 1};
+
+	if (request == NULL || request_is_over(request)) {
+		ui_say(ui, true, "no waiting or running request is selected");
+		return;
+	}
+	str_set(id, sizeof(id), request->id);
+	flow_begin_verb(ui, &call);
+}
+
+void
+verb_line_log(struct ui *ui, const struct ui_data *data)
+{
+	char name[160], *arguments[] = {name};
+	struct verb_call call = {.verb = &verbs[VERB_LOGS],
+		.arguments = arguments, .count = 1};
+	struct selection here;
+
+	view_selection(ui, data, &here);
+	view_log_name(&here, name);
+	if (name[0] != '\0')
+		flow_begin_verb(ui, &call);
+}
+
+/* Return true if the key applies to the marked nodes instead of the cursor. */
+static bool
+acts_on_marked(const struct ui *ui, const struct ui_data *data, enum key key)
+{
+	struct names names = {.count = 0};
+
+	if (ui->screen == SCREEN_NODES && (key == KEY_DRAIN ||
+	    key == KEY_UNDRAIN || key == KEY_REMOVE))
+		add_marked(&names, ui, data, key == KEY_UNDRAIN ?
+		    VERB_UNDRAIN : VERB_DRAIN);
+	return names.count > 0;
+}
+
+/*
+ * Several rows of the Overview screen offer the same plan, so their order may
+ * not matter.  If none was offered, the user means the only plan that waits.
+ */
+static bool
+is_expected_plan(const struct ui *ui, const struct ui_data *data,
+    const struct selection *here)
+{
+	int64_t offered = ui->list[ui->screen].offered;
+
+	if (ui->screen != SCREEN_OVERVIEW)
+		return false;
+	if (offered == 0)
+		return plans_waiting(data) == 1;
+	return here->waits != NULL && here->waits->id == offered;
+}
+
+/*
+ * If another row has just moved under the cursor by itself, the user may have
+ * meant the previous one. Warn and return true, so that the key is ignored.
+ */
+static bool
+warn_if_moved(struct ui *ui, const struct ui_data *data,
+    const struct selection *here, enum key key)
+{
+	bool about_plan = key == KEY_APPROVE || key == KEY_REJECT ||
+	    key == KEY_ROLLBACK;
+	struct ui_list *list = &ui->list[ui->screen];
+	char shown[160] = "another row";
+
+	if (list->strange == 0 || acts_on_marked(ui, data, key) ||
+	    (about_plan && count_marked_plans(ui) > 0) ||
+	    !view_is_of_row(ui, data, about_plan || key == KEY_MARK_PLAN))
+		return false;
+	if (key == KEY_APPROVE && is_expected_plan(ui, data, here))
+		return false;
+	if (here->group != 0)
+		(void)group_format(here->group, shown);
+	else if (here->plan != NULL)
+		str_fmt(shown, sizeof(shown), "P%lld",
+		    (long long)here->plan->id);
+	else if (about_plan && here->waits != NULL)
+		str_fmt(shown, sizeof(shown), "P%lld",
+		    (long long)here->waits->id);
+	else if (here->hold != NULL)
+		str_fmt(shown, sizeof(shown), "hold %lld",
+		    (long long)here->hold->id);
+	else if (here->copy != NULL && ui->screen != SCREEN_MODEL)
+		str_clip(shown, sizeof(shown), here->copy->name);
+	else if (here->backend != NULL)
+		view_log_name(here, shown);
+	else if (here->node != NULL)
+		str_clip(shown, sizeof(shown), here->node->name);
+	ui_say(ui, true,
+	    "the selection just moved to %s; check it and press the key again",
+	    shown);
+	list_confirm(list);
+	return true;
+}
+
+bool
+verb_line_key(struct ui *ui, const struct ui_data *data, enum key key)
+{
+	/* Marks on nodes and plans are the targets of later actions. */
+	bool marks = key == KEY_MARK_PLAN ||
+	    (key == KEY_MARK && ui->screen == SCREEN_NODES);
+	struct selection here;
+
+	if (!key_acts(key) && !marks)
+		return false;
+	view_selection(ui, data, &here);
+	if (warn_if_moved(ui, data, &here, key))
+		return true;
+	switch (key) {
+	case KEY_DRAIN:
+		if (ui->screen == SCREEN_NODES && roll_marked(ui, data) > 1)
+			roll_begin(ui, data);
+		else
+			act_on_nodes(ui, data, &here, VERB_DRAIN);
+		break;
+	case KEY_UNDRAIN:
+		undrain_nodes(ui, data, &here);
+		break;
+	case KEY_RESTART:
+		restart_backend(ui, &here);
+		break;
+	case KEY_LOAD:
+		toggle_load(ui, &here);
+		break;
+	case KEY_CANCEL:
+		cancel_request(ui, here.request);
+		break;
+	case KEY_COPY:
+		prefill_model(ui, &here, "model copy");
+		break;
+	case KEY_PULL:
+		prefill_model(ui, &here, "model pull");
+		break;
+	case KEY_DELETE:
+		prefill_model(ui, &here, "model remove");
+		break;
+	case KEY_WANT:
+		prefill_model(ui, &here, "model want");
+		break;
+	case KEY_WRONG:
+		prefill_fault(ui, &here, "fault wrong");
+		break;
+	case KEY_INTENDED:
+		prefill_fault(ui, &here, "fault intended");
+		break;
+	case KEY_HOLD:
+		prefill_hold(ui, &here);
+		break;
+	case KEY_LEAD:
+		open_line(ui, "cluster transfer",
+		    here.node == NULL ? "" : here.node->name, "");
+		break;
+	case KEY_REMOVE:
+		act_on_nodes(ui, data, &here, VERB_CLUSTER_REMOVE);
+		break;
+	case KEY_APPROVE:
+		act_on_plan(ui, data, &here, VERB_APPROVE);
+		break;
+	case KEY_APPROVE_GROUP:
+		decide_on_group(ui, view_selected_group(data, &here),
+		    VERB_APPROVE);
+		break;
+	case KEY_REJECT:
+		act_on_plan(ui, data, &here, VERB_REJECT);
+		break;
+	case KEY_ROLLBACK:
+		act_on_plan(ui, data, &here, VERB_ROLLBACK);
+		break;
+	default:
+		return false;
+	}
+	return true;
+}

@@ -1,0 +1,128 @@
+#include <math.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "lib/str.h"
+#include "lib/util.h"
+#include "status/status.h"
+#include "text.h"
+
+#define CLIENTS_NAMED	3
+
+struct client_count {
+	const char	*name;
+	int		 running, waiting, ended;
+};
+
+bool
+bypass_exists(const struct ui_data *data)
+{
+	return data_next(data, DROVER_TABLE_BYPASS, NULL) != NULL;
+}
+
+double
+bypass_mask(const struct ui_data *data, double value)
+{
+	return value == 0 && bypass_exists(data) ? NAN : value;
+}
+
+void
+bypass_add_notes(const struct ui_data *data, struct hurdles *notes)
+{
+	const struct drover_bypass_row *row = data_next(data,
+	    DROVER_TABLE_BYPASS, NULL);
+	char text[HURDLE_BYTES];
+	int others = 0;
+
+	if (row == NULL)
+		return;
+	ROW_EACH(other, data, bypass)
+		others += other != row;
+	str_fmt(text, sizeof(text), "Clients use %s/%s directly", row->node,
+	    row->backend);
+	if (row->clients[0] != '\0')
+		str_add(text, sizeof(text), ", from %s", row->clients);
+	if (row->log_requests >= 0 && row->log_errors >= 0)
+		str_add(text, sizeof(text), "; its log since %s has %.0f "
+		    "request%s, of which %.0f failed",
+		    FORMAT_MOMENT(row->since, data->now_ns), row->log_requests,
+		    row->log_requests == 1 ? "" : "s", row->log_errors);
+	if (others > 0)
+		str_add(text, sizeof(text), ".  So do those of %d other "
+		    "server%s", others, others == 1 ? "" : "s");
+	hurdles_add(notes, ROLE_NOTICE, GLYPH_UNKNOWN, "%s.", text);
+	if (row->interceptable)
+		hurdles_add(notes, ROLE_STRONG, GLYPH_ARROW, "To count them, "
+		    "run on %s: sudo droverctl intercept %s/%s", row->node,
+		    row->node, row->backend);
+	else
+		hurdles_add(notes, ROLE_STRONG, GLYPH_ARROW, "To count them, "
+		    "send them to the router (port 11435 by default).");
+}
+
+static int
+compare_clients(const void *one, const void *other)
+{
+	const struct client_count *a = one, *b = other;
+	int order = b->running + b->waiting - a->running - a->waiting;
+
+	if (order == 0)
+		order = b->ended - a->ended;
+	return order != 0 ? order : strcmp(a->name, b->name);
+}
+
+/* "clients" has an element for each slot of the request table. */
+static uint32_t
+count_clients(const struct ui_data *data, struct client_count *clients)
+{
+	struct lookup known = {0};
+	uint32_t count = 0, i;
+
+	if (lookup_begin(&known, data->table[DROVER_TABLE_REQUEST].slots) != 0)
+		return 0;
+	ROW_EACH(row, data, request) {
+		if (row->passed_by[0] != '\0' || row->model[0] == '\0')
+			continue;
+		i = lookup_put(&known, text_hash(TEXT_HASH_START, row->key),
+		    count);
+		count += i == count;
+		clients[i].name = row->key;
+		if (row->state == DROVER_REQUEST_STATE_RUNNING)
+			clients[i].running++;
+		else if (row->state == DROVER_REQUEST_STATE_WAITING)
+			clients[i].waiting++;
+		else
+			clients[i].ended++;
+	}
+	lookup_release(&known);
+	return count;
+}
+
+void
+clients_add_note(const struct ui_data *data, struct hurdles *notes)
+{
+	struct client_count *clients = calloc(
+	    data->table[DROVER_TABLE_REQUEST].slots + 1, sizeof(*clients));
+	char text[HURDLE_BYTES] = "";
+	uint32_t count;
+
+	if (clients == NULL)
+		return;
+	count = count_clients(data, clients);
+	qsort(clients, count, sizeof(*clients), compare_clients);
+	for (uint32_t i = 0; i < MIN(count, CLIENTS_NAMED); i++) {
+		str_add(text, sizeof(text), "%s%s", i > 0 ? ", " : "",
+		    clients[i].name);
+		if (clients[i].running + clients[i].waiting > 0)
+			str_add(text, sizeof(text), " (%d running, %d waiting)",
+			    clients[i].running, clients[i].waiting);
+		else
+			str_add(text, sizeof(text), " (idle)");
+	}
+	if (count > CLIENTS_NAMED)
+		str_add(text, sizeof(text), " and %u more",
+		    count - CLIENTS_NAMED);
+	if (count > 0)
+		hurdles_add(notes, ROLE_TEXT, GLYPH_INFO, "clients: %s", text);
+	free(clients);
+}

@@ -1,0 +1,193 @@
+#include <math.h>
+#include <string.h>
+
+#include "lib/str.h"
+#include "lib/util.h"
+#include "status/status.h"
+
+#define NODES_NAMED	3
+#define FITS_NAMED	4
+#define UNLOADS_NAMED	2
+/* An event names a model by this many bytes. */
+#define EVENT_NAME_BYTES 40
+#define SHORT_NAME(name) served_format_name(name, (char[MODEL_NAME_BYTES]){""})
+
+static const char *const cpu_reasons[] = {
+	[DROVER_CPU_REASON_NONE] = "the reason is not known",
+#define REASON(context, NAME, value, word, FAULT, help)	[value] = help,
+	DROVER_CPU_REASONS(REASON, 0)
+#undef REASON
+};
+
+const char *
+served_format_name(const char *name, char text[MODEL_NAME_BYTES])
+{
+	str_clip(text, MODEL_NAME_BYTES, name);
+	if (str_has_suffix(text, ":latest"))
+		*strrchr(text, ':') = '\0';
+	return text;
+}
+
+void
+model_notes_add_cpu(const struct ui_data *data, struct hurdles *notes)
+{
+	ROW_EACH(row, data, offload) {
+		struct gpu_use use = serving_gpu_use(data, row->model,
+		    row->node, row->backend);
+		const char *reason = cpu_reasons[use.reason <
+		    ARRAY_SIZE(cpu_reasons) ? use.reason : 0];
+
+		if (!(use.share < 100) ||
+		    use.reason == DROVER_CPU_REASON_NO_GPU)
+			continue;
+		hurdles_add(notes, use.is_unwanted ? ROLE_WARNING : ROLE_TEXT,
+		    GLYPH_WARNING, "%s on %s runs %s on the CPU%s: %s",
+		    SHORT_NAME(row->model), row->node,
+		    FORMAT_SHORT(100 - use.share, UNIT_percent),
+		    use.is_intended ? ", as intended" : "",
+		    row->cpu_detail[0] != '\0' ? row->cpu_detail : reason);
+	}
+}
+
+static bool
+is_about(const struct drover_event *event, const struct model_summary *served)
+{
+	char object[sizeof(event->object)];
+
+	if (served == NULL)
+		return false;
+	str_fmt(object, sizeof(object), "model/%s",
+	    CLIP(served->name, EVENT_NAME_BYTES));
+	return strcmp(event->object, object) == 0;
+}
+
+/* Return true if a later event concerns the same model on the same node. */
+static bool
+is_superseded(const struct ui_data *data, uint64_t index)
+{
+	const struct drover_event *event = &data_event(data, index)->event;
+
+	while (index-- > 0) {
+		const struct drover_event *later =
+		    &data_event(data, index)->event;
+
+		if (strcmp(later->object, event->object) == 0 &&
+		    strcmp(later->node, event->node) == 0)
+			return true;
+	}
+	return false;
+}
+
+/* Add the latest unloadings, either of the selected model or of the others. */
+static void
+add_unloads(const struct ui_data *data, const struct model_summary *selected,
+    bool of_selected, struct hurdles *notes)
+{
+	int end = notes->count + UNLOADS_NAMED;
+
+	for (uint64_t i = 0; i < data_events(data) && notes->count < end; i++) {
+		const struct drover_event *event = &data_event(data, i)->event;
+		const char *slash = strchr(event->object, '/');
+
+		if (slash != NULL &&
+		    strcmp(event->kind, "model.unloaded") == 0 &&
+		    is_about(event, selected) == of_selected &&
+		    !is_superseded(data, i))
+			hurdles_add(notes, ROLE_TEXT, GLYPH_IDLE,
+			    "%s on %s at %s: %s", SHORT_NAME(slash + 1),
+			    event->node, FORMAT_MOMENT(event->time_ns,
+			    data->now_ns), event->text);
+	}
+}
+
+static void
+add_fits(const struct ui_data *data, const struct model_summary *served,
+    struct hurdles *notes)
+{
+	int end = notes->count + NODES_NAMED;
+	struct fit fit;
+
+	if (served == NULL || served->residence.is_loaded)
+		return;
+	ROW_EACH(row, data, model) {
+		if (notes->count == end ||
+		    serving_find(&data->serving, row->name) != served)
+			continue;
+		serving_fit(data, row, &fit);
+		if (fit.text[0] != '\0')
+			hurdles_add(notes, ROLE_TEXT, GLYPH_ARROW, "%s: %s",
+			    SHORT_NAME(row->name), fit.text);
+	}
+}
+
+/* Give the verdicts on the first models that are not loaded anywhere. */
+static void
+add_fit_summary(const struct ui_data *data, struct hurdles *notes)
+{
+	static const char *const verdicts[] = {
+		[FIT_YES] = "should fit",
+		[FIT_EVICTS] = "should fit by evicting others",
+		[FIT_PARTLY] = "would probably run partly on the CPU",
+		[FIT_NO] = "is unlikely to fit",
+		[FIT_NO_DISK] = "lacks disk space",
+	};
+	const struct model_summary *served;
+	char text[HURDLE_BYTES] = "";
+	struct fit fit;
+	int count = 0;
+
+	ROW_EACH(row, data, model) {
+		served = serving_find(&data->serving, row->name);
+		if (served == NULL || served->residence.is_loaded ||
+		    serving_replica(data, row) != REPLICA_STORED ||
+		    count++ >= FITS_NAMED)
+			continue;
+		serving_fit(data, row, &fit);
+		if (fit.verdict != FIT_UNKNOWN)
+			str_add(text, sizeof(text), "%s%s on %s %s",
+			    text[0] != '\0' ? "; " : "", SHORT_NAME(row->name),
+			    row->node, verdicts[fit.verdict]);
+	}
+	if (text[0] != '\0')
+		hurdles_add(notes, ROLE_TEXT, GLYPH_ARROW, "%s%s", text,
+		    count > FITS_NAMED ? "; select another to check it" : "");
+}
+
+static void
+add_free_space(const struct ui_data *data, const struct drover_node_row *node,
+    struct hurdles *notes)
+{
+	char gpus[64] = "";
+	double free_bytes = NAN;
+
+	ROW_EACH(gpu, data, device)
+		if (gpu->kind == DROVER_DEVICE_KIND_GPU &&
+		    strcmp(gpu->node, node->name) == 0)
+			free_bytes = metric_plus(free_bytes, gpu->free);
+	if (!isnan(free_bytes))
+		str_fmt(gpus, sizeof(gpus), "%s of GPU memory, ",
+		    FORMAT_SHORT(free_bytes, UNIT_bytes));
+	hurdles_add(notes, ROLE_DIM, GLYPH_INFO,
+	    "free on %s: %s%s of main memory, %s of disk", node->name, gpus,
+	    FORMAT_SHORT(node->memory_available, UNIT_bytes),
+	    FORMAT_SHORT(node->store_free, UNIT_bytes));
+}
+
+void
+model_notes_find(const struct ui_data *data,
+    const struct model_summary *selected, struct hurdles *notes)
+{
+	notes->count = 0;
+	add_unloads(data, selected, true, notes);
+	add_fits(data, selected, notes);
+	hurdles_add_routes(data, false, notes);
+	model_notes_add_cpu(data, notes);
+	hurdles_add_routes(data, true, notes);
+	add_unloads(data, selected, false, notes);
+	if (selected != NULL && selected->residence.is_loaded)
+		add_fit_summary(data, notes);
+	ROW_EACH(node, data, node)
+		if (notes->count < HURDLES_MOST && node_health_is_up(node) &&
+		    node->backends > 0 && !node->agentless)
+			add_free_space(data, node, notes);
+}

@@ -1,0 +1,227 @@
+/* The tables of models and of their replicas, which share their columns. */
+
+#include <math.h>
+#include <string.h>
+
+#include "lib/str.h"
+#include "lib/util.h"
+#include "status/status.h"
+#include "view/models.h"
+
+#define NODES_WIDTH	9	/* a longer list of nodes is abbreviated */
+
+const struct sign replica_signs[REPLICA_STATES] = {
+	[REPLICA_LOADED] = {"loaded", GLYPH_GOOD, ROLE_GOOD},
+	[REPLICA_STORED] = {"on disk", GLYPH_IDLE, ROLE_TEXT},
+	[REPLICA_LOADING] = {"loading", GLYPH_BUSY, ROLE_NOTICE},
+	[REPLICA_PULLING] = {"pulling", GLYPH_DOWNLOAD, ROLE_TREND},
+	[REPLICA_DRAINED] = {"drained", GLYPH_AWAY, ROLE_NOTICE},
+	[REPLICA_FAILING] = {"failing", GLYPH_BAD, ROLE_MAJOR},
+};
+
+/* Show an error count, highlighted while it is increasing. */
+static void
+fill_errors(struct table_cell *cell, double count, double per_s)
+{
+	cell_value(cell, count, UNIT_count);
+	if (per_s > 0)
+		cell->role = ROLE_WARNING;
+}
+
+/* Show a span in its largest unit, as in "4m" or "94d". */
+static void
+fill_span(struct table_cell *cell, int64_t span_ns)
+{
+	static const struct {
+		int64_t	seconds;
+		char	letter;
+	} units[] = {{86400, 'd'}, {3600, 'h'}, {60, 'm'}, {1, 's'}};
+	int64_t seconds = MAX(span_ns / NS_PER_S, 0);
+	size_t i = 0;
+
+	while (i + 1 < ARRAY_SIZE(units) && seconds < 2 * units[i].seconds)
+		i++;
+	str_fmt(cell->made, sizeof(cell->made), "%lld%c",
+	    (long long)(seconds / units[i].seconds), units[i].letter);
+	cell->order = (double)seconds;
+}
+
+static void
+fill_nodes(const struct ui_data *data, const struct residence *residence,
+    struct table_cell *cell)
+{
+	for (int i = 0; i < residence->node_count; i++) {
+		const struct drover_model_row *replica = data_row(data,
+		    DROVER_TABLE_MODEL, residence->slots[i]);
+
+		str_add(cell->made, sizeof(cell->made), "%s%s",
+		    i > 0 ? "," : "", replica->node);
+	}
+	if (residence->has_more_nodes ||
+	    (residence->node_count > 1 && strlen(cell->made) > NODES_WIDTH))
+		str_fmt(cell->made, sizeof(cell->made), "%s%d nodes",
+		    residence->has_more_nodes ? ">" : "",
+		    residence->node_count);
+}
+
+static void
+fill_expiry(const struct ui_data *data, const struct residence *residence,
+    bool is_busy, struct table_cell *cell)
+{
+	if (!residence->is_loaded) {
+		cell_value(cell, NAN, UNIT_none);
+		return;
+	}
+	fill_span(cell, residence->expires_ns - data->now_ns);
+	if (residence->expires_ns == RESIDENCE_NEVER)
+		cell->text = "never";
+	else if (is_busy)
+		cell->text = "in use";
+}
+
+static void
+fill_residence(const struct ui_data *data, const struct residence *residence,
+    bool is_busy, int column, struct table_cell *cell)
+{
+	if (column == MODEL_NODE) {
+		if (data_has_others(data))
+			fill_nodes(data, residence, cell);
+		return;
+	}
+	if (residence->count == 0) {
+		cell_value(cell, NAN, UNIT_none);
+		return;
+	}
+	switch (column) {
+	case MODEL_SIZE:
+		cell_value(cell, residence->size, UNIT_bytes);
+		break;
+	case MODEL_CONTEXT:
+		cell_value(cell, residence->context, UNIT_tokens);
+		if (residence->context > 0 &&
+		    fmod(residence->context, 1024) == 0)
+			str_fmt(cell->made, sizeof(cell->made), "%.0fk",
+			    residence->context / 1024);
+		break;
+	case MODEL_SPEED:
+		cell_value(cell, residence->speed, UNIT_per_s);
+		break;
+	case MODEL_EXPIRES:
+		fill_expiry(data, residence, is_busy, cell);
+		break;
+	case MODEL_USED:
+		if (is_busy)
+			cell_sign(cell, (struct sign){"now", GLYPHS, ROLE_GOOD},
+			    -1);
+		else if (residence->last_used_ns == 0)
+			cell_value(cell, NAN, UNIT_none);
+		else
+			fill_span(cell, data->now_ns - residence->last_used_ns);
+		break;
+	default:
+		break;
+	}
+}
+
+static void
+fill_cell(const struct ui_data *data, const void *of, int column,
+    struct table_cell *cell)
+{
+	const struct model_summary *row = of;
+
+	switch ((enum model_column)column) {
+	case MODEL_STATE:
+		served_state(row, cell);
+		break;
+	case MODEL_COPIES:
+		cell_ready(cell, row);
+		break;
+	case MODEL_GPU:
+	case MODEL_CPU_REASON:
+		cell_gpu_use(cell, row->gpu, column == MODEL_CPU_REASON);
+		break;
+	case MODEL_ERRORS:
+		cell_value(cell, served_error_percent(row), UNIT_percent);
+		if (row->errors > 0)
+			cell->role = ROLE_MAJOR;
+		break;
+	case MODEL_SLOTS:
+		cell_slots(cell, bypass_mask(data, row->in_flight), row->slots);
+		break;
+	case MODEL_WAITING:
+		cell_value(cell, bypass_mask(data, row->waiting), UNIT_count);
+		if (row->waiting > 0)
+			cell->role = ROLE_WARNING;
+		break;
+	case MODEL_LONGEST:
+		cell_value(cell, row->longest, UNIT_ms);
+		break;
+	case MODEL_REQUESTS:
+		cell_value(cell, bypass_mask(data, row->requests), UNIT_per_s);
+		break;
+	case MODEL_TOKENS:
+		cell_value(cell, bypass_mask(data, row->tokens), UNIT_per_s);
+		break;
+	case MODEL_TTFT:
+		cell_value(cell, row->ttft_p50, UNIT_ms);
+		break;
+	case MODEL_TTFT_90:
+		cell_value(cell, row->ttft_p90, UNIT_ms);
+		break;
+	case MODEL_TPOT:
+		cell_value(cell, row->tpot_p50, UNIT_ms);
+		break;
+	case MODEL_TPOT_90:
+		cell_value(cell, row->tpot_p90, UNIT_ms);
+		break;
+	case MODEL_REFUSED:
+		fill_errors(cell, row->refused, row->refusing);
+		break;
+	case MODEL_FAILED:
+		fill_errors(cell, row->failed, row->failing);
+		break;
+	case MODEL_NAME:
+		served_format_name(row->name, cell->made);
+		cell->role = ROLE_NAME;
+		break;
+	default:
+		fill_residence(data, &row->residence, row->in_flight > 0,
+		    column, cell);
+	}
+}
+
+const struct table_view models_sheet = {&sheet_columns_model, DROVER_TABLES,
+	fill_cell, MODEL_STATE};
+
+static void
+fill_replica(const struct ui_data *data, const void *of, int column,
+    struct table_cell *cell)
+{
+	const struct drover_model_row *row = of;
+	struct replica_use use = serving_replica_use(data, row);
+	struct residence residence = {0};
+
+	switch (column) {
+	case MODEL_NAME:
+		str_fmt(cell->made, sizeof(cell->made), "%s/%s", row->node,
+		    row->backend);
+		break;
+	case MODEL_STATE:
+		cell_sign(cell, replica_signs[serving_replica(data, row)], 0);
+		break;
+	case MODEL_GPU:
+	case MODEL_CPU_REASON:
+		cell_gpu_use(cell, serving_gpu_use(data, row->name, row->node,
+		    row->backend), column == MODEL_CPU_REASON);
+		break;
+	case MODEL_SLOTS:
+		cell_slots(cell, bypass_mask(data, use.busy), use.slots);
+		break;
+	default:
+		residence_add(&residence, data, row);
+		fill_residence(data, &residence, use.busy > 0, column, cell);
+	}
+}
+
+const struct table_view replica_sheet = {&sheet_columns_model,
+	DROVER_TABLE_MODEL, fill_replica, MODEL_NAME};

@@ -1,0 +1,16 @@
+/* The parts of the Models screen. */
+#ifndef DROVER_UI_MODELS_H
+#define DROVER_UI_MODELS_H
+
+#include "view/view.h"
+
+/* model_sheet.c: The rows of replicas fit the columns of the models. */
+extern const struct table_view models_sheet, replica_sheet;
+extern const struct sign replica_signs[REPLICA_STATES];
+
+/* model_detail.c: The panel about the selected model. */
+void	model_detail_draw(const struct ui_data *data, const struct ui *ui,
+	    const struct model_summary *served, struct grid *grid, int y,
+	    int rows);
+
+#endif
