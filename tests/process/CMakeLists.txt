@@ -31,7 +31,7 @@ set(label_nightly agents-real systemd-diagnosis
 	chaos-network downgraded-voter systemd-guide systemd-install
 	reproducible-build router-campaign router-size
 	systemd-offer-real systemd-upstream systemd-reload-plans
-	demo-change systemd-restore systemd-restore-user
+	demo-change demo-offgpu systemd-restore systemd-restore-user
 	tuning-affinity tuning-confined tuning-gain-real tuning-ollama
 	tuning-undone)
 

@@ -52,7 +52,7 @@ open_demo()
 	banner="Try: $request"
 	cat >&2 <<-END
 	A server will hang soon; press "a" to approve its restart.  Later, a
-	simulated operator breaks another one, and drover names the setting.
+	program pushes a model off its GPU, and an operator breaks a server.
 	While the demo runs, try these commands in another terminal:
 
 	    $request

@@ -10,12 +10,21 @@
 
 #define SUCCESS		0
 #define NOT_SUPPORTED	3
+#define TOO_SMALL	7
+#define CLOCK_MEMORY	2
 #define GPUS_MAX	8
 
 struct gpu {
 	unsigned int	busy, used_mib, total_mib, watts, watts_limit;
+	unsigned int	server_pid, other_pid, other_mib;
 	float		celsius;
 	char		name[64];
+};
+
+struct process {
+	unsigned int		pid;
+	unsigned long long	bytes;
+	unsigned int		instances[2];
 };
 
 static struct gpu gpus[GPUS_MAX];
@@ -36,11 +45,12 @@ read_gpu(struct gpu *gpu)
 	file = fopen(path, "re");
 	if (file == NULL)
 		return NOT_SUPPORTED;
-	fields = fscanf(file, "%u %u %u %f %u %u %63[^\n]", &gpu->busy,
-	    &gpu->used_mib, &gpu->total_mib, &gpu->celsius, &gpu->watts,
-	    &gpu->watts_limit, gpu->name);
+	fields = fscanf(file, "%u %u %u %f %u %u %u %u %u %63[^\n]",
+	    &gpu->busy, &gpu->used_mib, &gpu->total_mib, &gpu->celsius,
+	    &gpu->watts, &gpu->watts_limit, &gpu->server_pid, &gpu->other_pid,
+	    &gpu->other_mib, gpu->name);
 	fclose(file);
-	return fields == 7 ? SUCCESS : NOT_SUPPORTED;
+	return fields == 10 ? SUCCESS : NOT_SUPPORTED;
 }
 
 int
@@ -116,5 +126,39 @@ int
 nvmlDeviceGetEnforcedPowerLimit(struct gpu *gpu, unsigned int *milliwatts)
 {
 	*milliwatts = gpu->watts_limit * 1000;
+	return SUCCESS;
+}
+
+int
+nvmlDeviceGetClockInfo(struct gpu *gpu, int clock, unsigned int *megahertz)
+{
+	*megahertz = gpu->busy > 0 ? 2520 : 210;
+	return clock == CLOCK_MEMORY ? NOT_SUPPORTED : SUCCESS;
+}
+
+int
+nvmlDeviceGetFanSpeed(struct gpu *gpu, unsigned int *percent)
+{
+	*percent = (unsigned int)gpu->celsius - 11;
+	return SUCCESS;
+}
+
+int
+nvmlDeviceGetComputeRunningProcesses_v3(struct gpu *gpu, unsigned int *count,
+    struct process *processes)
+{
+	const unsigned long long mib = 1 << 20;
+
+	if (*count < 2) {
+		*count = 2;
+		return TOO_SMALL;
+	}
+	*count = 0;
+	if (gpu->server_pid != 0)
+		processes[(*count)++] = (struct process){.pid = gpu->server_pid,
+		    .bytes = (gpu->used_mib - gpu->other_mib) * mib};
+	if (gpu->other_pid != 0)
+		processes[(*count)++] = (struct process){.pid = gpu->other_pid,
+		    .bytes = gpu->other_mib * mib};
 	return SUCCESS;
 }

@@ -49,17 +49,32 @@ SERVERS = (
 NODES = sorted({server.node for server in SERVERS})
 SLOTS = 8
 GPU_STEP_S = 0.5
+# For a while, another program takes so many GiB of this server's GPU, which
+# pushes a part of its first model into main memory.
+CROWDED, INTRUDER_GIB = SERVERS[4], 32
+
+
+def find_intruder(directory: Path, server: Server) -> int:
+    """Return the ID of the other process on a server's GPU, or 0."""
+    try:
+        return int((directory / "intruder").read_text()) * (server == CROWDED)
+    except (OSError, ValueError):
+        return 0
 
 
 def publish_gpu(directory: Path, server: Server, busy: float,
-                gib: float) -> None:
+                gib: float, pid: int = 0) -> None:
     """Write the readings of a GPU for nvml.c.  Call it every GPU_STEP_S."""
     path = directory / server.node / f"gpu{server.gpu}"
     celsius = float(path.read_text().split()[3]) if path.exists() else 41
     celsius += (41 + 40 * busy - celsius) * 0.06
     watts = server.watts * (0.08 + 0.85 * busy)
+    intruder = find_intruder(directory, server)
+    taken = INTRUDER_GIB if intruder else 0
+    gib = min(gib, server.gib - taken)
     draft = path.with_suffix(f".{os.getpid()}")
-    draft.write_text(f"{busy * 100:.0f} {gib * 1024:.0f} {server.gib * 1024} "
+    draft.write_text(f"{busy * 100:.0f} {(gib + taken) * 1024:.0f} "
+                     f"{server.gib * 1024} "
                      f"{celsius:.2f} {watts:.0f} {server.watts} "
-                     f"{server.card}\n")
+                     f"{pid} {intruder} {taken * 1024} {server.card}\n")
     draft.replace(path)

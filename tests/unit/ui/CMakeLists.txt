@@ -71,3 +71,5 @@ drover_unit_test(ui-traits SOURCES traits.c LIBS drover-answer)
 drover_unit_test(ui-catalogue SOURCES catalogue.c stage.c fixture.c
 	fixture_served.c ${CMAKE_SOURCE_DIR}/console/graph/catalogue.c
 	${CMAKE_SOURCE_DIR}/console/graph/place.c LIBS drover-ui drover-series)
+drover_unit_test(ui-questions SOURCES questions.c asked.c stage.c fixture.c
+	fixture_served.c LIBS drover-ui)

@@ -1,0 +1,49 @@
+#!/bin/bash
+# The console answers an operator's questions from a real droverd, at 80x24.
+# ui-questions checks the layout for two nodes.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/gpu-library.sh"
+. "$tests/lib/console-library.sh"
+
+nvidia_cards 1 name='NVIDIA GeForce RTX 4090' reasons=0x20 temperature=88
+server ollama serve
+server_set ollama models=tiny,big size.big=40000 share=0.6
+start_node
+hold_gpu painter 0 18000
+request
+place=
+open_console 80 24 -s overview --glyphs ascii
+see 'backends 1/1 up'
+
+keys 9
+see 'tiny .* 60% *9.0G *4k .* never'
+see 'tiny on n1 runs 40% on the CPU: .*painter'
+see 'big on n1 .*\(partly on the CPU\|unlikely to fit\)'
+
+keys G
+see 'RTX 4090 .* 88 C  200/450 W  2400/3000 MHz  fan 30%'
+see '17.6G .* painter'
+see 'slowed by heat'
+# The current reading fills one cell of the chart, and the history the others.
+see '0% .*0%  *##\+ |'
+
+server_set ollama token_seconds=1
+request tokens=600 timeout=600 &
+client=$!
+keys 0
+see '(1 running, 0 waiting)'
+# A search confirms the row, which may have only just appeared.
+keys / r u n n i n g Enter
+see 'x cancel'
+keys x
+see 'the client will receive an error'
+keys Enter
+see 'reason:'
+keys Enter
+see 'cancelled .* tiny'
+wait $client || true
+await 30 "the audit record" output_has request.cancel ctl audit
+
+keys N
+see '\[N Report\]'
+see 'tiny.* 2 '

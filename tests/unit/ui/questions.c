@@ -1,0 +1,404 @@
+/*
+ * An operator's commonest questions are answered within two keys of the
+ * Overview, at 80x24.  The cluster has two nodes with one GPU each.
+ */
+#include <locale.h>
+#include <math.h>
+#include <string.h>
+
+#include "asked.h"
+#include "fixture.h"
+#include "lib/str.h"
+#include "lib/util.h"
+#include "tests/unit/suite.h"
+
+#define GIB		(1024.0 * 1024 * 1024)
+#define AGO(seconds)	(FIXTURE_NOW_NS - (int64_t)(seconds) * NS_PER_S)
+#define QWEN		"qwen3-coder:30b"
+#define OSS		"gpt-oss:20b"
+#define ADD(TABLE, table, ...)	model_add(&stage.data, DROVER_TABLE_##TABLE, \
+	&(struct drover_##table##_row){__VA_ARGS__})
+#define ROW(TABLE, table, slot)	((struct drover_##table##_row *) \
+	data_row(&stage.data, DROVER_TABLE_##TABLE, slot))
+
+static void
+add_machine(const char *name, const char *card, double used, double size)
+{
+	struct drover_node_row node;
+	struct drover_backend_row backend;
+	struct drover_device_row gpu;
+
+	fixture_node(&node, 0, FIXTURE_NOW_NS);
+	COPY(node.name, name);
+	node.here = strcmp(name, "n1") == 0;
+	node.requests = node.tokens = 0;
+	node.store_free = 200 * GIB;
+	model_add(&stage.data, DROVER_TABLE_NODE, &node);
+	fixture_backend(&backend, 0);
+	COPY(backend.node, name);
+	backend.slots_total = NAN;
+	model_add(&stage.data, DROVER_TABLE_BACKEND, &backend);
+	fixture_device(&gpu, 0);
+	COPY(gpu.node, name);
+	COPY(gpu.label, card);
+	gpu.used = used * GIB;
+	gpu.size = size * GIB;
+	gpu.free = gpu.size - gpu.used;
+	gpu.used_share = 100 * used / size;
+	gpu.temperature = node.here ? 71 : 93;
+	gpu.clock_reasons = node.here ? 0x1 : 0x20;
+	gpu.power_limit = 450;
+	gpu.clock = 2520;
+	gpu.fan = 58;
+	model_add(&stage.data, DROVER_TABLE_DEVICE, &gpu);
+}
+
+static void
+add_models(void)
+{
+	ADD(MODEL, model, .name = QWEN, .node = "n1", .backend = "ollama",
+	    .state = DROVER_MODEL_STATE_LOADED, .size = 18 * GIB,
+	    .memory = 19.2 * GIB, .memory_gpu = 19.2 * GIB, .context = 32768);
+	ADD(OFFLOAD, offload, .model = QWEN, .node = "n1", .backend = "ollama",
+	    .gpu_share = 100, .speed = 71, .last_used = AGO(1));
+	ADD(ROUTE, route, .model = QWEN, .node = "n1", .backend = "ollama",
+	    .limit = 4, .slots = 1, .in_flight = 1);
+	ADD(QUEUE, queue, .model = QWEN, .node = "n1", .waiting = 1,
+	    .longest = 4000);
+	ADD(MODEL, model, .name = OSS, .node = "n2", .backend = "ollama",
+	    .state = DROVER_MODEL_STATE_LOADED, .size = 12 * GIB,
+	    .memory = 24 * GIB, .memory_gpu = 15 * GIB, .context = 131072,
+	    .expires = AGO(-130));
+	ADD(OFFLOAD, offload, .model = OSS, .node = "n2", .backend = "ollama",
+	    .gpu_share = 62, .speed = 9, .last_used = AGO(185),
+	    .cpu_reason = DROVER_CPU_REASON_CONTEXT);
+	ADD(ROUTE, route, .model = OSS, .node = "n2", .backend = "ollama",
+	    .limit = 4, .slots = NAN);
+	ADD(MODEL, model, .name = "llama2:13b", .node = "n2",
+	    .backend = "ollama", .state = DROVER_MODEL_STATE_STORED,
+	    .size = 7.4 * GIB);
+	ADD(OFFLOAD, offload, .model = "llama2:13b", .node = "n2",
+	    .backend = "ollama", .speed = NAN, .last_used = AGO(94 * 86400));
+	ADD(GPU_PROCESS, gpu_process, .gpu = "gpu/0", .node = "n1", .pid = 977,
+	    .program = "ComfyUI", .memory = 2.1 * GIB, .busy = NAN);
+	ADD(GPU_PROCESS, gpu_process, .gpu = "gpu/0", .node = "n1", .pid = 412,
+	    .backend = "ollama", .model = QWEN, .memory = 19.2 * GIB);
+}
+
+static void
+add_requests(void)
+{
+	ADD(REQUEST, request, .id = "queued", .node = "n1", .model = QWEN,
+	    .key = "192.168.100.200", .started = AGO(4),
+	    .state = DROVER_REQUEST_STATE_WAITING);
+	ADD(REQUEST, request, .id = "long", .node = "n1", .model = QWEN,
+	    .key = "alice", .started = AGO(9),
+	    .state = DROVER_REQUEST_STATE_RUNNING,
+	    .why = "the prompt was truncated to the context of 32768 tokens");
+	ADD(REQUEST, request, .id = "bad", .node = "n1", .model = OSS,
+	    .key = "alice", .started = AGO(200), .status = 500,
+	    .state = DROVER_REQUEST_STATE_FAILED,
+	    .outcome = DROVER_REQUEST_OUTCOME_BACKEND_ERROR,
+	    .why = "llama runner process has terminated: cudaMalloc failed: "
+	    "out of memory");
+}
+
+static void
+add_event(int age_s, const char *kind, const char *object, const char *text)
+{
+	struct drover_event event = {.time_ns = AGO(age_s), .node = "n2"};
+
+	COPY(event.kind, kind);
+	COPY(event.object, object);
+	COPY(event.text, text);
+	data_add_event(&stage.data, &event);
+}
+
+static void
+open_cluster(void)
+{
+	setlocale(LC_ALL, "C.UTF-8");
+	open_stage(80, 24);
+	data_release(&stage.data);
+	data_init(&stage.data);
+	stage.data.attached = true;
+	stage.data.liveness = DROVER_WRITER_ALIVE;
+	stage.data.now_ns = stage.data.heartbeat_ns = FIXTURE_NOW_NS;
+	stage.ui.glyphs = GLYPH_MODE_BLOCK;
+	add_machine("n1", "NVIDIA GeForce RTX 4090", 21.9, 24);
+	add_machine("n2", "Radeon RX 7800 XT", 15.4, 16);
+	add_models();
+	add_requests();
+	add_event(3600, "model.unloaded", "model/llama2:13b",
+	    "unloaded, probably to make room for " OSS);
+}
+
+static void
+press(const char *typed)
+{
+	data_note(&stage.data);
+	stage_type(&stage, "O");
+	stage_type(&stage, typed);
+}
+
+/* Search the screen as prose, with single spaces between words and rows. */
+static bool
+reads(const char *text)
+{
+	char screen[16384] = "", line[1024], *rest, *word;
+
+	for (int y = 0; y < stage.grid.height; y++) {
+		grid_line(&stage.grid, y, line, sizeof(line));
+		for (rest = line; (word = strsep(&rest, " ")) != NULL;)
+			if (*word != '\0' && strcmp(word, "│") != 0)
+				str_add(screen, sizeof(screen), "%s ", word);
+	}
+	return strstr(screen, text) != NULL;
+}
+
+static void
+expect(const char *text)
+{
+	if (!reads(text)) {
+		printf("\nThe screen lacks \"%s\":\n", text);
+		plain_write(&stage.grid, stdout);
+	}
+	CU_ASSERT(reads(text));
+}
+
+/* The report needs a daemon, so process-console-questions covers it. */
+static const struct {
+	const char *question, *keys, *answers[3];
+} questions[] = {
+	{"Is everything up?", "", {"2 nodes: 2 up", "backends 2/2 up"}},
+	{"What is loaded, and until when?", "9",
+	    {"MODEL STATE▲ NODE GPU% SIZE CTX TOK/S BUSY UNLOAD USED",
+	    QWEN " ◐ 1 wait n1 100% 19.2G 32k 71 1/1 never now",
+	    OSS " △ on CPU n2 62% 24.0G 128k 9 0 2m 3m"}},
+	{"How full and hot is each GPU?", "G",
+	    {"71 C 412/450 W 2520 MHz fan 58%", "21.9G/24.0G, 2.1G free",
+	    "slowed by heat"}},
+	{"Who is using it?", "0", {"alice (1 running, 0 waiting)",
+	    "192.168.100.200 (0 running, 1 waiting)"}},
+	{"Why did this request fail?", "0e",
+	    {"has terminated: cudaMalloc failed: out of memory"}},
+	{"Why is it slow now?", "0", {"1 of 1 slots busy",
+	    "runs 38% on the CPU", "GPU n2/0 is slowed by heat"}},
+	{"Is the model on the GPU?", "9", {OSS " on n2 runs 38% on the CPU: "
+	    "the weights fit the GPUs, but not together with the context"}},
+	{"Which process holds GPU memory?", "G",
+	    {"412 19.2G 0% " QWEN " in ollama ■ 977 2.1G - ComfyUI"}},
+	{"How fast is each model?", "", {"GPU% TOK/S", "100% 71", "62% 9"}},
+	{"Why was it unloaded?", "9", {"llama2:13b on n2 at 11-20 23:12: "
+	    "unloaded, probably to make room for " OSS}},
+	{"Which model can be deleted?", "9",
+	    {"llama2:13b ○ on disk n2 - 7.4G - - - - 94d"}},
+	{"What is queued?", "0", {"waiting 4.00s " QWEN, "x cancel"}},
+	{"Can I cancel it?", "0x", {"cancel queued"}},
+	{"Will this model fit?", "9",
+	    {"llama2:13b on n2 should fit by evicting others",
+	    "free on n1: 2.1G of GPU memory"}},
+	{"Was my prompt truncated?", "0j",
+	    {"truncated to the context of 32768 tokens"}},
+};
+
+static void
+questions_are_answered(void)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(questions); i++) {
+		open_cluster();
+		press(questions[i].keys);
+		for (int j = 0; j < 3 && questions[i].answers[j] != NULL; j++)
+			expect(questions[i].answers[j]);
+		close_stage();
+	}
+}
+
+static void
+only_active_requests_are_cancelled(void)
+{
+	open_cluster();
+	press("0ex");
+	CU_ASSERT(!take());
+	expect("no waiting or running request is selected");
+	stage_type(&stage, "kx");
+	CU_ASSERT_FATAL(take());
+	CU_ASSERT_STRING_EQUAL(request.target, "/api/v1/requests/long/cancel");
+	CU_ASSERT(has("preview"));
+	answer("{\"reply\": {\"number\": 1000}}");
+	expect(QWEN " from alice");
+	close_stage();
+}
+
+static void
+load_preview_shows_fit(void)
+{
+	open_cluster();
+	press("9jjo");
+	CU_ASSERT_FATAL(take());
+	answer("{\"reply\": {\"number\": 1000}, "
+	    "\"fit\": {\"text\": \"It is a tight fit.\"}}");
+	expect("load n2/ollama llama2:13b");
+	expect("It is a tight fit.");
+	close_stage();
+}
+
+static void
+direct_traffic_is_unknown_or_partial(void)
+{
+	open_cluster();
+	ADD(BYPASS, bypass, .node = "n1", .backend = "ollama", .since = AGO(60),
+	    .clients = "10.0.0.9", .log_requests = 30, .log_errors = 2,
+	    .interceptable = true);
+	press("");
+	expect("traffic unknown");
+	expect("from 10.0.0.9; its log since 00:11 has 30 requests");
+	expect("sudo droverctl intercept n1/ollama");
+	CU_ASSERT(!reads(" 0 tok/s"));
+	ROW(BYPASS, bypass, 0)->interceptable = false;
+	ROW(NODE, node, 0)->tokens = ROW(QUEUE, queue, 0)->token_rate = 12;
+	press("");
+	expect("12 tok/s (partial)");
+	expect("port 11435");
+	close_stage();
+}
+
+static void
+overview_omits_flat_charts_and_stale_events(void)
+{
+	open_cluster();
+	stage.ui.height = 48;
+	add_event(20, "authority.given", "node/n2", "received the key");
+	add_event(10, "model.loaded", "model/" OSS, "loaded");
+	press("");
+	expect(OSS " on n2: loaded");
+	CU_ASSERT(!reads("received the key") && !reads("make room"));
+	CU_ASSERT(!reads("Throughput") && !reads("Errors"));
+	stage.data.recent.value[TRAFFIC_tokens][RECENT_STEPS - 9] = 5;
+	stage_draw(&stage);
+	CU_ASSERT(reads("Throughput") && !reads("Errors"));
+	close_stage();
+}
+
+static void
+every_screen_is_reachable(void)
+{
+	open_cluster();
+	for (const char *key = "O1234567890UGN"; *key != '\0'; key++) {
+		char entry[64];
+
+		stage_key(&stage, (uint32_t)*key);
+		str_fmt(entry, sizeof(entry), "[%c %s", *key,
+		    screen_titles[stage.ui.screen]);
+		CU_ASSERT_EQUAL(stage_row_of(&stage, entry), 2);
+		CU_ASSERT_EQUAL(stage_row_of(&stage, "S More"), 2);
+		stage_type(&stage, "S");
+		expect(entry + 1);
+	}
+	close_stage();
+}
+
+static void
+search_finds_what_is_drawn(void)
+{
+	open_cluster();
+	press("9/94d\r");
+	CU_ASSERT_EQUAL(stage.ui.list[SCREEN_MODELS].cursor, 2);
+	press("G/93 C\r");
+	CU_ASSERT_EQUAL(stage.ui.list[SCREEN_GPUS].cursor, 1);
+	press("9/make room\r");
+	CU_ASSERT(!reads("not found"));
+	press("9/95d\r");
+	expect("not found: 95d");
+	close_stage();
+	/* The match is on a later page. */
+	open_stage(80, 6);
+	stage_type(&stage, "4/were undone\r");
+	expect("P503");
+	close_stage();
+}
+
+static void
+numbers_are_not_cut(void)
+{
+	open_cluster();
+	grid_clear(&stage.grid);
+	grid_text(&stage.grid, 0, 0, 11, ROLE_TEXT, "full in 400 min");
+	expect("full in …");
+	ROW(ROUTE, route, 0)->slots = ROW(ROUTE, route, 0)->in_flight = 256;
+	stage.ui.width = 100;
+	press("9");
+	expect(" 256/256 ");
+	close_stage();
+}
+
+static void
+fault_is_whole_and_has_one_severity(void)
+{
+	open_cluster();
+	ADD(FAULT, fault, .id = 7, .class = "model.unavailable", .node = "n2",
+	    .target = "n2", .device = OSS, .state = DROVER_FAULT_STATE_OPEN,
+	    .severity = DROVER_SEVERITY_CRITICAL);
+	ADD(FAULT, fault, .id = 8, .class = "backend.crash", .node = "n2",
+	    .target = "n2/ollama", .state = DROVER_FAULT_STATE_OPEN,
+	    .severity = DROVER_SEVERITY_MAJOR, .text = "connection refused",
+	    .explanation = "the kernel killed it, because its unit is limited "
+	    "to 4096 MiB of memory");
+	ROW(BACKEND, backend, 1)->state = DROVER_BACKEND_STATE_DOWN;
+	press("");
+	expect("critical " OSS " is unavailable");
+	expect("4096 MiB of memory");
+	close_stage();
+}
+
+static void
+rollback_needs_something_to_undo(void)
+{
+	open_stage(80, 24);
+	ROW(PLAN, plan, 0)->state = DROVER_PLAN_STATE_SUCCEEDED;
+	stage_type(&stage, "4/P500\r");
+	expect("R undo");
+	ROW(PLAN, plan, 0)->undoable = DROVER_SUPPORT_NO;
+	stage_draw(&stage);
+	CU_ASSERT(!reads("R undo"));
+	stage_type(&stage, "R");
+	expect("P500 has nothing to undo");
+	CU_ASSERT(!take());
+	close_stage();
+}
+
+static void
+lost_gpu_keeps_no_readings(void)
+{
+	open_cluster();
+	ROW(NODE, node, 0)->state = DROVER_NODE_STATE_DOWN;
+	press("G");
+	expect("No data: its node is down");
+	CU_ASSERT(!reads("71 C") && !reads("ComfyUI"));
+	add_machine("n3", "L4", 1, 24);
+	add_machine("n4", "L40S", 2, 48);
+	press("G");
+	expect("n4/0 L40S 62% 2.0G/48.0G 93C 412W slowed: heat");
+	close_stage();
+}
+
+static const struct suite_test tests[] = {
+	{"the questions are answered", questions_are_answered},
+	{"only active requests are cancelled",
+	    only_active_requests_are_cancelled},
+	{"the preview of a load shows the fit", load_preview_shows_fit},
+	{"direct traffic is unknown or partial",
+	    direct_traffic_is_unknown_or_partial},
+	{"the overview omits flat charts and stale events",
+	    overview_omits_flat_charts_and_stale_events},
+	{"every screen is reachable", every_screen_is_reachable},
+	{"a search finds what is drawn", search_finds_what_is_drawn},
+	{"numbers are not cut", numbers_are_not_cut},
+	{"a fault is whole and has one severity",
+	    fault_is_whole_and_has_one_severity},
+	{"a rollback needs something to undo",
+	    rollback_needs_something_to_undo},
+	{"a lost GPU keeps no readings", lost_gpu_keeps_no_readings},
+};
+
+SUITE_MAIN("ui-questions", tests)
