@@ -105,7 +105,7 @@ add_fits(const struct ui_data *data, const struct model_summary *served,
     struct hurdles *notes)
 {
 	int end = notes->count + NODES_NAMED;
-	struct fit fit;
+	struct model_fit fit;
 
 	if (served == NULL || served->residence.is_loaded)
 		return;
@@ -133,7 +133,7 @@ add_fit_summary(const struct ui_data *data, struct hurdles *notes)
 	};
 	const struct model_summary *served;
 	char text[HURDLE_BYTES] = "";
-	struct fit fit;
+	struct model_fit fit;
 	int count = 0;
 
 	ROW_EACH(row, data, model) {
