@@ -42,20 +42,22 @@ await_state remote waiting
 
 output_has 'would succeed' ctl n1 cancel stream --preview ||
     fail "the preview fails"
-ctl n1 cancel 'a/b+c=' -r 'sent by mistake' >/dev/null
-ctl n2 cancel remote --request once >/dev/null
+# The users of a node that is not a Raft member can act only there.
+! ctl n2 cancel stream 2>/dev/null || fail "n2 may cancel a request of n1"
+ctl n2 cancel 'a/b+c=' -r 'sent by mistake' >/dev/null
+ctl n1 cancel remote --request once >/dev/null
 await_cancellation local 499
 await_cancellation remote 499
 ! grep -q ^status "$work/stream.log" || fail "the wrong request has ended"
 
 # The slot becomes free, and a later request with a cancelled ID is served.
 send again n1 remote 3
-ctl n2 cancel stream >/dev/null
+ctl n1 cancel stream >/dev/null
 await_cancellation stream 200
 await 30 "the next request" grep -q '"done":true' "$work/again.log"
 await_state stream cancelled
 await_state remote 'done'
-output_has 'already applied' ctl n2 cancel remote --request once ||
+output_has 'already applied' ctl n1 cancel remote --request once ||
     fail "a retry is not recognized"
 
 is_refused() {

@@ -41,7 +41,7 @@ for metric in m m:latest m:tokens n2/lost:vram; do
 	    --csv $metric
 done
 
-mock_set lost '{"faults": {"m": "fail"}}'
+mock_set lost '{"faults": {"m:latest": "fail"}}'
 generate
 await 30 "the failure that was retried elsewhere" has n1 routes \
     'any(.routes[]; .backend == "lost" and .failures == 1)'

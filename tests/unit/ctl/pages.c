@@ -68,7 +68,7 @@ has_id(const struct verb_call *call)
 	char name[32];
 
 	if (call->count == 0 || call->verb->id == VERB_TRACE ||
-	    verb_decides_several(call) ||
+	    call->verb->id == VERB_CANCEL || verb_decides_several(call) ||
 	    strcmp(verb_argument(call->verb, 0, name), "id") != 0)
 		return true;
 	return strchr("0123456789", call->arguments[0][call->arguments[0][0]
