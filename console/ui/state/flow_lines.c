@@ -260,17 +260,10 @@ add_steps(struct ui *ui, const json_t *steps, const char *label, bool undo)
 static void
 add_plan(struct ui *ui, const json_t *plan, const json_t *impact)
 {
-	struct action_plan_slots slots;
-	char text[ACTION_TEXT_BYTES];
-
 	if (json_is_object(impact))
 		flow_add(ui, json_array_size(json_object_get(impact,
 		    "models")) > 0 ? ROLE_WARNING : ROLE_TEXT, "impact", "%s",
 		    json_get_text(impact, "text"));
-	if (action_text_get_plan_slots(plan, &slots))
-		flow_add(ui, slots.during < slots.needed ? ROLE_WARNING :
-		    ROLE_TEXT, "slots", "%s",
-		    action_text_plan_slots(&slots, text));
 	add_steps(ui, json_object_get(plan, "steps"), "steps", false);
 	add_steps(ui, json_object_get(plan, "steps"), "rollback", true);
 }

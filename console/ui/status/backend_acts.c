@@ -57,8 +57,7 @@ backend_loads(const struct drover_backend_row *backend)
 {
 	return backend_is_up(backend) &&
 	    backend_traits(backend->kind)->manages_models &&
-	    backend->repair != DROVER_REPAIR_AGENTLESS &&
-	    backend->repair != DROVER_REPAIR_UNLISTED;
+	    backend->repair != DROVER_REPAIR_AGENTLESS;
 }
 
 bool

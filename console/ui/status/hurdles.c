@@ -83,8 +83,7 @@ find_queues(const struct ui_data *data, struct hurdles *found)
 		else if (served->slots > 0)
 			str_fmt(reason, sizeof(reason),
 			    "; %.0f of %.0f slots busy",
-			    fmin(served->in_flight, served->slots),
-			    served->slots);
+			    served->in_flight, served->slots);
 		hurdles_add(found, ROLE_WARNING, GLYPH_BUSY,
 		    "%s: %s queued, oldest for %s%s", served->name,
 		    FORMAT_SHORT(served->waiting, UNIT_count),
@@ -112,6 +111,12 @@ bool
 hurdles_sum_delays(const struct ui_data *data,
     const struct model_summary *served, char text[HURDLE_BYTES])
 {
+	static const char *const phrases[DELAY_CAUSES] = {
+#define CAUSE(context, NAME, value, word, evidence, phrase, ...)	\
+		[value] = phrase,
+		DROVER_DELAY_CAUSES(CAUSE, 0)
+#undef CAUSE
+	};
 	double seconds[DELAY_CAUSES] = {0};
 	int i, max;
 	char *end;
@@ -131,9 +136,9 @@ hurdles_sum_delays(const struct ui_data *data,
 			max = seconds[i] > seconds[max] ? i : max;
 		if (max == 0)
 			return text[0] != '\0';
-		str_add(text, HURDLE_BYTES, "%s %s %.0f s", text[0] == '\0' ?
-		    "delays in the last hour:" : ",", delay_words[max],
-		    seconds[max]);
+		str_add(text, HURDLE_BYTES, "%s %s%s %.0f s", text[0] == '\0' ?
+		    "delays in the last hour:" : ",", phrases[max],
+		    max == DROVER_DELAY_LOAD ? "a model" : "", seconds[max]);
 		seconds[max] = 0;
 	}
 }

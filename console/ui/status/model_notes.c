@@ -28,8 +28,10 @@ served_format_name(const char *name, char text[MODEL_NAME_BYTES])
 	return text;
 }
 
-void
-model_notes_add_cpu(const struct ui_data *data, struct hurdles *notes)
+/* Add the replicas on the CPU, either of the selected model or of others. */
+static void
+add_on_cpu(const struct ui_data *data, const struct model_summary *selected,
+    bool of_selected, struct hurdles *notes)
 {
 	ROW_EACH(row, data, offload) {
 		struct gpu_use use = serving_gpu_use(data, row->model,
@@ -38,7 +40,8 @@ model_notes_add_cpu(const struct ui_data *data, struct hurdles *notes)
 		    ARRAY_SIZE(cpu_reasons) ? use.reason : 0];
 
 		if (!(use.share < 100) ||
-		    use.reason == DROVER_CPU_REASON_NO_GPU)
+		    use.reason == DROVER_CPU_REASON_NO_GPU || of_selected !=
+		    (serving_find(&data->serving, row->model) == selected))
 			continue;
 		hurdles_add(notes, use.is_unwanted ? ROLE_WARNING : ROLE_TEXT,
 		    GLYPH_WARNING, "%s on %s runs %s on the CPU%s: %s",
@@ -47,6 +50,12 @@ model_notes_add_cpu(const struct ui_data *data, struct hurdles *notes)
 		    use.is_intended ? ", as intended" : "",
 		    row->cpu_detail[0] != '\0' ? row->cpu_detail : reason);
 	}
+}
+
+void
+model_notes_add_cpu(const struct ui_data *data, struct hurdles *notes)
+{
+	add_on_cpu(data, NULL, false, notes);
 }
 
 static bool
@@ -101,6 +110,24 @@ add_unloads(const struct ui_data *data, const struct model_summary *selected,
 }
 
 static void
+add_outages(const struct ui_data *data, struct hurdles *notes)
+{
+	char cause[HURDLE_BYTES];
+
+	for (uint32_t i = 0; i < data->serving.count; i++) {
+		const struct model_summary *served = &data->serving.models[i];
+		const struct drover_model_row *replica = served_broken(served,
+		    data);
+
+		if (replica == NULL || !served_is_unavailable(served))
+			continue;
+		serving_explain(data, replica, cause, sizeof(cause));
+		hurdles_add(notes, ROLE_MAJOR, GLYPH_BAD,
+		    "%s is unavailable: %s", SHORT_NAME(served->name), cause);
+	}
+}
+
+static void
 add_fits(const struct ui_data *data, const struct model_summary *served,
     struct hurdles *notes)
 {
@@ -111,6 +138,7 @@ add_fits(const struct ui_data *data, const struct model_summary *served,
 		return;
 	ROW_EACH(row, data, model) {
 		if (notes->count == end ||
+		    serving_replica(data, row) != REPLICA_STORED ||
 		    serving_find(&data->serving, row->name) != served)
 			continue;
 		serving_fit(data, row, &fit);
@@ -178,10 +206,12 @@ model_notes_find(const struct ui_data *data,
     const struct model_summary *selected, struct hurdles *notes)
 {
 	notes->count = 0;
+	add_on_cpu(data, selected, true, notes);
 	add_unloads(data, selected, true, notes);
 	add_fits(data, selected, notes);
+	add_outages(data, notes);
+	add_on_cpu(data, selected, false, notes);
 	hurdles_add_routes(data, false, notes);
-	model_notes_add_cpu(data, notes);
 	hurdles_add_routes(data, true, notes);
 	add_unloads(data, selected, false, notes);
 	if (selected != NULL && selected->residence.is_loaded)

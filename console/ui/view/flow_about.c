@@ -148,12 +148,16 @@ view_describe_step(const struct ui_data *data,
 	    method[0] != '\0' ? ": " : "", method);
 }
 
-/* Add the forward steps, or the undo steps.  Returns their number. */
+/*
+ * Add the forward steps or, given the name of what would undo them, the undo
+ * steps.  Returns their number.
+ */
 static int
 add_steps(struct flow *flow, const struct ui_data *data,
-    const struct drover_step_row *const *steps, int count, bool undo)
+    const struct drover_step_row *const *steps, int count, const char *undoer)
 {
 	char text[STEP_BYTES];
+	bool undo = undoer != NULL;
 	int added = 0, i;
 
 	for (i = 0; i < count; i++) {
@@ -162,8 +166,7 @@ add_steps(struct flow *flow, const struct ui_data *data,
 		view_describe_step(data, steps[i], text);
 		if (undo)
 			add_line(flow, ROLE_TEXT, added++ == 0 ? "undo" : "",
-			    "%s will %s", flow->action.verb == VERB_ROLLBACK ?
-			    "the rollback" : "R", text);
+			    "%s will %s", undoer, text);
 		else
 			add_line(flow, ROLE_TEXT, added++ == 0 ? "action" : "",
 			    "%lld. %s", (long long)steps[i]->n, text);
@@ -187,8 +190,6 @@ add_impact(struct flow *flow, const struct ui_data *data,
     const struct drover_plan_row *plan,
     const struct drover_step_row *const *steps, int count)
 {
-	const struct action_plan_slots slots = { plan->slots_before,
-		plan->slots_while, plan->slots_needed };
 	char text[ACTION_TEXT_BYTES];
 
 	add_line(flow, plan->has_impact ? ROLE_WARNING : ROLE_TEXT,
@@ -196,10 +197,6 @@ add_impact(struct flow *flow, const struct ui_data *data,
 	    "no effect on models is known");
 	if (plan_cuts(data, steps, count, text))
 		add_line(flow, ROLE_TEXT, "", "%s", text);
-	if (plan->slots_before >= 0)
-		add_line(flow, slots.during < slots.needed ? ROLE_WARNING :
-		    ROLE_TEXT, "", "slots: %s",
-		    action_text_plan_slots(&slots, text));
 }
 
 /* Add the risk, the past results, and the guards that would delay the plan. */
@@ -261,6 +258,15 @@ add_fault(struct flow *flow, const struct drover_fault_row *fault)
 		add_line(flow, ROLE_TEXT, "findings", "%s", fault->evidence);
 }
 
+static const char *
+name_undoer(const struct flow *flow, const struct drover_plan_row *plan)
+{
+	if (flow->action.verb == VERB_ROLLBACK)
+		return "the rollback";
+	return traits_plan_is_reversible(plan->strategy) ? "R" :
+	    "while it runs, R";
+}
+
 /* Describe the plan, so that the user does not decide on a bare ID. */
 static void
 add_plan(struct flow *flow, const struct ui_data *data)
@@ -294,7 +300,7 @@ add_plan(struct flow *flow, const struct ui_data *data)
 	if (flow->action.verb == VERB_ROLLBACK)
 		add_line(flow, ROLE_TEXT, "action", "roll back %s of %s",
 		    plan->strategy, plan->target);
-	else if (add_steps(flow, data, steps, count, false) == 0)
+	else if (add_steps(flow, data, steps, count, NULL) == 0)
 		add_line(flow, ROLE_TEXT, "action", "%s of %s", plan->strategy,
 		    plan->target);
 	if (flow->action.verb == VERB_APPROVE) {
@@ -302,7 +308,7 @@ add_plan(struct flow *flow, const struct ui_data *data)
 		add_risk(flow, data, plan);
 		add_group(flow, data, plan);
 	}
-	count = add_steps(flow, data, steps, count, true);
+	count = add_steps(flow, data, steps, count, name_undoer(flow, plan));
 	if (count == 0 || !traits_plan_is_reversible(plan->strategy))
 		add_line(flow, ROLE_WARNING, count == 0 ? "undo" : "",
 		    "%s cannot be undone", plan->strategy);

@@ -113,7 +113,7 @@ draw_holders(const struct drover_device_row *gpu,
 	describe_holders(gpu, holders, text);
 	rows = MIN(grid_count_rows(text, area.width), area.height - 1);
 	return grid_paragraph(grid, end - rows, area.x, rows, area.width,
-	    holders->count > 0 ? ROLE_TEXT : ROLE_DIM, text);
+	    ROLE_TEXT, text);
 }
 
 /* Draw a labelled meter.  "foreign" is the part that other programs hold. */

@@ -6,17 +6,17 @@
 #include "lib/util.h"
 #include "status/status.h"
 #include "view/models.h"
+#include "view/overview.h"
 
 #define TEXT_BYTES	512
+#define REQUESTS_LEAST	6	/* rows, including the frame */
 
-static void __attribute__((format(printf, 2, 0)))
-add_fact(char text[TEXT_BYTES], const char *format, const char *value)
+static void
+add_fact(char text[TEXT_BYTES], const char *value, const char *meaning)
 {
-	if (value[0] == '\0')
-		return;
-	if (text[0] != '\0')
-		str_add(text, TEXT_BYTES, ", ");
-	str_add(text, TEXT_BYTES, format, value);
+	if (value[0] != '\0')
+		str_add(text, TEXT_BYTES, "%s%s%s", text[0] != '\0' ? ", " : "",
+		    value, meaning);
 }
 
 static void
@@ -28,32 +28,31 @@ describe_files(const struct drover_model_row *row, char text[TEXT_BYTES])
 	} abilities[] = {{row->tools, "tools"}, {row->vision, "images"},
 		{row->thinking, "reasoning"}, {row->embedding, "embeddings"}};
 
-	add_fact(text, "%s parameters", row->parameters);
-	add_fact(text, "%s", row->quantization);
+	add_fact(text, row->parameters, " parameters");
+	add_fact(text, row->quantization, "");
 	if (row->size > 0)
-		add_fact(text, "%s on disk", FORMAT_SHORT(row->size,
-		    UNIT_bytes));
+		add_fact(text, FORMAT_SHORT(row->size, UNIT_bytes), " on disk");
 	for (size_t i = 0; i < ARRAY_SIZE(abilities); i++)
 		if (abilities[i].support == DROVER_SUPPORT_YES)
-			add_fact(text, "%s", abilities[i].word);
+			add_fact(text, abilities[i].word, "");
 }
 
 static void
 describe_service(const struct model_summary *served, char text[TEXT_BYTES])
 {
 	if (served->residence.is_loaded && served->residence.context > 0)
-		add_fact(text, "context of %s tokens",
-		    FORMAT_LONG(served->residence.context, UNIT_code));
+		add_fact(text, FORMAT_LONG(served->residence.context,
+		    UNIT_code), " tokens of context");
 	if (served->slots > 0)
-		add_fact(text, served->slots > 1 ? "%s requests at a time" :
-		    "%s request at a time",
-		    FORMAT_SHORT(served->slots, UNIT_count));
+		add_fact(text, FORMAT_SHORT(served->slots, UNIT_count),
+		    served->slots > 1 ? " requests at a time" :
+		    " request at a time");
 	if (!isnan(served->ttft_p50))
-		add_fact(text, "first token after %s",
-		    FORMAT_SHORT(served->ttft_p50, UNIT_ms));
+		add_fact(text, FORMAT_SHORT(served->ttft_p50, UNIT_ms),
+		    " to the first token");
 	if (served->failed > 0)
-		add_fact(text, "%s failed",
-		    FORMAT_SHORT(served->failed, UNIT_count));
+		add_fact(text, FORMAT_SHORT(served->failed, UNIT_count),
+		    " failed");
 }
 
 /* Draw the replicas below the columns of the models.  Returns their number. */
@@ -82,7 +81,7 @@ model_detail_draw(const struct ui_data *data, const struct ui *ui,
 {
 	const struct drover_model_row *replica = served_copy(served, data);
 	char title[TEXT_BYTES], text[TEXT_BYTES] = "";
-	int shown = 0;
+	int shown = 0, end = y + rows;
 
 	str_clip(title, sizeof(title), served->name);
 	if (served->expected > 1)
@@ -101,6 +100,10 @@ model_detail_draw(const struct ui_data *data, const struct ui *ui,
 	else if (served_is_missing(served))
 		str_clip(text, sizeof(text), "no backend has it");
 	describe_service(served, text);
-	grid_paragraph(grid, y + 1 + shown, TABLE_VIEW_FIRST, rows - 1 - shown,
+	y += 1 + shown;
+	y += grid_paragraph(grid, y, TABLE_VIEW_FIRST, end - y,
 	    grid->width - TABLE_VIEW_FIRST, ROLE_TEXT, text);
+	if (end - y >= REQUESTS_LEAST)
+		overview_requests_draw(data, served,
+		    (struct panel){y, 0, end - y, grid->width}, grid);
 }

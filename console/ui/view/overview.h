@@ -36,7 +36,7 @@ struct overview_list {
 	int			 top;	/* first visible item */
 	int			 visible;	/* number of visible items */
 	int			 y;	/* row of the first visible item */
-	int			 lines;	/* rows per item */
+	int			 lines;	/* the most rows of an item */
 };
 
 /*
@@ -47,9 +47,9 @@ void	overview_attention_items(const struct ui_data *data,
 	    const struct ui *ui, struct ui_list *list);
 void	overview_attention_draw(const struct ui_data *data, const struct ui *ui,
 	    const struct overview_list *list, struct grid *grid);
-/* Return the rows that a problem needs, including the row of its key. */
-int	overview_attention_rows(const struct ui_data *data,
-	    const struct item *item, int width);
+/* Return the rows of an item.  Only a problem can have several. */
+int	overview_item_rows(const struct ui_data *data,
+	    const struct overview_list *list, const struct item *item);
 /* Describe a problem in one line. */
 void	overview_attention_text(const struct ui_data *data,
 	    const struct item *item, char *text, size_t size);
@@ -91,6 +91,10 @@ void	overview_gpus_draw(const struct ui_data *data,
 
 /* Return true if there are requests or recent events to show. */
 bool	overview_has_activity(const struct ui_data *data);
+/* Draw the latest requests for a model or, with NULL, for all models. */
+void	overview_requests_draw(const struct ui_data *data,
+	    const struct model_summary *served, struct panel panel,
+	    struct grid *grid);
 void	overview_activity_draw(const struct ui_data *data, struct panel area,
 	    struct grid *grid);
 

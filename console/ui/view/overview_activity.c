@@ -60,17 +60,21 @@ overview_has_activity(const struct ui_data *data)
 	return count_requests(data) > 0 || pick_events(data, picked) > 0;
 }
 
-static void
-draw_requests(const struct ui_data *data, struct panel panel, struct grid *grid)
+void
+overview_requests_draw(const struct ui_data *data,
+    const struct model_summary *served, struct panel panel, struct grid *grid)
 {
 	struct placed placed[TABLE_VIEW_COLUMNS];
 	struct ui_list list = {0};
 	int rows, count;
 
 	ROW_EACH(row, data, request)
-		if (is_listed(row))
+		if (is_listed(row) && (served == NULL ||
+		    serving_find(&data->serving, row->model) == served))
 			list_add(&list, 0, data_slot(data, DROVER_TABLE_REQUEST,
 			    row), 0);
+	if (list.count == 0)
+		return;
 	table_view_sort(&request_sheet, data,
 	    &(struct order){REQUEST_STATE, false}, &list);
 	rows = MIN(list.count, panel.height - 3);
@@ -118,7 +122,7 @@ overview_activity_draw(const struct ui_data *data, struct panel area,
 		upper.height = MIN(requests + 3, area.height -
 		    MIN(events + 3, MAX(4, area.height * 2 / 5)));
 	if (upper.height > 0)
-		draw_requests(data, upper, grid);
+		overview_requests_draw(data, NULL, upper, grid);
 	area.y += upper.height;
 	area.height -= upper.height;
 	if (area.height > 0)

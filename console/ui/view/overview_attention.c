@@ -41,6 +41,21 @@ get_row(const struct ui_data *data, const struct item *item)
 	}
 }
 
+/* The fault of an outage names a model, or else the backend that has it. */
+static bool
+is_outage_of(const struct ui_data *data, const struct drover_fault_row *fault,
+    const struct model_summary *served)
+{
+	const struct drover_model_row *replica = served_broken(served, data);
+
+	if (!traits_class_has(fault->class, CLASS_OUTAGE))
+		return false;
+	if (fault->device[0] != '\0')
+		return serving_find(&data->serving, fault->device) == served;
+	return replica != NULL && served_is_unavailable(served) &&
+	    strcmp(fault->node, replica->node) == 0;
+}
+
 /* A model's entry replaces its fault, so it must show the same severity. */
 static unsigned int
 get_outage_severity(const struct ui_data *data,
@@ -48,8 +63,7 @@ get_outage_severity(const struct ui_data *data,
 {
 	ROW_EACH(fault, data, fault)
 		if (fault_is_confirmed(fault) &&
-		    traits_class_has(fault->class, CLASS_OUTAGE) &&
-		    serving_find(&data->serving, fault->device) == served)
+		    is_outage_of(data, fault, served))
 			return fault->severity;
 	return served_severity(served);
 }
@@ -470,14 +484,18 @@ choose_key(const struct ui_data *data, const struct ui *ui,
 }
 
 int
-overview_attention_rows(const struct ui_data *data, const struct item *item,
-    int width)
+overview_item_rows(const struct ui_data *data, const struct overview_list *list,
+    const struct item *item)
 {
 	char problem[FAULT_SUMMARY_BYTES];
+	int rows;
 
+	if (list->lines == 1)
+		return 1;
 	overview_attention_text(data, item, problem, sizeof(problem));
-	return 1 + grid_count_rows(problem, width - 4 - SEVERITY_WIDTH -
-	    (item->kind == OVERVIEW_GROUP ? 2 : 0));
+	rows = 1 + grid_count_rows(problem, list->panel.width - 4 -
+	    SEVERITY_WIDTH - (item->kind == OVERVIEW_GROUP ? 2 : 0));
+	return MIN(rows, list->lines);
 }
 
 static void
@@ -488,8 +506,8 @@ draw_entry(const struct ui_data *data, const struct ui *ui,
 	char problem[FAULT_SUMMARY_BYTES];
 	char impact[TEXT_BYTES], action[TEXT_BYTES];
 	struct sign sign = sign_severity(get_severity(data, item));
-	int end = list->panel.width - 2, last = y - 1 + MIN(list->lines,
-	    overview_attention_rows(data, item, list->panel.width));
+	int end = list->panel.width - 2;
+	int last = y + overview_item_rows(data, list, item) - 1;
 	int x = 2 + SEVERITY_WIDTH, width, key_x;
 	struct selection about = {.page = ""};
 	const char *key;
@@ -515,8 +533,8 @@ draw_entry(const struct ui_data *data, const struct ui *ui,
 	    key);
 	grid_text(grid, last, end - width, width, ROLE_TEXT, action);
 	if (last > y)
-		grid_paragraph(grid, y, x, last - y, end - x, ROLE_STRONG,
-		    problem);
+		grid_paragraph(grid, y, x, last - y, end - x,
+		    last > y + 2 ? ROLE_TEXT : ROLE_STRONG, problem);
 	else
 		x += 2 + grid_text(grid, y, x, key_x - 2 - x,
 		    item->kind == OVERVIEW_MEMBER ? ROLE_TEXT : ROLE_STRONG,
@@ -530,7 +548,7 @@ overview_attention_draw(const struct ui_data *data, const struct ui *ui,
     const struct overview_list *list, struct grid *grid)
 {
 	enum role role = list->count == 0 ? ROLE_RULE : ROLE_NOTICE;
-	int i;
+	int i, y = list->y;
 
 	for (i = 0; i < list->count; i++)
 		if (get_severity(data, &list->items[i]) >=
@@ -542,7 +560,8 @@ overview_attention_draw(const struct ui_data *data, const struct ui *ui,
 		    "no matches; Esc clears the filter" :
 		    quorum_none(data, "nothing"), GLYPH_GOOD, ROLE_GOOD}, grid,
 		    list->y, 2, list->panel.width - 4);
-	for (i = 0; i < list->visible; i++)
-		draw_entry(data, ui, list, &list->items[list->top + i], grid,
-		    list->y + i * list->lines);
+	for (i = list->top; i < list->top + list->visible; i++) {
+		draw_entry(data, ui, list, &list->items[i], grid, y);
+		y += overview_item_rows(data, list, &list->items[i]);
+	}
 }

@@ -21,6 +21,8 @@ struct chart {
 	/* Minimum top of the scale, so that noise is not magnified. */
 	double		 min;
 	char		 now[2][2 * FORMAT_BYTES];
+	/* The current value alone would make the chart come and go. */
+	bool		 is_momentary;
 };
 
 /*
@@ -119,10 +121,10 @@ set_now(struct chart *chart, int i, const char *before, double value,
 }
 
 static bool
-is_flat(const double values[RECENT_STEPS])
+is_flat(const struct chart *chart)
 {
-	for (int i = 0; i < RECENT_STEPS; i++)
-		if (values[i] > 0)
+	for (int i = 0; i < RECENT_STEPS - chart->is_momentary; i++)
+		if (chart->values[i] > 0)
 			return false;
 	return true;
 }
@@ -136,7 +138,7 @@ draw_charts(struct chart *charts, int total, int steps, struct panel area,
 	struct panel panel = area;
 
 	for (int i = 0; i < total && count < most; i++)
-		if (!is_flat(charts[i].values))
+		if (!is_flat(&charts[i]))
 			charts[count++] = charts[i];
 	for (int i = 0; grid != NULL && i < count; i++) {
 		panel.x = area.width * i / count;
@@ -157,14 +159,16 @@ overview_charts_draw(const struct ui_data *data, struct panel area,
 	struct throughput now = throughput_current(data);
 	struct chart charts[] = {
 		{"Throughput", tokens, NULL, UNIT_count,
-		    ROLE_CURVE_4, 10, {""}},
+		    ROLE_CURVE_4, 10, {""}, false},
 		{"First token", recent[TRAFFIC_ttft_p95],
-		    recent[TRAFFIC_ttft_p50], UNIT_ms, ROLE_CURVE_3, 100, {""}},
+		    recent[TRAFFIC_ttft_p50], UNIT_ms, ROLE_CURVE_3, 100, {""},
+		    false},
 		{"Errors", share, NULL, UNIT_percent, total->errors > 0 ?
-		    ROLE_MAJOR : ROLE_DIM, 10, {""}},
+		    ROLE_MAJOR : ROLE_DIM, 10, {""}, false},
 		{"Queued", recent[TRAFFIC_waiting], NULL, UNIT_count,
-		    ROLE_NOTICE, 5, {""}},
-		{"Requests", requests, NULL, UNIT_count, ROLE_TREND, 1, {""}},
+		    ROLE_NOTICE, 5, {""}, true},
+		{"Requests", requests, NULL, UNIT_count, ROLE_TREND, 1, {""},
+		    false},
 	};
 	int steps, i;
 

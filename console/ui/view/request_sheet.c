@@ -4,6 +4,7 @@
 #include "lib/str.h"
 #include "lib/util.h"
 #include "state/ui.h"
+#include "status/status.h"
 #include "view/table_view.h"
 
 #define FIRST		1e15	/* larger than any age in ms */
@@ -83,7 +84,7 @@ fill_cell(const struct ui_data *data, const void *of, int column,
 		cell->order = age;
 		break;
 	case REQUEST_MODEL:
-		cell->text = row->model;
+		served_format_name(row->model, cell->made);
 		break;
 	case REQUEST_STATUS:
 		cell_value(cell, row->status == 0 ? NAN : (double)row->status,

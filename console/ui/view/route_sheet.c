@@ -26,9 +26,8 @@ cell_share(struct table_cell *cell, double part, double whole)
 void
 cell_slots(struct table_cell *cell, double in_flight, double slots)
 {
-	/* The requests beyond a server's slots wait inside it. */
 	if (slots > 0)
-		cell_share(cell, in_flight > slots ? slots : in_flight, slots);
+		cell_share(cell, in_flight, slots);
 	else
 		cell_value(cell, in_flight, UNIT_count);
 }
@@ -242,7 +241,7 @@ fill_cell(const struct ui_data *data, const void *of, int column,
 		    row->backend), column == ROUTE_CPU_REASON);
 		break;
 	case ROUTE_SLOTS:
-		cell_slots(cell, row->in_flight, route_known_slots(row));
+		cell_slots(cell, route_busy(row), route_known_slots(row));
 		break;
 	case ROUTE_REQUESTS:
 		cell_value(cell, get_rate(data, row, 0), UNIT_per_s);

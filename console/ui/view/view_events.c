@@ -72,17 +72,17 @@ event_node(const struct drover_event *event)
 void
 event_describe(const struct drover_event *event, char *text, size_t size)
 {
-	const char *slash = strchr(event->object, '/');
-	const char *change = strchr(event->kind, '.');
-
-	if (slash != NULL && change != NULL &&
-	    (is_healing(event) || whole_node(event) != NULL))
-		str_fmt(text, size, "%.*s %s %s: %s",
-		    (int)(slash - event->object), event->object, slash + 1,
-		    change + 1, event->text);
+	if (is_healing(event))
+		str_fmt(text, size, "%s %s", event->object, event->text);
+	else if (whole_node(event) != NULL)
+		str_fmt(text, size, "%s %s: %s", whole_node(event), event->kind,
+		    event->text);
 	else
 		str_fmt(text, size, "%s on %s: %s", event->object, event->node,
 		    event->text);
+	/* A text that fills its field was truncated by the daemon. */
+	if (strlen(event->text) == sizeof(event->text) - 1)
+		str_add(text, size, " ...");
 }
 
 /* On a wide screen, the node and the object are padded to form columns. */

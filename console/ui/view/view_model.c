@@ -9,7 +9,6 @@
 #include <string.h>
 
 #include "lib/str.h"
-#include "lib/util.h"
 #include "state/ui.h"
 #include "status/status.h"
 #include "text.h"
@@ -303,8 +302,8 @@ draw_head(const struct model_summary *served, struct grid *grid, int y)
 	x = put_share(grid, y + 1, x, served->ready, served->expected,
 	    " replicas up");
 	if (served->slots > 0)
-		x = put_share(grid, y + 1, x, MIN(served->in_flight,
-		    served->slots), served->slots, " slots busy");
+		x = put_share(grid, y + 1, x, served->in_flight, served->slots,
+		    " slots busy");
 	else
 		x = put_value(grid, y + 1, x, "", served->in_flight, UNIT_count,
 		    " in flight");

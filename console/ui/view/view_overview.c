@@ -38,19 +38,46 @@ many_gpus(const struct ui *ui)
 	return MAX(16, frame_body(ui) / 2);
 }
 
+/* Count the items that fit in so many rows, going up or down from "first". */
+static int
+count_fitting(const struct ui_data *data, const struct overview_list *list,
+    int first, int step, int rows)
+{
+	int count = 0;
+
+	for (int i = first; i >= 0 && i < list->count; i += step, count++) {
+		rows -= overview_item_rows(data, list, &list->items[i]);
+		if (rows < 0)
+			break;
+	}
+	return count;
+}
+
 /* Scroll a panel so that the cursor is visible. */
 static void
-place_list(struct overview_list *list, struct panel panel, int headings,
-    const struct item *cursor)
+place_list(const struct ui_data *data, struct overview_list *list,
+    struct panel panel, int headings, const struct item *cursor)
 {
-	int rows = MAX(panel.height - 2 - headings, 0) / list->lines;
+	int rows = MAX(panel.height - 2 - headings, 0), at;
 
 	list->panel = panel;
 	list->y = panel.y + 1 + headings;
-	list->visible = MIN(list->count, rows);
-	if (cursor != NULL && rows > 0 && cursor >= list->items + rows &&
-	    cursor < list->items + list->count)
-		list->top = (int)(cursor - list->items) - rows + 1;
+	if (cursor != NULL && rows > 0 && list->count > 0 &&
+	    cursor >= list->items && cursor < list->items + list->count) {
+		at = (int)(cursor - list->items);
+		list->top = at + 1 - count_fitting(data, list, at, -1, rows);
+	}
+	list->visible = count_fitting(data, list, list->top, 1, rows);
+}
+
+/* Return the item of a panel that covers a row of the screen, or NULL. */
+static const struct item *
+find_item(const struct ui_data *data, const struct overview_list *list, int y)
+{
+	int above = count_fitting(data, list, list->top, 1, y - list->y);
+
+	return y >= list->y && above < list->visible ?
+	    &list->items[list->top + above] : NULL;
 }
 
 static void
@@ -83,22 +110,17 @@ static int
 size_attention(const struct ui_data *data, const struct ui *ui, int body,
     struct overview_list *list)
 {
-	int max = MAX(2, body * 2 / 5), rows;
+	int max = MAX(2, body * 2 / 5), rows = 0;
 
+	list->panel.width = ui->width;
 	/* The members of an open group take the space of the charts. */
-	if (has_open_group(list)) {
+	if (has_open_group(list))
 		max = MAX(max, body - LISTS_LEAST - 2);
-	} else if (body >= 12) {
-		for (int i = 0; i < MIN(list->count, max); i++) {
-			rows = overview_attention_rows(data, &list->items[i],
-			    ui->width);
-			list->lines = MAX(list->lines, rows);
-		}
-		/* One long cause must not hide the second problem. */
-		list->lines = MIN(list->lines, list->count > 1 ? max / 2 : max);
-	}
-	rows = list->lines * MIN(list->count, max / list->lines);
-	return MIN(body, 2 + MAX(1, rows));
+	else if (body >= 12)
+		list->lines = max;
+	for (int i = 0; i < list->count && rows < max; i++)
+		rows += overview_item_rows(data, list, &list->items[i]);
+	return MIN(body, 2 + MAX(1, MIN(rows, max)));
 }
 
 /*
@@ -138,12 +160,12 @@ compute_layout(const struct ui_data *data, const struct ui *ui)
 		    MAX(lower - 3, 0) / 2);
 	layout.charts = (struct panel){y, 0, charts, width};
 	y += charts;
-	place_list(&lists[ATTENTION], (struct panel){y, 0, attention, width}, 0,
-	    cursor);
+	place_list(data, &lists[ATTENTION],
+	    (struct panel){y, 0, attention, width}, 0, cursor);
 	y += attention;
-	place_list(&lists[MODELS], (struct panel){y, 0, lower, split}, 1,
+	place_list(data, &lists[MODELS], (struct panel){y, 0, lower, split}, 1,
 	    cursor);
-	place_list(&lists[GPUS], (struct panel){y, split, split < width ?
+	place_list(data, &lists[GPUS], (struct panel){y, split, split < width ?
 	    lower : 0, width - split}, 1 + heat, cursor);
 	layout.activity = (struct panel){y + lower, 0,
 	    body - charts - attention - lower, width};
@@ -215,13 +237,13 @@ overview_items(const struct ui_data *data, const struct ui *ui,
 
 /* Draw the cursor and the number of hidden rows. */
 static void
-decorate_list(const struct ui *ui, const struct overview_list *list,
-    struct grid *grid)
+decorate_list(const struct ui_data *data, const struct ui *ui,
+    const struct overview_list *list, struct grid *grid)
 {
 	const struct item *here = list_here(&ui->list[SCREEN_OVERVIEW]);
 	struct panel panel = list->panel;
 	char text[48];
-	int i, x;
+	int x;
 
 	if (list->visible < list->count) {
 		str_fmt(text, sizeof(text), "%d-%d of %d", list->top + 1,
@@ -230,16 +252,16 @@ decorate_list(const struct ui *ui, const struct overview_list *list,
 		panel_label(grid, panel, panel.y, panel.x + panel.width - 3 - x,
 		    ROLE_TEXT, text);
 	}
-	for (i = 0; i < list->visible * list->lines; i++) {
-		if (ui->plain ||
-		    &list->items[list->top + i / list->lines] != here)
+	if (ui->plain || here == NULL)
+		return;
+	for (int y = list->y; y < panel.y + panel.height - 1; y++) {
+		if (find_item(data, list, y) != here)
 			continue;
-		if (i % list->lines == 0)
-			grid_glyph(grid, list->y + i, panel.x + 1, ROLE_KEY,
+		if (find_item(data, list, y - 1) != here)
+			grid_glyph(grid, y, panel.x + 1, ROLE_KEY,
 			    GLYPH_CURSOR);
 		for (x = panel.x + 1; x < panel.x + panel.width - 1; x++)
-			grid->cells[(list->y + i) * grid->width + x].selected =
-			    true;
+			grid->cells[y * grid->width + x].selected = true;
 	}
 }
 
@@ -261,7 +283,7 @@ overview_draw(const struct ui_data *data, const struct ui *ui,
 	if (layout.activity.height > 0)
 		overview_activity_draw(data, layout.activity, grid);
 	for (i = 0; i < LISTS; i++)
-		decorate_list(ui, &layout.lists[i], grid);
+		decorate_list(data, ui, &layout.lists[i], grid);
 }
 
 static int
@@ -269,14 +291,13 @@ overview_item_at(const struct ui_data *data, const struct ui *ui, int y, int x)
 {
 	struct layout layout = compute_layout(data, ui);
 	const struct overview_list *list;
+	const struct item *item;
 
 	for (list = layout.lists; list < layout.lists + LISTS; list++)
-		if (x >= list->panel.x && x < list->panel.x +
-		    list->panel.width && y >= list->y &&
-		    y < list->y + list->visible * list->lines)
-			return (int)(list->items -
-			    ui->list[SCREEN_OVERVIEW].items) + list->top +
-			    (y - list->y) / list->lines;
+		if (x >= list->panel.x &&
+		    x < list->panel.x + list->panel.width &&
+		    (item = find_item(data, list, y)) != NULL)
+			return (int)(item - ui->list[SCREEN_OVERVIEW].items);
 	return -1;
 }
 

@@ -28,9 +28,9 @@ enum line {
 	LINE_TIMES,
 	LINE_USERS,
 	LINE_MODELS,
-	LINE_IMPACT,
 	LINE_GUARD,		/* index is that of guard_phrase() */
 	LINE_FAULT,
+	LINE_CAUSE,		/* index is the offset in the summary */
 	LINE_RESULT,		/* index is slot * RESULT_BYTES + offset */
 	LINE_STEPS,		/* from here on, pairs of title and row */
 	LINE_STEP,
@@ -87,13 +87,14 @@ add_acts(const struct ui_data *data, const struct drover_plan_row *plan,
 	    sizeof(*list->items), compare_records, (void *)data);
 }
 
+/* Add a line for each row of a wrapped text. */
 static void
-add_reason(const struct drover_plan_row *plan, int width, struct ui_list *list)
+add_wrapped(enum line line, const char *text, int width, struct ui_list *list)
 {
-	const char *at = plan->reason;
+	const char *at = text;
 
 	do {
-		add_line(list, LINE_REASON, (uint32_t)(at - plan->reason));
+		add_line(list, line, (uint32_t)(at - text));
 		if (*at != '\0')
 			at += MAX(1, grid_fit(at, width - REASON_INDENT,
 			    false));
@@ -132,7 +133,7 @@ plan_items(const struct ui_data *data, const struct ui *ui,
 
 	if (plan == NULL)
 		return;
-	add_reason(plan, ui->width, list);
+	add_wrapped(LINE_REASON, plan->reason, ui->width, list);
 	add_line(list, LINE_STATE, 0);
 	add_line(list, LINE_RISK, 0);
 	add_line(list, LINE_TIMES, 0);
@@ -141,13 +142,14 @@ plan_items(const struct ui_data *data, const struct ui *ui,
 		add_line(list, LINE_USERS, 0);
 	if (plan->impact[0] != '\0')
 		add_line(list, LINE_MODELS, 0);
-	if (plan->slots_before >= 0)
-		add_line(list, LINE_IMPACT, 0);
 	if (plan->guards_pass)
 		add_line(list, LINE_GUARD, 0);
 	for (i = 0; plan_row_get_guard(plan, (size_t)i, &guard); i++)
 		add_line(list, LINE_GUARD, (uint32_t)i);
 	add_line(list, LINE_FAULT, 0);
+	if (plan_fault(data, plan) != NULL)
+		add_wrapped(LINE_CAUSE, FAULT_SUMMARY(plan_fault(data, plan)),
+		    ui->width, list);
 	add_line(list, LINE_STEPS, 0);
 	for (i = 0; i < count; i++)
 		add_step(data, steps[i], ui->width, list);
@@ -244,9 +246,8 @@ draw_fault(const struct ui_data *data, const struct drover_plan_row *plan,
 	x += grid_rest(grid, y, x, ROLE_NAME, plan->target);
 	if (fault == NULL)
 		return;
-	x += grid_print(grid, y, x, ROLE_TEXT, ", %s: %s",
-	    sign_of(SIGN_FAULT_STATE, fault->state).word,
-	    FAULT_SUMMARY(fault));
+	x += grid_print(grid, y, x, ROLE_TEXT, ", %s",
+	    sign_of(SIGN_FAULT_STATE, fault->state).word);
 	if (fault->page[0] != '\0')
 		grid_print(grid, y, x + 2, ROLE_LINK, "%s(7)", fault->page);
 }
@@ -311,18 +312,6 @@ draw_risk(const struct drover_plan_row *plan, struct grid *grid, int y)
 	    mode_help(plan->mode), plan->policy);
 }
 
-/* Draw the ready slots before and during the plan, and the number needed. */
-static void
-draw_impact(const struct drover_plan_row *plan, struct grid *grid, int y)
-{
-	bool short_of = plan->slots_while < plan->slots_needed;
-
-	grid_print(grid, y, 2, short_of ? ROLE_NOTICE : ROLE_TEXT,
-	    "slots ready: %lld before, %lld during the plan; %lld needed",
-	    (long long)plan->slots_before, (long long)plan->slots_while,
-	    (long long)plan->slots_needed);
-}
-
 static void
 draw_users(const struct ui_data *data, const struct drover_plan_row *plan,
     struct grid *grid, int y)
@@ -381,9 +370,6 @@ draw_line(const struct ui_data *data, const struct drover_plan_row *plan,
 		grid_print(grid, y, 2, plan->has_impact ? ROLE_NOTICE :
 		    ROLE_TEXT, "impact: %s", plan->impact);
 		break;
-	case LINE_IMPACT:
-		draw_impact(plan, grid, y);
-		break;
 	case LINE_USERS:
 		draw_users(data, plan, grid, y);
 		break;
@@ -392,6 +378,10 @@ draw_line(const struct ui_data *data, const struct drover_plan_row *plan,
 		break;
 	case LINE_FAULT:
 		draw_fault(data, plan, grid, y);
+		break;
+	case LINE_CAUSE:
+		draw_reason(FAULT_SUMMARY(plan_fault(data, plan)) + item->index,
+		    grid, y);
 		break;
 	case LINE_STEPS:
 		grid_rule(grid, y, "steps");

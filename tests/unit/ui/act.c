@@ -85,7 +85,7 @@ graph_shows_selected_row_metric(void)
 static void
 screen_keys_stay_same(void)
 {
-	static const char known[] = "O1234567890UM?";
+	static const char known[] = "O1234567890UM?GNS";
 	size_t screens = 0;
 	int screen;
 
@@ -116,11 +116,11 @@ digits_and_tab_switch_screens(void)
 	stage_type(&stage, "6");
 	CU_ASSERT_EQUAL(stage.ui.screen, SCREEN_EVENTS);
 	stage_type(&stage, "\t");
-	CU_ASSERT_EQUAL(stage.ui.screen, SCREEN_AUDIT);
+	CU_ASSERT_EQUAL(stage.ui.screen, SCREEN_PREDICTIONS);
 	stage_type(&stage, "1\r");
 	CU_ASSERT(stage_shows(&stage, "[Node]"));
 	stage_type(&stage, "\t");
-	CU_ASSERT_EQUAL(stage.ui.screen, SCREEN_FAULTS);
+	CU_ASSERT_EQUAL(stage.ui.screen, SCREEN_REPORT);
 	stage_type(&stage, "?");
 	CU_ASSERT(stage_shows(&stage, "[? Help]"));
 	stage_type(&stage, "\033\033\033\033\033\033");
@@ -145,12 +145,12 @@ the_cursor_stays_on_its_node(void)
 {
 	open_stage();
 	stage_type(&stage, "jjj");
-	CU_ASSERT(line_has(4 + 1 + 3, "\342\226\270 n05"));
+	CU_ASSERT(line_has(3 + 1 + 3, "\342\226\270 n05"));
 	/* The cursor follows its node when another one sorts before it. */
 	stage.ui.list[SCREEN_NODES].frozen = 0;
 	strcpy(node_row("n10")->name, "a10");
 	stage_draw(&stage);
-	CU_ASSERT(line_has(4 + 1 + 4, "\342\226\270 n05"));
+	CU_ASSERT(line_has(3 + 1 + 4, "\342\226\270 n05"));
 	stage_close(&stage);
 }
 
@@ -162,16 +162,16 @@ rows_keep_their_order_for_five_ticks_after_a_move(void)
 	open_stage();
 	command_run(&stage.ui, "sort cpu_busy down");
 	stage_draw(&stage);
-	CU_ASSERT_EQUAL(stage_row_of(&stage, "n03"), 5);
+	CU_ASSERT_EQUAL(stage_row_of(&stage, "n03"), 4);
 	stage_type(&stage, "j");
 	node_row("n02")->cpu_busy = 99;
 	for (i = 0; i < UI_FREEZE_TICKS; i++) {
 		stage_draw(&stage);
-		CU_ASSERT_EQUAL(stage_row_of(&stage, "n03"), 5);
+		CU_ASSERT_EQUAL(stage_row_of(&stage, "n03"), 4);
 		ui_tick(&stage.ui);
 	}
 	stage_draw(&stage);
-	CU_ASSERT_EQUAL(stage_row_of(&stage, " n02"), 5);
+	CU_ASSERT_EQUAL(stage_row_of(&stage, " n02"), 4);
 	stage_close(&stage);
 }
 
@@ -181,11 +181,11 @@ unknown_values_sort_last_in_both_directions(void)
 	open_stage();
 	command_run(&stage.ui, "sort cpu_busy down");
 	stage_draw(&stage);
-	CU_ASSERT_EQUAL(stage_row_of(&stage, "n10"), 10);
+	CU_ASSERT_EQUAL(stage_row_of(&stage, "n10"), 9);
 	command_run(&stage.ui, "sort cpu_busy up");
 	stage_draw(&stage);
-	CU_ASSERT_EQUAL(stage_row_of(&stage, "n10"), 10);
-	CU_ASSERT_EQUAL(stage_row_of(&stage, "n03"), 9);
+	CU_ASSERT_EQUAL(stage_row_of(&stage, "n10"), 9);
+	CU_ASSERT_EQUAL(stage_row_of(&stage, "n03"), 8);
 	stage_close(&stage);
 }
 
@@ -212,9 +212,9 @@ C_hides_and_shows_columns(void)
 	stage_open(&stage, 120, 24, GLYPH_MODE_BLOCK);
 	CU_ASSERT(stage_shows(&stage, "MODEL"));
 	stage_type(&stage, "Cjjj \033");
-	CU_ASSERT_FALSE(line_has(4, "MODEL"));
+	CU_ASSERT_FALSE(line_has(3, "MODEL"));
 	stage_type(&stage, "Cjjj \033");
-	CU_ASSERT(line_has(4, "MODEL"));
+	CU_ASSERT(line_has(3, "MODEL"));
 	stage_close(&stage);
 }
 
@@ -468,17 +468,17 @@ static void
 a_click_selects_and_opens(void)
 {
 	open_stage();
-	act_key(&stage.ui, &stage.data, KEY_CODE_CLICK, 7, 10);
+	act_key(&stage.ui, &stage.data, KEY_CODE_CLICK, 6, 10);
 	stage_draw(&stage);
 	CU_ASSERT_EQUAL(stage.ui.list[SCREEN_NODES].cursor, 2);
-	act_key(&stage.ui, &stage.data, KEY_CODE_CLICK, 7, 10);
+	act_key(&stage.ui, &stage.data, KEY_CODE_CLICK, 6, 10);
 	CU_ASSERT_EQUAL(stage.ui.screen, SCREEN_NODE);
 	stage_draw(&stage);
 	act_key(&stage.ui, &stage.data, KEY_CODE_CLICK, 2, 15);
-	CU_ASSERT_EQUAL(stage.ui.screen, SCREEN_NODES);
+	CU_ASSERT_EQUAL(stage.ui.screen, SCREEN_MODELS);
 	act_key(&stage.ui, &stage.data, KEY_CODE_CLICK, 23, 79);
 	act_key(&stage.ui, &stage.data, KEY_CODE_CLICK, -1, 500);
-	CU_ASSERT_EQUAL(stage.ui.screen, SCREEN_NODES);
+	CU_ASSERT_EQUAL(stage.ui.screen, SCREEN_MODELS);
 	stage_close(&stage);
 }
 

@@ -48,7 +48,7 @@ drain_goes_from_preview_to_result(void)
 	    "\"index\":41}");
 	CU_ASSERT_EQUAL(stage.ui.flow.state, FLOW_NONE);
 	CU_ASSERT_TRUE(stage_shows(&stage,
-	    "n03 is draining (entry 41)"));
+	    "n03 is draining"));
 	CU_ASSERT_FALSE(take());
 	close_stage();
 }
@@ -345,8 +345,7 @@ sent_command_cannot_be_cancelled(void)
 	answer_to(sent, "{\"reply\":{\"number\":1000,\"text\":\"done\"},"
 	    "\"index\":7}");
 	CU_ASSERT_EQUAL(stage.ui.flow.state, FLOW_PREVIEW_WAIT);
-	CU_ASSERT_TRUE(stage_shows(&stage, "n02 is draining (entry "
-	    "7)"));
+	CU_ASSERT_TRUE(stage_shows(&stage, "n02 is draining"));
 	answer(ANSWER_FREE);
 	CU_ASSERT_EQUAL(stage.ui.flow.state, FLOW_PREVIEW);
 	close_stage();
@@ -374,8 +373,7 @@ a_retry_has_the_same_request_id(void)
 	CU_ASSERT_STRING_EQUAL(text_of("request"), id);
 	answer("{\"reply\":{\"number\":1000,\"text\":\"done\"},"
 	    "\"index\":9,\"repeated\":true}");
-	CU_ASSERT_TRUE(stage_shows(&stage, "(entry 9, from an earlier "
-	    "request)"));
+	CU_ASSERT_TRUE(stage_shows(&stage, "(from an earlier request)"));
 	close_stage();
 }
 

@@ -301,7 +301,7 @@ impossible_undo_not_offered(void)
 	CU_ASSERT_FALSE(stage_shows(&stage, "R undo"));
 	stage_type(&stage, "R");
 	CU_ASSERT_EQUAL(stage.ui.flow.state, FLOW_NONE);
-	CU_ASSERT(stage_shows(&stage, "P500 has no steps that can be undone"));
+	CU_ASSERT(stage_shows(&stage, "P500 has nothing to undo"));
 	/* A plan that is still active can be stopped, however. */
 	set_plan(500, DROVER_PLAN_STATE_VERIFYING);
 	stage_type(&stage, "R");
@@ -488,12 +488,12 @@ completions_shown_while_typing(void)
 }
 
 static void
-a_filter_hides_no_tab(void)
+a_filter_fits_beside_tabs(void)
 {
 	begin(80, 24);
 	stage_type(&stage, "\\n0\r");
-	CU_ASSERT(stage_shows(&stage, "5 Graphs "));
-	CU_ASSERT(stage_shows(&stage, "? Help"));
+	CU_ASSERT(stage_shows(&stage, "[1 Nodes]"));
+	CU_ASSERT(stage_shows(&stage, "S More"));
 	CU_ASSERT_EQUAL(stage_row_of(&stage, "filter \\n0"), 2);
 	stage_close(&stage);
 }
@@ -509,7 +509,7 @@ worst_fault_listed_first(void)
 	    DROVER_TABLE_FAULT, 1);
 	fault->severity = DROVER_SEVERITY_CRITICAL;
 	stage_type(&stage, "2");
-	CU_ASSERT_EQUAL(stage_row_of(&stage, "F401"), 5);
+	CU_ASSERT_EQUAL(stage_row_of(&stage, "F401"), 4);
 	stage_close(&stage);
 }
 
@@ -556,19 +556,19 @@ blocked_plan_explained_in_words(void)
 		const char	*says;
 	} guards[] = {
 		{"G3 pace", 0, 24339,
-		    "waiting 25 s after a failed repair (G3 pace)"},
+		    "waiting 25 s after a failed repair"},
 		{"G3 pace", 2, 2,
-		    "2 similar plans already running (limit 2) (G3 pace)"},
+		    "2 similar plans already running (limit 2)"},
 		{"G2 budget", 7, 0,
-		    "plan 7 has locked the node or backend (G2 budget)"},
+		    "plan 7 has locked the node or backend"},
 		{"G5 quorum", 1, 2,
-		    "1 voter would remain, but a quorum needs 2 (G5 quorum)"},
+		    "1 voter would remain, but a quorum needs 2"},
 		{"G6 leader", 1, 0,
-		    "the node is the cluster leader (G6 leader)"},
+		    "the node is the cluster leader"},
 		{"G11 fresh", 31000, 30000,
-		    "the evidence is 31 s old (limit 30 s) (G11 fresh)"},
+		    "the evidence is 31 s old (limit 30 s)"},
 		{"G99 newer", 1, 2,
-		    "the guard measured 1 against a limit of 2 (G99 newer)"},
+		    "the guard measured 1 against a limit of 2"},
 	};
 	char text[GUARD_PHRASE_BYTES];
 	struct drover_plan_row plan = {.id = 1};
@@ -586,7 +586,7 @@ blocked_plan_explained_in_words(void)
 	    "G6 leader: have 1, need 0");
 	legacy_fill_plan(&plan);
 	CU_ASSERT(guard_phrase(&plan, 0, text));
-	CU_ASSERT_STRING_EQUAL(text, "hold 3 is in force (G10 hold)");
+	CU_ASSERT_STRING_EQUAL(text, "hold 3 is in force");
 	CU_ASSERT(guard_phrase(&plan, 1, text));
 	CU_ASSERT_FALSE(guard_phrase(&plan, 2, text));
 	CU_ASSERT_STRING_EQUAL(text, guards[4].says);
@@ -658,7 +658,7 @@ static const struct suite_test tests[] = {
 	{"a dialog fits on the shortest screen",
 	    dialog_fits_on_shortest_screen},
 	{"completions are shown while typing", completions_shown_while_typing},
-	{"a filter hides no tab", a_filter_hides_no_tab},
+	{"a filter fits beside the tabs", a_filter_fits_beside_tabs},
 	{"the worst fault is listed first", worst_fault_listed_first},
 	{"q leaves a page before the console",
 	    q_leaves_a_page_before_the_console},

@@ -276,6 +276,12 @@ to_models(struct stage *stage)
 }
 
 static void
+to_gpus(struct stage *stage)
+{
+	stage_type(stage, "G");
+}
+
+static void
 to_model(struct stage *stage)
 {
 	command_run(&stage->ui, "model llama3:70b");
@@ -594,6 +600,7 @@ models_golden(void)
 {
 	check("models", to_models);
 	check("model", to_model);
+	check("gpus", to_gpus);
 }
 
 static void

@@ -27,11 +27,11 @@ static void
 nodes_that_need_attention_listed_first(void)
 {
 	begin();
-	CU_ASSERT_EQUAL(stage_row_of(&stage, " n4 "), 5);
-	CU_ASSERT_EQUAL(stage_row_of(&stage, "  n2 "), 6);
-	CU_ASSERT_EQUAL(stage_row_of(&stage, "  n3 "), 7);
-	CU_ASSERT_EQUAL(stage_row_of(&stage, "  n5 "), 8);
-	CU_ASSERT_EQUAL(stage_row_of(&stage, "  n1 "), 9);
+	CU_ASSERT_EQUAL(stage_row_of(&stage, " n4 "), 4);
+	CU_ASSERT_EQUAL(stage_row_of(&stage, "  n2 "), 5);
+	CU_ASSERT_EQUAL(stage_row_of(&stage, "  n3 "), 6);
+	CU_ASSERT_EQUAL(stage_row_of(&stage, "  n5 "), 7);
+	CU_ASSERT_EQUAL(stage_row_of(&stage, "  n1 "), 8);
 	/* The reason and the runbook are shown without a key press. */
 	CU_ASSERT(stage_shows(&stage, "down since 00:05, 7m00s: no contact"));
 	CU_ASSERT(stage_shows(&stage, "m drover-node-down"));
@@ -172,10 +172,13 @@ a_node_that_is_down_has_no_values(void)
 	CU_ASSERT(stage_shows(&stage, "as of 00:05:02"));
 	CU_ASSERT(stage_shows(&stage, "down since 00:05"));
 	CU_ASSERT(stage_shows(&stage, "qwen2.5:32b"));
-	CU_ASSERT_FALSE(stage_shows(&stage, "load 1m"));
+	CU_ASSERT_FALSE(stage_shows(&stage, " CPUs"));
 	command_run(&stage.ui, "node n1");
 	stage_draw(&stage);
-	CU_ASSERT(stage_shows(&stage, "load 1m"));
+	CU_ASSERT(stage_shows(&stage, " CPUs"));
+	CU_ASSERT_FALSE(stage_shows(&stage, "load 1m"));
+	stage_type(&stage, "/load 1m\r");
+	CU_ASSERT(stage_shows(&stage, "load 1m  "));
 	stage_close(&stage);
 }
 

@@ -190,9 +190,8 @@ check_healthy(void)
 	SEE("● nothing");
 	SEE("mistral:7b");
 	SEE("O Overview");
-	SEE("3 Predictions");
-	SEE("8 Consensus");
-	SEE("? Help");
+	SEE("9 Models");
+	SEE("S More");
 }
 
 CASE(one_node, 1)
@@ -348,7 +347,7 @@ CASE(drained_last_replica, 3)
 	SEE("u undrain n3");
 	stage_type(&stage, "9");
 	SEE("✗ drained");
-	SEE(" 0/1 ");
+	SEE("mistral:7b is unavailable: n3 is drained");
 	/* The key also works on the model's row in the grid. */
 	stage_type(&stage, "Oju");
 	CU_ASSERT_STRING_EQUAL(stage.ui.flow.action.title, "undrain n3");
@@ -380,7 +379,7 @@ CASE(short_node_names_are_whole, 4)
 {
 	TEXT(ROW(node, NODE, 3)->name, "mac");
 	refresh();
-	SEE(stage.ui.width == 80 ? "mac  n1   n2" : "mac     n1      n2");
+	SEE(stage.ui.width == 80 ? "mac n1  n2" : "mac     n1      n2");
 }
 
 CASE(lost_node, 3)
@@ -498,7 +497,7 @@ CASE(wanted_replicas_and_transfers, 3)
 	model_add(&stage.data, DROVER_TABLE_TRANSFER, &transfer);
 	refresh();
 	SEE("WANT");
-	SEE("1/1      2");
+	SEE("1/1     2");
 	SEE(stage.ui.width > 80 ? "mistral:7b   ↓63%" : "mistral:7b   ↓");
 }
 
@@ -509,7 +508,7 @@ CASE(wanted_model_without_replicas, 3)
 	TEXT(ROW(fault, FAULT, 0)->device, "phi3:latest");
 	refresh();
 	SEE("│ phi3  ");
-	SEE("0/0      2");
+	SEE("0/0     2");
 }
 
 CASE(every_tab_has_a_name, 3)
@@ -522,10 +521,10 @@ CASE(every_tab_has_a_name, 3)
 		data_add_event(&stage.data, &event);
 	for (i = 0; i < ARRAY_SIZE(ways); i++) {
 		stage_type(&stage, ways[i]);
-		SEE("6 Events !120");
-		SEE("U Usage");
-		SEE("M Manual");
-		SEE("? Help");
+		SEE("2 Faults");
+		SEE("S More");
+		stage_type(&stage, "O");
+		SEE("6 Events(120)");
 	}
 }
 
@@ -582,14 +581,13 @@ CASE(keys_and_clicks_act_on_the_row, 3)
 	CU_ASSERT_STRING_EQUAL(stage.ui.flow.action.title, "drain n2");
 	stage_type(&stage, "\033");
 	act_key(&stage.ui, &stage.data, KEY_CODE_CLICK,
-	    stage_row_of(&stage, "6 Events"), 3);
-	CU_ASSERT_EQUAL(stage.ui.screen, stage.ui.width > 80 ? SCREEN_OVERVIEW :
-	    SCREEN_EVENTS);
+	    stage_row_of(&stage, "9 Models"), 15);
+	CU_ASSERT_EQUAL(stage.ui.screen, SCREEN_MODELS);
 }
 
 CASE(charts_leave_gaps, 3)
 {
-	int i, y, width = stage.ui.width / 3;
+	int i, y, width = stage.ui.width / 2;
 
 	for (i = 0; i < RECENT_STEPS; i++) {
 		stage.data.recent.value[TRAFFIC_requests][i] = 8;

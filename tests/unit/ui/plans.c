@@ -109,7 +109,7 @@ plan_visible_during_approval(void)
 		CU_ASSERT(stage_shows(&stage,
 		    "           1. restart n02/ollama"));
 		CU_ASSERT(stage_shows(&stage,
-		    "Undo       R will resume sending requests to n02"));
+		    "Undo       while it runs, R will resume sending requests"));
 		flow_answered(&stage.ui, &(struct flow_response){
 		    .number = stage.ui.flow.number, .body = WOULD_BE_DONE,
 		    .length = strlen(WOULD_BE_DONE) });
@@ -286,14 +286,14 @@ blocked_plan_shows_current_guard_values(void)
 	legacy_fill_plan(&plan);
 	plan_phrase(&plan, 0, text, sizeof(text));
 	CU_ASSERT_STRING_EQUAL(text,
-	    "blocked: waiting 9 s after a failed repair (G3 pace)");
+	    "blocked: waiting 9 s after a failed repair");
 	/* Name the guard that an operator can act on. */
 	strcpy(plan.blocked_by, "G10 hold");
 	strcpy(plan.guards, "G3 pace: have 0, need 9000; G10 hold: have 7, "
 	    "need 0");
 	legacy_fill_plan(&plan);
 	plan_phrase(&plan, 0, text, sizeof(text));
-	CU_ASSERT_PTR_NOT_NULL(strstr(text, "G10 hold"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(text, "hold 7"));
 	strcpy(plan.guards, "all pass");
 	legacy_fill_plan(&plan);
 	plan_phrase(&plan, 0, text, sizeof(text));
@@ -303,7 +303,7 @@ blocked_plan_shows_current_guard_values(void)
 	plan.guards[0] = '\0';
 	legacy_fill_plan(&plan);
 	plan_phrase(&plan, 0, text, sizeof(text));
-	CU_ASSERT_STRING_EQUAL(text, "blocked: G3 pace");
+	CU_ASSERT_STRING_EQUAL(text, "blocked: a safety check");
 }
 
 static void

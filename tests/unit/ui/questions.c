@@ -16,6 +16,7 @@
 #define AGO(seconds)	(FIXTURE_NOW_NS - (int64_t)(seconds) * NS_PER_S)
 #define QWEN		"qwen3-coder:30b"
 #define OSS		"gpt-oss:20b"
+#define COPY(to, text)	str_set(to, sizeof(to), text)
 #define ADD(TABLE, table, ...)	model_add(&stage.data, DROVER_TABLE_##TABLE, \
 	&(struct drover_##table##_row){__VA_ARGS__})
 #define ROW(TABLE, table, slot)	((struct drover_##table##_row *) \
@@ -36,6 +37,7 @@ add_machine(const char *name, const char *card, double used, double size)
 	model_add(&stage.data, DROVER_TABLE_NODE, &node);
 	fixture_backend(&backend, 0);
 	COPY(backend.node, name);
+	backend.connections = 0;
 	backend.slots_total = NAN;
 	model_add(&stage.data, DROVER_TABLE_BACKEND, &backend);
 	fixture_device(&gpu, 0);
@@ -49,6 +51,7 @@ add_machine(const char *name, const char *card, double used, double size)
 	gpu.clock_reasons = node.here ? 0x1 : 0x20;
 	gpu.power_limit = 450;
 	gpu.clock = 2520;
+	gpu.clock_max = 3105;
 	gpu.fan = 58;
 	model_add(&stage.data, DROVER_TABLE_DEVICE, &gpu);
 }
@@ -176,7 +179,7 @@ static const struct {
 	    QWEN " ◐ 1 wait n1 100% 19.2G 32k 71 1/1 never now",
 	    OSS " △ on CPU n2 62% 24.0G 128k 9 0 2m 3m"}},
 	{"How full and hot is each GPU?", "G",
-	    {"71 C 412/450 W 2520 MHz fan 58%", "21.9G/24.0G, 2.1G free",
+	    {"71 C 412/450 W 2520/3105 MHz fan 58%", "21.9G/24.0G, 2.1G free",
 	    "slowed by heat"}},
 	{"Who is using it?", "0", {"alice (1 running, 0 waiting)",
 	    "192.168.100.200 (0 running, 1 waiting)"}},
@@ -337,7 +340,7 @@ fault_is_whole_and_has_one_severity(void)
 {
 	open_cluster();
 	ADD(FAULT, fault, .id = 7, .class = "model.unavailable", .node = "n2",
-	    .target = "n2", .device = OSS, .state = DROVER_FAULT_STATE_OPEN,
+	    .target = "n2/ollama", .state = DROVER_FAULT_STATE_OPEN,
 	    .severity = DROVER_SEVERITY_CRITICAL);
 	ADD(FAULT, fault, .id = 8, .class = "backend.crash", .node = "n2",
 	    .target = "n2/ollama", .state = DROVER_FAULT_STATE_OPEN,

@@ -175,8 +175,7 @@ restart_shows_plan_first(void)
 	CU_ASSERT_TRUE(stage_shows(&stage, "2 release n02/ollama"));
 	CU_ASSERT_TRUE(stage_row_of(&stage, "rollback") ==
 	    stage_row_of(&stage, "2 release n02/ollama"));
-	CU_ASSERT_TRUE(stage_shows(&stage, "8 ready now, 4 during the plan; 5 "
-	    "required"));
+	CU_ASSERT_FALSE(stage_shows(&stage, "8 ready now"));
 	CU_ASSERT_TRUE(stage_shows(&stage, "unavailable: big"));
 	CU_ASSERT_TRUE(stage_shows(&stage, "requests running on n02/ollama "
 	    "will be interrupted: 3 now"));

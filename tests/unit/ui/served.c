@@ -151,9 +151,9 @@ open_breaker_shows_time_and_reason(void)
 {
 	begin();
 	stage_type(&stage, "9");
-	CU_ASSERT(stage_row_of(&stage, "2 open") == 5);
+	CU_ASSERT(stage_row_of(&stage, "partial") == 4);
 	CU_ASSERT(stage_shows(&stage,
-	    "open since 00:11, 1m05s: 3 connections were refused"));
+	    "avoided for 1m05s: 3 connections were refused"));
 	stage_type(&stage, "m");
 	CU_ASSERT_STRING_EQUAL(stage.ui.want_page, "drover-backend-stuck(7)");
 	stage_type(&stage, "\r");
@@ -161,7 +161,7 @@ open_breaker_shows_time_and_reason(void)
 	stage_type(&stage, "e\r");
 	CU_ASSERT_STRING_EQUAL(stage.ui.subject.node, "n03");
 	stage_type(&stage, "0");
-	CU_ASSERT(stage_shows(&stage, "n03/ollama: breaker open for 1m05s"));
+	CU_ASSERT(stage_shows(&stage, "n03/ollama: avoided for 1m05s"));
 	stage_close(&stage);
 }
 
@@ -176,7 +176,7 @@ rows_sorted_by_chosen_column(void)
 	CU_ASSERT(stage_row_of(&stage, "llama3:70b  ") >
 	    stage_row_of(&stage, "mistral:7b  "));
 	stage_type(&stage, ":sort tokens\r");
-	CU_ASSERT_EQUAL(stage_row_of(&stage, "llama3:70b  "), 5);
+	CU_ASSERT_EQUAL(stage_row_of(&stage, "llama3:70b  "), 4);
 	/* Unknown values sort last in both directions. */
 	CU_ASSERT(stage_row_of(&stage, "pulling  ") >= 8);
 	stage_type(&stage, ":sort tokens up\r");
@@ -276,15 +276,13 @@ request_can_be_filtered_and_opened(void)
 static void
 bottlenecks_listed_worst_first(void)
 {
-	struct hurdle hurdles[HURDLES_MOST];
-	int count;
+	struct hurdles hurdles;
 
 	begin();
-	count = hurdles_find(&stage.data, HURDLES_MOST, hurdles);
-	CU_ASSERT_EQUAL_FATAL(count, 7);
-	CU_ASSERT_EQUAL(hurdles[0].role, ROLE_MAJOR);
-	CU_ASSERT(strstr(hurdles[5].text, "key shop") != NULL);
-	CU_ASSERT_EQUAL(hurdles_find(&stage.data, 2, hurdles), 7);
+	hurdles_find(&stage.data, &hurdles);
+	CU_ASSERT_EQUAL_FATAL(hurdles.count, 7);
+	CU_ASSERT_EQUAL(hurdles.entries[0].role, ROLE_MAJOR);
+	CU_ASSERT(strstr(hurdles.entries[5].text, "key shop") != NULL);
 	stage_close(&stage);
 }
 
@@ -301,7 +299,7 @@ nothing_shown_without_router(void)
 	stage_type(&stage, "0");
 	CU_ASSERT(stage_shows(&stage, "no requests yet; see"));
 	stage_type(&stage, "9");
-	CU_ASSERT(stage_shows(&stage, "no router has sent a request to it"));
+	CU_ASSERT(stage_shows(&stage, "39.6G on disk"));
 	stage_type(&stage, "\r");
 	CU_ASSERT(stage_shows(&stage, "no requests yet"));
 	stage_close(&stage);
@@ -534,8 +532,8 @@ placement_fits_a_small_screen(void)
 		note();
 		CU_ASSERT_EQUAL(stage_shows(&stage, "on CPU"), i % 2 == 0);
 		CU_ASSERT(stage_shows(&stage, "37%"));
-		CU_ASSERT(stage_shows(&stage, i % 2 == 0 ? "other-program" :
-		    "intended"));
+		CU_ASSERT(stage_shows(&stage, i % 2 == 1 ? "intended" :
+		    i == 0 ? "another program" : "other-program"));
 	}
 	CU_ASSERT(stage_shows(&stage, "context  why CPU"));
 	CU_ASSERT_FALSE(stage_shows(&stage, "unload in"));
