@@ -84,8 +84,8 @@ choice_describe(const struct schedule *schedule, struct ticket *ticket,
 	    route->model->rule->policy == SCHEDULE_AUTO)
 		reason = ", chosen by predicted delay";
 	buf_text(&why, describe_residency(route, load, now_ms));
-	/* A limit that is still rising is no number of slots. */
-	if (route_is_open(route) || route->limited_by == DROVER_LIMIT_RAMP) {
+	/* Any other limit is an estimate, and no number of slots. */
+	if (route->limited_by != DROVER_LIMIT_SLOTS) {
 		buf_number(&why, load);
 		buf_text(&why, " running");
 	} else {

@@ -20,7 +20,7 @@ set(label_long api-idle core-hung demo quickstart router-abandoned
 set(label_root avahi systemd-offer systemd-owners systemd-reload systemd-repair)
 set(label_nightly agents-real systemd-diagnosis
 	cluster-fifteen hang-nightly healing-soak repair-real
-	history-partition
+	history-partition screens-ledger
 	drill-real exhaustion incident-long mishap-soak
 	containers containers-real hosts-real hung-model-real models-pull
 	rollout-nightly rollout-real sleep-node sleep-real

@@ -140,6 +140,7 @@ node_of(enum drover_core_table table, const void *row)
 	NODE_OF(offload, OFFLOAD)
 	NODE_OF(bypass, BYPASS)
 	NODE_OF(process, PROCESS)
+	NODE_OF(gpu_process, GPU_PROCESS)
 	ROUTER_TABLE_LIST(NODE_OF)
 #undef NODE_OF
 	case DROVER_TABLE_NODE:

@@ -161,8 +161,10 @@ check_request(struct drover_request_row *request,
 	TABLE_IMAGE_EACH(other, &tables[DROVER_TABLE_REQUEST])
 		ahead += strcmp(other->node, request->node) != 0 &&
 		    is_ahead(other, request, row);
-	if (ahead >= slots)
+	if (ahead >= slots) {
 		request->state = DROVER_REQUEST_STATE_WAITING;
+		request->wait = request->duration;
+	}
 	return true;
 }
 

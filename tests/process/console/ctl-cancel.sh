@@ -66,10 +66,20 @@ is_refused() {
 for id in stream unknown a%20b; do
 	await 30 "the refusal of $id" is_refused $id
 done
-has n1 audit '[.audit[] | select(.verb == "request.cancel") |
+has n1 audit '[.audit[] | select(.new == "cancelled") |
     [.object, .old, .note]] | sort == [
     ["request/a/b+c=", "n2", "sent by mistake"],
     ["request/remote", "n1", ""], ["request/stream", "n1", ""]]' ||
     fail "the audit log is wrong: $(ctl n1 audit)"
 has n1 routes 'all(.routes[]; .failures == 0)' || fail "the backend was blamed"
 await 30 "the report" output_has '^m  *4  *50%  *0  *2  *100%' ctl n2 report
+
+# A request can be cancelled even if its node has too many to list them all.
+for i in $(seq 16); do
+	send "crowd$i" n2 "crowd$i"
+done
+await 30 "the crowd" has n1 queues '[.queues[].waiting] | add == 15'
+send hidden n2 hidden
+await 30 "the last request" has n1 queues '[.queues[].waiting] | add == 16'
+output_has 'not listed' ctl n1 cancel hidden || fail "there is no warning"
+await_cancellation hidden 499

@@ -65,7 +65,6 @@ await 30 "a shorter period to omit the plan" has n2 'report?last=1' \
     "all(.plans[]; .id != $plan) and .faults != []"
 has n1 'report?last=0' '.reply.name == "BAD_FIELD"' ||
     fail "an empty period is accepted"
-ctl n1 report
 
 # The last use outlasts the node, although the model is now only on disk.
 stop_node n2
