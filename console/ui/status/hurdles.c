@@ -185,7 +185,6 @@ find_keys(const struct ui_data *data, struct hurdles *found)
 void
 hurdles_find(const struct ui_data *data, struct hurdles *found)
 {
-	found->count = 0;
 	hurdles_add_routes(data, false, found);
 	find_queues(data, found);
 	model_notes_add_cpu(data, found);

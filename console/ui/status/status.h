@@ -285,6 +285,7 @@ struct hurdles {
 	int		count;
 };
 
+/* Append everything that delays requests now. */
 void	hurdles_find(const struct ui_data *data, struct hurdles *found);
 /* Append an entry.  Returns it, or NULL if it was only counted. */
 struct hurdle *hurdles_add(struct hurdles *found, enum role role,

@@ -125,7 +125,7 @@ choose_tabs(const struct ui *ui, const struct ui_data *data,
 			if (tabs[i].rank != rank)
 				continue;
 			if (tabs[i].width > spare && rank != RANK_CURRENT)
-				break;
+				return;
 			spare -= tabs[i].width;
 			tabs[i].is_shown = true;
 		}

@@ -145,7 +145,7 @@ size_panels(const struct ui_data *data, const struct ui *ui)
 	body -= panels.transfers;
 	panels.table = MIN(MAX(ui->list[SCREEN_MODELS].count + 2, 4),
 	    body - NOTES_LEAST - DETAIL_LEAST);
-	panels.detail = MAX(DETAIL_LEAST, (body - panels.table) * 2 / 5);
+	panels.detail = MAX(DETAIL_LEAST, (body - panels.table) / 3);
 	panels.notes = body - panels.table - panels.detail;
 	return panels;
 }

@@ -110,7 +110,7 @@ static int
 size_attention(const struct ui_data *data, const struct ui *ui, int body,
     struct overview_list *list)
 {
-	int max = MAX(2, body * 2 / 5), rows = 0;
+	int max = MAX(2, body * 2 / 5), rows = 0, count;
 
 	list->panel.width = ui->width;
 	/* The members of an open group take the space of the charts. */
@@ -118,9 +118,15 @@ size_attention(const struct ui_data *data, const struct ui *ui, int body,
 		max = MAX(max, body - LISTS_LEAST - 2);
 	else if (body >= 12)
 		list->lines = max;
-	for (int i = 0; i < list->count && rows < max; i++)
+	count = count_fitting(data, list, 0, 1, max);
+	for (int i = 0; i < count; i++)
 		rows += overview_item_rows(data, list, &list->items[i]);
-	return MIN(body, 2 + MAX(1, MIN(rows, max)));
+	/* The panel must hold any entry that the cursor scrolls into it. */
+	if (count < list->count)
+		rows = MAX(rows, max * 3 / 4);
+	rows = MAX(rows, 1);
+	list->lines = MIN(list->lines, rows);
+	return MIN(body, 2 + rows);
 }
 
 /*

@@ -23,11 +23,12 @@ summarize(const struct ui_data *data, const struct ui *ui,
 {
 	char delays[HURDLE_BYTES];
 
+	notes->count = 0;
+	clients_add_note(data, notes);
 	hurdles_find(data, notes);
 	bypass_add_notes(data, notes);
 	if (hurdles_sum_delays(data, NULL, delays))
 		hurdles_add(notes, ROLE_TEXT, GLYPH_INFO, "%s", delays);
-	clients_add_note(data, notes);
 	return frame_body(ui) < 12 ? 0 : MIN(frame_body(ui) * 7 / 20,
 	    hurdle_rows_count(notes, ui->width));
 }

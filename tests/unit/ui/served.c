@@ -276,7 +276,7 @@ request_can_be_filtered_and_opened(void)
 static void
 bottlenecks_listed_worst_first(void)
 {
-	struct hurdles hurdles;
+	struct hurdles hurdles = {.count = 0};
 
 	begin();
 	hurdles_find(&stage.data, &hurdles);
