@@ -54,3 +54,12 @@ residence_add(struct residence *residence, const struct ui_data *data,
 	residence->expires_ns = stays ? RESIDENCE_NEVER :
 	    MAX(residence->expires_ns, replica->expires);
 }
+
+double
+request_speed(const struct drover_request_row *row)
+{
+	double generating = row->duration - row->ttft;
+
+	return row->tokens > 1 && generating > 0 ?
+	    1000 * (row->tokens - 1) / generating : NAN;
+}

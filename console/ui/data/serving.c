@@ -458,6 +458,12 @@ note_residences(struct ui_serving *serving, const struct ui_data *data)
 	ROW_EACH_WITH_DOWN(row, data, model)
 		if ((served = find_model(serving, row->name)) != NULL)
 			residence_add(&served->residence, data, row);
+	/* A replica has no speed until its first response has ended. */
+	ROW_EACH(row, data, request)
+		if (row->state == DROVER_REQUEST_STATE_RUNNING &&
+		    (served = find_model(serving, row->model)) != NULL &&
+		    isnan(served->residence.speed))
+			served->residence.speed = request_speed(row);
 }
 
 static void

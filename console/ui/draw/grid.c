@@ -154,6 +154,19 @@ grid_text(struct grid *grid, int y, int x, int columns, enum role role,
 }
 
 int
+grid_path(struct grid *grid, int y, int x, int columns, enum role role,
+    const char *text)
+{
+	const char *last = strrchr(text, '/');
+
+	if (last == NULL || columns < 2 ||
+	    text_columns(text, grid->mode == GLYPH_MODE_ASCII) <= columns)
+		return grid_text(grid, y, x, columns, role, text);
+	grid_glyph(grid, y, x, role, GLYPH_ELLIPSIS);
+	return 1 + grid_text(grid, y, x + 1, columns - 1, role, last + 1);
+}
+
+int
 grid_rest(struct grid *grid, int y, int x, enum role role, const char *text)
 {
 	return grid_text(grid, y, x, grid->width - x, role, text);

@@ -66,6 +66,9 @@ void	grid_clear(struct grid *grid);
  */
 int	grid_text(struct grid *grid, int y, int x, int columns,
 	    enum role role, const char *text);
+/* Like grid_text(), but first drop a prefix such as "hf.co/unsloth/". */
+int	grid_path(struct grid *grid, int y, int x, int columns, enum role role,
+	    const char *text);
 /* Like grid_text(), but use all columns from x to the end of the row. */
 int	grid_rest(struct grid *grid, int y, int x, enum role role,
 	    const char *text);

@@ -4,7 +4,6 @@
 
 #include "answer.h"
 #include "detect/season/season.h"
-#include "lib/json_get.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "list.h"
@@ -116,12 +115,8 @@ outlook_answered(struct outlook_state *outlook, const char *problem,
 		return;
 	}
 	if (json_is_array(json_object_get(response, "usage"))) {
-		outlook->response = format_lines(VERB_USAGE, response);
-		return;
-	}
-	if (outlook->is_report &&
-	    json_get_integer(reply, "number") == FLOW_DONE) {
-		outlook->response = format_lines(VERB_REPORT, response);
+		outlook->response = format_lines(outlook->is_report ?
+		    VERB_REPORT : VERB_USAGE, response);
 		return;
 	}
 	list_word(reply, "detail", detail);

@@ -67,6 +67,7 @@ struct outlook_state {
 	const char *path;	/* URL of a report without parameters */
 	int64_t	 in_s;		/* forecast horizon, or period of usage */
 	int	 grouping;	/* usage grouping from 1, or 0 */
+	int	 shift;		/* characters hidden at the left */
 	bool	 is_report;	/* the cluster report */
 	int64_t	 asked_s;	/* horizon of the last request, or 0 */
 	int	 ticks;		/* ticks until the next refresh */

@@ -98,6 +98,20 @@ count_clients(const struct ui_data *data, struct client_count *clients)
 	return count;
 }
 
+/* A busy node publishes only some of its active requests. */
+static double
+count_unlisted(const struct ui_data *data, const struct client_count *clients,
+    uint32_t count)
+{
+	double active = fmax(data->serving.total.waiting, 0);
+
+	for (uint32_t i = 0; i < data->serving.count; i++)
+		active += fmax(data->serving.models[i].in_flight, 0);
+	for (uint32_t i = 0; i < count; i++)
+		active -= clients[i].running + clients[i].waiting;
+	return active;
+}
+
 void
 clients_add_note(const struct ui_data *data, struct hurdles *notes)
 {
@@ -105,10 +119,12 @@ clients_add_note(const struct ui_data *data, struct hurdles *notes)
 	    data->table[DROVER_TABLE_REQUEST].slots + 1, sizeof(*clients));
 	char text[HURDLE_BYTES] = "";
 	uint32_t count;
+	double unlisted;
 
 	if (clients == NULL)
 		return;
 	count = count_clients(data, clients);
+	unlisted = count_unlisted(data, clients, count);
 	qsort(clients, count, sizeof(*clients), compare_clients);
 	for (uint32_t i = 0; i < MIN(count, CLIENTS_NAMED); i++) {
 		str_add(text, sizeof(text), "%s%s", i > 0 ? ", " : "",
@@ -116,12 +132,15 @@ clients_add_note(const struct ui_data *data, struct hurdles *notes)
 		if (clients[i].running + clients[i].waiting > 0)
 			str_add(text, sizeof(text), " (%d running, %d waiting)",
 			    clients[i].running, clients[i].waiting);
-		else
+		else if (unlisted <= 0)
 			str_add(text, sizeof(text), " (idle)");
 	}
 	if (count > CLIENTS_NAMED)
 		str_add(text, sizeof(text), " and %u more",
 		    count - CLIENTS_NAMED);
+	if (unlisted > 0)
+		str_add(text, sizeof(text), "; %.0f more active, not listed",
+		    unlisted);
 	if (count > 0)
 		hurdles_add(notes, ROLE_TEXT, GLYPH_INFO, "clients: %s", text);
 	free(clients);

@@ -148,9 +148,10 @@ add_fits(const struct ui_data *data, const struct model_summary *served,
 	}
 }
 
-/* Give the verdicts on the first models that are not loaded anywhere. */
+/* Give the verdicts on the first other models that are not loaded anywhere. */
 static void
-add_fit_summary(const struct ui_data *data, struct hurdles *notes)
+add_fit_summary(const struct ui_data *data,
+    const struct model_summary *selected, struct hurdles *notes)
 {
 	static const char *const verdicts[] = {
 		[FIT_YES] = "should fit",
@@ -166,7 +167,8 @@ add_fit_summary(const struct ui_data *data, struct hurdles *notes)
 
 	ROW_EACH(row, data, model) {
 		served = serving_find(&data->serving, row->name);
-		if (served == NULL || served->residence.is_loaded ||
+		if (served == NULL || served == selected ||
+		    served->residence.is_loaded ||
 		    serving_replica(data, row) != REPLICA_STORED ||
 		    count++ >= FITS_NAMED)
 			continue;
@@ -185,7 +187,7 @@ static void
 add_free_space(const struct ui_data *data, const struct drover_node_row *node,
     struct hurdles *notes)
 {
-	char gpus[64] = "";
+	char gpus[64] = "", disk[64] = "";
 	double free_bytes = NAN;
 
 	ROW_EACH(gpu, data, device)
@@ -195,10 +197,12 @@ add_free_space(const struct ui_data *data, const struct drover_node_row *node,
 	if (!isnan(free_bytes))
 		str_fmt(gpus, sizeof(gpus), "%s of GPU memory, ",
 		    FORMAT_SHORT(free_bytes, UNIT_bytes));
+	if (!isnan(node->store_free))
+		str_fmt(disk, sizeof(disk), ", %s of disk",
+		    FORMAT_SHORT(node->store_free, UNIT_bytes));
 	hurdles_add(notes, ROLE_DIM, GLYPH_INFO,
-	    "free on %s: %s%s of main memory, %s of disk", node->name, gpus,
-	    FORMAT_SHORT(node->memory_available, UNIT_bytes),
-	    FORMAT_SHORT(node->store_free, UNIT_bytes));
+	    "free on %s: %s%s of main memory%s", node->name, gpus,
+	    FORMAT_SHORT(node->memory_available, UNIT_bytes), disk);
 }
 
 void
@@ -214,8 +218,7 @@ model_notes_find(const struct ui_data *data,
 	hurdles_add_routes(data, false, notes);
 	hurdles_add_routes(data, true, notes);
 	add_unloads(data, selected, false, notes);
-	if (selected != NULL && selected->residence.is_loaded)
-		add_fit_summary(data, notes);
+	add_fit_summary(data, selected, notes);
 	ROW_EACH(node, data, node)
 		if (notes->count < HURDLES_MOST && node_health_is_up(node) &&
 		    node->backends > 0 && !node->agentless)

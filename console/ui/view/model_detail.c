@@ -1,6 +1,7 @@
 /* The panel of the Models screen that describes the selected model. */
 
 #include <math.h>
+#include <string.h>
 
 #include "lib/str.h"
 #include "lib/util.h"
@@ -29,7 +30,8 @@ describe_files(const struct drover_model_row *row, char text[TEXT_BYTES])
 		{row->thinking, "reasoning"}, {row->embedding, "embeddings"}};
 
 	add_fact(text, row->parameters, " parameters");
-	add_fact(text, row->quantization, "");
+	if (strcmp(row->quantization, "unknown") != 0)
+		add_fact(text, row->quantization, "");
 	if (row->size > 0)
 		add_fact(text, FORMAT_SHORT(row->size, UNIT_bytes), " on disk");
 	for (size_t i = 0; i < ARRAY_SIZE(abilities); i++)

@@ -182,6 +182,7 @@ fill_cell(const struct ui_data *data, const void *of, int column,
 		break;
 	case MODEL_NAME:
 		served_format_name(row->name, cell->made);
+		cell->is_path = true;
 		cell->role = ROLE_NAME;
 		break;
 	default:

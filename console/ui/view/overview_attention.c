@@ -256,7 +256,9 @@ overview_attention_text(const struct ui_data *data, const struct item *item,
 	case OVERVIEW_FAULT:
 		str_fmt(text, size, "%s%s%s %s: %s", fault->target,
 		    fault->device[0] != '\0' ? " " : "", fault->device,
-		    fault->class, FAULT_SUMMARY(fault));
+		    fault->class, fault->text);
+		if (fault->explanation[0] != '\0')
+			str_add(text, size, "; cause: %s", fault->explanation);
 		break;
 	case OVERVIEW_NODE:
 		node_health_line(node, data->now_ns, line);

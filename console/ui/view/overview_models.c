@@ -279,7 +279,8 @@ overview_models_draw(const struct ui_data *data,
 	for (i = 0; i < list->count; i++)
 		name = MAX(name, 1 + text_columns(served_format_name(
 		    models[list->items[i].index].name, text), false));
-	name = MIN(name, MAX(NAME_LEAST, MIN(NAME_MOST, capacity * 2 / 5)));
+	name = MIN(MIN(name, NAME_MOST), MAX(NAME_LEAST,
+	    columns.count == 1 ? capacity / 2 : capacity * 2 / 5));
 	if (min == 0 || name + min + FIGURE_WIDTH > capacity) {
 		columns.count = 0;
 		min = MIN(capacity / 4, 20);
@@ -309,7 +310,7 @@ overview_models_draw(const struct ui_data *data,
 		    FIGURE_WIDTH, ROLE_HEAD, figure_titles[figures[j]]);
 	for (i = 0, y = list->y; i < list->visible; i++, y++) {
 		served = &models[list->items[list->top + i].index];
-		grid_text(grid, y, left, name - 1, served_severity(served) >=
+		grid_path(grid, y, left, name - 1, served_severity(served) >=
 		    DROVER_SEVERITY_MAJOR ? ROLE_MAJOR : ROLE_NAME,
 		    served_format_name(served->name, text));
 		for (j = 0; j < columns.count; j++)

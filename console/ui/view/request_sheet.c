@@ -33,15 +33,6 @@ request_age(const struct drover_request_row *row, int64_t now_ns)
 	return age > 0 ? age : 0;
 }
 
-double
-request_speed(const struct drover_request_row *row)
-{
-	double generating = row->duration - row->ttft;
-
-	return row->tokens > 1 && generating > 0 ?
-	    1000 * (row->tokens - 1) / generating : NAN;
-}
-
 const char *
 requests_page_of(const struct ui_data *data)
 {
@@ -85,6 +76,7 @@ fill_cell(const struct ui_data *data, const void *of, int column,
 		break;
 	case REQUEST_MODEL:
 		served_format_name(row->model, cell->made);
+		cell->is_path = true;
 		break;
 	case REQUEST_STATUS:
 		cell_value(cell, row->status == 0 ? NAN : (double)row->status,

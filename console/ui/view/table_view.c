@@ -176,7 +176,9 @@ table_view_row(const struct table_view *sheet, const struct placed *placed,
 			x += 2;
 			width -= 2;
 		}
-		if (table_view_is_text(sheet, placed[i].column))
+		if (cell.is_path)
+			grid_path(grid, y, x, width, cell.role, cell.text);
+		else if (table_view_is_text(sheet, placed[i].column))
 			grid_text(grid, y, x, width, cell.role, cell.text);
 		else
 			grid_right(grid, y, x, width, cell.role, cell.text);

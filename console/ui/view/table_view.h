@@ -35,6 +35,7 @@ struct table_cell {
 	enum role	 role;
 	enum glyph	 glyph;		/* GLYPHS for none */
 	double		 order;		/* NaN to sort by text */
+	bool		 is_path;	/* shorten it as grid_path() does */
 };
 
 struct table_view {
@@ -101,9 +102,6 @@ const struct drover_request_row *request_find(const struct ui_data *data,
 bool	request_is_over(const struct drover_request_row *row);
 /* Return the time since the request arrived, in ms. */
 double	request_age(const struct drover_request_row *row, int64_t now_ns);
-/* Return the tokens per second after the first token, or NaN if unknown. */
-double	request_speed(const struct drover_request_row *row);
-
 /* Return the manual page for troubleshooting queued or failed requests. */
 const char *requests_page_of(const struct ui_data *data);
 

@@ -79,8 +79,9 @@ rank_tab(const struct ui *ui, enum screen screen, int news)
 		return RANK_HIDDEN;
 	if (screen <= LAST_FIXED)
 		return RANK_FIXED;
+	/* Most serious events become faults, which already have a tab. */
 	if (news > 0)
-		return RANK_NEWS;
+		return screen == SCREEN_EVENTS ? RANK_COMMON : RANK_NEWS;
 	return screen <= LAST_COMMON ? RANK_COMMON : RANK_HIDDEN;
 }
 

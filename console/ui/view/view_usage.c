@@ -7,6 +7,7 @@
 
 /* The period and the headings precede the rows, and do not scroll. */
 #define HEAD_LINES	2
+#define SHIFT_STEP	20
 
 static const struct outlook_state *
 get_state(const struct ui *ui)
@@ -19,6 +20,40 @@ get_line(const struct ui *ui, size_t index)
 {
 	return ui->replay.active ? NULL : json_string_value(json_array_get(
 	    get_state(ui)->response, index));
+}
+
+/* Return the part of a line that is not scrolled out to the left. */
+static const char *
+get_visible(const struct ui *ui, size_t index)
+{
+	const char *line = get_line(ui, index);
+
+	for (int i = 0; i < get_state(ui)->shift && *line != '\0'; i++)
+		(void)text_next(&line);
+	return line;
+}
+
+static void
+draw_line(const struct ui *ui, size_t index, enum role role, struct grid *grid,
+    int y)
+{
+	const char *text = get_visible(ui, index);
+	int x = 2;
+
+	/* The last digits of a number would read as another number. */
+	for (; text > get_line(ui, index) && text[-1] != ' ' && *text != '\0';
+	    x++)
+		(void)text_next(&text);
+	grid_rest(grid, y, x, role, text);
+}
+
+static bool
+overflows(const struct ui *ui)
+{
+	for (size_t i = 1; get_line(ui, i) != NULL; i++)
+		if (text_columns(get_visible(ui, i), false) > ui->width - 2)
+			return true;
+	return false;
 }
 
 static void
@@ -72,8 +107,8 @@ report_draw(const struct ui_data *data, const struct ui *ui, struct grid *grid)
 		uint32_t index = list->items[list->top + i].index;
 		bool is_heading = get_line(ui, index - 1)[0] == '\0';
 
-		grid_rest(grid, y + i, 2, is_heading ? ROLE_HEAD : ROLE_TEXT,
-		    get_line(ui, index));
+		draw_line(ui, index, is_heading ? ROLE_HEAD : ROLE_TEXT, grid,
+		    y + i);
 	}
 }
 
@@ -87,10 +122,10 @@ usage_draw(const struct ui_data *data, const struct ui *ui, struct grid *grid)
 	if (draw_absence(ui, grid))
 		return;
 	grid_rest(grid, y++, 0, ROLE_STRONG, get_line(ui, 0));
-	grid_rest(grid, y++, 2, ROLE_HEAD, get_line(ui, 1));
+	draw_line(ui, 1, ROLE_HEAD, grid, y++);
 	for (i = 0; i < list->page && list->top + i < list->count; i++) {
-		grid_rest(grid, y + i, 2, ROLE_TEXT,
-		    get_line(ui, list->items[list->top + i].index));
+		draw_line(ui, list->items[list->top + i].index, ROLE_TEXT, grid,
+		    y + i);
 		view_list_mark(ui, list->top + i, grid, y + i);
 	}
 }
@@ -98,11 +133,17 @@ usage_draw(const struct ui_data *data, const struct ui *ui, struct grid *grid)
 static bool
 usage_key(struct ui *ui, enum key key)
 {
-	if (key == KEY_GROUP)
+	struct outlook_state *state = ui->screen == SCREEN_REPORT ?
+	    &ui->report : &ui->usage;
+
+	if (key == KEY_SHIFT_LEFT)
+		state->shift -= state->shift > 0 ? SHIFT_STEP : 0;
+	else if (key == KEY_SHIFT_RIGHT)
+		state->shift += overflows(ui) ? SHIFT_STEP : 0;
+	else if (key == KEY_GROUP)
 		outlook_regroup(&ui->usage);
 	else if (key == KEY_ZOOM_IN || key == KEY_ZOOM_OUT)
-		outlook_step(ui->screen == SCREEN_REPORT ? &ui->report :
-		    &ui->usage, key == KEY_ZOOM_OUT ? 1 : -1);
+		outlook_step(state, key == KEY_ZOOM_OUT ? 1 : -1);
 	else
 		return false;
 	return true;

@@ -90,7 +90,7 @@ see '^reason:'
 keys 'from afar' Enter
 see 'type far'
 keys far Enter
-see '^far is draining (entry'
+see '^far is draining$'
 await 10 "drained" is drained
 see '^drained by alice since .*: from afar'
 keys Escape 7

@@ -66,7 +66,7 @@ keys 'more memory' Enter
 see 'To proceed anyway, type n1'
 drain_is "in service" || fail "the node was drained without confirmation"
 keys n1 Enter
-see '^n1 is draining (entry'
+see '^n1 is draining$'
 see '^draining, forced, by .*: more memory - in flight 1'
 before=$(wc -c <"$work/generated")
 answer_grows() {

@@ -77,7 +77,7 @@ keys BSpace 1
 mux resize-window -x 80 -y 24
 see '^name: n1'
 keys Enter
-see '^n1 is draining (entry [0-9]*)'
+see '^n1 is draining$'
 await 10 "n1 drained" is drained
 see '^▸ n1 .*▽ drained'
 see '^drained by .* since .*: new kernel'
@@ -93,7 +93,7 @@ see 'would be  *done'
 keys Enter
 see 'characters, or none'
 keys Enter
-see '^n1 is back in service (entry'
+see '^n1 is back in service$'
 await 10 "n1 in service" is "in service"
 keys Escape
 
@@ -104,7 +104,7 @@ see 'Enter confirm'
 keys Enter
 see 'type n1'
 keys n1 Enter
-see '^n1 is draining (entry'
+see '^n1 is draining$'
 see '^drain.*until.*: two words'
 keys ':undrain n1 -r "back again"' Enter
 see 'Enter confirm'
@@ -119,7 +119,7 @@ see 'Enter give a reason'
 keys Enter
 see '^reason:'
 keys 'change of the fans' Enter
-see '^hold n1: done (entry'
+see '^hold n1: done$'
 keys 8
 see 'pause .*n1\|n1 .*pause'
 keys 7
@@ -160,7 +160,7 @@ see 'the request is not cancelled'
 keys Escape
 see '^drain n1: already sent and not cancelled'
 kill -CONT "$core"
-see '^n1 is draining (entry'
+see '^n1 is draining$'
 await 10 "n1 drained" is drained
 keys u
 see 'Enter give a reason'
@@ -192,7 +192,7 @@ start_droverd again
 await 20 "the shared state is available again" is "in service"
 see 'LIVE'
 keys Enter
-see 'is draining (entry\|refused'
+see 'is draining$\|refused'
 keys Escape
 keys q
 see '^ended: 0'

@@ -32,7 +32,8 @@ kill -HUP "$droverd"
 see ' core\[[0-9]*\]: config.reload'
 keys Escape
 keys Enter
-see 'CPU  *[0-9.]*%'
+see 'processor  *[0-9.]*% busy'
+keys /load Enter
 see 'load 1m'
 keys /processes Enter
 see 'core .*● up'

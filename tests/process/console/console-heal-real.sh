@@ -80,7 +80,7 @@ approve() {
 	keys Enter
 	see '^reason:'
 	keys 'seen it' Enter
-	see '^approval of P[0-9]* recorded (entry'
+	see '^approval of P[0-9]* recorded$'
 	await 90 "the plan has succeeded" plan '.state == "succeeded"' "$1"
 }
 

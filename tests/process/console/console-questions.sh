@@ -18,7 +18,7 @@ see 'backends 1/1 up'
 keys 9
 see 'tiny .* 60% *9.0G *4k .* never'
 see 'tiny on n1 runs 40% on the CPU: .*painter'
-see 'big on n1 .*\(partly on the CPU\|unlikely to fit\)'
+see 'big.* \(partly on the CPU\|unlikely to fit\)'
 
 keys G
 see 'RTX 4090 .* 88 C  200/450 W  2400/3000 MHz  fan 30%'
@@ -45,5 +45,6 @@ wait $client || true
 await 30 "the audit record" output_has request.cancel ctl audit
 
 keys N
-see '\[N Report\]'
+see '1 of 2 requests served'
+see 'model.offgpu of tiny'
 see 'tiny.* 2 '

@@ -65,12 +65,12 @@ see '^ *DROVER(7)'
 # Show a model with an open circuit breaker, the reason, and one of its
 # requests.
 keys 9
-see 'llama3:70b .*✗ 2 open'
-see 'open since .*: 3 connections were refused'
+see 'llama3:70b .*✗ partial'
+see 'avoided for .*: 3 connections were refused'
 keys Enter
 see '^ *ROUTER'
 keys 0
-see '^✗ llama3:70b on n03/ollama: breaker open for'
+see '^✗ llama3:70b on n03/ollama: avoided for'
 see 'running .*llama3:70b'
 keys Enter
 see 'waited .*in the queue'
@@ -81,11 +81,12 @@ see '^KEYS'
 keys End
 see '^SYMBOLS'
 
-# A new event is flagged on any screen, and a screen can be saved to a file.
+# A new event is counted, and a screen can be saved to a file.
 pointed_out() {
 	kill -USR1 "$writer"
-	output_has '6 \(Events \)\?!' screen
+	output_has '6  *Events([1-9]' screen
 }
+keys S
 await 10 "a new event is highlighted" pointed_out
 keys 1
 keys ":dump $work/kept" Enter

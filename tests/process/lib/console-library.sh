@@ -14,10 +14,6 @@ mux() {
 }
 
 cleanup_test() {
-	# Show the screen if the test failed.
-	if [ "${status:-0}" -ne 0 ]; then
-		screen >&2 || true
-	fi
 	mux kill-server 2>/dev/null || true
 }
 
@@ -39,8 +35,9 @@ open_console() {
 	keys "'$drover' $place -s nodes $*; echo ended: \$?" Enter
 }
 
+# The last screen is printed with the other logs if the test fails.
 screen() {
-	mux capture-pane -p
+	mux capture-pane -p | tee "$work/screen.log"
 }
 
 keys() {

@@ -26,14 +26,13 @@ python3 "$tests/helpers/delay-client.py" "$work" "$bin" "$router_port" \
     fail 'too many causes were named wrongly'
 
 screen() {
-	COLUMNS=200 LINES=40 "$bin/drover" -d "$work/run" --once --wait 5 \
+	COLUMNS=400 LINES=40 "$bin/drover" -d "$work/run" --once --wait 5 \
 	    --screen "$1" | tee "$work/screen.log"
 }
-for cause in queue load cache-miss prompt cpu thermal gpu-shared client \
-    unknown; do
+for cause in slot model miss prompt CPU throttling process client cause; do
 	await 10 "$cause on the Model screen" output_has \
 	    "$cause [1-9][0-9]* s" screen 'model big:70b'
 done
 cat "$work/screen.log"
-output_has 'last hour: retry [1-9]' screen 'model twin:8b' ||
+output_has 'last hour: a failed attempt [1-9]' screen 'model twin:8b' ||
     fail 'the retry is not on the Model screen'

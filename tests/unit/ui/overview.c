@@ -523,8 +523,8 @@ CASE(every_tab_has_a_name, 3)
 		stage_type(&stage, ways[i]);
 		SEE("2 Faults");
 		SEE("S More");
-		stage_type(&stage, "O");
-		SEE("6 Events(120)");
+		stage_type(&stage, stage.ui.width > 80 ? "O" : "S");
+		SEE("Events(120)");
 	}
 }
 

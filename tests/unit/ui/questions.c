@@ -169,7 +169,6 @@ expect(const char *text)
 	CU_ASSERT(reads(text));
 }
 
-/* The report needs a daemon, so process-console-questions covers it. */
 static const struct {
 	const char *question, *keys, *answers[3];
 } questions[] = {
@@ -218,6 +217,43 @@ questions_are_answered(void)
 }
 
 static void
+report_covers_last_night(void)
+{
+	static const char report[] = "{\"total\": {\"requests\": 8}, "
+	    "\"usage\": [{\"requests\": 8, \"model\": \"hf.co/unsloth/"
+	    "Qwen3-Coder-30B-A3B-Instruct-GGUF:UD-Q4_K_XL\"}], "
+	    "\"faults\": [{\"id\": 5, \"severity\": \"major\", "
+	    "\"class\": \"node.down\", \"target\": \"n2\"}]}";
+	char target[OUTLOOK_TARGET_BYTES];
+
+	open_cluster();
+	press("N");
+	CU_ASSERT_FATAL(outlook_ask(&stage.ui.report, target));
+	CU_ASSERT_STRING_EQUAL(target, "/api/v1/report?last=86400");
+	outlook_answered(&stage.ui.report, NULL, report, strlen(report));
+	stage_draw(&stage);
+	expect("8 of 8 requests served");
+	expect("F5 major node.down on n2");
+	stage_type(&stage, "llllll");
+	expect("8 100% 0 100%");
+	close_stage();
+}
+
+static void
+new_model_shows_its_name_and_speed(void)
+{
+	open_cluster();
+	COPY(ROW(MODEL, model, 2)->name, "hf.co/bartowski/Devstral-Small:Q8_0");
+	ROW(OFFLOAD, offload, 0)->speed = NAN;
+	ROW(REQUEST, request, 1)->tokens = 67;
+	ROW(REQUEST, request, 1)->duration = 2000;
+	press("9");
+	expect("…Devstral-Small:Q8_0");
+	expect("32k 33");
+	close_stage();
+}
+
+static void
 only_active_requests_are_cancelled(void)
 {
 	open_cluster();
@@ -230,6 +266,16 @@ only_active_requests_are_cancelled(void)
 	CU_ASSERT(has("preview"));
 	answer("{\"reply\": {\"number\": 1000}}");
 	expect(QWEN " from alice");
+	close_stage();
+}
+
+static void
+unlisted_requests_are_counted(void)
+{
+	open_cluster();
+	ROW(QUEUE, queue, 0)->waiting = 20;
+	press("0");
+	expect("19 more active, not listed");
 	close_stage();
 }
 
@@ -387,8 +433,12 @@ lost_gpu_keeps_no_readings(void)
 
 static const struct suite_test tests[] = {
 	{"the questions are answered", questions_are_answered},
+	{"the report covers the last night", report_covers_last_night},
+	{"a new model shows its name and speed",
+	    new_model_shows_its_name_and_speed},
 	{"only active requests are cancelled",
 	    only_active_requests_are_cancelled},
+	{"unlisted requests are counted", unlisted_requests_are_counted},
 	{"the preview of a load shows the fit", load_preview_shows_fit},
 	{"direct traffic is unknown or partial",
 	    direct_traffic_is_unknown_or_partial},
