@@ -10,15 +10,13 @@
 
 #define ID_CHARACTERS	"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz" \
 			"0123456789._:/+=-"
-/* A node of a small cluster omits active requests only beyond this number. */
-#define LISTED_MIN	8
 
 struct request_search {
 	const char	*id;
 	char		 node[ENTRY_NAME_MAX + 1];	/* of an active match */
 	bool		 is_active, is_on_several, has_ended;
-	/* The active requests in the table, and in the whole cluster. */
-	double		 listed, total;
+	/* The table omits requests of a busy router, and of a replaced one. */
+	double		 unlisted;
 };
 
 static void
@@ -36,9 +34,8 @@ check_row(void *context, uint32_t slot, uint32_t generation,
 	(void)slot;
 	(void)generation;
 	/* Only the rows of the queue and route tables have these numbers. */
-	search->total += json_number_value(json_object_get(row, "waiting")) +
-	    json_number_value(json_object_get(row, "in_flight"));
-	search->listed += is_active;
+	search->unlisted += json_number_value(json_object_get(row, "waiting")) +
+	    json_number_value(json_object_get(row, "in_flight")) - is_active;
 	search->has_ended |= matches && !is_active;
 	if (matches && is_active) {
 		search->is_on_several |= search->is_active &&
@@ -94,8 +91,7 @@ act_find_request(struct api_action *action, char detail[FIELDS_DETAIL_BYTES])
 		return REPLY_OK;
 	(void)view_each(view, "queue", is_of_queue, check_row, &search);
 	(void)view_each(view, "route", is_of_route, check_row, &search);
-	action->is_unverified = !search.has_ended &&
-	    search.listed >= LISTED_MIN && search.total > search.listed;
+	action->is_unverified = !search.has_ended && search.unlisted > 0;
 	if (action->is_unverified)
 		return REPLY_OK;
 	str_fmt(detail, FIELDS_DETAIL_BYTES, "%s %s", search.id,

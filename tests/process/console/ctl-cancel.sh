@@ -9,6 +9,11 @@ routers=yes seat=--plain
 mock_server ollama ollama 0 m loaded=1 slots=1 token_time=0.05
 found_cluster
 join_node n2 "backends: [{name: o, url: \"$mock_url\", slots: 1}]"
+# A new cluster replaces the router, whose requests would then be unlisted.
+await 30 "the final router of n1" output_has LISTEN \
+    ss -Hltn "src $(router_of n1 8)"
+await 30 "the first router to exit" eval \
+    '[ "$(pgrep -c -P "$(pid_of_node n1)" -x drover-router)" = 1 ]'
 for node in n1 n2; do
 	await 30 "the model at $node" output_has '"m:latest' \
 	    curl -sSf "$(router_of $node)/api/tags"
@@ -60,11 +65,11 @@ await_state remote 'done'
 output_has 'already applied' ctl n1 cancel remote --request once ||
     fail "a retry is not recognized"
 
-is_refused() {
-	ask n1 "requests/$1/cancel" --json '{}' | jq -e '.reply.number == 4034'
-}
-for id in stream unknown a%20b; do
-	await 30 "the refusal of $id" is_refused $id
+await 30 "the backend to be idle" has n1 status \
+    '[.tables.route[].in_flight, .tables.queue[].waiting] | add == 0'
+for id in stream unknown 'a b'; do
+	{ ctl n1 cancel "$id" 2>&1 || true; } | finds '4034 NO_REQUEST' ||
+	    fail "the cancellation of $id is not refused"
 done
 has n1 audit '[.audit[] | select(.new == "cancelled") |
     [.object, .old, .note]] | sort == [
