@@ -129,19 +129,20 @@ clients_add_note(const struct ui_data *data, struct hurdles *notes)
 	for (uint32_t i = 0; i < MIN(count, CLIENTS_NAMED); i++) {
 		str_add(text, sizeof(text), "%s%s", i > 0 ? ", " : "",
 		    clients[i].name);
-		if (clients[i].running + clients[i].waiting > 0)
+		if (clients[i].waiting > 0)
 			str_add(text, sizeof(text), " (%d running, %d waiting)",
 			    clients[i].running, clients[i].waiting);
-		else if (unlisted <= 0)
-			str_add(text, sizeof(text), " (idle)");
+		else if (clients[i].running > 0)
+			str_add(text, sizeof(text), " (%d running)",
+			    clients[i].running);
 	}
 	if (count > CLIENTS_NAMED)
 		str_add(text, sizeof(text), " and %u more",
 		    count - CLIENTS_NAMED);
-	if (unlisted > 0)
-		str_add(text, sizeof(text), "; %.0f more active, not listed",
-		    unlisted);
 	if (count > 0)
 		hurdles_add(notes, ROLE_TEXT, GLYPH_INFO, "clients: %s", text);
+	if (unlisted > 0)
+		hurdles_add(notes, ROLE_TEXT, GLYPH_INFO,
+		    "active requests that are not listed: %.0f", unlisted);
 	free(clients);
 }

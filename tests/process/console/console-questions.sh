@@ -31,7 +31,7 @@ server_set ollama token_seconds=1
 request tokens=600 timeout=600 &
 client=$!
 keys 0
-see '(1 running, 0 waiting)'
+see '(1 running)'
 # A search confirms the row, which may have only just appeared.
 keys / r u n n i n g Enter
 see 'x cancel'

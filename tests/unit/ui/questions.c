@@ -180,7 +180,7 @@ static const struct {
 	{"How full and hot is each GPU?", "G",
 	    {"71 C 412/450 W 2520/3105 MHz fan 58%", "21.9G/24.0G, 2.1G free",
 	    "slowed by heat"}},
-	{"Who is using it?", "0", {"alice (1 running, 0 waiting)",
+	{"Who is using it?", "0", {"alice (1 running)",
 	    "192.168.100.200 (0 running, 1 waiting)"}},
 	{"Why did this request fail?", "0e",
 	    {"has terminated: cudaMalloc failed: out of memory"}},
@@ -275,7 +275,7 @@ unlisted_requests_are_counted(void)
 	open_cluster();
 	ROW(QUEUE, queue, 0)->waiting = 20;
 	press("0");
-	expect("19 more active, not listed");
+	expect("not listed: 19");
 	close_stage();
 }
 
