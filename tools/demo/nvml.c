@@ -21,7 +21,7 @@ struct gpu {
 	char		name[64];
 };
 
-struct process {
+struct gpu_job {
 	unsigned int		pid;
 	unsigned long long	bytes;
 	unsigned int		instances[2];
@@ -145,7 +145,7 @@ nvmlDeviceGetFanSpeed(struct gpu *gpu, unsigned int *percent)
 
 int
 nvmlDeviceGetComputeRunningProcesses_v3(struct gpu *gpu, unsigned int *count,
-    struct process *processes)
+    struct gpu_job *processes)
 {
 	const unsigned long long mib = 1 << 20;
 
@@ -155,10 +155,10 @@ nvmlDeviceGetComputeRunningProcesses_v3(struct gpu *gpu, unsigned int *count,
 	}
 	*count = 0;
 	if (gpu->server_pid != 0)
-		processes[(*count)++] = (struct process){.pid = gpu->server_pid,
+		processes[(*count)++] = (struct gpu_job){.pid = gpu->server_pid,
 		    .bytes = (gpu->used_mib - gpu->other_mib) * mib};
 	if (gpu->other_pid != 0)
-		processes[(*count)++] = (struct process){.pid = gpu->other_pid,
+		processes[(*count)++] = (struct gpu_job){.pid = gpu->other_pid,
 		    .bytes = gpu->other_mib * mib};
 	return SUCCESS;
 }

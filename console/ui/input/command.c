@@ -202,13 +202,13 @@ draw_graph(struct ui *ui, int count, char **words)
 static int
 show_capacity(struct ui *ui, int count, char **words)
 {
-	int64_t span_ms = ui->outlook.in_s * 1000;
+	int64_t span_ms = ui->reports.capacity.in_s * 1000;
 
 	if (count > 1 && verb_span(words[1], &span_ms) != NULL)
 		return report_error(ui,
 		    "capacity: expected a duration such as 12h or 7d, got",
 		    words[1]);
-	ui->outlook.in_s = (span_ms - 1) / 1000 + 1;
+	ui->reports.capacity.in_s = (span_ms - 1) / 1000 + 1;
 	ui_show(ui, SCREEN_CAPACITY);
 	return 0;
 }

@@ -78,7 +78,7 @@ static void
 load_gpus(struct loop *loop, bool wait)
 {
 	const struct drover_device_row *gpus[GRAPH_CURVES];
-	struct gpu_history *history = &loop->ui->gpus;
+	struct gpu_curves *history = &loop->ui->gpus;
 	const struct ui_data *data = shown(loop);
 	int count;
 

@@ -17,17 +17,18 @@
 static struct outlook_state *
 get_report(struct ui *ui)
 {
-	if (ui->outlook.waiting)
-		return &ui->outlook;
-	if (ui->usage.waiting)
-		return &ui->usage;
-	if (ui->report.waiting)
-		return &ui->report;
-	if (ui->risks.waiting || ui->screen == SCREEN_NODE)
-		return &ui->risks;
+	if (ui->reports.capacity.waiting)
+		return &ui->reports.capacity;
+	if (ui->reports.usage.waiting)
+		return &ui->reports.usage;
+	if (ui->reports.cluster.waiting)
+		return &ui->reports.cluster;
+	if (ui->reports.risks.waiting || ui->screen == SCREEN_NODE)
+		return &ui->reports.risks;
 	if (ui->screen == SCREEN_REPORT)
-		return &ui->report;
-	return ui->screen == SCREEN_USAGE ? &ui->usage : &ui->outlook;
+		return &ui->reports.cluster;
+	return ui->screen == SCREEN_USAGE ? &ui->reports.usage :
+	    &ui->reports.capacity;
 }
 
 void

@@ -7,7 +7,7 @@
 #include "lib/util.h"
 
 void
-gpu_history_release(struct gpu_history *history)
+gpu_history_release(struct gpu_curves *history)
 {
 	for (int i = 0; i < GPU_MEASURES; i++)
 		graph_release(&history->graphs[i]);
@@ -39,7 +39,7 @@ set_curves(struct graph *graph, enum gpu_measure measure,
 }
 
 bool
-gpu_history_settle(struct gpu_history *history, enum gpu_measure measure,
+gpu_history_settle(struct gpu_curves *history, enum gpu_measure measure,
     const struct drover_device_row *const *gpus, int count, int64_t now_s)
 {
 	struct graph *graph = &history->graphs[measure];
@@ -58,7 +58,7 @@ gpu_history_settle(struct gpu_history *history, enum gpu_measure measure,
 }
 
 void
-gpu_history_read(const struct gpu_history *history, enum gpu_measure measure,
+gpu_history_read(const struct gpu_curves *history, enum gpu_measure measure,
     const struct drover_device_row *gpu, double values[GPU_HISTORY_COLUMNS])
 {
 	const struct graph_curve *curve = find_curve(&history->graphs[measure],

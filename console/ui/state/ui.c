@@ -37,11 +37,12 @@ ui_init(struct ui *ui)
 	ui->mouse = true;
 	ui->replay.pace = 1;
 	ui->graph.window = GRAPH_WINDOW;
-	ui->outlook.in_s = OUTLOOK_USUAL_S;
-	ui->usage.in_s = OUTLOOK_USAGE_S;
-	outlook_regroup(&ui->usage);
-	ui->report = (struct outlook_state){.is_report = true, .in_s = 86400};
-	ui->risks.path = "/api/v1/risks";
+	ui->reports.capacity.in_s = OUTLOOK_USUAL_S;
+	ui->reports.usage.in_s = OUTLOOK_USAGE_S;
+	outlook_regroup(&ui->reports.usage);
+	ui->reports.cluster.is_report = true;
+	ui->reports.cluster.in_s = 86400;
+	ui->reports.risks.path = "/api/v1/risks";
 	ui->saved.theme = ui->saved.glyphs = -1;
 	ui->saved.mouse = ui->saved.local = -1;
 	ui->trend = NODE_METRIC_cpu_busy;
@@ -62,10 +63,10 @@ ui_release(struct ui *ui)
 	fault_state_release(&ui->fault);
 	graph_release(&ui->graph);
 	gpu_history_release(&ui->gpus);
-	outlook_release(&ui->outlook);
-	outlook_release(&ui->usage);
-	outlook_release(&ui->report);
-	outlook_release(&ui->risks);
+	outlook_release(&ui->reports.capacity);
+	outlook_release(&ui->reports.usage);
+	outlook_release(&ui->reports.cluster);
+	outlook_release(&ui->reports.risks);
 }
 
 void
@@ -285,8 +286,8 @@ ui_tick(struct ui *ui)
 	if (ui->message.ticks == 0 && !ui->message.is_error)
 		ui->message.text[0] = '\0';
 	flow_tick(ui);
-	count_down(&ui->outlook.ticks);
-	count_down(&ui->report.ticks);
-	count_down(&ui->risks.ticks);
-	count_down(&ui->usage.ticks);
+	count_down(&ui->reports.capacity.ticks);
+	count_down(&ui->reports.cluster.ticks);
+	count_down(&ui->reports.risks.ticks);
+	count_down(&ui->reports.usage.ticks);
 }

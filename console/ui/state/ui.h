@@ -231,6 +231,14 @@ struct ui_plan_marks {
 	int		count;
 };
 
+/* The reports that the event loop fetches from droverd. */
+struct ui_reports {
+	struct outlook_state capacity;		/* on the Capacity screen */
+	struct outlook_state usage;		/* on the Usage screen */
+	struct outlook_state cluster;	/* on the Report screen */
+	struct outlook_state risks;		/* on the Node screen */
+};
+
 struct ui {
 	enum screen	 screen;
 	enum screen	 back[UI_BACK];
@@ -270,11 +278,8 @@ struct ui {
 	struct ui_subject subject;
 	struct fault_state fault;		/* on the Fault screen */
 	struct graph	 graph;			/* on the Graphs screen */
-	struct gpu_history gpus;	/* on the GPUs screen */
-	struct outlook_state outlook;		/* on the Capacity screen */
-	struct outlook_state usage;		/* on the Usage screen */
-	struct outlook_state report;	/* on the Report screen */
-	struct outlook_state risks;		/* on the Node screen */
+	struct gpu_curves gpus;	/* on the GPUs screen */
+	struct ui_reports reports;
 	bool		 audit_all;	/* list drover's own actions too */
 	/* number of events already viewed */
 	uint64_t	 seen;

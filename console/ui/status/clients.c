@@ -9,7 +9,7 @@
 
 #define CLIENTS_NAMED	3
 
-struct client_count {
+struct client_tally {
 	const char	*name;
 	int		 running, waiting, ended;
 };
@@ -63,7 +63,7 @@ bypass_add_notes(const struct ui_data *data, struct hurdles *notes)
 static int
 compare_clients(const void *one, const void *other)
 {
-	const struct client_count *a = one, *b = other;
+	const struct client_tally *a = one, *b = other;
 	int order = b->running + b->waiting - a->running - a->waiting;
 
 	if (order == 0)
@@ -73,7 +73,7 @@ compare_clients(const void *one, const void *other)
 
 /* "clients" has an element for each slot of the request table. */
 static uint32_t
-count_clients(const struct ui_data *data, struct client_count *clients)
+count_clients(const struct ui_data *data, struct client_tally *clients)
 {
 	struct lookup known = {0};
 	uint32_t count = 0, i;
@@ -100,7 +100,7 @@ count_clients(const struct ui_data *data, struct client_count *clients)
 
 /* A busy node publishes only some of its active requests. */
 static double
-count_unlisted(const struct ui_data *data, const struct client_count *clients,
+count_unlisted(const struct ui_data *data, const struct client_tally *clients,
     uint32_t count)
 {
 	double active = fmax(data->serving.total.waiting, 0);
@@ -115,7 +115,7 @@ count_unlisted(const struct ui_data *data, const struct client_count *clients,
 void
 clients_add_note(const struct ui_data *data, struct hurdles *notes)
 {
-	struct client_count *clients = calloc(
+	struct client_tally *clients = calloc(
 	    data->table[DROVER_TABLE_REQUEST].slots + 1, sizeof(*clients));
 	char text[HURDLE_BYTES] = "";
 	uint32_t count;

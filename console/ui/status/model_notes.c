@@ -22,7 +22,7 @@ static const char *const cpu_reasons[] = {
 const char *
 served_format_name(const char *name, char text[MODEL_NAME_BYTES])
 {
-	str_clip(text, MODEL_NAME_BYTES, name);
+	model_name_shorten(text, name);
 	if (str_has_suffix(text, ":latest"))
 		*strrchr(text, ':') = '\0';
 	return text;

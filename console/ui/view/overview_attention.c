@@ -232,7 +232,7 @@ overview_attention_text(const struct ui_data *data, const struct item *item,
 	const struct drover_fault_row *fault = get_row(data, item);
 	const struct drover_node_row *node = get_row(data, item);
 	const struct drover_plan_row *plan = get_row(data, item);
-	char line[STANDING_LINE_BYTES];
+	char line[STANDING_LINE_BYTES], symptom[FAULT_TEXT_BYTES];
 	struct quorum quorum;
 
 	switch (item->kind) {
@@ -256,7 +256,8 @@ overview_attention_text(const struct ui_data *data, const struct item *item,
 	case OVERVIEW_FAULT:
 		str_fmt(text, size, "%s%s%s %s: %s", fault->target,
 		    fault->device[0] != '\0' ? " " : "", fault->device,
-		    fault->class, fault->text);
+		    fault->class, fault_text_symptom(symptom, fault->text,
+		    fault->note_bytes));
 		if (fault->explanation[0] != '\0')
 			str_add(text, size, "; cause: %s", fault->explanation);
 		break;

@@ -72,7 +72,7 @@ static const struct {
 	[STATUS_MISSING] = {{"missing", GLYPH_BAD, ROLE_MAJOR}, 5},
 	[STATUS_ERRORS] = {{"errors", GLYPH_BAD, ROLE_MAJOR}, 5},
 	[STATUS_QUEUE] = {{"queue", GLYPH_BUSY, ROLE_WARNING}, 4},
-	[STATUS_EJECTED] = {{"ejected", GLYPH_AWAY, ROLE_WARNING}, 3},
+	[STATUS_EJECTED] = {{"avoided", GLYPH_AWAY, ROLE_WARNING}, 3},
 	[STATUS_PARTIAL] = {{"partial", GLYPH_WARNING, ROLE_WARNING}, 3},
 	[STATUS_ON_CPU] = {{"on CPU", GLYPH_WARNING, ROLE_WARNING}, 3},
 	[STATUS_UNUSED_DOWN] = {{"down", GLYPH_BAD, ROLE_WARNING}, 2},
@@ -105,7 +105,8 @@ classify_available(const struct model_summary *served)
 	if (served->waiting > 0)
 		return STATUS_QUEUE;
 	if (served->ejected > 0)
-		return STATUS_EJECTED;
+		return served->ejected < served->routes ? STATUS_PARTIAL :
+		    STATUS_EJECTED;
 	if (served->replicas[REPLICA_FAILING] > 0)
 		return STATUS_PARTIAL;
 	if (served->gpu.is_unwanted)

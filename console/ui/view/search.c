@@ -9,6 +9,9 @@
 #include "lib/util.h"
 #include "view/view.h"
 
+/* Drawing a long list is slow, so further pages match only by description. */
+#define PAGES_MOST	32
+
 /* Mark the lines that show the text.  Returns true if the page shows it. */
 static bool
 scan_page(const struct ui *ui, const struct ui_data *data, struct grid *grid,
@@ -56,11 +59,13 @@ find_match(struct ui *ui, const struct ui_data *data, int first,
 {
 	const struct ui_list *list = &ui->list[ui->screen];
 	char text[512];
+	int pages = 0;
 
 	for (int i = first; i < first + list->count; i++) {
 		int line = i % list->count;
 
-		if (i == first || line % MAX(list->page, 1) == 0)
+		if ((i == first || line % MAX(list->page, 1) == 0) &&
+		    pages++ < PAGES_MOST)
 			scan_page_of(ui, data, line, grid, matches);
 		views[ui->screen]->text(data, ui, &list->items[line], text,
 		    sizeof(text));

@@ -25,7 +25,7 @@ static const int widths[CAPACITY_CELLS] = { 10, 8, 8, 8, 11, 8, 18 };
 static const json_t *
 get_forecast(const struct ui *ui)
 {
-	return ui->replay.active ? NULL : ui->outlook.response;
+	return ui->replay.active ? NULL : ui->reports.capacity.response;
 }
 
 static const json_t *
@@ -308,7 +308,8 @@ capacity_draw(const struct ui_data *data, const struct ui *ui,
 		grid_wrapped(grid, y + 1, 3, ROLE_DIM, ui->replay.active ?
 		    "no forecast is available during replay; press . to return "
 		    "to live view" :
-		    ui->outlook.problem[0] != '\0' ? ui->outlook.problem :
+		    ui->reports.capacity.problem[0] != '\0' ?
+		    ui->reports.capacity.problem :
 		    "waiting for droverd ...");
 		return;
 	}
@@ -354,7 +355,7 @@ capacity_key(struct ui *ui, enum key key)
 {
 	if (key != KEY_ZOOM_IN && key != KEY_ZOOM_OUT)
 		return false;
-	outlook_step(&ui->outlook, key == KEY_ZOOM_OUT ? 1 : -1);
+	outlook_step(&ui->reports.capacity, key == KEY_ZOOM_OUT ? 1 : -1);
 	return true;
 }
 

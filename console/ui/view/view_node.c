@@ -113,7 +113,8 @@ unusual_label(const struct drover_fault_row *fault,
 static const json_t *
 get_risk(const struct ui *ui, const struct drover_node_row *node, int rank)
 {
-	const json_t *risks = json_object_get(ui->risks.response, "risks");
+	const json_t *risks = json_object_get(ui->reports.risks.response,
+	    "risks");
 
 	if (ui->replay.active)
 		return NULL;

@@ -15,6 +15,7 @@
 #include "view/view.h"
 
 #define DETAIL_ROWS	5
+#define SUMMARY_STEP	3
 
 /* Collect the summary above the table.  Returns its rows, which may be 0. */
 static int
@@ -22,6 +23,7 @@ summarize(const struct ui_data *data, const struct ui *ui,
     struct hurdles *notes)
 {
 	char delays[HURDLE_BYTES];
+	int rows;
 
 	notes->count = 0;
 	clients_add_note(data, notes);
@@ -29,8 +31,10 @@ summarize(const struct ui_data *data, const struct ui *ui,
 	bypass_add_notes(data, notes);
 	if (hurdles_sum_delays(data, NULL, delays))
 		hurdles_add(notes, ROLE_TEXT, GLYPH_INFO, "%s", delays);
-	return frame_body(ui) < 12 ? 0 : MIN(frame_body(ui) * 7 / 20,
-	    hurdle_rows_count(notes, ui->width));
+	/* Grow in steps, so that the table does not jump with every request. */
+	rows = (hurdle_rows_count(notes, ui->width) + SUMMARY_STEP - 1) /
+	    SUMMARY_STEP * SUMMARY_STEP;
+	return frame_body(ui) < 12 ? 0 : MIN(frame_body(ui) * 7 / 20, rows);
 }
 
 static int

@@ -12,7 +12,8 @@
 static const struct outlook_state *
 get_state(const struct ui *ui)
 {
-	return ui->screen == SCREEN_REPORT ? &ui->report : &ui->usage;
+	return ui->screen == SCREEN_REPORT ? &ui->reports.cluster :
+	    &ui->reports.usage;
 }
 
 static const char *
@@ -134,14 +135,14 @@ static bool
 usage_key(struct ui *ui, enum key key)
 {
 	struct outlook_state *state = ui->screen == SCREEN_REPORT ?
-	    &ui->report : &ui->usage;
+	    &ui->reports.cluster : &ui->reports.usage;
 
 	if (key == KEY_SHIFT_LEFT)
 		state->shift -= state->shift > 0 ? SHIFT_STEP : 0;
 	else if (key == KEY_SHIFT_RIGHT)
 		state->shift += overflows(ui) ? SHIFT_STEP : 0;
 	else if (key == KEY_GROUP)
-		outlook_regroup(&ui->usage);
+		outlook_regroup(&ui->reports.usage);
 	else if (key == KEY_ZOOM_IN || key == KEY_ZOOM_OUT)
 		outlook_step(state, key == KEY_ZOOM_OUT ? 1 : -1);
 	else

@@ -11,8 +11,7 @@ server_set ollama models=tiny,big size.big=40000 share=0.6
 start_node
 hold_gpu painter 0 18000
 request
-place=
-open_console 80 24 -s overview --glyphs ascii
+open_console 80 24 -d "$work/run" -s overview --glyphs ascii
 see 'backends 1/1 up'
 
 keys 9

@@ -379,7 +379,7 @@ to_graph_braille(struct stage *stage)
 static void
 to_capacity(struct stage *stage)
 {
-	outlook_answered(&stage->ui.outlook, NULL, OUTLOOK_ANSWER,
+	outlook_answered(&stage->ui.reports.capacity, NULL, OUTLOOK_ANSWER,
 	    strlen(OUTLOOK_ANSWER));
 	stage_type(stage, "Fj");
 }

@@ -412,6 +412,11 @@ small_figures_are_not_rounded_to_zero(void)
 
 	CU_ASSERT_STRING_EQUAL(graph_format(text, 0.004, UNIT_per_s), "0.004");
 	CU_ASSERT_STRING_EQUAL(graph_format(text, 0.02, UNIT_percent), "0.02%");
+	CU_ASSERT_STRING_EQUAL(graph_format(text, 3.0 / 54, UNIT_per_s),
+	    "0.056");
+	CU_ASSERT_STRING_EQUAL(graph_format(text, 0.149, UNIT_percent),
+	    "0.15%");
+	CU_ASSERT_STRING_EQUAL(graph_format(text, 2.46, UNIT_watts), "2.5W");
 	CU_ASSERT_STRING_EQUAL(graph_format(text, 0, UNIT_per_s), "0");
 	CU_ASSERT_STRING_EQUAL(graph_format(text, NAN, UNIT_ms), "-");
 }

@@ -23,14 +23,14 @@ open_stage(void)
 static void
 answer(const char *body)
 {
-	outlook_answered(&stage.ui.outlook, NULL, body, strlen(body));
+	outlook_answered(&stage.ui.reports.capacity, NULL, body, strlen(body));
 	stage_draw(&stage);
 }
 
 static void
 forecast_requested_once_per_time_range(void)
 {
-	struct outlook_state *outlook = &stage.ui.outlook;
+	struct outlook_state *outlook = &stage.ui.reports.capacity;
 	int ticks = 0;
 
 	open_stage();
@@ -339,16 +339,16 @@ usage_is_shown_and_regrouped(void)
 
 	open_stage();
 	stage_type(&stage, "U");
-	CU_ASSERT_TRUE(outlook_ask(&stage.ui.usage, target));
+	CU_ASSERT_TRUE(outlook_ask(&stage.ui.reports.usage, target));
 	CU_ASSERT_STRING_EQUAL(target, "/api/v1/usage?since=2592000s&by=key");
-	outlook_answered(&stage.ui.usage, NULL, body, strlen(body));
+	outlook_answered(&stage.ui.reports.usage, NULL, body, strlen(body));
 	stage_draw(&stage);
 	CU_ASSERT_TRUE(stage_shows(&stage, "bob      42"));
 	CU_ASSERT_TRUE(stage_shows(&stage, "PARTIAL  73"));
 	CU_ASSERT_TRUE(stage_shows(&stage, "incomplete: n2 is unreachable"));
-	CU_ASSERT_FALSE(outlook_ask(&stage.ui.usage, target));
+	CU_ASSERT_FALSE(outlook_ask(&stage.ui.reports.usage, target));
 	stage_type(&stage, "v+");
-	CU_ASSERT_TRUE(outlook_ask(&stage.ui.usage, target));
+	CU_ASSERT_TRUE(outlook_ask(&stage.ui.reports.usage, target));
 	CU_ASSERT_STRING_EQUAL(target, "/api/v1/usage?since=604800s&by=model");
 	stage_close(&stage);
 }
@@ -362,7 +362,7 @@ node_shows_its_failure_risks(void)
 	    "\"horizon_ms\":604800000,\"text\":\"failed twice in 9 days\"},"
 	    "{\"node\":\"n03\",\"device\":\"gpu1\",\"probability_ppm\":69000,"
 	    "\"horizon_ms\":604800000,\"text\":\"failed once in 2 days\"}]}";
-	struct outlook_state *risks = &stage.ui.risks;
+	struct outlook_state *risks = &stage.ui.reports.risks;
 
 	open_stage();
 	stage_type(&stage, ":node n03\r");

@@ -109,7 +109,7 @@ plan_visible_during_approval(void)
 		CU_ASSERT(stage_shows(&stage,
 		    "           1. restart n02/ollama"));
 		CU_ASSERT(stage_shows(&stage,
-		    "Undo       while it runs, R will resume sending requests"));
+		    "Undo       while it runs, R will resume"));
 		flow_answered(&stage.ui, &(struct flow_response){
 		    .number = stage.ui.flow.number, .body = WOULD_BE_DONE,
 		    .length = strlen(WOULD_BE_DONE) });

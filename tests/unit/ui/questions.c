@@ -228,9 +228,10 @@ report_covers_last_night(void)
 
 	open_cluster();
 	press("N");
-	CU_ASSERT_FATAL(outlook_ask(&stage.ui.report, target));
+	CU_ASSERT_FATAL(outlook_ask(&stage.ui.reports.cluster, target));
 	CU_ASSERT_STRING_EQUAL(target, "/api/v1/report?last=86400");
-	outlook_answered(&stage.ui.report, NULL, report, strlen(report));
+	outlook_answered(&stage.ui.reports.cluster, NULL, report,
+	    strlen(report));
 	stage_draw(&stage);
 	expect("8 of 8 requests served");
 	expect("F5 major node.down on n2");

@@ -197,7 +197,7 @@ rows_keep_order_after_cursor_move(void)
 
 	begin();
 	stage_type(&stage, "0j");
-	row = stage_row_of(&stage, "running");
+	row = stage_row_of(&stage, "running  ");
 	first = row_of(DROVER_TABLE_REQUEST, 2);
 	first->state = DROVER_REQUEST_STATE_DONE;
 	stage_draw(&stage);
@@ -487,7 +487,7 @@ tall_screen_counts_excess_bottlenecks(void)
 		model_add(&stage.data, DROVER_TABLE_ROUTE, &route);
 	note();
 	stage_type(&stage, "0");
-	CU_ASSERT(stage_shows(&stage, "and 8 more"));
+	CU_ASSERT(stage_shows(&stage, "and 9 more"));
 	stage_close(&stage);
 }
 
