@@ -12,6 +12,7 @@
 #include "list.h"
 #include "perform.h"
 #include "text.h"
+#include "text/usage.h"
 #include "traits.h"
 
 static double
@@ -120,7 +121,8 @@ print_plan(FILE *stream, const json_t *plan)
 
 	list_steps_to_be(stream, json_object_get(plan, "steps"));
 	if (action_text_get_plan_slots(plan, &slots))
-		fprintf(stream, "\nslots: %s\n",
+		fprintf(stream, "\nslots: %s\n(a server that does not report "
+		    "its slots counts as one)\n",
 		    action_text_plan_slots(&slots, text));
 }
 
@@ -144,6 +146,7 @@ report_moves(FILE *stream, const json_t *response)
 {
 	const json_t *preview = json_object_get(response, "preview");
 	const json_t *plan = json_object_get(response, "plan");
+	const json_t *fit = json_object_get(response, "fit");
 	const json_t *effect;
 	char line[EFFECT_BYTES];
 	size_t i;
@@ -151,6 +154,8 @@ report_moves(FILE *stream, const json_t *response)
 	if (json_is_object(plan))
 		print_plan(stream, plan);
 	list_impact(stream, response);
+	if (fit != NULL)
+		usage_paragraph(stream, 0, LIST_WORD(fit, "text"));
 	json_array_foreach(json_object_get(response, "effects"), i, effect)
 		fprintf(stream, "%s\n", effect_line(effect, line));
 	print_warnings(stream, json_object_get(response, "warnings"));

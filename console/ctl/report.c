@@ -73,6 +73,7 @@ print_simple_action(FILE *stream, const struct verb *verb, const char *name)
 		{ VERB_REJECT, "plan ", " rejected" },
 		{ VERB_ROLLBACK, "rollback of plan ", " requested" },
 		{ VERB_PLAN_RELEASE, "locks of plan ", " released" },
+		{ VERB_CANCEL, "request ", " is being cancelled" },
 		{ VERB_UNNOTE, "note ", " removed" },
 		{ VERB_CONFIG_UNSET, "",
 		    " now comes from each node's configuration file" },
@@ -264,7 +265,9 @@ report_done(FILE *stream, const struct ctl_options *options, const json_t *body,
 	if (index == 0 && options->call.verb->id == VERB_START)
 		fputs("; if it has just exited, retry when droverctl backends "
 		    "shows it as down", stream);
-	if (index > 0)
+	/* Scripts may read the log index, but it means nothing to people. */
+	if (index > 0 && (!list_is_terminal(stream) ||
+	    json_get_flag(response, "repeated")))
 		fprintf(stream, " (entry %" JSON_INTEGER_FORMAT "%s)", index,
 		    json_get_flag(response, "repeated") ?
 		    ", already applied by an earlier request" : "");

@@ -22,7 +22,7 @@ set(label_root avahi systemd-offer systemd-owners systemd-reload systemd-repair
 	systemd-intercept-failover systemd-remembered)
 set(label_nightly agents-real systemd-diagnosis systemd-intercept-clients
 	cluster-fifteen hang-nightly healing-soak repair-real
-	history-partition
+	history-partition screens-ledger
 	drill-real exhaustion incident-long mishap-soak
 	containers containers-real hosts-real hung-model-real models-pull
 	rollout-nightly rollout-real sleep-node sleep-real
@@ -33,7 +33,7 @@ set(label_nightly agents-real systemd-diagnosis systemd-intercept-clients
 	chaos-network downgraded-voter systemd-guide systemd-install
 	reproducible-build router-campaign router-size
 	systemd-offer-real systemd-upstream systemd-reload-plans
-	demo-change systemd-restore systemd-restore-user
+	demo-change demo-offgpu systemd-restore systemd-restore-user
 	tuning-affinity tuning-confined tuning-gain-real tuning-ollama
 	tuning-undone)
 

@@ -29,6 +29,7 @@ void	list_fault(FILE *stream, const json_t *response);
 void	list_faults(FILE *stream, const json_t *response);
 void	list_store(FILE *stream, const json_t *response);
 void	list_plans(FILE *stream, const json_t *response);
+void	list_report(FILE *stream, const json_t *response);
 void	list_cluster(FILE *stream, const json_t *response);
 /*
  * Print the tables of a preview. The caller adds the display texts "flight" and
@@ -78,6 +79,8 @@ const char *list_word(const json_t *object, const char *member,
 
 /* Print the response of /plans/:name. */
 void	list_plan(FILE *stream, const json_t *response);
+/* Print only what an operator needs in order to approve the plan. */
+void	list_plan_briefly(FILE *stream, const json_t *response);
 /* Print the guard that blocks a plan, if any. */
 void	list_plan_guard(FILE *stream, const json_t *plan);
 /* Print the strategies that were considered for a plan. */

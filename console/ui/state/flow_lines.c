@@ -260,17 +260,10 @@ add_steps(struct ui *ui, const json_t *steps, const char *label, bool undo)
 static void
 add_plan(struct ui *ui, const json_t *plan, const json_t *impact)
 {
-	struct action_plan_slots slots;
-	char text[ACTION_TEXT_BYTES];
-
 	if (json_is_object(impact))
 		flow_add(ui, json_array_size(json_object_get(impact,
 		    "models")) > 0 ? ROLE_WARNING : ROLE_TEXT, "impact", "%s",
 		    json_get_text(impact, "text"));
-	if (action_text_get_plan_slots(plan, &slots))
-		flow_add(ui, slots.during < slots.needed ? ROLE_WARNING :
-		    ROLE_TEXT, "slots", "%s",
-		    action_text_plan_slots(&slots, text));
 	add_steps(ui, json_object_get(plan, "steps"), "steps", false);
 	add_steps(ui, json_object_get(plan, "steps"), "rollback", true);
 }
@@ -291,6 +284,9 @@ flow_add_preview(struct ui *ui, const json_t *response)
 	/* Put the verdict first, since a small screen may cut off the rest. */
 	if (json_is_object(would))
 		add_verdict(ui, would);
+	if (json_is_object(json_object_get(response, "fit")))
+		flow_add(ui, ROLE_STRONG, "memory", "%s",
+		    json_get_text(json_object_get(response, "fit"), "text"));
 	if (json_array_size(ui->flow.action.rest) > 0)
 		flow_add(ui, ROLE_TEXT, "then", "%zu more, beginning with %s",
 		    json_array_size(ui->flow.action.rest),

@@ -36,7 +36,7 @@ struct overview_list {
 	int			 top;	/* first visible item */
 	int			 visible;	/* number of visible items */
 	int			 y;	/* row of the first visible item */
-	int			 lines;	/* rows per item */
+	int			 lines;	/* the most rows of an item */
 };
 
 /*
@@ -47,6 +47,9 @@ void	overview_attention_items(const struct ui_data *data,
 	    const struct ui *ui, struct ui_list *list);
 void	overview_attention_draw(const struct ui_data *data, const struct ui *ui,
 	    const struct overview_list *list, struct grid *grid);
+/* Return the rows of an item.  Only a problem can have several. */
+int	overview_item_rows(const struct ui_data *data,
+	    const struct overview_list *list, const struct item *item);
 /* Describe a problem in one line. */
 void	overview_attention_text(const struct ui_data *data,
 	    const struct item *item, char *text, size_t size);
@@ -86,8 +89,20 @@ void	overview_gpus_items(const struct ui_data *data, int many,
 void	overview_gpus_draw(const struct ui_data *data,
 	    const struct overview_list *list, struct grid *grid);
 
-/* Draw the charts side by side in an area. */
-void	overview_charts_draw(const struct ui_data *data, struct panel area,
+/* Return true if there are requests or recent events to show. */
+bool	overview_has_activity(const struct ui_data *data);
+/* Draw the latest requests for a model or, with NULL, for all models. */
+void	overview_requests_draw(const struct ui_data *data,
+	    const struct model_summary *served, struct panel panel,
+	    struct grid *grid);
+void	overview_activity_draw(const struct ui_data *data, struct panel area,
+	    struct grid *grid);
+
+/*
+ * Draw the charts that are not flat side by side, and return their number.
+ * With a NULL grid, only count them.
+ */
+int	overview_charts_draw(const struct ui_data *data, struct panel area,
 	    struct grid *grid);
 
 #endif

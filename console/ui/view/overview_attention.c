@@ -41,6 +41,33 @@ get_row(const struct ui_data *data, const struct item *item)
 	}
 }
 
+/* The fault of an outage names a model, or else the backend that has it. */
+static bool
+is_outage_of(const struct ui_data *data, const struct drover_fault_row *fault,
+    const struct model_summary *served)
+{
+	const struct drover_model_row *replica = served_broken(served, data);
+
+	if (!traits_class_has(fault->class, CLASS_OUTAGE))
+		return false;
+	if (fault->device[0] != '\0')
+		return serving_find(&data->serving, fault->device) == served;
+	return replica != NULL && served_is_unavailable(served) &&
+	    strcmp(fault->node, replica->node) == 0;
+}
+
+/* A model's entry replaces its fault, so it must show the same severity. */
+static unsigned int
+get_outage_severity(const struct ui_data *data,
+    const struct model_summary *served)
+{
+	ROW_EACH(fault, data, fault)
+		if (fault_is_confirmed(fault) &&
+		    is_outage_of(data, fault, served))
+			return fault->severity;
+	return served_severity(served);
+}
+
 static unsigned int
 get_severity(const struct ui_data *data, const struct item *item)
 {
@@ -52,7 +79,7 @@ get_severity(const struct ui_data *data, const struct item *item)
 	case OVERVIEW_QUORUM:
 		return ALARM_SEVERITY(NO_QUORUM);
 	case OVERVIEW_OUTAGE:
-		return served_severity(row);
+		return get_outage_severity(data, row);
 	case OVERVIEW_GROUP:
 		return overview_group_severity(data, item);
 	case OVERVIEW_MEMBER:
@@ -205,7 +232,7 @@ overview_attention_text(const struct ui_data *data, const struct item *item,
 	const struct drover_fault_row *fault = get_row(data, item);
 	const struct drover_node_row *node = get_row(data, item);
 	const struct drover_plan_row *plan = get_row(data, item);
-	char line[STANDING_LINE_BYTES];
+	char line[STANDING_LINE_BYTES], symptom[FAULT_TEXT_BYTES];
 	struct quorum quorum;
 
 	switch (item->kind) {
@@ -229,7 +256,10 @@ overview_attention_text(const struct ui_data *data, const struct item *item,
 	case OVERVIEW_FAULT:
 		str_fmt(text, size, "%s%s%s %s: %s", fault->target,
 		    fault->device[0] != '\0' ? " " : "", fault->device,
-		    fault->class, FAULT_SUMMARY(fault));
+		    fault->class, fault_text_symptom(symptom, fault->text,
+		    fault->note_bytes));
+		if (fault->explanation[0] != '\0')
+			str_add(text, size, "; cause: %s", fault->explanation);
 		break;
 	case OVERVIEW_NODE:
 		node_health_line(node, data->now_ns, line);
@@ -456,6 +486,21 @@ choose_key(const struct ui_data *data, const struct ui *ui,
 	return about->page[0] != '\0' ? KEY_MANUAL : KEY_ENTER;
 }
 
+int
+overview_item_rows(const struct ui_data *data, const struct overview_list *list,
+    const struct item *item)
+{
+	char problem[FAULT_SUMMARY_BYTES];
+	int rows;
+
+	if (list->lines == 1)
+		return 1;
+	overview_attention_text(data, item, problem, sizeof(problem));
+	rows = 1 + grid_count_rows(problem, list->panel.width - 4 -
+	    SEVERITY_WIDTH - (item->kind == OVERVIEW_GROUP ? 2 : 0));
+	return MIN(rows, list->lines);
+}
+
 static void
 draw_entry(const struct ui_data *data, const struct ui *ui,
     const struct overview_list *list, const struct item *item,
@@ -464,7 +509,8 @@ draw_entry(const struct ui_data *data, const struct ui *ui,
 	char problem[FAULT_SUMMARY_BYTES];
 	char impact[TEXT_BYTES], action[TEXT_BYTES];
 	struct sign sign = sign_severity(get_severity(data, item));
-	int end = list->panel.width - 2, last = y + list->lines - 1;
+	int end = list->panel.width - 2;
+	int last = y + overview_item_rows(data, list, item) - 1;
 	int x = 2 + SEVERITY_WIDTH, width, key_x;
 	struct selection about = {.page = ""};
 	const char *key;
@@ -489,10 +535,13 @@ draw_entry(const struct ui_data *data, const struct ui *ui,
 	    item == list_here(&ui->list[SCREEN_OVERVIEW]) ? ROLE_KEY : ROLE_DIM,
 	    key);
 	grid_text(grid, last, end - width, width, ROLE_TEXT, action);
-	width = grid_text(grid, y, x, (last > y ? end : key_x - 2) - x,
-	    item->kind == OVERVIEW_MEMBER ? ROLE_TEXT : ROLE_STRONG, problem);
-	if (last == y)
-		x += width + 2;
+	if (last > y)
+		grid_paragraph(grid, y, x, last - y, end - x,
+		    last > y + 2 ? ROLE_TEXT : ROLE_STRONG, problem);
+	else
+		x += 2 + grid_text(grid, y, x, key_x - 2 - x,
+		    item->kind == OVERVIEW_MEMBER ? ROLE_TEXT : ROLE_STRONG,
+		    problem);
 	if (key_x - 2 - x >= IMPACT_WIDTH_MIN)
 		grid_text(grid, last, x, key_x - 2 - x, ROLE_TEXT, impact);
 }
@@ -502,7 +551,7 @@ overview_attention_draw(const struct ui_data *data, const struct ui *ui,
     const struct overview_list *list, struct grid *grid)
 {
 	enum role role = list->count == 0 ? ROLE_RULE : ROLE_NOTICE;
-	int i;
+	int i, y = list->y;
 
 	for (i = 0; i < list->count; i++)
 		if (get_severity(data, &list->items[i]) >=
@@ -514,7 +563,8 @@ overview_attention_draw(const struct ui_data *data, const struct ui *ui,
 		    "no matches; Esc clears the filter" :
 		    quorum_none(data, "nothing"), GLYPH_GOOD, ROLE_GOOD}, grid,
 		    list->y, 2, list->panel.width - 4);
-	for (i = 0; i < list->visible; i++)
-		draw_entry(data, ui, list, &list->items[list->top + i], grid,
-		    list->y + i * list->lines);
+	for (i = list->top; i < list->top + list->visible; i++) {
+		draw_entry(data, ui, list, &list->items[i], grid, y);
+		y += overview_item_rows(data, list, &list->items[i]);
+	}
 }

@@ -1,12 +1,22 @@
 #include <math.h>
-#include <stdio.h>
+#include <string.h>
 
 #include "lib/str.h"
 #include "lib/util.h"
 #include "state/ui.h"
+#include "status/status.h"
 #include "view/table_view.h"
 
 #define FIRST		1e15	/* larger than any age in ms */
+
+const struct drover_request_row *
+request_find(const struct ui_data *data, const char *id)
+{
+	ROW_EACH_WITH_DOWN(row, data, request)
+		if (strcmp(row->id, id) == 0)
+			return row;
+	return NULL;
+}
 
 bool
 request_is_over(const struct drover_request_row *row)
@@ -21,15 +31,6 @@ request_age(const struct drover_request_row *row, int64_t now_ns)
 	double age = (double)(now_ns - row->started) / (double)NS_PER_MS;
 
 	return age > 0 ? age : 0;
-}
-
-double
-request_speed(const struct drover_request_row *row)
-{
-	double generating = row->duration - row->ttft;
-
-	return row->tokens > 1 && generating > 0 ?
-	    1000 * (row->tokens - 1) / generating : NAN;
 }
 
 const char *
@@ -74,7 +75,8 @@ fill_cell(const struct ui_data *data, const void *of, int column,
 		cell->order = age;
 		break;
 	case REQUEST_MODEL:
-		cell->text = row->model;
+		served_format_name(row->model, cell->made);
+		cell->is_path = true;
 		break;
 	case REQUEST_STATUS:
 		cell_value(cell, row->status == 0 ? NAN : (double)row->status,

@@ -69,6 +69,22 @@ event_node(const struct drover_event *event)
 	    event->node;
 }
 
+void
+event_describe(const struct drover_event *event, char *text, size_t size)
+{
+	if (is_healing(event))
+		str_fmt(text, size, "%s %s", event->object, event->text);
+	else if (whole_node(event) != NULL)
+		str_fmt(text, size, "%s %s: %s", whole_node(event), event->kind,
+		    event->text);
+	else
+		str_fmt(text, size, "%s on %s: %s", event->object, event->node,
+		    event->text);
+	/* A text that fills its field was truncated by the daemon. */
+	if (strlen(event->text) == sizeof(event->text) - 1)
+		str_add(text, size, " ...");
+}
+
 /* On a wide screen, the node and the object are padded to form columns. */
 #define ALIGNED_FROM	120
 #define NODE_WIDTH	12

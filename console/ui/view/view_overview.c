@@ -10,22 +10,25 @@
 #include "lib/str.h"
 #include "lib/util.h"
 #include "state/ui.h"
+#include "status/status.h"
 #include "text.h"
 #include "view/overview.h"
 #include "view/table_view.h"
 #include "view/view.h"
 
 #define NARROW		72	/* below this width, only two panels fit */
-#define ONE_LINE_WIDTH	160	/* a problem and its impact fit on one line */
 #define LISTS_LEAST	6	/* height of the model and GPU panels */
-#define EVENTS_LEAST	5
+#define ACTIVITY_LEAST	4
+#define CHARTS_LEAST	4
 
 enum { ATTENTION, MODELS, GPUS, LISTS };
 
 struct layout {
 	struct panel		charts;
 	struct overview_list	lists[LISTS];
-	struct panel		events;
+	struct panel		activity;
+	struct hurdles		notes;		/* about direct clients */
+	int			note_rows;
 };
 
 /* Return the number of GPUs above which a heat map is shown. */
@@ -35,19 +38,46 @@ many_gpus(const struct ui *ui)
 	return MAX(16, frame_body(ui) / 2);
 }
 
+/* Count the items that fit in so many rows, going up or down from "first". */
+static int
+count_fitting(const struct ui_data *data, const struct overview_list *list,
+    int first, int step, int rows)
+{
+	int count = 0;
+
+	for (int i = first; i >= 0 && i < list->count; i += step, count++) {
+		rows -= overview_item_rows(data, list, &list->items[i]);
+		if (rows < 0)
+			break;
+	}
+	return count;
+}
+
 /* Scroll a panel so that the cursor is visible. */
 static void
-place_list(struct overview_list *list, struct panel panel, int headings,
-    const struct item *cursor)
+place_list(const struct ui_data *data, struct overview_list *list,
+    struct panel panel, int headings, const struct item *cursor)
 {
-	int rows = MAX(panel.height - 2 - headings, 0) / list->lines;
+	int rows = MAX(panel.height - 2 - headings, 0), at;
 
 	list->panel = panel;
 	list->y = panel.y + 1 + headings;
-	list->visible = MIN(list->count, rows);
-	if (cursor != NULL && rows > 0 && cursor >= list->items + rows &&
-	    cursor < list->items + list->count)
-		list->top = (int)(cursor - list->items) - rows + 1;
+	if (cursor != NULL && rows > 0 && list->count > 0 &&
+	    cursor >= list->items && cursor < list->items + list->count) {
+		at = (int)(cursor - list->items);
+		list->top = at + 1 - count_fitting(data, list, at, -1, rows);
+	}
+	list->visible = count_fitting(data, list, list->top, 1, rows);
+}
+
+/* Return the item of a panel that covers a row of the screen, or NULL. */
+static const struct item *
+find_item(const struct ui_data *data, const struct overview_list *list, int y)
+{
+	int above = count_fitting(data, list, list->top, 1, y - list->y);
+
+	return y >= list->y && above < list->visible ?
+	    &list->items[list->top + above] : NULL;
 }
 
 static void
@@ -75,51 +105,75 @@ has_open_group(const struct overview_list *list)
 	return false;
 }
 
+/* Set the rows of each problem, and return the height of their panel. */
+static int
+size_attention(const struct ui_data *data, const struct ui *ui, int body,
+    struct overview_list *list)
+{
+	int max = MAX(2, body * 2 / 5), rows = 0, count;
+
+	list->panel.width = ui->width;
+	/* The members of an open group take the space of the charts. */
+	if (has_open_group(list))
+		max = MAX(max, body - LISTS_LEAST - 2);
+	else if (body >= 12)
+		list->lines = max;
+	count = count_fitting(data, list, 0, 1, max);
+	for (int i = 0; i < count; i++)
+		rows += overview_item_rows(data, list, &list->items[i]);
+	/* The panel must hold any entry that the cursor scrolls into it. */
+	if (count < list->count)
+		rows = MAX(rows, max * 3 / 4);
+	rows = MAX(rows, 1);
+	list->lines = MIN(list->lines, rows);
+	return MIN(body, 2 + rows);
+}
+
 /*
- * Problems get their space first.  The charts then take what the lists do not
- * need, and events fill the rest.
+ * Problems get their space first.  The charts then take a part of what the
+ * lists do not need, and the latest requests and events fill the rest.
  */
 static struct layout
-compute_layout(const struct ui *ui)
+compute_layout(const struct ui_data *data, const struct ui *ui)
 {
 	const struct item *cursor = list_here(&ui->list[SCREEN_OVERVIEW]);
 	struct layout layout = {0};
 	struct overview_list *lists = layout.lists;
 	int body = frame_body(ui), y = frame_top(ui), width = ui->width;
-	int max = MAX(2, body / 3), attention, charts = 0, lower, heat = 0;
+	int attention, charts = 0, lower, heat = 0;
 	int split = width < NARROW ? width : width * (width < 100 ? 23 : 21) /
 	    40;
 
 	split_items(&ui->list[SCREEN_OVERVIEW], lists);
-	/* The members of an open group take the space of the charts. */
-	if (has_open_group(&lists[ATTENTION]))
-		max = MAX(max, body - LISTS_LEAST - 2);
-	else if (width < ONE_LINE_WIDTH && body >= 12)
-		lists[ATTENTION].lines = 2;
-	attention = MIN(body, 2 + MAX(1, lists[ATTENTION].lines *
-	    MIN(lists[ATTENTION].count, max / lists[ATTENTION].lines)));
-	lower = MAX(LISTS_LEAST, 3 + MAX(lists[MODELS].count,
-	    lists[GPUS].count));
+	if (body >= 12)
+		bypass_add_notes(data, &layout.notes);
+	layout.note_rows = MIN(hurdle_rows_count(&layout.notes, width),
+	    body / 4);
+	y += layout.note_rows;
+	body -= layout.note_rows;
+	attention = size_attention(data, ui, body, &lists[ATTENTION]);
+	lower = 3 + MAX(1, MAX(lists[MODELS].count, lists[GPUS].count));
 	if (!ui->streamed && width >= NARROW &&
-	    body - attention >= LISTS_LEAST + 3)
-		charts = MIN(body * 9 / 20, MAX(body / 5 + 1,
-		    body - attention - lower));
-	charts = MAX(0, MIN(charts, body - attention - LISTS_LEAST));
-	if (body - attention - charts - lower < EVENTS_LEAST)
+	    body - attention >= LISTS_LEAST + CHARTS_LEAST &&
+	    overview_charts_draw(data, layout.charts, NULL) > 0)
+		charts = MAX(MAX(CHARTS_LEAST, body / 5),
+		    MIN(body / 3, body - attention - lower));
+	if (body - attention - charts - lower < ACTIVITY_LEAST ||
+	    !overview_has_activity(data))
 		lower = body - attention - charts;
 	if (lists[GPUS].count > many_gpus(ui) && split < width)
 		heat = MIN((lists[GPUS].count - 1) / (width - split - 4) + 1,
 		    MAX(lower - 3, 0) / 2);
 	layout.charts = (struct panel){y, 0, charts, width};
 	y += charts;
-	place_list(&lists[ATTENTION], (struct panel){y, 0, attention, width}, 0,
-	    cursor);
+	place_list(data, &lists[ATTENTION],
+	    (struct panel){y, 0, attention, width}, 0, cursor);
 	y += attention;
-	place_list(&lists[MODELS], (struct panel){y, 0, lower, split}, 1,
+	place_list(data, &lists[MODELS], (struct panel){y, 0, lower, split}, 1,
 	    cursor);
-	place_list(&lists[GPUS], (struct panel){y, split, split < width ?
+	place_list(data, &lists[GPUS], (struct panel){y, split, split < width ?
 	    lower : 0, width - split}, 1 + heat, cursor);
-	layout.events = (struct panel){y + lower, 0,
+	layout.activity = (struct panel){y + lower, 0,
 	    body - charts - attention - lower, width};
 	return layout;
 }
@@ -187,36 +241,15 @@ overview_items(const struct ui_data *data, const struct ui *ui,
 	finish_panel(data, ui, list, first);
 }
 
+/* Draw the cursor and the number of hidden rows. */
 static void
-draw_events(const struct ui_data *data, struct panel panel, struct grid *grid)
-{
-	struct grid inside = {.mode = grid->mode};
-	int y;
-
-	panel_frame(grid, panel, ROLE_RULE, "Recent events");
-	/* event_line() fills the width of its grid, so give it a narrow one. */
-	if (grid_resize(&inside, panel.width - 4, 1) != 0)
-		return;
-	for (y = 0; y < panel.height - 2 &&
-	    data_event(data, (uint64_t)y) != NULL; y++) {
-		grid_clear(&inside);
-		event_line(data, data_event(data, (uint64_t)y), &inside, 0,
-		    0, false);
-		memcpy(&grid->cells[(panel.y + 1 + y) * grid->width + 2],
-		    inside.cells, (size_t)inside.width * sizeof(*inside.cells));
-	}
-	grid_release(&inside);
-}
-
-/* Draw the cursor, the search matches and the number of hidden rows. */
-static void
-decorate_list(const struct ui *ui, const struct overview_list *list,
-    struct grid *grid)
+decorate_list(const struct ui_data *data, const struct ui *ui,
+    const struct overview_list *list, struct grid *grid)
 {
 	const struct item *here = list_here(&ui->list[SCREEN_OVERVIEW]);
 	struct panel panel = list->panel;
 	char text[48];
-	int i, x;
+	int x;
 
 	if (list->visible < list->count) {
 		str_fmt(text, sizeof(text), "%d-%d of %d", list->top + 1,
@@ -225,17 +258,16 @@ decorate_list(const struct ui *ui, const struct overview_list *list,
 		panel_label(grid, panel, panel.y, panel.x + panel.width - 3 - x,
 		    ROLE_TEXT, text);
 	}
-	for (i = 0; i < list->visible * list->lines; i++) {
-		grid_find(grid, list->y + i, ui->search, ROLE_FOUND);
-		if (ui->plain ||
-		    &list->items[list->top + i / list->lines] != here)
+	if (ui->plain || here == NULL)
+		return;
+	for (int y = list->y; y < panel.y + panel.height - 1; y++) {
+		if (find_item(data, list, y) != here)
 			continue;
-		if (i % list->lines == 0)
-			grid_glyph(grid, list->y + i, panel.x + 1, ROLE_KEY,
+		if (find_item(data, list, y - 1) != here)
+			grid_glyph(grid, y, panel.x + 1, ROLE_KEY,
 			    GLYPH_CURSOR);
 		for (x = panel.x + 1; x < panel.x + panel.width - 1; x++)
-			grid->cells[(list->y + i) * grid->width + x].selected =
-			    true;
+			grid->cells[y * grid->width + x].selected = true;
 	}
 }
 
@@ -243,9 +275,10 @@ static void
 overview_draw(const struct ui_data *data, const struct ui *ui,
     struct grid *grid)
 {
-	struct layout layout = compute_layout(ui);
+	struct layout layout = compute_layout(data, ui);
 	int i;
 
+	hurdle_rows_draw(&layout.notes, grid, frame_top(ui), layout.note_rows);
 	if (layout.charts.height > 2)
 		overview_charts_draw(data, layout.charts, grid);
 	overview_attention_draw(data, ui, &layout.lists[ATTENTION], grid);
@@ -253,25 +286,24 @@ overview_draw(const struct ui_data *data, const struct ui *ui,
 		overview_models_draw(data, &layout.lists[MODELS], grid);
 	if (frame_body(ui) >= 8 && ui->width >= NARROW)
 		overview_gpus_draw(data, &layout.lists[GPUS], grid);
-	if (layout.events.height > 2)
-		draw_events(data, layout.events, grid);
+	if (layout.activity.height > 0)
+		overview_activity_draw(data, layout.activity, grid);
 	for (i = 0; i < LISTS; i++)
-		decorate_list(ui, &layout.lists[i], grid);
+		decorate_list(data, ui, &layout.lists[i], grid);
 }
 
 static int
-overview_item_at(const struct ui *ui, int y, int x)
+overview_item_at(const struct ui_data *data, const struct ui *ui, int y, int x)
 {
-	struct layout layout = compute_layout(ui);
+	struct layout layout = compute_layout(data, ui);
 	const struct overview_list *list;
+	const struct item *item;
 
 	for (list = layout.lists; list < layout.lists + LISTS; list++)
-		if (x >= list->panel.x && x < list->panel.x +
-		    list->panel.width && y >= list->y &&
-		    y < list->y + list->visible * list->lines)
-			return (int)(list->items -
-			    ui->list[SCREEN_OVERVIEW].items) + list->top +
-			    (y - list->y) / list->lines;
+		if (x >= list->panel.x &&
+		    x < list->panel.x + list->panel.width &&
+		    (item = find_item(data, list, y)) != NULL)
+			return (int)(item - ui->list[SCREEN_OVERVIEW].items);
 	return -1;
 }
 

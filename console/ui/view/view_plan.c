@@ -25,12 +25,12 @@ enum line {
 	LINE_REASON,		/* index is the offset in the reason */
 	LINE_STATE,
 	LINE_RISK,
-	LINE_SERVICE,
+	LINE_TIMES,
 	LINE_USERS,
 	LINE_MODELS,
-	LINE_IMPACT,
 	LINE_GUARD,		/* index is that of guard_phrase() */
 	LINE_FAULT,
+	LINE_CAUSE,		/* index is the offset in the summary */
 	LINE_RESULT,		/* index is slot * RESULT_BYTES + offset */
 	LINE_STEPS,		/* from here on, pairs of title and row */
 	LINE_STEP,
@@ -87,13 +87,14 @@ add_acts(const struct ui_data *data, const struct drover_plan_row *plan,
 	    sizeof(*list->items), compare_records, (void *)data);
 }
 
+/* Add a line for each row of a wrapped text. */
 static void
-add_reason(const struct drover_plan_row *plan, int width, struct ui_list *list)
+add_wrapped(enum line line, const char *text, int width, struct ui_list *list)
 {
-	const char *at = plan->reason;
+	const char *at = text;
 
 	do {
-		add_line(list, LINE_REASON, (uint32_t)(at - plan->reason));
+		add_line(list, line, (uint32_t)(at - text));
 		if (*at != '\0')
 			at += MAX(1, grid_fit(at, width - REASON_INDENT,
 			    false));
@@ -132,22 +133,23 @@ plan_items(const struct ui_data *data, const struct ui *ui,
 
 	if (plan == NULL)
 		return;
-	add_reason(plan, ui->width, list);
+	add_wrapped(LINE_REASON, plan->reason, ui->width, list);
 	add_line(list, LINE_STATE, 0);
 	add_line(list, LINE_RISK, 0);
-	add_line(list, LINE_SERVICE, 0);
+	add_line(list, LINE_TIMES, 0);
 	count = plan_steps(data, plan, steps);
 	if (plan_goes_on(plan) && plan_cuts(data, steps, count, text))
 		add_line(list, LINE_USERS, 0);
 	if (plan->impact[0] != '\0')
 		add_line(list, LINE_MODELS, 0);
-	if (plan->slots_before >= 0)
-		add_line(list, LINE_IMPACT, 0);
 	if (plan->guards_pass)
 		add_line(list, LINE_GUARD, 0);
 	for (i = 0; plan_row_get_guard(plan, (size_t)i, &guard); i++)
 		add_line(list, LINE_GUARD, (uint32_t)i);
 	add_line(list, LINE_FAULT, 0);
+	if (plan_fault(data, plan) != NULL)
+		add_wrapped(LINE_CAUSE, FAULT_SUMMARY(plan_fault(data, plan)),
+		    ui->width, list);
 	add_line(list, LINE_STEPS, 0);
 	for (i = 0; i < count; i++)
 		add_step(data, steps[i], ui->width, list);
@@ -216,12 +218,10 @@ draw_state(const struct ui_data *data, const struct drover_plan_row *plan,
 }
 
 static void
-draw_service(const struct drover_plan_row *plan, struct grid *grid, int y)
+draw_times(const struct drover_plan_row *plan, struct grid *grid, int y)
 {
-	int x = 2 + grid_print(grid, y, 2, ROLE_TEXT, "costs %lld "
-	    "slot-second%s (slots x time), may save %lld",
-	    (long long)plan->cost, plan->cost == 1 ? "" : "s",
-	    (long long)plan->gain);
+	int x = 2 + grid_print(grid, y, 2, ROLE_DIM, "proposed %s",
+	    FORMAT_CLOCK(plan->proposed));
 
 	if (plan->started == 0)
 		return;
@@ -246,9 +246,8 @@ draw_fault(const struct ui_data *data, const struct drover_plan_row *plan,
 	x += grid_rest(grid, y, x, ROLE_NAME, plan->target);
 	if (fault == NULL)
 		return;
-	x += grid_print(grid, y, x, ROLE_TEXT, ", %s: %s",
-	    sign_of(SIGN_FAULT_STATE, fault->state).word,
-	    FAULT_SUMMARY(fault));
+	x += grid_print(grid, y, x, ROLE_TEXT, ", %s",
+	    sign_of(SIGN_FAULT_STATE, fault->state).word);
 	if (fault->page[0] != '\0')
 		grid_print(grid, y, x + 2, ROLE_LINK, "%s(7)", fault->page);
 }
@@ -293,10 +292,9 @@ draw_arm(const struct drover_plan_row *plan,
 	grid_text(grid, y, 4, 20, chosen ? ROLE_STRONG : ROLE_TEXT,
 	    arm->strategy);
 	grid_print(grid, y, 25, ROLE_TEXT, "tried %3lld  helped %3lld  "
-	    "worse %2lld  %3.0f..%3.0f%%  %4lld slot-s",
+	    "worse %2lld  %3.0f..%3.0f%% success",
 	    (long long)arm->tried, (long long)arm->helped,
-	    (long long)arm->worse, arm->low, arm->high,
-	    (long long)arm->cost);
+	    (long long)arm->worse, arm->low, arm->high);
 }
 
 static void
@@ -312,18 +310,6 @@ draw_risk(const struct drover_plan_row *plan, struct grid *grid, int y)
 		x += grid_print(grid, y, x, ROLE_DIM, " = %s", factors);
 	grid_print(grid, y, x, ROLE_TEXT, "  %s  policy %s",
 	    mode_help(plan->mode), plan->policy);
-}
-
-/* Draw the ready slots before and during the plan, and the number needed. */
-static void
-draw_impact(const struct drover_plan_row *plan, struct grid *grid, int y)
-{
-	bool short_of = plan->slots_while < plan->slots_needed;
-
-	grid_print(grid, y, 2, short_of ? ROLE_NOTICE : ROLE_TEXT,
-	    "slots ready: %lld before, %lld during the plan; %lld needed",
-	    (long long)plan->slots_before, (long long)plan->slots_while,
-	    (long long)plan->slots_needed);
 }
 
 static void
@@ -347,7 +333,7 @@ draw_guard(const struct drover_plan_row *plan, size_t i, struct grid *grid,
 	if (guard_phrase(plan, i, text))
 		grid_print(grid, y, 2, ROLE_NOTICE, "blocked now: %s", text);
 	else
-		grid_print(grid, y, 2, ROLE_TEXT, "guards: all pass");
+		grid_print(grid, y, 2, ROLE_TEXT, "all safety checks pass");
 }
 
 static void
@@ -377,15 +363,12 @@ draw_line(const struct ui_data *data, const struct drover_plan_row *plan,
 	case LINE_RISK:
 		draw_risk(plan, grid, y);
 		break;
-	case LINE_SERVICE:
-		draw_service(plan, grid, y);
+	case LINE_TIMES:
+		draw_times(plan, grid, y);
 		break;
 	case LINE_MODELS:
 		grid_print(grid, y, 2, plan->has_impact ? ROLE_NOTICE :
 		    ROLE_TEXT, "impact: %s", plan->impact);
-		break;
-	case LINE_IMPACT:
-		draw_impact(plan, grid, y);
 		break;
 	case LINE_USERS:
 		draw_users(data, plan, grid, y);
@@ -395,6 +378,10 @@ draw_line(const struct ui_data *data, const struct drover_plan_row *plan,
 		break;
 	case LINE_FAULT:
 		draw_fault(data, plan, grid, y);
+		break;
+	case LINE_CAUSE:
+		draw_reason(FAULT_SUMMARY(plan_fault(data, plan)) + item->index,
+		    grid, y);
 		break;
 	case LINE_STEPS:
 		grid_rule(grid, y, "steps");

@@ -24,6 +24,7 @@
 #include "core/sample/direct_use.h"
 #include "core/sample/doubt.h"
 #include "core/sample/router_reader.h"
+#include "core/sample/throughput.h"
 #include "detect/health/exit_history.h"
 #include "detect/health/hang.h"
 #include "detect/health/speed.h"
@@ -305,6 +306,7 @@ struct backend_entry {
 	/* Sum of the engines' pids, to detect changes. */
 	int64_t				 engines;
 	struct traffic			 traffic;
+	struct throughput_meter		 throughput;
 	struct traffic_demand	 demand;
 	struct direct_use		 direct;
 	struct backend_sleep		 sleep;
