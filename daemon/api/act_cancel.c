@@ -40,8 +40,8 @@ check_row(void *context, uint32_t slot, uint32_t generation,
 	if (matches && is_active) {
 		search->is_on_several |= search->is_active &&
 		    strcmp(search->node, node) != 0;
-		search->is_active = true;
-		str_clip(search->node, sizeof(search->node), node);
+		search->is_active |=
+		    str_copy(search->node, sizeof(search->node), node) == 0;
 	}
 	json_decref(row);
 }

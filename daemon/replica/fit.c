@@ -209,7 +209,10 @@ judge_memory(struct model_fit *fit, const struct fit_facts *facts,
 		ADD_TEXT(fit, "%s%s", i == 0 ? "" :
 		    i + 1 < fit->evicted_count ? ", " : " and ",
 		    fit->evicted[i]->name);
-	if (fit->evicted_count == 0)
+	if (fit->evicted_count == 0 && query->evicts && facts->loaded > 0)
+		ADD_TEXT(fit, "nothing, unless OLLAMA_MAX_LOADED_MODELS is %zu",
+		    facts->loaded);
+	else if (fit->evicted_count == 0)
 		ADD_TEXT(fit, "nothing");
 	else if (fit->needed <= fit->free)
 		ADD_TEXT(fit, ", because the server keeps at most %zu models "

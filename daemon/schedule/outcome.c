@@ -186,6 +186,22 @@ outcome_record(struct schedule *schedule, struct ticket *ticket,
 	}
 }
 
+/* Return whether an attempt failed, unless its request may be the cause. */
+static bool
+is_route_error(const struct ticket *ticket, enum ticket_outcome outcome)
+{
+	const struct ticket_report *report = &ticket->report;
+	const struct sched_route *route = ticket->route;
+	const struct blame *blame = route->blame;
+
+	if (outcome == TICKET_UNREACHED || outcome == TICKET_FAILED)
+		return true;
+	if (report->error == NULL || outcome == TICKET_CROWDED)
+		return false;
+	return report->error->kind == TICKET_ERROR_LOAD || (blame != NULL &&
+	    blame_knows(blame, report->shape, ticket->prompt_tokens));
+}
+
 void
 outcome_measure(const struct ticket *ticket, enum ticket_outcome outcome,
     unsigned int tokens, int64_t now_ms)
@@ -195,9 +211,7 @@ outcome_measure(const struct ticket *ticket, enum ticket_outcome outcome,
 	const struct ticket_report *report = &ticket->report;
 	float ms = report->generation_ms;
 
-	evidence->errors += report->error != NULL ||
-	    outcome == TICKET_UNREACHED || outcome == TICKET_FAILED ||
-	    outcome == TICKET_CROWDED;
+	evidence->errors += is_route_error(ticket, outcome);
 	if ((outcome != TICKET_DONE && outcome != TICKET_LEFT) ||
 	    tokens < SPEED_TOKENS_MIN || report->client_paused)
 		return;

@@ -119,7 +119,10 @@ class Schema:
     def check_rules(self):
         for rule in RULES:
             for field in rule.fields if rule.subject in self.tables else ():
-                if not fnmatch.filter(self.tables[rule.subject], field):
+                columns = [*self.tables[rule.subject]]
+                if rule.subject == "model":
+                    columns += self.tables["offload"]
+                if not fnmatch.filter(columns, field):
                     sys.exit(f"unused exemption: {rule.subject} {field}")
 
     def find_table(self, row):

@@ -64,7 +64,7 @@ a_larger_model_evicts_more(void)
 	begin();
 	CU_ASSERT(gives("m", FIT_YES, "about 6.0 GiB, judging by its files"));
 	past.memory_last = 8 * GIB;
-	CU_ASSERT(gives("m", FIT_YES, "evict nothing."));
+	CU_ASSERT(gives("m", FIT_YES, "evict nothing, unless OLLAMA_MAX"));
 	past.memory_last = 12 * GIB;
 	CU_ASSERT(gives("m", FIT_EVICTS, "evict idle."));
 	past.memory_last = 13 * GIB;
