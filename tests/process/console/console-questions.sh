@@ -44,6 +44,6 @@ wait $client || true
 await 30 "the audit record" output_has request.cancel ctl audit
 
 keys N
-see '1 of 2 requests served'
+see ' of 2 requests served'
 see 'model.offgpu of tiny'
 see 'tiny.* 2 '

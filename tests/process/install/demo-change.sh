@@ -18,7 +18,8 @@ await 90 "the label" screen_has one DEMO-simulated
 await 150 "the fault" faults_are 'any(.class == "model.failing")'
 terminal send-keys -t one 2
 await 30 "the list of faults" screen_has one model.failing
-terminal send-keys -t one Enter
+# The cursor stays on an older fault if the list opened before this one appeared.
+terminal send-keys -t one Home Enter
 await 30 "the change on the screen" screen_has one OLLAMA_NUM_PARALLEL
 faults_are 'any(.advice | contains("OLLAMA_NUM_PARALLEL back to 8"))' \
     >/dev/null || fail "no fault says how to reverse the change"
