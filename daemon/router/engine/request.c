@@ -317,6 +317,7 @@ count_request(const struct request *request)
 		.keyed = request->caller.key != NULL,
 		.requests = 1,
 		.errors = request->response.status >= 400 ||
+		    request->response.cancelled ||
 		    request->response.state == DROVER_REQUEST_STATE_FAILED,
 		.limited = request->response.status == 429,
 		.cached = request->cache.result == CACHE_HIT,

@@ -77,7 +77,7 @@ has n1 audit '[.audit[] | select(.new == "cancelled") |
     ["request/remote", "n1", ""], ["request/stream", "n1", ""]]' ||
     fail "the audit log is wrong: $(ctl n1 audit)"
 has n1 routes 'all(.routes[]; .failures == 0)' || fail "the backend was blamed"
-await 30 "the report" output_has '^m  *4  *50%  *0  *2  *100%' ctl n2 report
+await 30 "the report" output_has '^m  *4  *25%  *0  *3  *100%' ctl n2 report
 
 # A request can be cancelled even if its node has too many to list them all.
 for i in $(seq 16); do
