@@ -44,6 +44,7 @@ run(struct client *client)
 	client->state = CLIENT_RUNS;
 	client->next = 0;
 	mock->running++;
+	mock->used = time(NULL);
 	if (client->manner == MANNER_slow)
 		client->answer.gap_ms = (client->answer.gap_ms + 1) *
 		    SLOW_TIMES;

@@ -45,7 +45,7 @@ put_tags(const struct mock *mock, char *body, size_t size)
 static void
 put_ps(const struct mock *mock, char *body, size_t size)
 {
-	time_t expires = time(NULL) + 300;
+	time_t expires = mock->used + 300;
 	char text[32];
 
 	if (mock->manner == MANNER_empty) {

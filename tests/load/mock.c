@@ -367,6 +367,7 @@ main(int argc, char **argv)
 	signal(SIGPIPE, SIG_IGN);
 	raise_files();
 	TAILQ_INIT(&mock.waiting);
+	mock.used = time(NULL);
 	uv_loop_init(&mock.loop);
 	for (i = 0; i < mock.ports && error == 0; i++)
 		error = listen_on(&mock, atoi(argv[optind]) + i);

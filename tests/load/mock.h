@@ -62,6 +62,7 @@ struct mock {
 	bool		 on_cpu;	/* the model uses no GPU memory */
 	enum manner	 manner;
 	uint64_t	 ready_ms;	/* when the model is loaded */
+	time_t		 used;		/* start, or latest request */
 	unsigned int	 slots;
 	unsigned int	 useful;	/* thrash above this; 0: never */
 	unsigned int	 running;
