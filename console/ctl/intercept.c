@@ -26,6 +26,7 @@
 #define SYSTEMCTL_S	30
 /* An idle router looks for new interceptions every five seconds. */
 #define START_MS	20000
+#define DISCOVERY_MS	8000
 #define POLL_US		100000
 
 struct intercept_job {
@@ -157,8 +158,8 @@ undo(struct intercept_job *job)
 	return act_flush();
 }
 
-static int
-choose_backend(struct intercept_job *job)
+static void
+match_backends(struct intercept_job *job)
 {
 	json_t *document = session_read(&job->session, "/api/v1/backends");
 	const json_t *row;
@@ -176,6 +177,19 @@ choose_backend(struct intercept_job *job)
 			job->matches = before;
 	}
 	json_decref(document);
+}
+
+/* Just after the installation, droverd has yet to find the server. */
+static int
+choose_backend(struct intercept_job *job)
+{
+	int64_t end_ms = clock_ms(CLOCK_MONOTONIC) + DISCOVERY_MS;
+
+	match_backends(job);
+	while (job->matches == 0 && clock_ms(CLOCK_MONOTONIC) < end_ms) {
+		usleep(POLL_US);
+		match_backends(job);
+	}
 	if (job->matches > 1)
 		return fail(CTL_EXIT_USAGE, "this node has several backends; "
 		    "name one, such as %s/%s", job->node,

@@ -86,7 +86,6 @@ watch_backend(struct bypass *bypass, size_t which, bool has_plan,
 	const struct backend_status *status = &backends->statuses[which];
 	const struct client_count *count = &backends->counts[which];
 	struct direct_use *use = &backends_get_entry(backends, which)->direct;
-	struct intercept_status interception = { .state = INTERCEPT_STOPPED };
 	bool is_clear = !has_plan && status->state == DROVER_BACKEND_STATE_UP &&
 	    !status->first_round;
 	char client[ADDRESS_BYTES] = "";
@@ -101,15 +100,17 @@ watch_backend(struct bypass *bypass, size_t which, bool has_plan,
 		sample.expires_ns = MAX(sample.expires_ns,
 		    status->models[i].expires_ns);
 	if (use->period.since_ns != 0 || use->suspected_ns != 0)
-		interception = intercept_status_read(status->name);
-	/* Under interception, only a connection proves a direct client. */
-	if (interception.state == INTERCEPT_ACTIVE) {
+		use->is_intercepted = intercept_status_read(
+		    status->name).state == INTERCEPT_ACTIVE;
+	else
+		use->is_intercepted = false;
+	/* Under interception, a client is direct only while it is connected. */
+	if (use->is_intercepted) {
 		sample.has_own_use = true;
-		direct_use_expire(use, interception.since_ns +
-		    RECENT_MS * NS_PER_MS);
+		direct_use_expire(use, now_ns - RECENT_MS * NS_PER_MS);
 	}
 	direct_use_update(use, &sample);
-	if (use->period.since_ns != 0 &&
+	if (use->period.since_ns != 0 && !use->is_intercepted &&
 	    backend_traits(status->kind)->ollama_api)
 		read_log(bypass, use, status, now_ns);
 }
@@ -134,7 +135,7 @@ fill_row(struct drover_bypass_row *row, const struct direct_use *use,
 	row->since = use->period.since_ns;
 	row->last_seen = use->period.seen_ns;
 	row->interceptable = backend_traits(status->kind)->interceptable &&
-	    status->listens && !status->contained;
+	    status->listens && !status->contained && !use->is_intercepted;
 	row->log_requests = row->log_errors = NAN;
 	if (use->period.cursor[0] == '\0')
 		return;

@@ -325,7 +325,7 @@ tick(struct interceptor *self, int64_t now_ms)
 		    INTERCEPT_REFUSED : INTERCEPT_WAITING, self->why);
 	else if ((self->router.reply & INTERCEPT_READY) == 0)
 		withdraw(self, INTERCEPT_WAITING, self->router.socket == -1 ?
-		    "the router is not running, or does not respond" :
+		    "the router has not connected yet, has stopped or hangs" :
 		    "the router is not ready for this backend");
 	else if (due || self->status.state == INTERCEPT_WAITING)
 		renew(self);

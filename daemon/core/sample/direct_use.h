@@ -41,6 +41,7 @@ struct direct_use {
 	/* The client that was last seen with an open request, and when. */
 	char		client[ADDRESS_BYTES];
 	int64_t		client_ns;
+	bool		is_intercepted;	/* set by the caller */
 };
 
 void	direct_use_update(struct direct_use *use,

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "lib/buf.h"
+#include "lib/str.h"
 #include "lib/words.h"
 #include "router/engine/client.h"
 #include "router/engine/interception.h"
@@ -216,15 +217,23 @@ forward_intercepted_status(struct request *request, int status)
 		request->model[0] = '\0';
 }
 
-/* Have the core list the models again after a pull, a deletion or the like. */
 void
-forward_intercepted_end(const struct request *request)
+forward_intercepted_end(struct forward *forward)
 {
 	static const char *const changing[] = {
 		"/api/chat", "/api/copy", "/api/create", "/api/delete",
 		"/api/generate", "/api/pull", "/models/load", "/models/unload"
 	};
+	const struct request *request = forward->request;
 
+	/* The server's own text is not logged, as it may quote a prompt. */
+	if (forward->status == 404 && request->routing.searched) {
+		str_clip(forward->ticket->result.why, SCHEDULE_WHY_BYTES,
+		    "the server does not have this model");
+		forward->ticket->result.outcome =
+		    DROVER_REQUEST_OUTCOME_BACKEND_ERROR;
+	}
+	/* Have the core list the models again after a pull or the like. */
 	if (request->response.status == 200 &&
 	    WORDS_HAVE(changing, request->head.path))
 		shared_state_changed(request->worker->router->shared,

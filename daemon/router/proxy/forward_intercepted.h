@@ -37,6 +37,6 @@ bool	forward_intercepted_address(const struct forward *forward,
 void	forward_intercepted_recheck(const struct request *request);
 /* Handle the status of a verbatim request, and the end of a direct one. */
 void	forward_intercepted_status(struct request *request, int status);
-void	forward_intercepted_end(const struct request *request);
+void	forward_intercepted_end(struct forward *forward);
 
 #endif

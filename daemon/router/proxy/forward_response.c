@@ -680,7 +680,7 @@ on_done(void *context)
 	else
 		report_direct_error(forward);
 	if (forward->direct && request->routing.verbatim)
-		forward_intercepted_end(request);
+		forward_intercepted_end(forward);
 	if (forward->direct && request->caller.peer)
 		shared_state_peer_done(forward->worker->router->shared,
 		    request->head.path,

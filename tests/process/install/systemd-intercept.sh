@@ -55,6 +55,9 @@ await 30 'both requests to be counted' has n1 requests '[.requests[] |
 has n1 requests '.requests | all(.endpoint == "/api/generate")' ||
     fail "drover's own polls are intercepted"
 await 30 'the bypass to end' bypass_has 'length == 0'
+expect '404 n1/ollama' local 11434/api/generate -d "${short/tiny/absent}"
+await 30 'the reason for a failure' has n1 requests \
+    '.requests | any(.model == "absent" and (.why | test("not have")))'
 doctor_says 'ollama is in force' || fail 'the doctor does not show it'
 output_has 'count tokens' on n1 droverctl notes || fail 'no note was left'
 
