@@ -47,6 +47,9 @@ for machine in n2 n3; do
 	on $machine droverd join --service "${token:?}" >"$work/join.log" 2>&1
 	on $machine systemctl start droverd
 done
+# A core restarts when its node becomes a member, which would withdraw a plan.
+await 120 "three voters" has n1 cluster/status \
+    '[.members[] | select(.kind == "voter")] | length == 3'
 clients=()
 for machine in n1 n2 n3; do
 	await 120 "$machine to list all servers" has $machine backends \
