@@ -49,7 +49,7 @@ SERVERS = (
 NODES = sorted({server.node for server in SERVERS})
 SLOTS = 8
 GPU_STEP_S = 0.5
-# For a while, another program takes so many GiB of this server's GPU, which
+# For a while, another program takes INTRUDER_GIB of this server's GPU, which
 # pushes a part of its first model into main memory.
 CROWDED, INTRUDER_GIB = SERVERS[4], 32
 

@@ -27,6 +27,16 @@ add_node(struct residence *residence, const struct ui_data *data,
 		    DROVER_TABLE_MODEL, replica);
 }
 
+static int64_t
+get_expiry(const struct drover_model_row *replica,
+    const struct replica_use *use, int64_t now_ns)
+{
+	if (replica->expires == 0)
+		return use->hides_expiry ? RESIDENCE_UNKNOWN : RESIDENCE_NEVER;
+	return replica->expires > now_ns + FOREVER_NS ? RESIDENCE_NEVER :
+	    replica->expires;
+}
+
 void
 residence_add(struct residence *residence, const struct ui_data *data,
     const struct drover_model_row *replica)
@@ -34,8 +44,6 @@ residence_add(struct residence *residence, const struct ui_data *data,
 	struct replica_use use = serving_replica_use(data, replica);
 	bool is_loaded = replica->state == DROVER_MODEL_STATE_LOADED;
 	int64_t last_used_ns = MAX(residence->last_used_ns, use.last_used);
-	bool stays = replica->expires == 0 ||
-	    replica->expires > data->now_ns + FOREVER_NS;
 
 	if (residence->count == 0 || (is_loaded && !residence->is_loaded))
 		*residence = (struct residence){.is_loaded = is_loaded,
@@ -51,8 +59,8 @@ residence_add(struct residence *residence, const struct ui_data *data,
 	if (!is_loaded)
 		return;
 	residence->context = fmin(residence->context, replica->context);
-	residence->expires_ns = stays ? RESIDENCE_NEVER :
-	    MAX(residence->expires_ns, replica->expires);
+	residence->expires_ns = MAX(residence->expires_ns,
+	    get_expiry(replica, &use, data->now_ns));
 }
 
 double

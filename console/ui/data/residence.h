@@ -9,6 +9,8 @@
 
 #define RESIDENCE_NODES	3
 #define RESIDENCE_NEVER	INT64_MAX
+/* An unknown time may be later than any known one. */
+#define RESIDENCE_UNKNOWN (INT64_MAX - 1)
 
 struct ui_data;
 
@@ -26,7 +28,7 @@ struct residence {
 	double		size;		/* the largest, in memory or on disk */
 	double		context;	/* the shortest */
 	double		speed;		/* the lowest, in tokens per second */
-	int64_t		expires_ns;	/* the latest, or RESIDENCE_NEVER */
+	int64_t		expires_ns;	/* the latest; see the macros above */
 	int64_t		last_used_ns;	/* of any replica; 0 if unknown */
 };
 
@@ -35,6 +37,5 @@ void	residence_add(struct residence *residence, const struct ui_data *data,
 	    const struct drover_model_row *replica);
 /* Return the tokens per second after the first token, or NaN if unknown. */
 double	request_speed(const struct drover_request_row *row);
-
 
 #endif

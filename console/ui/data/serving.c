@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "data/ui_data.h"
+#include "lib/util.h"
 #include "lib/vec.h"
 #include "replica/index.h"
 #include "replica/model_name.h"
@@ -404,6 +405,7 @@ note_failures(struct ui_serving *serving, const struct ui_data *data)
 		if (served == NULL)
 			continue;
 		served->failed = metric_plus(served->failed, row->errors);
+		served->requested_ns = MAX(served->requested_ns, row->updated);
 		lookup_put(&counted, text_hash(served->key, row->node), 0);
 	}
 	ROW_EACH(row, data, queue) {
@@ -448,22 +450,6 @@ note_wanted(struct ui_serving *serving, const struct ui_data *data)
 		if (served != NULL && isnan(served->wanted))
 			served->wanted = (double)row->wanted;
 	}
-}
-
-static void
-note_residences(struct ui_serving *serving, const struct ui_data *data)
-{
-	struct model_summary *served;
-
-	ROW_EACH_WITH_DOWN(row, data, model)
-		if ((served = find_model(serving, row->name)) != NULL)
-			residence_add(&served->residence, data, row);
-	/* A replica has no speed until its first response has ended. */
-	ROW_EACH(row, data, request)
-		if (row->state == DROVER_REQUEST_STATE_RUNNING &&
-		    (served = find_model(serving, row->model)) != NULL &&
-		    isnan(served->residence.speed))
-			served->residence.speed = request_speed(row);
 }
 
 static void
@@ -566,7 +552,8 @@ serving_note(struct ui_serving *serving, const struct ui_data *data)
 	note_failures(serving, data);
 	combine_latencies(serving, data);
 	note_wanted(serving, data);
-	note_residences(serving, data);
+	serving_note_use(serving, data);
+	serving_note_faults(serving, data);
 	note_totals(serving);
 	note_keys(serving, data);
 	note_usage(serving, data);
@@ -585,6 +572,10 @@ serving_release(struct ui_serving *serving)
 	lookup_release(&serving->offloads);
 	lookup_release(&serving->loaded);
 	lookup_release(&serving->routed);
+	lookup_release(&serving->backends);
+	lookup_release(&serving->bypassed);
+	lookup_release(&serving->generating);
+	lookup_release(&serving->covered);
 	rates_release(&serving->routes);
 	rates_release(&serving->queues);
 	rates_release(&serving->usage);
@@ -672,6 +663,8 @@ served_severity(const struct model_summary *served)
 	bool unavailable = served_is_unavailable(served);
 	double share = served_error_percent(served);
 
+	if (served->fault_severity > DROVER_SEVERITY_INFO)
+		return served->fault_severity;
 	if (unavailable && (served->errors > 0 || served->waiting > 0))
 		return ALARM_SEVERITY(NO_REPLICA);
 	if (share >= ERRORS_MAJOR)

@@ -126,6 +126,9 @@ struct model_summary {
 	int		timed;		/* routers that contribute to it */
 	double		ttft_weight;	/* total weights of the two means */
 	double		tpot_weight;
+	bool		is_bypassed;	/* a backend has direct clients */
+	int64_t		requested_ns;	/* last routed request, or 0 */
+	unsigned int	fault_severity;	/* highest of its outage faults */
 	struct residence residence;
 	/* The replica that is furthest from the GPU; unwanted ones first. */
 	struct gpu_use	gpu;
@@ -163,6 +166,10 @@ struct ui_serving {
 	struct lookup	 offloads;	/* slots in the offload table */
 	struct lookup	 loaded;	/* slots of the loaded replicas */
 	struct lookup	 routed;	/* slots in the route table */
+	struct lookup	 backends;	/* slots in the backend table */
+	struct lookup	 bypassed;	/* backends with direct clients */
+	struct lookup	 generating;	/* a running request of each replica */
+	struct lookup	 covered;	/* see serving_covers_fault() */
 	struct rates	 routes;	/* requests, failures, tokens */
 	struct rates	 queues;	/* see note_queues() */
 	struct rates	 usage;		/* requests, refused, tokens */
@@ -206,8 +213,13 @@ struct replica_use {
 	double	speed;		/* tokens per second of one response */
 	double	busy;		/* routed requests that have a slot */
 	double	slots;
+	bool	is_bypassed;	/* its backend has direct clients */
+	bool	hides_expiry;	/* its server may unload it without notice */
 };
 
+/* Compute the residence of each model.  This is a step of serving_note(). */
+void	serving_note_use(struct ui_serving *serving,
+	    const struct ui_data *data);
 struct replica_use serving_replica_use(const struct ui_data *data,
 	    const struct drover_model_row *replica);
 /* Return a route's slots, or NaN if its limit is only the router's estimate. */
@@ -231,5 +243,14 @@ bool	serving_is_away(const struct ui_serving *serving, const char *node);
 /* Return the highest percentage of its limits that a key uses, or 0. */
 double	key_use_share(const struct key_use *use,
 	    const struct drover_key_row *key);
+
+/* Return true for a fault that is open or under repair, and not silenced. */
+bool	fault_is_confirmed(const struct drover_fault_row *fault);
+/* Set each model's fault_severity.  This is a step of serving_note(). */
+void	serving_note_faults(struct ui_serving *serving,
+	    const struct ui_data *data);
+/* Return true if the problem of some model already represents the fault. */
+bool	serving_covers_fault(const struct ui_serving *serving,
+	    const struct drover_fault_row *fault);
 
 #endif

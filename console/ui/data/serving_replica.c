@@ -29,16 +29,71 @@ route_busy(const struct drover_route_row *route)
 	return route->in_flight - fmax(route->deferred, 0);
 }
 
-/* Return when a router last counted a request for the model, or 0. */
-static int64_t
-find_last_request(const struct ui_data *data, const char *model)
+static uint64_t
+hash_backend(const char *node, const char *backend)
 {
-	int64_t last_ns = 0;
+	return text_hash(data_node_hash(node), backend);
+}
 
-	ROW_EACH_WITH_DOWN(row, data, traffic)
-		if (model_name_same(row->model, model))
-			last_ns = MAX(last_ns, row->updated);
-	return last_ns;
+static void
+build_lookups(struct ui_serving *serving, const struct ui_data *data)
+{
+	(void)lookup_begin(&serving->backends,
+	    data->table[DROVER_TABLE_BACKEND].slots);
+	(void)lookup_begin(&serving->bypassed,
+	    data->table[DROVER_TABLE_BYPASS].slots);
+	(void)lookup_begin(&serving->generating,
+	    data->table[DROVER_TABLE_REQUEST].slots);
+	ROW_EACH(row, data, backend)
+		lookup_put(&serving->backends, hash_backend(row->node,
+		    row->name), data_slot(data, DROVER_TABLE_BACKEND, row));
+	ROW_EACH(row, data, bypass)
+		lookup_put(&serving->bypassed,
+		    hash_backend(row->node, row->backend), 0);
+	ROW_EACH(row, data, request)
+		if (row->state == DROVER_REQUEST_STATE_RUNNING &&
+		    !isnan(request_speed(row)))
+			lookup_put(&serving->generating, serving_key(row->model,
+			    row->backend_node, row->backend),
+			    data_slot(data, DROVER_TABLE_REQUEST, row));
+}
+
+static bool
+is_bypassed(const struct ui_serving *serving,
+    const struct drover_model_row *replica)
+{
+	return lookup_find(&serving->bypassed,
+	    hash_backend(replica->node, replica->backend)) != LOOKUP_NONE;
+}
+
+void
+serving_note_use(struct ui_serving *serving, const struct ui_data *data)
+{
+	build_lookups(serving, data);
+	ROW_EACH_WITH_DOWN(row, data, model) {
+		uint32_t i = lookup_find(&serving->by_name,
+		    name_hash_model(row->name));
+
+		if (i == LOOKUP_NONE)
+			continue;
+		residence_add(&serving->models[i].residence, data, row);
+		serving->models[i].is_bypassed |= is_bypassed(serving, row);
+	}
+}
+
+static bool
+hides_expiry(const struct ui_data *data, const struct drover_model_row *replica)
+{
+	const struct drover_backend_row *backend = data_row(data,
+	    DROVER_TABLE_BACKEND, lookup_find(&data->serving.backends,
+	    hash_backend(replica->node, replica->backend)));
+	const struct backend_traits *traits;
+
+	if (backend == NULL)
+		return true;
+	traits = backend_traits(backend_kind_exact(backend->kind,
+	    backend->version));
+	return traits->swaps_models || traits->hides_states;
 }
 
 struct replica_use
@@ -54,22 +109,33 @@ serving_replica_use(const struct ui_data *data,
 	    DROVER_TABLE_ROUTE, lookup_find(&serving->routed, key));
 	const struct model_summary *served = serving_find(serving,
 	    replica->name);
-	struct replica_use use = { 0, NAN, NAN, NAN };
+	const struct drover_request_row *running = data_row(data,
+	    DROVER_TABLE_REQUEST, lookup_find(&serving->generating, key));
+	struct replica_use use = { .speed = NAN, .busy = NAN, .slots = NAN,
+		.is_bypassed = is_bypassed(serving, replica),
+		.hides_expiry = hides_expiry(data, replica) };
 
-	if (past != NULL) {
+	if (past != NULL)
 		use.last_used = past->last_used;
-		use.speed = past->speed > 0 ? past->speed : NAN;
-	}
+	if (serving_is_away(serving, replica->node))
+		return use;
+	/*
+	 * Older nodes and hosts without droverd have only the router's rows.
+	 * No speed is recorded at all until the first response has ended.
+	 */
+	if (past != NULL && past->speed > 0)
+		use.speed = past->speed;
+	else if (route != NULL && route->tpot_p50 > 0)
+		use.speed = MS_PER_S / route->tpot_p50;
+	else if (running != NULL)
+		use.speed = request_speed(running);
 	if (route == NULL)
 		return use;
 	use.busy = route_busy(route);
 	use.slots = route_known_slots(route);
-	/* Older nodes and hosts without droverd have only the router's rows. */
-	if (isnan(use.speed) && route->tpot_p50 > 0)
-		use.speed = MS_PER_S / route->tpot_p50;
 	if (use.last_used == 0 && route->requests > 0 && served != NULL &&
 	    served->expected == 1)
-		use.last_used = find_last_request(data, replica->name);
+		use.last_used = served->requested_ns;
 	return use;
 }
 

@@ -78,7 +78,7 @@ int	grid_rest(struct grid *grid, int y, int x, enum role role,
 int	grid_fit(const char *text, int columns, bool ascii);
 /* Return the number of rows that a text takes when it is word-wrapped. */
 int	grid_count_rows(const char *text, int columns);
-/* Like grid_wrapped(), but in so many columns from x. */
+/* Like grid_wrapped(), but start at column x and wrap after "columns". */
 int	grid_paragraph(struct grid *grid, int y, int x, int rows, int columns,
 	    enum role role, const char *text);
 /* Draw word-wrapped text on up to "rows" rows. Returns the number used. */

@@ -46,6 +46,7 @@ void
 outlook_regroup(struct outlook_state *outlook)
 {
 	outlook->grouping = outlook->grouping % (int)ARRAY_SIZE(groupings) + 1;
+	outlook->shift = 0;
 	outlook->asked_s = -1;
 }
 

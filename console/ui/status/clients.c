@@ -21,9 +21,15 @@ bypass_exists(const struct ui_data *data)
 }
 
 double
-bypass_mask(const struct ui_data *data, double value)
+bypass_mask(bool is_bypassed, double value)
 {
-	return value == 0 && bypass_exists(data) ? NAN : value;
+	return value == 0 && is_bypassed ? NAN : value;
+}
+
+bool
+request_is_from_client(const struct drover_request_row *row)
+{
+	return row->model[0] != '\0' && row->passed_by[0] == '\0';
 }
 
 void
@@ -81,7 +87,7 @@ count_clients(const struct ui_data *data, struct client_tally *clients)
 	if (lookup_begin(&known, data->table[DROVER_TABLE_REQUEST].slots) != 0)
 		return 0;
 	ROW_EACH(row, data, request) {
-		if (row->passed_by[0] != '\0' || row->model[0] == '\0')
+		if (!request_is_from_client(row))
 			continue;
 		i = lookup_put(&known, text_hash(TEXT_HASH_START, row->key),
 		    count);

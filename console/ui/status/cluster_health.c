@@ -1,14 +1,6 @@
 #include "status/status.h"
 
 bool
-fault_is_confirmed(const struct drover_fault_row *fault)
-{
-	return fault->state == DROVER_FAULT_STATE_ESCALATED ||
-	    (fault->state >= DROVER_FAULT_STATE_OPEN &&
-	    fault->state <= DROVER_FAULT_STATE_VERIFYING);
-}
-
-bool
 cluster_is_stale(const struct ui_data *data)
 {
 	return data->lost || data->liveness == DROVER_WRITER_DEAD ||

@@ -67,27 +67,37 @@ hurdles_add_routes(const struct ui_data *data, bool ejected,
 }
 
 static void
+add_queue(const struct model_summary *served, struct hurdles *found)
+{
+	char detail[128] = " in the server";
+
+	/* The routers time only the requests in their own queues. */
+	if (!isnan(served->longest))
+		str_fmt(detail, sizeof(detail), ", oldest for %s",
+		    FORMAT_SHORT(served->longest, UNIT_ms));
+	if (served->routes == 0)
+		str_add(detail, sizeof(detail), "; no backend has it");
+	else if (served->slots > 0)
+		str_add(detail, sizeof(detail), "; %.0f of %.0f slots busy",
+		    served->in_flight, served->slots);
+	if (served->limit < served->slots)
+		str_add(detail, sizeof(detail),
+		    ", but the router's limit is %.0f", served->limit);
+	hurdles_add(found, ROLE_WARNING, GLYPH_BUSY, "%s: %s queued%s",
+	    served->name, FORMAT_SHORT(served->waiting, UNIT_count), detail);
+}
+
+static void
 find_queues(const struct ui_data *data, struct hurdles *found)
 {
 	for (uint32_t i = 0; i < data->serving.count; i++) {
 		const struct model_summary *served = &data->serving.models[i];
-		char reason[64] = "";
 
 		if (served->replicas[REPLICA_LOADING] > 0)
 			hurdles_add(found, ROLE_NOTICE, GLYPH_BUSY,
 			    "%s is being loaded", served->name);
-		if (!(served->waiting > 0))
-			continue;
-		if (served->routes == 0)
-			str_clip(reason, sizeof(reason), "; no backend has it");
-		else if (served->slots > 0)
-			str_fmt(reason, sizeof(reason),
-			    "; %.0f of %.0f slots busy",
-			    served->in_flight, served->slots);
-		hurdles_add(found, ROLE_WARNING, GLYPH_BUSY,
-		    "%s: %s queued, oldest for %s%s", served->name,
-		    FORMAT_SHORT(served->waiting, UNIT_count),
-		    FORMAT_SHORT(served->longest, UNIT_ms), reason);
+		if (served->waiting > 0)
+			add_queue(served, found);
 	}
 }
 

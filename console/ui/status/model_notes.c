@@ -190,6 +190,11 @@ add_free_space(const struct ui_data *data, const struct drover_node_row *node,
 	char gpus[64] = "", disk[64] = "";
 	double free_bytes = NAN;
 
+	/* A full list only counts the note, so skip the search for GPUs. */
+	if (notes->count >= HURDLES_MOST) {
+		notes->count++;
+		return;
+	}
 	ROW_EACH(gpu, data, device)
 		if (gpu->kind == DROVER_DEVICE_KIND_GPU &&
 		    strcmp(gpu->node, node->name) == 0)
@@ -220,7 +225,7 @@ model_notes_find(const struct ui_data *data,
 	add_unloads(data, selected, false, notes);
 	add_fit_summary(data, selected, notes);
 	ROW_EACH(node, data, node)
-		if (notes->count < HURDLES_MOST && node_health_is_up(node) &&
-		    node->backends > 0 && !node->agentless)
+		if (node_health_is_up(node) && node->backends > 0 &&
+		    !node->agentless)
 			add_free_space(data, node, notes);
 }

@@ -57,8 +57,6 @@ struct cluster_health {
 };
 
 struct cluster_health cluster_health_of(const struct ui_data *data);
-/* Return true for a fault that is open or under repair, and not silenced. */
-bool	fault_is_confirmed(const struct drover_fault_row *fault);
 /* Return true if droverd has unexpectedly stopped updating the data. */
 bool	cluster_is_stale(const struct ui_data *data);
 /* Return true if the process is hung or in backoff, and its node is up. */
@@ -250,8 +248,8 @@ bool	guard_phrase(const struct drover_plan_row *plan, size_t i,
 #define GPU_NAME_BYTES		132
 
 struct gpu_throttle {
-	const char	*word;		/* for a column */
-	const char	*phrase;	/* completes "slowed by" */
+	const char	*word;		/* short form, for a table */
+	const char	*phrase;	/* long form, after "slowed by" */
 	enum role	 role;
 };
 
@@ -279,15 +277,15 @@ struct hurdle {
 	enum glyph	glyph;
 };
 
-/* The count includes the entries that did not fit. */
+/* "count" exceeds HURDLES_MOST if entries were dropped from a full list. */
 struct hurdles {
 	struct hurdle	entries[HURDLES_MOST];
 	int		count;
 };
 
-/* Append everything that delays requests now. */
+/* Append an entry for each current cause of delay. */
 void	hurdles_find(const struct ui_data *data, struct hurdles *found);
-/* Append an entry.  Returns it, or NULL if it was only counted. */
+/* Append an entry.  Returns it, or NULL if the list is full. */
 struct hurdle *hurdles_add(struct hurdles *found, enum role role,
 	    enum glyph glyph, const char *format, ...)
 	    __attribute__((format(printf, 4, 5)));
@@ -315,10 +313,15 @@ void	model_notes_add_cpu(const struct ui_data *data, struct hurdles *notes);
 /* Copy a model's name without the default tag.  Returns the text. */
 const char *served_format_name(const char *name, char text[MODEL_NAME_BYTES]);
 
-/* clients.c: Who sends requests, through the routers or past them. */
+/* clients.c: The clients of the routers, and those that bypass them. */
 bool	bypass_exists(const struct ui_data *data);
-/* Return a figure of the routers, or NaN if it is 0 but clients bypass them. */
-double	bypass_mask(const struct ui_data *data, double value);
+/*
+ * Return a value that the routers measured.  If clients bypass the routers, a
+ * zero does not prove that the server is idle, so NaN is returned instead.
+ */
+double	bypass_mask(bool is_bypassed, double value);
+/* Return true unless the row is a forwarded copy or names no model. */
+bool	request_is_from_client(const struct drover_request_row *row);
 /* Append what is known about direct clients, and how to count them. */
 void	bypass_add_notes(const struct ui_data *data, struct hurdles *notes);
 /* Append the clients of the listed requests, busiest first. */

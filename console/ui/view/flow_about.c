@@ -149,8 +149,8 @@ view_describe_step(const struct ui_data *data,
 }
 
 /*
- * Add the forward steps or, given the name of what would undo them, the undo
- * steps.  Returns their number.
+ * Add the plan's forward steps if "undoer" is NULL.  Otherwise, add its undo
+ * steps, each as "UNDOER will STEP".  Returns the number of steps added.
  */
 static int
 add_steps(struct flow *flow, const struct ui_data *data,
@@ -374,7 +374,7 @@ add_backend(struct flow *flow, const struct ui_data *data)
 	add_line(flow, ROLE_WARNING, "requests", "%s", text);
 }
 
-/* Describe the request, so that the user does not cancel a bare ID. */
+/* Describe the request, so that the user can check it before cancelling. */
 static void
 add_request(struct flow *flow, const struct ui_data *data)
 {

@@ -56,6 +56,7 @@ colour_holder(const struct drover_gpu_process_row *row)
 	return row->backend[0] != '\0' ? ROLE_TREND : ROLE_CURVE_3;
 }
 
+/* gpu->processes is unsorted and may be cut, so it is only the fallback. */
 static void
 describe_holders(const struct drover_device_row *gpu,
     const struct gpu_holders *holders, char text[TEXT_BYTES])
@@ -72,7 +73,7 @@ describe_holders(const struct drover_device_row *gpu,
 	/* Older nodes report their processes only as a text. */
 	if (holders->count == 0)
 		str_clip(text, TEXT_BYTES, gpu->processes[0] != '\0' ?
-		    gpu->processes : "the driver reports no processes");
+		    gpu->processes : "no processes are known");
 }
 
 static void

@@ -63,11 +63,11 @@ compute_totals(const struct ui_data *data)
 	if (!isnan(data->recent.now[TRAFFIC_ttft_p50]))
 		sum.ttft = data->recent.now[TRAFFIC_ttft_p50];
 	sum.is_partial = bypass_exists(data);
-	sum.requests = bypass_mask(data, sum.requests);
-	sum.tokens = bypass_mask(data, sum.tokens);
-	sum.waiting = bypass_mask(data, sum.waiting);
+	sum.requests = bypass_mask(sum.is_partial, sum.requests);
+	sum.tokens = bypass_mask(sum.is_partial, sum.tokens);
+	sum.waiting = bypass_mask(sum.is_partial, sum.waiting);
 	if (!(routed->requests > 0))
-		sum.errors = bypass_mask(data, sum.errors);
+		sum.errors = bypass_mask(sum.is_partial, sum.errors);
 	return sum;
 }
 
@@ -340,14 +340,14 @@ draw_first_line(const struct ui *ui, const struct ui_data *data,
 }
 
 /*
- * Draw "leader n1  quorum 3/3" or "removed from the cluster" at the right.
- * Returns the column at which other text must end.
+ * Draw "leader n1  quorum 2/3" or "removed from the cluster" at the right,
+ * unless the quorum is healthy.  Returns the column where other text must end.
  */
 static int
 draw_quorum(const struct quorum *quorum, bool old, struct grid *grid)
 {
 	bool ascii = grid->mode == GLYPH_MODE_ASCII;
-	enum role role = ROLE_TEXT;
+	enum role role;
 	char text[128] = "removed from the cluster";
 	int x;
 
@@ -363,10 +363,11 @@ draw_quorum(const struct quorum *quorum, bool old, struct grid *grid)
 		role = ROLE_MAJOR;
 	else if (old || quorum->reachable < quorum->voters)
 		role = ROLE_WARNING;
+	else
+		return grid->width;
 	grid_rest(grid, 1, x, role, text);
-	if (role != ROLE_TEXT)
-		grid_glyph(grid, 1, --x, role, role == ROLE_MAJOR ?
-		    GLYPH_ALARM : GLYPH_WARNING);
+	grid_glyph(grid, 1, --x, role, role == ROLE_MAJOR ?
+	    GLYPH_ALARM : GLYPH_WARNING);
 	return x - 2;
 }
 

@@ -17,14 +17,14 @@ hurdle_rows_count(const struct hurdles *hurdles, int width)
 	return rows;
 }
 
-void
+int
 hurdle_rows_draw(const struct hurdles *hurdles, struct grid *grid, int y,
-    int rows)
+    int rows, const char *hint)
 {
-	int end = y + rows, width = grid->width - INDENT, i;
+	int top = y, end = y + rows, width = grid->width - INDENT, i;
 
 	if (rows <= 0)
-		return;
+		return 0;
 	/* Keep the last row for the number of entries that do not fit. */
 	end -= hurdle_rows_count(hurdles, grid->width) > rows;
 	for (i = 0; i < MIN(hurdles->count, HURDLES_MOST) && y < end; i++) {
@@ -37,6 +37,7 @@ hurdle_rows_draw(const struct hurdles *hurdles, struct grid *grid, int y,
 		    hurdle->role, hurdle->text);
 	}
 	if (i < hurdles->count)
-		grid_print(grid, y, INDENT, ROLE_DIM, "and %d more",
-		    hurdles->count - i);
+		grid_print(grid, y++, INDENT, ROLE_DIM, "and %d more; %s",
+		    hurdles->count - i, hint);
+	return y - top;
 }

@@ -85,16 +85,6 @@ model_detail_draw(const struct ui_data *data, const struct ui *ui,
 	char title[TEXT_BYTES], text[TEXT_BYTES] = "";
 	int shown = 0, end = y + rows;
 
-	str_clip(title, sizeof(title), served->name);
-	if (served->expected > 1)
-		shown = draw_replicas(data, ui, served, grid, y + 1, rows - 2);
-	if (served->expected == 1 && replica != NULL)
-		str_add(title, sizeof(title), " on %s/%s", replica->node,
-		    replica->backend);
-	else if (shown > 0 && shown < served->expected)
-		str_add(title, sizeof(title), ", %d of %d backends", shown,
-		    served->expected);
-	grid_rule(grid, y, title);
 	if (replica != NULL)
 		describe_files(replica, text);
 	else if (served->expected > 0)
@@ -102,6 +92,18 @@ model_detail_draw(const struct ui_data *data, const struct ui *ui,
 	else if (served_is_missing(served))
 		str_clip(text, sizeof(text), "no backend has it");
 	describe_service(served, text);
+	rows -= 1 + grid_count_rows(text, grid->width - TABLE_VIEW_FIRST);
+	str_clip(title, sizeof(title), served->name);
+	if (served->expected > 1)
+		shown = draw_replicas(data, ui, served, grid, y + 1,
+		    MAX(rows, 1));
+	if (served->expected == 1 && replica != NULL)
+		str_add(title, sizeof(title), " on %s/%s", replica->node,
+		    replica->backend);
+	else if (shown > 0 && shown < served->expected)
+		str_add(title, sizeof(title), ", %d of %d backends", shown,
+		    served->expected);
+	grid_rule(grid, y, title);
 	y += 1 + shown;
 	y += grid_paragraph(grid, y, TABLE_VIEW_FIRST, end - y,
 	    grid->width - TABLE_VIEW_FIRST, ROLE_TEXT, text);

@@ -8,7 +8,7 @@
 #include "status/status.h"
 #include "view/models.h"
 
-#define NODES_WIDTH	9	/* a longer list of nodes is abbreviated */
+#define NODES_WIDTH	9	/* a longer list of nodes may be abbreviated */
 
 const struct sign replica_signs[REPLICA_STATES] = {
 	[REPLICA_LOADED] = {"loaded", GLYPH_GOOD, ROLE_GOOD},
@@ -57,10 +57,11 @@ fill_nodes(const struct ui_data *data, const struct residence *residence,
 		str_add(cell->made, sizeof(cell->made), "%s%s",
 		    i > 0 ? "," : "", replica->node);
 	}
-	if (residence->has_more_nodes ||
-	    (residence->node_count > 1 && strlen(cell->made) > NODES_WIDTH))
-		str_fmt(cell->made, sizeof(cell->made), "%s%d nodes",
-		    residence->has_more_nodes ? ">" : "",
+	if (residence->has_more_nodes)
+		str_fmt(cell->made, sizeof(cell->made), ">%d nodes",
+		    residence->node_count);
+	else if (residence->node_count > 1 && strlen(cell->made) > NODES_WIDTH)
+		str_fmt(cell->brief, sizeof(cell->brief), "%d nodes",
 		    residence->node_count);
 }
 
@@ -68,7 +69,8 @@ static void
 fill_expiry(const struct ui_data *data, const struct residence *residence,
     bool is_busy, struct table_cell *cell)
 {
-	if (!residence->is_loaded) {
+	if (!residence->is_loaded ||
+	    (residence->expires_ns == RESIDENCE_UNKNOWN && !is_busy)) {
 		cell_value(cell, NAN, UNIT_none);
 		return;
 	}
@@ -146,10 +148,12 @@ fill_cell(const struct ui_data *data, const void *of, int column,
 			cell->role = ROLE_MAJOR;
 		break;
 	case MODEL_SLOTS:
-		cell_slots(cell, bypass_mask(data, row->in_flight), row->slots);
+		cell_slots(cell, bypass_mask(row->is_bypassed, row->in_flight),
+		    row->slots);
 		break;
 	case MODEL_WAITING:
-		cell_value(cell, bypass_mask(data, row->waiting), UNIT_count);
+		cell_value(cell, bypass_mask(row->is_bypassed, row->waiting),
+		    UNIT_count);
 		if (row->waiting > 0)
 			cell->role = ROLE_WARNING;
 		break;
@@ -157,10 +161,12 @@ fill_cell(const struct ui_data *data, const void *of, int column,
 		cell_value(cell, row->longest, UNIT_ms);
 		break;
 	case MODEL_REQUESTS:
-		cell_value(cell, bypass_mask(data, row->requests), UNIT_per_s);
+		cell_value(cell, bypass_mask(row->is_bypassed, row->requests),
+		    UNIT_per_s);
 		break;
 	case MODEL_TOKENS:
-		cell_value(cell, bypass_mask(data, row->tokens), UNIT_per_s);
+		cell_value(cell, bypass_mask(row->is_bypassed, row->tokens),
+		    UNIT_per_s);
 		break;
 	case MODEL_TTFT:
 		cell_value(cell, row->ttft_p50, UNIT_ms);
@@ -216,7 +222,8 @@ fill_replica(const struct ui_data *data, const void *of, int column,
 		    row->backend), column == MODEL_CPU_REASON);
 		break;
 	case MODEL_SLOTS:
-		cell_slots(cell, bypass_mask(data, use.busy), use.slots);
+		cell_slots(cell, bypass_mask(use.is_bypassed, use.busy),
+		    use.slots);
 		break;
 	default:
 		residence_add(&residence, data, row);

@@ -4,6 +4,7 @@
 
 #include "lib/str.h"
 #include "lib/util.h"
+#include "status/status.h"
 #include "view/overview.h"
 
 #define EVENTS_MOST	32
@@ -35,20 +36,13 @@ pick_events(const struct ui_data *data,
 	return count;
 }
 
-/* Clients also poll for lists, and a forwarded request has two rows. */
-static bool
-is_listed(const struct drover_request_row *row)
-{
-	return row->model[0] != '\0' && row->passed_by[0] == '\0';
-}
-
 static int
 count_requests(const struct ui_data *data)
 {
 	int count = 0;
 
 	ROW_EACH(row, data, request)
-		count += is_listed(row);
+		count += request_is_from_client(row);
 	return count;
 }
 
@@ -69,7 +63,7 @@ overview_requests_draw(const struct ui_data *data,
 	int rows, count;
 
 	ROW_EACH(row, data, request)
-		if (is_listed(row) && (served == NULL ||
+		if (request_is_from_client(row) && (served == NULL ||
 		    serving_find(&data->serving, row->model) == served))
 			list_add(&list, 0, data_slot(data, DROVER_TABLE_REQUEST,
 			    row), 0);

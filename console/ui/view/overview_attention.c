@@ -41,33 +41,6 @@ get_row(const struct ui_data *data, const struct item *item)
 	}
 }
 
-/* The fault of an outage names a model, or else the backend that has it. */
-static bool
-is_outage_of(const struct ui_data *data, const struct drover_fault_row *fault,
-    const struct model_summary *served)
-{
-	const struct drover_model_row *replica = served_broken(served, data);
-
-	if (!traits_class_has(fault->class, CLASS_OUTAGE))
-		return false;
-	if (fault->device[0] != '\0')
-		return serving_find(&data->serving, fault->device) == served;
-	return replica != NULL && served_is_unavailable(served) &&
-	    strcmp(fault->node, replica->node) == 0;
-}
-
-/* A model's entry replaces its fault, so it must show the same severity. */
-static unsigned int
-get_outage_severity(const struct ui_data *data,
-    const struct model_summary *served)
-{
-	ROW_EACH(fault, data, fault)
-		if (fault_is_confirmed(fault) &&
-		    is_outage_of(data, fault, served))
-			return fault->severity;
-	return served_severity(served);
-}
-
 static unsigned int
 get_severity(const struct ui_data *data, const struct item *item)
 {
@@ -79,7 +52,7 @@ get_severity(const struct ui_data *data, const struct item *item)
 	case OVERVIEW_QUORUM:
 		return ALARM_SEVERITY(NO_QUORUM);
 	case OVERVIEW_OUTAGE:
-		return get_outage_severity(data, row);
+		return served_severity(row);
 	case OVERVIEW_GROUP:
 		return overview_group_severity(data, item);
 	case OVERVIEW_MEMBER:
@@ -123,8 +96,7 @@ is_listed(const struct ui_data *data, const struct drover_fault_row *fault,
 	 */
 	if (traits_class_has(fault->class, CLASS_NO_QUORUM))
 		return !lost;
-	return !traits_class_has(fault->class, CLASS_OUTAGE) ||
-	    data->serving.outages == 0;
+	return !serving_covers_fault(&data->serving, fault);
 }
 
 static void

@@ -9,7 +9,7 @@
 #include "view/overview.h"
 
 #define MINUTE_STEPS	6
-#define CHART_WIDTH	40	/* the least, if there are more than three */
+#define CHART_WIDTH	40	/* minimum width with more than three charts */
 
 struct chart {
 	const char	*title;
@@ -21,7 +21,7 @@ struct chart {
 	/* Minimum top of the scale, so that noise is not magnified. */
 	double		 min;
 	char		 now[2][2 * FORMAT_BYTES];
-	/* The current value alone would make the chart come and go. */
+	/* is_flat() ignores the newest value, which may be transient. */
 	bool		 is_momentary;
 };
 
@@ -129,7 +129,7 @@ is_flat(const struct chart *chart)
 	return true;
 }
 
-/* Draw the charts that are not flat, as far as they fit.  Returns how many. */
+/* Draw the charts that fit and are not all zero.  Returns the number drawn. */
 static int
 draw_charts(struct chart *charts, int total, int steps, struct panel area,
     struct grid *grid)
@@ -182,16 +182,16 @@ overview_charts_draw(const struct ui_data *data, struct panel area,
 		if (share[i] > 0)
 			charts[2].role = ROLE_MAJOR;
 	}
-	set_now(&charts[0], 0, "", bypass_mask(data, now.tokens), UNIT_per_s,
-	    " tok/s");
+	set_now(&charts[0], 0, "", bypass_mask(bypass_exists(data),
+	    now.tokens), UNIT_per_s, " tok/s");
 	set_now(&charts[1], 0, "p95 ", data->recent.now[TRAFFIC_ttft_p95],
 	    UNIT_ms, "");
 	set_now(&charts[1], 1, " p50 ", data->recent.now[TRAFFIC_ttft_p50],
 	    UNIT_ms, "");
 	set_now(&charts[2], 0, "", served_error_percent(total), UNIT_percent,
 	    "");
-	set_now(&charts[4], 0, "", bypass_mask(data, now.requests), UNIT_per_s,
-	    " req/s");
+	set_now(&charts[4], 0, "", bypass_mask(bypass_exists(data),
+	    now.requests), UNIT_per_s, " req/s");
 	set_now(&charts[3], 0, "", total->waiting, UNIT_count, "");
 	return draw_charts(charts, ARRAY_SIZE(charts), steps, area, grid);
 }

@@ -191,8 +191,8 @@ draw_counts(const struct model_summary *served,
 }
 
 static void
-draw_figure(const struct ui_data *data, const struct model_summary *served,
-    enum figure figure, struct grid *grid, int y, int x)
+draw_figure(const struct model_summary *served, enum figure figure,
+    struct grid *grid, int y, int x)
 {
 	static const enum unit units[FIGURES] = {
 		[FIGURE_ERRORS] = UNIT_percent, [FIGURE_TTFT] = UNIT_ms};
@@ -203,7 +203,8 @@ draw_figure(const struct ui_data *data, const struct model_summary *served,
 	struct table_cell cell = {.role = ROLE_TEXT};
 
 	cell_value(&cell, figure >= FIGURE_ERRORS && !(served->requests > 0) ?
-	    bypass_mask(data, values[figure]) : values[figure], units[figure]);
+	    bypass_mask(served->is_bypassed, values[figure]) : values[figure],
+	    units[figure]);
 	if (figure == FIGURE_UP)
 		cell_ready(&cell, served);
 	else if (figure == FIGURE_GPU)
@@ -319,7 +320,7 @@ overview_models_draw(const struct ui_data *data,
 		if (columns.count == 0)
 			draw_counts(served, &columns, grid, y);
 		for (j = 0; j < count; j++)
-			draw_figure(data, served, figures[j], grid, y,
+			draw_figure(served, figures[j], grid, y,
 			    columns.end + j * FIGURE_WIDTH);
 	}
 	if (columns.count > 0)

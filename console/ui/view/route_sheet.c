@@ -57,7 +57,8 @@ enum model_status {
 	STATUS_SOME_OPEN, STATUS_MISSING, STATUS_ERRORS, STATUS_QUEUE,
 	STATUS_EJECTED, STATUS_PARTIAL, STATUS_UNUSED_DOWN,
 	STATUS_UNUSED_DRAINED, STATUS_UNUSED_MISSING, STATUS_PULLING, STATUS_OK,
-	STATUS_STORED, STATUS_ON_CPU, STATUS_LOADING, STATUS_REMOTE
+	STATUS_STORED, STATUS_ON_CPU, STATUS_LOADING, STATUS_REMOTE,
+	STATUS_ROUTED, STATUS_IN_USE
 };
 
 static const struct {
@@ -81,6 +82,8 @@ static const struct {
 	[STATUS_PULLING] = {{"pulling", GLYPH_DOWNLOAD, ROLE_NOTICE}, 1},
 	[STATUS_LOADING] = {{"loading", GLYPH_BUSY, ROLE_NOTICE}, 1},
 	[STATUS_REMOTE] = {{"remote", GLYPH_GOOD, ROLE_TEXT}, 0},
+	[STATUS_ROUTED] = {{"routed", GLYPH_GOOD, ROLE_TEXT}, 0},
+	[STATUS_IN_USE] = {{"in use", GLYPH_BUSY, ROLE_TEXT}, 1},
 	[STATUS_OK] = {{"loaded", GLYPH_GOOD, ROLE_GOOD}, 1},
 	[STATUS_STORED] = {{"on disk", GLYPH_IDLE, ROLE_TEXT}, 0},
 };
@@ -116,10 +119,11 @@ classify_available(const struct model_summary *served)
 	if (served->replicas[REPLICA_LOADED] > 0)
 		return STATUS_OK;
 	if (served->expected == 0)
-		return STATUS_REMOTE;
-	if (served->replicas[REPLICA_LOADING] > 0 || served->in_flight > 0)
+		return served->peered ? STATUS_REMOTE : STATUS_ROUTED;
+	if (served->replicas[REPLICA_LOADING] > 0)
 		return STATUS_LOADING;
-	return STATUS_STORED;
+	/* A peer or an alias can serve requests without loading a replica. */
+	return served->in_flight > 0 ? STATUS_IN_USE : STATUS_STORED;
 }
 
 static enum model_status

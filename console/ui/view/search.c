@@ -9,10 +9,16 @@
 #include "lib/util.h"
 #include "view/view.h"
 
-/* Drawing a long list is slow, so further pages match only by description. */
+/*
+ * A search draws at most this number of pages, because drawing is slow.  On the
+ * remaining pages, only the descriptions of the lines are searched.
+ */
 #define PAGES_MOST	32
 
-/* Mark the lines that show the text.  Returns true if the page shows it. */
+/*
+ * Draw the page, and set "matches" for each line that contains the search text.
+ * Returns true if the text appears anywhere on the page.
+ */
 static bool
 scan_page(const struct ui *ui, const struct ui_data *data, struct grid *grid,
     bool *matches)
@@ -39,7 +45,7 @@ scan_page(const struct ui *ui, const struct ui_data *data, struct grid *grid,
 	return found;
 }
 
-/* Scan a line's page instead of the visible one. */
+/* Like scan_page(), but for the page that contains "line". */
 static void
 scan_page_of(struct ui *ui, const struct ui_data *data, int line,
     struct grid *grid, bool *matches)
@@ -52,7 +58,10 @@ scan_page_of(struct ui *ui, const struct ui_data *data, int line,
 	list->top = top;
 }
 
-/* Return the first match from line "first" on, counting past the end, or -1. */
+/*
+ * Search from line "first", and wrap at the end.  Returns the matching line,
+ * plus the number of lines if the search wrapped, or -1 if nothing matches.
+ */
 static int
 find_match(struct ui *ui, const struct ui_data *data, int first,
     struct grid *grid, bool *matches)

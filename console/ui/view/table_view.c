@@ -12,6 +12,8 @@
 
 /* Even on a narrow screen, a name may displace columns up to this width. */
 #define NAME_WIDTH	16
+/* On a narrower screen, a column reserves space only for its brief texts. */
+#define FULL_TEXT_WIDTH	120
 
 #define SHEET(set)	static const struct column set##_array[] = {
 #define SHEET_COLUMN(id, word, heading, side, min, max, order, text)	\
@@ -60,12 +62,15 @@ get_cell(void *source, size_t row, int column)
 
 /* Return the length of a column's longest value, which is 0 if it has none. */
 static int
-measure_values(struct sheet_rows *source, int row_count, int column)
+measure_values(struct sheet_rows *source, int row_count, int column,
+    bool is_narrow)
 {
 	size_t longest = 0, length;
 
 	for (int row = 0; row < row_count; row++) {
 		length = strlen(get_cell(source, (size_t)row, column).text);
+		if (is_narrow && source->cell.brief[0] != '\0')
+			length = strlen(source->cell.brief);
 		length += source->cell.glyph != GLYPHS ? 2 : 0;
 		longest = MAX(longest, length);
 	}
@@ -82,7 +87,8 @@ choose_width(struct sheet_rows *source, int row_count,
 	/* A column of numbers grows rather than cutting one. */
 	if (column->width > 0 && column->align == ALIGN_LEFT)
 		return column->width;
-	longest = measure_values(source, row_count, at);
+	longest = measure_values(source, row_count, at,
+	    screen_width < FULL_TEXT_WIDTH);
 	if (column->width > 0 || longest == 0)
 		return MAX(column->width, longest);
 	if (column->max_width > 0)
@@ -176,6 +182,8 @@ table_view_row(const struct table_view *sheet, const struct placed *placed,
 			x += 2;
 			width -= 2;
 		}
+		if (cell.brief[0] != '\0' && (int)strlen(cell.text) > width)
+			cell.text = cell.brief;
 		if (cell.is_path)
 			grid_path(grid, y, x, width, cell.role, cell.text);
 		else if (table_view_is_text(sheet, placed[i].column))

@@ -32,6 +32,7 @@ struct order;
 struct table_cell {
 	const char	*text;		/* points into the row or to "made" */
 	char		 made[TABLE_VIEW_CELL_BYTES];
+	char		 brief[16];	/* replaces a text that does not fit */
 	enum role	 role;
 	enum glyph	 glyph;		/* GLYPHS for none */
 	double		 order;		/* NaN to sort by text */

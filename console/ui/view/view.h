@@ -209,9 +209,12 @@ void	manual_loaded(struct ui *ui, const char *previous, int top);
 struct hurdles;
 /* Return the rows that the entries need when wrapped (hurdle_rows.c). */
 int	hurdle_rows_count(const struct hurdles *hurdles, int width);
-/* Draw the entries that fit in so many rows, and count the others. */
-void	hurdle_rows_draw(const struct hurdles *hurdles, struct grid *grid,
-	    int y, int rows);
+/*
+ * Draw the entries in at most "rows" rows, and return the number of rows used.
+ * If entries are omitted, the last row shows their number and the hint.
+ */
+int	hurdle_rows_draw(const struct hurdles *hurdles, struct grid *grid,
+	    int y, int rows, const char *hint);
 
 /* Draw the column chooser over a table (view_chooser.c). */
 void	chooser_draw(const struct ui *ui, const struct ui_data *data,

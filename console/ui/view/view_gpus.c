@@ -18,6 +18,7 @@ get_gpu(const struct ui_data *data, const struct item *item)
 	return data_row(data, DROVER_TABLE_DEVICE, item->index);
 }
 
+/* The cell's order is higher for a more serious problem, and 0 for none. */
 static void
 fill_problem(const struct ui_data *data, const struct drover_device_row *gpu,
     struct table_cell *cell)
@@ -27,12 +28,16 @@ fill_problem(const struct ui_data *data, const struct drover_device_row *gpu,
 	cell->role = ROLE_MAJOR;
 	if (gpu_explain_absence(data, gpu) != NULL) {
 		cell->text = "no data";
+		cell->order = 3;
 	} else if (gpu->message[0] != '\0') {
 		cell->text = "recent error";
+		cell->order = 2;
 	} else if (throttle != NULL) {
 		str_fmt(cell->made, sizeof(cell->made), "slowed: %s",
 		    throttle->word);
 		cell->role = throttle->role;
+		/* A busy GPU often reaches its power limit, which is normal. */
+		cell->order = throttle->role == ROLE_WARNING;
 	}
 }
 
@@ -86,11 +91,13 @@ gpus_text(const struct ui_data *data, const struct ui *ui,
     const struct item *item, char *text, size_t size)
 {
 	const struct drover_device_row *gpu = get_gpu(data, item);
+	struct table_cell problem = {.text = problem.made};
 	char name[GPU_NAME_BYTES];
 
 	(void)ui;
-	str_fmt(text, size, "%s %s %s", gpu_format_name(gpu, name), gpu->label,
-	    gpu->processes);
+	fill_problem(data, gpu, &problem);
+	str_fmt(text, size, "%s %s %s %s", gpu_format_name(gpu, name),
+	    gpu->label, problem.text, gpu->processes);
 }
 
 static int
@@ -101,6 +108,29 @@ compare_gpus(const void *one, const void *other, void *data)
 	int order = strverscmp(a->node, b->node);
 
 	return order != 0 ? order : strverscmp(a->name, b->name);
+}
+
+static int
+compare_problems(const void *one, const void *other, void *data)
+{
+	struct table_cell a = {.order = 0}, b = {.order = 0};
+
+	fill_problem(data, get_gpu(data, one), &a);
+	fill_problem(data, get_gpu(data, other), &b);
+	return a.order != b.order ? (int)(b.order - a.order) :
+	    compare_gpus(one, other, data);
+}
+
+static int
+count_fitting_cards(const struct ui *ui)
+{
+	return MIN(GRAPH_CURVES, frame_body(ui) / GPU_CARD_ROWS);
+}
+
+static bool
+has_table(const struct ui *ui)
+{
+	return ui->list[SCREEN_GPUS].count > count_fitting_cards(ui);
 }
 
 static void
@@ -119,16 +149,11 @@ gpus_items(const struct ui_data *data, const struct ui *ui,
 			list_add(list, 0, item.index,
 			    text_hash(data_node_hash(gpu->node), gpu->name));
 	}
+	/* Cards are all visible, so they keep their places. */
 	if (list->count > 1)
 		qsort_r(list->items, (size_t)list->count, sizeof(*list->items),
+		    list->count > count_fitting_cards(ui) ? compare_problems :
 		    compare_gpus, (void *)data);
-}
-
-static bool
-has_table(const struct ui *ui)
-{
-	return ui->list[SCREEN_GPUS].count >
-	    MIN(GRAPH_CURVES, frame_body(ui) / GPU_CARD_ROWS);
 }
 
 static int

@@ -217,7 +217,9 @@ draw_copy(const struct ui_data *data, const struct drover_model_row *row,
 		x += 2 + grid_print(grid, y, x, ROLE_TEXT, "%s GPU  %s",
 		    FORMAT_LONG(use.share, UNIT_percent), gpu_use_label(&use));
 	grid_rest(grid, y, x, away ? ROLE_MAJOR : ROLE_DIM,
-	    away ? "its node is down" : "no requests yet");
+	    away ? "its node is down" :
+	    serving_replica_use(data, row).is_bypassed ?
+	    "no routed requests yet" : "no requests yet");
 }
 
 /* The column layout for each kind of row. */
@@ -293,6 +295,8 @@ static void
 draw_head(const struct model_summary *served, struct grid *grid, int y)
 {
 	struct table_cell state = {.text = state.made};
+	bool partial = served->is_bypassed;
+	double busy = bypass_mask(partial, served->in_flight);
 	int x;
 
 	grid_rule(grid, y, served->name);
@@ -302,21 +306,25 @@ draw_head(const struct model_summary *served, struct grid *grid, int y)
 	x = put_share(grid, y + 1, x, served->ready, served->expected,
 	    " replicas up");
 	if (served->slots > 0)
-		x = put_share(grid, y + 1, x, served->in_flight, served->slots,
+		x = put_share(grid, y + 1, x, busy, served->slots,
 		    " slots busy");
 	else
-		x = put_value(grid, y + 1, x, "", served->in_flight, UNIT_count,
+		x = put_value(grid, y + 1, x, "", busy, UNIT_count,
 		    " in flight");
-	put_value(grid, y + 1, x, "", served->waiting, UNIT_count, " queued");
-	x = put_value(grid, y + 2, 0, "", served->requests, UNIT_per_s,
-	    " req/s");
-	x = put_value(grid, y + 2, x, "", served->tokens, UNIT_per_s,
-	    " tok/s in total");
+	x = put_value(grid, y + 1, x, "", bypass_mask(partial, served->waiting),
+	    UNIT_count, " queued");
+	if (partial)
+		grid_rest(grid, y + 1, x, ROLE_NOTICE, "(routed only)");
+	x = put_value(grid, y + 2, 0, "",
+	    bypass_mask(partial, served->requests), UNIT_per_s, " req/s");
+	x = put_value(grid, y + 2, x, "", bypass_mask(partial, served->tokens),
+	    UNIT_per_s, " tok/s in total");
 	x = put_value(grid, y + 2, x, "TTFT ", served->ttft_p50, UNIT_ms, "");
 	x = put_value(grid, y + 2, x, "TPOT ", served->tpot_p50, UNIT_ms, "");
 	x = put_value(grid, y + 2, x, "refused ", served->refused, UNIT_count,
 	    "");
-	put_value(grid, y + 2, x, "failed ", served->failed, UNIT_count, "");
+	put_value(grid, y + 2, x, "failed ",
+	    bypass_mask(partial, served->failed), UNIT_count, "");
 }
 
 static void
@@ -327,6 +335,7 @@ draw_delays(const struct ui_data *data, const struct model_summary *served,
 
 	grid_wrapped(grid, y, DELAY_ROWS, ROLE_TEXT,
 	    hurdles_sum_delays(data, served, text) ? text :
+	    served->is_bypassed ? "the delays of direct clients are unknown" :
 	    "no delays in the last hour");
 }
 

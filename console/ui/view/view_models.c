@@ -88,10 +88,19 @@ progress_text(const struct ui_data *data,
 	    FORMAT_AGE(seconds * (row->size - row->done) / row->done));
 }
 
-static void
+/* Return the rows below a transfer that show why it failed. */
+static int
+count_cause_rows(const struct drover_transfer_row *row, int width)
+{
+	return row->state != DROVER_TRANSFER_STATE_FAILED ? 0 :
+	    grid_count_rows(row->message, width - 2);
+}
+
+/* Draw a transfer from row y up to "end".  Returns the number of rows used. */
+static int
 transfer_draw(const struct ui_data *data,
     const struct drover_transfer_row *row, bool plain, struct grid *grid,
-    int y)
+    int y, int end)
 {
 	double share = row->size > 0 ? row->done / row->size : NAN;
 	int x = 2, wide = grid->width / 5;
@@ -119,8 +128,14 @@ transfer_draw(const struct ui_data *data,
 	progress_text(data, row, text, sizeof(text));
 	if (pulling && *text != '\0')
 		x += 2 + grid_rest(grid, y, x, ROLE_TEXT, text);
-	if (x < grid->width)
+	if (count_cause_rows(row, grid->width) > 0 && y + 1 < end)
+		return 1 + grid_paragraph(grid, y + 1, 2, end - y - 1,
+		    grid->width - 2, ROLE_TEXT, row->message);
+	/* The status adds little to the progress, so it is omitted, not cut. */
+	if (!pulling || *text == '\0' ||
+	    x + text_columns(row->message, false) <= grid->width)
 		grid_rest(grid, y, x, ROLE_DIM, row->message);
+	return 1;
 }
 
 /* The heights of the parts of the screen. */
@@ -141,6 +156,9 @@ size_panels(const struct ui_data *data, const struct ui *ui)
 	if (body < 14)
 		return panels;
 	panels.transfers = pick_transfers(data, max, picked);
+	for (int i = panels.transfers - 1; i >= 0; i--)
+		panels.transfers += count_cause_rows(picked[i], ui->width);
+	panels.transfers = MIN(panels.transfers, max);
 	panels.transfers += panels.transfers > 0;
 	body -= panels.transfers;
 	panels.table = MIN(MAX(ui->list[SCREEN_MODELS].count + 2, 4),
@@ -187,16 +205,16 @@ draw_transfers(const struct ui_data *data, const struct ui *ui,
     struct grid *grid, int y, int rows)
 {
 	const struct drover_transfer_row *picked[TRANSFERS_MOST];
-	int i, count = pick_transfers(data, rows - 1, picked);
+	int i, count = pick_transfers(data, rows - 1, picked), end = y + rows;
 
 	if (rows < 2)
 		return;
-	grid_rule(grid, y, "transfers");
-	for (i = 0; i < count; i++)
-		transfer_draw(data, picked[i], ui->plain, grid, y + 1 + i);
+	grid_rule(grid, y++, "transfers");
+	for (i = 0; i < count && y < end; i++)
+		y += transfer_draw(data, picked[i], ui->plain, grid, y, end);
 }
 
-/* Draw the notes in up to so many rows, and return the number used. */
+/* Draw the notes in at most "rows" rows, and return the number used. */
 static int
 draw_notes(const struct ui_data *data, const struct model_summary *selected,
     struct grid *grid, int y, int rows)
@@ -208,10 +226,9 @@ draw_notes(const struct ui_data *data, const struct model_summary *selected,
 	model_notes_find(data, selected, &notes);
 	if (notes.count == 0)
 		return 0;
-	rows = MIN(rows, 1 + hurdle_rows_count(&notes, grid->width));
 	grid_rule(grid, y, "notes");
-	hurdle_rows_draw(&notes, grid, y + 1, rows - 1);
-	return rows;
+	return 1 + hurdle_rows_draw(&notes, grid, y + 1, rows - 1,
+	    "select a model for its notes, and press Enter for its backends");
 }
 
 static void

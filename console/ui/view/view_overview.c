@@ -38,7 +38,7 @@ many_gpus(const struct ui *ui)
 	return MAX(16, frame_body(ui) / 2);
 }
 
-/* Count the items that fit in so many rows, going up or down from "first". */
+/* Count the items that fit in "rows" rows, going up or down from "first". */
 static int
 count_fitting(const struct ui_data *data, const struct overview_list *list,
     int first, int step, int rows)
@@ -278,7 +278,8 @@ overview_draw(const struct ui_data *data, const struct ui *ui,
 	struct layout layout = compute_layout(data, ui);
 	int i;
 
-	hurdle_rows_draw(&layout.notes, grid, frame_top(ui), layout.note_rows);
+	hurdle_rows_draw(&layout.notes, grid, frame_top(ui), layout.note_rows,
+	    "press 0 for the requests");
 	if (layout.charts.height > 2)
 		overview_charts_draw(data, layout.charts, grid);
 	overview_attention_draw(data, ui, &layout.lists[ATTENTION], grid);

@@ -87,18 +87,17 @@ add_acts(const struct ui_data *data, const struct drover_plan_row *plan,
 	    sizeof(*list->items), compare_records, (void *)data);
 }
 
-/* Add a line for each row of a wrapped text. */
+/* Add a line for each row of a text.  Its index is "base" plus its offset. */
 static void
-add_wrapped(enum line line, const char *text, int width, struct ui_list *list)
+add_wrapped(enum line line, size_t base, const char *text, int width,
+    struct ui_list *list)
 {
 	const char *at = text;
 
-	do {
-		add_line(list, line, (uint32_t)(at - text));
-		if (*at != '\0')
-			at += MAX(1, grid_fit(at, width - REASON_INDENT,
-			    false));
-	} while (*(at += strspn(at, " ")) != '\0');
+	while (*(at += strspn(at, " ")) != '\0') {
+		add_line(list, line, (uint32_t)(base + (size_t)(at - text)));
+		at += MAX(1, grid_fit(at, width, false));
+	}
 }
 
 /* Repeat the result of a step below it, wrapped, if the step's row cuts it. */
@@ -107,18 +106,13 @@ add_step(const struct ui_data *data, const struct drover_step_row *step,
     int width, struct ui_list *list)
 {
 	uint32_t slot = data_slot(data, DROVER_TABLE_STEP, step);
-	const char *at = step->result;
 	char text[400];
 
 	add_line(list, LINE_STEP, slot);
 	step_text(step, text, sizeof(text));
-	if ((int)strlen(text) + (step->undo_of > 0 ? 28 : 20) <= width)
-		return;
-	while (*(at += strspn(at, " ")) != '\0') {
-		add_line(list, LINE_RESULT, (uint32_t)(slot * RESULT_BYTES +
-		    (size_t)(at - step->result)));
-		at += MAX(1, grid_fit(at, width - RESULT_INDENT, false));
-	}
+	if ((int)strlen(text) + (step->undo_of > 0 ? 28 : 20) > width)
+		add_wrapped(LINE_RESULT, slot * RESULT_BYTES, step->result,
+		    width - RESULT_INDENT, list);
 }
 
 static void
@@ -129,11 +123,11 @@ plan_items(const struct ui_data *data, const struct ui *ui,
 	const struct drover_step_row *steps[PLAN_STEPS_MOST];
 	char text[PLAN_CUTS_BYTES];
 	struct plan_row_guard guard;
-	int i, count;
+	int width = ui->width - REASON_INDENT, i, count;
 
 	if (plan == NULL)
 		return;
-	add_wrapped(LINE_REASON, plan->reason, ui->width, list);
+	add_wrapped(LINE_REASON, 0, plan->reason, width, list);
 	add_line(list, LINE_STATE, 0);
 	add_line(list, LINE_RISK, 0);
 	add_line(list, LINE_TIMES, 0);
@@ -148,8 +142,8 @@ plan_items(const struct ui_data *data, const struct ui *ui,
 		add_line(list, LINE_GUARD, (uint32_t)i);
 	add_line(list, LINE_FAULT, 0);
 	if (plan_fault(data, plan) != NULL)
-		add_wrapped(LINE_CAUSE, FAULT_SUMMARY(plan_fault(data, plan)),
-		    ui->width, list);
+		add_wrapped(LINE_CAUSE, 0,
+		    FAULT_SUMMARY(plan_fault(data, plan)), width, list);
 	add_line(list, LINE_STEPS, 0);
 	for (i = 0; i < count; i++)
 		add_step(data, steps[i], ui->width, list);
@@ -300,16 +294,8 @@ draw_arm(const struct drover_plan_row *plan,
 static void
 draw_risk(const struct drover_plan_row *plan, struct grid *grid, int y)
 {
-	char factors[128];
-	int x = 2 + grid_print(grid, y, 2, ROLE_TEXT, "risk %lld of 100",
-	    (long long)plan->risk);
-
-	/* Explain the novelty factor: rarely tried strategies are riskier. */
-	plan_row_format_risk(plan, "rarely tried", factors, sizeof(factors));
-	if (factors[0] != '\0')
-		x += grid_print(grid, y, x, ROLE_DIM, " = %s", factors);
-	grid_print(grid, y, x, ROLE_TEXT, "  %s  policy %s",
-	    mode_help(plan->mode), plan->policy);
+	grid_print(grid, y, 2, ROLE_TEXT, "risk %lld of 100  %s  policy %s",
+	    (long long)plan->risk, mode_help(plan->mode), plan->policy);
 }
 
 static void

@@ -121,7 +121,8 @@ requests_draw(const struct ui_data *data, const struct ui *ui,
 	struct hurdles notes;
 	int rows = summarize(data, ui, &notes), y = frame_top(ui);
 
-	hurdle_rows_draw(&notes, grid, y, rows);
+	hurdle_rows_draw(&notes, grid, y, rows,
+	    "see each model (9) and GPU (G)");
 	view_sheet_draw(data, ui, &request_sheet, grid, y + rows,
 	    bypass_exists(data) ? "the requests of direct clients are unknown" :
 	    "no requests yet; see drover-router(7)");

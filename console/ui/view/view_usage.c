@@ -8,19 +8,15 @@
 /* The period and the headings precede the rows, and do not scroll. */
 #define HEAD_LINES	2
 #define SHIFT_STEP	20
-
-static const struct outlook_state *
-get_state(const struct ui *ui)
-{
-	return ui->screen == SCREEN_REPORT ? &ui->reports.cluster :
-	    &ui->reports.usage;
-}
+/* This is a macro so that the result is const only if "ui" is. */
+#define STATE_OF(ui)	((ui)->screen == SCREEN_REPORT ?		\
+	&(ui)->reports.cluster : &(ui)->reports.usage)
 
 static const char *
 get_line(const struct ui *ui, size_t index)
 {
 	return ui->replay.active ? NULL : json_string_value(json_array_get(
-	    get_state(ui)->response, index));
+	    STATE_OF(ui)->response, index));
 }
 
 /* Return the part of a line that is not scrolled out to the left. */
@@ -29,7 +25,7 @@ get_visible(const struct ui *ui, size_t index)
 {
 	const char *line = get_line(ui, index);
 
-	for (int i = 0; i < get_state(ui)->shift && *line != '\0'; i++)
+	for (int i = 0; i < STATE_OF(ui)->shift && *line != '\0'; i++)
 		(void)text_next(&line);
 	return line;
 }
@@ -82,7 +78,7 @@ usage_items(const struct ui_data *data, const struct ui *ui,
 static bool
 draw_absence(const struct ui *ui, struct grid *grid)
 {
-	const char *problem = get_state(ui)->problem;
+	const char *problem = STATE_OF(ui)->problem;
 
 	if (get_line(ui, 1) != NULL)
 		return false;
@@ -134,8 +130,7 @@ usage_draw(const struct ui_data *data, const struct ui *ui, struct grid *grid)
 static bool
 usage_key(struct ui *ui, enum key key)
 {
-	struct outlook_state *state = ui->screen == SCREEN_REPORT ?
-	    &ui->reports.cluster : &ui->reports.usage;
+	struct outlook_state *state = STATE_OF(ui);
 
 	if (key == KEY_SHIFT_LEFT)
 		state->shift -= state->shift > 0 ? SHIFT_STEP : 0;

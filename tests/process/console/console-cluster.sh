@@ -20,7 +20,6 @@ await 60 "three voters" members n1 voter 3
 place="-d $work/n3/run"
 open_console 80 24
 see '^drover test  ● ok  3 nodes: 3 up '
-see 'leader n1  quorum 3/3$'
 see '^. n1 .*● up'
 keys 8
 see '^n1 is the leader; 3/3 voters reachable, 2 needed'

@@ -350,8 +350,8 @@ fixture_plan(struct drover_plan_row *row, int i, int64_t now_ns)
 		int		 state, mode, risk;
 	} plans[FIXTURE_PLANS] = {
 		{"backend.restart", "n02/ollama", "backend.crash of "
-		    "n02/ollama: restart the backend; expected success 70%, "
-		    "cost 20 slot-seconds", "", "",
+		    "n02/ollama: restart the backend; estimated success "
+		    "rate 70%", "", "",
 		    DROVER_PLAN_STATE_PROPOSED, DROVER_PLAN_MODE_MANUAL, 16},
 		{"disk.clean", "n03", "the disk is filling up", "", "",
 		    DROVER_PLAN_STATE_PROPOSED, DROVER_PLAN_MODE_VETO, 6},

@@ -10,6 +10,7 @@
 #include "fixture.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "status/status.h"
 #include "tests/unit/suite.h"
 
 #define GIB		(1024.0 * 1024 * 1024)
@@ -96,6 +97,7 @@ add_requests(void)
 	    .state = DROVER_REQUEST_STATE_WAITING);
 	ADD(REQUEST, request, .id = "long", .node = "n1", .model = QWEN,
 	    .key = "alice", .started = AGO(9),
+	    .backend_node = "n1", .backend = "ollama",
 	    .state = DROVER_REQUEST_STATE_RUNNING,
 	    .why = "the prompt was truncated to the context of 32768 tokens");
 	ADD(REQUEST, request, .id = "bad", .node = "n1", .model = OSS,
@@ -251,6 +253,8 @@ new_model_shows_its_name_and_speed(void)
 	press("9");
 	expect("…Devstral-Small:Q8_0");
 	expect("32k 33");
+	CU_ASSERT_DOUBLE_EQUAL(serving_replica_use(&stage.data,
+	    ROW(MODEL, model, 0)).speed, 33, 0.01);
 	close_stage();
 }
 
@@ -432,6 +436,155 @@ lost_gpu_keeps_no_readings(void)
 	close_stage();
 }
 
+static void
+unknown_expiry_is_not_never(void)
+{
+	open_cluster();
+	ROW(BACKEND, backend, 0)->kind = DROVER_BACKEND_KIND_OPENAI;
+	COPY(ROW(BACKEND, backend, 0)->version, "llama-swap 170");
+	ROW(ROUTE, route, 0)->in_flight = 0;
+	press("9");
+	expect("71 0/1 - 1s");
+	close_stage();
+}
+
+static void
+bypass_masks_only_its_models(void)
+{
+	open_cluster();
+	ADD(BYPASS, bypass, .node = "n1", .backend = "ollama");
+	ROW(ROUTE, route, 0)->in_flight = 0;
+	press("9");
+	expect("32k 71 -/1");
+	expect("128k 9 0 2m");
+	press("9\r");
+	expect("-/1 slots busy 1 queued (routed only) - req/s");
+	close_stage();
+}
+
+static void
+loading_is_not_guessed(void)
+{
+	open_cluster();
+	ADD(ROUTE, route, .model = "llama2:13b", .node = "n1",
+	    .backend = "@peer", .in_flight = 1);
+	ADD(ROUTE, route, .model = "alias", .node = "n1", .backend = "ollama");
+	press("9");
+	expect("llama2:13b ◐ in use");
+	expect("alias ● routed");
+	close_stage();
+}
+
+static void
+outage_has_its_severity(void)
+{
+	open_cluster();
+	for (int id = 1; id <= 3; id++)
+		ADD(FAULT, fault, .id = id, .class = "model.unavailable",
+		    .node = "n2", .target = "n2/ollama",
+		    .state = DROVER_FAULT_STATE_OPEN,
+		    .severity = DROVER_SEVERITY_MINOR);
+	COPY(ROW(FAULT, fault, 0)->target, "n2/other");
+	ROW(FAULT, fault, 0)->severity = DROVER_SEVERITY_CRITICAL;
+	ROW(FAULT, fault, 2)->severity = DROVER_SEVERITY_MAJOR;
+	ROW(BACKEND, backend, 1)->state = DROVER_BACKEND_STATE_DOWN;
+	ADD(QUEUE, queue, .model = OSS, .node = "n2", .waiting = 1);
+	press("");
+	expect("major " OSS " is unavailable");
+	expect("critical n2/other");
+	ROW(FAULT, fault, 0)->severity = DROVER_SEVERITY_MINOR;
+	press("");
+	CU_ASSERT(!reads("critical"));
+	close_stage();
+}
+
+static void
+queues_are_explained(void)
+{
+	open_cluster();
+	ROW(ROUTE, route, 0)->slots = 8;
+	ROW(ROUTE, route, 0)->limit = ROW(ROUTE, route, 0)->in_flight = 2;
+	ROW(ROUTE, route, 1)->in_flight = 4;
+	ROW(ROUTE, route, 1)->deferred = 3;
+	press("0");
+	expect("2 of 8 slots busy, but the router's limit is 2");
+	expect(OSS ": 3 queued in the server");
+	close_stage();
+}
+
+static void
+gpu_problems_sort_first(void)
+{
+	open_cluster();
+	press("G");
+	expect("no processes are known");
+	add_machine("n3", "L4", 1, 24);
+	add_machine("n4", "L40S", 2, 48);
+	ROW(DEVICE, device, 3)->lost = 1;
+	press("G");
+	CU_ASSERT_EQUAL(stage.ui.list[SCREEN_GPUS].items[0].index, 3);
+	CU_ASSERT_EQUAL(stage.ui.list[SCREEN_GPUS].items[3].index, 0);
+	COPY(stage.ui.filter[SCREEN_GPUS], "heat");
+	stage_draw(&stage);
+	CU_ASSERT_EQUAL(stage.ui.list[SCREEN_GPUS].count, 2);
+	close_stage();
+}
+
+static void
+down_node_has_no_speed(void)
+{
+	open_cluster();
+	ROW(NODE, node, 1)->state = DROVER_NODE_STATE_DOWN;
+	ADD(REQUEST, request, .id = "lost", .node = "n1", .model = OSS,
+	    .backend_node = "n2", .backend = "ollama", .tokens = 67,
+	    .duration = 2000, .state = DROVER_REQUEST_STATE_RUNNING);
+	press("9");
+	expect("n2 - 12.0G - - ");
+	close_stage();
+}
+
+static void
+omitted_notes_are_counted(void)
+{
+	struct hurdles before, after;
+
+	open_cluster();
+	press("9");
+	model_notes_find(&stage.data, NULL, &before);
+	for (char name[] = "a"; name[0] <= 'z'; name[0]++)
+		add_machine(name, "L4", 1, 24);
+	press("9");
+	model_notes_find(&stage.data, NULL, &after);
+	CU_ASSERT_EQUAL(after.count, before.count + 26);
+	expect("more; select a model");
+	close_stage();
+}
+
+static void
+regrouping_scrolls_back(void)
+{
+	open_cluster();
+	stage.ui.reports.usage.shift = 40;
+	outlook_regroup(&stage.ui.reports.usage);
+	CU_ASSERT_EQUAL(stage.ui.reports.usage.shift, 0);
+	close_stage();
+}
+
+static void
+wide_screen_names_nodes(void)
+{
+	open_cluster();
+	add_machine("workstation-upstairs", "L4", 1, 24);
+	ADD(MODEL, model, .name = QWEN, .node = "workstation-upstairs",
+	    .backend = "ollama", .state = DROVER_MODEL_STATE_LOADED);
+	press("9");
+	expect("wait 2 nodes");
+	stage.ui.width = 160;
+	press("9");
+	expect("n1,workstation-upstairs");
+	close_stage();
+}
+
 static const struct suite_test tests[] = {
 	{"the questions are answered", questions_are_answered},
 	{"the report covers the last night", report_covers_last_night},
@@ -453,6 +606,16 @@ static const struct suite_test tests[] = {
 	{"a rollback needs something to undo",
 	    rollback_needs_something_to_undo},
 	{"a lost GPU keeps no readings", lost_gpu_keeps_no_readings},
+	{"an unknown expiry is not never", unknown_expiry_is_not_never},
+	{"a bypass masks only its models", bypass_masks_only_its_models},
+	{"loading is not guessed", loading_is_not_guessed},
+	{"an outage has its backend's severity", outage_has_its_severity},
+	{"queues are explained", queues_are_explained},
+	{"GPU problems sort first", gpu_problems_sort_first},
+	{"a down node has no speed", down_node_has_no_speed},
+	{"omitted notes are counted", omitted_notes_are_counted},
+	{"regrouping scrolls back", regrouping_scrolls_back},
+	{"a wide screen names the nodes", wide_screen_names_nodes},
 };
 
 SUITE_MAIN("ui-questions", tests)
