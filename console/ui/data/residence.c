@@ -47,7 +47,7 @@ residence_add(struct residence *residence, const struct ui_data *data,
 
 	if (residence->count == 0 || (is_loaded && !residence->is_loaded))
 		*residence = (struct residence){.is_loaded = is_loaded,
-		    .size = NAN, .context = NAN, .speed = NAN};
+		    .size = NAN, .disk = NAN, .context = NAN, .speed = NAN};
 	residence->last_used_ns = last_used_ns;
 	if (is_loaded != residence->is_loaded)
 		return;
@@ -55,6 +55,7 @@ residence_add(struct residence *residence, const struct ui_data *data,
 	add_node(residence, data, replica);
 	residence->size = fmax(residence->size, is_loaded &&
 	    replica->memory > 0 ? replica->memory : replica->size);
+	residence->disk = fmax(residence->disk, replica->size);
 	residence->speed = fmin(residence->speed, use.speed);
 	if (!is_loaded)
 		return;

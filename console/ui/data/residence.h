@@ -26,6 +26,7 @@ struct residence {
 	int		node_count;
 	bool		has_more_nodes;
 	double		size;		/* the largest, in memory or on disk */
+	double		disk;		/* the largest on disk */
 	double		context;	/* the shortest */
 	double		speed;		/* the lowest, in tokens per second */
 	int64_t		expires_ns;	/* the latest; see the macros above */

@@ -238,6 +238,9 @@ void	serving_explain(const struct ui_data *data,
 bool	served_is_missing(const struct model_summary *served);
 /* Return true if all backends that have the model are unresponsive. */
 bool	served_is_mute(const struct model_summary *served);
+/* Return true if some clients use the backend without a router. */
+bool	serving_is_bypassed(const struct ui_serving *serving, const char *node,
+	    const char *backend);
 /* Return true if the node is down, so that its values are stale. */
 bool	serving_is_away(const struct ui_serving *serving, const char *node);
 /* Return the highest percentage of its limits that a key uses, or 0. */

@@ -58,12 +58,12 @@ build_lookups(struct ui_serving *serving, const struct ui_data *data)
 			    data_slot(data, DROVER_TABLE_REQUEST, row));
 }
 
-static bool
-is_bypassed(const struct ui_serving *serving,
-    const struct drover_model_row *replica)
+bool
+serving_is_bypassed(const struct ui_serving *serving, const char *node,
+    const char *backend)
 {
 	return lookup_find(&serving->bypassed,
-	    hash_backend(replica->node, replica->backend)) != LOOKUP_NONE;
+	    hash_backend(node, backend)) != LOOKUP_NONE;
 }
 
 void
@@ -77,7 +77,8 @@ serving_note_use(struct ui_serving *serving, const struct ui_data *data)
 		if (i == LOOKUP_NONE)
 			continue;
 		residence_add(&serving->models[i].residence, data, row);
-		serving->models[i].is_bypassed |= is_bypassed(serving, row);
+		serving->models[i].is_bypassed |= serving_is_bypassed(serving,
+		    row->node, row->backend);
 	}
 }
 
@@ -112,7 +113,8 @@ serving_replica_use(const struct ui_data *data,
 	const struct drover_request_row *running = data_row(data,
 	    DROVER_TABLE_REQUEST, lookup_find(&serving->generating, key));
 	struct replica_use use = { .speed = NAN, .busy = NAN, .slots = NAN,
-		.is_bypassed = is_bypassed(serving, replica),
+		.is_bypassed = serving_is_bypassed(serving, replica->node,
+		    replica->backend),
 		.hides_expiry = hides_expiry(data, replica) };
 
 	if (past != NULL)

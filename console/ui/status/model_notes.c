@@ -38,15 +38,22 @@ add_on_cpu(const struct ui_data *data, const struct model_summary *selected,
 		    row->node, row->backend);
 		const char *reason = cpu_reasons[use.reason <
 		    ARRAY_SIZE(cpu_reasons) ? use.reason : 0];
+		const struct model_summary *served = serving_find(
+		    &data->serving, row->model);
+		char replica[128] = "";
 
 		if (!(use.share < 100) ||
-		    use.reason == DROVER_CPU_REASON_NO_GPU || of_selected !=
-		    (serving_find(&data->serving, row->model) == selected))
+		    use.reason == DROVER_CPU_REASON_NO_GPU ||
+		    of_selected != (served == selected))
 			continue;
+		if (served != NULL && served->residence.count > 1)
+			str_fmt(replica, sizeof(replica),
+			    " in %s (1 of %d replicas)", row->backend,
+			    served->residence.count);
 		hurdles_add(notes, use.is_unwanted ? ROLE_WARNING : ROLE_TEXT,
-		    GLYPH_WARNING, "%s on %s runs %s on the CPU%s: %s",
+		    GLYPH_WARNING, "%s on %s runs %s on the CPU%s%s: %s",
 		    SHORT_NAME(row->model), row->node,
-		    FORMAT_SHORT(100 - use.share, UNIT_percent),
+		    FORMAT_SHORT(100 - use.share, UNIT_percent), replica,
 		    use.is_intended ? ", as intended" : "",
 		    row->cpu_detail[0] != '\0' ? row->cpu_detail : reason);
 	}

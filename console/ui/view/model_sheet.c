@@ -98,6 +98,9 @@ fill_residence(const struct ui_data *data, const struct residence *residence,
 	case MODEL_SIZE:
 		cell_value(cell, residence->size, UNIT_bytes);
 		break;
+	case MODEL_DISK:
+		cell_value(cell, residence->disk, UNIT_bytes);
+		break;
 	case MODEL_CONTEXT:
 		cell_value(cell, residence->context, UNIT_tokens);
 		if (residence->context > 0 &&

@@ -77,6 +77,8 @@ fill_cell(const struct ui_data *data, const void *of, int column,
 	case REQUEST_MODEL:
 		served_format_name(row->model, cell->made);
 		cell->is_path = true;
+		if (row->model[0] == '\0')
+			cell->text = row->endpoint;
 		break;
 	case REQUEST_STATUS:
 		cell_value(cell, row->status == 0 ? NAN : (double)row->status,

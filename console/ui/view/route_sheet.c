@@ -179,7 +179,9 @@ get_rate(const struct ui_data *data, const struct drover_route_row *row,
 
 	return slot < data->serving.routes.count &&
 	    !serving_is_away(&data->serving, row->node) ?
-	    data->serving.routes.rate[slot].per_s[counter] : NAN;
+	    bypass_mask(serving_is_bypassed(&data->serving, row->node,
+	    row->backend), data->serving.routes.rate[slot].per_s[counter]) :
+	    NAN;
 }
 
 enum trouble { TROUBLE_NONE, TROUBLE_EJECTED, TROUBLE_BREAKER,
@@ -246,7 +248,9 @@ fill_cell(const struct ui_data *data, const void *of, int column,
 		    row->backend), column == ROUTE_CPU_REASON);
 		break;
 	case ROUTE_SLOTS:
-		cell_slots(cell, route_busy(row), route_known_slots(row));
+		cell_slots(cell, bypass_mask(serving_is_bypassed(&data->serving,
+		    row->node, row->backend), route_busy(row)),
+		    route_known_slots(row));
 		break;
 	case ROUTE_REQUESTS:
 		cell_value(cell, get_rate(data, row, 0), UNIT_per_s);

@@ -220,6 +220,25 @@ finish_panel(const struct ui_data *data, const struct ui *ui,
 	list_hold_order(list, first);
 }
 
+/*
+ * A cursor that the user has not moved follows its problem down the list.
+ * Release it when it would scroll more severe problems out of view.
+ */
+static void
+release_cursor(const struct ui_data *data, const struct ui *ui,
+    struct ui_list *list)
+{
+	struct overview_list problems;
+
+	if (list->cursor_key != 0 || list->count < 2)
+		return;
+	problems = compute_layout(data, ui).lists[ATTENTION];
+	for (int i = MAX(1, count_fitting(data, &problems, 0, 1,
+	    problems.panel.height - 2)); i < problems.count; i++)
+		if (problems.items[i].key == list->shown)
+			list->shown = 0;
+}
+
 static void
 overview_items(const struct ui_data *data, const struct ui *ui,
     struct ui_list *list)
@@ -228,6 +247,7 @@ overview_items(const struct ui_data *data, const struct ui *ui,
 
 	overview_attention_items(data, ui, list);
 	finish_panel(data, ui, list, 0);
+	release_cursor(data, ui, list);
 	/* Rows that are not drawn must not be selectable. */
 	if (frame_body(ui) < 8)
 		return;

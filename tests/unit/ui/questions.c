@@ -459,6 +459,7 @@ bypass_masks_only_its_models(void)
 	expect("128k 9 0 2m");
 	press("9\r");
 	expect("-/1 slots busy 1 queued (routed only) - req/s");
+	CU_ASSERT(!reads(" 0/1 "));
 	close_stage();
 }
 
@@ -585,6 +586,63 @@ wide_screen_names_nodes(void)
 	close_stage();
 }
 
+static void
+new_problem_is_visible(void)
+{
+	open_cluster();
+	press("");
+	for (int id = 1; id <= 7; id++) {
+		ADD(FAULT, fault, .id = id, .class = "backend.crash",
+		    .node = "n2", .target = "n2/ollama",
+		    .state = DROVER_FAULT_STATE_OPEN, .severity = id == 1 ?
+		    DROVER_SEVERITY_MINOR : DROVER_SEVERITY_MAJOR);
+		stage.ui.attended = id > 1;
+		data_note(&stage.data);
+		stage_draw(&stage);
+	}
+	expect("1-4 of 7");
+	close_stage();
+}
+
+static void
+requests_show_path_and_speed(void)
+{
+	open_cluster();
+	ADD(REQUEST, request, .id = "poll", .node = "n1", .started = AGO(1),
+	    .endpoint = "/api/ps", .state = DROVER_REQUEST_STATE_DONE);
+	press("0");
+	expect("/api/ps");
+	expect("TOK/S");
+	close_stage();
+}
+
+static void
+replica_on_cpu_is_named(void)
+{
+	open_cluster();
+	ADD(MODEL, model, .name = OSS, .node = "n2", .backend = "second",
+	    .state = DROVER_MODEL_STATE_LOADED);
+	press("9");
+	expect("38% on the CPU in ollama (1 of 2 replicas)");
+	close_stage();
+}
+
+static void
+healthy_quorum_is_not_shown(void)
+{
+	open_cluster();
+	ADD(MEMBER, member, .name = "n1", .leader = "n1", .voters = 2,
+	    .kind = DROVER_MEMBER_KIND_VOTER,
+	    .role = DROVER_MEMBER_ROLE_FOLLOWS);
+	ADD(MEMBER, member, .name = "n2", .leader = "n1", .voters = 2,
+	    .kind = DROVER_MEMBER_KIND_VOTER,
+	    .role = DROVER_MEMBER_ROLE_FOLLOWS);
+	press("");
+	CU_ASSERT_EQUAL(quorum_of(&stage.data).voters, 2);
+	CU_ASSERT(!reads("quorum"));
+	close_stage();
+}
+
 static const struct suite_test tests[] = {
 	{"the questions are answered", questions_are_answered},
 	{"the report covers the last night", report_covers_last_night},
@@ -616,6 +674,10 @@ static const struct suite_test tests[] = {
 	{"omitted notes are counted", omitted_notes_are_counted},
 	{"regrouping scrolls back", regrouping_scrolls_back},
 	{"a wide screen names the nodes", wide_screen_names_nodes},
+	{"a new problem scrolls into view", new_problem_is_visible},
+	{"requests show their path and speed", requests_show_path_and_speed},
+	{"the replica on the CPU is named", replica_on_cpu_is_named},
+	{"a healthy quorum is not shown", healthy_quorum_is_not_shown},
 };
 
 SUITE_MAIN("ui-questions", tests)
