@@ -15,6 +15,7 @@
 #include "view/view.h"
 
 #define NARROW		60	/* below this width, omit the date */
+#define PERIOD_WIDTH	80	/* below this width, omit the rates' period */
 #define WIDE		100
 /* Warn when the data from other nodes is older than this. */
 #define OLD_NS		(INT64_C(10) * NS_PER_S)
@@ -400,7 +401,8 @@ draw_rates(const struct totals *sum, struct grid *grid, int end)
 	if (sum->is_partial && isnan(sum->requests) && isnan(sum->tokens))
 		return draw_total(grid, 0, end, "traffic ", "unknown",
 		    ROLE_NOTICE, "");
-	x = draw_value(grid, 0, end, "", sum->requests, UNIT_per_s, " req/s");
+	x = draw_value(grid, 0, end, end >= PERIOD_WIDTH ? "10 s: " : "",
+	    sum->requests, UNIT_per_s, " req/s");
 	return draw_value(grid, x, end, "", sum->tokens, UNIT_per_s,
 	    sum->is_partial ? " tok/s (partial)" : " tok/s");
 }
@@ -416,8 +418,9 @@ draw_serving(const struct totals *sum, struct grid *grid, int end)
 		    ROLE_TEXT, "");
 	x = draw_rates(sum, grid, end);
 	format_short(text, sum->errors, UNIT_percent);
-	x = draw_total(grid, x, end, "errors ", text, sum->errors > 0 ?
-	    ROLE_MAJOR : ROLE_TEXT, "");
+	x = draw_total(grid, x, end, end >= WIDE ?
+	    "server errors " : "errors ", text,
+	    sum->errors > 0 ? ROLE_MAJOR : ROLE_TEXT, "");
 	str_fmt(text, sizeof(text), "%d/%d%s", sum->backends_up, sum->backends,
 	    sum->unseen ? "+?" : "");
 	x = draw_total(grid, x, end, "backends ", text, sum->unseen ||

@@ -259,7 +259,7 @@ models_about(const struct ui_data *data, const struct ui *ui,
 	(void)ui;
 	selection->page = served_page(served);
 	selection->copy = served_copy(served, data);
-	if (selection->copy != NULL && served->expected == 1)
+	if (served != NULL && selection->copy != NULL && served->expected == 1)
 		selection->backend = data_backend(data, selection->copy->node,
 		    selection->copy->backend);
 	str_setf(selection->graph, sizeof(selection->graph), "model/%s",
