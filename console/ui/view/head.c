@@ -15,6 +15,7 @@
 #include "view/view.h"
 
 #define NARROW		60	/* below this width, omit the date */
+#define PERIOD_WIDTH	80	/* below this width, omit the rates' period */
 #define WIDE		100
 /* Warn when the data from other nodes is older than this. */
 #define OLD_NS		(INT64_C(10) * NS_PER_S)
@@ -63,11 +64,11 @@ compute_totals(const struct ui_data *data)
 	if (!isnan(data->recent.now[TRAFFIC_ttft_p50]))
 		sum.ttft = data->recent.now[TRAFFIC_ttft_p50];
 	sum.is_partial = bypass_exists(data);
-	sum.requests = bypass_mask(data, sum.requests);
-	sum.tokens = bypass_mask(data, sum.tokens);
-	sum.waiting = bypass_mask(data, sum.waiting);
+	sum.requests = bypass_mask(sum.is_partial, sum.requests);
+	sum.tokens = bypass_mask(sum.is_partial, sum.tokens);
+	sum.waiting = bypass_mask(sum.is_partial, sum.waiting);
 	if (!(routed->requests > 0))
-		sum.errors = bypass_mask(data, sum.errors);
+		sum.errors = bypass_mask(sum.is_partial, sum.errors);
 	return sum;
 }
 
@@ -340,14 +341,14 @@ draw_first_line(const struct ui *ui, const struct ui_data *data,
 }
 
 /*
- * Draw "leader n1  quorum 3/3" or "removed from the cluster" at the right.
- * Returns the column at which other text must end.
+ * Draw "leader n1  quorum 2/3" or "removed from the cluster" at the right,
+ * unless the quorum is healthy.  Returns the column where other text must end.
  */
 static int
 draw_quorum(const struct quorum *quorum, bool old, struct grid *grid)
 {
 	bool ascii = grid->mode == GLYPH_MODE_ASCII;
-	enum role role = ROLE_TEXT;
+	enum role role;
 	char text[128] = "removed from the cluster";
 	int x;
 
@@ -363,10 +364,11 @@ draw_quorum(const struct quorum *quorum, bool old, struct grid *grid)
 		role = ROLE_MAJOR;
 	else if (old || quorum->reachable < quorum->voters)
 		role = ROLE_WARNING;
+	else
+		return grid->width;
 	grid_rest(grid, 1, x, role, text);
-	if (role != ROLE_TEXT)
-		grid_glyph(grid, 1, --x, role, role == ROLE_MAJOR ?
-		    GLYPH_ALARM : GLYPH_WARNING);
+	grid_glyph(grid, 1, --x, role, role == ROLE_MAJOR ?
+	    GLYPH_ALARM : GLYPH_WARNING);
 	return x - 2;
 }
 
@@ -399,7 +401,8 @@ draw_rates(const struct totals *sum, struct grid *grid, int end)
 	if (sum->is_partial && isnan(sum->requests) && isnan(sum->tokens))
 		return draw_total(grid, 0, end, "traffic ", "unknown",
 		    ROLE_NOTICE, "");
-	x = draw_value(grid, 0, end, "", sum->requests, UNIT_per_s, " req/s");
+	x = draw_value(grid, 0, end, end >= PERIOD_WIDTH ? "10 s: " : "",
+	    sum->requests, UNIT_per_s, " req/s");
 	return draw_value(grid, x, end, "", sum->tokens, UNIT_per_s,
 	    sum->is_partial ? " tok/s (partial)" : " tok/s");
 }
@@ -415,8 +418,9 @@ draw_serving(const struct totals *sum, struct grid *grid, int end)
 		    ROLE_TEXT, "");
 	x = draw_rates(sum, grid, end);
 	format_short(text, sum->errors, UNIT_percent);
-	x = draw_total(grid, x, end, "errors ", text, sum->errors > 0 ?
-	    ROLE_MAJOR : ROLE_TEXT, "");
+	x = draw_total(grid, x, end, end >= WIDE ?
+	    "server errors " : "errors ", text,
+	    sum->errors > 0 ? ROLE_MAJOR : ROLE_TEXT, "");
 	str_fmt(text, sizeof(text), "%d/%d%s", sum->backends_up, sum->backends,
 	    sum->unseen ? "+?" : "");
 	x = draw_total(grid, x, end, "backends ", text, sum->unseen ||
