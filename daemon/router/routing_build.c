@@ -174,7 +174,10 @@ make_upstream(struct table *table, struct upstream *upstream,
 	}
 }
 
-/* Return when the backend last processed tokens, even without responding. */
+/*
+ * Return when the backend last processed tokens, even without responding.  The
+ * rates are averages, so the result can be 10 s late, which extends a timeout.
+ */
 static int64_t
 progress_ms(const struct router *router, const struct drover_backend_row *row)
 {

@@ -100,6 +100,9 @@ struct request_view {
 
 struct request_view request_view_of(const struct healer *healer,
 	    const struct service_backend *backend);
+/* Return whether a request that was sent in the last period has succeeded. */
+bool	request_view_has_served(const struct healer *healer,
+	    const struct service_backend *backend, int64_t period_ms);
 /* Fill in the planner's view of the traffic.  The diagnosis must be set. */
 void	request_view_fill(const struct healer *healer,
 	    const struct service_backend *backend, struct planner_input *input);

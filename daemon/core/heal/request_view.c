@@ -150,6 +150,23 @@ still_serves(const struct healer *healer, const struct service_backend *backend,
 	return false;
 }
 
+bool
+request_view_has_served(const struct healer *healer,
+    const struct service_backend *backend, int64_t period_ms)
+{
+	const struct drover_request_row *request;
+
+	if (healer->requests == NULL || backend->node == NULL)
+		return false;
+	TABLE_IMAGE_EACH(request, healer->requests)
+		if (is_on_backend(request, backend) && is_success(request) &&
+		    (request->tokens > 0 || request->prompt_tokens > 0) &&
+		    (backend->node->row->sampled - run_time_sent_ns(request)) /
+		    NS_PER_MS < period_ms)
+			return true;
+	return false;
+}
+
 /* Return whether the latest request, if any, found the backend idle. */
 static bool
 is_serial(const struct healer *healer, const struct service_backend *backend)

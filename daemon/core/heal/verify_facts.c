@@ -3,10 +3,12 @@
 
 #include <drover/rows.h>
 
-#include "core/heal/healer.h"
+#include "core/heal/healer_parts.h"
 #include "core/heal/hooks.h"
 #include "core/heal/policies.h"
+#include "core/sample/throughput.h"
 #include "detect/fault.h"
+#include "lib/util.h"
 #include "rules/plan_work.h"
 
 /*
@@ -35,10 +37,17 @@ is_proven(const struct service_backend *backend,
 	return false;
 }
 
-/* Count completed requests too, since embeddings produce no tokens. */
+/*
+ * The rates are averages, so they count only if their whole window follows the
+ * action.  Completed requests count too, since embeddings produce no tokens.
+ */
 static bool
-makes_progress(const struct drover_backend_row *row)
+makes_progress(const struct healer *healer,
+    const struct drover_backend_row *row, int64_t acted_ago_ms)
 {
+	if (acted_ago_ms < THROUGHPUT_SECONDS * MS_PER_S +
+	    2 * (int64_t)healer->config->collect.interval_ms)
+		return false;
 	return row->tokens > 0 || row->prompt_tokens > 0 ||
 	    (row->requests > 0 && !(row->failing > 0));
 }
@@ -49,13 +58,16 @@ makes_progress(const struct drover_backend_row *row)
  * measured with the clock of the backend's node.
  */
 static bool
-generates(const struct service_backend *backend, int64_t acted_ago_ms)
+generates(const struct healer *healer, const struct service_backend *backend,
+    int64_t acted_ago_ms)
 {
 	const struct drover_backend_row *row = backend->row;
 	int64_t ago_ms = backend->node == NULL ? 0 :
 	    (backend->node->row->sampled - row->canary_ended) / 1000000;
 
-	return row->canary == DROVER_CANARY_OFF || makes_progress(row) ||
+	return row->canary == DROVER_CANARY_OFF ||
+	    makes_progress(healer, row, acted_ago_ms) ||
+	    request_view_has_served(healer, backend, acted_ago_ms) ||
 	    (row->canary == DROVER_CANARY_GOOD && ago_ms <= acted_ago_ms);
 }
 
@@ -118,7 +130,7 @@ healer_get_verify_facts(const struct healer *healer,
 	facts->proven = backend->row->repair == DROVER_REPAIR_COMMAND &&
 	    strategy_effect(plan->strategy)->needs == STRATEGY_NEEDS_RESTART;
 	facts->loads = backend->row->state == DROVER_BACKEND_STATE_LOADING;
-	facts->reported = generates(backend, now_ms - plan->acted_ms);
+	facts->reported = generates(healer, backend, now_ms - plan->acted_ms);
 	if (hooks->amend_facts != NULL)
 		hooks->amend_facts(healer, plan, backend->row, facts);
 	facts->canaries = !restart_is_incomplete(healer, plan) &&

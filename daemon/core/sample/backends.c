@@ -485,6 +485,7 @@ sample_work(struct backends *backends, size_t which,
 	    find_ejected_model(router, status->name) != NULL, status);
 	discount_finished(entry, count, router, status);
 	check_engine_changes(entry, inode);
+	entry->throughput.is_replaced = inode != entry->work.inode;
 	backend_watch_use(entry->watch, get_use(count,
 	    router_reader_in_flight(router, status->name) +
 	    entry->traffic.ended));

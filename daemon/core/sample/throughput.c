@@ -36,14 +36,22 @@ advance_count(struct throughput_count *count, double server, double router)
 	return served + routed > 0;
 }
 
-/* The server counts drover's canaries, but no client has sent them. */
+/*
+ * The server counts drover's canaries, but no client has sent them.  The server
+ * may count less than was expected, so the rest of the credit expires.
+ */
 static void
-note_canary(struct throughput_meter *meter, const struct backend_status *status)
+note_canary(struct throughput_meter *meter, const struct backend_status *status,
+    int64_t now_ms)
 {
+	if (now_ms - meter->credited_ms >= SETTLE_MS)
+		for (size_t i = 0; i < BACKEND_COUNTS; i++)
+			meter->counts[i].canary = 0;
 	if (status->canary != CANARY_OUTCOME_GOOD ||
 	    status->canary_ms == meter->canary_ms)
 		return;
 	meter->canary_ms = status->canary_ms;
+	meter->credited_ms = now_ms;
 	meter->counts[BACKEND_COUNT_REQUESTS].canary = 1;
 	meter->counts[BACKEND_COUNT_TOKENS].canary = CANARY_TOKENS;
 }
@@ -66,6 +74,16 @@ update_marks(struct throughput_meter *meter, int64_t now_ms)
 	meter->mark_count++;
 }
 
+/* Keep the times, because a shorter window would inflate the next rates. */
+static void
+clear_window(struct throughput_meter *meter)
+{
+	for (size_t mark = 0; mark < meter->mark_count; mark++)
+		for (size_t i = 0; i < BACKEND_COUNTS; i++)
+			meter->marks[mark].totals[i] = meter->counts[i].total;
+	meter->is_replaced = false;
+}
+
 void
 throughput_step(struct throughput_meter *meter,
     const double routed[BACKEND_COUNTS], int64_t now_ms,
@@ -75,7 +93,7 @@ throughput_step(struct throughput_meter *meter,
 	bool has_settled = now_ms - meter->active_ms >= SETTLE_MS;
 	double grown;
 
-	note_canary(meter, status);
+	note_canary(meter, status, now_ms);
 	for (size_t i = 0; i < BACKEND_COUNTS; i++) {
 		if (has_settled)
 			meter->counts[i].lead = 0;
@@ -84,6 +102,10 @@ throughput_step(struct throughput_meter *meter,
 			meter->active_ms = now_ms;
 	}
 	update_marks(meter, now_ms);
+	/* The work of the previous server must not verify a restart. */
+	if (meter->is_replaced || status->state == DROVER_BACKEND_STATE_DOWN ||
+	    status->state == DROVER_BACKEND_STATE_LOADING)
+		clear_window(meter);
 	for (size_t i = 0; i < BACKEND_COUNTS; i++) {
 		grown = meter->counts[i].total - oldest->totals[i];
 		/* A rate that nothing measures is unknown, and not zero. */

@@ -1,35 +1,46 @@
 /*
- * Derives a backend's published rates from the counters of its server and of
- * the router, so that they add up to the work done; see docs/counts.md.  Does
- * no I/O.
+ * Computes the rates that a backend publishes from the counters of its server
+ * and of the router; see docs/counts.md.  This module does no I/O.
  */
 #ifndef DROVER_CORE_THROUGHPUT_H
 #define DROVER_CORE_THROUGHPUT_H
 
 #include "collect/backend.h"
 
-/* The rates cover this many seconds, as those of the models do. */
+/*
+ * A rate is the average over this many seconds, so a positive rate does not
+ * prove that the backend is working now.
+ */
 #define THROUGHPUT_SECONDS	10
 
 /* The state for one backend.  Zero it before its first use. */
 struct throughput_meter {
 	struct throughput_count {
-		double	server, router;	/* the last values of the counters */
-		double	lead;		/* of the server over the router */
-		double	canary;		/* still to be subtracted */
+		/* These are the previous readings of the two counters. */
+		double	server, router;
+		/* The server has counted this much more than the router. */
+		double	lead;
+		/* This much of the server's next work belongs to a canary. */
+		double	canary;
 		double	total;
 	}	counts[BACKEND_COUNTS];
-	/* Earlier totals, about a second apart, and the oldest first. */
+	/* The totals are saved about once a second, with the oldest first. */
 	struct throughput_mark {
 		int64_t	at_ms;
 		double	totals[BACKEND_COUNTS];
 	}	marks[THROUGHPUT_SECONDS + 2];
 	size_t	mark_count;
-	int64_t	canary_ms;		/* the last canary that was seen */
-	int64_t	active_ms;		/* the last sign of any work */
+	int64_t	canary_ms;		/* when the last canary ended */
+	int64_t	credited_ms;		/* when the meter saw that canary */
+	int64_t	active_ms;		/* when the backend last had work */
+	/* The caller sets this flag when a new server has taken the port. */
+	bool	is_replaced;
 };
 
-/* Set status->rate.  A counter that decreases has been reset. */
+/*
+ * Set status->rate.  A counter that decreases is assumed to have been reset.
+ * The rates restart from zero if the server is down, loading or replaced.
+ */
 void	throughput_step(struct throughput_meter *meter,
 	    const double routed[BACKEND_COUNTS], int64_t now_ms,
 	    struct backend_status *status);

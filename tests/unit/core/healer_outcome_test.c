@@ -182,6 +182,8 @@ a_response_without_tokens_is_progress(void)
 	struct drover_backend_row row = { .node = "n2", .name = "a",
 		.state = DROVER_BACKEND_STATE_UP,
 		.canary = DROVER_CANARY_FAILED, .requests = 2 };
+	struct row_plan plan = { .target = "n2/a", .node = "n2",
+		.strategy = STRATEGY_WATCH };
 	struct verify_facts facts;
 	int percent;
 
@@ -192,9 +194,12 @@ a_response_without_tokens_is_progress(void)
 		table_image_begin(&backends);
 		(void)table_image_name(&backends, "n2/a", &row);
 		table_image_end(&backends, NULL, NULL);
-		healer_get_verify_facts(&healer, door.state, &(struct row_plan){
-		    .target = "n2/a", .node = "n2",
-		    .strategy = STRATEGY_WATCH }, &facts);
+		/* The rate may still include work from before the action. */
+		plan.acted_ms = door.now_ms - 9000;
+		healer_get_verify_facts(&healer, door.state, &plan, &facts);
+		CU_ASSERT_FALSE(facts.reported);
+		plan.acted_ms = door.now_ms - 15000;
+		healer_get_verify_facts(&healer, door.state, &plan, &facts);
 		CU_ASSERT_EQUAL(facts.reported, percent == 0);
 	}
 	end();

@@ -29,6 +29,7 @@ begin(int64_t interval_ms)
 	memset(&meter, 0, sizeof(meter));
 	memset(&status, 0, sizeof(status));
 	memset(routed, 0, sizeof(routed));
+	status.state = DROVER_BACKEND_STATE_UP;
 	recorded = 0;
 	tick_ms = interval_ms;
 	(void)run(60);
@@ -90,7 +91,44 @@ canaries_and_restarts_are_not_traffic(void)
 	CU_ASSERT_EQUAL(run(30), 7);
 }
 
+static void
+unused_canary_credit_expires(void)
+{
+	begin(1000);
+	status.canary = CANARY_OUTCOME_GOOD;
+	status.canary_ms = now_ms;
+	(void)run(30);
+	status.counted[TOKENS] = 7;
+	CU_ASSERT_EQUAL(run(30), 7);
+}
+
+static void
+a_restart_clears_the_rates(void)
+{
+	static const enum drover_backend_state states[] = {
+		DROVER_BACKEND_STATE_DOWN, DROVER_BACKEND_STATE_LOADING,
+		DROVER_BACKEND_STATE_UP
+	};
+
+	for (size_t i = 0; i < 3; i++) {
+		begin(1000);
+		routed[TOKENS] = 100;
+		CU_ASSERT_EQUAL(run(1), 10);
+		status.state = states[i];
+		meter.is_replaced = states[i] == DROVER_BACKEND_STATE_UP;
+		(void)run(1);
+		status.state = DROVER_BACKEND_STATE_UP;
+		CU_ASSERT_EQUAL(run(1), 10);
+		routed[TOKENS] = 150;
+		CU_ASSERT_EQUAL(run(30), 60);
+	}
+}
+
 static const struct suite_test tests[] = {
+	{ "a restart clears the rates",
+	    a_restart_clears_the_rates },
+	{ "unused canary credit expires",
+	    unused_canary_credit_expires },
 	{ "the rate of the last poll is not repeated",
 	    the_rate_of_the_last_poll_is_not_repeated },
 	{ "work that both sources report counts once",
