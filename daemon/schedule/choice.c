@@ -84,7 +84,7 @@ choice_describe(const struct schedule *schedule, struct ticket *ticket,
 	    route->model->rule->policy == SCHEDULE_AUTO)
 		reason = ", chosen by predicted delay";
 	buf_text(&why, describe_residency(route, load, now_ms));
-	/* Any other limit is an estimate, and no number of slots. */
+	/* Mention slots only if their number is known, and not estimated. */
 	if (route->limited_by != DROVER_LIMIT_SLOTS) {
 		buf_number(&why, load);
 		buf_text(&why, " running");

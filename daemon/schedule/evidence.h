@@ -21,9 +21,9 @@ struct evidence {
 	bool		timed_out;	/* the last failure was a timeout */
 	/* One more than the num_gpu with which the model was loaded, or 0. */
 	uint16_t	gpu_layers;
-	/* All failed attempts, even those that the request may have caused. */
+	/* This counts failed attempts, even if the backend is not blamed. */
 	uint32_t	errors;
-	/* Decaying sums over the responses whose generation was timed. */
+	/* The ratio of these decaying sums is the recent generation speed. */
 	float		timed_tokens, timed_ms;
 };
 

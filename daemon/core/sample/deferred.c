@@ -7,11 +7,14 @@
 #include "core/sample/run_time.h"
 #include "replica/model_name.h"
 
-/* With a slot, a stream starts within this time plus that of its prompt. */
+/*
+ * A stream that has a slot is expected to produce output within this time after
+ * its prompt has been processed.
+ */
 #define START_MS		2000
 #define PROMPT_SPEED_DEFAULT	20.0	/* tokens per second */
 
-/* A route, and the tables of its node. */
+/* This holds a route and the tables that describe its backend. */
 struct deferred_route {
 	const struct drover_route_row	*row;
 	const struct table_image	*tables;
@@ -62,7 +65,7 @@ is_stored(const struct deferred_route *route, const char *model)
 	return false;
 }
 
-/* Ollama cannot evict a model that is in use, so another one must wait. */
+/* Ollama cannot evict a model that is in use, so the next load must wait. */
 static bool
 awaits_other_model(const struct deferred_route *route)
 {
@@ -120,7 +123,7 @@ count_deferred(const struct deferred_route *route)
 	}
 	if (!isnan(slots))
 		return fmax(route->row->in_flight - fmax(slots, streams), 0);
-	/* Without the number of slots, the silence is the only evidence. */
+	/* If the slots are unknown, infer a queue from an overdue stream. */
 	return overdue > 0 && streams > 0 &&
 	    backend_traits(route->backend->kind)->has_engines ?
 	    fmin(silent, route->row->in_flight) : NAN;
@@ -136,8 +139,9 @@ is_ahead(const struct drover_request_row *other,
 }
 
 /*
- * Check a request against the routes in some tables.  The local router has all
- * requests of a local route, but only its own ones of any other.
+ * Mark a request as waiting if earlier requests occupy all slots of its route.
+ * Returns false if the route is not in the tables.  The local router does not
+ * see what other nodes send to a remote backend, so their rows are counted too.
  */
 static bool
 check_request(struct drover_request_row *request,

@@ -155,7 +155,10 @@ read_route(const struct router_reader *reader,
 	return router_progress_read(reader, route->backend, route->model, row);
 }
 
-/* An older router counts no other failures in its route table. */
+/*
+ * A router before 0.13 has no "blamed" column, but its route table counts only
+ * the failures that it blames on the backend.
+ */
 double
 router_progress_blamed(const struct router_reader *reader,
     const struct drover_route_row *route)
