@@ -187,7 +187,7 @@ track_row(struct counts_tracker *tracker, const struct counted_row *row)
 	    (uint64_t)row->since_ns, row->node, 64), row->model, 96);
 	struct tracked_row *last = find_item(&tracker->baselines, hash);
 	size_t width = counts_width(row->part);
-	double increase[COUNTS_BUCKETS], sum = 0;
+	double increase[COUNTS_BUCKETS] = { 0 }, sum = 0;
 	int64_t since_ms;
 	bool counts;
 
