@@ -7,17 +7,46 @@
 #include "api/server.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
-
-#define ID_CHARACTERS	"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz" \
-			"0123456789._:/+=-"
+#include "lib/util.h"
+#include "text/request_id.h"
 
 struct request_search {
+	const struct cluster_state *state;
 	const char	*id;
 	char		 node[ENTRY_NAME_MAX + 1];	/* of an active match */
-	bool		 is_active, is_on_several, has_ended;
+	int64_t		 started_ns;	/* of the latest active match */
+	/* This node has a match, but its router ignores cancellations. */
+	const struct row_node *old_node;
+	bool		 is_active, is_on_several, has_ended, may_be_split;
 	/* The table omits requests of a busy router, and of a replaced one. */
 	double		 unlisted;
 };
+
+/* A part is listed as ID.N, where a long ID is cut to make space for N. */
+static bool
+may_be_part(const char *listed, const char *id)
+{
+	size_t length = strnlen(id, REQUEST_ID_STEM_MAX);
+
+	return strncmp(listed, id, length) == 0 && listed[length] == '.';
+}
+
+static void
+add_match(struct request_search *search, const json_t *row)
+{
+	const char *name = json_get_text(row, "node");
+	const struct row_node *node = state_node(search->state, name);
+
+	search->is_on_several |= search->is_active &&
+	    strcmp(search->node, name) != 0;
+	search->is_active |=
+	    str_copy(search->node, sizeof(search->node), name) == 0;
+	search->started_ns = MAX(search->started_ns,
+	    (int64_t)json_get_integer(row, "started"));
+	/* The feature level says nothing about nodes that are not members. */
+	if (node != NULL && strverscmp(node->version, "0.13") < 0)
+		search->old_node = node;
+}
 
 static void
 check_row(void *context, uint32_t slot, uint32_t generation,
@@ -25,7 +54,6 @@ check_row(void *context, uint32_t slot, uint32_t generation,
 {
 	json_t *row = json_loadb(text->bytes, text->length, 0, NULL);
 	const char *state = json_get_text(row, "state");
-	const char *node = json_get_text(row, "node");
 	bool is_active = strcmp(state, "waiting") == 0 ||
 	    strcmp(state, "running") == 0;
 	struct request_search *search = context;
@@ -37,19 +65,17 @@ check_row(void *context, uint32_t slot, uint32_t generation,
 	search->unlisted += json_number_value(json_object_get(row, "waiting")) +
 	    json_number_value(json_object_get(row, "in_flight")) - is_active;
 	search->has_ended |= matches && !is_active;
-	if (matches && is_active) {
-		search->is_on_several |= search->is_active &&
-		    strcmp(search->node, node) != 0;
-		search->is_active |=
-		    str_copy(search->node, sizeof(search->node), node) == 0;
-	}
+	search->may_be_split |= is_active &&
+	    may_be_part(json_get_text(row, "id"), search->id);
+	if (matches && is_active)
+		add_match(search, row);
 	json_decref(row);
 }
 
 static bool
 is_of_request(const struct drover_column *column)
 {
-	return str_lists_word("id node state", column->name,
+	return str_lists_word("id node started state", column->name,
 	    strlen(column->name));
 }
 
@@ -68,17 +94,25 @@ is_of_route(const struct drover_column *column)
 enum reply
 act_find_request(struct api_action *action, char detail[FIELDS_DETAIL_BYTES])
 {
-	struct request_search search = { .id = action->exchange->match.name };
+	struct request_search search = { .id = action->exchange->match.name,
+		.state = exchange_state(action->exchange) };
 	struct api_view *view = &action->exchange->api->view;
-	size_t length = strspn(search.id, ID_CHARACTERS);
 
-	if (length == 0 || search.id[length] != '\0' ||
-	    length >= sizeof((struct drover_request_row){ 0 }.id))
+	if (!request_id_is_valid(search.id))
 		return REPLY_NO_REQUEST;
-	if (view_refresh(view) != 0 ||
+	if (search.state == NULL || view_refresh(view) != 0 ||
 	    view_each(view, "request", is_of_request, check_row, &search) != 0)
 		return REPLY_STARTING;
+	if (search.old_node != NULL) {
+		str_fmt(detail, FIELDS_DETAIL_BYTES, "%s runs drover %s; "
+		    "upgrade it to 0.13 or later to cancel its requests",
+		    search.old_node->name, search.old_node->version);
+		return REPLY_LEVEL_TOO_LOW;
+	}
 	(void)entry_add_text(&action->entry, ARGUMENT_DEVICE, search.id);
+	if (search.is_active)
+		(void)entry_add_number(&action->entry, ARGUMENT_ID,
+		    search.started_ns);
 	if (search.is_active && !search.is_on_several) {
 		str_set(action->names[0], sizeof(action->names[0]),
 		    search.node);
@@ -86,12 +120,12 @@ act_find_request(struct api_action *action, char detail[FIELDS_DETAIL_BYTES])
 		    action->names[0]);
 	}
 	/* The retry of a cancellation must get the result of the original. */
-	if (search.is_active || state_request(exchange_state(action->exchange),
+	if (search.is_active || state_request(search.state,
 	    action->entry.caller.name, action->entry.request) != NULL)
 		return REPLY_OK;
 	(void)view_each(view, "queue", is_of_queue, check_row, &search);
 	(void)view_each(view, "route", is_of_route, check_row, &search);
-	action->is_unverified = !search.has_ended && search.unlisted > 0;
+	action->is_unverified = search.may_be_split || search.unlisted > 0;
 	if (action->is_unverified)
 		return REPLY_OK;
 	str_fmt(detail, FIELDS_DETAIL_BYTES, "%s %s", search.id,

@@ -6,13 +6,8 @@
 #include <string.h>
 
 #include "lib/clock.h"
-#include "lib/str.h"
 #include "lib/util.h"
 #include "router/routing_table.h"
-
-#define OBJECT_PREFIX	"request/"
-/* The leader's clock may be this far behind that of this node. */
-#define SKEW_NS		(300 * NS_PER_S)
 
 /* The steps are many, so they are read only while a repair is running. */
 static bool
@@ -41,7 +36,11 @@ find_request(const struct table_rows *steps)
 	return 0;
 }
 
-/* The row of a refusal has no new value.  The old one is the node, if known. */
+/*
+ * Pass a cancellation to the workers, unless it was refused or names another
+ * node.  apply_request_cancel() describes the row.  A new router reads old rows
+ * too, so the time limit must exclude later requests that reuse the ID.
+ */
 static void
 add_cancellation(struct router *router, const struct drover_audit_row *row)
 {
@@ -49,12 +48,11 @@ add_cancellation(struct router *router, const struct drover_audit_row *row)
 	    router->cancellation_count % ROUTER_CANCELLATIONS];
 
 	if (strcmp(row->verb, "request.cancel") != 0 || row->after[0] == '\0' ||
-	    !str_has_prefix(row->object, OBJECT_PREFIX) ||
 	    (row->before[0] != '\0' && strcmp(row->before, router->node) != 0))
 		return;
-	next->key = router_cancel_key("", row->object + strlen(OBJECT_PREFIX));
-	next->until_ns = MIN(clock_ns(CLOCK_REALTIME) - SKEW_NS, row->time) +
-	    SKEW_NS;
+	next->key = (uint64_t)row->need;
+	next->until_ns = row->have != 0 ? row->have :
+	    MIN(clock_ns(CLOCK_REALTIME), row->time);
 	router->cancellation_count++;
 }
 

@@ -10,6 +10,7 @@
 #include "lib/vec.h"
 #include "rules/applying.h"
 #include "rules/typed.h"
+#include "text/request_id.h"
 #include "text/stored/stored_text.h"
 
 /* Maximum number of expired rows that one entry removes from a table. */
@@ -175,6 +176,11 @@ applying_audit(struct applying *applying, const char *object,
 	/* The row of a refusal has no new value. */
 	if (entry->kind == ENTRY_NOTICE_SENT && new[0] != '\0')
 		typed_set_delivery(&row, entry);
+	if (entry->kind == ENTRY_REQUEST_CANCEL && new[0] != '\0') {
+		row.have = entry_number(entry, ARGUMENT_ID, 0);
+		row.need = (int64_t)request_id_hash(entry_text(entry,
+		    ARGUMENT_DEVICE));
+	}
 	applying_put(applying, ROW_TABLE_AUDIT, &row);
 }
 
@@ -241,7 +247,7 @@ is_added_by_leader(const struct entry *entry, unsigned int argument)
 	unsigned int kind = entry->kind;
 
 	if (kind == ENTRY_REQUEST_CANCEL)
-		return argument == ARGUMENT_NODE;
+		return argument == ARGUMENT_NODE || argument == ARGUMENT_ID;
 	if (kind != ENTRY_BACKEND_RESTART && kind != ENTRY_BACKEND_START &&
 	    kind != ENTRY_MODEL_LOAD && kind != ENTRY_MODEL_UNLOAD &&
 	    kind != ENTRY_MODEL_PULL && kind != ENTRY_MODEL_REMOVE &&

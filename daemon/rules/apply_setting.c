@@ -109,14 +109,18 @@ apply_done_at_node(struct applying *applying)
 
 /*
  * Requests are not part of the shared state.  The routers act on this audit
- * row; see daemon/router/cancel.c.
+ * row; see daemon/router/cancel.c.  If the request was listed, "old" is its
+ * node, and "have" is its arrival time by that node's clock, from ARGUMENT_ID.
+ * "need" is the hash of the request's ID, because a segment cuts long objects.
  */
 int
 apply_request_cancel(struct applying *applying)
 {
 	const struct entry *entry = applying->entry;
 
-	applying_auditf(applying, entry_text(entry, ARGUMENT_NODE), "cancelled",
+	applying_auditf(applying, entry_text(entry, ARGUMENT_NODE),
+	    entry_number(entry, ARGUMENT_ID, 0) != 0 ? "cancelled" :
+	    "cancellation requested",
 	    "request/%s", entry_text(entry, ARGUMENT_DEVICE));
 	return REPLY_OK;
 }

@@ -121,7 +121,8 @@ static const struct entry_use uses[] = {
 	[ENTRY_HOST_ADD] = { 1, 1, BIT(ADDRESS), 0 },
 	[ENTRY_HOST_REMOVE] = { 1, 1, 0, 0 },
 	[ENTRY_KEY_ROTATE] = { 1, 1, BIT(HASH), BIT(WAIT_MS) | BIT(REASON) },
-	[ENTRY_REQUEST_CANCEL] = { 0, 0, BIT(DEVICE), BIT(NODE) | BIT(REASON) },
+	[ENTRY_REQUEST_CANCEL] = { 0, 0, BIT(DEVICE),
+	    BIT(NODE) | BIT(ID) | BIT(REASON) },
 };
 
 /*

@@ -12,6 +12,7 @@
 #include "router/engine/request.h"
 #include "router/engine/response.h"
 #include "router/engine/worker.h"
+#include "text/request_id.h"
 
 /* The default of routes[].batch, for a model without a route. */
 #define INPUTS_DEFAULT	32
@@ -255,7 +256,7 @@ copy_head(struct request *request, const struct request *parent, size_t number)
 	request->arrived_ns = parent->arrived_ns;
 	request->arrived_ms = parent->arrived_ms;
 	str_setf(request->id, sizeof(request->id), "%s.%u", CLIP(parent->id,
-	    60), (unsigned int)(number % 100));
+	    REQUEST_ID_STEM_MAX), (unsigned int)(number % 100));
 	memcpy(request->trace, parent->trace, sizeof(request->trace));
 	request->head.target = parent->head.target;
 	request->head.lists_hop_headers = parent->head.lists_hop_headers;

@@ -15,6 +15,7 @@
 #include "router/engine/response.h"
 #include "router/engine/silent_stream.h"
 #include "router/engine/worker.h"
+#include "text/request_id.h"
 
 #define LINE_BYTES_MAX	((size_t)8 << 10)
 #define HEAD_BYTES_MAX	((size_t)32 << 10)
@@ -411,6 +412,21 @@ may_upload_slowly(const struct request *request)
 }
 
 /*
+ * A split request is listed under the IDs of its parts.  The named part may
+ * have ended by now, but all parts share the arrival time of their request.
+ */
+static bool
+is_named_by(const struct request *request,
+    const struct router_cancellation *cancellation)
+{
+	if (request->batch != NULL &&
+	    request->arrived_ns == cancellation->until_ns)
+		return true;
+	return request->arrived_ns <= cancellation->until_ns &&
+	    cancellation->key == request_id_hash(request->id);
+}
+
+/*
  * Check the cancellations that the worker has not yet seen.  A forwarded
  * request is left to its first router, which would otherwise retry it.
  */
@@ -422,9 +438,7 @@ is_cancelled(const struct request *request, unsigned int count)
 
 	for (unsigned int i = worker->cancellations_seen; i != count; i++) {
 		one = &worker->router->cancellations[i % ROUTER_CANCELLATIONS];
-		if (!request->caller.peer &&
-		    request->arrived_ns <= one->until_ns &&
-		    one->key == router_cancel_key("", request->id))
+		if (!request->caller.peer && is_named_by(request, one))
 			return true;
 	}
 	return false;

@@ -17,6 +17,7 @@
 #include "router/engine/silent_stream.h"
 #include "router/engine/worker.h"
 #include "router/translate/translator.h"
+#include "text/request_id.h"
 
 /* A client that leaves sooner has not waited for a slow response. */
 #define GIVE_UP_MS	500
@@ -50,19 +51,10 @@ make_id(struct request *request)
 static void
 adopt_client_id(struct request *request)
 {
-	static const bool allowed[256] = {
-		['A' ... 'Z'] = true, ['a' ... 'z'] = true,
-		['0' ... '9'] = true, ['.'] = true, ['_'] = true,
-		[':'] = true, ['/'] = true, ['+'] = true, ['='] = true,
-		['-'] = true
-	};
 	const char *id = request_header(request, "x-request-id");
-	size_t length = 0;
 
-	while (allowed[(unsigned char)id[length]])
-		length++;
-	if (length > 0 && id[length] == '\0' && length < REQUEST_ID_BYTES)
-		memcpy(request->id, id, length + 1);
+	if (request_id_is_valid(id))
+		str_set(request->id, sizeof(request->id), id);
 }
 
 /*
@@ -364,6 +356,11 @@ complete_facts(const struct request *request,
 	*facts = request->response.facts;
 	facts->total_ms = (float)row->duration;
 	facts->wait_ms = (float)row->wait;
+	/* The search for an unknown model is not a wait for a slot. */
+	if (row->status == 404 && row->backend[0] == '\0') {
+		facts->total_ms -= facts->wait_ms;
+		facts->wait_ms = 0;
+	}
 	if ((ticket->state != TICKET_ENDED && ticket->state != TICKET_RUNS) ||
 	    ticket->attempt.dispatched_ms == 0 ||
 	    (!done &&

@@ -147,7 +147,7 @@ struct router {
 	_Atomic uint64_t	 cancelled;
 	/* The latest cancellations by operators, in a ring; see cancel.c. */
 	struct router_cancellation {
-		_Atomic uint64_t key;		/* with "" as the node */
+		_Atomic uint64_t key;		/* request_id_hash() */
 		/* A later request with the same ID is not affected. */
 		_Atomic int64_t	 until_ns;
 	}			 cancellations[ROUTER_CANCELLATIONS];

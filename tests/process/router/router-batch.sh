@@ -142,13 +142,27 @@ logged leaves '.state == "cancelled"'
 await 60 'the parts to end' running 0
 kill -CONT "$pid1" "$pid2"
 
-# When a backend dies with a part in flight, the other backend serves that part.
 is_shared() {
 	count=$((count + 1))
 	(ask "try$count" /v1/embeddings "$(request llama 8 "user: \"$count\"")")
 	(logged "try$count" '.why | contains("llama1") and contains("llama2")')
 }
 count=0
+
+# An operator can cancel a split request by the ID of a part, or by its own.
+for id in by-part.1 by-parent; do
+	await 60 'both backends to get parts again' is_shared
+	kill -STOP "$pid1" "$pid2"
+	ask "${id%.1}" /v1/embeddings "$(request llama 13)" &
+	await 60 'a part to be listed' shown request \
+	    "any(.id == \"${id%.1}.1\")"
+	"$bin/droverctl" -d "$work/run" cancel "$id"
+	logged "${id%.1}" '.state == "cancelled" and .status == 499'
+	await 60 'the parts to end' running 0
+	kill -CONT "$pid1" "$pid2"
+done
+
+# When a backend dies with a part in flight, the other backend serves that part.
 await 60 'both backends to get parts again' is_shared
 await 60 'nothing to run' running 0
 curl -sS --max-time 120 -o "$work/direct" "$llama1/v1/embeddings" \
