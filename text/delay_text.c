@@ -33,6 +33,14 @@ append_delay(char text[DELAY_TEXT_BYTES], const char *before,
 {
 	const char *phrase = causes[row->cause].phrase;
 
+	/* The detail says why the speed could not be judged. */
+	if (row->cause == DROVER_DELAY_UNKNOWN && row->cause_time == 0 &&
+	    row->cause_detail[0] != '\0') {
+		str_add(text, DELAY_TEXT_BYTES, "%sMost of the %.1f s went to "
+		    "generating; %s.", before, row->duration / 1000,
+		    row->cause_detail);
+		return;
+	}
 	str_add(text, DELAY_TEXT_BYTES, "%s%.1f s of %.1f s went to %s%s%s%s.",
 	    before, row->cause_time / 1000, row->duration / 1000, phrase,
 	    str_has_suffix(phrase, " ") ? row->model : "",
@@ -73,6 +81,9 @@ describe_failure(char text[DELAY_TEXT_BYTES],
 	    ending, status, row->duration / 1000, explained ? ": " : "",
 	    explained ? row->why : "",
 	    explained && str_has_suffix(row->why, ".") ? "" : ".");
+	/* An older router records the search for a model as queueing. */
+	if (row->status == 404 && row->backend[0] == '\0')
+		return;
 	if (has_delay(row) && (row->cause != DROVER_DELAY_QUEUE ||
 	    row->outcome != DROVER_REQUEST_OUTCOME_UNRECORDED))
 		append_delay(text, "  ", row);

@@ -60,15 +60,36 @@ fault_text_symptom(char symptom[FAULT_TEXT_BYTES], const char *text,
 }
 
 const char *
+fault_text_omit_advice(char *text, size_t size, const char *symptom,
+    const char *advice)
+{
+	char *clause, *rest;
+
+	str_clip(text, size, symptom);
+	for (clause = text; (clause = strstr(clause, "; ")) != NULL; clause++) {
+		if (advice[0] == '\0' || !str_has_prefix(clause + 2, advice))
+			continue;
+		rest = clause + 2 + strlen(advice);
+		if (*rest == '\0' || *rest == ';') {
+			memmove(clause, rest, strlen(rest) + 1);
+			break;
+		}
+	}
+	return text;
+}
+
+const char *
 fault_text_summarize(char *text, size_t size, const char *explanation,
     const char *advice, const char *symptom)
 {
 	bool is_explained = explanation[0] != '\0';
 	bool has_advice = is_explained && advice[0] != '\0';
+	char brief[FAULT_SUMMARY_BYTES];
 	const char *parts[] = { explanation,
 		has_advice ? "; next action: " : "", has_advice ? advice : "",
 		is_explained && symptom[0] != '\0' ? "; symptom: " : "",
-		symptom };
+		has_advice ? fault_text_omit_advice(brief, sizeof(brief),
+		symptom, advice) : symptom };
 	size_t length = 0;
 
 	str_fmt(text, size, "%s%s%s%s%s", parts[0], parts[1], parts[2],

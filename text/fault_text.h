@@ -24,6 +24,10 @@ size_t	fault_text_format(char *text, size_t size, const char *symptom,
 const char *fault_text_symptom(char symptom[FAULT_TEXT_BYTES], const char *text,
 	    int64_t note_bytes);
 
+/* Copy a symptom without a clause that equals the advice.  Returns "text". */
+const char *fault_text_omit_advice(char *text, size_t size, const char *symptom,
+	    const char *advice);
+
 /* The summary of a fault fits in this size. */
 #define FAULT_SUMMARY_BYTES	1536
 

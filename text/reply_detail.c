@@ -46,7 +46,8 @@ reply_detail(long long reply, const char *subject, long long have,
 		str_clip(text, size, have == 0 ? "none was given" :
 		    "the one given is too short");
 	else if (reply == REPLY_GUARDED)
-		str_clip(text, size, guard_text(subject, have, need, reason));
+		str_fmt(text, size, "%s: %s", subject,
+		    guard_text(subject, have, need, reason));
 	if (have == 0 && need == 0)
 		return;
 	switch (reply) {

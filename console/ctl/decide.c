@@ -64,10 +64,14 @@ fetch_preview(struct session *session, const struct ctl_options *options,
 static void
 print_preview(FILE *stream, enum verb_id verb, const json_t *preview)
 {
+	const struct decision_output output = { print_line, stream };
+
 	decision_print_plans(stream, preview);
 	fputc('\n', stream);
-	decision_describe_preview(verb, preview,
-	    &(struct decision_output){ print_line, stream });
+	if (list_is_terminal(stream))
+		decision_describe_preview(verb, preview, &output);
+	else
+		decision_describe_for_script(verb, preview, &output);
 }
 
 static int

@@ -51,20 +51,25 @@ report_node(const struct ctl_options *options)
 	return CTL_EXIT_FAILED;
 }
 
-/* Return the cluster's report, or NULL if droverd cannot supply it. */
+/* Return the cluster's report, or print the reason and return NULL. */
 static json_t *
 fetch_report(const struct ctl_options *options)
 {
 	char diagnostic[VERB_DIAGNOSTIC_BYTES];
-	struct session session = { .quiet = true };
+	struct session session = { .quiet = false };
 	struct verb_request request;
 	json_t *report = NULL;
 
-	if (verb_request(&request, &options->call, diagnostic) != 0)
+	if (verb_request(&request, &options->call, diagnostic) != 0) {
+		fprintf(stderr, "droverctl: %s\n", diagnostic);
 		return NULL;
-	if (client_open(&session.client, &options->place,
-	    options->timeout_ms) == CLIENT_OK)
-		report = session_read(&session, request.target);
+	}
+	if (session_open(&session, options) == 0 &&
+	    act_ask(&session, options, &(struct client_request){
+	    .method = "GET", .target = request.target }, &report) != 0) {
+		json_decref(report);
+		report = NULL;
+	}
 	session_close(&session);
 	verb_request_release(&request);
 	return report;
@@ -78,6 +83,7 @@ act_report(const struct ctl_options *options)
 	if (options->call.count > 0)
 		return report_node(options);
 	report = fetch_report(options);
+	/* Scripts rely on getting a report without access to droverd. */
 	if (report == NULL) {
 		fputs("droverctl: cannot get the cluster's report from "
 		    "droverd; reporting on this node only\n", stderr);

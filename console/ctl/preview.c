@@ -120,10 +120,12 @@ print_plan(FILE *stream, const json_t *plan)
 	char text[ACTION_TEXT_BYTES];
 
 	list_steps_to_be(stream, json_object_get(plan, "steps"));
-	if (action_text_get_plan_slots(plan, &slots))
-		fprintf(stream, "\nslots: %s\n(a server that does not report "
-		    "its slots counts as one)\n",
-		    action_text_plan_slots(&slots, text));
+	if (!action_text_get_plan_slots(plan, &slots))
+		return;
+	fprintf(stream, "\nslots: %s\n", action_text_plan_slots(&slots, text));
+	if (!json_get_flag(plan, "slots_known"))
+		fputs("(a server that does not report its slots counts as "
+		    "one)\n", stream);
 }
 
 static void

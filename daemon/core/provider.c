@@ -306,6 +306,27 @@ add_fit(struct core *core, const struct row_plan *plan, json_t *body)
 	    "evicts", evicted, "text", fit.text));
 }
 
+/* Check that the target and the other servers of its models report slots. */
+static bool
+are_slots_known(struct core *core, const struct row_plan *plan)
+{
+	const struct service *service = healer_get_service(
+	    &core->modules.healing.healer, shared_current(&core->shared));
+	const struct service_backend *other,
+	    *target = service_backend(service, plan->target);
+
+	if (target == NULL || !(target->row->slots_total >= 1))
+		return false;
+	for (size_t i = 0; i < target->count; i++)
+		REPLICA_EACH_OF_MODEL(replica, &service->replicas,
+		    service->resident[target->first + i]->name) {
+			other = service_backend_of(service, replica);
+			if (other != NULL && !(other->row->slots_total >= 1))
+				return false;
+		}
+	return true;
+}
+
 static json_t *
 preview_entry(void *context, struct entry *entry, struct rules_result *result)
 {
@@ -347,6 +368,10 @@ preview_entry(void *context, struct entry *entry, struct rules_result *result)
 		    "warnings",
 		    series_list_warnings(&core->modules.healing.healer,
 		    entry)));
+	if (body != NULL && healer_is_request(entry))
+		json_object_set_new(json_object_get(body, "plan"),
+		    "slots_known",
+		    json_boolean(are_slots_known(core, &plan.plan)));
 	if (body != NULL)
 		add_impact(core, entry, &plan, body);
 	if (body != NULL && (entry->kind == ENTRY_MODEL_LOAD ||

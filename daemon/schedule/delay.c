@@ -296,5 +296,9 @@ delay_judge(const struct delay_facts *facts,
 	verdict.unrated = unrated > delay / 2;
 	if (!choose_main_cause(&verdict, delay, unrated) && !slow)
 		blame_lasting_condition(&verdict, facts, &parts, harmless);
+	/* Without a baseline, generation alone is no evidence of lost time. */
+	if (verdict.unrated && verdict.cause == DROVER_DELAY_UNKNOWN &&
+	    verdict.ms[DROVER_DELAY_UNKNOWN] - unrated < SLOW_MS)
+		verdict.ms[DROVER_DELAY_UNKNOWN] = 0;
 	return verdict;
 }

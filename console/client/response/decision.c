@@ -185,6 +185,16 @@ key_guard(const json_t *plan, char text[LINE_BYTES])
 }
 
 static void
+key_named_guard(const json_t *plan, char text[LINE_BYTES])
+{
+	const char *guard = json_get_text(plan, "guard");
+
+	key_guard(plan, text);
+	if (is_accepted(plan) && guard[0] != '\0')
+		str_add(text, LINE_BYTES, " (%s)", CLIP(guard, 32));
+}
+
+static void
 key_retry(const json_t *plan, char text[LINE_BYTES])
 {
 	if (is_accepted(plan) && json_get_flag(plan, "retry"))
@@ -384,15 +394,16 @@ describe_refusals(enum verb_id verb, const json_t *response,
 	describe_each(response, "warning", key_unstarted, output);
 }
 
-void
-decision_describe_preview(enum verb_id verb, const json_t *preview,
+static void
+describe_preview(enum verb_id verb, const json_t *preview, bool names_guards,
     const struct decision_output *output)
 {
 	describe_actions(verb, preview, output);
 	if (verb == VERB_APPROVE && json_get_integer(preview, "done") > 0) {
 		describe_impact(preview, output);
 		describe_risk(preview, output);
-		describe_each(preview, "blocked", key_guard, output);
+		describe_each(preview, "blocked",
+		    names_guards ? key_named_guard : key_guard, output);
 		describe_each(preview, "retry", key_retry, output);
 		describe_each(preview, "approvals", key_second_approval,
 		    output);
@@ -409,6 +420,20 @@ decision_describe_preview(enum verb_id verb, const json_t *preview,
 		emit_line(output, "omitted", true, "%lld more plans do not fit "
 		    "in one decision; repeat it for them",
 		    (long long)json_get_integer(preview, "omitted"));
+}
+
+void
+decision_describe_preview(enum verb_id verb, const json_t *preview,
+    const struct decision_output *output)
+{
+	describe_preview(verb, preview, false, output);
+}
+
+void
+decision_describe_for_script(enum verb_id verb, const json_t *preview,
+    const struct decision_output *output)
+{
+	describe_preview(verb, preview, true, output);
 }
 
 void

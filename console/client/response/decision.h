@@ -23,6 +23,9 @@ struct decision_output {
 /* Summarize a preview: the actions, combined impact, risk and refusals. */
 void	decision_describe_preview(enum verb_id verb, const json_t *preview,
 	    const struct decision_output *output);
+/* Summarize a preview likewise, but name the guard that blocks each plan. */
+void	decision_describe_for_script(enum verb_id verb, const json_t *preview,
+	    const struct decision_output *output);
 /* Summarize a result: what was done, what still waits, and the refusals. */
 void	decision_describe_result(enum verb_id verb, const json_t *result,
 	    const struct decision_output *output);

@@ -67,6 +67,7 @@ static void
 print_head(FILE *stream, const json_t *fault)
 {
 	bool is_explained = json_get_text(fault, "explanation")[0] != '\0';
+	char symptom[LIST_WORD_BYTES];
 
 	fprintf(stream, "F%" JSON_INTEGER_FORMAT " %s on %s: %s\n",
 	    json_get_integer(fault, "id"), LIST_WORD(fault, "class"),
@@ -77,7 +78,9 @@ print_head(FILE *stream, const json_t *fault)
 		    fault_text_cause(LIST_WORD(fault, "diagnosis"), ""));
 	print_line(stream, "next action", LIST_WORD(fault, "advice"));
 	if (is_explained)
-		print_line(stream, "symptom", LIST_WORD(fault, "text"));
+		print_line(stream, "symptom", fault_text_omit_advice(symptom,
+		    sizeof(symptom), LIST_WORD(fault, "text"),
+		    LIST_WORD(fault, "advice")));
 	print_line(stream, "findings", LIST_WORD(fault, "evidence"));
 }
 

@@ -4,6 +4,7 @@
 
 #include "lib/json_get.h"
 #include "lib/str.h"
+#include "lib/utf8.h"
 #include "lib/util.h"
 #include "list.h"
 #include "text/usage.h"
@@ -12,6 +13,8 @@
 #define LINE_BYTES	2048
 #define HEAD_INDENT	2
 #define DETAIL_INDENT	6
+/* The mandatory columns leave this much of 80 columns for a model's name. */
+#define NAME_COLUMNS	46
 
 #define MINUTE(row, member)						\
 	format_minute((char[UTC_BYTES]){ "" }, json_get_integer(row, member))
@@ -78,6 +81,9 @@ print_fault(FILE *stream, const json_t *fault)
 		    get_count(fault, "flaps") + 1);
 	if (end_ms == 0)
 		str_add(line, sizeof(line), ", still active");
+	else if (get_count(fault, "flaps") > 0)
+		str_add(line, sizeof(line), ", last ended at %s",
+		    MINUTE(fault, "end_wall_ms"));
 	else
 		str_add(line, sizeof(line), ", ended after %s",
 		    value_format_real(span, sizeof(span), round(fmax(0, end_ms -
@@ -131,6 +137,23 @@ get_optional(const json_t *row, const json_t *total, const char *member)
 	    NULL;
 }
 
+/* Omit the middle of a long name, because its tag distinguishes it. */
+static json_t *
+format_label(const char *text, const json_t *total)
+{
+	size_t width = NAME_COLUMNS, length = strlen(text), head, tail;
+
+	if (get_count(total, "client_errors") > 0)
+		width -= strlen("  other");
+	if (get_count(total, "abandoned") > 0)
+		width -= strlen("  abandoned");
+	if (length <= width)
+		return json_string(text);
+	head = utf8_boundary(text, width / 3);
+	tail = utf8_boundary(text, length - (width - head - strlen("...")));
+	return json_sprintf("%.*s...%s", (int)head, text, text + tail);
+}
+
 /* List the models that had requests, the busiest first. */
 static void
 print_models(FILE *stream, const json_t *response)
@@ -148,18 +171,25 @@ print_models(FILE *stream, const json_t *response)
 		    requests; at++)
 			continue;
 		json_array_insert_new(rows, at, json_pack(
-		    "{s:s, s:f, s:o, s:f, s:O*, s:O*, s:o}",
-		    "model", json_get_text(row, "model"), "requests", requests,
+		    "{s:o, s:f, s:o, s:f, s:O*, s:O*, s:o}",
+		    "model", format_label(json_get_text(row, "model"), total),
+		    "requests", requests,
 		    "served", format_share(count_served(row), requests),
 		    "failed", get_count(row, "errors") -
 		    get_count(row, "client_errors"),
-		    "rejected", get_optional(row, total, "client_errors"),
+		    "other", get_optional(row, total, "client_errors"),
 		    "abandoned", get_optional(row, total, "abandoned"), "share",
 		    format_share(count_served(row), count_served(total))));
 	}
 	fputc('\n', stream);
 	list_rows(stream, &columns_reported_models, rows,
 	    "No requests passed through drover.");
+	if (get_count(total, "client_errors") > 0)
+		fputs("The other requests were rejected, or cancelled by an "
+		    "operator.\n", stream);
+	if (json_get_text(response, "usage_since")[0] != '\0')
+		fprintf(stream, "Requests are counted since %s.\n",
+		    LIST_WORD(response, "usage_since"));
 	list_usage_missing(stream, response);
 	json_decref(rows);
 }

@@ -47,8 +47,11 @@ await_state remote waiting
 
 output_has 'would succeed' ctl n1 cancel stream --preview ||
     fail "the preview fails"
+ctl n1 -j unload n2/o m --preview | jq -e .plan.slots_known >/dev/null ||
+    fail "the configured slots are called a guess"
 # The users of a node that is not a Raft member can act only there.
-! ctl n2 cancel stream 2>/dev/null || fail "n2 may cancel a request of n1"
+{ ctl n2 cancel stream 2>&1 || true; } | finds 'n2 can act only there' ||
+    fail "n2 may cancel a request of n1"
 ctl n2 cancel 'a/b+c=' -r 'sent by mistake' >/dev/null
 ctl n1 cancel remote --request once >/dev/null
 await_cancellation local 499
@@ -79,12 +82,27 @@ has n1 audit '[.audit[] | select(.new == "cancelled") |
 has n1 routes 'all(.routes[]; .failures == 0)' || fail "the backend was blamed"
 await 30 "the report" output_has '^m  *4  *25%  *0  *3  *100%' ctl n2 report
 
+# A new router reads the old cancellations, which must spare a reused ID.
+long=$(printf %063d 1)
+old=$(pgrep -P "$(pid_of_node n2)" -x drover-router)
+send long n2 "$long"
+await_state "$long" running
+ctl n1 cancel "$long" >/dev/null
+await_cancellation long 200
+kill -KILL "$old"
+await 30 "the router to exit" gone "$old"
+send reused n2 "$long" 30
+await 30 "the reused ID to be served" grep -q '"done":true' "$work/reused.log"
+await_state "$long" 'done'
+
 # A request can be cancelled even if its node has too many to list them all.
 for i in $(seq 16); do
 	send "crowd$i" n2 "crowd$i"
 done
 await 30 "the crowd" has n1 queues '[.queues[].waiting] | add == 15'
-send hidden n2 hidden
+send hidden n2 "$long"
 await 30 "the last request" has n1 queues '[.queues[].waiting] | add == 16'
-output_has 'not listed' ctl n1 cancel hidden || fail "there is no warning"
+output_has 'not listed' ctl n1 cancel "$long" || fail "there is no warning"
 await_cancellation hidden 499
+has n1 audit '[.audit[] | select(.new == "cancellation requested")] |
+    length == 1' || fail "the audit log is wrong: $(ctl n1 audit)"

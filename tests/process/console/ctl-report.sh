@@ -27,6 +27,8 @@ generate() {
 
 output_has 'likely to fit' ctl n1 load n2/lost big --preview ||
     fail "the preview of a load has no estimate"
+output_has 'counts as one' ctl n1 load n2/lost big --preview ||
+    fail "guessed slots are shown as a fact"
 ctl n1 -j model pull new:900000b n2/lost --preview |
     jq -e '.fit.verdict | startswith("no_")' >/dev/null ||
     fail "the preview of a pull has no estimate"
@@ -69,6 +71,7 @@ has n1 'report?last=0' '.reply.name == "BAD_FIELD"' ||
 # The last use outlasts the node, although the model is now only on disk.
 stop_node n2
 output_has 'this node only' ctl n2 report || fail "there is no local report"
+output_has 'running' ctl n2 report || fail "the local report gives no reason"
 mock_server lost2 ollama "$mock_port" m,big
 run_node n2
 await 30 "the stored last use" has n2 models "$is_used"

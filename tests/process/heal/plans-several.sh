@@ -100,7 +100,7 @@ jq -e '.reply.number == 3033 and .done == 2 and .refused == 1 and
 ctl account put bob operator >/dev/null
 (umask 077 && ctl account token bob --expires 1h >"$work/bob" 2>/dev/null)
 ctl hold n1 --for 1h -r 'keep the plans from starting' >/dev/null
-await 30 "the preview to name the hold" output_has '^blocked .*in force' \
+await 30 "the preview to name the hold" output_has '^blocked .*G10 hold' \
     ctl --token-file "$work/bob" approve "$group" --preview
 says 0 'approval recorded for 3 of 3 plans' --token-file "$work/bob" \
     approve "${plans[@]:3}" -r 'power is back'

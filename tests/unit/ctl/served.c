@@ -101,6 +101,8 @@ failure_leads_the_trace(void)
 	} cases[] = {
 		{ "refused", "refused", "none", 404,
 		    "The request failed with HTTP 404 after 2.0 s: why.\n" },
+		{ "refused", "refused", "queue", 404,
+		    "The request failed with HTTP 404 after 2.0 s: why.\n" },
 		{ "failed", "interrupted", "none", 200,
 		    "The request failed after 2.0 s: why.\n" },
 		{ "cancelled", "none", "queue", 0, "The request was cancelled "
@@ -207,7 +209,53 @@ cluster_omits_row_counts(void)
 	CU_ASSERT_PTR_NULL(strstr(text, "accuracys"));
 }
 
+static void
+advice_is_given_once(void)
+{
+	const char *text = printed(list_fault,
+	    "{\"faults\":[{\"explanation\":\"stopped\","
+	    "\"advice\":\"resume 1\",\"text\":\"hung; resume 1; more\"}]}");
+
+	CU_ASSERT_PTR_NOT_NULL(strstr(text, " resume 1\n"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(text, " hung; more\n"));
+}
+
+static void
+the_report_is_accurate_and_narrow(void)
+{
+	const char *text = printed(list_report,
+	    "{\"usage_since\":\"1970-01-01\",\"faults\":[{\"flaps\":1,"
+	    "\"first_wall_ms\":1000,\"end_wall_ms\":7200000}],"
+	    "\"total\":{\"client_errors\":1,\"abandoned\":1},"
+	    "\"usage\":[{\"requests\":9,\"client_errors\":1,\"errors\":1,"
+	    "\"abandoned\":1,\"model\":\"hf.co/bartowski/"
+	    "Meta-Llama-3.1-70B-Instruct-GGUF:Q4_K_M\"}]}");
+
+	CU_ASSERT_PTR_NULL(strstr(text, "ended after"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(text, "02:00"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(text, "counted since 1970-01-01"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(text, "or cancelled"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(text, "GGUF:Q4_K_M"));
+	for (; *text != '\0'; text++)
+		CU_ASSERT(strcspn(text, "\n") <= 80);
+}
+
+static void
+unrated_generation_is_no_delay(void)
+{
+	CU_ASSERT_PTR_NOT_NULL(strstr(printed(list_request,
+	    "{\"requests\":[{\"state\":\"done\",\"cause\":\"unknown\","
+	    "\"duration\":8000,\"cause_time\":0,\"cause_detail\":\"x\"}]}"),
+	    "Most of the 8.0 s went to generating; x."));
+}
+
 static const struct suite_test tests[] = {
+	{ "unrated generation is no delay",
+	    unrated_generation_is_no_delay },
+	{ "the report is accurate and narrow",
+	    the_report_is_accurate_and_narrow },
+	{ "advice is given once",
+	    advice_is_given_once },
 	{ "cluster omits the row counts", cluster_omits_row_counts },
 	{ "a failure leads the trace", failure_leads_the_trace },
 	{ "a reused ID shows no earlier pull",

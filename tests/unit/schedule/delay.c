@@ -109,7 +109,19 @@ non_streaming_response_is_split_if_possible(void)
 	    .tokens = 8, .report.generation_ms = 200);
 }
 
+static void
+a_first_generation_loses_no_time(void)
+{
+	struct delay_verdict verdict = judge((struct delay_facts){
+	    STREAM(50, 6000) }, none);
+
+	CU_ASSERT_TRUE(verdict.unrated);
+	CU_ASSERT_EQUAL(verdict.ms[DROVER_DELAY_UNKNOWN], 0);
+}
+
 static const struct suite_test tests[] = {
+	{ "a first generation loses no time",
+	    a_first_generation_loses_no_time },
 	{ "each cause is named", each_cause_is_named },
 	{ "waits around a load are not loads",
 	    waits_around_a_load_are_not_loads },

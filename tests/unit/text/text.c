@@ -173,7 +173,18 @@ conflicting_plan_is_named_once(void)
 	CU_ASSERT_STRING_EQUAL(text, "plan 12");
 }
 
+static void
+a_refusal_names_its_guard(void)
+{
+	char text[256];
+
+	reply_detail(REPLY_GUARDED, "G10 hold", 12, 0, text, sizeof(text));
+	CU_ASSERT_NSTRING_EQUAL(text, "G10 hold: ", 10);
+}
+
 static const struct suite_test tests[] = {
+	{ "a refusal names its guard",
+	    a_refusal_names_its_guard },
 	{"a conflicting plan is named once", conflicting_plan_is_named_once},
 	{"well-formed text is kept", well_formed_text_is_kept},
 	{"control characters never reach a terminal",
