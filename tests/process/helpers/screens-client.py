@@ -190,14 +190,28 @@ def read_graph(metric):
     return [value[1] or 0 for value in graph["curves"][0]["values"]]
 
 
+def count_busiest(model, seconds):
+    """Return the most requests that overlap a period of this length."""
+    return max(sum(other.end_us >= entry.end_us and
+                   other.start_us <= entry.end_us + seconds * 1e6
+                   for other in ledger[model]) for entry in ledger[model])
+
+
 def check_graphs():
     for model, node in NODES.items():
-        for metric, total in (("requests", len(ledger[model])), (
-                "tokens", sum(entry.tokens for entry in ledger[model]))):
-            for subject in model, node, f"{node}/{BACKENDS[model]}":
-                shown = sum(read_graph(f"{subject}:{metric}"))
+        # A model's graph has single seconds, and the others have averages.
+        average = count_busiest(model, WINDOW_S + LAG_S) / WINDOW_S
+        peaks = {model: count_busiest(model, 2), node: average,
+                 f"{node}/{BACKENDS[model]}": average}
+        for metric, sizes in (("requests", [1] * len(ledger[model])), (
+                "tokens", [entry.tokens for entry in ledger[model]])):
+            for subject, peak in peaks.items():
+                values = read_graph(f"{subject}:{metric}")
+                shown, total = sum(values), sum(sizes)
                 assert abs(shown - total) <= 0.05 * total, \
                     f"{subject}:{metric} adds up to {shown:g}, not {total}"
+                assert max(values) <= 1.1 * peak * max(sizes), \
+                    f"{subject}:{metric} has a peak of {max(values):g}"
 
 
 def check_burst(model, count):

@@ -115,7 +115,7 @@ body='{"model": "llama", "prompt": "on", "max_tokens": 1}'
     -X POST -T - "$router/v1/completions" >/dev/null
 expect upload 'slow client to send'
 
-COLUMNS=400 LINES=12 "$bin/drover" -d "$work/run" --once --wait 5 \
-    --screen 'model large' | grep 'last hour.* a model [1-9]' ||
+COLUMNS=100 LINES=12 "$bin/drover" -d "$work/run" --once --wait 5 \
+    --screen 'model large' | grep 'last hour.* loading a model [1-9]' ||
     fail 'the Model screen does not show the load time'
 [ $wrong -eq 0 ] || fail "$wrong causes were named wrongly"

@@ -26,10 +26,13 @@ python3 "$tests/helpers/delay-client.py" "$work" "$bin" "$router_port" \
     fail 'too many causes were named wrongly'
 
 screen() {
-	COLUMNS=400 LINES=40 "$bin/drover" -d "$work/run" --once --wait 5 \
-	    --screen "$1" | tee "$work/screen.log"
+	COLUMNS=200 LINES=40 "$bin/drover" -d "$work/run" --once --wait 5 \
+	    --screen "$1" | tee "$work/screen.log" | tr -s ' \n' ' '
 }
-for cause in slot model miss prompt CPU throttling process client cause; do
+for cause in 'waiting for a slot' 'loading a model' 'a prompt cache miss' \
+    'processing a long prompt' 'running on the CPU' \
+    'running under thermal throttling' 'sharing the GPU with another process' \
+    'waiting for a slow client' 'an unknown cause'; do
 	await 10 "$cause on the Model screen" output_has \
 	    "$cause [1-9][0-9]* s" screen 'model big:70b'
 done

@@ -41,6 +41,6 @@ grep -q 'recent requests:' "$work/told" ||
     fail 'the routing reasons are missing'
 await 30 'the breaker on the models screen' screen models ' partial '
 await 30 'the breaker on the requests screen' screen requests \
-    'b002: .* for [0-9]'
+    'b002: \(avoided\|on trial\) for [0-9]'
 stop_load fails
 told "^$model" queues || fail 'the queue is not listed'
