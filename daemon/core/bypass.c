@@ -86,15 +86,16 @@ watch_backend(struct bypass *bypass, size_t which, bool has_plan,
 	const struct backend_status *status = &backends->statuses[which];
 	const struct client_count *count = &backends->counts[which];
 	struct direct_use *use = &backends_get_entry(backends, which)->direct;
-	bool is_clear = !has_plan && status->state == DROVER_BACKEND_STATE_UP &&
+	bool is_up = status->state == DROVER_BACKEND_STATE_UP &&
 	    !status->first_round;
 	char client[ADDRESS_BYTES] = "";
 	struct direct_sample sample = { .now_ns = now_ns, .client = client,
-		.has_own_use = !is_clear || has_routed_request(status),
+		.has_expiry = is_up,
+		.has_own_use = has_plan || has_routed_request(status),
 		.has_canary = status->canary_wall_ns != use->canary_ns };
 
 	use->canary_ns = status->canary_wall_ns;
-	if (is_clear && count->waiting + count->answered > 0)
+	if (is_up && !has_plan && count->waiting + count->answered > 0)
 		socket_end_write(&count->active_client, false, client);
 	for (size_t i = 0; i < status->model_count; i++)
 		sample.expires_ns = MAX(sample.expires_ns,

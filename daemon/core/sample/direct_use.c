@@ -43,11 +43,17 @@ static bool
 has_unexplained_expiry(struct direct_use *use,
     const struct direct_sample *sample)
 {
-	if (sample->has_own_use || sample->has_canary || use->sampled_ns == 0)
-		use->own_ns = sample->now_ns;
-	if (sample->expires_ns > use->expires_ns && use->suspected_ns == 0)
+	if (use->has_expiry && sample->expires_ns > use->expires_ns &&
+	    use->suspected_ns == 0) {
 		use->suspected_ns = sample->now_ns;
+		use->suspects_load = use->expires_ns == 0;
+	}
 	use->expires_ns = sample->expires_ns;
+	use->has_expiry = sample->has_expiry;
+	/* A canary follows a load, but never causes one. */
+	if (sample->has_own_use || (sample->has_canary &&
+	    !(use->suspected_ns != 0 && use->suspects_load)))
+		use->own_ns = sample->now_ns;
 	if (sample->now_ns - use->own_ns < LAG_S * NS_PER_S)
 		use->suspected_ns = 0;
 	if (use->suspected_ns == 0 ||
@@ -137,4 +143,11 @@ direct_use_read_log(struct direct_use *use, const json_t *lines,
 		use->period.requests++;
 		use->period.errors += request.status >= 400;
 	}
+	/* Without any request in it, this is not Ollama's access log. */
+	if (is_first && start == 0)
+		use->period.cursor[0] = '\0';
+	/* A client that only managed models is missing from no figure. */
+	else if (use->period.requests == 0)
+		direct_use_expire(use, use->period.read_ns -
+		    CONFIRM_S * NS_PER_S);
 }

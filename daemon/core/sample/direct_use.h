@@ -19,6 +19,7 @@ struct direct_sample {
 	const char	*client;
 	/* The latest expiry time of a model, which each request advances. */
 	int64_t		 expires_ns;
+	bool		 has_expiry;	/* the loaded models are known */
 	/* drover itself has just used the backend, or is using it. */
 	bool		 has_own_use;
 	bool		 has_canary;	/* a canary has just ended */
@@ -38,6 +39,8 @@ struct direct_use {
 	int64_t		sampled_ns, expires_ns, own_ns, canary_ns;
 	/* When the expiry time advanced without a known cause, or 0. */
 	int64_t		suspected_ns;
+	bool		suspects_load;	/* no model was loaded before that */
+	bool		has_expiry;
 	/* The client that was last seen with an open request, and when. */
 	char		client[ADDRESS_BYTES];
 	int64_t		client_ns;

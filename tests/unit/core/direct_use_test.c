@@ -25,7 +25,8 @@ static void
 begin(void)
 {
 	memset(&use, 0, sizeof(use));
-	sample = (struct direct_sample){ .client = "", .expires_ns = 1 };
+	sample = (struct direct_sample){ .client = "", .expires_ns = 1,
+		.has_expiry = true, .now_ns = 1000 * NS_PER_S };
 	CU_ASSERT_FALSE(run(60));
 }
 
@@ -51,6 +52,20 @@ short_request_counts(void)
 	begin();
 	sample.expires_ns++;
 	CU_ASSERT_TRUE(run(5));
+}
+
+static void
+first_load_counts(void)
+{
+	begin();
+	memset(&use, 0, sizeof(use));
+	sample.expires_ns = 0;
+	(void)run(2);
+	sample.expires_ns = 1;
+	(void)run(1);
+	sample.has_canary = true;
+	(void)run(1);
+	CU_ASSERT_TRUE(run(3));
 }
 
 static void
@@ -94,9 +109,27 @@ log_is_counted_from_start(void)
 	json_decref(lines);
 }
 
+static void
+management_does_not_count(void)
+{
+	json_t *lines = json_pack("[s]",
+	    LINE("10:00:00", "200", "POST     \"/api/pull\""));
+
+	begin();
+	sample.client = "::1";
+	(void)run(2);
+	CU_ASSERT_TRUE(run(5));
+	use.period.read_ns = sample.now_ns;
+	direct_use_read_log(&use, lines, "first");
+	CU_ASSERT_FALSE(run(1));
+	json_decref(lines);
+}
+
 static const struct suite_test tests[] = {
 	{ "an open request counts for 15 minutes", open_request_counts },
 	{ "a request between two samples counts", short_request_counts },
+	{ "a load just after the start counts", first_load_counts },
+	{ "managing models does not count", management_does_not_count },
 	{ "drover's own requests do not count", own_requests_do_not_count },
 	{ "the log is counted from the first use", log_is_counted_from_start },
 };
