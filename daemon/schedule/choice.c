@@ -63,6 +63,9 @@ choice_describe(const struct schedule *schedule, struct ticket *ticket,
 	unsigned int limit = route_limit(route);
 	struct buf why = { .text = ticket->result.why,
 	    .capacity = SCHEDULE_WHY_BYTES - 1 };
+	enum hold hold = route->model->hold;
+	bool waited = ticket->retry.tries == 0 && ticket->wait.held_ms == 0 &&
+	    now_ms > ticket->wait.queued_ms;
 
 	if (route->in_remote_cluster)
 		;
@@ -84,8 +87,11 @@ choice_describe(const struct schedule *schedule, struct ticket *ticket,
 	    route->model->rule->policy == SCHEDULE_AUTO)
 		reason = ", chosen by predicted delay";
 	buf_text(&why, describe_residency(route, load, now_ms));
-	/* Mention slots only if their number is known, and not estimated. */
-	if (route->limited_by != DROVER_LIMIT_SLOTS) {
+	if (waited && hold != HOLD_BACKEND && hold != HOLD_SWAP) {
+		/* The load after the wait would seem to contradict the wait. */
+		why.length -= strlen(", ");
+	} else if (route->limited_by != DROVER_LIMIT_SLOTS) {
+		/* The number of slots is only an estimate. */
 		buf_number(&why, load);
 		buf_text(&why, " running");
 	} else {
@@ -100,8 +106,6 @@ choice_describe(const struct schedule *schedule, struct ticket *ticket,
 		buf_text(&why, " after another backend failed");
 	}
 	why.text[why.length] = '\0';
-	if (ticket->retry.tries == 0 && ticket->wait.held_ms == 0 &&
-	    now_ms > ticket->wait.queued_ms)
-		describe_wait(ticket,
-		    programs_explain(ticket, route->model->hold));
+	if (waited)
+		describe_wait(ticket, programs_explain(ticket, hold));
 }

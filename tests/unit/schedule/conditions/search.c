@@ -419,6 +419,10 @@ choice_is_explained(void)
 	expect_explanation("loaded, 2 of 2 slots free, chosen by load; waited "
 	    "for the model to be loaded");
 	wait_for(1);
+	model->hold = HOLD_SLOTS;
+	expect_explanation("loaded, chosen by load; waited for one of the "
+	    "backend's slots");
+	wait_for(1);
 	ticket.wait.held_ms = NOW;
 	ticket.cache.affinity_backend = route->id;
 	expect_explanation("loaded, 2 of 2 slots free, waited for its prompt "
