@@ -8,6 +8,7 @@
 #include "process/grant.h"
 #include "replica/model_name.h"
 #include "text/utc.h"
+#include "text/request_routine.h"
 
 /*
  * A request can take this long to appear in router.seg, so each window is
@@ -80,7 +81,8 @@ attribute_window(struct energy *energy)
 
 	for (i = 0; (row = table_rows_at(rows, i)) != NULL; i++)
 		if (row->state != DROVER_REQUEST_STATE_WAITING &&
-		    row->state != DROVER_REQUEST_STATE_RUNNING) {
+		    row->state != DROVER_REQUEST_STATE_RUNNING &&
+		    !request_is_routine(row)) {
 			oldest_ns = MIN(oldest_ns, get_end_ns(row));
 			finished++;
 		}

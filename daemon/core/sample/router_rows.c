@@ -1,5 +1,6 @@
 #include "core/sample/router_reader.h"
 #include "lib/str.h"
+#include "text/request_routine.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -8,6 +9,7 @@ enum kind {
 	KIND_RUNS,
 	KIND_FAILED,
 	KIND_ENDED,
+	KIND_ROUTINE,	/* gets only the rows that the other kinds leave */
 	KINDS
 };
 
@@ -31,7 +33,7 @@ kind_of(const struct drover_request_row *request)
 	case DROVER_REQUEST_STATE_REFUSED:
 		return KIND_FAILED;
 	default:
-		return KIND_ENDED;
+		return request_is_routine(request) ? KIND_ROUTINE : KIND_ENDED;
 	}
 }
 
@@ -82,7 +84,7 @@ size_t
 router_rows_choose(const struct router_reader *reader, size_t max,
     const struct drover_request_row **chosen)
 {
-	const size_t share[KINDS] = { max - max / 2, max / 4, max };
+	const size_t share[KINDS] = { max - max / 2, max / 4, max, 0 };
 	const struct drover_request_row *next;
 	size_t count = 0, of_kind, round;
 	int kind;

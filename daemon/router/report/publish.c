@@ -21,6 +21,7 @@
 #include "router/upstream/remote_clusters.h"
 #include "rules/apply.h"
 #include "shm/progress_table.h"
+#include "text/request_routine.h"
 
 #define REQUESTS_MAX	2000
 #define UNLISTED_MS	60000
@@ -519,7 +520,7 @@ put_requests(struct seg_publisher *publisher)
 		}
 		uv_mutex_unlock(&journal->mutex);
 	}
-	for (i = 0; i < PUBLISH_ENDED; i++)
+	for (i = 0; i < ARRAY_SIZE(publisher->ended); i++)
 		if (publisher->ended[i].started != 0)
 			put_row(publisher, DROVER_TABLE_REQUEST,
 			    &publisher->ended[i]);
@@ -648,11 +649,13 @@ publish_ended(struct seg_publisher *publisher,
 		if (ended->entries[i].inference)
 			tally_ended(&publisher->tally, &ended->entries[i],
 			    now_ms);
-	i = ended->count > PUBLISH_ENDED ? ended->count - PUBLISH_ENDED : 0;
-	for (; i < ended->count; i++) {
-		publisher->ended[publisher->ended_next] = ended->entries[i].row;
-		publisher->ended_next = (publisher->ended_next +
-		    1) % PUBLISH_ENDED;
+	for (i = 0; i < ended->count; i++) {
+		const struct drover_request_row *row = &ended->entries[i].row;
+		size_t slot = request_is_routine(row) ? PUBLISH_ENDED +
+		    publisher->routine_next++ % PUBLISH_ROUTINE :
+		    publisher->ended_next++ % PUBLISH_ENDED;
+
+		publisher->ended[slot] = *row;
 	}
 }
 

@@ -88,6 +88,8 @@ void	tally_clear_counts(struct tally *tally);
 
 /* The number of recently finished requests that are published. */
 #define PUBLISH_ENDED	256
+/* Routine queries are kept apart, so that polling displaces no inference. */
+#define PUBLISH_ROUTINE	32
 
 struct seg_publisher {
 	struct router			*router;
@@ -98,8 +100,8 @@ struct seg_publisher {
 	uint32_t			 row_counts[DROVER_TABLES + 2];
 	/* Rows written so far in the current update. */
 	uint32_t			 written[DROVER_TABLES + 2];
-	struct drover_request_row	 ended[PUBLISH_ENDED];
-	size_t				 ended_next;
+	struct drover_request_row	 ended[PUBLISH_ENDED + PUBLISH_ROUTINE];
+	size_t				 ended_next, routine_next;
 	/* Enum schedule_standing, per route. */
 	unsigned char			*standings;
 	size_t				 standings_room;

@@ -28,6 +28,12 @@ grep -q 'backend   .*/b00[12], 1 tried' "$work/told" ||
     fail 'the trace names no backend'
 head -n 1 "$work/told" | grep -qE '^(The request took|.* s went to)' ||
     fail 'the trace does not begin with the cause'
+# Polling must not displace inference, in the router or in the core.
+curl -sS "127.0.0.1:$router_port/api/ps?[1-300]" >/dev/null
+curl -sS -H 'X-Request-Id: poll-1' "127.0.0.1:$router_port/api/ps" \
+    >/dev/null
+await 10 'the last poll to be listed' told '^poll-1 .*done' requests
+screen requests 'mine-1' || fail 'the polls displaced the request'
 screen requests 'done .*200' || fail 'the request is not on the screen'
 await 10 'its backends on the screen' screen "model $model" '/b002 .*closed'
 ctl trace nothing >"$work/told" 2>&1 && fail 'an unknown request has a trace'

@@ -1,0 +1,25 @@
+/* Recognize the queries that clients send between their inference requests. */
+#ifndef DROVER_TEXT_REQUEST_ROUTINE_H
+#define DROVER_TEXT_REQUEST_ROUTINE_H
+
+#include <stdbool.h>
+#include <string.h>
+
+#include <drover/rows.h>
+
+#include "lib/str.h"
+
+/* Return true for a successful query that ran no model, such as /api/ps. */
+static inline bool
+request_is_routine(const struct drover_request_row *row)
+{
+	if (row->state != DROVER_REQUEST_STATE_DONE || row->status >= 400 ||
+	    row->tokens > 0 || row->endpoint[0] == '\0')
+		return false;
+	return (row->model[0] == '\0' && row->backend[0] == '\0') ||
+	    str_has_prefix(row->endpoint, "/v1/models/") ||
+	    str_lists_word("/api/show /props /slots /lora-adapters",
+	    row->endpoint, strlen(row->endpoint));
+}
+
+#endif
