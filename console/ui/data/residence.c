@@ -8,6 +8,8 @@
 
 /* Ollama expresses "forever" as a time that is centuries away. */
 #define FOREVER_NS	(INT64_C(3650) * 86400 * NS_PER_S)
+/* Over a shorter time, delays in delivery distort the speed of a response. */
+#define TIMED_MS_MIN	100
 
 static void
 add_node(struct residence *residence, const struct ui_data *data,
@@ -68,7 +70,10 @@ double
 request_speed(const struct drover_request_row *row)
 {
 	double generating = row->duration - row->ttft;
+	/* Ollama divides all tokens by the time that follows the first one. */
+	double tokens = row->state == DROVER_REQUEST_STATE_DONE ? row->tokens :
+	    row->tokens - 1;
 
-	return row->tokens > 1 && generating > 0 ?
-	    1000 * (row->tokens - 1) / generating : NAN;
+	return row->tokens > 1 && generating >= TIMED_MS_MIN ?
+	    1000 * tokens / generating : NAN;
 }

@@ -36,7 +36,7 @@ struct residence {
 /* Add a replica to a residence, which must start zeroed. */
 void	residence_add(struct residence *residence, const struct ui_data *data,
 	    const struct drover_model_row *replica);
-/* Return the tokens per second after the first token, or NaN if unknown. */
+/* Return a response's tokens per second, or NaN if it is too short to time. */
 double	request_speed(const struct drover_request_row *row);
 
 #endif

@@ -163,6 +163,30 @@ clear_down_rows(struct ui_data *data)
 	}
 }
 
+double
+bypass_mask(bool is_bypassed, double value)
+{
+	return value == 0 && is_bypassed ? NAN : value;
+}
+
+static void
+mask_bypassed_rows(struct ui_data *data)
+{
+	ROW_EACH(row, data, bypass) {
+		struct drover_node_row *node =
+		    (void *)data_node(data, row->node);
+		struct drover_backend_row *backend =
+		    (void *)data_backend(data, row->node, row->backend);
+
+		if (node == NULL || backend == NULL)
+			continue;
+		node->requests = bypass_mask(true, node->requests);
+		node->tokens = bypass_mask(true, node->tokens);
+		backend->requests = bypass_mask(true, backend->requests);
+		backend->tokens = bypass_mask(true, backend->tokens);
+	}
+}
+
 void
 data_note(struct ui_data *data)
 {
@@ -182,6 +206,7 @@ data_note(struct ui_data *data)
 		data->others_ns = others ? data->now_ns : 0;
 	serving_note_nodes(&data->serving, data);
 	clear_down_rows(data);
+	mask_bypassed_rows(data);
 	serving_note(&data->serving, data);
 	recent_note(data);
 }

@@ -48,6 +48,11 @@ struct metric {
 extern const struct metric node_metrics[NODE_METRICS];
 
 double	metric_value(const struct metric *metric, const void *row);
+/*
+ * Return a value that the routers measured.  If clients bypass the routers, a
+ * zero does not prove that the server is idle, so NaN is returned instead.
+ */
+double	bypass_mask(bool is_bypassed, double value);
 /* Add two values, ignoring NaN. The result is NaN only if both are. */
 double	metric_plus(double a, double b);
 

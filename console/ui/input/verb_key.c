@@ -282,6 +282,58 @@ prefill_model(struct ui *ui, const struct selection *here, const char *verb)
 		ui_say(ui, true, "no model replica is selected");
 }
 
+/* Return the node of the only backend that can pull models, or NULL. */
+static const char *
+find_only_store(const struct ui_data *data)
+{
+	const char *node = NULL;
+
+	ROW_EACH_WITH_DOWN(row, data, backend) {
+		if (!backend_traits(row->kind)->manages_models)
+			continue;
+		if (node != NULL)
+			return NULL;
+		node = row->node;
+	}
+	return node;
+}
+
+/* With one server, the user only has to type the name of the new model. */
+static void
+prefill_pull(struct ui *ui, const struct ui_data *data,
+    const struct selection *here)
+{
+	const char *node = find_only_store(data);
+
+	if (node == NULL) {
+		prefill_model(ui, here, "model pull");
+		return;
+	}
+	open_line(ui, "model pull", "", "");
+	if (ui->prompt.mode == PROMPT_COMMAND)
+		str_add(ui->prompt.text, sizeof(ui->prompt.text), " %s", node);
+}
+
+/* With one server, there is no node to choose, so show the preview at once. */
+static void
+delete_model(struct ui *ui, const struct ui_data *data,
+    const struct selection *here)
+{
+	char model[sizeof(here->copy->name)], node[sizeof(here->copy->node)];
+	char *arguments[] = {model, node};
+	struct verb_call call = {.verb = &verbs[VERB_MODEL_REMOVE],
+		.arguments = arguments, .count = 2};
+	const char *only = find_only_store(data);
+
+	if (here->copy == NULL || only == NULL) {
+		prefill_model(ui, here, "model remove");
+		return;
+	}
+	str_set(model, sizeof(model), here->copy->name);
+	str_set(node, sizeof(node), only);
+	flow_begin_verb(ui, &call);
+}
+
 static void
 prefill_fault(struct ui *ui, const struct selection *here, const char *verb)
 {
@@ -476,10 +528,10 @@ verb_line_key(struct ui *ui, const struct ui_data *data, enum key key)
 		prefill_model(ui, &here, "model copy");
 		break;
 	case KEY_PULL:
-		prefill_model(ui, &here, "model pull");
+		prefill_pull(ui, data, &here);
 		break;
 	case KEY_DELETE:
-		prefill_model(ui, &here, "model remove");
+		delete_model(ui, data, &here);
 		break;
 	case KEY_WANT:
 		prefill_model(ui, &here, "model want");

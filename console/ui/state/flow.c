@@ -62,11 +62,25 @@ flow_deadline_s(const struct flow *flow)
 	return json_integer_value(json_object_get(flow->action.body, DEADLINE));
 }
 
-/* A name given with --force on the ':' line counts as typed. */
-static bool
-must_type(const struct flow *flow)
+bool
+flow_unloads_last(const struct flow *flow)
 {
-	return flow->action.guarded &&
+	return flow->action.verb == VERB_UNLOAD &&
+	    flow->predicted_reply == REPLY_CODE_LAST_COPY;
+}
+
+/* The API requires the name in this case, although no client loses service. */
+static bool
+supplies_name(const struct flow *flow)
+{
+	return flow_unloads_last(flow) && flow->reloads;
+}
+
+/* A name given with --force on the ':' line counts as typed. */
+bool
+flow_must_type(const struct flow *flow)
+{
+	return flow->action.guarded && !supplies_name(flow) &&
 	    (flow->limited || flow->action.count > 1 ||
 	    flow->predicted_reply >= FLOW_REFUSED) &&
 	    json_object_get(flow->action.body, "typed") == NULL;
@@ -194,7 +208,7 @@ start_action(struct ui *ui)
 	flow->version = -1;
 	flow->predicted_reply = 0;
 	flow->why[0] = flow->note[0] = '\0';
-	flow->limited = flow->in_doubt = false;
+	flow->limited = flow->in_doubt = flow->reloads = false;
 	flow->again = FLOW_ONCE;
 	flow->cursor[0] = '\0';
 	flow->following = false;
@@ -231,6 +245,7 @@ flow_next(struct ui *ui)
 	    verbs[action->verb].name, CLIP(action->name, 96),
 	    CLIP(json_string_value(node), 80));
 	str_clip(action->done, sizeof(action->done), action->title);
+	action->outcome[0] = '\0';
 	json_object_set(action->body, "node", node);
 	json_object_del(action->body, "request");
 	/* A name typed in the dialog overrides only the limits it showed. */
@@ -266,10 +281,13 @@ advance_flow(struct ui *ui)
 {
 	struct flow *flow = &ui->flow;
 
+	if (supplies_name(flow))
+		json_object_set_new(flow->action.body, "typed",
+		    json_string(flow->action.name));
 	if (flow->state == FLOW_PREVIEW && flow->action.reason != FLOW_NO &&
 	    !flow_has_reason(flow))
 		open_prompt(ui, FLOW_REASON, PROMPT_REASON);
-	else if (flow->state != FLOW_TYPED && must_type(flow))
+	else if (flow->state != FLOW_TYPED && flow_must_type(flow))
 		open_prompt(ui, FLOW_TYPED, PROMPT_TYPED);
 	else
 		submit_action(ui);
@@ -281,7 +299,8 @@ flow_previewed(struct ui *ui)
 	struct flow *flow = &ui->flow;
 
 	flow->state = FLOW_PREVIEW;
-	if (flow->action.unasked && !flow_is_barred(flow) && !must_type(flow))
+	if (flow->action.unasked && !flow_is_barred(flow) &&
+	    !flow_must_type(flow))
 		advance_flow(ui);
 	/* Any later preview of this action needs confirmation. */
 	flow->action.unasked = false;

@@ -67,6 +67,8 @@ struct flow_action {
 	char		 title[FLOW_TITLE_BYTES];
 	/* The message on success, such as "n1, n2 are draining". */
 	char		 done[FLOW_TITLE_BYTES];
+	/* The message when its plan has succeeded, or "" for the default. */
+	char		 outcome[FLOW_TITLE_BYTES];
 	char		 method[8];
 	char		 target[FLOW_TARGET_BYTES];
 	json_t		*body;		/* NULL if there is no body */
@@ -121,6 +123,8 @@ struct flow {
 	int64_t		 predicted_reply;	/* predicted reply code */
 	char		 why[256];	/* reason for a predicted refusal */
 	bool		 limited;	/* a limit would be violated */
+	/* The model to unload is idle, and its server reloads it on demand. */
+	bool		 reloads;
 	enum flow_again	 again;
 	bool		 in_doubt;	/* an earlier attempt may have worked */
 	int		 looks;		/* number of previews requested */
@@ -201,6 +205,10 @@ bool	flow_has_reason(const struct flow *flow);
 int64_t	flow_deadline_s(const struct flow *flow);
 /* Return true if the action would be refused and cannot be forced. */
 bool	flow_is_barred(const struct flow *flow);
+/* Return true if the action would unload a model's last ready replica. */
+bool	flow_unloads_last(const struct flow *flow);
+/* Return true if the user has yet to confirm the action by typing a name. */
+bool	flow_must_type(const struct flow *flow);
 /* Return true if the action would change nothing. */
 bool	flow_is_idle(const struct flow *flow);
 

@@ -51,7 +51,8 @@ report_result(struct ui *ui, const char *title, const char *done,
 		ui_say(ui, false, "%s: run :config confirm to keep the "
 		    "change", CLIP(title, 160));
 	else if (number == FLOW_ACCEPTED)
-		ui_say(ui, false, "%s: created plan P%lld", CLIP(done, 160),
+		ui_say(ui, false, "%s: in progress (plan P%lld)",
+		    CLIP(done, 160),
 		    (long long)json_get_integer(response, "index"));
 	else if (number == FLOW_DONE &&
 	    (json_get_integer(response, "approvals_missing") > 0 ||
@@ -247,6 +248,10 @@ begun_keep(struct ui *ui, const struct flow_action *action,
 	else if (action->thing == FLOW_PLAN &&
 	    (action->verb == VERB_APPROVE || action->verb == VERB_ROLLBACK))
 		ui->started = strtoll(action->name, NULL, 10);
+	else
+		return;
+	str_clip(ui->started_outcome, sizeof(ui->started_outcome),
+	    action->outcome);
 }
 
 void
@@ -258,10 +263,15 @@ begun_poll(struct ui *ui, const struct ui_data *data)
 	/* Do not overwrite a message that is still displayed. */
 	if (plan == NULL || plan_goes_on(plan) || ui->message.text[0] != '\0')
 		return;
-	ui_say(ui, plan->state == DROVER_PLAN_STATE_FAILED,
-	    "P%lld %s of %s %s%s%s", (long long)plan->id, plan->strategy,
-	    plan->target, sign_of(SIGN_PLAN_STATE, plan->state).word,
-	    plan->end_reason[0] != '\0' ? ": " : "", plan->end_reason);
+	if (plan->state == DROVER_PLAN_STATE_SUCCEEDED &&
+	    ui->started_outcome[0] != '\0')
+		ui_say(ui, false, "%s", ui->started_outcome);
+	else
+		ui_say(ui, plan->state == DROVER_PLAN_STATE_FAILED,
+		    "P%lld %s of %s %s%s%s", (long long)plan->id,
+		    plan->strategy, plan->target,
+		    sign_of(SIGN_PLAN_STATE, plan->state).word,
+		    plan->end_reason[0] != '\0' ? ": " : "", plan->end_reason);
 	/* This message is unsolicited, so do not let it hide the key bar. */
 	ui->message.aside = true;
 	ui->started = 0;

@@ -203,8 +203,7 @@ add_advice(struct ui *ui)
 		    "To force this, select one node at a time.");
 	else if (limited && flow->action.guarded)
 		flow_add(ui, ROLE_TEXT, "", "You can force this by typing %s.",
-		    flow->action.thing == FLOW_PLAN ? "the plan's number" :
-		    "the name");
+		    flow->action.name);
 }
 
 static void
@@ -233,6 +232,9 @@ add_verdict(struct ui *ui, const json_t *would)
 	str_fmt(flow->why, sizeof(flow->why), "%lld %s%s%s",
 	    (long long)flow->predicted_reply, json_get_text(would, "text"),
 	    detail[0] != '\0' ? ": " : "", detail);
+	/* This verdict follows the model's use; see flow_note_about(). */
+	if (flow_unloads_last(flow))
+		return;
 	flow_add(ui, ROLE_MAJOR, "would be", "! refused: %s", flow->why);
 	add_advice(ui);
 }
@@ -260,10 +262,15 @@ add_steps(struct ui *ui, const json_t *steps, const char *label, bool undo)
 static void
 add_plan(struct ui *ui, const json_t *plan, const json_t *impact)
 {
-	if (json_is_object(impact))
+	enum verb_id verb = ui->flow.action.verb;
+
+	if (json_is_object(impact) && !flow_unloads_last(&ui->flow))
 		flow_add(ui, json_array_size(json_object_get(impact,
 		    "models")) > 0 ? ROLE_WARNING : ROLE_TEXT, "impact", "%s",
 		    json_get_text(impact, "text"));
+	/* The steps would only repeat the title. */
+	if (verb == VERB_LOAD || verb == VERB_UNLOAD)
+		return;
 	add_steps(ui, json_object_get(plan, "steps"), "steps", false);
 	add_steps(ui, json_object_get(plan, "steps"), "rollback", true);
 }

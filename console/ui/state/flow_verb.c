@@ -9,6 +9,7 @@
 #include "state/ui.h"
 
 #define AUDIT_LIMIT	"200"	/* records per request */
+#define DEFAULT_REASON	"requested in the console"
 
 /* Return true if each argument is a name, not a word of a sentence. */
 static bool
@@ -92,6 +93,29 @@ format_success(const struct verb_call *call, const char *title,
 		str_fmt(done, FLOW_TITLE_BYTES, "%s: done", CLIP(title, 180));
 }
 
+static void
+format_outcome(const struct verb_call *call, char outcome[FLOW_TITLE_BYTES])
+{
+	enum verb_id verb = call->verb->id;
+
+	if (verb == VERB_LOAD || verb == VERB_UNLOAD)
+		str_fmt(outcome, FLOW_TITLE_BYTES, "%s was %s %s",
+		    CLIP(call->arguments[1], 96), verb == VERB_LOAD ?
+		    "loaded on" : "unloaded from", call->arguments[0]);
+	else if (verb == VERB_MODEL_PULL || verb == VERB_MODEL_REMOVE)
+		str_fmt(outcome, FLOW_TITLE_BYTES, "%s was %s %s",
+		    CLIP(call->arguments[0], 96), verb == VERB_MODEL_PULL ?
+		    "pulled to" : "deleted from", call->arguments[1]);
+}
+
+/* These everyday actions destroy nothing, so the user need not justify them. */
+static bool
+has_default_reason(enum verb_id verb)
+{
+	return verb == VERB_LOAD || verb == VERB_UNLOAD ||
+	    verb == VERB_MODEL_PULL;
+}
+
 /* Adopt the body, removing the members that were added only for the preview. */
 static void
 adopt_body(struct flow_action *action, const struct verb_call *call,
@@ -109,7 +133,10 @@ adopt_body(struct flow_action *action, const struct verb_call *call,
 	 */
 	action->reason = !given && json_object_get(body, "reason") != NULL ?
 	    FLOW_MUST : FLOW_MAY;
-	if (!given)
+	if (!given && has_default_reason(action->verb))
+		json_object_set_new(body, "reason",
+		    json_string(DEFAULT_REASON));
+	else if (!given)
 		json_object_del(body, "reason");
 }
 
@@ -219,6 +246,7 @@ flow_begin_verb(struct ui *ui, struct verb_call *call)
 	action.verb = call->verb->id;
 	format_title(call, action.title);
 	format_success(call, action.title, action.done);
+	format_outcome(call, action.outcome);
 	str_set(action.method, sizeof(action.method), request.method);
 	str_set(action.target, sizeof(action.target), request.target);
 	if (verb_is_action(call->verb) && verb_new_id(id) == 0)

@@ -6,6 +6,7 @@
 #include "lib/util.h"
 #include "status/status.h"
 #include "text.h"
+#include "text/request_routine.h"
 
 #define CLIENTS_NAMED	3
 
@@ -20,16 +21,45 @@ bypass_exists(const struct ui_data *data)
 	return data_next(data, DROVER_TABLE_BYPASS, NULL) != NULL;
 }
 
-double
-bypass_mask(bool is_bypassed, double value)
+static bool
+is_inference(const struct drover_request_row *row)
 {
-	return value == 0 && is_bypassed ? NAN : value;
+	static const struct {
+		const char	*path;
+		bool		 runs_model;
+	} endpoints[] = {
+#define ENDPOINT(METHOD, path, ...)	{path, false},
+#define INFERENCE(path, ...)		{path, true},
+#include "daemon/router/engine/endpoints.def"
+#undef ENDPOINT
+#undef INFERENCE
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(endpoints); i++)
+		if (strcmp(endpoints[i].path, row->endpoint) == 0)
+			return endpoints[i].runs_model;
+	/* The router passes other paths to a backend if they name a model. */
+	return row->model[0] != '\0' && row->backend[0] != '\0';
+}
+
+int
+requests_count_rejected(const struct ui_data *data, int64_t since_ns)
+{
+	int count = 0;
+
+	/* The status 499 means that the client left. */
+	ROW_EACH(row, data, request)
+		count += row->status >= 400 && row->status < 499 &&
+		    row->started >= since_ns && row->passed_by[0] == '\0' &&
+		    is_inference(row);
+	return count;
 }
 
 bool
 request_is_from_client(const struct drover_request_row *row)
 {
-	return row->model[0] != '\0' && row->passed_by[0] == '\0';
+	return row->model[0] != '\0' && row->passed_by[0] == '\0' &&
+	    !request_is_routine(row);
 }
 
 void
@@ -48,11 +78,13 @@ bypass_add_notes(const struct ui_data *data, struct hurdles *notes)
 	    row->backend);
 	if (row->clients[0] != '\0')
 		str_add(text, sizeof(text), ", from %s", row->clients);
-	if (row->log_requests >= 0 && row->log_errors >= 0)
+	if (row->log_requests > 0)
 		str_add(text, sizeof(text), "; its log since %s has %.0f "
-		    "request%s, of which %.0f failed",
-		    FORMAT_MOMENT(row->since, data->now_ns), row->log_requests,
-		    row->log_requests == 1 ? "" : "s", row->log_errors);
+		    "request%s", FORMAT_MOMENT(row->since, data->now_ns),
+		    row->log_requests, row->log_requests == 1 ? "" : "s");
+	if (row->log_requests > 0 && row->log_errors > 0)
+		str_add(text, sizeof(text), ", of which %.0f failed",
+		    row->log_errors);
 	if (others > 0)
 		str_add(text, sizeof(text), ".  So do those of %d other "
 		    "server%s", others, others == 1 ? "" : "s");

@@ -315,12 +315,9 @@ const char *served_format_name(const char *name, char text[MODEL_NAME_BYTES]);
 
 /* clients.c: The clients of the routers, and those that bypass them. */
 bool	bypass_exists(const struct ui_data *data);
-/*
- * Return a value that the routers measured.  If clients bypass the routers, a
- * zero does not prove that the server is idle, so NaN is returned instead.
- */
-double	bypass_mask(bool is_bypassed, double value);
-/* Return true unless the row is a forwarded copy or names no model. */
+/* Count the listed inference requests since a time that got a 4xx status. */
+int	requests_count_rejected(const struct ui_data *data, int64_t since_ns);
+/* Return true unless the row is routine, is forwarded or names no model. */
 bool	request_is_from_client(const struct drover_request_row *row);
 /* Append what is known about direct clients, and how to count them. */
 void	bypass_add_notes(const struct ui_data *data, struct hurdles *notes);

@@ -6,7 +6,9 @@
 #include <string.h>
 
 #include "action_text.h"
+#include "config/backend_kind.h"
 #include "draw/format.h"
+#include "lib/json_get.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "rules/target.h"
@@ -348,24 +350,73 @@ add_voters(struct flow *flow, const struct ui_data *data)
 		    quorum.voters, quorum.voters - 1);
 }
 
+/* Return the backend that the action names as NODE/BACKEND, or NULL. */
+static const struct drover_backend_row *
+find_backend(const struct flow *flow, const struct ui_data *data)
+{
+	const char *name = strchr(flow->action.name, '/');
+	char node[TARGET_BYTES];
+
+	if (flow->state == FLOW_NONE || name == NULL ||
+	    str_build(node, sizeof(node), "%.*s",
+	    (int)(name - flow->action.name), flow->action.name) != 0)
+		return NULL;
+	return data_backend_with_down(data, node, name + 1);
+}
+
+/* Return why unloading a model may affect its clients, or NULL. */
+static const char *
+find_unload_risk(const struct ui_data *data,
+    const struct drover_backend_row *backend, const char *model)
+{
+	const struct model_summary *served = serving_find(&data->serving,
+	    model);
+
+	if (backend == NULL || served == NULL || !backend_is_up(backend) ||
+	    cluster_is_stale(data))
+		return "may be in use";
+	if (served->in_flight > 0 || served->waiting > 0)
+		return "is in use";
+	if (!backend_traits(backend->kind)->manages_models)
+		return "may not be loaded again on demand";
+	if (served->is_bypassed && backend->connections != 0)
+		return "may be in use by direct clients";
+	return NULL;
+}
+
+/* The model may become busy while the dialog is open, so check every time. */
+static void
+update_unload(struct flow *flow, const struct ui_data *data, bool frozen)
+{
+	const char *model = json_get_text(flow->action.body, "model"), *risk;
+	struct flow_line *line = &flow->now;
+
+	if (flow->action.verb != VERB_UNLOAD || flow_is_idle(flow) ||
+	    (flow->state != FLOW_PREVIEW && flow->state != FLOW_TYPED))
+		return;
+	risk = frozen ? "may be in use" :
+	    find_unload_risk(data, find_backend(flow, data), model);
+	flow->reloads = risk == NULL;
+	if (flow->reloads && !flow_is_barred(flow)) {
+		line->role = ROLE_TEXT;
+		str_fmt(line->text, sizeof(line->text), "%s is idle.  The next "
+		    "request will load it again.", CLIP(model, 96));
+	} else if (risk != NULL && flow_unloads_last(flow)) {
+		str_fmt(line->text, sizeof(line->text), "%s %s, and has no "
+		    "other ready replica.  To unload it anyway, press Enter "
+		    "and type %s.", CLIP(model, 96), risk, flow->action.name);
+	}
+}
+
 /* For a start or restart, show the method and the interrupted requests. */
 static void
 add_backend(struct flow *flow, const struct ui_data *data)
 {
-	const char *name = strchr(flow->action.name, '/');
-	const struct drover_backend_row *backend;
-	char node[sizeof(backend->node)], target[TARGET_BYTES];
-	char text[PLAN_CUTS_BYTES];
+	const struct drover_backend_row *backend = find_backend(flow, data);
+	char target[TARGET_BYTES], text[PLAN_CUTS_BYTES];
 
-	if (flow->state == FLOW_NONE || name == NULL ||
-	    (flow->action.verb != VERB_RESTART &&
+	if (backend == NULL || (flow->action.verb != VERB_RESTART &&
 	    flow->action.verb != VERB_START))
-		return;
-	if (str_build(node, sizeof(node), "%.*s",
-	    (int)(name - flow->action.name), flow->action.name) != 0)
-		return;
-	backend = data_backend_with_down(data, node, name + 1);
-	if (backend == NULL)
 		return;
 	backend_method(data, backend, text);
 	add_line(flow, ROLE_TEXT, "method", "%s", text);
@@ -394,9 +445,10 @@ add_request(struct flow *flow, const struct ui_data *data)
 }
 
 void
-flow_note_about(struct flow *flow, const struct ui_data *data)
+flow_note_about(struct flow *flow, const struct ui_data *data, bool frozen)
 {
 	update_now_line(flow, data);
+	update_unload(flow, data, frozen);
 	flow->about_count = 0;
 	add_plan(flow, data);
 	add_backend(flow, data);

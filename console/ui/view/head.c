@@ -15,7 +15,7 @@
 #include "view/view.h"
 
 #define NARROW		60	/* below this width, omit the date */
-#define PERIOD_WIDTH	80	/* below this width, omit the rates' period */
+#define LABEL_WIDTH	80	/* below this width, omit the rates' label */
 #define WIDE		100
 /* Warn when the data from other nodes is older than this. */
 #define OLD_NS		(INT64_C(10) * NS_PER_S)
@@ -401,9 +401,10 @@ draw_rates(const struct totals *sum, struct grid *grid, int end)
 	if (sum->is_partial && isnan(sum->requests) && isnan(sum->tokens))
 		return draw_total(grid, 0, end, "traffic ", "unknown",
 		    ROLE_NOTICE, "");
-	x = draw_value(grid, 0, end, end >= PERIOD_WIDTH ? "10 s: " : "",
+	x = draw_value(grid, 0, end, end >= LABEL_WIDTH ? "traffic " : "",
 	    sum->requests, UNIT_per_s, " req/s");
-	return draw_value(grid, x, end, "", sum->tokens, UNIT_per_s,
+	/* A single space keeps both rates under the label. */
+	return draw_value(grid, x - 1, end, "", sum->tokens, UNIT_per_s,
 	    sum->is_partial ? " tok/s (partial)" : " tok/s");
 }
 

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "lib/util.h"
+#include "status/status.h"
 #include "view/nodes.h"
 
 #define CURSOR_WIDTH	2
@@ -97,6 +98,11 @@ is_missing(const struct ui_data *data, int column)
 {
 	uint32_t slots = data->table[DROVER_TABLE_NODE].slots;
 
+	/* Dashes show that the traffic of direct clients is unknown. */
+	if ((column == NODE_COLUMN_METRIC + NODE_METRIC_requests ||
+	    column == NODE_COLUMN_METRIC + NODE_METRIC_tokens) &&
+	    bypass_exists(data))
+		return false;
 	ROW_EACH(node, data, node)
 		if (has_value(node, column))
 			return false;

@@ -104,5 +104,8 @@ void	overview_activity_draw(const struct ui_data *data, struct panel area,
  */
 int	overview_charts_draw(const struct ui_data *data, struct panel area,
 	    struct grid *grid);
+/* Put the number of requests with a 4xx status, if any, on a panel's frame. */
+void	overview_rejections_draw(const struct ui_data *data, struct panel panel,
+	    struct grid *grid);
 
 #endif

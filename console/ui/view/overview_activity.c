@@ -46,6 +46,20 @@ count_requests(const struct ui_data *data)
 	return count;
 }
 
+void
+overview_rejections_draw(const struct ui_data *data, struct panel panel,
+    struct grid *grid)
+{
+	int count = requests_count_rejected(data, data->now_ns - RECENT_NS);
+	char text[80];
+
+	if (count == 0)
+		return;
+	str_fmt(text, sizeof(text), "%d recent request%s rejected (4xx); "
+	    "press 0", count, count == 1 ? "" : "s");
+	panel_footer(grid, panel, ROLE_WARNING, text);
+}
+
 bool
 overview_has_activity(const struct ui_data *data)
 {

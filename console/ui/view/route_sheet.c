@@ -55,7 +55,7 @@ cell_gpu_use(struct table_cell *cell, struct gpu_use use, bool as_reason)
 enum model_status {
 	STATUS_DOWN, STATUS_DRAINED, STATUS_ALL_OPEN, STATUS_SILENT,
 	STATUS_SOME_OPEN, STATUS_MISSING, STATUS_ERRORS, STATUS_QUEUE,
-	STATUS_EJECTED, STATUS_PARTIAL, STATUS_UNUSED_DOWN,
+	STATUS_EJECTED, STATUS_DEGRADED, STATUS_UNUSED_DOWN,
 	STATUS_UNUSED_DRAINED, STATUS_UNUSED_MISSING, STATUS_PULLING, STATUS_OK,
 	STATUS_STORED, STATUS_ON_CPU, STATUS_LOADING, STATUS_REMOTE,
 	STATUS_ROUTED, STATUS_IN_USE
@@ -69,12 +69,12 @@ static const struct {
 	[STATUS_DRAINED] = {{"drained", GLYPH_BAD, ROLE_CRITICAL}, 8},
 	[STATUS_ALL_OPEN] = {{"failing", GLYPH_BAD, ROLE_CRITICAL}, 7},
 	[STATUS_SILENT] = {{"silent", GLYPH_BAD, ROLE_CRITICAL}, 7},
-	[STATUS_SOME_OPEN] = {{"partial", GLYPH_BAD, ROLE_MAJOR}, 6},
+	[STATUS_SOME_OPEN] = {{"degraded", GLYPH_BAD, ROLE_MAJOR}, 6},
 	[STATUS_MISSING] = {{"missing", GLYPH_BAD, ROLE_MAJOR}, 5},
 	[STATUS_ERRORS] = {{"errors", GLYPH_BAD, ROLE_MAJOR}, 5},
 	[STATUS_QUEUE] = {{"queue", GLYPH_BUSY, ROLE_WARNING}, 4},
 	[STATUS_EJECTED] = {{"avoided", GLYPH_AWAY, ROLE_WARNING}, 3},
-	[STATUS_PARTIAL] = {{"partial", GLYPH_WARNING, ROLE_WARNING}, 3},
+	[STATUS_DEGRADED] = {{"degraded", GLYPH_WARNING, ROLE_WARNING}, 3},
 	[STATUS_ON_CPU] = {{"on CPU", GLYPH_WARNING, ROLE_WARNING}, 3},
 	[STATUS_UNUSED_DOWN] = {{"down", GLYPH_BAD, ROLE_WARNING}, 2},
 	[STATUS_UNUSED_DRAINED] = {{"drained", GLYPH_BAD, ROLE_WARNING}, 2},
@@ -108,10 +108,10 @@ classify_available(const struct model_summary *served)
 	if (served->waiting > 0)
 		return STATUS_QUEUE;
 	if (served->ejected > 0)
-		return served->ejected < served->routes ? STATUS_PARTIAL :
+		return served->ejected < served->routes ? STATUS_DEGRADED :
 		    STATUS_EJECTED;
 	if (served->replicas[REPLICA_FAILING] > 0)
-		return STATUS_PARTIAL;
+		return STATUS_DEGRADED;
 	if (served->gpu.is_unwanted)
 		return STATUS_ON_CPU;
 	if (served->expected == 0 && served->routes == 0)

@@ -222,7 +222,8 @@ void	chooser_draw(const struct ui *ui, const struct ui_data *data,
 int	chooser_count(const struct ui *ui);
 
 /* Update the details shown below the response in a dialog (flow_about.c). */
-void	flow_note_about(struct flow *flow, const struct ui_data *data);
+void	flow_note_about(struct flow *flow, const struct ui_data *data,
+	    bool frozen);
 /* Describe a step in plain words, as the dialog does (flow_about.c). */
 #define STEP_BYTES	256
 void	view_describe_step(const struct ui_data *data,

@@ -233,7 +233,7 @@ flow_settle(struct ui *ui, const struct ui_data *data)
 	struct flow *flow = &ui->flow;
 	int i;
 
-	flow_note_about(flow, data);
+	flow_note_about(flow, data, ui->frozen);
 	flow->labelled = flow->now.text[0] != '\0' || flow->about_count > 0;
 	for (i = 0; i < flow->line_count; i++)
 		flow->labelled = flow->labelled ||
@@ -293,10 +293,10 @@ draw_status(const struct ui *ui, struct grid *grid, int y)
 		grid_put(grid, y, i, ROLE_TEXT, ' ');
 	if (hidden > 0 && text[0] == '\0')
 		str_fmt(text, sizeof(text), "%d more lines: j", hidden);
-	/* Put the error first, in case both do not fit. */
 	if (flow->note[0] != '\0')
-		x += 2 + grid_text(grid, y, x, end - x, ROLE_MAJOR, flow->note);
-	grid_text(grid, y, x, end - x, ROLE_STRONG, text);
+		grid_text(grid, y, x, end - x, ROLE_MAJOR, flow->note);
+	else
+		grid_text(grid, y, x, end - x, ROLE_STRONG, text);
 }
 
 void
@@ -333,6 +333,9 @@ preview_hint(const struct flow *flow)
 		return flow_has_reason(flow) ?
 		    "Enter approve  x reject  Esc back" :
 		    "Enter continue  x reject  Esc back";
+	if (flow_has_reason(flow) && flow_must_type(flow) &&
+	    !flow->action.deadline)
+		return "Enter continue  Esc cancel";
 	if (flow->action.reason == FLOW_NO || flow_has_reason(flow))
 		return flow->action.deadline ?
 		    "Enter confirm  t deadline  Esc cancel" :

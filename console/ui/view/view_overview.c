@@ -303,6 +303,7 @@ overview_draw(const struct ui_data *data, const struct ui *ui,
 	if (layout.charts.height > 2)
 		overview_charts_draw(data, layout.charts, grid);
 	overview_attention_draw(data, ui, &layout.lists[ATTENTION], grid);
+	overview_rejections_draw(data, layout.lists[ATTENTION].panel, grid);
 	if (frame_body(ui) >= 8)
 		overview_models_draw(data, &layout.lists[MODELS], grid);
 	if (frame_body(ui) >= 8 && ui->width >= NARROW)

@@ -11,6 +11,7 @@
 #include "state/ui.h"
 #include "status/status.h"
 #include "text.h"
+#include "text/request_routine.h"
 #include "view/table_view.h"
 #include "view/view.h"
 
@@ -65,6 +66,8 @@ requests_items(const struct ui_data *data, const struct ui *ui,
 			row_text(row, text, sizeof(text));
 			if (!text_contains(text, ui->filter[SCREEN_REQUESTS]))
 				continue;
+		} else if (request_is_routine(row)) {
+			continue;
 		}
 		list_add(list, 0, data_slot(data, DROVER_TABLE_REQUEST,
 		    row), text_hash(TEXT_HASH_START, row->id));
@@ -125,7 +128,7 @@ requests_draw(const struct ui_data *data, const struct ui *ui,
 	    "see each model (9) and GPU (G)");
 	view_sheet_draw(data, ui, &request_sheet, grid, y + rows,
 	    bypass_exists(data) ? "the requests of direct clients are unknown" :
-	    "no requests yet; see drover-router(7)");
+	    "no inference requests yet; see drover-router(7)");
 }
 
 static void

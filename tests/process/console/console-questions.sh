@@ -15,7 +15,7 @@ open_console 80 24 -d "$work/run" -s overview --glyphs ascii
 see 'backends 1/1 up'
 
 keys 9
-see 'tiny .* 60% *9.0G *4k .* never'
+see 'tiny .* 60% *9.0G *9.0G *4k .* never'
 see 'tiny on n1 runs 40% on the CPU: .*painter'
 see 'big.* \(partly on the CPU\|unlikely to fit\)'
 
@@ -47,3 +47,10 @@ keys N
 see ' of 2 requests served'
 see 'model.offgpu of tiny'
 see 'tiny.* 2 '
+
+keys 9 / t i n y Enter
+see 'o unload'
+keys o
+see 'tiny:latest is idle.  The next request will load it again'
+keys Enter
+see 'tiny:latest was unloaded from n1/'

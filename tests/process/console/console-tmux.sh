@@ -65,7 +65,7 @@ see '^ *DROVER(7)'
 # Show a model with an open circuit breaker, the reason, and one of its
 # requests.
 keys 9
-see 'llama3:70b .*✗ partial'
+see 'llama3:70b .*✗ degraded'
 see 'avoided for .*: 3 connections were refused'
 keys Enter
 see '^ *ROUTER'

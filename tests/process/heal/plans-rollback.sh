@@ -88,7 +88,7 @@ third=$(ask n1 rollouts | jq '.rollouts[-1].plan')
 place="-d $work/n1/run"
 open_console 120 40
 keys : "rollback $third" Enter
-see "typing the plan's number"
+see "typing $third"
 keys Enter 'from the console' Enter
 see "To proceed anyway, type $third"
 keys "$third" Enter

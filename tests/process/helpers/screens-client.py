@@ -113,7 +113,7 @@ def spread(measure, *models):
 def check_rates():
     overview, models, nodes = map(Screen, ("overview", "models", "nodes"))
     for screen in overview, Screen("overview", "n2"):
-        screen.expect_text(r"^(\S+) req/s", *request_rate())
+        screen.expect_text(r"^traffic (\S+) req/s", *request_rate())
         screen.expect_text(r"req/s +(\S+) tok/s", *token_rate())
         screen.expect_text(r"Requests (\S+) req/s", *request_rate())
         screen.expect_text(r"Throughput (\S+) tok/s", *token_rate())

@@ -45,7 +45,7 @@ start_load fails -c 4 -k 20 -g 2 "$router_port"
 await 60 'the breaker' told 'b002 .*open' route "$model"
 grep -q 'recent requests:' "$work/told" ||
     fail 'the routing reasons are missing'
-await 30 'the breaker on the models screen' screen models ' partial '
+await 30 'the breaker on the models screen' screen models ' degraded '
 await 30 'the breaker on the requests screen' screen requests \
     'b002: \(avoided\|on trial\) for [0-9]'
 stop_load fails

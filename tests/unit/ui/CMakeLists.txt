@@ -73,3 +73,5 @@ drover_unit_test(ui-catalogue SOURCES catalogue.c stage.c fixture.c
 	${CMAKE_SOURCE_DIR}/console/graph/place.c LIBS drover-ui drover-series)
 drover_unit_test(ui-questions SOURCES questions.c asked.c stage.c fixture.c
 	fixture_served.c LIBS drover-ui)
+drover_unit_test(ui-model-actions SOURCES model_actions.c asked.c stage.c
+	fixture.c fixture_served.c LIBS drover-ui)

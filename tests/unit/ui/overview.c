@@ -451,7 +451,7 @@ CASE(direct_traffic_is_shown, 3)
 {
 	stage.data.table[DROVER_TABLE_QUEUE].slots = 0;
 	refresh();
-	SEE("16 req/s  660 tok/s");
+	SEE("16 req/s 660 tok/s");
 	SEE("Throughput 660 tok/s");
 }
 
@@ -461,7 +461,7 @@ CASE(direct_traffic_is_shown_beside_routed, 3)
 	add_queue("llama3:70b", 1, 50);
 	ROW(node, NODE, 0)->in_flight = 100;
 	refresh();
-	SEE("16 req/s  660 tok/s");
+	SEE("16 req/s 660 tok/s");
 	SEE("Throughput 660 tok/s");
 }
 

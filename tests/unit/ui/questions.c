@@ -605,13 +605,69 @@ new_problem_is_visible(void)
 }
 
 static void
-requests_show_path_and_speed(void)
+routine_requests_are_hidden(void)
 {
 	open_cluster();
 	ADD(REQUEST, request, .id = "poll", .node = "n1", .started = AGO(1),
 	    .endpoint = "/api/ps", .state = DROVER_REQUEST_STATE_DONE);
+	ADD(REQUEST, request, .id = "show", .node = "n1", .model = "shown",
+	    .endpoint = "/api/show", .backend = "ollama", .status = 200,
+	    .state = DROVER_REQUEST_STATE_DONE);
+	stage.ui.height = 48;
+	press("");
+	CU_ASSERT(reads("Latest requests") && !reads("shown"));
 	press("0");
+	CU_ASSERT(!reads("/api/ps") && !reads("shown"));
+	ROW(REQUEST, request, 4)->status = 404;
+	press("0");
+	expect("shown 404");
+	COPY(stage.ui.filter[SCREEN_REQUESTS], "/");
+	stage_draw(&stage);
 	expect("/api/ps");
+	expect("TOK/S");
+	close_stage();
+}
+
+static void
+speed_agrees_with_ollama(void)
+{
+	struct drover_request_row row = {.state = DROVER_REQUEST_STATE_DONE,
+		.tokens = 20, .ttft = 300, .duration = 1483};
+
+	CU_ASSERT_DOUBLE_EQUAL(request_speed(&row), 16.9, 0.05);
+	row.duration = 315;
+	CU_ASSERT(isnan(request_speed(&row)));
+}
+
+static void
+rejections_are_counted(void)
+{
+	open_cluster();
+	ADD(REQUEST, request, .node = "n1", .endpoint = "/favicon.ico",
+	    .status = 404, .started = AGO(1));
+	ADD(REQUEST, request, .node = "n1", .endpoint = "/api/chat",
+	    .status = 400, .started = AGO(3600));
+	press("");
+	CU_ASSERT(!reads("rejected"));
+	ROW(REQUEST, request, 4)->started = AGO(60);
+	press("");
+	expect("1 recent request rejected (4xx)");
+	close_stage();
+}
+
+static void
+bypassed_node_has_no_rates(void)
+{
+	open_cluster();
+	ADD(BYPASS, bypass, .node = "n1", .backend = "ollama");
+	ROW(BACKEND, backend, 0)->tokens = 0;
+	press("");
+	expect("Clients use n1/ollama directly.");
+	CU_ASSERT(isnan(ROW(NODE, node, 0)->requests));
+	CU_ASSERT(isnan(ROW(BACKEND, backend, 0)->tokens));
+	CU_ASSERT_EQUAL(ROW(NODE, node, 1)->tokens, 0);
+	ADD(BYPASS, bypass, .node = "n2", .backend = "ollama");
+	press("1");
 	expect("TOK/S");
 	close_stage();
 }
@@ -675,7 +731,10 @@ static const struct suite_test tests[] = {
 	{"regrouping scrolls back", regrouping_scrolls_back},
 	{"a wide screen names the nodes", wide_screen_names_nodes},
 	{"a new problem scrolls into view", new_problem_is_visible},
-	{"requests show their path and speed", requests_show_path_and_speed},
+	{"the speed agrees with Ollama's", speed_agrees_with_ollama},
+	{"rejections are counted", rejections_are_counted},
+	{"a bypassed node has no rates", bypassed_node_has_no_rates},
+	{"routine requests are hidden", routine_requests_are_hidden},
 	{"the replica on the CPU is named", replica_on_cpu_is_named},
 	{"a healthy quorum is not shown", healthy_quorum_is_not_shown},
 };

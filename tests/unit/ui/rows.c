@@ -190,7 +190,7 @@ restart_shows_plan_first(void)
 	answer("{\"reply\":{\"number\":1002,\"text\":\"accepted\"},"
 	    "\"index\":41}");
 	CU_ASSERT_TRUE(stage_shows(&stage,
-	    "restart n02/ollama: created plan P41"));
+	    "restart n02/ollama: in progress (plan P41)"));
 	close_stage();
 }
 
@@ -238,9 +238,9 @@ a_model_is_unloaded_and_loaded(void)
 	CU_ASSERT_STRING_EQUAL(request.target,
 	    "/api/v1/backends/n02%2Follama/unload");
 	CU_ASSERT_STRING_EQUAL(text_of("model"), "llama3:70b");
-	/* Unloading the last replica requires typing the backend's name. */
+	/* Unloading a busy last replica requires typing the backend's name. */
 	would(3001, "a model would lose its last ready replica");
-	stage_type(&stage, "\rmake room\r");
+	stage_type(&stage, "\r");
 	CU_ASSERT_TRUE(stage_shows(&stage, "type n02/ollama"));
 	stage_type(&stage, "n02/ollama\r");
 	CU_ASSERT_TRUE_FATAL(take());

@@ -151,7 +151,7 @@ open_breaker_shows_time_and_reason(void)
 {
 	begin();
 	stage_type(&stage, "9");
-	CU_ASSERT(stage_row_of(&stage, "partial") == 4);
+	CU_ASSERT(stage_row_of(&stage, "degraded") == 4);
 	CU_ASSERT(stage_shows(&stage,
 	    "avoided for 1m05s: 3 connections were refused"));
 	stage_type(&stage, "m");
@@ -297,7 +297,7 @@ nothing_shown_without_router(void)
 	stage.data.table[DROVER_TABLE_USAGE].slots = 0;
 	note();
 	stage_type(&stage, "0");
-	CU_ASSERT(stage_shows(&stage, "no requests yet; see"));
+	CU_ASSERT(stage_shows(&stage, "no inference requests yet; see"));
 	stage_type(&stage, "9");
 	CU_ASSERT(stage_shows(&stage, "39.6G on disk"));
 	stage_type(&stage, "\r");
