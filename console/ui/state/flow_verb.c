@@ -98,6 +98,8 @@ format_outcome(const struct verb_call *call, char outcome[FLOW_TITLE_BYTES])
 {
 	enum verb_id verb = call->verb->id;
 
+	if (call->count < 2)
+		return;
 	if (verb == VERB_LOAD || verb == VERB_UNLOAD)
 		str_fmt(outcome, FLOW_TITLE_BYTES, "%s was %s %s",
 		    CLIP(call->arguments[1], 96), verb == VERB_LOAD ?

@@ -53,4 +53,4 @@ see 'o unload'
 keys o
 see 'tiny:latest is idle.  The next request will load it again'
 keys Enter
-see 'tiny:latest was unloaded from n1/'
+see 'tiny  *. on disk'
