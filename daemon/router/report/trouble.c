@@ -12,6 +12,8 @@
 #include "router/engine/worker.h"
 
 #define FILES_QUIET_MS	policy_time(60000)
+/* In a new cluster, droverd needs a moment to open the port for peers. */
+#define PEERS_GRACE_MS		10000
 #define OVERLOAD_QUIET_MS policy_time(15000)
 /* A worker is blocked if it ignores this many updates, one per second. */
 #define IGNORED_MAX	20
@@ -93,7 +95,9 @@ trouble_check_router(struct trouble_watch *watch, struct router *router,
 
 	check_port(list, "router.listen", config->router.listen,
 	    router->options.client_sockets);
-	if (router->contexts.peers != NULL)
+	if (router->contexts.peers == NULL)
+		watch->peers_due_ms = now_ms + PEERS_GRACE_MS;
+	else if (now_ms >= watch->peers_due_ms)
 		check_port(list, "router.peers", config->router.peers,
 		    router->options.peer_sockets);
 	if (atomic_exchange(&router->turned_away, 0) > 0 ||

@@ -15,6 +15,7 @@ struct trouble_row *trouble_add(struct trouble_list *list,
 /* The state of the router's checks of itself.  Zero it before use. */
 struct trouble_watch {
 	int64_t		files_until_ms;	/* end of the files.limit finding */
+	int64_t		peers_due_ms;	/* when router.peers must be open */
 	uint64_t	shed;		/* see struct worker_counters */
 	int64_t		shed_ms;	/* when that number last rose */
 	bool		overloaded;	/* it has risen recently */
