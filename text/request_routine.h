@@ -18,8 +18,9 @@ request_is_routine(const struct drover_request_row *row)
 		return false;
 	return (row->model[0] == '\0' && row->backend[0] == '\0') ||
 	    str_has_prefix(row->endpoint, "/v1/models/") ||
-	    str_lists_word("/api/show /props /slots /lora-adapters",
-	    row->endpoint, strlen(row->endpoint));
+	    str_lists_word("/ /api/ps /api/show /api/tags /api/version "
+	    "/health /lora-adapters /metrics /models /props /slots /v1/health "
+	    "/v1/models", row->endpoint, strlen(row->endpoint));
 }
 
 #endif

@@ -15,7 +15,7 @@ struct request_search {
 	const char	*id;
 	char		 node[ENTRY_NAME_MAX + 1];	/* of an active match */
 	int64_t		 started_ns;	/* of the latest active match */
-	/* This node has a match, but its router ignores cancellations. */
+	/* A node that has the request, but is too old to cancel it. */
 	const struct row_node *old_node;
 	bool		 is_active, is_on_several, has_ended, may_be_split;
 	/* The table omits requests of a busy router, and of a replaced one. */

@@ -16,7 +16,7 @@
 #define ADDRESSES_MAX	256
 #define INSTRUCTIONS_MAX (64 + 2 * ADDRESSES_MAX)
 
-/* A helper function takes R1 to R3, returns R0, and preserves the others. */
+/* Helpers take arguments in R1 to R5, return R0, and preserve R6 to R10. */
 enum bpf_register { R0, R1, R2, R3, CONTEXT = 6, SOCKET, STACK = 10 };
 
 struct lookup_program {
@@ -61,7 +61,7 @@ emit_wide(struct lookup_program *program, uint8_t target, uint8_t kind,
 	EMIT(0, 0, 0, 0, (uint32_t)(value >> 32));
 }
 
-/* Unless a socket has been assigned, the kernel then makes its usual choice. */
+/* Emit a return.  Without an assignment, the kernel does its normal lookup. */
 static void
 emit_return(struct lookup_program *program)
 {
@@ -70,9 +70,9 @@ emit_return(struct lookup_program *program)
 }
 
 /*
- * Return unless another host calls the server before the end of the lease.  The
- * router's connections can come from any local address, because Docker's NAT
- * rules also apply to them.
+ * Emit checks that accept only connections from other hosts to the server,
+ * until the lease expires.  The router's connections can come from any local
+ * address, because Docker's NAT rules also apply to them.
  */
 static void
 emit_conditions(struct lookup_program *program, uint16_t port,
@@ -122,7 +122,7 @@ emit_assignment(struct lookup_program *program, int map)
 	emit_return(program);
 }
 
-/* Add a socket address if it is IPv4.  The rules cover the loopback network. */
+/* Add an IPv4 address, unless it is a loopback address, which nft handles. */
 static void
 add_address(struct address_list *list, const void *address)
 {

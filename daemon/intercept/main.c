@@ -325,7 +325,7 @@ tick(struct interceptor *self, int64_t now_ms)
 		    INTERCEPT_REFUSED : INTERCEPT_WAITING, self->why);
 	else if ((self->router.reply & INTERCEPT_READY) == 0)
 		withdraw(self, INTERCEPT_WAITING, self->router.socket == -1 ?
-		    "the router has not connected yet, has stopped or hangs" :
+		    "the router is not connected or is not responding" :
 		    "the router is not ready for this backend");
 	else if (due || self->status.state == INTERCEPT_WAITING)
 		renew(self);
@@ -341,7 +341,7 @@ watch_router(struct interceptor *self)
 		router_link_drop(&self->router);
 		firewall_remove(self->settings.backend);
 	}
-	/* Waiting for the next tick limits what a client can cause. */
+	/* Wait for the next tick, so that clients cannot force renewals. */
 	if ((self->router.reply & INTERCEPT_RECHECK) != 0)
 		self->renew_ms = 0;
 	self->router.reply &= (uint8_t)~INTERCEPT_RECHECK;

@@ -111,7 +111,7 @@ apply_done_at_node(struct applying *applying)
  * Requests are not part of the shared state.  The routers act on this audit
  * row; see daemon/router/cancel.c.  If the request was listed, "old" is its
  * node, and "have" is its arrival time by that node's clock, from ARGUMENT_ID.
- * "need" is the hash of the request's ID, because a segment cuts long objects.
+ * "need" is the hash of the request's ID, which the column "object" may cut.
  */
 int
 apply_request_cancel(struct applying *applying)

@@ -88,7 +88,7 @@ choice_describe(const struct schedule *schedule, struct ticket *ticket,
 		reason = ", chosen by predicted delay";
 	buf_text(&why, describe_residency(route, load, now_ms));
 	if (waited && hold != HOLD_BACKEND && hold != HOLD_SWAP) {
-		/* The load after the wait would seem to contradict the wait. */
+		/* Free slots would contradict the wait, so omit them. */
 		why.length -= strlen(", ");
 	} else if (route->limited_by != DROVER_LIMIT_SLOTS) {
 		/* The number of slots is only an estimate. */

@@ -23,7 +23,7 @@ struct decision_output {
 /* Summarize a preview: the actions, combined impact, risk and refusals. */
 void	decision_describe_preview(enum verb_id verb, const json_t *preview,
 	    const struct decision_output *output);
-/* Summarize a preview likewise, but name the guard that blocks each plan. */
+/* Like decision_describe_preview(), but name each plan's blocking guard. */
 void	decision_describe_for_script(enum verb_id verb, const json_t *preview,
 	    const struct decision_output *output);
 /* Summarize a result: what was done, what still waits, and the refusals. */

@@ -252,7 +252,7 @@ bool	fault_is_confirmed(const struct drover_fault_row *fault);
 /* Set each model's fault_severity.  This is a step of serving_note(). */
 void	serving_note_faults(struct ui_serving *serving,
 	    const struct ui_data *data);
-/* Return true if the problem of some model already represents the fault. */
+/* Return true if the fault is already shown as a model's outage. */
 bool	serving_covers_fault(const struct ui_serving *serving,
 	    const struct drover_fault_row *fault);
 

@@ -325,7 +325,8 @@ delete_model(struct ui *ui, const struct ui_data *data,
 		.arguments = arguments, .count = 2};
 	const char *only = find_only_store(data);
 
-	if (here->copy == NULL || only == NULL) {
+	if (here->copy == NULL || only == NULL ||
+	    strcmp(here->copy->node, only) != 0) {
 		prefill_model(ui, here, "model remove");
 		return;
 	}

@@ -69,7 +69,10 @@ flow_unloads_last(const struct flow *flow)
 	    flow->predicted_reply == REPLY_CODE_LAST_COPY;
 }
 
-/* The API requires the name in this case, although no client loses service. */
+/*
+ * Return true if the console confirms an unloading itself, because the last
+ * replica is idle and is loaded again on demand.
+ */
 static bool
 supplies_name(const struct flow *flow)
 {

@@ -232,7 +232,7 @@ add_verdict(struct ui *ui, const json_t *would)
 	str_fmt(flow->why, sizeof(flow->why), "%lld %s%s%s",
 	    (long long)flow->predicted_reply, json_get_text(would, "text"),
 	    detail[0] != '\0' ? ": " : "", detail);
-	/* This verdict follows the model's use; see flow_note_about(). */
+	/* update_unload() shows this verdict, which depends on current use. */
 	if (flow_unloads_last(flow))
 		return;
 	flow_add(ui, ROLE_MAJOR, "would be", "! refused: %s", flow->why);

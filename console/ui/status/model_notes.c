@@ -197,7 +197,7 @@ add_free_space(const struct ui_data *data, const struct drover_node_row *node,
 	char gpus[64] = "", disk[64] = "";
 	double free_bytes = NAN;
 
-	/* A full list only counts the note, so skip the search for GPUs. */
+	/* The list is full, so count the note without building its text. */
 	if (notes->count >= HURDLES_MOST) {
 		notes->count++;
 		return;

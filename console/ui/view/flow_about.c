@@ -1,5 +1,6 @@
 /* Add details about the target of an action to its dialog. */
 
+#include <math.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -379,7 +380,9 @@ find_unload_risk(const struct ui_data *data,
 		return "is in use";
 	if (!backend_traits(backend->kind)->manages_models)
 		return "may not be loaded again on demand";
-	if (served->is_bypassed && backend->connections != 0)
+	/* A remote server's connections are unknown, and therefore NaN. */
+	if (isnan(backend->connections) || (backend->connections > 0 &&
+	    (served->is_bypassed || backend->in_flight != 0)))
 		return "may be in use by direct clients";
 	return NULL;
 }

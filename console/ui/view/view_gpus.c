@@ -149,7 +149,7 @@ gpus_items(const struct ui_data *data, const struct ui *ui,
 			list_add(list, 0, item.index,
 			    text_hash(data_node_hash(gpu->node), gpu->name));
 	}
-	/* Cards are all visible, so they keep their places. */
+	/* Sort problems first only if some GPUs do not fit on the screen. */
 	if (list->count > 1)
 		qsort_r(list->items, (size_t)list->count, sizeof(*list->items),
 		    list->count > count_fitting_cards(ui) ? compare_problems :

@@ -87,7 +87,7 @@ add_acts(const struct ui_data *data, const struct drover_plan_row *plan,
 	    sizeof(*list->items), compare_records, (void *)data);
 }
 
-/* Add a line for each row of a text.  Its index is "base" plus its offset. */
+/* Add a line for each wrapped row, indexed by "base" plus its byte offset. */
 static void
 add_wrapped(enum line line, size_t base, const char *text, int width,
     struct ui_list *list)

@@ -20,7 +20,7 @@
 /* A container's port is open before its server listens, so search again. */
 #define SEARCH_REPEATS		120
 #define SEARCH_REPEAT_EVERY	12
-/* A move cuts off the clients of the old address, so it is a fault at first. */
+/* Clients may still use a server's old address, so report it for this long. */
 #define MOVED_MS		300000
 
 /* Probe an address.  Returns -EINVAL if the local router listens there. */

@@ -56,8 +56,11 @@ has n1 requests '.requests | all(.endpoint == "/api/generate")' ||
     fail "drover's own polls are intercepted"
 await 30 'the bypass to end' bypass_has 'length == 0'
 expect '404 n1/ollama' local 11434/api/generate -d "${short/tiny/absent}"
-await 30 'the reason for a failure' has n1 requests \
-    '.requests | any(.model == "absent" and (.why | test("not have")))'
+# Polls do not push that request out of the list.
+on n1 curl -s '127.0.0.1:11434/api/ps?[1-40]' >/dev/null
+await 30 'the reason for a failure' has n1 requests '.requests |
+    any(.endpoint == "/api/ps") and
+    any(.model == "absent" and (.why | test("not have")))'
 doctor_says 'ollama is in force' || fail 'the doctor does not show it'
 output_has 'count tokens' on n1 droverctl notes || fail 'no note was left'
 

@@ -71,7 +71,7 @@ keys P
 see ':model pull'
 keys C-u "model pull $model all" Enter
 see '2 more, beginning with'
-keys Enter 'from the console' Enter
+keys Enter
 see 'transfers'
 await 120 "three replicas" replicas 3
 keys ":model remove $model n1 n2 -r unused" Enter

@@ -79,6 +79,9 @@ other_unloads_need_the_name(void)
 	ADD(BYPASS, bypass, .node = "n1", .backend = "ollama");
 	expect_typing("direct clients");
 	open_preview("9o", WOULD(3001));
+	FIRST(BACKEND, backend)->connections = NAN;
+	expect_typing("direct clients");
+	open_preview("9o", WOULD(3001));
 	stage.ui.frozen = true;
 	expect_typing("may be in use");
 }
