@@ -3,6 +3,7 @@
 #define DROVER_TEXT_REQUEST_ID_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 #include <drover/rows.h>

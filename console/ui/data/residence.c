@@ -77,3 +77,10 @@ request_speed(const struct drover_request_row *row)
 	return row->tokens > 1 && generating >= TIMED_MS_MIN ?
 	    1000 * tokens / generating : NAN;
 }
+
+bool
+request_was_buffered(const struct drover_request_row *row)
+{
+	return !row->early && row->state == DROVER_REQUEST_STATE_DONE &&
+	    row->tokens > 1 && isnan(request_speed(row));
+}

@@ -102,7 +102,8 @@ fill_cell(const struct ui_data *data, const void *of, int column,
 		cell_value(cell, row->wait, UNIT_ms);
 		break;
 	case REQUEST_TTFT:
-		cell_value(cell, row->ttft, UNIT_ms);
+		cell_value(cell, request_was_buffered(row) ? NAN : row->ttft,
+		    UNIT_ms);
 		break;
 	case REQUEST_TOKENS:
 		cell_value(cell, row->tokens, UNIT_tokens);

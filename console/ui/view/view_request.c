@@ -78,8 +78,12 @@ line_text(const struct ui_data *data, const struct drover_request_row *row,
 		str_clip(text, size, row->why);
 		break;
 	case LINE_FIRST:
-		str_fmt(text, size, "after %s",
-		    FORMAT_SHORT(row->ttft, UNIT_ms));
+		if (request_was_buffered(row))
+			str_clip(text, size, "not streamed; the Models screen "
+			    "has the speed");
+		else
+			str_fmt(text, size, "after %s",
+			    FORMAT_SHORT(row->ttft, UNIT_ms));
 		break;
 	case LINE_TOKENS:
 		str_fmt(text, size, "%s generated, %s in the prompt; %s per "
@@ -139,7 +143,7 @@ draw_legend(struct grid *grid, int y, int x)
 {
 	static const struct sign parts[] = {
 		{"queued", GLYPH_PART_LEFT, ROLE_WARNING},
-		{"until the first token", GLYPH_PART_UNDER_WAY, ROLE_NOTICE},
+		{"until the first byte", GLYPH_PART_UNDER_WAY, ROLE_NOTICE},
 		{"generating", GLYPH_PART_DONE, ROLE_GOOD},
 	};
 

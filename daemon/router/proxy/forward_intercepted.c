@@ -98,6 +98,28 @@ fail_over(struct request *request, const struct replica_needs *needs)
 	return PHASE_SCHEDULE;
 }
 
+static void
+on_lookup_end(struct request *request)
+{
+	phase_run(request, forward_intercepted_begin(request));
+}
+
+/*
+ * The model may just have been pulled.  Ollama would pass a query for a cloud
+ * model on to its service, before it has checked the client's origin.
+ */
+static enum request_phase
+look_up_model(struct request *request)
+{
+	bool may_query = !request->routing.searched &&
+	    request->client->interception->kind == SCHEDULE_OLLAMA &&
+	    !model_name_is_cloud(request->model);
+
+	request->routing.searched = true;
+	return may_query && model_lookup_start(request, on_lookup_end,
+	    on_lookup_end) ? PHASE_AGAIN : forward_intercepted_pass(request);
+}
+
 enum request_phase
 forward_intercepted_begin(struct request *request)
 {
@@ -106,10 +128,9 @@ forward_intercepted_begin(struct request *request)
 	struct schedule_replica own;
 	struct replica_needs needs;
 
-	if (!find_own_replica(request, &own)) {
-		request->routing.searched = true;
-		return forward_intercepted_pass(request);
-	}
+	if (!find_own_replica(request, &own))
+		return look_up_model(request);
+	request->routing.searched = false;
 	ticket->kinds = interception->kind;
 	if (!own.is_preferred && find_substitute(request, &needs))
 		return fail_over(request, &needs);

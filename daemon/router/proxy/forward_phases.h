@@ -51,7 +51,8 @@ enum request_phase forward_translated(struct request *request);
  * the scheduler and the catalog.  Then call found(), or missing() if there are
  * none.  Returns false, and calls neither, if there is no backend to query.
  *
- * For a peer's request, only local backends are queried.
+ * For a peer's request, only local backends are queried, and for an intercepted
+ * one only its own server.
  */
 bool	model_lookup_start(struct request *request,
 	    void (*found)(struct request *request),

@@ -12,7 +12,9 @@
 #include "config/backend_kind.h"
 #include "replica/name.h"
 #include "router/catalog/catalog.h"
+#include "router/engine/client.h"
 #include "router/engine/dispatch.h"
+#include "router/engine/interception.h"
 #include "router/engine/request.h"
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
@@ -116,6 +118,13 @@ may_query_peers(const struct request *request)
 	return true;
 }
 
+static struct subrequest_options
+make_query(const struct backend_ref *target, const char *body)
+{
+	return (struct subrequest_options){ .target = *target, .method = "POST",
+		.path = "/api/show", .body = body, .length = strlen(body) };
+}
+
 /* Append queries for the local or the other backends, and return the count. */
 static size_t
 add_queries(struct subrequest_options queries[QUERIES_MAX], size_t count,
@@ -129,13 +138,7 @@ add_queries(struct subrequest_options queries[QUERIES_MAX], size_t count,
 		backend = &catalog->backends[i];
 		if (backend->responsive && backend->kind == SCHEDULE_OLLAMA &&
 		    (strcmp(backend->target.node, node) == 0) == local)
-			queries[count++] = (struct subrequest_options){
-				.target = backend->target,
-				.method = "POST",
-				.path = "/api/show",
-				.body = body,
-				.length = strlen(body),
-			};
+			queries[count++] = make_query(&backend->target, body);
 	}
 	return count;
 }
@@ -149,6 +152,11 @@ build_queries(const struct request *request, const char *body,
 	struct catalog catalog = { 0 };
 	size_t count;
 
+	if (request->routing.verbatim) {
+		queries[0] = make_query(&request->client->interception->target,
+		    body);
+		return 1;
+	}
 	if (shared_state_catalog(router->shared, &catalog) != 0)
 		return 0;
 	count = add_queries(queries, 0, &catalog, router->node, true, body);

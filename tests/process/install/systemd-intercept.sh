@@ -61,6 +61,11 @@ on n1 curl -s '127.0.0.1:11434/api/ps?[1-40]' >/dev/null
 await 30 'the reason for a failure' has n1 requests '.requests |
     any(.endpoint == "/api/ps") and
     any(.model == "absent" and (.why | test("not have")))'
+# A model is scheduled even if the core has not listed it yet.
+on n1 ollama cp tiny fresh >"$work/create.log"
+expect '200 n1/ollama' local 11434/api/generate -d "${short/tiny/fresh}"
+await 30 'the new model to be scheduled' has n1 requests \
+    '.requests | any(.model == "fresh" and .attempts == 1)'
 doctor_says 'ollama is in force' || fail 'the doctor does not show it'
 output_has 'count tokens' on n1 droverctl notes || fail 'no note was left'
 

@@ -637,6 +637,9 @@ speed_agrees_with_ollama(void)
 	CU_ASSERT_DOUBLE_EQUAL(request_speed(&row), 16.9, 0.05);
 	row.duration = 315;
 	CU_ASSERT(isnan(request_speed(&row)));
+	CU_ASSERT(request_was_buffered(&row));
+	row.early = true;
+	CU_ASSERT(!request_was_buffered(&row));
 }
 
 static void
