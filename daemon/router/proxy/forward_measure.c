@@ -26,20 +26,25 @@ forward_measure_prompt(struct forward *forward)
 	struct request *request = forward->request;
 	const struct ticket_result *result = &forward->ticket->result;
 	bool native = request->dialect == DIALECT_OLLAMA;
+	bool verbatim = request->routing.verbatim;
 	const struct config_route_entry *entry;
 	struct json_index spare;
-	uint32_t fixed;
+	uint32_t fixed, least = result->loaded_context;
 
 	if (forward->direct || request->caller.peer || result->cloud ||
 	    forward->status != 200 ||
 	    (request->kind != KIND_GENERATE && request->kind != KIND_AGENT))
 		return;
-	entry = native ? request_route(request) : NULL;
+	entry = native && !verbatim ? request_route(request) : NULL;
 	fixed = entry != NULL ? (uint32_t)entry->context : 0;
+	/* The router does not raise these requests to the loaded context. */
+	if (fixed > 0 || (verbatim && (result->plain_context > 0 ||
+	    !forward->ticket->report.default_context)))
+		least = 0;
 	request->usage.truncation = truncation_measure(json_index_reuse(
 	    &request->fields.index, request_body(request), &spare),
 	    native && fixed == 0, fixed > 0 ? fixed : result->plain_context,
-	    fixed > 0 ? 0 : result->loaded_context);
+	    least);
 	request->usage.truncation.requested |= fixed > 0;
 	if (request->usage.truncation.context == 0 &&
 	    forward->ticket->attempt.cold)
