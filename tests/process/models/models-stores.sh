@@ -34,10 +34,12 @@ truncate -s -1 "$(find "$work/other-models/blobs" -size +100k)"
 await 60 'the damage to be found' has n1 faults '[.faults[] |
     select(.class == "model.damaged").target] == ["n1/other"]'
 
-# restart_n2 DIRECTORY: restart n2's Ollama with that store, without models.
-restart_n2() {
+kill_ollama() {
 	kill -KILL "$real_pid"
 	await 10 'Ollama to exit' ended "$real_pid"
+}
+# start_ollama DIRECTORY: start n2's Ollama with that store, without models.
+start_ollama() {
 	real_command ollama "$real_port" "OLLAMA_MODELS=$work/$1" \
 	    HTTPS_PROXY=http://127.0.0.1:9
 	start server "$work/ollama-$real_port"
@@ -53,7 +55,8 @@ pull() {
 ends_with() {
 	tail -n 1 "$work/pull.log" | finds -- "$1" || fail "expected: $1"
 }
-restart_n2 moved
+kill_ollama
+start_ollama moved
 await 30 'n2 to see the model' has n2 models \
     '.models | any(.name == "shared:latest")'
 
@@ -86,11 +89,12 @@ client=$!
 await 30 'progress' grep -q '"completed":[1-9][0-9]\{4\}' "$work/pull.log"
 kill -STOP "$real_pid"
 set_bandwidth 0B
-restart_n2 last
+kill_ollama
+await 60 'the pull to wait' grep -q 'waiting for Ollama to restart' \
+    "$work/pull.log"
+start_ollama last
 wait "$client"
 ends_with '{"status":"success"}'
-grep -q 'waiting for Ollama to restart' "$work/pull.log" ||
-    fail 'the pull did not wait'
 [ "$(grep -c 'msg="downloading' "$work/server.log")" -le 1 ] ||
     fail 'the small files were pulled instead of uploaded'
 

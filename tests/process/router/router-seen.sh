@@ -30,9 +30,12 @@ head -n 1 "$work/told" | grep -qE '^(The request took|.* s went to)' ||
     fail 'the trace does not begin with the cause'
 # Polling must not displace inference, in the router or in the core.
 curl -sS "127.0.0.1:$router_port/api/ps?[1-300]" >/dev/null
-curl -sS -H 'X-Request-Id: poll-1' "127.0.0.1:$router_port/api/ps" \
-    >/dev/null
-await 10 'the last poll to be listed' told '^poll-1 .*done' requests
+# Another worker's earlier polls can displace this one, so it is repeated.
+poll_is_listed() {
+	curl -sS -H 'X-Request-Id: poll-1' "127.0.0.1:$router_port/api/ps"
+	told '^poll-1 .*done' requests
+}
+await 10 'the last poll to be listed' poll_is_listed
 screen requests 'mine-1' || fail 'the polls displaced the request'
 screen requests 'done .*200' || fail 'the request is not on the screen'
 await 10 'its backends on the screen' screen "model $model" '/b002 .*closed'
