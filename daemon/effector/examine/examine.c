@@ -78,16 +78,14 @@ parse_complaint(const json_t *object)
 static void
 find_owner(struct examination *exam, const char *state)
 {
-	char directory[PLACE_BYTES], name[OWNER_TEXT_BYTES];
+	char name[OWNER_TEXT_BYTES];
 	struct owner_record record;
 	struct owner_search search;
 
 	if (owner_find(&search, state, exam->backend))
 		exam->owner = search.owner;
 	else if (exam->backend->command[0] == '\0' &&
-	    owner_open_directory(state, directory) == 0 &&
-	    owner_record_read(&record, directory, exam->backend->name) &&
-	    owner_record_has_url(&record, exam->backend->url))
+	    owner_recall(&record, state, exam->backend))
 		exam->owner = record.owner;
 	owner_describe(&exam->owner, name);
 	if (exam->owner.kind == DROVER_REPAIR_CONTAINER)

@@ -17,7 +17,8 @@ static const struct {
 	size_t		 offset;
 } members[] = { MEMBER(name), MEMBER(url), MEMBER(url_secret), MEMBER(unit),
 	MEMBER(container), MEMBER(container_socket), MEMBER(command),
-	MEMBER(user), MEMBER(log), MEMBER(key_file), MEMBER(spread) };
+	MEMBER(user), MEMBER(log), MEMBER(key_file), MEMBER(ca),
+	MEMBER(spread) };
 
 struct config_selection {
 	const char	*path, *backend;

@@ -241,16 +241,21 @@ open_own_log(struct log_source *source, const struct log_backend *backend)
 	    shown) == 0;
 }
 
-/* Use the log of the process that holds the port, unless it is a proxy. */
+/*
+ * Use the log of the process that holds the port, if that is a model server.
+ * "owned" is the server that the backend's owner runs, or 0.
+ */
 static bool
 find_holder_log(struct log_source *source, const char *state,
-    const struct config_backend_entry *entry)
+    const struct config_backend_entry *entry, pid_t owned)
 {
-	int pid = occupant_find_holder(entry->url);
+	struct occupant occupant = occupant_find(entry);
+	pid_t pid = occupant.holder;
 	struct server_user user;
 	bool found;
 
-	if (pid <= 1 || holder_is_proxy(pid))
+	if (pid <= 1 || holder_is_proxy(pid) ||
+	    (pid != owned && !owner_verify_occupant(state, entry, &occupant)))
 		return false;
 	found = server_user_find(&user, state, entry, pid) == 0 &&
 	    user.server == pid && find_process_log(source, &user);
@@ -284,7 +289,7 @@ log_source_find(struct log_source *source, const struct config *config,
 	    config, backend->state_directory, backend->name, backend->url);
 	char directory[PLACE_BYTES];
 	struct owner_record record;
-	struct owner_search search;
+	struct owner_search search = { .server = 0 };
 	int error;
 
 	*source = (struct log_source){ .file = -1 };
@@ -316,7 +321,8 @@ log_source_find(struct log_source *source, const struct config *config,
 	str_fmt(problem, 512, "cannot find the log of %s: set its "
 	    "container, unit or log in the configuration",
 	    CLIP(backend->name, 64));
-	return find_holder_log(source, backend->state_directory, entry);
+	return find_holder_log(source, backend->state_directory, entry,
+	    search.server);
 }
 
 bool

@@ -175,7 +175,7 @@ has_other_port(pid_t pid, uint16_t except, uint16_t highest)
 	return search.found;
 }
 
-/* An unknown program counts as the server if it serves only this port. */
+/* An unknown program can be the server if it serves only this port. */
 static pid_t
 choose_server(const struct occupant *occupant)
 {
@@ -342,8 +342,6 @@ recall(struct owner_search *search, const struct owner_record *record,
 	const struct owner *owner = &record->owner;
 	enum port_claim claim;
 
-	if (owner->kind == DROVER_REPAIR_UNKNOWN)
-		return false;
 	claim = owner->kind == DROVER_REPAIR_UNIT ?
 	    get_unit_claim(owner, port) : get_container_claim(owner, port);
 	if (claim != CLAIM_ACTIVE && occupant->port != 0 &&
@@ -357,8 +355,8 @@ recall(struct owner_search *search, const struct owner_record *record,
 	return true;
 }
 
-static bool
-is_same_owner(const struct owner *one, const struct owner *other)
+bool
+owner_is_same(const struct owner *one, const struct owner *other)
 {
 	return one->kind == other->kind && one->user == other->user &&
 	    strcmp(one->name, other->name) == 0;
@@ -390,15 +388,23 @@ may_have_owner(const struct config_backend_entry *backend)
 	return backend->command[0] == '\0' && !backend->hosted;
 }
 
+static void
+refuse_unverified(struct owner_search *search, struct owner owner)
+{
+	search->owner = (struct owner){ .kind = DROVER_REPAIR_UNKNOWN };
+	search->server = 0;
+	SET_PROBLEM(search, "%s is not known to run a model server",
+	    owner.name);
+}
+
 bool
 owner_of_occupant(struct owner_search *search, const char *state,
     const struct config_backend_entry *backend, const struct occupant *occupant)
 {
 	struct owner rejected = { .kind = DROVER_REPAIR_UNKNOWN };
-	char directory[PLACE_BYTES];
 	struct owner_record record;
 	struct http_url url;
-	bool found;
+	bool found, remembered;
 
 	memset(search, 0, sizeof(*search));
 	if (!may_have_owner(backend) || http_url_parse(&url, backend->url) != 0)
@@ -410,13 +416,22 @@ owner_of_occupant(struct owner_search *search, const char *state,
 	found = identify(search, occupant, &rejected);
 	if (found && occupant->server != 0)
 		return true;
-	if (owner_open_directory(state, directory) != 0 ||
-	    !owner_record_read(&record, directory, backend->name) ||
-	    strcmp(record.url, backend->url) != 0 ||
-	    (found && is_same_owner(&search->owner, &record.owner)))
+	remembered = owner_recall(&record, state, backend);
+	if (found && remembered && owner_is_same(&search->owner, &record.owner))
+		return true;
+	/* A server without an owner is verified too, for access to its log. */
+	if (!owner_verify_occupant(state, backend, occupant) && found) {
+		refuse_unverified(search, search->owner);
+		found = false;
+	}
+	if (!remembered) {
+		if (occupant->port == 0 &&
+		    record.owner.kind != DROVER_REPAIR_UNKNOWN)
+			refuse_unverified(search, record.owner);
 		return found;
-	if (is_same_owner(&rejected, &record.owner)) {
-		owner_record_remove(directory, backend->name);
+	}
+	if (owner_is_same(&rejected, &record.owner)) {
+		owner_forget(state, backend->name);
 		return false;
 	}
 	if (displaces(occupant->server, &record.owner, &rejected))

@@ -41,6 +41,11 @@ struct owner_record {
 	char		url[128];
 	bool		discovered;	/* the backend is not configured */
 	struct owner	owner;		/* empty if it is configured */
+	/*
+	 * There was evidence that the owner runs a model server.  Releases up
+	 * to 0.13.0 recorded any owner of the port, and did not set this.
+	 */
+	bool		verified;
 	/* The server's tunable environment, as "NAME=VALUE NAME=VALUE". */
 	char		variables[OWNER_VARIABLES_BYTES];
 	/* For a discovered unit: a drop-in file can set the server's slots. */
@@ -112,8 +117,8 @@ struct owner_search {
 struct owner owner_configured(const struct config_backend_entry *backend);
 /*
  * Find the owner of a backend.  Unless one is configured, this is the owner of
- * the server that listens at its URL.  The remembered owner applies until
- * another server listens there, or its own server moves to another port.
+ * the verified server that listens at its URL.  The remembered owner applies
+ * until another server listens there, or its own server moves to another port.
  * "state" is the state directory.  Returns false if there is no owner.
  */
 bool	owner_find(struct owner_search *search, const char *state,
@@ -129,6 +134,7 @@ bool	owner_of_occupant(struct owner_search *search, const char *state,
  */
 bool	owner_has_moved(pid_t first, enum drover_owner_state state,
 	    uint16_t port);
+bool	owner_is_same(const struct owner *one, const struct owner *other);
 /* Open the records as place_open() does, but only once in each process. */
 int	owner_open_directory(const char *state, char *path);
 /* Write the owner's name, and its user if it has one. */
@@ -144,6 +150,23 @@ const struct config_backend_entry *owner_make_backend(const char *name,
  * false if variables may be missing from the result.
  */
 bool	owner_read_variables(pid_t pid, char text[OWNER_VARIABLES_BYTES]);
+
+/* owner_evidence.c */
+
+/*
+ * Return true if a model server has the backend's port.  An unknown program
+ * must list its models on request.  Its process is then recorded, and remains
+ * verified if it hangs.
+ */
+bool	owner_verify_occupant(const char *state,
+	    const struct config_backend_entry *backend,
+	    const struct occupant *occupant);
+/*
+ * Read the record of a backend's owner, or clear it if there is none.  Returns
+ * true only if there is evidence that this owner runs a model server.
+ */
+bool	owner_recall(struct owner_record *record, const char *state,
+	    const struct config_backend_entry *backend);
 
 /* owner_inspect.c */
 

@@ -111,6 +111,7 @@ remember(const char *state, const struct config_backend_entry *backend,
 	str_set(record.url, sizeof(record.url), backend->url);
 	if (owner_configured(backend).kind == DROVER_REPAIR_UNKNOWN)
 		record.owner = search->owner;
+	record.verified = true;
 	owner_read_variables(search->server, record.variables);
 	if (discovered && record.owner.kind == DROVER_REPAIR_UNIT)
 		inspect_for_tuning(&record, search->server);

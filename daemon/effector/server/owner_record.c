@@ -39,6 +39,7 @@ owner_record_read(struct owner_record *record, const char *directory,
 	get_path(path, directory, backend);
 	object = json_load_file(path, 0, NULL);
 	record->discovered = json_get_flag(object, "discovered");
+	record->verified = json_get_flag(object, "verified");
 	record->tunable = json_get_flag(object, "tunable");
 	record->memory_limit_bytes = json_get_integer(object, "memory_limit");
 	owner->kind = (enum drover_repair)json_get_integer(object, "kind");
@@ -89,13 +90,14 @@ owner_record_write(const struct owner_record *record, const char *directory)
 {
 	const struct owner *owner = &record->owner;
 	json_t *object = json_pack("{s:s, s:b, s:s, s:i, s:s, s:b, s:I, s:s, "
-	    "s:b, s:b, s:I}", "url", record->url,
+	    "s:b, s:b, s:I, s:b}", "url", record->url,
 	    "discovered", record->discovered,
 	    "variables", record->variables, "kind", (int)owner->kind,
 	    "name", owner->name, "of_user", owner->of_user,
 	    "user", (json_int_t)owner->user, "socket", owner->socket,
 	    "podman", owner->podman, "tunable", record->tunable,
-	    "memory_limit", (json_int_t)record->memory_limit_bytes);
+	    "memory_limit", (json_int_t)record->memory_limit_bytes,
+	    "verified", record->verified);
 	char path[PATH_MAX], old[1024], *text = json_dumps(object, 0);
 	int error = 0;
 

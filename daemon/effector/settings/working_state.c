@@ -52,6 +52,17 @@ working_record_open(struct working_record *record, const char *state_directory,
 	return 0;
 }
 
+json_t *
+working_record_read(const char *state_directory, const char *backend)
+{
+	char directory[PLACE_BYTES], path[PATH_MAX];
+
+	if (place_open(state_directory, WORKING_DIRECTORY, directory) != 0)
+		return NULL;
+	str_setf(path, sizeof(path), "%s/%s.json", directory, backend);
+	return json_load_file(path, 0, NULL);
+}
+
 int
 working_record_save(struct working_record *record)
 {

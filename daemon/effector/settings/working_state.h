@@ -65,6 +65,11 @@ struct working_record {
 /* Lock and read a record.  Returns 0 or a negative errno. */
 int	working_record_open(struct working_record *record,
 	    const char *state_directory, const char *backend);
+/*
+ * Read the object of a record without its lock, which the caller may hold.  The
+ * caller releases the result.  Returns NULL if there is no record.
+ */
+json_t	*working_record_read(const char *state_directory, const char *backend);
 /* Write a record if it has changed.  Returns 0 or a negative errno. */
 int	working_record_save(struct working_record *record);
 /* Save a record, logging any error, and unlock it. */

@@ -17,9 +17,16 @@ port=$(free_port)
 printf '%s\n' 'backends:' '  - name: one' "    url: http://127.0.0.1:$port" \
     >"$work/drover.conf"
 
+# run_listener CODE ARGUMENT...: run Python code under the name $program.
+program=llama-server
+run_listener() {
+	echo "$1" >"$work/$program"
+	start listener python3 "$work/$program" "${@:2}"
+}
+
 # listen NAME FILE FLAGS: listen as the user daemon, with FILE as the output.
 listen() {
-	start listener python3 -c 'import os, signal, socket, sys
+	run_listener 'import os, signal, socket, sys
 port, name, path, flags = sys.argv[1:]
 listener = socket.create_server(("127.0.0.1", int(port)))
 with open("/proc/self/comm", "w") as comm:
@@ -64,13 +71,15 @@ answers '.problem | test("unit or log")'
 # A file that is open only for reading is not the server's output.
 listen server "$work/open" O_RDONLY
 answers '.problem | test("unit or log")'
+program=wiki listen server "$work/open" O_WRONLY
+answers '.problem | test("unit or log")'
 listen nginx "$work/open" O_WRONLY
 answers '.problem | test("unit or log")'
 
 # listen_as_root OPENER: a process of root holds a port that OPENER has opened.
 listen_as_root() {
 	rm -f "$work/ready"
-	start listener python3 -c 'import os, signal, socket, sys
+	run_listener 'import os, signal, socket, sys
 port, opener, path, ready = sys.argv[1:]
 os.seteuid(int(opener))
 listener = socket.create_server(("127.0.0.1", int(port)))

@@ -47,10 +47,10 @@ edit ExecStart= 'ExecStart=/usr/local/absent serve'
 names missing '^/usr/local/absent does not exist'
 recover
 
-# The unit must keep trying to start, or web would become the backend's owner.
-on n1 systemctl kill -s KILL --kill-whom=main ollama
+on n1 systemctl stop ollama
 on n1 systemd-run -q --unit=web python3 -m http.server 11434
 await 60 "the other program" on n1 curl -sf 127.0.0.1:11434
+on n1 systemctl start ollama
 names port 'held by another program, python3 .* in web.service'
 on n1 systemctl stop web
 recover

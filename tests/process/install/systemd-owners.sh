@@ -71,6 +71,52 @@ check "a taken port" '.owner == "slow.service"' sh -c "exec $server"
 on n1 systemctl stop slow
 check "the successor of a stopped unit" "$accepted" sh -c "exec $server"
 
+# An unrelated service that takes the port is left alone, even if an earlier
+# release has recorded it.
+effector=/opt/drover/libexec/drover/drover-effector
+record=/var/lib/drover/owners/ollama.json
+expect_wiki_untouched() {
+	local before
+	before=$(property n1 wiki InvocationID)
+	inspect '.unowned | test("wiki.service is not known")' ||
+	    fail "$1 is the owner"
+	echo '{"backend": "ollama", "url": "http://127.0.0.1:11434"}' |
+	    on n1 $effector --log /var/lib/drover - >"$work/lines.log"
+	finds 'cannot find the log' "$work/lines.log" ||
+	    fail "the log of $1 is shown"
+	output_has 'cannot restart ollama' on n1 timeout 60 $effector --act \
+	    /var/lib/drover - backend.restart n1 1.1.1 1 n1/ollama '' 0 &&
+	    [ "$(property n1 wiki InvocationID)" = "$before" ] ||
+	    fail "$1 was restarted"
+}
+# make_old_record FROM TO: replace the recorded unit, in the format of 0.13.0.
+make_old_record() {
+	on n1 sed -i "s/$1/$2/; s/, \"verified\": true//" $record
+}
+put n1 /etc/systemd/system/llm.service '[Service]' "ExecStart=$known_mock"
+put n1 /etc/systemd/system/wiki.service '[Service]' \
+    'ExecStart=python3 -m http.server -b 127.0.0.1 -d /home 11434'
+on n1 systemctl start llm
+await 60 "the server" inspect '.owner == "llm.service"'
+on n1 systemctl stop llm
+on n1 systemctl start wiki
+await 60 "the wiki" on n1 curl -sf 127.0.0.1:11434
+expect_wiki_untouched "a wiki"
+on n1 grep -q llm.service $record || fail "the server's unit was forgotten"
+make_old_record llm wiki
+expect_wiki_untouched "a recorded wiki"
+on n1 systemctl stop wiki
+expect_wiki_untouched "a stopped wiki"
+make_old_record wiki llm
+inspect '.owner == "llm.service"' || fail "a valid old record was refused"
+
+# An unknown program that has listed its models keeps its owner when it hangs.
+on n1 systemd-run -q --collect --unit trial sh -c "exec $server"
+await 60 "the server" inspect "$accepted"
+on n1 systemctl kill -s STOP trial
+inspect "$accepted" || fail "a frozen server lost its owner"
+on n1 systemctl stop trial
+
 server=$known_mock
 
 # The server exits with an error when it is stopped, so the unit then fails.

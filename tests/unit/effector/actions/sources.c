@@ -81,9 +81,17 @@ MOCK(int, server_user_run, UNUSED const struct server_user *user,
 	return error;
 }
 
-MOCK(pid_t, occupant_find_holder, UNUSED const char *url)
+MOCK(struct occupant, occupant_find,
+    UNUSED const struct config_backend_entry *backend)
 {
-	return scene.holder;
+	return (struct occupant){ .holder = scene.holder };
+}
+
+MOCK(bool, owner_verify_occupant, UNUSED const char *state,
+    UNUSED const struct config_backend_entry *backend,
+    UNUSED const struct occupant *occupant)
+{
+	return trace_error("evidence") == 0;
 }
 
 MOCK(bool, holder_is_proxy, UNUSED int pid)
@@ -287,6 +295,9 @@ process_reveals_its_log(void)
 	FINDS(NOT_FOUND, scene.holder = scene.server = 1);
 	FINDS(NOT_FOUND, scene.holder++);
 	FINDS(NOT_FOUND, trace_failing = "proxy");
+	FINDS(NOT_FOUND, trace_failing = "evidence");
+	FINDS("<s.service>", trace_failing = "evidence",
+	    record_owner(DROVER_REPAIR_UNIT, getpid()));
 	FINDS(NOT_FOUND, trace_failing = "user");
 	leave();
 }

@@ -38,6 +38,8 @@ struct host {
 	pid_t		 isolated;
 	/* The body of any response from the server, with ' for ". */
 	const char	*response;
+	/* If set, only this path exists on the server. */
+	const char	*served_path;
 	/* If set, this runs in place of backend_restart(). */
 	builtin_function *restart;
 	/* The last result line of a step. */

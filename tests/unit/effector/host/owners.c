@@ -91,6 +91,8 @@ doubtful_owner_is_refused(void)
 	pid_t server = start_unit();
 
 	host.occupant.server = 0;
+	host.served_path = "/v1/models";
+	host.response = "{'data':[]}";
 	EXPECT_TEXT(find_owner(), "s.service");
 	host.occupant.forwards = true;
 	EXPECT_TEXT(find_owner(), "");
@@ -175,6 +177,107 @@ stopped_unit_is_remembered(void)
 	EXPECT_TEXT(inspect(&host_config, "one", "unowned"),
 	    host_format("\"s.service also runs other (pid %d)\"", other));
 	CU_ASSERT_FALSE(owner_record_read(&record, directory, "one"));
+}
+
+#define UNVERIFIED	"s.service is not known to run a model server"
+
+static void
+start_unknown_program(void)
+{
+	pid_t holder = host_spawn_as(1, "other");
+
+	host_put_proc(host.occupant.holder, "cgroup", "0::/\n");
+	host_join_unit(holder);
+	set_main_process(holder);
+	host.occupant.holder = holder;
+	host.occupant.server = 0;
+	host.served_path = "/health";
+}
+
+static void
+unknown_program_must_list_models(void)
+{
+	(void)start_unit();
+	start_unknown_program();
+	host.response = "{'models':[]}";
+	EXPECT_TEXT(inspect(&host_config, "one", "unowned"),
+	    "\"" UNVERIFIED "\"");
+	EXPECT_TEXT(host_read("owners/one.json"), "(missing)");
+	host.served_path = "/v1/models";
+	EXPECT_TEXT(find_owner(), UNVERIFIED);
+	host.served_path = "/api/tags";
+	EXPECT_TEXT(find_owner(), "s.service");
+
+	/* The evidence lasts as long as the process. */
+	host.served_path = "/health";
+	EXPECT_TEXT(find_owner(), "s.service");
+	start_unknown_program();
+	EXPECT_TEXT(find_owner(), UNVERIFIED);
+
+	/* A recorded unit needs no evidence for its next process. */
+	host.served_path = "/api/tags";
+	(void)inspect(&host_config, "one", "owner");
+	start_unknown_program();
+	EXPECT_TEXT(find_owner(), "s.service");
+}
+
+#define OWNER(name)	"'owner':{'kind':%d,'name':'" name "'}"
+#define PROCESS(path)	"'process':{'p:the program':{'value':'" path "'}}"
+
+/* Store the records of a stopped owner as version 0.13.0 does. */
+static void
+write_old_records(enum drover_repair kind, const char *history)
+{
+	json_t *object = host_json(history);
+	char *text = json_dumps(object, 0);
+
+	host_write("owners/one.json", host_format("{\"url\": \"" HOST_URL
+	    "\", \"discovered\": false, \"variables\": \"\", \"kind\": %d, "
+	    "\"name\": \"s.service\", \"of_user\": false, \"user\": 0, "
+	    "\"socket\": \"\", \"podman\": false, \"tunable\": false, "
+	    "\"memory_limit\": 0}", kind));
+	host_write("working/one.json", text);
+	free(text);
+	json_decref(object);
+}
+
+static void
+set_command(const char *command)
+{
+	host.properties = host_format("LoadState=loaded\nActiveState=failed\n"
+	    "ExecStart={ argv[]=%s ; ignore_errors=no }\n", command);
+}
+
+static void
+old_record_needs_evidence(void)
+{
+	const enum drover_repair unit = DROVER_REPAIR_UNIT;
+
+	(void)start_unit();
+	host.occupant = (struct occupant){ 0 };
+	set_command("/bin/python3 -m http.server -d /srv/llama-server");
+	write_old_records(unit, host_format("{'working':{" OWNER("t.service")
+	    "},'seen':[{" OWNER("t.service") "," PROCESS("/bin/ollama") "},{"
+	    OWNER("s.service") "," PROCESS("/bin/python3") "}]}", unit, unit,
+	    unit));
+	EXPECT_TEXT(find_owner(), UNVERIFIED);
+	set_command("/usr/local/bin/ollama serve");
+	EXPECT_TEXT(find_owner(), "s.service");
+	set_command("/srv/wrapper");
+	EXPECT_TEXT(find_owner(), "s.service");
+	write_old_records(unit, host_format("{'working':{" OWNER("s.service")
+	    "}}", unit));
+	EXPECT_TEXT(find_owner(), "s.service");
+	write_old_records(unit, host_format("{'seen':[{" OWNER("s.service") ","
+	    PROCESS("/bin/llama-server") "}]}", unit));
+	EXPECT_TEXT(find_owner(), "s.service");
+
+	write_old_records(DROVER_REPAIR_CONTAINER, "{}");
+	host.container = "{'State':{'Status':'exited'},'Path':'/bin/wiki'}";
+	EXPECT_TEXT(find_owner(), UNVERIFIED);
+	host.container = "{'State':{'Status':'exited'},'Path':'/bin/ollama'}";
+	EXPECT_TEXT(find_owner(), "s.service");
+	host_remove("working/one.json");
 }
 
 #define PUBLISHED(port)							\
@@ -267,6 +370,9 @@ const struct suite_test owners_tests[] = {
 	{ "a unit must run only the server", unit_must_run_only_server },
 	{ "a doubtful owner is refused", doubtful_owner_is_refused },
 	{ "a stopped unit is remembered", stopped_unit_is_remembered },
+	{ "an unknown program must list its models",
+	    unknown_program_must_list_models },
+	{ "an old record needs evidence", old_record_needs_evidence },
 	{ "a container is remembered by its name",
 	    container_is_remembered_by_name },
 	{ "a discovered server is recorded for tuning",

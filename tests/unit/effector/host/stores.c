@@ -39,6 +39,8 @@ __wrap_ask(const struct config_backend_entry *backend, const char *path,
 	(void)wait_ms;
 	APPEND(host.commands, "%s%s\n", backend->url, path);
 	*object = host_json(host.response);
+	if (host.served_path != NULL)
+		return strcmp(path, host.served_path) == 0 ? 200 : 404;
 	return ollama.status;
 }
 
