@@ -13,31 +13,48 @@
 #include "lib/str.h"
 #include "process/log.h"
 
+#define OWN_PREFIX	"DROVER_"
+#define RESTART_HOOK	"DROVER_OP=backend.restart"
+
 /*
- * Recognize a backend, or one of its descendants, by its environment.  Without
- * CAP_SYS_PTRACE, even root cannot read the environment of another user's
- * process, so assume that such a process is a backend.
+ * Return true if a process is known not to be a model server.  droverd's
+ * children and hooks pass some of drover's variables to their descendants.  A
+ * server may have none, because it or its wrapper can replace the environment.
+ * Without CAP_SYS_PTRACE, even root cannot read that of another user's process.
  */
 static bool
-is_backend(long pid)
+is_leftover(long pid)
 {
+	bool is_own = false, is_server = false;
 	char path[48], *entry = NULL;
-	bool found = false;
 	size_t size = 0;
 	FILE *stream;
 
 	str_setf(path, sizeof(path), "/proc/%ld/environ", pid);
 	stream = fopen(path, "re");
 	if (stream == NULL)
-		return errno == EACCES;
-	while (!found && getdelim(&entry, &size, '\0', stream) > 0)
-		found = str_has_prefix(entry, CHILD_BACKEND_ENVIRONMENT "=");
+		return false;
+	while (!is_server && getdelim(&entry, &size, '\0', stream) > 0) {
+		is_own |= str_has_prefix(entry, OWN_PREFIX);
+		is_server = strcmp(entry, RESTART_HOOK) == 0 ||
+		    str_has_prefix(entry, CHILD_BACKEND_ENVIRONMENT "=");
+	}
 	free(entry);
 	fclose(stream);
-	return found;
+	return is_own && !is_server;
 }
 
-/* Kill all children except backends.  Returns the number killed. */
+/* An exiting process has no executable, and may yet leave orphans. */
+static bool
+is_exiting(long pid)
+{
+	char path[48], byte;
+
+	str_setf(path, sizeof(path), "/proc/%ld/exe", pid);
+	return readlink(path, &byte, 1) == -1 && errno == ENOENT;
+}
+
+/* Kill the leftover children.  Returns the number of children to wait for. */
 static int
 kill_children(const char *list)
 {
@@ -49,11 +66,14 @@ kill_children(const char *list)
 	if (children == NULL)
 		return 0;
 	while (fscanf(children, "%ld", &pid) == 1) {
-		if (is_backend(pid))
-			continue;
-		log_info("killing orphaned process %ld", pid);
-		(void)kill((pid_t)pid, SIGKILL);
-		found++;
+		if (is_leftover(pid)) {
+			log_info("killing orphaned process %ld", pid);
+			/* An unfinished step has its hook in its group. */
+			(void)kill(-(pid_t)pid, SIGKILL);
+			(void)kill((pid_t)pid, SIGKILL);
+			found++;
+		} else if (is_exiting(pid))
+			found++;
 	}
 	fclose(children);
 	return found;

@@ -123,7 +123,7 @@ struct run_plan {
 /* Run until SIGTERM or SIGINT, stop all children and return an exit status. */
 int	run(const struct run_plan *plan);
 /*
- * Kill all children and their orphans except backends, giving up at
+ * Kill the children and orphans that cannot be model servers, giving up at
  * CLOCK_MONOTONIC time give_up_ns.  signals is a signalfd for SIGCHLD.
  */
 void	orphans_end(int signals, int64_t give_up_ns);
