@@ -24,6 +24,8 @@
 #define HAS_OPTION(job, NAME) \
 	((job)->options->call.options[VERB_OPTION_##NAME] != NULL)
 #define SYSTEMCTL_S	30
+#define ONLINE		"SYSTEMD_OFFLINE=0"
+#define OFFLINE		"SYSTEMD_OFFLINE=1"
 /* An idle router looks for new interceptions every five seconds. */
 #define START_MS	20000
 #define DISCOVERY_MS	8000
@@ -55,17 +57,22 @@ fail(int status, const char *format, ...)
 	return status;
 }
 
-/* A reload of systemd can take the GPUs from containers, so none is made. */
+/*
+ * A reload of systemd can take the GPUs from containers, so links are edited
+ * offline.  After "enable --no-reload", newer versions of systemd would ask for
+ * a reload whenever any unit is used.
+ */
 static int
-run_systemctl(const struct intercept_job *job, const char *verb)
+run_systemctl(const struct intercept_job *job, const char *mode,
+    const char *verb)
 {
 	char unit[INTERCEPT_NAME_BYTES + 32];
 	struct tool_result result;
 
 	str_setf(unit, sizeof(unit), "drover-intercept@%s.service",
 	    job->settings.backend);
-	result = tool_run((const char *[]){ "systemctl", "--quiet",
-	    "--no-reload", verb, unit, NULL }, SYSTEMCTL_S);
+	result = tool_run((const char *[]){ "env", mode, "systemctl",
+	    "--quiet", verb, unit, NULL }, SYSTEMCTL_S);
 	free(result.output);
 	return result.succeeded ? 0 : fail(CTL_EXIT_FAILED, "cannot %s %s: %s",
 	    verb, unit, result.error);
@@ -74,10 +81,10 @@ run_systemctl(const struct intercept_job *job, const char *verb)
 static int
 remove_instance(const struct intercept_job *job)
 {
-	int status = run_systemctl(job, "stop"), error;
+	int status = run_systemctl(job, ONLINE, "stop"), error;
 
 	if (status == 0)
-		status = run_systemctl(job, "disable");
+		status = run_systemctl(job, OFFLINE, "disable");
 	/* A process that was killed has left its table, which has no effect. */
 	firewall_remove(job->settings.backend);
 	error = intercept_settings_remove(job->settings.backend);
@@ -317,8 +324,8 @@ start_instance(const struct intercept_job *job,
 	if (error != 0)
 		return fail(CTL_EXIT_FAILED, "cannot write to "
 		    INTERCEPT_DIRECTORY ": %s", strerror(-error));
-	status = run_systemctl(job, "enable");
-	return status != 0 ? status : run_systemctl(job, "restart");
+	status = run_systemctl(job, OFFLINE, "enable");
+	return status != 0 ? status : run_systemctl(job, ONLINE, "restart");
 }
 
 /* After a failure, restore what was in force before. */

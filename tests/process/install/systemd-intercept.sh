@@ -75,6 +75,7 @@ await 30 'the new model to be scheduled' has n1 requests \
 doctor_says 'ollama is in force' || fail 'the doctor does not show it'
 output_has 'count tokens' on n1 droverctl notes || fail 'no note was left'
 
+on n1 systemctl log-level debug
 begin_response
 intercept --undo
 is_direct || fail 'the interception was not undone'
@@ -82,6 +83,11 @@ finish_response '--undo'
 [ -z "$(on n1 nft list tables)" ] || fail 'the table remains'
 on n1 /srv/share/drover/install --intercept >"$work/install.log" 2>&1
 await 30 "the installer's interception" is_routed
+# After either of these calls, systemd 257 reports every unit as changed.
+await 30 "systemd's log" output_has member=RestartUnit on n1 journalctl _PID=1
+on n1 systemctl log-level info
+! output_has 'member=\(En\|Dis\)ableUnitFiles' on n1 journalctl _PID=1 ||
+    fail 'systemd was asked to edit its links'
 
 on n1 systemctl stop droverd
 await 5 'direct access after a stop' is_direct
