@@ -78,6 +78,17 @@ exposure_parse(char *text)
 	return exposure;
 }
 
+/* Without NVIDIA's devices, no scan is needed to know that nothing is lost. */
+static struct exposure
+assume_exposure(void)
+{
+	if (access("/dev/nvidiactl", F_OK) != 0)
+		return (struct exposure){ .count = 0 };
+	return (struct exposure){ .count = 1, .digest = HASH_START,
+		.text = "any container at risk (the scan for them failed)",
+		.scan_failed = true };
+}
+
 struct exposure
 exposure_find(const struct owner *owner)
 {
@@ -88,16 +99,18 @@ exposure_find(const struct owner *owner)
 	pid_t pid;
 
 	/* A user's instance of systemd controls no devices. */
-	if (owner->kind != DROVER_REPAIR_UNIT || owner->of_user ||
-	    !exposure_get_script(script) || pipe2(ends, O_CLOEXEC) != 0)
+	if (owner->kind != DROVER_REPAIR_UNIT || owner->of_user)
 		return (struct exposure){ .count = 0 };
+	if (!exposure_get_script(script) || pipe2(ends, O_CLOEXEC) != 0)
+		return assume_exposure();
 	pid = spawn_program(&(struct spawn_options){ .argv = words,
 	    .dies_with_parent = true }, SPAWN_NULL, ends[1], SPAWN_NULL);
 	close(ends[1]);
 	length = file_read_all(ends[0], text, sizeof(text) - 1);
 	close(ends[0]);
-	(void)spawn_wait(pid);
-	text[length > 0 ? length : 0] = '\0';
+	if (spawn_wait(pid) != 0 || length < 0)
+		return assume_exposure();
+	text[length] = '\0';
 	return exposure_parse(text);
 }
 

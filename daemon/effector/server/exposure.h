@@ -22,6 +22,8 @@ struct exposure {
 	char		text[EXPOSURE_TEXT_BYTES];
 	/* The commands that restart those, or "" if no engine is known. */
 	char		cure[EXPOSURE_CURE_BYTES];
+	/* The containers are unknown.  They count as one; "text" says so. */
+	bool		scan_failed;
 };
 
 /* Return the containers that a reload for this unit would affect. */

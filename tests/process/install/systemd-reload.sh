@@ -86,9 +86,22 @@ says postponed
 says '    legacy'
 says 'droverd is active'
 has_gpu legacy || fail "the container has lost its GPU"
+commands=$(grep '^    systemctl' "$work/output.log")
+
+echo "a failed scan does not count as an empty list"
+for word in list-units DevicePolicy; do
+	put n1 /usr/local/bin/systemctl '#!/bin/sh' \
+	    "case \$* in *$word*) exit 1; esac" 'exec /usr/bin/systemctl "$@"'
+	on n1 chmod +x /usr/local/bin/systemctl
+	! on n1 $reload --scan 2>/dev/null || fail "a failed scan succeeded"
+	expect_reloads 0 on n1 sh -c "$reload droverd; [ \$? = 75 ]"
+	says 'cannot check'
+done
+on n1 rm /usr/local/bin/systemctl
+! on n1 setpriv --reuid ann $reload --list 2>/dev/null ||
+    fail "a scan without access to the containers succeeded"
 
 echo "the printed commands make the reload harmless"
-commands=$(grep '^    systemctl' "$work/output.log")
 expect_reloads 1 on n1 sh -ec "$commands"
 has_gpu legacy || fail "the commands did not protect the container"
 [ "$(property n1 droverd Description)" = second ] || fail "the unit is stale"

@@ -13,6 +13,7 @@ drover_unit_test(effector-drill SOURCES drill.c LIBS drover-effector-room)
 drover_unit_test(effector-examine SOURCES examine.c LIBS drover-effector-room)
 drover_unit_test(effector-gpu SOURCES gpu.c LIBS drover-effector-room)
 drover_unit_test(effector-exposure SOURCES exposure.c LIBS drover-effector-room)
+target_link_options(test-effector-exposure PRIVATE -Wl,--wrap=access)
 drover_unit_test(effector-owner SOURCES owner.c LIBS drover-effector-room)
 # This test acts as the core for a real drover-effector process.
 drover_unit_test(effector-process SOURCES process.c

@@ -4,6 +4,17 @@
 #include "tests/unit/suite.h"
 #include "text/stored/measurements.h"
 
+static bool has_gpu, has_script;
+
+int	__wrap_access(const char *path, int mode);
+
+int
+__wrap_access(const char *path, int mode)
+{
+	(void)mode;
+	return (str_has_prefix(path, "/dev/") ? has_gpu : has_script) ? 0 : -1;
+}
+
 static struct exposure
 parse(const char *list)
 {
@@ -66,7 +77,25 @@ approval_covers_the_warning(void)
 	}
 }
 
+/* The script is not beside this program, so it cannot run in either case. */
+static void
+failed_scan_is_a_risk(void)
+{
+	const struct owner unit = { .kind = DROVER_REPAIR_UNIT };
+	struct exposure exposure;
+
+	for (int i = 0; i < 4; i++) {
+		has_gpu = i % 2;
+		has_script = i / 2;
+		exposure = exposure_find(&unit);
+		CU_ASSERT_EQUAL(exposure.count > 0, has_gpu);
+		CU_ASSERT_EQUAL(exposure_is_approved(&exposure, 7, 7),
+		    !has_gpu);
+	}
+}
+
 static const struct suite_test tests[] = {
+	{ "a failed scan counts as a risk", failed_scan_is_a_risk },
 	{ "the containers are named, with their cure", names_and_cures },
 	{ "an approval covers the warning", approval_covers_the_warning },
 };
