@@ -18,6 +18,14 @@ bool	planner_interrupts(const struct planner_input *asked,
 /* Fill in the strategy's steps in order, including the undo steps. */
 void	planner_steps(const struct planner_input *asked,
 	    enum strategy_number strategy, struct planner_plan *plan);
+#define PLANNER_METHOD_BYTES	96
+#define PLANNER_METHOD_LEAD	"; the restart goes"
+/*
+ * Write how a strategy restarts the backend, as in " through the unit NAME".
+ * Returns false and writes "" if there is no unit, container or hook to name.
+ */
+bool	planner_name_method(const struct planner_input *asked,
+	    enum strategy_number strategy, char text[PLANNER_METHOD_BYTES]);
 /* Fill in the plan's one-sentence reason and its JSON explanation. */
 void	planner_explain(const struct planner_input *asked,
 	    struct planner_plan *plan);

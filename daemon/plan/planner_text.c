@@ -89,6 +89,28 @@ add_retry(const struct planner_input *asked, struct planner_plan *plan)
 		    (long long)failed->id);
 }
 
+bool
+planner_name_method(const struct planner_input *asked,
+    enum strategy_number strategy, char text[PLANNER_METHOD_BYTES])
+{
+	const struct strategy_effect *effect = strategy_effect(strategy);
+	const struct strategy_ops *ops;
+
+	text[0] = '\0';
+	if (effect == NULL || effect->needs != STRATEGY_NEEDS_RESTART)
+		return false;
+	ops = strategy_get_ops(strategy);
+	if (ops->avoids_restart != NULL && ops->avoids_restart(asked))
+		return false;
+	if (asked->backend.owner[0] != '\0')
+		str_fmt(text, PLANNER_METHOD_BYTES, " through the %s %s",
+		    asked->backend.repair == DROVER_REPAIR_UNIT ? "unit" :
+		    "container", asked->backend.owner);
+	else if (asked->backend.repair == DROVER_REPAIR_HOOK)
+		str_set(text, PLANNER_METHOD_BYTES, " through a hook");
+	return text[0] != '\0';
+}
+
 void
 planner_explain(const struct planner_input *asked, struct planner_plan *plan)
 {
@@ -100,22 +122,16 @@ planner_explain(const struct planner_input *asked, struct planner_plan *plan)
 	    (unsigned int)fault->class);
 	bool takes = strategy_effect(arm->strategy->number)->takes !=
 	    STRATEGY_TAKES_NOTHING;
-	char owner[96] = "";
+	char method[PLANNER_METHOD_BYTES];
+	bool is_named = planner_name_method(asked, arm->strategy->number,
+	    method);
 	size_t i;
 
-	if (asked->backend.owner[0] != '\0' && strategy_effect(
-	    arm->strategy->number)->needs == STRATEGY_NEEDS_RESTART)
-		str_fmt(owner, sizeof(owner), " through the %s %s",
-		    asked->backend.repair == DROVER_REPAIR_UNIT ? "unit" :
-		    "container", asked->backend.owner);
-	else if (asked->backend.repair == DROVER_REPAIR_HOOK && strategy_effect(
-	    arm->strategy->number)->needs == STRATEGY_NEEDS_RESTART)
-		str_fmt(owner, sizeof(owner), " through a hook");
 	str_fmt(plan->reason, sizeof(plan->reason),
 	    "%s of %s%s%s: %s%s; estimated success rate %.0f%%%s%s",
 	    kind == NULL ? "?" : kind->name, fault->target,
 	    fault->device[0] != '\0' ? " " : "", fault->device,
-	    arm->strategy->help, owner, 100 * (double)arm->arm.a_milli /
+	    arm->strategy->help, method, 100 * (double)arm->arm.a_milli /
 	    (double)(arm->arm.a_milli + arm->arm.b_milli), plan->explores ?
 	    "; chosen at random to measure its success rate" : "",
 	    planner_overrides_stop(asked, arm->strategy->number) ?
@@ -125,6 +141,11 @@ planner_explain(const struct planner_input *asked, struct planner_plan *plan)
 	    "and waits for them to finish" : "");
 	if (ops->describe != NULL)
 		ops->describe(asked, plan->reason, sizeof(plan->reason));
+	/* A part of a name could denote another unit or container. */
+	if (ops->describe != NULL && is_named && strlen(plan->reason) +
+	    strlen(PLANNER_METHOD_LEAD) + strlen(method) < sizeof(plan->reason))
+		str_add(plan->reason, sizeof(plan->reason),
+		    PLANNER_METHOD_LEAD "%s", method);
 	planner_measure(asked, arm->strategy->number, &arm->risk, plan);
 	add_retry(asked, plan);
 	plan->why[0] = '\0';

@@ -9,10 +9,12 @@
 
 #include <drover/rows.h>
 
+#include "core/heal/healer_parts.h"
 #include "core/heal/hooks.h"
 #include "core/serving/serving.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "plan/planner_parts.h"
 #include "plan/precondition.h"
 #include "replica/model_name.h"
 #include "rules/line.h"
@@ -423,13 +425,33 @@ add_requests(json_t *preview, const struct service *service,
 	return preview;
 }
 
+/* Name the owner if the reason is the operator's, or may lack the space. */
+static void
+add_method(char *text, size_t size, const struct service *service,
+    const struct row_plan *plan)
+{
+	const struct service_backend *backend = service_backend(service,
+	    plan->target);
+	struct planner_input input = { .fault = &(struct row_fault){ 0 } };
+	char method[PLANNER_METHOD_BYTES];
+
+	if (backend == NULL || (!plan_is_asked(plan) && strlen(plan->reason) +
+	    sizeof(PLANNER_METHOD_LEAD) + sizeof(method) <
+	    sizeof(plan->reason)))
+		return;
+	healer_fill_owner(backend, &input);
+	if (input.backend.owner[0] != '\0' && planner_name_method(&input,
+	    (enum strategy_number)plan->strategy, method))
+		str_add(text, size, PLANNER_METHOD_LEAD "%s", method);
+}
+
 json_t *
 impact_preview(const struct healer *healer, const struct cluster_state *state,
     const struct row_plan *plan)
 {
 	const struct impact_model *one;
 	struct impact impact;
-	char text[TEXT_BYTES];
+	char text[2 * TEXT_BYTES];
 	json_t *models;
 	size_t i;
 
@@ -446,7 +468,8 @@ impact_preview(const struct healer *healer, const struct cluster_state *state,
 		    "needed", (json_int_t)one->needed,
 		    "unavailable", one->unavailable));
 	}
-	(void)impact_describe(&impact, healer, state, plan, text, sizeof(text));
+	(void)impact_describe(&impact, healer, state, plan, text, TEXT_BYTES);
+	add_method(text, sizeof(text), healer_get_service(healer, state), plan);
 	impact_free(&impact);
 	return add_requests(json_pack("{s:s, s:o, s:b}", "text", text, "models",
 	    models, "other_effects", hooks_get(plan->strategy)->describe !=

@@ -125,6 +125,8 @@ put n1 /etc/systemd/system/model.service '[Unit]' StartLimitIntervalSec=1h \
     "ExecStart=sh -c 'trap \"exit 1\" TERM; $server'"
 on n1 systemctl start model droverd
 await 60 "the owner" backend_is n1 ollama '.repair == "unit"'
+await 60 "a preview that names the unit" output_has 'the unit model.service' \
+    on n1 droverctl restart n1/ollama -r test --preview
 on n1 touch /broken
 on n1 systemctl kill -s KILL model || true
 await 60 "the start limit" backend_is n1 ollama \

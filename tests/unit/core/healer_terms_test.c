@@ -136,6 +136,7 @@ a_new_offer_replaces_the_waiting_plan(void)
 		expect_waiting(2);
 		CU_ASSERT_EQUAL(plan_at(0)->state, PLAN_STATE_SUPERSEDED);
 		CU_ASSERT_PTR_NOT_NULL(strstr(plan_at(1)->reason, "TasksMax"));
+		CU_ASSERT_PTR_NOT_NULL(strstr(plan_at(1)->reason, "unit llm"));
 		decide(ENTRY_PLAN_APPROVE, plan_at(1));
 		advance(30000);
 		CU_ASSERT_TRUE(str_has_prefix(effects, cases[i].effects));

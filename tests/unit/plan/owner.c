@@ -76,7 +76,7 @@ mild_stages_are_not_retried(void)
 		.seed = "s", .store = "", .wanted = STRATEGY_BACKEND_RECOVER,
 		.backend = { .kind = DROVER_BACKEND_KIND_OLLAMA,
 		    .state = DROVER_BACKEND_STATE_UP,
-		    .repair = DROVER_REPAIR_UNIT },
+		    .repair = DROVER_REPAIR_CONTAINER, .owner = "llm" },
 		.policy = { .name = "p", .allow = "" } };
 
 	CU_ASSERT_EQUAL_FATAL(planner_make(&asked, &made), 0);
@@ -85,6 +85,7 @@ mild_stages_are_not_retried(void)
 		CU_ASSERT_EQUAL(made.steps[i].tries, 1);
 	CU_ASSERT_EQUAL(made.steps[4].operation, OPERATION_BACKEND_RESTART);
 	CU_ASSERT_EQUAL(made.steps[4].tries, 4);
+	CU_ASSERT_PTR_NOT_NULL(strstr(made.reason, "the container llm"));
 	state_drop(shared);
 }
 
