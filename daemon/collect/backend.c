@@ -58,24 +58,6 @@ backend_forget(struct backend_watch *watch)
 }
 
 /*
- * Estimate the keep-alive time of a model as the longest remaining time seen
- * so far.  Round up to ten seconds, since users configure round values.
- */
-static int64_t
-estimate_keep_alive_s(const struct canary_question *before,
-    const struct backend_model *model)
-{
-	int64_t left_s = model->expires_ns / 1000000000 - time(NULL);
-
-	left_s = (left_s + 9) / 10 * 10;
-	/* An earlier expiry means that a client has set a shorter time. */
-	if (model->expires_ns < before->expires_ns)
-		return left_s;
-	return model_name_identical(before->model, model->name) &&
-	    before->stay_s > left_s ? before->stay_s : left_s;
-}
-
-/*
  * Return the suspect model if it is loaded, else the first loaded, or NULL.
  * Never choose a model that the server might have to swap in.
  */
@@ -120,7 +102,6 @@ backend_canary_question(struct backend_watch *watch)
 		canary_forget(watch->canary.sender);
 	question->context_tokens = model->context_tokens;
 	question->expires_ns = model->expires_ns;
-	question->stay_s = estimate_keep_alive_s(&before, model);
 }
 
 void
@@ -208,6 +189,7 @@ canary_is_due(const struct backend_watch *watch)
 
 	if (watch->canary.interval_ms == 0 || watch->props.sleeping ||
 	    watch->status.wants_key ||
+	    uv_now(watch->loop) < watch->canary.postponed_ms ||
 	    watch->models_known != MODELS_KNOWN ||
 	    state == DROVER_BACKEND_STATE_DOWN ||
 	    state == DROVER_BACKEND_STATE_LOADING ||
@@ -474,6 +456,17 @@ backend_watch_need_canary(struct backend_watch *watch)
 	watch->canary.wanted = true;
 	/* The detector renews this request for as long as it needs a canary. */
 	watch->canary.needed_ms = uv_now(watch->loop) + 2 * watch->interval_ms;
+}
+
+void
+backend_watch_postpone_canary(struct backend_watch *watch, bool model_waits)
+{
+	struct canary_schedule *canary = &watch->canary;
+
+	if (!model_waits)
+		canary->postponed_ms = 0;
+	else if (canary->postponed_ms == 0)
+		canary->postponed_ms = uv_now(watch->loop) + canary->timeout_ms;
 }
 
 void

@@ -168,6 +168,13 @@ void	backend_watch_cancel_canary(struct backend_watch *watch);
  * detector does so when it has decided that the canary can do no harm.
  */
 void	backend_watch_need_canary(struct backend_watch *watch);
+/*
+ * Report whether a request waits for a model to be loaded.  A canary could then
+ * delay an eviction, or load the evicted model again.  Canaries pause for at
+ * most their timeout, because a hung runner can be the cause of the wait.
+ */
+void	backend_watch_postpone_canary(struct backend_watch *watch,
+	    bool model_waits);
 /* Send canaries to the given model while it is loaded; "" selects any model. */
 void	backend_watch_doubt(struct backend_watch *watch, const char *model);
 /*

@@ -89,6 +89,8 @@ struct canary_schedule {
 	uint64_t		 due_ms;
 	/* Until this time, send canaries even if the backend is busy. */
 	uint64_t		 needed_ms;
+	/* See backend_watch_postpone_canary(); 0 if no model waits. */
+	uint64_t		 postponed_ms;
 	bool			 wanted;
 	/* A canary predates this round, so the server's load includes it. */
 	bool			 counted;

@@ -48,7 +48,6 @@ struct canary_question {
 	double				context_tokens;	/* NaN if unknown */
 	/* When the model will be unloaded, in UNIX time, or 0. */
 	int64_t				expires_ns;
-	int64_t				stay_s;		/* keep-alive time */
 	bool				several;	/* multi-model server */
 	enum drover_backend_kind	kind;
 };

@@ -95,10 +95,11 @@ conclude_ollama(struct backend_watch *watch)
 }
 
 /*
- * Build a canary request.  Every request resets the keep-alive time, and a
- * different context size makes Ollama reload the model, so the current values
- * are passed for both.  Versions before 0.11 do not report the context size,
- * and the default is used.  Returns -EINVAL if the model has expired.
+ * Build a canary request.  It has no keep_alive, which would replace the
+ * runner's own time and cancel a pending eviction.  A different context size
+ * makes Ollama reload the model, so the current one is passed.  Versions before
+ * 0.11 do not report it, and the default is used.  Returns -EINVAL if the model
+ * has expired.
  */
 static int
 ollama_question(const struct canary_question *question, json_t **value)
@@ -113,10 +114,9 @@ ollama_question(const struct canary_question *question, json_t **value)
 	if (!isnan(question->context_tokens))
 		(void)json_object_set_new(options, "num_ctx",
 		    json_integer((json_int_t)question->context_tokens));
-	*value = json_pack("{s:s, s:s, s:b, s:b, s:I, s:o}",
+	*value = json_pack("{s:s, s:s, s:b, s:b, s:o}",
 	    "model", question->id, "prompt", CANARY_PROMPT, "stream", 0,
-	    "raw", 1, "keep_alive", stays ? (json_int_t)-1 :
-	    (json_int_t)question->stay_s, "options", options);
+	    "raw", 1, "options", options);
 	return *value == NULL ? -ENOMEM : 0;
 }
 

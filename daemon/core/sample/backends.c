@@ -262,6 +262,24 @@ find_ejected_model(const struct router_reader *router, const char *backend)
 	return NULL;
 }
 
+/* Check whether a routed request waits for the server to load its model. */
+static bool
+is_model_waiting(const struct router_reader *router,
+    const struct backend_status *status)
+{
+	const struct drover_route_row *route;
+
+	if (!router->lives || !backend_traits(status->kind)->has_engines)
+		return false;
+	ROUTER_READER_EACH(route, router, ROUTE)
+		if (route->in_flight >= 1 &&
+		    strcmp(route->backend, status->name) == 0 &&
+		    !model_name_is_cloud(route->model) &&
+		    !backend_status_serves(status, route->model))
+			return true;
+	return false;
+}
+
 /*
  * A backend whose breaker is open, or whose clients gave up, gets no requests.
  * Only a canary can show whether it has recovered or is stuck, and whether a
@@ -280,6 +298,8 @@ request_canary_if_suspect(struct backends *backends, size_t which,
 	const char *doubted = doubt_find_model(status,
 	    clock_ms(CLOCK_BOOTTIME), &urgent);
 
+	backend_watch_postpone_canary(entry->watch,
+	    is_model_waiting(router, status));
 	/* The canary must use the model that is suspected. */
 	if (suspect[0] == '\0')
 		suspect = entry->recovering;

@@ -24,6 +24,7 @@
 	"\"usage\":{\"completion_tokens\":16}}"
 #define NONSENSE "{\"choices\":[{\"text\":\"@@@@@@@@@@@@@@@@\"}]}"
 #define VERSION	"{\"version\":\"0.9.6\"}"
+#define CANARY_TIMEOUT_MS	100
 #define POST	"/v1/completions"
 
 static enum canary_outcome
@@ -82,7 +83,8 @@ bench_open(struct bench *bench, enum drover_backend_kind kind,
 {
 	struct backend_options options = { .name = "tested", .kind = kind,
 		.interval_ms = 10, .timeout_ms = 2000,
-		.canary_interval_ms = canary_ms, .canary_timeout_ms = 100 };
+		.canary_interval_ms = canary_ms,
+		.canary_timeout_ms = CANARY_TIMEOUT_MS };
 
 	memset(bench, 0, sizeof(*bench));
 	uv_loop_init(&bench->loop);
@@ -289,10 +291,10 @@ no_canary_sent_when_disabled(void)
 }
 
 static void
-script_ollama_expiry(struct bench *bench, const char *context, time_t left_s)
+script_ollama(struct bench *bench, const char *context)
 {
 	char body[512], when[40];
-	time_t expires = time(NULL) + left_s;
+	time_t expires = time(NULL) + 100;
 	struct tm parts;
 
 	gmtime_r(&expires, &parts);
@@ -307,17 +309,10 @@ script_ollama_expiry(struct bench *bench, const char *context, time_t left_s)
 }
 
 static void
-script_ollama(struct bench *bench, const char *context)
-{
-	script_ollama_expiry(bench, context, 100);
-}
-
-static void
 canary_keeps_ollama_context_and_keep_alive(void)
 {
 	struct bench bench;
 	const char *text;
-	int left_s;
 
 	bench_open(&bench, DROVER_BACKEND_KIND_OLLAMA, 30);
 	script_ollama(&bench, ",\"context_length\":4096");
@@ -326,10 +321,8 @@ canary_keeps_ollama_context_and_keep_alive(void)
 	CU_ASSERT_PTR_NOT_NULL(strstr(text, "POST /api/generate "));
 	CU_ASSERT_PTR_NOT_NULL(strstr(text, "\"num_ctx\":4096"));
 	CU_ASSERT_PTR_NOT_NULL(strstr(text, "\"model\":\"tiny:latest\""));
-	text = strstr(text, "\"keep_alive\":");
-	CU_ASSERT_PTR_NOT_NULL_FATAL(text);
-	CU_ASSERT_EQUAL(sscanf(text, "\"keep_alive\":%d", &left_s), 1);
-	CU_ASSERT_TRUE(left_s > 80 && left_s <= 100);
+	/* Any value would cancel a pending eviction. */
+	CU_ASSERT_PTR_NULL(strstr(text, "keep_alive"));
 	bench_close(&bench);
 }
 
@@ -408,25 +401,20 @@ canary_follows_models_while_tags_fail(void)
 }
 
 static void
-canary_follows_shorter_keep_alive(void)
+canary_yields_to_waiting_model(void)
 {
 	struct bench bench;
-	const char *text;
-	size_t asked;
-	int left_s;
+	uint64_t begun_ms;
 
 	bench_open(&bench, DROVER_BACKEND_KIND_OLLAMA, 3600000);
-	script_ollama_expiry(&bench, "", 86400);
+	script_ollama(&bench, "");
 	AWAIT(&bench.loop, mock_asked(bench.mock, "/api/ps") > 2);
-	script_ollama_expiry(&bench, "", 300);
-	asked = mock_asked(bench.mock, "/api/ps");
-	AWAIT(&bench.loop, mock_asked(bench.mock, "/api/ps") > asked + 2);
+	begun_ms = uv_now(&bench.loop);
 	backend_watch_want_canary(bench.watch);
-	AWAIT(&bench.loop, mock_asked(bench.mock, "/api/generate") == 1);
-	text = strstr(mock_posted(bench.mock), "\"keep_alive\":");
-	CU_ASSERT_PTR_NOT_NULL_FATAL(text);
-	CU_ASSERT_EQUAL(sscanf(text, "\"keep_alive\":%d", &left_s), 1);
-	CU_ASSERT_TRUE(left_s > 0 && left_s <= 300);
+	/* The wait is reported at every sample, which must not extend it. */
+	AWAIT(&bench.loop, (backend_watch_postpone_canary(bench.watch, true),
+	    mock_asked(bench.mock, "/api/generate") == 1));
+	CU_ASSERT(uv_now(&bench.loop) - begun_ms >= CANARY_TIMEOUT_MS);
 	bench_close(&bench);
 }
 
@@ -488,8 +476,8 @@ static const struct suite_test tests[] = {
 	    older_ollama_gets_no_context_size },
 	{ "a canary follows the loaded models while /api/tags fails",
 	    canary_follows_models_while_tags_fail },
-	{ "a canary follows a shorter keep-alive",
-	    canary_follows_shorter_keep_alive },
+	{ "a canary yields to a waiting model for a limited time",
+	    canary_yields_to_waiting_model },
 	{ "garbage is counted per model", garbage_is_counted_per_model },
 };
 
