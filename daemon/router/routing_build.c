@@ -442,6 +442,8 @@ add_properties(struct schedule_model *built, const struct drover_model_row *row,
 	built->identity.server = hash_text(backend->version, backend->kind);
 	built->id_part = row->id_part;
 	built->cloud = row->cloud;
+	built->is_off_gpu = row->memory_gpu > 0 &&
+	    row->memory_gpu < row->memory;
 	if (row->context_limit > 0 && row->context_limit < INT32_MAX)
 		built->context_limit = (uint32_t)row->context_limit;
 	else
@@ -528,14 +530,15 @@ is_leaving(const struct drover_fault_row *fault)
 }
 
 static bool
-is_damage(const struct drover_fault_row *fault)
+is_open(const struct drover_fault_row *fault, const char *class)
 {
-	return fault->ended == 0 && strcmp(fault->class, "model.damaged") == 0;
+	return fault->ended == 0 && strcmp(fault->class, class) == 0;
 }
 
 /*
  * Mark the replicas that are used only as a last resort: those that are
  * damaged, and those that a plan is unloading, which a request would reload.
+ * Only its fault shows that a replica without any GPU memory should have some.
  */
 static void
 mark_replicas(struct dispatch_table *built, const struct core_image *image)
@@ -547,14 +550,18 @@ mark_replicas(struct dispatch_table *built, const struct core_image *image)
 	size_t i, j;
 
 	for (i = 0; (fault = table_rows_at(&image->faults, i)) != NULL; i++) {
-		row = is_leaving(fault) || is_damage(fault) ?
+		bool damaged = is_open(fault, "model.damaged");
+		bool is_off_gpu = is_open(fault, "model.offgpu");
+
+		row = is_leaving(fault) || damaged || is_off_gpu ?
 		    backend_of(image, fault) : NULL;
 		for (j = 0; row != NULL && j < built->model_count; j++) {
 			model = &built->models[j];
 			if (&rows[model->backend] != row ||
 			    !model_name_denotes(fault->device, model->name))
 				continue;
-			model->damaged |= is_damage(fault);
+			model->damaged |= damaged;
+			model->is_off_gpu |= is_off_gpu;
 			model->leaving |= is_leaving(fault);
 			model->loaded &= !model->leaving;
 		}

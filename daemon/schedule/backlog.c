@@ -24,14 +24,21 @@ is_in_use(const struct sched_route *route)
 }
 
 void
-backlog_list_cold(struct sched_route *route)
+backlog_add_cold(struct sched_route *route)
 {
-	if (route->memory.listed_cold || route->loaded || !is_in_use(route) ||
+	if (route->memory.listed_cold || route->loaded ||
 	    route->kind != SCHEDULE_OLLAMA || route->replica.cloud)
 		return;
 	route->memory.listed_cold = true;
 	route->memory.next_cold = route->backend->first_cold;
 	route->backend->first_cold = route;
+}
+
+void
+backlog_list_cold(struct sched_route *route)
+{
+	if (is_in_use(route) || eviction_has_load(route))
+		backlog_add_cold(route);
 }
 
 void
@@ -115,16 +122,22 @@ backlog_defers_load(const struct sched_route *route, int64_t now_ms)
 	return now_ms < backend->released_ms;
 }
 
+/* A limit that is configured or that the server enforces is exact. */
+bool
+backlog_is_possible(const struct sched_route *route)
+{
+	return route->kind == SCHEDULE_OLLAMA && route->backend->slots == 0 &&
+	    route->limited_by != DROVER_LIMIT_TARGET &&
+	    route->limited_by != DROVER_LIMIT_REFUSALS;
+}
+
 unsigned int
 backlog_allowed(const struct sched_route *route, int64_t now_ms)
 {
 	bool has_rival = backlog_has_rival(route);
 	unsigned int backlog = 0;
 
-	/* A limit that is configured or that the server enforces is exact. */
-	if (route->kind != SCHEDULE_OLLAMA || route->backend->slots > 0 ||
-	    route->limited_by == DROVER_LIMIT_TARGET ||
-	    route->limited_by == DROVER_LIMIT_REFUSALS)
+	if (!backlog_is_possible(route))
 		return 0;
 	if (rule_is_on(RULE_BACKLOG))
 		backlog = slots_backlog(&route->slots);
@@ -135,5 +148,8 @@ backlog_allowed(const struct sched_route *route, int64_t now_ms)
 	    (route->backend->loads_in_order && has_rival) ||
 	    is_releasing(route->backend, now_ms)))
 		return LIMIT_MAX - route->limit;
-	return has_rival ? backlog + RIVAL_BACKLOG : backlog;
+	/* After a keep_alive of zero, any pause unloads the model too. */
+	if (has_rival || route->memory.eviction.batch.unloads)
+		backlog += RIVAL_BACKLOG;
+	return backlog;
 }

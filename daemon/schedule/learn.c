@@ -72,6 +72,7 @@ ticket_give(struct schedule *schedule, struct ticket *ticket,
 	limit_count_time(&route->limits, now_ms);
 	share_time(route, now_ms);
 	ticket->attempt.share_ms = route->prompts.share_ms;
+	eviction_given(route, ticket, now_ms);
 	count_in_flight(route, 1);
 	route->stats.requests++;
 	backend->requests++;
@@ -107,6 +108,7 @@ ticket_give(struct schedule *schedule, struct ticket *ticket,
 	ticket->result.is_local = route->is_local;
 	ticket->result.loaded_context = route->replica.context;
 	ticket->result.plain_context = route->replica.plain_context;
+	ticket->result.is_off_gpu = route->replica.is_off_gpu;
 	/* Another cluster manages its own model loading. */
 	ticket->attempt.cold = !route->loaded && !route->in_remote_cluster;
 	/* A request without num_gpu leaves a loaded model where it is. */
@@ -415,6 +417,7 @@ ticket_began(struct schedule *schedule, struct ticket *ticket, int64_t now_ms)
 	route->model->wake_ms = INT64_MIN;
 	learn_silence(route, ticket, TICKET_DONE, now_ms);
 	ticket->attempt.began = true;
+	eviction_began(route, now_ms);
 	swap_ended(&schedule->routes, route, true, now_ms);
 	ticket->result.resumed += ticket->report.resumes;
 	ticket->attempt.began_ms = ticket->attempt.token_ms = now_ms;
@@ -671,6 +674,7 @@ ticket_release(struct schedule *schedule, struct ticket *ticket,
 	    (route->in_flight == 1 && !ticket->result.load_only))
 		swap_ended(&schedule->routes, route, outcome == TICKET_DONE,
 		    now_ms);
+	eviction_ended(route, ticket, outcome, now_ms);
 	count_in_flight(route, -1);
 	route->prompts.freed_ms = now_ms;
 	route_refresh(route, now_ms);

@@ -154,7 +154,8 @@ pace_holds(const struct ticket *ticket, struct route_search *search,
 	int64_t until_ms;
 
 	/* Ollama would evict the model in the pause. */
-	if (!is_paced(ticket, route) || backlog_has_rival(route))
+	if (!is_paced(ticket, route) || backlog_has_rival(route) ||
+	    eviction_releases(route, ticket, now_ms))
 		return false;
 	/* The search has no prediction for a prompt that was not parsed. */
 	if (ticket->forwarded)

@@ -111,6 +111,7 @@ queue_put(struct queue *queue, struct ticket *ticket)
 	ticket->wait.scanned = queue->scans;
 	queue->count++;
 	queue->restricted += ticket_is_restricted(ticket);
+	queue->renewals += ticket->runner.keep_alive == KEEP_ALIVE_RENEWS;
 	queue->by_kinds[ticket->kinds & SCHEDULE_ANY]++;
 }
 
@@ -128,6 +129,7 @@ queue_drop(struct queue *queue, struct ticket *ticket)
 	order_remove(&queue->by_due, &ticket->wait.by_due);
 	programs_leave(ticket);
 	queue->restricted -= ticket_is_restricted(ticket);
+	queue->renewals -= ticket->runner.keep_alive == KEEP_ALIVE_RENEWS;
 	queue->by_kinds[ticket->kinds & SCHEDULE_ANY]--;
 	if (--queue->count == 0)
 		queue->overload = queue->beside = false;

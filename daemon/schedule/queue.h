@@ -42,6 +42,7 @@ struct queue {
 	uint32_t	 count;
 	/* Number of tickets that are limited to certain backends. */
 	uint32_t	 restricted;
+	uint32_t	 renewals;	/* see eviction.h */
 	/* Number of tickets with each mask of backend kinds. */
 	uint32_t	 by_kinds[SCHEDULE_ANY + 1];
 	/* Either flag enables LIFO order. */

@@ -29,6 +29,7 @@ context_for(const struct sched_route *route, const struct replica_needs *needs)
 	if (needs->sets_context)
 		return 0;
 	return route->replica.plain_context == 0 || (needs->ollama_api &&
+	    !route->replica.is_off_gpu &&
 	    route->replica.context > route->replica.plain_context) ?
 	    route->replica.context_limit : route->replica.plain_context;
 }

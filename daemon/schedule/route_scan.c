@@ -167,6 +167,12 @@ check_pause(struct scan *scan, struct sched_route *route)
 		scan->search->hold = HOLD_SWAP;
 		return true;
 	}
+	if (eviction_holds(route, scan->ticket, scan->now_ms)) {
+		wake_by(scan->search, scan->now_ms + SWAP_CHECK_MS);
+		scan->search->hold = HOLD_EVICTION;
+		scan->search->selective = true;
+		return true;
+	}
 	if (route->pool.tokens > 0 && pool_holds(route, scan->ticket,
 	    scan->now_ms, &scan->search->later_ms)) {
 		scan->search->hold = HOLD_CONTEXT;
@@ -197,6 +203,8 @@ check_limit(struct scan *scan, struct sched_route *route, unsigned int load)
 	if ((load < route_limit(route) ||
 	    load < route_limit(route) + backlog_allowed(route, scan->now_ms)) &&
 	    !is_full_abroad(route))
+		return false;
+	if (eviction_releases(route, scan->ticket, scan->now_ms))
 		return false;
 	scan->search->hold = route->loaded || route->in_remote_cluster ?
 	    route_limit_hold(route) : HOLD_SWAP;

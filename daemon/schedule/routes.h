@@ -10,6 +10,7 @@
 #include "lib/util.h"
 #include "schedule/blame.h"
 #include "schedule/breaker.h"
+#include "schedule/eviction.h"
 #include "schedule/evidence.h"
 #include "schedule/excuse.h"
 #include "schedule/failure.h"
@@ -46,6 +47,8 @@ struct backend {
 	struct sched_route *first_cold;
 	bool		loads_in_order;	/* copied from the cluster table */
 	int64_t		released_ms;	/* see backlog_defers_load() */
+	/* Until this time, the table may not show the latest swap. */
+	int64_t		swaps_ms;
 	double		loaded_bytes;
 	double		listed_bytes;	/* the total according to the table */
 	/*
@@ -175,7 +178,7 @@ struct route_replica {
 	struct replica_identity identity;
 	uint32_t	context, context_limit;
 	uint8_t		supports, unsupported;
-	bool		cloud, damaged;
+	bool		cloud, damaged, is_off_gpu;
 	/* Capabilities that the server's errors have shown to be missing. */
 	uint8_t		rejected;
 	/* The value of context_limit when the model was last loaded, or 0. */
@@ -208,6 +211,7 @@ struct route_memory {
 	/* The last context size, and its changes since the route was idle. */
 	uint32_t	context;
 	uint8_t		reloads;
+	struct eviction	eviction;
 };
 
 /* The prompts that a route is processing; see prompt.c. */
@@ -452,7 +456,11 @@ bool	backlog_has_rival(const struct sched_route *route);
  * are released meanwhile, because the load would otherwise separate them.
  */
 bool	backlog_defers_load(const struct sched_route *route, int64_t now_ms);
-/* Add a route to its backend's cold list if it is in use but not loaded. */
+/* Return whether the route's limit may ever be exceeded. */
+bool	backlog_is_possible(const struct sched_route *route);
+/* Add a route to its backend's cold list if it is not loaded. */
+void	backlog_add_cold(struct sched_route *route);
+/* Do the same, but only if the route is in use or a load waits for it. */
 void	backlog_list_cold(struct sched_route *route);
 /* Record that a route is no longer idle, which may raise other backlogs. */
 void	backlog_first_given(struct sched_route *route);

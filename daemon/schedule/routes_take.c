@@ -210,6 +210,7 @@ update_properties(struct sched_route *route, const struct schedule_model *given)
 	route->replica.unsupported =
 	    (uint8_t)given->unsupported | route->replica.rejected;
 	route->replica.cloud = given->cloud;
+	route->replica.is_off_gpu = given->is_off_gpu;
 	if (given->id_part != NULL && given->id_part[0] != '\0') {
 		model_name_join(joined, given->name, given->id_part);
 		id = joined;

@@ -119,6 +119,21 @@ struct replica_needs {
 	uint16_t	gpu_layers;	/* see struct evidence */
 };
 
+/* The effect of a request on the time for which Ollama keeps its model. */
+enum keep_alive {
+	KEEP_ALIVE_UNSET,
+	KEEP_ALIVE_UNLOADS,	/* the time is zero */
+	KEEP_ALIVE_RENEWS
+};
+
+/* What a request asks of the runner of an Ollama; see eviction.h. */
+struct ticket_runner {
+	enum keep_alive	keep_alive;
+	uint32_t	context;	/* tokens, or 0 for the default */
+	uint16_t	gpu_layers;	/* see struct evidence */
+	bool		may_be_raised;	/* to the loaded context size */
+};
+
 enum ticket_state {
 	TICKET_NEW,
 	TICKET_RUNS,		/* see the node and backend fields */
@@ -268,6 +283,7 @@ struct ticket_result {
 	/* Context size of the loaded model, or 0. */
 	unsigned int		 loaded_context;
 	unsigned int		 plain_context;	/* default context size, or 0 */
+	bool			 is_off_gpu;	/* see struct schedule_model */
 	/*
 	 * For a refused request, how long the client should wait before
 	 * retrying.
@@ -392,6 +408,7 @@ struct ticket {
 	 */
 	const char		*(*get_user_agent)(const struct ticket *);
 	uint64_t		 load_key;	/* hash of the load options */
+	struct ticket_runner	 runner;
 
 	struct ticket_report	 report;
 	enum ticket_state	 state;
@@ -544,6 +561,13 @@ bool	schedule_load_error(struct schedule *schedule,
 int64_t	ticket_progress_ms(const struct ticket *ticket);
 /* Return the time to allow for loading the model, or 0 if it is loaded. */
 int64_t	ticket_load_ms(const struct ticket *ticket);
+/*
+ * Return how long a request should stay open for its load after the client has
+ * left, or 0.  Otherwise it counts as running until schedule_release_load().
+ */
+int64_t	ticket_keep_load(const struct ticket *ticket);
+void	schedule_release_load(struct schedule *schedule, const char *node,
+	    const char *backend, const char *model);
 /*
  * Check that the backend of a running request has not gone on serving others,
  * which could have delayed the load of its model or have followed it.

@@ -102,6 +102,8 @@ struct schedule_model {
 	/* The backend's node has judged the model hung. */
 	bool		hung;
 	bool		damaged;	/* it has the fault model.damaged */
+	/* Some of it runs on the CPU, although the server has a GPU. */
+	bool		is_off_gpu;
 	enum schedule_affinity draws;
 	struct replica_identity identity;
 	const char	*id_part;	/* see model_name_join(), or NULL */

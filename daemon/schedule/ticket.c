@@ -7,6 +7,7 @@
 #include "lib/str.h"
 #include "lib/util.h"
 #include "schedule/internal.h"
+#include "schedule/route_scan.h"
 
 #define RETRY_TOKENS	128	/* assumed output tokens per request */
 #define AFTER_MIN_MS	1000	/* range of the Retry-After time */
@@ -227,6 +228,17 @@ refuse_dimensions(struct sched_model *model, struct ticket *ticket)
 	return ticket->state;
 }
 
+static bool
+defers_load(const struct ticket *ticket, struct route_search *search,
+    int64_t now_ms)
+{
+	if (!eviction_defers(search->route, ticket, now_ms))
+		return false;
+	wake_by(search, now_ms + SWAP_CHECK_MS);
+	search->hold = HOLD_EVICTION;
+	return true;
+}
+
 enum ticket_state
 ticket_serve(struct schedule *schedule, struct sched_model *model,
     struct ticket *ticket, int64_t now_ms, int64_t *later_ms)
@@ -242,7 +254,8 @@ ticket_serve(struct schedule *schedule, struct sched_model *model,
 	    model->queue.count < model_queue_max(schedule, model)));
 	bool held = may_wait && ((home != NULL &&
 	    affinity_holds(schedule, ticket, home, &search, now_ms)) ||
-	    pace_holds(ticket, &search, now_ms));
+	    pace_holds(ticket, &search, now_ms) ||
+	    defers_load(ticket, &search, now_ms));
 
 	*later_ms = search.later_ms;
 	/* The next request may prefer a backend that this one has declined. */

@@ -19,7 +19,7 @@ set(label_long api-idle core-hung demo quickstart router-abandoned
 	router-host-lost router-progress router-memory settle)
 set(label_root avahi systemd-offer systemd-owners systemd-reload systemd-repair
 	discovery systemd-intercept systemd-intercept-access
-	systemd-intercept-failover systemd-remembered)
+	systemd-intercept-failover systemd-mixed systemd-remembered)
 set(label_nightly agents-real systemd-diagnosis systemd-intercept-clients
 	cluster-fifteen hang-nightly healing-soak repair-real
 	history-partition screens-ledger
@@ -35,7 +35,7 @@ set(label_nightly agents-real systemd-diagnosis systemd-intercept-clients
 	systemd-offer-real systemd-upstream systemd-reload-plans
 	demo-change demo-offgpu systemd-restore systemd-restore-user
 	tuning-affinity tuning-confined tuning-gain-real tuning-ollama
-	tuning-undone)
+	tuning-undone systemd-mixed-seeds systemd-mixed-soak)
 
 # Tests whose router keeps its default port.  If another test held that port,
 # they would see the fault listen.failed.
@@ -58,6 +58,8 @@ set(timeout_rollout-real 3600)
 set(timeout_router-campaign 900)
 set(timeout_settle 900)
 set(timeout_systemd-campaign 1800)
+set(timeout_systemd-mixed-seeds 7200)
+set(timeout_systemd-mixed-soak 2400)
 set(timeout_router-litellm 1200)
 set(timeout_tuning-confined 1000)
 foreach(name agents-real demo-trained systemd-offer-real trained-real

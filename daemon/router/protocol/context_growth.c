@@ -76,6 +76,8 @@ context_replica_parse(struct context_replica *replica, const char *model,
 		replica->bytes = bytes;
 		replica->gpu_bytes =
 		    (double)json_get_integer(entry, "size_vram");
+		replica->is_off_gpu = replica->gpu_bytes > 0 &&
+		    replica->gpu_bytes < bytes;
 	}
 	json_decref(root);
 	return valid;
@@ -123,6 +125,8 @@ context_choose(const struct context_trend *trend,
 {
 	uint32_t size;
 
+	if (replica->is_off_gpu)
+		return trend->asked;
 	if (trend->asked <= replica->loaded)
 		return replica->loaded;
 	if (!keeps_growing(trend, replica->loaded))

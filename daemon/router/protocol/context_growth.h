@@ -22,6 +22,7 @@ struct context_replica {
 	uint32_t	loaded, limit;	/* context sizes in tokens */
 	double		bytes, gpu_bytes;
 	double		others_bytes;	/* of the other loaded models */
+	bool		is_off_gpu;	/* a part of it runs on the CPU */
 };
 
 /* The latest sample of the memory into which a server loads its models. */

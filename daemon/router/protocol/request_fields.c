@@ -225,6 +225,16 @@ is_zero(struct json_part part)
 	return text[0] == '0' && strspn(text, "0.hmnsu") == strlen(text);
 }
 
+enum keep_alive
+fields_keep_alive(const struct json_index *body)
+{
+	struct json_part value = json_index_get(body, member_names[KEEP_ALIVE]);
+
+	if (json_part_none(value))
+		return KEEP_ALIVE_UNSET;
+	return is_zero(value) ? KEEP_ALIVE_UNLOADS : KEEP_ALIVE_RENEWS;
+}
+
 static uint64_t
 session_hash(const struct json_part *values)
 {

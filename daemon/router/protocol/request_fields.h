@@ -68,6 +68,9 @@ int	fields_read(struct request_fields *fields, const char *body,
 int	fields_model(char model[SCHEDULE_MODEL_BYTES], const char *body,
 	    size_t length, const char **why);
 
+/* Classify the keep_alive of a native Ollama request. */
+enum keep_alive fields_keep_alive(const struct json_index *body);
+
 /*
  * Extracts the same fields as request_fields.h from a multipart/form-data
  * request, which carries a file.  Does no I/O.

@@ -124,6 +124,9 @@ on_probed(void *context, const struct fanout_response *responses, size_t count)
 
 	if (!known)
 		replica.loaded = result->loaded_context;
+	if (replica.gpu_bytes == 0)
+		replica.is_off_gpu = result->is_off_gpu;
+	result->is_off_gpu = replica.is_off_gpu;
 	uv_mutex_lock(&history->mutex);
 	entry = find_entry(history, replica_key(request));
 	size = context_choose(&probe->trend, &replica, &memory, entry->sent);
@@ -132,7 +135,8 @@ on_probed(void *context, const struct fanout_response *responses, size_t count)
 	result->loaded_context = replica.loaded > 0 ? size : 0;
 	/* Ollama lowers a size that exceeds the model's limit. */
 	if (known && replica.loaded > 0 &&
-	    MIN(size, replica.limit) > replica.loaded)
+	    replica.limit > 0 && MIN(size, replica.limit) != replica.loaded &&
+	    size != replica.loaded)
 		request->response.facts.reload = (struct delay_reload){
 		    replica.loaded, MIN(size, replica.limit), true };
 	free(probe);
@@ -207,6 +211,12 @@ get_asked(const struct forward *forward)
 	return (uint32_t)asked;
 }
 
+uint32_t
+context_probe_floor(const struct ticket_result *result)
+{
+	return result->is_off_gpu ? 0 : result->loaded_context;
+}
+
 void
 context_probe_forget(const struct forward *forward)
 {
@@ -247,7 +257,7 @@ context_probe_start(struct forward *forward)
 		return false;
 	}
 	atomic_store(&history->has_entries, true);
-	size = MAX(asked, request->ticket.result.loaded_context);
+	size = MAX(asked, context_probe_floor(&request->ticket.result));
 	uv_mutex_lock(&history->mutex);
 	entry = find_entry(history, client_key(request));
 	context_trend_add(&entry->trend, asked);

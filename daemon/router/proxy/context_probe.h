@@ -7,10 +7,12 @@
 #define DROVER_ROUTER_PROXY_CONTEXT_PROBE_H
 
 #include <stdbool.h>
+#include <stdint.h>
 
 #include "router/engine/router.h"
 
 struct forward;
+struct ticket_result;
 
 /*
  * Check the context size of a request that is about to be sent.  Returns true
@@ -18,6 +20,11 @@ struct forward;
  * send in the ticket's loaded_context.
  */
 bool	context_probe_start(struct forward *forward);
+/*
+ * Return the size to which a smaller context is raised, or 0.  A model that is
+ * off the GPU may return there with the smaller one.
+ */
+uint32_t context_probe_floor(const struct ticket_result *result);
 /* Note a request that sets no size, and so may load the server's default. */
 void	context_probe_forget(const struct forward *forward);
 

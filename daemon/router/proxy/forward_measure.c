@@ -2,6 +2,7 @@
 #include "router/engine/request.h"
 #include "router/engine/worker.h"
 #include "router/protocol/json_index.h"
+#include "router/proxy/context_probe.h"
 #include "router/proxy/forward.h"
 
 /* Until Ollama has loaded a model, only a bound of its context is known. */
@@ -29,7 +30,7 @@ forward_measure_prompt(struct forward *forward)
 	bool verbatim = request->routing.verbatim;
 	const struct config_route_entry *entry;
 	struct json_index spare;
-	uint32_t fixed, least = result->loaded_context;
+	uint32_t fixed, least = context_probe_floor(result);
 
 	if (forward->direct || request->caller.peer || result->cloud ||
 	    forward->status != 200 ||

@@ -304,6 +304,36 @@ get_user_agent(const struct ticket *ticket)
 	    routing.waiter), "user-agent");
 }
 
+/* Only Ollama's native API has these options. */
+static struct ticket_runner
+describe_runner(const struct request *request)
+{
+	const struct replica_needs *needs = &request->ticket.needs;
+	struct ticket_runner runner = { .gpu_layers = needs->gpu_layers };
+	const struct config_route_entry *entry;
+	const struct json_index *body;
+	struct json_index spare;
+	long context;
+
+	if (request->dialect != DIALECT_OLLAMA || request->body.bytes == 0 ||
+	    request->body.streamed)
+		return runner;
+	body = json_index_reuse(&request->fields.index, request_body(request),
+	    &spare);
+	runner.keep_alive = fields_keep_alive(body);
+	runner.may_be_raised = !request->routing.verbatim;
+	/* The needs of a peer's request are not known. */
+	if (request->caller.peer)
+		runner.gpu_layers = num_gpu_get(body);
+	else if (!needs->sets_context)
+		return runner;
+	entry = request->routing.verbatim ? NULL : request_route(request);
+	context = entry != NULL && entry->context > 0 ? (long)entry->context :
+	    num_ctx_get(body);
+	runner.context = (uint32_t)MIN(MAX(context, 0), INT32_MAX);
+	return runner;
+}
+
 static enum ticket_state
 submit_ticket(struct forward *forward)
 {
@@ -314,6 +344,7 @@ submit_ticket(struct forward *forward)
 	request->routing.waiter.wake = on_woken;
 	ticket->context = &request->routing.waiter;
 	ticket->get_user_agent = get_user_agent;
+	ticket->runner = describe_runner(request);
 	if (ticket->model == NULL)
 		ticket->model = request->model;
 	if (ticket->kinds == 0)

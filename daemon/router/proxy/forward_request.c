@@ -21,6 +21,7 @@
 #include "router/protocol/resume.h"
 #include "router/protocol/token_count.h"
 #include "router/proxy/chat_lookup.h"
+#include "router/proxy/context_probe.h"
 #include "router/proxy/forward.h"
 #include "router/proxy/forward_intercepted.h"
 #include "router/upstream/remote_clusters.h"
@@ -311,7 +312,7 @@ set_context(struct forward *forward, const struct upstream *upstream,
 	const struct json_part body = { options->body, options->body_bytes };
 	const struct config_route_entry *entry;
 	struct context context = {
-		.loaded = forward->ticket->result.loaded_context,
+		.loaded = context_probe_floor(&forward->ticket->result),
 		.plain = forward->ticket->result.plain_context,
 	};
 	struct json_index spare;

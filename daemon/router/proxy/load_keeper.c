@@ -4,6 +4,7 @@
  * beginning.  The router therefore keeps one abandoned request open for each
  * model and backend.  A non-streaming response does not show when the load has
  * finished, so that request is kept for as long as the load may take.
+ * An intercepted client's request ends when it leaves, as it would directly.
  */
 
 #include <stdlib.h>
@@ -23,7 +24,8 @@ struct load {
 	struct subrequest	*subrequest;	/* only for load_start() */
 	LIST_ENTRY(load)	 of_worker;
 	bool			 whole; /* the response is not streamed */
-	int64_t			 until_ms;	/* deadline in loop time */
+	/* The deadline from ticket_keep_load() in loop time, or 0. */
+	int64_t			 until_ms;
 	struct backend_ref	 target;
 	char			 model[SCHEDULE_MODEL_BYTES];
 };
@@ -31,6 +33,14 @@ struct load {
 static void
 free_load(struct load *load)
 {
+	struct dispatch *dispatch = &load->worker->router->dispatch;
+
+	if (load->until_ms != 0) {
+		uv_mutex_lock(&dispatch->mutex);
+		schedule_release_load(dispatch->schedule, load->target.node,
+		    load->target.backend, load->model);
+		uv_mutex_unlock(&dispatch->mutex);
+	}
 	LIST_REMOVE(load, of_worker);
 	if (load->outgoing != NULL)
 		upstream_stop(load->outgoing);
@@ -104,19 +114,21 @@ load_take_over(struct forward *forward)
 
 	/* Once a response head has arrived, the model is loaded. */
 	if (forward->outgoing == NULL || forward->direct ||
-	    forward->rival != NULL || forward->status != 0)
+	    forward->rival != NULL || forward->status != 0 ||
+	    forward->request->routing.verbatim ||
+	    (load = add_load(forward)) == NULL)
 		return;
 	load_ms = DISPATCH_LOCKED(&forward->worker->router->dispatch,
-	    ticket_load_ms(forward->ticket));
-	if (load_ms == 0 || (load = add_load(forward)) == NULL)
-		return;
-	if (!upstream_hand_over(forward->outgoing, &events, load)) {
+	    ticket_keep_load(forward->ticket));
+	if (load_ms > 0)
+		load->until_ms = (int64_t)uv_now(&load->worker->loop) + load_ms;
+	if (load_ms == 0 ||
+	    !upstream_hand_over(forward->outgoing, &events, load)) {
 		free_load(load);
 		return;
 	}
 	load->outgoing = forward->outgoing;
 	load->whole = forward->ticket->non_streaming;
-	load->until_ms = (int64_t)uv_now(&load->worker->loop) + load_ms;
 	forward->outgoing = NULL;
 }
 

@@ -41,6 +41,8 @@ drover_unit_test(schedule-patient SOURCES patient.c LIBS schedule-bed)
 drover_unit_test(schedule-crowd SOURCES crowd.c LIBS replay-crowd)
 drover_unit_test(schedule-programs SOURCES programs.c ollama_sim.c
 	LIBS schedule-bed)
+drover_unit_test(schedule-eviction SOURCES eviction.c ollama_sim.c
+	LIBS schedule-bed)
 drover_unit_test(schedule-floor SOURCES floor.c LIBS replay-crowd)
 drover_unit_test(schedule-slots SOURCES slots.c LIBS drover-schedule)
 drover_unit_test(schedule-recovery SOURCES recovery.c LIBS schedule-bed)

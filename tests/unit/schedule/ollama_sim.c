@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "lib/hash.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "tests/unit/schedule/bed.h"
@@ -11,7 +12,7 @@
 #define STEP_MS		10
 #define TABLE_MS	1000
 #define LOAD_MS		2000
-#define MODELS		2
+#define MODELS		SIM_MODELS
 
 enum stage { IDLE, HELD, PREPARED, PENDING, ATTACHED, RUNNING };
 
@@ -22,19 +23,28 @@ struct client {
 	int64_t		sent_ms, until_ms;
 	uint64_t	number;		/* orders the requests in a stage */
 	char		user_agent[32];
+	unsigned int	requests;
+	int64_t		renews_ms;	/* when its keep_alive takes effect */
 };
 
-static const char *const names[MODELS] = { "tiny:latest", "other:latest" };
+struct runner {
+	bool		loaded, unloads;
+	uint32_t	context;
+	int64_t		ready_ms;
+};
+
+static const char *const names[MODELS] = { "tiny:latest", "other:latest",
+	"third:latest" };
 
 static struct {
 	const struct sim	*sim;
 	bool			 routed;
 	struct bed		 bed;
 	struct client		 clients[CLIENTS_MAX];
-	size_t			 count;
+	size_t			 count, finished;
 	uint64_t		 numbers;
-	bool			 loaded[MODELS];
-	int64_t			 ready_ms;	/* the end of the last load */
+	struct runner		 runners[MODELS];
+	unsigned int		 victim;	/* or MODELS */
 	struct sim_result	 result;
 } run;
 
@@ -66,7 +76,9 @@ static void
 follow(struct client *client)
 {
 	if (client->ticket.state == TICKET_RUNS)
-		enter(client, PREPARED, run.sim->prepare_ms);
+		enter(client, PREPARED, run.sim->prepare_ms +
+		    (int64_t)(hash_mix(run.numbers) %
+		    (uint64_t)(run.sim->jitter_ms + 1)));
 	else if (client->ticket.state == TICKET_WAITS)
 		enter(client, HELD, 0);
 	else {
@@ -80,7 +92,13 @@ send_request(struct client *client)
 {
 	const struct sim_group *group = group_of(client);
 
+	if (group->requests > 0 && client->requests++ >= group->requests) {
+		enter(client, IDLE, SIM_MS);
+		run.finished++;
+		return;
+	}
 	client->sent_ms = run.bed.now_ms;
+	client->renews_ms = 0;
 	if (group->user_agent != NULL)
 		str_set(client->user_agent, sizeof(client->user_agent),
 		    group->user_agent);
@@ -89,7 +107,9 @@ send_request(struct client *client)
 		    (uintmax_t)run.numbers);
 	client->ticket = (struct ticket){ .model = names[group->model],
 		.kinds = SCHEDULE_ANY, .class = SCHEDULE_NORMAL,
-		.prompt_tokens = group->prompt_tokens, .non_streaming = true,
+		.prompt_tokens = group->prompt_tokens, .runner = group->runner,
+		.non_streaming = !group->streams, .streams = group->streams,
+		.pin_backend = group->is_pinned ? "a" : NULL,
 		.deadline_ms = INT64_MAX, .caller = group->caller,
 		.context = client, .get_user_agent = get_user_agent,
 		.state = run.routed ? TICKET_NEW : TICKET_RUNS };
@@ -155,24 +175,117 @@ first_in(enum stage stage, unsigned int model)
 	return first;
 }
 
+static bool
+is_referenced(unsigned int model)
+{
+	return count_in(ATTACHED, model) + count_in(RUNNING, model) > 0;
+}
+
+static bool
+has_runner(const struct sim_group *group)
+{
+	const struct runner *runner = &run.runners[group->model];
+
+	return runner->loaded && runner->context == group->runner.context;
+}
+
+static void
+attach(struct client *client)
+{
+	const struct sim_group *group = group_of(client);
+
+	if (group->runner.keep_alive != KEEP_ALIVE_UNSET)
+		run.runners[group->model].unloads =
+		    group->runner.keep_alive == KEEP_ALIVE_UNLOADS;
+	enter(client, ATTACHED, 0);
+}
+
+static void
+find_runner(struct client *client)
+{
+	const struct sim_group *group = group_of(client);
+
+	if (!has_runner(group) || run.sim->loads_in_order) {
+		enter(client, PENDING, 0);
+		return;
+	}
+	if (group->runner.keep_alive == KEEP_ALIVE_RENEWS &&
+	    is_referenced(group->model)) {
+		run.result.cancelled_evictions += run.victim == group->model;
+		/* A load holds the runner's lock, which delays the renewal. */
+		client->renews_ms = run.runners[group->model].ready_ms;
+	}
+	attach(client);
+}
+
+static bool
+awaits_renewal(unsigned int model)
+{
+	const struct client *client;
+
+	EACH_CLIENT(client)
+		if (client->stage == ATTACHED &&
+		    group_of(client)->model == model &&
+		    run.bed.now_ms < client->renews_ms)
+			return true;
+	return false;
+}
+
+/* Return the runner that must exit before a load, or MODELS. */
+static unsigned int
+choose_victim(unsigned int wanted)
+{
+	unsigned int victim = MODELS, loaded = 0;
+
+	if (run.runners[wanted].loaded)
+		return wanted;
+	for (unsigned int model = 0; model < MODELS; model++) {
+		if (!run.runners[model].loaded)
+			continue;
+		loaded++;
+		if (victim == MODELS || !is_referenced(model))
+			victim = model;
+	}
+	return run.sim->evicts && loaded > run.sim->fits_two ? victim : MODELS;
+}
+
+/* Unload the expired runners.  Returns false while an eviction is pending. */
+static bool
+expire_runners(void)
+{
+	for (unsigned int model = 0; model < MODELS; model++)
+		if ((model == run.victim || run.runners[model].unloads) &&
+		    !is_referenced(model))
+			run.runners[model] = (struct runner){ 0 };
+	if (run.victim < MODELS && !run.runners[run.victim].loaded)
+		run.victim = MODELS;
+	return run.victim == MODELS;
+}
+
 static void
 attach_pending(void)
 {
+	const struct sim_group *group;
 	struct client *client;
-	unsigned int model;
 
-	while ((client = first_in(PENDING, MODELS)) != NULL) {
-		model = group_of(client)->model;
-		if (!run.loaded[model] && run.sim->evicts) {
-			if (count_in(ATTACHED, !model) +
-			    count_in(RUNNING, !model) > 0)
-				return;
-			run.loaded[!model] = false;
-			run.ready_ms = run.bed.now_ms + LOAD_MS;
+	while (expire_runners() &&
+	    (client = first_in(PENDING, MODELS)) != NULL) {
+		group = group_of(client);
+		if (has_runner(group)) {
+			attach(client);
+			continue;
 		}
-		run.result.loads += !run.loaded[model];
-		run.loaded[model] = true;
-		enter(client, ATTACHED, 0);
+		run.victim = choose_victim(group->model);
+		if (run.victim < MODELS) {
+			run.result.cancelled_evictions +=
+			    awaits_renewal(run.victim);
+			continue;
+		}
+		run.result.loads++;
+		run.runners[group->model] = (struct runner){ .loaded = true,
+			.context = group->runner.context,
+			.ready_ms = run.sim->evicts ?
+			    run.bed.now_ms + LOAD_MS : 0 };
 	}
 }
 
@@ -187,11 +300,33 @@ serve_waiting(void)
 }
 
 static void
+check_timeout(struct client *client)
+{
+	const struct sim_group *group = group_of(client);
+
+	if (client->stage == IDLE || group->timeout_ms == 0 ||
+	    run.bed.now_ms - client->sent_ms < group->timeout_ms)
+		return;
+	if (run.routed)
+		bed_end(&run.bed, &client->ticket, TICKET_LEFT, false);
+	enter(client, IDLE, group->pause_ms);
+}
+
+static void
+start_response(struct client *client)
+{
+	enter(client, RUNNING, group_of(client)->slot_ms);
+	if (run.routed && group_of(client)->streams)
+		ticket_began(run.bed.schedule, &client->ticket, run.bed.now_ms);
+}
+
+static void
 step(void)
 {
 	struct client *client;
 
 	EACH_CLIENT(client) {
+		check_timeout(client);
 		if (client->until_ms > run.bed.now_ms)
 			continue;
 		if (client->stage == IDLE)
@@ -199,8 +334,7 @@ step(void)
 		else if (client->stage == RUNNING)
 			end_request(client);
 		else if (client->stage == PREPARED)
-			enter(client, run.loaded[group_of(client)->model] &&
-			    !run.sim->loads_in_order ? ATTACHED : PENDING, 0);
+			find_runner(client);
 		else
 			continue;
 		serve_waiting();
@@ -208,10 +342,10 @@ step(void)
 	serve_waiting();
 	attach_pending();
 	for (unsigned int model = 0; model < MODELS; model++)
-		while (run.bed.now_ms >= run.ready_ms &&
+		while (run.bed.now_ms >= run.runners[model].ready_ms &&
 		    (client = first_in(ATTACHED, model)) != NULL &&
 		    count_in(RUNNING, model) < run.sim->slots)
-			enter(client, RUNNING, group_of(client)->slot_ms);
+			start_response(client);
 }
 
 static void
@@ -219,7 +353,8 @@ publish_table(void)
 {
 	for (size_t i = 0; i < MODELS; i++) {
 		run.bed.models[i] = (struct schedule_model){ .size = 1e9,
-			.loaded = run.loaded[i],
+			.loaded = run.runners[i].loaded,
+			.context = run.runners[i].context,
 			.slots = run.sim->hides_slots ? 0 : run.sim->slots };
 		str_set(run.bed.models[i].name, MODEL_NAME_BYTES, names[i]);
 	}
@@ -234,7 +369,8 @@ begin_run(const struct sim *sim, bool routed)
 	memset(&run, 0, sizeof(run));
 	run.sim = sim;
 	run.routed = routed;
-	run.loaded[0] = true;
+	run.runners[0].loaded = true;
+	run.victim = MODELS;
 	bed_make(&run.bed, 1);
 	run.bed.rule.ttft_ms = sim->ttft_ms;
 	run.bed.rule.tpot_ms = 0;
@@ -259,7 +395,8 @@ sim_run(const struct sim *sim, bool through_drover)
 	struct client *client;
 
 	begin_run(sim, through_drover);
-	for (int64_t ms = 0; ms < SIM_MS; ms += STEP_MS) {
+	for (int64_t ms = 0; ms < SIM_MS && run.finished < run.count;
+	    ms += STEP_MS) {
 		if (ms % TABLE_MS == 0)
 			publish_table();
 		step();

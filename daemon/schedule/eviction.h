@@ -1,0 +1,79 @@
+/*
+ * Keep requests from cancelling an eviction in a local Ollama.
+ *
+ * To make room for a load, Ollama sets the keep-alive time of a busy runner to
+ * zero, and blocks all loads until that runner has exited.  A request with a
+ * keep_alive, called a renewal here, sets the time again.  The loads then wait
+ * on an idle server.  Once the runner has been idle, its eviction is certain.
+ *
+ * The router cannot tell whether two models fit together, so it follows these
+ * rules until the table shows both as loaded:
+ *
+ * 1. While another model may be waiting for a load, a renewal is sent only to
+ *    an idle route.  The same applies among requests with different options,
+ *    for which Ollama replaces the runner.
+ * 2. That alone would swap the models after every request.  A request that may
+ *    need a load therefore first closes the batch of each busy route.  The
+ *    requests queued by then are sent regardless of the limit, and later ones
+ *    wait for the next batch.
+ * 3. The load is sent when those renewals have had time to reach their runner.
+ *
+ * Without renewals, the rules have no effect.
+ */
+#ifndef DROVER_SCHEDULE_EVICTION_H
+#define DROVER_SCHEDULE_EVICTION_H
+
+#include "schedule/schedule.h"
+
+struct sched_route;
+
+/* The state of a route since it was last idle. */
+struct eviction_batch {
+	struct ticket_runner runner;	/* of its first request */
+	int64_t		closed_ms;	/* or 0 while it is open */
+	int64_t		releases_ms;	/* queued requests may start till then */
+	/* When the latest renewal was sent or could first attach, or 0. */
+	int64_t		renewed_ms;
+	bool		overlaps;	/* it has had several requests at once */
+	bool		is_ready;	/* the runner is known to be loaded */
+	/* It may be under eviction, whatever the other routes show. */
+	bool		is_doomed;
+	/* A queued request needs another runner for the same model. */
+	bool		is_draining;
+	bool		unloads;	/* a keep_alive was zero */
+};
+
+struct eviction {
+	struct eviction_batch batch;
+	/* When a load first and last waited for other batches, or 0. */
+	int64_t		deferred_ms, checked_ms;
+	/* Until this time, the table may show an outdated context size. */
+	int64_t		reloads_ms;
+	uint16_t	kept_loads;	/* see ticket_keep_load() */
+};
+
+/* Return whether a request must wait until the route is idle or reopened. */
+bool	eviction_holds(struct sched_route *route, const struct ticket *ticket,
+	    int64_t now_ms);
+/* Return whether a request belongs to a closed batch, and needs no slot. */
+bool	eviction_releases(const struct sched_route *route,
+	    const struct ticket *ticket, int64_t now_ms);
+/*
+ * Return whether a request must wait for the batches of other routes before it
+ * uses the chosen one.  This closes those batches.
+ */
+bool	eviction_defers(struct sched_route *route, const struct ticket *ticket,
+	    int64_t now_ms);
+/* Return whether a load waits for the route, or runs without a client. */
+bool	eviction_has_load(const struct sched_route *route);
+
+/* Record an attempt's start, before the route counts it. */
+void	eviction_given(struct sched_route *route, const struct ticket *ticket,
+	    int64_t now_ms);
+/* Record output of the route's runner. */
+void	eviction_began(struct sched_route *route, int64_t now_ms);
+/* Record an attempt's end. */
+void	eviction_ended(struct sched_route *route, const struct ticket *ticket,
+	    enum ticket_outcome outcome, int64_t now_ms);
+
+#endif
