@@ -346,6 +346,9 @@ conclude(struct examination *exam, const char *state)
 	if (diagnosis.blames_settings) {
 		struct exposure exposure = exposure_find(&exam->owner);
 
+		server_change_fit_offer(exam->changes, exam->change_count,
+		    diagnosis.restores, sizeof(diagnosis.restores),
+		    exposure_measure_warning(&exposure));
 		exposure_warn(&exposure, &diagnosis);
 	}
 	diagnosis.is_dead = exam->complaint.class == FAULT_BACKEND_CRASH &&

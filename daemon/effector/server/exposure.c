@@ -138,6 +138,32 @@ exposure_is_approved(const struct exposure *exposure, int64_t offer,
 	return offset % WARNING_STEP == 0 && offset / WARNING_STEP <= WARNINGS;
 }
 
+/*
+ * Write the most detailed warning that fits.  The last one fits beside the
+ * longest list of settings.
+ */
+static void
+format_warning(const struct exposure *exposure, char *text, size_t size)
+{
+	if (str_build(text, size, "(WARNING: this reloads systemd, which takes "
+	    "the GPUs from %s%s; see drover-containers(7)) ",
+	    exposure->scan_failed ? "" : exposure->count > 1 ?
+	    "the containers " : "the container ", exposure->text) != 0 &&
+	    str_build(text, size, "(WARNING: takes the GPUs from %s) ",
+	    exposure->text) != 0)
+		str_clip(text, size, "(containers lose their GPUs) ");
+}
+
+size_t
+exposure_measure_warning(const struct exposure *exposure)
+{
+	char text[DIAGNOSIS_RESTORES_BYTES] = "";
+
+	if (exposure->count > 0)
+		format_warning(exposure, text, sizeof(text));
+	return strlen(text);
+}
+
 /* The warning comes first, because the plan's reason may be cut. */
 void
 exposure_warn(const struct exposure *exposure, struct diagnosis *diagnosis)
@@ -147,10 +173,9 @@ exposure_warn(const struct exposure *exposure, struct diagnosis *diagnosis)
 	if (exposure->count == 0 || !diagnosis->blames_settings)
 		return;
 	str_set(settings, sizeof(settings), diagnosis->restores);
-	str_fmt(diagnosis->restores, sizeof(diagnosis->restores),
-	    "(WARNING: this reloads systemd, which takes the GPUs from the "
-	    "container%s %s; see drover-containers(7)) %s",
-	    exposure->count > 1 ? "s" : "", exposure->text, settings);
+	format_warning(exposure, diagnosis->restores,
+	    sizeof(settings) - strlen(settings));
+	str_add(diagnosis->restores, sizeof(settings), "%s", settings);
 	diagnosis->offer = (diagnosis->offer - 1 +
 	    get_warning_offset(exposure)) % MEASUREMENT_MAX + 1;
 }

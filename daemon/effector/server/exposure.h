@@ -38,7 +38,12 @@ bool	exposure_get_script(char path[PATH_MAX]);
  */
 bool	exposure_is_approved(const struct exposure *exposure, int64_t offer,
 	    int64_t approved);
-/* Add a warning to the text and the digest of a diagnosis's offer. */
+/* Return the length of the full warning, or 0 if none is needed. */
+size_t	exposure_measure_warning(const struct exposure *exposure);
+/*
+ * Add a warning to the text and the digest of a diagnosis's offer.  If space is
+ * short, the warning is shortened, and never the list of settings.
+ */
 void	exposure_warn(const struct exposure *exposure,
 	    struct diagnosis *diagnosis);
 /* Create or remove the marker that owner_record_is_exposed() tests. */

@@ -454,12 +454,21 @@ list_offer(const struct server_change *changes, size_t count,
 }
 
 void
+server_change_fit_offer(const struct server_change *changes, size_t count,
+    char *text, size_t size, size_t reserved)
+{
+	size_t rest = size - reserved;
+
+	if (!list_offer(changes, count, OFFER_BOTH_VALUES, text, rest) &&
+	    !list_offer(changes, count, OFFER_FORMER_VALUE, text, rest))
+		(void)list_offer(changes, count, OFFER_NAME, text, size);
+}
+
+void
 server_change_describe_offer(const struct server_change *changes, size_t count,
     char *text, size_t size)
 {
-	if (!list_offer(changes, count, OFFER_BOTH_VALUES, text, size) &&
-	    !list_offer(changes, count, OFFER_FORMER_VALUE, text, size))
-		(void)list_offer(changes, count, OFFER_NAME, text, size);
+	server_change_fit_offer(changes, count, text, size, 0);
 }
 
 void

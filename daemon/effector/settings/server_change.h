@@ -61,5 +61,11 @@ int64_t	server_change_digest_offer(const struct server_change *changes,
  */
 void	server_change_describe_offer(const struct server_change *changes,
 	    size_t count, char *text, size_t size);
+/*
+ * Do the same, but also omit values to leave "reserved" bytes free, which must
+ * be fewer than "size".  The names may use those bytes.
+ */
+void	server_change_fit_offer(const struct server_change *changes,
+	    size_t count, char *text, size_t size, size_t reserved);
 
 #endif

@@ -1,6 +1,10 @@
 /* Check the texts and digests for containers that a reload would affect. */
+#include <stdlib.h>
+
 #include "effector/server/exposure.h"
+#include "effector/settings/server_change.h"
 #include "lib/str.h"
+#include "lib/util.h"
 #include "tests/unit/suite.h"
 #include "text/stored/measurements.h"
 
@@ -94,7 +98,50 @@ failed_scan_is_a_risk(void)
 	}
 }
 
+static int
+compare_lengths(const void *one, const void *other)
+{
+	return (int)strlen(*(const char *const *)other) -
+	    (int)strlen(*(const char *const *)one);
+}
+
+static void
+warning_displaces_no_setting(void)
+{
+	const char *names[] = {
+#define SETTING(KIND, name, source, TOPIC, FORM, restored)		\
+	(restored) ? (name) : "",
+#include "effector/settings/server_settings.def"
+#undef SETTING
+	};
+	struct exposure exposure = parse("jellyfin docker\ncomfyui docker\n"
+	    "immich_machine_learning docker\nstable-diffusion-ui docker\n"
+	    "frigate docker\n");
+	struct server_change changes[SERVER_CHANGES_MAX], *change = changes;
+	struct diagnosis diagnosis = { .blames_settings = true, .offer = 1 };
+	char *text = diagnosis.restores;
+
+	qsort(names, ARRAY_SIZE(names), sizeof(*names), compare_lengths);
+	for (size_t count = 1; count <= SERVER_CHANGES_MAX; count++, change++) {
+		*change = (struct server_change){ .restorable = true,
+			.reversal_brief_bytes = strlen(names[count - 1]) + 2 };
+		str_set(change->name, sizeof(change->name), names[count - 1]);
+		str_fmt(change->reversal, sizeof(change->reversal),
+		    "%s=1 (now 65536)", change->name);
+		server_change_fit_offer(changes, count, text,
+		    sizeof(diagnosis.restores),
+		    exposure_measure_warning(&exposure));
+		exposure_warn(&exposure, &diagnosis);
+		for (size_t i = 0; i < count; i++)
+			CU_ASSERT_PTR_NOT_NULL(strstr(text, names[i]));
+		CU_ASSERT_PTR_NOT_NULL(strstr(text, "GPUs"));
+		CU_ASSERT(count > 12 || strstr(text, exposure.text) != NULL);
+		CU_ASSERT(count > 7 || strstr(text, "=1") != NULL);
+	}
+}
+
 static const struct suite_test tests[] = {
+	{ "the warning displaces no setting", warning_displaces_no_setting },
 	{ "a failed scan counts as a risk", failed_scan_is_a_risk },
 	{ "the containers are named, with their cure", names_and_cures },
 	{ "an approval covers the warning", approval_covers_the_warning },
