@@ -3,7 +3,8 @@
 It serves the model tiny from the Ollama model directory MODELS.  The model
 "broken" fails with a long error page, and so does a push of any model but
 "pushed".  The model "unknown" is not found.
-With PEM, a certificate and its key, it uses TLS.  Blob downloads are printed.
+With PEM, a certificate and its key, it uses TLS.
+Blob downloads and requests for manifests are printed.
 """
 import pathlib
 import re
@@ -24,6 +25,8 @@ class Server(Service):
     def handle(self, request):
         blob = re.search(r"/blobs/(sha256:[0-9a-f]{64})$", request.path)
         reads = request.command in ("GET", "HEAD")
+        if "/manifests/" in request.path:
+            print(request.path, flush=True)
         if "/pushed/" in request.path and request.command == "PUT":
             request.reply(status=201)
         elif "/broken/" in request.path or not reads:

@@ -354,6 +354,10 @@ model_pull(const struct step_context *asked)
 
 	if (backend == NULL)
 		return STEP_CODE_REFUSED;
+	/* If the leader's list was outdated, a pull would be an update. */
+	if (has_model(backend, asked->argument) == 1)
+		return builtin_report(STEP_CODE_DONE, "the backend has %s",
+		    asked->argument);
 	status = builtin_pull(asked, backend, false, &object);
 	if (has_model(backend, asked->argument) == 1)
 		code = builtin_report(STEP_CODE_DONE, "the backend has %s",

@@ -130,6 +130,20 @@ shared_state_add_model(struct shared_state *shared,
 }
 
 bool
+shared_state_lists_model(struct shared_state *shared, const char *model)
+{
+	const struct catalog *catalog = &shared->catalog;
+	bool listed = false;
+
+	uv_mutex_lock(&shared->mutex);
+	for (size_t i = 0; i < catalog->model_count && !listed; i++)
+		listed = catalog->models[i].transfer[0] == '\0' &&
+		    model_name_same(catalog->models[i].name, model);
+	uv_mutex_unlock(&shared->mutex);
+	return listed;
+}
+
+bool
 shared_state_is_serving(struct shared_state *shared)
 {
 	const struct catalog *catalog = &shared->catalog;

@@ -30,6 +30,9 @@ int	shared_state_catalog(struct shared_state *shared,
 /* Install a new catalog, taking ownership of its contents. */
 void	shared_state_set_catalog(struct shared_state *shared,
 	    struct catalog *catalog);
+/* Return true if any backend lists the model. */
+bool	shared_state_lists_model(struct shared_state *shared,
+	    const char *model);
 /* Record that a backend has a model that the core has not seen yet. */
 void	shared_state_add_model(struct shared_state *shared,
 	    const struct backend_ref *target, const char *model);

@@ -521,6 +521,21 @@ probe_blobs(struct request *request, const struct backend_ref *target,
 }
 
 /*
+ * Look for a base model that is not listed yet, since any other backend would
+ * request it from the registry.  Returns true if the handler will run again.
+ */
+static bool
+look_up_base(struct request *request)
+{
+	if (request->routing.searched || model_name_is_cloud(request->model) ||
+	    shared_state_lists_model(request->worker->router->shared,
+	    request->model))
+		return false;
+	request->routing.searched = true;
+	return model_lookup_start(request, handle_create, handle_create);
+}
+
+/*
  * A model is created on the backend that has its base model, unless that lacks
  * one of its blobs.  Ollama can pull a public base model, but not a blob.
  */
@@ -532,7 +547,8 @@ handle_create(struct request *request)
 	json_t *paths;
 
 	if (!parse_from(request, from) ||
-	    (from[0] != '\0' && !handle_allowed(request, from)) ||
+	    (from[0] != '\0' &&
+	    (!handle_allowed(request, from) || look_up_base(request))) ||
 	    !handle_accepts_model(request) ||
 	    !find_target(request, from, &target))
 		return;

@@ -6,8 +6,10 @@
 
 #include "lib/buf.h"
 #include "lib/str.h"
+#include "replica/model_name.h"
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
+#include "router/protocol/json_output.h"
 #include "router/transfer/state.h"
 #include "router/upstream/subrequest.h"
 
@@ -22,11 +24,15 @@
 #define WAITING_MS	30000
 /* Attempts for an unreachable source, which may be restarting. */
 #define MISSES_MAX	30
+/* The timeout of a query for an unlisted replica, and of all its retries. */
+#define REFRESH_MS	10000
+#define REFRESH_ALL_MS	30000
 
 struct source_search {
 	uv_timer_t		 again;		/* must be first */
 	struct worker		*worker;
 	struct subrequest	*subrequest;
+	struct fanout		*refresh;	/* see begin_refresh() */
 	struct backend_ref	 target;
 	char			 model[SCHEDULE_MODEL_BYTES];
 	sources_found		*found;
@@ -56,6 +62,8 @@ sources_stop(struct source_search *search)
 {
 	if (search->subrequest != NULL)
 		subrequest_stop(search->subrequest);
+	if (search->refresh != NULL)
+		fanout_stop(search->refresh);
 	free(search->manifest);
 	uv_close((uv_handle_t *)&search->again, worker_free_handle);
 }
@@ -114,6 +122,79 @@ next_source(struct source_search *search)
 }
 
 static void	query_next(struct source_search *search);
+static void	on_again(uv_timer_t *timer);
+
+static void
+on_refreshed(void *context, const struct fanout_response *responses,
+    size_t count)
+{
+	struct source_search *search = context;
+	struct worker *worker = search->worker;
+	bool incomplete = false;
+
+	search->refresh = NULL;
+	for (size_t i = 0; i < count; i++) {
+		if (responses[i].error != 0 || responses[i].status > 501) {
+			incomplete = true;
+		} else if (responses[i].status == 200) {
+			shared_state_add_model(worker->router->shared,
+			    &responses[i].target, search->model);
+			search->exists = true;
+		}
+	}
+	begin_round(search);
+	if (incomplete && !search->exists &&
+	    uv_now(&worker->loop) < search->begun_ms + REFRESH_ALL_MS)
+		uv_timer_start(&search->again, on_again, AGAIN_MS, 0);
+	else
+		query_next(search);
+}
+
+/*
+ * A new model reaches the catalog late, and its name may be private, so query
+ * the Ollama servers of the other nodes before resorting to the registry.
+ * Returns false if no query was sent.
+ */
+static bool
+begin_refresh(struct source_search *search)
+{
+	char *body = json_output_text(json_pack("{s:s}", "model",
+	    search->model));
+	const struct catalog_backend *backend;
+	struct subrequest_options *queries;
+	struct catalog catalog = { 0 };
+	size_t count = 0;
+
+	(void)shared_state_catalog(search->worker->router->shared, &catalog);
+	queries = body == NULL ? NULL :
+	    calloc(catalog.backend_count + 1, sizeof(*queries));
+	for (size_t i = 0; queries != NULL && i < catalog.backend_count; i++) {
+		backend = &catalog.backends[i];
+		if (backend->responsive && !backend->agentless &&
+		    (backend->kind & SCHEDULE_OLLAMA) != 0 &&
+		    strcmp(backend->target.node, search->target.node) != 0)
+			queries[count++] = (struct subrequest_options){
+				.target = backend->target, .method = "POST",
+				.path = "/api/show", .body = body,
+				.length = strlen(body) };
+	}
+	search->refresh = fanout_start(search->worker, queries, count,
+	    REFRESH_MS, on_refreshed, search);
+	catalog_free(&catalog);
+	free(queries);
+	free(body);
+	return search->refresh != NULL;
+}
+
+/* Ollama would pass the query for a cloud model on to its service. */
+static bool
+needs_refresh(const struct source_search *search)
+{
+	return search->holders.whole_count == 0 &&
+	    !model_name_is_cloud(search->model) &&
+	    uv_now(&search->worker->loop) <
+	    search->progress_ms + REFRESH_ALL_MS;
+}
 
 static void
 on_again(uv_timer_t *timer)
@@ -121,10 +202,10 @@ on_again(uv_timer_t *timer)
 	struct source_search *search = (struct source_search *)timer;
 
 	begin_round(search);
-	if (!search->holders.on_target)
-		query_next(search);
-	else
+	if (search->holders.on_target)
 		finish_search(search);
+	else if (!needs_refresh(search) || !begin_refresh(search))
+		query_next(search);
 }
 
 static void

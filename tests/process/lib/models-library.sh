@@ -25,6 +25,15 @@ ollama_of() {
 	url_of[$1]=$real_url
 }
 
+# Create $work/pem for a mock registry.  Servers that start later trust it.
+make_registry_certificate() {
+	openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes \
+	    -days 1 -subj /CN=registry -keyout "$work/key" -out "$work/crt" \
+	    -addext subjectAltName=DNS:localhost,IP:127.0.0.1 2>/dev/null
+	cat "$work/key" "$work/crt" >"$work/pem"
+	export SSL_CERT_FILE=$work/crt
+}
+
 # blob_at NODE: print the path of the weights file.
 blob_at() {
 	echo "$work/$1-models/blobs/${digest/:/-}"

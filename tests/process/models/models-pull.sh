@@ -8,11 +8,7 @@
 . "$tests/lib/console-library.sh"
 real_install
 
-openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 1 \
-    -subj /CN=registry -addext subjectAltName=DNS:localhost,IP:127.0.0.1 \
-    -keyout "$work/key" -out "$work/crt" 2>/dev/null
-cat "$work/key" "$work/crt" >"$work/pem"
-export SSL_CERT_FILE=$work/crt
+make_registry_certificate
 models_cluster 1 0B 0B n2 n3
 start registry python3 "$mock_program" registry "$work/port" \
     "$work/registry-models" "$work/pem"

@@ -101,12 +101,14 @@ probes_read_the_lists_of_models(void)
 static void
 pull_falls_back_on_the_server(void)
 {
-#define DIRECT(status)	SCRIPTED("r/api/pull " #status " {};" STORED, DONE, \
-	"the backend has tiny", "r/api/pull /api/pull /api/tags")
+#define DIRECT(status)							\
+	SCRIPTED(ABSENT "r/api/pull " #status " {};" STORED, DONE,	\
+	    "the backend has tiny", "/api/tags r/api/pull /api/pull /api/tags")
 #define FAILS(response, CODE, text)					\
 	SCRIPTED("r/api/pull 0;/api/pull " response ";" ABSENT, CODE,	\
 	    "cannot pull tiny: " text, NULL)
 	static const struct scripted_step cases[] = {
+		SCRIPTED(STORED, DONE, "the backend has tiny", "/api/tags"),
 		DIRECT(0), DIRECT(401), DIRECT(403), DIRECT(404),
 		FAILS("500 {'error':'pull model manifest: file does not "
 		    "exist'}", REFUSED, "the registry has no such model"),
@@ -117,7 +119,8 @@ pull_falls_back_on_the_server(void)
 		    "no space left"),
 		FAILS("500 {'error':'timeout'}", UNKNOWN, "timeout"),
 		SCRIPTED("r/api/pull 500 {'error':'timeout'};", UNKNOWN,
-		    "cannot pull tiny: timeout", "r/api/pull filter /api/tags"),
+		    "cannot pull tiny: timeout",
+		    "/api/tags r/api/pull filter /api/tags"),
 	};
 
 	EXPECT_STEPS(model_pull, cases);
