@@ -69,6 +69,8 @@ struct journal_entry {
 	struct truncation		truncation;
 	/* These are set unless the result is RESULT_SERVED. */
 	bool				has_reason;	/* in row.why */
+	/* The server received the client's credentials, and not drover's. */
+	bool				verbatim;
 	char				program[24];	/* from User-Agent */
 };
 

@@ -102,6 +102,7 @@ request_result_fill(const struct request *request, struct journal_entry *entry)
 		return;
 	entry->has_reason =
 	    request->ticket.result.outcome > DROVER_REQUEST_OUTCOME_NONE;
+	entry->verbatim = request->routing.verbatim;
 	copy_program(entry->program, sizeof(entry->program),
 	    request_header(request, "user-agent"));
 }

@@ -221,7 +221,8 @@ is_failure(const struct outage_model *model, const struct journal_entry *entry)
 	case RESULT_ROUTER_ERROR:
 		return true;
 	case RESULT_NO_MODEL:
-		return served;
+		/* An intercepted server's models are deleted without drover. */
+		return served && !entry->verbatim;
 	case RESULT_BACKEND_ERROR:
 		if (entry->row.status > 500)
 			return true;

@@ -32,6 +32,20 @@ advise_on_context(const struct backend_traits *traits)
 	return "raise the server's context length, or shorten the prompts";
 }
 
+/*
+ * Ollama has no keys, but its cloud service needs an account.  If a server
+ * refuses the key in key_file, the status is 503 instead.
+ */
+static const char *
+advise_on_key(const struct journal_entry *entry)
+{
+	if (backend_traits(entry->server)->ollama_api &&
+	    (entry->verbatim || model_name_is_cloud(entry->row.model)))
+		return "run \"ollama signin\" on the server for cloud models";
+	return entry->verbatim ? "give the client the server's own API key" :
+	    "set key_file for the backend in drover.conf";
+}
+
 /* Servers have no common codes for these errors, so match the message. */
 const char *
 rejection_advise(const struct journal_entry *entry)
@@ -42,7 +56,13 @@ rejection_advise(const struct journal_entry *entry)
 	if (row->outcome == DROVER_REQUEST_OUTCOME_REFUSED)
 		return advise_on_refusal(row->status);
 	if (row->status == 401)
-		return "set key_file for the backend in drover.conf";
+		return advise_on_key(entry);
+	if (row->status == 403 && entry->verbatim)
+		return "check which keys, origins and host names the server "
+		    "allows";
+	/* Aliases do not apply to intercepted clients. */
+	if (entry->result == RESULT_NO_MODEL)
+		return "correct the name in the client, or add the model";
 	if (row->status == 429)
 		return "send fewer requests, or raise the server's limit";
 	if (strcasestr(reason, "physical batch") != NULL)

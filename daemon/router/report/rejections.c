@@ -36,10 +36,21 @@ is_rejection(const struct drover_request_row *row)
 	    row->outcome == DROVER_REQUEST_OUTCOME_INTERRUPTED;
 }
 
+/*
+ * Return true if the router refused the request, or the server refused the
+ * client's credentials or a model that it does not list.  The name of such a
+ * model is recorded only with status 404.
+ */
 static bool
-is_from_server(const struct rejection_group *group)
+is_refusal(const struct journal_entry *entry)
 {
-	return group->last.row.outcome != DROVER_REQUEST_OUTCOME_REFUSED;
+	const struct drover_request_row *row = &entry->row;
+
+	if (row->outcome == DROVER_REQUEST_OUTCOME_REFUSED ||
+	    entry->result == RESULT_NO_MODEL)
+		return true;
+	return entry->verbatim && (row->status == 401 || row->status == 403 ||
+	    (row->status == 400 && row->model[0] == '\0'));
 }
 
 /*
@@ -55,6 +66,7 @@ hash_error(const struct journal_entry *entry)
 	const char *at = entry->has_reason ? row->why : "";
 	const char *colon = strstr(at, ": ");
 
+	hash = hash_add(hash, is_refusal(entry));
 	/* Skip the backend's name, so that the replicas share a group. */
 	if (colon != NULL && row->outcome != DROVER_REQUEST_OUTCOME_REFUSED)
 		at = colon + 2;
@@ -143,8 +155,8 @@ record_failure(struct rejection_group *group, const struct journal_entry *entry,
 }
 
 /*
- * Of the router's own refusals, only that of an unknown model is disproved by a
- * success, since programs with and without a valid key can share an address.
+ * Of the refusals, only that of an unknown model is disproved by a success,
+ * since programs with and without a valid key can share an address.
  */
 static bool
 disproves(const struct rejection_group *group,
@@ -156,8 +168,8 @@ disproves(const struct rejection_group *group,
 	    (!model_name_same(failed->model, entry->row.model) &&
 	    !model_name_same(failed->model, entry->row.alias)))
 		return false;
-	return is_from_server(group) ?
-	    failing_kind_matches(&group->kind, entry) : failed->status == 404;
+	return is_refusal(&group->last) ? failed->status == 404 :
+	    failing_kind_matches(&group->kind, entry);
 }
 
 void
@@ -190,21 +202,25 @@ count_victims(const struct rejection_group *group)
 	return count;
 }
 
-/* Anyone who can connect can provoke a refusal, so its fault stays minor. */
+/*
+ * Anyone who can connect can provoke a refusal, so its fault stays minor.  The
+ * same applies to a 404 from a server whose list of models is incomplete.
+ */
 static bool
 is_major(const struct rejection_group *group)
 {
-	return is_from_server(group) && count_victims(group) > 1;
+	return !is_refusal(&group->last) && group->last.row.status != 404 &&
+	    count_victims(group) > 1;
 }
 
 /*
- * Use the status as the device if the router refused the requests.  Otherwise
- * each unknown model name would open another fault.
+ * Use the status as the device of a refusal.  Otherwise each unknown model name
+ * would open another fault.
  */
 static void
 get_device(const struct rejection_group *group, char device[MODEL_NAME_BYTES])
 {
-	if (is_from_server(group) && group->last.row.model[0] != '\0')
+	if (!is_refusal(&group->last) && group->last.row.model[0] != '\0')
 		model_name_shorten(device, group->last.row.model);
 	else
 		str_setf(device, MODEL_NAME_BYTES, TROUBLE_STATUS "%d",
@@ -274,6 +290,9 @@ report_group(const struct rejection_group *group, const char *device,
 		str_add(row->explanation, sizeof(row->explanation),
 		    "an error from %s on %s", failed->backend,
 		    failed->backend_node);
+	if (group->last.result == RESULT_NO_MODEL && group->last.verbatim)
+		str_add(row->explanation, sizeof(row->explanation), " for %s",
+		    failed->model);
 	/* A refusal quotes the model's name, which may be a misplaced key. */
 	secret_remove(row->explanation, sizeof(row->explanation), NULL,
 	    SECRET_MARK);

@@ -80,6 +80,10 @@ ignores_the_errors_of_callers(void)
 	entry.shape = USUAL_SHAPE + 1;
 	finish(60, RESULT_BACKEND_ERROR, 500);
 	CU_ASSERT_EQUAL(count_findings(), 0);
+	entry.verbatim = true;
+	finish(60, RESULT_NO_MODEL, 404);
+	CU_ASSERT_EQUAL(count_findings(), 0);
+	entry.verbatim = false;
 	finish(1, RESULT_DELETED, 200);
 	finish(60, RESULT_NO_MODEL, 404);
 	CU_ASSERT_EQUAL(count_findings(), 0);

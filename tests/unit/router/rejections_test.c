@@ -148,6 +148,42 @@ refusals_by_the_router_stay_minor(void)
 	CU_ASSERT(str_has_prefix(list.rows[0].explanation, "192.0.2.1 "));
 }
 
+/* Let two programs get this status, and check the finding. */
+static void
+expect_finding(int status, bool is_major, const char *device,
+    const char *advice)
+{
+	rejections.count = 0;
+	failure.row.status = status;
+	(void)finish(&failure, 5, 10000);
+	failure.program[0]++;
+	CU_ASSERT_EQUAL_FATAL(finish(&failure, 5, 10000), 1);
+	CU_ASSERT_EQUAL(list.rows[0].flags, is_major ? TROUBLE_MAJOR : 0);
+	CU_ASSERT_STRING_EQUAL(list.rows[0].device, device);
+	CU_ASSERT_PTR_NOT_NULL(strstr(list.rows[0].advice, advice));
+}
+
+static void
+wrong_keys_and_names_stay_minor(void)
+{
+	begin();
+	failure.has_reason = false;
+	expect_finding(401, true, "tiny", "key_file");
+	expect_finding(404, false, "tiny", "check the requests");
+	failure.verbatim = true;
+	expect_finding(400, true, "tiny", "check the requests");
+	expect_finding(401, false, "status/401", "give the client");
+	expect_finding(403, false, "status/403", "origins");
+	failure.server = DROVER_BACKEND_KIND_OLLAMA;
+	expect_finding(401, false, "status/401", "ollama signin");
+	failure.result = RESULT_NO_MODEL;
+	expect_finding(404, false, "status/404", "correct the name");
+	CU_ASSERT(str_has_suffix(list.rows[0].explanation, " for tiny"));
+	failure.result = RESULT_NEUTRAL;
+	failure.row.model[0] = '\0';
+	expect_finding(400, false, "status/400", "check the requests");
+}
+
 static void
 a_flood_of_errors_hides_no_group(void)
 {
@@ -170,6 +206,7 @@ static const struct suite_test tests[] = {
 	{ "several clients make it major", several_clients_make_it_major },
 	{ "refusals by the router stay minor",
 	    refusals_by_the_router_stay_minor },
+	{ "wrong keys and names stay minor", wrong_keys_and_names_stay_minor },
 	{ "a flood of errors hides no group",
 	    a_flood_of_errors_hides_no_group },
 };
