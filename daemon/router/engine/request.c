@@ -13,6 +13,7 @@
 #include "router/auth/origin.h"
 #include "router/engine/body.h"
 #include "router/engine/client.h"
+#include "router/engine/misplaced_key.h"
 #include "router/engine/request.h"
 #include "router/engine/silent_stream.h"
 #include "router/engine/worker.h"
@@ -321,7 +322,8 @@ count_request(const struct request *request)
 	};
 	char shortened[MODEL_NAME_BYTES];
 	const char *model = request->response.status == 404 ||
-	    request->model[0] == '\0' ? "(unknown)" : request->model;
+	    request->model[0] == '\0' || misplaced_key_is_model(request) ?
+	    "(unknown)" : request->model;
 	size_t length = model_name_key(&model, shortened);
 	double ttft_ms;
 
@@ -638,6 +640,7 @@ request_row(const struct request *request, struct drover_request_row *row)
 	}
 	if (request->forward != NULL)
 		request->forward_ops->describe(request->forward, row);
+	misplaced_key_remove(request, row);
 }
 
 void

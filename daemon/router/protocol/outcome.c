@@ -5,6 +5,7 @@
 
 #include <drover/enums.h>
 
+#include "lib/error_words.h"
 #include "lib/json_scan.h"
 #include "lib/str.h"
 #include "lib/util.h"
@@ -398,6 +399,9 @@ skip_traceback(const char *text)
 {
 	const char *end = text + strlen(text), *line;
 
+	/* A model's output can have such a line too. */
+	if (error_words_find_output(text) != NULL)
+		return text;
 	while (end > text && end[-1] == '\n')
 		end--;
 	line = memrchr(text, '\n', (size_t)(end - text));

@@ -5,6 +5,7 @@
 
 #include "http/request.h"
 #include "lib/error_name.h"
+#include "lib/error_words.h"
 #include "lib/secret.h"
 #include "lib/str.h"
 #include "lib/util.h"
@@ -144,15 +145,15 @@ cause_length(const struct redact_request *request, const char *message,
 	return length;
 }
 
-void
-redact_message(char *message, size_t size, const struct redact_request *request)
+static void
+remove_private_words(char *message, size_t size,
+    const struct redact_request *request)
 {
 	const size_t mark = strlen(OMISSION);
 	char *first = NULL, *rest = NULL;
 	bool quoted = false;
 	size_t length;
 
-	secret_remove_with_quotation(message, size, NULL);
 	for (char *at = message; *at != '\0'; at += MAX(length, 1)) {
 		length = quoted ? 0 : cause_length(request, message, at);
 		if (length > 0)
@@ -176,4 +177,73 @@ redact_message(char *message, size_t size, const struct redact_request *request)
 	}
 	str_clip(first + mark, size - mark, rest);
 	memcpy(first, OMISSION, mark);
+}
+
+static bool
+is_public(const void *context, const char *word, size_t length)
+{
+	const struct redact_request *request = context;
+
+	return is_usual(word, length) ||
+	    contains(request->model, word, length) ||
+	    is_parameter(request->body, word, length);
+}
+
+/* Return the offset after the first word that may introduce output, or 0. */
+static size_t
+find_mention_of_output(const char *message)
+{
+	static const char *const words[] = { "answer", "completion", "content",
+		"generated", "got", "near", "output", "parse", "parsing",
+		"reply", "response", "text", "token", "tool" };
+	size_t length;
+
+	for (const char *at = message; *at != '\0'; at += MAX(length, 1)) {
+		length = words_length(at);
+		for (size_t i = 0; i < ARRAY_SIZE(words); i++)
+			if (length == strlen(words[i]) &&
+			    strncasecmp(at, words[i], length) == 0)
+				return (size_t)(at - message) + length;
+	}
+	return 0;
+}
+
+/*
+ * The router never sees the output of a request that fails, so it cannot search
+ * for it.  Keeping the opening clause leaves a new kind of error legible.
+ */
+static struct word_filter
+choose_filter(const char *message, const struct redact_request *request)
+{
+	size_t mention = find_mention_of_output(message);
+	size_t clause = strcspn(message, ":=");
+
+	return (struct word_filter){ .keeps_paths = mention == 0,
+		.start = mention > 0 ? MIN(mention, clause) : clause,
+		.is_public = is_public, .context = request };
+}
+
+/* llama-server gives status 500 if the chat template rejects a request. */
+static bool
+is_template_error(const char *message)
+{
+	return str_has_prefix(message, "Error: Jinja Exception: ");
+}
+
+void
+redact_message(char *message, size_t size, const struct redact_request *request)
+{
+	struct word_filter filter;
+	bool has_details;
+
+	error_words_cut_output(message, size);
+	secret_remove_with_quotation(message, size, NULL);
+	filter = choose_filter(message, request);
+	has_details = message[filter.start] != '\0';
+	remove_private_words(message, size, request);
+	if (!has_details || request->refused || is_template_error(message))
+		return;
+	/* An omission may have taken the end of the opening clause. */
+	filter.start = MIN(filter.start, strcspn(message, "["));
+	error_words_filter(message, size, &filter);
 }

@@ -19,6 +19,8 @@ struct redact_request {
 	size_t			 header_count;
 	const char		*query;
 	const char		*model;		/* is not private */
+	/* The server refused the request before the model produced output. */
+	bool			 refused;
 };
 
 /*
@@ -26,6 +28,9 @@ struct redact_request {
  * last private word, with "[...]", in a buffer of the given size.  A word is
  * private if it occurs in the request, or follows a quotation mark or bracket
  * and so may be generated text.  The usual words of error messages are exempt.
+ *
+ * Unless the request was refused, unquoted words may be generated text too, so
+ * the details after the opening clause pass through error_words_filter().
  */
 void	redact_message(char *message, size_t size,
 	    const struct redact_request *request);

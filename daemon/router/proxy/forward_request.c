@@ -380,7 +380,8 @@ forward_redact(const struct forward *forward, char *message, size_t size)
 	struct redact_request sent = { .headers = request->head.headers,
 		.header_count = request->head.header_count,
 		.query = request->head.query,
-		.model = request->model };
+		.model = request->model,
+		.refused = forward->status / 100 == 4 };
 
 	/* A later error can also repeat the response, which is not kept. */
 	if (!request->started)

@@ -10,6 +10,7 @@
 #include <jansson.h>
 
 #include "config/backend_kind.h"
+#include "lib/secret.h"
 #include "replica/name.h"
 #include "router/catalog/catalog.h"
 #include "router/engine/client.h"
@@ -211,13 +212,17 @@ model_lookup_assume(const struct request *request)
 	struct router *router = request->worker->router;
 	const struct catalog_backend *backend;
 	struct catalog catalog = { 0 };
+	size_t i, length = strlen(request->model);
 	bool assumed = false;
-	size_t i;
 
 	/*
 	 * The router responds to a load request itself, so it must not guess.
 	 */
 	if (request->fields.empty && request->dialect == DIALECT_OLLAMA)
+		return false;
+	/* A misplaced key would become the name of a published route. */
+	if (secret_has_prefix(request->model, length) &&
+	    secret_is_random(request->model, length))
 		return false;
 	(void)shared_state_catalog(router->shared, &catalog);
 	for (i = 0; i < catalog.backend_count; i++) {

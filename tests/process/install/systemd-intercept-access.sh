@@ -72,6 +72,14 @@ expect '200 n1/llama' remote 8080/v1/chat/completions -d "$chat" \
 await 30 'the tokens of llama-server' has n1 requests \
     '.requests | any(.model == "other" and .tokens == 2)'
 
+# A key in place of a model's name is not recorded.
+expect '404 n1/ollama' local 11434/v1/models/sk-misplaced
+expect '404 n1/ollama' local 11434/api/generate -d "${short/tiny/sk-misplaced}"
+await 30 'the hidden name' on n1 grep -F '"model":"[...]"' \
+    /var/lib/drover/access.log
+! on n1 grep -r -D skip sk-misplaced /var/lib/drover /run/drover ||
+    fail 'a misplaced key is recorded'
+
 # An open connection does not keep the server from binding its port again.
 exec {held}<>/dev/tcp/10.77.0.1/8080
 on n1 systemctl restart llama

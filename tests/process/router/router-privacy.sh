@@ -16,6 +16,10 @@ replies=$(jq -nc '
     {match: "case-long", status: 400,
         body: ($error | .error.message += " é" * 25000)},
     {match: "case-text", status: 502, body: "cannot parse MARKprompt"},
+    {match: "case-output", status: 500, body: {error: {message:
+        "Failed to parse input at pos 0: MARKprompt\nMARKoutput Error: a"}}},
+    {match: "case-novel", status: 500, body: {error: {message:
+        "cannot finish MARKprompt: MARKoutput"}}},
     {match: "case-first", chunks: [[$event, 1]]},
     {match: "case-late",
         chunks: [["data: \($token | tojson)\n\n", 3], [$event, 1]]}]')
@@ -65,6 +69,20 @@ for path in /v1/chat/completions /api/chat; do
 	    grep -o '{.*}' "$work/response" | jq -e .error | grep -q MARKprompt ||
 	    fail "$path: invalid long error: $(head -c 300 "$work/response")"
 done
+for case in output novel; do
+	await 60 "small to respond" send /v1/chat/completions small none
+	output_has MARKoutput send /v1/chat/completions small $case ||
+	    fail "$case: the client did not get the whole error"
+done
+# misplace_key: send a key as the name of a model.
+misplace_key() {
+	local path name=sk-MARKmodelkey-Zx81Kq7Lm2Pw9Rt4
+	for path in /api/chat /api/show /v1/embeddings; do
+		! send $path $name none || fail "$path took any model"
+	done
+	curl -sS -H "X-Api-Key: $secret" "$router/v1/models/$name"
+}
+misplace_key
 ! post /api/chat '{"model": "small", MARKprompt}' || fail "invalid JSON passed"
 ! secret=drover-key-MARKwrongkey chat small hello || fail "a wrong key passed"
 
@@ -90,6 +108,7 @@ metrics() {
 ctl key rotate shop --overlap 1h >/dev/null 2>&1
 use_key guest --models other,small
 await 60 "a model of a list with commas" chat small hello
+misplace_key
 output_has 'metrics require' metrics || fail "a restricted key got metrics"
 use_key tenant --daily-tokens 5
 output_has '^drover_node' metrics || fail "a limited key got no metrics"

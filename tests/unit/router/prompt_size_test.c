@@ -108,8 +108,13 @@ traceback_is_reduced(void)
 	static const char jinja[] = "{\"error\":{\"message\":\"Unable to "
 	    "generate parser\\n---\\nError: Jinja Exception: No system\"}}";
 	static const char cuda[] = "{\"error\":\"out of memory\\nin alloc\"}";
+	static const char output[] = "{\"error\":\"Failed to parse input at "
+	    "pos 0: a\\nKeyError: b\"}";
 	char message[64];
 
+	outcome_summary(output, strlen(output), message, sizeof(message));
+	CU_ASSERT_STRING_EQUAL(message,
+	    "Failed to parse input at pos 0: a KeyError: b");
 	outcome_summary(jinja, strlen(jinja), message, sizeof(message));
 	CU_ASSERT_STRING_EQUAL(message, "Error: Jinja Exception: No system");
 	outcome_summary(cuda, strlen(cuda), message, sizeof(message));

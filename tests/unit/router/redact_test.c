@@ -10,12 +10,14 @@
 #define BODY	"{\"model\":\"llama3\",\"temperature\":9,\"prompt\":" \
 	"\"Ann is out of memory\\npills, Zo\\u00eb 4711\"}"
 
+static bool refused;
+
 static void
 expect(const char *body, const char *message, const char *wanted)
 {
 	const struct header header = { .name = "x-user", .value = "bob@corp" };
 	const struct redact_request request = { { body, strlen(body) },
-		&header, 1, "tenant=acme", "llama3" };
+		&header, 1, "tenant=acme", "llama3", refused };
 	char text[48];
 
 	str_clip(text, sizeof(text), message);
@@ -48,6 +50,25 @@ diagnoses_are_kept(void)
 }
 
 static void
+output_is_removed(void)
+{
+	expect(BODY, "Failed to parse input at pos 5: It is type 2",
+	    "Failed to parse input at pos 5: [...]");
+	expect("", "error parsing tool call: no, it is not",
+	    "error parsing tool call: [...]");
+	expect(BODY, "sampler hiccup: Bob has diabetes 2",
+	    "sampler hiccup: [...]");
+	expect(BODY, "cannot parse Bob has diabetes", "cannot parse [...]");
+	expect(BODY, "bad output: /home/carol", "bad output: /[...]");
+	expect(BODY, "failed: open /srv/cats: permission denied", NULL);
+	expect(BODY, "invalid option: temperature of llama3", NULL);
+	expect(BODY, "Error: Jinja Exception: roles must alternate", NULL);
+	refused = true;
+	expect(BODY, "bad request: roles must alternate", NULL);
+	refused = false;
+}
+
+static void
 keys_are_masked(void)
 {
 	char text[] = "sk-0123456789abc, or sk-0123456789";
@@ -60,6 +81,7 @@ keys_are_masked(void)
 static const struct suite_test tests[] = {
 	{ "private words are removed", private_words_are_removed },
 	{ "diagnoses are kept", diagnoses_are_kept },
+	{ "output is removed", output_is_removed },
 	{ "keys are masked", keys_are_masked },
 };
 

@@ -5,280 +5,25 @@
  */
 #include "effector/examine/examine.h"
 
-#include <ctype.h>
 #include <stdio.h>
 
 #include "effector/logs/log_request.h"
 #include "lib/error_name.h"
+#include "lib/error_words.h"
 #include "lib/secret.h"
 #include "lib/str.h"
 #include "lib/utf8.h"
 #include "lib/util.h"
-#include "lib/words.h"
 
 #define WORK_BYTES	(2 * LOG_LINE_BYTES)
-#define TOKEN_ENDS	" \t\"'`,;()[]{}<>"
-#define DIGITS		"0123456789"
-#define PART_BYTES	24
-#define NUMBER_DIGITS_MAX 5
-/* This allows for any size below a terabyte, but not for a card number. */
-#define SIZE_DIGITS_MAX	12
+#define TOKEN_ENDS	ERROR_TOKEN_ENDS
 #define QUOTED_NAME_MAX	64
-/* So many terms between two unknown words are taken to be the server's own. */
-#define CLAUSE_TERMS_MIN 3
-
-enum word_class { WORD_UNKNOWN, WORD_NUMBER, WORD_GRAMMAR, WORD_TERM };
-
-static const struct {
-	enum word_class	 class;
-	const char	*words;
-} vocabulary[] = {
-#define GRAMMAR(words)	{ WORD_GRAMMAR, words },
-#define TERMS(words)	{ WORD_TERM, words },
-#include "effector/unprivileged/examine/quote.def"
-#undef TERMS
-#undef GRAMMAR
-};
-
-static enum word_class
-look_up(const char *word, size_t length)
-{
-	for (size_t i = 0; i < ARRAY_SIZE(vocabulary); i++)
-		if (str_lists_word(vocabulary[i].words, word, length))
-			return vocabulary[i].class;
-	return WORD_UNKNOWN;
-}
-
-/* Classify a run of letters, which may be an inflected form of a term. */
-static enum word_class
-classify_letters(const char *letters, size_t length)
-{
-	static const struct {
-		const char *inflected, *plain;
-	} endings[] = { { "s", "" }, { "es", "" }, { "ed", "" }, { "ed", "e" },
-		{ "ing", "" }, { "ing", "e" }, { "ly", "" }, { "ied", "y" },
-		{ "ies", "y" }, { "rred", "r" }, { "pped", "p" },
-		{ "tted", "t" }, { "lled", "l" }, { "nning", "n" },
-		{ "pping", "p" }, { "tting", "t" }, { "rger", "rge" },
-		{ "ller", "ll" }, { "nger", "ng" }, { "ewer", "ew" } };
-	char word[PART_BYTES] = "", stem[PART_BYTES];
-	enum word_class class;
-
-	if (length >= sizeof(word))
-		return WORD_UNKNOWN;
-	if (length == 1)
-		return WORD_NUMBER;
-	for (size_t i = 0; i < length; i++)
-		word[i] = (char)tolower((unsigned char)letters[i]);
-	class = look_up(word, length);
-	for (size_t i = 0; class == WORD_UNKNOWN && i < ARRAY_SIZE(endings);
-	    i++) {
-		if (!str_has_suffix(word, endings[i].inflected))
-			continue;
-		str_fmt(stem, sizeof(stem), "%.*s%s", (int)(length -
-		    strlen(endings[i].inflected)), word, endings[i].plain);
-		if (look_up(stem, strlen(stem)) == WORD_TERM)
-			class = WORD_TERM;
-	}
-	return class;
-}
-
-/* Return the length of the first word in a name such as "CUDAOutOfMemory". */
-static size_t
-part_length(const char *name)
-{
-	const unsigned char *at = (const unsigned char *)name + 1;
-
-	while (isalpha(*at) && !(isupper(*at) && (islower(at[-1]) ||
-	    islower(at[1]))))
-		at++;
-	return (size_t)((const char *)at - name);
-}
-
-/* An identifier is known if all of its parts are. */
-static enum word_class
-classify_word(const char *word, size_t length)
-{
-	static const char *const prefixes[] = { "llama_", "ggml_", "gguf_",
-		"GGML_", "common_", "pthread_", "CUBLAS_" };
-	static const char signals[] = "SIGABRT SIGALRM SIGBUS SIGCHLD SIGCONT "
-	    "SIGFPE SIGHUP SIGILL SIGINT SIGKILL SIGPIPE SIGQUIT SIGSEGV "
-	    "SIGSTOP SIGSYS SIGTERM SIGTRAP SIGUSR1 SIGUSR2 SIGXCPU SIGXFSZ";
-	enum word_class class = WORD_NUMBER, own;
-	size_t part;
-
-	for (size_t i = 0; i < ARRAY_SIZE(prefixes); i++)
-		if (str_has_prefix(word, prefixes[i]))
-			return WORD_TERM;
-	if (str_lists_word(signals, word, length) ||
-	    classify_letters(word, length) == WORD_TERM)
-		return WORD_TERM;
-	for (size_t i = 0; i < length; i += part) {
-		if (isalpha((unsigned char)word[i])) {
-			part = part_length(word + i);
-			own = classify_letters(word + i, part);
-		} else {
-			part = MAX(strspn(word + i, DIGITS), 1);
-			own = part <= NUMBER_DIGITS_MAX &&
-			    (unsigned char)word[i] < 0x80 ? WORD_NUMBER :
-			    WORD_UNKNOWN;
-		}
-		if (own == WORD_UNKNOWN)
-			return own;
-		class = MAX(class, own);
-	}
-	/* Single letters and digits can spell any code. */
-	return class == WORD_NUMBER && length > NUMBER_DIGITS_MAX + 1 ?
-	    WORD_UNKNOWN : class;
-}
-
-/* A long number could identify someone, unless it is evidently a size. */
-static bool
-is_size(const char *text, const char *number, size_t length)
-{
-	const char *end = number, *start;
-
-	if (strspn(number, DIGITS) != length)
-		return false;
-	if (str_has_prefix(number + length, " bytes") ||
-	    str_has_prefix(number + length, " tokens"))
-		return true;
-	if (length > SIZE_DIGITS_MAX)
-		return false;
-	while (end > text && strchr(" (=:", end[-1]) != NULL)
-		end--;
-	for (start = end; start > text && isalpha((unsigned char)start[-1]);)
-		start--;
-	return str_lists_word("allocate allocating cache ctx expected got len "
-	    "length needed offset pid size", start, (size_t)(end - start));
-}
-
-/* Return the length of a place in the source, such as "core.py:12", or 0. */
-static size_t
-location_length(const char *at)
-{
-	size_t length = strcspn(at, TOKEN_ENDS ":");
-	const char *dot = memrchr(at, '.', length);
-
-	if (dot == NULL || at[length] != ':' ||
-	    !isdigit((unsigned char)at[length + 1]) ||
-	    !str_lists_word("c cc cpp cu cuh go h py", dot + 1,
-	    (size_t)(at + length - dot) - 1))
-		return 0;
-	return length + 1 + strspn(at + length + 1, DIGITS);
-}
-
-static bool
-is_program_file(const char *path)
-{
-	size_t length = strcspn(path, TOKEN_ENDS ":");
-	const char *dot = memrchr(path, '.', length);
-
-	return dot != NULL && str_lists_word("gguf safetensors so", dot + 1,
-	    (size_t)(path + length - dot) - 1);
-}
 
 /* Return the length of the class with which a Python exception starts, or 0. */
 static size_t
 exception_length(const char *text)
 {
 	return traceback_is_exception(text) ? strcspn(text, ":") : 0;
-}
-
-/* Return the length of a name that only a program would write, or 0. */
-static size_t
-technical_length(const char *text, const char *at, bool keeps_paths)
-{
-	bool starts_token = at == text || strchr(TOKEN_ENDS, at[-1]) != NULL;
-
-	if (!starts_token)
-		return 0;
-	if (at == text && exception_length(text) > 0)
-		return exception_length(text);
-	if (*at == '/' && (keeps_paths || is_program_file(at)))
-		return strcspn(at, TOKEN_ENDS);
-	if (str_has_prefix(at, "--"))
-		return strspn(at, "-abcdefghijklmnopqrstuvwxyz");
-	return location_length(at);
-}
-
-/* An apostrophe after a letter, as in "model's", starts no quotation. */
-static bool
-starts_quotation(const char *text, const char *at)
-{
-	if (*at == '\'')
-		return at == text || !isalpha((unsigned char)at[-1]);
-	return strchr("\"`{[<", *at) != NULL && !str_has_prefix(at, "<= ") &&
-	    !str_has_prefix(at, "< ") && !str_has_prefix(at, OMISSION);
-}
-
-/* The state of remove_unknown_words(). */
-struct omission {
-	struct buf	 out;
-	const char	*copied;	/* the end of the text that is done */
-	bool		 is_open;	/* the output ends with an omission */
-	bool		 is_final;	/* it ends at the last unknown word */
-	size_t		 terms;		/* since the last unknown word */
-};
-
-static void
-omit(struct omission *state, const char *word, size_t length)
-{
-	if (!state->is_open ||
-	    (!state->is_final && state->terms >= CLAUSE_TERMS_MIN)) {
-		buf_add(&state->out, state->copied,
-		    (size_t)(word - state->copied));
-		buf_text(&state->out, OMISSION);
-	}
-	state->is_open = true;
-	state->copied = word + length;
-	state->terms = 0;
-}
-
-/*
- * Replace the unknown words, and all that lies between them except for whole
- * clauses of terms.  A quotation may be a prompt that consists of such clauses,
- * so none is kept from there on.
- */
-static void
-remove_unknown_words(char text[WORK_BYTES])
-{
-	char out[WORK_BYTES];
-	struct omission state = { .copied = text,
-		.out = { .text = out, .capacity = sizeof(out) - 1 } };
-	bool keeps_paths = message_classify(text) != NULL, quoted = false;
-	enum word_class class;
-	size_t length;
-
-	for (const char *at = text; *at != '\0'; at += MAX(length, 1)) {
-		length = technical_length(text, at,
-		    keeps_paths && !state.is_final);
-		if (length == 0 && !quoted && (!state.is_open ||
-		    state.terms >= CLAUSE_TERMS_MIN))
-			length = error_name_length(text, at);
-		if (length > 0) {
-			/* Loggers put the place in brackets. */
-			quoted &= at == text || at[-1] != '[';
-			state.terms += CLAUSE_TERMS_MIN;
-			continue;
-		}
-		length = words_length(at);
-		quoted |= starts_quotation(text, at);
-		if (length == 0)
-			continue;
-		class = is_size(text, at, length) ? WORD_TERM :
-		    classify_word(at, length);
-		state.terms += class == WORD_TERM;
-		/* A number after an unknown word is probably its value. */
-		if (class == WORD_UNKNOWN || (class == WORD_NUMBER &&
-		    state.is_open && state.terms == 0)) {
-			omit(&state, at, length);
-			state.is_final |= quoted;
-		}
-	}
-	buf_text(&state.out, state.copied);
-	out[state.out.length] = '\0';
-	str_clip(text, WORK_BYTES, out);
 }
 
 /*
@@ -293,7 +38,7 @@ remove_quotations(char text[WORK_BYTES])
 
 	for (char *at = text; *at != '\0'; at += MAX(length, 1)) {
 		length = error_name_length(text, at);
-		if (length > 0 || !starts_quotation(text, at))
+		if (length > 0 || !error_words_starts_quotation(text, at))
 			continue;
 		length = strcspn(at + 1, TOKEN_ENDS) + 2;
 		if (load == NULL || load > at || at[length - 1] != *at ||
@@ -371,13 +116,16 @@ quote_make(char quote[QUOTE_BYTES], const char *text, enum quote_trust trust,
 	else
 		secret_remove_with_quotation(work, sizeof(work),
 		    &exam->secrets);
+	error_words_cut_output(work, sizeof(work));
 	remove_addresses(work);
 	if (trust == QUOTE_MESSAGE)
 		remove_quotations(work);
 	/* If some secrets are not known, any unusual word may be one. */
 	if (trust == QUOTE_UNKNOWN || exam->secrets.is_incomplete ||
 	    (trust == QUOTE_MESSAGE && concerns_request(work)))
-		remove_unknown_words(work);
+		error_words_filter(work, sizeof(work), &(struct word_filter){
+		    .start = exception_length(work),
+		    .keeps_paths = message_classify(work) != NULL });
 	for (length = strlen(work); length > 0 && work[length - 1] == ' ';)
 		work[--length] = '\0';
 	if (length < QUOTE_BYTES) {
