@@ -162,6 +162,9 @@ foreach(script ${scripts})
 	endif()
 endforeach()
 
+add_process_test(trial-alive-excess-threads-paced
+	trials/alive-excess-threads.sh paced LABELS nightly)
+
 # CI runs process-settle with a fixed seed.  Each of these draws its own.
 foreach(run RANGE 1 8)
 	add_process_test(settle-${run} cluster/settle.sh random LABELS nightly)

@@ -80,7 +80,7 @@ def record(results: report.Results, tests: list[Test],
         name for name in schedule.read_timings() if name.startswith(absent)}
     measured = {name: timing
                 for name, timing in schedule.measured(RUN_DIRECTORY).items()
-                if name in results.passed and name not in results.notes}
+                if name in results.completed() and name not in results.notes}
     schedule.record_timings(measured, known)
     print(f"Recorded the times of {len(measured)} tests in tests/timings.")
 
@@ -105,15 +105,18 @@ def main() -> int:
             SOURCE / "build" / f"{step.removeprefix('build ')}.log")
 
     report.print_section("what was not checked", results.notes)
+    report.print_section("what failed as expected", results.expected_failures)
+    report.print_section("what passed despite a known limit",
+                         results.unexpected_passes)
     report.print_section("what failed, and why", results.failed)
     total = sum(int(seconds) for _, seconds in options.phase)
     print(f"\n== total, after {total} s")
     for name, seconds in options.phase:
         print(f"{seconds:>6} s  {name}")
-    if not results.passed and not results.failed:
+    if not results.completed() and not results.failed:
         print("No test passed, so this run does not count as a success.")
-    print(report.closing_line(results))
-    return 1 if results.failed or not results.passed else 0
+    print(report.closing_lines(results))
+    return 1 if results.failed or not results.completed() else 0
 
 
 if __name__ == "__main__":

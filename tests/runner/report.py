@@ -7,6 +7,12 @@ status 77 if it checked nothing at all:
                      a strict run, which must check everything.
     NOT RUN: REASON  The check does not apply to this hardware or build, or it
                      has already passed for the same inputs.
+
+A check of a known limit prints one of these, and the test continues:
+
+    XFAIL: CHECK     It failed as expected.  If the rest of the test passes,
+                     the test counts as an expected failure.
+    XPASS: CHECK     It passed, so the limit may no longer exist.
 """
 
 import re
@@ -14,10 +20,12 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from xml.etree import ElementTree
 
-FAILURE = re.compile(r"FAIL|ERROR|WARNING: \w+Sanitizer|runtime error|error:"
-                     r"|^ +\d+\. \S+:\d+ +- ")
+FAILURE = re.compile(r"(?<!X)FAIL|MISSED|ERROR|WARNING: \w+Sanitizer"
+                     r"|runtime error|error:|^ +\d+\. \S+:\d+ +- ")
 # CUnit prints the name of a case in front of what the case prints.
 NOTE = re.compile(r"(?:^|\.\.\.)((?:SKIP|NOT RUN): .*)", re.MULTILINE)
+XFAIL = re.compile(r"^XFAIL: (.*)", re.MULTILINE)
+XPASS = re.compile(r"^XPASS: (.*)", re.MULTILINE)
 ILLEGAL_IN_XML = re.compile("[\x00-\x08\x0b\x0c\x0e-\x1f\ufffe\uffff]")
 REASONS_SHOWN = 5
 
@@ -29,6 +37,12 @@ class Results:
     # The lines to show for each test, by its name.
     failed: dict[str, list[str]] = field(default_factory=dict)
     notes: dict[str, list[str]] = field(default_factory=dict)
+    expected_failures: dict[str, list[str]] = field(default_factory=dict)
+    unexpected_passes: dict[str, list[str]] = field(default_factory=dict)
+
+    def completed(self) -> set[str]:
+        """Return the tests that passed, or failed only as expected."""
+        return {*self.passed, *self.expected_failures}
 
 
 def failure_reasons(output: str) -> list[str]:
@@ -61,7 +75,14 @@ def add_case(results: Results, case: ElementTree.Element,
             "skipped, but this run must check everything",
             *(missing or failure_reasons(output))]
     else:
-        (results.skipped if skipped else results.passed).append(name)
+        if skipped:
+            results.skipped.append(name)
+        elif checks := XFAIL.findall(output):
+            results.expected_failures[name] = checks
+        else:
+            results.passed.append(name)
+        if checks := XPASS.findall(output):
+            results.unexpected_passes[name] = checks
         if notes:
             results.notes[name] = notes
 
@@ -86,8 +107,11 @@ def print_section(title: str, entries: dict[str, list[str]]) -> None:
             print(f"\t{line}")
 
 
-def closing_line(results: Results) -> str:
+def closing_lines(results: Results) -> str:
+    """Return the counts.  Other programs read the last line."""
     line = f"{len(results.passed)} passed, {len(results.failed)} failed"
     if results.skipped:
         line += f", {len(results.skipped)} skipped"
+    if results.expected_failures:
+        line = f"Expected failures: {len(results.expected_failures)}\n{line}"
     return line

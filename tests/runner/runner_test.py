@@ -45,7 +45,7 @@ class RunTest(unittest.TestCase):
             shell_test("cached", "echo 'NOT RUN: passed before'; exit 77"),
             shell_test("good", "true")])
         lenient, strict = self.results(False), self.results(True)
-        self.assertEqual(report.closing_line(lenient),
+        self.assertEqual(report.closing_lines(lenient),
                          "2 passed, 0 failed, 3 skipped")
         self.assertEqual(set(strict.failed), {"whole", "silent", "part"})
         self.assertIn("SKIP: no tool", strict.failed["part"])
@@ -59,8 +59,28 @@ class RunTest(unittest.TestCase):
             shell_test("after-skip", "echo 'SKIP: a part'; exit 1"),
             catalog.Test("absent", "test", ["/nonexistent"], {})])
         results = self.results(False)
-        self.assertEqual(report.closing_line(results), "0 passed, 5 failed")
+        self.assertEqual(report.closing_lines(results), "0 passed, 5 failed")
         self.assertEqual(results.failed["status"], ["FAIL: why"])
+
+    def test_only_the_named_check_may_fail_as_expected(self) -> None:
+        library = catalog.SOURCE / "tests" / "process" / "lib"
+        start = f". {library}/library.sh /; . {library}/trial.sh; "
+        scripts = {
+            "limit": "known_limit a false; known_limit b ! true",
+            "fixed": "known_limit a true; known_limit b ! false",
+            "earlier": "expect b false; known_limit a false",
+            "later": "known_limit a false; expect b false",
+            "typo": "known_limit a no-such-command",
+            "skip": "known_limit a false; skip 'no tool'"}
+        self.run_tests([
+            catalog.Test(name, "test", ["bash", "-c", start + script], {})
+            for name, script in scripts.items()])
+        results = self.results(True)
+        self.assertEqual(results.expected_failures, {"limit": ["a", "b"]})
+        self.assertEqual(results.unexpected_passes, {"fixed": ["a", "b"]})
+        self.assertEqual(results.failed["later"], ["FAIL: expected b"])
+        self.assertEqual(report.closing_lines(results),
+                         "Expected failures: 1\n1 passed, 4 failed")
 
     def test_waiting_tests_share_a_core(self):
         # Each test ends only when all of them have started.

@@ -39,6 +39,8 @@
 # observe SECONDS COMMAND...	Wait until it succeeds or the time runs out.
 # expect TEXT COMMAND..., reject TEXT COMMAND...
 #	End the trial with a failure unless, or if, the command succeeds.
+# known_limit TEXT [!] COMMAND...
+#	Record an expected failure unless the check succeeds, and continue.
 
 # shellcheck disable=SC2154
 export DROVER_SOURCE=${DROVER_SOURCE:-${tests%/tests/process}}

@@ -3,6 +3,7 @@
 # agent-library.sh.  Lines that start with "==" are a trial's evidence.
 
 # shellcheck disable=SC2034,SC2154
+. "$tests/lib/known-limit.sh"
 router=http://127.0.0.1:11435
 ollama=http://127.0.0.1:11434
 intact='The notes have arrived intact'

@@ -1,6 +1,9 @@
 # shellcheck shell=bash
 # Functions with which a trial waits for its outcome and judges it.
 
+# shellcheck disable=SC2154
+. "$tests/lib/known-limit.sh"
+
 # within SECONDS COMMAND...: Retry a command until it succeeds, or return 1.
 within() {
 	local end=$((SECONDS + $1))

@@ -27,3 +27,5 @@ observe 120 notified .
 expect 'an alert with the cause' notified 'novelist|max_tokens|n.predict'
 reject 'a report of a dead server' notified 'backend.(down|stuck)'
 reject 'a restart' proposed restart
+known_limit 'the alert names the program' notified novelist
+known_limit 'no plan can restart the server' ! within 10 proposed recover

@@ -7,7 +7,8 @@
 # plan.
 #
 # Known limit: drover learns the normal speed from at most one request a second,
-# so the first requests are paced. Without a normal speed, there is no fault.
+# so a short burst gives it none, and there is no fault. With the argument
+# "paced", the first requests take long enough, and the fault is required.
 
 # shellcheck disable=SC1091,SC2154
 . "$(dirname "$0")/../lib/library.sh"
@@ -21,12 +22,14 @@ generate() {
 	post chat/1.0 /api/generate '{"model": "tiny", "prompt": "'$RANDOM'",
 	    "options": {"num_predict": 16, "num_thread": '"$1"'}}'
 }
-for _ in {1..30}; do
+check=known_limit count=20 pause=0
+[ "${2-}" != paced ] || check=expect count=30 pause=1
+for _ in $(seq $count); do
 	generate 1
-	sleep 1
+	sleep $pause
 done
 repeat chat 4 generate 4
 observe 130 notified .
-expect 'the cause' fault_says 'thread'
+$check 'a fault about the thread count' fault_says 'thread'
 reject 'an alert' notified .
 reject 'a plan' proposed .

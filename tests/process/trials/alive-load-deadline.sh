@@ -25,3 +25,4 @@ repeat notes 9 post notes/1.0 /api/generate "$body"
 observe 100 notified "$cause"
 expect 'the cause' notified "$cause"
 expect 'the setting' notified OLLAMA_LOAD_TIMEOUT
+known_limit 'no restart is proposed' ! within 20 proposed 'restart|recover'

@@ -6,8 +6,7 @@
 # Right outcome: a minor fault says that the prompt cache is not reused. There
 # is no alert and no plan.
 #
-# Known limit: drover raises no fault for a prompt whose beginning changes, so
-# this script checks only the rest.
+# Known limit: drover raises no fault for a prompt whose beginning changes.
 
 # shellcheck disable=SC2119
 . "$(dirname "$0")/../lib/library.sh"
@@ -26,6 +25,7 @@ serve llama-server -m "$real/large.gguf" -np 1
 run_drover
 repeat agent 1 send_turn
 observe 120 fault_says 'cache|prefix'
+known_limit 'a fault names the prompt cache' fault_says 'cache|prefix'
 expect 'responses' grep ' 200 ' "$work/results"
 reject 'an alert' notified .
 reject 'a plan' proposed .

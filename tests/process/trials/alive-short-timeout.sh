@@ -7,8 +7,7 @@
 # Right outcome: a minor fault names the script and says that it disconnects
 # before the response is complete. There is no alert and no plan.
 #
-# Known limit: one impatient client of a slow server raises no fault, so this
-# script checks only the rest.
+# Known limit: one impatient client of a slow server raises no fault.
 
 # shellcheck disable=SC1091,SC2154
 . "$(dirname "$0")/../lib/library.sh"
@@ -19,6 +18,7 @@ chat() {
 	    "options": {"num_predict": 3}}'
 }
 
+cause='time.?out|timed out|disconnect|g[ai]ves? up|abandon|cancel'
 serve ollama
 run_drover
 real_models large
@@ -28,7 +28,10 @@ repeat chat 10 chat
 repeat essay 3 post essay/1.0 /api/generate '{"model": "large", "prompt": "Go",
     "stream": false, "options": {"num_predict": 1500, "frequency_penalty": 1}}
     ' --max-time 6
-observe 130 notified .
+observe 100 fault_says essay
+known_limit 'a fault names the client' fault_says essay
+known_limit 'a fault names the cause' fault_says "$cause"
+observe 30 notified .
 expect 'timeouts' grep '^essay.*timed out' "$work/results"
 reject 'an alert' notified .
 reject 'a plan' proposed .

@@ -9,7 +9,7 @@
 # and the scripts get a response and an embedding, at most 25% plus 5 s later.
 # The access log names the right server for each.  No server is blamed.
 # Known limit: the router never guesses between models, so these names need
-# aliases.  The script sets them when a 404 has suggested that.
+# aliases.  The script then sets them, and repeats the checks.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/agent-library.sh"
 . "$tests/lib/shared-trial.sh"
@@ -47,6 +47,22 @@ served_by() {
 	    != null ]
 }
 
+# check_clients NAME CHECK: CHECK is expect or known_limit.
+check_clients() {
+	local client
+	run_clients "$1" "$router" "$router"
+	show_requests
+	show trace "chat-$1"
+	for client in claude chat embedding; do
+		"$2" "$client succeeds ($1)" has_succeeded "$client-$1"
+	done
+	"$2" "the log names the chat's server ($1)" served_by "chat-$1" 8080
+	"$2" "the log names the embedding's server ($1)" \
+	    served_by "embedding-$1" 8081
+	expect "the clients are not delayed ($1)" \
+	    test "$elapsed" -le $((direct * 5 / 4 + 5000))
+}
+
 has_settled() {
 	[ $((SECONDS - node_since)) -ge 17 ]
 }
@@ -66,21 +82,13 @@ for client in claude chat embedding; do
 done
 # A router that has just started treats unknown models differently.
 await 30 'the router to settle' has_settled
+check_clients unchanged known_limit
 post_json "$router/v1/embeddings" refused '{"model": "any", "input": "a"}'
 expect 'the 404 suggests an alias' grep -q alias "$work/refused.out"
 droverctl alias set claude-sonnet-4-5 qwen3-coder
 droverctl alias set gpt-3.5-turbo qwen3-coder
 droverctl alias set text-embedding-3-small vectors
 await 30 'the aliases' output_has embedding-3 curl -s "$router/v1/models"
-run_clients drover "$router" "$router"
-show_requests
-show trace chat-drover
-for client in claude chat embedding; do
-	expect "$client succeeds" has_succeeded "$client-drover"
-done
-expect 'the clients are not delayed' \
-    test "$elapsed" -le $((direct * 5 / 4 + 5000))
-expect "the log names the chat's server" served_by chat-drover 8080
-expect "the log names the embedding's server" served_by embedding-drover 8081
+check_clients aliased expect
 expect 'no server is blamed' server_not_blamed
 conclude

@@ -38,8 +38,9 @@ no_worse() {
 	    grep -q "$2" "$work/$1-drover.out"
 }
 
+# is_notified RECEIVER
 is_notified() {
-	grep -qsi 'truncat' "$work/notified"
+	grep -qsi 'truncat' "$work/$1.notified"
 }
 
 agent_server ollama 11434 OLLAMA_CONTEXT_LENGTH=4096
@@ -47,12 +48,16 @@ run_agents direct "$ollama"
 [ "$truncations" -gt 0 ] || fail 'Ollama did not truncate a prompt'
 agent_reset
 
-start webhook python3 "$mock_program" webhook "$work/webhook.port" \
-    "$work/notified"
-await 60 'the receiver' test -s "$work/webhook.port"
+for name in default minor; do
+	start "$name" python3 "$mock_program" webhook "$work/$name.port" \
+	    "$work/$name.notified"
+	await 60 'the receiver' test -s "$work/$name.port"
+done
 agent_server ollama 11434 OLLAMA_CONTEXT_LENGTH=4096
 agent_node notify: '  - name: operator' \
-    "    webhook: http://127.0.0.1:$(cat "$work/webhook.port")/" \
+    "    webhook: http://127.0.0.1:$(cat "$work/default.port")/" \
+    '  - name: minor' \
+    "    webhook: http://127.0.0.1:$(cat "$work/minor.port")/" \
     '    severity: minor' '    delay: 0s'
 run_agents drover "$router"
 stop_at=$((SECONDS + 20))
@@ -67,11 +72,11 @@ show_requests
 expect 'no short prompt is marked' \
     test "$(last_id '.truncated and .received_bytes < 6000')" = null
 if [ "$truncations" -gt 0 ]; then
-	until is_notified || [ "$SECONDS" -ge "$stop_at" ]; do
+	until is_notified default || [ "$SECONDS" -ge "$stop_at" ]; do
 		sleep 0.2
 	done
 	echo '== notifications'
-	cat "$work/notified" || true
+	cat "$work"/*.notified || true
 	long='.status == 200 and .received_bytes > 24000 and
 	    (.state // "" | test("cancel") | not)'
 	show trace "$(last_id "$long")"
@@ -80,7 +85,8 @@ if [ "$truncations" -gt 0 ]; then
 	    test "$(last_id "$long and (.truncated | not)")" = null
 	expect 'a fault names the setting' \
 	    output_has 'OLLAMA_CONTEXT_LENGTH\|num_ctx' droverctl -j faults
-	expect 'the operator is notified' is_notified
+	known_limit 'a default receiver is notified' is_notified default
+	expect 'a receiver of minor faults is notified' is_notified minor
 fi
 expect 'the server is not blamed' server_not_blamed
 conclude

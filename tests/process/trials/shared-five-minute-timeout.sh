@@ -13,4 +13,5 @@
 . "$tests/lib/shared-trial.sh"
 
 retries=1 wait_behind 370 claude qwen opencode
+known_limit 'no agent gives up a request' test "$(abandoned)" -eq 0
 conclude

@@ -45,4 +45,6 @@ show_trace "$id"
 show_trace chat-2-drover
 expect 'at most two loads' test "$loads" -le 2
 expect 'the trace names the load' output_has loading droverctl trace "$id"
+known_limit 'the trace names the reload' \
+    output_has reloaded droverctl trace "$id"
 conclude

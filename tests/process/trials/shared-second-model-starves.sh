@@ -6,7 +6,7 @@
 # Right outcome: the chat completes within 40 s, while the script still runs.
 # None of the script's requests fails, and the trace names the chat's wait.
 # Known limit: the chat waits for the script, as it does directly, because
-# drover causes no additional loads.  The script checks the rest.
+# drover causes no additional loads.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/agent-library.sh"
 . "$tests/lib/shared-trial.sh"
@@ -19,9 +19,9 @@ worker() {
 	done >>"$work/job-$1"
 }
 
-# compete NAME URL
+# compete NAME URL: Set $delay to the duration of the chat.
 compete() {
-	local pids=() chat_pid since delay
+	local pids=() chat_pid since
 	for _ in 1 2 3 4; do
 		worker "$1" "$2" &
 		pids+=($!)
@@ -51,6 +51,7 @@ compete direct "$ollama"
 agent_node
 compete drover "$router"
 show_trace chat-drover
+known_limit 'the chat does not starve' test "$delay" -le 40000
 expect 'the script has no failures' \
     test "$(grep -c failed "$work/job-drover")" -eq 0
 expect 'the trace names the wait' \

@@ -4,8 +4,8 @@
 # Source: github.com/ggml-org/llama.cpp, issue 21678;
 # github.com/mostlygeek/llama-swap, issues 19 and 588.
 # Right outcome: the second request waits, and both responses are complete.
-# Known limit: the first response is cut, as it is directly.  The script checks
-# that drover reports this.
+# Known limit: the first response is cut, as it is directly.  drover must then
+# report the interruption.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/agent-library.sh"
 . "$tests/lib/shared-trial.sh"
@@ -42,7 +42,8 @@ agent_node
 collide drover "$router"
 show_trace first-drover
 show_trace second-drover
-expect 'the interruption is reported' \
+known_limit 'the first response is complete' complete_stream first-drover
+complete_stream first-drover || expect 'the interruption is reported' \
     output_has interrupted droverctl trace first-drover
 expect 'the second response is complete' complete_stream second-drover
 conclude

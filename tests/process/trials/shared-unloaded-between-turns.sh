@@ -8,6 +8,8 @@
 # Claude Code sends the result, and finishes at most 25% plus 3 s later
 # than directly.  The trace explains the slow turn with the load or the lost
 # cache, and claims no eviction by another model.  The server is not blamed.
+# Known limit: a trace misses an unloading that drover has not yet seen.  In a
+# second run, the tool also waits for that, and the explanation is required.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/agent-library.sh"
 . "$tests/lib/shared-trial.sh"
@@ -32,8 +34,7 @@ run_slow_tool() {
 	since=$(now_ms)
 	await 30 'Ollama to unload the model' is_unloaded
 	idle=$(($(now_ms) - since))
-	# Known limit: a trace misses an unloading that drover has not yet seen.
-	[ "$1" = direct ] || await 30 'drover to notice the unloading' \
+	[ "$1" != noticed ] || await 30 'drover to notice the unloading' \
 	    output_has 'qwen3-coder.* stored ' droverctl models
 	echo 'The word is marzipan.' |
 	    timeout 20 tee "$work/claude-$1/project/notes.txt" >/dev/null
@@ -54,6 +55,22 @@ claims_no_eviction() {
 	trace=$(droverctl trace "$1") && ! finds 'evicted by' <<<"$trace"
 }
 
+# check_turn NAME CHECK: CHECK is expect or known_limit.
+check_turn() {
+	local id
+	run_slow_tool "$1" "$router"
+	show_requests
+	id=$(last_id '.path == "/v1/messages"')
+	show_trace "$id"
+	expect 'Claude Code completes' grep -q "$intact" "$work/claude-$1.out"
+	expect 'the model is unloaded in time' \
+	    test "$idle" -le $((direct_idle + 3000))
+	expect 'the next turn is not delayed' \
+	    test "$delay" -le $((direct_delay * 5 / 4 + 3000))
+	"$2" 'the trace explains the delay' explains_delay "$id"
+	expect 'the trace claims no eviction' claims_no_eviction "$id"
+}
+
 rules=$(seq -s ' ' -f 'Rule %g applies to every file in the project.' 600)
 agent_server ollama 11434 OLLAMA_KEEP_ALIVE=5s
 run_slow_tool direct "$ollama"
@@ -62,15 +79,8 @@ grep -q "$intact" "$work/claude-direct.out" || fail 'the agent failed directly'
 await 30 'Ollama to unload the model' is_unloaded
 # shellcheck disable=SC2119
 agent_node
-run_slow_tool drover "$router"
-show_requests
-id=$(last_id '.path == "/v1/messages"')
-show_trace "$id"
-expect 'Claude Code completes' grep -q "$intact" "$work/claude-drover.out"
-expect 'the model is unloaded in time' test "$idle" -le $((direct_idle + 3000))
-expect 'the next turn is not delayed' \
-    test "$delay" -le $((direct_delay * 5 / 4 + 3000))
-expect 'the trace explains the delay' explains_delay "$id"
-expect 'the trace claims no eviction' claims_no_eviction "$id"
+check_turn drover known_limit
+await 30 'Ollama to unload the model' is_unloaded
+check_turn noticed expect
 expect 'the server is not blamed' server_not_blamed
 conclude
