@@ -54,10 +54,10 @@ foreach(name bare-root bare-package bare-tarball)
 	set(inputs ${build_inputs} ${${name}_inputs} tests/${name}.sh)
 	list(TRANSFORM inputs PREPEND -c)
 	add_bare_test(${name} ${name} root tests/once ${inputs} ${name})
-	add_bare_test(${name}-nightly ${name} nightly)
+	add_bare_test(${name}-nightly ${name} "nightly;heavy")
 endforeach()
 foreach(name bare-cluster bare-arm64 bare-image)
-	add_bare_test(${name} ${name} nightly)
+	add_bare_test(${name} ${name} "nightly;heavy")
 endforeach()
 
 # Other releases of Debian.  Debian 11 has libraries that are too old.
@@ -65,6 +65,6 @@ foreach(release bullseye trixie testing)
 	add_test(NAME bare-root-${release}
 		COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/bare-root.sh)
 	set_tests_properties(bare-root-${release} PROPERTIES
-		TIMEOUT 7200 LABELS "nightly;cpu" SKIP_RETURN_CODE 77
+		TIMEOUT 7200 LABELS "nightly;heavy;cpu" SKIP_RETURN_CODE 77
 		ENVIRONMENT DROVER_BARE_RELEASE=${release})
 endforeach()

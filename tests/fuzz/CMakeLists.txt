@@ -2,7 +2,7 @@
 # and adds a test that reads the seeds in NAME/ and then fuzzes for
 # DROVER_FUZZ_SECONDS, or for two fifths of that with BRIEF.  If DROVER_FUZZ is
 # off, replay.c runs only the seeds, which works with any compiler.
-set(DROVER_FUZZ_SECONDS 10 CACHE STRING "how long each fuzzer runs in a test")
+set(DROVER_FUZZ_SECONDS 5 CACHE STRING "how long each fuzzer runs in a test")
 add_custom_target(fuzzers)
 
 function(drover_fuzzer name)
@@ -23,12 +23,15 @@ function(drover_fuzzer name)
 			math(EXPR seconds "(2 * ${seconds} + 4) / 5")
 		endif()
 		# libFuzzer's own status for a crash, 77, would mean a skip.
-		set(options -seed=1 -max_total_time=${seconds} -error_exitcode=1
+		set(options -max_total_time=${seconds} -error_exitcode=1
 			-timeout=5 -rss_limit_mb=1024 -print_final_stats=1)
+		# tests/run derives this variable from the commit.
+		set(seed [[${DROVER_TEST_SEED:-1}]])
 		string(JOIN " " check fuzz-${name} ${options})
 		add_test(NAME fuzz-${name}
 			COMMAND ${CMAKE_SOURCE_DIR}/tests/once
-			-f ${program} -f ${seeds} ${check}
+			-i "echo ${seed}" -f ${program} -f ${seeds} ${check}
+			sh -c "exec \"$@\" -seed=${seed}" sh
 			${program} ${options}
 			-artifact_prefix=${CMAKE_BINARY_DIR}/fuzz/
 			${corpus} ${seeds})

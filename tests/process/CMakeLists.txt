@@ -37,6 +37,12 @@ set(label_nightly agents-real systemd-diagnosis systemd-intercept-clients
 	tuning-affinity tuning-confined tuning-gain-real tuning-ollama
 	tuning-undone systemd-mixed-seeds systemd-mixed-soak)
 
+# Nightly tests that need a large download, a further build or hours.  They are
+# never in the sample that CI runs.
+set(label_heavy downgraded-voter hang-nightly healing-soak mishap-soak
+	reproducible-build router-litellm router-provider-schemas
+	systemd-intercept-clients systemd-upstream)
+
 # Tests whose router keeps its default port.  If another test held that port,
 # they would see the fault listen.failed.
 set(own_network api-accounts api-curl api-keys backend-droverd console-drain
@@ -66,6 +72,7 @@ foreach(name agents-real demo-trained systemd-offer-real trained-real
     trained-resume-real tuning-gain-real vllm-real vllm-speech-real)
 	set(timeout_${name} 5400)
 	list(APPEND label_cpu ${name})
+	list(APPEND label_heavy ${name})
 endforeach()
 
 # add_process_test(NAME SCRIPT [ARGUMENT...] [LABELS ...]).  A test that runs
@@ -75,7 +82,7 @@ function(add_process_test name script)
 	cmake_parse_arguments(TEST "" "" LABELS ${ARGN})
 	cmake_path(GET script STEM stem)
 	cmake_path(GET script PARENT_PATH area)
-	foreach(label cpu asan tsan long root nightly)
+	foreach(label cpu asan tsan long root nightly heavy)
 		if(stem IN_LIST label_${label})
 			list(APPEND TEST_LABELS ${label})
 		endif()
@@ -107,9 +114,12 @@ function(add_upgrade_tests name script)
 		    DROVER_LAST_RELEASE)
 			add_process_test(${name} ${script} ${release}
 				LABELS long)
-		else()
+		elseif(release STREQUAL DROVER_LAST_RELEASE)
 			add_process_test(${name}-${release} ${script} ${release}
 				LABELS nightly)
+		else()
+			add_process_test(${name}-${release} ${script} ${release}
+				LABELS nightly heavy)
 		endif()
 	endforeach()
 endfunction()
@@ -141,6 +151,16 @@ function(add_runbook_tests name script)
 	endforeach()
 endfunction()
 
+# A trial is heavy if it downloads the coding agents.
+function(add_trial name script)
+	set(labels nightly)
+	file(STRINGS ${script} agents REGEX "^\\. .*/agent-library")
+	if(agents)
+		list(APPEND labels heavy)
+	endif()
+	add_process_test(trial-${name} ${script} LABELS ${labels})
+endfunction()
+
 foreach(script ${scripts})
 	cmake_path(GET script STEM name)
 	if(name MATCHES "^released")
@@ -150,11 +170,11 @@ foreach(script ${scripts})
 			LABELS root)
 		# This is the last release that cannot find a server's owner.
 		add_process_test(${name}-9b523067 ${script} 9b523067 unlisted
-			LABELS nightly)
+			LABELS nightly heavy)
 	elseif(name STREQUAL runbook)
 		add_runbook_tests(${name} ${script})
 	elseif(script MATCHES "^trials/")
-		add_process_test(trial-${name} ${script} LABELS nightly)
+		add_trial(${name} ${script})
 	elseif(name STREQUAL hang-nightly)
 		add_hang_tests(${name} ${script})
 	elseif(NOT (DROVER_SANITIZE AND name STREQUAL libdrover-install))

@@ -8,6 +8,7 @@ import time
 import catalog
 import changed
 import report
+import sample
 import schedule
 import selection
 from catalog import SOURCE, Test
@@ -26,18 +27,20 @@ def parse_arguments() -> argparse.Namespace:
                         metavar=("NAME", "SECONDS"))
     parser.add_argument("--label", action="append", default=[])
     parser.add_argument("--since", metavar="COMMIT")
+    parser.add_argument("--seed", required=True)
     parser.add_argument("--list", action="store_true")
     parser.add_argument("--record", action="store_true")
     parser.add_argument("names", nargs="*")
     return parser.parse_args()
 
 
-def load_tests(presets: list[str]) -> list[Test]:
+def load_tests(presets: list[str], seed: str) -> list[Test]:
     timings = schedule.read_timings()
     tests = [test for preset in presets for test in catalog.load(preset)]
     for test in tests:
         if schedule.is_long(timings.get(test.name)):
             test.labels.add("long")
+    sample.apply_seed(tests, timings, seed)
     return tests
 
 
@@ -68,7 +71,7 @@ def run(tests: list[Test], options: argparse.Namespace) -> report.Results:
     schedule.run(tests, RUN_DIRECTORY)
     options.phase.append(("tests", round(time.monotonic() - start)))
     return report.read(RUN_DIRECTORY / "results.xml",
-                       strict=options.mode in ("all", "nightly"))
+                       strict=options.mode in ("all", "nightly", "sample"))
 
 
 def record(results: report.Results, tests: list[Test],
@@ -87,7 +90,7 @@ def record(results: report.Results, tests: list[Test],
 
 def main() -> int:
     options = parse_arguments()
-    tests = load_tests(options.preset)
+    tests = load_tests(options.preset, options.seed)
     try:
         selected = select(tests, options) if tests else []
     except (selection.UsageError, changed.GitError) as error:
@@ -113,6 +116,8 @@ def main() -> int:
     print(f"\n== total, after {total} s")
     for name, seconds in options.phase:
         print(f"{seconds:>6} s  {name}")
+    if any(test.labels & {"nightly", "fuzz"} for test in selected):
+        print(f"To repeat this run's choices, use --seed {options.seed}.")
     if not results.completed() and not results.failed:
         print("No test passed, so this run does not count as a success.")
     print(report.closing_lines(results))

@@ -22,10 +22,11 @@ EXCLUDED = {
     "long": {"nightly", "bench", "root"},
     "all": {"nightly"},
     "nightly": set(),
+    "sample": set(),
 }
 
 # The label that a mode requires.
-REQUIRED = {"quick": "unit", "nightly": "nightly"}
+REQUIRED = {"quick": "unit", "nightly": "nightly", "sample": "sample"}
 
 
 @dataclass
@@ -74,4 +75,6 @@ def in_mode(test: Test, mode: str, wanted: frozenset = frozenset()) -> bool:
     """Return whether a mode runs the test.  It excludes no wanted label."""
     if mode in REQUIRED and REQUIRED[mode] not in test.labels:
         return False
+    if mode == "all" and "sample" in test.labels:
+        return True
     return not test.labels & (EXCLUDED[mode] - wanted)

@@ -12,6 +12,7 @@ from unittest import mock
 import catalog
 import changed
 import report
+import sample
 import schedule
 import selection
 from schedule import SHARES, Timing
@@ -137,6 +138,57 @@ class SelectionTest(unittest.TestCase):
             self.select("default", ["jwtt"])
         with self.assertRaisesRegex(selection.UsageError, "of --quick"):
             self.select("quick", labels=["cluster"])
+
+
+class SampleTest(unittest.TestCase):
+    def setUp(self) -> None:
+        self.timings = {f"night{i}": Timing(60, i) for i in range(1, 60)}
+        self.tests = [shell_test(name, "", "nightly") for name in self.timings]
+
+    def draw(self, seed: int) -> set[str]:
+        return {test.name for test in
+                sample.draw(self.tests, self.timings, str(seed))}
+
+    def test_the_seed_alone_decides(self) -> None:
+        first = self.draw(1)
+        self.tests.reverse()
+        self.assertEqual(self.draw(1), first)
+        self.assertNotEqual(self.draw(2), first)
+
+    def test_the_sample_fills_its_budget(self) -> None:
+        for seed in range(20):
+            cpu = sum(self.timings[name].cpu for name in self.draw(seed))
+            self.assertLessEqual(cpu, sample.BUDGET_S)
+            self.assertGreater(cpu, sample.BUDGET_S * 0.8)
+
+    def test_exactly_the_eligible_tests_are_drawn(self) -> None:
+        eligible = set(self.timings)
+        self.tests += [
+            shell_test("daily", ""),
+            shell_test("download", "", "nightly", "heavy"),
+            shell_test("serial", "", "nightly", RUN_SERIAL=True),
+            *(shell_test(name, "", "nightly")
+              for name in ("slow", "costly", "unmeasured"))]
+        self.timings.update(
+            dict.fromkeys(("daily", "download", "serial"), Timing(1, 1)),
+            slow=Timing(600, 1), costly=Timing(100, 200))
+        self.assertEqual(set().union(*map(self.draw, range(100))), eligible)
+
+    def test_ci_runs_the_sample_and_shorter_modes_do_not(self) -> None:
+        sample.apply_seed(self.tests, self.timings, "1")
+        for mode, names in (("all", self.draw(1)), ("sample", self.draw(1)),
+                            ("long", set()), ("default", set())):
+            self.assertEqual({test.name for test in self.tests
+                              if catalog.in_mode(test, mode)}, names)
+
+    def test_a_fuzzer_gets_a_repeatable_seed(self) -> None:
+        def environment(seed: str) -> list[str]:
+            test = shell_test("fuzz-jwt", "", "fuzz")
+            sample.apply_seed([test], {}, seed)
+            return test.properties["ENVIRONMENT"]
+
+        self.assertEqual(environment("1"), environment("1"))
+        self.assertNotEqual(environment("1"), environment("2"))
 
 
 class ChangedTest(unittest.TestCase):

@@ -35,7 +35,7 @@ overlap_max=4
 # pause_max is the largest number of requests between two events.
 seed=1 pause_max=2 nodes='n1 n2 n3'
 if [ "${2:-}" = random ]; then
-	seed=$((SRANDOM % 1000000)) pause_max=12
+	seed=$((${DROVER_TEST_SEED:-$SRANDOM} % 1000000)) pause_max=12
 	events+=("${nightly_events[@]}")
 	cluster_events+=("${nightly_cluster_events[@]}")
 fi

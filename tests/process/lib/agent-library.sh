@@ -47,7 +47,8 @@
 #
 # An AGENT is claude, codex, opencode, qwen or aider.  Each has its own home,
 # $work/AGENT, and works in the Git repository $work/AGENT/project.  It inherits
-# no environment, and its telemetry and updates are off.
+# no environment, and its telemetry and updates are off.  A script that runs no
+# agent sources this file with without_agents=yes, which saves their download.
 #
 # agent AGENT PROMPT [OPTION...]
 #	Configure the agent from its recipe in drover-clients(7), let it work on
@@ -82,7 +83,8 @@
 export DROVER_SOURCE=${DROVER_SOURCE:-${tests%/tests/process}}
 . "$tests/lib/real.sh"
 real_install
-agents=$("$DROVER_SOURCE/tests/real/install" agents) || skip "$agents"
+[ -n "${without_agents:-}" ] ||
+    agents=$("$DROVER_SOURCE/tests/real/install" agents) || skip "$agents"
 if [ "${DROVER_AGENTS_UNSHARED:-}" != $$ ]; then
 	unshare -rn true 2>/dev/null || skip "cannot create namespaces"
 	rmdir "$work"

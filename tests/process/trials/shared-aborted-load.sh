@@ -10,7 +10,7 @@
 # of the chat, if it was slow, and of the last abandoned attempt say that the
 # model was loading.  The server is not blamed.
 . "$(dirname "$0")/../lib/library.sh"
-. "$tests/lib/agent-library.sh"
+without_agents=yes . "$tests/lib/agent-library.sh"
 . "$tests/lib/shared-trial.sh"
 
 cat >"$work/loader.py" <<'END'

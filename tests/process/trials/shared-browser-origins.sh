@@ -9,7 +9,7 @@
 # it does directly, including one that gets an error.  The extension is served,
 # or its refusal names the setting that allows it.  The server is not blamed.
 . "$(dirname "$0")/../lib/library.sh"
-. "$tests/lib/agent-library.sh"
+without_agents=yes . "$tests/lib/agent-library.sh"
 . "$tests/lib/shared-trial.sh"
 
 extension=chrome-extension://abcdefghijklmnopabcdefghijklmnop

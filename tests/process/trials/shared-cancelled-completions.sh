@@ -7,7 +7,7 @@
 # Right outcome: the chat is not interrupted.  After it, the last completion
 # takes at most 2 s longer than directly.  The server is not blamed.
 . "$(dirname "$0")/../lib/library.sh"
-. "$tests/lib/agent-library.sh"
+without_agents=yes . "$tests/lib/agent-library.sh"
 . "$tests/lib/shared-trial.sh"
 
 # completion URL ID SECONDS

@@ -6,7 +6,7 @@
 # the others.  The server is not blamed, and the waiting chats complete once the
 # script has been stopped.
 . "$(dirname "$0")/../lib/library.sh"
-. "$tests/lib/agent-library.sh"
+without_agents=yes . "$tests/lib/agent-library.sh"
 . "$tests/lib/shared-trial.sh"
 
 names_response() {

@@ -7,7 +7,7 @@
 # Right outcome: every embedding succeeds, and the chat takes at most 2 s longer
 # than directly.  The server is not blamed.
 . "$(dirname "$0")/../lib/library.sh"
-. "$tests/lib/agent-library.sh"
+without_agents=yes . "$tests/lib/agent-library.sh"
 . "$tests/lib/shared-trial.sh"
 
 # burst URL FILE: Print the count of each status.  FILE is created when all

@@ -11,7 +11,7 @@
 # Known limit: the router repeats a load error for some seconds without asking
 # the server, so only a later attempt succeeds.
 . "$(dirname "$0")/../lib/library.sh"
-. "$tests/lib/agent-library.sh"
+without_agents=yes . "$tests/lib/agent-library.sh"
 . "$tests/lib/shared-trial.sh"
 
 message='requires more system memory'

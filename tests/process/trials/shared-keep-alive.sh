@@ -9,7 +9,7 @@
 # it does directly.  "ollama ps" shows that state through drover within 2 s.  No
 # request is logged as failed, and the server is not blamed.
 . "$(dirname "$0")/../lib/library.sh"
-. "$tests/lib/agent-library.sh"
+without_agents=yes . "$tests/lib/agent-library.sh"
 . "$tests/lib/shared-trial.sh"
 
 # run_ollama URL ARGUMENT...

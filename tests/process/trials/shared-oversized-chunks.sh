@@ -10,7 +10,7 @@
 # The trace gives that reason, and no fault says that the server or the model is
 # broken.
 . "$(dirname "$0")/../lib/library.sh"
-. "$tests/lib/agent-library.sh"
+without_agents=yes . "$tests/lib/agent-library.sh"
 . "$tests/lib/shared-trial.sh"
 
 # embed URL PROGRAM ID LINES: Print the kind of the response.

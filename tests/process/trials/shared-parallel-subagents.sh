@@ -8,7 +8,7 @@
 # often than directly.  Either it does so at most half as often, or the trace
 # or doctor names the prompt cache.
 . "$(dirname "$0")/../lib/library.sh"
-. "$tests/lib/agent-library.sh"
+without_agents=yes . "$tests/lib/agent-library.sh"
 . "$tests/lib/shared-trial.sh"
 
 # subagents NAME URL: Print the numbers of switches and failures, and the time.

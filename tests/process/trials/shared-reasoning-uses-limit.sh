@@ -9,7 +9,7 @@
 # reasoning and its finish reason.  The access log shows no failure or retry,
 # and has the server's token count.  The server is not blamed.
 . "$(dirname "$0")/../lib/library.sh"
-. "$tests/lib/agent-library.sh"
+without_agents=yes . "$tests/lib/agent-library.sh"
 . "$tests/lib/shared-trial.sh"
 
 # The test model reasons only if it is offered a shell tool.

@@ -10,7 +10,7 @@
 # a load for more than a second, its trace says so.  It blames no other model
 # than the embedding model, and the server is not blamed.
 . "$(dirname "$0")/../lib/library.sh"
-. "$tests/lib/agent-library.sh"
+without_agents=yes . "$tests/lib/agent-library.sh"
 . "$tests/lib/shared-trial.sh"
 
 count_loads() {

@@ -8,7 +8,7 @@
 # Known limit: the chat waits for the script, as it does directly, because
 # drover causes no additional loads.
 . "$(dirname "$0")/../lib/library.sh"
-. "$tests/lib/agent-library.sh"
+without_agents=yes . "$tests/lib/agent-library.sh"
 . "$tests/lib/shared-trial.sh"
 
 worker() {

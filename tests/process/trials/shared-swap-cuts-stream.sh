@@ -7,7 +7,7 @@
 # Known limit: the first response is cut, as it is directly.  drover must then
 # report the interruption.
 . "$(dirname "$0")/../lib/library.sh"
-. "$tests/lib/agent-library.sh"
+without_agents=yes . "$tests/lib/agent-library.sh"
 . "$tests/lib/shared-trial.sh"
 
 body() {

@@ -10,7 +10,7 @@
 # within 0.5 s.  Its trace explains the delay with the wait or the lost cache.
 # The server is not blamed.
 . "$(dirname "$0")/../lib/library.sh"
-. "$tests/lib/agent-library.sh"
+without_agents=yes . "$tests/lib/agent-library.sh"
 . "$tests/lib/shared-trial.sh"
 
 # post_chat URL ID STREAM LIMIT TEXT...: The texts alternate between the user
