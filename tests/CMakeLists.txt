@@ -49,7 +49,9 @@ set(build_inputs cmake CMakePresets.json tools/build tools/install-packages
 set(bare-root_inputs quickstart tests/run)
 set(bare-package_inputs packaging tools/package tests/bare-service.sh
 	man/CMakeLists.txt shm/CMakeLists.txt tests/process/helpers/held-server)
-set(bare-tarball_inputs packaging tools/package tests/bare-platform-library.sh)
+set(bare-tarball_inputs packaging tools/package tests/bare-platform-library.sh
+	CMakeLists.txt console daemon examples include lib man shm store text
+	CHANGELOG.md README.md SECURITY.md docs/benchmarks.md)
 foreach(name bare-root bare-package bare-tarball)
 	set(inputs ${build_inputs} ${${name}_inputs} tests/${name}.sh)
 	list(TRANSFORM inputs PREPEND -c)

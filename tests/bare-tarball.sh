@@ -18,6 +18,24 @@ prepare()
 	say "$(du -h "$tarball" | sed 's|\t.*/| |') was built after $SECONDS s"
 }
 
+# Whatever the tree builds or provides for a service must be in the tarball.
+check_contents()
+{
+	local file shipped
+
+	shipped=$(find "$root$unpacked" -type f -not -path '*/bash-completion/*' \
+	    -printf '%f\n')
+	for file in "build/tarball-$(dpkg --print-architecture)"/bin/* \
+	    packaging/*.{service,socket}{,.in} man/*.[1-8]{,.in} \
+	    packaging/{remove-drop-ins,upgrade-service} examples/hooks/*; do
+		# Skip a pattern without matches.
+		[ -e "$file" ] || continue
+		file=${file##*/}
+		grep -qxF "${file%.in}" <<<"$shipped" ||
+		    fail "the tarball lacks ${file%.in}"
+	done
+}
+
 check_licences()
 {
 	local library licences=$root$unpacked/share/doc/drover/licences
@@ -134,6 +152,7 @@ check_certificates()
 inside()
 {
 	start_backend
+	check_contents
 	check_licences
 	check_without_installing
 	check_installation

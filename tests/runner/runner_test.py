@@ -3,6 +3,7 @@
 import contextlib
 import io
 import os
+import re
 import tempfile
 import unittest
 from fnmatch import fnmatch
@@ -223,6 +224,13 @@ class ChangedTest(unittest.TestCase):
                 self.assertTrue(
                     any(changed.matches(test, pattern) for test in self.tests),
                     f"tests/modules: no test matches {pattern}")
+
+    def test_any_change_to_the_product_rebuilds_the_tarball(self) -> None:
+        tarball, = (test for test in self.tests if test.name == "bare-tarball")
+        folders = re.findall(r"subdirectory\((\w+)",
+                             (catalog.SOURCE / "CMakeLists.txt").read_text())
+        for path in {*folders, "CMakeLists.txt", "include"} - {"tests"}:
+            self.assertIn(f"-c{path}", tarball.command)
 
     def test_every_product_module_has_a_row(self):
         rows = changed.read_rows()[:-1]
