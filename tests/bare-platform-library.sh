@@ -7,7 +7,7 @@ build=${DROVER_BUILD:-$source_tree/build/test}
 mock_program=$source_tree/tests/mock/serve
 request='{"model": "llama3", "prompt": "Hi", "stream": false,
     "options": {"num_predict": 3}}'
-[ $# -gt 0 ] || "$source_tree/tools/install-packages" root
+[ $# -gt 0 ] || "$source_tree/tools/install-packages" -f "$name" root
 
 # Make the root a Debian 11, whose glibc 2.31 is the oldest that is supported.
 # The arguments are options for mmdebstrap.

@@ -17,7 +17,8 @@ set(label_tsan router-batch router-cache router-chaos router-http2
 set(label_long api-idle core-hung demo quickstart router-abandoned
 	chaos-backend chaos-node
 	router-host-lost router-progress router-memory settle)
-set(label_root avahi systemd-offer systemd-owners systemd-reload systemd-repair
+set(label_root avahi systemd-test-packages
+	systemd-offer systemd-owners systemd-reload systemd-repair
 	discovery systemd-intercept systemd-intercept-access
 	systemd-intercept-failover systemd-mixed systemd-remembered)
 set(label_nightly agents-real systemd-diagnosis systemd-intercept-clients

@@ -29,6 +29,8 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--since", metavar="COMMIT")
     parser.add_argument("--seed", required=True)
     parser.add_argument("--list", action="store_true")
+    parser.add_argument("--tags", action="store_true",
+                        help="print the selected names and their labels")
     parser.add_argument("--record", action="store_true")
     parser.add_argument("names", nargs="*")
     return parser.parse_args()
@@ -96,6 +98,10 @@ def main() -> int:
     except (selection.UsageError, changed.GitError) as error:
         print(f"tests/run: {error}", file=sys.stderr)
         return EX_USAGE
+    if options.tags:
+        print(*sorted({tag for test in selected
+                       for tag in test.names() | test.labels}))
+        return 0
     if options.list and not options.broken:
         for test in selected:
             print(test.name)

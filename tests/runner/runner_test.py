@@ -225,6 +225,16 @@ class ChangedTest(unittest.TestCase):
                     any(changed.matches(test, pattern) for test in self.tests),
                     f"tests/modules: no test matches {pattern}")
 
+    def test_every_test_package_names_its_tests(self) -> None:
+        table = (catalog.SOURCE / "tools" / "packages").read_text()
+        for row in re.findall(r"^test\t.*", table, re.MULTILINE):
+            self.assertIn("for:", row)
+            # The fuzzers are in another build.
+            for pattern in set(re.findall(r"for:(\S+)", row)) - {"fuzz"}:
+                self.assertTrue(
+                    any(changed.matches(test, pattern) for test in self.tests),
+                    f"tools/packages: no test matches {pattern}")
+
     def test_any_change_to_the_product_rebuilds_the_tarball(self) -> None:
         tarball, = (test for test in self.tests if test.name == "bare-tarball")
         folders = re.findall(r"subdirectory\((\w+)",

@@ -3,6 +3,12 @@ lock_wait_s=300
 backports_source=/etc/apt/sources.list.d/drover-backports
 lists_remedy='make "apt-get update" work'
 
+# Debian's packages enable and start their services with four helper programs.
+# Their scripts find our substitutes first.  Unlike a policy-rc.d, this affects
+# no other installation, and leaves nothing behind after an interruption.
+substitutes=$PWD/tools/managers/no-services
+script_path=$substitutes:/usr/sbin:/usr/bin:/sbin:/bin
+
 release_name()
 {
 	(. /etc/os-release && echo "${VERSION_CODENAME:-}")
@@ -29,9 +35,10 @@ run_apt()
 	while :; do
 		mark=$(wc -c <"$log")
 		as_root env DEBIAN_FRONTEND=noninteractive LC_ALL=C.UTF-8 \
-		    RUNLEVEL=1 NEEDRESTART_SUSPEND=1 \
+		    NEEDRESTART_SUSPEND=1 \
 		    apt-get -q -y -o DPkg::Lock::Timeout=$lock_wait_s \
-		    -o Dpkg::Options::=--force-confold "$@" \
+		    -o Dpkg::Options::=--force-confold \
+		    -o "DPkg::Path=$script_path" "$@" \
 		    >>"$log" 2>&1 </dev/null && return 0
 		tail -c +"$((mark + 1))" "$log" |
 		    grep -q 'Could not get lock' || return 1
@@ -48,26 +55,12 @@ refresh_lists()
 	    say "Some lists cannot be updated (see $log); using the others"
 }
 
-# Servers that are installed only for comparison must not start, either now or
-# at the next boot.  Without systemd, RUNLEVEL above prevents the former.
-silence_services()
-{
-	local unit
-
-	[ -d /run/systemd/system ] || return 0
-	dpkg -L "$@" 2>/dev/null |
-	    sed -nE 's#^.*/systemd/system/([^/@]*\.(service|socket))$#\1#p' |
-	    while read -r unit; do
-		say "Disabling $unit, which was just installed"
-		as_root systemctl -q disable --now "$unit" </dev/null \
-		    >>"$log" 2>&1 || say "Cannot stop $unit"
-	done
-}
-
 install_packages()
 {
-	run_apt install --no-install-recommends --no-remove "$@" || return
-	silence_services "$@"
+	[[ $substitutes != *:* ]] && as_root test -x "$substitutes/invoke-rc.d" ||
+	    fail "cannot keep new services from starting: root cannot use" \
+	    "$substitutes in PATH; move this tree, or install $* yourself"
+	run_apt install --no-install-recommends --no-remove "$@"
 }
 
 # backports_entry FILE: print the file's first entry for the release, converted

@@ -11,7 +11,7 @@ cat >"$work/tree/tools/packages" <<'END'
 build	libone-dev	pc:one dnf:one-devel pacman:one
 build	libtwo-dev	pc:two >=1.9 <=1.10 dnf:two-devel pacman:two
 build	cache	or:cache extra
-test	viewer
+test	viewer	for:console for:bench-*
 test	rare
 END
 for program in cat cut dirname env grep id mkdir sed sort tail touch wc; do
@@ -71,7 +71,7 @@ expect() {
 	local status=0 installed
 
 	PATH=$work/$manager:$work/common "$work/tree/tools/install-packages" \
-	    "$2" >"$state/output" 2>&1 </dev/null || status=$?
+	    ${chosen+-f "$chosen"} "$2" >"$state/output" 2>&1 </dev/null || status=$?
 	installed=$(find "$state/installed" -type f -printf '%f\n' | sort | xargs)
 	[[ $status = "$1" && $installed = "${*:3}" ]] ||
 	    fail "$manager: exit $status with \"$installed\" installed," \
@@ -97,6 +97,15 @@ for manager in dnf pacman; do
 	begin bash=5 viewer=1
 	expect 0 test viewer
 	grep -q 'lacks rare' "$state/output" || fail "rare is not reported"
+	# Only the chosen tests get their packages.
+	for tags in '' 'unit process-console'; do
+		begin bash=5 viewer=1 rare=1
+		chosen=$tags expect 0 test rare
+	done
+	for tags in 'unit console' bench-router; do
+		begin bash=5 viewer=1 rare=1
+		chosen=$tags expect 0 test rare viewer
+	done
 done
 
 manager=none
