@@ -42,7 +42,8 @@ set(label_nightly agents-real systemd-diagnosis systemd-intercept-clients
 # never in the sample that CI runs.
 set(label_heavy downgraded-voter hang-nightly healing-soak mishap-soak
 	reproducible-build router-litellm router-provider-schemas
-	systemd-intercept-clients systemd-upstream)
+	systemd-intercept-clients systemd-mixed-seeds systemd-mixed-soak
+	systemd-upstream)
 
 # Tests whose router keeps its default port.  If another test held that port,
 # they would see the fault listen.failed.
@@ -199,3 +200,6 @@ set_tests_properties(process-exhaustion PROPERTIES RUN_SERIAL TRUE)
 set_tests_properties(process-history-ledger PROPERTIES RUN_SERIAL TRUE)
 # Its two servers need a core each.
 set_tests_properties(process-tuning-gain-real PROPERTIES RUN_SERIAL TRUE)
+# They compare speeds on one particular processor, and overload it.
+set_tests_properties(process-trial-alive-excess-threads
+	process-trial-alive-excess-threads-paced PROPERTIES RUN_SERIAL TRUE)
