@@ -49,6 +49,7 @@ run_agents direct "$ollama"
 agent_reset
 
 for name in default minor; do
+	touch "$work/$name.notified"
 	start "$name" python3 "$mock_program" webhook "$work/$name.port" \
 	    "$work/$name.notified"
 	await 60 'the receiver' test -s "$work/$name.port"
