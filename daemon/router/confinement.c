@@ -1,7 +1,9 @@
 #include "router/confinement.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <libgen.h>
 #include <limits.h>
 #include <stdio.h>
@@ -10,6 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <openssl/conf.h>
 #include <openssl/x509.h>
 
 #include "lib/hash.h"
@@ -30,7 +33,9 @@ static const char *const system_paths[] = {
 	"/run/systemd/resolve", "/run/systemd/machines", "/run/resolvconf",
 	"/run/NetworkManager", "/run/netconfig", "/run/connman",
 	"/var/cache/nscd", "/var/db/nscd", "/var/lib/sss/mc",
-	"/var/lib/libvirt/dnsmasq", "/var/lib/ca-certificates"
+	"/var/lib/libvirt/dnsmasq", "/var/lib/ca-certificates",
+	/* The rule for /etc does not cover the target of a link. */
+	"/etc/gai.conf", "/etc/host.conf", "/etc/localtime"
 };
 
 /* These files are often links, which a network manager may redirect. */
@@ -40,7 +45,7 @@ static const char *const resolver_files[] = {
 
 /* The environment variables that give those libraries further paths. */
 static const char *const path_variables[] = {
-	"SSL_CERT_FILE", "SSL_CERT_DIR", "OPENSSL_CONF", "OPENSSL_MODULES",
+	"OPENSSL_CONF_INCLUDE", "OPENSSL_ENGINES", "OPENSSL_MODULES",
 	"LD_LIBRARY_PATH", "HOSTALIASES", "TZDIR"
 };
 
@@ -228,9 +233,45 @@ permit_path(void *landlock, const char *path, enum path_kind kind)
 		    LANDLOCK_MANAGE : LANDLOCK_BROWSE);
 }
 
-/* Permit reading the paths in a list that is separated by colons. */
 static void
-permit_list(struct landlock *landlock, const char *list)
+permit_tree(struct landlock *landlock, const char *path)
+{
+	landlock_permit(landlock, path, LANDLOCK_BROWSE);
+}
+
+/* Permit reading one file, but never a directory. */
+static void
+permit_single(struct landlock *landlock, const char *path)
+{
+	struct stat status;
+
+	if (stat(path, &status) == 0 && S_ISREG(status.st_mode))
+		landlock_permit(landlock, path, LANDLOCK_READ);
+}
+
+/* OpenSSL finds a CA through a link named HASH.N, which may lead anywhere. */
+static void
+permit_authorities(struct landlock *landlock, const char *path)
+{
+	DIR *directory = opendir(path);
+	const struct dirent *entry;
+	char link[PATH_MAX];
+
+	permit_tree(landlock, path);
+	if (directory == NULL)
+		return;
+	while ((entry = readdir(directory)) != NULL)
+		if (fnmatch("????????.[0-9]", entry->d_name, 0) == 0 &&
+		    str_build(link, sizeof(link), "%s/%s", path,
+		    entry->d_name) == 0)
+			permit_single(landlock, link);
+	closedir(directory);
+}
+
+/* Permit each path in a list that is separated by colons, and may be NULL. */
+static void
+permit_list(struct landlock *landlock, const char *list,
+    void (*permit)(struct landlock *, const char *))
 {
 	char path[PATH_MAX];
 	size_t length;
@@ -240,8 +281,32 @@ permit_list(struct landlock *landlock, const char *list)
 		length = strcspn(list, ":");
 		if (str_build(path, sizeof(path), "%.*s", (int)length,
 		    list) == 0)
-			landlock_permit(landlock, path, LANDLOCK_BROWSE);
+			permit(landlock, path);
 	}
+}
+
+static void
+permit_library_paths(struct landlock *landlock)
+{
+	char *openssl_file = CONF_get1_default_config_file();
+	const char *zone = getenv("TZ");
+	size_t i;
+
+	for (i = 0; i < ARRAY_SIZE(system_paths); i++)
+		permit_tree(landlock, system_paths[i]);
+	for (i = 0; i < ARRAY_SIZE(path_variables); i++)
+		permit_list(landlock, getenv(path_variables[i]), permit_tree);
+	if (zone != NULL && zone[0] == ':')
+		zone++;
+	if (zone != NULL && zone[0] == '/')
+		permit_single(landlock, zone);
+	/* OpenSSL skips an included file that it cannot open. */
+	if (openssl_file != NULL)
+		permit_file(landlock, openssl_file);
+	OPENSSL_free(openssl_file);
+	permit_file(landlock, X509_get_default_cert_file());
+	permit_list(landlock, X509_get_default_cert_dir(), permit_authorities);
+	permit_list(landlock, getenv("SSL_CERT_DIR"), permit_authorities);
 }
 
 static void
@@ -249,14 +314,13 @@ permit_fixed_paths(struct landlock *landlock,
     const struct child_options *options)
 {
 	char segment[PATH_MAX];
-	size_t i;
 
-	for (i = 0; i < ARRAY_SIZE(system_paths); i++)
-		landlock_permit(landlock, system_paths[i], LANDLOCK_BROWSE);
-	for (i = 0; i < ARRAY_SIZE(path_variables); i++)
-		permit_list(landlock, getenv(path_variables[i]));
-	permit_file(landlock, X509_get_default_cert_file());
-	permit_list(landlock, X509_get_default_cert_dir());
+	permit_library_paths(landlock);
+	/*
+	 * The budget for request bodies depends on the memory limit.  That may
+	 * be set on any ancestor, and the router may be moved to another group.
+	 */
+	landlock_permit(landlock, "/sys/fs/cgroup", LANDLOCK_READ);
 	if (options->configuration != NULL)
 		permit_file(landlock, options->configuration);
 	landlock_permit(landlock, options->runtime_directory, LANDLOCK_BROWSE);

@@ -18,6 +18,7 @@
 #include <linux/seccomp.h>
 #include <openssl/x509.h>
 
+#include "collect/process_limits.h"
 #include "lib/util.h"
 #include "router/confinement.h"
 #include "router/transfer/opener.h"
@@ -210,6 +211,50 @@ static void
 key_does_not_open_other_home(void)
 {
 	(void)run_child(try_other_home);
+}
+
+static void
+try_memory_limit(void)
+{
+	if (unshare(CLONE_NEWNS) != 0 ||
+	    mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) != 0 ||
+	    mount("other", "/sys/fs/cgroup", NULL, MS_BIND, NULL) != 0)
+		_exit(77);
+	REQUIRE(system("mkdir other/memory && echo 4096 | "
+	    "tee other/memory.max >other/memory/memory.limit_in_bytes") == 0);
+	(void)enter("keys/key", "strict");
+	REQUIRE(process_limits_memory("", getpid()).limit_bytes == 4096);
+	REQUIRE(!can_open("/sys/fs/cgroup/memory.max", O_WRONLY));
+	REQUIRE(!can_open("/sys/fs/cgroup", O_RDONLY | O_DIRECTORY));
+}
+
+static void
+memory_limit_is_visible(void)
+{
+	(void)run_child(try_memory_limit);
+}
+
+static void
+try_library_files(void)
+{
+	char zone[PATH_MAX];
+
+	snprintf(zone, sizeof(zone), ":%s/other/model", directory);
+	REQUIRE(system("mkdir trusted && ln -s ../home/key trusted/0123abcd.0 "
+	    "&& ln -s ../home trusted/0123abcd.1") == 0);
+	REQUIRE(setenv("SSL_CERT_DIR", "missing:trusted", 1) == 0 &&
+	    setenv("TZ", zone, 1) == 0);
+	(void)enter("keys/key", "strict");
+	REQUIRE(can_open("trusted/0123abcd.0", O_RDONLY));
+	REQUIRE(can_open("other/model", O_RDONLY));
+	REQUIRE(!can_open("home/marker", O_RDONLY));
+	REQUIRE(!can_open("other/key", O_RDONLY));
+}
+
+static void
+library_files_are_open(void)
+{
+	(void)run_child(try_library_files);
 }
 
 static void
@@ -431,6 +476,10 @@ static const struct suite_test tests[] = {
 	    key_does_not_open_home },
 	{ "a key does not open the home directory of another user",
 	    key_does_not_open_other_home },
+	{ "the control group's memory limit can be read",
+	    memory_limit_is_visible },
+	{ "a linked CA certificate and the file in TZ can be read",
+	    library_files_are_open },
 	{ "a linked access log can be created", linked_log_is_created },
 	{ "an access log in a home directory does not open that directory",
 	    log_does_not_open_home },
