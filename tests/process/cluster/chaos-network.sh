@@ -56,6 +56,9 @@ await_end n1 state.unwritable
 
 echo "the runtime directory of n2 is removed"
 await_end n1 "$outage_classes"
+# The old router cannot enter the new directory, and is replaced.
+# shellcheck disable=SC2034 # for library.sh
+calls_expected="access to $work/n2/run"
 mv "$work/n2/run" "$work/n2/removed"
 rm -r "$work/n2/removed"
 check_invariant n1 model2

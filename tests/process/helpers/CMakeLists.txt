@@ -40,3 +40,12 @@ set_target_properties(hung-file PROPERTIES
 add_library(step-clock MODULE step-clock.c)
 set_target_properties(step-clock PROPERTIES C_VISIBILITY_PRESET default
 	LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests/programs)
+
+# The router of a test build prints the accesses that Landlock denies.
+if(CMAKE_SYSTEM_PROCESSOR MATCHES "^(x86_64|aarch64)$" AND NOT DROVER_SANITIZE)
+	target_sources(drover-router PRIVATE denial-watch.c)
+	foreach(name landlock_enforce confinement_permits
+	    confinement_permits_reload confinement_poll)
+		target_link_options(drover-router PRIVATE LINKER:--wrap=${name})
+	endforeach()
+endif()

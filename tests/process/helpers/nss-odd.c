@@ -4,7 +4,6 @@
  * and prints both results.
  */
 #include <errno.h>
-#include <fcntl.h>
 #include <netdb.h>
 #include <nss.h>
 #include <stdio.h>
@@ -21,7 +20,8 @@ _nss_odd_gethostbyname4_r(const char *name, struct gaih_addrtuple **found,
     char *buffer, size_t size, int *error, int *host_error, int32_t *ttl)
 {
 	const char *path = getenv("ODD_FILE");
-	int call, fd;
+	FILE *file;
+	int call;
 
 	(void)name;
 	(void)found;
@@ -34,11 +34,11 @@ _nss_odd_gethostbyname4_r(const char *name, struct gaih_addrtuple **found,
 	    strcmp(program_invocation_short_name, "drover-router") != 0)
 		return NSS_STATUS_NOTFOUND;
 	call = getpgid(0) == -1 ? errno : 0;
-	fd = open(path, O_RDONLY | O_CLOEXEC);
+	file = fopen(path, "re");
 	dprintf(STDERR_FILENO, "odd: call %s, file %s\n",
 	    call == ENOSYS ? "refused" : "permitted",
-	    fd == -1 && errno == EACCES ? "refused" : "permitted");
-	if (fd != -1)
-		close(fd);
+	    file == NULL && errno == EACCES ? "refused" : "permitted");
+	if (file != NULL)
+		fclose(file);
 	return NSS_STATUS_NOTFOUND;
 }

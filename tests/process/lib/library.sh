@@ -44,16 +44,18 @@ sanitizer_reported() {
 	printf 'FAIL: a sanitizer found an error\n%s\n' "$reports" >&2
 }
 
-# The router survives a system call that its allow list lacks, so a test could
-# still pass.  A test that provokes such a call sets calls_expected.
+# The router survives a system call or a file access that its confinement
+# denies, so a test could still pass.  A test that provokes one sets
+# calls_expected to an extended regular expression for the message.
 collect_unexpected_calls() {
-	grep -ash 'refused unexpected system call' "$@" \
+	grep -ashE 'refused unexpected (system call|access)' "$@" \
 	    >>"$work/unexpected-calls" || true
 }
 unexpected_call_logged() {
 	collect_unexpected_calls "$work"/*.log
-	[ -z "${calls_expected:-}" ] && [ -s "$work/unexpected-calls" ] &&
-	    sed 's/^/FAIL: /' "$work/unexpected-calls" >&2
+	[ -s "$work/unexpected-calls" ] &&
+	    sort -u "$work/unexpected-calls" | sed 's/^/FAIL: /' |
+	    grep -avE "${calls_expected:-^$}" >&2
 }
 
 # print_log FILE: print a log with its name before each line.  Ollama's progress

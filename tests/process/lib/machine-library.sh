@@ -136,7 +136,7 @@ cleanup_test() {
 	for machine in "${!init_of[@]}"; do
 		journalctl -D "$work/$machine/root/var/log/journal" -n 80 \
 		    -u droverd >"$work/$machine.log" 2>&1
-		collect_unexpected_calls <(journalctl -u droverd -p warning \
+		collect_unexpected_calls <(journalctl -u droverd \
 		    -D "$work/$machine/root/var/log/journal")
 		[ -z "${init_of[$machine]}" ] ||
 		    kill -KILL "${init_of[$machine]}" 2>/dev/null

@@ -75,7 +75,16 @@ certify first
 ln -s first "$work/live"
 configure host1.test
 echo marker >"$work/marker"
+# The libraries' own files may be links that lead out of /etc.
+mkdir "$work/system" "$work/openssl"
+for name in gai.conf host.conf localtime; do
+	touch "$work/system/$name"
+	ln -sf "$work/system/$name" /etc
+done
+echo ".include $work/openssl/policy.cnf" >"$work/openssl/openssl.cnf"
+touch "$work/openssl/policy.cnf"
 start droverd env LD_LIBRARY_PATH="$DROVER_BUILD/tests/programs" \
+    OPENSSL_CONF="$work/openssl/openssl.cnf" \
     ODD_FILE="$work/marker" "$bin/droverd" -r "$work/run" -s "$work/state" \
     -f "$conf"
 droverd=$last
@@ -91,6 +100,8 @@ mv "$work"/second/* "$work/first"
 await 30 'the renewed certificate' has_certificate second
 [ "$(routers)" -eq 1 ] || fail 'a renewal replaced the router'
 
+# A link may change just after the router has checked it.
+calls_expected="access to $work/live/"
 start_load steady -i 1000 -c 2 -k 10 -g 10 -s "$router_port"
 await_load b001
 # A bad renewal leaves the router in place, until the key is corrected.
@@ -121,7 +132,7 @@ await_load b001
 stop_load steady
 expect steady '.answered == .asked and .asked > 0'
 
-! unexpected_call_logged || fail 'the allow list is incomplete'
+! unexpected_call_logged || fail 'the confinement is too strict'
 
 # The next router loads an NSS module that exceeds its rights.
 sed -i 's/files/odd &/' /etc/nsswitch.conf
@@ -138,9 +149,13 @@ await 30 'a backend that the new name server knows' is_served_by_host2
 grep -q 'odd: call refused, file refused' "$work/droverd.log" &&
     ! grep -q 'odd: .*permitted' "$work/droverd.log" ||
     fail 'the NSS module was not confined'
-unexpected_call_logged 2>/dev/null || fail 'the call was not logged'
+for denial in 'system call' "access to $work/marker"; do
+	output_has "$denial" unexpected_call_logged ||
+	    fail "the $denial would not fail a test"
+done
+# The old router may resolve a name before it is replaced.
 # shellcheck disable=SC2034 # for library.sh
-calls_expected=yes
+calls_expected+="|system call|access to ($work/marker|/etc/resolv.conf)\$"
 output_has '^warning: confinement: .*calls that are not allowed' doctor ||
     fail "doctor says: $(doctor)"
 
