@@ -196,18 +196,25 @@ is_filtered(const struct notices_now *now, const struct row_fault *fault)
 	    state_is_silenced(now->state, fault, now->now_ms);
 }
 
+static bool
+concerns_hardware(const struct row_fault *fault)
+{
+	return fault->class == FAULT_NODE_MEM ||
+	    fault->class == FAULT_NODE_OVERHEAT || str_has_prefix(
+	    fault_kind_find((unsigned int)fault->class)->name, "gpu.");
+}
+
 /*
- * Return true if the fault is left to the report of its cause.  A GPU's fault
- * can be minor or silenced while a server needs attention, so it hides an
- * effect only from the receivers that it reaches.
+ * Return true if the fault is left to the report of its cause.  A fault of the
+ * hardware can be less severe or silenced while a server needs attention, so it
+ * hides an effect only from the receivers that it reaches.
  */
 static bool
 defers_to_cause(const struct notices_now *now, const struct row_fault *fault)
 {
 	const struct row_fault *root = correlate_cause(now->state, fault);
 
-	if (root != NULL && str_has_prefix(fault_kind_find(
-	    (unsigned int)root->class)->name, "gpu."))
+	if (root != NULL && concerns_hardware(root))
 		return !is_filtered(now, root);
 	return correlate_is_symptom(now->state, fault, now->now_ms);
 }

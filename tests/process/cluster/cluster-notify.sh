@@ -13,9 +13,12 @@ await 60 "the receiver to start" test -e "$work/port"
 touch "$work/seen"
 ln -s seen "$work/seen.log"
 hook=http://127.0.0.1:$(cat "$work/port")
+# Other tests can cause node.mem, which would be reported instead of the crash.
+classes='    class: "*[!m]"'
 notify=("notify:" "  - name: night" "    webhook: $hook/night" "    delay: 1s"
+    "$classes"
     "  - name: chat" "    webhook: $hook/chat" "    form: slack"
-    "    delay: 1s" "    severity: critical"
+    "    delay: 1s" "    severity: critical" "$classes"
     "  - name: program"
     "    command: sh -c 'cat >>$work/program; echo >>$work/program'"
     "    delay: 1s" "fault_tolerance:" "  self_healing:" "    enabled: false")
@@ -56,8 +59,10 @@ await 10 "the chat notification" \
     came chat '.text | startswith("critical: backend.")'
 await 10 "the command notification" grep -q '"what":"open"' "$work/program"
 # The audit entry is written after delivery, and needs a quorum.
+crash=$(ask n1 faults | jq -r '.faults[] | select(.class == "backend.crash").id')
 await 20 "the notification is in the audit log" has n1 audit 'any(.audit[];
-    .verb == "notice.sent" and .new == "night: open")'
+    .verb == "notice.sent" and .new == "night: open" and
+    .object == "fault/'"$crash"'")'
 
 # Stop two of the three voters.
 for node in n2 n3; do

@@ -655,7 +655,30 @@ a_late_report_has_the_time_of_the_leaders_return(void)
 	CU_ASSERT_EQUAL(outlet.sent.end_ms, 5000);
 }
 
+static void
+crash_under_memory_pressure(int threshold, const char *reported)
+{
+	begin();
+	entry.severity = threshold;
+	open_major(FAULT_NODE_MEM, 1);
+	open_fault(FAULT_BACKEND_CRASH, 1, DROVER_SEVERITY_CRITICAL);
+	run(60);
+	CU_ASSERT_STRING_EQUAL(json_get_text(last, "class"), reported);
+	end_all();
+	run(60);
+	end("open over");
+}
+
+static void
+unreported_memory_pressure_hides_no_crash(void)
+{
+	crash_under_memory_pressure(CONFIG_NOTIFY_MAJOR, "node.mem");
+	crash_under_memory_pressure(CONFIG_NOTIFY_CRITICAL, "backend.crash");
+}
+
 static const struct suite_test tests[] = {
+	{ "unreported memory pressure hides no crash",
+	    unreported_memory_pressure_hides_no_crash },
 	{ "a late report has the time of the leader's return",
 	    a_late_report_has_the_time_of_the_leaders_return },
 	{ "an undelivered member does not repeat the end",
