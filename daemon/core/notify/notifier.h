@@ -135,6 +135,13 @@ struct notifier {
 	void			*tested_context;
 	uint64_t		 test_until_ms;
 	uint64_t		 proposals;
+
+	/* The last term in which this node has led, as of its first poll. */
+	struct {
+		uint64_t	 number;
+		uint64_t	 last_index;	/* of the log */
+		uint64_t	 start_ms;	/* loop time */
+	}			 term;
 };
 
 static inline int64_t

@@ -26,6 +26,8 @@
 /* Limits on the wait for the faults that a new leader finds. */
 #define SETTLE_MS	15000
 #define EXPECT_MS	60000
+/* A log that makes no progress delays a new leader's reports by this long. */
+#define CATCH_UP_MS	10000
 /* With more faults than this, they are examined only at this interval. */
 #define MANY_FAULTS	128
 #define MANY_FAULTS_MS	500
@@ -513,6 +515,27 @@ refresh_receivers(struct notifier *notify, const struct config *config)
 		receivers_sync(notify);
 }
 
+/*
+ * Return true once the leader has applied the entries of its predecessors.  It
+ * reads a fault's deliveries only once in a term.  If it missed one, it would
+ * repeat the notification, or never report the end of the fault.
+ */
+static bool
+has_caught_up(struct notifier *notify)
+{
+	uint64_t now_ms = uv_now(notify->options.loop);
+	struct consensus_status status;
+
+	consensus_status(notify->options.shared->consensus, &status);
+	if (status.term != notify->term.number) {
+		notify->term.number = status.term;
+		notify->term.last_index = status.last_index;
+		notify->term.start_ms = now_ms;
+	}
+	return status.applied_index >= notify->term.last_index ||
+	    now_ms - notify->term.start_ms >= CATCH_UP_MS;
+}
+
 /* Returns true if a test is still being sent. */
 static bool
 poll_receivers(struct notifier *notify)
@@ -525,7 +548,7 @@ poll_receivers(struct notifier *notify)
 
 	/* Send only if it can be logged, or a new leader would repeat it. */
 	if (state != NULL && (!shared_leads(notify->options.shared) ||
-	    state_meta(state)->feature_level <
+	    !has_caught_up(notify) || state_meta(state)->feature_level <
 	    kind_find(ENTRY_NOTICE_SENT)->since))
 		state = NULL;
 	/* If memory is short, each fault is reported alone. */

@@ -92,7 +92,8 @@ target_link_options(test-core-healer_withdraw PRIVATE
 drover_unit_test(core-notify SOURCES notify_test.c door.c
 	LIBS drover-core-parts rules-generate)
 target_link_options(test-core-notify PRIVATE
-	-Wl,--wrap=outlets_handle_order,--wrap=state_audit_read)
+	-Wl,--wrap=outlets_handle_order,--wrap=state_audit_read
+	-Wl,--wrap=consensus_status)
 drover_unit_test(core-step_route SOURCES step_route_test.c door.c
 	LIBS drover-core-parts rules-generate)
 target_link_options(test-core-step_route PRIVATE

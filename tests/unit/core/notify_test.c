@@ -16,10 +16,16 @@
 
 static json_int_t last_order;
 static unsigned int orders;
+static struct consensus_status log_status;
+static bool is_recorded;	/* the audit log has the fault's report */
+static char place[SCRATCH_BYTES];
+static struct config *config;
+static uv_loop_t loop;
 
 void	__wrap_outlets_handle_order(struct notifier *notify, const char *leader,
 	    const json_t *order);
-int	__wrap_state_audit_read(void);
+__typeof__(state_audit_read) __wrap_state_audit_read;
+__typeof__(consensus_status) __wrap_consensus_status;
 
 /* Leave the order in progress until finish_delivery() is called. */
 void
@@ -32,11 +38,26 @@ __wrap_outlets_handle_order(struct notifier *notify, const char *leader,
 	orders++;
 }
 
-/* The audit log is empty. */
 int
-__wrap_state_audit_read(void)
+__wrap_state_audit_read(struct state *state,
+    const struct state_audit_query *query,
+    int (*visit)(void *context, const struct row_audit *row), void *context)
 {
-	return 0;
+	static const struct row_audit row = { .at_ms = 1500,
+		.notice_kind = DELIVERY_OPEN, .notice_receiver = "phone",
+		.notice_severity = -1 };
+
+	(void)state;
+	(void)query;
+	return is_recorded ? visit(context, &row) : 0;
+}
+
+void
+__wrap_consensus_status(struct consensus *consensus,
+    struct consensus_status *status)
+{
+	(void)consensus;
+	*status = log_status;
 }
 
 /* Replace shared_marks.c, which cannot be linked together with door.c. */
@@ -56,7 +77,7 @@ finish_delivery(struct notifier *notify)
 	    "type", "result", "order", last_order, "problem", ""));
 }
 
-static void
+static struct row_fault *
 put_fault(void)
 {
 	struct row_fault *fault = malloc(sizeof(*fault));
@@ -68,6 +89,7 @@ put_fault(void)
 		.severity = DROVER_SEVERITY_MAJOR, .first_ms = 1000,
 		.since_ms = 1000, .open_ms = 1000 };
 	CU_ASSERT_EQUAL(state_put(door.state, ROW_TABLE_FAULT, fault), 0);
+	return fault;
 }
 
 static void
@@ -83,18 +105,20 @@ put_failed_plan(void)
 	CU_ASSERT_EQUAL(state_put(door.state, ROW_TABLE_PLAN, plan), 0);
 }
 
-static void
-failure_during_delivery_is_reported(void)
+/* Start a leader that has yet to apply that many entries. */
+static struct notifier *
+start_leader(uint64_t unapplied)
 {
 	static const char text[] = "notify:\n"
 	    "  - {name: phone, command: /bin/true, delay: 0s}\n";
 	static struct peers peers;
 	struct config_errors errors = { 0 };
-	char place[SCRATCH_BYTES];
 	struct notifier *notify;
-	struct config *config;
-	uv_loop_t loop;
 
+	orders = 0;
+	is_recorded = false;
+	log_status = (struct consensus_status){ .term = 2, .applied_index = 40,
+		.last_index = 40 + unapplied };
 	CU_ASSERT_EQUAL_FATAL(config_load_text(&config, "test", text,
 	    sizeof(text) - 1, &errors), 0);
 	CU_ASSERT_EQUAL_FATAL(uv_loop_init(&loop), 0);
@@ -104,6 +128,24 @@ failure_during_delivery_is_reported(void)
 	    .shared = &door.members[0], .node = "n1", .leader = "n1",
 	    .state_directory = place, .peers = &peers });
 	CU_ASSERT_PTR_NOT_NULL_FATAL(notify);
+	return notify;
+}
+
+static void
+stop_leader(struct notifier *notify)
+{
+	notify_free(notify);
+	door_close();
+	scratch_remove(place);
+	CU_ASSERT_EQUAL(uv_loop_close(&loop), 0);
+	config_free(config);
+}
+
+static void
+failure_during_delivery_is_reported(void)
+{
+	struct notifier *notify = start_leader(0);
+
 	put_fault();
 	notify_poll(notify, config, NULL);
 	CU_ASSERT_EQUAL(orders, 1);
@@ -116,16 +158,58 @@ failure_during_delivery_is_reported(void)
 	finish_delivery(notify);
 	notify_poll(notify, config, NULL);
 	CU_ASSERT_EQUAL(orders, 2);
-	notify_free(notify);
-	door_close();
-	scratch_remove(place);
-	CU_ASSERT_EQUAL(uv_loop_close(&loop), 0);
-	config_free(config);
+	stop_leader(notify);
+}
+
+/* Return the number of notifications after a report is applied late. */
+static unsigned int
+inherit_report(bool has_ended)
+{
+	struct notifier *notify = start_leader(1);
+	struct row_fault *fault = put_fault();
+
+	door.now_ms += 5000;
+	if (has_ended) {
+		fault->state = FAULT_STATE_RESOLVED;
+		fault->end_ms = 2000;
+	}
+	notify_poll(notify, config, NULL);
+	is_recorded = true;
+	log_status.applied_index++;
+	log_status.last_index++;
+	notify_poll(notify, config, NULL);
+	stop_leader(notify);
+	return orders;
+}
+
+static void
+new_leader_awaits_inherited_records(void)
+{
+	CU_ASSERT_EQUAL(inherit_report(false), 0);
+	CU_ASSERT_EQUAL(inherit_report(true), 1);
+}
+
+static void
+stalled_log_only_delays_reports(void)
+{
+	struct notifier *notify = start_leader(1);
+
+	put_fault();
+	notify_poll(notify, config, NULL);
+	CU_ASSERT_EQUAL(orders, 0);
+	loop.time += 10000;
+	notify_poll(notify, config, NULL);
+	CU_ASSERT_EQUAL(orders, 1);
+	stop_leader(notify);
 }
 
 static const struct suite_test tests[] = {
 	{ "a failure during a delivery is reported",
 	    failure_during_delivery_is_reported },
+	{ "a new leader awaits the records that it has inherited",
+	    new_leader_awaits_inherited_records },
+	{ "a stalled log only delays reports",
+	    stalled_log_only_delays_reports },
 };
 
 SUITE_MAIN("core-notify", tests)
