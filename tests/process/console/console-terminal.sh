@@ -44,16 +44,23 @@ shows_events() {
 	output_has '\[6 Events\]' screen
 }
 await 30 "the Events screen" shows_events
+# The shell would receive a repeated key that the console has not yet read.
+keys 2
+see '\[2 Faults\]'
 
 # SIGSTOP gives the console no chance to clean up, but it still recovers.
 kill -STOP "$pid"
 see 'Stopped'
 kill -CONT "$pid"
 # In the background, it stops again when it sets the terminal's modes.  If that
-# coincided with "fg", the shell would not continue it.
-await 30 "the console to stop again" output_has '^T' ps -o state= -p "$pid"
+# coincided with "fg", the shell would not continue it.  The shell learns of the
+# stop only when the last thread has stopped.
+has_stopped() {
+	[ "$(ps -L -o state= -p "$pid" | sort -u)" = T ]
+}
+await 30 "the console to stop again" has_stopped
 keys fg Enter
-see '\[6 Events\]'
+see '\[2 Faults\]'
 keys 1
 see '\[1 Nodes\]'
 
