@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -215,9 +216,20 @@ define_key_variants(void)
 			define_key(variants[i].sequence, variants[i].key);
 }
 
+static void
+do_nothing(int number)
+{
+	(void)number;
+}
+
 static int
 start_curses(struct term *term, const char *type)
 {
+	/*
+	 * Unless SIGTSTP has a handler, curses ignores it during each update,
+	 * which discards a Ctrl-Z that the caller has not yet read.
+	 */
+	signal(SIGTSTP, do_nothing);
 	term->screen = new_screen(term, type);
 	if (term->screen == NULL)
 		return -ENOTTY;

@@ -25,6 +25,7 @@ struct term_key {
  * Take over the terminal on fd, which is a tty or, in tests, a socket. If
  * "type" is NULL, $TERM is used. An unknown type is replaced by a common one.
  * Returns 0 or a negative errno; -ENOTTY means that curses knows none of them.
+ * The caller must block SIGTSTP and read it, or Ctrl-Z has no effect.
  */
 int	term_open(struct term **term, int fd, const char *type);
 /* Restore the terminal and free the driver. */

@@ -141,6 +141,24 @@ the_terminal_shows_the_grid(void)
 }
 
 static void
+drawing_keeps_a_pending_suspension(void)
+{
+	struct wire wire = {0};
+	sigset_t signals;
+
+	sigemptyset(&signals);
+	sigaddset(&signals, SIGTSTP);
+	sigprocmask(SIG_BLOCK, &signals, NULL);
+	wire_open(&wire, 80, 24, "xterm-256color");
+	raise(SIGTSTP);
+	show(&wire);
+	CU_ASSERT_EQUAL(sigtimedwait(&signals, NULL, &(struct timespec){0}),
+	    SIGTSTP);
+	wire_close(&wire);
+	sigprocmask(SIG_UNBLOCK, &signals, NULL);
+}
+
+static void
 a_second_draw_sends_no_bytes(void)
 {
 	struct wire wire = {0};
@@ -517,6 +535,8 @@ static const struct suite_test tests[] = {
 	    blocked_terminal_drops_frames_and_recovers},
 	{"a large frame is completed without a redraw",
 	    large_frame_is_completed_without_redraw},
+	{"drawing keeps a pending suspension",
+	    drawing_keeps_a_pending_suspension},
 	{"a closed terminal is an error", closed_terminal_error},
 	{"the mono theme sends no colour", the_mono_theme_sends_no_colour},
 	{"the selected row has one background",
