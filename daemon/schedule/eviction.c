@@ -9,7 +9,7 @@
 #define ATTACH_MS	500
 #define ATTACH_EACH_MS	100
 #define ATTACH_MAX_MS	5000
-/* A deferred load that is not checked for this long has gone elsewhere. */
+/* A deferred load that is not checked for this long was cancelled. */
 #define DEFERRED_MS	1000
 
 /*
@@ -23,6 +23,20 @@
 	    (route)->backend->first_loaded;				\
 	    ((rival) = next_rival(route, &cold, &loaded)) != NULL;)
 
+/*
+ * Ollama lists a shared runner under only one name.  Its models may still need
+ * different options, so they count as rivals unless that would waste slots.
+ */
+static bool
+shares_runner(const struct sched_route *one, const struct sched_route *other)
+{
+	uint32_t weights = one->replica.identity.weights;
+
+	return one == other || (weights != 0 &&
+	    weights == other->replica.identity.weights &&
+	    MAX(one->slots.known, other->slots.known) > 1);
+}
+
 static struct sched_route *
 next_rival(const struct sched_route *route, struct sched_route **cold,
     struct sched_route **loaded)
@@ -34,11 +48,11 @@ next_rival(const struct sched_route *route, struct sched_route **cold,
 			*cold = next->memory.next_cold;
 		else if ((next = *loaded) != NULL)
 			*loaded = next->memory.next_loaded;
-	} while (next == route);
+	} while (next != NULL && shares_runner(next, route));
 	return next;
 }
 
-/* Before version 0.11.5, no request could pass one that needed a load. */
+/* Before Ollama 0.11.5, no request could pass one that needed a load. */
 static bool
 applies_to(const struct sched_route *route)
 {
@@ -51,6 +65,68 @@ count_requests(const struct sched_route *route)
 {
 	return route->in_flight + route->others +
 	    route->memory.eviction.kept_loads;
+}
+
+static bool
+is_all_loaded_in(const struct backend *backend, uint64_t group)
+{
+	for (const struct sched_route *route = backend->first_loaded;
+	    route != NULL; route = route->memory.next_loaded)
+		if (route->memory.eviction.group != group)
+			return false;
+	return group != 0;
+}
+
+void
+eviction_review(const struct backend *backend)
+{
+	struct sched_route *route = backend->first_loaded;
+	uint64_t group = 0;
+
+	if (route == NULL ||
+	    is_all_loaded_in(backend, route->memory.eviction.group))
+		return;
+	for (; route != NULL; route = route->memory.next_loaded)
+		group += route->model->id;
+	for (route = backend->first_loaded; route != NULL;
+	    route = route->memory.next_loaded)
+		route->memory.eviction.group = group;
+}
+
+void
+eviction_unloaded(struct sched_route *route, int64_t now_ms)
+{
+	/* Unless another model was being loaded, this one has only expired. */
+	if (route->backend->first_cold != NULL ||
+	    now_ms < route->backend->swaps_ms)
+		route->memory.eviction.group = 0;
+}
+
+/* Return whether all loaded and requested models have fitted together. */
+static bool
+is_known_to_fit(const struct sched_route *route)
+{
+	uint64_t group = route->memory.eviction.group;
+
+	EACH_RIVAL(rival, route)
+		if (rival->memory.eviction.group != group)
+			return false;
+	return is_all_loaded_in(route->backend, group);
+}
+
+/* Ollama goes on waiting for an eviction after the load's client has left. */
+static bool
+follows_abandoned_load(const struct sched_route *route)
+{
+	uint64_t model = route->memory.eviction.batch.abandoned;
+
+	if (model == 0 || !route->loaded)
+		return model != 0;
+	for (const struct sched_route *other = route->backend->first_loaded;
+	    other != NULL; other = other->memory.next_loaded)
+		if (other->model->id == model)
+			return false;
+	return true;
 }
 
 /* Other requests must wait with a renewal, or the route would never be idle. */
@@ -164,7 +240,7 @@ eviction_holds(struct sched_route *route, const struct ticket *ticket,
 	if ((!renews && batch->renewed_ms == 0 && batch->closed_ms == 0) ||
 	    count_requests(route) == 0 || !applies_to(route))
 		return false;
-	if (renews && batch->is_doomed)
+	if (renews && (batch->may_be_evicted || follows_abandoned_load(route)))
 		return true;
 	if ((renews || batch->renewed_ms != 0) && route->others == 0 &&
 	    needs_other_runner(route, ticket, now_ms)) {
@@ -193,12 +269,12 @@ bool
 eviction_releases(const struct sched_route *route, const struct ticket *ticket,
     int64_t now_ms)
 {
-	return is_in_closed_batch(route, ticket) && backlog_is_possible(route) &&
-	    count_requests(route) < LIMIT_MAX &&
+	return is_in_closed_batch(route, ticket) &&
+	    backlog_is_possible(route) && count_requests(route) < LIMIT_MAX &&
 	    has_deferred_rival(route, now_ms) && rule_is_on(RULE_WHOLE_BATCH);
 }
 
-/* Return whether a renewal may yet reach the route's runner while it is busy. */
+/* Return whether a renewal may yet reach the route's busy runner. */
 static bool
 is_unsettled(const struct sched_route *route, int64_t now_ms)
 {
@@ -249,7 +325,8 @@ eviction_defers(struct sched_route *route, const struct ticket *ticket,
 	struct eviction *state = &route->memory.eviction;
 	bool waits = false;
 
-	if (count_requests(route) > 0 || !applies_to(route))
+	if (count_requests(route) > 0 || !applies_to(route) ||
+	    is_known_to_fit(route))
 		return false;
 	EACH_RIVAL(rival, route)
 		if (count_requests(rival) > 0)
@@ -278,6 +355,9 @@ begin_batch(struct sched_route *route, const struct ticket *ticket,
 
 	state->batch = (struct eviction_batch){ .runner = ticket->runner,
 		.is_ready = is_ready };
+	/* A request without num_gpu leaves a loaded model where it is. */
+	if (route->loaded && ticket->runner.gpu_layers == 0)
+		state->batch.runner.gpu_layers = route->evidence.gpu_layers;
 	state->deferred_ms = 0;
 }
 
@@ -296,7 +376,7 @@ eviction_given(struct sched_route *route, const struct ticket *ticket,
 	if (route->in_flight + state->kept_loads == 0)
 		begin_batch(route, ticket, now_ms);
 	else if (needs_other_runner(route, ticket, now_ms))
-		state->batch.is_doomed = true;
+		state->batch.may_be_evicted = true;
 	state->batch.overlaps |= count_requests(route) > 0;
 	state->batch.unloads |= keep_alive == KEEP_ALIVE_UNLOADS;
 	if (keep_alive == KEEP_ALIVE_RENEWS)
@@ -318,12 +398,18 @@ eviction_began(struct sched_route *route, int64_t now_ms)
 			rival->memory.eviction.batch.is_ready = false;
 }
 
-/* Ollama goes on waiting for an eviction after the load's client has left. */
 static void
-doom_rivals(const struct sched_route *route)
+record_abandoned_load(const struct sched_route *route)
 {
-	EACH_RIVAL(rival, route)
-		rival->memory.eviction.batch.is_doomed = true;
+	if (is_known_to_fit(route))
+		return;
+	EACH_RIVAL(rival, route) {
+		struct eviction_batch *batch = &rival->memory.eviction.batch;
+
+		batch->may_be_evicted |= batch->abandoned != route->model->id &&
+		    follows_abandoned_load(rival);
+		batch->abandoned = route->model->id;
+	}
 }
 
 void
@@ -336,7 +422,7 @@ eviction_ended(struct sched_route *route, const struct ticket *ticket,
 		eviction_began(route, now_ms);
 	else if (!ticket->attempt.began && outcome != TICKET_NEUTRAL &&
 	    route->in_flight == 1 && applies_to(route))
-		doom_rivals(route);
+		record_abandoned_load(route);
 }
 
 int64_t
@@ -346,7 +432,8 @@ ticket_keep_load(const struct ticket *ticket)
 	int64_t load_ms = ticket_load_ms(ticket);
 
 	/* The load could evict a model that still has clients. */
-	if (load_ms == 0 || route->backend->server.models > 1)
+	if (load_ms == 0 || (applies_to(route) &&
+	    route->backend->server.models > 1 && !is_known_to_fit(route)))
 		return 0;
 	route->memory.eviction.kept_loads++;
 	return load_ms;

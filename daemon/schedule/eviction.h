@@ -18,26 +18,30 @@
  *    wait for the next batch.
  * 3. The load is sent when those renewals have had time to reach their runner.
  *
- * Without renewals, the rules have no effect.
+ * Without renewals, the rules have no effect.  Only the first applies to models
+ * that have been loaded together before.
  */
 #ifndef DROVER_SCHEDULE_EVICTION_H
 #define DROVER_SCHEDULE_EVICTION_H
 
 #include "schedule/schedule.h"
 
+struct backend;
 struct sched_route;
 
 /* The state of a route since it was last idle. */
 struct eviction_batch {
 	struct ticket_runner runner;	/* of its first request */
 	int64_t		closed_ms;	/* or 0 while it is open */
-	int64_t		releases_ms;	/* queued requests may start till then */
+	int64_t		releases_ms;	/* deadline for queued requests */
 	/* When the latest renewal was sent or could first attach, or 0. */
 	int64_t		renewed_ms;
-	bool		overlaps;	/* it has had several requests at once */
+	/* The ID of a model whose load was abandoned meanwhile, or 0. */
+	uint64_t	abandoned;
+	bool		overlaps;	/* requests have overlapped */
 	bool		is_ready;	/* the runner is known to be loaded */
 	/* It may be under eviction, whatever the other routes show. */
-	bool		is_doomed;
+	bool		may_be_evicted;
 	/* A queued request needs another runner for the same model. */
 	bool		is_draining;
 	bool		unloads;	/* a keep_alive was zero */
@@ -49,6 +53,8 @@ struct eviction {
 	int64_t		deferred_ms, checked_ms;
 	/* Until this time, the table may show an outdated context size. */
 	int64_t		reloads_ms;
+	/* Routes that were last loaded together share a nonzero value. */
+	uint64_t	group;
 	uint16_t	kept_loads;	/* see ticket_keep_load() */
 };
 
@@ -67,6 +73,10 @@ bool	eviction_defers(struct sched_route *route, const struct ticket *ticket,
 /* Return whether a load waits for the route, or runs without a client. */
 bool	eviction_has_load(const struct sched_route *route);
 
+/* Record which of a backend's models are loaded together. */
+void	eviction_review(const struct backend *backend);
+/* Record that a table no longer shows the route as loaded. */
+void	eviction_unloaded(struct sched_route *route, int64_t now_ms);
 /* Record an attempt's start, before the route counts it. */
 void	eviction_given(struct sched_route *route, const struct ticket *ticket,
 	    int64_t now_ms);

@@ -232,6 +232,8 @@ update_residency(struct sched_route *route, const struct schedule_model *given,
 	route->memory.unloads += route->loaded && (!loaded || backend->returns);
 	backend->evicts |= route->loaded && !loaded && (backend->loading > 0 ||
 	    now_ms - backend->loaded_ms < SWAP_REPORT_MS);
+	if (route->loaded && !loaded)
+		eviction_unloaded(route, now_ms);
 	route->loaded = loaded;
 	if (given->loaded)
 		route->memory.loads_ms = route->memory.served_ms = 0;

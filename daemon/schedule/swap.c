@@ -93,6 +93,8 @@ swap_review(struct routes *routes)
 		route->crowded &= !route->loaded;
 		route->fits &= !route->crowded;
 	}
+	for (i = 0; i < routes->backends.count; i++)
+		eviction_review(routes->backends.at[i]);
 }
 
 static void

@@ -4,7 +4,7 @@
  * beginning.  The router therefore keeps one abandoned request open for each
  * model and backend.  A non-streaming response does not show when the load has
  * finished, so that request is kept for as long as the load may take.
- * An intercepted client's request ends when it leaves, as it would directly.
+ * It can occupy a slot meanwhile, so this is not done for intercepted clients.
  */
 
 #include <stdlib.h>
@@ -115,7 +115,8 @@ load_take_over(struct forward *forward)
 	/* Once a response head has arrived, the model is loaded. */
 	if (forward->outgoing == NULL || forward->direct ||
 	    forward->rival != NULL || forward->status != 0 ||
-	    forward->request->routing.verbatim ||
+	    (forward->request->routing.verbatim &&
+	    forward->ticket->non_streaming) ||
 	    (load = add_load(forward)) == NULL)
 		return;
 	load_ms = DISPATCH_LOCKED(&forward->worker->router->dispatch,

@@ -28,7 +28,8 @@ for ((seed = 100; SECONDS < end; seed++)); do
 	    /srv/share/mixed.py run $seed 11434 45 >>"$work/results.json"
 done
 echo "$(total .served) requests were served and $(total .cancelled) cancelled"
-! jq -ce 'select(.stalls > 0 or any(.outcomes[]; . != "answered 200"))' \
-    "$work/results.json" || fail 'these workloads stalled or lost requests'
+failed=$(jq -c 'select(.stalls > 0 or any(.outcomes[]; . != "answered 200"))' \
+    "$work/results.json")
+[ -z "$failed" ] || fail "these workloads stalled or lost requests: $failed"
 await 120 'every request to be counted' is_counted
 is_calm n1 || fail 'the working backend has a fault or a plan'

@@ -19,10 +19,10 @@ add_mixed_machine() {
 
 # Each block of ten seeds has its own number of loaded models and of slots.
 set_limits() {
-	local block=$(($1 / 10 % 4))
+	local block=$(($1 / 10 % 4)) models=(1 1 2 3)
 	[ "$block" != "${current_block-}" ] || return 0
 	current_block=$block
-	set_ollama "Environment=OLLAMA_MAX_LOADED_MODELS=$((1 + block / 2))" \
+	set_ollama "Environment=OLLAMA_MAX_LOADED_MODELS=${models[block]}" \
 	    "Environment=OLLAMA_NUM_PARALLEL=$((1 + block % 2 * 2))"
 }
 

@@ -97,6 +97,23 @@ models_that_fit_run_together(void)
 }
 
 static void
+load_that_fits_leaves_turns_intact(void)
+{
+	struct sim sim = make_bursts(2);
+
+	sim.fits_two = true;
+	sim.groups[0].requests = sim.groups[1].requests = 0;
+	sim.groups[1].clients = 1;
+	sim.groups[1].pause_ms = 10000;
+	sim.expiry_ms = 7000;
+	sim.groups[2] = (struct sim_group){ 1, "page", .prompt_tokens = 20,
+		.slot_ms = 1000, .start_ms = 20000, .pause_ms = 3000 };
+	compare(&sim);
+	CU_ASSERT(ours.loads > 10);
+	CU_ASSERT(ours.groups[2].longest_ms < direct.groups[2].mean_ms / 2);
+}
+
+static void
 burst_that_unloads_keeps_its_model(void)
 {
 	struct sim sim = make_bursts(1);
@@ -181,6 +198,8 @@ static const struct suite_test tests[] = {
 	{ "another context size is not blocked", other_context_is_not_blocked },
 	{ "busy models take turns", busy_models_take_turns },
 	{ "models that fit run together", models_that_fit_run_together },
+	{ "a load that fits leaves the turns intact",
+	    load_that_fits_leaves_turns_intact },
 	{ "a burst with a keep_alive of zero keeps its model",
 	    burst_that_unloads_keeps_its_model },
 	{ "random workloads cancel no eviction",

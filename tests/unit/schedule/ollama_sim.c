@@ -30,7 +30,7 @@ struct client {
 struct runner {
 	bool		loaded, unloads;
 	uint32_t	context;
-	int64_t		ready_ms;
+	int64_t		ready_ms, expires_ms;
 };
 
 static const char *const names[MODELS] = { "tiny:latest", "other:latest",
@@ -132,6 +132,9 @@ end_request(struct client *client)
 	const struct sim_group *group = group_of(client);
 	struct ticket_report *report = &client->ticket.report;
 
+	if (run.sim->expiry_ms > 0)
+		run.runners[group->model].expires_ms =
+		    run.bed.now_ms + run.sim->expiry_ms;
 	run.result.groups[client->group].responses++;
 	run.result.groups[client->group].mean_ms +=
 	    run.bed.now_ms - client->sent_ms;
@@ -249,12 +252,19 @@ choose_victim(unsigned int wanted)
 	return run.sim->evicts && loaded > run.sim->fits_two ? victim : MODELS;
 }
 
+static bool
+has_expired(const struct runner *runner)
+{
+	return runner->unloads ||
+	    (runner->expires_ms != 0 && run.bed.now_ms >= runner->expires_ms);
+}
+
 /* Unload the expired runners.  Returns false while an eviction is pending. */
 static bool
 expire_runners(void)
 {
 	for (unsigned int model = 0; model < MODELS; model++)
-		if ((model == run.victim || run.runners[model].unloads) &&
+		if ((model == run.victim || has_expired(&run.runners[model])) &&
 		    !is_referenced(model))
 			run.runners[model] = (struct runner){ 0 };
 	if (run.victim < MODELS && !run.runners[run.victim].loaded)

@@ -35,6 +35,7 @@ struct sim {
 	struct sim_group groups[SIM_GROUPS];
 	unsigned int	 slots;
 	int64_t		 prepare_ms, jitter_ms;
+	int64_t		 expiry_ms;	/* of an idle model, or 0 for never */
 	bool		 fits_two;	/* although it evicts */
 	bool		 evicts;	/* only one model fits */
 	bool		 loads_in_order; /* as before version 0.11.5 */
