@@ -425,7 +425,7 @@ add_requests(json_t *preview, const struct service *service,
 	return preview;
 }
 
-/* Name the owner if the reason is the operator's, or may lack the space. */
+/* Add the owner's name if the plan's reason may not include it. */
 static void
 add_method(char *text, size_t size, const struct service *service,
     const struct row_plan *plan)

@@ -4,6 +4,8 @@
  */
 #include "effector/server/owner.h"
 
+#include <string.h>
+
 #include "collect/process_table.h"
 #include "effector/builtin.h"
 #include "effector/settings/server_state.h"
@@ -14,12 +16,30 @@
 
 #define PROBE_MS	1000
 
+/* Many other APIs also wrap their results in "data". */
+static bool
+is_openai_list(const json_t *object)
+{
+	const json_t *data = json_object_get(object, "data");
+
+	return json_is_array(data) &&
+	    (strcmp(json_get_text(object, "object"), "list") == 0 ||
+	    json_get_text(json_array_get(data, 0), "id")[0] != '\0');
+}
+
+static bool
+is_ollama_list(const json_t *object)
+{
+	return json_is_array(json_object_get(object, "models"));
+}
+
 /* Unlike /health or /api/version, these are specific to model servers. */
 static const struct {
-	const char	*path, *list;
+	const char	*path;
+	bool		(*is_list)(const json_t *object);
 } listings[] = {
-	{ "/v1/models", "data" },
-	{ "/api/tags", "models" },
+	{ "/v1/models", is_openai_list },
+	{ "/api/tags", is_ollama_list },
 };
 
 static bool
@@ -35,8 +55,7 @@ lists_models(const struct config_backend_entry *backend, pid_t holder)
 	    holder != silent; i++) {
 		status = ask(backend, listings[i].path, NULL, PROBE_MS,
 		    &object);
-		lists = status == 200 &&
-		    json_is_array(json_object_get(object, listings[i].list));
+		lists = status == 200 && listings[i].is_list(object);
 		json_decref(object);
 		if (status == 0)
 			silent = holder;

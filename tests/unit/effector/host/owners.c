@@ -93,6 +93,8 @@ doubtful_owner_is_refused(void)
 	host.occupant.server = 0;
 	host.served_path = "/v1/models";
 	host.response = "{'data':[]}";
+	EXPECT_TEXT(find_owner(), "");
+	host.response = "{'object':'list','data':[]}";
 	EXPECT_TEXT(find_owner(), "s.service");
 	host.occupant.forwards = true;
 	EXPECT_TEXT(find_owner(), "");
