@@ -17,6 +17,7 @@
 #include "effector/spread/spread_status.h"
 #include "lib/str.h"
 #include "lib/version.h"
+#include "replica/model_name.h"
 
 static enum drover_severity
 max_severity(enum drover_severity one, enum drover_severity other)
@@ -373,6 +374,25 @@ fill_route_health(struct core *core)
 		    row->model) ? DROVER_HEALTH_HUNG : DROVER_HEALTH_OK;
 }
 
+/* The route table's row has no space for this column. */
+static void
+fill_blamed(struct core *core)
+{
+	const struct drover_route_row *route;
+	struct drover_offload_row *row;
+
+	ROUTER_READER_EACH(route, &core->router, ROUTE) {
+		if (!(route->failures > 0))
+			continue;
+		TABLE_IMAGE_EACH(row, &core->local_rows[DROVER_TABLE_OFFLOAD])
+			if (strcmp(row->node, route->node) == 0 &&
+			    strcmp(row->backend, route->backend) == 0 &&
+			    model_name_same(row->model, route->model))
+				row->blamed = router_progress_blamed(
+				    &core->router, route);
+	}
+}
+
 int
 local_rows_build(struct core *core)
 {
@@ -402,6 +422,7 @@ local_rows_build(struct core *core)
 	    &core->local_rows[DROVER_TABLE_ROUTE]);
 	fill_route_health(core);
 	fill_route_wanted(core);
+	fill_blamed(core);
 	route_slots_fill(&core->backends,
 	    &core->local_rows[DROVER_TABLE_ROUTE]);
 	deferred_mark(core->local_rows, core->publisher.tables, &core->router);

@@ -34,6 +34,24 @@ tuner_get_gpu_share(const struct tuner *tuner,
 	return gpu_use_derive_share(replica->memory, replica->memory_gpu) / 100;
 }
 
+double
+tuner_count_failures(const struct tuner *tuner,
+    const struct drover_route_row *route, bool is_loaded)
+{
+	const struct drover_offload_row *row;
+
+	if (!(route->failures > 0) || tuner->tables.offloads == NULL)
+		return route->failures;
+	TABLE_IMAGE_EACH(row, tuner->tables.offloads)
+		if (strcmp(row->node, route->node) == 0 &&
+		    strcmp(row->backend, route->backend) == 0 &&
+		    model_name_same(row->model, route->model))
+			return isnan(row->blamed) ? route->failures :
+			    row->blamed;
+	/* The row disappears during a restart, which must not add failures. */
+	return is_loaded ? route->failures : NAN;
+}
+
 static struct tuner_model *
 get_model(struct tuner_track *track, const struct drover_route_row *route)
 {
@@ -59,6 +77,7 @@ tuner_sample_models(const struct tuner *tuner, struct tuner_track *track,
 	struct tuner_model_period *period;
 	struct tuner_model *model;
 	char target[TARGET_BYTES];
+	double failures;
 
 	TABLE_IMAGE_EACH(route, tuner->tables.routes) {
 		target_of_backend(target, route->node, route->backend);
@@ -69,10 +88,11 @@ tuner_sample_models(const struct tuner *tuner, struct tuner_track *track,
 		    (model = get_model(track, route)) == NULL)
 			continue;
 		period = track->plan == 0 ? &model->before : &model->after;
+		failures = tuner_count_failures(tuner, route, replica != NULL);
 		/* Skip the requests served while the plan was pending. */
 		if (period->seconds <= 0)
 			model->last = (struct tuner_counts){ route->tokens,
-				route->requests, route->failures, 0 };
+				route->requests, failures, 0 };
 		period->seconds += step_s;
 		period->sums.busy_s += fmax(route->in_flight, 0) * step_s;
 		period->sums.tokens +=
@@ -80,9 +100,9 @@ tuner_sample_models(const struct tuner *tuner, struct tuner_track *track,
 		period->sums.requests +=
 		    fmax(route->requests - model->last.requests, 0);
 		period->sums.failures +=
-		    fmax(route->failures - model->last.failures, 0);
+		    fmax(failures - model->last.failures, 0);
 		model->last = (struct tuner_counts){ route->tokens,
-			route->requests, route->failures, route->in_flight };
+			route->requests, failures, route->in_flight };
 		if (replica == NULL)
 			continue;
 		period->loaded = true;

@@ -126,6 +126,12 @@ void	tuner_sample_models(const struct tuner *tuner,
 /* Return a loaded replica's share in GPU memory, from 0 to 1, or NaN. */
 double	tuner_get_gpu_share(const struct tuner *tuner,
 	    const struct drover_model_row *replica);
+/*
+ * Return the failures of a route that its backend caused, or their total if an
+ * older node does not say.  Returns NaN if the count is unknown at present.
+ */
+double	tuner_count_failures(const struct tuner *tuner,
+	    const struct drover_route_row *route, bool is_loaded);
 /* Change the track's verdict to "worse" if the trial harms any model. */
 void	tuner_judge_models(struct tuner_track *track);
 /* Return true if no setting gives the track's model more than one slot. */

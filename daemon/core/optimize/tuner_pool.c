@@ -145,11 +145,12 @@ is_queued(const struct table_image *queues, const char *model)
 }
 
 static void
-add_counts(struct tuner_counts *counts, const struct drover_route_row *route)
+add_counts(const struct tuner *tuner, struct tuner_counts *counts,
+    const struct drover_route_row *route)
 {
 	counts->tokens += fmax(route->tokens, 0);
 	counts->requests += fmax(route->requests, 0);
-	counts->failures += fmax(route->failures, 0);
+	counts->failures += fmax(tuner_count_failures(tuner, route, true), 0);
 	counts->in_flight += fmax(route->in_flight, 0);
 }
 
@@ -172,10 +173,10 @@ add_route(const struct tuner *tuner, const struct tuner_track *track,
 	    tuner_find_replica(tuner, target, track->model) == NULL)
 		return;
 	if (strcmp(target, track->target) == 0) {
-		add_counts(&pool->own, route);
+		add_counts(tuner, &pool->own, route);
 		pool->serves = backend->healthy;
 	} else {
-		add_counts(&pool->peers, route);
+		add_counts(tuner, &pool->peers, route);
 		pool->peer_count++;
 	}
 	if (pool->frozen == NULL)

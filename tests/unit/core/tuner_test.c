@@ -278,7 +278,7 @@ static struct scene {
 	struct owner_record		record;
 	bool				exposed;
 } scene;
-static struct table_image nodes, backends, models, devices, plans;
+static struct table_image nodes, backends, models, devices, plans, offloads;
 
 static void
 init_image(struct table_image *image, unsigned int table)
@@ -290,7 +290,8 @@ static void
 start_tuner(void)
 {
 	tuner = tuner_new(&healer, &(struct tuner_tables){ .routes = &routes,
-	    .queues = &queues, .devices = &devices, .plans = &plans }, NULL);
+	    .queues = &queues, .devices = &devices, .plans = &plans,
+	    .offloads = &offloads }, NULL);
 	CU_ASSERT_PTR_NOT_NULL_FATAL(tuner);
 }
 
@@ -309,6 +310,7 @@ begin_scene(void)
 	init_image(&backends, DROVER_TABLE_BACKEND);
 	init_image(&models, DROVER_TABLE_MODEL);
 	init_image(&devices, DROVER_TABLE_DEVICE);
+	init_image(&offloads, DROVER_TABLE_OFFLOAD);
 	init_image(&plans, DROVER_TABLE_PLAN);
 	healer.config = config;
 	healer.rows = (struct serving){ .nodes = &nodes, .backends = &backends,
@@ -343,6 +345,7 @@ end_scene(void)
 	table_image_free(&backends);
 	table_image_free(&models);
 	table_image_free(&devices);
+	table_image_free(&offloads);
 	table_image_free(&plans);
 	end();
 }
@@ -384,6 +387,35 @@ get_offer(void)
 }
 
 #define ASSERT_OFFER(setting)	CU_ASSERT_STRING_EQUAL(get_offer(), setting)
+
+static void
+only_failures_of_the_backend_count(void)
+{
+	/* An older node does not report which failures it blames. */
+	static const struct {
+		double	blamed, counted;
+	} cases[] = { { 0, 0 }, { 2, 2 }, { NAN, 9 } };
+	const struct tuner_track *track;
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		begin_scene();
+		ASSERT_OFFER("slots=2");
+		scene.route.failures = 9;
+		publish_row(&offloads, &(struct drover_offload_row){
+		    .model = "m", .backend = "a", .node = "n1",
+		    .blamed = cases[i].blamed });
+		publish_row(&routes, &scene.route);
+		faults.checked_ms += 1000;
+		tuner_update(tuner, &faults);
+		track = tuner_find_track(tuner, "n1/a");
+		CU_ASSERT_PTR_NOT_NULL_FATAL(track);
+		CU_ASSERT_EQUAL(track->models[0].before.sums.failures,
+		    cases[i].counted);
+		ASSERT_OFFER("slots=2");
+		CU_ASSERT_EQUAL(track->begin.own.failures, cases[i].counted);
+		end_scene();
+	}
+}
 
 static void
 an_offer_needs_a_queue_and_a_unit_that_can_be_tuned(void)
@@ -565,6 +597,8 @@ static const struct suite_test tests[] = {
 	    a_route_says_why_no_trial_starts },
 	{ "an offer ends when tuning is turned off",
 	    an_offer_ends_when_tuning_is_turned_off },
+	{ "only the failures of the backend count",
+	    only_failures_of_the_backend_count },
 	{ "harm to another model undoes a gain",
 	    harm_to_another_model_undoes_a_gain },
 	{ "the context of ollama is read from its command",
