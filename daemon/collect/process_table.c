@@ -239,10 +239,9 @@ holder_name(int pid, char name[HOLDER_NAME_BYTES])
 bool
 holder_is_proxy(int pid)
 {
-	static const char *const names[] = { "apache2", "caddy",
-		"docker-proxy", "envoy", "haproxy", "httpd", "litellm", "nginx",
-		"rootlessport", "socat", "ssh", "sshd", "sshd-session",
-		"systemd", "traefik" };
+	static const char *const names[] = { "docker-proxy", "haproxy",
+		"nginx", "rootlessport", "socat", "ssh", "sshd",
+		"sshd-session", "systemd" };
 	char name[HOLDER_NAME_BYTES];
 
 	holder_name(pid, name);

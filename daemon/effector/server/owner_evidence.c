@@ -13,6 +13,7 @@
 #include "lib/json_get.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "lib/words.h"
 
 #define PROBE_MS	1000
 
@@ -64,6 +65,18 @@ lists_models(const struct config_backend_entry *backend, pid_t holder)
 	return lists && occupant_find_holder(backend->url) == holder;
 }
 
+/* These programs can relay the list of a model server elsewhere. */
+static bool
+is_gateway(pid_t holder)
+{
+	static const char *const names[] = { "apache2", "caddy", "envoy",
+		"httpd", "litellm", "traefik" };
+	char name[HOLDER_NAME_BYTES];
+
+	holder_name(holder, name);
+	return holder_is_proxy(holder) || WORDS_HAVE(names, name);
+}
+
 bool
 owner_verify_occupant(const char *state,
     const struct config_backend_entry *backend, const struct occupant *occupant)
@@ -75,7 +88,7 @@ owner_verify_occupant(const char *state,
 
 	if (occupant->server != 0)
 		return true;
-	if (holder <= 1 || occupant->forwards || holder_is_proxy(holder))
+	if (holder <= 1 || occupant->forwards || is_gateway(holder))
 		return false;
 	has_records = owner_open_directory(state, directory) == 0;
 	if (has_records &&
