@@ -67,12 +67,27 @@ count_requests(const struct sched_route *route)
 	    route->memory.eviction.kept_loads;
 }
 
+/* Return the context size that Ollama will use, or 0 for an unknown default. */
+static uint32_t
+effective_context(const struct sched_route *route,
+    const struct ticket_runner *runner)
+{
+	uint32_t context = runner->context > 0 ? runner->context :
+	    route->replica.plain_context;
+
+	if (context == 0 || !runner->may_be_raised || route->replica.is_off_gpu)
+		return context;
+	return MAX(context, route->replica.context);
+}
+
 static bool
 is_all_loaded_in(const struct backend *backend, uint64_t group)
 {
 	for (const struct sched_route *route = backend->first_loaded;
 	    route != NULL; route = route->memory.next_loaded)
-		if (route->memory.eviction.group != group)
+		if (route->memory.eviction.group != group ||
+		    route->replica.context >
+		    route->memory.eviction.group_context)
 			return false;
 	return group != 0;
 }
@@ -89,8 +104,10 @@ eviction_review(const struct backend *backend)
 	for (; route != NULL; route = route->memory.next_loaded)
 		group += route->model->id;
 	for (route = backend->first_loaded; route != NULL;
-	    route = route->memory.next_loaded)
+	    route = route->memory.next_loaded) {
 		route->memory.eviction.group = group;
+		route->memory.eviction.group_context = route->replica.context;
+	}
 }
 
 void
@@ -104,14 +121,16 @@ eviction_unloaded(struct sched_route *route, int64_t now_ms)
 
 /* Return whether all loaded and requested models have fitted together. */
 static bool
-is_known_to_fit(const struct sched_route *route)
+is_known_to_fit(const struct sched_route *route, const struct ticket *ticket)
 {
 	uint64_t group = route->memory.eviction.group;
 
 	EACH_RIVAL(rival, route)
 		if (rival->memory.eviction.group != group)
 			return false;
-	return is_all_loaded_in(route->backend, group);
+	return is_all_loaded_in(route->backend, group) &&
+	    effective_context(route, &ticket->runner) <=
+	    route->memory.eviction.group_context;
 }
 
 /* Ollama goes on waiting for an eviction after the load's client has left. */
@@ -185,19 +204,6 @@ has_pending_rival(const struct sched_route *route)
 		if (may_await_runner(rival))
 			return true;
 	return false;
-}
-
-/* Return the context size that Ollama will use, or 0 for an unknown default. */
-static uint32_t
-effective_context(const struct sched_route *route,
-    const struct ticket_runner *runner)
-{
-	uint32_t context = runner->context > 0 ? runner->context :
-	    route->replica.plain_context;
-
-	if (context == 0 || !runner->may_be_raised || route->replica.is_off_gpu)
-		return context;
-	return MAX(context, route->replica.context);
 }
 
 static bool
@@ -326,7 +332,7 @@ eviction_defers(struct sched_route *route, const struct ticket *ticket,
 	bool waits = false;
 
 	if (count_requests(route) > 0 || !applies_to(route) ||
-	    is_known_to_fit(route))
+	    is_known_to_fit(route, ticket))
 		return false;
 	EACH_RIVAL(rival, route)
 		if (count_requests(rival) > 0)
@@ -401,8 +407,6 @@ eviction_began(struct sched_route *route, int64_t now_ms)
 static void
 record_abandoned_load(const struct sched_route *route)
 {
-	if (is_known_to_fit(route))
-		return;
 	EACH_RIVAL(rival, route) {
 		struct eviction_batch *batch = &rival->memory.eviction.batch;
 
@@ -421,7 +425,8 @@ eviction_ended(struct sched_route *route, const struct ticket *ticket,
 	if (outcome == TICKET_DONE)
 		eviction_began(route, now_ms);
 	else if (!ticket->attempt.began && outcome != TICKET_NEUTRAL &&
-	    route->in_flight == 1 && applies_to(route))
+	    route->in_flight == 1 && applies_to(route) &&
+	    !is_known_to_fit(route, ticket))
 		record_abandoned_load(route);
 }
 
@@ -433,7 +438,8 @@ ticket_keep_load(const struct ticket *ticket)
 
 	/* The load could evict a model that still has clients. */
 	if (load_ms == 0 || (applies_to(route) &&
-	    route->backend->server.models > 1 && !is_known_to_fit(route)))
+	    route->backend->server.models > 1 &&
+	    !is_known_to_fit(route, ticket)))
 		return 0;
 	route->memory.eviction.kept_loads++;
 	return load_ms;

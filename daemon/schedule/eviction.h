@@ -55,6 +55,7 @@ struct eviction {
 	int64_t		reloads_ms;
 	/* Routes that were last loaded together share a nonzero value. */
 	uint64_t	group;
+	uint32_t	group_context;	/* its context size at that time */
 	uint16_t	kept_loads;	/* see ticket_keep_load() */
 };
 
