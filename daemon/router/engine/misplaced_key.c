@@ -12,7 +12,12 @@
 static bool
 is_accepted(const struct request *request)
 {
-	if (request->response.status >= 400)
+	int status = request->response.status;
+
+	/* The failures of an unlisted model must count under its name. */
+	if (request->ticket.result.attempts > 0 && status >= 500)
+		return true;
+	if (status >= 400)
 		return false;
 	return request->response.state == DROVER_REQUEST_STATE_DONE ||
 	    request->ticket.state == TICKET_WAITS ||
