@@ -93,7 +93,8 @@ doubtful_owner_is_refused(void)
 	host.occupant.server = 0;
 	host.served_path = "/v1/models";
 	host.response = "{'data':[]}";
-	EXPECT_TEXT(find_owner(), "");
+	EXPECT_TEXT(find_owner(),
+	    "s.service is not known to run a model server");
 	host.response = "{'object':'list','data':[]}";
 	EXPECT_TEXT(find_owner(), "s.service");
 	host.occupant.forwards = true;
