@@ -436,6 +436,9 @@ ticket_keep_load(const struct ticket *ticket)
 	struct sched_route *route = ticket->route;
 	int64_t load_ms = ticket_load_ms(ticket);
 
+	/* Only the request that has started a load can abort it. */
+	if (ticket->result.concurrent_requests > 0 && route->in_flight > 1)
+		return 0;
 	/* The load could evict a model that still has clients. */
 	if (load_ms == 0 || (applies_to(route) &&
 	    route->backend->server.models > 1 &&

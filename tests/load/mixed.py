@@ -65,7 +65,10 @@ def draw_clients(seed: int) -> list[Client]:
         count, turns = draw.choice([(1, 1), (1, 3), (2, 2), (6, 1), (6, 1)])
         for _ in range(count):
             cancel_s = draw.uniform(0.05, 2) if draw.random() < 0.15 else None
-            clients.append(Client(agent, path, body, start_s, turns, cancel_s))
+            # A cut stream can hang Ollama with or without drover, because it
+            # leaks the request's slot (ollama#17131).
+            sent = body if cancel_s is None else body | {"stream": False}
+            clients.append(Client(agent, path, sent, start_s, turns, cancel_s))
             start_s += 0.03
         start_s += draw.uniform(0.1, 1.2)
     return clients

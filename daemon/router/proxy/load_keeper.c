@@ -4,7 +4,9 @@
  * beginning.  The router therefore keeps one abandoned request open for each
  * model and backend.  A non-streaming response does not show when the load has
  * finished, so that request is kept for as long as the load may take.
- * It can occupy a slot meanwhile, so this is not done for intercepted clients.
+ *
+ * This is not done for intercepted clients.  A kept request can occupy a slot,
+ * and Ollama can leak the slot of a stream that is cut (ollama#17131).
  */
 
 #include <stdlib.h>
@@ -115,8 +117,7 @@ load_take_over(struct forward *forward)
 	/* Once a response head has arrived, the model is loaded. */
 	if (forward->outgoing == NULL || forward->direct ||
 	    forward->rival != NULL || forward->status != 0 ||
-	    (forward->request->routing.verbatim &&
-	    forward->ticket->non_streaming) ||
+	    forward->request->routing.verbatim ||
 	    (load = add_load(forward)) == NULL)
 		return;
 	load_ms = DISPATCH_LOCKED(&forward->worker->router->dispatch,

@@ -3,7 +3,9 @@
 #include <stdlib.h>
 
 #include "lib/hash.h"
+#include "lib/str.h"
 #include "lib/util.h"
+#include "tests/unit/schedule/bed.h"
 #include "tests/unit/schedule/ollama_sim.h"
 #include "tests/unit/suite.h"
 
@@ -124,6 +126,33 @@ burst_that_unloads_keeps_its_model(void)
 	CU_ASSERT_EQUAL(ours.loads, direct.loads);
 }
 
+static void
+only_harmless_loads_are_kept(void)
+{
+	static struct bed bed;
+	struct ticket tickets[3];
+
+	bed_make(&bed, 1);
+	bed.models[1] = bed.models[0];
+	str_set(bed.models[1].name, MODEL_NAME_BYTES, "other:latest");
+	bed.models[0].loaded = false;
+	bed.model_count = 2;
+	bed_take(&bed);
+	for (size_t i = 0; i < ARRAY_SIZE(tickets); i++)
+		tickets[i] = bed_ticket();
+	tickets[2].model = "other:latest";
+	CU_ASSERT_EQUAL(bed_ask(&bed, &tickets[0]), TICKET_RUNS);
+	CU_ASSERT_EQUAL(bed_ask(&bed, &tickets[1]), TICKET_RUNS);
+	CU_ASSERT_EQUAL(ticket_keep_load(&tickets[1]), 0);
+	CU_ASSERT_EQUAL(bed_ask(&bed, &tickets[2]), TICKET_RUNS);
+	CU_ASSERT_EQUAL(ticket_keep_load(&tickets[0]), 0);
+	bed_end(&bed, &tickets[2], TICKET_DONE, false);
+	CU_ASSERT(ticket_keep_load(&tickets[0]) > 0);
+	bed_end(&bed, &tickets[0], TICKET_LEFT, false);
+	bed_end(&bed, &tickets[1], TICKET_LEFT, false);
+	bed_free(&bed);
+}
+
 static unsigned int
 draw(uint64_t *seed, unsigned int limit)
 {
@@ -202,6 +231,7 @@ static const struct suite_test tests[] = {
 	    load_that_fits_leaves_turns_intact },
 	{ "a burst with a keep_alive of zero keeps its model",
 	    burst_that_unloads_keeps_its_model },
+	{ "only harmless loads are kept", only_harmless_loads_are_kept },
 	{ "random workloads cancel no eviction",
 	    random_workloads_cancel_no_eviction },
 };
