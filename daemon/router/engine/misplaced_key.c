@@ -39,6 +39,15 @@ misplaced_key_is_model(const struct request *request)
 	    request->worker->router->shared, request->model);
 }
 
+/* Readers of the segment also see the bytes after a column's text. */
+static void
+clear_tail(char *text, size_t size)
+{
+	size_t length = strlen(text);
+
+	memset(text + length, 0, size - length);
+}
+
 void
 misplaced_key_remove(const struct request *request,
     struct drover_request_row *row)
@@ -46,11 +55,15 @@ misplaced_key_remove(const struct request *request,
 	if (is_accepted(request))
 		return;
 	/* A path such as /v1/models/NAME is not always parsed. */
-	if (strstr(row->endpoint, "/models/") != NULL)
+	if (strstr(row->endpoint, "/models/") != NULL) {
 		secret_remove(row->endpoint, sizeof(row->endpoint), NULL,
 		    SECRET_MARK);
+		clear_tail(row->endpoint, sizeof(row->endpoint));
+	}
 	if (!misplaced_key_is_model(request))
 		return;
 	str_set(row->model, sizeof(row->model), SECRET_MARK);
 	secret_remove_key(row->why, sizeof(row->why), request->model);
+	clear_tail(row->model, sizeof(row->model));
+	clear_tail(row->why, sizeof(row->why));
 }

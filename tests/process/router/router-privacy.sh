@@ -83,6 +83,9 @@ misplace_key() {
 	curl -sS -H "X-Api-Key: $secret" "$router/v1/models/$name"
 }
 misplace_key
+await 30 "those requests in the segment" grep -rqaF -D skip /v1/models/ \
+    "$work/run"
+! grep -rlaF -D skip Kq7Lm2Pw "$work/run" || fail "the key's end has remained"
 ! post /api/chat '{"model": "small", MARKprompt}' || fail "invalid JSON passed"
 ! secret=drover-key-MARKwrongkey chat small hello || fail "a wrong key passed"
 
