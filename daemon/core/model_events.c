@@ -94,14 +94,16 @@ emit_unload(const struct core_services *core, struct pending_unload *unload,
 
 static void
 add_unload(struct model_events *events, const struct core_services *core,
-    const char *backend, const struct drover_model_row *before)
+    const struct backend_status *status, const struct drover_model_row *before)
 {
 	struct pending_unload unload = {
 		.since_ns = core->sample->boottime_ns };
 
-	str_set(unload.backend, sizeof(unload.backend), backend);
+	str_set(unload.backend, sizeof(unload.backend), status->name);
 	format_object(unload.object, sizeof(unload.object), before->name);
-	if (before->expires != 0 && before->expires <= core->sample->wall_ns) {
+	/* Ollama also lists a model as expired while it is being evicted. */
+	if (before->expires != 0 && before->expires <= core->sample->wall_ns &&
+	    find_newcomer(core, status, &unload) == NULL) {
 		event_emit(core->sink, EVENT_MODEL_UNLOADED, unload.object,
 		    "unloaded because its keep-alive time ended");
 		return;
@@ -138,7 +140,7 @@ model_events_emit(struct model_events *events, const struct core_services *core,
 	for (size_t i = 0; i < status->model_count; i++)
 		if (models[i].state != DROVER_MODEL_STATE_LOADED && (before =
 		    find_loaded_row(core, status, &models[i])) != NULL)
-			add_unload(events, core, status->name, before);
+			add_unload(events, core, status, before);
 	explain_unloads(events, core, status);
 	for (size_t i = 0; i < status->model_count; i++) {
 		if (models[i].state != DROVER_MODEL_STATE_LOADED ||
