@@ -94,8 +94,8 @@ check_program(struct intercept_server *server, int holder,
 		    "--host and --port)", address);
 	else
 		EXPLAIN("process %d, which listens on %s, is neither Ollama "
-		    "nor llama-server; send its clients to router.listen "
-		    "instead", holder, address);
+		    "nor llama-server; if it is another model server, send "
+		    "its clients to router.listen instead", holder, address);
 	return false;
 }
 
