@@ -5,6 +5,9 @@
 . "$tests/lib/cluster-library.sh"
 
 find_faketime
+# libfaketime also tries to read the offset in the confined router.
+# shellcheck disable=SC2034 # for library.sh
+calls_expected="access to $work/n[1-4][.]offset\$"
 # Preload libfaketime only after the nodes have settled, because it can hang in
 # a process that restarts.
 place_of() {

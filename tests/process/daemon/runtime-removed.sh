@@ -7,6 +7,10 @@
 routers=yes collect_interval=500ms
 run=$work/n1/run
 
+# The old router cannot enter the new directory, and is replaced.
+# shellcheck disable=SC2034 # for library.sh
+calls_expected="access to $work/n1/run"
+
 backend=$(free_port)
 start mock "$DROVER_BUILD/tests/mock-backend" -m mock:latest "$backend"
 configure n1 'backends:' "  - {name: mock, url: 'http://127.0.0.1:$backend'}"
