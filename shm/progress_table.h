@@ -12,6 +12,8 @@
 
 #include <drover/rows.h>
 
+#include "shm/error_facts.h"
+
 #define PROGRESS_TABLE_NAME	"progress"
 #define PROGRESS_ROWS_MAX	1000
 
@@ -32,6 +34,10 @@ struct progress_row {
 	/* The failures that the router attributes to the backend. */
 	int64_t				blamed;
 	double				speed;	/* tokens per second, or 0 */
+	/* A router before 0.13.1 has none of the following. */
+	char				error_name[ERROR_FACTS_NAME_BYTES];
+	/* The last error of the server that was passed on to a client. */
+	struct error_facts		last_error;
 };
 
 #endif

@@ -11,6 +11,8 @@
 
 #include <drover/rows.h>
 
+#include "shm/error_facts.h"
+
 #define TROUBLE_TABLE_NAME	"trouble"
 #define TROUBLE_ROWS_MAX	64
 /* The device of a finding about another node is this prefix and its name. */
@@ -33,7 +35,15 @@ enum trouble_flag {
 	/* Clients time out on far longer prompts than have ever succeeded. */
 	TROUBLE_LONG_PROMPTS = 1 << 3,
 	/* Another kind of request has succeeded, which counts as a canary. */
-	TROUBLE_RESPONDS = 1 << 4
+	TROUBLE_RESPONDS = 1 << 4,
+	/* The router wrote the error itself, so it quotes no server. */
+	TROUBLE_OWN_ERROR = 1 << 5,
+	/* The server received the client's credentials, and not drover's. */
+	TROUBLE_DIRECT = 1 << 6,
+	/* No backend has the requested model. */
+	TROUBLE_NO_MODEL = 1 << 7,
+	/* Clients give up before the response starts. */
+	TROUBLE_TIMEOUTS = 1 << 8
 };
 
 /* The core reads rows in place, so new columns must be appended. */
@@ -48,9 +58,31 @@ struct trouble_row {
 	char				text[160];
 	/* A router before 0.12.0 has none of the following. */
 	int64_t				flags;	/* enum trouble_flag */
-	/* The router's own diagnosis, or "". */
+	/* The router's own diagnosis.  Since 0.13.1, both are empty. */
 	char				explanation[192];
 	char				advice[128];
+	/*
+	 * A router before 0.13.1 has none of the following.  They describe
+	 * requests.failing, requests.rejected and model.reloading.  An unknown
+	 * value is 0 or "".
+	 */
+	struct error_facts		error;
+	int64_t				status;		/* HTTP */
+	int64_t				server;	/* enum drover_backend_kind */
+	int64_t				count;	/* of failures or reloads */
+	char				model[96];
+	char				endpoint[32];
+	/* The client that fails most often, and how many keep failing. */
+	char				client[96];
+	int64_t				clients;
+	/*
+	 * The shortest prompt that has failed, and the longest that has
+	 * succeeded since the first failure, in estimated tokens.
+	 */
+	int64_t				shortest_failed, longest_served;
+	/* The model that displaces this one, or else the two context sizes. */
+	char				rival[96];
+	int64_t				context_from, context_to;
 };
 
 struct trouble_list {

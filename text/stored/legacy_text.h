@@ -67,6 +67,16 @@ void	legacy_format_delivery(char *text, size_t size,
 /* Return a request's outcome.  If it is unrecorded, derive it from "why". */
 enum drover_request_outcome legacy_request_outcome(unsigned int outcome,
 	    const char *why, int64_t status);
+/* Return the server's message in the "why" of a backend's error, or "". */
+const char *legacy_request_error(const char *why);
+
+struct trouble_row;
+
+/*
+ * Recover the facts of a finding from the sentences of a router before 0.13.1.
+ * The name of the known error stays empty.  A newer row is left unchanged.
+ */
+void	legacy_recover_finding(struct trouble_row *row);
 /*
  * Get the next name in a device's processes, "NAME[PID] ..., ...", and advance
  * *text.  Returns false at the end.

@@ -55,10 +55,11 @@ static const struct {
 #undef EVENT
 };
 
-#define COLUMN(name, type, semantics, unit, help)			\
+#define MEMBER(name, member, type, semantics, unit, help)		\
 	{ #name, unit, help, NULL, DROVER_TYPE_##type,			\
 	    DROVER_SEMANTICS_##semantics,				\
-	    offsetof(struct ROW, name), sizeof(((struct ROW *)NULL)->name) }
+	    offsetof(struct ROW, member), sizeof(((struct ROW *)NULL)->member) }
+#define COLUMN(name, ...)	MEMBER(name, name, __VA_ARGS__)
 
 static const struct segment_column progress_columns[] = {
 #define ROW	progress_row
@@ -73,7 +74,12 @@ static const struct segment_column progress_columns[] = {
 	COLUMN(timed_out, I64, STATE, "none", "1 if the last one timed out"),
 	COLUMN(gpu_layers, I64, STATE, "count", "num_gpu plus one; 0: not set"),
 	COLUMN(blamed, I64, STATE, "count", "failures caused by the backend"),
-	COLUMN(speed, F64, GAUGE, "per_s", "tokens per second; 0: unknown")
+	COLUMN(speed, F64, GAUGE, "per_s", "tokens per second; 0: unknown"),
+	COLUMN(error_name, CHAR, STATE, "none", "known error, if all fail"),
+	MEMBER(last_name, last_error.name, CHAR, STATE, "none",
+	    "known error that a client last received"),
+	MEMBER(last_quotation, last_error.quotation, CHAR, STATE, "none",
+	    "redacted message that a client last received")
 #undef ROW
 };
 
@@ -86,11 +92,27 @@ static const struct segment_column trouble_columns[] = {
 	COLUMN(backend, CHAR, STATE, "none", "backend that last served it"),
 	COLUMN(text, CHAR, STATE, "none", "description of the finding"),
 	COLUMN(flags, I64, STATE, "none", "bit mask of its properties"),
-	COLUMN(explanation, CHAR, STATE, "none", "its cause, if known"),
-	COLUMN(advice, CHAR, STATE, "none", "the next action")
+	COLUMN(explanation, CHAR, STATE, "none", "unused"),
+	COLUMN(advice, CHAR, STATE, "none", "unused"),
+	MEMBER(error_name, error.name, CHAR, STATE, "none", "known error"),
+	MEMBER(quotation, error.quotation, CHAR, STATE, "none",
+	    "redacted message"),
+	COLUMN(status, I64, STATE, "none", "HTTP status"),
+	COLUMN(server, I64, STATE, "none", "number of the kind of server"),
+	COLUMN(count, I64, STATE, "count", "failures or reloads"),
+	COLUMN(model, CHAR, STATE, "none", "requested model"),
+	COLUMN(endpoint, CHAR, STATE, "none", "requested path"),
+	COLUMN(client, CHAR, STATE, "none", "client that fails most often"),
+	COLUMN(clients, I64, STATE, "count", "clients that keep failing"),
+	COLUMN(shortest_failed, I64, STATE, "tokens", "shortest failed prompt"),
+	COLUMN(longest_served, I64, STATE, "tokens", "longest served prompt"),
+	COLUMN(rival, CHAR, STATE, "none", "model that displaces this one"),
+	COLUMN(context_from, I64, STATE, "tokens", "context before a reload"),
+	COLUMN(context_to, I64, STATE, "tokens", "context after a reload")
 #undef ROW
 };
 #undef COLUMN
+#undef MEMBER
 
 /*
  * Create a segment with the given row capacities. Those of core.seg are sized
