@@ -30,14 +30,17 @@ add_library(drover-core-parts STATIC
 	faults/faults_detect.c faults/faults_failing.c
 	faults/culprits.c sample/consumers.c
 	faults/faults_foresight.c faults/faults_gpu.c
-	faults/gpu_census.c faults/offload_judge.c faults/offload_memory.c
-	faults/offload_share.c
+	faults/gpu_census.c
 	faults/findings.c faults/oom_filter.c faults/predictions.c
 	faults/reconcile.c faults/reconcile_diagnosis.c
 	faults/reconcile_evidence.c faults/reconcile_next.c
 	faults/group_shared.c faults/recovery.c
 	faults/inspect_models.c faults/inspect_setup.c faults/inspection.c
 	faults/router_faults.c faults/shortfall.c faults/spawn.c
+
+	diagnose/diagnoser.c diagnose/gpu_clues.c diagnose/offload.c
+	diagnose/offload_judge.c diagnose/offload_memory.c
+	diagnose/offload_rows.c diagnose/offload_share.c
 
 	${healing}
 
@@ -58,8 +61,8 @@ add_library(drover-core-parts STATIC
 	cluster/roles.c cluster/rosters.c cluster/steps.c cluster/tasks.c
 	cluster/subscription.c cluster/usage_sync.c cluster/view.c
 
-	api_endpoint.c audit.c backlog_view.c checks.c detection.c diagnoser.c
-	drain_next.c energy.c gpu_clues.c gpu_resume.c offload.c offload_rows.c resume_check.c
+	api_endpoint.c audit.c backlog_view.c checks.c detection.c
+	drain_next.c energy.c gpu_resume.c resume_check.c
 	healing.c hosts.c model_stores.c self_check.c working_watch.c sleep.c
 
 	bypass.c model_events.c series_copy.c server_exits.c start_watch.c

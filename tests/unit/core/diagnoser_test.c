@@ -1,9 +1,9 @@
 /* Test the facts that the core sends to the effector for a diagnosis. */
 #include <stdlib.h>
 
-#include "core/diagnoser.h"
+#include "core/diagnose/diagnoser.h"
+#include "core/diagnose/offload.h"
 #include "core/faults/faults_parts.h"
-#include "core/offload.h"
 #include "core/self_check.h"
 #include "effector/diagnosis_json.h"
 #include "lib/json_get.h"

@@ -6,8 +6,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "core/diagnose/offload.h"
 #include "core/faults/faults_parts.h"
-#include "core/offload.h"
 #include "lib/file.h"
 #include "lib/str.h"
 #include "lib/util.h"

@@ -1,4 +1,4 @@
-#include "core/offload.h"
+#include "core/diagnose/offload.h"
 
 #include <errno.h>
 #include <math.h>

@@ -5,7 +5,7 @@
 #ifndef DROVER_CORE_OFFLOAD_H
 #define DROVER_CORE_OFFLOAD_H
 
-#include "core/faults/offload_memory.h"
+#include "core/diagnose/offload_memory.h"
 #include "core/module.h"
 
 struct offload {

@@ -1,12 +1,12 @@
-#include "core/diagnoser.h"
+#include "core/diagnose/diagnoser.h"
 
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "core/backlog_view.h"
+#include "core/diagnose/offload.h"
 #include "core/faults/faults_parts.h"
-#include "core/offload.h"
 #include "core/publish/row_text.h"
 #include "core/self_check.h"
 #include "detect/health/gpu_clock.h"

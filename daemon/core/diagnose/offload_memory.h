@@ -7,7 +7,7 @@
 
 #include <limits.h>
 
-#include "core/faults/offload_judge.h"
+#include "core/diagnose/offload_judge.h"
 #include "core/sample/replica_past.h"
 #include "process/io_thread.h"
 

@@ -5,7 +5,7 @@
 #ifndef DROVER_CORE_DIAGNOSER_H
 #define DROVER_CORE_DIAGNOSER_H
 
-#include "core/gpu_clues.h"
+#include "core/diagnose/gpu_clues.h"
 #include "core/module.h"
 
 struct diagnosis_job;

@@ -1,4 +1,4 @@
-#include "core/faults/offload_memory.h"
+#include "core/diagnose/offload_memory.h"
 
 #include <errno.h>
 #include <math.h>

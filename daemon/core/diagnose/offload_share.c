@@ -2,7 +2,7 @@
  * Measures the share of a model in GPU memory.  The sources are, in this order,
  * the server's API, its log, its options and the GPUs' lists of processes.
  */
-#include "core/faults/offload_judge.h"
+#include "core/diagnose/offload_judge.h"
 
 #include <math.h>
 

@@ -2,7 +2,7 @@
 #include <math.h>
 #include <string.h>
 
-#include "core/offload.h"
+#include "core/diagnose/offload.h"
 #include "core/publish/row_text.h"
 #include "lib/str.h"
 

@@ -1,5 +1,5 @@
 /* Finds the reason why a model is wholly or partly on the CPU. */
-#include "core/faults/offload_judge.h"
+#include "core/diagnose/offload_judge.h"
 
 #include <math.h>
 

@@ -1,9 +1,9 @@
-#include "core/gpu_clues.h"
+#include "core/diagnose/gpu_clues.h"
 
 #include <math.h>
 #include <stdlib.h>
 
-#include "core/offload.h"
+#include "core/diagnose/offload.h"
 #include "core/publish/summary.h"
 #include "detect/health/gpu_clock.h"
 #include "effector/diagnosis_json.h"
