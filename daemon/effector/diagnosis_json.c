@@ -1,23 +1,42 @@
 #include "effector/diagnosis_json.h"
 
+#include <stddef.h>
 #include <string.h>
 
 #include "lib/json_get.h"
+#include "lib/util.h"
 #include "text/text.h"
+
+#define TEXT(name)	{ #name, offsetof(struct diagnosis, name),	\
+			    sizeof(((struct diagnosis *)NULL)->name) }
+
+/* Every release reads a missing text as empty, and ignores an unknown one. */
+static const struct {
+	const char	*name;
+	size_t		 offset, size;
+} texts[] = {
+	TEXT(explanation), TEXT(advice), TEXT(evidence), TEXT(restores),
+	TEXT(summary), TEXT(known_error), TEXT(quotation), TEXT(change),
+	TEXT(server)
+};
 
 json_t *
 diagnosis_to_json(const struct diagnosis *diagnosis)
 {
+	json_t *object;
+
 	if (diagnosis->cause == DIAGNOSIS_NONE)
 		return NULL;
-	return json_pack("{s:s, s:b, s:b, s:b, s:s, s:s, s:s, s:s, s:I}",
+	object = json_pack("{s:s, s:b, s:b, s:b, s:I}",
 	    "cause", diagnosis_word(diagnosis->cause),
 	    "restart_is_useless", diagnosis->restart_is_useless,
 	    "blames_settings", diagnosis->blames_settings,
 	    "is_dead", diagnosis->is_dead,
-	    "explanation", diagnosis->explanation, "advice", diagnosis->advice,
-	    "evidence", diagnosis->evidence, "restores", diagnosis->restores,
 	    "offer", (json_int_t)diagnosis->offer);
+	for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
+		json_object_set_new(object, texts[i].name,
+		    json_string((const char *)diagnosis + texts[i].offset));
+	return object;
 }
 
 void
@@ -32,12 +51,7 @@ diagnosis_from_json(struct diagnosis *diagnosis, const json_t *object)
 	diagnosis->blames_settings = json_get_flag(object, "blames_settings");
 	diagnosis->is_dead = json_get_flag(object, "is_dead");
 	diagnosis->offer = json_get_integer(object, "offer");
-	text_clean(diagnosis->explanation, sizeof(diagnosis->explanation),
-	    json_get_text(object, "explanation"));
-	text_clean(diagnosis->advice, sizeof(diagnosis->advice),
-	    json_get_text(object, "advice"));
-	text_clean(diagnosis->evidence, sizeof(diagnosis->evidence),
-	    json_get_text(object, "evidence"));
-	text_clean(diagnosis->restores, sizeof(diagnosis->restores),
-	    json_get_text(object, "restores"));
+	for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
+		text_clean((char *)diagnosis + texts[i].offset, texts[i].size,
+		    json_get_text(object, texts[i].name));
 }

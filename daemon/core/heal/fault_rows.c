@@ -21,6 +21,7 @@
 #include "rules/correlate.h"
 #include "rules/fault.h"
 #include "rules/strategy.h"
+#include "text/stored/fault_parts.h"
 
 /* The groups of faults, and what the members of each have in common. */
 struct described_groups {
@@ -147,6 +148,23 @@ fill_text(struct drover_fault_row *row, struct table_image *image,
 		row->wanted = fault->threshold_milli / 1000;
 }
 
+static void
+store_diagnosis(struct drover_fault_row *row, const struct diagnosis *diagnosis)
+{
+	struct fault_parts parts;
+
+	COPY(row->diagnosis, diagnosis_word(diagnosis->cause));
+	COPY(row->explanation, diagnosis->explanation);
+	COPY(row->advice, diagnosis->advice);
+	COPY(parts.server, diagnosis->server);
+	COPY(parts.summary, diagnosis->summary);
+	COPY(parts.known_error, diagnosis->known_error);
+	COPY(parts.quotation, diagnosis->quotation);
+	COPY(parts.change, diagnosis->change);
+	COPY(parts.evidence, diagnosis->evidence);
+	fault_parts_store(row, &parts);
+}
+
 /*
  * While a plan acts, the checks would describe its effects.  The cause that is
  * already published therefore stays, as it does after the fault has ended.
@@ -168,11 +186,9 @@ fill_diagnosis(struct drover_fault_row *row,
 		COPY(row->diagnosis, published->diagnosis);
 		COPY(row->explanation, published->explanation);
 		COPY(row->evidence, published->evidence);
+		row->parts = published->parts;
 	} else if (diagnosis != NULL) {
-		COPY(row->diagnosis, diagnosis_word(diagnosis->cause));
-		COPY(row->explanation, diagnosis->explanation);
-		COPY(row->advice, diagnosis->advice);
-		COPY(row->evidence, diagnosis->evidence);
+		store_diagnosis(row, diagnosis);
 	}
 }
 

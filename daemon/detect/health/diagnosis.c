@@ -40,6 +40,11 @@ diagnosis_is_same(const struct diagnosis *one, const struct diagnosis *other)
 	    one->blames_settings == other->blames_settings &&
 	    one->is_dead == other->is_dead && one->offer == other->offer &&
 	    strcmp(one->explanation, other->explanation) == 0 &&
+	    strcmp(one->summary, other->summary) == 0 &&
+	    strcmp(one->known_error, other->known_error) == 0 &&
+	    strcmp(one->quotation, other->quotation) == 0 &&
+	    strcmp(one->change, other->change) == 0 &&
+	    strcmp(one->server, other->server) == 0 &&
 	    strcmp(one->advice, other->advice) == 0 &&
 	    strcmp(one->restores, other->restores) == 0 &&
 	    strcmp(one->evidence, other->evidence) == 0;

@@ -13,6 +13,13 @@
 #define DIAGNOSIS_EXPLANATION_BYTES	448
 #define DIAGNOSIS_ADVICE_BYTES		224
 #define DIAGNOSIS_EVIDENCE_BYTES	560
+/* These are the sizes of the members of struct fault_parts. */
+#define DIAGNOSIS_SUMMARY_BYTES		101
+#define DIAGNOSIS_KNOWN_ERROR_BYTES	48
+#define DIAGNOSIS_QUOTATION_BYTES	256
+#define DIAGNOSIS_CHANGE_BYTES		256
+/* A summary of this length fits one line of the overview at 80 columns. */
+#define DIAGNOSIS_LINE_LENGTH		68
 /* This text becomes part of a plan's reason. */
 #define DIAGNOSIS_RESTORES_BYTES	384
 
@@ -40,12 +47,24 @@ struct diagnosis {
 	/* The texts are for people, and may be empty. */
 	char	explanation[DIAGNOSIS_EXPLANATION_BYTES];
 	char	advice[DIAGNOSIS_ADVICE_BYTES];
-	/* Further findings, the changes, and what was checked. */
+	/* Further clues, the changes, and what was checked. */
 	char	evidence[DIAGNOSIS_EVIDENCE_BYTES];
 	/* With blames_settings, the values that a plan would restore. */
 	char	restores[DIAGNOSIS_RESTORES_BYTES];
 	/* A digest of those values, or 0 if the node is too old to check it. */
 	int64_t	offer;
+
+	/* A node before 0.13.1 sends none of the following. */
+	/* The cause in one clause, which names the changed setting if any. */
+	char	summary[DIAGNOSIS_SUMMARY_BYTES];
+	/* The name of the catalogue's row for the server's error. */
+	char	known_error[DIAGNOSIS_KNOWN_ERROR_BYTES];
+	/* That error without secrets, prompts or surrounding quotes. */
+	char	quotation[DIAGNOSIS_QUOTATION_BYTES];
+	/* The suspected changes, such as "-c changed from 1 to 2 at 14:02". */
+	char	change[DIAGNOSIS_CHANGE_BYTES];
+	/* The backend, such as "n1/ollama", if it is not the fault's target. */
+	char	server[64];
 };
 
 bool	diagnosis_is_same(const struct diagnosis *one,

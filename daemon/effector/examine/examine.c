@@ -48,7 +48,7 @@ parse_gpu_complaint(const json_t *object)
 static struct complaint
 parse_complaint(const json_t *object)
 {
-	return (struct complaint){
+	struct complaint complaint = {
 		.class = (enum fault_class)json_get_integer(object, "class"),
 		.kind = (enum drover_backend_kind)json_get_integer(object,
 		    "kind"),
@@ -59,6 +59,7 @@ parse_complaint(const json_t *object)
 		.oom_ms = json_get_integer(object, "oom_ms"),
 		.error = json_get_text(object, "error"),
 		.status = (int)json_get_integer(object, "status"),
+		.known_error = json_get_text(object, "known_error"),
 		.request = json_get_text(object, "request"),
 		.caller = json_get_text(object, "caller"),
 		.request_s = json_get_integer(object, "request_s"),
@@ -69,6 +70,10 @@ parse_complaint(const json_t *object)
 		.previous_s = json_get_integer(object, "previous_s"),
 		.has_long_prompts = json_get_flag(object, "long_prompts"),
 		.gpu = parse_gpu_complaint(json_object_get(object, "gpu")) };
+
+	diagnosis_from_json(&complaint.observed,
+	    json_object_get(object, "observed"));
+	return complaint;
 }
 
 /*
@@ -276,6 +281,10 @@ examine_accept(struct examination *exam, struct analysis *analysis)
 		parser_fix_flag(&clue->survives_restart);
 		PARSER_END_TEXT(clue->text);
 		PARSER_END_TEXT(clue->advice);
+		PARSER_END_TEXT(clue->summary);
+		PARSER_END_TEXT(clue->known_error);
+		PARSER_END_TEXT(clue->quotation);
+		parser_fix_flag(&clue->quotes_log);
 	}
 	PARSER_END_TEXT(analysis->message);
 	PARSER_END_TEXT(analysis->checked);

@@ -56,6 +56,16 @@ struct clue {
 	unsigned int		topics;
 	char			text[DIAGNOSIS_EXPLANATION_BYTES];
 	char			advice[DIAGNOSIS_ADVICE_BYTES];
+	/*
+	 * The cause in one short clause, to which " since X changed" can be
+	 * appended.  If it is empty, the text serves as the summary.
+	 */
+	char			summary[DIAGNOSIS_SUMMARY_BYTES];
+	/* The name of the catalogue's row, and the error as "text" has it. */
+	char			known_error[DIAGNOSIS_KNOWN_ERROR_BYTES];
+	char			quotation[DIAGNOSIS_QUOTATION_BYTES];
+	/* The text quotes the log, so the operator need not read that. */
+	bool			quotes_log;
 };
 
 /* What the core reports about the GPUs, and about the model that it surveys. */
@@ -92,6 +102,8 @@ struct complaint {
 	/* The server's last error response without client data, or "". */
 	const char	*error;
 	int		 status;
+	/* The catalogue's row for the whole response, or "" if unknown. */
+	const char	*known_error;
 	/* The oldest request that the router has in the server, or "". */
 	const char	*request;
 	const char	*caller;
@@ -105,6 +117,8 @@ struct complaint {
 	int64_t		 previous_s;
 	/* Clients time out on far longer prompts than have ever succeeded. */
 	bool		 has_long_prompts;
+	/* The cause that the core has found by itself, if any. */
+	struct diagnosis observed;
 	struct gpu_complaint gpu;
 };
 

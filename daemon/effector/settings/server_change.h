@@ -42,6 +42,8 @@ struct server_change {
 	size_t	reversal_brief_bytes;
 	/* A digest of the unit, the setting and the values as shown. */
 	uint64_t digest;
+	/* The text without its time and place. */
+	char	brief[96];
 };
 
 struct secret_set;
