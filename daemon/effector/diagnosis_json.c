@@ -27,11 +27,11 @@ diagnosis_to_json(const struct diagnosis *diagnosis)
 
 	if (diagnosis->cause == DIAGNOSIS_NONE)
 		return NULL;
-	object = json_pack("{s:s, s:b, s:b, s:b, s:I}",
+	object = json_pack("{s:s, s:b, s:b, s:b, s:i, s:I}",
 	    "cause", diagnosis_word(diagnosis->cause),
 	    "restart_is_useless", diagnosis->restart_is_useless,
 	    "blames_settings", diagnosis->blames_settings,
-	    "is_dead", diagnosis->is_dead,
+	    "is_dead", diagnosis->is_dead, "weight", (int)diagnosis->weight,
 	    "offer", (json_int_t)diagnosis->offer);
 	for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
 		json_object_set_new(object, texts[i].name,
@@ -50,6 +50,8 @@ diagnosis_from_json(struct diagnosis *diagnosis, const json_t *object)
 	    "restart_is_useless");
 	diagnosis->blames_settings = json_get_flag(object, "blames_settings");
 	diagnosis->is_dead = json_get_flag(object, "is_dead");
+	diagnosis->weight = (enum clue_weight)MIN(MAX(json_get_integer(object,
+	    "weight"), CLUE_CONTEXT), CLUE_CERTAIN);
 	diagnosis->offer = json_get_integer(object, "offer");
 	for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
 		text_clean((char *)diagnosis + texts[i].offset, texts[i].size,

@@ -8,6 +8,7 @@
 #include "shm/sigbus.h"
 
 #define ATTEMPTS	4
+#define TERMINATE(text)	((text)[sizeof(text) - 1] = '\0')
 
 /* The rows to read: the failing ones, or those of a backend. */
 struct row_query {
@@ -76,9 +77,12 @@ copy_rows(const struct drover_snapshot *snapshot, uint32_t table,
 		else if ((row = find_older(rows, count, &copy)) == NULL)
 			continue;
 		*row = copy;
-		row->model[sizeof(row->model) - 1] = '\0';
-		row->backend[sizeof(row->backend) - 1] = '\0';
-		row->error[sizeof(row->error) - 1] = '\0';
+		TERMINATE(row->model);
+		TERMINATE(row->backend);
+		TERMINATE(row->error);
+		TERMINATE(row->error_name);
+		TERMINATE(row->last_error.name);
+		TERMINATE(row->last_error.quotation);
 	}
 	return count;
 }
@@ -87,9 +91,13 @@ copy_rows(const struct drover_snapshot *snapshot, uint32_t table,
 static size_t
 get_row_bytes(const struct drover_segment *segment, int table)
 {
+	if (has_column(segment, table, "last_quotation",
+	    offsetof(struct progress_row, last_error.quotation),
+	    sizeof(((struct error_facts *)NULL)->quotation)))
+		return sizeof(struct progress_row);
 	if (has_column(segment, table, "speed",
 	    offsetof(struct progress_row, speed), sizeof(double)))
-		return sizeof(struct progress_row);
+		return offsetof(struct progress_row, error_name);
 	if (has_column(segment, table, "gpu_layers",
 	    offsetof(struct progress_row, gpu_layers), sizeof(int64_t)))
 		return offsetof(struct progress_row, blamed);

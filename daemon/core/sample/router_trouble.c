@@ -29,6 +29,9 @@ find_table(const struct drover_segment *segment, size_t *row_bytes)
 	if (table < 0 || !column_ends_at(segment, table, "text", *row_bytes))
 		return -1;
 	if (column_ends_at(segment, table, "advice",
+	    offsetof(struct trouble_row, error)))
+		*row_bytes = offsetof(struct trouble_row, error);
+	if (column_ends_at(segment, table, "context_to",
 	    sizeof(struct trouble_row)))
 		*row_bytes = sizeof(struct trouble_row);
 	return table;
@@ -55,6 +58,12 @@ copy_rows(const struct drover_snapshot *snapshot, uint32_t table,
 		TERMINATE(row->text);
 		TERMINATE(row->explanation);
 		TERMINATE(row->advice);
+		TERMINATE(row->error.name);
+		TERMINATE(row->error.quotation);
+		TERMINATE(row->model);
+		TERMINATE(row->endpoint);
+		TERMINATE(row->client);
+		TERMINATE(row->rival);
 	}
 	if (!drover_snapshot_valid(snapshot))
 		return;

@@ -36,6 +36,7 @@ bool
 diagnosis_is_same(const struct diagnosis *one, const struct diagnosis *other)
 {
 	return one->cause == other->cause &&
+	    one->weight == other->weight &&
 	    one->restart_is_useless == other->restart_is_useless &&
 	    one->blames_settings == other->blames_settings &&
 	    one->is_dead == other->is_dead && one->offer == other->offer &&

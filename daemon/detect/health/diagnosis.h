@@ -32,6 +32,14 @@ enum diagnosis_cause {
 	DIAGNOSIS_CAUSES
 };
 
+/* These numbers are sent between nodes. */
+enum clue_weight {
+	CLUE_CONTEXT,	/* is reported, but never named as the cause */
+	CLUE_LIKELY,	/* describes the failure without explaining it */
+	CLUE_STRONG,
+	CLUE_CERTAIN
+};
+
 /* A zeroed struct means that there is no diagnosis. */
 struct diagnosis {
 	enum diagnosis_cause cause;
@@ -55,6 +63,7 @@ struct diagnosis {
 	int64_t	offer;
 
 	/* A node before 0.13.1 sends none of the following. */
+	enum clue_weight weight;
 	/* The cause in one clause, which names the changed setting if any. */
 	char	summary[DIAGNOSIS_SUMMARY_BYTES];
 	/* The name of the catalogue's row for the server's error. */

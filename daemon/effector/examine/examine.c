@@ -60,6 +60,7 @@ parse_complaint(const json_t *object)
 		.error = json_get_text(object, "error"),
 		.status = (int)json_get_integer(object, "status"),
 		.known_error = json_get_text(object, "known_error"),
+		.recipient = json_get_text(object, "recipient"),
 		.request = json_get_text(object, "request"),
 		.caller = json_get_text(object, "caller"),
 		.request_s = json_get_integer(object, "request_s"),

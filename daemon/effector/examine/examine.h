@@ -41,13 +41,6 @@
 #define TOPIC(NAME)	(1U << CHANGE_##NAME)
 #define TOPICS_ANY	(~TOPIC(HARMLESS))
 
-enum clue_weight {
-	CLUE_CONTEXT,	/* is reported, but never named as the cause */
-	CLUE_LIKELY,	/* describes the failure without explaining it */
-	CLUE_STRONG,
-	CLUE_CERTAIN
-};
-
 struct clue {
 	enum diagnosis_cause	cause;
 	enum clue_weight	weight;
@@ -104,6 +97,8 @@ struct complaint {
 	int		 status;
 	/* The catalogue's row for the whole response, or "" if unknown. */
 	const char	*known_error;
+	/* Who receives that error, such as "app (curl) gets ", or "". */
+	const char	*recipient;
 	/* The oldest request that the router has in the server, or "". */
 	const char	*request;
 	const char	*caller;
@@ -265,6 +260,10 @@ bool	examine_is_stalled(const struct examination *exam);
 /* Add a clue without texts.  If the list is full, the last one is replaced. */
 struct clue *clue_add(struct examination *exam, enum diagnosis_cause cause,
 	    enum clue_weight weight, unsigned int topics);
+/* Add a cause that the core has found by itself. */
+struct clue *clue_add_observed(struct examination *exam,
+	    const struct diagnosis *observed, enum clue_weight weight,
+	    unsigned int topics);
 /* Return the clue of the highest weight, or NULL if there is only context. */
 const struct clue *clue_find_best(const struct examination *exam);
 /* Choose the cause, and relate the changes to it.  Does no I/O. */
