@@ -10,6 +10,13 @@
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/alive-trial.sh"
 
+# An Ollama whose runner is llama-server attempts the load, and a thread for
+# each slot overwhelms the machine.  Versions up to 0.24 refuse the load.
+version=$("${real_ollama:-$real/bin/ollama}" --version 2>&1 | tail -n 1)
+if [[ ! $version =~ \ 0\.([1-9]|1[0-9]|2[0-4])\.[0-9]+$ ]]; then
+	not_applicable "100,000 slots are unsafe with Ollama ${version##* }"
+fi
+
 serve ollama OLLAMA_NUM_PARALLEL=100000 OLLAMA_CONTEXT_LENGTH=16384
 run_drover
 for agent in chat notes; do
