@@ -1,5 +1,5 @@
-# The names of models, and the index that joins replicas to their backends and
-# nodes.  It does no I/O.
-add_library(drover-replica STATIC alias_list.c fit.c index.c model_name.c
-	name.c)
+# The names of models, the index that joins replicas to their backends and
+# nodes, and the kinds of request that a replica has served.  It does no I/O.
+add_library(drover-replica STATIC alias_list.c blame.c fit.c index.c
+	model_name.c name.c)
 target_link_libraries(drover-replica PUBLIC drover-lib PRIVATE drover-text)

@@ -2,7 +2,7 @@
 # numbers from a seed.
 add_library(drover-schedule STATIC active.c affinity.c avoid.c balance.c
 	backlog.c programs.c chat_move.c
-	blame.c breaker.c chat_home.c choice.c delay.c failure.c hang.c hedge.c
+	breaker.c chat_home.c choice.c delay.c failure.c hang.c hedge.c
 	histogram.c learn.c limit.c order.c outcome.c outlier.c pace.c prompt.c
 	queue.c replica.c retry.c route_limit.c route_scan.c route_search.c
 	routes.c routes_take.c schedule.c sense.c show.c silence.c slots.c

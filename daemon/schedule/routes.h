@@ -8,7 +8,7 @@
 
 #include "lib/map.h"
 #include "lib/util.h"
-#include "schedule/blame.h"
+#include "replica/blame.h"
 #include "schedule/breaker.h"
 #include "schedule/eviction.h"
 #include "schedule/evidence.h"

@@ -63,7 +63,7 @@ struct journal_entry {
 	uint64_t			received, sent;	/* bytes */
 	struct delay_facts		facts;
 	enum request_result		result;
-	/* The request's shape and estimated size; see schedule/blame.h. */
+	/* The request's shape and estimated size; see replica/blame.h. */
 	uint64_t			shape;
 	uint32_t			shape_tokens;
 	struct truncation		truncation;

@@ -13,7 +13,7 @@
 /* Must be zeroed before first use. */
 struct failing_kind {
 	uint64_t	count;
-	/* The shapes of the latest failures; see schedule/blame.h. */
+	/* The shapes of the latest failures; see replica/blame.h. */
 	uint64_t	shapes[FAILING_SHAPES];
 	uint32_t	shortest;	/* prompt, in estimated tokens */
 };

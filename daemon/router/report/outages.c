@@ -11,7 +11,7 @@
 #include "replica/name.h"
 #include "router/report/failing_kind.h"
 #include "router/report/trouble.h"
-#include "schedule/blame.h"
+#include "replica/blame.h"
 
 #define REASON_BYTES_MIN 25	/* in the text of a fault, with NUL */
 #define MODELS_MAX	500

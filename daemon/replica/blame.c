@@ -1,4 +1,4 @@
-#include "schedule/blame.h"
+#include "replica/blame.h"
 
 #include <string.h>
 

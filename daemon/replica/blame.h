@@ -10,8 +10,8 @@
  * Requests are similar if they have the same shape, which is a hash of
  * everything but their contents.  No I/O is done here.
  */
-#ifndef DROVER_SCHEDULE_BLAME_H
-#define DROVER_SCHEDULE_BLAME_H
+#ifndef DROVER_REPLICA_BLAME_H
+#define DROVER_REPLICA_BLAME_H
 
 #include <stdbool.h>
 #include <stddef.h>
