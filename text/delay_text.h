@@ -2,6 +2,8 @@
 #ifndef DROVER_TEXT_DELAY_TEXT_H
 #define DROVER_TEXT_DELAY_TEXT_H
 
+#include <stdbool.h>
+
 #include <drover/rows.h>
 
 #define DELAY_TEXT_BYTES	512
@@ -14,5 +16,7 @@ extern const char *const delay_words[DELAY_CAUSES];
 /* Summarize how a request ended, unless it succeeded, and any delay. */
 void	delay_text(char text[DELAY_TEXT_BYTES],
 	    const struct drover_request_row *row);
+/* Check whether that summary includes the row's "why". */
+bool	delay_text_has_reason(const struct drover_request_row *row);
 
 #endif

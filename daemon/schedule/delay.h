@@ -28,6 +28,9 @@ struct delay_facts {
 	float		loaded_ms;	/* by then, it saw the model loaded */
 	/* Until then, the load waited for another model's requests. */
 	float		blocked_ms;
+	/* The part of wait_ms in which another request loaded the model. */
+	float		queued_load_ms;
+	float		stall_ms;	/* see ticket_stall_ms() */
 	uint32_t	prompt_tokens, tokens;
 	float		repeated;	/* share of the prompt sent before */
 	bool		moved;		/* it was sent to another backend */

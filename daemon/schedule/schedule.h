@@ -209,6 +209,7 @@ struct ticket_error {
 	}	kind;
 	int	status;
 	char	message[SCHEDULE_ERROR_BYTES];
+	const char *name;	/* of the known error; static, or NULL */
 };
 
 /*
@@ -544,6 +545,16 @@ void	ticket_goes_on(struct schedule *schedule, struct ticket *ticket,
  */
 enum ticket_action ticket_check(struct schedule *schedule,
 	    const struct ticket *ticket, bool responded, int64_t now_ms);
+/*
+ * Return how long the request's backend has sent no output, if it is hung or
+ * ignores polls, and otherwise 0.  Without a backend, that must be true of all
+ * the model's replicas.  The ticket may be in any state.
+ */
+int64_t	ticket_stall_ms(const struct schedule *schedule,
+	    const struct ticket *ticket, const char *model, int64_t now_ms);
+/* Return what a queued request is waiting for, as a text of holds.def. */
+const char *ticket_hold_text(const struct schedule *schedule,
+	    const struct ticket *ticket);
 /* Return whether the whole backend has been hung for the grace period. */
 bool	schedule_hangs(struct schedule *schedule, const char *node,
 	    const char *backend, int64_t now_ms);
@@ -628,6 +639,7 @@ struct schedule_route {
 	char		message[96];
 	/* The error text if every request fails, otherwise "". */
 	char		error[160];
+	const char	*error_name;	/* see struct ticket_error */
 	unsigned int	limit, in_flight;
 	enum drover_limit limited_by;
 	double		cache_tokens;	/* see route.def; or NaN */

@@ -81,6 +81,7 @@ struct client;
 struct config_route_entry;
 struct drover_request_row;
 struct endpoint;
+struct error_facts;
 struct forward;
 struct httpd_reply;
 struct request;
@@ -233,6 +234,7 @@ struct request_response {
 	char			*added;		/* from response_add_header() */
 	size_t			 added_bytes;
 	struct request_silence	 silence;
+	struct error_facts	*error;		/* the server's, or NULL */
 	bool			 shed;		/* see overload.h */
 	bool			 cancelled;	/* by an operator */
 };

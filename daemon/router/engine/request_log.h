@@ -14,6 +14,7 @@
 
 #include <drover/rows.h>
 
+#include "detect/requests/request_record.h"
 #include "lib/map.h"
 #include "replica/model_name.h"
 #include "router/protocol/cache_result.h"
@@ -30,20 +31,6 @@
 #define JOURNAL_ENDED_MANY	128
 /* The maximum number of running requests that are published. */
 #define JOURNAL_RUNNING_MAX	1000
-
-/*
- * What a finished request shows about the service; see router/report/outages.h.
- */
-enum request_result {
-	RESULT_NEUTRAL,		/* nothing, for example the caller's error */
-	RESULT_SERVED,
-	RESULT_DELETED,		/* the model was deleted on purpose */
-	RESULT_ROUTER_ERROR,	/* row.why is the error */
-	RESULT_BACKEND_ERROR,
-	RESULT_NO_MODEL,
-	RESULT_ABANDONED,	/* the client left before any response */
-	RESULT_IMPATIENT	/* likewise, but the response may be long */
-};
 
 struct journal_entry {
 	struct drover_request_row	row;
@@ -72,6 +59,11 @@ struct journal_entry {
 	/* The server received the client's credentials, and not drover's. */
 	bool				verbatim;
 	char				program[24];	/* from User-Agent */
+	/* The router wrote the error, so it is no server's message. */
+	bool				own_error;
+	/* The client left because the service was not responding. */
+	bool				timed_out;
+	struct error_facts		error;
 };
 
 /*

@@ -144,6 +144,12 @@ void	forward_save_error(struct forward *forward, const char *bytes,
 enum ticket_outcome forward_classify_error(const struct forward *forward);
 /* Log the saved error, and settle the status and body that the client gets. */
 void	forward_prepare_error(struct forward *forward);
+/*
+ * Classify the error that ends a stream, and keep its facts for the request's
+ * log entry.  Stores the redacted message, or "" if there is none.
+ */
+void	forward_record_late_error(struct forward *forward, char *message,
+	    size_t size);
 /* forward_response.c: the response callbacks, whose context is the forward. */
 extern const struct upstream_events forward_events;
 /* Fingerprint the request body, which must happen before it is freed. */

@@ -12,10 +12,11 @@
 #define HUGE_CONTEXT	7	/* a load key */
 
 static const struct ticket_error unloadable = { TICKET_ERROR_LOAD, 500,
-	"unable to load model" };
+	"unable to load model", NULL };
 static const struct ticket_error too_large = { TICKET_ERROR_OPTIONS, 500,
-	"model requires more system memory" };
-static const struct ticket_error other = { TICKET_ERROR_OTHER, 500, "oops" };
+	"model requires more system memory", NULL };
+static const struct ticket_error other = { TICKET_ERROR_OTHER, 500, "oops",
+	NULL };
 
 static struct bed bed;
 

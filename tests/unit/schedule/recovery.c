@@ -6,7 +6,7 @@
 #include "tests/unit/suite.h"
 
 static const struct ticket_error unloadable = { TICKET_ERROR_LOAD, 500,
-	"unable to load model" };
+	"unable to load model", NULL };
 
 static struct bed bed;
 

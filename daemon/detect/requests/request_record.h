@@ -1,0 +1,67 @@
+/* A finished inference request, as any source describes it to tracker.h. */
+#ifndef DROVER_DETECT_REQUEST_RECORD_H
+#define DROVER_DETECT_REQUEST_RECORD_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include <drover/rows.h>
+
+#include "shm/error_facts.h"
+
+/* What a finished request shows about the service. */
+enum request_result {
+	RESULT_NEUTRAL,		/* nothing, for example the caller's error */
+	RESULT_SERVED,
+	RESULT_DELETED,		/* the model was deleted on purpose */
+	RESULT_ROUTER_ERROR,
+	RESULT_BACKEND_ERROR,
+	RESULT_NO_MODEL,
+	RESULT_ABANDONED,	/* the client left before any response */
+	RESULT_IMPATIENT	/* likewise, but the response may be long */
+};
+
+/* Who has rejected a request, whether or not the service is at fault. */
+enum request_rejecter {
+	REJECTED_BY_NOBODY,
+	REJECTED_BY_ROUTER,
+	REJECTED_BY_SERVER	/* includes a response that broke off */
+};
+
+/* The details of a request that was not served.  Any of them may be unknown. */
+struct request_failure {
+	int			 status;	/* HTTP */
+	enum request_rejecter	 rejecter;
+	enum drover_backend_kind server;
+	const struct error_facts *error;
+	const char		*address, *program;	/* of the client */
+	bool			 own_error;	/* the router wrote the error */
+	/* The server received the client's credentials, and not drover's. */
+	bool			 direct;
+	/* Other evidence shows that the server is at fault, not the request. */
+	bool			 confirmed;
+	bool			 sent;		/* it has reached a server */
+	bool			 streams;
+};
+
+/* An unknown value is 0 or NULL.  The tracker keeps none of the pointers. */
+struct request_record {
+	enum request_result	 result;
+	/* These are required, but may be empty. */
+	const char		*node, *backend, *endpoint;
+	/*
+	 * If the model is unknown, the request counts for its backend.  It is
+	 * empty if the request has named none.
+	 */
+	const char		*model, *alias;
+	const char		*caller;	/* a key, account or address */
+	/* The request's shape and prompt size; see replica/blame.h. */
+	uint64_t		 shape;
+	uint32_t		 tokens;
+	bool			 cold;		/* the model was not loaded */
+	double			 wait_ms, first_byte_ms, duration_ms;
+	/* This is required unless the result is RESULT_SERVED. */
+	const struct request_failure *failure;
+};
+
+#endif
