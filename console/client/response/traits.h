@@ -15,6 +15,10 @@ enum class_display {
 	CLASS_NODE_LOST,
 	/* No replica can serve the model. */
 	CLASS_OUTAGE,
+	/* Requests fail, even if the routers have not counted an error. */
+	CLASS_FAILS_REQUESTS,
+	/* The fault's backend cannot serve the model that is its device. */
+	CLASS_BREAKS_REPLICA,
 	/* The cluster has no majority of its voters. */
 	CLASS_NO_QUORUM,
 	/* The fault's text names a metric that deviates from its baseline. */

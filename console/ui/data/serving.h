@@ -97,6 +97,8 @@ struct model_summary {
 	int		expected;	/* all replicas, on any node */
 	int		ready;		/* replicas that accept requests */
 	double		wanted;		/* set by "model want" */
+	/* A confirmed fault says that requests for the model fail. */
+	bool		has_failure_fault;
 	bool		used;		/* it is loaded or has been requested */
 	bool		peered;		/* a peer cluster can serve it */
 	uint32_t	broken;		/* slot of an unusable replica */
@@ -163,6 +165,7 @@ struct ui_serving {
 	uint8_t		*statuses;
 	size_t		 status_count;
 	struct lookup	 blocked;	/* slots of routes that are failing */
+	struct lookup	 faulted;	/* see serving_index_faults() */
 	struct lookup	 offloads;	/* slots in the offload table */
 	struct lookup	 loaded;	/* slots of the loaded replicas */
 	struct lookup	 routed;	/* slots in the route table */
@@ -246,6 +249,24 @@ bool	serving_is_away(const struct ui_serving *serving, const char *node);
 /* Return the highest percentage of its limits that a key uses, or 0. */
 double	key_use_share(const struct key_use *use,
 	    const struct drover_key_row *key);
+
+/*
+ * serving_failure.c: Keeps the figures from contradicting a fault.  The routers
+ * see neither direct clients nor canaries, and their rates cover ten seconds.
+ */
+
+/* Index the faults that say that requests fail, for the functions below. */
+void	serving_index_faults(struct ui_serving *serving,
+	    const struct ui_data *data);
+/* Return the fault that says that a replica cannot serve, or NULL. */
+const struct drover_fault_row *serving_replica_fault(const struct ui_data *data,
+	    const struct drover_model_row *replica);
+/* Return true if a fault says that a backend, or a model on it, is failing. */
+bool	serving_backend_fails(const struct ui_serving *serving,
+	    const struct drover_backend_row *backend);
+/* Set each model's has_failure_fault.  This is a step of serving_note(). */
+void	serving_mark_failing(struct ui_serving *serving,
+	    const struct ui_data *data);
 
 /* Return true for a fault that is open or under repair, and not silenced. */
 bool	fault_is_confirmed(const struct drover_fault_row *fault);
