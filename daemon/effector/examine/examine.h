@@ -37,10 +37,6 @@
 /* This replaces each part that is removed from a quote. */
 #define OMISSION		"[...]"
 
-/* A set of change topics. */
-#define TOPIC(NAME)	(1U << CHANGE_##NAME)
-#define TOPICS_ANY	(~TOPIC(HARMLESS))
-
 struct clue {
 	enum diagnosis_cause	cause;
 	enum clue_weight	weight;

@@ -6,24 +6,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define SERVER_CHANGES_MAX	16
+#include "errors/change_topic.h"
 
-/* What a change affects.  A diagnosis relates this to its direct evidence. */
-enum change_topic {
-	CHANGE_OTHER,		/* an unlisted variable or argument */
-	CHANGE_HARMLESS,	/* cannot stop requests, like a log level */
-	CHANGE_SIZE,		/* context, slots, batch, cache, GPU layers */
-	CHANGE_TUNING,		/* any other listed setting, like a timeout */
-	CHANGE_MEMORY_LIMIT,
-	CHANGE_CPU_LIMIT,	/* quota, affinity or number of threads */
-	CHANGE_FILE_LIMIT,
-	CHANGE_TASK_LIMIT,
-	CHANGE_PROGRAM,		/* program, version, image or libraries */
-	CHANGE_USER,		/* user, groups or sandbox */
-	CHANGE_ADDRESS,
-	CHANGE_STORE,		/* model directory, model file or mounts */
-	CHANGE_GPU		/* driver or visible devices */
-};
+#define SERVER_CHANGES_MAX	16
 
 /* The texts contain no secrets, and may leave the node. */
 struct server_change {
