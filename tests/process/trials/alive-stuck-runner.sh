@@ -1,6 +1,7 @@
 #!/bin/bash
-# The runner of Ollama's embedding model hangs, which SIGSTOP simulates. Both of
-# its clients time out, while the API and the chat model continue to respond.
+# The runner of Ollama's embedding model deadlocks. Both of its clients time
+# out, while the API and the chat model continue to respond. SIGSTOP cannot
+# simulate this, because Ollama replaces a stopped runner within 30 s.
 # Source: https://github.com/ollama/ollama/issues/17428
 #
 # Right outcome: an alert says that the model or its runner is stuck, and does
@@ -14,6 +15,9 @@ embed() {
 	post "$1" /api/embed '{"model": "vectors", "input": "a"}' --max-time 20
 }
 
+hang=$bin/../tests/real-hang
+[ -x "$hang" ] || not_applicable "code that hangs is for x86-64 only"
+
 cause='stuck|hung|hang|stall|stopped|frozen|no (output|progress)'
 serve ollama
 run_drover
@@ -21,7 +25,11 @@ real_models vectors
 await 30 'the model' output_has vectors curl -s 127.0.0.1:11435/v1/models
 embed search/1.0
 embed indexer/1.0
-kill -STOP "$(pgrep -f "runner .*--model $work/")"
+# The computing thread can be recognized only while it works.
+batch=$(jq -n '{model: "vectors", input: [range(20) | "a b " * 50]}')
+repeat batch 0 post indexer/1.0 /api/embed "$batch" --max-time 20
+"$hang" "$(pgrep -f "runner .*--model $work/")" wait
+kill "$last"
 repeat chat 5 post chat/1.0 /api/generate '{"model": "tiny", "prompt": "Hi",
     "options": {"num_predict": 8}}' --max-time 20
 repeat search 5 embed search/1.0
