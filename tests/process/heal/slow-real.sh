@@ -52,7 +52,9 @@ for task in /proc/"$real_pid"/task/*; do
 	renice "$niceness" -p "${task##*/}" >>"$work/renice.log"
 done
 begun=$SECONDS
-await 120 "c to be slow" output_has '/c$' slow
+# The fault needs a minute of slow samples in a row.  Other work on that CPU
+# can distort a sample, and the minute then starts again.
+await 190 "c to be slow" output_has '/c$' slow
 echo "found after $((SECONDS - begun)) s"
 [ "$(slow)" = "$(slow | grep '/c$')" ] ||
     fail "other backends are reported as slow: $(slow)"
