@@ -6,7 +6,8 @@ list(FILTER scripts EXCLUDE REGEX "^(lib|helpers)/")
 
 # Tests that compute or compile, and get a core each.  All others mostly wait.
 set(label_cpu quickstart released-leaders released-load reproducible-build
-	router-size tuning-confined tuning-ollama tuning-refused tuning-undone)
+	router-size slow-real tuning-confined tuning-ollama tuning-refused
+	tuning-undone)
 
 # Tests that also run against the builds with sanitizers.
 set(label_asan api-curl capacity cluster-killed core-reload ctl-acts
@@ -36,7 +37,8 @@ set(label_nightly agents-real systemd-diagnosis systemd-intercept-clients
 	systemd-offer-real systemd-upstream systemd-reload-plans
 	demo-change demo-offgpu systemd-restore systemd-restore-user
 	tuning-affinity tuning-confined tuning-gain-real tuning-ollama
-	tuning-undone systemd-mixed-seeds systemd-mixed-soak)
+	tuning-undone systemd-mixed-seeds systemd-mixed-soak
+	models-spread router-resume-ollama router-upload slow-real)
 
 # Nightly tests that need a large download, a further build or hours.  They are
 # never in the sample that CI runs.

@@ -6,9 +6,9 @@ import schedule
 from catalog import Test
 from schedule import Timing
 
-# The core seconds that the sample may reserve.  On two cores, it adds three
-# minutes to a run, and takes about four by itself.
-BUDGET_S = 360
+# The core seconds that the sample may reserve.  On two cores, it adds two to
+# four minutes to a run, depending on their speed.
+BUDGET_S = 270
 
 # One test may neither delay the end of the run nor displace most others.
 MAXIMUM_ELAPSED_S = 240

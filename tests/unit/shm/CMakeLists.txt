@@ -36,7 +36,7 @@ add_test(NAME segment-stress COMMAND segment-stress -r 2 -s 2)
 set_tests_properties(segment-stress PROPERTIES TIMEOUT 300 LABELS unit)
 add_test(NAME segment-stress-long COMMAND segment-stress -r 3 -s 20)
 set_tests_properties(segment-stress-long PROPERTIES TIMEOUT 400
-	LABELS "long;cpu")
+	LABELS "nightly;cpu")
 
 # Repeat the stress test with each deliberate bug in shm/mutant.h; the test
 # must detect it.  The three mutated files take precedence over the library's.
