@@ -8,6 +8,7 @@
 #include "lib/json_scan.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "shm/trouble_table.h"
 #include "stored/stored_text.h"
 #include "text/fault_text.h"
 
@@ -531,6 +532,116 @@ legacy_request_outcome(unsigned int outcome, const char *why, int64_t status)
 		return DROVER_REQUEST_OUTCOME_BACKEND_FAILED;
 	return status >= 400 ? DROVER_REQUEST_OUTCOME_REFUSED :
 	    DROVER_REQUEST_OUTCOME_NONE;
+}
+
+/* A repeated load error lacks the prefix "BACKEND on NODE: ". */
+const char *
+legacy_request_error(const char *why)
+{
+	const char *at = why + strcspn(why, " ");
+
+	if (!skip(&at, " on "))
+		return "";
+	at += strcspn(at, " ");
+	return at[-1] == ':' && *at == ' ' ? at + 1 : "";
+}
+
+/* Copy the text before a phrase, and advance past that phrase. */
+static bool
+read_until(const char **at, const char *phrase, char *text, size_t size)
+{
+	const char *end = strstr(*at, phrase);
+
+	if (end == NULL)
+		return false;
+	stored_format(text, size, "%.*s", (int)(end - *at), *at);
+	*at = end + strlen(phrase);
+	return true;
+}
+
+static bool
+recover_reload(struct trouble_row *row)
+{
+	const char *at = row->explanation;
+
+	if (strstr(row->text, " reloads have cost ") == NULL)
+		return false;
+	if (skip(&at, "clients use ") && read_until(&at, " with different "
+	    "context sizes, such as ", row->model, sizeof(row->model))) {
+		row->context_from = strtoll(at, NULL, 10);
+		row->context_to = strtoll(text_after(at, " and "), NULL, 10);
+	} else if (read_until(&at, " and ", row->model, sizeof(row->model)))
+		(void)read_until(&at, " are ", row->rival, sizeof(row->rival));
+	else
+		(void)read_until(&at, " does ", row->model, sizeof(row->model));
+	at = row->device;
+	if (read_until(&at, "/", row->node, sizeof(row->node)))
+		stored_copy(row->backend, sizeof(row->backend), at);
+	return true;
+}
+
+/* The text is "\"WHY\"", or "\"WHY\" for MODEL" if a server lacks the model. */
+static void
+recover_quotation(struct trouble_row *row, const char *at)
+{
+	const char *end, *message;
+	char why[128];
+
+	if (!skip(&at, "\""))
+		return;
+	end = strrchr(at, '"');
+	if (end == NULL)
+		end = at + strlen(at);
+	stored_format(why, sizeof(why), "%.*s", (int)(end - at), at);
+	if (skip(&end, "\" for "))
+		stored_copy(row->model, sizeof(row->model), end);
+	message = legacy_request_error(why);
+	if (*message == '\0') {
+		message = why;
+		(void)skip(&message, "interrupted: ");
+		if (str_has_prefix(row->device, TROUBLE_STATUS))
+			row->flags |= TROUBLE_OWN_ERROR;
+	}
+	stored_copy(row->error.quotation, sizeof(row->error.quotation),
+	    message);
+}
+
+static void
+recover_rejection(struct trouble_row *row)
+{
+	const char *at = text_after(row->text, " requests to ");
+
+	(void)read_until(&at, " have ", row->endpoint, sizeof(row->endpoint));
+	row->status = strtoll(text_after(at, " with status "), NULL, 10);
+	/* Only a server's refusals of intercepted clients have a backend. */
+	if (!str_has_prefix(row->device, TROUBLE_STATUS))
+		stored_copy(row->model, sizeof(row->model), row->device);
+	else
+		row->flags |= (row->status == 404 ? TROUBLE_NO_MODEL : 0) |
+		    (row->backend[0] != '\0' ? TROUBLE_DIRECT : 0);
+	at = row->explanation;
+	if (read_until(&at, " and others get ", row->client,
+	    sizeof(row->client)))
+		row->clients = 2;
+	else if (read_until(&at, " gets ", row->client, sizeof(row->client)))
+		row->clients = 1;
+	recover_quotation(row, at);
+}
+
+void
+legacy_recover_finding(struct trouble_row *row)
+{
+	if (row->explanation[0] == '\0')
+		return;
+	row->count = strtoll(row->text, NULL, 10);
+	/* Only the advice shows the kind of server. */
+	if (strstr(row->advice, " --") != NULL)
+		row->server = DROVER_BACKEND_KIND_LLAMA_SERVER;
+	else if (strcasestr(row->advice, "ollama") != NULL ||
+	    strstr(row->advice, "num_ctx") != NULL)
+		row->server = DROVER_BACKEND_KIND_OLLAMA;
+	if (!recover_reload(row))
+		recover_rejection(row);
 }
 
 bool

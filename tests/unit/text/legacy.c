@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "lib/util.h"
+#include "shm/trouble_table.h"
 #include "tests/unit/suite.h"
 #include "text/stored/legacy_text.h"
 
@@ -221,7 +222,49 @@ test_link_causes(void)
 	    LINK_CAUSE_OTHER);
 }
 
+/* These sentences are those of release 0.13.0. */
+static void
+test_findings(void)
+{
+	struct trouble_row rows[] = {
+		{ .device = "tiny", .backend = "b",
+		    .text = "7 requests to /v1/x have failed with status 400",
+		    .explanation = "ann (aider) and others get "
+		    "\"b on n1: error: \"n\" is too large\"",
+		    .advice = "raise --ctx-size, lower --parallel, or shorten "
+		    "prompts" },
+		{ .device = "status/404", .backend = "b",
+		    .text = "5 requests to /v1/x have failed with status 404",
+		    .explanation = "::1 gets \"the server does not have this "
+		    "model\" for typo" },
+		{ .device = "n1/b", .text = "8 reloads have cost 40 s",
+		    .explanation = "chat and embed are used in turn, but do "
+		    "not stay loaded together" },
+		{ .device = "n1/b", .text = "8 reloads have cost 40 s",
+		    .explanation = "clients use chat with different context "
+		    "sizes, such as 4096 and 8192" },
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
+		legacy_recover_finding(&rows[i]);
+	CU_ASSERT_STRING_EQUAL(rows[0].error.quotation,
+	    "error: \"n\" is too large");
+	CU_ASSERT_STRING_EQUAL(rows[0].client, "ann (aider)");
+	CU_ASSERT(rows[0].count == 7 && rows[0].status == 400 &&
+	    rows[0].clients == 2 && rows[0].flags == 0);
+	CU_ASSERT_EQUAL(rows[0].server, DROVER_BACKEND_KIND_LLAMA_SERVER);
+	CU_ASSERT_STRING_EQUAL(rows[1].model, "typo");
+	CU_ASSERT_EQUAL(rows[1].flags,
+	    TROUBLE_OWN_ERROR | TROUBLE_DIRECT | TROUBLE_NO_MODEL);
+	CU_ASSERT_STRING_EQUAL(rows[2].rival, "embed");
+	CU_ASSERT_STRING_EQUAL(rows[2].backend, "b");
+	CU_ASSERT_STRING_EQUAL(rows[3].model, "chat");
+	CU_ASSERT(rows[3].context_from == 4096 && rows[3].context_to == 8192);
+	CU_ASSERT_STRING_EQUAL(legacy_request_error("b on n1 failed"), "");
+}
+
 static const struct suite_test tests[] = {
+	{ "the facts of findings are recovered", test_findings },
 	{ "the outcomes of requests are derived", test_request_outcomes },
 	{ "GPU processes are parsed", test_gpu_processes },
 	{ "the causes of closed links convert both ways", test_link_causes },
