@@ -27,15 +27,39 @@ has_delay(const struct drover_request_row *row)
 	return row->cause > DROVER_DELAY_NONE && row->cause < DELAY_CAUSES;
 }
 
+/* In this case, the detail says why the speed could not be judged. */
+static bool
+is_unrated(const struct drover_request_row *row)
+{
+	return row->cause == DROVER_DELAY_UNKNOWN && row->cause_time == 0 &&
+	    row->cause_detail[0] != '\0';
+}
+
+static bool
+has_failed(const struct drover_request_row *row)
+{
+	return row->state >= DROVER_REQUEST_STATE_DONE &&
+	    (row->state != DROVER_REQUEST_STATE_DONE || row->status >= 400);
+}
+
+bool
+delay_text_has_reason(const struct drover_request_row *row)
+{
+	enum drover_request_outcome outcome =
+	    legacy_request_outcome(row->outcome, row->why, row->status);
+
+	/* Without an outcome, "why" may only say how a backend was chosen. */
+	return has_failed(row) && outcome > DROVER_REQUEST_OUTCOME_NONE &&
+	    outcome != DROVER_REQUEST_OUTCOME_NO_BACKEND && row->why[0] != '\0';
+}
+
 static void
 append_delay(char text[DELAY_TEXT_BYTES], const char *before,
     const struct drover_request_row *row)
 {
 	const char *phrase = causes[row->cause].phrase;
 
-	/* The detail says why the speed could not be judged. */
-	if (row->cause == DROVER_DELAY_UNKNOWN && row->cause_time == 0 &&
-	    row->cause_detail[0] != '\0') {
+	if (is_unrated(row)) {
 		str_add(text, DELAY_TEXT_BYTES, "%sMost of the %.1f s went to "
 		    "generating; %s.", before, row->duration / 1000,
 		    row->cause_detail);
@@ -54,9 +78,7 @@ describe_failure(char text[DELAY_TEXT_BYTES],
 {
 	enum drover_request_outcome outcome =
 	    legacy_request_outcome(row->outcome, row->why, row->status);
-	/* Without an outcome, "why" may only say how a backend was chosen. */
-	bool explained = outcome > DROVER_REQUEST_OUTCOME_NONE &&
-	    row->why[0] != '\0';
+	bool explained = delay_text_has_reason(row);
 	const char *ending = "failed";
 	char status[32] = "";
 
@@ -84,6 +106,13 @@ describe_failure(char text[DELAY_TEXT_BYTES],
 	/* An older router records the search for a model as queueing. */
 	if (row->status == 404 && row->backend[0] == '\0')
 		return;
+	/* Without any output, nothing shows that the server was generating. */
+	if (is_unrated(row) && row->status != 200) {
+		if (row->state == DROVER_REQUEST_STATE_CANCELLED)
+			str_add(text, DELAY_TEXT_BYTES,
+			    "  The server had not started its response.");
+		return;
+	}
 	if (has_delay(row) && (row->cause != DROVER_DELAY_QUEUE ||
 	    row->outcome != DROVER_REQUEST_OUTCOME_UNRECORDED))
 		append_delay(text, "  ", row);
@@ -95,8 +124,7 @@ delay_text(char text[DELAY_TEXT_BYTES], const struct drover_request_row *row)
 	bool active = row->state < DROVER_REQUEST_STATE_DONE;
 
 	text[0] = '\0';
-	if (!active &&
-	    (row->state != DROVER_REQUEST_STATE_DONE || row->status >= 400))
+	if (has_failed(row))
 		describe_failure(text, row);
 	else if (has_delay(row))
 		append_delay(text, active ? "So far, " : "", row);

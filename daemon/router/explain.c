@@ -28,6 +28,8 @@ struct history {
 	int64_t		loaded_ms, evicted_ms, expires_ms, served_ms;
 	/* When a replica was last seen unloaded, and last ended a response. */
 	int64_t		absent_ms, ended_ms;
+	/* The last load that a finished request has measured. */
+	int64_t		load_start_ms, load_end_ms;
 	struct history	*backend;	/* of a replica */
 	/* A backend's two most recently used replicas, or NULL. */
 	struct history	*last_used, *used_before;
@@ -381,6 +383,45 @@ measure_block(const struct history *replica, const struct history *rival,
 	return until_ms - sent_ms > BLOCK_MS ? (float)(until_ms - sent_ms) : 0;
 }
 
+/* Return the part of a wait in the router in which the model was loading. */
+static float
+measure_queued_load(const struct history *replica, float wait_ms,
+    int64_t sent_ms)
+{
+	int64_t from_ms = MAX(sent_ms - (int64_t)wait_ms,
+	    replica->load_start_ms);
+	int64_t to_ms = MIN(sent_ms, replica->load_end_ms);
+
+	return (float)MAX(0, to_ms - from_ms);
+}
+
+static void
+record_load(struct history *replica, const struct delay_facts *facts,
+    const struct delay_verdict *verdict, int64_t sent_ms)
+{
+	float load_ms = verdict->ms[DROVER_DELAY_LOAD] - facts->queued_load_ms;
+
+	/* Later requests still seem cold until the tables show the load. */
+	if (load_ms < SAMPLE_MS || sent_ms < replica->load_end_ms)
+		return;
+	replica->load_start_ms = sent_ms + (int64_t)facts->blocked_ms;
+	replica->load_end_ms = replica->load_start_ms + (int64_t)load_ms;
+}
+
+/* Check whether the request has mostly waited for another model's turn. */
+static bool
+waited_for_rival(const struct delay_facts *facts,
+    const struct delay_verdict *verdict, const struct history *rival,
+    int64_t sent_ms)
+{
+	if (rival == NULL)
+		return false;
+	if (verdict->backend_wait_ms > facts->wait_ms)
+		return verdict->blocked;
+	return (float)(sent_ms - rival->ended_ms) <
+	    (facts->wait_ms + facts->queued_load_ms) / 2;
+}
+
 /* Fill in the detail of a cause that is not a condition of the node. */
 static void
 describe_cause(struct journal_entry *entry, const struct delay_verdict *verdict,
@@ -420,12 +461,14 @@ describe_cause(struct journal_entry *entry, const struct delay_verdict *verdict,
 		describe_backend(&entry->row);
 		break;
 	case DROVER_DELAY_QUEUE:
-		if (verdict->backend_wait_ms <= facts->wait_ms)
-			break;
-		if (verdict->blocked && rival != NULL)
+		if (waited_for_rival(facts, verdict, rival, sent_ms))
 			join_detail(detail, entry->row.backend, ", behind ",
 			    rival->label);
-		else
+		else if (verdict->backend_wait_ms > facts->wait_ms)
+			describe_backend(&entry->row);
+		break;
+	case DROVER_DELAY_STALL:
+		if (entry->row.backend[0] != '\0')
 			describe_backend(&entry->row);
 		break;
 	default:
@@ -497,6 +540,12 @@ explain_request(struct table *table, struct journal_entry *entry,
 	    replica->loaded_ms - sent_ms - SAMPLE_MS);
 	facts->used_last = replica->backend != NULL &&
 	    replica->backend->last_used == replica;
+	if (facts->wait_ms > 0) {
+		facts->queued_load_ms = measure_queued_load(replica,
+		    facts->wait_ms, sent_ms);
+		if (facts->queued_load_ms > 0)
+			rival = find_rival(replica, replica->backend);
+	}
 	if (facts->cold) {
 		rival = find_rival(replica, find_history(table,
 		    row->backend_node, row->backend, "", false));
@@ -512,17 +561,23 @@ explain_request(struct table *table, struct journal_entry *entry,
 
 	row->cause = (uint8_t)verdict.cause;
 	row->cause_time = (int64_t)verdict.ms[verdict.cause];
-	str_clip(row->cause_detail, DETAIL_BYTES, details[verdict.cause]);
-	describe_cause(entry, &verdict, replica, rival, sent_ms);
+	if (verdict.cause != DROVER_DELAY_NONE) {
+		str_clip(row->cause_detail, DETAIL_BYTES,
+		    details[verdict.cause]);
+		describe_cause(entry, &verdict, replica, rival, sent_ms);
+		tally_delays(tally, row, verdict.ms, dispatch_now_ms());
+	}
 	/* A cloud model is never listed as loaded, and reports no load. */
 	if (facts->complete && (facts->cold || verdict.reloaded) &&
-	    (replica->backend != NULL || facts->report.load_ms > 0))
+	    (replica->backend != NULL || facts->report.load_ms > 0)) {
 		reload = describe_reload(&verdict, replica, rival, sent_ms);
+		/* Another request has already counted that load. */
+		reload.load_ms -= facts->queued_load_ms;
+		record_load(replica, facts, &verdict, sent_ms);
+	}
 	if (facts->complete)
 		record_use(replica, sent_ms + (int64_t)facts->backend_ms);
 	if (verdict.reloaded || entry->truncation.happened)
 		add_notes(entry, verdict.reloaded);
-	if (verdict.cause != DROVER_DELAY_NONE)
-		tally_delays(tally, row, verdict.ms, dispatch_now_ms());
 	return reload;
 }

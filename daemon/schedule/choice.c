@@ -27,18 +27,19 @@ describe_residency(const struct sched_route *route, unsigned int load,
 	return load > 0 ? "loading, " : "not loaded yet, ";
 }
 
-/* Name the cause of a wait.  The text is cut if it does not fit. */
-static void
-describe_wait(struct ticket *ticket, enum hold hold)
-{
-	static const char *const texts[] = {
+static const char *const hold_texts[] = {
 #define HOLD(NAME, text)	[HOLD_##NAME] = (text),
 #include "schedule/holds.def"
 #undef HOLD
-	};
+};
 
-	str_add(ticket->result.why, SCHEDULE_WHY_BYTES, "; waited for %s",
-	    texts[hold]);
+const char *
+ticket_hold_text(const struct schedule *schedule, const struct ticket *ticket)
+{
+	const struct sched_model *model = routes_model(&schedule->routes,
+	    ticket->model);
+
+	return hold_texts[model != NULL ? model->hold : HOLD_BACKEND];
 }
 
 /* This runs under the lock for every request, so it avoids printf. */
@@ -107,5 +108,7 @@ choice_describe(const struct schedule *schedule, struct ticket *ticket,
 	}
 	why.text[why.length] = '\0';
 	if (waited)
-		describe_wait(ticket, programs_explain(ticket, hold));
+		str_add(ticket->result.why, SCHEDULE_WHY_BYTES,
+		    "; waited for %s",
+		    hold_texts[programs_explain(ticket, hold)]);
 }

@@ -200,10 +200,11 @@ assign_times(float ms[DELAY_CAUSES], const struct delay_facts *facts,
 	float running = parts.generation + parts.other + parts.prompt;
 	enum drover_delay condition;
 
-	ms[DROVER_DELAY_QUEUE] = facts->wait_ms + parts.blocked + parts.queue;
+	ms[DROVER_DELAY_QUEUE] = facts->wait_ms - facts->queued_load_ms +
+	    parts.blocked + parts.queue;
 	ms[DROVER_DELAY_RETRY] = facts->retry_ms;
 	ms[DROVER_DELAY_CLIENT] = facts->upload_ms + facts->paused_ms;
-	ms[DROVER_DELAY_LOAD] = parts.load;
+	ms[DROVER_DELAY_LOAD] = parts.load + facts->queued_load_ms;
 	condition = find_condition(facts, normal_conditions, slowdown);
 	if (slowdown > SLOW_FACTOR && condition != DROVER_DELAY_UNKNOWN) {
 		ms[condition] = running * (1 - 1 / slowdown);
@@ -270,6 +271,12 @@ delay_judge(const struct delay_facts *facts,
 	unsigned int harmless = 0;
 	bool slow;
 
+	/* Whatever the server was doing, it has stopped. */
+	if (facts->stall_ms > 0) {
+		verdict.cause = DROVER_DELAY_STALL;
+		verdict.ms[DROVER_DELAY_STALL] = facts->stall_ms;
+		return verdict;
+	}
 	expected.prompt =
 	    baseline->prompt_token_ms * (float)facts->prompt_tokens;
 	if (facts->tokens >= SAMPLE_TOKENS)

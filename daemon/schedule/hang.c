@@ -99,6 +99,45 @@ schedule_hangs(struct schedule *schedule, const char *node,
 	    backend_is_hung(backend, schedule_now(schedule, now_ms));
 }
 
+/* Return how long an unresponsive route has sent no output, or else 0. */
+static int64_t
+measure_stall(const struct sched_route *route, const struct ticket *ticket,
+    int64_t now_ms)
+{
+	/* The request may be waiting for a new engine to load. */
+	bool reloads = ticket->result.attempts > 0 && ticket->attempt.cold &&
+	    ticket->attempt.dispatched_ms >= route->hung_ms;
+
+	if (route->backend->silent)
+		return now_ms - route->backend->answered_ms;
+	return route_is_hung(route) && !reloads ?
+	    now_ms - route->answered_ms : 0;
+}
+
+int64_t
+ticket_stall_ms(const struct schedule *schedule, const struct ticket *ticket,
+    const char *model, int64_t now_ms)
+{
+	const struct sched_model *all = routes_model(&schedule->routes, model);
+	const struct sched_route *route;
+	int64_t stall_ms = INT64_MAX;
+
+	if (ticket->state != TICKET_WAITS &&
+	    ticket->result.backend[0] != '\0') {
+		route = routes_named(&schedule->routes, ticket->result.node,
+		    ticket->result.backend, model);
+		return route != NULL ? measure_stall(route, ticket, now_ms) : 0;
+	}
+	for (uint32_t i = 0; all != NULL && i < all->count; i++) {
+		route = all->routes[i];
+		if (replica_check(route, ticket, &ticket->needs) ==
+		    REPLICA_SUITS)
+			stall_ms = MIN(stall_ms,
+			    measure_stall(route, ticket, now_ms));
+	}
+	return stall_ms < INT64_MAX ? stall_ms : 0;
+}
+
 bool
 ticket_is_in_vain(const struct sched_model *model,
     const struct ticket *ticket, int64_t now_ms)

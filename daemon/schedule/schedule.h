@@ -580,8 +580,9 @@ int64_t	ticket_keep_load(const struct ticket *ticket);
 void	schedule_release_load(struct schedule *schedule, const char *node,
 	    const char *backend, const char *model);
 /*
- * Check that the backend of a running request has not gone on serving others,
- * which could have delayed the load of its model or have followed it.
+ * Check that the backend of a running request serves no other model, and has
+ * not gone on serving others, which could have delayed the load or have
+ * followed it.
  */
 bool	ticket_awaits_only_load(const struct ticket *ticket);
 /*

@@ -515,7 +515,9 @@ ticket_awaits_only_load(const struct ticket *ticket)
 {
 	const struct sched_route *route = ticket->route;
 
+	/* Ollama starts no load while the model that it must evict is busy. */
 	return ticket->state == TICKET_RUNS &&
+	    route->backend->server.in_flight <= route->in_flight &&
 	    MAX(route->answered_ms, route->backend->answered_ms) <
 	    ticket->attempt.dispatched_ms + SWAP_REPORT_MS;
 }

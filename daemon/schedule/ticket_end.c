@@ -261,6 +261,10 @@ ticket_end(struct schedule *schedule, struct ticket *ticket,
 	if (ticket->state == TICKET_WAITS) {
 		model = routes_model(&schedule->routes, ticket->model);
 		assert(model != NULL);
+		if (ticket->result.why[0] == '\0')
+			str_fmt(ticket->result.why, sizeof(ticket->result.why),
+			    "waited for %s",
+			    ticket_hold_text(schedule, ticket));
 		queue_drop(&model->queue, ticket);
 		ticket_count_wait(ticket, now_ms);
 	}

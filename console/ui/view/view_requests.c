@@ -103,8 +103,8 @@ draw_detail(const struct ui_data *data, const struct item *item,
 	if (row->cause != DROVER_DELAY_UNRECORDED || row->status >= 400)
 		delay_text(cause, row);
 	y += grid_wrapped(grid, y, end - y, ROLE_STRONG, cause);
-	/* The description of a failure may quote the reason already. */
-	if (strstr(cause, row->why) == NULL)
+	if (row->why[0] != '\0' &&
+	    (cause[0] == '\0' || !delay_text_has_reason(row)))
 		y += grid_wrapped(grid, y, end - y, ROLE_TEXT, row->why);
 	if (y < end)
 		grid_print(grid, y++, 0, ROLE_DIM, "%s at %s, from %s via %s",

@@ -247,6 +247,10 @@ unrated_generation_is_no_delay(void)
 	    "{\"requests\":[{\"state\":\"done\",\"cause\":\"unknown\","
 	    "\"duration\":8000,\"cause_time\":0,\"cause_detail\":\"x\"}]}"),
 	    "Most of the 8.0 s went to generating; x."));
+	CU_ASSERT_PTR_NOT_NULL(strstr(printed(list_request,
+	    "{\"requests\":[{\"state\":\"cancelled\",\"cause\":\"unknown\","
+	    "\"duration\":8000,\"cause_time\":0,\"cause_detail\":\"x\"}]}"),
+	    "8.0 s.  The server had not started its response.\n"));
 }
 
 static const struct suite_test tests[] = {

@@ -138,7 +138,31 @@ reload_is_named_with_its_sizes(void)
 	CU_ASSERT_STRING_EQUAL(row.why, "idle");
 }
 
+static void
+wait_for_a_load_is_no_wait_for_a_slot(void)
+{
+	struct journal_entry first = { .inference = true,
+		.row = { .model = "m", .backend = "swaps" },
+		.facts = { .total_ms = 9000, .backend_ms = 9000,
+		    .first_ms = 8100, .report.load_ms = 8000, .cold = true,
+		    .complete = true } }, second = first, third;
+
+	second.row.started = INT64_C(2000000000);
+	second.facts = (struct delay_facts){ .total_ms = 7100, .wait_ms = 7000,
+		.backend_ms = 100, .first_ms = 50, .complete = true };
+	third = second;
+	third.row.started *= 5;
+	CU_ASSERT_EQUAL(explain_request(&table, &first, &tally).load_ms, 8000);
+	CU_ASSERT_EQUAL(explain_request(&table, &second, &tally).load_ms, 0);
+	CU_ASSERT_EQUAL(second.row.cause, DROVER_DELAY_LOAD);
+	CU_ASSERT_EQUAL(second.row.cause_time, 6000);
+	explain_request(&table, &third, &tally);
+	CU_ASSERT_EQUAL(third.row.cause, DROVER_DELAY_QUEUE);
+}
+
 static const struct suite_test tests[] = {
+	{ "a wait for a load is no wait for a slot",
+	    wait_for_a_load_is_no_wait_for_a_slot },
 	{ "a reload is named with its sizes", reload_is_named_with_its_sizes },
 	{ "a node name that fits is not cut", node_name_that_fits_is_not_cut },
 	{ "the CPU is blamed only beside a GPU",

@@ -341,7 +341,41 @@ request_with_response_is_never_moved(void)
 	bed_free(&bed);
 }
 
+static int64_t
+get_stall_ms(const struct ticket *ticket)
+{
+	return ticket_stall_ms(bed.schedule, ticket, "tiny", bed.now_ms);
+}
+
+static void
+stall_needs_an_unresponsive_backend(void)
+{
+	struct ticket runs[2], waits = bed_ticket();
+
+	begin(1);
+	runs[0] = asked(100);
+	runs[1] = asked(100);
+	CU_ASSERT_EQUAL(bed_ask(&bed, &waits), TICKET_WAITS);
+	bed.now_ms += 3000;
+	CU_ASSERT_EQUAL(get_stall_ms(&runs[0]), 0);
+	CU_ASSERT_EQUAL(get_stall_ms(&waits), 0);
+	hang(0, SCHEDULE_HANGS);
+	CU_ASSERT_EQUAL(get_stall_ms(&waits), 3000);
+	bed_end(&bed, &waits, TICKET_LEFT, false);
+	CU_ASSERT_STRING_EQUAL(waits.result.why,
+	    "waited for one of the backend's slots");
+	bed_end(&bed, &runs[0], TICKET_LEFT, false);
+	CU_ASSERT_EQUAL(get_stall_ms(&runs[0]), 3000);
+	/* A server that is too busy for polls still sends output. */
+	ticket_began(bed.schedule, &runs[1], bed.now_ms);
+	CU_ASSERT_EQUAL(get_stall_ms(&runs[0]), 0);
+	bed_end(&bed, &runs[1], TICKET_DONE, false);
+	bed_free(&bed);
+}
+
 static const struct suite_test tests[] = {
+	{ "a stall needs an unresponsive backend",
+	    stall_needs_an_unresponsive_backend },
 	{ "requests fail quickly if all backends hang",
 	    requests_fail_quickly_if_all_backends_hang },
 	{ "a starting backend is awaited", starting_backend_awaited },
