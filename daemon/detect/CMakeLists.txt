@@ -22,3 +22,9 @@ target_link_libraries(drover-usual PUBLIC m PkgConfig::ZLIB)
 
 add_library(drover-baselines STATIC anomaly/baselines.c)
 target_link_libraries(drover-baselines PUBLIC drover-usual)
+
+# The tracker of failed requests, which the router links too.
+add_library(drover-request-tracker STATIC requests/failure_set.c
+	requests/finding_list.c requests/outages.c requests/rejections.c
+	requests/tracker.c)
+target_link_libraries(drover-request-tracker PUBLIC drover-replica drover-lib)

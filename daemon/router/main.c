@@ -31,10 +31,9 @@
 #include "router/proxy/context_probe.h"
 #include "router/proxy/forward.h"
 #include "router/report/access_log.h"
-#include "router/report/outages.h"
 #include "router/report/publish.h"
-#include "router/report/rejections.h"
 #include "router/report/reloads.h"
+#include "router/report/results.h"
 #include "router/report/trouble.h"
 #include "router/report/truncations.h"
 #include "router/routing_table.h"
@@ -78,8 +77,7 @@ struct main_thread {
 	struct access_log	 access;
 	struct config_files	 files;
 	struct memory_watch	 memory;
-	struct outages		 outages;
-	struct rejections	 rejections;
+	struct request_tracker	 tracker;
 	struct reloads		 reloads;
 	struct truncations	 truncations;
 	struct trouble_watch	 trouble;
@@ -107,21 +105,24 @@ record_results(struct main_thread *thread, struct journal_ended *ended)
 		entry = &ended->entries[i];
 		reload = explain_request(&thread->table, entry,
 		    &thread->publisher.tally);
-		reloads_record(&thread->reloads, entry, &reload, now_ms);
+		if (reload.load_ms > 0)
+			reloads_record(&thread->reloads, entry, &reload,
+			    now_ms);
 		/* These failures would point to the model's backends. */
 		if (thread->trouble.overloaded &&
 		    (entry->result == RESULT_ABANDONED ||
 		    entry->result == RESULT_IMPATIENT ||
 		    entry->result == RESULT_ROUTER_ERROR))
 			continue;
-		/* A model that has disappeared is not the client's mistake. */
-		if (!outages_record(&thread->outages, entry, now_ms) ||
-		    entry->result != RESULT_NO_MODEL)
-			rejections_record(&thread->rejections, entry, now_ms);
-		truncations_record(&thread->truncations, entry, now_ms);
-		if (entry->row.state != DROVER_REQUEST_STATE_DONE)
-			peer_watch_suspect(&thread->table.peers,
-			    entry->row.backend_node);
+		results_record(&thread->tracker, entry, now_ms);
+		if (entry->truncation.happened)
+			truncations_record(&thread->truncations, entry, now_ms);
+		if (entry->row.state == DROVER_REQUEST_STATE_DONE)
+			continue;
+		peer_watch_suspect(&thread->table.peers,
+		    entry->row.backend_node);
+		if (entry->row.outcome == DROVER_REQUEST_OUTCOME_BACKEND_ERROR)
+			last_errors_record(&thread->publisher.errors, entry);
 	}
 }
 
@@ -135,11 +136,10 @@ collect_trouble(struct main_thread *thread)
 	list->count = 0;
 	trouble_check_router(&thread->trouble, router, list, now_ms);
 	peer_watch_report(&thread->table.peers, router->node, list);
-	outages_report(&thread->outages, router->node, list, now_ms);
+	tracker_report(&thread->tracker, router->node, list, now_ms);
 	truncations_report(&thread->truncations, list, now_ms);
-	rejections_report(&thread->rejections, list, now_ms);
 	reloads_report(&thread->reloads, list, now_ms);
-	outages_report_untested(&thread->outages, list, now_ms);
+	tracker_report_untested(&thread->tracker, list, now_ms);
 }
 
 static void

@@ -222,17 +222,17 @@ report_peer(const struct watched_peer *peer, const char *node,
 
 	str_setf(device, sizeof(device), TROUBLE_PEER "%s", peer->name);
 	if (probe->result == PATH_BLACK_HOLE)
-		(void)trouble_add(list, FAULT_NET_MTU, device, "packets of %d "
-		    "bytes from %s to %s are lost, but small ones arrive; "
-		    "lower the MTU, or allow ICMP on the path", probe->mtu,
-		    node, peer->name);
+		(void)finding_list_add(list, FAULT_NET_MTU, device,
+		    "packets of %d bytes from %s to %s are lost, but small "
+		    "ones arrive; lower the MTU, or allow ICMP on the path",
+		    probe->mtu, node, peer->name);
 	else if (probe->result == PATH_SILENT)
-		(void)trouble_add(list, FAULT_PEER_UNREACHABLE, device,
+		(void)finding_list_add(list, FAULT_PEER_UNREACHABLE, device,
 		    "the router of %s at %s accepts connections but does not "
 		    "respond; run \"droverctl doctor\" there", peer->name,
 		    probe->address);
 	else
-		(void)trouble_add(list, FAULT_PEER_UNREACHABLE, device,
+		(void)finding_list_add(list, FAULT_PEER_UNREACHABLE, device,
 		    "cannot connect to the router of %s at %s: %s; open this "
 		    "TCP port in the firewalls", peer->name, probe->address,
 		    strerror(probe->error));

@@ -285,8 +285,11 @@ avoid_describe(const struct sched_route *route, struct schedule_route *row,
 		row->since_ms = route->breaker.since_ms;
 	}
 	row->error[0] = '\0';
-	if ((row->avoided & AVOID_FAILING) != 0)
+	row->error_name = NULL;
+	if ((row->avoided & AVOID_FAILING) != 0) {
 		str_clip(row->error, sizeof(row->error),
 		    route->failure->error.message);
+		row->error_name = route->failure->error.name;
+	}
 	describe_state(route, row, now_ms);
 }

@@ -193,6 +193,9 @@ copy_to_parent(struct batch_part *part)
 	logged->result.waited_ms = ticket->result.waited_ms;
 	parent->routing.own_error = part->request->routing.own_error;
 	parent->routing.searched = part->request->routing.searched;
+	free(parent->response.error);
+	parent->response.error = part->request->response.error;
+	part->request->response.error = NULL;
 	parent->server = part->request->server;
 }
 

@@ -385,13 +385,21 @@ complete_facts(const struct request *request,
 void
 request_explain(const struct request *request, struct drover_request_row *row)
 {
+	bool waits = request->response.state == DROVER_REQUEST_STATE_WAITING;
 	struct delay_facts facts;
 	struct delay_verdict verdict;
 
 	complete_facts(request, row, &facts);
+	if (waits && request->ticket.state == TICKET_WAITS)
+		str_fmt(row->why, sizeof(row->why), "waiting for %s",
+		    ticket_hold_text(request->worker->router->dispatch.schedule,
+		    &request->ticket));
+	/* A non-streaming response is not overdue, so spare it the mutex. */
+	if (!request->started && (waits || row->early || facts.cold))
+		facts.stall_ms = request_stall_measure(request, row->duration,
+		    waits);
 	/* Only a finished request shows which part of its wait was the load. */
-	if (facts.cold && !request->ticket.attempt.began &&
-	    request->response.state != DROVER_REQUEST_STATE_WAITING &&
+	if (facts.cold && !request->ticket.attempt.began && !waits &&
 	    !DISPATCH_LOCKED(&request->worker->router->dispatch,
 	    ticket_awaits_only_load(&request->ticket)))
 		facts.backend_ms = facts.first_ms = 0;
@@ -416,6 +424,10 @@ log_request(const struct request *request)
 		memcpy(entry->trace, request->trace, TRACEPARENT_BYTES);
 		str_set(entry->parent, sizeof(entry->parent), request->parent);
 		complete_facts(request, &entry->row, &entry->facts);
+		if (entry->row.state != DROVER_REQUEST_STATE_DONE &&
+		    request->response.error == NULL)
+			entry->facts.stall_ms = request_stall_measure(request,
+			    entry->row.duration, false);
 		request_result_fill(request, entry);
 		entry->truncation = request->usage.truncation;
 		entry->server = request->server;
@@ -489,7 +501,11 @@ free_request(struct request *request)
 	request_free_body(request);
 	translator_free(request->translation);
 	free(request->response.added);
-	free(request->alias);
+	/* Few requests have these, so spare the others the calls. */
+	if (request->response.error != NULL || request->alias != NULL) {
+		free(request->response.error);
+		free(request->alias);
+	}
 	recycle_request(worker, request);
 }
 

@@ -55,7 +55,6 @@ struct journal_entry {
 	uint32_t			shape_tokens;
 	struct truncation		truncation;
 	/* These are set unless the result is RESULT_SERVED. */
-	bool				has_reason;	/* in row.why */
 	/* The server received the client's credentials, and not drover's. */
 	bool				verbatim;
 	char				program[24];	/* from User-Agent */
@@ -85,6 +84,12 @@ struct request;
 /* request_result.c: set an entry's result, shape and details of a failure. */
 void	request_result_fill(const struct request *request,
 	    struct journal_entry *entry);
+/*
+ * request_stall.c: return the time in ms for which the request has waited for
+ * an unresponsive server, or 0.  is_locked refers to the dispatch mutex.
+ */
+float	request_stall_measure(const struct request *request, double duration_ms,
+	    bool is_locked);
 
 struct journal_ended {
 	struct journal_entry	*entries;

@@ -1,7 +1,9 @@
 /* Decides what a finished request shows about the health of the service. */
 #include <string.h>
 
+#include "lib/secret.h"
 #include "lib/str.h"
+#include "router/engine/misplaced_key.h"
 #include "router/engine/request.h"
 #include "router/engine/request_log.h"
 
@@ -92,6 +94,31 @@ copy_program(char *program, size_t size, const char *user_agent)
 	    "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_")] = '\0';
 }
 
+/* A server's error counts only if the request has ended with it. */
+static void
+copy_error(const struct request *request, struct journal_entry *entry)
+{
+	enum drover_request_outcome outcome = request->ticket.result.outcome;
+	struct error_facts *error = &entry->error;
+
+	entry->own_error = false;
+	if (request->response.error != NULL &&
+	    (outcome == DROVER_REQUEST_OUTCOME_BACKEND_ERROR ||
+	    outcome == DROVER_REQUEST_OUTCOME_INTERRUPTED)) {
+		*error = *request->response.error;
+		if (misplaced_key_is_model(request))
+			secret_remove_key(error->quotation,
+			    sizeof(error->quotation), request->model);
+		return;
+	}
+	error->name[0] = error->quotation[0] = '\0';
+	if (outcome > DROVER_REQUEST_OUTCOME_NONE) {
+		entry->own_error = true;
+		str_clip(error->quotation, sizeof(error->quotation),
+		    entry->row.why);
+	}
+}
+
 void
 request_result_fill(const struct request *request, struct journal_entry *entry)
 {
@@ -100,8 +127,10 @@ request_result_fill(const struct request *request, struct journal_entry *entry)
 	entry->shape_tokens = request->ticket.prompt_tokens;
 	if (entry->result == RESULT_SERVED)
 		return;
-	entry->has_reason =
-	    request->ticket.result.outcome > DROVER_REQUEST_OUTCOME_NONE;
+	copy_error(request, entry);
+	entry->timed_out = entry->facts.stall_ms > 0 &&
+	    request->response.state == DROVER_REQUEST_STATE_CANCELLED &&
+	    !request->response.cancelled;
 	entry->verbatim = request->routing.verbatim;
 	copy_program(entry->program, sizeof(entry->program),
 	    request_header(request, "user-agent"));

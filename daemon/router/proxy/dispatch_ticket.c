@@ -174,6 +174,7 @@ dispatch_attach_error(struct forward *forward, enum ticket_outcome outcome,
     struct ticket_error *error)
 {
 	struct load_options options;
+	bool is_late;
 
 	forward->ticket->report.declined = TICKET_DECLINED_NONE;
 	if (forward->is_error && outcome != TICKET_LEFT && is_declined(forward))
@@ -187,10 +188,12 @@ dispatch_attach_error(struct forward *forward, enum ticket_outcome outcome,
 	}
 	start_scrutiny(forward, DISPATCH_SHAPES);
 	options = options_of(forward);
-	if (!parse_late_load_error(forward, error, options.demanding))
+	is_late = parse_late_load_error(forward, error, options.demanding);
+	if (!is_late)
 		load_error_parse(error, forward->status,
 		    forward->error != NULL ? forward->error : "",
 		    forward->error_bytes, options.demanding);
+	error->name = forward_name_error(forward, is_late);
 	forward->ticket->report.error = error;
 	/* A model that has failed to load has not seen the prompt. */
 	if (error->kind == TICKET_ERROR_OTHER) {
@@ -216,6 +219,7 @@ dispatch_repeat_error(struct forward *forward)
 	    forward->ticket->result.why);
 	(void)DISPATCH_LOCKED(dispatch, schedule_load_error(dispatch->schedule,
 	    forward->ticket, &error, dispatch_now_ms()));
+	forward_keep_error(forward->request, error.name, error.message);
 	response_fail(forward->request, error.status,
 	    DROVER_REQUEST_OUTCOME_BACKEND_ERROR, error.message);
 }

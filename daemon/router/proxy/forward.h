@@ -144,6 +144,17 @@ void	forward_save_error(struct forward *forward, const char *bytes,
 enum ticket_outcome forward_classify_error(const struct forward *forward);
 /* Log the saved error, and settle the status and body that the client gets. */
 void	forward_prepare_error(struct forward *forward);
+/* Record an error that is relayed in parts, without being held. */
+void	forward_observe_error(struct forward *forward, const char *bytes,
+	    size_t length);
+/*
+ * Return the name of the known error in the held response, or at the end of the
+ * stream if is_late is set.  Returns NULL if the catalogue has no such error.
+ */
+const char *forward_name_error(const struct forward *forward, bool is_late);
+/* Keep that name and the redacted message for the request's log entry. */
+void	forward_keep_error(struct request *request, const char *name,
+	    const char *quotation);
 /*
  * Classify the error that ends a stream, and keep its facts for the request's
  * log entry.  Stores the redacted message, or "" if there is none.

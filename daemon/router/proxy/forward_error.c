@@ -6,16 +6,22 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "errors/known_error.h"
+#include "lib/error_words.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "router/engine/response.h"
 #include "router/protocol/json_output.h"
 #include "router/protocol/outcome.h"
 #include "router/proxy/forward.h"
+#include "shm/error_facts.h"
 #include "text/stored/legacy_text.h"
 
 #define QUOTED_BYTES	2048
+/* A client can provoke a long error, so limit the work of matching it. */
+#define MATCHED_BYTES	8192
 #define PREFACE		"the backend's error is too long, and starts with: "
+#define QUOTATION_BYTES	sizeof((struct error_facts){ 0 }.quotation)
 
 void
 forward_save_error(struct forward *forward, const char *bytes, size_t length)
@@ -29,6 +35,7 @@ forward_save_error(struct forward *forward, const char *bytes, size_t length)
 	memcpy(grown + forward->error_bytes, bytes, length);
 	forward->error = grown;
 	forward->error_bytes += length;
+	grown[forward->error_bytes] = '\0';
 }
 
 /*
@@ -67,18 +74,74 @@ get_request_outcome(const struct forward *forward, const char *message)
 	    message, forward->status);
 }
 
+const char *
+forward_name_error(const struct forward *forward, bool is_late)
+{
+	const struct known_error *known;
+	char message[MATCHED_BYTES];
+
+	if (is_late) {
+		outcome_last_message(forward->tail, forward->tail_bytes,
+		    message, sizeof(message));
+	} else {
+		if (forward->error == NULL)
+			return NULL;
+		outcome_message(forward->error, forward->error_bytes, message,
+		    sizeof(message));
+		/* Proxies and some servers send plain text. */
+		if (message[0] == '\0' && forward->status >= 400 &&
+		    forward->error[0] != '{')
+			str_clip(message, sizeof(message), forward->error);
+	}
+	/* A model's output can resemble any error. */
+	error_words_cut_output(message, sizeof(message));
+	known = known_error_match_response(message, forward->status);
+	return known != NULL ? known->name : NULL;
+}
+
+void
+forward_keep_error(struct request *request, const char *name,
+    const char *quotation)
+{
+	struct error_facts *facts = calloc(1, sizeof(*facts));
+
+	free(request->response.error);
+	request->response.error = facts;
+	if (facts == NULL)
+		return;
+	str_set(facts->name, sizeof(facts->name), name);
+	str_clip(facts->quotation, sizeof(facts->quotation), quotation);
+}
+
+void
+forward_record_late_error(struct forward *forward, char *message, size_t size)
+{
+	char quotation[QUOTATION_BYTES];
+
+	outcome_last_message(forward->tail, forward->tail_bytes, quotation,
+	    sizeof(quotation));
+	if (quotation[0] != '\0') {
+		forward_redact(forward, quotation, sizeof(quotation));
+		forward_keep_error(forward->request,
+		    forward_name_error(forward, true), quotation);
+	}
+	str_clip(message, size, quotation);
+}
+
 /* Record the backend's error message as the reason in the request log. */
 static void
 record_error(struct forward *forward)
 {
 	struct ticket *ticket = forward->ticket;
-	char message[SCHEDULE_WHY_BYTES] = "";
+	char message[QUOTATION_BYTES] = "";
 
 	if (forward->error != NULL)
 		outcome_summary(forward->error, forward->error_bytes, message,
 		    sizeof(message));
 	if (message[0] != '\0')
 		forward_redact(forward, message, sizeof(message));
+	forward_keep_error(forward->request, forward_name_error(forward, false),
+	    message);
 	if (message[0] == '\0') {
 		/* The reason for the routing would pass for the error's. */
 		if (forward->status < 400 ||
@@ -90,6 +153,23 @@ record_error(struct forward *forward)
 	    CLIP(ticket->result.backend, 24), CLIP(ticket->result.node, 24),
 	    message);
 	ticket->result.outcome = get_request_outcome(forward, message);
+}
+
+/*
+ * Intercepted requests bypass the scheduler while their model is failing, which
+ * is when their errors matter most.  This cannot wait for the last part,
+ * because redaction needs the request's body, which the first part frees.
+ */
+void
+forward_observe_error(struct forward *forward, const char *bytes, size_t length)
+{
+	const struct request *request = forward->request;
+
+	if (!request->routing.verbatim || request->kind == KIND_OTHER ||
+	    forward->status < 500 || forward->error_bytes >= MATCHED_BYTES)
+		return;
+	forward_save_error(forward, bytes, length);
+	record_error(forward);
 }
 
 void

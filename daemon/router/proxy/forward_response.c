@@ -347,9 +347,12 @@ on_part(void *context, const char *bytes, size_t length)
 	if (length == 0 || forward->key_rejected ||
 	    !check_start(forward, bytes, length))
 		return;
-	if (forward->is_error && !forward->direct) {
-		forward_save_error(forward, bytes, length);
-		return;
+	if (forward->is_error) {
+		if (!forward->direct) {
+			forward_save_error(forward, bytes, length);
+			return;
+		}
+		forward_observe_error(forward, bytes, length);
 	}
 	if (forward->probing) {
 		if (forward_probe_part(forward))
@@ -523,9 +526,7 @@ report_outcome(struct forward *forward)
 	if (outcome == TICKET_DONE || forward->status >= 400)
 		return;
 	forward_frame_error(forward);
-	outcome_last_message(forward->tail, forward->tail_bytes, message,
-	    sizeof(message));
-	forward_redact(forward, message, sizeof(message));
+	forward_record_late_error(forward, message, sizeof(message));
 	if (outcome != TICKET_FAILED && message[0] == '\0')
 		return;
 	str_fmt(request->ticket.result.why, SCHEDULE_WHY_BYTES,
@@ -563,9 +564,7 @@ report_direct_error(struct forward *forward)
 
 	if (!forward->framed || forward->status != 200)
 		return;
-	outcome_last_message(forward->tail, forward->tail_bytes, message,
-	    sizeof(message));
-	forward_redact(forward, message, sizeof(message));
+	forward_record_late_error(forward, message, sizeof(message));
 	if (message[0] != '\0')
 		response_record_failure(forward->request, message);
 }

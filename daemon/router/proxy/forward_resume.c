@@ -124,9 +124,7 @@ forward_resume_incomplete(struct forward *forward)
 	if (resume_is_complete(forward->resume) || outcome_of_stream(
 	    forward->tail, forward->tail_bytes) != TICKET_FAILED)
 		return false;
-	outcome_last_message(forward->tail, forward->tail_bytes, message,
-	    sizeof(message));
-	forward_redact(forward, message, sizeof(message));
+	forward_record_late_error(forward, message, sizeof(message));
 	/* The error may lack the framing without which clients ignore it. */
 	if (message[0] != '\0')
 		forward->stall = (uint8_t)stall_format(forward);

@@ -353,8 +353,13 @@ put_progress(struct seg_publisher *publisher,
 	if (route->evidence.timed_ms > 0)
 		row.speed = 1000 * route->evidence.timed_tokens /
 		    route->evidence.timed_ms;
-	if (!route->in_remote_cluster)
+	if (!route->in_remote_cluster) {
 		memcpy(row.error, route->error, strlen(route->error));
+		str_set(row.error_name, sizeof(row.error_name),
+		    route->error_name);
+		last_errors_get(&publisher->errors, route->node, route->backend,
+		    route->model, &row.last_error);
+	}
 	(void)segment_put(publisher->writer, TABLE_PROGRESS, (*count)++, &row);
 }
 

@@ -16,6 +16,7 @@
 #include "replica/model_name.h"
 #include "router/engine/request_log.h"
 #include "router/engine/router.h"
+#include "router/report/last_errors.h"
 #include "shm/trouble_table.h"
 #include "shm/writer.h"
 #include "store/counts.h"
@@ -110,6 +111,7 @@ struct seg_publisher {
 	struct tally			 tally;
 	time_t				 handover_s; /* see handover.h */
 	struct trouble_list		 trouble;	/* for publish_now() */
+	struct last_errors		 errors;
 };
 
 /*

@@ -51,8 +51,7 @@ reloads_record(struct reloads *reloads, const struct journal_entry *entry,
 {
 	struct reload_series *series;
 
-	if (facts->load_ms <= 0 || facts->idle_ms < 0 ||
-	    facts->idle_ms >= IDLE_MS ||
+	if (facts->idle_ms < 0 || facts->idle_ms >= IDLE_MS ||
 	    backend_traits(entry->server)->hides_states)
 		return;
 	if (facts->rival == NULL && !backend_traits(entry->server)->ollama_api)
@@ -84,17 +83,6 @@ reloads_record(struct reloads *reloads, const struct journal_entry *entry,
 	    series->lost_ms >= LOST_SHARE * (double)(now_ms - series->first_ms);
 }
 
-static const char *
-advise_on_eviction(const struct backend_traits *traits)
-{
-	if (traits->ollama_api)
-		return "check OLLAMA_MAX_LOADED_MODELS and keep_alive, or use "
-		    "smaller contexts or models, so that both fit";
-	if (traits->llama_options)
-		return "raise --models-max if both fit in memory";
-	return "let the server keep both loaded, or move one elsewhere";
-}
-
 static void
 report_series(const struct reload_series *series, struct trouble_list *list)
 {
@@ -103,32 +91,20 @@ report_series(const struct reload_series *series, struct trouble_list *list)
 
 	str_setf(target, sizeof(target), "%s/%s", series->node,
 	    series->backend);
-	row = trouble_add(list, FAULT_MODEL_RELOADING, target,
+	row = finding_list_add(list, FAULT_MODEL_RELOADING, target,
 	    "%u reloads have cost %.0f s within %d min", series->count,
 	    series->lost_ms / 1000,
 	    (int)((series->last_ms - series->first_ms) / 60000) + 1);
 	if (row == NULL)
 		return;
-	if (series->rival[0] != '\0') {
-		str_fmt(row->explanation, sizeof(row->explanation),
-		    "%s and %s are used in turn, but do not stay loaded "
-		    "together", series->label, series->rival);
-		str_clip(row->advice, sizeof(row->advice),
-		    advise_on_eviction(backend_traits(series->kind)));
-		return;
-	}
-	if (series->context.to == 0) {
-		str_fmt(row->explanation, sizeof(row->explanation),
-		    "%s does not stay loaded between requests", series->label);
-		str_clip(row->advice, sizeof(row->advice), "check the clients' "
-		    "keep_alive and OLLAMA_KEEP_ALIVE");
-		return;
-	}
-	str_fmt(row->explanation, sizeof(row->explanation), "clients use %s "
-	    "with different context sizes, such as %u and %u", series->label,
-	    series->context.from, series->context.to);
-	str_clip(row->advice, sizeof(row->advice), "set OLLAMA_CONTEXT_LENGTH "
-	    "and every client's num_ctx to one value");
+	row->server = series->kind;
+	row->count = series->count;
+	row->context_from = series->context.from;
+	row->context_to = series->context.to;
+	str_set(row->node, sizeof(row->node), series->node);
+	str_set(row->backend, sizeof(row->backend), series->backend);
+	str_set(row->model, sizeof(row->model), series->label);
+	str_set(row->rival, sizeof(row->rival), series->rival);
 }
 
 void

@@ -43,7 +43,7 @@ struct reloads {
 	}	servers[RELOAD_SERVERS];
 };
 
-/* Record a finished request. */
+/* Record a finished request that has waited for a load. */
 void	reloads_record(struct reloads *reloads,
 	    const struct journal_entry *entry, const struct reload_facts *facts,
 	    int64_t now_ms);

@@ -132,9 +132,11 @@ count_request(struct tally_model *model, const struct journal_entry *entry,
 	struct drover_traffic_row *counters = touch_counters(model, now_ns);
 
 	counters->requests++;
-	counters->errors += is_error(request);
-	counters->abandoned += request->state ==
-	    DROVER_REQUEST_STATE_CANCELLED && isnan(request->ttft);
+	if (request->state == DROVER_REQUEST_STATE_CANCELLED) {
+		counters->errors += entry->timed_out || is_error(request);
+		counters->abandoned += isnan(request->ttft) != 0;
+	} else if (is_error(request))
+		counters->errors++;
 	if (request->status != 200)
 		return;
 	measure(model, COUNTS_TTFT, ttft_ms);

@@ -1,13 +1,8 @@
 #include "router/report/trouble.h"
 
-#include <stdarg.h>
-#include <stdio.h>
-#include <string.h>
-
 #include "checkup/checkup.h"
 #include "lib/str.h"
 #include "lib/time_scale.h"
-#include "replica/model_name.h"
 #include "router/engine/router.h"
 #include "router/engine/worker.h"
 
@@ -17,24 +12,6 @@
 #define OVERLOAD_QUIET_MS policy_time(15000)
 /* A worker is blocked if it ignores this many updates, one per second. */
 #define IGNORED_MAX	20
-
-struct trouble_row *
-trouble_add(struct trouble_list *list, enum fault_class class,
-    const char *device, const char *format, ...)
-{
-	struct trouble_row *row;
-	va_list arguments;
-
-	if (list->count == TROUBLE_ROWS_MAX)
-		return NULL;
-	row = memset(&list->rows[list->count++], 0, sizeof(*row));
-	row->class = class;
-	model_name_shorten(row->device, device);
-	va_start(arguments, format);
-	str_vfmt(row->text, sizeof(row->text), format, arguments);
-	va_end(arguments);
-	return row;
-}
 
 static bool
 has_blocked_worker(struct trouble_watch *watch, const struct router *router)
@@ -56,7 +33,7 @@ check_port(struct trouble_list *list, const char *setting, const char *address,
     unsigned int sockets)
 {
 	if (address[0] != '\0' && sockets == 0)
-		(void)trouble_add(list, FAULT_LISTEN_FAILED, setting,
+		(void)finding_list_add(list, FAULT_LISTEN_FAILED, setting,
 		    "the router cannot listen on %s; run \"droverctl doctor\" "
 		    "for the reason", address);
 }
@@ -78,7 +55,7 @@ check_overload(struct trouble_watch *watch, const struct router *router,
 	    now_ms - watch->shed_ms < OVERLOAD_QUIET_MS;
 	if (!watch->overloaded)
 		return;
-	row = trouble_add(list, FAULT_REQUESTS_FAILING, TROUBLE_OVERLOAD,
+	row = finding_list_add(list, FAULT_REQUESTS_FAILING, TROUBLE_OVERLOAD,
 	    "router %s is short of CPU time and refuses some requests; "
 	    "give it more CPU time, or spread the clients over more nodes",
 	    CLIP(router->node, 24));
@@ -105,12 +82,12 @@ trouble_check_router(struct trouble_watch *watch, struct router *router,
 		watch->files_until_ms = now_ms + FILES_QUIET_MS;
 	if (now_ms < watch->files_until_ms) {
 		checkup_files_text("router", text);
-		(void)trouble_add(list, FAULT_FILES_LIMIT, TROUBLE_ROUTER, "%s",
-		    text);
+		(void)finding_list_add(list, FAULT_FILES_LIMIT, TROUBLE_ROUTER,
+		    "%s", text);
 	}
 	check_overload(watch, router, list, now_ms);
 	if (has_blocked_worker(watch, router))
-		(void)trouble_add(list, FAULT_PROCESS_DOWN, TROUBLE_ROUTER,
+		(void)finding_list_add(list, FAULT_PROCESS_DOWN, TROUBLE_ROUTER,
 		    "a thread of the router is blocked, and its clients get "
 		    "no response; check for a hung file system");
 }

@@ -2,15 +2,9 @@
 #ifndef DROVER_ROUTER_TROUBLE_H
 #define DROVER_ROUTER_TROUBLE_H
 
-#include "detect/fault.h"
-#include "shm/trouble_table.h"
+#include "detect/requests/finding_list.h"
 
 struct router;
-
-/* Append a finding and return its row, or NULL if the list is full. */
-struct trouble_row *trouble_add(struct trouble_list *list,
-	    enum fault_class class, const char *device, const char *format, ...)
-	    __attribute__((format(printf, 4, 5)));
 
 /* The state of the router's checks of itself.  Zero it before use. */
 struct trouble_watch {

@@ -26,11 +26,9 @@ void
 truncations_record(struct truncations *truncations,
     const struct journal_entry *entry, int64_t now_ms)
 {
-	struct truncated_model *model;
+	struct truncated_model *model = find_entry(truncations,
+	    entry->row.model);
 
-	if (!entry->truncation.happened)
-		return;
-	model = find_entry(truncations, entry->row.model);
 	str_set(model->node, sizeof(model->node), entry->row.backend_node);
 	str_set(model->backend, sizeof(model->backend), entry->row.backend);
 	model->last = entry->truncation;
@@ -46,7 +44,7 @@ truncations_report(const struct truncations *truncations,
 	for (; model < truncations->models + TRUNCATIONS_MAX; model++)
 		if (model->name[0] != '\0' &&
 		    now_ms - model->last_ms < TRUNCATIONS_QUIET_MS)
-			(void)trouble_add(list, FAULT_PROMPT_TRUNCATED,
+			(void)finding_list_add(list, FAULT_PROMPT_TRUNCATED,
 			    model->name, "%s/%s truncates prompts for "
 			    "%s to its context of %u tokens; raise %s",
 			    CLIP(model->node, 16), CLIP(model->backend, 16),

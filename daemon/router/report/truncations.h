@@ -25,7 +25,7 @@ struct truncations {
 	}	models[TRUNCATIONS_MAX];
 };
 
-/* Record a finished request. */
+/* Record a request whose prompt was truncated. */
 void	truncations_record(struct truncations *truncations,
 	    const struct journal_entry *entry, int64_t now_ms);
 /* Add a prompt.truncated finding for each such model. */

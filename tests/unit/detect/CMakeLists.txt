@@ -14,6 +14,8 @@ drover_unit_test(detect-hang SOURCES hang.c LIBS detect-virtual)
 drover_unit_test(detect-judge SOURCES judge.c LIBS detect-virtual)
 drover_unit_test(detect-speed SOURCES speed.c LIBS detect-virtual)
 drover_unit_test(detect-detect SOURCES detect.c LIBS detect-virtual)
+drover_unit_test(detect-request-tracker SOURCES request_tracker.c
+	LIBS drover-request-tracker)
 drover_unit_test(detect-predict SOURCES predict.c predictor.c
 	LIBS detect-virtual)
 drover_unit_test(detect-learned SOURCES learned.c

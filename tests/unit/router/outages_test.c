@@ -1,12 +1,10 @@
 /* Which series of requests count as an outage, in virtual time. */
-#include <stdlib.h>
-
-#include "router/report/outages.h"
+#include "router/report/results.h"
 #include "tests/unit/suite.h"
 
 #define USUAL_SHAPE	7
 
-static struct outages outages;
+static struct request_tracker tracker;
 static struct trouble_list list;
 static struct journal_entry entry;
 static int64_t now_ms;
@@ -18,17 +16,17 @@ finish(int count, enum request_result result, int status)
 	entry.result = result;
 	entry.row.status = status;
 	while (count-- > 0)
-		outages_record(&outages, &entry, now_ms += 1000);
+		results_record(&tracker, &entry, now_ms += 1000);
 }
 
 static void
 start_serving(void)
 {
-	free(outages.models);
-	outages = (struct outages){ 0 };
+	tracker_clear(&tracker);
 	entry = (struct journal_entry){ .shape = USUAL_SHAPE,
 		.row = { .model = "tiny", .backend = "ollama", .ttft = 100,
-		.backend_node = "n2", .why = "the queue is full" } };
+		.backend_node = "n2" },
+		.error.quotation = "the queue is full" };
 	finish(1000, RESULT_SERVED, 200);
 }
 
@@ -36,7 +34,7 @@ static size_t
 count_findings(void)
 {
 	list.count = 0;
-	outages_report(&outages, "n1", &list, now_ms);
+	tracker_report(&tracker, "n1", &list, now_ms);
 	return list.count;
 }
 
@@ -87,7 +85,7 @@ ignores_the_errors_of_callers(void)
 	finish(1, RESULT_DELETED, 200);
 	finish(60, RESULT_NO_MODEL, 404);
 	CU_ASSERT_EQUAL(count_findings(), 0);
-	CU_ASSERT_EQUAL(outages.count, 0);
+	CU_ASSERT_EQUAL(tracker.outages.count, 0);
 }
 
 static void
@@ -95,7 +93,12 @@ counts_clients_that_time_out(void)
 {
 	start_serving();
 	entry.row.duration = 8000;
-	finish(30, RESULT_ABANDONED, 0);
+	entry.row.state = DROVER_REQUEST_STATE_CANCELLED;
+	finish(2, RESULT_ABANDONED, 0);
+	/* These may be ordinary cancellations, which count as no errors. */
+	CU_ASSERT_FALSE(entry.timed_out);
+	finish(28, RESULT_ABANDONED, 0);
+	CU_ASSERT_TRUE(entry.timed_out);
 	CU_ASSERT_EQUAL(count_findings(), 1);
 }
 
@@ -173,7 +176,7 @@ static size_t
 count_untested(void)
 {
 	CU_ASSERT_EQUAL(count_findings(), 0);
-	outages_report_untested(&outages, &list, now_ms);
+	tracker_report_untested(&tracker, &list, now_ms);
 	return list.count;
 }
 
@@ -196,6 +199,8 @@ only_the_failing_kind_shows_a_repair(void)
 	finish(100, RESULT_SERVED, 200);
 	CU_ASSERT_EQUAL_FATAL(count_findings(), 1);
 	CU_ASSERT_EQUAL(list.rows[0].flags, TROUBLE_SELECTIVE);
+	CU_ASSERT_EQUAL(list.rows[0].shortest_failed, 60);
+	CU_ASSERT_EQUAL(list.rows[0].longest_served, 10);
 	finish(20, RESULT_SERVED, 200);
 	CU_ASSERT_EQUAL(count_untested(), 1);
 
@@ -250,7 +255,8 @@ several_clients_without_a_response_are_an_outage(void)
 	CU_ASSERT_EQUAL(time_out_in_turns(RESULT_ABANDONED), 0);
 	entry.facts.cold = false;
 	CU_ASSERT_EQUAL_FATAL(time_out_in_turns(RESULT_IMPATIENT), 1);
-	CU_ASSERT_EQUAL(list.rows[0].flags, TROUBLE_LONG_PROMPTS);
+	CU_ASSERT_EQUAL(list.rows[0].flags,
+	    TROUBLE_TIMEOUTS | TROUBLE_LONG_PROMPTS);
 
 	/* These clients do not wait as long as a response normally takes. */
 	entry.row.ttft = 8000;

@@ -2,10 +2,10 @@
 #include <string.h>
 
 #include "lib/str.h"
-#include "router/report/rejections.h"
+#include "router/report/results.h"
 #include "tests/unit/suite.h"
 
-static struct rejections rejections;
+static struct request_tracker tracker;
 static struct trouble_list list;
 static struct journal_entry failure, success;
 static int64_t now_ms;
@@ -14,13 +14,14 @@ static int64_t now_ms;
 static void
 begin(void)
 {
-	rejections.count = 0;
+	tracker_clear(&tracker);
 	success = (struct journal_entry){ .result = RESULT_SERVED, .shape = 7,
 		.shape_tokens = 10, .inference = true, .program = "aider",
-		.address = "192.0.2.1", .has_reason = true,
+		.address = "192.0.2.1",
 		.server = DROVER_BACKEND_KIND_LLAMA_SERVER,
-		.row = { .model = "tiny", .endpoint = "/api/chat", .key = "ann",
-		.why = "3000 exceeds the context size" } };
+		.row = { .model = "tiny", .endpoint = "/api/chat",
+		    .key = "ann" },
+		.error.quotation = "3000 exceeds the context size" };
 	failure = success;
 	failure.result = RESULT_NEUTRAL;
 	failure.shape_tokens = 3000;
@@ -30,13 +31,13 @@ begin(void)
 
 /* Finish requests at an interval, and return the number of findings. */
 static size_t
-finish(const struct journal_entry *entry, int count, int64_t interval_ms)
+finish(struct journal_entry *entry, int count, int64_t interval_ms)
 {
 	while (count-- > 0) {
 		now_ms += interval_ms;
-		rejections_record(&rejections, entry, now_ms);
+		results_record(&tracker, entry, now_ms);
 		list.count = 0;
-		rejections_report(&rejections, &list, now_ms);
+		tracker_report(&tracker, "n1", &list, now_ms);
 	}
 	return list.count;
 }
@@ -47,15 +48,18 @@ finds_a_group_among_successes(void)
 	begin();
 	for (int i = 0; i < 5; i++) {
 		CU_ASSERT_EQUAL(finish(&success, 100, 1000), 0);
-		failure.row.why[3]++;
+		failure.error.quotation[3]++;
 		(void)finish(&failure, 1, 0);
 	}
 	CU_ASSERT_EQUAL_FATAL(list.count, 1);
 	CU_ASSERT_STRING_EQUAL(list.rows[0].text,
 	    "5 requests to /api/chat have failed with status 400");
-	CU_ASSERT_STRING_EQUAL(list.rows[0].explanation,
-	    "ann (aider) gets \"3005 exceeds the context size\"");
-	CU_ASSERT_PTR_NOT_NULL(strstr(list.rows[0].advice, "--ctx-size"));
+	CU_ASSERT_STRING_EQUAL(list.rows[0].client, "ann (aider)");
+	CU_ASSERT_STRING_EQUAL(list.rows[0].error.quotation,
+	    "3005 exceeds the context size");
+	CU_ASSERT_EQUAL(list.rows[0].server, DROVER_BACKEND_KIND_LLAMA_SERVER);
+	CU_ASSERT_EQUAL(list.rows[0].shortest_failed, 3000);
+	CU_ASSERT_EQUAL(list.rows[0].longest_served, 10);
 	CU_ASSERT_EQUAL(list.rows[0].flags, 0);
 }
 
@@ -95,10 +99,10 @@ static void
 quotes_no_misplaced_key(void)
 {
 	begin();
-	str_set(failure.row.why, sizeof(failure.row.why),
+	str_set(failure.error.quotation, sizeof(failure.error.quotation),
 	    "model \"sk-Zq81Lm04Xw73Rt59\" not found");
 	CU_ASSERT_EQUAL(finish(&failure, 5, 10000), 1);
-	CU_ASSERT_PTR_NULL(strstr(list.rows[0].explanation, "Zq81"));
+	CU_ASSERT_PTR_NULL(strstr(list.rows[0].error.quotation, "Zq81"));
 }
 
 static void
@@ -145,43 +149,39 @@ refusals_by_the_router_stay_minor(void)
 	}
 	CU_ASSERT_EQUAL(list.rows[0].flags, 0);
 	CU_ASSERT_STRING_EQUAL(list.rows[0].device, "status/401");
-	CU_ASSERT(str_has_prefix(list.rows[0].explanation, "192.0.2.1 "));
+	CU_ASSERT(str_has_prefix(list.rows[0].client, "192.0.2.1 "));
 }
 
 /* Let two programs get this status, and check the finding. */
 static void
-expect_finding(int status, bool is_major, const char *device,
-    const char *advice)
+expect_finding(int status, int flags, const char *device)
 {
-	rejections.count = 0;
+	tracker_clear(&tracker);
 	failure.row.status = status;
 	(void)finish(&failure, 5, 10000);
 	failure.program[0]++;
 	CU_ASSERT_EQUAL_FATAL(finish(&failure, 5, 10000), 1);
-	CU_ASSERT_EQUAL(list.rows[0].flags, is_major ? TROUBLE_MAJOR : 0);
+	CU_ASSERT_EQUAL(list.rows[0].flags, flags);
 	CU_ASSERT_STRING_EQUAL(list.rows[0].device, device);
-	CU_ASSERT_PTR_NOT_NULL(strstr(list.rows[0].advice, advice));
+	CU_ASSERT_EQUAL(list.rows[0].status, status);
 }
 
 static void
 wrong_keys_and_names_stay_minor(void)
 {
 	begin();
-	failure.has_reason = false;
-	expect_finding(401, true, "tiny", "key_file");
-	expect_finding(404, false, "tiny", "check the requests");
+	expect_finding(401, TROUBLE_MAJOR, "tiny");
+	expect_finding(404, 0, "tiny");
 	failure.verbatim = true;
-	expect_finding(400, true, "tiny", "check the requests");
-	expect_finding(401, false, "status/401", "give the client");
-	expect_finding(403, false, "status/403", "origins");
-	failure.server = DROVER_BACKEND_KIND_OLLAMA;
-	expect_finding(401, false, "status/401", "ollama signin");
+	expect_finding(400, TROUBLE_DIRECT | TROUBLE_MAJOR, "tiny");
+	expect_finding(401, TROUBLE_DIRECT, "status/401");
+	expect_finding(403, TROUBLE_DIRECT, "status/403");
 	failure.result = RESULT_NO_MODEL;
-	expect_finding(404, false, "status/404", "correct the name");
-	CU_ASSERT(str_has_suffix(list.rows[0].explanation, " for tiny"));
+	expect_finding(404, TROUBLE_DIRECT | TROUBLE_NO_MODEL, "status/404");
+	CU_ASSERT_STRING_EQUAL(list.rows[0].model, "tiny");
 	failure.result = RESULT_NEUTRAL;
 	failure.row.model[0] = '\0';
-	expect_finding(400, false, "status/400", "check the requests");
+	expect_finding(400, TROUBLE_DIRECT, "status/400");
 }
 
 static void

@@ -35,9 +35,9 @@ names_the_models_and_the_lost_time(void)
 	CU_ASSERT_EQUAL_FATAL(load(eviction, 1, 20000), 1);
 	CU_ASSERT_STRING_EQUAL(list.rows[0].text,
 	    "8 reloads have cost 40 s within 3 min");
-	CU_ASSERT_PTR_NOT_NULL(strstr(list.rows[0].explanation,
-	    "chat and embed"));
-	CU_ASSERT_PTR_NOT_NULL(strstr(list.rows[0].advice, "MAX_LOADED"));
+	CU_ASSERT_STRING_EQUAL(list.rows[0].model, "chat");
+	CU_ASSERT_STRING_EQUAL(list.rows[0].rival, "embed");
+	CU_ASSERT_EQUAL(list.rows[0].server, DROVER_BACKEND_KIND_OLLAMA);
 	CU_ASSERT_EQUAL(load(eviction, 100, 90000), 1);
 	CU_ASSERT_EQUAL(load(eviction, 2, 540000), 0);
 }
@@ -48,8 +48,8 @@ names_the_context_sizes(void)
 	memset(&reloads, 0, sizeof(reloads));
 	CU_ASSERT_EQUAL_FATAL(load((struct reload_facts){ .load_ms = 5000,
 	    .changed_context = true }, 8, 20000), 1);
-	CU_ASSERT_PTR_NOT_NULL(strstr(list.rows[0].explanation,
-	    "4096 and 8192"));
+	CU_ASSERT_EQUAL(list.rows[0].context_from, 4096);
+	CU_ASSERT_EQUAL(list.rows[0].context_to, 8192);
 }
 
 static void
@@ -61,7 +61,8 @@ names_a_short_keep_alive(void)
 	/* The routing table has not yet listed the model's first load. */
 	CU_ASSERT_EQUAL(load(facts, 25, 100), 0);
 	CU_ASSERT_EQUAL_FATAL(load(facts, 7, 5000), 1);
-	CU_ASSERT_PTR_NOT_NULL(strstr(list.rows[0].advice, "KEEP_ALIVE"));
+	CU_ASSERT_STRING_EQUAL(list.rows[0].rival, "");
+	CU_ASSERT_EQUAL(list.rows[0].context_to, 0);
 }
 
 static void

@@ -70,11 +70,11 @@ delays_are_summed_for_an_hour(void)
 	reset();
 	tally_delays(&tally, &request, ms, now_ms);
 	tally_delays(&tally, &request, ms, now_ms += 50 * 60000);
-	CU_ASSERT_EQUAL(strcmp(step().delays, "0 3 0 0 0 0 0 0 0 8"), 0);
+	CU_ASSERT_EQUAL(strcmp(step().delays, "0 3 0 0 0 0 0 0 0 8 0"), 0);
 	now_ms += 11 * 60000;
-	CU_ASSERT_EQUAL(strcmp(step().delays, "0 2 0 0 0 0 0 0 0 4"), 0);
+	CU_ASSERT_EQUAL(strcmp(step().delays, "0 2 0 0 0 0 0 0 0 4 0"), 0);
 	now_ms += 50 * 60000;
-	CU_ASSERT_EQUAL(strcmp(step().delays, "0 0 0 0 0 0 0 0 0 0"), 0);
+	CU_ASSERT_EQUAL(strcmp(step().delays, "0 0 0 0 0 0 0 0 0 0 0"), 0);
 }
 
 static void
@@ -193,7 +193,22 @@ successor_collects_each_count_once(void)
 	scratch_remove(directory);
 }
 
+static void
+timeouts_are_errors(void)
+{
+	struct journal_entry entry = { .row = { .model = "m", .ttft = NAN,
+		.state = DROVER_REQUEST_STATE_CANCELLED } };
+
+	reset();
+	tally_ended(&tally, &entry, now_ms);
+	CU_ASSERT_EQUAL(step().errors, 0);
+	entry.timed_out = true;
+	tally_ended(&tally, &entry, now_ms);
+	CU_ASSERT_EQUAL(step().errors, 1);
+}
+
 static const struct suite_test tests[] = {
+	{ "timeouts are errors", timeouts_are_errors },
 	{ "an empty chunk is not the first token",
 	    empty_chunk_is_not_the_first_token },
 	{ "a non-streaming response needs the timing of its server",

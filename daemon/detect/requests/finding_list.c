@@ -1,0 +1,25 @@
+#include "detect/requests/finding_list.h"
+
+#include <stdarg.h>
+#include <string.h>
+
+#include "lib/str.h"
+#include "replica/model_name.h"
+
+struct trouble_row *
+finding_list_add(struct trouble_list *list, enum fault_class class,
+    const char *device, const char *format, ...)
+{
+	struct trouble_row *row;
+	va_list arguments;
+
+	if (list->count == TROUBLE_ROWS_MAX)
+		return NULL;
+	row = memset(&list->rows[list->count++], 0, sizeof(*row));
+	row->class = class;
+	model_name_shorten(row->device, device);
+	va_start(arguments, format);
+	str_vfmt(row->text, sizeof(row->text), format, arguments);
+	va_end(arguments);
+	return row;
+}

@@ -1,0 +1,72 @@
+#include "router/report/results.h"
+
+static enum request_rejecter
+find_rejecter(const struct journal_entry *entry)
+{
+	const struct drover_request_row *row = &entry->row;
+
+	/* The client's own router reports a forwarded request. */
+	if (!entry->inference || row->passed_by[0] != '\0')
+		return REJECTED_BY_NOBODY;
+	switch (row->outcome) {
+	case DROVER_REQUEST_OUTCOME_REFUSED:
+		/* Status 429 is a key's limit, which works as configured. */
+		return (row->status / 100 == 4 && row->status != 429) ||
+		    row->status == 501 ? REJECTED_BY_ROUTER :
+		    REJECTED_BY_NOBODY;
+	case DROVER_REQUEST_OUTCOME_BACKEND_ERROR:
+	case DROVER_REQUEST_OUTCOME_INTERRUPTED:
+		return REJECTED_BY_SERVER;
+	default:
+		return REJECTED_BY_NOBODY;
+	}
+}
+
+static struct request_failure
+describe_failure(const struct journal_entry *entry)
+{
+	return (struct request_failure){
+		.status = (int)entry->row.status,
+		.rejecter = find_rejecter(entry),
+		.server = entry->server,
+		.error = &entry->error,
+		.address = entry->address,
+		.program = entry->program,
+		.own_error = entry->own_error,
+		.direct = entry->verbatim,
+		.sent = entry->row.attempts > 0,
+		.streams = entry->streams,
+	};
+}
+
+void
+results_record(struct request_tracker *tracker, struct journal_entry *entry,
+    int64_t now_ms)
+{
+	const struct drover_request_row *row = &entry->row;
+	struct request_failure failure;
+	struct request_record request = {
+		.result = entry->result,
+		.node = row->backend_node,
+		.backend = row->backend,
+		.endpoint = row->endpoint,
+		.model = row->model,
+		.alias = row->alias,
+		.caller = row->key,
+		.shape = entry->shape,
+		.tokens = entry->shape_tokens,
+		.cold = entry->facts.cold,
+		.wait_ms = row->wait,
+		.first_byte_ms = row->ttft,
+		.duration_ms = row->duration,
+		.failure = NULL,
+	};
+
+	if (entry->result != RESULT_SERVED) {
+		failure = describe_failure(entry);
+		request.failure = &failure;
+	}
+	if (tracker_record(tracker, &request, now_ms) && !entry->own_error &&
+	    row->state == DROVER_REQUEST_STATE_CANCELLED)
+		entry->timed_out = true;
+}
