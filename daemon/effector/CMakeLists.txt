@@ -35,14 +35,14 @@ target_sources(drover-effector-room PRIVATE
 	unprivileged/examine/check_files.c unprivileged/examine/check_limits.c
 	unprivileged/examine/check_gpu.c unprivileged/examine/check_network.c
 	unprivileged/examine/gpu_log.c unprivileged/examine/gpu_options.c
-	unprivileged/examine/gpu_trouble.c unprivileged/examine/traceback.c
+	unprivileged/examine/advice.c unprivileged/examine/traceback.c
 	unprivileged/examine/check_requests.c
 	unprivileged/examine/check_threads.c unprivileged/examine/history.c
 	unprivileged/examine/message.c unprivileged/examine/path.c
 	unprivileged/examine/query.c unprivileged/examine/quote.c)
 target_link_libraries(drover-effector-room PUBLIC drover-effector-message
 	drover-child-loop drover-collect drover-config drover-process
-	drover-http-curl drover-plan drover-rules drover-replica
+	drover-errors drover-http-curl drover-plan drover-rules drover-replica
 	drover-static drover-text PkgConfig::LIBUV ${CMAKE_DL_LIBS})
 add_executable(drover-effector effector.c sha.c)
 target_link_libraries(drover-effector PRIVATE drover-child-configuration

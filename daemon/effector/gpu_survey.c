@@ -20,7 +20,7 @@ json_t *
 gpu_survey_to_json(const struct gpu_survey *survey)
 {
 	return json_pack("{s:i, s:i, s:b, s:b, s:b, s:o, s:o, s:i, s:o, s:o, "
-	    "s:I, s:I, s:I, s:I, s:b, s:b, s:I, s:b, s:b}",
+	    "s:I, s:I, s:I, s:I, s:b, s:b, s:I, s:b, s:b, s:o, s:o, s:o}",
 	    "presence", (int)survey->presence,
 	    "kind", (int)survey->problem,
 	    "restart_may_help", survey->restart_may_help,
@@ -39,7 +39,10 @@ gpu_survey_to_json(const struct gpu_survey *survey)
 	    "forces_layers", survey->forces_layers,
 	    "slots", (json_int_t)survey->slots,
 	    "is_routine", survey->is_routine,
-	    "ends_in_nccl", survey->ends_in_nccl);
+	    "ends_in_nccl", survey->ends_in_nccl,
+	    "summary", make_text(survey->summary),
+	    "known_error", make_text(survey->known_error),
+	    "quotation", make_text(survey->quotation));
 }
 
 static int64_t
@@ -80,6 +83,9 @@ gpu_survey_from_json(struct gpu_survey *survey, const json_t *object)
 	    "gpu_layers", INT32_MAX));
 	GET_TEXT(survey, object, text);
 	GET_TEXT(survey, object, advice);
+	GET_TEXT(survey, object, summary);
+	GET_TEXT(survey, object, known_error);
+	GET_TEXT(survey, object, quotation);
 	GET_TEXT(survey, object, option);
 	GET_TEXT(survey, object, visible);
 }

@@ -57,6 +57,10 @@ struct gpu_survey {
 	/* These describe the problem for people. */
 	char		text[DIAGNOSIS_EXPLANATION_BYTES];
 	char		advice[DIAGNOSIS_ADVICE_BYTES];
+	/* The parts of that text, as in struct diagnosis. */
+	char		summary[DIAGNOSIS_SUMMARY_BYTES];
+	char		known_error[DIAGNOSIS_KNOWN_ERROR_BYTES];
+	char		quotation[DIAGNOSIS_QUOTATION_BYTES];
 
 	/* All layers are asked for, so that the server leaves none out. */
 	bool		forces_layers;

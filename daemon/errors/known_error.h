@@ -98,6 +98,14 @@ known_error_is_of_gpu(const struct known_error *error)
 	return error != NULL && error->vendor != ERROR_VENDOR_NONE;
 }
 
+/* Return true if a row is more specific than another.  Either may be NULL. */
+static inline bool
+known_error_outranks(const struct known_error *error,
+    const struct known_error *other)
+{
+	return error != NULL && (other == NULL || error < other);
+}
+
 /*
  * Return the row for the whole message of a response, or NULL.  The status is
  * 200 for an error within a stream, and 0 if it is unknown.

@@ -262,6 +262,9 @@ accept_survey(struct examination *exam, struct gpu_survey *survey)
 	parser_fix_flag(&survey->forces_layers);
 	PARSER_END_TEXT(survey->text);
 	PARSER_END_TEXT(survey->advice);
+	PARSER_END_TEXT(survey->summary);
+	PARSER_END_TEXT(survey->known_error);
+	PARSER_END_TEXT(survey->quotation);
 	PARSER_END_TEXT(survey->option);
 	PARSER_END_TEXT(survey->visible);
 	exam->survey = *survey;

@@ -24,6 +24,7 @@
 #include "effector/server/container.h"
 #include "effector/server/unit.h"
 #include "effector/settings/server_change.h"
+#include "errors/known_error.h"
 #include "lib/secret.h"
 #include "lib/str.h"
 
@@ -128,15 +129,6 @@ struct log_record {
 	bool	 of_manager;	/* systemd wrote it, and not the server */
 };
 
-/* What an error message says about the cause; see messages.def. */
-struct message_kind {
-	const char		*phrase;
-	enum diagnosis_cause	 cause;
-	unsigned int		 topics;
-	const char		*advice;
-	bool			 survives_restart;
-};
-
 /* What root collects without parsing it.  Zero it before use. */
 struct server_evidence {
 	/* If the owner is a unit that exists, "properties" is not NULL. */
@@ -198,7 +190,7 @@ struct examination {
 	struct secret_set	 secrets;
 	/* The best error message without secrets or prompts, or "". */
 	char			 message[QUOTE_BYTES];
-	const struct message_kind *message_kind;	/* may be NULL */
+	const struct known_error *known_error;	/* may be NULL */
 	/* The message is the error response that the core has reported. */
 	bool			 message_is_response;
 
@@ -290,12 +282,12 @@ void	history_clean_line(char line[LOG_LINE_BYTES + 1], const char *text,
 	    size_t length);
 void	history_add_line(struct examination *exam, int64_t at_ms,
 	    const char *text, size_t length, bool of_manager);
+/* Return true if the server has shut down once, as it does on request. */
+bool	history_shows_clean_stop(const struct examination *exam);
 void	history_release(struct examination *exam);
 
 /* message.c, which does no I/O. */
 
-/* Return the first row of messages.def that matches, or NULL. */
-const struct message_kind *message_classify(const char *text);
 /* Choose the error message from the log, the owner and the complaint. */
 void	message_choose(struct examination *exam);
 /* Quote a line of a running server's log, which may be a part of a prompt. */
@@ -323,6 +315,8 @@ enum quote_trust {
 
 /* Skip the process, level, time and place that vLLM puts before each line. */
 const char *quote_skip_prefix(const char *text);
+/* Copy a text.  If it does not fit, omit a part of its middle. */
+void	quote_shorten(char *quote, size_t size, const char *text);
 /* Copy a message without secrets and prompts, shortening it if necessary. */
 void	quote_make(char quote[QUOTE_BYTES], const char *text,
 	    enum quote_trust trust, const struct examination *exam);

@@ -4,21 +4,6 @@
 
 #include "effector/examine/examine.h"
 
-enum gpu_trouble_number {
-#define TROUBLE(NAME, ...)	GPU_TROUBLE_##NAME,
-#include "effector/unprivileged/examine/gpu_troubles.def"
-#undef TROUBLE
-};
-
-/* A row of gpu_troubles.def. */
-struct gpu_trouble {
-	enum gpu_trouble_number	 number;
-	enum gpu_problem	 problem;
-	bool			 restart_may_help;
-	const char		*meaning, *advice;
-	const char *const	*phrases;	/* ends with NULL */
-};
-
 static inline bool
 gpu_is_contained(const struct examination *exam)
 {
@@ -26,26 +11,21 @@ gpu_is_contained(const struct examination *exam)
 	    exam->complaint.gpu.is_contained;
 }
 
-/* gpu_trouble.c, which does no I/O. */
+/* advice.c, which does no I/O. */
 
-const struct gpu_trouble *gpu_get_trouble(enum gpu_trouble_number number);
-/* Return the row that matches a message, or NULL. */
-const struct gpu_trouble *gpu_classify(const char *text);
-/* Return false if a message concerns a make of GPU that the node lacks. */
-bool	gpu_concerns_node(const struct examination *exam, const char *text);
-/* Set the advice for a trouble that was found in "line". */
-void	gpu_advise(char advice[DIAGNOSIS_ADVICE_BYTES],
-	    const struct examination *exam, const struct gpu_trouble *trouble,
-	    const char *line);
-/* Set the advice for a server that lacks the GPU's devices, or the rights. */
-void	gpu_advise_access(char advice[DIAGNOSIS_ADVICE_BYTES],
-	    const struct examination *exam);
+/* Return true if there is an error, and it can concern a GPU of this node. */
+bool	advice_concerns_gpu(const struct examination *exam,
+	    const struct known_error *error);
+/* Word an action for this server.  The message may be NULL. */
+void	advice_write(char advice[DIAGNOSIS_ADVICE_BYTES],
+	    const struct examination *exam, enum error_action action,
+	    const char *message);
 
 /* gpu_log.c */
 
 /* What the log says about the server's start, or about one load. */
 struct gpu_passage {
-	const struct gpu_trouble *trouble;	/* or NULL */
+	const struct known_error *error;	/* or NULL */
 	char		line[LOG_LINE_BYTES + 1];
 	int64_t		layers, gpu_layers, slots;
 	double		gpu_bytes, cpu_bytes;

@@ -6,6 +6,6 @@ add_library(drover-router-protocol STATIC activity.c json_output.c fingerprint.c
 	redact.c token_charge.c traceparent.c truncation.c usage_filter.c
 	prompt_size.c token_estimate.c token_estimate_image.c)
 target_link_libraries(drover-router-protocol PUBLIC drover-head
-	drover-backend-kind
+	drover-backend-kind drover-errors
 	drover-json drover-rules drover-schedule drover-static drover-text
 	llhttp PkgConfig::JANSSON m)

@@ -1,10 +1,8 @@
-#include <fnmatch.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <drover/enums.h>
-
+#include "errors/known_error.h"
 #include "lib/hash.h"
 #include "lib/json_scan.h"
 #include "lib/str.h"
@@ -15,14 +13,6 @@
 
 /* A context up to this size is assumed not to cause a load failure. */
 #define MODEST_CONTEXT		8192
-
-#define ERROR(pattern, any_options)	{ pattern, any_options },
-static const struct {
-	const char	*pattern;
-	bool		 any_options;	/* no request option can cause it */
-} messages[] = {
-	DROVER_BACKEND_LOAD_ERRORS(ERROR)
-};
 
 struct load_options
 load_options_parse(const struct json_index *body)
@@ -83,11 +73,10 @@ void
 load_error_parse(struct ticket_error *error, int status, const char *body,
     size_t length, bool demanding)
 {
-	size_t i;
-
 	/* A stream can report an error after status 200. */
 	error->status = status >= 500 ? status : 500;
 	error->kind = TICKET_ERROR_OTHER;
+	error->name = NULL;
 	outcome_message(body, length, error->message, sizeof(error->message));
 	if (error->message[0] == '\0')
 		copy_text(error->message, sizeof(error->message), body, length);
@@ -95,11 +84,11 @@ load_error_parse(struct ticket_error *error, int status, const char *body,
 		str_fmt(error->message, sizeof(error->message),
 		    "the response is empty or incomplete");
 	line_make(error->message);
-	for (i = 0; i < ARRAY_SIZE(messages); i++) {
-		if (fnmatch(messages[i].pattern, error->message, 0) != 0)
-			continue;
-		error->kind = demanding && !messages[i].any_options ?
-		    TICKET_ERROR_OPTIONS : TICKET_ERROR_LOAD;
-		return;
-	}
+	if (known_error_find_effect(ERROR_EFFECT_LOAD, error->message,
+	    status) != NULL)
+		error->kind = TICKET_ERROR_LOAD;
+	else if (known_error_find_effect(ERROR_EFFECT_LOAD_OPTIONS,
+	    error->message, status) != NULL)
+		error->kind = demanding ? TICKET_ERROR_OPTIONS :
+		    TICKET_ERROR_LOAD;
 }

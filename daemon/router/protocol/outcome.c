@@ -1,10 +1,10 @@
-#include <fnmatch.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
 #include <drover/enums.h>
 
+#include "errors/known_error.h"
 #include "lib/error_words.h"
 #include "lib/json_scan.h"
 #include "lib/str.h"
@@ -16,41 +16,8 @@
 /* The number of equal tokens to look for.  Ollama stops a model after 30. */
 #define ALIKE_MIN	3
 
-#define QUOTA		429, 429, TICKET_DECLINED_QUOTA, 0
-/* Status 500 is excluded: it means that the KV cache of all slots is full. */
-#define OVERFLOW	200, 400, TICKET_DECLINED_CONTEXT, 0
-#define LACKS(what)	200, 501, TICKET_DECLINED_CAPABILITY, MODEL_##what
-
 /* llama-server's error event in a stream of the Messages API. */
 #define BARE_ERROR	"data:{\"code\":"
-
-#define LIMIT_REFUSED	"cannot be greater than max_model_len"
-
-static const struct decline {
-	const char		*pattern;
-	int			 least_status, most_status;
-	enum ticket_declined	 reason;
-	unsigned int		 capability;
-} declines[] = {
-	{ "*quota*", QUOTA },
-	{ "*rate?limit*", QUOTA },
-	{ "*usage limit*", QUOTA },
-	{ "*exceed* context [sl][ie][zn]*", OVERFLOW },	/* size, length */
-	{ "*er than the *context [sl][ie][zn]*", OVERFLOW },
-	{ "*maximum context length*", OVERFLOW },
-	{ "*maximum model length*", OVERFLOW },
-	{ "*maximum allowed length*", OVERFLOW },
-	{ "*" LIMIT_REFUSED "*", OVERFLOW },
-	{ "*does not support tools*", LACKS(TOOLS) },
-	{ "tools param requires*", LACKS(TOOLS) },
-	{ "*requires --enable-auto-tool-choice*", LACKS(TOOLS) },
-	{ "*requires --tool-call-parser*", LACKS(TOOLS) },
-	{ "image input is not supported*", LACKS(VISION) },
-	{ "*missing data required for image input*", LACKS(VISION) },
-	{ "*is not a multimodal model*", LACKS(VISION) },
-	{ "*does not support embeddings*", LACKS(EMBEDDING) },
-	{ "*does not support matryoshka*", LACKS(DIMENSIONS) },
-};
 
 /* Check that the body is a single JSON object, and find its error. */
 static bool
@@ -81,12 +48,10 @@ outcome_is_held(int status)
 static enum ticket_outcome
 outcome_of_refusal(int status, const char *body, size_t length)
 {
-	static const char unsupported[] = "does not support";
-
 	if (status == 404)
 		return TICKET_UNABLE;
-	return memmem(body, length, unsupported,
-	    sizeof(unsupported) - 1) != NULL ? TICKET_ERROR : TICKET_NEUTRAL;
+	return known_error_search_body(ERROR_EFFECT_UNSUPPORTED, body,
+	    length) != NULL ? TICKET_ERROR : TICKET_NEUTRAL;
 }
 
 enum ticket_outcome
@@ -205,10 +170,13 @@ outcome_of_start(bool json, const char *bytes, size_t length)
 bool
 outcome_is_unknown_path(const char *bytes, size_t length)
 {
-	static const char text[] = "\"Unexpected endpoint or method";
+	const char *text;
 
-	return is_error_line(bytes, length) &&
-	    memmem(bytes, length, text, sizeof(text) - 1) != NULL;
+	if (!is_error_line(bytes, length))
+		return false;
+	text = known_error_search_body(ERROR_EFFECT_UNKNOWN_PATH, bytes,
+	    length);
+	return text != NULL && text[-1] == '"';
 }
 
 /* Return the last line that is not empty. */
@@ -409,12 +377,43 @@ skip_traceback(const char *text)
 	    text;
 }
 
+/* Return the message of an error, which the caller frees, or NULL. */
+static char *
+decode_message(struct json_part error)
+{
+	static const char *const names[] = { "message" };
+	struct json_part text;
+	char *message;
+
+	if (json_members(error, names, &text, 1, NULL) != 0)
+		text = error;
+	/* Decoding never makes a string longer. */
+	message = malloc(text.length + 1);
+	if (message != NULL &&
+	    json_part_text(text, message, text.length + 1) >= 0)
+		return message;
+	free(message);
+	return NULL;
+}
+
+/* Ollama passes on the whole error response of its runner as a message. */
+static char *
+decode_inner_message(struct json_part error)
+{
+	char *outer = decode_message(error), *inner;
+
+	if (outer == NULL || !find_error(outer, strlen(outer), &error) ||
+	    (inner = decode_message(error)) == NULL)
+		return outer;
+	free(outer);
+	return inner;
+}
+
 static void
 copy_message(const char *body, size_t length, bool summarize, char *message,
     size_t size)
 {
-	static const char *const names[] = { "message" };
-	struct json_part error, text;
+	struct json_part error;
 	const char *begin = memchr(body, '{', length);
 	char *whole, *at;
 
@@ -424,11 +423,8 @@ copy_message(const char *body, size_t length, bool summarize, char *message,
 	if (!find_error(begin, length - (size_t)(begin - body), &error) &&
 	    !find_event_error(body, begin, body + length, &error))
 		return;
-	if (json_members(error, names, &text, 1, NULL) != 0)
-		text = error;
-	/* Decoding never makes a string longer. */
-	whole = malloc(text.length + 1);
-	if (whole != NULL && json_part_text(text, whole, text.length + 1) >= 0)
+	whole = decode_inner_message(error);
+	if (whole != NULL)
 		str_clip(message, size, summarize ? skip_traceback(whole) :
 		    whole);
 	free(whole);
@@ -469,19 +465,21 @@ most_tokens(const char *message)
 enum ticket_declined
 decline_parse(int status, const char *body, size_t length, uint32_t *demanded)
 {
-	const struct decline *one;
+	const struct error_pattern *pattern;
 	char message[512];
 
 	outcome_message(body, length, message, sizeof(message));
-	for (one = declines; one < declines + ARRAY_SIZE(declines); one++) {
-		if (status < one->least_status || status > one->most_status ||
-		    fnmatch(one->pattern, message, FNM_CASEFOLD) != 0)
-			continue;
-		*demanded = one->capability != 0 ? one->capability :
-		    most_tokens(message);
-		return one->reason;
+	pattern = known_error_find_effect(ERROR_EFFECT_QUOTA |
+	    ERROR_EFFECT_OVERFLOW | ERROR_EFFECT_LACKS, message, status);
+	if (pattern == NULL)
+		return TICKET_DECLINED_NONE;
+	if (pattern->effect == ERROR_EFFECT_LACKS) {
+		*demanded = pattern->capability;
+		return TICKET_DECLINED_CAPABILITY;
 	}
-	return TICKET_DECLINED_NONE;
+	*demanded = most_tokens(message);
+	return pattern->effect == ERROR_EFFECT_QUOTA ? TICKET_DECLINED_QUOTA :
+	    TICKET_DECLINED_CONTEXT;
 }
 
 bool
@@ -493,19 +491,15 @@ decline_is_exhaustion(const char *message)
 	/* LM Studio wraps the error of its llama-server. */
 	if (inner != NULL && str_has_prefix(message, "Engine protocol "))
 		message = inner + strlen(member);
-	/*
-	 * The second text is that of older versions.  Other errors can quote a
-	 * client's text, so a match elsewhere in a message means nothing.
-	 */
-	return str_has_prefix(message, "Context size has been exceeded") ||
-	    str_has_prefix(message, "Input prompt is too big compared to KV");
+	return known_error_find_effect(ERROR_EFFECT_EXHAUSTED, message, 0) !=
+	    NULL;
 }
 
 bool
 decline_is_for_limit(const char *body, size_t length)
 {
-	return length > 0 && memmem(body, length, LIMIT_REFUSED,
-	    sizeof(LIMIT_REFUSED) - 1) != NULL;
+	return known_error_search_body(ERROR_EFFECT_TOKEN_LIMIT, body,
+	    length) != NULL;
 }
 
 int64_t

@@ -131,8 +131,9 @@ model_name_is_no_error(void)
 	log_exit("exited", "1", "exit-code");
 	conclude();
 	HAS(result.explanation, "wrong shape");
-	CU_ASSERT_PTR_NOT_NULL(message_classify("invalid file magic"));
-	CU_ASSERT_PTR_NOT_NULL(message_classify("invalid magic characters"));
+	CU_ASSERT_PTR_NOT_NULL(known_error_match_log("invalid file magic"));
+	CU_ASSERT_PTR_NOT_NULL(known_error_match_log(
+	    "invalid magic characters"));
 }
 
 static void
@@ -387,7 +388,7 @@ explain_busy_port(int listener, struct clue *clue)
 	json_decref(journal);
 	APPEND(exam.message, "listen tcp 127.0.0.1:%u: bind: address already "
 	    "in use", ntohs(address.sin_port));
-	exam.message_kind = message_classify(exam.message);
+	exam.known_error = known_error_match_log(exam.message);
 	*clue = (struct clue){ 0 };
 	return network_explain_message(&exam, clue);
 }

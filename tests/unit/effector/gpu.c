@@ -165,7 +165,8 @@ irrelevant_errors_are_ignored(void)
 		survey_log(logs[i]);
 		CU_ASSERT_EQUAL(survey->problem, GPU_PROBLEM_NONE);
 	}
-	CU_ASSERT_PTR_NULL(gpu_classify("Available KV cache memory: 9 GiB"));
+	CU_ASSERT_PTR_NULL(known_error_match_gpu(
+	    "Available KV cache memory: 9 GiB"));
 }
 
 static void
@@ -178,6 +179,12 @@ radeon_gets_its_override(void)
 	    "gfx1100])\" gpu_type=gfx1031") ON_CPU);
 	CU_ASSERT_EQUAL(survey->problem, GPU_PROBLEM_UNSUPPORTED);
 	HAS(survey->advice, "HSA_OVERRIDE_GFX_VERSION=10.3.0");
+	survey_log(RUN INFO("\"no rocblas support for gfx target\" "
+	    "gfx_target=gfx1103 supported=\"map[gfx1030:true]\"") ON_CPU);
+	HAS(survey->advice, "HSA_OVERRIDE_GFX_VERSION=11.0.0");
+	CU_ASSERT_STRING_EQUAL(survey->known_error, "rocm_unsupported_gpu");
+	CU_ASSERT_STRING_EQUAL(survey->quotation,
+	    "no rocblas support for gfx target");
 }
 
 static void
@@ -254,9 +261,10 @@ earlier_runs_and_failed_loads_are_forgotten(void)
 static void
 general_errors_are_not_about_gpu(void)
 {
-	CU_ASSERT_PTR_NULL(gpu_classify("the server is busy or unavailable"));
-	CU_ASSERT_PTR_NOT_NULL(gpu_classify("CUDA-capable device(s) is/are "
-	    "busy or unavailable"));
+	CU_ASSERT_PTR_NULL(known_error_match_gpu(
+	    "the server is busy or unavailable"));
+	CU_ASSERT_PTR_NOT_NULL(known_error_match_gpu(
+	    "CUDA-capable device(s) is/are busy or unavailable"));
 }
 
 static void
@@ -310,18 +318,22 @@ swapped_model_has_its_own_variables(void)
 static void
 every_phrase_survives_quoting(void)
 {
-	static const char *const phrases[] = {
-#define TROUBLE(NAME, PROBLEM, restart, meaning, advice, ...)	__VA_ARGS__,
-#include "effector/unprivileged/examine/gpu_troubles.def"
-#undef TROUBLE
-	};
+	const struct error_pattern *pattern;
+	const struct known_error *error;
 	char quote[QUOTE_BYTES];
 
 	begin(OLLAMA);
-	for (size_t i = 0; i < ARRAY_SIZE(phrases); i++) {
-		message_quote_line(quote, phrases[i], &exam);
-		HAS(quote, phrases[i]);
-	}
+	for (size_t i = 0; (error = known_error_at(i)) != NULL; i++)
+		for (pattern = error->patterns; pattern->text != NULL;
+		    pattern++) {
+			if (pattern->form != ERROR_FORM_PHRASE ||
+			    error->sources == ERROR_IN_RESPONSE)
+				continue;
+			message_quote_line(quote, pattern->text, &exam);
+			HAS(quote, pattern->text);
+		}
+	message_quote_line(quote, "libcublas.so.12: cannot open", &exam);
+	HAS(quote, "libcublas.so.12: cannot open");
 	message_quote_line(quote, "CUDA error: Annabel is pregnant", &exam);
 	LACKS(quote, "Annabel");
 }
@@ -545,6 +557,23 @@ error_explains_exit_unless_server_went_on(void)
 }
 
 static void
+vendor_is_that_of_the_error(void)
+{
+	begin_crash(LLAMA);
+	add_lines("/opt/amd64/llama-server: error while loading shared "
+	    "libraries: libcudart.so.12: cannot open shared object file");
+	conclude();
+	HAS(result.advice, "CUDA or ROCm libraries");
+	CU_ASSERT_TRUE(result.restart_is_useless);
+
+	begin_crash(LLAMA);
+	exam.complaint.gpu.vendors = GPU_VENDOR_OTHER;
+	add_lines("E alloc: cudaMalloc failed: out of memory");
+	conclude();
+	HAS(result.explanation, "the GPU is out of memory");
+}
+
+static void
 drivers_error_explains_silent_hang(void)
 {
 	begin(LLAMA);
@@ -623,6 +652,8 @@ static const struct suite_test tests[] = {
 	    error_explains_exit_unless_server_went_on },
 	{ "the driver's error explains a silent hang",
 	    drivers_error_explains_silent_hang },
+	{ "the error decides the vendor, whatever else its line has",
+	    vendor_is_that_of_the_error },
 	{ "a hang in NCCL is named", hang_in_nccl_is_named },
 	{ "a low clock explains only slowness",
 	    low_clock_explains_only_slowness },

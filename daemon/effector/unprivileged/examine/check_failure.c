@@ -63,12 +63,14 @@ static const struct {
 	{ SIGXFSZ, TOPIC(FILE_LIMIT), "raise its limit on the size of files" },
 };
 
+/* The engine kills a container that ignores the request to stop. */
 static bool
 is_container_stopped(const struct examination *exam)
 {
 	return exam->container != NULL && exam->server == 0 &&
 	    exam->owner_state == DROVER_OWNER_STATE_STOPPED &&
-	    exam->exit.count <= 1;
+	    exam->exit.count == 1 &&
+	    (exam->exit.status == 0 || exam->exit.signal == SIGKILL);
 }
 
 static void
@@ -90,11 +92,14 @@ explain_stopped_unit(struct examination *exam)
 	if (strcmp(state, "disabled") == 0) {
 		APPEND(clue->text, "%s is stopped, and does not start at boot "
 		    "because it is not enabled", exam->subject);
+		APPEND(clue->summary, "%s is stopped and not enabled",
+		    exam->subject);
 		advise_systemctl(clue, &exam->owner, "enable --now");
 		return;
 	}
 	APPEND(clue->text, "%s was stopped through systemd, and has not been "
 	    "started again", exam->subject);
+	APPEND(clue->summary, "%s was stopped through systemd", exam->subject);
 	advise_systemctl(clue, &exam->owner, "start");
 }
 
@@ -117,6 +122,7 @@ check_owner(struct examination *exam)
 		clue = clue_add(exam, DIAGNOSIS_STOPPED, CLUE_LIKELY, 0);
 		APPEND(clue->text, "the container engine is unavailable: %s",
 		    exam->owner_problem);
+		APPEND(clue->summary, "the container engine is unavailable");
 		APPEND(clue->advice, "start the container engine");
 	} else if (load[0] != '\0' && strcmp(load, "loaded") != 0) {
 		clue = clue_add(exam, DIAGNOSIS_START, CLUE_CERTAIN, 0);
@@ -134,7 +140,10 @@ check_owner(struct examination *exam)
 	return true;
 }
 
-/* Append a message in quotes.  The start of a digest identifies a blob. */
+/*
+ * Append a message in quotes, and make it the clue's quotation.  The start of a
+ * digest identifies a blob.
+ */
 static void
 append_quote(struct clue *clue, const char *introduction, const char *text)
 {
@@ -153,6 +162,7 @@ append_quote(struct clue *clue, const char *introduction, const char *text)
 		text = digest + length;
 	}
 	APPEND(quote, "%s", text);
+	quote_shorten(clue->quotation, sizeof(clue->quotation), quote);
 	APPEND(clue->text, "%s\"", introduction);
 	room = sizeof(clue->text) - strlen(clue->text);
 	if (strlen(quote) + 1 >= room && room > 2 * sizeof(OMISSION)) {
@@ -169,25 +179,54 @@ advise(struct clue *clue, const char *advice)
 		APPEND(clue->advice, "%s", advice);
 }
 
+/* If nothing is known about an error, its own words are the best summary. */
+static void
+summarize_by_quotation(struct clue *clue, const char *introduction)
+{
+	char start[DIAGNOSIS_SUMMARY_BYTES];
+
+	if (clue->summary[0] != '\0')
+		return;
+	str_clip(start, sizeof(start) - strlen(introduction) -
+	    strlen("\"...\""), clue->quotation);
+	APPEND(clue->summary, "%s\"%s%s\"", introduction, start,
+	    strlen(start) < strlen(clue->quotation) ? "..." : "");
+}
+
+static bool
+is_specific(const struct known_error *error)
+{
+	return error != NULL && (error->traits & ERROR_VAGUE) == 0;
+}
+
 /* Begin a clue with what the error message leads to. */
 static struct clue *
 explain_message(struct examination *exam, enum diagnosis_cause fallback)
 {
-	const struct message_kind *kind = exam->message_kind;
+	const struct known_error *error = exam->known_error;
 	struct clue *clue = clue_add(exam, fallback, CLUE_LIKELY, TOPICS_ANY);
 
+	if (error != NULL)
+		APPEND(clue->known_error, "%s", error->name);
 	if (gpu_explain_message(exam, clue))
 		return clue;
 	if (files_explain_message(exam, clue) ||
 	    network_explain_message(exam, clue)) {
 		clue->weight = CLUE_CERTAIN;
+		if (clue->summary[0] == '\0')
+			APPEND(clue->summary, "%s", clue->text);
 		APPEND(clue->text, "; ");
-	} else if (kind != NULL) {
-		clue->weight = CLUE_STRONG;
-		clue->topics = kind->topics;
-		if (kind->cause != DIAGNOSIS_ERROR)
-			clue->cause = kind->cause;
-		advise(clue, kind->advice);
+	} else if (error != NULL) {
+		if (is_specific(error))
+			clue->weight = CLUE_STRONG;
+		clue->topics = error->topics;
+		if (error->cause != DIAGNOSIS_ERROR)
+			clue->cause = error->cause;
+		APPEND(clue->summary, "%s", error->summary);
+		/* clue_conclude() knows if there is a log, or a better step. */
+		if (error->action != ERROR_ACTION_READ_LOG)
+			advice_write(clue->advice, exam, error->action,
+			    exam->message);
 	}
 	return clue;
 }
@@ -216,6 +255,8 @@ describe_setup_failure(const struct examination *exam, struct clue *clue)
 		if (clue->weight == CLUE_CERTAIN)
 			return;
 		clue->topics = setup_failures[i].topics;
+		str_fmt(clue->summary, sizeof(clue->summary), "systemd cannot "
+		    "%s", setup_failures[i].text);
 		str_fmt(clue->advice, sizeof(clue->advice), "check %s in its "
 		    "unit", setup_failures[i].setting);
 	}
@@ -231,6 +272,8 @@ describe_exit(const struct examination *exam, struct clue *clue)
 	for (size_t i = 0; i < ARRAY_SIZE(results); i++)
 		if (strcmp(results[i].result, exit->result) == 0) {
 			APPEND(clue->text, "%s", results[i].text);
+			if (clue->summary[0] == '\0')
+				APPEND(clue->summary, "it %s", results[i].text);
 			advise(clue, results[i].advice);
 			return;
 		}
@@ -255,20 +298,45 @@ add_exit(struct examination *exam)
 	    DIAGNOSIS_EXIT);
 
 	describe_exit(exam, clue);
-	if (exam->message[0] != '\0')
+	if (exam->message[0] != '\0') {
 		append_quote(clue, exam->exit.count > 0 ? ": " :
 		    "; its last error was ", exam->message);
+		summarize_by_quotation(clue, "it logged ");
+		clue->quotes_log = true;
+	}
 	limits_describe(exam, clue);
 	/* Its owner is already restarting it, to no avail. */
 	clue->survives_restart |= repeats && exam->log_is_from_startup &&
 	    exam->owner_state == DROVER_OWNER_STATE_STARTING;
-	if (is_container_stopped(exam) && exam->message[0] == '\0') {
-		clue->cause = DIAGNOSIS_STOPPED;
-		clue->topics = 0;
-		clue->advice[0] = '\0';
-		APPEND(clue->text, ", which suggests a requested stop");
+}
+
+static void
+add_stop(struct examination *exam)
+{
+	struct clue *clue = clue_add(exam, DIAGNOSIS_STOPPED, CLUE_LIKELY, 0);
+	int number = exam->exit.signal;
+
+	APPEND(clue->text, "%s ", exam->subject);
+	if (number != 0)
+		APPEND(clue->text, "was %s by signal %d (%s)",
+		    number == SIGKILL ? "killed" : "stopped", number,
+		    strsignal(number));
+	else
+		APPEND(clue->text, "%s", exam->exit.count > 0 ?
+		    "exited with status 0" : "has shut down cleanly");
+	APPEND(clue->text, ", which suggests a requested stop");
+	APPEND(clue->summary, "%s was %s", exam->subject, number == SIGKILL ?
+	    "stopped or killed from outside" : "stopped, and did not crash");
+	if (exam->server != 0 ||
+	    exam->owner_state == DROVER_OWNER_STATE_STARTING)
+		APPEND(clue->advice, "find out which user or program stopped "
+		    "it");
+	else if (exam->container != NULL)
 		APPEND(clue->advice, "start the container");
-	}
+	else if (exam->unit != NULL)
+		advise_systemctl(clue, &exam->owner, "start");
+	else
+		APPEND(clue->advice, "start the server");
 }
 
 static void
@@ -281,15 +349,27 @@ add_oom_kill(struct examination *exam)
 	    exam->subject,
 	    exam->exit.count > 0 ? "it" : "one of its processes");
 	limits_describe(exam, clue);
-	advise(clue, message_classify("out of memory")->advice);
+	APPEND(clue->summary, "the kernel killed it for lack of memory");
+	advice_write(clue->advice, exam, ERROR_ACTION_SAVE_MEMORY, NULL);
+}
+
+/* Only the router has seen the whole message, so prefer its match. */
+static const struct known_error *
+match_response(const struct examination *exam)
+{
+	const struct known_error *error = known_error_find(
+	    exam->complaint.known_error);
+
+	return error != NULL ? error : known_error_match_response(
+	    exam->complaint.error, exam->complaint.status);
 }
 
 /* The response is certain to concern the request, so it comes first. */
 static void
 add_response(struct examination *exam)
 {
-	const struct message_kind *kind = message_classify(
-	    exam->complaint.error);
+	const struct known_error *error = match_response(exam);
+	const char *recipient = exam->complaint.recipient;
 	char response[QUOTE_BYTES], head[25];
 	struct clue *clue;
 	bool is_in_log;
@@ -297,31 +377,30 @@ add_response(struct examination *exam)
 	quote_make(response, exam->complaint.error, QUOTE_PLAIN, exam);
 	str_clip(head, sizeof(head), response);
 	is_in_log = strstr(exam->message, head) != NULL;
-	if (exam->message[0] == '\0' || (kind != NULL && !is_in_log)) {
+	if (exam->message[0] == '\0' || (is_specific(error) && !is_in_log)) {
 		str_clip(exam->message, sizeof(exam->message), response);
-		exam->message_kind = kind;
+		exam->known_error = error;
 		exam->message_is_response = true;
 		is_in_log = true;
-	}
+	} else if (known_error_outranks(error, exam->known_error))
+		exam->known_error = error;
 	clue = explain_message(exam, DIAGNOSIS_ERROR);
 	/*
 	 * One client's mistake, or a logged error of another model, must not
 	 * withhold the restart of a broken server.
 	 */
-	if (exam->message_kind != NULL && exam->complaint.status / 100 != 4 &&
+	if (exam->known_error != NULL && exam->complaint.status / 100 != 4 &&
 	    exam->complaint.state == DROVER_BACKEND_STATE_UP &&
 	    (is_in_log || strcasestr(response, "load") != NULL))
-		clue->survives_restart |= exam->message_kind->survives_restart;
-	/*
-	 * This message is not in messages.def, because a listed message would
-	 * outrank a clue that explains why the load is slow.
-	 */
-	if (strstr(response, "timed out waiting for llama") != NULL)
-		advise(clue, "raise OLLAMA_LOAD_TIMEOUT, or use a faster disk");
-	append_quote(clue, "requests fail with ", is_in_log ?
+		clue->survives_restart |= exam->known_error->restart ==
+		    ERROR_RESTART_USELESS;
+	append_quote(clue, recipient != NULL && recipient[0] != '\0' ?
+	    recipient : "requests fail with ", is_in_log ?
 	    strstr(exam->message, head) : response);
+	summarize_by_quotation(clue, "the server says ");
 	if (!is_in_log)
 		append_quote(clue, ", and the log says ", exam->message);
+	clue->quotes_log = !is_in_log;
 	limits_describe(exam, clue);
 }
 
@@ -329,20 +408,21 @@ add_response(struct examination *exam)
 static void
 add_logged_error(struct examination *exam)
 {
-	enum diagnosis_cause cause = exam->message_kind == NULL ?
-	    DIAGNOSIS_NONE : exam->message_kind->cause;
+	enum diagnosis_cause cause = exam->known_error == NULL ?
+	    DIAGNOSIS_NONE : exam->known_error->cause;
 	struct clue *clue;
 
 	if (cause == DIAGNOSIS_FILES || cause == DIAGNOSIS_TASKS ||
 	    cause == DIAGNOSIS_MEMORY || cause == DIAGNOSIS_SPACE ||
-	    (cause == DIAGNOSIS_GPU &&
-	    gpu_concerns_node(exam, exam->message))) {
+	    advice_concerns_gpu(exam, exam->known_error)) {
 		clue = explain_message(exam, DIAGNOSIS_ERROR);
 		clue->weight = CLUE_LIKELY;
-		clue->survives_restart &= gpu_classify(exam->message) == NULL;
+		clue->survives_restart &=
+		    !known_error_is_of_gpu(exam->known_error);
 	} else
 		clue = clue_add(exam, DIAGNOSIS_ERROR, CLUE_CONTEXT, 0);
 	append_quote(clue, "the log says ", exam->message);
+	clue->quotes_log = true;
 	limits_describe(exam, clue);
 }
 
@@ -353,6 +433,9 @@ check_failure(struct examination *exam)
 
 	if (limits_show_oom_kill(exam))
 		add_oom_kill(exam);
+	else if (exam->message[0] == '\0' &&
+	    (history_shows_clean_stop(exam) || is_container_stopped(exam)))
+		add_stop(exam);
 	else if (exam->exit.count > 0 ||
 	    (examine_is_gone(exam) && exam->message[0] != '\0'))
 		add_exit(exam);

@@ -330,8 +330,8 @@ bool
 files_explain_message(struct examination *exam, struct clue *clue)
 {
 	const char *message = exam->message;
-	enum diagnosis_cause cause = exam->message_kind == NULL ?
-	    DIAGNOSIS_NONE : exam->message_kind->cause;
+	enum diagnosis_cause cause = exam->known_error == NULL ?
+	    DIAGNOSIS_NONE : exam->known_error->cause;
 	enum path_use use = PATH_READ;
 	char path[EXAMINE_PATH_BYTES];
 	struct path_report report;
@@ -414,7 +414,7 @@ check_store(struct examination *exam)
 	if (report.problem == PATH_HANGS ||
 	    (lacks_model && report.problem != PATH_FULL) ||
 	    (report.problem != PATH_FULL && strstr(complaint->error, path) !=
-	    NULL && message_classify(complaint->error) == NULL &&
+	    NULL && known_error_match_log(complaint->error) == NULL &&
 	    find_path(complaint->error, path) &&
 	    str_has_prefix(report.path, path)))
 		clue.weight = CLUE_STRONG;

@@ -53,7 +53,11 @@ survey_devices(struct examination *exam)
 		survey->restart_may_help = false;
 		str_fmt(survey->text, sizeof(survey->text), "the server's user "
 		    "may not open %s", devices[i - 1]);
-		gpu_advise_access(survey->advice, exam);
+		str_clip(survey->summary, sizeof(survey->summary),
+		    survey->text);
+		survey->known_error[0] = survey->quotation[0] = '\0';
+		advice_write(survey->advice, exam, ERROR_ACTION_GRANT_GPU,
+		    NULL);
 	}
 }
 
@@ -71,28 +75,35 @@ gpu_survey_make(struct examination *exam)
 	survey->started_before_driver = predates_driver(exam);
 }
 
-/* vLLM's cache gets a share of the whole GPU, whoever else uses it. */
+static bool
+needs_whole_gpu(const struct known_error *error)
+{
+	return (error->traits & ERROR_NEEDS_WHOLE_GPU) != 0;
+}
+
+/* An error that every restart repeats does not depend on other programs. */
 static bool
 is_holder_to_blame(const struct examination *exam,
-    const struct gpu_trouble *trouble)
+    const struct known_error *error)
 {
-	return trouble->problem == GPU_PROBLEM_NONE &&
-	    trouble->number != GPU_TROUBLE_CACHE &&
+	return error->cause == DIAGNOSIS_MEMORY &&
+	    error->restart == ERROR_RESTART_MAY_HELP &&
 	    exam->complaint.gpu.holder_share >=
-	    (trouble->number == GPU_TROUBLE_SHARE ? SPARE_SHARE : HOLDER_SHARE);
+	    (needs_whole_gpu(error) ? SPARE_SHARE : HOLDER_SHARE);
 }
 
 static void
-blame_holder(const struct examination *exam, const struct gpu_trouble *trouble,
+blame_holder(const struct examination *exam, const struct known_error *error,
     struct clue *clue)
 {
 	clue->weight = CLUE_CERTAIN;
 	clue->survives_restart = true;
 	/* The server's own settings are not the cause. */
 	clue->topics = 0;
+	APPEND(clue->summary, "%s", exam->complaint.gpu.holder);
 	APPEND(clue->text, "%s; ", exam->complaint.gpu.holder);
 	APPEND(clue->advice, "stop that program or move it to another GPU%s",
-	    trouble->number == GPU_TROUBLE_SHARE ?
+	    needs_whole_gpu(error) ?
 	    ", or lower --gpu-memory-utilization" : "");
 }
 
@@ -115,36 +126,34 @@ has_failed_to_start(const struct examination *exam)
 /* Unless another program was in the way, the next start needs as much again. */
 static bool
 is_restart_useless(const struct examination *exam,
-    const struct gpu_trouble *trouble)
+    const struct known_error *error)
 {
 	const struct gpu_complaint *gpu = &exam->complaint.gpu;
 
-	return !trouble->restart_may_help ||
-	    (trouble->number == GPU_TROUBLE_MEMORY && gpu->vendors != 0 &&
-	    !(gpu->former_holder_share >= SPARE_SHARE) &&
+	return error->restart == ERROR_RESTART_USELESS ||
+	    (error->cause == DIAGNOSIS_MEMORY && !needs_whole_gpu(error) &&
+	    gpu->vendors != 0 && !(gpu->former_holder_share >= SPARE_SHARE) &&
 	    has_failed_to_start(exam));
 }
 
 bool
 gpu_explain_message(struct examination *exam, struct clue *clue)
 {
-	const struct gpu_trouble *trouble = gpu_classify(exam->message);
-	bool lacks_memory;
+	const struct known_error *error = exam->known_error;
 
-	if (trouble == NULL || !gpu_concerns_node(exam, exam->message))
+	if (!advice_concerns_gpu(exam, error))
 		return false;
-	lacks_memory = trouble->problem == GPU_PROBLEM_NONE;
-	clue->cause = lacks_memory ? DIAGNOSIS_MEMORY : DIAGNOSIS_GPU;
-	if (is_holder_to_blame(exam, trouble)) {
-		blame_holder(exam, trouble, clue);
+	clue->cause = error->cause;
+	if (is_holder_to_blame(exam, error)) {
+		blame_holder(exam, error, clue);
 		return true;
 	}
 	clue->weight = CLUE_STRONG;
-	clue->survives_restart = is_restart_useless(exam, trouble);
-	clue->topics = lacks_memory ? TOPIC(SIZE) | TOPIC(STORE) | TOPIC(GPU) :
-	    TOPICS_GPU;
-	APPEND(clue->text, "%s; ", trouble->meaning);
-	gpu_advise(clue->advice, exam, trouble, exam->message);
+	clue->survives_restart = is_restart_useless(exam, error);
+	clue->topics = error->topics;
+	APPEND(clue->summary, "%s", error->summary);
+	APPEND(clue->text, "%s; ", error->summary);
+	advice_write(clue->advice, exam, error->action, exam->message);
 	return true;
 }
 
@@ -198,12 +207,12 @@ add_observations(struct examination *exam)
 
 /* A model that has fallen back to the CPU may then exhaust the main memory. */
 static void
-add_logged_trouble(struct examination *exam)
+add_logged_error(struct examination *exam)
 {
 	const struct gpu_survey *survey = &exam->survey;
 	const struct clue *best = clue_find_best(exam);
 	bool lacks_memory = best != NULL && best->cause == DIAGNOSIS_MEMORY &&
-	    gpu_classify(exam->message) == NULL;
+	    !known_error_is_of_gpu(exam->known_error);
 	bool explains = lacks_memory || (exam->log_is_from_startup &&
 	    (best == NULL || best->weight == CLUE_LIKELY));
 	struct clue *clue;
@@ -220,6 +229,10 @@ add_logged_trouble(struct examination *exam)
 	APPEND(clue->text, "%s%s", lacks_memory ? "the server lacks main "
 	    "memory because it does not use the GPU: " : "", survey->text);
 	APPEND(clue->advice, "%s", survey->advice);
+	APPEND(clue->summary, "%s", survey->summary);
+	APPEND(clue->known_error, "%s", survey->known_error);
+	APPEND(clue->quotation, "%s", survey->quotation);
+	clue->quotes_log = survey->quotation[0] != '\0';
 }
 
 /* The driver's report says more than the server's message, if there is one. */
@@ -237,14 +250,14 @@ add_driver_error(struct examination *exam)
 		earlier = *clue;
 		str_fmt(clue->text, sizeof(clue->text), "%s; %s", error,
 		    earlier.text);
+		str_clip(clue->summary, sizeof(clue->summary), error);
 		return;
 	}
 	clue = clue_add(exam, DIAGNOSIS_GPU, best == NULL ||
 	    best->weight == CLUE_LIKELY ? CLUE_STRONG : CLUE_CONTEXT,
 	    TOPICS_GPU);
 	APPEND(clue->text, "%s", error);
-	APPEND(clue->advice, "%s",
-	    gpu_get_trouble(GPU_TROUBLE_FAILURE)->advice);
+	advice_write(clue->advice, exam, ERROR_ACTION_RECOVER_GPU, NULL);
 }
 
 static bool
@@ -281,6 +294,7 @@ add_collective_wait(struct examination *exam)
 	clue = clue_add(exam, DIAGNOSIS_GPU, at_start ? CLUE_CERTAIN :
 	    CLUE_STRONG, TOPICS_GPU);
 	clue->survives_restart = at_start;
+	APPEND(clue->summary, "the GPUs seem to hang in NCCL");
 	APPEND(clue->text, "the GPUs seem to hang while they communicate "
 	    "through NCCL: %s", at_start ? "the server has logged nothing "
 	    "since the start of NCCL" :
@@ -302,7 +316,7 @@ check_gpu(struct examination *exam)
 	add_collective_wait(exam);
 	if (gpu->vendors == 0)
 		return false;
-	add_logged_trouble(exam);
+	add_logged_error(exam);
 	add_driver_error(exam);
 	if (gpu->holder_share >= HOLDER_SHARE)
 		APPEND(clue_add(exam, DIAGNOSIS_MEMORY, CLUE_CONTEXT, 0)->text,

@@ -230,7 +230,8 @@ limits_describe(const struct examination *exam, struct clue *clue)
 
 	/* No limit applies to GPU memory. */
 	if ((clue->cause == DIAGNOSIS_MEMORY &&
-	    gpu_classify(clue->text) == NULL) || clue->cause == DIAGNOSIS_TASKS)
+	    !known_error_is_of_gpu(known_error_find(clue->known_error))) ||
+	    clue->cause == DIAGNOSIS_TASKS)
 		describe_memory_limits(exam, clue);
 	if (clue->cause == DIAGNOSIS_FILES) {
 		limit = read_rlimit(exam, "Max open files", "LimitNOFILESoft");

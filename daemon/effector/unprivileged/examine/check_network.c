@@ -326,8 +326,8 @@ network_explain_message(struct examination *exam, struct clue *clue)
 	struct tcp_entry listener;
 	pid_t holder;
 
-	if (exam->message_kind == NULL ||
-	    exam->message_kind->cause != DIAGNOSIS_PORT)
+	if (exam->known_error == NULL ||
+	    exam->known_error->cause != DIAGNOSIS_PORT)
 		return false;
 	if (port == 0)
 		port = get_port(exam);

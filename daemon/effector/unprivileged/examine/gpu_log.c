@@ -69,9 +69,9 @@ finish_load(struct gpu_scan *scan)
 static void
 note_success(struct gpu_passage *passage)
 {
-	if (passage->trouble != NULL &&
-	    passage->trouble->problem == GPU_PROBLEM_ERROR)
-		passage->trouble = NULL;
+	if (passage->error != NULL &&
+	    (passage->error->traits & ERROR_UNSUPPORTED) == 0)
+		passage->error = NULL;
 }
 
 /* Ollama lists each GPU that it will use, or else the CPU. */
@@ -87,7 +87,7 @@ parse_discovery(struct gpu_scan *scan, const char *line)
 	scan->presence = strstr(line, " library=cpu") != NULL ?
 	    GPU_PRESENCE_NONE : GPU_PRESENCE_FOUND;
 	if (scan->presence == GPU_PRESENCE_FOUND)
-		scan->start.trouble = NULL;
+		scan->start.error = NULL;
 }
 
 static bool
@@ -264,17 +264,16 @@ parse_overflow(struct gpu_passage *load, const char *line)
 }
 
 static void
-parse_trouble(struct gpu_scan *scan, const char *line)
+parse_error(struct gpu_scan *scan, const char *line)
 {
-	const struct gpu_trouble *trouble = gpu_classify(line);
+	const struct known_error *error = known_error_match_gpu(line);
 	struct gpu_passage *passage = &scan->current;
 
-	if (trouble == NULL || trouble->problem == GPU_PROBLEM_NONE ||
-	    !gpu_concerns_node(scan->exam, line) ||
-	    (passage->trouble != NULL &&
-	    passage->trouble->number <= trouble->number))
+	if (!advice_concerns_gpu(scan->exam, error) ||
+	    error->cause != DIAGNOSIS_GPU ||
+	    !known_error_outranks(error, passage->error))
 		return;
-	passage->trouble = trouble;
+	passage->error = error;
 	passage->is_used = true;
 	str_clip(passage->line, sizeof(passage->line), line);
 }
@@ -315,7 +314,7 @@ gpu_log_add_line(struct gpu_scan *scan, const char *line)
 	parse_buffer(load, line);
 	parse_weights(load, line);
 	parse_overflow(load, line);
-	parse_trouble(scan, line);
+	parse_error(scan, line);
 	if (is_ollama(scan) ? HAS_ANY(line, "runner started in",
 	    "llama-server started in") : HAS_ANY(line, "is listening on",
 	    ": listening on", "Application startup complete")) {
@@ -344,37 +343,41 @@ choose_load(const struct gpu_scan *scan)
 }
 
 static void
-describe_trouble(const struct gpu_scan *scan, const struct gpu_passage *passage,
+describe_error(const struct gpu_scan *scan, const struct gpu_passage *passage,
     struct gpu_survey *survey)
 {
-	const struct gpu_trouble *trouble = passage->trouble;
+	const struct known_error *error = passage->error;
 	char quote[QUOTE_BYTES];
 
 	message_quote_line(quote, passage->line, scan->exam);
-	survey->problem = trouble->problem;
-	survey->restart_may_help = trouble->restart_may_help;
-	survey->is_routine = trouble->number == GPU_TROUBLE_VULKAN_OFF;
-	APPEND(survey->text, "%s", trouble->meaning);
+	survey->problem = (error->traits & ERROR_UNSUPPORTED) != 0 ?
+	    GPU_PROBLEM_UNSUPPORTED : GPU_PROBLEM_ERROR;
+	survey->restart_may_help = error->restart == ERROR_RESTART_MAY_HELP;
+	survey->is_routine = (error->traits & ERROR_ROUTINE) != 0;
+	APPEND(survey->known_error, "%s", error->name);
+	APPEND(survey->summary, "%s", error->summary);
+	APPEND(survey->text, "%s", error->summary);
 	/* A structured line can have the phrase in a key that is not quoted. */
-	if (gpu_classify(quote) != NULL)
+	if (known_error_match_gpu(quote) != NULL) {
 		APPEND(survey->text, "; the log says \"%s\"", quote);
-	gpu_advise(survey->advice, scan->exam, trouble, passage->line);
+		quote_shorten(survey->quotation, sizeof(survey->quotation),
+		    quote);
+	}
+	advice_write(survey->advice, scan->exam, error->action, passage->line);
 }
 
 void
 gpu_log_conclude(const struct gpu_scan *scan, struct gpu_survey *survey)
 {
 	const struct gpu_passage *load = choose_load(scan);
-	const struct gpu_passage *troubled = &scan->start;
+	const struct gpu_passage *failed = &scan->start;
 
 	survey->presence = scan->presence;
 	survey->ends_in_nccl = scan->ends_in_nccl;
-	if (load != NULL && load->trouble != NULL &&
-	    (troubled->trouble == NULL ||
-	    load->trouble->number < troubled->trouble->number))
-		troubled = load;
-	if (troubled->trouble != NULL)
-		describe_trouble(scan, troubled, survey);
+	if (load != NULL && known_error_outranks(load->error, failed->error))
+		failed = load;
+	if (failed->error != NULL)
+		describe_error(scan, failed, survey);
 	if (load == NULL)
 		return;
 	survey->layers = load->layers;

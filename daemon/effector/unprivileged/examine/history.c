@@ -84,6 +84,25 @@ keep_records(struct examination *exam, size_t first, size_t end)
 	exam->log_count = end - first;
 }
 
+bool
+history_shows_clean_stop(const struct examination *exam)
+{
+	const struct exit_record *exit = &exam->exit;
+
+	/* Without an owner, llama-server's last line is the only evidence. */
+	if (exit->count == 0)
+		return examine_is_gone(exam) && exam->log_count > 0 &&
+		    exam->owner_state != DROVER_OWNER_STATE_STOPPED &&
+		    str_has_suffix(exam->log[exam->log_count - 1].text,
+		    "cleaning up before exit...");
+	if (exit->count > 1 ||
+	    (exit->result[0] != '\0' && strcmp(exit->result, "success") != 0))
+		return false;
+	if (exit->signal != 0)
+		return exit->signal == SIGTERM || exit->signal == SIGINT;
+	return exit->status == 0 && !exam->log_is_from_startup;
+}
+
 void
 history_release(struct examination *exam)
 {

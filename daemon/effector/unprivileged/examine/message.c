@@ -42,34 +42,6 @@ struct parsed_line {
 	char		text[LOG_LINE_BYTES + 8];
 };
 
-static const struct message_kind kinds[] = {
-#define MESSAGE(phrase, CAUSE, topics, advice)				\
-	{ phrase, DIAGNOSIS_##CAUSE, topics, advice, false },
-#define LASTING_MESSAGE(phrase, CAUSE, topics, advice)			\
-	{ phrase, DIAGNOSIS_##CAUSE, topics, advice, true },
-#include "effector/unprivileged/examine/messages.def"
-#undef MESSAGE
-#undef LASTING_MESSAGE
-};
-
-const struct message_kind *
-message_classify(const char *text)
-{
-	static const struct message_kind gpu = { "", DIAGNOSIS_GPU,
-		TOPIC(GPU) | TOPIC(PROGRAM), "check the GPU and its driver",
-		false };
-	const struct gpu_trouble *trouble = gpu_classify(text);
-
-	if (trouble != NULL && trouble->problem != GPU_PROBLEM_NONE)
-		return &gpu;
-	if (trouble != NULL)
-		text = "out of memory";
-	for (size_t i = 0; i < ARRAY_SIZE(kinds); i++)
-		if (strcasestr(text, kinds[i].phrase) != NULL)
-			return &kinds[i];
-	return NULL;
-}
-
 /* Search for words of a list, but not in the names in a stack trace. */
 static bool
 has_word(const char *text, const char *list)
@@ -178,7 +150,7 @@ parse_line(struct parsed_line *parsed, const char *line)
 	    has_word(line, "warn warning") || line[0] == '\0')
 		return;
 	if (has_word(line, "failed failure cannot couldn unable denied") ||
-	    message_classify(line) != NULL)
+	    known_error_match_log(line) != NULL)
 		parsed->level = LINE_FAILURE;
 	if (level == 'E' || has_word(line, "error exception fatal invalid") ||
 	    strstr(line, "Error: ") != NULL)
@@ -196,7 +168,7 @@ get_level(const struct log_record *record, bool *is_classified)
 	struct parsed_line parsed;
 
 	parse_line(&parsed, record->text);
-	*is_classified = message_classify(parsed.text) != NULL;
+	*is_classified = known_error_match_log(parsed.text) != NULL;
 	return record->of_manager ? LINE_OTHER : parsed.level;
 }
 
@@ -296,14 +268,26 @@ find_gpu_error(const struct examination *exam, size_t start)
 		    strstr(text, "inference compute") != NULL ||
 		    strstr(text, "load_tensors:") != NULL)
 			break;
-		if (gpu_classify(text) != NULL &&
-		    gpu_concerns_node(exam, text) &&
+		if (advice_concerns_gpu(exam, known_error_match_log(text)) &&
 		    !gpu_log_may_quote_client(text))
 			found = &exam->log[i];
 		else if (found != NULL)
 			break;
 	}
 	return found;
+}
+
+/* A wrapper script can hide a crash behind status 0.  Returns NULL if not. */
+static const struct log_record *
+find_final_crash(const struct examination *exam, size_t start)
+{
+	bool is_classified;
+
+	for (size_t i = exam->log_count; i-- > start &&
+	    exam->log_count - i <= GAP_LINES;)
+		if (get_level(&exam->log[i], &is_classified) == LINE_FATAL)
+			return &exam->log[i];
+	return NULL;
 }
 
 /* Return the record that explains an exit, or NULL. */
@@ -320,6 +304,9 @@ find_fatal_record(const struct examination *exam)
 		return NULL;
 	if (exception != NULL)
 		return exception;
+	/* The errors of earlier requests do not explain a clean stop. */
+	if (history_shows_clean_stop(exam))
+		return find_final_crash(exam, start);
 	for (size_t i = exam->log_count; i-- > start;) {
 		level = get_level(&exam->log[i], &is_classified);
 		if (level >= LINE_FAILURE && exam->log_count - i <=
@@ -355,7 +342,7 @@ find_recent_record(const struct examination *exam)
 			newest_ms = record->at_ms;
 		if (newest_ms - record->at_ms > RECENT_MS)
 			break;
-		score = message_classify(parsed.text) != NULL ? 3 :
+		score = known_error_match_log(parsed.text) != NULL ? 3 :
 		    parsed.level == LINE_FATAL ? 2 : parsed.level == LINE_ERROR;
 		if (score > best_score) {
 			best = record;
@@ -419,7 +406,7 @@ quote_record(struct examination *exam, const struct log_record *record)
 	    str_has_prefix(text + length, ": "))
 		text += length + 2;
 	quote_make(exam->message, text, trust, exam);
-	exam->message_kind = message_classify(text);
+	exam->known_error = known_error_match_log(text);
 }
 
 void
@@ -446,7 +433,7 @@ message_choose(struct examination *exam)
 
 	if (refusal[0] != '\0' && exam->server == 0) {
 		quote_make(exam->message, refusal, QUOTE_PLAIN, exam);
-		exam->message_kind = message_classify(refusal);
+		exam->known_error = known_error_match_log(refusal);
 		return;
 	}
 	if (record == NULL)

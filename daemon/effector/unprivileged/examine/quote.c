@@ -100,11 +100,62 @@ quote_skip_prefix(const char *text)
 	return text + end;
 }
 
+struct known_phrase {
+	const char	*start, *end;
+};
+
+static bool
+is_in_phrase(const void *context, const char *word, size_t length)
+{
+	const struct known_phrase *phrase = context;
+
+	return word >= phrase->start && word + length <= phrase->end;
+}
+
+static struct known_phrase
+find_phrase(const char *text, const struct known_error *error)
+{
+	const char *at;
+
+	for (size_t i = 0; error != NULL && error->patterns[i].text != NULL;
+	    i++)
+		if ((at = strcasestr(text, error->patterns[i].text)) != NULL)
+			return (struct known_phrase){ at,
+				at + strlen(error->patterns[i].text) };
+	return (struct known_phrase){ text, text };
+}
+
+/* A phrase of the catalogue is public, even if the vocabulary lacks a word. */
+static void
+remove_unknown_words(char text[WORK_BYTES])
+{
+	const struct known_error *error = known_error_match_log(text);
+	const struct known_phrase phrase = find_phrase(text, error);
+
+	error_words_filter(text, WORK_BYTES, &(struct word_filter){
+	    .start = exception_length(text), .keeps_paths = error != NULL,
+	    .is_public = is_in_phrase, .context = &phrase });
+}
+
+void
+quote_shorten(char *quote, size_t size, const char *text)
+{
+	size_t head = size / 4, length = strlen(text);
+
+	if (length < size) {
+		str_clip(quote, size, text);
+		return;
+	}
+	/* Wrapped errors have their cause at the end. */
+	str_fmt(quote, size, "%.*s" OMISSION "%s",
+	    (int)utf8_boundary(text, head), text, text + utf8_boundary(text,
+	    length - (size - head - 2 * sizeof(OMISSION))));
+}
+
 void
 quote_make(char quote[QUOTE_BYTES], const char *text, enum quote_trust trust,
     const struct examination *exam)
 {
-	const size_t head = QUOTE_BYTES / 4;
 	char work[WORK_BYTES] = "";
 	size_t length;
 
@@ -123,18 +174,8 @@ quote_make(char quote[QUOTE_BYTES], const char *text, enum quote_trust trust,
 	/* If some secrets are not known, any unusual word may be one. */
 	if (trust == QUOTE_UNKNOWN || exam->secrets.is_incomplete ||
 	    (trust == QUOTE_MESSAGE && concerns_request(work)))
-		error_words_filter(work, sizeof(work), &(struct word_filter){
-		    .start = exception_length(work),
-		    .keeps_paths = message_classify(work) != NULL });
+		remove_unknown_words(work);
 	for (length = strlen(work); length > 0 && work[length - 1] == ' ';)
 		work[--length] = '\0';
-	if (length < QUOTE_BYTES) {
-		str_clip(quote, QUOTE_BYTES, work);
-		return;
-	}
-	/* Wrapped errors have their cause at the end. */
-	quote[0] = '\0';
-	str_add(quote, QUOTE_BYTES, "%.*s" OMISSION "%s",
-	    (int)utf8_boundary(work, head), work, work + utf8_boundary(work,
-	    length - (QUOTE_BYTES - head - 2 * sizeof(OMISSION))));
+	quote_shorten(quote, QUOTE_BYTES, work);
 }

@@ -100,8 +100,8 @@ traceback_find_cause(const struct examination *exam, size_t start, size_t last)
 		    is_linked))
 			break;
 		/* An exception that was being handled may be harmless. */
-		if (was_handled && message_classify(line) == NULL &&
-		    message_classify(exam->log[first].text) != NULL)
+		if (was_handled && known_error_match_log(line) == NULL &&
+		    known_error_match_log(exam->log[first].text) != NULL)
 			break;
 		first = i;
 		if (strcasestr(text, "root cause") == NULL)

@@ -252,7 +252,7 @@ static void
 says(const char *message)
 {
 	str_set(exam.message, sizeof(exam.message), message);
-	exam.message_kind = message_classify(message);
+	exam.known_error = known_error_match_log(message);
 }
 
 static void

@@ -7,7 +7,7 @@
 #define STARTING	DROVER_OWNER_STATE_STARTING
 #define STOPPED		DROVER_OWNER_STATE_STOPPED
 #define MEMORY_ADVICE	"reduce the context size or the number of slots, " \
-	"or give the server more memory"
+	"or add memory"
 #define MEMORY_TOPICS	(TOPIC(MEMORY_LIMIT) | TOPIC(SIZE) | TOPIC(STORE))
 #define FILES_ADVICE	"raise the server's limit on open files"
 
@@ -39,7 +39,7 @@ prepare(const struct failure_case *row)
 		APPEND(exam.owner_problem, "%s", row->problem);
 	if (row->message != NULL)
 		APPEND(exam.message, "%s", row->message);
-	exam.message_kind = message_classify(exam.message);
+	exam.known_error = known_error_match_log(exam.message);
 }
 
 static void
@@ -152,8 +152,15 @@ exit_is_described(void)
 		    "check the disk and the kernel log") },
 		{ .container = "{}", .state = STOPPED, .exit = { .count = 1,
 		    .signal = SIGTERM }, .clue = CLUE(STOPPED, LIKELY, false, 0,
-		    "s.service was killed by signal 15 (Terminated), which "
+		    "s.service was stopped by signal 15 (Terminated), which "
 		    "suggests a requested stop", "start the container") },
+		{ .container = "{}", .state = STOPPED, .exit = { .count = 1,
+		    .status = 1 }, .clue = CLUE(EXIT, LIKELY, false, TOPICS_ANY,
+		    "s.service exited with status 1", "") },
+		{ .unit = "{}", .state = STOPPED, .exit = { .count = 1,
+		    .result = "success" }, .clue = CLUE(STOPPED, LIKELY, false,
+		    0, "s.service exited with status 0, which suggests a "
+		    "requested stop", "run systemctl start s.service") },
 		{ .container = "{}", .state = STOPPED, .exit = { .count = 2 },
 		    .clue = CLUE(EXIT, LIKELY, false, TOPICS_ANY,
 		    "s.service keeps exiting with status 0", "") },
@@ -315,6 +322,8 @@ lasting_errors_rule_out_a_restart(void)
 		{ "increase the physical batch size", NULL, true },
 		{ "unable to load model", "out of memory", false },
 		{ "model requires more system memory", NULL, true },
+		{ "llama-server process has terminated: exit status 1: failed "
+		    "to allocate buffer for kv cache", NULL, true },
 		{ "EOF", "unknown model architecture", false },
 	};
 
@@ -330,7 +339,73 @@ lasting_errors_rule_out_a_restart(void)
 	}
 }
 
+static void
+clue_has_typed_parts(void)
+{
+	static const struct {
+		const char	*error, *matched, *logged;
+		const char	*name, *summary, *quotation;
+	} cases[] = {
+		{ "oops", NULL, NULL, "", "the server says \"oops\"", "oops" },
+		{ "cut short", "disk_full", NULL, "disk_full",
+		    "the disk is full", "cut short" },
+		{ "bad magic", "of_a_newer_router", NULL, "model_damaged",
+		    "the model's file is damaged", "bad magic" },
+		{ "unable to load model", "load_failed", "no space left",
+		    "disk_full", "the disk is full", "no space left" },
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		prepare(&(struct failure_case){ .error = cases[i].error,
+		    .message = cases[i].logged });
+		exam.complaint.known_error = cases[i].matched;
+		CU_ASSERT_TRUE(check_failure(&exam));
+		EXPECT_TEXT(exam.clues[0].known_error, cases[i].name);
+		EXPECT_TEXT(exam.clues[0].summary, cases[i].summary);
+		EXPECT_TEXT(exam.clues[0].quotation, cases[i].quotation);
+	}
+}
+
+static void
+clean_stop_is_no_crash(void)
+{
+	static const char earlier[] = "0.01.2 E srv send_error: task id = 1, "
+	    "error: Context size has been exceeded.";
+	static const char cleanup[] = "0.01.5 I srv operator(): cleaning up "
+	    "before exit...";
+	static const struct {
+		struct exit_record	 exit;
+		const char		*line;
+		bool			 is_clean;
+	} cases[] = {
+		{ { .count = 1 }, "", true },
+		{ { .count = 0 }, cleanup, true },
+		{ { .count = 1, .signal = SIGINT }, "", true },
+		{ { .count = 1, .signal = SIGTERM, .result = "timeout" }, "",
+		    false },
+		{ { .count = 1, .status = 1 }, cleanup, false },
+		{ { .count = 2 }, cleanup, false },
+		{ { .count = 1 }, "RuntimeError: the engine has died", false },
+		{ { .count = 1 }, "panic: out of range", false },
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		prepare(&(struct failure_case){ .down = true,
+		    .exit = cases[i].exit });
+		history_add_line(&exam, 0, earlier, strlen(earlier), false);
+		history_add_line(&exam, 0, cases[i].line, strlen(cases[i].line),
+		    false);
+		message_choose(&exam);
+		(void)check_failure(&exam);
+		CU_ASSERT_EQUAL(exam.clues[0].cause, cases[i].is_clean ?
+		    DIAGNOSIS_STOPPED : DIAGNOSIS_EXIT);
+	}
+}
+
 const struct suite_test failure_tests[] = {
+	{ "a clue has the error's name, a summary and the quotation",
+	    clue_has_typed_parts },
+	{ "a clean stop is not reported as a crash", clean_stop_is_no_crash },
 	{ "lasting errors rule out a restart",
 	    lasting_errors_rule_out_a_restart },
 	{ "the owner explains an absent server", owner_explains_absent_server },

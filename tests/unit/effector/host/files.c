@@ -195,7 +195,7 @@ explain_message(const struct message_case *row)
 	exam.unit = host_json(row->unit);
 	exam.exit = row->exit;
 	APPEND(exam.message, "%s", row->message);
-	exam.message_kind = message_classify(row->message);
+	exam.known_error = known_error_match_log(row->message);
 	scripted_path = row->path;
 	memcpy(problems, row->problems, sizeof(problems));
 	clue = clue_add(&exam, DIAGNOSIS_UNKNOWN, CLUE_LIKELY, 0);

@@ -229,7 +229,7 @@ explains(const char *message)
 	struct clue clue = { .text = "" };
 
 	str_clip(exam.message, sizeof(exam.message), message);
-	exam.message_kind = message_classify(message);
+	exam.known_error = known_error_match_log(message);
 	return network_explain_message(&exam, &clue);
 }
 
