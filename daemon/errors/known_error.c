@@ -37,8 +37,18 @@ static const struct known_error rows[] = {
 	    .vendor = ERROR_VENDOR_##VENDOR, .cause = DIAGNOSIS_##CAUSE, \
 	    .restart = ERROR_RESTART_##RESTART,				\
 	    .action = ERROR_ACTION_##ACTION, .summary = (clause), __VA_ARGS__ },
+#define HARMLESS(phrase)
 #include "errors/known_errors.def"
 #undef ERROR
+#undef HARMLESS
+};
+
+static const char *const harmless[] = {
+#define ERROR(...)
+#define HARMLESS(phrase)	phrase,
+#include "errors/known_errors.def"
+#undef ERROR
+#undef HARMLESS
 };
 
 #define FOREACH_ROW(row)						\
@@ -123,9 +133,11 @@ known_error_match_response(const char *message, int status)
 const struct known_error *
 known_error_match_log(const char *line)
 {
+	for (size_t i = 0; i < ARRAY_SIZE(harmless); i++)
+		if (strstr(line, harmless[i]) != NULL)
+			return NULL;
 	FOREACH_ROW(row)
-		if ((row->traits & ERROR_ROUTINE) == 0 &&
-		    row_matches(row, ERROR_IN_LOG, line, 0))
+		if (row_matches(row, ERROR_IN_LOG, line, 0))
 			return row;
 	return NULL;
 }

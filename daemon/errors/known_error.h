@@ -35,7 +35,7 @@ enum error_trait {
 	ERROR_VAGUE = 1,
 	/* The GPU works, but this server or build cannot use it. */
 	ERROR_UNSUPPORTED = 2,
-	/* Healthy servers log this too. */
+	/* The server logs this on every machine, whatever its GPU. */
 	ERROR_ROUTINE = 4,
 	/* A working server declines a request in this way. */
 	ERROR_OF_REQUEST = 8,
@@ -112,9 +112,9 @@ known_error_outranks(const struct known_error *error,
  */
 const struct known_error *known_error_match_response(const char *message,
 	    int status);
-/* Return the row for a line of a log, or NULL.  Skips routine errors. */
+/* Return the row for a line of a log, or NULL if it is unknown or harmless. */
 const struct known_error *known_error_match_log(const char *line);
-/* Likewise, but only among the errors of GPUs, including routine ones. */
+/* Likewise, but only among the errors of GPUs, including harmless ones. */
 const struct known_error *known_error_match_gpu(const char *line);
 /* Return a row by its position, or NULL after the last one. */
 const struct known_error *known_error_at(size_t index);

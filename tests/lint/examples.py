@@ -59,6 +59,7 @@ def apply_edit(root, edit):
     file = root / edit.path
     text = file.read_text() if file.exists() else ""
     if not edit.old:
+        file.parent.mkdir(parents=True, exist_ok=True)
         file.write_text(text + edit.new)
     elif text.count(edit.old) == 1:
         file.write_text(text.replace(edit.old, edit.new))

@@ -89,6 +89,7 @@ static void
 start_is_found_far_back(void)
 {
 	begin(OLLAMA);
+	exam.complaint.gpu.vendors = GPU_VENDOR_OTHER;
 	survey_file(RUN ON_CUDA RUN INFO("\"dropping integrated GPU; to "
 	    "enable, set OLLAMA_IGPU_ENABLE=1\"") ON_CPU, 100000,
 	    LOAD("aa", "-1") LOADED);

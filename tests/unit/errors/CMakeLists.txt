@@ -1,0 +1,4 @@
+drover_unit_test(known-errors SOURCES known_errors.c
+	LIBS drover-errors drover-router-protocol)
+target_compile_definitions(test-known-errors PRIVATE
+	CORPUS_DIRECTORY="${CMAKE_CURRENT_SOURCE_DIR}")
