@@ -184,7 +184,8 @@ expect_short_action(const struct known_error *error, int kind, bool contained)
 	char advice[DIAGNOSIS_ADVICE_BYTES];
 
 	known_error_advise(advice, error, &(struct error_context){
-	    .kind = (enum drover_backend_kind)kind, .is_contained = contained });
+	    .kind = (enum drover_backend_kind)kind,
+	    .is_contained = contained });
 	expect(strcspn(advice, ";") <= DIAGNOSIS_LINE_LENGTH, "too long",
 	    advice);
 }

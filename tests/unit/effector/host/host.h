@@ -92,7 +92,7 @@ void	host_expect_text(const char *text, const char *expected,
 
 #define CLUE(CAUSE, WEIGHT, survives_restart, topics, text, advice)	\
 	{ DIAGNOSIS_##CAUSE, CLUE_##WEIGHT, survives_restart, topics, text, \
-	    advice }
+	    advice, .summary = "" }
 #define NO_CLUE		{ .text = "" }
 /*
  * Check that the examination has only this clue, or none if its text is empty.
