@@ -38,6 +38,7 @@ add_library(drover-core-parts STATIC
 	faults/inspect_models.c faults/inspect_setup.c faults/inspection.c
 	faults/router_faults.c faults/shortfall.c faults/spawn.c
 
+	diagnose/best_cause.c
 	diagnose/diagnoser.c diagnose/gpu_clues.c diagnose/offload.c
 	diagnose/offload_judge.c diagnose/offload_memory.c
 	diagnose/offload_rows.c diagnose/offload_share.c

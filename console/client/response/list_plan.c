@@ -54,11 +54,7 @@ print_head(FILE *stream, const json_t *plan)
 {
 	char a[LIST_WORD_BYTES];
 
-	/* The reason may begin with the cause, and may be shorter. */
-	str_fmt(a, sizeof(a), "%s", CLIP(json_get_text(plan,
-	    "explanation"), 60));
-	if (strstr(json_get_text(plan, "reason"), a) == NULL &&
-	    list_word(plan, "explanation", a)[0] != '\0')
+	if (list_word(plan, "explanation", a)[0] != '\0')
 		fprintf(stream, "Likeliest cause: %s\n", a);
 	fprintf(stream, "%s\n\n", list_word(plan, "reason", a));
 	fprintf(stream, "plan %" JSON_INTEGER_FORMAT ": %s of %s, %s",

@@ -114,6 +114,8 @@ describe_clock(const struct gpu_history *loaded, struct diagnosis *speed)
 	}
 	str_fmt(speed->explanation, sizeof(speed->explanation), "%s %s",
 	    loaded->sample.name, clause);
+	str_fmt(speed->summary, sizeof(speed->summary), "the GPU is slow %s",
+	    gpu_clock_get_reason(state));
 	str_clip(speed->advice, sizeof(speed->advice), gpu_clock_advise(state));
 	return true;
 }

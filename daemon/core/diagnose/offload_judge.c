@@ -18,6 +18,10 @@
 #define EXPLAIN(verdict, ...)						\
 	str_add((verdict)->diagnosis.explanation,			\
 	    sizeof((verdict)->diagnosis.explanation), __VA_ARGS__)
+/* Without this, the explanation is short enough to serve as the summary. */
+#define SUMMARIZE(verdict, ...)						\
+	str_fmt((verdict)->diagnosis.summary,				\
+	    sizeof((verdict)->diagnosis.summary), __VA_ARGS__)
 #define ADVISE(verdict, ...)						\
 	str_add((verdict)->diagnosis.advice,				\
 	    sizeof((verdict)->diagnosis.advice), __VA_ARGS__)
@@ -28,6 +32,8 @@ decide(struct offload_verdict *verdict, enum drover_cpu_reason reason,
 {
 	verdict->reason = reason;
 	verdict->diagnosis.cause = cause;
+	verdict->diagnosis.weight = verdict->holder != 0 ? CLUE_CERTAIN :
+	    CLUE_STRONG;
 	verdict->diagnosis.restart_is_useless = true;
 	return true;
 }
@@ -148,6 +154,8 @@ explain_start(const struct offload_case *facts, struct offload_verdict *verdict)
 	    is_early ? ", which was before the driver was loaded" :
 	    facts->had_gpu ? ", although it had one before; this happens if it "
 	    "starts before the driver" : "");
+	SUMMARIZE(verdict, "the server %s", is_early ?
+	    "started before the GPU's driver" : "found no GPU at its start");
 	verdict->diagnosis.restart_is_useless = !is_early && !facts->had_gpu;
 	if (is_early || facts->had_gpu)
 		ADVISE(verdict, "restart the server, which looks for GPUs only "
@@ -209,6 +217,10 @@ explain_absence(const struct offload_case *facts,
 		    "machine has an NVIDIA card, but NVIDIA's driver is not "
 		    "loaded" :
 		    "the GPU is missing, or its driver does not work");
+		SUMMARIZE(verdict, "%s",
+		    facts->has_driverless_card ?
+		    "NVIDIA's driver is not loaded" :
+		    "the GPU or its driver does not work");
 		ADVISE(verdict, "repair the driver until nvidia-smi or the "
 		    "vendor's tool lists the GPU, and restart the server; "
 		    "after a kernel upgrade, check DKMS and Secure Boot");
@@ -217,6 +229,7 @@ explain_absence(const struct offload_case *facts,
 	if (facts->model->memory_gpu_bytes > 0) {
 		EXPLAIN(verdict, "the server reports that it uses the GPU, but "
 		    "its runner has loaded the model on the CPU");
+		SUMMARIZE(verdict, "the server's runner cannot use the GPU");
 		ADVISE(verdict, "install the server again with its GPU "
 		    "libraries");
 		return DROVER_CPU_REASON_UNSUPPORTED;
@@ -236,6 +249,8 @@ blame_full_gpu(const struct gpu_census *census, struct offload_verdict *verdict)
 	    !(census->free < RESERVE_BYTES * (double)census->usable))
 		return;
 	gpu_census_describe(text, sizeof(text), census, &census->program);
+	SUMMARIZE(verdict, "%s", text);
+	verdict->diagnosis.weight = CLUE_CERTAIN;
 	str_add(text, sizeof(text), "; %s", verdict->diagnosis.explanation);
 	str_clip(verdict->diagnosis.explanation,
 	    sizeof(verdict->diagnosis.explanation), text);
@@ -272,6 +287,14 @@ blame_context(const struct offload_case *facts, struct offload_verdict *verdict)
 	const struct backend_model *model = facts->model;
 	const struct gpu_census *census = facts->census;
 
+	if (!(model->context_tokens > 0))
+		SUMMARIZE(verdict, "its context does not fit the GPU");
+	else if (facts->survey->slots > 1)
+		SUMMARIZE(verdict, "%d slots of %.0f tokens do not fit the GPU",
+		    (int)facts->survey->slots, model->context_tokens);
+	else
+		SUMMARIZE(verdict, "a context of %.0f tokens does not fit the "
+		    "GPU", model->context_tokens);
 	EXPLAIN(verdict, "with ");
 	if (facts->survey->slots > 1)
 		EXPLAIN(verdict, "%d parallel slots that each have ",
@@ -394,6 +417,7 @@ judge_layers(const struct offload_case *facts, double share,
 		return false;
 	EXPLAIN(verdict, "the server was started without -ngl, and has put "
 	    "none of the %d layers on the GPU", (int)survey->layers);
+	SUMMARIZE(verdict, "the server was started without -ngl");
 	ADVISE(verdict, "start the server with -ngl 99");
 	return decide(verdict, DROVER_CPU_REASON_UNEXPLAINED, DIAGNOSIS_GPU);
 }
@@ -406,6 +430,9 @@ judge_unexplained(const struct offload_case *facts, double share,
 	bool has_room = facts->census->free >= get_missing_bytes(facts, share);
 
 	(void)decide(verdict, DROVER_CPU_REASON_UNEXPLAINED, DIAGNOSIS_GPU);
+	verdict->diagnosis.weight = CLUE_LIKELY;
+	SUMMARIZE(verdict, "%s", has_room ? "the model would fit the GPU "
+	    "memory that is free now" : "the server has not logged a reason");
 	EXPLAIN(verdict, "%s", has_room ? "the model would fit the GPU memory "
 	    "that is free now, and the server has not logged a reason" :
 	    "the server has not logged a reason");

@@ -18,7 +18,7 @@
 /* The largest valid age or horizon, ten years. */
 #define AGE_MAX_MS	INT64_C(315360000000)
 /* This many findings fit in a report, whatever their texts. */
-#define SURE_TO_FIT	32
+#define SURE_TO_FIT	20
 
 void
 findings_free(struct findings *findings)

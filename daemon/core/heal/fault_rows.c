@@ -8,6 +8,7 @@
 
 #include <drover/rows.h>
 
+#include "core/diagnose/best_cause.h"
 #include "core/faults/group_shared.h"
 #include "core/faults/reconcile_diagnosis.h"
 #include "core/publish/row_text.h"
@@ -21,7 +22,6 @@
 #include "rules/correlate.h"
 #include "rules/fault.h"
 #include "rules/strategy.h"
-#include "text/stored/fault_parts.h"
 
 /* The groups of faults, and what the members of each have in common. */
 struct described_groups {
@@ -148,48 +148,24 @@ fill_text(struct drover_fault_row *row, struct table_image *image,
 		row->wanted = fault->threshold_milli / 1000;
 }
 
-static void
-store_diagnosis(struct drover_fault_row *row, const struct diagnosis *diagnosis)
-{
-	struct fault_parts parts;
-
-	COPY(row->diagnosis, diagnosis_word(diagnosis->cause));
-	COPY(row->explanation, diagnosis->explanation);
-	COPY(row->advice, diagnosis->advice);
-	COPY(parts.server, diagnosis->server);
-	COPY(parts.summary, diagnosis->summary);
-	COPY(parts.known_error, diagnosis->known_error);
-	COPY(parts.quotation, diagnosis->quotation);
-	COPY(parts.change, diagnosis->change);
-	COPY(parts.evidence, diagnosis->evidence);
-	fault_parts_store(row, &parts);
-}
-
 /*
- * While a plan acts, the checks would describe its effects.  The cause that is
- * already published therefore stays, as it does after the fault has ended.
+ * Return the fault's current diagnosis, or NULL.  While a plan acts, the checks
+ * would describe its effects, so a cause that is already published stays.
  */
-static void
-fill_diagnosis(struct drover_fault_row *row,
-    const struct drover_fault_row *published, const struct healer *healer,
-    const struct cluster_state *state, const struct row_fault *fault)
+static const struct diagnosis *
+get_diagnosis(const struct drover_fault_row *published,
+    const struct healer *healer, const struct cluster_state *state,
+    const struct row_fault *fault)
 {
-	const struct diagnosis *diagnosis = NULL;
 	const struct row_plan *plan;
 
-	if (healer != NULL && healer->watch != NULL && fault->end_ms == 0)
-		diagnosis = reconcile_get_diagnosis(healer->watch, fault);
+	if (healer == NULL || healer->watch == NULL || fault->end_ms != 0)
+		return NULL;
 	plan = state == NULL ? NULL : state_plan_on(state, fault->target);
 	if (published != NULL && published->explanation[0] != '\0' &&
-	    (diagnosis == NULL || (plan != NULL &&
-	    !strategy_has(plan->strategy, TRAIT_WAITS)))) {
-		COPY(row->diagnosis, published->diagnosis);
-		COPY(row->explanation, published->explanation);
-		COPY(row->evidence, published->evidence);
-		row->parts = published->parts;
-	} else if (diagnosis != NULL) {
-		store_diagnosis(row, diagnosis);
-	}
+	    plan != NULL && !strategy_has(plan->strategy, TRAIT_WAITS))
+		return NULL;
+	return reconcile_get_diagnosis(healer->watch, fault);
 }
 
 static bool
@@ -228,7 +204,7 @@ describe_groups(struct described_groups *all, struct publisher *publisher,
 
 /* "all" is NULL for a fault that is not in the shared state. */
 static int
-set_fault_row(struct table_image *image, const struct healer *healer,
+set_fault_row(struct publisher *publisher, const struct healer *healer,
     const struct cluster_state *state, const struct row_fault *fault,
     const struct described_groups *all)
 {
@@ -236,6 +212,9 @@ set_fault_row(struct table_image *image, const struct healer *healer,
 	    fault_kind_find((unsigned int)fault->class);
 	const struct fault_group *group = all == NULL ? NULL :
 	    fault_groups_find(&all->groups, fault->id);
+	struct table_image *image = publisher_table(publisher,
+	    DROVER_TABLE_FAULT);
+	const struct drover_fault_row *published;
 	struct drover_fault_row row;
 	char key[24];
 
@@ -264,14 +243,18 @@ set_fault_row(struct table_image *image, const struct healer *healer,
 	}
 	fill_weight(&row, healer, state, fault);
 	str_setf(key, sizeof(key), "%" PRId64, fault->id);
-	fill_diagnosis(&row, table_image_row(image, key), healer, state, fault);
+	published = table_image_row(image, key);
+	best_cause_fill(publisher, &row, published,
+	    get_diagnosis(published, healer, state, fault));
 	return table_image_name(image, key, &row);
 }
 
 /* Publish a local fault, replacing any row with the same ID. */
 static int
-replace_local(struct table_image *image, const struct row_fault *local)
+replace_local(struct publisher *publisher, const struct row_fault *local)
 {
+	struct table_image *image = publisher_table(publisher,
+	    DROVER_TABLE_FAULT);
 	const struct drover_fault_row *row;
 	size_t slot;
 
@@ -280,7 +263,7 @@ replace_local(struct table_image *image, const struct row_fault *local)
 		if (row != NULL && row->id == local->id)
 			table_image_forget(image, image->rows[slot].key);
 	}
-	return set_fault_row(image, NULL, NULL, local, NULL);
+	return set_fault_row(publisher, NULL, NULL, local, NULL);
 }
 
 int
@@ -294,17 +277,18 @@ fault_rows_publish(struct publisher *publisher, const struct healer *healer,
 	int error;
 
 	if (state == NULL)
-		return local == NULL ? 0 : replace_local(image, local);
+		return local == NULL ? 0 : replace_local(publisher, local);
 	error = describe_groups(&all, publisher, state);
 	table_image_begin(image);
 	if (error == 0 && local != NULL)
-		error = set_fault_row(image, NULL, NULL, local, NULL);
+		error = set_fault_row(publisher, NULL, NULL, local, NULL);
 	for (i = 0; error == 0 && i < state_count(state, ROW_TABLE_FAULT);
 	    i++)
-		error = set_fault_row(image, healer, state, state_at(state,
+		error = set_fault_row(publisher, healer, state, state_at(state,
 		    ROW_TABLE_FAULT, i), &all);
 	table_image_end(image, NULL, NULL);
 	fault_groups_free(&all.groups);
 	free(all.shared);
+	best_cause_sweep(publisher);
 	return error;
 }

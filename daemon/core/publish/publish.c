@@ -210,6 +210,9 @@ publisher_close(struct publisher *publisher)
 
 	segment_close(publisher->writer);
 	publisher->writer = NULL;
+	free(publisher->best_causes);
+	publisher->best_causes = NULL;
+	publisher->best_cause_count = publisher->best_cause_capacity = 0;
 	flight_image_free(&publisher->recalled);
 	for (table = 0; table < DROVER_TABLES; table++)
 		table_image_free(&publisher->tables[table]);

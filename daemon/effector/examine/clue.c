@@ -29,6 +29,20 @@ clue_add(struct examination *exam, enum diagnosis_cause cause,
 	return clue;
 }
 
+struct clue *
+clue_add_observed(struct examination *exam, const struct diagnosis *observed,
+    enum clue_weight weight, unsigned int topics)
+{
+	struct clue *clue = clue_add(exam, observed->cause, weight, topics);
+
+	clue->survives_restart = observed->restart_is_useless;
+	APPEND(clue->text, "%s", observed->explanation);
+	APPEND(clue->summary, "%s", observed->summary);
+	APPEND(clue->quotation, "%s", observed->quotation);
+	APPEND(clue->advice, "%s", observed->advice);
+	return clue;
+}
+
 const char *
 clue_process_name(pid_t pid, char text[PROCESS_NAME_BYTES])
 {
@@ -149,20 +163,12 @@ find_restorable(const struct examination *exam)
 }
 
 static void
-advise(char text[DRAFT_BYTES], const struct examination *exam,
-    const struct clue *best, unsigned int suspects)
+append_remedy(char text[DRAFT_BYTES], const struct examination *exam,
+    unsigned int suspects)
 {
-	const struct server_change *change = suspects == 0 ? NULL :
+	const struct server_change *change =
 	    &exam->changes[__builtin_ctz(suspects)];
 
-	if (best != NULL)
-		str_clip(text, DRAFT_BYTES, best->advice);
-	if (change == NULL)
-		return;
-	if (text[0] != '\0')
-		str_add(text, DRAFT_BYTES, ", or ");
-	else if (best == NULL || !message_names(exam->message, change->name))
-		str_add(text, DRAFT_BYTES, "if that is the reason, ");
 	if (change->remedy[0] != '\0' && __builtin_popcount(suspects) == 1) {
 		str_add(text, DRAFT_BYTES, "%s", change->remedy);
 		return;
@@ -172,6 +178,96 @@ advise(char text[DRAFT_BYTES], const struct examination *exam,
 	while ((suspects &= suspects - 1) != 0)
 		str_add(text, DRAFT_BYTES, " and of %s",
 		    exam->changes[__builtin_ctz(suspects)].name);
+}
+
+/* A screen may show only the start, which must be the best action. */
+static void
+advise(char text[DRAFT_BYTES], const struct examination *exam,
+    const struct clue *best, unsigned int suspects)
+{
+	const char *action = best != NULL ? best->advice : "";
+	const struct server_change *change;
+
+	if (suspects == 0) {
+		if (action[0] == '\0' && exam->has_log &&
+		    (best == NULL || !best->quotes_log))
+			action = "read the server's log with droverctl logs";
+		str_clip(text, DRAFT_BYTES, action);
+		return;
+	}
+	change = &exam->changes[__builtin_ctz(suspects)];
+	if (action[0] != '\0' && !change->restorable)
+		str_add(text, DRAFT_BYTES, "%s, or ", action);
+	append_remedy(text, exam, suspects);
+	if (action[0] != '\0' && change->restorable)
+		str_add(text, DRAFT_BYTES, ", or %s", action);
+	if (action[0] == '\0' &&
+	    (best == NULL || !message_names(exam->message, change->name)))
+		str_add(text, DRAFT_BYTES, ", if that is the reason");
+}
+
+/* Describe the suspects without their values. */
+static void
+name_suspects(char text[DRAFT_BYTES], const struct examination *exam,
+    unsigned int suspects)
+{
+	unsigned int others = suspects & (suspects - 1);
+
+	str_clip(text, DRAFT_BYTES,
+	    exam->changes[__builtin_ctz(suspects)].name);
+	if (__builtin_popcount(others) == 1)
+		str_add(text, DRAFT_BYTES, " and %s",
+		    exam->changes[__builtin_ctz(others)].name);
+	else if (others != 0)
+		str_add(text, DRAFT_BYTES, " and %d more",
+		    __builtin_popcount(others));
+	str_add(text, DRAFT_BYTES, " changed");
+}
+
+/* Use the most detailed form that shows the suspects within one line. */
+static void
+summarize(char text[DRAFT_BYTES], const struct examination *exam,
+    const struct clue *best, unsigned int suspects)
+{
+	const char *link = best != NULL ? " since " : "this began after ";
+	const char *cause = "", *brief;
+	char names[DRAFT_BYTES];
+
+	if (best != NULL)
+		cause = best->summary[0] != '\0' ? best->summary : best->text;
+	str_clip(text, DRAFT_BYTES, cause);
+	if (suspects == 0)
+		return;
+	brief = exam->changes[__builtin_ctz(suspects)].brief;
+	str_add(text, DRAFT_BYTES, "%s%s", link, brief);
+	if (__builtin_popcount(suspects) == 1 && brief[0] != '\0' &&
+	    strlen(text) <= DIAGNOSIS_LINE_LENGTH)
+		return;
+	name_suspects(names, exam, suspects);
+	str_fmt(text, DRAFT_BYTES, "%s%s%s", cause, link, names);
+	if (best != NULL && strlen(text) > DIAGNOSIS_LINE_LENGTH)
+		str_fmt(text, DRAFT_BYTES, "since %s, %s", names, cause);
+}
+
+/* The operator who approves a restore must see all that it undoes. */
+static void
+compose_explanation(char text[DRAFT_BYTES], const struct examination *exam,
+    const struct clue *best, unsigned int suspects, unsigned int restored)
+{
+	if (best != NULL)
+		str_clip(text, DRAFT_BYTES, best->text);
+	list_changes(text, exam, suspects, best != NULL ? "this began after " :
+	    "there is no direct evidence, but the fault began after ");
+	list_changes(text, exam, restored & ~suspects, "probably unrelated: ");
+}
+
+/* Two checks can find the same cause, as for a directory in an error. */
+static bool
+repeats_clue(const struct clue *clue, const struct clue *best)
+{
+	return best != NULL && (clue == best ||
+	    strcmp(clue->summary[0] != '\0' ? clue->summary : clue->text,
+	    best->summary[0] != '\0' ? best->summary : best->text) == 0);
 }
 
 /* A new process would have the same settings, and fail in the same way. */
@@ -191,6 +287,25 @@ finish_text(char *text, size_t size, const char *draft)
 	(void)fault_text_format(text, size, clean, "");
 }
 
+#define FINISH(text, draft)	finish_text(text, sizeof(text), draft)
+
+static void
+keep_parts(struct diagnosis *diagnosis, const struct examination *exam,
+    const struct clue *best, unsigned int suspects)
+{
+	char summary[DRAFT_BYTES], change[DRAFT_BYTES] = "";
+
+	summarize(summary, exam, best, suspects);
+	FINISH(diagnosis->summary, summary);
+	list_changes(change, exam, suspects, "");
+	FINISH(diagnosis->change, change);
+	if (best == NULL)
+		return;
+	diagnosis->weight = best->weight;
+	FINISH(diagnosis->known_error, best->known_error);
+	FINISH(diagnosis->quotation, best->quotation);
+}
+
 void
 clue_conclude(const struct examination *exam, struct diagnosis *diagnosis)
 {
@@ -208,19 +323,11 @@ clue_conclude(const struct examination *exam, struct diagnosis *diagnosis)
 	diagnosis->restart_is_useless = best != NULL &&
 	    (best->survives_restart ||
 	    (suspects != 0 && is_permanent_if_changed(best->cause)));
-	if (best != NULL)
-		APPEND(explanation, "%s", best->text);
-	list_changes(explanation, exam, suspects, best != NULL ?
-	    "this began after " :
-	    "there is no direct evidence, but the fault began after ");
-	/* The operator who approves a restore must see all that it undoes. */
-	list_changes(explanation, exam, restored & ~suspects,
-	    "probably unrelated: ");
+	compose_explanation(explanation, exam, best, suspects, restored);
 	if (strlen(explanation) >= sizeof(diagnosis->explanation))
 		list_changes(evidence, exam, suspects | restored, "");
 	for (size_t i = 0; i < exam->clue_count; i++)
-		if (strstr(explanation, exam->clues[i].text) == NULL &&
-		    &exam->clues[i] != best)
+		if (!repeats_clue(&exam->clues[i], best))
 			APPEND(evidence, "%s%s", evidence[0] != '\0' ? "; " :
 			    "", exam->clues[i].text);
 	list_changes(evidence, exam, ~(suspects | restored),
@@ -229,16 +336,10 @@ clue_conclude(const struct examination *exam, struct diagnosis *diagnosis)
 		APPEND(evidence, "%schecked: %s", evidence[0] != '\0' ? "; " :
 		    "", exam->checked);
 	advise(advice, exam, best, suspects);
-	/* The explanation may already quote the error from the log. */
-	if (advice[0] == '\0' && exam->has_log && (exam->message[0] == '\0' ||
-	    strstr(explanation, exam->message) == NULL ||
-	    (exam->complaint.error != NULL &&
-	    strcmp(exam->message, exam->complaint.error) == 0)))
-		APPEND(advice, "read the server's log with droverctl logs");
-	finish_text(diagnosis->explanation, sizeof(diagnosis->explanation),
-	    explanation);
-	finish_text(diagnosis->advice, sizeof(diagnosis->advice), advice);
-	finish_text(diagnosis->evidence, sizeof(diagnosis->evidence), evidence);
+	keep_parts(diagnosis, exam, best, suspects);
+	FINISH(diagnosis->explanation, explanation);
+	FINISH(diagnosis->advice, advice);
+	FINISH(diagnosis->evidence, evidence);
 	if (!diagnosis->blames_settings)
 		return;
 	server_change_describe_offer(exam->changes, exam->change_count,

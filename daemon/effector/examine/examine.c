@@ -341,6 +341,7 @@ find_changes(struct examination *exam, const char *state)
 	if (exam->change_count == 0 &&
 	    (exam->complaint.class == FAULT_BACKEND_SLOW ||
 	    exam->complaint.class == FAULT_MODEL_OFFGPU ||
+	    cause == DIAGNOSIS_RELOAD ||
 	    cause == DIAGNOSIS_THROTTLED || cause == DIAGNOSIS_MEMORY ||
 	    cause == DIAGNOSIS_FILES || cause == DIAGNOSIS_TASKS))
 		exam->change_count = working_state_compare_earlier(state,

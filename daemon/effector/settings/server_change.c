@@ -325,6 +325,10 @@ report_change(struct state_comparison *comparison,
 		describe_setting(&change, pair, when);
 		describe_remedy(&change, pair, comparison->present);
 	}
+	/* A secret that is cut in two could no longer be recognized. */
+	if (strlen(change.text) < sizeof(change.brief))
+		str_clip(change.brief, strlen(change.text) - strlen(when) + 1,
+		    change.text);
 	/* A plan must not restore more than the list shows. */
 	change.restorable = is_restorable(comparison, pair) &&
 	    json_object_size(comparison->restorable) < SERVER_CHANGES_MAX;
@@ -476,5 +480,6 @@ server_change_hide_secrets(struct server_change *change,
     const struct secret_set *known)
 {
 	secret_remove_known(change->text, sizeof(change->text), known);
+	secret_remove_known(change->brief, sizeof(change->brief), known);
 	secret_remove_known(change->remedy, sizeof(change->remedy), known);
 }

@@ -46,6 +46,16 @@ run_checks(struct examination *exam)
 			    ", " : "", checks[i].subject);
 }
 
+/* Sizes explain an eviction or a conflict of contexts, but not an expiry. */
+static void
+add_reloads(struct examination *exam)
+{
+	const struct diagnosis *observed = &exam->complaint.observed;
+
+	(void)clue_add_observed(exam, observed, observed->weight,
+	    observed->weight > CLUE_LIKELY ? TOPIC(SIZE) : 0);
+}
+
 void
 analysis_run(struct examination *exam, struct analysis *analysis)
 {
@@ -55,6 +65,8 @@ analysis_run(struct examination *exam, struct analysis *analysis)
 		gpu_survey_make(exam);
 	else if (exam->complaint.class == FAULT_MODEL_OFFGPU)
 		(void)check_gpu(exam);
+	else if (exam->complaint.class == FAULT_MODEL_RELOADING)
+		add_reloads(exam);
 	else
 		run_checks(exam);
 	analysis->survey = exam->survey;

@@ -70,6 +70,7 @@ describe_absent_mount(const struct examination *exam, struct clue *clue,
 	clue->topics = 0;
 	APPEND(clue->text, "%s is listed in /etc/fstab, but is not mounted",
 	    wanted);
+	APPEND(clue->summary, "%s is not mounted", wanted);
 	APPEND(clue->advice, "mount %s, and restart the server", wanted);
 	return true;
 }
@@ -86,6 +87,8 @@ describe_denial(struct clue *clue, const struct path_report *report,
 	APPEND(clue->text, "user %s may not %s %s (owner %s, mode %04o)",
 	    format_user(report->user, user), verb, report->path,
 	    format_user(report->owner, owner), (unsigned int)report->mode);
+	APPEND(clue->summary, "user %s may not %s %s", user, verb,
+	    report->path);
 	APPEND(clue->advice, "allow user %s to %s %s", user, verb,
 	    report->path);
 }
@@ -100,16 +103,22 @@ describe_file_system(struct clue *clue, const struct path_report *report)
 	if (report->problem == PATH_FULL) {
 		APPEND(clue->text, "the file system of %s has no free %s", path,
 		    report->lacks_inodes ? "inodes" : "space");
+		APPEND(clue->summary, "there is no free %s for %s",
+		    report->lacks_inodes ? "inode" : "space", path);
 		APPEND(clue->advice, "delete files from that file system");
 	} else if (report->problem == PATH_HANGS) {
 		clue->cause = DIAGNOSIS_BLOCKED;
 		APPEND(clue->text, "the file system of %s does not respond",
 		    path);
+		APPEND(clue->summary, "a file system hangs at %s", path);
 		APPEND(clue->advice, "check its disk or its file server");
 	} else {
 		clue->topics |= TOPIC(USER);
 		APPEND(clue->text, "%s is on a %s mount", path,
 		    report->problem == PATH_NOEXEC ? "noexec" : "read-only");
+		APPEND(clue->summary, "a %s mount holds %s",
+		    report->problem == PATH_NOEXEC ? "noexec" : "read-only",
+		    path);
 		APPEND(clue->advice, "change the mount options, or the sandbox "
 		    "settings of the server");
 	}
@@ -144,6 +153,9 @@ describe_path(const struct examination *exam, struct clue *clue,
 		APPEND(clue->text, "%s %s", report->path,
 		    report->problem == PATH_MISSING ? "does not exist" :
 		    "is not a regular file");
+		APPEND(clue->summary, "a file is %s: %s",
+		    report->problem == PATH_MISSING ? "missing" : "invalid",
+		    report->path);
 		APPEND(clue->advice, "restore %s", report->path);
 		break;
 	case PATH_EMPTY:
@@ -152,6 +164,7 @@ describe_path(const struct examination *exam, struct clue *clue,
 		APPEND(clue->text, "the model directory %s%s%s has no models",
 		    path, exam->container != NULL ? " in " : "",
 		    exam->container != NULL ? exam->subject : "");
+		APPEND(clue->summary, "there are no models in %s", path);
 		APPEND(clue->advice, "mount or restore the models there");
 		break;
 	default:
@@ -226,6 +239,7 @@ explain_sandbox(const struct examination *exam, struct clue *clue,
 	clue->topics = TOPIC(USER) | TOPIC(STORE);
 	APPEND(clue->text, "%s=%s in the unit restricts access to %s", name,
 	    value, path);
+	APPEND(clue->summary, "%s=%s blocks access to %s", name, value, path);
 	APPEND(clue->advice, "relax %s in the unit", name);
 	return true;
 }
@@ -385,6 +399,7 @@ check_program(struct examination *exam)
 	    CLUE_CONTEXT, 0);
 	APPEND(clue->text, "the program %s was removed or replaced while the "
 	    "server was running", path);
+	APPEND(clue->summary, "the server's program was replaced while it ran");
 	APPEND(clue->advice, "restart %s", exam->subject);
 	return true;
 }

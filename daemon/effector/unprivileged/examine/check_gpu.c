@@ -175,18 +175,6 @@ get_offload_topics(enum drover_cpu_reason reason)
 	}
 }
 
-static struct clue *
-add_observation(struct examination *exam, const struct diagnosis *observed,
-    enum clue_weight weight, unsigned int topics)
-{
-	struct clue *clue = clue_add(exam, observed->cause, weight, topics);
-
-	clue->survives_restart = observed->restart_is_useless;
-	APPEND(clue->text, "%s", observed->explanation);
-	APPEND(clue->advice, "%s", observed->advice);
-	return clue;
-}
-
 /* Add what the core has measured, which explains only a lack of speed. */
 static void
 add_observations(struct examination *exam)
@@ -197,12 +185,12 @@ add_observations(struct examination *exam)
 	    CLUE_CONTEXT;
 
 	if (gpu->offload.cause != DIAGNOSIS_NONE)
-		(void)add_observation(exam, &gpu->offload,
+		(void)clue_add_observed(exam, &gpu->offload,
 		    class == FAULT_MODEL_OFFGPU || class == FAULT_BACKEND_SLOW ?
 		    CLUE_CERTAIN : CLUE_CONTEXT,
 		    get_offload_topics(gpu->reason));
 	if (gpu->speed.cause != DIAGNOSIS_NONE)
-		(void)add_observation(exam, &gpu->speed, weight, 0);
+		(void)clue_add_observed(exam, &gpu->speed, weight, 0);
 }
 
 /* A model that has fallen back to the CPU may then exhaust the main memory. */

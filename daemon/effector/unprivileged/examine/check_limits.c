@@ -268,6 +268,8 @@ check_open_files(struct examination *exam)
 		    TOPIC(FILE_LIMIT));
 		APPEND(clue->text, "%s has %.0f open files, and its limit is "
 		    "%.0f", PROCESS_NAME(exam->processes[i]), used, limit);
+		APPEND(clue->summary, "it is at its limit of %.0f open files",
+		    limit);
 		APPEND(clue->advice, "raise the limit on open files");
 		return;
 	}
@@ -294,6 +296,8 @@ check_memory(struct examination *exam)
 	    CLUE_STRONG : CLUE_CONTEXT, TOPIC(MEMORY_LIMIT) | TOPIC(SIZE));
 	APPEND(clue->text, "%s has reached its memory limit of %s",
 	    exam->subject, SIZE_TEXT(memory.limit_bytes));
+	APPEND(clue->summary, "it is at its memory limit of %s",
+	    SIZE_TEXT(memory.limit_bytes));
 	APPEND(clue->advice, "raise the limit, or reduce the context size");
 }
 
@@ -313,6 +317,8 @@ check_limits(struct examination *exam)
 		    TOPIC(TASK_LIMIT));
 		APPEND(clue->text, "%s has reached its limit of %.0f processes "
 		    "and threads", exam->subject, limit);
+		APPEND(clue->summary, "it is at its limit of %.0f threads",
+		    limit);
 		APPEND(clue->advice, "raise that limit");
 	}
 	return true;

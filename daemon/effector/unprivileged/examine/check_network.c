@@ -179,6 +179,8 @@ check_container_address(struct examination *exam, struct tcp_entry *listener)
 		APPEND(clue->text, "%s is running, but does not publish a port "
 		    "at %s%s%s", exam->subject, url, others[0] != '\0' ?
 		    "; it publishes " : "", others);
+		APPEND(clue->summary, "its container does not publish port %u",
+		    port);
 		APPEND(clue->advice, "create it with -p %u:%u", port,
 		    listener->port);
 	} else if (inside != 0 && (listener->is_loopback ||
@@ -192,6 +194,8 @@ check_container_address(struct examination *exam, struct tcp_entry *listener)
 		APPEND(clue->text, "the server listens on %s:%u inside %s, "
 		    "where the published port %u does not lead",
 		    listener->address, listener->port, exam->subject, port);
+		APPEND(clue->summary, "it listens only on %s:%u in its "
+		    "container", listener->address, listener->port);
 		APPEND(clue->advice, "let it listen on 0.0.0.0:%u", inside);
 	}
 }
@@ -232,6 +236,7 @@ check_filter(struct examination *exam, uint16_t port)
 	clue->survives_restart = true;
 	APPEND(clue->text, "a packet filter blocks port %u: the server "
 	    "listens, but connecting fails (%s)", port, strerror(error));
+	APPEND(clue->summary, "a packet filter blocks port %u", port);
 	APPEND(clue->advice, "check the firewall rules, and IPAddressDeny in "
 	    "the server's unit");
 }
@@ -263,6 +268,8 @@ check_address(struct examination *exam)
 		APPEND(clue->text, "%s is running, but listens on %s:%u "
 		    "instead of %s", exam->subject, listener.address,
 		    listener.port, exam->backend->url);
+		APPEND(clue->summary, "it now listens on %s:%u",
+		    listener.address, listener.port);
 		APPEND(clue->advice, "set the backend's url to http://%s:%u in "
 		    "drover.conf", listener.address, listener.port);
 	} else if (exam->container != NULL) {
@@ -272,6 +279,7 @@ check_address(struct examination *exam)
 		clue->topics |= TOPIC(USER);
 		APPEND(clue->text, "%s listens in a network namespace of its "
 		    "own, which clients cannot reach", exam->subject);
+		APPEND(clue->summary, "it listens in a private network");
 		APPEND(clue->advice, "remove PrivateNetwork from its unit");
 	}
 	return true;
@@ -296,6 +304,8 @@ describe_holder(struct clue *clue, pid_t holder, uint16_t port)
 	if (owner_group_read(&group, holder) &&
 	    group.owner.kind == DROVER_REPAIR_UNIT)
 		APPEND(clue->text, " in %s", group.owner.name);
+	APPEND(clue->summary, "%s holds its port %u", PROCESS_NAME(holder),
+	    port);
 	APPEND(clue->advice, "stop process %d", holder);
 }
 

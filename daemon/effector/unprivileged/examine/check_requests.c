@@ -30,6 +30,8 @@ add_oldest(struct examination *exam, bool is_cause)
 	if (complaint->request_tokens > 0)
 		APPEND(clue->text, " and generated %" PRId64 " tokens",
 		    complaint->request_tokens);
+	APPEND(clue->summary, "a long request from %s occupies the server",
+	    complaint->caller);
 	APPEND(clue->advice, "stop that client and set its max_tokens or "
 	    "num_predict, or give the server more slots");
 }
@@ -43,6 +45,7 @@ add_direct_client(struct examination *exam, pid_t client, bool is_cause)
 	APPEND(clue->text, "%s %s", PROCESS_NAME(client), is_cause ?
 	    "keeps the server busy with requests that bypass the router" :
 	    "has a request that bypasses the router");
+	APPEND(clue->summary, "%s keeps the server busy", PROCESS_NAME(client));
 	APPEND(clue->advice, "stop process %d, or point it at the router",
 	    (int)client);
 }
@@ -62,6 +65,8 @@ check_stalled_client(struct examination *exam)
 	    CLUE_LIKELY : CLUE_CONTEXT, 0);
 	APPEND(clue->text, "%s bypasses the router, and has stopped reading "
 	    "its response", PROCESS_NAME(client));
+	APPEND(clue->summary, "%s has stopped reading its response",
+	    PROCESS_NAME(client));
 	APPEND(clue->advice, "stop process %d", (int)client);
 }
 

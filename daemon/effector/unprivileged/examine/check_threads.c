@@ -222,6 +222,7 @@ describe_call(const struct examination *exam, const struct thread_watch *thread,
 	if ((call == SYS_write || call == SYS_writev) &&
 	    (descriptor == STDOUT_FILENO || descriptor == STDERR_FILENO)) {
 		APPEND(clue->text, " while writing its log to %s", file);
+		APPEND(clue->summary, "it is blocked while writing its log");
 		APPEND(clue->advice, "resume the program or disk that receives "
 		    "the log");
 	} else if (call == SYS_openat || call == SYS_newfstatat ||
@@ -257,10 +258,14 @@ add_blocked(struct examination *exam, const struct thread_watch *thread)
 	if (strstr(function, "refrigerator") != NULL) {
 		clue.cause = DIAGNOSIS_SUSPENDED;
 		APPEND(clue.text, ", because its control group is frozen");
+		str_fmt(clue.summary, sizeof(clue.summary), "its control "
+		    "group is frozen");
 		APPEND(clue.advice, "thaw the control group");
 	} else if (clue.advice[0] == '\0')
 		APPEND(clue.advice, "check the disk or file server that holds "
 		    "the models, and the kernel log");
+	if (clue.summary[0] == '\0')
+		APPEND(clue.summary, "it is blocked on a file or a device");
 	*clue_add(exam, clue.cause, clue.weight, clue.topics) = clue;
 	return true;
 }
@@ -284,6 +289,7 @@ check_waiting(struct examination *exam, const struct thread_survey *survey)
 	    TOPIC(MEMORY_LIMIT) | TOPIC(SIZE) | TOPIC(STORE));
 	APPEND(clue->text, "%s spends its time waiting for the disk",
 	    exam->subject);
+	APPEND(clue->summary, "it keeps waiting for the disk");
 	APPEND(clue->advice, "check that the model fits in memory, and the "
 	    "speed of the disk");
 	if (process_limits_memory("", exam->server).limit_bytes > 0) {
@@ -324,9 +330,13 @@ add_starvation(struct examination *exam, const struct thread_survey *survey,
 	APPEND(clue->text, "%s is starved of CPU time: it is ready to run, but "
 	    "gets %.0f %% of one CPU", PROCESS_NAME(survey->busiest),
 	    100 * survey->used);
-	if (cpus > MAX(2 * survey->used, 0.2))
+	if (cpus > MAX(2 * survey->used, 0.2)) {
 		APPEND(clue->text, ", while %s gets %.0f %%",
 		    PROCESS_NAME(other), 100 * cpus);
+		APPEND(clue->summary, "%s leaves it little CPU time",
+		    PROCESS_NAME(other));
+	} else
+		APPEND(clue->summary, "it gets too little CPU time");
 	APPEND(clue->advice, "check its CPU quota and priority, and the other "
 	    "programs on the machine");
 }
@@ -368,6 +378,8 @@ check_cpu(struct examination *exam, const struct thread_survey *survey)
 		clue->survives_restart = quota < 1;
 		APPEND(clue->text, "%s is throttled by a CPU quota of %.5g %% "
 		    "of one CPU", exam->subject, 100 * quota);
+		APPEND(clue->summary, "a CPU quota of %.5g %% throttles it",
+		    100 * quota);
 		APPEND(clue->advice, "raise or remove the CPU quota");
 	} else if (survey->busiest != 0 && sched_getaffinity(survey->busiest,
 	    sizeof(allowed), &allowed) == 0 &&
@@ -379,6 +391,8 @@ check_cpu(struct examination *exam, const struct thread_survey *survey)
 		APPEND(clue->text, "%s runs %d busy threads on %d CPU(s)",
 		    PROCESS_NAME(survey->busiest), computing,
 		    CPU_COUNT(&allowed));
+		APPEND(clue->summary, "it runs %d busy threads on %d CPU(s)",
+		    computing, CPU_COUNT(&allowed));
 		APPEND(clue->advice, "use fewer threads, or allow more CPUs");
 	} else if (survey->wanted >= 0.75 &&
 	    survey->used < STARVED_SHARE * MIN(survey->wanted, 2))

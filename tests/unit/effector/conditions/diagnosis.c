@@ -371,11 +371,11 @@ clues_are_ranked(void)
 	VARY_TEXT("b|y|a; c", exam.checked[0] = 'x', exam.has_log = true,
 	    add_clue("a", CLUE_LIKELY), add_clue("b", CLUE_STRONG)->advice[0] =
 	    'y', add_clue("c", CLUE_STRONG));
-	VARY_TEXT("a b||", add_clue("a b", CLUE_STRONG),
+	VARY_TEXT("a b||", add_clue("a b", CLUE_STRONG)->summary[0] = 'b',
 	    add_clue("b", CLUE_LIKELY));
 	CHECK(false, diagnosis.restart_is_useless);
-	VARY_TEXT("there is no direct evidence, but the fault began after A|if "
-	    "that is the reason, undo the change of A|",
+	VARY_TEXT("there is no direct evidence, but the fault began after A|"
+	    "undo the change of A, if that is the reason|",
 	    add_change("A", CHANGE_SIZE));
 	CHECK(DIAGNOSIS_CHANGE, diagnosis.cause);
 	for (int i = 0; i <= CLUES_MAX; i++)
@@ -395,8 +395,8 @@ static void
 changes_are_suspected_by_topic_and_name(void)
 {
 	static const char *const vague[] = { "XA_B", "A_B2", "-A_B", "A_B_" };
-	static const char usual[] = "c; this began after A_B|if that is the "
-	    "reason, undo the change of A_B|";
+	static const char usual[] = "c; this began after A_B|undo the change "
+	    "of A_B, if that is the reason|";
 	static const char named[] = "c; this began after A_B|undo the change "
 	    "of A_B|";
 
@@ -411,8 +411,8 @@ changes_are_suspected_by_topic_and_name(void)
 	VARY_TEXT(named, says("XA_B (A_B)"));
 	VARY_TEXT("c; this began after A_B|x, or y|",
 	    exam.clues[0].advice[0] = 'x', exam.changes[0].remedy[0] = 'y');
-	VARY_TEXT("c; this began after A_B; C|if that is the reason, undo the "
-	    "change of A_B and of C|", add_change("C", CHANGE_SIZE),
+	VARY_TEXT("c; this began after A_B; C|undo the change of A_B and of "
+	    "C, if that is the reason|", add_change("C", CHANGE_SIZE),
 	    exam.changes[0].remedy[0] = 'y', says("C"));
 	VARY_TEXT("c; this began after -c|undo the change of -c|probably "
 	    "unrelated: A_B", add_change("-c", CHANGE_GPU), says("bad -c"));
@@ -420,19 +420,62 @@ changes_are_suspected_by_topic_and_name(void)
 	    add_change("GOGC", CHANGE_OTHER));
 	VARY_TEXT("c||probably unrelated: A_B",
 	    exam.changes[0].topic = CHANGE_OTHER);
-	VARY_TEXT("c; this began after Type|if that is the reason, undo the "
-	    "change of Type|", exam.change_count = 0, exam.changes[0] =
+	VARY_TEXT("c; this began after Type|undo the change of Type, if that "
+	    "is the reason|", exam.change_count = 0, exam.changes[0] =
 	    (struct server_change){ 0 }, add_change("Type", CHANGE_OTHER));
 	VARY_TEXT(print("%sprobably unrelated: C", usual),
 	    add_change("C", CHANGE_GPU)->restorable = true);
-	VARY_TEXT("c; this began after A_B; probably unrelated: C|if that is "
-	    "the reason, undo the change of A_B|",
+	VARY_TEXT("c; this began after A_B; probably unrelated: C|undo the "
+	    "change of A_B, if that is the reason|",
 	    exam.changes[0].restorable = true,
 	    add_change("C", CHANGE_GPU)->restorable = true);
 	CHECK(true, diagnosis.blames_settings);
 }
 
+static void
+raised_setting(void)
+{
+	scene_make();
+	APPEND(add_clue("text", CLUE_STRONG)->summary, "it cannot load");
+	APPEND(add_change("OLLAMA_NUM_PARALLEL", CHANGE_SIZE)->brief,
+	    "OLLAMA_NUM_PARALLEL changed from 1 to 300");
+}
+
+static const char *
+summary(void)
+{
+	clue_conclude(&exam, &diagnosis);
+	return diagnosis.summary;
+}
+
+static void
+the_first_line_names_the_changed_setting(void)
+{
+	BASELINE_TEXT("it cannot load since OLLAMA_NUM_PARALLEL changed from 1 "
+	    "to 300", raised_setting, summary);
+	VARY_TEXT("it cannot load", exam.change_count = 0);
+	VARY_TEXT("text", exam.change_count = 0,
+	    exam.clues[0].summary[0] = '\0');
+	VARY_TEXT("this began after OLLAMA_NUM_PARALLEL changed from 1 to 300",
+	    exam.clue_count = 0);
+	VARY_TEXT("it cannot load a model since OLLAMA_NUM_PARALLEL changed",
+	    APPEND(exam.clues[0].summary, " a model"));
+	VARY_TEXT("since OLLAMA_NUM_PARALLEL changed, it cannot load any of "
+	    "its large models",
+	    APPEND(exam.clues[0].summary, " any of its large models"));
+	VARY_TEXT("it cannot load since OLLAMA_NUM_PARALLEL and -c changed",
+	    add_change("-c", CHANGE_SIZE));
+	VARY_TEXT("it cannot load since OLLAMA_NUM_PARALLEL and 2 more changed",
+	    add_change("-c", CHANGE_SIZE), add_change("-b", CHANGE_SIZE));
+	BASELINE_TEXT("c; this began after A_B|undo the change of A_B, if that "
+	    "is the reason|", changed_server, conclusion);
+	VARY_TEXT("c; this began after A_B|undo the change of A_B, or x|",
+	    exam.clues[0].advice[0] = 'x', exam.changes[0].restorable = true);
+}
+
 const struct suite_test diagnosis_tests[] = {
+	{ "the first line names the changed setting",
+	    the_first_line_names_the_changed_setting },
 	{ "errors are recognized in each format",
 	    errors_are_recognized_in_each_format },
 	{ "the most specific error of a group is chosen",
