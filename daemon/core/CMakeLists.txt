@@ -38,7 +38,8 @@ add_library(drover-core-parts STATIC
 	faults/inspect_models.c faults/inspect_setup.c faults/inspection.c
 	faults/router_faults.c faults/shortfall.c faults/spawn.c
 
-	diagnose/best_cause.c
+	diagnose/best_cause.c diagnose/job.c
+	diagnose/observe.c diagnose/observe_router.c
 	diagnose/diagnoser.c diagnose/gpu_clues.c diagnose/offload.c
 	diagnose/offload_judge.c diagnose/offload_memory.c
 	diagnose/offload_rows.c diagnose/offload_share.c
@@ -73,7 +74,7 @@ target_link_libraries(drover-core-parts PUBLIC
 	drover-static drover-plan drover-effector-message drover-api
 	drover-cluster drover-collect drover-config drover-join-parts
 	drover-parent drover-process drover-replica drover-store drover-text
-	drover-intercept-parts
+	drover-errors drover-intercept-parts
 	drover-baselines drover-checkup drover-usual-file PkgConfig::LIBUV)
 
 add_executable(drover-core main.c)

@@ -1,22 +1,16 @@
 #include "core/diagnose/diagnoser.h"
 
 #include <math.h>
-#include <stdio.h>
 #include <stdlib.h>
 
-#include "core/backlog_view.h"
-#include "core/diagnose/offload.h"
+#include "core/diagnose/job.h"
 #include "core/faults/faults_parts.h"
 #include "core/publish/row_text.h"
 #include "core/self_check.h"
-#include "detect/health/gpu_clock.h"
 #include "effector/diagnosis_json.h"
-#include "lib/json_get.h"
-#include "lib/str.h"
 #include "lib/util.h"
 #include "lib/vec.h"
-#include "replica/model_name.h"
-#include "text/text.h"
+#include "text/fault_text.h"
 
 /* The checks are repeated at growing intervals while the fault lasts. */
 #define DELAY_MIN_MS	2000
@@ -24,54 +18,24 @@
 /* Plans and notifications wait no longer than this for the first result. */
 #define PENDING_MAX_MS	10000
 #define RUNNING_MAX	4
-/* An error response may be this much older than the finding. */
-#define ERROR_LEAD_MS	30000
 /* The longest pause of the checks after a restart; see watch_restart(). */
 #define PAUSE_MAX_MS	300000
-/* A client that leaves sooner may merely have cancelled its request. */
-#define STALL_MS	4000
-#define FAILING_ROWS	32
 
 struct diagnoser_backend {
 	char	name[64];
 	int64_t	up_ms;		/* UNIX time */
 };
 
-struct diagnosis_job {
-	struct diagnosis_job	*next;
-	struct diagnoser	*diagnoser;
-	enum fault_class	 class;
-	struct finding_place	 place;
-	struct diagnosis	 diagnosis;
-	/* The core's own verdict on model.offgpu, when it last changed. */
-	struct diagnosis	 observed;
-	int64_t			 onset_ms;	/* UNIX time */
-	/* The most GPU memory that another program has held since then. */
-	double			 holder_share;
-	/* These are loop times. */
-	uint64_t		 created_ms, sent_ms, due_ms, delay_ms;
-	/* The state of the backend when the checks last started. */
-	enum drover_backend_state state;
-	int			 server;	/* its last known pid */
-	/* When it restarted, in CLOCK_BOOTTIME, or 0 after the pause. */
-	int64_t			 restarted_ms;
-	bool			 was_idle;
-	bool			 is_running;
-	bool			 is_wanted;	/* in the latest sample */
-	bool			 is_outdated;	/* "observed" has changed */
-	bool			 is_doubted;	/* the last run found nothing */
+static const struct {
+	observe_source	*observe;	/* NULL if the class is not diagnosed */
+	unsigned int	 traits;
+} classes[FAULT_CLASSES + 1] = {
+#define FAULT(...)
+#define FAULT_DIAGNOSIS(NAME, source, traits)				\
+	[FAULT_##NAME] = { observe_##source, (traits) },
+#include <drover/tables/faults.def>
+#undef FAULT
 };
-
-/* The other classes either state their cause, or do not concern a server. */
-static bool
-is_diagnosed(enum fault_class class)
-{
-	return class == FAULT_BACKEND_CRASH || class == FAULT_BACKEND_STUCK ||
-	    class == FAULT_BACKEND_SLOW || class == FAULT_BACKEND_BADOUTPUT ||
-	    class == FAULT_BACKEND_EMPTY || class == FAULT_CAP_SATURATED ||
-	    class == FAULT_MODEL_FAILING || class == FAULT_MODEL_MISSING ||
-	    class == FAULT_MODEL_OFFGPU || class == FAULT_REQUESTS_FAILING;
-}
 
 static int64_t
 get_wall_ms(const struct diagnoser *diagnoser)
@@ -113,165 +77,43 @@ update_history(struct diagnoser *diagnoser)
 	}
 }
 
-/* Return the router's row for a requests.failing finding, or NULL. */
 static const struct trouble_row *
-find_outage(const struct core_services *core, enum fault_class class,
-    const struct finding_place *place)
+find_router_row(const struct core_services *core,
+    const struct finding_standing *finding)
 {
-	const struct trouble_list *troubles = &core->self_check->troubles;
-	const struct trouble_row *row = troubles->rows;
+	const struct trouble_list *list = &core->self_check->troubles;
+	struct finding_place place;
 
-	for (size_t i = 0; class == FAULT_REQUESTS_FAILING &&
-	    i < troubles->count; i++, row++)
-		if (row->class == class &&
-		    strcmp(row->device, place->device) == 0)
-			return row;
+	for (size_t i = 0; i < list->count; i++) {
+		if (list->rows[i].class != finding->class)
+			continue;
+		findings_set_place(&place, core->name, list->rows[i].device);
+		if (strcmp(place.device, finding->place.device) == 0)
+			return &list->rows[i];
+	}
 	return NULL;
 }
 
-/* Return the local backend that a finding concerns, or NULL. */
-static const struct backend_status *
-find_backend(const struct core_services *core, enum fault_class class,
-    const struct finding_place *place)
+static struct finding_subject
+find_subject(const struct core_services *core,
+    const struct finding_standing *finding)
 {
-	const struct trouble_row *outage = find_outage(core, class, place);
+	struct finding_subject subject = { .core = core,
+		.device = finding->place.device,
+		.row = find_router_row(core, finding) };
 	const struct backend_status *status = core->backends->statuses;
 	char object[TARGET_BYTES], target[TARGET_BYTES];
 
-	COPY(object, place->object);
-	if (outage != NULL)
-		target_of_backend(object, outage->node, outage->backend);
+	COPY(object, finding->place.object);
+	if (subject.row != NULL)
+		target_of_backend(object, subject.row->node,
+		    subject.row->backend);
 	for (size_t i = 0; i < core->backends->published; i++, status++) {
 		target_of_backend(target, core->name, status->name);
 		if (!status->hosted && strcmp(target, object) == 0)
-			return status;
+			subject.status = status;
 	}
-	return NULL;
-}
-
-/* A fault of one model is not explained by the errors of another. */
-static bool
-concerns_model(const struct diagnosis_job *job, const char *model)
-{
-	return job->place.device[0] == '\0' ||
-	    model_name_denotes(job->place.device, model);
-}
-
-static void
-set_text(json_t *object, const char *member, const char *text)
-{
-	char clean[256];
-
-	text_clean(clean, sizeof(clean), text);
-	json_object_set_new(object, member, json_string(clean));
-}
-
-/* An earlier error does not explain why a later request got no response. */
-static bool
-shows_stall(const struct diagnosis_job *job,
-    const struct drover_request_row *row)
-{
-	return job->class == FAULT_REQUESTS_FAILING &&
-	    row->state == DROVER_REQUEST_STATE_CANCELLED &&
-	    !(row->ttft >= 0) && row->duration - row->wait >= STALL_MS;
-}
-
-/*
- * Return the last request that the server has answered, if it was with an error
- * that can explain the fault.  One client's mistake does not explain a crash.
- */
-static const struct drover_request_row *
-find_failed_request(const struct diagnosis_job *job,
-    const struct backend_status *status)
-{
-	const struct core_services *core = job->diagnoser->core;
-	const struct drover_request_row *row, *last = NULL;
-
-	ROUTER_READER_EACH(row, core->router, REQUEST)
-		if (backlog_view_is_on(row, core->name, status) &&
-		    concerns_model(job, row->model) &&
-		    (row->outcome == DROVER_REQUEST_OUTCOME_BACKEND_ERROR ||
-		    row->state == DROVER_REQUEST_STATE_DONE ||
-		    shows_stall(job, row)) &&
-		    (last == NULL || row->started > last->started))
-			last = row;
-	if (last == NULL ||
-	    last->outcome != DROVER_REQUEST_OUTCOME_BACKEND_ERROR ||
-	    (job->class == FAULT_BACKEND_CRASH && last->status / 100 == 4) ||
-	    last->started / NS_PER_MS + (int64_t)fmax(last->duration, 0) <
-	    job->onset_ms - ERROR_LEAD_MS)
-		return NULL;
-	return last;
-}
-
-/* Add the server's last error, from which the router has removed prompts. */
-static void
-add_error(json_t *request, const struct diagnosis_job *job,
-    const struct backend_status *status)
-{
-	const struct core_services *core = job->diagnoser->core;
-	const struct drover_request_row *last;
-	struct progress_row failing[FAILING_ROWS];
-	int count = router_progress_failing(core->router, failing,
-	    FAILING_ROWS);
-	char prefix[64];
-
-	if (job->class == FAULT_BACKEND_STUCK ||
-	    job->class == FAULT_BACKEND_SLOW ||
-	    job->class == FAULT_BACKEND_BADOUTPUT ||
-	    job->class == FAULT_MODEL_OFFGPU ||
-	    job->class == FAULT_CAP_SATURATED || status->refuses)
-		return;
-	if (status->canary_errors > 0 &&
-	    concerns_model(job, status->canary_model))
-		set_text(request, "error", status->canary_error);
-	last = find_failed_request(job, status);
-	str_fmt(prefix, sizeof(prefix), "%s on %s: ", CLIP(status->name, 24),
-	    CLIP(core->name, 24));
-	if (last != NULL) {
-		json_object_set_new(request, "status",
-		    json_integer(last->status));
-		if (str_has_prefix(last->why, prefix))
-			set_text(request, "error", last->why + strlen(prefix));
-	}
-	/* These rows have more of the message. */
-	while (count-- > 0)
-		if (strcmp(failing[count].backend, status->name) == 0 &&
-		    concerns_model(job, failing[count].model))
-			set_text(request, "error", failing[count].error);
-}
-
-static void
-add_backlog(json_t *request, const struct core_services *core,
-    const struct backend_status *status)
-{
-	struct backlog_view view = backlog_view_of(core, status);
-
-	set_text(request, "sender", view.sender);
-	json_object_set_new(request, "waiting", json_integer(view.waiting));
-	json_object_set_new(request, "sent", json_integer(view.sent));
-	if (view.oldest == NULL)
-		return;
-	set_text(request, "request", view.oldest->id);
-	set_text(request, "caller", view.oldest->key);
-	json_object_update_new(request, json_pack("{s:I, s:I, s:I}",
-	    "request_s", (json_int_t)view.oldest_s,
-	    "request_tokens", (json_int_t)fmax(view.oldest->tokens, 0),
-	    "previous_s", (json_int_t)view.previous_s));
-}
-
-static void
-add_gpu_clues(json_t *request, struct diagnosis_job *job,
-    const struct backend_status *status)
-{
-	json_t *clues = gpu_clues_describe(&job->diagnoser->gpu_clues,
-	    job->diagnoser->core, status, job->place.device, job->onset_ms);
-
-	job->holder_share = fmax(job->holder_share, json_get_number(clues,
-	    "holder_share"));
-	json_object_set_new(clues, "former_holder_share",
-	    json_real(job->holder_share));
-	json_object_set_new(request, "gpu", clues);
+	return subject;
 }
 
 static bool
@@ -297,6 +139,47 @@ set_unfinished(struct diagnosis *diagnosis)
 		.evidence = "the checks did not finish in time" };
 }
 
+/*
+ * The checks can also find an unrelated failure of the server, which does not
+ * explain why it has rejected a request as invalid.
+ */
+static bool
+is_source_better(const struct diagnosis_job *job,
+    const struct diagnosis *result)
+{
+	return job->observed.cause != DIAGNOSIS_NONE &&
+	    (result->explanation[0] == '\0' || (job->blames_request &&
+	    strcmp(result->known_error, job->observed.known_error) != 0));
+}
+
+static void
+adopt_result(struct diagnosis_job *job, struct diagnosis *result,
+    uint64_t now_ms)
+{
+	bool is_weaker;
+
+	if (result->cause == DIAGNOSIS_NONE) {
+		if (job->diagnosis.cause != DIAGNOSIS_PENDING &&
+		    job->diagnosis.cause != DIAGNOSIS_NONE)
+			return;
+		if (now_ms - job->sent_ms > PENDING_MAX_MS / 2)
+			set_unfinished(result);
+	}
+	if (is_source_better(job, result))
+		*result = job->observed;
+	job->diagnosis.is_dead = result->is_dead;
+	/* The checks can miss a cause, as between two starts of a server. */
+	is_weaker = (result->cause == DIAGNOSIS_UNKNOWN ||
+	    result->cause == DIAGNOSIS_CHANGE) &&
+	    job->diagnosis.cause != DIAGNOSIS_CHANGE &&
+	    job->diagnosis.explanation[0] != '\0';
+	if (is_weaker && job->was_idle && needs_request(job->diagnosis.cause))
+		return;
+	job->is_doubted = is_weaker && !job->is_doubted;
+	if (!job->is_doubted)
+		job->diagnosis = *result;
+}
+
 static void
 on_response(void *context, const char *json)
 {
@@ -304,7 +187,6 @@ on_response(void *context, const char *json)
 	uint64_t now_ms = uv_now(job->diagnoser->core->loop);
 	json_t *object = json == NULL ? NULL : json_loads(json, 0, NULL);
 	struct diagnosis result;
-	bool is_weaker;
 
 	job->is_running = false;
 	job->diagnoser->running--;
@@ -313,40 +195,23 @@ on_response(void *context, const char *json)
 	job->due_ms = now_ms + job->delay_ms;
 	diagnosis_from_json(&result, object);
 	json_decref(object);
-	/* The effector only adds the changes, which one run finds. */
-	if (job->class == FAULT_MODEL_OFFGPU) {
-		if (job->is_outdated)
-			job->due_ms = now_ms;
-		else if (result.cause == job->observed.cause) {
-			job->diagnosis = result;
-			job->due_ms = UINT64_MAX;
-		}
-		return;
-	}
-	if (job->restarted_ms != 0)
-		return;
-	if (result.cause == DIAGNOSIS_NONE) {
-		if (job->diagnosis.cause != DIAGNOSIS_PENDING)
-			return;
-		if (now_ms - job->sent_ms > PENDING_MAX_MS / 2)
-			set_unfinished(&result);
-	}
-	job->diagnosis.is_dead = result.is_dead;
-	/* The checks can miss a cause, as between two starts of a server. */
-	is_weaker = (result.cause == DIAGNOSIS_UNKNOWN ||
-	    result.cause == DIAGNOSIS_CHANGE) &&
-	    job->diagnosis.cause != DIAGNOSIS_CHANGE &&
-	    job->diagnosis.explanation[0] != '\0';
-	if (is_weaker && job->was_idle && needs_request(job->diagnosis.cause))
-		return;
-	job->is_doubted = is_weaker && !job->is_doubted;
-	if (!job->is_doubted)
+	if (job->is_outdated) {
+		job->due_ms = job->sent_ms + DELAY_MIN_MS;
+	} else if ((job->traits & CHANGES) == 0) {
+		if (job->restarted_ms == 0)
+			adopt_result(job, &result, now_ms);
+	} else if (result.cause == job->observed.cause) {
+		/* One run finds all changes. */
 		job->diagnosis = result;
+		job->diagnosis.weight = job->observed.weight;
+		job->due_ms = UINT64_MAX;
+	}
 }
 
 static void
-start_checks(struct diagnosis_job *job, const struct backend_status *status)
+start_checks(struct diagnosis_job *job, const struct finding_subject *subject)
 {
+	const struct backend_status *status = subject->status;
 	struct diagnoser *diagnoser = job->diagnoser;
 	const struct diagnoser_backend *history = find_history(diagnoser,
 	    status->name);
@@ -356,14 +221,10 @@ start_checks(struct diagnosis_job *job, const struct backend_status *status)
 	    "state", (int)status->state, "onset_ms", (json_int_t)job->onset_ms,
 	    "up_ms", (json_int_t)(history != NULL ? history->up_ms : 0),
 	    "oom_ms", (json_int_t)diagnoser->oom_ms);
-	const struct trouble_row *outage = find_outage(diagnoser->core,
-	    job->class, &job->place);
 
-	if (outage != NULL && (outage->flags & TROUBLE_LONG_PROMPTS) != 0)
-		json_object_set_new(request, "long_prompts", json_true());
-	add_error(request, job, status);
-	add_backlog(request, diagnoser->core, status);
-	add_gpu_clues(request, job, status);
+	job_add_facts(request, job, subject);
+	job->blames_request = (job->traits & CLIENTS) != 0 &&
+	    subject->row != NULL && subject->row->status / 100 == 4;
 	job->is_outdated = false;
 	job->state = status->state;
 	job->was_idle = is_idle(status);
@@ -391,39 +252,42 @@ get_job(struct diagnoser *diagnoser, const struct finding_standing *finding,
 	job->next = diagnoser->jobs;
 	job->diagnoser = diagnoser;
 	job->class = finding->class;
+	job->traits = classes[finding->class].traits;
 	job->place = finding->place;
-	job->diagnosis.cause = DIAGNOSIS_PENDING;
 	job->onset_ms = onset_ms;
 	job->created_ms = uv_now(diagnoser->core->loop);
 	diagnoser->jobs = job;
 	return job;
 }
 
-/* The core knows the reason itself, even if the server is remote. */
-static void
-adopt_verdict(struct diagnosis_job *job, const struct backend_status *status)
+static bool
+can_examine(const struct diagnosis_job *job,
+    const struct finding_subject *subject)
 {
-	const struct offload_verdict *verdict = offload_get_verdict(
-	    job->diagnoser->core->offload, status, job->place.device);
-
-	if (verdict == NULL ||
-	    diagnosis_is_same(&job->observed, &verdict->diagnosis))
-		return;
-	job->diagnosis = job->observed = verdict->diagnosis;
-	job->is_outdated = true;
-	job->due_ms = 0;
+	return (job->traits & (CHECKS | CHANGES)) != 0 &&
+	    subject->status != NULL &&
+	    (subject->row == NULL || !observe_is_refusal(subject->row));
 }
 
-static bool
-has_failed_since(const struct diagnosis_job *job,
-    const struct backend_status *status, int64_t since_ms)
+/* Use the cause from the class's source, unless the checks will find one. */
+static void
+consult_source(struct diagnosis_job *job, const struct finding_subject *subject)
 {
-	for (size_t i = 0; i < status->outcome_count; i++)
-		if (status->outcomes[i].failed_ms > since_ms &&
-		    concerns_model(job, status->outcomes[i].model))
-			return true;
-	return status->canary_errors > 0 && status->canary_ms > since_ms &&
-	    concerns_model(job, status->canary_model);
+	struct diagnosis found = { .cause = DIAGNOSIS_NONE };
+	bool is_examined = can_examine(job, subject);
+
+	classes[job->class].observe(subject, &found);
+	if (is_examined && (job->traits & CHECKS) != 0) {
+		if (strcmp(found.known_error, job->observed.known_error) != 0)
+			job->due_ms = MIN(job->due_ms,
+			    job->sent_ms + DELAY_MIN_MS);
+		job->observed = found;
+	} else if (found.cause != DIAGNOSIS_NONE && (!is_examined ||
+	    !diagnosis_is_same(&job->observed, &found))) {
+		job->diagnosis = job->observed = found;
+		job->is_outdated = true;
+		job->due_ms = MIN(job->due_ms, job->sent_ms + DELAY_MIN_MS);
+	}
 }
 
 /*
@@ -437,37 +301,32 @@ watch_restart(struct diagnosis_job *job, const struct backend_status *status)
 	bool restarts = job->server != 0 && status->server != job->server;
 
 	job->server = status->server;
-	if ((job->class != FAULT_MODEL_FAILING &&
-	    job->class != FAULT_REQUESTS_FAILING) ||
+	if ((job->traits & REQUESTS) == 0 ||
 	    job->diagnosis.explanation[0] == '\0')
 		return;
 	if (restarts) {
 		job->restarted_ms = now_ms;
 	} else if (job->restarted_ms != 0 &&
 	    (now_ms - job->restarted_ms >= PAUSE_MAX_MS ||
-	    has_failed_since(job, status, job->restarted_ms))) {
+	    job_has_failed_since(job, status, job->restarted_ms))) {
 		job->restarted_ms = 0;
 		job->due_ms = job->delay_ms = 0;
 	}
 }
 
-/* Start the checks if they are due, and copy their result to the finding. */
+/* Start the checks if they are due. */
 static void
-diagnose_finding(struct diagnoser *diagnoser, struct finding_standing *finding,
-    int64_t onset_ms)
+schedule_checks(struct diagnosis_job *job,
+    const struct finding_subject *subject, bool is_recovering)
 {
-	const struct core_services *core = diagnoser->core;
-	const struct backend_status *status = find_backend(core, finding->class,
-	    &finding->place);
-	struct diagnosis_job *job = status == NULL ? NULL :
-	    get_job(diagnoser, finding, onset_ms);
-	uint64_t now_ms = uv_now(core->loop);
+	const struct backend_status *status = subject->status;
+	uint64_t now_ms = uv_now(subject->core->loop);
+	/* Clients must not be able to delay the diagnosis of an outage. */
+	unsigned int limit = (job->traits & CLIENTS) != 0 ? RUNNING_MAX / 2 :
+	    RUNNING_MAX;
 
-	if (job == NULL)
-		return;
-	job->is_wanted = true;
-	if (job->class == FAULT_MODEL_OFFGPU)
-		adopt_verdict(job, status);
+	if (job->sent_ms == 0 && job->diagnosis.cause == DIAGNOSIS_NONE)
+		job->diagnosis.cause = DIAGNOSIS_PENDING;
 	/* The checks would now find the repair, and present it as a change. */
 	if (job->state == DROVER_BACKEND_STATE_DOWN &&
 	    status->state == DROVER_BACKEND_STATE_UP &&
@@ -483,15 +342,69 @@ diagnose_finding(struct diagnoser *diagnoser, struct finding_standing *finding,
 		job->due_ms = MIN(job->due_ms, job->sent_ms + DELAY_MIN_MS);
 	watch_restart(job, status);
 	if (!job->is_running && now_ms >= job->due_ms &&
-	    job->restarted_ms == 0 &&
-	    diagnoser->running < RUNNING_MAX && (!finding->recovering ||
-	    job->diagnosis.cause == DIAGNOSIS_PENDING))
-		start_checks(job, status);
+	    job->restarted_ms == 0 && job->diagnoser->running < limit &&
+	    (!is_recovering || job->diagnosis.cause == DIAGNOSIS_PENDING))
+		start_checks(job, subject);
+}
+
+/* Copy a job's diagnosis to its finding. */
+static void
+report_diagnosis(const struct diagnosis_job *job,
+    const struct finding_subject *subject, struct finding_standing *finding)
+{
+	struct diagnosis found = job->diagnosis;
+
+	if (found.cause == DIAGNOSIS_UNKNOWN &&
+	    job->observed.cause != DIAGNOSIS_NONE)
+		found = job->observed;
+	if ((job->traits & CLIENTS) != 0) {
+		found.blames_settings = false;
+		found.restores[0] = '\0';
+		found.offer = 0;
+	}
+	if (found.summary[0] == '\0')
+		(void)fault_text_format(found.summary, sizeof(found.summary),
+		    found.explanation, "");
+	if (subject->row != NULL && found.cause > DIAGNOSIS_PENDING)
+		observe_add_scope(subject->row, &found);
+	findings_set_diagnosis(&subject->core->faults->findings, finding,
+	    &found);
+}
+
+/*
+ * The router names the replica that has failed last.  If replicas on several
+ * nodes fail alike, the local one's diagnosis stays, because it is better.
+ */
+static bool
+has_lost_subject(const struct diagnosis_job *job,
+    const struct finding_subject *subject, const struct diagnosis *reported)
+{
+	if (reported->server[0] == '\0' || subject->status != NULL)
+		return false;
+	return subject->row == NULL || (job->sent_ms != 0 &&
+	    !observe_is_refusal(subject->row) &&
+	    strcmp(subject->row->error.name, job->observed.known_error) == 0);
+}
+
+static void
+diagnose_finding(struct diagnoser *diagnoser, struct finding_standing *finding,
+    int64_t onset_ms)
+{
+	struct finding_subject subject = find_subject(diagnoser->core, finding);
+	struct diagnosis_job *job = get_job(diagnoser, finding, onset_ms);
+
+	if (job == NULL)
+		return;
+	job->is_wanted = true;
+	if (has_lost_subject(job, &subject, &finding->diagnosis))
+		return;
+	consult_source(job, &subject);
+	if (can_examine(job, &subject))
+		schedule_checks(job, &subject, finding->recovering);
 	if (job->diagnosis.cause == DIAGNOSIS_PENDING &&
-	    now_ms - job->created_ms >= PENDING_MAX_MS)
+	    uv_now(diagnoser->core->loop) - job->created_ms >= PENDING_MAX_MS)
 		set_unfinished(&job->diagnosis);
-	findings_set_diagnosis(&core->faults->findings, finding,
-	    &job->diagnosis);
+	report_diagnosis(job, &subject, finding);
 }
 
 /*
@@ -532,58 +445,6 @@ diagnose_unavailable(struct diagnoser *diagnoser)
 	findings->diagnosed_count = count;
 }
 
-/* The cause of gpu.clock is in the GPU's readings, while it is under load. */
-static void
-diagnose_clock(const struct core_services *core,
-    struct finding_standing *finding)
-{
-	const struct sample_device *gpu = core->gpus->gpus;
-	struct diagnosis found = { .cause = DIAGNOSIS_CLOCK };
-	enum gpu_clock_state state = GPU_CLOCK_UNKNOWN;
-
-	for (size_t i = 0; i < core->gpus->count; i++, gpu++)
-		if (strcmp(gpu->name, finding->place.device) == 0)
-			state = gpu_clock_judge(gpu->value);
-	if (!gpu_clock_is_abnormal(state))
-		return;
-	str_fmt(found.explanation, sizeof(found.explanation),
-	    "the GPU is slow %s", gpu_clock_get_reason(state));
-	str_clip(found.advice, sizeof(found.advice), gpu_clock_advise(state));
-	findings_set_diagnosis(&core->faults->findings, finding, &found);
-}
-
-/* The servers' faults are grouped under this one, so it must have the cure. */
-static void
-diagnose_missing(const struct core_services *core,
-    struct finding_standing *finding)
-{
-	static const struct diagnosis found = { .cause = DIAGNOSIS_GPU,
-		.explanation = "the GPU's driver is not loaded, or no longer "
-		    "finds the GPU",
-		.advice = "after a kernel upgrade, rebuild the driver's module "
-		    "with DKMS and check Secure Boot; otherwise check the "
-		    "card's seat and power; see drover-gpus(7) if you have "
-		    "removed it" };
-
-	findings_set_diagnosis(&core->faults->findings, finding, &found);
-}
-
-static void
-diagnose_key(const struct core_services *core, struct finding_standing *finding)
-{
-	const struct backend_status *status = find_backend(core, finding->class,
-	    &finding->place);
-	struct diagnosis found = { .cause = DIAGNOSIS_KEY,
-		.restart_is_useless = true,
-		.advice = "correct the backend's entry in drover.conf" };
-
-	if (status == NULL || !status->wants_key)
-		return;
-	str_fmt(found.explanation, sizeof(found.explanation), "%s: %s",
-	    status->name, status->message);
-	findings_set_diagnosis(&core->faults->findings, finding, &found);
-}
-
 static void
 sweep_jobs(struct diagnoser *diagnoser)
 {
@@ -609,13 +470,7 @@ diagnoser_detect(void *state)
 	update_history(diagnoser);
 	gpu_clues_sample(&diagnoser->gpu_clues, diagnoser->core);
 	for (size_t i = 0; i < faults->findings.standing_count; i++, finding++)
-		if (finding->class == FAULT_GPU_CLOCK)
-			diagnose_clock(diagnoser->core, finding);
-		else if (finding->class == FAULT_GPU_MISSING)
-			diagnose_missing(diagnoser->core, finding);
-		else if (finding->class == FAULT_BACKEND_KEY)
-			diagnose_key(diagnoser->core, finding);
-		else if (is_diagnosed(finding->class) && !finding->shadow)
+		if (classes[finding->class].observe != NULL && !finding->shadow)
 			diagnose_finding(diagnoser, finding,
 			    get_wall_ms(diagnoser) -
 			    (faults->checked_ms - finding->since_ms));

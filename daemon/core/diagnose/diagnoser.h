@@ -1,6 +1,6 @@
 /*
- * Has the effector diagnose each finding about a local backend, and adds the
- * result to the node's report; see docs/diagnosis.md.
+ * Diagnoses each finding about a server or a GPU, with the effector's help for
+ * a local one, and adds the result to the node's report; see docs/diagnosis.md.
  */
 #ifndef DROVER_CORE_DIAGNOSER_H
 #define DROVER_CORE_DIAGNOSER_H

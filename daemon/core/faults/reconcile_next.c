@@ -235,6 +235,9 @@ describe_node_finding(struct comparison *pass, enum fault_class class,
 		    "the replicated log: its version does not support "
 		    "feature level %d; upgrade it", CLIP(row->name, 40),
 		    (int)state_meta(pass->state)->feature_level);
+	if (class == FAULT_STATE_DIVERGED)
+		str_clip(found->text, sizeof(found->text), "its copy of the "
+		    "cluster's state differs from those of its peers");
 	if (class == FAULT_NODE_DOWN && is_planned_shutdown(pass, row))
 		found->value_milli = ABSENCE_PLANNED_MILLI;
 	if (absence_is_class(class)) {

@@ -10,7 +10,6 @@
 #include "lib/util.h"
 #include "replica/model_name.h"
 #include "replica/name.h"
-#include "rules/line.h"
 
 /* Failures must outlast their explanation by this time. */
 #define AFTERMATH_MS	policy_time(15000)
@@ -269,30 +268,17 @@ lists_outage(const struct trouble_list *list, const char *model)
 	return false;
 }
 
-/* The router's diagnosis is used only for classes that have no plans. */
 static void
 confirm_row(struct faults *faults, const struct trouble_row *row)
 {
-	struct diagnosis diagnosis = { .cause = DIAGNOSIS_ERROR };
 	struct finding_standing *finding;
 
 	faults_confirm(faults, (enum fault_class)row->class, NULL, row->device,
 	    row->text);
 	finding = find_finding(faults, row);
-	if (finding == NULL)
-		return;
-	if (row->class == FAULT_REQUESTS_REJECTED)
+	if (finding != NULL && findings_is_rated(finding->class))
 		findings_set_major(&faults->findings, finding,
 		    (row->flags & TROUBLE_MAJOR) != 0);
-	else if (row->class == FAULT_MODEL_RELOADING)
-		diagnosis.cause = DIAGNOSIS_RELOAD;
-	else
-		return;
-	COPY(diagnosis.explanation, row->explanation);
-	COPY(diagnosis.advice, row->advice);
-	line_make(diagnosis.explanation);
-	line_make(diagnosis.advice);
-	findings_set_diagnosis(&faults->findings, finding, &diagnosis);
 }
 
 void

@@ -381,9 +381,7 @@ add_cause(const struct healer *healer, const struct service_backend *backend,
 	const struct row_fault *fault = input->fault;
 	struct row_fault *located = &input->located;
 
-	/* A node can only diagnose its own backends. */
-	if (strcmp(fault->node, backend->row->node) == 0)
-		input->diagnosis = *replan_get_diagnosis(healer, fault);
+	replan_fill_diagnosis(healer, fault, backend, input);
 	input->is_mass_crash = fault->class == FAULT_BACKEND_CRASH &&
 	    input->diagnosis.is_dead && has_other_crash(input->state, fault);
 	if (strcmp(fault->target, backend->target) != 0) {

@@ -115,6 +115,10 @@ const struct service_backend *request_view_blame(const struct healer *healer,
 
 /* replan.c: reconsiders plans when their circumstances change. */
 
+/* Give the planner the diagnosis, if its node has examined this backend. */
+void	replan_fill_diagnosis(const struct healer *healer,
+	    const struct row_fault *fault,
+	    const struct service_backend *backend, struct planner_input *input);
 /* Return the diagnosis that the fault's node reports; zeroed if it has none. */
 const struct diagnosis *replan_get_diagnosis(const struct healer *healer,
 	    const struct row_fault *fault);

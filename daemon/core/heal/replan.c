@@ -27,6 +27,21 @@ replan_get_diagnosis(const struct healer *healer, const struct row_fault *fault)
 	return finding == NULL ? &none : &finding->diagnosis;
 }
 
+void
+replan_fill_diagnosis(const struct healer *healer,
+    const struct row_fault *fault, const struct service_backend *backend,
+    struct planner_input *input)
+{
+	const struct diagnosis *diagnosis = replan_get_diagnosis(healer, fault);
+	char target[TARGET_BYTES];
+
+	target_in_segment(target, backend->row->node, backend->row->name);
+	if (strcmp(fault->node, backend->row->node) == 0 &&
+	    (diagnosis->server[0] == '\0' ||
+	    strcmp(diagnosis->server, target) == 0))
+		input->diagnosis = *diagnosis;
+}
+
 /* Return whether a node lacks the disk space or memory that a step may need. */
 static bool
 is_short_of_space(const struct cluster_state *state,
@@ -114,8 +129,7 @@ get_present_terms(const struct healer *healer, const struct row_plan *plan,
 
 	if (backend == NULL)
 		return;
-	if (strcmp(fault->node, backend->row->node) == 0)
-		input->diagnosis = *replan_get_diagnosis(healer, fault);
+	replan_fill_diagnosis(healer, fault, backend, input);
 	healer_fill_owner(backend, input);
 }
 

@@ -3,6 +3,7 @@
 
 #include "core/sample/router_reader.h"
 #include "shm/sigbus.h"
+#include "text/stored/legacy_text.h"
 
 #define TERMINATE(text)	((text)[sizeof(text) - 1] = '\0')
 
@@ -64,6 +65,7 @@ copy_rows(const struct drover_snapshot *snapshot, uint32_t table,
 		TERMINATE(row->endpoint);
 		TERMINATE(row->client);
 		TERMINATE(row->rival);
+		legacy_recover_finding(row);
 	}
 	if (!drover_snapshot_valid(snapshot))
 		return;

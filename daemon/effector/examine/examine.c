@@ -45,8 +45,8 @@ parse_gpu_complaint(const json_t *object)
 	return gpu;
 }
 
-static struct complaint
-parse_complaint(const json_t *object)
+struct complaint
+examine_parse_request(const json_t *object)
 {
 	struct complaint complaint = {
 		.class = (enum fault_class)json_get_integer(object, "class"),
@@ -382,7 +382,7 @@ examine_backend(const struct config *config, const char *state,
 	if (exam == NULL)
 		return NULL;
 	exam->backend = backend;
-	exam->complaint = parse_complaint(request);
+	exam->complaint = examine_parse_request(request);
 	exam->occupant = occupant_find(backend);
 	find_owner(exam, state);
 	find_server(exam, state, evidence_read_owner(exam), &user);

@@ -207,6 +207,8 @@ struct examination {
 /* Return the diagnosis or survey, in the form that log_request.h describes. */
 json_t	*examine_backend(const struct config *config, const char *state,
 	    const struct config_backend_entry *backend, const json_t *request);
+/* Parse the core's facts.  The texts point into the request. */
+struct complaint examine_parse_request(const json_t *object);
 /* Return true if a process belongs to the server. */
 bool	examine_has_process(const struct examination *exam, pid_t pid);
 /* Return when the server was last known to work. */

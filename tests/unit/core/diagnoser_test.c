@@ -1,15 +1,21 @@
-/* Test the facts that the core sends to the effector for a diagnosis. */
+/* Test the core's part in a diagnosis, with a simulated effector. */
 #include <stdlib.h>
 
+#include "core/diagnose/best_cause.h"
 #include "core/diagnose/diagnoser.h"
 #include "core/diagnose/offload.h"
 #include "core/faults/faults_parts.h"
+#include "core/publish/publish.h"
+#include "core/publish/row_text.h"
 #include "core/self_check.h"
 #include "effector/diagnosis_json.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "tests/unit/suite.h"
+#include "text/stored/fault_parts.h"
+
+#define HAS(text, part)	CU_ASSERT_PTR_NOT_NULL(strstr(text, part))
 
 static struct backend_model model = { .name = "stored:latest" };
 static struct backend_status status;
@@ -166,7 +172,148 @@ a_missing_key_is_a_cause(void)
 	    "ollama: requires a key");
 }
 
+static const struct diagnosis *
+diagnose_row(enum fault_class class, struct trouble_row row)
+{
+	row.class = class;
+	row.server = DROVER_BACKEND_KIND_OLLAMA;
+	COPY(row.node, "n1");
+	COPY(row.backend, "ollama");
+	self_check.troubles.rows[0] = row;
+	self_check.troubles.count = 1;
+	json_decref(asked);
+	asked = NULL;
+	open_fault(class, NULL, 0);
+	self_check.troubles.count = 0;
+	return &finding.diagnosis;
+}
+
+#define DIAGNOSE(CLASS, ...)						\
+	diagnose_row(FAULT_##CLASS, (struct trouble_row){ __VA_ARGS__ })
+
+static void
+refusals_are_explained_without_the_effector(void)
+{
+	static const struct {
+		int		 status, flags;
+		const char	*action;
+	} cases[] = {
+		{ 401, TROUBLE_OWN_ERROR, "valid API key" },
+		{ 403, TROUBLE_OWN_ERROR, "router.origins" },
+		{ 404, TROUBLE_OWN_ERROR | TROUBLE_NO_MODEL, "an alias" },
+		{ 400, TROUBLE_OWN_ERROR, "the client's requests" },
+		{ 401, TROUBLE_DIRECT, "ollama signin" },
+		{ 401, 0, "key_file" },
+		{ 403, TROUBLE_DIRECT, "host names" },
+		{ 404, TROUBLE_OWN_ERROR | TROUBLE_DIRECT | TROUBLE_NO_MODEL,
+		    "add the model" },
+		{ 429, 0, "fewer requests" },
+		{ 400, 0, "check the requests" },
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		HAS(DIAGNOSE(REQUESTS_REJECTED, .status = cases[i].status,
+		    .flags = cases[i].flags, .error.quotation = "no",
+		    .model = "sk-Zx81Kq7Lm2Pw9Rt4Vb6Nc3Hd",
+		    .client = "app")->advice, cases[i].action);
+		HAS(finding.diagnosis.summary, "app gets \"no\"");
+		CU_ASSERT_PTR_NULL(strstr(finding.diagnosis.explanation, "Zx"));
+		CU_ASSERT_PTR_NULL(asked);
+		CU_ASSERT((cases[i].flags & TROUBLE_DIRECT) == 0 ||
+		    strstr(finding.diagnosis.advice, "alias") == NULL);
+	}
+}
+
+static void
+rejections_offer_no_repair(void)
+{
+	found = (struct diagnosis){ .cause = DIAGNOSIS_EXIT, .offer = 1,
+		.explanation = "exited", .blames_settings = true };
+	CU_ASSERT_EQUAL(DIAGNOSE(REQUESTS_REJECTED, .status = 500,
+	    .error.quotation = "odd")->cause, DIAGNOSIS_EXIT);
+	CU_ASSERT(!finding.diagnosis.blames_settings);
+	CU_ASSERT_EQUAL(finding.diagnosis.offer, 0);
+
+	/* The exit does not explain why a request is invalid. */
+	HAS(DIAGNOSE(REQUESTS_REJECTED, .status = 400, .error.quotation =
+	    "the input length exceeds the context length")->advice, "num_ctx");
+}
+
+static void
+reloads_are_explained(void)
+{
+	found = (struct diagnosis){ .cause = DIAGNOSIS_NONE };
+	CU_ASSERT_STRING_EQUAL(DIAGNOSE(MODEL_RELOADING, .model = "b",
+	    .rival = "a")->summary, "a and b evict each other");
+	HAS(finding.diagnosis.advice, "OLLAMA_MAX_LOADED_MODELS");
+	HAS(DIAGNOSE(MODEL_RELOADING, .model = "a", .context_from = 8192,
+	    .context_to = 2048)->summary, "2048 and 8192");
+	HAS(DIAGNOSE(MODEL_RELOADING, .model = "a")->advice, "keep_alive");
+	CU_ASSERT_STRING_EQUAL(finding.diagnosis.server, "n1/ollama");
+}
+
+static struct publisher publisher;
+static struct drover_fault_row shown;
+
+/* Publish an open fault, or an ended one if there is no diagnosis. */
+static void
+publish(const struct diagnosis *current)
+{
+	struct drover_fault_row row = { .id = 1, .ended = current == NULL };
+
+	best_cause_fill(&publisher, &row, &shown, current);
+	best_cause_sweep(&publisher);
+	shown = row;
+}
+
+static void
+a_fault_keeps_its_best_cause(void)
+{
+	static const struct diagnosis best = { .cause = DIAGNOSIS_MEMORY,
+		.weight = CLUE_CERTAIN, .summary = "painter", .advice = "stop",
+		.explanation = "it says \"full\"; this began after -c changed",
+		.quotation = "full", .change = "-c changed", .server = "n1/a",
+		.known_error = "oom", .evidence = "more" };
+	static const struct diagnosis weak = { .cause = DIAGNOSIS_GPU,
+		.explanation = "vague", .advice = "reload" };
+	const struct fault_parts *parts;
+
+	publish(&best);
+	publish(&weak);
+	CU_ASSERT_STRING_EQUAL(shown.advice, "reload");
+	CU_ASSERT_STRING_EQUAL(FAULT_PARTS(&shown)->summary, "vague");
+	HAS(FAULT_PARTS(&shown)->evidence, "earlier cause: painter");
+	publish(&(struct diagnosis){ .cause = DIAGNOSIS_UNKNOWN });
+	publish(NULL);
+	publish(NULL);
+	CU_ASSERT_EQUAL(publisher.best_cause_count, 0);
+	parts = FAULT_PARTS(&shown);
+	CU_ASSERT_STRING_EQUAL(shown.diagnosis, "memory");
+	CU_ASSERT_STRING_EQUAL(shown.advice, "");
+	CU_ASSERT_STRING_EQUAL(parts->summary, best.summary);
+	CU_ASSERT_STRING_EQUAL(parts->server, best.server);
+	CU_ASSERT_STRING_EQUAL(parts->known_error, best.known_error);
+	CU_ASSERT_STRING_EQUAL(parts->quotation, best.quotation);
+	CU_ASSERT_STRING_EQUAL(parts->change, best.change);
+	CU_ASSERT_STRING_EQUAL(parts->evidence, best.evidence);
+
+	/* An export removes the texts, but not their positions. */
+	shown.explanation[0] = shown.evidence[0] = '\0';
+	CU_ASSERT_STRING_EQUAL(FAULT_PARTS(&shown)->summary, "");
+	CU_ASSERT_STRING_EQUAL(FAULT_PARTS(&shown)->quotation, "");
+
+	/* A recurrence has a cause of its own. */
+	publish(&weak);
+	publish(NULL);
+	CU_ASSERT_STRING_EQUAL(shown.explanation, "vague");
+}
+
 static const struct suite_test tests[] = {
+	{ "refusals are explained without the effector",
+	    refusals_are_explained_without_the_effector },
+	{ "rejections offer no repair", rejections_offer_no_repair },
+	{ "reloads are explained", reloads_are_explained },
+	{ "a fault keeps its best cause", a_fault_keeps_its_best_cause },
 	{ "a missing key is a cause", a_missing_key_is_a_cause },
 	{ "time in the server's queue is not running time",
 	    time_in_the_servers_queue_is_not_running_time },

@@ -1,0 +1,191 @@
+/* Collects the facts that the effector needs for a diagnosis. */
+#include "core/diagnose/job.h"
+
+#include <math.h>
+
+#include "core/backlog_view.h"
+#include "effector/diagnosis_json.h"
+#include "lib/json_get.h"
+#include "lib/util.h"
+#include "replica/model_name.h"
+#include "text/stored/legacy_text.h"
+#include "text/text.h"
+
+/* An error response may be this much older than the finding. */
+#define ERROR_LEAD_MS	30000
+/* A client that leaves sooner may merely have cancelled its request. */
+#define STALL_MS	4000
+#define FAILING_ROWS	32
+
+/* A fault of one model is not explained by the errors of another. */
+static bool
+concerns_model(const struct diagnosis_job *job, const char *model)
+{
+	return job->place.device[0] == '\0' ||
+	    model_name_denotes(job->place.device, model);
+}
+
+static void
+set_text(json_t *object, const char *member, const char *text)
+{
+	char clean[256];
+
+	text_clean(clean, sizeof(clean), text);
+	json_object_set_new(object, member, json_string(clean));
+}
+
+/* An earlier error does not explain why a later request got no response. */
+static bool
+shows_stall(const struct diagnosis_job *job,
+    const struct drover_request_row *row)
+{
+	return job->class == FAULT_REQUESTS_FAILING &&
+	    row->state == DROVER_REQUEST_STATE_CANCELLED &&
+	    !(row->ttft >= 0) && row->duration - row->wait >= STALL_MS;
+}
+
+/*
+ * Return the last request that the server has answered, if it was with an error
+ * that can explain the fault.  One client's mistake does not explain a crash.
+ */
+static const struct drover_request_row *
+find_failed_request(const struct diagnosis_job *job,
+    const struct backend_status *status)
+{
+	const struct core_services *core = job->diagnoser->core;
+	const struct drover_request_row *row, *last = NULL;
+
+	ROUTER_READER_EACH(row, core->router, REQUEST)
+		if (backlog_view_is_on(row, core->name, status) &&
+		    concerns_model(job, row->model) &&
+		    (row->outcome == DROVER_REQUEST_OUTCOME_BACKEND_ERROR ||
+		    row->state == DROVER_REQUEST_STATE_DONE ||
+		    shows_stall(job, row)) &&
+		    (last == NULL || row->started > last->started))
+			last = row;
+	if (last == NULL ||
+	    last->outcome != DROVER_REQUEST_OUTCOME_BACKEND_ERROR ||
+	    (job->class == FAULT_BACKEND_CRASH && last->status / 100 == 4) ||
+	    last->started / NS_PER_MS + (int64_t)fmax(last->duration, 0) <
+	    job->onset_ms - ERROR_LEAD_MS)
+		return NULL;
+	return last;
+}
+
+static void
+set_error(json_t *request, const char *name, const char *quotation)
+{
+	if (quotation[0] == '\0')
+		return;
+	set_text(request, "known_error", name);
+	set_text(request, "error", quotation);
+}
+
+static void
+add_last_response(json_t *request, const struct diagnosis_job *job,
+    const struct backend_status *status)
+{
+	const struct router_reader *router = job->diagnoser->core->router;
+	const struct drover_request_row *last = find_failed_request(job,
+	    status);
+	struct progress_row route, failing[FAILING_ROWS];
+	int count = router_progress_failing(router, failing, FAILING_ROWS);
+
+	if (last != NULL) {
+		json_object_set_new(request, "status",
+		    json_integer(last->status));
+		set_error(request, "", legacy_request_error(last->why));
+		if (router_progress_read(router, status->name, last->model,
+		    &route))
+			set_error(request, route.last_error.name,
+			    route.last_error.quotation);
+	}
+	while (count-- > 0)
+		if (strcmp(failing[count].backend, status->name) == 0 &&
+		    concerns_model(job, failing[count].model))
+			set_error(request, failing[count].error_name,
+			    failing[count].error);
+}
+
+/* Add the server's error.  Each source here overrides those before it. */
+static void
+add_error(json_t *request, const struct diagnosis_job *job,
+    const struct finding_subject *subject)
+{
+	const struct backend_status *status = subject->status;
+	const struct trouble_row *row = subject->row;
+	char recipient[OBSERVE_RECIPIENT_BYTES];
+
+	if (status->canary_errors > 0 &&
+	    concerns_model(job, status->canary_model))
+		set_error(request, "", status->canary_error);
+	add_last_response(request, job, status);
+	if (!observe_quotes_server(row))
+		return;
+	set_error(request, row->error.name, row->error.quotation);
+	json_object_set_new(request, "status", json_integer(row->status));
+	observe_name_recipient(recipient, row);
+	set_text(request, "recipient", recipient);
+}
+
+static void
+add_backlog(json_t *request, const struct core_services *core,
+    const struct backend_status *status)
+{
+	struct backlog_view view = backlog_view_of(core, status);
+
+	set_text(request, "sender", view.sender);
+	json_object_set_new(request, "waiting", json_integer(view.waiting));
+	json_object_set_new(request, "sent", json_integer(view.sent));
+	if (view.oldest == NULL)
+		return;
+	set_text(request, "request", view.oldest->id);
+	set_text(request, "caller", view.oldest->key);
+	json_object_update_new(request, json_pack("{s:I, s:I, s:I}",
+	    "request_s", (json_int_t)view.oldest_s,
+	    "request_tokens", (json_int_t)fmax(view.oldest->tokens, 0),
+	    "previous_s", (json_int_t)view.previous_s));
+}
+
+static void
+add_gpu_clues(json_t *request, struct diagnosis_job *job,
+    const struct backend_status *status)
+{
+	json_t *clues = gpu_clues_describe(&job->diagnoser->gpu_clues,
+	    job->diagnoser->core, status, job->place.device, job->onset_ms);
+
+	job->holder_share = fmax(job->holder_share, json_get_number(clues,
+	    "holder_share"));
+	json_object_set_new(clues, "former_holder_share",
+	    json_real(job->holder_share));
+	json_object_set_new(request, "gpu", clues);
+}
+
+void
+job_add_facts(json_t *request, struct diagnosis_job *job,
+    const struct finding_subject *subject)
+{
+	const struct trouble_row *row = subject->row;
+
+	if (row != NULL && (row->flags & TROUBLE_LONG_PROMPTS) != 0)
+		json_object_set_new(request, "long_prompts", json_true());
+	if ((job->traits & CHANGES) != 0)
+		json_object_set_new(request, "observed",
+		    diagnosis_to_json(&job->observed));
+	if ((job->traits & ERRORS) != 0 && !subject->status->refuses)
+		add_error(request, job, subject);
+	add_backlog(request, subject->core, subject->status);
+	add_gpu_clues(request, job, subject->status);
+}
+
+bool
+job_has_failed_since(const struct diagnosis_job *job,
+    const struct backend_status *status, int64_t since_ms)
+{
+	for (size_t i = 0; i < status->outcome_count; i++)
+		if (status->outcomes[i].failed_ms > since_ms &&
+		    concerns_model(job, status->outcomes[i].model))
+			return true;
+	return status->canary_errors > 0 && status->canary_ms > since_ms &&
+	    concerns_model(job, status->canary_model);
+}

@@ -1,0 +1,276 @@
+/* Derives causes from the router's facts and the catalogue of errors. */
+#include "core/diagnose/observe.h"
+
+#include <inttypes.h>
+
+#include "config/backend_kind.h"
+#include "core/publish/row_text.h"
+#include "errors/known_error.h"
+#include "lib/secret.h"
+#include "lib/str.h"
+#include "lib/util.h"
+#include "replica/model_name.h"
+#include "rules/target.h"
+#include "text/fault_text.h"
+#include "text/text.h"
+
+#define ADD(text, ...)	str_add(text, sizeof(text), __VA_ARGS__)
+#define SET(text, from)	set_text(text, sizeof(text), from)
+
+/* A refusal quotes the model's name, which may be a misplaced key. */
+static void
+set_text(char *text, size_t size, const char *from)
+{
+	char clean[2 * DIAGNOSIS_EXPLANATION_BYTES];
+
+	text_clean(clean, sizeof(clean), from);
+	secret_remove(clean, sizeof(clean), NULL, SECRET_MARK);
+	(void)fault_text_format(text, size, clean, "");
+}
+
+static const struct backend_traits *
+get_traits(const struct trouble_row *row)
+{
+	return backend_traits((enum drover_backend_kind)row->server);
+}
+
+bool
+observe_quotes_server(const struct trouble_row *row)
+{
+	return row != NULL && row->error.quotation[0] != '\0' &&
+	    (row->flags & (TROUBLE_OWN_ERROR | TROUBLE_TIMEOUTS)) == 0;
+}
+
+/* An older router, or that of another node, may not have named the error. */
+static const struct known_error *
+find_error(const struct trouble_row *row)
+{
+	const struct known_error *error = known_error_find(row->error.name);
+
+	if (!observe_quotes_server(row))
+		return NULL;
+	return error != NULL ? error :
+	    known_error_match_response(row->error.quotation, (int)row->status);
+}
+
+static const char *
+advise_on_own_refusal(int64_t status)
+{
+	switch (status) {
+	case 401:
+		return "give the client a valid API key; see drover-keys(7)";
+	case 403:
+		return "allow the request in the key or in router.origins";
+	case 404:
+		return "correct the name in the client, or add the model or "
+		    "an alias";
+	default:
+		return "correct the client's requests";
+	}
+}
+
+/*
+ * Ollama has no keys, but its cloud service needs an account.  If a server
+ * refuses the key in key_file, the status is 503 instead.
+ */
+static const char *
+advise_on_key(const struct trouble_row *row)
+{
+	bool is_direct = (row->flags & TROUBLE_DIRECT) != 0;
+
+	if (get_traits(row)->ollama_api &&
+	    (is_direct || model_name_is_cloud(row->model)))
+		return "run \"ollama signin\" on the server for cloud models";
+	return is_direct ? "give the client the server's own API key" :
+	    "set key_file for the backend in drover.conf";
+}
+
+/* Return the action if the client or its request is at fault, or else NULL. */
+static const char *
+advise_on_refusal(const struct trouble_row *row)
+{
+	/* Aliases do not apply to intercepted clients. */
+	if ((row->flags & TROUBLE_NO_MODEL) != 0 &&
+	    (row->flags & TROUBLE_DIRECT) != 0)
+		return "correct the name in the client, or add the model";
+	if ((row->flags & (TROUBLE_OWN_ERROR | TROUBLE_NO_MODEL)) != 0)
+		return row->status / 100 == 4 || row->status == 501 ?
+		    advise_on_own_refusal(row->status) : NULL;
+	if (row->status == 401)
+		return advise_on_key(row);
+	if (row->status == 403 && (row->flags & TROUBLE_DIRECT) != 0)
+		return "check which keys, origins and host names the server "
+		    "allows";
+	if (row->status / 100 != 4 || find_error(row) != NULL)
+		return NULL;
+	return row->status == 429 ?
+	    "send fewer requests, or raise the server's limit" :
+	    "check the requests and the server's settings";
+}
+
+bool
+observe_is_refusal(const struct trouble_row *row)
+{
+	return row->class == FAULT_REQUESTS_REJECTED &&
+	    (!observe_quotes_server(row) || advise_on_refusal(row) != NULL);
+}
+
+void
+observe_name_recipient(char text[OBSERVE_RECIPIENT_BYTES],
+    const struct trouble_row *row)
+{
+	char client[sizeof(row->client)];
+
+	SET(client, row->client);
+	if (row->class != FAULT_REQUESTS_REJECTED || client[0] == '\0')
+		str_clip(text, OBSERVE_RECIPIENT_BYTES, "requests fail with ");
+	else
+		str_fmt(text, OBSERVE_RECIPIENT_BYTES, "%s %s ",
+		    CLIP(client, 46), row->clients > 1 ? "and others get" :
+		    "gets");
+}
+
+static void
+describe_error(const struct trouble_row *row, struct diagnosis *found)
+{
+	char text[DIAGNOSIS_EXPLANATION_BYTES];
+
+	found->cause = DIAGNOSIS_ERROR;
+	found->weight = CLUE_LIKELY;
+	SET(found->quotation, row->error.quotation);
+	observe_name_recipient(text, row);
+	if (found->quotation[0] != '\0')
+		ADD(text, "\"%s\"", found->quotation);
+	else
+		ADD(text, "an error from %s on %s", row->backend, row->node);
+	if ((row->flags & TROUBLE_NO_MODEL) != 0 &&
+	    (row->flags & TROUBLE_DIRECT) != 0)
+		ADD(text, " for %s", row->model);
+	SET(found->explanation, text);
+}
+
+/* Only the effector's checks may rule out a restart, or call for a restore. */
+static void
+explain_error(const struct trouble_row *row, struct diagnosis *found)
+{
+	const struct known_error *error = find_error(row);
+	const char *advice = advise_on_refusal(row);
+
+	describe_error(row, found);
+	if (advice != NULL || error == NULL) {
+		COPY(found->advice, advice != NULL ? advice :
+		    "read the server's log with droverctl logs");
+		return;
+	}
+	found->cause = error->cause;
+	if ((error->traits & ERROR_VAGUE) == 0)
+		found->weight = CLUE_STRONG;
+	COPY(found->summary, error->summary);
+	COPY(found->known_error, error->name);
+	known_error_advise(found->advice, error, &(struct error_context){
+	    .kind = (enum drover_backend_kind)row->server,
+	    .message = found->quotation });
+}
+
+void
+observe_failures(const struct finding_subject *subject, struct diagnosis *found)
+{
+	if (observe_quotes_server(subject->row))
+		explain_error(subject->row, found);
+}
+
+void
+observe_rejections(const struct finding_subject *subject,
+    struct diagnosis *found)
+{
+	if (subject->row != NULL)
+		explain_error(subject->row, found);
+}
+
+static const char *
+advise_on_eviction(const struct backend_traits *traits)
+{
+	if (traits->ollama_api)
+		return "check OLLAMA_MAX_LOADED_MODELS and keep_alive, or use "
+		    "smaller contexts or models, so that both fit";
+	if (traits->llama_options)
+		return "raise --models-max if both fit in memory";
+	return "let the server keep both loaded, or move one elsewhere";
+}
+
+/* The two swap places at each reload, which must not change the text. */
+static void
+explain_eviction(const struct trouble_row *row, struct diagnosis *found)
+{
+	char labels[2][sizeof(row->model)];
+	bool is_swapped;
+
+	text_clean(labels[0], sizeof(labels[0]), row->model);
+	text_clean(labels[1], sizeof(labels[1]), row->rival);
+	is_swapped = strcmp(labels[0], labels[1]) > 0;
+	ADD(found->explanation, "%s and %s are used in turn, but do not stay "
+	    "loaded together", labels[is_swapped], labels[!is_swapped]);
+	ADD(found->summary, "%s and %s evict each other",
+	    CLIP(labels[is_swapped], 38), CLIP(labels[!is_swapped], 38));
+	COPY(found->advice, advise_on_eviction(get_traits(row)));
+}
+
+static void
+explain_contexts(const struct trouble_row *row, const char *label,
+    struct diagnosis *found)
+{
+	int64_t low = MIN(row->context_from, row->context_to);
+	int64_t high = MAX(row->context_from, row->context_to);
+
+	ADD(found->explanation, "clients use %s with different context sizes, "
+	    "such as %" PRId64 " and %" PRId64, label, low, high);
+	ADD(found->summary, "clients switch between contexts of %" PRId64
+	    " and %" PRId64 " tokens", low, high);
+	COPY(found->advice, "set OLLAMA_CONTEXT_LENGTH and every client's "
+	    "num_ctx to one value");
+}
+
+void
+observe_reloads(const struct finding_subject *subject, struct diagnosis *found)
+{
+	const struct trouble_row *row = subject->row;
+	char label[sizeof(row->model)];
+
+	if (row == NULL)
+		return;
+	text_clean(label, sizeof(label), row->model);
+	found->cause = DIAGNOSIS_RELOAD;
+	found->weight = CLUE_STRONG;
+	if (row->rival[0] != '\0') {
+		explain_eviction(row, found);
+	} else if (row->context_to != 0) {
+		explain_contexts(row, label, found);
+	} else {
+		found->weight = CLUE_LIKELY;
+		ADD(found->explanation, "%s does not stay loaded between "
+		    "requests", label);
+		COPY(found->advice, "check the clients' keep_alive and "
+		    "OLLAMA_KEEP_ALIVE");
+	}
+}
+
+void
+observe_add_scope(const struct trouble_row *row, struct diagnosis *found)
+{
+	char target[TARGET_BYTES], rest[sizeof(found->evidence)], scope[128];
+
+	if (row->backend[0] != '\0') {
+		target_in_segment(target, row->node, row->backend);
+		text_clean(found->server, sizeof(found->server), target);
+	}
+	/* A small difference in length can be chance. */
+	if (row->longest_served <= 0 ||
+	    row->longest_served > row->shortest_failed / 2)
+		return;
+	COPY(rest, found->evidence);
+	str_fmt(scope, sizeof(scope), "only long prompts fail (about %" PRId64
+	    " tokens or more; %" PRId64 " succeeded)", row->shortest_failed,
+	    row->longest_served);
+	(void)fault_text_join(found->evidence, sizeof(found->evidence), scope,
+	    "; ", rest);
+}
