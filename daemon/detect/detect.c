@@ -17,6 +17,7 @@ struct watched_threshold {
 	struct latch			 latch;
 	struct threshold		 threshold;
 	const struct threshold_rule	*rule;
+	double				 worst;		/* of this finding */
 	bool				 backlog;	/* see end_backlog() */
 };
 
@@ -66,8 +67,7 @@ make_thresholds(struct detect *detect)
 		latch_init(&one->latch, rule->number, metric->name,
 		    metric->unit);
 		one->latch.threshold = (double)rule->limit.raise_milli / 1000;
-		if (rule->limit.comparison == COMPARISON_RISES)
-			one->latch.verb = "grew by ";
+		one->latch.text = rule->text;
 		threshold_init(&one->threshold, rule);
 	}
 	return 0;
@@ -79,6 +79,13 @@ static const enum fault_class conditions[] = {
 };
 #define CONDITIONS	ARRAY_SIZE(conditions)
 
+/* The texts of the judge's findings that have no measurement. */
+static const char *const judged_texts[JUDGE_FINDINGS] = {
+	[JUDGE_CRASH] = "the server refuses or resets connections",
+	[JUDGE_BADOUTPUT] = "the server returns no tokens, or garbled ones",
+	[JUDGE_KEY] = "the API key, password or certificate is missing or wrong"
+};
+
 static int
 make_scope_detectors(struct detect *detect)
 {
@@ -88,9 +95,11 @@ make_scope_detectors(struct detect *detect)
 		detect->backend = calloc(1, sizeof(*detect->backend));
 		if (detect->backend == NULL)
 			return -ENOMEM;
-		for (i = 0; i < JUDGE_FINDINGS; i++)
+		for (i = 0; i < JUDGE_FINDINGS; i++) {
 			latch_init(&detect->backend->latch[i], judge_class(i),
 			    judge_metric(i), "");
+			detect->backend->latch[i].text = judged_texts[i];
+		}
 		judge_init(&detect->backend->judge);
 	} else if (detect->scope == DROVER_METRIC_SCOPE_MODEL) {
 		detect->conditions = calloc(CONDITIONS, sizeof(struct latch));
@@ -114,10 +123,13 @@ make_scope_detectors(struct detect *detect)
 		return -ENOMEM;
 	latch_init(&detect->gpu->leak_latch, FAULT_GPU_VRAMLEAK, "unclaimed",
 	    "B");
-	detect->gpu->leak_latch.verb = "grew by ";
+	detect->gpu->leak_latch.text =
+	    "GPU memory that no model accounts for grew by {}";
 	detect->gpu->leak_latch.threshold = LEAK_BYTES;
 	leak_init(&detect->gpu->leak);
 	latch_init(&detect->gpu->stale_latch, FAULT_GPU_LOST, "stale", "");
+	detect->gpu->stale_latch.text =
+	    "the GPU's readings have frozen or vanished";
 	/* This is too low for a policy to reboot the node without approval. */
 	detect->gpu->stale_latch.confidence_ppm = 850000;
 	latch_init(&detect->gpu->clock_latch, FAULT_GPU_CLOCK, "clock", "MHz");
@@ -430,6 +442,19 @@ end_backlog(struct detect *detect, int64_t at_ms,
 	}
 }
 
+/* A finding outlasts its threshold, so its text must show the improvement. */
+static void
+track_worst(struct watched_threshold *one, enum verdict verdict)
+{
+	double value = one->threshold.value;
+
+	if (!one->latch.dwell.active)
+		one->worst = value;
+	one->worst = one->rule->limit.comparison == COMPARISON_BELOW ?
+	    fmin(one->worst, value) : fmax(one->worst, value);
+	one->latch.eased_from = verdict == VERDICT_BAD ? NAN : one->worst;
+}
+
 static void
 threshold_row(const struct detect *detect, struct watched_threshold *one,
     const struct detect_row *row, const struct finding_sink *sink)
@@ -446,6 +471,7 @@ threshold_row(const struct detect *detect, struct watched_threshold *one,
 		step.verdict = VERDICT_GOOD;
 	if (step.verdict != VERDICT_UNKNOWN) {
 		one->latch.value = one->threshold.value;
+		track_worst(one, step.verdict);
 		one->latch.confidence_ppm = threshold_confidence(one->rule,
 		    one->threshold.value);
 	}
@@ -564,7 +590,7 @@ detect_judge(struct detect *detect, const struct judge_row *row,
 		latch->unit = one->unit;
 		latch->metric = one->metric != NULL ? one->metric :
 		    judge_metric(i);
-		latch->verb = one->metric != NULL ? "for " : "";
+		latch->is_duration = one->metric != NULL;
 		latch->confidence_ppm = one->confidence_ppm;
 		latch->remedy = one->remedy;
 		step = (struct detect_step){ one->verdict, row->at_ms,

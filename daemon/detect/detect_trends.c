@@ -187,7 +187,8 @@ report_full(const struct detect *detect, struct watched_trend *one,
     struct detect_step *step, const struct finding_sink *sink)
 {
 	/* The text must not call a released resource exhausted. */
-	if (!one->forecast.full.leaving)
+	one->latch.is_past = one->forecast.full.leaving;
+	if (!one->latch.is_past)
 		one->latch.value = one->forecast.value;
 	one->latch.horizon_ms = 0;
 	one->latch.confidence_ppm = FULL_PPM;

@@ -15,7 +15,7 @@ latch_init(struct latch *latch, enum fault_class number, const char *metric,
 	latch->kind = fault_kind_find(number);
 	latch->metric = metric;
 	latch->unit = unit;
-	latch->verb = "";
+	latch->eased_from = NAN;
 	latch->value = NAN;
 	latch->threshold = NAN;
 }
@@ -52,48 +52,73 @@ prediction_text(const struct latch *latch, struct finding *finding)
 	finding_foresee(finding, what, &latch->span);
 }
 
-/* Describe a metric that is a flag or a bit mask, or else return NULL. */
-static const char *
-flag_text(const char *metric)
+/* Copy the latch's text, and fill in the value and the plural endings. */
+static void
+expand_text(const struct latch *latch, const char *value, char *text,
+    size_t size)
 {
-	static const char *const texts[][2] = {
-		{ "clock_reasons", "the GPU is throttled because it is hot" },
-		{ "lost", "the GPU is no longer accessible" },
-		{ "stale", "the GPU's readings have frozen or vanished" },
-		{ "temperature_margin", "the GPU is near its thermal limit" },
-		{ "remap_failed", "the GPU cannot remap a faulty memory row" },
-	};
-	size_t i;
+	const char *at = latch->text;
+	bool has_value = false;
+	char worst[32];
 
-	for (i = 0; i < ARRAY_SIZE(texts); i++)
-		if (strcmp(metric, texts[i][0]) == 0)
-			return texts[i][1];
-	return NULL;
+	while (*at != '\0') {
+		if (str_has_prefix(at, "{}")) {
+			str_add(text, size, "%s", value);
+			has_value = true;
+			at += strlen("{}");
+		} else if (str_has_prefix(at, "(s)")) {
+			if (strcmp(value, "1") != 0)
+				str_add(text, size, "s");
+			at += strlen("(s)");
+		} else {
+			str_add(text, size, "%c", *at++);
+		}
+	}
+	if (!has_value || isnan(latch->eased_from))
+		return;
+	finding_text(worst, sizeof(worst), latch->eased_from, latch->unit);
+	if (strcmp(worst, value) != 0)
+		str_add(text, size, ", %s from %s",
+		    latch->eased_from > latch->value ? "down" : "up", worst);
+}
+
+/* The threshold of a slow backend comes from its baseline or its peers. */
+static void
+describe_speed(const struct latch *latch, const char *value, char *text,
+    size_t size)
+{
+	char limit[32];
+
+	finding_text(limit, sizeof(limit), latch->threshold, latch->unit);
+	str_fmt(text, size, "each token takes %s", value);
+	if (latch->value > latch->threshold)
+		str_add(text, size, ", but should take at most %s", limit);
+	else if (latch->value < latch->threshold)
+		str_add(text, size, ", which is nearly normal again");
 }
 
 static void
 evidence_text(const struct latch *latch, struct finding *finding)
 {
-	const char *text = flag_text(latch->metric);
-	char value[32], limit[32];
+	const size_t size = sizeof(finding->text);
+	char *text = finding->text, value[32];
+	bool is_known = !isnan(latch->value);
 
-	if (text != NULL || isnan(latch->value)) {
-		str_clip(finding->text, sizeof(finding->text),
-		    text != NULL ? text : latch->kind->help);
-		return;
-	}
 	finding_text(value, sizeof(value), latch->value, latch->unit);
-	if (fault_kind_is_predicted(latch->kind->number)) {
-		str_fmt(finding->text, sizeof(finding->text),
-		    "nearly exhausted: %s is %s",
-		    latch_name_resource(latch), value);
-		return;
-	}
-	finding_text(limit, sizeof(limit), latch->threshold, latch->unit);
-	str_fmt(finding->text, sizeof(finding->text), "%s %s%s, limit %s%s%s",
-	    latch->metric, latch->verb, value, limit,
-	    latch->remedy != NULL ? "; " : "",
-	    latch->remedy != NULL ? latch->remedy : "");
+	if (latch->text != NULL)
+		expand_text(latch, value, text, size);
+	else if (is_known && fault_kind_is_predicted(latch->kind->number))
+		str_fmt(text, size, latch->is_past ? "%s has fallen from %s" :
+		    "nearly exhausted: %s is %s", latch_name_resource(latch),
+		    value);
+	else if (is_known && latch->is_duration)
+		str_fmt(text, size, "%s for %s", latch->metric, value);
+	else if (is_known && latch->kind->number == FAULT_BACKEND_SLOW)
+		describe_speed(latch, value, text, size);
+	else
+		str_clip(text, size, latch->kind->help);
+	if (latch->remedy != NULL)
+		str_add(text, size, "; %s", latch->remedy);
 }
 
 static int64_t

@@ -11,11 +11,17 @@ struct latch {
 	const struct fault_kind	*kind;
 	const char		*metric;
 	const char		*unit;
-	/* Words that precede the value in the text: "" or "grew by ". */
-	const char		*verb;
+	/* A text as in thresholds.def.  Without one, the class is described. */
+	const char		*text;
+	/* The metric is a clause, and the value is how long it has held. */
+	bool			 is_duration;
+	/* The value is from before the resource was released. */
+	bool			 is_past;
 	const char		*remedy;	/* short advice, or NULL */
 	double			 value;		/* NaN if none */
 	double			 threshold;
+	/* While the value is back within the threshold, its worst; else NaN. */
+	double			 eased_from;
 	int64_t			 at_ms;
 	int32_t			 confidence_ppm;
 	/* For predictions only. */

@@ -6,24 +6,24 @@
 #include "lib/util.h"
 
 #define RULE(FAULT, SCOPE, KIND, metric, COMPARISON, raise_milli,	\
-    clear_milli, over_ms, dwell_ms, with...)				\
+    clear_milli, over_ms, dwell_ms, rest...)				\
 	{ FAULT_##FAULT, DROVER_METRIC_SCOPE_##SCOPE,			\
 	    DROVER_DEVICE_KIND_##KIND,					\
 	    { COMPARISON_##COMPARISON, DETECT_##SCOPE##_##metric,	\
-	    raise_milli, clear_milli }, over_ms, dwell_ms, with },
+	    raise_milli, clear_milli }, over_ms, dwell_ms, rest },
 #define THRESHOLD(FAULT, SCOPE, KIND, metric, COMPARISON, raise_milli,	\
-    clear_milli, over_ms, dwell_ms)					\
+    clear_milli, over_ms, dwell_ms, text)				\
 	RULE(FAULT, SCOPE, KIND, metric, COMPARISON, raise_milli,	\
 	    clear_milli, over_ms, dwell_ms,				\
-	    { COMPARISON_NONE, 0, 0, 0 })
+	    { COMPARISON_NONE, 0, 0, 0 }, text)
 #define THRESHOLD_WITH(FAULT, SCOPE, KIND, metric, COMPARISON,		\
     raise_milli, clear_milli, over_ms, dwell_ms, with_metric,		\
-    WITH_COMPARISON, with_raise_milli, with_clear_milli)		\
+    WITH_COMPARISON, with_raise_milli, with_clear_milli, text)		\
 	RULE(FAULT, SCOPE, KIND, metric, COMPARISON, raise_milli,	\
 	    clear_milli, over_ms, dwell_ms,				\
 	    { COMPARISON_##WITH_COMPARISON,				\
 	    DETECT_##SCOPE##_##with_metric, with_raise_milli,		\
-	    with_clear_milli })
+	    with_clear_milli }, text)
 
 static const struct threshold_rule rules[] = {
 #include <drover/tables/thresholds.def>

@@ -66,6 +66,7 @@ struct threshold_rule {
 	int64_t				dwell_ms;
 	/* A second condition, or COMPARISON_NONE. */
 	struct threshold_limit		with;
+	const char			*text;
 };
 
 struct threshold {

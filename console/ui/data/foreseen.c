@@ -191,6 +191,9 @@ find_metric_in_text(const char *text, bool backend)
 	char word[32];
 	size_t length;
 
+	/* Older nodes give only names, without descriptions or brackets. */
+	if (strchr(text, '[') != NULL)
+		text = strchr(text, '[');
 	while (metric == NULL && *text != '\0') {
 		length = strspn(text, "abcdefghijklmnopqrstuvwxyz_0123456789");
 		str_fmt(word, sizeof(word), "%.*s", (int)length, text);

@@ -157,14 +157,36 @@ report_alarm(struct anomalies *tracker, struct anomalies_alarm *alarm,
 		*alarm = tracker->alarms[--tracker->alarm_count];
 }
 
-/* Format the causes, as in "load1 14.2 (usual 0.3)". */
+/* Return the description of a metric.  A counter is described as a rate. */
+static const char *
+get_help(const char *backend, size_t metric)
+{
+#undef DROVER_SINCE
+#define DROVER_SINCE(text)
+#define METRIC(name, unit, semantics, key, title, help)	(help),
+	static const char *const of_node[] = {
+#include <drover/tables/metrics_node.def>
+	};
+	static const char *const of_backend[] = {
+#include <drover/tables/metrics_backend.def>
+	};
+#undef METRIC
+
+	return backend[0] == '\0' ? of_node[metric] : of_backend[metric];
+}
+
+/*
+ * Format the causes, as in "runnable tasks: 14 (usual 1) [procs_running]".  The
+ * name in brackets is the one that graphs use.
+ */
 static void
 describe_causes(char *text, size_t size, const char *backend,
     const struct usual_verdict *verdict)
 {
 	const struct usual_cause *cause = verdict->causes;
 	const struct detect_metric *metric;
-	char value[32], level[32], one[128];
+	char value[32], level[32], one[160];
+	const char *help;
 	size_t count;
 	const struct usual_metric *metrics = baseline_metrics(backend, &count);
 
@@ -175,9 +197,11 @@ describe_causes(char *text, size_t size, const char *backend,
 		    cause->metric);
 		finding_text(value, sizeof(value), cause->value, metric->unit);
 		finding_text(level, sizeof(level), cause->level, metric->unit);
-		str_fmt(one, sizeof(one), "%s%s %s%s (usual %s)",
-		    text[0] != '\0' ? ", " : "", CLIP(metric->name, 32), value,
-		    metrics[cause->metric].counter ? "/s" : "", level);
+		help = get_help(backend, cause->metric);
+		str_fmt(one, sizeof(one), "%s%.*s: %s%s (usual %s) [%s]",
+		    text[0] != '\0' ? "; " : "", (int)strcspn(help, ",;"), help,
+		    value, metrics[cause->metric].counter ? "/s" : "", level,
+		    metric->name);
 		if ((text[0] != '\0' && cause->share < NAMED_SHARE) ||
 		    str_extend(text, size, "%s", one) != 0)
 			return;

@@ -43,12 +43,10 @@ faults_count_unclaimed(const struct faults_input *seen, size_t gpu)
 }
 
 static bool
-is_cool_and_idle(const double *value)
+is_cool(const double *value)
 {
 	double margin = value[DEVICE_METRIC_temperature_margin];
 
-	if (value[DEVICE_METRIC_busy] >= IDLE_PERCENT)
-		return false;
 	return isnan(margin) ? value[DEVICE_METRIC_temperature] <=
 	    COOL_CELSIUS : margin >= COOL_MARGIN;
 }
@@ -65,7 +63,8 @@ faults_filter_gpu(struct sample_device *gpu)
 	 * Some GPUs report a thermal slowdown while they idle.  Under load the
 	 * flag counts even if the core is cool, because the memory may be hot.
 	 */
-	if (*reasons >= 0 && *reasons < 0x1p63 && is_cool_and_idle(gpu->value))
+	if (*reasons >= 0 && *reasons < 0x1p63 && is_cool(gpu->value) &&
+	    !(gpu->value[DEVICE_METRIC_busy] >= IDLE_PERCENT))
 		*reasons = (double)((uint64_t)*reasons & ~THERMAL_REASONS);
 }
 
@@ -94,27 +93,29 @@ explain_heat(struct faults *faults, const struct sample_device *gpu)
 	const struct finding_standing *standing = findings_find(
 	    &faults->findings, FAULT_GPU_THERMAL, faults->node, gpu->name);
 	const double *value = gpu->value;
+	double celsius = value[DEVICE_METRIC_temperature];
 	double reasons = value[DEVICE_METRIC_clock_reasons];
 	char text[FINDINGS_TEXT_BYTES];
 
-	if (standing == NULL || isnan(value[DEVICE_METRIC_temperature]) ||
+	if (standing == NULL || isnan(celsius) ||
 	    (standing->author == NULL &&
 	    faults->checked_ms - faults->text_ms < policy_time(FAULTS_TEXT_MS)))
 		return;
-	str_fmt(text, sizeof(text), "the GPU's temperature is %.0f C",
-	    value[DEVICE_METRIC_temperature]);
 	if (reasons > 0 && reasons < 0x1p63 &&
 	    ((uint64_t)reasons & THERMAL_REASONS) != 0) {
-		str_add(text, sizeof(text), ", and it is throttled because it "
-		    "is hot");
+		str_fmt(text, sizeof(text), "the GPU is hot (%.0f C) and "
+		    "throttled", celsius);
 		if (value[DEVICE_METRIC_clock] > 0)
-			str_add(text, sizeof(text), ", to %.0f MHz",
+			str_add(text, sizeof(text), " to %.0f MHz",
 			    value[DEVICE_METRIC_clock]);
-	} else if (value[DEVICE_METRIC_temperature_margin] < COOL_MARGIN) {
-		str_add(text, sizeof(text), ", and it is near its thermal "
-		    "limit");
+	} else if (is_cool(value)) {
+		str_fmt(text, sizeof(text), "the GPU was too hot, and has "
+		    "cooled to %.0f C", celsius);
+	} else {
+		str_fmt(text, sizeof(text), "the GPU's temperature is %.0f C%s",
+		    celsius, isnan(value[DEVICE_METRIC_temperature_margin]) ?
+		    "" : ", near its limit");
 	}
-	str_add(text, sizeof(text), "; check its fans and the airflow");
 	set_text(faults, gpu, FAULT_GPU_THERMAL, text);
 }
 
@@ -130,16 +131,8 @@ faults_explain_gpu(struct faults *faults, const struct sample_device *gpu)
 	/* The code for a reboot; see thresholds.def. */
 	if (gpu->value[DEVICE_METRIC_recovery] == 8)
 		set_text(faults, gpu, FAULT_GPU_LOST, gpu->message);
-	set_text(faults, gpu, FAULT_GPU_REMAP,
-	    "faulty memory will be replaced at the next reset of the GPU");
-	set_text(faults, gpu, FAULT_GPU_DRIVER, "the NVIDIA driver and its "
-	    "library differ in version; reboot, and do not restart backends");
 	str_fmt(text, sizeof(text), "%.*s (%s) was not found",
 	    (int)strlen(gpu->label) - (int)strlen(" (missing)"), gpu->label,
 	    gpu->id);
 	set_text(faults, gpu, FAULT_GPU_MISSING, text);
-	str_fmt(text, sizeof(text), "the PCIe link has %.0f %% of its "
-	    "bandwidth under load", gpu->value[DEVICE_METRIC_link_share]);
-	if (gpu->value[DEVICE_METRIC_link_share] > 0)
-		set_text(faults, gpu, FAULT_GPU_LINK, text);
 }

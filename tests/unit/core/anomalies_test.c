@@ -110,7 +110,8 @@ an_alarm_names_its_metrics_also_after_a_restart(void)
 	CU_ASSERT_TRUE(told.raised > 0);
 	CU_ASSERT_EQUAL(told.class, FAULT_UNUSUAL);
 	CU_ASSERT_STRING_EQUAL(told.object, "n1");
-	CU_ASSERT_PTR_NOT_NULL(strstr(told.text, "load1 "));
+	CU_ASSERT_PTR_NOT_NULL(strstr(told.text, "load average over one"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(told.text, "[load1]"));
 	CU_ASSERT_PTR_NOT_NULL(strstr(told.text, "(usual "));
 	CU_ASSERT_PTR_NULL(strstr(told.text, "memory_used"));
 	run(6 * HOUR, 1, 1);

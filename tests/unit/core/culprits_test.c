@@ -170,7 +170,7 @@ deliberate_use_is_no_fault(void)
 	expect(FAULT_PREDICTED_NODE_MEM, "n1", "nearly exhausted");
 	grow(&used_gib[HOST][SERVER], -66, STEP_S);
 	rest(30);
-	expect(FAULT_PREDICTED_NODE_MEM, "n1", "is 99.5 %");
+	expect(FAULT_PREDICTED_NODE_MEM, "n1", "has fallen from 99.5 %");
 }
 
 static int64_t

@@ -16,10 +16,11 @@ drover_unit_test(detect-speed SOURCES speed.c LIBS detect-virtual)
 drover_unit_test(detect-detect SOURCES detect.c LIBS detect-virtual)
 drover_unit_test(detect-request-tracker SOURCES request_tracker.c
 	LIBS drover-request-tracker)
+drover_unit_test(detect-texts SOURCES texts.c LIBS detect-virtual)
 drover_unit_test(detect-predict SOURCES predict.c predictor.c
 	LIBS detect-virtual)
 drover_unit_test(detect-learned SOURCES learned.c
-	LIBS detect-virtual bench-llmsim-rows)
+	LIBS detect-virtual bench-llmsim-rows drover-text)
 drover_unit_test(detect-property SOURCES property.c predictor.c
 	LIBS detect-virtual)
 drover_unit_test(detect-usual SOURCES usual.c usual_node.c

@@ -55,8 +55,7 @@ a_full_disk_is_reported_with_all_details(void)
 	CU_ASSERT_EQUAL(finding->horizon_ms, 0);
 	CU_ASSERT_TRUE(finding->confidence_ppm >= 800000 &&
 	    finding->confidence_ppm <= 1000000);
-	CU_ASSERT_STRING_EQUAL(finding->text,
-	    "used_share 96.2 %, limit 95 %");
+	CU_ASSERT_STRING_EQUAL(finding->text, "disk usage is 96.2 %");
 	values[DETECT_DEVICE_used_share] = 70;
 	for (; at_ms <= 30000; at_ms += 1000)
 		row(detect, at_ms, NAN);
@@ -142,7 +141,7 @@ low_free_bytes_count_only_on_a_nearly_full_disk(void)
 	CU_ASSERT_EQUAL(found_count(&found, FINDING_RAISED, FAULT_DISK_FULL),
 	    1);
 	CU_ASSERT_STRING_EQUAL(found.list[0].text,
-	    "free 256 MiB, limit 512 MiB");
+	    "only 256 MiB of the disk is free");
 	detect_free(detect);
 }
 
@@ -310,7 +309,7 @@ an_out_of_order_row_is_ignored(void)
 	CU_ASSERT_EQUAL(found_count(&found, FINDING_RAISED, FAULT_GPU_ECC),
 	    1);
 	CU_ASSERT_STRING_EQUAL(found.list[0].text,
-	    "ecc_uncorrected grew by 4, limit 1");
+	    "the GPU had 4 uncorrected memory errors in the last hour");
 	detect_free(detect);
 }
 
@@ -535,7 +534,7 @@ stopped_process_reported_with_remedy(void)
 	finding = found_last(&found, FINDING_RAISED, FAULT_BACKEND_STUCK);
 	CU_ASSERT_PTR_NOT_NULL_FATAL(finding);
 	CU_ASSERT_STRING_EQUAL(finding->text, "a server process has been "
-	    "stopped for 5 s, limit 5 s; resume it with kill -CONT 12 15");
+	    "stopped for 5 s; resume it with kill -CONT 12 15");
 	/* A change of the suggested remedy is reported once. */
 	hang.stopped_pids = "44";
 	for (; judged.at_ms < 15000; judged.at_ms += 1000) {

@@ -8,6 +8,7 @@
 #include "tests/bench/llmsim_made.h"
 #include "tests/unit/detect/virtual.h"
 #include "tests/unit/suite.h"
+#include "text/class_action.h"
 
 /* The time at which each scenario starts, after enough history has built up. */
 #define ONSET_S		1800
@@ -135,8 +136,8 @@ static const struct {
 	[PREDICTOR_NODE_MEM] = { leaks, 1500, "rising", "" },
 	[PREDICTOR_GPU_MEM] = { gpu_leaks, 800, "rising", "" },
 	[PREDICTOR_GPU_THERMAL] = { heats, 800, "rising", "" },
-	[PREDICTOR_BACKEND_SLOW] = { slows, 450, "token", "; reduce its load" },
-	[PREDICTOR_NET_FLAP] = { frays, 600, "carrier", "; check the cable" },
+	[PREDICTOR_BACKEND_SLOW] = { slows, 450, "token", "fewer requests" },
+	[PREDICTOR_NET_FLAP] = { frays, 600, "carrier", "check the cable" },
 };
 
 static const struct finding *
@@ -169,7 +170,8 @@ each_failure_predicted_with_time_and_reason(void)
 		CU_ASSERT_PTR_NOT_NULL(strstr(raised->text, " % likely; "));
 		CU_ASSERT_PTR_NOT_NULL(strstr(strchr(raised->text, '%'),
 		    failures[i].why));
-		CU_ASSERT_PTR_NOT_NULL(strstr(raised->text,
+		CU_ASSERT_PTR_NOT_NULL(strstr(class_action_find(
+		    fault_kind_find(raised->number)->name),
 		    failures[i].advice));
 		CU_ASSERT_TRUE(strlen(raised->text) < PREDICTOR_TEXT_BYTES);
 		run(failures[i].fill, failures[i].fails_s + 120);

@@ -10,7 +10,7 @@ static double values[VALUES_MAX];
 static const struct threshold_rule above = { FAULT_NODE_MEM,
 	DROVER_METRIC_SCOPE_NODE, DROVER_DEVICE_KIND_UNKNOWN,
 	{ COMPARISON_ABOVE, 0, 90000, 80000 }, 0, 0,
-	{ COMPARISON_NONE, 0, 0, 0 } };
+	{ COMPARISON_NONE, 0, 0, 0 }, "" };
 
 static enum verdict
 step(struct threshold *threshold, const struct threshold_rule *rule,

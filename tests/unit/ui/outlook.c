@@ -127,12 +127,13 @@ anomaly_named_but_not_alarm(void)
 	open_stage();
 	make_unusual(0, "unusual", "n03",
 	    "unlike before: psi_io_some, disk_write, cpu_iowait, load1");
-	make_unusual(1, "backend.unusual", "n03/ollama", "tpot, kv_used");
+	make_unusual(1, "backend.unusual", "n03/ollama",
+	    "slow tokens [tpot]; cache [kv_used]");
 	ui_show_node(&stage.ui, "n03");
 	stage_draw(&stage);
 	CU_ASSERT_TRUE(stage_shows(&stage, "unusual: unlike before: "
 	    "psi_io_some, disk_write, cpu_iowait, load1"));
-	CU_ASSERT_TRUE(stage_shows(&stage, "unusual on ollama: tpot, kv_used"));
+	CU_ASSERT_TRUE(stage_shows(&stage, "unusual on ollama: slow tokens"));
 	stage_type(&stage, "2e");
 	CU_ASSERT_TRUE(stage_shows(&stage, "no problems on this screen"));
 	CU_ASSERT_TRUE(stage_shows(&stage, ". open"));

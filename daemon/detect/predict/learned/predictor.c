@@ -67,12 +67,6 @@ span_of(const struct learned_predictor *predictor,
 		    exp(fmin(lead + weights->later[number], 0)) };
 }
 
-/* What an operator can do about the predictions that get no plan. */
-static const char *const advice[PREDICTORS] = {
-	[PREDICTOR_BACKEND_SLOW] = "; reduce its load",
-	[PREDICTOR_NET_FLAP] = "; check the cable",
-};
-
 /* Append as many of the strongest features as fit, strongest first. */
 static void
 add_reasons(const struct learned_predictor *predictor,
@@ -102,23 +96,6 @@ add_reasons(const struct learned_predictor *predictor,
 		str_add(text, size, "%s %s", told == 0 ? ";" : ",", words);
 		share[best] = 0;
 	}
-}
-
-/* Append the reasons and the advice, which must never be cut off. */
-static void
-add_explanation(const struct learned_predictor *predictor,
-    const struct foresight *foresight, char *text)
-{
-	const char *action = advice[predictor->features.predictor];
-
-	if (action == NULL) {
-		add_reasons(predictor, foresight, text, PREDICTOR_TEXT_BYTES);
-		return;
-	}
-	/* The leader adds a prefix in shadow mode. */
-	add_reasons(predictor, foresight, text,
-	    PREDICTOR_TEXT_BYTES - strlen("unproven: ") - strlen(action));
-	str_add(text, PREDICTOR_TEXT_BYTES, "%s", action);
 }
 
 static void
@@ -159,7 +136,8 @@ report_finding(const struct learned_predictor *predictor,
 		    "no longer predicted: %s", rule->what);
 	} else {
 		finding_foresee(&finding, rule->what, &span);
-		add_explanation(predictor, foresight, finding.text);
+		add_reasons(predictor, foresight, finding.text,
+		    PREDICTOR_TEXT_BYTES);
 	}
 	sink->found(sink->user, &finding);
 }
