@@ -18,8 +18,11 @@
 #define RELIST_SHARE	0.25
 /* A culprit accounts for at least this share of the growth. */
 #define CULPRIT_SHARE	0.5
+/* A named consumer is measured again after this change of usage, or time. */
+#define RESIZE_PERCENT	1
+#define RESIZE_MS	60000
 
-struct culprit_census {
+struct culprit_listing {
 	struct consumers	consumers;
 	double			percent;
 };
@@ -29,12 +32,19 @@ struct culprit_watch {
 	char			device[FINDING_NAME_MAX];
 	double			percent, total_bytes;
 	/* The consumers at two levels of the recent growth. */
-	struct culprit_census	older, newer;
+	struct culprit_listing	older, newer;
 	bool			outdated;	/* both must be replaced */
+	/* The consumers when the current servers were at their largest. */
+	struct culprit_listing	peak;
 	int64_t			due_ms;
 	/* While a finding is active: its backend or "", and its explanation. */
 	char			backend[TARGET_BYTES];
 	char			cause[128];
+	/* The consumer that has grown, at its largest; its name may be "". */
+	struct consumer		culprit;
+	/* The usage and the time at which the explanation was written. */
+	double			cause_percent;
+	int64_t			cause_ms;
 };
 
 void
@@ -53,12 +63,23 @@ find_watch(const struct culprits *culprits, const char *device)
 }
 
 static void
-take_census(const struct culprits *culprits, const struct culprit_watch *watch,
-    struct culprit_census *census)
+list_consumers(const struct culprits *culprits,
+    const struct culprit_watch *watch, struct culprit_listing *listing)
 {
 	culprits->source.list(culprits->source.context, watch->device,
-	    &census->consumers);
-	census->percent = watch->percent;
+	    &listing->consumers);
+	listing->percent = watch->percent;
+}
+
+static double
+sum_backends(const struct consumers *consumers)
+{
+	double bytes = 0;
+
+	for (size_t i = 0; i < consumers->count; i++)
+		if (consumers->list[i].is_backend)
+			bytes += consumers->list[i].bytes;
+	return bytes;
 }
 
 static void
@@ -86,9 +107,12 @@ watch_memory(struct faults *faults, const char *device, double percent,
 	    RELIST_SHARE * (100 - watch->newer.percent))))
 		return;
 	watch->older = watch->newer;
-	take_census(culprits, watch, &watch->newer);
+	list_consumers(culprits, watch, &watch->newer);
 	if (watch->outdated)
 		watch->older = watch->newer;
+	if (sum_backends(&watch->newer.consumers) >=
+	    sum_backends(&watch->peak.consumers))
+		watch->peak = watch->newer;
 	watch->outdated = false;
 	watch->due_ms = faults->checked_ms + READ_MS;
 }
@@ -105,9 +129,12 @@ culprits_watch(struct faults *faults, const double *node,
 	for (size_t i = 0; i < seen->backend_count; i++)
 		servers = hash_add(servers, (uint64_t)seen->backends[i].server);
 	/* A new server or model must not look like a server that has grown. */
-	for (size_t i = 0; i < culprits->count; i++)
+	for (size_t i = 0; i < culprits->count; i++) {
 		culprits->watches[i].outdated |= faults->foresight.loads ||
 		    servers != culprits->servers;
+		if (servers != culprits->servers)
+			culprits->watches[i].peak.consumers.count = 0;
+	}
 	culprits->servers = servers;
 	watch_memory(faults, "", node[NODE_METRIC_memory_used],
 	    node[NODE_METRIC_memory_total]);
@@ -120,16 +147,72 @@ culprits_watch(struct faults *faults, const double *node,
 	}
 }
 
+/* A server's process has its program's name until the server is identified. */
+static const struct consumer *
+find_consumer(const struct consumers *consumers, const struct consumer *wanted)
+{
+	const struct consumer *found = NULL, *one = consumers->list;
+
+	for (; one < consumers->list + consumers->count; one++) {
+		if (one->is_backend == wanted->is_backend &&
+		    strcmp(one->name, wanted->name) == 0)
+			return one;
+		if (one->pid > 0 && one->pid == wanted->pid)
+			found = one;
+	}
+	return found;
+}
+
 static double
 get_growth(const struct consumers *before, const struct consumer *now)
 {
-	for (size_t i = 0; i < before->count; i++)
-		if (before->list[i].is_backend == now->is_backend &&
-		    strcmp(before->list[i].name, now->name) == 0)
-			return now->bytes - before->list[i].bytes;
+	const struct consumer *earlier = find_consumer(before, now);
+
+	if (earlier != NULL)
+		return now->bytes - earlier->bytes;
 	/* It may have been just too small for the list. */
 	return before->count < CONSUMERS_MAX ? now->bytes :
 	    now->bytes - before->list[CONSUMERS_MAX - 1].bytes;
+}
+
+/* Return the consumer that has grown most, if by more than this, or NULL. */
+static const struct consumer *
+find_grown(const struct consumers *before, const struct consumers *now,
+    double bytes)
+{
+	const struct consumer *grown = NULL;
+
+	for (size_t i = 0; i < now->count; i++) {
+		if (get_growth(before, &now->list[i]) > bytes) {
+			grown = &now->list[i];
+			bytes = get_growth(before, grown);
+		}
+	}
+	return grown;
+}
+
+/* Return the consumer that explains the growth, or NULL. */
+static const struct consumer *
+find_culprit(const struct culprit_watch *watch, const struct consumers *now)
+{
+	const struct consumers *older = &watch->older.consumers;
+	const struct consumers *peak = &watch->peak.consumers;
+	double risen = watch->percent - watch->older.percent;
+	const struct consumer *culprit, *rival;
+
+	if (risen < CHANGE_PERCENT || watch->outdated)
+		return NULL;
+	culprit = find_grown(older, now,
+	    CULPRIT_SHARE * risen / 100 * watch->total_bytes);
+	if (culprit == NULL || !culprit->is_backend ||
+	    get_growth(peak, culprit) >= 0)
+		return culprit;
+	/* The server may only be regaining memory that a rival has taken. */
+	rival = find_grown(peak, now, get_growth(older, culprit));
+	if (rival == NULL)
+		return culprit;
+	/* Another server may have loaded a model, which is not a leak. */
+	return rival->is_backend ? NULL : rival;
 }
 
 static void
@@ -144,35 +227,61 @@ set_cause(struct culprit_watch *watch, const char *prefix,
 	    consumer->pid, CLIP(verb, 20), size);
 }
 
-/* Name the consumer that explains the growth, or else the largest one. */
+/* Describe the culprit as it is now, or else the largest consumer. */
 static void
-find_culprit(struct faults *faults, struct culprit_watch *watch)
+describe_cause(struct culprit_watch *watch, const struct consumers *now,
+    int64_t now_ms)
 {
-	double risen = watch->percent - watch->older.percent;
-	double most = CULPRIT_SHARE * risen / 100 * watch->total_bytes;
-	const struct consumer *culprit = NULL;
-	int64_t level = faults->findings.level;
-	struct culprit_census now;
+	const struct consumer *culprit = watch->culprit.name[0] == '\0' ? NULL :
+	    find_consumer(now, &watch->culprit);
+	double noise_bytes = RESIZE_PERCENT * watch->total_bytes / 100;
 
-	take_census(&faults->culprits, watch, &now);
-	for (size_t i = 0; i < now.consumers.count; i++) {
-		double growth = get_growth(&watch->older.consumers,
-		    &now.consumers.list[i]);
-
-		if (growth > most) {
-			most = growth;
-			culprit = &now.consumers.list[i];
-		}
+	watch->cause[0] = '\0';
+	watch->cause_percent = watch->percent;
+	watch->cause_ms = now_ms;
+	if (culprit == NULL) {
+		watch->culprit.name[0] = '\0';
+		if (now->count > 0)
+			set_cause(watch, "the largest user is ", &now->list[0],
+			    "with");
+		return;
 	}
-	if (culprit != NULL && risen >= CHANGE_PERCENT && !watch->outdated) {
-		set_cause(watch, "", culprit, "has grown to");
-		if (culprit->is_backend && (level == 0 || level >=
-		    fault_kind_find(FAULT_PREDICTED_BACKEND_MEM)->since))
-			target_of_backend(watch->backend, faults->node,
-			    culprit->name);
-	} else if (now.consumers.count > 0)
-		set_cause(watch, "the largest user is ", &now.consumers.list[0],
-		    "with");
+	watch->culprit.bytes = fmax(watch->culprit.bytes, culprit->bytes);
+	set_cause(watch, "", culprit,
+	    culprit->bytes <= watch->culprit.bytes - noise_bytes ?
+	    "has shrunk to" : "has grown to");
+}
+
+/* Choose the culprit of a new finding, and its backend if it is a server. */
+static void
+assign_blame(struct faults *faults, struct culprit_watch *watch)
+{
+	int64_t level = faults->findings.level;
+	const struct consumer *culprit;
+	struct culprit_listing now;
+
+	list_consumers(&faults->culprits, watch, &now);
+	culprit = find_culprit(watch, &now.consumers);
+	watch->culprit = culprit != NULL ? *culprit :
+	    (struct consumer){ .name = "" };
+	if (watch->culprit.is_backend && (level == 0 ||
+	    level >= fault_kind_find(FAULT_PREDICTED_BACKEND_MEM)->since))
+		target_of_backend(watch->backend, faults->node,
+		    watch->culprit.name);
+	describe_cause(watch, &now.consumers, faults->checked_ms);
+}
+
+/* Keep the size in the explanation as current as the rest of the text. */
+static void
+refresh_cause(struct faults *faults, struct culprit_watch *watch)
+{
+	struct culprit_listing now;
+
+	if (fabs(watch->percent - watch->cause_percent) < RESIZE_PERCENT &&
+	    faults->checked_ms - watch->cause_ms < RESIZE_MS)
+		return;
+	list_consumers(&faults->culprits, watch, &now);
+	describe_cause(watch, &now.consumers, faults->checked_ms);
 }
 
 /* Remove what an earlier detector has reported for the node itself. */
@@ -193,7 +302,7 @@ culprits_assign(struct faults *faults, const struct finding *finding,
 {
 	const struct finding_standing *standing;
 	struct culprit_watch *watch;
-	size_t length;
+	bool leads;
 
 	if (!foresight_is_memory(finding->number))
 		return finding;
@@ -204,18 +313,20 @@ culprits_assign(struct faults *faults, const struct finding *finding,
 	if (finding->edge == FINDING_RAISED && finding->standing == 1)
 		watch->backend[0] = watch->cause[0] = '\0';
 	if (finding->edge == FINDING_RAISED && watch->backend[0] == '\0') {
-		find_culprit(faults, watch);
+		assign_blame(faults, watch);
 		if (watch->backend[0] != '\0')
 			remove_finding(faults, finding);
+	} else if (finding->edge == FINDING_STANDS) {
+		refresh_cause(faults, watch);
 	}
 	*copy = *finding;
-	length = strlen(copy->text);
-	if (watch->cause[0] != '\0' &&
-	    length + 2 + strlen(watch->cause) < sizeof(copy->text)) {
-		memcpy(copy->text + length, "; ", 2);
-		memcpy(copy->text + length + 2, watch->cause,
-		    strlen(watch->cause) + 1);
-	}
+	/* A culprit comes first, so that a narrow screen shows it. */
+	leads = watch->culprit.name[0] != '\0';
+	if (watch->cause[0] != '\0' && strlen(finding->text) + 2 +
+	    strlen(watch->cause) < sizeof(copy->text))
+		str_fmt(copy->text, sizeof(copy->text), "%s; %s",
+		    leads ? watch->cause : finding->text,
+		    leads ? finding->text : watch->cause);
 	if (watch->backend[0] == '\0' ||
 	    (finding->edge == FINDING_REACHED && finding->standing == 0))
 		return copy;

@@ -25,6 +25,7 @@ static struct backend_model replica = { .name = "large" };
 static struct backend_status backend;
 /* Each memory has 100 GiB. */
 static double used_gib[MEMORIES][USERS];
+static bool is_identified;
 
 static void
 list_consumers(void *context, const char *device, struct consumers *consumers)
@@ -33,13 +34,14 @@ list_consumers(void *context, const char *device, struct consumers *consumers)
 
 	(void)context;
 	*consumers = (struct consumers){ .count = USERS, .list = {
-		{ "ollama", true, 41, .bytes = gib[SERVER] * GIB },
+		{ "ollama", is_identified, 41, .bytes = gib[SERVER] * GIB },
 		{ "backup", false, 42, .bytes = gib[OTHER] * GIB } } };
 }
 
 static void
 begin(void)
 {
+	is_identified = true;
 	faults_free(faults);
 	faults = faults_new("n1");
 	CU_ASSERT_PTR_NOT_NULL_FATAL(faults);
@@ -142,6 +144,48 @@ a_fault_lasts_while_any_memory_runs_out(void)
 	}
 	grow(&used_gib[HOST][SERVER], -50, STEP_S);
 	expect(FAULT_PREDICTED_BACKEND_MEM, "n1/ollama", "GPU memory");
+}
+
+static void
+a_displaced_server_is_not_blamed(void)
+{
+	begin();
+	used_gib[GPU][SERVER] = 46;
+	rest(600);
+	used_gib[GPU][SERVER] = 29;
+	used_gib[GPU][OTHER] = 67;
+	rest(90);
+	grow(&used_gib[GPU][SERVER], 4, STEP_S);
+	rest(30);
+	expect(FAULT_PREDICTED_GPU_MEM, "n1",
+	    "backup (pid 42) has grown to 67 GiB");
+}
+
+static void
+a_server_that_is_identified_late_has_not_grown(void)
+{
+	begin();
+	is_identified = false;
+	used_gib[HOST][SERVER] = 70;
+	rest(600);
+	is_identified = true;
+	used_gib[HOST][OTHER] = 28;
+	rest(30);
+	expect(FAULT_PREDICTED_NODE_MEM, "n1", "backup (pid 42) has grown");
+}
+
+static void
+the_size_of_a_culprit_stays_current(void)
+{
+	begin();
+	rest(600);
+	grow(&used_gib[HOST][OTHER], 68, 7200);
+	rest(70);
+	expect(FAULT_PREDICTED_NODE_MEM, "n1", "has grown to 73 GiB");
+	used_gib[HOST][OTHER] -= 10;
+	used_gib[HOST][SERVER] += 10;
+	rest(70);
+	expect(FAULT_PREDICTED_NODE_MEM, "n1", "has shrunk to 63 GiB");
 }
 
 static void
@@ -295,6 +339,9 @@ static const struct suite_test tests[] = {
 	TEST(a_leaking_server_gets_its_own_fault),
 	TEST(a_large_server_is_not_blamed_for_another_program),
 	TEST(a_fault_lasts_while_any_memory_runs_out),
+	TEST(a_displaced_server_is_not_blamed),
+	TEST(a_server_that_is_identified_late_has_not_grown),
+	TEST(the_size_of_a_culprit_stays_current),
 	TEST(full_memory_is_a_fault_from_the_start),
 	TEST(deliberate_use_is_no_fault),
 	TEST(a_close_exhaustion_is_major),
