@@ -133,7 +133,8 @@ classify_replica(const struct ui_data *data, const struct drover_model_row *row,
 		return "is not responding";
 	if (route != NULL && route->health == DROVER_HEALTH_HUNG)
 		return "is hung";
-	if (route != NULL || status == REPLICA_STATUS_BACKEND_ERROR)
+	if (route != NULL || status == REPLICA_STATUS_BACKEND_ERROR ||
+	    serving_replica_fault(data, row) != NULL)
 		return "keeps failing";
 	*state = REPLICA_DRAINED;
 	if (status == REPLICA_STATUS_QUARANTINED)
@@ -545,6 +546,7 @@ serving_note(struct ui_serving *serving, const struct ui_data *data)
 	    data->table[DROVER_TABLE_FAULT].slots +
 	    data->table[DROVER_TABLE_QUEUE].slots) != 0)
 		return;
+	serving_index_faults(serving, data);
 	note_routes(serving, data);
 	note_replicas(serving, data);
 	note_gpu_use(serving, data);
@@ -553,6 +555,7 @@ serving_note(struct ui_serving *serving, const struct ui_data *data)
 	combine_latencies(serving, data);
 	note_wanted(serving, data);
 	serving_note_use(serving, data);
+	serving_mark_failing(serving, data);
 	serving_note_faults(serving, data);
 	note_totals(serving);
 	note_keys(serving, data);
@@ -569,6 +572,7 @@ serving_release(struct ui_serving *serving)
 	lookup_release(&serving->by_key);
 	lookup_release(&serving->away);
 	lookup_release(&serving->blocked);
+	lookup_release(&serving->faulted);
 	lookup_release(&serving->offloads);
 	lookup_release(&serving->loaded);
 	lookup_release(&serving->routed);
@@ -643,6 +647,10 @@ error_percent(double errors, double requests)
 double
 served_error_percent(const struct model_summary *served)
 {
+	/* Beside such a fault, a rate of zero needs proof of responses. */
+	if (served->has_failure_fault && served->errors == 0 &&
+	    !(served->tokens > 0))
+		return NAN;
 	return error_percent(served->errors, served->requests);
 }
 

@@ -8,6 +8,7 @@
 #include "lib/util.h"
 #include "rules/target.h"
 #include "status/status.h"
+#include "traits.h"
 #include "view/fault_panels.h"
 
 #define CLIENTS_MAX	64
@@ -26,6 +27,12 @@ struct affected_set {
 	int			 model_count;
 	struct affected_client	 clients[CLIENTS_MAX];
 	int			 client_count;
+	bool			 fails_requests;	/* the class's trait */
+	/* Whether any of the models has errors, or has direct clients. */
+	bool			 has_errors;
+	bool			 is_bypassed;
+	/* The models that have both a failing and a usable replica. */
+	int			 rerouted_count;
 };
 
 static void
@@ -36,6 +43,10 @@ add_model(struct affected_set *set, const struct ui_data *data,
 		return;
 	set->has_model[served - data->serving.models] = true;
 	set->model_count++;
+	set->has_errors |= served->errors > 0;
+	set->is_bypassed |= served->is_bypassed;
+	set->rerouted_count += served->ready > 0 &&
+	    served->replicas[REPLICA_FAILING] > 0;
 }
 
 static bool
@@ -87,13 +98,24 @@ overlaps_fault(const struct drover_request_row *request,
 	    request->duration >= lead_ms;
 }
 
-/* A request that was refused for a reason of the client's own is no failure. */
+/*
+ * A rejection or a client's timeout counts only if the fault is about failing
+ * requests.  A refusal because of the client's own key or quota never does.
+ */
 static bool
-has_failed(const struct drover_request_row *request)
+has_failed(const struct drover_request_row *request, bool fails_requests)
 {
-	if (request->state == DROVER_REQUEST_STATE_REFUSED)
-		return request->status >= 500;
-	return request->state == DROVER_REQUEST_STATE_FAILED;
+	switch (request->state) {
+	case DROVER_REQUEST_STATE_FAILED:
+		return true;
+	case DROVER_REQUEST_STATE_REFUSED:
+		return request->status >= 500 ||
+		    (fails_requests && request->status == 404);
+	case DROVER_REQUEST_STATE_CANCELLED:
+		return fails_requests && !(request->tokens > 0);
+	default:
+		return fails_requests && request->status >= 400;
+	}
 }
 
 static int
@@ -115,7 +137,7 @@ find_clients(struct affected_set *set, const struct ui_data *data,
 		const struct model_summary *served;
 		struct affected_client *client;
 
-		if (!queued && !has_failed(request))
+		if (!queued && !has_failed(request, set->fails_requests))
 			continue;
 		/* A forwarded request is also listed by its first router. */
 		if (request->passed_by[0] != '\0' ||
@@ -207,6 +229,22 @@ draw_client(const struct affected_client *client, struct panel panel,
 	    client->failed > 0 ? ROLE_MAJOR : ROLE_WARNING, text);
 }
 
+/* The list of requests is short, so an empty one does not refute a fault. */
+static const char *
+explain_no_clients(const struct affected_set *set)
+{
+	if (set->model_count == 0)
+		return set->fails_requests ? "the affected models are unknown" :
+		    "no model is known to be affected";
+	if (set->is_bypassed)
+		return "direct clients are not listed";
+	if (set->rerouted_count == set->model_count && !set->has_errors)
+		return "requests go to the other replicas";
+	if (set->fails_requests || set->has_errors)
+		return "the affected clients are unknown";
+	return "no recent request failed or is queued";
+}
+
 /* The clients get half of the rows, and those that the models do not need. */
 static void
 draw_set(const struct affected_set *set, const struct ui_data *data,
@@ -225,8 +263,7 @@ draw_set(const struct affected_set *set, const struct ui_data *data,
 		draw_client(&set->clients[i], panel, grid, y + i);
 	if (set->client_count == 0 && models < rows)
 		grid_text(grid, y, panel.x + 2, panel.width - 4, ROLE_DIM,
-		    models == 0 ? "no model is known to be affected" :
-		    "no recent request failed or is queued");
+		    explain_no_clients(set));
 	str_fmt(text, sizeof(text), "%d more", hidden);
 	if (hidden > 0)
 		panel_footer(grid, panel, ROLE_TEXT, text);
@@ -238,7 +275,8 @@ void
 fault_affected_draw(const struct ui_data *data,
     const struct drover_fault_row *fault, struct panel panel, struct grid *grid)
 {
-	struct affected_set set = {0};
+	struct affected_set set = {.fails_requests =
+	    traits_class_has(fault->class, CLASS_FAILS_REQUESTS)};
 
 	panel_frame(grid, panel, ROLE_RULE, "Affected");
 	set.has_model = calloc(data->serving.count + 1, sizeof(bool));

@@ -28,6 +28,8 @@ struct totals {
 	int	by_state[STATES];
 	double	requests, tokens, ttft, waiting, errors;
 	int	backends, backends_up, backends_asleep;
+	int	backends_failing;	/* although they are up */
+	int	rejected;
 	bool	is_partial;	/* clients bypass the routers */
 	bool	unseen;		/* a node has never reported */
 	double	cpu, memory;
@@ -60,7 +62,13 @@ compute_totals(const struct ui_data *data)
 		sum.backends_asleep +=
 		    backend->state == DROVER_BACKEND_STATE_ASLEEP;
 		sum.backends_up += backend->state == DROVER_BACKEND_STATE_UP;
+		sum.backends_failing +=
+		    backend->state == DROVER_BACKEND_STATE_UP &&
+		    serving_backend_fails(&data->serving, backend);
 	}
+	if (routed->has_failure_fault)
+		sum.rejected = requests_count_rejected(data, data->now_ns -
+		    (int64_t)RECENT_STEPS * RECENT_STEP_S * NS_PER_S);
 	if (!isnan(data->recent.now[TRAFFIC_ttft_p50]))
 		sum.ttft = data->recent.now[TRAFFIC_ttft_p50];
 	sum.is_partial = bypass_exists(data);
@@ -411,7 +419,7 @@ draw_rates(const struct totals *sum, struct grid *grid, int end)
 static int
 draw_serving(const struct totals *sum, struct grid *grid, int end)
 {
-	char text[2 * FORMAT_BYTES];
+	char text[2 * FORMAT_BYTES], after[32] = " up";
 	int x;
 
 	if (sum->backends == 0)
@@ -422,11 +430,18 @@ draw_serving(const struct totals *sum, struct grid *grid, int end)
 	x = draw_total(grid, x, end, end >= WIDE ?
 	    "server errors " : "errors ", text,
 	    sum->errors > 0 ? ROLE_MAJOR : ROLE_TEXT, "");
+	if (sum->rejected > 0)
+		x = draw_total(grid, x, end, "rejected ",
+		    FORMAT_SHORT(sum->rejected, UNIT_count), ROLE_WARNING, "");
+	if (sum->backends_failing > 0)
+		str_fmt(after, sizeof(after), " up (%d failing)",
+		    sum->backends_failing);
 	str_fmt(text, sizeof(text), "%d/%d%s", sum->backends_up, sum->backends,
 	    sum->unseen ? "+?" : "");
 	x = draw_total(grid, x, end, "backends ", text, sum->unseen ||
+	    sum->backends_failing > 0 ||
 	    sum->backends_up + sum->backends_asleep < sum->backends ?
-	    ROLE_WARNING : ROLE_TEXT, " up");
+	    ROLE_WARNING : ROLE_TEXT, after);
 	x = draw_value(grid, x, end, "TTFT ", sum->ttft, UNIT_ms, "");
 	return draw_value(grid, x, end, "queued ", sum->waiting, UNIT_count,
 	    "");

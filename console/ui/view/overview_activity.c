@@ -1,5 +1,6 @@
 /* The latest requests and events, which fill the rest of the Overview. */
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "lib/str.h"
@@ -20,6 +21,22 @@ is_notable(const struct drover_event *event)
 	    event->kind, strcspn(event->kind, "."));
 }
 
+/* The list of problems describes an open fault, with more recent facts. */
+static bool
+is_about_listed_fault(const struct ui_data *data,
+    const struct drover_event *event)
+{
+	const struct drover_fault_row *fault;
+
+	if (!str_has_prefix(event->kind, "fault.") ||
+	    !str_has_prefix(event->object, "fault/"))
+		return false;
+	fault = fault_with_id(data, strtoll(event->object + strlen("fault/"),
+	    NULL, 10));
+	return fault != NULL && fault_is_confirmed(fault) &&
+	    fault->severity > DROVER_SEVERITY_INFO;
+}
+
 static int
 pick_events(const struct ui_data *data,
     const struct drover_event *picked[EVENTS_MOST])
@@ -30,7 +47,8 @@ pick_events(const struct ui_data *data,
 		const struct drover_event *event = &data_event(data, i)->event;
 
 		if (count < EVENTS_MOST && is_notable(event) &&
-		    data->now_ns - event->time_ns <= RECENT_NS)
+		    data->now_ns - event->time_ns <= RECENT_NS &&
+		    !is_about_listed_fault(data, event))
 			picked[count++] = event;
 	}
 	return count;

@@ -197,7 +197,8 @@ draw_figure(const struct model_summary *served, enum figure figure,
 	static const enum unit units[FIGURES] = {
 		[FIGURE_ERRORS] = UNIT_percent, [FIGURE_TTFT] = UNIT_ms};
 	const double values[FIGURES] = {0, served->wanted, served->gpu.share,
-		served->residence.count > 0 ? served->residence.speed : NAN,
+		served->residence.count > 0 && !served_is_unavailable(served) ?
+		    served->residence.speed : NAN,
 		served_error_percent(served), served->requests, served->waiting,
 		served->ttft_p95};
 	struct table_cell cell = {.role = ROLE_TEXT};

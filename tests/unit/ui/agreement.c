@@ -1,0 +1,190 @@
+/* Check that the figures on a screen agree with the fault beside them. */
+#include <locale.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "fixture.h"
+#include "input/input.h"
+#include "lib/str.h"
+#include "stage.h"
+#include "tests/unit/suite.h"
+
+#define SEE(text)	CU_ASSERT(stage_shows(&stage, text))
+#define MISS(text)	CU_ASSERT_FALSE(stage_shows(&stage, text))
+#define SET(field, text) str_clip(field, sizeof(field), text)
+
+static struct stage stage;
+
+static void
+add_server(const char *name)
+{
+	struct drover_model_row replica = {.name = "tiny:latest", .node = "n1",
+		.state = DROVER_MODEL_STATE_LOADED};
+	struct drover_backend_row backend;
+
+	fixture_backend(&backend, 0);
+	SET(backend.node, "n1");
+	SET(backend.name, name);
+	SET(replica.backend, name);
+	model_add(&stage.data, DROVER_TABLE_BACKEND, &backend);
+	model_add(&stage.data, DROVER_TABLE_MODEL, &replica);
+}
+
+/* Create a node whose server is up, and whose router has counted no error. */
+static void
+begin(const char *class, const char *target, const char *device, double tokens)
+{
+	struct drover_fault_row fault = {.id = 1, .node = "n1",
+		.state = DROVER_FAULT_STATE_OPEN,
+		.severity = DROVER_SEVERITY_MAJOR};
+	struct drover_queue_row queue = {.node = "n1", .model = "tiny",
+		.requests = 100, .request_rate = 1, .token_rate = tokens};
+	struct drover_node_row node;
+
+	setlocale(LC_CTYPE, "C.UTF-8");
+	memset(&stage, 0, sizeof(stage));
+	data_init(&stage.data);
+	view_init(&stage.ui);
+	stage.ui.width = 80;
+	stage.ui.height = 24;
+	stage.data.attached = true;
+	stage.data.liveness = DROVER_WRITER_ALIVE;
+	stage.data.now_ns = stage.data.heartbeat_ns = FIXTURE_NOW_NS;
+	fixture_node(&node, 0, FIXTURE_NOW_NS);
+	SET(node.name, "n1");
+	SET(fault.class, class);
+	SET(fault.target, target);
+	SET(fault.device, device);
+	model_add(&stage.data, DROVER_TABLE_NODE, &node);
+	model_add(&stage.data, DROVER_TABLE_FAULT, &fault);
+	model_add(&stage.data, DROVER_TABLE_QUEUE, &queue);
+	add_server("a");
+}
+
+static void
+add_request(uint8_t state, int status)
+{
+	struct drover_request_row row = {.key = "app", .model = "tiny",
+		.endpoint = "/api/chat", .state = state, .status = status,
+		.started = FIXTURE_NOW_NS};
+
+	model_add(&stage.data, DROVER_TABLE_REQUEST, &row);
+}
+
+static void
+draw(void)
+{
+	data_note(&stage.data);
+	stage_draw(&stage);
+}
+
+static void
+show_fault(void)
+{
+	stage.ui.width = 160;
+	stage.ui.height = 50;
+	draw();
+	stage_type(&stage, ":fault F1\r");
+}
+
+static void
+a_failing_replica_is_not_up(void)
+{
+	begin("model.failing", "n1/a", "tiny", 0);
+	draw();
+	SEE("!major  tiny:latest is unavailable");
+	SEE("errors -  backends 1/1 up (1 failing)");
+	show_fault();
+	SEE("0/1 up");
+	MISS("no recent request failed");
+	stage_close(&stage);
+}
+
+static void
+another_replica_explains_the_lack_of_errors(void)
+{
+	begin("model.failing", "n1/a", "tiny", 50);
+	add_server("b");
+	show_fault();
+	SEE("errors 0%  backends 2/2 up (1 failing)");
+	SEE("1/2 up");
+	SEE("requests go to the other replicas");
+	stage_close(&stage);
+}
+
+static void
+a_server_without_models_serves_none(void)
+{
+	begin("backend.empty", "n1/a", "", 0);
+	((struct drover_backend_row *)data_row(&stage.data,
+	    DROVER_TABLE_BACKEND, 0))->models_stored = 0;
+	show_fault();
+	SEE("0/1 up");
+	stage_close(&stage);
+}
+
+static void
+events_do_not_repeat_an_open_fault(void)
+{
+	begin("disk.full", "n1", "", 0);
+	data_add_event(&stage.data, &(struct drover_event){.node = "n1",
+	    .time_ns = FIXTURE_NOW_NS, .kind = "fault.opened",
+	    .object = "fault/1", .text = "an old reading"});
+	draw();
+	MISS("an old reading");
+	((struct drover_fault_row *)data_row(&stage.data, DROVER_TABLE_FAULT,
+	    0))->state = DROVER_FAULT_STATE_RESOLVED;
+	draw();
+	SEE("an old reading");
+	stage_close(&stage);
+}
+
+static void
+clients_of_a_hung_server_are_affected(void)
+{
+	begin("backend.stuck", "n1/a", "", 0);
+	add_request(DROVER_REQUEST_STATE_CANCELLED, 499);
+	show_fault();
+	MISS("errors 0%");
+	SEE("1 failed, 0 queued");
+	stage_close(&stage);
+}
+
+static void
+rejected_requests_are_counted(void)
+{
+	begin("requests.rejected", "n1", "tiny", 50);
+	add_request(DROVER_REQUEST_STATE_DONE, 400);
+	show_fault();
+	SEE("errors 0%  rejected 1  backends 1/1 up  ");
+	SEE("1 failed, 0 queued");
+	stage_close(&stage);
+}
+
+static void
+another_fault_changes_no_figure(void)
+{
+	begin("model.offgpu", "n1/a", "tiny", 0);
+	add_request(DROVER_REQUEST_STATE_CANCELLED, 499);
+	show_fault();
+	SEE("errors 0%  backends 1/1 up  ");
+	SEE("no recent request failed");
+	model_add(&stage.data, DROVER_TABLE_BYPASS,
+	    &(struct drover_bypass_row){.node = "n1", .backend = "a"});
+	draw();
+	SEE("direct clients are not listed");
+	stage_close(&stage);
+}
+
+static const struct suite_test tests[] = {
+#define TEST(name)	{ #name, name }
+	TEST(a_failing_replica_is_not_up),
+	TEST(another_replica_explains_the_lack_of_errors),
+	TEST(a_server_without_models_serves_none),
+	TEST(events_do_not_repeat_an_open_fault),
+	TEST(clients_of_a_hung_server_are_affected),
+	TEST(rejected_requests_are_counted),
+	TEST(another_fault_changes_no_figure),
+};
+
+SUITE_MAIN("ui-agreement", tests)
