@@ -4,6 +4,7 @@
 #include <math.h>
 
 #include "config/backend_kind.h"
+#include "core/publish/row_text.h"
 #include "lib/str.h"
 
 /* A model that has lost this much of its best share has fallen back. */
@@ -199,6 +200,9 @@ explain_absence(const struct offload_case *facts,
 	    !(survey->is_routine && has_other_cause) &&
 	    !(is_broken && survey->restart_may_help)) {
 		EXPLAIN(verdict, "%s", survey->text);
+		SUMMARIZE(verdict, "%s", survey->summary);
+		COPY(verdict->diagnosis.known_error, survey->known_error);
+		COPY(verdict->diagnosis.quotation, survey->quotation);
 		ADVISE(verdict, "%s", survey->advice);
 		verdict->diagnosis.restart_is_useless =
 		    !survey->restart_may_help ||

@@ -38,6 +38,7 @@ clue_add_observed(struct examination *exam, const struct diagnosis *observed,
 	clue->survives_restart = observed->restart_is_useless;
 	APPEND(clue->text, "%s", observed->explanation);
 	APPEND(clue->summary, "%s", observed->summary);
+	APPEND(clue->known_error, "%s", observed->known_error);
 	APPEND(clue->quotation, "%s", observed->quotation);
 	APPEND(clue->advice, "%s", observed->advice);
 	return clue;
