@@ -117,7 +117,8 @@ send_requests(const struct known_error *error, int scenario, const char *client)
 	bool is_declined = (error->traits & ERROR_OF_REQUEST) != 0;
 	const struct request_failure failure = { .error = &facts, .sent = true,
 		.status = is_declined ? 400 : 500, .server = status.kind,
-		.rejecter = REJECTED_BY_SERVER, .address = client };
+		.rejecter = REJECTED_BY_SERVER, .address = client,
+		.confirmed = !is_declined && (scenario & ONLY_LONG) == 0 };
 	struct request_record request = { .backend = "ollama", .model = "tiny",
 		.node = (scenario & REMOTE) != 0 ? "n2" : "n1",
 		.endpoint = "/api/chat", .caller = client };
