@@ -3,9 +3,11 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "class_action.h"
 #include "lib/str.h"
 #include "lib/utf8.h"
 #include "lib/util.h"
+#include "stored/fault_parts.h"
 #include "stored/stored_text.h"
 
 #define CUT	" ..."
@@ -60,22 +62,54 @@ fault_text_symptom(char symptom[FAULT_TEXT_BYTES], const char *text,
 }
 
 const char *
-fault_text_omit_advice(char *text, size_t size, const char *symptom,
-    const char *advice)
+fault_text_brief(char text[FAULT_TEXT_BYTES],
+    const struct drover_fault_row *row)
 {
-	char *clause, *rest;
+	size_t length = strlen(fault_text_symptom(text, row->text,
+	    row->note_bytes));
 
-	str_clip(text, size, symptom);
-	for (clause = text; (clause = strstr(clause, "; ")) != NULL; clause++) {
-		if (advice[0] == '\0' || !str_has_prefix(clause + 2, advice))
-			continue;
-		rest = clause + 2 + strlen(advice);
-		if (*rest == '\0' || *rest == ';') {
-			memmove(clause, rest, strlen(rest) + 1);
-			break;
-		}
-	}
+	if (fault_headline_suffices(row))
+		(void)fault_headline_format(text, row);
+	str_add(text, FAULT_TEXT_BYTES, "%s", row->text + length);
 	return text;
+}
+
+/* A diagnosis loses its advice while a plan acts on it. */
+const char *
+fault_text_action(const struct drover_fault_row *row)
+{
+	if (row->advice[0] != '\0' || fault_is_over(row))
+		return row->advice;
+	if (row->state == DROVER_FAULT_STATE_VERIFYING ||
+	    (row->state == DROVER_FAULT_STATE_HEALING &&
+	    row->explanation[0] != '\0'))
+		return "wait for the plan to finish";
+	if (row->cause != 0 && row->incident != row->id)
+		return "repair the fault that has caused this one";
+	return class_action_find(row->class);
+}
+
+/*
+ * Only a known error or a change has a summary in drover's own words.  Any
+ * other is a part of the explanation, or quotes the server too.
+ */
+void
+fault_text_details(struct fault_details *details,
+    const struct drover_fault_row *row)
+{
+	const struct fault_parts *parts = FAULT_PARTS(row);
+	bool has_summary = parts->quotation[0] != '\0' &&
+	    (parts->known_error[0] != '\0' || parts->change[0] != '\0');
+
+	str_clip(details->cause, sizeof(details->cause), has_summary ?
+	    parts->summary :
+	    fault_text_cause(row->diagnosis, row->explanation));
+	str_clip(details->detail, sizeof(details->detail),
+	    has_summary ? row->explanation : "");
+	details->symptom[0] = '\0';
+	if (row->note_bytes > 0 || !fault_headline_suffices(row))
+		(void)fault_text_brief(details->symptom, row);
+	str_clip(details->evidence, sizeof(details->evidence), parts->evidence);
 }
 
 const char *
@@ -84,12 +118,10 @@ fault_text_summarize(char *text, size_t size, const char *explanation,
 {
 	bool is_explained = explanation[0] != '\0';
 	bool has_advice = is_explained && advice[0] != '\0';
-	char brief[FAULT_SUMMARY_BYTES];
 	const char *parts[] = { explanation,
 		has_advice ? "; next action: " : "", has_advice ? advice : "",
 		is_explained && symptom[0] != '\0' ? "; symptom: " : "",
-		has_advice ? fault_text_omit_advice(brief, sizeof(brief),
-		symptom, advice) : symptom };
+		symptom };
 	size_t length = 0;
 
 	str_fmt(text, size, "%s%s%s%s%s", parts[0], parts[1], parts[2],

@@ -24,9 +24,28 @@ size_t	fault_text_format(char *text, size_t size, const char *symptom,
 const char *fault_text_symptom(char symptom[FAULT_TEXT_BYTES], const char *text,
 	    int64_t note_bytes);
 
-/* Copy a symptom without a clause that equals the advice.  Returns "text". */
-const char *fault_text_omit_advice(char *text, size_t size, const char *symptom,
-	    const char *advice);
+/*
+ * Copy the text of a row.  Its headline replaces a symptom that would repeat
+ * the diagnosis.  Returns the buffer.
+ */
+const char *fault_text_brief(char text[FAULT_TEXT_BYTES],
+	    const struct drover_fault_row *row);
+/* Return the advice, or the usual action for an active fault, or "". */
+const char *fault_text_action(const struct drover_fault_row *row);
+
+/* The labelled parts of one fault.  Each may be empty. */
+struct fault_details {
+	char	cause[448];
+	/* The whole explanation, if "cause" is its summary. */
+	char	detail[448];
+	/* The measurement, and why the fault is not repaired. */
+	char	symptom[FAULT_TEXT_BYTES];
+	char	evidence[560];
+};
+
+/* Divide the texts of a row so that only one part quotes the server. */
+void	fault_text_details(struct fault_details *details,
+	    const struct drover_fault_row *row);
 
 /* The summary of a fault fits in this size. */
 #define FAULT_SUMMARY_BYTES	1536
@@ -40,9 +59,21 @@ const char *fault_text_summarize(char *text, size_t size,
 /* Summarize a row, in a buffer that is valid until the end of the block. */
 #define FAULT_SUMMARY(row)						\
 	fault_text_summarize((char[FAULT_SUMMARY_BYTES]){""},		\
-	    FAULT_SUMMARY_BYTES, (row)->explanation, (row)->advice, (row)->text)
+	    FAULT_SUMMARY_BYTES, (row)->explanation, (row)->advice,	\
+	    fault_text_brief((char[FAULT_TEXT_BYTES]){""}, row))
 /* Return the text that stands for the cause, or "" if there is no diagnosis. */
 const char *fault_text_cause(const char *diagnosis, const char *explanation);
+
+/* fault_headline.c: What a fault has broken, as in "ollama on n1 is hung". */
+#define FAULT_HEADLINE_BYTES	176
+
+/* Returns the buffer.  That of the macro lasts until the end of the block. */
+const char *fault_headline_format(char text[FAULT_HEADLINE_BYTES],
+	    const struct drover_fault_row *row);
+#define FAULT_HEADLINE(row)						\
+	fault_headline_format((char[FAULT_HEADLINE_BYTES]){""}, row)
+/* Return true if the symptom only repeats the headline and the diagnosis. */
+bool	fault_headline_suffices(const struct drover_fault_row *row);
 
 /*
  * fault_order.c: The display order of faults, shared by the console and

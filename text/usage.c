@@ -69,6 +69,12 @@ void
 usage_paragraph(FILE *stream, int indent, const char *text)
 {
 	fprintf(stream, "%*s", indent, "");
+	usage_continue(stream, indent, text);
+}
+
+void
+usage_continue(FILE *stream, int indent, const char *text)
+{
 	print_wrapped(stream, indent, USAGE_PARAGRAPH_WIDTH - indent, text);
 	fputc('\n', stream);
 }

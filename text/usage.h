@@ -18,6 +18,8 @@ void	usage_sentence(FILE *stream, const char *help);
 
 /* Print a sanitized text as an indented and wrapped paragraph. */
 void	usage_paragraph(FILE *stream, int indent, const char *text);
+/* The same, for a line whose first "indent" columns are already printed. */
+void	usage_continue(FILE *stream, int indent, const char *text);
 
 #define USAGE_MESSAGE_BYTES	320
 

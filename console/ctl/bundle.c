@@ -37,8 +37,9 @@ remove_secrets(json_t *string)
 static void
 remove_free_text(json_t *value)
 {
-	static const char *const names[] = { "advice", "detail", "evidence",
-	    "explanation", "message", "problem", "text" };
+	static const char *const names[] = { "advice", "change", "detail",
+	    "evidence", "explanation", "message", "problem", "quotation",
+	    "summary", "text" };
 	const char *name;
 	json_t *member;
 	size_t i;

@@ -13,7 +13,8 @@ add_library(drover-ui STATIC
 	data/serving_failure.c data/serving_fault.c data/serving_replica.c
 
 	status/backend_acts.c status/cluster_health.c status/drain.c
-	status/faults.c status/groups.c status/hurdles.c status/members.c
+	status/faults.c status/groups.c
+	status/incidents.c status/hurdles.c status/members.c
 	status/node_health.c status/plans.c status/quorum.c
 	status/sections.c status/clients.c status/gpus.c status/model_notes.c
 
@@ -33,11 +34,13 @@ add_library(drover-ui STATIC
 	view/view_predictions.c view/view_request.c view/view_requests.c
 	view/view_usage.c view/graph_cells.c view/graph_legend.c
 	view/view_fault.c view/fault_affected.c view/fault_charts.c
-	view/fault_plan.c view/tabs.c view/view_more.c view/search.c
+	view/fault_plan.c view/fault_summary.c
+	view/tabs.c view/view_more.c view/search.c
 	view/view_gpus.c view/gpu_card.c view/model_sheet.c view/model_detail.c
 	view/hurdle_rows.c view/overview_activity.c
 	view/view_overview.c view/overview_attention.c view/overview_charts.c
 	view/overview_gpus.c view/overview_groups.c view/overview_models.c
+	view/overview_problems.c
 
 	input/act.c input/chooser.c input/command.c input/complete.c
 	input/loop.c input/loop_outlook.c input/loop_past.c input/loop_visit.c

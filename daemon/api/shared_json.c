@@ -17,6 +17,7 @@
 #include "rules/rollback.h"
 #include "rules/strategy.h"
 #include "text/fault_text.h"
+#include "text/stored/fault_parts.h"
 #include "text/stored/measurements.h"
 
 static const char *
@@ -295,9 +296,12 @@ add_diagnosis(const struct api_exchange *exchange, struct json_writer *text,
 	const struct api_provider *provider = &exchange->api->provider;
 	const struct drover_fault_row *row = provider->find_fault == NULL ?
 	    NULL : provider->find_fault(provider->context, fault);
+	struct fault_parts parts;
 
 	if (row == NULL || row->diagnosis[0] == '\0')
 		return;
+	(void)fault_parts_load(&parts, row->explanation, row->evidence,
+	    row->parts);
 	json_writer_text(text, ",\"diagnosis\":");
 	json_writer_string(text, row->diagnosis);
 	json_writer_text(text, ",\"explanation\":");
@@ -305,7 +309,31 @@ add_diagnosis(const struct api_exchange *exchange, struct json_writer *text,
 	json_writer_text(text, ",\"advice\":");
 	json_writer_string(text, row->advice);
 	json_writer_text(text, ",\"evidence\":");
-	json_writer_string(text, row->evidence);
+	json_writer_string(text, parts.evidence);
+	json_writer_text(text, ",\"summary\":");
+	json_writer_string(text, parts.summary);
+	json_writer_text(text, ",\"known_error\":");
+	json_writer_string(text, parts.known_error);
+	json_writer_text(text, ",\"quotation\":");
+	json_writer_string(text, parts.quotation);
+	json_writer_text(text, ",\"change\":");
+	json_writer_string(text, parts.change);
+}
+
+static void
+add_incident(const struct api_exchange *exchange, struct json_writer *text,
+    int64_t fault)
+{
+	const struct api_provider *provider = &exchange->api->provider;
+	const struct drover_fault_row *row = provider->find_fault == NULL ?
+	    NULL : provider->find_fault(provider->context, fault);
+
+	if (row == NULL)
+		return;
+	json_writer_text(text, ",\"incident\":");
+	json_writer_integer(text, row->incident);
+	json_writer_text(text, ",\"symptom_bytes\":");
+	json_writer_integer(text, (int64_t)strlen(row->text) - row->note_bytes);
 }
 
 static void
@@ -392,6 +420,8 @@ shared_add_table(struct api_exchange *exchange, struct json_writer *text,
 			    ((const struct row_hold *)row)->until_ms));
 		if (table == ROW_TABLE_FAULT) {
 			add_relations(text, state, row, &plans);
+			add_incident(exchange, text,
+			    ((const struct row_fault *)row)->id);
 			add_diagnosis(exchange, text,
 			    ((const struct row_fault *)row)->id);
 			add_group(exchange, text,

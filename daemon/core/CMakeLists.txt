@@ -34,7 +34,7 @@ add_library(drover-core-parts STATIC
 	faults/findings.c faults/oom_filter.c faults/predictions.c
 	faults/reconcile.c faults/reconcile_diagnosis.c
 	faults/reconcile_evidence.c faults/reconcile_next.c
-	faults/group_shared.c faults/recovery.c
+	faults/group_shared.c faults/incidents.c faults/recovery.c
 	faults/inspect_models.c faults/inspect_setup.c faults/inspection.c
 	faults/router_faults.c faults/shortfall.c faults/spawn.c
 
@@ -51,7 +51,7 @@ add_library(drover-core-parts STATIC
 
 	notify/leader_loss.c notify/notice.c notify/notice_wire.c
 	notify/notices.c notify/notices_group.c notify/notices_removed.c
-	notify/headline.c notify/notify.c
+	notify/headline.c notify/notices_incident.c notify/notify.c
 	notify/offers.c notify/outlets.c notify/receivers.c notify/reporter.c
 
 	cluster/address.c cluster/authority.c cluster/baseline_sync.c

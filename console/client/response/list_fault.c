@@ -1,10 +1,14 @@
 /* Describe one fault: its cause, symptom and times, and where to go next. */
 #include <string.h>
 
+#include "incident_list.h"
 #include "lib/json_get.h"
+#include "lib/str.h"
 #include "lib/util.h"
 #include "list.h"
+#include "text.h"
 #include "text/fault_text.h"
+#include "text/usage.h"
 #include "utc.h"
 
 static const struct {
@@ -17,11 +21,21 @@ static const struct {
 #undef FAULT
 };
 
+/* A pipe gets each part on one line, so that it can be searched. */
 static void
 print_line(FILE *stream, const char *label, const char *text)
 {
-	if (text[0] != '\0')
-		fprintf(stream, "  %-16s %s\n", label, text);
+	char clean[LIST_WORD_BYTES];
+	int indent;
+
+	if (text[0] == '\0')
+		return;
+	text_clean(clean, sizeof(clean), text);
+	indent = fprintf(stream, "  %-16s ", label);
+	if (list_is_terminal(stream))
+		usage_continue(stream, indent, clean);
+	else
+		fprintf(stream, "%s\n", clean);
 }
 
 static void
@@ -47,6 +61,7 @@ static void
 print_evidence(FILE *stream, const json_t *fault)
 {
 	json_int_t confidence = json_get_integer(fault, "confidence_ppm");
+	json_int_t incident = json_get_integer(fault, "incident");
 
 	if (confidence != 0)
 		fprintf(stream, "  %-16s %.0f %%\n", "confidence",
@@ -55,6 +70,9 @@ print_evidence(FILE *stream, const json_t *fault)
 	if (json_get_integer(fault, "cause") != 0)
 		fprintf(stream, "  %-16s F%" JSON_INTEGER_FORMAT "\n",
 		    "grouped under", json_get_integer(fault, "cause"));
+	else if (incident != 0 && incident != json_get_integer(fault, "id"))
+		fprintf(stream, "  %-16s F%" JSON_INTEGER_FORMAT "\n",
+		    "grouped under", incident);
 	if (json_get_integer(fault, "group") != 0)
 		fprintf(stream, "  %-16s G%" JSON_INTEGER_FORMAT "%s%s\n",
 		    "group", json_get_integer(fault, "group"),
@@ -62,26 +80,44 @@ print_evidence(FILE *stream, const json_t *fault)
 		    LIST_WORD(fault, "shared"));
 }
 
-/* A known cause takes the place of the symptom in the first line. */
+/* The response has the whole of a note that the row would cut. */
+static void
+print_symptom(FILE *stream, const json_t *fault,
+    const struct drover_fault_row *row)
+{
+	size_t length = (size_t)json_get_integer(fault, "symptom_bytes");
+	const char *text = json_get_text(fault, "text");
+	char brief[LIST_WORD_BYTES];
+
+	if (length == 0 || !fault_headline_suffices(row)) {
+		print_line(stream, "symptom", text);
+	} else if (length < strlen(text)) {
+		str_fmt(brief, sizeof(brief), "%s%s", FAULT_HEADLINE(row),
+		    text + length);
+		print_line(stream, "symptom", brief);
+	}
+}
+
 static void
 print_head(FILE *stream, const json_t *fault)
 {
-	bool is_explained = json_get_text(fault, "explanation")[0] != '\0';
-	char symptom[LIST_WORD_BYTES];
+	struct fault_details details;
+	struct drover_fault_row row;
+	char line[LIST_WORD_BYTES];
 
-	fprintf(stream, "F%" JSON_INTEGER_FORMAT " %s on %s: %s\n",
-	    json_get_integer(fault, "id"), LIST_WORD(fault, "class"),
-	    LIST_WORD(fault, "target"),
-	    LIST_WORD(fault, is_explained ? "explanation" : "text"));
-	if (!is_explained)
-		print_line(stream, "cause",
-		    fault_text_cause(LIST_WORD(fault, "diagnosis"), ""));
-	print_line(stream, "next action", LIST_WORD(fault, "advice"));
-	if (is_explained)
-		print_line(stream, "symptom", fault_text_omit_advice(symptom,
-		    sizeof(symptom), LIST_WORD(fault, "text"),
-		    LIST_WORD(fault, "advice")));
-	print_line(stream, "findings", LIST_WORD(fault, "evidence"));
+	incident_list_read_row(&row, fault);
+	fault_text_details(&details, &row);
+	text_clean(line, sizeof(line), FAULT_HEADLINE(&row));
+	fprintf(stream, "F%" JSON_INTEGER_FORMAT " %s\n",
+	    json_get_integer(fault, "id"), line);
+	str_fmt(line, sizeof(line), "%s on %s", row.class,
+	    json_get_text(fault, "target"));
+	print_line(stream, "fault", line);
+	print_line(stream, "cause", details.cause);
+	print_line(stream, "detail", details.detail);
+	print_line(stream, "next action", fault_text_action(&row));
+	print_symptom(stream, fault, &row);
+	print_line(stream, "evidence", details.evidence);
 }
 
 void

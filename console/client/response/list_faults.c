@@ -1,53 +1,18 @@
 /* List faults by severity, with each cause before the faults that it caused. */
 
 #include <stdlib.h>
-#include <string.h>
 
+#include "incident_list.h"
 #include "lib/json_get.h"
 #include "list.h"
 #include "summary.h"
 #include "text/fault_text.h"
-
-#define WORD(dictionary, NAME, value, text)	{ text, value },
-
-struct word {
-	const char	*text;		/* NULL terminates the array */
-	uint8_t		 value;
-};
 
 /* The sort keys of the faults, in the order of the response. */
 struct answered {
 	struct drover_fault_row	*rows;
 	size_t			 count;
 };
-
-/* Map a member's text to its dictionary value, or to 0 if it is unknown. */
-static uint8_t
-parse_word(const json_t *fault, const char *member, const struct word *word)
-{
-	const char *text = json_get_string(fault, member);
-
-	for (; text != NULL && word->text != NULL; word++)
-		if (strcmp(word->text, text) == 0)
-			return word->value;
-	return 0;
-}
-
-static void
-read_row(struct drover_fault_row *row, const json_t *fault)
-{
-	static const struct word states[] = {
-		DROVER_DICTIONARY_FAULT_STATE(WORD) { NULL, 0 }
-	}, severities[] = {
-		DROVER_DICTIONARY_SEVERITY(WORD) { NULL, 0 }
-	};
-
-	row->id = json_get_integer(fault, "id");
-	row->cause = json_get_integer(fault, "cause");
-	row->state = parse_word(fault, "state", states);
-	row->severity = parse_word(fault, "severity", severities);
-	row->priority = json_get_number(fault, "priority");
-}
 
 static const struct drover_fault_row *
 find_fault(const void *context, int64_t id)
@@ -106,7 +71,7 @@ sort_faults(const json_t *faults)
 	if (rows == NULL || places == NULL)
 		goto out;
 	for (i = 0; i < count; i++) {
-		read_row(&rows[i], json_array_get(faults, i));
+		incident_list_read_row(&rows[i], json_array_get(faults, i));
 		places[i] = i;
 	}
 	qsort_r(places, count, sizeof(*places), compare_faults, &set);

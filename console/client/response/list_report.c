@@ -2,6 +2,7 @@
 #include <math.h>
 #include <string.h>
 
+#include "incident_list.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
 #include "lib/utf8.h"
@@ -66,32 +67,62 @@ add_subject(char line[LINE_BYTES], const json_t *row)
 	str_add(line, LINE_BYTES, " on %s", LIST_WORD(row, "target"));
 }
 
+/* Say how an incident ended, and of which faults it consisted. */
 static void
-print_fault(FILE *stream, const json_t *fault)
+describe_end(const struct incident_list *list,
+    const struct fault_incident *incident, int64_t since_ns, int64_t end_ns,
+    char text[INCIDENT_PART_BYTES])
 {
-	double end_ms = get_count(fault, "end_wall_ms");
-	char line[LINE_BYTES], span[32];
+	const struct drover_fault_row *row = NULL;
+	const char *separator = ": ";
+	char when[32 + UTC_BYTES];
 
-	str_fmt(line, sizeof(line), "%s  F%.0f %s %s",
-	    MINUTE(fault, "first_wall_ms"), get_count(fault, "id"),
-	    LIST_WORD(fault, "severity"), LIST_WORD(fault, "class"));
-	add_subject(line, fault);
-	if (get_count(fault, "flaps") > 0)
-		str_add(line, sizeof(line), ", %.0f times",
-		    get_count(fault, "flaps") + 1);
-	if (end_ms == 0)
-		str_add(line, sizeof(line), ", still active");
-	else if (get_count(fault, "flaps") > 0)
-		str_add(line, sizeof(line), ", last ended at %s",
-		    MINUTE(fault, "end_wall_ms"));
+	if (incident->lead->flaps > 0)
+		str_fmt(text, INCIDENT_PART_BYTES, "last ended at %s",
+		    format_minute(when, end_ns / NS_PER_MS));
 	else
-		str_add(line, sizeof(line), ", ended after %s",
-		    value_format_real(span, sizeof(span), round(fmax(0, end_ms -
-		    get_count(fault, "first_wall_ms")) / MS_PER_S),
-		    UNIT_seconds, STYLE_SHORT));
-	usage_paragraph(stream, HEAD_INDENT, line);
-	print_detail(stream, fault, "text");
-	print_detail(stream, fault, "explanation");
+		str_fmt(text, INCIDENT_PART_BYTES, "ended after %s",
+		    value_format_real(when, sizeof(when), round(fmax(0,
+		    (double)(end_ns - since_ns)) / NS_PER_S), UNIT_seconds,
+		    STYLE_SHORT));
+	while ((row = incident_list_next(list, incident, row)) != NULL) {
+		str_add(text, INCIDENT_PART_BYTES, "%sF%lld %s", separator,
+		    (long long)row->id,
+		    incident->group != 0 ? row->target : row->class);
+		separator = ", ";
+	}
+}
+
+static void
+print_incident(FILE *stream, const struct incident_list *list,
+    const struct fault_incident *incident, const json_t *plans)
+{
+	const struct drover_fault_row *lead = incident->lead, *row = NULL;
+	int64_t since_ns = lead->since, end_ns = 0;
+	struct incident_text parts, text;
+	bool is_active = false;
+	char start[UTC_BYTES];
+
+	while ((row = incident_list_next(list, incident, row)) != NULL) {
+		since_ns = MIN(since_ns, row->since);
+		end_ns = MAX(end_ns, row->ended);
+		is_active |= row->ended == 0;
+	}
+	fault_incident_describe(incident, &parts);
+	text = parts;
+	str_fmt(text.title, sizeof(text.title), "%s  %s",
+	    format_minute(start, since_ns / NS_PER_MS), parts.title);
+	if (lead->flaps > 0)
+		str_add(text.title, sizeof(text.title), ", %.0f times",
+		    (double)lead->flaps + 1);
+	if (is_active)
+		str_fmt(text.action, sizeof(text.action), "F%lld is still "
+		    "active%s%s", (long long)lead->id,
+		    parts.action[0] != '\0' ? ": " : "", parts.action);
+	else
+		describe_end(list, incident, since_ns, end_ns, text.action);
+	incident_list_print(stream, list, incident, &text, plans,
+	    USAGE_PARAGRAPH_WIDTH);
 }
 
 static void
@@ -115,16 +146,11 @@ print_plan(FILE *stream, const json_t *plan)
 }
 
 static void
-print_section(FILE *stream, const json_t *response, const char *title,
-    const char *member, void (*print)(FILE *stream, const json_t *row))
+print_heading(FILE *stream, const json_t *response, const char *title,
+    size_t count)
 {
-	const json_t *row;
-	size_t i;
-
 	fprintf(stream, "\n%s\n", title);
-	json_array_foreach(json_object_get(response, member), i, row)
-		print(stream, row);
-	if (i == 0)
+	if (count == 0)
 		usage_paragraph(stream, HEAD_INDENT,
 		    list_none(response, "none"));
 }
@@ -197,23 +223,30 @@ print_models(FILE *stream, const json_t *response)
 void
 list_report(FILE *stream, const json_t *response)
 {
-	const json_t *total = json_object_get(response, "total"), *fault;
-	size_t plans = json_array_size(json_object_get(response, "plans"));
-	size_t faults, active = 0;
+	const json_t *total = json_object_get(response, "total");
+	const json_t *plans = json_object_get(response, "plans"), *plan;
+	size_t count = json_array_size(plans), active = 0, i;
+	struct incident_list list;
 
-	json_array_foreach(json_object_get(response, "faults"), faults, fault)
-		active += json_get_integer(fault, "end_wall_ms") == 0;
+	incident_list_build(&list, json_object_get(response, "faults"), NULL);
+	for (i = 0; i < list.count; i++)
+		active += list.incidents[i].lead->ended == 0;
 	fprintf(stream, "The cluster from %s to %s UTC\n",
 	    MINUTE(response, "since_wall_ms"),
 	    MINUTE(response, "until_wall_ms"));
-	fprintf(stream, "%zu fault%s", faults, faults == 1 ? "" : "s");
+	fprintf(stream, "%zu incident%s", list.count,
+	    list.count == 1 ? "" : "s");
 	if (active > 0)
 		fprintf(stream, " (%zu still active)", active);
-	fprintf(stream, ", %zu plan%s, %.0f of %.0f requests served\n", plans,
-	    plans == 1 ? "" : "s", count_served(total),
+	fprintf(stream, ", %zu plan%s, %.0f of %.0f requests served\n", count,
+	    count == 1 ? "" : "s", count_served(total),
 	    get_count(total, "requests"));
 	print_models(stream, response);
-	print_section(stream, response, "INCIDENTS", "faults", print_fault);
-	print_section(stream, response, "REPAIRS AND OTHER PLANS", "plans",
-	    print_plan);
+	print_heading(stream, response, "INCIDENTS", list.count);
+	for (i = 0; i < list.count; i++)
+		print_incident(stream, &list, &list.incidents[i], plans);
+	print_heading(stream, response, "REPAIRS AND OTHER PLANS", count);
+	json_array_foreach(plans, i, plan)
+		print_plan(stream, plan);
+	incident_list_free(&list);
 }

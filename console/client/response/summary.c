@@ -7,6 +7,7 @@
 #include <drover/enums.h>
 
 #include "answer.h"
+#include "incident_list.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
 #include "lib/util.h"
@@ -14,7 +15,6 @@
 #include "text.h"
 #include "text/fault_tally.h"
 #include "text/fault_text.h"
-#include "traits.h"
 
 #define LINE_BYTES	1024
 #define LABEL_WIDTH	10
@@ -28,14 +28,6 @@ struct summary {
 	int		 width;
 	const json_t	*tables;
 	json_t		*absent;	/* names of the unreachable nodes */
-};
-
-/* A fault, or a group of them, that needs attention. */
-struct summary_problem {
-	json_t		*faults;
-	int		 severity;	/* the highest among them */
-	json_int_t	 group;		/* 0 for a single fault */
-	size_t		 position;	/* keeps the sort stable */
 };
 
 static const json_t *
@@ -151,112 +143,56 @@ is_active(const json_t *fault)
 	    parse_severity(fault) > DROVER_SEVERITY_INFO;
 }
 
-/* Sort by severity, and put a group before a single fault. */
+/* Sort by severity, then by size, and then by the order of the response. */
 static int
-compare_problems(const void *one, const void *other)
+compare_incidents(const void *one, const void *other)
 {
-	const struct summary_problem *a = one, *b = other;
+	const struct fault_incident *a = one, *b = other;
 
-	if (a->severity != b->severity)
-		return b->severity - a->severity;
-	if (json_array_size(a->faults) != json_array_size(b->faults))
-		return json_array_size(a->faults) > json_array_size(b->faults) ?
-		    -1 : 1;
-	return (a->position > b->position) - (a->position < b->position);
+	if (a->worst->severity != b->worst->severity)
+		return b->worst->severity - a->worst->severity;
+	if (a->tally.total != b->tally.total)
+		return a->tally.total > b->tally.total ? -1 : 1;
+	return (a->lead > b->lead) - (a->lead < b->lead);
 }
 
-/*
- * Combine the active faults into problems, worst first.  The caller frees them
- * with free_problems().  Returns NULL if memory runs out.
- */
-static struct summary_problem *
-find_problems(const json_t *faults, size_t *count)
+/* Count the active members of a group.  Returns the first of them, or NULL. */
+static const json_t *
+count_group(const json_t *faults, json_int_t group, struct fault_tally *tally)
 {
-	struct summary_problem *list = calloc(json_array_size(faults) + 1,
-	    sizeof(*list));
-	json_int_t group;
-	json_t *fault;
-	size_t i, at;
-
-	*count = 0;
-	if (list == NULL)
-		return NULL;
-	json_array_foreach(faults, i, fault) {
-		if (!is_active(fault))
-			continue;
-		group = json_get_integer(fault, "group");
-		at = group == 0 ? *count : 0;
-		while (at < *count && list[at].group != group)
-			at++;
-		if (at == *count)
-			list[(*count)++] = (struct summary_problem){
-			    json_array(), DROVER_SEVERITY_INFO, group, i };
-		json_array_append(list[at].faults, fault);
-		list[at].severity = MAX(list[at].severity,
-		    parse_severity(fault));
-	}
-	qsort(list, *count, sizeof(*list), compare_problems);
-	return list;
-}
-
-static void
-free_problems(struct summary_problem *list, size_t count)
-{
-	for (size_t i = 0; i < count; i++)
-		json_decref(list[i].faults);
-	free(list);
-}
-
-static const char *
-format_tally(const struct summary_problem *problem,
-    char text[FAULT_TALLY_BYTES])
-{
-	struct fault_tally tally = { .total = 0 };
-	const json_t *fault;
+	const json_t *fault, *first = NULL;
 	size_t i;
 
-	json_array_foreach(problem->faults, i, fault)
-		fault_tally_add(&tally, json_get_text(fault, "class"));
-	return fault_tally_format(&tally, json_get_text(json_array_get(
-	    problem->faults, 0), "shared"), text, FAULT_TALLY_BYTES);
+	json_array_foreach(faults, i, fault) {
+		if (json_get_integer(fault, "group") != group ||
+		    !is_active(fault))
+			continue;
+		fault_tally_add(tally, json_get_text(fault, "class"));
+		if (first == NULL)
+			first = fault;
+	}
+	return first;
 }
 
 void
 summary_print_groups(FILE *stream, const json_t *faults)
 {
-	char tally[FAULT_TALLY_BYTES], clean[LINE_BYTES];
-	size_t count, shown = 0;
-	struct summary_problem *list = find_problems(faults, &count);
-
-	for (size_t i = 0; i < count; i++) {
-		if (list[i].group == 0)
-			continue;
-		text_clean(clean, sizeof(clean), format_tally(&list[i], tally));
-		fprintf(stream, "%sgroup G%lld: %s\n", shown++ == 0 ? "\n" : "",
-		    (long long)list[i].group, clean);
-	}
-	free_problems(list, count);
-}
-
-static bool
-is_plan_of(const struct summary_problem *problem, const json_t *plan)
-{
+	char text[FAULT_TALLY_BYTES], clean[LINE_BYTES];
 	const json_t *fault;
-	size_t i;
+	size_t i, shown = 0;
 
-	json_array_foreach(problem->faults, i, fault)
-		if (json_get_integer(fault, "id") ==
-		    json_get_integer(plan, "fault"))
-			return true;
-	return false;
-}
+	json_array_foreach(faults, i, fault) {
+		json_int_t group = json_get_integer(fault, "group");
+		struct fault_tally tally = { .total = 0 };
 
-static bool
-awaits_approval(const json_t *plan)
-{
-	return is_one_of(plan, "state", "proposed") ||
-	    (is_one_of(plan, "state", "approved") &&
-	    str_has_suffix(json_get_text(plan, "blocked_by"), "batch-stop"));
+		if (group == 0 || !is_active(fault) ||
+		    count_group(faults, group, &tally) != fault)
+			continue;
+		text_clean(clean, sizeof(clean), fault_tally_format(&tally,
+		    json_get_text(fault, "shared"), text, sizeof(text)));
+		fprintf(stream, "%sgroup G%lld: %s\n", shown++ == 0 ? "\n" : "",
+		    (long long)group, clean);
+	}
 }
 
 void
@@ -270,7 +206,7 @@ summary_print_waiting(FILE *stream, const json_t *plans)
 
 	json_array_foreach(plans, i, plan) {
 		if (json_get_integer(plan, "group") == 0 ||
-		    !awaits_approval(plan))
+		    !incident_list_plan_waits(plan))
 			continue;
 		str_setf(name, sizeof(name), "G%lld",
 		    (long long)json_get_integer(plan, "group"));
@@ -287,76 +223,37 @@ summary_print_waiting(FILE *stream, const json_t *plans)
 	json_decref(groups);
 }
 
-/* Say what is being done about a problem, and what the operator can do. */
+/* Without a known cause, say where a group's faults are. */
 static void
-print_repair(const struct summary *summary,
-    const struct summary_problem *problem)
+describe_group(const struct summary *summary, const struct incident_list *list,
+    const struct fault_incident *incident, struct incident_text *text)
 {
-	long long waiting = 0, active = 0, id = 0;
-	const json_t *plan;
-	size_t i;
-
-	json_array_foreach(get_rows(summary, "plan"), i, plan) {
-		if (!is_one_of(plan, "state", "proposed approved running "
-		    "verifying rolling-back") || !is_plan_of(problem, plan))
-			continue;
-		if (awaits_approval(plan)) {
-			waiting++;
-			id = json_get_integer(plan, "id");
-		} else if (!traits_plan_waits(json_get_text(plan,
-		    "strategy"))) {
-			active++;
-		}
-	}
-	if (waiting > 1)
-		print_line(summary, "", "%lld plans await approval: droverctl "
-		    "approve G%lld", waiting, (long long)problem->group);
-	else if (waiting == 1)
-		print_line(summary, "", "a plan awaits approval: droverctl "
-		    "approve P%lld", id);
-	if (active > 0)
-		print_line(summary, "", "%lld plan%s in progress: droverctl "
-		    "plans", active, active == 1 ? " is" : "s are");
-}
-
-static void
-print_group(const struct summary *summary,
-    const struct summary_problem *problem)
-{
-	char tally[FAULT_TALLY_BYTES], names[LINE_BYTES];
+	const struct drover_fault_row *row = NULL;
 	json_t *targets = json_object();
-	const char *outage = NULL;
-	const json_t *fault;
-	size_t i;
+	char names[LINE_BYTES];
 
-	json_array_foreach(problem->faults, i, fault) {
-		json_object_set_new(targets, json_get_text(fault, "target"),
-		    json_null());
-		if (traits_class_has(json_get_text(fault, "class"),
-		    CLASS_OUTAGE))
-			outage = json_get_text(fault, "text");
-	}
-	print_line(summary, severity_word(problem->severity), "G%lld %s",
-	    (long long)problem->group, format_tally(problem, tally));
-	print_line(summary, "", "on %s", join_names(targets,
+	while ((row = incident_list_next(list, incident, row)) != NULL)
+		json_object_set_new(targets, row->target, json_null());
+	str_fmt(text->cause, sizeof(text->cause), "on %s", join_names(targets,
 	    summary->width - LABEL_WIDTH - 3, names));
-	if (outage != NULL)
-		print_line(summary, "", "%s", outage);
-	print_line(summary, "", "see man 7 drover-mass-failure");
 	json_decref(targets);
 }
 
 static void
-print_fault(const struct summary *summary, const json_t *fault)
+print_incident(const struct summary *summary, const struct incident_list *list,
+    const struct fault_incident *incident)
 {
-	const char *device = json_get_text(fault, "device");
-	const char *cause = json_get_text(fault, "explanation");
+	struct incident_text text;
 
-	print_line(summary, severity_word(parse_severity(fault)),
-	    "F%lld %s%s%s %s: %s", (long long)json_get_integer(fault, "id"),
-	    json_get_text(fault, "target"), device[0] != '\0' ? " " : "",
-	    device, json_get_text(fault, "class"),
-	    cause[0] != '\0' ? cause : json_get_text(fault, "text"));
+	fault_incident_describe(incident, &text);
+	if (incident->group == 0)
+		str_fmt(text.title, sizeof(text.title), "F%lld %s",
+		    (long long)incident->lead->id,
+		    CLIP(text.title, INCIDENT_PART_BYTES));
+	else if (incident->source->explanation[0] == '\0')
+		describe_group(summary, list, incident, &text);
+	incident_list_print(summary->stream, list, incident, &text,
+	    get_rows(summary, "plan"), summary->width);
 }
 
 /* Only a leader opens faults, so their absence means nothing without one. */
@@ -377,25 +274,24 @@ lacks_leader(const struct summary *summary)
 static size_t
 print_problems(const struct summary *summary)
 {
+	struct incident_list list;
 	size_t count;
-	struct summary_problem *list = find_problems(get_rows(summary, "fault"),
-	    &count);
 	bool leaderless = lacks_leader(summary);
 
 	if (leaderless)
 		print_line(summary, "no leader", "faults may be out of date; "
 		    "see man 7 drover-quorum-lost");
-	for (size_t i = 0; i < MIN(count, PROBLEMS_MAX); i++) {
-		if (json_array_size(list[i].faults) > 1)
-			print_group(summary, &list[i]);
-		else
-			print_fault(summary, json_array_get(list[i].faults, 0));
-		print_repair(summary, &list[i]);
-	}
+	incident_list_build(&list, get_rows(summary, "fault"), is_active);
+	count = list.count;
+	if (count > 1)
+		qsort(list.incidents, count, sizeof(*list.incidents),
+		    compare_incidents);
+	for (size_t i = 0; i < MIN(count, PROBLEMS_MAX); i++)
+		print_incident(summary, &list, &list.incidents[i]);
 	if (count > PROBLEMS_MAX)
 		print_line(summary, "", "and %zu more; droverctl faults lists "
 		    "them all", count - PROBLEMS_MAX);
-	free_problems(list, count);
+	incident_list_free(&list);
 	return count + leaderless;
 }
 

@@ -5,6 +5,14 @@
 #include "draw/canvas.h"
 #include "view/view.h"
 
+/*
+ * Draw the cause, the action and the other labelled parts, without a frame.
+ * Returns the number of rows used.  With a NULL grid, only count them.
+ */
+int	fault_summary_draw(const struct ui_data *data,
+	    const struct drover_fault_row *fault, struct panel area,
+	    struct grid *grid);
+
 /* Draw the models that depend on the fault's target, and their clients. */
 void	fault_affected_draw(const struct ui_data *data,
 	    const struct drover_fault_row *fault, struct panel panel,

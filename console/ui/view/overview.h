@@ -9,13 +9,13 @@
 enum overview_kind {
 	OVERVIEW_STALE,		/* droverd is not updating the data */
 	OVERVIEW_QUORUM,	/* the quorum is lost */
-	OVERVIEW_GROUP,		/* fault table; its most severe member */
+	OVERVIEW_GROUP,		/* fault table; the lead of a wide incident */
 	OVERVIEW_MEMBER,	/* fault table; a member of an open group */
 	OVERVIEW_OUTAGE,	/* a failing model in serving.models */
-	OVERVIEW_FAULT,		/* fault table */
+	OVERVIEW_FAULT,		/* fault table; the lead of an incident */
 	OVERVIEW_NODE,		/* node table; down, but without a fault */
 	OVERVIEW_PROCESS,	/* process table */
-	OVERVIEW_PLAN,		/* plan table; its fault is not listed */
+	OVERVIEW_PLAN,		/* plan table; no other entry offers it */
 	OVERVIEW_MODEL,		/* serving.models */
 	OVERVIEW_GPU,		/* device table */
 	OVERVIEW_HOST		/* node table; a node without a GPU */
@@ -47,32 +47,29 @@ void	overview_attention_items(const struct ui_data *data,
 	    const struct ui *ui, struct ui_list *list);
 void	overview_attention_draw(const struct ui_data *data, const struct ui *ui,
 	    const struct overview_list *list, struct grid *grid);
+/* Return the table row or the model that a problem refers to. */
+const void *overview_row(const struct ui_data *data, const struct item *item);
+unsigned int overview_severity(const struct ui_data *data,
+	    const struct item *item);
 /* Return the rows of an item.  Only a problem can have several. */
 int	overview_item_rows(const struct ui_data *data,
 	    const struct overview_list *list, const struct item *item);
-/* Describe a problem in one line. */
+/* Format the text of a problem that filters and searches match. */
 void	overview_attention_text(const struct ui_data *data,
 	    const struct item *item, char *text, size_t size);
 void	overview_attention_about(const struct ui_data *data,
 	    const struct item *item, struct selection *selection);
 
-/* Replace the rows of each group's faults and outages with one row. */
-void	overview_groups_fold(const struct ui_data *data, struct ui_list *list);
 /* Insert the members of each open group below its row. */
 void	overview_groups_open(const struct ui_data *data, const struct ui *ui,
 	    struct ui_list *list);
 bool	overview_group_is_open(const struct ui *ui, const struct item *item);
-/* Return the highest severity of the faults and outages of a group. */
-unsigned int overview_group_severity(const struct ui_data *data,
-	    const struct item *item);
 /* Open or close the group that contains the cursor, if there is one. */
 void	overview_group_fold(struct ui *ui, bool open);
-void	overview_group_text(const struct ui_data *data, const struct item *item,
-	    char *text, size_t size);
 void	overview_group_about(const struct ui_data *data,
 	    const struct item *item, struct selection *selection);
-/* Name the unavailable models and the affected nodes. */
-void	overview_group_impact(const struct ui_data *data, int64_t group,
+/* Name the unavailable models and the affected nodes of an incident. */
+void	overview_group_impact(const struct ui_data *data, int64_t incident,
 	    char *text, size_t size);
 /* Return the key to offer for a group, and describe what it does. */
 enum key overview_group_key(const struct ui_data *data, const struct ui *ui,

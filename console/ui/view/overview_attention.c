@@ -1,6 +1,6 @@
 /*
  * The "Needs attention" panel of the Overview screen.  Each entry says what is
- * wrong, which models are affected, and which key addresses it.
+ * broken, why, and what to do.
  */
 
 #include <stdio.h>
@@ -8,172 +8,21 @@
 #include <string.h>
 
 #include "lib/str.h"
-#include "detect/alarm.h"
 #include "lib/util.h"
 #include "rules/target.h"
 #include "state/ui.h"
+#include "status/incidents.h"
 #include "status/status.h"
 #include "text.h"
+#include "text/stored/fault_parts.h"
 #include "traits.h"
 #include "view/overview.h"
 
 #define TEXT_BYTES	512
 #define SEVERITY_WIDTH	11
 #define IMPACT_WIDTH_MIN 12	/* a shorter fragment says nothing */
+#define KEY_MARGIN	4	/* a key of one letter, and its blanks */
 #define MODELS_NAMED	3	/* affected models that are listed by name */
-
-static const void *
-get_row(const struct ui_data *data, const struct item *item)
-{
-	switch (item->kind) {
-	case OVERVIEW_OUTAGE:
-		return &data->serving.models[item->index];
-	case OVERVIEW_GROUP:
-	case OVERVIEW_MEMBER:
-	case OVERVIEW_FAULT:
-		return data_row(data, DROVER_TABLE_FAULT, item->index);
-	case OVERVIEW_NODE:
-		return data_row(data, DROVER_TABLE_NODE, item->index);
-	case OVERVIEW_PROCESS:
-		return data_row(data, DROVER_TABLE_PROCESS, item->index);
-	default:
-		return data_row(data, DROVER_TABLE_PLAN, item->index);
-	}
-}
-
-static unsigned int
-get_severity(const struct ui_data *data, const struct item *item)
-{
-	const void *row = get_row(data, item);
-
-	switch (item->kind) {
-	case OVERVIEW_STALE:
-		return ALARM_SEVERITY(NO_CORE);
-	case OVERVIEW_QUORUM:
-		return ALARM_SEVERITY(NO_QUORUM);
-	case OVERVIEW_OUTAGE:
-		return served_severity(row);
-	case OVERVIEW_GROUP:
-		return overview_group_severity(data, item);
-	case OVERVIEW_MEMBER:
-	case OVERVIEW_FAULT:
-		return ((const struct drover_fault_row *)row)->severity;
-	case OVERVIEW_NODE:
-		return node_health_severity(row);
-	case OVERVIEW_PROCESS:
-		return DROVER_SEVERITY_MINOR;
-	default:
-		return DROVER_SEVERITY_INFO;
-	}
-}
-
-static int
-compare_items(const void *one, const void *other, void *model)
-{
-	const struct item *a = one, *b = other;
-	int order = (int)get_severity(model, b) - (int)get_severity(model, a);
-
-	if (order == 0)
-		order = (int)a->kind - (int)b->kind;
-	if (order == 0 && a->kind == OVERVIEW_FAULT)
-		order = fault_compare(get_row(model, a), get_row(model, b));
-	return order != 0 ? order : (a->key > b->key) - (a->key < b->key);
-}
-
-/* Return true if the fault gets an entry of its own. */
-static bool
-is_listed(const struct ui_data *data, const struct drover_fault_row *fault,
-    bool lost)
-{
-	if (fault == NULL || !fault_is_trouble(fault) ||
-	    !fault_is_confirmed(fault))
-		return false;
-	/* The other faults of a node that is down are out of date. */
-	if (serving_is_away(&data->serving, fault->node))
-		return traits_class_has(fault->class, CLASS_NODE_LOST);
-	/*
-	 * Skip faults that the quorum entry or a model's entry already covers.
-	 */
-	if (traits_class_has(fault->class, CLASS_NO_QUORUM))
-		return !lost;
-	return !serving_covers_fault(&data->serving, fault);
-}
-
-static void
-add_item(struct ui_list *list, enum overview_kind kind, uint32_t index,
-    uint64_t identity)
-{
-	list_add(list, kind, index, overview_key(kind, identity));
-}
-
-static void
-add_faults(const struct ui_data *data, bool lost, struct ui_list *list)
-{
-	struct lookup reported = {0};
-
-	(void)lookup_begin(&reported, data->table[DROVER_TABLE_FAULT].slots);
-	ROW_EACH(fault, data, fault) {
-		if (!fault_is_over(fault) &&
-		    fault->state != DROVER_FAULT_STATE_SUSPECTED &&
-		    traits_class_has(fault->class, CLASS_NODE_LOST))
-			lookup_put(&reported, data_node_hash(fault->node), 0);
-		if (is_listed(data, fault, lost))
-			add_item(list, OVERVIEW_FAULT, data_slot(data,
-			    DROVER_TABLE_FAULT, fault), (uint64_t)fault->id);
-	}
-	/* Without a leader, no fault is opened for a node that goes down. */
-	ROW_EACH(node, data, node)
-		if (!node_health_is_up(node) &&
-		    node_health_severity(node) > DROVER_SEVERITY_INFO &&
-		    lookup_find(&reported, data_node_hash(node->name)) ==
-		    LOOKUP_NONE)
-			add_item(list, OVERVIEW_NODE, data_slot(data,
-			    DROVER_TABLE_NODE, node),
-			    data_node_hash(node->name));
-	lookup_release(&reported);
-}
-
-void
-overview_attention_items(const struct ui_data *data, const struct ui *ui,
-    struct ui_list *list)
-{
-	const struct drover_fault_row *fault;
-	struct quorum quorum = quorum_of(data);
-	bool lost = quorum_is_lost(&quorum);
-	uint32_t i;
-
-	if (!ui->replay.active && (cluster_is_stale(data) ||
-	    data->liveness == DROVER_WRITER_CLOSED))
-		add_item(list, OVERVIEW_STALE, 0, 0);
-	if (lost)
-		add_item(list, OVERVIEW_QUORUM, 0, 0);
-	for (i = 0; i < data->serving.count; i++)
-		if (served_severity(&data->serving.models[i]) >
-		    DROVER_SEVERITY_INFO)
-			add_item(list, OVERVIEW_OUTAGE, i,
-			    data->serving.models[i].key);
-	add_faults(data, lost, list);
-	ROW_EACH(process, data, process)
-		if (process_is_ill(data, process))
-			add_item(list, OVERVIEW_PROCESS, data_slot(data,
-			    DROVER_TABLE_PROCESS, process), text_hash(
-			    data_node_hash(process->node), process->name));
-	ROW_EACH(plan, data, plan) {
-		if (!plan_waits(plan) && plan->state !=
-		    DROVER_PLAN_STATE_APPROVED)
-			continue;
-		fault = plan_fault(data, plan);
-		if (!is_listed(data, fault, lost) ||
-		    plan_of_fault(data, fault->id) != plan)
-			add_item(list, OVERVIEW_PLAN, data_slot(data,
-			    DROVER_TABLE_PLAN, plan), (uint64_t)plan->id);
-	}
-	overview_groups_fold(data, list);
-	if (list->count > 1)
-		qsort_r(list->items, (size_t)list->count, sizeof(*list->items),
-		    compare_items, (void *)data);
-	overview_groups_open(data, ui, list);
-}
 
 static void
 describe_outage(const struct ui_data *data, const struct model_summary *served,
@@ -196,17 +45,59 @@ describe_outage(const struct ui_data *data, const struct model_summary *served,
 		    UNIT_percent), replica != NULL ? ": " : "", cause);
 }
 
-void
-overview_attention_text(const struct ui_data *data, const struct item *item,
-    char *text, size_t size)
+/* Return the worst model that an incident breaks, and count all of them. */
+static const struct model_summary *
+find_broken_model(const struct ui_data *data,
+    const struct drover_fault_row *lead, int *unavailable)
 {
-	const struct drover_process_row *process = get_row(data, item);
-	const struct drover_fault_row *fault = get_row(data, item);
-	const struct drover_node_row *node = get_row(data, item);
-	const struct drover_plan_row *plan = get_row(data, item);
+	const struct model_summary *served, *worst = NULL;
+
+	*unavailable = 0;
+	for (uint32_t i = 0; i < data->serving.count; i++) {
+		served = &data->serving.models[i];
+		if (incidents_find_for_model(data, served) !=
+		    fault_incident_id(lead))
+			continue;
+		*unavailable += served_is_unavailable(served);
+		if (worst == NULL ||
+		    served_severity(served) > served_severity(worst))
+			worst = served;
+	}
+	return worst;
+}
+
+static void
+describe_incident(const struct ui_data *data,
+    const struct drover_fault_row *lead, struct incident_text *text)
+{
+	struct fault_incident incident = incidents_find(data, lead);
+
+	/* The data may have changed since the list was built. */
+	if (incident.lead == NULL)
+		return;
+	/* add_lost_models() names the unavailable models instead. */
+	if (traits_class_has(incident.worst->class, CLASS_OUTAGE))
+		incident.worst = incident.lead;
+	fault_incident_describe(&incident, text);
+	if (incident.group != 0 && incident.source->explanation[0] == '\0')
+		overview_group_impact(data, fault_incident_id(lead),
+		    text->cause, sizeof(text->cause));
+}
+
+static void
+describe_item(const struct ui_data *data, const struct item *item,
+    struct incident_text *parts)
+{
+	const struct drover_process_row *process = overview_row(data, item);
+	const struct drover_fault_row *fault = overview_row(data, item);
+	const struct drover_node_row *node = overview_row(data, item);
+	const struct drover_plan_row *plan = overview_row(data, item);
 	char line[STANDING_LINE_BYTES], symptom[FAULT_TEXT_BYTES];
+	size_t size = sizeof(parts->title);
+	char *text = parts->title;
 	struct quorum quorum;
 
+	*parts = (struct incident_text){.title = ""};
 	switch (item->kind) {
 	case OVERVIEW_STALE:
 		str_clip(text, size,
@@ -219,19 +110,18 @@ overview_attention_text(const struct ui_data *data, const struct item *item,
 		    quorum.needed);
 		break;
 	case OVERVIEW_OUTAGE:
-		describe_outage(data, get_row(data, item), text, size);
+		describe_outage(data, overview_row(data, item), text, size);
 		break;
 	case OVERVIEW_GROUP:
-		overview_group_text(data, item, text, size);
+	case OVERVIEW_FAULT:
+		describe_incident(data, fault, parts);
 		break;
 	case OVERVIEW_MEMBER:
-	case OVERVIEW_FAULT:
 		str_fmt(text, size, "%s%s%s %s: %s", fault->target,
 		    fault->device[0] != '\0' ? " " : "", fault->device,
-		    fault->class, fault_text_symptom(symptom, fault->text,
-		    fault->note_bytes));
-		if (fault->explanation[0] != '\0')
-			str_add(text, size, "; cause: %s", fault->explanation);
+		    fault->class, fault->explanation[0] != '\0' ?
+		    FAULT_PARTS(fault)->summary : fault_text_symptom(symptom,
+		    fault->text, fault->note_bytes));
 		break;
 	case OVERVIEW_NODE:
 		node_health_line(node, data->now_ns, line);
@@ -245,6 +135,28 @@ overview_attention_text(const struct ui_data *data, const struct item *item,
 		str_fmt(text, size, "%s of %s: %s", plan->strategy,
 		    plan->target, plan->reason);
 	}
+}
+
+/* A filter also matches the classes and targets of an incident's faults. */
+void
+overview_attention_text(const struct ui_data *data, const struct item *item,
+    char *text, size_t size)
+{
+	const struct drover_fault_row *lead = overview_row(data, item);
+	const struct model_summary *served;
+	struct incident_text parts;
+	int count;
+
+	describe_item(data, item, &parts);
+	str_fmt(text, size, "%s %s", parts.title, parts.cause);
+	if (item->kind != OVERVIEW_FAULT)
+		return;
+	if ((served = find_broken_model(data, lead, &count)) != NULL)
+		str_add(text, size, " %s", served->name);
+	ROW_EACH(fault, data, fault)
+		if (incidents_has_member(data, fault_incident_id(lead), fault))
+			str_add(text, size, " %s %s %s", fault->target,
+			    fault->device, fault->class);
 }
 
 /* Return false if the plan's steps act on other models only. */
@@ -307,8 +219,8 @@ void
 overview_attention_about(const struct ui_data *data, const struct item *item,
     struct selection *selection)
 {
-	const struct drover_process_row *process = get_row(data, item);
-	const void *row = get_row(data, item);
+	const struct drover_process_row *process = overview_row(data, item);
+	const void *row = overview_row(data, item);
 
 	selection->wrong = true;
 	if (item->kind == OVERVIEW_STALE) {
@@ -322,6 +234,8 @@ overview_attention_about(const struct ui_data *data, const struct item *item,
 	} else if (item->kind == OVERVIEW_FAULT ||
 	    item->kind == OVERVIEW_MEMBER) {
 		view_fault_about(data, row, selection);
+		if (item->kind == OVERVIEW_FAULT)
+			selection->waits = incidents_find_plan(data, row);
 	} else if (item->kind == OVERVIEW_NODE) {
 		selection->node = row;
 		selection->page = event_page("node.down");
@@ -376,15 +290,22 @@ static void
 describe_impact(const struct ui_data *data, const struct item *item,
     const struct selection *about, char text[TEXT_BYTES])
 {
-	const struct model_summary *served = get_row(data, item);
+	const struct model_summary *served = NULL;
+	int unavailable = 0;
 
 	text[0] = '\0';
+	if (item->kind == OVERVIEW_OUTAGE)
+		served = overview_row(data, item);
+	else if (item->kind == OVERVIEW_FAULT)
+		served = find_broken_model(data, about->fault, &unavailable);
 	if (item->kind == OVERVIEW_QUORUM) {
 		str_clip(text, TEXT_BYTES,
 		    "no repairs or drains until a majority is back");
 	} else if (item->kind == OVERVIEW_GROUP) {
-		overview_group_impact(data, about->group, text, TEXT_BYTES);
-	} else if (item->kind == OVERVIEW_OUTAGE) {
+		overview_group_impact(data,
+		    fault_incident_id(overview_row(data, item)), text,
+		    TEXT_BYTES);
+	} else if (served != NULL) {
 		if (served->errors > 0)
 			str_fmt(text, TEXT_BYTES, "%s of %s req/s fail",
 			    FORMAT_SHORT(served_error_percent(served),
@@ -393,7 +314,7 @@ describe_impact(const struct ui_data *data, const struct item *item,
 		else if (served->waiting > 0)
 			str_fmt(text, TEXT_BYTES, "queued requests: %.0f",
 			    served->waiting);
-		else
+		else if (item->kind == OVERVIEW_OUTAGE)
 			str_clip(text, TEXT_BYTES, "no request has failed in "
 			    "the last 10 s");
 	} else if (about->fault != NULL &&
@@ -411,11 +332,12 @@ describe_impact(const struct ui_data *data, const struct item *item,
 
 /*
  * Return the key that addresses a problem, and describe what it does.  During
- * replay or without a quorum, only keys that change nothing are offered.
+ * replay or without a quorum, only keys that change nothing are offered.  The
+ * strategy of a plan is omitted unless the text fits in "spare" columns.
  */
 static enum key
 choose_key(const struct ui_data *data, const struct ui *ui,
-    const struct item *item, const struct selection *about,
+    const struct item *item, const struct selection *about, int spare,
     char text[TEXT_BYTES])
 {
 	const struct drover_plan_row *plan = about->plan != NULL ? about->plan :
@@ -429,10 +351,11 @@ choose_key(const struct ui_data *data, const struct ui *ui,
 		return overview_group_key(data, ui, item, acts, text,
 		    TEXT_BYTES);
 	if (acts && plan != NULL && plan_takes(plan, "APPROVE")) {
-		/* Leave the space in a member's row to its fault. */
-		str_fmt(text, TEXT_BYTES, item->kind == OVERVIEW_MEMBER ?
-		    "approve P%lld" : "approve P%lld %s", (long long)plan->id,
-		    plan->strategy);
+		str_fmt(text, TEXT_BYTES, "approve P%lld %s",
+		    (long long)plan->id, plan->strategy);
+		if (item->kind == OVERVIEW_MEMBER || (int)strlen(text) > spare)
+			str_fmt(text, TEXT_BYTES, "approve P%lld",
+			    (long long)plan->id);
 		return KEY_APPROVE;
 	}
 	if (plan != NULL && (plan_goes_on(plan) || plan->kept)) {
@@ -458,19 +381,127 @@ choose_key(const struct ui_data *data, const struct ui *ui,
 	return about->page[0] != '\0' ? KEY_MANUAL : KEY_ENTER;
 }
 
+static bool
+is_incident(const struct item *item)
+{
+	return item->kind == OVERVIEW_FAULT || item->kind == OVERVIEW_GROUP;
+}
+
 int
 overview_item_rows(const struct ui_data *data, const struct overview_list *list,
     const struct item *item)
 {
-	char problem[FAULT_SUMMARY_BYTES];
-	int rows;
+	int rows = MIN(list->lines, INCIDENT_LINES);
+	struct incident_text text;
 
-	if (list->lines == 1)
-		return 1;
-	overview_attention_text(data, item, problem, sizeof(problem));
-	rows = 1 + grid_count_rows(problem, list->panel.width - 4 -
-	    SEVERITY_WIDTH - (item->kind == OVERVIEW_GROUP ? 2 : 0));
-	return MIN(rows, list->lines);
+	if (rows == 1 || is_incident(item))
+		return rows;
+	describe_item(data, item, &text);
+	return MIN(rows, 1 + grid_count_rows(text.title,
+	    list->panel.width - 4 - SEVERITY_WIDTH));
+}
+
+/*
+ * Draw the key at the end of an entry's last line, which starts with "before".
+ * If that is NULL, use the shortest form.  Returns the columns that the key
+ * takes.  With a NULL grid, only measure it.
+ */
+static int
+draw_key(const struct ui_data *data, const struct ui *ui,
+    const struct item *item, const struct selection *about, const char *before,
+    struct panel area, struct grid *grid)
+{
+	int spare = before == NULL ? 0 :
+	    area.width - text_columns(before, false) - KEY_MARGIN;
+	int y = area.y + area.height - 1, end = area.x + area.width, width, x;
+	char text[TEXT_BYTES];
+	enum key key = choose_key(data, ui, item, about, spare, text);
+
+	width = MIN(text_columns(text, false), MAX(end * 2 / 5,
+	    area.height > 1 ? spare - KEY_MARGIN : 0));
+	/* The status line offers the runbook too. */
+	if (key == KEY_MANUAL && is_incident(item) && width > spare)
+		return 0;
+	x = end - width - 1 - (int)strlen(keys[key].keys);
+	if (grid == NULL)
+		return end - x + 2;
+	grid_text(grid, y, x, end - x,
+	    item == list_here(&ui->list[SCREEN_OVERVIEW]) ? ROLE_KEY : ROLE_DIM,
+	    keys[key].keys);
+	grid_text(grid, y, end - width, width, ROLE_TEXT, text);
+	return end - x + 2;
+}
+
+/* Name the unavailable models, unless the cause or the action would be cut. */
+static void
+add_lost_models(const struct ui_data *data, const struct drover_fault_row *lead,
+    int width, int reserve, struct incident_text *text)
+{
+	struct incident_text longer = *text;
+	struct incident_lines lines;
+	int count;
+	const struct model_summary *served = find_broken_model(data, lead,
+	    &count);
+
+	if (count > 1)
+		str_add(longer.title, sizeof(longer.title),
+		    "; %d models are unavailable", count);
+	else if (count == 1 && served_is_unavailable(served) &&
+	    !model_name_denotes(lead->device, served->name))
+		str_add(longer.title, sizeof(longer.title),
+		    "; %s is unavailable", served->name);
+	fault_incident_wrap(&longer, width, reserve, &lines);
+	if (!lines.is_cut && text_columns(longer.title, false) <= width)
+		*text = longer;
+}
+
+/* Only the title is bold.  The impact goes where there is space. */
+static void
+draw_incident(const struct incident_text *text,
+    const struct incident_lines *lines, const char *impact, struct panel area,
+    struct grid *grid)
+{
+	int y, used;
+
+	for (y = 0; y < lines->count; y++)
+		grid_text(grid, area.y + y, area.x, area.width, ROLE_TEXT,
+		    lines->line[y]);
+	grid_text(grid, area.y, area.x, area.width, ROLE_STRONG,
+	    strlen(lines->line[0]) > strlen(text->title) ? text->title :
+	    lines->line[0]);
+	if (strcmp(lines->line[0], text->title) != 0 ||
+	    strcmp(impact, text->cause) == 0)
+		return;
+	y = lines->count == INCIDENT_LINES &&
+	    strlen(lines->line[1]) < strlen(lines->line[0]) &&
+	    (int)(strlen(lines->line[0]) + strlen(impact)) + 3 > area.width;
+	used = text_columns(lines->line[y], false) + 3;
+	if (area.width - used >= MIN((int)strlen(impact), area.width / 2))
+		grid_right(grid, area.y + y, area.x + used, area.width - used,
+		    ROLE_DIM, impact);
+}
+
+/* Draw an entry that is no incident, or that has too few rows for one. */
+static void
+draw_problem(const struct item *item, const struct incident_text *text,
+    const char *impact, struct panel area, int reserve, struct grid *grid)
+{
+	int x = area.x, end = area.x + area.width - reserve;
+	char problem[INCIDENT_LINE_BYTES];
+
+	str_clip(problem, sizeof(problem), text->title);
+	if (text->cause[0] != '\0' && strcmp(impact, text->cause) != 0)
+		str_add(problem, sizeof(problem), ": %s", text->cause);
+	if (area.height > 1)
+		grid_paragraph(grid, area.y, x, area.height - 1, area.width,
+		    ROLE_STRONG, problem);
+	else
+		x += 2 + grid_text(grid, area.y, x, end - x,
+		    item->kind == OVERVIEW_MEMBER ? ROLE_TEXT : ROLE_STRONG,
+		    problem);
+	if (end - x >= IMPACT_WIDTH_MIN)
+		grid_text(grid, area.y + area.height - 1, x, end - x, ROLE_TEXT,
+		    impact);
 }
 
 static void
@@ -478,44 +509,43 @@ draw_entry(const struct ui_data *data, const struct ui *ui,
     const struct overview_list *list, const struct item *item,
     struct grid *grid, int y)
 {
-	char problem[FAULT_SUMMARY_BYTES];
-	char impact[TEXT_BYTES], action[TEXT_BYTES];
-	struct sign sign = sign_severity(get_severity(data, item));
-	int end = list->panel.width - 2;
-	int last = y + overview_item_rows(data, list, item) - 1;
-	int x = 2 + SEVERITY_WIDTH, width, key_x;
+	struct panel area = {y, 2 + SEVERITY_WIDTH,
+		overview_item_rows(data, list, item), 0};
+	struct sign sign = sign_severity(overview_severity(data, item));
 	struct selection about = {.page = ""};
-	const char *key;
+	struct incident_text text;
+	struct incident_lines lines;
+	char impact[TEXT_BYTES];
+	int reserve;
 
-	overview_attention_text(data, item, problem, sizeof(problem));
+	describe_item(data, item, &text);
 	overview_attention_about(data, item, &about);
 	describe_impact(data, item, &about, impact);
-	key = keys[choose_key(data, ui, item, &about, action)].keys;
-	width = MIN(text_columns(action, false), impact[0] == '\0' &&
-	    last > y ? end - x - 6 : end * 2 / 5);
-	key_x = end - width - 1 - (int)strlen(key);
 	if (item->kind == OVERVIEW_PLAN)
 		sign = (struct sign){"plan", GLYPH_UNKNOWN, ROLE_NOTICE};
 	sign_draw(sign, grid, y, 2, SEVERITY_WIDTH);
 	if (item->kind == OVERVIEW_GROUP || item->kind == OVERVIEW_MEMBER) {
-		grid_glyph(grid, y, x, ROLE_KEY, item->kind == OVERVIEW_MEMBER ?
-		    GLYPH_BRANCH : overview_group_is_open(ui, item) ?
-		    GLYPH_OPEN : GLYPH_CLOSED);
-		x += 2;
+		grid_glyph(grid, y, area.x, ROLE_KEY,
+		    item->kind == OVERVIEW_MEMBER ? GLYPH_BRANCH :
+		    overview_group_is_open(ui, item) ? GLYPH_OPEN :
+		    GLYPH_CLOSED);
+		area.x += 2;
 	}
-	grid_text(grid, last, key_x, end - key_x,
-	    item == list_here(&ui->list[SCREEN_OVERVIEW]) ? ROLE_KEY : ROLE_DIM,
-	    key);
-	grid_text(grid, last, end - width, width, ROLE_TEXT, action);
-	if (last > y)
-		grid_paragraph(grid, y, x, last - y, end - x,
-		    last > y + 2 ? ROLE_TEXT : ROLE_STRONG, problem);
-	else
-		x += 2 + grid_text(grid, y, x, key_x - 2 - x,
-		    item->kind == OVERVIEW_MEMBER ? ROLE_TEXT : ROLE_STRONG,
-		    problem);
-	if (key_x - 2 - x >= IMPACT_WIDTH_MIN)
-		grid_text(grid, last, x, key_x - 2 - x, ROLE_TEXT, impact);
+	area.width = list->panel.width - 2 - area.x;
+	if (!is_incident(item) || area.height < INCIDENT_LINES) {
+		reserve = draw_key(data, ui, item, &about, "", area, grid);
+		draw_problem(item, &text, impact, area, reserve, grid);
+		return;
+	}
+	/* Beyond its shortest form, the key gets only what the text leaves. */
+	reserve = draw_key(data, ui, item, &about, NULL, area, NULL);
+	if (item->kind == OVERVIEW_FAULT)
+		add_lost_models(data, about.fault, area.width, reserve, &text);
+	fault_incident_wrap(&text, area.width, reserve, &lines);
+	(void)draw_key(data, ui, item, &about, lines.is_cut ? NULL :
+	    lines.count < INCIDENT_LINES ? "" : lines.line[INCIDENT_LINES - 1],
+	    area, grid);
+	draw_incident(&text, &lines, impact, area, grid);
 }
 
 void
@@ -525,8 +555,8 @@ overview_attention_draw(const struct ui_data *data, const struct ui *ui,
 	enum role role = list->count == 0 ? ROLE_RULE : ROLE_NOTICE;
 	int i, y = list->y;
 
-	for (i = 0; i < list->count; i++)
-		if (get_severity(data, &list->items[i]) >=
+	for (i = 0; i < list->count && role != ROLE_MAJOR; i++)
+		if (overview_severity(data, &list->items[i]) >=
 		    DROVER_SEVERITY_MAJOR)
 			role = ROLE_MAJOR;
 	panel_frame(grid, list->panel, role, "Needs attention");

@@ -9,7 +9,7 @@
 
 #include "lib/str.h"
 #include "lib/util.h"
-#include "rules/target.h"
+#include "status/incidents.h"
 #include "status/status.h"
 #include "text/fault_tally.h"
 #include "traits.h"
@@ -28,108 +28,6 @@ static bool
 is_outage(const struct drover_fault_row *fault)
 {
 	return traits_class_has(fault->class, CLASS_OUTAGE);
-}
-
-/* Return true if the fault is listed as a member of the group. */
-static bool
-is_member(const struct ui_data *data, const struct drover_fault_row *fault,
-    int64_t group)
-{
-	/* The other faults of a node that is down are out of date. */
-	return fault->group == group && fault_is_trouble(fault) &&
-	    fault_is_confirmed(fault) && (is_outage(fault) ||
-	    !serving_is_away(&data->serving, fault->node) ||
-	    traits_class_has(fault->class, CLASS_NODE_LOST));
-}
-
-/* Return the most severe member, or NULL if fewer than two are listed. */
-static const struct drover_fault_row *
-find_worst(const struct ui_data *data, int64_t group)
-{
-	const struct drover_fault_row *worst = NULL;
-	int count = 0;
-
-	ROW_EACH(fault, data, fault)
-		if (is_member(data, fault, group) && (count++ == 0 ||
-		    fault->severity > worst->severity))
-			worst = fault;
-	return count > 1 ? worst : NULL;
-}
-
-/* Return the group whose faults have made a model unavailable, or 0. */
-static int64_t
-find_outage_group(const struct ui_data *data,
-    const struct model_summary *served)
-{
-	const struct drover_model_row *replica = served_broken(served, data);
-	char backend[TARGET_BYTES];
-
-	if (replica == NULL || !served_is_unavailable(served))
-		return 0;
-	target_in_segment(backend, replica->node, replica->backend);
-	ROW_EACH(fault, data, fault)
-		if (fault->group != 0 && (strcmp(fault->target, backend) == 0 ||
-		    (strcmp(fault->target, replica->node) == 0 &&
-		    serving_is_away(&data->serving, replica->node))) &&
-		    is_member(data, fault, fault->group))
-			return fault->group;
-	return 0;
-}
-
-/* Return the group that takes the place of a row, or 0. */
-static int64_t
-find_group(const struct ui_data *data, const struct item *item)
-{
-	if (item->kind == OVERVIEW_FAULT)
-		return get_fault(data, item)->group;
-	return item->kind != OVERVIEW_OUTAGE ? 0 :
-	    find_outage_group(data, &data->serving.models[item->index]);
-}
-
-unsigned int
-overview_group_severity(const struct ui_data *data, const struct item *item)
-{
-	const struct drover_fault_row *worst = get_fault(data, item);
-	const struct model_summary *served;
-	unsigned int severity = worst->severity;
-
-	for (uint32_t i = 0; i < data->serving.count; i++) {
-		served = &data->serving.models[i];
-		if (served_severity(served) > severity &&
-		    find_outage_group(data, served) == worst->group)
-			severity = served_severity(served);
-	}
-	return severity;
-}
-
-void
-overview_groups_fold(const struct ui_data *data, struct ui_list *list)
-{
-	const struct drover_fault_row *worst;
-	struct lookup folded = {0};
-	struct item item;
-	int64_t group;
-	int kept = 0;
-
-	if (lookup_begin(&folded, (uint32_t)list->count + 1) != 0)
-		return;
-	for (int i = 0; i < list->count; i++) {
-		item = list->items[i];
-		group = find_group(data, &item);
-		if (group != 0 &&
-		    lookup_find(&folded, (uint64_t)group) != LOOKUP_NONE)
-			continue;
-		worst = group == 0 ? NULL : find_worst(data, group);
-		if (worst != NULL) {
-			lookup_put(&folded, (uint64_t)group, 0);
-			item = (struct item){OVERVIEW_GROUP,
-			    data_slot(data, DROVER_TABLE_FAULT, worst),
-			    overview_key(OVERVIEW_GROUP, (uint64_t)group)};
-		}
-		list->items[kept++] = item;
-	}
-	list->count = kept;
-	lookup_release(&folded);
 }
 
 bool
@@ -156,12 +54,12 @@ compare_members(const void *one, const void *other, void *data)
 }
 
 static void
-add_members(const struct ui_data *data, int64_t group, struct ui_list *list)
+add_members(const struct ui_data *data, int64_t incident, struct ui_list *list)
 {
 	int first = list->count;
 
 	ROW_EACH(fault, data, fault)
-		if (is_member(data, fault, group))
+		if (incidents_has_member(data, incident, fault))
 			list_add(list, OVERVIEW_MEMBER,
 			    data_slot(data, DROVER_TABLE_FAULT, fault),
 			    overview_key(OVERVIEW_MEMBER, (uint64_t)fault->id));
@@ -183,7 +81,8 @@ overview_groups_open(const struct ui_data *data, const struct ui *ui,
 		list_add(list, item.kind, item.index, item.key);
 		if (item.kind == OVERVIEW_GROUP &&
 		    overview_group_is_open(ui, &item))
-			add_members(data, get_fault(data, &item)->group, list);
+			add_members(data,
+			    fault_incident_id(get_fault(data, &item)), list);
 	}
 	list->count -= count;
 	if (list->count > 0)
@@ -208,44 +107,22 @@ overview_group_fold(struct ui *ui, bool open)
 	list_go(list, line, false);
 }
 
-static void
-count_classes(const struct ui_data *data, int64_t group,
-    struct fault_tally *tally)
-{
-	ROW_EACH(fault, data, fault)
-		if (is_member(data, fault, group))
-			fault_tally_add(tally, fault->class);
-}
-
-void
-overview_group_text(const struct ui_data *data, const struct item *item,
-    char *text, size_t size)
-{
-	const struct drover_fault_row *worst = get_fault(data, item);
-	struct fault_tally tally = {.total = 0};
-	char summary[FAULT_TALLY_BYTES];
-
-	count_classes(data, worst->group, &tally);
-	str_fmt(text, size, "G%lld %s", (long long)worst->group,
-	    fault_tally_format(&tally, worst->shared, summary,
-	    sizeof(summary)));
-}
-
 /* Use the runbook of the most frequent class, other than the outages. */
 void
 overview_group_about(const struct ui_data *data, const struct item *item,
     struct selection *selection)
 {
-	const struct drover_fault_row *worst = get_fault(data, item);
+	const struct drover_fault_row *lead = get_fault(data, item);
 	struct fault_tally tally = {.total = 0};
 
-	selection->group = worst->group;
-	selection->page = worst->page;
+	selection->group = lead->group;
+	selection->page = lead->page;
 	ROW_EACH(fault, data, fault)
-		if (is_member(data, fault, worst->group) && !is_outage(fault))
+		if (incidents_has_member(data, fault_incident_id(lead),
+		    fault) && !is_outage(fault))
 			fault_tally_add(&tally, fault->class);
 	ROW_EACH(fault, data, fault)
-		if (fault->group == worst->group &&
+		if (fault->group == lead->group &&
 		    strcmp(fault->class, tally.classes[0].name) == 0)
 			selection->page = fault->page;
 }
@@ -266,14 +143,15 @@ append_rest(char *text, size_t size, int count, int limit)
 }
 
 static void
-append_outages(const struct ui_data *data, int64_t group, char *text,
+append_outages(const struct ui_data *data, int64_t incident, char *text,
     size_t size)
 {
 	const struct model_summary *models = data->serving.models;
 	int count = 0;
 
 	for (uint32_t i = 0; i < data->serving.count; i++)
-		if (find_outage_group(data, &models[i]) == group)
+		if (served_is_unavailable(&models[i]) &&
+		    incidents_find_for_model(data, &models[i]) == incident)
 			append_name(text, size, models[i].name, count++,
 			    MODELS_NAMED);
 	append_rest(text, size, count, MODELS_NAMED);
@@ -282,14 +160,15 @@ append_outages(const struct ui_data *data, int64_t group, char *text,
 }
 
 static void
-append_nodes(const struct ui_data *data, int64_t group, char *text, size_t size)
+append_nodes(const struct ui_data *data, int64_t incident, char *text,
+    size_t size)
 {
 	struct ui_list members = {.count = 0};
 	const struct drover_fault_row *fault;
 	const char *last = "";
 	int count = 0;
 
-	add_members(data, group, &members);
+	add_members(data, incident, &members);
 	append_name(text, size, "on ", 0, 1);
 	for (int i = 0; i < members.count; i++) {
 		fault = get_fault(data, &members.items[i]);
@@ -304,16 +183,17 @@ append_nodes(const struct ui_data *data, int64_t group, char *text, size_t size)
 }
 
 void
-overview_group_impact(const struct ui_data *data, int64_t group, char *text,
+overview_group_impact(const struct ui_data *data, int64_t incident, char *text,
     size_t size)
 {
 	int ended = 0;
 
 	text[0] = '\0';
-	append_outages(data, group, text, size);
-	append_nodes(data, group, text, size);
+	append_outages(data, incident, text, size);
+	append_nodes(data, incident, text, size);
 	ROW_EACH(fault, data, fault)
-		ended += fault->group == group && fault_is_over(fault);
+		ended += fault_incident_id(fault) == incident &&
+		    fault_is_over(fault);
 	if (ended > 0)
 		str_add(text, size, "; %d ended", ended);
 }

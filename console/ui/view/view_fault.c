@@ -11,6 +11,7 @@
 #include "call.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "status/incidents.h"
 #include "status/status.h"
 #include "traits.h"
 #include "view/fault_panels.h"
@@ -19,13 +20,11 @@
 #define TWO_COLUMNS	140	/* the width that two columns need */
 #define CHART_FROM	72	/* the width that a chart needs */
 #define PANEL_MIN	3	/* the height of a panel with one line */
-#define TEXT_ROWS_MAX	3
-#define DESCRIPTION_BYTES	(2 * FAULT_SUMMARY_BYTES)
 #define CAUSES_MAX	8
 
 /* A panel that is lower than PANEL_MIN is not drawn. */
 struct fault_layout {
-	int		text_rows;
+	struct panel	summary;
 	struct panel	charts;
 	struct panel	affected;
 	struct panel	plan;
@@ -44,30 +43,18 @@ view_fault_runbook_width(const struct ui *ui)
 	return runbook_panel_width(ui) - 1;
 }
 
-static const char *
-describe_fault(const struct drover_fault_row *fault,
-    char text[DESCRIPTION_BYTES])
+/* The cause matters more than the panels below it. */
+static struct panel
+place_summary(const struct ui_data *data, const struct ui *ui)
 {
-	const char *cause = fault_text_cause(fault->diagnosis, "");
-	bool lacks_cause = cause[0] != '\0' && fault->explanation[0] == '\0';
+	const struct drover_fault_row *fault = fault_with_id(data,
+	    ui->fault.id);
+	struct panel area = {frame_top(ui) + 1, 0, frame_body(ui) / 2,
+		ui->width};
 
-	str_fmt(text, DESCRIPTION_BYTES, "%s%s%s%s%s", FAULT_SUMMARY(fault),
-	    lacks_cause ? "; cause " : "", lacks_cause ? cause : "",
-	    fault->evidence[0] != '\0' ? "; " : "", fault->evidence);
-	return text;
-}
-
-static int
-count_text_rows(const struct ui *ui, const struct drover_fault_row *fault)
-{
-	char buffer[DESCRIPTION_BYTES];
-	const char *text = fault != NULL ? describe_fault(fault, buffer) : "";
-	int limit = MIN(TEXT_ROWS_MAX, frame_body(ui) / 6);
-
-	/* The cause matters more than the panels below it. */
-	if (fault != NULL && fault->explanation[0] != '\0')
-		limit = frame_body(ui) / 2;
-	return MIN(limit, MAX(1, grid_count_rows(text, ui->width)));
+	area.height = fault == NULL ? 0 :
+	    fault_summary_draw(data, fault, area, NULL);
+	return area;
 }
 
 /* Remove rows from the top of an area, and return them as a panel. */
@@ -123,8 +110,8 @@ place_one_column(struct fault_layout *layout, const struct ui_data *data,
 static struct fault_layout
 compute_layout(const struct ui_data *data, const struct ui *ui)
 {
-	int rows = count_text_rows(ui, fault_with_id(data, ui->fault.id));
-	struct fault_layout layout = {.text_rows = rows};
+	struct fault_layout layout = {.summary = place_summary(data, ui)};
+	int rows = layout.summary.height;
 	struct panel area = {frame_top(ui) + 1 + rows, 0,
 		frame_body(ui) - 1 - rows, ui->width};
 
@@ -153,7 +140,12 @@ find_plan(const struct ui_data *data, const struct drover_fault_row *fault)
 			finished = plan;
 		cause = fault_with_id(data, cause->cause);
 	}
-	/* For an outage, offer the same plan as the Overview screen. */
+	/* Otherwise, offer the same plan as the Overview screen. */
+	if (incidents_include(data, fault) &&
+	    incidents_find(data, fault).group == 0 &&
+	    (plan = incidents_find_plan(data, fault)) != NULL &&
+	    plan_goes_on(plan))
+		return plan;
 	if (served != NULL && served_is_unavailable(served) &&
 	    !fault_is_over(fault))
 		overview_attention_about(data, &(struct item){OVERVIEW_OUTAGE,
@@ -232,15 +224,7 @@ draw_heading(const struct ui_data *data, const struct drover_fault_row *fault,
 	x += 2 + sign_draw(view_fault_sign(fault), grid, y, x, grid->width - x);
 	x += 2 + grid_rest(grid, y, x,
 	    fault_is_over(fault) ? ROLE_DIM : severity.role, severity.word);
-	x += grid_print(grid, y, x, ROLE_TEXT, "%s of ", fault->class);
-	x += 2 + grid_print(grid, y, x, ROLE_NAME, "%s%s%s", fault->target,
-	    fault->device[0] != '\0' ? " " : "", fault->device);
-	if (fault->cause != 0)
-		x += 2 + grid_print(grid, y, x, ROLE_NOTICE, "caused by F%lld",
-		    (long long)fault->cause);
-	if (fault->group != 0)
-		x += 2 + grid_print(grid, y, x, ROLE_NOTICE, "in G%lld",
-		    (long long)fault->group);
+	x += 2 + grid_rest(grid, y, x, ROLE_STRONG, FAULT_HEADLINE(fault));
 	grid_print(grid, y, x, ROLE_DIM, "%s from %s",
 	    FORMAT_SPAN(end_ns - fault->since),
 	    FORMAT_MOMENT(fault->since, data->now_ns));
@@ -312,16 +296,13 @@ fault_draw(const struct ui_data *data, const struct ui *ui, struct grid *grid)
 	const struct drover_fault_row *fault = fault_with_id(data,
 	    ui->fault.id);
 	struct fault_layout layout = compute_layout(data, ui);
-	char text[DESCRIPTION_BYTES];
 
 	if (fault == NULL) {
 		draw_unlisted(data, ui, grid);
 		return;
 	}
 	draw_heading(data, fault, grid, frame_top(ui));
-	if (layout.text_rows > 0)
-		(void)grid_wrapped(grid, frame_top(ui) + 1, layout.text_rows,
-		    ROLE_STRONG, describe_fault(fault, text));
+	(void)fault_summary_draw(data, fault, layout.summary, grid);
 	if (layout.charts.height >= PANEL_MIN)
 		fault_charts_draw(&ui->fault.graph, fault, layout.charts, grid);
 	if (layout.affected.height >= PANEL_MIN)

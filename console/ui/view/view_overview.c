@@ -110,7 +110,7 @@ static int
 size_attention(const struct ui_data *data, const struct ui *ui, int body,
     struct overview_list *list)
 {
-	int max = MAX(2, body * 2 / 5), rows = 0, count;
+	int max = MAX(2, body * 9 / 20), rows = 0, count;
 
 	list->panel.width = ui->width;
 	/* The members of an open group take the space of the charts. */

@@ -10,6 +10,7 @@
 
 #include "core/diagnose/best_cause.h"
 #include "core/faults/group_shared.h"
+#include "core/faults/incidents.h"
 #include "core/faults/reconcile_diagnosis.h"
 #include "core/publish/row_text.h"
 #include "core/publish/table_image.h"
@@ -244,6 +245,7 @@ set_fault_row(struct publisher *publisher, const struct healer *healer,
 	fill_weight(&row, healer, state, fault);
 	str_setf(key, sizeof(key), "%" PRId64, fault->id);
 	published = table_image_row(image, key);
+	row.incident = published != NULL ? published->incident : 0;
 	best_cause_fill(publisher, &row, published,
 	    get_diagnosis(published, healer, state, fault));
 	return table_image_name(image, key, &row);
@@ -290,5 +292,5 @@ fault_rows_publish(struct publisher *publisher, const struct healer *healer,
 	fault_groups_free(&all.groups);
 	free(all.shared);
 	best_cause_sweep(publisher);
-	return error;
+	return error != 0 ? error : incidents_assign(image, state);
 }

@@ -5,43 +5,15 @@
 #include <string.h>
 
 #include "detect/health/diagnosis.h"
+#include "lib/json_get.h"
 #include "lib/str.h"
-#include "lib/utf8.h"
 #include "lib/util.h"
 #include "rules/line.h"
+#include "text/class_action.h"
+#include "text/stored/fault_parts.h"
 
 /* A shorter part of a cause would not be understood. */
 #define CAUSE_BYTES_MIN	48
-#define ELLIPSIS	" ... "
-
-/*
- * Shorten a text to its first clause.  If that is still too long, omit its
- * middle, because a chain of errors ends with the root cause.
- */
-static void
-shorten_cause(char *text, size_t limit)
-{
-	char *clause_end = strstr(text, "; ");
-	size_t length, head, tail;
-	const char *space;
-
-	if (strlen(text) > limit && clause_end != NULL)
-		*clause_end = '\0';
-	length = strlen(text);
-	if (length <= limit)
-		return;
-	space = memrchr(text, ' ', limit / 3);
-	head = space != NULL ? (size_t)(space - text) :
-	    utf8_boundary(text, limit / 3);
-	tail = length - (limit - head - strlen(ELLIPSIS));
-	space = strchr(text + tail - 1, ' ');
-	if (space != NULL)
-		tail = (size_t)(space + 1 - text);
-	while (utf8_boundary(text, tail) != tail)
-		tail++;
-	memmove(text + head + strlen(ELLIPSIS), text + tail, length - tail + 1);
-	memcpy(text + head, ELLIPSIS, sizeof(ELLIPSIS) - 1);
-}
 
 bool
 notice_advises_resuming(const struct fault_notice *notice)
@@ -55,17 +27,30 @@ static void
 choose_action(const struct fault_notice *notice, char *action, size_t size)
 {
 	const struct drover_fault_row *row = notice->diagnosed;
+	int64_t group = json_get_integer(notice->group, "id");
+	const char *advice = row != NULL && row->explanation[0] != '\0' ?
+	    row->advice : class_action_find(notice->class);
 
 	if (notice->plan != 0 && !notice_advises_resuming(notice) &&
-	    str_build(action, size, "; run droverctl approve %" PRId64,
-	    notice->plan) == 0)
+	    str_build(action, size, "; run droverctl approve %s%" PRId64,
+	    group != 0 ? "G" : "", group != 0 ? group : notice->plan) == 0)
 		return;
-	if (row != NULL && row->advice[0] != '\0' &&
-	    str_build(action, size, "; %s", row->advice) == 0)
+	if (advice[0] != '\0' && str_build(action, size, "; %s", advice) == 0)
 		return;
 	if (str_build(action, size, "; see droverctl fault %" PRId64,
 	    notice->fault) != 0)
 		action[0] = '\0';
+}
+
+static size_t
+count_other_causes(const struct fault_notice *notice)
+{
+	const json_t *member;
+	size_t i, count = 0;
+
+	json_array_foreach(json_object_get(notice->group, "members"), i, member)
+		count += json_get_text(member, "cause")[0] != '\0';
+	return count;
 }
 
 void
@@ -73,23 +58,37 @@ notice_headline(const struct fault_notice *notice,
     char line[NOTICE_TITLE_BYTES])
 {
 	const struct drover_fault_row *row = notice->diagnosed;
-	char cause[DIAGNOSIS_EXPLANATION_BYTES], action[NOTICE_HEADLINE_MAX];
-	size_t used;
+	bool is_explained = row != NULL && row->explanation[0] != '\0';
+	const char *whole = is_explained ? FAULT_PARTS(row)->summary :
+	    row != NULL ? notice->symptom : notice->text;
+	char cause[NOTICE_HEADLINE_MAX], action[NOTICE_HEADLINE_MAX];
+	size_t others = count_other_causes(notice), needed, spare;
 
 	notice_title(notice, line);
-	used = strlen(line) + strlen(": ");
-	if (notice->fault == 0 || notice->group != NULL ||
-	    notice->kind == NOTICE_OVER || notice->leader_restored ||
-	    used + CAUSE_BYTES_MIN > NOTICE_HEADLINE_MAX)
+	/* The symptom of one member says little about a group. */
+	if (notice->fault == 0 || notice->kind == NOTICE_OVER ||
+	    notice->leader_restored || (notice->group != NULL && !is_explained))
 		return;
-	if (row == NULL)
-		str_clip(cause, sizeof(cause), notice->text);
+	if (others > 0)
+		str_add(line, NOTICE_TITLE_BYTES, ", with %zu causes, such as",
+		    others + 1);
+	if (strlen(line) + strlen(": ") + CAUSE_BYTES_MIN > NOTICE_HEADLINE_MAX)
+		(void)fault_text_join(line, NOTICE_HEADLINE_MAX -
+		    CAUSE_BYTES_MIN - 1,
+		    CLIP(line, NOTICE_HEADLINE_MAX), "", "");
+	spare = NOTICE_HEADLINE_MAX - strlen(line) - strlen(": ");
+	needed = strlen(whole);
+	/* The action yields to the cause, which may end with a setting. */
+	if (!is_explained && notice->symptom_bytes > 0)
+		needed = MIN(needed, (size_t)notice->symptom_bytes);
+	choose_action(notice, action, spare + 1 - MIN(needed,
+	    notice->plan != 0 && !is_explained ? CAUSE_BYTES_MIN : spare));
+	spare -= strlen(action);
+	/* Omit the notes on repairs rather than cut them. */
+	if (strlen(whole) > spare && needed <= spare)
+		str_clip(cause, needed + 1, whole);
 	else
-		str_clip(cause, sizeof(cause), row->explanation[0] != '\0' ?
-		    row->explanation : notice->symptom);
-	choose_action(notice, action, NOTICE_HEADLINE_MAX + 1 - used -
-	    MIN(strlen(cause), CAUSE_BYTES_MIN));
-	shorten_cause(cause, NOTICE_HEADLINE_MAX - used - strlen(action));
+		(void)fault_text_join(cause, spare + 1, whole, "", "");
 	str_add(line, NOTICE_TITLE_BYTES, ": %s%s", cause, action);
 	line_make(line);
 }

@@ -15,7 +15,9 @@
 #include "lib/utf8.h"
 #include "lib/util.h"
 #include "rules/line.h"
+#include "text/class_action.h"
 #include "text/fault_text.h"
+#include "text/stored/fault_parts.h"
 #include "text/utc.h"
 
 #define BODY_BYTES	4096
@@ -153,13 +155,20 @@ add_group(const struct fault_notice *notice, char body[BODY_BYTES])
 {
 	const json_t *members = json_object_get(notice->group, "members");
 	const char *shared = json_get_text(notice->group, "shared");
+	const json_t *member;
+	size_t i;
 
 	ADD("Group G%" PRId64 " has %" PRId64 " related faults%s%s.\n",
 	    get_group_id(notice),
 	    (int64_t)json_get_integer(notice->group, "count"),
 	    shared[0] != '\0' ? ", which share " : "", shared);
-	for (size_t i = 0; i < json_array_size(members); i++)
+	for (i = 0; i < json_array_size(members); i++)
 		add_class(body, members, i);
+	json_array_foreach(members, i, member)
+		if (json_get_text(member, "cause")[0] != '\0' &&
+		    strlen(body) < 2 * (size_t)MEMBERS_BYTES)
+			ADD("Another cause on %s: %s\n", json_get_text(member,
+			    "target"), json_get_text(member, "cause"));
 	ADD("\nF%" PRId64 " is %s of %s:\n", notice->fault, notice->class,
 	    notice->target);
 }
@@ -187,6 +196,7 @@ static void
 add_diagnosis(const struct fault_notice *notice, char body[BODY_BYTES])
 {
 	const struct drover_fault_row *row = notice->diagnosed;
+	const char *evidence = FAULT_PARTS(row)->evidence;
 
 	if (row->explanation[0] == '\0') {
 		ADD("%s\nCause: unknown", notice->symptom);
@@ -196,8 +206,20 @@ add_diagnosis(const struct fault_notice *notice, char body[BODY_BYTES])
 			ADD("\nNext action: %s", row->advice);
 		ADD("\nSymptom: %s", notice->symptom);
 	}
-	if (row->evidence[0] != '\0')
-		ADD("\nFindings: %s", row->evidence);
+	if (evidence[0] != '\0')
+		ADD("\nEvidence: %s", evidence);
+}
+
+/* Add the usual action, unless a diagnosis or a plan has a better one. */
+static void
+add_class_action(const struct fault_notice *notice, char body[BODY_BYTES])
+{
+	const struct drover_fault_row *row = notice->diagnosed;
+	const char *action = class_action_find(notice->class);
+
+	if (action[0] != '\0' && notice->kind != NOTICE_OVER &&
+	    notice->plan == 0 && (row == NULL || row->explanation[0] == '\0'))
+		ADD("\nNext action: %s", action);
 }
 
 static void
@@ -218,6 +240,9 @@ format_body(const struct fault_notice *notice, char body[BODY_BYTES])
 		add_diagnosis(notice, body);
 	else
 		ADD("%s", notice->text);
+	add_class_action(notice, body);
+	if (notice->related != NULL && notice->related[0] != '\0')
+		ADD("\nWith the same cause: %s", notice->related);
 	if (notice->drill)
 		ADD("\nThis fault was injected by \"droverctl drill\".");
 	if (recurred)
@@ -275,9 +300,10 @@ notice_object(const struct fault_notice *notice)
 		json_object_set_new(object, "leader_restored", json_true());
 	if (row != NULL)
 		json_object_update_new(object, json_pack("{s:s, s:s, s:s, s:s, "
-		    "s:s}", "diagnosis", row->diagnosis, "explanation",
+		    "s:s, s:s}", "diagnosis", row->diagnosis, "explanation",
 		    row->explanation, "advice", row->advice, "evidence",
-		    row->evidence, "symptom", notice->symptom));
+		    FAULT_PARTS(row)->evidence, "symptom", notice->symptom,
+		    "summary", FAULT_PARTS(row)->summary));
 	return object;
 }
 
@@ -366,18 +392,14 @@ build_slack_payload(const char *title, const char *body)
 	    false);
 }
 
-/*
- * ntfy takes the topic from the URL, and the message from the body.  A phone
- * cuts a long title, but shows the start of the body, which has the cause.
- */
+/* ntfy takes the topic from the URL, and the message from the body. */
 static json_t *
-build_ntfy_headers(const struct fault_notice *notice)
+build_ntfy_headers(const struct fault_notice *notice, const char *title)
 {
 	static const int priorities[] = { 2, 3, 3, 4, 5 };
-	char title[NOTICE_TITLE_BYTES], subject[3 * NOTICE_TITLE_BYTES];
+	char subject[3 * NOTICE_TITLE_BYTES];
 	bool over = notice->kind == NOTICE_OVER && !notice->came_true;
 
-	notice_title(notice, title);
 	encode_header(title, " ", subject, sizeof(subject));
 	return json_pack("[s+, o, s, s+]", "Title: ", subject, json_sprintf(
 	    "Priority: %d", over ? 3 : priorities[notice->severity]),
@@ -475,7 +497,7 @@ notice_request(const struct fault_notice *notice,
 	if (payload == NULL && entry->form != CONFIG_NOTIFY_HEARTBEAT)
 		return NULL;
 	headers = entry->form == CONFIG_NOTIFY_NTFY ?
-	    build_ntfy_headers(notice) :
+	    build_ntfy_headers(notice, title) :
 	    json_pack("[s]", "Content-Type: application/json");
 	if (key[0] != '\0' && entry->form != CONFIG_NOTIFY_PAGERDUTY)
 		json_array_append_new(headers,

@@ -9,6 +9,7 @@
 #include <jansson.h>
 
 #include "config/config.h"
+#include "detect/health/diagnosis.h"
 #include "lib/time_scale.h"
 #include "rules/cluster_state.h"
 #include "rules/fault_group.h"
@@ -33,6 +34,7 @@ struct fault_notice {
 	int64_t		 incident;
 	const char	*class;		/* such as "backend.crash" */
 	unsigned int	 severity;	/* enum drover_severity */
+	enum diagnosis_cause cause;	/* set only on the leader */
 	const char	*node;
 	const char	*target;	/* such as "n1/ollama" */
 	const char	*device;	/* "" if none */
@@ -40,6 +42,10 @@ struct fault_notice {
 	/* The fault's row and its symptom if it has a diagnosis, or NULL. */
 	const struct drover_fault_row *diagnosed;
 	const char	*symptom;
+	/* The length of the symptom without the notes on repairs, or 0. */
+	int64_t		 symptom_bytes;
+	/* The other faults of its incident, for people.  May be NULL. */
+	const char	*related;
 	const char	*page;		/* manual page in section 7, or "" */
 	int64_t		 since_ms;	/* UNIX time */
 	/* The duration of the last occurrence, or 0 if it is the first. */
@@ -79,8 +85,8 @@ const char *notice_word(enum notice_kind kind);
 void	notice_title(const struct fault_notice *notice,
 	    char title[NOTICE_TITLE_BYTES]);
 /*
- * headline.c: format the title.  For a single active fault, add the cause and
- * the next action, within a total of NOTICE_HEADLINE_MAX bytes.
+ * headline.c: format the title.  For an active fault or group, add the cause
+ * and the next action, within a total of NOTICE_HEADLINE_MAX bytes.
  */
 void	notice_headline(const struct fault_notice *notice,
 	    char line[NOTICE_TITLE_BYTES]);
@@ -125,6 +131,8 @@ struct notices_told {
 	int64_t	plan;		/* last plan reported, or 0 */
 	int64_t	refreshed_ms;	/* likewise, but counting refreshes */
 	unsigned int severity;	/* last severity reported */
+	enum diagnosis_cause cause; /* last cause reported */
+	int64_t	left_to;	/* fault that was reported in its place, or 0 */
 	bool	tried;		/* the end is due even without a delivery */
 	bool	pending;	/* "tried" is recorded in the audit log */
 	bool	over;		/* the end of the fault was reported */
@@ -148,6 +156,7 @@ struct notices {
 	struct cluster_state	*copies; /* see notices_removed.c */
 	char			 text[FAULT_TEXT_BYTES];
 	char			 summary[FAULT_SUMMARY_BYTES];
+	char			 related[FAULT_TEXT_BYTES];
 	json_t			*group;	/* of the last notification */
 };
 

@@ -15,7 +15,7 @@
 	FIELD(device) FIELD(text) FIELD(page) FIELD(strategy)
 #define WIRE_NUMBERS(FIELD)						\
 	FIELD(fault) FIELD(since_ms) FIELD(recurrence_ms) FIELD(end_ms)	\
-	FIELD(plan) FIELD(incident)
+	FIELD(plan) FIELD(incident) FIELD(symptom_bytes)
 #define WIRE_FLAGS(FIELD)						\
 	FIELD(legacy) FIELD(drill) FIELD(came_true) FIELD(worse)	\
 	FIELD(leader_restored) FIELD(batch_stopped) FIELD(intended)	\
@@ -39,8 +39,11 @@ notice_encode(const struct fault_notice *notice)
 	WIRE_TEXTS(SET_TEXT)
 	WIRE_NUMBERS(SET_NUMBER)
 	WIRE_FLAGS(SET_FLAG)
+	if (notice->related != NULL)
+		SET_TEXT(related)
 	if (notice->diagnosed != NULL) {
 		SET_TEXT(symptom)
+		SET(parts, json_integer(notice->diagnosed->parts))
 		WIRE_DIAGNOSIS(SET_COLUMN)
 	}
 	return object;
@@ -61,6 +64,7 @@ notice_decode(struct fault_notice *notice, struct drover_fault_row *row,
 {
 	*notice = (struct fault_notice){
 		.group = json_object_get(object, "group"),
+		.related = json_get_string(object, "related"),
 		.symptom = json_get_text(object, "symptom") };
 	while (notice->kind < NOTICE_KINDS && strcmp(notice_word(notice->kind),
 	    json_get_text(object, "what")) != 0)
@@ -74,6 +78,7 @@ notice_decode(struct fault_notice *notice, struct drover_fault_row *row,
 	WIRE_NUMBERS(GET_NUMBER)
 	WIRE_FLAGS(GET_FLAG)
 	WIRE_DIAGNOSIS(GET_COLUMN)
+	row->parts = json_get_integer(object, "parts");
 	if (row->diagnosis[0] != '\0')
 		notice->diagnosed = row;
 	return notice->kind < NOTICE_KINDS &&

@@ -25,6 +25,7 @@
 #include "rules/plan_work.h"
 #include "rules/strategy.h"
 #include "text/fault_text.h"
+#include "text/stored/fault_parts.h"
 
 /* Time for which the first notification waits for a running repair. */
 #define REPAIR_MS	policy_time(30000)
@@ -204,6 +205,38 @@ concerns_hardware(const struct row_fault *fault)
 	    fault_kind_find((unsigned int)fault->class)->name, "gpu.");
 }
 
+/* Return true if the fault's diagnosis contradicts its presumed cause. */
+static bool
+has_own_incident(const struct notices_now *now, const struct row_fault *fault,
+    const struct row_fault *root)
+{
+	const struct drover_fault_row *row = wording_find_row(now->published,
+	    fault->id), *other = wording_find_row(now->published, root->id);
+
+	return row != NULL && other != NULL && row->cause == root->id &&
+	    row->explanation[0] != '\0' && row->incident != other->incident;
+}
+
+/* Check whether the report of a cause would omit what its effect needs. */
+static bool
+exceeds_cause(const struct notices_now *now, const struct row_fault *fault,
+    const struct row_fault *root)
+{
+	const struct row_plan *plan = notices_waiting_plan(now->state, fault);
+
+	if (fault_group_family(root->class) == FAULT_FAMILY_ABSENCE ||
+	    root->state == FAULT_STATE_SILENCED ||
+	    root->severity == DROVER_SEVERITY_INFO)
+		return false;
+	if (root->state == FAULT_STATE_ESCALATED && plan != NULL &&
+	    plan->fault == fault->id)
+		return true;
+	/* An unavailable model raises the urgency of its cause instead. */
+	return fault->class != FAULT_MODEL_UNAVAILABLE &&
+	    fault->severity > root->severity && notices_get_urgency(now->state,
+	    root) < (int64_t)now->entry->severity;
+}
+
 /*
  * Return true if the fault is left to the report of its cause.  A fault of the
  * hardware can be less severe or silenced while a server needs attention, so it
@@ -214,6 +247,9 @@ defers_to_cause(const struct notices_now *now, const struct row_fault *fault)
 {
 	const struct row_fault *root = correlate_cause(now->state, fault);
 
+	if (root != NULL && (has_own_incident(now, fault, root) ||
+	    exceeds_cause(now, fault, root)))
+		return false;
 	if (root != NULL && concerns_hardware(root))
 		return !is_filtered(now, root);
 	return correlate_is_symptom(now->state, fault, now->now_ms);
@@ -345,27 +381,12 @@ find_due(const struct notices_now *now, const struct row_fault *fault,
 	return due;
 }
 
-/* Shorten a symptom whose last clause the diagnosis already states. */
-static void
-drop_repetition(char *symptom, const struct drover_fault_row *row)
-{
-	size_t length = strlen(symptom);
-
-	while (length > 0 && symptom[length - 1] == ' ')
-		symptom[--length] = '\0';
-	for (char *at = symptom; row != NULL &&
-	    (at = strpbrk(at, ":;")) != NULL; at++)
-		if (at[1] == ' ' && (strstr(row->explanation, at + 2) != NULL ||
-		    strstr(row->advice, at + 2) != NULL)) {
-			*at = '\0';
-			return;
-		}
-}
-
 static const char *
 describe_fault(const struct notices_now *now, const struct row_fault *fault,
-    const struct fault_notice *notice, char text[FAULT_TEXT_BYTES])
+    struct fault_notice *notice, char text[FAULT_TEXT_BYTES])
 {
+	const struct drover_fault_row *row = wording_find_row(now->published,
+	    fault->id);
 	bool over = notice->kind == NOTICE_OVER;
 	const struct row_plan *repair = over ?
 	    finished_repair(now->state, fault) :
@@ -375,12 +396,12 @@ describe_fault(const struct notices_now *now, const struct row_fault *fault,
 	bool unverified = over && now->is_unverified != NULL &&
 	    now->is_unverified(now->context, fault);
 	char symptom[FAULT_TEXT_BYTES];
+	size_t note_bytes = 0;
 
 	/* The published text may already have the remark that is added here. */
 	wording_get_symptom(symptom, unverified ? NULL : now->published, fault);
-	if (!over)
-		drop_repetition(symptom, wording_find_row(now->published,
-		    fault->id));
+	if (!over && row != NULL && fault_headline_suffices(row))
+		(void)fault_headline_format(symptom, row);
 	/* The text of a hang has advice about processes that may be gone. */
 	if (fault->class == FAULT_BACKEND_STUCK && (over || repair != NULL))
 		str_clip(text, FAULT_TEXT_BYTES,
@@ -391,8 +412,9 @@ describe_fault(const struct notices_now *now, const struct row_fault *fault,
 		str_clip(text, FAULT_TEXT_BYTES,
 		    fault_kind_find((unsigned int)fault->class)->help);
 	else
-		(void)fault_text_format(text, FAULT_TEXT_BYTES, symptom,
+		note_bytes = fault_text_format(text, FAULT_TEXT_BYTES, symptom,
 		    over ? "" : fault_repair_note(fault));
+	notice->symptom_bytes = (int64_t)(strlen(text) - note_bytes);
 	if (unverified)
 		str_add(text, FAULT_TEXT_BYTES,
 		    "; not verified: no request has tested the replica");
@@ -427,6 +449,7 @@ find_diagnosis(const struct notices_now *now, const struct row_fault *fault)
 	if (row != NULL && fault->class == FAULT_NODE_MEM)
 		TABLE_IMAGE_EACH(row, now->published)
 			if (row->cause == fault->id && row->ended == 0 &&
+			    row->incident != row->id &&
 			    row->explanation[0] != '\0')
 				return row;
 	return NULL;
@@ -443,6 +466,7 @@ add_diagnosis(const struct notices_now *now, const struct row_fault *fault,
 	notice->symptom = notice->text;
 	if (row == NULL)
 		return;
+	notice->cause = diagnosis_find(row->diagnosis);
 	notice->text = summary;
 	if (row->explanation[0] != '\0')
 		(void)fault_text_summarize(summary, FAULT_SUMMARY_BYTES,
@@ -450,7 +474,8 @@ add_diagnosis(const struct notices_now *now, const struct row_fault *fault,
 	else
 		str_fmt(summary, FAULT_SUMMARY_BYTES,
 		    "%s; cause unknown%s%s", notice->symptom,
-		    row->evidence[0] != '\0' ? "; " : "", row->evidence);
+		    FAULT_PARTS(row)->evidence[0] != '\0' ? "; " : "",
+		    FAULT_PARTS(row)->evidence);
 }
 
 static void
@@ -497,13 +522,16 @@ notices_set_pending(const struct notices_now *now, struct notices_told *told)
 
 /* Return true if a notification is due for a fault that is reported alone. */
 static bool
-check_fault(const struct notices_now *now, const struct row_fault *fault,
-    struct notices_told *told, struct notices_due *due)
+check_fault(struct notices *notices, const struct notices_now *now,
+    const struct row_fault *fault, struct notices_told *told,
+    struct notices_due *due)
 {
 	*due = (struct notices_due){ .notice = find_due(now, fault, told),
 		.fault = fault };
 	if (due->notice.kind != NOTICE_OPEN || notices_is_firing(told))
 		return due->notice.kind != NOTICE_KINDS;
+	if (notices_incident_covers(notices, now, fault, told))
+		return false;
 	notices_set_pending(now, told);
 	if (!notices_is_ending(now, fault))
 		return true;
@@ -596,7 +624,8 @@ notices_next(struct notices *notices, const struct notices_now *now,
 	STATE_EACH(fault, now->state, FAULT)
 		if (is_reportable(fault) &&
 		    (told = notices_find(notices, fault->id)) != NULL &&
-		    !told->covered && check_fault(now, fault, told, &due))
+		    !told->covered &&
+		    check_fault(notices, now, fault, told, &due))
 			keep_first(notices, &chosen, &due);
 	if (chosen.fault == NULL)
 		return next_removed(notices, now, notice);
@@ -604,6 +633,9 @@ notices_next(struct notices *notices, const struct notices_now *now,
 	add_diagnosis(now, chosen.fault, &chosen.notice, notices->summary);
 	if (chosen.group != NULL)
 		notices_group_describe(notices, now, &chosen);
+	else if (chosen.notice.kind != NOTICE_OVER)
+		chosen.notice.related = notices_incident_list(now,
+		    chosen.fault->id, notices->related);
 	*notice = chosen.notice;
 	return true;
 }
@@ -625,7 +657,7 @@ notices_went(struct notices *notices, const struct fault_notice *notice,
 		told->refreshed_ms = now_ms;
 	} else {
 		*told = (struct notices_told){ .fault = notice->fault,
-			.incident = notice->incident,
+			.incident = notice->incident, .cause = notice->cause,
 			.reported_ms = now_ms, .refreshed_ms = now_ms,
 			.plan = notice->plan != 0 ? notice->plan : told->plan,
 			.severity = notice->grouped ? notice->peak :

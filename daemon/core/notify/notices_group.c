@@ -19,6 +19,7 @@
 #include "rules/plan_work.h"
 #include "rules/strategy.h"
 #include "text/fault_tally.h"
+#include "text/stored/fault_parts.h"
 
 /*
  * The waits below are multiples of the receiver's delay, up to this length.  A
@@ -85,12 +86,25 @@ concerns_receiver(const struct notices_now *now, const struct row_fault *fault,
 }
 
 static bool
-is_worse(const struct row_fault *fault, const struct row_fault *other)
+is_explained(const struct notices_now *now, const struct row_fault *fault)
+{
+	const struct drover_fault_row *row = wording_find_row(now->published,
+	    fault->id);
+
+	return row != NULL && row->explanation[0] != '\0';
+}
+
+/* Among equals, prefer a member whose cause the title can name. */
+static bool
+is_worse(const struct notices_now *now, const struct row_fault *fault,
+    const struct row_fault *other)
 {
 	if (other == NULL)
 		return true;
 	if (fault->severity != other->severity)
 		return fault->severity > other->severity;
+	if (fault->class == other->class)
+		return is_explained(now, fault) && !is_explained(now, other);
 	return fault_group_family(fault->class) >
 	    fault_group_family(other->class);
 }
@@ -149,7 +163,7 @@ count_active(struct group_survey *survey, const struct row_fault *fault)
 	survey->youngest_ms = MIN(survey->youngest_ms, age_ms);
 	if (notices_is_suppressed(survey->now, fault))
 		return;
-	if (is_worse(fault, survey->worst))
+	if (is_worse(survey->now, fault, survey->worst))
 		survey->worst = fault;
 	survey->oldest_ms = MAX(survey->oldest_ms, age_ms);
 	survey->has_undecided |= notices_is_undecided(survey->now, fault);
@@ -188,7 +202,7 @@ count_members(struct group_survey *survey)
 		survey->known += was_known(survey, fault);
 		survey->has_steady |= fault->flaps <= 1;
 		survey->has_unclosed |= fault->state != FAULT_STATE_CLOSED;
-		if (is_worse(fault, survey->worst_ever))
+		if (is_worse(survey->now, fault, survey->worst_ever))
 			survey->worst_ever = fault;
 	}
 }
@@ -513,19 +527,30 @@ notices_group_check(struct notices *notices, const struct notices_now *now,
 	return notice->kind != NOTICE_KINDS;
 }
 
+/* Check whether a member represents another cause than the described one. */
+static bool
+is_other_incident(const struct drover_fault_row *row,
+    const struct drover_fault_row *described)
+{
+	return row != NULL && described != NULL && row->incident == row->id &&
+	    row->incident != described->incident && row->explanation[0] != '\0';
+}
+
 static json_t *
-describe_member(const struct notices_now *now, const struct row_fault *fault)
+describe_member(const struct notices_now *now, const struct row_fault *fault,
+    const struct drover_fault_row *described)
 {
 	const struct drover_fault_row *row = wording_find_row(now->published,
 	    fault->id);
 
-	return json_pack("{s:I, s:s, s:s, s:s, s:s, s:s*}",
+	return json_pack("{s:I, s:s, s:s, s:s, s:s, s:s*, s:s*}",
 	    "fault", (json_int_t)fault->id,
 	    "class", fault_kind_find((unsigned int)fault->class)->name,
 	    "target", fault->target, "device", fault->device,
 	    "severity", severity_word(fault->severity), "diagnosis",
 	    row != NULL && diagnosis_find(row->diagnosis) > DIAGNOSIS_UNKNOWN ?
-	    row->diagnosis : NULL);
+	    row->diagnosis : NULL, "cause", is_other_incident(row, described) ?
+	    FAULT_PARTS(row)->summary : NULL);
 }
 
 /* Return the plan if it waits for an approval, or for one more to resume. */
@@ -562,7 +587,7 @@ notices_group_describe(struct notices *notices, const struct notices_now *now,
 		    fault_kind_find((unsigned int)fault->class)->name);
 		if (tally.total <= LISTED_MAX)
 			json_array_append_new(members,
-			    describe_member(now, fault));
+			    describe_member(now, fault, row));
 		if (notice->kind == NOTICE_OVER)
 			notice->end_ms = MAX(notice->end_ms,
 			    fault->end_wall_ms);

@@ -1,6 +1,6 @@
 /*
- * Declarations shared by notices.c, which handles single faults, and
- * notices_group.c, which handles groups.
+ * Declarations shared by notices.c, which handles single faults, and the files
+ * that handle groups, incidents and removed faults.
  */
 #ifndef DROVER_CORE_NOTICES_PARTS_H
 #define DROVER_CORE_NOTICES_PARTS_H
@@ -66,6 +66,17 @@ bool	notices_group_check(struct notices *notices,
 /* Add the description of the group to a notification that was chosen. */
 void	notices_group_describe(struct notices *notices,
 	    const struct notices_now *now, struct notices_due *due);
+
+/*
+ * Return true if the first notification of a fault is left to another fault of
+ * its incident.  That is never so if it is worse or needs another approval.
+ */
+bool	notices_incident_covers(struct notices *notices,
+	    const struct notices_now *now, const struct row_fault *fault,
+	    struct notices_told *told);
+/* Name the other active faults of a fault's incident.  Returns the buffer. */
+const char *notices_incident_list(const struct notices_now *now, int64_t fault,
+	    char text[FAULT_TEXT_BYTES]);
 
 /* Drop the records of removed faults, unless their end is still due. */
 void	notices_prune(struct notices *notices, const struct notices_now *now);

@@ -37,8 +37,9 @@ notified_command() {
 kill -STOP "$frozen"
 await 90 "a notification with a plan" notified_command
 mux new-session -d -x 80 -y 24 "PATH=$bin:\$PATH $(notified_command)"
-see '^F[0-9]* .*backend.stuck of n1/one'
-see '^[^│]* was stopped by a signal'
+see '^F[0-9]* .*one on n1 is hung'
+see '^Faults  *F[0-9]* backend.stuck of n1/one'
+see '^Cause .* was stopped by a signal'
 see '│ tiny:latest  *1/2 up'
 see ' peak [0-9]'
 see ' start ▲'

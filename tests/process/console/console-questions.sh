@@ -45,7 +45,7 @@ await 30 "the audit record" output_has request.cancel ctl audit
 
 keys N
 see ' of 2 requests served'
-see 'model.offgpu of tiny'
+see 'tiny on n1 uses the CPU'
 see 'tiny.* 2 '
 
 keys 9 / t i n y Enter

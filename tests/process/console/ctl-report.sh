@@ -59,7 +59,7 @@ output_has 'nothing to undo' ctl n1 plan "$plan" &&
     output_has 'nothing to undo' ctl n1 rollback "$plan" --preview ||
     fail "the restart seems to have something to undo"
 
-for line in 'major backend.crash on n2/lost, still active' \
+for line in '^major .* lost on n2 has failed' 'is still active' \
     "P$plan backend.restart on n2/kept" '^m  *2  *100%  *0  *100%'; do
 	await 30 "the report to have $line" output_has "$line" ctl n1 report
 done

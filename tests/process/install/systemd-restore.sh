@@ -85,6 +85,9 @@ on n1 systemctl stop droverd
 edit "Environment=$bad HF_TOKEN=$secret"
 on n1 systemctl start droverd
 list_systemd >"$work/before.log"
+await 120 "the offer" is_offered "(now 300)"
+output_has OLLAMA_NUM_PARALLEL on n1 env COLUMNS=80 LINES=24 drover --once ||
+    fail "the first screen does not name the setting"
 restore "OLLAMA_NUM_PARALLEL=1 (now 300)"
 list_systemd | comm -3 "$work/before.log" - >"$work/written.log"
 finds zz-drover-restore "$work/written.log" || fail "no drop-in was listed"

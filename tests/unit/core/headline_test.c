@@ -2,8 +2,10 @@
 #include <string.h>
 
 #include "core/notify/notice.h"
+#include "detect/fault.h"
 #include "lib/str.h"
 #include "tests/unit/suite.h"
+#include "text/stored/fault_parts.h"
 
 #define TITLE	"major: model.failing of n1/ollama tiny"
 
@@ -39,7 +41,8 @@ has_one_action(void)
 	CU_ASSERT_STRING_EQUAL(format_line("no space", "free some"),
 	    TITLE ": no space; free some");
 	CU_ASSERT_STRING_EQUAL(format_line("", ""),
-	    TITLE ": every request fails; see droverctl fault 7");
+	    TITLE ": every request fails; read the server's log for the "
+	    "model's error");
 	notice.plan = 9;
 	CU_ASSERT_STRING_EQUAL(format_line("it exited", "find out why"),
 	    TITLE ": it exited; run droverctl approve 9");
@@ -57,12 +60,40 @@ has_one_action(void)
 static void
 keeps_the_root_cause(void)
 {
+	const struct fault_parts parts = { .summary = "the model cannot load "
+	    "since OLLAMA_NUM_PARALLEL changed from 1 to 300" };
+	const char *whole = "requests fail with \"unable to load model: "
+	    "/usr/share/ollama/.ollama/models/blobs/sha256-0123\", and the log "
+	    "says \"error loading model\"; this began after a change";
+
 	open_fault();
-	CU_ASSERT(str_has_suffix(format_line("requests fail with \"unable to "
-	    "load model: /usr/share/ollama/.ollama/models/blobs/sha256-0123\", "
-	    "and the log says \"error loading model: unknown model "
-	    "architecture: 'novel'\"; this began after a change", "upgrade"),
-	    " unknown model architecture: 'novel'\"; upgrade"));
+	/* An older node sends no summary. */
+	CU_ASSERT(str_has_prefix(format_line(whole, "undo it"),
+	    TITLE ": requests fail with \"unable to load model"));
+	CU_ASSERT(str_has_suffix(format_line(whole, "undo it"),
+	    " ...; undo it"));
+	fault_parts_store(&row, &parts);
+	CU_ASSERT(str_has_suffix(format_line(whole, "undo it"),
+	    "from 1 to 300; undo it"));
+	CU_ASSERT(str_has_suffix(format_line(whole, CLIP(whole, 100)),
+	    "from 1 to 300; see droverctl fault 7"));
+}
+
+static void
+every_class_has_a_headline(void)
+{
+	struct drover_fault_row fault = { .target = "n1/ollama",
+		.device = "hf.co/me/tiny:latest" };
+
+	for (size_t i = 0; fault_kind_at(i) != NULL; i++) {
+		str_set(fault.class, sizeof(fault.class),
+		    fault_kind_at(i)->name);
+		CU_ASSERT_FALSE(str_has_prefix(FAULT_HEADLINE(&fault),
+		    fault.class));
+	}
+	str_set(fault.class, sizeof(fault.class), "model.missing");
+	CU_ASSERT_STRING_EQUAL(FAULT_HEADLINE(&fault),
+	    "tiny is missing from ollama on n1");
 }
 
 static void
@@ -76,14 +107,15 @@ never_cuts_advice_or_a_character(void)
 		str_add(text, sizeof(text), "\u6cb3");
 		line = format_line(text, text);
 		CU_ASSERT(str_has_suffix(line, text) ||
-		    str_has_suffix(line, "\u6cb3; see droverctl fault 7"));
+		    str_has_suffix(line, "; see droverctl fault 7"));
 		CU_ASSERT(strstr(line, "...") == NULL ||
-		    strstr(line, "\u6cb3 ... \u6cb3") != NULL);
+		    strstr(line, "\u6cb3 ...;") != NULL);
 	}
 }
 
 static const struct suite_test tests[] = {
 	{ "has one action", has_one_action },
+	{ "every class has a headline", every_class_has_a_headline },
 	{ "keeps the root cause", keeps_the_root_cause },
 	{ "never cuts advice or a character",
 	    never_cuts_advice_or_a_character },

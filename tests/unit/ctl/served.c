@@ -156,7 +156,9 @@ fault_has_times_and_a_runbook(void)
 	    "\"measured_milli\":4444000,\"threshold_milli\":1,\"plan\":9,"
 	    "\"confidence_ppm\":900000}]}");
 
-	CU_ASSERT_PTR_EQUAL(strstr(text, "F7 backend.crash on n1/a: x"), text);
+	CU_ASSERT_PTR_EQUAL(strstr(text, "F7 a on n1 has failed\n"), text);
+	CU_ASSERT_PTR_NOT_NULL(strstr(text, " backend.crash on n1/a\n"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(text, "symptom          x\n"));
 	CU_ASSERT_PTR_NOT_NULL(strstr(text, "2026-11-21T00:12:01Z"));
 	CU_ASSERT_PTR_NOT_NULL(strstr(text, " 90 %"));
 	CU_ASSERT_PTR_NOT_NULL(strstr(text, "man 7 drover-backend-down"));
@@ -214,10 +216,38 @@ advice_is_given_once(void)
 {
 	const char *text = printed(list_fault,
 	    "{\"faults\":[{\"explanation\":\"stopped\","
+	    "\"class\":\"backend.stuck\",\"diagnosis\":\"suspended\","
+	    "\"symptom_bytes\":14,"
 	    "\"advice\":\"resume 1\",\"text\":\"hung; resume 1; more\"}]}");
 
 	CU_ASSERT_PTR_NOT_NULL(strstr(text, " resume 1\n"));
 	CU_ASSERT_PTR_NOT_NULL(strstr(text, " hung; more\n"));
+}
+
+#define FAILED_LOAD							\
+	"\"incident\":5,\"device\":\"tiny\",\"diagnosis\":\"error\","	\
+	"\"text\":\"failed: bad slots\",\"symptom_bytes\":17,"		\
+	"\"explanation\":\"it says bad slots after X changed\","	\
+	"\"summary\":\"X is too high\",\"quotation\":\"bad slots\","	\
+	"\"change\":\"X changed\",\"first_wall_ms\":1000,"
+
+static void
+an_incident_is_told_once(void)
+{
+	const char *response = "{\"faults\":[{" FAILED_LOAD "\"id\":5,"
+	    "\"class\":\"model.failing\",\"target\":\"n1/ollama\","
+	    "\"severity\":\"major\",\"end_wall_ms\":9000},{" FAILED_LOAD
+	    "\"id\":7,\"class\":\"requests.failing\",\"target\":\"n1\","
+	    "\"end_wall_ms\":21000}]}";
+	const char *text = strstr(printed(list_fault, response), "bad slots");
+
+	CU_ASSERT(text != NULL && strstr(text + 1, "bad slots") == NULL);
+	CU_ASSERT_PTR_NOT_NULL(strstr(printed(list_report, response),
+	    "INCIDENTS\n"
+	    "major     1970-01-01 00:00  tiny on n1 fails every request\n"
+	    "          X is too high\n"
+	    "          ended after 20s: F5 model.failing, F7 requests.failing\n"
+	    "\n"));
 }
 
 static void
@@ -258,6 +288,7 @@ static const struct suite_test tests[] = {
 	    unrated_generation_is_no_delay },
 	{ "the report is accurate and narrow",
 	    the_report_is_accurate_and_narrow },
+	{ "an incident is told once", an_incident_is_told_once },
 	{ "advice is given once",
 	    advice_is_given_once },
 	{ "cluster omits the row counts", cluster_omits_row_counts },

@@ -6,7 +6,9 @@
 #include <string.h>
 
 #include "answer.h"
+#include "lib/str.h"
 #include "tests/unit/suite.h"
+#include "text/fault_incident.h"
 
 #define WIDTH	80
 
@@ -86,14 +88,67 @@ forty_nodes_fit_on_a_screen(void)
 	CU_ASSERT(lines < 24);
 	CU_ASSERT(strncmp(text, first, strlen(first)) == 0);
 	CU_ASSERT_PTR_NULL(strchr(text, '\033'));
-	CU_ASSERT_PTR_NOT_NULL(strstr(text, "12 plans await approval: "
-	    "droverctl approve G29\n"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(text, "[12 plans: "
+	    "droverctl approve G29]\n"));
 	CU_ASSERT_PTR_NOT_NULL(strstr(text, "backends  28 of 40 up; 12 on "));
 	CU_ASSERT_PTR_NOT_NULL(strstr(text, "m99: 0 up (0 loaded), 1 down\n"));
 	CU_ASSERT_PTR_NOT_NULL(strstr(text, "status --all"));
 	CU_ASSERT_PTR_NOT_NULL(strstr(text, "drover-mass-failure"));
 	free(text);
 	json_decref(response);
+}
+
+static void
+incident_takes_three_lines(void)
+{
+	json_t *response = make_cluster(1, 0);
+	char *text;
+
+	for (int id = 5; id <= 6; id++)
+		add_row(response, "fault", json_pack("{s:i, s:i, s:s, s:s, "
+		    "s:s, s:s, s:s, s:s, s:s}", "id", id, "incident", 5,
+		    "class", id == 5 ? "backend.slow" : "cap.saturated",
+		    "severity", id == 5 ? "minor" : "major", "state", "open",
+		    "node", "n1", "target", "n1/a", "explanation",
+		    "a CPU limit applies", "advice", "raise it"));
+	add_row(response, "plan", json_pack("{s:i, s:i, s:s}", "id", 9,
+	    "fault", 6, "state", "proposed"));
+	text = summarize(response, false);
+	CU_ASSERT(str_has_prefix(text,
+	    "major     F5 a on n1 is slow; a on n1 is overloaded\n"
+	    "          a CPU limit applies\n"
+	    "          raise it [droverctl approve P9]\n\n"));
+	free(text);
+	json_decref(response);
+}
+
+/* A summary ends with the changed setting, so it must never be cut. */
+static void
+long_parts_share_the_lines(void)
+{
+	struct incident_text text = { .title = "tiny on n1 fails" };
+	struct incident_lines lines;
+
+	for (int cause = 1; cause <= 24; cause++) {
+		text.cause[0] = '\0';
+		for (int i = 1; i <= cause; i++)
+			str_add(text.cause, sizeof(text.cause), "%s",
+			    i < cause ? "why " : "SETTING");
+		str_clip(text.action, sizeof(text.action), "VERB");
+		for (int action = 0; action < 50; action++) {
+			char all[3 * WIDTH] = "";
+
+			fault_incident_wrap(&text, 65, 15, &lines);
+			for (int i = 0; i < lines.count; i++) {
+				CU_ASSERT(strlen(lines.line[i]) <=
+				    (i + 1 < lines.count ? 65 : 50));
+				str_add(all, sizeof(all), "%s", lines.line[i]);
+			}
+			CU_ASSERT_PTR_NOT_NULL(strstr(all, "SETTING"));
+			CU_ASSERT_PTR_NOT_NULL(strstr(all, "VERB"));
+			str_add(text.action, sizeof(text.action), " how");
+		}
+	}
 }
 
 static void
@@ -151,6 +206,8 @@ unfinished_drains_are_not_called_drained(void)
 static const struct suite_test tests[] = {
 	{ "unfinished drains are not called drained",
 	    unfinished_drains_are_not_called_drained },
+	{ "an incident takes three lines", incident_takes_three_lines },
+	{ "long parts share the lines", long_parts_share_the_lines },
 	{ "forty nodes fit on a screen", forty_nodes_fit_on_a_screen },
 	{ "a healthy single node keeps its tables",
 	    healthy_single_node_keeps_its_tables },

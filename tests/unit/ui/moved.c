@@ -176,6 +176,8 @@ new_group_warns(void)
 	open_screen("O", 2);
 	ROW_EACH(fault, &stage.data, fault)
 		((struct drover_fault_row *)fault)->group = 110;
+	strcpy(((struct drover_fault_row *)data_next(&stage.data,
+	    DROVER_TABLE_FAULT, NULL))->target, "n03/ollama");
 	stage_draw(&stage);
 	stage_type(&stage, "a");
 	CU_ASSERT_EQUAL(stage.ui.flow.state, FLOW_NONE);

@@ -14,6 +14,7 @@
 #include "input/input.h"
 #include "lib/util.h"
 #include "tests/unit/suite.h"
+#include "text/stored/fault_parts.h"
 
 #define TEXT(field, ...)	snprintf(field, sizeof(field), __VA_ARGS__)
 #define SEE(text)		CU_ASSERT(is_shown(text))
@@ -226,23 +227,73 @@ CASE(killed_server, 3)
 	ROW(backend, BACKEND, N3)->state = DROVER_BACKEND_STATE_DOWN;
 	fail_mistral();
 	refresh();
+	SEE("mistral:7b is unavailable: n3/ollama is down");
+	SEE("100% of 2 req/s fail");
 	SEE("r start ollama");
 	add_fault("backend.crash", "n3/ollama", "connection refused",
 	    "backend.restart");
 	refresh();
 	SEE("!critical  1 plan needs approval");
 	SEE("errors 25%  backends 2/3 up");
-	SEE("mistral:7b is unavailable: n3/ollama is down");
-	SEE("100% of 2 req/s fail");
-	SEE("connection refused");
+	SEE("ollama on n3 has failed; mistral:7b is unavailable");
+	SEE("refused");
+	SEE("read the server's log");
 	SEE("a approve P12 backend.restart");
+	CU_ASSERT_FALSE(stage_shows(&stage, "n3/ollama is down"));
 	stage_type(&stage, "a");
 	SEE("Approve plan P12?");
 	/* A failover of another model does not help this one. */
+	ROW(fault, FAULT, 0)->state = DROVER_FAULT_STATE_SILENCED;
 	TEXT(ROW(step, STEP, 0)->operation, "model.load");
 	TEXT(ROW(step, STEP, 0)->argument, "llama3:70b");
 	stage_type(&stage, "\033");
 	SEE("r start ollama");
+}
+
+CASE(one_entry_per_incident, 3)
+{
+	struct fault_parts parts = {.quotation = "n_seq_max must be <= 256",
+		.change = "a change", .summary = "the model cannot load since "
+		"OLLAMA_NUM_PARALLEL changed from 1 to 300"};
+	struct drover_plan_row other;
+
+	add_fault("requests.failing", "n3", parts.quotation, NULL);
+	ROW(fault, FAULT, 0)->id = 10;
+	add_fault("model.failing", "n3/ollama", parts.quotation,
+	    "settings.restore");
+	for (uint32_t i = 0; i < 2; i++) {
+		struct drover_fault_row *row = ROW(fault, FAULT, i);
+
+		row->incident = 11;
+		TEXT(row->device, "mistral:7b");
+		TEXT(row->explanation, "%s after a change", parts.quotation);
+		TEXT(row->advice, "restore the setting");
+		fault_parts_store(row, &parts);
+	}
+	fail_mistral();
+	refresh();
+	SEE("mistral:7b on n3 fails every request");
+	SEE("OLLAMA_NUM_PARALLEL changed from 1 to 300");
+	SEE("restore the setting");
+	SEE("a approve P12");
+	CU_ASSERT_EQUAL(stage_row_of(&stage, "┌ Models"),
+	    stage_row_of(&stage, "Needs attention") + 5);
+	/* A second plan and a worse fault stay visible. */
+	other = *ROW(plan, PLAN, 0);
+	other.id = 13;
+	other.fault = 10;
+	model_add(&stage.data, DROVER_TABLE_PLAN, &other);
+	ROW(fault, FAULT, 0)->severity = DROVER_SEVERITY_CRITICAL;
+	refresh();
+	SEE("a approve P12");
+	SEE("a approve P13");
+	SEE("! critical mistral:7b on n3 fails every request; requests to");
+	stage_type(&stage, "\r");
+	SEE("Cause     the model cannot load");
+	SEE("Detail    n_seq_max must be <= 256 after");
+	SEE("Action    restore the setting");
+	SEE("; F10 requests.failing");
+	CU_ASSERT_FALSE(stage_shows(&stage, "Symptom"));
 }
 
 CASE(hung_server, 3)
@@ -253,10 +304,10 @@ CASE(hung_server, 3)
 	    "backend.restart");
 	refresh();
 	SEE("!critical");
-	SEE("mistral:7b is unavailable: n3/ollama is hung");
+	SEE("ollama on n3 is hung; mistral:7b is unavailable");
 	SEE("queued requests: 14");
 	SEE("no output for 31 s");
-	SEE("affects mistral:7b (0/1 up)");
+	SEE("restart the server");
 	SEE("a approve P12");
 }
 
@@ -319,6 +370,7 @@ CASE(approval_while_rows_move, 3)
 	ROW(queue, QUEUE, 0)->error_rate = 6;
 	ROW(route, ROUTE, N3)->health = DROVER_HEALTH_HUNG;
 	ROW(queue, QUEUE, 1)->error_rate = 0;
+	ROW(fault, FAULT, 0)->plan = other.id;
 	move_rows();
 	stage_type(&stage, "a");
 	SEE("selection just moved");
@@ -359,12 +411,15 @@ CASE(drained_last_replica, 3)
 CASE(full_disk, 3)
 {
 	add_fault("disk.full", "n3", "/models has 0.4% free", "disk.clean");
+	TEXT(ROW(fault, FAULT, 0)->device, "filesystem/models");
 	refresh();
 	SEE("!major");
-	SEE("n3 disk.full: /models has 0.4% free");
+	SEE("the models disk of n3 is nearly full");
+	SEE("/models has 0.4% free");
 	SEE("downloads to n3 fail");
 	CU_ASSERT_FALSE(stage_shows(&stage, "affects"));
-	SEE("a approve P12 disk.clean");
+	SEE("delete unused models");
+	SEE(stage.ui.width > 80 ? "a approve P12 disk.clean" : "a approve P12");
 	SEE("errors 0%");
 }
 
@@ -391,16 +446,16 @@ CASE(lost_node, 3)
 	fail_mistral();
 	refresh();
 	SEE("backends 2/3 up");
-	SEE("mistral:7b is unavailable: n3 is down");
+	SEE("n3 is down; mistral:7b is unavailable");
 	SEE("no contact for 65 s");
-	SEE("affects mistral:7b (0/1 up)");
-	SEE("m runbook");
+	SEE("100% of 2 req/s fail");
+	SEE("check the machine's power");
 	SEE("✗ no data");
 	CU_ASSERT_FALSE(stage_shows(&stage, "n3: down"));
 	/* Restarting a backend on that node would not help. */
 	CU_ASSERT_FALSE(stage_shows(&stage, "no output"));
-	CU_ASSERT_EQUAL(stage_row_of(&stage, "m runbook"),
-	    stage_row_of(&stage, "100% of 2 req/s fail"));
+	CU_ASSERT(stage_row_of(&stage, "a approve P12") >
+	    stage_row_of(&stage, "check the machine's power"));
 	/* No screen can show the node's last values. */
 	CU_ASSERT(isnan(ROW(device, DEVICE, N3)->busy));
 	CU_ASSERT(isnan(ROW(backend, BACKEND, N3)->tokens));
@@ -689,6 +744,7 @@ static const struct suite_test tests[] = {
 	{"one node", one_node},
 	{"500 nodes", many_nodes},
 	{"a killed server", killed_server},
+	{"one entry per incident", one_entry_per_incident},
 	{"a hung server", hung_server},
 	{"a stalled queue", stalled_queue},
 	{"approval while the rows move", approval_while_rows_move},

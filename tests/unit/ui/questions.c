@@ -236,7 +236,8 @@ report_covers_last_night(void)
 	    strlen(report));
 	stage_draw(&stage);
 	expect("8 of 8 requests served");
-	expect("F5 major node.down on n2");
+	expect("major 1970-01-01 00:00 n2 is down");
+	expect("F5 is still active");
 	stage_type(&stage, "llllll");
 	expect("8 100% 0 100%");
 	close_stage();
@@ -492,7 +493,7 @@ outage_has_its_severity(void)
 	ADD(QUEUE, queue, .model = OSS, .node = "n2", .waiting = 1);
 	press("");
 	expect("major " OSS " is unavailable");
-	expect("critical n2/other");
+	expect("critical models of other on n2");
 	ROW(FAULT, fault, 0)->severity = DROVER_SEVERITY_MINOR;
 	press("");
 	CU_ASSERT(!reads("critical"));
@@ -600,7 +601,7 @@ new_problem_is_visible(void)
 		data_note(&stage.data);
 		stage_draw(&stage);
 	}
-	expect("1-4 of 7");
+	expect("1-3 of 7");
 	close_stage();
 }
 

@@ -1,0 +1,247 @@
+#include "incident_list.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "lib/json_get.h"
+#include "lib/str.h"
+#include "lib/util.h"
+#include "list.h"
+#include "text.h"
+#include "text/fault_text.h"
+#include "text/stored/fault_parts.h"
+#include "traits.h"
+
+#define LABEL_WIDTH	10
+#define COMMAND_BYTES	96
+#define WORD(dictionary, NAME, value, text)	{ text, value },
+#define READ(to, member)						\
+	text_valid((to)->member, sizeof((to)->member),			\
+	    json_get_text(fault, #member))
+
+struct word {
+	const char	*text;		/* NULL terminates the array */
+	uint8_t		 value;
+};
+
+struct incident_cursor {
+	const struct incident_list	*list;
+	int64_t				 id;
+};
+
+/* Map a member's text to its dictionary value, or to 0 if it is unknown. */
+static uint8_t
+parse_word(const json_t *fault, const char *member, const struct word *word)
+{
+	const char *text = json_get_string(fault, member);
+
+	for (; text != NULL && word->text != NULL; word++)
+		if (strcmp(word->text, text) == 0)
+			return word->value;
+	return 0;
+}
+
+static int64_t
+read_time(const json_t *fault, const char *member)
+{
+	json_int_t ms = json_get_integer(fault, member);
+
+	return ms < 0 || ms > INT64_MAX / NS_PER_MS ? 0 : ms * NS_PER_MS;
+}
+
+/* The segment has positions where the shared state has separate members. */
+static void
+read_texts(struct drover_fault_row *row, const json_t *fault)
+{
+	json_int_t length = json_get_integer(fault, "symptom_bytes");
+	struct fault_parts parts = { .server = "" };
+
+	READ(row, text);
+	READ(row, diagnosis);
+	READ(row, explanation);
+	READ(row, advice);
+	READ(row, evidence);
+	row->note_bytes = json_get_integer(fault, "note_bytes");
+	row->parts = json_get_integer(fault, "parts");
+	if (length > 0)
+		row->note_bytes = (int64_t)strlen(row->text) - length;
+	if (json_get_text(fault, "summary")[0] == '\0')
+		return;
+	READ(&parts, summary);
+	READ(&parts, known_error);
+	READ(&parts, quotation);
+	READ(&parts, change);
+	READ(&parts, evidence);
+	fault_parts_store(row, &parts);
+}
+
+void
+incident_list_read_row(struct drover_fault_row *row, const json_t *fault)
+{
+	static const struct word states[] = {
+		DROVER_DICTIONARY_FAULT_STATE(WORD) { NULL, 0 }
+	}, severities[] = {
+		DROVER_DICTIONARY_SEVERITY(WORD) { NULL, 0 }
+	};
+
+	*row = (struct drover_fault_row){ .id = json_get_integer(fault, "id"),
+		.cause = json_get_integer(fault, "cause"),
+		.group = json_get_integer(fault, "group"),
+		.incident = json_get_integer(fault, "incident"),
+		.plan = json_get_integer(fault, "plan"),
+		.flaps = json_get_integer(fault, "flaps"),
+		.since = read_time(fault, "first_wall_ms"),
+		.ended = read_time(fault, "end_wall_ms"),
+		.state = parse_word(fault, "state", states),
+		.severity = parse_word(fault, "severity", severities),
+		.priority = json_get_number(fault, "priority") };
+	READ(row, class);
+	READ(row, node);
+	READ(row, target);
+	READ(row, device);
+	READ(row, shared);
+	read_texts(row, fault);
+}
+
+static const struct drover_fault_row *
+next_member(const void *context, const struct drover_fault_row *row)
+{
+	const struct incident_cursor *cursor = context;
+	const struct incident_list *list = cursor->list;
+
+	for (row = row == NULL ? list->rows : row + 1;
+	    row < list->rows + list->row_count; row++)
+		if (fault_incident_id(row) == cursor->id)
+			return row;
+	return NULL;
+}
+
+const struct drover_fault_row *
+incident_list_next(const struct incident_list *list,
+    const struct fault_incident *incident, const struct drover_fault_row *row)
+{
+	return next_member(&(struct incident_cursor){ list,
+	    fault_incident_id(incident->lead) }, row);
+}
+
+void
+incident_list_build(struct incident_list *list, const json_t *faults,
+    bool (*filter)(const json_t *fault))
+{
+	size_t limit = json_array_size(faults) + 1, i;
+	struct incident_cursor cursor = { .list = list };
+	const json_t *fault;
+
+	*list = (struct incident_list){
+		.incidents = calloc(limit, sizeof(*list->incidents)),
+		.rows = calloc(limit, sizeof(*list->rows)) };
+	if (list->incidents == NULL || list->rows == NULL)
+		return;
+	json_array_foreach(faults, i, fault)
+		if (filter == NULL || filter(fault))
+			incident_list_read_row(&list->rows[list->row_count++],
+			    fault);
+	for (i = 0; i < list->row_count; i++) {
+		cursor.id = fault_incident_id(&list->rows[i]);
+		if (next_member(&cursor, NULL) == &list->rows[i])
+			fault_incident_collect(&list->incidents[list->count++],
+			    next_member, &cursor);
+	}
+}
+
+void
+incident_list_free(struct incident_list *list)
+{
+	free(list->incidents);
+	free(list->rows);
+}
+
+static bool
+has_state(const json_t *plan, const char *states)
+{
+	const char *state = json_get_text(plan, "state");
+
+	return str_lists_word(states, state, strlen(state));
+}
+
+bool
+incident_list_plan_waits(const json_t *plan)
+{
+	return has_state(plan, "proposed") || (has_state(plan, "approved") &&
+	    str_has_suffix(json_get_text(plan, "blocked_by"), "batch-stop"));
+}
+
+/* Return the member that a plan treats or covers, or NULL. */
+static const struct drover_fault_row *
+find_treated(const struct incident_list *list,
+    const struct fault_incident *incident, const json_t *plan)
+{
+	const struct drover_fault_row *row = NULL;
+
+	while ((row = incident_list_next(list, incident, row)) != NULL)
+		if (row->id == json_get_integer(plan, "fault") ||
+		    row->plan == json_get_integer(plan, "id"))
+			break;
+	return row;
+}
+
+static void
+format_command(const struct incident_list *list,
+    const struct fault_incident *incident, const json_t *plans,
+    char text[COMMAND_BYTES])
+{
+	long long waiting = 0, active = 0, id = 0;
+	long long group = incident->lead->group;
+	const struct drover_fault_row *row;
+	const json_t *plan;
+	size_t i;
+
+	json_array_foreach(plans, i, plan) {
+		if (!has_state(plan, "proposed approved running verifying "
+		    "rolling-back") ||
+		    (row = find_treated(list, incident, plan)) == NULL)
+			continue;
+		if (incident_list_plan_waits(plan)) {
+			waiting++;
+			id = json_get_integer(plan, "id");
+			if (row->group != group)
+				group = 0;
+		} else if (!traits_plan_waits(json_get_text(plan,
+		    "strategy"))) {
+			active++;
+		}
+	}
+	text[0] = '\0';
+	if (waiting == 1)
+		str_fmt(text, COMMAND_BYTES, "droverctl approve P%lld", id);
+	else if (waiting > 1 && group != 0)
+		str_fmt(text, COMMAND_BYTES, "%lld plans: droverctl approve "
+		    "G%lld", waiting, group);
+	else if (waiting > 1)
+		str_fmt(text, COMMAND_BYTES, "%lld to approve: droverctl plans",
+		    waiting);
+	else if (active > 0)
+		str_fmt(text, COMMAND_BYTES,
+		    "%lld in progress: droverctl plans", active);
+}
+
+void
+incident_list_print(FILE *stream, const struct incident_list *list,
+    const struct fault_incident *incident, const struct incident_text *text,
+    const json_t *plans, int width)
+{
+	struct incident_lines lines;
+	char command[COMMAND_BYTES];
+
+	format_command(list, incident, plans, command);
+	fault_incident_wrap(text, width - LABEL_WIDTH, command[0] == '\0' ? 0 :
+	    (int)(strlen(command) + strlen(" []")), &lines);
+	for (int i = 0; i < lines.count; i++) {
+		fprintf(stream, "%-*s%s", LABEL_WIDTH, i > 0 ? "" :
+		    severity_word(incident->worst->severity), lines.line[i]);
+		if (i + 1 == lines.count && command[0] != '\0')
+			fprintf(stream, "%s[%s]",
+			    lines.line[i][0] != '\0' ? " " : "", command);
+		fputc('\n', stream);
+	}
+}

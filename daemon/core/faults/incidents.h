@@ -1,0 +1,20 @@
+/*
+ * Decides which faults share a cause, and so form one incident; see
+ * docs/healing.md 3.8.  The overview, "droverctl status", the report and the
+ * notifications all read the result.  Plans do not depend on it.
+ */
+#ifndef DROVER_CORE_INCIDENTS_H
+#define DROVER_CORE_INCIDENTS_H
+
+#include "core/publish/table_image.h"
+#include "rules/cluster_state.h"
+
+/*
+ * Set the column "incident" in the rows of the fault table, all of which must
+ * just have been set, with the former value of that column or 0.  A fault that
+ * has ended never represents an active one.  Returns 0 or -ENOMEM.
+ */
+int	incidents_assign(struct table_image *faults,
+	    const struct cluster_state *state);
+
+#endif

@@ -1,0 +1,115 @@
+/* Limits the faults of one server that share a cause to one notification. */
+#include <inttypes.h>
+#include <string.h>
+
+#include "core/notify/notices_parts.h"
+#include "core/publish/wording.h"
+#include "lib/str.h"
+#include "text/stored/fault_parts.h"
+
+/* The other faults of an incident get this long to end after the first. */
+#define AFTERMATH_MS	policy_time(30000)
+#define RELATED_MAX	4
+
+static bool
+are_related(const struct drover_fault_row *a, const struct drover_fault_row *b)
+{
+	return a != b && a->incident != 0 && a->incident == b->incident &&
+	    b->ended == 0;
+}
+
+static bool
+have_same_server(const struct drover_fault_row *a,
+    const struct drover_fault_row *b)
+{
+	const char *one = FAULT_PARTS(a)->server;
+	const char *other = FAULT_PARTS(b)->server;
+
+	/* A router's fault may name no server. */
+	if (one[0] == '\0' && a->explanation[0] == '\0' && a->group == 0 &&
+	    strcmp(a->target, b->node) == 0)
+		return true;
+	return strcmp(one[0] != '\0' ? one : a->target,
+	    other[0] != '\0' ? other : b->target) == 0;
+}
+
+/* Of two faults that are both unreported, check whether "a" goes first. */
+static bool
+precedes(const struct notices_now *now, const struct row_fault *a,
+    const struct row_fault *b, int64_t lead)
+{
+	bool has_plan = notices_waiting_plan(now->state, a) != NULL;
+
+	if (a->severity != b->severity)
+		return a->severity > b->severity;
+	if (has_plan != (notices_waiting_plan(now->state, b) != NULL))
+		return has_plan;
+	return a->id == lead || (b->id != lead && a->id < b->id);
+}
+
+/* Check whether the notification of "other" says all that the fault's would. */
+static bool
+is_covered_by(struct notices *notices, const struct notices_now *now,
+    const struct row_fault *fault, const struct drover_fault_row *other)
+{
+	const struct row_plan *plan = notices_waiting_plan(now->state, fault);
+	const struct row_fault *cover = state_fault(now->state, other->id);
+	const struct notices_told *told = notices_find(notices, other->id);
+
+	if (cover == NULL || cover->end_ms != 0 || told == NULL ||
+	    told->covered || notices_is_suppressed(now, cover))
+		return false;
+	if (!notices_is_firing(told))
+		return cover->flaps == 0 &&
+		    precedes(now, cover, fault, other->incident);
+	if (plan != NULL && plan != notices_waiting_plan(now->state, cover))
+		return false;
+	/* The records of a former leader have no severity and no cause. */
+	if (told->incident == 0)
+		return cover->severity >= fault->severity;
+	return (int64_t)told->severity >= fault->severity &&
+	    told->cause == diagnosis_find(other->diagnosis);
+}
+
+bool
+notices_incident_covers(struct notices *notices, const struct notices_now *now,
+    const struct row_fault *fault, struct notices_told *told)
+{
+	const struct drover_fault_row *other, *row = wording_find_row(
+	    now->published, fault->id);
+	const struct row_fault *former = state_fault(now->state, told->left_to);
+
+	if (row == NULL || !now->entry->group)
+		return false;
+	TABLE_IMAGE_EACH(other, now->published)
+		if (are_related(row, other) && other->explanation[0] != '\0' &&
+		    have_same_server(row, other) &&
+		    is_covered_by(notices, now, fault, other)) {
+			told->left_to = other->id;
+			return true;
+		}
+	return former != NULL && former->end_ms != 0 &&
+	    now->now_ms - former->end_ms < AFTERMATH_MS;
+}
+
+const char *
+notices_incident_list(const struct notices_now *now, int64_t fault,
+    char text[FAULT_TEXT_BYTES])
+{
+	const struct drover_fault_row *other, *row = wording_find_row(
+	    now->published, fault);
+	size_t count = 0;
+
+	text[0] = '\0';
+	if (row == NULL)
+		return text;
+	TABLE_IMAGE_EACH(other, now->published)
+		if (are_related(row, other) && ++count <= RELATED_MAX)
+			str_add(text, FAULT_TEXT_BYTES, "%s%s (F%" PRId64 ")",
+			    count > 1 ? "; " : "", FAULT_HEADLINE(other),
+			    other->id);
+	if (count > RELATED_MAX)
+		str_add(text, FAULT_TEXT_BYTES, "; and %zu more",
+		    count - RELATED_MAX);
+	return text;
+}

@@ -1,0 +1,370 @@
+/* Test which faults form one incident, and how often it is notified. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "core/faults/incidents.h"
+#include "core/notify/notice.h"
+#include "core/publish/row_text.h"
+#include "core/publish/wording.h"
+#include "detect/fault.h"
+#include "lib/json_get.h"
+#include "lib/str.h"
+#include "rules/correlate.h"
+#include "rules/fault.h"
+#include "rules/plan.h"
+#include "rules/strategy.h"
+#include "tests/unit/suite.h"
+#include "text/stored/fault_parts.h"
+
+#define FAULTS_MAX	8
+#define SERVER		"n1/ollama"
+#define SLOTS		"n_seq_max must be <= 256"
+#define HAS(text, part)	CU_ASSERT_PTR_NOT_NULL(strstr(text, part))
+
+static struct cluster_state *state;
+static struct table_image image;
+/* Both are indexed by the fault's ID. */
+static struct row_fault faults[FAULTS_MAX];
+static struct drover_fault_row rows[FAULTS_MAX];
+static struct config_notify_entry entry;
+static struct fault_groups groups;
+static struct notices notices;
+static struct notices_now now;
+static char title[2 * NOTICE_TITLE_BYTES], body[4096];
+
+static void
+begin(void)
+{
+	static char all[] = "*", none[] = "";
+
+	state = state_new();
+	table_image_init(&image, DROVER_TABLE_FAULT,
+	    &segment_core_schema.tables[DROVER_TABLE_FAULT]);
+	memset(faults, 0, sizeof(faults));
+	entry = (struct config_notify_entry){ .name = all, .class = all,
+		.node = all, .quiet = none, .mail = none, .ca = none,
+		.webhook = none, .delay_ms = 10000, .group = true,
+		.form = CONFIG_NOTIFY_NTFY, .severity = CONFIG_NOTIFY_MAJOR };
+	now = (struct notices_now){ .entry = &entry, .state = state,
+		.groups = &groups, .published = &image, .now_ms = 100000 };
+}
+
+static void
+end(void)
+{
+	notices_free(&notices);
+	fault_groups_free(&groups);
+	table_image_free(&image);
+	state_drop(state);
+}
+
+static void
+put(enum row_table table, const void *row, size_t size)
+{
+	void *copy = malloc(size);
+
+	if (copy == NULL || state_put(state, table, memcpy(copy, row, size)))
+		abort();
+}
+
+static void
+open_fault(int id, enum fault_class class, const char *target,
+    const char *device)
+{
+	faults[id] = (struct row_fault){ .id = id, .class = class,
+		.severity = DROVER_SEVERITY_MAJOR,
+		.state = FAULT_STATE_ESCALATED, .first_ms = now.now_ms,
+		.since_ms = now.now_ms, .open_ms = now.now_ms };
+	rows[id] = (struct drover_fault_row){ .id = id };
+	str_clip(faults[id].node, sizeof("n1"), target);
+	COPY(faults[id].target, target);
+	COPY(faults[id].device, device);
+	COPY(faults[id].text, "requests fail: " SLOTS);
+	COPY(rows[id].class, fault_kind_find(class)->name);
+	COPY(rows[id].node, faults[id].node);
+	COPY(rows[id].target, target);
+	COPY(rows[id].device, device);
+	COPY(rows[id].text, faults[id].text);
+}
+
+static void
+diagnose(int id, const char *word, const char *error)
+{
+	struct fault_parts parts = { .server = "" };
+
+	if (strchr(faults[id].target, '/') == NULL)
+		COPY(parts.server, SERVER);
+	COPY(parts.quotation, error);
+	str_fmt(parts.summary, sizeof(parts.summary), "summary of %s", word);
+	COPY(rows[id].diagnosis, word);
+	str_fmt(rows[id].explanation, sizeof(rows[id].explanation),
+	    "the server says \"%s\"", error);
+	fault_parts_store(&rows[id], &parts);
+}
+
+static void
+propose(int fault)
+{
+	struct row_plan plan = { .id = 100 + fault, .fault = fault,
+		.state = PLAN_STATE_PROPOSED, .mode = PLAN_MODE_MANUAL,
+		.strategy = STRATEGY_BACKEND_RESTART };
+
+	faults[fault].state = FAULT_STATE_PLANNED;
+	put(ROW_TABLE_PLAN, &plan, sizeof(plan));
+}
+
+static void
+end_fault(int id)
+{
+	faults[id].state = FAULT_STATE_CLOSED;
+	rows[id].ended = faults[id].end_ms = now.now_ms;
+}
+
+static void
+publish(void)
+{
+	const struct row_fault *fault, *cause;
+	const struct fault_group *group;
+	char key[24];
+
+	for (int id = 1; faults[id].id != 0; id++)
+		put(ROW_TABLE_FAULT, &faults[id], sizeof(faults[id]));
+	fault_groups_free(&groups);
+	CU_ASSERT_EQUAL(fault_groups_build(&groups, state), 0);
+	STATE_EACH(fault, state, FAULT) {
+		struct drover_fault_row *row = &rows[fault->id];
+
+		cause = correlate_cause(state, fault);
+		group = fault_groups_find(&groups, fault->id);
+		row->cause = cause == NULL ? 0 : cause->id;
+		row->group = group == NULL ? 0 : group->id;
+		row->severity = (uint8_t)fault->severity;
+		row->state = (uint8_t)fault->state;
+		snprintf(key, sizeof(key), "%d", (int)fault->id);
+		CU_ASSERT_EQUAL(table_image_name(&image, key, row), 0);
+	}
+	CU_ASSERT_EQUAL(incidents_assign(&image, state), 0);
+}
+
+/* Return the incident of each fault, as one digit each. */
+static const char *
+list_incidents(void)
+{
+	static char text[FAULTS_MAX];
+
+	publish();
+	text[0] = '\0';
+	for (int id = 1; faults[id].id != 0; id++)
+		str_add(text, sizeof(text), "%d",
+		    (int)wording_find_row(&image, id)->incident);
+	return text;
+}
+
+/* Deliver the notifications of a period through another node. */
+static int
+count_alerts(int seconds)
+{
+	struct fault_notice notice, relayed;
+	struct drover_fault_row row;
+	json_t *wire, *request;
+	int count = 0;
+
+	publish();
+	for (; seconds > 0; seconds--, now.now_ms += 1000)
+		for (; notices_next(&notices, &now, &notice); count++) {
+			wire = notice_encode(&notice);
+			CU_ASSERT_FATAL(notice_decode(&relayed, &row, wire));
+			request = notice_request(&relayed, &entry, "");
+			COPY(body, json_get_text(request, "body"));
+			COPY(title, json_string_value(json_array_get(
+			    json_object_get(request, "headers"), 0)));
+			json_decref(request);
+			json_decref(wire);
+			notices_went(&notices, &notice, true, now.now_ms);
+		}
+	return count;
+}
+
+static void
+break_setting(void)
+{
+	begin();
+	open_fault(1, FAULT_REQUESTS_REJECTED, "n1", "tiny");
+	open_fault(2, FAULT_MODEL_FAILING, SERVER, "tiny:latest");
+	open_fault(3, FAULT_REQUESTS_FAILING, "n1", "tiny");
+	for (int id = 1; id <= 3; id++)
+		diagnose(id, "error", SLOTS);
+}
+
+static void
+one_cause_is_one_alert(void)
+{
+	const char *quotation;
+
+	break_setting();
+	propose(2);
+	CU_ASSERT_STRING_EQUAL(list_incidents(), "222");
+	CU_ASSERT_EQUAL(count_alerts(600), 1);
+	HAS(title, ": summary of error; run droverctl approve 102");
+	HAS(body, "requests to tiny fail on n1 (F3)");
+	quotation = strstr(body, SLOTS);
+	CU_ASSERT(quotation != NULL && strstr(quotation + 1, SLOTS) == NULL);
+	end_fault(2);
+	CU_ASSERT_EQUAL(count_alerts(15), 1);
+	HAS(title, "resolved");
+	end_fault(1);
+	end_fault(3);
+	CU_ASSERT_EQUAL(count_alerts(600), 0);
+	CU_ASSERT_STRING_EQUAL(list_incidents(), "222");
+	end();
+}
+
+static void
+fault_that_outlasts_its_incident_is_reported(void)
+{
+	break_setting();
+	CU_ASSERT_EQUAL(count_alerts(60), 1);
+	end_fault(1);
+	end_fault(2);
+	CU_ASSERT_STRING_EQUAL(list_incidents(), "333");
+	CU_ASSERT_EQUAL(count_alerts(60), 2);
+	HAS(title, "major: requests.failing");
+	end();
+}
+
+static void
+worse_fault_and_approval_are_reported(void)
+{
+	break_setting();
+	CU_ASSERT_EQUAL(count_alerts(60), 1);
+	propose(3);
+	CU_ASSERT_EQUAL(count_alerts(60), 1);
+	HAS(title, "approve 103");
+	faults[1].severity = DROVER_SEVERITY_CRITICAL;
+	CU_ASSERT_EQUAL(count_alerts(60), 1);
+	HAS(title, "critical: requests.rejected");
+	end();
+}
+
+static void
+unreported_fault_hides_nothing(void)
+{
+	static char requests[] = "requests.failing";
+
+	break_setting();
+	entry.class = requests;
+	CU_ASSERT_EQUAL(count_alerts(60), 1);
+	end();
+	break_setting();
+	faults[2].state = FAULT_STATE_SILENCED;
+	CU_ASSERT_EQUAL(count_alerts(60), 1);
+	end();
+}
+
+static void
+models_are_joined_by_their_errors(void)
+{
+	begin();
+	open_fault(1, FAULT_MODEL_FAILING, SERVER, "a");
+	open_fault(2, FAULT_MODEL_FAILING, SERVER, "b");
+	diagnose(1, "error", "unknown architecture 'x'");
+	diagnose(2, "error", "unknown architecture 'y'");
+	CU_ASSERT_STRING_EQUAL(list_incidents(), "12");
+	CU_ASSERT_EQUAL(count_alerts(3600), 2);
+	open_fault(3, FAULT_MODEL_FAILING, SERVER, "c");
+	diagnose(3, "error", "unknown architecture 'y'");
+	CU_ASSERT_STRING_EQUAL(list_incidents(), "122");
+	end();
+}
+
+static void
+server_without_models_explains_failures(void)
+{
+	begin();
+	open_fault(1, FAULT_BACKEND_KEY, SERVER, "");
+	faults[1].severity = DROVER_SEVERITY_CRITICAL;
+	diagnose(1, "key", "401");
+	open_fault(2, FAULT_REQUESTS_FAILING, "n1", "tiny");
+	CU_ASSERT_EQUAL(count_alerts(600), 1);
+	open_fault(3, FAULT_REQUESTS_FAILING, "n1", "host/mac");
+	CU_ASSERT_STRING_EQUAL(list_incidents(), "113");
+	end();
+}
+
+static void
+diagnosis_overrules_presumed_cause(void)
+{
+	begin();
+	open_fault(1, FAULT_NODE_MEM, "n1", "");
+	open_fault(2, FAULT_BACKEND_CRASH, SERVER, "");
+	open_fault(3, FAULT_MODEL_UNAVAILABLE, SERVER, "");
+	diagnose(2, "memory", "killed");
+	CU_ASSERT_STRING_EQUAL(list_incidents(), "111");
+	CU_ASSERT_EQUAL(count_alerts(60), 1);
+	diagnose(2, "port", "address in use");
+	CU_ASSERT_STRING_EQUAL(list_incidents(), "122");
+	CU_ASSERT_EQUAL(count_alerts(60), 1);
+	HAS(title, "summary of port");
+	for (int id = 1; id <= 3; id++)
+		end_fault(id);
+	CU_ASSERT_STRING_EQUAL(list_incidents(), "122");
+	end();
+}
+
+static void
+cause_hides_no_approval_or_worse_effect(void)
+{
+	begin();
+	open_fault(1, FAULT_NODE_MEM, "n1", "");
+	open_fault(2, FAULT_BACKEND_CRASH, SERVER, "");
+	CU_ASSERT_EQUAL(count_alerts(60), 1);
+	propose(2);
+	CU_ASSERT_EQUAL(count_alerts(60), 1);
+	HAS(title, "approve 102");
+	end();
+	begin();
+	open_fault(1, FAULT_BACKEND_SLOW, SERVER, "");
+	open_fault(2, FAULT_CAP_SATURATED, SERVER, "");
+	faults[1].severity = DROVER_SEVERITY_MINOR;
+	CU_ASSERT_EQUAL(count_alerts(60), 1);
+	HAS(title, "major: cap.saturated");
+	end();
+}
+
+static void
+group_is_divided_by_cause(void)
+{
+	begin();
+	open_fault(1, FAULT_BACKEND_CRASH, "n1/ollama", "");
+	open_fault(2, FAULT_BACKEND_CRASH, "n2/ollama", "");
+	open_fault(3, FAULT_BACKEND_CRASH, "n3/ollama", "");
+	CU_ASSERT_STRING_EQUAL(list_incidents(), "111");
+	diagnose(2, "space", "no space left");
+	diagnose(3, "port", "address in use");
+	CU_ASSERT_STRING_EQUAL(list_incidents(), "113");
+	CU_ASSERT_EQUAL(count_alerts(60), 1);
+	HAS(title, "3 backend.crash, with 2 causes, such as: summary of space");
+	HAS(body, "Another cause on n3/ollama: summary of port");
+	end();
+}
+
+static const struct suite_test tests[] = {
+	{ "one cause is one alert", one_cause_is_one_alert },
+	{ "a fault that outlasts its incident is reported",
+	    fault_that_outlasts_its_incident_is_reported },
+	{ "a worse fault and an approval are reported",
+	    worse_fault_and_approval_are_reported },
+	{ "an unreported fault hides nothing", unreported_fault_hides_nothing },
+	{ "models are joined by their errors",
+	    models_are_joined_by_their_errors },
+	{ "a server without models explains failures",
+	    server_without_models_explains_failures },
+	{ "a diagnosis overrules a presumed cause",
+	    diagnosis_overrules_presumed_cause },
+	{ "a cause hides no approval or worse effect",
+	    cause_hides_no_approval_or_worse_effect },
+	{ "a group is divided by cause", group_is_divided_by_cause },
+};
+
+SUITE_MAIN("core-shared_cause", tests)
