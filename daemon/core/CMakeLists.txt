@@ -6,7 +6,7 @@ add_library(drover-core-parts STATIC
 	publish/merge.c publish/peers.c publish/pipe_link.c publish/publish.c
 	publish/report.c publish/report_stream.c publish/schema_compat.c
 	publish/gaps.c publish/summary.c publish/table_image.c
-	publish/wording.c
+	publish/best_cause.c publish/wording.c
 
 	sample/candidates.c sample/direct_use.c
 	sample/backends.c sample/conditions.c sample/gpu_reader.c
@@ -38,7 +38,7 @@ add_library(drover-core-parts STATIC
 	faults/inspect_models.c faults/inspect_setup.c faults/inspection.c
 	faults/router_faults.c faults/shortfall.c faults/spawn.c
 
-	diagnose/best_cause.c diagnose/job.c
+	diagnose/job.c
 	diagnose/observe.c diagnose/observe_router.c
 	diagnose/diagnoser.c diagnose/gpu_clues.c diagnose/offload.c
 	diagnose/offload_judge.c diagnose/offload_memory.c

@@ -8,10 +8,10 @@
 
 #include <drover/rows.h>
 
-#include "core/diagnose/best_cause.h"
 #include "core/faults/group_shared.h"
 #include "core/faults/incidents.h"
 #include "core/faults/reconcile_diagnosis.h"
+#include "core/publish/best_cause.h"
 #include "core/publish/row_text.h"
 #include "core/publish/table_image.h"
 #include "core/publish/wording.h"

@@ -31,7 +31,7 @@ struct publisher {
 	int64_t			 carried_ns;
 	int64_t			 opened_ns;	/* UNIX time */
 	struct flight_image	 recalled;	/* see gaps_recall() */
-	/* See core/diagnose/best_cause.h. */
+	/* See core/publish/best_cause.h. */
 	struct best_cause	*best_causes;
 	size_t			 best_cause_count, best_cause_capacity;
 };

@@ -1,10 +1,10 @@
 /* Test the core's part in a diagnosis, with a simulated effector. */
 #include <stdlib.h>
 
-#include "core/diagnose/best_cause.h"
 #include "core/diagnose/diagnoser.h"
 #include "core/diagnose/offload.h"
 #include "core/faults/faults_parts.h"
+#include "core/publish/best_cause.h"
 #include "core/publish/publish.h"
 #include "core/publish/row_text.h"
 #include "core/self_check.h"

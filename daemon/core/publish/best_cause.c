@@ -1,4 +1,4 @@
-#include "core/diagnose/best_cause.h"
+#include "core/publish/best_cause.h"
 
 #include "core/publish/publish.h"
 #include "core/publish/row_text.h"
