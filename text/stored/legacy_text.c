@@ -634,12 +634,6 @@ legacy_recover_finding(struct trouble_row *row)
 	if (row->explanation[0] == '\0')
 		return;
 	row->count = strtoll(row->text, NULL, 10);
-	/* Only the advice shows the kind of server. */
-	if (strstr(row->advice, " --") != NULL)
-		row->server = DROVER_BACKEND_KIND_LLAMA_SERVER;
-	else if (strcasestr(row->advice, "ollama") != NULL ||
-	    strstr(row->advice, "num_ctx") != NULL)
-		row->server = DROVER_BACKEND_KIND_OLLAMA;
 	if (!recover_reload(row))
 		recover_rejection(row);
 }

@@ -74,7 +74,8 @@ struct trouble_row;
 
 /*
  * Recover the facts of a finding from the sentences of a router before 0.13.1.
- * The name of the known error stays empty.  A newer row is left unchanged.
+ * The known error and the kind of server stay unknown.  A newer row is left
+ * unchanged.
  */
 void	legacy_recover_finding(struct trouble_row *row);
 /*

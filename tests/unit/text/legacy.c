@@ -230,9 +230,7 @@ test_findings(void)
 		{ .device = "tiny", .backend = "b",
 		    .text = "7 requests to /v1/x have failed with status 400",
 		    .explanation = "ann (aider) and others get "
-		    "\"b on n1: error: \"n\" is too large\"",
-		    .advice = "raise --ctx-size, lower --parallel, or shorten "
-		    "prompts" },
+		    "\"b on n1: error: \"n\" is too large\"" },
 		{ .device = "status/404", .backend = "b",
 		    .text = "5 requests to /v1/x have failed with status 404",
 		    .explanation = "::1 gets \"the server does not have this "
@@ -252,7 +250,6 @@ test_findings(void)
 	CU_ASSERT_STRING_EQUAL(rows[0].client, "ann (aider)");
 	CU_ASSERT(rows[0].count == 7 && rows[0].status == 400 &&
 	    rows[0].clients == 2 && rows[0].flags == 0);
-	CU_ASSERT_EQUAL(rows[0].server, DROVER_BACKEND_KIND_LLAMA_SERVER);
 	CU_ASSERT_STRING_EQUAL(rows[1].model, "typo");
 	CU_ASSERT_EQUAL(rows[1].flags,
 	    TROUBLE_OWN_ERROR | TROUBLE_DIRECT | TROUBLE_NO_MODEL);
