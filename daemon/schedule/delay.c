@@ -227,19 +227,22 @@ choose_main_cause(struct delay_verdict *verdict, float delay, float unrated)
 	enum drover_delay longest = DROVER_DELAY_UNKNOWN;
 	float *ms = verdict->ms, unexplained = delay;
 
+	if (delay < SLOW_MS) {
+		verdict->cause = DROVER_DELAY_NONE;
+		return false;
+	}
 	for (unsigned int i = DROVER_DELAY_UNKNOWN + 1; i < DELAY_CAUSES; i++) {
 		unexplained -= ms[i];
 		if (ms[i] > ms[longest])
 			longest = (enum drover_delay)i;
 	}
-	if (delay >= SLOW_MS && ms[longest] > MAIN_SHARE * delay &&
+	if (ms[longest] > MAIN_SHARE * delay &&
 	    ms[longest] > unexplained - unrated) {
 		verdict->cause = longest;
 		ms[DROVER_DELAY_UNKNOWN] = MAX(0, unexplained - unrated);
 		return true;
 	}
-	verdict->cause = delay < SLOW_MS ? DROVER_DELAY_NONE :
-	    DROVER_DELAY_UNKNOWN;
+	verdict->cause = DROVER_DELAY_UNKNOWN;
 	ms[DROVER_DELAY_UNKNOWN] = MAX(0, unexplained);
 	return false;
 }
