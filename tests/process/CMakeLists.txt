@@ -21,8 +21,10 @@ set(label_long api-idle core-hung demo quickstart router-abandoned
 set(label_root avahi systemd-test-packages
 	systemd-offer systemd-owners systemd-reload systemd-repair
 	discovery systemd-intercept systemd-intercept-access
+	systemd-intercept-errors
 	systemd-intercept-failover systemd-mixed systemd-remembered)
 set(label_nightly agents-real systemd-diagnosis systemd-intercept-clients
+	systemd-intercept-errors
 	cluster-fifteen hang-nightly healing-soak repair-real
 	history-partition screens-ledger
 	drill-real exhaustion incident-long mishap-soak

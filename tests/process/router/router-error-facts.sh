@@ -9,12 +9,13 @@ replies=$(jq -nc '[{match: "case-long", status: 500, body: {error: {message:
     ("the runner has stopped. " * 20 + "CUDA error: out of memory")}}}]')
 start_provider server small "replies=$replies"
 server=$last
-router_run 'backends:' "  - {name: b, url: \"$provider\"}"
+router_run 'backends:' "  - {name: b, slots: 1, url: \"$provider\"}"
 
 # shown SEGMENT TABLE FILTER: some row of the table matches.
 shown() {
-	"$bin/droverstat" -d "$work/run" -S "$1" -j -t "$2" |
-	    jq -e "any(.tables.$2[]; $3)" >/dev/null
+	"$bin/droverstat" -d "$work/run" -S "$1" -j -t "$2" \
+	    >"$work/table.log" &&
+	    jq -e "any(.tables.$2[]; $3)" "$work/table.log" >/dev/null
 }
 
 # send ID SECONDS STREAM: send the ID as the prompt, with that timeout.
@@ -32,10 +33,19 @@ await 30 "the name of the error" shown router progress \
 errors=$("$bin/droverstat" -d "$work/run" -S router -j -t traffic |
     jq '.tables.traffic[0].errors')
 
+clients=()
+for client in 1 2 3; do
+	start "client$client" curl -s "$router/v1/chat/completions" \
+	    -d "$(chat_body small hold:small)"
+	clients+=("$last")
+done
+await 30 "the reason for a wait" shown router request \
+    '.ahead == 1 and (.why | startswith("waiting for "))'
+kill "${clients[@]}"
+await 30 "cancellations without an error" shown router traffic \
+    ".abandoned == 3 and .errors == $errors"
+
 kill -STOP "$server"
-! send early 0.3 false || fail "the frozen server has responded"
-await 30 "a cancellation without an error" shown router traffic \
-    ".abandoned == 1 and .errors == $errors"
 await 60 "a silent backend" shown core backend '.state == "silent"'
 
 # The router learns of the silence a moment after the core.
