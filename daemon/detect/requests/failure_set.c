@@ -119,8 +119,8 @@ failure_set_sample(struct failure_sample *sample,
 		sample->error = *failure->error;
 	if (request->model != NULL)
 		model_name_shorten(sample->model, request->model);
-	str_clip(sample->node, sizeof(sample->node), request->node);
-	str_clip(sample->backend, sizeof(sample->backend), request->backend);
+	str_set(sample->node, sizeof(sample->node), request->node);
+	str_set(sample->backend, sizeof(sample->backend), request->backend);
 	str_clip(sample->endpoint, sizeof(sample->endpoint), request->endpoint);
 }
 

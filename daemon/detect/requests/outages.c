@@ -371,9 +371,9 @@ static void
 set_backend(struct outage_model *model, const struct request_record *request)
 {
 	if (strcmp(model->node, request->node) != 0)
-		str_clip(model->node, sizeof(model->node), request->node);
+		str_set(model->node, sizeof(model->node), request->node);
 	if (strcmp(model->backend, request->backend) != 0)
-		str_clip(model->backend, sizeof(model->backend),
+		str_set(model->backend, sizeof(model->backend),
 		    request->backend);
 }
 

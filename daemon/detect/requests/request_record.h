@@ -47,7 +47,7 @@ struct request_failure {
 /* An unknown value is 0 or NULL.  The tracker keeps none of the pointers. */
 struct request_record {
 	enum request_result	 result;
-	/* These are required, but may be empty. */
+	/* These are required, but may be empty.  Names have under 64 bytes. */
 	const char		*node, *backend, *endpoint;
 	/*
 	 * If the model is unknown, the request counts for its backend.  It is

@@ -33,7 +33,7 @@ record_for_backend(struct request_tracker *tracker,
 	struct request_record copy = *request;
 
 	copy.model = copy.alias = NULL;
-	str_fmt(name, sizeof(name), TRACKER_BACKEND "%s/%s", request->node,
+	str_setf(name, sizeof(name), TRACKER_BACKEND "%s/%s", request->node,
 	    request->backend);
 	model_name_shorten(subject, name);
 	tracker->has_unknown_models = true;
