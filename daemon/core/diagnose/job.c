@@ -120,7 +120,7 @@ add_error(json_t *request, const struct diagnosis_job *job,
 	    concerns_model(job, status->canary_model))
 		set_error(request, "", status->canary_error);
 	add_last_response(request, job, status);
-	if (!observe_quotes_server(row))
+	if (row == NULL || !observe_quotes_server(row))
 		return;
 	set_error(request, row->error.name, row->error.quotation);
 	json_object_set_new(request, "status", json_integer(row->status));
