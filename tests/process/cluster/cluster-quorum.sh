@@ -70,7 +70,7 @@ ctl "$1" report >"$work/report.out" 2>&1 ||
 [ "$(grep -c '^  unknown: no contact with a leader' "$work/report.out")" -eq 1 ] ||
     fail \
     "the report does not mark the plans as unknown: $(cat "$work/report.out")"
-grep -q "^critical .* $1 has no leader" "$work/report.out" ||
+grep -q "^critical .* cluster has no leader" "$work/report.out" ||
     fail "the report lacks the fault: $(cat "$work/report.out")"
 got=0
 ctl "$1" hold cluster --for 1h -r "a test" 2>"$work/hold.log" || got=$?

@@ -30,7 +30,7 @@ report
 table offload
 has_fault 'minor.*cpu' || fail "no minor fault reports the CPU"
 fault_details cpu >"$work/details"
-grep -q '^F.*64 parallel slots' "$work/details" ||
+grep -q -E '^  (cause|detail) .*64 parallel slots' "$work/details" ||
 	fail "the parallel requests are not the reason"
 grep -q NUM_PARALLEL "$work/details" || fail "the setting is not named"
 if notified 'tiny|ollama'; then

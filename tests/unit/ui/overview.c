@@ -414,7 +414,7 @@ CASE(full_disk, 3)
 	TEXT(ROW(fault, FAULT, 0)->device, "filesystem/models");
 	refresh();
 	SEE("!major");
-	SEE("the models disk of n3 is nearly full");
+	SEE("the models disk of n3 is short of space");
 	SEE("/models has 0.4% free");
 	SEE("downloads to n3 fail");
 	CU_ASSERT_FALSE(stage_shows(&stage, "affects"));
