@@ -39,7 +39,7 @@ remove_free_text(json_t *value)
 {
 	static const char *const names[] = { "advice", "change", "detail",
 	    "evidence", "explanation", "message", "problem", "quotation",
-	    "summary", "text" };
+	    "text" };
 	const char *name;
 	json_t *member;
 	size_t i;
@@ -48,6 +48,9 @@ remove_free_text(json_t *value)
 		remove_secrets(value);
 	for (i = 0; i < ARRAY_SIZE(names); i++)
 		json_object_del(value, names[i]);
+	/* The summaries of doctor's own checks quote nothing. */
+	if (json_object_get(value, "diagnosis") != NULL)
+		json_object_del(value, "summary");
 	json_object_foreach(value, name, member)
 		remove_free_text(member);
 	json_array_foreach(value, i, member)
