@@ -50,6 +50,8 @@ find_span(const char *text, const char *part)
 void
 fault_parts_store(struct drover_fault_row *row, const struct fault_parts *parts)
 {
+	bool has_cause = parts->summary[0] != '\0' ||
+	    parts->known_error[0] != '\0';
 	char start[sizeof(row->evidence)];
 
 	str_fmt(start, sizeof(start), "%s%s%s", parts->server,
@@ -57,8 +59,8 @@ fault_parts_store(struct drover_fault_row *row, const struct fault_parts *parts)
 	if (parts->known_error[0] != '\0')
 		str_add(start, sizeof(start), " (%s)", parts->known_error);
 	memset(row->evidence, 0, sizeof(row->evidence));
-	(void)fault_text_join(row->evidence, sizeof(row->evidence), start, "; ",
-	    parts->evidence);
+	(void)fault_text_join(row->evidence, sizeof(row->evidence), start,
+	    has_cause ? "; " : "", parts->evidence);
 	row->parts = (int64_t)(strlen(parts->summary) << SUMMARY_LENGTH |
 	    strlen(parts->known_error) << ERROR_LENGTH |
 	    strlen(parts->server) << SERVER_LENGTH |
@@ -106,7 +108,7 @@ fault_parts_load(struct fault_parts *parts, const char *explanation,
 	    used + strlen(" ("), name);
 	if (name > 0)
 		used += name + strlen(" ()");
-	if (used > 0)
+	if (summary + name > 0)
 		used += strlen("; ");
 	str_clip(parts->evidence, sizeof(parts->evidence), evidence +
 	    utf8_boundary(evidence, MIN(used, strlen(evidence))));

@@ -255,7 +255,6 @@ get_job(struct diagnoser *diagnoser, const struct finding_standing *finding,
 	job->traits = classes[finding->class].traits;
 	job->place = finding->place;
 	job->onset_ms = onset_ms;
-	job->created_ms = uv_now(diagnoser->core->loop);
 	diagnoser->jobs = job;
 	return job;
 }
@@ -275,6 +274,9 @@ consult_source(struct diagnosis_job *job, const struct finding_subject *subject)
 {
 	struct diagnosis found = { .cause = DIAGNOSIS_NONE };
 	bool is_examined = can_examine(job, subject);
+	/* An earlier error does not explain why requests now time out. */
+	bool times_out = subject->row != NULL &&
+	    (subject->row->flags & TROUBLE_TIMEOUTS) != 0;
 
 	classes[job->class].observe(subject, &found);
 	if (is_examined && (job->traits & CHECKS) != 0) {
@@ -282,8 +284,8 @@ consult_source(struct diagnosis_job *job, const struct finding_subject *subject)
 			job->due_ms = MIN(job->due_ms,
 			    job->sent_ms + DELAY_MIN_MS);
 		job->observed = found;
-	} else if (found.cause != DIAGNOSIS_NONE && (!is_examined ||
-	    !diagnosis_is_same(&job->observed, &found))) {
+	} else if ((found.cause != DIAGNOSIS_NONE || times_out) &&
+	    (!is_examined || !diagnosis_is_same(&job->observed, &found))) {
 		job->diagnosis = job->observed = found;
 		job->is_outdated = true;
 		job->due_ms = MIN(job->due_ms, job->sent_ms + DELAY_MIN_MS);
@@ -325,8 +327,14 @@ schedule_checks(struct diagnosis_job *job,
 	unsigned int limit = (job->traits & CLIENTS) != 0 ? RUNNING_MAX / 2 :
 	    RUNNING_MAX;
 
-	if (job->sent_ms == 0 && job->diagnosis.cause == DIAGNOSIS_NONE)
-		job->diagnosis.cause = DIAGNOSIS_PENDING;
+	/* Plans must wait, even if another node's replica has failed first. */
+	if (job->scheduled_ms == 0) {
+		job->scheduled_ms = now_ms;
+		if ((job->traits & CHECKS) != 0 ||
+		    job->diagnosis.cause == DIAGNOSIS_NONE)
+			job->diagnosis = (struct diagnosis){
+				.cause = DIAGNOSIS_PENDING };
+	}
 	/* The checks would now find the repair, and present it as a change. */
 	if (job->state == DROVER_BACKEND_STATE_DOWN &&
 	    status->state == DROVER_BACKEND_STATE_UP &&
@@ -402,7 +410,7 @@ diagnose_finding(struct diagnoser *diagnoser, struct finding_standing *finding,
 	if (can_examine(job, &subject))
 		schedule_checks(job, &subject, finding->recovering);
 	if (job->diagnosis.cause == DIAGNOSIS_PENDING &&
-	    uv_now(diagnoser->core->loop) - job->created_ms >= PENDING_MAX_MS)
+	    uv_now(diagnoser->core->loop) - job->scheduled_ms >= PENDING_MAX_MS)
 		set_unfinished(&job->diagnosis);
 	report_diagnosis(job, &subject, finding);
 }

@@ -32,8 +32,8 @@ struct diagnosis_job {
 	int64_t			 onset_ms;	/* UNIX time */
 	/* The most GPU memory that another program has held since then. */
 	double			 holder_share;
-	/* These are loop times. */
-	uint64_t		 created_ms, sent_ms, due_ms, delay_ms;
+	/* These are loop times.  The first is when checks became possible. */
+	uint64_t		 scheduled_ms, sent_ms, due_ms, delay_ms;
 	/* The state of the backend when the checks last started. */
 	enum drover_backend_state state;
 	int			 server;	/* its last known pid */

@@ -252,6 +252,44 @@ reloads_are_explained(void)
 	CU_ASSERT_STRING_EQUAL(finding.diagnosis.server, "n1/ollama");
 }
 
+static struct trouble_row *
+fail_on_other_node(void)
+{
+	struct trouble_row *row = &self_check.troubles.rows[0];
+
+	*row = (struct trouble_row){ .class = FAULT_REQUESTS_FAILING,
+		.node = "n2", .backend = "ollama", .status = 500,
+		.error.quotation = "odd" };
+	self_check.troubles.count = 1;
+	open_fault(FAULT_REQUESTS_FAILING, NULL, 0);
+	HAS(finding.diagnosis.explanation, "odd");
+	return row;
+}
+
+static void
+an_earlier_error_does_not_explain_timeouts(void)
+{
+	fail_on_other_node()->flags = TROUBLE_TIMEOUTS;
+	run_minutes(1);
+	CU_ASSERT_EQUAL(finding.diagnosis.cause, DIAGNOSIS_NONE);
+	self_check.troubles.count = 0;
+}
+
+static void
+plans_wait_for_the_checks_of_a_local_replica(void)
+{
+	struct trouble_row *row = fail_on_other_node();
+
+	COPY(row->node, "n1");
+	/* Other examinations delay this one. */
+	diagnoser.running = 100;
+	run_minutes(1);
+	CU_ASSERT_EQUAL(finding.diagnosis.cause, DIAGNOSIS_PENDING);
+	run_minutes(1);
+	HAS(finding.diagnosis.explanation, "odd");
+	self_check.troubles.count = 0;
+}
+
 static struct publisher publisher;
 static struct drover_fault_row shown;
 
@@ -308,7 +346,23 @@ a_fault_keeps_its_best_cause(void)
 	CU_ASSERT_STRING_EQUAL(shown.explanation, "vague");
 }
 
+static void
+an_unknown_cause_keeps_its_evidence(void)
+{
+	publish(&(struct diagnosis){ .cause = DIAGNOSIS_UNKNOWN,
+	    .server = "n1/a", .evidence = "checked: its log" });
+	CU_ASSERT_STRING_EQUAL(shown.evidence, "n1/a: checked: its log");
+	CU_ASSERT_STRING_EQUAL(FAULT_PARTS(&shown)->evidence,
+	    "checked: its log");
+}
+
 static const struct suite_test tests[] = {
+	{ "an earlier error does not explain timeouts",
+	    an_earlier_error_does_not_explain_timeouts },
+	{ "plans wait for the checks of a local replica",
+	    plans_wait_for_the_checks_of_a_local_replica },
+	{ "an unknown cause keeps its evidence",
+	    an_unknown_cause_keeps_its_evidence },
 	{ "refusals are explained without the effector",
 	    refusals_are_explained_without_the_effector },
 	{ "rejections offer no repair", rejections_offer_no_repair },
