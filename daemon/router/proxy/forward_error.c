@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "errors/error_echo.h"
 #include "errors/known_error.h"
 #include "lib/error_words.h"
 #include "lib/str.h"
@@ -78,6 +79,7 @@ const char *
 forward_name_error(const struct forward *forward, bool is_late)
 {
 	const struct known_error *known;
+	struct json_part body = { NULL, 0 };
 	char message[MATCHED_BYTES];
 
 	if (is_late) {
@@ -96,7 +98,13 @@ forward_name_error(const struct forward *forward, bool is_late)
 	/* A model's output can resemble any error. */
 	error_words_cut_output(message, sizeof(message));
 	known = known_error_match_response(message, forward->status);
-	return known != NULL ? known->name : NULL;
+	if (!forward->request->started)
+		body = request_body(forward->request);
+	/* Without a name, the diagnoser matches the redacted message. */
+	if (known == NULL || error_echo_detect(known, message, forward->status,
+	    body.at, body.length))
+		return NULL;
+	return known->name;
 }
 
 void

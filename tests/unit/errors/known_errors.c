@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "config/backend_kind.h"
+#include "errors/error_echo.h"
 #include "errors/known_error.h"
 #include "lib/str.h"
 #include "lib/util.h"
@@ -226,7 +227,31 @@ actions_name_the_servers_setting(void)
 	}
 }
 
+static bool
+is_echo(const char *message, const char *body)
+{
+	const struct known_error *error = known_error_match_response(message,
+	    500);
+
+	CU_ASSERT_PTR_NOT_NULL_FATAL(error);
+	return error_echo_detect(error, message, 500, body, strlen(body));
+}
+
+static void
+text_of_the_request_is_detected(void)
+{
+	static const char body[] = "{\"prompt\":\"Why No Space Left, invalid "
+	    "file magic, or libcudart.so.12: cannot open?\"}";
+
+	CU_ASSERT(is_echo("invalid role: No Space Left", body));
+	CU_ASSERT(is_echo("invalid role: libcudart.so.12: cannot open", body));
+	CU_ASSERT_FALSE(is_echo("invalid role: No Space Left", ""));
+	CU_ASSERT_FALSE(is_echo("CUDA error: out of memory", body));
+	CU_ASSERT_FALSE(is_echo("invalid file magic", body));
+}
+
 static const struct suite_test tests[] = {
+	{ "text of the request is detected", text_of_the_request_is_detected },
 	{ "each sample has its row and its effect on the routing",
 	    each_sample_has_its_row_and_routing },
 	{ "each pattern has a sample", each_pattern_has_a_sample },
