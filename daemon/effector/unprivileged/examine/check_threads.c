@@ -56,6 +56,24 @@ read_thread_file(const struct thread_watch *thread, const char *name,
 	return process_read_file(thread->pid, path, text, size);
 }
 
+/* A signal to a whole unit stops the runners too. */
+static void
+append_other_stopped(const struct examination *exam, struct clue *clue,
+    pid_t first)
+{
+	for (size_t i = 0; i < exam->process_count; i++) {
+		const struct process_stat *other = process_table_find(
+		    &exam->table, exam->processes[i]);
+
+		/* A truncated number would name an unrelated process. */
+		if (strlen(clue->advice) + sizeof(" 2147483647") >
+		    sizeof(clue->advice))
+			break;
+		if (other != NULL && other->pid != first && other->state == 'T')
+			APPEND(clue->advice, " %d", other->pid);
+	}
+}
+
 static void
 add_suspension(struct examination *exam, const struct process_stat *process)
 {
@@ -77,6 +95,7 @@ add_suspension(struct examination *exam, const struct process_stat *process)
 		    PROCESS_NAME(process->pid));
 		APPEND(clue->advice, "resume it with kill -CONT %d",
 		    process->pid);
+		append_other_stopped(exam, clue, process->pid);
 	}
 }
 

@@ -307,6 +307,10 @@ examination_covers_server_family(void)
 	host.properties = host_format("ActiveState=active\nMainPID=%d\n",
 	    server);
 	expect_stopped(runner);
+	host_put_stat(server, 'T', 1, 0);
+	EXPECT_TEXT(diagnose().advice, host_format("resume it with kill -CONT "
+	    "%d %d", server, runner));
+	host_put_stat(server, 'S', 1, 0);
 
 	/* If the unit runs nothing, the port belongs to another server. */
 	host.properties = INACTIVE;
