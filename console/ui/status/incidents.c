@@ -93,6 +93,12 @@ fails_requests(const struct ui_data *data, const struct drover_fault_row *fault,
 {
 	if (!traits_class_has(fault->class, CLASS_FAILS_REQUESTS))
 		return false;
+	/* One client's rejected requests explain no stall or lost replica. */
+	if (fault->severity < DROVER_SEVERITY_MAJOR &&
+	    strcmp(fault->target, fault->node) == 0 &&
+	    (served_is_stalled(served) ||
+	    (served->expected > 0 && served_is_unavailable(served))))
+		return false;
 	if (fault->device[0] != '\0')
 		return model_name_denotes(fault->device, served->name);
 	/* A server that cannot list its models may be the one that has it. */

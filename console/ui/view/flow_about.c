@@ -14,6 +14,7 @@
 #include "lib/util.h"
 #include "rules/target.h"
 #include "status/status.h"
+#include "text/stored/fault_parts.h"
 #include "traits.h"
 #include "view/view.h"
 
@@ -249,6 +250,8 @@ add_fault(struct flow *flow, const struct drover_fault_row *fault)
 {
 	const char *cause = fault_text_cause(fault->diagnosis,
 	    fault->explanation);
+	const char *evidence = FAULT_PARTS(fault)->evidence;
+	char symptom[FAULT_TEXT_BYTES];
 
 	if (cause[0] != '\0')
 		add_line(flow, ROLE_STRONG, "cause", "%s", cause);
@@ -256,9 +259,9 @@ add_fault(struct flow *flow, const struct drover_fault_row *fault)
 		add_line(flow, ROLE_TEXT, "advice", "%s", fault->advice);
 	add_line(flow, ROLE_STRONG, "problem", "%s%s%s %s: %s", fault->target,
 	    fault->device[0] != '\0' ? " " : "", fault->device, fault->class,
-	    fault->text);
-	if (fault->evidence[0] != '\0')
-		add_line(flow, ROLE_TEXT, "findings", "%s", fault->evidence);
+	    fault_text_brief(symptom, fault));
+	if (evidence[0] != '\0')
+		add_line(flow, ROLE_TEXT, "evidence", "%s", evidence);
 }
 
 static const char *

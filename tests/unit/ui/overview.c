@@ -296,6 +296,17 @@ CASE(one_entry_per_incident, 3)
 	CU_ASSERT_FALSE(stage_shows(&stage, "Symptom"));
 }
 
+CASE(rejections_hide_no_outage, 3)
+{
+	add_fault("requests.rejected", "n3", "status 400", NULL);
+	ROW(fault, FAULT, 0)->severity = DROVER_SEVERITY_MINOR;
+	TEXT(ROW(fault, FAULT, 0)->device, "mistral:7b");
+	ROW(backend, BACKEND, N3)->state = DROVER_BACKEND_STATE_DOWN;
+	fail_mistral();
+	refresh();
+	SEE("mistral:7b is unavailable: n3/ollama is down");
+}
+
 CASE(hung_server, 3)
 {
 	ROW(route, ROUTE, MISTRAL)->health = DROVER_HEALTH_HUNG;
@@ -745,6 +756,7 @@ static const struct suite_test tests[] = {
 	{"500 nodes", many_nodes},
 	{"a killed server", killed_server},
 	{"one entry per incident", one_entry_per_incident},
+	{"rejections hide no outage", rejections_hide_no_outage},
 	{"a hung server", hung_server},
 	{"a stalled queue", stalled_queue},
 	{"approval while the rows move", approval_while_rows_move},
