@@ -456,9 +456,11 @@ plans_say_why_they_wait(void)
 static void
 bundle_omits_diagnoses(void)
 {
-	json_t *documents = json_pack("{s:[{s:s, s:s, s:s, s:s}]}", "faults",
-	    "class", "backend.crash", "explanation", "sesame",
-	    "evidence", "sesame", "advice", "sesame");
+	json_t *documents = json_pack("{s:[{s:s, s:s, s:s, s:s, s:s, s:s, "
+	    "s:s, s:s}], s:{s:s}}", "faults", "class", "backend.crash",
+	    "explanation", "sesame", "evidence", "sesame", "advice", "sesame",
+	    "summary", "sesame", "quotation", "sesame", "change", "sesame",
+	    "diagnosis", "error", "doctor", "summary", "no leader");
 	char directory[] = "/tmp/drover-bundle.XXXXXX", path[64], tar[4096];
 	gzFile file;
 	int length;
@@ -474,6 +476,7 @@ bundle_omits_diagnoses(void)
 	json_decref(documents);
 	CU_ASSERT_FATAL(length > 0);
 	CU_ASSERT_PTR_NOT_NULL(memmem(tar, (size_t)length, "crash", 5));
+	CU_ASSERT_PTR_NOT_NULL(memmem(tar, (size_t)length, "no leader", 9));
 	CU_ASSERT_PTR_NULL(memmem(tar, (size_t)length, "sesame", 6));
 }
 
