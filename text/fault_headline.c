@@ -86,7 +86,6 @@ fault_headline_suffices(const struct drover_fault_row *row)
 {
 	switch (find_class(row)) {
 	case HEADLINE_MODEL_FAILING:
-	case HEADLINE_REQUESTS_FAILING:
 		return FAULT_PARTS(row)->quotation[0] != '\0';
 	case HEADLINE_BACKEND_STUCK:
 		return strcmp(row->diagnosis, "suspended") == 0;

@@ -210,16 +210,19 @@ add_diagnosis(const struct fault_notice *notice, char body[BODY_BYTES])
 		ADD("\nEvidence: %s", evidence);
 }
 
-/* Add the usual action, unless a diagnosis or a plan has a better one. */
-static void
-add_class_action(const struct fault_notice *notice, char body[BODY_BYTES])
+/*
+ * Return the usual action for an active fault without a known cause, or "".  A
+ * plan does not replace it: draining a node does not cool its GPU.
+ */
+static const char *
+get_class_action(const struct fault_notice *notice)
 {
 	const struct drover_fault_row *row = notice->diagnosed;
-	const char *action = class_action_find(notice->class);
 
-	if (action[0] != '\0' && notice->kind != NOTICE_OVER &&
-	    notice->plan == 0 && (row == NULL || row->explanation[0] == '\0'))
-		ADD("\nNext action: %s", action);
+	if (notice->kind == NOTICE_OVER ||
+	    (row != NULL && row->explanation[0] != '\0'))
+		return "";
+	return class_action_find(notice->class);
 }
 
 static void
@@ -240,7 +243,8 @@ format_body(const struct fault_notice *notice, char body[BODY_BYTES])
 		add_diagnosis(notice, body);
 	else
 		ADD("%s", notice->text);
-	add_class_action(notice, body);
+	if (get_class_action(notice)[0] != '\0')
+		ADD("\nNext action: %s", get_class_action(notice));
 	if (notice->related != NULL && notice->related[0] != '\0')
 		ADD("\nWith the same cause: %s", notice->related);
 	if (notice->drill)
@@ -304,6 +308,9 @@ notice_object(const struct fault_notice *notice)
 		    row->explanation, "advice", row->advice, "evidence",
 		    FAULT_PARTS(row)->evidence, "symptom", notice->symptom,
 		    "summary", FAULT_PARTS(row)->summary));
+	if (get_class_action(notice)[0] != '\0')
+		json_object_set_new(object, "advice",
+		    json_string(get_class_action(notice)));
 	return object;
 }
 

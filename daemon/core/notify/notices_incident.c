@@ -5,6 +5,7 @@
 #include "core/notify/notices_parts.h"
 #include "core/publish/wording.h"
 #include "lib/str.h"
+#include "rules/plan_work.h"
 #include "text/stored/fault_parts.h"
 
 /* The other faults of an incident get this long to end after the first. */
@@ -53,11 +54,15 @@ is_covered_by(struct notices *notices, const struct notices_now *now,
     const struct row_fault *fault, const struct drover_fault_row *other)
 {
 	const struct row_plan *plan = notices_waiting_plan(now->state, fault);
+	const struct row_plan *failed = notices_failed_repair(now->state,
+	    fault);
 	const struct row_fault *cover = state_fault(now->state, other->id);
 	const struct notices_told *told = notices_find(notices, other->id);
 
 	if (cover == NULL || cover->end_ms != 0 || told == NULL ||
 	    told->covered || notices_is_suppressed(now, cover))
+		return false;
+	if (failed != NULL && plan_has_failed(failed))
 		return false;
 	if (!notices_is_firing(told))
 		return cover->flaps == 0 &&
@@ -71,13 +76,27 @@ is_covered_by(struct notices *notices, const struct notices_now *now,
 	    told->cause == diagnosis_find(other->diagnosis);
 }
 
+/* Check whether a reported fault that covered this one has only just ended. */
+static bool
+is_aftermath(struct notices *notices, const struct notices_now *now,
+    const struct row_fault *fault, int64_t cover)
+{
+	const struct row_fault *former = state_fault(now->state, cover);
+	const struct notices_told *told = notices_find(notices, cover);
+
+	return former != NULL && former->end_ms != 0 && told != NULL &&
+	    (told->reported_ms != 0 || told->tried) &&
+	    former->severity >= fault->severity &&
+	    now->now_ms - former->end_ms < AFTERMATH_MS;
+}
+
 bool
 notices_incident_covers(struct notices *notices, const struct notices_now *now,
     const struct row_fault *fault, struct notices_told *told)
 {
 	const struct drover_fault_row *other, *row = wording_find_row(
 	    now->published, fault->id);
-	const struct row_fault *former = state_fault(now->state, told->left_to);
+	bool is_covered = false;
 
 	if (row == NULL || !now->entry->group)
 		return false;
@@ -86,10 +105,12 @@ notices_incident_covers(struct notices *notices, const struct notices_now *now,
 		    have_same_server(row, other) &&
 		    is_covered_by(notices, now, fault, other)) {
 			told->left_to = other->id;
-			return true;
+			is_covered = true;
+			/* Remember the fault that was reported, if any. */
+			if (notices_is_firing(notices_find(notices, other->id)))
+				break;
 		}
-	return former != NULL && former->end_ms != 0 &&
-	    now->now_ms - former->end_ms < AFTERMATH_MS;
+	return is_covered || is_aftermath(notices, now, fault, told->left_to);
 }
 
 const char *

@@ -263,6 +263,59 @@ unreported_fault_hides_nothing(void)
 }
 
 static void
+brief_fault_delays_no_alert(void)
+{
+	begin();
+	open_fault(1, FAULT_REQUESTS_FAILING, "n1", "tiny");
+	diagnose(1, "error", SLOTS);
+	COPY(faults[1].text, "status 503 from the backend");
+	COPY(rows[1].text, faults[1].text);
+	CU_ASSERT_EQUAL(count_alerts(8), 0);
+	open_fault(2, FAULT_MODEL_FAILING, SERVER, "tiny:latest");
+	diagnose(2, "error", SLOTS);
+	CU_ASSERT_EQUAL(count_alerts(5), 0);
+	end_fault(2);
+	CU_ASSERT_EQUAL(count_alerts(2), 1);
+	HAS(body, "Symptom: status 503");
+	end();
+}
+
+static void
+failed_repair_is_reported(void)
+{
+	struct row_plan plan = { .id = 103, .fault = 3,
+		.state = PLAN_STATE_FAILED,
+		.strategy = STRATEGY_BACKEND_RESTART };
+
+	break_setting();
+	CU_ASSERT_EQUAL(count_alerts(60), 1);
+	plan.proposed_ms = plan.end_ms = now.now_ms;
+	put(ROW_TABLE_PLAN, &plan, sizeof(plan));
+	CU_ASSERT_EQUAL(count_alerts(60), 1);
+	HAS(body, "P103 (backend.restart) failed");
+	end();
+}
+
+static void
+plan_does_not_replace_the_action(void)
+{
+	struct fault_notice notice;
+	json_t *object;
+
+	begin();
+	open_fault(1, FAULT_GPU_THERMAL, "n1", "gpu/0");
+	propose(1);
+	CU_ASSERT_EQUAL(count_alerts(10), 0);
+	CU_ASSERT_FATAL(notices_next(&notices, &now, &notice));
+	object = notice_object(&notice);
+	HAS(json_get_text(object, "advice"), "check the GPU's fans");
+	json_decref(object);
+	CU_ASSERT_EQUAL(count_alerts(60), 1);
+	HAS(body, "Next action: check the GPU's fans");
+	end();
+}
+
+static void
 models_are_joined_by_their_errors(void)
 {
 	begin();
@@ -356,6 +409,10 @@ static const struct suite_test tests[] = {
 	{ "a worse fault and an approval are reported",
 	    worse_fault_and_approval_are_reported },
 	{ "an unreported fault hides nothing", unreported_fault_hides_nothing },
+	{ "a brief fault delays no alert", brief_fault_delays_no_alert },
+	{ "a failed repair is reported", failed_repair_is_reported },
+	{ "a plan does not replace the action",
+	    plan_does_not_replace_the_action },
 	{ "models are joined by their errors",
 	    models_are_joined_by_their_errors },
 	{ "a server without models explains failures",
