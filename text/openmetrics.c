@@ -10,7 +10,7 @@
 #include "text.h"
 #include "segment_value.h"
 #include "shm/progress_table.h"
-#include "shm/trouble_table.h"
+#include "shm/finding_table.h"
 
 /*
  * The name of each metric type in both formats, and the suffix of its samples.
@@ -568,5 +568,5 @@ openmetrics_lasts(const char *table)
 	    strcmp(table, "note") != 0 && strcmp(table, "gpu_process") != 0 &&
 	    strcmp(table, "key_models") != 0 &&
 	    strcmp(table, PROGRESS_TABLE_NAME) != 0 &&
-	    strcmp(table, TROUBLE_TABLE_NAME) != 0;
+	    strcmp(table, FINDING_TABLE_NAME) != 0;
 }

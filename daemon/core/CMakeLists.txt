@@ -14,7 +14,7 @@ add_library(drover-core-parts STATIC
 	sample/log_reader.c sample/processes.c
 	sample/reclaimable.c sample/router_progress.c sample/router_reader.c
 	sample/router_rows.c sample/rows.c sample/scrub.c
-	sample/route_slots.c sample/router_trouble.c
+	sample/route_slots.c sample/router_findings.c
 	sample/startup.c sample/traffic.c sample/waiting.c
 	sample/deferred.c sample/replica_past.c sample/throughput.c
 
@@ -30,7 +30,7 @@ add_library(drover-core-parts STATIC
 	faults/faults_detect.c faults/faults_failing.c
 	faults/culprits.c sample/consumers.c
 	faults/faults_foresight.c faults/faults_gpu.c
-	faults/gpu_census.c
+	faults/gpu_usage.c
 	faults/findings.c faults/oom_filter.c faults/predictions.c
 	faults/reconcile.c faults/reconcile_diagnosis.c
 	faults/reconcile_evidence.c faults/reconcile_next.c

@@ -136,7 +136,7 @@ report_host(const struct hosts *hosts, const char *backend, const char *symptom)
 		format_backend(host, name);
 		if (strcmp(name, backend) != 0)
 			continue;
-		str_setf(device, sizeof(device), TROUBLE_HOST "%s",
+		str_setf(device, sizeof(device), FINDING_HOST "%s",
 		    CLIP(host->name, 58));
 		standing = findings_find(&core->faults->findings,
 		    FAULT_REQUESTS_FAILING, core->name, device);

@@ -54,9 +54,9 @@ check_router(struct self_check *self)
 		CORE_TABLE(core, BACKEND), CORE_TABLE(core, MODEL),
 		CORE_TABLE(core, FAULT) };
 
-	router_trouble_read(core->router, &self->troubles);
+	router_findings_read(core->router, &self->reported);
 	router_faults_confirm(&self->router_faults, core->faults,
-	    &self->troubles, &view, clock_ms(CLOCK_MONOTONIC));
+	    &self->reported, &view, clock_ms(CLOCK_MONOTONIC));
 }
 
 /*

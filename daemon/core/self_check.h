@@ -27,7 +27,7 @@ struct self_check {
 	struct setup_inspection	setup;
 	struct model_inspection	models;
 	struct router_faults	router_faults;
-	struct trouble_list	troubles;
+	struct finding_list	reported;
 };
 
 extern const struct core_module self_check_module;

@@ -1,6 +1,6 @@
 #include "core/start_watch.h"
 
-#include "effector/gpu_survey.h"
+#include "effector/gpu_setup.h"
 #include "lib/str.h"
 #include "lib/time_scale.h"
 #include "lib/util.h"
@@ -10,21 +10,21 @@
 #define HUNG_CHECKS	3
 
 static void
-on_survey(void *context, const char *json)
+on_setup(void *context, const char *json)
 {
 	struct start_watch *watch = context;
 	struct backends *backends = watch->core->backends;
 	json_t *object = json == NULL ? NULL : json_loads(json, 0, NULL);
 	struct backend_startup *startup;
-	struct gpu_survey survey;
+	struct gpu_setup setup;
 
-	gpu_survey_from_json(&survey, object);
+	gpu_setup_from_json(&setup, object);
 	json_decref(object);
 	for (size_t i = 0; i < backends->published; i++) {
 		if (strcmp(backends->statuses[i].name, watch->pending) != 0)
 			continue;
 		startup = &backends_get_entry(backends, i)->startup;
-		startup->stalled_checks = survey.ends_in_nccl ?
+		startup->stalled_checks = setup.ends_in_nccl ?
 		    startup->stalled_checks + 1 : 0;
 		startup->is_hung = startup->stalled_checks >= HUNG_CHECKS;
 	}
@@ -49,7 +49,7 @@ check_start(struct start_watch *watch, const struct backend_status *status,
 	    "backend", status->name, "url", status->url, "diagnose", 1,
 	    "kind", (int)status->kind, "state", (int)status->state,
 	    "onset_ms", 1, "gpu", "survey", 1);
-	log_reader_ask(&watch->effector, request, on_survey, watch);
+	log_reader_ask(&watch->effector, request, on_setup, watch);
 	json_decref(request);
 }
 

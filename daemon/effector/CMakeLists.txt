@@ -1,7 +1,7 @@
 # drover-effector: runs plan steps.  The core also links the message format
 # and the code that determines which operations are available.
 add_library(drover-effector-message STATIC
-	diagnosis_json.c gpu_survey.c hook.c message.c tuned.c
+	diagnosis_json.c gpu_setup.c hook.c message.c tuned.c
 	server/owner_record.c spread/spread_status.c)
 target_link_libraries(drover-effector-message PUBLIC drover-backend
 	drover-detect drover-flight drover-rules drover-text PkgConfig::JANSSON)

@@ -34,7 +34,7 @@
 #include "router/report/publish.h"
 #include "router/report/reloads.h"
 #include "router/report/results.h"
-#include "router/report/trouble.h"
+#include "router/report/own_checks.h"
 #include "router/report/truncations.h"
 #include "router/routing_table.h"
 #include "router/seccomp.h"
@@ -80,7 +80,7 @@ struct main_thread {
 	struct request_tracker	 tracker;
 	struct reloads		 reloads;
 	struct truncations	 truncations;
-	struct trouble_watch	 trouble;
+	struct own_checks	 found;
 	struct usage_spool	 usage;
 	struct journal_ended	 ended;	/* the last batch of log entries */
 	struct child_loop	 child;
@@ -109,7 +109,7 @@ record_results(struct main_thread *thread, struct journal_ended *ended)
 			reloads_record(&thread->reloads, entry, &reload,
 			    now_ms);
 		/* These failures would point to the model's backends. */
-		if (thread->trouble.overloaded &&
+		if (thread->found.overloaded &&
 		    (entry->result == RESULT_ABANDONED ||
 		    entry->result == RESULT_IMPATIENT ||
 		    entry->result == RESULT_ROUTER_ERROR))
@@ -127,14 +127,14 @@ record_results(struct main_thread *thread, struct journal_ended *ended)
 }
 
 static void
-collect_trouble(struct main_thread *thread)
+collect_findings(struct main_thread *thread)
 {
-	struct trouble_list *list = &thread->publisher.trouble;
+	struct finding_list *list = &thread->publisher.found;
 	struct router *router = &thread->router;
 	int64_t now_ms = clock_ms(CLOCK_MONOTONIC);
 
 	list->count = 0;
-	trouble_check_router(&thread->trouble, router, list, now_ms);
+	own_checks_run(&thread->found, router, list, now_ms);
 	peer_watch_report(&thread->table.peers, router->node, list);
 	tracker_report(&thread->tracker, router->node, list, now_ms);
 	truncations_report(&thread->truncations, list, now_ms);
@@ -258,7 +258,7 @@ on_rows(uv_timer_t *timer)
 
 	/* List a request as finished as soon as its running row is gone. */
 	drain_journal(thread);
-	collect_trouble(thread);
+	collect_findings(thread);
 	publish_now(&thread->publisher);
 }
 

@@ -8,7 +8,7 @@
 #include "lib/time_scale.h"
 #include "lib/util.h"
 #include "replica/model_name.h"
-#include "router/report/trouble.h"
+#include "router/report/own_checks.h"
 
 /* The interval for a healthy peer grows with the size of the cluster. */
 #define HEALTHY_MS	policy_time(30000)
@@ -215,12 +215,12 @@ peer_watch_suspect(struct peer_watch *watch, const char *node)
 
 static void
 report_peer(const struct watched_peer *peer, const char *node,
-    struct trouble_list *list)
+    struct finding_list *list)
 {
 	const struct path_probe *probe = &peer->last;
 	char device[96];
 
-	str_setf(device, sizeof(device), TROUBLE_PEER "%s", peer->name);
+	str_setf(device, sizeof(device), FINDING_PEER "%s", peer->name);
 	if (probe->result == PATH_BLACK_HOLE)
 		(void)finding_list_add(list, FAULT_NET_MTU, device,
 		    "packets of %d bytes from %s to %s are lost, but small "
@@ -240,7 +240,7 @@ report_peer(const struct watched_peer *peer, const char *node,
 
 void
 peer_watch_report(const struct peer_watch *watch, const char *node,
-    struct trouble_list *list)
+    struct finding_list *list)
 {
 	size_t i, end = list->count + REPORTED_MAX;
 

@@ -9,7 +9,7 @@
 #include "checkup/path_probe.h"
 #include "process/io_thread.h"
 #include "router/catalog/core_snapshot.h"
-#include "shm/trouble_table.h"
+#include "shm/finding_table.h"
 
 struct watched_peer;
 
@@ -37,6 +37,6 @@ bool	peer_watch_poll(struct peer_watch *watch, int64_t now_ms);
 void	peer_watch_suspect(struct peer_watch *watch, const char *node);
 /* Add the peer.unreachable and net.mtu findings of the node's router. */
 void	peer_watch_report(const struct peer_watch *watch, const char *node,
-	    struct trouble_list *list);
+	    struct finding_list *list);
 
 #endif

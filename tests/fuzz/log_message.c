@@ -73,7 +73,7 @@ read_container(struct examination *exam, struct fuzz_input log,
 	struct server_evidence *evidence = &exam->evidence;
 
 	exam->owner.kind = DROVER_REPAIR_CONTAINER;
-	exam->complaint.error = "";
+	exam->symptoms.error = "";
 	evidence->description = (struct buf){ .text = fuzz_text(description),
 		.length = description.size };
 	evidence->container_log = (struct buf){ .text = fuzz_text(log),
@@ -130,7 +130,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
 	exam = (struct examination){
 		.backend = owner_make_backend("one", "http://127.0.0.1:1"),
-		.complaint = { .class = FAULT_BACKEND_CRASH, .error = error,
+		.symptoms = { .class = FAULT_BACKEND_CRASH, .error = error,
 			.kind = (flags & IS_OLLAMA) != 0 ?
 			DROVER_BACKEND_KIND_OLLAMA : DROVER_BACKEND_KIND_VLLM,
 			.state = (flags & IS_DOWN) != 0 ?

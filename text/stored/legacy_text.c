@@ -8,7 +8,7 @@
 #include "lib/json_scan.h"
 #include "lib/str.h"
 #include "lib/util.h"
-#include "shm/trouble_table.h"
+#include "shm/finding_table.h"
 #include "stored/stored_text.h"
 #include "text/fault_text.h"
 
@@ -560,7 +560,7 @@ read_until(const char **at, const char *phrase, char *text, size_t size)
 }
 
 static bool
-recover_reload(struct trouble_row *row)
+recover_reload(struct finding_row *row)
 {
 	const char *at = row->explanation;
 
@@ -582,7 +582,7 @@ recover_reload(struct trouble_row *row)
 
 /* The text is "\"WHY\"", or "\"WHY\" for MODEL" if a server lacks the model. */
 static void
-recover_quotation(struct trouble_row *row, const char *at)
+recover_quotation(struct finding_row *row, const char *at)
 {
 	const char *end, *message;
 	char why[128];
@@ -599,26 +599,26 @@ recover_quotation(struct trouble_row *row, const char *at)
 	if (*message == '\0') {
 		message = why;
 		(void)skip(&message, "interrupted: ");
-		if (str_has_prefix(row->device, TROUBLE_STATUS))
-			row->flags |= TROUBLE_OWN_ERROR;
+		if (str_has_prefix(row->device, FINDING_STATUS))
+			row->flags |= FINDING_OWN_ERROR;
 	}
 	stored_copy(row->error.quotation, sizeof(row->error.quotation),
 	    message);
 }
 
 static void
-recover_rejection(struct trouble_row *row)
+recover_rejection(struct finding_row *row)
 {
 	const char *at = text_after(row->text, " requests to ");
 
 	(void)read_until(&at, " have ", row->endpoint, sizeof(row->endpoint));
 	row->status = strtoll(text_after(at, " with status "), NULL, 10);
 	/* Only a server's refusals of intercepted clients have a backend. */
-	if (!str_has_prefix(row->device, TROUBLE_STATUS))
+	if (!str_has_prefix(row->device, FINDING_STATUS))
 		stored_copy(row->model, sizeof(row->model), row->device);
 	else
-		row->flags |= (row->status == 404 ? TROUBLE_NO_MODEL : 0) |
-		    (row->backend[0] != '\0' ? TROUBLE_DIRECT : 0);
+		row->flags |= (row->status == 404 ? FINDING_NO_MODEL : 0) |
+		    (row->backend[0] != '\0' ? FINDING_DIRECT : 0);
 	at = row->explanation;
 	if (read_until(&at, " and others get ", row->client,
 	    sizeof(row->client)))
@@ -629,7 +629,7 @@ recover_rejection(struct trouble_row *row)
 }
 
 void
-legacy_recover_finding(struct trouble_row *row)
+legacy_recover_finding(struct finding_row *row)
 {
 	if (row->explanation[0] == '\0')
 		return;

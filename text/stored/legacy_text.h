@@ -70,14 +70,14 @@ enum drover_request_outcome legacy_request_outcome(unsigned int outcome,
 /* Return the server's message in the "why" of a backend's error, or "". */
 const char *legacy_request_error(const char *why);
 
-struct trouble_row;
+struct finding_row;
 
 /*
  * Recover the facts of a finding from the sentences of a router before 0.13.1.
  * The known error and the kind of server stay unknown.  A newer row is left
  * unchanged.
  */
-void	legacy_recover_finding(struct trouble_row *row);
+void	legacy_recover_finding(struct finding_row *row);
 /*
  * Get the next name in a device's processes, "NAME[PID] ..., ...", and advance
  * *text.  Returns false at the end.

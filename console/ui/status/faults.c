@@ -14,7 +14,7 @@ fault_with_id(const struct ui_data *data, int64_t id)
 }
 
 bool
-fault_is_trouble(const struct drover_fault_row *row)
+fault_is_problem(const struct drover_fault_row *row)
 {
 	return !fault_is_over(row) && row->severity != DROVER_SEVERITY_INFO;
 }

@@ -17,7 +17,7 @@ incidents_include(const struct ui_data *data,
     const struct drover_fault_row *fault)
 {
 	/* The other faults of a node that is down are out of date. */
-	return fault_is_trouble(fault) && fault_is_confirmed(fault) &&
+	return fault_is_problem(fault) && fault_is_confirmed(fault) &&
 	    (!serving_is_away(&data->serving, fault->node) ||
 	    traits_class_has(fault->class, CLASS_NODE_LOST) ||
 	    traits_class_has(fault->class, CLASS_OUTAGE));

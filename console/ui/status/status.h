@@ -142,7 +142,7 @@ bool	backend_version_differs(const struct ui_data *data,
 const struct drover_fault_row *fault_with_id(const struct ui_data *data,
 	    int64_t id);
 /* Return true if the fault is active and more severe than "info". */
-bool	fault_is_trouble(const struct drover_fault_row *row);
+bool	fault_is_problem(const struct drover_fault_row *row);
 /* Return the next active anomaly on a node or its backends. Start with NULL. */
 const struct drover_fault_row *fault_next_unusual(const struct ui_data *data,
 	    const char *node, const struct drover_fault_row *row);

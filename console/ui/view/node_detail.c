@@ -125,7 +125,7 @@ put_fault(const struct ui_data *data, const struct drover_node_row *node,
 	char line[LINE_BYTES], phrase[192];
 
 	str_fmt(line, sizeof(line), "%sF%lld %s of %s%s%s since "
-	    "%s%s%s", fault_is_trouble(fault) ? "!" : "", (long long)fault->id,
+	    "%s%s%s", fault_is_problem(fault) ? "!" : "", (long long)fault->id,
 	    fault->class, fault->target, fault->device[0] != '\0' ? " " : "",
 	    fault->device, FORMAT_MOMENT(fault->since, data->now_ns),
 	    said ? "" : ": ", said ? "" : fault->text);

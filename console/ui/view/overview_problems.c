@@ -101,7 +101,7 @@ static bool
 is_listed(const struct ui_data *data, const struct drover_fault_row *fault,
     bool lost)
 {
-	if (fault == NULL || !fault_is_trouble(fault) ||
+	if (fault == NULL || !fault_is_problem(fault) ||
 	    !fault_is_confirmed(fault))
 		return false;
 	/* The other faults of a node that is down are out of date. */

@@ -51,7 +51,7 @@ tabs_count_news(const struct ui *ui, const struct ui_data *data,
 	switch (screen) {
 	case SCREEN_FAULTS:
 		ROW_EACH(row, data, fault)
-			count += fault_is_trouble(row) &&
+			count += fault_is_problem(row) &&
 			    fault_is_confirmed(row);
 		return count;
 	case SCREEN_PREDICTIONS:

@@ -56,7 +56,7 @@ view_fault_sign(const struct drover_fault_row *row)
 {
 	struct sign sign = sign_of(SIGN_FAULT_STATE, row->state);
 
-	if (sign.glyph == GLYPH_BAD && !fault_is_trouble(row))
+	if (sign.glyph == GLYPH_BAD && !fault_is_problem(row))
 		return (struct sign){ sign.word, GLYPH_INFO, ROLE_TEXT };
 	return sign;
 }
@@ -195,7 +195,7 @@ view_fault_about(const struct ui_data *data,
 	if (strchr(fault->target, '/') != NULL)
 		selection->backend = data_target_with_down(data, fault->target);
 	selection->page = fault->page;
-	selection->wrong = fault_is_trouble(fault);
+	selection->wrong = fault_is_problem(fault);
 	selection->waits = plan_of_fault(data, fault->id);
 	fault_metric(fault->class, fault->target,
 	    serving_full_name(&data->serving, fault->device), fault->text,

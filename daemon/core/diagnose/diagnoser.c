@@ -77,11 +77,11 @@ update_history(struct diagnoser *diagnoser)
 	}
 }
 
-static const struct trouble_row *
+static const struct finding_row *
 find_router_row(const struct core_services *core,
     const struct finding_standing *finding)
 {
-	const struct trouble_list *list = &core->self_check->troubles;
+	const struct finding_list *list = &core->self_check->reported;
 	struct finding_place place;
 
 	for (size_t i = 0; i < list->count; i++) {
@@ -276,7 +276,7 @@ consult_source(struct diagnosis_job *job, const struct finding_subject *subject)
 	bool is_examined = can_examine(job, subject);
 	/* An earlier error does not explain why requests now time out. */
 	bool times_out = subject->row != NULL &&
-	    (subject->row->flags & TROUBLE_TIMEOUTS) != 0;
+	    (subject->row->flags & FINDING_TIMEOUTS) != 0;
 
 	classes[job->class].observe(subject, &found);
 	if (is_examined && (job->traits & CHECKS) != 0) {

@@ -183,19 +183,19 @@ add_error(json_t *object, const struct gpu_clues *clues,
 }
 
 static void
-add_holder(json_t *object, const struct gpu_census *census)
+add_holder(json_t *object, const struct gpu_usage *usage)
 {
-	const struct gpu_holder *holder = census->backend.bytes >
-	    census->program.bytes ? &census->backend : &census->program;
+	const struct gpu_holder *holder = usage->backend.bytes >
+	    usage->program.bytes ? &usage->backend : &usage->program;
 	char text[DIAGNOSIS_ADVICE_BYTES];
 
-	if (holder->name[0] == '\0' || !(census->size > 0))
+	if (holder->name[0] == '\0' || !(usage->size > 0))
 		return;
-	gpu_census_describe(text, sizeof(text), census, holder);
+	gpu_usage_describe(text, sizeof(text), usage, holder);
 	(void)json_object_set_new(object, "holder", json_string(text));
 	/* One full GPU stops a server that spreads its model over all. */
 	(void)json_object_set_new(object, "holder_share", json_real(
-	    holder->bytes * (double)census->usable / census->size));
+	    holder->bytes * (double)usage->usable / usage->size));
 }
 
 json_t *
@@ -203,33 +203,33 @@ gpu_clues_describe(const struct gpu_clues *clues,
     const struct core_services *core, const struct backend_status *status,
     const char *device, int64_t onset_ms)
 {
-	const struct offload_verdict *verdict = offload_get_verdict(
+	const struct offload_result *result = offload_get_result(
 	    core->offload, status, device);
 	const struct backend_entry *entry = backends_get_entry(core->backends,
 	    (size_t)(status - core->backends->statuses));
 	struct diagnosis speed = { .restart_is_useless = true };
-	struct gpu_census census;
+	struct gpu_usage usage;
 	json_t *object;
 
-	offload_take_census(core->offload, status, &census);
-	object = json_pack("{s:i, s:b, s:b}", "vendors", (int)census.vendors,
+	offload_get_usage(core->offload, status, &usage);
+	object = json_pack("{s:i, s:b, s:b}", "vendors", (int)usage.vendors,
 	    "contained", status->contained, "hangs_in_nccl", entry != NULL &&
 	    entry->startup.is_hung);
-	if (verdict != NULL && verdict->reason != DROVER_CPU_REASON_NO_GPU &&
-	    verdict->reason != DROVER_CPU_REASON_DISPLAY) {
+	if (result != NULL && result->reason != DROVER_CPU_REASON_NO_GPU &&
+	    result->reason != DROVER_CPU_REASON_DISPLAY) {
 		(void)json_object_set_new(object, "reason",
-		    json_integer(verdict->reason));
+		    json_integer(result->reason));
 		(void)json_object_set_new(object, "offload",
-		    diagnosis_to_json(&verdict->diagnosis));
+		    diagnosis_to_json(&result->diagnosis));
 	}
 	/* The processes of an unidentified server look like other programs. */
-	if (census.own > 0 || status->server != 0 ||
+	if (usage.own > 0 || status->server != 0 ||
 	    status->state == DROVER_BACKEND_STATE_DOWN)
-		add_holder(object, &census);
-	if (census.listed > 0)
+		add_holder(object, &usage);
+	if (usage.listed > 0)
 		add_error(object, clues, core, status, onset_ms);
-	if (census.listed > 0 && (find_low_clock(clues, core, status, &speed) ||
-	    (census.own > 0 && find_rival(core, status, &speed))))
+	if (usage.listed > 0 && (find_low_clock(clues, core, status, &speed) ||
+	    (usage.own > 0 && find_rival(core, status, &speed))))
 		(void)json_object_set_new(object, "speed",
 		    diagnosis_to_json(&speed));
 	return object;

@@ -1,7 +1,7 @@
 /*
  * Supplies the diagnosis of a backend with what only the core knows about the
  * GPUs: who holds their memory, their clocks under load, their errors, and
- * where its models run.  See struct gpu_complaint.
+ * where its models run.  See struct gpu_symptoms.
  */
 #ifndef DROVER_CORE_GPU_CLUES_H
 #define DROVER_CORE_GPU_CLUES_H

@@ -113,7 +113,7 @@ add_error(json_t *request, const struct diagnosis_job *job,
     const struct finding_subject *subject)
 {
 	const struct backend_status *status = subject->status;
-	const struct trouble_row *row = subject->row;
+	const struct finding_row *row = subject->row;
 	char recipient[OBSERVE_RECIPIENT_BYTES];
 
 	if (status->canary_errors > 0 &&
@@ -165,9 +165,9 @@ void
 job_add_facts(json_t *request, struct diagnosis_job *job,
     const struct finding_subject *subject)
 {
-	const struct trouble_row *row = subject->row;
+	const struct finding_row *row = subject->row;
 
-	if (row != NULL && (row->flags & TROUBLE_LONG_PROMPTS) != 0)
+	if (row != NULL && (row->flags & FINDING_LONG_PROMPTS) != 0)
 		json_object_set_new(request, "long_prompts", json_true());
 	if ((job->traits & CHANGES) != 0)
 		json_object_set_new(request, "observed",

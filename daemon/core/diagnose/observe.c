@@ -16,8 +16,8 @@ observe_nothing(const struct finding_subject *subject, struct diagnosis *found)
 void
 observe_offload(const struct finding_subject *subject, struct diagnosis *found)
 {
-	const struct offload_verdict *offload = subject->status == NULL ? NULL :
-	    offload_get_verdict(subject->core->offload, subject->status,
+	const struct offload_result *offload = subject->status == NULL ? NULL :
+	    offload_get_result(subject->core->offload, subject->status,
 	    subject->device);
 
 	if (offload != NULL)

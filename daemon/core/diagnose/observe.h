@@ -7,7 +7,7 @@
 
 #include "core/module.h"
 #include "detect/health/diagnosis.h"
-#include "shm/trouble_table.h"
+#include "shm/finding_table.h"
 
 #define OBSERVE_RECIPIENT_BYTES	64
 
@@ -18,7 +18,7 @@ struct finding_subject {
 	/* The backend if it is on this node, or NULL. */
 	const struct backend_status	*status;
 	/* The facts if the finding is the router's, or NULL. */
-	const struct trouble_row	*row;
+	const struct finding_row	*row;
 };
 
 /* Fill in a zeroed diagnosis, or leave it unchanged if no cause is known. */
@@ -33,14 +33,14 @@ observe_source	observe_nothing, observe_offload, observe_gpu_clock,
 observe_source	observe_failures, observe_rejections, observe_reloads;
 
 /* Return true if the row, which may be NULL, quotes the error of a server. */
-bool	observe_quotes_server(const struct trouble_row *row);
+bool	observe_quotes_server(const struct finding_row *row);
 /* Return true if the state of a server cannot explain a finding's errors. */
-bool	observe_is_refusal(const struct trouble_row *row);
+bool	observe_is_refusal(const struct finding_row *row);
 /* Write the start of a sentence, such as "app (curl) gets ". */
 void	observe_name_recipient(char text[OBSERVE_RECIPIENT_BYTES],
-	    const struct trouble_row *row);
+	    const struct finding_row *row);
 /* Add the server and what the failed requests share to a diagnosis. */
-void	observe_add_scope(const struct trouble_row *row,
+void	observe_add_scope(const struct finding_row *row,
 	    struct diagnosis *found);
 
 #endif

@@ -29,21 +29,21 @@ set_text(char *text, size_t size, const char *from)
 }
 
 static const struct backend_traits *
-get_traits(const struct trouble_row *row)
+get_traits(const struct finding_row *row)
 {
 	return backend_traits((enum drover_backend_kind)row->server);
 }
 
 bool
-observe_quotes_server(const struct trouble_row *row)
+observe_quotes_server(const struct finding_row *row)
 {
 	return row != NULL && row->error.quotation[0] != '\0' &&
-	    (row->flags & (TROUBLE_OWN_ERROR | TROUBLE_TIMEOUTS)) == 0;
+	    (row->flags & (FINDING_OWN_ERROR | FINDING_TIMEOUTS)) == 0;
 }
 
 /* An older router, or that of another node, may not have named the error. */
 static const struct known_error *
-find_error(const struct trouble_row *row)
+find_error(const struct finding_row *row)
 {
 	const struct known_error *error = known_error_find(row->error.name);
 
@@ -74,9 +74,9 @@ advise_on_own_refusal(int64_t status)
  * refuses the key in key_file, the status is 503 instead.
  */
 static const char *
-advise_on_key(const struct trouble_row *row)
+advise_on_key(const struct finding_row *row)
 {
-	bool is_direct = (row->flags & TROUBLE_DIRECT) != 0;
+	bool is_direct = (row->flags & FINDING_DIRECT) != 0;
 
 	if (get_traits(row)->ollama_api &&
 	    (is_direct || model_name_is_cloud(row->model)))
@@ -87,18 +87,18 @@ advise_on_key(const struct trouble_row *row)
 
 /* Return the action if the client or its request is at fault, or else NULL. */
 static const char *
-advise_on_refusal(const struct trouble_row *row)
+advise_on_refusal(const struct finding_row *row)
 {
 	/* Aliases do not apply to intercepted clients. */
-	if ((row->flags & TROUBLE_NO_MODEL) != 0 &&
-	    (row->flags & TROUBLE_DIRECT) != 0)
+	if ((row->flags & FINDING_NO_MODEL) != 0 &&
+	    (row->flags & FINDING_DIRECT) != 0)
 		return "correct the name in the client, or add the model";
-	if ((row->flags & (TROUBLE_OWN_ERROR | TROUBLE_NO_MODEL)) != 0)
+	if ((row->flags & (FINDING_OWN_ERROR | FINDING_NO_MODEL)) != 0)
 		return row->status / 100 == 4 || row->status == 501 ?
 		    advise_on_own_refusal(row->status) : NULL;
 	if (row->status == 401)
 		return advise_on_key(row);
-	if (row->status == 403 && (row->flags & TROUBLE_DIRECT) != 0)
+	if (row->status == 403 && (row->flags & FINDING_DIRECT) != 0)
 		return "check which keys, origins and host names the server "
 		    "allows";
 	if (row->status / 100 != 4 || find_error(row) != NULL)
@@ -109,7 +109,7 @@ advise_on_refusal(const struct trouble_row *row)
 }
 
 bool
-observe_is_refusal(const struct trouble_row *row)
+observe_is_refusal(const struct finding_row *row)
 {
 	return row->class == FAULT_REQUESTS_REJECTED &&
 	    (!observe_quotes_server(row) || advise_on_refusal(row) != NULL);
@@ -117,7 +117,7 @@ observe_is_refusal(const struct trouble_row *row)
 
 void
 observe_name_recipient(char text[OBSERVE_RECIPIENT_BYTES],
-    const struct trouble_row *row)
+    const struct finding_row *row)
 {
 	char client[sizeof(row->client)];
 
@@ -131,7 +131,7 @@ observe_name_recipient(char text[OBSERVE_RECIPIENT_BYTES],
 }
 
 static void
-describe_error(const struct trouble_row *row, struct diagnosis *found)
+describe_error(const struct finding_row *row, struct diagnosis *found)
 {
 	char text[DIAGNOSIS_EXPLANATION_BYTES];
 
@@ -143,15 +143,15 @@ describe_error(const struct trouble_row *row, struct diagnosis *found)
 		ADD(text, "\"%s\"", found->quotation);
 	else
 		ADD(text, "an error from %s on %s", row->backend, row->node);
-	if ((row->flags & TROUBLE_NO_MODEL) != 0 &&
-	    (row->flags & TROUBLE_DIRECT) != 0)
+	if ((row->flags & FINDING_NO_MODEL) != 0 &&
+	    (row->flags & FINDING_DIRECT) != 0)
 		ADD(text, " for %s", row->model);
 	SET(found->explanation, text);
 }
 
 /* Only the effector's checks may rule out a restart, or call for a restore. */
 static void
-explain_error(const struct trouble_row *row, struct diagnosis *found)
+explain_error(const struct finding_row *row, struct diagnosis *found)
 {
 	const struct known_error *error = find_error(row);
 	const char *advice = advise_on_refusal(row);
@@ -200,7 +200,7 @@ advise_on_eviction(const struct backend_traits *traits)
 
 /* The two swap places at each reload, which must not change the text. */
 static void
-explain_eviction(const struct trouble_row *row, struct diagnosis *found)
+explain_eviction(const struct finding_row *row, struct diagnosis *found)
 {
 	char labels[2][sizeof(row->model)];
 	bool is_swapped;
@@ -216,7 +216,7 @@ explain_eviction(const struct trouble_row *row, struct diagnosis *found)
 }
 
 static void
-explain_contexts(const struct trouble_row *row, const char *label,
+explain_contexts(const struct finding_row *row, const char *label,
     struct diagnosis *found)
 {
 	int64_t low = MIN(row->context_from, row->context_to);
@@ -233,7 +233,7 @@ explain_contexts(const struct trouble_row *row, const char *label,
 void
 observe_reloads(const struct finding_subject *subject, struct diagnosis *found)
 {
-	const struct trouble_row *row = subject->row;
+	const struct finding_row *row = subject->row;
 	char label[sizeof(row->model)];
 
 	if (row == NULL)
@@ -255,7 +255,7 @@ observe_reloads(const struct finding_subject *subject, struct diagnosis *found)
 }
 
 void
-observe_add_scope(const struct trouble_row *row, struct diagnosis *found)
+observe_add_scope(const struct finding_row *row, struct diagnosis *found)
 {
 	char target[TARGET_BYTES], rest[sizeof(found->evidence)], scope[128];
 

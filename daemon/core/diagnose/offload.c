@@ -21,14 +21,14 @@
  * processes have been listed.
  */
 #define SETTLE_SAMPLES		2
-/* After this many failures, the verdict no longer waits for the survey. */
-#define SURVEY_TRIES		3
-#define SURVEY_RETRY_MS		3000
-#define SURVEY_PAUSE_MS		120000
+/* After this many failures, the result no longer waits for the setup. */
+#define SETUP_TRIES		3
+#define SETUP_RETRY_MS		3000
+#define SETUP_PAUSE_MS		120000
 /* The log of a load is read from this long before the load was noticed. */
 #define LOAD_MS			900000
-/* The figures of a verdict are updated at this interval. */
-#define VERDICT_MS		30000
+/* The figures of a result are updated at this interval. */
+#define REFRESH_MS		30000
 /*
  * The fault of an unloaded model lasts this long, so that light traffic does
  * not open it again at each load.  It ends sooner if its reason may have gone.
@@ -83,8 +83,8 @@ is_local(const struct backend_entry *entry, const struct backend_status *status)
 }
 
 static void
-take_census(const struct offload *offload, const struct backend_status *status,
-    const struct offload_replica *replica, struct gpu_census *census)
+get_usage(const struct offload *offload, const struct backend_status *status,
+    const struct offload_replica *replica, struct gpu_usage *usage)
 {
 	static const struct table_rows none;
 	const struct gpu_reader *gpus = offload->core->gpus;
@@ -93,12 +93,12 @@ take_census(const struct offload *offload, const struct backend_status *status,
 	    (is_local(find_entry(offload->core->backends, status), status) ||
 	    (!status->listens && replica != NULL && replica->past.saw_gpu));
 
-	gpu_census_take(census, &(struct gpu_census_input){ .gpus = gpus->gpus,
+	gpu_usage_sum(usage, &(struct gpu_usage_input){ .gpus = gpus->gpus,
 	    .gpu_count = local ? gpus->count : 0,
 	    .processes = local ? &gpus->processes : &none,
 	    .backend = status->name,
 	    .model = replica != NULL ? replica->model : "",
-	    .visible = replica != NULL ? replica->survey.visible : "" });
+	    .visible = replica != NULL ? replica->setup.visible : "" });
 }
 
 static const struct offload_replica *
@@ -111,38 +111,38 @@ find_latest(const struct offload *offload, const struct backend_status *status)
 }
 
 void
-offload_take_census(const struct offload *offload,
-    const struct backend_status *status, struct gpu_census *census)
+offload_get_usage(const struct offload *offload,
+    const struct backend_status *status, struct gpu_usage *usage)
 {
-	take_census(offload, status, find_latest(offload, status), census);
+	get_usage(offload, status, find_latest(offload, status), usage);
 }
 
 static void
-on_survey(void *context, const char *json)
+on_setup(void *context, const char *json)
 {
 	struct offload *offload = context;
 	json_t *object = json == NULL ? NULL : json_loads(json, 0, NULL);
 	struct offload_replica *replica = offload->memory.replicas;
 
 	for (size_t i = 0; i < offload->memory.count; i++, replica++) {
-		if (replica->load != offload->surveying)
+		if (replica->load != offload->examining)
 			continue;
 		if (json_object_get(object, "presence") == NULL) {
-			replica->survey_due_ms = get_now_ms(offload) +
-			    (++replica->failed_surveys < SURVEY_TRIES ?
-			    SURVEY_RETRY_MS : SURVEY_PAUSE_MS);
+			replica->setup_due_ms = get_now_ms(offload) +
+			    (++replica->failed_queries < SETUP_TRIES ?
+			    SETUP_RETRY_MS : SETUP_PAUSE_MS);
 			continue;
 		}
-		gpu_survey_from_json(&replica->survey, object);
-		replica->surveyed_load = replica->load;
+		gpu_setup_from_json(&replica->setup, object);
+		replica->examined_load = replica->load;
 		offload->memory.changed = true;
 	}
-	offload->surveying = 0;
+	offload->examining = 0;
 	json_decref(object);
 }
 
 static void
-start_survey(struct offload *offload, const struct local_server *server,
+query_setup(struct offload *offload, const struct local_server *server,
     const struct offload_replica *replica, const struct offload_case *facts)
 {
 	const struct backend_status *status = server->status;
@@ -163,12 +163,12 @@ start_survey(struct offload *offload, const struct local_server *server,
 	    "diagnose", 1, "kind", (int)status->kind,
 	    "state", (int)status->state, "onset_ms",
 	    (json_int_t)(replica->loaded_ms == 0 ? 1 : wall_ms - LOAD_MS),
-	    "gpu", "survey", 1, "vendors", (int)facts->census->vendors,
+	    "gpu", "survey", 1, "vendors", (int)facts->usage->vendors,
 	    "contained", status->contained, "model_hint", hint,
 	    "has_others", !facts->is_alone,
 	    "is_ambiguous", replica->is_ambiguous);
-	offload->surveying = replica->load;
-	log_reader_ask(&offload->effector, request, on_survey, offload);
+	offload->examining = replica->load;
+	log_reader_ask(&offload->effector, request, on_setup, offload);
 	json_decref(request);
 }
 
@@ -176,21 +176,21 @@ start_survey(struct offload *offload, const struct local_server *server,
 static bool
 is_doubtful(const struct offload_case *facts)
 {
-	return facts->census->listed > 0 &&
+	return facts->usage->listed > 0 &&
 	    facts->model->memory_gpu_bytes > 0 &&
-	    !(facts->census->own > facts->model->memory_gpu_bytes / 2);
+	    !(facts->usage->own > facts->model->memory_gpu_bytes / 2);
 }
 
-/* A survey starts several processes, so make none that can change nothing. */
+/* An examination starts several processes, so avoid needless ones. */
 static bool
-needs_survey(const struct local_server *server,
+needs_setup(const struct local_server *server,
     const struct offload_case *facts)
 {
 	const struct backend_model *model = facts->model;
 
 	if (!facts->is_local && !server->status->listens)
 		return false;
-	if (facts->census->listed == 0 && !facts->had_gpu &&
+	if (facts->usage->listed == 0 && !facts->had_gpu &&
 	    !facts->has_driverless_card)
 		return false;
 	if (!(model->memory_gpu_bytes >= OFFLOAD_FULL_SHARE *
@@ -208,7 +208,7 @@ has_driverless_card(struct offload *offload)
 	if (offload->searched_ms == 0 ||
 	    now_ms - offload->searched_ms >= SEARCH_MS) {
 		offload->searched_ms = now_ms;
-		offload->has_driverless_card = gpu_census_finds_driverless(
+		offload->has_driverless_card = gpu_usage_finds_driverless(
 		    config->collect.sysfs_root);
 	}
 	return offload->has_driverless_card;
@@ -233,7 +233,7 @@ add_history(const struct offload *offload, const struct local_server *server,
 static struct offload_case
 describe_case(struct offload *offload, const struct local_server *server,
     const struct offload_replica *replica, const struct backend_model *model,
-    const struct gpu_census *census)
+    const struct gpu_usage *usage)
 {
 	const struct core_services *core = offload->core;
 	const struct backend_status *status = server->status;
@@ -242,10 +242,10 @@ describe_case(struct offload *offload, const struct local_server *server,
 	    core->faults->findings.begun_ms);
 	struct offload_case facts = { .kind = status->kind, .model = model,
 		.reported_bytes = status->value[BACKEND_METRIC_memory_gpu],
-		.survey = &replica->survey, .census = census,
+		.setup = &replica->setup, .usage = usage,
 		.past = &replica->past,
 		.requested_layers = replica->requested_layers,
-		.is_local = census->listed > 0 ||
+		.is_local = usage->listed > 0 ||
 		    is_local(server->entry, status),
 		.is_identified = report->identified,
 		.is_contained = status->contained ||
@@ -257,8 +257,8 @@ describe_case(struct offload *offload, const struct local_server *server,
 		.lacks_gpu_device = !report->may_use_gpu };
 
 	facts.has_driverless_card = facts.is_local &&
-	    (census->vendors & GPU_VENDOR_NVIDIA) == 0 &&
-	    (census->listed == 0 || census->only_display) &&
+	    (usage->vendors & GPU_VENDOR_NVIDIA) == 0 &&
+	    (usage->listed == 0 || usage->only_display) &&
 	    has_driverless_card(offload);
 	add_history(offload, server, &facts);
 	return facts;
@@ -294,18 +294,18 @@ remember_share(struct offload *offload, const struct local_server *server,
 		past->best_context = context;
 	}
 	if (replica->gpu_run != server->run ||
-	    (!past->saw_gpu && facts->census->listed > 0)) {
+	    (!past->saw_gpu && facts->usage->listed > 0)) {
 		replica->gpu_run = server->run;
-		past->saw_gpu |= facts->census->listed > 0;
+		past->saw_gpu |= facts->usage->listed > 0;
 		offload->memory.changed = true;
 	}
 }
 
 static bool
-concerns_server(const struct offload_verdict *verdict)
+concerns_server(const struct offload_result *result)
 {
-	return verdict->diagnosis.cause == DIAGNOSIS_GPU &&
-	    verdict->reason != DROVER_CPU_REASON_REQUESTED;
+	return result->diagnosis.cause == DIAGNOSIS_GPU &&
+	    result->reason != DROVER_CPU_REASON_REQUESTED;
 }
 
 /* A model on the GPU disproves what was held against its server before. */
@@ -316,33 +316,33 @@ clear_server(struct offload *offload, const struct local_server *server,
 	struct offload_replica *replica = offload->memory.replicas;
 
 	for (size_t i = 0; i < offload->memory.count; i++, replica++)
-		if (replica->load == 0 && concerns_server(&replica->verdict) &&
+		if (replica->load == 0 && concerns_server(&replica->result) &&
 		    replica->seen_ms <= proof->loaded_ms &&
 		    is_of(replica, server->status))
-			replica->verdict = (struct offload_verdict){ 0 };
+			replica->result = (struct offload_result){ 0 };
 }
 
 static void
-update_verdict(struct offload *offload, struct offload_replica *replica,
+update_result(struct offload *offload, struct offload_replica *replica,
     const struct offload_case *facts)
 {
 	int64_t now_ms = get_now_ms(offload);
-	struct offload_verdict verdict;
+	struct offload_result result;
 
-	offload_judge(facts, replica->share, &verdict);
-	if (verdict.reason == replica->verdict.reason &&
-	    verdict.holder == replica->verdict.holder &&
+	offload_judge(facts, replica->share, &result);
+	if (result.reason == replica->result.reason &&
+	    result.holder == replica->result.holder &&
 	    replica->judged_ms != 0 &&
-	    now_ms - replica->judged_ms < VERDICT_MS &&
-	    verdict.diagnosis.restart_is_useless ==
-	    replica->verdict.diagnosis.restart_is_useless)
+	    now_ms - replica->judged_ms < REFRESH_MS &&
+	    result.diagnosis.restart_is_useless ==
+	    replica->result.diagnosis.restart_is_useless)
 		return;
-	replica->verdict = verdict;
-	replica->verdict_share = replica->share;
+	replica->result = result;
+	replica->result_share = replica->share;
 	replica->judged_ms = now_ms;
 }
 
-/* Until a new load has been judged, the verdict on the last one stands. */
+/* Until a new load has been judged, the result for the last one stands. */
 static void
 examine_replica(struct offload *offload, const struct local_server *server,
     struct offload_replica *replica, const struct backend_model *model)
@@ -351,7 +351,7 @@ examine_replica(struct offload *offload, const struct local_server *server,
 	int64_t layers = router_progress_gpu_layers(offload->core->router,
 	    replica->backend, replica->model, server->status->routed > 0 ? 0 :
 	    replica->unloaded_ns);
-	struct gpu_census census;
+	struct gpu_usage usage;
 	struct offload_case facts;
 	bool is_due, waits;
 
@@ -359,25 +359,25 @@ examine_replica(struct offload *offload, const struct local_server *server,
 		replica->requested_layers = layers;
 		offload->memory.changed = true;
 	}
-	take_census(offload, server->status, replica, &census);
-	facts = describe_case(offload, server, replica, model, &census);
-	is_due = replica->surveyed_load != replica->load &&
-	    needs_survey(server, &facts);
-	waits = is_due && replica->failed_surveys < SURVEY_TRIES;
+	get_usage(offload, server->status, replica, &usage);
+	facts = describe_case(offload, server, replica, model, &usage);
+	is_due = replica->examined_load != replica->load &&
+	    needs_setup(server, &facts);
+	waits = is_due && replica->failed_queries < SETUP_TRIES;
 	replica->held_bytes = offload_measure_bytes(&facts);
 	replica->share = waits && isnan(model->memory_gpu_bytes) ? NAN :
 	    offload_measure_share(&facts);
-	if (is_due && offload->surveying == 0 &&
-	    get_now_ms(offload) >= replica->survey_due_ms)
-		start_survey(offload, server, replica, &facts);
+	if (is_due && offload->examining == 0 &&
+	    get_now_ms(offload) >= replica->setup_due_ms)
+		query_setup(offload, server, replica, &facts);
 	if (waits)
 		return;
 	if ((isnan(replica->share) || is_doubtful(&facts)) &&
 	    !facts.lists_are_current && !offload->lacks_lists)
 		return;
-	update_verdict(offload, replica, &facts);
+	update_result(offload, replica, &facts);
 	remember_share(offload, server, replica, &facts);
-	if (replica->share > 0 && !concerns_server(&replica->verdict))
+	if (replica->share > 0 && !concerns_server(&replica->result))
 		clear_server(offload, server, replica);
 }
 
@@ -403,10 +403,10 @@ identify_load(const struct local_server *server,
 static void
 forget_load(struct offload *offload, struct offload_replica *replica)
 {
-	offload->memory.changed |= replica->surveyed_load != 0 ||
+	offload->memory.changed |= replica->examined_load != 0 ||
 	    replica->requested_layers >= 0;
-	replica->load = replica->surveyed_load = 0;
-	replica->survey = (struct gpu_survey){ 0 };
+	replica->load = replica->examined_load = 0;
+	replica->setup = (struct gpu_setup){ 0 };
 	replica->requested_layers = -1;
 	replica->share = replica->held_bytes = NAN;
 }
@@ -429,8 +429,8 @@ note_load(struct offload *offload, struct local_server *server,
 	if (replica == NULL)
 		return;
 	server->fresh++;
-	/* The survey of a load that outlasts the core has been stored. */
-	if (replica->surveyed_load != load)
+	/* The setup of a load that outlasts the core has been stored. */
+	if (replica->examined_load != load)
 		forget_load(offload, replica);
 	replica->load = load;
 	replica->run = server->run;
@@ -438,8 +438,8 @@ note_load(struct offload *offload, struct local_server *server,
 	    BACKEND_REST_MS ? now_ms : 0;
 	if (replica->loaded_ms != 0)
 		replica->use.used_ns = offload->core->sample->wall_ns;
-	replica->judged_ms = replica->survey_due_ms = 0;
-	replica->failed_surveys = 0;
+	replica->judged_ms = replica->setup_due_ms = 0;
+	replica->failed_queries = 0;
 }
 
 /* Other weights under the same name have no past, but their server has. */
@@ -457,20 +457,20 @@ note_size(struct offload *offload, struct offload_replica *replica,
 	offload->memory.changed = true;
 }
 
-/* Return how long the verdict on a model outlasts its unloading. */
+/* Return how long the result for a model outlasts its unloading. */
 static int64_t
 get_lifetime_ms(const struct local_server *server,
     const struct offload_replica *replica)
 {
-	const struct offload_verdict *verdict = &replica->verdict;
+	const struct offload_result *result = &replica->result;
 
-	if (verdict->holder != 0)
-		return kill(verdict->holder, 0) != 0 && errno == ESRCH ? 0 :
+	if (result->holder != 0)
+		return kill(result->holder, 0) != 0 && errno == ESRCH ? 0 :
 		    PASSING_MS;
 	return replica->run != server->run ||
-	    verdict->reason == DROVER_CPU_REASON_PROGRAM ||
-	    verdict->reason == DROVER_CPU_REASON_MODELS ||
-	    verdict->reason == DROVER_CPU_REASON_UNEXPLAINED ? PASSING_MS :
+	    result->reason == DROVER_CPU_REASON_PROGRAM ||
+	    result->reason == DROVER_CPU_REASON_MODELS ||
+	    result->reason == DROVER_CPU_REASON_UNEXPLAINED ? PASSING_MS :
 	    LASTING_MS;
 }
 
@@ -479,8 +479,8 @@ raise_finding(struct offload *offload, const struct offload_replica *replica)
 {
 	struct faults *faults = offload->core->faults;
 	enum drover_severity severity = cpu_reason_severity(
-	    replica->verdict.reason);
-	double share = replica->verdict_share, best = replica->past.best_share;
+	    replica->result.reason);
+	double share = replica->result_share, best = replica->past.best_share;
 	char text[FINDINGS_TEXT_BYTES], object[TARGET_BYTES];
 	struct finding_place place;
 
@@ -532,9 +532,9 @@ watch_replica(struct offload *offload, const struct local_server *server,
 		note_use(offload, status, replica, model);
 	if (model != NULL && model->state == DROVER_MODEL_STATE_LOADED &&
 	    replica->load != 0 && !backend_state_sleeps(status->state)) {
-		if (replica->judged_ms == 0 && replica->survey_due_ms == 0)
+		if (replica->judged_ms == 0 && replica->setup_due_ms == 0)
 			replica->is_ambiguous = server->fresh > 1;
-		replica->survey_due_ms = MAX(replica->survey_due_ms, 1);
+		replica->setup_due_ms = MAX(replica->setup_due_ms, 1);
 		replica->seen_ms = now_ms;
 		note_size(offload, replica, model);
 		examine_replica(offload, server, replica, model);
@@ -553,7 +553,7 @@ watch_replica(struct offload *offload, const struct local_server *server,
 		if ((is_up && model == NULL && server->run == replica->run) ||
 		    now_ms - replica->seen_ms >
 		    policy_time(get_lifetime_ms(server, replica)))
-			replica->verdict = (struct offload_verdict){ 0 };
+			replica->result = (struct offload_result){ 0 };
 	}
 	raise_finding(offload, replica);
 }
@@ -627,8 +627,8 @@ offload_get_bytes(const struct offload *offload,
 	    replica->held_bytes;
 }
 
-const struct offload_verdict *
-offload_get_verdict(const struct offload *offload,
+const struct offload_result *
+offload_get_result(const struct offload *offload,
     const struct backend_status *status, const char *device)
 {
 	const struct offload_replica *replica;
@@ -638,8 +638,8 @@ offload_get_verdict(const struct offload *offload,
 		if (is_of(replica, status) && (device[0] == '\0' ?
 		    replica->load != 0 : model_name_denotes(device,
 		    replica->model)))
-			return replica->verdict.reason ==
-			    DROVER_CPU_REASON_NONE ? NULL : &replica->verdict;
+			return replica->result.reason ==
+			    DROVER_CPU_REASON_NONE ? NULL : &replica->result;
 	}
 	return NULL;
 }

@@ -12,8 +12,8 @@ struct offload {
 	const struct core_services	*core;
 	struct offload_memory		 memory;
 	struct log_reader		 effector;
-	/* The load that the effector is surveying, or 0. */
-	uint64_t			 surveying;
+	/* The load that the effector is examining, or 0. */
+	uint64_t			 examining;
 	/* When the PCI devices were last searched, and the result. */
 	int64_t				 searched_ms;
 	bool				 has_driverless_card;
@@ -31,14 +31,14 @@ int	offload_set_rows(const struct offload *offload,
 double	offload_get_bytes(const struct offload *offload,
 	    const struct backend_status *status, const char *model);
 /*
- * Return the verdict on the model of a finding, or NULL if there is none.  If
+ * Return the result for the model of a finding, or NULL if there is none.  If
  * "device" is "", it is that of the backend's model that was loaded last.  The
- * verdict is valid until the next tick.
+ * result is valid until the next tick.
  */
-const struct offload_verdict *offload_get_verdict(const struct offload *offload,
+const struct offload_result *offload_get_result(const struct offload *offload,
 	    const struct backend_status *status, const char *device);
-/* Take the census for a backend.  It lists no GPU if the server is remote. */
-void	offload_take_census(const struct offload *offload,
-	    const struct backend_status *status, struct gpu_census *census);
+/* Sum the usage for a backend.  It lists no GPU if the server is remote. */
+void	offload_get_usage(const struct offload *offload,
+	    const struct backend_status *status, struct gpu_usage *usage);
 
 #endif

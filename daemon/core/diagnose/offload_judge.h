@@ -6,8 +6,8 @@
 #define DROVER_CORE_OFFLOAD_JUDGE_H
 
 #include "backend/backend_models.h"
-#include "core/faults/gpu_census.h"
-#include "effector/gpu_survey.h"
+#include "core/faults/gpu_usage.h"
+#include "effector/gpu_setup.h"
 
 /* A model with at least this share is on the GPU. */
 #define OFFLOAD_FULL_SHARE	0.99
@@ -25,9 +25,9 @@ struct offload_case {
 	const struct backend_model	*model;
 	/* The GPU memory of all the backend's models by its API, or NaN. */
 	double				 reported_bytes;
-	const struct gpu_survey		*survey;
+	const struct gpu_setup		*setup;
 	/* It lists no GPU if the server runs on another machine. */
-	const struct gpu_census		*census;
+	const struct gpu_usage		*usage;
 	const struct offload_past	*past;
 	/* The num_gpu of the routed request that loaded it, or -1. */
 	int64_t				 requested_layers;
@@ -46,7 +46,7 @@ struct offload_case {
 	bool				 saw_gpu;	/* see offload_past */
 };
 
-struct offload_verdict {
+struct offload_result {
 	enum drover_cpu_reason	reason;
 	/* The explanation and advice, unless the reason is NONE. */
 	struct diagnosis	diagnosis;
@@ -60,9 +60,9 @@ double	offload_measure_bytes(const struct offload_case *facts);
 double	offload_measure_share(const struct offload_case *facts);
 /* Return what the options, the model or the request have asked for. */
 enum gpu_request offload_find_request(const struct offload_case *facts,
-	    char option[GPU_SURVEY_OPTION_BYTES]);
+	    char option[GPU_SETUP_OPTION_BYTES]);
 /* Find the reason for a share, which may be NaN. */
 void	offload_judge(const struct offload_case *facts, double share,
-	    struct offload_verdict *verdict);
+	    struct offload_result *result);
 
 #endif

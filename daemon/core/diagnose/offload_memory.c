@@ -101,10 +101,10 @@ load_replica(struct offload_memory *memory, const json_t *object)
 	replica->use.speed = fmax(get_amount(object, "speed", INFINITY), 0);
 	replica->use.memory_bytes =
 	    fmax(get_amount(object, "memory", INFINITY), 0);
-	replica->surveyed_load = (uint64_t)json_get_integer(object, "load");
+	replica->examined_load = (uint64_t)json_get_integer(object, "load");
 	replica->gpu_run = (uint64_t)json_get_integer(object, "gpu_run");
 	replica->requested_layers = isnan(layers) ? -1 : (int64_t)layers;
-	gpu_survey_from_json(&replica->survey, json_object_get(object,
+	gpu_setup_from_json(&replica->setup, json_object_get(object,
 	    "survey"));
 }
 
@@ -157,13 +157,13 @@ save_replica(const struct offload_replica *replica)
 	    "best_share", json_real(past->best_share),
 	    "best_context", json_real(past->best_context),
 	    "saw_gpu", past->saw_gpu,
-	    "load", (json_int_t)replica->surveyed_load,
+	    "load", (json_int_t)replica->examined_load,
 	    "gpu_run", (json_int_t)replica->gpu_run,
 	    "num_gpu", (json_int_t)replica->requested_layers,
 	    "last_used", (json_int_t)replica->use.used_ns,
 	    "speed", replica->use.speed, "memory", replica->use.memory_bytes,
-	    "survey", replica->surveyed_load == 0 ? NULL :
-	    gpu_survey_to_json(&replica->survey));
+	    "survey", replica->examined_load == 0 ? NULL :
+	    gpu_setup_to_json(&replica->setup));
 }
 
 void

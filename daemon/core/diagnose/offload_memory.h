@@ -22,22 +22,22 @@ struct offload_replica {
 	double			size_bytes;	/* of the weights, or NaN */
 	struct offload_past	past;
 	struct replica_past	use;
-	/* These identify the load that was surveyed, and the server's run. */
-	uint64_t		surveyed_load, gpu_run;
-	struct gpu_survey	survey;
+	/* These identify the load that was examined, and the server's run. */
+	uint64_t		examined_load, gpu_run;
+	struct gpu_setup	setup;
 	int64_t			requested_layers;
 
 	/* The rest belongs to offload.c.  Times are those of CLOCK_BOOTTIME. */
 	uint64_t		load, run;	/* load is 0 while unloaded */
 	int64_t			loaded_ms, seen_ms, judged_ms;
-	int64_t			survey_due_ms;
+	int64_t			setup_due_ms;
 	int64_t			unloaded_ns;	/* UNIX time */
-	unsigned int		failed_surveys;
-	bool			is_ambiguous;	/* see struct gpu_complaint */
+	unsigned int		failed_queries;
+	bool			is_ambiguous;	/* see struct gpu_symptoms */
 	bool			is_listed;	/* the backend has the model */
 	double			share, held_bytes;
-	struct offload_verdict	verdict;
-	double			verdict_share;
+	struct offload_result	result;
+	double			result_share;
 };
 
 struct offload_memory {

@@ -41,9 +41,9 @@ offload_set_rows(const struct offload *offload, struct table_image *image)
 		row.memory_last = replica->use.memory_bytes > 0 ?
 		    replica->use.memory_bytes : NAN;
 		if (replica->load != 0 && replica->judged_ms != 0) {
-			row.cpu_reason = (uint8_t)replica->verdict.reason;
+			row.cpu_reason = (uint8_t)replica->result.reason;
 			str_clip(row.cpu_detail, sizeof(row.cpu_detail),
-			    replica->verdict.diagnosis.explanation);
+			    replica->result.diagnosis.explanation);
 		}
 		str_setf(key, sizeof(key), "%s/%s", row.backend, row.model);
 		error = table_image_name(image, key, &row);

@@ -25,32 +25,32 @@
 
 enum gpu_request
 offload_find_request(const struct offload_case *facts,
-    char option[GPU_SURVEY_OPTION_BYTES])
+    char option[GPU_SETUP_OPTION_BYTES])
 {
-	const struct gpu_survey *survey = facts->survey;
+	const struct gpu_setup *setup = facts->setup;
 	int64_t layers = facts->requested_layers >= 0 ?
 	    facts->requested_layers : (int64_t)facts->model->gpu_layers - 1;
-	enum gpu_request request = gpu_survey_classify_layers(layers,
-	    survey->layers);
+	enum gpu_request request = gpu_setup_classify_layers(layers,
+	    setup->layers);
 
-	if (request <= survey->request) {
-		str_clip(option, GPU_SURVEY_OPTION_BYTES, survey->option);
-		return survey->request;
+	if (request <= setup->request) {
+		str_clip(option, GPU_SETUP_OPTION_BYTES, setup->option);
+		return setup->request;
 	}
-	str_fmt(option, GPU_SURVEY_OPTION_BYTES, "num_gpu %d", (int)layers);
+	str_fmt(option, GPU_SETUP_OPTION_BYTES, "num_gpu %d", (int)layers);
 	return request;
 }
 
 double
 offload_measure_bytes(const struct offload_case *facts)
 {
-	const struct gpu_census *census = facts->census;
+	const struct gpu_usage *usage = facts->usage;
 
-	if (census->own_is_unknown)
+	if (usage->own_is_unknown)
 		return NAN;
 	if (facts->is_alone)
-		return census->own > 0 ? census->own : NAN;
-	return census->own_model > 0 ? census->own_model : NAN;
+		return usage->own > 0 ? usage->own : NAN;
+	return usage->own_model > 0 ? usage->own_model : NAN;
 }
 
 /*
@@ -60,20 +60,20 @@ offload_measure_bytes(const struct offload_case *facts)
 static bool
 is_absent(const struct offload_case *facts)
 {
-	const struct gpu_census *census = facts->census;
+	const struct gpu_usage *usage = facts->usage;
 	double half = facts->model->size_bytes / 2;
 
 	if (!facts->is_identified || !facts->lists_are_current ||
-	    census->own_is_unknown || census->own_unnamed > 0 ||
-	    (facts->is_alone && census->own > 0))
+	    usage->own_is_unknown || usage->own_unnamed > 0 ||
+	    (facts->is_alone && usage->own > 0))
 		return false;
-	if (census->listed == 0)
+	if (usage->listed == 0)
 		return facts->lacks_gpu_device;
-	if (census->working == 0)
+	if (usage->working == 0)
 		return facts->lacks_gpu_device &&
-		    facts->survey->presence != GPU_PRESENCE_FOUND;
+		    facts->setup->presence != GPU_PRESENCE_FOUND;
 	/* The lists of other makes lack the processes of other users. */
-	return census->unexplained < (census->vendors == GPU_VENDOR_NVIDIA ?
+	return usage->unexplained < (usage->vendors == GPU_VENDOR_NVIDIA ?
 	    fmax(half, IDLE_BYTES) : half);
 }
 
@@ -84,28 +84,28 @@ is_absent(const struct offload_case *facts)
 static double
 divide_weights(const struct offload_case *facts)
 {
-	double gpu = (double)facts->survey->gpu_bytes;
+	double gpu = (double)facts->setup->gpu_bytes;
 
-	return gpu / fmin(gpu + (double)facts->survey->cpu_bytes,
+	return gpu / fmin(gpu + (double)facts->setup->cpu_bytes,
 	    facts->model->size_bytes);
 }
 
 static double
 measure_by_log(const struct offload_case *facts, enum gpu_request request)
 {
-	const struct gpu_survey *survey = facts->survey;
-	bool has_sizes = survey->gpu_bytes + survey->cpu_bytes > 0;
-	bool is_split = survey->overflows || request == GPU_REQUEST_TENSORS;
+	const struct gpu_setup *setup = facts->setup;
+	bool has_sizes = setup->gpu_bytes + setup->cpu_bytes > 0;
+	bool is_split = setup->overflows || request == GPU_REQUEST_TENSORS;
 	double share = has_sizes ? divide_weights(facts) : NAN;
 
 	/* Old versions claim to have offloaded the layers in any case. */
-	if (has_sizes && survey->gpu_bytes == 0)
+	if (has_sizes && setup->gpu_bytes == 0)
 		return 0;
-	if (survey->layers == 0)
+	if (setup->layers == 0)
 		return share >= 1 - EMBEDDING_SHARE_MAX && !is_split ? 1 :
 		    share;
-	if (survey->gpu_layers < survey->layers && !(is_split && has_sizes))
-		return (double)survey->gpu_layers / (double)survey->layers;
+	if (setup->gpu_layers < setup->layers && !(is_split && has_sizes))
+		return (double)setup->gpu_layers / (double)setup->layers;
 	if (!is_split)
 		return 1;
 	return has_sizes ? fmin(share, PARTIAL_SHARE_MAX) : NAN;
@@ -116,10 +116,10 @@ static double
 measure_by_process(const struct offload_case *facts, double held,
     enum gpu_request request)
 {
-	const struct gpu_census *census = facts->census;
+	const struct gpu_usage *usage = facts->usage;
 	double share = held / facts->model->size_bytes;
-	bool is_full = !facts->survey->forces_layers &&
-	    census->free < FULL_FREE_BYTES * (double)census->usable;
+	bool is_full = !facts->setup->forces_layers &&
+	    usage->free < FULL_FREE_BYTES * (double)usage->usable;
 	bool is_split = request == GPU_REQUEST_LAYERS ||
 	    request == GPU_REQUEST_TENSORS;
 
@@ -155,10 +155,10 @@ may_hold_weights(const struct offload_case *facts, double held)
 static bool
 is_refuted(const struct offload_case *facts, double held)
 {
-	const struct gpu_survey *survey = facts->survey;
+	const struct gpu_setup *setup = facts->setup;
 
-	return survey->gpu_bytes == 0 && !may_hold_weights(facts, held) &&
-	    (survey->problem == GPU_PROBLEM_ERROR) + (survey->cpu_bytes > 0) +
+	return setup->gpu_bytes == 0 && !may_hold_weights(facts, held) &&
+	    (setup->problem == GPU_PROBLEM_ERROR) + (setup->cpu_bytes > 0) +
 	    is_absent(facts) >= 2;
 }
 
@@ -166,9 +166,9 @@ double
 offload_measure_share(const struct offload_case *facts)
 {
 	const struct backend_model *model = facts->model;
-	const struct gpu_survey *survey = facts->survey;
+	const struct gpu_setup *setup = facts->setup;
 	double held = offload_measure_bytes(facts), share;
-	char option[GPU_SURVEY_OPTION_BYTES];
+	char option[GPU_SETUP_OPTION_BYTES];
 	enum gpu_request request = offload_find_request(facts, option);
 
 	if (model->memory_bytes > 0 && model->memory_gpu_bytes >= 0)
@@ -183,6 +183,6 @@ offload_measure_share(const struct offload_case *facts)
 		return 0;
 	if (held > 0)
 		return measure_by_process(facts, held, request);
-	return is_absent(facts) || (survey->presence == GPU_PRESENCE_NONE &&
-	    !facts->census->own_is_unknown) ? 0 : NAN;
+	return is_absent(facts) || (setup->presence == GPU_PRESENCE_NONE &&
+	    !facts->usage->own_is_unknown) ? 0 : NAN;
 }

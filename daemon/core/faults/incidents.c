@@ -19,7 +19,7 @@
 #include "rules/correlate.h"
 #include "rules/fault.h"
 #include "rules/fault_group.h"
-#include "shm/trouble_table.h"
+#include "shm/finding_table.h"
 #include "text/stored/fault_parts.h"
 #include "text/text.h"
 
@@ -190,7 +190,7 @@ lacks_server(const struct incident_member *lead,
 {
 	return member->fault->class == FAULT_REQUESTS_FAILING &&
 	    member->server == lead->node && member->cause == DIAGNOSIS_NONE &&
-	    !str_has_prefix(member->fault->device, TROUBLE_HOST) &&
+	    !str_has_prefix(member->fault->device, FINDING_HOST) &&
 	    lead->family == FAULT_FAMILY_SERVER &&
 	    lead->fault->device[0] == '\0' &&
 	    lead->fault->severity == DROVER_SEVERITY_CRITICAL &&

@@ -83,11 +83,11 @@ fault_explains(const struct drover_fault_row *fault, const char *node,
 		return strcmp(fault->target, target) == 0 &&
 		    model_name_denotes(fault->device, model);
 	case EXPLAINS_HOST:
-		return str_has_prefix(fault->device, TROUBLE_HOST) &&
-		    strcmp(fault->device + strlen(TROUBLE_HOST), node) == 0;
+		return str_has_prefix(fault->device, FINDING_HOST) &&
+		    strcmp(fault->device + strlen(FINDING_HOST), node) == 0;
 	case EXPLAINS_PATH:
-		return str_has_prefix(fault->device, TROUBLE_PEER) &&
-		    strcmp(fault->device + strlen(TROUBLE_PEER), node) == 0;
+		return str_has_prefix(fault->device, FINDING_PEER) &&
+		    strcmp(fault->device + strlen(FINDING_PEER), node) == 0;
 	default:
 		return false;
 	}
@@ -124,7 +124,7 @@ is_in_service(const struct replica_entry *replica)
 /* A fault of one replica does not explain why the others fail too. */
 static bool
 is_explained(const struct router_faults_view *view,
-    const struct replica_index *index, const struct trouble_row *row)
+    const struct replica_index *index, const struct finding_row *row)
 {
 	bool found = replica_has_fault(view, row->node, row->backend,
 	    row->device);
@@ -140,7 +140,7 @@ is_explained(const struct router_faults_view *view,
 }
 
 static struct explained_model
-recall_model(const struct router_faults *state, const struct trouble_row *row,
+recall_model(const struct router_faults *state, const struct finding_row *row,
     int64_t now_ms)
 {
 	uint64_t key = name_hash_model(row->device) + (uint64_t)row->class;
@@ -149,7 +149,7 @@ recall_model(const struct router_faults *state, const struct trouble_row *row,
 	for (i = 0; i < state->count; i++)
 		if (state->models[i].key == key &&
 		    (!state->models[i].has_ended ||
-		    (row->flags & TROUBLE_UNTESTED) != 0))
+		    (row->flags & FINDING_UNTESTED) != 0))
 			return state->models[i];
 	return (struct explained_model){ .key = key,
 		.at_ms = state->started_ms, .since_ms = now_ms };
@@ -157,7 +157,7 @@ recall_model(const struct router_faults *state, const struct trouble_row *row,
 
 /* Return when the replica's last canary ended if it succeeded, or 0. */
 static int64_t
-get_canary_ms(const struct replica_index *index, const struct trouble_row *row,
+get_canary_ms(const struct replica_index *index, const struct finding_row *row,
     int64_t now_ms)
 {
 	const struct replica_backend *backend = replica_index_backend(index,
@@ -172,7 +172,7 @@ get_canary_ms(const struct replica_index *index, const struct trouble_row *row,
 
 static bool
 has_running_plan(const struct router_faults_view *view,
-    const struct trouble_row *row, const char *node)
+    const struct finding_row *row, const char *node)
 {
 	const struct drover_fault_row *fault;
 
@@ -187,7 +187,7 @@ has_running_plan(const struct router_faults_view *view,
 
 static size_t
 count_witnesses(const struct router_faults_view *view,
-    const struct trouble_row *row, const char *node)
+    const struct finding_row *row, const char *node)
 {
 	const struct drover_fault_row *fault;
 	size_t count = 0;
@@ -200,7 +200,7 @@ count_witnesses(const struct router_faults_view *view,
 }
 
 static struct finding_standing *
-find_finding(const struct faults *faults, const struct trouble_row *row)
+find_finding(const struct faults *faults, const struct finding_row *row)
 {
 	struct finding_place place;
 
@@ -210,7 +210,7 @@ find_finding(const struct faults *faults, const struct trouble_row *row)
 }
 
 static void
-end_unverified(struct faults *faults, const struct trouble_row *row)
+end_unverified(struct faults *faults, const struct finding_row *row)
 {
 	struct finding_place place;
 
@@ -225,11 +225,11 @@ end_unverified(struct faults *faults, const struct trouble_row *row)
 static bool
 ends_with_plan(struct explained_model *model, struct faults *faults,
     const struct router_faults_view *view, const struct replica_index *index,
-    const struct trouble_row *row, int64_t now_ms)
+    const struct finding_row *row, int64_t now_ms)
 {
 	int64_t canary_ms = get_canary_ms(index, row, now_ms);
 
-	if ((row->flags & TROUBLE_SELECTIVE) != 0 ||
+	if ((row->flags & FINDING_SELECTIVE) != 0 ||
 	    (canary_ms > model->since_ms && canary_ms < row->last))
 		model->needs_client = true;
 	if (canary_ms > row->last && model->repaired_ms != row->last &&
@@ -249,27 +249,27 @@ ends_with_plan(struct explained_model *model, struct faults *faults,
 
 /* Check whether an outage's end is proven without a request of its kind. */
 static bool
-is_verified(const struct explained_model *model, const struct trouble_row *row)
+is_verified(const struct explained_model *model, const struct finding_row *row)
 {
 	return !model->needs_client && (model->repaired_ms == row->last ||
-	    (row->flags & TROUBLE_RESPONDS) != 0);
+	    (row->flags & FINDING_RESPONDS) != 0);
 }
 
 static bool
-lists_outage(const struct trouble_list *list, const char *model)
+lists_outage(const struct finding_list *list, const char *model)
 {
-	const struct trouble_row *row;
+	const struct finding_row *row;
 
 	for (row = list->rows; row < list->rows + list->count; row++)
 		if (row->class == FAULT_REQUESTS_FAILING &&
-		    (row->flags & TROUBLE_UNTESTED) == 0 &&
+		    (row->flags & FINDING_UNTESTED) == 0 &&
 		    model_name_same(row->device, model))
 			return true;
 	return false;
 }
 
 static void
-confirm_row(struct faults *faults, const struct trouble_row *row)
+confirm_row(struct faults *faults, const struct finding_row *row)
 {
 	struct finding_standing *finding;
 
@@ -278,15 +278,15 @@ confirm_row(struct faults *faults, const struct trouble_row *row)
 	finding = find_finding(faults, row);
 	if (finding != NULL && findings_is_rated(finding->class))
 		findings_set_major(&faults->findings, finding,
-		    (row->flags & TROUBLE_MAJOR) != 0);
+		    (row->flags & FINDING_MAJOR) != 0);
 }
 
 void
 router_faults_confirm(struct router_faults *state, struct faults *faults,
-    const struct trouble_list *list, const struct router_faults_view *view,
+    const struct finding_list *list, const struct router_faults_view *view,
     int64_t now_ms)
 {
-	const struct trouble_row *row;
+	const struct finding_row *row;
 	struct explained_model *model;
 	struct replica_index index = { .entries = NULL };
 	struct router_faults before;
@@ -302,7 +302,7 @@ router_faults_confirm(struct router_faults *state, struct faults *faults,
 		case FAULT_REQUESTS_REJECTED:
 			model = &state->models[state->count++];
 			*model = recall_model(&before, row, now_ms);
-			if ((row->flags & TROUBLE_UNTESTED) != 0) {
+			if ((row->flags & FINDING_UNTESTED) != 0) {
 				model->has_ended = true;
 				if (!is_verified(model, row))
 					end_unverified(faults, row);

@@ -6,7 +6,7 @@
 #define DROVER_CORE_ROUTER_FAULTS_H
 
 #include "core/faults/faults.h"
-#include "shm/trouble_table.h"
+#include "shm/finding_table.h"
 
 /* The published rows of all nodes. */
 struct router_faults_view {
@@ -30,7 +30,7 @@ struct router_faults {
 		/* Requests have failed after a canary succeeded. */
 		bool		needs_client;
 		bool		has_ended;
-	}	models[TROUBLE_ROWS_MAX];
+	}	models[FINDING_ROWS_MAX];
 };
 
 /*
@@ -38,7 +38,7 @@ struct router_faults {
  * sweeps the classes.  now_ms is from CLOCK_MONOTONIC.
  */
 void	router_faults_confirm(struct router_faults *state,
-	    struct faults *faults, const struct trouble_list *list,
+	    struct faults *faults, const struct finding_list *list,
 	    const struct router_faults_view *view, int64_t now_ms);
 
 #endif

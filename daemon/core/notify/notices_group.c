@@ -34,7 +34,7 @@
 #define LISTED_MAX	256
 
 /* What one receiver knows about a group, and what has happened since. */
-struct group_survey {
+struct group_scan {
 	struct notices			*notices;
 	const struct notices_now	*now;
 	const struct fault_group	*group;
@@ -111,23 +111,23 @@ is_worse(const struct notices_now *now, const struct row_fault *fault,
 
 /* Return true if the last delivery covered the fault. */
 static bool
-was_known(const struct group_survey *survey, const struct row_fault *fault)
+was_known(const struct group_scan *scan, const struct row_fault *fault)
 {
-	return fault->first_ms <= survey->told.reported_ms &&
-	    (fault->since_ms <= survey->told.reported_ms || fault->flaps > 1);
+	return fault->first_ms <= scan->told.reported_ms &&
+	    (fault->since_ms <= scan->told.reported_ms || fault->flaps > 1);
 }
 
 static void
-read_records(struct group_survey *survey)
+read_records(struct group_scan *scan)
 {
 	const struct notices_told *told;
 	const struct row_fault *fault;
 	int64_t plan = 0, incident = 0;
 	bool tried = false, has_firing = false;
 
-	for (size_t i = 0; i < survey->group->count; i++) {
-		fault = survey->group->members[i];
-		told = notices_find(survey->notices, fault->id);
+	for (size_t i = 0; i < scan->group->count; i++) {
+		fault = scan->group->members[i];
+		told = notices_find(scan->notices, fault->id);
 		if (told == NULL)
 			continue;
 		/* The group's end does not clear an active member's flag. */
@@ -137,97 +137,97 @@ read_records(struct group_survey *survey)
 			plan = told->plan;
 		if (notices_is_firing(told) && incident == 0)
 			incident = told->incident;
-		if (told->reported_ms <= survey->told.reported_ms)
+		if (told->reported_ms <= scan->told.reported_ms)
 			continue;
-		survey->told = *told;
-		survey->reported_class = fault->class;
+		scan->told = *told;
+		scan->reported_class = fault->class;
 		/* The record of a single fault does not hold its severity. */
 		if (told->legacy)
-			survey->told.severity = (unsigned int)fault->severity;
+			scan->told.severity = (unsigned int)fault->severity;
 	}
 	/* The end of a single fault does not end the others. */
-	survey->told.tried = tried ||
-	    (has_firing && survey->told.over && !survey->told.grouped);
-	survey->told.plan = plan;
-	survey->told.incident = incident != 0 ? incident : survey->group->id;
+	scan->told.tried = tried ||
+	    (has_firing && scan->told.over && !scan->told.grouped);
+	scan->told.plan = plan;
+	scan->told.incident = incident != 0 ? incident : scan->group->id;
 }
 
 static void
-count_active(struct group_survey *survey, const struct row_fault *fault)
+count_active(struct group_scan *scan, const struct row_fault *fault)
 {
-	int64_t age_ms = notices_get_age_ms(survey->now, fault);
+	int64_t age_ms = notices_get_age_ms(scan->now, fault);
 	const struct row_plan *plan;
 
-	survey->active++;
-	survey->acknowledged |= fault->acknowledged_by[0] != '\0';
-	survey->youngest_ms = MIN(survey->youngest_ms, age_ms);
-	if (notices_is_suppressed(survey->now, fault))
+	scan->active++;
+	scan->acknowledged |= fault->acknowledged_by[0] != '\0';
+	scan->youngest_ms = MIN(scan->youngest_ms, age_ms);
+	if (notices_is_suppressed(scan->now, fault))
 		return;
-	if (is_worse(survey->now, fault, survey->worst))
-		survey->worst = fault;
-	survey->oldest_ms = MAX(survey->oldest_ms, age_ms);
-	survey->has_undecided |= notices_is_undecided(survey->now, fault);
-	if (was_known(survey, fault))
+	if (is_worse(scan->now, fault, scan->worst))
+		scan->worst = fault;
+	scan->oldest_ms = MAX(scan->oldest_ms, age_ms);
+	scan->has_undecided |= notices_is_undecided(scan->now, fault);
+	if (was_known(scan, fault))
 		return;
-	survey->unreported++;
-	plan = notices_waiting_plan(survey->now->state, fault);
-	survey->has_unsettled |= plan == NULL ?
+	scan->unreported++;
+	plan = notices_waiting_plan(scan->now->state, fault);
+	scan->has_unsettled |= plan == NULL ?
 	    fault->state != FAULT_STATE_ESCALATED :
-	    survey->now->now_ms - plan->proposed_ms < survey->step_ms;
-	survey->unreported_ms = MAX(survey->unreported_ms, age_ms);
+	    scan->now->now_ms - plan->proposed_ms < scan->step_ms;
+	scan->unreported_ms = MAX(scan->unreported_ms, age_ms);
 }
 
 static void
-count_members(struct group_survey *survey)
+count_members(struct group_scan *scan)
 {
 	const struct row_fault *fault, *first = NULL;
 
-	for (size_t i = 0; i < survey->group->count; i++) {
-		fault = survey->group->members[i];
-		survey->has_outage |= fault->end_ms == 0 &&
+	for (size_t i = 0; i < scan->group->count; i++) {
+		fault = scan->group->members[i];
+		scan->has_outage |= fault->end_ms == 0 &&
 		    fault->class == FAULT_MODEL_UNAVAILABLE &&
-		    !was_known(survey, fault);
-		if (!concerns_receiver(survey->now, fault,
-		    survey->reported_class))
+		    !was_known(scan, fault);
+		if (!concerns_receiver(scan->now, fault,
+		    scan->reported_class))
 			continue;
 		if (fault->end_ms == 0)
-			count_active(survey, fault);
-		survey->last_end_ms = MAX(survey->last_end_ms, fault->end_ms);
+			count_active(scan, fault);
+		scan->last_end_ms = MAX(scan->last_end_ms, fault->end_ms);
 		if (fault->class == FAULT_MODEL_UNAVAILABLE &&
-		    survey->reported_class != FAULT_MODEL_UNAVAILABLE)
+		    scan->reported_class != FAULT_MODEL_UNAVAILABLE)
 			continue;
-		if (survey->roots++ == 0)
+		if (scan->roots++ == 0)
 			first = fault;
-		survey->spans_nodes |= strcmp(fault->node, first->node) != 0;
-		survey->known += was_known(survey, fault);
-		survey->has_steady |= fault->flaps <= 1;
-		survey->has_unclosed |= fault->state != FAULT_STATE_CLOSED;
-		if (is_worse(survey->now, fault, survey->worst_ever))
-			survey->worst_ever = fault;
+		scan->spans_nodes |= strcmp(fault->node, first->node) != 0;
+		scan->known += was_known(scan, fault);
+		scan->has_steady |= fault->flaps <= 1;
+		scan->has_unclosed |= fault->state != FAULT_STATE_CLOSED;
+		if (is_worse(scan->now, fault, scan->worst_ever))
+			scan->worst_ever = fault;
 	}
 }
 
 /* Record the group's end for the other members that have a record too. */
 static void
-cover_members(const struct group_survey *survey)
+cover_members(const struct group_scan *scan)
 {
-	const struct notices_now *now = survey->now;
+	const struct notices_now *now = scan->now;
 	const struct row_fault *fault;
 	struct notices_told *told;
 
-	for (size_t i = 0; i < survey->group->count; i++) {
-		fault = survey->group->members[i];
-		told = notices_find(survey->notices, fault->id);
+	for (size_t i = 0; i < scan->group->count; i++) {
+		fault = scan->group->members[i];
+		told = notices_find(scan->notices, fault->id);
 		if (told == NULL)
 			continue;
-		if (survey->told.over && survey->told.grouped &&
+		if (scan->told.over && scan->told.grouped &&
 		    (notices_is_firing(told) || told->tried) &&
 		    fault->end_ms != 0 &&
-		    fault->end_ms <= survey->told.reported_ms) {
+		    fault->end_ms <= scan->told.reported_ms) {
 			if (now->record_over != NULL &&
 			    (notices_is_firing(told) || told->pending))
 				now->record_over(now->context, fault->id);
-			*told = survey->told;
+			*told = scan->told;
 			told->fault = fault->id;
 			told->tried = told->pending = false;
 		}
@@ -240,23 +240,23 @@ cover_members(const struct group_survey *survey)
  * single fault would.
  */
 static bool
-is_start_due(const struct group_survey *survey)
+is_start_due(const struct group_scan *scan)
 {
-	const struct notices_now *now = survey->now;
+	const struct notices_now *now = scan->now;
 	int64_t delay_ms = (int64_t)now->entry->delay_ms;
 	struct notices_told *told;
 	const struct row_fault *fault;
 
-	if (survey->oldest_ms < delay_ms ||
-	    (survey->oldest_ms < delay_ms + NOTICES_DECIDED_MS &&
-	    (survey->has_undecided ||
-	    survey->youngest_ms < survey->step_ms / 2)))
+	if (scan->oldest_ms < delay_ms ||
+	    (scan->oldest_ms < delay_ms + NOTICES_DECIDED_MS &&
+	    (scan->has_undecided ||
+	    scan->youngest_ms < scan->step_ms / 2)))
 		return false;
-	told = notices_find(survey->notices, survey->worst->id);
+	told = notices_find(scan->notices, scan->worst->id);
 	if (told != NULL)
 		notices_set_pending(now, told);
-	for (size_t i = 0; i < survey->group->count; i++) {
-		fault = survey->group->members[i];
+	for (size_t i = 0; i < scan->group->count; i++) {
+		fault = scan->group->members[i];
 		if (fault->end_ms == 0 && !notices_is_suppressed(now, fault) &&
 		    !notices_is_ending(now, fault))
 			return true;
@@ -269,24 +269,24 @@ is_start_due(const struct group_survey *survey)
 
 /* The servers of a node that has just returned may still fail. */
 static bool
-is_end_due(const struct group_survey *survey)
+is_end_due(const struct group_scan *scan)
 {
-	return (notices_is_firing(&survey->told) || survey->told.tried) &&
-	    (survey->has_steady || !survey->has_unclosed) &&
-	    survey->now->now_ms - survey->last_end_ms >=
-	    (int64_t)survey->now->entry->delay_ms + survey->step_ms;
+	return (notices_is_firing(&scan->told) || scan->told.tried) &&
+	    (scan->has_steady || !scan->has_unclosed) &&
+	    scan->now->now_ms - scan->last_end_ms >=
+	    (int64_t)scan->now->entry->delay_ms + scan->step_ms;
 }
 
 /* Return true if an operator has approved a plan for one of the members. */
 static bool
-was_approved(const struct group_survey *survey)
+was_approved(const struct group_scan *scan)
 {
 	const struct row_plan *plan;
 
-	STATE_EACH(plan, survey->now->state, PLAN)
+	STATE_EACH(plan, scan->now->state, PLAN)
 		if (plan->mode >= PLAN_MODE_MANUAL && plan->start_ms != 0 &&
-		    fault_groups_find(survey->now->groups, plan->fault) ==
-		    survey->group)
+		    fault_groups_find(scan->now->groups, plan->fault) ==
+		    scan->group)
 			return true;
 	return false;
 }
@@ -297,32 +297,32 @@ was_approved(const struct group_survey *survey)
  * was reported is still waiting, or has merely been replaced.
  */
 static bool
-is_approval_due(const struct group_survey *survey)
+is_approval_due(const struct group_scan *scan)
 {
-	const struct notices_now *now = survey->now;
+	const struct notices_now *now = scan->now;
 	const struct row_plan *plan, *oldest = NULL;
 	const struct row_fault *fault;
 	bool is_for_new_member = false;
 
-	for (size_t i = 0; i < survey->group->count; i++) {
-		fault = survey->group->members[i];
+	for (size_t i = 0; i < scan->group->count; i++) {
+		fault = scan->group->members[i];
 		plan = fault->end_ms != 0 ? NULL :
 		    notices_waiting_plan(now->state, fault);
 		if (plan == NULL || notices_is_suppressed(now, fault))
 			continue;
 		if (oldest == NULL || plan->proposed_ms < oldest->proposed_ms)
 			oldest = plan;
-		is_for_new_member |= !was_known(survey, fault);
+		is_for_new_member |= !was_known(scan, fault);
 	}
 	if (oldest == NULL ||
-	    now->now_ms - oldest->proposed_ms < survey->step_ms)
+	    now->now_ms - oldest->proposed_ms < scan->step_ms)
 		return false;
-	if (survey->told.plan == 0)
+	if (scan->told.plan == 0)
 		return true;
-	if (oldest->proposed_ms <= survey->told.reported_ms)
+	if (oldest->proposed_ms <= scan->told.reported_ms)
 		return false;
-	return was_approved(survey) || (is_for_new_member &&
-	    (!survey->told.updated ||
+	return was_approved(scan) || (is_for_new_member &&
+	    (!scan->told.updated ||
 	    now->now_ms - oldest->proposed_ms >= STRAGGLER_MS));
 }
 
@@ -331,15 +331,15 @@ is_approval_due(const struct group_survey *survey)
  * group's update, that is so only if the failure has stopped the other plans.
  */
 static const struct row_fault *
-find_failure(const struct group_survey *survey)
+find_failure(const struct group_scan *scan)
 {
-	const struct notices_now *now = survey->now;
+	const struct notices_now *now = scan->now;
 	const struct row_plan *plan, *failed = NULL;
 	const struct row_fault *fault, *found = NULL;
 	bool stopped = false, known = false;
 
-	for (size_t i = 0; i < survey->group->count; i++) {
-		fault = survey->group->members[i];
+	for (size_t i = 0; i < scan->group->count; i++) {
+		fault = scan->group->members[i];
 		if (fault->end_ms != 0)
 			continue;
 		plan = state_plan_of(now->state, fault->id);
@@ -347,7 +347,7 @@ find_failure(const struct group_survey *survey)
 		plan = notices_failed_repair(now->state, fault);
 		if (plan == NULL)
 			continue;
-		if (plan->end_ms <= survey->told.reported_ms) {
+		if (plan->end_ms <= scan->told.reported_ms) {
 			known = true;
 		} else if (now->now_ms - plan->end_ms >= NOTICES_DECIDED_MS &&
 		    !notices_is_suppressed(now, fault)) {
@@ -355,10 +355,10 @@ find_failure(const struct group_survey *survey)
 			found = fault;
 		}
 	}
-	if (failed == NULL || (survey->told.updated && !stopped))
+	if (failed == NULL || (scan->told.updated && !stopped))
 		return NULL;
 	return !known || (failed->mode >= PLAN_MODE_MANUAL &&
-	    failed->decided_ms > survey->told.reported_ms) ? found : NULL;
+	    failed->decided_ms > scan->told.reported_ms) ? found : NULL;
 }
 
 /*
@@ -366,32 +366,32 @@ find_failure(const struct group_survey *survey)
  * its models are unknown, so require a model that is really unavailable.
  */
 static bool
-has_become_critical(const struct group_survey *survey)
+has_become_critical(const struct group_scan *scan)
 {
-	return survey->worst->severity >= DROVER_SEVERITY_CRITICAL &&
-	    survey->told.severity < DROVER_SEVERITY_CRITICAL &&
-	    (survey->has_outage || (!survey->told.updated &&
-	    fault_group_family(survey->worst->class) != FAULT_FAMILY_SERVER));
+	return scan->worst->severity >= DROVER_SEVERITY_CRITICAL &&
+	    scan->told.severity < DROVER_SEVERITY_CRITICAL &&
+	    (scan->has_outage || (!scan->told.updated &&
+	    fault_group_family(scan->worst->class) != FAULT_FAMILY_SERVER));
 }
 
 /* Return true if the fault was active at the last delivery. */
 static bool
-was_active(const struct group_survey *survey, const struct row_fault *fault)
+was_active(const struct group_scan *scan, const struct row_fault *fault)
 {
-	return was_known(survey, fault) &&
-	    (fault->end_ms == 0 || fault->end_ms > survey->told.reported_ms);
+	return was_known(scan, fault) &&
+	    (fault->end_ms == 0 || fault->end_ms > scan->told.reported_ms);
 }
 
 /* Return true if the node was part of the incident at the last delivery. */
 static bool
-was_affected(const struct group_survey *survey, const char *node)
+was_affected(const struct group_scan *scan, const char *node)
 {
 	const struct row_fault *fault;
 
-	for (size_t i = 0; i < survey->group->count; i++) {
-		fault = survey->group->members[i];
+	for (size_t i = 0; i < scan->group->count; i++) {
+		fault = scan->group->members[i];
 		if (fault_group_family(fault->class) != FAULT_FAMILY_EFFECT &&
-		    was_active(survey, fault) && strcmp(fault->node, node) == 0)
+		    was_active(scan, fault) && strcmp(fault->node, node) == 0)
 			return true;
 	}
 	return false;
@@ -403,71 +403,71 @@ was_affected(const struct group_survey *survey, const char *node)
  * this if the group was already critical.
  */
 static bool
-has_spread(const struct group_survey *survey)
+has_spread(const struct group_scan *scan)
 {
 	bool is_critical = false, had_outage = false;
 	const struct row_fault *fault;
 	size_t before = 0, added = 0;
 
-	for (size_t i = 0; i < survey->group->count; i++) {
-		fault = survey->group->members[i];
+	for (size_t i = 0; i < scan->group->count; i++) {
+		fault = scan->group->members[i];
 		if (fault_group_family(fault->class) == FAULT_FAMILY_EFFECT) {
 			had_outage |= fault->class == FAULT_MODEL_UNAVAILABLE &&
-			    was_active(survey, fault);
-		} else if (was_active(survey, fault)) {
+			    was_active(scan, fault);
+		} else if (was_active(scan, fault)) {
 			before++;
 		} else if (fault->end_ms == 0 &&
-		    !was_affected(survey, fault->node) &&
-		    !notices_is_suppressed(survey->now, fault)) {
+		    !was_affected(scan, fault->node) &&
+		    !notices_is_suppressed(scan->now, fault)) {
 			added++;
 			is_critical |= fault->severity >=
 			    DROVER_SEVERITY_CRITICAL;
 		}
 	}
 	return is_critical &&
-	    (added >= before || (survey->has_outage && !had_outage));
+	    (added >= before || (scan->has_outage && !had_outage));
 }
 
 /* The update waits until the growth stops, because there is only one. */
 static bool
-has_worsened(const struct group_survey *survey)
+has_worsened(const struct group_scan *scan)
 {
-	const struct notices_now *now = survey->now;
+	const struct notices_now *now = scan->now;
 	int64_t delay_ms = (int64_t)now->entry->delay_ms;
 
-	if (notices_gpu_has_failed(survey->worst, &survey->told))
+	if (notices_gpu_has_failed(scan->worst, &scan->told))
 		return true;
-	if (has_become_critical(survey))
-		return notices_get_age_ms(now, survey->worst) >= delay_ms +
-		    (notices_is_undecided(now, survey->worst) ?
+	if (has_become_critical(scan))
+		return notices_get_age_ms(now, scan->worst) >= delay_ms +
+		    (notices_is_undecided(now, scan->worst) ?
 		    NOTICES_DECIDED_MS : 0);
-	if (survey->unreported == 0 || survey->unreported_ms < delay_ms)
+	if (scan->unreported == 0 || scan->unreported_ms < delay_ms)
 		return false;
-	if (survey->youngest_ms >= 3 * survey->step_ms && has_spread(survey))
+	if (scan->youngest_ms >= 3 * scan->step_ms && has_spread(scan))
 		return true;
-	if (survey->told.updated)
-		return survey->unreported_ms >= OVERDUE_MS;
-	return survey->unreported_ms >= STRAGGLER_MS ||
-	    (2 * survey->unreported >= survey->known &&
-	    !survey->has_unsettled &&
-	    survey->youngest_ms >= 3 * survey->step_ms);
+	if (scan->told.updated)
+		return scan->unreported_ms >= OVERDUE_MS;
+	return scan->unreported_ms >= STRAGGLER_MS ||
+	    (2 * scan->unreported >= scan->known &&
+	    !scan->has_unsettled &&
+	    scan->youngest_ms >= 3 * scan->step_ms);
 }
 
 static enum notice_kind
-find_update(const struct group_survey *survey, struct notices_due *due)
+find_update(const struct group_scan *scan, struct notices_due *due)
 {
-	int64_t repeat_ms = (int64_t)survey->now->entry->repeat_ms;
-	const struct row_fault *failed = find_failure(survey);
+	int64_t repeat_ms = (int64_t)scan->now->entry->repeat_ms;
+	const struct row_fault *failed = find_failure(scan);
 
 	if (failed != NULL) {
 		due->fault = failed;
 		return NOTICE_AGAIN;
 	}
-	if (is_approval_due(survey))
+	if (is_approval_due(scan))
 		return NOTICE_PLAN;
-	due->notice.worse = has_worsened(survey);
-	return due->notice.worse || (repeat_ms > 0 && !survey->acknowledged &&
-	    survey->now->now_ms - survey->told.reported_ms >= repeat_ms) ?
+	due->notice.worse = has_worsened(scan);
+	return due->notice.worse || (repeat_ms > 0 && !scan->acknowledged &&
+	    scan->now->now_ms - scan->told.reported_ms >= repeat_ms) ?
 	    NOTICE_AGAIN : NOTICE_KINDS;
 }
 
@@ -476,10 +476,10 @@ find_update(const struct group_survey *survey, struct notices_due *due)
  * faults may have different causes, but models leave the GPU for one reason.
  */
 static size_t
-get_least_size(const struct group_survey *survey)
+get_least_size(const struct group_scan *scan)
 {
-	for (size_t i = 0; i < survey->group->count; i++)
-		if (survey->group->members[i]->class != FAULT_MODEL_OFFGPU)
+	for (size_t i = 0; i < scan->group->count; i++)
+		if (scan->group->members[i]->class != FAULT_MODEL_OFFGPU)
 			return 3;
 	return 2;
 }
@@ -488,38 +488,38 @@ bool
 notices_group_check(struct notices *notices, const struct notices_now *now,
     const struct fault_group *group, struct notices_due *due)
 {
-	struct group_survey survey = { .notices = notices, .now = now,
+	struct group_scan scan = { .notices = notices, .now = now,
 		.group = group, .youngest_ms = INT64_MAX,
 		.step_ms = (int64_t)MIN(now->entry->delay_ms, STEP_MS) };
 	struct fault_notice *notice = &due->notice;
 	bool firing;
 
-	read_records(&survey);
-	count_members(&survey);
-	if (survey.roots == 0 || (survey.roots < get_least_size(&survey) &&
-	    !survey.spans_nodes && !survey.told.grouped))
+	read_records(&scan);
+	count_members(&scan);
+	if (scan.roots == 0 || (scan.roots < get_least_size(&scan) &&
+	    !scan.spans_nodes && !scan.told.grouped))
 		return false;
-	cover_members(&survey);
-	read_records(&survey);
-	firing = notices_is_firing(&survey.told) && survey.known > 0;
+	cover_members(&scan);
+	read_records(&scan);
+	firing = notices_is_firing(&scan.told) && scan.known > 0;
 	*due = (struct notices_due){ .group = group,
-		.fault = survey.active == 0 ? survey.worst_ever : survey.worst,
-		.reported_class = survey.reported_class,
+		.fault = scan.active == 0 ? scan.worst_ever : scan.worst,
+		.reported_class = scan.reported_class,
 		.notice = { .kind = NOTICE_KINDS, .grouped = true } };
 	if (due->fault == NULL)
 		return false;
-	notice->unannounced = survey.told.reported_ms == 0;
-	notice->incident = survey.told.incident;
+	notice->unannounced = scan.told.reported_ms == 0;
+	notice->incident = scan.told.incident;
 	notice->peak = (unsigned int)MIN(MAX(due->fault->severity,
-	    firing ? (int64_t)survey.told.severity : 0),
+	    firing ? (int64_t)scan.told.severity : 0),
 	    DROVER_SEVERITY_CRITICAL);
-	if (survey.active == 0) {
-		if (!is_end_due(&survey))
+	if (scan.active == 0) {
+		if (!is_end_due(&scan))
 			return false;
 		notice->kind = NOTICE_OVER;
 	} else if (firing) {
-		notice->kind = find_update(&survey, due);
-	} else if (is_start_due(&survey)) {
+		notice->kind = find_update(&scan, due);
+	} else if (is_start_due(&scan)) {
 		notice->kind = NOTICE_OPEN;
 	}
 	notice->severity = notice->previous = (unsigned int)MIN(

@@ -16,7 +16,7 @@
 #include "core/publish/table_image.h"
 #include "shm/progress_table.h"
 #include "shm/table_rows.h"
-#include "shm/trouble_table.h"
+#include "shm/finding_table.h"
 
 /* TABLE(name, NAME) for each router table that the core republishes. */
 #define ROUTER_TABLE_LIST(TABLE)					\
@@ -125,11 +125,11 @@ int	router_progress_latest(const struct router_reader *reader,
 	    const char *backend, struct progress_row *rows, int max);
 
 /*
- * router_trouble.c: read the router's findings.  The list is left unchanged if
+ * router_findings.c: read the router's findings.  The list is left unchanged if
  * the router cannot be read at the moment.
  */
-void	router_trouble_read(const struct router_reader *reader,
-	    struct trouble_list *list);
+void	router_findings_read(const struct router_reader *reader,
+	    struct finding_list *list);
 /* Check whether the router reports that it is short of CPU time. */
 bool	router_is_overloaded(const struct router_reader *reader);
 

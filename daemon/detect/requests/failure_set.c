@@ -110,11 +110,11 @@ failure_set_sample(struct failure_sample *sample,
 	*sample = (struct failure_sample){ .result = request->result,
 		.status = failure->status, .server = failure->server };
 	if (failure->own_error)
-		sample->flags |= TROUBLE_OWN_ERROR;
+		sample->flags |= FINDING_OWN_ERROR;
 	if (failure->direct)
-		sample->flags |= TROUBLE_DIRECT;
+		sample->flags |= FINDING_DIRECT;
 	if (request->result == RESULT_NO_MODEL)
-		sample->flags |= TROUBLE_NO_MODEL;
+		sample->flags |= FINDING_NO_MODEL;
 	if (failure->error != NULL)
 		sample->error = *failure->error;
 	if (request->model != NULL)
@@ -137,7 +137,7 @@ copy_without_secrets(char *to, size_t size, const char *from)
 
 void
 failure_set_describe(const struct failure_set *set,
-    const struct failure_sample *sample, struct trouble_row *row)
+    const struct failure_sample *sample, struct finding_row *row)
 {
 	const struct failure_client *client = set->clients;
 

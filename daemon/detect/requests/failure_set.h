@@ -4,7 +4,7 @@
 
 #include "detect/requests/request_record.h"
 #include "replica/model_name.h"
-#include "shm/trouble_table.h"
+#include "shm/finding_table.h"
 
 #define FAILURE_SET_SHAPES	4
 #define FAILURE_SET_CLIENTS	4
@@ -34,7 +34,7 @@ struct failure_sample {
 	enum request_result	 result;
 	int			 status;
 	enum drover_backend_kind server;
-	unsigned int		 flags;		/* enum trouble_flag */
+	unsigned int		 flags;		/* enum finding_flag */
 	struct error_facts	 error;
 	char			 model[MODEL_NAME_BYTES];
 	char			 node[64], backend[64], endpoint[32];
@@ -55,6 +55,6 @@ void	failure_set_sample(struct failure_sample *sample,
 	    const struct request_record *request);
 /* Store the facts of the failures and of a typical one in a finding. */
 void	failure_set_describe(const struct failure_set *set,
-	    const struct failure_sample *sample, struct trouble_row *row);
+	    const struct failure_sample *sample, struct finding_row *row);
 
 #endif

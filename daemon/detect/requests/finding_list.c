@@ -6,14 +6,14 @@
 #include "lib/str.h"
 #include "replica/model_name.h"
 
-struct trouble_row *
-finding_list_add(struct trouble_list *list, enum fault_class class,
+struct finding_row *
+finding_list_add(struct finding_list *list, enum fault_class class,
     const char *device, const char *format, ...)
 {
-	struct trouble_row *row;
+	struct finding_row *row;
 	va_list arguments;
 
-	if (list->count == TROUBLE_ROWS_MAX)
+	if (list->count == FINDING_ROWS_MAX)
 		return NULL;
 	row = memset(&list->rows[list->count++], 0, sizeof(*row));
 	row->class = class;

@@ -1,12 +1,12 @@
-/* Builds a list of findings; see shm/trouble_table.h. */
+/* Builds a list of findings; see shm/finding_table.h. */
 #ifndef DROVER_DETECT_FINDING_LIST_H
 #define DROVER_DETECT_FINDING_LIST_H
 
 #include "detect/fault.h"
-#include "shm/trouble_table.h"
+#include "shm/finding_table.h"
 
 /* Append a finding and return its row, or NULL if the list is full. */
-struct trouble_row *finding_list_add(struct trouble_list *list,
+struct finding_row *finding_list_add(struct finding_list *list,
 	    enum fault_class class, const char *device, const char *format, ...)
 	    __attribute__((format(printf, 4, 5)));
 

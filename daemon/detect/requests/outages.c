@@ -96,7 +96,7 @@ struct outage_model {
 	struct outage_series	series;
 	/* The last failure of an outage that ended untested, or 0. */
 	int64_t			untested_ms;
-	bool			responds;	/* see TROUBLE_RESPONDS */
+	bool			responds;	/* see FINDING_RESPONDS */
 };
 
 static struct outage_model *
@@ -453,7 +453,7 @@ describe_error(char *text, size_t size, const struct failure_sample *last)
 	else if (last->status >= 400)
 		str_fmt(text, size, "%d %s", last->status,
 		    CLIP(last->error.quotation, 58));
-	else if ((last->flags & TROUBLE_OWN_ERROR) != 0)
+	else if ((last->flags & FINDING_OWN_ERROR) != 0)
 		str_clip(text, size, last->error.quotation);
 	else
 		str_fmt(text, size, "responses are interrupted by an error");
@@ -499,11 +499,11 @@ describe_outage(char *text, size_t size, const struct failure_sample *last,
 
 static void
 report_model(const struct outage_model *model, const char *router,
-    struct trouble_list *list)
+    struct finding_list *list)
 {
 	const struct outage_series *series = &model->series;
 	const struct outage_error *error = series->errors;
-	struct trouble_row *row;
+	struct finding_row *row;
 	char text[sizeof(row->text)];
 
 	for (size_t i = 1; i < ERRORS_MAX; i++)
@@ -511,17 +511,17 @@ report_model(const struct outage_model *model, const char *router,
 			error = &series->errors[i];
 	describe_outage(text, sizeof(text), &error->last, model->name, router);
 	row = finding_list_add(list, FAULT_REQUESTS_FAILING,
-	    model->name[0] != '\0' ? model->name : TROUBLE_ROUTER, "%s", text);
+	    model->name[0] != '\0' ? model->name : FINDING_ROUTER, "%s", text);
 	if (row == NULL)
 		return;
 	failure_set_describe(&series->set, &error->last, row);
 	if (is_selective(series))
-		row->flags |= TROUBLE_SELECTIVE;
+		row->flags |= FINDING_SELECTIVE;
 	if (is_timeout(error->last.result)) {
-		row->flags |= TROUBLE_TIMEOUTS;
+		row->flags |= FINDING_TIMEOUTS;
 		if (series->set.shortest_failed / 2 >
 		    MAX(model->longest_prompt, LONG_PROMPT / 2))
-			row->flags |= TROUBLE_LONG_PROMPTS;
+			row->flags |= FINDING_LONG_PROMPTS;
 	}
 	if (model->backend[0] != '\0') {
 		str_set(row->node, sizeof(row->node), model->node);
@@ -531,7 +531,7 @@ report_model(const struct outage_model *model, const char *router,
 
 void
 outages_report(struct outages *outages, const char *router,
-    struct trouble_list *list, int64_t now_ms)
+    struct finding_list *list, int64_t now_ms)
 {
 	size_t i;
 
@@ -545,10 +545,10 @@ outages_report(struct outages *outages, const char *router,
 
 void
 outages_report_untested(const struct outages *outages,
-    struct trouble_list *list, int64_t now_ms)
+    struct finding_list *list, int64_t now_ms)
 {
 	const struct outage_model *model;
-	struct trouble_row *row;
+	struct finding_row *row;
 
 	for (size_t i = 0; i < outages->count; i++) {
 		model = &outages->models[i];
@@ -561,7 +561,7 @@ outages_report_untested(const struct outages *outages,
 		if (row == NULL)
 			return;
 		row->last = model->untested_ms;
-		row->flags = TROUBLE_UNTESTED |
-		    (model->responds ? TROUBLE_RESPONDS : 0);
+		row->flags = FINDING_UNTESTED |
+		    (model->responds ? FINDING_RESPONDS : 0);
 	}
 }

@@ -25,9 +25,9 @@ enum outage_effect outages_record(struct outages *outages, const char *subject,
 	    const struct request_record *request, int64_t now_ms);
 /* Add a requests.failing finding for each such model. */
 void	outages_report(struct outages *outages, const char *router,
-	    struct trouble_list *list, int64_t now_ms);
+	    struct finding_list *list, int64_t now_ms);
 /* Then list the findings that have recently ended without a success. */
 void	outages_report_untested(const struct outages *outages,
-	    struct trouble_list *list, int64_t now_ms);
+	    struct finding_list *list, int64_t now_ms);
 
 #endif

@@ -175,7 +175,7 @@ get_device(const struct rejection_group *group, char device[MODEL_NAME_BYTES])
 	if (!group->is_refusal && group->subject[0] != '\0')
 		model_name_shorten(device, group->subject);
 	else
-		str_setf(device, MODEL_NAME_BYTES, TROUBLE_STATUS "%d",
+		str_setf(device, MODEL_NAME_BYTES, FINDING_STATUS "%d",
 		    group->last.status);
 }
 
@@ -209,9 +209,9 @@ is_worst(const struct rejections *rejections,
 
 static void
 report_group(const struct rejection_group *group, const char *device,
-    struct trouble_list *list)
+    struct finding_list *list)
 {
-	struct trouble_row *row = finding_list_add(list,
+	struct finding_row *row = finding_list_add(list,
 	    FAULT_REQUESTS_REJECTED, device, "%llu requests%s%s have failed",
 	    (unsigned long long)group->set.count,
 	    group->last.endpoint[0] != '\0' ? " to " : "",
@@ -224,9 +224,9 @@ report_group(const struct rejection_group *group, const char *device,
 		    group->last.status);
 	failure_set_describe(&group->set, &group->last, row);
 	if (group->is_quiet)
-		row->flags |= TROUBLE_UNTESTED;
+		row->flags |= FINDING_UNTESTED;
 	else if (is_major(group))
-		row->flags |= TROUBLE_MAJOR;
+		row->flags |= FINDING_MAJOR;
 }
 
 static bool
@@ -242,7 +242,7 @@ is_obsolete(const struct rejection_group *group, int64_t quiet_ms)
 }
 
 void
-rejections_report(struct rejections *rejections, struct trouble_list *list,
+rejections_report(struct rejections *rejections, struct finding_list *list,
     int64_t now_ms)
 {
 	struct rejection_group *group;

@@ -36,6 +36,6 @@ void	rejections_record_failure(struct rejections *rejections,
 	    int64_t now_ms);
 /* Add a requests.rejected finding for the worst group of each device. */
 void	rejections_report(struct rejections *rejections,
-	    struct trouble_list *list, int64_t now_ms);
+	    struct finding_list *list, int64_t now_ms);
 
 #endif

@@ -54,7 +54,7 @@ tracker_record(struct request_tracker *tracker,
 
 void
 tracker_report(struct request_tracker *tracker, const char *router,
-    struct trouble_list *list, int64_t now_ms)
+    struct finding_list *list, int64_t now_ms)
 {
 	outages_report(&tracker->outages, router, list, now_ms);
 	rejections_report(&tracker->rejections, list, now_ms);
@@ -62,7 +62,7 @@ tracker_report(struct request_tracker *tracker, const char *router,
 
 void
 tracker_report_untested(const struct request_tracker *tracker,
-    struct trouble_list *list, int64_t now_ms)
+    struct finding_list *list, int64_t now_ms)
 {
 	outages_report_untested(&tracker->outages, list, now_ms);
 }

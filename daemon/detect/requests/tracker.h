@@ -26,13 +26,13 @@ bool	tracker_record(struct request_tracker *tracker,
  * node that has routed the requests, or NULL if they were not routed.
  */
 void	tracker_report(struct request_tracker *tracker, const char *router,
-	    struct trouble_list *list, int64_t now_ms);
+	    struct finding_list *list, int64_t now_ms);
 /*
  * Append the outages that have recently ended without a success.  Call this
  * last, so that they displace no current finding from a full list.
  */
 void	tracker_report_untested(const struct request_tracker *tracker,
-	    struct trouble_list *list, int64_t now_ms);
+	    struct finding_list *list, int64_t now_ms);
 /* Free the tracker's memory, and reset it. */
 void	tracker_clear(struct request_tracker *tracker);
 

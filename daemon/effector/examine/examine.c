@@ -21,13 +21,13 @@
 #include "lib/str.h"
 #include "lib/util.h"
 
-static struct gpu_complaint
-parse_gpu_complaint(const json_t *object)
+static struct gpu_symptoms
+parse_gpu_symptoms(const json_t *object)
 {
-	struct gpu_complaint gpu = {
+	struct gpu_symptoms gpu = {
 		.vendors = (unsigned int)json_get_integer(object, "vendors"),
 		.is_contained = json_get_flag(object, "contained"),
-		.wants_survey = json_get_flag(object, "survey"),
+		.wants_setup = json_get_flag(object, "survey"),
 		.model_hint = json_get_text(object, "model_hint"),
 		.has_others = json_get_flag(object, "has_others"),
 		.is_ambiguous = json_get_flag(object, "is_ambiguous"),
@@ -45,10 +45,10 @@ parse_gpu_complaint(const json_t *object)
 	return gpu;
 }
 
-struct complaint
+struct symptoms
 examine_parse_request(const json_t *object)
 {
-	struct complaint complaint = {
+	struct symptoms symptoms = {
 		.class = (enum fault_class)json_get_integer(object, "class"),
 		.kind = (enum drover_backend_kind)json_get_integer(object,
 		    "kind"),
@@ -70,11 +70,11 @@ examine_parse_request(const json_t *object)
 		.sent = json_get_integer(object, "sent"),
 		.previous_s = json_get_integer(object, "previous_s"),
 		.has_long_prompts = json_get_flag(object, "long_prompts"),
-		.gpu = parse_gpu_complaint(json_object_get(object, "gpu")) };
+		.gpu = parse_gpu_symptoms(json_object_get(object, "gpu")) };
 
-	diagnosis_from_json(&complaint.observed,
+	diagnosis_from_json(&symptoms.observed,
 	    json_object_get(object, "observed"));
-	return complaint;
+	return symptoms;
 }
 
 /*
@@ -113,10 +113,10 @@ examine_has_process(const struct examination *exam, pid_t pid)
 int64_t
 examine_failure_start_ms(const struct examination *exam)
 {
-	const struct complaint *complaint = &exam->complaint;
+	const struct symptoms *symptoms = &exam->symptoms;
 
-	return complaint->up_ms == 0 ? complaint->onset_ms :
-	    MIN(complaint->up_ms, complaint->onset_ms);
+	return symptoms->up_ms == 0 ? symptoms->onset_ms :
+	    MIN(symptoms->up_ms, symptoms->onset_ms);
 }
 
 int64_t
@@ -249,25 +249,25 @@ write_analysis(void *exam, int output)
 	return file_write_all(output, &analysis, sizeof(analysis));
 }
 
-/* The core checks the numbers; see gpu_survey_from_json(). */
+/* The core checks the numbers; see gpu_setup_from_json(). */
 static void
-accept_survey(struct examination *exam, struct gpu_survey *survey)
+accept_setup(struct examination *exam, struct gpu_setup *setup)
 {
-	parser_fix_flag(&survey->restart_may_help);
-	parser_fix_flag(&survey->started_before_driver);
-	parser_fix_flag(&survey->lacks_devices);
-	parser_fix_flag(&survey->overflows);
-	parser_fix_flag(&survey->is_routine);
-	parser_fix_flag(&survey->ends_in_nccl);
-	parser_fix_flag(&survey->forces_layers);
-	PARSER_END_TEXT(survey->text);
-	PARSER_END_TEXT(survey->advice);
-	PARSER_END_TEXT(survey->summary);
-	PARSER_END_TEXT(survey->known_error);
-	PARSER_END_TEXT(survey->quotation);
-	PARSER_END_TEXT(survey->option);
-	PARSER_END_TEXT(survey->visible);
-	exam->survey = *survey;
+	parser_fix_flag(&setup->restart_may_help);
+	parser_fix_flag(&setup->started_before_driver);
+	parser_fix_flag(&setup->lacks_devices);
+	parser_fix_flag(&setup->overflows);
+	parser_fix_flag(&setup->is_routine);
+	parser_fix_flag(&setup->ends_in_nccl);
+	parser_fix_flag(&setup->forces_layers);
+	PARSER_END_TEXT(setup->text);
+	PARSER_END_TEXT(setup->advice);
+	PARSER_END_TEXT(setup->summary);
+	PARSER_END_TEXT(setup->known_error);
+	PARSER_END_TEXT(setup->quotation);
+	PARSER_END_TEXT(setup->option);
+	PARSER_END_TEXT(setup->visible);
+	exam->setup = *setup;
 }
 
 bool
@@ -299,7 +299,7 @@ examine_accept(struct examination *exam, struct analysis *analysis)
 	str_clip(exam->message, sizeof(exam->message), analysis->message);
 	str_clip(exam->checked, sizeof(exam->checked), analysis->checked);
 	exam->has_log = analysis->has_log;
-	accept_survey(exam, &analysis->survey);
+	accept_setup(exam, &analysis->setup);
 	return true;
 }
 
@@ -339,8 +339,8 @@ find_changes(struct examination *exam, const char *state)
 	exam->change_count = working_state_compare(state, exam->backend,
 	    &exam->owner, exam->server, exam->changes);
 	if (exam->change_count == 0 &&
-	    (exam->complaint.class == FAULT_BACKEND_SLOW ||
-	    exam->complaint.class == FAULT_MODEL_OFFGPU ||
+	    (exam->symptoms.class == FAULT_BACKEND_SLOW ||
+	    exam->symptoms.class == FAULT_MODEL_OFFGPU ||
 	    cause == DIAGNOSIS_RELOAD ||
 	    cause == DIAGNOSIS_THROTTLED || cause == DIAGNOSIS_MEMORY ||
 	    cause == DIAGNOSIS_FILES || cause == DIAGNOSIS_TASKS))
@@ -365,8 +365,8 @@ conclude(struct examination *exam, const char *state)
 		    exposure_measure_warning(&exposure));
 		exposure_warn(&exposure, &diagnosis);
 	}
-	diagnosis.is_dead = exam->complaint.class == FAULT_BACKEND_CRASH &&
-	    exam->complaint.state == DROVER_BACKEND_STATE_DOWN &&
+	diagnosis.is_dead = exam->symptoms.class == FAULT_BACKEND_CRASH &&
+	    exam->symptoms.state == DROVER_BACKEND_STATE_DOWN &&
 	    dead_server_confirm(exam->backend, state);
 	return diagnosis_to_json(&diagnosis);
 }
@@ -382,24 +382,24 @@ examine_backend(const struct config *config, const char *state,
 	if (exam == NULL)
 		return NULL;
 	exam->backend = backend;
-	exam->complaint = examine_parse_request(request);
+	exam->symptoms = examine_parse_request(request);
 	exam->occupant = occupant_find(backend);
 	find_owner(exam, state);
 	find_server(exam, state, evidence_read_owner(exam), &user);
-	if (exam->complaint.gpu.wants_survey ||
-	    (exam->complaint.gpu.vendors != 0 &&
-	    exam->complaint.class != FAULT_MODEL_OFFGPU))
+	if (exam->symptoms.gpu.wants_setup ||
+	    (exam->symptoms.gpu.vendors != 0 &&
+	    exam->symptoms.class != FAULT_MODEL_OFFGPU))
 		evidence_read_start(exam);
 	evidence_open_log(exam, config, state);
 	server_secrets_read(&exam->secrets, state, backend, &exam->owner,
 	    exam->server);
 	analyze(exam);
 	evidence_release(&exam->evidence);
-	/* A survey has clues only if it has failed. */
-	if (!exam->complaint.gpu.wants_survey)
+	/* A request for the setup has clues only if it has failed. */
+	if (!exam->symptoms.gpu.wants_setup)
 		response = conclude(exam, state);
 	else if (exam->clue_count == 0)
-		response = gpu_survey_to_json(&exam->survey);
+		response = gpu_setup_to_json(&exam->setup);
 	secret_set_free(&exam->secrets);
 	process_table_clear(&exam->table);
 	server_user_free(&user);

@@ -18,7 +18,7 @@
 #include "detect/fault.h"
 #include "detect/health/diagnosis.h"
 #include "effector/builtin.h"
-#include "effector/gpu_survey.h"
+#include "effector/gpu_setup.h"
 #include "effector/logs/log_request.h"
 #include "effector/rights/server_user.h"
 #include "effector/server/container.h"
@@ -58,12 +58,12 @@ struct clue {
 	bool			quotes_log;
 };
 
-/* What the core reports about the GPUs, and about the model that it surveys. */
-struct gpu_complaint {
+/* What the core reports about the GPUs, and about the model to examine. */
+struct gpu_symptoms {
 	unsigned int	 vendors;	/* a set of enum gpu_vendor */
 	bool		 is_contained;
-	/* The core wants a survey instead of a diagnosis. */
-	bool		 wants_survey;
+	/* The core wants the GPU setup instead of a diagnosis. */
+	bool		 wants_setup;
 	/* A text that is in the name of the model's file, or "". */
 	const char	*model_hint;
 	/* Other models are loaded, and one of them may have been the last. */
@@ -82,7 +82,7 @@ struct gpu_complaint {
 };
 
 /* What the core reports about the fault.  Times are UNIX times, or 0. */
-struct complaint {
+struct symptoms {
 	enum fault_class class;
 	enum drover_backend_kind kind;
 	enum drover_backend_state state;
@@ -111,7 +111,7 @@ struct complaint {
 	bool		 has_long_prompts;
 	/* The cause that the core has found by itself, if any. */
 	struct diagnosis observed;
-	struct gpu_complaint gpu;
+	struct gpu_symptoms gpu;
 };
 
 /* The last exit of the server that nobody requested. */
@@ -150,12 +150,12 @@ struct analysis {
 	char		message[QUOTE_BYTES];
 	char		checked[CHECKED_BYTES];
 	bool		has_log;
-	struct gpu_survey survey;
+	struct gpu_setup setup;
 };
 
 struct examination {
 	const struct config_backend_entry *backend;
-	struct complaint	 complaint;
+	struct symptoms	 symptoms;
 	struct occupant		 occupant;
 	struct owner		 owner;
 	/* Such as "ollama.service", "container llama" or "the server". */
@@ -194,7 +194,7 @@ struct examination {
 	/* The message is the error response that the core has reported. */
 	bool			 message_is_response;
 
-	struct gpu_survey	 survey;
+	struct gpu_setup	 setup;
 	struct server_change	 changes[SERVER_CHANGES_MAX];
 	size_t			 change_count;
 	struct clue		 clues[CLUES_MAX];
@@ -204,11 +204,11 @@ struct examination {
 
 /* examine.c */
 
-/* Return the diagnosis or survey, in the form that log_request.h describes. */
+/* Return the diagnosis or setup, in the form that log_request.h describes. */
 json_t	*examine_backend(const struct config *config, const char *state,
 	    const struct config_backend_entry *backend, const json_t *request);
 /* Parse the core's facts.  The texts point into the request. */
-struct complaint examine_parse_request(const json_t *object);
+struct symptoms examine_parse_request(const json_t *object);
 /* Return true if a process belongs to the server. */
 bool	examine_has_process(const struct examination *exam, pid_t pid);
 /* Return when the server was last known to work. */
@@ -290,7 +290,7 @@ void	history_release(struct examination *exam);
 
 /* message.c, which does no I/O. */
 
-/* Choose the error message from the log, the owner and the complaint. */
+/* Choose the error message from the log, the owner and the symptoms. */
 void	message_choose(struct examination *exam);
 /* Quote a line of a running server's log, which may be a part of a prompt. */
 void	message_quote_line(char quote[QUOTE_BYTES], const char *line,

@@ -8,7 +8,7 @@ static inline bool
 gpu_is_contained(const struct examination *exam)
 {
 	return exam->owner.kind == DROVER_REPAIR_CONTAINER ||
-	    exam->complaint.gpu.is_contained;
+	    exam->symptoms.gpu.is_contained;
 }
 
 /* advice.c, which does no I/O. */
@@ -45,7 +45,7 @@ struct gpu_scan {
 	bool			lists_devices;	/* such a list is being read */
 	bool			ends_in_nccl;
 	struct gpu_passage	start, current;
-	/* The last finished load, and the last one of the surveyed model. */
+	/* The last finished load, and the last one of the examined model. */
 	struct gpu_passage	finished, named;
 };
 
@@ -53,27 +53,27 @@ struct gpu_scan {
 bool	gpu_log_may_quote_client(const char *line);
 /* Process the next line of the log.  Does no I/O. */
 void	gpu_log_add_line(struct gpu_scan *scan, const char *line);
-/* Copy the result to a survey that has no facts from a log yet. */
+/* Copy the result to a setup that has no facts from a log yet. */
 void	gpu_log_conclude(const struct gpu_scan *scan,
-	    struct gpu_survey *survey);
-/* Scan all the evidence, and copy the result to exam->survey. */
-void	gpu_log_survey(struct examination *exam);
+	    struct gpu_setup *setup);
+/* Scan all the evidence, and copy the result to exam->setup. */
+void	gpu_log_setup(struct examination *exam);
 
 /* gpu_options.c */
 
-/* Add the requests in a command line to a survey.  Does no I/O. */
-void	gpu_options_add_arguments(struct gpu_survey *survey,
+/* Add the requests in a command line to a setup.  Does no I/O. */
+void	gpu_options_add_arguments(struct gpu_setup *setup,
 	    const struct examination *exam, const struct program_line *line);
 /* Likewise for an environment, in which each variable ends with a NUL. */
-void	gpu_options_add_variables(struct gpu_survey *survey,
+void	gpu_options_add_variables(struct gpu_setup *setup,
 	    const struct examination *exam, const char *words, size_t length);
-/* Add the requests of the server's processes to exam->survey. */
-void	gpu_options_survey(struct examination *exam);
+/* Add the requests of the server's processes to exam->setup. */
+void	gpu_options_setup(struct examination *exam);
 
 /* check_gpu.c */
 
-/* Fill in exam->survey. */
-void	gpu_survey_make(struct examination *exam);
+/* Fill in exam->setup. */
+void	gpu_setup_make(struct examination *exam);
 /*
  * If the error message is about the GPU, add its meaning and the advice to the
  * clue, and return true.

@@ -27,9 +27,9 @@
  * working state; see working_state.h.
  *
  * With "diagnose" instead of "inspect", the request also has the members of
- * struct complaint (examine/examine.h), and the response is a diagnosis; see
+ * struct symptoms (examine/examine.h), and the response is a diagnosis; see
  * diagnosis_json.h.  If its member "gpu" has the flag "survey", the response is
- * a survey instead; see gpu_survey.h.  With "confirm_dead", the response has
+ * a setup instead; see gpu_setup.h.  With "confirm_dead", the response has
  * the flag "dead"; see dead_server.h.
  *
  * The request {"backend": "", "hooks": true} lists the hooks; see hook.h.  With

@@ -65,7 +65,7 @@ may_be_long(const struct request *request, double duration_ms)
 static enum request_result
 classify_request(const struct request *request, double duration_ms)
 {
-	/* trouble.c reports the requests that the router has shed. */
+	/* own_checks.c reports the requests that the router has shed. */
 	if (request->caller.peer || request->cache.result == CACHE_HIT ||
 	    request->response.shed)
 		return RESULT_NEUTRAL;

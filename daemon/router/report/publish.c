@@ -28,7 +28,7 @@
 /* If the histograms do not all fit, those used within this time go first. */
 #define RECENT_NS	(3600 * NS_PER_S)
 #define TABLE_PROGRESS	DROVER_TABLES
-#define TABLE_TROUBLE	(DROVER_TABLES + 1)
+#define TABLE_FINDING	(DROVER_TABLES + 1)
 
 /* Table capacities.  Rows beyond them are not published. */
 static const uint32_t rows_max[DROVER_TABLES] = {
@@ -83,8 +83,8 @@ static const struct segment_column progress_columns[] = {
 #undef ROW
 };
 
-static const struct segment_column trouble_columns[] = {
-#define ROW	trouble_row
+static const struct segment_column finding_columns[] = {
+#define ROW	finding_row
 	COLUMN(class, I64, ID, "none", "number of the fault class"),
 	COLUMN(last, I64, STATE, "ms", "last failure (monotonic time)"),
 	COLUMN(device, CHAR, ID, "none", "model, peer or process"),
@@ -142,14 +142,14 @@ publish_create(struct segment_writer **writer, const char *path, mode_t mode,
 		.row_bytes = sizeof(struct progress_row),
 		.rows_max = PROGRESS_ROWS_MAX
 	};
-	counts[TABLE_TROUBLE] = TROUBLE_ROWS_MAX;
-	tables[TABLE_TROUBLE] = (struct segment_table){
-		.name = TROUBLE_TABLE_NAME,
+	counts[TABLE_FINDING] = FINDING_ROWS_MAX;
+	tables[TABLE_FINDING] = (struct segment_table){
+		.name = FINDING_TABLE_NAME,
 		.help = "the router's findings",
-		.columns = trouble_columns,
-		.column_count = ARRAY_SIZE(trouble_columns),
-		.row_bytes = sizeof(struct trouble_row),
-		.rows_max = TROUBLE_ROWS_MAX
+		.columns = finding_columns,
+		.column_count = ARRAY_SIZE(finding_columns),
+		.row_bytes = sizeof(struct finding_row),
+		.rows_max = FINDING_ROWS_MAX
 	};
 	schema.table_count = DROVER_TABLES + 2;
 	schema.tables = tables;
@@ -656,13 +656,13 @@ put_process(struct seg_publisher *publisher)
 }
 
 static void
-put_trouble(struct seg_publisher *publisher)
+put_findings(struct seg_publisher *publisher)
 {
-	for (size_t i = 0; i < publisher->trouble.count; i++)
-		(void)segment_put(publisher->writer, TABLE_TROUBLE,
-		    publisher->written[TABLE_TROUBLE]++,
-		    &publisher->trouble.rows[i]);
-	finish_table(publisher, TABLE_TROUBLE);
+	for (size_t i = 0; i < publisher->found.count; i++)
+		(void)segment_put(publisher->writer, TABLE_FINDING,
+		    publisher->written[TABLE_FINDING]++,
+		    &publisher->found.rows[i]);
+	finish_table(publisher, TABLE_FINDING);
 }
 
 void
@@ -714,7 +714,7 @@ publish_now(struct seg_publisher *publisher)
 	put_latencies(publisher);
 	put_clusters(publisher);
 	put_usage(publisher);
-	put_trouble(publisher);
+	put_findings(publisher);
 	error = segment_publish(publisher->writer);
 	if (error != 0)
 		segment_abandon(publisher->writer);

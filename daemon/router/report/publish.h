@@ -17,7 +17,7 @@
 #include "router/engine/request_log.h"
 #include "router/engine/router.h"
 #include "router/report/last_errors.h"
-#include "shm/trouble_table.h"
+#include "shm/finding_table.h"
 #include "shm/writer.h"
 #include "store/counts.h"
 
@@ -110,7 +110,7 @@ struct seg_publisher {
 	int				 error;		/* last error logged */
 	struct tally			 tally;
 	time_t				 handover_s; /* see handover.h */
-	struct trouble_list		 trouble;	/* for publish_now() */
+	struct finding_list		 found;	/* for publish_now() */
 	struct last_errors		 errors;
 };
 

@@ -6,7 +6,7 @@
 #include "lib/str.h"
 #include "lib/time_scale.h"
 #include "lib/util.h"
-#include "router/report/trouble.h"
+#include "router/report/own_checks.h"
 
 /* A model that was idle for longer is loaded in an ordinary switch. */
 #define IDLE_MS		120000
@@ -84,10 +84,10 @@ reloads_record(struct reloads *reloads, const struct journal_entry *entry,
 }
 
 static void
-report_series(const struct reload_series *series, struct trouble_list *list)
+report_series(const struct reload_series *series, struct finding_list *list)
 {
 	char target[sizeof(series->node) + sizeof(series->backend)];
-	struct trouble_row *row;
+	struct finding_row *row;
 
 	str_setf(target, sizeof(target), "%s/%s", series->node,
 	    series->backend);
@@ -108,7 +108,7 @@ report_series(const struct reload_series *series, struct trouble_list *list)
 }
 
 void
-reloads_report(const struct reloads *reloads, struct trouble_list *list,
+reloads_report(const struct reloads *reloads, struct finding_list *list,
     int64_t now_ms)
 {
 	const struct reload_series *series = reloads->servers;

@@ -6,7 +6,7 @@
 #define DROVER_ROUTER_RELOADS_H
 
 #include "router/engine/request_log.h"
-#include "shm/trouble_table.h"
+#include "shm/finding_table.h"
 
 #define RELOAD_SERVERS	16
 
@@ -48,7 +48,7 @@ void	reloads_record(struct reloads *reloads,
 	    const struct journal_entry *entry, const struct reload_facts *facts,
 	    int64_t now_ms);
 /* Add a model.reloading finding for each such server. */
-void	reloads_report(const struct reloads *reloads, struct trouble_list *list,
+void	reloads_report(const struct reloads *reloads, struct finding_list *list,
 	    int64_t now_ms);
 
 #endif

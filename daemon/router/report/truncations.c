@@ -2,7 +2,7 @@
 
 #include "lib/str.h"
 #include "replica/model_name.h"
-#include "router/report/trouble.h"
+#include "router/report/own_checks.h"
 
 /* Return the model's entry, or else the one that is least recent. */
 static struct truncated_model *
@@ -37,7 +37,7 @@ truncations_record(struct truncations *truncations,
 
 void
 truncations_report(const struct truncations *truncations,
-    struct trouble_list *list, int64_t now_ms)
+    struct finding_list *list, int64_t now_ms)
 {
 	const struct truncated_model *model = truncations->models;
 

@@ -8,7 +8,7 @@
 #include "lib/time_scale.h"
 #include "replica/model_name.h"
 #include "router/engine/request_log.h"
-#include "shm/trouble_table.h"
+#include "shm/finding_table.h"
 
 #define TRUNCATIONS_MAX		8
 /* The finding ends after this long without a truncated prompt. */
@@ -30,6 +30,6 @@ void	truncations_record(struct truncations *truncations,
 	    const struct journal_entry *entry, int64_t now_ms);
 /* Add a prompt.truncated finding for each such model. */
 void	truncations_report(const struct truncations *truncations,
-	    struct trouble_list *list, int64_t now_ms);
+	    struct finding_list *list, int64_t now_ms);
 
 #endif

@@ -173,23 +173,23 @@ a_missing_key_is_a_cause(void)
 }
 
 static const struct diagnosis *
-diagnose_row(enum fault_class class, struct trouble_row row)
+diagnose_row(enum fault_class class, struct finding_row row)
 {
 	row.class = class;
 	row.server = DROVER_BACKEND_KIND_OLLAMA;
 	COPY(row.node, "n1");
 	COPY(row.backend, "ollama");
-	self_check.troubles.rows[0] = row;
-	self_check.troubles.count = 1;
+	self_check.reported.rows[0] = row;
+	self_check.reported.count = 1;
 	json_decref(asked);
 	asked = NULL;
 	open_fault(class, NULL, 0);
-	self_check.troubles.count = 0;
+	self_check.reported.count = 0;
 	return &finding.diagnosis;
 }
 
 #define DIAGNOSE(CLASS, ...)						\
-	diagnose_row(FAULT_##CLASS, (struct trouble_row){ __VA_ARGS__ })
+	diagnose_row(FAULT_##CLASS, (struct finding_row){ __VA_ARGS__ })
 
 static void
 refusals_are_explained_without_the_effector(void)
@@ -198,14 +198,14 @@ refusals_are_explained_without_the_effector(void)
 		int		 status, flags;
 		const char	*action;
 	} cases[] = {
-		{ 401, TROUBLE_OWN_ERROR, "valid API key" },
-		{ 403, TROUBLE_OWN_ERROR, "router.origins" },
-		{ 404, TROUBLE_OWN_ERROR | TROUBLE_NO_MODEL, "an alias" },
-		{ 400, TROUBLE_OWN_ERROR, "the client's requests" },
-		{ 401, TROUBLE_DIRECT, "ollama signin" },
+		{ 401, FINDING_OWN_ERROR, "valid API key" },
+		{ 403, FINDING_OWN_ERROR, "router.origins" },
+		{ 404, FINDING_OWN_ERROR | FINDING_NO_MODEL, "an alias" },
+		{ 400, FINDING_OWN_ERROR, "the client's requests" },
+		{ 401, FINDING_DIRECT, "ollama signin" },
 		{ 401, 0, "key_file" },
-		{ 403, TROUBLE_DIRECT, "host names" },
-		{ 404, TROUBLE_OWN_ERROR | TROUBLE_DIRECT | TROUBLE_NO_MODEL,
+		{ 403, FINDING_DIRECT, "host names" },
+		{ 404, FINDING_OWN_ERROR | FINDING_DIRECT | FINDING_NO_MODEL,
 		    "add the model" },
 		{ 429, 0, "fewer requests" },
 		{ 400, 0, "check the requests" },
@@ -219,7 +219,7 @@ refusals_are_explained_without_the_effector(void)
 		HAS(finding.diagnosis.summary, "app gets \"no\"");
 		CU_ASSERT_PTR_NULL(strstr(finding.diagnosis.explanation, "Zx"));
 		CU_ASSERT_PTR_NULL(asked);
-		CU_ASSERT((cases[i].flags & TROUBLE_DIRECT) == 0 ||
+		CU_ASSERT((cases[i].flags & FINDING_DIRECT) == 0 ||
 		    strstr(finding.diagnosis.advice, "alias") == NULL);
 	}
 }
@@ -252,15 +252,15 @@ reloads_are_explained(void)
 	CU_ASSERT_STRING_EQUAL(finding.diagnosis.server, "n1/ollama");
 }
 
-static struct trouble_row *
+static struct finding_row *
 fail_on_other_node(void)
 {
-	struct trouble_row *row = &self_check.troubles.rows[0];
+	struct finding_row *row = &self_check.reported.rows[0];
 
-	*row = (struct trouble_row){ .class = FAULT_REQUESTS_FAILING,
+	*row = (struct finding_row){ .class = FAULT_REQUESTS_FAILING,
 		.node = "n2", .backend = "ollama", .status = 500,
 		.error.quotation = "odd" };
-	self_check.troubles.count = 1;
+	self_check.reported.count = 1;
 	open_fault(FAULT_REQUESTS_FAILING, NULL, 0);
 	HAS(finding.diagnosis.explanation, "odd");
 	return row;
@@ -269,16 +269,16 @@ fail_on_other_node(void)
 static void
 an_earlier_error_does_not_explain_timeouts(void)
 {
-	fail_on_other_node()->flags = TROUBLE_TIMEOUTS;
+	fail_on_other_node()->flags = FINDING_TIMEOUTS;
 	run_minutes(1);
 	CU_ASSERT_EQUAL(finding.diagnosis.cause, DIAGNOSIS_NONE);
-	self_check.troubles.count = 0;
+	self_check.reported.count = 0;
 }
 
 static void
 plans_wait_for_the_checks_of_a_local_replica(void)
 {
-	struct trouble_row *row = fail_on_other_node();
+	struct finding_row *row = fail_on_other_node();
 
 	COPY(row->node, "n1");
 	/* Other examinations delay this one. */
@@ -287,7 +287,7 @@ plans_wait_for_the_checks_of_a_local_replica(void)
 	CU_ASSERT_EQUAL(finding.diagnosis.cause, DIAGNOSIS_PENDING);
 	run_minutes(1);
 	HAS(finding.diagnosis.explanation, "odd");
-	self_check.troubles.count = 0;
+	self_check.reported.count = 0;
 }
 
 static struct publisher publisher;

@@ -1,6 +1,6 @@
 /*
  * Test where models are found to run, and which placements raise a fault.  The
- * module runs in virtual time, and the effector's survey is scripted.
+ * module runs in virtual time, and the effector's setup is scripted.
  */
 #include <math.h>
 #include <sys/stat.h>
@@ -35,7 +35,7 @@ struct scene {
 	unsigned int		 num_gpu;	/* of the model, plus one */
 	/* The model has been on the GPU before, with a context of 4096. */
 	bool			 ran_on_gpu;
-	struct gpu_survey	 survey;
+	struct gpu_setup	 setup;
 
 	double			 share;		/* percent, or NaN */
 	enum drover_cpu_reason	 reason;
@@ -60,7 +60,7 @@ static struct core_services core = { .config = &config, .options = &options,
 	.name = "n1", .sample = &sample, .backends = &backends, .gpus = &gpus,
 	.router = &router };
 static struct offload *offload;
-static unsigned int surveys;
+static unsigned int setups;
 static bool effector_is_down;
 
 extern __typeof__(log_reader_ask) __wrap_log_reader_ask;
@@ -69,12 +69,12 @@ void
 __wrap_log_reader_ask(struct log_reader *reader, const json_t *request,
     log_reader_done *done, void *context)
 {
-	json_t *object = gpu_survey_to_json(&scene.survey);
+	json_t *object = gpu_setup_to_json(&scene.setup);
 	char *text = json_dumps(object, 0);
 
 	(void)reader;
 	(void)request;
-	surveys++;
+	setups++;
 	done(context, effector_is_down ? NULL : text);
 	free(text);
 	json_decref(object);
@@ -209,7 +209,7 @@ begin(void)
 	options.state_directory = directory;
 	config.collect.sysfs_root = directory;
 	config.collect.interval_ms = 1000;
-	surveys = 0;
+	setups = 0;
 	effector_is_down = false;
 	start_core();
 }
@@ -263,7 +263,7 @@ get_row(void)
 static void
 check_scene(const struct scene *wanted)
 {
-	const struct offload_verdict *verdict;
+	const struct offload_result *result;
 	struct drover_offload_row row;
 	char text[1024] = "";
 	bool restarts;
@@ -283,11 +283,11 @@ check_scene(const struct scene *wanted)
 	set_scene(wanted);
 	run(20, 1);
 	row = get_row();
-	verdict = offload_get_verdict(offload, &status, "m:latest");
-	if (verdict != NULL)
+	result = offload_get_result(offload, &status, "m:latest");
+	if (result != NULL)
 		str_fmt(text, sizeof(text), "%s; %s",
-		    verdict->diagnosis.explanation, verdict->diagnosis.advice);
-	restarts = verdict != NULL && !verdict->diagnosis.restart_is_useless;
+		    result->diagnosis.explanation, result->diagnosis.advice);
+	restarts = result != NULL && !result->diagnosis.restart_is_useless;
 	if (row.cpu_reason != wanted->reason ||
 	    get_outcome() != wanted->outcome ||
 	    restarts != wanted->offers_restart ||
@@ -297,7 +297,7 @@ check_scene(const struct scene *wanted)
 		fprintf(stderr, "%s: %.0f %%, reason %d, outcome %d, restart "
 		    "%d: %s\n", wanted->name, row.gpu_share, row.cpu_reason,
 		    get_outcome(), restarts, text);
-		CU_FAIL("unexpected verdict");
+		CU_FAIL("unexpected result");
 	}
 	end();
 }
@@ -311,10 +311,10 @@ check_scene(const struct scene *wanted)
 	.share = (percent), .reason = DROVER_CPU_REASON_##REASON,	\
 	.outcome = (OUTCOME)
 #define ASKS(REQUEST, text)						\
-	.survey.request = GPU_REQUEST_##REQUEST, .survey.option = text
-#define NOT_FOUND	.survey.presence = GPU_PRESENCE_NONE
-#define LOGS(PROBLEM)	.survey.problem = GPU_PROBLEM_##PROBLEM,	\
-	.survey.text = "the log's text"
+	.setup.request = GPU_REQUEST_##REQUEST, .setup.option = text
+#define NOT_FOUND	.setup.presence = GPU_PRESENCE_NONE
+#define LOGS(PROBLEM)	.setup.problem = GPU_PROBLEM_##PROBLEM,	\
+	.setup.text = "the log's text"
 
 static void
 shares_come_from_best_source(void)
@@ -328,12 +328,12 @@ shares_come_from_best_source(void)
 		    IS(100, NONE, NO_FAULT) },
 		{ "vLLM's process", VLLM, .held = 22, IS(100, NONE, NO_FAULT) },
 		{ "all layers on a full card", LLAMA, .held = 23,
-		    .survey.layers = 33, .survey.gpu_layers = 33,
+		    .setup.layers = 33, .setup.gpu_layers = 33,
 		    IS(100, NONE, NO_FAULT) },
 		{ "a stale log", LLAMA, .held = 10, LOGS(ERROR),
-		    .survey.cpu_bytes = BYTES(9), IS(100, NONE, NO_FAULT) },
+		    .setup.cpu_bytes = BYTES(9), IS(100, NONE, NO_FAULT) },
 		{ "a full card with -ngl 99", LLAMA, .held = 23,
-		    .survey.forces_layers = true, IS(100, NONE, NO_FAULT) },
+		    .setup.forces_layers = true, IS(100, NONE, NO_FAULT) },
 		{ "a full card without a log", LLAMA, .held = 23,
 		    IS(NAN, NONE, NO_FAULT) },
 		{ "-ngl 40 without a log", LLAMA, ASKS(LAYERS, "-ngl 40"),
@@ -367,12 +367,12 @@ deliberate_placements_raise_nothing(void)
 		{ "-ngl 0", LLAMA, ASKS(CPU, "-ngl 0"), .held = 0.3,
 		    IS(0, REQUESTED, NO_FAULT) },
 		{ "-ngl 11", LLAMA, ASKS(LAYERS, "-ngl 11"), .held = 4,
-		    .survey.layers = 33, .survey.gpu_layers = 11,
+		    .setup.layers = 33, .setup.gpu_layers = 11,
 		    IS(33, REQUESTED, NO_FAULT) },
 		{ "experts", LLAMA, ASKS(TENSORS, "--n-cpu-moe 24"), .held = 6,
-		    .survey.layers = 33, .survey.gpu_layers = 33,
-		    .survey.gpu_bytes = BYTES(4.5),
-		    .survey.cpu_bytes = BYTES(9), IS(50, REQUESTED, NO_FAULT) },
+		    .setup.layers = 33, .setup.gpu_layers = 33,
+		    .setup.gpu_bytes = BYTES(4.5),
+		    .setup.cpu_bytes = BYTES(9), IS(50, REQUESTED, NO_FAULT) },
 		{ "vLLM's offload", VLLM, ASKS(TENSORS, "--cpu-offload-gb 8"),
 		    .held = 22, IS(NAN, REQUESTED, NO_FAULT) },
 		{ "a reserve", ASKS(RESERVE, "OLLAMA_GPU_OVERHEAD"),
@@ -382,7 +382,7 @@ deliberate_placements_raise_nothing(void)
 		{ "barely too large", .weights = 23.5, .held = 21.15,
 		    IS(90, TOO_LARGE, NO_FAULT) },
 		{ "too large for the chosen card", .hardware = TWO_CARDS,
-		    .survey.visible = "0", .weights = 40, .held = 22,
+		    .setup.visible = "0", .weights = 40, .held = 22,
 		    IS(55, TOO_LARGE, NO_FAULT) },
 		{ "too large, with an error", .weights = 40, LOGS(ERROR),
 		    IS(0, TOO_LARGE, NO_FAULT) },
@@ -411,17 +411,17 @@ errors_and_lost_gpus_are_major(void)
 		{ "an error", LOGS(ERROR), IS(0, GPU_ERROR, MAJOR),
 		    .words = "the log's text" },
 		{ "an error that a restart cures", LOGS(ERROR),
-		    .survey.restart_may_help = true, .ran_on_gpu = true,
+		    .setup.restart_may_help = true, .ran_on_gpu = true,
 		    IS(0, GPU_ERROR, MAJOR), .offers_restart = true },
 		{ "an error on a full card", LOGS(ERROR), .program = 23.4,
-		    .survey.restart_may_help = true, .ran_on_gpu = true,
+		    .setup.restart_may_help = true, .ran_on_gpu = true,
 		    IS(0, GPU_ERROR, MAJOR), .words = "painter" },
 		{ "an error despite -ngl 11", LLAMA, ASKS(LAYERS, "-ngl 11"),
-		    LOGS(ERROR), .survey.cpu_bytes = BYTES(9),
+		    LOGS(ERROR), .setup.cpu_bytes = BYTES(9),
 		    IS(0, GPU_ERROR, MAJOR) },
 		{ "an error that an old Ollama hides", .held = 9,
 		    .is_unlisted = true, LOGS(ERROR),
-		    .survey.cpu_bytes = BYTES(9), IS(0, GPU_ERROR, MAJOR) },
+		    .setup.cpu_bytes = BYTES(9), IS(0, GPU_ERROR, MAJOR) },
 		{ "a split model that loses the GPU", .weights = 40,
 		    .ran_on_gpu = true, LOGS(ERROR), IS(0, GPU_ERROR, MAJOR) },
 		{ "an early start", NOT_FOUND, .ran_on_gpu = true,
@@ -433,7 +433,7 @@ errors_and_lost_gpus_are_major(void)
 		    .ran_on_gpu = true, IS(0, GPU_GONE, MAJOR),
 		    .words = "is missing" },
 		{ "a new container without devices", NOT_FOUND,
-		    .survey.lacks_devices = true, .ran_on_gpu = true,
+		    .setup.lacks_devices = true, .ran_on_gpu = true,
 		    IS(0, GPU_GONE, MAJOR), .words = "--gpus all" },
 		{ "a dropped integrated GPU", .hardware = APU, NOT_FOUND,
 		    LOGS(UNSUPPORTED), .ran_on_gpu = true,
@@ -449,11 +449,11 @@ other_placements_are_minor_with_reason(void)
 	static const struct scene scenes[] = {
 		{ "never found", NOT_FOUND, IS(0, UNDETECTED, MINOR) },
 		{ "started before the driver", NOT_FOUND,
-		    .survey.started_before_driver = true,
+		    .setup.started_before_driver = true,
 		    IS(0, UNDETECTED, MINOR), .offers_restart = true },
 		{ "the same, with a routine notice", NOT_FOUND,
-		    LOGS(UNSUPPORTED), .survey.is_routine = true,
-		    .survey.started_before_driver = true,
+		    LOGS(UNSUPPORTED), .setup.is_routine = true,
+		    .setup.started_before_driver = true,
 		    IS(0, UNDETECTED, MINOR), .offers_restart = true },
 		{ "a CPU build", LLAMA, NOT_FOUND, IS(0, UNDETECTED, MINOR),
 		    .words = "build" },
@@ -461,21 +461,21 @@ other_placements_are_minor_with_reason(void)
 		    IS(0, UNSUPPORTED, MINOR) },
 		{ "no permission", NOT_FOUND, LOGS(ACCESS),
 		    IS(0, NO_ACCESS, MINOR) },
-		{ "a wrong index", NOT_FOUND, .survey.visible = "1",
+		{ "a wrong index", NOT_FOUND, .setup.visible = "1",
 		    IS(0, NO_ACCESS, MINOR), .words = "selects none" },
 		{ "the context", .memory = 44, .held = 22, .context = 262144,
 		    .ran_on_gpu = true, IS(50, CONTEXT, MINOR),
 		    .words = "it did fit with 4096" },
-		{ "no -ngl", LLAMA, .held = 0.9, .survey.layers = 33,
-		    .survey.presence = GPU_PRESENCE_FOUND,
-		    .survey.cpu_bytes = BYTES(9), IS(0, UNEXPLAINED, MINOR),
+		{ "no -ngl", LLAMA, .held = 0.9, .setup.layers = 33,
+		    .setup.presence = GPU_PRESENCE_FOUND,
+		    .setup.cpu_bytes = BYTES(9), IS(0, UNEXPLAINED, MINOR),
 		    .words = "-ngl 99" },
 		{ "an old Ollama without its library", .claimed = 9,
-		    .survey.cpu_bytes = BYTES(9), IS(0, UNSUPPORTED, MINOR) },
-		{ "the slots", .memory = 44, .held = 22, .survey.slots = 64,
+		    .setup.cpu_bytes = BYTES(9), IS(0, UNSUPPORTED, MINOR) },
+		{ "the slots", .memory = 44, .held = 22, .setup.slots = 64,
 		    IS(50, CONTEXT, MINOR), .words = "64 parallel slots" },
-		{ "llama.cpp's fitting", LLAMA, .held = 23, .survey.layers = 40,
-		    .survey.gpu_layers = 30, IS(75, CONTEXT, MINOR) },
+		{ "llama.cpp's fitting", LLAMA, .held = 23, .setup.layers = 40,
+		    .setup.gpu_layers = 30, IS(75, CONTEXT, MINOR) },
 		{ "another program", .held = 2.7, .program = 20,
 		    .ran_on_gpu = true, IS(30, PROGRAM, MINOR),
 		    .words = "painter" },
@@ -571,27 +571,27 @@ unknown_share_counts_as_use_of_gpu(void)
 }
 
 static void
-each_load_is_surveyed_once(void)
+each_load_is_examined_once(void)
 {
 	begin();
 	set_scene(&(struct scene){ .held = 9 });
 	run(600, 1);
-	CU_ASSERT_EQUAL(surveys, 0);
+	CU_ASSERT_EQUAL(setups, 0);
 	set_scene(&(struct scene){ ASKS(CPU, "num_gpu 0") });
 	run(600, 1);
-	CU_ASSERT_EQUAL(surveys, 1);
+	CU_ASSERT_EQUAL(setups, 1);
 	/* When the core starts again, the log may no longer show the load. */
 	stop_core();
-	scene.survey = (struct gpu_survey){ 0 };
+	scene.setup = (struct gpu_setup){ 0 };
 	start_core();
 	run(60, 1);
-	CU_ASSERT_EQUAL(surveys, 1);
+	CU_ASSERT_EQUAL(setups, 1);
 	CU_ASSERT_EQUAL(get_row().cpu_reason, DROVER_CPU_REASON_REQUESTED);
 	end();
 }
 
 static void
-verdict_waits_for_survey_but_not_forever(void)
+result_waits_for_setup_but_not_forever(void)
 {
 	begin();
 	effector_is_down = true;
@@ -602,7 +602,7 @@ verdict_waits_for_survey_but_not_forever(void)
 	run(10, 1);
 	CU_ASSERT_EQUAL(get_outcome(), MINOR);
 	effector_is_down = false;
-	scene.survey.request = GPU_REQUEST_LAYERS;
+	scene.setup.request = GPU_REQUEST_LAYERS;
 	run(130, 1);
 	CU_ASSERT_EQUAL(get_outcome(), NO_FAULT);
 	end();
@@ -677,9 +677,9 @@ static const struct suite_test tests[] = {
 	{ "a fault lasts through a slow load", fault_lasts_through_slow_load },
 	{ "an unknown share counts as a use of the GPU",
 	    unknown_share_counts_as_use_of_gpu },
-	{ "each load is surveyed once", each_load_is_surveyed_once },
-	{ "the verdict waits for the survey, but not forever",
-	    verdict_waits_for_survey_but_not_forever },
+	{ "each load is examined once", each_load_is_examined_once },
+	{ "the result waits for the setup, but not forever",
+	    result_waits_for_setup_but_not_forever },
 	{ "a card without its driver is named", card_without_driver_is_named },
 	{ "the file's first version opens, and a damaged one is ignored",
 	    first_file_version_opens_and_damage_is_ignored },

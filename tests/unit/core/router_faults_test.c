@@ -10,7 +10,7 @@
 
 static struct table_image tables[DROVER_TABLES];
 static struct router_faults state;
-static struct trouble_list list;
+static struct finding_list list;
 static struct faults *faults;
 static int64_t now_ms;
 
@@ -51,7 +51,7 @@ start_outage(void)
 	faults = faults_new("n1");
 	state = (struct router_faults){ 0 };
 	list.count = 1;
-	list.rows[0] = (struct trouble_row){ .class = FAULT_REQUESTS_FAILING,
+	list.rows[0] = (struct finding_row){ .class = FAULT_REQUESTS_FAILING,
 		.device = "tiny", .node = "n2", .backend = "ollama" };
 	add_replica("n2");
 }
@@ -139,7 +139,7 @@ a_canary_confirms_a_repair(void)
 {
 	repair_outage(DROVER_CANARY_NONE, 0);
 	CU_ASSERT(!raises_fault(false));
-	list.rows[0].flags = TROUBLE_UNTESTED;
+	list.rows[0].flags = FINDING_UNTESTED;
 	CU_ASSERT(!raises_fault(false));
 	CU_ASSERT_EQUAL(faults->findings.unverified_count, 0);
 	list.rows[0].flags = 0;
@@ -153,7 +153,7 @@ a_canary_that_never_failed_confirms_nothing(void)
 		if (i == 0)
 			repair_outage(DROVER_CANARY_GOOD, 0);
 		else
-			repair_outage(DROVER_CANARY_NONE, TROUBLE_SELECTIVE);
+			repair_outage(DROVER_CANARY_NONE, FINDING_SELECTIVE);
 		CU_ASSERT(raises_fault(false));
 		CU_ASSERT(!raises_fault(false));
 		CU_ASSERT(faults->findings.unverified_count > 0);
@@ -166,7 +166,7 @@ another_kind_of_request_counts_as_a_canary(void)
 	for (int passed = 0; passed <= 1; passed++) {
 		repair_outage(passed ? DROVER_CANARY_GOOD : DROVER_CANARY_NONE,
 		    0);
-		list.rows[0].flags = TROUBLE_UNTESTED | TROUBLE_RESPONDS;
+		list.rows[0].flags = FINDING_UNTESTED | FINDING_RESPONDS;
 		CU_ASSERT(!raises_fault(false));
 		CU_ASSERT_EQUAL(faults->findings.unverified_count > 0, passed);
 	}
@@ -177,7 +177,7 @@ an_expired_outage_is_not_verified(void)
 {
 	start_outage();
 	CU_ASSERT(raises_fault(true));
-	list.rows[0].flags = TROUBLE_UNTESTED;
+	list.rows[0].flags = FINDING_UNTESTED;
 	CU_ASSERT(!raises_fault(false));
 	CU_ASSERT(faults->findings.unverified_count > 0);
 }

@@ -62,7 +62,7 @@ __wrap_log_reader_ask(struct log_reader *reader, const json_t *request,
 	(void)reader;
 	examinations++;
 	exam = (struct examination){ .backend = &backend, .has_log = true,
-		.complaint = examine_parse_request(request) };
+		.symptoms = examine_parse_request(request) };
 	message_choose(&exam);
 	(void)check_failure(&exam);
 	clue_conclude(&exam, &result);
@@ -139,7 +139,7 @@ run_scenario(const struct known_error *error, int scenario)
 	const struct router_faults_view view = { &tables[DROVER_TABLE_NODE],
 		&tables[DROVER_TABLE_BACKEND], &tables[DROVER_TABLE_MODEL],
 		&tables[DROVER_TABLE_FAULT] };
-	struct trouble_list *list = &self_check.troubles;
+	struct finding_list *list = &self_check.reported;
 	struct router_faults state = { 0 };
 
 	reset_core();

@@ -5,7 +5,7 @@
 #include "tests/unit/suite.h"
 
 static struct request_tracker tracker;
-static struct trouble_list list;
+static struct finding_list list;
 static struct request_failure failure;
 static struct request_record failed, served;
 static int64_t now_ms;
@@ -37,7 +37,7 @@ finish(const struct request_record *request, int count)
 static void
 unknown_facts_stay_empty(void)
 {
-	const struct trouble_row *row = list.rows;
+	const struct finding_row *row = list.rows;
 
 	begin();
 	CU_ASSERT_EQUAL(finish(&failed, 4), 0);
@@ -78,10 +78,10 @@ unknown_client_is_no_second_client(void)
 	(void)finish(&failed, 5);
 	failure.address = "192.0.2.1";
 	CU_ASSERT_EQUAL_FATAL(finish(&failed, 5), 1);
-	CU_ASSERT_EQUAL(list.rows[0].flags & TROUBLE_MAJOR, 0);
+	CU_ASSERT_EQUAL(list.rows[0].flags & FINDING_MAJOR, 0);
 	failure.address = "192.0.2.2";
 	CU_ASSERT_EQUAL_FATAL(finish(&failed, 5), 1);
-	CU_ASSERT_NOT_EQUAL(list.rows[0].flags & TROUBLE_MAJOR, 0);
+	CU_ASSERT_NOT_EQUAL(list.rows[0].flags & FINDING_MAJOR, 0);
 }
 
 static void

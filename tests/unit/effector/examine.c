@@ -26,7 +26,7 @@ begin(void)
 {
 	exam = (struct examination){
 		.backend = owner_make_backend("one", "http://127.0.0.1:1"),
-		.complaint = { .class = FAULT_BACKEND_CRASH,
+		.symptoms = { .class = FAULT_BACKEND_CRASH,
 			.kind = DROVER_BACKEND_KIND_OLLAMA, .error = "",
 			.onset_ms = ONSET_MS, .up_ms = ONSET_MS - 1000 },
 		.owner = { .kind = DROVER_REPAIR_UNIT, .name = "s.service" },
@@ -176,8 +176,8 @@ static void
 hang_not_blamed_on_old_exit_or_warning(void)
 {
 	begin();
-	exam.complaint.class = FAULT_BACKEND_STUCK;
-	exam.complaint.onset_ms = exam.complaint.up_ms = ONSET_MS + 30000;
+	exam.symptoms.class = FAULT_BACKEND_STUCK;
+	exam.symptoms.onset_ms = exam.symptoms.up_ms = ONSET_MS + 30000;
 	exam.server = getpid();
 	log_line("Error: out of memory");
 	log_exit("exited", "1", "exit-code");
@@ -349,7 +349,7 @@ static bool
 blames_program(pid_t server, const char *error)
 {
 	exam = (struct examination){ .server = server,
-		.complaint.error = error };
+		.symptoms.error = error };
 	CU_ASSERT_TRUE(check_program(&exam));
 	return clue_find_best(&exam) != NULL;
 }
@@ -433,10 +433,10 @@ error_response_is_quoted_without_log(void)
 {
 	begin();
 	exam.server = getpid();
-	exam.complaint.class = FAULT_MODEL_FAILING;
-	exam.complaint.error = "tensor 3 has a wrong shape";
+	exam.symptoms.class = FAULT_MODEL_FAILING;
+	exam.symptoms.error = "tensor 3 has a wrong shape";
 	CU_ASSERT_TRUE(check_failure(&exam));
-	CU_ASSERT_STRING_EQUAL(exam.message, exam.complaint.error);
+	CU_ASSERT_STRING_EQUAL(exam.message, exam.symptoms.error);
 	HAS(exam.clues[0].text, "requests fail with \"tensor 3 has a wrong");
 	json_decref(journal);
 }

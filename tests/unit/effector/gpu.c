@@ -1,5 +1,5 @@
 /*
- * Test the survey of a server's log and options, and the GPU's part in a
+ * Test the reading of a server's log and options, and the GPU's part in a
  * diagnosis.  The lines have the formats of the servers' source code.
  */
 #include <stdio.h>
@@ -35,7 +35,7 @@
 #define LISTENS		"main: server is listening on http://127.0.0.1:8080\n"
 
 static struct examination exam;
-static const struct gpu_survey *const survey = &exam.survey;
+static const struct gpu_setup *const setup = &exam.setup;
 static struct diagnosis result;
 
 static void
@@ -52,16 +52,16 @@ begin(enum drover_backend_kind kind)
 {
 	exam = (struct examination){
 		.backend = owner_make_backend("one", "http://127.0.0.1:1"),
-		.complaint = { .class = FAULT_BACKEND_CRASH, .kind = kind,
+		.symptoms = { .class = FAULT_BACKEND_CRASH, .kind = kind,
 			.error = "", .gpu = { .vendors = GPU_VENDOR_NVIDIA,
-			.wants_survey = true, .model_hint = "" } },
+			.wants_setup = true, .model_hint = "" } },
 		.owner = { .kind = DROVER_REPAIR_UNIT, .name = "s.service" },
 		.subject = "s.service" };
 }
 
 /* Survey a log file, in which "polls" successful requests follow the head. */
 static void
-survey_file(const char *head, size_t polls, const char *tail)
+setup_file(const char *head, size_t polls, const char *tail)
 {
 	FILE *file = tmpfile();
 
@@ -72,52 +72,52 @@ survey_file(const char *head, size_t polls, const char *tail)
 		    "GET      \"/api/ps\"\n", file);
 	(void)fputs(tail, file);
 	(void)fflush(file);
-	exam.survey = (struct gpu_survey){ 0 };
+	exam.setup = (struct gpu_setup){ 0 };
 	exam.log_is_from_file = true;
 	exam.evidence.log_file = fileno(file);
-	gpu_log_survey(&exam);
+	gpu_log_setup(&exam);
 	(void)fclose(file);
 }
 
 static void
-survey_log(const char *text)
+setup_log(const char *text)
 {
-	survey_file(text, 0, "");
+	setup_file(text, 0, "");
 }
 
 static void
 start_is_found_far_back(void)
 {
 	begin(OLLAMA);
-	exam.complaint.gpu.vendors = GPU_VENDOR_OTHER;
-	survey_file(RUN ON_CUDA RUN INFO("\"dropping integrated GPU; to "
+	exam.symptoms.gpu.vendors = GPU_VENDOR_OTHER;
+	setup_file(RUN ON_CUDA RUN INFO("\"dropping integrated GPU; to "
 	    "enable, set OLLAMA_IGPU_ENABLE=1\"") ON_CPU, 100000,
 	    LOAD("aa", "-1") LOADED);
-	CU_ASSERT_EQUAL(survey->presence, GPU_PRESENCE_NONE);
-	CU_ASSERT_EQUAL(survey->problem, GPU_PROBLEM_UNSUPPORTED);
-	HAS(survey->advice, "OLLAMA_IGPU_ENABLE=1");
+	CU_ASSERT_EQUAL(setup->presence, GPU_PRESENCE_NONE);
+	CU_ASSERT_EQUAL(setup->problem, GPU_PROBLEM_UNSUPPORTED);
+	HAS(setup->advice, "OLLAMA_IGPU_ENABLE=1");
 }
 
 static void
 error_of_load_is_quoted_with_commands(void)
 {
 	begin(OLLAMA);
-	survey_log(RUN ON_CUDA LOAD("aa", "-1") CUDA("unknown error")
+	setup_log(RUN ON_CUDA LOAD("aa", "-1") CUDA("unknown error")
 	    BUFFER("CPU_Mapped", "8566.04") LOADED);
-	CU_ASSERT_EQUAL(survey->problem, GPU_PROBLEM_ERROR);
-	CU_ASSERT_FALSE(survey->restart_may_help);
-	CU_ASSERT_EQUAL(survey->gpu_bytes, 0);
-	HAS(survey->advice, "\"systemctl stop s.service\", \"rmmod nvidia_uvm "
+	CU_ASSERT_EQUAL(setup->problem, GPU_PROBLEM_ERROR);
+	CU_ASSERT_FALSE(setup->restart_may_help);
+	CU_ASSERT_EQUAL(setup->gpu_bytes, 0);
+	HAS(setup->advice, "\"systemctl stop s.service\", \"rmmod nvidia_uvm "
 	    "&& modprobe nvidia_uvm\" and \"systemctl start s.service\"");
 
 	exam.owner = (struct owner){ .kind = DROVER_REPAIR_CONTAINER,
 		.name = "ollama" };
-	survey_log(RUN ON_CUDA LOAD("aa", "-1")
+	setup_log(RUN ON_CUDA LOAD("aa", "-1")
 	    CUDA("no CUDA-capable device is detected") LOADED);
-	CU_ASSERT_TRUE(survey->restart_may_help);
-	HAS(survey->text, "\"ggml_cuda_init: failed to initialize CUDA: no "
+	CU_ASSERT_TRUE(setup->restart_may_help);
+	HAS(setup->text, "\"ggml_cuda_init: failed to initialize CUDA: no "
 	    "CUDA-capable device is detected\"");
-	HAS(survey->advice, "restart the container");
+	HAS(setup->advice, "restart the container");
 }
 
 static void
@@ -132,9 +132,9 @@ plan_of_llama_runner_is_no_use_of_the_gpu(void)
 
 	for (size_t i = 0; i < ARRAY_SIZE(logs); i++) {
 		begin(OLLAMA);
-		survey_log(logs[i]);
-		CU_ASSERT_EQUAL(survey->problem, GPU_PROBLEM_ERROR);
-		CU_ASSERT_EQUAL(survey->gpu_bytes, 0);
+		setup_log(logs[i]);
+		CU_ASSERT_EQUAL(setup->problem, GPU_PROBLEM_ERROR);
+		CU_ASSERT_EQUAL(setup->gpu_bytes, 0);
 	}
 }
 
@@ -163,8 +163,8 @@ irrelevant_errors_are_ignored(void)
 
 	for (size_t i = 0; i < ARRAY_SIZE(logs); i++) {
 		begin(OLLAMA);
-		survey_log(logs[i]);
-		CU_ASSERT_EQUAL(survey->problem, GPU_PROBLEM_NONE);
+		setup_log(logs[i]);
+		CU_ASSERT_EQUAL(setup->problem, GPU_PROBLEM_NONE);
 	}
 	CU_ASSERT_PTR_NULL(known_error_match_gpu(
 	    "Available KV cache memory: 9 GiB"));
@@ -174,17 +174,17 @@ static void
 radeon_gets_its_override(void)
 {
 	begin(OLLAMA);
-	exam.complaint.gpu.vendors = GPU_VENDOR_OTHER;
-	survey_log(RUN CUDA("CUDA driver version is insufficient")
+	exam.symptoms.gpu.vendors = GPU_VENDOR_OTHER;
+	setup_log(RUN CUDA("CUDA driver version is insufficient")
 	    INFO("\"amdgpu is not supported (supported types:[gfx900 "
 	    "gfx1100])\" gpu_type=gfx1031") ON_CPU);
-	CU_ASSERT_EQUAL(survey->problem, GPU_PROBLEM_UNSUPPORTED);
-	HAS(survey->advice, "HSA_OVERRIDE_GFX_VERSION=10.3.0");
-	survey_log(RUN INFO("\"no rocblas support for gfx target\" "
+	CU_ASSERT_EQUAL(setup->problem, GPU_PROBLEM_UNSUPPORTED);
+	HAS(setup->advice, "HSA_OVERRIDE_GFX_VERSION=10.3.0");
+	setup_log(RUN INFO("\"no rocblas support for gfx target\" "
 	    "gfx_target=gfx1103 supported=\"map[gfx1030:true]\"") ON_CPU);
-	HAS(survey->advice, "HSA_OVERRIDE_GFX_VERSION=11.0.0");
-	CU_ASSERT_STRING_EQUAL(survey->known_error, "rocm_unsupported_gpu");
-	CU_ASSERT_STRING_EQUAL(survey->quotation,
+	HAS(setup->advice, "HSA_OVERRIDE_GFX_VERSION=11.0.0");
+	CU_ASSERT_STRING_EQUAL(setup->known_error, "rocm_unsupported_gpu");
+	CU_ASSERT_STRING_EQUAL(setup->quotation,
 	    "no rocblas support for gfx target");
 }
 
@@ -195,20 +195,20 @@ num_gpu_is_read_for_the_right_model(void)
 	    LOAD("bb", "-1") LOADED;
 
 	begin(OLLAMA);
-	survey_log(INFO("offload library=cuda layers.requested=12"));
-	CU_ASSERT_STRING_EQUAL(survey->option, "num_gpu 12");
-	survey_log(INFO("\"starting llama-server\" cmd=\"l -ngl 0 -t 1\""));
-	CU_ASSERT_EQUAL(survey->request, GPU_REQUEST_CPU);
-	survey_log(LOAD("aa", "33") "load_tensors: offloaded 33/33 layers to "
+	setup_log(INFO("offload library=cuda layers.requested=12"));
+	CU_ASSERT_STRING_EQUAL(setup->option, "num_gpu 12");
+	setup_log(INFO("\"starting llama-server\" cmd=\"l -ngl 0 -t 1\""));
+	CU_ASSERT_EQUAL(setup->request, GPU_REQUEST_CPU);
+	setup_log(LOAD("aa", "33") "load_tensors: offloaded 33/33 layers to "
 	    "GPU\n" LOADED);
-	CU_ASSERT_EQUAL(survey->request, GPU_REQUEST_NONE);
-	survey_log(LOAD("aa", "-1") "llama_context: n_seq_max     = 64\n");
-	CU_ASSERT_EQUAL(survey->slots, 64);
-	survey_log(two);
-	CU_ASSERT_EQUAL(survey->request, GPU_REQUEST_NONE);
-	exam.complaint.gpu.model_hint = "sha256-aa";
-	survey_log(two);
-	CU_ASSERT_EQUAL(survey->request, GPU_REQUEST_CPU);
+	CU_ASSERT_EQUAL(setup->request, GPU_REQUEST_NONE);
+	setup_log(LOAD("aa", "-1") "llama_context: n_seq_max     = 64\n");
+	CU_ASSERT_EQUAL(setup->slots, 64);
+	setup_log(two);
+	CU_ASSERT_EQUAL(setup->request, GPU_REQUEST_NONE);
+	exam.symptoms.gpu.model_hint = "sha256-aa";
+	setup_log(two);
+	CU_ASSERT_EQUAL(setup->request, GPU_REQUEST_CPU);
 }
 
 static void
@@ -225,17 +225,17 @@ llama_server_reports_layers_and_devices(void)
 	    BUFFER("CUDA0", "5000") LISTENS;
 
 	begin(LLAMA);
-	survey_file(cpu_run, 0, gpu_run);
-	CU_ASSERT_EQUAL(survey->presence, GPU_PRESENCE_FOUND);
-	CU_ASSERT(survey->gpu_layers == 20 && survey->layers == 33);
-	CU_ASSERT_EQUAL(survey->gpu_bytes, INT64_C(5000) << 20);
-	CU_ASSERT_EQUAL(survey->cpu_bytes, INT64_C(3001) << 20);
-	survey_file(gpu_run, 0, cpu_run);
-	CU_ASSERT_EQUAL(survey->presence, GPU_PRESENCE_NONE);
-	CU_ASSERT_EQUAL(survey->layers, 0);
-	survey_log("llama_params_fit_impl:   - CUDA0 (RTX): 49 layers ( 7 "
+	setup_file(cpu_run, 0, gpu_run);
+	CU_ASSERT_EQUAL(setup->presence, GPU_PRESENCE_FOUND);
+	CU_ASSERT(setup->gpu_layers == 20 && setup->layers == 33);
+	CU_ASSERT_EQUAL(setup->gpu_bytes, INT64_C(5000) << 20);
+	CU_ASSERT_EQUAL(setup->cpu_bytes, INT64_C(3001) << 20);
+	setup_file(gpu_run, 0, cpu_run);
+	CU_ASSERT_EQUAL(setup->presence, GPU_PRESENCE_NONE);
+	CU_ASSERT_EQUAL(setup->layers, 0);
+	setup_log("llama_params_fit_impl:   - CUDA0 (RTX): 49 layers ( 7 "
 	    "overflowing), 22000 MiB used\n" LISTENS);
-	CU_ASSERT_TRUE(survey->overflows);
+	CU_ASSERT_TRUE(setup->overflows);
 }
 
 static void
@@ -245,18 +245,18 @@ earlier_runs_and_failed_loads_are_forgotten(void)
 	    "GPU\n" BUFFER("CUDA0", "20000") "cudaMalloc failed\n";
 
 	begin(LLAMA);
-	survey_file(failed, 0, "ggml_cuda_init: found 1 CUDA devices:\n"
+	setup_file(failed, 0, "ggml_cuda_init: found 1 CUDA devices:\n"
 	    "load_tensors: offloaded 33/33 layers to GPU\n" LISTENS);
-	CU_ASSERT(survey->gpu_layers == 33 && survey->layers == 33);
-	survey_log(LISTENS "CUDA error: an illegal memory access\n"
+	CU_ASSERT(setup->gpu_layers == 33 && setup->layers == 33);
+	setup_log(LISTENS "CUDA error: an illegal memory access\n"
 	    "warning: no usable GPU found\n" LISTENS);
-	CU_ASSERT_EQUAL(survey->problem, GPU_PROBLEM_NONE);
+	CU_ASSERT_EQUAL(setup->problem, GPU_PROBLEM_NONE);
 
 	begin(OLLAMA);
-	survey_file(failed, 0, LOAD("aa", "-1") CUDA("unknown error")
+	setup_file(failed, 0, LOAD("aa", "-1") CUDA("unknown error")
 	    INFO("\"model weights\" device=CPU size=\"4.3 GiB\"") LOADED);
-	CU_ASSERT_EQUAL(survey->problem, GPU_PROBLEM_ERROR);
-	CU_ASSERT_EQUAL(survey->gpu_bytes, 0);
+	CU_ASSERT_EQUAL(setup->problem, GPU_PROBLEM_ERROR);
+	CU_ASSERT_EQUAL(setup->gpu_bytes, 0);
 }
 
 static void
@@ -276,10 +276,10 @@ container_has_only_its_own_gpus(void)
 
 	for (int is_contained = 0; is_contained <= 1; is_contained++) {
 		begin(OLLAMA);
-		exam.complaint.gpu.is_contained = is_contained;
-		gpu_options_add_variables(&exam.survey, &exam, words,
+		exam.symptoms.gpu.is_contained = is_contained;
+		gpu_options_add_variables(&exam.setup, &exam, words,
 		    sizeof(words));
-		CU_ASSERT_STRING_EQUAL(survey->visible,
+		CU_ASSERT_STRING_EQUAL(setup->visible,
 		    is_contained ? "3,1" : "2,0");
 	}
 }
@@ -309,8 +309,8 @@ swapped_model_has_its_own_variables(void)
 	begin(DROVER_BACKEND_KIND_LLAMA_SWAP);
 	exam.server = getpid();
 	exam.processes[exam.process_count++] = child;
-	gpu_options_survey(&exam);
-	CU_ASSERT_EQUAL(survey->request, GPU_REQUEST_CPU);
+	gpu_options_setup(&exam);
+	CU_ASSERT_EQUAL(setup->request, GPU_REQUEST_CPU);
 	close(ends[0]);
 	(void)waitpid(child, NULL, 0);
 }
@@ -387,12 +387,12 @@ options_and_variables_are_requests(void)
 			if (line.bytes[j] == ' ')
 				line.bytes[j] = '\0';
 		if (cases[i].words[0] == 's')
-			gpu_options_add_arguments(&exam.survey, &exam, &line);
+			gpu_options_add_arguments(&exam.setup, &exam, &line);
 		else
-			gpu_options_add_variables(&exam.survey, &exam,
+			gpu_options_add_variables(&exam.setup, &exam,
 			    line.bytes, line.length);
-		CU_ASSERT_EQUAL(survey->request, cases[i].request);
-		CU_ASSERT_STRING_EQUAL(survey->option, cases[i].option);
+		CU_ASSERT_EQUAL(setup->request, cases[i].request);
+		CU_ASSERT_STRING_EQUAL(setup->option, cases[i].option);
 	}
 }
 
@@ -424,7 +424,7 @@ add_traceback(const char *prefix, size_t frames, const char *exception)
 static void
 conclude(void)
 {
-	exam.complaint.gpu.wants_survey = false;
+	exam.symptoms.gpu.wants_setup = false;
 	message_choose(&exam);
 	(void)check_failure(&exam);
 	(void)check_gpu(&exam);
@@ -436,7 +436,7 @@ static void
 begin_crash(enum drover_backend_kind kind)
 {
 	begin(kind);
-	exam.complaint.state = DROVER_BACKEND_STATE_DOWN;
+	exam.symptoms.state = DROVER_BACKEND_STATE_DOWN;
 	exam.has_log = true;
 }
 
@@ -503,8 +503,8 @@ holder_is_blamed_only_for_lack_of_memory(void)
 
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		begin_crash(LLAMA);
-		exam.complaint.gpu.holder = "painter (pid 9) holds it";
-		exam.complaint.gpu.holder_share = cases[i].share;
+		exam.symptoms.gpu.holder = "painter (pid 9) holds it";
+		exam.symptoms.gpu.holder_share = cases[i].share;
 		add_lines(cases[i].line);
 		conclude();
 		expect(result.explanation, "painter", cases[i].is_blamed,
@@ -518,7 +518,7 @@ start_that_lacks_memory_is_repeated_only_after_holder(void)
 {
 	for (int had_holder = 0; had_holder <= 1; had_holder++) {
 		begin_crash(LLAMA);
-		exam.complaint.gpu.former_holder_share = had_holder * 0.8;
+		exam.symptoms.gpu.former_holder_share = had_holder * 0.8;
 		add_lines("alloc: cudaMalloc failed: out of memory\n"
 		    "main: exiting due to model loading error");
 		conclude();
@@ -530,8 +530,8 @@ static void
 failed_load_is_traced_to_earlier_error(void)
 {
 	begin(OLLAMA);
-	exam.complaint.class = FAULT_MODEL_FAILING;
-	exam.complaint.error = "model requires more system memory (20 GiB)";
+	exam.symptoms.class = FAULT_MODEL_FAILING;
+	exam.symptoms.error = "model requires more system memory (20 GiB)";
 	add_lines(RUN CUDA("forward compatibility was attempted on non "
 	    "supported HW") ON_CPU LOADED);
 	conclude();
@@ -545,7 +545,7 @@ error_explains_exit_unless_server_went_on(void)
 {
 	for (int went_on = 0; went_on <= 1; went_on++) {
 		begin_crash(LLAMA);
-		exam.complaint.gpu.vendors = GPU_VENDOR_OTHER;
+		exam.symptoms.gpu.vendors = GPU_VENDOR_OTHER;
 		add_lines("rocBLAS error: Cannot read /r/TensileLibrary.dat "
 		    "for GPU arch : gfx1032");
 		for (int i = 0; i < 30; i++)
@@ -568,7 +568,7 @@ vendor_is_that_of_the_error(void)
 	CU_ASSERT_TRUE(result.restart_is_useless);
 
 	begin_crash(LLAMA);
-	exam.complaint.gpu.vendors = GPU_VENDOR_OTHER;
+	exam.symptoms.gpu.vendors = GPU_VENDOR_OTHER;
 	add_lines("E alloc: cudaMalloc failed: out of memory");
 	conclude();
 	HAS(result.explanation, "the GPU is out of memory");
@@ -578,8 +578,8 @@ static void
 drivers_error_explains_silent_hang(void)
 {
 	begin(LLAMA);
-	exam.complaint.class = FAULT_BACKEND_STUCK;
-	exam.complaint.gpu.error = "gpu/0 was reset";
+	exam.symptoms.class = FAULT_BACKEND_STUCK;
+	exam.symptoms.gpu.error = "gpu/0 was reset";
 	conclude();
 	CU_ASSERT_STRING_EQUAL(result.explanation, "gpu/0 was reset");
 	CU_ASSERT_FALSE(result.restart_is_useless);
@@ -589,11 +589,11 @@ static void
 hang_in_nccl_is_named(void)
 {
 	begin(VLLM);
-	survey_log("vLLM is using nccl==2.27\nStarting to load model\n");
-	CU_ASSERT_FALSE(survey->ends_in_nccl);
+	setup_log("vLLM is using nccl==2.27\nStarting to load model\n");
+	CU_ASSERT_FALSE(setup->ends_in_nccl);
 
 	begin_crash(VLLM);
-	exam.complaint.gpu.hangs_in_nccl = true;
+	exam.symptoms.gpu.hangs_in_nccl = true;
 	add_lines("INFO 01-01 00:00:00 [nccl.py:7] vLLM is using nccl==2.27");
 	conclude();
 	CU_ASSERT_TRUE(result.restart_is_useless);
@@ -608,8 +608,8 @@ low_clock_explains_only_slowness(void)
 
 	for (size_t i = 0; i < ARRAY_SIZE(classes); i++) {
 		begin(OLLAMA);
-		exam.complaint.class = classes[i];
-		exam.complaint.gpu.speed = (struct diagnosis){
+		exam.symptoms.class = classes[i];
+		exam.symptoms.gpu.speed = (struct diagnosis){
 			.cause = DIAGNOSIS_CLOCK, .explanation = "700 MHz",
 			.restart_is_useless = true };
 		conclude();

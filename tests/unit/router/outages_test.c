@@ -5,7 +5,7 @@
 #define USUAL_SHAPE	7
 
 static struct request_tracker tracker;
-static struct trouble_list list;
+static struct finding_list list;
 static struct journal_entry entry;
 static int64_t now_ms;
 
@@ -198,7 +198,7 @@ only_the_failing_kind_shows_a_repair(void)
 	fail_only_long_prompts(502);
 	finish(100, RESULT_SERVED, 200);
 	CU_ASSERT_EQUAL_FATAL(count_findings(), 1);
-	CU_ASSERT_EQUAL(list.rows[0].flags, TROUBLE_SELECTIVE);
+	CU_ASSERT_EQUAL(list.rows[0].flags, FINDING_SELECTIVE);
 	CU_ASSERT_EQUAL(list.rows[0].shortest_failed, 60);
 	CU_ASSERT_EQUAL(list.rows[0].longest_served, 10);
 	finish(20, RESULT_SERVED, 200);
@@ -256,7 +256,7 @@ several_clients_without_a_response_are_an_outage(void)
 	entry.facts.cold = false;
 	CU_ASSERT_EQUAL_FATAL(time_out_in_turns(RESULT_IMPATIENT), 1);
 	CU_ASSERT_EQUAL(list.rows[0].flags,
-	    TROUBLE_TIMEOUTS | TROUBLE_LONG_PROMPTS);
+	    FINDING_TIMEOUTS | FINDING_LONG_PROMPTS);
 
 	/* These clients do not wait as long as a response normally takes. */
 	entry.row.ttft = 8000;

@@ -6,7 +6,7 @@
 #include "tests/unit/suite.h"
 
 static struct request_tracker tracker;
-static struct trouble_list list;
+static struct finding_list list;
 static struct journal_entry failure, success;
 static int64_t now_ms;
 
@@ -79,7 +79,7 @@ ends_with_a_success_of_its_kind(void)
 	CU_ASSERT_EQUAL(finish(&success, 599, 1000), 1);
 	CU_ASSERT_EQUAL(list.rows[0].flags, 0);
 	CU_ASSERT_EQUAL(finish(&success, 1, 1000), 1);
-	CU_ASSERT_EQUAL(list.rows[0].flags, TROUBLE_UNTESTED);
+	CU_ASSERT_EQUAL(list.rows[0].flags, FINDING_UNTESTED);
 	CU_ASSERT_EQUAL(finish(&failure, 1, 1000), 0);
 }
 
@@ -129,7 +129,7 @@ several_clients_make_it_major(void)
 	(void)finish(&failure, 2, 10000);
 	CU_ASSERT_EQUAL(list.rows[0].flags, 0);
 	(void)finish(&failure, 1, 10000);
-	CU_ASSERT_EQUAL(list.rows[0].flags, TROUBLE_MAJOR);
+	CU_ASSERT_EQUAL(list.rows[0].flags, FINDING_MAJOR);
 	(void)finish(&failure, 60, 10000);
 	CU_ASSERT_EQUAL(list.rows[0].flags, 0);
 }
@@ -170,18 +170,18 @@ static void
 wrong_keys_and_names_stay_minor(void)
 {
 	begin();
-	expect_finding(401, TROUBLE_MAJOR, "tiny");
+	expect_finding(401, FINDING_MAJOR, "tiny");
 	expect_finding(404, 0, "tiny");
 	failure.verbatim = true;
-	expect_finding(400, TROUBLE_DIRECT | TROUBLE_MAJOR, "tiny");
-	expect_finding(401, TROUBLE_DIRECT, "status/401");
-	expect_finding(403, TROUBLE_DIRECT, "status/403");
+	expect_finding(400, FINDING_DIRECT | FINDING_MAJOR, "tiny");
+	expect_finding(401, FINDING_DIRECT, "status/401");
+	expect_finding(403, FINDING_DIRECT, "status/403");
 	failure.result = RESULT_NO_MODEL;
-	expect_finding(404, TROUBLE_DIRECT | TROUBLE_NO_MODEL, "status/404");
+	expect_finding(404, FINDING_DIRECT | FINDING_NO_MODEL, "status/404");
 	CU_ASSERT_STRING_EQUAL(list.rows[0].model, "tiny");
 	failure.result = RESULT_NEUTRAL;
 	failure.row.model[0] = '\0';
-	expect_finding(400, TROUBLE_DIRECT, "status/400");
+	expect_finding(400, FINDING_DIRECT, "status/400");
 }
 
 static void

@@ -7,7 +7,7 @@
 static const struct reload_facts eviction = { .load_ms = 5000,
 	.idle_ms = 20000, .rival = "embed" };
 static struct reloads reloads;
-static struct trouble_list list;
+static struct finding_list list;
 static int64_t now_ms;
 
 /* Load a model at an interval, and return the number of findings. */

@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "lib/util.h"
-#include "shm/trouble_table.h"
+#include "shm/finding_table.h"
 #include "tests/unit/suite.h"
 #include "text/stored/legacy_text.h"
 
@@ -226,7 +226,7 @@ test_link_causes(void)
 static void
 test_findings(void)
 {
-	struct trouble_row rows[] = {
+	struct finding_row rows[] = {
 		{ .device = "tiny", .backend = "b",
 		    .text = "7 requests to /v1/x have failed with status 400",
 		    .explanation = "ann (aider) and others get "
@@ -252,7 +252,7 @@ test_findings(void)
 	    rows[0].clients == 2 && rows[0].flags == 0);
 	CU_ASSERT_STRING_EQUAL(rows[1].model, "typo");
 	CU_ASSERT_EQUAL(rows[1].flags,
-	    TROUBLE_OWN_ERROR | TROUBLE_DIRECT | TROUBLE_NO_MODEL);
+	    FINDING_OWN_ERROR | FINDING_DIRECT | FINDING_NO_MODEL);
 	CU_ASSERT_STRING_EQUAL(rows[2].rival, "embed");
 	CU_ASSERT_STRING_EQUAL(rows[2].backend, "b");
 	CU_ASSERT_STRING_EQUAL(rows[3].model, "chat");

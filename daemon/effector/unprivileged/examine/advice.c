@@ -9,7 +9,7 @@ bool
 advice_concerns_gpu(const struct examination *exam,
     const struct known_error *error)
 {
-	unsigned int vendors = exam->complaint.gpu.vendors;
+	unsigned int vendors = exam->symptoms.gpu.vendors;
 
 	if (!known_error_is_of_gpu(error))
 		return false;
@@ -44,11 +44,11 @@ advice_write(char advice[DIAGNOSIS_ADVICE_BYTES],
     const struct examination *exam, enum error_action action,
     const char *message)
 {
-	unsigned int vendors = exam->complaint.gpu.vendors;
+	unsigned int vendors = exam->symptoms.gpu.vendors;
 	char stop[COMMAND_BYTES], start[COMMAND_BYTES];
 
 	error_action_write(advice, action, &(struct error_context){
-	    .kind = exam->complaint.kind, .message = message,
+	    .kind = exam->symptoms.kind, .message = message,
 	    .is_contained = gpu_is_contained(exam),
 	    .has_nvidia_gpu = (vendors & GPU_VENDOR_NVIDIA) != 0,
 	    .has_other_gpu = (vendors & GPU_VENDOR_OTHER) != 0,

@@ -17,23 +17,23 @@ bool
 examine_is_gone(const struct examination *exam)
 {
 	return exam->server == 0 &&
-	    exam->complaint.state == DROVER_BACKEND_STATE_DOWN;
+	    exam->symptoms.state == DROVER_BACKEND_STATE_DOWN;
 }
 
 bool
 examine_is_stalled(const struct examination *exam)
 {
-	const struct complaint *complaint = &exam->complaint;
+	const struct symptoms *symptoms = &exam->symptoms;
 
-	if (exam->exit.count > 0 || complaint->class == FAULT_BACKEND_EMPTY ||
-	    complaint->class == FAULT_BACKEND_BADOUTPUT ||
-	    complaint->class == FAULT_MODEL_MISSING ||
-	    complaint->class == FAULT_MODEL_OFFGPU)
+	if (exam->exit.count > 0 || symptoms->class == FAULT_BACKEND_EMPTY ||
+	    symptoms->class == FAULT_BACKEND_BADOUTPUT ||
+	    symptoms->class == FAULT_MODEL_MISSING ||
+	    symptoms->class == FAULT_MODEL_OFFGPU)
 		return false;
-	return complaint->error[0] == '\0' ||
-	    strcasestr(complaint->error, "timed out") != NULL ||
-	    strcasestr(complaint->error, "timeout") != NULL ||
-	    strcasestr(complaint->error, "deadline") != NULL;
+	return symptoms->error[0] == '\0' ||
+	    strcasestr(symptoms->error, "timed out") != NULL ||
+	    strcasestr(symptoms->error, "timeout") != NULL ||
+	    strcasestr(symptoms->error, "deadline") != NULL;
 }
 
 static void
@@ -50,7 +50,7 @@ run_checks(struct examination *exam)
 static void
 add_reloads(struct examination *exam)
 {
-	const struct diagnosis *observed = &exam->complaint.observed;
+	const struct diagnosis *observed = &exam->symptoms.observed;
 
 	(void)clue_add_observed(exam, observed, observed->weight,
 	    observed->weight > CLUE_LIKELY ? TOPIC(SIZE) : 0);
@@ -61,15 +61,15 @@ analysis_run(struct examination *exam, struct analysis *analysis)
 {
 	history_parse_owner(exam);
 	history_parse_file(exam);
-	if (exam->complaint.gpu.wants_survey)
-		gpu_survey_make(exam);
-	else if (exam->complaint.class == FAULT_MODEL_OFFGPU)
+	if (exam->symptoms.gpu.wants_setup)
+		gpu_setup_make(exam);
+	else if (exam->symptoms.class == FAULT_MODEL_OFFGPU)
 		(void)check_gpu(exam);
-	else if (exam->complaint.class == FAULT_MODEL_RELOADING)
+	else if (exam->symptoms.class == FAULT_MODEL_RELOADING)
 		add_reloads(exam);
 	else
 		run_checks(exam);
-	analysis->survey = exam->survey;
+	analysis->setup = exam->setup;
 	memcpy(analysis->clues, exam->clues, sizeof(analysis->clues));
 	analysis->clue_count = exam->clue_count;
 	str_clip(analysis->message, sizeof(analysis->message), exam->message);

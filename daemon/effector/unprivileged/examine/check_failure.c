@@ -358,10 +358,10 @@ static const struct known_error *
 match_response(const struct examination *exam)
 {
 	const struct known_error *error = known_error_find(
-	    exam->complaint.known_error);
+	    exam->symptoms.known_error);
 
 	return error != NULL ? error : known_error_match_response(
-	    exam->complaint.error, exam->complaint.status);
+	    exam->symptoms.error, exam->symptoms.status);
 }
 
 /* The response is certain to concern the request, so it comes first. */
@@ -369,12 +369,12 @@ static void
 add_response(struct examination *exam)
 {
 	const struct known_error *error = match_response(exam);
-	const char *recipient = exam->complaint.recipient;
+	const char *recipient = exam->symptoms.recipient;
 	char response[QUOTE_BYTES], head[25];
 	struct clue *clue;
 	bool is_in_log;
 
-	quote_make(response, exam->complaint.error, QUOTE_PLAIN, exam);
+	quote_make(response, exam->symptoms.error, QUOTE_PLAIN, exam);
 	str_clip(head, sizeof(head), response);
 	is_in_log = strstr(exam->message, head) != NULL;
 	if (exam->message[0] == '\0' || (is_specific(error) && !is_in_log)) {
@@ -389,8 +389,8 @@ add_response(struct examination *exam)
 	 * One client's mistake, or a logged error of another model, must not
 	 * withhold the restart of a broken server.
 	 */
-	if (exam->known_error != NULL && exam->complaint.status / 100 != 4 &&
-	    exam->complaint.state == DROVER_BACKEND_STATE_UP &&
+	if (exam->known_error != NULL && exam->symptoms.status / 100 != 4 &&
+	    exam->symptoms.state == DROVER_BACKEND_STATE_UP &&
 	    (is_in_log || strcasestr(response, "load") != NULL))
 		clue->survives_restart |= exam->known_error->restart ==
 		    ERROR_RESTART_USELESS;
@@ -429,7 +429,7 @@ add_logged_error(struct examination *exam)
 bool
 check_failure(struct examination *exam)
 {
-	bool has_error = exam->complaint.error[0] != '\0';
+	bool has_error = exam->symptoms.error[0] != '\0';
 
 	if (limits_show_oom_kill(exam))
 		add_oom_kill(exam);

@@ -380,7 +380,7 @@ files_explain_message(struct examination *exam, struct clue *clue)
 bool
 check_program(struct examination *exam)
 {
-	const char *error = exam->complaint.error;
+	const char *error = exam->symptoms.error;
 	char path[EXAMINE_PATH_BYTES];
 	size_t length = query_text(exam, QUERY_EXECUTABLE, exam->server, 0,
 	    path, sizeof(path));
@@ -407,12 +407,12 @@ check_program(struct examination *exam)
 bool
 check_store(struct examination *exam)
 {
-	const struct complaint *complaint = &exam->complaint;
+	const struct symptoms *symptoms = &exam->symptoms;
 	const struct clue *best = clue_find_best(exam);
 	struct program_info program = query_program(exam);
-	bool lacks_model = complaint->class == FAULT_BACKEND_EMPTY ||
-	    complaint->class == FAULT_MODEL_MISSING ||
-	    complaint->status == STATUS_NOT_FOUND;
+	bool lacks_model = symptoms->class == FAULT_BACKEND_EMPTY ||
+	    symptoms->class == FAULT_MODEL_MISSING ||
+	    symptoms->status == STATUS_NOT_FOUND;
 	struct clue clue = { .weight = CLUE_CONTEXT };
 	char path[EXAMINE_PATH_BYTES];
 	struct path_report report;
@@ -428,9 +428,9 @@ check_store(struct examination *exam)
 	/* The error response may end before the path does. */
 	if (report.problem == PATH_HANGS ||
 	    (lacks_model && report.problem != PATH_FULL) ||
-	    (report.problem != PATH_FULL && strstr(complaint->error, path) !=
-	    NULL && known_error_match_log(complaint->error) == NULL &&
-	    find_path(complaint->error, path) &&
+	    (report.problem != PATH_FULL && strstr(symptoms->error, path) !=
+	    NULL && known_error_match_log(symptoms->error) == NULL &&
+	    find_path(symptoms->error, path) &&
 	    str_has_prefix(report.path, path)))
 		clue.weight = CLUE_STRONG;
 	*clue_add(exam, clue.cause, clue.weight, clue.topics) = clue;

@@ -29,50 +29,50 @@ predates_driver(const struct examination *exam)
 	int64_t started_ms = examine_server_start_ms(exam);
 	struct stat status;
 
-	return started_ms != 0 && stat((exam->complaint.gpu.vendors &
+	return started_ms != 0 && stat((exam->symptoms.gpu.vendors &
 	    GPU_VENDOR_NVIDIA) != 0 ? devices[0] : devices[1], &status) == 0 &&
 	    status.st_mtime > started_ms / MS_PER_S + 1;
 }
 
 static void
-survey_devices(struct examination *exam)
+scan_devices(struct examination *exam)
 {
-	bool is_nvidia = (exam->complaint.gpu.vendors & GPU_VENDOR_NVIDIA) != 0;
-	struct gpu_survey *survey = &exam->survey;
+	bool is_nvidia = (exam->symptoms.gpu.vendors & GPU_VENDOR_NVIDIA) != 0;
+	struct gpu_setup *setup = &exam->setup;
 	enum path_problem problem = PATH_MISSING;
 	size_t i;
 
 	for (i = 0; i < ARRAY_SIZE(devices) && problem == PATH_MISSING; i++)
 		problem = path_examine(exam, devices[i], PATH_READ).problem;
-	survey->lacks_devices = problem == PATH_MISSING &&
+	setup->lacks_devices = problem == PATH_MISSING &&
 	    gpu_is_contained(exam);
 	/* Only one of these is the device of an NVIDIA card. */
 	if (problem == PATH_UNREADABLE && is_nvidia == (i == 1)) {
-		if (survey->problem != GPU_PROBLEM_ERROR)
-			survey->problem = GPU_PROBLEM_ACCESS;
-		survey->restart_may_help = false;
-		str_fmt(survey->text, sizeof(survey->text), "the server's user "
+		if (setup->problem != GPU_PROBLEM_ERROR)
+			setup->problem = GPU_PROBLEM_ACCESS;
+		setup->restart_may_help = false;
+		str_fmt(setup->text, sizeof(setup->text), "the server's user "
 		    "may not open %s", devices[i - 1]);
-		str_clip(survey->summary, sizeof(survey->summary),
-		    survey->text);
-		survey->known_error[0] = survey->quotation[0] = '\0';
-		advice_write(survey->advice, exam, ERROR_ACTION_GRANT_GPU,
+		str_clip(setup->summary, sizeof(setup->summary),
+		    setup->text);
+		setup->known_error[0] = setup->quotation[0] = '\0';
+		advice_write(setup->advice, exam, ERROR_ACTION_GRANT_GPU,
 		    NULL);
 	}
 }
 
 void
-gpu_survey_make(struct examination *exam)
+gpu_setup_make(struct examination *exam)
 {
-	struct gpu_survey *survey = &exam->survey;
+	struct gpu_setup *setup = &exam->setup;
 
-	gpu_log_survey(exam);
-	gpu_options_survey(exam);
-	if (exam->server == 0 || exam->complaint.gpu.vendors == 0 ||
-	    survey->presence == GPU_PRESENCE_FOUND || survey->gpu_bytes > 0)
+	gpu_log_setup(exam);
+	gpu_options_setup(exam);
+	if (exam->server == 0 || exam->symptoms.gpu.vendors == 0 ||
+	    setup->presence == GPU_PRESENCE_FOUND || setup->gpu_bytes > 0)
 		return;
-	survey_devices(exam);
-	survey->started_before_driver = predates_driver(exam);
+	scan_devices(exam);
+	setup->started_before_driver = predates_driver(exam);
 }
 
 static bool
@@ -88,7 +88,7 @@ is_holder_to_blame(const struct examination *exam,
 {
 	return error->cause == DIAGNOSIS_MEMORY &&
 	    error->restart == ERROR_RESTART_MAY_HELP &&
-	    exam->complaint.gpu.holder_share >=
+	    exam->symptoms.gpu.holder_share >=
 	    (needs_whole_gpu(error) ? SPARE_SHARE : HOLDER_SHARE);
 }
 
@@ -100,8 +100,8 @@ blame_holder(const struct examination *exam, const struct known_error *error,
 	clue->survives_restart = true;
 	/* The server's own settings are not the cause. */
 	clue->topics = 0;
-	APPEND(clue->summary, "%s", exam->complaint.gpu.holder);
-	APPEND(clue->text, "%s; ", exam->complaint.gpu.holder);
+	APPEND(clue->summary, "%s", exam->symptoms.gpu.holder);
+	APPEND(clue->text, "%s; ", exam->symptoms.gpu.holder);
 	APPEND(clue->advice, "stop that program or move it to another GPU%s",
 	    needs_whole_gpu(error) ?
 	    ", or lower --gpu-memory-utilization" : "");
@@ -113,8 +113,8 @@ has_failed_to_start(const struct examination *exam)
 {
 	/* Each request for a model that is not loaded starts a new runner. */
 	if (!examine_is_gone(exam) && exam->exit.count == 0)
-		return backend_traits(exam->complaint.kind)->has_engines &&
-		    exam->complaint.error[0] != '\0';
+		return backend_traits(exam->symptoms.kind)->has_engines &&
+		    exam->symptoms.error[0] != '\0';
 	for (size_t i = exam->log_count; i-- > 0 &&
 	    exam->log_count - i <= LAST_LINES;)
 		if (strstr(exam->log[i].text, "model loading error") != NULL ||
@@ -128,7 +128,7 @@ static bool
 is_restart_useless(const struct examination *exam,
     const struct known_error *error)
 {
-	const struct gpu_complaint *gpu = &exam->complaint.gpu;
+	const struct gpu_symptoms *gpu = &exam->symptoms.gpu;
 
 	return error->restart == ERROR_RESTART_USELESS ||
 	    (error->cause == DIAGNOSIS_MEMORY && !needs_whole_gpu(error) &&
@@ -179,8 +179,8 @@ get_offload_topics(enum drover_cpu_reason reason)
 static void
 add_observations(struct examination *exam)
 {
-	const struct gpu_complaint *gpu = &exam->complaint.gpu;
-	enum fault_class class = exam->complaint.class;
+	const struct gpu_symptoms *gpu = &exam->symptoms.gpu;
+	enum fault_class class = exam->symptoms.class;
 	enum clue_weight weight = class == FAULT_BACKEND_SLOW ? CLUE_STRONG :
 	    CLUE_CONTEXT;
 
@@ -197,7 +197,7 @@ add_observations(struct examination *exam)
 static void
 add_logged_error(struct examination *exam)
 {
-	const struct gpu_survey *survey = &exam->survey;
+	const struct gpu_setup *setup = &exam->setup;
 	const struct clue *best = clue_find_best(exam);
 	bool lacks_memory = best != NULL && best->cause == DIAGNOSIS_MEMORY &&
 	    !known_error_is_of_gpu(exam->known_error);
@@ -205,29 +205,29 @@ add_logged_error(struct examination *exam)
 	    (best == NULL || best->weight == CLUE_LIKELY));
 	struct clue *clue;
 
-	if (survey->problem == GPU_PROBLEM_NONE ||
-	    survey->request == GPU_REQUEST_CPU ||
-	    exam->complaint.gpu.offload.cause != DIAGNOSIS_NONE ||
+	if (setup->problem == GPU_PROBLEM_NONE ||
+	    setup->request == GPU_REQUEST_CPU ||
+	    exam->symptoms.gpu.offload.cause != DIAGNOSIS_NONE ||
 	    (best != NULL && best->cause == DIAGNOSIS_GPU))
 		return;
 	clue = clue_add(exam, DIAGNOSIS_GPU, explains ? CLUE_CERTAIN :
 	    CLUE_CONTEXT, TOPICS_GPU);
-	clue->survives_restart = !survey->restart_may_help &&
+	clue->survives_restart = !setup->restart_may_help &&
 	    exam->server != 0;
 	APPEND(clue->text, "%s%s", lacks_memory ? "the server lacks main "
-	    "memory because it does not use the GPU: " : "", survey->text);
-	APPEND(clue->advice, "%s", survey->advice);
-	APPEND(clue->summary, "%s", survey->summary);
-	APPEND(clue->known_error, "%s", survey->known_error);
-	APPEND(clue->quotation, "%s", survey->quotation);
-	clue->quotes_log = survey->quotation[0] != '\0';
+	    "memory because it does not use the GPU: " : "", setup->text);
+	APPEND(clue->advice, "%s", setup->advice);
+	APPEND(clue->summary, "%s", setup->summary);
+	APPEND(clue->known_error, "%s", setup->known_error);
+	APPEND(clue->quotation, "%s", setup->quotation);
+	clue->quotes_log = setup->quotation[0] != '\0';
 }
 
 /* The driver's report says more than the server's message, if there is one. */
 static void
 add_driver_error(struct examination *exam)
 {
-	const char *error = exam->complaint.gpu.error;
+	const char *error = exam->symptoms.gpu.error;
 	const struct clue *best = clue_find_best(exam);
 	struct clue *clue, earlier;
 
@@ -273,8 +273,8 @@ waits_for_workers(const struct examination *exam)
 static void
 add_collective_wait(struct examination *exam)
 {
-	bool at_start = exam->complaint.gpu.hangs_in_nccl &&
-	    exam->survey.ends_in_nccl;
+	bool at_start = exam->symptoms.gpu.hangs_in_nccl &&
+	    exam->setup.ends_in_nccl;
 	struct clue *clue;
 
 	if (!at_start && !waits_for_workers(exam))
@@ -294,13 +294,13 @@ add_collective_wait(struct examination *exam)
 bool
 check_gpu(struct examination *exam)
 {
-	const struct gpu_complaint *gpu = &exam->complaint.gpu;
+	const struct gpu_symptoms *gpu = &exam->symptoms.gpu;
 
 	add_observations(exam);
-	if (exam->complaint.class == FAULT_MODEL_OFFGPU)
+	if (exam->symptoms.class == FAULT_MODEL_OFFGPU)
 		return true;
 	if (gpu->vendors != 0)
-		gpu_survey_make(exam);
+		gpu_setup_make(exam);
 	add_collective_wait(exam);
 	if (gpu->vendors == 0)
 		return false;

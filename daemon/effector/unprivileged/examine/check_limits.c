@@ -144,21 +144,21 @@ limits_is_frozen(pid_t pid)
 bool
 limits_show_oom_kill(const struct examination *exam)
 {
-	const struct complaint *complaint = &exam->complaint;
+	const struct symptoms *symptoms = &exam->symptoms;
 	struct group_directory group;
 
 	if (strcmp(exam->exit.result, "oom-kill") == 0)
 		return true;
-	if (complaint->oom_ms == 0 ||
-	    complaint->oom_ms < complaint->onset_ms - OOM_LEAD_MS)
+	if (symptoms->oom_ms == 0 ||
+	    symptoms->oom_ms < symptoms->onset_ms - OOM_LEAD_MS)
 		return false;
 	if (exam->exit.count > 0 && exam->exit.status >= 0 &&
 	    exam->exit.signal == 0)
 		return false;
 	return exam->exit.signal == SIGKILL ||
-	    strstr(complaint->error, "killed") != NULL ||
+	    strstr(symptoms->error, "killed") != NULL ||
 	    strstr(exam->message, "killed") != NULL ||
-	    (strstr(complaint->error, "runner") != NULL &&
+	    (strstr(symptoms->error, "runner") != NULL &&
 	    strstr(exam->message, "panic") == NULL) ||
 	    (group_open(&group, exam->server, "memory") &&
 	    group_read(&group, group.is_version_2 ? "memory.events" :

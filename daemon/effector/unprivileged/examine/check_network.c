@@ -244,7 +244,7 @@ check_filter(struct examination *exam, uint16_t port)
 bool
 check_address(struct examination *exam)
 {
-	enum drover_backend_state state = exam->complaint.state;
+	enum drover_backend_state state = exam->symptoms.state;
 	uint16_t port = get_port(exam);
 	struct tcp_entry listener;
 	struct clue *clue;

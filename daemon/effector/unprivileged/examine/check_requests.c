@@ -15,23 +15,23 @@
 static void
 add_oldest(struct examination *exam, bool is_cause)
 {
-	const struct complaint *complaint = &exam->complaint;
+	const struct symptoms *symptoms = &exam->symptoms;
 	struct clue *clue = clue_add(exam, DIAGNOSIS_REQUEST, is_cause ?
 	    CLUE_LIKELY : CLUE_CONTEXT, 0);
 
 	/* A server that generates at full speed does not lack CPU time. */
-	if (is_cause && complaint->request_tokens > 0 &&
+	if (is_cause && symptoms->request_tokens > 0 &&
 	    exam->cpus_used >= BUSY_CPUS)
 		clue->weight = CLUE_STRONG;
 	APPEND(clue->text, "%s, %s from %s, has run for %" PRId64 " s",
 	    is_cause ? "a long request occupies the server: the oldest" :
-	    "the oldest request", complaint->request, complaint->caller,
-	    complaint->request_s);
-	if (complaint->request_tokens > 0)
+	    "the oldest request", symptoms->request, symptoms->caller,
+	    symptoms->request_s);
+	if (symptoms->request_tokens > 0)
 		APPEND(clue->text, " and generated %" PRId64 " tokens",
-		    complaint->request_tokens);
+		    symptoms->request_tokens);
 	APPEND(clue->summary, "a long request from %s occupies the server",
-	    complaint->caller);
+	    symptoms->caller);
 	APPEND(clue->advice, "stop that client and set its max_tokens or "
 	    "num_predict, or give the server more slots");
 }
@@ -61,7 +61,7 @@ check_stalled_client(struct examination *exam)
 		return;
 	clue = clue_add(exam, DIAGNOSIS_REQUEST,
 	    exam->cpus_used < BUSY_CPUS &&
-	    exam->complaint.request_tokens == 0 ?
+	    exam->symptoms.request_tokens == 0 ?
 	    CLUE_LIKELY : CLUE_CONTEXT, 0);
 	APPEND(clue->text, "%s bypasses the router, and has stopped reading "
 	    "its response", PROCESS_NAME(client));
@@ -73,14 +73,14 @@ check_stalled_client(struct examination *exam)
 static void
 add_backlog(struct examination *exam)
 {
-	const struct complaint *complaint = &exam->complaint;
+	const struct symptoms *symptoms = &exam->symptoms;
 	struct clue *clue = clue_add(exam, DIAGNOSIS_OVERLOAD, CLUE_LIKELY, 0);
 
 	APPEND(clue->text, "the server has a backlog of %" PRId64 " requests",
-	    complaint->waiting);
-	if (complaint->sent > 0)
-		APPEND(clue->text, ", %s from %s", complaint->sent ==
-		    complaint->waiting ? "all" : "mostly", complaint->sender);
+	    symptoms->waiting);
+	if (symptoms->sent > 0)
+		APPEND(clue->text, ", %s from %s", symptoms->sent ==
+		    symptoms->waiting ? "all" : "mostly", symptoms->sender);
 	APPEND(clue->advice, "add slots or replicas, or limit the clients");
 }
 
@@ -98,14 +98,14 @@ add_long_prompts(struct examination *exam)
 bool
 check_requests(struct examination *exam)
 {
-	const struct complaint *complaint = &exam->complaint;
+	const struct symptoms *symptoms = &exam->symptoms;
 	/* In a server that is hung or slow, every request is a victim. */
-	bool is_queueing = complaint->class == FAULT_REQUESTS_FAILING ||
-	    complaint->class == FAULT_CAP_SATURATED;
+	bool is_queueing = symptoms->class == FAULT_REQUESTS_FAILING ||
+	    symptoms->class == FAULT_CAP_SATURATED;
 	bool is_occupied = is_queueing &&
-	    (complaint->request_tokens > 0 || exam->cpus_used >= BUSY_CPUS);
+	    (symptoms->request_tokens > 0 || exam->cpus_used >= BUSY_CPUS);
 	bool has_backlog = is_occupied &&
-	    complaint->waiting >= OVERLOAD_REQUESTS;
+	    symptoms->waiting >= OVERLOAD_REQUESTS;
 	pid_t client;
 
 	if (exam->server == 0 || !examine_is_stalled(exam))
@@ -115,14 +115,14 @@ check_requests(struct examination *exam)
 	if (client != 0)
 		add_direct_client(exam, client, is_queueing &&
 		    exam->cpus_used >= ACTIVE_CPUS &&
-		    complaint->request_tokens == 0);
-	if (is_occupied && !has_backlog && complaint->has_long_prompts &&
-	    complaint->request_tokens == 0)
+		    symptoms->request_tokens == 0);
+	if (is_occupied && !has_backlog && symptoms->has_long_prompts &&
+	    symptoms->request_tokens == 0)
 		add_long_prompts(exam);
-	if (complaint->request_s >= LONG_REQUEST_S)
+	if (symptoms->request_s >= LONG_REQUEST_S)
 		add_oldest(exam, is_occupied && (!has_backlog ||
-		    complaint->request_s / LONG_FACTOR >=
-		    complaint->previous_s));
+		    symptoms->request_s / LONG_FACTOR >=
+		    symptoms->previous_s));
 	if (has_backlog)
 		add_backlog(exam);
 	return true;

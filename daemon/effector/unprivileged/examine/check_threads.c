@@ -35,7 +35,7 @@ struct thread_watch {
 	uint64_t	first_ns, last_ns;	/* CPU time */
 };
 
-struct thread_survey {
+struct thread_scan {
 	struct thread_watch	threads[THREADS_MAX];
 	size_t			count;
 	double			seconds;
@@ -144,7 +144,7 @@ check_suspension(struct examination *exam)
 }
 
 static void
-list_threads(struct thread_survey *survey, pid_t pid)
+list_threads(struct thread_scan *scan, pid_t pid)
 {
 	const struct dirent *entry;
 	DIR *directory;
@@ -154,10 +154,10 @@ list_threads(struct thread_survey *survey, pid_t pid)
 	directory = opendir(path);
 	if (directory == NULL)
 		return;
-	while (survey->count < THREADS_MAX &&
+	while (scan->count < THREADS_MAX &&
 	    (entry = readdir(directory)) != NULL)
 		if (atoi(entry->d_name) > 0)
-			survey->threads[survey->count++] =
+			scan->threads[scan->count++] =
 			    (struct thread_watch){ .pid = pid,
 			    .id = atoi(entry->d_name) };
 	closedir(directory);
@@ -191,31 +191,31 @@ sample_thread(struct thread_watch *thread, bool is_first)
 }
 
 static void
-survey_threads(struct thread_survey *survey, const struct examination *exam)
+scan_threads(struct thread_scan *scan, const struct examination *exam)
 {
 	int64_t start_ns = clock_ns(CLOCK_MONOTONIC);
-	const struct thread_watch *thread = survey->threads;
+	const struct thread_watch *thread = scan->threads;
 	int running = 0, most = 0;
 
 	for (size_t i = 0; i < exam->process_count; i++)
-		list_threads(survey, exam->processes[i]);
+		list_threads(scan, exam->processes[i]);
 	for (int sample = 0; sample < SAMPLES; sample++) {
 		if (sample > 0)
 			(void)usleep(SAMPLE_US);
-		for (size_t i = 0; i < survey->count; i++)
-			sample_thread(&survey->threads[i], sample == 0);
+		for (size_t i = 0; i < scan->count; i++)
+			sample_thread(&scan->threads[i], sample == 0);
 	}
-	survey->seconds = (double)(clock_ns(CLOCK_MONOTONIC) - start_ns) / 1e9;
-	for (size_t i = 0; i < survey->count; i++, thread++) {
-		survey->wanted += (double)thread->running / SAMPLES;
-		survey->used += (double)(thread->last_ns - thread->first_ns) /
-		    1e9 / survey->seconds;
+	scan->seconds = (double)(clock_ns(CLOCK_MONOTONIC) - start_ns) / 1e9;
+	for (size_t i = 0; i < scan->count; i++, thread++) {
+		scan->wanted += (double)thread->running / SAMPLES;
+		scan->used += (double)(thread->last_ns - thread->first_ns) /
+		    1e9 / scan->seconds;
 		if (i > 0 && thread[-1].pid != thread->pid)
 			running = 0;
 		running += thread->running;
 		if (running > most) {
 			most = running;
-			survey->busiest = thread->pid;
+			scan->busiest = thread->pid;
 		}
 	}
 }
@@ -291,13 +291,13 @@ add_blocked(struct examination *exam, const struct thread_watch *thread)
 
 /* Waits that do end show a slow disk, or paging at a memory limit. */
 static void
-check_waiting(struct examination *exam, const struct thread_survey *survey)
+check_waiting(struct examination *exam, const struct thread_scan *scan)
 {
-	const struct thread_watch *thread = survey->threads;
+	const struct thread_watch *thread = scan->threads;
 	struct clue *clue;
 	int waiting = 0;
 
-	for (size_t i = 0; i < survey->count; i++, thread++) {
+	for (size_t i = 0; i < scan->count; i++, thread++) {
 		if (!thread->has_run && add_blocked(exam, thread))
 			return;
 		waiting += thread->waiting;
@@ -338,18 +338,18 @@ find_competitor(const struct examination *exam, double seconds, double *cpus)
 }
 
 static void
-add_starvation(struct examination *exam, const struct thread_survey *survey,
+add_starvation(struct examination *exam, const struct thread_scan *scan,
     enum clue_weight weight)
 {
 	struct clue *clue = clue_add(exam, DIAGNOSIS_CONTENTION, weight,
 	    TOPIC(CPU_LIMIT));
 	double cpus;
-	pid_t other = find_competitor(exam, survey->seconds, &cpus);
+	pid_t other = find_competitor(exam, scan->seconds, &cpus);
 
 	APPEND(clue->text, "%s is starved of CPU time: it is ready to run, but "
-	    "gets %.0f %% of one CPU", PROCESS_NAME(survey->busiest),
-	    100 * survey->used);
-	if (cpus > MAX(2 * survey->used, 0.2)) {
+	    "gets %.0f %% of one CPU", PROCESS_NAME(scan->busiest),
+	    100 * scan->used);
+	if (cpus > MAX(2 * scan->used, 0.2)) {
 		APPEND(clue->text, ", while %s gets %.0f %%",
 		    PROCESS_NAME(other), 100 * cpus);
 		APPEND(clue->summary, "%s leaves it little CPU time",
@@ -365,33 +365,33 @@ add_starvation(struct examination *exam, const struct thread_survey *survey,
  * that merely wake up often are runnable too, but use far less CPU time.
  */
 static int
-count_computing(const struct thread_survey *survey)
+count_computing(const struct thread_scan *scan)
 {
-	const struct thread_watch *threads = survey->threads;
+	const struct thread_watch *threads = scan->threads;
 	uint64_t most_ns = 0;
 	int count = 0;
 
-	for (size_t i = 0; i < survey->count; i++)
+	for (size_t i = 0; i < scan->count; i++)
 		most_ns = MAX(most_ns, threads[i].last_ns -
 		    threads[i].first_ns);
-	for (size_t i = 0; most_ns > 0 && i < survey->count; i++)
+	for (size_t i = 0; most_ns > 0 && i < scan->count; i++)
 		count += threads[i].running == SAMPLES &&
 		    threads[i].last_ns - threads[i].first_ns >= most_ns / 2;
 	return count;
 }
 
 static void
-check_cpu(struct examination *exam, const struct thread_survey *survey)
+check_cpu(struct examination *exam, const struct thread_scan *scan)
 {
 	enum clue_weight weight = examine_is_stalled(exam) ? CLUE_STRONG :
 	    CLUE_CONTEXT;
-	double quota = limits_cpu_quota(survey->busiest);
-	int computing = count_computing(survey);
+	double quota = limits_cpu_quota(scan->busiest);
+	int computing = count_computing(scan);
 	struct clue *clue;
 	cpu_set_t allowed;
 
 	if (quota < THROTTLED_SHARE * MAX(computing, 1) &&
-	    (survey->wanted >= 0.75 || survey->used > quota / 2)) {
+	    (scan->wanted >= 0.75 || scan->used > quota / 2)) {
 		clue = clue_add(exam, DIAGNOSIS_THROTTLED, weight,
 		    TOPIC(CPU_LIMIT));
 		clue->survives_restart = quota < 1;
@@ -400,26 +400,26 @@ check_cpu(struct examination *exam, const struct thread_survey *survey)
 		APPEND(clue->summary, "a CPU quota of %.5g %% throttles it",
 		    100 * quota);
 		APPEND(clue->advice, "raise or remove the CPU quota");
-	} else if (survey->busiest != 0 && sched_getaffinity(survey->busiest,
+	} else if (scan->busiest != 0 && sched_getaffinity(scan->busiest,
 	    sizeof(allowed), &allowed) == 0 &&
 	    computing >= CROWDED_RATIO * CPU_COUNT(&allowed)) {
 		clue = clue_add(exam, DIAGNOSIS_THROTTLED, MIN(weight,
 		    CLUE_LIKELY), TOPIC(CPU_LIMIT));
 		clue->survives_restart =
-		    exam->complaint.class == FAULT_BACKEND_SLOW;
+		    exam->symptoms.class == FAULT_BACKEND_SLOW;
 		APPEND(clue->text, "%s runs %d busy threads on %d CPU(s)",
-		    PROCESS_NAME(survey->busiest), computing,
+		    PROCESS_NAME(scan->busiest), computing,
 		    CPU_COUNT(&allowed));
 		APPEND(clue->summary, "it runs %d busy threads on %d CPU(s)",
 		    computing, CPU_COUNT(&allowed));
 		APPEND(clue->advice, "use fewer threads, or allow more CPUs");
-	} else if (survey->wanted >= 0.75 &&
-	    survey->used < STARVED_SHARE * MIN(survey->wanted, 2))
-		add_starvation(exam, survey, MIN(weight, CLUE_LIKELY));
+	} else if (scan->wanted >= 0.75 &&
+	    scan->used < STARVED_SHARE * MIN(scan->wanted, 2))
+		add_starvation(exam, scan, MIN(weight, CLUE_LIKELY));
 	else if (weight != CLUE_CONTEXT) {
 		clue = clue_add(exam, DIAGNOSIS_UNKNOWN, CLUE_CONTEXT, 0);
 		APPEND(clue->text, "the server uses %.0f %% of one CPU",
-		    100 * survey->used);
+		    100 * scan->used);
 	}
 }
 
@@ -427,16 +427,16 @@ bool
 check_threads(struct examination *exam)
 {
 	const struct clue *best = clue_find_best(exam);
-	struct thread_survey *survey;
+	struct thread_scan *scan;
 
 	if (exam->process_count == 0 || exam->exit.count > 0 ||
 	    (best != NULL && best->weight == CLUE_CERTAIN) ||
-	    (survey = calloc(1, sizeof(*survey))) == NULL)
+	    (scan = calloc(1, sizeof(*scan))) == NULL)
 		return false;
-	survey_threads(survey, exam);
-	exam->cpus_used = survey->used;
-	check_waiting(exam, survey);
-	check_cpu(exam, survey);
-	free(survey);
+	scan_threads(scan, exam);
+	exam->cpus_used = scan->used;
+	check_waiting(exam, scan);
+	check_cpu(exam, scan);
+	free(scan);
 	return true;
 }

@@ -44,7 +44,7 @@ has_any(const char *line, const char *const *texts, size_t count)
 static bool
 is_ollama(const struct gpu_scan *scan)
 {
-	return backend_traits(scan->exam->complaint.kind)->ollama_api;
+	return backend_traits(scan->exam->symptoms.kind)->ollama_api;
 }
 
 static void
@@ -287,7 +287,7 @@ gpu_log_may_quote_client(const char *line)
 void
 gpu_log_add_line(struct gpu_scan *scan, const char *line)
 {
-	const char *hint = scan->exam->complaint.gpu.model_hint;
+	const char *hint = scan->exam->symptoms.gpu.model_hint;
 	struct gpu_passage *load = &scan->current;
 
 	if (gpu_log_may_quote_client(line))
@@ -323,11 +323,11 @@ gpu_log_add_line(struct gpu_scan *scan, const char *line)
 	}
 }
 
-/* Return the passage about the surveyed model's load, or NULL. */
+/* Return the passage about the examined model's load, or NULL. */
 static const struct gpu_passage *
 choose_load(const struct gpu_scan *scan)
 {
-	const struct gpu_complaint *asked = &scan->exam->complaint.gpu;
+	const struct gpu_symptoms *asked = &scan->exam->symptoms.gpu;
 
 	if (scan->current.is_used && scan->current.names_model)
 		return &scan->current;
@@ -336,7 +336,7 @@ choose_load(const struct gpu_scan *scan)
 	if (asked->is_ambiguous)
 		return NULL;
 	/* Ollama may have begun to load another model since. */
-	if (scan->finished.is_used && asked->wants_survey &&
+	if (scan->finished.is_used && asked->wants_setup &&
 	    (is_ollama(scan) || scan->current.layers == 0))
 		return &scan->finished;
 	return scan->current.is_used ? &scan->current : &scan->finished;
@@ -344,52 +344,52 @@ choose_load(const struct gpu_scan *scan)
 
 static void
 describe_error(const struct gpu_scan *scan, const struct gpu_passage *passage,
-    struct gpu_survey *survey)
+    struct gpu_setup *setup)
 {
 	const struct known_error *error = passage->error;
 	char quote[QUOTE_BYTES];
 
 	message_quote_line(quote, passage->line, scan->exam);
-	survey->problem = (error->traits & ERROR_UNSUPPORTED) != 0 ?
+	setup->problem = (error->traits & ERROR_UNSUPPORTED) != 0 ?
 	    GPU_PROBLEM_UNSUPPORTED : GPU_PROBLEM_ERROR;
-	survey->restart_may_help = error->restart == ERROR_RESTART_MAY_HELP;
-	survey->is_routine = (error->traits & ERROR_ROUTINE) != 0;
-	APPEND(survey->known_error, "%s", error->name);
-	APPEND(survey->summary, "%s", error->summary);
-	APPEND(survey->text, "%s", error->summary);
+	setup->restart_may_help = error->restart == ERROR_RESTART_MAY_HELP;
+	setup->is_routine = (error->traits & ERROR_ROUTINE) != 0;
+	APPEND(setup->known_error, "%s", error->name);
+	APPEND(setup->summary, "%s", error->summary);
+	APPEND(setup->text, "%s", error->summary);
 	/* A structured line can have the phrase in a key that is not quoted. */
 	if (known_error_match_gpu(quote) != NULL) {
-		APPEND(survey->text, "; the log says \"%s\"", quote);
-		quote_shorten(survey->quotation, sizeof(survey->quotation),
+		APPEND(setup->text, "; the log says \"%s\"", quote);
+		quote_shorten(setup->quotation, sizeof(setup->quotation),
 		    quote);
 	}
-	advice_write(survey->advice, scan->exam, error->action, passage->line);
+	advice_write(setup->advice, scan->exam, error->action, passage->line);
 }
 
 void
-gpu_log_conclude(const struct gpu_scan *scan, struct gpu_survey *survey)
+gpu_log_conclude(const struct gpu_scan *scan, struct gpu_setup *setup)
 {
 	const struct gpu_passage *load = choose_load(scan);
 	const struct gpu_passage *failed = &scan->start;
 
-	survey->presence = scan->presence;
-	survey->ends_in_nccl = scan->ends_in_nccl;
+	setup->presence = scan->presence;
+	setup->ends_in_nccl = scan->ends_in_nccl;
 	if (load != NULL && known_error_outranks(load->error, failed->error))
 		failed = load;
 	if (failed->error != NULL)
-		describe_error(scan, failed, survey);
+		describe_error(scan, failed, setup);
 	if (load == NULL)
 		return;
-	survey->layers = load->layers;
-	survey->gpu_layers = load->gpu_layers;
-	survey->gpu_bytes = (int64_t)load->gpu_bytes;
-	survey->cpu_bytes = (int64_t)load->cpu_bytes;
-	survey->overflows = load->overflows;
-	survey->slots = load->slots;
-	survey->request = gpu_survey_classify_layers(load->asked - 1,
+	setup->layers = load->layers;
+	setup->gpu_layers = load->gpu_layers;
+	setup->gpu_bytes = (int64_t)load->gpu_bytes;
+	setup->cpu_bytes = (int64_t)load->cpu_bytes;
+	setup->overflows = load->overflows;
+	setup->slots = load->slots;
+	setup->request = gpu_setup_classify_layers(load->asked - 1,
 	    load->layers);
-	if (survey->request != GPU_REQUEST_NONE)
-		APPEND(survey->option, "num_gpu %d", (int)load->asked - 1);
+	if (setup->request != GPU_REQUEST_NONE)
+		APPEND(setup->option, "num_gpu %d", (int)load->asked - 1);
 }
 
 /* A container's lines start with a time, which does no harm here. */
@@ -450,7 +450,7 @@ scan_file(struct gpu_scan *scan, int file)
 }
 
 void
-gpu_log_survey(struct examination *exam)
+gpu_log_setup(struct examination *exam)
 {
 	struct gpu_scan *scan = calloc(1, sizeof(*scan));
 	struct buf start = exam->evidence.start_log;
@@ -467,6 +467,6 @@ gpu_log_survey(struct examination *exam)
 		for (size_t i = 0; i < exam->log_count; i++)
 			gpu_log_add_line(scan, exam->log[i].text);
 	}
-	gpu_log_conclude(scan, &exam->survey);
+	gpu_log_conclude(scan, &exam->setup);
 	free(scan);
 }

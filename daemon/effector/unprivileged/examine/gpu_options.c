@@ -64,7 +64,7 @@ evaluate(const struct setting *setting, const char *value, int64_t layers)
 	if (setting->test == TEST_LAYERS)
 		return end == value || !(number >= 0 && number < INT32_MAX) ?
 		    GPU_REQUEST_NONE :
-		    gpu_survey_classify_layers((int64_t)number, layers);
+		    gpu_setup_classify_layers((int64_t)number, layers);
 	if (setting->test == TEST_TRUE)
 		counts = str_lists_word("1 true on enabled", value,
 		    strlen(value));
@@ -79,17 +79,17 @@ evaluate(const struct setting *setting, const char *value, int64_t layers)
 
 /* Keep the request that moves the most to the CPU. */
 static void
-note_request(struct gpu_survey *survey, enum gpu_request request,
+note_request(struct gpu_setup *setup, enum gpu_request request,
     const char *name, size_t length, const char *value)
 {
-	if (request <= survey->request)
+	if (request <= setup->request)
 		return;
-	survey->request = request;
-	str_fmt(survey->option, sizeof(survey->option), "%.*s", (int)length,
+	setup->request = request;
+	str_fmt(setup->option, sizeof(setup->option), "%.*s", (int)length,
 	    name);
 	if (value != NULL && strlen(value) <= VALUE_BYTES_MAX &&
 	    value[strspn(value, VALUE_CHARACTERS)] == '\0')
-		APPEND(survey->option, "%s%s", isupper(
+		APPEND(setup->option, "%s%s", isupper(
 		    (unsigned char)name[0]) ? "=" : " ", value);
 }
 
@@ -102,13 +102,13 @@ get_names(const struct setting *setting, const struct examination *exam)
 {
 	if (setting->is_variable)
 		return "";
-	if (!backend_traits(exam->complaint.kind)->ollama_api)
+	if (!backend_traits(exam->symptoms.kind)->ollama_api)
 		return setting->names;
 	return setting->test == TEST_LAYERS ? "-ngl" : "";
 }
 
 static void
-add_option(struct gpu_survey *survey, const struct examination *exam,
+add_option(struct gpu_setup *setup, const struct examination *exam,
     const struct setting *setting, const struct program_line *line)
 {
 	const char *argument = line->bytes, *name = NULL, *value = NULL;
@@ -127,26 +127,26 @@ add_option(struct gpu_survey *survey, const struct examination *exam,
 		    name[length] == '=' ? name + length + 1 :
 		    program_line_next(line, name);
 		request = evaluate(setting, value != NULL ? value : "",
-		    survey->layers);
+		    setup->layers);
 	}
 	if (name == NULL)
 		return;
 	if (setting->test == TEST_LAYERS && value != NULL)
-		survey->forces_layers = request == GPU_REQUEST_NONE &&
+		setup->forces_layers = request == GPU_REQUEST_NONE &&
 		    (strcmp(value, "all") == 0 || strtod(value, NULL) > 0);
-	if (backend_traits(exam->complaint.kind)->ollama_api)
-		note_request(survey, request, "num_gpu", strlen("num_gpu"),
+	if (backend_traits(exam->symptoms.kind)->ollama_api)
+		note_request(setup, request, "num_gpu", strlen("num_gpu"),
 		    value);
 	else
-		note_request(survey, request, name, strcspn(name, "="), value);
+		note_request(setup, request, name, strcspn(name, "="), value);
 }
 
 void
-gpu_options_add_arguments(struct gpu_survey *survey,
+gpu_options_add_arguments(struct gpu_setup *setup,
     const struct examination *exam, const struct program_line *line)
 {
 	for (size_t i = 0; i < ARRAY_SIZE(settings); i++)
-		add_option(survey, exam, &settings[i], line);
+		add_option(setup, exam, &settings[i], line);
 }
 
 /* CUDA uses no device from the first invalid entry of the list onwards. */
@@ -169,17 +169,17 @@ is_device_list(const char *list)
 }
 
 static void
-set_visible(struct gpu_survey *survey, const char *list)
+set_visible(struct gpu_setup *setup, const char *list)
 {
-	if (is_device_list(list) && strlen(list) < sizeof(survey->visible))
-		str_set(survey->visible, sizeof(survey->visible), list);
+	if (is_device_list(list) && strlen(list) < sizeof(setup->visible))
+		str_set(setup->visible, sizeof(setup->visible), list);
 }
 
 static void
-add_selector(struct gpu_survey *survey, const struct examination *exam,
+add_selector(struct gpu_setup *setup, const struct examination *exam,
     const char *word, size_t length)
 {
-	unsigned int vendors = exam->complaint.gpu.vendors;
+	unsigned int vendors = exam->symptoms.gpu.vendors;
 	const char *value = word + length + 1;
 
 	/* The models belong on the NVIDIA card of a machine with both makes. */
@@ -190,24 +190,24 @@ add_selector(struct gpu_survey *survey, const struct examination *exam,
 		    (vendors & ~selectors[i].vendors) != 0)
 			continue;
 		if (selects_none(value))
-			note_request(survey, GPU_REQUEST_CPU, word, length,
+			note_request(setup, GPU_REQUEST_CPU, word, length,
 			    value);
 		else if (vendors == GPU_VENDOR_NVIDIA)
-			set_visible(survey, value);
+			set_visible(setup, value);
 	}
 }
 
 /* In a container, CUDA's indexes are positions among the container's GPUs. */
 static void
-apply_grant(struct gpu_survey *survey, const char *granted)
+apply_grant(struct gpu_setup *setup, const char *granted)
 {
-	char chosen[sizeof(survey->visible) + 1] = "", *end;
+	char chosen[sizeof(setup->visible) + 1] = "", *end;
 	const char *entry;
 	long index;
 
 	if (!is_device_list(granted))
 		return;
-	for (const char *at = survey->visible; *at != '\0';
+	for (const char *at = setup->visible; *at != '\0';
 	    at = end + strspn(end, ", ")) {
 		index = strtol(at, &end, 10);
 		/* The other form, a UUID, means the same on the host. */
@@ -220,11 +220,11 @@ apply_grant(struct gpu_survey *survey, const char *granted)
 			    chosen[0] != '\0' ? "," : "",
 			    (int)strcspn(entry, ","), entry);
 	}
-	set_visible(survey, chosen[0] != '\0' ? chosen : granted);
+	set_visible(setup, chosen[0] != '\0' ? chosen : granted);
 }
 
 void
-gpu_options_add_variables(struct gpu_survey *survey,
+gpu_options_add_variables(struct gpu_setup *setup,
     const struct examination *exam, const char *words, size_t length)
 {
 	const struct setting *setting;
@@ -236,26 +236,26 @@ gpu_options_add_variables(struct gpu_survey *survey,
 		name = strcspn(word, "=");
 		if (name == 0 || word[name] != '=')
 			continue;
-		add_selector(survey, exam, word, name);
+		add_selector(setup, exam, word, name);
 		if (str_lists_word("NVIDIA_VISIBLE_DEVICES", word, name))
 			granted = word + name + 1;
 		for (setting = settings;
 		    setting < settings + ARRAY_SIZE(settings); setting++)
 			if (setting->is_variable &&
 			    str_lists_word(setting->names, word, name))
-				note_request(survey, evaluate(setting,
-				    word + name + 1, survey->layers), word,
+				note_request(setup, evaluate(setting,
+				    word + name + 1, setup->layers), word,
 				    name, word + name + 1);
 	}
 	if (granted != NULL && gpu_is_contained(exam) &&
-	    (exam->complaint.gpu.vendors & GPU_VENDOR_NVIDIA) != 0)
-		apply_grant(survey, granted);
+	    (exam->symptoms.gpu.vendors & GPU_VENDOR_NVIDIA) != 0)
+		apply_grant(setup, granted);
 }
 
 static bool
 names_model(const struct examination *exam, const struct program_line *line)
 {
-	const char *hint = exam->complaint.gpu.model_hint;
+	const char *hint = exam->symptoms.gpu.model_hint;
 
 	return hint != NULL && hint[0] != '\0' &&
 	    memmem(line->bytes, line->length, hint, strlen(hint)) != NULL;
@@ -266,12 +266,12 @@ add_environment(struct examination *exam, pid_t pid)
 {
 	static char words[FAMILY_WORDS_BYTES];
 
-	gpu_options_add_variables(&exam->survey, exam, words, query_text(exam,
+	gpu_options_add_variables(&exam->setup, exam, words, query_text(exam,
 	    QUERY_ENVIRONMENT, pid, 0, words, sizeof(words)));
 }
 
 void
-gpu_options_survey(struct examination *exam)
+gpu_options_setup(struct examination *exam)
 {
 	struct program_line line;
 	pid_t pid;
@@ -283,13 +283,13 @@ gpu_options_survey(struct examination *exam)
 	for (size_t i = 0; i < exam->process_count; i++) {
 		pid = exam->processes[i];
 		if (!program_line_read(&line, pid) || (pid != exam->server &&
-		    exam->complaint.gpu.has_others &&
+		    exam->symptoms.gpu.has_others &&
 		    !names_model(exam, &line)))
 			continue;
-		gpu_options_add_arguments(&exam->survey, exam, &line);
+		gpu_options_add_arguments(&exam->setup, exam, &line);
 		/* llama-swap lets the operator set variables for each model. */
 		if (pid != exam->server &&
-		    backend_traits(exam->complaint.kind)->swaps_models)
+		    backend_traits(exam->symptoms.kind)->swaps_models)
 			add_environment(exam, pid);
 	}
 }

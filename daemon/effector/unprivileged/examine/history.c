@@ -225,7 +225,7 @@ parse_entries(struct examination *exam, const json_t *entries)
 static bool
 never_responded(const struct examination *exam)
 {
-	int64_t up_ms = exam->complaint.up_ms;
+	int64_t up_ms = exam->symptoms.up_ms;
 
 	if (exam->log_count == 0)
 		return true;

@@ -320,7 +320,7 @@ find_fatal_record(const struct examination *exam)
 static const struct log_record *
 find_recent_record(const struct examination *exam)
 {
-	const char *error = exam->complaint.error;
+	const char *error = exam->symptoms.error;
 	const struct log_record *best = NULL, *record;
 	size_t start = find_start(exam);
 	struct parsed_line parsed;
@@ -400,7 +400,7 @@ quote_record(struct examination *exam, const struct log_record *record)
 	if (record->of_manager || !may_have_prompt(exam))
 		trust = QUOTE_PLAIN;
 	else if (parsed.is_structured &&
-	    backend_traits(exam->complaint.kind)->ollama_api)
+	    backend_traits(exam->symptoms.kind)->ollama_api)
 		trust = QUOTE_MESSAGE;
 	if (record->of_manager && str_has_prefix(text, exam->owner.name) &&
 	    str_has_prefix(text + length, ": "))

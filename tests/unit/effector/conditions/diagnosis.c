@@ -45,7 +45,7 @@ vanished_server(void)
 {
 	exited_server();
 	exam.exit.count = 0;
-	exam.complaint.state = DROVER_BACKEND_STATE_DOWN;
+	exam.symptoms.state = DROVER_BACKEND_STATE_DOWN;
 }
 
 static const char *
@@ -147,9 +147,9 @@ a_running_server_has_recent_errors(void)
 	VARY_TEXT("", logs("error", 0), log_at(11001, "failed", false));
 	VARY_TEXT("", log_at(0, "error", true));
 	VARY_TEXT("", logs(notice, 0));
-	VARY_TEXT("", logs(notice, 0), exam.complaint.error = "even");
-	VARY_TEXT("a: odd", logs(notice, 0), exam.complaint.error = "odd");
-	VARY_TEXT("", logs("odd", 0), exam.complaint.error = "odd");
+	VARY_TEXT("", logs(notice, 0), exam.symptoms.error = "even");
+	VARY_TEXT("a: odd", logs(notice, 0), exam.symptoms.error = "odd");
+	VARY_TEXT("", logs("odd", 0), exam.symptoms.error = "odd");
 	VARY_TEXT("error [...]", logs("error zebra", 0),
 	    exam.log_is_from_startup = false);
 	VARY_TEXT("error [...]", logs("a POST b\nerror zebra", 0));
@@ -243,7 +243,7 @@ the_state_of_the_owner_is_a_clue(void)
 static const char *
 failure_clue(void)
 {
-	CHECK(exam.has_log || exam.complaint.error[0] != '\0',
+	CHECK(exam.has_log || exam.symptoms.error[0] != '\0',
 	    check_failure(&exam));
 	return first_clue();
 }
@@ -315,15 +315,15 @@ a_response_comes_before_the_log(void)
 	BASELINE_TEXT("", running_server, failure_clue);
 	VARY_TEXT("the log says \"odd\"|", says("odd"));
 	CHECK(CLUE_CONTEXT, exam.clues[0].weight);
-	VARY_TEXT("requests fail with \"odd\"|", exam.complaint.error = "odd");
+	VARY_TEXT("requests fail with \"odd\"|", exam.symptoms.error = "odd");
 	CHECK(true, exam.message_is_response);
 	VARY_TEXT("requests fail with \"odd: b\"|", says("a: odd: b"),
-	    exam.complaint.error = "odd");
+	    exam.symptoms.error = "odd");
 	VARY_TEXT("requests fail with \"odd\", and the log says \"even\"|",
-	    says("even"), exam.complaint.error = "odd");
+	    says("even"), exam.symptoms.error = "odd");
 	VARY_TEXT("requests fail with \"bad magic\"|download the model again, "
 	    "or use a version that supports it", says("even"),
-	    exam.complaint.error = "bad magic");
+	    exam.symptoms.error = "bad magic");
 	CHECK(DIAGNOSIS_ERROR, exam.clues[0].cause);
 	CHECK(CLUE_STRONG, exam.clues[0].weight);
 }

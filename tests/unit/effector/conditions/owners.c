@@ -256,9 +256,9 @@ the_journal_is_divided_into_runs(void)
 
 	BASELINE_TEXT(FAILED, failed_unit, owner_history);
 	CHECK(false, exam.log_is_from_startup);
-	VARY_TEXT(FAILED, exam.complaint.up_ms = 999);
+	VARY_TEXT(FAILED, exam.symptoms.up_ms = 999);
 	CHECK(true, exam.log_is_from_startup);
-	VARY_TEXT(FAILED, exam.complaint.up_ms = 1000);
+	VARY_TEXT(FAILED, exam.symptoms.up_ms = 1000);
 	CHECK(false, exam.log_is_from_startup);
 	VARY_TEXT(FAILED " bc", record(2000,
 	    "'MESSAGE': [98, 13, 27, 91, 49, 59, 50, 109, 99, 27, 91]"),
@@ -341,7 +341,7 @@ restart_container(int64_t failure_ms)
 {
 	exam.evidence.container.pid = 5;
 	exam.evidence.container.restarts = 1;
-	exam.complaint.onset_ms = exam.complaint.up_ms = DAY_MS + failure_ms;
+	exam.symptoms.onset_ms = exam.symptoms.up_ms = DAY_MS + failure_ms;
 }
 
 static void

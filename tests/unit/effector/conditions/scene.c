@@ -43,7 +43,7 @@ release_scene(void)
 {
 	history_release(&exam);
 	secret_set_free(&exam.secrets);
-	exam = (struct examination){ .complaint = { .error = "" } };
+	exam = (struct examination){ .symptoms = { .error = "" } };
 	json_decref(kept);
 	while (opened_count > 0)
 		close(opened[--opened_count]);

@@ -32,9 +32,9 @@ prepare(const struct failure_case *row)
 	exam.exit = row->exit;
 	exam.log_is_from_startup = row->at_startup;
 	if (row->down)
-		exam.complaint.state = DROVER_BACKEND_STATE_DOWN;
+		exam.symptoms.state = DROVER_BACKEND_STATE_DOWN;
 	if (row->error != NULL)
-		exam.complaint.error = row->error;
+		exam.symptoms.error = row->error;
 	if (row->problem != NULL)
 		APPEND(exam.owner_problem, "%s", row->problem);
 	if (row->message != NULL)
@@ -246,8 +246,8 @@ stall_differs_from_rejection(void)
 
 	host_reset();
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-		exam.complaint.class = cases[i].class;
-		exam.complaint.error = cases[i].error;
+		exam.symptoms.class = cases[i].class;
+		exam.symptoms.error = cases[i].error;
 		exam.exit.count = cases[i].exits;
 		CU_ASSERT_EQUAL(examine_is_stalled(&exam), cases[i].stalled);
 	}
@@ -288,7 +288,7 @@ long_request_is_blamed_only_if_server_works(void)
 	CU_ASSERT_FALSE(check_requests(&exam));
 	(void)host_spawn_server(NULL);
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-		exam.complaint = (struct complaint){ .class = cases[i].class,
+		exam.symptoms = (struct symptoms){ .class = cases[i].class,
 			.error = "", .request = "r1", .caller = "bob",
 			.request_s = cases[i].seconds,
 			.request_tokens = cases[i].tokens,
@@ -298,14 +298,14 @@ long_request_is_blamed_only_if_server_works(void)
 		EXPECT_CLUE(&cases[i].clue);
 	}
 	/* On a slow server, every request of a backlog takes this long. */
-	exam.complaint.class = FAULT_CAP_SATURATED;
-	exam.complaint.previous_s = 14;
-	exam.complaint.sender = "ann";
-	exam.complaint.sent = 3;
+	exam.symptoms.class = FAULT_CAP_SATURATED;
+	exam.symptoms.previous_s = 14;
+	exam.symptoms.sender = "ann";
+	exam.symptoms.sent = 3;
 	CU_ASSERT_TRUE(check_requests(&exam));
 	EXPECT_TEXT(clue_find_best(&exam)->text,
 	    "the server has a backlog of 4 requests, mostly from ann");
-	exam.complaint.error = "oops";
+	exam.symptoms.error = "oops";
 	CU_ASSERT_FALSE(check_requests(&exam));
 }
 
@@ -330,10 +330,10 @@ lasting_errors_rule_out_a_restart(void)
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		prepare(&(struct failure_case){ .runs = true,
 		    .error = cases[i].error, .message = cases[i].logged });
-		exam.complaint.state = DROVER_BACKEND_STATE_UP;
+		exam.symptoms.state = DROVER_BACKEND_STATE_UP;
 		CU_ASSERT_TRUE(check_failure(&exam));
 		CU_ASSERT_EQUAL(exam.clues[0].survives_restart, cases[i].lasts);
-		exam.complaint.status = 400;
+		exam.symptoms.status = 400;
 		CU_ASSERT_TRUE(check_failure(&exam));
 		CU_ASSERT_FALSE(exam.clues[1].survives_restart);
 	}
@@ -358,7 +358,7 @@ clue_has_typed_parts(void)
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		prepare(&(struct failure_case){ .error = cases[i].error,
 		    .message = cases[i].logged });
-		exam.complaint.known_error = cases[i].matched;
+		exam.symptoms.known_error = cases[i].matched;
 		CU_ASSERT_TRUE(check_failure(&exam));
 		EXPECT_TEXT(exam.clues[0].known_error, cases[i].name);
 		EXPECT_TEXT(exam.clues[0].summary, cases[i].summary);

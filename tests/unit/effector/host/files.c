@@ -400,7 +400,7 @@ store_is_blamed_for_missing_models(void)
 	CU_ASSERT_EQUAL(exam.clue_count, 0);
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		problems[PATH_STORE] = cases[i].problem;
-		exam.complaint = (struct complaint){ .class = cases[i].class,
+		exam.symptoms = (struct symptoms){ .class = cases[i].class,
 			.status = cases[i].status, .error = cases[i].error };
 		CU_ASSERT_TRUE(check_store(&exam));
 		CU_ASSERT_EQUAL(exam.clue_count, 1);
@@ -408,7 +408,7 @@ store_is_blamed_for_missing_models(void)
 		exam.clue_count = 0;
 	}
 	problems[PATH_STORE] = PATH_EMPTY;
-	exam.complaint.class = FAULT_BACKEND_EMPTY;
+	exam.symptoms.class = FAULT_BACKEND_EMPTY;
 	CU_ASSERT_TRUE(check_store(&exam));
 	EXPECT_CLUE(&empty);
 

@@ -133,7 +133,7 @@ failed_run_is_taken_from_journal(void)
 		host_reset();
 		host.properties = cases[i].properties;
 		if (cases[i].up_s != 0)
-			exam.complaint.up_ms = ONSET_MS +
+			exam.symptoms.up_ms = ONSET_MS +
 			    (cases[i].up_s - 50) * INT64_C(1000);
 		set_journal(cases[i].journal);
 		CU_ASSERT_EQUAL(read_owner(),

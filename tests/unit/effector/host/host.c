@@ -60,7 +60,7 @@ host_reset(void)
 	host_backend.name = "one";
 	host_backend.url = HOST_URL;
 	exam = (struct examination){ .backend = &host_backend,
-		.complaint = { .error = "", .onset_ms = ONSET_MS },
+		.symptoms = { .error = "", .onset_ms = ONSET_MS },
 		.owner = { .kind = DROVER_REPAIR_UNIT, .name = "s.service" },
 		.subject = "s.service" };
 	/* The test's own control group is not part of the simulated host. */

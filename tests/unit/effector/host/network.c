@@ -46,7 +46,7 @@ start_listening(in_addr_t where)
 	listener = open_listener(where);
 	(void)host_spawn_server(NULL);
 	close(listener);
-	exam.complaint.state = DROVER_BACKEND_STATE_DOWN;
+	exam.symptoms.state = DROVER_BACKEND_STATE_DOWN;
 }
 
 static void
@@ -71,15 +71,15 @@ moved_server_is_found(void)
 	host.occupant.holder = exam.server;
 	expect_address(0, "", "");
 	host.isolated = exam.server;
-	exam.complaint.state = DROVER_BACKEND_STATE_SILENT;
+	exam.symptoms.state = DROVER_BACKEND_STATE_SILENT;
 	expect_address(TOPIC(USER), "s.service listens in a network namespace "
 	    "of its own, which clients cannot reach",
 	    "remove PrivateNetwork from its unit");
-	exam.complaint.state = DROVER_BACKEND_STATE_UP;
+	exam.symptoms.state = DROVER_BACKEND_STATE_UP;
 	CU_ASSERT_FALSE(check_address(&exam));
 
 	/* A server that does not listen yet may still be starting. */
-	exam.complaint.state = DROVER_BACKEND_STATE_DOWN;
+	exam.symptoms.state = DROVER_BACKEND_STATE_DOWN;
 	host.isolated = host_spawn_server(NULL);
 	expect_address(0, "", "");
 	exam.server = 0;
@@ -292,8 +292,8 @@ direct_client_is_found(void)
 		    "has a request that bypasses");
 		APPEND(clue.advice, "stop process %d, or point it at the "
 		    "router", getpid());
-		exam.complaint.class = cases[i].class;
-		exam.complaint.request_tokens = cases[i].tokens;
+		exam.symptoms.class = cases[i].class;
+		exam.symptoms.request_tokens = cases[i].tokens;
 		exam.cpus_used = cases[i].cpus;
 		CU_ASSERT_TRUE(check_requests(&exam));
 		EXPECT_CLUE(&clue);

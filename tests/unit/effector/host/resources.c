@@ -125,7 +125,7 @@ reached_limits_are_reported(void)
 		CU_ASSERT_TRUE(check_limits(&exam));
 		EXPECT_CLUE(&cases[i].clue);
 	}
-	exam.complaint.error = "oops";
+	exam.symptoms.error = "oops";
 	CU_ASSERT_TRUE(check_limits(&exam));
 	EXPECT_CLUE(&context);
 }
@@ -230,8 +230,8 @@ oom_kill_needs_time_and_victim(void)
 
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		start_in_group(cases[i].group);
-		exam.complaint.oom_ms = cases[i].oom_ms;
-		exam.complaint.error = cases[i].error;
+		exam.symptoms.oom_ms = cases[i].oom_ms;
+		exam.symptoms.error = cases[i].error;
 		exam.exit = (struct exit_record){ .count = cases[i].exits,
 			.status = cases[i].status, .signal = cases[i].signal };
 		APPEND(exam.message, "%s", cases[i].message);
@@ -534,7 +534,7 @@ blocked_thread_is_described(void)
 	CU_ASSERT_DOUBLE_EQUAL(exam.cpus_used, 0.009, 1e-9);
 
 	/* A server that rejects its requests is not waiting for the disk. */
-	exam.complaint.error = "oops";
+	exam.symptoms.error = "oops";
 	run_threads(&waiting);
 	CU_ASSERT_EQUAL(exam.clue_count, 0);
 }

@@ -2,8 +2,8 @@
  * Sums up the GPUs of a node from the point of view of one backend: how much
  * memory its models could use, and who holds it.  Sizes are in bytes.
  */
-#ifndef DROVER_CORE_GPU_CENSUS_H
-#define DROVER_CORE_GPU_CENSUS_H
+#ifndef DROVER_CORE_GPU_USAGE_H
+#define DROVER_CORE_GPU_USAGE_H
 
 #include "collect/sample.h"
 #include "shm/table_rows.h"
@@ -15,7 +15,7 @@ struct gpu_holder {
 	double	bytes;
 };
 
-struct gpu_census {
+struct gpu_usage {
 	unsigned int	vendors;	/* a set of enum gpu_vendor */
 	/* The GPUs that are listed, and those that are not lost or missing. */
 	size_t		listed, working;
@@ -38,7 +38,7 @@ struct gpu_census {
 	double		unexplained;
 };
 
-struct gpu_census_input {
+struct gpu_usage_input {
 	const struct sample_device	*gpus;
 	size_t				 gpu_count;
 	const struct table_rows		*processes;	/* of gpu_process */
@@ -48,20 +48,20 @@ struct gpu_census_input {
 	const char			*visible;
 };
 
-/* Take the census.  Does no I/O. */
-void	gpu_census_take(struct gpu_census *census,
-	    const struct gpu_census_input *input);
+/* Sum the usage.  Does no I/O. */
+void	gpu_usage_sum(struct gpu_usage *usage,
+	    const struct gpu_usage_input *input);
 /* Describe a holder as "NAME (pid N) holds 20 GiB of the 24 GiB ...". */
-void	gpu_census_describe(char *text, size_t size,
-	    const struct gpu_census *census, const struct gpu_holder *holder);
+void	gpu_usage_describe(char *text, size_t size,
+	    const struct gpu_usage *usage, const struct gpu_holder *holder);
 /*
  * Return true if the machine has an NVIDIA card that could run models, but for
  * which NVIDIA's driver is not loaded.  "sysfs" replaces /sys, unless it is "".
  */
-bool	gpu_census_finds_driverless(const char *sysfs);
+bool	gpu_usage_finds_driverless(const char *sysfs);
 
 /* Format a size as "20 GiB".  Returns the buffer. */
-const char *gpu_census_format(double bytes, char text[32]);
-#define GPU_SIZE(bytes)	gpu_census_format(bytes, (char[32]){""})
+const char *gpu_usage_format(double bytes, char text[32]);
+#define GPU_SIZE(bytes)	gpu_usage_format(bytes, (char[32]){""})
 
 #endif

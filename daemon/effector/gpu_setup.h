@@ -1,10 +1,10 @@
 /*
  * What a server's log, options and environment say about its use of the GPU.
- * The effector makes the survey for one loaded model, and the core combines it
+ * The effector reads the setup for one loaded model, and the core combines it
  * with its own measurements; see docs/diagnosis.md.
  */
-#ifndef DROVER_EFFECTOR_GPU_SURVEY_H
-#define DROVER_EFFECTOR_GPU_SURVEY_H
+#ifndef DROVER_EFFECTOR_GPU_SETUP_H
+#define DROVER_EFFECTOR_GPU_SETUP_H
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -13,7 +13,7 @@
 
 #include "detect/health/diagnosis.h"
 
-#define GPU_SURVEY_OPTION_BYTES	192
+#define GPU_SETUP_OPTION_BYTES	192
 
 /* The makers of a node's GPUs, as a set.  It is empty if no GPU is known. */
 enum gpu_vendor { GPU_VENDOR_NVIDIA = 1, GPU_VENDOR_OTHER = 2 };
@@ -43,8 +43,8 @@ enum gpu_request {
 	GPU_REQUEST_CPU		/* the GPU is not used */
 };
 
-/* A zeroed survey says nothing.  Numbers are 0 if they are unknown. */
-struct gpu_survey {
+/* A zeroed setup says nothing.  Numbers are 0 if they are unknown. */
+struct gpu_setup {
 	enum gpu_presence presence;
 	enum gpu_problem problem;
 	/* A restart removes the problem, provided that the GPU once worked. */
@@ -66,9 +66,9 @@ struct gpu_survey {
 	bool		forces_layers;
 	enum gpu_request request;
 	/* The request as it was written, such as "--n-cpu-moe 24". */
-	char		option[GPU_SURVEY_OPTION_BYTES];
+	char		option[GPU_SETUP_OPTION_BYTES];
 	/* The GPUs that its container and CUDA_VISIBLE_DEVICES leave it. */
-	char		visible[GPU_SURVEY_OPTION_BYTES];
+	char		visible[GPU_SETUP_OPTION_BYTES];
 
 	/* From the log of the load.  "layers" includes "gpu_layers". */
 	int64_t		layers, gpu_layers;
@@ -83,13 +83,13 @@ struct gpu_survey {
 };
 
 /* Return a new object, or NULL if memory is short. */
-json_t	*gpu_survey_to_json(const struct gpu_survey *survey);
+json_t	*gpu_setup_to_json(const struct gpu_setup *setup);
 /* Parse an object, which may be NULL.  Invalid members are left unknown. */
-void	gpu_survey_from_json(struct gpu_survey *survey, const json_t *object);
+void	gpu_setup_from_json(struct gpu_setup *setup, const json_t *object);
 /*
  * Classify a number of GPU layers that was asked for.  "total" is the number of
  * the model's layers, or 0 if that is unknown.
  */
-enum gpu_request gpu_survey_classify_layers(int64_t asked, int64_t total);
+enum gpu_request gpu_setup_classify_layers(int64_t asked, int64_t total);
 
 #endif

@@ -3,8 +3,8 @@
  * to the core.  It follows the table "progress".  It is not a public interface,
  * and a router of an earlier release does not have it.
  */
-#ifndef DROVER_SHM_TROUBLE_TABLE_H
-#define DROVER_SHM_TROUBLE_TABLE_H
+#ifndef DROVER_SHM_FINDING_TABLE_H
+#define DROVER_SHM_FINDING_TABLE_H
 
 #include <stddef.h>
 #include <stdint.h>
@@ -13,41 +13,41 @@
 
 #include "shm/error_facts.h"
 
-#define TROUBLE_TABLE_NAME	"trouble"
-#define TROUBLE_ROWS_MAX	64
+#define FINDING_TABLE_NAME	"trouble"
+#define FINDING_ROWS_MAX	64
 /* The device of a finding about another node is this prefix and its name. */
-#define TROUBLE_PEER		"peer/"
+#define FINDING_PEER		"peer/"
 /* The same for a host without droverd, which the core reports. */
-#define TROUBLE_HOST		"host/"
-#define TROUBLE_ROUTER		"process/router"
+#define FINDING_HOST		"host/"
+#define FINDING_ROUTER		"process/router"
 /* The device of requests.failing if the router is short of CPU time. */
-#define TROUBLE_OVERLOAD	"router/cpu"
+#define FINDING_OVERLOAD	"router/cpu"
 /* The device of the requests that the router itself refuses, and a status. */
-#define TROUBLE_STATUS		"status/"
+#define FINDING_STATUS		"status/"
 
-enum trouble_flag {
+enum finding_flag {
 	/* Several clients are affected. */
-	TROUBLE_MAJOR = 1 << 0,
+	FINDING_MAJOR = 1 << 0,
 	/* Other requests succeed, so a canary cannot show a repair. */
-	TROUBLE_SELECTIVE = 1 << 1,
+	FINDING_SELECTIVE = 1 << 1,
 	/* The finding has ended, but no request of its kind has succeeded. */
-	TROUBLE_UNTESTED = 1 << 2,
+	FINDING_UNTESTED = 1 << 2,
 	/* Clients time out on far longer prompts than have ever succeeded. */
-	TROUBLE_LONG_PROMPTS = 1 << 3,
+	FINDING_LONG_PROMPTS = 1 << 3,
 	/* Another kind of request has succeeded, which counts as a canary. */
-	TROUBLE_RESPONDS = 1 << 4,
+	FINDING_RESPONDS = 1 << 4,
 	/* The router wrote the error itself, so it quotes no server. */
-	TROUBLE_OWN_ERROR = 1 << 5,
+	FINDING_OWN_ERROR = 1 << 5,
 	/* The server received the client's credentials, and not drover's. */
-	TROUBLE_DIRECT = 1 << 6,
+	FINDING_DIRECT = 1 << 6,
 	/* No backend has the requested model. */
-	TROUBLE_NO_MODEL = 1 << 7,
+	FINDING_NO_MODEL = 1 << 7,
 	/* Clients give up before the response starts. */
-	TROUBLE_TIMEOUTS = 1 << 8
+	FINDING_TIMEOUTS = 1 << 8
 };
 
 /* The core reads rows in place, so new columns must be appended. */
-struct trouble_row {
+struct finding_row {
 	struct drover_row_header	header;
 	int64_t				class;		/* enum fault_class */
 	int64_t				last;		/* monotonic, in ms */
@@ -57,7 +57,7 @@ struct trouble_row {
 	char				backend[64];
 	char				text[160];
 	/* A router before 0.12.0 has none of the following. */
-	int64_t				flags;	/* enum trouble_flag */
+	int64_t				flags;	/* enum finding_flag */
 	/* The router's own diagnosis.  Since 0.13.1, both are empty. */
 	char				explanation[192];
 	char				advice[128];
@@ -85,9 +85,9 @@ struct trouble_row {
 	int64_t				context_from, context_to;
 };
 
-struct trouble_list {
+struct finding_list {
 	size_t			count;
-	struct trouble_row	rows[TROUBLE_ROWS_MAX];
+	struct finding_row	rows[FINDING_ROWS_MAX];
 };
 
 #endif

@@ -1,4 +1,4 @@
-#include "router/report/trouble.h"
+#include "router/report/own_checks.h"
 
 #include "checkup/checkup.h"
 #include "lib/str.h"
@@ -14,7 +14,7 @@
 #define IGNORED_MAX	20
 
 static bool
-has_blocked_worker(struct trouble_watch *watch, const struct router *router)
+has_blocked_worker(struct own_checks *watch, const struct router *router)
 {
 	size_t i;
 
@@ -29,7 +29,7 @@ has_blocked_worker(struct trouble_watch *watch, const struct router *router)
 
 /* droverd replaces this router once it has been able to open the port. */
 static void
-check_port(struct trouble_list *list, const char *setting, const char *address,
+check_port(struct finding_list *list, const char *setting, const char *address,
     unsigned int sockets)
 {
 	if (address[0] != '\0' && sockets == 0)
@@ -39,10 +39,10 @@ check_port(struct trouble_list *list, const char *setting, const char *address,
 }
 
 static void
-check_overload(struct trouble_watch *watch, const struct router *router,
-    struct trouble_list *list, int64_t now_ms)
+check_overload(struct own_checks *watch, const struct router *router,
+    struct finding_list *list, int64_t now_ms)
 {
-	struct trouble_row *row;
+	struct finding_row *row;
 	uint64_t shed = 0;
 	size_t i;
 
@@ -55,7 +55,7 @@ check_overload(struct trouble_watch *watch, const struct router *router,
 	    now_ms - watch->shed_ms < OVERLOAD_QUIET_MS;
 	if (!watch->overloaded)
 		return;
-	row = finding_list_add(list, FAULT_REQUESTS_FAILING, TROUBLE_OVERLOAD,
+	row = finding_list_add(list, FAULT_REQUESTS_FAILING, FINDING_OVERLOAD,
 	    "router %s is short of CPU time and refuses some requests; "
 	    "give it more CPU time, or spread the clients over more nodes",
 	    CLIP(router->node, 24));
@@ -64,8 +64,8 @@ check_overload(struct trouble_watch *watch, const struct router *router,
 }
 
 void
-trouble_check_router(struct trouble_watch *watch, struct router *router,
-    struct trouble_list *list, int64_t now_ms)
+own_checks_run(struct own_checks *watch, struct router *router,
+    struct finding_list *list, int64_t now_ms)
 {
 	const struct config *config = atomic_load(&router->config);
 	char text[CHECKUP_TEXT_BYTES];
@@ -82,12 +82,12 @@ trouble_check_router(struct trouble_watch *watch, struct router *router,
 		watch->files_until_ms = now_ms + FILES_QUIET_MS;
 	if (now_ms < watch->files_until_ms) {
 		checkup_files_text("router", text);
-		(void)finding_list_add(list, FAULT_FILES_LIMIT, TROUBLE_ROUTER,
+		(void)finding_list_add(list, FAULT_FILES_LIMIT, FINDING_ROUTER,
 		    "%s", text);
 	}
 	check_overload(watch, router, list, now_ms);
 	if (has_blocked_worker(watch, router))
-		(void)finding_list_add(list, FAULT_PROCESS_DOWN, TROUBLE_ROUTER,
+		(void)finding_list_add(list, FAULT_PROCESS_DOWN, FINDING_ROUTER,
 		    "a thread of the router is blocked, and its clients get "
 		    "no response; check for a hung file system");
 }

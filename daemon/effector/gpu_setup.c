@@ -1,4 +1,4 @@
-#include "effector/gpu_survey.h"
+#include "effector/gpu_setup.h"
 
 #include "lib/json_get.h"
 #include "lib/util.h"
@@ -17,32 +17,32 @@ make_text(const char *text)
 }
 
 json_t *
-gpu_survey_to_json(const struct gpu_survey *survey)
+gpu_setup_to_json(const struct gpu_setup *setup)
 {
 	return json_pack("{s:i, s:i, s:b, s:b, s:b, s:o, s:o, s:i, s:o, s:o, "
 	    "s:I, s:I, s:I, s:I, s:b, s:b, s:I, s:b, s:b, s:o, s:o, s:o}",
-	    "presence", (int)survey->presence,
-	    "kind", (int)survey->problem,
-	    "restart_may_help", survey->restart_may_help,
-	    "started_before_driver", survey->started_before_driver,
-	    "lacks_devices", survey->lacks_devices,
-	    "text", make_text(survey->text),
-	    "advice", make_text(survey->advice),
-	    "request", (int)survey->request,
-	    "option", make_text(survey->option),
-	    "visible", make_text(survey->visible),
-	    "layers", (json_int_t)survey->layers,
-	    "gpu_layers", (json_int_t)survey->gpu_layers,
-	    "gpu_bytes", (json_int_t)survey->gpu_bytes,
-	    "cpu_bytes", (json_int_t)survey->cpu_bytes,
-	    "overflows", survey->overflows,
-	    "forces_layers", survey->forces_layers,
-	    "slots", (json_int_t)survey->slots,
-	    "is_routine", survey->is_routine,
-	    "ends_in_nccl", survey->ends_in_nccl,
-	    "summary", make_text(survey->summary),
-	    "known_error", make_text(survey->known_error),
-	    "quotation", make_text(survey->quotation));
+	    "presence", (int)setup->presence,
+	    "kind", (int)setup->problem,
+	    "restart_may_help", setup->restart_may_help,
+	    "started_before_driver", setup->started_before_driver,
+	    "lacks_devices", setup->lacks_devices,
+	    "text", make_text(setup->text),
+	    "advice", make_text(setup->advice),
+	    "request", (int)setup->request,
+	    "option", make_text(setup->option),
+	    "visible", make_text(setup->visible),
+	    "layers", (json_int_t)setup->layers,
+	    "gpu_layers", (json_int_t)setup->gpu_layers,
+	    "gpu_bytes", (json_int_t)setup->gpu_bytes,
+	    "cpu_bytes", (json_int_t)setup->cpu_bytes,
+	    "overflows", setup->overflows,
+	    "forces_layers", setup->forces_layers,
+	    "slots", (json_int_t)setup->slots,
+	    "is_routine", setup->is_routine,
+	    "ends_in_nccl", setup->ends_in_nccl,
+	    "summary", make_text(setup->summary),
+	    "known_error", make_text(setup->known_error),
+	    "quotation", make_text(setup->quotation));
 }
 
 static int64_t
@@ -53,14 +53,14 @@ get_number(const json_t *object, const char *member, int64_t limit)
 	return number >= 0 && number <= limit ? number : 0;
 }
 
-#define GET_TEXT(survey, object, member)				\
-	text_clean((survey)->member, sizeof((survey)->member),		\
+#define GET_TEXT(setup, object, member)				\
+	text_clean((setup)->member, sizeof((setup)->member),		\
 	    json_get_text(object, #member))
 
 void
-gpu_survey_from_json(struct gpu_survey *survey, const json_t *object)
+gpu_setup_from_json(struct gpu_setup *setup, const json_t *object)
 {
-	*survey = (struct gpu_survey){
+	*setup = (struct gpu_setup){
 		.presence = (enum gpu_presence)get_number(object, "presence",
 		    GPU_PRESENCE_FOUND),
 		.problem = (enum gpu_problem)get_number(object, "kind",
@@ -79,19 +79,19 @@ gpu_survey_from_json(struct gpu_survey *survey, const json_t *object)
 		.is_routine = json_get_flag(object, "is_routine"),
 		.ends_in_nccl = json_get_flag(object, "ends_in_nccl"),
 		.overflows = json_get_flag(object, "overflows") };
-	survey->gpu_layers = MIN(survey->layers, get_number(object,
+	setup->gpu_layers = MIN(setup->layers, get_number(object,
 	    "gpu_layers", INT32_MAX));
-	GET_TEXT(survey, object, text);
-	GET_TEXT(survey, object, advice);
-	GET_TEXT(survey, object, summary);
-	GET_TEXT(survey, object, known_error);
-	GET_TEXT(survey, object, quotation);
-	GET_TEXT(survey, object, option);
-	GET_TEXT(survey, object, visible);
+	GET_TEXT(setup, object, text);
+	GET_TEXT(setup, object, advice);
+	GET_TEXT(setup, object, summary);
+	GET_TEXT(setup, object, known_error);
+	GET_TEXT(setup, object, quotation);
+	GET_TEXT(setup, object, option);
+	GET_TEXT(setup, object, visible);
 }
 
 enum gpu_request
-gpu_survey_classify_layers(int64_t asked, int64_t total)
+gpu_setup_classify_layers(int64_t asked, int64_t total)
 {
 	if (asked == 0)
 		return GPU_REQUEST_CPU;

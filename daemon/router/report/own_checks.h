@@ -1,13 +1,13 @@
-/* Builds the router's findings for the core; see shm/trouble_table.h. */
-#ifndef DROVER_ROUTER_TROUBLE_H
-#define DROVER_ROUTER_TROUBLE_H
+/* The router's findings about itself; see shm/finding_table.h. */
+#ifndef DROVER_ROUTER_OWN_CHECKS_H
+#define DROVER_ROUTER_OWN_CHECKS_H
 
 #include "detect/requests/finding_list.h"
 
 struct router;
 
 /* The state of the router's checks of itself.  Zero it before use. */
-struct trouble_watch {
+struct own_checks {
 	int64_t		files_until_ms;	/* end of the files.limit finding */
 	int64_t		peers_due_ms;	/* when router.peers must be open */
 	uint64_t	shed;		/* see struct worker_counters */
@@ -23,7 +23,7 @@ struct trouble_watch {
  * report a lack of CPU time.  The main thread calls this just before each
  * publish_now().
  */
-void	trouble_check_router(struct trouble_watch *watch, struct router *router,
-	    struct trouble_list *list, int64_t now_ms);
+void	own_checks_run(struct own_checks *watch, struct router *router,
+	    struct finding_list *list, int64_t now_ms);
 
 #endif

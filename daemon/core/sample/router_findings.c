@@ -1,4 +1,4 @@
-/* Reads the table "trouble" of router.seg; see shm/trouble_table.h. */
+/* Reads the table "trouble" of router.seg; see shm/finding_table.h. */
 #include <string.h>
 
 #include "core/sample/router_reader.h"
@@ -19,35 +19,35 @@ column_ends_at(const struct drover_segment *segment, int table,
 
 /*
  * Return the table's index, or -1 if it is missing or has another layout.
- * *row_bytes is set to the part of struct trouble_row that its rows have.
+ * *row_bytes is set to the part of struct finding_row that its rows have.
  */
 static int
 find_table(const struct drover_segment *segment, size_t *row_bytes)
 {
-	int table = drover_table_find(segment, TROUBLE_TABLE_NAME);
+	int table = drover_table_find(segment, FINDING_TABLE_NAME);
 
-	*row_bytes = offsetof(struct trouble_row, flags);
+	*row_bytes = offsetof(struct finding_row, flags);
 	if (table < 0 || !column_ends_at(segment, table, "text", *row_bytes))
 		return -1;
 	if (column_ends_at(segment, table, "advice",
-	    offsetof(struct trouble_row, error)))
-		*row_bytes = offsetof(struct trouble_row, error);
+	    offsetof(struct finding_row, error)))
+		*row_bytes = offsetof(struct finding_row, error);
 	if (column_ends_at(segment, table, "context_to",
-	    sizeof(struct trouble_row)))
-		*row_bytes = sizeof(struct trouble_row);
+	    sizeof(struct finding_row)))
+		*row_bytes = sizeof(struct finding_row);
 	return table;
 }
 
 static void
 copy_rows(const struct drover_snapshot *snapshot, uint32_t table,
-    size_t row_bytes, struct trouble_list *list)
+    size_t row_bytes, struct finding_list *list)
 {
 	uint32_t slot, slots = drover_rows(snapshot, table);
-	struct trouble_row rows[TROUBLE_ROWS_MAX], *row;
+	struct finding_row rows[FINDING_ROWS_MAX], *row;
 	const void *source;
 	size_t count = 0;
 
-	for (slot = 0; slot < slots && slot < TROUBLE_ROWS_MAX; slot++) {
+	for (slot = 0; slot < slots && slot < FINDING_ROWS_MAX; slot++) {
 		source = drover_row(snapshot, table, slot);
 		if (source == NULL)
 			continue;
@@ -74,8 +74,8 @@ copy_rows(const struct drover_snapshot *snapshot, uint32_t table,
 }
 
 void
-router_trouble_read(const struct router_reader *reader,
-    struct trouble_list *list)
+router_findings_read(const struct router_reader *reader,
+    struct finding_list *list)
 {
 	struct drover_snapshot snapshot;
 	size_t row_bytes = 0;
@@ -94,13 +94,13 @@ router_trouble_read(const struct router_reader *reader,
 bool
 router_is_overloaded(const struct router_reader *reader)
 {
-	struct trouble_list list;
+	struct finding_list list;
 	size_t i;
 
 	list.count = 0;
-	router_trouble_read(reader, &list);
+	router_findings_read(reader, &list);
 	for (i = 0; i < list.count; i++)
-		if (strcmp(list.rows[i].device, TROUBLE_OVERLOAD) == 0)
+		if (strcmp(list.rows[i].device, FINDING_OVERLOAD) == 0)
 			return true;
 	return false;
 }

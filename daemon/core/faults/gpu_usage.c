@@ -1,4 +1,4 @@
-#include "core/faults/gpu_census.h"
+#include "core/faults/gpu_usage.h"
 
 #include <dirent.h>
 #include <limits.h>
@@ -10,7 +10,7 @@
 
 #include "core/publish/summary.h"
 #include "core/sample/gpu_reader.h"
-#include "effector/gpu_survey.h"
+#include "effector/gpu_setup.h"
 #include "lib/file.h"
 #include "lib/str.h"
 #include "lib/util.h"
@@ -74,7 +74,7 @@ is_visible(const struct sample_device *gpu, const char *list)
  * indexes.  It uses those of one make, and no display adapter beside a card.
  */
 static uint64_t
-choose_gpus(struct gpu_census *census, const struct gpu_census_input *input)
+choose_gpus(struct gpu_usage *usage, const struct gpu_usage_input *input)
 {
 	uint64_t sets[GPU_VENDOR_OTHER + 1] = { 0 }, displays = 0;
 	double sizes[GPU_VENDOR_OTHER + 1] = { 0 };
@@ -86,9 +86,9 @@ choose_gpus(struct gpu_census *census, const struct gpu_census_input *input)
 		vendor = get_vendor(gpu);
 		has_card |= !is_display(gpu);
 		if (!summary_gpu_is_spare(input->gpus, input->gpu_count, i))
-			census->vendors |= vendor;
-		census->working += !is_broken(gpu);
-		census->lost += gpu->value[DEVICE_METRIC_lost] > 0;
+			usage->vendors |= vendor;
+		usage->working += !is_broken(gpu);
+		usage->lost += gpu->value[DEVICE_METRIC_lost] > 0;
 		if (is_broken(gpu) || !is_visible(gpu, input->visible))
 			continue;
 		if (is_display(gpu)) {
@@ -98,8 +98,8 @@ choose_gpus(struct gpu_census *census, const struct gpu_census_input *input)
 		sets[vendor] |= UINT64_C(1) << i;
 		sizes[vendor] += fmax(gpu->value[DEVICE_METRIC_size], 1);
 	}
-	census->only_display = input->gpu_count > 0 && !has_card;
-	if (census->only_display)
+	usage->only_display = input->gpu_count > 0 && !has_card;
+	if (usage->only_display)
 		return displays;
 	return sets[sizes[GPU_VENDOR_OTHER] > sizes[GPU_VENDOR_NVIDIA] ?
 	    GPU_VENDOR_OTHER : GPU_VENDOR_NVIDIA];
@@ -107,7 +107,7 @@ choose_gpus(struct gpu_census *census, const struct gpu_census_input *input)
 
 static bool
 is_on_chosen(const struct drover_gpu_process_row *row,
-    const struct gpu_census_input *input, uint64_t chosen)
+    const struct gpu_usage_input *input, uint64_t chosen)
 {
 	for (size_t i = 0; i < MIN(input->gpu_count, 64); i++)
 		if (strcmp(input->gpus[i].name, row->gpu) == 0)
@@ -123,7 +123,7 @@ get_name(const struct drover_gpu_process_row *row)
 
 /* A program may have several processes, and each may use several GPUs. */
 static void
-note_holder(struct gpu_holder *largest, const struct gpu_census_input *input,
+note_holder(struct gpu_holder *largest, const struct gpu_usage_input *input,
     uint64_t chosen, const struct drover_gpu_process_row *row)
 {
 	const struct drover_gpu_process_row *other;
@@ -148,21 +148,21 @@ note_holder(struct gpu_holder *largest, const struct gpu_census_input *input,
 }
 
 static void
-count_own(struct gpu_census *census, const struct gpu_census_input *input,
+count_own(struct gpu_usage *usage, const struct gpu_usage_input *input,
     const struct drover_gpu_process_row *row)
 {
 	double bytes = fmax(row->memory, 0);
 
-	census->own_is_unknown |= isnan(row->memory);
-	census->own += bytes;
+	usage->own_is_unknown |= isnan(row->memory);
+	usage->own += bytes;
 	if (row->model[0] == '\0')
-		census->own_unnamed += bytes;
+		usage->own_unnamed += bytes;
 	else if (model_name_same(row->model, input->model))
-		census->own_model += bytes;
+		usage->own_model += bytes;
 }
 
 static void
-count_processes(struct gpu_census *census, const struct gpu_census_input *input,
+count_processes(struct gpu_usage *usage, const struct gpu_usage_input *input,
     uint64_t chosen)
 {
 	const struct drover_gpu_process_row *row;
@@ -171,63 +171,63 @@ count_processes(struct gpu_census *census, const struct gpu_census_input *input,
 	    i++) {
 		/* The server knows better which GPUs it can use. */
 		if (strcmp(row->backend, input->backend) == 0) {
-			count_own(census, input, row);
+			count_own(usage, input, row);
 		} else if (!(row->memory > 0) ||
 		    !is_on_chosen(row, input, chosen)) {
 			continue;
 		} else if (row->backend[0] != '\0') {
-			census->backends += row->memory;
-			note_holder(&census->backend, input, chosen, row);
+			usage->backends += row->memory;
+			note_holder(&usage->backend, input, chosen, row);
 		} else if (strcmp(row->program, GPU_PROGRAM_UNKNOWN) != 0) {
-			census->programs += row->memory;
-			note_holder(&census->program, input, chosen, row);
+			usage->programs += row->memory;
+			note_holder(&usage->program, input, chosen, row);
 		}
 	}
 }
 
 void
-gpu_census_take(struct gpu_census *census, const struct gpu_census_input *input)
+gpu_usage_sum(struct gpu_usage *usage, const struct gpu_usage_input *input)
 {
 	const double *value;
 	uint64_t chosen;
 
-	*census = (struct gpu_census){ .listed = input->gpu_count };
-	chosen = choose_gpus(census, input);
+	*usage = (struct gpu_usage){ .listed = input->gpu_count };
+	chosen = choose_gpus(usage, input);
 	for (size_t i = 0; i < MIN(input->gpu_count, 64); i++) {
 		if ((chosen >> i & 1) == 0)
 			continue;
 		value = input->gpus[i].value;
-		census->usable++;
-		census->size += value[DEVICE_METRIC_size];
-		census->used += value[DEVICE_METRIC_used];
-		census->free += isnan(value[DEVICE_METRIC_free]) ?
+		usage->usable++;
+		usage->size += value[DEVICE_METRIC_size];
+		usage->used += value[DEVICE_METRIC_used];
+		usage->free += isnan(value[DEVICE_METRIC_free]) ?
 		    value[DEVICE_METRIC_size] - value[DEVICE_METRIC_used] :
 		    value[DEVICE_METRIC_free];
 	}
-	if (census->usable == 0)
-		census->size = census->used = census->free = NAN;
-	count_processes(census, input, chosen);
-	census->unexplained = census->used - census->own - census->backends -
-	    census->programs;
-	if (census->unexplained < 0)
-		census->unexplained = 0;
+	if (usage->usable == 0)
+		usage->size = usage->used = usage->free = NAN;
+	count_processes(usage, input, chosen);
+	usage->unexplained = usage->used - usage->own - usage->backends -
+	    usage->programs;
+	if (usage->unexplained < 0)
+		usage->unexplained = 0;
 }
 
 const char *
-gpu_census_format(double bytes, char text[32])
+gpu_usage_format(double bytes, char text[32])
 {
 	return value_format_real(text, 32, bytes, UNIT_bytes, STYLE_LONG);
 }
 
 void
-gpu_census_describe(char *text, size_t size, const struct gpu_census *census,
+gpu_usage_describe(char *text, size_t size, const struct gpu_usage *usage,
     const struct gpu_holder *holder)
 {
 	str_fmt(text, size, "%s%s (pid %d) holds %s of ",
-	    holder == &census->backend ? "the backend " : "", holder->name,
+	    holder == &usage->backend ? "the backend " : "", holder->name,
 	    holder->pid, GPU_SIZE(holder->bytes));
-	if (census->size > 0)
-		str_add(text, size, "the %s of ", GPU_SIZE(census->size));
+	if (usage->size > 0)
+		str_add(text, size, "the %s of ", GPU_SIZE(usage->size));
 	str_add(text, size, "GPU memory");
 }
 
@@ -260,7 +260,7 @@ lacks_driver(const char *device)
 }
 
 bool
-gpu_census_finds_driverless(const char *sysfs)
+gpu_usage_finds_driverless(const char *sysfs)
 {
 	char root[PATH_MAX], device[PATH_MAX];
 	const struct dirent *entry;
