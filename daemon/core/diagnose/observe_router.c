@@ -47,7 +47,8 @@ find_error(const struct finding_row *row)
 {
 	const struct known_error *error = known_error_find(row->error.name);
 
-	if (!observe_quotes_server(row))
+	/* An error in plain text has a name, but is never quoted. */
+	if ((row->flags & (FINDING_OWN_ERROR | FINDING_TIMEOUTS)) != 0)
 		return NULL;
 	return error != NULL ? error :
 	    known_error_match_response(row->error.quotation, (int)row->status);
@@ -175,7 +176,8 @@ explain_error(const struct finding_row *row, struct diagnosis *found)
 void
 observe_failures(const struct finding_subject *subject, struct diagnosis *found)
 {
-	if (observe_quotes_server(subject->row))
+	if (observe_quotes_server(subject->row) ||
+	    (subject->row != NULL && find_error(subject->row) != NULL))
 		explain_error(subject->row, found);
 }
 

@@ -237,6 +237,8 @@ rejections_offer_no_repair(void)
 	/* The exit does not explain why a request is invalid. */
 	HAS(DIAGNOSE(REQUESTS_REJECTED, .status = 400, .error.quotation =
 	    "the input length exceeds the context length")->advice, "num_ctx");
+	HAS(DIAGNOSE(REQUESTS_REJECTED, .status = 400,
+	    .error.name = "prompt_too_long")->advice, "num_ctx");
 }
 
 static void
