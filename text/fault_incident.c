@@ -147,6 +147,27 @@ take_line(struct incident_lines *lines, char rest[INCIDENT_LINE_BYTES],
 	    rest + length + strspn(rest + length, " "));
 }
 
+/*
+ * Append an ellipsis for the remaining words.  If they start with a path, add
+ * its last components that fit, and a second ellipsis if more words follow.
+ */
+static void
+mark_cut(char line[INCIDENT_LINE_BYTES], const char *rest, int width)
+{
+	int length = (int)strcspn(rest, " ");
+	char longer[INCIDENT_LINE_BYTES];
+
+	str_add(line, INCIDENT_LINE_BYTES, CUT);
+	for (int i = 1; rest[0] == '/' && i < length - 1; i++)
+		if (rest[i] == '/' && str_build(longer, sizeof(longer),
+		    "%s%.*s%s", line, length - i, rest + i,
+		    rest[length] != '\0' ? CUT : "") == 0 &&
+		    fits(longer, width)) {
+			text_clean(line, INCIDENT_LINE_BYTES, longer);
+			return;
+		}
+}
+
 /* Like take_line(), but replace the remaining words with an ellipsis. */
 static void
 take_last_line(struct incident_lines *lines, char rest[INCIDENT_LINE_BYTES],
@@ -156,8 +177,7 @@ take_last_line(struct incident_lines *lines, char rest[INCIDENT_LINE_BYTES],
 
 	take_line(lines, rest, width - (is_cut ? (int)strlen(CUT) : 0));
 	if (is_cut && width > (int)strlen(CUT))
-		str_add(lines->line[lines->count - 1], INCIDENT_LINE_BYTES,
-		    CUT);
+		mark_cut(lines->line[lines->count - 1], rest, width);
 	lines->is_cut |= is_cut;
 	rest[0] = '\0';
 }

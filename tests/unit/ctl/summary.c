@@ -7,6 +7,7 @@
 
 #include "answer.h"
 #include "lib/str.h"
+#include "lib/util.h"
 #include "tests/unit/suite.h"
 #include "text/fault_incident.h"
 
@@ -203,7 +204,37 @@ unfinished_drains_are_not_called_drained(void)
 	json_decref(response);
 }
 
+static void
+long_path_keeps_its_end(void)
+{
+	static const struct {
+		int		 width;
+		const char	*more, *expected;
+	} cases[] = {
+		{ 30, "", "remove X from ..." },
+		{ 31, "", "remove X from .../override.conf" },
+		{ 48, "", "remove X from .../ollama.service.d/override.conf" },
+		{ 34, " and restart", "remove X from ..." },
+		{ 35, " and restart", "remove X from .../override.conf ..." },
+	};
+	struct incident_text text = {
+		.title = "tiny on gpu-server-1 fails every request",
+		.cause = "the model's process has exited since X changed" };
+	struct incident_lines lines;
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		str_fmt(text.action, sizeof(text.action), "remove X from "
+		    "/etc/systemd/system/ollama.service.d/override.conf%s",
+		    cases[i].more);
+		fault_incident_wrap(&text, 48, 48 - cases[i].width, &lines);
+		CU_ASSERT_EQUAL_FATAL(lines.count, 3);
+		CU_ASSERT_STRING_EQUAL(lines.line[2], cases[i].expected);
+		CU_ASSERT(lines.is_cut);
+	}
+}
+
 static const struct suite_test tests[] = {
+	{ "a long path keeps its end", long_path_keeps_its_end },
 	{ "unfinished drains are not called drained",
 	    unfinished_drains_are_not_called_drained },
 	{ "an incident takes three lines", incident_takes_three_lines },
