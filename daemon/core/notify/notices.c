@@ -520,6 +520,19 @@ notices_set_pending(const struct notices_now *now, struct notices_told *told)
 	now->record_pending(now->context, told->fault);
 }
 
+/* An effect loses its link to a cause that ends, but needs time to end too. */
+static void
+remember_cause(const struct notices_now *now, const struct row_fault *fault,
+    struct notices_told *told)
+{
+	const struct row_fault *root = correlate_cause(now->state, fault);
+
+	if (root != NULL && strcmp(root->target, fault->target) == 0 &&
+	    fault_group_family(root->class) == FAULT_FAMILY_SERVER &&
+	    defers_to_cause(now, fault))
+		told->left_to = root->id;
+}
+
 /* Return true if a notification is due for a fault that is reported alone. */
 static bool
 check_fault(struct notices *notices, const struct notices_now *now,
@@ -528,6 +541,7 @@ check_fault(struct notices *notices, const struct notices_now *now,
 {
 	*due = (struct notices_due){ .notice = find_due(now, fault, told),
 		.fault = fault };
+	remember_cause(now, fault, told);
 	if (due->notice.kind != NOTICE_OPEN || notices_is_firing(told))
 		return due->notice.kind != NOTICE_KINDS;
 	if (notices_incident_covers(notices, now, fault, told))

@@ -5,6 +5,7 @@
 #include "core/notify/notices_parts.h"
 #include "core/publish/wording.h"
 #include "lib/str.h"
+#include "rules/correlate.h"
 #include "rules/plan_work.h"
 #include "text/stored/fault_parts.h"
 
@@ -86,7 +87,8 @@ is_aftermath(struct notices *notices, const struct notices_now *now,
 
 	return former != NULL && former->end_ms != 0 && told != NULL &&
 	    (told->reported_ms != 0 || told->tried) &&
-	    former->severity >= fault->severity &&
+	    (former->severity >= fault->severity ||
+	    correlate_can_cause(former, fault)) &&
 	    now->now_ms - former->end_ms < AFTERMATH_MS;
 }
 
@@ -96,21 +98,26 @@ notices_incident_covers(struct notices *notices, const struct notices_now *now,
 {
 	const struct drover_fault_row *other, *row = wording_find_row(
 	    now->published, fault->id);
-	bool is_covered = false;
+	bool is_covered = false, is_ending;
 
 	if (row == NULL || !now->entry->group)
 		return false;
+	is_ending = is_aftermath(notices, now, fault, told->left_to);
 	TABLE_IMAGE_EACH(other, now->published)
 		if (are_related(row, other) && other->explanation[0] != '\0' &&
 		    have_same_server(row, other) &&
 		    is_covered_by(notices, now, fault, other)) {
-			told->left_to = other->id;
+			bool is_reported = notices_is_firing(
+			    notices_find(notices, other->id));
+
 			is_covered = true;
 			/* Remember the fault that was reported, if any. */
-			if (notices_is_firing(notices_find(notices, other->id)))
+			if (is_reported || !is_ending)
+				told->left_to = other->id;
+			if (is_reported)
 				break;
 		}
-	return is_covered || is_aftermath(notices, now, fault, told->left_to);
+	return is_covered || is_ending;
 }
 
 const char *

@@ -402,7 +402,51 @@ group_is_divided_by_cause(void)
 	end();
 }
 
+/* The file is restored, but the model's requests have yet to succeed. */
+static void
+repair_model(int64_t severity)
+{
+	begin();
+	open_fault(1, FAULT_MODEL_DAMAGED, SERVER, "tiny:latest");
+	open_fault(2, FAULT_MODEL_FAILING, SERVER, "tiny:latest");
+	open_fault(3, FAULT_REQUESTS_FAILING, "n1", "tiny");
+	faults[2].severity = severity;
+	for (int id = 1; id <= 3; id++)
+		diagnose(id, "error", "unexpected EOF");
+	CU_ASSERT_EQUAL(count_alerts(60), 1);
+	end_fault(1);
+	CU_ASSERT_EQUAL(count_alerts(15), 1);
+	HAS(title, "resolved");
+}
+
+static void
+repair_causes_no_alert(void)
+{
+	for (int severity = DROVER_SEVERITY_MAJOR;
+	    severity <= DROVER_SEVERITY_CRITICAL; severity++) {
+		repair_model(severity);
+		end_fault(2);
+		CU_ASSERT_EQUAL(count_alerts(5), 0);
+		end_fault(3);
+		CU_ASSERT_EQUAL(count_alerts(600), 0);
+		end();
+	}
+}
+
+static void
+effect_that_outlasts_a_repair_is_reported(void)
+{
+	repair_model(DROVER_SEVERITY_MAJOR);
+	CU_ASSERT_EQUAL(count_alerts(15), 0);
+	CU_ASSERT_EQUAL(count_alerts(1), 1);
+	HAS(title, "major: model.failing");
+	end();
+}
+
 static const struct suite_test tests[] = {
+	{ "a repair causes no alert", repair_causes_no_alert },
+	{ "an effect that outlasts a repair is reported",
+	    effect_that_outlasts_a_repair_is_reported },
 	{ "one cause is one alert", one_cause_is_one_alert },
 	{ "a fault that outlasts its incident is reported",
 	    fault_that_outlasts_its_incident_is_reported },
