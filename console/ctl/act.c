@@ -168,6 +168,23 @@ get_terminal_width(void)
 	    size.ws_col : TERMINAL_WIDTH_DEFAULT;
 }
 
+/* Scripts parse the tables in a pipe, so the problems go to standard error. */
+static int
+print_status(json_t *response)
+{
+	int status;
+
+	if (list_is_terminal(stdout)) {
+		summary_print_status(stdout, response, get_terminal_width());
+		return act_flush();
+	}
+	(void)answer_print(VERB_STATUS, stdout, response);
+	if ((status = act_flush()) == 0)
+		summary_print_problems(stderr, response,
+		    TERMINAL_WIDTH_DEFAULT);
+	return status;
+}
+
 /* Print the response in the human-readable format of the verb. */
 static int
 print_answer(const struct ctl_options *options, json_t *response)
@@ -179,11 +196,9 @@ print_answer(const struct ctl_options *options, json_t *response)
 		list_usage_csv(stdout, response);
 		return act_flush();
 	}
-	if (verb == VERB_STATUS && list_is_terminal(stdout) &&
-	    options->call.options[VERB_OPTION_ALL] == NULL) {
-		summary_print_status(stdout, response, get_terminal_width());
-		return act_flush();
-	}
+	if (verb == VERB_STATUS &&
+	    options->call.options[VERB_OPTION_ALL] == NULL)
+		return print_status(response);
 	if (answer_print(verb, stdout, response))
 		return act_flush();
 	if (verb == VERB_CONFIG_GET)

@@ -443,21 +443,40 @@ print_overview(const struct summary *summary, const json_t *response)
 	    summary->stream);
 }
 
-void
-summary_print_status(FILE *stream, const json_t *response, int width)
+/* The caller must release the member "absent". */
+static struct summary
+make_summary(FILE *stream, const json_t *response, int width)
 {
 	struct summary summary = { stream, MAX(width, 4 * LABEL_WIDTH),
 		json_object_get(response, "tables"), json_object() };
-	size_t rows = json_array_size(get_rows(&summary, "node")) +
-	    json_array_size(get_rows(&summary, "backend")) +
-	    json_array_size(get_rows(&summary, "model")) +
-	    json_array_size(get_rows(&summary, "process")), i;
 	const json_t *node;
+	size_t i;
 
 	json_array_foreach(get_rows(&summary, "node"), i, node)
 		if (is_one_of(node, "state", "down suspect unknown"))
 			json_object_set_new(summary.absent,
 			    json_get_text(node, "name"), json_null());
+	return summary;
+}
+
+void
+summary_print_problems(FILE *stream, const json_t *response, int width)
+{
+	struct summary summary = make_summary(stream, response, width);
+
+	(void)print_problems(&summary);
+	json_decref(summary.absent);
+}
+
+void
+summary_print_status(FILE *stream, const json_t *response, int width)
+{
+	struct summary summary = make_summary(stream, response, width);
+	size_t rows = json_array_size(get_rows(&summary, "node")) +
+	    json_array_size(get_rows(&summary, "backend")) +
+	    json_array_size(get_rows(&summary, "model")) +
+	    json_array_size(get_rows(&summary, "process"));
+
 	if (print_problems(&summary) > 0)
 		fputc('\n', stream);
 	else if (rows > ROWS_MAX)

@@ -14,6 +14,8 @@
  * their totals.  Lines of the summary are cut at "width" columns.
  */
 void	summary_print_status(FILE *stream, const json_t *response, int width);
+/* Print only the problems, or nothing if there are none. */
+void	summary_print_problems(FILE *stream, const json_t *response, int width);
 /*
  * Print a line for each group among the active faults.  The rows may come from
  * the segment or from the shared state.

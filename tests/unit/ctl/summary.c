@@ -233,7 +233,28 @@ long_path_keeps_its_end(void)
 	}
 }
 
+static void
+problems_are_printed_without_tables(void)
+{
+	for (int down = 0; down <= 2; down += 2) {
+		json_t *response = make_cluster(5, down);
+		char *text = NULL;
+		size_t length;
+		FILE *stream = open_memstream(&text, &length);
+
+		summary_print_problems(stream, response, WIDTH);
+		fclose(stream);
+		CU_ASSERT(down == 0 ? length == 0 :
+		    strstr(text, "2 node.down") != NULL);
+		CU_ASSERT_PTR_NULL(strstr(text, "n1"));
+		free(text);
+		json_decref(response);
+	}
+}
+
 static const struct suite_test tests[] = {
+	{ "problems are printed without tables",
+	    problems_are_printed_without_tables },
 	{ "a long path keeps its end", long_path_keeps_its_end },
 	{ "unfinished drains are not called drained",
 	    unfinished_drains_are_not_called_drained },
