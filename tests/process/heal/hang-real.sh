@@ -178,7 +178,7 @@ trial() {
 	text=$(stuck)
 	echo "$server, $fault, $caller: found after $took ms: $text"
 	# The detector's own count shows that no slower rule raised the fault.
-	[[ $text =~ \ ([0-9]+)(\.[0-9]+)?\ s,\ limit\  ]] &&
+	[[ $text =~ \ for\ ([0-9]+)(\.[0-9]+)?\ s(\;|$) ]] &&
 	    [ "${BASH_REMATCH[1]}" -le "$(limit_of "$fault")" ] ||
 	    fail "$server, $fault, $caller: found too late: $text"
 	end
