@@ -117,6 +117,14 @@ for node in $nodes; do
 done
 # The CPU usage of a process is known only after its second measurement.
 await 60 "n2 measures its processes" has n1 nodes/n2 'any(.processes[]; .cpu)'
+# The release may have seen a direct client, whose row does not outlast a
+# restart.  An unfinished request gives this version such a row too.
+port=$(ask n1 backends |
+    jq -r '.backends[] | select(.node == "n1").url | sub(".*:"; "")')
+exec {direct}<>"/dev/tcp/127.0.0.1/$port"
+printf 'POST /v1/completions HTTP/1.1\r\nContent-Length: 9\r\n\r\n{' >&"$direct"
+await 60 "a direct client" has n1 status '.tables.bypass | any(.clients != "")'
+exec {direct}>&-
 fields n1 >"$work/new.fields"
 has_all fields "$work/old.fields" "$work/new.fields"
 for node in $all; do
