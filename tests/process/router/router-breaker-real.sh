@@ -13,9 +13,7 @@ good=$real_url
 real_start ollama 0 "OLLAMA_MODELS=$work/other-models"
 blob=$(find "$work/other-models/blobs" -size +100k)
 cp "$blob" "$work/whole"
-# Use round-robin until a breaker opens.  Otherwise the backend with the loaded
-# model would get all requests before the other had failed often enough.
-# The scrub would find the damage and divert the requests before that.
+# The scrub would find the damage and divert the requests before the breaker.
 router_run 'scrub:' '  interval: 0s' 'backends:' \
     '  - name: good' "    url: $good" \
     '  - name: bad' "    url: $real_url" \
@@ -45,13 +43,27 @@ is() {
 	asked $((count += 5)) $((count + 4)) >>"$work/statuses"
 	shown route ".backend == \"bad\" and .breaker == \"$1\""
 }
+count_reloads() {
+	grep -c 'core.*config\.reload' "$work/droverd.log" || true
+}
+# reconfigure POLICY CANARY_INTERVAL
+reconfigure() {
+	local reloads
+	reloads=$(count_reloads)
+	sed -i -e "s/policy: .*/policy: $1/" -e '/canary_interval/d' \
+	    -e "s/^backend:$/&\n  canary_interval: $2/" "$work/drover.conf"
+	kill -HUP "$droverd"
+	await 30 'the reload' output_has "^$((reloads + 1))$" count_reloads
+}
 # without COMMAND...: damage the file with COMMAND, and check the failure and
 # the recovery.
 without() {
+	# The backend must get requests until it has failed often enough.  The
+	# policy auto can prefer the other one, and a failed canary diverts all.
+	reconfigure round-robin 0s
 	"$@"
 	await 60 'its breaker to open' is open
-	sed -i 's/round-robin/auto/' "$work/drover.conf"
-	kill -HUP "$droverd"
+	reconfigure auto 1m
 	await 30 'the fault' shown fault '.target == "n1/bad" and
 	    .class == "backend.crash" and .state != "cleared"'
 	cp "$work/whole" "$blob"
