@@ -10,6 +10,7 @@ import ssl
 import struct
 import sys
 import time
+from pathlib import Path
 
 READERS = 12
 TOKENS = 20000
@@ -20,6 +21,7 @@ TOKEN = "token, "
 FRAGMENTED_BYTES_MAX = 64 << 10
 # The kernel may exceed the router's limit of 64 KiB by one segment.
 KERNEL_BYTES_MAX = 160 << 10
+NETLINK_SOCK_DIAG, SOCK_DIAG_BY_FAMILY, NLM_F_REQUEST, NO_COOKIE = 4, 20, 1, -1
 CHAT = {"messages": [{"role": "user", "content": "hi"}], "stream": True}
 WHOLE = {"prompt": "hi", "stream": False}
 # Each case has a path, a request, and the number of tokens in the response.
@@ -79,21 +81,29 @@ class Reader(http.client.HTTPConnection):
         assert self.response.status == 200, self.response.read()
 
     def queued_bytes(self):
-        """Return the size of the kernel's send queue at the router."""
-        ports = [self.port, self.sock.getsockname()[1]]
-        with open("/proc/net/tcp") as table:
-            for row in map(str.split, list(table)[1:]):
-                if [int(end[-4:], 16) for end in row[1:3]] == ports:
-                    return int(row[4][:8], 16)
-        return 0
+        """Return the size of the kernel's send queue at the router; see
+        sock_diag(7).  Polling /proc/net/tcp on a busy host is too slow for the
+        60 s after which the router disconnects a stalled client."""
+        host = socket.inet_aton(self.host)
+        query = struct.pack(">BB6xHH16s16s4xq", socket.AF_INET,
+                            socket.IPPROTO_TCP, self.port,
+                            self.sock.getsockname()[1], host, host, NO_COOKIE)
+        with socket.socket(socket.AF_NETLINK, socket.SOCK_RAW,
+                           NETLINK_SOCK_DIAG) as kernel:
+            kernel.send(struct.pack("=IHH8x", 16 + len(query),
+                                    SOCK_DIAG_BY_FAMILY, NLM_F_REQUEST) + query)
+            kind, queued = struct.unpack_from("=4xH70xI", kernel.recv(4096))
+        assert kind == SOCK_DIAG_BY_FAMILY, "cannot find the router's socket"
+        return queued
 
-    def await_full(self):
-        before, now = -1, 0
+    def await_full(self, pid):
+        """The queue also stops growing while the router waits for a CPU."""
         for _ in range(6000):
-            if now == before and now >= 32 << 10:
-                return
+            before = self.queued_bytes()
             time.sleep(0.01)
-            before, now = now, self.queued_bytes()
+            if before >= 32 << 10 and is_asleep(pid) and \
+                    self.queued_bytes() == before:
+                return
         sys.exit("the router's socket did not fill up")
 
 
@@ -122,6 +132,11 @@ class Http2Reader(Reader):
                                              **body}).encode())
 
 
+def is_asleep(pid: int) -> bool:
+    return all(") S " in path.read_text()
+               for path in Path(f"/proc/{pid}/task").glob("*/stat"))
+
+
 def heap_bytes(pid):
     with open(f"/proc/{pid}/smaps_rollup") as rows:
         return next(int(row.split()[1]) << 10 for row in rows
@@ -129,20 +144,24 @@ def heap_bytes(pid):
 
 
 def stall(readers, pid, name, path, body):
-    """Stall the readers.  Return whether the router stays within its limits.
+    """Stall the readers.  Return the measurements if they exceed a limit.
     The first two readers warm up the buffers that all connections share."""
-    for i, reader in enumerate(readers):
-        if i == 2:
-            before = heap_bytes(pid)
+    sizes = []
+    for reader in readers:
         reader.start(path, body)
-        reader.await_full()
-    heap = (heap_bytes(pid) - before) // (len(readers) - 2)
+        reader.await_full(pid)
+        sizes.append(heap_bytes(pid))
+    steps = [after - before for before, after in zip(sizes[1:], sizes[2:])]
+    # A client's cost recurs in every step.  Omit both extremes, because the
+    # router's periodic work can allocate or free memory during any one step.
+    heap = sum(sorted(steps)[1:-1]) // (len(steps) - 2)
     kernel = max(reader.queued_bytes() for reader in readers)
-    print(f"{name}: {heap} bytes in the router, {kernel} in its socket")
+    report = f"{name}: {heap} bytes in the router, {kernel} in its socket"
+    print(report, flush=True)
     limit = readers[0].heap_bytes_max
     if body is WHOLE and isinstance(readers[0].sock, ssl.SSLSocket):
         limit = FRAGMENTED_BYTES_MAX
-    return heap <= limit and kernel <= KERNEL_BYTES_MAX
+    return report if heap > limit or kernel > KERNEL_BYTES_MAX else None
 
 
 def fill_cache(reader, path, body):
@@ -170,11 +189,12 @@ def read(port, pid, secure):
             Http2Reader(port, secure) for _ in range(READERS)]
         results.append(stall(group, pid, "HTTP/2 " + name, *CASES[name][:2]))
     # These readers have stalled for longer than router.silence_time.
-    time.sleep(1.5)
+    time.sleep(3.5)
     for name, (_, _, tokens) in CASES.items():
         count = readers[name][0].response.read().count(TOKEN.encode())
         assert count == tokens, f"{name}: {count} of {tokens} tokens"
-    sys.exit(0 if all(results) else "the router holds too much")
+    if excesses := "; ".join(filter(None, results)):
+        sys.exit(f"the router holds too much: {excesses}")
 
 
 if sys.argv[1] == "replies":

@@ -42,6 +42,26 @@ generate() {
 	    \"options\": {\"num_predict\": $tokens}}"
 }
 
+# await_router_tables: wait until the router has read everything that the core
+# has published so far.  It has done so once it accepts a newer key.
+await_router_tables() {
+	local newer_key
+	await 30 'a new key' put_newer_key
+	await 30 'the router to accept the new key' curl -fsS --max-time 20 \
+	    -H "X-Api-Key: $newer_key" "$router/api/tags"
+}
+put_newer_key() {
+	newer_key=$("$bin/droverctl" -d "$work/run" key put "key$SRANDOM") &&
+	    [ -n "$newer_key" ]
+}
+
+# knows_weights COUNT: succeed if the core has published the weights of that
+# many Ollama models.  They follow the model list, and invalidate the cache.
+knows_weights() {
+	"$bin/droverstat" -1 -d "$work/run" -j -t model |
+	    jq -e ".tables.model | map(select(.weights != \"\")) | length == $1"
+}
+
 # pid_of NAME: print the current process id of a child of droverd.
 pid_of() {
 	grep -o "$1: up, process [0-9]*" "$work/droverd.log" |

@@ -19,18 +19,22 @@ has_model() {
 # check plain|tls SCHEME [LINE...]: use a new router, whose heap has no free
 # memory that could hide the growth.
 check() {
-	router_run "${@:3}" '  workers: 1' '  silence_time: 1s' \
+	router_run "${@:3}" '  workers: 1' '  silence_time: 3s' \
 	    backends: '  - name: mock' '    kind: ollama' '    slots: 128' \
 	    "    url: $mock_url" \
 	    routes: '  - cache: true' '    tpot: 10s' '    ttft: 1m'
 	await 30 "the router to list the model" has_model "$2"
-	python3 "$helper" read "$router_port" "$(pid_of router)" "$1" ||
-	    fail "slow readers over $2"
+	await 30 "the weights of the model" knows_weights 1
+	await 30 "the router's process id" pid_of router
+	python3 "$helper" read "$router_port" "$(pid_of router)" "$1" \
+	    2>"$work/readers.log" ||
+	    fail "slow readers over $2: $(tail -n 1 "$work/readers.log")"
 	if grep '"state":"failed"\|"resumed"' "$work/state/access.log"; then
 		fail "a slow reader was mistaken for a hung backend"
 	fi
 	kill "$droverd"
 	wait "$droverd"
+	rm -r "$work/run"
 }
 
 check plain http
