@@ -4,7 +4,6 @@ requests have ended.  Models whose names start with "unlisted" are served but
 not listed."""
 import contextlib
 import threading
-import time
 
 from . import engine, openai
 from .scheduler import set_title
@@ -32,7 +31,10 @@ class Server(engine.Server):
         self.current, self.state = model, "starting"
         self.start_engine("llama-server", "--model", model + ".gguf")
         self.log("engine", model, self.engine.process.pid)
-        time.sleep(self.settings.load)
+        # A test can end the load by setting its duration to zero.
+        with self.changed:
+            self.changed.wait_for(lambda: self.settings.load == 0,
+                                  self.settings.load)
         self.state = "ready"
 
     @contextlib.contextmanager

@@ -93,6 +93,8 @@ all_are_routed() {
 	    jq -e '.tables.route | length == 5'
 }
 await 60 'a route for each model' all_are_routed
+await 60 'the weights of the models' knows_weights 3
+await_router_tables
 
 chat='"messages": [{"role": "user", "content": "on we go"}]'
 cold='"options": {"temperature": 0, "num_predict": 4}'

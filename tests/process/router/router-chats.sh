@@ -7,12 +7,12 @@
 # shellcheck disable=SC2034 # for cluster-library.sh
 routers=yes
 for n in 2 3; do
-	mock "b00$n" $((port_base + 15 + n)) -s 8
+	mock "b00$n" "$(backend_port "$n")" -s 8
 done
 found_cluster
 for n in 2 3; do
 	seat=--plain join_node "n$n" 'backends:' '  - name: mock' \
-	    "    url: http://127.0.0.1:$((port_base + 15 + n))"
+	    "    url: http://127.0.0.1:$(backend_port "$n")"
 done
 
 # turn NODE CHAT REPLIES: send a turn, and print the backend that served it.

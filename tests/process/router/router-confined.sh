@@ -163,8 +163,9 @@ configure host2.test '  confinement: deny-list'
 kill -HUP "$droverd"
 await 30 'the deny list' output_has 'filter: deny-list; Landlock: off$' doctor
 await 30 'a response with the deny list' answers "$router_port" -s
-grep -q 'odd: call permitted, file permitted' "$work/droverd.log" ||
-    fail 'the deny list refuses too much'
+# That response may have come from the old router.
+await 30 'the deny list to permit the NSS module' \
+    grep -q 'odd: call permitted, file permitted' "$work/droverd.log"
 ! output_has 'warning: confinement' doctor || fail "doctor says: $(doctor)"
 
 # The unit tests provoke these failures; here doctor reads their record.

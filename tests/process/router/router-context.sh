@@ -28,22 +28,9 @@ shows_context() {
 }
 
 # await_context TOKENS: wait until the router knows the loaded context length.
-# The core publishes both the length and the keys, so the router has the length
-# once it accepts a key that was created later.
-keys=0
 await_context() {
 	await 30 "a context of $1" shows_context "$1"
-	await_router
-}
-await_router() {
-	keys=$((keys + 1))
-	await 30 'a key' put_key "key$keys"
-	await 30 "the router to accept key$keys" curl -fsS --max-time 20 \
-	    -H "X-Api-Key: $secret" "$router/api/tags"
-}
-put_key() {
-	secret=$("$bin/droverctl" -d "$work/run" key put "$1") &&
-	    [ -n "$secret" ]
+	await_router_tables
 }
 
 real_start ollama 0 OLLAMA_CONTEXT_LENGTH=4096
@@ -114,7 +101,7 @@ is_unloaded() {
 	    ! shows_context 4096
 }
 await 30 'the model to be unloaded' is_unloaded
-await_router
+await_router_tables
 curl -fsS -H 'X-Request-Id: long' "$router/api/generate" -d '{"model": "tiny",
     "options": {"num_predict": 1, "num_ctx": 256},
     "prompt": "'"$(printf 'on we go %.0s' {1..500})"'"}' >/dev/null

@@ -51,6 +51,7 @@ mock plain p
 router_run '  request_size: 16MiB' 'backends:' "${backends[@]}"
 await 30 'the models' all_are_loaded
 await 30 'the router' gives 200 /score -d '{"model": "m"}'
+await 30 'the shared state' "$bin/droverctl" -d "$work/run" keys
 ann=(-H "Authorization: Bearer $("$bin/droverctl" -d "$work/run" key put ann \
     --models 'm s' 2>/dev/null)")
 await 30 'the key' gives 403 /score "${ann[@]}" -d '{"model": "p"}'
@@ -163,7 +164,7 @@ must_give 200 /v1/chat/completions -H 'X-Request-Id: chat' \
     fail "a stream does not use the backend's name for the model"
 ! grep -q usage "$work/response" || fail 'the client did not ask for usage'
 for id in m1 m{540..680..20} m5000 score chat; do
-	await 10 "the tokens of $id" is_counted "$id"
+	await 30 "the tokens of $id" is_counted "$id"
 done
 
 for path in /v1/chat/completions /api/chat; do

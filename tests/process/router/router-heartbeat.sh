@@ -101,6 +101,8 @@ client=$last
 await 30 'a heartbeat' has_heartbeats stored 1
 mock_set native '{"faults": {}}'
 wait "$client" || fail 'the stored stream is incomplete'
+# The response is cached after it has been sent, but before it is logged.
+logged stored '.cache == "miss"'
 chat hit /v1/chat/completions kept
 wait "$last" || fail 'the cached stream is incomplete'
 logged hit '.cache == "hit"'

@@ -4,10 +4,12 @@
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/hosted-library.sh"
 
-# run_daemon PASSWORD: start droverd with that password for the proxy.
+# run_daemon PASSWORD: start droverd with that password for the proxy.  A
+# second worker could admit a request before the previous one has been charged.
 run_daemon() {
 	no_proxy='' NO_PROXY='' https_proxy="http://ann:$1@127.0.0.1:$proxy" \
-	    router_run 'backends:' "  - {name: api, hosted: true," \
+	    router_run '  workers: 1' \
+	    'backends:' "  - {name: api, hosted: true," \
 	    "    url: \"https://api.test/v1\", ca: $work/api.pem," \
 	    "    key_file: $work/api.key}"
 }

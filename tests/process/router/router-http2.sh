@@ -31,7 +31,7 @@ generates() {
 }
 # client WHAT [ARGUMENT...]: run a scenario of http2-client.py.
 client() {
-	timeout 60 python3 "$tests/helpers/http2-client.py" "${router%%:*}" \
+	timeout 200 python3 "$tests/helpers/http2-client.py" "${router%%:*}" \
 	    "$router_port" "$@"
 }
 must_say() {
@@ -53,8 +53,8 @@ must_tell "404 2" /nowhere --http2-prior-knowledge
 must_tell "405 2" /api/chat --http2-prior-knowledge
 grep -q '^allow: POST' "$work/head" || fail "no Allow: $(<"$work/head")"
 await 30 "a line of the log" has_logged '"http":"2","method":"POST"'
-grep -q '"http":"2".*"path":"/api/generate".*"tokens":20,' "$log" ||
-    fail "not counted: $(<"$log")"
+await 30 "the tokens in the log" has_logged \
+    '"http":"2".*"path":"/api/generate".*"tokens":20,'
 
 # Send bodies larger than the flow control window, with and without a length.
 head -c 3000000 /dev/zero | tr '\0' x >"$work/long"

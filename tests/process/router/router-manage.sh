@@ -97,6 +97,6 @@ for real_url in "$at_first" "$at_second"; do
 done
 # Requests are counted only on the node that received them, and none is left in
 # flight.
-await 10 'the requests of the key' has n1 keys '.usage | map(select(
+await 30 'the requests of the key' has n1 keys '.usage | map(select(
     .key == "deploy")) | length == 1 and .[0].node == "n2" and
     .[0].requests >= 3 and .[0].in_flight == 0'

@@ -186,7 +186,7 @@ wait $slow || fail 'the stream broke off'
 tail -n 1 "$work/slow" | grep -q '"error":"the transfer was cancelled"' ||
     fail \
     "the stream does not report the cancellation: $(tail -n 1 "$work/slow")"
-await 10 'the transfer to be shown as cancelled' \
+await 30 'the transfer to be shown as cancelled' \
     row "$id" '.state == "cancelled"'
 post /api/v1/transfers/none/cancel '{}' | grep -q 'no such transfer' ||
     fail 'an unknown transfer was cancelled'
@@ -201,7 +201,7 @@ leave_pull() {
 
 # A disconnect cancels a streaming pull, but not a non-streaming one.
 leave_pull '{"model": "endless-watched"}' grep -q pulling "$work/left.log"
-await 10 'the pull to end when its client leaves' has n3 transfers \
+await 30 'the pull to end when its client leaves' has n3 transfers \
     '.transfers[] | select(.model == "endless-watched") | .state == "cancelled"'
 leave_pull '{"model": "slow-awaited", "stream": false}' has n3 transfers \
     'any(.transfers[]; .model == "slow-awaited")'

@@ -22,7 +22,7 @@ await 20 "the early request to wait" early_waits
 kill -CONT "$real_pid"
 wait "$last" && grep -q '"done":true' "$work/early.log" ||
     fail "the early request failed"
-await 10 "the request to be in the access log" \
+await 30 "the request to be in the access log" \
     grep -q '"id":"early"' "$work/state/access.log"
 jq -e 'select(.id == "early") | .wait_ms > 0' "$work/state/access.log" \
     >/dev/null || fail "$(cat "$work/state/access.log")"

@@ -39,7 +39,7 @@ model_is() {
 
 mock vllm /models/Llama-3 cpu=0
 mock sglang Qwen/Qwen3 cpu=0
-mock llama-swap a,b cpu=0 load=3
+mock llama-swap a,b cpu=0 load=600
 mock lm-studio studio/idle,studio/used
 mock lemonade Lemon-idle,Lemon-used
 mock koboldcpp koboldcpp/used,idle.kcpps
@@ -69,6 +69,7 @@ await 30 "a to be stored" model_is a stored
 chat '.done' b:latest hello &
 request=$!
 await 30 "b to be loading" model_is b loading
+mock_set llama-swap '{"load": 0}'
 wait "$request" || fail "the request for b failed"
 await 30 "b to be loaded" model_is b loaded
 [ "$(grep -c '^engine' "$work/llama-swap.log")" = 1 ] ||

@@ -9,7 +9,8 @@
 routers=yes
 mock b002 "$(backend_port 2)"
 found_cluster
-join_node n2 "$(backend_lines 2)"
+# As a member, n2 would restart its core after ten seconds.
+seat=--plain join_node n2 "$(backend_lines 2)"
 
 generate() {
 	curl -sSf -m 60 -H "X-Request-Id: $1" \

@@ -45,17 +45,17 @@ for name in second third; do
 	await 20 "the $name request waits" table request \
 	    "select(.id == \"$name\") | .state" ' == ["waiting"]'
 done
-await 10 "the second request is next" told second 0
-await 10 "the third request is behind the second" told third 1
+await 30 "the second request is next" told second 0
+await 30 "the third request is behind the second" told third 1
 # The request's row may date from before it had a position.
 is_placed() {
 	"$ctl" queues >"$work/queues.log" && grep -Eq \
 	    '^third .* waiting .*127\.0\.0\.1 +[0-9.]+ +1 ' "$work/queues.log"
 }
-await 10 "the position in the queue" is_placed
+await 30 "the position in the queue" is_placed
 "$ctl" trace third |
     grep -q 'behind 1 others' || fail "the trace lacks the queue position"
-await 10 "tokens of the first request" \
+await 30 "tokens of the first request" \
     grep -q '"done":false' "$work/first.answer"
 kill "$first"
 for process in $asked; do

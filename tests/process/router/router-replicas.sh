@@ -81,6 +81,7 @@ await 30 'the details of the model' is_small loaded
 curl -sS --noproxy '*' "$router/api/generate" \
     -d '{"model": "tiny", "keep_alive": 0}' >/dev/null
 await 30 'the model to be unloaded' is_small stored
+await_router_tables
 chat 200 /api/chat tiny "$(printf 'some words %.0s' $(seq 120))"
 traced 'n1/ollama: context 256'
 
@@ -89,6 +90,7 @@ is_cold() {
 	replicas "any(.name == \"cold:latest\" and .context_limit == $1)"
 }
 await 30 'the trained context' is_cold 16384
+await_router_tables
 probes() {
 	chat 200 /v1/chat/completions cold "$(printf 'some words %.0s' {1..120})"
 	grep -qi '^drover-backend: n1/large' "$work/head" ||

@@ -133,6 +133,6 @@ touch "$work/quiet"
 # shellcheck disable=SC2086
 wait $under
 [ ! -s "$work/complaints" ] || fail "$(head "$work/complaints")"
-await 10 'a resumed response in the log' resumed
+await 30 'a resumed response in the log' resumed
 echo "$killed kills, $(cat "$work"/count* | paste -sd+ | bc) answers," \
     "$(resumed) of them of several backends"

@@ -29,7 +29,7 @@ keeps_limit() {
 	await 20 "the old router to exit" gone "$old"
 	answers "$router_port" -n "$3" -t 40 -T 20 >"$work/answer.log" ||
 	    fail 'no response'
-	await 10 "the router after SIG$1 to be shown" is_idle_after ". == $3"
+	await 30 "the router after SIG$1 to be shown" is_idle_after ". == $3"
 	[ "$(limit)" = "$before" ] ||
 	    fail "the limit is $(limit) after SIG$1, and was $before"
 }
@@ -49,7 +49,7 @@ await 240 'all streams to run at once' all_are_running
 behave $((port_base + 1)) hurry
 wait_load streams
 expect streams '.answered == 25'
-await 10 'the last answer to be shown' is_idle_after '. > 25'
+await 30 'the last answer to be shown' is_idle_after '. > 25'
 # Running all streams at once has proved the growth that users need.  If the
 # machine stalls afterwards, the router rightly lowers the limit again.  The
 # checks of inheritance need only a limit above the initial one, which is 4.

@@ -98,14 +98,16 @@ mock_set vllm '{"faults": {}}'
 wait $held
 
 echo "drover keeps no idle connection to llama-server"
-# A poll can be in progress, but no connection may outlast several requests.
+# A poll can be in progress, but no connection may outlast many requests.  The
+# requests would keep a pooled connection from expiring.
 ports() {
 	ss -Htn state established "dport = :${llama##*:}" | awk '{ print $3 }' |
 	    sort
 }
 counts '200 n1/llama' tiny
 before=$(ports)
-for _ in 1 2 3; do
+for _ in {1..30}; do
+	[ -n "$before" ] || break
 	counts '200 n1/llama' tiny
 	before=$(comm -12 <(ports) - <<<"$before")
 done

@@ -55,10 +55,7 @@ logged() {
 
 await 60 'the shared context to be published' shown backend \
     '.name == "known" and .context_shared == "yes"'
-# The router has read that table once it accepts a key that was created later.
-secret=$("$bin/droverctl" -d "$work/run" key put later)
-await 30 'the router to accept the key' curl -fsS -H "X-Api-Key: $secret" \
-    "$router/api/tags"
+await_router_tables
 for model in known hidden flaky; do
 	await 60 "$model to be listed" output_has "\"$model" \
 	    curl -sS "$router/v1/models"

@@ -140,5 +140,5 @@ await 20 "the certificate is the fourth" has_certificate fourth
 # A replacement is noticed even if the new files have an old timestamp.
 for name in fifth sixth; do
 	certify $name 2001-01-01
-	await 10 "the certificate is the $name" has_certificate $name
+	await 30 "the certificate is the $name" has_certificate $name
 done

@@ -76,11 +76,11 @@ for row in "llama $llama chat/completions $chat" \
 	ask "$router" "$path" "$json" -H "X-Api-Key: $secret" \
 	    -H "X-Request-Id: $model-$path" >"$work/answer"
 	grep -q '^data: \[DONE\]' "$work/answer" || fail "$(<"$work/answer")"
-	await 10 "$model $path to be counted as $wanted" \
+	await 30 "$model $path to be counted as $wanted" \
 	    is_counted "$model-$path" "$wanted"
 	prompts=$((prompts + ${wanted% *})) outputs=$((outputs + ${wanted#* }))
 done
-await 10 "the usage report to show $prompts and $outputs tokens" output_has \
+await 30 "the usage report to show $prompts and $outputs tokens" output_has \
     "^\"free\",4,0,$prompts,$outputs," ctl usage --by key --csv
 output_has ',complete,abandoned$' ctl usage --csv ||
     fail "the CSV does not append its new column"

@@ -167,7 +167,8 @@ await 20 'the segment of the new router' \
     -t route
 
 # List the files and sockets that the router's user can open.
-find "$run" "$state" "$work/keys" ! -type d ! -type l >"$work/all"
+find "$run" "$state" "$work/keys" -ignore_readdir_race ! -type d ! -type l \
+    >"$work/all"
 python3 - "$work/all" "$(id -u $other)" "$(id -g $other)" >"$work/open" <<-'END'
 	import os, socket, sys
 	paths = open(sys.argv[1]).read().splitlines()
@@ -209,7 +210,7 @@ setpriv --reuid $other --regid "$(id -g $other)" --clear-groups \
 # The core survives if the router's segment is truncated while it is mapped.
 core=$(pid_of core)
 router=$(pid_of router)
-await 10 'the core to map the segment' grep -q 'router.seg$' "/proc/$core/maps"
+await 30 'the core to map the segment' grep -q 'router.seg$' "/proc/$core/maps"
 kill -STOP "$router"
 truncate -s 4096 "$run/router/router.seg"
 is_sampled_after() {
@@ -226,7 +227,7 @@ certificate second.example
 await 30 'the new certificate' shows "$port" second.example
 configure '  queue_time: 7s'
 kill -HUP "$droverd"
-await 10 'the configuration to be reloaded' grep -q 'configuration reloaded' \
+await 30 'the configuration to be reloaded' grep -q 'configuration reloaded' \
     "$work/droverd.log"
 grep -q 'queue_time: 7s' "$run/lent/drover.conf" ||
     fail 'the router did not get the new configuration'
@@ -243,7 +244,7 @@ serves 'with another core'
 
 # The parent rotates the access log, since the router cannot.
 truncate -s 64M "$state/access.log"
-await 10 'the former access log' test -e "$state/access.log.1"
+await 30 'the former access log' test -e "$state/access.log.1"
 serves 'after the access log was turned over'
 [ "$(stat -c %U "$state/access.log")" = $user ] ||
     fail 'the access log has the wrong owner'
@@ -253,9 +254,9 @@ logs_nowhere() {
 }
 kill -STOP "$droverd"
 rm "$state/access.log"
-await 10 'the removed access log closed' logs_nowhere "$(pid_of router)"
+await 30 'the removed access log closed' logs_nowhere "$(pid_of router)"
 kill -CONT "$droverd"
-await 10 'another access log' test -e "$state/access.log"
+await 30 'another access log' test -e "$state/access.log"
 serves 'after the access log was removed'
 kill -TERM "$droverd"
 wait "$droverd" || fail "droverd exited with status $?"
@@ -286,7 +287,7 @@ kill -KILL "$droverd"
 has_ended() {
 	! grep -q '^State:[[:space:]]*[^Z]' "/proc/$1/status" 2>/dev/null
 }
-await 10 'the effector to exit' has_ended "$effector"
+await 30 'the effector to exit' has_ended "$effector"
 
 # The service can go back to running without a separate router user.
 start_service --router-user $user

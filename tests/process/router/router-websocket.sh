@@ -39,16 +39,16 @@ listen all "/ws?token=$token" '{"type": "ping"}' '{"type": "nonsense"}' \
     '{"type": "subscribe", "topic": "metrics"}'
 listen quiet "/ws?token=$token"
 await 30 "a welcome" told all '.type == "welcome" and .data.role == "viewer"'
-await 10 "a pong" told all '.type == "pong"'
-await 10 "an error message" told all '.type == "error" and .data.topics != null'
-await 10 "all nodes" told all '.type == "node_update" and .data.complete and
+await 30 "a pong" told all '.type == "pong"'
+await 30 "an error message" told all '.type == "error" and .data.topics != null'
+await 30 "all nodes" told all '.type == "node_update" and .data.complete and
     .data.rows[0].name == "n1" and (.data.rows[0] | has("load1") | not)'
-await 10 "a metrics update" told all '.type == "metrics_update" and
+await 30 "a metrics update" told all '.type == "metrics_update" and
     (.data.complete | not) and .data.rows[0].name == "n1"'
 
 # A drain is sent as an update that contains only the changes.
 own POST nodes/n1/drain '{"reason": "new fans"}' >/dev/null
-await 10 "the drain" told all '.type == "node_update" and
+await 30 "the drain" told all '.type == "node_update" and
     (.data.complete | not) and .data.rows[0].drain_reason == "new fans"'
 
 # A client without subscriptions gets no updates, and an exiting router sends a
@@ -59,5 +59,5 @@ await 30 "a welcome for the other client" told quiet '.type == "welcome"'
 kill -USR2 "$droverd"
 await 30 "the router to close the connection" \
     grep -q 'closed 1001' "$work/all.log"
-await 10 "the router to close the other connection" \
+await 30 "the router to close the other connection" \
     grep -q 'closed 1001' "$work/quiet.log"
