@@ -11,6 +11,7 @@ import report
 import sample
 import schedule
 import selection
+import speed
 from catalog import SOURCE, Test
 
 RUN_DIRECTORY = SOURCE / "build" / "run"
@@ -70,22 +71,27 @@ def run(tests: list[Test], options: argparse.Namespace) -> report.Results:
         return report.Results()
     print("\n== tests", flush=True)
     start = time.monotonic()
-    schedule.run(tests, RUN_DIRECTORY)
+    schedule.run(tests, RUN_DIRECTORY, speed.read_slowdown())
     options.phase.append(("tests", round(time.monotonic() - start)))
     return report.read(RUN_DIRECTORY / "results.xml",
                        strict=options.mode in ("all", "nightly", "sample"))
 
 
+def complete_timings(results: report.Results) -> dict[str, schedule.Timing]:
+    """Return the times of the tests that passed without leaving work out."""
+    complete = results.completed() - results.notes.keys()
+    return {name: timing
+            for name, timing in schedule.measured(RUN_DIRECTORY).items()
+            if name in complete}
+
+
 def record(results: report.Results, tests: list[Test],
            presets: list[str]) -> None:
-    """Store the times of the tests that passed without leaving work out."""
     absent = tuple(f"{preset}-" for preset in catalog.SANITIZED
                    if preset not in presets)
     known = {test.name for test in tests} | {
         name for name in schedule.read_timings() if name.startswith(absent)}
-    measured = {name: timing
-                for name, timing in schedule.measured(RUN_DIRECTORY).items()
-                if name in results.completed() and name not in results.notes}
+    measured = complete_timings(results)
     schedule.record_timings(measured, known)
     print(f"Recorded the times of {len(measured)} tests in tests/timings.")
 
@@ -109,6 +115,9 @@ def main() -> int:
     results = run(selected, options)
     if options.record and selected:
         record(results, tests, options.preset)
+    if selected:
+        speed.record_slowdown(complete_timings(results),
+                              schedule.read_timings())
     for step in options.broken:
         results.failed[step] = report.build_errors(
             SOURCE / "build" / f"{step.removeprefix('build ')}.log")

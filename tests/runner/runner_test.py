@@ -16,6 +16,7 @@ import report
 import sample
 import schedule
 import selection
+import speed
 from schedule import SHARES, Timing
 
 
@@ -30,11 +31,11 @@ class RunTest(unittest.TestCase):
         self.addCleanup(scratch.cleanup)
         self.scratch = Path(scratch.name)
 
-    def run_tests(self, tests, timings=None, cores=1):
+    def run_tests(self, tests, timings=None, cores=1, slowdown=1):
         with contextlib.redirect_stdout(io.StringIO()), \
                 mock.patch("schedule.read_timings", lambda: timings or {}), \
                 mock.patch("os.sched_getaffinity", lambda _: range(cores)):
-            schedule.run(tests, self.scratch / "run")
+            schedule.run(tests, self.scratch / "run", slowdown)
 
     def results(self, strict):
         return report.read(self.scratch / "run" / "results.xml", strict)
@@ -104,6 +105,29 @@ class RunTest(unittest.TestCase):
             {name: Timing(time, 0) for name, time in seconds.items()})
         self.assertEqual(log.read_text().split(),
                          ["longest", "end", "middle", "end", "short", "end"])
+
+    def test_a_slower_machine_runs_fewer_tests_at_once(self):
+        log = self.scratch / "log"
+        script = f"echo start >>{log}; sleep 0.2; echo end >>{log}"
+        self.run_tests([shell_test(name, script) for name in "ab"],
+                       {name: Timing(10, 4) for name in "ab"}, slowdown=2)
+        self.assertEqual(log.read_text().split(), ["start", "end"] * 2)
+
+    def test_the_slowdown_is_the_median_of_enough_tests(self):
+        def times(cpu, count=speed.MINIMUM_TESTS):
+            return {f"t{i}": Timing(10, cpu) for i in range(count)}
+
+        def after(measured):
+            speed.record_slowdown(measured, times(2))
+            return speed.read_slowdown()
+
+        with mock.patch.dict(os.environ, XDG_CACHE_HOME=str(self.scratch)):
+            self.assertEqual(speed.read_slowdown(), 1)
+            self.assertEqual(after(times(3) | times(90, count=1)), 1.5)
+            self.assertEqual(after(times(6, count=3)), 1.5)
+            self.assertEqual(after(times(1)), 1)
+            speed.cache_file().write_text("")
+            self.assertEqual(speed.read_slowdown(), 1)
 
 
 class SelectionTest(unittest.TestCase):

@@ -69,14 +69,14 @@ def is_long(timing: Timing | None) -> bool:
                                    timing.cpu > LONG_CPU_S)
 
 
-def shares(test: Test, timing: Timing | None) -> int:
-    """Return the part of a core to reserve for a test."""
+def shares(test: Test, timing: Timing | None, slowdown: float = 1) -> int:
+    """Return the part of a core to reserve for a test; see speed.py."""
     if "cpu" in test.labels:
         return SHARES
     if timing is None:
         return SHARES // 2
-    need = math.ceil(SHARES * timing.cpu / max(timing.elapsed, 1))
-    return min(max(need, MINIMUM_SHARES), SHARES)
+    need = math.ceil(SHARES * slowdown * timing.cpu / max(timing.elapsed, 1))
+    return min(max(need, round(slowdown * MINIMUM_SHARES)), SHARES)
 
 
 @cache
@@ -100,7 +100,8 @@ def quote(value: object) -> str:
     return f"[==[{value}]==]"
 
 
-def describe(test: Test, timing: Timing | None, directory: Path) -> str:
+def describe(test: Test, timing: Timing | None, directory: Path,
+             slowdown: float) -> str:
     """Return the lines of CTestTestfile.cmake for one test."""
     command = [str(build_directory("test") / "tests" / "measure"),
                str(directory / "times" / test.name), *test.command]
@@ -111,7 +112,7 @@ def describe(test: Test, timing: Timing | None, directory: Path) -> str:
         **test.properties,
         "SKIP_RETURN_CODE": 77,
         "COST": timing.elapsed if timing else 0.5,
-        "PROCESSORS": shares(test, timing),
+        "PROCESSORS": shares(test, timing, slowdown),
     }
     properties["ENVIRONMENT"] = [
         *SANITIZER_OPTIONS, *properties.get("ENVIRONMENT", [])]
@@ -122,13 +123,14 @@ def describe(test: Test, timing: Timing | None, directory: Path) -> str:
             f"set_tests_properties({quote(test.name)} PROPERTIES {pairs})\n")
 
 
-def run(tests: list[Test], directory: Path) -> None:
+def run(tests: list[Test], directory: Path, slowdown: float) -> None:
     """Run the tests.  The results go to results.xml in the directory."""
     timings = read_timings()
     shutil.rmtree(directory, ignore_errors=True)
     (directory / "times").mkdir(parents=True)
     (directory / "CTestTestfile.cmake").write_text("".join(
-        describe(test, timings.get(test.name), directory) for test in tests))
+        describe(test, timings.get(test.name), directory, slowdown)
+        for test in tests))
     limit = len(os.sched_getaffinity(0)) * SHARES
     with subprocess.Popen(
             ["ctest", "-j", str(limit), "--output-on-failure",
@@ -145,4 +147,5 @@ def run(tests: list[Test], directory: Path) -> None:
 def measured(directory: Path) -> dict[str, Timing]:
     """Return the times that the last run in the directory measured."""
     return {path.name: Timing(*map(float, path.read_text().split()))
-            for path in (directory / "times").iterdir()}
+            for path in (directory / "times").iterdir()
+            if path.stat().st_size > 0}
