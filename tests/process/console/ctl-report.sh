@@ -48,12 +48,15 @@ generate
 await 30 "the failure that was retried elsewhere" has n1 routes \
     'any(.routes[]; .backend == "lost" and .failures == 1)'
 
+# The crash is critical unless the leader knows of another loaded replica.
+await 30 "the second replica" has n1 models \
+    'any(.models[]; .backend == "spare" and .state == "loaded")'
 plan=$(ctl n1 -j restart n2/kept -r test --force n2/kept | jq .index)
 kill "$lost"
 await 60 "the fault" fault_text n1 backend.crash
 has n1 events 'any(.events[]; .kind == "fault.opened" and .severity == "major"
     and (.text | contains("backend.crash")))' ||
-    fail "the event lacks the severity of its fault"
+    fail "the event lacks the severity of its fault: $(ctl n1 events)"
 await 60 "the restart" has n1 "plans/$plan" '.plans[0].state == "succeeded"'
 output_has 'nothing to undo' ctl n1 plan "$plan" &&
     output_has 'nothing to undo' ctl n1 rollback "$plan" --preview ||
