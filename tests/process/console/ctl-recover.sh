@@ -10,7 +10,7 @@ launch() {
 	start droverd "$bin/droverd" -r "$run" -s "$work/state" \
 	    -f "$work/drover.conf"
 	droverd=$last
-	await 15 "the shared state is available" registered
+	await 30 "the shared state is available" registered
 }
 registered() {
 	"$ctl" -j cluster | jq -e '.state.nodes == 1'

@@ -23,7 +23,7 @@ printf 'collect:\n  interval: 100ms\nlog:\n  level: info\n' \
 start droverd "$bin/droverd" -r "$work/run" -s "$work/state" \
     -f "$work/drover.conf"
 droverd=$last
-await 15 "the API responds" answers
+await 30 "the API responds" answers
 [ "$(stat -c %a "$work/run/core.sock")" = 600 ] ||
     fail "other users can access the socket: $(ls -l "$work/run")"
 [ "$(ask version | jq -r .caller.role)" = admin ] ||

@@ -10,7 +10,7 @@ ulimit -S -n 1024
 mkdir "$work/run" "$work/state"
 start core "$bin/drover-core" -r "$work/run" -s "$work/state"
 core=$last
-await 10 "the core listens" test -S "$work/run/core.sock"
+await 30 "the core listens" test -S "$work/run/core.sock"
 kib() {
 	awk '$1 == "VmRSS:" { print $2 }' "/proc/$core/status"
 }

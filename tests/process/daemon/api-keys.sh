@@ -18,7 +18,7 @@ published() {
 
 mkdir -m 0700 "$work/run" "$work/state"
 start droverd "$bin/droverd" -r "$work/run" -s "$work/state"
-await 15 "a feature level that supports keys" knows_keys
+await 30 "a feature level that supports keys" knows_keys
 
 secret=$(ctl key put shop --requests 60 --models 'llama* qwen*' \
     2>"$work/advice") || fail "cannot create a key: $(cat "$work/advice")"

@@ -94,13 +94,16 @@ chats() {
 }
 
 await 30 "a response through the proxy" model_answers
-sed -i 's/^  discover: false$/&\n  canary_interval: 2s/' "$work/drover.conf"
+sed -i 's/^  discover: false$/&\n  canary_interval: 1h/' "$work/drover.conf"
 kill -HUP "$droverd"
 chats tiny || fail "no response in the OpenAI API"
 await 30 "a response from the hosted API" chats far:latest
-grep -q '^200 POST /ollama/v1/chat/completions localhost$' "$work/proxy.log" &&
-    grep -q '^200 POST /v1beta/openai/chat/completions' "$work/proxy.log" ||
-    fail "a request has the wrong path or no server name"
+# The proxy logs a request after its response.
+for request in '/ollama/v1/chat/completions localhost$' \
+    /v1beta/openai/chat/completions; do
+	await 30 "the proxy to log $request" \
+	    grep -q "^200 POST $request" "$work/proxy.log"
+done
 expect password 'refuses the user name or password in its url (401)'
 expect stranger 'TLS handshake failed: self.signed certificate; check url and ca'
 expect system 'TLS handshake failed: self.signed certificate'
@@ -113,6 +116,9 @@ for operation in model.unload model.load; do
 	    "$work/drover.conf" $operation n1 1.1.1 5 n1/tiny tiny:latest 0 \
 	    >>"$work/effect.log" 2>&1 || fail "$operation: $?"
 done
+# Canaries become frequent only now, because one could undo the unloading.
+sed -i 's/canary_interval: 1h/canary_interval: 2s/' "$work/drover.conf"
+kill -HUP "$droverd"
 # Only a server that is in use gets routine canaries.
 canary_succeeds() {
 	chats near && backend_says llama '"canary": *"good"'

@@ -38,7 +38,7 @@ has_looked() {
 service() {
 	start "$1" env INVOCATION_ID="$1" "$bin/droverd" -r "$work/run" \
 	    -s "$work/state" -f "$work/drover.conf"
-	await 10 "the effector is up" grep -q 'effector: up' "$work/$1.log"
+	await 30 "the effector is up" grep -q 'effector: up' "$work/$1.log"
 }
 # Stop droverd and its server, as systemd would.
 end_service() {

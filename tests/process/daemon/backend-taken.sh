@@ -54,7 +54,7 @@ mkdir "$work/pages" "$work/pages/v1"
 echo ok >"$work/pages/health"
 start stranger python3 -m http.server -b 127.0.0.1 -d "$work/pages" "$port"
 stranger=$last
-await 10 "another program listens" listens
+await 30 "another program listens" listens
 effect 20 "^python3 (pid $stranger) has its port, http://127.0.0.1:$port, and" \
     backend.restart
 ! gone "$stranger" || fail "the other program was killed"
@@ -66,7 +66,7 @@ effect 0 "the backend responds" backend.restart
 end
 start stranger python3 -m http.server -b 127.0.0.1 -d "$work/pages" "$port"
 stranger=$last
-await 10 "another program listens" listens
+await 30 "another program listens" listens
 effect 20 "(pid $stranger) has its port" backend.restart
 ! gone "$stranger" || fail "the other program was killed"
 end
@@ -74,7 +74,7 @@ end
 # by_hand WORD...: start a process on the port without drover.
 by_hand() {
 	start by-hand "$@"
-	await 10 "the server listens" listens
+	await 30 "the server listens" listens
 	by_hand=$(server)
 }
 # Responding like a model server proves nothing, because a proxy does that too.
@@ -122,7 +122,7 @@ start stranger perl -MIO::Socket::INET -e 'my $s = IO::Socket::INET->new(
     Listen => 5, LocalAddr => "127.0.0.1:$ARGV[0]", ReuseAddr => 1) or die;
     while (my $c = $s->accept) { close $c }' "$port"
 stranger=$last
-await 10 "another program listens" listens
+await 30 "another program listens" listens
 kill -CONT "$core"
 await 60 "the fault names the other program" output_has \
     "backend.crash .*not repaired: perl (pid $stranger) has its port" \

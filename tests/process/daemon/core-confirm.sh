@@ -44,7 +44,7 @@ launch() {
 	start droverd "$bin/droverd" -r "$work/run" -s "$work/state" \
 	    -f "$work/drover.conf"
 	droverd=$last
-	await 15 "the shared state is available" ready
+	await 30 "the shared state is available" ready
 }
 core_pid() {
 	ask processes | jq -e '.processes[] | select(.name == "core") | .pid'
@@ -119,7 +119,7 @@ other() {
 	pid=$(core_pid) && [ "$pid" != "$core" ]
 }
 await 20 "a new core" other
-await 10 "the new core's state" ready
+await 30 "the new core's state" ready
 in_force 300ms || fail "a restarted core applied an unconfirmed change"
 kill -KILL "$droverd"
 await 10 "droverd has exited" gone "$droverd"

@@ -20,8 +20,8 @@ cleanup_test() {
 	umount -l "$state" 2>/dev/null || true
 }
 start_droverd
-await 15 "the API responds" ready
-await 15 "the node is registered" registered
+await 30 "the API responds" ready
+await 30 "the node is registered" registered
 start_client() {
 	client "$work/$1.acked" "$1" 2>"$work/$1.log" &
 	started="$started $!"

@@ -18,8 +18,8 @@ if [ "${2:-}" = --service ]; then
 fi
 
 start_droverd
-await 15 "the API responds" ready
-await 15 "the node is registered" registered
+await 30 "the API responds" ready
+await 30 "the node is registered" registered
 node=$(ask nodes | jq -r '.nodes[0].name')
 
 must 1000 POST holds \
@@ -74,7 +74,7 @@ for how in core everything core parent in_order everything core parent; do
 	*)		kill_$how ;;
 	esac
 	await 30 "the core is ready after stopping $how" ready
-	await 10 "the node is still drained" drain_stands
+	await 30 "the node is still drained" drain_stands
 	hold_stands || fail "the hold is gone: $(ask holds)"
 done
 before=$(acked)

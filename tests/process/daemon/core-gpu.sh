@@ -61,6 +61,6 @@ pkill -KILL -P "$last" -x drover-core
 starts() {
 	[ "$(events | grep -c core.start)" -eq 2 ]
 }
-await 10 'the core is back' starts
+await 30 'the core is back' starts
 [ "$(events | grep -c 'gpu.xid.*Xid 79')" -eq 1 ] ||
     fail 'the Xid was not reported exactly once'

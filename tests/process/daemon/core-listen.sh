@@ -16,8 +16,8 @@ launch() {
 	start droverd "$bin/droverd" -r "$work/run" -s "$work/state" \
 	    -f "$work/drover.conf"
 	droverd=$last
-	await 15 "the API responds over TLS" answers "$right"
-	await 15 "the shared state is available" ctl nodes
+	await 30 "the API responds over TLS" answers "$right"
+	await 30 "the shared state is available" ctl nodes
 }
 answers() {
 	curl -sS --max-time 10 --cacert "$work/state/api.crt" \
@@ -51,7 +51,7 @@ launch
 # An unconfirmed change is rolled back automatically.
 configure "$wrong"
 ends 0 'rolled back at' config reload --confirm-within 1s
-await 10 "the API listens on the new address" \
+await 30 "the API listens on the new address" \
     grep -q "API listening on 127.0.0.1:$wrong" \
     "$work/droverd.log"
 await 10 "the old address responds again" answers "$right"

@@ -42,7 +42,10 @@ state() {
 }
 await 30 "the silent backend is shown as silent" state silent silent
 await 10 "the refusing backend is shown as down" state refusing down
-[ "$(json '.tables.node[0].severity')" = major ] ||
+# The severity rises when a fault is confirmed, so read both from one snapshot.
+[ "$(json '.tables | .node[0].severity == if any(.fault[]?;
+    .severity == "critical" and .state != "suspected") then "critical"
+    else "major" end')" = true ] ||
 	fail "the node does not show the severity"
 
 before=$(json '.tables.node[0].sampled')

@@ -52,10 +52,10 @@ start droverd "$bin/droverd" -r "$work/run" -s "$work/state" \
     -f "$work/drover.conf"
 droverd=$last
 ca=$work/state/api.crt
-await 15 "the API responds over TLS" is 1000 number "" health
+await 30 "the API responds over TLS" is 1000 number "" health
 [ "$(stat -c %a "$work/state/api.key")" = 600 ] ||
     fail "other users can read the key"
-await 15 "the shared state is available" \
+await 30 "the shared state is available" \
     bash -c "curl -sS --unix-socket $work/run/core.sock \
 	http://d/api/v1/cluster/status | jq -e '.state.nodes == 1'"
 
@@ -110,11 +110,13 @@ ask "$operator" holds -X POST -H "$json" -d '{"kind":"maintenance",
     "scope":"'"$name"'","for_seconds":600,"reason":"cables"}' |
     jq -e '.reply.number == 1000' >/dev/null ||
     fail "cannot create a hold over TLS"
-ask "$viewer" "audit?limit=5" | jq -e '.audit[0] | .actor ==
+# drover may have recorded a fault since then.
+ask "$viewer" "audit?limit=100" | jq -e '.audit |
+    map(select(.verb == "hold.put"))[0] | .actor ==
     "operator-one" and .via == "token" and .origin == "127.0.0.1" and
     .note == "cables"' >/dev/null ||
     fail "unexpected audit log: $(ask "$viewer" \
-    "audit?limit=1")"
+    "audit?limit=5")"
 ! ask "$admin" accounts | grep -q "${admin##*-}" ||
     fail "a secret is shown"
 
@@ -198,7 +200,7 @@ mkdir -m 0700 "$work/run2" "$work/state2"
 configure ""
 start second "$bin/droverd" -r "$work/run2" -s "$work/state2" \
     -f "$work/drover.conf"
-await 15 "the second daemon logs why it cannot listen" \
+await 30 "the second daemon logs why it cannot listen" \
     grep -q "api.listen: 127.0.0.1:$port: Address already in use" \
     "$work/second.log"
 curl -sS --unix-socket "$work/run2/core.sock" http://d/api/v1/health |

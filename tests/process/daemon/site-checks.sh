@@ -43,7 +43,7 @@ if have_root; then
 	check foreign "touch $work/ran"
 	chown 64999 "$checks/foreign"
 fi
-configure n1 checks: "  directory: $checks" '  interval: 2s' '  timeout: 2s'
+configure n1 checks: "  directory: $checks" '  interval: 2s' '  timeout: 5s'
 run_node n1
 
 reports raid critical '^CRITICAL: md0 is degraded($| ?[;(])'

@@ -3,7 +3,8 @@
 # contains neither a secret nor a prompt from the server's log.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
-time_scale 4
+# The scale also shortens the 10 s for which a notification awaits the cause.
+time_scale 2
 
 secret=swordfish-7 prompt=diary
 mock_server stopped ollama 0 tiny
@@ -21,8 +22,12 @@ join_node n2 "$receiver" 'backends:' \
     "  - {name: stopped, url: '$stopped_url'}" \
     "  - {name: crashed, url: '$crashed_url', log: $work/server.out}" \
     "  - {name: silent, url: '$mock_url'}"
-await 60 "the backends" has n1 backends \
-    '[.backends[] | select(.state == "up")] | length == 3'
+# The core of n2 restarts when it becomes a member.
+await 60 "n2 to be a standby" members n2 standby 1
+for node in n2 n1; do
+	await 60 "the backends at $node" has $node backends \
+	    '[.backends[] | select(.state == "up")] | length == 3'
+done
 
 # notified BACKEND FILTER: wait for its first notification, and check that.
 notified() {

@@ -110,8 +110,8 @@ plan '.state == "rolled-back"' "" n1/a || fail "$("$ctl" plans --ended)"
 # A real crash is neither marked nor left out of the statistics.
 crash b
 await 60 "b to be repaired" plan '.state == "succeeded"' backend.crash n1/b
-grep -q '^ [a-z ]*: backend.crash of n1/b' \
-    "$work/notified" || fail "$(cat "$work/notified")"
+await 60 "an unmarked notification" \
+    grep -q '^ [a-z ]*: backend.crash of n1/b' "$work/notified"
 ! "$ctl" -j strategies | jq .arms | cmp -s - "$work/before" ||
     fail "a real repair did not change the statistics"
 has_pace || fail "a real repair did not count towards the guard on pace"

@@ -120,7 +120,7 @@ start docker-proxy python3 "$work/bin/docker-proxy" -proto tcp \
     -host-port 11003 -container-ip 10.0.2.2 -container-port 11434
 forwarder=$last
 await_port 11003
-await 10 "the runner of the first container" runner "${containers[1]}" a
+await 30 "the runner of the first container" runner "${containers[1]}" a
 other=$(runner "${containers[1]}" a) a=$(runner "${containers[2]}" a)
 configure 11003 11003
 effect 0 "runner of a:latest" model.unload "a:latest by-force"

@@ -13,11 +13,11 @@ start_node() {
 	run_node n1
 	await 60 'the shared state' has n1 cluster/status \
 	    '.state.feature_level >= 19'
-	await 60 'the backend' has n1 backends '.backends[0].state == "up"'
 }
 
 # restart WHEN
 restart() {
+	await 60 'the backend' has n1 backends '.backends[0].state == "up"'
 	run restart n1/one -r test -y --force n1/one
 	await 60 "the restart $1 to end" has n1 'plans?ended=yes' \
 	    '.plans | any(.strategy == "backend.restart" and

@@ -43,6 +43,14 @@ effect() {
 server() {
 	ss -Hltnp "sport = :$port" | sed -n 's/.*pid=\([0-9]*\).*/\1/p'
 }
+port_is_free() {
+	[ -z "$(ss -Hltn "sport = :$port")" ]
+}
+# The port stays open until the server's last thread has exited.
+kill_server() {
+	kill -KILL "$(server)"
+	await 30 'the port to be free' port_is_free
+}
 server_answers() {
 	answers_at "http://127.0.0.1:$port/health"
 }
@@ -95,7 +103,7 @@ bounds=$(sed -n 's/^CapBnd:[[:space:]]*//p' "/proc/$(server)/status")
     fail "a root server has the capabilities $bounds"
 
 # The last known user is used, even after the server has exited.
-kill -KILL "$(server)"
+kill_server
 configure
 effect 0 backend.restart
 runs_as daemon
@@ -113,7 +121,7 @@ grep -q 'drover.conf:5:11: backends\[0\].user: there is no user' \
 mkdir -m 0755 "$work/own"
 install -m 0755 "$bin/drover-effector" "$work/own"
 chown -R daemon "$work/own"
-kill -KILL "$(server)"
+kill_server
 configure '    user: nobody'
 chmod 0644 "$work/drover.conf"
 rc=0

@@ -127,7 +127,8 @@ for name in ollama old-ollama; do
 	# argument.
 	kill -STOP "$(serves_at "$one_port")" "$(runner tiny:latest)"
 	effect 0 "the backend generates text with 1 model" backend.restart tiny:latest
-	kill -KILL "$(runner tiny:latest)" "$others" "$(serves_at "$one_port")"
+	kill -KILL "$(runner tiny:latest)" "$others"
+	kill_server "$one_port"
 done
 
 # A unit that does not stop is killed before systemd's own timeout.
@@ -157,9 +158,9 @@ effect 0 "the backend generates" backend.restart
 kill -STOP "$(serves_at "$real_port")"
 effect 0 "the backend generates" backend.restart
 effect 20 "does not have" model.load tiny
-kill -KILL "$(serves_at "$real_port")"
+kill_server "$real_port"
 real_command llama-server "$real_port" --embeddings -m "$real/vectors.gguf"
 effect 0 "the backend responds\|the backend generates" backend.restart
-kill -KILL "$(serves_at "$real_port")"
+kill_server "$real_port"
 printf '#!/bin/sh\nsleep 0.3\n' >"$work/llama-server-$real_port"
 effect 20 "exited" backend.restart
