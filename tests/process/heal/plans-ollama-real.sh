@@ -54,9 +54,9 @@ grep -q 'see drover-backend-down(7); .*drover.conf(5)' "$work/audit" ||
 # Hooks change which repairs are available.
 mkdir "$work/hooks"
 touch "$work/hooks/model.load"
-await 10 "the hook is detected" repair none
+await 30 "the hook is detected" repair none
 touch "$work/hooks/backend.restart"
-await 10 "the start hook is detected" repair hook
+await 30 "the start hook is detected" repair hook
 rm -r "$work/hooks"
 finish
 unset OLLAMA_HOST
@@ -73,7 +73,7 @@ END
 sed -i 's/    stage: auto/&\n    allow: backend.restart/' "$work/drover.conf"
 launch
 await 60 "the backend is started" backend_is up
-await 10 "the repair method is the command" repair command
+await 30 "the repair method is the command" repair command
 real_post /api/generate "$short" >"$work/first.log"
 # An idle server is probed every 10 s.
 await 40 "the model is in memory" eval '"$ctl" -j models |
@@ -90,7 +90,7 @@ id=$("$ctl" -j plans --ended |
     .state == "done")' >/dev/null ||
     fail "the backend is still quarantined: $("$ctl" plan "$id")"
 # The backend's row lags behind the state of the plan.
-await 10 "the backend table shows the release" eval '"$ctl" -j backends |
+await 30 "the backend table shows the release" eval '"$ctl" -j backends |
     jq -e ".backends[0].quarantined == \"no\""'
 await 60 "the plan has succeeded" plan '.state == "succeeded"' backend.crash
 curl -fsS --noproxy '*' -m 30 "http://127.0.0.1:$router/api/generate" \

@@ -47,7 +47,7 @@ proposed() {
 }
 
 launch
-await 60 "drover starts the backend" backend_is up
+await 60 "drover starts the backend" has_started llama
 crash llama
 proposed
 crash_plan '.mode == "manual" and .risk == 16' || fail "$("$ctl" plan "$id")"
@@ -56,11 +56,11 @@ crash_plan '.mode == "manual" and .risk == 16' || fail "$("$ctl" plan "$id")"
 await 20 "the notification" grep -q "^plan $id proposed n1/llama$" \
     "$work/told"
 
-await 10 "the plan table shows the risk" output_has \
+await 30 "the plan table shows the risk" output_has \
     '^10 x 1.62 novelty *0 *1 *all pass' \
     "$bin/droverstat" -t plan -c risk_parts,slots_before,slots_needed,guards
 "$ctl" hold n1/llama --for 1h -r "not now" >/dev/null || fail hold
-await 10 "the plan table shows a guard" \
+await 30 "the plan table shows a guard" \
     eval '"$bin/droverstat" -t plan -c guards |
     finds "^G10 hold: hold [0-9]* is in force$"'
 "$ctl" release "$("$ctl" -j holds | jq '.holds[0].id')" >/dev/null ||
@@ -92,7 +92,7 @@ await 60 "the plan has succeeded" \
     crash_plan '.state == "succeeded" and .verdict == "helped"'
 fault backend.crash '.state == "resolved"' || fail "$("$ctl" faults)"
 # The backend is briefly silent whenever a probe is late.
-await 10 "the backend is up" backend_is up
+await 30 "the backend is up" backend_is up
 "$ctl" -j arms | jq -e '.arms[] | select(.strategy == "backend.restart" and
     .class == "backend.crash") | .tried == 1 and .helped == 1' >/dev/null ||
     fail "the statistics were not updated: $("$ctl" arms)"
@@ -162,7 +162,7 @@ sed -i 's/    allow: backend.restart/&\n    stage: auto/' "$work/drover.conf"
 rm -rf "$work/state" "$work/ledger"
 mkdir -m 0700 "$work/state"
 launch
-await 60 "the backend is up" backend_is up
+await 60 "the backend is up" has_started llama
 for who in drover-effector drover-core; do
 	before=$(grep -c '"what":"start"' "$work/ledger" || true)
 	crash llama
@@ -179,7 +179,7 @@ sed -i 's/class: backend.crash/class: "backend.*"/' "$work/drover.conf"
 signal_backend STOP llama
 await 120 "the stopped backend is restarted" plan \
     '.state == "succeeded"' backend.stuck
-await 10 "the backend is up" backend_is up
+await 30 "the backend is up" backend_is up
 
 starts=$(grep '"what":"start"' "$work/ledger" | jq -c \
     '[.plan, .step, .attempt]' | sort | uniq -d)

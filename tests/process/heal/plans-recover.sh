@@ -5,7 +5,7 @@
 . "$tests/lib/cluster-library.sh"
 time_scale 4
 
-port=$((port_base + 90))
+port=$(free_port)
 install /dev/stdin "$work/server" <<END
 #!/bin/sh
 while [ -e "$work/paused" ]; do sleep 0.1; done
@@ -53,6 +53,8 @@ await 60 "a response" infer a -o /dev/null
 server=$(cat "$work/server.pid")
 start blocker infer hold:m
 blocker=$last
+await 60 "the request to hold the slot" output_has hold:m \
+    curl -sS --noproxy '*' "127.0.0.1:$port/mock"
 await 120 "a last resort" probe_until \
     '.state == "proposed" and (.reason | test("cancel"))'
 id=$(proposed backend.recover)

@@ -44,7 +44,7 @@ begun() {
 }
 
 launch
-await 60 "drover starts the backend" backend_is up
+await 60 "drover starts the backend" has_started llama
 before=$(begun)
 crash llama
 await 60 "the fault is escalated" called

@@ -33,8 +33,8 @@ policies:
     stage: auto
 END
 launch
-await 60 "a is up" backend_is up a
-await 60 "b is up" backend_is up b
+await 60 "a is up" has_started a
+await 60 "b is up" has_started b
 
 # b dies while the plan for a is running, and that plan is rolled back.
 mkfifo "$work/broken-a"

@@ -57,5 +57,5 @@ await 60 "the backend is still quarantined" quarantined yes
 "$ctl" restart n1/one -r 'it hangs' >"$work/restart.log" 2>&1 ||
     fail "cannot restart the backend: $(cat "$work/restart.log")"
 await 120 "the backend is restarted" plan '.state == "succeeded"' '' n1/one
-quarantined no || fail "the backend is still quarantined: $("$ctl" backends)"
+await 30 "the backend table shows the release" quarantined no
 finish

@@ -37,7 +37,8 @@ expect_error /api/copy '{"source": "tiny", "destination": "other"}'
 expect_error /api/delete '{"model": "tiny"}' -X DELETE
 
 echo "the result of a step has neither secret"
-await 60 "the shared state" ctl keys
+await 60 "the feature level" eval 'ctl -j cluster |
+    jq -e ".state.feature_level >= 17"'
 ! ctl model pull early n1 -r test --yes --wait >"$work/pull.log" 2>&1 ||
     fail "the pull succeeded"
 # The first step goes through the router, and the second one to the server.

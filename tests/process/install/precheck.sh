@@ -43,6 +43,7 @@ prerm upgrade "$version+later" && DROVER_FORCE=yes prerm upgrade 0.6.0 ||
 
 join_node n2
 await 60 "n2 to become a standby" members n1 standby 1
+await 60 "n2 to create its state" grep -q 'shared state: entry' "$work/n2.log"
 expect 0 n2 remove
 expect 3 n1 remove
 grep -q 'droverctl cluster role n1 plain' "$work/err" ||

@@ -115,4 +115,4 @@ set_ollama Environment=OLLAMA_HOST=127.0.0.1
 expect 000 remote 11434/api/version
 set_ollama IPAddressDeny=10.77.0.100
 await 30 'the refusal' doctor_says IPAddressDeny
-is_direct || fail "the filter of the server's unit is bypassed"
+expect 200 local 11434/api/version

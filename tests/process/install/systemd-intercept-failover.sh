@@ -17,6 +17,9 @@ on n1 /srv/share/drover/install --cluster farm --intercept \
     >"$work/install.log" 2>&1
 on n2 /srv/share/drover/install >"$work/join.log" 2>&1 \
     --join "$(grep -o 'drover1\.[A-Za-z0-9_-]*' "$work/install.log")"
+# Otherwise n2 would restart its core, and take the vote of the drained node.
+await 60 'n2 to stay a non-member' \
+    on n1 droverctl cluster role n2 plain </dev/null
 await 90 'the models of both nodes' has n1 models '.models | length == 5'
 
 # By default, not even a drain sends these clients elsewhere.

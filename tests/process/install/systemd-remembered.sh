@@ -36,6 +36,7 @@ on n1 rm /etc/systemd/system/removed.service
 on n1 ln -sf /dev/null /etc/systemd/system/masked.service
 reboot_machine n1
 await_proposal n1 unwanted.service
+await 60 'the other server to be missed' backend_is n1 llama-server-11600 true
 backends_are '["llama-server-11600", "ollama"]' || fail 'wrong servers missed'
 await 60 'the cause' has n1 faults 'tostring | test("it is not enabled")'
 

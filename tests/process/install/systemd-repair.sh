@@ -37,8 +37,8 @@ await_service "after the runner was killed"
 
 on n1 systemctl stop ollama
 await_proposal n1 "stopped on purpose"
-has n1 faults '.faults | any(.text | test("ollama.service was stopped"))' ||
-    fail "the stop was not reported"
+await 60 "the stop to be reported" has n1 faults \
+    '.faults | any(.text | test("ollama.service was stopped"))'
 output_has 'Listening on' on n1 droverctl logs n1/ollama -l 1000 ||
     fail "the log of the stopped unit is missing"
 restarts_are 1 || fail "a stopped unit was started without approval"

@@ -65,6 +65,14 @@ fault() {
 	    .target == \$target))] | length == 1 and (.[0] | $2)" >/dev/null
 }
 
+# has_started NAME: succeed if the backend is up and has no active crash fault.
+# With scaled timers, a slow start can count as a crash.
+has_started() {
+	backend_is up "$1" && "$ctl" -j faults | jq -e --arg target "n1/$1" '
+	    all(.faults[]; .class != "backend.crash" or .target != $target or
+	    .state == "cleared" or .state == "resolved")' >/dev/null
+}
+
 # plan FILTER [CLASS [TARGET]]: succeed if the newest such plan, including
 # finished ones, matches the filter.
 plan() {

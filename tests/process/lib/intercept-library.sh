@@ -31,9 +31,9 @@ is_refused() {
 answer() {
 	local client=(curl "10.77.0.1:$2")
 	[ "$1" = remote ] || client=(on n1 curl "127.0.0.1:$2")
-	"${client[@]}" -s --connect-timeout 1 -m "${patience:-60}" \
-	    -o /dev/null -w '%{http_code} %header{drover-backend}' "${@:3}" |
-	    xargs
+	"${client[@]}" -s --connect-timeout "${connect_seconds:-1}" \
+	    -m "${patience:-60}" -o /dev/null \
+	    -w '%{http_code} %header{drover-backend}' "${@:3}" | xargs
 }
 
 # gets ANSWER ARGUMENT...
@@ -44,9 +44,11 @@ gets() {
 
 # expect ANSWER ARGUMENT...
 expect() {
+	[ "$1" = 000 ] || local connect_seconds=30
 	gets "$@" || fail "\"${*:2}\" got $(<"$work/answer.log") instead of $1"
 }
 
+# These two give up quickly, so use them only with await.
 is_routed() {
 	patience=2 gets '200 n1/ollama' local 11434/api/version
 }

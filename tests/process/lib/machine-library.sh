@@ -75,7 +75,10 @@ add_machine() {
 	    '[Service]' \
 	    "Environment=DROVER_TEST_TIME_SCALE=$DROVER_TEST_TIME_SCALE"
 	touch "$work/$1/net"
+	# systemd drops a log message if the journal's queue stays full for
+	# 10 ms, and a new namespace limits that queue to ten messages.
 	unshare --net="$work/$1/net" sh -ec "
+	    echo 16384 >/proc/sys/net/unix/max_dgram_qlen
 	    ip link add eth0 type veth peer name $1 netns $$
 	    ip address add 10.77.0.${1#n}/24 dev eth0
 	    ip link set eth0 up

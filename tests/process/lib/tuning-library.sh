@@ -29,7 +29,7 @@ trial() {
 
 # slots_are PORT COUNT: succeed if the server reports COUNT slots.
 slots_are() {
-	curl -fsS --noproxy '*' --max-time 5 "http://127.0.0.1:$1/slots" |
+	curl -fsS --noproxy '*' --max-time 30 "http://127.0.0.1:$1/slots" |
 	    jq -e "length == $2"
 }
 

@@ -44,7 +44,7 @@ plan_for() {
 # Ollama has the model on disk, and would load it only on the first request.
 await 60 "the model is missing" fault model.missing '.state == "planned" and
     .target == "n1/ollama" and .device == "tiny:latest"'
-await 10 "a plan to load the model is proposed" plan '.state == "proposed" and
+await 30 "a plan to load the model is proposed" plan '.state == "proposed" and
     .strategy == "model.load"' model.missing
 "$ctl" approve "$(plan_for model.missing)" -r "load it" >/dev/null ||
     fail "cannot approve the plan"

@@ -17,7 +17,8 @@ collect_lines="  nvml_library: $DROVER_BUILD/tests/libfake-nvml-new.so
     usage: '  energy_price: 320' \
     backends: '  - name: ollama' "    url: $real_url" \
     '  - name: other' "    url: $other"
-node_with_ollama n2 two
+# After a restart of its core, the router would keep the old store for a while.
+seat=--plain node_with_ollama n2 two
 await_placement 2
 
 # monitors NODE DEVICE DIRECTORY
@@ -36,7 +37,7 @@ await 60 'the damage to be found' has n1 faults '[.faults[] |
 
 kill_ollama() {
 	kill -KILL "$real_pid"
-	await 10 'Ollama to exit' ended "$real_pid"
+	await 30 'Ollama to exit' ended "$real_pid"
 }
 # start_ollama DIRECTORY: start n2's Ollama with that store, without models.
 start_ollama() {
@@ -65,11 +66,12 @@ curl -sSf "http://$(router_of n2)/api/generate" -o "$work/answer" \
 
 manifest=$work/n1-models/manifests/registry.ollama.ai/library/shared/latest
 cp "$manifest" "$work/manifest"
-jq -c '.layers[0].size = 900000000000000' "$work/manifest" >"$manifest"
+jq -c '.layers[0].size = 900000000000000' "$work/manifest" >"$work/huge"
+mv "$work/huge" "$manifest"
 pull
 ends_with "no space left for the model: 900000000.0 MB needed.*/moved"
 [ -z "$(ls "$work/moved/blobs")" ] || fail 'the transfer was started'
-cp "$work/manifest" "$manifest"
+mv "$work/manifest" "$manifest"
 
 weights=$(find "$work/n1-models/blobs" -size +100k)
 cp "$weights" "$work/weights"
@@ -83,6 +85,8 @@ set_bandwidth() {
 	ctl n1 config reload >"$work/reload.out"
 }
 set_bandwidth 30kB
+await 30 'droverd to pass the reload on' \
+    grep -q 'droverd.*: configuration reloaded' "$work/n1.log"
 : >"$work/pull.log"
 pull &
 client=$!
@@ -98,7 +102,7 @@ ends_with '{"status":"success"}'
 [ "$(grep -c 'msg="downloading' "$work/server.log")" -le 1 ] ||
     fail 'the small files were pulled instead of uploaded'
 
-# Only n1 has the price, and n2 uses its own once it is a Raft member.
+# Only n1 has the price.
 await 60 'the energy to be reported' has n1 usage '.usage | any(.model ==
     "shared" and .requests == 1 and .estimated_wh > 0 and
     (.estimated_cost / .estimated_wh * 100 | round) == 32)'

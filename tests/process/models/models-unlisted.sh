@@ -16,7 +16,7 @@ ip link set lo up
 . "$tests/lib/models-library.sh"
 
 make_registry_certificate
-models_cluster 1 0B 0B n2
+seat=--plain models_cluster 1 0B 0B n2
 start registry python3 "$mock_program" registry "$work/port" \
     "$work/n1-models" "$work/pem"
 await 20 "the registry" test -f "$work/port"
@@ -41,8 +41,10 @@ pull_to_n2 "$model"
 
 # A model is created where its base model is, if the caller may manage it.
 key=$(ctl n1 key put maker --manage)
-await 30 "the key" curl -fs -H "X-Api-Key: $key" \
-    "http://$(router_of n1)/api/tags"
+for node in n1 n2; do
+	await 30 "the key at $node" curl -fs -H "X-Api-Key: $key" \
+	    "http://$(router_of $node)/api/tags"
+done
 create n2 private-base
 output_has '"success"' curl -sS "http://$(router_of n1)/api/create" \
     -H "X-Api-Key: $key" \

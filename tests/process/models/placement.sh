@@ -11,8 +11,10 @@ node_with_ollama n2 'fast, new'
 node_with_ollama n3 fast
 await_placement 3
 await 60 'three voters' members n1 voter 3
-await 60 'the model to be seen' has n1 models '.models | any(.name ==
-    "Own:latest")'
+for node in n1 n2 n3; do
+	await 60 "$node to see the model" has $node models \
+	    '.models | any(.name == "Own:latest")'
+done
 
 refused() {
 	local said=$1

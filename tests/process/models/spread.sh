@@ -92,10 +92,12 @@ on_host n2 ss -Htln 'sport = 50052' | grep -q ' 127.0.0.1:50052 ' ||
     fail "a worker of the only replica was drained: $(cat "$work/drain")"
 grep -q "big-$$" "$work/drain" ||
     fail "the refusal does not name the model: $(cat "$work/drain")"
-start long on_host n1 curl -sSN -o /dev/null \
+start long on_host n1 curl -sSN -o /dev/null -D "$work/long.head" \
     http://127.0.0.1:11435/v1/completions -d "{
     \"model\": \"big-$$\", \"prompt\": \"hello\", \"max_tokens\": 100000000,
     \"ignore_eos\": true, \"stream\": true }"
+# The backend's row may still count the previous request.
+await 60 'the response to begin' grep -q '^HTTP/1.1 200' "$work/long.head"
 await 60 'a request to run' backend big '.in_flight == 1'
 ctl n1 drain n3 -r kernel --yes --force n3 --deadline 4s >/dev/null
 await 60 'the drain to wait past its deadline' has n1 nodes/n3 \

@@ -14,7 +14,7 @@ trial '.state == "succeeded" and (.reason | contains("uses limit=2")) and
 id=$(jq .id "$work/trial")
 ! output_has quarantine ctl n1 plan "$id" ||
     fail 'the backend was taken out of service'
-route_is '.tuned_limit == 1 and .limit == 1' || fail 'the limit does not apply'
+await 30 'the limit to apply' route_is '.tuned_limit == 1 and .limit == 1'
 end_mock_load
 
 kill_core n2

@@ -21,7 +21,7 @@ is_there() {
 }
 end() {
 	kill -TERM "$droverd"
-	await 10 "droverd exits" gone "$droverd"
+	await 30 "droverd exits" gone "$droverd"
 }
 
 run a

@@ -25,6 +25,7 @@ graph_has() {
 # Only the routers that the clients use count their requests.
 load first -c 8 -n 48 "$((port_base + 5))"
 await 20 "the model's requests" graph_has 'max > 0' -s -60s model/mock:requests
+await 20 "the request rate" has n1 queues 'any(.queues[]; .request_rate > 0)'
 has n1 queues '[.queues[] | select(.request_rate > 0) | .node] == ["n1"]' ||
     fail "requests are counted twice: $(ask n1 queues)"
 ! graph model/typo >/dev/null || fail "a graph of an unknown model"

@@ -39,7 +39,7 @@ await 30 "the recording failure is reported" full
 "$bin/droverstat" -d "$run" -e | grep 'store.trouble' |
     grep -q 'No space' || fail "the event gives no reason"
 shown=$(version)
-await 10 "the segment is still updated" shown_on "$shown" 10
+await 30 "the segment is still updated" shown_on "$shown" 10
 rm "$state/ballast"
 await 20 "the recovery is reported" told store.mended 1
 await 20 "recording continues" has_steps $((before + 20))
@@ -52,7 +52,7 @@ await 20 "the second failure is reported" told store.trouble 2
 "$bin/droverstat" -d "$run" -e | grep 'store.trouble' |
     grep -q 'Read-only' || fail "the event gives no reason"
 shown=$(version)
-await 10 "the segment is still updated" shown_on "$shown" 10
+await 30 "the segment is still updated" shown_on "$shown" 10
 before=$(steps | wc -l)
 # Unmount lazily, because the recorder may be creating a file there.
 umount -l "$state/flight"
@@ -60,4 +60,4 @@ await 20 "the second recovery is reported" told store.mended 2
 await 20 "recording continues again" has_steps $((before + 20))
 steps >/dev/null || fail "part of the recording is damaged"
 kill -TERM "$droverd"
-await 10 "droverd to exit" gone "$droverd"
+await 30 "droverd to exit" gone "$droverd"

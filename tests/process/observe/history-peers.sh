@@ -29,7 +29,7 @@ requests() {
 	echo "history?object=model/mock&metric=requests&start=$from&step=1$1"
 }
 await 20 "n2 has the requests" has n2 \
-    "$(requests '&columns=60&local=yes')" '[.values[][0] | values] | max > 0'
+    "$(requests '&columns=60&local=yes')" '.whole | round == 48'
 to=$(($(date +%s) + 1))
 query=$(requests "&columns=$((to - from + 1))")
 await 20 "the period is over" has_passed "$to" 2

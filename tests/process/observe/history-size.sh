@@ -48,8 +48,8 @@ compgen -G "$state/flight/00000025-*" >/dev/null ||
     fail "more history was deleted than necessary"
 
 # A new series takes its space from the flight log.
-rm "$state/rrd/here/node.rrd"
 fallocate -l 40M "$state/other"
+rm "$state/rrd/here/node.rrd"
 await 30 "a new time series" has_series
 fits 256 || fail "the directory has grown to $(du -sm "$state")"
 

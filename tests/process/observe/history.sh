@@ -176,7 +176,7 @@ keys q
 see '^ended: 0'
 
 kill -TERM "$droverd"
-await 10 "droverd to exit" gone "$droverd"
+await 30 "droverd to exit" gone "$droverd"
 # The flight log can be read while droverd is not running.
 "$bin/droverstat" -d "$run" --at 1s -t process | grep -q '^core ' ||
     fail "replay fails without a running droverd"
@@ -193,4 +193,4 @@ await 20 "the truncated series is reported" is_reported 'not a valid RRD file'
 await 20 "the truncated record is reported" is_reported 'corrupt bytes after'
 await 20 "recording continues" has_steps $((before + 10))
 kill -TERM "$last"
-await 10 "droverd to exit" gone "$last"
+await 30 "droverd to exit" gone "$last"

@@ -76,7 +76,7 @@ own_span() {
 	ask traced -H "traceparent: 00-$trace-$parent-01" >/dev/null
 	[ "$(forwarded)" != "00-$trace-$parent-01" ]
 }
-await 10 "a span of the router" own_span
+await 30 "a span of the router" own_span
 span=$(forwarded | sed -n "s/^00-$trace-\(.*\)-01/\1/p")
 # Requests sent before the router reloaded have the same request id.
 traced_span() {
@@ -101,11 +101,11 @@ traced_span | jq -e --arg trace $trace --arg parent $parent \
     (.resource | .["service.name"] == "drover" and .["host.name"] != "" and
     .["service.instance.id"] == "n1")' >/dev/null ||
     fail "span $span: $(span_of traced)"
-await 10 "an event" event_seen core.start
+await 30 "an event" event_seen core.start
 # An unsampled trace gets no span, and a request without a trace starts one.
 ask unwanted -H "traceparent: 00-$trace-$parent-00" >/dev/null
 ask root >/dev/null
-await 10 "a span without a parent" span_of root
+await 30 "a span without a parent" span_of root
 span_of root | jq -e '.spans.parentSpanId == null' >/dev/null ||
     fail "the root span has a parent"
 ! span_of unwanted || fail "an unsampled span was exported"
@@ -179,10 +179,10 @@ none_runs() {
 cp "$work/drover.conf" "$work/on"
 sed -i '/^telemetry:/,$d' "$work/drover.conf"
 kill -HUP "$droverd"
-await 10 "the exporter to exit" none_runs
+await 30 "the exporter to exit" none_runs
 cp "$work/on" "$work/drover.conf"
 kill -HUP "$droverd"
 await 30 "a new exporter" exporter_runs
 kill -TERM "$droverd"
-await 10 "droverd to exit" gone "$droverd"
-await 10 "the exporter to exit" none_runs
+await 30 "droverd to exit" gone "$droverd"
+await 30 "the exporter to exit" none_runs

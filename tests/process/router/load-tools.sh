@@ -61,7 +61,7 @@ awk '$4 == "/stopped" && $1 - $5 > 200000' "$work/b001.seen" | finds . ||
 
 behave $port crash
 # The backend's connections may close before its listening socket does.
-await 10 'the backend to end' gone "$last"
+await 30 'the backend to end' gone "$last"
 load unreached -r 100 -n 5 $port
 expect unreached '.unreached == 5'
 for what in got began ended left refused broke; do

@@ -99,6 +99,9 @@ router_run '  keys: always' 'backends:' \
     'routes:' '  - model: whole' '    batch: 0' \
     '  - model: llama' '    batch: 4' '    cache: true'
 await 60 'a key' put_key one --concurrency 1
+# The router gives up on the parts at a stopped server once that counts as hung.
+await 60 'a long probe timeout' "$bin/droverctl" -d "$work/run" \
+    config set backend.probe_timeout 1m -r test
 await 60 'all backends' shown route 'length == 8'
 await 60 'the key to be known' lists
 
