@@ -40,12 +40,14 @@ curl -sSf -H 'Accept: text/plain' "$(router_of n1)/metrics" |
 
 exporter_port=$((port_base + 4))
 prometheus_port=$((port_base + 8))
-start exporter "$exporter" --collector.disable-defaults \
+# A scrape times out after its interval, but node_exporter keeps working on it.
+# On a busy machine, overlapping scrapes would then all time out.
+start exporter "$exporter" --collector.disable-defaults --web.max-requests=1 \
     --collector.textfile --collector.textfile.directory="$work/files" \
     --web.listen-address="127.0.0.1:$exporter_port"
 cat >"$work/prometheus.yaml" <<END
 global:
-  scrape_interval: 1s
+  scrape_interval: 2s
   evaluation_interval: 1s
 rule_files: ["$rules"]
 scrape_configs:
@@ -53,7 +55,7 @@ scrape_configs:
     static_configs:
       - targets: ["$(router_of n1)", "$(router_of n2)", "$(router_of n3)"]
   - job_name: node
-    scrape_interval: 3s
+    scrape_interval: 8s
     static_configs:
       - targets: ["127.0.0.1:$exporter_port"]
 END
@@ -68,7 +70,7 @@ query() {
 	    jq -e ".status == \"success\" and (.data.result | $2)" \
 	    "$work/answer" >/dev/null
 }
-await 60 "all to be scraped" query 'sum(up) == 4' 'length == 1'
+await 120 "all to be scraped" query 'sum(up) == 4' 'length == 1'
 # A scrape that takes longer than its interval leaves no series until the next.
 query 'max_over_time(node_textfile_scrape_error[5m])' '.[0].value[1] == "0"' ||
     fail "node_exporter refuses the file: $(cat "$work/exporter.log")"
@@ -92,7 +94,7 @@ is_sound() {
 	    alerts DroverSilent 'length == 0' &&
 	    alerts DroverFileOld 'length == 0'
 }
-await 20 "no alerts on a healthy cluster" is_sound
+await 60 "no alerts on a healthy cluster" is_sound
 
 load asked -c 4 -n 40 -k 4 "$(router_of n1 | sed 's/.*://')"
 # panel TITLE NUMBER: print a query of the dashboard.  Its rates are removed, so
@@ -174,14 +176,14 @@ gives() {
 	    grep -q '^{"status":"success".*"result":\[[^]]' "$work/answer" ||
 	    { write_file; false; }
 }
-await 30 "the file to be read again" gives 'drover_plan_info{job="node"}'
+await 60 "the file to be read again" gives 'drover_plan_info{job="node"}'
 
 rules_work || fail "a rule fails: $(cat "$work/answer")"
 
 # Every metric that the examples use is available from both sources.
 for name in $(grep -oh 'drover_[a-z0-9_]*' "$rules" "$dashboard" | sort -u); do
 	for job in drover node; do
-		await 30 "$job to have $name" gives "$name{job=\"$job\"}"
+		await 60 "$job to have $name" gives "$name{job=\"$job\"}"
 	done
 done
 jq -r '.panels[].targets[]?.expr' "$dashboard" |
