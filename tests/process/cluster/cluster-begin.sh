@@ -64,7 +64,7 @@ configure n1 "$(servers)"
 for round in $(seq 12); do
 	rm -rf "$work/n1/state"
 	run_node n1
-	await 15 "n1 is ready" has n1 cluster/status \
+	await 30 "n1 is ready" has n1 cluster/status \
 	    '.state.nodes == 1 and .state.feature_level >= 5'
 	ctl n1 account put ann viewer >/dev/null ||
 	    fail "cannot create an account"

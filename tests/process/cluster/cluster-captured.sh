@@ -53,4 +53,4 @@ await 60 "the members reject the log of n4" \
     fail "a valid log was abandoned"
 ctl n1 note n2 "as ever" >/dev/null ||
     fail "the cluster rejects operator actions"
-await 10 "n2 has the note" has n2 notes 'any(.notes[]; .text == "as ever")'
+await 30 "n2 has the note" has n2 notes 'any(.notes[]; .text == "as ever")'

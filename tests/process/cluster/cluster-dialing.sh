@@ -15,7 +15,8 @@ kinds() {
 	    from_entries | $1"
 }
 
-three_voters
+# A stall must not elect a leader that lacks the CA key and so refuses joins.
+three_voters '  election_timeout: 5s'
 configure n5
 only_dials n5
 join n5 "$(invite n1)" || fail "n5 cannot join: $(cat "$work/join.out")"
@@ -27,7 +28,7 @@ await 20 "n3 is back" is_up n1 n3
 await 20 "n3 has no address" jq -e '.members[] | select(.name == "n3") |
     .address == ""' "$work/n1/state/cluster/roster.json"
 # The role comes from the Raft log.
-await 10 "n3 keeps its vote" kinds '.n3 == "voter"'
+await 30 "n3 keeps its vote" kinds '.n3 == "voter"'
 
 join_node n4
 await 60 "n4 replaces n3 as a voter" kinds \

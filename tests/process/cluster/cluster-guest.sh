@@ -4,7 +4,8 @@
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
 
-three_voters
+# A stall must not elect a leader that lacks the CA key and so refuses joins.
+three_voters '  election_timeout: 5s'
 configure n4
 join n4 "$(invite n1 --plain)" ||
     fail "n4 cannot join: $(cat "$work/join.out")"

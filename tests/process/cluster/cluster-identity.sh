@@ -7,16 +7,22 @@ time_scale 4
 # shellcheck disable=SC2034 # The cluster library reads this.
 collect_interval=1s
 
+is_registered() {
+	has n1 cluster/status '.state.feature_level >= 5' &&
+	    has n1 audit "any(.audit[]; .verb == \"node.register\" and
+	    .object == \"node/$1\")"
+}
+
 add_hosts n1 n2 n3
 echo "n1 is renamed before it creates the cluster"
 configure n1
 sed -i 's/^  name: n1/  name: debian/' "$work/n1/drover.conf"
 run_node n1
-await 60 "the node is registered" ctl n1 note debian installed
+await 60 "the node is registered" is_registered debian
 stop_node n1
 configure n1
 run_node n1
-await 60 "the new name is registered" ctl n1 note n1 renamed
+await 60 "the new name is registered" is_registered n1
 ctl n1 cluster init test
 await 60 "n1 has its certificate" has n1 cluster/status \
     '.members[0].certificate > 0'

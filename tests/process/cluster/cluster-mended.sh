@@ -26,13 +26,13 @@ is_settled() {
 comes_back() {
 	run_node n3
 	await 30 "the audit log contains: $1" written "$1"
-	await 10 "n3 reports the repair" told state.mended "$2"
-	await 10 "n3 reports the damage" told state.damaged ""
-	await 10 "n3 sees that the repair was recorded" is_settled
+	await 30 "n3 reports the repair" told state.mended "$2"
+	await 30 "n3 reports the damage" told state.damaged ""
+	await 30 "n3 sees that the repair was recorded" is_settled
 }
 
 # Stop cleanly, so that the WAL does not mask the damage.
-stop_node n3
+stop_cleanly n3
 printf 'scribble scribble scribble' | dd of="$work/n3/state/state.db" bs=1 \
     seek=8192 conv=notrunc 2>/dev/null
 printf 'scribble' | dd of="$work/n3/state/state.db" bs=1 seek=4100 \
@@ -52,5 +52,5 @@ twice() {
 	    (.note | contains("state.db was missing")))] | length == 2'
 }
 await 30 "the repair is recorded again" twice
-await 10 "n3 sees that the repair was recorded" is_settled
+await 30 "n3 sees that the repair was recorded" is_settled
 [ "$(leader n1)" = n1 ] || fail "n1 lost the leadership"

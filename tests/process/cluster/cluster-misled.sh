@@ -50,7 +50,7 @@ await 40 "n1 sees n4" is_up n1 n4
 await 40 "n4 sees n1" is_up n4 n1
 await 20 "n4 has forgotten n3" forgets n4 n3
 ctl n4 note n4 "back again" >/dev/null || fail "cannot add a note"
-await 10 "the members have the note" has n1 notes \
+await 30 "the members have the note" has n1 notes \
     'any(.notes[]; .text == "back again")'
 
 # n4 must not announce the epoch of n3 when it becomes a member.

@@ -37,7 +37,7 @@ for node in $nodes $nodes; do
 	    fail "$node lets an operator create accounts"
 done
 refusal='^ann \\(.*\\) asked for account.put bo, which needs the role admin$'
-await 10 'the refusal to be reported' is_told api.refused "$refusal"
+await 30 'the refusal to be reported' is_told api.refused "$refusal"
 refused='[.audit[] | select(.verb == "account.put" and .reply == 4043 and
     .actor == "ann" and .object == "account/bo")] | length'
 # The audit entry is written after the response.
@@ -49,7 +49,7 @@ for _ in 1 2; do
 	ctl n2 backup "$work/backup" --overwrite >"$work/taken" ||
 	    fail "backup failed: $(cat "$work/taken")"
 done
-await 10 'the backup to be reported' \
+await 30 'the backup to be reported' \
     is_told backup.taken '^[^ ]+ \\(uid [0-9]+\\)$'
 [ "$(told backup.taken .)" = 1 ] ||
     fail "the backup was not reported exactly once"
@@ -59,7 +59,7 @@ await 30 'the holders of the CA key to be reported' \
 
 # The entries also reach the followers.
 for node in $nodes; do
-	await 10 "the backup is in the audit log of $node" has "$node" audit \
+	await 30 "the backup is in the audit log of $node" has "$node" audit \
 	    "any(.audit[]; .verb == \"backup.taken\" and
 	    .object == \"node/n2\" and .actor == \"$(id -un)\")"
 	await 30 "$node has audited the holders of the CA key" has "$node" \

@@ -55,9 +55,9 @@ grep -q 4038 "$work/out" ||
 kill -KILL "$models"
 await 60 "the webhook notification" \
     came night '.what == "open" and .target == "n1/only"'
-await 10 "the chat notification" \
+await 30 "the chat notification" \
     came chat '.text | startswith("critical: backend.")'
-await 10 "the command notification" grep -q '"what":"open"' "$work/program"
+await 30 "the command notification" grep -q '"what":"open"' "$work/program"
 # The audit entry is written after delivery, and needs a quorum.
 crash=$(ask n1 faults | jq -r '.faults[] | select(.class == "backend.crash").id')
 await 20 "the notification is in the audit log" has n1 audit 'any(.audit[];

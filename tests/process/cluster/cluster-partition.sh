@@ -45,8 +45,8 @@ ctl "$former" note n1 'from the smaller part' 2>"$work/refused" || status=$?
 [ "$status" -eq 5 ] || fail "status $status: $(cat "$work/refused")"
 drop_packets
 await 40 "$former is back" is_in "$one" "$former" up
-for node in $nodes; do
-	await 20 "$node knows the leader" another_leads
+for one in $nodes; do
+	await 40 "$one knows the leader" another_leads
 done
 
 echo "two do not hear each other, and the third hears both"

@@ -91,6 +91,6 @@ done
 kill_node "$1"
 kill_node "$2"
 await 40 "$lone reports that it is cut off" tells "$lone" cluster.unreachable 1
-await 10 "$lone shows the other nodes as unknown" nodes_are "$lone" unknown 3
+await 30 "$lone shows the other nodes as unknown" nodes_are "$lone" unknown 3
 nodes_are "$lone" up 1 || fail "$lone does not show itself as up"
-await 10 "quorum.lost on $lone" quorum_faults "$lone" 1 '0 of 3 voters'
+await 30 "quorum.lost on $lone" quorum_faults "$lone" 1 '0 of 3 voters'

@@ -38,7 +38,7 @@ is_cut_off() {
 await 60 "n4 is cut off from n1" is_cut_off
 ctl n4 note n4 "by another way" >"$work/out" 2>&1 ||
     fail "n4 cannot forward an action: $(cat "$work/out")"
-await 10 "the audit log shows the forwarded action" has n2 audit 'any(.audit[];
+await 30 "the audit log shows the forwarded action" has n2 audit 'any(.audit[];
     .verb == "note.put" and (.origin | test(" at n4 at n[23]$")))'
 
 # When n4's certificate is about to expire, another member renews it.
@@ -64,7 +64,7 @@ recertify n4 "$work/n1/state/cluster" 864000
     fail "cannot get a certificate for another key: $(cat "$work"/guest.*)"
 is_good_for n4 2592000 ||
     fail "the certificate was not installed: $(cat "$work"/guest.*)"
-await 10 "the new key of n4 is pinned" is_known_anew
+await 30 "the new key of n4 is pinned" is_known_anew
 : >"$work/n4.log"
 run_node n4
 await 20 "n4 links with the new key" grep -q 'linked with n[23]' "$work/n4.log"

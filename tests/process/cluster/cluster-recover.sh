@@ -32,11 +32,11 @@ recover n3 --yes || fail "cluster recover failed: $(cat "$work/err")"
 run_node n3
 await 20 "n3 is the leader" has n3 cluster/status \
     'any(.members[]; .name == "n3" and .role == "leader")'
-has n3 notes 'any(.notes[]; .text == "before")' || fail "a note was lost"
 await 20 "the state lists n3 as the only voter" has n3 audit \
     '[.audit[] | select(.verb == "node.register" and
     (.old | startswith("voter")) and (.new | startswith("plain")))] |
     length == 2'
+has n3 notes 'any(.notes[]; .text == "before")' || fail "a note was lost"
 ctl n3 cluster remove n1 --force n1 >/dev/null || fail "cannot remove n1"
 ctl n3 cluster remove n2 --force n2 >/dev/null || fail "cannot remove n2"
 

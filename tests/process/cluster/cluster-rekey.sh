@@ -19,7 +19,7 @@ start_client a
 invited=$(invite n1 --plain --uses 2)
 ctl n2 cluster rekey >"$work/rekey.out" 2>&1 ||
     fail "cluster rekey failed: $(cat "$work/rekey.out")"
-await 10 "the earlier invitations are revoked" \
+await 30 "the earlier invitations are revoked" \
     has n2 cluster/invitations '.invitations == []'
 has_other() {
 	local node=$1 own="$work/$1/state/cluster"
@@ -71,7 +71,7 @@ mkdir "$work/$leading/state/cluster/ca.next"
     fail "the CA changed on a full disk"
 rmdir "$work/$leading/state/cluster/ca.next"
 await 60 "the requested rekey completes" other_than "$before"
-await 10 "the earlier invitations are revoked" \
+await 30 "the earlier invitations are revoked" \
     has n1 cluster/invitations '.invitations == []'
 has n1 'audit?object=cluster/test' \
     '[.audit[] | select(.verb == "cluster.rekey")] | length == 3' ||

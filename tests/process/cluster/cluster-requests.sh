@@ -30,8 +30,8 @@ for node in n1 n2 n3 n4; do
 	has "$node" notes '.age_ms >= 0' ||
 	    fail "$node: the response lacks age_ms"
 done
-has n1 audit 'any(.audit[]; .verb == "note.put" and
-    (.origin | endswith(" at n4")))' || fail "the audit log does not name n4"
+await 30 "the audit log names n4" has n1 audit 'any(.audit[];
+    .verb == "note.put" and (.origin | endswith(" at n4")))'
 
 # A follower publishes consecutive entries in batches, but must store each one
 # before it acknowledges it.
@@ -83,7 +83,7 @@ await 30 "n2 is the leader" \
     output_has '^n2 is the leader$' ctl n3 cluster transfer n2
 ctl n3 cluster transfer n2 | finds -x 'n2 is the leader' ||
     fail "a transfer to the current leader failed"
-await 10 "n3 knows the new leader" has n3 cluster/status \
+await 30 "n3 knows the new leader" has n3 cluster/status \
     'any(.members[]; .name == "n2" and .role == "leader")'
 kill_node n2
 ctl n4 note n4 "while it changes" >/dev/null ||

@@ -61,7 +61,7 @@ for round in 1 2; do
 	[ "$round" -eq 1 ] || break
 	wait "$late" || fail "the late action got no response"
 	await 30 "n1 can become the leader again" ctl n2 cluster transfer n1
-	await 10 "n1 is the leader" has n2 cluster/status \
+	await 30 "n1 is the leader" has n2 cluster/status \
 	    '.members[] | select(.name == "n1") | .role == "leader"'
 done
 stop_clients

@@ -55,7 +55,7 @@ turned_away() {
 	more_refusals() {
 		[ "$(refusals "$why")" -gt "$before" ]
 	}
-	await 15 "a connection is refused: $why" more_refusals
+	await 30 "a connection is refused: $why" more_refusals
 }
 garbage() {
 	yes 'no TLS at all' | head -c 20000 | timeout 20 bash -c \

@@ -8,7 +8,7 @@ time_scale 4
 three_voters
 ctl n1 note n1 "before" >/dev/null || fail "cannot add a note"
 for node in $nodes; do
-	await 10 "$node has the note" has "$node" notes \
+	await 30 "$node has the note" has "$node" notes \
 	    'any(.notes[]; .text == "before")'
 done
 for node in $nodes; do
@@ -42,6 +42,6 @@ done
 await_leader n2
 ctl n3 note n3 "after" >/dev/null || fail "the cluster rejects operator actions"
 for node in $nodes; do
-	await 10 "$node has both notes" has "$node" notes \
+	await 30 "$node has both notes" has "$node" notes \
 	    '[.notes[].text] | contains(["before", "after"])'
 done

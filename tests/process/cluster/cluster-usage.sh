@@ -28,6 +28,7 @@ lists_model() {
 counts() {
 	has "$1" usage ".complete and .total.requests == $2"
 }
+await_final_router n1
 await 60 'n1 to know the key and the model' lists_model n1
 await 60 'n2 to know the key and the model' lists_model n2
 
@@ -58,9 +59,12 @@ has n2 "usage/history?by=node&model=mock:latest&start=$(($(date +%s) - 1800))" \
     fail 'wrong curves'
 has n2 "usage/history?model=$(printf 'm%.0s' {1..200})&start=$(date +%s)" \
     '.curves == []' || fail 'a long model name is refused'
-[ "$(cat "$work"/n?/state/access.log | jq -s \
-    'map(select(.path == "/api/generate" and .status == 200) |
-    .prompt_tokens + .tokens) | add')" = $((3 * tokens)) ] ||
+logged_tokens_are() {
+	jq -es 'map(select(.path == "/api/generate" and .status == 200) |
+	    .prompt_tokens + .tokens) | add '"$1" "$work"/n?/state/access.log
+}
+await 30 'the access logs to be written' logged_tokens_are ">= 3 * $tokens"
+logged_tokens_are "== 3 * $tokens" >/dev/null ||
     fail 'the access logs count tokens twice'
 
 # The router is replaced, and the core is killed, under load.

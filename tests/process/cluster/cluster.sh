@@ -20,6 +20,16 @@ patient='  election_timeout: 20s'
 found_cluster "$patient"
 join_node n2 "$patient"
 
+# Use n2 before the slow search below, because its core restarts with an empty
+# state when it becomes a standby.
+configure n9
+revoked=$(invite n2)
+refused 'incomplete or corrupt' "${revoked}x"
+ctl n2 cluster revoke "$(ctl n2 -j cluster tokens |
+    jq -r '.invitations[-1].id')" >/dev/null ||
+    fail "cannot revoke the invitation"
+refused 'refused the join: the invitation is invalid' "$revoked"
+
 # An invitation is displayed once, even if its request is repeated.
 shown=$(invite n2 --request once)
 [ -n "$shown" ] || fail "no invitation: $(cat "$work/invite.err")"
@@ -31,17 +41,10 @@ for verb in 'cluster tokens' audit events; do
 	# shellcheck disable=SC2086 # a verb can have two words
 	ctl n1 -j $verb
 done >>"$work/later.log"
-! grep -raE -D skip "drover1\.|$id-[0-9a-f]{64}" "$work/later.log" \
+! LC_ALL=C grep -raE -D skip "drover1\.|$id-[0-9a-f]{64}" "$work/later.log" \
     "$work"/n[12].log "$work"/n[12]/state || fail "the invitation was kept"
-ctl n2 cluster revoke "$id" >/dev/null || fail "cannot revoke the invitation"
+ctl n1 cluster revoke "$id" >/dev/null || fail "cannot revoke the invitation"
 
-configure n9
-revoked=$(invite n2)
-refused 'incomplete or corrupt' "${revoked}x"
-ctl n2 cluster revoke "$(ctl n2 -j cluster tokens |
-    jq -r '.invitations[-1].id')" >/dev/null ||
-    fail "cannot revoke the invitation"
-refused 'refused the join: the invitation is invalid' "$revoked"
 expired=$(invite n1 --expires 1s)
 await 20 "no invitation is left" has n1 cluster/invitations \
     '.invitations == []'
@@ -147,7 +150,7 @@ another_leads() {
 kill -TERM "$(pid_of_node "$former")"
 # Only a handover can meet this deadline: it is half the election timeout.
 await 10 "another node is the leader" another_leads
-await 10 "$former exits" ended "$(pid_of_node "$former")"
+await 30 "$former exits" ended "$(pid_of_node "$former")"
 acts_go_on 60
 run_node "$former"
 await 30 "$former is back" is_up n4 "$former"

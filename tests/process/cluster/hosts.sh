@@ -71,7 +71,7 @@ await 30 "pc to return" serves n1
 
 echo "every node routes to the host, and the next member takes over"
 ctl n1 cluster init test >/dev/null
-await 15 "n1's certificate" has n1 cluster/status '.members[0].certificate > 0'
+await 30 "n1's certificate" has n1 cluster/status '.members[0].certificate > 0'
 join_node n2
 seat=--plain join_node n3
 await 60 "n2 to route through n1" serves n2

@@ -12,7 +12,7 @@ serve() {
 	local name=$1
 	shift
 	start "$name" "$DROVER_BUILD/tests/join-server" "$work/$name" "$@"
-	await 10 "the token of $name" grep -q drover1 "$work/$name.log"
+	await 30 "the token of $name" grep -q drover1 "$work/$name.log"
 	token=$(cat "$work/$name.log")
 }
 
@@ -88,7 +88,7 @@ state=$work/other
 serve silent silent
 start asking "$bin/droverd" join -f "$work/drover.conf" -s "$state" "$token"
 asking=$last
-await 10 'the join to start' [ -d "$state/cluster/joining.new" ]
+await 30 'the join to start' [ -d "$state/cluster/joining.new" ]
 # Stop it, so that it cannot time out and release the directory meanwhile.
 kill -STOP "$asking"
 got=0

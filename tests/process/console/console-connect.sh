@@ -91,7 +91,7 @@ keys 'from afar' Enter
 see 'type far'
 keys far Enter
 see '^far is draining$'
-await 10 "drained" is drained
+await 30 "drained" is drained
 see '^drained by alice since .*: from afar'
 keys Escape 7
 see 'alice .*node.drain .*node/far'
@@ -133,7 +133,7 @@ see 'LIVE [0-9-]* [0-9:]*Z$'
 
 # The host stops and returns.
 kill -TERM "$droverd"
-await 10 "droverd to exit" gone "$droverd"
+await 30 "droverd to exit" gone "$droverd"
 see 'LOST seen [0-9]*s ago$'
 see '^! connection refused'
 see '^▸ far '

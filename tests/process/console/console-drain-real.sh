@@ -18,7 +18,8 @@ shows() {
 	ctl -j backends | jq "first(.backends[] | $1)" | grep -q true
 }
 registered() {
-	ctl -j cluster | jq -e '.state.nodes == 1'
+	ctl -j cluster |
+	    jq -e '.state.nodes == 1 and .state.feature_level >= 5'
 }
 drain_is() {
 	[ "$(ctl -j node n1 | jq -r .node.drain)" = "$1" ]

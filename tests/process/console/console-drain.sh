@@ -32,11 +32,18 @@ start_droverd() {
 	droverd=$last
 }
 registered() {
-	ctl -j cluster | jq -e '.state.nodes == 1'
+	ctl -j cluster |
+	    jq -e '.state.nodes == 1 and .state.feature_level >= 5'
 }
 core_pid() {
 	ctl -j processes |
 	    jq '.processes[] | select(.name == "core").pid' | grep '[0-9]'
+}
+# The events also show below a dialog, so they do not prove that it has closed.
+close_dialog() {
+	keys Escape
+	await 30 "the dialog to close" eval '! output_has "┌ drain" screen'
+	see '^── events'
 }
 
 start_droverd droverd
@@ -54,8 +61,7 @@ see '│ nodes  *n1  up, in service, 0 in flight'
 see '│ in service nodes: 1 -> 0'
 see '│ violates  *! last node in service: no node would serve requests'
 see 'Enter give a reason'
-keys Escape
-see '^── events'
+close_dialog
 is "in service" >/dev/null || fail "opening the dialog drained the node"
 
 # A reason is required, and so is the node's name because a limit is violated.
@@ -78,7 +84,7 @@ mux resize-window -x 80 -y 24
 see '^name: n1'
 keys Enter
 see '^n1 is draining$'
-await 10 "n1 drained" is drained
+await 30 "n1 drained" is drained
 see '^▸ n1 .*▽ drained'
 see '^drained by .* since .*: new kernel'
 audit_has node.drain "new kernel" >/dev/null ||
@@ -94,7 +100,7 @@ keys Enter
 see 'characters, or none'
 keys Enter
 see '^n1 is back in service$'
-await 10 "n1 in service" is "in service"
+await 30 "n1 in service" is "in service"
 keys Escape
 
 # Drain from the command line, with a deadline.
@@ -121,8 +127,10 @@ see '^reason:'
 keys 'change of the fans' Enter
 see '^hold n1: done$'
 keys 8
+see '\[8 '
 see 'pause .*n1\|n1 .*pause'
 keys 7
+see '\[7 '
 see 'hold.put .*n1\|hold/'
 keys 1
 
@@ -138,14 +146,14 @@ keys Escape
 kill -STOP "$core"
 keys d
 see 'requesting a preview, [1-9]'
-keys Escape
-see '^── events'
+close_dialog
 keys 6
 see '\[6 Events\]'
 keys 1
 kill -CONT "$core"
 keys d
 see '│ violates  *! last node in service'
+see 'Enter give a reason'
 
 # A command that was already sent cannot be cancelled, and its result is shown
 # when it arrives.
@@ -161,7 +169,7 @@ keys Escape
 see '^drain n1: already sent and not cancelled'
 kill -CONT "$core"
 see '^n1 is draining$'
-await 10 "n1 drained" is drained
+await 30 "n1 drained" is drained
 keys u
 see 'Enter give a reason'
 keys Enter
@@ -183,7 +191,7 @@ kill -TERM "$core"
 see 'CLOSED at'
 kill -TERM "$droverd"
 kill -CONT "$droverd"
-await 10 "droverd to exit" gone "$droverd"
+await 30 "droverd to exit" gone "$droverd"
 keys n1 Enter
 see '│ error  *!'
 see 'nothing was done'

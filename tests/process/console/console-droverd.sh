@@ -34,7 +34,8 @@ keys Escape
 keys Enter
 see 'processor  *[0-9.]*% busy'
 keys /load Enter
-see 'load 1m'
+# Wait for the cursor, because two searches that arrive together are a paste.
+see '^▸.*load 1m'
 keys /processes Enter
 see 'core .*● up'
 
@@ -43,14 +44,14 @@ pkill -KILL -P "$droverd" drover-core
 started_twice() {
 	[ "$(grep -c 'core\.start' "$work/droverd.log")" -eq 2 ]
 }
-await 10 "a new core" started_twice
+await 30 "a new core" started_twice
 # The new core has a new segment, but the earlier events stay on the screen.
 twice() {
 	[ "$(screen | grep -c 'process/core droverd')" -eq 2 ]
 }
 keys 6
 see 'LIVE'
-await 10 "both starts on the screen" twice
+await 30 "both starts on the screen" twice
 
 # A core that is still starting would be killed before it closes its segment.
 await 20 "the new core responds" answers

@@ -36,6 +36,8 @@ keys / r u n n i n g Enter
 see 'x cancel'
 keys x
 see 'the client will receive an error'
+# Enter is ignored until the preview has arrived.
+see '^Enter .*Esc cancel'
 keys Enter
 see 'reason:'
 keys Enter

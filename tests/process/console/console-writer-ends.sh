@@ -26,6 +26,7 @@ start_writer
 see 'LIVE'
 kill -TERM "$writer"
 see 'CLOSED at [0-9:]*$'
+await 30 "the writer to exit" gone "$writer"
 see '^. n02'
 
 start_writer

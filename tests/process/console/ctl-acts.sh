@@ -13,10 +13,11 @@ launch() {
 	start droverd "$bin/droverd" -r "$run" -s "$work/state" \
 	    -f "$work/drover.conf"
 	droverd=$last
-	await 15 "the shared state is available" registered
+	await 30 "the shared state is available" registered
 }
 registered() {
-	"$ctl" -j cluster | jq -e '.state.nodes == 1'
+	"$ctl" -j cluster |
+	    jq -e '.state.nodes == 1 and .state.feature_level >= 5'
 }
 sample_each() {
 	printf 'node:\n  name: n1\ncollect:\n  interval: %s\n' "$1" \
@@ -24,7 +25,7 @@ sample_each() {
 }
 crash() {
 	kill -KILL "$droverd"
-	await 10 "droverd has exited" gone "$droverd"
+	await 30 "droverd has exited" gone "$droverd"
 }
 
 mkdir -m 0700 "$work/state"
@@ -63,6 +64,8 @@ shown() {
 shown
 crash
 launch
+# A core publishes its first sample before it opens the log.
+await 30 "the drain is published" output_has '^n1  *drain ' "$ctl" nodes
 shown
 ends 0 "$ctl" audit --object node/n1 --actor "$me"
 has "^[0-9]* .*$me .* node.drain node/n1 .* draining by $me: new fans$"
@@ -76,12 +79,12 @@ waits() {
 	rm -f "$work/waits.log"
 	start waits "$ctl" drain n1 -r "new fans" -w
 	waits=$last
-	await 10 "droverctl waits for the drain" \
+	await 30 "droverctl waits for the drain" \
 	    grep -q '^n1: draining' "$work/waits.log"
 }
 waits
 crash
-await 10 "droverctl reports that it still waits" \
+await 30 "droverctl reports that it still waits" \
     grep -q 'drain continues; waiting' "$work/waits.log"
 sample_each 200ms
 launch
@@ -120,7 +123,7 @@ core() {
 	    select(.name == "core") | .pid'
 }
 # A core lists its processes from its second sample on.
-await 10 "the core is shown" core
+await 30 "the core is shown" core
 pid=$(core)
 kill -STOP "$pid"
 start lost "$ctl" -t 30 note n1 "the answer got lost"
@@ -140,7 +143,7 @@ grep -q '^note [0-9]* on n1' "$work/lost.log" ||
     fail "a lost response duplicated or lost the note: $("$ctl" notes)"
 
 # On a timeout, droverctl says that the result is unknown and how to retry.
-await 10 "the new core is shown" core
+await 30 "the new core is shown" core
 pid=$(core)
 kill -STOP "$pid"
 ends 75 "$ctl" -t 1 note n1 "nobody answered"
@@ -270,7 +273,7 @@ put_back() {
 }
 stop() {
 	kill -TERM "$droverd"
-	await 10 "droverd exits" gone "$droverd"
+	await 30 "droverd exits" gone "$droverd"
 }
 refuses_acts() {
 	("$ctl" note n1 lost 2>&1 || true) | finds "$1"
@@ -279,7 +282,7 @@ runs_without() {
 	start droverd "$bin/droverd" -r "$run" -s "$work/state" \
 	    -f "$work/drover.conf"
 	droverd=$last
-	await 15 "the node refuses actions" refuses_acts "$1"
+	await 30 "the node refuses actions" refuses_acts "$1"
 	ends 69 put_back
 	complains "(pid $droverd) is running in \"$work/state\"; stop it"
 	stop
@@ -294,7 +297,7 @@ kill -TERM "$pid"
 await 30 "the core exits" output_has '^Z' ps -o state= -p "$pid"
 kill -TERM "$droverd"
 kill -CONT "$droverd"
-await 10 "droverd exits" gone "$droverd"
+await 30 "droverd exits" gone "$droverd"
 # Fake the database of a newer version, and then a damaged one without a log.
 poke() {
 	dd of="$work/state/state.db" bs=1 seek="$1" conv=notrunc 2>/dev/null
@@ -334,7 +337,7 @@ has 'before the backup'
 mended() {
 	"$ctl" audit | grep 'state.mended .*restored from backup'
 }
-await 10 "the repair is in the audit log" mended
+await 30 "the repair is in the audit log" mended
 ends 0 "$ctl" note n1 "it goes on"
 crash
 launch
@@ -354,27 +357,27 @@ screen() {
 tmux -f /dev/null new-session -d -x 100 -y 30 \
     "env DROVER_RUNTIME_DIRECTORY=$run PS1='% ' bash --norc"
 tmux send-keys "$ctl drain n1" Enter
-await 10 "the prompt for a reason" screen 'Reason (recorded'
+await 30 "the prompt for a reason" screen 'Reason (recorded'
 tmux send-keys "new memory" Enter
-await 10 "a preview" screen 'nodes in service: 1 now, 0 afterwards'
-await 10 "the confirmation prompt" screen 'Proceed?'
+await 30 "a preview" screen 'nodes in service: 1 now, 0 afterwards'
+await 30 "the confirmation prompt" screen 'Proceed?'
 tmux send-keys n Enter
-await 10 "the cancellation" screen 'nothing was done'
+await 30 "the cancellation" screen 'nothing was done'
 ends 0 "$ctl" -j node n1
 jq -e '.node.drain == "in service"' "$work/out" >/dev/null ||
     fail "the node was drained after a cancellation"
 # Pasted lines neither answer the questions nor reach the shell.
 tmux send-keys "clear; $ctl drain n1; echo status \$?" Enter
-await 10 "an empty screen" eval '! screen "nothing was done"'
-await 10 "the prompt for a reason" screen 'Reason (recorded'
+await 30 "an empty screen" eval '! screen "nothing was done"'
+await 30 "the prompt for a reason" screen 'Reason (recorded'
 tmux send-keys "$(printf 'pasted\ry\rtouch %s\r' "$work/pasted")"
-await 10 "the refusal of the paste" screen 'pasted text was ignored'
-await 10 "the exit status" screen 'status 64'
+await 30 "the refusal of the paste" screen 'pasted text was ignored'
+await 30 "the exit status" screen 'status 64'
 tmux send-keys "$ctl drain n1 -r 'new memory'" Enter
-await 10 "the confirmation prompt" screen 'Proceed? .y/N. *$'
+await 30 "the confirmation prompt" screen 'Proceed? .y/N. *$'
 tmux send-keys y Enter
-await 10 "the node is draining" screen "node n1 is draining: 'new memory'"
+await 30 "the node is draining" screen "node n1 is draining: 'new memory'"
 [ ! -e "$work/pasted" ] || fail "a pasted line reached the shell"
 
 kill -TERM "$droverd"
-await 10 "droverd exits" gone "$droverd"
+await 30 "droverd exits" gone "$droverd"

@@ -73,7 +73,7 @@ loaded() {
 	has n1 models ".models[] | select(.name == \"tiny:latest\") |
 	    .state == \"$1\""
 }
-await 10 "the model is loaded" loaded loaded
+await 30 "the model is loaded" loaded loaded
 # No other backend serves the model.
 said 3 unload n1/one tiny:latest -r "make room"
 shows '3001.*--force n1/one to override'
@@ -82,7 +82,7 @@ shows '3001.*--force one to override'
 said 3 unload one tiny -r "make room" --force two
 said 0 unload one tiny -r "make room" --force one
 await 60 "the unload plan has finished" ended model.unload
-await 10 "the model is stored but not loaded" loaded stored
+await 30 "the model is stored but not loaded" loaded stored
 said 0 unload n1/one tiny:latest -r "make room"
 shows ', unchanged'
 

@@ -10,10 +10,7 @@ mock_server ollama ollama 0 m loaded=1 slots=1 token_time=0.05
 found_cluster
 join_node n2 "backends: [{name: o, url: \"$mock_url\", slots: 1}]"
 # A new cluster replaces the router, whose requests would then be unlisted.
-await 30 "the final router of n1" output_has LISTEN \
-    ss -Hltn "src $(router_of n1 8)"
-await 30 "the first router to exit" eval \
-    '[ "$(pgrep -c -P "$(pid_of_node n1)" -x drover-router)" = 1 ]'
+await_final_router n1
 for node in n1 n2; do
 	await 30 "the model at $node" output_has '"m:latest' \
 	    curl -sSf "$(router_of $node)/api/tags"

@@ -65,9 +65,12 @@ expands() {
 	rm -f "$work/words"
 	keys -l "$1"
 	keys Tab C-e ' >words' C-a "printf '%s\n' " Enter
-	await 30 "$shell to run: $1" test -s "$work/words"
-	[ "$(tail -n 1 "$work/words")" = "$2" ] ||
+	# The shell may write one line at a time.
+	(await 30 "$shell to print $2" is_last_word "$2") ||
 	    fail "$shell: $1: $(cat "$work/words")"
+}
+is_last_word() {
+	[ "$(tail -n 1 "$work/words")" = "$1" ]
 }
 scripts=$DROVER_BUILD/console/ctl/completions
 export HOME=$work PATH=$bin:$PATH

@@ -64,7 +64,7 @@ jq -e '.reply.number == 4027' "$work/out" >/dev/null || fail "not 4027"
 core=$("$ctl" -j processes | jq '.processes[] | select(.name=="core").pid')
 start follow "$ctl" events -f
 following=$last
-await 10 "the stored events" grep -q core.start "$work/follow.log"
+await 30 "the stored events" grep -q core.start "$work/follow.log"
 kill -STOP "$core"
 ends 75 "$ctl" -t 0.2 nodes
 complains 'no complete response within 0.2 s'

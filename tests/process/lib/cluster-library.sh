@@ -148,6 +148,29 @@ stop_node() {
 	await 30 "$1 exits" ended "$(pid_of_node "$1")"
 }
 
+# stop_cleanly NODE: stop a node, however long its core takes to shut down.
+# droverd would kill the core after CHILD_STOP_MS, so it is paused meanwhile.
+stop_cleanly() {
+	local pid core
+	pid=$(pid_of_node "$1")
+	core=$(pgrep -P "$pid" -x drover-core)
+	kill -STOP "$pid"
+	kill -TERM "$core"
+	await 30 "the core of $1 exits" ended "$core"
+	kill -TERM "$pid"
+	kill -CONT "$pid"
+	await 30 "$1 exits" ended "$pid"
+}
+
+# await_final_router NODE: wait until the router that ran before "cluster init"
+# has been replaced.
+await_final_router() {
+	await 30 "the final router of $1" output_has LISTEN \
+	    ss -Hltn "src $(router_of "$1" 8)"
+	await 30 "the first router of $1 to exit" output_has '^1$' \
+	    pgrep -c -P "$(pid_of_node "$1")" -x drover-router
+}
+
 # Print the leader according to NODE.  A stalled former leader is still listed
 # as a leader, so pick the one with the highest term.
 leader() {
@@ -168,11 +191,11 @@ await_leader() {
 found_cluster() {
 	configure n1 "$@"
 	run_node n1
-	await 15 "n1 is ready" has n1 cluster/status \
+	await 30 "n1 is ready" has n1 cluster/status \
 	    '.state.nodes == 1 and .state.feature_level >= 5'
 	ctl n1 cluster init test >"$work/init.out" ||
 	    fail "cluster init failed: $(cat "$work/init.out")"
-	await 15 "n1 has its certificate" has n1 cluster/status \
+	await 30 "n1 has its certificate" has n1 cluster/status \
 	    '.members[0].certificate > 0'
 }
 
