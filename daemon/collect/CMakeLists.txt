@@ -4,6 +4,7 @@ target_sources(drover-collect PRIVATE
 	background.c
 	cgroup.c
 	clients.c
+	container_clients.c
 	disk.c
 	filesystem.c
 	hardware.c

@@ -15,6 +15,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "collect/container_clients.h"
 #include "collect/socket_diag.h"
 #include "lib/str.h"
 #include "lib/vec.h"
@@ -42,6 +43,7 @@ struct own_connection {
 	bool			known;		/* both endpoints are known */
 	/* The server's side of the connection was found locally. */
 	bool			met;
+	int			fd;
 };
 
 /* The state for one server during a count. */
@@ -70,6 +72,10 @@ struct clients {
 	size_t			 listener_room;
 	/* Connections that belong to drover's router. */
 	struct held		 held;
+	/* These have the indexes of the servers, and outlast a count. */
+	struct container_clients *containers;
+	size_t			 container_count;
+	size_t			 container_room;
 	int			 error;
 };
 
@@ -260,6 +266,7 @@ clients_close(struct clients *clients)
 	socket_diag_close(&clients->diag);
 	free(clients->servers);
 	free(clients->listeners);
+	free(clients->containers);
 	free(clients->held.seen);
 	free(clients->held.inodes);
 	free(clients);
@@ -272,6 +279,7 @@ find_own(struct own_connection *own, int fd)
 	struct sockaddr_storage local = { 0 }, remote = { 0 };
 	socklen_t local_bytes = sizeof(local), remote_bytes = sizeof(remote);
 
+	own->fd = fd;
 	return fd >= 0 &&
 	    getsockname(fd, (struct sockaddr *)&local, &local_bytes) == 0 &&
 	    getpeername(fd, (struct sockaddr *)&remote,
@@ -560,6 +568,7 @@ clients_count(struct clients *clients, struct client_count *counts,
 	error = prepare(clients, counts, count);
 	if (error == 0)
 		error = dump(clients, router);
+	clients->error = error;
 	for (i = 0; i < count; i++) {
 		counts[i].connections = NAN;
 		counts[i].waiting = counts[i].answered = 0;
@@ -572,4 +581,54 @@ clients_count(struct clients *clients, struct client_count *counts,
 		    !is_elsewhere(server, &counts[i]))
 			store_counts(clients, server, &counts[i]);
 	}
+}
+
+static bool
+leads_to_server(const struct clients *clients,
+    const struct counted_server *server, const struct socket_end *end)
+{
+	return belongs_to_server(server, end, find_listener(clients, end));
+}
+
+/* Count the client sides, because behind NAT there is no local server side. */
+static size_t
+count_own(const struct clients *clients, const struct counted_server *server)
+{
+	const struct counted_server *other;
+	const struct own_connection *own;
+	const struct socket_seen *seen;
+	size_t i, count = 0;
+
+	for (i = 0; i < clients->server_count * CLIENTS_OWN; i++) {
+		other = &clients->servers[i / CLIENTS_OWN];
+		own = &other->own[i % CLIENTS_OWN];
+		count += other->is_local && own->known &&
+		    leads_to_server(clients, server, &own->remote) &&
+		    is_established(own->fd);
+	}
+	/* The router may also use the same port of another machine. */
+	for (i = 0; i < clients->held.count; i++) {
+		seen = &clients->held.seen[i];
+		for (size_t j = 0; j < server->address_count; j++)
+			if (socket_end_is(&seen->remote, &server->address[j])) {
+				count++;
+				break;
+			}
+	}
+	return count;
+}
+
+struct container_clients *
+clients_get_container(struct clients *clients, size_t which, size_t *accounted)
+{
+	if (clients->error != 0 || !clients->servers[which].is_local ||
+	    vec_reserve(&clients->containers, &clients->container_room,
+	    which + 1) != 0)
+		return NULL;
+	while (clients->container_count <= which)
+		clients->containers[clients->container_count++] =
+		    (struct container_clients){ 0 };
+	*accounted = clients->servers[which].connections +
+	    count_own(clients, &clients->servers[which]);
+	return &clients->containers[which];
 }

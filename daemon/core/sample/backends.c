@@ -4,6 +4,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "collect/container_clients.h"
 #include "config/backend_kind.h"
 #include "config/key_file.h"
 #include "core/sample/backends.h"
@@ -491,6 +492,29 @@ discount_finished(struct backend_entry *entry, const struct client_count *count,
 		    router_reader_in_flight(router, status->name));
 }
 
+/* A server that reports its busy slots has counted all of its clients. */
+static void
+add_container_clients(struct backends *backends, size_t which)
+{
+	const struct backend_entry *entry = backends_get_entry(backends, which);
+	const struct program_info *server = &entry->work.members[0].program;
+	struct backend_status *status = &backends->statuses[which];
+	struct container_sample sample = { .server = entry->work.server,
+		.port = server->port != 0 ? server->port : server->default_port,
+		.processes = &entry->report,
+		.idle_ms = backends->counts[which].idle_ms,
+		.now_ms = clock_ms(CLOCK_MONOTONIC) };
+	struct container_clients *state;
+
+	if (!entry->work.contained || sample.server == 0 ||
+	    !isnan(status->value[BACKEND_METRIC_slots_busy]))
+		return;
+	state = clients_get_container(backends->clients, which,
+	    &sample.accounted);
+	if (state != NULL)
+		container_clients_add(state, &sample, status);
+}
+
 static void
 sample_work(struct backends *backends, size_t which,
     const struct router_reader *router)
@@ -504,6 +528,7 @@ sample_work(struct backends *backends, size_t which,
 	sample_processes(entry, &backends->round, count,
 	    find_ejected_model(router, status->name) != NULL, status);
 	discount_finished(entry, count, router, status);
+	add_container_clients(backends, which);
 	check_engine_changes(entry, inode);
 	entry->throughput.is_replaced = inode != entry->work.inode;
 	backend_watch_use(entry->watch, get_use(count,

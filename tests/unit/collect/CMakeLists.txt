@@ -25,6 +25,10 @@ target_link_options(test-collect-stuck PRIVATE -Wl,--wrap=statvfs)
 
 # Tests of backend monitoring.
 drover_unit_test(clients SOURCES clients_test.c LIBS drover-collect)
+drover_unit_test(collect-container-clients SOURCES container_clients.c
+	LIBS drover-collect)
+target_link_options(test-collect-container-clients PRIVATE
+	-Wl,--wrap=netns_visit_sockets -Wl,--wrap=process_read_file)
 drover_unit_test(backend SOURCES backend_test.c mock_server.c
 	LIBS drover-collect)
 drover_unit_test(backend-kinds SOURCES kinds_test.c mock_server.c

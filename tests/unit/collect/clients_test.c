@@ -18,6 +18,7 @@
 
 #include "../suite.h"
 #include "collect/clients.h"
+#include "collect/container_clients.h"
 #include "collect/socket_diag.h"
 
 #define MANY		2000
@@ -351,6 +352,7 @@ the_connections_of_the_router_do_not_count(void)
 	struct client_count count = { .addresses = &address,
 		.address_count = 1, .own = { -1, -1, -1 } };
 	int server, port, pair[2];
+	size_t accounted = 0;
 	pid_t router;
 
 	open_clients();
@@ -363,6 +365,8 @@ the_connections_of_the_router_do_not_count(void)
 	pair[0] = client_of("127.0.0.1", port);
 	clients_count(clients, &count, 1, router);
 	CU_ASSERT_EQUAL(count.connections, 1);
+	CU_ASSERT_PTR_NOT_NULL(clients_get_container(clients, 0, &accounted));
+	CU_ASSERT_EQUAL(accounted, 3);
 	clients_count(clients, &count, 1, 0);
 	CU_ASSERT_EQUAL(count.connections, 3);
 	kill(router, SIGKILL);
