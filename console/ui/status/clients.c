@@ -67,6 +67,7 @@ bypass_add_notes(const struct ui_data *data, struct hurdles *notes)
 {
 	const struct drover_bypass_row *row = data_next(data,
 	    DROVER_TABLE_BYPASS, NULL);
+	const struct drover_backend_row *backend;
 	char text[HURDLE_BYTES];
 	int others = 0;
 
@@ -89,13 +90,18 @@ bypass_add_notes(const struct ui_data *data, struct hurdles *notes)
 		str_add(text, sizeof(text), ".  So do those of %d other "
 		    "server%s", others, others == 1 ? "" : "s");
 	hurdles_add(notes, ROLE_NOTICE, GLYPH_UNKNOWN, "%s.", text);
+	backend = data_backend(data, row->node, row->backend);
 	if (row->interceptable)
 		hurdles_add(notes, ROLE_STRONG, GLYPH_ARROW, "To count them, "
 		    "run on %s: sudo droverctl intercept %s/%s", row->node,
 		    row->node, row->backend);
+	/* By default, other containers cannot reach the router's port. */
+	else if (backend != NULL && backend->repair == DROVER_REPAIR_CONTAINER)
+		hurdles_add(notes, ROLE_STRONG, GLYPH_ARROW, "To count them, "
+		    "follow ROUTING in drover-containers(7).");
 	else
 		hurdles_add(notes, ROLE_STRONG, GLYPH_ARROW, "To count them, "
-		    "send them to the router (port 11435 by default).");
+		    "use the router (port 11435); see drover-clients(7).");
 }
 
 static int

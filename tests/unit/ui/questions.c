@@ -315,6 +315,10 @@ direct_traffic_is_unknown_or_partial(void)
 	press("");
 	expect("12 tok/s (partial)");
 	expect("port 11435");
+	ROW(BACKEND, backend, 0)->repair = DROVER_REPAIR_CONTAINER;
+	press("");
+	expect("ROUTING in drover-containers(7)");
+	CU_ASSERT(!reads("11435"));
 	close_stage();
 }
 
