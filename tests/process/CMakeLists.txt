@@ -24,7 +24,7 @@ set(label_root avahi systemd-test-packages
 	systemd-intercept-errors
 	systemd-intercept-failover systemd-mixed systemd-remembered)
 set(label_nightly agents-real systemd-diagnosis systemd-intercept-clients
-	systemd-intercept-errors
+	systemd-intercept-errors systemd-compose
 	cluster-fifteen hang-nightly healing-soak repair-real
 	history-partition screens-ledger
 	drill-real exhaustion incident-long mishap-soak
@@ -47,7 +47,7 @@ set(label_nightly agents-real systemd-diagnosis systemd-intercept-clients
 set(label_heavy downgraded-voter hang-nightly healing-soak mishap-soak
 	reproducible-build router-litellm router-provider-schemas
 	systemd-intercept-clients systemd-mixed-seeds systemd-mixed-soak
-	systemd-upstream)
+	systemd-compose systemd-upstream)
 
 # Tests whose router keeps its default port.  If another test held that port,
 # they would see the fault listen.failed.

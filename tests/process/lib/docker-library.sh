@@ -1,6 +1,8 @@
 # Real Docker inside the machine n1.  Source this file in place of
 # machine-library.sh.
-packages=${XDG_CACHE_HOME:-$HOME/.cache}/drover-tests/docker
+
+# Each test has its own directory, because several can run at once.
+packages=${XDG_CACHE_HOME:-$HOME/.cache}/drover-tests/docker-${0##*/}
 
 # Debian 13 has moved the client to a package of its own.
 download_docker() {
