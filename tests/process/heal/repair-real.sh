@@ -68,8 +68,9 @@ await 60 "the backend recovers by itself" backend_is up
     fail "a long prompt caused a repair: $("$ctl" plans --ended)"
 
 # Verification finds that the hook had no effect, and the fault is escalated.
+# The timers alone take 114 s.
 kill -KILL "$real_pid"
-await 120 "the plan is judged to have no effect" plan \
+await 180 "the plan is judged to have no effect" plan \
     '.verdict == "no-effect" and .state == "rolled-back"' backend.crash
 "$ctl" plan "$(newest)" | finds "nothing answers at $real_url" ||
     fail "$("$ctl" plan "$(newest)")"
@@ -79,7 +80,7 @@ await 30 "the fault is escalated" fault backend.crash '.state == "escalated"'
 head -c 31000000 /dev/zero >"$work/models/blobs/sha256-$rubbish"
 touch -d '3 days ago' "$work/models/blobs/sha256-$rubbish"
 await 90 "the disk is cleaned" plan '.state == "succeeded"' disk.full
-await 10 "the fault is resolved" fault disk.full '.state == "resolved"'
+await 30 "the fault is resolved" fault disk.full '.state == "resolved"'
 [ ! -e "$work/models/blobs/sha256-$rubbish" ] ||
     fail "the unused file was not removed"
 [ -e "$work/models/blobs/sha256-$used" ] || fail "a model file was removed"

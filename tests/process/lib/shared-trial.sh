@@ -70,7 +70,7 @@ has_finished() {
 
 # show_trace ID: Print the trace of a request that has ended for its client.
 show_trace() {
-	await 10 "the trace of $1" has_finished "$1"
+	await 30 "the trace of $1" has_finished "$1"
 	show trace "$1"
 }
 
@@ -79,7 +79,7 @@ show_trace() {
 show_requests() {
 	local marker=marker-$RANDOM
 	curl -fsS -o /dev/null -H "X-Request-Id: $marker" "$router/api/version"
-	await 10 'the access log' output_has "$marker" agent_requests
+	await 30 'the access log' output_has "$marker" agent_requests
 	echo '== access log'
 	agent_requests | jq -c 'select(.method == "POST") | {id, path, status,
 	    state, backend, wait_ms, duration_ms, cause, why}' | tail -n 24

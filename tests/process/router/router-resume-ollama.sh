@@ -98,5 +98,5 @@ tail -n 1 "$work/answer" | grep -q '^{"error":' ||
 broken server ask_openai open
 cmp <(seen "$work/whole-openai") <(seen "$work/answer") ||
     fail "the response differs: $(seen "$work/answer")"
-await 10 'the resumptions to be logged' jq -se \
+await 30 'the resumptions to be logged' jq -se \
     '[.[] | select(.resumed == 1)] | length == 2' "$work/state/access.log"

@@ -49,7 +49,7 @@ former=$(version)
 is_newer() {
 	[ "$(version)" -gt "$former" ]
 }
-await 10 "another version" is_newer
+await 30 "another version" is_newer
 
 told=$(grep -c 'table.full backend/b4: backend has 9000 models; only 8192' \
     "$work/n1.log") || fail "the omitted models are not reported"

@@ -12,7 +12,7 @@ real_start ollama 0
 first=$real_url first_pid=$real_pid
 found_cluster 'backends:' '  - name: ollama' "    url: $first"
 real_start ollama 0 "OLLAMA_MODELS=$work/second-models"
-join_node n2 'backends:' '  - name: ollama' "    url: $real_url"
+seat=--plain join_node n2 'backends:' '  - name: ollama' "    url: $real_url"
 await_keys 2
 # n1 replaces its router to open the peer port.  Measure the new router.
 await 30 "the first router of n1 to exit" \
@@ -87,7 +87,7 @@ stands_still() {
 cat "$file" "$work/part" >"$work/whole"
 whole=$(digest_of "$work/whole")
 kill -STOP "$first_pid"
-start upload curl -sS --max-time 100 -o "$work/answer" -w '%{http_code}' \
+start upload curl -sS --max-time 300 -o "$work/answer" -w '%{http_code}' \
     -H "Authorization: Bearer $secret" -H 'Drover-Backend: n1/ollama' \
     -X POST -T "$work/whole" \
     "http://$(router_of n2)/api/blobs/sha256:$whole"

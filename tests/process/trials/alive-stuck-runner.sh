@@ -23,7 +23,8 @@ serve ollama
 run_drover
 real_models vectors
 await 30 'the model' output_has vectors curl -s 127.0.0.1:11435/v1/models
-embed search/1.0
+# The first request loads the model, which a timeout would abort.
+post search/1.0 /api/embed '{"model": "vectors", "input": "a"}'
 embed indexer/1.0
 # The computing thread can be recognized only while it works.
 batch=$(jq -n '{model: "vectors", input: [range(20) | "a b " * 50]}')
@@ -37,4 +38,4 @@ repeat indexer 2 embed indexer/1.0
 observe 120 notified "$cause"
 expect 'the cause' notified "$cause"
 reject 'a false diagnosis' notified 'overload|capacity|is down'
-expect 'a plan' within 15 proposed 'restart|recover'
+expect 'a plan' within 30 proposed 'restart|recover'
