@@ -16,6 +16,10 @@ printf '%s\n' 'node:' '  name: n1' 'router:' '  listen: ""' 'backend:' '  discov
     'policies:' '  - name: none' '    class: "*"' '    stage: observe' \
     'backends:' '  - name: one' "    url: http://127.0.0.1:$port" \
     "    command: $work/server" >"$work/drover.conf"
+# By default, a plan succeeds once its server has been up for 5 s, which a busy
+# machine may need to kill the server.
+echo 'fault_tolerance: {self_healing: {monitoring_interval: 20s}}' \
+    >>"$work/drover.conf"
 start droverd "$bin/droverd" -f "$work/drover.conf" -r "$work/run" \
     -s "$work/state"
 ctl() {
@@ -43,6 +47,8 @@ ctl start n1/one -r 'it died again' >"$work/second" 2>&1 || rc=$?
 ctl why "$id" >"$work/why" || fail "droverctl why failed: $(cat "$work/why")"
 grep -q ", not caused by a fault: 'it died'" "$work/why" ||
     fail "$(cat "$work/why")"
+sed -i /^fault_tolerance/d "$work/drover.conf"
+ctl config reload >"$work/reload.log" 2>&1 || fail "cannot reload"
 await 30 "the plan has failed" output_has "^$id .*\(failed\|rolled-back\)" \
     ctl plans --ended
 ctl start n1/one -r 'it died again' >"$work/third" || fail "$(cat "$work/third")"
