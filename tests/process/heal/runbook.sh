@@ -61,7 +61,7 @@ runbook_bad_output() {
 # Drain n2, and send n1 more requests than its one slot can serve.
 overload_n1() {
 	served='llama3 loaded=1 token_time=0.05' add_node n1 '    slots: 1'
-	add_node n2
+	seat=--plain add_node n2
 	await 60 "n2 to be drained" ctl n1 drain n2 -r test
 	for _ in 1 2 3; do
 		start_traffic n1 llama3
@@ -79,7 +79,7 @@ runbook_saturated() {
 
 runbook_overload() {
 	overload_n1
-	served=other add_node n3
+	served=other seat=--plain add_node n3
 	await 60 "a queue" has n1 queues 'any(.queues[]; .waiting > 0)'
 	follow_to queues llama3
 	follow_to nodes 'n2 +drain'
@@ -188,7 +188,7 @@ runbook_model_stores() {
 
 runbook_placement() {
 	node_lines='  labels: gpu' served=llama3 add_node n1
-	served=llama3 add_node n2
+	served=llama3 seat=--plain add_node n2
 	follow_to want
 	await_plan model.place
 	ctl n1 approve "$id" -r test
@@ -239,6 +239,7 @@ gpu_nodes() {
   nvml_library: $DROVER_BUILD/tests/libfake-nvml-new.so" add_node n1
 	add_node n2
 	await 60 "n2 to be a standby" members n2 standby 1
+	await_member n2
 }
 
 runbook_gpu_fault() {
@@ -415,6 +416,7 @@ runbook_quorum_lost() {
 	at=n4
 	await 60 "n4 to have the CA key" test -e "$work/n4/state/cluster/ca.key"
 	await 60 "n4 to be a standby" members n4 standby 1
+	await_member n4
 	power_off n1
 	power_off n2
 	see_fault quorum.lost
@@ -495,6 +497,8 @@ runbook_backup() {
 	run_node n1
 	await_leader n1
 	follow_to 'cluster init' created
+	await 60 "n1 to have its certificate" has n1 cluster/status \
+	    '.members[0].certificate > 0'
 	follow_to 'cluster token'
 	stop_node n2
 	at=n2 follow_to 'droverd join'

@@ -40,11 +40,23 @@ add_node() {
 	await_end n1 'backend.crash|model.unavailable'
 }
 
+# await_member NODE: wait until n1 has heard from the core that the node starts
+# when it becomes a Raft member, and that core has found the backend's models.
+await_member() {
+	await 60 "$1 to have the log" has n1 cluster/status \
+	    "any(.members[]; .name == \"$1\" and .applied_index > 0)"
+	await 60 "the backend of $1" has n1 backends \
+	    "any(.backends[]; .node == \"$1\" and .state == \"up\")"
+	await 60 "the models of $1" has n1 models \
+	    "any(.models[]; .node == \"$1\")"
+}
+
 # two_nodes [LINE...]: start n1, and n2 with the LINEs.
 two_nodes() {
 	served='' collect_lines='' add_node n1
 	add_node n2 "$@"
 	await 60 "n2 to be a standby" members n2 standby 1
+	await_member n2
 }
 
 three_nodes() {
