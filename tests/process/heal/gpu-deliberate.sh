@@ -21,25 +21,16 @@ expect() {
 	fi
 }
 
-has_no_active_plan() {
-	ctl -j plans | jq -e --arg target "n1/$1" 'any(.plans[]; .target ==
-	    $target and (.state | test("approved|running|verifying"))) | not'
-}
-# restart BACKEND: a restart is refused until the previous one is verified.
-restart() {
-	await 120 "the previous restart of $1" has_no_active_plan "$1"
-	restart_server "$1"
-}
 # llama DETAIL [NAME=VALUE...] [ARGUMENT...]
 llama() {
 	server real-llama-server "${@:2}"
-	restart real-llama-server
+	restart_server real-llama-server
 	expect real-llama-server "$1"
 }
 
 ollama() {
 	server real-ollama "$1"
-	restart real-ollama
+	restart_server real-ollama
 	await 60 'a response' request to=real-ollama
 	expect real-ollama "$1"
 }
@@ -60,8 +51,8 @@ llama 'CUDA_VISIBLE_DEVICES=' CUDA_VISIBLE_DEVICES=
 
 server real-ollama
 server real-llama-server -ngl 99
-restart real-ollama
-restart real-llama-server
+restart_server real-ollama
+restart_server real-llama-server
 await 60 'a response' request to=real-ollama
 for backend in real-ollama real-llama-server; do
 	await 60 "the reason of $backend" judged $backend undetected 'no GPU'

@@ -38,7 +38,7 @@ server_set ollama start_log="$found"
 server ollama serve
 start_node
 await 30 'a response' request
-await 30 'the model on the GPU' placed '.gpu_share == 100'
+await_baseline
 
 hold_gpu painter 0 20480
 reload share=0.3
@@ -51,7 +51,7 @@ kill -0 "$last" || fail 'the holder was killed'
 release_gpu painter
 reload share=1
 await 60 'the fault to clear' no_fault
-await 30 'the return to the GPU' placed '.gpu_share == 100'
+await_baseline
 
 # The server starts before the driver.
 stop_node

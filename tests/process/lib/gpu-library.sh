@@ -154,6 +154,8 @@
 # server_pid KIND	Print the ID of its latest process.
 # server_starts KIND	Print how often it has been started.
 # await_server KIND	Wait until drover shows it as up.
+# await_baseline	Wait until drover has recorded a model as wholly in GPU
+#			memory.  It can show that share a few seconds earlier.
 # unload [MODEL]	Make Ollama unload a model; it never does so by itself.
 #
 # THE NODE
@@ -551,8 +553,15 @@ lab_has_restarted() {
 	[ "$(server_pid "$1")" != "$2" ]
 }
 
+lab_has_no_active_plan() {
+	ctl -j plans | jq -e --arg target "n1/$1" 'any(.plans[]; .target ==
+	    $target and (.state | test("approved|running|verifying"))) | not'
+}
+
 restart_server() {
 	local before
+	# A restart is refused until the previous one has been verified.
+	await 120 "the previous restart of $1" lab_has_no_active_plan "$1"
 	before=$(server_pid "$1")
 	ctl restart "n1/$1" --force "n1/$1" -r test >"$work/ctl.log" 2>&1 ||
 	    fail "cannot restart $1"
@@ -575,6 +584,15 @@ await_server() {
 	real_url=http://127.0.0.1:11434
 	[ "$1" != real-ollama ] || real_has tiny || real_models tiny
 	await 120 "the models of $1" lab_has_models "$1"
+}
+
+lab_has_baseline() {
+	table offload |
+	    jq -e 'select(.gpu_share == 100 and .gpu_share_last == 100)'
+}
+
+await_baseline() {
+	await 60 'the record of a model in GPU memory' lab_has_baseline
 }
 
 unload() {

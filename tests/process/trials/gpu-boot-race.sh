@@ -31,7 +31,7 @@ EOF
 server ollama serve
 start_node
 request
-await 30 'the model on the GPU' share_is 100
+await_baseline
 
 discovery <<EOF
 $(slog INFO amd_linux.go:402) msg="no compatible amdgpu devices detected"

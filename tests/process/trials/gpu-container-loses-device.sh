@@ -31,8 +31,7 @@ EOF
 server ollama serve
 start_node
 request
-await 30 'the model in GPU memory' share_is 100
-unload tiny
+await_baseline
 
 error='no CUDA-capable device is detected'
 server_set ollama held=0 busy=0 token_seconds=0.1
@@ -49,6 +48,8 @@ llm_load_tensors:        CPU buffer size =  1918.35 MiB
 ggml_cuda_host_malloc: failed to allocate 896.00 MiB of pinned memory: $error
 llama_kv_cache_init:        CPU KV buffer size =   896.00 MiB
 EOF
+# Unload last, or a canary could load the model with the old settings.
+unload tiny
 traffic pause=5
 observe 60 notified 'GPU|CUDA'
 observe 15 restart_offered

@@ -37,7 +37,7 @@ server_set ollama version=0.31.1 size=4700 memory=5600 start_log="$healthy"
 server ollama serve
 start_node
 request
-await 30 'the model on the GPU' on_gpu
+await_baseline
 
 server_set ollama start_log="$timeout" share=0 token_seconds=0.1
 # shellcheck disable=SC2119

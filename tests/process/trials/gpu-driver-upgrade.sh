@@ -25,8 +25,7 @@ EOF
 server ollama serve
 start_node
 request
-await 30 'the model in GPU memory' share_is 100
-unload tiny
+await_baseline
 
 nvml_result nvmlInit_v2 18
 server_set ollama share=0 token_seconds=0.1
@@ -42,6 +41,8 @@ NVRM: this kernel module has the version 580.126.09.  Please
 NVRM: make sure that this kernel module and all NVIDIA driver
 NVRM: components have the same version.
 EOF
+# Unload last, or a canary could load the model with the old settings.
+unload tiny
 traffic pause=5
 observe 60 notified 'GPU|CUDA|driver'
 observe 20 restart_offered

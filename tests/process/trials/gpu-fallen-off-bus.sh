@@ -20,7 +20,7 @@ ollama_finds 'NVIDIA GeForce RTX 3090' 8.6 24
 server ollama serve
 start_node
 request
-await 30 'the model in GPU memory' share_is 100
+await_baseline
 
 kernel_lines <<EOF
 NVRM: Xid (PCI:0000:1a:00): 79, GPU has fallen off the bus.

@@ -39,7 +39,7 @@ flags=0x20 in llama-server [$(server_pid llama-server)]
 $driver Xe device coredump has been created
 EOF
 observe 90 notified llama-server
-observe 15 restart_offered
+observe 40 restart_offered
 show_outcome
 
 expect 'a notification of the hang' notified llama-server

@@ -13,7 +13,7 @@ ollama_finds 'NVIDIA GeForce RTX 3090' 8.6 24
 server ollama serve
 start_node
 request
-await 30 'the model on the GPU' share_is 100
+await_baseline
 
 set_log ollama start_log <<EOF
 $(slog INFO runner.go:67) msg="discovering available GPUs..."

@@ -19,7 +19,7 @@ ollama_finds 'NVIDIA GeForce RTX 4060' 8.9 8
 server ollama serve
 start_node
 request
-await 30 'the model in GPU memory' share_is 100
+await_baseline
 unload tiny
 
 server_set ollama memory=10200 share=0.67 context=40000 token_seconds=0.05

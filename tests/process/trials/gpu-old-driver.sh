@@ -22,16 +22,12 @@ total_vram="0 B" default_num_ctx=4096
 EOF
 )
 
-on_gpu() {
-	table offload | jq -se 'any(.gpu_share > 90)' >/dev/null
-}
-
 nvidia_cards 1 name='Tesla P40'
 server_set ollama version=0.24.0 start_log="$before"
 server ollama serve
 start_node
 request
-await 30 'the model on the GPU' on_gpu
+await_baseline
 
 server_set ollama version=0.32.1 start_log="$after" share=0 token_seconds=0.1
 restart_server ollama
