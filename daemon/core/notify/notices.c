@@ -180,9 +180,9 @@ notices_match(const struct config_notify_entry *entry,
 	    fnmatch(entry->node, fault->node, 0) == 0;
 }
 
-/* Return true if the receiver omits the fault, even if it is no symptom. */
-static bool
-is_filtered(const struct notices_now *now, const struct row_fault *fault)
+bool
+notices_is_filtered(const struct notices_now *now,
+    const struct row_fault *fault)
 {
 	const struct config_notify_entry *entry = now->entry;
 	struct hours quiet;
@@ -197,69 +197,12 @@ is_filtered(const struct notices_now *now, const struct row_fault *fault)
 	    state_is_silenced(now->state, fault, now->now_ms);
 }
 
-static bool
-concerns_hardware(const struct row_fault *fault)
-{
-	return fault->class == FAULT_NODE_MEM ||
-	    fault->class == FAULT_NODE_OVERHEAT || str_has_prefix(
-	    fault_kind_find((unsigned int)fault->class)->name, "gpu.");
-}
-
-/* Return true if the fault's diagnosis contradicts its presumed cause. */
-static bool
-has_own_incident(const struct notices_now *now, const struct row_fault *fault,
-    const struct row_fault *root)
-{
-	const struct drover_fault_row *row = wording_find_row(now->published,
-	    fault->id), *other = wording_find_row(now->published, root->id);
-
-	return row != NULL && other != NULL && row->cause == root->id &&
-	    row->explanation[0] != '\0' && row->incident != other->incident;
-}
-
-/* Check whether the report of a cause would omit what its effect needs. */
-static bool
-exceeds_cause(const struct notices_now *now, const struct row_fault *fault,
-    const struct row_fault *root)
-{
-	const struct row_plan *plan = notices_waiting_plan(now->state, fault);
-
-	if (fault_group_family(root->class) == FAULT_FAMILY_ABSENCE ||
-	    root->state == FAULT_STATE_SILENCED ||
-	    root->severity == DROVER_SEVERITY_INFO)
-		return false;
-	if (root->state == FAULT_STATE_ESCALATED && plan != NULL &&
-	    plan->fault == fault->id)
-		return true;
-	/* An unavailable model raises the urgency of its cause instead. */
-	return fault->class != FAULT_MODEL_UNAVAILABLE &&
-	    fault->severity > root->severity && notices_get_urgency(now->state,
-	    root) < (int64_t)now->entry->severity;
-}
-
-/*
- * Return true if the fault is left to the report of its cause.  A fault of the
- * hardware can be less severe or silenced while a server needs attention, so it
- * hides an effect only from the receivers that it reaches.
- */
-static bool
-defers_to_cause(const struct notices_now *now, const struct row_fault *fault)
-{
-	const struct row_fault *root = correlate_cause(now->state, fault);
-
-	if (root != NULL && (has_own_incident(now, fault, root) ||
-	    exceeds_cause(now, fault, root)))
-		return false;
-	if (root != NULL && concerns_hardware(root))
-		return !is_filtered(now, root);
-	return correlate_is_symptom(now->state, fault, now->now_ms);
-}
-
 bool
 notices_is_suppressed(const struct notices_now *now,
     const struct row_fault *fault)
 {
-	return is_filtered(now, fault) || defers_to_cause(now, fault);
+	return notices_is_filtered(now, fault) ||
+	    notices_defers_to_cause(now, fault);
 }
 
 /* Return true if the receiver learns of a shared plan through another fault. */
@@ -520,19 +463,6 @@ notices_set_pending(const struct notices_now *now, struct notices_told *told)
 	now->record_pending(now->context, told->fault);
 }
 
-/* An effect loses its link to a cause that ends, but needs time to end too. */
-static void
-remember_cause(const struct notices_now *now, const struct row_fault *fault,
-    struct notices_told *told)
-{
-	const struct row_fault *root = correlate_cause(now->state, fault);
-
-	if (root != NULL && strcmp(root->target, fault->target) == 0 &&
-	    fault_group_family(root->class) == FAULT_FAMILY_SERVER &&
-	    defers_to_cause(now, fault))
-		told->left_to = root->id;
-}
-
 /* Return true if a notification is due for a fault that is reported alone. */
 static bool
 check_fault(struct notices *notices, const struct notices_now *now,
@@ -541,7 +471,7 @@ check_fault(struct notices *notices, const struct notices_now *now,
 {
 	*due = (struct notices_due){ .notice = find_due(now, fault, told),
 		.fault = fault };
-	remember_cause(now, fault, told);
+	notices_remember_cause(now, fault, told);
 	if (due->notice.kind != NOTICE_OPEN || notices_is_firing(told))
 		return due->notice.kind != NOTICE_KINDS;
 	if (notices_incident_covers(notices, now, fault, told))

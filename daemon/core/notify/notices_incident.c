@@ -1,4 +1,7 @@
-/* Limits the faults of one server that share a cause to one notification. */
+/*
+ * Decides whether a fault is left to the notification of its cause, or to that
+ * of another fault with the same server and cause.
+ */
 #include <inttypes.h>
 #include <string.h>
 
@@ -12,6 +15,77 @@
 /* The other faults of an incident get this long to end after the first. */
 #define AFTERMATH_MS	policy_time(30000)
 #define RELATED_MAX	4
+
+static bool
+concerns_hardware(const struct row_fault *fault)
+{
+	return fault->class == FAULT_NODE_MEM ||
+	    fault->class == FAULT_NODE_OVERHEAT || str_has_prefix(
+	    fault_kind_find((unsigned int)fault->class)->name, "gpu.");
+}
+
+/* Return true if the fault's diagnosis contradicts its presumed cause. */
+static bool
+has_own_incident(const struct notices_now *now, const struct row_fault *fault,
+    const struct row_fault *root)
+{
+	const struct drover_fault_row *row = wording_find_row(now->published,
+	    fault->id), *other = wording_find_row(now->published, root->id);
+
+	return row != NULL && other != NULL && row->cause == root->id &&
+	    row->explanation[0] != '\0' && row->incident != other->incident;
+}
+
+/* Check whether the report of a cause would omit what its effect needs. */
+static bool
+exceeds_cause(const struct notices_now *now, const struct row_fault *fault,
+    const struct row_fault *root)
+{
+	const struct row_plan *plan = notices_waiting_plan(now->state, fault);
+
+	if (fault_group_family(root->class) == FAULT_FAMILY_ABSENCE ||
+	    root->state == FAULT_STATE_SILENCED ||
+	    root->severity == DROVER_SEVERITY_INFO)
+		return false;
+	if (root->state == FAULT_STATE_ESCALATED && plan != NULL &&
+	    plan->fault == fault->id)
+		return true;
+	/* An unavailable model raises the urgency of its cause instead. */
+	return fault->class != FAULT_MODEL_UNAVAILABLE &&
+	    fault->severity > root->severity && notices_get_urgency(now->state,
+	    root) < (int64_t)now->entry->severity;
+}
+
+/*
+ * A fault of the hardware can be less severe or silenced while a server needs
+ * attention, so it hides an effect only from the receivers that it reaches.
+ */
+bool
+notices_defers_to_cause(const struct notices_now *now,
+    const struct row_fault *fault)
+{
+	const struct row_fault *root = correlate_cause(now->state, fault);
+
+	if (root != NULL && (has_own_incident(now, fault, root) ||
+	    exceeds_cause(now, fault, root)))
+		return false;
+	if (root != NULL && concerns_hardware(root))
+		return !notices_is_filtered(now, root);
+	return correlate_is_symptom(now->state, fault, now->now_ms);
+}
+
+/* An effect loses its link to a cause that ends, but needs time to end too. */
+void
+notices_remember_cause(const struct notices_now *now,
+    const struct row_fault *fault, struct notices_told *told)
+{
+	const struct row_fault *root = correlate_cause(now->state, fault);
+
+	if (root != NULL && strcmp(root->target, fault->target) == 0 &&
+	    fault_group_family(root->class) == FAULT_FAMILY_SERVER &&
+	    notices_defers_to_cause(now, fault))
+		told->left_to = root->id;
+}
 
 static bool
 are_related(const struct drover_fault_row *a, const struct drover_fault_row *b)

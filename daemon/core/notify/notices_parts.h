@@ -31,6 +31,9 @@ int64_t	notices_get_urgency(const struct cluster_state *state,
 /* Return true if the receiver's "class" and "node" select the fault. */
 bool	notices_match(const struct config_notify_entry *entry,
 	    const struct row_fault *fault);
+/* Return true if the receiver omits the fault, even if it is no symptom. */
+bool	notices_is_filtered(const struct notices_now *now,
+	    const struct row_fault *fault);
 /* Return true if the receiver does not want to hear of the fault at present. */
 bool	notices_is_suppressed(const struct notices_now *now,
 	    const struct row_fault *fault);
@@ -67,6 +70,12 @@ bool	notices_group_check(struct notices *notices,
 void	notices_group_describe(struct notices *notices,
 	    const struct notices_now *now, struct notices_due *due);
 
+/* Return true if the fault is left to the report of its cause. */
+bool	notices_defers_to_cause(const struct notices_now *now,
+	    const struct row_fault *fault);
+/* Record such a cause in "told", for notices_incident_covers(). */
+void	notices_remember_cause(const struct notices_now *now,
+	    const struct row_fault *fault, struct notices_told *told);
 /*
  * Return true if the first notification of a fault is left to another fault of
  * its incident.  That is never so if it is worse or needs another approval.
