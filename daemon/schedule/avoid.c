@@ -174,7 +174,7 @@ avoid_prefers_other_kind(const struct sched_route *route, int64_t now_ms)
 }
 
 bool
-avoid_is_problemd(const struct sched_route *route, int64_t now_ms)
+avoid_is_troubled(const struct sched_route *route, int64_t now_ms)
 {
 	unsigned int mask = route_avoidance(route, now_ms);
 

@@ -42,7 +42,7 @@ bool	avoid_prefers_other_kind(const struct sched_route *route,
 bool	avoid_has_healthy_replica(const struct sched_model *model,
 	    int64_t now_ms);
 /* Return whether the route should be listed as SCHEDULE_TROUBLED. */
-bool	avoid_is_problemd(const struct sched_route *route, int64_t now_ms);
+bool	avoid_is_troubled(const struct sched_route *route, int64_t now_ms);
 /* Fill in the members of a row that describe the route's health. */
 void	avoid_describe(const struct sched_route *route,
 	    struct schedule_route *row, int64_t now_ms);

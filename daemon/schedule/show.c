@@ -56,7 +56,7 @@ schedule_route_standing(const struct schedule *schedule, size_t index,
 	if (index >= schedule->routes.here_count)
 		return false;
 	route = schedule->routes.routes.at[index];
-	if (avoid_is_problemd(route, now_ms))
+	if (avoid_is_troubled(route, now_ms))
 		*standing = SCHEDULE_TROUBLED;
 	else if (route->in_flight > 0)
 		*standing = SCHEDULE_BUSY;

@@ -47,7 +47,6 @@ find_error(const struct finding_row *row)
 {
 	const struct known_error *error = known_error_find(row->error.name);
 
-	/* An error in plain text has a name, but is never quoted. */
 	if ((row->flags & (FINDING_OWN_ERROR | FINDING_TIMEOUTS)) != 0)
 		return NULL;
 	return error != NULL ? error :
@@ -176,6 +175,7 @@ explain_error(const struct finding_row *row, struct diagnosis *found)
 void
 observe_failures(const struct finding_subject *subject, struct diagnosis *found)
 {
+	/* An error in plain text has a name, but is never quoted. */
 	if (observe_quotes_server(subject->row) ||
 	    (subject->row != NULL && find_error(subject->row) != NULL))
 		explain_error(subject->row, found);
