@@ -162,12 +162,27 @@ needs_operator(const struct cluster_state *state, const struct row_fault *fault)
 	    notices_waiting_plan(state, fault) != NULL);
 }
 
+/* No plan can stop a client, and the server seems hung to all the others. */
+static bool
+is_blocked_by_client(const struct notices_now *now,
+    const struct row_fault *fault)
+{
+	const struct drover_fault_row *row;
+
+	if (fault->class != FAULT_CAP_SATURATED || fault->end_ms != 0)
+		return false;
+	row = wording_find_row(now->published, fault->id);
+	return row != NULL &&
+	    diagnosis_find(row->diagnosis) == DIAGNOSIS_REQUEST;
+}
+
 int64_t
-notices_get_urgency(const struct cluster_state *state,
+notices_get_urgency(const struct notices_now *now,
     const struct row_fault *fault)
 {
 	return fault->severity < DROVER_SEVERITY_MAJOR &&
-	    needs_operator(state, fault) ? DROVER_SEVERITY_MAJOR :
+	    (needs_operator(now->state, fault) ||
+	    is_blocked_by_client(now, fault)) ? DROVER_SEVERITY_MAJOR :
 	    fault->severity;
 }
 
@@ -181,6 +196,14 @@ notices_match(const struct config_notify_entry *entry,
 }
 
 bool
+notices_is_silenced(const struct notices_now *now,
+    const struct row_fault *fault)
+{
+	return fault->state == FAULT_STATE_SILENCED ||
+	    state_is_silenced(now->state, fault, now->now_ms);
+}
+
+bool
 notices_is_filtered(const struct notices_now *now,
     const struct row_fault *fault)
 {
@@ -188,13 +211,12 @@ notices_is_filtered(const struct notices_now *now,
 	struct hours quiet;
 
 	return !notices_match(entry, fault) ||
-	    notices_get_urgency(now->state, fault) < (int64_t)entry->severity ||
+	    notices_get_urgency(now, fault) < (int64_t)entry->severity ||
 	    fault->state == FAULT_STATE_SUSPECTED ||
-	    fault->state == FAULT_STATE_SILENCED ||
 	    (fault->severity < DROVER_SEVERITY_CRITICAL &&
 	    hours_read(entry->quiet, &quiet) &&
 	    hours_have(&quiet, now->minute)) ||
-	    state_is_silenced(now->state, fault, now->now_ms);
+	    notices_is_silenced(now, fault);
 }
 
 bool

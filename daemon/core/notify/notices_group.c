@@ -82,7 +82,7 @@ concerns_receiver(const struct notices_now *now, const struct row_fault *fault,
 	return notices_match(now->entry, fault) &&
 	    (fault->class == reported_class || (int64_t)fault_kind_find(
 	    (unsigned int)fault->class)->severity >= threshold ||
-	    notices_get_urgency(now->state, fault) >= threshold);
+	    notices_get_urgency(now, fault) >= threshold);
 }
 
 static bool

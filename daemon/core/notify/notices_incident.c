@@ -52,8 +52,8 @@ exceeds_cause(const struct notices_now *now, const struct row_fault *fault,
 		return true;
 	/* An unavailable model raises the urgency of its cause instead. */
 	return fault->class != FAULT_MODEL_UNAVAILABLE &&
-	    fault->severity > root->severity && notices_get_urgency(now->state,
-	    root) < (int64_t)now->entry->severity;
+	    fault->severity > root->severity &&
+	    notices_get_urgency(now, root) < (int64_t)now->entry->severity;
 }
 
 /*
@@ -135,7 +135,11 @@ is_covered_by(struct notices *notices, const struct notices_now *now,
 	const struct notices_told *told = notices_find(notices, other->id);
 
 	if (cover == NULL || cover->end_ms != 0 || told == NULL ||
-	    told->covered || notices_is_suppressed(now, cover))
+	    told->covered)
+		return false;
+	/* An operator who silences a reported fault knows of its incident. */
+	if (notices_is_suppressed(now, cover) &&
+	    !(notices_is_firing(told) && notices_is_silenced(now, cover)))
 		return false;
 	if (failed != NULL && plan_has_failed(failed))
 		return false;

@@ -26,10 +26,13 @@ struct notices_due {
 /* Return the record of a fault, or NULL if there is none. */
 struct notices_told *notices_find(struct notices *notices, int64_t fault);
 /* Return the severity that is compared with a receiver's threshold. */
-int64_t	notices_get_urgency(const struct cluster_state *state,
+int64_t	notices_get_urgency(const struct notices_now *now,
 	    const struct row_fault *fault);
 /* Return true if the receiver's "class" and "node" select the fault. */
 bool	notices_match(const struct config_notify_entry *entry,
+	    const struct row_fault *fault);
+/* Return true if the fault is silenced, or a hold is about to silence it. */
+bool	notices_is_silenced(const struct notices_now *now,
 	    const struct row_fault *fault);
 /* Return true if the receiver omits the fault, even if it is no symptom. */
 bool	notices_is_filtered(const struct notices_now *now,

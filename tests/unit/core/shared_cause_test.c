@@ -443,7 +443,58 @@ effect_that_outlasts_a_repair_is_reported(void)
 	end();
 }
 
+/* The hold does not cover the router's faults, whose target is the node. */
+static void
+silence_reported_fault(void)
+{
+	struct row_hold hold = { .id = 50, .kind = HOLD_SILENCE,
+		.scope = SERVER, .until_ms = INT64_MAX };
+
+	break_setting();
+	CU_ASSERT_EQUAL(count_alerts(60), 1);
+	put(ROW_TABLE_HOLD, &hold, sizeof(hold));
+	CU_ASSERT_EQUAL(count_alerts(5), 0);
+	faults[2].state = FAULT_STATE_SILENCED;
+	CU_ASSERT_EQUAL(count_alerts(600), 0);
+}
+
+static void
+silence_hides_only_what_was_reported(void)
+{
+	silence_reported_fault();
+	faults[3].severity = DROVER_SEVERITY_CRITICAL;
+	CU_ASSERT_EQUAL(count_alerts(60), 1);
+	HAS(title, "critical: requests.failing");
+	end();
+	silence_reported_fault();
+	diagnose(3, "space", "no space left");
+	CU_ASSERT_EQUAL(count_alerts(60), 1);
+	HAS(title, "summary of space");
+	end();
+}
+
+static void
+client_that_blocks_others_is_reported(void)
+{
+	begin();
+	open_fault(1, FAULT_CAP_SATURATED, SERVER, "");
+	faults[1].severity = DROVER_SEVERITY_MINOR;
+	diagnose(1, "overload", "");
+	CU_ASSERT_EQUAL(count_alerts(600), 0);
+	diagnose(1, "request", "");
+	CU_ASSERT_EQUAL(count_alerts(600), 1);
+	HAS(title, "summary of request");
+	end_fault(1);
+	CU_ASSERT_EQUAL(count_alerts(60), 1);
+	HAS(title, "resolved");
+	end();
+}
+
 static const struct suite_test tests[] = {
+	{ "a silence hides only what was reported",
+	    silence_hides_only_what_was_reported },
+	{ "a client that blocks others is reported",
+	    client_that_blocks_others_is_reported },
 	{ "a repair causes no alert", repair_causes_no_alert },
 	{ "an effect that outlasts a repair is reported",
 	    effect_that_outlasts_a_repair_is_reported },
