@@ -75,13 +75,25 @@ fault_incident_collect(struct fault_incident *incident,
 	}
 }
 
+bool
+fault_incident_divides_group(const struct fault_incident *incident,
+    const struct drover_fault_row *row)
+{
+	const struct drover_fault_row *lead = incident->lead;
+
+	return lead != NULL && row->group != 0 && row->group == lead->group &&
+	    fault_incident_id(row) != fault_incident_id(lead);
+}
+
 static void
 format_title(const struct fault_incident *incident, char *title, size_t size)
 {
 	char tally[FAULT_TALLY_BYTES];
 
 	if (incident->group != 0) {
-		str_fmt(title, size, "G%" PRId64 " %s", incident->group,
+		str_fmt(title, size, incident->is_partial ?
+		    "part of G%" PRId64 ": %s" : "G%" PRId64 " %s",
+		    incident->group,
 		    fault_tally_format(&incident->tally, incident->lead->shared,
 		    tally, sizeof(tally)));
 		return;

@@ -30,6 +30,8 @@ struct fault_incident {
 	size_t				 alike;
 	/* The ID of its group if it spans several servers or nodes, or 0. */
 	int64_t				 group;
+	/* The caller sets this; see fault_incident_divides_group(). */
+	bool				 is_partial;
 };
 
 /* What is broken, why, and what to do.  The last two may be empty. */
@@ -53,6 +55,9 @@ typedef const struct drover_fault_row *fault_incident_next(const void *context,
 int64_t	fault_incident_id(const struct drover_fault_row *row);
 void	fault_incident_collect(struct fault_incident *incident,
 	    fault_incident_next *next, const void *context);
+/* Return true if a fault is in the lead's group, but in another incident. */
+bool	fault_incident_divides_group(const struct fault_incident *incident,
+	    const struct drover_fault_row *row);
 /* The incident must have a member. */
 void	fault_incident_describe(const struct fault_incident *incident,
 	    struct incident_text *text);

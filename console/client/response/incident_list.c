@@ -147,6 +147,11 @@ incident_list_build(struct incident_list *list, const json_t *faults,
 			fault_incident_collect(&list->incidents[list->count++],
 			    next_member, &cursor);
 	}
+	for (i = 0; i < list->count; i++)
+		for (size_t j = 0; j < list->row_count; j++)
+			if (fault_incident_divides_group(&list->incidents[i],
+			    &list->rows[j]))
+				list->incidents[i].is_partial = true;
 }
 
 void
@@ -214,6 +219,9 @@ format_command(const struct incident_list *list,
 	text[0] = '\0';
 	if (waiting == 1)
 		str_fmt(text, COMMAND_BYTES, "droverctl approve P%lld", id);
+	else if (waiting > 1 && group != 0 && incident->is_partial)
+		str_fmt(text, COMMAND_BYTES, "all parts: droverctl approve "
+		    "G%lld", group);
 	else if (waiting > 1 && group != 0)
 		str_fmt(text, COMMAND_BYTES, "%lld plans: droverctl approve "
 		    "G%lld", waiting, group);

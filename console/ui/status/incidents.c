@@ -48,7 +48,32 @@ incidents_find(const struct ui_data *data, const struct drover_fault_row *fault)
 
 	fault_incident_collect(&incident, next_member,
 	    &(struct incident_query){data, fault_incident_id(fault)});
+	ROW_EACH(other, data, fault)
+		if (fault_incident_divides_group(&incident, other) &&
+		    incidents_include(data, other))
+			incident.is_partial = true;
 	return incident;
+}
+
+int
+incidents_count(const struct ui_data *data)
+{
+	struct lookup seen = {0};
+	int count = 0;
+
+	if (lookup_begin(&seen, data->table[DROVER_TABLE_FAULT].slots) != 0)
+		return 0;
+	ROW_EACH(fault, data, fault) {
+		uint64_t id = (uint64_t)fault_incident_id(fault);
+
+		if (incidents_include(data, fault) &&
+		    lookup_find(&seen, id) == LOOKUP_NONE) {
+			lookup_put(&seen, id, 0);
+			count++;
+		}
+	}
+	lookup_release(&seen);
+	return count;
 }
 
 /* Check whether a fault keeps a replica from serving. */

@@ -14,6 +14,8 @@ bool	incidents_has_member(const struct ui_data *data, int64_t id,
 /* Return the incident of a fault that incidents_include() accepts. */
 struct fault_incident incidents_find(const struct ui_data *data,
 	    const struct drover_fault_row *fault);
+/* Count the incidents of such faults.  Returns 0 if memory runs out. */
+int	incidents_count(const struct ui_data *data);
 /* Return the ID of the incident that explains a model's failures, or 0. */
 int64_t	incidents_find_for_model(const struct ui_data *data,
 	    const struct model_summary *served);

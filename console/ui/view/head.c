@@ -30,6 +30,7 @@ struct totals {
 	int	backends, backends_up, backends_asleep;
 	int	backends_failing;	/* although they are up */
 	int	rejected;
+	bool	has_failure_fault;
 	bool	is_partial;	/* clients bypass the routers */
 	bool	unseen;		/* a node has never reported */
 	double	cpu, memory;
@@ -66,7 +67,8 @@ compute_totals(const struct ui_data *data)
 		    backend->state == DROVER_BACKEND_STATE_UP &&
 		    serving_backend_fails(&data->serving, backend);
 	}
-	if (routed->has_failure_fault)
+	sum.has_failure_fault = routed->has_failure_fault;
+	if (sum.has_failure_fault)
 		sum.rejected = requests_count_rejected(data, data->now_ns -
 		    (int64_t)RECENT_STEPS * RECENT_STEP_S * NS_PER_S);
 	if (!isnan(data->recent.now[TRAFFIC_ttft_p50]))
@@ -427,9 +429,11 @@ draw_serving(const struct totals *sum, struct grid *grid, int end)
 		    ROLE_TEXT, "");
 	x = draw_rates(sum, grid, end);
 	format_short(text, sum->errors, UNIT_percent);
-	x = draw_total(grid, x, end, end >= WIDE ?
-	    "server errors " : "errors ", text,
-	    sum->errors > 0 ? ROLE_MAJOR : ROLE_TEXT, "");
+	/* Beside failing requests, a dash would be read as "no errors". */
+	if (!sum->has_failure_fault || !isnan(sum->errors))
+		x = draw_total(grid, x, end, end >= WIDE ?
+		    "server errors " : "errors ", text,
+		    sum->errors > 0 ? ROLE_MAJOR : ROLE_TEXT, "");
 	if (sum->rejected > 0)
 		x = draw_total(grid, x, end, "rejected ",
 		    FORMAT_SHORT(sum->rejected, UNIT_count), ROLE_WARNING, "");

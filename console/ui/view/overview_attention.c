@@ -548,6 +548,21 @@ draw_entry(const struct ui_data *data, const struct ui *ui,
 	draw_incident(&text, &lines, impact, area, grid);
 }
 
+/* The tab counts the rows of the Faults screen, so explain a difference. */
+static void
+draw_frame(const struct ui_data *data, const struct ui *ui, struct panel panel,
+    enum role role, struct grid *grid)
+{
+	int faults = tabs_count_news(ui, data, SCREEN_FAULTS);
+	int incidents = incidents_count(data);
+	char title[TEXT_BYTES] = "Needs attention";
+
+	if (incidents > 0 && faults > incidents)
+		str_add(title, sizeof(title), " (%d faults in %d incident%s)",
+		    faults, incidents, incidents == 1 ? "" : "s");
+	panel_frame(grid, panel, role, title);
+}
+
 void
 overview_attention_draw(const struct ui_data *data, const struct ui *ui,
     const struct overview_list *list, struct grid *grid)
@@ -559,7 +574,7 @@ overview_attention_draw(const struct ui_data *data, const struct ui *ui,
 		if (overview_severity(data, &list->items[i]) >=
 		    DROVER_SEVERITY_MAJOR)
 			role = ROLE_MAJOR;
-	panel_frame(grid, list->panel, role, "Needs attention");
+	draw_frame(data, ui, list->panel, role, grid);
 	if (list->count == 0)
 		sign_draw((struct sign){ui->filter[ui->screen][0] != '\0' ?
 		    "no matches; Esc clears the filter" :

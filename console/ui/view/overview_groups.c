@@ -202,13 +202,19 @@ enum key
 overview_group_key(const struct ui_data *data, const struct ui *ui,
     const struct item *item, bool acts, char *text, size_t size)
 {
-	struct group_plans plans = group_count_plans(data,
-	    get_fault(data, item)->group);
+	const struct drover_fault_row *lead = get_fault(data, item);
+	struct group_plans plans = group_count_plans(data, lead->group);
+	const char *noun = plans.waiting == 1 ? "plan" : "plans";
 
 	if (acts && plans.waiting > 0) {
-		str_fmt(text, size, "approve %d plan%s%s", plans.waiting,
-		    plans.waiting == 1 ? "" : "s", plans.half_approved > 0 ?
-		    " (2nd approval)" : "");
+		if (incidents_find(data, lead).is_partial)
+			str_fmt(text, size, "approve all of G%lld (%d %s)",
+			    (long long)lead->group, plans.waiting, noun);
+		else
+			str_fmt(text, size, "approve %d %s", plans.waiting,
+			    noun);
+		if (plans.half_approved > 0)
+			str_add(text, size, " (2nd approval)");
 		return KEY_APPROVE;
 	}
 	if (plans.running > 0)

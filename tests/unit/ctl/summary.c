@@ -252,7 +252,28 @@ problems_are_printed_without_tables(void)
 	}
 }
 
+static void
+divided_group_is_marked(void)
+{
+	json_t *response = make_cluster(9, 5), *fault;
+	json_t *tables = json_object_get(response, "tables");
+	char *text;
+	size_t i;
+
+	json_array_foreach(json_object_get(tables, "fault"), i, fault)
+		json_object_set_new(fault, "incident",
+		    json_integer(i < 2 ? 5 : 7));
+	text = summarize(response, false);
+	CU_ASSERT_PTR_NOT_NULL(strstr(text, "part of G29: 2 node.down"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(text, "part of G29: 3 node.down"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(text,
+	    "[all parts: droverctl approve G29]"));
+	free(text);
+	json_decref(response);
+}
+
 static const struct suite_test tests[] = {
+	{ "a divided group is marked", divided_group_is_marked },
 	{ "problems are printed without tables",
 	    problems_are_printed_without_tables },
 	{ "a long path keeps its end", long_path_keeps_its_end },

@@ -93,7 +93,7 @@ a_failing_replica_is_not_up(void)
 	begin("model.failing", "n1/a", "tiny", 0);
 	draw();
 	SEE("!major  tiny:latest is unavailable");
-	SEE("errors -  backends 1/1 up (1 failing)");
+	SEE("tok/s  backends 1/1 up (1 failing)");
 	show_fault();
 	SEE("0/1 up");
 	MISS("no recent request failed");
@@ -176,6 +176,32 @@ another_fault_changes_no_figure(void)
 	stage_close(&stage);
 }
 
+static void
+rejections_replace_an_unknown_error_rate(void)
+{
+	begin("requests.rejected", "n1", "tiny", 0);
+	add_request(DROVER_REQUEST_STATE_DONE, 400);
+	draw();
+	SEE("tok/s  rejected 1  backends");
+	stage_close(&stage);
+}
+
+static void
+the_panel_explains_the_number_of_faults(void)
+{
+	begin("model.failing", "n1/a", "tiny", 0);
+	draw();
+	MISS("incident");
+	model_add(&stage.data, DROVER_TABLE_FAULT, &(struct drover_fault_row){
+	    .id = 2, .incident = 1, .class = "requests.failing", .node = "n1",
+	    .target = "n1", .device = "tiny", .state = DROVER_FAULT_STATE_OPEN,
+	    .severity = DROVER_SEVERITY_MAJOR});
+	draw();
+	SEE("Faults(2)");
+	SEE("Needs attention (2 faults in 1 incident)");
+	stage_close(&stage);
+}
+
 static const struct suite_test tests[] = {
 #define TEST(name)	{ #name, name }
 	TEST(a_failing_replica_is_not_up),
@@ -184,6 +210,8 @@ static const struct suite_test tests[] = {
 	TEST(events_do_not_repeat_an_open_fault),
 	TEST(clients_of_a_hung_server_are_affected),
 	TEST(rejected_requests_are_counted),
+	TEST(rejections_replace_an_unknown_error_rate),
+	TEST(the_panel_explains_the_number_of_faults),
 	TEST(another_fault_changes_no_figure),
 };
 

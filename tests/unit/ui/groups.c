@@ -175,7 +175,24 @@ group_names_each_node_once(void)
 	close_stage();
 }
 
+static void
+divided_group_is_marked(void)
+{
+	open_incident();
+	ROW_EACH(fault, &stage.data, fault)
+		if (fault->id >= GROUP + 8)
+			((struct drover_fault_row *)fault)->incident =
+			    GROUP + 8;
+	stage.ui.height = 50;
+	stage_draw(&stage);
+	CU_ASSERT(stage_shows(&stage, "part of G9000: 8 backend.crash"));
+	CU_ASSERT(stage_shows(&stage, "part of G9000: 4 backend.crash"));
+	CU_ASSERT(stage_shows(&stage, "a approve all of G9000 (12 plans)"));
+	close_stage();
+}
+
 static const struct suite_test tests[] = {
+	{"a divided group is marked", divided_group_is_marked},
 	{"a group names each node once",
 	    group_names_each_node_once},
 	{"a group is one row that opens", group_is_one_row_that_opens},
