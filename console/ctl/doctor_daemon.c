@@ -3,6 +3,7 @@
 
 #include "checkup/checkup.h"
 #include "doctor.h"
+#include "incident_list.h"
 #include "lib/str.h"
 #include "text/fault_text.h"
 
@@ -59,8 +60,9 @@ doctor_check_daemon(struct doctor *doctor)
 		str_fmt(fix, sizeof(fix), "%s%ssee droverctl fault %lld",
 		    advice, advice[0] != '\0' ? "; " : "",
 		    json_get_integer(row, "id"));
-		fault_text_summarize(detail, sizeof(detail), json_get_text(row,
-		    "explanation"), "", json_get_text(row, "text"));
+		incident_list_summarize(detail, sizeof(detail), row,
+		    json_object_get(json_object_get(doctor->answers, "faults"),
+		    "faults"));
 		doctor_report(doctor, classify_fault(row), detail, fix,
 		    "%s on %s",
 		    json_get_text(row, "class"), json_get_text(row, "target"));

@@ -103,6 +103,54 @@ incident_list_read_row(struct drover_fault_row *row, const json_t *fault)
 	read_texts(row, fault);
 }
 
+/* Check whether the incident's lead is listed with the same explanation. */
+static bool
+repeats_lead(const struct drover_fault_row *row, const json_t *faults)
+{
+	struct drover_fault_row lead;
+	const json_t *fault;
+	size_t i;
+
+	if (row->incident == row->id || fault_is_over(row))
+		return false;
+	json_array_foreach(faults, i, fault) {
+		if (json_get_integer(fault, "id") != row->incident)
+			continue;
+		incident_list_read_row(&lead, fault);
+		return lead.state != DROVER_FAULT_STATE_SILENCED &&
+		    strcmp(lead.explanation, row->explanation) == 0;
+	}
+	return false;
+}
+
+const char *
+incident_list_summarize(char *text, size_t size, const json_t *fault,
+    const json_t *faults)
+{
+	size_t length = (size_t)json_get_integer(fault, "symptom_bytes");
+	const char *cause = json_get_text(fault, "explanation");
+	const char *symptom = json_get_text(fault, "text");
+	char reference[48], brief[FAULT_SUMMARY_BYTES];
+	struct drover_fault_row row;
+
+	if (json_get_text(fault, "quotation")[0] == '\0')
+		return fault_text_summarize(text, size, cause, "", symptom);
+	incident_list_read_row(&row, fault);
+	if (repeats_lead(&row, faults)) {
+		str_fmt(reference, sizeof(reference), "same cause as F%lld",
+		    (long long)row.incident);
+		cause = reference;
+	}
+	/* The response has the whole of a note that the row would cut. */
+	if (length > 0 && length <= strlen(symptom) &&
+	    fault_headline_suffices(&row)) {
+		str_fmt(brief, sizeof(brief), "%s%s", FAULT_HEADLINE(&row),
+		    symptom + length);
+		symptom = brief;
+	}
+	return fault_text_summarize(text, size, cause, "", symptom);
+}
+
 static const struct drover_fault_row *
 next_member(const void *context, const struct drover_fault_row *row)
 {

@@ -23,6 +23,12 @@ struct incident_list {
 void	incident_list_read_row(struct drover_fault_row *row,
 	    const json_t *fault);
 /*
+ * Format the cause and symptom of one of the "faults" of the shared state, so
+ * that their list does not repeat a server's error.  Returns the buffer.
+ */
+const char *incident_list_summarize(char *text, size_t size,
+	    const json_t *fault, const json_t *faults);
+/*
  * Build the list from the faults that pass the filter, which may be NULL.  It
  * is empty if memory runs out.  Release it with incident_list_free().
  */

@@ -38,15 +38,14 @@ compare_faults(const void *one, const void *other, void *context)
 
 /* Add the cause, and what the state of a fault does not show. */
 static void
-explain_state(json_t *fault, const struct drover_fault_row *row)
+explain_state(json_t *fault, const struct drover_fault_row *row,
+    const json_t *faults)
 {
 	json_int_t plan = json_get_integer(fault, "plan");
 	char summary[FAULT_SUMMARY_BYTES];
 
 	(void)json_object_set_new(fault, "text", json_string(
-	    fault_text_summarize(summary, sizeof(summary),
-	    json_get_text(fault, "explanation"), "",
-	    json_get_text(fault, "text"))));
+	    incident_list_summarize(summary, sizeof(summary), fault, faults)));
 	/* A fault with a plan of its own is no longer in the state "open". */
 	if (row->state == DROVER_FAULT_STATE_OPEN && plan != 0)
 		(void)json_object_set_new(fault, "text", json_sprintf(
@@ -81,7 +80,7 @@ sort_faults(const json_t *faults)
 		if (fault_set_cause(&set, &rows[places[i]]) != NULL)
 			(void)json_object_set(copy, "from",
 			    json_object_get(copy, "cause"));
-		explain_state(copy, &rows[places[i]]);
+		explain_state(copy, &rows[places[i]], faults);
 		(void)json_array_append_new(all, copy);
 	}
 out:

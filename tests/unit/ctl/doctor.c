@@ -1,4 +1,8 @@
 /* Check which of the daemon's rows the doctor reports. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "answer.h"
 #include "doctor.h"
 #include "tests/unit/suite.h"
 
@@ -70,7 +74,60 @@ unwanted_placement_without_a_fault_is_a_warning(void)
 	json_decref(doctor.answers);
 }
 
+#define QUOTATION	"unexpected EOF"
+#define SYMPTOM		"every request fails: " QUOTATION
+
+static json_t *
+make_fault(int id, const char *class, const char *symptom)
+{
+	return json_pack("{s:i, s:i, s:s, s:s, s:s, s:s, s:s, s:s+, s:i, s:s, "
+	    "s:s, s:s}", "id", id, "incident", 1, "class", class,
+	    "state", "open", "node", "n1", "target", "n1/a", "device", "tiny",
+	    "text", symptom, "; not repaired: no plan",
+	    "symptom_bytes", (int)strlen(symptom), "summary", "it is damaged",
+	    "explanation", "requests fail with " QUOTATION,
+	    "quotation", QUOTATION);
+}
+
+static void
+check_one_quotation(const char *text)
+{
+	const char *first = strstr(text, QUOTATION);
+
+	CU_ASSERT(first != NULL && strstr(first + 1, QUOTATION) == NULL);
+	CU_ASSERT_PTR_NOT_NULL(strstr(text,
+	    "tiny on n1 fails every request; not repaired: no plan"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(text,
+	    "same cause as F1; symptom: status 500"));
+}
+
+static void
+server_is_quoted_once(void)
+{
+	json_t *response = json_pack("{s:[o, o]}", "faults",
+	    make_fault(1, "model.failing", SYMPTOM),
+	    make_fault(2, "requests.failing", "status 500"));
+	struct doctor doctor = { .problems = json_array(), .node = "n1",
+		.answers = json_pack("{s:o}", "faults", response) };
+	char *text = NULL;
+	size_t length;
+	FILE *stream = open_memstream(&text, &length);
+
+	CU_ASSERT(answer_print(VERB_FAULTS, stream, response));
+	fclose(stream);
+	check_one_quotation(text);
+	free(text);
+	doctor_check_daemon(&doctor);
+	text = json_dumps(doctor.problems, 0);
+	check_one_quotation(text);
+	free(text);
+	json_decref(doctor.problems);
+	json_decref(doctor.answers);
+}
+
 static const struct suite_test tests[] = {
+	{ "the doctor and the list of faults quote a server once",
+	    server_is_quoted_once },
 	{ "an unwanted placement without a fault is a warning",
 	    unwanted_placement_without_a_fault_is_a_warning },
 	{ "only current rows are reported", only_current_rows_are_reported },
