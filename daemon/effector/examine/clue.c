@@ -14,6 +14,8 @@
 
 /* The texts of a diagnosis are built at full length, and shortened once. */
 #define DRAFT_BYTES	2048
+/* A shorter part of an error, such as an exit status, explains nothing. */
+#define EXCERPT_MIN	16
 
 struct clue *
 clue_add(struct examination *exam, enum diagnosis_cause cause,
@@ -225,6 +227,27 @@ name_suspects(char text[DRAFT_BYTES], const struct examination *exam,
 	str_add(text, DRAFT_BYTES, " changed");
 }
 
+/*
+ * Summarize with the server's own words, unless the names leave no space.  Each
+ * layer of a server adds a prefix to an error, so those are dropped first.
+ */
+static void
+summarize_by_error(char text[DRAFT_BYTES], const char *names, const char *error)
+{
+	size_t used = strlen(names) + strlen("since : \"...\"");
+	char excerpt[DIAGNOSIS_SUMMARY_BYTES];
+	const char *next;
+
+	if (used + EXCERPT_MIN >= sizeof(excerpt))
+		return;
+	while (used + strlen(error) >= sizeof(excerpt) &&
+	    (next = strstr(error, ": ")) != NULL && strlen(next) > EXCERPT_MIN)
+		error = next + strlen(": ");
+	str_clip(excerpt, sizeof(excerpt) - used, error);
+	str_fmt(text, DRAFT_BYTES, "since %s: \"%s%s\"", names, excerpt,
+	    strlen(excerpt) < strlen(error) ? "..." : "");
+}
+
 /* Use the most detailed form that shows the suspects within one line. */
 static void
 summarize(char text[DRAFT_BYTES], const struct examination *exam,
@@ -248,6 +271,10 @@ summarize(char text[DRAFT_BYTES], const struct examination *exam,
 	str_fmt(text, DRAFT_BYTES, "%s%s%s", cause, link, names);
 	if (best != NULL && strlen(text) > DIAGNOSIS_LINE_LENGTH)
 		str_fmt(text, DRAFT_BYTES, "since %s, %s", names, cause);
+	/* Without advice, only the error can show which suspect to undo. */
+	if (best != NULL && __builtin_popcount(suspects) > 1 &&
+	    best->advice[0] == '\0' && best->quotation[0] != '\0')
+		summarize_by_error(text, names, best->quotation);
 }
 
 /* The operator who approves a restore must see all that it undoes. */

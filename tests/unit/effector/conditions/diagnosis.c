@@ -441,6 +441,17 @@ raised_setting(void)
 	    "OLLAMA_NUM_PARALLEL changed from 1 to 300");
 }
 
+static void
+two_settings_and_an_error(void)
+{
+	raised_setting();
+	add_change("OLLAMA_KV_CACHE_TYPE", CHANGE_SIZE);
+	APPEND(exam.clues[0].quotation, "llama runner process has terminated: "
+	    "llama_init_from_model: V cache requires flash_attn");
+}
+
+#define SINCE_BOTH "since OLLAMA_NUM_PARALLEL and OLLAMA_KV_CACHE_TYPE changed"
+
 static const char *
 summary(void)
 {
@@ -467,6 +478,11 @@ the_first_line_names_the_changed_setting(void)
 	    add_change("-c", CHANGE_SIZE));
 	VARY_TEXT("it cannot load since OLLAMA_NUM_PARALLEL and 2 more changed",
 	    add_change("-c", CHANGE_SIZE), add_change("-b", CHANGE_SIZE));
+	BASELINE_TEXT(SINCE_BOTH ": \"V cache requires flash_attn\"",
+	    two_settings_and_an_error, summary);
+	VARY_TEXT(SINCE_BOTH ": \"V cache requires flash_attn to be e...\"",
+	    APPEND(exam.clues[0].quotation, " to be enabled: status 2"));
+	VARY_TEXT(SINCE_BOTH ", it cannot load", exam.clues[0].advice[0] = 'x');
 	BASELINE_TEXT("c; this began after A_B|undo the change of A_B, if that "
 	    "is the reason|", changed_server, conclusion);
 	VARY_TEXT("c; this began after A_B|undo the change of A_B, or x|",
