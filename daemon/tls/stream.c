@@ -17,6 +17,8 @@
 
 /* Writes up to this size are coalesced into one buffer. */
 #define TOGETHER_BYTES	4096
+/* The part of a record that is reserved for an HTTP head or chunk size. */
+#define FRAMING_BYTES	1024
 
 /* Output that stream_send() could not write immediately. */
 struct stream_output {
@@ -438,7 +440,9 @@ stream_capacity(const struct stream *stream)
 	    ioctl(fd, SIOCOUTQNSD, &unsent) != 0 ||
 	    (size_t)unsent > STREAM_READ_BYTES - STREAM_STEP_BYTES)
 		return STREAM_STEP_BYTES;
-	return STREAM_READ_BYTES - (size_t)unsent;
+	/* A blocked write of several records keeps two copies of them all. */
+	return MIN(STREAM_READ_BYTES - (size_t)unsent, stream->tls != NULL ?
+	    TLS_RECORD_BYTES - FRAMING_BYTES : STREAM_READ_BYTES);
 }
 
 static size_t
