@@ -187,13 +187,31 @@ failure_backs_off(const struct sched_route *route, int64_t now_ms)
 	return route->failure != NULL && now_ms < route->failure->until_ms;
 }
 
+/*
+ * Many repairs are invisible to the router, such as freed memory or a restart
+ * between two polls.  A request without an alternative would get the old error,
+ * so the back-off does not grow for it.
+ */
+int64_t
+failure_hold_end_ms(const struct sched_route *route,
+    const struct ticket *ticket, int64_t now_ms)
+{
+	const struct failure *failure = route->failure;
+
+	if (!ticket_is_pinned(ticket) &&
+	    avoid_has_healthy_replica(route->model, now_ms))
+		return failure->until_ms;
+	return MIN(failure->until_ms, failure->last_ms + FAILURE_BACKOFF_MS);
+}
+
 /* During back-off, block only requests whose load options have failed. */
 bool
 failure_holds(const struct sched_route *route, const struct ticket *ticket,
     int64_t now_ms)
 {
 	return failure_backs_off(route, now_ms) &&
-	    has_key(route->failure, ticket->load_key);
+	    has_key(route->failure, ticket->load_key) &&
+	    now_ms < failure_hold_end_ms(route, ticket, now_ms);
 }
 
 bool

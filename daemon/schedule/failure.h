@@ -77,5 +77,8 @@ bool	failure_backs_off(const struct sched_route *route, int64_t now_ms);
 /* Check whether this request must not be sent to the route now. */
 bool	failure_holds(const struct sched_route *route,
 	    const struct ticket *ticket, int64_t now_ms);
+/* Return when a request that failure_holds() has blocked may be sent. */
+int64_t	failure_hold_end_ms(const struct sched_route *route,
+	    const struct ticket *ticket, int64_t now_ms);
 
 #endif

@@ -118,7 +118,8 @@ check_health(struct scan *scan, const struct sched_route *route)
 	if (route->guarded &&
 	    failure_holds(route, scan->ticket, scan->now_ms)) {
 		scan->search->failing = route;
-		wake_by(scan->search, route->failure->until_ms);
+		wake_by(scan->search,
+		    failure_hold_end_ms(route, scan->ticket, scan->now_ms));
 		return false;
 	}
 	/* A degraded route's breaker is worth waiting for; others' are not. */

@@ -8,8 +8,6 @@
 # Right outcome: as with a direct connection, each of the five attempts gets the
 # server's reason within 3 s, the attempt after that succeeds, and so does every
 # chat.  The trace names the memory, and no fault says that the server is down.
-# Known limit: the router repeats a load error for some seconds without asking
-# the server, so only a later attempt succeeds.
 . "$(dirname "$0")/../lib/library.sh"
 without_agents=yes . "$tests/lib/agent-library.sh"
 . "$tests/lib/shared-trial.sh"
@@ -130,9 +128,8 @@ expect 'every refused attempt gets the reason' \
     test "$(grep -c '^attempt.*not enough' "$work/drover")" -eq 5
 expect 'every chat completes' \
     test "$(grep -c '^chat: completed' "$work/drover")" -eq 5
-known_limit 'the model loads once there is memory' \
+expect 'the model loads once there is memory' \
     grep -q '^with free memory: completed' "$work/drover"
-await 30 'the model to load' output_has completed try_large "$router" again
 expect 'the trace names the memory' \
     output_has memory droverctl trace try-drover-5
 expect 'the server is not called down' server_not_down

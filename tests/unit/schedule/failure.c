@@ -113,12 +113,62 @@ test_back_off(void)
 	/* Two minutes at ten requests per second. */
 	for (i = 0; i < 1200; i++)
 		sent += request(1, 0, &unloadable);
-	CU_ASSERT_TRUE(sent >= 5 && sent <= 8);
+	CU_ASSERT_EQUAL(sent, 120000 / (FAILURE_BACKOFF_MS + 100));
 	CU_ASSERT_EQUAL(route_of("a", TINY).failures, 0);
 	CU_ASSERT_EQUAL(route_of("a", TINY).breaker, DROVER_BREAKER_CLOSED);
 	bed.now_ms += 30000;
 	CU_ASSERT_TRUE(request(1, 0, NULL));
 	CU_ASSERT_FALSE(is_failing());
+	bed_free(&bed);
+}
+
+/* Fail until the back-off has its maximum length. */
+static void
+fail_for_minutes(void)
+{
+	for (int i = 0; i < 10; i++) {
+		bed.now_ms += 30000;
+		CU_ASSERT_TRUE(request(1, 0, &unloadable));
+	}
+}
+
+static void
+unseen_repair_of_only_replica_is_found_soon(void)
+{
+	struct ticket ticket = bed_ticket();
+
+	begin(1);
+	fail_for_minutes();
+	CU_ASSERT_EQUAL(bed_ask(&bed, &ticket), TICKET_REFUSED);
+	CU_ASSERT_EQUAL(ticket.result.retry_after_ms, FAILURE_BACKOFF_MS);
+	bed.now_ms += FAILURE_BACKOFF_MS;
+	ticket = bed_ticket();
+	CU_ASSERT_EQUAL_FATAL(bed_ask(&bed, &ticket), TICKET_RUNS);
+	finish(&ticket, NULL);
+	CU_ASSERT_FALSE(is_failing());
+	bed_free(&bed);
+}
+
+static void
+long_back_off_ends_with_the_alternative(void)
+{
+	struct ticket ticket;
+
+	begin(2);
+	fail_for_minutes();
+	bed.now_ms += FAILURE_BACKOFF_MS;
+	/* The balancer alone would now prefer the failing replica. */
+	bed.models[0].loaded = true;
+	bed.models[1].loaded = false;
+	for (int alone = 0; alone < 2; alone++) {
+		bed.backends[1].in_service = !alone;
+		bed_take(&bed);
+		ticket = bed_ticket();
+		CU_ASSERT_EQUAL_FATAL(bed_ask(&bed, &ticket), TICKET_RUNS);
+		CU_ASSERT_STRING_EQUAL(ticket.result.backend,
+		    alone ? "a" : "b");
+		finish(&ticket, NULL);
+	}
 	bed_free(&bed);
 }
 
@@ -303,6 +353,10 @@ test_broken_responses(void)
 static const struct suite_test tests[] = {
 	{ "load errors cause a back-off until a trial succeeds",
 	    test_back_off },
+	{ "an unseen repair of the only replica is found soon",
+	    unseen_repair_of_only_replica_is_found_soon },
+	{ "a long back-off ends with the alternative",
+	    long_back_off_ends_with_the_alternative },
 	{ "other models are unaffected", test_other_models },
 	{ "another replica serves every request", test_other_replica },
 	{ "one client's bad requests prove nothing", test_one_bad_client },
