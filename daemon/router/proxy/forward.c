@@ -162,6 +162,7 @@ forward_failed(void *context, bool unreached, const char *why)
 		return;
 	if (!forward->direct)
 		(void)dispatch_end(forward, TICKET_FAILED, false);
+	forward_record_observed_error(forward);
 	forward_interrupt(forward, why);
 }
 

@@ -144,9 +144,10 @@ void	forward_save_error(struct forward *forward, const char *bytes,
 enum ticket_outcome forward_classify_error(const struct forward *forward);
 /* Log the saved error, and settle the status and body that the client gets. */
 void	forward_prepare_error(struct forward *forward);
-/* Record an error that is relayed in parts, without being held. */
-void	forward_observe_error(struct forward *forward, const char *bytes,
-	    size_t length);
+/* Check for an error that is relayed at once, but also saved for the log. */
+bool	forward_observes_error(const struct forward *forward);
+/* Record such an error at its end.  Redaction needs the request's body. */
+void	forward_record_observed_error(struct forward *forward);
 /*
  * Return the name of the known error in the held response, or at the end of the
  * stream if is_late is set.  Returns NULL if the catalogue has no such error.

@@ -98,7 +98,7 @@ forward_name_error(const struct forward *forward, bool is_late)
 	/* A model's output can resemble any error. */
 	error_words_cut_output(message, sizeof(message));
 	known = known_error_match_response(message, forward->status);
-	if (!forward->request->started)
+	if (!forward->request->started || forward_observes_error(forward))
 		body = request_body(forward->request);
 	/* Without a name, the diagnoser matches the redacted message. */
 	if (known == NULL || error_echo_detect(known, message, forward->status,
@@ -165,19 +165,22 @@ record_error(struct forward *forward)
 
 /*
  * Intercepted requests bypass the scheduler while their model is failing, which
- * is when their errors matter most.  This cannot wait for the last part,
- * because redaction needs the request's body, which the first part frees.
+ * is when their errors matter most.
  */
-void
-forward_observe_error(struct forward *forward, const char *bytes, size_t length)
+bool
+forward_observes_error(const struct forward *forward)
 {
 	const struct request *request = forward->request;
 
-	if (!request->routing.verbatim || request->kind == KIND_OTHER ||
-	    forward->status < 500 || forward->error_bytes >= MATCHED_BYTES)
-		return;
-	forward_save_error(forward, bytes, length);
-	record_error(forward);
+	return forward->direct && forward->status >= 500 &&
+	    request->routing.verbatim && request->kind != KIND_OTHER;
+}
+
+void
+forward_record_observed_error(struct forward *forward)
+{
+	if (forward_observes_error(forward) && forward->error != NULL)
+		record_error(forward);
 }
 
 void

@@ -384,7 +384,7 @@ forward_redact(const struct forward *forward, char *message, size_t size)
 		.refused = forward->status / 100 == 4 };
 
 	/* A later error can also repeat the response, which is not kept. */
-	if (!request->started)
+	if (!request->started || forward_observes_error(forward))
 		sent.body = request_body(request);
 	redact_message(message, size, &sent);
 }

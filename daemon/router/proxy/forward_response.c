@@ -214,11 +214,11 @@ begin_response(struct forward *forward, const char *part, size_t length)
 	free(forward->body);
 	free(forward->attempt_body);
 	forward->lines = forward->body = forward->attempt_body = NULL;
-	/* From here on, the body is needed only for resuming. */
+	/* From here on, the body is needed only for resuming and redaction. */
 	forward_record_shape(forward);
 	if (forward->kind == SCHEDULE_OLLAMA)
 		forward_measure_prompt(forward);
-	if (forward->resume == NULL)
+	if (forward->resume == NULL && !forward_observes_error(forward))
 		request_free_body(forward->request);
 	if (length > 0)
 		report_first_token(forward);
@@ -348,11 +348,10 @@ on_part(void *context, const char *bytes, size_t length)
 	    !check_start(forward, bytes, length))
 		return;
 	if (forward->is_error) {
-		if (!forward->direct) {
+		if (!forward->direct || forward_observes_error(forward))
 			forward_save_error(forward, bytes, length);
+		if (!forward->direct)
 			return;
-		}
-		forward_observe_error(forward, bytes, length);
 	}
 	if (forward->probing) {
 		if (forward_probe_part(forward))
@@ -556,12 +555,13 @@ forward_accept_delivered(struct forward *forward)
 	request->response.state = DROVER_REQUEST_STATE_DONE;
 }
 
-/* Record the error that ends an unscheduled stream, such as that of a push. */
+/* Record the error of an unscheduled request, such as a push. */
 static void
 report_direct_error(struct forward *forward)
 {
 	char message[SCHEDULE_WHY_BYTES];
 
+	forward_record_observed_error(forward);
 	if (!forward->framed || forward->status != 200)
 		return;
 	forward_record_late_error(forward, message, sizeof(message));

@@ -19,7 +19,7 @@ router_tests(protocol prompt_size)
 router_tests(auth lease quota)
 router_tests(engine shared_state phase idle body_budget overload
 	request_result)
-router_tests(proxy forward)
+router_tests(proxy forward forward_error)
 router_tests(cache cache)
 router_tests(batch split)
 router_tests(transfer pieces store transfers)
@@ -37,6 +37,8 @@ target_link_libraries(test-router-ollama_show PRIVATE drover-router-catalog)
 target_link_options(test-router-endpoint PRIVATE
 	-Wl,--wrap=core_get,--wrap=view_each,--wrap=view_refresh)
 target_link_options(test-router-forward PRIVATE -Wl,--wrap=response_fail)
+target_link_options(test-router-forward_error PRIVATE
+	-Wl,--wrap=upstream_watch,--wrap=response_end)
 target_link_options(test-router-hang PRIVATE
 	-Wl,--wrap=clock_gettime,--wrap=getaddrinfo)
 set_property(TEST router-caller router-idle APPEND PROPERTY LABELS tsan)
