@@ -30,6 +30,8 @@ struct history {
 	int64_t		absent_ms, ended_ms;
 	/* The last load that a finished request has measured. */
 	int64_t		load_start_ms, load_end_ms;
+	/* Since when cache misses have dominated every response, or 0. */
+	int64_t		misses_start_ms;
 	struct history	*backend;	/* of a replica */
 	/* A backend's two most recently used replicas, or NULL. */
 	struct history	*last_used, *used_before;
@@ -422,6 +424,36 @@ waited_for_rival(const struct delay_facts *facts,
 	    (facts->wait_ms + facts->queued_load_ms) / 2;
 }
 
+static void
+record_cache_miss(struct history *replica, const struct delay_facts *facts,
+    const struct delay_verdict *verdict, int64_t sent_ms)
+{
+	float work_ms = facts->backend_ms - verdict->backend_wait_ms;
+	/* A wait inside the server can pass for the time of the prompt. */
+	bool measured = facts->ahead == 0 || facts->report.prompt_ms > 0 ||
+	    facts->slot_ms * (float)(facts->ahead + 1) > facts->first_ms / 2;
+
+	if (!measured || verdict->ms[DROVER_DELAY_CACHE] <= work_ms / 2)
+		replica->misses_start_ms = 0;
+	else if (replica->misses_start_ms == 0)
+		replica->misses_start_ms = sent_ms;
+}
+
+/* Check whether the cache misses of others have filled most of a wait. */
+static bool
+waited_for_misses(const struct delay_facts *facts,
+    const struct delay_verdict *verdict, const struct history *replica,
+    int64_t sent_ms)
+{
+	int64_t from_ms = MAX(sent_ms - (int64_t)facts->wait_ms,
+	    replica->misses_start_ms);
+	int64_t to_ms = MIN(sent_ms + (int64_t)verdict->backend_wait_ms,
+	    replica->ended_ms);
+
+	return replica->misses_start_ms != 0 &&
+	    (float)(to_ms - from_ms) > verdict->ms[DROVER_DELAY_QUEUE] / 2;
+}
+
 /* Fill in the detail of a cause that is not a condition of the node. */
 static void
 describe_cause(struct journal_entry *entry, const struct delay_verdict *verdict,
@@ -464,6 +496,9 @@ describe_cause(struct journal_entry *entry, const struct delay_verdict *verdict,
 		if (waited_for_rival(facts, verdict, rival, sent_ms))
 			join_detail(detail, entry->row.backend, ", behind ",
 			    rival->label);
+		else if (waited_for_misses(facts, verdict, replica, sent_ms))
+			join_detail(detail, entry->row.backend,
+			    ", behind prompt cache misses", "");
 		else if (verdict->backend_wait_ms > facts->wait_ms)
 			describe_backend(&entry->row);
 		break;
@@ -538,6 +573,9 @@ explain_request(struct table *table, struct journal_entry *entry,
 	collect_conditions(table, entry, replica, sent_ms, details);
 	facts->loading_ms = (float)MAX(0,
 	    replica->loaded_ms - sent_ms - SAMPLE_MS);
+	if (replica->ended_ms > sent_ms)
+		facts->slot_ms = MAX(0,
+		    facts->first_ms - (float)(replica->ended_ms - sent_ms));
 	facts->used_last = replica->backend != NULL &&
 	    replica->backend->last_used == replica;
 	if (facts->wait_ms > 0) {
@@ -575,8 +613,10 @@ explain_request(struct table *table, struct journal_entry *entry,
 		reload.load_ms -= facts->queued_load_ms;
 		record_load(replica, facts, &verdict, sent_ms);
 	}
-	if (facts->complete)
+	if (facts->complete) {
+		record_cache_miss(replica, facts, &verdict, sent_ms);
 		record_use(replica, sent_ms + (int64_t)facts->backend_ms);
+	}
 	if (verdict.reloaded || entry->truncation.happened)
 		add_notes(entry, verdict.reloaded);
 	return reload;

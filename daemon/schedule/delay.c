@@ -7,6 +7,9 @@
 #define MAIN_SHARE	0.2f	/* of the delay, for the main cause */
 #define PREPARE_MS	2000	/* at most, on a busy machine */
 #define LONG_PROMPT	128	/* tokens */
+#define HIT_MS		100	/* even a cache hit can take this long */
+#define HIT_SHARE	0.1f	/* of a prompt's time remains after a hit */
+#define NEW_COST	4	/* of its last tokens, relative to the mean */
 #define SAMPLE_TOKENS	8	/* fewer tokens do not show a speed */
 
 static const enum { TIMED, HARMFUL, SUSPECT } evidence[DELAY_CAUSES] = {
@@ -182,12 +185,21 @@ missed_cache(const struct delay_facts *facts, const struct phases *parts,
     const struct expected_times *expected)
 {
 	float repeated_tokens = facts->repeated * (float)facts->prompt_tokens;
+	float hit_share = HIT_SHARE + NEW_COST * (1 - facts->repeated);
+	/* Leave out what may have been a wait inside the server. */
+	float own_ms = facts->ahead == 0 ? parts->prompt :
+	    MIN(parts->prompt, facts->slot_ms);
 
 	if (facts->report.cached > 0)
 		return facts->report.cached < repeated_tokens / 2;
 	if (facts->moved || facts->cold)
 		return true;
-	return expected->prompt > 0 && parts->prompt > expected->prompt / 2;
+	/*
+	 * The baseline follows the slowest prompt, so a miss can be several
+	 * times as fast.  With hardly any new text, a hit is faster still.
+	 */
+	return expected->prompt > 0 && (parts->prompt > expected->prompt / 2 ||
+	    own_ms > MAX(HIT_MS, hit_share * expected->prompt));
 }
 
 /* Store the time of each cause that the measurements show. */

@@ -30,6 +30,8 @@ struct delay_facts {
 	float		blocked_ms;
 	/* The part of wait_ms in which another request loaded the model. */
 	float		queued_load_ms;
+	/* The part of first_ms after the replica's previous response ended. */
+	float		slot_ms;
 	float		stall_ms;	/* see ticket_stall_ms() */
 	uint32_t	prompt_tokens, tokens;
 	float		repeated;	/* share of the prompt sent before */

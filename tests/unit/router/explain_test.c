@@ -160,7 +160,39 @@ wait_for_a_load_is_no_wait_for_a_slot(void)
 	CU_ASSERT_EQUAL(third.row.cause, DROVER_DELAY_QUEUE);
 }
 
+/* Return the detail for a turn that waits for 6 s, and then runs for 3 s. */
+static const char *
+explain_turn(int64_t started_s, float cached)
+{
+	static struct journal_entry entry;
+
+	entry = (struct journal_entry){ .inference = true,
+		.row = { .model = "m", .backend = "turns",
+		    .started = started_s * 1000000000 },
+		.facts = { .total_ms = 9000, .wait_ms = 6000,
+		    .backend_ms = 3000, .first_ms = 2900, .prompt_tokens = 6000,
+		    .repeated = 0.9f, .report.cached = cached,
+		    .complete = true } };
+	explain_request(&table, &entry, &tally);
+	CU_ASSERT_EQUAL(entry.row.cause, DROVER_DELAY_QUEUE);
+	return entry.row.cause_detail;
+}
+
+static void
+wait_behind_cache_misses_is_named(void)
+{
+	CU_ASSERT_STRING_EQUAL(explain_turn(0, 1), "");
+	CU_ASSERT_STRING_EQUAL(explain_turn(3, 1), "");
+	CU_ASSERT_STRING_EQUAL(explain_turn(6, 1),
+	    "turns, behind prompt cache misses");
+	/* Neither old misses nor recent hits explain a wait. */
+	for (int64_t started_s = 60; started_s < 70; started_s += 3)
+		CU_ASSERT_STRING_EQUAL(explain_turn(started_s, 5400), "");
+}
+
 static const struct suite_test tests[] = {
+	{ "a wait behind cache misses is named",
+	    wait_behind_cache_misses_is_named },
 	{ "a wait for a load is no wait for a slot",
 	    wait_for_a_load_is_no_wait_for_a_slot },
 	{ "a reload is named with its sizes", reload_is_named_with_its_sizes },

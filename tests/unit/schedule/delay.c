@@ -84,6 +84,21 @@ coincidences_are_not_blamed(void)
 }
 
 static void
+miss_can_be_faster_than_baseline(void)
+{
+	EXPECT(CACHE, known, STREAM(2400, 2000), .prompt_tokens = 7800,
+	    .repeated = 0.99f);
+	EXPECT(PROMPT, known, STREAM(2400, 2000), .prompt_tokens = 7800,
+	    .repeated = 0.8f);
+	EXPECT(PROMPT, known, STREAM(2400, 2000), .prompt_tokens = 7800,
+	    .repeated = 0.99f, .ahead = 1, .slot_ms = 200);
+	EXPECT(CACHE, known, STREAM(2400, 2000), .prompt_tokens = 7800,
+	    .repeated = 0.99f, .ahead = 1, .slot_ms = 1200);
+	EXPECT(PROMPT, known, STREAM(900, 2000), .prompt_tokens = 7800,
+	    .repeated = 0.99f);
+}
+
+static void
 lasting_condition_is_not_learned(void)
 {
 	struct delay_verdict verdict = { .baseline = known };
@@ -126,6 +141,8 @@ static const struct suite_test tests[] = {
 	{ "waits around a load are not loads",
 	    waits_around_a_load_are_not_loads },
 	{ "coincidences are not blamed", coincidences_are_not_blamed },
+	{ "a miss can be faster than the baseline",
+	    miss_can_be_faster_than_baseline },
 	{ "a lasting condition is not learned",
 	    lasting_condition_is_not_learned },
 	{ "a non-streaming response is split if possible",
