@@ -1,5 +1,6 @@
 #include "router/protocol/truncation.h"
 
+#include <ctype.h>
 #include <string.h>
 
 #include "lib/util.h"
@@ -12,6 +13,9 @@
 /* The default context sizes of servers are multiples of this. */
 #define CONTEXT_UNIT		256
 #define CONTEXT_MAX		100000000
+/* Ollama's default num_keep, and the value in the Modelfile of Llama 3. */
+#define KEEP_DEFAULT		4
+#define KEEP_LLAMA		24
 
 enum character {
 	CHARACTER_SPACE,
@@ -43,8 +47,7 @@ read_character(const char **cursor, const char *end)
 	}
 	if (byte <= ' ')
 		return CHARACTER_SPACE;
-	if (byte >= 0x80 || byte == '\'' || byte == '_' ||
-	    (byte >= '0' && byte <= '9') ||
+	if (byte >= 0x80 || byte == '\'' || (byte >= '0' && byte <= '9') ||
 	    ((byte | ' ') >= 'a' && (byte | ' ') <= 'z'))
 		return CHARACTER_WORD;
 	return CHARACTER_PUNCTUATION;
@@ -52,24 +55,30 @@ read_character(const char **cursor, const char *end)
 
 /*
  * Count the pieces into which tokenizers split a text before they look at their
- * vocabulary: words, and punctuation that cannot join a following word.
+ * vocabulary: words, punctuation that cannot join a following word, and line
+ * breaks that cannot join preceding punctuation.
  */
 static uint64_t
 count_pieces(struct json_part text)
 {
 	enum character previous = CHARACTER_SPACE, next;
 	uint64_t pieces = 0, ideographs = 0;
-	const char *at, *end;
+	bool after_alnum = false;
+	const char *at, *end, *start;
 
 	if (!json_part_has_text(text))
 		return 0;
 	end = text.at + text.length - 1;
 	for (at = text.at + 1; at < end; previous = next) {
+		start = at;
 		next = read_character(&at, end);
 		ideographs += next == CHARACTER_IDEOGRAPH;
-		pieces += (next == CHARACTER_WORD && previous != next) ||
-		    (next == CHARACTER_SPACE &&
-		    previous == CHARACTER_PUNCTUATION);
+		pieces += next == CHARACTER_WORD && previous != next;
+		pieces += previous == CHARACTER_PUNCTUATION &&
+		    (next == CHARACTER_SPACE || isdigit((unsigned char)*start));
+		pieces += after_alnum && start[0] == '\\' &&
+		    (start[1] == 'n' || start[1] == 'r');
+		after_alnum = isalnum((unsigned char)*start) != 0;
 	}
 	return pieces + ideographs / IDEOGRAPHS_PER_TOKEN;
 }
@@ -109,6 +118,29 @@ count_messages(struct json_part messages)
 	return pieces;
 }
 
+/* Templates differ in how much of a tool's schema they render, so skip that. */
+static uint64_t
+count_tools(struct json_part tools)
+{
+	struct json_part tool, function;
+	uint64_t pieces = 0;
+
+	JSON_EACH(tool, tools) {
+		function = json_part_get(tool, "function");
+		if (json_part_none(function))
+			function = tool;
+		pieces += count_pieces(json_part_get(function, "name")) +
+		    count_pieces(json_part_get(function, "description"));
+	}
+	return pieces;
+}
+
+static uint32_t
+bound_tokens(uint64_t pieces)
+{
+	return (uint32_t)MIN(pieces - pieces / MERGED_SHARE, UINT32_MAX);
+}
+
 struct truncation
 truncation_measure(const struct json_index *body, bool native, uint32_t context,
     uint32_t loaded)
@@ -127,8 +159,16 @@ truncation_measure(const struct json_index *body, bool native, uint32_t context,
 	    count_text(json_index_get(body, "instructions")) +
 	    count_messages(json_index_get(body, "messages")) +
 	    count_messages(json_index_get(body, "input"));
-	truncation.least = (uint32_t)MIN(pieces - pieces / MERGED_SHARE,
-	    UINT32_MAX);
+	truncation.least = bound_tokens(pieces);
+	/*
+	 * Some templates omit the tools in some turns.  Tools can therefore
+	 * confirm a halved prompt, but never prove that a prompt is too long.
+	 */
+	if (truncation.least < truncation.context) {
+		pieces += count_tools(json_index_get(body, "tools"));
+		truncation.least = MIN(bound_tokens(pieces),
+		    truncation.context);
+	}
 	return truncation;
 }
 
@@ -138,19 +178,55 @@ truncation_guess(const struct json_index *body, uint32_t limit)
 	struct truncation truncation = truncation_measure(body, false,
 	    CONTEXT_UNIT, 0);
 
+	/* Up to this size, the bound may consist of tools that were omitted. */
+	if (truncation.least <= CONTEXT_UNIT)
+		truncation.least = 0;
 	truncation.context = limit;
 	truncation.guessed = true;
 	return truncation;
 }
 
+/*
+ * An Ollama whose runner is llama-server keeps num_keep tokens, a start token
+ * if the model has one, and half of the remaining context.
+ */
+static bool
+is_halved(uint32_t context, uint32_t counted)
+{
+	static const uint32_t keeps[] = { KEEP_DEFAULT, KEEP_DEFAULT + 1,
+		KEEP_LLAMA, KEEP_LLAMA + 1 };
+
+	for (size_t i = 0; i < ARRAY_SIZE(keeps); i++)
+		if (context > keeps[i] &&
+		    counted == context - (context - keeps[i]) / 2)
+			return true;
+	return false;
+}
+
+/* Return the context size that explains a count, or else "limit". */
+static uint32_t
+infer_context(uint32_t limit, uint32_t counted)
+{
+	if (counted % CONTEXT_UNIT == 0)
+		return counted;
+	for (uint32_t size = CONTEXT_UNIT; size <= CONTEXT_MAX; size *= 2)
+		if ((limit == 0 || size <= limit) && is_halved(size, counted))
+			return size;
+	return limit;
+}
+
 bool
 truncation_happened(struct truncation *truncation, uint32_t counted)
 {
-	if (truncation->guessed && counted % CONTEXT_UNIT == 0 &&
-	    counted < truncation->least)
-		truncation->context = counted;
+	if (truncation->guessed && counted < truncation->least)
+		truncation->context = infer_context(truncation->context,
+		    counted);
 	if (counted == 0 || truncation->context == 0)
 		return false;
+	/* The count alone proves nothing: a whole prompt can have that size. */
+	if (counted < truncation->least &&
+	    is_halved(truncation->context, counted))
+		return true;
 	/* A prompt that fills the context leaves no room for a response. */
 	return counted == truncation->context ||
 	    truncation->least > MAX(counted, truncation->context);

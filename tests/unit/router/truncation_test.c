@@ -8,6 +8,9 @@
 #define CONTEXT	512
 #define PROMPT	"{\"prompt\":\"", "\"}"
 #define CHAT	"{\"messages\":[{\"role\":\"user\",\"content\":\"", "\"}]}"
+#define TOOL	"{\"tools\":[{\"function\":{\"description\":\"", "\"}}]}"
+/* What Ollama 0.33 keeps of a long prompt, if there is no start token. */
+#define HALF	258
 
 /* Measure a body in which "piece" is repeated between two texts. */
 static struct truncation
@@ -64,6 +67,45 @@ text_outside_the_prompt_does_not_count(void)
 }
 
 static void
+halved_prompts_are_found(void)
+{
+	struct truncation table = measure(CHAT,
+	    "7,Hamburg,2026-03-14,1249.50,delivered\\n", 20);
+
+	for (uint32_t counted = 1; counted < CONTEXT; counted++)
+		CU_ASSERT_EQUAL(is_cut(table, counted),
+		    counted == HALF || counted == HALF + 1);
+	CU_ASSERT_TRUE(is_cut(measure(CHAT, "read_line(raw_text) ", 60), HALF));
+	CU_ASSERT_TRUE(is_cut(measure(TOOL, "river ", 600), HALF));
+	CU_ASSERT_TRUE(is_cut(measure("{\"tools\":[{\"description\":\"",
+	    "\"}]}", "river ", 600), HALF));
+	/* Llama 3 keeps 24 tokens and a start token. */
+	CU_ASSERT_TRUE(is_cut(measure(CHAT, "river ", 400), 269));
+}
+
+static void
+whole_prompts_of_half_a_context_are_not_reported(void)
+{
+	/* Each text has the fewest tokens that a tokenizer could give it. */
+	static const struct {
+		const char	*text;
+		int		 tokens;
+	} cases[] = {
+		{ " international", 1 }, { "================", 1 },
+		{ "_name", 1 }, { " 2026", 1 }, { "\\tword", 1 },
+		{ "word\\r\\n\\r\\n", 2 }, { "word);\\n", 2 },
+		{ "word.\\u201d\\n", 2 }, { " 12.50", 3 },
+	};
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
+		CU_ASSERT_FALSE(is_cut(measure(PROMPT, cases[i].text,
+		    HALF / cases[i].tokens), HALF));
+	CU_ASSERT_FALSE(is_cut(measure(TOOL, "river ", 250), HALF));
+	/* The template has omitted the tools. */
+	CU_ASSERT_FALSE(is_cut(measure(TOOL, "river ", 900), 40));
+}
+
+static void
 num_ctx_sets_the_context(void)
 {
 	struct truncation truncation = measure(
@@ -94,6 +136,11 @@ first_request_reveals_the_context(void)
 	truncation = truncation_guess(&index, 32768);
 	CU_ASSERT_TRUE(truncation_happened(&truncation, 1024));
 	CU_ASSERT_EQUAL(truncation.context, 1024);
+	truncation = truncation_guess(&index, 32768);
+	CU_ASSERT_FALSE(is_cut(truncation, 2050));
+	CU_ASSERT_TRUE(truncation_happened(&truncation, 1026));
+	CU_ASSERT_EQUAL(truncation.context, 2048);
+	CU_ASSERT_FALSE(is_cut(truncation_guess(&index, 2000), 1026));
 }
 
 static const struct suite_test tests[] = {
@@ -101,6 +148,8 @@ static const struct suite_test tests[] = {
 	TEST(dropped_text_is_found),
 	TEST(prompts_that_fit_are_not_reported),
 	TEST(text_outside_the_prompt_does_not_count),
+	TEST(halved_prompts_are_found),
+	TEST(whole_prompts_of_half_a_context_are_not_reported),
 	TEST(num_ctx_sets_the_context),
 	TEST(first_request_reveals_the_context),
 };
