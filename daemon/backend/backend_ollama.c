@@ -8,6 +8,7 @@
 
 #include "backend/backend_json.h"
 #include "backend/backend_ollama.h"
+#include "backend/converted_name.h"
 #include "backend/model_blob.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
@@ -149,6 +150,8 @@ parse_stored(struct backend_model *model, const json_t *entry)
 {
 	backend_model_init(model, DROVER_MODEL_STATE_STORED);
 	parse_common_fields(model, entry);
+	if (converted_name_is(model->name))
+		model->name[0] = '\0';
 	model->size_bytes = backend_json_amount(entry, "size");
 	model->elsewhere = json_string_length(json_object_get(entry,
 	    "remote_host")) > 0;

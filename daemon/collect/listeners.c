@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "collect/locate.h"
+#include "collect/orphaned_runners.h"
 #include "config/backend_kind.h"
 #include "lib/hash.h"
 #include "lib/str.h"
@@ -123,7 +124,8 @@ check_server(struct search *search, const struct process_stat *process,
 	if (port == 0 && !traits->ollama_api && !traits->llama_api)
 		port = program->default_port;
 	seen = find_socket(search, process->pid, port);
-	if (seen != NULL && !has_manager(search, process))
+	if (seen != NULL && !has_manager(search, process) &&
+	    !orphaned_runners_is_runner(process->pid))
 		add_server(search, seen, program->kind);
 }
 

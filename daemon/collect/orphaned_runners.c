@@ -10,14 +10,18 @@
  * From version 0.30, a runner is Ollama's own copy of llama-server.  A user may
  * run that program too, but rarely with a blob path and --no-webui.
  */
-static bool
-is_runner(const struct program_line *line)
+bool
+orphaned_runners_is_runner(int pid)
 {
-	struct program_info program = program_classify(line, "");
+	struct program_info program;
+	struct program_line line;
 
+	if (!program_line_read(&line, pid))
+		return false;
+	program = program_classify(&line, "");
 	return program.role == PROGRAM_RUNNER || (program.blob != 0 &&
-	    memmem(line->bytes, line->length, "/lib/ollama/", 12) != NULL &&
-	    memmem(line->bytes, line->length, "--no-webui", 10) != NULL);
+	    memmem(line.bytes, line.length, "/lib/ollama/", 12) != NULL &&
+	    memmem(line.bytes, line.length, "--no-webui", 10) != NULL);
 }
 
 /* A parent that cannot be read may be the server. */
@@ -26,7 +30,7 @@ is_orphan(const struct process_stat *process)
 {
 	struct program_line line;
 
-	if (!program_line_read(&line, process->pid) || !is_runner(&line) ||
+	if (!orphaned_runners_is_runner(process->pid) ||
 	    !program_line_read(&line, process->parent))
 		return false;
 	return strstr(program_line_name(&line), "ollama") == NULL &&

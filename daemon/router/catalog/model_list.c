@@ -8,6 +8,7 @@
 #include "backend/backend_json.h"
 #include "backend/backend_llama.h"
 #include "backend/backend_ollama.h"
+#include "backend/converted_name.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
 #include "lib/util.h"
@@ -269,6 +270,10 @@ model_list_entries(enum merge_list list, json_t *const *given, size_t count)
 	for (i = 0; result != NULL && i < count; i++)
 		json_array_foreach(given[i], k, entry) {
 			if (!is_new(seen, entry_name(list, entry)))
+				continue;
+			/* A converted copy that is loaded occupies memory. */
+			if (list != MERGE_PS &&
+			    converted_name_is(entry_name(list, entry)))
 				continue;
 			placed[kept] = (struct placed_model){ entry,
 				entry_order(list, entry), kept };

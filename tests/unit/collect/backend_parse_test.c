@@ -145,6 +145,23 @@ test_ollama_models_listed_once_by_name(void)
 }
 
 static void
+test_converted_copy_is_not_stored_model(void)
+{
+#define HEX	"0123456789abcdef"
+#define COPY	"llamacpp:" HEX HEX HEX HEX
+	const char *body = "{\"models\":[{\"name\":\"" COPY "\"},"
+	    "{\"name\":\"" COPY "-q4\"},{\"name\":\"llamacpp:8b\"}]}";
+	struct model_list list = { 0 };
+
+	CU_ASSERT_EQUAL(ollama_parse_tags(body, strlen(body), &list), 0);
+	CU_ASSERT_EQUAL(list.count, 2);
+	CU_ASSERT_PTR_NULL(backend_model_find(list.models, list.count, COPY));
+	CU_ASSERT_EQUAL(ollama_parse_ps(body, strlen(body), &list), 0);
+	CU_ASSERT_EQUAL(list.count, 3);
+	model_list_free(&list);
+}
+
+static void
 test_only_null_may_replace_empty_list(void)
 {
 	static const char *const bad[] = {
@@ -545,6 +562,8 @@ static const struct suite_test tests[] = {
 	    test_invalid_and_far_future_times_mean_never },
 	{ "Ollama models are listed once by name",
 	    test_ollama_models_listed_once_by_name },
+	{ "a converted copy is not a stored model",
+	    test_converted_copy_is_not_stored_model },
 	{ "only null may replace an empty list",
 	    test_only_null_may_replace_empty_list },
 	{ "models beyond the limit are counted",

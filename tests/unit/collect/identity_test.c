@@ -17,6 +17,7 @@
 #include <unistd.h>
 
 #include "collect/backend.h"
+#include "collect/listeners.h"
 #include "collect/locate.h"
 #include "collect/work.h"
 #include "tests/unit/scratch.h"
@@ -533,6 +534,47 @@ llama_server_is_a_runner_of_ollama(void)
 	stop_runner(&test);
 }
 
+static bool
+is_resident_and_waiting(pid_t pid)
+{
+	struct process_stat process;
+
+	return program_of_process(pid).role != PROGRAM_UNKNOWN &&
+	    process_read(pid, &process) && process.state == 'S' &&
+	    process.pages > 0;
+}
+
+static bool
+is_discovered(const char *line)
+{
+	struct listening_server servers[LISTENERS_SERVERS_MAX];
+	struct work_question question = { 0 };
+	pid_t pid = start((struct mimic){ .line = line,
+	    .question = &question });
+
+	for (int i = 0; i < POLLS && !is_resident_and_waiting(pid); i++)
+		(void)poll(NULL, 0, POLL_MS);
+	CU_ASSERT_TRUE(is_resident_and_waiting(pid));
+	for (size_t i = listeners_find_servers(servers); i-- > 0;)
+		if (servers[i].port == question.port)
+			return true;
+	return false;
+}
+
+static void
+an_orphaned_runner_is_not_a_server(void)
+{
+#define ON_BLOB	"llama-server wait --model /m/blobs/sha256-12345678"
+	set_up();
+	/* The kernel may report no resident pages for a very small process. */
+	run_shell("echo 'x=a; while [ ${#x} -lt 4000000 ]; do x=$x$x; done; "
+	    "read line' >", "wait");
+	CU_ASSERT_FALSE(is_discovered("/lib/ollama/" ON_BLOB " --no-webui"));
+	CU_ASSERT_TRUE(is_discovered("/lib/ollama/" ON_BLOB));
+	CU_ASSERT_TRUE(is_discovered("/bin/" ON_BLOB " --no-webui"));
+	tear_down();
+}
+
 static const struct suite_test tests[] = {
 	{ "command lines are classified", command_lines_are_classified },
 	{ "port mappings are parsed", port_mappings_are_parsed },
@@ -547,6 +589,8 @@ static const struct suite_test tests[] = {
 	    tokens_are_output_and_health_checks_are_not },
 	{ "llama-server is a runner of Ollama",
 	    llama_server_is_a_runner_of_ollama },
+	{ "an orphaned runner is not a server",
+	    an_orphaned_runner_is_not_a_server },
 };
 
 SUITE_MAIN("identity", tests)

@@ -210,6 +210,25 @@ unfinished_pull_not_listed(void)
 	json_decref(entries);
 }
 
+static void
+converted_copy_listed_only_as_loaded(void)
+{
+#define HEX	"0123456789abcdef"
+#define COPY	"llamacpp:" HEX HEX HEX HEX
+	static const enum merge_list lists[] = { MERGE_TAGS, MERGE_PS,
+		MERGE_MODELS };
+	json_t *given;
+	char *text;
+
+	for (size_t i = 0; i < sizeof(lists) / sizeof(lists[0]); i++) {
+		given = json_pack("[{s:s, s:s}]", "name", COPY, "id", COPY);
+		text = merge(lists[i], &given, 1);
+		CU_ASSERT_EQUAL(strstr(text, COPY) != NULL,
+		    lists[i] == MERGE_PS);
+		free(text);
+	}
+}
+
 static const struct suite_test tests[] = {
 	{ "a backend's entries are preserved verbatim",
 	    backend_entries_preserved_verbatim },
@@ -227,6 +246,8 @@ static const struct suite_test tests[] = {
 	    list_empty_if_no_backend_responds },
 	{ "null is an empty list", null_is_empty_list },
 	{ "an unfinished pull is not listed", unfinished_pull_not_listed },
+	{ "a converted copy is listed only as loaded",
+	    converted_copy_listed_only_as_loaded },
 };
 
 SUITE_MAIN("merge", tests)
