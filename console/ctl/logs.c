@@ -71,8 +71,8 @@ mention_polls(const json_t *response, size_t count)
 	long long hidden = json_get_integer(response, "hidden");
 
 	if (hidden > 0 && (count == 0 || isatty(STDOUT_FILENO)))
-		fprintf(stderr, "droverctl: %lld line%s about status requests "
-		    "hidden; use --polls to see all lines\n", hidden,
+		fprintf(stderr, "droverctl: %lld routine line%s hidden; "
+		    "use --polls to see all lines\n", hidden,
 		    hidden == 1 ? "" : "s");
 }
 

@@ -14,7 +14,8 @@
 #include "lib/str.h"
 #include "lib/util.h"
 
-#define LOG_RECORDS	2000
+/* Ollama logs up to 40 lines for each request. */
+#define LOG_RECORDS	8000
 #define JOURNAL_BYTES	((size_t)4 << 20)
 /* The start of a run is read for this long, and up to this size. */
 #define START_S		900

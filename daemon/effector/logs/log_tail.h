@@ -21,7 +21,7 @@
 struct log_tail {
 	json_t	*lines;		/* array owned by the caller */
 	char	 cursor[LOG_CURSOR_BYTES];
-	/* Set by the caller to omit successful status requests. */
+	/* Set by the caller to omit polls and routine lines. */
 	bool	 hides_polls;
 	size_t	 hidden;	/* number of lines that were omitted */
 	/* Set by the caller to remove these and all likely secrets. */
@@ -111,6 +111,8 @@ log_tail_count(const struct log_input *input)
 json_t	*log_tail_parse(const struct log_input *input);
 /* Return true if a line of a server's log records a successful GET or HEAD. */
 bool	log_tail_is_poll(const char *line);
+/* Return true for a line that Ollama's runner logs for ordinary requests. */
+bool	log_tail_is_routine(const char *line);
 /* Add the lines of a container's log without frames, and set the cursor. */
 void	log_tail_parse_container(struct log_tail *tail, const char *at,
 	    size_t length, size_t limit, const char *after);

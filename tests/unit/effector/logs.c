@@ -187,6 +187,52 @@ limit_counts_only_other_lines(void)
 	fclose(file);
 }
 
+static void
+routine_lines_of_runner_are_hidden(void)
+{
+#define SLOT(function)	"slot " function ": id  0 | task -1 | "
+#define JOURNAL		"2026-01-02T10:00:00+0000 ollama[412]: "
+#define STOP		SLOT("     release") "stop processing: n_tokens = 5, "
+	static const struct {
+		bool		 is_hidden;
+		const char	*line;
+	} cases[] = {
+		{ true, "srv  server_strea: conv_id= (empty=1)" },
+		{ true, SLOT("get_availabl") " - skipping, slot is empty" },
+		{ true, JOURNAL SLOT("launch_slot_") "sampler params:" },
+		{ true, "\ttop_k = 40, top_p = 0.900" },
+		{ true, JOURNAL "        mirostat = 0, mirostat_lr = 0.100" },
+		{ true, STOP "truncated = 0" },
+		{ false, STOP "truncated = 1" },
+		{ false, "0.00.386.675 I " STOP "truncated = 0" },
+		{ false, SLOT("  operator()") "got exception: new prompt, x" },
+		{ false, JOURNAL "srv         alloc: failed to allocate memory "
+		    "for prompt cache state: std::bad_alloc" },
+		{ false, "error: invalid options[1]: top_k = -1" },
+		{ false, GIN("200", "POST     \"/api/chat\"") },
+		{ false, "slot " },
+	};
+	struct log_tail tail = { .hides_polls = true };
+	struct log_source source = { .file = -1 };
+	char problem[512];
+	FILE *file;
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		file = tmpfile();
+		CU_ASSERT_PTR_NOT_NULL_FATAL(file);
+		source.file = fileno(file);
+		fprintf(file, "cause\n%s\n", cases[i].line);
+		fflush(file);
+		CU_ASSERT_TRUE_FATAL(log_tail_read(&tail, &source, 1, "",
+		    problem));
+		CU_ASSERT_STRING_EQUAL(json_string_value(json_array_get(
+		    tail.lines, 0)), cases[i].is_hidden ? "cause" :
+		    cases[i].line);
+		json_decref(tail.lines);
+		fclose(file);
+	}
+}
+
 /* Return the name of the log that is found for a backend, or "". */
 static const char *
 find_log(struct config_backend_entry backend)
@@ -280,6 +326,8 @@ container_cursor_is_not_sent_to_journal(void)
 static const struct suite_test tests[] = {
 	{ "only successful reads are polls", only_successful_reads_are_polls },
 	{ "the limit counts only other lines", limit_counts_only_other_lines },
+	{ "the routine lines of a runner are hidden",
+	    routine_lines_of_runner_are_hidden },
 	{ "a process is mapped to its systemd unit",
 	    process_mapped_to_systemd_unit },
 	{ "a user unit is queried for its user", user_unit_queried_for_user },

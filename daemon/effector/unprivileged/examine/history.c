@@ -63,6 +63,10 @@ history_add_line(struct examination *exam, int64_t at_ms, const char *text,
 	struct log_record *record;
 
 	history_clean_line(line, text, length);
+	/* One routine line suffices to show that the server went on working. */
+	if (exam->log_count > 0 && log_tail_is_routine(line) &&
+	    log_tail_is_routine(exam->log[exam->log_count - 1].text))
+		return;
 	copy = strdup(line);
 	record = copy == NULL ? NULL : vec_append(&exam->log, &exam->log_count,
 	    &exam->log_capacity);
@@ -408,13 +412,28 @@ has_server_output(const struct examination *exam)
 	return false;
 }
 
+/* Find the last "count" lines.  Consecutive routine lines count as one. */
+static size_t
+find_last_lines(const json_t *lines, size_t count)
+{
+	size_t first = json_array_size(lines);
+	bool is_routine, was_routine = false;
+
+	for (; first > 0 && count > 0; was_routine = is_routine) {
+		is_routine = log_tail_is_routine(json_string_value(
+		    json_array_get(lines, --first)));
+		count -= !is_routine || !was_routine;
+	}
+	return first;
+}
+
 void
 history_parse_file(struct examination *exam)
 {
 	const struct log_input input = { .format = LOG_FORMAT_FILE,
 		.file = exam->evidence.log_file, .after = "",
-		.limit = examine_is_gone(exam) ? LOG_LINES_MAX : FILE_LINES };
-	json_t *tail = NULL, *line;
+		.limit = LOG_SEARCH_LINES };
+	json_t *tail = NULL, *lines, *line;
 	struct stat status;
 	size_t i;
 
@@ -425,7 +444,10 @@ history_parse_file(struct examination *exam)
 	if (fstat(input.file, &status) == 0 && status.st_mtime >=
 	    (examine_failure_start_ms(exam) - LOG_LEAD_MS) / MS_PER_S)
 		tail = log_tail_parse(&input);
-	json_array_foreach(json_object_get(tail, "lines"), i, line)
+	lines = json_object_get(tail, "lines");
+	i = find_last_lines(lines, examine_is_gone(exam) ? LOG_LINES_MAX :
+	    FILE_LINES);
+	while ((line = json_array_get(lines, i++)) != NULL)
 		history_add_line(exam, 0, json_string_value(line),
 		    json_string_length(line), false);
 	json_decref(tail);

@@ -143,7 +143,7 @@ failed_run_is_taken_from_journal(void)
 	}
 	CU_ASSERT_EQUAL(exam.owner_state, DROVER_OWNER_STATE_STOPPED);
 	EXPECT_TEXT(host.commands, "journalctl --quiet --no-pager "
-	    "--reverse --lines=2000 --output=json --since=@1699999990 "
+	    "--reverse --lines=8000 --output=json --since=@1699999990 "
 	    "--unit=s.service\n");
 	host_reset();
 	host.properties = "LoadState=not-found\n";
@@ -335,6 +335,35 @@ all_environment_files_are_kept(void)
 	    "EnvironmentFiles")), "/a\n/b");
 }
 
+#define ROUTINE	"slot print_timing: id  0 | task 7 | graphs reused = 1"
+
+/* Read a file in which a line is repeated after the cause of a failure. */
+static void
+read_cause_before(const char *line, int count)
+{
+	FILE *file;
+
+	host_reset();
+	file = fopen(host_path("out"), "w");
+	CU_ASSERT_PTR_NOT_NULL_FATAL(file);
+	fputs("cause\n", file);
+	while (count-- > 0)
+		fprintf(file, "%s\n", line);
+	fclose(file);
+	exam.evidence.log_file = open(host_path("out"), O_RDONLY | O_CLOEXEC);
+	history_parse_file(&exam);
+}
+
+static void
+routine_lines_do_not_displace_cause(void)
+{
+	read_cause_before(ROUTINE, 2000);
+	EXPECT_TEXT(summarize(), ": cause " ROUTINE);
+	read_cause_before("other", 1000);
+	CU_ASSERT_FATAL(exam.log_count > 0);
+	EXPECT_TEXT(exam.log[0].text, "other");
+}
+
 const struct suite_test history_tests[] = {
 	{ "all environment files are kept",
 	    all_environment_files_are_kept },
@@ -344,6 +373,8 @@ const struct suite_test history_tests[] = {
 	{ "the failed run is taken from a container",
 	    failed_run_is_taken_from_container },
 	{ "a log file is read if it is recent", log_file_is_read_if_recent },
+	{ "routine lines do not displace the cause",
+	    routine_lines_do_not_displace_cause },
 	{ "an examination covers the server's family",
 	    examination_covers_server_family },
 	{ NULL, NULL }
