@@ -12,7 +12,8 @@ import sys
 import time
 from pathlib import Path
 
-READERS = 12
+# The router's periodic work can allocate 90 KB, which distorts a smaller mean.
+READERS = 26
 TOKENS = 20000
 TOKEN = "token, "
 # A large response passes through buffers that are then freed.  With TLS, they
@@ -146,15 +147,12 @@ def heap_bytes(pid):
 def stall(readers, pid, name, path, body):
     """Stall the readers.  Return the measurements if they exceed a limit.
     The first two readers warm up the buffers that all connections share."""
-    sizes = []
-    for reader in readers:
+    for i, reader in enumerate(readers):
+        if i == 2:
+            before = heap_bytes(pid)
         reader.start(path, body)
         reader.await_full(pid)
-        sizes.append(heap_bytes(pid))
-    steps = [after - before for before, after in zip(sizes[1:], sizes[2:])]
-    # A client's cost recurs in every step.  Omit both extremes, because the
-    # router's periodic work can allocate or free memory during any one step.
-    heap = sum(sorted(steps)[1:-1]) // (len(steps) - 2)
+    heap = (heap_bytes(pid) - before) // (len(readers) - 2)
     kernel = max(reader.queued_bytes() for reader in readers)
     report = f"{name}: {heap} bytes in the router, {kernel} in its socket"
     print(report, flush=True)

@@ -20,7 +20,7 @@ has_model() {
 # memory that could hide the growth.
 check() {
 	router_run "${@:3}" '  workers: 1' '  silence_time: 3s' \
-	    backends: '  - name: mock' '    kind: ollama' '    slots: 128' \
+	    backends: '  - name: mock' '    kind: ollama' '    slots: 256' \
 	    "    url: $mock_url" \
 	    routes: '  - cache: true' '    tpot: 10s' '    ttft: 1m'
 	await 30 "the router to list the model" has_model "$2"
