@@ -525,8 +525,8 @@ add_notes(struct journal_entry *entry, bool reloaded)
 	if (row->outcome > DROVER_REQUEST_OUTCOME_NONE)
 		return;
 	if (entry->truncation.happened)
-		str_fmt(why, sizeof(why), "the prompt was truncated to the "
-		    "context of %u tokens", entry->truncation.context);
+		str_fmt(why, sizeof(why), "the prompt was truncated to fit "
+		    "the context of %u tokens", entry->truncation.context);
 	if (reloaded)
 		str_add(why, sizeof(why), "%sthe model was reloaded, as "
 		    "num_ctx changed from %u to %u", why[0] != '\0' ? "; " : "",

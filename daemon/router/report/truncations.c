@@ -46,7 +46,7 @@ truncations_report(const struct truncations *truncations,
 		    now_ms - model->last_ms < TRUNCATIONS_QUIET_MS)
 			(void)finding_list_add(list, FAULT_PROMPT_TRUNCATED,
 			    model->name, "%s/%s truncates prompts for "
-			    "%s to its context of %u tokens; raise %s",
+			    "%s to fit its %u-token context; raise %s",
 			    CLIP(model->node, 16), CLIP(model->backend, 16),
 			    CLIP(model->name, 32), model->last.context,
 			    model->last.requested ?

@@ -67,7 +67,7 @@ expect '200 n1/ollama' local 11434/api/generate -d '{"model": "tiny",
     "prompt": "'"$(seq -s ' ' 400)"'",
     "options": {"num_ctx": 256, "num_predict": 1}}'
 await 30 'the truncation to be shown' has n1 requests \
-    '.requests | any(.why | test("truncated to the context of 256"))'
+    '.requests | any(.why | test("truncated to fit the context of 256"))'
 # A model is scheduled even if the core has not listed it yet.
 on n1 ollama cp tiny fresh >"$work/create.log"
 expect '200 n1/ollama' local 11434/api/generate -d "${short/tiny/fresh}"

@@ -105,7 +105,7 @@ await_router_tables
 curl -fsS -H 'X-Request-Id: long' "$router/api/generate" -d '{"model": "tiny",
     "options": {"num_predict": 1, "num_ctx": 256},
     "prompt": "'"$(printf 'on we go %.0s' {1..500})"'"}' >/dev/null
-traces long 'truncated to the context of 256 tokens'
+traces long 'truncated to fit the context of 256 tokens'
 
 # Nothing listens on the port of this registry.
 missing=127.0.0.1:$(free_port)/library/missing
