@@ -4,6 +4,8 @@
 #include <inttypes.h>
 
 #define LONG_REQUEST_S	15
+/* This is most of the minute of waiting that raises cap.saturated. */
+#define SATURATING_S	45
 /* A server that uses this share of a CPU is working. */
 #define BUSY_CPUS	0.25
 /* Even on a busy machine, a server that works gets this much. */
@@ -42,6 +44,10 @@ add_direct_client(struct examination *exam, pid_t client, bool is_cause)
 	struct clue *clue = clue_add(exam, DIAGNOSIS_REQUEST, is_cause ?
 	    CLUE_STRONG : CLUE_CONTEXT, 0);
 
+	/* Unless a routed request waits, the queue may be the client's own. */
+	if (exam->symptoms.class == FAULT_CAP_SATURATED &&
+	    exam->symptoms.waiting == 0 && exam->symptoms.request_s == 0)
+		clue->cause = DIAGNOSIS_OVERLOAD;
 	APPEND(clue->text, "%s %s", PROCESS_NAME(client), is_cause ?
 	    "keeps the server busy with requests that bypass the router" :
 	    "has a request that bypasses the router");
@@ -95,6 +101,21 @@ add_long_prompts(struct examination *exam)
 	    "prompts");
 }
 
+/*
+ * Check whether the oldest request explains the wait.  That makes cap.saturated
+ * urgent, so it must not hold for the requests of an ordinary batch.
+ */
+static bool
+is_oldest_blocking(const struct symptoms *symptoms, bool has_backlog)
+{
+	bool is_outlier = symptoms->request_s / LONG_FACTOR >=
+	    symptoms->previous_s;
+
+	if (symptoms->class == FAULT_CAP_SATURATED)
+		return is_outlier && symptoms->request_s >= SATURATING_S;
+	return is_outlier || !has_backlog;
+}
+
 bool
 check_requests(struct examination *exam)
 {
@@ -120,9 +141,8 @@ check_requests(struct examination *exam)
 	    symptoms->request_tokens == 0)
 		add_long_prompts(exam);
 	if (symptoms->request_s >= LONG_REQUEST_S)
-		add_oldest(exam, is_occupied && (!has_backlog ||
-		    symptoms->request_s / LONG_FACTOR >=
-		    symptoms->previous_s));
+		add_oldest(exam, is_occupied &&
+		    is_oldest_blocking(symptoms, has_backlog));
 	if (has_backlog)
 		add_backlog(exam);
 	return true;

@@ -273,7 +273,7 @@ long_request_is_blamed_only_if_server_works(void)
 		{ FAULT_CAP_SATURATED, 14, 1, 4, 0, CLUE(OVERLOAD, LIKELY,
 		    false, 0, "the server has a backlog of 4 requests",
 		    "add slots or replicas, or limit the clients") },
-		{ FAULT_CAP_SATURATED, 15, 0, 0, 0.25,
+		{ FAULT_REQUESTS_FAILING, 15, 0, 0, 0.25,
 		    OLDEST(LIKELY, OCCUPIES) },
 		{ FAULT_REQUESTS_FAILING, 15, 1, 0, 0.24,
 		    OLDEST(LIKELY, OCCUPIES " and generated 1 tokens") },
@@ -307,6 +307,31 @@ long_request_is_blamed_only_if_server_works(void)
 	    "the server has a backlog of 4 requests, mostly from ann");
 	exam.symptoms.error = "oops";
 	CU_ASSERT_FALSE(check_requests(&exam));
+}
+
+static void
+small_batch_has_no_long_request(void)
+{
+	static const struct {
+		int		 seconds, previous_s;
+		enum clue_weight weight;
+	} cases[] = {
+		{ 44, 2, CLUE_CONTEXT }, { 45, 2, CLUE_STRONG },
+		{ 119, 30, CLUE_CONTEXT }, { 120, 30, CLUE_STRONG },
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		host_reset();
+		(void)host_spawn_server(NULL);
+		exam.symptoms = (struct symptoms){ .class = FAULT_CAP_SATURATED,
+			.error = "", .request = "r1", .caller = "bob",
+			.request_s = cases[i].seconds, .request_tokens = 9,
+			.previous_s = cases[i].previous_s, .waiting = 2 };
+		exam.cpus_used = 1;
+		CU_ASSERT_TRUE(check_requests(&exam));
+		CU_ASSERT_EQUAL_FATAL(exam.clue_count, 1);
+		CU_ASSERT_EQUAL(exam.clues[0].weight, cases[i].weight);
+	}
 }
 
 static void
@@ -418,5 +443,7 @@ const struct suite_test failure_tests[] = {
 	    stall_differs_from_rejection },
 	{ "a long request is blamed only if the server works",
 	    long_request_is_blamed_only_if_server_works },
+	{ "a small batch has no long request",
+	    small_batch_has_no_long_request },
 	{ NULL, NULL }
 };

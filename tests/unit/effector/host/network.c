@@ -282,6 +282,7 @@ direct_client_is_found(void)
 	CU_ASSERT_FATAL(write(client, "POST", 4) == 4 &&
 	    poll(&server, 1, -1) == 1);
 	host_put_proc(getpid(), "comm", "curl\n");
+	exam.symptoms.waiting = 1;
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		struct clue clue = { .cause = DIAGNOSIS_REQUEST,
 			.weight = cases[i].weight };
@@ -298,6 +299,11 @@ direct_client_is_found(void)
 		CU_ASSERT_TRUE(check_requests(&exam));
 		EXPECT_CLUE(&clue);
 	}
+	/* A direct batch that delays no routed request is only a load. */
+	exam.symptoms.class = FAULT_CAP_SATURATED;
+	exam.symptoms.waiting = 0;
+	CU_ASSERT_TRUE(check_requests(&exam));
+	CU_ASSERT_EQUAL(exam.clues[0].cause, DIAGNOSIS_OVERLOAD);
 	exam.occupant.holder = getpid();
 	CU_ASSERT_EQUAL(network_find_direct_client(&exam), 0);
 	exam.occupant.holder = 0;
