@@ -39,7 +39,7 @@ for whole in '' ', "stream": false'; do
 	await 150 "the model is loaded for impatient clients" \
 	    impatient "$whole"
 	# The abandoned requests must not keep generating.
-	await 60 "nothing is left in flight" output_has '^0$' eval \
+	await 20 "nothing is left in flight" output_has '^0$' eval \
 	    '"$bin/droverstat" -d "$work/run" -j |
 	    jq "[.tables.route[].in_flight] | add // 0"'
 	await 60 "the router to see the model as loaded" is_known_as loaded
