@@ -58,7 +58,7 @@ if(NOT WSLAY_LIBRARY OR NOT WSLAY_INCLUDE_DIR)
 	message(FATAL_ERROR "libwslay is missing: ${DROVER_INSTALL_HINT}")
 endif()
 
-# drover depends on the internals of C-Raft; see docs/raft.md.  Prefer the
+# drover depends on the internals of C-Raft; see docs/dev/raft.md.  Prefer the
 # static library, which an upgrade of the system cannot replace.
 option(DROVER_UNTESTED_RAFT "accept a newer C-Raft than was tested" OFF)
 drover_pkg_config(RAFT raft)

@@ -1,6 +1,6 @@
 /*
  * The counters and latency histograms of client requests.  Unlike percentiles,
- * they can be summed over time, models and routers; see docs/counts.md.
+ * they can be summed over time, models and routers; see docs/dev/counts.md.
  */
 #ifndef DROVER_STORE_COUNTS_H
 #define DROVER_STORE_COUNTS_H

@@ -1,4 +1,4 @@
-# tests/run selects tests by the labels that docs/testing.md lists.
+# tests/run selects tests by the labels that docs/dev/testing.md lists.
 file(STRINGS releases DROVER_RELEASES)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS releases)
 list(GET DROVER_RELEASES -1 DROVER_LAST_RELEASE)

@@ -1,7 +1,7 @@
 /*
  * Adds direct requests to the counts, usage and findings that the router
- * supplies for routed ones; see docs/counts.md.  Also publishes the notes about
- * both kinds.
+ * supplies for routed ones; see docs/dev/counts.md.  Also publishes the notes
+ * about both kinds.
  */
 #ifndef DROVER_CORE_DIRECT_H
 #define DROVER_CORE_DIRECT_H

@@ -1,8 +1,9 @@
 /*
  * drover-effector runs plan steps on its node, each at most once, and only
  * after the core confirms that the step's start is committed to the log; see
- * docs/healing.md.  A result that cannot be determined is reported as unknown.
- * It starts itself again for each operation (builtin.h) and log (socket.h).
+ * docs/dev/healing.md.  A result that cannot be determined is reported as
+ * unknown.  It starts itself again for each operation (builtin.h) and log
+ * (socket.h).
  */
 #include <errno.h>
 #include <fcntl.h>

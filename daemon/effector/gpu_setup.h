@@ -1,7 +1,7 @@
 /*
  * What a server's log, options and environment say about its use of the GPU.
  * The effector reads the setup for one loaded model, and the core combines it
- * with its own measurements; see docs/diagnosis.md.
+ * with its own measurements; see docs/dev/diagnosis.md.
  */
 #ifndef DROVER_EFFECTOR_GPU_SETUP_H
 #define DROVER_EFFECTOR_GPU_SETUP_H

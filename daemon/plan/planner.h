@@ -7,8 +7,8 @@
  * It chooses the eligible strategy with the lowest expected cost, which is its
  * cost divided by its success rate.  For a low-risk strategy, the rate is
  * sampled from the learned distribution, so that unlikely strategies are tried
- * occasionally.  Otherwise the mean is used; see docs/healing.md 3.9.  After a
- * strategy has failed, none with a lower risk is chosen.
+ * occasionally.  Otherwise the mean is used; see docs/dev/healing.md 3.9.
+ * After a strategy has failed, none with a lower risk is chosen.
  */
 #ifndef DROVER_PLAN_PLANNER_H
 #define DROVER_PLAN_PLANNER_H

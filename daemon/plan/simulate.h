@@ -1,6 +1,6 @@
 /*
- * Simulate the handling of a fault or a plan; see docs/healing.md 3.10.  The
- * real planner and rules run on a copy of the state, with simulated step
+ * Simulate the handling of a fault or a plan; see docs/dev/healing.md 3.10.
+ * The real planner and rules run on a copy of the state, with simulated step
  * results and virtual time.  The real state is not changed.
  *
  * The output consists of the audit records that would be written.

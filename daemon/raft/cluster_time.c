@@ -1,8 +1,8 @@
 /*
- * Cluster time (see docs/apply.md) is the time of the last applied entry plus
- * the time since then on a monotonic clock.  Every server tracks it, so a new
- * leader continues where the old one stopped, regardless of its own wall clock
- * and of the age of the last entry.
+ * Cluster time (see docs/dev/apply.md) is the time of the last applied entry
+ * plus the time since then on a monotonic clock.  Every server tracks it, so a
+ * new leader continues where the old one stopped, regardless of its own wall
+ * clock and of the age of the last entry.
  */
 #include "raft/consensus_internal.h"
 

@@ -3,7 +3,7 @@
  *
  * Only engine.c uses the members of struct raft or knows the wording of the
  * engine's messages.  Neither is a stable interface, so check that file against
- * each new version of the library; see docs/raft.md.
+ * each new version of the library; see docs/dev/raft.md.
  */
 #ifndef DROVER_RAFT_ENGINE_H
 #define DROVER_RAFT_ENGINE_H

@@ -358,7 +358,9 @@ refused_object(const struct applying *applying, char object[129])
 		str_setf(object, 129, "%s%lld", prefix, (long long)id);
 }
 
-/* Record a refusal and discard all other changes; see R3 in docs/apply.md. */
+/*
+ * Record a refusal and discard all other changes; see R3 in docs/dev/apply.md.
+ */
 static void
 record_refusal(struct applying *applying, int reply)
 {

@@ -12,7 +12,7 @@
  * and a row for the request ID.
  *
  * Every text that a rule puts in a row, an audit record or a result's subject
- * is hashed.  Rewording one needs a new feature level; see docs/apply.md.
+ * is hashed.  Rewording one needs a new feature level; see docs/dev/apply.md.
  */
 #ifndef DROVER_RULES_APPLY_H
 #define DROVER_RULES_APPLY_H
@@ -47,7 +47,7 @@
 #define RULES_REQUEST_AGE_MS	86400000
 /*
  * Maximum age of the measurements (facts) in an entry that a rule may act on;
- * see invariant R6 in docs/healing.md.
+ * see invariant R6 in docs/dev/healing.md.
  */
 #define RULES_FACT_AGE_MS	30000
 /* Maximum duration of a hold, a drain deadline or a prediction horizon. */

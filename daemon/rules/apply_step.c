@@ -1,5 +1,5 @@
 /*
- * Rules for executing steps; see docs/healing.md 3.5.  A step has no effect
+ * Rules for executing steps; see docs/dev/healing.md 3.5.  A step has no effect
  * until its step.begin entry has been applied.  An entry with an outdated
  * attempt number or fencing token is refused.
  */

@@ -1,7 +1,8 @@
 /*
- * Batches of restarts; see docs/healing.md 3.7.  Restarting a server that has
- * no process disrupts nothing, so such plans need not take turns.  One of them,
- * the pilot, runs first, and the others start together once it has worked.
+ * Batches of restarts; see docs/dev/healing.md 3.7.  Restarting a server that
+ * has no process disrupts nothing, so such plans need not take turns.  One of
+ * them, the pilot, runs first, and the others start together once it has
+ * worked.
  *
  * A batch has no row of its own.  A plan that has started in one stores the ID
  * of its pilot in series_id.  These functions do no I/O.

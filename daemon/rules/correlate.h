@@ -1,6 +1,6 @@
 /*
  * Correlate faults with their causes, as listed in causes.def; see
- * docs/healing.md 3.8.  A fault gets no plan while its cause is open.  It
+ * docs/dev/healing.md 3.8.  A fault gets no plan while its cause is open.  It
  * either clears with the cause, or is treated on its own afterwards.  A fault
  * on a node that is down or isolated waits until the node is up again.  These
  * functions read only the state and do no I/O.

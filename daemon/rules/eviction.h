@@ -1,7 +1,7 @@
 /*
  * Choose the row that makes way for a new fault, plan or prediction when its
- * table is full; see "Full tables" in docs/apply.md.  The leader uses the same
- * functions to avoid proposing what the rules would refuse.
+ * table is full; see "Full tables" in docs/dev/apply.md.  The leader uses the
+ * same functions to avoid proposing what the rules would refuse.
  *
  * Below FEATURE_GROUPS, no live row is chosen.  The results point into the
  * state.

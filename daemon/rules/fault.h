@@ -1,7 +1,7 @@
 /*
  * The fault state machine, generated from fault_states.def and fault_edges.def
- * in include/drover/tables; see docs/healing.md 3.1.  The functions read only
- * constants and are thread-safe.
+ * in include/drover/tables; see docs/dev/healing.md 3.1.  The functions read
+ * only constants and are thread-safe.
  */
 #ifndef DROVER_RULES_FAULT_H
 #define DROVER_RULES_FAULT_H

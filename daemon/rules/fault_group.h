@@ -1,5 +1,5 @@
 /*
- * Combine related faults into groups; see docs/healing.md 3.8.  Groups are
+ * Combine related faults into groups; see docs/dev/healing.md 3.8.  Groups are
  * derived from the state and never stored, so every member finds the same ones.
  * rules_apply() must not depend on them, because releases may group faults
  * differently.

@@ -1,7 +1,8 @@
 /*
- * Guards that can block a plan; see docs/healing.md 3.7.  They are evaluated
- * when an approved plan starts, and again before each disruptive step.  They
- * use only the state, the plan and the entry's facts, and do no I/O.
+ * Guards that can block a plan; see docs/dev/healing.md 3.7.  They are
+ * evaluated when an approved plan starts, and again before each disruptive
+ * step.  They use only the state, the plan and the entry's facts, and do no
+ * I/O.
  *
  * Guards delay plans but never latch: each passes again once its condition has
  * cleared.  Steps that return capacity bypass them.

@@ -1,5 +1,5 @@
 /*
- * The state machines of plans and steps; see docs/healing.md 3.4.  They are
+ * The state machines of plans and steps; see docs/dev/healing.md 3.4.  They are
  * generated from plan_states.def, plan_edges.def, step_states.def,
  * step_edges.def, operations.def and guards.def in include/drover/tables.  The
  * functions read only constants and are thread-safe.

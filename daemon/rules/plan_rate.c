@@ -5,10 +5,10 @@
 #include "rules/plan_work.h"
 
 /*
- * Slow start for automatic plans (guard G3 in docs/healing.md 3.7).  For each
- * axis, such as a fault class, one plan may run at first.  The limit doubles
- * after each success.  A failure resets it to one and adds a delay, which
- * doubles from 30 s to 10 min and always expires by itself.
+ * Slow start for automatic plans (guard G3 in docs/dev/healing.md 3.7).  For
+ * each axis, such as a fault class, one plan may run at first.  The limit
+ * doubles after each success.  A failure resets it to one and adds a delay,
+ * which doubles from 30 s to 10 min and always expires by itself.
  *
  * Flap damping (guard G8) follows RFC 2439.  Each recurrence adds penalty
  * points, with a half-life of five minutes.  Repairs stop at FLAP_SUPPRESS and

@@ -4,8 +4,8 @@
  * module derives the consequences: which steps become ready, when the plan
  * ends, which locks it holds, and the state of its fault.
  *
- * A rollback undoes the completed steps in reverse order; see docs/healing.md
- * 3.4.
+ * A rollback undoes the completed steps in reverse order; see
+ * docs/dev/healing.md 3.4.
  */
 #ifndef DROVER_RULES_PLAN_WORK_H
 #define DROVER_RULES_PLAN_WORK_H

@@ -1,5 +1,5 @@
 /*
- * Compute fault priorities, in thousandths of a point; see docs/healing.md
+ * Compute fault priorities, in thousandths of a point; see docs/dev/healing.md
  * 3.2.  The priority depends on severity, impact and remaining capacity, and
  * rises with age so that no fault waits forever.
  */

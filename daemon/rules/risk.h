@@ -1,6 +1,6 @@
 /*
  * Compute a plan's risk, from 0 to 100 points, and the approval that it needs;
- * see docs/healing.md 3.6.  Factors are integers in thousandths.
+ * see docs/dev/healing.md 3.6.  Factors are integers in thousandths.
  *
  * The risk depends on the capacity that the plan itself removes, not on the
  * capacity that remains.  Restarting a backend that is down removes none.

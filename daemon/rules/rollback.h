@@ -1,6 +1,6 @@
 /*
  * Guards for an operator's rollback of a plan that has succeeded; see R5 in
- * docs/healing.md.  A rollback that must wait leaves the plan in the state
+ * docs/dev/healing.md.  A rollback that must wait leaves the plan in the state
  * "succeeded", so it holds no locks and delays no repair.  These functions do
  * no I/O.
  */

@@ -126,10 +126,10 @@ strategy_for(unsigned int class, size_t i)
 }
 
 /*
- * Statistics of a strategy for one fault class; see docs/healing.md 3.9.  The
- * success rate is a Beta distribution that decays, so that it reflects about
- * the last 50 faults.  Duration and cost are moving averages.  Only integers
- * are used, so that all members compute the same values.
+ * Statistics of a strategy for one fault class; see docs/dev/healing.md 3.9.
+ * The success rate is a Beta distribution that decays, so that it reflects
+ * about the last 50 faults.  Duration and cost are moving averages.  Only
+ * integers are used, so that all members compute the same values.
  */
 
 /* A decay factor of 0.98 gives a half-life of 34 faults. */

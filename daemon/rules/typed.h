@@ -1,7 +1,7 @@
 /*
  * The typed values that accompany texts in entries and rows; see "Typed values"
- * in docs/apply.md.  Proposers always add them.  An entry or a stored row that
- * lacks them is old data, and this module derives them from its texts.
+ * in docs/dev/apply.md.  Proposers always add them.  An entry or a stored row
+ * that lacks them is old data, and this module derives them from its texts.
  */
 #ifndef DROVER_RULES_TYPED_H
 #define DROVER_RULES_TYPED_H

@@ -1,6 +1,6 @@
 /*
  * Joins the lines of a log into one record for each request, in constant
- * memory.  docs/server-logs.md has the rules and the evidence for them.
+ * memory.  docs/dev/server-logs.md has the rules and the evidence for them.
  */
 #ifndef DROVER_SERVERLOG_LOG_TRACKER_H
 #define DROVER_SERVERLOG_LOG_TRACKER_H

@@ -21,7 +21,7 @@ skip() { echo "SKIP: $*"; exit 77; }
 # The data sets are not part of the repository.
 no_data() {
 	echo "NOT RUN: anomaly detection on real series: $1 is missing;" \
-	    "see docs/test-data.md"
+	    "see docs/dev/test-data.md"
 	exit 77
 }
 refuse() { echo "detect-data.sh: $*" >&2; exit 64; }

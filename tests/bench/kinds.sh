@@ -38,7 +38,7 @@ odd)	rows='NR % 2 == 1' ;;
 esac
 if [ ! -f "$data/score.py" ] || [ ! -f "$data/llmsim/manifest.csv" ]; then
 	echo "NOT RUN: detection of simulated failures: $data lacks" \
-	    "score.py or llmsim; see docs/test-data.md" >&2
+	    "score.py or llmsim; see docs/dev/test-data.md" >&2
 	exit 77
 fi
 for python in python3 /usr/bin/python3 ''; do

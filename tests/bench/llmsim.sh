@@ -33,7 +33,7 @@ leave()
     leave 2 "-w $what: a mode of bench-llmsim, or baseline"
 if [ ! -f "$data/score.py" ] || [ ! -f "$data/llmsim/manifest.csv" ]; then
 	echo "NOT RUN: prediction of simulated failures: $data lacks" \
-	    "score.py or llmsim; see docs/test-data.md" >&2
+	    "score.py or llmsim; see docs/dev/test-data.md" >&2
 	exit 77
 fi
 for python in python3 /usr/bin/python3 ''; do

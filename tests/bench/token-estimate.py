@@ -78,7 +78,7 @@ def render_tools(tools):
 def collect_samples():
     """Yield each kind of text, with pairs of a message and tools."""
     texts = {"English": read_files("/usr/share/common-licenses", "*"),
-             "Markdown": read_files(ROOT, "docs/*.md"),
+             "Markdown": read_files(ROOT, "docs/**/*.md"),
              "C": read_files(ROOT, "daemon/router/**/*.c"),
              "Python": read_files(ROOT, "tests/**/*.py"),
              "Shell": read_files(ROOT, "tests/process/**/*.sh")}

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Check the examples in docs/extending.md, and the names that the guides cite.
+"""Check the examples in docs/dev/extending.md, and the names in the guides.
 
 usage: examples.py [--apply HEADING...]
 
@@ -22,8 +22,8 @@ from pathlib import Path
 from banned import find_violations
 from levels import check_levels
 
-PAGE = Path("docs/extending.md")
-GUIDES = (PAGE, Path("docs/architecture.md"))
+PAGE = Path("docs/dev/extending.md")
+GUIDES = (PAGE, Path("docs/dev/architecture.md"))
 SOURCES = ("console", "daemon", "include", "lib", "shm", "store", "text")
 TABLES = Path("include/drover/tables")
 # The values that must be unique within a table.

@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """Check that no code parses the fields that drover writes for people.
 
-Only the files in text/stored may do so; see "Typed values" in docs/apply.md.
+Only the files in text/stored may do so; see "Typed values" in
+docs/dev/apply.md.
 The check follows a field through the pointers of one function, but not through
 a copy or into another function.
 """

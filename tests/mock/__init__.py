@@ -1,1 +1,1 @@
-"""Mock model servers; see docs/test-servers.md."""
+"""Mock model servers; see docs/dev/test-servers.md."""

@@ -1,7 +1,7 @@
 /*
  * Build text for the replicated state.  Text that does not fit is cut at a
  * byte, even within a character, because every release must compute the same
- * result from a log entry; see docs/apply.md.
+ * result from a log entry; see docs/dev/apply.md.
  */
 #ifndef DROVER_TEXT_STORED_STORED_TEXT_H
 #define DROVER_TEXT_STORED_STORED_TEXT_H

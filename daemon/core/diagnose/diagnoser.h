@@ -1,6 +1,7 @@
 /*
  * Diagnoses each finding about a server or a GPU, with the effector's help for
- * a local one, and adds the result to the node's report; see docs/diagnosis.md.
+ * a local one, and adds the result to the node's report; see
+ * docs/dev/diagnosis.md.
  */
 #ifndef DROVER_CORE_DIAGNOSER_H
 #define DROVER_CORE_DIAGNOSER_H

@@ -1,4 +1,4 @@
-/* Reports a server's log that cannot be used; see docs/server-logs.md. */
+/* Reports a server's log that cannot be used; see docs/dev/server-logs.md. */
 #ifndef DROVER_CORE_REACH_LOG_NOTE_H
 #define DROVER_CORE_REACH_LOG_NOTE_H
 

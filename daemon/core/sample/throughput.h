@@ -1,6 +1,6 @@
 /*
  * Computes the rates that a backend publishes from the counters of its server
- * and of the router; see docs/counts.md.  This module does no I/O.
+ * and of the router; see docs/dev/counts.md.  This module does no I/O.
  */
 #ifndef DROVER_CORE_THROUGHPUT_H
 #define DROVER_CORE_THROUGHPUT_H

@@ -1,7 +1,7 @@
 /*
  * Maintains this node's share of the limits of every key, based on the usage
  * table of all nodes.  The router uses it when a key has no owner that
- * responds; see docs/limits.md.
+ * responds; see docs/dev/limits.md.
  */
 #ifndef DROVER_CORE_SHARES_H
 #define DROVER_CORE_SHARES_H

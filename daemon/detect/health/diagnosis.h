@@ -1,7 +1,7 @@
 /*
  * The diagnosis of a fault: its likeliest cause and the next action.  The
  * affected node makes it, and reports it with the finding; see
- * docs/diagnosis.md.
+ * docs/dev/diagnosis.md.
  */
 #ifndef DROVER_DETECT_DIAGNOSIS_H
 #define DROVER_DETECT_DIAGNOSIS_H

@@ -1,5 +1,5 @@
 /*
- * Diagnoses a fault of a backend; see docs/diagnosis.md.  The checks of
+ * Diagnoses a fault of a backend; see docs/dev/diagnosis.md.  The checks of
  * checks.def produce clues, and the best clue becomes the diagnosis.  This runs
  * in a short-lived child of the effector, and all functions may block.  Only
  * examine.c, evidence.c, monitor.c and clue.c run as root.

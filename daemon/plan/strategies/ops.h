@@ -1,7 +1,7 @@
 /*
  * The interface between the planner and the healing strategies.  For each row
  * NAME of strategies.def, a file in this directory defines strategy_ops_NAME.
- * The callbacks do no I/O.  See docs/extending.md for an example.
+ * The callbacks do no I/O.  See docs/dev/extending.md for an example.
  */
 #ifndef DROVER_PLAN_STRATEGIES_OPS_H
 #define DROVER_PLAN_STRATEGIES_OPS_H

@@ -1,5 +1,5 @@
 /*
- * Chooses the router that owns a key's limits; see docs/limits.md.  Routers
+ * Chooses the router that owns a key's limits; see docs/dev/limits.md.  Routers
  * with the same node table choose the same owner.  Does no I/O.
  */
 #ifndef DROVER_ROUTER_AUTH_KEY_OWNER_H

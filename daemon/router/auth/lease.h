@@ -1,6 +1,6 @@
 /*
- * Enforces a key's limits across routers; see docs/limits.md.  One router, the
- * key's owner, keeps a ledger.  Every router, including the owner, admits
+ * Enforces a key's limits across routers; see docs/dev/limits.md.  One router,
+ * the key's owner, keeps a ledger.  Every router, including the owner, admits
  * requests from a lease, which it renews by sending a report to the owner.
  * Does no I/O and no locking, and takes the time as an argument.
  */

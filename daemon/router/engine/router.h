@@ -5,7 +5,7 @@
  * independently.  The threads communicate through dispatch.h and the atomic
  * fields here.
  *
- * docs/architecture.md describes the path of a request.
+ * docs/dev/architecture.md describes the path of a request.
  */
 #ifndef DROVER_ROUTER_ENGINE_ROUTER_H
 #define DROVER_ROUTER_ENGINE_ROUTER_H

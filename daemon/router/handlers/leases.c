@@ -1,7 +1,7 @@
 /*
  * Carries the reports and replies of auth/lease.h between routers, and resumes
  * the requests that wait for them.  The first worker sends all reports, in one
- * message for each owner; docs/limits.md describes the format.
+ * message for each owner; docs/dev/limits.md describes the format.
  */
 #include <errno.h>
 #include <stdlib.h>

@@ -3,7 +3,7 @@
 #
 # A cluster with light traffic goes through events in a random order, and then
 # settles.  Apart from history, all that it shows must then agree with a cluster
-# that was started fresh in the final configuration.  See docs/testing.md.
+# that was started fresh in the final configuration.  See docs/dev/testing.md.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/network-library.sh"
 . "$tests/lib/mishap-library.sh"

@@ -5,7 +5,7 @@
 
 archive=${DROVER_DATA:-$DROVER_SOURCE/../shared/data}/gpu/sysfs-amd-intel.tar.gz
 [ -f "$archive" ] || not_applicable "readings of real AMD and Intel GPUs:" \
-    "$archive is missing; see docs/test-data.md"
+    "$archive is missing; see docs/dev/test-data.md"
 tar -xzf "$archive" -C "$work"
 mkdir -p "$work/sys/class/drm"
 number=0

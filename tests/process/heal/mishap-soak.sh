@@ -2,7 +2,7 @@
 # Three hosts serve three requests a second through random mishaps, followed by
 # a calm period without requests.  Afterwards nothing may remain of the mishaps,
 # the usage report must match the clients' ledger, and memory must be stable.
-# See docs/testing.md for the settings.
+# See docs/dev/testing.md for the settings.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/network-library.sh"
 . "$tests/lib/ledger-library.sh"

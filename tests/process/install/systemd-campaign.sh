@@ -1,8 +1,8 @@
 #!/bin/bash
 # Make a real Ollama fail in many ways under real systemd, with unscaled timers
 # and the recommended policy.  Print the share of the failures that were
-# repaired, the mean outage and the lost requests.  docs/testing.md lists the
-# variables.
+# repaired, the mean outage and the lost requests.  docs/dev/testing.md lists
+# the variables.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/machine-library.sh"
 

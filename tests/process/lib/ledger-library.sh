@@ -1,5 +1,5 @@
-# Judge drover by its clients' ledger; see docs/testing.md.  Source this file
-# after library.sh.
+# Judge drover by its clients' ledger; see docs/dev/testing.md.  Source this
+# file after library.sh.
 
 # Python clients import chat.py and ledger.py from here.
 export PYTHONPATH=$tests/../load

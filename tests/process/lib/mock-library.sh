@@ -1,4 +1,5 @@
-# Mock model servers; see docs/test-servers.md.  library.sh sources this file.
+# Mock model servers; see docs/dev/test-servers.md.  library.sh sources this
+# file.
 
 mock_program=${tests%/*}/mock/serve
 

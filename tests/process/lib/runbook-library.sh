@@ -1,6 +1,6 @@
 # Follow a runbook on a small cluster.  Source this file after
 # network-library.sh.  The commands are read from the built manual page and run
-# in its order; see "Runbooks" in docs/testing.md.
+# in its order; see "Runbooks" in docs/dev/testing.md.
 . "$tests/lib/mishap-library.sh"
 
 # shellcheck disable=SC2034 # for cluster-library.sh

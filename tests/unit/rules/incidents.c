@@ -1,5 +1,5 @@
 /*
- * Tests of the rules for related faults: groups and causes (docs/healing.md
+ * Tests of the rules for related faults: groups and causes (docs/dev/healing.md
  * 3.8), and batches of restarts (3.7).
  */
 #include <stdio.h>

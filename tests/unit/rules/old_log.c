@@ -1,7 +1,7 @@
 /*
  * Check that the logs of released feature levels still produce the same hashes,
  * whatever rules have been added since.  If one differs, members of different
- * versions would diverge; see rule 5 in docs/apply.md.
+ * versions would diverge; see rule 5 in docs/dev/apply.md.
  */
 #include <stdio.h>
 #include <string.h>

@@ -39,7 +39,7 @@ ten_minutes_of_waiting_add_fifty_points(void)
 	CU_ASSERT_TRUE(priority_of(&small) > priority_of(&bad));
 }
 
-/* The formula of docs/healing.md, in thousandths of a point. */
+/* The formula of docs/dev/healing.md, in thousandths of a point. */
 static void
 each_term_of_the_priority_has_its_weight(void)
 {

@@ -103,7 +103,7 @@ find(const char *situation)
 	return &entries[i];
 }
 
-/* Without tasks, these ends look like others; see docs/server-logs.md. */
+/* Without tasks, these ends look like others; see docs/dev/server-logs.md. */
 static const char *
 get_visible_result(const struct observation *client, bool has_tasks)
 {
