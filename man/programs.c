@@ -295,29 +295,29 @@ is_command(const char *name)
 	return false;
 }
 
-/* Print a verb if the console accepts it and has no command of that name. */
-static void
-verb_console(const struct verb *verb)
+/* These conditions match console/ui/state/command_table.c. */
+static bool
+is_console_verb(const struct verb *verb)
 {
-	/* These conditions match console/ui/state/command_table.c. */
-	if (is_command(verb->name) || verb->id == VERB_CONFIG_GET ||
-	    strncmp(verb->arguments, "file", 4) == 0 ||
-	    strcmp(verb->method, "ANY") == 0 ||
-	    strcmp(verb->method, "NONE") == 0)
-		return;
-	mdoc_item("Cm", verb->name);
-	verb_arguments(verb->arguments);
-	putchar('\n');
-	mdoc_sentence(verb->help);
+	return !is_command(verb->name) && verb->id != VERB_CONFIG_GET &&
+	    strncmp(verb->arguments, "file", 4) != 0 &&
+	    strcmp(verb->method, "ANY") != 0 &&
+	    strcmp(verb->method, "NONE") != 0;
 }
 
+/* Print only the names, because droverctl(8) describes the verbs. */
 static void
 verbs_console(void)
 {
-	puts(".Bl -tag -width Ds");
-	for (size_t i = 0; i < VERBS; i++)
-		verb_console(&verbs[i]);
-	puts(".El");
+	const char *separator = ".Pp\nThe console accepts these verbs:";
+
+	for (size_t i = 0; i < VERBS; i++) {
+		if (!is_console_verb(&verbs[i]))
+			continue;
+		printf("%s\n.Cm %s", separator, verbs[i].name);
+		separator = " ,";
+	}
+	puts(" .");
 }
 
 /* The archives of the RRD files and their retention. */
