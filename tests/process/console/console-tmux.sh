@@ -58,7 +58,7 @@ see '\[6 Events\]'
 keys : 'man drover(7)' Enter
 see '^ *DROVER(7)'
 keys l Enter
-see '^ *DROVERCTL(8)'
+see '^ *DROVER-FAULTS(7)'
 keys Escape
 see '^ *DROVER(7)'
 
