@@ -54,6 +54,10 @@ set(label_heavy downgraded-voter hang-nightly healing-soak mishap-soak
 	systemd-intercept-clients systemd-mixed-seeds systemd-mixed-soak
 	systemd-compose systemd-upstream)
 
+# Nightly tests that repeat one workload for a long time.  They run only with
+# --label soak.
+set(label_soak healing-soak mishap-soak systemd-mixed-soak)
+
 # Tests whose router keeps its default port.  If another test held that port,
 # they would see the fault listen.failed.
 set(own_network api-accounts api-curl api-keys backend-droverd console-drain
@@ -99,7 +103,7 @@ function(add_process_test name script)
 	cmake_parse_arguments(TEST "" "" LABELS ${ARGN})
 	cmake_path(GET script STEM stem)
 	cmake_path(GET script PARENT_PATH area)
-	foreach(label cpu asan tsan long root nightly heavy)
+	foreach(label cpu asan tsan long root nightly heavy soak)
 		if(stem IN_LIST label_${label})
 			list(APPEND TEST_LABELS ${label})
 		endif()
@@ -124,9 +128,23 @@ function(add_process_test name script)
 		TIMEOUT ${timeout} ENVIRONMENT "${environment}")
 endfunction()
 
-# CI upgrades from the last release.  The rest of the matrix runs nightly.
+# One release for each form of the protocol between nodes.  Add the last release
+# here when a change makes nodes treat their older peers differently.
+set(mixed_releases
+	3fbd3e9		# The oldest, which does not exchange usage records.
+	9b523067	# Its log entries have text in place of typed values.
+	2e6f2f28	# Its routers share the key of their core.
+	${DROVER_LAST_RELEASE})
+list(REMOVE_DUPLICATES mixed_releases)
+
+# released.sh upgrades the data of every release, and CI runs it for the last
+# one.  The other scripts test mixed clusters in depth.
 function(add_upgrade_tests name script)
-	foreach(release ${DROVER_RELEASES})
+	set(releases ${mixed_releases})
+	if(name STREQUAL released)
+		set(releases ${DROVER_RELEASES})
+	endif()
+	foreach(release ${releases})
 		if(name STREQUAL released AND release STREQUAL
 		    DROVER_LAST_RELEASE)
 			add_process_test(${name} ${script} ${release}
@@ -141,14 +159,16 @@ function(add_upgrade_tests name script)
 	endforeach()
 endfunction()
 
-function(add_hang_tests name script)
+# add_hang_tests(NAME SCRIPT TRIALS [LABEL...])
+function(add_hang_tests name script trials)
 	foreach(server ollama old-ollama llama-server)
 		foreach(caller retry leave none)
 			add_process_test(${name}-${server}-${caller} ${script}
-				${server} ${caller} stop runner wait loop)
+				${trials} ${server} ${caller}
+				stop runner wait loop LABELS ${ARGN})
 		endforeach()
 		add_process_test(${name}-${server}-prompt ${script}
-			${server} none prompt LABELS cpu)
+			${trials} ${server} none prompt LABELS cpu ${ARGN})
 	endforeach()
 endfunction()
 
@@ -193,7 +213,8 @@ foreach(script ${scripts})
 	elseif(script MATCHES "^trials/")
 		add_trial(${name} ${script})
 	elseif(name STREQUAL hang-nightly)
-		add_hang_tests(${name} ${script})
+		add_hang_tests(${name} ${script} 1)
+		add_hang_tests(hang-soak ${script} 20 soak)
 	elseif(NOT (DROVER_SANITIZE AND name STREQUAL libdrover-install))
 		add_process_test(${name} ${script})
 	endif()

@@ -7,6 +7,7 @@ import time
 
 import catalog
 import changed
+import journal
 import report
 import sample
 import schedule
@@ -33,6 +34,7 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--tags", action="store_true",
                         help="print the selected names and their labels")
     parser.add_argument("--record", action="store_true")
+    parser.add_argument("--resume", action="store_true")
     parser.add_argument("names", nargs="*")
     return parser.parse_args()
 
@@ -70,6 +72,11 @@ def run(tests: list[Test], options: argparse.Namespace) -> report.Results:
     if not tests:
         return report.Results()
     print("\n== tests", flush=True)
+    if options.mode == "nightly":
+        directory = journal.locate(options.seed)
+        replayed = journal.attach(tests, directory, options.resume)
+        print(f"{replayed} of {len(tests)} results come from an earlier run.  "
+              f"The output of each test is in {directory}.", flush=True)
     start = time.monotonic()
     schedule.run(tests, RUN_DIRECTORY, speed.read_slowdown())
     options.phase.append(("tests", round(time.monotonic() - start)))

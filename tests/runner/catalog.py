@@ -21,7 +21,7 @@ EXCLUDED = {
     "default": {"long", "nightly", "bench", "root"},
     "long": {"nightly", "bench", "root"},
     "all": {"nightly"},
-    "nightly": set(),
+    "nightly": {"soak"},
     "sample": set(),
 }
 
@@ -36,6 +36,8 @@ class Test:
     command: list[str]
     properties: dict
     labels: set[str] = field(default_factory=set)
+    # A command that gets the whole measured command as its arguments.
+    wrapper: list[str] = field(default_factory=list)
 
     def names(self) -> set[str]:
         """Return its name, and the name of the same test in other builds."""

@@ -12,6 +12,7 @@ from unittest import mock
 
 import catalog
 import changed
+import journal
 import report
 import sample
 import schedule
@@ -84,6 +85,47 @@ class RunTest(unittest.TestCase):
         self.assertEqual(results.failed["later"], ["FAIL: expected b"])
         self.assertEqual(report.closing_lines(results),
                          "Expected failures: 1\n1 passed, 4 failed")
+
+    def test_a_resumed_run_repeats_only_what_has_not_passed(self):
+        log = self.scratch / "log"
+        scripts = {"good": "true", "limit": "echo 'XFAIL: a'", "bad": "false",
+                   "foreign": "echo 'NOT RUN: no GPU'; exit 77",
+                   "partial": "echo 'SKIP: no tool'", "silent": "exit 77",
+                   "killed": "exec sleep 1000"}
+
+        def run(resume):
+            log.write_text("")
+            tests = [shell_test(name, f"echo {name} >>{log}; {script}",
+                                TIMEOUT=5 if name == "killed" else 60)
+                     for name, script in scripts.items()]
+            journal.attach(tests, self.scratch / "journals" / "a", resume)
+            self.run_tests(tests)
+            return set(log.read_text().split())
+
+        run(resume=True)
+        self.assertEqual(report.closing_lines(self.results(True)),
+                         "Expected failures: 1\n1 passed, 4 failed, 1 skipped")
+        scripts["killed"] = "true"
+        self.assertEqual(run(resume=True),
+                         {"bad", "partial", "silent", "killed"})
+        self.assertEqual(report.closing_lines(self.results(True)),
+                         "Expected failures: 1\n2 passed, 3 failed, 1 skipped")
+        self.assertNotIn("good", schedule.measured(self.scratch / "run"))
+        self.assertEqual(run(resume=False), set(scripts))
+
+    def test_a_journal_belongs_to_its_sources_seed_and_settings(self):
+        lister = self.scratch / "tests" / "lint" / "files"
+        lister.parent.mkdir(parents=True)
+        lister.write_text("#!/bin/sh\necho main.c\n")
+        lister.chmod(0o755)
+        (self.scratch / "main.c").write_text("old")
+        first = journal.locate("1", self.scratch)
+        self.assertEqual(journal.locate("1", self.scratch), first)
+        self.assertNotEqual(journal.locate("2", self.scratch), first)
+        with mock.patch.dict(os.environ, DROVER_TRIALS="many"):
+            self.assertNotEqual(journal.locate("1", self.scratch), first)
+        (self.scratch / "main.c").write_text("new")
+        self.assertNotEqual(journal.locate("1", self.scratch), first)
 
     def test_waiting_tests_share_a_core(self):
         # Each test ends only when all of them have started.

@@ -107,6 +107,7 @@ def describe(test: Test, timing: Timing | None, directory: Path,
                str(directory / "times" / test.name), *test.command]
     if test.labels & {"process", "bench", "isolated"}:
         command = isolation() + command
+    command = test.wrapper + command
     properties = {
         "TIMEOUT": 300,
         **test.properties,

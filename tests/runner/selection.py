@@ -41,6 +41,8 @@ def by_name(tests: list[Test], mode: str, names: list[str],
     check_names(tests, names, labels)
     if mode == "default" and (names or labels):
         mode = "long"
+    if mode == "long" and "soak" in labels:
+        mode = "nightly"
     selected = [
         test for test in tests
         if (not names or any(has_name(test, name) for name in names))
@@ -61,6 +63,6 @@ def by_change(tests: list[Test], mode: str,
         always = "incremental" in test.labels or changed.is_edited(test, files)
         if in_mode(test, mode) or always and in_mode(test, "long"):
             selected.append(test)
-        else:
+        elif "soak" not in test.labels:
             others[next(m for m in others if in_mode(test, m))] += 1
     return selected, others
