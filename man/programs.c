@@ -410,6 +410,20 @@ theme(void)
 	puts(".El");
 }
 
+static void
+synonyms(void)
+{
+	puts(".Bl -column \"show inspect describe info health\" -offset 4n");
+	puts(".It Sy Synonyms Ta Sy Verb");
+#define SYNONYM(words, NAME)						\
+	printf(".It %s Ta Cm %s\n", words, verbs[VERB_##NAME].name);
+#define ADVICE(words, text)
+#include <drover/tables/verb_familiar.def>
+#undef SYNONYM
+#undef ADVICE
+	puts(".El");
+}
+
 const struct fragment program_fragments[] = {
 	{ "archives", archives },
 	{ "commands", commands },
@@ -428,6 +442,7 @@ const struct fragment program_fragments[] = {
 	{ "options-verbs", options_verbs },
 	{ "processes", processes },
 	{ "screens", screens },
+	{ "synonyms", synonyms },
 	{ "synopsis-drover", synopsis_drover },
 	{ "synopsis-drover-detect", synopsis_drover_detect },
 	{ "synopsis-droverctl", synopsis_droverctl },

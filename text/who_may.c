@@ -35,7 +35,7 @@ who_may(const char *path, char text[WHO_MAY_BYTES])
 	const struct group *group;
 	struct stat status;
 
-	str_fmt(text, WHO_MAY_BYTES, "only root has access");
+	str_fmt(text, WHO_MAY_BYTES, "only root has access; use sudo");
 	if (stat_nearest(path, &status) != 0)
 		return text;
 	group = (status.st_mode & S_IRWXG) == 0 || status.st_gid == 0 ? NULL :
@@ -43,11 +43,13 @@ who_may(const char *path, char text[WHO_MAY_BYTES])
 	if (group != NULL) {
 		user = getpwuid(getuid());
 		str_fmt(text, WHO_MAY_BYTES, "only group %s has access; "
-		    "run usermod -aG %s %s, then log in again",
+		    "use sudo, or run \"sudo usermod -aG %s %s\" and log in "
+		    "again",
 		    CLIP(group->gr_name, 32), CLIP(group->gr_name, 32),
-		    CLIP(user == NULL ? "USER" : user->pw_name, 128));
+		    CLIP(user == NULL ? "USER" : user->pw_name, 96));
 	} else if ((user = getpwuid(status.st_uid)) != NULL) {
-		str_fmt(text, WHO_MAY_BYTES, "only user %s has access",
+		str_fmt(text, WHO_MAY_BYTES,
+		    "only user %s has access; use sudo",
 		    CLIP(user->pw_name, 32));
 	}
 	return text;

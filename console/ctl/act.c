@@ -8,6 +8,7 @@
 #include "answer.h"
 #include "help.h"
 #include "lib/json_get.h"
+#include "lib/str.h"
 #include "lib/version.h"
 #include "list.h"
 #include "perform.h"
@@ -331,6 +332,30 @@ act_help(const struct ctl_options *options)
 	return act_flush();
 }
 
+/* The problems are those of the whole cluster, since any may be the cause. */
+static int
+print_named_status(struct session *session, const struct ctl_options *options)
+{
+	json_t *document;
+	int status = act_ask(session, options, &(struct client_request){
+	    .method = "GET", .target = verbs[VERB_STATUS].pattern }, &document);
+
+	if (status == 0 && !options->json) {
+		act_warn_stale(document);
+		summary_print_problems(list_is_terminal(stdout) ? stdout :
+		    stderr, document, get_terminal_width());
+	}
+	if (status == 0)
+		status = named_narrow_status(document,
+		    options->call.arguments[0]);
+	if (status == 0 && options->json)
+		act_print_json(json_incref(document));
+	else if (status == 0)
+		(void)answer_print(VERB_STATUS, stdout, document);
+	json_decref(document);
+	return status != 0 ? status : act_flush();
+}
+
 static int
 dispatch_verb(struct session *session, const struct ctl_options *options)
 {
@@ -351,6 +376,10 @@ dispatch_verb(struct session *session, const struct ctl_options *options)
 		return act_audit(session, options);
 	case VERB_BACKUP:
 		return act_backup(session, options);
+	case VERB_STATUS:
+		if (options->call.count > 0)
+			return print_named_status(session, options);
+		break;
 	default:
 		break;
 	}
@@ -368,8 +397,8 @@ dispatch_verb(struct session *session, const struct ctl_options *options)
 	return status;
 }
 
-int
-act(const struct ctl_options *options)
+static int
+run_verb(const struct ctl_options *options)
 {
 	struct session session;
 	int status;
@@ -394,4 +423,36 @@ act(const struct ctl_options *options)
 		status = dispatch_verb(&session, options);
 	session_close(&session);
 	return status;
+}
+
+/* A node keeps its report even if its name, such as "1d", is also a time. */
+static bool
+may_report_on_node(const struct ctl_options *options)
+{
+	struct session session;
+	bool is_no_node;
+
+	if (options->json || options->place.connect != NULL)
+		return false;
+	is_no_node = session_open(&session, options) == 0 &&
+	    named_is_no_node(&session, options->call.arguments[0]);
+	session_close(&session);
+	return !is_no_node;
+}
+
+int
+act(const struct ctl_options *options)
+{
+	int64_t seconds = options->call.verb->id == VERB_REPORT ?
+	    act_report_seconds(&options->call) : 0;
+	struct ctl_options period;
+	char last[32];
+
+	if (seconds == 0 || may_report_on_node(options))
+		return run_verb(options);
+	str_setf(last, sizeof(last), "%llds", (long long)seconds);
+	period = *options;
+	period.call.count = 0;
+	period.call.options[VERB_OPTION_LAST] = last;
+	return run_verb(&period);
 }

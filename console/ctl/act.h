@@ -144,6 +144,11 @@ int	act_bundle(const char *path, json_t *documents,
 /* Write an incident file (export.c), or report on one (post_mortem.c). */
 int	act_export(const struct ctl_options *options);
 int	act_post_mortem(const struct ctl_options *options);
+/*
+ * If the argument of "report" is a past time, as in "report yesterday", return
+ * the seconds since then.  Otherwise return 0 (history.c).
+ */
+int64_t	act_report_seconds(const struct verb_call *call);
 /* Print a node report, or flush the local recorder (history.c). */
 int	act_report(const struct ctl_options *options);
 int	act_store_flush(const struct ctl_options *options);
@@ -160,6 +165,24 @@ json_t	*revived_find(const struct cluster_state *backup,
 	    const struct cluster_state *present);
 /* Print the command that revokes each of them. */
 void	revived_print(FILE *stream, const json_t *list);
+
+/* named.c: Resolve the names that are given to read-only verbs. */
+#define NAMED_TARGET_BYTES	256
+
+/* Return true only if droverd responds, and lists no node of this name. */
+bool	named_is_no_node(struct session *session, const char *name);
+/*
+ * Store "NODE/BACKEND" for the only backend of this name, or of any name if it
+ * is NULL.  Stores "" if there is none; several are an error.
+ */
+int	named_find_backend(struct session *session,
+	    const struct ctl_options *options, const char *name,
+	    char target[NAMED_TARGET_BYTES]);
+/*
+ * Remove the nodes, backends, models and processes that are unrelated to a name
+ * from a response of /status.  An unknown name is an error.
+ */
+int	named_narrow_status(json_t *response, const char *name);
 
 /* setting.c: Extract one parameter from a configuration in normalized form. */
 
@@ -185,7 +208,7 @@ json_int_t	refusal_number(const json_t *document);
 int	refusal_status(json_int_t number);
 
 /*
- * Format a reply as "NUMBER NAME: text: detail; advice" and return "line".
+ * Format a reply as "text: detail; advice (NUMBER NAME)" and return "line".
  * "result" is the object that may have the members "leader" and "have".
  */
 const char *refusal_line(const struct ctl_options *options, const json_t *reply,

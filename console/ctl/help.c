@@ -13,15 +13,15 @@
 static const struct {
 	const char	*task, *command, *summary;
 } everyday[] = {
-	{ "Watch", "status", "show the problems, nodes and models" },
+	{ "Watch", "status [NAME]", "show the problems, nodes and models" },
 	{ "", "requests, trace ID", "explain a slow or failed request" },
-	{ "", "logs NODE[/BACKEND]", "print a log; -f follows it" },
+	{ "", "logs [BACKEND|NODE]", "print a log; -f follows it" },
 	{ "Repair", "faults, fault ID", "show what is wrong, and the runbook" },
 	{ "", "plans, plan ID", "show the proposed repairs" },
 	{ "", "approve ID, rollback ID", "run or undo a plan or a group" },
 	{ "Maintain", "drain NODE, undrain NODE",
 	    "take a node out of service, or return it" },
-	{ "", "restart NODE/BACKEND", "restart a model server" },
+	{ "", "restart BACKEND", "restart a model server" },
 	{ "", "doctor", "check this node's installation" },
 	{ "Serve", "model pull MODEL NODE", "download a model" },
 	{ "", "key put NAME", "create or limit an API key" },

@@ -10,6 +10,7 @@
 
 #include "act.h"
 #include "answer.h"
+#include "lib/clock.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "option.h"
@@ -17,6 +18,8 @@
 #include "request.h"
 #include "shm/place.h"
 #include "store/recorder_message.h"
+#include "when.h"
+#include "who_may.h"
 
 #define FLUSH_MS	30000
 
@@ -75,6 +78,18 @@ fetch_report(const struct ctl_options *options)
 	return report;
 }
 
+int64_t
+act_report_seconds(const struct verb_call *call)
+{
+	int64_t now_ns = clock_ns(CLOCK_REALTIME), start_ns;
+
+	if (call->count == 0 || call->options[VERB_OPTION_LAST] != NULL ||
+	    when_parse(call->arguments[0], now_ns, &start_ns) != 0 ||
+	    start_ns >= now_ns)
+		return 0;
+	return now_ns / NS_PER_S - start_ns / NS_PER_S;
+}
+
 int
 act_report(const struct ctl_options *options)
 {
@@ -98,7 +113,7 @@ act_report(const struct ctl_options *options)
 int
 act_store_flush(const struct ctl_options *options)
 {
-	char path[PATH_MAX];
+	char path[PATH_MAX], who[WHO_MAY_BYTES];
 	int error;
 
 	/* The path is filled in even if the segment does not exist. */
@@ -110,6 +125,7 @@ act_store_flush(const struct ctl_options *options)
 	if (error == 0)
 		return CTL_EXIT_DONE;
 	fprintf(stderr, "droverctl: store flush: %s: %s\n", path,
+	    error == -EACCES ? who_may(path, who) :
 	    error == -ENOENT || error == -ECONNREFUSED ?
 	    "the recorder is not running" : strerror(-error));
 	return error == -ENOENT || error == -ECONNREFUSED ?

@@ -107,25 +107,17 @@ static bool
 is_removed(struct session *session, const struct ctl_options *options,
     struct log_place *place)
 {
-	const char *asked = options->call.arguments[0], *name;
-	size_t i, length = strcspn(asked, "/");
-	json_t *document = session_read(session, "/api/v1/nodes");
-	const json_t *nodes = json_object_get(document, "nodes"), *node;
-	bool known = !json_is_array(nodes);
-	char clean[80];
+	const char *asked = options->call.arguments[0];
+	char node[NAMED_TARGET_BYTES], clean[80];
 
-	json_array_foreach(nodes, i, node) {
-		name = json_get_string(node, "name");
-		known |= name != NULL && strlen(name) == length &&
-		    strncmp(name, asked, length) == 0;
-	}
-	json_decref(document);
-	place->unknown = known ? 0 : place->unknown + 1;
+	str_fmt(node, sizeof(node), "%.*s", (int)strcspn(asked, "/"), asked);
+	place->unknown = named_is_no_node(session, node) ?
+	    place->unknown + 1 : 0;
 	if (place->unknown < TRIES_UNKNOWN)
 		return false;
-	text_clean(clean, sizeof(clean), asked);
-	fprintf(stderr, "droverctl: node %.*s is no longer in the cluster\n",
-	    (int)strcspn(clean, "/"), clean);
+	text_clean(clean, sizeof(clean), node);
+	fprintf(stderr, "droverctl: node %s is no longer in the cluster\n",
+	    clean);
 	return true;
 }
 
@@ -198,8 +190,8 @@ fetch_page(struct session *session, const struct ctl_options *options,
 	return status;
 }
 
-int
-act_logs(struct session *session, const struct ctl_options *options)
+static int
+print_log(struct session *session, const struct ctl_options *options)
 {
 	struct log_place place = { .cursor = "" };
 	size_t count;
@@ -208,4 +200,34 @@ act_logs(struct session *session, const struct ctl_options *options)
 	if (status == 0 && options->call.options[VERB_OPTION_FOLLOW] != NULL)
 		status = follow(session, options, fetch_page, &place);
 	return status;
+}
+
+int
+act_logs(struct session *session, const struct ctl_options *options)
+{
+	const char *name = options->call.count > 0 ?
+	    options->call.arguments[0] : NULL;
+	char target[NAMED_TARGET_BYTES], *argument = target;
+	struct ctl_options resolved = *options;
+	bool is_complete;
+	int status;
+
+	/* The request for the log reports an unreachable droverd. */
+	session->quiet = true;
+	is_complete = name != NULL &&
+	    (strchr(name, '/') != NULL || !named_is_no_node(session, name));
+	session->quiet = false;
+	if (is_complete)
+		return print_log(session, options);
+	if ((status = named_find_backend(session, options, name, target)) != 0)
+		return status;
+	if (target[0] != '\0') {
+		resolved.call.arguments = &argument;
+		resolved.call.count = 1;
+	} else if (name == NULL) {
+		fputs("droverctl: there is no backend; for droverd's own log, "
+		    "run \"droverctl logs NODE\"\n", stderr);
+		return CTL_EXIT_USAGE;
+	}
+	return print_log(session, &resolved);
 }

@@ -19,7 +19,8 @@
 int
 offline_complain(const char *what, int error)
 {
-	fprintf(stderr, "droverctl: %s: %s\n", what, strerror(error));
+	fprintf(stderr, "droverctl: %s: %s%s\n", what, strerror(error),
+	    error == EACCES && getuid() != 0 ? "; use sudo" : "");
 	return CTL_EXIT_OUTPUT;
 }
 

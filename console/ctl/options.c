@@ -59,13 +59,20 @@ apply_option(void *context, int code, const char *value,
 	return -EINVAL;
 }
 
-/* Print a usage error with a pointer to the relevant help. */
+/* Print a usage error with an example, and a pointer to the relevant help. */
 static int
 report_usage_error(const struct verb_call *call, const char *diagnostic)
 {
-	fprintf(stderr, "droverctl: %s (see droverctl help%s%s)\n", diagnostic,
-	    call->verb != NULL ? " " : "",
-	    call->verb != NULL ? call->verb->name : "");
+	const struct verb *verb = call->verb;
+
+	if (verb == NULL)
+		fprintf(stderr, "droverctl: %s (see droverctl help)\n",
+		    diagnostic);
+	else
+		fprintf(stderr, "droverctl: %s (example: droverctl %.*s; see "
+		    "droverctl help %s)\n", diagnostic,
+		    (int)strcspn(verb->examples, "\n"), verb->examples,
+		    verb->name);
 	return -EINVAL;
 }
 
@@ -74,7 +81,8 @@ static const char *
 find_conflict(const struct ctl_options *options)
 {
 	const struct verb *verb = options->call.verb;
-	bool reports_node = verb->id == VERB_REPORT && options->call.count > 0;
+	bool reports_node = verb->id == VERB_REPORT &&
+	    options->call.count > 0 && act_report_seconds(&options->call) == 0;
 
 	if (options->place.directory != NULL && options->place.connect != NULL)
 		return "-d (local) and -c (remote) cannot be combined";

@@ -698,6 +698,18 @@ out:
 	return status != 0 ? status : waited;
 }
 
+static int
+await_action(struct verb_action *action)
+{
+	if (action->options.call.verb->id == VERB_DRAIN)
+		return perform_wait(action->session, &action->options);
+	/* An action that changes nothing has no plan. */
+	if (action->index == 0)
+		return 0;
+	return perform_wait_series(action->session, &action->options,
+	    action->index, action->deferred);
+}
+
 int
 perform_verb(struct session *session, const struct ctl_options *options)
 {
@@ -727,10 +739,7 @@ perform_verb(struct session *session, const struct ctl_options *options)
 			action.deferred = json_object();
 		status = perform_once(&action);
 		if (status == 0 && should_wait(&action))
-			status = options->call.verb->id == VERB_DRAIN ?
-			    perform_wait(session, &action.options) :
-			    perform_wait_series(session, &action.options,
-			    action.index, action.deferred);
+			status = await_action(&action);
 		json_decref(action.deferred);
 	}
 	verb_request_release(&action.request);

@@ -1,6 +1,7 @@
 #include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "act.h"
 #include "lib/json_get.h"
@@ -33,8 +34,7 @@ static const struct {
 	{ NUMBER_NO_INVITATION, "droverctl cluster tokens lists them" },
 	{ NUMBER_NO_REASON, "give a reason with -r" },
 	{ NUMBER_NO_NODE, "droverctl nodes lists them" },
-	{ NUMBER_NO_BACKEND, "droverctl backends lists them; include the node, "
-	    "as in n1/ollama" },
+	{ NUMBER_NO_BACKEND, "droverctl backends lists them" },
 	{ NUMBER_NO_HOLD, "droverctl holds lists them" },
 	{ NUMBER_NO_NOTE, "droverctl notes lists them" },
 	{ NUMBER_NO_FAULT, "droverctl faults lists them" },
@@ -101,6 +101,14 @@ advise_token(const struct ctl_options *options, char advice[PART_BYTES])
 		    "give a token file with --token-file");
 }
 
+/* The user ID determines the role only on the local socket, without a token. */
+static bool
+may_use_sudo(const struct ctl_options *options)
+{
+	return options->place.connect == NULL &&
+	    options->place.token_file == NULL && geteuid() != 0;
+}
+
 static void
 choose_advice(const struct ctl_options *options, int number,
     const json_t *leader, char advice[PART_BYTES])
@@ -130,8 +138,12 @@ choose_advice(const struct ctl_options *options, int number,
 		str_fmt(advice, PART_BYTES,
 		    "to override, drain one node at a time with --force NAME");
 	else if (number == NUMBER_ROLE && strcmp(role, "none") != 0)
-		str_fmt(advice, PART_BYTES, "%s requires the role %s",
-		    verb->name, role);
+		str_fmt(advice, PART_BYTES, "%s requires the role %s%s",
+		    verb->name, role,
+		    may_use_sudo(options) ? "; try sudo" : "");
+	else if (number == NUMBER_NO_LINK && verb->id == VERB_LOGS)
+		str_fmt(advice, PART_BYTES,
+		    "\"droverctl backends\" lists the model servers");
 	else if (number == NUMBER_BAD_NAME && verb->id == VERB_KEY_PUT &&
 	    options->call.options[VERB_OPTION_SUBJECT] == NULL)
 		str_fmt(advice, PART_BYTES, "if it is the subject of a JSON "
@@ -174,7 +186,7 @@ refusal_line(const struct ctl_options *options, const json_t *reply,
 	json_int_t number = json_get_integer(reply, "number");
 	long long replacement = json_get_integer(result, "replaced_by");
 	char name[PART_BYTES], text[PART_BYTES], detail[DETAIL_BYTES];
-	char advice[PART_BYTES], state[PART_BYTES];
+	char advice[PART_BYTES], state[PART_BYTES], code[64];
 
 	get_text(result, "plan_state", state);
 	get_text(reply, "name", name);
@@ -201,9 +213,12 @@ refusal_line(const struct ctl_options *options, const json_t *reply,
 		str_fmt(advice, sizeof(advice), "plan %lld replaces it; "
 		    "review it with droverctl plan %lld", replacement,
 		    replacement);
-	str_fmt(line, REFUSAL_BYTES, "%" JSON_INTEGER_FORMAT " %s%s%s%s%s"
-	    "%s%s", number, name, name[0] != '\0' ? ": " : "", text,
+	str_fmt(code, sizeof(code), " (%" JSON_INTEGER_FORMAT "%s%s)", number,
+	    name[0] != '\0' ? " " : "", CLIP(name, 32));
+	/* Scripts look for the code, so a long text must not displace it. */
+	str_fmt(line, REFUSAL_BYTES - strlen(code), "%s%s%s%s%s", text,
 	    text[0] != '\0' && detail[0] != '\0' ? ": " : "", detail,
 	    advice[0] != '\0' ? "; " : "", advice);
+	str_add(line, REFUSAL_BYTES, "%s", code);
 	return line;
 }

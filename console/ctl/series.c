@@ -1,5 +1,5 @@
 /*
- * Follow a benchmark, rollout or drill from plan to plan, and print results.
+ * Follow a plan, or those of a benchmark, rollout or drill, and print results.
  * The wait survives a restart of droverd, as the plans do.
  */
 #include <stdlib.h>
@@ -238,8 +238,8 @@ perform_wait_series(struct session *session, const struct ctl_options *options,
 	if (json_object_set_new(response, "report", progress.figures) == 0 &&
 	    json_dumpf(response, stdout, JSON_REAL_PRECISION(15)) == 0)
 		putchar('\n');
-	if (options->json || options->call.verb->id == VERB_DRILL ||
-	    progress.status == CTL_EXIT_TIMEOUT)
+	if (options->json || progress.status == CTL_EXIT_TIMEOUT ||
+	    (!bench && options->call.verb->id != VERB_ROLLOUT))
 		return progress.status != 0 ? progress.status : act_flush();
 	if (bench || progress.status != 0)
 		print_rows(session, VERB_BENCHMARKS, bench ? "series" : "plan",

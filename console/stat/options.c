@@ -1,5 +1,6 @@
 #include "droverstat.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <getopt.h>
 #include <stdlib.h>
@@ -91,7 +92,10 @@ parse_interval(struct stat_options *options, const char *text)
 	if (when_parse_seconds(text, INTERVAL_MS_MIN, INTERVAL_MS_MAX,
 	    &ms) != 0) {
 		fprintf(stderr, "droverstat: invalid interval \"%s\": expected "
-		    "0.1 to 3600 seconds\n", text);
+		    "0.1 to 3600 seconds%s\n", text,
+		    isalpha((unsigned char)text[0]) ? "; select a table with "
+		    "-t, or run \"droverctl status NAME\" for a node, backend "
+		    "or model" : "");
 		return -EINVAL;
 	}
 	options->interval_ms = ms;

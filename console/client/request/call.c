@@ -117,7 +117,7 @@ verb_read_options(struct verb_call *call, int argc, char **argv,
 {
 	struct usage_error first = { "", "" }, latest;
 	struct option options[OPTIONS_MAX];
-	char ignored[VERB_DIAGNOSTIC_BYTES];
+	char lookup[VERB_DIAGNOSTIC_BYTES];
 	int code, used, words = 0, error = 0;
 
 	memset(call, 0, sizeof(*call));
@@ -144,8 +144,13 @@ verb_read_options(struct verb_call *call, int argc, char **argv,
 		swap_words(argv, words, --optind);
 	if (error == 0)
 		return optind;
-	call->verb = verb_find(argc - optind, argv + optind, &used, ignored);
-	suggest_option(call->verb, own, first.unknown, diagnostic);
+	call->verb = verb_find(argc - optind, argv + optind, &used, lookup);
+	/* A better option would not help a command that has no such verb. */
+	if (call->verb == NULL && optind < argc &&
+	    verb_advise(argv[optind], diagnostic))
+		str_clip(diagnostic, VERB_DIAGNOSTIC_BYTES, lookup);
+	else if (optind < argc || !verb_advise(first.unknown, diagnostic))
+		suggest_option(call->verb, own, first.unknown, diagnostic);
 	return error;
 }
 
@@ -187,23 +192,30 @@ check_request_id(const struct verb_call *call,
 	return -EINVAL;
 }
 
+/* Name both forms of the option, since the user may know only one. */
+static int
+refuse_option(const struct verb *verb, const struct verb_option_row *row,
+    char diagnostic[VERB_DIAGNOSTIC_BYTES])
+{
+	str_fmt(diagnostic, VERB_DIAGNOSTIC_BYTES, "--%s", row->name);
+	if (row->letter != 0)
+		str_add(diagnostic, VERB_DIAGNOSTIC_BYTES, "/-%c", row->letter);
+	str_add(diagnostic, VERB_DIAGNOSTIC_BYTES, " cannot be used with %s",
+	    verb->name);
+	suggest_option(verb, NULL, row->name, diagnostic);
+	return -EINVAL;
+}
+
 static int
 check_options(const struct verb_call *call,
     char diagnostic[VERB_DIAGNOSTIC_BYTES])
 {
-	char text[32];
-
 	for (enum verb_option i = 0; i < VERB_OPTIONS; i++) {
 		if (call->options[i] == NULL)
 			continue;
-		if (!verb_takes(call->verb, i)) {
-			str_fmt(diagnostic, VERB_DIAGNOSTIC_BYTES,
-			    "%s cannot be used with %s",
-			    verb_option_text(i, text), call->verb->name);
-			suggest_option(call->verb, NULL, verb_options[i].name,
+		if (!verb_takes(call->verb, i))
+			return refuse_option(call->verb, &verb_options[i],
 			    diagnostic);
-			return -EINVAL;
-		}
 		if (verb_option_check(call->verb, i, call->options[i],
 		    diagnostic) != 0 ||
 		    check_opposite(call, i, diagnostic) != 0)

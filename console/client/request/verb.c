@@ -58,6 +58,18 @@ static const struct {
 	{ "rest", VERB_RESTORE }
 };
 
+static const struct familiar {
+	const char	*words;
+	enum verb_id	 verb;		/* VERBS if there is advice */
+	const char	*advice;
+} familiars[] = {
+#define SYNONYM(words, NAME)	{ words, VERB_##NAME, NULL },
+#define ADVICE(words, text)	{ words, VERBS, text },
+#include <drover/tables/verb_familiar.def>
+#undef SYNONYM
+#undef ADVICE
+};
+
 /* How well a word matches one word of a verb's name. */
 enum fit { FIT_NONE, FIT_SHORT, FIT_WHOLE };
 
@@ -154,6 +166,26 @@ append_text(char diagnostic[VERB_DIAGNOSTIC_BYTES], const char *text)
 	str_add(diagnostic, VERB_DIAGNOSTIC_BYTES, "%s", text);
 }
 
+static const struct familiar *
+find_familiar(const char *word)
+{
+	for (size_t i = 0; word[0] != '\0' && i < ARRAY_SIZE(familiars); i++)
+		if (str_lists_word(familiars[i].words, word, strlen(word)))
+			return &familiars[i];
+	return NULL;
+}
+
+bool
+verb_advise(const char *word, char diagnostic[VERB_DIAGNOSTIC_BYTES])
+{
+	const struct familiar *familiar = find_familiar(word);
+
+	if (familiar == NULL || familiar->advice == NULL)
+		return false;
+	str_add(diagnostic, VERB_DIAGNOSTIC_BYTES, "; %s", familiar->advice);
+	return true;
+}
+
 bool
 verb_suggest_second(int count, char *const *words,
     char diagnostic[VERB_DIAGNOSTIC_BYTES])
@@ -232,6 +264,26 @@ set_lookup_error(char diagnostic[VERB_DIAGNOSTIC_BYTES], int count,
 	return NULL;
 }
 
+/* Look up a first word that begins no verb, or suggest what was meant. */
+static const struct verb *
+find_synonym(int count, char *const *words, int *used,
+    char diagnostic[VERB_DIAGNOSTIC_BYTES])
+{
+	const struct familiar *familiar = find_familiar(words[0]);
+
+	(void)set_lookup_error(diagnostic, 1, words, NULL);
+	/* In "list nodes" and "show plan 7", the second word is the verb. */
+	if (verb_advise(words[0], diagnostic) ||
+	    verb_suggest_second(count, words, diagnostic))
+		return NULL;
+	if (familiar == NULL) {
+		suggest_verb(count, words, diagnostic);
+		return NULL;
+	}
+	*used = 1;
+	return &verbs[familiar->verb];
+}
+
 const struct verb *
 verb_find(int count, char *const *words, int *used,
     char diagnostic[VERB_DIAGNOSTIC_BYTES])
@@ -256,12 +308,8 @@ verb_find(int count, char *const *words, int *used,
 		if (several == 1)
 			break;
 	}
-	if (*used == 0 && count > 0 && !starts_two_word_verb(words[0])) {
-		(void)set_lookup_error(diagnostic, 1, words, NULL);
-		if (!verb_suggest_second(count, words, diagnostic))
-			suggest_verb(count, words, diagnostic);
-		return NULL;
-	}
+	if (*used == 0 && count > 0 && !starts_two_word_verb(words[0]))
+		return find_synonym(count, words, used, diagnostic);
 	if (*used == 0)
 		return set_lookup_error(diagnostic, count, words, NULL);
 	/* Report "config sett" as an unknown verb, not as an extra argument. */

@@ -49,12 +49,18 @@ extern const struct verb verbs[VERBS];
 extern const struct verb_group verb_groups[VERB_GROUPS];
 
 /*
- * Find the verb that the first words name, in full or by a unique prefix, and
- * store the number of words consumed in *used. Returns NULL, with a message in
- * "diagnostic", if the verb is unknown or ambiguous.
+ * Find the verb that the first words name, in full, by a unique prefix or by a
+ * synonym, and store the number of words consumed in *used. Returns NULL, with
+ * a message in "diagnostic", if the verb is unknown or ambiguous.
  */
 const struct verb *verb_find(int count, char *const *words, int *used,
 	    char diagnostic[VERB_DIAGNOSTIC_BYTES]);
+
+/*
+ * If verb_familiar.def has advice for the word, add it to the message in
+ * "diagnostic" and return true.
+ */
+bool	verb_advise(const char *word, char diagnostic[VERB_DIAGNOSTIC_BYTES]);
 
 /*
  * If the second word is a verb, as in "node drain n1", add that suggestion to

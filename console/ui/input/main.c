@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <sysexits.h>
 #include <unistd.h>
 
@@ -18,6 +19,7 @@
 #include "lib/str.h"
 #include "lib/util.h"
 #include "lib/version.h"
+#include "parent/program.h"
 #include "usage.h"
 #include "view/view.h"
 #include "when.h"
@@ -85,7 +87,8 @@ set_wait(struct arguments *arguments, const char *value)
 static int
 print_help(void)
 {
-	printf("usage: drover [options] [incident-file]\n");
+	printf("usage: drover [options] [incident-file]\n"
+	    "       drover verb [argument ...]   (see drover help)\n");
 #define OPTION(letter, name, argument, complete, help)			\
 	usage_option(stdout, letter, name, argument, help);
 #include <drover/tables/options_drover.def>
@@ -283,14 +286,54 @@ parse_arguments(int argc, char **argv, struct arguments *arguments,
 	return -EINVAL;
 }
 
+/*
+ * Return true if the first operand is meant for droverctl, as in "drover
+ * status".  A file of that name takes precedence.
+ */
+static bool
+has_verb(int argc, char **argv)
+{
+	struct usage_error ignored;
+	struct stat status;
+	const char *word;
+	int code;
+
+	/* Only the general options of droverctl may precede its verb. */
+	do {
+		code = usage_next("+", argc, argv, long_options, &ignored);
+	} while (code == 'c' || code == 'd' || code == LONG('c', 'a') ||
+	    code == LONG('t', 'o') || (code == '?' && optopt == 'j'));
+	word = code == -1 && optind < argc ? argv[optind] : "";
+	optind = 0;	/* reset the state of getopt */
+	if (word[0] == '\0' ||
+	    word[strspn(word, "abcdefghijklmnopqrstuvwxyz-")] != '\0')
+		return false;
+	return stat(word, &status) != 0 || S_ISDIR(status.st_mode);
+}
+
+static int
+run_droverctl(char **argv)
+{
+	char path[PROGRAM_PATH_BYTES];
+
+	program_path(NULL, "droverctl", path);
+	argv[0] = path;
+	execv(path, argv);
+	fprintf(stderr, "drover: cannot execute \"%s\": %s\n", path,
+	    strerror(errno));
+	return 1;
+}
+
 int
 main(int argc, char **argv)
 {
 	struct arguments arguments = {.loop.interval_ms = 1000};
-	struct ui *ui = malloc(sizeof(*ui));
+	struct ui *ui;
 	int error, status;
 
-	if (ui == NULL)
+	if (has_verb(argc, argv))
+		return run_droverctl(argv);
+	if ((ui = malloc(sizeof(*ui))) == NULL)
 		return 1;
 	setlocale(LC_CTYPE, "");
 	view_init(ui);

@@ -192,6 +192,11 @@ verb_line_run(struct ui *ui, int count, char **words)
 		    "use droverctl %s for this", call.verb->name);
 		return ui_refuse(ui, diagnostic);
 	}
+	/* Only droverctl resolves these names. */
+	if (call.verb->id == VERB_STATUS && call.count > 0)
+		return ui_refuse(ui, "use droverctl status NAME for this");
+	if (call.verb->id == VERB_LOGS && call.count == 0)
+		return ui_refuse(ui, "logs: expected NODE or NODE/BACKEND");
 	if (call.verb->id == VERB_FAULT)
 		return verb_line_show_fault(ui, call.arguments[0]);
 	/* Show a plan before it can be approved. */

@@ -74,7 +74,7 @@ grep -q "^critical .* cluster has no leader" "$work/report.out" ||
     fail "the report lacks the fault: $(cat "$work/report.out")"
 got=0
 ctl "$1" hold cluster --for 1h -r "a test" 2>"$work/hold.log" || got=$?
-[ "$got" -eq 5 ] && grep -q '^droverctl: 5002 NO_LEADER' "$work/hold.log" ||
+[ "$got" -eq 5 ] && grep -q ' (5002 NO_LEADER)$' "$work/hold.log" ||
     fail "status $got: $(cat "$work/hold.log")"
 
 run_node "$2"

@@ -61,7 +61,7 @@ for node in "$removed" n4; do
 	    fail "the check does not say that $node must rejoin"
 	! ctl "$node" note "$node" "all is well" >"$work/out" 2>&1 ||
 	    fail "the removed $node accepts actions"
-	grep -q '5011 REMOVED: .*"droverd join" to rejoin' "$work/out" ||
+	grep -q '"droverd join" to rejoin.*5011 REMOVED' "$work/out" ||
 	    fail "$node gives no reason: $(cat "$work/out")"
 done
 for node in "$removed" n4; do

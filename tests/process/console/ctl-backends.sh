@@ -53,14 +53,14 @@ pid() {
 	pgrep -f "server.mjs tiny.gguf ollama $real_port"
 }
 
-said 0 start n1/one -r "is it there"
+said 0 start n1/one --wait -r "is it there"
 shows ', unchanged'
 said 0 restart n1/one -p
 shows 'backend.restart'
 before=$(pid)
-said 0 restart n1/one -r "new weights"
+said 0 restart one --wait -r "new weights"
 shows "^plan [0-9]* restarts n1/one: 'new weights'"
-await 60 "the plan has succeeded" ended backend.restart
+ended backend.restart || fail "--wait returned before the plan succeeded"
 [ "$(pid)" != "$before" ] || fail "the server was not restarted"
 id=$(ctl n1 -j plans --ended | jq '.plans[-1].id')
 said 0 plan "$id"
@@ -76,9 +76,9 @@ loaded() {
 await 30 "the model is loaded" loaded loaded
 # No other backend serves the model.
 said 3 unload n1/one tiny:latest -r "make room"
-shows '3001.*--force n1/one to override'
+shows '--force n1/one to override.*3001'
 said 3 unload one tiny:latest -r "make room"
-shows '3001.*--force one to override'
+shows '--force one to override.*3001'
 said 3 unload one tiny -r "make room" --force two
 said 0 unload one tiny -r "make room" --force one
 await 60 "the unload plan has finished" ended model.unload
@@ -87,11 +87,11 @@ said 0 unload n1/one tiny:latest -r "make room"
 shows ', unchanged'
 
 said 4 load n1/one nothing:latest -r "a demo"
-shows '4033.*nothing:latest'
+shows 'nothing:latest.*4033'
 said 4 restart n1/nobody -r "a demo"
-shows '4037.*droverctl backends'
+shows 'droverctl backends.*4037'
 said 3 restart n1/other -r "it is slow"
-shows '3031.*drover.conf'
+shows 'drover.conf.*3031'
 said 4 restart n1/one -r "no"
 shows 4006
 

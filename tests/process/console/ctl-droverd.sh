@@ -22,7 +22,7 @@ ends 0 "$ctl" node n1
 has '^  cpu_busy  .* percent$\|^  cpu_busy  .* -$'
 has '^DEVICE'
 ends 4 "$ctl" node n2
-complains '^droverctl: 4021 NO_NODE: there is no such node: n2; droverctl nodes lists them$'
+complains '^droverctl: there is no such node: n2; droverctl nodes lists them (4021 NO_NODE)$'
 ends 0 "$ctl" backends
 has '^BACKEND'
 ends 0 "$ctl" models
@@ -30,7 +30,7 @@ has '^MODEL'
 ends 0 "$ctl" -n n1 devices
 has '^filesystem/state'
 ends 4 "$ctl" -n n2 devices
-complains 'NO_NODE.*n2'
+complains 'n2.*NO_NODE'
 ends 0 "$ctl" events
 has 'n1 info .*core.start'
 ends 0 "$ctl" version

@@ -99,7 +99,7 @@ if [ -n "$as_another" ] && $as_another "$ctl" -V >/dev/null 2>&1 &&
 
 	for program in "droverctl nodes" droverstat; do
 		outside "$bin"/$program
-		complains 'only group daemon has access; run usermod -aG daemon'
+		complains 'only group daemon has .*sudo usermod -aG daemon'
 	done
 	# libdrover reports a missing segment, so that its users keep waiting.
 	outside "$DROVER_BUILD/tests/example-nodes"
@@ -135,7 +135,7 @@ for number in 3001 4021 5003; do
 	answer api/v1/nodes/n1 409 "{\"reply\":{\"number\":$number,
 \"name\":\"X\",\"text\":\"it\\u001b[2J\",\"detail\":\"n1\"}}"
 	ends "${number%???}" "$ctl" node n1
-	complains "^droverctl: $number X: it.*\[2J: n1"
+	complains "^droverctl: it.*\[2J: n1.* ($number X)\$"
 	! grep -q "$(printf '\033')" "$work/err" ||
 	    fail "the error contains an escape character"
 	[ ! -s "$work/out" ] || fail "a refusal was printed on standard output"

@@ -127,7 +127,7 @@ printf '%s\n' 'the last word' "$poll" "$poll" >>"$work/journal"
 # refused NODE NAME NUMBER
 refused() {
 	local said
-	! said=$(logs "$1" "$2" 2>&1) && [[ $said == *": $3 "* ]] ||
+	! said=$(logs "$1" "$2" 2>&1) && [[ $said == *" ($3 "* ]] ||
 	    fail "$2: not $3: $said"
 }
 refused n2 n9/named 5012

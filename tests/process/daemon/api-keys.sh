@@ -50,8 +50,8 @@ says() {
 	ctl "${@:2}" >"$work/shown" 2>&1 || true
 	grep -q -- "$1" "$work/shown" || fail "expected $1: $(<"$work/shown")"
 }
-says 'BAD_NAME.*add --subject$' key put 'auth0|123'
-says 'BAD_NAME.*too long: at most 64 bytes' key put "$(printf 'a%.0s' {1..65})"
+says 'add --subject .*BAD_NAME' key put 'auth0|123'
+says 'too long: at most 64 bytes.*BAD_NAME' key put "$(printf 'a%.0s' {1..65})"
 says 'longer than 255 bytes' key put "$(printf 'a%.0s' {1..256})"
 says '^key ann@example.org updated (' key put ann@example.org --requests 5
 says 'updated under the name jwt:auth0_123.4043445eadeeeb2a ' \

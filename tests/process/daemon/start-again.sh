@@ -42,7 +42,7 @@ await 30 "the plan's steps have run" output_has "^$id .*verifying" ctl plans
 end
 rc=0
 ctl start n1/one -r 'it died again' >"$work/second" 2>&1 || rc=$?
-[ "$rc" -eq 3 ] && grep -q "3027.*plan $id; stop it with droverctl rollback $id" \
+[ "$rc" -eq 3 ] && grep -q "plan $id; stop it with droverctl rollback $id.*3027" \
     "$work/second" || fail "$rc, $(cat "$work/second")"
 ctl why "$id" >"$work/why" || fail "droverctl why failed: $(cat "$work/why")"
 grep -q ", not caused by a fault: 'it died'" "$work/why" ||

@@ -67,7 +67,7 @@ grep -q '^note: models: tiny.* 20 % .*marked as intended' "$work/doctor" ||
 no_fault || fail 'the fault has returned'
 
 ! ctl fault right 999 2>"$work/refused" || fail 'an unknown fault is accepted'
-grep -q '4071 .*no such fault.*999' "$work/refused" ||
+grep -q 'no such fault.*999.*(4071 ' "$work/refused" ||
     fail "the refusal is unclear: $(cat "$work/refused")"
 ctl fault right "$fault" >/dev/null
 await 60 'the fault to return' has_fault 'model.offgpu minor'

@@ -70,7 +70,7 @@ await 60 "guard G1" plan_is "$second" \
     '.state != "succeeded" or .blocked_by == "min-ready"'
 plan_is "$second" '.state == "succeeded"' || fail "the rollback has started"
 
-said 3 "LAST_COPY.*--force $second" rollback "$second" -r test
+said 3 "use --force $second.*LAST_COPY" rollback "$second" -r test
 said 3 NOT_TYPED rollback "$second" --force n1/a -r test
 said 0 'would succeed' rollback "$second" --force "$second" --preview
 ! type_at_prompt "$first" >"$work/said" || fail "a wrong number was accepted"

@@ -64,7 +64,7 @@ await 30 "the feature level" has n1 cluster/status '.state.feature_level >= 17'
 said 0 'n1/llama .*% .*% .*% .*plausible' bench tiny llama
 said 0 'n1/ollama .*% .*% *- *- .*plausible' bench vectors
 said 3 'different servers' rollout all --to 2 -r test
-said 3 'LAST_COPY.*--force mock' rollout mock --to 2 -r test
+said 3 'use --force mock.*LAST_COPY' rollout mock --to 2 -r test
 said 0 'succeeded *passed' rollout mock --to 2 --tolerance 99 --force mock \
     -r test -w
 [ "$(readlink "$work/opt/current")" = 2 ] || fail "the hook did not run"

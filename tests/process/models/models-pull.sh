@@ -51,7 +51,7 @@ said 0 '' model want "$model" 3
 said 3 '3 replicas are wanted' model remove "$model" n3
 said 0 '' model want "$model" 1
 said 0 'replicas left: 2' model remove "$model" n3 --preview
-said 3 'LAST_COPY.*--force' model remove "$model" all --wait
+said 3 'use --force.*LAST_COPY' model remove "$model" all --wait
 said 0 'is wanted' model remove "$model" all --preview
 said 0 ': done' model remove "$model" all --force "$model" --wait
 await 60 "no replica and no plan" replicas 0

@@ -106,8 +106,8 @@ ctl api GET 'capacity?curves=yes' | jq -e '.resources[0].curve.past |
     >/dev/null || fail "the former node is not in the sum"
 holds 'row("requests") | .peak | near(30)' --node here
 
-says '4002 .*at most 42 days' --in 43d
-says '4021 .*nobody' --node nobody
+says 'at most 42 days.*(4002 ' --in 43d
+says 'nobody.*(4021 ' --node nobody
 says 'soon' --in soon
 
 # Concurrent requests each get their own response.

@@ -149,8 +149,8 @@ preview_result_one_line(void)
 	CU_ASSERT_STRING_EQUAL(printed(&options,
 	    "{\"would\":{\"number\":3001,\"name\":\"LAST_COPY\","
 	    "\"text\":\"it would go\",\"detail\":\"q: have 0, need 1\"}}"),
-	    "drain would be refused: 3001 LAST_COPY: it would go: q: have 0, "
-	    "need 1; use --force n1 to override\n");
+	    "drain would be refused: it would go: q: have 0, "
+	    "need 1; use --force n1 to override (3001 LAST_COPY)\n");
 }
 
 static void

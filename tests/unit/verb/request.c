@@ -239,8 +239,8 @@ errors_reported_in_one_line(void)
 		    "--plan and --inject cannot be combined" },
 		{ "models -n n1 -n n2",
 		    "--node was given twice, but takes only one value" },
-		{ "-f nodes", "-f cannot be used with nodes" },
-		{ "nodes -r why", "-r cannot be used with nodes" },
+		{ "-f nodes", "--follow/-f cannot be used with nodes" },
+		{ "nodes -r why", "--reason/-r cannot be used with nodes" },
 		{ "undrain n1 --force n1",
 		    "--force cannot be used with undrain" },
 		{ "hold n1 --for 10", "--for \"10\" has no unit; "
