@@ -1,7 +1,9 @@
 #!/bin/bash
-# Follow "Install on two machines" in two Debian 11 containers that run
+# Follow the numbered steps of the guide in two Debian 11 containers that run
 # systemd.  Then upgrade and remove the service.
 . "$(dirname "$0")/bare-platform-library.sh"
+export DROVER_SOURCE=$source_tree
+. "$source_tree/tests/process/lib/guide-library.sh"
 use_debian_11 --include=systemd,systemd-sysv,dbus,curl
 declare -A init container
 cgroups=()
@@ -12,7 +14,7 @@ prepare()
 
 	tools/install-packages platform
 	tarball=$(package tarball)
-	cp "$tarball" "$1/root"
+	make_clone "$1/root" "$tarball"
 	cp -a "$1" "$1.n1"
 	cp -a "$1" "$1.n2"
 }
@@ -77,11 +79,7 @@ step()
 {
 	local commands
 
-	commands=$(sed -n '/^## Install on two/,/^## /p' docs/getting-started.md |
-	    awk -v n="$1" '/^#/ { step = 0 } /^\*\*[0-9]/ { step = substr($1, 3) + 0 }
-	    step == n && sub(/^    /, "")' |
-	    sed "s|https://ntfy.example.org|$receiver|; s|TOKEN|${token-}|
-	    s|drover-VERSION-linux-ARCH|$release|")
+	commands=$(guide_step "$1" "$receiver" "${token-}")
 	[ -n "$commands" ] || fail "docs/getting-started.md has no step $1"
 	say "step $1 on $2"
 	on "$2" "$commands" >"$root/step.log" 2>&1 ||
@@ -89,7 +87,7 @@ step()
 	head -n 12 "$root/step.log" | cut -c 1-160
 }
 
-# Only n2 has a model server, so the request of step 4 crosses the cluster.
+# Only n2 has a model server, so the request of step 7 crosses the cluster.
 start_hosts()
 {
 	mount -t proc proc /proc
@@ -118,7 +116,7 @@ check_upgrade()
 	local pid
 
 	pid=$(on n1 'systemctl show -p MainPID --value droverd')
-	on n1 "$release/install"
+	on n1 './quickstart --install'
 	[ "$(on n1 "readlink /proc/$pid/exe")" = /opt/drover/sbin/droverd ] ||
 	    fail "the supervisor did not switch to the new program"
 	await "a response after the upgrade" n1_routes
@@ -126,19 +124,23 @@ check_upgrade()
 
 inside()
 {
-	release=$(cd "$root/root" && basename drover-*.tar.gz .tar.gz)
 	start_hosts
 	step 1 n1
+	await "droverd on n1" on n1 'droverctl nodes'
+	step 2 n1
+	step 3 n1
+	await "the receiver to be listed" on n1 'droverctl notify | grep alerts'
+	step 4 n1
+	grep -qi test "$root/alerts.log" || fail "no test alert"
+	step 5 n1
 	token=$(grep -o 'drover1\.[^ ]*' "$root/step.log")
-	step 2 n2
+	step 6 n2
 	# The routers need a moment after the join, which a person gives them.
 	await "n1 to reach the model of n2" n1_routes
-	step 3 n1
-	step 4 n1
-	grep -q '"done":true' "$root/step.log" || fail "no response in step 4"
-	grep -qi test "$root/alerts.log" || fail "no test alert"
+	step 7 n1
+	grep -q '"done":true' "$root/step.log" || fail "no response in step 7"
 	: >"$root/alerts.log"
-	step 5 n2
+	step 8 n2
 	await "an alert about n2" grep drover-node-down "$root/alerts.log"
 	say "$(cat "$root/alerts.log")"
 	on n2 'systemctl start droverd'

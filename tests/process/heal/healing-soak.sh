@@ -2,7 +2,8 @@
 # Run a real Ollama and a real llama-server under "stage: auto" for
 # DROVER_SOAK_S seconds (two hours), with long and cancelled requests and bursts
 # of CPU load.  No working process may be killed.  Prints every fault and every
-# plan.
+# plan.  DROVER_SOAK_REST (0.2) is the pause after a request, as a multiple of
+# its duration.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/healing-library.sh"
 . "$tests/lib/ledger-library.sh"

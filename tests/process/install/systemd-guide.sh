@@ -1,8 +1,9 @@
 #!/bin/bash
-# Follow "Install on two machines" with the test build, while another version is
-# unpacked too.  Then try a downgrade, and uninstall the only voter.
+# Follow the numbered steps of the guide with the test build, beside the tarball
+# of another version.  Then try a downgrade, and uninstall the only voter.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/machine-library.sh"
+. "$tests/lib/guide-library.sh"
 time_scale 4
 
 release=drover-9.9.9-linux-test
@@ -11,16 +12,11 @@ older=drover-0.6.0-linux-test
 # step NUMBER MACHINE: run the commands of a step of the guide.
 step() {
 	local commands
-	commands=$(sed -n '/^## Install on two/,/^## /p' \
-	    "$DROVER_SOURCE/docs/getting-started.md" | awk -v n="$1" '
-	    /^#/ { step = 0 } /^\*\*[0-9]/ { step = substr($1, 3) + 0 }
-	    step == n && sub(/^    /, "")' |
-	    sed "s|https://ntfy.example.org|$receiver|; s|TOKEN|${token-}|
-	    s|drover-VERSION-linux-ARCH|$release|")
+	commands=$(guide_step "$1" "$receiver" "${token-}")
 	[ -n "$commands" ] || fail "the guide has no step $1"
 	count=$((${count:-0} + $(grep -cv '\\$' <<<"$commands")))
-	on "$2" bash -ec "cd /srv; $commands" >"$work/step.log" 2>&1 </dev/null ||
-	    fail "step $1 on $2"
+	on "$2" bash -ec "cd /srv/clone; $commands" >"$work/step.log" 2>&1 \
+	    </dev/null || fail "step $1 on $2"
 	cut -c 1-160 "$work/step.log"
 }
 
@@ -34,13 +30,14 @@ tar -C "$work/share" --transform "s|^drover|$release|S" \
     -cf "$work/$release.tar.gz" drover
 for machine in n1 n2; do
 	add_machine $machine
-	ln "$work/$release.tar.gz" "$work/$machine/root/srv"
+	make_clone "$work/$machine/root/srv/clone" "$work/$release.tar.gz"
 	# Only its version distinguishes this from the test build.
 	put $machine /srv/$older/sbin/droverd '#!/bin/sh' 'echo droverd 0.6.0'
 	on $machine chmod +x /srv/$older/sbin/droverd
 	on $machine cp /srv/share/drover/install /srv/$older
-	on $machine touch /srv/$older.tar.gz
+	on $machine touch /srv/clone/build/packages/$older.tar.gz
 done
+start first-backend on n1 /srv/share/mock-backend -m qwen3 11434
 start backend on n2 /srv/share/mock-backend -m llama3 11434
 start receiver nsenter --net="$work/n1/net" python3 \
     "$DROVER_SOURCE/tests/mock/serve" webhook "$work/port" "$work/alerts.log"
@@ -52,30 +49,49 @@ refused 'invalid --cluster' n1 /srv/share/drover/install --cluster 'a b'
 ! on n1 test -e /opt/drover || fail "a refused installation made changes"
 
 step 1 n1
-token=$(grep -o 'drover1\.[^ ]*' "$work/step.log")
-step 2 n2
+[ "$count" = 1 ] || fail "the installation takes more than one command"
+on n1 diff -r -x installed /srv/share/drover /opt/drover ||
+    fail "the installation differs from the tarball"
+droverd=$(property n1 droverd MainPID)
+await 60 "the server of n1" backend_is n1 ollama '.state == "up"'
+step 2 n1
+grep -q ollama "$work/step.log" || fail "the server is not listed"
 step 3 n1
-[ "$count" -le 6 ] || fail "with building and copying, that is over 8 commands"
-grep -q '^n2 ' "$work/step.log" || fail "n2 is not listed"
+await 60 "the receiver to be listed" output_has alerts on n1 droverctl notify
+step 4 n1
 grep -qi test "$work/alerts.log" || fail "no test alert"
+step 5 n1
+token=$(grep -o 'drover1\.[^ ]*' "$work/step.log")
+step 6 n2
+[ "$count" -le 8 ] || fail "a cluster with alerts takes over 8 commands"
 await 120 "the model of n2" output_has llama3 on n1 \
     curl -s 127.0.0.1:11435/api/tags
-step 4 n1
-grep -q '"done":true' "$work/step.log" || fail "no response in step 4"
+step 7 n1
+grep -q '^n2 ' "$work/step.log" || fail "n2 is not listed"
+grep -q '"done":true' "$work/step.log" || fail "no response in step 7"
 await 120 "n2 to become a standby" has n1 nodes \
     '.nodes | any(.name == "n2" and .role == "standby")'
-step 5 n2
+step 8 n2
 await 120 "an alert about n2" grep drover-node-down "$work/alerts.log"
 on n2 systemctl start droverd
 
-echo "step 1 can be repeated"
-step 1 n1
+echo "the installer's steps can be repeated"
+step 3 n1
+step 5 n1
 [ "$(on n1 grep -c webhook /etc/drover/drover.conf)" = 1 ] ||
     fail "the receiver was added twice"
-refused 'already has a notify list' n1 /srv/$release/install \
+refused 'already has a notify list' n1 /srv/clone/quickstart --install \
     --webhook "$receiver/other"
-refused 'has not joined' n2 /srv/$release/install --join nonsense
+refused 'has not joined' n2 /srv/share/drover/install --join nonsense
 await 120 "n2 to return" has n1 nodes '.nodes | all(.state == "up")'
+
+echo "a reload applies the guide's list of servers"
+sed -n '/^    backends:/,/^$/s/^    //p' "$DROVER_SOURCE/docs/getting-started.md" |
+    sed 's/name: ollama/name: listed/' >>"$work/n1/root/etc/drover/drover.conf"
+on n1 droverctl config reload
+await 60 "the listed server" backend_is n1 listed '.state == "up"'
+[ "$(property n1 droverd MainPID)" = "$droverd" ] || fail "droverd was restarted"
+[ "$(on n1 cat /srv/clone/builds)" = tarball ] || fail "the build was repeated"
 
 refused 'needs at least version' n1 /srv/$older/install
 refused 'its only voter' n1 /opt/drover/uninstall --purge
