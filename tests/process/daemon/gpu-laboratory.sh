@@ -44,7 +44,8 @@ ln -s "$bin/droverstat" "$(type -P tee)" "$(type -P grep)" "$work/tools"
 ! grep -E '^(disk|filesystem)/' "$work/drover-gpus.txt" ||
     fail 'the report has other devices'
 for line in '^n1 +[0-9]+\.[0-9]+\.' \
-    'gpu/0 +n1 +NVIDIA' 'gpu/2 +2400 +3000' 'gpu/0 .*game .*2.0G +30' \
+    'gpu/0 +n1 +NVIDIA' 'gpu/2 +n1 +2400 +3000' \
+    'gpu/0 .*game .*2.0G +30' \
     'tiny:latest +ollama +n1 +100' 'nvidia-smi: .*not found'; do
 	grep -qE "$line" "$work/drover-gpus.txt" ||
 	    fail "the report lacks $line"
