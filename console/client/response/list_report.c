@@ -292,8 +292,9 @@ print_models(FILE *stream, const json_t *response)
 	if (since[0] != '\0' && (strchr(since, 'T') == NULL ||
 	    utc_read(since) / NS_PER_S / 60 !=
 	    json_get_integer(response, "since_wall_ms") / MS_PER_S / 60))
-		fprintf(stream, "For requests, the period begins at %s.\n",
-		    LIST_WORD(response, "usage_since"));
+		fprintf(stream, "For requests, the start of the period is "
+		    "rounded down to a whole %s.\n",
+		    strchr(since, 'T') == NULL ? "day" : "hour");
 	list_usage_missing(stream, response);
 	json_decref(rows);
 }

@@ -67,6 +67,15 @@ hide_unmetered(json_t *rows)
 	}
 }
 
+static bool
+is_grouped_by_node(const struct column_set *set)
+{
+	for (int i = 0; i < set->count; i++)
+		if (strcmp(set->column[i].name, "node") == 0)
+			return true;
+	return false;
+}
+
 void
 list_usage(FILE *stream, const json_t *response)
 {
@@ -88,6 +97,10 @@ list_usage(FILE *stream, const json_t *response)
 		json_array_append(rows, total);
 	hide_unmetered(rows);
 	list_rows(stream, &set, rows, "no requests");
+	if (json_array_size(rows) > 0 && is_grouped_by_node(&set))
+		fputs("Requests count for the node that received them from the "
+		    "client.\nTo see which node served them, run: drovergraph "
+		    "--by node requests\n", stream);
 	if (unmetered > 0)
 		fprintf(stream, "The servers did not report all tokens of %lld "
 		    "direct request%s.\n", unmetered,

@@ -264,6 +264,7 @@ the_report_claims_no_more_than_it_knows(void)
 	CU_ASSERT_PTR_NOT_NULL(strstr(text, "recurred"));
 	CU_ASSERT_PTR_NOT_NULL(strstr(text, " 88% "));
 	CU_ASSERT_PTR_NULL(strstr(text, "00:01:00"));
+	CU_ASSERT_PTR_NULL(strstr(text, "rounded down"));
 }
 
 static void
@@ -293,7 +294,7 @@ the_report_is_accurate_and_narrow(void)
 
 	CU_ASSERT_PTR_NULL(strstr(text, "ended after"));
 	CU_ASSERT_PTR_NOT_NULL(strstr(text, "02:00"));
-	CU_ASSERT_PTR_NOT_NULL(strstr(text, "begins at 1970-01-01"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(text, "rounded down to a whole day"));
 	CU_ASSERT_PTR_NOT_NULL(strstr(text, "or cancelled"));
 	CU_ASSERT_PTR_NOT_NULL(strstr(text, "GGUF:Q4_K_M"));
 	for (; *text != '\0'; text++)
@@ -313,7 +314,17 @@ unrated_generation_is_no_delay(void)
 	    "8.0 s.  The server had not started its response.\n"));
 }
 
+static void
+usage_says_which_node_is_meant(void)
+{
+	CU_ASSERT_PTR_NOT_NULL(strstr(printed(list_usage, "{\"by\":[\"key\","
+	    "\"node\"],\"total\":{},\"usage\":[{}]}"), "node that received"));
+	CU_ASSERT_PTR_NULL(strstr(printed(list_usage, "{\"by\":[\"key\"],"
+	    "\"total\":{},\"usage\":[{}]}"), "node that received"));
+}
+
 static const struct suite_test tests[] = {
+	{ "usage says which node is meant", usage_says_which_node_is_meant },
 	{ "the report claims no more than it knows",
 	    the_report_claims_no_more_than_it_knows },
 	{ "unrated generation is no delay",
