@@ -34,7 +34,10 @@ double
 error_percent(double errors, double requests)
 {
 	/* A request can fail long after it arrived, so cap the share at 100. */
-	return errors > 0 ? 100 * errors / fmax(errors, requests) : errors;
+	if (errors > 0)
+		return requests > errors ? fmin(100 * errors / requests, 100) :
+		    100;
+	return errors;
 }
 
 double

@@ -84,7 +84,8 @@ find_top(const double *values, int steps, double min)
 	for (i = 0; i < steps; i++)
 		top = fmax(top, values[i]);
 	power = pow(10, floor(log10(top)));
-	return ceil(top / power) * power;
+	/* A rounding error in the peak must not raise the scale by a step. */
+	return ceil(top / power - 1e-9) * power;
 }
 
 static void
