@@ -173,8 +173,8 @@ catalogue_read(const struct graph_place *place)
 	return catalogue;
 }
 
-static bool
-is_known_model(const struct graph_place *place, const char *name)
+bool
+catalogue_has_model(const struct graph_place *place, const char *name)
 {
 	struct catalogue catalogue;
 	bool found = false;
@@ -192,6 +192,43 @@ is_known_model(const struct graph_place *place, const char *name)
 	return found;
 }
 
+int
+catalogue_find_backend(const struct graph_place *place, const char *node,
+    const char *name, struct graph_curve *found)
+{
+	struct catalogue_entry live = { .curve.error = 0 };
+	struct catalogue catalogue;
+	int error = -ENOENT;
+
+	if (str_build(live.curve.object, sizeof(live.curve.object),
+	    "backend/%s", name) != 0)
+		return -ENOENT;
+	catalogue = catalogue_read(place);
+	ROW_EACH_WITH_DOWN(backend, &place->data, backend) {
+		str_set(live.curve.node, sizeof(live.curve.node),
+		    backend->node);
+		if (strcmp(backend->name, name) == 0)
+			add_entry(&catalogue, &live);
+	}
+	for (size_t i = 0; i < catalogue.count; i++) {
+		const struct graph_curve *each = &catalogue.entries[i].curve;
+		bool is_preferred = strcmp(each->node, node) == 0;
+
+		if (strcmp(each->object, live.curve.object) != 0)
+			continue;
+		if (is_preferred || error == -ENOENT) {
+			*found = *each;
+			error = 0;
+		} else if (strcmp(each->node, found->node) != 0) {
+			error = -ENOTUNIQ;
+		}
+		if (is_preferred)
+			break;
+	}
+	free(catalogue.entries);
+	return error;
+}
+
 const char *
 catalogue_expand_model(const struct graph_place *place, const char *typed,
     char spec[GRAPH_SPEC_BYTES])
@@ -207,8 +244,8 @@ catalogue_expand_model(const struct graph_place *place, const char *typed,
 	return str_build(spec, GRAPH_SPEC_BYTES, MODEL_PREFIX "%s",
 	    typed) == 0 && graph_add(&named, spec, place->node, diagnostic,
 	    sizeof(diagnostic)) == 0 && graph_is_model(named.curves) &&
-	    is_known_model(place, series_traffic_model(named.curves->object)) ?
-	    spec : typed;
+	    catalogue_has_model(place,
+	    series_traffic_model(named.curves->object)) ? spec : typed;
 }
 
 /* A model's metrics are computed from several files, or by other nodes. */
@@ -260,9 +297,7 @@ catalogue_print(const struct graph_place *place, FILE *stream)
 
 	str_setf(path, sizeof(path), "%s/rrd", place->directory);
 	if (access(path, R_OK) != 0) {
-		fprintf(stderr,
-		    "drovergraph: cannot read directory \"%s\": %s\n", path,
-		    strerror(errno));
+		place_report_error(path, -errno);
 		return GRAPH_EXIT_NONE;
 	}
 	catalogue = catalogue_read(place);

@@ -69,6 +69,10 @@ struct graph_place {
  */
 int	graph_place_open(struct graph_place *place, const char *wanted,
 	    const char *node);
+/* Return true if a node is in the cluster, or has recorded history. */
+bool	place_has_node(const struct graph_place *place, const char *node);
+/* Print why a path cannot be read, and how to get the right to read it. */
+void	place_report_error(const char *path, int error);
 /* Load the curves of a graph, from other nodes if necessary. */
 void	place_load(const struct graph_place *place, struct graph *graph);
 /* Call glob(3) for a pattern under the directory of the series. */
@@ -98,9 +102,23 @@ int	catalogue_print(const struct graph_place *place, FILE *stream);
  */
 const char *catalogue_expand_model(const struct graph_place *place,
 	    const char *typed, char spec[GRAPH_SPEC_BYTES]);
+bool	catalogue_has_model(const struct graph_place *place, const char *name);
+/*
+ * Find a backend on this node, or else on the only node that has it.  Returns
+ * 0, -ENOENT or -ENOTUNIQ.
+ */
+int	catalogue_find_backend(const struct graph_place *place,
+	    const char *node, const char *name, struct graph_curve *found);
 /* Name a similar curve that is recorded. Returns false if there is none. */
 bool	catalogue_suggest(const struct graph_place *place,
 	    const struct graph_curve *curve, char spec[GRAPH_SPEC_BYTES]);
+
+/*
+ * names.c: Add the curves that the arguments of a command name.  Returns 0, or
+ * a negative errno with a message in "diagnostic".
+ */
+int	names_resolve(struct graph *graph, const struct graph_place *place,
+	    char *const *typed, int count, char diagnostic[GRAPH_SPEC_BYTES]);
 
 /*
  * page.c: Text output: a single graph, or a report on the main metrics of a

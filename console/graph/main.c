@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
+#include <unistd.h>
 
 #include "data/foreseen.h"
 #include "drovergraph.h"
@@ -82,14 +83,15 @@ add_subject(struct graph *graph, const struct graph_options *options,
 	};
 	const char *typed = options->count > 0 ? options->metrics[0] :
 	    options->mode == GRAPH_HEAT_MAP ? "ttft" : "requests";
-	char diagnostic[192], spec[GRAPH_SPEC_BYTES], model[GRAPH_SPEC_BYTES];
+	char diagnostic[GRAPH_SPEC_BYTES], spec[GRAPH_SPEC_BYTES];
+	char prefixed[GRAPH_SPEC_BYTES];
 
 	if (expand_subject(options->mode,
-	    catalogue_expand_model(place, typed, model), spec) != 0)
+	    catalogue_expand_model(place, typed, prefixed), spec) != 0)
 		fprintf(stderr, "drovergraph: invalid metric \"%s...\": the "
 		    "name is too long\n", CLIP(typed, 40));
-	else if (graph_add(graph, spec, place->node, diagnostic,
-	    sizeof(diagnostic)) != 0)
+	else if (names_resolve(graph, place, &(char *){ spec }, 1,
+	    diagnostic) != 0)
 		fprintf(stderr, "drovergraph: %s\n", diagnostic);
 	else if (!is_subject(graph, options->mode) ||
 	    !graph_set_mode(graph, options->mode))
@@ -101,25 +103,33 @@ add_subject(struct graph *graph, const struct graph_options *options,
 	return GRAPH_EXIT_USAGE;
 }
 
+static bool
+is_drawn(const struct graph_options *options)
+{
+	return options->output == OUTPUT_TERMINAL ||
+	    options->output == OUTPUT_PICTURE;
+}
+
 static int
 add_curves(struct graph *graph, const struct graph_options *options,
     const struct graph_place *place)
 {
-	char diagnostic[192], model[GRAPH_SPEC_BYTES];
-	int i;
+	char diagnostic[GRAPH_SPEC_BYTES];
 
 	if (options->mode != GRAPH_PLAIN)
 		return add_subject(graph, options, place);
-	for (i = 0; i < options->count; i++)
-		if (graph_add(graph, catalogue_expand_model(place,
-		    options->metrics[i], model), place->node,
-		    diagnostic, sizeof(diagnostic)) != 0) {
-			fprintf(stderr, "drovergraph: %s\n", diagnostic);
-			return GRAPH_EXIT_USAGE;
-		}
+	if (names_resolve(graph, place, options->metrics, options->count,
+	    diagnostic) != 0) {
+		fprintf(stderr, "drovergraph: %s\n", diagnostic);
+		return GRAPH_EXIT_USAGE;
+	}
 	if (options->count == 0)
-		(void)graph_add(graph, "cpu_busy", place->node, diagnostic,
-		    sizeof(diagnostic));
+		(void)graph_add(graph, "cpu_busy", place->node, NULL, 0);
+	/* A median hides slow requests, but scripts rely on their columns. */
+	if (is_drawn(options) && options->count == 1 &&
+	    strcmp(options->metrics[0], "ttft") == 0 &&
+	    graph_add(graph, "model/*:ttft_p99", "", NULL, 0) == 0)
+		graph->curves[graph->count - 1].is_extra = true;
 	return 0;
 }
 
@@ -148,6 +158,9 @@ report_curve_error(const struct graph_place *place,
 	fprintf(stderr, "drovergraph: %s: ", spec);
 	if (curve->error == -EINVAL)
 		fputs("this metric is not recorded for this object\n", stderr);
+	else if (curve->error == -EACCES)
+		fputs("permission denied; use sudo, or join the group drover\n",
+		    stderr);
 	else if (curve->error != -ENOENT)
 		fprintf(stderr, "%s\n", strerror(-curve->error));
 	else if (catalogue_suggest(place, curve, similar))
@@ -168,7 +181,8 @@ check_loaded(const struct graph_options *options,
 	for (i = 0; i < graph->count; i++)
 		if (graph->curves[i].error == 0)
 			good++;
-		else if (!graph_is_from_usage(graph))
+		else if (!graph_is_from_usage(graph) &&
+		    !graph->curves[i].is_extra)
 			report_curve_error(place, &graph->curves[i]);
 	/* A text graph shows the warning itself. */
 	if ((good == 0 || options->output != OUTPUT_TERMINAL) &&
@@ -239,8 +253,7 @@ output_graph(const struct graph_options *options,
 	if (status == 0) {
 		load_span(options, place, &graph, start_s, end_s);
 		if (options->start == NULL && options->end == NULL &&
-		    (options->output == OUTPUT_TERMINAL ||
-		    options->output == OUTPUT_PICTURE))
+		    is_drawn(options))
 			fit_span(options, place, &graph, start_s, end_s);
 		status = check_loaded(options, place, &graph);
 	}
@@ -257,6 +270,11 @@ output_graph(const struct graph_options *options,
 		values_csv(&graph, stdout);
 	else if (status == 0 && values_json(&graph, stdout) != 0)
 		status = GRAPH_EXIT_OUTPUT;
+	if (status == 0 && options->output == OUTPUT_TERMINAL &&
+	    options->count == 0 && options->mode == GRAPH_PLAIN &&
+	    isatty(STDOUT_FILENO))
+		puts("Run drovergraph --report for all the main graphs, or see "
+		    "drovergraph --help.");
 	graph_release(&graph);
 	return status;
 }

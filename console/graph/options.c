@@ -22,6 +22,9 @@ static const struct option long_options[] = {
 	{ name, (argument)[0] != '\0', NULL, OPTION_CODE(letter, name) },
 #include <drover/tables/options_drovergraph.def>
 #undef OPTION
+	/* These are the names in droverctl, journalctl and docker. */
+	{ "since", required_argument, NULL, 's' },
+	{ "until", required_argument, NULL, 'e' },
 	{ NULL, 0, NULL, 0 }
 };
 
@@ -34,7 +37,12 @@ graph_options_usage(FILE *stream)
 	usage_option(stream, letter, name, argument, help);
 #include <drover/tables/options_drovergraph.def>
 #undef OPTION
-	fputs("\nExamples (see droverctl help times):\n"
+	fputs("\nName a model, a backend, a node, a metric from --list, or one "
+	    "of these:\n"
+	    "  requests errors speed latency queue gpu vram cpu memory disk "
+	    "network temp\n"
+	    "\nExamples (see droverctl help times):\n"
+	    "  drovergraph llama3 latency --since 24h\n"
 	    "  drovergraph -s 15m cpu_busy n2:gpu/0:busy\n"
 	    "  drovergraph -s 6h --by model tokens\n"
 	    "  drovergraph --heat-map model/llama3:ttft\n"

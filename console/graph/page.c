@@ -4,6 +4,7 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
+#include "draw/graph_panel.h"
 #include "draw/sign.h"
 #include "drovergraph.h"
 #include "lib/clock.h"
@@ -13,6 +14,9 @@
 #include "view/view.h"
 
 #define HEIGHT		20
+#define PANEL_HEIGHT	10
+/* Lines of the terminal that are left for the command and the next prompt. */
+#define PROMPT_LINES	3
 #define REPORT_HEIGHT	11
 
 /* Each entry is one graph of the report. Graphs without data are skipped. */
@@ -122,9 +126,14 @@ int
 page_graph(const struct graph_options *options, const struct graph_place *place,
     const struct graph *graph)
 {
+	int lines = MAX(HEIGHT, PANEL_HEIGHT * graph_panel_count(graph)) +
+	    graph->count + (graph->mode == GRAPH_HEAT_MAP);
+	struct winsize size;
+
+	if (ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_row > 0)
+		lines = MIN(lines, MAX(size.ws_row - PROMPT_LINES, HEIGHT));
 	return print_graph(options, place, graph, options->height != 0 ?
-	    options->height : HEIGHT + graph->count +
-	    (graph->mode == GRAPH_HEAT_MAP));
+	    options->height : lines);
 }
 
 static bool

@@ -8,6 +8,7 @@
 #include <rrd.h>
 
 #include "data/foreseen.h"
+#include "draw/graph_panel.h"
 #include "drovergraph.h"
 #include "lib/output.h"
 #include "lib/str.h"
@@ -17,6 +18,9 @@
 
 #define WIDTH		800
 #define HEIGHT		240
+#define PANEL_HEIGHT	120
+/* librrd draws no lower plot. */
+#define HEIGHT_MIN	10
 #define RULES_MAX	24
 /* The least height of a failure, as a share of the axis. */
 #define FAILURE_SHARE	0.04
@@ -341,12 +345,12 @@ align_decades(const struct graph *graph)
 /*
  * Start from the scales of the text graph. The first curve's scale determines
  * the grid lines. Stretch the scales of the other curves so that those lines
- * fall on round values for them too.
+ * fall on round values for them too, but not beyond 100%.
  */
 static void
 choose_scales(const struct ui_data *data, const struct graph *graph)
 {
-	double ticks = 1, step;
+	double ticks = 1, step, ceiling;
 	enum unit unit;
 	int i;
 
@@ -358,8 +362,11 @@ choose_scales(const struct ui_data *data, const struct graph *graph)
 		step = scale_step(&scales[i], unit);
 		if (i == 0)
 			ticks = (scales[0].high - scales[0].low) / step;
-		scales[i].high = scales[i].low + ticks * scale_round(
-		    (scales[i].high - scales[i].low) / ticks, unit);
+		ceiling = fmax(graph_ceiling(&graph->curves[i]),
+		    scales[i].high);
+		step = scale_round((scales[i].high - scales[i].low) / ticks,
+		    unit);
+		scales[i].high = fmin(scales[i].low + ticks * step, ceiling);
 	}
 	if (graph->logarithmic)
 		align_decades(graph);
@@ -389,14 +396,17 @@ add_axes(struct rrd_arguments *arguments, const struct graph *graph)
 		rrd_arguments_add(arguments, "--units-exponent=0");
 		rrd_arguments_add(arguments, "--left-axis-format=%%.6lg");
 	}
-	rrd_arguments_add(arguments, "--vertical-label=%s", left.unit);
+	/* Without a label, this panel would be narrower than the others. */
+	rrd_arguments_add(arguments, "--vertical-label=%s",
+	    left.unit[0] != '\0' ? left.unit : " ");
 	if (other == 0)
 		return;
 	right = compute_axis(graph, other);
 	rrd_arguments_add(arguments, "--right-axis=%.12g:%.12g",
 	    fit.factor / right.power,
 	    fit.shift / right.power);
-	rrd_arguments_add(arguments, "--right-axis-format=%%.6lg");
+	rrd_arguments_add(arguments, "--right-axis-format=%%.%dlg",
+	    graph_unit(&graph->curves[other]) == UNIT_percent ? 4 : 6);
 	rrd_arguments_add(arguments, "--right-axis-label=%s", right.unit);
 }
 
@@ -481,55 +491,118 @@ write_file(const char *path, const unsigned char *bytes, size_t length)
 	return GRAPH_EXIT_OUTPUT;
 }
 
-static int
-write_image(const struct graph_options *options, const rrd_info_t *info)
+/* Find the image in librrd's result, which continues to own it. */
+static bool
+find_image(const rrd_info_t *info, struct picture_image *image)
 {
 	for (; info != NULL; info = info->next)
-		if (strcmp(info->key, "image") == 0)
-			return write_file(options->file,
-			    info->value.u_blo.ptr, info->value.u_blo.size);
-	fputs("drovergraph: librrd did not return an image\n", stderr);
-	return GRAPH_EXIT_OUTPUT;
+		if (strcmp(info->key, "image") == 0) {
+			image->bytes = info->value.u_blo.ptr;
+			image->length = info->value.u_blo.size;
+		} else if (strcmp(info->key, "image_width") == 0) {
+			image->width = info->value.u_cnt;
+		} else if (strcmp(info->key, "image_height") == 0) {
+			image->height = info->value.u_cnt;
+		}
+	if (image->bytes == NULL)
+		fputs("drovergraph: librrd did not return an image\n", stderr);
+	return image->bytes != NULL;
+}
+
+static int
+write_images(const struct graph_options *options,
+    const struct picture_image *images, int count)
+{
+	int error = -ENOMEM, status = GRAPH_EXIT_OUTPUT;
+	char *bytes = NULL;
+	size_t length = 0;
+	FILE *stream;
+
+	if (count == 1)
+		return write_file(options->file, images->bytes, images->length);
+	if ((stream = open_memstream(&bytes, &length)) != NULL) {
+		error = options->svg ?
+		    picture_stack_svg(stream, images, count) :
+		    picture_stack_png(stream, images, count);
+		if (ferror(stream))
+			error = -ENOMEM;
+		if (fclose(stream) != 0)
+			error = -ENOMEM;
+	}
+	if (error == 0)
+		status = write_file(options->file, (unsigned char *)bytes,
+		    length);
+	else
+		fprintf(stderr, "drovergraph: cannot join the panels of the "
+		    "image: %s\n", strerror(-error));
+	free(bytes);
+	return status;
+}
+
+/* Return librrd's result for one panel, or print an error and return NULL. */
+static rrd_info_t *
+draw_panel(const struct graph_options *options, const struct graph_place *place,
+    const struct graph *whole, int panel)
+{
+	static struct graph graph;
+	bool is_last = panel == graph_panel_count(whole) - 1;
+	struct rrd_arguments arguments = { .count = 0 };
+	rrd_info_t *info = NULL;
+
+	graph_panel_extract(whole, panel, &graph);
+	drawn = &graph;
+	marks = (struct mark_row){ .graph = whole };
+	mark_row_fill(&marks, &place->data);
+	add_frame(&arguments, options, &graph, graph.start_s,
+	    graph.start_s + graph.columns * graph.column_s);
+	if (is_last)
+		picture_text_period(&arguments, whole, get_width(options));
+	if (graph.mode == GRAPH_HEAT_MAP) {
+		heat = heat_make(&graph.curves[0], PICTURE_HEAT_ROWS);
+		picture_heat_add(&arguments, &heat);
+		picture_text_figures(&arguments, &graph, 0);
+	} else {
+		add_curves(&arguments, &place->data, &graph);
+	}
+	if (graph.mode == GRAPH_HEAT_MAP || graph_right(&graph) == 0)
+		add_right_margin(&arguments);
+	if (is_last)
+		picture_text_warning(&arguments, whole, get_width(options));
+	add_marks(&arguments, &graph);
+	if (!arguments.failed)
+		/* The vector is const char ** since rrdtool 1.9. */
+		info = rrd_graph_v((int)arguments.count,
+		    (void *)arguments.text);
+	if (info == NULL)
+		fprintf(stderr, "drovergraph: %s\n", arguments.failed ?
+		    "out of memory" : rrd_get_error());
+	rrd_arguments_free(&arguments);
+	return info;
 }
 
 int
 picture_make(const struct graph_options *options,
     const struct graph_place *place, const struct graph *graph)
 {
-	int64_t start_s = graph->start_s;
-	int64_t end_s = start_s + graph->columns * graph->column_s;
-	struct rrd_arguments arguments = { .count = 0 };
-	rrd_info_t *info = NULL;
-	int status;
+	struct picture_image images[GRAPH_CURVES] = { 0 };
+	rrd_info_t *results[GRAPH_CURVES] = { NULL };
+	int panels = graph_panel_count(graph), status = 0;
+	struct graph_options each = *options;
 
-	drawn = graph;
-	marks = (struct mark_row){ .graph = graph };
-	mark_row_fill(&marks, &place->data);
+	if (panels > 1)
+		each.height = options->height == 0 ? PANEL_HEIGHT :
+		    MAX(options->height / panels, HEIGHT_MIN);
 	rrd_fetch_cb_register(supply_curve);
-	add_frame(&arguments, options, graph, start_s, end_s);
-	if (graph->mode == GRAPH_HEAT_MAP) {
-		heat = heat_make(&graph->curves[0], PICTURE_HEAT_ROWS);
-		picture_heat_add(&arguments, &heat);
-		picture_text_figures(&arguments, graph, 0);
-	} else {
-		add_curves(&arguments, &place->data, graph);
+	for (int i = 0; status == 0 && i < panels; i++) {
+		if ((results[i] = draw_panel(&each, place, graph, i)) == NULL)
+			status = GRAPH_EXIT_NONE;
+		else if (!find_image(results[i], &images[i]))
+			status = GRAPH_EXIT_OUTPUT;
+		each.title = NULL;
 	}
-	if (graph->mode == GRAPH_HEAT_MAP || graph_right(graph) == 0)
-		add_right_margin(&arguments);
-	picture_text_warning(&arguments, graph, get_width(options));
-	add_marks(&arguments, graph);
-	if (!arguments.failed)
-		/* The vector is const char ** since rrdtool 1.9. */
-		info = rrd_graph_v((int)arguments.count,
-		    (void *)arguments.text);
-	if (info == NULL) {
-		fprintf(stderr, "drovergraph: %s\n", arguments.failed ?
-		    "out of memory" : rrd_get_error());
-		status = GRAPH_EXIT_NONE;
-	} else {
-		status = write_image(options, info);
-		rrd_info_free(info);
-	}
-	rrd_arguments_free(&arguments);
+	if (status == 0)
+		status = write_images(options, images, panels);
+	for (int i = 0; i < panels; i++)
+		rrd_info_free(results[i]);
 	return status;
 }

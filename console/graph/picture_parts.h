@@ -4,6 +4,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdio.h>
 
 #include "draw/graph_heat.h"
 
@@ -28,15 +29,33 @@ void	rrd_arguments_free(struct rrd_arguments *arguments);
 void	picture_heat_add(struct rrd_arguments *arguments,
 	    const struct heat_map *map);
 
+/*
+ * picture_stack.c: Write images of the same width as one, from top to bottom.
+ * The functions return 0 or a negative errno.
+ */
+struct picture_image {
+	unsigned char	*bytes;
+	size_t		 length;
+	unsigned long	 width;
+	unsigned long	 height;
+};
+
+int	picture_stack_png(FILE *stream, const struct picture_image *images,
+	    int count);
+int	picture_stack_svg(FILE *stream, const struct picture_image *images,
+	    int count);
+
 /* picture_text.c: The title and the legend. */
 #define PICTURE_LEGEND_BYTES	(4 * GRAPH_SPEC_BYTES)
 
 /*
- * Add the title and the period. "title" is NULL for the default one, and
- * "width" is that of the plot area in pixels.
+ * Add the title. "title" is NULL for the default one, and "width" is that of
+ * the plot area in pixels.
  */
 void	picture_text_heading(struct rrd_arguments *arguments,
 	    const struct graph *graph, const char *title, int width);
+void	picture_text_period(struct rrd_arguments *arguments,
+	    const struct graph *graph, int width);
 /* Add the graph's warning, if it has one. */
 void	picture_text_warning(struct rrd_arguments *arguments,
 	    const struct graph *graph, int width);

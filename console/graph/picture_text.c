@@ -63,7 +63,6 @@ picture_text_heading(struct rrd_arguments *arguments, const struct graph *graph,
     const char *title, int width)
 {
 	char own[GRAPH_SPEC_BYTES], text[4 * LINE_BYTES];
-	char start[MOMENT_BYTES], end[MOMENT_BYTES], step[24];
 
 	graph_title(graph, own);
 	text_clean(text, sizeof(text), title != NULL ? title : own);
@@ -74,6 +73,14 @@ picture_text_heading(struct rrd_arguments *arguments, const struct graph *graph,
 	} else {
 		add_caption(arguments, text, width);
 	}
+}
+
+void
+picture_text_period(struct rrd_arguments *arguments, const struct graph *graph,
+    int width)
+{
+	char start[MOMENT_BYTES], end[MOMENT_BYTES], step[24], text[LINE_BYTES];
+
 	format_zoned(start, graph->start_s);
 	format_zoned(end, graph->start_s + graph->columns * graph->column_s);
 	graph_format_span(MAX(graph->column_s, graph->curves[0].data.step_s),
@@ -127,6 +134,5 @@ picture_text_figures(struct rrd_arguments *arguments, const struct graph *graph,
 	if (unit == UNIT_per_s || unit == UNIT_bytes ||
 	    unit == UNIT_bytes_per_s || unit == UNIT_bits_per_s)
 		graph_unit_text(&graph->curves[curve], symbol);
-	rrd_arguments_add(arguments, "COMMENT:%s%s\\l", symbol,
-	    graph_has_axis(graph, curve) ? "" : " (own scale)");
+	rrd_arguments_add(arguments, "COMMENT:%s\\l", symbol);
 }

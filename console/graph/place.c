@@ -9,6 +9,7 @@
 #include "drovergraph.h"
 #include "lib/str.h"
 #include "shm/place.h"
+#include "who_may.h"
 
 int
 place_glob(const struct graph_place *place, const char *pattern, glob_t *found)
@@ -46,15 +47,38 @@ find_node(struct graph_place *place)
 	globfree(&found);
 }
 
-static bool
-is_known(const struct graph_place *place)
+bool
+place_has_node(const struct graph_place *place, const char *node)
 {
 	char path[PATH_MAX + 80];
 
-	str_setf(path, sizeof(path), "%s/rrd/%s", place->directory,
-	    place->node);
-	return data_node(&place->data, place->node) != NULL ||
-	    access(path, F_OK) == 0;
+	if (data_node(&place->data, node) != NULL)
+		return true;
+	return node[strspn(node, ".")] != '\0' && strchr(node, '/') == NULL &&
+	    str_build(path, sizeof(path), "%s/rrd/%s", place->directory,
+	    node) == 0 && access(path, F_OK) == 0;
+}
+
+void
+place_report_error(const char *path, int error)
+{
+	char who[WHO_MAY_BYTES];
+
+	fprintf(stderr, "drovergraph: cannot read \"%s\": %s\n", path,
+	    error == -EACCES ? who_may(path, who) : strerror(-error));
+}
+
+/* Report it if the user may not read this entry of the directory. */
+static bool
+report_denied(const struct graph_place *place, const char *name)
+{
+	char path[PATH_MAX + 16];
+
+	str_setf(path, sizeof(path), "%s/%s", place->directory, name);
+	if (access(path, R_OK) == 0 || errno != EACCES)
+		return false;
+	place_report_error(path, -EACCES);
+	return true;
 }
 
 int
@@ -72,6 +96,10 @@ graph_place_open(struct graph_place *place, const char *wanted,
 		return GRAPH_EXIT_OUTPUT;
 	}
 	error = segment_place(wanted, "core", path, sizeof(path));
+	if (error == -EACCES) {
+		place_report_error(path, error);
+		return GRAPH_EXIT_NONE;
+	}
 	slash = strrchr(path, '/');
 	if ((error != 0 && error != -ENOENT) || slash == NULL) {
 		fprintf(stderr,
@@ -88,8 +116,11 @@ graph_place_open(struct graph_place *place, const char *wanted,
 	if (str_copy(place->node, sizeof(place->node), node) == 0 &&
 	    place->node[0] == '\0')
 		find_node(place);
-	if (place->node[0] != '\0' && (node == NULL || is_known(place)))
+	if (place->node[0] != '\0' &&
+	    (node == NULL || place_has_node(place, node)))
 		return 0;
+	if (report_denied(place, "core.seg") || report_denied(place, "rrd"))
+		return GRAPH_EXIT_NONE;
 	if (node != NULL) {
 		fprintf(stderr, "drovergraph: no history for node \"%s\"; use "
 		    "-l to list the recorded nodes\n", node);

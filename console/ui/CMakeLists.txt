@@ -3,7 +3,7 @@
 add_library(drover-ui STATIC
 	draw/canvas.c draw/format.c draw/graph.c draw/graph_metric.c
 	draw/graph_heat.c draw/graph_mode.c draw/graph_values.c
-	draw/graph_window.c draw/grid.c
+	draw/graph_panel.c draw/graph_window.c draw/grid.c
 	draw/plain.c draw/scale.c draw/sign.c draw/term.c draw/theme.c
 
 	data/foreseen.c data/lookup.c

@@ -145,6 +145,8 @@ bool	graph_is_model(const struct graph_curve *curve);
 bool	graph_is_failure(const struct graph_curve *curve);
 /* Return a name such as "p95" if the curve is a percentile, or else NULL. */
 const char *graph_percentile(const struct graph_curve *curve);
+/* Return true for a latency of a node or backend, which is a recent median. */
+bool	graph_is_median(const struct graph_curve *curve);
 
 /* A latency of which the models have histograms. */
 struct graph_latency {

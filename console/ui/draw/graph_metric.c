@@ -74,8 +74,8 @@ graph_is_failure(const struct graph_curve *curve)
 	    strcmp(curve->metric, "abandoned") == 0);
 }
 
-const struct graph_latency *
-graph_latency(const struct graph_curve *curve)
+static const struct graph_latency *
+find_latency(const char *metric)
 {
 	static const struct graph_latency latencies[] = {
 		{ "ttft", "time to first token" },
@@ -84,10 +84,21 @@ graph_latency(const struct graph_curve *curve)
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(latencies); i++)
-		if (graph_is_model(curve) &&
-		    str_has_prefix(curve->metric, latencies[i].name))
+		if (str_has_prefix(metric, latencies[i].name))
 			return &latencies[i];
 	return NULL;
+}
+
+const struct graph_latency *
+graph_latency(const struct graph_curve *curve)
+{
+	return graph_is_model(curve) ? find_latency(curve->metric) : NULL;
+}
+
+bool
+graph_is_median(const struct graph_curve *curve)
+{
+	return !graph_is_model(curve) && find_latency(curve->metric) != NULL;
 }
 
 const char *
@@ -176,6 +187,11 @@ describe_curve(const struct graph_curve *curve, char *text, size_t size)
 	const char *help = find_clause(curve->object, metric->help);
 	enum unit unit = graph_unit(curve);
 
+	if (graph_is_median(curve)) {
+		str_fmt(text, size, "median %s",
+		    find_latency(curve->metric)->title);
+		return;
+	}
 	if (help == NULL)
 		help = metric->title;
 	str_fmt(text, size, "%.*s%s", (int)strcspn(help, ";"), help,

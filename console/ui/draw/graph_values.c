@@ -190,6 +190,9 @@ graph_figures(const struct graph *graph, int curve,
 	figures[1] = (struct graph_figure){ "min", summary.min, unit };
 	figures[2] = (struct graph_figure){ "mean", summary.mean, unit };
 	figures[3] = (struct graph_figure){ "max", summary.max, unit };
+	/* The slowest request can be far above the peak of a percentile. */
+	if (graph_percentile(shown) != NULL || graph_is_median(shown))
+		figures[3].title = "peak";
 	if (graph->cursor)
 		figures[0] = (struct graph_figure){ "here", graph->at >= 0 &&
 			graph->at < data->count ?

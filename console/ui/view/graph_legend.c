@@ -67,7 +67,7 @@ draw_name(struct grid *grid, int y, int width, enum role role, const char *name)
 
 void
 graph_legend_draw(const struct graph *graph, struct grid *grid, int y,
-    int curve)
+    int curve, bool has_axis)
 {
 	const struct graph_curve *shown = &graph->curves[curve];
 	struct graph_figure figures[GRAPH_FIGURES];
@@ -90,7 +90,10 @@ graph_legend_draw(const struct graph *graph, struct grid *grid, int y,
 	/* A title such as "p95" shares its column with "mean". */
 	for (int i = 0; i < GRAPH_FIGURES; i++)
 		x = draw_figure(grid, y, x, &figures[i], i == 2 ? 4 : 0);
-	if (!graph_has_axis(graph, curve))
-		grid_rest(grid, y, x, ROLE_DIM, grid->width - x <
-		    (int)strlen(OWN_SCALE) ? "own" : OWN_SCALE);
+	if (has_axis)
+		return;
+	if (grid->width - x < (int)strlen(OWN_SCALE))
+		grid_rest(grid, y, x - 1, ROLE_DIM, "own");
+	else
+		grid_rest(grid, y, x, ROLE_DIM, OWN_SCALE);
 }

@@ -20,6 +20,7 @@ struct graph_layout {
 	int	legend_rows;
 	int	signs;		/* row of the marker legend, or 0 */
 	int	warning;	/* row of the warning, or 0 */
+	int	panel;		/* the only panel to draw, or -1 */
 	struct scale	scales[GRAPH_CURVES];
 	struct foreseen	foreseen[GRAPH_CURVES];
 };
@@ -41,9 +42,10 @@ void	graph_cells_heat(const struct graph *graph, struct grid *grid,
 
 /*
  * graph_legend.c: Draw a curve's row of the legend, with the value at the
- * cursor, or the latest value if there is no cursor.
+ * cursor, or the latest value if there is no cursor.  "has_axis" is false if no
+ * axis shows the curve's scale.
  */
 void	graph_legend_draw(const struct graph *graph, struct grid *grid, int y,
-	    int curve);
+	    int curve, bool has_axis);
 
 #endif

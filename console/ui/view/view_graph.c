@@ -10,7 +10,7 @@
 
 #include "data/foreseen.h"
 #include "draw/canvas.h"
-#include "draw/graph.h"
+#include "draw/graph_panel.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "view/graph_parts.h"
@@ -18,11 +18,13 @@
 #include "view/view.h"
 
 #define MOMENT		18	/* width of the cursor's timestamp */
+#define PANEL_ROWS_MIN	2
+#define TICK_ROWS	6	/* rows that all labels of an axis need */
 
 static struct graph_layout
 compute_layout(const struct ui *ui, bool signs, bool warning)
 {
-	struct graph_layout layout = { .top = frame_top(ui) };
+	struct graph_layout layout = { .top = frame_top(ui), .panel = -1 };
 	int body = frame_body(ui), legend = ui->graph.mode == GRAPH_HEAT_MAP ?
 	    2 : ui->graph.count;
 
@@ -42,6 +44,14 @@ compute_layout(const struct ui *ui, bool signs, bool warning)
 	layout.legend = layout.axis + 1;
 	layout.legend_rows = legend;
 	return layout;
+}
+
+static bool
+is_shown(const struct graph *graph, const struct graph_layout *layout,
+    int curve)
+{
+	return layout->panel < 0 ||
+	    graph_panel_of(graph, curve) == layout->panel;
 }
 
 static void
@@ -104,6 +114,8 @@ draw_failures(struct canvas *canvas, const struct graph *graph,
 	const struct graph_curve *drawn;
 
 	for (int curve = graph->count - 1; curve >= 0; curve--) {
+		if (!is_shown(graph, layout, curve))
+			continue;
 		drawn = &graph->curves[curve];
 		for (int x = 0; x < drawn->data.count; x++)
 			if (drawn->data.columns[x].mean > 0 &&
@@ -145,6 +157,8 @@ draw_curves(const struct graph *graph, struct grid *grid,
 	if (canvas_init(&canvas, grid->mode, layout->width, layout->rows) != 0)
 		return;
 	for (curve = graph->count - 1; curve >= 0; curve--) {
+		if (!is_shown(graph, layout, curve))
+			continue;
 		data = &graph->curves[curve].data;
 		scale = layout->scales[curve];
 		/* The bands of six parts would hide their lines. */
@@ -173,42 +187,46 @@ row_of(const struct graph_layout *layout, const struct grid *grid, int curve,
 }
 
 /*
- * Draw the labels of a vertical axis. If there are two axes, each has the
+ * Draw the labels of a vertical axis. If there are two scales, each has the
  * colour and the letter of its first curve.
  */
 static void
 draw_axis(const struct graph *graph, struct grid *grid,
-    const struct graph_layout *layout, int curve)
+    const struct graph_layout *layout, int curve, bool is_left)
 {
 	struct scale scale = layout->scales[curve];
 	enum unit unit = graph_unit(&graph->curves[curve]);
+	bool is_low = layout->panel >= 0 && layout->rows < TICK_ROWS;
 	double value;
 	int y, last = -1;
-	int x = curve == 0 ? 0 : GRAPH_AXIS + layout->width;
-	enum role role = graph_right(graph) == 0 ? ROLE_DIM :
-	    curve_role(graph, curve);
+	int x = is_left ? 0 : GRAPH_AXIS + layout->width;
+	enum role role = graph_right(graph) == 0 || layout->panel >= 0 ?
+	    ROLE_DIM : curve_role(graph, curve);
 	char text[FORMAT_BYTES];
 
 	for (y = layout->plot; y < layout->marks; y++)
-		grid_glyph(grid, y, curve == 0 ? GRAPH_AXIS - 1 : x, ROLE_RULE,
+		grid_glyph(grid, y, is_left ? GRAPH_AXIS - 1 : x, ROLE_RULE,
 		    GLYPH_SIDE);
 	for (int i = 0; !isnan(value = scale_tick(&scale, unit, i)); i++) {
 		y = row_of(layout, grid, curve, value);
 		if (y <= last || y >= layout->marks)
 			continue;
-		/* Of the ticks in the bottom row, label the lowest. */
-		if (y == layout->marks - 1 &&
+		/*
+		 * Of the ticks in the bottom row, label the lowest.  In a low
+		 * panel, label only the ends, as the rest would look uneven.
+		 */
+		if ((y == layout->marks - 1 || (i > 0 && is_low)) &&
 		    !isnan(scale_tick(&scale, unit, i + 1)))
 			continue;
 		last = y;
 		graph_format(text, value, unit);
-		if (curve == 0)
+		if (is_left)
 			grid_right(grid, y, x, GRAPH_AXIS - 1, role, text);
 		else
 			grid_text(grid, y, x + 1, GRAPH_AXIS - 1, role, text);
 	}
 	if (role != ROLE_DIM)
-		grid_put(grid, layout->plot, curve == 0 ? 0 :
+		grid_put(grid, layout->plot, is_left ? 0 :
 		    grid->width - 1, role, (uint32_t)LETTERS[curve]);
 }
 
@@ -360,15 +378,61 @@ draw_plot(const struct graph *graph, struct grid *grid,
 		graph_cells_heat(graph, grid, layout);
 		return;
 	}
-	draw_axis(graph, grid, layout, 0);
+	draw_axis(graph, grid, layout, 0, true);
 	if (graph_right(graph) > 0)
-		draw_axis(graph, grid, layout, graph_right(graph));
+		draw_axis(graph, grid, layout, graph_right(graph), false);
 	if (graph_is_stacked(graph))
 		graph_cells_stack(graph, grid, layout);
 	else
 		draw_curves(graph, grid, layout);
 	for (int i = 0; i < graph->count; i++)
 		draw_limit(graph, grid, layout, i);
+}
+
+/* Draw all curves in one plot, with the legend below it. */
+static void
+draw_overlaid(const struct graph *graph, struct grid *grid,
+    const struct graph_layout *layout)
+{
+	draw_plot(graph, grid, layout);
+	draw_now(graph, grid, layout);
+	draw_cursor(graph, grid, layout);
+	for (int i = 0; i < MIN(layout->legend_rows, graph->count); i++)
+		graph_legend_draw(graph, grid, layout->legend + i, i,
+		    graph_has_axis(graph, i));
+}
+
+/*
+ * Draw each panel below the legend of its curves.  The layout is left as that
+ * of the last panel, under which the markers and the times belong.
+ */
+static void
+draw_panels(const struct graph *graph, struct grid *grid,
+    struct graph_layout *layout)
+{
+	int panels = graph_panel_count(graph), rows = layout->rows;
+	int y = layout->plot, curve = 0;
+
+	for (layout->panel = 0; layout->panel < panels; layout->panel++) {
+		for (int i = 0; i < graph->count; i++)
+			if (is_shown(graph, layout, i)) {
+				graph_legend_draw(graph, grid, y++, i, true);
+				curve = i;
+			}
+		layout->plot = y;
+		layout->rows = (rows + layout->panel) / panels;
+		y += layout->rows;
+		layout->marks = y;
+		draw_axis(graph, grid, layout, curve, true);
+		draw_axis(graph, grid, layout, curve, false);
+		draw_curves(graph, grid, layout);
+		for (int i = 0; i < graph->count; i++)
+			if (is_shown(graph, layout, i))
+				draw_limit(graph, grid, layout, i);
+		draw_now(graph, grid, layout);
+		draw_cursor(graph, grid, layout);
+	}
+	layout->axis = y + 1;
 }
 
 static void
@@ -378,7 +442,7 @@ graph_draw(const struct ui_data *data, const struct ui *ui, struct grid *grid)
 	struct mark_row marks = { .graph = graph };
 	struct graph_layout layout;
 	char warning[GRAPH_SPEC_BYTES];
-	int i;
+	int panels = graph_panel_count(graph), i;
 
 	if (graph->columns > 0)
 		mark_row_fill(&marks, data);
@@ -398,17 +462,16 @@ graph_draw(const struct ui_data *data, const struct ui *ui, struct grid *grid)
 	if (layout.warning > 0)
 		grid_rest(grid, layout.warning, 0, ROLE_WARNING, warning);
 	draw_title(graph, grid, layout.top);
-	draw_plot(graph, grid, &layout);
-	draw_now(graph, grid, &layout);
-	draw_cursor(graph, grid, &layout);
+	if (panels > 1 && layout.rows >= panels * PANEL_ROWS_MIN)
+		draw_panels(graph, grid, &layout);
+	else
+		draw_overlaid(graph, grid, &layout);
 	marks.grid = grid;
 	marks.y = layout.marks;
 	mark_row_fill(&marks, data);
 	if (layout.signs > 0)
 		mark_row_explain(&marks, grid, layout.signs);
 	draw_times(graph, grid, &layout);
-	for (i = 0; i < MIN(layout.legend_rows, graph->count); i++)
-		graph_legend_draw(graph, grid, layout.legend + i, i);
 	if (graph->cursor)
 		grid_right(grid, layout.top, grid->width - 16, 16, ROLE_KEY,
 		    FORMAT_DATE((graph->start_s + graph->at * graph->column_s) *

@@ -38,10 +38,12 @@ generate
 is_used='any(.models[]; .name == "m:latest" and .backend == "lost" and
     .last_used > 0 and .speed > 0 and .speed <= 56)'
 await 30 "the last use" has n1 models "$is_used"
-for metric in m m:latest m:tokens n2/lost:vram; do
+for metric in m m:latest m:tokens n2/lost:vram lost m:speed latency; do
 	await 30 "the graph of $metric" "$bin/drovergraph" -d "$work/n1/run" \
 	    --csv $metric
 done
+output_has ttft_p99 "$bin/drovergraph" -d "$work/n1/run" ttft ||
+    fail "the graph of ttft hides the slowest requests"
 
 mock_set lost '{"faults": {"m:latest": "fail"}}'
 generate

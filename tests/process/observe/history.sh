@@ -141,11 +141,19 @@ png_height() {
 }
 [ "$(png_height -t "$(seq -s ' ' 150)")" -gt "$(png_height -t short)" ] ||
     fail "a long title is cut off"
+# Three units get a panel each.
+[ "$(png_height cpu net load)" -gt $((2 * $(png_height -H 120 cpu))) ] ||
+    fail "the PNG image has no panels"
+"$bin/drovergraph" -d "$run" --since 5m -o "$work/a.svg" here cpu net load ||
+    fail "no image with panels: exit $?"
+[ "$(grep -c '^<svg y=' "$work/a.svg")" -eq 3 ] &&
+    [ -z "$(grep -o ' id="[^"]*"' "$work/a.svg" | sort | uniq -d)" ] ||
+    fail "the SVG image has no panels, or they share identifiers"
 "$bin/droverctl" -d "$run" report here --last 2m >"$work/report" ||
     fail "no report: exit $?"
 grep -q '^FAULTS' "$work/report" && grep -q 'here:cpu_busy' \
     "$work/report" || fail "the report is incomplete"
-for wrong in '-s yesterdayish' 'cpu' '-o a.gif load1' '-w 0 load1' \
+for wrong in '-s yesterdayish' 'cpu_bus' '-o a.gif load1' '-w 0 load1' \
     '--csv -l' '-w 10 load1' '-w 16 cpu_busy load1' '-w 10 -r' \
     '-g brail load1' '-b colour' '-b node load1 load5' '-m tokens' \
     '-b key ttft_p95' '-b node model/m:ttft_p95'; do

@@ -59,9 +59,10 @@ drover_unit_test(ui-fault SOURCES fault.c stage.c fixture.c
 drover_unit_test(ui-picture SOURCES picture.c stage.c fixture.c
 	fixture_served.c ${CMAKE_SOURCE_DIR}/console/graph/picture.c
 	${CMAKE_SOURCE_DIR}/console/graph/picture_heat.c
+	${CMAKE_SOURCE_DIR}/console/graph/picture_stack.c
 	${CMAKE_SOURCE_DIR}/console/graph/picture_text.c
 	${CMAKE_SOURCE_DIR}/console/graph/rrd_arguments.c
-	LIBS drover-ui PkgConfig::RRD)
+	LIBS drover-ui PkgConfig::RRD PkgConfig::ZLIB)
 target_link_options(test-ui-picture PRIVATE -Wl,--wrap=rrd_graph_v)
 drover_unit_test(ui-groups SOURCES groups.c asked.c stage.c fixture.c
 	fixture_served.c LIBS drover-ui)
@@ -72,6 +73,7 @@ drover_unit_test(ui-lost-node SOURCES lost_node.c asked.c stage.c fixture.c
 drover_unit_test(ui-traits SOURCES traits.c LIBS drover-answer)
 drover_unit_test(ui-catalogue SOURCES catalogue.c stage.c fixture.c
 	fixture_served.c ${CMAKE_SOURCE_DIR}/console/graph/catalogue.c
+	${CMAKE_SOURCE_DIR}/console/graph/names.c
 	${CMAKE_SOURCE_DIR}/console/graph/place.c LIBS drover-ui drover-series)
 drover_unit_test(ui-questions SOURCES questions.c asked.c stage.c fixture.c
 	fixture_served.c LIBS drover-ui)

@@ -143,14 +143,58 @@ one_error_shows_among_thousands_of_requests(void)
 {
 	struct graph *graph = open_graph("model/m", GLYPH_MODE_ASCII);
 	static const double values[] = { 0, 5000, 0, 0, 0 };
+	int zero;
 
 	for (int i = 0; i < graph->count; i++)
 		fill_curve(&graph->curves[i], values[i], i == 2 ? 0.02 :
 		    values[i]);
 	stage_draw(&stage);
 	CU_ASSERT_EQUAL(count_cells(20, ROLE_CURVE_5, 'x'), 1);
-	CU_ASSERT_EQUAL(count_cells(22, ROLE_CURVE_5, 'x'), 0);
+	/* The error is above the line of zeros, which ends its panel. */
+	zero = (stage_row_of(&stage, "m:ttft_p95") - 1) * 80 + GRAPH_AXIS;
+	CU_ASSERT_EQUAL(stage.grid.cells[zero - 80 + 20].code, 'x');
+	CU_ASSERT_EQUAL(stage.grid.cells[zero - 80 + 22].code, ' ');
 	stage_close(&stage);
+}
+
+static void
+model_has_a_panel_for_each_scale(void)
+{
+	struct graph *graph = open_graph("model/m", GLYPH_MODE_ASCII);
+	static const char *const from_top[] = { "m:tokens", "500|",
+		"m:requests", "m:errors", "m:abandoned", "40|", "m:ttft_p95",
+		"800ms|" };
+	static const double peaks[] = { 500, 40, 1, 800, 0 };
+	int above = 0, y;
+
+	for (int i = 0; i < graph->count; i++)
+		fill_curve(&graph->curves[i], 0, peaks[i]);
+	stage_draw(&stage);
+	for (size_t i = 0; i < ARRAY_SIZE(from_top); i++) {
+		y = stage_row_of(&stage, from_top[i]);
+		CU_ASSERT(y > above);
+		above = y;
+	}
+	CU_ASSERT_FALSE(stage_shows(&stage, " own"));
+	CU_ASSERT_TRUE(stage_shows(&stage, "peak 800ms"));
+	stage_close(&stage);
+}
+
+static void
+median_claims_no_maximum(void)
+{
+	fill_curve(open_graph("ttft", GLYPH_MODE_ASCII)->curves, 100, 371);
+	stage_draw(&stage);
+	CU_ASSERT_TRUE(stage_shows(&stage, "median time to first token"));
+	CU_ASSERT_TRUE(stage_shows(&stage, "peak 371ms"));
+	stage_close(&stage);
+}
+
+static void
+errors_are_at_most_100_percent(void)
+{
+	for (int i = 1; i < 1000; i++)
+		CU_ASSERT_EQUAL(error_percent(i / 9.7, i / 9.7), 100);
 }
 
 static void
@@ -360,6 +404,9 @@ static const struct suite_test tests[] = {
 	TEST(stack_shows_the_part_with_the_spike),
 	TEST(percentiles_are_neither_stacked_nor_averaged),
 	TEST(one_error_shows_among_thousands_of_requests),
+	TEST(model_has_a_panel_for_each_scale),
+	TEST(median_claims_no_maximum),
+	TEST(errors_are_at_most_100_percent),
 	TEST(model_leaves_space_for_two_more_curves),
 	TEST(usage_response_becomes_parts_and_a_warning),
 	TEST(span_includes_its_end_and_keeps_its_step),

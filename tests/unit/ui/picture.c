@@ -94,9 +94,33 @@ hundreds_of_faults_are_only_ticks(void)
 	CU_ASSERT_FALSE(was_asked("VRULE"));
 }
 
+static void
+right_axis_ends_at_100_percent(void)
+{
+	static struct graph_place place;
+	struct history_column columns[] = { { 0, 2, 4 }, { 0, 50, 100 } };
+	struct graph graph = { .count = 0 };
+
+	CU_ASSERT_EQUAL_FATAL(data_init(&place.data), 0);
+	CU_ASSERT_EQUAL(graph_add(&graph, "n1/b:requests", "", NULL, 0), 0);
+	CU_ASSERT_EQUAL(graph_add(&graph, "n1/b:failing", "", NULL, 0), 0);
+	graph_span(&graph, 1, START_S, START_S + 10, START_S + 10);
+	for (int i = 0; i < 2; i++)
+		graph.curves[i].data = (struct history_curve){
+			.columns = &columns[i], .count = 1 };
+	free(asked);
+	asked = NULL;
+	(void)picture_make(&(struct graph_options){ .file = "-" }, &place,
+	    &graph);
+	CU_ASSERT_TRUE(was_asked("--upper-limit=4 "));
+	CU_ASSERT_TRUE(was_asked("--right-axis=25:0 "));
+	data_release(&place.data);
+}
+
 static const struct suite_test tests[] = {
 #define TEST(name)	{ #name, name }
 	TEST(legend_has_the_peak_and_the_period),
+	TEST(right_axis_ends_at_100_percent),
 	TEST(hundreds_of_faults_are_only_ticks),
 };
 
