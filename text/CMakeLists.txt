@@ -18,3 +18,8 @@ target_link_libraries(drover-openmetrics PUBLIC drover-static
 add_library(drover-segment-json STATIC offload_join.c segment_json.c)
 target_link_libraries(drover-segment-json PUBLIC drover-static
 	PkgConfig::JANSSON PRIVATE drover-lib drover-text m)
+
+# The whole texts of events.
+add_library(drover-event-records STATIC event_records.c)
+target_link_libraries(drover-event-records PUBLIC drover-static
+	PRIVATE drover-lib drover-text)

@@ -12,6 +12,7 @@ add_library(drover-ctl STATIC act.c alias_check.c api.c audit.c backup.c
 target_include_directories(drover-ctl PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(drover-ctl PUBLIC drover-answer drover-client drover-text
 	drover-verb PkgConfig::JANSSON PRIVATE drover-cluster drover-incident
+	drover-event-records
 	drover-backend-kind drover-recorder-client drover-replica drover-store
 	drover-http-curl drover-intercept-parts drover-router-translate
 	drover-effector-message

@@ -5,6 +5,7 @@
 
 #include "act.h"
 #include "answer.h"
+#include "event_records.h"
 #include "lib/clock.h"
 #include "lib/hash.h"
 #include "lib/json_get.h"
@@ -33,6 +34,51 @@ segment_changed(struct place *place, const json_t *response)
 	if (instance != NULL)
 		place->instance = hash_string(HASH_START, instance);
 	return before != 0 && before != place->instance;
+}
+
+/* The node supplies its image even if it cannot reach the cluster. */
+static void
+fetch_records(struct session *session, struct event_records *records)
+{
+	struct client_request request = { .method = "GET",
+		.target = "/api/v1/image" };
+	struct client_response response = { 0 };
+	struct drover_segment *image = NULL;
+
+	if (session_ask(session, &request, &response) == 0 &&
+	    response.status == 200 && drover_segment_attach_image(&image,
+	    response.body, response.length) == 0)
+		event_records_read(records, image);
+	drover_segment_detach(image);
+	response_release(&response);
+}
+
+/* Restore the texts that were cut, in the events from this time on. */
+static void
+complete_texts(struct session *session, json_t *events, int64_t from_ns)
+{
+	struct event_records records = { .audit = NULL };
+	struct drover_event event = { .sequence = 0 };
+	char text[EVENT_FULL_BYTES];
+	bool fetched = false;
+	json_t *row;
+	size_t i;
+
+	json_array_foreach(events, i, row) {
+		event.time_ns = utc_read(json_get_string(row, "time"));
+		str_clip(event.object, sizeof(event.object),
+		    json_get_text(row, "object"));
+		if (event.time_ns < from_ns || str_copy(event.text,
+		    sizeof(event.text), json_get_text(row, "text")) != 0 ||
+		    !event_records_needed(&event))
+			continue;
+		if (!fetched)
+			fetch_records(session, &records);
+		fetched = true;
+		json_object_set_new(row, "text", json_string(
+		    event_records_complete(&records, &event, text)));
+	}
+	event_records_free(&records);
 }
 
 static int
@@ -95,6 +141,9 @@ fetch_page(struct session *session, const struct ctl_options *options,
 		status = CTL_EXIT_UNABLE;
 	else if (status == 0)
 		status = act_status(options, &response, &document);
+	if (status == 0 && !options->json)
+		complete_texts(session, json_object_get(document, "events"),
+		    place->from_ns);
 	if (status == 0)
 		status = print_page(options, document, place, count);
 	json_decref(document);

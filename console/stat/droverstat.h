@@ -185,7 +185,8 @@ void	output_metrics(FILE *stream, enum openmetrics_format format,
 	    const struct stat_source *source,
 	    const struct stat_selection *selection);
 
-void	output_event(FILE *stream, const struct drover_event *event);
+void	output_event(FILE *stream, const struct drover_event *event,
+	    const char *whole_text);
 
 /*
  * follow.c: Periodic output (droverstat -f) and event output (droverstat -e).

@@ -7,6 +7,7 @@
 
 #include "lib/clock.h"
 #include "droverstat.h"
+#include "event_records.h"
 
 /* heading interval if stdout is not a terminal */
 #define HEADING_LINES	20
@@ -168,15 +169,20 @@ resume_events(const struct drover_segment *segment,
 }
 
 static int
-print_events(const struct drover_segment *segment,
+print_events(const struct stat_source *source,
     struct event_position *position, const struct stat_options *options)
 {
+	const struct drover_segment *segment = source->live != NULL ?
+	    source->live : source->image;
 	struct drover_event_cursor *cursor = &position->cursor;
+	struct event_records records;
+	char text[EVENT_FULL_BYTES];
 	struct drover_event event;
 	uint64_t lost = cursor->lost;
 	bool first = cursor->next == 0;
 	int result;
 
+	event_records_read(&records, source->image);
 	while ((result = drover_event_next(segment, cursor, &event)) == 1) {
 		/* Do not report events that were lost before the first read. */
 		if (cursor->lost != lost && !first)
@@ -187,8 +193,10 @@ print_events(const struct drover_segment *segment,
 		if (options->output == OUTPUT_JSON)
 			output_event_json(stdout, &event);
 		else
-			output_event(stdout, &event);
+			output_event(stdout, &event,
+			    event_records_complete(&records, &event, text));
 	}
+	event_records_free(&records);
 	return result;
 }
 
@@ -204,8 +212,7 @@ follow_events(struct stat_source *source, const struct stat_options *options)
 		status = source_capture(source);
 		if (status != 0)
 			return status;
-		error = print_events(source->live != NULL ? source->live :
-		    source->image, &position, options);
+		error = print_events(source, &position, options);
 		if (source->liveness != told && options->output != OUTPUT_JSON)
 			output_state(stdout, source);
 		told = source->liveness;

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "event_records.h"
 #include "fault_text.h"
 #include "gpu_use.h"
 #include "lib/str.h"
@@ -239,16 +240,17 @@ output_list(FILE *stream, const struct stat_selection *selection)
 }
 
 void
-output_event(FILE *stream, const struct drover_event *event)
+output_event(FILE *stream, const struct drover_event *event,
+    const char *whole_text)
 {
 	char when[VALUE_BYTES], node[VALUE_BYTES], kind[VALUE_BYTES];
-	char object[VALUE_BYTES], text[VALUE_BYTES];
+	char object[VALUE_BYTES], text[EVENT_FULL_BYTES];
 
 	figure_time(when, event->time_ns);
 	text_clean(node, sizeof(node), event->node);
 	text_clean(kind, sizeof(kind), event->kind);
 	text_clean(object, sizeof(object), event->object);
-	text_clean(text, sizeof(text), event->text);
+	text_clean(text, sizeof(text), whole_text);
 	fprintf(stream, "%s %s %-8s %-16s %s%s%s\n", when, node,
 	    severity_word(event->severity), kind, object,
 	    object[0] != '\0' && text[0] != '\0' ? " " : "", text);

@@ -517,7 +517,7 @@ handle_notice(void *context, enum api_notice notice, const struct peer *peer,
 
 	event_emit(&core->sink, events[notice], "node/api", "%s%s", text,
 	    notice != API_NOTICE_AUTHORITY ? "" : " received the key of the "
-	    "certificate authority, as every Raft member does");
+	    "certificate authority as a member");
 	/* A refused command is already in the audit log. */
 	if (notice == API_NOTICE_BACKUP)
 		audit_add(&core->modules.audit, ENTRY_BACKUP_TAKEN, peer,

@@ -59,6 +59,11 @@ await 60 "the fault" fault_text n1 backend.crash
 has n1 events 'any(.events[]; .kind == "fault.opened" and .severity == "major"
     and (.text | contains("backend.crash")))' ||
     fail "the event lacks the severity of its fault: $(ctl n1 events)"
+# The fault's text exceeds the 79 bytes that an event holds.
+whole='fault\.[a-z]* *fault/[0-9]* .\{84\}'
+await 60 "a whole event in droverctl" output_has "$whole" ctl n1 events
+await 30 "a whole event in droverstat" output_has "$whole" \
+    "$bin/droverstat" -d "$work/n1/run" --events
 await 60 "the restart" has n1 "plans/$plan" '.plans[0].state == "succeeded"'
 output_has 'nothing to undo' ctl n1 plan "$plan" &&
     output_has 'nothing to undo' ctl n1 rollback "$plan" --preview ||
