@@ -6,6 +6,7 @@ target_sources(drover-detect PRIVATE health/band.c health/diagnosis.c
 	health/slowdown.c
 	health/exit_history.c health/gpu_clock.c health/stale_gpu.c)
 target_sources(drover-detect PRIVATE predict/accuracy.c predict/climb.c
+	predict/disk_limit.c
 	predict/foresee.c predict/growth.c predict/hazard.c predict/routine.c
 	predict/trend.c)
 target_sources(drover-detect PRIVATE predict/learned/features.c

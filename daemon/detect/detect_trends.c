@@ -7,7 +7,7 @@
 
 #include "detect/detect_parts.h"
 #include "detect/metric.h"
-#include "detect/threshold.h"
+#include "detect/predict/disk_limit.h"
 #include "lib/hash.h"
 #include "lib/str.h"
 
@@ -236,33 +236,6 @@ count_down(struct latch *latch, int64_t at_ms)
 	latch->at_ms = at_ms;
 }
 
-/*
- * Return the usage at which disk.full is raised.  On a small file system, its
- * threshold of free space comes before the limit in trends.def.
- */
-static int64_t
-find_disk_limit(const struct watched_trend *one, const double *values)
-{
-	double free_share = 100 - values[DETECT_DEVICE_used_share];
-	double percent_bytes = values[DETECT_DEVICE_free] / free_share;
-	const struct threshold_rule *rule;
-	double limit = (double)one->rule->limit_milli / 1000, share;
-
-	/* The size of a full file system cannot be derived. */
-	if (!(percent_bytes > 0 && free_share > 0))
-		return llround(1000 * one->latch.threshold);
-	for (size_t i = 0; (rule = threshold_rule_at(i)) != NULL; i++) {
-		if (rule->number != FAULT_DISK_FULL ||
-		    rule->limit.metric != DETECT_DEVICE_free)
-			continue;
-		share = 100 - (double)rule->limit.raise_milli / 1000 /
-		    percent_bytes;
-		limit = fmin(limit, fmax(round(10 * share) / 10,
-		    (double)rule->with.raise_milli / 1000));
-	}
-	return llround(1000 * limit);
-}
-
 /* Return the rule as it applies to this object and to the current settings. */
 static struct trend_rule
 adapt_rule(struct watched_trend *one, const struct foresight_settings *settings,
@@ -272,7 +245,12 @@ adapt_rule(struct watched_trend *one, const struct foresight_settings *settings,
 	    foresight_trend(settings, one->rule);
 
 	if (rule.foreseen == FAULT_DISK_FULL) {
-		rule.limit_milli = find_disk_limit(one, row->value);
+		double limit = disk_limit_find((double)rule.limit_milli / 1000,
+		    row->value[DETECT_DEVICE_used_share],
+		    row->value[DETECT_DEVICE_free]);
+
+		rule.limit_milli = llround(1000 * (isnan(limit) ?
+		    one->latch.threshold : limit));
 		one->latch.threshold = (double)rule.limit_milli / 1000;
 	}
 	return rule;

@@ -5,6 +5,7 @@
 #include "data/foreseen.h"
 #include "detect/fault.h"
 #include "detect/metric.h"
+#include "detect/predict/disk_limit.h"
 #include "detect/predict/learned/predictor.h"
 #include "detect/predict/trend.h"
 #include "detect/threshold.h"
@@ -14,10 +15,51 @@
 #include "store/series_traffic.h"
 #include "traits.h"
 
+#define HIT_SHOWN_NS	(900 * NS_PER_S)
+
+int64_t
+foreseen_time(const struct drover_prediction_row *row)
+{
+	return row->expected != 0 ? row->expected : row->due;
+}
+
+/* Return the threshold whose crossing is predicted, or NaN. */
+static double
+find_limit(const struct ui_data *data, const struct drover_prediction_row *row)
+{
+	const struct fault_kind *kind = fault_kind_by_name(row->class);
+	double limit = NAN;
+
+	for (size_t i = 0; kind != NULL && i < PREDICTORS; i++)
+		if (predictor_rule(i)->number == kind->number &&
+		    predictor_rule(i)->limit > 0)
+			limit = predictor_rule(i)->limit;
+	/* The learned model ignores the size of a file system. */
+	if (row->unproven || isnan(limit))
+		return limit;
+	ROW_EACH(device, data, device)
+		if (device->kind == DROVER_DEVICE_KIND_FILESYSTEM &&
+		    strcmp(device->node, row->node) == 0 &&
+		    strcmp(device->name, row->device) == 0)
+			return fmin(limit, disk_limit_find(limit,
+			    device->used_share, device->free));
+	return limit;
+}
+
+/* Keep the limit in the graph for a while, to show that it was reached. */
+static bool
+is_recent_hit(const struct ui_data *data,
+    const struct drover_prediction_row *row)
+{
+	return row->outcome == DROVER_OUTCOME_HIT &&
+	    data->now_ns - row->settled < HIT_SHOWN_NS;
+}
+
+/* Return the curve's open prediction, or else a recent hit, or NULL. */
 static const struct drover_prediction_row *
 find_prediction(const struct ui_data *data, const struct graph_curve *curve)
 {
-	const struct drover_prediction_row *row = NULL;
+	const struct drover_prediction_row *row = NULL, *hit = NULL;
 	char own[GRAPH_SPEC_BYTES], spec[GRAPH_SPEC_BYTES];
 
 	if (strcmp(curve->object, "node") == 0)
@@ -27,15 +69,19 @@ find_prediction(const struct ui_data *data, const struct graph_curve *curve)
 		    curve->metric);
 	while ((row = data_next(data, DROVER_TABLE_PREDICTION,
 	    row)) != NULL) {
-		if (row->outcome != DROVER_OUTCOME_OPEN ||
+		if ((row->outcome != DROVER_OUTCOME_OPEN &&
+		    !is_recent_hit(data, row)) ||
 		    strcmp(row->node, curve->node) != 0)
 			continue;
 		fault_metric(row->class, row->target, row->device, row->text,
 		    spec, sizeof(spec));
-		if (strcmp(spec, own) == 0 && curve->before_s == 0)
-			break;
+		if (strcmp(spec, own) != 0 || curve->before_s != 0)
+			continue;
+		if (row->outcome == DROVER_OUTCOME_OPEN)
+			return row;
+		hit = row;
 	}
-	return row;
+	return hit;
 }
 
 /* Return the slope at which the forecast reaches the limit at time_ns. */
@@ -55,7 +101,7 @@ foreseen_curve(const struct ui_data *data, const struct graph *graph, int curve)
 	const struct graph_curve *one = &graph->curves[curve];
 	const struct drover_prediction_row *row = find_prediction(data, one);
 	struct foreseen made = { .limit = row == NULL ? NAN :
-		fault_metric_limit(row->class) };
+		find_limit(data, row) };
 	struct forecast *line = &made.forecast;
 	double last = graph_last(graph, curve);
 
@@ -66,6 +112,7 @@ foreseen_curve(const struct ui_data *data, const struct graph *graph, int curve)
 		return made;
 	forecast_make(&one->data, graph->now, graph_ceiling(one), line);
 	if (row == NULL || isnan(made.limit) ||
+	    row->outcome != DROVER_OUTCOME_OPEN ||
 	    row->expected / NS_PER_S <= graph->now_s)
 		return made;
 	made.expected_s = row->expected / NS_PER_S;
@@ -88,6 +135,7 @@ foreseen_until(const struct ui_data *data, const struct graph *graph)
 
 	for (i = 0; graph->mode == GRAPH_PLAIN && i < graph->count; i++)
 		if ((row = find_prediction(data, &graph->curves[i])) != NULL &&
+		    row->outcome == DROVER_OUTCOME_OPEN &&
 		    row->expected > until_ns)
 			until_ns = row->expected;
 	return until_ns > data->now_ns ? until_ns / NS_PER_S : 0;
@@ -244,17 +292,4 @@ fault_metric(const char *class, const char *target, const char *device,
 		str_setf(spec, size, "%s:%s", device, name);
 	else
 		str_set(spec, size, name);
-}
-
-double
-fault_metric_limit(const char *class)
-{
-	const struct fault_kind *kind = fault_kind_by_name(class);
-	size_t i;
-
-	for (i = 0; kind != NULL && i < PREDICTORS; i++)
-		if (predictor_rule(i)->number == kind->number &&
-		    predictor_rule(i)->limit > 0)
-			return predictor_rule(i)->limit;
-	return NAN;
 }

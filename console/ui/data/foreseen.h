@@ -66,7 +66,7 @@ struct scale foreseen_scale(const struct ui_data *data,
  */
 void	fault_metric(const char *class, const char *target, const char *device,
 	    const char *text, char *spec, size_t size);
-/* Return the threshold whose crossing this class predicts, or NaN. */
-double	fault_metric_limit(const char *class);
+/* Return when a prediction expects its fault, or else when its horizon ends. */
+int64_t	foreseen_time(const struct drover_prediction_row *row);
 
 #endif

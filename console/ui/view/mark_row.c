@@ -1,9 +1,10 @@
-#include "lib/util.h"
 #include "view/mark_row.h"
 
 #include <string.h>
 
+#include "data/foreseen.h"
 #include "draw/sign.h"
+#include "lib/util.h"
 
 static bool
 graph_has_node(const struct graph *graph, const char *node)
@@ -82,8 +83,8 @@ mark_row_fill(struct mark_row *row, const struct ui_data *data)
 		if (prediction->expected != 0)
 			put_band(row, prediction);
 	while ((prediction = next_prediction(row, data, prediction)) != NULL)
-		put_mark(row, prediction->expected != 0 ? prediction->expected :
-		    prediction->due, MARK_FORESEEN, marks[MARK_FORESEEN].role);
+		put_mark(row, foreseen_time(prediction), MARK_FORESEEN,
+		    marks[MARK_FORESEEN].role);
 	ROW_EACH(fault, data, fault) {
 		if (!graph_has_node(row->graph, fault->node))
 			continue;

@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "data/foreseen.h"
 #include "draw/format.h"
 #include "draw/sign.h"
 #include "lib/str.h"
@@ -151,9 +152,10 @@ put_predictions(const struct ui_data *data, const char *node, struct rows *rows)
 		if (row->outcome != DROVER_OUTCOME_OPEN ||
 		    strcmp(row->node, node) != 0)
 			continue;
-		str_fmt(line, sizeof(line), "~%lld %s %s until %s, "
+		str_fmt(line, sizeof(line), "~%lld %s %s %s %s, "
 		    "%.0f%% likely: %s", (long long)row->id, row->class,
-		    row->device, FORMAT_MOMENT(row->due, data->now_ns),
+		    row->device, row->expected != 0 ? "at" : "until",
+		    FORMAT_MOMENT(foreseen_time(row), data->now_ns),
 		    row->latest, row->text);
 		put_line(rows, ROLE_NOTICE, line);
 	}

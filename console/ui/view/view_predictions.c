@@ -56,7 +56,7 @@ compare_numbers(int64_t a, int64_t b)
 	return (a > b) - (a < b);
 }
 
-/* Open predictions come first by due time, then the most recently settled. */
+/* Open predictions come first, by time, then the most recently settled. */
 static int
 compare_predictions(const void *one, const void *other, void *context)
 {
@@ -67,8 +67,8 @@ compare_predictions(const void *one, const void *other, void *context)
 
 	if (a_open != b_open)
 		return a_open ? -1 : 1;
-	if (a_open && a->due != b->due)
-		return compare_numbers(a->due, b->due);
+	if (a_open && foreseen_time(a) != foreseen_time(b))
+		return compare_numbers(foreseen_time(a), foreseen_time(b));
 	if (!a_open && a->settled != b->settled)
 		return compare_numbers(b->settled, a->settled);
 	return compare_numbers(b->id, a->id);
@@ -118,7 +118,8 @@ fill_cell(const struct ui_data *data, const void *of, int column,
 		    UNIT_percent);
 		break;
 	case PREDICTED_TIME:
-		cell_clock(cell, open ? row->due : row->settled, data->now_ns);
+		cell_clock(cell, open ? foreseen_time(row) : row->settled,
+		    data->now_ns);
 		break;
 	case PREDICTED_TARGET:
 		cell_target(cell, row->target, row->device);
@@ -146,8 +147,9 @@ draw_history(const struct drover_prediction_row *row, struct grid *grid, int y)
 	x = grid_print(grid, y, 0, ROLE_TEXT, "made at %s with %.0f%%",
 	    FORMAT_DATE(row->made), row->probability);
 	if (row->outcome == DROVER_OUTCOME_OPEN) {
-		grid_print(grid, y, x, ROLE_TEXT, ", now %.0f%%, until %s",
-		    row->latest, FORMAT_DATE(row->due));
+		grid_print(grid, y, x, ROLE_TEXT, ", now %.0f%%, %s %s",
+		    row->latest, row->expected != 0 ? "expected at" : "until",
+		    FORMAT_DATE(foreseen_time(row)));
 	} else {
 		grid_print(grid, y, x, ROLE_TEXT, ", %s at %s",
 		    sign_of(SIGN_OUTCOME, row->outcome).word,

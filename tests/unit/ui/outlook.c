@@ -314,7 +314,7 @@ the_band_of_a_prediction_is_drawn(void)
 	row->band_begin = FIXTURE_NOW_NS + 2 * minute_ns;
 	row->expected = FIXTURE_NOW_NS + 4 * minute_ns;
 	row->band_end = FIXTURE_NOW_NS + 7 * minute_ns;
-	stage_type(&stage, "3j");
+	stage_type(&stage, "3");
 	CU_ASSERT_TRUE(stage_shows(&stage, "--|------========~=========="));
 	predict("predicted.disk.full", "n03", "filesystem/models");
 	(void)graph_settle(&stage.ui.graph, 71, now_s);
@@ -415,7 +415,38 @@ filter_finds_unproven_prediction(void)
 	stage_close(&stage);
 }
 
+static void
+prediction_has_the_time_and_limit_of_its_graph(void)
+{
+	struct drover_device_row disk = { .name = "filesystem/small",
+		.node = "n03", .kind = DROVER_DEVICE_KIND_FILESYSTEM,
+		.used_share = 50, .free = 1 << 28 };
+	struct drover_prediction_row *row;
+	double limit;
+
+	open_stage();
+	model_add(&stage.data, DROVER_TABLE_DEVICE, &disk);
+	row = row_at(DROVER_TABLE_PREDICTION, 1);
+	row->expected = stage.data.now_ns + INT64_C(86000000000);
+	row->due = stage.data.now_ns + INT64_C(86400000000000);
+	stage_type(&stage, "3");
+	CU_ASSERT_EQUAL(stage_row_of(&stage, FORMAT_CLOCK(row->expected)),
+	    stage_row_of(&stage, "OUTCOME") + 1);
+	CU_ASSERT_FALSE(stage_shows(&stage, FORMAT_DATE(row->due)));
+	predict("predicted.disk.full", "n03", disk.name);
+	limit = foreseen_curve(&stage.data, &stage.ui.graph, 0).limit;
+	CU_ASSERT(limit > 50 && limit < 95);
+	/* The graph keeps its limit when the prediction comes true. */
+	row->outcome = DROVER_OUTCOME_HIT;
+	row->settled = stage.data.now_ns;
+	CU_ASSERT_DOUBLE_EQUAL(foreseen_curve(&stage.data, &stage.ui.graph,
+	    0).limit, limit, 0.01);
+	stage_close(&stage);
+}
+
 static const struct suite_test tests[] = {
+	{"prediction has the time and limit of its graph",
+	    prediction_has_the_time_and_limit_of_its_graph},
 	{"the filter finds an unproven prediction",
 	    filter_finds_unproven_prediction},
 	{ "one hit is singular",
