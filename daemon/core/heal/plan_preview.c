@@ -125,6 +125,29 @@ has_undo_step(const struct cluster_state *state, const struct row_step *done)
 	return false;
 }
 
+/* The replicated state has the earlier values only in the plan's reason. */
+static void
+note_values(json_t *notes, const struct cluster_state *state,
+    const struct row_plan *plan)
+{
+	const struct row_step *step;
+
+	for (int64_t n = 0; (step = state_step(state, plan->id, n)) != NULL;
+	    n++) {
+		if (step->begin_ms == 0)
+			continue;
+		if (step->operation == OPERATION_SETTINGS_RESTORE)
+			(void)json_array_append_new(notes, json_sprintf(
+			    "unless the unit has been edited, the values that "
+			    "the plan marked \"now\" will return: \"%s\"",
+			    plan->reason));
+		else if (step->operation == OPERATION_TUNE_TRY)
+			(void)json_array_append_new(notes, json_sprintf(
+			    "the value from before this trial will return: "
+			    "\"%s\"", plan->reason));
+	}
+}
+
 json_t *
 plan_preview_rollback(const struct cluster_state *state, int64_t id,
     const struct changes *changes)
@@ -137,12 +160,17 @@ plan_preview_rollback(const struct cluster_state *state, int64_t id,
 	json_t *notes = json_array();
 	int64_t n, noted = OPERATION_NONE;
 
+	/* The operator needs the values before confirming the rollback. */
+	if (strategy != NULL && changes->result.reply == REPLY_LAST_COPY)
+		note_values(notes, state, plan);
 	if (strategy == NULL || changes->result.reply != REPLY_OK)
 		return notes;
 	if (plan->state == PLAN_STATE_SUCCEEDED &&
 	    !rollback_has_effect(state, plan))
 		(void)json_array_append_new(notes,
 		    json_string("the plan has nothing to undo"));
+	else
+		note_values(notes, state, plan);
 	for (n = 0; !strategy->undo &&
 	    (step = state_step(state, id, n)) != NULL; n++) {
 		operation = operation_find(step->operation);

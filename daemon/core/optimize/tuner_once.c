@@ -303,7 +303,8 @@ check_unit(const struct tuner *tuner, const struct tuner_track *track,
 
 static void
 raise_finding(const struct tuner *tuner, struct findings *findings,
-    const char *target, const struct knob_setting *setting)
+    const struct drover_backend_row *row, const char *target,
+    const struct knob_setting *setting)
 {
 	struct finding_standing standing = { .class = FAULT_TUNE_TRIAL,
 		.since_ms = tuner->checked_ms,
@@ -311,12 +312,15 @@ raise_finding(const struct tuner *tuner, struct findings *findings,
 		.value_milli = FINDING_NO_VALUE,
 		.threshold_milli = FINDING_NO_VALUE };
 	char device[KNOB_SETTING_BYTES];
+	struct owner_record record;
+	bool is_default;
 
 	knob_write(setting, device);
 	findings_set_place(&standing.place, target, device);
 	str_fmt(standing.text, sizeof(standing.text),
-	    "keeps queueing requests; %s=%s may serve more of them",
-	    knobs[setting->knob].variable, setting->value);
+	    "keeps queueing requests; %s=%s instead of %.0f may serve more",
+	    knobs[setting->knob].variable, setting->value,
+	    read_slots(tuner, row, &record, &is_default));
 	tuner_set_finding(findings, target, &standing);
 }
 
@@ -374,7 +378,7 @@ tuner_offer_once(struct tuner *tuner, struct findings *findings)
 			record_offer(tuner, row->name, plan->id);
 		if (plan != NULL ? keep_offer(plan, track, &setting) :
 		    make_offer(tuner, track, row, &setting))
-			raise_finding(tuner, findings, target, &setting);
+			raise_finding(tuner, findings, row, target, &setting);
 		else
 			tuner_set_finding(findings, target, NULL);
 	}
