@@ -13,6 +13,7 @@ add_library(drover-ui STATIC
 	data/serving_failure.c data/serving_fault.c data/serving_replica.c
 	data/serving_health.c
 
+	status/event_text.c
 	status/backend_acts.c status/cluster_health.c status/drain.c
 	status/faults.c status/groups.c
 	status/incidents.c status/hurdles.c status/members.c
@@ -26,6 +27,7 @@ add_library(drover-ui STATIC
 
 	view/flow_about.c view/frame.c view/head.c view/keys.c view/mark_row.c
 	view/node_columns.c view/node_detail.c view/node_place.c view/peer_rows.c
+	view/plan_brief.c
 	view/request_sheet.c view/route_sheet.c view/table_view.c
 	view/view.c view/view_audit.c view/view_chooser.c
 	view/view_capacity.c view/view_consensus.c view/view_events.c view/view_faults.c

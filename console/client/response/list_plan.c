@@ -4,6 +4,13 @@
 #include "lib/json_get.h"
 #include "lib/str.h"
 #include "list.h"
+#include "step_phrase.h"
+#include "text.h"
+#include "text/stored/legacy_text.h"
+#include "text/usage.h"
+#include "traits.h"
+
+#define LABEL_WIDTH	8
 
 void
 list_plan_guard(FILE *stream, const json_t *plan)
@@ -54,9 +61,6 @@ print_head(FILE *stream, const json_t *plan)
 {
 	char a[LIST_WORD_BYTES];
 
-	if (list_word(plan, "explanation", a)[0] != '\0')
-		fprintf(stream, "Likeliest cause: %s\n", a);
-	fprintf(stream, "%s\n\n", list_word(plan, "reason", a));
 	fprintf(stream, "plan %" JSON_INTEGER_FORMAT ": %s of %s, %s",
 	    json_get_integer(plan, "id"), list_word(plan, "strategy", a),
 	    LIST_WORD(plan, "target"), LIST_WORD(plan, "state"));
@@ -65,23 +69,165 @@ print_head(FILE *stream, const json_t *plan)
 	if (json_get_integer(plan, "replaced_by") != 0)
 		fprintf(stream, "; replaced by plan %" JSON_INTEGER_FORMAT,
 		    json_get_integer(plan, "replaced_by"));
+	fputc('\n', stream);
+}
+
+static void
+print_origin(FILE *stream, const json_t *plan)
+{
+	char a[LIST_WORD_BYTES];
+
 	/* A plan requested by an operator has its own ID as its fault ID. */
 	if (json_get_integer(plan, "fault") == json_get_integer(plan, "id"))
-		fputs("\nno associated fault; requested by ", stream);
+		fputs("no associated fault; requested by ", stream);
 	else
-		fprintf(stream, "\nfor fault %" JSON_INTEGER_FORMAT ", %s; "
+		fprintf(stream, "for fault %" JSON_INTEGER_FORMAT ", %s; "
 		    "mode %s, policy %s; proposed by ", json_get_integer(plan,
 		    "fault"), list_word(plan, "class", a),
 		    LIST_WORD(plan, "mode"), LIST_WORD(plan, "policy"));
 	fprintf(stream, "%s\n", list_word(plan, "proposer", a));
-	if (json_is_false(json_object_get(plan, "undoable")) &&
-	    strcmp(json_get_text(plan, "state"), "succeeded") == 0)
-		fputs("the plan has nothing to undo\n", stream);
+}
+
+static bool
+is_pending(const json_t *plan)
+{
+	return json_get_integer(plan, "end_ms") == 0 &&
+	    strcmp(json_get_text(plan, "state"), "rolling-back") != 0;
+}
+
+/* Print a line of the summary.  Only the first of a topic has the label. */
+static void
+print_item(FILE *stream, const char **label, const char *text)
+{
+	char clean[STEP_PHRASE_BYTES];
+
+	text_clean(clean, sizeof(clean), text);
+	fprintf(stream, "%-*s", LABEL_WIDTH, *label);
+	usage_continue(stream, LABEL_WIDTH, clean);
+	*label = "";
+}
+
+static const char *
+describe_step(const json_t *plan, const json_t *step,
+    char text[STEP_PHRASE_BYTES])
+{
+	const char *operation = json_get_text(step, "operation");
+	const char *argument = json_get_text(step, "argument");
+	/* Every release sends the argument, but not its parts. */
+	struct step_input input = legacy_parse_argument(operation, argument);
+	struct drover_step_row row = {
+		.force = (input.flags & STEP_FORCE) != 0 };
+
+	str_clip(row.operation, sizeof(row.operation), operation);
+	str_clip(row.target, sizeof(row.target), json_get_text(step, "target"));
+	str_clip(row.argument, sizeof(row.argument), argument);
+	str_clip(row.operand, sizeof(row.operand), input.operand);
+	return step_phrase_format(json_get_text(plan, "strategy"), &row, "",
+	    text);
 }
 
 static void
-print_estimates(FILE *stream, const json_t *response, const json_t *plan,
-    const json_t *why)
+print_interruption(FILE *stream, const json_t *steps, const char *label)
+{
+	char text[STEP_PHRASE_BYTES];
+	const json_t *step;
+	size_t i;
+
+	json_array_foreach(steps, i, step) {
+		const char *operation = json_get_text(step, "operation");
+		bool waits = traits_step_has(operation, STEP_AWAITS_IDLE);
+
+		if (!waits && !traits_step_has(operation, STEP_INTERRUPTS))
+			continue;
+		str_fmt(text, sizeof(text), "requests running on %s %s",
+		    json_get_text(step, "target"),
+		    waits ? "get time to finish" : "will be interrupted");
+		print_item(stream, &label, text);
+		return;
+	}
+}
+
+static void
+print_undo(FILE *stream, const json_t *plan, const json_t *steps, bool pending)
+{
+	const char *strategy = json_get_text(plan, "strategy");
+	const char *label = "undo:";
+	bool reversible = traits_plan_is_reversible(strategy);
+	char text[STEP_PHRASE_BYTES], phrase[STEP_PHRASE_BYTES], id[32] = "";
+	const json_t *step;
+	size_t i;
+
+	if (traits_plan_waits(strategy) ||
+	    (!pending && json_is_false(json_object_get(plan, "undoable")))) {
+		print_item(stream, &label, "the plan has nothing to undo");
+		return;
+	}
+	/* A retry is a new plan, whose number is not yet known. */
+	if (pending == is_pending(plan))
+		str_fmt(id, sizeof(id), " %" JSON_INTEGER_FORMAT,
+		    json_get_integer(plan, "id"));
+	json_array_foreach(steps, i, step) {
+		if (json_get_integer(step, "undo_of") <= 0 || (!pending &&
+		    strcmp(json_get_text(step, "state"), "cancelled") == 0))
+			continue;
+		str_fmt(text, sizeof(text), "%s\"droverctl rollback%s -r "
+		    "REASON\" will:", pending && !reversible ?
+		    "while the plan runs, " : "", id);
+		if (label[0] != '\0')
+			print_item(stream, &label, text);
+		str_fmt(text, sizeof(text), "- %s",
+		    describe_step(plan, step, phrase));
+		print_item(stream, &label, text);
+	}
+	str_fmt(text, sizeof(text), "%s cannot be undone", strategy);
+	if (label[0] != '\0' || !reversible)
+		print_item(stream, &label, text);
+}
+
+/*
+ * Print what the plan changes, whom it interrupts, how to undo it, and why it
+ * was made.  "pending" is set if it has yet to finish, or will be retried.
+ */
+static void
+print_summary(FILE *stream, const json_t *response, const json_t *plan,
+    bool pending)
+{
+	const json_t *steps = json_object_get(response, "steps"), *step;
+	const json_t *impact = json_object_get(response, "impact");
+	bool lists_settings = traits_plan_has(json_get_text(plan, "strategy"),
+	    PLAN_LISTS_SETTINGS);
+	char text[STEP_PHRASE_BYTES], phrase[STEP_PHRASE_BYTES];
+	const char *label = "action:";
+	size_t i;
+
+	print_head(stream, plan);
+	json_array_foreach(steps, i, step) {
+		if (json_get_integer(step, "undo_of") > 0)
+			continue;
+		str_fmt(text, sizeof(text), "%" JSON_INTEGER_FORMAT ". %s",
+		    json_get_integer(step, "n"),
+		    describe_step(plan, step, phrase));
+		print_item(stream, &label, text);
+	}
+	if (lists_settings)
+		fprintf(stream, "values: %s\n", LIST_WORD(plan, "reason"));
+	list_impact(stream, response);
+	if (pending && json_object_get(impact, "requests_text") == NULL &&
+	    (!is_pending(plan) || json_get_integer(plan, "start_ms") == 0))
+		print_interruption(stream, steps,
+		    json_get_text(impact, "text")[0] != '\0' ? "" : "impact:");
+	if (pending || strcmp(json_get_text(plan, "state"), "succeeded") == 0)
+		print_undo(stream, plan, steps, pending);
+	list_plan_guard(stream, plan);
+	if (json_get_text(plan, "explanation")[0] != '\0')
+		fprintf(stream, "\nLikeliest cause: %s\n",
+		    LIST_WORD(plan, "explanation"));
+	if (!lists_settings)
+		fprintf(stream, "\n%s\n", LIST_WORD(plan, "reason"));
+}
+
+static void
+print_estimates(FILE *stream, const json_t *plan, const json_t *why)
 {
 	print_risk(stream, plan, why);
 	fprintf(stream, "estimated cost: %" JSON_INTEGER_FORMAT
@@ -91,8 +237,6 @@ print_estimates(FILE *stream, const json_t *response, const json_t *plan,
 	    json_get_integer(plan, "cost_slot_s"),
 	    json_get_integer(plan, "cost_slot_s") == 1 ? "" : "s",
 	    json_get_integer(plan, "gain_slot_s"));
-	list_impact(stream, response);
-	list_plan_guard(stream, plan);
 	fprintf(stream, "hash %s\n\n", LIST_WORD(plan, "hash"));
 }
 
@@ -149,8 +293,10 @@ list_plan(FILE *stream, const json_t *response)
 	const char *text = json_get_string(plan, "why");
 	json_t *why = text == NULL ? NULL : json_loads(text, 0, NULL);
 
-	print_head(stream, plan);
-	print_estimates(stream, response, plan, why);
+	print_summary(stream, response, plan, is_pending(plan));
+	fputs("\nDetails:\n", stream);
+	print_origin(stream, plan);
+	print_estimates(stream, plan, why);
 	list_steps(stream, json_object_get(response, "steps"));
 	fputc('\n', stream);
 	if (why != NULL) {
@@ -168,13 +314,10 @@ list_plan_briefly(FILE *stream, const json_t *response)
 {
 	json_t *plan = json_array_get(json_object_get(response, "plans"), 0);
 
-	print_head(stream, plan);
+	print_summary(stream, response, plan, true);
 	print_risk(stream, plan, NULL);
-	list_impact(stream, response);
-	list_plan_guard(stream, plan);
-	fputc('\n', stream);
-	list_steps(stream, json_object_get(response, "steps"));
-	fputc('\n', stream);
+	fprintf(stream, "For details, run droverctl plan %" JSON_INTEGER_FORMAT
+	    ".\n\n", json_get_integer(plan, "id"));
 }
 
 void

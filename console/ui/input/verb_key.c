@@ -88,24 +88,45 @@ undrain_nodes(struct ui *ui, const struct ui_data *data,
 	flow_begin_verb(ui, &call);
 }
 
-/* No plan is selected, so go to the Plans screen if any plan is waiting. */
-static void
-find_plan(struct ui *ui, const struct ui_data *data)
+/*
+ * Handle a decision without a selected plan.  Returns the only waiting plan if
+ * its dialog can open.  Otherwise, shows the waiting plans and returns NULL.
+ */
+static const struct drover_plan_row *
+find_plan(struct ui *ui, const struct ui_data *data,
+    const struct selection *here, enum verb_id verb)
 {
+	const struct drover_plan_row *only = NULL;
+	bool of_fault = here->fault != NULL;
 	int count = plans_waiting(data);
 
 	if (ui->screen == SCREEN_FAULT) {
-		ui_say(ui, true, "this fault has no plan");
-		return;
+		ui_say(ui, true, "this fault has no plan%s",
+		    count > 0 ? "; press 4 for the waiting plans" : "");
+		return NULL;
 	}
 	if (ui->screen == SCREEN_PLANS || count == 0) {
 		ui_say(ui, true, "%s", count == 0 ? quorum_none(data,
 		    "no plan is waiting for approval") : "no plan is selected");
-		return;
+		return NULL;
 	}
-	ui_show(ui, SCREEN_PLANS);
-	ui_say(ui, false, "waiting plans are listed first; press a to approve "
-	    "the selected plan");
+	ROW_EACH(row, data, plan)
+		if (count == 1 && verb == VERB_APPROVE && plan_waits(row))
+			only = row;
+	if (only == NULL) {
+		ui_show(ui, SCREEN_PLANS);
+		ui_say(ui, false, "waiting plans are listed first; press a to "
+		    "approve the selected plan");
+		return NULL;
+	}
+	/* The dialog could be mistaken for that of the selected fault. */
+	if (!of_fault && ui->no_acts == NULL && plan_takes(only, "APPROVE"))
+		return only;
+	ui_show_plan(ui, only->id);
+	if (of_fault)
+		ui_say(ui, false, "this is the only waiting plan; it may "
+		    "concern another fault");
+	return NULL;
 }
 
 static void
@@ -186,10 +207,8 @@ act_on_plan(struct ui *ui, const struct ui_data *data,
 	plan = here->plan != NULL ? here->plan : here->waits;
 	if (count_marked_plans(ui) == 1)
 		plan = plan_find(data, (int64_t)ui->plan_marks.ids[0]);
-	if (plan == NULL) {
-		find_plan(ui, data);
+	if (plan == NULL && (plan = find_plan(ui, data, here, verb)) == NULL)
 		return;
-	}
 	if (!plan_takes(plan, event)) {
 		plan_decision(plan, data->now_ns, state, sizeof(state));
 		ui_say(ui, true, "cannot %s P%lld: it is %s%s%s",

@@ -6,7 +6,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "action_text.h"
 #include "config/backend_kind.h"
 #include "draw/format.h"
 #include "lib/json_get.h"
@@ -16,6 +15,7 @@
 #include "status/status.h"
 #include "text/stored/fault_parts.h"
 #include "traits.h"
+#include "view/plan_brief.h"
 #include "view/view.h"
 
 /* The risk scores from which a plan is shown as medium or high risk. */
@@ -94,90 +94,6 @@ add_line(struct flow *flow, enum role role, const char *label,
 	va_end(arguments);
 }
 
-/* Replace a placeholder.  Returns false if the text does not have it. */
-static bool
-expand_placeholder(char text[STEP_BYTES], const char *placeholder,
-    const char *value)
-{
-	char *at = strstr(text, placeholder), rest[STEP_BYTES];
-
-	if (at == NULL)
-		return false;
-	str_clip(rest, sizeof(rest), at + strlen(placeholder));
-	*at = '\0';
-	str_add(text, STEP_BYTES, "%s%s", CLIP(value, 128), rest);
-	return true;
-}
-
-#undef DROVER_STEP_TARGET
-#undef DROVER_STEP_MODEL
-#define DROVER_STEP_TARGET(text)	"{target}"
-#define DROVER_STEP_MODEL(text)		"{model}"
-
-/*
- * Describe a step by inserting its target and argument into the help text of
- * its operation.
- */
-void
-view_describe_step(const struct ui_data *data,
-    const struct drover_step_row *step, char text[STEP_BYTES])
-{
-	static const char *const operations[][2] = {
-#define OPERATION(NAME, number, name, BY, idempotence, DISRUPTIVE, ms, help) \
-		{name, help},
-#include <drover/tables/operations.def>
-#undef OPERATION
-	};
-	char method[BACKEND_METHOD_BYTES];
-	bool target;
-	size_t i;
-
-	str_clip(text, STEP_BYTES, step->operation);
-	for (i = 0; i < ARRAY_SIZE(operations); i++)
-		if (strcmp(operations[i][0], step->operation) == 0)
-			str_clip(text, STEP_BYTES, operations[i][1]);
-	target = expand_placeholder(text, "{target}", step->target);
-	method[0] = '\0';
-	if (!expand_placeholder(text, "{model}",
-	    step->operand[0] != '\0' ? step->operand : "a model"))
-		str_clip(method, sizeof(method), step->argument);
-	if (step->force)
-		str_clip(method, sizeof(method), "kill its runner process");
-	if (strchr(step->target, '/') != NULL &&
-	    traits_step_has(step->operation, STEP_RESTARTS))
-		backend_method(data, data_target_with_down(data, step->target),
-		    method);
-	str_add(text, STEP_BYTES, "%s%s%s%s",
-	    target ? "" : " on ", target ? "" : step->target,
-	    method[0] != '\0' ? ": " : "", method);
-}
-
-/*
- * Add the plan's forward steps if "undoer" is NULL.  Otherwise, add its undo
- * steps, each as "UNDOER will STEP".  Returns the number of steps added.
- */
-static int
-add_steps(struct flow *flow, const struct ui_data *data,
-    const struct drover_step_row *const *steps, int count, const char *undoer)
-{
-	char text[STEP_BYTES];
-	bool undo = undoer != NULL;
-	int added = 0, i;
-
-	for (i = 0; i < count; i++) {
-		if ((steps[i]->undo_of > 0) != undo)
-			continue;
-		view_describe_step(data, steps[i], text);
-		if (undo)
-			add_line(flow, ROLE_TEXT, added++ == 0 ? "undo" : "",
-			    "%s will %s", undoer, text);
-		else
-			add_line(flow, ROLE_TEXT, added++ == 0 ? "action" : "",
-			    "%lld. %s", (long long)steps[i]->n, text);
-	}
-	return added;
-}
-
 static const struct drover_arm_row *
 find_statistics(const struct ui_data *data, const struct drover_plan_row *plan)
 {
@@ -186,21 +102,6 @@ find_statistics(const struct ui_data *data, const struct drover_plan_row *plan)
 		    strcmp(arm->strategy, plan->strategy) == 0)
 			return arm;
 	return NULL;
-}
-
-/* Add the effect on models and running requests. */
-static void
-add_impact(struct flow *flow, const struct ui_data *data,
-    const struct drover_plan_row *plan,
-    const struct drover_step_row *const *steps, int count)
-{
-	char text[ACTION_TEXT_BYTES];
-
-	add_line(flow, plan->has_impact ? ROLE_WARNING : ROLE_TEXT,
-	    "impact", "%s", plan->impact[0] != '\0' ? plan->impact :
-	    "no effect on models is known");
-	if (plan_cuts(data, steps, count, text))
-		add_line(flow, ROLE_TEXT, "", "%s", text);
 }
 
 /* Add the risk, the past results, and the guards that would delay the plan. */
@@ -264,23 +165,13 @@ add_fault(struct flow *flow, const struct drover_fault_row *fault)
 		add_line(flow, ROLE_TEXT, "evidence", "%s", evidence);
 }
 
-static const char *
-name_undoer(const struct flow *flow, const struct drover_plan_row *plan)
-{
-	if (flow->action.verb == VERB_ROLLBACK)
-		return "the rollback";
-	return traits_plan_is_reversible(plan->strategy) ? "R" :
-	    "while it runs, R";
-}
-
 /* Describe the plan, so that the user does not decide on a bare ID. */
 static void
 add_plan(struct flow *flow, const struct ui_data *data)
 {
 	const struct drover_plan_row *plan = find_plan(flow, data);
-	const struct drover_step_row *steps[PLAN_STEPS_MOST];
 	const struct drover_fault_row *fault;
-	int count;
+	struct plan_brief brief;
 
 	if (plan == NULL)
 		return;
@@ -289,35 +180,18 @@ add_plan(struct flow *flow, const struct ui_data *data)
 		    "rollback of %s of %s", plan->strategy, plan->target);
 		return;
 	}
-	count = plan_steps(data, plan, steps);
-	fault = plan_fault(data, plan);
-	/* Only the reason lists the settings that the approval covers. */
-	if (fault != NULL && flow->action.verb == VERB_APPROVE &&
-	    traits_plan_has(plan->strategy, PLAN_LISTS_SETTINGS))
-		add_line(flow, ROLE_STRONG, "settings", "%s", plan->reason);
-	if (fault != NULL)
-		add_fault(flow, fault);
-	else
-		add_line(flow, ROLE_STRONG, "reason", "%s", plan->reason);
-	if (flow->action.verb == VERB_ROLLBACK && !plan_goes_back(data, plan)) {
-		add_line(flow, ROLE_WARNING, "undo", "nothing to undo");
-		return;
-	}
-	if (flow->action.verb == VERB_ROLLBACK)
-		add_line(flow, ROLE_TEXT, "action", "roll back %s of %s",
-		    plan->strategy, plan->target);
-	else if (add_steps(flow, data, steps, count, NULL) == 0)
-		add_line(flow, ROLE_TEXT, "action", "%s of %s", plan->strategy,
-		    plan->target);
+	plan_brief_make(&brief, data, plan, flow->action.verb);
+	for (int i = 0; i < brief.count; i++)
+		add_line(flow, brief.lines[i].role, brief.lines[i].label, "%s",
+		    brief.lines[i].text);
 	if (flow->action.verb == VERB_APPROVE) {
-		add_impact(flow, data, plan, steps, count);
 		add_risk(flow, data, plan);
 		add_group(flow, data, plan);
 	}
-	count = add_steps(flow, data, steps, count, name_undoer(flow, plan));
-	if (count == 0 || !traits_plan_is_reversible(plan->strategy))
-		add_line(flow, ROLE_WARNING, count == 0 ? "undo" : "",
-		    "%s cannot be undone", plan->strategy);
+	if ((fault = plan_fault(data, plan)) != NULL)
+		add_fault(flow, fault);
+	else if (!traits_plan_has(plan->strategy, PLAN_LISTS_SETTINGS))
+		add_line(flow, ROLE_TEXT, "reason", "%s", plan->reason);
 }
 
 /* Show how removing the node changes the number of voters. */

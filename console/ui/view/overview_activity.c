@@ -5,6 +5,7 @@
 
 #include "lib/str.h"
 #include "lib/util.h"
+#include "status/event_text.h"
 #include "status/status.h"
 #include "view/overview.h"
 
@@ -118,15 +119,16 @@ overview_requests_draw(const struct ui_data *data,
 
 /* The severity is omitted, because only the event's fault can determine it. */
 static void
-draw_events(const struct drover_event *const *events, int count,
-    struct panel panel, struct grid *grid)
+draw_events(const struct ui_data *data,
+    const struct drover_event *const *events, int count, struct panel panel,
+    struct grid *grid)
 {
 	int y = panel.y + 1, end = panel.y + panel.height - 1, x;
-	char text[sizeof(**events)];
+	char text[EVENT_FULL_BYTES];
 
 	panel_frame(grid, panel, ROLE_RULE, "Recent events");
 	for (int i = 0; i < count && y < end; i++) {
-		event_describe(events[i], text, sizeof(text));
+		event_describe(data, events[i], text, sizeof(text));
 		x = 3 + grid_rest(grid, y, 2, ROLE_DIM,
 		    FORMAT_CLOCK(events[i]->time_ns));
 		y += grid_paragraph(grid, y, x, end - y, panel.width - 2 - x,
@@ -152,5 +154,5 @@ overview_activity_draw(const struct ui_data *data, struct panel area,
 	area.y += upper.height;
 	area.height -= upper.height;
 	if (area.height > 0)
-		draw_events(picked, events, area, grid);
+		draw_events(data, picked, events, area, grid);
 }

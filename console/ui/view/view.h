@@ -187,8 +187,8 @@ void	event_line(const struct ui_data *data,
 	    const struct data_event *event, struct grid *grid, int y, int x,
 	    bool dated);
 /* Describe an event without its time and severity. */
-void	event_describe(const struct drover_event *event, char *text,
-	    size_t size);
+void	event_describe(const struct ui_data *data,
+	    const struct drover_event *event, char *text, size_t size);
 /* Return the runbook for a kind of event, or "" if there is none. */
 const char *event_page(const char *kind);
 

@@ -9,6 +9,7 @@
 #include "lib/str.h"
 #include "lib/util.h"
 #include "state/ui.h"
+#include "status/event_text.h"
 #include "text.h"
 #include "view/view.h"
 
@@ -70,34 +71,65 @@ event_node(const struct drover_event *event)
 }
 
 void
-event_describe(const struct drover_event *event, char *text, size_t size)
+event_describe(const struct ui_data *data, const struct drover_event *event,
+    char *text, size_t size)
 {
+	char whole[EVENT_FULL_BYTES];
+
+	event_text_complete(data, event, whole);
 	if (is_healing(event))
-		str_fmt(text, size, "%s %s", event->object, event->text);
+		str_fmt(text, size, "%s %s", event->object, whole);
 	else if (whole_node(event) != NULL)
 		str_fmt(text, size, "%s %s: %s", whole_node(event), event->kind,
-		    event->text);
+		    whole);
 	else
 		str_fmt(text, size, "%s on %s: %s", event->object, event->node,
-		    event->text);
-	/* A text that fills its field was truncated by the daemon. */
-	if (strlen(event->text) == sizeof(event->text) - 1)
-		str_add(text, size, " ...");
+		    whole);
 }
 
 /* On a wide screen, the node and the object are padded to form columns. */
 #define ALIGNED_FROM	120
-#define NODE_WIDTH	12
+#define NODE_WIDTH	13
 #define OBJECT_WIDTH	24
+#define TEXT_ROWS	3
 
-/* Draw a field of an event, and return the distance to the next one. */
-static int
-draw_field(struct grid *grid, int y, int x, int width, enum role role,
-    const char *text)
+struct event_widths {
+	int	node, object;
+};
+
+/* If the object is the node itself, return the event's kind instead. */
+static const char *
+event_object(const struct drover_event *event)
 {
-	int used = grid_text(grid, y, x, width, role, text);
+	return whole_node(event) != NULL ? event->kind : event->object;
+}
 
-	return 1 + (grid->width >= ALIGNED_FROM ? width : used);
+/* Make the columns no wider than their contents, to leave space for texts. */
+static struct event_widths
+measure_columns(const struct ui_data *data)
+{
+	size_t node = strlen("NODE"), object = strlen("OBJECT");
+	const struct data_event *one;
+
+	for (uint64_t i = 0; (one = data_event(data, i)) != NULL; i++) {
+		node = MAX(node, strlen(event_node(&one->event)));
+		object = MAX(object, strlen(event_object(&one->event)));
+	}
+	return (struct event_widths){ MIN((int)node, NODE_WIDTH),
+		MIN((int)object, OBJECT_WIDTH) };
+}
+
+/*
+ * Draw a field of an event, and return the distance to the next one.  A long
+ * field may exceed its width by "spare" columns.
+ */
+static int
+draw_field(struct grid *grid, int y, int x, int width, int spare,
+    enum role role, const char *text)
+{
+	int used = grid_text(grid, y, x, width + MAX(spare, 0), role, text);
+
+	return 1 + (grid->width >= ALIGNED_FROM ? MAX(width, used) : used);
 }
 
 void
@@ -106,7 +138,9 @@ event_line(const struct ui_data *data, const struct data_event *shown,
 {
 	const struct drover_event *event = &shown->event;
 	struct sign sign = sign_severity(event->severity);
-	char when[FORMAT_BYTES];
+	struct event_widths widths = measure_columns(data);
+	char when[FORMAT_BYTES], text[EVENT_FULL_BYTES];
+	int end;
 
 	if (dated && grid->width >= 60)
 		format_date(when, event->time_ns);
@@ -116,24 +150,25 @@ event_line(const struct ui_data *data, const struct data_event *shown,
 	grid_glyph(grid, y, x, sign.role, sign.glyph);
 	grid_text(grid, y, x + 1, 8, sign.role, sign.word);
 	x += 10;
+	end = grid->width - (int)strlen(event_text_complete(data, event, text));
 	if (grid->width >= 60 || data_has_others(data))
-		x += draw_field(grid, y, x, NODE_WIDTH, ROLE_NAME,
+		x += draw_field(grid, y, x, widths.node,
+		    end - x - widths.node - widths.object - 2, ROLE_NAME,
 		    event_node(event));
-	/* If the object is the node itself, show the event kind instead. */
-	x += draw_field(grid, y, x, OBJECT_WIDTH, ROLE_TEXT,
-	    whole_node(event) != NULL ? event->kind : event->object);
-	x += grid_rest(grid, y, x, ROLE_TEXT, event->text);
-	/* A text that fills its field was truncated by the daemon. */
-	if (strlen(event->text) == sizeof(event->text) - 1)
-		grid_rest(grid, y, x, ROLE_TEXT, " ...");
+	x += draw_field(grid, y, x, widths.object, end - x - widths.object - 1,
+	    ROLE_TEXT, event_object(event));
+	grid_rest(grid, y, x, ROLE_TEXT, text);
 }
 
 static void
-row_text(const struct drover_event *event, char *text, size_t size)
+row_text(const struct ui_data *data, const struct drover_event *event,
+    char *text, size_t size)
 {
+	char whole[EVENT_FULL_BYTES];
+
 	str_fmt(text, size, "%s %s %s %s %s",
 	    sign_severity(event->severity).word, event->node, event->kind,
-	    event->object, event->text);
+	    event->object, event_text_complete(data, event, whole));
 }
 
 static void
@@ -141,11 +176,12 @@ events_items(const struct ui_data *data, const struct ui *ui,
     struct ui_list *list)
 {
 	const struct data_event *event;
-	char text[512];
+	char text[512] = "";
 	uint64_t i;
 
 	for (i = 0; (event = data_event(data, i)) != NULL; i++) {
-		row_text(&event->event, text, sizeof(text));
+		if (ui->filter[SCREEN_EVENTS][0] != '\0')
+			row_text(data, &event->event, text, sizeof(text));
 		if (text_contains(text, ui->filter[SCREEN_EVENTS]))
 			list_add(list, 0, (uint32_t)i, event->key);
 	}
@@ -160,7 +196,7 @@ events_text(const struct ui_data *data, const struct ui *ui,
 	(void)ui;
 	*text = '\0';
 	if (event != NULL)
-		row_text(&event->event, text, size);
+		row_text(data, &event->event, text, size);
 }
 
 static void
@@ -170,26 +206,29 @@ draw_detail(const struct ui_data *data, const struct item *item,
 	const struct drover_event *event =
 	    &data_event(data, item->index)->event;
 	const char *page = event_page(event->kind);
+	char text[EVENT_FULL_BYTES];
 	int x;
 
 	grid_rule(grid, y, event->kind);
-	grid_print(grid, y + 1, 0, ROLE_STRONG, "%s", event->text);
-	grid_print(grid, y + 2, 0, ROLE_TEXT, "%s%s%s: %s",
+	y += grid_wrapped(grid, y + 1, TEXT_ROWS, ROLE_STRONG,
+	    event_text_complete(data, event, text));
+	grid_print(grid, y + 1, 0, ROLE_TEXT, "%s%s%s: %s",
 	    whole_node(event) != NULL ? "" : event->object,
 	    whole_node(event) != NULL ? "" : " on ", event_node(event),
 	    kinds[find_kind(event->kind)].help);
 	if (*page == '\0') {
-		grid_rest(grid, y + 3, 0, ROLE_DIM, "no action needed");
+		grid_rest(grid, y + 2, 0, ROLE_DIM, "no action needed");
 		return;
 	}
-	x = grid_rest(grid, y + 3, 0, ROLE_TEXT, "runbook: ");
-	grid_print(grid, y + 3, x, ROLE_LINK, "%s(7)", page);
+	x = grid_rest(grid, y + 2, 0, ROLE_TEXT, "runbook: ");
+	grid_print(grid, y + 2, x, ROLE_LINK, "%s(7)", page);
 }
 
 static void
 draw_titles(const struct ui_data *data, const struct ui *ui,
     struct grid *grid, int y)
 {
+	struct event_widths widths = measure_columns(data);
 	int x = 2;
 
 	if (ui->width >= 60) {
@@ -197,7 +236,7 @@ draw_titles(const struct ui_data *data, const struct ui *ui,
 		grid_text(grid, y, x + 16, 9, ROLE_HEAD, "SEVERITY");
 		if (ui->width >= ALIGNED_FROM)
 			grid_print(grid, y, x + 26, ROLE_HEAD, "%-*s %-*s WHAT",
-			    NODE_WIDTH, "NODE", OBJECT_WIDTH, "OBJECT");
+			    widths.node, "NODE", widths.object, "OBJECT");
 		else
 			grid_rest(grid, y, x + 26, ROLE_HEAD,
 			    "NODE, OBJECT, WHAT");

@@ -1,8 +1,9 @@
 /*
- * The Plan screen shows one plan: its reason and state, the progress of its
- * steps, the statistics of the candidate strategies, and its audit records.
+ * The Plan screen shows one plan: its state and summary, and then its reason,
+ * the progress of its steps, the strategy statistics and its audit records.
  */
 
+#include <ctype.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,8 +16,11 @@
 #include "state/ui.h"
 #include "status/status.h"
 #include "text/plan_row.h"
+#include "view/plan_brief.h"
 #include "view/view.h"
 
+#define BRIEF_BYTES	sizeof(((struct flow_line *)NULL)->text)
+#define BRIEF_INDENT	11
 #define REASON_INDENT	2
 #define RESULT_BYTES	sizeof(((struct drover_step_row *)NULL)->result)
 #define RESULT_INDENT	8
@@ -26,8 +30,8 @@ enum line {
 	LINE_STATE,
 	LINE_RISK,
 	LINE_TIMES,
-	LINE_USERS,
-	LINE_MODELS,
+	LINE_BRIEF,		/* index is line * BRIEF_BYTES + offset */
+	LINE_DETAILS,
 	LINE_GUARD,		/* index is that of guard_phrase() */
 	LINE_FAULT,
 	LINE_CAUSE,		/* index is the offset in the summary */
@@ -121,30 +125,31 @@ plan_items(const struct ui_data *data, const struct ui *ui,
 {
 	const struct drover_plan_row *plan = plan_find(data, ui->subject.plan);
 	const struct drover_step_row *steps[PLAN_STEPS_MOST];
-	char text[PLAN_CUTS_BYTES];
+	struct plan_brief brief;
 	struct plan_row_guard guard;
 	int width = ui->width - REASON_INDENT, i, count;
 
 	if (plan == NULL)
 		return;
-	add_wrapped(LINE_REASON, 0, plan->reason, width, list);
 	add_line(list, LINE_STATE, 0);
-	add_line(list, LINE_RISK, 0);
-	add_line(list, LINE_TIMES, 0);
-	count = plan_steps(data, plan, steps);
-	if (plan_goes_on(plan) && plan_cuts(data, steps, count, text))
-		add_line(list, LINE_USERS, 0);
-	if (plan->impact[0] != '\0')
-		add_line(list, LINE_MODELS, 0);
+	plan_brief_make(&brief, data, plan, VERB_PLAN);
+	for (i = 0; i < brief.count; i++)
+		add_wrapped(LINE_BRIEF, (size_t)i * BRIEF_BYTES,
+		    brief.lines[i].text, ui->width - BRIEF_INDENT, list);
 	if (plan->guards_pass)
 		add_line(list, LINE_GUARD, 0);
 	for (i = 0; plan_row_get_guard(plan, (size_t)i, &guard); i++)
 		add_line(list, LINE_GUARD, (uint32_t)i);
+	add_line(list, LINE_DETAILS, 0);
+	add_wrapped(LINE_REASON, 0, plan->reason, width, list);
+	add_line(list, LINE_RISK, 0);
+	add_line(list, LINE_TIMES, 0);
 	add_line(list, LINE_FAULT, 0);
 	if (plan_fault(data, plan) != NULL)
 		add_wrapped(LINE_CAUSE, 0,
 		    FAULT_SUMMARY(plan_fault(data, plan)), width, list);
 	add_line(list, LINE_STEPS, 0);
+	count = plan_steps(data, plan, steps);
 	for (i = 0; i < count; i++)
 		add_step(data, steps[i], ui->width, list);
 	add_line(list, LINE_ARMS, 0);
@@ -194,7 +199,7 @@ mode_help(unsigned int mode)
 static void
 draw_reason(const char *rest, struct grid *grid, int y)
 {
-	grid_print(grid, y, REASON_INDENT, ROLE_STRONG, "%.*s",
+	grid_print(grid, y, REASON_INDENT, ROLE_TEXT, "%.*s",
 	    grid_fit(rest, grid->width - REASON_INDENT, false), rest);
 }
 
@@ -299,15 +304,17 @@ draw_risk(const struct drover_plan_row *plan, struct grid *grid, int y)
 }
 
 static void
-draw_users(const struct ui_data *data, const struct drover_plan_row *plan,
-    struct grid *grid, int y)
+draw_brief(const struct plan_brief *brief, uint32_t index, struct grid *grid,
+    int y)
 {
-	const struct drover_step_row *steps[PLAN_STEPS_MOST];
-	int count = plan_steps(data, plan, steps);
-	char text[PLAN_CUTS_BYTES];
+	const struct flow_line *line = &brief->lines[index / BRIEF_BYTES];
+	const char *at = line->text + index % BRIEF_BYTES;
 
-	if (plan_cuts(data, steps, count, text))
-		grid_rest(grid, y, 2, ROLE_NOTICE, text);
+	if (at == line->text && line->label[0] != '\0')
+		grid_print(grid, y, 2, ROLE_HEAD, "%c%s",
+		    toupper((unsigned char)line->label[0]), line->label + 1);
+	grid_print(grid, y, BRIEF_INDENT, line->role, "%.*s",
+	    grid_fit(at, grid->width - BRIEF_INDENT, false), at);
 }
 
 static void
@@ -337,7 +344,8 @@ draw_act(const struct drover_audit_row *action, struct grid *grid, int y)
 
 static void
 draw_line(const struct ui_data *data, const struct drover_plan_row *plan,
-    const struct item *item, struct grid *grid, int y)
+    const struct plan_brief *brief, const struct item *item, struct grid *grid,
+    int y)
 {
 	switch ((enum line)item->kind) {
 	case LINE_REASON:
@@ -352,12 +360,11 @@ draw_line(const struct ui_data *data, const struct drover_plan_row *plan,
 	case LINE_TIMES:
 		draw_times(plan, grid, y);
 		break;
-	case LINE_MODELS:
-		grid_print(grid, y, 2, plan->has_impact ? ROLE_NOTICE :
-		    ROLE_TEXT, "impact: %s", plan->impact);
+	case LINE_BRIEF:
+		draw_brief(brief, item->index, grid, y);
 		break;
-	case LINE_USERS:
-		draw_users(data, plan, grid, y);
+	case LINE_DETAILS:
+		grid_rule(grid, y, "details");
 		break;
 	case LINE_GUARD:
 		draw_guard(plan, item->index, grid, y);
@@ -402,6 +409,7 @@ plan_draw(const struct ui_data *data, const struct ui *ui, struct grid *grid)
 	const struct drover_plan_row *plan = plan_find(data, ui->subject.plan);
 	const struct ui_list *list = &ui->list[SCREEN_PLAN];
 	int i, y = frame_top(ui);
+	struct plan_brief brief;
 	char title[160];
 
 	if (plan == NULL) {
@@ -412,8 +420,9 @@ plan_draw(const struct ui_data *data, const struct ui *ui, struct grid *grid)
 	str_fmt(title, sizeof(title), "P%lld  %s of %s",
 	    (long long)plan->id, plan->strategy, plan->target);
 	grid_rule(grid, y++, title);
+	plan_brief_make(&brief, data, plan, VERB_PLAN);
 	for (i = 0; i < list->page && list->top + i < list->count; i++) {
-		draw_line(data, plan, &list->items[list->top + i], grid,
+		draw_line(data, plan, &brief, &list->items[list->top + i], grid,
 		    y + i);
 		view_list_mark(ui, list->top + i, grid, y + i);
 	}

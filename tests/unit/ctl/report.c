@@ -567,7 +567,33 @@ retry_names_the_new_plan(void)
 	    "recorded; it is retried as plan 15"));
 }
 
+static void
+plan_starts_with_its_summary(void)
+{
+	char *details;
+
+	shown = show_plan;
+	(void)printed(NULL, "{\"plans\":[{\"id\":7,\"state\":\"proposed\","
+	    "\"strategy\":\"settings.restore\",\"target\":\"n1/a\","
+	    "\"reason\":\"A=1 (now 9)\"}],\"steps\":[{\"target\":\"n1/a\","
+	    "\"operation\":\"settings.restore\",\"argument\":\"offer=75\"},"
+	    "{\"operation\":\"settings.undo\",\"target\":\"n1/a\","
+	    "\"undo_of\":1}]}");
+	details = strstr(output, "\nDetails:\n");
+	CU_ASSERT_PTR_NOT_NULL_FATAL(details);
+	*details = '\0';
+	CU_ASSERT_STRING_EQUAL(output,
+	    "plan 7: settings.restore of n1/a, proposed\n"
+	    "action: 0. restart n1/a with its last working settings\n"
+	    "values: A=1 (now 9)\n"
+	    "impact: requests running on n1/a will be interrupted\n"
+	    "undo:   \"droverctl rollback 7 -r REASON\" will:\n"
+	    "        - restart n1/a with the settings of its unit\n");
+}
+
 static const struct suite_test tests[] = {
+	{ "plan starts with its summary",
+	    plan_starts_with_its_summary },
 	{ "a refused rollback gives its reason",
 	    refused_rollback_gives_reason },
 	{ "fault that came true is not cleared",

@@ -243,7 +243,7 @@ the_plan_screen_and_the_approval_name_the_models(void)
 		strcpy(plan->impact, "unavailable: big");
 	ui_show_plan(&stage.ui, 500);
 	stage_draw(&stage);
-	CU_ASSERT(stage_shows(&stage, "impact: unavailable: big"));
+	CU_ASSERT(stage_shows(&stage, "Impact   unavailable: big"));
 	stage_type(&stage, "a");
 	CU_ASSERT(stage_shows(&stage, "Impact     unavailable: big"));
 	stage_close(&stage);

@@ -175,7 +175,7 @@ short_screen_shows_result_first(void)
 	    .number = stage.ui.flow.number, .body = WOULD_BE_DONE,
 	    .length = strlen(WOULD_BE_DONE) });
 	stage_draw(&stage);
-	CU_ASSERT_EQUAL(stage_row_of(&stage, "problem: n02/ollama"), 3);
+	CU_ASSERT_EQUAL(stage_row_of(&stage, "action: 0. stop"), 3);
 	CU_ASSERT(stage_shows(&stage, "more lines: j"));
 	stage_close(&stage);
 }
@@ -421,7 +421,90 @@ waiting_rollback_can_be_rejected(void)
 	stage_close(&stage);
 }
 
+static void
+plan_starts_with_action_impact_and_undo(void)
+{
+	struct drover_step_row step = {.plan = 500, .n = 4,
+		.operation = "settings.restore", .target = "n02/ollama",
+		.argument = "offer=75fb87fb"};
+
+	open_stage(80, 24);
+	strcpy((char *)plan_find(&stage.data, 500)->strategy,
+	    "settings.restore");
+	model_add(&stage.data, DROVER_TABLE_STEP, &step);
+	ui_show_plan(&stage.ui, 500);
+	stage_draw(&stage);
+	for (int i = 0; i < 2; i++) {
+		int action = stage_row_of(&stage, "Action  ");
+		int impact = stage_row_of(&stage, "Impact  ");
+		int undo = stage_row_of(&stage, "Undo  ");
+
+		CU_ASSERT(action >= 0 && action < impact && impact < undo);
+		CU_ASSERT(undo < stage_row_of(&stage, "16 of 100"));
+		CU_ASSERT(stage_shows(&stage, "its last working settings"));
+		CU_ASSERT_FALSE(stage_shows(&stage, "settings: offer="));
+		stage_type(&stage, "a");
+	}
+	stage_close(&stage);
+}
+
+static void
+waiting_plan_opens_from_every_screen(void)
+{
+	for (int screen = 0; screen < SCREENS; screen++) {
+		open_stage(80, 24);
+		ROW_EACH(row, &stage.data, plan)
+			if (row->id != 500)
+				*(struct drover_plan_row *)row =
+				    (struct drover_plan_row){0};
+		ui_show(&stage.ui, (enum screen)screen);
+		stage_draw(&stage);
+		stage_type(&stage, "a");
+		/* On the Fault screen, the key means that fault's plan. */
+		CU_ASSERT(stage_shows(&stage, screen == SCREEN_FAULT ?
+		    "press 4" : "1. restart n02/ollama"));
+		stage_close(&stage);
+	}
+}
+
+static void
+cut_event_is_completed(void)
+{
+	struct drover_event event = {.kind = "plan.failed",
+		.object = "plan/500", .text = "failed: backend.restart of "
+		"n02/ollama: the server did not respond within a minu"};
+	struct drover_audit_row record = {.id = 9000, .after = "open: "
+		"backend.crash of n02/ollama: the process has exited and "
+		"nobody has started it for 31 s"};
+	const struct drover_plan_row *plan;
+
+	open_stage(160, 48);
+	plan = plan_find(&stage.data, 500);
+	strcpy((char *)plan->end_reason,
+	    "the server did not respond within a minute of its start");
+	data_add_event(&stage.data, &event);
+	snprintf(event.object, sizeof(event.object), "fault/%lld",
+	    (long long)plan->fault);
+	strcpy(event.text, "opened: backend.crash on n02/ollama: the process "
+	    "has exited and nobody has star");
+	strcpy(record.object, event.object);
+	data_add_event(&stage.data, &event);
+	stage_type(&stage, "6");
+	CU_ASSERT(stage_shows(&stage, "within a minute of its start"));
+	CU_ASSERT(stage_shows(&stage, "nobody has star ..."));
+	model_add(&stage.data, DROVER_TABLE_AUDIT, &record);
+	stage_draw(&stage);
+	CU_ASSERT(stage_shows(&stage, "nobody has started it for 31 s"));
+	stage_close(&stage);
+}
+
 static const struct suite_test tests[] = {
+	{"plan starts with action impact and undo",
+	    plan_starts_with_action_impact_and_undo},
+	{"waiting plan opens from every screen",
+	    waiting_plan_opens_from_every_screen},
+	{"cut event is completed",
+	    cut_event_is_completed},
 	{"an approval shows the settings to restore",
 	    approval_shows_settings_to_restore},
 	{"a waiting rollback can be rejected",
