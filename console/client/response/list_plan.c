@@ -119,7 +119,9 @@ describe_step(const json_t *plan, const json_t *step,
 		.force = (input.flags & STEP_FORCE) != 0 };
 
 	str_clip(row.operation, sizeof(row.operation), operation);
-	str_clip(row.target, sizeof(row.target), json_get_text(step, "target"));
+	if (str_copy(row.target, sizeof(row.target),
+	    json_get_text(step, "target")) != 0)
+		str_set(row.target, sizeof(row.target), "the target");
 	str_clip(row.argument, sizeof(row.argument), argument);
 	str_clip(row.operand, sizeof(row.operand), input.operand);
 	return step_phrase_format(json_get_text(plan, "strategy"), &row, "",
@@ -164,7 +166,7 @@ print_undo(FILE *stream, const json_t *plan, const json_t *steps, bool pending)
 	}
 	/* A retry is a new plan, whose number is not yet known. */
 	if (pending == is_pending(plan))
-		str_fmt(id, sizeof(id), " %" JSON_INTEGER_FORMAT,
+		str_setf(id, sizeof(id), " %" JSON_INTEGER_FORMAT,
 		    json_get_integer(plan, "id"));
 	json_array_foreach(steps, i, step) {
 		if (json_get_integer(step, "undo_of") <= 0 || (!pending &&

@@ -720,17 +720,16 @@ no_plan_starts_that_g7_would_block(void)
 }
 
 static void
-a_rollback_preview_lists_the_returning_values(void)
+a_rollback_lists_its_values(void)
 {
 	begin(FEATURE_NEWEST);
 	put(ROW_TABLE_PLAN, &(struct row_plan){ .id = 6,
 	    .strategy = STRATEGY_SETTINGS_RESTORE, .reason = "A=1 (now 9)" });
 	put(ROW_TABLE_STEP, &(struct row_step){ .plan = 6, .begin_ms = 1000,
 	    .operation = OPERATION_SETTINGS_RESTORE });
-	for (int last = 0; last < 2; last++) {
-		json_t *warnings = plan_preview_rollback(door.state, 6,
-		    &(struct changes){
-		    .result.reply = last ? REPLY_LAST_COPY : REPLY_OK });
+	for (int i = 0; i < 2; i++) {
+		json_t *warnings = plan_preview_rollback(door.state, 6, &(struct
+		    changes){.result.reply = i ? REPLY_LAST_COPY : REPLY_OK});
 
 		CU_ASSERT_EQUAL_FATAL(json_array_size(warnings), 1);
 		CU_ASSERT_PTR_NOT_NULL(strstr(json_string_value(
@@ -741,8 +740,7 @@ a_rollback_preview_lists_the_returning_values(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "a rollback preview lists the returning values",
-	    a_rollback_preview_lists_the_returning_values },
+	{ "a rollback lists its values", a_rollback_lists_its_values },
 	{ "no plan starts that G7 would block halfway",
 	    no_plan_starts_that_g7_would_block },
 	{ "a long veto period ends in a start",
