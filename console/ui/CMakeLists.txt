@@ -53,7 +53,8 @@ target_include_directories(drover-ui PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(drover-ui PUBLIC drover-answer drover-client
 	drover-detect drover-flight drover-history drover-recorder-client
 	drover-replica drover-rules drover-static drover-text drover-verb
-	drover-backend-kind drover-incident PkgConfig::NCURSESW m)
+	drover-backend-kind drover-event-records drover-incident
+	PkgConfig::NCURSESW m)
 
 add_executable(drover-console input/main.c)
 set_target_properties(drover-console PROPERTIES OUTPUT_NAME drover)

@@ -3,8 +3,7 @@
 #define DROVER_UI_EVENT_TEXT_H
 
 #include "data/ui_data.h"
-
-#define EVENT_FULL_BYTES	512
+#include "text/event_records.h"
 
 /*
  * Return the event's text, continued from the records of its fault or plan.  It
