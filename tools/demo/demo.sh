@@ -53,6 +53,8 @@ open_demo()
 	cat >&2 <<-END
 	A server will hang soon; press "a" to approve its restart.  Later, a
 	program pushes a model off its GPU, and an operator breaks a server.
+	Another program slowly fills a GPU.  After six minutes, press "3" for
+	drover's prediction, and then "g" for the graph.
 	While the demo runs, try these commands in another terminal:
 
 	    $request

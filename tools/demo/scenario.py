@@ -44,7 +44,7 @@ SERVERS = (
     Server("n2", 1, "RTX 4090", 24, 450, (GEMMA, NOMIC), (LLAMA,)),
     Server("n3", 0, "L40S", 48, 350, (QWEN, LLAMA)),
     Server("n2", 0, "RTX 4090", 24, 450, (LLAMA, GEMMA)),
-    Server("n3", 1, "L40S", 48, 350, (QWEN, NOMIC), (GEMMA,)),
+    Server("n3", 1, "L40S", 48, 350, (QWEN, NOMIC)),
 )
 NODES = sorted({server.node for server in SERVERS})
 SLOTS = 8
@@ -52,14 +52,22 @@ GPU_STEP_S = 0.5
 # For a while, another program takes INTRUDER_GIB of this server's GPU, which
 # pushes a part of its first model into main memory.
 CROWDED, INTRUDER_GIB = SERVERS[4], 32
+# Another program leaks memory on this server's GPU, until that is full.
+# Its node must load no model meanwhile, which would explain the growth.
+LEAKY = SERVERS[2]
 
 
-def find_intruder(directory: Path, server: Server) -> int:
-    """Return the ID of the other process on a server's GPU, or 0."""
+def get_intruder_path(directory: Path, server: Server) -> Path:
+    return directory / server.node / f"intruder{server.gpu}"
+
+
+def find_intruder(directory: Path, server: Server) -> tuple[int, float]:
+    """Return the ID and GiB of the other process on a GPU, or zeros."""
     try:
-        return int((directory / "intruder").read_text()) * (server == CROWDED)
-    except (OSError, ValueError):
-        return 0
+        pid, gib = get_intruder_path(directory, server).read_text().split()
+    except OSError:
+        return 0, 0
+    return int(pid), float(gib)
 
 
 def publish_gpu(directory: Path, server: Server, busy: float,
@@ -69,12 +77,11 @@ def publish_gpu(directory: Path, server: Server, busy: float,
     celsius = float(path.read_text().split()[3]) if path.exists() else 41
     celsius += (41 + 40 * busy - celsius) * 0.06
     watts = server.watts * (0.08 + 0.85 * busy)
-    intruder = find_intruder(directory, server)
-    taken = INTRUDER_GIB if intruder else 0
+    intruder, taken = find_intruder(directory, server)
     gib = min(gib, server.gib - taken)
     draft = path.with_suffix(f".{os.getpid()}")
     draft.write_text(f"{busy * 100:.0f} {(gib + taken) * 1024:.0f} "
                      f"{server.gib * 1024} "
                      f"{celsius:.2f} {watts:.0f} {server.watts} "
-                     f"{pid} {intruder} {taken * 1024} {server.card}\n")
+                     f"{pid} {intruder} {taken * 1024:.0f} {server.card}\n")
     draft.replace(path)

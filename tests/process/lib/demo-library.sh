@@ -24,12 +24,12 @@ screen_has() {
 	    finds -- "$2" "$work/screen.log"
 }
 
-# open NAME PORT HANG CHANGE [CROWD]: start a demo, with the delays of its
-# faults in seconds.  The port must be outside the range of other tests.
+# open NAME PORT HANG CHANGE [CROWD [LEAK]]: start a demo, with the delays of
+# its faults in seconds.  The port must be outside the range of other tests.
 open() {
 	terminal new-session -d -s "$1" -x 80 -y 24 "TMPDIR=$work/tmp \
 	    DROVER_DEMO_PORT=$2 DROVER_DEMO_HANG=$3 DROVER_DEMO_CHANGE=$4 \
-	    DROVER_DEMO_CROWD=${5:-86400} \
+	    DROVER_DEMO_CROWD=${5:-86400} DROVER_DEMO_LEAK=${6:-86400} \
 	    TERM=screen exec '$tree/quickstart' --demo 2>$work/$1.log"
 }
 
