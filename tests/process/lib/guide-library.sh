@@ -15,7 +15,8 @@ guide_step() {
 # and adds a line to the file "builds".
 make_clone() {
 	mkdir -p "$1"/{build/packages,cmake,console,daemon,examples,include} \
-	    "$1"/{lib,man,shm,store,text}
+	    "$1"/{docs,lib,man,shm,store,text}
+	touch "$1"/{README.md,docs/benchmarks.md}
 	cp -r "$DROVER_SOURCE"/{CMakeLists.txt,packaging,quickstart,tools} "$1"
 	cp "$2" "$1/build/packages"
 	printf '%s\n' '#!/bin/sh' 'echo "$*" >>builds' \
