@@ -430,14 +430,16 @@ static bool
 may_report_on_node(const struct ctl_options *options)
 {
 	struct session session;
-	bool is_no_node;
+	bool absent = false;
 
 	if (options->json || options->place.connect != NULL)
 		return false;
-	is_no_node = session_open(&session, options) == 0 &&
-	    named_is_no_node(&session, options->call.arguments[0]);
+	if (session_open(&session, options) != 0 || named_check_node(&session,
+	    options->call.arguments[0], &absent) != 0)
+		fputs("droverctl: without droverd, the argument must be a "
+		    "node; give a period with --last\n", stderr);
 	session_close(&session);
-	return !is_no_node;
+	return !absent;
 }
 
 int

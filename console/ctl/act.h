@@ -169,8 +169,12 @@ void	revived_print(FILE *stream, const json_t *list);
 /* named.c: Resolve the names that are given to read-only verbs. */
 #define NAMED_TARGET_BYTES	256
 
-/* Return true only if droverd responds, and lists no node of this name. */
-bool	named_is_no_node(struct session *session, const char *name);
+/*
+ * Set *absent only if droverd lists the nodes, and none has this name.  Fails
+ * only if there is no response.
+ */
+int	named_check_node(struct session *session, const char *name,
+	    bool *absent);
 /*
  * Store "NODE/BACKEND" for the only backend of this name, or of any name if it
  * is NULL.  Stores "" if there is none; several are an error.

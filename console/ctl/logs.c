@@ -109,10 +109,11 @@ is_removed(struct session *session, const struct ctl_options *options,
 {
 	const char *asked = options->call.arguments[0];
 	char node[NAMED_TARGET_BYTES], clean[80];
+	bool absent;
 
 	str_fmt(node, sizeof(node), "%.*s", (int)strcspn(asked, "/"), asked);
-	place->unknown = named_is_no_node(session, node) ?
-	    place->unknown + 1 : 0;
+	(void)named_check_node(session, node, &absent);
+	place->unknown = absent ? place->unknown + 1 : 0;
 	if (place->unknown < TRIES_UNKNOWN)
 		return false;
 	text_clean(clean, sizeof(clean), node);
@@ -209,15 +210,13 @@ act_logs(struct session *session, const struct ctl_options *options)
 	    options->call.arguments[0] : NULL;
 	char target[NAMED_TARGET_BYTES], *argument = target;
 	struct ctl_options resolved = *options;
-	bool is_complete;
+	bool needs_node = name == NULL;
 	int status;
 
-	/* The request for the log reports an unreachable droverd. */
-	session->quiet = true;
-	is_complete = name != NULL &&
-	    (strchr(name, '/') != NULL || !named_is_no_node(session, name));
-	session->quiet = false;
-	if (is_complete)
+	if (name != NULL && strchr(name, '/') == NULL &&
+	    (status = named_check_node(session, name, &needs_node)) != 0)
+		return status;
+	if (!needs_node)
 		return print_log(session, options);
 	if ((status = named_find_backend(session, options, name, target)) != 0)
 		return status;

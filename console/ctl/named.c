@@ -13,19 +13,24 @@
 
 #define CHOICES_MAX	4
 
-bool
-named_is_no_node(struct session *session, const char *name)
+int
+named_check_node(struct session *session, const char *name, bool *absent)
 {
-	json_t *document = session_read(session, verbs[VERB_NODES].pattern);
+	struct client_response response = { 0 };
+	int status = session_ask(session, &(struct client_request){
+	    .method = "GET", .target = verbs[VERB_NODES].pattern }, &response);
+	json_t *document = status != 0 ? NULL :
+	    json_loadb(response.body, response.length, 0, NULL);
 	const json_t *nodes = json_object_get(document, "nodes"), *node;
-	bool absent = json_is_array(nodes);
 	size_t i;
 
+	*absent = json_is_array(nodes);
 	json_array_foreach(nodes, i, node)
 		if (strcmp(json_get_text(node, "name"), name) == 0)
-			absent = false;
+			*absent = false;
 	json_decref(document);
-	return absent;
+	response_release(&response);
+	return status;
 }
 
 static int

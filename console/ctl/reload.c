@@ -27,6 +27,7 @@ report_reload(FILE *stream, const json_t *response)
 	const json_t *changes = json_object_get(response, "changes"), *change;
 	const json_t *confirm_by = json_object_get(response, "confirm_by");
 	char text[ACTION_TEXT_BYTES], deadline[UTC_BYTES];
+	bool needs_restart = false;
 	size_t i;
 
 	json_array_foreach(changes, i, change) {
@@ -34,7 +35,11 @@ report_reload(FILE *stream, const json_t *response)
 
 		print_line(stream, action_text_change(change,
 		    idle ? IDLE_WORDS : NULL, text));
+		needs_restart |= !idle && !json_get_flag(change, "live");
 	}
+	if (needs_restart)
+		fputs("to restart without cutting responses, see \"Restarting "
+		    "in place\" in droverd(8)\n", stream);
 	if (json_array_size(changes) == 0)
 		fputs("the file matches the active configuration\n", stream);
 	else if (number == REPLY_CODE_PREVIEW)

@@ -293,16 +293,23 @@ parse_arguments(int argc, char **argv, struct arguments *arguments,
 static bool
 has_verb(int argc, char **argv)
 {
+	/* Only the general options of droverctl may precede its verb. */
+	static const struct option general[] = {
+#define OPTION(letter, name, argument, complete, help)			\
+		{ name, (argument)[0] != '\0', NULL,			\
+		    (letter) != 0 ? (letter) : LONG((name)[0], (name)[1]) },
+#include <drover/tables/options_droverctl.def>
+#undef OPTION
+		{ NULL, 0, NULL, 0 }
+	};
 	struct usage_error ignored;
 	struct stat status;
 	const char *word;
 	int code;
 
-	/* Only the general options of droverctl may precede its verb. */
 	do {
-		code = usage_next("+", argc, argv, long_options, &ignored);
-	} while (code == 'c' || code == 'd' || code == LONG('c', 'a') ||
-	    code == LONG('t', 'o') || (code == '?' && optopt == 'j'));
+		code = usage_next("+", argc, argv, general, &ignored);
+	} while (code != -1 && code != '?');
 	word = code == -1 && optind < argc ? argv[optind] : "";
 	optind = 0;	/* reset the state of getopt */
 	if (word[0] == '\0' ||

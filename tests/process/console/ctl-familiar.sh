@@ -63,7 +63,7 @@ for verb in status list ls ps models; do
 	ends 0 "$bin/drover" $verb
 	has '^of-ollama'
 done
-ends 0 "$bin/drover" -d "$run" -j status
+ends 0 "$bin/drover" -d "$run" -t 1m --json status
 has '"number":1000'
 echo text >status
 ends 1 "$bin/drover" status

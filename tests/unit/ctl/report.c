@@ -224,6 +224,9 @@ reload_marks_ineffective_settings(void)
 	    "\"new\":\"2s\",\"live\":true}]}"),
 	    "fault_tolerance.retry_delay: 1s -> 20s (this parameter has no "
 	    "effect)\ncollect.interval: 1s -> 2s\nchanges applied\n");
+	CU_ASSERT_PTR_NOT_NULL(strstr(printed(&options,
+	    "{\"changes\":[{\"path\":\"node.zone\",\"live\":false}]}"),
+	    "Restarting in place"));
 }
 
 static void
