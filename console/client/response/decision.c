@@ -126,11 +126,11 @@ key_refusal(const json_t *plan, char text[LINE_BYTES])
 	/* The detail of this reply only repeats the ID. */
 	if (code == DECISION_NO_PLAN)
 		detail = "";
-	str_fmt(text, LINE_BYTES, "%lld %s%s%s%s", code,
+	str_fmt(text, LINE_BYTES, "%s%s%s%s (%lld)",
 	    CLIP(json_get_text(result, "text"), 128),
 	    detail[0] != '\0' ? ": " : "", CLIP(detail, 192),
 	    json_get_integer(plan, "replaced_by") == 0 ? "" :
-	    "; replaced by a newer plan, which needs its own decision");
+	    "; replaced by a newer plan, which needs its own decision", code);
 }
 
 /* A rollback does not stop a plan that is still waiting for its turn. */

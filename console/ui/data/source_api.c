@@ -65,10 +65,10 @@ source_explain_reply(const struct client_response *response, char *problem,
 	text_clean(clean, sizeof(clean), text != NULL ? text :
 	    "invalid response from droverd");
 	text_clean(more, sizeof(more), json_get_text(reply, "detail"));
-	str_fmt(problem, size, "%lld %s%s%s", text != NULL ?
+	str_fmt(problem, size, "%s%s%s (%lld)", clean,
+	    *more != '\0' ? ": " : "", more, text != NULL ?
 	    (long long)json_get_integer(reply, "number") :
-	    (long long)response->status, clean, *more != '\0' ? ": " : "",
-	    more);
+	    (long long)response->status);
 	json_decref(object);
 }
 

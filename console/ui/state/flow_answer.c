@@ -19,7 +19,7 @@ reply_code(const json_t *response)
 	return json_get_integer(json_object_get(response, "reply"), "number");
 }
 
-/* Format a reply as "NUMBER text: detail". */
+/* Format a reply as "text: detail (NUMBER)". */
 static void
 format_reply(const json_t *response, char text[TEXT_BYTES])
 {
@@ -29,10 +29,10 @@ format_reply(const json_t *response, char text[TEXT_BYTES])
 	if (reply_code(response) == 0)
 		str_fmt(text, TEXT_BYTES, "invalid response from droverd");
 	else
-		str_fmt(text, TEXT_BYTES, "%lld %s%s%s",
-		    (long long)reply_code(response),
+		str_fmt(text, TEXT_BYTES, "%s%s%s (%lld)",
 		    json_get_text(reply, "text"),
-		    *detail != '\0' ? ": " : "", detail);
+		    *detail != '\0' ? ": " : "", detail,
+		    (long long)reply_code(response));
 }
 
 /* Report the result in the status line, as in "n1 is draining". */

@@ -229,9 +229,9 @@ add_verdict(struct ui *ui, const json_t *would)
 			    "a policy allows it; see :placements");
 		return;
 	}
-	str_fmt(flow->why, sizeof(flow->why), "%lld %s%s%s",
-	    (long long)flow->predicted_reply, json_get_text(would, "text"),
-	    detail[0] != '\0' ? ": " : "", detail);
+	str_fmt(flow->why, sizeof(flow->why), "%s%s%s (%lld)",
+	    json_get_text(would, "text"), detail[0] != '\0' ? ": " : "", detail,
+	    (long long)flow->predicted_reply);
 	/* update_unload() shows this verdict, which depends on current use. */
 	if (flow_unloads_last(flow))
 		return;

@@ -64,7 +64,7 @@ grep -q '^drover: localhost:.*certificate is not trusted.*--ca' \
     "$work/once" || fail "the error gives no reason: $(cat "$work/once")"
 status=0; once -c "localhost:$port" --ca "$ca" || status=$?
 [ "$status" -eq 1 ] || fail "wrong exit status without a token: $status"
-grep -q '^drover: localhost:.*: 4040 ' "$work/once" ||
+grep -q '^drover: localhost:.* (4040)' "$work/once" ||
     fail "the error gives no reason: $(cat "$work/once")"
 for wrong in "-c a/b" "--ca $ca" "-c localhost -d $work/run"; do
 	status=0
@@ -115,7 +115,7 @@ see 'alice .*node.drain .*node/far'
 keys 1 d
 see 'not available during replay'
 keys b 3d Enter
-see '^! 4069 .*the flight log starts'
+see '^! no data is recorded .*the flight log starts'
 keys .
 see 'LIVE [0-9-]* [0-9:]*Z$'
 keys 7
@@ -152,7 +152,7 @@ keys 1
 # The token is revoked and replaced.
 id=$(jq -r .id "$work/made")
 ctl account revoke "$id" >"$work/revoked" || fail "cannot revoke the token"
-see '^! 4041 '
+see '^! the token is not valid'
 see 'LOST seen'
 token alice
 see 'LIVE [0-9-]* [0-9:]*Z$'

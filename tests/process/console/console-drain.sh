@@ -136,9 +136,9 @@ keys 1
 
 # An unknown node is rejected at the preview.
 keys ':drain n9' Enter
-see '│ would be  *! refused: 4021 there is no such node: n9'
+see '│ would be  *! refused: there is no such node: n9 (4021)'
 keys Enter
-see '^! this would be refused: 4021'
+see '^! this would be refused: there is no such node'
 keys Escape
 
 # While the core hangs, the console shows the waiting time and stays usable.  A

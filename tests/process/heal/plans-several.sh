@@ -84,8 +84,8 @@ await 30 "the question" screen 'Approve 6 plans?'
 says 0 "^plan ${plans[0]} rejected" reject "P${plans[0]}" -r 'bad disk'
 tmux send-keys y Enter
 await 30 "the partial result" screen '^status 2'
-for text in 'approval recorded for 5 of 6 plans' "P${plans[0]}: 3021" \
-    '^waiting  *P'; do
+for text in 'approval recorded for 5 of 6 plans' \
+    "P${plans[0]}: the plan is in the wrong state" '^waiting  *P'; do
 	screen "$text" || fail "no '$text' in: $(tmux capture-pane -p)"
 done
 json_is "$restarts | all(.state == \"proposed\")" plans ||

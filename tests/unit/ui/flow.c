@@ -97,7 +97,7 @@ exceeding_limit_requires_typing_name(void)
 	CU_ASSERT_TRUE(stage_shows(&stage, "! last copy of llama3:70b: no "
 	    "replica would remain"));
 	CU_ASSERT_TRUE(stage_shows(&stage,
-	    "! refused: 3001 a model would lose"));
+	    "! refused: a model would lose"));
 	stage_type(&stage, "\roverheating\r");
 	CU_ASSERT_EQUAL(stage.ui.flow.state, FLOW_TYPED);
 	CU_ASSERT_FALSE(take());
@@ -123,7 +123,8 @@ final_refusal_blocks_sending(void)
 	CU_ASSERT_TRUE(stage_shows(&stage, "Esc close"));
 	stage_type(&stage, "\r");
 	CU_ASSERT_EQUAL(stage.ui.flow.state, FLOW_PREVIEW);
-	CU_ASSERT_TRUE(stage_shows(&stage, "this would be refused: 3003"));
+	CU_ASSERT_TRUE(stage_shows(&stage,
+	    "this would be refused: another operator drains"));
 	CU_ASSERT_FALSE(take());
 	stage_key(&stage, 27);
 	CU_ASSERT_EQUAL(stage.ui.flow.state, FLOW_NONE);
@@ -253,7 +254,8 @@ removing_node_requires_typing_name(void)
 	CU_ASSERT_TRUE(json_is_true(json_object_get(body, "preview")));
 	answer(ANSWER_PREVIEWED "\"would\":{\"number\":3030,\"text\":\"it is "
 	    "in service\",\"detail\":\"\"}}");
-	CU_ASSERT_TRUE(stage_shows(&stage, "! refused: 3030"));
+	CU_ASSERT_TRUE(stage_shows(&stage,
+	    "! refused: it is in service (3030)"));
 	stage_type(&stage, "\rbroken for good\rn03\r");
 	CU_ASSERT_TRUE_FATAL(take());
 	CU_ASSERT_STRING_EQUAL(text_of("typed"), "n03");
@@ -367,7 +369,7 @@ a_retry_has_the_same_request_id(void)
 	CU_ASSERT_STRING_EQUAL(text_of("request"), id);
 	answer("{\"reply\":{\"number\":5006,\"text\":\"not confirmed in "
 	    "time\"}}");
-	CU_ASSERT_TRUE(stage_shows(&stage, "! 5006 not confirmed in time"));
+	CU_ASSERT_TRUE(stage_shows(&stage, "! not confirmed in time"));
 	stage_type(&stage, "\r");
 	CU_ASSERT_TRUE_FATAL(take());
 	CU_ASSERT_STRING_EQUAL(text_of("request"), id);
@@ -399,7 +401,7 @@ refusal_stays_visible_and_can_be_retried(void)
 	answer("{\"reply\":{\"number\":3005,\"text\":\"what was measured is "
 	    "too old to act on\",\"detail\":\"n05 went out of service\"},"
 	    "\"have\":1,\"need\":2}");
-	CU_ASSERT_TRUE(stage_shows(&stage, "! 3005 what was measured is too "
+	CU_ASSERT_TRUE(stage_shows(&stage, "! what was measured is too "
 	    "old to act on: n05"));
 	CU_ASSERT_FALSE(stage_shows(&stage, "would remain"));
 	CU_ASSERT_TRUE(stage_shows(&stage, "Enter try again"));
@@ -693,7 +695,7 @@ dialog_scrolls_on_small_screen(void)
 	stage_type(&stage, "jjd");
 	take();
 	answer(ANSWER_LAST_COPY);
-	CU_ASSERT_TRUE(stage_shows(&stage, "refused: 3001"));
+	CU_ASSERT_TRUE(stage_shows(&stage, "refused: a model"));
 	CU_ASSERT_FALSE(stage_shows(&stage, "4 with 3"));
 	CU_ASSERT_TRUE(stage_shows(&stage, "more lines: j"));
 	stage_key(&stage, KEY_CODE_PAGE_DOWN);

@@ -467,7 +467,7 @@ dialog_fits_on_shortest_screen(void)
 		    .length = strlen(ANSWER_LAST_COPY) });
 		stage_draw(&stage);
 		CU_ASSERT_EQUAL(stage_row_of(&stage, "drain n03"), 2);
-		CU_ASSERT_EQUAL(stage_row_of(&stage, "refused: 3001"), 3);
+		CU_ASSERT_EQUAL(stage_row_of(&stage, "refused: a model"), 3);
 		stage_type(&stage, "\r");
 		CU_ASSERT_EQUAL(stage_row_of(&stage, "Reason for"), height - 2);
 		stage_close(&stage);

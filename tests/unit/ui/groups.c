@@ -107,7 +107,7 @@ request_covers_only_shown_plans(void)
 	    "{\"id\":9502," RESULT(1000) "}]}");
 	CU_ASSERT(stage_shows(&stage, "approval recorded for 2 of 3 plans"));
 	CU_ASSERT(stage_shows(&stage, "P9500: a second approval is needed"));
-	CU_ASSERT(stage_shows(&stage, "P9501: 3021"));
+	CU_ASSERT(stage_shows(&stage, "P9501: why (3021)"));
 	close_stage();
 }
 
