@@ -43,6 +43,7 @@ complete_fault(const struct event_records *records,
 {
 	char summary[FAULT_TEXT_BYTES];
 	const char *rest;
+	size_t known;
 
 	for (size_t i = 0; i < records->audit_count; i++) {
 		const struct drover_audit_row *row = &records->audit[i];
@@ -56,8 +57,16 @@ complete_fault(const struct event_records *records,
 	}
 	fault_text_summarize(summary, sizeof(summary), fault->explanation, "",
 	    fault->text);
-	return (continue_text(text, ": ", fault->text) ||
-	    continue_text(text, ": ", summary)) && !IS_FULL(fault->text);
+	known = strlen(text);
+	if (!continue_text(text, ": ", fault->text) &&
+	    !continue_text(text, ": ", summary))
+		return false;
+	/* Do not attribute a later measurement to the event. */
+	if (strpbrk(text + known, "0123456789") != NULL) {
+		text[known] = '\0';
+		return false;
+	}
+	return !IS_FULL(fault->text);
 }
 
 /* Return the ID in an object such as "plan/7", or 0 for another prefix. */

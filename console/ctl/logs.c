@@ -111,7 +111,9 @@ is_removed(struct session *session, const struct ctl_options *options,
 	char node[NAMED_TARGET_BYTES], clean[80];
 	bool absent;
 
-	str_fmt(node, sizeof(node), "%.*s", (int)strcspn(asked, "/"), asked);
+	if (str_build(node, sizeof(node), "%.*s", (int)strcspn(asked, "/"),
+	    asked) != 0)
+		return false;
 	(void)named_check_node(session, node, &absent);
 	place->unknown = absent ? place->unknown + 1 : 0;
 	if (place->unknown < TRIES_UNKNOWN)

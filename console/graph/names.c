@@ -161,6 +161,16 @@ means_all_models(const struct graph_place *place,
 	return backends == 1 && graph_metric_find(owner->object, word) == NULL;
 }
 
+static bool
+has_several_nodes(const struct graph_place *place)
+{
+	int nodes = 0;
+
+	ROW_EACH_WITH_DOWN(node, &place->data, node)
+		nodes++;
+	return nodes > 1;
+}
+
 /* Add the curves of WORD or WORD@SPAN.  Returns -ENOENT for any other text. */
 static int
 add_word(struct graph *graph, const struct graph_place *place,
@@ -179,6 +189,9 @@ add_word(struct graph *graph, const struct graph_place *place,
 	if (means_all_models(place, owner, word))
 		owner = &all_models;
 	metrics = find_metrics(owner->object, word);
+	if (metrics != NULL && owner == &all_models && has_several_nodes(place))
+		fprintf(stderr, "drovergraph: \"%s\" is not recorded for each "
+		    "node; showing the whole cluster\n", word);
 	return metrics == NULL ? -ENOENT :
 	    add_metrics(graph, owner, metrics, shift, diagnostic);
 }

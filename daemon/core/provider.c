@@ -516,8 +516,8 @@ handle_notice(void *context, enum api_notice notice, const struct peer *peer,
 	struct core *core = context;
 
 	event_emit(&core->sink, events[notice], "node/api", "%s%s", text,
-	    notice != API_NOTICE_AUTHORITY ? "" : " received the key of the "
-	    "certificate authority as a member");
+	    notice != API_NOTICE_AUTHORITY ? "" :
+	    " received the key of the CA, as every member does");
 	/* A refused command is already in the audit log. */
 	if (notice == API_NOTICE_BACKUP)
 		audit_add(&core->modules.audit, ENTRY_BACKUP_TAKEN, peer,

@@ -28,6 +28,7 @@ EXEMPT = ("daemon/replica/model_name.", "daemon/replica/name.", "lib/",
           "shm/", "daemon/rules/entry.c")
 # These functions take the names of other objects too, or compare a prefix.
 MIXED = """
+    console/ctl/wait.c:perform_names
     console/ui/data/fetch.c:add_part
     console/ui/input/complete.c:offer_word
     console/ui/state/ui.c:show_object_screen

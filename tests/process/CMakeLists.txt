@@ -69,6 +69,7 @@ set(own_network api-accounts api-curl api-keys backend-droverd console-drain
 # Time limits in seconds.  They exist only to stop a test that hangs.
 set(timeout_default 500)
 set(timeout_cluster-fifteen 900)
+set(timeout_demo-offgpu 1000)
 set(timeout_exhaustion 3600)
 set(timeout_hang-nightly 10000)
 set(timeout_healing-soak 9000)

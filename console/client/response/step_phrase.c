@@ -55,5 +55,9 @@ step_phrase_format(const char *strategy, const struct drover_step_row *step,
 		detail = method;
 	if (detail[0] != '\0')
 		str_add(text, STEP_PHRASE_BYTES, ": %s", detail);
+	if (traits_step_has(step->operation, STEP_RESTARTS) &&
+	    step->operand[0] != '\0')
+		str_add(text, STEP_PHRASE_BYTES, ", then load %s",
+		    step->operand);
 	return text;
 }

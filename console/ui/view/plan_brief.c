@@ -50,9 +50,13 @@ add_actions(struct plan_brief *brief, const struct ui_data *data,
     const struct drover_plan_row *plan)
 {
 	const struct drover_step_row *steps[PLAN_STEPS_MOST];
-	int count = plan_steps(data, plan, steps);
+	int count = plan_steps(data, plan, steps), first;
 	char text[STEP_BYTES];
 
+	/* Only the reason lists the settings that the approval covers. */
+	if (traits_plan_has(plan->strategy, PLAN_LISTS_SETTINGS))
+		add_line(brief, ROLE_STRONG, "settings", "%s", plan->reason);
+	first = brief->count;
 	for (int i = 0; i < count; i++) {
 		if (steps[i]->undo_of > 0)
 			continue;
@@ -60,12 +64,9 @@ add_actions(struct plan_brief *brief, const struct ui_data *data,
 		add_line(brief, ROLE_STRONG, "action", "%lld. %s",
 		    (long long)steps[i]->n, text);
 	}
-	if (brief->count == 0)
+	if (brief->count == first)
 		add_line(brief, ROLE_STRONG, "action", "%s of %s",
 		    plan->strategy, plan->target);
-	/* Only the reason lists the settings that the approval covers. */
-	if (traits_plan_has(plan->strategy, PLAN_LISTS_SETTINGS))
-		add_line(brief, ROLE_STRONG, "settings", "%s", plan->reason);
 }
 
 /* The effect on models is measured only until the plan starts. */

@@ -138,13 +138,13 @@ note_values(json_t *notes, const struct cluster_state *state,
 			continue;
 		if (step->operation == OPERATION_SETTINGS_RESTORE)
 			(void)json_array_append_new(notes, json_sprintf(
-			    "unless the unit has been edited, the values that "
-			    "the plan marked \"now\" will return: \"%s\"",
+			    "unless the unit has been edited, the rollback "
+			    "restores the values in parentheses: \"%s\"",
 			    plan->reason));
 		else if (step->operation == OPERATION_TUNE_TRY)
 			(void)json_array_append_new(notes, json_sprintf(
-			    "the value from before this trial will return: "
-			    "\"%s\"", plan->reason));
+			    "the rollback restores the previous value; the "
+			    "reason for the trial was: \"%s\"", plan->reason));
 	}
 }
 

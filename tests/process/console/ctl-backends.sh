@@ -59,7 +59,7 @@ said 0 restart n1/one -p
 shows 'backend.restart'
 before=$(pid)
 said 0 restart one --wait -r "new weights"
-shows "^plan [0-9]* restarts n1/one: 'new weights'"
+shows "^plan [0-9]* restarts one: 'new weights'"
 ended backend.restart || fail "--wait returned before the plan succeeded"
 [ "$(pid)" != "$before" ] || fail "the server was not restarted"
 id=$(ctl n1 -j plans --ended | jq '.plans[-1].id')
