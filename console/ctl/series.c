@@ -227,6 +227,7 @@ perform_wait_series(struct session *session, const struct ctl_options *options,
 		.options = options,
 		.figures = response != NULL ? json_object() : NULL };
 	bool bench = options->call.verb->id == VERB_BENCH;
+	bool has_table = bench || options->call.verb->id == VERB_ROLLOUT;
 
 	session->quiet = true;
 	if (!perform_poll(options->timeout ? options->timeout_ms : 0, POLL_MS,
@@ -238,8 +239,11 @@ perform_wait_series(struct session *session, const struct ctl_options *options,
 	if (json_object_set_new(response, "report", progress.figures) == 0 &&
 	    json_dumpf(response, stdout, JSON_REAL_PRECISION(15)) == 0)
 		putchar('\n');
-	if (options->json || progress.status == CTL_EXIT_TIMEOUT ||
-	    (!bench && options->call.verb->id != VERB_ROLLOUT))
+	if (!has_table && options->call.verb->id != VERB_DRILL &&
+	    progress.status == 0)
+		fprintf(stderr, "plan %" JSON_INTEGER_FORMAT " succeeded\n",
+		    progress.plan);
+	if (!has_table || options->json || progress.status == CTL_EXIT_TIMEOUT)
 		return progress.status != 0 ? progress.status : act_flush();
 	if (bench || progress.status != 0)
 		print_rows(session, VERB_BENCHMARKS, bench ? "series" : "plan",

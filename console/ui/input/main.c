@@ -88,7 +88,8 @@ static int
 print_help(void)
 {
 	printf("usage: drover [options] [incident-file]\n"
-	    "       drover verb [argument ...]   (see drover help)\n");
+	    "       drover verb [argument ...]   (see drover help)\n"
+	    "Watch and repair your model servers in a terminal.\n");
 #define OPTION(letter, name, argument, complete, help)			\
 	usage_option(stdout, letter, name, argument, help);
 #include <drover/tables/options_drover.def>

@@ -60,6 +60,7 @@ shows 'backend.restart'
 before=$(pid)
 said 0 restart one --wait -r "new weights"
 shows "^plan [0-9]* restarts one: 'new weights'"
+shows '^plan [0-9]* succeeded$'
 ended backend.restart || fail "--wait returned before the plan succeeded"
 [ "$(pid)" != "$before" ] || fail "the server was not restarted"
 id=$(ctl n1 -j plans --ended | jq '.plans[-1].id')

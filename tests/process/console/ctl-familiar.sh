@@ -43,6 +43,7 @@ drover serve|systemctl start droverd
 drover stauts|did you mean status?
 drover lost.incident|cannot read "lost.incident"
 droverctl --failed|droverctl faults
+droverctl daemon-reload|droverctl config reload
 droverctl history tiny|droverctl report
 droverctl is-active ollama|droverctl status BACKEND
 droverctl list nodes|did you mean nodes?

@@ -492,6 +492,13 @@ cut_event_is_completed(void)
 	stage_type(&stage, "6");
 	CU_ASSERT(stage_shows(&stage, "within a minute of its start"));
 	CU_ASSERT(stage_shows(&stage, "nobody has star ..."));
+	/* The fault's present text has a later measurement. */
+	ROW_EACH(fault, &stage.data, fault)
+		if (fault->id == plan->fault)
+			strcpy((char *)fault->text, "the process has exited "
+			    "and nobody has started it for 340 s");
+	stage_draw(&stage);
+	CU_ASSERT(stage_shows(&stage, "nobody has star ..."));
 	model_add(&stage.data, DROVER_TABLE_AUDIT, &record);
 	stage_draw(&stage);
 	CU_ASSERT(stage_shows(&stage, "nobody has started it for 31 s"));
