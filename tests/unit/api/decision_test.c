@@ -327,7 +327,8 @@ preview_states_combined_impact(void)
 	fclose(stream);
 	CU_ASSERT_PTR_NOT_NULL(strstr(text, "impact|llama3: 16 -> 14 slots "
 	    "during one plan, or 10 if all plans ran at once\n"));
-	CU_ASSERT_PTR_NOT_NULL(strstr(text, "refused|P7: 4030 "));
+	CU_ASSERT_PTR_NOT_NULL(strstr(text,
+	    "refused|P7: there is no such plan (4030)"));
 	free(text);
 	close_cluster();
 }
