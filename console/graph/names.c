@@ -216,6 +216,19 @@ add_qualified(struct graph *graph, const struct graph_place *place,
 	    add_word(graph, place, &owner, colon + 1, diagnostic);
 }
 
+/* Distinguish "n1:typo" from the name of an unknown model, as in "qwen3:8b". */
+static bool
+starts_with_owner(const struct graph_place *place, const char *typed)
+{
+	const char *colon = strrchr(typed, ':');
+	char name[GRAPH_SPEC_BYTES];
+	struct graph_curve owner;
+
+	return colon != NULL && (str_build(name, sizeof(name), "%.*s",
+	    (int)(colon - typed), typed) != 0 ||
+	    find_owner(place, place->node, name, &owner) != -ENOENT);
+}
+
 /* Add the curves of the exact syntax, or suggest what to type instead. */
 static int
 add_exact(struct graph *graph, const struct graph_place *place,
@@ -226,7 +239,8 @@ add_exact(struct graph *graph, const struct graph_place *place,
 	    place->node, diagnostic, GRAPH_SPEC_BYTES);
 	int64_t now_ns = clock_ns(CLOCK_REALTIME), time_ns;
 
-	if (error != -EINVAL || strpbrk(typed, ":/@") != NULL)
+	if (error != -EINVAL || strpbrk(typed, "/@") != NULL ||
+	    starts_with_owner(place, typed))
 		return error;
 	if (when_parse(typed, now_ns, &time_ns) == 0)
 		str_fmt(better, sizeof(better), "--start '%s'", typed);

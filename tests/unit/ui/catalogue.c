@@ -118,6 +118,8 @@ everyday_words_name_curves(void)
 		{ "24h", "--start '24h'" },
 		{ "list", "drovergraph --list?" },
 		{ "xyzzy", "unknown metric, model, backend or node" },
+		{ "qwen3:8b", "model, backend or node \"qwen3:8b\"" },
+		{ "n2:xyzzy", "unknown metric xyzzy" },
 		/* The exact syntax keeps its meaning. */
 		{ "tokens", "n1:tokens" },
 		{ "n9:tokens", "n9:tokens" },
