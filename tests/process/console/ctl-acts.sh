@@ -198,9 +198,9 @@ complains '4001 BAD_JSON'
 ends 4 "$ctl" config set collect.interval soon
 complains 'allowed'
 ends 4 "$ctl" config set router.max_body 1K
-complains 'allowed: listen, .*, confinement$'
+complains 'allowed: listen, .*, confinement (4002 BAD_FIELD)$'
 ends 4 "$ctl" config set log.level "$(printf 'x%.0s' {1..200})"
-complains 'allowed: one of warning, info, debug$'
+complains 'allowed: one of warning, info, debug (4002 BAD_FIELD)$'
 ends 0 "$ctl" config unset collect.interval
 sample_each 250ms
 ends 0 "$ctl" config reload --confirm-within 1m

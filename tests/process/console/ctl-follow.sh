@@ -57,6 +57,7 @@ wait "$following" 2>/dev/null || true
     fail "the message was not printed exactly once"
 
 # A log that always has a new line is polled only once per second.
+answer api/v1/nodes 200 '{"reply":{"number":1000},"nodes":[{"name":"n1"}]}'
 answer api/v1/logs/n1 200 '{"reply":{"number":1000},"source":"log",
 "node":"n1","backend":"","lines":["busy"],"cursor":"file-1-1"}'
 begun=$(date +%s%N)
