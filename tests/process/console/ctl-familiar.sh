@@ -5,7 +5,7 @@
 . "$tests/lib/ctl-library.sh"
 
 chmod 0700 "$run"
-cd "$work"
+cd "$work" || fail "no $work"
 export HOME=$work
 
 lacks() {
