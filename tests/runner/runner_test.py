@@ -167,6 +167,7 @@ class RunTest(unittest.TestCase):
             self.assertEqual(speed.read_slowdown(), 1)
             self.assertEqual(after(times(3) | times(90, count=1)), 1.5)
             self.assertEqual(after(times(6, count=3)), 1.5)
+            self.assertEqual(after(times(6)), 2)
             self.assertEqual(after(times(1)), 1)
             speed.cache_file().write_text("")
             self.assertEqual(speed.read_slowdown(), 1)

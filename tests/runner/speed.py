@@ -14,7 +14,8 @@ from schedule import Timing
 # Fewer or shorter tests say too little about the machine.
 MINIMUM_TESTS = 20
 MINIMUM_CPU_S = 1
-MAXIMUM_SLOWDOWN = 4.0
+# Slower tests also last longer, so a larger factor leaves the cores idle.
+MAXIMUM_SLOWDOWN = 2.0
 
 
 def cache_file() -> Path:
