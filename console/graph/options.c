@@ -42,7 +42,7 @@ graph_options_usage(FILE *stream)
 	    "  requests errors speed latency queue gpu vram cpu memory disk "
 	    "network temp\n"
 	    "\nExamples (see droverctl help times):\n"
-	    "  drovergraph llama3 latency --since 24h\n"
+	    "  drovergraph llama3 latency -s 24h\n"
 	    "  drovergraph -s 15m cpu_busy n2:gpu/0:busy\n"
 	    "  drovergraph -s 6h --by model tokens\n"
 	    "  drovergraph --heat-map model/llama3:ttft\n"
