@@ -66,6 +66,13 @@ class RunTest(unittest.TestCase):
         self.assertEqual(report.closing_lines(results), "0 passed, 5 failed")
         self.assertEqual(results.failed["status"], ["FAIL: why"])
 
+    def test_a_failure_of_several_lines_is_reported(self):
+        library = catalog.SOURCE / "tests" / "process" / "lib" / "library.sh"
+        command = ["bash", "-c", f". {library} /; fail 'a\nb'"]
+        self.run_tests([catalog.Test("table", "test", command, {})])
+        self.assertEqual(self.results(False).failed["table"],
+                         ["FAIL: a", "FAIL: b"])
+
     def test_only_the_named_check_may_fail_as_expected(self) -> None:
         library = catalog.SOURCE / "tests" / "process" / "lib"
         start = f". {library}/library.sh /; . {library}/trial.sh; "

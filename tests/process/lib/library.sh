@@ -158,7 +158,9 @@ time_scale() {
 }
 
 fail() {
-	echo "FAIL: $*" >&2
+	local message=$*
+	# The summary of a run shows only the marked lines.
+	echo "FAIL: ${message//$'\n'/$'\n'FAIL: }" >&2
 	exit 1
 }
 
