@@ -3,7 +3,7 @@
 
 #include "load/mock.h"
 
-#define THRASH_TIMES	4
+#define THRASH_TIMES	12
 #define SLOW_TIMES	20
 #define CRAWL_MS	400
 /* MANNER_hurry applies to responses of at least this many tokens. */

@@ -1,12 +1,13 @@
 #!/bin/bash
-# A backend that drover cannot start produces twice as many tokens with one
-# request as with two.  The lower limit is applied without interrupting it,
-# survives a restart of its core, and can be rolled back.
+# A backend that drover cannot start produces far more tokens with one request
+# than with two.  The lower limit is applied without interrupting it, survives
+# a restart of its core, and can be rolled back.  The gain is large, because
+# the delays of a busy machine both shrink it and make it uncertain.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/tuning-library.sh"
 
 mock_trio limit -u 1
-mock_load 12 15
+mock_load 12 6
 await 120 'the trial to end' trial '.state | test("succeeded|rolled|failed")'
 trial '.state == "succeeded" and (.reason | contains("uses limit=2")) and
     (.end_reason | test("limit=1 is kept: \\+[0-9]+ % tokens per second"))' ||
