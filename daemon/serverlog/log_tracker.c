@@ -305,6 +305,19 @@ get_hold_ms(const struct log_pending *request)
 	    request->entry.window_ms + LOG_EXPIRY_MS : 0;
 }
 
+/* Check whether a runner has just logged the tokens of a coming request. */
+static bool
+has_unclaimed_tokens(const struct log_tracker *tracker, int64_t now_ms)
+{
+	const struct log_task *task = tracker->tasks.list;
+
+	for (size_t i = 0; i < tracker->tasks.count; i++, task++)
+		if (!isnan(task->read_tokens) &&
+		    llabs(now_ms - task->seen_ms) < HOLD_MS)
+			return true;
+	return false;
+}
+
 void
 log_tracker_advance(struct log_tracker *tracker, int64_t now_ms)
 {
@@ -317,7 +330,9 @@ log_tracker_advance(struct log_tracker *tracker, int64_t now_ms)
 			return;
 		finish_oldest(tracker);
 	}
-	tracker->status.position = tracker->position;
+	/* The next follower must read the tokens together with the request. */
+	if (!tracker->is_ollama || !has_unclaimed_tokens(tracker, now_ms))
+		tracker->status.position = tracker->position;
 }
 
 static bool

@@ -256,6 +256,21 @@ continued_stream(void)
 	CU_ASSERT(finish() == 1);
 }
 
+static void
+replaced_follower(void)
+{
+	static const char log[] = LAUNCH(1) FINISH(1, 900, 5) CHAT(200, "1s");
+
+	begin(LOG_FRAMING_FILE);
+	add(0, log);
+	CU_ASSERT(count == 0);
+	CU_ASSERT(parse(log + tracker.status.position.offset) == 1);
+	CU_ASSERT(records[0].output_tokens == 5);
+	/* A task without a request does not hold the position for long. */
+	CU_ASSERT(parse(LAUNCH(1) FINISH(1, 900, 5)) == 0);
+	CU_ASSERT(tracker.status.position.offset == splitter.position.offset);
+}
+
 #define STAMPED(time)	"1970-01-01T00:" time ".0Z a line\n"
 
 /* The stream continues after 16:40, and was opened at 17:00. */
@@ -304,6 +319,7 @@ static const struct suite_test tests[] = {
 	{ "a cancellation with status 500 is no failure", early_cancellation },
 	{ "a client's text is neither kept nor believed", text_of_clients },
 	{ "a stream continues after its position", continued_stream },
+	{ "a new follower finds a held request's tokens", replaced_follower },
 	{ "an engine's full backlog is a gap", full_backlog },
 	{ "full tables lose no request", full_tables },
 };
