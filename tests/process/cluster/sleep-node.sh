@@ -10,7 +10,7 @@ time_scale 10
 # shellcheck disable=SC2034 # for cluster-library.sh
 routers=yes
 # shellcheck disable=SC2034 # for cluster-library.sh
-router_lines='  wake_time: 5s'
+router_lines=$'  wake_time: 5s\n  outage_time: 5s'
 
 add_hosts n1 n2 n3
 mkdir -m 0755 "$work/hooks" "$work/path"

@@ -11,6 +11,9 @@ cleanup_test() {
 }
 # shellcheck disable=SC2034 # for cluster-library.sh
 routers=yes
+# The streams must end at the fault, instead of waiting for the repair.
+# shellcheck disable=SC2034 # for cluster-library.sh
+router_lines='  resume: false'
 short='{"model": "tiny", "prompt": "a", "options": {"num_predict": 2}}'
 long='{"model": "tiny", "stream": true, "max_tokens": 4000,
     "messages": [{"role": "user", "content": "a"}]}'
