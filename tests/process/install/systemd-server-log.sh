@@ -50,4 +50,4 @@ await_all 2 'after its restart'
 on n1 docker rm -f docker >"$work/rm.log"
 serve docker --log-driver none
 await 60 'the unreadable log' output_has 'logging driver' \
-    on n1 droverstat -1 -j -t bypass
+    on n1 droverstat -1 -j -t server_note
