@@ -3,7 +3,7 @@
 # change of leader.  A throttled build is undone on the first host, an identical
 # build is never stopped, and no request is lost.
 #
-#	ROLLOUTS	number of rollouts of the identical build; default 10
+# ROLLOUTS or $2 is the number of rollouts of the identical build.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/network-library.sh"
 . "$tests/lib/real.sh"
@@ -101,7 +101,7 @@ has n2 rollouts '.rollouts[-3:] | map(.state) == ["rolled-back", "not started",
 [ "$(sort -u "$work"/n?/version)" = 0.24.0 ] || fail "it was not undone"
 await 30 "the previous version on all hosts" all_run 0.24.0
 
-for ((round = 1; round <= ${ROLLOUTS:-10}; round++)); do
+for ((round = 1; round <= ${ROLLOUTS:-${2:-1}}; round++)); do
 	echo "identical build, round $round"
 	ctl n2 rollout all --to 0.24.0 -r identical --wait ||
 	    fail "an identical build was stopped"

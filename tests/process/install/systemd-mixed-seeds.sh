@@ -1,9 +1,12 @@
 #!/bin/bash
-# Like systemd-mixed.sh, for 40 seeds or for those in DROVER_SOAK_SEED.
+# Like systemd-mixed.sh, for every Nth of 40 seeds, where N is $2, or for those
+# in DROVER_SOAK_SEED.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/machine-library.sh"
 . "$tests/lib/intercept-library.sh"
 . "$tests/lib/mixed-library.sh"
 
-read -r -a seeds <<<"${DROVER_SOAK_SEED:-$(seq -s ' ' 0 39)}"
+step=${2:-1}
+first=$((${DROVER_TEST_SEED:-0} % step))
+read -r -a seeds <<<"${DROVER_SOAK_SEED:-$(seq -s ' ' $first "$step" 39)}"
 compare_workloads "${seeds[@]}"
