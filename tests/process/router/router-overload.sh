@@ -1,10 +1,10 @@
 #!/bin/bash
 # A router with 5% of a core serves every client that waits.  Under a flood from
 # clients that give up, it refuses the excess, keeps serving, reports its own
-# shortage and blames no backend.
+# shortage and blames no backend.  The test has no time scale, because a fault's
+# dwell time must exceed the real time in which the router notices its shortage.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/load-library.sh"
-time_scale 4
 
 groups=/sys/fs/cgroup
 [ ! -d "$groups/cpu" ] || groups=$groups/cpu
@@ -42,8 +42,13 @@ load patient -c 200 -n 2000 -g 5 -T 120 "$router_port"
 expect patient '.answered == 2000'
 
 start_load flood -i 10000 -r 1200 -g 5 -T 3 -L "$router_port"
+# The flood outlasts the minute after which a queue counts as saturation.
+flood_end=$((SECONDS + 75))
 await 120 "the shortage to be reported" is_reported
 await 120 "the router to serve again" serves_in_time
+while [ $SECONDS -lt $flood_end ]; do
+	await_requests 100
+done
 stop_load flood
 ! open_faults | grep -E '/b00|mock' || fail "a backend or the model is blamed"
 
