@@ -153,8 +153,11 @@ describe_error(char *text, size_t size, const struct http_result *result)
 	/* A secret that has been truncated is harder to recognize. */
 	secret_remove(whole, sizeof(whole), NULL, SECRET_MARK);
 	backend_text_clean(text, size, whole, strlen(whole));
+	/* A proxy in front of the server sends a web page instead of JSON. */
 	if (text[0] == '\0')
-		str_fmt(text, size, "HTTP status %d", result->status);
+		str_fmt(text, size, "HTTP status %d%s", result->status,
+		    result->status == 502 ? " (Bad Gateway)" :
+		    result->status == 504 ? " (Gateway Timeout)" : "");
 }
 
 /*

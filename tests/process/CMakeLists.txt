@@ -254,6 +254,9 @@ set_tests_properties(process-exhaustion PROPERTIES RUN_SERIAL TRUE)
 set_tests_properties(process-history-ledger PROPERTIES RUN_SERIAL TRUE)
 # Its two servers need a core each.
 set_tests_properties(process-tuning-gain-real PROPERTIES RUN_SERIAL TRUE)
+# A starved server would miss the proxy's time limit even for a canary.
+set_tests_properties(process-trial-alive-proxy-timeout
+	PROPERTIES RUN_SERIAL TRUE)
 # They compare speeds on one particular processor, and overload it.
 set_tests_properties(process-trial-alive-excess-threads
 	process-trial-alive-excess-threads-paced PROPERTIES RUN_SERIAL TRUE)

@@ -261,6 +261,13 @@ error_response_is_reported(void)
 	CU_ASSERT_STRING_EQUAL(bench.status.canary_error, "out of memory");
 	CU_ASSERT_EQUAL(mock_asked(bench.mock, "/v1/embeddings"), 0);
 	bench_close(&bench);
+
+	bench_open(&bench, DROVER_BACKEND_KIND_LLAMA_SERVER, 30);
+	mock_json(bench.mock, POST, 504, "<html></html>");
+	AWAIT_OUTCOME(&bench, FAILED);
+	CU_ASSERT_STRING_EQUAL(bench.status.canary_error,
+	    "HTTP status 504 (Gateway Timeout)");
+	bench_close(&bench);
 }
 
 static void
