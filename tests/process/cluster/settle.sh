@@ -613,6 +613,17 @@ finish_any() {
 	finish "$drawn"
 }
 
+# A policy may approve a quarantine, but only an operator ends it.
+end_quarantines() {
+	local plan
+	for plan in $(ask "${nodes%% *}" 'plans?ended=yes' | jq '.plans[] |
+	    select(.strategy == "quarantine" and .state == "succeeded").id'); do
+		say "rollback of quarantine $plan"
+		accepts rollback "$plan" -r test ||
+		    say "  refused: $(cat "$work/command.log")"
+	done
+}
+
 # A leader that cannot record a change repeats its entry without end.
 log_is_idle() {
 	local index
@@ -666,6 +677,7 @@ declare -p nodes wanted >"$work/wanted"
 start fresh env TMPDIR="$work" unshare --net bash "$0" "$bin" fresh "$work"
 await 300 "the fresh cluster" test -e "$work/fresh"
 wait "$traffic"
+end_quarantines
 # shellcheck disable=SC2086
 python3 "$tests/helpers/settle.py" "$bin" "$work" "$work/fresh" $nodes \
     >"$work/zz-result.log" 2>&1 || fail_with_differences
