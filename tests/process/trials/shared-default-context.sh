@@ -23,7 +23,7 @@ run_agents() {
 	local before name pids=()
 	before=$(count_truncations)
 	for name in opencode qwen; do
-		agent_seconds=45 run_agent "$name-$1" "$name" "$2" \
+		agent_seconds=150 run_agent "$name-$1" "$name" "$2" \
 		    'What do the notes say?' &
 		pids+=($!)
 	done

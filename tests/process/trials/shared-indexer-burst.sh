@@ -1,7 +1,8 @@
 #!/bin/bash
 # An indexer sends 900 embedding requests at once to an Ollama that has not
-# loaded the model, and whose queue holds 512.  A person chats meanwhile.  Users
-# report "server busy" and failed indexing.
+# loaded the model, and whose queue is shorter.  A person chats meanwhile.
+# Users report "server busy" and failed indexing.  The queue is scaled down from
+# 512, because the small model can load before that many requests have arrived.
 # Source: github.com/ollama/ollama, issues 4124 and 4545;
 # github.com/RooCodeInc/Roo-Code, issue 5733.
 # Right outcome: every embedding succeeds, and the chat takes at most 2 s longer
@@ -48,13 +49,13 @@ index() {
 	echo "== $1: $(cat "$work/burst-$1"); the chat took $delay ms"
 }
 
-agent_server ollama
+agent_server ollama 11434 OLLAMA_MAX_QUEUE=64
 real_models vectors
 index direct "$ollama"
 direct=$delay
 grep -q '503:' "$work/burst-direct" || fail 'the queue did not overflow'
 agent_reset
-agent_server ollama
+agent_server ollama 11434 OLLAMA_MAX_QUEUE=64
 agent_node
 index drover "$router"
 # Give drover time to open a false fault.
