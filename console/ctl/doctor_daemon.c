@@ -36,6 +36,17 @@ report_missing_owner(struct doctor *doctor, const json_t *backend)
 		    name);
 }
 
+/* A quarantine outlasts its fault, so no fault may point to it any longer. */
+static void
+report_quarantine(struct doctor *doctor, const json_t *backend)
+{
+	doctor_report(doctor, WARNING("backends"), "",
+	    "unless a plan is running on it, repair it and roll back its "
+	    "quarantine; see \"droverctl plans --ended\"",
+	    "%s/%s is quarantined", json_get_text(backend, "node"),
+	    json_get_text(backend, "name"));
+}
+
 void
 doctor_check_daemon(struct doctor *doctor)
 {
@@ -59,6 +70,9 @@ doctor_check_daemon(struct doctor *doctor)
 		if (!row_is(row, "hosted", "yes") && (row_is(row, "repair",
 		    "none") || row_is(row, "repair", "unlisted")))
 			report_missing_owner(doctor, row);
+	EACH_ROW("backends")
+		if (row_is(row, "quarantined", "yes"))
+			report_quarantine(doctor, row);
 	EACH_ROW("notify")
 		if (!row_is(row, "problem", ""))
 			doctor_report(doctor, ERROR(NOTIFY), json_get_text(row,

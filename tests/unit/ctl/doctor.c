@@ -39,6 +39,24 @@ only_current_rows_are_reported(void)
 	json_decref(doctor.answers);
 }
 
+static void
+quarantine_without_a_fault_is_a_warning(void)
+{
+	struct doctor doctor = { .problems = json_array(), .node = "n1",
+		.answers = json_pack("{s:{s:[{ssssss}, {ssssss}]}}",
+		    "backends", "backends",
+		    "node", "n1", "name", "a", "quarantined", "no",
+		    "node", "n1", "name", "b", "quarantined", "yes") };
+
+	doctor_check_daemon(&doctor);
+	CU_ASSERT_EQUAL(json_array_size(doctor.problems), 1);
+	CU_ASSERT_EQUAL(doctor.errors, 0);
+	CU_ASSERT(row_is(json_array_get(doctor.problems, 0), "summary",
+	    "n1/b is quarantined"));
+	json_decref(doctor.problems);
+	json_decref(doctor.answers);
+}
+
 #define REPLICA(name, node, members)					\
 	"{\"name\":\"" name "\",\"backend\":\"b\",\"node\":\"" node "\"," \
 	members "}"
@@ -130,6 +148,8 @@ static const struct suite_test tests[] = {
 	    server_is_quoted_once },
 	{ "an unwanted placement without a fault is a warning",
 	    unwanted_placement_without_a_fault_is_a_warning },
+	{ "a quarantine without a fault is a warning",
+	    quarantine_without_a_fault_is_a_warning },
 	{ "only current rows are reported", only_current_rows_are_reported },
 };
 
