@@ -155,6 +155,10 @@ try_reload() {
 # that is drained or plain does not vote.
 prepare_absence() {
 	claim absent "!($node)/drain" "!($node)/role"
+	# Between the promotions from one voter to three, no voter may be lost.
+	[[ $nodes = "$node" || ${subjects[*]} = *"$node"/@(drain|role)* ]] ||
+	    await 120 "three voters" has "$node" nodes \
+	    '[.nodes[] | select(.role == "voter")] | length == 3'
 	[ "$nodes" = "$node" ] || await 120 "a majority without $node" \
 	    has "$node" nodes "[.nodes[] | select(.role == \"voter\").name] |
 	    2 * (. - [\"$node\"] | length) > length"
