@@ -5,7 +5,8 @@
 # github.com/mostlygeek/llama-swap, issues 19 and 588.
 # Right outcome: the second request waits, and both responses are complete.
 # Known limit: the first response is cut, as it is directly.  drover must then
-# report the interruption.
+# report that it was interrupted or resumed.  The scripted model ends a resumed
+# response early.
 . "$(dirname "$0")/../lib/library.sh"
 without_agents=yes . "$tests/lib/agent-library.sh"
 . "$tests/lib/shared-trial.sh"
@@ -44,6 +45,6 @@ show_trace first-drover
 show_trace second-drover
 known_limit 'the first response is complete' complete_stream first-drover
 complete_stream first-drover || expect 'the interruption is reported' \
-    output_has interrupted droverctl trace first-drover
+    output_has 'interrupted\|resumed' droverctl trace first-drover
 expect 'the second response is complete' complete_stream second-drover
 conclude

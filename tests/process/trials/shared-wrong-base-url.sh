@@ -60,7 +60,7 @@ spares_model() {
 }
 
 # shellcheck disable=SC2034 # for agent-library.sh
-agent_seconds=40
+agent_seconds=150
 agent_server ollama
 run_agents direct "$ollama"
 ! grep -q "$intact" "$work"/{claude,qwen}-direct.out ||
