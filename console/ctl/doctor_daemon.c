@@ -36,13 +36,13 @@ report_missing_owner(struct doctor *doctor, const json_t *backend)
 		    name);
 }
 
-/* A quarantine outlasts its fault, so no fault may point to it any longer. */
+/* A quarantine can remain after its fault has resolved. */
 static void
 report_quarantine(struct doctor *doctor, const json_t *backend)
 {
 	doctor_report(doctor, WARNING("backends"), "",
-	    "unless a plan is running on it, repair it and roll back its "
-	    "quarantine; see \"droverctl plans --ended\"",
+	    "if no plan is running, repair the backend and roll back the plan "
+	    "that quarantined it; see \"droverctl plans --ended\"",
 	    "%s/%s is quarantined", json_get_text(backend, "node"),
 	    json_get_text(backend, "name"));
 }

@@ -305,7 +305,7 @@ get_hold_ms(const struct log_pending *request)
 	    request->entry.window_ms + LOG_EXPIRY_MS : 0;
 }
 
-/* Check whether a runner has just logged the tokens of a coming request. */
+/* Check for recent tokens whose access line has not been read yet. */
 static bool
 has_unclaimed_tokens(const struct log_tracker *tracker, int64_t now_ms)
 {

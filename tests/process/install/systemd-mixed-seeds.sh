@@ -1,6 +1,6 @@
 #!/bin/bash
 # Like systemd-mixed.sh, for every Nth of 40 seeds, where N is $2, or for those
-# in DROVER_SOAK_SEED.
+# in DROVER_SOAK_SEED.  DROVER_TEST_SEED chooses the first.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/machine-library.sh"
 . "$tests/lib/intercept-library.sh"
