@@ -114,4 +114,8 @@ choice_describe(const struct schedule *schedule, struct ticket *ticket,
 		str_add(ticket->result.why, SCHEDULE_WHY_BYTES,
 		    "; waited for %s",
 		    hold_texts[programs_explain(ticket, hold)]);
+	/* The client sees no error, so only this text shows the failure. */
+	if (ticket->retry.tries == 0 && ticket->result.failures > 0)
+		str_add(ticket->result.why, SCHEDULE_WHY_BYTES,
+		    " after a crash or hang");
 }

@@ -225,6 +225,7 @@ failed_request_is_sent_once_more(void)
 	CU_ASSERT_EQUAL(fail_and_await(&bed, &ticket, TICKET_FAILED),
 	    TICKET_WAITS);
 	CU_ASSERT_PTR_EQUAL(run_for(&bed, 1000), &ticket);
+	CU_ASSERT_PTR_NOT_NULL(strstr(ticket.result.why, "after a crash"));
 	CU_ASSERT_EQUAL(get_counts(&bed).failures, 0);
 	/* An attempt that does not reach the server cannot harm it. */
 	CU_ASSERT_EQUAL(fail_and_await(&bed, &ticket, TICKET_UNREACHED),
