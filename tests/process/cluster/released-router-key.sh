@@ -2,14 +2,34 @@
 # Once the last node is upgraded, the cores replace the keys that their routers
 # have held, and no request fails.  A node that is then downgraded keeps serving,
 # and replaces its key again after the next upgrade.
+# Known limit: 0.1.0 pins no keys, so it refuses a router with a key of its own.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
+. "$tests/lib/known-limit.sh"
 . "$tests/lib/load-library.sh"
 . "$tests/lib/released-library.sh"
 . "$tests/lib/router-key-library.sh"
 
 ! grep -q ROUTER_PEM "$released_source/daemon/tls/pem.h" ||
     not_applicable "the routers of this release have keys of their own"
+
+pins_keys() {
+	grep -qw pin "$released_source/daemon/rules/rows.def"
+}
+
+check_old_node() {
+	if pins_keys; then
+		serve_everywhere
+		refuses n4 "$work/n1.held" ||
+		    fail "the old version accepts the replaced key of n1"
+	else
+		await 60 "n4 to serve its own model" serves n4 of-n4
+		known_limit 'another router reaches n4' serves n1 of-n4
+		known_limit 'n4 refuses a replaced key' refuses n4 "$work/n1.held"
+	fi
+	refuses n4 "$(pem_of n1 router)" ||
+	    fail "the old version accepts the key of n1's router"
+}
 
 released_cluster n4
 await_keys 4
@@ -58,9 +78,7 @@ serve_everywhere
 change n4 old
 await 30 "the key of n4 to count as shared" shares_keys n1 '["n4"]'
 say "a node is downgraded"
-serve_everywhere
-refuses n4 "$(pem_of n1 router)" && refuses n4 "$work/n1.held" ||
-    fail "the old version accepts a key of n1's router"
+check_old_node
 keep_key n4
 change n4 new
 await 60 "n4 to replace its key again" has_replaced n4
@@ -75,8 +93,6 @@ version[n4]=old
 old join n4 "$(invite n1 --plain)" || fail "join: $(cat "$work/join.out")"
 come_back n4
 say "the old version joins"
-serve_everywhere
-refuses n4 "$(pem_of n1 router)" && refuses n4 "$work/n1.held" ||
-    fail "the old version accepts a key of n1's router"
+check_old_node
 warns_of_open_boundary n1 || fail "doctor: $(cat "$work/doctor.out")"
 no_trouble
