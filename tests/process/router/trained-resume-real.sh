@@ -32,7 +32,9 @@ interrupt() {
 	rm -rf "$work/state" "$work/run"
 }
 
-list='Continue this list of months: 1. January 2. February 3. March'
+list=$(printf '%s\n' 'Repeat this list of months:' '1. January' '2. February' \
+    '3. March' '4. April' '5. May' '6. June' '7. July' '8. August' \
+    '9. September' '10. October' '11. November' '12. December')
 for kind in ${2:-llama-server ollama}; do
 	chat=/v1/chat/completions raw=/v1/completions
 	[ "$kind" != ollama ] || chat=/api/chat raw=/api/generate
