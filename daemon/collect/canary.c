@@ -11,6 +11,7 @@
 #include "collect/backend_driver.h"
 #include "config/backend_kind.h"
 #include "http/http_client.h"
+#include "http/http_status.h"
 #include "lib/clock.h"
 #include "lib/secret.h"
 #include "lib/str.h"
@@ -155,9 +156,8 @@ describe_error(char *text, size_t size, const struct http_result *result)
 	backend_text_clean(text, size, whole, strlen(whole));
 	/* A proxy in front of the server sends a web page instead of JSON. */
 	if (text[0] == '\0')
-		str_fmt(text, size, "HTTP status %d%s", result->status,
-		    result->status == 502 ? " (Bad Gateway)" :
-		    result->status == 504 ? " (Gateway Timeout)" : "");
+		str_fmt(text, size, "HTTP status %d (%s)", result->status,
+		    http_status_reason(result->status));
 }
 
 /*

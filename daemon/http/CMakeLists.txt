@@ -1,5 +1,5 @@
 # Request parsing and validation, shared by all of drover's HTTP servers.
-add_library(drover-head STATIC chunks.c head.c request.c)
+add_library(drover-head STATIC chunks.c head.c http_status.c request.c)
 
 # The HTTP/1.1 server.
 add_library(drover-httpd STATIC httpd.c httpd_request.c httpd_response.c)
