@@ -112,16 +112,29 @@ fault_text_details(struct fault_details *details,
 	str_clip(details->evidence, sizeof(details->evidence), parts->evidence);
 }
 
+/* Some faults explain themselves, and then only their notes add anything. */
+static const char *
+skip_explanation(const char *symptom, const char *explanation)
+{
+	size_t length = strlen(explanation);
+
+	if (strncmp(symptom, explanation, length) == 0 &&
+	    (symptom[length] == '\0' || symptom[length] == ';'))
+		return symptom + length;
+	return symptom;
+}
+
 const char *
 fault_text_summarize(char *text, size_t size, const char *explanation,
     const char *advice, const char *symptom)
 {
 	bool is_explained = explanation[0] != '\0';
 	bool has_advice = is_explained && advice[0] != '\0';
+	const char *rest = skip_explanation(symptom, explanation);
+	bool has_label = is_explained && rest == symptom && rest[0] != '\0';
 	const char *parts[] = { explanation,
 		has_advice ? "; next action: " : "", has_advice ? advice : "",
-		is_explained && symptom[0] != '\0' ? "; symptom: " : "",
-		symptom };
+		has_label ? "; symptom: " : "", rest };
 	size_t length = 0;
 
 	str_fmt(text, size, "%s%s%s%s%s", parts[0], parts[1], parts[2],

@@ -52,7 +52,8 @@ void	fault_text_details(struct fault_details *details,
 
 /*
  * Format one line with the likeliest cause, the next action and the symptom.
- * Without an explanation, this is just the symptom.  Returns the buffer.
+ * Without an explanation, this is just the symptom.  A symptom that equals the
+ * explanation is not repeated.  Returns the buffer.
  */
 const char *fault_text_summarize(char *text, size_t size,
 	    const char *explanation, const char *advice, const char *symptom);

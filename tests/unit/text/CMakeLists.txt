@@ -1,5 +1,6 @@
 drover_unit_test(text SOURCES text.c LIBS drover-text)
 drover_unit_test(legacy-text SOURCES legacy.c LIBS drover-text)
 drover_unit_test(text-table SOURCES table.c LIBS drover-text)
+drover_unit_test(fault-summary SOURCES fault_summary.c LIBS drover-text)
 drover_unit_test(figure SOURCES figure.c LIBS drover-text)
 drover_unit_test(when SOURCES when.c LIBS drover-text)
