@@ -5,8 +5,7 @@
 # github.com/mostlygeek/llama-swap, issues 19 and 588.
 # Right outcome: the second request waits, and both responses are complete.
 # Known limit: the first response is cut, as it is directly.  drover must then
-# report that it was interrupted or resumed.  The scripted model ends a resumed
-# response early.
+# report the interruption, or resume the response until the model ends it.
 . "$(dirname "$0")/../lib/library.sh"
 without_agents=yes . "$tests/lib/agent-library.sh"
 . "$tests/lib/shared-trial.sh"
@@ -18,6 +17,14 @@ body() {
 
 complete_stream() {
 	grep -q '"finish_reason": *"length"' "$work/$1.out"
+}
+
+# The resumed text is split into other tokens than the model generated, so the
+# scripted model continues with its default sentence.
+is_reported_or_resumed() {
+	output_has interrupted droverctl trace first-drover && return
+	output_has resumed droverctl trace first-drover &&
+	    grep -q ' to the chat\.' "$work/first-drover.out"
 }
 
 # collide NAME URL
@@ -44,7 +51,7 @@ collide drover "$router"
 show_trace first-drover
 show_trace second-drover
 known_limit 'the first response is complete' complete_stream first-drover
-complete_stream first-drover || expect 'the interruption is reported' \
-    output_has 'interrupted\|resumed' droverctl trace first-drover
+complete_stream first-drover ||
+    expect 'the cut response is reported or resumed' is_reported_or_resumed
 expect 'the second response is complete' complete_stream second-drover
 conclude
