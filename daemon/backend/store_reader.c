@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <math.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -135,6 +136,21 @@ store_reader_space(struct store_reader *reader, struct statvfs *space)
 	} else
 		store_reader_close(reader);
 	return error;
+}
+
+double
+store_reader_free_bytes(struct store_reader *reader)
+{
+	struct store_reply reply;
+	int file, error = 0;
+
+	if (statvfs(reader->store.path, &reply.space) != 0)
+		error = -errno;
+	if (error == -EACCES)
+		error = query_effector(reader, STORE_SPACE, "", &reply, &file);
+	if (error != 0 || reply.space.f_blocks == 0)
+		return NAN;
+	return (double)reply.space.f_bavail * (double)reply.space.f_frsize;
 }
 
 static const char *

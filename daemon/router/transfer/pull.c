@@ -61,7 +61,6 @@ struct model_fetch {
 	const char		*digest;	/* the one being uploaded */
 	uint64_t		 upload_ms;	/* when its upload started */
 	char			 store[MANIFEST_STORE_BYTES];
-	double			 free_bytes;	/* in that store */
 	struct store_survey	*survey;	/* NULL unless it is running */
 	json_t			*absent;	/* its result, or NULL */
 	bool			 corrupt;	/* see on_uploaded() */
@@ -574,19 +573,19 @@ parse_blob_sizes(const char *text, size_t length)
 
 /* End the pull if the model does not fit. */
 static void
-on_surveyed(void *context, json_t *absent, double needed)
+on_surveyed(void *context, json_t *absent, double needed, double free_bytes)
 {
 	struct model_fetch *fetch = context;
 	char text[160];
 
 	fetch->survey = NULL;
 	fetch->absent = absent;
-	if (needed <= fetch->free_bytes) {
+	if (isnan(free_bytes) || needed <= free_bytes) {
 		try_next_source(fetch);
 		return;
 	}
 	str_fmt(text, sizeof(text), "%.1f MB needed, %.1f MB free in %s",
-	    needed / 1e6, fetch->free_bytes / 1e6, CLIP(fetch->store, 80));
+	    needed / 1e6, free_bytes / 1e6, CLIP(fetch->store, 80));
 	finish_pull(fetch, "error", "no space left for the model: ", text);
 }
 
@@ -603,14 +602,15 @@ begin_survey(struct model_fetch *fetch)
 	const struct catalog_backend *backend;
 	struct catalog catalog = { 0 };
 	struct store_reader reader;
+	bool is_measured;
 
 	(void)shared_state_catalog(router->shared, &catalog);
 	backend = catalog_find_target(&catalog, target);
-	fetch->free_bytes = backend != NULL ? backend->free_bytes : NAN;
+	is_measured = backend != NULL && !isnan(backend->free_bytes);
 	catalog_free(&catalog);
 	json_decref(fetch->absent);
 	fetch->absent = NULL;
-	if (isnan(fetch->free_bytes) || json_object_size(fetch->blobs) == 0 ||
+	if (!is_measured || json_object_size(fetch->blobs) == 0 ||
 	    !manifests_find_store(runtime, target->backend, fetch->store))
 		return false;
 	store_reader_init(&reader, runtime, target->backend, fetch->store);

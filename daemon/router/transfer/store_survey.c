@@ -11,7 +11,7 @@ struct store_survey {
 	uv_work_t		 work;
 	struct store_reader	 store;
 	json_t			*blobs, *absent;
-	double			 bytes;
+	double			 bytes, free_bytes;
 	store_survey_done	*done;		/* NULL if cancelled */
 	void			*context;
 };
@@ -53,6 +53,7 @@ examine_store(uv_work_t *work)
 			survey->bytes = 0;
 			break;
 		}
+	survey->free_bytes = store_reader_free_bytes(&survey->store);
 	store_reader_close(&survey->store);
 }
 
@@ -63,7 +64,8 @@ on_examined(uv_work_t *work, int status)
 
 	(void)status;
 	if (survey->done != NULL)
-		survey->done(survey->context, survey->absent, survey->bytes);
+		survey->done(survey->context, survey->absent, survey->bytes,
+		    survey->free_bytes);
 	else
 		json_decref(survey->absent);
 	json_decref(survey->blobs);

@@ -15,8 +15,10 @@ struct store_survey;
 /*
  * "absent" is the set of digests of which the store has no part, and belongs to
  * the callee.  "bytes" is the space that is still needed, or 0 if unknown.
+ * "free_bytes" is the space that the store has now, or NaN if unknown.
  */
-typedef void	store_survey_done(void *context, json_t *absent, double bytes);
+typedef void	store_survey_done(void *context, json_t *absent, double bytes,
+		    double free_bytes);
 
 /*
  * Start a survey of "blobs", which maps digests to sizes and is copied, as is
