@@ -5,11 +5,14 @@
 #include "lib/str.h"
 #include "lib/util.h"
 #include "schedule/internal.h"
+#include "schedule/route_scan.h"
 
 /* A backend that has been lost for longer is not expected to return soon. */
 #define RECENT_MS	300000
 /* The time that the table may take to show why a backend failed a request. */
 #define NOTICE_MS	10000
+/* The time that llama-server gives a model to stop before killing it. */
+#define STOP_MS		10000
 /* A dying server or its port forwarder may still accept a connection. */
 #define PAUSE_MS	1000
 /*
@@ -167,6 +170,23 @@ outage_count_wait(struct ticket *ticket, int64_t now_ms)
 	ticket->outage.held_ms = 0;
 }
 
+/*
+ * A request may have failed because the server stopped its model to load
+ * another.  Sending it again would then fail that model's requests in turn.
+ */
+static bool
+may_interrupt_others(const struct sched_route *route,
+    const struct ticket *ticket, int64_t now_ms)
+{
+	const struct ticket_outage *outage = &ticket->outage;
+
+	if (route == NULL || !route->backend->evicts_busy ||
+	    route->id != outage->failed_on || ticket->result.failures == 0)
+		return false;
+	return route->in_flight == 0 && route->backend->server.in_flight > 0 &&
+	    (!route->loaded || now_ms < outage->noticed_ms + STOP_MS);
+}
+
 enum ticket_state
 outage_review(struct sched_model *model, struct ticket *ticket,
     const struct route_search *search, int64_t now_ms, int64_t *later_ms)
@@ -176,6 +196,8 @@ outage_review(struct sched_model *model, struct ticket *ticket,
 	bool is_back = search->route != NULL ?
 	    !is_absent(search->route, ticket, now_ms) :
 	    search->may_accept_soon && survey.has_present;
+	bool yields = is_back &&
+	    may_interrupt_others(search->route, ticket, now_ms);
 
 	/* The router of another node reports a crash as a refusal. */
 	if (ticket->result.failures > 1 + ticket->result.resumed)
@@ -183,7 +205,7 @@ outage_review(struct sched_model *model, struct ticket *ticket,
 	/* A request that has outlasted the outage waits like any other. */
 	if (outage->held_ms == 0 && now_ms >= outage->until_ms)
 		return TICKET_RUNS;
-	if (is_back && now_ms >= outage->paused_ms) {
+	if (is_back && !yields && now_ms >= outage->paused_ms) {
 		outage_count_wait(ticket, now_ms);
 		return TICKET_RUNS;
 	}
@@ -200,6 +222,10 @@ outage_review(struct sched_model *model, struct ticket *ticket,
 		*later_ms = MIN(*later_ms, outage->paused_ms);
 	else if (now_ms < outage->noticed_ms)
 		*later_ms = MIN(*later_ms, outage->noticed_ms);
+	/* New requests still reach the server as they would directly. */
+	ticket->wait.selective |= yields;
+	if (yields)
+		*later_ms = MIN(*later_ms, now_ms + SWAP_CHECK_MS);
 	return TICKET_WAITS;
 }
 

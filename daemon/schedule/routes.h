@@ -46,6 +46,7 @@ struct backend {
 	/* The models that have had requests while they were not loaded. */
 	struct sched_route *first_cold;
 	bool		loads_in_order;	/* copied from the cluster table */
+	bool		evicts_busy;	/* copied from the cluster table */
 	int64_t		released_ms;	/* see backlog_defers_load() */
 	/* Until this time, the table may not show the latest swap. */
 	int64_t		swaps_ms;

@@ -94,6 +94,7 @@ update_backend(struct backend *backend, const struct schedule_backend *given,
 	backend->kind = given->kind;
 	backend->slots = given->slots;
 	backend->loads_in_order = given->loads_in_order;
+	backend->evicts_busy = given->evicts_busy;
 	backend->running = given->running;
 	backend->waiting = given->waiting;
 	backend->memory_free = given->memory_free;

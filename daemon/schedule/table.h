@@ -87,6 +87,8 @@ struct schedule_backend {
 	unsigned int	slots;		/* 0 if unknown */
 	/* A request that needs a load holds up those for the loaded models. */
 	bool		loads_in_order;
+	/* To load a model, the server may stop one that has requests. */
+	bool		evicts_busy;
 	/* The server's own counts of its requests, or 0. */
 	unsigned int	running, waiting;
 	double		memory_free;	/* bytes available for models, or NaN */

@@ -238,6 +238,89 @@ failed_request_is_sent_once_more(void)
 	bed_free(&bed);
 }
 
+/* Fail a request just after one for a second model has started. */
+static void
+displace(struct bed *bed, struct ticket *first, struct ticket *second,
+    bool evicts_busy)
+{
+	make_bed(bed, 1);
+	bed->backends[0].kind = SCHEDULE_LLAMA_SERVER;
+	bed->backends[0].evicts_busy = evicts_busy;
+	bed->backends[0].slots = 4;
+	bed->models[bed->model_count++] =
+	    (struct schedule_model){ .name = "other" };
+	bed_take(bed);
+	*first = *second = bed_ticket();
+	second->model = "other";
+	CU_ASSERT_EQUAL(bed_ask(bed, first), TICKET_RUNS);
+	CU_ASSERT_EQUAL(bed_ask(bed, second), TICKET_RUNS);
+	CU_ASSERT_EQUAL(fail_and_await(bed, first, TICKET_FAILED),
+	    TICKET_WAITS);
+}
+
+static void
+report_swap(struct bed *bed)
+{
+	bed->models[0].loaded = false;
+	bed->models[1].loaded = true;
+	bed_take(bed);
+}
+
+static void
+displaced_request_spares_other_model(void)
+{
+	struct ticket first, second;
+	struct bed bed;
+
+	displace(&bed, &first, &second, true);
+	CU_ASSERT_PTR_NULL(run_for(&bed, 15000));
+	report_swap(&bed);
+	CU_ASSERT_PTR_NULL(run_for(&bed, 20000));
+	bed_end(&bed, &second, TICKET_DONE, false);
+	CU_ASSERT_PTR_EQUAL(run_for(&bed, 100), &first);
+	CU_ASSERT_EQUAL(first.state, TICKET_RUNS);
+	bed_free(&bed);
+
+	displace(&bed, &first, &second, true);
+	report_swap(&bed);
+	CU_ASSERT_PTR_EQUAL(run_for(&bed, OUTAGE_MS), &first);
+	CU_ASSERT_EQUAL(first.state, TICKET_REFUSED);
+	bed_free(&bed);
+}
+
+static void
+harmless_retry_ignores_other_model(void)
+{
+	struct ticket first, second;
+	struct bed bed;
+
+	displace(&bed, &first, &second, false);
+	CU_ASSERT_PTR_EQUAL(run_for(&bed, 1000), &first);
+	CU_ASSERT_EQUAL(first.state, TICKET_RUNS);
+	bed_free(&bed);
+
+	/* The table has had time to show a swap, but the model is loaded. */
+	displace(&bed, &first, &second, true);
+	CU_ASSERT_PTR_EQUAL(run_for(&bed, 20000), &first);
+	CU_ASSERT_EQUAL(first.state, TICKET_RUNS);
+	bed_free(&bed);
+}
+
+static void
+displaced_request_delays_no_other(void)
+{
+	struct ticket first, second, third = bed_ticket();
+	struct bed bed;
+
+	displace(&bed, &first, &second, true);
+	CU_ASSERT_PTR_NULL(run_for(&bed, 3000));
+	if (bed_ask(&bed, &third) == TICKET_WAITS)
+		CU_ASSERT_PTR_EQUAL(run_for(&bed, 100), &third);
+	CU_ASSERT_EQUAL(third.state, TICKET_RUNS);
+	CU_ASSERT_PTR_EQUAL(run_for(&bed, 100), &first);
+	bed_free(&bed);
+}
+
 static bool
 resends_error(bool is_crash, bool once)
 {
@@ -456,6 +539,12 @@ static const struct suite_test tests[] = {
 	    clean_stop_ends_wait_and_spreads_retries },
 	{ "a failed request is sent once more",
 	    failed_request_is_sent_once_more },
+	{ "a displaced request spares the other model",
+	    displaced_request_spares_other_model },
+	{ "a harmless retry ignores the other model",
+	    harmless_retry_ignores_other_model },
+	{ "a displaced request delays no other",
+	    displaced_request_delays_no_other },
 	{ "only the error of a crash is resent",
 	    only_error_of_crash_is_resent },
 	{ "a request that failed twice does not wait",
