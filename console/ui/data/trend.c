@@ -198,14 +198,15 @@ compute_top(const struct ui_trend *trend, int metric, int64_t first)
 bool
 trend_varies(const struct ui_trend *trend, enum node_metric metric)
 {
-	double min = INFINITY, max = -INFINITY;
+	/* GCC 12 for arm64 crashes if this loop widens the values. */
+	float min = INFINITY, max = -INFINITY;
 
 	for (int i = 0; trend != NULL && i < TREND_STEPS; i++) {
-		min = fmin(min, trend->value[metric][i]);
-		max = fmax(max, trend->value[metric][i]);
+		min = fminf(min, trend->value[metric][i]);
+		max = fmaxf(max, trend->value[metric][i]);
 	}
 	/* The means of a constant differ by their rounding errors. */
-	return max - min > 1e-5 * fabs(max);
+	return max - min > 1e-5 * fabsf(max);
 }
 
 /* Return 0 for a gap, or a height from 1 to "levels". */
