@@ -125,6 +125,20 @@ follow_processes(struct server_kills *kills, const struct kills_sample *sample)
 	kills->count = count;
 }
 
+static double
+find_largest_bytes(const struct server_kills *kills)
+{
+	double bytes = 0;
+
+	for (size_t i = 0; i < kills->count; i++) {
+		const struct exit_victim *process = &kills->processes[i].victim;
+
+		if (process->model[0] != '\0' && process->bytes > bytes)
+			bytes = process->bytes;
+	}
+	return bytes;
+}
+
 static void
 describe_kills(struct server_kills *kills)
 {
@@ -162,7 +176,8 @@ server_kills_step(struct server_kills *kills, const struct kills_sample *sample)
 		process_limits_find_group(&kills->group, sample->root,
 		    work->server);
 	}
-	if (exit_history_step(&kills->history, sample->now_ms))
+	if (exit_history_step(&kills->history, find_largest_bytes(kills),
+	    sample->now_ms))
 		describe_kills(kills);
 	return exit_history_is_fault(&kills->history, sample->now_ms) ?
 	    kills->text : NULL;

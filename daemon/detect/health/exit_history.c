@@ -28,8 +28,11 @@ void
 exit_history_add_exit(struct exit_history *history,
     const struct exit_victim *process, int64_t now_ms)
 {
+	bool follows_kill = history->oom_ms != 0 &&
+	    history->exited_ms >= history->oom_ms;
+
 	if (history->exited_ms != 0 && process->bytes < history->exited.bytes &&
-	    now_ms - history->exited_ms <= TOGETHER_MS)
+	    (follows_kill || now_ms - history->exited_ms <= TOGETHER_MS))
 		return;
 	history->exited = *process;
 	history->exited_ms = now_ms;
@@ -50,7 +53,8 @@ count_kill(struct exit_history *history, int64_t now_ms)
 }
 
 bool
-exit_history_step(struct exit_history *history, int64_t now_ms)
+exit_history_step(struct exit_history *history, double largest_bytes,
+    int64_t now_ms)
 {
 	bool coincides = history->exited_ms != 0 &&
 	    llabs(history->oom_ms - history->exited_ms) <= COINCIDENCE_MS;
@@ -61,6 +65,10 @@ exit_history_step(struct exit_history *history, int64_t now_ms)
 	if (history->oom_ms == 0 || (now_ms - history->oom_ms <
 	    (coincides ? TOGETHER_MS : COINCIDENCE_MS) &&
 	    history->exited_ms < history->oom_ms))
+		return false;
+	/* A large victim can take longer to exit than the other processes. */
+	if (coincides && largest_bytes > history->exited.bytes &&
+	    now_ms - history->oom_ms < COINCIDENCE_MS - TOGETHER_MS)
 		return false;
 	history->oom_ms = 0;
 	if (history->evidence < (coincides ? KILL_UNKNOWN : KILL_IN_SERVER)) {

@@ -50,8 +50,12 @@ void	exit_history_add_kill(struct exit_history *history,
 	    enum kill_evidence evidence, int64_t now_ms);
 void	exit_history_add_exit(struct exit_history *history,
 	    const struct exit_victim *process, int64_t now_ms);
-/* Call at the end of each sample.  Returns true if a kill has been counted. */
-bool	exit_history_step(struct exit_history *history, int64_t now_ms);
+/*
+ * Call at the end of each sample, with the size of the largest process that
+ * still runs a model.  Returns true if a kill has been counted.
+ */
+bool	exit_history_step(struct exit_history *history, double largest_bytes,
+	    int64_t now_ms);
 /* Return true while the kills are recent enough to be a fault. */
 bool	exit_history_is_fault(const struct exit_history *history,
 	    int64_t now_ms);

@@ -126,6 +126,7 @@ run_check() {
 	if [ $status != 0 ]; then
 		failed+=" $1"
 		on sh -c 'droverctl faults; droverctl plans; droverctl doctor
+		    dmesg | tail -n 30
 		    journalctl -n 60 -u droverd' >"$work/$1.log" 2>&1 || true
 	fi
 	on sh -c "${2:-:}"

@@ -18,7 +18,7 @@ run_minute(int kill_s)
 			exit_history_add_kill(&history, evidence, now_ms);
 		if (s == 30)
 			exit_history_add_exit(&history, &server, now_ms);
-		(void)exit_history_step(&history, now_ms);
+		(void)exit_history_step(&history, 0, now_ms);
 	}
 	return history.kills;
 }

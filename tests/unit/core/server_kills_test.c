@@ -114,6 +114,29 @@ a_stopped_unit_has_no_counters(void)
 	finish("the kernel killed large at a memory limit of 300 MiB");
 }
 
+/* systemd stops a small runner sooner than the victim frees its memory. */
+static void
+a_slow_victim_is_named(void)
+{
+	begin(300 * MIB);
+	change_tree("sed -i s/0/1/ " GROUP "/memory.events");
+	work.members[1] = work.members[2];
+	count_kill(2);
+	CU_ASSERT_STRING_EQUAL(run(5), "");
+	work.server = 0;
+	finish("the kernel killed large at a memory limit of 300 MiB");
+}
+
+static void
+a_survivor_is_not_named(void)
+{
+	begin(300 * MIB);
+	change_tree("sed -i s/0/1/ " GROUP "/memory.events");
+	work.members[1] = work.members[2];
+	count_kill(2);
+	finish("the kernel killed small at a memory limit of 300 MiB");
+}
+
 static void
 a_restarted_unit_has_new_counters(void)
 {
@@ -179,6 +202,8 @@ static const struct suite_test tests[] = {
 	TEST(a_neighbour_is_named),
 	TEST(a_limit_is_named_on_a_full_machine),
 	TEST(a_stopped_unit_has_no_counters),
+	TEST(a_slow_victim_is_named),
+	TEST(a_survivor_is_not_named),
 	TEST(a_restarted_unit_has_new_counters),
 	TEST(the_cache_of_a_container_on_version_1_is_named),
 	TEST(an_unseen_victim_counts_only_in_the_servers_own_group),
