@@ -90,14 +90,19 @@ check_quickstart()
 	assert_nothing_runs "quickstart --once"
 }
 
+# A slow machine announces even an empty build, so look at the build's files.
 check_quickstart_again()
 {
-	local output
+	local output rebuilt home=$root/home/$user
 
 	output=$(as_user "./quickstart --once 2>&1") ||
 	    fail "the second quickstart --once: exit $?: $output"
-	! grep -qE 'Installing|Building' <<<"$output" ||
-	    fail "the second quickstart installs or builds again: $output"
+	! grep -q Installing <<<"$output" ||
+	    fail "the second quickstart installs again: $output"
+	rebuilt=$(find "$home/$tree/build" -type f -newer "$home/screen" \
+	    \( -name '*.[ao]' -o -name '*.tar.gz' -o -name build.ninja -o \
+	    -perm /111 \))
+	[ -z "$rebuilt" ] || fail "the second quickstart builds again: $rebuilt"
 }
 
 check_tests()
