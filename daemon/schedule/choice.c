@@ -64,8 +64,10 @@ choice_describe(const struct schedule *schedule, struct ticket *ticket,
 	unsigned int limit = route_limit(route);
 	struct buf why = { .text = ticket->result.why,
 	    .capacity = SCHEDULE_WHY_BYTES - 1 };
-	enum hold hold = ticket->outage.until_ms != 0 ? HOLD_OUTAGE :
-	    route->model->hold;
+	enum hold hold = ticket->outage.until_ms == 0 ||
+	    (route->backend->evicts_busy &&
+	    route->model->hold == HOLD_EVICTION) ?
+	    route->model->hold : HOLD_OUTAGE;
 	bool waited = ticket->retry.tries == 0 && ticket->wait.held_ms == 0 &&
 	    now_ms > ticket->wait.queued_ms;
 
@@ -116,6 +118,6 @@ choice_describe(const struct schedule *schedule, struct ticket *ticket,
 		    hold_texts[programs_explain(ticket, hold)]);
 	/* The client sees no error, so only this text shows the failure. */
 	if (ticket->retry.tries == 0 && ticket->result.failures > 0)
-		str_add(ticket->result.why, SCHEDULE_WHY_BYTES,
-		    " after a crash or hang");
+		str_add(ticket->result.why, SCHEDULE_WHY_BYTES, " after a %s",
+		    hold == HOLD_EVICTION ? "failure" : "crash or hang");
 }

@@ -119,6 +119,22 @@ eviction_unloaded(struct sched_route *route, int64_t now_ms)
 		route->memory.eviction.group = 0;
 }
 
+bool
+eviction_has_busy_rival(const struct sched_route *route)
+{
+	unsigned int safe_requests = 0;
+
+	for (const struct sched_route *other = route->backend->first_loaded;
+	    other != NULL; other = other->memory.next_loaded) {
+		if (other->memory.eviction.group ==
+		    route->memory.eviction.group)
+			safe_requests += other->in_flight;
+		else if (other->others > 0)
+			return true;
+	}
+	return route->backend->server.in_flight > safe_requests;
+}
+
 /* Return whether all loaded and requested models have fitted together. */
 static bool
 is_known_to_fit(const struct sched_route *route, const struct ticket *ticket)

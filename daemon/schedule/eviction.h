@@ -71,6 +71,11 @@ bool	eviction_releases(const struct sched_route *route,
  */
 bool	eviction_defers(struct sched_route *route, const struct ticket *ticket,
 	    int64_t now_ms);
+/*
+ * Return whether an idle route's backend has requests for a model that is not
+ * known to fit beside the route's model.
+ */
+bool	eviction_has_busy_rival(const struct sched_route *route);
 /* Return whether a load waits for the route, or runs without a client. */
 bool	eviction_has_load(const struct sched_route *route);
 

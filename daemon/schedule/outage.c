@@ -11,8 +11,6 @@
 #define RECENT_MS	300000
 /* The time that the table may take to show why a backend failed a request. */
 #define NOTICE_MS	10000
-/* The time that llama-server gives a model to stop before killing it. */
-#define STOP_MS		10000
 /* A dying server or its port forwarder may still accept a connection. */
 #define PAUSE_MS	1000
 /*
@@ -176,15 +174,23 @@ outage_count_wait(struct ticket *ticket, int64_t now_ms)
  */
 static bool
 may_interrupt_others(const struct sched_route *route,
-    const struct ticket *ticket, int64_t now_ms)
+    const struct ticket *ticket)
 {
-	const struct ticket_outage *outage = &ticket->outage;
+	return route != NULL && route->backend->evicts_busy &&
+	    route->id == ticket->outage.failed_on &&
+	    ticket->result.failures > 0 && route->in_flight == 0 &&
+	    eviction_has_busy_rival(route);
+}
 
-	if (route == NULL || !route->backend->evicts_busy ||
-	    route->id != outage->failed_on || ticket->result.failures == 0)
-		return false;
-	return route->in_flight == 0 && route->backend->server.in_flight > 0 &&
-	    (!route->loaded || now_ms < outage->noticed_ms + STOP_MS);
+static enum ticket_state
+refuse_displaced(struct sched_model *model, struct ticket *ticket,
+    const struct backend *backend, int64_t now_ms)
+{
+	(void)outage_refuse(model, ticket, now_ms);
+	str_fmt(ticket->result.why, SCHEDULE_WHY_BYTES, "%s on %s stopped the "
+	    "model, and is busy with another; check its --models-max",
+	    CLIP(backend->name, 18), CLIP(backend->node, 18));
+	return ticket->state;
 }
 
 enum ticket_state
@@ -196,8 +202,7 @@ outage_review(struct sched_model *model, struct ticket *ticket,
 	bool is_back = search->route != NULL ?
 	    !is_absent(search->route, ticket, now_ms) :
 	    search->may_accept_soon && survey.has_present;
-	bool yields = is_back &&
-	    may_interrupt_others(search->route, ticket, now_ms);
+	bool yields = is_back && may_interrupt_others(search->route, ticket);
 
 	/* The router of another node reports a crash as a refusal. */
 	if (ticket->result.failures > 1 + ticket->result.resumed)
@@ -209,6 +214,9 @@ outage_review(struct sched_model *model, struct ticket *ticket,
 		outage_count_wait(ticket, now_ms);
 		return TICKET_RUNS;
 	}
+	if (yields && now_ms >= outage->until_ms)
+		return refuse_displaced(model, ticket, search->route->backend,
+		    now_ms);
 	if (now_ms >= outage->until_ms || (!is_back && survey.expected == NULL))
 		return outage_refuse(model, ticket, now_ms);
 	if (outage->held_ms == 0)
@@ -216,13 +224,13 @@ outage_review(struct sched_model *model, struct ticket *ticket,
 	/* A server that has just returned may not be quite ready. */
 	if (!survey.has_present)
 		outage->noticed_ms = now_ms + NOTICE_MS;
-	model->hold = HOLD_OUTAGE;
+	model->hold = yields ? HOLD_EVICTION : HOLD_OUTAGE;
 	*later_ms = MIN(search->later_ms, outage->until_ms);
 	if (now_ms < outage->paused_ms)
 		*later_ms = MIN(*later_ms, outage->paused_ms);
 	else if (now_ms < outage->noticed_ms)
 		*later_ms = MIN(*later_ms, outage->noticed_ms);
-	/* New requests still reach the server as they would directly. */
+	/* Do not block newer requests behind this retry. */
 	ticket->wait.selective |= yields;
 	if (yields)
 		*later_ms = MIN(*later_ms, now_ms + SWAP_CHECK_MS);

@@ -19,8 +19,8 @@ complete_stream() {
 	grep -q '"finish_reason": *"length"' "$work/$1.out"
 }
 
-# The resumed text is split into other tokens than the model generated, so the
-# scripted model continues with its default sentence.
+# The resumed text is tokenized differently, so the scripted model
+# continues with its default sentence.
 is_reported_or_resumed() {
 	output_has interrupted droverctl trace first-drover && return
 	output_has resumed droverctl trace first-drover &&

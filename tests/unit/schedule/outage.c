@@ -279,12 +279,14 @@ displaced_request_spares_other_model(void)
 	bed_end(&bed, &second, TICKET_DONE, false);
 	CU_ASSERT_PTR_EQUAL(run_for(&bed, 100), &first);
 	CU_ASSERT_EQUAL(first.state, TICKET_RUNS);
+	CU_ASSERT_PTR_NULL(strstr(first.result.why, "crash"));
 	bed_free(&bed);
 
 	displace(&bed, &first, &second, true);
 	report_swap(&bed);
 	CU_ASSERT_PTR_EQUAL(run_for(&bed, OUTAGE_MS), &first);
 	CU_ASSERT_EQUAL(first.state, TICKET_REFUSED);
+	CU_ASSERT_PTR_NOT_NULL(strstr(first.result.why, "--models-max"));
 	bed_free(&bed);
 }
 
@@ -299,9 +301,12 @@ harmless_retry_ignores_other_model(void)
 	CU_ASSERT_EQUAL(first.state, TICKET_RUNS);
 	bed_free(&bed);
 
-	/* The table has had time to show a swap, but the model is loaded. */
+	/* The models have been loaded together, so the first one crashed. */
 	displace(&bed, &first, &second, true);
-	CU_ASSERT_PTR_EQUAL(run_for(&bed, 20000), &first);
+	bed.models[1].loaded = true;
+	bed_take(&bed);
+	report_swap(&bed);
+	CU_ASSERT_PTR_EQUAL(run_for(&bed, 1000), &first);
 	CU_ASSERT_EQUAL(first.state, TICKET_RUNS);
 	bed_free(&bed);
 }
@@ -543,7 +548,7 @@ static const struct suite_test tests[] = {
 	    displaced_request_spares_other_model },
 	{ "a harmless retry ignores the other model",
 	    harmless_retry_ignores_other_model },
-	{ "a displaced request delays no other",
+	{ "a displaced request does not delay new requests",
 	    displaced_request_delays_no_other },
 	{ "only the error of a crash is resent",
 	    only_error_of_crash_is_resent },
