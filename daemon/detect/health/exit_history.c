@@ -17,6 +17,10 @@ exit_history_add_kill(struct exit_history *history, enum kill_evidence evidence,
 	if (evidence == KILL_PLAUSIBLE && history->unrelated_ms != 0 &&
 	    now_ms - history->unrelated_ms < RECENT_MS)
 		evidence = KILL_UNKNOWN;
+	/* The previous kill has had its exit, and only awaits a name. */
+	if (evidence >= KILL_IN_GROUP && history->evidence >= KILL_IN_GROUP &&
+	    history->oom_ms != 0 && history->exited_ms >= history->oom_ms)
+		history->coincidences++;
 	if (history->oom_ms != 0 && evidence <= history->evidence)
 		return;
 	history->oom_ms = now_ms;
@@ -28,14 +32,18 @@ void
 exit_history_add_exit(struct exit_history *history,
     const struct exit_victim *process, int64_t now_ms)
 {
-	bool follows_kill = history->oom_ms != 0 &&
-	    history->exited_ms >= history->oom_ms;
+	/* By now, a kill can only be waiting for a larger process. */
+	bool is_late = history->oom_ms != 0 && history->exited_ms != 0 &&
+	    (history->exited_ms >= history->oom_ms ||
+	    (history->oom_ms - history->exited_ms <= TOGETHER_MS &&
+	    now_ms - history->oom_ms > TOGETHER_MS));
 
 	if (history->exited_ms != 0 && process->bytes < history->exited.bytes &&
-	    (follows_kill || now_ms - history->exited_ms <= TOGETHER_MS))
+	    (is_late || now_ms - history->exited_ms <= TOGETHER_MS))
 		return;
 	history->exited = *process;
-	history->exited_ms = now_ms;
+	if (!is_late)
+		history->exited_ms = now_ms;
 }
 
 static bool

@@ -138,6 +138,20 @@ a_survivor_is_not_named(void)
 }
 
 static void
+a_kill_during_the_wait_is_counted(void)
+{
+	begin(300 * MIB);
+	change_tree("sed -i s/0/1/ " GROUP "/memory.events");
+	work.members[1] = work.members[2];
+	count_kill(2);
+	(void)run(3);
+	change_tree("sed -i s/1/2/ " GROUP "/memory.events");
+	count_kill(1);
+	finish("the kernel killed large at a memory limit of 300 MiB "
+	    "(2 times)");
+}
+
+static void
 a_restarted_unit_has_new_counters(void)
 {
 	for (int lag_s = 0; lag_s < 2; lag_s++) {
@@ -204,6 +218,7 @@ static const struct suite_test tests[] = {
 	TEST(a_stopped_unit_has_no_counters),
 	TEST(a_slow_victim_is_named),
 	TEST(a_survivor_is_not_named),
+	TEST(a_kill_during_the_wait_is_counted),
 	TEST(a_restarted_unit_has_new_counters),
 	TEST(the_cache_of_a_container_on_version_1_is_named),
 	TEST(an_unseen_victim_counts_only_in_the_servers_own_group),
