@@ -145,6 +145,7 @@ describe_error(char *text, size_t size, const struct http_result *result)
 	json_t *response = backend_json_parse(result->body, result->body_bytes);
 	const json_t *error = json_object_get(response, "error");
 	char whole[512];
+	const char *reason = http_status_reason(result->status);
 
 	if (json_is_object(error))
 		backend_json_text(error, "message", whole, sizeof(whole));
@@ -154,10 +155,12 @@ describe_error(char *text, size_t size, const struct http_result *result)
 	/* A secret that has been truncated is harder to recognize. */
 	secret_remove(whole, sizeof(whole), NULL, SECRET_MARK);
 	backend_text_clean(text, size, whole, strlen(whole));
+	if (text[0] != '\0')
+		return;
 	/* A proxy in front of the server sends a web page instead of JSON. */
-	if (text[0] == '\0')
-		str_fmt(text, size, "HTTP status %d (%s)", result->status,
-		    http_status_reason(result->status));
+	str_fmt(text, size, "HTTP status %d", result->status);
+	if (reason != NULL)
+		str_add(text, size, " (%s)", reason);
 }
 
 /*

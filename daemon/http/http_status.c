@@ -44,5 +44,5 @@ http_status_reason(int status)
 	for (i = 0; i < ARRAY_SIZE(reasons); i++)
 		if (reasons[i].status == status)
 			return reasons[i].reason;
-	return "Unknown";
+	return NULL;
 }

@@ -2,7 +2,7 @@
 #ifndef DROVER_HTTP_HTTP_STATUS_H
 #define DROVER_HTTP_HTTP_STATUS_H
 
-/* Return a static string, which is "Unknown" for an uncommon status. */
+/* Return a static string, or NULL for an uncommon status. */
 const char *http_status_reason(int status);
 
 #endif

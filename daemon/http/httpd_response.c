@@ -14,10 +14,12 @@
 static void
 status_line(struct buf *lines, int status)
 {
+	const char *reason = http_status_reason(status);
+
 	buf_text(lines, "HTTP/1.1 ");
 	buf_number(lines, (uint64_t)status);
 	buf_add(lines, " ", 1);
-	buf_text(lines, http_status_reason(status));
+	buf_text(lines, reason != NULL ? reason : "Unknown");
 	buf_add(lines, "\r\n", 2);
 }
 
