@@ -112,7 +112,7 @@ fault_text_details(struct fault_details *details,
 	str_clip(details->evidence, sizeof(details->evidence), parts->evidence);
 }
 
-/* Some faults explain themselves, and then only their notes add anything. */
+/* Return the rest of the symptom if it starts with the explanation. */
 static const char *
 skip_explanation(const char *symptom, const char *explanation)
 {

@@ -31,7 +31,7 @@ void	store_reader_close(struct store_reader *reader);
  * the store cannot be read.
  */
 int	store_reader_space(struct store_reader *reader, struct statvfs *space);
-/* Return the bytes that are available now, or NaN.  Opens no directory. */
+/* Return the free space in bytes, or NaN if unknown.  Opens no directory. */
 double	store_reader_free_bytes(struct store_reader *reader);
 /* Examine a file in the blob directory, or that directory if name is "". */
 int	store_reader_stat(struct store_reader *reader, const char *name,

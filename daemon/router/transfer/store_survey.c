@@ -1,6 +1,7 @@
 #include "router/transfer/store_survey.h"
 
 #include <errno.h>
+#include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -53,7 +54,8 @@ examine_store(uv_work_t *work)
 			survey->bytes = 0;
 			break;
 		}
-	survey->free_bytes = store_reader_free_bytes(&survey->store);
+	survey->free_bytes = survey->bytes > 0 ?
+	    store_reader_free_bytes(&survey->store) : NAN;
 	store_reader_close(&survey->store);
 }
 

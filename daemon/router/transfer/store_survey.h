@@ -15,7 +15,7 @@ struct store_survey;
 /*
  * "absent" is the set of digests of which the store has no part, and belongs to
  * the callee.  "bytes" is the space that is still needed, or 0 if unknown.
- * "free_bytes" is the space that the store has now, or NaN if unknown.
+ * "free_bytes" is the store's free space, or NaN if it was not measured.
  */
 typedef void	store_survey_done(void *context, json_t *absent, double bytes,
 		    double free_bytes);

@@ -1,5 +1,5 @@
 #!/bin/bash
-# A copy that did not fit succeeds as soon as the operator has made room, even
+# A copy that did not fit succeeds as soon as the operator has freed space, even
 # though the node's last sample still shows a full disk.
 . "$(dirname "$0")/../lib/library.sh"
 if [ "${DROVER_UNSHARED:-}" != yes ]; then
@@ -37,7 +37,7 @@ receiver=$(router_of n2)
 await 60 'a sample of the full disk' is_sampled_as_full
 await 60 'the refusal' output_has 'no space left for the model' pull
 
-# A sample might be taken in time for one step, but hardly for all of them.
+# Use several steps, so that a well-timed sample cannot make the test pass.
 for megabytes in 0.1 0.2 0.3 0.4 0.5; do
 	truncate -s -100K "$store/filler"
 	output_has "needed, $megabytes MB free" pull ||
