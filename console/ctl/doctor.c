@@ -113,8 +113,8 @@ query_daemon(struct doctor *doctor, const struct ctl_options *options)
 	    &status) == 0 ? status.st_uid : geteuid();
 	if (fault != CLIENT_OK)
 		doctor_report(doctor, ERROR(DAEMON), session.client.diagnostic,
-		    "start it, or see \"journalctl -u droverd\"; to use the "
-		    "service, be root or a member of the group drover",
+		    fault == CLIENT_FORBIDDEN ? "repeat the command with sudo" :
+		    "start it, or see \"journalctl -u droverd\"",
 		    "cannot query droverd");
 	else if (json_object_set_new(doctor->answers, "examination",
 	    session_read(&session, "/api/v1/examination")) != 0)

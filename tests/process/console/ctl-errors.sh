@@ -101,6 +101,8 @@ if [ -n "$as_another" ] && $as_another "$ctl" -V >/dev/null 2>&1 &&
 		outside "$bin"/$program
 		complains 'only group daemon has .*sudo usermod -aG daemon'
 	done
+	outside "$ctl" doctor >"$work/out"
+	has 'fix: repeat the command with sudo'
 	# libdrover reports a missing segment, so that its users keep waiting.
 	outside "$DROVER_BUILD/tests/example-nodes"
 	complains 'core.seg: No such file'
