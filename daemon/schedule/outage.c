@@ -224,7 +224,9 @@ outage_review(struct sched_model *model, struct ticket *ticket,
 	/* A server that has just returned may not be quite ready. */
 	if (!survey.has_present)
 		outage->noticed_ms = now_ms + NOTICE_MS;
-	model->hold = yields ? HOLD_EVICTION : HOLD_OUTAGE;
+	/* The other model may become idle before the pause has ended. */
+	model->hold = yields || (is_back && model->hold == HOLD_EVICTION) ?
+	    HOLD_EVICTION : HOLD_OUTAGE;
 	*later_ms = MIN(search->later_ms, outage->until_ms);
 	if (now_ms < outage->paused_ms)
 		*later_ms = MIN(*later_ms, outage->paused_ms);

@@ -291,6 +291,20 @@ displaced_request_spares_other_model(void)
 }
 
 static void
+brief_swap_is_not_called_crash(void)
+{
+	struct ticket first, second;
+	struct bed bed;
+
+	displace(&bed, &first, &second, true);
+	CU_ASSERT_PTR_NULL(run_for(&bed, 300));
+	bed_end(&bed, &second, TICKET_DONE, false);
+	CU_ASSERT_PTR_EQUAL(run_for(&bed, 700), &first);
+	CU_ASSERT_PTR_NOT_NULL(strstr(first.result.why, "another model"));
+	bed_free(&bed);
+}
+
+static void
 harmless_retry_ignores_other_model(void)
 {
 	struct ticket first, second;
@@ -546,6 +560,8 @@ static const struct suite_test tests[] = {
 	    failed_request_is_sent_once_more },
 	{ "a displaced request spares the other model",
 	    displaced_request_spares_other_model },
+	{ "a brief swap is not called a crash",
+	    brief_swap_is_not_called_crash },
 	{ "a harmless retry ignores the other model",
 	    harmless_retry_ignores_other_model },
 	{ "a displaced request does not delay new requests",
