@@ -175,9 +175,16 @@ adopt_result(struct diagnosis_job *job, struct diagnosis *result,
 	    job->diagnosis.explanation[0] != '\0';
 	if (is_weaker && job->was_idle && needs_request(job->diagnosis.cause))
 		return;
+	/* A slow server still serves, so its restart can wait for certainty. */
+	if (is_weaker && job->class == FAULT_BACKEND_SLOW &&
+	    job->diagnosis.restart_is_useless &&
+	    now_ms - job->adopted_ms < DELAY_MAX_MS)
+		return;
 	job->is_doubted = is_weaker && !job->is_doubted;
-	if (!job->is_doubted)
-		job->diagnosis = *result;
+	if (job->is_doubted)
+		return;
+	job->diagnosis = *result;
+	job->adopted_ms = now_ms;
 }
 
 static void

@@ -34,6 +34,8 @@ struct diagnosis_job {
 	double			 holder_share;
 	/* These are loop times.  The first is when checks became possible. */
 	uint64_t		 scheduled_ms, sent_ms, due_ms, delay_ms;
+	/* When the checks last set the diagnosis. */
+	uint64_t		 adopted_ms;
 	/* The state of the backend when the checks last started. */
 	enum drover_backend_state state;
 	int			 server;	/* its last known pid */

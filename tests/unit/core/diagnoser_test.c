@@ -161,6 +161,23 @@ a_restart_does_not_erase_the_cause(void)
 }
 
 static void
+brief_misses_do_not_permit_a_useless_restart(void)
+{
+	found = (struct diagnosis){ .cause = DIAGNOSIS_THROTTLED,
+		.explanation = "threads", .restart_is_useless = true };
+	open_fault(FAULT_BACKEND_SLOW, NULL, 0);
+	status.routed = 1;
+	found = (struct diagnosis){ .cause = DIAGNOSIS_UNKNOWN };
+	for (int second = 0; second < 30; second++) {
+		loop.time += 1000;
+		diagnoser_module.detect(&diagnoser);
+	}
+	CU_ASSERT(finding.diagnosis.restart_is_useless);
+	run_minutes(2);
+	CU_ASSERT_EQUAL(finding.diagnosis.cause, DIAGNOSIS_UNKNOWN);
+}
+
+static void
 a_missing_key_is_a_cause(void)
 {
 	open_fault(FAULT_BACKEND_KEY, NULL, 0);
@@ -411,6 +428,8 @@ static const struct suite_test tests[] = {
 	{ "a fault keeps its best cause", a_fault_keeps_its_best_cause },
 	{ "a recurrence keeps the earlier cause",
 	    a_recurrence_keeps_the_earlier_cause },
+	{ "brief misses do not permit a useless restart",
+	    brief_misses_do_not_permit_a_useless_restart },
 	{ "a missing key is a cause", a_missing_key_is_a_cause },
 	{ "time in the server's queue is not running time",
 	    time_in_the_servers_queue_is_not_running_time },
