@@ -112,26 +112,14 @@ fault_text_details(struct fault_details *details,
 	str_clip(details->evidence, sizeof(details->evidence), parts->evidence);
 }
 
-/* Return the rest of the symptom if it starts with the explanation. */
-static const char *
-skip_explanation(const char *symptom, const char *explanation)
-{
-	size_t length = strlen(explanation);
-
-	if (strncmp(symptom, explanation, length) == 0 &&
-	    (symptom[length] == '\0' || symptom[length] == ';'))
-		return symptom + length;
-	return symptom;
-}
-
 const char *
 fault_text_summarize(char *text, size_t size, const char *explanation,
     const char *advice, const char *symptom)
 {
 	bool is_explained = explanation[0] != '\0';
 	bool has_advice = is_explained && advice[0] != '\0';
-	const char *rest = skip_explanation(symptom, explanation);
-	bool has_label = is_explained && rest == symptom && rest[0] != '\0';
+	const char *rest = strcmp(symptom, explanation) != 0 ? symptom : "";
+	bool has_label = is_explained && rest[0] != '\0';
 	const char *parts[] = { explanation,
 		has_advice ? "; next action: " : "", has_advice ? advice : "",
 		has_label ? "; symptom: " : "", rest };
@@ -143,6 +131,23 @@ fault_text_summarize(char *text, size_t size, const char *explanation,
 		length += strlen(parts[i]);
 	if (length >= size)
 		mark_cut(text, size);
+	return text;
+}
+
+const char *
+fault_text_summarize_row(char text[FAULT_SUMMARY_BYTES],
+    const struct drover_fault_row *row)
+{
+	char symptom[FAULT_TEXT_BYTES];
+
+	(void)fault_text_symptom(symptom, row->text, row->note_bytes);
+	if (strcmp(symptom, row->explanation) != 0)
+		return fault_text_summarize(text, FAULT_SUMMARY_BYTES,
+		    row->explanation, row->advice,
+		    fault_text_brief(symptom, row));
+	(void)fault_text_summarize(text, FAULT_SUMMARY_BYTES, row->explanation,
+	    row->advice, "");
+	str_add(text, FAULT_SUMMARY_BYTES, "%s", row->text + strlen(symptom));
 	return text;
 }
 

@@ -57,11 +57,12 @@ void	fault_text_details(struct fault_details *details,
  */
 const char *fault_text_summarize(char *text, size_t size,
 	    const char *explanation, const char *advice, const char *symptom);
+/* The same for a row, whose notes follow the symptom. */
+const char *fault_text_summarize_row(char text[FAULT_SUMMARY_BYTES],
+	    const struct drover_fault_row *row);
 /* Summarize a row, in a buffer that is valid until the end of the block. */
 #define FAULT_SUMMARY(row)						\
-	fault_text_summarize((char[FAULT_SUMMARY_BYTES]){""},		\
-	    FAULT_SUMMARY_BYTES, (row)->explanation, (row)->advice,	\
-	    fault_text_brief((char[FAULT_TEXT_BYTES]){""}, row))
+	fault_text_summarize_row((char[FAULT_SUMMARY_BYTES]){""}, row)
 /* Return the text that stands for the cause, or "" if there is no diagnosis. */
 const char *fault_text_cause(const char *diagnosis, const char *explanation);
 

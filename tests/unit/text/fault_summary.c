@@ -24,10 +24,14 @@ parts_are_labelled(void)
 static void
 explanation_is_not_repeated(void)
 {
+	struct drover_fault_row row = { .explanation = "it failed",
+		.advice = "retry" };
+
+	row.note_bytes = (int64_t)fault_text_format(row.text, sizeof(row.text),
+	    row.explanation, "no strategy");
 	CU_ASSERT_STRING_EQUAL(summarize("it failed", "", "it failed"),
 	    "it failed");
-	CU_ASSERT_STRING_EQUAL(summarize("it failed", "retry",
-	    "it failed; not repaired: no strategy"),
+	CU_ASSERT_STRING_EQUAL(FAULT_SUMMARY(&row),
 	    "it failed; next action: retry; not repaired: no strategy");
 	CU_ASSERT_STRING_EQUAL(summarize("it failed", "", "it failed twice"),
 	    "it failed; symptom: it failed twice");
