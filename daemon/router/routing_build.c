@@ -272,7 +272,7 @@ make_backend(struct schedule_backend *built,
 	built->loads_in_order = built->kind == SCHEDULE_OLLAMA &&
 	    strverscmp(row->version, "0.0.0") > 0 &&
 	    strverscmp(row->version, "0.11.5") < 0;
-	built->evicts_busy = row->kind == DROVER_BACKEND_KIND_LLAMA_SERVER;
+	built->evicts_busy = backend_traits(row->kind)->starts_models;
 	if (is_reached(row) && row->slots_busy > 0 &&
 	    row->requests_deferred >= 0) {
 		built->running = (unsigned int)fmin(row->slots_busy, INT32_MAX);

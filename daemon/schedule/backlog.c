@@ -145,7 +145,7 @@ backlog_allowed(const struct sched_route *route, int64_t now_ms)
 		return backlog;
 	/* In these cases, Ollama can only group the requests that it has. */
 	if (route->model->count == 1 && (route->memory.reloads == RELOADS_MIN ||
-	    (route->backend->loads_in_order && has_rival) ||
+	    (route->backend->loader.in_order && has_rival) ||
 	    is_releasing(route->backend, now_ms)))
 		return LIMIT_MAX - route->limit;
 	/* After a keep_alive of zero, any pause unloads the model too. */

@@ -65,7 +65,7 @@ choice_describe(const struct schedule *schedule, struct ticket *ticket,
 	struct buf why = { .text = ticket->result.why,
 	    .capacity = SCHEDULE_WHY_BYTES - 1 };
 	enum hold hold = ticket->outage.until_ms == 0 ||
-	    (route->backend->evicts_busy &&
+	    (route->backend->loader.evicts_busy &&
 	    route->model->hold == HOLD_EVICTION) ?
 	    route->model->hold : HOLD_OUTAGE;
 	bool waited = ticket->retry.tries == 0 && ticket->wait.held_ms == 0 &&

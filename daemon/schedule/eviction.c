@@ -57,7 +57,7 @@ static bool
 applies_to(const struct sched_route *route)
 {
 	return route->kind == SCHEDULE_OLLAMA && route->is_local &&
-	    !route->replica.cloud && !route->backend->loads_in_order;
+	    !route->replica.cloud && !route->backend->loader.in_order;
 }
 
 static unsigned int

@@ -176,7 +176,7 @@ static bool
 may_interrupt_others(const struct sched_route *route,
     const struct ticket *ticket)
 {
-	return route != NULL && route->backend->evicts_busy &&
+	return route != NULL && route->backend->loader.evicts_busy &&
 	    route->id == ticket->outage.failed_on &&
 	    ticket->result.failures > 0 && route->in_flight == 0 &&
 	    eviction_has_busy_rival(route);

@@ -162,7 +162,7 @@ check_pause(struct scan *scan, struct sched_route *route)
 		scan->search->hold = HOLD_SWAP;
 		return true;
 	}
-	if (!route->loaded && route->backend->loads_in_order &&
+	if (!route->loaded && route->backend->loader.in_order &&
 	    backlog_defers_load(route, scan->now_ms)) {
 		wake_by(scan->search, route->backend->released_ms);
 		scan->search->hold = HOLD_SWAP;

@@ -25,6 +25,12 @@
 #include "schedule/slots.h"
 #include "schedule/speed.h"
 
+/* How a server loads its models, as copied from struct schedule_backend. */
+struct backend_loader {
+	bool	in_order;
+	bool	evicts_busy;
+};
+
 struct backend {
 	char		node[SCHEDULE_NAME_BYTES];
 	char		name[SCHEDULE_NAME_BYTES];
@@ -45,8 +51,7 @@ struct backend {
 	struct sched_route *first_loaded;
 	/* The models that have had requests while they were not loaded. */
 	struct sched_route *first_cold;
-	bool		loads_in_order;	/* copied from the cluster table */
-	bool		evicts_busy;	/* copied from the cluster table */
+	struct backend_loader loader;
 	int64_t		released_ms;	/* see backlog_defers_load() */
 	/* Until this time, the table may not show the latest swap. */
 	int64_t		swaps_ms;

@@ -93,8 +93,8 @@ update_backend(struct backend *backend, const struct schedule_backend *given,
 	    strcmp(given->zone, options->zone) == 0;
 	backend->kind = given->kind;
 	backend->slots = given->slots;
-	backend->loads_in_order = given->loads_in_order;
-	backend->evicts_busy = given->evicts_busy;
+	backend->loader.in_order = given->loads_in_order;
+	backend->loader.evicts_busy = given->evicts_busy;
 	backend->running = given->running;
 	backend->waiting = given->waiting;
 	backend->memory_free = given->memory_free;
