@@ -52,7 +52,7 @@ next_rival(const struct sched_route *route, struct sched_route **cold,
 	return next;
 }
 
-/* Before Ollama 0.11.5, no request could pass one that needed a load. */
+/* Before Ollama 0.11.5, a request that needed a load blocked all later ones. */
 static bool
 applies_to(const struct sched_route *route)
 {

@@ -224,7 +224,7 @@ outage_review(struct sched_model *model, struct ticket *ticket,
 	/* A server that has just returned may not be quite ready. */
 	if (!survey.has_present)
 		outage->noticed_ms = now_ms + NOTICE_MS;
-	/* The other model may become idle before the pause has ended. */
+	/* Keep reporting a swap, even if the other model has become idle. */
 	model->hold = yields || (is_back && model->hold == HOLD_EVICTION) ?
 	    HOLD_EVICTION : HOLD_OUTAGE;
 	*later_ms = MIN(search->later_ms, outage->until_ms);

@@ -175,7 +175,10 @@ adopt_result(struct diagnosis_job *job, struct diagnosis *result,
 	    job->diagnosis.explanation[0] != '\0';
 	if (is_weaker && job->was_idle && needs_request(job->diagnosis.cause))
 		return;
-	/* A slow server still serves, so its restart can wait for certainty. */
+	/*
+	 * Dropping this cause would permit a restart.  A slow server still
+	 * responds, so keep the cause until it has been absent for a while.
+	 */
 	if (is_weaker && job->class == FAULT_BACKEND_SLOW &&
 	    job->diagnosis.restart_is_useless &&
 	    now_ms - job->adopted_ms < DELAY_MAX_MS)

@@ -17,7 +17,7 @@ exit_history_add_kill(struct exit_history *history, enum kill_evidence evidence,
 	if (evidence == KILL_PLAUSIBLE && history->unrelated_ms != 0 &&
 	    now_ms - history->unrelated_ms < RECENT_MS)
 		evidence = KILL_UNKNOWN;
-	/* The previous kill has had its exit, and only awaits a name. */
+	/* An exit has matched the pending kill, so this is a second kill. */
 	if (evidence >= KILL_IN_GROUP && history->evidence >= KILL_IN_GROUP &&
 	    history->oom_ms != 0 && history->exited_ms >= history->oom_ms)
 		history->coincidences++;
@@ -32,7 +32,10 @@ void
 exit_history_add_exit(struct exit_history *history,
     const struct exit_victim *process, int64_t now_ms)
 {
-	/* By now, a kill can only be waiting for a larger process. */
+	/*
+	 * Once an exit has been matched to the pending kill, only a larger
+	 * process may replace it as the victim.
+	 */
 	bool is_late = history->oom_ms != 0 && history->exited_ms != 0 &&
 	    (history->exited_ms >= history->oom_ms ||
 	    (history->oom_ms - history->exited_ms <= TOGETHER_MS &&
