@@ -10,11 +10,6 @@
 /* A cache hit also saves capacity, so its backend may cost this much more. */
 #define CACHED	1.6
 #define MOVE_GAIN_MS	100	/* a chat does not move to save less */
-/*
- * CACHED does not apply to a chat if an idle backend processes prompts this
- * many times as fast as the chat's home.
- */
-#define FASTER	1.4f
 /* Replaces ALIKE if the next turn will go to the highest hash anyway. */
 #define ROAMING	4
 /*
@@ -175,18 +170,12 @@ predict_cost(const struct candidate *candidate, const struct balance *balance,
 
 /* Return the highest cost at which a request stays with its cached prompt. */
 static double
-tolerated_cost(const struct candidate *home, const struct candidate *cheapest,
-    double min, const struct balance *balance)
+tolerated_cost(double min, const struct balance *balance)
 {
 	double cached = rule_is_on(RULE_CACHED) ? CACHED : 1;
 
 	if (balance->stays_at == 0)
 		return cached * min;
-	/* The chat's later turns gain too, and no other request is delayed. */
-	if (cheapest->load == 0 &&
-	    FASTER * cheapest->token_ms < home->token_ms &&
-	    rule_is_on(RULE_FASTER))
-		cached = 1;
 	return cached * min + (rule_is_on(RULE_MOVE_GAIN) ? MOVE_GAIN_MS : 0);
 }
 
@@ -210,8 +199,8 @@ choose_soonest(const struct candidate *candidates, size_t count,
 	}
 	for (i = 0; i < count; i++) {
 		cost = predict_cost(&candidates[i], balance, fastest);
-		if (candidates[i].id == balance->cached_at && cost <=
-		    tolerated_cost(&candidates[i], cheapest, min, balance))
+		if (candidates[i].id == balance->cached_at &&
+		    cost <= tolerated_cost(min, balance))
 			return i;
 		hash = hash_mix(candidates[i].id ^ balance->affinity);
 		if (hash < highest ||

@@ -153,24 +153,6 @@ chat_stays_on_backend_while_it_has_capacity(void)
 	CU_ASSERT_NOT_EQUAL(choose(3, &balance), hash_mix(2));
 }
 
-/* In both cases, the other backend would need a quarter less time. */
-static void
-chat_moves_to_idle_backend_only_if_faster(void)
-{
-	struct balance balance = { .policy = SCHEDULE_AUTO, .affinity = 5,
-		.stays_at = hash_mix(1), .cached_at = hash_mix(1) };
-	unsigned int speed;
-
-	for (speed = 1; speed <= 2; speed++) {
-		begin(2);
-		candidates[0].token_ms = 10;
-		candidates[0].wait_ms = 4000;
-		candidates[1].token_ms = 10.0f / (float)speed;
-		candidates[1].prompt_ms = 3000;
-		CU_ASSERT_EQUAL(choose(2, &balance), hash_mix(speed));
-	}
-}
-
 /* On fast backends, a large ratio of the costs may be a few milliseconds. */
 static void
 chat_does_not_move_for_negligible_gain(void)
@@ -263,8 +245,6 @@ a_popular_prompt_does_not_pile_up(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "a chat moves to an idle backend only if that is faster",
-	    chat_moves_to_idle_backend_only_if_faster },
 	{ "a chat does not move for a negligible gain",
 	    chat_does_not_move_for_negligible_gain },
 	{ "auto goes where the model is loaded",

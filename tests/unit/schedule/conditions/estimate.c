@@ -125,18 +125,12 @@ cache_is_worth_some_delay(void)
 	VARY(true, home.load = 1, home.tpot_ms = 100, home.wait_ms = 65);
 	VARY(false, home.load = 1, home.tpot_ms = 100, home.wait_ms = 66);
 
-	/* A chat tolerates a further 100 ms, unless the rival is faster. */
+	/* A chat tolerates a further 100 ms. */
 	VARY(true, balance.stays_at = 1, home.wait_ms = 200);
 	VARY(false, balance.stays_at = 1, home.wait_ms = 201);
 	VARY(true, balance.stays_at = 1, home.wait_ms = 900, home.token_ms = 0);
 	VARY(true, balance.stays_at = 1, home.wait_ms = 900,
 	    balance.roams = true);
-	VARY(true, balance.stays_at = 1, home.wait_ms = 200,
-	    home.token_ms = 1.4f);
-	VARY(false, balance.stays_at = 1, home.wait_ms = 200,
-	    home.token_ms = 1.5f);
-	VARY(true, balance.stays_at = 1, home.wait_ms = 200,
-	    home.token_ms = 1.5f, rival.load = 1);
 }
 
 /* The policy hashes prompts, and this prompt's hash prefers the home. */
