@@ -64,10 +64,8 @@ choice_describe(const struct schedule *schedule, struct ticket *ticket,
 	unsigned int limit = route_limit(route);
 	struct buf why = { .text = ticket->result.why,
 	    .capacity = SCHEDULE_WHY_BYTES - 1 };
-	enum hold hold = ticket->outage.until_ms == 0 ||
-	    (route->backend->loader.evicts_busy &&
-	    route->model->hold == HOLD_EVICTION) ?
-	    route->model->hold : HOLD_OUTAGE;
+	enum hold hold = ticket->outage.has_yielded ? HOLD_EVICTION :
+	    ticket->outage.until_ms != 0 ? HOLD_OUTAGE : route->model->hold;
 	bool waited = ticket->retry.tries == 0 && ticket->wait.held_ms == 0 &&
 	    now_ms > ticket->wait.queued_ms;
 

@@ -225,8 +225,8 @@ outage_review(struct sched_model *model, struct ticket *ticket,
 	if (!survey.has_present)
 		outage->noticed_ms = now_ms + NOTICE_MS;
 	/* Keep reporting a swap, even if the other model has become idle. */
-	model->hold = yields || (is_back && model->hold == HOLD_EVICTION) ?
-	    HOLD_EVICTION : HOLD_OUTAGE;
+	outage->has_yielded = yields || (is_back && outage->has_yielded);
+	model->hold = outage->has_yielded ? HOLD_EVICTION : HOLD_OUTAGE;
 	*later_ms = MIN(search->later_ms, outage->until_ms);
 	if (now_ms < outage->paused_ms)
 		*later_ms = MIN(*later_ms, outage->paused_ms);
@@ -311,7 +311,7 @@ ticket_await(struct schedule *schedule, struct ticket *ticket,
 	outage->held_ms = now_ms;
 	model->retries += has_failed;
 	ticket->retry.used |= outage->is_broken;
-	outage->is_broken = outage->is_unreached = false;
+	outage->is_broken = outage->is_unreached = outage->has_yielded = false;
 	outage->is_refused = outage->has_failed = false;
 	ticket->retry.tries = 0;
 	ticket->retry.refused_by = 0;

@@ -305,6 +305,26 @@ brief_swap_is_not_called_crash(void)
 }
 
 static void
+each_retry_has_its_own_reason(void)
+{
+	struct ticket first, second, third = bed_ticket();
+	struct bed bed;
+
+	displace(&bed, &first, &second, true);
+	CU_ASSERT_PTR_NULL(run_for(&bed, 300));
+	if (bed_ask(&bed, &third) == TICKET_WAITS)
+		CU_ASSERT_PTR_EQUAL(run_for(&bed, 100), &third);
+	CU_ASSERT_EQUAL(fail_and_await(&bed, &third, TICKET_UNREACHED),
+	    TICKET_WAITS);
+	bed_end(&bed, &second, TICKET_DONE, false);
+	CU_ASSERT_PTR_EQUAL(run_for(&bed, 700), &first);
+	CU_ASSERT_PTR_NOT_NULL(strstr(first.result.why, "another model"));
+	CU_ASSERT_PTR_EQUAL(run_for(&bed, 700), &third);
+	CU_ASSERT_PTR_NULL(strstr(third.result.why, "another model"));
+	bed_free(&bed);
+}
+
+static void
 harmless_retry_ignores_other_model(void)
 {
 	struct ticket first, second;
@@ -562,6 +582,7 @@ static const struct suite_test tests[] = {
 	    displaced_request_spares_other_model },
 	{ "a brief swap is not called a crash",
 	    brief_swap_is_not_called_crash },
+	{ "each retry has its own reason", each_retry_has_its_own_reason },
 	{ "a harmless retry ignores the other model",
 	    harmless_retry_ignores_other_model },
 	{ "a displaced request does not delay new requests",
