@@ -41,7 +41,7 @@ complete_fault(const struct event_records *records,
     const struct drover_event *event, const struct drover_fault_row *fault,
     char text[EVENT_FULL_BYTES])
 {
-	char summary[FAULT_TEXT_BYTES];
+	char summary[FAULT_TEXT_BYTES], symptom[FAULT_TEXT_BYTES];
 	const char *rest;
 	size_t known;
 
@@ -55,8 +55,9 @@ complete_fault(const struct event_records *records,
 		    continue_text(text, " on ", rest) && !IS_FULL(row->after))
 			return true;
 	}
+	(void)fault_text_symptom(symptom, fault->text, fault->note_bytes);
 	fault_text_summarize(summary, sizeof(summary), fault->explanation, "",
-	    fault->text);
+	    fault->text, strlen(symptom));
 	known = strlen(text);
 	if (!continue_text(text, ": ", fault->text) &&
 	    !continue_text(text, ": ", summary))

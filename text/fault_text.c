@@ -114,12 +114,14 @@ fault_text_details(struct fault_details *details,
 
 const char *
 fault_text_summarize(char *text, size_t size, const char *explanation,
-    const char *advice, const char *symptom)
+    const char *advice, const char *fault_text, size_t symptom_bytes)
 {
 	bool is_explained = explanation[0] != '\0';
 	bool has_advice = is_explained && advice[0] != '\0';
-	const char *rest = strcmp(symptom, explanation) != 0 ? symptom : "";
-	bool has_label = is_explained && rest[0] != '\0';
+	bool is_repeated = symptom_bytes == strlen(explanation) &&
+	    strncmp(fault_text, explanation, symptom_bytes) == 0;
+	const char *rest = fault_text + (is_repeated ? symptom_bytes : 0);
+	bool has_label = is_explained && !is_repeated && rest[0] != '\0';
 	const char *parts[] = { explanation,
 		has_advice ? "; next action: " : "", has_advice ? advice : "",
 		has_label ? "; symptom: " : "", rest };
@@ -138,17 +140,15 @@ const char *
 fault_text_summarize_row(char text[FAULT_SUMMARY_BYTES],
     const struct drover_fault_row *row)
 {
-	char symptom[FAULT_TEXT_BYTES];
+	char symptom[FAULT_TEXT_BYTES], brief[FAULT_TEXT_BYTES];
 
 	(void)fault_text_symptom(symptom, row->text, row->note_bytes);
-	if (strcmp(symptom, row->explanation) != 0)
+	if (strcmp(symptom, row->explanation) == 0)
 		return fault_text_summarize(text, FAULT_SUMMARY_BYTES,
-		    row->explanation, row->advice,
-		    fault_text_brief(symptom, row));
-	(void)fault_text_summarize(text, FAULT_SUMMARY_BYTES, row->explanation,
-	    row->advice, "");
-	str_add(text, FAULT_SUMMARY_BYTES, "%s", row->text + strlen(symptom));
-	return text;
+		    row->explanation, row->advice, row->text, strlen(symptom));
+	(void)fault_text_brief(brief, row);
+	return fault_text_summarize(text, FAULT_SUMMARY_BYTES, row->explanation,
+	    row->advice, brief, strlen(brief));
 }
 
 const char *

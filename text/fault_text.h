@@ -51,13 +51,15 @@ void	fault_text_details(struct fault_details *details,
 #define FAULT_SUMMARY_BYTES	1536
 
 /*
- * Format one line with the likeliest cause, the next action and the symptom.
- * Without an explanation, this is just the symptom.  A symptom that equals the
+ * Format one line with the likeliest cause, the next action and the fault's
+ * text, in which notes may follow a symptom of symptom_bytes.  Without an
+ * explanation, the line is just that text.  A symptom that equals the
  * explanation is not repeated.  Returns the buffer.
  */
 const char *fault_text_summarize(char *text, size_t size,
-	    const char *explanation, const char *advice, const char *symptom);
-/* The same for a row, whose notes follow the symptom. */
+	    const char *explanation, const char *advice, const char *fault_text,
+	    size_t symptom_bytes);
+/* The same for a row, with the text of fault_text_brief(). */
 const char *fault_text_summarize_row(char text[FAULT_SUMMARY_BYTES],
 	    const struct drover_fault_row *row);
 /* Summarize a row, in a buffer that is valid until the end of the block. */

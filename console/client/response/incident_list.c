@@ -134,7 +134,8 @@ incident_list_summarize(char *text, size_t size, const json_t *fault,
 	struct drover_fault_row row;
 
 	if (json_get_text(fault, "quotation")[0] == '\0')
-		return fault_text_summarize(text, size, cause, "", symptom);
+		return fault_text_summarize(text, size, cause, "", symptom,
+		    length);
 	incident_list_read_row(&row, fault);
 	if (repeats_lead(&row, faults)) {
 		str_fmt(reference, sizeof(reference), "same cause as F%lld",
@@ -147,8 +148,9 @@ incident_list_summarize(char *text, size_t size, const json_t *fault,
 		str_fmt(brief, sizeof(brief), "%s%s", FAULT_HEADLINE(&row),
 		    symptom + length);
 		symptom = brief;
+		length = strlen(FAULT_HEADLINE(&row));
 	}
-	return fault_text_summarize(text, size, cause, "", symptom);
+	return fault_text_summarize(text, size, cause, "", symptom, length);
 }
 
 static const struct drover_fault_row *

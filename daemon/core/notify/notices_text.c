@@ -121,7 +121,8 @@ notices_add_diagnosis(const struct notices_now *now,
 	notice->text = summary;
 	if (row->explanation[0] != '\0')
 		(void)fault_text_summarize(summary, FAULT_SUMMARY_BYTES,
-		    row->explanation, row->advice, notice->symptom);
+		    row->explanation, row->advice, notice->symptom,
+		    (size_t)notice->symptom_bytes);
 	else
 		str_fmt(summary, FAULT_SUMMARY_BYTES,
 		    "%s; cause unknown%s%s", notice->symptom,

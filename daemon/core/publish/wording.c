@@ -120,7 +120,7 @@ wording_of_fault(char text[FAULT_TEXT_BYTES], struct table_image *shown,
 	(void)fault_text_format(noted, sizeof(noted), symptom,
 	    fault_repair_note(fault));
 	return fault_text_summarize(text, FAULT_TEXT_BYTES,
-	    row != NULL ? row->explanation : "", "", noted);
+	    row != NULL ? row->explanation : "", "", noted, strlen(symptom));
 }
 
 const char *

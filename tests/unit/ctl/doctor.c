@@ -143,7 +143,28 @@ server_is_quoted_once(void)
 	json_decref(doctor.answers);
 }
 
+static void
+explanation_is_not_repeated_before_a_note(void)
+{
+	json_t *fault = make_fault(1, "requests.failing",
+	    "requests fail with " QUOTATION);
+	json_t *response = json_pack("{s:[o]}", "faults", fault);
+	char *text = NULL;
+	size_t length;
+	FILE *stream = open_memstream(&text, &length);
+
+	json_object_del(fault, "quotation");
+	CU_ASSERT(answer_print(VERB_FAULTS, stream, response));
+	fclose(stream);
+	CU_ASSERT_PTR_NOT_NULL(strstr(text, QUOTATION "; not repaired: "));
+	CU_ASSERT_PTR_NULL(strstr(text, "symptom"));
+	free(text);
+	json_decref(response);
+}
+
 static const struct suite_test tests[] = {
+	{ "the explanation is not repeated before a note",
+	    explanation_is_not_repeated_before_a_note },
 	{ "the doctor and the list of faults quote a server once",
 	    server_is_quoted_once },
 	{ "an unwanted placement without a fault is a warning",

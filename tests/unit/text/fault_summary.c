@@ -1,4 +1,6 @@
 /* The line that combines a fault's cause, next action and symptom. */
+#include <string.h>
+
 #include "fault_text.h"
 #include "tests/unit/suite.h"
 
@@ -8,7 +10,7 @@ summarize(const char *explanation, const char *advice, const char *symptom)
 	static char text[FAULT_SUMMARY_BYTES];
 
 	return fault_text_summarize(text, sizeof(text), explanation, advice,
-	    symptom);
+	    symptom, strlen(symptom));
 }
 
 static void
