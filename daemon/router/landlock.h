@@ -8,8 +8,8 @@
 enum landlock_use {
 	LANDLOCK_READ,		/* read files */
 	LANDLOCK_BROWSE,	/* read files, and list directories */
-	LANDLOCK_WRITE,		/* create files, and write to them */
-	LANDLOCK_MANAGE		/* all that, mkdir, truncate and unlink */
+	LANDLOCK_WRITE,		/* create, write and truncate files */
+	LANDLOCK_MANAGE		/* all that, mkdir and unlink */
 };
 
 struct landlock {

@@ -157,6 +157,8 @@ try_files(void)
 	REQUIRE(can_open("run/router/router.seg", O_RDWR | O_CREAT));
 	REQUIRE(can_open("run/lent/downloads/blob", O_RDWR | O_CREAT));
 	REQUIRE(can_open("run/lent/access.log", O_WRONLY | O_CREAT));
+	/* On a full disk, the router removes a partial line from the log. */
+	REQUIRE(ftruncate(open("run/lent/access.log", O_WRONLY), 0) == 0);
 
 	REQUIRE(!can_open("home/marker", O_RDONLY));
 	REQUIRE(!can_open("home", O_RDONLY | O_DIRECTORY));
