@@ -19,8 +19,10 @@ exit_history_add_kill(struct exit_history *history, enum kill_evidence evidence,
 		evidence = KILL_UNKNOWN;
 	/* An exit has matched the pending kill, so this is a second kill. */
 	if (evidence >= KILL_IN_GROUP && history->evidence >= KILL_IN_GROUP &&
-	    history->oom_ms != 0 && history->exited_ms >= history->oom_ms)
+	    history->oom_ms != 0 && history->exited_ms >= history->oom_ms) {
 		history->coincidences++;
+		history->coincided_ms = now_ms;
+	}
 	if (history->oom_ms != 0 && evidence <= history->evidence)
 		return;
 	history->oom_ms = now_ms;
@@ -34,7 +36,8 @@ exit_history_add_exit(struct exit_history *history,
 {
 	/*
 	 * Once an exit has been matched to the pending kill, only a larger
-	 * process may replace it as the victim.
+	 * process may replace it as the victim.  This names the wrong model if
+	 * the victim outgrew that process after its last sample.
 	 */
 	bool is_late = history->oom_ms != 0 && history->exited_ms != 0 &&
 	    (history->exited_ms >= history->oom_ms ||

@@ -7,6 +7,8 @@
 #include "tests/unit/suite.h"
 
 #define MIB	0x1p20
+/* This is longer than the time for which a kill is remembered. */
+#define UPTIME_MS	86400000
 #define GROUP	"sys/fs/cgroup/ollama.service"
 
 static char root[SCRATCH_BYTES];
@@ -62,7 +64,7 @@ begin(double limit_bytes)
 		{ "ollama", true, 8, .bytes = 400 * MIB },
 		{ "dd", false, 42, .bytes = 300 * MIB } } };
 	sample = (struct kills_sample){ .root = root, .status = &status,
-		.work = &work, .total_bytes = 900 * MIB };
+		.work = &work, .total_bytes = 900 * MIB, .now_ms = UPTIME_MS };
 	CU_ASSERT_STRING_EQUAL(run(60), "");
 }
 
