@@ -33,12 +33,20 @@ static const char *const hold_texts[] = {
 #undef HOLD
 };
 
+static enum hold
+outage_hold(const struct ticket *ticket)
+{
+	return ticket->outage.has_yielded ? HOLD_EVICTION : HOLD_OUTAGE;
+}
+
 const char *
 ticket_hold_text(const struct schedule *schedule, const struct ticket *ticket)
 {
 	const struct sched_model *model = routes_model(&schedule->routes,
 	    ticket->model);
 
+	if (ticket->outage.held_ms != 0)
+		return hold_texts[outage_hold(ticket)];
 	return hold_texts[model != NULL ? model->hold : HOLD_BACKEND];
 }
 
@@ -64,8 +72,8 @@ choice_describe(const struct schedule *schedule, struct ticket *ticket,
 	unsigned int limit = route_limit(route);
 	struct buf why = { .text = ticket->result.why,
 	    .capacity = SCHEDULE_WHY_BYTES - 1 };
-	enum hold hold = ticket->outage.has_yielded ? HOLD_EVICTION :
-	    ticket->outage.until_ms != 0 ? HOLD_OUTAGE : route->model->hold;
+	enum hold hold = ticket->outage.until_ms != 0 ? outage_hold(ticket) :
+	    route->model->hold;
 	bool waited = ticket->retry.tries == 0 && ticket->wait.held_ms == 0 &&
 	    now_ms > ticket->wait.queued_ms;
 

@@ -232,8 +232,6 @@ outage_review(struct sched_model *model, struct ticket *ticket,
 		*later_ms = MIN(*later_ms, outage->paused_ms);
 	else if (now_ms < outage->noticed_ms)
 		*later_ms = MIN(*later_ms, outage->noticed_ms);
-	/* Do not block newer requests behind this retry. */
-	ticket->wait.selective |= yields;
 	if (yields)
 		*later_ms = MIN(*later_ms, now_ms + SWAP_CHECK_MS);
 	return TICKET_WAITS;

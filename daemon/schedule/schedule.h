@@ -375,7 +375,7 @@ struct ticket_outage {
 	bool			 is_enabled;	/* see outage_ms */
 	/* How the attempt there ended. */
 	bool			 is_unreached, is_broken;
-	/* The retry has waited for the requests of another model. */
+	/* The retry last waited for another model, and not for the backend. */
 	bool			 has_yielded;
 	/* The model's counters get these if ticket_await() does not follow. */
 	bool			 is_refused, has_failed;

@@ -316,6 +316,8 @@ each_retry_has_its_own_reason(void)
 		CU_ASSERT_PTR_EQUAL(run_for(&bed, 100), &third);
 	CU_ASSERT_EQUAL(fail_and_await(&bed, &third, TICKET_UNREACHED),
 	    TICKET_WAITS);
+	CU_ASSERT_STRING_NOT_EQUAL(ticket_hold_text(bed.schedule, &first),
+	    ticket_hold_text(bed.schedule, &third));
 	bed_end(&bed, &second, TICKET_DONE, false);
 	CU_ASSERT_PTR_EQUAL(run_for(&bed, 700), &first);
 	CU_ASSERT_PTR_NOT_NULL(strstr(first.result.why, "another model"));
