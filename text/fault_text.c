@@ -148,7 +148,8 @@ fault_text_summarize_row(char text[FAULT_SUMMARY_BYTES],
 		    row->explanation, row->advice, row->text, strlen(symptom));
 	(void)fault_text_brief(brief, row);
 	return fault_text_summarize(text, FAULT_SUMMARY_BYTES, row->explanation,
-	    row->advice, brief, strlen(brief));
+	    row->advice, brief,
+	    strlen(brief) - strlen(row->text + strlen(symptom)));
 }
 
 const char *

@@ -52,9 +52,9 @@ void	fault_text_details(struct fault_details *details,
 
 /*
  * Format one line with the likeliest cause, the next action and the fault's
- * text, in which notes may follow a symptom of symptom_bytes.  Without an
- * explanation, the line is just that text.  A symptom that equals the
- * explanation is not repeated.  Returns the buffer.
+ * text.  The first symptom_bytes bytes of that text are the symptom, and the
+ * rest are notes.  Without an explanation, the line is just the fault's text.
+ * A symptom that equals the explanation is not repeated.  Returns the buffer.
  */
 const char *fault_text_summarize(char *text, size_t size,
 	    const char *explanation, const char *advice, const char *fault_text,

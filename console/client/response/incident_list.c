@@ -135,7 +135,7 @@ incident_list_summarize(char *text, size_t size, const json_t *fault,
 
 	if (json_get_text(fault, "quotation")[0] == '\0')
 		return fault_text_summarize(text, size, cause, "", symptom,
-		    length);
+		    length > 0 ? length : strlen(symptom));
 	incident_list_read_row(&row, fault);
 	if (repeats_lead(&row, faults)) {
 		str_fmt(reference, sizeof(reference), "same cause as F%lld",
