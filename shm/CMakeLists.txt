@@ -48,6 +48,9 @@ set_target_properties(drover PROPERTIES VERSION 1.0.0 SOVERSION 1
 	LINK_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/drover.map)
 target_link_options(drover PRIVATE
 	-Wl,--version-script=${CMAKE_CURRENT_SOURCE_DIR}/drover.map)
+# GNU ld does not escape a space in that path when it lists its inputs, so the
+# library would be linked again by every build.
+set(CMAKE_LINK_DEPENDS_USE_LINKER OFF)
 
 # Make the prefix relative to the .pc file, so that the installed tree can be
 # relocated.
