@@ -85,7 +85,7 @@ up() {
 inject() {
 	if [ "$1" = wait ] || [ "$1" = loop ]; then
 		rm -f "$work/answer.log"
-		ask 300 400 >"$work/answer.log" &
+		ask 330 400 >"$work/answer.log" &
 		await 120 "the server generates tokens" \
 		    grep -q response "$work/answer.log"
 	fi
@@ -163,6 +163,17 @@ long_prompt() {
 	end
 }
 
+# A miss is rare, so record the inputs of the detector.
+report_miss() {
+	local table
+	for table in backends requests route; do
+		"$bin/droverctl" -j $table || true
+	done
+	ps -L -o tid,stat,time,rss,wchan -p "$engine" || true
+	ss -tnp "( sport = ${real_url##*:} or dport = ${real_url##*:} )" || true
+	exit 1
+}
+
 trial() {
 	local server=$1 fault=$2 caller=$3 timeout=100 begun took text
 	if [ "$fault" = prompt ]; then
@@ -173,7 +184,8 @@ trial() {
 	inject "$fault" "$caller"
 	begun=$(now_ms)
 	[ "$fault" != loop ] || timeout=300
-	await "$timeout" "$server, $fault, $caller: backend.stuck" stuck
+	(await "$timeout" "$server, $fault, $caller: backend.stuck" stuck) ||
+	    report_miss
 	took=$(($(now_ms) - begun))
 	text=$(stuck)
 	echo "$server, $fault, $caller: found after $took ms: $text"
