@@ -112,15 +112,24 @@ fault_text_details(struct fault_details *details,
 	str_clip(details->evidence, sizeof(details->evidence), parts->evidence);
 }
 
+static bool
+has_symptom(const char *fault_text, size_t symptom_bytes, const char *expected)
+{
+	char symptom[FAULT_TEXT_BYTES];
+
+	str_clip(symptom, MIN(symptom_bytes, sizeof(symptom) - 1) + 1,
+	    fault_text);
+	return strcmp(symptom, expected) == 0;
+}
+
 const char *
 fault_text_summarize(char *text, size_t size, const char *explanation,
     const char *advice, const char *fault_text, size_t symptom_bytes)
 {
 	bool is_explained = explanation[0] != '\0';
 	bool has_advice = is_explained && advice[0] != '\0';
-	bool is_repeated = symptom_bytes == strlen(explanation) &&
-	    strncmp(fault_text, explanation, symptom_bytes) == 0;
-	const char *rest = fault_text + (is_repeated ? symptom_bytes : 0);
+	bool is_repeated = has_symptom(fault_text, symptom_bytes, explanation);
+	const char *rest = fault_text + (is_repeated ? strlen(explanation) : 0);
 	bool has_label = is_explained && !is_repeated && rest[0] != '\0';
 	const char *parts[] = { explanation,
 		has_advice ? "; next action: " : "", has_advice ? advice : "",
