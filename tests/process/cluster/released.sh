@@ -126,7 +126,7 @@ printf 'POST /v1/completions HTTP/1.1\r\nContent-Length: 9\r\n\r\n{' >&"$direct"
 await 60 "a direct client" has n1 status '.tables.bypass | any(.clients != "")'
 exec {direct}>&-
 fields n1 >"$work/new.fields"
-# A disk's wait is null in a sample without any I/O.
+# A disk's latency is null while it is idle, so cause I/O and sample again.
 for _ in {1..10}; do
 	grep -qvxFf "$work/new.fields" "$work/old.fields" || break
 	sync "$work/new.fields"

@@ -163,7 +163,7 @@ long_prompt() {
 	end
 }
 
-# A miss is rare, so record the inputs of the detector.
+# An undetected hang is hard to reproduce, so print the detector's inputs.
 report_miss() {
 	local table
 	for table in backends requests route; do

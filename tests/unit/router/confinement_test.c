@@ -402,7 +402,7 @@ try_opener(void)
 	REQUIRE(opener_open_blob("store", "../../home/marker") == -ENOENT);
 	REQUIRE(opener_read_manifest("store", "../../../../home:marker",
 	    &manifest) < 0);
-	/* The blob's name must not be cut off a path that fills the buffer. */
+	/* A path with no room for the blob's name must be refused. */
 	memset(path, '/', sizeof(path));
 	path[0] = '.';
 	strcpy(path + sizeof(path) - sizeof("home"), "home");
