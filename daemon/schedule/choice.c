@@ -33,12 +33,6 @@ static const char *const hold_texts[] = {
 #undef HOLD
 };
 
-static enum hold
-outage_hold(const struct ticket *ticket)
-{
-	return ticket->outage.has_yielded ? HOLD_EVICTION : HOLD_OUTAGE;
-}
-
 const char *
 ticket_hold_text(const struct schedule *schedule, const struct ticket *ticket)
 {

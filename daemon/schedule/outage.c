@@ -193,6 +193,12 @@ refuse_displaced(struct sched_model *model, struct ticket *ticket,
 	return ticket->state;
 }
 
+enum hold
+outage_hold(const struct ticket *ticket)
+{
+	return ticket->outage.has_yielded ? HOLD_EVICTION : HOLD_OUTAGE;
+}
+
 enum ticket_state
 outage_review(struct sched_model *model, struct ticket *ticket,
     const struct route_search *search, int64_t now_ms, int64_t *later_ms)
@@ -226,7 +232,7 @@ outage_review(struct sched_model *model, struct ticket *ticket,
 		outage->noticed_ms = now_ms + NOTICE_MS;
 	/* Keep reporting a swap, even if the other model has become idle. */
 	outage->has_yielded = yields || (is_back && outage->has_yielded);
-	model->hold = outage->has_yielded ? HOLD_EVICTION : HOLD_OUTAGE;
+	model->hold = outage_hold(ticket);
 	*later_ms = MIN(search->later_ms, outage->until_ms);
 	if (now_ms < outage->paused_ms)
 		*later_ms = MIN(*later_ms, outage->paused_ms);
