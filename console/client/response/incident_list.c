@@ -130,12 +130,15 @@ incident_list_summarize(char *text, size_t size, const json_t *fault,
 	size_t length = (size_t)json_get_integer(fault, "symptom_bytes");
 	const char *cause = json_get_text(fault, "explanation");
 	const char *symptom = json_get_text(fault, "text");
+	bool has_length = length > 0 && length <= strlen(symptom);
 	char reference[48], brief[FAULT_SUMMARY_BYTES];
 	struct drover_fault_row row;
 
+	if (!has_length)
+		length = strlen(symptom);
 	if (json_get_text(fault, "quotation")[0] == '\0')
 		return fault_text_summarize(text, size, cause, "", symptom,
-		    length > 0 ? length : strlen(symptom));
+		    length);
 	incident_list_read_row(&row, fault);
 	if (repeats_lead(&row, faults)) {
 		str_fmt(reference, sizeof(reference), "same cause as F%lld",
@@ -143,12 +146,13 @@ incident_list_summarize(char *text, size_t size, const json_t *fault,
 		cause = reference;
 	}
 	/* The response has the whole of a note that the row would cut. */
-	if (length > 0 && length <= strlen(symptom) &&
-	    fault_headline_suffices(&row)) {
-		str_fmt(brief, sizeof(brief), "%s%s", FAULT_HEADLINE(&row),
+	if (has_length && fault_headline_suffices(&row)) {
+		const char *headline = FAULT_HEADLINE(&row);
+
+		str_fmt(brief, sizeof(brief), "%s%s", headline,
 		    symptom + length);
 		symptom = brief;
-		length = strlen(FAULT_HEADLINE(&row));
+		length = strlen(headline);
 	}
 	return fault_text_summarize(text, size, cause, "", symptom, length);
 }
