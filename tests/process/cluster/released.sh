@@ -53,6 +53,14 @@ has_all() {
 	    fail "$1 are missing: $(head -n 20 "$work/missed")"
 }
 
+# A disk's latency is null while it is idle, so cause I/O for the next attempt.
+has_old_fields() {
+	grep -qvxFf "$work/new.fields" "$work/old.fields" || return 0
+	sync "$work/new.fields"
+	fields n1 >>"$work/new.fields"
+	return 1
+}
+
 # more_series NODE COUNT FILE: save the node's time series in FILE, and succeed
 # if it has at least COUNT samples.
 more_series() {
@@ -126,12 +134,8 @@ printf 'POST /v1/completions HTTP/1.1\r\nContent-Length: 9\r\n\r\n{' >&"$direct"
 await 60 "a direct client" has n1 status '.tables.bypass | any(.clients != "")'
 exec {direct}>&-
 fields n1 >"$work/new.fields"
-# A disk's latency is null while it is idle, so cause I/O and sample again.
-for _ in {1..10}; do
-	grep -qvxFf "$work/new.fields" "$work/old.fields" || break
-	sync "$work/new.fields"
-	fields n1 >>"$work/new.fields"
-done
+# After a timeout, has_all names the missing fields.
+(await 60 "the fields of the release" has_old_fields) || true
 has_all fields "$work/old.fields" "$work/new.fields"
 for node in $all; do
 	await 60 "series of $node go on" more_series "$node" \
