@@ -280,21 +280,34 @@ may_hide_work(const struct hang *hang, const struct hang_task *task,
 	    !(row->probe.possible && row->probe.has_slot);
 }
 
+static bool
+has_unknown_prompt(const struct hang_task *task)
+{
+	return task->requests > 0 && isnan(task->prompt_s);
+}
+
 static void
 count_lateness(const struct hang *hang, struct hang_history *history,
     const struct hang_task *task, const struct sample_signs *signs)
 {
 	const struct hang_row *row = signs->row;
+	/*
+	 * A direct request that only one sample shows may be a mere query, such
+	 * as a list of models.  It excuses that sample, but no later one.
+	 */
+	bool is_new = has_unknown_prompt(task) && !history->had_unknown_prompt;
+	double prompt_ms = prompt_allowance_ms(hang, task, row);
 
 	/* A server finishes the current batch of an abandoned prompt. */
-	history->allowed_ms = fmax(prompt_allowance_ms(hang, task, row),
+	history->allowed_ms = fmax(is_new ? 0 : prompt_ms,
 	    fmin(history->allowed_ms,
 	    history->spent_ms + batch_allowance_ms(row)));
 	history->held |= task->held_s > 0;
 	/* The estimates assume that the engine gets the CPU time it wants. */
 	history->spent_ms += signs->activity.cpu_share *
 	    (double)signs->passed_ms;
-	history->excused = history->spent_ms < history->allowed_ms ||
+	history->excused =
+	    history->spent_ms < fmax(history->allowed_ms, prompt_ms) ||
 	    row->direct_output || (history->quiet_ms < HANG_HIDDEN_MS &&
 	    may_hide_work(hang, task, signs));
 	if (!history->excused)
@@ -635,8 +648,11 @@ hang_step(struct hang *hang, const struct hang_row *row, int64_t gap_ms)
 	read_signs(hang, &signs);
 	hang->at_ms = row->at_ms;
 	hang->seen = true;
-	for (i = 0; i < hang->task_count; i++)
+	for (i = 0; i < hang->task_count; i++) {
 		follow_task(hang, &hang->task[i], &row->tasks[i], &signs);
+		hang->task[i].had_unknown_prompt =
+		    has_unknown_prompt(&row->tasks[i]);
+	}
 	server = judge_server(hang, &signs);
 	if (had_verdict && (hang->found.kind < HANG_IDLE ||
 	    has_recovered(hang, &signs)))

@@ -159,6 +159,8 @@ struct hang_history {
 	double		allowed_ms;
 	double		spent_ms;	/* part of allowed_ms already used */
 	bool		held;		/* output may have been held back */
+	/* The previous sample had a prompt of unknown length. */
+	bool		had_unknown_prompt;
 	/* The lack of progress in this sample has a legitimate explanation. */
 	bool		excused;
 	bool		suspect;	/* the verdict is about this task */

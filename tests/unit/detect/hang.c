@@ -105,6 +105,27 @@ direct_requests_behind_an_expired_model_are_hung(void)
 	CU_ASSERT_EQUAL(second(), HANG_NONE);
 }
 
+/* Show a direct request in so many samples, and return the time to a hang. */
+static int
+spin_after_direct_request(int samples)
+{
+	start(1, 1);
+	computes[0] = true;
+	tasks[0].requests = 1;
+	tasks[0].prompt_s = NAN;
+	CU_ASSERT_EQUAL(until_found(samples), samples);
+	tasks[0].prompt_s = 0;
+	return until_found(600);
+}
+
+static void
+a_brief_direct_request_does_not_hide_a_hang(void)
+{
+	CU_ASSERT_EQUAL(spin_after_direct_request(1), 24);
+	/* The server may still be processing an abandoned prompt. */
+	CU_ASSERT_EQUAL(spin_after_direct_request(2), 600);
+}
+
 static void
 a_stopped_process_is_found_without_a_request(void)
 {
@@ -564,6 +585,7 @@ static const struct suite_test tests[] = {
 	TEST(a_direct_prompt_gets_the_time_for_one_batch_at_a_time),
 	TEST(a_silent_server_may_work_on_a_prompt_for_an_hour),
 	TEST(direct_requests_behind_an_expired_model_are_hung),
+	TEST(a_brief_direct_request_does_not_hide_a_hang),
 	TEST(a_suspended_machine_did_not_hang),
 };
 
