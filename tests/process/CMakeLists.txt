@@ -28,7 +28,7 @@ set(label_nightly agents-real systemd-diagnosis systemd-intercept-clients
 	systemd-notes
 	systemd-intercept-errors systemd-compose
 	systemd-server-log
-	cluster-fifteen hang-nightly healing-soak repair-real
+	cluster-fifteen hang-expired hang-nightly healing-soak repair-real
 	history-partition screens-ledger systemd-direct
 	drill-real exhaustion incident-long mishap-soak
 	containers containers-real hosts-real hung-model-real models-pull

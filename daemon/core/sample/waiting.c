@@ -303,6 +303,24 @@ scan_loaded(struct backend_waiting *waiting,
 	waiting->loaded = loaded;
 }
 
+/* Ollama renews the expiry time only when a model's last request ends. */
+static bool
+have_all_expired(const struct backend_status *status, int64_t now_ns)
+{
+	const struct backend_model *model;
+	bool found = false;
+
+	for (size_t i = 0; i < status->model_count; i++) {
+		model = &status->models[i];
+		if (model->state != DROVER_MODEL_STATE_LOADED)
+			continue;
+		if (model->expires_ns == 0 || model->expires_ns > now_ns)
+			return false;
+		found = true;
+	}
+	return found;
+}
+
 static struct hang_probe
 describe_probe(struct backend_waiting *waiting,
     const struct backend_status *status, const struct hang_row *row)
@@ -379,6 +397,7 @@ waiting_sample(struct backend_waiting *waiting,
 		.prompt_speed = NAN, .context_tokens = NAN };
 	describe_requests(waiting, input, row);
 	row->probe = describe_probe(waiting, status, row);
+	row->probe.withheld = have_all_expired(status, input->now_ns);
 }
 
 const char *

@@ -422,9 +422,13 @@ is_late(const struct hang *hang, const struct hang_history *history,
 		return false;
 	if (has_failed_probe(history, row->at_ms))
 		return true;
-	return task->requests > 0 && !can_probe(row, task) &&
-	    !is_unattributed(row, task) && (!history->held ||
-	    is_observable(hang, signs) || history->quiet_ms >= HANG_HIDDEN_MS);
+	if (task->requests == 0 || is_unattributed(row, task))
+		return false;
+	/* Any long response outlasts its model's expiry, even a healthy one. */
+	if (history->held && !is_observable(hang, signs))
+		return !can_probe(row, task) &&
+		    history->quiet_ms >= HANG_HIDDEN_MS;
+	return !can_probe(row, task) || row->probe.withheld;
 }
 
 static struct hang_verdict

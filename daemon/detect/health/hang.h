@@ -90,6 +90,8 @@ struct hang_probe {
 	uint64_t		model;
 	bool			answered;	/* it failed with a response */
 	bool			possible;
+	/* No probe is sent for now, because every loaded model has expired. */
+	bool			withheld;
 	/* A new probe would get a slot without queueing. */
 	bool			has_slot;
 };

@@ -360,6 +360,24 @@ a_canary_counts_for_its_model_in_any_spelling(void)
 	    "m0");
 }
 
+static void
+no_canary_is_expected_for_expired_models(void)
+{
+	static struct backend_waiting waiting;
+	static struct backend_model models[2];
+
+	begin();
+	models[0].state = DROVER_MODEL_STATE_LOADED;
+	models[0].expires_ns = 9001 * SECOND_NS;
+	models[1].state = DROVER_MODEL_STATE_STORED;
+	status.models = models;
+	status.model_count = 2;
+	CU_ASSERT_FALSE(sample_waiting(&waiting, 9000).probe.withheld);
+	CU_ASSERT_TRUE(sample_waiting(&waiting, 9002).probe.withheld);
+	models[1].state = DROVER_MODEL_STATE_LOADED;
+	CU_ASSERT_FALSE(sample_waiting(&waiting, 9003).probe.withheld);
+}
+
 /* Return the ID under which the speed of a running request is recorded. */
 static uint64_t
 get_speed_id(const char *model)
@@ -385,6 +403,8 @@ all_spellings_of_a_model_share_a_speed_baseline(void)
 static const struct suite_test tests[] = {
 	{ "all spellings of a model share a speed baseline",
 	    all_spellings_of_a_model_share_a_speed_baseline },
+	{ "no canary is expected for expired models",
+	    no_canary_is_expected_for_expired_models },
 	{ "a canary counts for its model in any spelling",
 	    a_canary_counts_for_its_model_in_any_spelling },
 	{ "a clock step is not output", clock_step_is_not_output },

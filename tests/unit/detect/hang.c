@@ -127,6 +127,23 @@ a_brief_direct_request_does_not_hide_a_hang(void)
 }
 
 static void
+an_expired_model_is_judged_without_a_probe(void)
+{
+	start(1, 1);
+	computes[0] = row.probe.possible = row.probe.withheld = true;
+	tasks[0].requests = 1;
+	tasks[0].held_s = 10;
+	/* Nothing would show the progress of a non-streaming response. */
+	CU_ASSERT_EQUAL(until_found(3600), 3600);
+	engines[0].traffic_known = produces[0] = true;
+	tasks[0].output++;
+	CU_ASSERT_EQUAL(until_found(100), 100);
+	produces[0] = false;
+	CU_ASSERT_TRUE(until_found(60) < 30);
+	CU_ASSERT_TRUE(verdict.proven);
+}
+
+static void
 a_stopped_process_is_found_without_a_request(void)
 {
 	start(0, 0);
@@ -586,6 +603,7 @@ static const struct suite_test tests[] = {
 	TEST(a_silent_server_may_work_on_a_prompt_for_an_hour),
 	TEST(direct_requests_behind_an_expired_model_are_hung),
 	TEST(a_brief_direct_request_does_not_hide_a_hang),
+	TEST(an_expired_model_is_judged_without_a_probe),
 	TEST(a_suspended_machine_did_not_hang),
 };
 
