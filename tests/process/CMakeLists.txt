@@ -5,9 +5,9 @@ file(GLOB scripts CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} */*.sh)
 list(FILTER scripts EXCLUDE REGEX "^(lib|helpers)/")
 
 # Tests that compute or compile, and get a core each.  All others mostly wait.
-set(label_cpu quickstart released-leaders released-load reproducible-build
-	router-size slow-real tuning-confined tuning-ollama tuning-refused
-	tuning-undone)
+set(label_cpu hang-expired quickstart released-leaders released-load
+	reproducible-build router-size slow-real tuning-confined tuning-ollama
+	tuning-refused tuning-undone)
 
 # Tests that also run against the builds with sanitizers.
 set(label_asan api-curl capacity cluster-killed core-reload ctl-acts
@@ -48,7 +48,7 @@ set(label_nightly agents-real systemd-diagnosis systemd-intercept-clients
 # Nightly tests that need a large download, a further build or hours.  They are
 # never in the sample that CI runs.
 set(label_heavy downgraded-voter hang-nightly healing-soak mishap-soak
-	systemd-notes
+	hang-expired systemd-notes
 	reproducible-build router-litellm router-provider-schemas
 	systemd-server-log
 	systemd-intercept-clients systemd-mixed-seeds systemd-mixed-soak
@@ -71,6 +71,7 @@ set(timeout_default 500)
 set(timeout_cluster-fifteen 900)
 set(timeout_demo-offgpu 1000)
 set(timeout_exhaustion 3600)
+set(timeout_hang-expired 3600)
 set(timeout_hang-nightly 10000)
 set(timeout_healing-soak 9000)
 set(timeout_mishap-soak 10000)

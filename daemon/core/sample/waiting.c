@@ -303,7 +303,10 @@ scan_loaded(struct backend_waiting *waiting,
 	waiting->loaded = loaded;
 }
 
-/* Ollama renews the expiry time only when a model's last request ends. */
+/*
+ * Return true if models are loaded, and all are past their expiry time.  Ollama
+ * renews that time only when a model's last request ends.
+ */
 static bool
 have_all_expired(const struct backend_status *status, int64_t now_ns)
 {

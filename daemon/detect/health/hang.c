@@ -292,14 +292,14 @@ count_lateness(const struct hang *hang, struct hang_history *history,
 {
 	const struct hang_row *row = signs->row;
 	/*
-	 * A direct request that only one sample shows may be a mere query, such
-	 * as a list of models.  It excuses that sample, but no later one.
+	 * A direct request that only one sample shows is probably a status
+	 * query, so carry only the shortest allowance forward.
 	 */
 	bool is_new = has_unknown_prompt(task) && !history->had_unknown_prompt;
 	double prompt_ms = prompt_allowance_ms(hang, task, row);
 
 	/* A server finishes the current batch of an abandoned prompt. */
-	history->allowed_ms = fmax(is_new ? 0 : prompt_ms,
+	history->allowed_ms = fmax(is_new ? BATCH_MIN_MS : prompt_ms,
 	    fmin(history->allowed_ms,
 	    history->spent_ms + batch_allowance_ms(row)));
 	history->held |= task->held_s > 0;
@@ -424,11 +424,15 @@ is_late(const struct hang *hang, const struct hang_history *history,
 		return true;
 	if (task->requests == 0 || is_unattributed(row, task))
 		return false;
-	/* Any long response outlasts its model's expiry, even a healthy one. */
-	if (history->held && !is_observable(hang, signs))
-		return !can_probe(row, task) &&
+	if (!can_probe(row, task))
+		return !history->held || is_observable(hang, signs) ||
 		    history->quiet_ms >= HANG_HIDDEN_MS;
-	return !can_probe(row, task) || row->probe.withheld;
+	/*
+	 * Healthy work also holds a model beyond its expiry.  Where that work
+	 * would be invisible, only a stream that has stalled shows a hang.
+	 */
+	return row->probe.withheld && (is_observable(hang, signs) ||
+	    (!history->held && task->prompt_s == 0));
 }
 
 static struct hang_verdict
@@ -572,6 +576,7 @@ static bool
 has_recovered(const struct hang *hang, const struct sample_signs *signs)
 {
 	const struct hang_row *row = signs->row;
+	bool is_testable = row->probe.possible && !row->probe.withheld;
 	bool suspects = false;
 	size_t i;
 
@@ -582,7 +587,7 @@ has_recovered(const struct hang *hang, const struct sample_signs *signs)
 	    (hang->engines.count == 1 || signs->streaming == 0))
 		return true;
 	for (i = 0; i < hang->task_count; i++)
-		suspects |= hang->task[i].suspect && (row->probe.possible ||
+		suspects |= hang->task[i].suspect && (is_testable ||
 		    hang->found.kind == HANG_IDLE ||
 		    hang->task[i].progress_ms + hang->task[i].quiet_ms +
 		    FORGET_MS > row->at_ms);

@@ -1,5 +1,5 @@
 #!/bin/bash
-# A spinning runner is detected although its request has outlasted the model's
-# keep-alive time, after which the model gets no canary.
+# A model gets no canary once a request has held it beyond its keep-alive time.
+# A spinning runner must still be detected, and a long prompt left alone.
 OLLAMA_KEEP_ALIVE=8s exec bash "$(dirname "$0")/hang-real.sh" "$1" \
-    -s 'ollama old-ollama' -f loop -c none
+    -s ollama -f 'loop prompt' -c none

@@ -367,6 +367,7 @@ no_canary_is_expected_for_expired_models(void)
 	static struct backend_model models[2];
 
 	begin();
+	CU_ASSERT_FALSE(sample_waiting(&waiting, 8999).probe.withheld);
 	models[0].state = DROVER_MODEL_STATE_LOADED;
 	models[0].expires_ns = 9001 * SECOND_NS;
 	models[1].state = DROVER_MODEL_STATE_STORED;

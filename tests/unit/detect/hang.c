@@ -105,7 +105,7 @@ direct_requests_behind_an_expired_model_are_hung(void)
 	CU_ASSERT_EQUAL(second(), HANG_NONE);
 }
 
-/* Show a direct request in so many samples, and return the time to a hang. */
+/* Return the time to a hang after a direct request that lasts "samples". */
 static int
 spin_after_direct_request(int samples)
 {
@@ -121,8 +121,9 @@ spin_after_direct_request(int samples)
 static void
 a_brief_direct_request_does_not_hide_a_hang(void)
 {
-	CU_ASSERT_EQUAL(spin_after_direct_request(1), 24);
+	CU_ASSERT_TRUE(spin_after_direct_request(1) <= 120);
 	/* The server may still be processing an abandoned prompt. */
+	CU_ASSERT_TRUE(spin_after_direct_request(1) >= 95);
 	CU_ASSERT_EQUAL(spin_after_direct_request(2), 600);
 }
 
@@ -130,6 +131,7 @@ static void
 an_expired_model_is_judged_without_a_probe(void)
 {
 	start(1, 1);
+	snprintf(engines[0].model, sizeof(engines[0].model), "%s", names[0]);
 	computes[0] = row.probe.possible = row.probe.withheld = true;
 	tasks[0].requests = 1;
 	tasks[0].held_s = 10;
@@ -141,6 +143,28 @@ an_expired_model_is_judged_without_a_probe(void)
 	produces[0] = false;
 	CU_ASSERT_TRUE(until_found(60) < 30);
 	CU_ASSERT_TRUE(verdict.proven);
+}
+
+static void
+an_expired_remote_model_is_judged_by_its_streams(void)
+{
+	int seconds = 0;
+
+	start(0, 1);
+	row.processes.identified = false;
+	row.probe.possible = row.probe.withheld = true;
+	tasks[0].requests = 1;
+	/* The request may be queued behind those of direct clients. */
+	CU_ASSERT_EQUAL(until_found(3600), 3600);
+	tasks[0].output++;
+	tasks[0].prompt_s = 0;
+	CU_ASSERT_TRUE(until_found(60) < 30);
+	CU_ASSERT_FALSE(verdict.proven);
+	/* No probe can end the verdict, so it times out. */
+	tasks[0].requests = 0;
+	while (seconds < 600 && second() != HANG_NONE)
+		seconds++;
+	CU_ASSERT_TRUE(seconds <= 120);
 }
 
 static void
@@ -604,6 +628,7 @@ static const struct suite_test tests[] = {
 	TEST(direct_requests_behind_an_expired_model_are_hung),
 	TEST(a_brief_direct_request_does_not_hide_a_hang),
 	TEST(an_expired_model_is_judged_without_a_probe),
+	TEST(an_expired_remote_model_is_judged_by_its_streams),
 	TEST(a_suspended_machine_did_not_hang),
 };
 
