@@ -53,7 +53,9 @@ port=$(free_port) peer=$(free_port)
 for each in "$port" "$peer"; do
 	real_command ollama "$each" OMP_NUM_THREADS=1 MKL_NUM_THREADS=1
 done
-collect_interval=1s found_cluster "${tuning[@]}" 'backends:' \
+# The shortest window has eight responses, and each is 12% of its tokens.  Use
+# windows of 30 s, so that this noise does not hide the gain.
+collect_interval=1s found_cluster "${tuning[@]/100s/30m}" 'backends:' \
     "$(kind=ollama entry tuned "$port" "$work/ollama-$port" slots)" \
     "$(kind=ollama entry peer "$peer" "$work/ollama-$peer")"
 load_model "$port"
