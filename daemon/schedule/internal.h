@@ -253,11 +253,11 @@ void	affinity_end(struct schedule *schedule, const struct ticket *ticket,
 enum ticket_state outage_review(struct sched_model *model,
 	    struct ticket *ticket, const struct route_search *search,
 	    int64_t now_ms, int64_t *later_ms);
-/* Return the reason why outage_review() last made the ticket wait. */
-enum hold outage_hold(const struct ticket *ticket);
 /* Refuse such a ticket, and name the backend that it has waited for. */
 enum ticket_state outage_refuse(struct sched_model *model,
 	    struct ticket *ticket, int64_t now_ms);
+/* Return the reason why outage_review() last made the ticket wait. */
+enum hold outage_hold(const struct ticket *ticket);
 /* Return whether a lost replica that suits the request may come back. */
 bool	outage_may_end(const struct sched_model *model,
 	    const struct ticket *ticket, int64_t now_ms);

@@ -428,8 +428,8 @@ is_late(const struct hang *hang, const struct hang_history *history,
 		return !history->held || is_observable(hang, signs) ||
 		    history->quiet_ms >= HANG_HIDDEN_MS;
 	/*
-	 * Healthy work also holds a model beyond its expiry.  Where that work
-	 * would be invisible, only a stream that has stalled shows a hang.
+	 * An expired model gets no probe, but it may just be busy.  Unless the
+	 * engine's progress is observable, report only a stalled stream.
 	 */
 	return row->probe.withheld && (is_observable(hang, signs) ||
 	    (!history->held && task->prompt_s == 0));

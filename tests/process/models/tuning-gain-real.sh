@@ -53,8 +53,8 @@ port=$(free_port) peer=$(free_port)
 for each in "$port" "$peer"; do
 	real_command ollama "$each" OMP_NUM_THREADS=1 MKL_NUM_THREADS=1
 done
-# The shortest window has eight responses, and each is 12% of its tokens.  Use
-# windows of 30 s, so that this noise does not hide the gain.
+# The shortest measurement windows contain only eight responses, and are too
+# noisy to show the gain.  An interval of 30 minutes gives windows of 30 s.
 collect_interval=1s found_cluster "${tuning[@]/100s/30m}" 'backends:' \
     "$(kind=ollama entry tuned "$port" "$work/ollama-$port" slots)" \
     "$(kind=ollama entry peer "$peer" "$work/ollama-$peer")"

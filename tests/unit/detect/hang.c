@@ -105,7 +105,10 @@ direct_requests_behind_an_expired_model_are_hung(void)
 	CU_ASSERT_EQUAL(second(), HANG_NONE);
 }
 
-/* Return the time to a hang after a direct request that lasts "samples". */
+/*
+ * Simulate a direct request for the given number of samples.  Return the
+ * seconds from its end until the spinning engine is reported, at most 600.
+ */
 static int
 spin_after_direct_request(int samples)
 {
