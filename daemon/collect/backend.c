@@ -518,6 +518,8 @@ backend_watch_status(struct backend_watch *watch, struct backend_status *status)
 	status->canaries = watch->canary.interval_ms != 0 &&
 	    watch->canary.question.model[0] != '\0' &&
 	    !canary_is_refused(watch->canary.sender);
+	status->canary_withheld = status->canaries &&
+	    canary_model_has_expired(&watch->canary.question);
 	status->work_percent = NAN;
 	if (status->state != DROVER_BACKEND_STATE_UP &&
 	    status->state != DROVER_BACKEND_STATE_LOADING)

@@ -79,6 +79,7 @@ struct backend_status {
 	bool			listens;
 	bool			contained;	/* see locate_is_contained() */
 	bool			canary_pending;
+	bool			canary_withheld; /* its model has expired */
 	bool			canary_late;	/* see canary_is_late() */
 	/* See canary_model(). */
 	char			canary_model[MODEL_NAME_BYTES];

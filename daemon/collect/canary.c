@@ -383,6 +383,13 @@ canary_errors(const struct canary *canary, const char **message)
 }
 
 bool
+canary_model_has_expired(const struct canary_question *question)
+{
+	return question->expires_ns != 0 &&
+	    question->expires_ns / NS_PER_S <= time(NULL);
+}
+
+bool
 canary_is_refused(const struct canary *canary)
 {
 	return canary->refused;

@@ -52,6 +52,12 @@ struct canary_question {
 	enum drover_backend_kind	kind;
 };
 
+/*
+ * Check whether the model is past its expiry time, when a canary would keep it
+ * loaded.  Ollama renews that time only when the model's last request ends.
+ */
+bool	canary_model_has_expired(const struct canary_question *question);
+
 struct canary;
 
 int	canary_open(struct canary **canary, uv_loop_t *loop,

@@ -3,7 +3,6 @@
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "backend/backend_ollama.h"
 #include "collect/backend_driver.h"
@@ -108,10 +107,9 @@ conclude_ollama(struct backend_watch *watch)
 static int
 ollama_question(const struct canary_question *question, json_t **value)
 {
-	bool stays = question->expires_ns == 0;
 	json_t *options;
 
-	if (!stays && question->expires_ns / 1000000000 <= time(NULL))
+	if (canary_model_has_expired(question))
 		return -EINVAL;
 	options = json_pack("{s:i, s:i}", "num_predict", CANARY_TOKENS,
 	    "temperature", 0);

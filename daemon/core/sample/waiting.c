@@ -41,6 +41,7 @@ struct requests {
 	double		held_s;		/* see struct hang_task */
 	double		silent_s;
 	int64_t		output_ns;
+	bool		has_stream;	/* see struct hang_task */
 };
 
 static bool
@@ -80,8 +81,10 @@ add_request(const struct drover_request_row *request, int64_t now_ns,
 	requests->count++;
 	if (!request->early)
 		requests->held_s = fmax(requests->held_s, age_ms / 1000);
-	if (!isnan(request->ttft))
+	if (!isnan(request->ttft)) {
+		requests->has_stream |= request->early;
 		return;
+	}
 	requests->silent_s = fmax(requests->silent_s, age_ms / 1000);
 	requests->prompt_tokens = fmax(requests->prompt_tokens,
 	    request->prompt_tokens);
@@ -169,6 +172,7 @@ make_task(const struct waiting_model *model, const struct requests *requests,
 	return (struct hang_task){ .model = hang_model_id(model->name),
 		.name = model->name, .requests = requests->count,
 		.output = model->output, .held_s = requests->held_s,
+		.has_stream = requests->has_stream,
 		.prompt_s = tokens * (1 + tokens / SLOWDOWN_TOKENS) /
 		    (speed > 0 ? speed : HANG_SPEED_MIN),
 		.cold = model->unloaded_ns != 0 &&
@@ -268,6 +272,7 @@ merge_tasks(const struct backend_waiting *waiting,
 		all.requests += task->requests;
 		all.prompt_s = fmax(all.prompt_s, task->prompt_s);
 		all.held_s = fmax(all.held_s, task->held_s);
+		all.has_stream |= task->has_stream;
 		all.cold |= !status->batches && status->model_count > 1 &&
 		    waiting->models[i].output_ns == 0 &&
 		    now_ns - waiting->models[i].asked_ns < COLD_NS;
@@ -303,27 +308,6 @@ scan_loaded(struct backend_waiting *waiting,
 	waiting->loaded = loaded;
 }
 
-/*
- * Return true if models are loaded, and all are past their expiry time.  Ollama
- * renews that time only when a model's last request ends.
- */
-static bool
-have_all_expired(const struct backend_status *status, int64_t now_ns)
-{
-	const struct backend_model *model;
-	bool found = false;
-
-	for (size_t i = 0; i < status->model_count; i++) {
-		model = &status->models[i];
-		if (model->state != DROVER_MODEL_STATE_LOADED)
-			continue;
-		if (model->expires_ns == 0 || model->expires_ns > now_ns)
-			return false;
-		found = true;
-	}
-	return found;
-}
-
 static struct hang_probe
 describe_probe(struct backend_waiting *waiting,
     const struct backend_status *status, const struct hang_row *row)
@@ -344,6 +328,7 @@ describe_probe(struct backend_waiting *waiting,
 		    status->canary_model),
 		.answered = status->canary_errors > 0,
 		.possible = status->canaries,
+		.withheld = status->canary_withheld,
 		.has_slot = slots > 0 ? busy < slots : status->batches };
 }
 
@@ -400,7 +385,6 @@ waiting_sample(struct backend_waiting *waiting,
 		.prompt_speed = NAN, .context_tokens = NAN };
 	describe_requests(waiting, input, row);
 	row->probe = describe_probe(waiting, status, row);
-	row->probe.withheld = have_all_expired(status, input->now_ns);
 }
 
 const char *

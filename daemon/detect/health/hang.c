@@ -431,8 +431,8 @@ is_late(const struct hang *hang, const struct hang_history *history,
 	 * An expired model gets no probe, but it may just be busy.  Unless the
 	 * engine's progress is observable, report only a stalled stream.
 	 */
-	return row->probe.withheld && (is_observable(hang, signs) ||
-	    (!history->held && task->prompt_s == 0));
+	return row->probe.withheld &&
+	    (is_observable(hang, signs) || task->has_stream);
 }
 
 static struct hang_verdict
@@ -576,7 +576,9 @@ static bool
 has_recovered(const struct hang *hang, const struct sample_signs *signs)
 {
 	const struct hang_row *row = signs->row;
-	bool is_testable = row->probe.possible && !row->probe.withheld;
+	/* If the engine's silence proved the hang, its output will end it. */
+	bool is_testable = row->probe.possible &&
+	    (!row->probe.withheld || hang->found.proven);
 	bool suspects = false;
 	size_t i;
 

@@ -72,6 +72,8 @@ struct hang_task {
 	 * such as a non-streaming one or a tool call; 0 if there is none.
 	 */
 	double		 held_s;
+	/* A response has begun, and the server sends each token at once. */
+	bool		 has_stream;
 	bool		 cold;		/* the model may still be loading */
 };
 
@@ -90,7 +92,7 @@ struct hang_probe {
 	uint64_t		model;
 	bool			answered;	/* it failed with a response */
 	bool			possible;
-	/* No probe is sent for now, because every loaded model has expired. */
+	/* No probe is sent for now, because its model has expired. */
 	bool			withheld;
 	/* A new probe would get a slot without queueing. */
 	bool			has_slot;

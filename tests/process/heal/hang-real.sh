@@ -6,7 +6,8 @@
 #	SERVERS	ollama, old-ollama, llama-server
 #	FAULTS	stop (stop the server), runner (stop the engine),
 #		wait (deadlock), loop (endless loop),
-#		prompt (a long prompt, which is not a fault)
+#		prompt (a long prompt, which is not a fault),
+#		expiry (a long prompt that outlasts OLLAMA_KEEP_ALIVE)
 #	CALLERS	retry, leave (give up after 4 s and retry), none
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/real.sh"
@@ -139,20 +140,37 @@ end() {
 	wait 2>/dev/null || true
 }
 
+# Print a request for one thread, whose prompt repeats four tokens $1 times.
+print_slow_request() {
+	printf '{"model":"large","options":{"num_predict":1,'
+	printf '"num_ctx":16000,"num_thread":1},"prompt":"'
+	printf 'a b c d %.0s' $(seq "$1")
+	printf '"}'
+}
+
+has_expired() {
+	local expiry
+	expiry=$(curl -fsS --noproxy '*' "$real_url/api/ps" |
+	    jq -er '.models[0].expires_at') &&
+	    [ "$(date -d "$expiry" +%s)" -lt "$(date +%s)" ]
+}
+
 # The server processes 4,000 prompt tokens on one thread, which takes minutes.
 # It must respond, and no fault may be raised meanwhile.
 long_prompt() {
 	local begun
 	begin "$1"
+	# New options start a new runner, which cannot expire before it has
+	# finished a request.
+	if [ "$2" = expiry ]; then
+		print_slow_request 1 | curl -fsS --noproxy '*' --max-time 120 \
+		    "$router/api/generate" -d @- >/dev/null
+	fi
 	begun=$(now_ms)
-	{
-		printf '{"model":"large","options":{"num_predict":1,'
-		printf '"num_ctx":16000,"num_thread":1},"prompt":"'
-		printf 'a b c d %.0s' $(seq 1000)
-		printf '"}'
-	} >"$work/long.json"
+	print_slow_request 1000 >"$work/long.json"
 	start long curl -sSN --noproxy '*' --max-time 3000 \
 	    "$router/api/generate" -d "@$work/long.json"
+	[ "$2" != expiry ] || await 30 "the model expires" has_expired
 	until gone "$last"; do
 		! stuck >/dev/null ||
 		    fail "$1: a long prompt was reported as a hang: $(stuck)"
@@ -176,8 +194,8 @@ report_miss() {
 
 trial() {
 	local server=$1 fault=$2 caller=$3 timeout=100 begun took text
-	if [ "$fault" = prompt ]; then
-		long_prompt "$server"
+	if [ "$fault" = prompt ] || [ "$fault" = expiry ]; then
+		long_prompt "$server" "$fault"
 		return
 	fi
 	begin "$server"

@@ -317,6 +317,27 @@ script_ollama(struct bench *bench, const char *context)
 }
 
 static void
+only_the_chosen_model_withholds_a_canary(void)
+{
+	struct bench bench;
+
+	bench_open(&bench, DROVER_BACKEND_KIND_OLLAMA, 30);
+	script_ollama(&bench, "");
+	mock_json(bench.mock, "/api/ps", 200, "{\"models\":["
+	    "{\"name\":\"chat\",\"expires_at\":\"2020-01-01T00:00:00Z\"},"
+	    "{\"name\":\"code\",\"expires_at\":\"2100-01-01T00:00:00Z\"}]}");
+	AWAIT(&bench.loop, mock_asked(bench.mock, "/api/ps") > 10);
+	backend_watch_status(bench.watch, &bench.status);
+	CU_ASSERT_TRUE(bench.status.canary_withheld);
+	CU_ASSERT_EQUAL(mock_asked(bench.mock, GENERATE), 0);
+	backend_watch_doubt(bench.watch, "code");
+	AWAIT(&bench.loop, mock_asked(bench.mock, GENERATE) == 1);
+	backend_watch_status(bench.watch, &bench.status);
+	CU_ASSERT_FALSE(bench.status.canary_withheld);
+	bench_close(&bench);
+}
+
+static void
 canary_keeps_ollama_context_and_keep_alive(void)
 {
 	struct bench bench;
@@ -470,6 +491,8 @@ static const struct suite_test tests[] = {
 	    late_canary_fails_but_still_awaited },
 	{ "garbage output counts the second time",
 	    garbage_output_counts_second_time },
+	{ "only the chosen model withholds a canary",
+	    only_the_chosen_model_withholds_a_canary },
 	{ "a server that rejects canaries gets no more",
 	    server_that_rejects_canaries_gets_no_more },
 	{ "a busy server gets a canary only on suspicion",

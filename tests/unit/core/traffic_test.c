@@ -364,19 +364,30 @@ static void
 no_canary_is_expected_for_expired_models(void)
 {
 	static struct backend_waiting waiting;
-	static struct backend_model models[2];
 
 	begin();
-	CU_ASSERT_FALSE(sample_waiting(&waiting, 8999).probe.withheld);
-	models[0].state = DROVER_MODEL_STATE_LOADED;
-	models[0].expires_ns = 9001 * SECOND_NS;
-	models[1].state = DROVER_MODEL_STATE_STORED;
-	status.models = models;
-	status.model_count = 2;
 	CU_ASSERT_FALSE(sample_waiting(&waiting, 9000).probe.withheld);
-	CU_ASSERT_TRUE(sample_waiting(&waiting, 9002).probe.withheld);
-	models[1].state = DROVER_MODEL_STATE_LOADED;
-	CU_ASSERT_FALSE(sample_waiting(&waiting, 9003).probe.withheld);
+	status.canary_withheld = true;
+	CU_ASSERT_TRUE(sample_waiting(&waiting, 9001).probe.withheld);
+}
+
+static void
+a_stream_begins_with_its_first_token(void)
+{
+	static struct backend_waiting waiting;
+
+	begin();
+	routes[0].in_flight = 1;
+	snprintf(request.model, sizeof(request.model), "m0");
+	request.state = DROVER_REQUEST_STATE_RUNNING;
+	request.duration = 5000;
+	request.early = 1;
+	request.ttft = NAN;
+	CU_ASSERT_FALSE(sample_waiting(&waiting, 9000).tasks[0].has_stream);
+	request.ttft = 100;
+	CU_ASSERT_TRUE(sample_waiting(&waiting, 9001).tasks[0].has_stream);
+	request.early = 0;
+	CU_ASSERT_FALSE(sample_waiting(&waiting, 9002).tasks[0].has_stream);
 }
 
 /* Return the ID under which the speed of a running request is recorded. */
@@ -404,6 +415,8 @@ all_spellings_of_a_model_share_a_speed_baseline(void)
 static const struct suite_test tests[] = {
 	{ "all spellings of a model share a speed baseline",
 	    all_spellings_of_a_model_share_a_speed_baseline },
+	{ "a stream begins with its first token",
+	    a_stream_begins_with_its_first_token },
 	{ "no canary is expected for expired models",
 	    no_canary_is_expected_for_expired_models },
 	{ "a canary counts for its model in any spelling",

@@ -146,6 +146,13 @@ an_expired_model_is_judged_without_a_probe(void)
 	produces[0] = false;
 	CU_ASSERT_TRUE(until_found(60) < 30);
 	CU_ASSERT_TRUE(verdict.proven);
+	/* The hang outlasts its client, and ends with the engine's output. */
+	tasks[0].requests = 0;
+	for (int i = 0; i < 600; i++)
+		(void)second();
+	CU_ASSERT_EQUAL(verdict.kind, HANG_LATE);
+	produces[0] = true;
+	CU_ASSERT_EQUAL(second(), HANG_NONE);
 }
 
 static void
@@ -160,14 +167,16 @@ an_expired_remote_model_is_judged_by_its_streams(void)
 	/* The request may be queued behind those of direct clients. */
 	CU_ASSERT_EQUAL(until_found(3600), 3600);
 	tasks[0].output++;
-	tasks[0].prompt_s = 0;
+	/* A stream stalls while another request waits with its prompt. */
+	tasks[0].requests = 2;
+	tasks[0].has_stream = true;
 	CU_ASSERT_TRUE(until_found(60) < 30);
 	CU_ASSERT_FALSE(verdict.proven);
 	/* No probe can end the verdict, so it times out. */
 	tasks[0].requests = 0;
 	while (seconds < 600 && second() != HANG_NONE)
 		seconds++;
-	CU_ASSERT_TRUE(seconds <= 120);
+	CU_ASSERT_TRUE(seconds >= 115 && seconds <= 120);
 }
 
 static void
