@@ -284,7 +284,7 @@ describe_cause(struct culprit_watch *watch, const struct consumers *now,
 	watch->cause_percent = watch->percent;
 	watch->cause_ms = now_ms;
 	if (culprit == NULL) {
-		watch->culprit.name[0] = '\0';
+		watch->culprit = (struct consumer){ .name = "" };
 		if (now->count > 0)
 			set_cause(watch, "the largest user is ", &now->list[0],
 			    "with");
@@ -306,8 +306,9 @@ assign_blame(struct faults *faults, struct culprit_watch *watch)
 
 	list_consumers(&faults->culprits, watch, &now);
 	culprit = find_culprit(watch, &now.consumers);
-	watch->culprit = culprit != NULL ? *culprit :
-	    (struct consumer){ .name = "" };
+	/* Keep an earlier culprit, whose listings a model load may discard. */
+	if (culprit != NULL)
+		watch->culprit = *culprit;
 	if (watch->culprit.is_backend && (level == 0 ||
 	    level >= fault_kind_find(FAULT_PREDICTED_BACKEND_MEM)->since))
 		target_of_backend(watch->backend, faults->node,
@@ -354,8 +355,10 @@ culprits_assign(struct faults *faults, const struct finding *finding,
 	watch = find_watch(&faults->culprits, finding->device);
 	if (watch == NULL || finding->number == FAULT_PREDICTED_BACKEND_MEM)
 		return finding;
-	if (finding->edge == FINDING_RAISED && finding->standing == 1)
+	if (finding->edge == FINDING_RAISED && finding->standing == 1) {
 		watch->backend[0] = watch->cause[0] = '\0';
+		watch->culprit = (struct consumer){ .name = "" };
+	}
 	if (finding->edge == FINDING_RAISED && watch->backend[0] == '\0') {
 		assign_blame(faults, watch);
 		if (watch->backend[0] != '\0')

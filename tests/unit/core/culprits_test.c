@@ -178,6 +178,30 @@ a_fault_lasts_while_any_memory_runs_out(void)
 }
 
 static void
+a_culprit_stays_named_when_the_memory_is_full(void)
+{
+	begin();
+	used_gib[HOST][SERVER] = 55;
+	rest(600);
+	grow(&used_gib[HOST][OTHER], 35, 7200);
+	expect(FAULT_PREDICTED_NODE_MEM, "n1", "backup (pid 42) has grown");
+	/* Each restart of the server discards the earlier listings. */
+	for (int i = 0; i < 45; i++) {
+		backend.server++;
+		grow(&used_gib[HOST][OTHER], 0.1, 20);
+	}
+	expect(FAULT_PREDICTED_NODE_MEM, "n1", "backup (pid 42) has grown");
+	/* A later fault does not inherit the culprit. */
+	used_gib[HOST][OTHER] = 5;
+	rest(7200);
+	CU_ASSERT_EQUAL(faults->findings.standing_count, 0);
+	backend.server++;
+	used_gib[HOST][SERVER] = 94.5;
+	rest(30);
+	expect(FAULT_PREDICTED_NODE_MEM, "n1", "the largest user is ollama");
+}
+
+static void
 a_displaced_server_is_not_blamed(void)
 {
 	begin();
@@ -371,6 +395,7 @@ static const struct suite_test tests[] = {
 	TEST(a_prompt_cache_that_will_fit_is_no_leak),
 	TEST(a_large_server_is_not_blamed_for_another_program),
 	TEST(a_fault_lasts_while_any_memory_runs_out),
+	TEST(a_culprit_stays_named_when_the_memory_is_full),
 	TEST(a_displaced_server_is_not_blamed),
 	TEST(a_server_that_is_identified_late_has_not_grown),
 	TEST(the_size_of_a_culprit_stays_current),
