@@ -176,8 +176,8 @@ void	revived_print(FILE *stream, const json_t *list);
 int	named_check_node(struct session *session, const char *name,
 	    bool *absent);
 /*
- * Store "NODE/BACKEND" for the only backend of this name, or of any name if it
- * is NULL.  Stores "" if there is none; several are an error.
+ * Store "NODE/BACKEND" for the only backend of this name, or else of this kind.
+ * NULL matches any backend.  Stores "" if there is none; several are an error.
  */
 int	named_find_backend(struct session *session,
 	    const struct ctl_options *options, const char *name,

@@ -51,6 +51,24 @@ report_choices(const json_t *backends)
 	return CTL_EXIT_USAGE;
 }
 
+/* Keep the backends with this name, or else those of this kind. */
+static void
+keep_matching(json_t *backends, const char *word)
+{
+	const char *column = "kind";
+	const json_t *row;
+	size_t i;
+
+	json_array_foreach(backends, i, row)
+		if (strcasecmp(json_get_text(row, "name"), word) == 0)
+			column = "name";
+	for (i = json_array_size(backends); i-- > 0;) {
+		row = json_array_get(backends, i);
+		if (strcasecmp(json_get_text(row, column), word) != 0)
+			(void)json_array_remove(backends, i);
+	}
+}
+
 int
 named_find_backend(struct session *session, const struct ctl_options *options,
     const char *name, char target[NAMED_TARGET_BYTES])
@@ -62,10 +80,8 @@ named_find_backend(struct session *session, const struct ctl_options *options,
 
 	target[0] = '\0';
 	rows = json_object_get(document, "backends");
-	for (size_t i = json_array_size(rows); name != NULL && i-- > 0;)
-		if (strcasecmp(json_get_text(json_array_get(rows, i), "name"),
-		    name) != 0)
-			(void)json_array_remove(rows, i);
+	if (name != NULL)
+		keep_matching(rows, name);
 	if (json_array_size(rows) > 1)
 		status = report_choices(rows);
 	else if (json_array_size(rows) == 1 &&

@@ -105,3 +105,10 @@ has '^of-today'
 ends 4 "$ctl" status nothing
 grep -q 'no node, backend or model "nothing"' "$work/err" ||
     fail "wrong error: $(cat "$work/err")"
+kill "$last"
+wait "$last"
+
+# A kind stands for its backends if none has that name.
+run_node rack gpu0
+ends 0 "$ctl" logs ollama
+has 'a line of gpu0'
