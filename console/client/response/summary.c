@@ -12,10 +12,12 @@
 #include "lib/str.h"
 #include "lib/util.h"
 #include "list.h"
+#include "replica/model_name.h"
 #include "text.h"
 #include "text/fault_tally.h"
 #include "text/fault_text.h"
 #include "text/usage.h"
+#include "traits.h"
 
 #define LINE_BYTES	1024
 #define LABEL_WIDTH	10
@@ -402,6 +404,35 @@ print_totals(const struct summary *summary, const char *table,
 	json_decref(sets);
 }
 
+/* Add each failing model to the array that "serving" has for its backend. */
+static void
+add_failing_models(const struct summary *summary, json_t *serving)
+{
+	const json_t *fault;
+	size_t i;
+
+	json_array_foreach(get_rows(summary, "fault"), i, fault)
+		if (is_active(fault) &&
+		    !is_one_of(fault, "state", "verifying") &&
+		    traits_class_has(json_get_text(fault, "class"),
+		    CLASS_BREAKS_REPLICA))
+			json_array_append_new(json_object_get(serving,
+			    json_get_text(fault, "target")),
+			    json_string(json_get_text(fault, "device")));
+}
+
+static bool
+serves_model(const json_t *serving, const char *backend, const char *name)
+{
+	const json_t *failing = json_object_get(serving, backend), *brief;
+	size_t i;
+
+	json_array_foreach(failing, i, brief)
+		if (model_name_denotes(json_string_value(brief), name))
+			return false;
+	return failing != NULL;
+}
+
 /* Return the number of replicas of each model in each state. */
 static json_t *
 count_replicas(const struct summary *summary)
@@ -420,15 +451,16 @@ count_replicas(const struct summary *summary)
 		if (!is_absent(summary, row) &&
 		    !is_one_of(row, "state", "down silent error unknown"))
 			json_object_set_new_nocheck(serving, backend,
-			    json_null());
+			    json_array());
 	}
+	add_failing_models(summary, serving);
 	json_array_foreach(get_rows(summary, "model"), i, row) {
 		const char *name = json_get_text(row, "name");
 
 		if (str_build(backend, sizeof(backend), "%s/%s",
 		    json_get_text(row, "node"),
 		    json_get_text(row, "backend")) != 0 ||
-		    json_object_get(serving, backend) == NULL)
+		    !serves_model(serving, backend, name))
 			state = "lost";
 		else
 			state = is_one_of(row, "state", "loaded") ? "loaded" :

@@ -100,6 +100,22 @@ forty_nodes_fit_on_a_screen(void)
 }
 
 static void
+failing_replica_is_not_up(void)
+{
+	json_t *response = make_cluster(3, 0);
+	char *text;
+
+	add_row(response, "fault", json_pack("{s:i, s:s, s:s, s:s, s:s, s:s}",
+	    "id", 7, "state", "open", "severity", "major",
+	    "class", "model.failing", "target", "n2/ollama", "device", "m5"));
+	text = summarize(response, false);
+	CU_ASSERT_PTR_NOT_NULL(strstr(text, "m5: 2 up (0 loaded), 1 down\n"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(text, "m0: 3 up (0 loaded)\n"));
+	free(text);
+	json_decref(response);
+}
+
+static void
 incident_takes_three_lines(void)
 {
 	json_t *response = make_cluster(1, 0);
@@ -302,6 +318,7 @@ static const struct suite_test tests[] = {
 	{ "a long path keeps its end", long_path_keeps_its_end },
 	{ "unfinished drains are not called drained",
 	    unfinished_drains_are_not_called_drained },
+	{ "a failing replica is not up", failing_replica_is_not_up },
 	{ "an incident takes three lines", incident_takes_three_lines },
 	{ "long parts share the lines", long_parts_share_the_lines },
 	{ "forty nodes fit on a screen", forty_nodes_fit_on_a_screen },
