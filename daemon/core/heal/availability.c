@@ -199,7 +199,6 @@ check_replica(const struct replica_search *search,
 	    search->service, entry);
 	const struct drover_model_row *replica = entry->row;
 	const struct backend_outage *one;
-	struct finding_place place;
 
 	if (backend == NULL)
 		return false;
@@ -208,11 +207,9 @@ check_replica(const struct replica_search *search,
 	if (one->some_hung && replica->state != DROVER_MODEL_STATE_STORED &&
 	    !service_replica_works(search->service, backend, replica->name))
 		worsen(outage, backend, REASON_HUNG);
-	if (!one->some_failing)
-		return true;
-	findings_set_place(&place, backend->target, replica->name);
-	worsen(outage, backend, reason_of_fault(state_fault_of(search->state,
-	    FAULT_MODEL_FAILING, backend->target, place.device)));
+	if (one->some_failing &&
+	    service_replica_fails(search->state, backend, replica->name))
+		worsen(outage, backend, REASON_FAILING);
 	return true;
 }
 

@@ -51,7 +51,7 @@ find_scope(const struct healer *healer, const struct cluster_state *state,
 {
 	const struct strategy_effect *effect = strategy_effect(plan->strategy);
 	const struct leader_hooks *hooks = hooks_get(plan->strategy);
-	struct impact_scope scope = {
+	struct impact_scope scope = { .state = state,
 		.service = healer_get_service(healer, state) };
 
 	if (effect == NULL || effect->takes == STRATEGY_TAKES_NOTHING)
@@ -176,19 +176,31 @@ compare_names(const void *left, const void *right)
 	return model_name_compare(a->name, b->name);
 }
 
-/* Return true if the model keeps a usable replica outside the scope. */
+/*
+ * Return true if the model keeps a usable replica outside the scope.  When a
+ * whole node is affected, a failing replica cannot replace a working one.  In
+ * other plans it can, or two backends could block each other's restart.
+ */
 static bool
 has_other_replica(const struct impact_scope *scope, const char *model)
 {
 	const struct service_backend *backend;
+	bool loses_working = false, keeps_failing = false, fails;
 
 	REPLICA_EACH_OF_MODEL(replica, &scope->service->replicas, model) {
 		backend = serving_lasting_backend(scope->service, replica);
-		if (backend != NULL && backend->healthy &&
-		    !is_in_scope(scope, backend))
+		if (backend == NULL || !backend->healthy)
+			continue;
+		fails = scope->node != NULL && service_replica_fails(
+		    scope->state, backend, replica->row->name);
+		if (is_in_scope(scope, backend))
+			loses_working |= !fails;
+		else if (fails)
+			keeps_failing = true;
+		else
 			return true;
 	}
-	return false;
+	return keeps_failing && !loses_working;
 }
 
 static int64_t
@@ -280,7 +292,7 @@ int64_t
 impact_measure_rollback(struct impact *impact, const struct healer *healer,
     const struct cluster_state *state, const struct row_plan *plan)
 {
-	struct impact_scope scope = {
+	struct impact_scope scope = { .state = state,
 		.service = healer_get_service(healer, state) };
 	const struct row_step *step;
 	int64_t slots = 0;

@@ -31,6 +31,7 @@ struct impact {
 
 /* What a plan takes out of service: a node, a backend, or neither. */
 struct impact_scope {
+	const struct cluster_state	*state;
 	const struct service		*service;
 	const char			*node;
 	const struct service_backend	*backend;

@@ -74,6 +74,7 @@ stored_measure(const struct healer *healer, const struct cluster_state *state,
 			loss.bytes = row->size;
 		else if (backend != NULL && backend->healthy &&
 		    !is_damaged(state, target, row) &&
+		    !service_replica_fails(state, backend, row->name) &&
 		    !has_twin(state, plan, target))
 			loss.remaining++;
 	}

@@ -9,9 +9,11 @@
 #include <drover/rows.h>
 
 #include "config/backend_kind.h"
+#include "core/faults/findings.h"
 #include "detect/fault.h"
 #include "replica/model_name.h"
 #include "rules/drains.h"
+#include "rules/fault.h"
 
 /* Free everything except the replica index, which depends only on the rows. */
 static void
@@ -115,6 +117,20 @@ service_replica_works(const struct service *service,
 {
 	return backend->healthy || (backend->partly_hung &&
 	    count_routes(service, backend, model, DROVER_HEALTH_HUNG) == 0);
+}
+
+bool
+service_replica_fails(const struct cluster_state *state,
+    const struct service_backend *backend, const char *model)
+{
+	const struct row_fault *fault;
+	struct finding_place place;
+
+	findings_set_place(&place, backend->target, model);
+	fault = state_fault_of(state, FAULT_MODEL_FAILING, backend->target,
+	    place.device);
+	return fault != NULL && fault->open_ms != 0 &&
+	    fault->state != FAULT_STATE_SUSPECTED;
 }
 
 const struct drover_model_row *

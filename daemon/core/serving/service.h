@@ -123,6 +123,9 @@ const struct drover_model_row *service_copy(const struct service *service,
 /* Check whether a backend can serve a model, even if another one is hung. */
 bool	service_replica_works(const struct service *service,
 	    const struct service_backend *backend, const char *model);
+/* Check whether an open fault says that every request for a replica fails. */
+bool	service_replica_fails(const struct cluster_state *state,
+	    const struct service_backend *backend, const char *model);
 /* Return the slots of a backend, or 0 if it cannot serve requests now. */
 int64_t	service_ready_slots(const struct service_backend *backend);
 /* Return the slots of all backends that have the model loaded. */

@@ -120,27 +120,39 @@ keeps_serving(const struct service *service,
 
 /* Count the replicas of one model, on the targets and elsewhere. */
 static struct serving_model
-count_replicas(const struct service *service, const struct replica_list *list,
-    const char *const *targets, size_t target_count)
+count_replicas(const struct service *service, const struct cluster_state *state,
+    const struct replica_list *list, const char *const *targets,
+    size_t target_count)
 {
 	struct serving_model model = { .on_targets = 0 };
 	const struct service_backend *server;
-	bool loaded;
+	unsigned int failing_elsewhere = 0;
+	bool loses_working = false, loaded, fails;
 
 	REPLICA_EACH_FROM(replica, list->first) {
 		server = find_server(service, replica);
 		if (server == NULL)
 			continue;
+		fails = service_replica_fails(state, server,
+		    replica->row->name);
 		loaded = replica->row->state == DROVER_MODEL_STATE_LOADED;
 		if (serving_is_taken(targets, target_count, server->row)) {
 			if (model.on_targets++ == 0)
 				copy_name(model.name, replica->row->name);
 			model.loaded += loaded;
+			loses_working |= !fails;
 		} else if (keeps_serving(service, replica)) {
 			model.elsewhere++;
 			model.ready += loaded;
+			failing_elsewhere += fails;
 		}
 	}
+	/*
+	 * A failing replica cannot replace a working one.  It stays in "ready",
+	 * because the placer counts it, and would never load another.
+	 */
+	if (loses_working)
+		model.elsewhere -= failing_elsewhere;
 	return model;
 }
 
@@ -172,8 +184,8 @@ serving_models(const struct serving *serving, const char *const *targets,
 	if (*models == NULL || service_make(&service, serving) != 0)
 		return -ENOMEM;
 	for (i = 0; i < service.replicas.model_count; i++) {
-		model = count_replicas(&service, &service.replicas.models[i],
-		    targets, target_count);
+		model = count_replicas(&service, serving->shared,
+		    &service.replicas.models[i], targets, target_count);
 		if (model.on_targets == 0)
 			continue;
 		model.moves = must_move(serving, &model);

@@ -102,6 +102,51 @@ a_quarantined_replica_is_no_substitute(void)
 }
 
 static void
+put_failing_replica(int64_t id, const char *target)
+{
+	struct row_fault fault = { .id = id, .class = FAULT_MODEL_FAILING,
+		.state = FAULT_STATE_OPEN, .device = "big", .open_ms = 1 };
+
+	snprintf(fault.target, sizeof(fault.target), "%s", target);
+	put(ROW_TABLE_FAULT, &fault);
+}
+
+static bool
+takes_last_replica(const struct row_plan *plan)
+{
+	struct impact impact;
+	bool takes;
+
+	CU_ASSERT_EQUAL(impact_measure(&impact, &healer, door.state, plan), 0);
+	CU_ASSERT_EQUAL(impact.count, 1);
+	takes = impact.count > 0 && impact.models[0].unavailable;
+	impact_free(&impact);
+	return takes;
+}
+
+static void
+a_failing_replica_is_no_substitute(void)
+{
+	const struct row_plan drain = { .strategy = STRATEGY_DRAIN,
+		.node = "n2", .target = "n2" };
+	const struct row_plan restart = { .strategy = STRATEGY_BACKEND_RESTART,
+		.node = "n2", .target = "n2/a" };
+
+	begin(FEATURE_NEWEST);
+	add_replica("n2", "big", DROVER_MODEL_STATE_LOADED);
+	add_replica("n3", "big", DROVER_MODEL_STATE_LOADED);
+	run(5000);
+	CU_ASSERT_FALSE(takes_last_replica(&drain));
+	put_failing_replica(900, "n3/a");
+	CU_ASSERT_TRUE(takes_last_replica(&drain));
+	CU_ASSERT_FALSE(takes_last_replica(&restart));
+	/* A model that fails everywhere must not prevent a drain. */
+	put_failing_replica(901, "n2/a");
+	CU_ASSERT_FALSE(takes_last_replica(&drain));
+	end();
+}
+
+static void
 a_replica_that_waits_to_be_drained_is_no_substitute(void)
 {
 	begin(FEATURE_NEWEST);
@@ -675,7 +720,7 @@ requests_wait_for_a_restart_until_the_steps_deadline(void)
 }
 
 static void
-a_damaged_replica_does_not_allow_a_removal(void)
+expect_no_remaining_replica(enum fault_class class)
 {
 	const struct row_plan plan = { .strategy = STRATEGY_MODEL_REMOVE,
 		.node = "n2", .target = "n2/a", .device = "big" };
@@ -686,16 +731,23 @@ a_damaged_replica_does_not_allow_a_removal(void)
 	run(5000);
 	CU_ASSERT_EQUAL(stored_measure(&healer, door.state, &plan).remaining,
 	    1);
-	find(FAULT_MODEL_DAMAGED, "n3/a", "big:latest");
+	find(class, "n3/a", "big:latest");
 	run(5000);
 	CU_ASSERT_EQUAL(stored_measure(&healer, door.state, &plan).remaining,
 	    0);
 	end();
 }
 
+static void
+a_broken_replica_does_not_allow_a_removal(void)
+{
+	expect_no_remaining_replica(FAULT_MODEL_DAMAGED);
+	expect_no_remaining_replica(FAULT_MODEL_FAILING);
+}
+
 static const struct suite_test tests[] = {
-	{ "a damaged replica does not allow a removal",
-	    a_damaged_replica_does_not_allow_a_removal },
+	{ "a broken replica does not allow a removal",
+	    a_broken_replica_does_not_allow_a_removal },
 	{ "a tuning offer waits silently and is not repeated",
 	    a_tuning_offer_waits_silently_and_is_not_repeated },
 	{ "requests wait for a restart until the step's deadline",
@@ -706,6 +758,8 @@ static const struct suite_test tests[] = {
 	    a_drain_plan_waits_for_a_second_replica },
 	{ "a drain plan keeps the last stored replica",
 	    a_drain_plan_keeps_the_last_stored_replica },
+	{ "a failing replica is no substitute",
+	    a_failing_replica_is_no_substitute },
 	{ "a quarantined replica is no substitute",
 	    a_quarantined_replica_is_no_substitute },
 	{ "a replica that waits to be drained is no substitute",

@@ -8,6 +8,8 @@
 #include <string.h>
 
 #include "core/serving/serving.h"
+#include "detect/fault.h"
+#include "rules/fault.h"
 #include "shm/writer.h"
 #include "tests/unit/core/rows.h"
 #include "tests/unit/suite.h"
@@ -126,6 +128,30 @@ replica_counts_only_if_backend_serves_it(void)
 	    4, 1, 1);
 	CU_ASSERT_EQUAL_FATAL(look("n1"), 1);
 	CU_ASSERT_EQUAL(found[0].elsewhere, 1);
+	end();
+}
+
+static void
+failing_replica_does_not_count(void)
+{
+	struct row_fault *fault = calloc(1, sizeof(*fault));
+
+	CU_ASSERT_PTR_NOT_NULL_FATAL(fault);
+	begin();
+	add_node("n1", "llama", DROVER_MODEL_STATE_LOADED);
+	add_node("n2", "llama", DROVER_MODEL_STATE_LOADED);
+	*fault = (struct row_fault){ .id = 1, .class = FAULT_MODEL_FAILING,
+		.state = FAULT_STATE_OPEN, .target = "n2/b", .device = "llama",
+		.open_ms = 1 };
+	CU_ASSERT_EQUAL(state_put(shared, ROW_TABLE_FAULT, fault), 0);
+	CU_ASSERT_EQUAL_FATAL(look("n1"), 1);
+	CU_ASSERT_TRUE(serving_is_last(&found[0]));
+	CU_ASSERT_EQUAL_FATAL(look("n2"), 1);
+	CU_ASSERT_FALSE(serving_is_last(&found[0]));
+	/* The only replica stays protected, because it may recover. */
+	put_drain("n1", DRAIN_DONE);
+	CU_ASSERT_EQUAL_FATAL(look("n2"), 1);
+	CU_ASSERT_TRUE(serving_is_last(&found[0]));
 	end();
 }
 
@@ -384,6 +410,7 @@ static const struct suite_test tests[] = {
 	    other_spellings_count_as_replicas },
 	{ "a replica counts only if its backend serves it",
 	    replica_counts_only_if_backend_serves_it },
+	{ "a failing replica does not count", failing_replica_does_not_count },
 	{ "a drained or down node holds no replica",
 	    drained_or_down_node_holds_no_replica },
 	{ "targets are not substitutes for each other",
