@@ -177,21 +177,29 @@ a_fault_lasts_while_any_memory_runs_out(void)
 	expect(FAULT_PREDICTED_BACKEND_MEM, "n1/ollama", "GPU memory");
 }
 
+/* A second detector reports the full memory just after the load. */
 static void
-a_culprit_stays_named_when_the_memory_is_full(void)
+a_culprit_stays_named_after_a_model_load(void)
+{
+	const double step_gib = 34.5 / 40;
+
+	begin();
+	used_gib[GPU][SERVER] = 60;
+	rest(600);
+	grow(&used_gib[GPU][OTHER], 37 * step_gib, 37 * STEP_S);
+	expect(FAULT_PREDICTED_GPU_MEM, "n1", "backup (pid 42) has grown");
+	replica.state = DROVER_MODEL_STATE_LOADED;
+	grow(&used_gib[GPU][OTHER], 3 * step_gib, 3 * STEP_S);
+	expect(FAULT_PREDICTED_GPU_MEM, "n1", "backup (pid 42) has grown");
+}
+
+static void
+a_later_fault_does_not_inherit_the_culprit(void)
 {
 	begin();
-	used_gib[HOST][SERVER] = 55;
 	rest(600);
-	grow(&used_gib[HOST][OTHER], 35, 7200);
+	grow(&used_gib[HOST][OTHER], 68, 7200);
 	expect(FAULT_PREDICTED_NODE_MEM, "n1", "backup (pid 42) has grown");
-	/* Each restart of the server discards the earlier listings. */
-	for (int i = 0; i < 45; i++) {
-		backend.server++;
-		grow(&used_gib[HOST][OTHER], 0.1, 20);
-	}
-	expect(FAULT_PREDICTED_NODE_MEM, "n1", "backup (pid 42) has grown");
-	/* A later fault does not inherit the culprit. */
 	used_gib[HOST][OTHER] = 5;
 	rest(7200);
 	CU_ASSERT_EQUAL(faults->findings.standing_count, 0);
@@ -395,7 +403,8 @@ static const struct suite_test tests[] = {
 	TEST(a_prompt_cache_that_will_fit_is_no_leak),
 	TEST(a_large_server_is_not_blamed_for_another_program),
 	TEST(a_fault_lasts_while_any_memory_runs_out),
-	TEST(a_culprit_stays_named_when_the_memory_is_full),
+	TEST(a_culprit_stays_named_after_a_model_load),
+	TEST(a_later_fault_does_not_inherit_the_culprit),
 	TEST(a_displaced_server_is_not_blamed),
 	TEST(a_server_that_is_identified_late_has_not_grown),
 	TEST(the_size_of_a_culprit_stays_current),
