@@ -9,11 +9,13 @@
 #include <drover/rows.h>
 
 #include "config/backend_kind.h"
-#include "core/faults/findings.h"
 #include "detect/fault.h"
+#include "detect/finding.h"
+#include "lib/str.h"
 #include "replica/model_name.h"
 #include "rules/drains.h"
 #include "rules/fault.h"
+#include "rules/line.h"
 
 /* Free everything except the replica index, which depends only on the rows. */
 static void
@@ -124,11 +126,12 @@ service_replica_fails(const struct cluster_state *state,
     const struct service_backend *backend, const char *model)
 {
 	const struct row_fault *fault;
-	struct finding_place place;
+	char device[FINDING_NAME_MAX];
 
-	findings_set_place(&place, backend->target, model);
+	str_clip(device, sizeof(device), model);
+	line_make(device);
 	fault = state_fault_of(state, FAULT_MODEL_FAILING, backend->target,
-	    place.device);
+	    device);
 	return fault != NULL && fault->open_ms != 0 &&
 	    fault->state != FAULT_STATE_SUSPECTED;
 }
