@@ -178,6 +178,8 @@ long_prompt() {
 	done
 	grep -q '"done":true' "$work/long.log" || fail "$1: no response"
 	echo "$1, a long prompt: left alone for $(($(now_ms) - begun)) ms"
+	# The request has replaced the runner, which would outlive its server.
+	engine=$(engine_of "$1")
 	end
 }
 
