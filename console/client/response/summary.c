@@ -404,7 +404,7 @@ print_totals(const struct summary *summary, const char *table,
 	json_decref(sets);
 }
 
-/* Add each failing model to the array that "serving" has for its backend. */
+/* Fill in "serving", which maps each backend to an array of failing models. */
 static void
 add_failing_models(const struct summary *summary, json_t *serving)
 {

@@ -38,7 +38,7 @@ struct culprit_watch {
 	/* The consumers at two levels of the recent growth. */
 	struct culprit_listing	older, newer;
 	bool			outdated;	/* both must be replaced */
-	/* The consumers when the current servers were at their largest. */
+	/* The listing in which the running servers used the most memory. */
 	struct culprit_listing	peak;
 	int64_t			due_ms;
 	/* While a finding is active: its backend or "", and its explanation. */
@@ -306,7 +306,10 @@ assign_blame(struct faults *faults, struct culprit_watch *watch)
 
 	list_consumers(&faults->culprits, watch, &now);
 	culprit = find_culprit(watch, &now.consumers);
-	/* Keep an earlier culprit, whose listings a model load may discard. */
+	/*
+	 * A model load resets the history of memory usage, so keep the previous
+	 * culprit if no other is found.
+	 */
 	if (culprit != NULL)
 		watch->culprit = *culprit;
 	if (watch->culprit.is_backend && (level == 0 ||

@@ -148,8 +148,9 @@ count_replicas(const struct service *service, const struct cluster_state *state,
 		}
 	}
 	/*
-	 * A failing replica cannot replace a working one.  It stays in "ready",
-	 * because the placer counts it, and would never load another.
+	 * A failing replica cannot replace a working one.  Leave "ready"
+	 * unchanged: the placer counts failing replicas, so a drain would wait
+	 * for a replacement that is never loaded.
 	 */
 	if (loses_working)
 		model.elsewhere -= failing_elsewhere;

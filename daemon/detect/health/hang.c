@@ -576,7 +576,10 @@ static bool
 has_recovered(const struct hang *hang, const struct sample_signs *signs)
 {
 	const struct hang_row *row = signs->row;
-	/* If the engine's silence proved the hang, its output will end it. */
+	/*
+	 * A proven hang needs no timeout while probes are withheld, because
+	 * new output from the engine would show a recovery.
+	 */
 	bool is_testable = row->probe.possible &&
 	    (!row->probe.withheld || hang->found.proven);
 	bool suspects = false;

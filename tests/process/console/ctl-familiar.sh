@@ -108,7 +108,7 @@ grep -q 'no node, backend or model "nothing"' "$work/err" ||
 kill "$last"
 wait "$last"
 
-# A kind stands for its backends if none has that name.
+# If no backend is named "ollama", the word selects the backends of that kind.
 run_node rack gpu0
 ends 0 "$ctl" logs ollama
 has 'a line of gpu0'
