@@ -55,6 +55,14 @@ backend_forget(struct backend_watch *watch)
 	watch->props.context_tokens = NAN;
 	backend_progress_reset(&watch->progress);
 	watch->slow_next_ms = 0;
+	watch->mark.is_tested = false;
+}
+
+static bool
+is_marked(const struct backend_watch *watch)
+{
+	return watch->mark.is_wanted && watch->mark.is_accepted &&
+	    backend_traits(watch->status.kind)->ollama_api;
 }
 
 /*
@@ -93,6 +101,7 @@ backend_canary_question(struct backend_watch *watch)
 	question->model[0] = '\0';
 	question->kind = watch->status.kind;
 	question->several = watch->props.several;
+	question->is_marked = is_marked(watch);
 	if (model == NULL)
 		return;
 	str_set(question->model, sizeof(question->model), model->name);
@@ -312,6 +321,7 @@ watch_create(uv_loop_t *loop, const struct backend_options *options)
 	watch->kind_sure = !watch->find_kind;
 	watch->kind_exact = backend_traits(options->kind)->owner != NULL;
 	watch->looked_for = options->looked_for;
+	watch->mark.is_wanted = options->marks;
 	watch->details.next_ms = options->describes ? 0 : UINT64_MAX;
 	watch->good_ns = uv_hrtime();
 	status = &watch->status;
@@ -395,6 +405,12 @@ void
 backend_watch_name(struct backend_watch *watch, const char *name)
 {
 	str_set(watch->status.name, sizeof(watch->status.name), name);
+}
+
+void
+backend_watch_mark(struct backend_watch *watch, bool wanted)
+{
+	watch->mark.is_wanted = wanted;
 }
 
 void
@@ -489,6 +505,7 @@ backend_watch_status(struct backend_watch *watch, struct backend_status *status)
 	size_t i;
 
 	*status = watch->status;
+	status->is_marked = is_marked(watch);
 	status->counted[BACKEND_COUNT_REQUESTS] = progress->requests.grown;
 	status->counted[BACKEND_COUNT_TOKENS] = isnan(progress->predicted) ?
 	    progress->slot_tokens.grown : progress->tokens.grown;

@@ -35,6 +35,7 @@ struct backend_options {
 	bool			looked_for;
 	bool			hosted;		/* see drover-aliases(7) */
 	bool			describes;	/* see driver_ollama.c */
+	bool			marks;		/* see backend_watch_mark() */
 	uint64_t		interval_ms;	/* time between polls */
 	uint64_t		timeout_ms;	/* timeout for each response */
 	uint64_t		canary_interval_ms; /* 0 disables canaries */
@@ -73,6 +74,9 @@ struct backend_status {
 	bool			hosted;
 	/* The backend is up, but its models are not known yet. */
 	bool			first_round;
+	/* drover marks its requests to the server; see serverlog/log_path.h. */
+	bool			is_marked;
+	bool			rejects_mark;
 	enum canary_outcome	canary; /* outcome of the latest canary */
 	bool			canaries;	/* canaries are enabled */
 	/* The latest sample found a local listener on the backend's port. */
@@ -167,6 +171,8 @@ void	backend_watch_pace(struct backend_watch *watch,
  */
 void	backend_watch_key(struct backend_watch *watch, const char *key,
 	    int error);
+/* Mark drover's requests if the server accepts that; see status.is_marked. */
+void	backend_watch_mark(struct backend_watch *watch, bool wanted);
 /* Set the slot count for a server that does not report it, such as Ollama. */
 void	backend_watch_slots(struct backend_watch *watch, unsigned int slots);
 /* Return the model store that the server with this pid reported, or "". */

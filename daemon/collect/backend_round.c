@@ -452,6 +452,8 @@ classify_response(struct backend_watch *watch, const struct http_result *result)
 	    backend_driver(watch->status.kind);
 	const struct backend_endpoint *endpoint = watch->endpoint;
 
+	if (endpoint->is_test)
+		return endpoint->take(watch, result);
 	if (result->error != 0)
 		return VERDICT_FAILED;
 	if (result->status == 503 && endpoint->essential &&

@@ -37,6 +37,8 @@ struct backend_endpoint {
 	bool		 probe;
 	/* The backend is UP only if this endpoint responds. */
 	bool		 essential;
+	/* No result fails the round, because take() gets them all. */
+	bool		 is_test;
 	/* Return true to poll the endpoint in this round; NULL means always. */
 	bool		(*wanted)(const struct backend_watch *);
 	enum verdict	(*take)(struct backend_watch *,
@@ -155,6 +157,10 @@ struct backend_watch {
 	uint64_t		 round_ms;	/* start of the last round */
 
 	/* State kept between rounds. */
+	struct {
+		bool	is_wanted, is_accepted;
+		bool	is_tested;	/* since the server last came up */
+	}			 mark;
 	struct canary_schedule	 canary;
 	enum backend_models_known models_known;
 	uv_async_t		*listed;	/* woken when they are known */

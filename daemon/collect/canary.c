@@ -232,7 +232,7 @@ send_question(struct canary *canary)
 	if (error == 0) {
 		if (canary->embeds)
 			path = make_embedding(question, value);
-		if (backend_traits(question->kind)->ollama_api)
+		if (question->is_marked)
 			path = log_path_mark(target, path);
 		body = json_dumps(value, JSON_COMPACT);
 		error = body == NULL ? -ENOMEM : http_client_post(

@@ -49,6 +49,7 @@ struct canary_question {
 	/* When the model will be unloaded, in UNIX time, or 0. */
 	int64_t				expires_ns;
 	bool				several;	/* multi-model server */
+	bool				is_marked;	/* see log_path.h */
 	enum drover_backend_kind	kind;
 };
 

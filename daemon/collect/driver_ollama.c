@@ -12,6 +12,7 @@
 #include "lib/str.h"
 #include "lib/util.h"
 #include "replica/name.h"
+#include "serverlog/log_path.h"
 
 static enum verdict
 take_ps(struct backend_watch *watch, const struct http_result *result)
@@ -51,11 +52,30 @@ take_tags(struct backend_watch *watch, const struct http_result *result)
 	return watch->stored_known ? VERDICT_NEXT : VERDICT_FAILED;
 }
 
+static bool
+needs_mark_test(const struct backend_watch *watch)
+{
+	return watch->mark.is_wanted && !watch->mark.is_tested;
+}
+
+/* Without a response, the result of an earlier test still applies. */
+static enum verdict
+record_mark_test(struct backend_watch *watch, const struct http_result *result)
+{
+	watch->mark.is_tested = true;
+	if (result->error == 0)
+		watch->mark.is_accepted = result->status == 200;
+	watch->status.rejects_mark = !watch->mark.is_accepted;
+	return VERDICT_NEXT;
+}
+
 static const struct backend_endpoint ollama_endpoints[] = {
 	{ .path = "/api/version", .probe = true, .essential = true,
 	    .take = backend_parse_version },
 	{ .path = "/api/ps", .essential = true, .take = take_ps,
 	    .rest_turns = 1 },
+	{ .path = LOG_PATH_TEST, .is_test = true, .wanted = needs_mark_test,
+	    .take = record_mark_test },
 	{ .path = "/api/tags", .wanted = backend_in_slow_round,
 	    .take = take_tags, .rest_turns = 3 },
 };

@@ -84,13 +84,21 @@ watch_backend(struct bypass *bypass, size_t which, bool has_plan,
 	direct_use_update(use, &sample);
 }
 
+/* Without the mark, drover's own requests to an Ollama would look direct. */
+static bool
+has_usable_log(const struct backend_status *status)
+{
+	const struct backend_traits *traits = backend_traits(status->kind);
+
+	return traits->llama_api ||
+	    (traits->ollama_api && !status->rejects_mark);
+}
+
 static bool
 has_local_log(const struct config *config, const struct backend_entry *entry,
     const struct backend_status *status)
 {
-	const struct backend_traits *traits = backend_traits(status->kind);
-
-	if (status->hosted || !(traits->ollama_api || traits->llama_api))
+	if (status->hosted || !has_usable_log(status))
 		return false;
 	for (size_t i = 0; i < config->backend_count; i++)
 		if (strcmp(config->backends[i].name, status->name) == 0 &&
@@ -177,14 +185,13 @@ static bool
 is_needed(const struct backends *backends, const struct log_watch *watch)
 {
 	const struct backend_status *status = backends->statuses;
-	const struct backend_traits *traits;
 
 	for (size_t i = 0; i < backends->published; i++, status++) {
 		if (strcmp(status->name, watch->backend) != 0)
 			continue;
-		traits = backend_traits(status->kind);
 		return status->state != DROVER_BACKEND_STATE_UP ||
-		    (watch->is_ollama ? traits->ollama_api : traits->llama_api);
+		    (has_usable_log(status) && watch->is_ollama ==
+		    backend_traits(status->kind)->ollama_api);
 	}
 	return false;
 }
@@ -265,6 +272,9 @@ follow_log(struct bypass *bypass, size_t which, bool has_plan, int64_t now_ns)
 	const struct log_record *record;
 	unsigned int canaries;
 
+	if (status->state == DROVER_BACKEND_STATE_UP)
+		backend_watch_mark(entry->watch,
+		    watch != NULL && !watch->is_unmarked);
 	if (watch == NULL)
 		return;
 	if (!watch->is_ollama)

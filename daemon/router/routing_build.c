@@ -155,6 +155,7 @@ make_upstream(struct table *table, struct upstream *upstream,
 	upstream->kind = catalog_kind(backend->kind);
 	upstream->server = (enum drover_backend_kind)backend->kind;
 	upstream->profile = find_profile(backend);
+	upstream->is_marked = upstream->is_local && backend->marked;
 	if (upstream->is_local &&
 	    http_url_parse(&upstream->url, backend->url) == 0) {
 		for (i = 0; i < config->backend_count; i++)

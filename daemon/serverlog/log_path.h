@@ -1,6 +1,8 @@
 /*
  * The paths of Ollama that get a record.  Ollama ignores their queries but logs
- * them, so drover marks its own and routed requests with a parameter.
+ * them, so drover marks its own and routed requests with a parameter.  Some
+ * imitations of Ollama reject any query, so a server must first respond to
+ * LOG_PATH_TEST with status 200.
  */
 #ifndef DROVER_SERVERLOG_LOG_PATH_H
 #define DROVER_SERVERLOG_LOG_PATH_H
@@ -9,6 +11,7 @@
 #include "lib/util.h"
 
 #define LOG_PATH_MARK	"drover"
+#define LOG_PATH_TEST	"/api/version?" LOG_PATH_MARK
 #define LOG_PATH_PULL	"/api/pull"
 #define LOG_PATH_BYTES	256
 

@@ -23,6 +23,7 @@ REFUSALS = {
 FAULTS = (
     *REFUSALS,
     "drop",   # Close the connection without a response.
+    "exit",   # Log the request's ID, and end the process.
     "hold",   # Wait until the setting "faults" names another fault, or none.
     # The others apply to OpenAI streams.
     "first",  # Send only an error.
@@ -40,6 +41,7 @@ class Server:
         "headers": {},    # added to every response
         "enable": "",     # optional paths to serve, separated by commas
         "disable": "",    # paths to omit, as an older version does
+        "queries": True,  # False: a target with a query is not found
         "faults": {},     # the fault of each model
         "drop_first": 0,  # number of requests that get no response
         # Fixed responses, which take precedence.  Each has "match", a regular
@@ -103,7 +105,8 @@ class Server:
         if request.command == "GET":
             return
         self.requests.append({
-            "path": request.path, "model": request.model,
+            "path": request.path, "target": request.target,
+            "model": request.model,
             "headers": {name.lower(): value
                         for name, value in request.headers.items()},
             "body": request.body if len(request.text) < 65536 else None})
@@ -136,7 +139,8 @@ class Server:
         if key and self.needs_key(path) and \
                 request.headers["Authorization"] != f"Bearer {key}":
             self.reply_unauthorized(request)
-        elif not self.serves(path):
+        elif not self.serves(path) or \
+                (path != request.target and not self.settings.queries):
             self.reply_not_found(request)
         elif request.command == "GET" and \
                 (document := self.documents().get(path)) is not None:
@@ -158,6 +162,9 @@ class Server:
             self.log("fault", fault, model)
         if fault in REFUSALS:
             raise Refusal(*REFUSALS[fault])
+        if fault == "exit":
+            self.log("exit", request.headers["X-Request-Id"])
+            os._exit(2)
         if fault == "drop":
             raise ConnectionAbortedError
         request.fault = fault

@@ -56,6 +56,8 @@ backends_watch(struct backends *backends, struct backend_entry *entry,
 	options.looked_for = listed == NULL;
 	options.hosted = listed != NULL && listed->hosted;
 	options.describes = true;
+	/* The first requests precede the search for the server's log. */
+	options.marks = !options.hosted;
 	error = backend_watch_start(&entry->watch, backends->loop, &options);
 	if (error != 0)
 		return error;

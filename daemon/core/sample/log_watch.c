@@ -25,6 +25,10 @@ set_state(struct log_watch *watch, enum server_log_state state,
 	char *text = watch->log.problem;
 
 	watch->log.state = state;
+	if (state == SERVER_LOG_UNREADABLE ||
+	    state == SERVER_LOG_NOT_UNDERSTOOD)
+		watch->is_unmarked = watch->is_ollama &&
+		    watch->understood_ms == 0;
 	if (state != SERVER_LOG_FOLLOWED)
 		watch->log.since_ns = 0;
 	for (str_clip(text, sizeof(watch->log.problem), problem); *text != '\0';
@@ -77,6 +81,9 @@ open_log(struct log_watch *watch, const struct log_watch_input *input)
 static void
 note_understood(struct log_watch *watch, const struct log_watch_input *input)
 {
+	if (watch->is_unmarked)
+		watch->marked_ns = input->own.now_ns;
+	watch->is_unmarked = false;
 	watch->understood_ms = input->now_ms;
 	watch->expected_ms = 0;
 	watch->failures = 0;
@@ -132,6 +139,12 @@ add_entry(struct log_watch *watch, const struct log_watch_input *input,
 	struct log_record *record = &entry->record, *more;
 	size_t capacity = MAX(2 * watch->capacity, 8);
 
+	note_understood(watch, input);
+	if (record->ended_ns - (int64_t)(fmax(record->duration_ms, 0) *
+	    NS_PER_MS) < watch->marked_ns) {
+		watch->position = entry->position;
+		return;
+	}
 	if (watch->count == watch->capacity) {
 		more = reallocarray(watch->records, capacity, sizeof(*more));
 		if (more == NULL)
@@ -147,7 +160,6 @@ add_entry(struct log_watch *watch, const struct log_watch_input *input,
 	watch->records[watch->count++] = *record;
 	watch->position = entry->position;
 	watch->log.has_tokens |= !isnan(record->output_tokens);
-	note_understood(watch, input);
 }
 
 static void

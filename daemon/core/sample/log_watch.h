@@ -43,6 +43,8 @@ struct log_watch {
 	int64_t			 source;	/* 0 while no log is open */
 	bool			 is_up;		/* the server responds */
 	bool			 wants_models;	/* poll them at once */
+	/* The log has never worked, so drover's requests need no mark. */
+	bool			 is_unmarked;
 
 	struct log_stream	 stream;
 	struct log_model	 models;
@@ -54,6 +56,8 @@ struct log_watch {
 	uint64_t		 server;
 	unsigned int		 failures;	/* since the log last worked */
 	int64_t			 canary_ns;
+	/* Requests that started earlier may be drover's, but lack the mark. */
+	int64_t			 marked_ns;
 	/* These times are in CLOCK_MONOTONIC, or 0. */
 	int64_t			 retry_ms, reported_ms, understood_ms;
 	int64_t			 expected_ms, skipped_ms;

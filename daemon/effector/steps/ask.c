@@ -17,6 +17,7 @@
 #include "lib/clock.h"
 #include "lib/elide.h"
 #include "lib/file.h"
+#include "lib/hash.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "process/log.h"
@@ -27,6 +28,7 @@
 #define OUTPUT_BYTES_MAX	(8 * ANSWER_BYTES_MAX)
 /* The time that a transfer's process gets beyond the transfer's own limit. */
 #define EXIT_GRACE_MS		5000
+#define MARK_TEST_MS		3000
 
 static const char *secrets_state;
 static _Thread_local int64_t overhead_ns;
@@ -176,15 +178,12 @@ static long
 ask_backend(const struct config_backend_entry *backend, const char *method,
     const char *path, const json_t *body, long wait_ms, json_t **object)
 {
-	char url[512], key[KEY_FILE_BYTES], target[LOG_PATH_BYTES];
+	char url[512], key[KEY_FILE_BYTES];
 	struct http_curl request = { .url = url, .method = method,
 		.timeout_ms = wait_ms, .ca = backend->ca };
 	struct http_url base;
 	long status;
 
-	/* Steps use only the native API of an Ollama. */
-	if (str_has_prefix(path, "/api/"))
-		path = log_path_mark(target, path);
 	(void)http_url_parse(&base, backend->url);
 	/* The authority omits the zone of an IPv6 address, so copy the URL. */
 	str_setf(url, sizeof(url), "%.*s%s%s", (int)(strchrnul(backend->url +
@@ -202,11 +201,42 @@ ask_backend(const struct config_backend_entry *backend, const char *method,
 	return status;
 }
 
+/* A step has its own process, so it tests its server only once. */
+static bool
+accepts_mark(const struct config_backend_entry *backend)
+{
+	static _Thread_local uint64_t tested;
+	static _Thread_local long status;
+	uint64_t server = hash_string(HASH_START, backend->url);
+	json_t *object;
+
+	if (tested != server || status == 0) {
+		status = ask_backend(backend, NULL, LOG_PATH_TEST, NULL,
+		    MARK_TEST_MS, &object);
+		json_decref(object);
+		tested = server;
+	}
+	return status == 200;
+}
+
 long
 ask(const struct config_backend_entry *backend, const char *path,
     const json_t *body, long wait_ms, json_t **object)
 {
-	return ask_backend(backend, NULL, path, body, wait_ms, object);
+	char target[LOG_PATH_BYTES];
+	int64_t test_ns = 0;
+	long status;
+
+	/* Steps use only the native API of an Ollama. */
+	if (str_has_prefix(path, "/api/") && log_path_find(path) != NULL) {
+		test_ns = clock_ns(CLOCK_MONOTONIC);
+		if (accepts_mark(backend))
+			path = log_path_mark(target, path);
+		test_ns = clock_ns(CLOCK_MONOTONIC) - test_ns;
+	}
+	status = ask_backend(backend, NULL, path, body, wait_ms, object);
+	overhead_ns += test_ns;
+	return status;
 }
 
 long

@@ -51,6 +51,7 @@ struct upstream {
 	bool			hosted;		/* run by a third party */
 	/* Send no key of drover's, and relay the server's CORS headers. */
 	bool			verbatim;
+	bool			is_marked;	/* see serverlog/log_path.h */
 	unsigned int		kind;	/* the API, such as SCHEDULE_OLLAMA */
 	enum drover_backend_kind server;	/* the server program */
 	const struct server_profile *profile;	/* NULL if it needs none */

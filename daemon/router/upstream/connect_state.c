@@ -1,6 +1,5 @@
 #include <string.h>
 
-#include "config/backend_kind.h"
 #include "lib/hash.h"
 #include "replica/name.h"
 #include "router/engine/worker.h"
@@ -23,14 +22,11 @@ connect_state_make(struct worker *worker,
     const struct upstream_options *options)
 {
 	const struct upstream *upstream = options->upstream;
-	const bool is_logged = upstream->is_local && !upstream->hosted &&
-	    !upstream->in_remote_cluster &&
-	    backend_traits(upstream->server)->ollama_api;
 	char key[KEY_FILE_BYTES], target[LOG_PATH_BYTES];
 	const struct http_request_head head = { .url = &upstream->url,
 		.method = options->method,
-		.target = is_logged ? log_path_mark(target, options->target) :
-		    options->target,
+		.target = upstream->is_marked ?
+		    log_path_mark(target, options->target) : options->target,
 		.headers = options->headers->text,
 		.headers_bytes = options->headers->length,
 		.length = body_length(options), .key = key };

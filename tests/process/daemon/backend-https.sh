@@ -99,7 +99,7 @@ kill -HUP "$droverd"
 chats tiny || fail "no response in the OpenAI API"
 await 30 "a response from the hosted API" chats far:latest
 # The proxy logs a request after its response.
-for request in '/ollama/v1/chat/completions?drover localhost$' \
+for request in '/ollama/v1/chat/completions\(?drover\)\? localhost$' \
     /v1beta/openai/chat/completions; do
 	await 30 "the proxy to log $request" \
 	    grep -q "^200 POST $request" "$work/proxy.log"

@@ -26,7 +26,7 @@
 #define VERSION	"{\"version\":\"0.9.6\"}"
 #define CANARY_TIMEOUT_MS	100
 #define POST	"/v1/completions"
-#define GENERATE "/api/generate?drover"
+#define GENERATE "/api/generate"
 
 static enum canary_outcome
 judged(const char *body)
@@ -337,6 +337,33 @@ only_the_chosen_model_withholds_a_canary(void)
 	bench_close(&bench);
 }
 
+/* Check the target of the canary after this response to the test of marks. */
+static void
+sends_canary_to(const char *target, int status)
+{
+	struct bench bench;
+
+	bench_open(&bench, DROVER_BACKEND_KIND_OLLAMA, 30);
+	backend_watch_mark(bench.watch, true);
+	script_ollama(&bench, "");
+	mock_json(bench.mock, "/api/version?drover", status, VERSION);
+	mock_script(bench.mock, GENERATE "?drover", MOCK_SILENT, "", 0);
+	AWAIT(&bench.loop, mock_asked(bench.mock, target) == 1);
+	backend_watch_status(bench.watch, &bench.status);
+	CU_ASSERT_EQUAL(bench.status.state, DROVER_BACKEND_STATE_UP);
+	CU_ASSERT_EQUAL(bench.status.is_marked, status == 200);
+	CU_ASSERT_EQUAL(mock_asked(bench.mock, "/api/version?drover"), 1);
+	bench_close(&bench);
+}
+
+static void
+canary_is_marked_only_if_server_accepts_it(void)
+{
+	sends_canary_to(GENERATE "?drover", 200);
+	sends_canary_to(GENERATE, 404);
+	sends_canary_to(GENERATE, 500);
+}
+
 static void
 canary_keeps_ollama_context_and_keep_alive(void)
 {
@@ -475,6 +502,8 @@ garbage_is_counted_per_model(void)
 }
 
 static const struct suite_test tests[] = {
+	{ "a canary is marked only if the server accepts that",
+	    canary_is_marked_only_if_server_accepts_it },
 	{ "a slow canary extends the interval",
 	    test_slow_canary_extends_interval },
 	{ "a just unloaded model gets no canary",

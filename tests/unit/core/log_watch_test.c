@@ -36,19 +36,26 @@ run(int seconds)
 }
 
 static void
-begin(enum drover_backend_kind kind)
+connect_follower(void)
 {
 	int ends[2];
 
-	log_watch_close(&watch);
 	if (follower != -1)
 		close(follower);
 	CU_ASSERT_FATAL(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0,
 	    ends) == 0);
 	follower = ends[1];
+	watch.stream = (struct log_stream){ .is_open = true,
+		.socket = ends[0] };
+}
+
+static void
+begin(enum drover_backend_kind kind)
+{
+	log_watch_close(&watch);
 	watch = (struct log_watch){
-		.stream = { .is_open = true, .socket = ends[0] },
 		.is_ollama = kind == DROVER_BACKEND_KIND_OLLAMA };
+	connect_follower();
 	models[0] = (struct backend_model){ .name = "a", .blob = 1,
 		.state = DROVER_MODEL_STATE_LOADED };
 	models[1] = (struct backend_model){ .name = "b", .blob = 2 };
@@ -268,7 +275,31 @@ own_tasks_are_removed(void)
 	CU_ASSERT(run(20) == 0);
 }
 
+/* Until then, drover does not mark its requests, so they would look direct. */
+static void
+log_that_starts_to_work_skips_earlier_requests(void)
+{
+	begin(DROVER_BACKEND_KIND_OLLAMA);
+	CU_ASSERT_FALSE(watch.is_unmarked);
+	CU_ASSERT(shutdown(follower, SHUT_WR) == 0);
+	(void)run(40);
+	CU_ASSERT_TRUE(watch.is_unmarked);
+	connect_follower();
+	report_entry((struct log_entry){ 0 }, 1);
+	CU_ASSERT_EQUAL(run(5), 0);
+	CU_ASSERT_FALSE(watch.is_unmarked);
+	report_entry((struct log_entry){ 0 }, 1);
+	CU_ASSERT_EQUAL(run(5), 1);
+	/* A log that has worked is caught up with after an interruption. */
+	CU_ASSERT(shutdown(follower, SHUT_WR) == 0);
+	(void)run(40);
+	CU_ASSERT(watch.log.state == SERVER_LOG_UNREADABLE);
+	CU_ASSERT_FALSE(watch.is_unmarked);
+}
+
 static const struct suite_test tests[] = {
+	{ "a log that starts to work skips earlier requests",
+	    log_that_starts_to_work_skips_earlier_requests },
 	{ "the state follows the evidence", states },
 	{ "an invalid report closes the stream", invalid_report },
 	{ "a model is never guessed", model_is_never_guessed },

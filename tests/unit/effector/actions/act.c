@@ -208,7 +208,8 @@ MOCK(const char *, http_curl_perform, struct http_curl *request)
 	    request->body != NULL ? "POST" : "GET", request->url,
 	    request->body != NULL ? request->body : "-");
 	fputs("head", request->head);
-	request->status = 201;
+	request->status = strstr(request->url, "real:1/api/version") != NULL ?
+	    200 : 201;
 	request->response.text = "{\"error\":\"a\"}\n{}";
 	request->response.length = strlen(request->response.text);
 	return trace_error("transfer") != 0 ? "timed out" : NULL;
@@ -497,6 +498,9 @@ failed_transfer_has_no_response(void)
 	CHECK_TEXT(GETS "<0 >", get(0));
 }
 
+#define UNLOADS	"{\"model\": \"m\", \"stream\": false, \"keep_alive\": 0}>" \
+		"<limit 0><free>"
+
 static void
 model_requests_have_their_bodies(void)
 {
@@ -504,14 +508,19 @@ model_requests_have_their_bodies(void)
 
 	reset_backend();
 	CHECK(201, ask_unload(&backend, "m", 0));
-	TRACED(JSON "<POST http://host:1/base/api/generate?drover "
-	    "{\"model\": \"m\", \"stream\": false, \"keep_alive\": 0}>"
-	    "<limit 0><free>");
+	TRACED(JSON "<GET http://host:1/base/api/version?drover -><limit 8000>"
+	    "<free>" JSON "<POST http://host:1/base/api/generate " UNLOADS);
 	ask_delete(&backend, "m", 0);
 	TRACED(JSON "<DELETE http://host:1/base/api/delete "
 	    "{\"model\": \"m\"}><limit 0><free>");
 	CHECK(0, ask_with(&backend, "/a", NULL, 0, &object));
 	TRACED("");
+	/* Only a server that has passed the test gets the mark. */
+	backend = *owner_make_backend("a", "http://real:1");
+	CHECK(201, ask_unload(&backend, "m", 0));
+	(void)trace_take();
+	CHECK(201, ask_unload(&backend, "m", 0));
+	TRACED(JSON "<POST http://real:1/api/generate?drover " UNLOADS);
 }
 
 static const char *
