@@ -374,11 +374,11 @@ find_name(struct json_part key, const char *const *names, size_t count)
 		name = text;
 	}
 	/*
-	 * All names start with a lowercase letter, so setting one bit is enough
-	 * to compare the first byte without case.  The key may contain NUL.
+	 * Setting one bit compares the first byte without case, which rules out
+	 * most names cheaply.  The key may contain NUL.
 	 */
 	for (i = 0; i < count; i++)
-		if ((name[0] | ' ') == names[i][0] &&
+		if ((name[0] | ' ') == (names[i][0] | ' ') &&
 		    strlen(names[i]) == (size_t)length &&
 		    strncasecmp(name, names[i], (size_t)length) == 0)
 			return i;

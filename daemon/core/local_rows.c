@@ -285,9 +285,8 @@ set_backend_rows(struct core *core)
 		    (row.repair == DROVER_REPAIR_NONE ||
 		    row.repair == DROVER_REPAIR_UNLISTED))
 			row.repair = status->owner_kind;
-		row.owner_state = owner_watch_is_searching(
-		    &backends_get_entry(&core->backends, i)->owner) ?
-		    DROVER_OWNER_STATE_SEARCHING : status->owner_state;
+		row.owner_state = owner_watch_describe(
+		    &backends_get_entry(&core->backends, i)->owner, status);
 		if (status->contained && row.message[0] == '\0' &&
 		    (row.repair == DROVER_REPAIR_NONE ||
 		    row.repair == DROVER_REPAIR_UNLISTED))

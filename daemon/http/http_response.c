@@ -186,6 +186,8 @@ on_value_complete(llhttp_t *parser)
 		response->has_failed = is_name(value,
 		    response->lines.length - response->value, "failed", 6);
 	}
+	if (is_name(name, length, "drover-hung", 11))
+		response->has_hung = true;
 	if (is_name(name, length, "keep-alive", 10))
 		response->holds_thread = memmem(value, response->lines.length -
 		    response->value, "max=", 4) != NULL;
@@ -220,6 +222,7 @@ on_headers_complete(llhttp_t *parser)
 		.busy = response->busy,
 		.no_backend = response->no_backend,
 		.has_failed = response->has_failed,
+		.has_hung = response->has_hung,
 	};
 
 	if (is_interim(parser)) {

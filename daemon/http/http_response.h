@@ -29,6 +29,7 @@ struct http_response_head {
 	bool		 busy;		/* a peer has no free slot */
 	bool		 no_backend;	/* because its backend is down */
 	bool		 has_failed;	/* or has failed on this request */
+	bool		 has_hung;	/* that failure was a hang */
 };
 
 struct http_response_events {
@@ -44,7 +45,7 @@ struct http_response {
 	size_t			 received;	/* bytes since the last reset */
 	int			 status;	/* 0 until the head has ended */
 	int			 error;
-	bool			 busy, no_backend, has_failed;
+	bool			 busy, no_backend, has_failed, has_hung;
 	bool			 names;		/* Connection lists headers */
 	bool			 complete;
 	bool			 keep;		/* the connection is reusable */

@@ -24,7 +24,11 @@ routing_outlook(const struct schedule_backend *built,
 	switch (row->owner_state) {
 	case DROVER_OWNER_STATE_STARTING:
 		return SCHEDULE_STARTING;
+	case DROVER_OWNER_STATE_REMOVED:
+		return SCHEDULE_REMOVED;
 	case DROVER_OWNER_STATE_STOPPED:
+		return row->repair == DROVER_REPAIR_CONTAINER ?
+		    SCHEDULE_REMOVED : SCHEDULE_GONE;
 	case DROVER_OWNER_STATE_LOOPING:
 	case DROVER_OWNER_STATE_START_LIMIT:
 		return SCHEDULE_GONE;

@@ -7,7 +7,7 @@ add_library(drover-schedule STATIC active.c affinity.c avoid.c balance.c
 	queue.c replica.c retry.c route_limit.c route_scan.c route_search.c
 	routes.c routes_take.c schedule.c sense.c show.c silence.c slots.c
 	speed.c swap.c ticket.c ticket_end.c waiting.c
-	eviction.c excuse.c outage.c pool.c)
+	eviction.c excuse.c outage.c pool.c replay.c)
 target_link_libraries(drover-schedule PUBLIC drover-lib drover-replica
 	drover-schedule-rules m)
 

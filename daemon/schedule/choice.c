@@ -117,7 +117,7 @@ choice_describe(const struct schedule *schedule, struct ticket *ticket,
 		    "; waited for %s",
 		    hold_texts[programs_explain(ticket, hold)]);
 	/* The client sees no error, so only this text shows the failure. */
-	if (ticket->retry.tries == 0 && ticket->result.failures > 0)
+	if (ticket->retry.tries == 0 && ticket->failures.count > 0)
 		str_add(ticket->result.why, SCHEDULE_WHY_BYTES, " after a %s",
 		    hold == HOLD_EVICTION ? "failure" : "crash or hang");
 }

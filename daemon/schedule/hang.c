@@ -180,7 +180,7 @@ should_move(struct schedule *schedule, const struct ticket *ticket,
 	struct route_search search;
 	int64_t since_ms;
 
-	if (ticket_is_pinned(ticket) ||
+	if (ticket_is_pinned(ticket) || !replay_may_move(ticket) ||
 	    ticket->retry.tries == ARRAY_SIZE(ticket->retry.tried))
 		return false;
 	if (route_is_hung(route))
@@ -223,8 +223,9 @@ should_refuse(const struct ticket *ticket, int64_t now_ms)
 	/* A draining route suits no request, but still finishes its own. */
 	if (route->in_service && !route_hangs_for(route, ticket, now_ms))
 		return false;
-	return !ticket_is_pinned(ticket) &&
-	    ticket_is_in_vain(route->model, ticket, now_ms);
+	return !ticket_is_pinned(ticket) && (!replay_may_move(ticket) ?
+	    route_hangs_for(route, ticket, now_ms) :
+	    ticket_is_in_vain(route->model, ticket, now_ms));
 }
 
 enum ticket_action
@@ -252,8 +253,9 @@ ticket_refuse_hung(struct sched_model *model, struct ticket *ticket,
 {
 	char why[SCHEDULE_WHY_BYTES];
 
-	str_fmt(why, sizeof(why), "no backend that has the model is "
-	    "responding; waited %.1f s",
+	str_fmt(why, sizeof(why), "%s; waited %.1f s", ticket_is_spent(ticket) ?
+	    "a second backend has failed during this request" :
+	    "no backend that has the model is responding",
 	    (double)(now_ms - ticket->requested_ms) / 1000);
 	return ticket_refuse(model, ticket, TICKET_NO_BACKEND, why,
 	    HUNG_AFTER_MS);

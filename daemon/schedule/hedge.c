@@ -52,7 +52,7 @@ ticket_hedge(struct schedule *schedule, const struct ticket *first,
 	if (!schedule->options.hedges || first->state != TICKET_RUNS ||
 	    first->attempt.began || first->retry.tries > 0 ||
 	    ticket_is_pinned(first) || first->retry.is_free ||
-	    first->prompt_tokens >= PROMPT_MAX)
+	    first->failures.count > 0 || first->prompt_tokens >= PROMPT_MAX)
 		return false;
 	now_ms = schedule_now(schedule, now_ms);
 	model = route->model;

@@ -243,6 +243,28 @@ void	affinity_begin(struct schedule *schedule, struct ticket *ticket,
 void	affinity_end(struct schedule *schedule, const struct ticket *ticket,
 	    enum ticket_outcome outcome, int64_t now_ms);
 
+/* replay.c */
+
+/* What an attempt may have done to its server. */
+enum replay_harm {
+	REPLAY_HARMLESS,	/* the server has not failed */
+	REPLAY_UNSEEN,		/* it had failed before the request arrived */
+	REPLAY_CRASH,
+	REPLAY_HANG
+};
+
+/* Judge a running ticket's attempt, which has ended with this outcome. */
+enum replay_harm replay_judge(const struct ticket *ticket,
+	    enum ticket_outcome outcome);
+/* Add that result to the failures of a ticket that still has its route. */
+void	replay_charge(struct ticket *ticket, enum replay_harm harm);
+/* Keep a resubmitted ticket from its crashed backend, if there is another. */
+void	replay_avoid_crashed(struct schedule *schedule,
+	    const struct sched_model *model, struct ticket *ticket,
+	    int64_t now_ms);
+/* Return whether a running ticket could be replayed after TICKET_MOVED. */
+bool	replay_may_move(const struct ticket *ticket);
+
 /* outage.c */
 
 /*
@@ -265,7 +287,7 @@ bool	outage_may_end(const struct sched_model *model,
 void	outage_count_wait(struct ticket *ticket, int64_t now_ms);
 /* Record how an attempt has ended. */
 void	outage_note_attempt(struct ticket *ticket,
-	    const struct sched_route *route, enum ticket_outcome outcome);
+	    const struct sched_route *route, enum replay_harm harm);
 /* Count the refusal or failure of a ticket that has not gone on to wait. */
 void	outage_count_loss(const struct schedule *schedule,
 	    struct ticket *ticket);

@@ -1,6 +1,6 @@
 /*
- * Let a request that has no other backend wait for one that is coming back, and
- * send it there once more if that backend failed while serving it.
+ * Let a request that has no other backend wait for one that is coming back.
+ * That may be the backend that crashed while serving it; see replay.c.
  */
 #include "lib/str.h"
 #include "lib/util.h"
@@ -9,6 +9,8 @@
 
 /* A backend that has been lost for longer is not expected to return soon. */
 #define RECENT_MS	300000
+/* Docker Compose replaces a container within this time. */
+#define RECREATE_MS	10000
 /* The time that the table may take to show why a backend failed a request. */
 #define NOTICE_MS	10000
 /* A dying server or its port forwarder may still accept a connection. */
@@ -59,6 +61,8 @@ may_return(const struct sched_route *route, int64_t now_ms)
 
 	if (route->draining || outlook == SCHEDULE_GONE)
 		return false;
+	if (outlook == SCHEDULE_REMOVED)
+		return absence_ms(route, now_ms) < RECREATE_MS;
 	return outlook == SCHEDULE_STARTING || route->asleep ||
 	    absence_ms(route, now_ms) < RECENT_MS;
 }
@@ -121,6 +125,8 @@ describe_absence(const struct sched_route *route)
 
 	if (outlook == SCHEDULE_GONE)
 		return "is stopped or broken";
+	if (outlook == SCHEDULE_REMOVED)
+		return "was stopped or removed";
 	if (outlook == SCHEDULE_STARTING || route->asleep)
 		return "is still starting";
 	return route->in_service ? "is hung" : "is down";
@@ -178,7 +184,7 @@ may_interrupt_others(const struct sched_route *route,
 {
 	return route != NULL && route->backend->loader.evicts_busy &&
 	    route->id == ticket->outage.failed_on &&
-	    ticket->result.failures > 0 && route->in_flight == 0 &&
+	    ticket->failures.count > 0 && route->in_flight == 0 &&
 	    eviction_has_busy_rival(route);
 }
 
@@ -210,9 +216,6 @@ outage_review(struct sched_model *model, struct ticket *ticket,
 	    search->may_accept_soon && survey.has_present;
 	bool yields = is_back && may_interrupt_others(search->route, ticket);
 
-	/* The router of another node reports a crash as a refusal. */
-	if (ticket->result.failures > 1 + ticket->result.resumed)
-		return outage_refuse(model, ticket, now_ms);
 	/* A request that has outlasted the outage waits like any other. */
 	if (outage->held_ms == 0 && now_ms >= outage->until_ms)
 		return TICKET_RUNS;
@@ -238,6 +241,10 @@ outage_review(struct sched_model *model, struct ticket *ticket,
 		*later_ms = MIN(*later_ms, outage->paused_ms);
 	else if (now_ms < outage->noticed_ms)
 		*later_ms = MIN(*later_ms, outage->noticed_ms);
+	if (survey.expected != NULL &&
+	    survey.expected->backend->outage.outlook == SCHEDULE_REMOVED)
+		*later_ms = MIN(*later_ms,
+		    survey.expected->backend->outage.lost_ms + RECREATE_MS);
 	if (yields)
 		*later_ms = MIN(*later_ms, now_ms + SWAP_CHECK_MS);
 	return TICKET_WAITS;
@@ -245,16 +252,13 @@ outage_review(struct sched_model *model, struct ticket *ticket,
 
 void
 outage_note_attempt(struct ticket *ticket, const struct sched_route *route,
-    enum ticket_outcome outcome)
+    enum replay_harm harm)
 {
 	struct ticket_outage *outage = &ticket->outage;
 
 	outage->failed_on = route->id;
-	outage->is_unreached = outcome == TICKET_UNREACHED;
-	outage->is_broken = outcome == TICKET_FAILED ||
-	    outcome == TICKET_HUNG || (outcome == TICKET_ERROR &&
-	    ticket->report.error != NULL && ticket->report.error->is_crash);
-	ticket->result.failures += outage->is_broken;
+	outage->is_unreached = harm == REPLAY_UNSEEN;
+	outage->is_broken = harm >= REPLAY_CRASH;
 }
 
 /* Return the end of the wait, or 0 if the request must not wait. */
@@ -266,10 +270,8 @@ find_wait_end(const struct schedule *schedule, const struct ticket *ticket,
 	const struct ticket_result *result = &ticket->result;
 	int64_t outage_ms = schedule->options.outage_ms;
 
-	/* The request itself may be what makes a server fail. */
 	if (outage->is_broken)
-		return result->failures > 1 || schedule->options.once ? 0 :
-		    now_ms + outage_ms;
+		return schedule->options.once ? 0 : now_ms + outage_ms;
 	if (outage->until_ms != 0)
 		return outage->is_unreached ? outage->until_ms : 0;
 	if (ticket->state != TICKET_REFUSED)
@@ -277,6 +279,16 @@ find_wait_end(const struct schedule *schedule, const struct ticket *ticket,
 	if (result->refusal == TICKET_LATE && ticket->wait.patient)
 		return ticket->wait.queued_ms + outage_ms;
 	return result->refusal == TICKET_NO_BACKEND ? now_ms + outage_ms : 0;
+}
+
+/* Return whether the client's previous try has already waited in vain. */
+static bool
+has_waited_before(const struct schedule *schedule, const struct ticket *ticket,
+    const struct outage_survey *survey, int64_t now_ms)
+{
+	return ticket->is_client_retry && ticket->result.attempts == 0 &&
+	    survey->lost != NULL &&
+	    absence_ms(survey->lost, now_ms) >= schedule->options.outage_ms;
 }
 
 enum ticket_state
@@ -292,12 +304,14 @@ ticket_await(struct schedule *schedule, struct ticket *ticket,
 
 	now_ms = schedule_now(schedule, now_ms);
 	if (model == NULL || schedule->options.outage_ms == 0 ||
-	    ticket->forwarded)
+	    ticket->forwarded || ticket_is_spent(ticket))
 		return TICKET_ENDED;
 	until_ms = find_wait_end(schedule, ticket, now_ms);
 	if (outage->is_broken || (has_failed && outage->until_ms == 0))
 		outage->noticed_ms = now_ms + NOTICE_MS;
 	survey = survey_routes(model, ticket, now_ms);
+	if (has_waited_before(schedule, ticket, &survey, now_ms))
+		return TICKET_ENDED;
 	/* The retry budget has kept the request from an untried replica. */
 	if (until_ms <= now_ms || survey.expected == NULL ||
 	    (outage->is_broken && survey.has_untried) ||

@@ -18,7 +18,8 @@
  * backends.  slots.h finds how many requests a server runs at once.  limit.h
  * replaces it if there is a target for the time to first token (TTFT) or the
  * time per output token (TPOT).  queue.h holds waiting requests.  avoid.h
- * diverts requests from failing routes, and retry.h limits retries.
+ * diverts requests from failing routes.  retry.h limits the load that retries
+ * cause, and replay.c the number of servers that one request can bring down.
  * drover-scheduling(7) and drover-failover(7) list the parameters.
  */
 #ifndef DROVER_SCHEDULE_SCHEDULE_H
@@ -157,12 +158,6 @@ enum ticket_refusal {
 	TICKET_LATE		/* timed out in the queue */
 };
 
-/*
- * Maximum number of times that one response is resumed.  It is limited because
- * the response itself may be causing the failures.
- */
-#define TICKET_RESUMED_MAX	3
-
 /* The outcome of one attempt on a backend. */
 enum ticket_outcome {
 	TICKET_DONE,
@@ -175,7 +170,8 @@ enum ticket_outcome {
 	TICKET_MOVED,		/* see TICKET_MOVE */
 	TICKET_HUNG,		/* see TICKET_REFUSE */
 	TICKET_FAILED,		/* invalid, truncated or no response */
-	TICKET_CROWDED		/* a shared context ran out; see pool.h */
+	TICKET_CROWDED,		/* a shared context ran out; see pool.h */
+	TICKET_SKIPPED		/* the router cannot use this backend for it */
 };
 
 /* What to do with a running request; see ticket_check(). */
@@ -188,7 +184,7 @@ enum ticket_action {
 	TICKET_MOVE,
 	/*
 	 * End it with TICKET_HUNG.  It has waited long enough, and all backends
-	 * that could serve it are hung, or its model is and it cannot move.
+	 * that could serve it are hung, or its own is and it cannot move.
 	 */
 	TICKET_REFUSE,
 	/* Its response cannot continue, as the backend or the model is hung. */
@@ -263,6 +259,17 @@ struct ticket_report {
 	bool			 default_context;
 	/* Another backend can continue the response. */
 	bool			 resumes;
+	/* With TICKET_FAILED, the backend has hung rather than crashed. */
+	bool			 has_stalled;
+};
+
+/*
+ * The crashes and hangs that a request may have caused; see replay.c.  They
+ * belong to the request, so ticket_ask() does not reset them.
+ */
+struct ticket_failures {
+	uint64_t		 crashed_on, hung_on;	/* backend IDs, or 0 */
+	unsigned int		 count;
 };
 
 /* The scheduler's decision, which the caller may read. */
@@ -280,12 +287,7 @@ struct ticket_result {
 	char			 excluded[71];	/* see request.def */
 	bool			 cloud;		/* see struct schedule_model */
 	unsigned int		 attempts;
-	/* The attempts during which a backend has crashed or hung. */
-	unsigned int		 failures;
-	/*
-	 * Number of times that the response was resumed; see
-	 * TICKET_RESUMED_MAX.
-	 */
+	/* Number of times that the response was resumed. */
 	unsigned int		 resumed;
 	int64_t			 waited_ms;	/* total time in the queue */
 	/* The part of waited_ms that was spent in an outage. */
@@ -436,6 +438,9 @@ struct ticket {
 	const char		*(*get_user_agent)(const struct ticket *);
 	uint64_t		 load_key;	/* hash of the load options */
 	struct ticket_runner	 runner;
+	/* The client is repeating a request that has just failed. */
+	bool			 is_client_retry;
+	struct ticket_failures	 failures;
 
 	struct ticket_report	 report;
 	enum ticket_state	 state;
@@ -635,12 +640,19 @@ enum ticket_state ticket_end(struct schedule *schedule,
 /*
  * Let a ticket that has just been refused, or has ended without a retry, wait
  * for a backend that is coming back, but not beyond limit_ms.  That includes a
- * backend that has failed this request, but only once.  Call this when no
- * fallback is left.  The result is as for ticket_ask(), or TICKET_ENDED if the
- * earlier one stands.  ticket_end() must follow even after a refusal.
+ * backend that has crashed during this request.  Call this when no fallback is
+ * left.  The result is as for ticket_ask(), or TICKET_ENDED if the earlier one
+ * stands.  ticket_end() must follow even after a refusal.
  */
 enum ticket_state ticket_await(struct schedule *schedule,
 	    struct ticket *ticket, int64_t limit_ms, int64_t now_ms);
+/*
+ * Return whether the request has used up its replay.  It must then go to no
+ * further server, not even for another model or in another API.
+ */
+bool	ticket_is_spent(const struct ticket *ticket);
+/* Return whether a client that repeated the request could do further harm. */
+bool	ticket_is_harmful(const struct ticket *ticket);
 /*
  * Return a queued ticket that has now been started or refused, or NULL.  Call
  * this until it returns NULL after ticket_end(), after schedule_table(), and

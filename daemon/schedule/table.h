@@ -47,6 +47,8 @@ enum schedule_outlook {
 	SCHEDULE_PRESENT,	/* it responds, or sleeps */
 	SCHEDULE_LOST,
 	SCHEDULE_STARTING,
+	/* Its container was stopped or removed, perhaps to be recreated. */
+	SCHEDULE_REMOVED,
 	/* It was stopped or taken out of service, or a restart cannot help. */
 	SCHEDULE_GONE
 };

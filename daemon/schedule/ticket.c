@@ -486,7 +486,7 @@ ticket_ask(struct schedule *schedule, struct ticket *ticket, int64_t now_ms)
 	ticket->attempt.began = ticket->attempt.trial = ticket->retry.used =
 	    false;
 	ticket->retry.is_free = ticket->report.resumes = false;
-	ticket->result.resumed = ticket->result.failures = 0;
+	ticket->result.resumed = 0;
 	ticket->result.waited_ms = ticket->result.retry_after_ms = 0;
 	ticket->result.outage_ms = 0;
 	ticket->outage = (struct ticket_outage){
@@ -515,6 +515,8 @@ ticket_ask(struct schedule *schedule, struct ticket *ticket, int64_t now_ms)
 	    model->caller_turn);
 	retry_earn(&model->retry, ticket_tokens(ticket), now_ms);
 	hedge_earn(model);
+	if (ticket->failures.crashed_on != 0)
+		replay_avoid_crashed(schedule, model, ticket, now_ms);
 	return serve_or_wait(schedule, model, ticket, now_ms);
 }
 

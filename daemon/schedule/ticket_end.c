@@ -51,15 +51,12 @@ require_weights(struct ticket *ticket, const struct sched_route *failed)
 /*
  * Return whether a partial response may continue on another backend.  That
  * costs little more than finishing it would have, so it needs no retry budget.
- * If the next backend fails before its first byte, the response itself may be
- * the cause, so it is not sent to a third.
  */
 static bool
 may_resume(const struct schedule *schedule, struct ticket *ticket,
     const struct sched_route *failed)
 {
-	if (ticket_is_pinned(ticket) || schedule->options.once ||
-	    ticket->result.resumed == TICKET_RESUMED_MAX)
+	if (ticket_is_pinned(ticket) || schedule->options.once)
 		return false;
 	require_weights(ticket, failed);
 	ticket->retry.tried[0] = failed->id;
@@ -75,6 +72,8 @@ may_retry(struct schedule *schedule, struct sched_model *model,
     struct ticket *ticket, const struct sched_route *failed,
     enum ticket_outcome outcome, int64_t now_ms)
 {
+	if (ticket_is_spent(ticket))
+		return false;
 	if (ticket->report.resumes && ticket->attempt.began)
 		return may_resume(schedule, ticket, failed);
 	if (ticket_is_pinned(ticket) ||
@@ -86,11 +85,11 @@ may_retry(struct schedule *schedule, struct sched_model *model,
 		return false;
 	ticket->retry.tried[ticket->retry.tries++] = failed->id;
 	/*
-	 * These retries need no budget.  An unreached backend did no work, a
-	 * moved request has a better route, and trials are rare.
+	 * These retries need no budget.  An unreached or skipped backend did no
+	 * work, a moved request has a better route, and trials are rare.
 	 */
-	if (outcome == TICKET_UNREACHED || outcome == TICKET_MOVED ||
-	    ticket->retry.is_free)
+	if (outcome == TICKET_UNREACHED || outcome == TICKET_SKIPPED ||
+	    outcome == TICKET_MOVED || ticket->retry.is_free)
 		return true;
 	if (ticket->report.declined > TICKET_DECLINED_QUOTA)
 		return !schedule->options.once;
@@ -185,15 +184,13 @@ static enum ticket_state
 end_crowded(struct schedule *schedule, struct ticket *ticket,
     const struct sched_route *route, bool again, int64_t now_ms)
 {
-	bool resumes = ticket->report.resumes && ticket->attempt.began;
 	enum ticket_state state = TICKET_ENDED;
 
-	if (resumes)
+	if (ticket->report.resumes && ticket->attempt.began)
 		require_weights(ticket, route);
 	/* The client's own router retries a forwarded request. */
 	if (again && !schedule->options.once && !ticket->forwarded &&
-	    ticket->retry.exhaustions < POOL_EXHAUSTIONS_MAX &&
-	    !(resumes && ticket->result.resumed == TICKET_RESUMED_MAX))
+	    ticket->retry.exhaustions < POOL_EXHAUSTIONS_MAX)
 		state = retry_crowded(schedule, ticket, route, now_ms);
 	if (state == TICKET_ENDED && !ticket->forwarded)
 		route->model->clients.failures++;
@@ -208,14 +205,18 @@ end_run(struct schedule *schedule, struct ticket *ticket,
 	struct sched_route *route = ticket->route;
 	struct sched_model *model = route->model;
 	enum ticket_state state = TICKET_ENDED;
-	bool failed = outcome == TICKET_UNREACHED ||
-	    outcome == TICKET_MOVED || outcome == TICKET_FAILED;
+	enum replay_harm harm = replay_judge(ticket, outcome);
+	bool failed = outcome == TICKET_UNREACHED || outcome == TICKET_MOVED ||
+	    outcome == TICKET_SKIPPED || outcome == TICKET_FAILED;
 	float weight;
 
+	replay_charge(ticket, harm);
 	replica_learn(ticket);
 	ticket_release(schedule, ticket, outcome, tokens, now_ms);
+	/* A model that cannot be loaded is not worth waiting for. */
 	if (again)
-		outage_note_attempt(ticket, route, outcome);
+		outage_note_attempt(ticket, route,
+		    outcome == TICKET_UNABLE ? REPLAY_HARMLESS : harm);
 	if (outcome == TICKET_HUNG && again)
 		return ticket_refuse_hung(model, ticket, now_ms);
 	if (outcome == TICKET_DONE) {

@@ -42,6 +42,7 @@ class Response:
 
     def __init__(self) -> None:
         self.status = 0
+        self.headers: dict[str, str] = {}
         self.first_us = 0
         self.parts: list[str] = []
         self.usage: int | None = None
@@ -70,13 +71,13 @@ class Response:
     async def receive(self, reader: asyncio.StreamReader,
                       leave_after: int | None) -> str:
         """Read the response, and return its outcome."""
-        self.status, headers = await read_head(reader)
+        self.status, self.headers = await read_head(reader)
         if self.status != 200:
             return "refused" if self.status in (429, 503) else "failed"
-        streams = headers.get("content-type", "").startswith(
+        streams = self.headers.get("content-type", "").startswith(
             ("text/event-stream", "application/x-ndjson"))
         pending, chunks = b"", 0
-        async for data in read_body(reader, headers):
+        async for data in read_body(reader, self.headers):
             self.first_us = self.first_us or now_us()
             pending += data
             chunks += 1
@@ -104,7 +105,8 @@ class Response:
 
 
 def format_request(port: int, path: str, body: Mapping[str, Any],
-                   key: str | None, agent: str | None) -> bytes:
+                   key: str | None, agent: str | None,
+                   headers: Mapping[str, str]) -> bytes:
     data = json.dumps(body).encode()
     lines = [f"POST {path} HTTP/1.1", f"Host: 127.0.0.1:{port}",
              "Content-Type: application/json", f"Content-Length: {len(data)}"]
@@ -112,23 +114,28 @@ def format_request(port: int, path: str, body: Mapping[str, Any],
         lines.append(f"Authorization: Bearer {key}")
     if agent:
         lines.append(f"User-Agent: {agent}")
+    lines += [f"{name}: {value}" for name, value in headers.items()]
     return "\r\n".join([*lines, "", ""]).encode() + data
 
 
 async def send(number: int, port: int, body: Mapping[str, Any], *,
                timeout: float, path: str = "/v1/chat/completions",
                key: str | None = None, agent: str | None = None,
+               headers: Mapping[str, str] | None = None,
+               response: Response | None = None,
                leave_after: int | None = None) -> tuple[Entry, str]:
     """Send body to 127.0.0.1, and return the ledger entry and the text.
 
     timeout limits the whole request, in seconds.  The client disconnects after
     leave_after chunks of a stream.  A failure is an outcome, not an exception.
+    A caller that needs the details passes a new Response to be filled in.
     """
-    response, writer, start_us = Response(), None, now_us()
+    response, writer, start_us = response or Response(), None, now_us()
     try:
         async with asyncio.timeout(timeout):
             reader, writer = await asyncio.open_connection("127.0.0.1", port)
-            writer.write(format_request(port, path, body, key, agent))
+            writer.write(format_request(port, path, body, key, agent,
+                                        headers or {}))
             outcome = await response.receive(reader, leave_after)
     except TimeoutError:
         outcome = "silent"

@@ -10,9 +10,11 @@ FLAGS = {"/v1/embeddings": "--embeddings", "/v1/rerank": "--reranking"}
 class Server(openai.Server):
     owner = "llamacpp"
     types = {"messages": list}
-    defaults = openai.Server.defaults | {"slots": 4, "log": False}
+    defaults = openai.Server.defaults | {"slots": 4, "log": False,
+                                         "prefills": True}
     routes = openai.Server.routes | {"/v1/rerank": "rerank",
-                                     "/tokenize": "tokenize"}
+                                     "/tokenize": "tokenize",
+                                     "/apply-template": "apply_template"}
     optional = (*openai.Server.optional, *FLAGS)
 
     def describe(self, model):
@@ -43,6 +45,16 @@ class Server(openai.Server):
         kind = (request.body.get("response_format") or {}).get("type", "text")
         if kind not in ("text", "json_object", "json_schema"):
             raise Refusal(400, f"invalid response_format type: {kind}")
+
+    def apply_template(self, request):
+        """Leave a final message of the assistant open, unless that is off."""
+        messages, start = list(request.body.get("messages", [])), ""
+        if self.settings.prefills and messages and \
+                messages[-1].get("role") == "assistant":
+            start = messages.pop().get("content", "")
+        request.reply({"prompt": "".join(
+            f"<{message.get('role')}>{message.get('content')}<end>"
+            for message in messages) + f"<assistant>{start}"})
 
     def streams_usage(self, request):
         return "chat" not in request.route or super().streams_usage(request)

@@ -44,6 +44,7 @@ REQUESTS = {
                        "temperature": 0}, [{}]),
     "/v1/embeddings": ({"input": "hello"}, [{}]),
     "/v1/rerank": ({"query": "a", "documents": ["b"]}, [{}]),
+    "/apply-template": (CHAT, [{}]),
     "/tokenize": ({"prompt": "hello", "content": "hello"}, [{}]),
     "/api/generate": (PROMPT | NATIVE, OLLAMA + [{"prompt": ""}]),
     "/api/chat": (CHAT | NATIVE, OLLAMA + [{"messages": "hello"}]),

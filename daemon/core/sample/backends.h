@@ -227,6 +227,7 @@ struct owner_watch {
 	bool		retry;		/* the owner may be identified later */
 	bool		retired;	/* it is stopped and not enabled */
 	bool		masked;		/* its unit cannot be started */
+	bool		removed;	/* it has ceased to exist */
 	bool		pending;
 };
 
@@ -236,8 +237,9 @@ struct owner_watch {
  */
 void	owner_watch_update(struct owner_watch *watch, struct log_reader *reader,
 	    uint64_t listener, struct backend_status *status);
-/* Return true if no owner is known, but a query may still find one. */
-bool	owner_watch_is_searching(const struct owner_watch *watch);
+/* Return the state to publish, which also explains why an owner is unknown. */
+enum drover_owner_state owner_watch_describe(const struct owner_watch *watch,
+	    const struct backend_status *status);
 
 /* The stages of stopping an idle backend and starting it; see core/sleep.c. */
 enum sleep_phase {

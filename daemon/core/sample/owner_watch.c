@@ -68,6 +68,9 @@ on_response(void *context, const char *json)
 			log_warnx("ignoring the model store of %s: its path is "
 			    "too long", watch->name);
 	}
+	/* The effector forgets a removed owner, and so reports it only once. */
+	watch->removed = json_get_flag(object, "removed") ||
+	    (watch->removed && state == NULL);
 	watch->pid = (int)json_get_integer(object, "pid");
 	watch->server = str_copy(watch->slots, sizeof(watch->slots),
 	    json_get_text(object, "slots")) != 0 ? 0 :
@@ -159,6 +162,8 @@ owner_watch_update(struct owner_watch *watch, struct log_reader *reader,
 		watch->current = false;
 		watch->due_ms = watch->delay_ms = 0;
 	}
+	if (listener != 0 || status->state == DROVER_BACKEND_STATE_UP)
+		watch->removed = false;
 	show_owner(watch, status);
 	if (watch->pending || now_ms < watch->due_ms ||
 	    is_settled(watch, status))
@@ -176,10 +181,21 @@ owner_watch_update(struct owner_watch *watch, struct log_reader *reader,
 	json_decref(request);
 }
 
-bool
-owner_watch_is_searching(const struct owner_watch *watch)
+/* Return true if no owner is known, but a query may still find one. */
+static bool
+is_searching(const struct owner_watch *watch)
 {
 	return watch->observed != 0 && !watch->current &&
 	    watch->kind == DROVER_REPAIR_UNKNOWN &&
 	    watch->state == DROVER_OWNER_STATE_UNKNOWN;
+}
+
+enum drover_owner_state
+owner_watch_describe(const struct owner_watch *watch,
+    const struct backend_status *status)
+{
+	if (watch->removed && status->state == DROVER_BACKEND_STATE_DOWN)
+		return DROVER_OWNER_STATE_REMOVED;
+	return is_searching(watch) ? DROVER_OWNER_STATE_SEARCHING :
+	    status->owner_state;
 }

@@ -239,13 +239,15 @@ report_owner(const struct config_backend_entry *backend, const char *state,
 	response = search.owner.kind == DROVER_REPAIR_UNIT ?
 	    report_unit(&search.owner, &missing) :
 	    report_container(&search.owner, configured, &missing);
-	if (configured)
-		return response;
-	if (missing) {
+	if (missing && !configured) {
 		owner_forget(state, backend->name);
 		json_decref(response);
-		return report_text("unowned", "");
+		response = report_text("unowned", "");
 	}
+	if (missing)
+		(void)json_object_set_new(response, "removed", json_true());
+	if (missing || configured)
+		return response;
 	owner_describe(&search.owner, text);
 	(void)json_object_set_new(response, "owner", json_string(text));
 	(void)json_object_set_new(response, "kind",

@@ -191,6 +191,7 @@ copy_to_parent(struct batch_part *part)
 	logged->result.outcome = ticket->result.outcome;
 	logged->result.retry_after_ms = ticket->result.retry_after_ms;
 	logged->result.waited_ms = ticket->result.waited_ms;
+	logged->failures = ticket->failures;
 	parent->routing.own_error = part->request->routing.own_error;
 	parent->routing.searched = part->request->routing.searched;
 	free(parent->response.error);

@@ -182,6 +182,18 @@ request_route(const struct request *request)
 	return NULL;
 }
 
+/*
+ * The OpenAI and Anthropic SDKs retry any 5xx status, even if the request would
+ * fail again or bring down another server.  For a peer's request, that is left
+ * to the client's own router.
+ */
+static bool
+forbids_retry(const struct request *request, int status)
+{
+	return (status == 501 && request->routing.own_error) ||
+	    (ticket_is_harmful(&request->ticket) && !request->caller.peer);
+}
+
 static void
 add_head(struct request *request, struct buf *lines,
     const struct httpd_reply *reply)
@@ -207,6 +219,8 @@ add_head(struct request *request, struct buf *lines,
 	/* The Anthropic SDK reads this header. */
 	if (request->dialect == DIALECT_ANTHROPIC)
 		buf_header(lines, "Request-Id", request->id);
+	if (reply->status >= 500 && forbids_retry(request, reply->status))
+		buf_header(lines, "X-Should-Retry", "false");
 	buf_add(lines, request->response.added, request->response.added_bytes);
 	/* Otherwise nginx would buffer several KiB of a stream. */
 	if (reply->length < 0)

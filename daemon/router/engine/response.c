@@ -148,12 +148,6 @@ response_fail(struct request *request, int status,
 	    why);
 	request->ticket.result.outcome = outcome;
 	request->routing.own_error = true;
-	/*
-	 * The OpenAI and Anthropic SDKs retry any 5xx status, but a 501 would
-	 * fail again.
-	 */
-	if (status == 501)
-		response_add_header(request, "X-Should-Retry", "false");
 	response_send(request, status, request->dialect ==
 	    DIALECT_DROVER ? "application/json" : RESPONSE_JSON, body,
 	    body == NULL ? 0 : strlen(body));

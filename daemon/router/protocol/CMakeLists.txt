@@ -2,7 +2,8 @@
 add_library(drover-router-protocol STATIC activity.c json_output.c fingerprint.c
 	context_growth.c heartbeat.c
 	json_index.c json_syntax.c load_error.c multipart.c num_ctx.c outcome.c
-	prompt_outline.c request_fields.c resume.c resume_request.c
+	prompt_outline.c request_fields.c resume.c resume_probe.c
+	resume_request.c
 	token_count.c token_repeat.c
 	redact.c token_charge.c traceparent.c truncation.c usage_filter.c
 	prompt_size.c token_estimate.c token_estimate_image.c)

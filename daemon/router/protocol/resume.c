@@ -46,6 +46,8 @@ resume_free(struct resume *resume)
 	json_writer_free(&resume->last);
 	json_writer_free(&resume->error);
 	json_writer_free(&resume->output);
+	for (size_t i = 0; i < RESUME_PROBES; i++)
+		json_writer_free(&resume->prompts[i]);
 	free(resume->body);
 	free(resume);
 }

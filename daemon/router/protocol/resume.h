@@ -6,7 +6,7 @@
  * dropped, the id is kept, and the final counts cover the whole response.
  *
  * The sequence of calls is resume_part() until the failure, resume_request(),
- * resume_part() again, and finally resume_rest().
+ * the probes of a chat, resume_part() again, and finally resume_rest().
  *
  * Text is continued together with the reasoning before it.  A response that has
  * only reasoned starts again, because most templates close unfinished
@@ -32,6 +32,8 @@
 /* The limit on the text while the backend has to wait for the client. */
 #define RESUME_SLOW_BYTES_MAX	((size_t)16 << 10)
 #define RESUME_LINE_BYTES_MAX	((size_t)64 << 10)
+/* A prompt also has the template's markup, and escapes of up to six bytes. */
+#define RESUME_PROMPT_BYTES_MAX	(4 * RESUME_BODY_BYTES_MAX)
 #define RESUME_ID_BYTES		64
 #define RESUME_WHY_BYTES	96
 
@@ -42,6 +44,18 @@ struct resume_api {
 	size_t		 member_length;
 	bool		 chat;		/* has messages, not a prompt */
 	bool		 servers;	/* only llama-server can resume */
+};
+
+/*
+ * Before a chat is continued, the server is asked for the prompts that it makes
+ * of these requests.  Its template may close the last message and start a new
+ * one, and Ollama drops messages that no longer fit in the context.
+ */
+enum resume_probe {
+	RESUME_PROBE_MARKUP,	/* one short message, to see what follows it */
+	RESUME_PROBE_ORIGINAL,
+	RESUME_PROBE_CONTINUATION,
+	RESUME_PROBES
 };
 
 struct resume {
@@ -69,6 +83,8 @@ struct resume {
 	struct json_writer	 last;		/* closing lines so far */
 	struct json_writer	 error; /* the last error from a backend */
 	struct json_writer	 output;	/* current output */
+	/* The responses to the probes. */
+	struct json_writer	 prompts[RESUME_PROBES];
 	uint32_t		 earlier; /* tokens from earlier backends */
 	/* Time spent on earlier backends. */
 	int64_t			 earlier_ms;
@@ -88,7 +104,7 @@ void	resume_limit_text(struct resume *resume, size_t max);
 
 /*
  * Check whether a kind of server would continue the recorded text instead of
- * starting a new response.  For a chat, Ollama must also be probed.
+ * starting a new response.  For a chat, it must also be probed.
  */
 bool	resume_is_supported(const struct resume *resume,
 	    enum drover_backend_kind server);
@@ -115,14 +131,20 @@ const char *resume_rest(struct resume *resume, size_t *length);
 char	*resume_request(struct resume *resume, struct json_part body,
 	    int64_t ms, size_t *length);
 /*
- * Build a probe for the same path from a continuation request; the caller frees
- * it.  Depending on the model's template, Ollama may close the last message and
- * start a new one.  The probe makes it return the prompt that it would use.
+ * Turn a request into a probe, which the caller frees.  For llama-server,
+ * *target is replaced too.  Returns NULL if the request is invalid, or if out
+ * of memory.
  */
-char	*resume_probe(const struct resume *resume,
-	    struct json_part request, size_t *length);
-/* Check from the tail of the probe's response that the message stays open. */
-bool	resume_is_open(const struct resume *resume, const char *tail,
-	    size_t length);
+char	*resume_probe_make(const struct resume *resume, enum resume_probe probe,
+	    enum drover_backend_kind server, struct json_part request,
+	    const char **target, size_t *length);
+/* Add to a probe's response.  Returns false if it is no single prompt. */
+bool	resume_probe_part(struct resume *resume, enum resume_probe probe,
+	    const char *bytes, size_t length);
+/*
+ * Check that the continuation's prompt has all the messages of the original
+ * one, and ends with the text.  Frees the responses.
+ */
+bool	resume_probe_confirm(struct resume *resume);
 
 #endif

@@ -159,6 +159,7 @@ add_prompt(const struct resume *resume, struct json_part body,
     struct edits *edits)
 {
 	static const char *const names[] = { "prompt", "raw" };
+	static const char whole[] = ",\"truncate\":false";
 	struct json_part values[2];
 
 	if (resume->reasoning.length > 0 ||
@@ -168,6 +169,11 @@ add_prompt(const struct resume *resume, struct json_part body,
 		return false;
 	json_edit_add(edits, before_end(values[0]),
 	    (struct json_part){ resume->text.bytes, resume->text.length });
+	/* Ollama would otherwise cut a prompt that has become too long. */
+	if (!resume->api->servers)
+		json_edit_add(edits, (struct json_part){ memrchr(body.at, '}',
+		    body.length), 0 }, (struct json_part){ whole,
+		    sizeof(whole) - 1 });
 	return true;
 }
 
@@ -249,50 +255,4 @@ resume_request(struct resume *resume, struct json_part body, int64_t ms,
 	resume->earlier_ms = restarts ? 0 : ms;
 	*length = request.length;
 	return request.bytes;
-}
-
-char *
-resume_probe(const struct resume *resume, struct json_part request,
-    size_t *length)
-{
-	const char *end = memrchr(request.at, '}', request.length);
-	struct json_writer question = { 0 };
-
-	if (end == NULL)
-		return NULL;
-	/*
-	 * Keep the whole request, since its tools and options shape the prompt
-	 * and the context.  Ollama takes the last of duplicate members.  In
-	 * OpenAI's API, only a non-streaming response has the prompt, and the
-	 * limit stops a version that ignores the probe.
-	 */
-	json_writer_add(&question, request.at, (size_t)(end - request.at));
-	if (strcmp(resume->api->path, "/api/chat") != 0)
-		json_writer_text(&question,
-		    ",\"stream\":false,\"max_tokens\":1");
-	json_writer_text(&question, ",\"_debug_render_only\":true}");
-	if (question.failed) {
-		json_writer_free(&question);
-		return NULL;
-	}
-	*length = question.length;
-	return question.bytes;
-}
-
-bool
-resume_is_open(const struct resume *resume, const char *tail, size_t length)
-{
-	static const char end[] = "\"}}";
-	size_t text = resume->text.length;
-
-	while (length > 0 && (tail[length - 1] == '\n' ||
-	    tail[length - 1] == '\r'))
-		length--;
-	if (length < sizeof(end) - 1 || text == 0)
-		return false;
-	length -= sizeof(end) - 1;
-	text = MIN(length, text);
-	return memcmp(tail + length, end, sizeof(end) - 1) == 0 &&
-	    memcmp(tail + length - text, resume->text.bytes +
-	    resume->text.length - text, text) == 0;
 }

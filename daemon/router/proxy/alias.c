@@ -120,6 +120,7 @@ query_scheduler(struct request *request, const char *model)
 		.kinds = request->dialect == DIALECT_SERVER ?
 		    SCHEDULE_LLAMA_SERVER : SCHEDULE_ANY,
 		.prompt_tokens = request->fields.prompt_tokens,
+		.failures = request->ticket.failures,
 		.wait.queued_ms = dispatch_now_ms() };
 	char current[sizeof(request->model)];
 	struct prospect prospect;
@@ -357,7 +358,7 @@ alias_fall_back(struct request *request)
 	struct forward *forward = request->forward;
 
 	if (!may_change_model(request) || request->started ||
-	    !is_generating(request))
+	    !is_generating(request) || ticket_is_spent(&request->ticket))
 		return false;
 	state->failures[state->chosen] = describe_failure(request);
 	/*
@@ -378,6 +379,7 @@ alias_fall_back(struct request *request)
 	request->translates = false;
 	request->head.target = state->target;
 	request->routing.lookup_ms += request->ticket.result.waited_ms;
-	request->ticket = (struct ticket){ 0 };
+	request->ticket = (struct ticket){
+		.failures = request->ticket.failures };
 	return true;
 }

@@ -195,8 +195,10 @@ dispatch_attach_error(struct forward *forward, enum ticket_outcome outcome,
 		    forward->error_bytes, options.demanding);
 	error->name = forward_name_error(forward, is_late);
 	forward->ticket->report.error = error;
+	/* A probe does not run the model, so it has found the runner dead. */
 	if (forward->kind == SCHEDULE_OLLAMA && !is_late &&
-	    load_error_is_unreached(error, !forward->ticket->attempt.cold)) {
+	    (load_error_is_unreached(error, !forward->ticket->attempt.cold) ||
+	    (forward->probing && error->is_crash))) {
 		error->kind = TICKET_ERROR_OTHER;
 		forward_redact(forward, error->message, sizeof(error->message));
 		return TICKET_UNREACHED;
@@ -340,6 +342,7 @@ log_outcome(const struct forward *forward, enum ticket_outcome outcome)
 		[TICKET_HUNG] = "is hung",
 		[TICKET_FAILED] = "failed",
 		[TICKET_CROWDED] = "has run out of context",
+		[TICKET_SKIPPED] = "cannot be used",
 	};
 	const struct ticket *ticket = forward->ticket;
 	struct request *request = forward->request;

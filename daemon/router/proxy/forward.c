@@ -114,6 +114,8 @@ forward_retry(struct forward *forward, enum ticket_outcome outcome)
 		return;
 	}
 	(void)dispatch_end(forward, outcome, false);
+	/* Only a request without failures is hedged, so none is lost here. */
+	rival->ticket->failures = forward->ticket->failures;
 	end_hedge(rival, forward);
 }
 
@@ -159,8 +161,9 @@ forward_failed(void *context, bool unreached, const char *why)
 			    DROVER_REQUEST_OUTCOME_BACKEND_FAILED, why);
 		return;
 	}
-	if (forward_resume(forward, unreached ? TICKET_UNREACHED :
-	    TICKET_FAILED, why))
+	/* A probe does not run the model, and so cannot be the cause. */
+	if (forward_resume(forward, unreached || forward->probing ?
+	    TICKET_UNREACHED : TICKET_FAILED, why))
 		return;
 	if (!forward->direct)
 		(void)dispatch_end(forward, TICKET_FAILED, false);
@@ -384,6 +387,7 @@ check_silence(struct forward *forward, uint64_t stalled_ms, bool connected)
 	if (!connected && upstream_try_next_address(forward->outgoing))
 		return;
 	upstream_stop(forward->outgoing);
+	forward->ticket->report.has_stalled = true;
 	forward_failed(forward, !connected, connected ? "the backend was "
 	    "silent for too long" : "the backend is not responding");
 }

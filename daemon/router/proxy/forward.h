@@ -79,14 +79,15 @@ struct forward {
 	bool		 is_hedge;
 	bool		 busy;
 	bool		 no_backend;	/* the peer's backend is down */
+	bool		 failed_on_peer; /* it has failed during the request */
 	bool		 framed; /* the stream is NDJSON or SSE */
 	bool		 json;
 	bool		 cannot_resume;
-	bool		 probing;	/* the resume probe is in flight */
-	bool		 probe_ok;
+	bool		 probing;	/* a resume probe is in flight */
 	bool		 key_rejected;	/* the backend rejects drover's key */
 	bool		 lacks_api;	/* some backend needs a translation */
 	bool		 awaits;	/* see forward_await() */
+	uint8_t		 probed;	/* the next enum resume_probe */
 	uint8_t		 stall;		/* enum forward_stall */
 	int		 status;
 	uint32_t	 earlier_tokens;
@@ -246,11 +247,11 @@ struct upstream_options;
 bool	forward_probe_begin(struct forward *forward,
 	    const struct upstream *upstream, struct upstream_options *options);
 /*
- * Handle part of the response to the probe, and its end.  A
- * valid response is a single line.  If there is more, the request is aborted
- * and forward_probe_part() returns false.
+ * Handle part of the response to a probe, and its end.  If the response is
+ * invalid, the request is aborted and forward_probe_part() returns false.
  */
-bool	forward_probe_part(struct forward *forward);
+bool	forward_probe_part(struct forward *forward, const char *bytes,
+	    size_t length);
 void	forward_probe_end(struct forward *forward);
 
 /*

@@ -68,6 +68,8 @@ get_request_outcome(const struct forward *forward, const char *message)
 	/* A 503 with Drover-Busy comes from another router, not a backend. */
 	if (!forward->busy || forward->status != 503)
 		return DROVER_REQUEST_OUTCOME_BACKEND_ERROR;
+	if (forward->failed_on_peer)
+		return DROVER_REQUEST_OUTCOME_BACKEND_FAILED;
 	if (forward->no_backend)
 		return DROVER_REQUEST_OUTCOME_NO_BACKEND;
 	/* A router before 0.7.0 gives the reason only in its message. */
@@ -205,7 +207,9 @@ forward_classify_error(const struct forward *forward)
 	 * a failure, which would get the backend restarted.
 	 */
 	if (forward->key_rejected)
-		return TICKET_MOVED;
+		return TICKET_SKIPPED;
+	if (forward->failed_on_peer)
+		return TICKET_FAILED;
 	if (forward->busy)
 		return TICKET_BUSY;
 	if (forward->status != 200)

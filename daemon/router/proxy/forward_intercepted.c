@@ -95,6 +95,7 @@ has_healthy_replica(const struct request *request, const char *model,
 	const struct interception *interception = request->client->interception;
 	struct dispatch *dispatch = &request->worker->router->dispatch;
 	struct ticket ticket = { .local_only = true, .model = model,
+		.failures = request->ticket.failures,
 		.kinds = interception->kind, .deadline_ms = INT64_MAX,
 		.wait.queued_ms = dispatch_now_ms() };
 	struct schedule_replica own;
@@ -124,7 +125,7 @@ forward_intercepted_has_substitute(const struct request *request,
 static bool
 find_substitute(const struct request *request, struct replica_needs *needs)
 {
-	if (!may_fail_over(request))
+	if (!may_fail_over(request) || ticket_is_spent(&request->ticket))
 		return false;
 	forward_set_needs(request, needs);
 	return has_healthy_replica(request, request->model, needs);
@@ -197,8 +198,9 @@ forward_intercepted_recover(struct forward *forward)
 		return fail_over(request, &needs);
 	}
 	/* The client's own server is also the last resort after a failover. */
-	if (!request->routing.verbatim ||
-	    (result->attempts == 0 && !forward->is_error)) {
+	if (!ticket_is_harmful(&request->ticket) &&
+	    (!request->routing.verbatim ||
+	    (result->attempts == 0 && !forward->is_error))) {
 		forward_drop(request);
 		return forward_intercepted_pass(request);
 	}

@@ -27,10 +27,22 @@ may_await(const struct forward *forward)
 	if (alias_hosted_part(request->model) != NULL)
 		return false;
 	/* A proxy in front of an intercepted port may rely on its refusals. */
-	if (request->routing.verbatim && request->ticket.result.failures == 0)
+	if (request->routing.verbatim && request->ticket.failures.count == 0)
 		return false;
 	return !request->started ||
 	    resume_is_supported(forward->resume, request->server);
+}
+
+/*
+ * The SDKs of OpenAI and Anthropic number their own retries.  Coding agents
+ * retry without this header, and some would quit if those retries did not wait.
+ */
+static bool
+is_client_retry(const struct request *request)
+{
+	const char *count = request_header(request, "x-stainless-retry-count");
+
+	return count[0] >= '1' && count[0] <= '9';
 }
 
 static int64_t
@@ -55,6 +67,7 @@ forward_await(struct forward *forward)
 	if (!may_await(forward))
 		return false;
 	uv_mutex_lock(&dispatch->mutex);
+	forward->ticket->is_client_retry = is_client_retry(forward->request);
 	now_ms = dispatch_now_ms();
 	state = ticket_await(dispatch->schedule, forward->ticket,
 	    find_limit_ms(forward->request), now_ms);

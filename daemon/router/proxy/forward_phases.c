@@ -196,9 +196,11 @@ refuse_request(struct forward *forward)
 	}
 	if (request->caller.peer)
 		response_add_header(request, "Drover-Busy",
-		    ticket->result.failures > 0 ? "failed" :
+		    ticket->failures.count > 0 ? "failed" :
 		    ticket->result.outcome ==
 		    DROVER_REQUEST_OUTCOME_NO_BACKEND ? "down" : "1");
+	if (request->caller.peer && ticket->failures.hung_on != 0)
+		response_add_header(request, "Drover-Hung", "1");
 	if (ticket->result.why[0] == '\0')
 		response_fail(request, 503, DROVER_REQUEST_OUTCOME_NO_BACKEND,
 		    "no backend is responding");
@@ -227,6 +229,7 @@ has_llama_server(const struct forward *forward)
 	struct dispatch *dispatch = &forward->worker->router->dispatch;
 	struct ticket ticket = { .model = forward->request->model,
 		.kinds = SCHEDULE_LLAMA_SERVER, .deadline_ms = INT64_MAX,
+		.failures = forward->ticket->failures,
 		.wait.queued_ms = dispatch_now_ms() };
 	struct prospect prospect;
 
@@ -245,6 +248,8 @@ needs_translation(const struct forward *forward)
 	const struct request *request = forward->request;
 	const struct ticket *ticket = forward->ticket;
 
+	if (ticket_is_spent(ticket))
+		return false;
 	if (forward->lacks_api)
 		return forward->decision == TICKET_WAITS ||
 		    forward->status != 400 ||
@@ -418,7 +423,8 @@ forward_send_phase(struct request *request)
 {
 	struct forward *forward = request->forward;
 
-	forward->probe_ok = forward->awaits = false;
+	forward->probed = 0;
+	forward->awaits = false;
 	forward_adapt_end(forward);
 	if (!forward->direct && forward->ticket->result.load_only) {
 		load_start(forward);
@@ -444,7 +450,7 @@ forward_send_phase(struct request *request)
 	}
 	/* Nothing was sent, so this does not count as a retry. */
 	forward->decision = dispatch_end(forward,
-	    forward->cannot_resume ? TICKET_MOVED : TICKET_UNREACHED, true);
+	    forward->cannot_resume ? TICKET_SKIPPED : TICKET_UNREACHED, true);
 	return PHASE_SCHEDULE;
 }
 

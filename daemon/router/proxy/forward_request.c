@@ -425,6 +425,7 @@ forward_send(struct forward *forward)
 		.body_bytes = forward->body != NULL ? forward->body_bytes :
 		    request->body.bytes,
 		.method = request->head.method,
+		.target = request->head.target,
 		.headers = &lines,
 		.read_limit = ticket->non_streaming && !ticket->streams &&
 		    request->translation == NULL ? 0 : FORWARD_READ_BYTES,
@@ -450,7 +451,6 @@ forward_send(struct forward *forward)
 	}
 	if (!prepare_request(forward, &upstream, &options, &lines))
 		return false;
-	options.target = request->head.target;
 	/* Like a header, a query can hold a key or identify a user. */
 	if (upstream.hosted) {
 		if (str_build(path, sizeof(path), "%.*s",

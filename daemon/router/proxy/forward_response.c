@@ -50,6 +50,7 @@ forward_reset(struct forward *forward)
 	forward->busy = forward->is_error = forward->began = false;
 	forward->probing = forward->cannot_resume = forward->key_rejected =
 	    false;
+	forward->failed_on_peer = forward->ticket->report.has_stalled = false;
 	forward->status = 0;
 	forward->tail_bytes = forward->tail_at = 0;
 	memset(&forward->repeats, 0, sizeof(forward->repeats));
@@ -108,7 +109,8 @@ on_head(void *context, const struct http_response_head *head)
 	forward->length = head->length;
 	forward->busy = head->busy || head->status == 429;
 	forward->no_backend = head->no_backend;
-	forward->ticket->result.failures += head->has_failed;
+	forward->failed_on_peer = head->has_failed;
+	forward->ticket->report.has_stalled = head->has_hung;
 	forward->key_rejected = (head->status == 401 || head->status == 403) &&
 	    forward_sends_key(forward);
 	forward->is_error = forward->busy || forward->key_rejected ||
@@ -361,7 +363,7 @@ on_part(void *context, const char *bytes, size_t length)
 			return;
 	}
 	if (forward->probing) {
-		if (forward_probe_part(forward))
+		if (forward_probe_part(forward, bytes, length))
 			save_tail(forward, bytes, length);
 		return;
 	}

@@ -2,7 +2,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "config/backend_kind.h"
 #include "lib/str.h"
 #include "process/log.h"
 #include "router/engine/request.h"
@@ -77,13 +76,22 @@ forward_resume_record(struct forward *forward, const char *bytes,
 	return bytes;
 }
 
+/* Return the request as the first backend received it. */
+static struct json_part
+get_original(const struct forward *forward)
+{
+	const struct resume *resume = forward->resume;
+
+	return resume->body == NULL ? request_body(forward->request) :
+	    (struct json_part){ resume->body, resume->body_bytes };
+}
+
 bool
 forward_resume(struct forward *forward, enum ticket_outcome outcome,
     const char *why)
 {
 	struct request *request = forward->request;
 	struct resume *resume = forward->resume;
-	struct json_part body = request_body(request);
 	size_t length;
 	char *text;
 
@@ -92,9 +100,7 @@ forward_resume(struct forward *forward, enum ticket_outcome outcome,
 	    (forward->kind == SCHEDULE_OLLAMA &&
 	    !resume_is_supported(resume, request->server)))
 		return false;
-	if (resume->body != NULL)
-		body = (struct json_part){ resume->body, resume->body_bytes };
-	text = resume_request(resume, body, (int64_t)(uv_now(
+	text = resume_request(resume, get_original(forward), (int64_t)(uv_now(
 	    &forward->worker->loop) - request->response.started_ms), &length);
 	if (text == NULL)
 		return false;
@@ -170,29 +176,26 @@ forward_resume_rest(struct forward *forward, size_t *length)
 	return rest;
 }
 
-/*
- * Only Ollama itself knows whether the model's template can continue a partial
- * message, so it is probed.  Servers other than Ollama and llama-server would
- * start a new message.
- */
 bool
 forward_probe_begin(struct forward *forward, const struct upstream *upstream,
     struct upstream_options *options)
 {
-	const struct resume *resume = forward->resume;
-	const struct json_part request = { options->body,
-		options->body_bytes };
+	struct resume *resume = forward->resume;
+	struct json_part request = { options->body, options->body_bytes };
 
 	if (!resume->again)
 		return true;
 	forward->cannot_resume = !resume_is_supported(resume, upstream->server);
 	if (forward->cannot_resume)
 		return false;
-	if (resume->text.length == 0 || forward->probe_ok ||
-	    !resume->api->chat || backend_traits(upstream->server)->llama_api)
+	if (resume->text.length == 0 || !resume->api->chat ||
+	    forward->probed == RESUME_PROBES)
 		return true;
-	forward->attempt_body = resume_probe(resume, request,
-	    &options->body_bytes);
+	if (forward->probed != RESUME_PROBE_CONTINUATION)
+		request = get_original(forward);
+	resume->prompts[forward->probed].length = 0;
+	forward->attempt_body = resume_probe_make(resume, forward->probed,
+	    upstream->server, request, &options->target, &options->body_bytes);
 	options->body = forward->attempt_body;
 	forward->probing = true;
 	return forward->attempt_body != NULL;
@@ -205,17 +208,10 @@ abandon_resume(struct forward *forward)
 	forward_interrupt(forward, forward->resume->why);
 }
 
-/*
- * Abort the probe if its response has more than one line, which means that the
- * server did not understand it.
- */
 bool
-forward_probe_part(struct forward *forward)
+forward_probe_part(struct forward *forward, const char *bytes, size_t length)
 {
-	size_t last = (forward->tail_at + FORWARD_TAIL_BYTES - 1) %
-	    FORWARD_TAIL_BYTES;
-
-	if (forward->tail_bytes == 0 || forward->tail[last] != '\n')
+	if (resume_probe_part(forward->resume, forward->probed, bytes, length))
 		return true;
 	upstream_stop(forward->outgoing);
 	forward->outgoing = NULL;
@@ -226,12 +222,9 @@ forward_probe_part(struct forward *forward)
 void
 forward_probe_end(struct forward *forward)
 {
-	if (!resume_is_open(forward->resume, forward->tail,
-	    forward->tail_bytes)) {
+	if (++forward->probed == RESUME_PROBES &&
+	    !resume_probe_confirm(forward->resume))
 		abandon_resume(forward);
-		return;
-	}
-	forward->probe_ok = true;
-	if (!forward_send(forward))
+	else if (!forward_send(forward))
 		forward_retry(forward, TICKET_UNREACHED);
 }

@@ -46,7 +46,7 @@ on n1 podman stop -t 0 llm >"$work/stop.log" 2>&1
 await_proposal n1 "stopped on purpose"
 on n1 podman rm llm >"$work/stop.log" 2>&1
 await 120 "the owner to be forgotten" backend_is n1 ollama \
-    '.repair == "unlisted"'
+    '.repair == "unlisted" and .owner_state == "removed"'
 
 # Quadlet generates units like this one, which must be restarted as a whole.
 configure n1 'policies: []'

@@ -49,8 +49,10 @@ script() {
 	        reply(pattern; "application/x-ndjson"; texts);
 	    def events(pattern; texts):
 	        reply(pattern; "text/event-stream"; texts);
-	    def prompt(text): {match: "_debug_render_only",
+	    def prompt(pattern; text): {match: "\(pattern).*_debug_render_only",
 	        body: {_debug_info: {rendered_template: text}}};
+	    def prompts(text): prompt("drover-probe"; "drover-probe:"),
+	        prompt("assistant"; text), prompt(""; "Hi:");
 	    def died: {error: $crash} | tojson + "\n";
 	    {replies: ['"$2"']}')"
 }
@@ -110,7 +112,7 @@ done
 
 # A chat with tools and reasoning continues on the same server.
 tools='"tools": [{"type": "function", "function": {"name": "f"}}]'
-script ollama 'prompt("one"),
+script ollama 'prompts("Hi:one"),
     lines("\"thinking\":\"hm\",\"content\":\"one\""; line({content: " two"}),
         ({done: true, prompt_eval_count: 12, eval_count: 1} | tojson + "\n")),
     lines("resumed"; line({content: "", thinking: "hm"}),
@@ -119,10 +121,18 @@ chat resumed /api/chat "$tools" | has_text 'one two' || fail 'not resumed'
 logged resumed '.resumed == 1 and .tokens == 3 and .prompt_tokens == 10'
 
 # A template that closes the message gives the error, also in Open WebUI.
-script ollama 'prompt("one<end>"), lines("closed"; line({content: "one"}), died)'
+script ollama 'prompts("Hi:one<end>"),
+    lines("closed"; line({content: "one"}), died)'
 chat closed /api/chat '' -A "$webui" | tail -n 1 |
     jq -e --arg crash "$crash" '.message.content | endswith($crash)' ||
     fail 'Open WebUI would show half an answer'
+
+# So does a server that would drop the question to make room for the answer.
+script ollama 'prompts("Answer:one"),
+    lines("\"content\":\"one\""; line({content: " lost"})),
+    lines("long"; line({content: "one"}), died)'
+chat long /api/chat | jq -se '.[-1].error and length == 2' ||
+    fail 'the answer has continued without its question'
 
 # Nothing is resumed after a call, and a crashing request is sent only twice.
 # shellcheck disable=SC2016 # a variable of jq
@@ -131,7 +141,9 @@ script ollama 'lines("called"; line({content: "a", tool_calls: [{}]}), died),
     {match: "deadly", status: 500, body: {error: $crash}}'
 chat called /api/chat "$tools" -A "$webui" | tail -n 1 |
     jq -e '.error and .message.content' || fail 'no error follows the call'
-output_has "$crash" chat deadly /api/chat || fail 'the crash is not reported'
+chat deadly /api/chat '' -i >"$work/deadly"
+grep -q "$crash" "$work/deadly" || fail 'the crash is not reported'
+grep -q '^X-Should-Retry: false' "$work/deadly" || fail 'an SDK would retry'
 [ "$(count_sent called) $(count_sent deadly)" = '1 2' ] ||
     fail "sent $(count_sent called) and $(count_sent deadly) times"
 # A request that has not reached the runner cannot have harmed it.
@@ -169,11 +181,17 @@ for model in other plain; do
 done
 
 # A translated chat is resumed too.
-script llama 'events("\"assistant\",\"content\":\"one\"";
+script llama 'events("completions.*\"assistant\",\"content\":\"one\"";
         event({content: " two"}; "stop"), "data: [DONE]\n\n"),
-    events("translated"; event({content: "one"}; null))'
+    events("completions.*translated"; event({content: "one"}; null))'
 model=other chat translated /api/chat "$tools" | has_text 'one two' ||
     fail 'the translated chat was not resumed'
+
+# With --no-prefill-assistant, llama-server would start the answer again.
+mock_set llama '{"prefills": false}'
+model=other chat translated-anew /api/chat |
+    jq -se '.[-1].error and all(.message.content != " two")' ||
+    fail 'the answer has started again'
 
 # When droverd stops, no request waits, and a pull that is cut has an error.
 model=

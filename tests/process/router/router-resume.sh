@@ -89,8 +89,8 @@ for i in $(seq "$clients"); do
 	under="${under:-} $last"
 done
 
-# A response is not resumed indefinitely, so let every client finish one before
-# all backends have been killed again.
+# A response is resumed only once, so let every client finish one before the
+# next backend is killed.
 has_more() {
 	[ "$(cat "$work/count$1")" -gt "$2" ]
 }
@@ -127,7 +127,7 @@ while [ $killed -lt "$kills" ] ||
 	await 60 "b$one to be back" answers_at \
 	    "http://127.0.0.1:${ports[one]}/health"
 	await 60 "b$one to be in use again" has_work "${ports[one]}"
-	[ "$one" != 0 ] || all_have_more
+	all_have_more
 done
 touch "$work/quiet"
 # shellcheck disable=SC2086

@@ -351,28 +351,89 @@ resuming_needs_server_that_continues_text(void)
 	must_suit(CHAT, TEXT("a", "b"), DROVER_BACKEND_KIND_VLLM, false);
 }
 
+/* Check a probe that a kind of server gets for a chat. */
 static void
-template_that_closes_message_detected(void)
+probes(enum resume_probe which, enum drover_backend_kind server,
+    const char *path, const char *expected)
 {
-	static const char open[] = "{\"_debug_info\":{\"rendered_template\":"
-	    "\"hi\\nb\"}}", closed[] = "{\"_debug_info\":{"
-	    "\"rendered_template\":\"hi\\nb\\n\"}}",
-	    request[] = "{\"model\":\"m\"," USER ",\"max_tokens\":3}";
+	static const char request[] = "{\"messages\":[1],\"max_tokens\":3}";
+	struct resume *resume = resume_make(CHAT);
+	const char *target = CHAT;
+	size_t length;
+	char *probe = resume_probe_make(resume, which, server,
+	    (struct json_part){ request, strlen(request) }, &target, &length);
+
+	CU_ASSERT_PTR_NOT_NULL_FATAL(probe);
+	CU_ASSERT_EQUAL(length, strlen(expected));
+	CU_ASSERT_NSTRING_EQUAL(probe, expected, length);
+	CU_ASSERT_STRING_EQUAL(target, path);
+	free(probe);
+	resume_free(resume);
+}
+
+static void
+probe_suits_its_server(void)
+{
+	probes(RESUME_PROBE_ORIGINAL, DROVER_BACKEND_KIND_OLLAMA, CHAT,
+	    "{\"messages\":[1],\"max_tokens\":3,\"stream\":false,"
+	    "\"max_tokens\":1,\"_debug_render_only\":true}");
+	probes(RESUME_PROBE_MARKUP, DROVER_BACKEND_KIND_LLAMA_SERVER,
+	    "/apply-template", "{\"messages\":[{\"role\":\"user\","
+	    "\"content\":\"drover-probe\"}],\"max_tokens\":3}");
+}
+
+#define RENDERED(text)	"{\"_debug_info\":{\"rendered_template\":\"" text "\"}}"
+#define APPLIED(text)	"{\"prompt\":\"" text "\"}"
+
+/* Judge the responses to the probes, after the client has received "b". */
+static bool
+confirms(const char *original, const char *continued)
+{
+	const char *const responses[RESUME_PROBES] = {
+		RENDERED("<u>drover-probe<a><r>"), original, continued };
 	struct client client = { .length = 0 };
 	struct resume *resume = resume_make(CHAT);
-	size_t length;
-	char *question;
+	bool result = true;
 
 	say(&client, resume, TEXT("a", "b"), 1000);
-	question = resume_probe(resume, (struct json_part){ request,
-	    sizeof(request) - 1 }, &length);
-	CU_ASSERT_PTR_NOT_NULL_FATAL(question);
-	CU_ASSERT_NSTRING_EQUAL(question, "{\"model\":\"m\"," USER
-	    ",\"max_tokens\":3,\"stream\":false,\"max_tokens\":1,"
-	    "\"_debug_render_only\":true}", length);
-	free(question);
-	CU_ASSERT_TRUE(resume_is_open(resume, open, sizeof(open) - 1));
-	CU_ASSERT_FALSE(resume_is_open(resume, closed, sizeof(closed) - 1));
+	for (int i = 0; i < RESUME_PROBES; i++)
+		for (const char *at = responses[i]; *at != '\0'; at++)
+			result = result && resume_probe_part(resume, i, at, 1);
+	result = result && resume_probe_confirm(resume);
+	resume_free(resume);
+	return result;
+}
+
+static void
+server_must_see_same_conversation(void)
+{
+	static const char asked[] = APPLIED("<u>1<a>2<u>3<a><r>");
+
+	CU_ASSERT_TRUE(confirms(asked, APPLIED("<u>1<a>2<u>3<a><r>b")));
+	CU_ASSERT_TRUE(confirms(asked, RENDERED("<u>1<a>2<u>3<a>b")));
+	/* The message is closed, or followed by a new one. */
+	CU_ASSERT_FALSE(confirms(asked, APPLIED("<u>1<a>2<u>3<a>b\\n")));
+	CU_ASSERT_FALSE(confirms(asked, APPLIED("<u>1<a>2<u>3<a>b<a><r>")));
+	/* Earlier messages or the question have been dropped. */
+	CU_ASSERT_FALSE(confirms(asked, APPLIED("<u>3<a><r>thoughts</r>b")));
+	CU_ASSERT_FALSE(confirms(APPLIED("<u>3<a><r>"), APPLIED("<a><r>b")));
+	/* The text is only a part of the question. */
+	CU_ASSERT_FALSE(confirms(APPLIED("<u>b<a><r>"), APPLIED("<u>b")));
+	CU_ASSERT_FALSE(confirms(APPLIED("<a><r>"), APPLIED("<a><r>b")));
+	CU_ASSERT_FALSE(confirms("{}", APPLIED("<u>3<a>b")));
+	CU_ASSERT_FALSE(confirms(asked, "{\"prompt\":1}"));
+	CU_ASSERT_FALSE(confirms(asked, APPLIED("<u>1<a>2<u>3<a>b") "\n "));
+}
+
+static void
+raw_prompt_is_not_truncated(void)
+{
+	struct client client = { .length = 0 };
+	struct resume *resume = resume_make("/api/generate");
+
+	say(&client, resume, "{\"response\":\"b\"}\n", 1000);
+	asks(resume, "{\"prompt\":\"a\",\"raw\":true}\n",
+	    "{\"prompt\":\"ab\",\"raw\":true,\"truncate\":false}\n");
 	resume_free(resume);
 }
 
@@ -609,8 +670,10 @@ static const struct suite_test tests[] = {
 	{ "only unconstrained text is resumed", only_free_text_resumed },
 	{ "resuming needs a server that continues the text",
 	    resuming_needs_server_that_continues_text },
-	{ "a template that closes the message is detected",
-	    template_that_closes_message_detected },
+	{ "a probe suits its server", probe_suits_its_server },
+	{ "the server must see the same conversation",
+	    server_must_see_same_conversation },
+	{ "a raw prompt is not truncated", raw_prompt_is_not_truncated },
 	{ "tokens are forwarded without copying",
 	    tokens_forwarded_without_copying },
 	{ "a refusal after resuming reaches the client",

@@ -405,22 +405,48 @@ request_that_failed_twice_does_not_wait(void)
 	bed_free(&bed);
 }
 
-/* A peer reports that its backend has crashed as a refusal. */
+/* Compose replaces a container within seconds, or not at all. */
 static void
-second_crash_behind_peer_ends_wait(void)
+removed_container_is_awaited_briefly(void)
+{
+	struct ticket ticket = bed_ticket();
+	struct bed bed;
+
+	make_bed(&bed, 1);
+	set_outlook(&bed, SCHEDULE_REMOVED);
+	bed.now_ms += 3000;
+	CU_ASSERT_EQUAL(ask_and_await(&bed, &ticket), TICKET_WAITS);
+	CU_ASSERT_PTR_EQUAL(run_for(&bed, OUTAGE_MS), &ticket);
+	CU_ASSERT_STRING_EQUAL(ticket.result.why, "no backend that has the "
+	    "model is in service: a on here was stopped or removed; waited "
+	    "7.0 s");
+	bed_free(&bed);
+	CU_ASSERT_TRUE(waits(SCHEDULE_REMOVED, 9999, false));
+	CU_ASSERT_FALSE(waits(SCHEDULE_REMOVED, 10000, false));
+}
+
+/* Return the Retry-After of an SDK's retry in an outage, or 0 if it waits. */
+static int64_t
+retry_in_outage(int64_t age_ms)
 {
 	struct ticket ticket = bed_ticket();
 	struct bed bed;
 
 	make_bed(&bed, 1);
 	set_outlook(&bed, SCHEDULE_LOST);
+	bed.now_ms += age_ms;
+	ticket.is_client_retry = true;
 	(void)ask_and_await(&bed, &ticket);
-	set_outlook(&bed, SCHEDULE_PRESENT);
-	CU_ASSERT_PTR_EQUAL(run_for(&bed, 0), &ticket);
-	ticket.result.failures = 2;
-	CU_ASSERT_EQUAL(fail_and_await(&bed, &ticket, TICKET_BUSY),
-	    TICKET_ENDED);
+	bed_end(&bed, &ticket, TICKET_LEFT, false);
 	bed_free(&bed);
+	return ticket.result.retry_after_ms;
+}
+
+static void
+client_retry_does_not_wait_again(void)
+{
+	CU_ASSERT_EQUAL(retry_in_outage(OUTAGE_MS - 1), 0);
+	CU_ASSERT_EQUAL(retry_in_outage(OUTAGE_MS), 1000);
 }
 
 static void
@@ -472,10 +498,11 @@ hung_model_is_awaited_until_repair(void)
 	struct bed bed;
 
 	make_bed(&bed, 1);
-	(void)bed_ask(&bed, &ticket);
 	bed.now_ms += 15000;
 	bed.models[0].hung = true;
 	bed_take(&bed);
+	(void)bed_ask(&bed, &ticket);
+	bed.now_ms += 15000;
 	CU_ASSERT_TRUE(bed_refuses(&bed, &ticket));
 	CU_ASSERT_EQUAL(fail_and_await(&bed, &ticket, TICKET_HUNG),
 	    TICKET_WAITS);
@@ -593,8 +620,10 @@ static const struct suite_test tests[] = {
 	    only_error_of_crash_is_resent },
 	{ "a request that failed twice does not wait",
 	    request_that_failed_twice_does_not_wait },
-	{ "a second crash behind a peer ends the wait",
-	    second_crash_behind_peer_ends_wait },
+	{ "a removed container is awaited briefly",
+	    removed_container_is_awaited_briefly },
+	{ "a client's retry does not wait again",
+	    client_retry_does_not_wait_again },
 	{ "the retry budget is not bypassed", retry_budget_is_not_bypassed },
 	{ "an unexplained failure is awaited briefly",
 	    unexplained_failure_is_awaited_briefly },

@@ -13,23 +13,21 @@ break_off(struct bed *bed, struct ticket *ticket)
 	return bed_end(bed, ticket, TICKET_FAILED, true);
 }
 
+/* The response itself may be what crashes its servers. */
 static void
-response_resumed_limited_number_of_times(void)
+response_is_resumed_once(void)
 {
 	struct bed bed;
 	struct ticket ticket = bed_ticket();
 	char former[SCHEDULE_NAME_BYTES];
-	unsigned int i;
 
-	bed_make(&bed, 2);
+	bed_make(&bed, 4);
 	CU_ASSERT_EQUAL(bed_ask(&bed, &ticket), TICKET_RUNS);
-	for (i = 0; i < TICKET_RESUMED_MAX; i++) {
-		memcpy(former, ticket.result.backend, sizeof(former));
-		CU_ASSERT_EQUAL(break_off(&bed, &ticket), TICKET_RUNS);
-		CU_ASSERT_STRING_NOT_EQUAL(ticket.result.backend, former);
-	}
+	memcpy(former, ticket.result.backend, sizeof(former));
+	CU_ASSERT_EQUAL(break_off(&bed, &ticket), TICKET_RUNS);
+	CU_ASSERT_STRING_NOT_EQUAL(ticket.result.backend, former);
 	CU_ASSERT_EQUAL(break_off(&bed, &ticket), TICKET_ENDED);
-	CU_ASSERT_EQUAL(ticket.result.resumed, TICKET_RESUMED_MAX);
+	CU_ASSERT_EQUAL(ticket.result.resumed, 1);
 	bed_free(&bed);
 }
 
@@ -53,7 +51,8 @@ only_same_weights_continue(void)
 	CU_ASSERT_STRING_EQUAL(ticket.result.backend, "c");
 	bed.backends[0].in_service = false;
 	bed_take(&bed);
-	CU_ASSERT_EQUAL(break_off(&bed, &ticket), TICKET_ENDED);
+	CU_ASSERT_EQUAL(bed_end(&bed, &ticket, TICKET_UNREACHED, true),
+	    TICKET_ENDED);
 	bed_free(&bed);
 }
 
@@ -128,8 +127,7 @@ static const struct suite_test tests[] = {
 	{ "the reason mentions that a response was resumed",
 	    reason_mentions_resumption },
 	{ "only the same weights continue", only_same_weights_continue },
-	{ "a response is resumed a limited number of times",
-	    response_resumed_limited_number_of_times },
+	{ "a response is resumed once", response_is_resumed_once },
 	{ "all responses of a failed backend are resumed",
 	    all_responses_of_failed_backend_resumed },
 	{ "a resume that fails at once is not repeated",

@@ -232,6 +232,7 @@ retries_can_be_disabled(void)
 	    TICKET_ENDED);
 	bed.options.once = false;
 	bed_take(&bed);
+	ticket = bed_ticket();
 	bed_ask(&bed, &ticket);
 	CU_ASSERT_EQUAL(bed_end(&bed, &ticket, TICKET_FAILED, true),
 	    TICKET_RUNS);

@@ -1,0 +1,246 @@
+/* Tests of the limit on the servers that one request can bring down. */
+#include <string.h>
+
+#include "../suite.h"
+#include "bed.h"
+#include "lib/hash.h"
+
+#define BACKENDS	5
+#define SEEDS		400
+
+static void
+make_bed(struct bed *bed, size_t backends)
+{
+	bed_make(bed, backends);
+	bed->rule.ttft_ms = bed->rule.tpot_ms = 0;
+	bed->options.queue_ms = SCHEDULE_PATIENT;
+	bed->options.silence_ms = 3600000;
+	bed->options.outage_ms = 40000;
+	bed_take(bed);
+}
+
+static size_t
+index_of(const struct ticket *ticket)
+{
+	return (size_t)(ticket->result.backend[0] - 'a');
+}
+
+static void
+set_hung(struct bed *bed, size_t index, bool hung)
+{
+	bed->now_ms += 15000;
+	bed->models[index].hung = hung;
+	bed_take(bed);
+}
+
+static enum ticket_state
+await(struct bed *bed, struct ticket *ticket)
+{
+	return ticket_await(bed->schedule, ticket, INT64_MAX, bed->now_ms);
+}
+
+/* The connection may break because the repair comes before the withdrawal. */
+static void
+hung_server_does_not_get_request_again(void)
+{
+	static const enum ticket_outcome outcomes[] = { TICKET_HUNG,
+		TICKET_FAILED };
+	struct ticket ticket;
+	struct bed bed;
+
+	for (size_t i = 0; i < 2; i++) {
+		make_bed(&bed, 1);
+		ticket = bed_ticket();
+		(void)bed_ask(&bed, &ticket);
+		set_hung(&bed, 0, true);
+		CU_ASSERT(bed_end(&bed, &ticket, outcomes[i], true) >=
+		    TICKET_REFUSED);
+		CU_ASSERT_EQUAL(await(&bed, &ticket), TICKET_ENDED);
+		CU_ASSERT_TRUE(ticket_is_harmful(&ticket));
+		/* A fallback is a new submission of the same request. */
+		set_hung(&bed, 0, false);
+		CU_ASSERT_EQUAL(bed_ask(&bed, &ticket), TICKET_REFUSED);
+		bed_free(&bed);
+	}
+}
+
+static void
+request_sent_to_hung_server_spends_nothing(void)
+{
+	struct ticket ticket = bed_ticket();
+	struct bed bed;
+
+	make_bed(&bed, 1);
+	set_hung(&bed, 0, true);
+	CU_ASSERT_EQUAL_FATAL(bed_ask(&bed, &ticket), TICKET_RUNS);
+	bed.now_ms += 6000;
+	CU_ASSERT_EQUAL(bed_end(&bed, &ticket, TICKET_HUNG, true),
+	    TICKET_REFUSED);
+	CU_ASSERT_EQUAL(await(&bed, &ticket), TICKET_WAITS);
+	set_hung(&bed, 0, false);
+	CU_ASSERT_PTR_EQUAL(schedule_next(bed.schedule, bed.now_ms), &ticket);
+	CU_ASSERT_EQUAL(ticket.state, TICKET_RUNS);
+	CU_ASSERT_EQUAL(ticket.failures.count, 0);
+	bed_free(&bed);
+}
+
+static void
+hanging_request_moves_once(void)
+{
+	struct ticket ticket = bed_ticket();
+	struct bed bed;
+
+	make_bed(&bed, BACKENDS);
+	(void)bed_ask(&bed, &ticket);
+	set_hung(&bed, index_of(&ticket), true);
+	CU_ASSERT_TRUE(bed_moves(&bed, &ticket));
+	CU_ASSERT_EQUAL(bed_end(&bed, &ticket, TICKET_MOVED, true),
+	    TICKET_RUNS);
+	set_hung(&bed, index_of(&ticket), true);
+	CU_ASSERT_TRUE(bed_refuses(&bed, &ticket));
+	(void)bed_end(&bed, &ticket, TICKET_HUNG, true);
+	CU_ASSERT_TRUE(ticket_is_spent(&ticket));
+	CU_ASSERT_EQUAL(await(&bed, &ticket), TICKET_ENDED);
+	bed_free(&bed);
+}
+
+static void
+attempts_without_work_spend_nothing(void)
+{
+	struct ticket ticket = bed_ticket();
+	struct bed bed;
+
+	make_bed(&bed, BACKENDS);
+	(void)bed_ask(&bed, &ticket);
+	(void)bed_end(&bed, &ticket, TICKET_UNREACHED, true);
+	(void)bed_end(&bed, &ticket, TICKET_SKIPPED, true);
+	(void)bed_end(&bed, &ticket, TICKET_BUSY, true);
+	CU_ASSERT_EQUAL(bed_end(&bed, &ticket, TICKET_FAILED, true),
+	    TICKET_RUNS);
+	CU_ASSERT_FALSE(ticket_is_harmful(&ticket));
+	bed_free(&bed);
+}
+
+/* A translation or a fallback submits the request anew. */
+static void
+resubmitted_request_prefers_another_server(void)
+{
+	for (size_t backends = 1; backends <= 2; backends++) {
+		struct ticket ticket = bed_ticket();
+		struct bed bed;
+		size_t first;
+
+		make_bed(&bed, backends);
+		(void)bed_ask(&bed, &ticket);
+		first = index_of(&ticket);
+		(void)bed_end(&bed, &ticket, TICKET_FAILED, false);
+		for (int i = 0; i < 20; i++) {
+			CU_ASSERT_EQUAL(bed_ask(&bed, &ticket), TICKET_RUNS);
+			CU_ASSERT_EQUAL(index_of(&ticket) == first,
+			    backends == 1);
+			(void)bed_end(&bed, &ticket, TICKET_LEFT, false);
+		}
+		bed_free(&bed);
+	}
+}
+
+/* What a fatal request has done, as the servers see it. */
+struct damage {
+	uint64_t	random;
+	unsigned int	failures;
+	bool		has_hung[BACKENDS];
+};
+
+/* End a running attempt in a random way. */
+static enum ticket_state
+end_randomly(struct bed *bed, struct ticket *ticket, struct damage *damage)
+{
+	static const struct ticket_error crash = { .status = 500,
+		.is_crash = true };
+	const size_t index = index_of(ticket);
+	enum ticket_outcome outcome = TICKET_FAILED;
+	enum ticket_state state;
+
+	CU_ASSERT_FALSE(damage->has_hung[index]);
+	ticket->report.error = NULL;
+	switch (random_draw(&damage->random) % 7) {
+	case 0:
+		return bed_end(bed, ticket, TICKET_UNREACHED, true);
+	case 1:
+		return bed_end(bed, ticket, TICKET_BUSY, true);
+	case 2:
+		ticket_began(bed->schedule, ticket, bed->now_ms);
+		ticket->report.resumes = true;
+		break;
+	case 3:
+		ticket->report.error = &crash;
+		outcome = TICKET_ERROR;
+		break;
+	case 4:
+		damage->has_hung[index] = true;
+		set_hung(bed, index, true);
+		outcome = bed_moves(bed, ticket) ? TICKET_MOVED : TICKET_HUNG;
+		break;
+	case 5:
+		/* A trial needs no retry budget. */
+		ticket->retry.is_free = true;
+		break;
+	default:
+		break;
+	}
+	damage->failures++;
+	state = bed_end(bed, ticket, outcome, true);
+	bed->models[index].hung = false;
+	bed_take(bed);
+	return state;
+}
+
+static void
+fatal_request_fails_at_most_two_servers(void)
+{
+	unsigned int replayed = 0;
+
+	for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+		struct damage damage = { .random = seed };
+		struct ticket ticket = bed_ticket();
+		enum ticket_state state;
+		struct bed bed;
+
+		make_bed(&bed, 1 + seed % BACKENDS);
+		state = bed_ask(&bed, &ticket);
+		for (int step = 0; state != TICKET_ENDED; step++) {
+			CU_ASSERT_FATAL(step < 1000);
+			if (state == TICKET_RUNS) {
+				state = end_randomly(&bed, &ticket, &damage);
+			} else if (state == TICKET_WAITS) {
+				bed.now_ms += 1000;
+				(void)schedule_next(bed.schedule, bed.now_ms);
+				state = ticket.state;
+			}
+			if (state >= TICKET_REFUSED)
+				state = await(&bed, &ticket);
+		}
+		CU_ASSERT(damage.failures <= 2);
+		CU_ASSERT_EQUAL(ticket.failures.count, damage.failures);
+		replayed += damage.failures == 2;
+		bed_free(&bed);
+	}
+	CU_ASSERT(replayed > SEEDS / 2);
+}
+
+static const struct suite_test tests[] = {
+	{ "a server that hung does not get the request again",
+	    hung_server_does_not_get_request_again },
+	{ "a request that was sent to a hung server spends nothing",
+	    request_sent_to_hung_server_spends_nothing },
+	{ "a request that hangs its servers moves once",
+	    hanging_request_moves_once },
+	{ "attempts without work spend nothing",
+	    attempts_without_work_spend_nothing },
+	{ "a resubmitted request prefers another server",
+	    resubmitted_request_prefers_another_server },
+	{ "a fatal request fails at most two servers",
+	    fatal_request_fails_at_most_two_servers },
+};
+
+SUITE_MAIN("schedule replay", tests)
