@@ -55,7 +55,7 @@ backend_forget(struct backend_watch *watch)
 	watch->props.context_tokens = NAN;
 	backend_progress_reset(&watch->progress);
 	watch->slow_next_ms = 0;
-	watch->mark.is_tested = false;
+	watch->mark.tests = 0;
 }
 
 static bool
@@ -506,6 +506,7 @@ backend_watch_status(struct backend_watch *watch, struct backend_status *status)
 
 	*status = watch->status;
 	status->is_marked = is_marked(watch);
+	status->omits_mark = !watch->mark.is_wanted || status->rejects_mark;
 	status->counted[BACKEND_COUNT_REQUESTS] = progress->requests.grown;
 	status->counted[BACKEND_COUNT_TOKENS] = isnan(progress->predicted) ?
 	    progress->slot_tokens.grown : progress->tokens.grown;

@@ -76,7 +76,8 @@ struct backend_status {
 	bool			first_round;
 	/* drover marks its requests to the server; see serverlog/log_path.h. */
 	bool			is_marked;
-	bool			rejects_mark;
+	/* Neither is set while the server has yet to be tested. */
+	bool			omits_mark, rejects_mark;
 	enum canary_outcome	canary; /* outcome of the latest canary */
 	bool			canaries;	/* canaries are enabled */
 	/* The latest sample found a local listener on the backend's port. */

@@ -158,8 +158,9 @@ struct backend_watch {
 
 	/* State kept between rounds. */
 	struct {
-		bool	is_wanted, is_accepted;
-		bool	is_tested;	/* since the server last came up */
+		bool		is_wanted, is_accepted;
+		/* The tests since the server last came up. */
+		unsigned int	tests;
 	}			 mark;
 	struct canary_schedule	 canary;
 	enum backend_models_known models_known;

@@ -52,19 +52,23 @@ take_tags(struct backend_watch *watch, const struct http_result *result)
 	return watch->stored_known ? VERDICT_NEXT : VERDICT_FAILED;
 }
 
+#define MARK_TESTS_MAX	3
+
 static bool
 needs_mark_test(const struct backend_watch *watch)
 {
-	return watch->mark.is_wanted && !watch->mark.is_tested;
+	return watch->mark.is_wanted && watch->mark.tests < MARK_TESTS_MAX;
 }
 
-/* Without a response, the result of an earlier test still applies. */
+/* A failure may be temporary, so an earlier result then still applies. */
 static enum verdict
 record_mark_test(struct backend_watch *watch, const struct http_result *result)
 {
-	watch->mark.is_tested = true;
-	if (result->error == 0)
+	watch->mark.tests++;
+	if (result->error == 0 && result->status < 500) {
+		watch->mark.tests = MARK_TESTS_MAX;
 		watch->mark.is_accepted = result->status == 200;
+	}
 	watch->status.rejects_mark = !watch->mark.is_accepted;
 	return VERDICT_NEXT;
 }

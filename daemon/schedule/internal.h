@@ -258,6 +258,12 @@ enum replay_harm replay_judge(const struct ticket *ticket,
 	    enum ticket_outcome outcome);
 /* Add that result to the failures of a ticket that still has its route. */
 void	replay_charge(struct ticket *ticket, enum replay_harm harm);
+/*
+ * Count a waiting ticket's crash as a hang if the table now shows one.  A peer
+ * can end a hung stream before this router knows of the hang.
+ */
+void	replay_review_crash(const struct sched_model *model,
+	    struct ticket *ticket);
 /* Keep a resubmitted ticket from its crashed backend, if there is another. */
 void	replay_avoid_crashed(struct schedule *schedule,
 	    const struct sched_model *model, struct ticket *ticket,
@@ -432,5 +438,8 @@ void	replica_explain(struct ticket *ticket,
     const struct route_search *search, int64_t now_ms);
 /* Record why the route declined the request, for later routing decisions. */
 void	replica_learn(struct ticket *ticket);
+/* Require as much context as this replica has given to the ticket's prompt. */
+void	replica_keep_context(struct ticket *ticket,
+	    const struct sched_route *route);
 
 #endif

@@ -216,6 +216,8 @@ outage_review(struct sched_model *model, struct ticket *ticket,
 	    search->may_accept_soon && survey.has_present;
 	bool yields = is_back && may_interrupt_others(search->route, ticket);
 
+	/* This takes effect at the next review, because the route is absent. */
+	replay_review_crash(model, ticket);
 	/* A request that has outlasted the outage waits like any other. */
 	if (outage->held_ms == 0 && now_ms >= outage->until_ms)
 		return TICKET_RUNS;

@@ -16,6 +16,18 @@ is_since(int64_t since_ms, int64_t time_ms)
 	return since_ms != 0 && since_ms <= time_ms;
 }
 
+/* Return when the route was found to hang, or 0 if it does not. */
+static int64_t
+find_hang_ms(const struct sched_route *route)
+{
+	const struct backend *backend = route->backend;
+
+	if (backend->hang != SCHEDULE_HANGS_NOT &&
+	    route->answered_ms <= backend->found_ms)
+		return backend->found_ms;
+	return route_is_hung(route) ? route->hung_ms : 0;
+}
+
 /* Return whether the server was in its present trouble before the attempt. */
 static bool
 has_only_waited(const struct ticket *ticket, enum ticket_outcome outcome)
@@ -24,22 +36,15 @@ has_only_waited(const struct ticket *ticket, enum ticket_outcome outcome)
 	const struct backend *backend = route->backend;
 	int64_t sent_ms = ticket->attempt.dispatched_ms;
 
-	if (ticket->attempt.began)
+	/* A request leaves an outage only for a server that has recovered. */
+	if (ticket->attempt.began || ticket->outage.until_ms != 0 ||
+	    outcome == TICKET_ERROR)
 		return false;
-	return (route_is_hung(route) && is_since(route->hung_ms, sent_ms)) ||
-	    (backend->hang == SCHEDULE_HANGS &&
-	    is_since(backend->hangs_ms, sent_ms)) ||
-	    (outcome == TICKET_MOVED && is_since(backend->ailing_ms, sent_ms));
-}
-
-/* The repair of a hang cuts the connection, just as a crash does. */
-static bool
-was_hung(const struct sched_route *route)
-{
-	const struct backend *backend = route->backend;
-
-	return route_is_hung(route) || (backend->hang != SCHEDULE_HANGS_NOT &&
-	    route->answered_ms <= backend->found_ms);
+	if (is_since(find_hang_ms(route), sent_ms))
+		return true;
+	return is_since(backend->ailing_ms, sent_ms) &&
+	    (outcome == TICKET_MOVED || (backend->silent &&
+	    route->answered_ms <= backend->ailing_ms));
 }
 
 enum replay_harm
@@ -58,8 +63,9 @@ replay_judge(const struct ticket *ticket, enum ticket_outcome outcome)
 		return REPLAY_HARMLESS;
 	if (has_only_waited(ticket, outcome))
 		return REPLAY_UNSEEN;
-	return is_withdrawn || report->has_stalled || was_hung(ticket->route) ?
-	    REPLAY_HANG : REPLAY_CRASH;
+	/* The repair of a hang cuts the connection, just as a crash does. */
+	return is_withdrawn || report->has_stalled ||
+	    find_hang_ms(ticket->route) != 0 ? REPLAY_HANG : REPLAY_CRASH;
 }
 
 void
@@ -72,6 +78,15 @@ replay_charge(struct ticket *ticket, enum replay_harm harm)
 		ticket->failures.crashed_on = route->id;
 	if (harm == REPLAY_HANG)
 		ticket->failures.hung_on = route->id;
+}
+
+void
+replay_review_crash(const struct sched_model *model, struct ticket *ticket)
+{
+	for (uint32_t i = 0; i < model->count; i++)
+		if (model->routes[i]->id == ticket->failures.crashed_on &&
+		    find_hang_ms(model->routes[i]) != 0)
+			ticket->failures.hung_on = ticket->failures.crashed_on;
 }
 
 void

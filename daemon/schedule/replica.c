@@ -312,3 +312,12 @@ replica_learn(struct ticket *ticket)
 		needs->proven_context = MAX(context, needs->proven_context);
 	}
 }
+
+void
+replica_keep_context(struct ticket *ticket, const struct sched_route *route)
+{
+	struct replica_needs *needs = &ticket->needs;
+
+	needs->proven_context = MAX(needs->proven_context,
+	    MIN(needs->context, context_for(route, needs)));
+}

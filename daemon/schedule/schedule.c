@@ -262,6 +262,7 @@ schedule_replica(const struct schedule *schedule, const char *node,
 	if (route == NULL)
 		return false;
 	str_set(replica->id, sizeof(replica->id), route_model_id(route));
+	replica->backend = route->id;
 	replica->supports = route->replica.supports;
 	replica->unsupported = route->replica.unsupported;
 	replica->token_ms = route->speed.token_ms > 0 ? route->speed.token_ms :

@@ -534,6 +534,7 @@ size_t	schedule_takers(const struct schedule *schedule, const char *model,
  */
 struct schedule_replica {
 	char		id[MODEL_ID_BYTES];
+	uint64_t	backend;	/* as in struct ticket_failures */
 	unsigned int	supports, unsupported;
 	float		token_ms;	/* per output token; 0 if unknown */
 	uint32_t	context;	/* tokens, or 0 if unknown */
@@ -648,7 +649,7 @@ enum ticket_state ticket_await(struct schedule *schedule,
 	    struct ticket *ticket, int64_t limit_ms, int64_t now_ms);
 /*
  * Return whether the request has used up its replay.  It must then go to no
- * further server, not even for another model or in another API.
+ * further server except a hosted API, not even for another model.
  */
 bool	ticket_is_spent(const struct ticket *ticket);
 /* Return whether a client that repeated the request could do further harm. */

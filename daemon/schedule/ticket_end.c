@@ -39,13 +39,17 @@ was_refused_at_once(const struct ticket *ticket,
 	    ticket->report.shape, ticket->prompt_tokens));
 }
 
-/* Resuming requires the same weights, but not the same server version. */
+/*
+ * Resuming requires the same weights, but not the same server version.  An
+ * Ollama with less context would drop messages that the first server has seen.
+ */
 static void
 require_weights(struct ticket *ticket, const struct sched_route *failed)
 {
 	if (failed->replica.identity.digest != 0)
 		ticket->needs.like = failed->replica.identity;
 	ticket->needs.like.server = 0;
+	replica_keep_context(ticket, failed);
 }
 
 /*

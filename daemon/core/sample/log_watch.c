@@ -15,6 +15,8 @@
 #define FLOODED_MS	30000
 /* A record waits for its model until the first tick after this time. */
 #define UNNAMED_MS	1500
+/* The time from a sample until the router has begun to mark its requests. */
+#define MARK_DELAY_NS	(2 * NS_PER_S)
 /* Older requests would distort the present rates too much. */
 #define CATCH_UP_NS	(300 * NS_PER_S)
 
@@ -81,8 +83,6 @@ open_log(struct log_watch *watch, const struct log_watch_input *input)
 static void
 note_understood(struct log_watch *watch, const struct log_watch_input *input)
 {
-	if (watch->is_unmarked)
-		watch->marked_ns = input->own.now_ns;
 	watch->is_unmarked = false;
 	watch->understood_ms = input->now_ms;
 	watch->expected_ms = 0;
@@ -247,6 +247,8 @@ log_watch_update(struct log_watch *watch, const struct log_watch_input *input)
 
 	watch->is_up = is_up;
 	watch->wants_models = false;
+	if (watch->is_ollama && input->status->omits_mark)
+		watch->marked_ns = input->own.now_ns + MARK_DELAY_NS;
 	watch->count -= watch->log.count;
 	if (watch->count > 0)
 		memmove(watch->records, watch->records + watch->log.count,

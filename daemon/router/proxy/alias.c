@@ -96,6 +96,10 @@ check_permission(const struct request *request, size_t index)
 	    (request->kind == KIND_EMBED || request->kind == KIND_PASS) &&
 	    !stored_response_continues(request, model)))
 		return FIT_EXCLUDED;
+	/* Only a provider is safe from a request that crashes servers. */
+	if (ticket_is_spent(&request->ticket) &&
+	    alias_hosted_part(model) == NULL)
+		return FIT_EXCLUDED;
 	/* An unlisted path could manage the account at a hosted provider. */
 	if (alias_hosted_part(model) != NULL &&
 	    endpoint_is_default(request->endpoint))
@@ -358,7 +362,7 @@ alias_fall_back(struct request *request)
 	struct forward *forward = request->forward;
 
 	if (!may_change_model(request) || request->started ||
-	    !is_generating(request) || ticket_is_spent(&request->ticket))
+	    !is_generating(request))
 		return false;
 	state->failures[state->chosen] = describe_failure(request);
 	/*

@@ -185,6 +185,17 @@ forward_intercepted_begin(struct request *request)
 	return PHASE_SCHEDULE;
 }
 
+/* A request that bypasses the scheduler must keep to its limit on replays. */
+static bool
+may_reach_own_server(const struct request *request)
+{
+	struct schedule_replica own;
+
+	return !ticket_is_spent(&request->ticket) &&
+	    (!find_own_replica(request, &own) ||
+	    own.backend != request->ticket.failures.hung_on);
+}
+
 enum request_phase
 forward_intercepted_recover(struct forward *forward)
 {
@@ -198,8 +209,7 @@ forward_intercepted_recover(struct forward *forward)
 		return fail_over(request, &needs);
 	}
 	/* The client's own server is also the last resort after a failover. */
-	if (!ticket_is_harmful(&request->ticket) &&
-	    (!request->routing.verbatim ||
+	if (may_reach_own_server(request) && (!request->routing.verbatim ||
 	    (result->attempts == 0 && !forward->is_error))) {
 		forward_drop(request);
 		return forward_intercepted_pass(request);

@@ -1,7 +1,8 @@
 #!/bin/bash
 # Requests that crash their server arrive at three nodes among ordinary ones,
 # also from clients that retry.  None causes more than two crashes.
-# DROVER_SOAK_SEED selects the workload.
+# DROVER_SOAK_SEED selects the workload.  One that hangs a peer's server is not
+# sent there again, and an SDK's retry does not wait twice for an outage.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
 
@@ -42,3 +43,29 @@ done
 seed=${DROVER_SOAK_SEED:-1}
 python3 -B "$tests/../load/fatal.py" "$seed" "$work/servers.log" \
     "${ports[@]}" || fail "the workload of seed $seed has broken the budget"
+
+# lone [CURL OPTION...]: send a request through n1 to the model that only n4 has.
+lone() {
+	curl -sSi --max-time 200 "$@" "http://$(router_of n1)/api/generate" \
+	    -d '{"model": "lone", "prompt": "Hi"}' | tee "$work/lone.out"
+}
+mock_server lone ollama 0 lone loaded=1 tokens=2
+lone_server=$last
+router_lines='  silence_time: 3s' seat=--plain join_node n4 \
+    "backends: [{name: ollama, url: '$mock_url'}]"
+await 60 'n1 to use n4' output_has '"done":true' lone
+
+mock_set lone '{"faults": {"lone:latest": "hold"}}'
+output_has '^X-Should-Retry: false' lone -H 'X-Request-Id: hangs' ||
+    fail "an SDK would repeat the hang: $(cat "$work/lone.out")"
+mock_control lone |
+    jq -e 'map(select(.headers."x-request-id" == "hangs")) | length == 1' ||
+    fail 'the server that hung has got the request again'
+
+sed -i 's/^router:$/&\n  outage_time: 2s/' "$work/n1/drover.conf"
+ctl n1 config reload
+kill "$lone_server"
+await 60 'a request to wait in vain' output_has 'is down; waited' lone
+lone >/dev/null
+lone -H 'X-Stainless-Retry-Count: 1' | finds 'is in service"}$' ||
+    fail "a retry has waited again: $(cat "$work/lone.out")"

@@ -284,10 +284,14 @@ log_that_starts_to_work_skips_earlier_requests(void)
 	CU_ASSERT(shutdown(follower, SHUT_WR) == 0);
 	(void)run(40);
 	CU_ASSERT_TRUE(watch.is_unmarked);
+	status.omits_mark = true;
 	connect_follower();
 	report_entry((struct log_entry){ 0 }, 1);
-	CU_ASSERT_EQUAL(run(5), 0);
+	CU_ASSERT_EQUAL(run(1), 0);
 	CU_ASSERT_FALSE(watch.is_unmarked);
+	status.omits_mark = false;
+	report_entry((struct log_entry){ 0 }, 1);
+	CU_ASSERT_EQUAL(run(5), 0);
 	report_entry((struct log_entry){ 0 }, 1);
 	CU_ASSERT_EQUAL(run(5), 1);
 	/* A log that has worked is caught up with after an interruption. */

@@ -64,23 +64,53 @@ hung_server_does_not_get_request_again(void)
 	}
 }
 
+/* The trouble may be known as a hung model, a fault or a failed probe. */
 static void
 request_sent_to_hung_server_spends_nothing(void)
+{
+	for (int evidence = 0; evidence < 3; evidence++) {
+		struct ticket ticket = bed_ticket();
+		struct schedule_backend healthy;
+		struct bed bed;
+
+		make_bed(&bed, 1);
+		healthy = bed.backends[0];
+		if (evidence == 1)
+			bed.backends[0].hang = SCHEDULE_HANGS_PARTLY;
+		bed.backends[0].unhealthy = evidence > 0;
+		bed.backends[0].silent = evidence == 2;
+		set_hung(&bed, 0, evidence == 0);
+		CU_ASSERT_EQUAL_FATAL(bed_ask(&bed, &ticket), TICKET_RUNS);
+		set_hung(&bed, 0, true);
+		CU_ASSERT_EQUAL(bed_end(&bed, &ticket, TICKET_HUNG, true),
+		    TICKET_REFUSED);
+		CU_ASSERT_EQUAL(await(&bed, &ticket), TICKET_WAITS);
+		bed.backends[0] = healthy;
+		set_hung(&bed, 0, false);
+		CU_ASSERT_PTR_EQUAL(schedule_next(bed.schedule, bed.now_ms),
+		    &ticket);
+		CU_ASSERT_EQUAL(ticket.state, TICKET_RUNS);
+		CU_ASSERT_EQUAL(ticket.failures.count, 0);
+		bed_free(&bed);
+	}
+}
+
+static void
+failure_can_turn_out_to_be_hang(void)
 {
 	struct ticket ticket = bed_ticket();
 	struct bed bed;
 
 	make_bed(&bed, 1);
-	set_hung(&bed, 0, true);
-	CU_ASSERT_EQUAL_FATAL(bed_ask(&bed, &ticket), TICKET_RUNS);
-	bed.now_ms += 6000;
-	CU_ASSERT_EQUAL(bed_end(&bed, &ticket, TICKET_HUNG, true),
-	    TICKET_REFUSED);
+	(void)bed_ask(&bed, &ticket);
+	(void)bed_end(&bed, &ticket, TICKET_FAILED, true);
 	CU_ASSERT_EQUAL(await(&bed, &ticket), TICKET_WAITS);
+	set_hung(&bed, 0, true);
+	(void)schedule_next(bed.schedule, bed.now_ms);
 	set_hung(&bed, 0, false);
-	CU_ASSERT_PTR_EQUAL(schedule_next(bed.schedule, bed.now_ms), &ticket);
-	CU_ASSERT_EQUAL(ticket.state, TICKET_RUNS);
-	CU_ASSERT_EQUAL(ticket.failures.count, 0);
+	(void)schedule_next(bed.schedule, bed.now_ms);
+	CU_ASSERT_EQUAL(ticket.state, TICKET_REFUSED);
+	CU_ASSERT_TRUE(ticket_is_harmful(&ticket));
 	bed_free(&bed);
 }
 
@@ -233,6 +263,8 @@ static const struct suite_test tests[] = {
 	    hung_server_does_not_get_request_again },
 	{ "a request that was sent to a hung server spends nothing",
 	    request_sent_to_hung_server_spends_nothing },
+	{ "a failure can turn out to be a hang",
+	    failure_can_turn_out_to_be_hang },
 	{ "a request that hangs its servers moves once",
 	    hanging_request_moves_once },
 	{ "attempts without work spend nothing",

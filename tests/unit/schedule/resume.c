@@ -56,6 +56,35 @@ only_same_weights_continue(void)
 	bed_free(&bed);
 }
 
+/* Resume a prompt of this size after a context of 8,000, in one of 2,000. */
+static enum ticket_state
+resume_in_less_context(uint32_t tokens)
+{
+	struct ticket ticket = bed_ticket();
+	enum ticket_state state;
+	struct bed bed;
+
+	bed_make(&bed, 2);
+	bed.models[0].context_limit = 8000;
+	bed.models[1].context_limit = 2000;
+	bed.backends[1].in_service = false;
+	bed_take(&bed);
+	ticket.needs.context = tokens;
+	CU_ASSERT_EQUAL(bed_ask(&bed, &ticket), TICKET_RUNS);
+	bed.backends[1].in_service = true;
+	bed_take(&bed);
+	state = break_off(&bed, &ticket);
+	bed_free(&bed);
+	return state;
+}
+
+static void
+continuation_needs_as_much_context(void)
+{
+	CU_ASSERT_EQUAL(resume_in_less_context(2000), TICKET_RUNS);
+	CU_ASSERT_EQUAL(resume_in_less_context(2001), TICKET_ENDED);
+}
+
 /* Resumptions are not limited by the retry budget. */
 static void
 all_responses_of_failed_backend_resumed(void)
@@ -127,6 +156,8 @@ static const struct suite_test tests[] = {
 	{ "the reason mentions that a response was resumed",
 	    reason_mentions_resumption },
 	{ "only the same weights continue", only_same_weights_continue },
+	{ "a continuation needs as much context",
+	    continuation_needs_as_much_context },
 	{ "a response is resumed once", response_is_resumed_once },
 	{ "all responses of a failed backend are resumed",
 	    all_responses_of_failed_backend_resumed },
