@@ -51,7 +51,7 @@ history_backs_off(const struct planner_input *asked,
 		wait_ms = PLANNER_WITHDRAWN_MS;
 		if (plan->strategy == (int64_t)strategy) {
 			wait_ms = backoff_ms;
-			backoff_ms = MIN(2 * backoff_ms, PLANNER_REJECTED_MS);
+			backoff_ms = MIN(2 * backoff_ms, PLANNER_RETRY_MS);
 		}
 		if (asked->now_ms - plan->end_ms < wait_ms)
 			return true;
@@ -120,9 +120,11 @@ history_check(const struct planner_input *asked, enum strategy_number strategy)
 		if (!history_includes(asked, plan) ||
 		    plan->strategy != (int64_t)strategy)
 			continue;
+		if (plan->state == PLAN_STATE_REJECTED)
+			return "rejected by an operator";
 		/* Routine work may have no other strategy to try. */
 		if (fault_kind_is_routine(plan->class) &&
-		    asked->now_ms - plan->end_ms >= PLANNER_REJECTED_MS)
+		    asked->now_ms - plan->end_ms >= PLANNER_RETRY_MS)
 			continue;
 		if (plan_has_failed(plan) && plan->id == asked->retry)
 			return NULL;
@@ -136,9 +138,6 @@ history_check(const struct planner_input *asked, enum strategy_number strategy)
 		    plan->fault != asked->fault->id &&
 		    plan->state == PLAN_STATE_SUCCEEDED)
 			return "already done for another device";
-		if (plan->state == PLAN_STATE_REJECTED && (asked->again ||
-		    asked->now_ms - plan->end_ms < PLANNER_REJECTED_MS))
-			return "rejected by an operator";
 	}
 	return NULL;
 }

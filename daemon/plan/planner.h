@@ -34,9 +34,9 @@
 #define PLANNER_ARMS_MAX	8
 #define PLANNER_OFFERS_MAX	32
 #define PLANNER_WHY_MAX		4096
-/* A rejected strategy is not proposed again for this long. */
-#define PLANNER_REJECTED_MS	600000
-/* Initial backoff after a plan is withdrawn; doubles to PLANNER_REJECTED_MS. */
+/* Routine work that has failed is not proposed again for this long. */
+#define PLANNER_RETRY_MS	600000
+/* Initial backoff after a plan is withdrawn; doubles to PLANNER_RETRY_MS. */
 #define PLANNER_WITHDRAWN_MS	policy_time(10000)
 /*
  * Percentage of automatically handled faults for which an eligible strategy is

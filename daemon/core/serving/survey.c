@@ -349,13 +349,19 @@ note_queues(struct survey_work *work)
 	}
 }
 
+/* A rejection stands until the operator changes the model's placement. */
 static bool
-failed_recently(const struct row_plan *plan, int64_t cluster_ms)
+is_discouraging(const struct survey_source *source, const struct row_plan *plan)
 {
+	const struct row_placement *wanted;
+
+	if (plan->state == PLAN_STATE_REJECTED) {
+		wanted = wanted_find(source->shared, plan->device);
+		return wanted != NULL && wanted->wall_ms <= plan->end_wall_ms;
+	}
 	return (plan->state == PLAN_STATE_FAILED ||
-	    plan->state == PLAN_STATE_ROLLED_BACK ||
-	    plan->state == PLAN_STATE_REJECTED) &&
-	    cluster_ms - plan->end_ms < PLANNER_REJECTED_MS;
+	    plan->state == PLAN_STATE_ROLLED_BACK) &&
+	    source->cluster_ms - plan->end_ms < PLANNER_RETRY_MS;
 }
 
 /*
@@ -386,7 +392,7 @@ note_plans(struct survey_work *work)
 		    work, find_model(work, plan->device), plan->target);
 		if (copy == NULL)
 			continue;
-		copy->avoided = failed_recently(plan, source->cluster_ms);
+		copy->avoided = is_discouraging(source, plan);
 		copy->acting = get_active_move(plan);
 	}
 	for (i = 0; i < source->move_count; i++) {

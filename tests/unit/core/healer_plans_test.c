@@ -488,7 +488,7 @@ a_tuning_offer_waits_silently_and_is_not_repeated(void)
 
 	begin_offer();
 	decide(ENTRY_PLAN_REJECT, plan_at(0));
-	run(PLANNER_REJECTED_MS + 5000);
+	run(PLANNER_RETRY_MS + 5000);
 	CU_ASSERT_EQUAL(count_plans(), 1);
 	end();
 }

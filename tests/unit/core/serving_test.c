@@ -10,6 +10,7 @@
 #include "core/serving/serving.h"
 #include "detect/fault.h"
 #include "rules/fault.h"
+#include "rules/plan.h"
 #include "shm/writer.h"
 #include "tests/unit/core/rows.h"
 #include "tests/unit/suite.h"
@@ -399,7 +400,49 @@ down_node_keeps_its_request_count(void)
 	end();
 }
 
+static bool
+is_avoided(int64_t cluster_ms)
+{
+	struct service service = { .made = false };
+	struct table_image none = { 0 };
+	struct survey survey;
+	bool avoided;
+
+	CU_ASSERT_EQUAL_FATAL(service_make(&service, &serving), 0);
+	CU_ASSERT_EQUAL_FATAL(survey_make(&survey, &(struct survey_source){
+	    .service = &service, .shared = shared, .devices = &none,
+	    .routes = &none, .queues = &none, .cluster_ms = cluster_ms }), 0);
+	avoided = survey.replicas[0].avoided;
+	survey_free(&survey);
+	service_free(&service);
+	return avoided;
+}
+
+static void
+rejection_lasts_until_the_placement_changes(void)
+{
+	struct row_placement *placement = malloc(sizeof(*placement));
+	struct row_plan *plan = malloc(sizeof(*plan));
+
+	if (placement == NULL || plan == NULL)
+		abort();
+	begin();
+	add_node("n1", "llama", DROVER_MODEL_STATE_LOADED);
+	*placement = (struct row_placement){ .model = "llama", .wall_ms = 1 };
+	*plan = (struct row_plan){ .id = 1, .class = FAULT_PLACEMENT_IDLE,
+		.target = "n1/b", .device = "llama", .end_wall_ms = 2,
+		.state = PLAN_STATE_REJECTED };
+	CU_ASSERT_EQUAL(state_put(shared, ROW_TABLE_PLACEMENT, placement), 0);
+	CU_ASSERT_EQUAL(state_put(shared, ROW_TABLE_PLAN, plan), 0);
+	CU_ASSERT_TRUE(is_avoided(86400000));
+	placement->wall_ms = 3;
+	CU_ASSERT_FALSE(is_avoided(0));
+	end();
+}
+
 static const struct suite_test tests[] = {
+	{ "a rejection lasts until the placement changes",
+	    rejection_lasts_until_the_placement_changes },
 	{ "a waiting drain of a member affects its group",
 	    waiting_drain_of_member_affects_group },
 	{ "a down node keeps its request count",

@@ -406,10 +406,12 @@ a_plan_that_failed_is_tried_again_after_a_while(void)
 		.strategy = STRATEGY_MODEL_PLACE, .state = PLAN_STATE_FAILED };
 	CU_ASSERT_EQUAL(state_put(state, ROW_TABLE_PLAN, plan), 0);
 	CU_ASSERT_EQUAL(planner_make(&asked, &made), -ENOENT);
-	asked.now_ms = PLANNER_REJECTED_MS;
+	asked.now_ms = PLANNER_RETRY_MS;
 	CU_ASSERT_EQUAL(planner_make(&asked, &made), 0);
 	CU_ASSERT_EQUAL(made.steps[0].operation, OPERATION_MODEL_PULL);
 	CU_ASSERT_EQUAL(made.steps[1].operation, OPERATION_MODEL_KEEP);
+	plan->state = PLAN_STATE_REJECTED;
+	CU_ASSERT_EQUAL(planner_make(&asked, &made), -ENOENT);
 	state_drop(state);
 }
 

@@ -243,11 +243,9 @@ failed_and_milder_remedies_not_retried(void)
 	ended(STRATEGY_QUARANTINE, PLAN_STATE_REJECTED, 0);
 	CU_ASSERT_EQUAL(planner_make(&asked, &made), -ENOENT);
 	CU_ASSERT_PTR_NOT_NULL(strstr(made.reason, "rejected by an operator"));
-	/* A rejected strategy may be proposed again after ten minutes. */
-	asked.now_ms += PLANNER_REJECTED_MS;
-	CU_ASSERT_EQUAL(planner_make(&asked, &made), 0);
-	CU_ASSERT_EQUAL(made.arms[made.chosen].strategy->number,
-	    STRATEGY_QUARANTINE);
+	/* The passing of time is no reason to propose it again. */
+	asked.now_ms += 100 * PLANNER_RETRY_MS;
+	CU_ASSERT_EQUAL(planner_make(&asked, &made), -ENOENT);
 }
 
 static void
@@ -369,8 +367,7 @@ escalated_fault_does_not_get_same_plan_again(void)
 
 	ended(STRATEGY_WATCH, PLAN_STATE_ROLLED_BACK, 2500);
 	ended(STRATEGY_BACKEND_RESTART, PLAN_STATE_REJECTED, 0);
-	asked.now_ms += PLANNER_REJECTED_MS;
-	CU_ASSERT_EQUAL(planner_make(&asked, &made), 0);
+	asked.now_ms += PLANNER_RETRY_MS;
 	asked.again = true;
 	CU_ASSERT_EQUAL(planner_make(&asked, &made), -ENOENT);
 	/* A new option does restart them: another node can load the model. */
