@@ -423,11 +423,13 @@ add_current_row(const struct api_exchange *exchange, struct json_writer *text,
 		struct row_prediction	prediction;
 	} copy;
 
-	if (provider->update_text != NULL &&
-	    (table == ROW_TABLE_FAULT || table == ROW_TABLE_PREDICTION)) {
+	if (table == ROW_TABLE_FAULT || table == ROW_TABLE_PREDICTION) {
 		row = memcpy(&copy, row, row_kind(table)->bytes);
-		provider->update_text(provider->context, table, &copy);
+		if (provider->update_text != NULL)
+			provider->update_text(provider->context, table, &copy);
 	}
+	if (table == ROW_TABLE_FAULT)
+		copy.fault.first_wall_ms = fault_start_wall_ms(&copy.fault);
 	shared_add_row(text, table, row);
 }
 

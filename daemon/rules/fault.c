@@ -63,6 +63,15 @@ fault_is_live(int64_t state)
 	return false;
 }
 
+int64_t
+fault_start_wall_ms(const struct row_fault *fault)
+{
+	if (fault->flaps > 0 || fault->since_ms <= fault->first_ms ||
+	    (fault->open_ms != 0 && fault->open_ms < fault->since_ms))
+		return fault->first_wall_ms;
+	return fault->first_wall_ms + fault->since_ms - fault->first_ms;
+}
+
 const char *
 fault_state_word(int64_t state)
 {

@@ -49,6 +49,11 @@ bool	fault_is_live(int64_t state);
 enum fault_state fault_void(enum fault_state state);
 /* Return the state's name, such as "open", or "none" if it is invalid. */
 const char *fault_state_word(int64_t state);
+/*
+ * Return the UNIX time at which the fault started.  Its row can be older, if it
+ * was created for a suspicion that cleared without being confirmed.
+ */
+int64_t	fault_start_wall_ms(const struct row_fault *fault);
 
 /* Return why the fault is not repaired, or "" once it needs no repair. */
 static inline const char *

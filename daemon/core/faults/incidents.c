@@ -29,6 +29,7 @@
 struct incident_member {
 	struct drover_fault_row		*row;
 	const struct row_fault		*fault;
+	int64_t				 start_ms;	/* cluster time */
 	enum fault_family		 family;
 	/* This is DIAGNOSIS_NONE unless a cause was found. */
 	enum diagnosis_cause		 cause;
@@ -68,6 +69,8 @@ make_member(struct drover_fault_row *row, const struct row_fault *fault)
 	const struct fault_parts *parts = FAULT_PARTS(row);
 
 	return (struct incident_member){ .row = row, .fault = fault,
+		.start_ms = fault->first_ms + fault_start_wall_ms(fault) -
+		    fault->first_wall_ms,
 		.family = fault_group_family(fault->class),
 		.cause = row->explanation[0] == '\0' ? DIAGNOSIS_NONE :
 		    diagnosis_find(row->diagnosis),
@@ -111,8 +114,8 @@ coincide(const struct incident_member *lead,
 {
 	if (is_active(member))
 		return is_active(lead);
-	return lead->fault->first_ms <= member->fault->end_ms &&
-	    (is_active(lead) || member->fault->first_ms <= lead->fault->end_ms);
+	return lead->start_ms <= member->fault->end_ms &&
+	    (is_active(lead) || member->start_ms <= lead->fault->end_ms);
 }
 
 static bool
@@ -181,7 +184,7 @@ was_caused_by(const struct incident_member *root,
 {
 	const struct row_fault *a = root->fault, *b = member->fault;
 
-	return a->first_ms <= b->first_ms + CORRELATE_WINDOW_MS &&
+	return root->start_ms <= member->start_ms + CORRELATE_WINDOW_MS &&
 	    (is_active(root) || b->end_ms <= a->end_ms + AFTERMATH_MS) &&
 	    (root->family == FAULT_FAMILY_ABSENCE ?
 	    member->family != FAULT_FAMILY_OTHER : correlate_can_cause(a, b));
@@ -214,7 +217,7 @@ lacks_server(const struct incident_member *lead,
 	    lead->family == FAULT_FAMILY_SERVER &&
 	    lead->fault->device[0] == '\0' &&
 	    lead->fault->severity == DROVER_SEVERITY_CRITICAL &&
-	    lead->fault->first_ms <= member->fault->first_ms;
+	    lead->start_ms <= member->start_ms;
 }
 
 static bool

@@ -152,7 +152,9 @@ notices_fill(const struct notices_now *now, const struct row_fault *fault,
 	notice->text = describe_fault(now, fault, notice, text);
 	notice->page = kind->page;
 	notice->drill = drill_explains(now->state, fault);
-	notice->since_ms = fault->first_wall_ms;
+	/* PagerDuty's key contains this time, which must thus never change. */
+	notice->since_ms = now->entry->form == CONFIG_NOTIFY_PAGERDUTY ?
+	    fault->first_wall_ms : fault_start_wall_ms(fault);
 	notice->recurrence_ms = 0;
 	if (fault->flaps > 0)
 		notice->recurrence_ms = (fault->end_ms != 0 ? fault->end_ms :

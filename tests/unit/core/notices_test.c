@@ -519,7 +519,7 @@ alertmanager_is_kept_current(void)
 	CU_ASSERT_STRING_EQUAL(alerts(), "-info-warning-minor+major-critical");
 	notice.end_ms = notice.since_ms - 1000;
 	CU_ASSERT_STRING_EQUAL(member(json_array_get(payload(), 0), "endsAt"),
-	    "1970-01-01T00:00:01Z");
+	    "1970-01-01T00:01:36Z");
 	end();
 }
 

@@ -369,6 +369,21 @@ diagnosis_overrules_presumed_cause(void)
 	end();
 }
 
+/* The effect's row was created for a restart that was too brief to confirm. */
+static void
+earlier_suspicion_splits_no_incident(void)
+{
+	begin();
+	open_fault(1, FAULT_MODEL_UNAVAILABLE, SERVER, "");
+	open_fault(2, FAULT_BACKEND_CRASH, SERVER, "");
+	faults[1].first_ms -= 60000;
+	now.now_ms += 20000;
+	end_fault(1);
+	end_fault(2);
+	CU_ASSERT_STRING_EQUAL(list_incidents(), "22");
+	end();
+}
+
 static void
 cause_hides_no_approval_or_worse_effect(void)
 {
@@ -604,6 +619,8 @@ one_disk_is_one_alert(void)
 }
 
 static const struct suite_test tests[] = {
+	{ "an earlier suspicion splits no incident",
+	    earlier_suspicion_splits_no_incident },
 	{ "one disk is one alert", one_disk_is_one_alert },
 	{ "a power cut is one alert", power_cut_is_one_alert },
 	{ "a planned stop hides no power cut",
