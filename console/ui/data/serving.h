@@ -210,6 +210,8 @@ const struct drover_model_row *served_broken(const struct model_summary *served,
 	    const struct ui_data *data);
 /* Return true if the model has or needs replicas, but none can serve it. */
 bool	served_is_unavailable(const struct model_summary *served);
+/* Return the predicate for such a model, as in "is unavailable". */
+const char *served_outage_phrase(const struct model_summary *served);
 /* Return true if requests are queued, and none has made progress lately. */
 bool	served_is_stalled(const struct model_summary *served);
 /* Return the enum drover_severity of the model's failures or outage. */

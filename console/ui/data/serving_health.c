@@ -79,6 +79,16 @@ served_severity(const struct model_summary *served)
 	    DROVER_SEVERITY_INFO;
 }
 
+/* A drained server that responds still serves its direct clients. */
+const char *
+served_outage_phrase(const struct model_summary *served)
+{
+	return served->replicas[REPLICA_DRAINED] == served->expected &&
+	    served->mute < served->replica_count &&
+	    served_severity(served) <= DROVER_SEVERITY_WARNING ?
+	    "is not routed" : "is unavailable";
+}
+
 bool
 served_is_mute(const struct model_summary *served)
 {

@@ -129,8 +129,9 @@ add_outages(const struct ui_data *data, struct hurdles *notes)
 		if (replica == NULL || !served_is_unavailable(served))
 			continue;
 		serving_explain(data, replica, cause, sizeof(cause));
-		hurdles_add(notes, ROLE_MAJOR, GLYPH_BAD,
-		    "%s is unavailable: %s", SHORT_NAME(served->name), cause);
+		hurdles_add(notes, ROLE_MAJOR, GLYPH_BAD, "%s %s: %s",
+		    SHORT_NAME(served->name), served_outage_phrase(served),
+		    cause);
 	}
 }
 

@@ -221,7 +221,8 @@ draw_outage(const struct ui_serving *serving, struct grid *grid, int x, int end)
 		    serving->outages);
 	else
 		str_fmt(text, sizeof(text), "%s %s", serving->worst->name,
-		    served_is_unavailable(serving->worst) ? "is unavailable" :
+		    served_is_unavailable(serving->worst) ?
+		    served_outage_phrase(serving->worst) :
 		    served_is_stalled(serving->worst) ? "is stalled" :
 		    "has errors");
 	if (text_columns(text, false) > end - x)

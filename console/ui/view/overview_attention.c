@@ -37,7 +37,8 @@ describe_outage(const struct ui_data *data, const struct model_summary *served,
 		str_fmt(text, size, "%s is stalled: a request has been queued "
 		    "for %s", served->name, FORMAT_AGE(served->longest / 1000));
 	else if (served_is_unavailable(served))
-		str_fmt(text, size, "%s is unavailable: %s", served->name,
+		str_fmt(text, size, "%s %s: %s", served->name,
+		    served_outage_phrase(served),
 		    replica != NULL ? cause : "no backend has it");
 	else
 		str_fmt(text, size, "%s fails %s of its requests%s%s",

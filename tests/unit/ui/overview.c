@@ -402,7 +402,7 @@ CASE(drained_last_replica, 3)
 {
 	ROW(node, NODE, N3)->drain = DROVER_NODE_DRAIN_DONE;
 	refresh();
-	SEE("△warning  mistral:7b is unavailable");
+	SEE("△warning  mistral:7b is not routed");
 	fail_mistral();
 	refresh();
 	SEE("!critical  mistral:7b is unavailable");
