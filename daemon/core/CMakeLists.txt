@@ -31,6 +31,7 @@ add_library(drover-core-parts STATIC
 
 	serving/copies.c serving/names.c serving/service.c serving/serving.c
 	serving/shares.c serving/survey.c
+	serving/stops.c
 
 	faults/anomalies.c faults/faults.c
 	faults/faults_detect.c faults/faults_failing.c

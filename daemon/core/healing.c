@@ -195,7 +195,7 @@ start_reconciler(struct healing *healing)
 		.unavailable = get_availability_findings,
 		.placed = get_placement_findings, .disproves = is_disproved,
 		.published = CORE_TABLE(core, FAULT), .too_old = is_too_old,
-		.context = healing };
+		.stops = &healing->stops, .context = healing };
 
 	healing->placer = placer_new(CORE_TABLE(core, DEVICE));
 	healing->reconciler = reconcile_new(core->name, &calls);
@@ -260,7 +260,9 @@ start_healer(struct healing *healing)
 		.models = CORE_TABLE(core, MODEL),
 		.routes = CORE_TABLE(core, ROUTE) };
 	healing->availability.transfers = CORE_TABLE(core, TRANSFER);
-	healer->queues = CORE_TABLE(core, QUEUE);
+	healing->availability.stops = healer->pager.stops = &healing->stops;
+	healing->stops.faults = CORE_TABLE(core, FAULT);
+	healing->stops.queues = healer->queues = CORE_TABLE(core, QUEUE);
 	healer->requests = CORE_TABLE(core, REQUEST);
 	healer->config = core->config;
 	healer->node = core->name;
@@ -315,7 +317,8 @@ start_notifier(struct healing *healing)
 	    .sink = core->sink, .peers = &core->cluster->peers,
 	    .leader = core->cluster->leader, .send = send_to_notifier,
 	    .obeys = obeys_node, .is_cleared = is_cleared,
-	    .is_unverified = is_unverified, .context = healing });
+	    .is_unverified = is_unverified, .stops = &healing->stops,
+	    .context = healing });
 	core->cluster->notifier = healing->notify;
 	core->cluster->notify = healing->notify != NULL ? notify_receive : NULL;
 }
@@ -364,6 +367,7 @@ healing_free(void *state)
 	reconcile_free(healing->reconciler);
 	placer_free(healing->placer);
 	tuner_free(healing->tuner);
+	stops_free(&healing->stops);
 }
 
 /* Collect this node's findings, whether or not it is the leader. */
@@ -411,7 +415,10 @@ static void
 healing_detect(void *state)
 {
 	struct healing *healing = state;
+	struct serving rows = healing->healer.rows;
 
+	rows.shared = shared_current(healing->core->shared);
+	stops_update(&healing->stops, &rows, now_ms(healing->core));
 	log_outage_detect(healing);
 	collect_findings(healing);
 	request_canaries(healing->core);

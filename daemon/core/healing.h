@@ -13,6 +13,7 @@
 #include "core/module.h"
 #include "core/optimize/placer.h"
 #include "core/optimize/tuner.h"
+#include "core/serving/stops.h"
 
 struct healing {
 	const struct core_services *core;
@@ -26,6 +27,7 @@ struct healing {
 	struct healer		 healer;
 	struct availability	 availability;
 	struct step_route	 route;
+	struct stops		 stops;
 };
 
 extern const struct core_module healing_module;

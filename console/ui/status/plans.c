@@ -250,10 +250,11 @@ format_proposed(const struct drover_plan_row *plan, int64_t now_ns,
 		str_fmt(text, size, "starts in %s unless rejected",
 		    FORMAT_SPAN(plan->veto_until - now_ns));
 	else
-		str_fmt(text, size,
-		    "awaits approval, %lld of %lld given, %s left",
+		str_fmt(text, size, "awaits approval, %lld of %lld given",
 		    (long long)plan->approvals,
-		    (long long)plan->approvals_needed,
+		    (long long)plan->approvals_needed);
+	if (plan->veto_until == 0 && plan->decide_by != 0)
+		str_add(text, size, ", %s left",
 		    FORMAT_SPAN(plan->decide_by - now_ns));
 }
 

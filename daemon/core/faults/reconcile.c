@@ -7,6 +7,7 @@
 #include "core/faults/reconcile.h"
 #include "core/faults/reconcile_parts.h"
 #include "core/publish/wording.h"
+#include "core/serving/stops.h"
 #include "detect/predict/learned/predictor.h"
 #include "lib/str.h"
 #include "lib/vec.h"
@@ -304,6 +305,11 @@ reconcile_get_severity(const struct reconciler *watch,
 	    standing->class != FAULT_TUNE_TRIAL)
 		room_milli = watch->calls.room_milli(watch->calls.context,
 		    standing->class, standing->place.object);
+	/* A deliberate stop may take the last replica while nobody needs it. */
+	if (room_milli == 0 && (standing->class == FAULT_BACKEND_CRASH ||
+	    standing->class == FAULT_NODE_DOWN) && stops_get_kind(
+	    watch->calls.stops, standing->place.object) == STOP_HARMLESS)
+		return kind->severity;
 	return severity_of(kind->severity, room_milli,
 	    fault_kind_is_predicted(standing->class));
 }

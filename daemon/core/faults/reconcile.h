@@ -36,6 +36,7 @@
 #define RECONCILE_BURST_MAX	64
 
 struct reconciler;
+struct stops;
 
 /* A finding that the leader itself makes about a node or an object on it. */
 struct reconcile_finding {
@@ -79,6 +80,8 @@ struct reconcile_calls {
 	 * apply.  May be NULL.
 	 */
 	bool	(*too_old)(void *context, const char *node);
+	/* The targets that are out of service on purpose, or NULL. */
+	const struct stops *stops;
 };
 
 /*

@@ -3,11 +3,14 @@
 
 #include "core/faults/predictions.h"
 #include "core/faults/reconcile_parts.h"
+#include "core/serving/stops.h"
 #include "detect/predict/accuracy.h"
 #include "lib/str.h"
 #include "lib/time_scale.h"
+#include "lib/util.h"
 #include "rules/absence.h"
 #include "rules/correlate.h"
+#include "rules/drains.h"
 #include "rules/fault.h"
 #include "rules/kind.h"
 #include "rules/plan_work.h"
@@ -109,6 +112,53 @@ is_planned_restart(const struct comparison *pass,
 	    strategy_effect(plan->strategy)->needs == STRATEGY_NEEDS_RESTART;
 }
 
+/*
+ * Return the severity to store for a finding, whose fault may be NULL.  Any
+ * change replaces a plan that awaits approval, and the spare capacity changes
+ * whenever another node loads or unloads the model.  While such a plan waits,
+ * the severity therefore falls only because of a drain or a deliberate stop.
+ */
+static int64_t
+choose_severity(const struct comparison *pass,
+    const struct finding_standing *standing, const struct row_fault *fault)
+{
+	int64_t severity = reconcile_get_severity(pass->watch, standing);
+	const struct row_node *node;
+	const struct row_plan *plan;
+
+	if (fault == NULL || fault->state != FAULT_STATE_PLANNED ||
+	    severity >= fault->severity || reconcile_is_rated(standing))
+		return severity;
+	node = state_node(pass->state, fault->node);
+	plan = state_plan_of(pass->state, fault->id);
+	if (plan == NULL || plan->state != PLAN_STATE_PROPOSED ||
+	    (node != NULL && drain_takes(node)))
+		return severity;
+	if (stops_get_kind(pass->watch->calls.stops, fault->target) ==
+	    STOP_HARMLESS)
+		return MIN(fault->severity, (int64_t)DROVER_SEVERITY_MAJOR);
+	return fault->severity;
+}
+
+/*
+ * Return true if a fault that has ended has a new finding that the rules would
+ * only suspect.  If that were logged and then cleared, the earlier outage would
+ * seem to have lasted until now.
+ */
+static bool
+is_unconfirmed_return(const struct comparison *pass,
+    const struct finding_standing *standing, const struct row_fault *fault)
+{
+	/* The leader's other findings have no age. */
+	if (fault == NULL || fault->open_ms == 0 ||
+	    (reconcile_is_found_here(fault->class, fault->device) &&
+	    fault->class != FAULT_MODEL_UNAVAILABLE))
+		return false;
+	return pass->now_ms - standing->since_ms <
+	    policy_time(fault_kind_find(standing->class)->confirm_ms) ||
+	    state_plan_on(pass->state, fault->target) != NULL;
+}
+
 /* Return true if the shared state does not yet reflect the finding. */
 static bool
 needs_update(const struct comparison *pass,
@@ -128,9 +178,11 @@ needs_update(const struct comparison *pass,
 	if (fault == NULL || fault->state == FAULT_STATE_CLEARED ||
 	    fault->state == FAULT_STATE_RESOLVED)
 		return !is_planned_restart(pass, standing) &&
-		    !standing->recovering;
-	if (reconcile_is_rated(standing) &&
-	    fault->severity != reconcile_get_severity(pass->watch, standing))
+		    !standing->recovering &&
+		    !is_unconfirmed_return(pass, standing, fault);
+	if ((reconcile_is_rated(standing) || stops_get_kind(
+	    pass->watch->calls.stops, fault->target) != STOP_NONE) &&
+	    fault->severity != choose_severity(pass, standing, fault))
 		return true;
 	if (fault->state == FAULT_STATE_SUSPECTED &&
 	    state_plan_on(pass->state, fault->target) == NULL)
@@ -162,8 +214,9 @@ make_seen(struct comparison *pass, const char *node, const char *finder,
 		(void)entry_add_text(entry, ARGUMENT_DEVICE,
 		    standing->place.device);
 	(void)entry_add_text(entry, ARGUMENT_NODE, node);
-	(void)entry_add_number(entry, ARGUMENT_SEVERITY,
-	    reconcile_get_severity(pass->watch, standing));
+	(void)entry_add_number(entry, ARGUMENT_SEVERITY, choose_severity(pass,
+	    standing, state_fault_of(pass->state, standing->class,
+	    standing->place.object, standing->place.device)));
 	(void)entry_add_number(entry, ARGUMENT_CONFIDENCE_PPM,
 	    standing->confidence_ppm);
 	if (pass->now_ms > standing->since_ms)

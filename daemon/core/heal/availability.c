@@ -8,6 +8,8 @@
 #include "config/backend_kind.h"
 #include "core/publish/row_text.h"
 #include "core/publish/wording.h"
+#include "core/serving/stops.h"
+#include "lib/hash.h"
 #include "lib/str.h"
 #include "lib/time_scale.h"
 #include "replica/model_name.h"
@@ -69,6 +71,7 @@ struct lost_model {
 struct replica_search {
 	const struct service		*service;
 	const struct cluster_state	*state;
+	const struct stops		*stops;
 	struct backend_outage		*backends;
 	struct lost_model		*lost;
 	size_t				 count;
@@ -117,15 +120,29 @@ node_outage(const struct service_node *node)
 	return outage;
 }
 
-static struct outage
-backend_outage(const struct service *service,
+/* A drain stops only the router's requests, and a user may send none. */
+static bool
+serves_despite_drain(const struct replica_search *search,
     const struct service_backend *backend)
 {
+	return (backend->healthy ||
+	    backend->row->state == DROVER_BACKEND_STATE_LOADING) &&
+	    stops_get_kind(search->stops, backend->row->node) != STOP_HARMFUL;
+}
+
+static struct outage
+backend_outage(const struct replica_search *search,
+    const struct service_backend *backend)
+{
+	const struct service *service = search->service;
 	const struct drover_backend_row *row = backend->row;
 	struct outage outage = node_outage(backend->node);
 	const char *members = row->spread;
 	char name[GROUP_NAME_BYTES];
 
+	if (outage.reason == REASON_DRAINED &&
+	    serves_despite_drain(search, backend))
+		outage.reason = REASON_NONE;
 	while (outage.reason == REASON_NONE && members[0] != '\0' &&
 	    group_next(&members, name))
 		outage = node_outage(service_node(service, name));
@@ -165,7 +182,7 @@ check_backends(struct replica_search *search)
 	size_t i;
 
 	for (i = 0; i < service->backend_count; i++) {
-		search->backends[i].whole = backend_outage(service,
+		search->backends[i].whole = backend_outage(search,
 		    &service->backends[i]);
 		any |= search->backends[i].whole.reason != REASON_NONE;
 	}
@@ -395,6 +412,28 @@ keep_unverifiable(struct availability *availability,
 	}
 }
 
+/* Give the findings so far the age that they had in the last search. */
+static void
+keep_starts(struct availability *availability)
+{
+	struct outage_start starts[AVAILABILITY_FINDINGS_MAX];
+	const struct outage_start *former = availability->starts;
+	struct finding_standing *standing;
+
+	for (size_t i = 0; i < availability->count; i++) {
+		standing = &availability->findings[i].standing;
+		starts[i].target = hash_string(HASH_START,
+		    standing->place.object);
+		for (size_t k = 0; k < availability->start_count; k++)
+			if (former[k].target == starts[i].target)
+				standing->since_ms = former[k].since_ms;
+		starts[i].since_ms = standing->since_ms;
+	}
+	availability->start_count = availability->count;
+	memcpy(availability->starts, starts,
+	    availability->count * sizeof(*starts));
+}
+
 /* The finding carries the MAC address to the plan, and so to the node's row. */
 static void
 find_idle_nodes(struct availability *availability,
@@ -422,7 +461,8 @@ availability_find(struct availability *availability,
     const struct service *service, const struct cluster_state *state,
     int64_t now_ms)
 {
-	struct replica_search search = { .service = service, .state = state };
+	struct replica_search search = { .service = service, .state = state,
+		.stops = availability->stops };
 	const struct replica_index *index = &service->replicas;
 	size_t i;
 
@@ -442,6 +482,7 @@ availability_find(struct availability *availability,
 		report_lost(availability, &search, now_ms);
 	}
 	keep_unverifiable(availability, &search, now_ms);
+	keep_starts(availability);
 	availability->valid = availability_find_mismatches(availability,
 	    service, now_ms) == 0;
 	find_idle_nodes(availability, &search, now_ms);
@@ -461,6 +502,7 @@ availability_update(struct availability *availability,
 	if (state == NULL || !shared_leads(healer->shared) ||
 	    now_ms - availability->started_ms < GRACE_MS) {
 		availability->valid = false;
+		availability->start_count = 0;
 		return;
 	}
 	/*

@@ -25,6 +25,13 @@ struct availability {
 	struct reconcile_finding	findings[AVAILABILITY_FINDINGS_MAX];
 	size_t			count;
 	const struct table_image *transfers;	/* may be NULL */
+	const struct stops	*stops;		/* may be NULL */
+	/* The start of each model.unavailable finding, by its target's hash. */
+	struct outage_start {
+		uint64_t	target;
+		int64_t		since_ms;
+	}			starts[AVAILABILITY_FINDINGS_MAX];
+	size_t			start_count;
 	bool			valid;		/* the findings are current */
 	int64_t			started_ms;	/* time of the first update */
 	int64_t			updated_ms;

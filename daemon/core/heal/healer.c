@@ -357,6 +357,8 @@ withdraw_if_unwanted(struct healer *healer, const struct cluster_state *state,
 	if (why == NULL && plan->state == PLAN_STATE_PROPOSED)
 		why = why_unneeded(healer, state, plan);
 	if (why == NULL)
+		why = replan_review(healer, state, plan);
+	if (why == NULL)
 		return false;
 	(void)entry_add_number(&entry, ARGUMENT_ID, plan->id);
 	(void)entry_add_text(&entry, ARGUMENT_REASON, why);
@@ -645,6 +647,7 @@ healer_run(struct healer *healer, int64_t now_ms)
 	    state_meta(state)->feature_level < PLANS_LEVEL)
 		return;
 	healer->pager.published = healer->shared->published;
+	healer->pager.now_ms = shared_time_ms(healer->shared);
 	pager_notify(&healer->pager, healer->config->healing.notify, state);
 	replan_watch_obstacles(healer, state);
 	if (!healer_propose_message(healer, state) &&

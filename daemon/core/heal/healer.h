@@ -56,6 +56,8 @@ struct pager {
 	bool		 complained;
 	/* The published faults, which have the diagnoses, or NULL. */
 	struct table_image *published;
+	const struct stops *stops;	/* may be NULL */
+	int64_t		 now_ms;	/* cluster time */
 };
 
 /* Run the command, unless it is "", for each new plan or fault. */
@@ -153,6 +155,8 @@ struct healer {
 	size_t			 observed_next;
 	/* Faults for which no plan can be made yet. */
 	struct healer_try	 put_off[HEALER_STARTS_MAX];
+	/* When a waiting plan was last reviewed, and last found outdated. */
+	struct healer_try	 reviews[HEALER_STARTS_MAX];
 	/* The newest plan whose wait for earlier drains has been logged. */
 	int64_t			 drain_wait_logged;
 	/* The strategy statistics as of the last learning round. */

@@ -37,9 +37,18 @@ bool	healer_claim_attempt(struct healer_try tries[HEALER_STARTS_MAX],
 const struct healer_try *healer_find_attempt(
 	    const struct healer_try tries[HEALER_STARTS_MAX], int64_t key);
 
-/* plan_queue.c: both functions return true if they have proposed an entry. */
+/* plan_queue.c */
 
-/* End a plan's veto period, or let the plan expire, if the time has come. */
+/*
+ * Return true if the plan waits, for an operator or for a guard, as long as the
+ * planner would propose it.  Its expiry would only produce a copy of it.
+ */
+bool	plan_queue_is_open_ended(const struct cluster_state *state,
+	    const struct row_plan *plan);
+/*
+ * End a plan's veto period, or let the plan expire, if the time has come.  This
+ * function and the next return true if they have proposed an entry.
+ */
 bool	plan_queue_propose_due(struct healer *healer,
 	    const struct cluster_state *state, const struct row_plan *plan);
 /* Start an approved plan, or record that another guard now blocks it. */
@@ -149,6 +158,12 @@ int64_t	replan_find_retry(const struct healer *healer,
  * This overwrites healer->planned.
  */
 const char *replan_why_outdated(struct healer *healer,
+	    const struct cluster_state *state, const struct row_plan *plan);
+/*
+ * Return why a plan without a deadline would no longer be proposed, or NULL.
+ * This overwrites healer->planned.
+ */
+const char *replan_review(struct healer *healer,
 	    const struct cluster_state *state, const struct row_plan *plan);
 
 /* healer_drill.c */

@@ -5,6 +5,7 @@
 #include "core/faults/spawn.h"
 #include "core/heal/hook_env.h"
 #include "core/publish/wording.h"
+#include "core/serving/stops.h"
 #include "detect/fault.h"
 #include "plan/trial.h"
 #include "process/command_line.h"
@@ -75,11 +76,14 @@ check_plan(struct pager *pager, const char *command,
 	    class_name(plan->class), plan->reason,
 	    plan->state == PLAN_STATE_PROPOSED &&
 	    drill_of_plan(state, plan) != NULL };
+	const struct row_fault *fault = state_fault(state, plan->fault);
 
 	if (plan->kept != 0)
 		page.text = plan->end_reason;
 	else if (plan->state != PLAN_STATE_PROPOSED ||
-	    tuning_plan_is_offer(state, plan))
+	    tuning_plan_is_offer(state, plan) || (fault != NULL &&
+	    plan->veto_until_ms == 0 &&
+	    stops_delay_alert(pager->stops, fault, pager->now_ms)))
 		return;
 	if (is_new(pager, plan->kept != 0 ? -plan->id : plan->id, 0))
 		run_command(pager, command, &page);
@@ -100,6 +104,7 @@ check_fault(struct pager *pager, const char *command,
 	if (fault->state == FAULT_STATE_ESCALATED &&
 	    (fault->class != FAULT_MODEL_UNAVAILABLE ||
 	    correlate_cause(state, fault) == NULL) &&
+	    !stops_delay_alert(pager->stops, fault, pager->now_ms) &&
 	    is_new(pager, fault->id, fault->open_ms))
 		run_command(pager, command, &page);
 }

@@ -34,12 +34,24 @@ is_queue_moving(const struct cluster_state *state, const struct row_plan *plan,
 	return false;
 }
 
+bool
+plan_queue_is_open_ended(const struct cluster_state *state,
+    const struct row_plan *plan)
+{
+	if (plan_is_asked(plan) || tuning_plan_is_offer(state, plan))
+		return false;
+	/* An operator's approval must not take effect hours later. */
+	return plan->state == PLAN_STATE_PROPOSED ? plan->veto_until_ms == 0 :
+	    plan->state == PLAN_STATE_APPROVED && plan->mode < PLAN_MODE_MANUAL;
+}
+
 static bool
 is_due(const struct cluster_state *state, const struct row_plan *plan,
     int64_t now_ms)
 {
-	if (tuning_plan_is_offer(state, plan) &&
-	    now_ms < plan->proposed_ms + TUNING_OFFER_MS)
+	if (plan_queue_is_open_ended(state, plan) ||
+	    (tuning_plan_is_offer(state, plan) &&
+	    now_ms < plan->proposed_ms + TUNING_OFFER_MS))
 		return false;
 	/* A veto period can outlast the time that is allowed for approval. */
 	if (plan->state == PLAN_STATE_PROPOSED)

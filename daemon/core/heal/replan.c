@@ -16,6 +16,7 @@
 #include "rules/plan_work.h"
 
 #define OBSTACLE_GONE_MS	policy_time(3000)
+#define REVIEW_MS		policy_time(30000)
 
 const struct diagnosis *
 replan_get_diagnosis(const struct healer *healer, const struct row_fault *fault)
@@ -239,5 +240,68 @@ replan_why_outdated(struct healer *healer, const struct cluster_state *state,
 	if (chosen != STRATEGY_NONE && made->mode < PLAN_MODE_MANUAL &&
 	    !strategy_has(chosen, TRAIT_WAITS))
 		return "an automatic repair has become possible";
+	return NULL;
+}
+
+static const char *
+why_not_proposed(struct healer *healer, const struct cluster_state *state,
+    const struct row_plan *plan, const struct row_fault *fault)
+{
+	const struct planner_plan *made = &healer->planned;
+	const struct planner_arm *own;
+	struct planner_input input;
+	int error;
+
+	if (state_is_silenced(state, fault, shared_time_ms(healer->shared)))
+		return "the fault is silenced";
+	healer_build_case(healer, state, fault, &input);
+	if (policies_ignore(healer->config, fault) ||
+	    input.policy.stage == POLICY_OBSERVE)
+		return "the configuration now excludes the fault from repair";
+	/* Without current evidence, the plan may well be right. */
+	if (input.diagnosis.cause == DIAGNOSIS_PENDING ||
+	    (healer->watch != NULL && !reconcile_is_detected(healer->watch,
+	    state, fault, healer->now_ms)))
+		return NULL;
+	healer_add_offers(healer, &input);
+	error = planner_make(&input, &healer->planned);
+	own = find_arm(made, plan->strategy);
+	if (own == NULL || own->excluded != NULL)
+		return own == NULL ? NULL : own->excluded;
+	if (error == 0 && own != &made->arms[made->chosen] &&
+	    made->mode < PLAN_MODE_MANUAL && !strategy_has(
+	    made->arms[made->chosen].strategy->number, TRAIT_WAITS))
+		return "another repair is possible without approval";
+	input.wanted = own->strategy->number;
+	return planner_make(&input, &healer->planned) == 0 &&
+	    made->mode != plan->mode ?
+	    "the plan now needs another kind of approval" : NULL;
+}
+
+/*
+ * Two reviews in a row must agree, so that a passing state of the backend does
+ * not invalidate the command that the operator was sent.
+ */
+const char *
+replan_review(struct healer *healer, const struct cluster_state *state,
+    const struct row_plan *plan)
+{
+	const struct row_fault *fault = state_fault(state, plan->fault);
+	const struct healer_try *doubt, *last = healer_find_attempt(
+	    healer->reviews, plan->id);
+	int64_t previous_ms = last != NULL ? last->at_ms : INT64_MAX;
+	const char *why;
+
+	if (fault == NULL || !plan_queue_is_open_ended(state, plan) ||
+	    shared_time_ms(healer->shared) < plan->decide_by_ms ||
+	    !healer_claim_attempt(healer->reviews, plan->id, healer->now_ms,
+	    REVIEW_MS) ||
+	    (why = why_not_proposed(healer, state, plan, fault)) == NULL)
+		return NULL;
+	doubt = healer_find_attempt(healer->reviews, -plan->id);
+	if (doubt != NULL && doubt->at_ms >= previous_ms)
+		return why;
+	(void)healer_claim_attempt(healer->reviews, -plan->id, healer->now_ms,
+	    0);
 	return NULL;
 }

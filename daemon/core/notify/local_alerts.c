@@ -278,7 +278,7 @@ local_alerts_poll(struct outlet *outlet)
 	struct fault_groups groups;
 	struct notices_now now = { .entry = outlet->entry, .groups = &groups,
 		.published = options->local->published, .context = outlet,
-		.now_ms = options->local->now_ms,
+		.now_ms = options->local->now_ms, .stops = options->stops,
 		.record_pending = note_change, .record_over = note_change };
 	struct cluster_state *state;
 	struct fault_notice notice;

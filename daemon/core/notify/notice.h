@@ -162,6 +162,8 @@ struct notices {
 	json_t			*group;	/* of the last notification */
 };
 
+struct stops;
+
 struct notices_now {
 	const struct config_notify_entry *entry;
 	const struct cluster_state	*state;
@@ -169,6 +171,7 @@ struct notices_now {
 	const struct fault_groups	*groups;
 	/* Published faults, or NULL. */
 	struct table_image		*published;
+	const struct stops		*stops;		/* may be NULL */
 	int64_t				 now_ms;	/* cluster time */
 	int				 minute;	/* minute of the day,
 							   in local time */

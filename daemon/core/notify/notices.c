@@ -8,6 +8,7 @@
 
 #include "config/hours.h"
 #include "core/publish/wording.h"
+#include "core/serving/stops.h"
 #include "detect/fault.h"
 #include "detect/health/diagnosis.h"
 #include "lib/clock.h"
@@ -202,6 +203,7 @@ notices_is_suppressed(const struct notices_now *now,
     const struct row_fault *fault)
 {
 	return notices_is_filtered(now, fault) ||
+	    stops_delay_alert(now->stops, fault, now->now_ms) ||
 	    notices_defers_to_cause(now, fault);
 }
 

@@ -486,6 +486,7 @@ poll_receiver(struct receiver *receiver, const struct cluster_state *state,
 		.recall = load_history, .is_cleared = is_cleared,
 		.is_unverified = is_unverified, .record_over = record_over,
 		.record_pending = ahead ? record_pending : NULL,
+		.stops = notify->options.stops,
 		.published = notify->options.shared->published };
 	bool heartbeat = entry->form == CONFIG_NOTIFY_HEARTBEAT;
 	struct fault_notice notice;

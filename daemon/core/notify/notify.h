@@ -24,6 +24,7 @@
 
 struct local_faults;
 struct notifier;
+struct stops;
 
 struct notify_options {
 	uv_loop_t		*loop;
@@ -33,6 +34,7 @@ struct notify_options {
 	const char		*runtime_directory;
 	const char		*cluster;	/* its name, or "" */
 	struct local_faults	*local;
+	const struct stops	*stops;		/* may be NULL */
 	struct event_sink	*sink;
 	const struct peers	*peers;
 	/* The name of the current leader, or "".  It is updated in place. */

@@ -60,6 +60,12 @@ await 30 "a trial to succeed" output_has ' 200$' post /api/generate m1-1
 await 30 "model.failing to clear" active model.failing 'length == 0'
 
 ctl n1 drain n1 -r fans --force n1 >/dev/null </dev/null
+# The drain matters only once a client of the router is turned away.
+is_turned_away() {
+	! curl -sf --noproxy '*' --max-time 3 -o /dev/null \
+	    "http://$(router_of n1)/api/generate" -d '{"model": "m1-2"}'
+}
+await 30 "a request to fail" is_turned_away
 await 30 "one fault for the drain" active model.unavailable 'length == 1 and
     (.[0].text | test("m1-1:latest.* more: node n1 is drained"))'
 ctl n1 undrain n1 -r fans >/dev/null

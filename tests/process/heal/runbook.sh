@@ -92,6 +92,7 @@ runbook_overload() {
 runbook_model_unavailable() {
 	served='qwen3 loaded=1' two_nodes
 	ctl n1 drain n2 -r test --force n2
+	client_timeout=3 await 60 "a request to fail" eval '! infer n1 qwen3'
 	await_fault model.unavailable
 	step 'model.unavailable.*qwen3'
 	follow_to_end

@@ -6,13 +6,16 @@
 #include <drover/rows.h>
 
 #include "core/heal/availability.h"
+#include "core/serving/stops.h"
 #include "rules/correlate.h"
 #include "rules/fault.h"
 #include "shm/writer.h"
 #include "tests/unit/core/rows.h"
 #include "tests/unit/suite.h"
 
-static struct table_image nodes, backends, models, routes;
+static struct table_image nodes, backends, models, routes, queues;
+static struct stops stops;
+static int64_t now_ms;
 static struct cluster_state *state;
 static struct availability availability;
 
@@ -30,6 +33,10 @@ begin(void)
 	init_image(&backends, DROVER_TABLE_BACKEND);
 	init_image(&models, DROVER_TABLE_MODEL);
 	init_image(&routes, DROVER_TABLE_ROUTE);
+	init_image(&queues, DROVER_TABLE_QUEUE);
+	stops.queues = &queues;
+	availability = (struct availability){ .stops = &stops };
+	now_ms = 1000;
 	state = state_new();
 	CU_ASSERT_PTR_NOT_NULL_FATAL(state);
 }
@@ -42,6 +49,8 @@ end(void)
 	table_image_free(&backends);
 	table_image_free(&models);
 	table_image_free(&routes);
+	table_image_free(&queues);
+	stops_free(&stops);
 }
 
 /* Add or change a node whose backend "b" has the model on disk. */
@@ -82,6 +91,15 @@ drain(const char *name)
 	CU_ASSERT_EQUAL(state_put(state, ROW_TABLE_NODE, row), 0);
 }
 
+static void
+fail_requests(const char *model, double per_s)
+{
+	struct drover_queue_row row = { .node = "n1", .error_rate = per_s };
+
+	snprintf(row.model, sizeof(row.model), "%s", model);
+	CU_ASSERT_EQUAL(table_image_name(&queues, model, &row), 0);
+}
+
 /* Open a fault on n1.  Its ID is its class. */
 static struct row_fault *
 open_fault(enum fault_class class, const char *target, const char *device)
@@ -106,7 +124,8 @@ finding(void)
 	struct service service = { .made = false };
 
 	CU_ASSERT_EQUAL_FATAL(service_make(&service, &serving), 0);
-	availability_find(&availability, &service, state, 1000);
+	stops_update(&stops, &serving, now_ms);
+	availability_find(&availability, &service, state, now_ms);
 	service_free(&service);
 	CU_ASSERT_TRUE(availability.valid && availability.count <= 1);
 	return availability.count == 0 ? "" :
@@ -156,6 +175,7 @@ test_other_replicas(void)
 	set_healthy("n2", "A");
 	drain("n2");
 	CU_ASSERT_STRING_EQUAL(finding(), "");
+	set_node("n2", DROVER_NODE_STATE_UP, DROVER_BACKEND_STATE_DOWN, "A");
 	open_fault(FAULT_MODEL_FAILING, "n1/b", "a:latest");
 	CU_ASSERT_STRING_EQUAL(finding(),
 	    "no usable replica of A: node n2 is drained");
@@ -164,6 +184,29 @@ test_other_replicas(void)
 	drain("n1");
 	CU_ASSERT_STRING_EQUAL(finding(), "all replicas of a:latest are out of "
 	    "service: node n1 is drained, node n2 is drained");
+	end();
+}
+
+static void
+test_drain(void)
+{
+	struct drover_node_row *node;
+
+	begin();
+	set_healthy("n1", "a");
+	drain("n1");
+	node = (void *)nodes.rows[0].row;
+	node->drain = DRAIN_DONE;
+	CU_ASSERT_STRING_EQUAL(finding(), "");
+	fail_requests("a", 0.1);
+	now_ms = 2000;
+	CU_ASSERT_STRING_EQUAL(finding(),
+	    "no usable replica of a: node n1 is drained");
+	/* The finding keeps its start, and outlasts a client that gives up. */
+	fail_requests("a", 0);
+	now_ms = 200000;
+	CU_ASSERT_STRING_NOT_EQUAL(finding(), "");
+	CU_ASSERT_EQUAL(availability.findings[0].standing.since_ms, 2000);
 	end();
 }
 
@@ -194,6 +237,7 @@ test_many_models(void)
 		set_healthy("n1", name);
 	}
 	rows_name_model(&models, "n1", "b", "used", DROVER_MODEL_STATE_LOADED);
+	set_node("n1", DROVER_NODE_STATE_UP, DROVER_BACKEND_STATE_DOWN, name);
 	drain("n1");
 	CU_ASSERT_STRING_EQUAL(finding(), "no usable replica of used, "
 	    "a-long-model-name-0000, a-long-model-name-0001 and 2998 more: "
@@ -291,6 +335,7 @@ test_repair_backups_differ(void)
 }
 
 static const struct suite_test tests[] = {
+	{ "a drain counts once the router's clients fail", test_drain },
 	{ "each reason is named", test_reasons },
 	{ "one usable replica is enough", test_other_replicas },
 	{ "a fault of one model does not affect others", test_single_models },

@@ -13,7 +13,8 @@
 
 static const char *const names[NODES] = { "n1", "n2", "n3" };
 struct config *config;
-int64_t drain_end;
+int64_t drain_end, spare_milli;
+struct stops stops;
 static char directory[SCRATCH_BYTES];
 struct healer healer;
 static struct reconciler *watch;
@@ -41,6 +42,15 @@ disproves_fault(void *context, const struct row_fault *fault)
 {
 	(void)context;
 	return healer_disproves(&healer, fault);
+}
+
+static int64_t
+get_spare_milli(void *context, int64_t class, const char *target)
+{
+	(void)context;
+	(void)class;
+	(void)target;
+	return spare_milli;
 }
 
 void
@@ -80,6 +90,7 @@ begin(int64_t level)
 
 	door_open(level);
 	drain_end = DRAIN_DONE;
+	spare_milli = -1;
 	scratch_make(directory, "plans");
 	CU_ASSERT_EQUAL_FATAL(config_load_text(&config, "test", text,
 	    sizeof(text) - 1, &errors), 0);
@@ -97,7 +108,8 @@ begin(int64_t level)
 			.gap_ms = 30000, .standing = standing[i] };
 	}
 	watch = reconcile_new("n1", &(struct reconcile_calls){
-	    .disproves = disproves_fault });
+	    .disproves = disproves_fault, .room_milli = get_spare_milli,
+	    .stops = &stops });
 	CU_ASSERT_PTR_NOT_NULL_FATAL(watch);
 	healer = (struct healer){ .shared = &door.members[0], .watch = watch,
 		.rows = { &nodes, &backends, &models, NULL },
@@ -112,6 +124,7 @@ end(void)
 {
 	healer_stop(&healer);
 	reconcile_free(watch);
+	stops_free(&stops);
 	table_image_free(&nodes);
 	table_image_free(&backends);
 	table_image_free(&models);
@@ -161,6 +174,8 @@ run(int64_t span_ms)
 	for (; span_ms > 0; span_ms -= STEP_MS) {
 		door.now_ms += STEP_MS;
 		healer_forget_rows(&healer);
+		stops_update(&stops, &(struct serving){ &nodes, &backends,
+		    &models, door.state, NULL }, door.now_ms);
 		for (i = 0; i < NODES; i++) {
 			finish_drain(names[i]);
 			bytes = findings_write(&findings[i], door.now_ms, true);

@@ -7,6 +7,7 @@
 
 #include "core/faults/findings.h"
 #include "core/heal/healer.h"
+#include "core/serving/stops.h"
 #include "rules/kind.h"
 
 #define NODES		3
@@ -20,6 +21,9 @@ extern struct finding_standing standing[NODES][FINDINGS_MAX];
 extern struct findings findings[NODES];
 /* The state that a running drain reaches in the next step of time. */
 extern int64_t drain_end;
+/* The capacity that remains without a fault's target, or -1 if unknown. */
+extern int64_t spare_milli;
+extern struct stops stops;
 
 /* Each node has a backend "a" with four slots and no models. */
 void	begin(int64_t level);
