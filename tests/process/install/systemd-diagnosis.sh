@@ -22,6 +22,12 @@ names() {
 	await 120 "the cause \"$2\"" is_named "$@"
 }
 
+# is_stopped SEVERITY
+is_stopped() {
+	has n1 faults ".faults | any(.open_ms > 0 and .end_ms == 0 and
+	    .diagnosis == \"stopped\" and .severity == \"$1\")"
+}
+
 recover() {
 	edit
 	await 120 "a response" generate n1
@@ -30,8 +36,15 @@ recover() {
 add_machine n1
 install_ollama n1
 install_drover n1
+await 60 "the unit" backend_is n1 ollama '.repair == "unit" and .state == "up"'
+await 60 "the model" has n1 models '.models | length > 0'
+
+on n1 systemctl stop ollama
+await 60 "a deliberate stop to be major" is_stopped major
+! generate n1 2 || fail "a stopped server has responded"
+await 60 "the failed request to make it critical" is_stopped critical
+on n1 systemctl start ollama
 await 60 "the first response" generate n1
-await 60 "the unit" backend_is n1 ollama '.repair == "unit"'
 
 on n1 mkdir -m 700 /home/me
 edit Environment=OLLAMA_MODELS=/home/me/models Environment=HF_TOKEN=swordfish

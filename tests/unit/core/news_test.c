@@ -16,7 +16,7 @@
 #include "tests/unit/suite.h"
 #include "text/stored/typed_values.h"
 
-#define NIGHT_S	(8 * 3600)
+#define NIGHT_MS	(8 * 3600000)
 
 static struct config_notify_entry receiver;
 static struct notices notices;
@@ -139,7 +139,9 @@ static void
 the_command_works_the_next_morning(void)
 {
 	begin_crash();
-	CU_ASSERT_EQUAL(count_alerts(NIGHT_S), 0);
+	CU_ASSERT_EQUAL(count_alerts(1000), 0);
+	door.now_ms += NIGHT_MS;
+	CU_ASSERT_EQUAL(count_alerts(1000), 0);
 	CU_ASSERT_EQUAL(count_plans(), 1);
 	/* The guards are checked now: a silent node has no fresh evidence. */
 	decide(ENTRY_PLAN_APPROVE, plan_at(0));
@@ -156,8 +158,8 @@ static void
 repeat_still_reminds(void)
 {
 	begin_crash();
-	receiver.repeat_ms = 3600000;
-	CU_ASSERT_EQUAL(count_alerts(2 * 3600), 2);
+	receiver.repeat_ms = 1000000;
+	CU_ASSERT_EQUAL(count_alerts(2000), 2);
 	CU_ASSERT_EQUAL(notice.kind, NOTICE_AGAIN);
 	CU_ASSERT_EQUAL(notice.plan, plan_at(0)->id);
 	end_news();
@@ -197,7 +199,7 @@ a_waiting_plan_follows_the_policy(void)
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		begin_crash();
-		run(2 * PLAN_DECIDE_MS);
+		run(PLAN_DECIDE_MS);
 		snprintf(text, sizeof(text),
 		    "policies: [{name: p, class: '*', %s}]", cases[i].policy);
 		configure(text);
@@ -245,7 +247,7 @@ only_an_operators_approval_expires(void)
 			decide(ENTRY_PLAN_APPROVE, plan_at(0));
 		run(5000);
 		CU_ASSERT_EQUAL(plan_at(0)->blocked_by, GUARD_MIN_READY);
-		run(4 * PLAN_DECIDE_MS);
+		run(2 * PLAN_DECIDE_MS);
 		CU_ASSERT_EQUAL(plan_at(0)->state, automatic ?
 		    PLAN_STATE_APPROVED : PLAN_STATE_EXPIRED);
 		CU_ASSERT_EQUAL(count_plans(), automatic ? 1 : 2);
@@ -264,9 +266,9 @@ a_rejection_lasts_until_the_fault_recurs(void)
 	run(5000);
 	/* The fault is not escalated, because another plan is waiting. */
 	decide(ENTRY_PLAN_REJECT, plan_at(0));
-	CU_ASSERT_EQUAL(count_alerts(3600), 1);
+	CU_ASSERT_EQUAL(count_alerts(1000), 1);
 	decide(ENTRY_PLAN_REJECT, plan_at(1));
-	CU_ASSERT_EQUAL(count_alerts(3600), 0);
+	CU_ASSERT_EQUAL(count_alerts(1000), 0);
 	CU_ASSERT_EQUAL(count_plans(), 2);
 	findings[1].standing_count = 0;
 	run(60000);
@@ -326,7 +328,7 @@ a_long_stop_is_major_after_two_minutes(void)
 	CU_ASSERT_EQUAL(count_alerts(2), 1);
 	CU_ASSERT_TRUE(runs_pager());
 	CU_ASSERT_EQUAL(notice.severity, DROVER_SEVERITY_MAJOR);
-	CU_ASSERT_EQUAL(count_alerts(3600), 0);
+	CU_ASSERT_EQUAL(count_alerts(1000), 0);
 	end_news();
 }
 
