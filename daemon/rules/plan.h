@@ -17,8 +17,8 @@
 
 #define PLAN_STEPS_MAX		32
 /*
- * A plan expires after waiting this long for approval, or after being blocked
- * by guards for this long once approved.
+ * The leader may let a plan expire after it has waited this long for approval,
+ * or has been blocked by guards for this long once approved.
  */
 #define PLAN_DECIDE_MS		900000
 /* Time within which an effector must claim a dispatched step. */
