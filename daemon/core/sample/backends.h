@@ -227,7 +227,8 @@ struct owner_watch {
 	bool		retry;		/* the owner may be identified later */
 	bool		retired;	/* it is stopped and not enabled */
 	bool		masked;		/* its unit cannot be started */
-	bool		removed;	/* it has ceased to exist */
+	bool		transient;	/* it is removed whenever it exits */
+	bool		removed;	/* someone has removed it */
 	bool		pending;
 };
 

@@ -69,8 +69,11 @@ on_response(void *context, const char *json)
 			    "too long", watch->name);
 	}
 	/* The effector forgets a removed owner, and so reports it only once. */
-	watch->removed = json_get_flag(object, "removed") ||
-	    (watch->removed && state == NULL);
+	if (state != NULL) {
+		watch->transient = json_get_flag(object, "transient");
+		watch->removed = false;
+	} else if (json_get_flag(object, "removed"))
+		watch->removed = !watch->transient;
 	watch->pid = (int)json_get_integer(object, "pid");
 	watch->server = str_copy(watch->slots, sizeof(watch->slots),
 	    json_get_text(object, "slots")) != 0 ? 0 :

@@ -101,6 +101,7 @@ get_backend_phase(const struct stops *stops,
 	switch (row->owner_state) {
 	case DROVER_OWNER_STATE_STOPPING:
 	case DROVER_OWNER_STATE_STOPPED:
+	case DROVER_OWNER_STATE_REMOVED:
 		return PHASE_OUT;
 	case DROVER_OWNER_STATE_STARTING:
 		return has_exited_on_request(stops, target) ? PHASE_OUT :

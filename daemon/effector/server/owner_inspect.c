@@ -181,11 +181,11 @@ report_container(const struct owner *owner, bool configured, bool *missing)
 	/* A configured container is started again however it was stopped. */
 	if (configured)
 		container.owner_state = DROVER_OWNER_STATE_UNKNOWN;
-	return json_pack("{s:s, s:i, s:i, s:i, s:b, s:s}", "state",
+	return json_pack("{s:s, s:i, s:i, s:i, s:b, s:s, s:b}", "state",
 	    container.state, "owner_state", (int)container.owner_state,
 	    "pid", container.pid, "restarts", container.restarts, "retired",
 	    container.owner_state == DROVER_OWNER_STATE_STOPPED,
-	    "store", container.store);
+	    "store", container.store, "transient", container.auto_remove);
 }
 
 /* A server that listens on the wrong port has finished starting. */
