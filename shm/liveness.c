@@ -2,6 +2,7 @@
 #include <sys/stat.h>
 
 #include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -120,99 +121,137 @@ is_private_directory(const char *directory, unsigned long uid)
 	    status.st_uid == uid && (status.st_mode & 0077) == 0;
 }
 
-/*
- * Look for the segment in one directory.  Returns 0 and sets path if it
- * exists.  Otherwise returns -ENOENT, and sets path only if it is still empty,
- * so that it names the first location tried.
- */
-static int
-try_directory(char *path, size_t size, const char *directory, const char *below,
-    const char *name, bool usable)
-{
-	char candidate[4096], own[4096];
-	int error;
+/* The state of a search through the runtime directories. */
+struct segment_search {
+	const char	*name;
+	/* The best segment so far, or else the first location tried. */
+	char		*path;
+	size_t		 size;
+	bool		 found;
+	/* The segment was not left behind, or its directory was named. */
+	bool		 done;
+	bool		 too_long;
+};
 
-	error = format_path(candidate, sizeof(candidate), directory, below,
-	    name);
-	if (error != 0 || strlen(candidate) >= size)
-		return -ENAMETOOLONG;
-	if (usable && access(candidate, F_OK) == 0)
-		return str_copy(path, size, candidate);
+/* Return true if a file has no writer's lock, or does not exist. */
+static bool
+is_unlocked(const char *path)
+{
+	int file = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
+	bool unlocked;
+
+	if (file == -1)
+		return errno == ENOENT;
+	unlocked = segment_file_locked(file) == 0;
+	close(file);
+	return unlocked;
+}
+
+/*
+ * A segment also lacks a writer while droverd restarts that process.  A command
+ * must not go to another droverd then, so check the lock on the PID file too.
+ */
+static bool
+is_left_behind(const char *segment, const char *directory, const char *below)
+{
+	char path[4096];
+
+	return is_unlocked(segment) && (size_t)snprintf(path, sizeof(path),
+	    "%s%s/droverd.pid", directory, below) < sizeof(path) &&
+	    is_unlocked(path);
+}
+
+/* Look for the segment in one directory, unless the search has ended. */
+static void
+try_directory(struct segment_search *search, const char *directory,
+    const char *below, bool usable)
+{
+	const char *name = search->name;
+	char candidate[4096];
+	size_t size = search->size < sizeof(candidate) ? search->size :
+	    sizeof(candidate);
+
+	if (search->done || search->too_long)
+		return;
+	if (format_path(candidate, size, directory, below, name) != 0) {
+		search->too_long = true;
+		return;
+	}
+	if (search->path[0] == '\0')
+		memcpy(search->path, candidate, strlen(candidate) + 1);
+	if (!usable)
+		return;
 	/* Under a service manager, the router has its own subdirectory. */
-	if (usable && (size_t)snprintf(own, sizeof(own), "%s%s/%s/%s.seg",
-	    directory, below, name, name) < size && access(own, F_OK) == 0)
-		return str_copy(path, size, own);
-	if (path[0] == '\0' && str_copy(path, size, candidate) != 0)
-		return -ENAMETOOLONG;
-	return -ENOENT;
+	if (access(candidate, F_OK) != 0 && ((size_t)snprintf(candidate, size,
+	    "%s%s/%s/%s.seg", directory, below, name, name) >= size ||
+	    access(candidate, F_OK) != 0))
+		return;
+	search->done = !is_left_behind(candidate, directory, below);
+	if (search->done || !search->found)
+		memcpy(search->path, candidate, strlen(candidate) + 1);
+	search->found = true;
 }
 
 /* Try the user's default directories, regardless of the environment. */
-static int
-try_user(char *path, size_t size, unsigned long uid, const char *name)
+static void
+try_user(struct segment_search *search, unsigned long uid)
 {
 	char directory[64];
-	int error;
 
 	snprintf(directory, sizeof(directory), "/tmp/drover-%lu", uid);
-	error = try_directory(path, size, directory, "", name,
+	try_directory(search, directory, "",
 	    is_private_directory(directory, uid));
-	if (error != -ENOENT)
-		return error;
 	snprintf(directory, sizeof(directory), "/run/user/%lu", uid);
-	return try_directory(path, size, directory, "/drover", name, true);
+	try_directory(search, directory, "/drover", true);
 }
 
-/*
- * Try the directories of the current user and, under sudo, those of the
- * invoking user.  XDG_RUNTIME_DIR is not set under cron or sudo.
- */
 static int
-try_users(char *path, size_t size, const char *name)
+find_segment(struct segment_search *search, const char *directory)
 {
-	const char *sudo = geteuid() == 0 ? getenv("SUDO_UID") : NULL;
-	int error = try_user(path, size, geteuid(), name);
+	const char *place = getenv("DROVER_RUNTIME_DIRECTORY");
 
-	return error != -ENOENT || sudo == NULL ? error :
-	    try_user(path, size, strtoul(sudo, NULL, 10), name);
+	if (search->size == 0)
+		return -ENAMETOOLONG;
+	search->path[0] = '\0';
+	if (directory != NULL)
+		try_directory(search, directory, "", true);
+	else if (place != NULL && place[0] != '\0')
+		try_directory(search, place, "", true);
+	search->done = directory != NULL || search->found;
+	place = getenv("XDG_RUNTIME_DIR");
+	if (place != NULL && place[0] != '\0')
+		try_directory(search, place, "/drover", true);
+	/* XDG_RUNTIME_DIR is not set under cron or sudo. */
+	try_user(search, geteuid());
+	place = geteuid() == 0 ? getenv("SUDO_UID") : NULL;
+	if (place != NULL)
+		try_user(search, strtoul(place, NULL, 10));
+	try_directory(search, SERVICE_PLACE, "", true);
+	if (search->found)
+		return 0;
+	return search->too_long ? -ENAMETOOLONG : -ENOENT;
 }
 
 int
 drover_segment_path(const char *directory, const char *name, char *path,
     size_t size)
 {
-	const char *place;
-	int error = -ENOENT;
-
-	if (size == 0)
-		return -ENAMETOOLONG;
-	path[0] = '\0';
-	if (directory != NULL)
-		return try_directory(path, size, directory, "", name, true);
-	place = getenv("DROVER_RUNTIME_DIRECTORY");
-	if (place != NULL && place[0] != '\0')
-		error = try_directory(path, size, place, "", name, true);
-	place = getenv("XDG_RUNTIME_DIR");
-	if (error == -ENOENT && place != NULL && place[0] != '\0')
-		error = try_directory(path, size, place, "/drover", name, true);
-	if (error == -ENOENT)
-		error = try_users(path, size, name);
-	if (error == -ENOENT)
-		error = try_directory(path, size, SERVICE_PLACE, "", name,
-		    true);
-	return error;
+	return find_segment(&(struct segment_search){ .name = name,
+	    .path = path, .size = size }, directory);
 }
 
 int
 segment_place(const char *directory, const char *name, char *path, size_t size)
 {
+	struct segment_search search = { .name = name, .path = path,
+		.size = size };
 	char candidate[4096];
-	int error = drover_segment_path(directory, name, path, size);
+	int error = find_segment(&search, directory);
 
 	/* The segment may exist in a directory that we cannot search. */
 	if (error == -ENOENT && access(path, F_OK) != 0 && errno == EACCES)
 		return -EACCES;
-	if (error != -ENOENT || directory != NULL ||
+	if (error == -ENAMETOOLONG || search.done ||
 	    format_path(candidate, sizeof(candidate), SERVICE_PLACE, "",
 	    name) != 0 ||
 	    strlen(candidate) >= size || access(candidate, F_OK) == 0 ||

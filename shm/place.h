@@ -5,9 +5,9 @@
 #include <stddef.h>
 
 /*
- * Like drover_segment_path(), but returns -EACCES if no segment was found and
- * the user cannot search the first candidate directory or the service's
- * directory.  In that case, path names the segment in that directory.
+ * Like drover_segment_path(), but returns -EACCES if no running droverd was
+ * found and the user cannot search the first candidate directory or the
+ * service's directory.  path then names the segment in that directory.
  */
 int	segment_place(const char *directory, const char *name, char *path,
 	    size_t size);

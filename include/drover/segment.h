@@ -150,8 +150,9 @@ void	drover_segment_info(const struct drover_segment *segment,
  *	under sudo, the previous two for the invoking user
  *	/run/drover
  *
- * If the segment is not found, returns -ENOENT and sets path to the first
- * location tried.
+ * Except in the first of these, a segment that a stopped droverd has left
+ * behind is chosen only if no other is in use.  If the segment is not found,
+ * returns -ENOENT and sets path to the first location tried.
  */
 int	drover_segment_path(const char *directory, const char *name,
 	    char *path, size_t size);

@@ -18,6 +18,7 @@
 #include <unistd.h>
 
 #include "shm/layout.h"
+#include "shm/place.h"
 #include "tests/unit/shm/toy.h"
 #include "tests/unit/mounts.h"
 #include "tests/unit/suite.h"
@@ -545,7 +546,77 @@ sudo_finds_invoking_user_segment(void)
 	CU_ASSERT_EQUAL(rmdir(directory), 0);
 }
 
+static void
+expect_found(const char *expected)
+{
+	char path[256];
+
+	CU_ASSERT_EQUAL(drover_segment_path(NULL, "toy", path, sizeof(path)),
+	    0);
+	CU_ASSERT_STRING_EQUAL(path, expected);
+}
+
+/* The user's directories precede that of the service, in a private /run. */
+static void
+check_left_behind(void)
+{
+	static const char own[] = "/run/own/drover/toy.seg";
+	static const char service[] = "/run/drover/toy.seg";
+	struct flock lock = { .l_type = F_WRLCK };
+	struct segment_writer *first, *second;
+	char path[256];
+	int file;
+
+	CU_ASSERT_FATAL(mkdir("/run/own", 0755) == 0 &&
+	    mkdir("/run/own/drover", 0755) == 0 &&
+	    mkdir("/run/drover", 0700) == 0);
+	setenv("XDG_RUNTIME_DIR", "/run/own", 1);
+	CU_ASSERT_EQUAL_FATAL(create_at(&first, own), 0);
+	CU_ASSERT_EQUAL_FATAL(create_at(&second, service), 0);
+	expect_found(own);
+	segment_close(first);
+	file = open("/run/own/drover/droverd.pid", O_RDWR | O_CREAT, 0644);
+	expect_found(service);
+
+	/* The user's droverd is only restarting the writer. */
+	CU_ASSERT_EQUAL(fcntl(file, F_SETLK, &lock), 0);
+	expect_found(own);
+	close(file);
+
+	setenv("DROVER_RUNTIME_DIRECTORY", "/run/own/drover", 1);
+	expect_found(own);
+	unsetenv("DROVER_RUNTIME_DIRECTORY");
+
+	/* A user without access to the service is told so. */
+	CU_ASSERT(chmod(own, 0644) == 0 && chmod("/run/own", 0755) == 0 &&
+	    chmod("/run/own/drover", 0755) == 0 &&
+	    chmod("/run/own/drover/droverd.pid", 0644) == 0);
+	CU_ASSERT_EQUAL(setresuid(65534, 65534, 0), 0);
+	CU_ASSERT_EQUAL(segment_place(NULL, "toy", path, sizeof(path)),
+	    -EACCES);
+	CU_ASSERT_STRING_EQUAL(path, service);
+	CU_ASSERT_EQUAL(setresuid(0, 0, 0), 0);
+
+	segment_close(second);
+	expect_found(own);
+	unsetenv("XDG_RUNTIME_DIR");
+}
+
+static void
+left_behind_segment_hides_no_service(void)
+{
+	if (geteuid() != 0 || !mounts_make_private() ||
+	    mount("none", "/run", "tmpfs", 0, "mode=755") != 0) {
+		suite_skip("a private /run requires root");
+		return;
+	}
+	check_left_behind();
+	CU_ASSERT_EQUAL(umount("/run"), 0);
+}
+
 static const struct suite_test tests[] = {
+	{ "a segment that was left behind hides no service",
+	    left_behind_segment_hides_no_service },
 	{ "sudo finds the invoking user's segment",
 	    sudo_finds_invoking_user_segment },
 	{ "a second writer is refused", a_second_writer_is_refused },
