@@ -238,6 +238,8 @@ segment_create(struct segment_writer **writer, const char *path,
 		error = fill_segment(made, schema, &plan, hold_ms);
 	if (error == 0) {
 		mark_live(made);
+		if (options->prepare != NULL)
+			options->prepare(made->file.temporary);
 		error = segment_file_place(&made->file, path);
 	}
 	if (error != 0) {

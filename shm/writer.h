@@ -63,6 +63,8 @@ struct segment_options {
 	uint32_t	event_slots;	/* a power of two; 0 for the default */
 	/* Minimum age of a retired block before reuse; 0 for the default. */
 	uint32_t	hold_ms;
+	/* If set, called with the file's temporary name before the rename. */
+	void		(*prepare)(const char *temporary);
 };
 
 #define SEGMENT_NO_HOLD	UINT32_MAX	/* hold_ms value: reuse at once */

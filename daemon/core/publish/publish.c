@@ -107,6 +107,13 @@ carry_events(struct publisher *publisher, const struct drover_segment *previous)
 	}
 }
 
+/* The router opens a new segment as soon as that has its name. */
+static void
+grant_reading(const char *temporary)
+{
+	(void)grant_router(temporary, GRANT_READ);
+}
+
 /*
  * Create the segment and copy the events of the previous one into it, so that
  * the events of a crashed core are not lost.
@@ -115,7 +122,7 @@ static int
 make_segment(struct publisher *publisher)
 {
 	const struct segment_schema *schema = schema_for(publisher);
-	struct segment_options options = { 0 };
+	struct segment_options options = { .prepare = grant_reading };
 	struct drover_segment *previous;
 	int error;
 
@@ -124,10 +131,8 @@ make_segment(struct publisher *publisher)
 	options.pool_bytes = pool_bytes(publisher, schema);
 	error = segment_create(&publisher->writer, publisher->path, schema,
 	    &options);
-	if (error == 0) {
+	if (error == 0)
 		publisher->pool_bytes = options.pool_bytes;
-		(void)grant_router(publisher->path, GRANT_READ);
-	}
 	if (error == 0 && previous != NULL)
 		carry_events(publisher, previous);
 	drover_segment_detach(previous);

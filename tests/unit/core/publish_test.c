@@ -4,8 +4,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/inotify.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
+#include <sys/xattr.h>
 #include <unistd.h>
 
 #include <drover/rows.h>
@@ -276,7 +278,43 @@ processes_of_down_node_are_unknown(void)
 	CU_ASSERT_EQUAL(row.state, DROVER_PROCESS_STATE_ABSENT);
 }
 
+/* The kernel reports the changes of a directory in their order. */
+static void
+router_has_access_before_segment_appears(void)
+{
+	char directory[] = "/tmp/publish-XXXXXX", router[64];
+	_Alignas(struct inotify_event) char events[4096];
+	const struct inotify_event *event = NULL;
+	ssize_t length;
+	int watcher;
+
+	if (geteuid() != 0) {
+		suite_skip("a directory of another user requires root");
+		return;
+	}
+	CU_ASSERT_PTR_NOT_NULL_FATAL(mkdtemp(directory));
+	snprintf(router, sizeof(router), "%s/router", directory);
+	snprintf(path, sizeof(path), "%s/core.seg", directory);
+	CU_ASSERT(mkdir(router, 0700) == 0 && chown(router, 65534, 65534) == 0);
+	watcher = inotify_init1(IN_NONBLOCK);
+	CU_ASSERT(inotify_add_watch(watcher, directory,
+	    IN_ATTRIB | IN_MOVED_TO) >= 0);
+	CU_ASSERT_EQUAL_FATAL(publisher_open(&publisher, path, "n1"), 0);
+	CU_ASSERT(getxattr(path, "system.posix_acl_access", NULL, 0) > 0);
+	length = read(watcher, events, sizeof(events));
+	for (ssize_t at = 0; at < length;
+	    at += (ssize_t)(sizeof(*event) + event->len))
+		event = (const void *)(events + at);
+	CU_ASSERT(event != NULL && event->mask == IN_MOVED_TO);
+	close(watcher);
+	publisher_close(&publisher);
+	CU_ASSERT(unlink(path) == 0 && rmdir(router) == 0 &&
+	    rmdir(directory) == 0);
+}
+
 static const struct suite_test tests[] = {
+	{ "the router has access before the segment appears",
+	    router_has_access_before_segment_appears },
 	{ "the processes of a down node are unknown",
 	    processes_of_down_node_are_unknown },
 	{ "events are valid UTF-8", events_are_valid_utf8 },
