@@ -23,7 +23,7 @@
 /* Minimum interval between checks for applied entries that are not urgent. */
 #define LOOK_MS		SHARED_COMMIT_MS
 /* Time allowed for a leadership transfer, out of the parent's CHILD_STOP_MS. */
-#define HAND_OVER_MS	700
+#define HAND_OVER_MS	3000
 
 static void	core_poll_soon(void *context);
 

@@ -55,7 +55,7 @@ struct events {
 /* Report only repeated failures, so that a collector restart is ignored. */
 #define FAILURES_TOLD	3
 /* Time for a final flush.  The recorder waits only slightly longer. */
-#define LAST_MS		700
+#define LAST_MS		3000
 #define PLACE_BYTES	63
 
 struct telemetry_flow {

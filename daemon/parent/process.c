@@ -253,8 +253,11 @@ process_act(struct process *process, unsigned int acts, int64_t now_ns)
 		process_start(process, now_ns);
 	if ((acts & SUPERVISE_RELOAD) != 0)
 		process_signal(process, SIGHUP);
-	if ((acts & SUPERVISE_TERMINATE) != 0)
+	if ((acts & SUPERVISE_TERMINATE) != 0) {
 		process_signal(process, SIGTERM);
+		/* A stopped process could not act on that signal. */
+		process_signal(process, SIGCONT);
+	}
 	if ((acts & SUPERVISE_KILL) != 0) {
 		log_warnx("%s: did not exit, killing process %ld",
 		    process->name, (long)process->pid);
@@ -276,18 +279,16 @@ process_read_state(const struct process *process)
 	return end[2];
 }
 
-bool
+void
 process_excuse(struct process *process, int64_t now_ns)
 {
 	struct supervised *supervised = &process->supervised;
 	clockid_t clock;
 
-	/* A stopping router has had all of router.stop_time. */
-	return process->pid != 0 && now_ns >= supervised->wake_ns &&
-	    !(supervised->stopping && process->user == ROUTER) &&
+	if (process->pid != 0 && now_ns >= supervised->wake_ns &&
 	    process_read_state(process) == 'R' &&
-	    clock_getcpuclockid(process->pid, &clock) == 0 &&
-	    supervise_excuse(supervised, now_ns, clock_ns(clock));
+	    clock_getcpuclockid(process->pid, &clock) == 0)
+		(void)supervise_excuse(supervised, now_ns, clock_ns(clock));
 }
 
 void

@@ -129,7 +129,7 @@ void	process_status(const struct process *process,
 const char *process_state_word(enum drover_process_state state);
 /* Return the state of the main thread as in ps(1), or '?'. */
 char	process_read_state(const struct process *process);
-/* Postpone a timeout if the process only lacks a CPU.  Returns true if so. */
-bool	process_excuse(struct process *process, int64_t now_ns);
+/* Postpone the heartbeat timeout if the process only lacks a CPU. */
+void	process_excuse(struct process *process, int64_t now_ns);
 
 #endif

@@ -21,14 +21,12 @@
 #include "process/log.h"
 
 /* Shutdown timeout.  A process that survives SIGKILL is stuck in the kernel. */
-#define GIVE_UP_NS	INT64_C(1900000000)
-_Static_assert(CHILD_STOP_MS * NS_PER_MS < GIVE_UP_NS,
-    "a child must be killed before droverd gives up on it");
+#define GIVE_UP_NS	(CHILD_STOP_MS * NS_PER_MS + NS_PER_S)
 /*
  * Extra time to wait, counted from when the shutdown timeout is noticed.  On a
  * busy machine, SIGKILL may not even have been sent by then.
  */
-#define LAST_WAIT_NS	INT64_C(900000000)
+#define LAST_WAIT_NS	(3 * NS_PER_S)
 #define SIGNAL_SLOT	PROCESSES
 #define BROKER_SLOT	(PROCESSES + 1)
 #define MONITOR_SLOT	(PROCESSES + 2)
@@ -196,7 +194,7 @@ stop_router(struct parent *parent, int64_t now_ns)
 	ports_close(&parent->ports);
 	str_setf(text, sizeof(text), "STOPPING=1\nSTATUS=stopping\n"
 	    "EXTEND_TIMEOUT_USEC=%lld\n",
-	    (long long)(GIVE_UP_NS + NS_PER_S + stop_ns) / 1000);
+	    (long long)(GIVE_UP_NS + LAST_WAIT_NS + NS_PER_S + stop_ns) / 1000);
 	notify_send(parent->plan->notify, text);
 }
 
@@ -493,9 +491,7 @@ tick_all(struct parent *parent)
 	if (!parent->stopping && now_ns >= parent->ports_ns)
 		abandon_dead_router(parent, now_ns);
 	for (i = 0; i < PROCESSES; i++) {
-		if (process_excuse(&parent->processes[i], now_ns))
-			parent->give_up_ns = MAX(parent->give_up_ns,
-			    now_ns + GIVE_UP_NS);
+		process_excuse(&parent->processes[i], now_ns);
 		process_act(&parent->processes[i],
 		    supervise_tick(&parent->processes[i].supervised, now_ns),
 		    now_ns);

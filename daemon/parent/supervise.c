@@ -28,8 +28,6 @@ const struct supervise_rules supervise_rules_prompt = RULES(10, 10);
 /* A process that needs more CPU time than this is looping, not starved. */
 #define EXCUSED_CPU_NS	(3 * NS_PER_S)
 #define EXCUSED_LIFE_NS	(300 * NS_PER_S)
-/* This must be below the TimeoutStopSec of droverd's unit. */
-#define EXCUSED_STOP_NS	(20 * NS_PER_S)
 
 #define SET_MESSAGE(to, text)	str_clip(to, sizeof(to), text)
 
@@ -216,7 +214,6 @@ supervise_stop(struct supervised *process, int64_t now_ns, const char *why)
 	if (process->stopping)
 		return 0;
 	process->stopping = true;
-	process->excused = false;
 	SET_MESSAGE(process->message, why);
 	process->wake_ns = SUPERVISE_NEVER;
 	if (!process->running) {
@@ -231,7 +228,7 @@ bool
 supervise_excuse(struct supervised *process, int64_t now_ns, int64_t cpu_ns)
 {
 	/* After a pause of the machine, the whole timeout restarts instead. */
-	if (!process->stopping &&
+	if (process->stopping ||
 	    now_ns - process->wake_ns > process->rules->late_ns)
 		return false;
 	if (!process->excused) {
@@ -240,11 +237,9 @@ supervise_excuse(struct supervised *process, int64_t now_ns, int64_t cpu_ns)
 		process->excused_cpu_ns = cpu_ns;
 	}
 	if (cpu_ns - process->excused_cpu_ns >= EXCUSED_CPU_NS ||
-	    now_ns - process->excused_ns >=
-	    (process->stopping ? EXCUSED_STOP_NS : EXCUSED_LIFE_NS))
+	    now_ns - process->excused_ns >= EXCUSED_LIFE_NS)
 		return false;
-	process->wake_ns = now_ns + (process->stopping ?
-	    process->rules->stop_ns : CHILD_SIGN_MS * NS_PER_MS);
+	process->wake_ns = now_ns + CHILD_SIGN_MS * NS_PER_MS;
 	return true;
 }
 

@@ -100,7 +100,7 @@ unsigned int supervise_reload(struct supervised *process);
 unsigned int supervise_stop(struct supervised *process, int64_t now_ns,
 	    const char *why);
 /*
- * Report that a process whose timeout has expired is runnable, and has used
+ * Report that a process whose heartbeat is overdue is runnable, and has used
  * cpu_ns so far.  A busy machine may not have let it run, so the timeout is
  * postponed, within limits on both time and CPU time.  Returns true if it was.
  */

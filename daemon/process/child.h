@@ -26,7 +26,10 @@
  * them with a descriptor; see enum child_request.
  *
  * On SIGTERM, a child must exit within CHILD_STOP_MS or it receives SIGKILL.
- * The router gets an additional router.stop_time to finish its requests.
+ * The limit allows for a stalled disk, since a core that is killed leaves no
+ * record of an orderly shutdown.  The router gets an additional
+ * router.stop_time to finish its requests.
+ *
  * SIGHUP reloads the configuration.  SIGUSR2 tells a router that it has been
  * replaced: it must stop accepting connections, finish its requests and exit.
  */
@@ -44,7 +47,7 @@
 /* The only argument of the router's program when it runs as an opener. */
 #define CHILD_OPENER_ARGUMENT	"--opener"
 #define CHILD_LEAVE_SIGNAL	SIGUSR2
-#define CHILD_STOP_MS		1500
+#define CHILD_STOP_MS		20000
 /* The size at which the access log is rotated, given store.size. */
 #define CHILD_ACCESS_BYTES_MAX(size)					\
 	((off_t)((size) > 0 && (size) / 32 < 64 << 20 ? (size) / 32 : 64 << 20))

@@ -17,7 +17,7 @@
 #define DESCRIPTORS	256
 #define AGAIN_MS	5000
 /* Time allowed for the exporter to exit.  Must be below CHILD_STOP_MS. */
-#define LAST_MS		900
+#define LAST_MS		4000
 
 /* The exporter sends status messages and reports about the collector. */
 union exporter_message {

@@ -13,6 +13,9 @@ services:
     # The host name is the node's name, so it must not change.
     hostname: drover
     restart: unless-stopped
+    # The default of 10 s would cut responses, and can kill droverd before it
+    # has recorded an orderly shutdown.
+    stop_grace_period: 60s
     depends_on:
       - ollama
     ports:

@@ -14,7 +14,7 @@
 #define CLIENTS_FILE	"clients.json"
 /* A new listener of a server, or a closed connection, is noticed at once. */
 #define POLL_MS		15000
-#define FINISH_MS	500
+#define FINISH_MS	5000
 /* Addresses within this prefix of a container's own are its neighbours. */
 #define SIBLING_PREFIX	120
 

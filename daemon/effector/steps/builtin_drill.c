@@ -37,7 +37,7 @@
 #define INJECT_WAIT_MS	300000
 #define EXIT_WAIT_MS	30000
 /* droverd kills an effector that takes CHILD_STOP_MS to exit. */
-#define STOP_WAIT_MS	1000
+#define STOP_WAIT_MS	10000
 
 /* A file that all processes of the drill map.  Times are CLOCK_BOOTTIME. */
 static struct drill_record {

@@ -32,7 +32,7 @@ comes_back() {
 }
 
 # Stop cleanly, so that the WAL does not mask the damage.
-stop_cleanly n3
+stop_node n3
 printf 'scribble scribble scribble' | dd of="$work/n3/state/state.db" bs=1 \
     seek=8192 conv=notrunc 2>/dev/null
 printf 'scribble' | dd of="$work/n3/state/state.db" bs=1 seek=4100 \

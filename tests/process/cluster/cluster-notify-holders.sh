@@ -47,7 +47,7 @@ for node in n2 n3 n4; do
 done
 
 echo "a planned stop is silent, and the next holder reports the lost leader"
-stop_cleanly n2
+stop_node n2
 await 60 "the fault of n2" has n1 faults 'any(.faults[]; .target == "n2" and
     .class == "node.down" and .severity == "minor")'
 kill_node n1

@@ -34,7 +34,7 @@ await 60 "the server" has n2 backends 'any(.backends[]; .state == "up")'
 await 60 "n2 to catch up" has n2 cluster/status '.state.nodes == 2'
 await 60 "n2 to watch n1" has n2 nodes "any(.nodes[]; .name == \"n2\" and
     .sampled > $(date +%s%N) + 1e9)"
-stop_cleanly n1
+stop_node n1
 await 60 "the missing voter to be named" heard '.class == "leader.none" and
     (.title | contains("n1, the only voter, was shut down"))'
 

@@ -7,18 +7,12 @@
 # shows that droverd did not wait for the deadline.
 printf 'router:\n  listen: ""\n  stop_time: 1h\n' >"$work/patient.conf"
 
-# droverd kills a child that is stalled for 1.5 s before it has read SIGTERM,
-# so repeat the shutdown in that case.
-for _ in 1 2 3 4 5; do
-	rm -f "$run"/*
-	start_droverd -f "$work/patient.conf"
-	await 10 'the processes to be up' all_up
-	core=$(pid_of core) gpu=$(pid_of gpu)
-	stop_parent
-	ended "$core" || fail 'the core is still running'
-	ended "$gpu" || fail 'gpu is still running'
-	logged 'core: did not exit, killing' || break
-done
+start_droverd -f "$work/patient.conf"
+await 10 'the processes to be up' all_up
+core=$(pid_of core) gpu=$(pid_of gpu)
+stop_parent
+ended "$core" || fail 'the core is still running'
+ended "$gpu" || fail 'gpu is still running'
 grep -q 'signal 15' "$run/core.heard" || fail 'the core received no SIGTERM'
 rm -f "$run"/*
 
@@ -33,33 +27,22 @@ ended "$gpu" || fail 'the process that ignores SIGTERM is still running'
 logged 'gpu: did not exit, killing' || fail 'the log has no such message'
 rm -f "$run"/*
 
-# A process that still wants a CPU gets more time.
-does gpu slow
+# A process that is blocked for a few seconds is not killed.
+does core slow
 start_droverd
 await 10 'the processes to be up' all_up
 stop_parent
-grep -q finished "$run/gpu.heard" || fail 'a slow process was killed'
+grep -q finished "$run/core.heard" || fail 'a slow process was killed'
 rm -f "$run"/*
 
-# The shutdown also succeeds if droverd itself stalls beyond the deadline.
-does gpu stubborn
-start_droverd
-await 10 'the processes to be up' all_up
-kill -TERM "$droverd"
-await 10 'the shutdown to begin' logged 'SIGTERM from process .*, shutting down'
-kill -STOP "$droverd" 2>/dev/null || true
-sleep 2		# the length of the stall
-kill -CONT "$droverd" 2>/dev/null || true
-wait "$droverd" || fail "exited with status $? after a stall"
-rm -f "$run"/*
-
-# A stopped child is killed too.
+# A stopped child is resumed, so that it can exit in order.
 start_droverd -f "$work/patient.conf"
 await 10 'the processes to be up' all_up
 core=$(pid_of core)
 kill -STOP "$core"
 stop_parent
 ended "$core" || fail 'the stopped process is still running'
+heard 'signal 15' || fail 'the stopped process was killed'
 rm -f "$run"/*
 
 # Descendants of a child are killed, even in another session.

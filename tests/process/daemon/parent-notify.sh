@@ -41,6 +41,6 @@ kill -HUP "$droverd"
 await 10 'reloading' said RELOADING=1
 stop_parent
 await 10 'stopping' said STOPPING=1
-# The shutdown deadline is 1.9 s after the default router.stop_time.  droverd
+# The shutdown deadline is 24 s after the default router.stop_time.  droverd
 # asks for one second more than that.
-await 10 'the shutdown deadline' said 'EXTEND_TIMEOUT_USEC=27900000\b'
+await 10 'the shutdown deadline' said 'EXTEND_TIMEOUT_USEC=50000000\b'

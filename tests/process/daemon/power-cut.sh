@@ -83,7 +83,8 @@ done
 kill_node
 start_node nowait
 await 60 'the new core to be recorded' has_recorded_after "$(date +%s%N)"
-stop_patiently "$lab_node"
+kill -TERM "$lab_node"
+wait "$lab_node"
 lab_node=
 reboot_node nowait
 await 60 'the reboot' has_outages 'node.crash node.boot'

@@ -92,7 +92,8 @@ generate "$mock_url" 8
 await 60 'a request in a new file' counted 4 15
 
 await 60 'the new parser' find_parser
-stop_patiently "$droverd"
+kill -TERM "$droverd"
+wait "$droverd"
 await 30 'the parser to exit' gone "$parser"
 generate "$mock_url" 16
 start_drover

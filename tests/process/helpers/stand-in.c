@@ -4,9 +4,9 @@
  *
  * RUNTIME/NAME.do selects the behaviour: up (the default), exit CODE, absent,
  * stubborn (ignore SIGTERM), silent (never report ready), leaver (leave a
- * process behind in a new session), slow (stay runnable beyond the time allowed
- * to exit) or hang.  It writes its process id to RUNTIME/NAME.pid, and logs
- * status messages and signals to RUNTIME/NAME.heard.
+ * process behind in a new session), slow (block for 3 s before exiting) or
+ * hang.  It writes its process id to RUNTIME/NAME.pid, and logs status messages
+ * and signals to RUNTIME/NAME.heard.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -19,7 +19,6 @@
 #include <sys/signalfd.h>
 #include <unistd.h>
 
-#include "lib/clock.h"
 #include "process/child.h"
 #include "process/config_copy.h"
 
@@ -139,7 +138,6 @@ hear_parent(void)
 static void
 hear_signal(int signals)
 {
-	int64_t end_ms = clock_ms(CLOCK_MONOTONIC) + CHILD_STOP_MS + 500;
 	struct signalfd_siginfo info;
 
 	if (read(signals, &info, sizeof(info)) != sizeof(info))
@@ -148,8 +146,7 @@ hear_signal(int signals)
 	if (info.ssi_signo != SIGTERM)
 		return;
 	if (slow) {
-		while (clock_ms(CLOCK_MONOTONIC) < end_ms)
-			continue;
+		(void)poll(NULL, 0, 3000);
 		hear("finished");
 	}
 	exit(0);

@@ -148,20 +148,6 @@ stop_node() {
 	await 30 "$1 exits" ended "$(pid_of_node "$1")"
 }
 
-# stop_cleanly NODE: stop a node, however long its core takes to shut down.
-# droverd would kill the core after CHILD_STOP_MS, so it is paused meanwhile.
-stop_cleanly() {
-	local pid core
-	pid=$(pid_of_node "$1")
-	core=$(pgrep -P "$pid" -x drover-core)
-	kill -STOP "$pid"
-	kill -TERM "$core"
-	await 30 "the core of $1 exits" ended "$core"
-	kill -TERM "$pid"
-	kill -CONT "$pid"
-	await 30 "$1 exits" ended "$pid"
-}
-
 # await_final_router NODE: wait until the router that ran before "cluster init"
 # has been replaced.
 await_final_router() {

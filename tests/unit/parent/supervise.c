@@ -454,9 +454,10 @@ starved_process_gets_longer_than_looping_one(void)
 	CU_ASSERT(supervise_excuse(&process, 30 * SECOND, 0));
 	supervise_lives(&process, 31 * SECOND);
 	CU_ASSERT_EQUAL(find_kill_s(1), 361);
-	begin_watched();
+	/* The time to exit is long enough for a starved process too. */
+	begin(&supervise_rules_default);
 	supervise_stop(&process, 0, "");
-	CU_ASSERT_EQUAL(find_kill_s(1), 21);
+	CU_ASSERT_EQUAL(find_kill_s(1), 20);
 }
 
 static const struct suite_test tests[] = {

@@ -1,0 +1,16 @@
+#!/bin/bash
+# A shutdown succeeds even if droverd itself stalls beyond the deadline.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/parent-library.sh"
+
+printf 'router:\n  listen: ""\n  stop_time: 0s\n' >"$work/drover.conf"
+does gpu stubborn
+start_droverd -f "$work/drover.conf"
+await 10 'the processes to be up' all_up
+kill -TERM "$droverd"
+await 10 'the shutdown to begin' logged 'SIGTERM from process .*, shutting down'
+kill -STOP "$droverd"
+sleep 22	# the length of the stall
+kill -CONT "$droverd"
+wait "$droverd" || fail "exited with status $? after a stall"
+logged 'gpu: did not exit, killing' || fail 'the log has no such message'
