@@ -38,8 +38,10 @@ target_sources(drover-collect PRIVATE
 	backend_driver.c
 	backend_openai.c
 	backend_progress.c
+	backend_quiet.c
 	backend_round.c
 	canary.c
+	canary_stay.c
 	driver_koboldcpp.c
 	driver_lemonade.c
 	driver_llama.c

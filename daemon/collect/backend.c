@@ -13,6 +13,7 @@
 #include "collect/backend_driver.h"
 #include "collect/backend_watch.h"
 #include "collect/canary.h"
+#include "collect/canary_stay.h"
 #include "config/backend_kind.h"
 #include "http/http_proxy.h"
 #include "lib/secret.h"
@@ -90,6 +91,10 @@ backend_canary_question(struct backend_watch *watch)
 	const struct canary_question before = *question;
 	const struct backend_model *model = select_canary_model(watch);
 
+	/* Ollama's driver does this, since only /api/ps has current times. */
+	if (!backend_traits(watch->status.kind)->ollama_api)
+		canary_stay_compare(canary_get_stays(watch->canary.sender),
+		    &watch->models, watch->round_ms);
 	question->model[0] = '\0';
 	question->kind = watch->status.kind;
 	question->several = watch->props.several;
@@ -163,13 +168,18 @@ has_free_slot(const struct backend_watch *watch)
 
 /*
  * Return true if a routine canary is due.  It is sent only to a server that is
- * in use and has a free slot, so that it delays no other request.
+ * in use and has a free slot, so that it delays no other request.  The use of
+ * one model is no reason to keep another awake.
  */
 static bool
 is_time_for_canary(const struct backend_watch *watch)
 {
 	if (watch->use_reported && (!watch->in_use ||
 	    !backend_driver(watch->status.kind)->has_slots))
+		return false;
+	if (watch->props.several && canary_stay_is_tested(
+	    canary_get_stays(watch->canary.sender),
+	    watch->canary.question.model))
 		return false;
 	return watch->status.state == DROVER_BACKEND_STATE_UP &&
 	    has_free_slot(watch) &&
@@ -202,15 +212,27 @@ canary_is_due(const struct backend_watch *watch)
 	    is_time_for_canary(watch);
 }
 
+/* Only Ollama reports when it will unload an idle model. */
+static bool
+model_rests(const struct backend_watch *watch)
+{
+	return canary_stay_rests(canary_get_stays(watch->canary.sender),
+	    watch->canary.question.model,
+	    watch->props.several || watch->props.can_sleep ||
+	    backend_traits(watch->status.kind)->swaps_models,
+	    uv_now(watch->loop));
+}
+
 static void
 send_canary_if_due(struct backend_watch *watch)
 {
-	int error;
+	int error = 0;
 
 	if (!canary_is_due(watch))
 		return;
-	error = canary_ask(watch->canary.sender, &watch->canary.question,
-	    watch->canary.timeout_ms);
+	if (!model_rests(watch))
+		error = canary_ask(watch->canary.sender,
+		    &watch->canary.question, watch->canary.timeout_ms);
 	if (error == -EBUSY)
 		return;
 	watch->canary.wanted = false;
@@ -262,6 +284,12 @@ on_tick(uv_timer_t *timer)
 		send_canary_if_due(watch);
 	if (watch->endpoint != NULL)
 		return;
+	if (backend_quiet_has_new_listener(watch)) {
+		backend_round_begin(watch, NULL);
+		return;
+	}
+	if (passed_ms < watch->quiet.pause_ms)
+		return;
 	/* Poll an unusable backend rarely, because it may log every request. */
 	if (is_unusable(watch) &&
 	    passed_ms + watch->interval_ms / 2 < BACKEND_REST_MS)
@@ -289,6 +317,10 @@ backend_watch_use(struct backend_watch *watch, enum backend_use use)
 	watch->use_reported = true;
 	watch->in_use = use == BACKEND_USED;
 	watch->rests = use == BACKEND_RESTS;
+	/* The clients of a server with one engine can use nothing else. */
+	if (watch->in_use && backend_driver(watch->status.kind)->has_slots &&
+	    !watch->props.several)
+		backend_watch_lift_canary_limits(watch, NULL);
 	if (watch->in_use && is_due && watch->endpoint == NULL &&
 	    watch->status.state == DROVER_BACKEND_STATE_UP)
 		backend_round_begin(watch, NULL);
@@ -451,6 +483,26 @@ backend_watch_want_canary(struct backend_watch *watch)
 }
 
 void
+backend_watch_lift_canary_limits(struct backend_watch *watch, const char *model)
+{
+	canary_stay_forget(canary_get_stays(watch->canary.sender), model);
+}
+
+void
+backend_watch_doubt_canaries(struct backend_watch *watch)
+{
+	canary_stay_doubt(canary_get_stays(watch->canary.sender));
+}
+
+void
+backend_watch_requests(struct backend_watch *watch, double requests)
+{
+	if (requests > watch->canary.requests)
+		backend_watch_doubt_canaries(watch);
+	watch->canary.requests = requests;
+}
+
+void
 backend_watch_need_canary(struct backend_watch *watch)
 {
 	watch->canary.wanted = true;
@@ -519,7 +571,7 @@ backend_watch_status(struct backend_watch *watch, struct backend_status *status)
 	    watch->canary.question.model[0] != '\0' &&
 	    !canary_is_refused(watch->canary.sender);
 	status->canary_withheld = status->canaries &&
-	    canary_model_has_expired(&watch->canary.question);
+	    canary_is_withheld(watch->canary.sender, &watch->canary.question);
 	status->work_percent = NAN;
 	if (status->state != DROVER_BACKEND_STATE_UP &&
 	    status->state != DROVER_BACKEND_STATE_LOADING)

@@ -158,6 +158,11 @@ int	backend_watch_start(struct backend_watch **watch, uv_loop_t *loop,
 void	backend_watch_stop(struct backend_watch *watch);
 /* Rename a discovered backend that turned out to be of another kind. */
 void	backend_watch_name(struct backend_watch *watch, const char *name);
+/*
+ * Report that the listener at a discovered address belongs to a model server.
+ * Any other listener is rarely polled once it has responded as something else.
+ */
+void	backend_watch_expect(struct backend_watch *watch);
 /* Apply the intervals and timeouts in options, starting with the next probe. */
 void	backend_watch_pace(struct backend_watch *watch,
 	    const struct backend_options *options);
@@ -171,8 +176,18 @@ void	backend_watch_key(struct backend_watch *watch, const char *key,
 void	backend_watch_slots(struct backend_watch *watch, unsigned int slots);
 /* Return the model store that the server with this pid reported, or "". */
 const char *backend_watch_store(struct backend_watch *watch, int server);
-/* Request a canary as soon as one may be sent. */
+/* Request a canary as soon as one may be sent; see canary_stay.h. */
 void	backend_watch_want_canary(struct backend_watch *watch);
+/* Report that a model is in use or was repaired.  NULL means all models. */
+void	backend_watch_lift_canary_limits(struct backend_watch *watch,
+	    const char *model);
+/* Report that the canaries that have succeeded so far may be out of date. */
+void	backend_watch_doubt_canaries(struct backend_watch *watch);
+/*
+ * Report the number of requests at each sample.  A new request may hang in a
+ * model that has passed a canary, so that model may then get another.
+ */
+void	backend_watch_requests(struct backend_watch *watch, double requests);
 /* See canary_cancel(). */
 void	backend_watch_cancel_canary(struct backend_watch *watch);
 /*

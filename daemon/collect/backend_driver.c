@@ -96,10 +96,13 @@ find_by_models(struct backend_watch *watch, const struct http_result *result)
 	openai_parse_owner(result->body, result->body_bytes, owner,
 	    sizeof(owner));
 	kind = backend_kind_of_owner(owner);
-	if (kind == DROVER_BACKEND_KIND_UNKNOWN && !watch->looked_for &&
+	if (kind == DROVER_BACKEND_KIND_UNKNOWN &&
 	    openai_parse_models(result->body, result->body_bytes,
-	    &watch->loaded) == 0)
-		kind = DROVER_BACKEND_KIND_OPENAI;
+	    &watch->loaded) == 0) {
+		watch->lists_nothing = watch->loaded.seen == 0;
+		if (!watch->looked_for)
+			kind = DROVER_BACKEND_KIND_OPENAI;
+	}
 	if (set_detected_kind(watch, kind) != VERDICT_NEXT)
 		return VERDICT_FAILED;
 	/* The round skips the first endpoint of the new driver. */

@@ -219,9 +219,27 @@ count_failure(struct backend_watch *watch)
 		watch->status.value[BACKEND_METRIC_probe_failures]++;
 }
 
+/*
+ * Return true if a failure while the kind is being detected shows another
+ * program.  A server that is starting, or a proxy in front of one, may drop the
+ * connection, stay silent or report a temporary error.
+ */
+static bool
+shows_other_program(const struct backend_watch *watch,
+    const struct http_result *result)
+{
+	if (watch->kind_sure)
+		return false;
+	return result->error == -EBADMSG || result->error == -EMSGSIZE ||
+	    (result->error == 0 && result->status < 500 &&
+	    result->status != 429);
+}
+
 static void
 round_fail(struct backend_watch *watch, const struct http_result *result)
 {
+	bool foreign = shows_other_program(watch, result);
+
 	count_failure(watch);
 	watch->status.state = backend_failure_state(result);
 	set_message(watch, result);
@@ -232,6 +250,7 @@ round_fail(struct backend_watch *watch, const struct http_result *result)
 	/* Like a wrong key, a wrong certificate is not cured by a restart. */
 	watch->status.wants_key = backend_wants_key(result) ||
 	    result->error == -EPROTO;
+	backend_quiet_note_failure(watch, foreign);
 	round_end(watch);
 }
 
@@ -251,12 +270,15 @@ round_unrecognized(struct backend_watch *watch)
 	str_fmt(watch->status.message, sizeof(watch->status.message),
 	    "responds, but is not a model server; check the port and path");
 	backend_forget(watch);
+	backend_quiet_note_failure(watch, !watch->lists_nothing);
 	round_end(watch);
 }
 
 static void
 round_loading(struct backend_watch *watch)
 {
+	if (watch->status.state != DROVER_BACKEND_STATE_LOADING)
+		backend_watch_expect(watch);
 	watch->good_ns = uv_hrtime();
 	watch->status.state = DROVER_BACKEND_STATE_LOADING;
 	str_fmt(watch->status.message, sizeof(watch->status.message),
@@ -271,6 +293,7 @@ static void
 schedule_first_canary(struct backend_watch *watch)
 {
 	canary_forget(watch->canary.sender);
+	backend_watch_lift_canary_limits(watch, NULL);
 	watch->canary.due_ms = uv_now(watch->loop) + watch->canary.interval_ms;
 }
 
@@ -284,8 +307,11 @@ mark_up(struct backend_watch *watch)
 	    watch->status.state == DROVER_BACKEND_STATE_LOADING)
 		schedule_first_canary(watch);
 	watch->good_ns = uv_hrtime();
-	if (watch->status.state != DROVER_BACKEND_STATE_UP)
+	if (watch->status.state != DROVER_BACKEND_STATE_UP) {
 		watch->status.message[0] = '\0';
+		backend_watch_expect(watch);
+		backend_watch_doubt_canaries(watch);
+	}
 	watch->status.refuses = false;
 	watch->status.wants_key = false;
 	watch->status.state = DROVER_BACKEND_STATE_UP;
@@ -554,6 +580,7 @@ backend_round_begin(struct backend_watch *watch,
 {
 	watch->late_counted = false;
 	watch->refused = 0;
+	watch->lists_nothing = false;
 	watch->round_ms = uv_now(watch->loop);
 	watch->rest_round = endpoint != NULL;
 	watch->slow_round = !watch->rest_round &&

@@ -94,6 +94,19 @@ struct canary_schedule {
 	bool			 wanted;
 	/* A canary predates this round, so the server's load includes it. */
 	bool			 counted;
+	/* The number of requests on the server at the last sample. */
+	double			 requests;
+};
+
+/* What is known about the listener at a discovered address. */
+struct backend_quiet {
+	uint64_t	listener;	/* 0 if none is visible */
+	uint64_t	since_ms;	/* of its first failed round, or 0 */
+	uint64_t	pause_ms;	/* minimum time between rounds */
+	/* It belongs to a model server, whatever it responds. */
+	bool		expected;
+	/* The last round showed that it belongs to another program. */
+	bool		foreign;
 };
 
 /* Checksums of the models summed in the metrics, and in the rates. */
@@ -133,6 +146,8 @@ struct backend_watch {
 	/* Index of the current request to this endpoint. */
 	size_t			 asked;
 	bool			 late_counted;
+	/* The server has listed no models, so its kind is not known yet. */
+	bool			 lists_nothing;
 	/* The status 401 or 403 if received while detecting the kind, or 0. */
 	int			 refused;
 	bool			 slow_round;
@@ -153,6 +168,7 @@ struct backend_watch {
 	bool			 rests;
 	unsigned int		 rest_turn;
 	uint64_t		 round_ms;	/* start of the last round */
+	struct backend_quiet	 quiet;
 
 	/* State kept between rounds. */
 	struct canary_schedule	 canary;
@@ -192,6 +208,16 @@ void	backend_exclude_canary(struct backend_watch *watch);
 void	backend_canary_question(struct backend_watch *watch);
 /* Discard everything but the model names, because the server is not up. */
 void	backend_forget(struct backend_watch *watch);
+
+/* backend_quiet.c */
+
+/*
+ * Set the pause after a failed round.  "foreign" means that the responses were
+ * not those of a model server, even of one that is starting.
+ */
+void	backend_quiet_note_failure(struct backend_watch *watch, bool foreign);
+/* Check whether a pause is in effect for a listener that has been replaced. */
+bool	backend_quiet_has_new_listener(const struct backend_watch *watch);
 
 /* backend_round.c */
 

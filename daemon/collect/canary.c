@@ -9,6 +9,7 @@
 
 #include "backend/backend_json.h"
 #include "collect/backend_driver.h"
+#include "collect/canary_stay.h"
 #include "config/backend_kind.h"
 #include "http/http_client.h"
 #include "http/http_status.h"
@@ -43,6 +44,7 @@ struct canary {
 	unsigned int		 errors;
 	char			 error[96];
 	struct canary_question	 question;	/* of the last canary */
+	struct canary_stays	 stays;
 	uint64_t		 timeout_ms;
 	/* Model that the outcome refers to. */
 	char			 model[MODEL_NAME_BYTES];
@@ -258,9 +260,11 @@ on_done(void *context, const struct http_result *result)
 	}
 	canary->out = canary->late = false;
 	canary->ended_ms = uv_now(canary->loop);
+	outcome = classify_result(canary, result);
+	canary_stay_end(&canary->stays, result->error == 0,
+	    outcome == CANARY_OUTCOME_GOOD, canary->ended_ms);
 	if (result->error == -ECANCELED)
 		return;
-	outcome = classify_result(canary, result);
 	/* The server may have been replaced by one that generates text. */
 	canary->embeds &= outcome == CANARY_OUTCOME_GOOD;
 	if (outcome == CANARY_OUTCOME_FAILED && result->error == 0) {
@@ -327,7 +331,7 @@ canary_ask(struct canary *canary, const struct canary_question *question,
 		return -EBUSY;
 	if (canary->refused)
 		return -ENOTSUP;
-	if (question->model[0] == '\0')
+	if (question->model[0] == '\0' || canary_is_withheld(canary, question))
 		return -EINVAL;
 	if (!model_name_identical(canary->question.model, question->model)) {
 		canary->embeds = false;
@@ -339,6 +343,8 @@ canary_ask(struct canary *canary, const struct canary_question *question,
 	error = send_question(canary);
 	if (error != 0)
 		return error;
+	canary_stay_begin(&canary->stays, question->model, question->expires_ns,
+	    uv_now(canary->loop));
 	canary->out = true;
 	canary->begun_ms = clock_ms(CLOCK_BOOTTIME);
 	return 0;
@@ -382,11 +388,21 @@ canary_errors(const struct canary *canary, const char **message)
 	return canary->errors;
 }
 
-bool
-canary_model_has_expired(const struct canary_question *question)
+struct canary_stays *
+canary_get_stays(struct canary *canary)
 {
-	return question->expires_ns != 0 &&
-	    question->expires_ns / NS_PER_S <= time(NULL);
+	return &canary->stays;
+}
+
+bool
+canary_is_withheld(const struct canary *canary,
+    const struct canary_question *question)
+{
+	int64_t limit_ns = canary_stay_limit_ns(&canary->stays, question->model,
+	    question->expires_ns);
+
+	return limit_ns != 0 &&
+	    limit_ns / NS_PER_S <= clock_ns(CLOCK_REALTIME) / NS_PER_S;
 }
 
 bool

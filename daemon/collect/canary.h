@@ -6,9 +6,9 @@
  * that cannot generate text is asked for an embedding of the prompt instead.
  *
  * A canary goes only to a loaded model.  It never makes a server load or wake
- * a model, and it preserves the model's keep-alive time.  Canaries are sent
- * one at a time over a separate connection.  A late one counts as failed but
- * stays pending, so that at most one is queued on a hung server.
+ * a model, and canary_stay.h keeps it from holding one in memory.  Canaries are
+ * sent one at a time over a separate connection.  A late one counts as failed
+ * but stays pending, so that at most one is queued on a hung server.
  *
  * All functions must be called from the loop's thread.
  */
@@ -52,13 +52,8 @@ struct canary_question {
 	enum drover_backend_kind	kind;
 };
 
-/*
- * Check whether the model is past its expiry time, when a canary would keep it
- * loaded.  Ollama renews that time only when the model's last request ends.
- */
-bool	canary_model_has_expired(const struct canary_question *question);
-
 struct canary;
+struct canary_stays;
 
 int	canary_open(struct canary **canary, uv_loop_t *loop,
 	    const struct http_url *url);
@@ -70,7 +65,7 @@ void	canary_key(struct canary *canary, const char *key);
 /*
  * Send a canary.  Returns -EBUSY if one is pending or has just ended, -ENOTSUP
  * if the server has rejected canaries since the last canary_forget(), or
- * -EINVAL if there is no suitable model.
+ * -EINVAL if there is no suitable model or it may not be tested now.
  */
 int	canary_ask(struct canary *canary,
 	    const struct canary_question *question, uint64_t timeout_ms);
@@ -78,6 +73,16 @@ int	canary_ask(struct canary *canary,
 void	canary_cancel(struct canary *canary);
 /* Forget that the server rejected canaries, for example after a restart. */
 void	canary_forget(struct canary *canary);
+
+/* Return the limits on the canaries for each model, which the canary owns. */
+struct canary_stays *canary_get_stays(struct canary *canary);
+/*
+ * Check whether the model is past the expiry time that its clients have set,
+ * when a canary would keep it loaded.  Ollama renews that time only when the
+ * model's last request ends.
+ */
+bool	canary_is_withheld(const struct canary *canary,
+	    const struct canary_question *question);
 
 bool	canary_is_pending(const struct canary *canary);
 /* Check whether a canary is past its timeout and still unanswered. */

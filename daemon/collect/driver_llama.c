@@ -61,23 +61,29 @@ format_model_path(char path[HTTP_PATH_BYTES], const char *about,
 	return error == 0;
 }
 
+/* Return the nth loaded model, and the path of a request about it, or NULL. */
+static const struct backend_model *
+find_nth_model(const struct backend_watch *watch, const char *about, size_t nth,
+    char path[HTTP_PATH_BYTES])
+{
+	const struct backend_model *model = watch->loaded.models;
+
+	for (size_t i = 0; i < watch->loaded.count; i++, model++)
+		if (model->state == DROVER_MODEL_STATE_LOADED &&
+		    format_model_path(path, about, backend_model_id(model)) &&
+		    nth-- == 0)
+			return model;
+	return NULL;
+}
+
 static bool
 nth_model_path(const struct backend_watch *watch, const char *about, size_t nth,
     char path[HTTP_PATH_BYTES])
 {
-	const struct backend_model *model = watch->loaded.models;
-	size_t i;
-
-	if (!watch->props.several) {
-		str_set(path, HTTP_PATH_BYTES, about);
-		return nth == 0;
-	}
-	for (i = 0; i < watch->loaded.count; i++, model++)
-		if (model->state == DROVER_MODEL_STATE_LOADED &&
-		    format_model_path(path, about, backend_model_id(model)) &&
-		    nth-- == 0)
-			return true;
-	return false;
+	if (watch->props.several)
+		return find_nth_model(watch, about, nth, path) != NULL;
+	str_set(path, HTTP_PATH_BYTES, about);
+	return nth == 0;
 }
 
 static bool
@@ -134,6 +140,19 @@ slots_wanted(const struct backend_watch *watch)
 	return !(watch->metrics.requests_processing == 0);
 }
 
+/* Only the slots show which of several models has direct clients. */
+static void
+note_model_use(struct backend_watch *watch)
+{
+	char path[HTTP_PATH_BYTES];
+	const struct backend_model *model = find_nth_model(watch, "/slots",
+	    watch->asked, path);
+
+	if (model != NULL && !watch->canary.counted &&
+	    !canary_is_pending(watch->canary.sender))
+		backend_watch_lift_canary_limits(watch, model->name);
+}
+
 static enum verdict
 take_slots(struct backend_watch *watch, const struct http_result *result)
 {
@@ -143,6 +162,8 @@ take_slots(struct backend_watch *watch, const struct http_result *result)
 	watch->answers++;
 	if (llama_parse_slots(result->body, result->body_bytes, &slots) != 0)
 		return VERDICT_FAILED;
+	if (watch->props.several && slots.busy > 0)
+		note_model_use(watch);
 	if (watch->slots_known) {
 		for (i = 0; i < slots.count &&
 		    all->count < LLAMA_SLOTS_MAX; i++)

@@ -7,6 +7,7 @@
 #include "backend/backend_ollama.h"
 #include "collect/backend_driver.h"
 #include "collect/backend_watch.h"
+#include "collect/canary_stay.h"
 #include "config/backend_kind.h"
 #include "lib/hash.h"
 #include "lib/str.h"
@@ -18,6 +19,9 @@ take_ps(struct backend_watch *watch, const struct http_result *result)
 {
 	watch->loaded_known = ollama_parse_ps(result->body,
 	    result->body_bytes, &watch->loaded) == 0;
+	if (watch->loaded_known)
+		canary_stay_compare(canary_get_stays(watch->canary.sender),
+		    &watch->loaded, watch->round_ms);
 	return watch->loaded_known ? VERDICT_NEXT : VERDICT_FAILED;
 }
 
@@ -101,16 +105,13 @@ conclude_ollama(struct backend_watch *watch)
  * Build a canary request.  It has no keep_alive, which would replace the
  * runner's own time and cancel a pending eviction.  A different context size
  * makes Ollama reload the model, so the current one is passed.  Versions before
- * 0.11 do not report it, and the default is used.  Returns -EINVAL if the model
- * has expired.
+ * 0.11 do not report it, and the default is used.
  */
 static int
 ollama_question(const struct canary_question *question, json_t **value)
 {
 	json_t *options;
 
-	if (canary_model_has_expired(question))
-		return -EINVAL;
 	options = json_pack("{s:i, s:i}", "num_predict", CANARY_TOKENS,
 	    "temperature", 0);
 	if (!isnan(question->context_tokens))

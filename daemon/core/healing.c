@@ -114,7 +114,7 @@ want_canary(void *context, const char *target)
 	ssize_t i = find_backend(healing->core, target);
 
 	if (i >= 0)
-		backends_want_canary(healing->core->backends, (size_t)i);
+		backends_test_repair(healing->core->backends, (size_t)i);
 	on_models_changed(context, target);
 }
 

@@ -282,6 +282,21 @@ is_model_waiting(const struct router_reader *router,
 	return false;
 }
 
+/* A canary adds nothing to the stay of a model that has a routed request. */
+static void
+note_routed_models(struct backend_watch *watch,
+    const struct router_reader *router, const char *backend)
+{
+	const struct drover_route_row *route;
+
+	if (!router->lives)
+		return;
+	ROUTER_READER_EACH(route, router, ROUTE)
+		if (route->in_flight >= 1 &&
+		    strcmp(route->backend, backend) == 0)
+			backend_watch_lift_canary_limits(watch, route->model);
+}
+
 /*
  * A backend whose breaker is open, or whose clients gave up, gets no requests.
  * Only a canary can show whether it has recovered or is stuck, and whether a
@@ -300,6 +315,7 @@ request_canary_if_suspect(struct backends *backends, size_t which,
 	const char *doubted = doubt_find_model(status,
 	    clock_ms(CLOCK_BOOTTIME), &urgent);
 
+	note_routed_models(entry->watch, router, status->name);
 	backend_watch_postpone_canary(entry->watch,
 	    is_model_waiting(router, status));
 	/* The canary must use the model that is suspected. */
@@ -343,6 +359,14 @@ backends_want_canary(struct backends *backends, size_t which)
 }
 
 void
+backends_test_repair(struct backends *backends, size_t which)
+{
+	backend_watch_lift_canary_limits(
+	    backends_get_entry(backends, which)->watch, NULL);
+	backends_want_canary(backends, which);
+}
+
+void
 backends_need_canary(struct backends *backends, size_t which, uint64_t model)
 {
 	struct backend_entry *entry = backends_get_entry(backends, which);
@@ -363,6 +387,7 @@ backends_test_recovery(struct backends *backends, size_t which,
 	model_name_shorten(entry->recovering, model);
 	if (model[0] != '\0')
 		backend_watch_doubt(entry->watch, model);
+	backend_watch_doubt_canaries(entry->watch);
 	backend_watch_want_canary(entry->watch);
 }
 
@@ -538,18 +563,23 @@ sample_work(struct backends *backends, size_t which,
 	    which, &(size_t){ 0 });
 	struct client_count all = *count;
 	uint64_t inode = entry->work.inode;
-	double hidden;
+	double others;
 
 	sample_processes(entry, &backends->round, count,
 	    (container != NULL && container->needs_runners) ||
 	    find_ejected_model(router, status->name) != NULL, status);
 	discount_finished(entry, count, router, status);
-	hidden = add_container_clients(backends, which, &all);
+	others = add_container_clients(backends, which, &all) +
+	    router_reader_in_flight(router, status->name) +
+	    entry->traffic.ended;
 	check_engine_changes(entry, inode);
 	entry->throughput.is_replaced = inode != entry->work.inode;
-	backend_watch_use(entry->watch, get_use(count, hidden +
-	    router_reader_in_flight(router, status->name) +
-	    entry->traffic.ended));
+	backend_watch_use(entry->watch, get_use(count, others));
+	backend_watch_requests(entry->watch,
+	    (double)(count->waiting + count->answered) + others);
+	/* A request that ends may have failed after the last canary. */
+	if (entry->traffic.ended > 0)
+		backend_watch_doubt_canaries(entry->watch);
 	status->server = entry->work.server;
 	status->context = entry->work.context;
 	status->store = backend_watch_store(entry->watch, status->server);

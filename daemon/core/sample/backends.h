@@ -400,6 +400,8 @@ struct backend_entry *backends_get_entry(const struct backends *backends,
 	    size_t which);
 /* Request a canary for the published backend with this index. */
 void	backends_want_canary(struct backends *backends, size_t which);
+/* Request the canary that verifies a plan, even for an idle model. */
+void	backends_test_repair(struct backends *backends, size_t which);
 /* Request the canary that the hang detector needs for a hang_model_id(). */
 void	backends_need_canary(struct backends *backends, size_t which,
 	    uint64_t model);

@@ -250,6 +250,8 @@ search_listeners(struct backends *backends, struct log_reader *effector)
 	    server) {
 		entry = get_candidate(backends, json_get_text(server, "name"),
 		    json_get_text(server, "url"));
+		if (entry != NULL)
+			backend_watch_expect(entry->watch);
 		if (entry == NULL || entry->found_ns != 0)
 			continue;
 		entry->found_ns = clock_ns(CLOCK_REALTIME);

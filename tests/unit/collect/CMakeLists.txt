@@ -41,6 +41,8 @@ drover_unit_test(backend-status SOURCES status_test.c mock_server.c
 	LIBS drover-collect)
 drover_unit_test(canary SOURCES canary_test.c mock_server.c
 	LIBS drover-collect)
+drover_unit_test(backend-quiet SOURCES quiet_test.c mock_server.c
+	LIBS drover-collect)
 drover_unit_test(work SOURCES work_test.c LIBS drover-collect)
 drover_unit_test(collect-ollama-slots SOURCES ollama_slots_test.c
 	LIBS drover-collect)
