@@ -497,9 +497,14 @@ backend_watch_doubt_canaries(struct backend_watch *watch)
 void
 backend_watch_requests(struct backend_watch *watch, double requests)
 {
-	if (requests > watch->canary.requests)
+	struct canary_schedule *canary = &watch->canary;
+	/* A request that only one sample shows is probably a status query. */
+	double lasting = fmin(requests, canary->requests);
+
+	if (lasting > canary->lasting)
 		backend_watch_doubt_canaries(watch);
-	watch->canary.requests = requests;
+	canary->requests = requests;
+	canary->lasting = lasting;
 }
 
 void

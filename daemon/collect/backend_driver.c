@@ -24,10 +24,10 @@ find_by_version(struct backend_watch *watch, const struct http_result *result)
 		watch->status.kind = DROVER_BACKEND_KIND_LLAMA_SERVER;
 		return VERDICT_LOADING;
 	}
-	watch->maybe_ollama = result->status == 200 &&
+	watch->clues.maybe_ollama = result->status == 200 &&
 	    ollama_parse_version(result->body, result->body_bytes, version,
 	    sizeof(version)) == 0;
-	if (watch->maybe_ollama)
+	if (watch->clues.maybe_ollama)
 		memcpy(watch->status.version, version, sizeof(version));
 	/* Unlike a 404, a redirect or a gateway error is a failure. */
 	return (result->status >= 300 && result->status < 400) ||
@@ -40,7 +40,7 @@ set_detected_kind(struct backend_watch *watch, enum drover_backend_kind kind)
 	if (kind == DROVER_BACKEND_KIND_UNKNOWN)
 		return VERDICT_FAILED;
 	if (kind != DROVER_BACKEND_KIND_OLLAMA &&
-	    (watch->status.kind != kind || watch->maybe_ollama))
+	    (watch->status.kind != kind || watch->clues.maybe_ollama))
 		watch->status.version[0] = '\0';
 	if (watch->status.kind != kind)
 		model_list_clear(&watch->stored);
@@ -56,7 +56,7 @@ exclude_lemonade(struct backend_watch *watch, const struct http_result *result)
 	json_t *root = backend_json_parse(result->body, result->body_bytes);
 
 	if (json_object_get(root, "model_loaded") != NULL) {
-		watch->maybe_ollama = false;
+		watch->clues.maybe_ollama = false;
 		watch->status.version[0] = '\0';
 	}
 	json_decref(root);
@@ -88,7 +88,7 @@ find_by_models(struct backend_watch *watch, const struct http_result *result)
 	char owner[64];
 
 	if (backend_wants_key(result)) {
-		watch->refused = result->status;
+		watch->clues.refused = result->status;
 		return VERDICT_NEXT;
 	}
 	if (result->status != 200)
@@ -99,7 +99,7 @@ find_by_models(struct backend_watch *watch, const struct http_result *result)
 	if (kind == DROVER_BACKEND_KIND_UNKNOWN &&
 	    openai_parse_models(result->body, result->body_bytes,
 	    &watch->loaded) == 0) {
-		watch->lists_nothing = watch->loaded.seen == 0;
+		watch->clues.lists_nothing = watch->loaded.seen == 0;
 		if (!watch->looked_for)
 			kind = DROVER_BACKEND_KIND_OPENAI;
 	}
@@ -138,7 +138,7 @@ still_looking(const struct backend_watch *watch)
 static bool
 may_be_ollama(const struct backend_watch *watch)
 {
-	return !watch->kind_sure && watch->maybe_ollama;
+	return !watch->kind_sure && watch->clues.maybe_ollama;
 }
 
 static const struct backend_endpoint unknown_endpoints[] = {

@@ -258,10 +258,10 @@ round_fail(struct backend_watch *watch, const struct http_result *result)
 static void
 round_unrecognized(struct backend_watch *watch)
 {
-	const struct http_result refusal = { .status = watch->refused,
+	const struct http_result refusal = { .status = watch->clues.refused,
 		.phase = HTTP_PHASE_ANSWER, .body = "", .location = "" };
 
-	if (watch->refused != 0) {
+	if (watch->clues.refused != 0) {
 		round_fail(watch, &refusal);
 		return;
 	}
@@ -270,7 +270,7 @@ round_unrecognized(struct backend_watch *watch)
 	str_fmt(watch->status.message, sizeof(watch->status.message),
 	    "responds, but is not a model server; check the port and path");
 	backend_forget(watch);
-	backend_quiet_note_failure(watch, !watch->lists_nothing);
+	backend_quiet_note_failure(watch, !watch->clues.lists_nothing);
 	round_end(watch);
 }
 
@@ -579,8 +579,8 @@ backend_round_begin(struct backend_watch *watch,
     const struct backend_endpoint *endpoint)
 {
 	watch->late_counted = false;
-	watch->refused = 0;
-	watch->lists_nothing = false;
+	watch->clues.refused = 0;
+	watch->clues.lists_nothing = false;
 	watch->round_ms = uv_now(watch->loop);
 	watch->rest_round = endpoint != NULL;
 	watch->slow_round = !watch->rest_round &&

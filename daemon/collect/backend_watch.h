@@ -94,8 +94,8 @@ struct canary_schedule {
 	bool			 wanted;
 	/* A canary predates this round, so the server's load includes it. */
 	bool			 counted;
-	/* The number of requests on the server at the last sample. */
-	double			 requests;
+	/* The requests at the last sample, and at each of the last two. */
+	double			 requests, lasting;
 };
 
 /* What is known about the listener at a discovered address. */
@@ -107,6 +107,15 @@ struct backend_quiet {
 	bool		expected;
 	/* The last round showed that it belongs to another program. */
 	bool		foreign;
+};
+
+/* What a round has found while it detects the kind of the server. */
+struct kind_clues {
+	int	refused;	/* the status 401 or 403, or 0 */
+	/* The server has /api/version, but may not be Ollama. */
+	bool	maybe_ollama;
+	/* Its list of models is empty, and so does not show the kind. */
+	bool	lists_nothing;
 };
 
 /* Checksums of the models summed in the metrics, and in the rates. */
@@ -134,8 +143,7 @@ struct backend_watch {
 	bool			 kind_exact;
 	/* The kind has been confirmed since the server last came up. */
 	bool			 kind_sure;
-	/* The server has /api/version, but may not be Ollama. */
-	bool			 maybe_ollama;
+	struct kind_clues	 clues;
 	/* The backend was discovered, not configured. */
 	bool			 looked_for;
 
@@ -146,10 +154,6 @@ struct backend_watch {
 	/* Index of the current request to this endpoint. */
 	size_t			 asked;
 	bool			 late_counted;
-	/* The server has listed no models, so its kind is not known yet. */
-	bool			 lists_nothing;
-	/* The status 401 or 403 if received while detecting the kind, or 0. */
-	int			 refused;
 	bool			 slow_round;
 	/* The server is idle, so this round has only one request. */
 	bool			 rest_round;

@@ -29,7 +29,7 @@ set(label_nightly agents-real systemd-diagnosis systemd-intercept-clients
 	systemd-intercept-errors systemd-compose
 	systemd-server-log
 	cluster-fifteen hang-expired hang-nightly healing-soak repair-real
-	history-partition screens-ledger systemd-direct
+	history-partition screens-ledger systemd-direct false-suspicion-real
 	drill-real exhaustion incident-long mishap-soak
 	containers containers-real hosts-real hung-model-real models-pull
 	rollout-nightly rollout-real sleep-node sleep-real

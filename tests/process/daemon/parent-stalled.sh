@@ -12,5 +12,7 @@ await 10 'the shutdown to begin' logged 'SIGTERM from process .*, shutting down'
 kill -STOP "$droverd"
 sleep 22	# the length of the stall
 kill -CONT "$droverd"
+# The kernel would resume its wait with the time that was left.
+kill -CHLD "$droverd"
 wait "$droverd" || fail "exited with status $? after a stall"
 logged 'gpu: did not exit, killing' || fail 'the log has no such message'

@@ -264,6 +264,13 @@ suspect(int seconds)
 }
 
 static void
+keep_requests(int count)
+{
+	backend_watch_requests(watch, count);
+	backend_watch_requests(watch, count);
+}
+
+static void
 begin_with_idle_model(const char *response)
 {
 	begin(DROVER_BACKEND_KIND_OLLAMA, 3600000);
@@ -278,12 +285,14 @@ lasting_suspicion_gets_one_good_canary(void)
 {
 	begin_with_idle_model(GOOD);
 	backend_watch_doubt(watch, "not-loaded");
-	backend_watch_requests(watch, 1);
+	keep_requests(1);
 	CU_ASSERT_EQUAL(suspect(20), 1);
-	backend_watch_requests(watch, 1);
+	/* A front end lists the models. */
+	backend_watch_requests(watch, 2);
+	keep_requests(1);
 	CU_ASSERT_EQUAL(suspect(10), 0);
 	/* A further request could be the one that hangs. */
-	backend_watch_requests(watch, 2);
+	keep_requests(2);
 	CU_ASSERT_EQUAL(suspect(15), 1);
 	/* A client has used the model. */
 	renew_model();
@@ -304,7 +313,7 @@ canaries_add_at_most_one_keep_alive_time(void)
 		unloaded_s = expires_s;
 		/* New requests, as for a cloud model, renew the suspicion. */
 		for (int k = 1; k <= 10; k++) {
-			backend_watch_requests(watch, k);
+			keep_requests(k);
 			(void)suspect(10);
 		}
 		CU_ASSERT(mock_asked(mock, GENERATE) >= 2);
@@ -363,7 +372,7 @@ routine_canaries_follow_the_use_of_their_model(void)
 	mock_json(mock, path, 200, GOOD);
 	for (int i = 0; i < 60; i++) {
 		backend_watch_use(watch, BACKEND_USED);
-		backend_watch_requests(watch, i % 2);
+		keep_requests(i % 2);
 		pass(1);
 	}
 	CU_ASSERT_EQUAL(mock_asked(mock, path), 1);
