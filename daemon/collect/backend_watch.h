@@ -96,6 +96,28 @@ struct canary_schedule {
 	bool			 wanted;
 	/* A canary predates this round, so the server's load includes it. */
 	bool			 counted;
+	/* The requests at the last sample, and at each of the last two. */
+	double			 requests, lasting;
+};
+
+/* What is known about the listener at a discovered address. */
+struct backend_quiet {
+	uint64_t	listener;	/* 0 if none is visible */
+	uint64_t	since_ms;	/* of its first failed round, or 0 */
+	uint64_t	pause_ms;	/* minimum time between rounds */
+	/* It belongs to a model server, whatever it responds. */
+	bool		expected;
+	/* The last round showed that it belongs to another program. */
+	bool		foreign;
+};
+
+/* What a round has found while it detects the kind of the server. */
+struct kind_clues {
+	int	refused;	/* the status 401 or 403, or 0 */
+	/* The server has /api/version, but may not be Ollama. */
+	bool	maybe_ollama;
+	/* Its list of models is empty, and so does not show the kind. */
+	bool	lists_nothing;
 };
 
 /* Checksums of the models summed in the metrics, and in the rates. */
@@ -123,8 +145,7 @@ struct backend_watch {
 	bool			 kind_exact;
 	/* The kind has been confirmed since the server last came up. */
 	bool			 kind_sure;
-	/* The server has /api/version, but may not be Ollama. */
-	bool			 maybe_ollama;
+	struct kind_clues	 clues;
 	/* The backend was discovered, not configured. */
 	bool			 looked_for;
 
@@ -135,8 +156,6 @@ struct backend_watch {
 	/* Index of the current request to this endpoint. */
 	size_t			 asked;
 	bool			 late_counted;
-	/* The status 401 or 403 if received while detecting the kind, or 0. */
-	int			 refused;
 	bool			 slow_round;
 	/* The server is idle, so this round has only one request. */
 	bool			 rest_round;
@@ -155,6 +174,7 @@ struct backend_watch {
 	bool			 rests;
 	unsigned int		 rest_turn;
 	uint64_t		 round_ms;	/* start of the last round */
+	struct backend_quiet	 quiet;
 
 	/* State kept between rounds. */
 	struct {
@@ -199,6 +219,16 @@ void	backend_exclude_canary(struct backend_watch *watch);
 void	backend_canary_question(struct backend_watch *watch);
 /* Discard everything but the model names, because the server is not up. */
 void	backend_forget(struct backend_watch *watch);
+
+/* backend_quiet.c */
+
+/*
+ * Set the pause after a failed round.  "foreign" means that the responses were
+ * not those of a model server, even of one that is starting.
+ */
+void	backend_quiet_note_failure(struct backend_watch *watch, bool foreign);
+/* Check whether a pause is in effect for a listener that has been replaced. */
+bool	backend_quiet_has_new_listener(const struct backend_watch *watch);
 
 /* backend_round.c */
 
