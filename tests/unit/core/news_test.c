@@ -333,6 +333,17 @@ a_long_stop_is_major_after_two_minutes(void)
 }
 
 static void
+removing_a_container_is_a_stop(void)
+{
+	begin_news();
+	take_down(DROVER_OWNER_STATE_REMOVED);
+	CU_ASSERT_EQUAL(count_alerts(100), 0);
+	CU_ASSERT_EQUAL(count_alerts(100), 1);
+	CU_ASSERT_EQUAL(notice.severity, DROVER_SEVERITY_MAJOR);
+	end_news();
+}
+
+static void
 a_harmful_stop_is_notified_at_once(void)
 {
 	for (int harm = 0; harm < 3; harm++) {
@@ -407,6 +418,7 @@ a_brief_restart_does_not_lengthen_an_outage(void)
 }
 
 static const struct suite_test tests[] = {
+	{ "removing a container is a stop", removing_a_container_is_a_stop },
 	{ "the command works the next morning",
 	    the_command_works_the_next_morning },
 	{ "repeat still reminds", repeat_still_reminds },
