@@ -93,6 +93,37 @@ class RunTest(unittest.TestCase):
         self.assertEqual(report.closing_lines(results),
                          "Expected failures: 1\n1 passed, 4 failed")
 
+    def test_a_crash_in_a_log_fails_the_test(self) -> None:
+        library = catalog.SOURCE / "tests" / "process" / "lib" / "library.sh"
+        stamp = "Jan 03 02:07:38 n1"
+        lines = {
+            "core (HANG)": "2026-01-03T02:07:38.000 droverd[7]: warning: "
+            "core: hung: no heartbeat for 30 s, killed",
+            "router (SEGV)": f"{stamp} droverd[7]: droverd: router: killed "
+            "by signal 11 (SIGSEGV), core dumped; starting it again in 0.0 s",
+            "droverd (ABRT)": f"{stamp} systemd[1]: droverd.service: Main "
+            "process exited, code=dumped, status=6/ABRT",
+            "intercept (KILL)": f"{stamp} systemd[1]: drover-intercept@a."
+            "service: Main process exited, code=killed, status=9/KILL",
+            "exporter (SEGV)": "recorder[8]: warning: the exporter was killed "
+            "by signal 11; starting it again in 5 s",
+            "rrd (BUS)": "recorder[8]: drover-rrd was killed by signal 7",
+            "effector (ABRT)": "drover-effector: lib/str.c:120: expect_fit: "
+            "Assertion `name_fits' failed.",
+            "model server": f"{stamp} systemd[1]: drover-backend-a.service: "
+            "Main process exited, code=killed, status=9/KILL",
+            "early stop": "droverd[7]: warning: gpu: killed by signal 15 "
+            "(SIGTERM); starting it again in 0.2 s"}
+        script = f'. {library} /; echo "$0" >"$work/a.log"'
+        self.run_tests([
+            catalog.Test(name, "test", ["bash", "-c", script, line], {})
+            for name, line in lines.items()])
+        results = self.results(True)
+        self.assertCountEqual(results.passed, ["model server", "early stop"])
+        for name, reasons in results.failed.items():
+            self.assertEqual(reasons[0], "FAIL: undeclared crash of "
+                             f"{name}: {lines[name]}")
+
     def test_a_resumed_run_repeats_only_what_has_not_passed(self):
         log = self.scratch / "log"
         scripts = {"good": "true", "limit": "echo 'XFAIL: a'", "bad": "false",

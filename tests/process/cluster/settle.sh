@@ -8,6 +8,7 @@
 . "$tests/lib/network-library.sh"
 . "$tests/lib/mishap-library.sh"
 . "$tests/lib/settle-library.sh"
+allow_crash KILL core router effector recorder
 
 # The fresh cluster has the same names and addresses, so a second instance of
 # this script runs it on its own network.  Its processes carry the mark of the

@@ -3,6 +3,7 @@
 # core.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/console-library.sh"
+allow_crash KILL core
 
 cat >"$work/drover.conf" <<END
 node:

@@ -4,6 +4,7 @@
 # backup.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/ctl-library.sh"
+allow_crash KILL core
 set -o pipefail
 command -v jq >/dev/null || skip "jq is not installed"
 command -v tmux >/dev/null || skip "tmux is not installed"

@@ -3,6 +3,7 @@
 # cluster's report and the audit log then agree with what the clients received.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
+allow_crash KILL router
 
 # shellcheck disable=SC2034 # for cluster-library.sh
 routers=yes seat=--plain

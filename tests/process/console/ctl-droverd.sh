@@ -2,6 +2,7 @@
 # reports when the core hangs, the core is killed, or droverd has exited.
 . "$(dirname "$0")/../lib/library.sh"
 . "$(dirname "$0")/../lib/ctl-library.sh"
+allow_crash KILL core
 
 command -v jq >/dev/null || skip "jq is not installed"
 export HOME="$work"

@@ -1,6 +1,7 @@
 #!/bin/bash
 # Test the management API of a real droverd with curl.
 . "$(dirname "$0")/../lib/library.sh"
+allow_crash KILL core
 command -v curl >/dev/null || skip "curl is not installed"
 command -v jq >/dev/null || skip "jq is not installed"
 

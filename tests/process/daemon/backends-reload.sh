@@ -2,6 +2,7 @@
 # Backends are added, changed and removed by a reload, while requests run.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
+allow_crash KILL effector
 time_scale 4
 # shellcheck disable=SC2034 # for cluster-library.sh
 routers=yes

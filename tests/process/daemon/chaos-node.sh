@@ -4,6 +4,7 @@
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/network-library.sh"
 . "$tests/lib/mishap-library.sh"
+allow_crash KILL core recorder
 time_scale 20
 
 add_hosts n1

@@ -3,6 +3,7 @@
 # confirmation, rollback without confirmation, and settings that override the
 # file.
 . "$(dirname "$0")/../lib/library.sh"
+allow_crash KILL core
 set -o pipefail
 command -v curl >/dev/null || skip "curl is not installed"
 command -v jq >/dev/null || skip "jq is not installed"

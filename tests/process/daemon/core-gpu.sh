@@ -2,6 +2,7 @@
 # GPU data passes from the gpu process through the core to droverstat.  The test
 # uses a mock NVML library, not a real GPU.
 . "$(dirname "$0")/../lib/library.sh"
+allow_crash KILL core gpu
 
 export FAKE_NVML="$work/script"
 : >"$FAKE_NVML"

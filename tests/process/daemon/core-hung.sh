@@ -2,6 +2,7 @@
 # Readers see a stopped core as HUNG.  The parent kills it after 30 s without a
 # heartbeat and starts a new one.
 . "$(dirname "$0")/../lib/library.sh"
+allow_crash HANG core
 
 start droverd "$bin/droverd" -r "$work/run" -s "$work/state"
 droverd=$last

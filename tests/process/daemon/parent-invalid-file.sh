@@ -4,6 +4,7 @@
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
 . "$tests/lib/mishap-library.sh"
+allow_crash KILL core router effector recorder
 
 is_replaced() {
 	has n1 processes "any(.processes[]; .name == \"$1\" and

@@ -2,6 +2,7 @@
 # Test the notifications that droverd sends to the service manager.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/parent-library.sh"
+allow_crash KILL core
 
 start notify "$DROVER_BUILD/tests/programs/notify-listener" "$work/socket"
 await 10 'the socket' [ -S "$work/socket" ]

@@ -2,6 +2,7 @@
 # droverd restarts children that die, and informs the core.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/parent-library.sh"
+allow_crash KILL core recorder gpu
 
 start_droverd
 await 10 'the processes to be up' all_up

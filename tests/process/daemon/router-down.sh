@@ -3,6 +3,7 @@
 # clears when the router works again.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
+allow_crash KILL router
 time_scale 10
 
 # droverd looks for its programs in its own directory.

@@ -2,6 +2,7 @@
 # In service mode, droverd stays root and its children run as another user.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/parent-library.sh"
+allow_crash KILL core
 
 [ "$(id -u)" -eq 0 ] || skip 'service mode needs root'
 user=nobody

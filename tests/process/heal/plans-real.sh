@@ -4,6 +4,7 @@
 # survives kills of the core and the effector.  The audit log records all of it.
 . "$(dirname "$0")/../lib/library.sh"
 . "$(dirname "$0")/../lib/healing-library.sh"
+allow_crash KILL core effector
 time_scale 4
 
 # drover starts this backend itself.

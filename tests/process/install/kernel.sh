@@ -144,4 +144,5 @@ run_check memory 'systemctl set-property --runtime ollama MemoryMax=infinity'
 run_check full_disk 'rm /var/log/big; systemctl kill -s CONT ollama'
 run_check power_cut
 collect_unexpected_calls <(on journalctl -u droverd)
+collect_crashes <(on journalctl -u droverd)
 [ -z "$failed" ] || fail "these checks failed:$failed"

@@ -6,6 +6,7 @@
 . "$tests/lib/machine-library.sh"
 . "$tests/lib/intercept-library.sh"
 . "$tests/lib/known-limit.sh"
+allow_crash KILL intercept
 
 # clients_are PATTERN: the latest results of both clients match.
 clients_are() {

@@ -4,6 +4,7 @@
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/machine-library.sh"
 . "$tests/lib/intercept-library.sh"
+allow_crash KILL router
 
 bypass_has() {
 	on n1 droverstat -1 -j -t bypass >"$work/bypass.log" &&

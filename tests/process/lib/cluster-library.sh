@@ -138,6 +138,7 @@ kill_node() {
 kill_core() {
 	local core
 	core=$(pgrep -P "$(pid_of_node "$1")" -x drover-core) || return 0
+	allow_crash KILL core
 	# The core may have just exited.
 	kill -KILL "$core" 2>/dev/null || true
 	await 30 "the core of $1 is gone" ended "$core"

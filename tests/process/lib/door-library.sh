@@ -91,6 +91,7 @@ family() {
 kill_core() {
 	local core
 	core=$(pgrep -P "$droverd" -x drover-core) || return 0
+	allow_crash KILL core
 	kill -KILL "$core"
 	await 30 "the core is gone" ended "$core"
 }

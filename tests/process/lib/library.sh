@@ -9,21 +9,25 @@ work=$(mktemp -d)
 started=
 # This variable marks every process that descends from the test.
 export DROVER_TEST_DIRECTORY=$work
+. "$tests/lib/crash-library.sh"
 . "$tests/lib/mock-library.sh"
 
 # kill_marked NAME=VALUE: kill every process with that in its environment.  This
 # finds those that are not our children: an Ollama's runner outlives its server,
 # and a server that drover started outlives drover.
 kill_marked() {
-	local found pid
+	local found signal
 	for _ in 1 2 3 4 5; do
 		# grep fails if a process exits during the scan.
 		found=$(env -u DROVER_TEST_DIRECTORY grep -lzxF "$1" \
 		    /proc/[0-9]*/environ 2>/dev/null) || true
 		[ -n "$found" ] || return 0
-		for pid in $found; do
-			pid=${pid#/proc/}
-			kill -KILL "${pid%/environ}" 2>/dev/null || true
+		found=${found//[!0-9$'\n']/}
+		# Stop them all first, so that droverd cannot report the death
+		# of a child as a crash.
+		for signal in STOP KILL; do
+			# shellcheck disable=SC2086 # a list of words
+			kill -"$signal" $found 2>/dev/null || true
 		done
 	done
 }
@@ -52,7 +56,7 @@ collect_unexpected_calls() {
 	    >>"$work/unexpected-calls" || true
 }
 unexpected_call_logged() {
-	collect_unexpected_calls "$work"/*.log
+	collect_unexpected_calls "$work"/*.log "$work/replaced-logs"
 	[ -s "$work/unexpected-calls" ] &&
 	    sort -u "$work/unexpected-calls" | sed 's/^/FAIL: /' |
 	    grep -avE "${calls_expected:-^$}" >&2
@@ -78,6 +82,8 @@ cleanup() {
 	# set -e and signals would terminate the test without a message.
 	[[ $last_command = exit* ]] || [ "$status" -eq 0 ] ||
 	    echo "FAIL: status $status of: $last_command" >&2
+	collect_crashes "$work"/*.log "$work/replaced-logs"
+	collect_job_crashes "$work"/*.log "$work/replaced-logs"
 	# The id of a process that has exited may belong to another test by now.
 	# The shell's "Killed" messages would look like the cause of a failure.
 	{
@@ -94,6 +100,9 @@ cleanup() {
 		status=1
 	fi
 	if unexpected_call_logged; then
+		status=1
+	fi
+	if undeclared_crash_collected; then
 		status=1
 	fi
 	if [ "$status" -ne 0 ] && [ "$status" -ne 77 ]; then
@@ -191,7 +200,7 @@ start() {
 	local name=$1
 	shift
 	[ ! -s "$work/$name.log" ] ||
-	    collect_unexpected_calls "$work/$name.log"
+	    cat "$work/$name.log" >>"$work/replaced-logs"
 	# Truncate the log now, or an await could match the previous run's
 	# output.
 	: >"$work/$name.log"

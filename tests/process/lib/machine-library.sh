@@ -141,6 +141,9 @@ cleanup_test() {
 		    -u droverd >"$work/$machine.log" 2>&1
 		collect_unexpected_calls <(journalctl -u droverd \
 		    -D "$work/$machine/root/var/log/journal")
+		collect_crashes <(journalctl -u droverd \
+		    -u 'drover-intercept@*' \
+		    -D "$work/$machine/root/var/log/journal")
 		[ -z "${init_of[$machine]}" ] ||
 		    kill -KILL "${init_of[$machine]}" 2>/dev/null
 		(await 60 "$machine to stop" remove_cgroups "$machine")

@@ -6,6 +6,7 @@
 . "$tests/lib/real.sh"
 . "$tests/lib/cluster-library.sh"
 . "$tests/lib/models-library.sh"
+allow_crash KILL router
 
 real_install
 # No transfer finishes until the bandwidth of n1 is raised.

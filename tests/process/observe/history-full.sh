@@ -2,6 +2,7 @@
 # The history's disk fills up, and later becomes read-only.  Monitoring
 # continues, the problem is reported, and recording resumes by itself.
 . "$(dirname "$0")/../lib/library.sh"
+allow_crash KILL recorder
 
 # Mounting a file system needs a user namespace or root.
 if [ "${DROVER_UNSHARED:-}" != yes ]; then

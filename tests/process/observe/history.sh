@@ -3,6 +3,7 @@
 # killed, and any recorded moment can be reproduced exactly.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/console-library.sh"
+allow_crash KILL core recorder
 
 run=$segments
 state=$work/daemon

@@ -8,6 +8,7 @@ fi
 . "$tests/lib/cluster-library.sh"
 . "$tests/lib/load-library.sh"
 . "$tests/lib/mishap-library.sh"
+allow_crash KILL router effector
 
 [ "$(id -u)" = 0 ] || skip "mounting a file system needs root"
 state=$work/n1/state

@@ -3,6 +3,7 @@
 # clients on the same machine.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/router-library.sh"
+allow_crash KILL core
 command -v jq >/dev/null || skip "jq is not installed"
 
 # ask METHOD PATH [TOKEN [BODY]]: set $answer to the response and $number to its

@@ -4,6 +4,7 @@
 # missing.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/load-library.sh"
+allow_crash KILL core router
 
 launch_router 1
 start_load begins -i 1000 -r 50 -k 2 -g 5 -1 $router_port

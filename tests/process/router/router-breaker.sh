@@ -6,6 +6,7 @@
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
 . "$tests/lib/load-library.sh"
+allow_crash KILL router
 
 # shellcheck disable=SC2034 # for cluster-library.sh
 routers=yes

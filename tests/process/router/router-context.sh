@@ -6,6 +6,7 @@
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/real.sh"
 . "$tests/lib/router-library.sh"
+allow_crash HANG core
 
 command -v jq >/dev/null || skip "jq is not installed"
 real_install

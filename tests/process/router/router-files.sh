@@ -3,6 +3,7 @@
 # metrics whether or not the core is running.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/router-library.sh"
+allow_crash KILL core
 
 # status PATH [CURL OPTION...]: request the path without normalizing it.
 status() {

@@ -6,6 +6,7 @@
 . "$tests/lib/real.sh"
 . "$tests/lib/router-library.sh"
 . "$tests/lib/conformance-library.sh"
+allow_crash KILL core router
 
 real_install
 real_start ollama 0 OLLAMA_NUM_PARALLEL=2

@@ -3,6 +3,7 @@
 # refuses no new connection.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/load-library.sh"
+allow_crash KILL core router
 
 launch_router 3
 first_id=0

@@ -3,6 +3,7 @@
 # response finishes.  A replacement router inherits the learned limit.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/load-library.sh"
+allow_crash KILL router
 
 # Print the limit of the only backend, or 0 if none is shown.
 limit() {

@@ -3,6 +3,7 @@
 # certificate without disturbing running requests.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/load-library.sh"
+allow_crash KILL router
 command -v openssl >/dev/null || skip "openssl is not installed"
 
 # certify NAME [DATE]: replace the router's certificate with one for NAME.

@@ -3,6 +3,7 @@
 # TLS still work, and a compromised router has access to nothing else.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/real.sh"
+allow_crash KILL core router
 
 [ "$(id -u)" -eq 0 ] || skip 'service mode needs root'
 user=nobody
