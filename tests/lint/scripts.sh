@@ -22,6 +22,10 @@ for script in "${scripts[@]}"; do
 	[[ $line = '#!'* ]] && library=() || library=(-s bash -e SC2034)
 	shellcheck "${library[@]}" -S warning \
 	    -e SC2154,SC2254,SC2206,SC2046,SC1091 "$script" || failed=yes
+	if grep -HnE '(!|reject .*) +output_has ' "$script"; then
+		echo "FAIL: use output_lacks, which checks that the command ran"
+		failed=yes
+	fi
 done
 [ -z "${failed:-}" ] || exit 1
 echo "${#scripts[@]} scripts, no violations"

@@ -112,6 +112,8 @@ def closing_lines(results: Results) -> str:
     line = f"{len(results.passed)} passed, {len(results.failed)} failed"
     if results.skipped:
         line += f", {len(results.skipped)} skipped"
+    if results.unexpected_passes:
+        line = f"Unexpected passes: {len(results.unexpected_passes)}\n{line}"
     if results.expected_failures:
         line = f"Expected failures: {len(results.expected_failures)}\n{line}"
     return line

@@ -91,7 +91,26 @@ class RunTest(unittest.TestCase):
         self.assertEqual(results.unexpected_passes, {"fixed": ["a", "b"]})
         self.assertEqual(results.failed["later"], ["FAIL: expected b"])
         self.assertEqual(report.closing_lines(results),
-                         "Expected failures: 1\n1 passed, 4 failed")
+                         "Expected failures: 1\nUnexpected passes: 1\n"
+                         "1 passed, 4 failed")
+
+    def test_a_negative_check_fails_if_it_cannot_run(self) -> None:
+        library = catalog.SOURCE / "tests" / "process" / "lib"
+        start = f". {library}/library.sh /; . {library}/trial.sh; "
+        valid = ["reject a false", "reject a jq -ne empty",
+                 "reject a within 0 false", "output_lacks a echo b"]
+        invalid = ["reject a true", "reject a no-such-command",
+                   "reject a grep -s b /nonexistent", "reject a jq -ne '('",
+                   "reject a eval 'cat /nonexistent | finds b'",
+                   "reject a within 0 no-such-command",
+                   "output_lacks a echo a", "output_lacks a false",
+                   "output_lacks a no-such-command", "output_lacks '[' true"]
+        self.run_tests([
+            catalog.Test(script, "test", ["bash", "-c", start + script], {})
+            for script in valid + invalid])
+        results = self.results(True)
+        self.assertCountEqual(results.passed, valid)
+        self.assertCountEqual(results.failed, invalid)
 
     def test_a_crash_in_a_log_fails_the_test(self) -> None:
         library = catalog.SOURCE / "tests" / "process" / "lib" / "library.sh"

@@ -43,7 +43,10 @@ for table in node backend route; do
 	await 30 "the $table metrics of pc" \
 	    exports n1 "^drover_${table}_.*node=\"pc\""
 done
-! output_has 'connect to pc' ctl n1 doctor || fail "doctor probes pc"
+doctor() {
+	ctl n1 doctor || [ $? -eq 1 ]
+}
+output_lacks 'connect to pc' doctor || fail "doctor probes pc"
 refused 'invalid address "pc:99999"' host add other pc:99999
 refused 'invalid host name' host add 10.0.0.1:11434 mac
 refused 'n1 runs droverd' host add n1 127.0.0.1:9

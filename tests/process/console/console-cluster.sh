@@ -28,7 +28,7 @@ see 'n3 .*○ voter .*same .*here'
 # A command's effect may appear before its response, and keys are ignored until
 # the response arrives.
 is_answered() {
-	! output_has '^Esc stop waiting' screen
+	output_lacks '^Esc stop waiting' screen
 }
 
 # Transfer leadership with a key.  The commands are forwarded.

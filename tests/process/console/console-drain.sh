@@ -42,7 +42,7 @@ core_pid() {
 # The events also show below a dialog, so they do not prove that it has closed.
 close_dialog() {
 	keys Escape
-	await 30 "the dialog to close" eval '! output_has "┌ drain" screen'
+	await 30 "the dialog to close" output_lacks '┌ drain' screen
 	see '^── events'
 }
 

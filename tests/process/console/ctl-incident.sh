@@ -56,7 +56,7 @@ await 60 "a request succeeds" output_has 200 chat
 chat ',"tool_choice":"PROMPTECHO"' >/dev/null
 grep -q PROMPTECHO "$work/response" || fail "the server does not quote it"
 await 30 "the error is published" output_has '\[\.\.\.]' "$ctl" -j requests
-! output_has PROMPTECHO "$ctl" -j requests || fail "the request is quoted"
+output_lacks PROMPTECHO "$ctl" -j requests || fail "the request is quoted"
 "$ctl" note wombat "Kookaburra has $key, see https://u:SECRETURL@wiki.lan/"
 "$ctl" account put platypus viewer
 crash quokka

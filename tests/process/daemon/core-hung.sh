@@ -35,7 +35,7 @@ await 10 "the stopped core is gone" gone "$first"
 await 10 "another core publishes" output_has 'core.start' \
     "$bin/droverstat" -d "$work/run" -e
 alive() {
-	! output_has HUNG shown && ! output_has DEAD shown
+	output_lacks HUNG shown && output_lacks DEAD shown
 }
 await 10 "the segment is alive" alive
 kill -TERM "$droverd"

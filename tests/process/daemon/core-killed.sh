@@ -22,7 +22,7 @@ await 15 "the writer is shown as dead" output_has DEAD shown
 
 run_core second
 dead_no_more() {
-	! output_has DEAD shown
+	output_lacks DEAD shown
 }
 await 30 "the next core takes over" dead_no_more
 started_twice() {

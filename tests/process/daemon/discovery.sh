@@ -67,7 +67,7 @@ await 60 'the removal' shows models '.models == []'
 ctl model pull tiny n1 --preview >"$work/pull.log" 2>&1
 shows backends '.backends | length == 1' || fail 'a managed server is used'
 ! gone "$manager" || fail 'another program was probed'
-! output_has ollama "$bin/droverstat" -d "$work/run" -1 -t bypass ||
+output_lacks ollama "$bin/droverstat" -d "$work/run" -1 -t bypass ||
     fail "drover's own requests count as those of a direct client"
 
 kill "$ollama"

@@ -62,6 +62,6 @@ has_clock_advice() {
 	fault_details gpu.clock | finds 'next action  *check the power supplies'
 }
 await 30 'the next action' has_clock_advice
-! output_has process/gpu ctl faults --closed || fail 'the slow start is a fault'
+output_lacks process/gpu ctl faults --closed || fail 'the slow start is a fault'
 nvml_result '*' 15 1
 await 60 'the notification' notified 'gpu\.lost'

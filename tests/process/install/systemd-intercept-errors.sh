@@ -52,5 +52,5 @@ expect '200 n1/ollama' local 11434/api/pull \
     -d '{"model": "127.0.0.1:9/library/other"}'
 await 60 'the failed pull' output_has 'pull.failed.*library/other.*refused' \
     on n1 droverctl events
-! output_has models.changed on n1 droverctl events ||
+output_lacks models.changed on n1 droverctl events ||
     fail 'a failed pull has changed the models'

@@ -89,7 +89,7 @@ await 30 "the installer's interception" is_routed
 # After either of these calls, systemd 257 reports every unit as changed.
 await 30 "systemd's log" output_has member=RestartUnit on n1 journalctl _PID=1
 on n1 systemctl log-level info
-! output_has 'member=\(En\|Dis\)ableUnitFiles' on n1 journalctl _PID=1 ||
+output_lacks 'member=\(En\|Dis\)ableUnitFiles' on n1 journalctl _PID=1 ||
     fail 'systemd was asked to edit its links'
 
 on n1 systemctl stop droverd

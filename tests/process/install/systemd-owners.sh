@@ -221,7 +221,7 @@ on n1 systemctl restart droverd
 await 60 "the command" backend_is n1 own '.state == "up"'
 [ "$(on n1 cat /home/ann/result)" = '0 sesame $A%n' ] ||
     fail "the server is confined, or lacks its environment"
-! output_has sesame on n1 systemctl show drover-backend-own ||
+output_lacks sesame on n1 systemctl show drover-backend-own ||
     fail "every user can read the environment"
 log=$work/n1/root/var/lib/drover/backends/own.log
 await 60 "the rotation" eval '[ "$(stat -c %s "$log")" -lt 1000000 ]'

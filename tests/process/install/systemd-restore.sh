@@ -100,7 +100,7 @@ runs_with OLLAMA_NUM_PARALLEL=1 && runs_with "HF_TOKEN=$secret" ||
 on n1 grep -q "$bad" $drop_ins/override.conf || fail "the unit was edited"
 await 30 "the report" is_reported OLLAMA_NUM_PARALLEL=1
 ! on n1 grep -rqs $secret /var/lib/drover /run/drover "$drop_ins"/zz-* &&
-    ! output_has $secret on n1 journalctl -u droverd || fail "a secret leaked"
+    output_lacks $secret on n1 journalctl -u droverd || fail "a secret leaked"
 
 on n1 droverctl rollback "$plan" --force "$plan" -r test >"$work/rollback.log"
 await 60 "the rollback" has n1 'plans?ended=yes' \

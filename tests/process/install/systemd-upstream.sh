@@ -82,7 +82,7 @@ await 120 'the restarts to be over' is_calm n1
 on n1 kill -STOP "$(on n1 docker inspect -f '{{.State.Pid}}' ollama)"
 await_proposal n1 'through the container ollama'
 approve n1
-! output_has 'opened: .*\(flap\|unreadable\)' on n1 journalctl -u droverd ||
+output_lacks 'opened: .*\(flap\|unreadable\)' on n1 journalctl -u droverd ||
     fail 'a restart raised a false fault'
 
 # Docker gives an unknown user the home directory /.

@@ -634,6 +634,7 @@ lab_lists_gpus() {
 start_node() {
 	local kind
 	if [ ! -e "$work/webhook.port" ]; then
+		touch "$work/notified"
 		start webhook python3 "$mock_program" webhook \
 		    "$work/webhook.port" "$work/notified"
 		await 60 'the receiver' test -s "$work/webhook.port"

@@ -126,7 +126,7 @@ trap 'too_late "${what:-$BASH_COMMAND}"' TERM
 
 # Tests poll with "jq -e" and "jq -r".  Those calls use gojq, which starts ten
 # times faster than jq 1.6.  Other calls do not, because gojq sorts the keys of
-# objects.  With -e, an empty input is false.
+# objects.  With -e, an empty input or output is false, and has the status 1.
 fast_jq=$(type -P gojq || echo jq)
 jq() {
 	local word result flags=
@@ -134,7 +134,8 @@ jq() {
 		[[ ! $word =~ ^-[a-zA-Z]+$ ]] || flags+=$word
 	done
 	case $flags in
-	*e*)	result=$(command "$fast_jq" "$@") || return
+	*e*)	result=$(command "$fast_jq" "$@") ||
+		    return $(($? == 4 ? 1 : $?))
 		[ -n "$result" ] || return 1
 		printf '%s\n' "$result" ;;
 	*r*)	command "$fast_jq" "$@" ;;
@@ -243,6 +244,18 @@ output_has() {
 	local pattern=$1
 	shift
 	"$@" 2>&1 | finds -- "$pattern"
+}
+
+# output_lacks PATTERN COMMAND...: the command succeeds, and its output does not
+# match.  A negated output_has would also hold if the command could not run.
+output_lacks() {
+	local output status=0
+	output=$("${@:2}" 2>&1) || {
+		echo "FAIL: $2 exited with status $?: $output" >&2
+		return 1
+	}
+	finds -- "$1" <<<"$output" || status=$?
+	[ $status -eq 1 ]
 }
 
 gone() {

@@ -60,7 +60,7 @@ await_verdict() {
 }
 
 check_undone() {
-	! has_slots 2 && ! output_has zz-drover on n1 systemctl cat ollama ||
+	! has_slots 2 && output_lacks zz-drover on n1 systemctl cat ollama ||
 	    fail "the rollback did not remove the value"
 }
 

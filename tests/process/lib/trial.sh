@@ -5,10 +5,14 @@
 . "$tests/lib/known-limit.sh"
 
 # within SECONDS COMMAND...: Retry a command until it succeeds, or return 1.
+# The errors of the last attempt are printed.
 within() {
-	local end=$((SECONDS + $1))
-	until "${@:2}" >/dev/null 2>&1; do
-		[ "$SECONDS" -lt "$end" ] || return 1
+	local end=$((SECONDS + $1)) errors=$work/within.$BASHPID
+	until "${@:2}" >/dev/null 2>"$errors"; do
+		if [ "$SECONDS" -ge "$end" ]; then
+			cat "$errors" >&2
+			return 1
+		fi
 		sleep 0.5
 	done
 }
@@ -29,9 +33,13 @@ expect() {
 	"${@:2}" >/dev/null || fail "expected $1"
 }
 
-# reject DESCRIPTION COMMAND...: Fail the trial if the command succeeds.
+# reject DESCRIPTION COMMAND...: Fail the trial unless the command runs and is
+# false: it exits with status 1, and prints no error.  The status alone would
+# hide a failure at the start of a pipeline.
 reject() {
-	if "${@:2}" >/dev/null; then
-		fail "did not expect $1"
-	fi
+	local errors status=0
+	errors=$("${@:2}" 2>&1 >/dev/null) || status=$?
+	[ $status -ne 0 ] || fail "did not expect $1"
+	[ $status -eq 1 ] && [ -z "$errors" ] ||
+	    fail "cannot check for $1: $2 exited with status $status: $errors"
 }

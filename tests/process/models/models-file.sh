@@ -68,7 +68,7 @@ is_made_of own "$work/own.gguf" || fail 'the copied model differs'
 output_has '"done":true' real_post /api/generate '{"model": "own",
     "prompt": "a", "options": {"num_predict": 1, "num_thread": 1}}' ||
     fail 'the copied model does not generate'
-! output_has 127.0.0.1 curl -sS "$real_url/api/tags" ||
+output_lacks 127.0.0.1 curl -sS "$real_url/api/tags" ||
     fail 'a temporary name is still listed'
 
 # A changed file is a different model, even while Ollama still has the deleted
@@ -95,7 +95,7 @@ pull cut
 grep -q '"error":"Ollama cannot create a model from' "$work/pull.log" &&
     [ "$(grep -c 'pulling from node' "$work/pull.log")" = 1 ] ||
     fail 'a broken file was not reported, or pulled twice'
-! output_has 127.0.0.1 curl -sS "$real_url/api/tags" ||
+output_lacks 127.0.0.1 curl -sS "$real_url/api/tags" ||
     fail 'a temporary name is still listed'
 
 # A plan copies one model of a multi-model server without loading it.  A

@@ -13,7 +13,7 @@ trial '.state == "succeeded" and (.reason | contains("uses limit=2")) and
     (.end_reason | test("limit=1 is kept: \\+[0-9]+ % tokens per second"))' ||
     fail "$(ctl n1 plans --ended)"
 id=$(jq .id "$work/trial")
-! output_has quarantine ctl n1 plan "$id" ||
+output_lacks quarantine ctl n1 plan "$id" ||
     fail 'the backend was taken out of service'
 await 30 'the limit to apply' route_is '.tuned_limit == 1 and .limit == 1'
 end_mock_load

@@ -14,5 +14,5 @@ await 100 'the trial to be rolled back' trial '.state == "rolled-back"'
 trial '.end_reason |
     startswith("context=2048 is undone: the current leader")' ||
     fail "$(ctl n1 plans --ended)"
-! output_has --ctx-size command_of n1 tuned || fail "$(command_of n1 tuned)"
 await_answers
+output_lacks --ctx-size command_of n1 tuned || fail "$(command_of n1 tuned)"

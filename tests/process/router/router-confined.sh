@@ -58,7 +58,7 @@ configure() {
 }
 doctor() {
 	"$bin/droverctl" -d "$work/run" doctor --state-directory "$work/state" \
-	    "$@" || true
+	    "$@" || [ $? -eq 1 ]
 }
 routers() {
 	grep -c 'router: up' "$work/droverd.log"
@@ -90,7 +90,9 @@ start droverd env LD_LIBRARY_PATH="$DROVER_BUILD/tests/programs" \
 droverd=$last
 await 30 'a backend that is found through DNS' answers "$router_port" -s
 await 30 'the protections' output_has '^router confinement: ' doctor
-! output_has 'Landlock: unavailable' doctor || skip 'the kernel has no Landlock'
+if output_has 'Landlock: unavailable' doctor; then
+	skip 'the kernel has no Landlock'
+fi
 output_has 'filter: allow-list; Landlock: active$' doctor ||
     fail "doctor says: $(doctor)"
 
@@ -166,7 +168,7 @@ await 30 'a response with the deny list' answers "$router_port" -s
 # That response may have come from the old router.
 await 30 'the deny list to permit the NSS module' \
     grep -q 'odd: call permitted, file permitted' "$work/droverd.log"
-! output_has 'warning: confinement' doctor || fail "doctor says: $(doctor)"
+output_lacks 'warning: confinement' doctor || fail "doctor says: $(doctor)"
 
 # The unit tests provoke these failures; here doctor reads their record.
 jq '.filter = 0 | .filter_error = 22 | .landlock_error = 1' \

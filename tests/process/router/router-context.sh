@@ -87,7 +87,7 @@ done
     fail "$(($(loads) - before)) loads ended with $(loaded_context) tokens"
 traces turn-8968 'reloaded, as num_ctx changed from 8933 to 11008'
 traces turn-9000 'done, HTTP 200'
-! output_has reloaded "$bin/droverctl" -d "$work/run" trace turn-9000 ||
+output_lacks reloaded "$bin/droverctl" -d "$work/run" trace turn-9000 ||
     fail 'the trace reports a reload that did not happen'
 
 # An agent loads the default length, which the table does not show at once.

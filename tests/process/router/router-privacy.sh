@@ -115,7 +115,7 @@ misplace_key
 output_has 'metrics require' metrics || fail "a restricted key got metrics"
 use_key tenant --daily-tokens 5
 output_has '^drover_node' metrics || fail "a limited key got no metrics"
-! output_has shop metrics || fail "a limited key sees other keys"
+output_lacks shop metrics || fail "a limited key sees other keys"
 use_key prometheus
 metrics >"$found/metrics"
 grep -q shop "$found/metrics" || fail "the metrics of keys are missing"

@@ -77,7 +77,7 @@ has_fault() {
 }
 observe 40 has_fault
 reject 'a fault' has_fault
-reject 'a note on a working setting' output_has OLLAMA_ droverctl status
+expect 'no note on a working setting' output_lacks OLLAMA_ droverctl status
 expect 'the briefly loaded model to count as used' jq -e \
     'any(.model == "vectors:latest" and .used)' \
     "$work/state/model-use-ollama.json"
