@@ -29,17 +29,7 @@ has_no_note() {
 	    jq -e '.tables.server_note | all(.topic != "requests")'
 }
 
-# An overloaded router's timings are ignored, so the note on a token limit may
-# need more requests, both to appear and to end.
-notes_limit() {
-	chat "$router" 200 a:1b '"options": {"num_predict": 12}' &&
-	    ! has_no_note
-}
-ends_note() {
-	chat "$router" 200 a:1b && has_no_note
-}
-
-# check_note PATTERN [CONDITION]: also check that a successful request ends it.
+# check_note PATTERN: also check that one successful request ends the note.
 check_note() {
 	await 30 "status to show $1" prints "$1" "$bin/droverctl" status
 	COLUMNS=80 LINES=24 prints "$1" "$bin/drover" --once ||
@@ -50,7 +40,7 @@ check_note() {
 	"$bin/droverctl" status >"$work/status.log" 2>&1 ||
 	    fail "status has failed: $(tr -s ' \n' ' ' <"$work/status.log")"
 	chat "$router" 200 a:1b || fail 'a valid request has failed'
-	await 60 "the end of the note $1" "${2:-has_no_note}"
+	await 60 "the end of the note $1" has_no_note
 }
 
 mock_server ollama ollama "$(free_port)" a:1b log=true version=0.33.0 \
@@ -66,8 +56,8 @@ check_note 'refused (400): .* accept tools.* use a model that supports tools'
 thrice "$router" 404 b
 check_note 'refused (404): .* not found.* install the model'
 
-await 90 'the note on the token limit' notes_limit
-check_note 'cut off at a token limit.* 12 tokens.* raise num_predict' ends_note
+thrice "$router" 200 a:1b '"options": {"num_predict": 12}'
+check_note 'cut off at a token limit.* 12 tokens.* raise num_predict'
 
 thrice "$mock_url" 404 a
 check_note 'refused (404): .* the requested model.* full name: a:1b'

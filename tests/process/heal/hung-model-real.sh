@@ -11,9 +11,6 @@ cleanup_test() {
 }
 # shellcheck disable=SC2034 # for cluster-library.sh
 routers=yes
-# The streams must end at the fault, instead of waiting for the repair.
-# shellcheck disable=SC2034 # for cluster-library.sh
-router_lines='  resume: false'
 short='{"model": "tiny", "prompt": "a", "options": {"num_predict": 2}}'
 long='{"model": "tiny", "stream": true, "max_tokens": 4000,
     "messages": [{"role": "user", "content": "a"}]}'
@@ -124,6 +121,7 @@ use_tiny n1 &
 clients="$clients $!"
 started="$started $!"
 await_fault "stopped runner"
+# There is no other backend, and the server that hung gets no second try.
 for pid in $streams; do
 	await 5 "the streams to end" gone "$pid"
 	wait "$pid" || fail "a stream was cut without an error"

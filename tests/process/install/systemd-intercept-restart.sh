@@ -24,9 +24,10 @@ start_ollama() {
 	await 60 'the clients to reconnect' clients_are 'routed|direct'
 }
 
-# The response can end before the kill, so use this with await.
-survives_kill() {
-	local id=resumed-$SRANDOM
+# Kill Ollama during a response, which must complete.  Fails without ending the
+# test only if the response was complete before the kill, and so proves nothing.
+kill_during_response() {
+	local id=resumed-$SRANDOM log=/var/lib/drover/access.log
 	curl -sSN -m 200 -H "X-Request-Id: $id" 10.77.0.1:11434/api/generate -d '{
 	    "model": "tiny", "prompt": "Hi", "raw": true, "options": {
 	    "num_predict": 1500, "frequency_penalty": 0.5}}' | {
@@ -34,9 +35,11 @@ survives_kill() {
 		on n1 systemctl kill -s KILL ollama </dev/null
 		cat
 	} >"$work/stream"
+	tail -n 1 "$work/stream" | finds '"done":true' ||
+	    fail "the kill ended the response: $(tail -n 1 "$work/stream")"
 	await 60 'the interception' is_routed
-	tail -n 1 "$work/stream" | finds '"done":true' &&
-	    on n1 grep -q "$id.*\"resumed\":1" /var/lib/drover/access.log
+	await 60 'the access log' on n1 grep -q "$id" $log
+	on n1 grep -q "$id.*\"resumed\":1" $log
 }
 
 # serve_other ADDRESS: run an unrelated web server on Ollama's port.
@@ -67,7 +70,8 @@ await 60 'the clients' clients_are routed
 stop_ollama
 start_ollama
 clients_are routed || fail 'a client avoids the router after a restart'
-[ -z "$remote" ] || await 120 'a resumed response' survives_kill
+[ -z "$remote" ] || kill_during_response || kill_during_response ||
+    kill_during_response || fail 'no response was running at the kill'
 
 # Another program gets the port's connections, even at only one address.
 for address in 0.0.0.0 10.77.0.1; do
