@@ -16,6 +16,7 @@ A check of a known limit prints one of these, and the test continues:
 """
 
 import re
+import textwrap
 from dataclasses import dataclass, field
 from pathlib import Path
 from xml.etree import ElementTree
@@ -101,8 +102,12 @@ def read(path: Path, strict: bool) -> Results:
 def print_section(title: str, entries: dict[str, list[str]]) -> None:
     if entries:
         print(f"\n== {title}")
+    # One cause, such as a failed download, can affect many tests.
+    groups: dict[tuple[str, ...], list[str]] = {}
     for name, lines in sorted(entries.items()):
-        print(name)
+        groups.setdefault(tuple(lines), []).append(name)
+    for lines, names in groups.items():
+        print(textwrap.fill(" ".join(names), 80, break_on_hyphens=False))
         for line in lines:
             print(f"\t{line}")
 

@@ -66,6 +66,11 @@ class RunTest(unittest.TestCase):
         self.assertEqual(report.closing_lines(results), "0 passed, 5 failed")
         self.assertEqual(results.failed["status"], ["FAIL: why"])
 
+    def test_a_common_reason_is_printed_once(self) -> None:
+        with contextlib.redirect_stdout(io.StringIO()) as output:
+            report.print_section("why", {"c": ["x"], "b": ["y"], "a": ["x"]})
+        self.assertEqual(output.getvalue(), "\n== why\na c\n\tx\nb\n\ty\n")
+
     def test_a_failure_of_several_lines_is_reported(self):
         library = catalog.SOURCE / "tests" / "process" / "lib" / "library.sh"
         command = ["bash", "-c", f". {library} /; fail 'a\nb'"]
