@@ -30,6 +30,7 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--label", action="append", default=[])
     parser.add_argument("--since", metavar="COMMIT")
     parser.add_argument("--seed", required=True)
+    parser.add_argument("--turn", type=int, default=sample.read_turn())
     parser.add_argument("--list", action="store_true")
     parser.add_argument("--tags", action="store_true",
                         help="print the selected names and their labels")
@@ -39,13 +40,14 @@ def parse_arguments() -> argparse.Namespace:
     return parser.parse_args()
 
 
-def load_tests(presets: list[str], seed: str) -> list[Test]:
+def load_tests(presets: list[str], seed: str, turn: int) -> list[Test]:
     timings = schedule.read_timings()
     tests = [test for preset in presets for test in catalog.load(preset)]
     for test in tests:
         if schedule.is_long(timings.get(test.name)):
             test.labels.add("long")
-    sample.apply_seed(tests, timings, seed)
+    sample.apply_turn(tests, timings, turn)
+    sample.apply_seed(tests, seed)
     return tests
 
 
@@ -105,7 +107,7 @@ def record(results: report.Results, tests: list[Test],
 
 def main() -> int:
     options = parse_arguments()
-    tests = load_tests(options.preset, options.seed)
+    tests = load_tests(options.preset, options.seed, options.turn)
     try:
         selected = select(tests, options) if tests else []
     except (selection.UsageError, changed.GitError) as error:
@@ -134,6 +136,9 @@ def main() -> int:
     report.print_section("what passed despite a known limit",
                          results.unexpected_passes)
     report.print_section("what failed, and why", results.failed)
+    if selected and options.mode in ("all", "sample"):
+        print("\n== nightly sample")
+        print(sample.describe(tests, schedule.read_timings(), options.turn))
     total = sum(int(seconds) for _, seconds in options.phase)
     print(f"\n== total, after {total} s")
     for name, seconds in options.phase:

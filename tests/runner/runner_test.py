@@ -275,21 +275,27 @@ class SampleTest(unittest.TestCase):
         self.timings = {f"night{i}": Timing(60, i) for i in range(1, 60)}
         self.tests = [shell_test(name, "", "nightly") for name in self.timings]
 
-    def draw(self, seed: int) -> set[str]:
-        return {test.name for test in
-                sample.draw(self.tests, self.timings, str(seed))}
+    def draw(self, turn: int) -> set[str]:
+        for test in self.tests:
+            test.labels.discard("sample")
+        sample.apply_turn(self.tests, self.timings, turn)
+        return {test.name for test in self.tests if "sample" in test.labels}
 
-    def test_the_seed_alone_decides(self) -> None:
+    def test_the_turn_alone_decides(self) -> None:
         first = self.draw(1)
         self.tests.reverse()
         self.assertEqual(self.draw(1), first)
         self.assertNotEqual(self.draw(2), first)
 
-    def test_the_sample_fills_its_budget(self) -> None:
-        for seed in range(20):
-            cpu = sum(self.timings[name].cpu for name in self.draw(seed))
-            self.assertLessEqual(cpu, sample.BUDGET_S)
-            self.assertGreater(cpu, sample.BUDGET_S * 0.8)
+    def test_a_rotation_runs_every_test_once_within_the_budget(self) -> None:
+        turns = len(sample.divide(self.tests, self.timings))
+        samples = [self.draw(turn) for turn in range(26, 26 + turns)]
+        self.assertCountEqual([name for names in samples for name in names],
+                              self.timings)
+        costs = [sum(self.timings[name].cpu for name in names)
+                 for names in samples]
+        self.assertLessEqual(max(costs), sample.BUDGET_S)
+        self.assertGreater(sum(costs), (turns - 2) * sample.BUDGET_S)
 
     def test_exactly_the_eligible_tests_are_drawn(self) -> None:
         eligible = set(self.timings)
@@ -303,9 +309,13 @@ class SampleTest(unittest.TestCase):
             dict.fromkeys(("daily", "download", "serial"), Timing(1, 1)),
             slow=Timing(600, 1), costly=Timing(100, 200))
         self.assertEqual(set().union(*map(self.draw, range(100))), eligible)
+        self.assertEqual([test.name for test in self.tests
+                          if "unmeasured" in test.labels], ["unmeasured"])
+        self.assertRegex(sample.describe(self.tests, self.timings, 1),
+                         r"of the 59 nightly .*\n"
+                         r".*: 1 heavy, 1 serial, 2 too slow, 1 unmeasured")
 
     def test_ci_runs_the_sample_and_shorter_modes_do_not(self) -> None:
-        sample.apply_seed(self.tests, self.timings, "1")
         for mode, names in (("all", self.draw(1)), ("sample", self.draw(1)),
                             ("long", set()), ("default", set())):
             self.assertEqual({test.name for test in self.tests
@@ -314,7 +324,7 @@ class SampleTest(unittest.TestCase):
     def test_a_fuzzer_gets_a_repeatable_seed(self) -> None:
         def environment(seed: str) -> list[str]:
             test = shell_test("fuzz-jwt", "", "fuzz")
-            sample.apply_seed([test], {}, seed)
+            sample.apply_seed([test], seed)
             return test.properties["ENVIRONMENT"]
 
         self.assertEqual(environment("1"), environment("1"))
