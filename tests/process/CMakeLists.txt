@@ -21,15 +21,14 @@ set(label_long api-idle core-hung demo quickstart router-abandoned
 set(label_root avahi full-disk systemd-test-packages
 	systemd-offer systemd-owners systemd-reload systemd-repair
 	discovery reach systemd-intercept systemd-intercept-access
-	systemd-intercept-errors systemd-direct
+	systemd-intercept-errors systemd-direct systemd-server-log
 	systemd-intercept-failover systemd-intercept-restart systemd-mixed
 	systemd-remembered)
 set(label_nightly agents-real systemd-diagnosis systemd-intercept-clients
 	systemd-notes
 	systemd-intercept-errors systemd-compose
-	systemd-server-log
 	cluster-fifteen hang-expired hang-nightly healing-soak repair-real
-	history-partition screens-ledger systemd-direct
+	history-partition screens-ledger
 	drill-real exhaustion incident-long mishap-soak
 	containers containers-real hosts-real hung-model-real models-pull
 	rollout-nightly rollout-real sleep-node sleep-real
@@ -45,12 +44,15 @@ set(label_nightly agents-real systemd-diagnosis systemd-intercept-clients
 	tuning-undone systemd-mixed-seeds systemd-mixed-soak
 	models-spread router-resume-ollama router-upload slow-real)
 
+# Tests of the real Docker engine, which tests/run downloads for them.
+set(label_docker systemd-compose systemd-intercept-clients systemd-notes
+	systemd-server-log systemd-upstream)
+
 # Nightly tests that need a large download, a further build or hours.  They are
 # never in the sample that CI runs.
 set(label_heavy downgraded-voter hang-nightly healing-soak mishap-soak
 	hang-expired systemd-notes
 	reproducible-build router-litellm router-provider-schemas
-	systemd-server-log
 	systemd-intercept-clients systemd-mixed-seeds systemd-mixed-soak
 	systemd-compose systemd-upstream)
 
@@ -105,7 +107,7 @@ function(add_process_test name script)
 	cmake_parse_arguments(TEST "" "" LABELS ${ARGN})
 	cmake_path(GET script STEM stem)
 	cmake_path(GET script PARENT_PATH area)
-	foreach(label cpu asan tsan long root nightly heavy soak)
+	foreach(label cpu asan tsan long root nightly heavy soak docker)
 		if(stem IN_LIST label_${label})
 			list(APPEND TEST_LABELS ${label})
 		endif()

@@ -1,30 +1,18 @@
 # Real Docker inside the machine n1.  Source this file in place of
 # machine-library.sh.
 
-# Each test has its own directory, because several can run at once.
-packages=${XDG_CACHE_HOME:-$HOME/.cache}/drover-tests/docker-${0##*/}
-
-# Debian 13 has moved the client to a package of its own.
-download_docker() {
-	local names=(docker.io)
-	! apt-cache show docker-cli 2>/dev/null | finds ^Filename ||
-	    names+=(docker-cli)
-	rm -rf "$packages"
-	mkdir -p "$packages/partial"
-	apt-get install -qy --download-only --reinstall \
-	    --no-install-recommends -o Dir::Cache::archives="$packages" \
-	    -o Debug::NoLocking=1 "${names[@]}" >/dev/null ||
-	    skip 'cannot download docker.io'
-}
-
 # machine-library.sh restarts the test without access to the network.
-[ "${DROVER_UNSHARED:-}" = yes ] || download_docker
+if [ "${DROVER_UNSHARED:-}" != yes ]; then
+	docker_packages=$("$DROVER_SOURCE/tests/real/install" docker) ||
+	    skip "$docker_packages"
+	export docker_packages
+fi
 . "$tests/lib/machine-library.sh"
 
 # Unpack Debian's packages in the machine, so that the host gets no Docker.
 install_docker() {
 	local package
-	for package in "$packages"/*.deb; do
+	for package in "$docker_packages"/*.deb; do
 		dpkg-deb --fsys-tarfile "$package" |
 		    on n1 tar -x --keep-directory-symlink -C /
 	done
