@@ -24,10 +24,23 @@ start_ollama() {
 	await 60 'the clients to reconnect' clients_are 'routed|direct'
 }
 
+# The router uses a server again before the core has noticed its start.  Until
+# then the server counts as stopped on purpose, and no response waits for it.
+await_service() {
+	local key
+	await 60 'the core to notice the start' backend_is n1 ollama \
+	    '.state == "up" and .owner_state == "running"'
+	# The router has read those tables once it accepts a newer key.
+	key=$(on n1 droverctl key put "key$SRANDOM") || fail 'cannot add a key'
+	await 60 'the router to read its tables' on n1 curl -sf \
+	    -H "X-Api-Key: $key" 127.0.0.1:11435/api/tags
+}
+
 # Kill Ollama during a response, which must complete.  Fails without ending the
 # test only if the response was complete before the kill, and so proves nothing.
 kill_during_response() {
 	local id=resumed-$SRANDOM log=/var/lib/drover/access.log
+	await_service
 	curl -sSN -m 200 -H "X-Request-Id: $id" 10.77.0.1:11434/api/generate -d '{
 	    "model": "tiny", "prompt": "Hi", "raw": true, "options": {
 	    "num_predict": 1500, "frequency_penalty": 0.5}}' | {
@@ -35,10 +48,10 @@ kill_during_response() {
 		on n1 systemctl kill -s KILL ollama </dev/null
 		cat
 	} >"$work/stream"
-	tail -n 1 "$work/stream" | finds '"done":true' ||
-	    fail "the kill ended the response: $(tail -n 1 "$work/stream")"
-	await 60 'the interception' is_routed
 	await 60 'the access log' on n1 grep -q "$id" $log
+	tail -n 1 "$work/stream" | finds '"done":true' ||
+	    fail "the kill ended the response: $(on n1 grep "$id" $log)"
+	await 60 'the interception' is_routed
 	on n1 grep -q "$id.*\"resumed\":1" $log
 }
 
