@@ -66,6 +66,11 @@ class RunTest(unittest.TestCase):
         self.assertEqual(report.closing_lines(results), "0 passed, 5 failed")
         self.assertEqual(results.failed["status"], ["FAIL: why"])
 
+    def test_a_common_reason_is_printed_once(self) -> None:
+        with contextlib.redirect_stdout(io.StringIO()) as output:
+            report.print_section("why", {"c": ["x"], "b": ["y"], "a": ["x"]})
+        self.assertEqual(output.getvalue(), "\n== why\na c\n\tx\nb\n\ty\n")
+
     def test_a_failure_of_several_lines_is_reported(self):
         library = catalog.SOURCE / "tests" / "process" / "lib" / "library.sh"
         command = ["bash", "-c", f". {library} /; fail 'a\nb'"]
@@ -91,7 +96,57 @@ class RunTest(unittest.TestCase):
         self.assertEqual(results.unexpected_passes, {"fixed": ["a", "b"]})
         self.assertEqual(results.failed["later"], ["FAIL: expected b"])
         self.assertEqual(report.closing_lines(results),
-                         "Expected failures: 1\n1 passed, 4 failed")
+                         "Expected failures: 1\nUnexpected passes: 1\n"
+                         "1 passed, 4 failed")
+
+    def test_a_negative_check_fails_if_it_cannot_run(self) -> None:
+        library = catalog.SOURCE / "tests" / "process" / "lib"
+        start = f". {library}/library.sh /; . {library}/trial.sh; "
+        valid = ["reject a false", "reject a jq -ne empty",
+                 "reject a within 0 false", "output_lacks a echo b"]
+        invalid = ["reject a true", "reject a no-such-command",
+                   "reject a grep -s b /nonexistent", "reject a jq -ne '('",
+                   "reject a eval 'cat /nonexistent | finds b'",
+                   "reject a within 0 no-such-command",
+                   "output_lacks a echo a", "output_lacks a false",
+                   "output_lacks a no-such-command", "output_lacks '[' true"]
+        self.run_tests([
+            catalog.Test(script, "test", ["bash", "-c", start + script], {})
+            for script in valid + invalid])
+        results = self.results(True)
+        self.assertCountEqual(results.passed, valid)
+        self.assertCountEqual(results.failed, invalid)
+
+    def test_a_crash_in_a_log_fails_the_test(self) -> None:
+        library = catalog.SOURCE / "tests" / "process" / "lib" / "library.sh"
+        stamp = "Jan 03 02:07:38 n1"
+        lines = {
+            "core (HANG)": "2026-01-03T02:07:38.000 droverd[7]: warning: "
+            "core: hung: no heartbeat for 30 s, killed",
+            "router (SEGV)": f"{stamp} droverd[7]: droverd: router: killed "
+            "by signal 11 (SIGSEGV), core dumped; starting it again in 0.0 s",
+            "droverd (ABRT)": f"{stamp} systemd[1]: droverd.service: Main "
+            "process exited, code=dumped, status=6/ABRT",
+            "intercept (KILL)": f"{stamp} systemd[1]: drover-intercept@a."
+            "service: Main process exited, code=killed, status=9/KILL",
+            "exporter (SEGV)": "recorder[8]: warning: the exporter was killed "
+            "by signal 11; starting it again in 5 s",
+            "rrd (BUS)": "recorder[8]: drover-rrd was killed by signal 7",
+            "effector (ABRT)": "drover-effector: lib/str.c:120: expect_fit: "
+            "Assertion `name_fits' failed.",
+            "model server": f"{stamp} systemd[1]: drover-backend-a.service: "
+            "Main process exited, code=killed, status=9/KILL",
+            "early stop": "droverd[7]: warning: gpu: killed by signal 15 "
+            "(SIGTERM); starting it again in 0.2 s"}
+        script = f'. {library} /; echo "$0" >"$work/a.log"'
+        self.run_tests([
+            catalog.Test(name, "test", ["bash", "-c", script, line], {})
+            for name, line in lines.items()])
+        results = self.results(True)
+        self.assertCountEqual(results.passed, ["model server", "early stop"])
+        for name, reasons in results.failed.items():
+            self.assertEqual(reasons[0], "FAIL: undeclared crash of "
+                             f"{name}: {lines[name]}")
 
     def test_a_resumed_run_repeats_only_what_has_not_passed(self):
         log = self.scratch / "log"
@@ -220,21 +275,27 @@ class SampleTest(unittest.TestCase):
         self.timings = {f"night{i}": Timing(60, i) for i in range(1, 60)}
         self.tests = [shell_test(name, "", "nightly") for name in self.timings]
 
-    def draw(self, seed: int) -> set[str]:
-        return {test.name for test in
-                sample.draw(self.tests, self.timings, str(seed))}
+    def draw(self, turn: int) -> set[str]:
+        for test in self.tests:
+            test.labels.discard("sample")
+        sample.apply_turn(self.tests, self.timings, turn)
+        return {test.name for test in self.tests if "sample" in test.labels}
 
-    def test_the_seed_alone_decides(self) -> None:
+    def test_the_turn_alone_decides(self) -> None:
         first = self.draw(1)
         self.tests.reverse()
         self.assertEqual(self.draw(1), first)
         self.assertNotEqual(self.draw(2), first)
 
-    def test_the_sample_fills_its_budget(self) -> None:
-        for seed in range(20):
-            cpu = sum(self.timings[name].cpu for name in self.draw(seed))
-            self.assertLessEqual(cpu, sample.BUDGET_S)
-            self.assertGreater(cpu, sample.BUDGET_S * 0.8)
+    def test_a_rotation_runs_every_test_once_within_the_budget(self) -> None:
+        turns = len(sample.divide(self.tests, self.timings))
+        samples = [self.draw(turn) for turn in range(26, 26 + turns)]
+        self.assertCountEqual([name for names in samples for name in names],
+                              self.timings)
+        costs = [sum(self.timings[name].cpu for name in names)
+                 for names in samples]
+        self.assertLessEqual(max(costs), sample.BUDGET_S)
+        self.assertGreater(sum(costs), (turns - 2) * sample.BUDGET_S)
 
     def test_exactly_the_eligible_tests_are_drawn(self) -> None:
         eligible = set(self.timings)
@@ -248,9 +309,13 @@ class SampleTest(unittest.TestCase):
             dict.fromkeys(("daily", "download", "serial"), Timing(1, 1)),
             slow=Timing(600, 1), costly=Timing(100, 200))
         self.assertEqual(set().union(*map(self.draw, range(100))), eligible)
+        self.assertEqual([test.name for test in self.tests
+                          if "unmeasured" in test.labels], ["unmeasured"])
+        self.assertRegex(sample.describe(self.tests, self.timings, 1),
+                         r"of the 59 nightly .*\n"
+                         r".*: 1 heavy, 1 serial, 2 too slow, 1 unmeasured")
 
     def test_ci_runs_the_sample_and_shorter_modes_do_not(self) -> None:
-        sample.apply_seed(self.tests, self.timings, "1")
         for mode, names in (("all", self.draw(1)), ("sample", self.draw(1)),
                             ("long", set()), ("default", set())):
             self.assertEqual({test.name for test in self.tests
@@ -259,7 +324,7 @@ class SampleTest(unittest.TestCase):
     def test_a_fuzzer_gets_a_repeatable_seed(self) -> None:
         def environment(seed: str) -> list[str]:
             test = shell_test("fuzz-jwt", "", "fuzz")
-            sample.apply_seed([test], {}, seed)
+            sample.apply_seed([test], seed)
             return test.properties["ENVIRONMENT"]
 
         self.assertEqual(environment("1"), environment("1"))
