@@ -150,7 +150,7 @@ struct api_provider {
 	const struct cluster_state *(*unlogged)(void *context);
 	/*
 	 * Put the current measurements into a copy of a fault or prediction
-	 * row.  May be NULL.
+	 * row, or the current deadline into that of a plan.  May be NULL.
 	 */
 	void			(*update_text)(void *context,
 				    enum row_table table, void *row);

@@ -412,7 +412,7 @@ is_replaced(const struct api_exchange *exchange, const struct row_fault *fault)
 	return unlogged != NULL && state_fault(unlogged, fault->id) != NULL;
 }
 
-/* Append a row, with the current text if it is a fault or a prediction. */
+/* Append a row, with the current values of a fault, prediction or plan. */
 static void
 add_current_row(const struct api_exchange *exchange, struct json_writer *text,
     enum row_table table, const void *row)
@@ -421,9 +421,11 @@ add_current_row(const struct api_exchange *exchange, struct json_writer *text,
 	union {
 		struct row_fault	fault;
 		struct row_prediction	prediction;
+		struct row_plan		plan;
 	} copy;
 
-	if (table == ROW_TABLE_FAULT || table == ROW_TABLE_PREDICTION) {
+	if (table == ROW_TABLE_FAULT || table == ROW_TABLE_PREDICTION ||
+	    table == ROW_TABLE_PLAN) {
 		row = memcpy(&copy, row, row_kind(table)->bytes);
 		if (provider->update_text != NULL)
 			provider->update_text(provider->context, table, &copy);

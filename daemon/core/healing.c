@@ -418,6 +418,7 @@ healing_detect(void *state)
 	struct serving rows = healing->healer.rows;
 
 	rows.shared = shared_current(healing->core->shared);
+	healing->stops.cluster_ms = shared_time_ms(healing->core->shared);
 	stops_update(&healing->stops, &rows, now_ms(healing->core));
 	log_outage_detect(healing);
 	collect_findings(healing);

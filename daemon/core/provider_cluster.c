@@ -8,6 +8,7 @@
 #include "core/cluster/cluster.h"
 #include "core/core.h"
 #include "core/faults/local_faults.h"
+#include "core/heal/healer_parts.h"
 #include "core/provider.h"
 #include "core/publish/row_text.h"
 #include "core/publish/wording.h"
@@ -261,8 +262,18 @@ update_text(void *context, enum row_table table, void *row)
 	const struct drover_prediction_row *shown;
 	struct row_prediction *prediction = row;
 	struct row_fault *fault = row;
+	struct row_plan *plan = row;
 	char text[FAULT_TEXT_BYTES];
 
+	if (table == ROW_TABLE_PLAN) {
+		const struct cluster_state *state =
+		    shared_current(&core->shared);
+
+		if (state != NULL && plan_queue_is_open_ended(state, plan))
+			plan->decide_by_ms = plan_queue_get_deadline_ms(state,
+			    plan);
+		return;
+	}
 	if (table == ROW_TABLE_FAULT) {
 		wording_get_symptom(text, core->shared.published, fault);
 		COPY(fault->text, text);

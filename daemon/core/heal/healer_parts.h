@@ -45,6 +45,9 @@ const struct healer_try *healer_find_attempt(
  */
 bool	plan_queue_is_open_ended(const struct cluster_state *state,
 	    const struct row_plan *plan);
+/* Return the cluster time at which the leader lets a waiting plan expire. */
+int64_t	plan_queue_get_deadline_ms(const struct cluster_state *state,
+	    const struct row_plan *plan);
 /*
  * End a plan's veto period, or let the plan expire, if the time has come.  This
  * function and the next return true if they have proposed an entry.

@@ -11,6 +11,9 @@
 #include "rules/guard.h"
 #include "rules/plan_work.h"
 
+/* Programs compare a plan's deadline with the time, so every plan has one. */
+#define OPEN_ENDED_MS	(INT64_C(365) * 24 * 3600 * 1000)
+
 /*
  * Return whether the plan only waits for its turn, behind plans that succeed.
  * Repairing many servers can take longer than one approval would last.
@@ -34,6 +37,19 @@ is_queue_moving(const struct cluster_state *state, const struct row_plan *plan,
 	return false;
 }
 
+static bool
+has_old_approval(const struct cluster_state *state, const struct row_plan *plan,
+    int64_t now_ms)
+{
+	const struct row_approval *approval;
+
+	STATE_EACH(approval, state, APPROVAL)
+		if (approval->plan == plan->id &&
+		    now_ms - approval->at_ms >= PLAN_DECIDE_MS)
+			return true;
+	return false;
+}
+
 bool
 plan_queue_is_open_ended(const struct cluster_state *state,
     const struct row_plan *plan)
@@ -45,13 +61,28 @@ plan_queue_is_open_ended(const struct cluster_state *state,
 	    plan->state == PLAN_STATE_APPROVED && plan->mode < PLAN_MODE_MANUAL;
 }
 
+int64_t
+plan_queue_get_deadline_ms(const struct cluster_state *state,
+    const struct row_plan *plan)
+{
+	if (plan_queue_is_open_ended(state, plan))
+		return plan->proposed_ms + OPEN_ENDED_MS;
+	return tuning_plan_is_offer(state, plan) ?
+	    plan->proposed_ms + TUNING_OFFER_MS :
+	    MAX(plan->decide_by_ms, plan->veto_until_ms);
+}
+
 static bool
 is_due(const struct cluster_state *state, const struct row_plan *plan,
     int64_t now_ms)
 {
-	if (plan_queue_is_open_ended(state, plan) ||
-	    (tuning_plan_is_offer(state, plan) &&
-	    now_ms < plan->proposed_ms + TUNING_OFFER_MS))
+	/* The first of two approvals lasts no longer than a single one. */
+	if (plan_queue_is_open_ended(state, plan))
+		return now_ms >= plan_queue_get_deadline_ms(state, plan) ||
+		    (plan->state == PLAN_STATE_PROPOSED &&
+		    has_old_approval(state, plan, now_ms));
+	if (tuning_plan_is_offer(state, plan) &&
+	    now_ms < plan->proposed_ms + TUNING_OFFER_MS)
 		return false;
 	/* A veto period can outlast the time that is allowed for approval. */
 	if (plan->state == PLAN_STATE_PROPOSED)

@@ -151,11 +151,8 @@ fill_plan(struct drover_plan_row *row, const struct shared *shared,
 	fill_reason(row, plan);
 	fill_end_reason(row, state, plan);
 	row->proposed = MS_TO_NS(plan->proposed_wall_ms);
-	if (!plan_queue_is_open_ended(state, plan))
-		row->decide_by = wall_of_deadline(shared, plan,
-		    tuning_plan_is_offer(state, plan) ?
-		    plan->proposed_ms + TUNING_OFFER_MS :
-		    MAX(plan->decide_by_ms, plan->veto_until_ms));
+	row->decide_by = wall_of_deadline(shared, plan,
+	    plan_queue_get_deadline_ms(state, plan));
 	row->veto_until = wall_of_deadline(shared, plan, plan->veto_until_ms);
 	row->decided = wall_of(plan, plan->decided_ms);
 	row->started = wall_of(plan, plan->start_ms);

@@ -227,6 +227,7 @@ struct owner_watch {
 	bool		retry;		/* the owner may be identified later */
 	bool		retired;	/* it is stopped and not enabled */
 	bool		masked;		/* its unit cannot be started */
+	bool		unrequested;	/* its unit has no job */
 	bool		transient;	/* it is removed whenever it exits */
 	bool		removed;	/* someone has removed it */
 	bool		pending;
@@ -238,7 +239,7 @@ struct owner_watch {
  */
 void	owner_watch_update(struct owner_watch *watch, struct log_reader *reader,
 	    uint64_t listener, struct backend_status *status);
-/* Return the state to publish, which also explains why an owner is unknown. */
+/* Return the state to publish, which tells deliberate stops from others. */
 enum drover_owner_state owner_watch_describe(const struct owner_watch *watch,
 	    const struct backend_status *status);
 

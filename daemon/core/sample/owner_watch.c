@@ -62,6 +62,7 @@ on_response(void *context, const char *json)
 		watch->restarts = (int)json_get_integer(object, "restarts");
 		watch->retired = json_get_flag(object, "retired");
 		watch->masked = json_get_flag(object, "masked");
+		watch->unrequested = json_get_flag(object, "unrequested");
 		watch->is_container = json_get_string(object, "store") != NULL;
 		if (str_copy(watch->store, sizeof(watch->store),
 		    json_get_text(object, "store")) != 0)
@@ -199,6 +200,10 @@ owner_watch_describe(const struct owner_watch *watch,
 {
 	if (watch->removed && status->state == DROVER_BACKEND_STATE_DOWN)
 		return DROVER_OWNER_STATE_REMOVED;
+	/* After a crash, systemd stops the other processes before a restart. */
+	if (status->owner_state == DROVER_OWNER_STATE_STOPPING &&
+	    watch->unrequested)
+		return DROVER_OWNER_STATE_STARTING;
 	return is_searching(watch) ? DROVER_OWNER_STATE_SEARCHING :
 	    status->owner_state;
 }

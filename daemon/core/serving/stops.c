@@ -48,8 +48,28 @@ mark_harmful(const struct stops *stops, struct stop *stop)
 		stop->harmed_ms = stops->now_ms;
 }
 
+/*
+ * Return true if the target's outage has already been notified as critical,
+ * perhaps by an earlier core.  A lower severity would notify it again.
+ */
+static bool
+was_critical(const struct stops *stops, const struct cluster_state *state,
+    const char *target)
+{
+	const struct row_fault *fault;
+
+	if (state == NULL)
+		return false;
+	fault = state_fault_of(state, FAULT_BACKEND_CRASH, target, "");
+	if (fault == NULL)
+		fault = state_fault_of(state, FAULT_NODE_DOWN, target, "");
+	return fault != NULL && fault->severity == DROVER_SEVERITY_CRITICAL &&
+	    stops->cluster_ms - fault->since_ms >= STOPS_ALERT_MS;
+}
+
 static void
-follow_target(struct stops *stops, const char *target, enum stop_phase phase)
+follow_target(struct stops *stops, const struct cluster_state *state,
+    const char *target, enum stop_phase phase)
 {
 	struct stop *stop = find_stop(stops, target);
 
@@ -68,7 +88,7 @@ follow_target(struct stops *stops, const char *target, enum stop_phase phase)
 			stop->harmed_ms = 0;
 		stop->is_back = false;
 		stop->seen_ms = stops->now_ms;
-		if (phase == PHASE_FAILED)
+		if (phase == PHASE_FAILED || was_critical(stops, state, target))
 			mark_harmful(stops, stop);
 	}
 }
@@ -106,6 +126,8 @@ get_backend_phase(const struct stops *stops,
 	case DROVER_OWNER_STATE_STARTING:
 		return has_exited_on_request(stops, target) ? PHASE_OUT :
 		    PHASE_RETURNING;
+	/* A running owner has had the time to open the server's port. */
+	case DROVER_OWNER_STATE_RUNNING:
 	case DROVER_OWNER_STATE_FAILED:
 	case DROVER_OWNER_STATE_LOOPING:
 	case DROVER_OWNER_STATE_START_LIMIT:
@@ -169,12 +191,13 @@ stops_update(struct stops *stops, const struct serving *rows, int64_t now_ms)
 	stops->now_ms = now_ms;
 	TABLE_IMAGE_EACH(backend, rows->backends) {
 		target_of_backend(target, backend->node, backend->name);
-		follow_target(stops, target, get_backend_phase(stops, backend,
-		    target));
+		follow_target(stops, rows->shared, target,
+		    get_backend_phase(stops, backend, target));
 	}
 	if (rows->shared != NULL)
 		STATE_EACH(node, rows->shared, NODE)
-			follow_target(stops, node->name, get_node_phase(node));
+			follow_target(stops, rows->shared, node->name,
+			    get_node_phase(node));
 	for (size_t i = stops->count; i-- > 0;)
 		if (now_ms - stops->list[i].seen_ms >= LINGER_MS)
 			stops->list[i] = stops->list[--stops->count];

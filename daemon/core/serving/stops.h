@@ -23,6 +23,7 @@ enum stop_kind {
 struct stops {
 	const struct table_image *queues;	/* may be NULL */
 	const struct table_image *faults;	/* may be NULL */
+	int64_t			 cluster_ms;	/* set before each update */
 	struct stop		*list;
 	size_t			 count, capacity;
 	int64_t			 now_ms;

@@ -162,11 +162,11 @@ report_unit(const struct owner *owner, bool *missing)
 		return report_text("problem", text);
 	}
 	unit_describe(&status, owner, text);
-	return json_pack("{s:s, s:i, s:i, s:i, s:b, s:b}", "state", text,
+	return json_pack("{s:s, s:i, s:i, s:i, s:b, s:b, s:b}", "state", text,
 	    "owner_state", (int)status.state, "pid", (int)status.pid,
 	    "restarts", status.restarts, "retired", !status.enabled &&
 	    status.state == DROVER_OWNER_STATE_STOPPED,
-	    "masked", status.masked);
+	    "masked", status.masked, "unrequested", !status.has_job);
 }
 
 static json_t *

@@ -160,6 +160,7 @@ unit_check_status(struct unit_status *status)
 	parser_fix_flag(&status->enabled);
 	parser_fix_flag(&status->masked);
 	parser_fix_flag(&status->missing);
+	parser_fix_flag(&status->has_job);
 	if (status->pid >= 0 && status->restarts >= 0 &&
 	    status->restarts < INT_MAX && status->active_ms >= 0 &&
 	    (unsigned int)status->state <= DROVER_OWNER_STATE_START_LIMIT)

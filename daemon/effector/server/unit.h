@@ -24,6 +24,7 @@ struct unit_status {
 	bool	enabled;
 	bool	masked;
 	bool	missing;	/* systemd has no such unit */
+	bool	has_job;	/* someone has requested a start or stop */
 	int64_t	active_ms;	/* last start in CLOCK_MONOTONIC, or 0 */
 	/* How long the main process ran, or at most 0 if it has not exited. */
 	int64_t	last_run_ms;

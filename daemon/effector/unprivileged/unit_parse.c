@@ -109,6 +109,7 @@ unit_parse(struct unit_status *status, const char *text, int64_t now_ms)
 		    "enabled generated"),
 		.masked = is_one_of(text, "LoadState", "masked"),
 		.missing = is_one_of(text, "LoadState", "not-found"),
+		.has_job = get_number(text, "Job") != 0,
 		.active_ms = get_number(text,
 		    "ActiveEnterTimestampMonotonic") / 1000,
 		.last_run_ms = get_number(text,

@@ -29,5 +29,5 @@ printf '%s\r\n' 'POST /api/create HTTP/1.1' 'Host: localhost' \
 await 100 'a canary' count_canaries
 await 240 'the model to be unloaded' is_in_state stored
 [ "$(count_canaries)" = 1 ] || fail "$(count_canaries) canaries were sent"
-! output_has backend.stuck "$bin/droverctl" -d "$work/run" faults --closed ||
+output_lacks backend.stuck "$bin/droverctl" -d "$work/run" faults --closed ||
     fail 'a hang was reported'

@@ -200,7 +200,26 @@ reload_forgets_container(void)
 	config_free(after);
 }
 
+static void
+only_deliberate_stop_is_published_as_one(void)
+{
+	struct backend_status status = { .state = DROVER_BACKEND_STATE_DOWN,
+		.owner_state = DROVER_OWNER_STATE_STOPPING };
+	struct owner_watch watch = { .current = true };
+
+	CU_ASSERT_EQUAL(owner_watch_describe(&watch, &status),
+	    DROVER_OWNER_STATE_STOPPING);
+	watch.unrequested = true;
+	CU_ASSERT_EQUAL(owner_watch_describe(&watch, &status),
+	    DROVER_OWNER_STATE_STARTING);
+	watch.removed = true;
+	CU_ASSERT_EQUAL(owner_watch_describe(&watch, &status),
+	    DROVER_OWNER_STATE_REMOVED);
+}
+
 static const struct suite_test tests[] = {
+	{ "only a deliberate stop is published as one",
+	    only_deliberate_stop_is_published_as_one },
 	{ "a reload forgets a container", reload_forgets_container },
 	{ "a late hold keeps a backend awake", late_hold_keeps_backend_awake },
 	{ "a starting server is not reported as down",

@@ -346,14 +346,15 @@ removing_a_container_is_a_stop(void)
 static void
 a_harmful_stop_is_notified_at_once(void)
 {
-	for (int harm = 0; harm < 3; harm++) {
+	for (int harm = 0; harm < 4; harm++) {
 		begin_news();
 		take_down(DROVER_OWNER_STATE_STOPPED);
 		CU_ASSERT_EQUAL(count_alerts(30), 0);
 		set_queue("m", harm == 0, harm == 1);
-		if (harm == 2)
-			set_server(DROVER_BACKEND_STATE_DOWN,
-			    DROVER_OWNER_STATE_FAILED);
+		if (harm >= 2)
+			set_server(DROVER_BACKEND_STATE_DOWN, harm == 2 ?
+			    DROVER_OWNER_STATE_FAILED :
+			    DROVER_OWNER_STATE_RUNNING);
 		CU_ASSERT_EQUAL(count_alerts(5), 1);
 		CU_ASSERT_EQUAL(notice.severity, DROVER_SEVERITY_CRITICAL);
 		set_queue("m", 0, 0);
@@ -362,6 +363,33 @@ a_harmful_stop_is_notified_at_once(void)
 		    DROVER_SEVERITY_CRITICAL);
 		end_news();
 	}
+}
+
+static void
+a_late_stop_keeps_the_plan(void)
+{
+	begin_crash();
+	CU_ASSERT_EQUAL(count_alerts(200), 0);
+	set_server(DROVER_BACKEND_STATE_DOWN, DROVER_OWNER_STATE_STOPPED);
+	CU_ASSERT_EQUAL(count_alerts(200), 0);
+	CU_ASSERT_EQUAL(count_plans(), 1);
+	end_news();
+}
+
+static void
+the_first_of_two_approvals_expires(void)
+{
+	begin_news();
+	configure("policies: [{name: p, class: '*', allow: backend.restart, "
+	    "auto_below: 1, veto_below: 2, two_from: 3}]");
+	take_down(DROVER_OWNER_STATE_FAILED);
+	run(2 * PLAN_DECIDE_MS);
+	decide(ENTRY_PLAN_APPROVE, plan_at(0));
+	run(PLAN_DECIDE_MS - 5000);
+	CU_ASSERT_EQUAL(plan_at(0)->state, PLAN_STATE_PROPOSED);
+	run(10000);
+	CU_ASSERT_EQUAL(plan_at(0)->state, PLAN_STATE_EXPIRED);
+	end_news();
 }
 
 static void
@@ -418,6 +446,9 @@ a_brief_restart_does_not_lengthen_an_outage(void)
 }
 
 static const struct suite_test tests[] = {
+	{ "a late stop keeps the plan", a_late_stop_keeps_the_plan },
+	{ "the first of two approvals expires",
+	    the_first_of_two_approvals_expires },
 	{ "removing a container is a stop", removing_a_container_is_a_stop },
 	{ "the command works the next morning",
 	    the_command_works_the_next_morning },

@@ -174,6 +174,7 @@ run(int64_t span_ms)
 	for (; span_ms > 0; span_ms -= STEP_MS) {
 		door.now_ms += STEP_MS;
 		healer_forget_rows(&healer);
+		stops.cluster_ms = shared_time_ms(healer.shared);
 		stops_update(&stops, &(struct serving){ &nodes, &backends,
 		    &models, door.state, NULL }, door.now_ms);
 		for (i = 0; i < NODES; i++) {
