@@ -20,7 +20,7 @@
 
 #define QUEUE_BYTES	(8 << 20)
 #define LINE_BYTES	640	/* a little more than a typical line */
-#define FLUSH_MS	1000
+#define FLUSH_MS	5000
 #define POLL_MS		3000
 
 static const char *const outcome_words[] = {

@@ -262,19 +262,6 @@ gone() {
 	! kill -0 "$1" 2>/dev/null
 }
 
-# stop_patiently PID: stop that droverd, however long its core takes to save its
-# state.  droverd would kill the core after CHILD_STOP_MS, so it is paused.
-stop_patiently() {
-	local core
-	core=$(pgrep -P "$1" -x drover-core)
-	kill -STOP "$1"
-	kill -TERM "$core"
-	await 60 'the core to exit' grep -q '^State:.Z' "/proc/$core/status"
-	kill -TERM "$1"
-	kill -CONT "$1"
-	wait "$1" || true
-}
-
 # take_ports: reserve 16 consecutive ports below the ephemeral range for this
 # test, and set port_base to the first.
 take_ports() {
