@@ -56,14 +56,14 @@ backend_forget(struct backend_watch *watch)
 	watch->props.context_tokens = NAN;
 	backend_progress_reset(&watch->progress);
 	watch->slow_next_ms = 0;
-	watch->mark.tests = 0;
+	watch->status.mark.tests = 0;
 }
 
-static bool
-is_marked(const struct backend_watch *watch)
+bool
+backend_is_marked(const struct backend_status *status)
 {
-	return watch->mark.is_wanted && watch->mark.is_accepted &&
-	    backend_traits(watch->status.kind)->ollama_api;
+	return status->mark.is_wanted && status->mark.is_accepted &&
+	    backend_traits(status->kind)->ollama_api;
 }
 
 /*
@@ -106,7 +106,7 @@ backend_canary_question(struct backend_watch *watch)
 	question->model[0] = '\0';
 	question->kind = watch->status.kind;
 	question->several = watch->props.several;
-	question->is_marked = is_marked(watch);
+	question->is_marked = backend_is_marked(&watch->status);
 	if (model == NULL)
 		return;
 	str_set(question->model, sizeof(question->model), model->name);
@@ -353,7 +353,7 @@ watch_create(uv_loop_t *loop, const struct backend_options *options)
 	watch->kind_sure = !watch->find_kind;
 	watch->kind_exact = backend_traits(options->kind)->owner != NULL;
 	watch->looked_for = options->looked_for;
-	watch->mark.is_wanted = options->marks;
+	watch->status.mark.is_wanted = options->marks;
 	watch->details.next_ms = options->describes ? 0 : UINT64_MAX;
 	watch->good_ns = uv_hrtime();
 	status = &watch->status;
@@ -442,7 +442,7 @@ backend_watch_name(struct backend_watch *watch, const char *name)
 void
 backend_watch_mark(struct backend_watch *watch, bool wanted)
 {
-	watch->mark.is_wanted = wanted;
+	watch->status.mark.is_wanted = wanted;
 }
 
 void
@@ -519,6 +519,9 @@ backend_watch_requests(struct backend_watch *watch, double requests)
 
 	if (lasting > canary->lasting)
 		backend_watch_doubt_canaries(watch);
+	else if (lasting > 0)
+		canary_stay_age(canary_get_stays(watch->canary.sender),
+		    uv_now(watch->loop));
 	canary->requests = requests;
 	canary->lasting = lasting;
 }
@@ -562,8 +565,6 @@ backend_watch_status(struct backend_watch *watch, struct backend_status *status)
 	size_t i;
 
 	*status = watch->status;
-	status->is_marked = is_marked(watch);
-	status->omits_mark = !watch->mark.is_wanted || status->rejects_mark;
 	status->counted[BACKEND_COUNT_REQUESTS] = progress->requests.grown;
 	status->counted[BACKEND_COUNT_TOKENS] = isnan(progress->predicted) ?
 	    progress->slot_tokens.grown : progress->tokens.grown;

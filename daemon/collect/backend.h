@@ -59,6 +59,14 @@ enum backend_count {
 	BACKEND_COUNTS
 };
 
+/* Whether drover marks its requests to an Ollama; see serverlog/log_path.h. */
+struct backend_mark {
+	bool		is_wanted;
+	/* Neither is set while the server has yet to be tested. */
+	bool		is_accepted, is_rejected;
+	unsigned int	tests;		/* since the server last came up */
+};
+
 struct backend_status {
 	char			name[64];
 	char			url[128];
@@ -74,10 +82,7 @@ struct backend_status {
 	bool			hosted;
 	/* The backend is up, but its models are not known yet. */
 	bool			first_round;
-	/* drover marks its requests to the server; see serverlog/log_path.h. */
-	bool			is_marked;
-	/* Neither is set while the server has yet to be tested. */
-	bool			omits_mark, rejects_mark;
+	struct backend_mark	mark;
 	enum canary_outcome	canary; /* outcome of the latest canary */
 	bool			canaries;	/* canaries are enabled */
 	/* The latest sample found a local listener on the backend's port. */
@@ -151,6 +156,9 @@ struct backend_status {
 	size_t			models_seen;
 };
 
+/* Return true if drover's requests to the server are to be marked. */
+bool	backend_is_marked(const struct backend_status *status);
+
 struct backend_watch;
 
 /*
@@ -177,7 +185,7 @@ void	backend_watch_pace(struct backend_watch *watch,
  */
 void	backend_watch_key(struct backend_watch *watch, const char *key,
 	    int error);
-/* Mark drover's requests if the server accepts that; see status.is_marked. */
+/* Set whether to mark drover's requests if the server accepts that. */
 void	backend_watch_mark(struct backend_watch *watch, bool wanted);
 /* Set the slot count for a server that does not report it, such as Ollama. */
 void	backend_watch_slots(struct backend_watch *watch, unsigned int slots);

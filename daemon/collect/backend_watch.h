@@ -177,11 +177,6 @@ struct backend_watch {
 	struct backend_quiet	 quiet;
 
 	/* State kept between rounds. */
-	struct {
-		bool		is_wanted, is_accepted;
-		/* The tests since the server last came up. */
-		unsigned int	tests;
-	}			 mark;
 	struct canary_schedule	 canary;
 	enum backend_models_known models_known;
 	uv_async_t		*listed;	/* woken when they are known */

@@ -7,6 +7,7 @@
 
 /* The end of a failure that is shorter than this is noticed without delay. */
 #define BRIEF_FAILURE_MS	60000
+#define RESULT_LIFE_MS		120000
 
 /* Return the index of a model's record, or the number of records. */
 static size_t
@@ -111,6 +112,17 @@ canary_stay_doubt(struct canary_stays *stays)
 {
 	for (size_t i = 0; i < stays->count; i++)
 		stays->list[i].current = false;
+}
+
+void
+canary_stay_age(struct canary_stays *stays, uint64_t now_ms)
+{
+	struct canary_stay *stay = stays->list;
+
+	for (; stay < stays->list + stays->count; stay++)
+		if (stay->limit_ns != 0 && !stay->pending &&
+		    now_ms - stay->ended_ms >= RESULT_LIFE_MS)
+			stay->current = false;
 }
 
 bool

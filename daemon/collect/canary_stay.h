@@ -54,6 +54,13 @@ void	canary_stay_forget(struct canary_stays *stays, const char *model);
 /* Let the models that have passed a canary get one more. */
 void	canary_stay_doubt(struct canary_stays *stays);
 
+/*
+ * Likewise while a request is running, since it can hang long after a canary
+ * has passed.  This affects only old results for models that have an expiry
+ * time, which limits their canaries.
+ */
+void	canary_stay_age(struct canary_stays *stays, uint64_t now_ms);
+
 /* Check whether a model has had a canary since a client last used it. */
 bool	canary_stay_is_tested(const struct canary_stays *stays,
 	    const char *model);

@@ -61,19 +61,22 @@ take_tags(struct backend_watch *watch, const struct http_result *result)
 static bool
 needs_mark_test(const struct backend_watch *watch)
 {
-	return watch->mark.is_wanted && watch->mark.tests < MARK_TESTS_MAX;
+	return watch->status.mark.is_wanted &&
+	    watch->status.mark.tests < MARK_TESTS_MAX;
 }
 
 /* A failure may be temporary, so an earlier result then still applies. */
 static enum verdict
 record_mark_test(struct backend_watch *watch, const struct http_result *result)
 {
-	watch->mark.tests++;
+	struct backend_mark *mark = &watch->status.mark;
+
+	mark->tests++;
 	if (result->error == 0 && result->status < 500) {
-		watch->mark.tests = MARK_TESTS_MAX;
-		watch->mark.is_accepted = result->status == 200;
+		mark->tests = MARK_TESTS_MAX;
+		mark->is_accepted = result->status == 200;
 	}
-	watch->status.rejects_mark = !watch->mark.is_accepted;
+	mark->is_rejected = !mark->is_accepted;
 	return VERDICT_NEXT;
 }
 

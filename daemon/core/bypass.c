@@ -91,7 +91,7 @@ has_usable_log(const struct backend_status *status)
 	const struct backend_traits *traits = backend_traits(status->kind);
 
 	return traits->llama_api ||
-	    (traits->ollama_api && !status->rejects_mark);
+	    (traits->ollama_api && !status->mark.is_rejected);
 }
 
 static bool

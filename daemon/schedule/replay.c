@@ -4,7 +4,6 @@
  * as a resumed response or on a fallback.  A hang takes a repair to end, so the
  * server that hung never gets the request again.
  */
-#include "replica/alias_list.h"
 #include "schedule/internal.h"
 
 /* The number of servers that may fail while they run one request. */
@@ -59,7 +58,7 @@ replay_judge(const struct ticket *ticket, enum ticket_outcome outcome)
 	    (report->error == NULL || !report->error->is_crash))
 		return REPLAY_HARMLESS;
 	/* A provider's failure must not keep an alias from its next model. */
-	if (alias_hosted_part(ticket->model) != NULL)
+	if (report->is_hosted)
 		return REPLAY_HARMLESS;
 	if (has_only_waited(ticket, outcome))
 		return REPLAY_UNSEEN;

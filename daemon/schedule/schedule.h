@@ -261,6 +261,7 @@ struct ticket_report {
 	bool			 resumes;
 	/* With TICKET_FAILED, the backend has hung rather than crashed. */
 	bool			 has_stalled;
+	bool			 is_hosted;	/* a provider's API */
 };
 
 /*

@@ -247,7 +247,8 @@ log_watch_update(struct log_watch *watch, const struct log_watch_input *input)
 
 	watch->is_up = is_up;
 	watch->wants_models = false;
-	if (watch->is_ollama && input->status->omits_mark)
+	if (watch->is_ollama && (!input->status->mark.is_wanted ||
+	    input->status->mark.is_rejected))
 		watch->marked_ns = input->own.now_ns + MARK_DELAY_NS;
 	watch->count -= watch->log.count;
 	if (watch->count > 0)

@@ -120,6 +120,7 @@ resume_probe_confirm(struct resume *resume)
 	const struct json_part continued =
 	    find_prompt(&resume->prompts[RESUME_PROBE_CONTINUATION]);
 	const bool is_same = conversation.length > 0 && text->length > 0 &&
+	    continued.at != NULL &&
 	    continued.length >= conversation.length + text->length &&
 	    memcmp(continued.at, conversation.at, conversation.length) == 0 &&
 	    memcmp(continued.at + continued.length - text->length, text->bytes,

@@ -351,8 +351,8 @@ sends_canary_to(const char *target, int status)
 	AWAIT(&bench.loop, mock_asked(bench.mock, target) == 1);
 	backend_watch_status(bench.watch, &bench.status);
 	CU_ASSERT_EQUAL(bench.status.state, DROVER_BACKEND_STATE_UP);
-	CU_ASSERT_EQUAL(bench.status.is_marked, status == 200);
-	CU_ASSERT_EQUAL(bench.status.rejects_mark, status != 200);
+	CU_ASSERT_EQUAL(backend_is_marked(&bench.status), status == 200);
+	CU_ASSERT_EQUAL(bench.status.mark.is_rejected, status != 200);
 	/* Only an inconclusive test is repeated. */
 	AWAIT(&bench.loop, mock_asked(bench.mock, "/api/ps") > 10);
 	CU_ASSERT_EQUAL(mock_asked(bench.mock, "/api/version?drover"),

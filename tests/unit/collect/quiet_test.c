@@ -15,7 +15,7 @@
 #include "mock_server.h"
 
 #define VERSION		"/api/version"
-#define GENERATE	"/api/generate?drover"
+#define GENERATE	"/api/generate"
 #define COMPLETE	"/v1/completions"
 #define PAGE		"<!doctype html><html></html>"
 #define GOOD		"{\"response\":\" 7, 8\"}"
@@ -25,6 +25,7 @@
 static uv_loop_t loop;
 static struct mock_server *mock;
 static struct backend_watch *watch;
+static int keep_alive_s = KEEP_ALIVE_S;
 
 /* The timeouts are longer than any step of the clock. */
 static void
@@ -239,7 +240,7 @@ renew_model(void)
 	char body[128], when[32];
 	struct tm parts;
 
-	expires_s = now_s() + KEEP_ALIVE_S;
+	expires_s = now_s() + keep_alive_s;
 	gmtime_r(&expires_s, &parts);
 	strftime(when, sizeof(when), "%Y-%m-%dT%H:%M:%SZ", &parts);
 	snprintf(body, sizeof(body),
@@ -300,6 +301,21 @@ lasting_suspicion_gets_one_good_canary(void)
 	backend_watch_lift_canary_limits(watch, "idle:latest");
 	CU_ASSERT_EQUAL(suspect(20), 1);
 	end();
+}
+
+static void
+long_request_is_tested_again(void)
+{
+	keep_alive_s = 300;
+	begin_with_idle_model(GOOD);
+	keep_requests(1);
+	CU_ASSERT_EQUAL(suspect(110), 1);
+	keep_requests(1);
+	CU_ASSERT_EQUAL(suspect(15), 0);
+	keep_requests(1);
+	CU_ASSERT_EQUAL(suspect(15), 1);
+	end();
+	keep_alive_s = KEEP_ALIVE_S;
 }
 
 static void
@@ -383,6 +399,7 @@ routine_canaries_follow_the_use_of_their_model(void)
 }
 
 static const struct suite_test tests[] = {
+	{ "a long request is tested again", long_request_is_tested_again },
 	{ "another program is left alone until it is replaced",
 	    other_program_is_left_alone_until_replaced },
 	{ "a server behind the same listener is found later",

@@ -60,7 +60,8 @@ begin(enum drover_backend_kind kind)
 		.state = DROVER_MODEL_STATE_LOADED };
 	models[1] = (struct backend_model){ .name = "b", .blob = 2 };
 	status = (struct backend_status){ .kind = kind, .models = models,
-		.model_count = 2, .state = DROVER_BACKEND_STATE_UP };
+		.model_count = 2, .state = DROVER_BACKEND_STATE_UP,
+		.mark.is_wanted = true };
 	input = (struct log_watch_input){ .status = &status, .poll_ms = 10000,
 		.runtime_directory = "/dev/null",
 		.own.now_ns = 1000 * NS_PER_S };
@@ -284,12 +285,12 @@ log_that_starts_to_work_skips_earlier_requests(void)
 	CU_ASSERT(shutdown(follower, SHUT_WR) == 0);
 	(void)run(40);
 	CU_ASSERT_TRUE(watch.is_unmarked);
-	status.omits_mark = true;
+	status.mark.is_wanted = false;
 	connect_follower();
 	report_entry((struct log_entry){ 0 }, 1);
 	CU_ASSERT_EQUAL(run(1), 0);
 	CU_ASSERT_FALSE(watch.is_unmarked);
-	status.omits_mark = false;
+	status.mark.is_wanted = true;
 	report_entry((struct log_entry){ 0 }, 1);
 	CU_ASSERT_EQUAL(run(5), 0);
 	report_entry((struct log_entry){ 0 }, 1);
