@@ -131,7 +131,8 @@ forward_interrupt(struct forward *forward, const char *why)
 	struct request *request = forward->request;
 
 	str_fmt(request->ticket.result.why, SCHEDULE_WHY_BYTES,
-	    "interrupted: %s", why);
+	    "interrupted: %s%s", ticket_is_spent(&request->ticket) ?
+	    "a server failed twice: " : "", why);
 	request->ticket.result.outcome = DROVER_REQUEST_OUTCOME_INTERRUPTED;
 	request->response.state = DROVER_REQUEST_STATE_FAILED;
 	forward_end_incomplete(forward, why);

@@ -127,7 +127,12 @@ chat closed /api/chat '' -A "$webui" | tail -n 1 |
     jq -e --arg crash "$crash" '.message.content | endswith($crash)' ||
     fail 'Open WebUI would show half an answer'
 
-# So does a server that would drop the question to make room for the answer.
+# A second crash ends the response, and the log says why.
+script ollama 'prompts("Hi:one"), lines("twice"; line({content: "one"}), died)'
+chat twice /api/chat | tail -n 1 | jq -e .error || fail 'no error follows'
+logged twice '.resumed == 1 and (.why | contains("failed twice"))'
+
+# A server must not drop the question to make room for the answer.
 script ollama 'prompts("Answer:one"),
     lines("\"content\":\"one\""; line({content: " lost"})),
     lines("long"; line({content: "one"}), died)'
