@@ -511,7 +511,8 @@ backend_watch_doubt_canaries(struct backend_watch *watch)
 }
 
 void
-backend_watch_requests(struct backend_watch *watch, double requests)
+backend_watch_requests(struct backend_watch *watch, double requests,
+    bool is_working)
 {
 	struct canary_schedule *canary = &watch->canary;
 	/* A request that only one sample shows is probably a status query. */
@@ -521,7 +522,7 @@ backend_watch_requests(struct backend_watch *watch, double requests)
 		backend_watch_doubt_canaries(watch);
 	else if (lasting > 0)
 		canary_stay_age(canary_get_stays(watch->canary.sender),
-		    uv_now(watch->loop));
+		    is_working && watch->loaded.seen == 1, uv_now(watch->loop));
 	canary->requests = requests;
 	canary->lasting = lasting;
 }

@@ -201,8 +201,10 @@ void	backend_watch_doubt_canaries(struct backend_watch *watch);
 /*
  * Report the number of requests at each sample.  A new request may hang in a
  * model that has passed a canary, so that model may then get another.
+ * is_working means that the server's processes are computing.
  */
-void	backend_watch_requests(struct backend_watch *watch, double requests);
+void	backend_watch_requests(struct backend_watch *watch, double requests,
+	    bool is_working);
 /* See canary_cancel(). */
 void	backend_watch_cancel_canary(struct backend_watch *watch);
 /*

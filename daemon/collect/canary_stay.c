@@ -49,6 +49,7 @@ canary_stay_begin(struct canary_stays *stays, const char *model,
 	}
 	stay->pending = stay->current = true;
 	stay->settled = stay->passed = stay->answered = false;
+	stay->has_worked = false;
 }
 
 void
@@ -115,14 +116,16 @@ canary_stay_doubt(struct canary_stays *stays)
 }
 
 void
-canary_stay_age(struct canary_stays *stays, uint64_t now_ms)
+canary_stay_age(struct canary_stays *stays, bool is_working, uint64_t now_ms)
 {
 	struct canary_stay *stay = stays->list;
 
-	for (; stay < stays->list + stays->count; stay++)
-		if (stay->limit_ns != 0 && !stay->pending &&
+	for (; stay < stays->list + stays->count; stay++) {
+		stay->has_worked |= is_working && stay->settled;
+		if (stay->has_worked &&
 		    now_ms - stay->ended_ms >= RESULT_LIFE_MS)
 			stay->current = false;
+	}
 }
 
 bool

@@ -33,6 +33,7 @@ struct canary_stays {
 		bool		current;
 		bool		passed;
 		bool		answered;
+		bool		has_worked;	/* since the last canary */
 	}	list[CANARY_STAYS_MAX];
 	size_t	count;
 };
@@ -56,10 +57,11 @@ void	canary_stay_doubt(struct canary_stays *stays);
 
 /*
  * Likewise while a request is running, since it can hang long after a canary
- * has passed.  This affects only old results for models that have an expiry
- * time, which limits their canaries.
+ * has passed.  "is_working" means that the only loaded model is computing.  An
+ * old result lapses only after such work, which shows that the model is in use.
  */
-void	canary_stay_age(struct canary_stays *stays, uint64_t now_ms);
+void	canary_stay_age(struct canary_stays *stays, bool is_working,
+	    uint64_t now_ms);
 
 /* Check whether a model has had a canary since a client last used it. */
 bool	canary_stay_is_tested(const struct canary_stays *stays,

@@ -578,7 +578,8 @@ sample_work(struct backends *backends, size_t which,
 	entry->throughput.is_replaced = inode != entry->work.inode;
 	backend_watch_use(entry->watch, get_use(count, others));
 	backend_watch_requests(entry->watch,
-	    (double)(count->waiting + count->answered) + others);
+	    (double)(count->waiting + count->answered) + others,
+	    status->work_percent >= JUDGE_WORK_PERCENT);
 	/* A request that ends may have failed after the last canary. */
 	if (entry->traffic.ended > 0)
 		backend_watch_doubt_canaries(entry->watch);

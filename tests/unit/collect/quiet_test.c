@@ -267,8 +267,8 @@ suspect(int seconds)
 static void
 keep_requests(int count)
 {
-	backend_watch_requests(watch, count);
-	backend_watch_requests(watch, count);
+	backend_watch_requests(watch, count, false);
+	backend_watch_requests(watch, count, false);
 }
 
 static void
@@ -289,7 +289,7 @@ lasting_suspicion_gets_one_good_canary(void)
 	keep_requests(1);
 	CU_ASSERT_EQUAL(suspect(20), 1);
 	/* A front end lists the models. */
-	backend_watch_requests(watch, 2);
+	backend_watch_requests(watch, 2, false);
 	keep_requests(1);
 	CU_ASSERT_EQUAL(suspect(10), 0);
 	/* A further request could be the one that hangs. */
@@ -303,18 +303,21 @@ lasting_suspicion_gets_one_good_canary(void)
 	end();
 }
 
+/* A request that makes the model work can hang later; a stalled one cannot. */
 static void
 long_request_is_tested_again(void)
 {
 	keep_alive_s = 300;
-	begin_with_idle_model(GOOD);
-	keep_requests(1);
-	CU_ASSERT_EQUAL(suspect(110), 1);
-	keep_requests(1);
-	CU_ASSERT_EQUAL(suspect(15), 0);
-	keep_requests(1);
-	CU_ASSERT_EQUAL(suspect(15), 1);
-	end();
+	for (int works = 0; works <= 1; works++) {
+		begin_with_idle_model(GOOD);
+		keep_requests(1);
+		CU_ASSERT_EQUAL(suspect(110), 1);
+		backend_watch_requests(watch, 1, works);
+		CU_ASSERT_EQUAL(suspect(15), 0);
+		keep_requests(1);
+		CU_ASSERT_EQUAL(suspect(15), (size_t)works);
+		end();
+	}
 	keep_alive_s = KEEP_ALIVE_S;
 }
 
