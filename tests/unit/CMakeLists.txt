@@ -17,19 +17,6 @@ endfunction()
 # Optimizing the tests' own code takes longer than it saves.
 add_compile_options(-O0 -U_FORTIFY_SOURCE)
 
-# mold links these hundreds of programs faster.  The product keeps the default
-# linker, so its bytes do not depend on what is installed.
-find_program(DROVER_MOLD ld.mold)
-if(DROVER_MOLD AND NOT DROVER_SANITIZE)
-	# glibc refuses the packed relocations of Debian 12's mold.
-	set(mold -fuse-ld=mold -Wl,-z,nopack-relative-relocs)
-	include(CheckLinkerFlag)
-	check_linker_flag(C "${mold}" DROVER_MOLD_WORKS)
-	if(DROVER_MOLD_WORKS)
-		add_link_options(${mold})
-	endif()
-endif()
-
 # Support for killing a process at its Nth system call.
 add_library(killing STATIC killing.c)
 
