@@ -18,6 +18,9 @@
 /* A canary's 16 tokens are compressed like those of other responses. */
 #define CANARY_TOKENS	2
 
+#define CHATML_START	"<|im_start|>"
+#define CHATML_END	"<|im_end|>\\n"
+
 #define OLLAMA_DETAILS	"\"details\":{\"parent_model\":\"\"," \
     "\"format\":\"gguf\",\"family\":\"llama\",\"families\":[\"llama\"]," \
     "\"parameter_size\":\"8.0B\",\"quantization_level\":\"Q4_K_M\"}"
@@ -52,13 +55,19 @@ static void
 respond(struct mock_connection *connection, const char *status,
     const struct buf *body)
 {
-	char text[RESPONSE_BYTES];
-	struct buf out = { .text = text, .capacity = sizeof(text) };
+	char text[256];
+	struct buf head = { .text = text, .capacity = sizeof(text) };
+	struct buf out = { .grows = true };
 
-	print(&out, "HTTP/1.1 %s\r\nContent-Type: application/json; "
-	    "charset=utf-8\r\nContent-Length: %zu\r\n\r\n%.*s", status,
-	    body->length, (int)body->length, body->text);
+	print(&head, "HTTP/1.1 %s\r\nContent-Type: application/json; "
+	    "charset=utf-8\r\nContent-Length: %zu\r\n\r\n", status,
+	    body->length);
+	buf_add(&out, head.text, head.length);
+	buf_add(&out, body->text, body->length);
+	if (out.failed || body->failed)
+		errx(EX_OSERR, "out of memory");
 	mock_send(connection, &out);
+	free(out.text);
 }
 
 static void
@@ -268,6 +277,55 @@ read_job(struct mock_connection *connection, bool canary)
 	return true;
 }
 
+static struct json_part
+get_member(struct json_part object, const char *name)
+{
+	struct json_part value;
+
+	return json_members(object, &name, &value, 1, NULL) == 0 ? value :
+	    (struct json_part){ 0 };
+}
+
+/* Append a JSON string, still escaped but without its quotes. */
+static void
+put_string(struct buf *body, struct json_part string)
+{
+	if (string.length >= 2)
+		buf_add(body, string.at + 1, string.length - 2);
+}
+
+/* Render ChatML.  llama-server leaves a final assistant message open. */
+static void
+apply_template(struct mock_connection *connection)
+{
+	struct json_part messages = get_member((struct json_part){
+	    connection->body.text, connection->body.length - 1 }, "messages");
+	struct json_part key, message, role = { 0 };
+	struct buf body = { .grows = true };
+	struct json_scan scan;
+
+	if (messages.at == NULL || json_scan_begin(&scan, messages, '[') != 0) {
+		refuse(connection, "400 Bad Request");
+		return;
+	}
+	buf_text(&body, "{\"prompt\":\"");
+	while (json_scan_next(&scan, &key, &message) == 1) {
+		if (role.at != NULL)
+			buf_text(&body, CHATML_END);
+		role = get_member(message, "role");
+		buf_text(&body, CHATML_START);
+		put_string(&body, role);
+		buf_text(&body, "\\n");
+		put_string(&body, get_member(message, "content"));
+	}
+	if (role.at == NULL ||
+	    strncmp(role.at, "\"assistant\"", role.length) != 0)
+		buf_text(&body, CHATML_END CHATML_START "assistant\\n");
+	buf_text(&body, "\"}");
+	respond(connection, "200 OK", &body);
+	free(body.text);
+}
+
 void
 mock_api_request(struct mock_connection *connection)
 {
@@ -286,6 +344,10 @@ mock_api_request(struct mock_connection *connection)
 			mock_submit(connection);
 		else
 			refuse(connection, "400 Bad Request");
+		return;
+	}
+	if (!is_ollama(mock) && strcmp(path, "/apply-template") == 0) {
+		apply_template(connection);
 		return;
 	}
 	for (i = 0; i < ARRAY_SIZE(queries); i++)
