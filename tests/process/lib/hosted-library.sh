@@ -18,9 +18,14 @@ start_provider() {
 	await 60 "$name to listen" curl -sf "$provider/mock"
 }
 
+# A new cluster raises its feature level just after its start.
+allows_hosted_keys() {
+	ctl -j cluster | jq -e '.state.feature_level >= 17'
+}
+
 # use_key NAME [OPTION...]: create a key, and use it for the next requests.
 use_key() {
-	await 60 "the shared state" ctl keys
+	await 60 "the feature level" allows_hosted_keys
 	secret=$(ctl key put "$@" 2>"$work/advice") || fail "$(<"$work/advice")"
 	await 60 "the router to accept the key $1" \
 	    curl -sf -H "X-Api-Key: $secret" "$router/api/tags"
