@@ -253,6 +253,8 @@ enum replay_harm {
 	REPLAY_HANG
 };
 
+/* Note the place of an attempt that the route has just counted in flight. */
+void	replay_begin(struct ticket *ticket, const struct sched_route *route);
 /* Judge a running ticket's attempt, which has ended with this outcome. */
 enum replay_harm replay_judge(const struct ticket *ticket,
 	    enum ticket_outcome outcome);

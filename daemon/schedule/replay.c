@@ -27,7 +27,20 @@ find_hang_ms(const struct sched_route *route)
 	return route_is_hung(route) ? route->hung_ms : 0;
 }
 
-/* Return whether the server was in its present trouble before the attempt. */
+/* An estimate of the slots could excuse the request that did the harm. */
+void
+replay_begin(struct ticket *ticket, const struct sched_route *route)
+{
+	unsigned int slots = route->is_local ? route->slots.known : 0;
+
+	ticket->attempt.runs_at = slots > 0 && route->in_flight > slots ?
+	    route->stats.finished + route->in_flight - slots : 0;
+}
+
+/*
+ * Return whether the attempt was still queued in the server, or the server was
+ * in its present trouble before the attempt.
+ */
 static bool
 has_only_waited(const struct ticket *ticket, enum ticket_outcome outcome)
 {
@@ -36,8 +49,11 @@ has_only_waited(const struct ticket *ticket, enum ticket_outcome outcome)
 	int64_t sent_ms = ticket->attempt.dispatched_ms;
 
 	/* A request leaves an outage only for a server that has recovered. */
-	if (ticket->attempt.began || ticket->outage.until_ms != 0 ||
-	    outcome == TICKET_ERROR)
+	if (ticket->attempt.began || ticket->outage.until_ms != 0)
+		return false;
+	if (route->stats.finished < ticket->attempt.runs_at)
+		return true;
+	if (outcome == TICKET_ERROR)
 		return false;
 	if (is_since(find_hang_ms(route), sent_ms))
 		return true;
@@ -70,8 +86,9 @@ replay_judge(const struct ticket *ticket, enum ticket_outcome outcome)
 void
 replay_charge(struct ticket *ticket, enum replay_harm harm)
 {
-	const struct sched_route *route = ticket->route;
+	struct sched_route *route = ticket->route;
 
+	route->stats.finished += harm == REPLAY_HARMLESS;
 	ticket->failures.count += harm >= REPLAY_CRASH;
 	if (harm == REPLAY_CRASH)
 		ticket->failures.crashed_on = route->id;

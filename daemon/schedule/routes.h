@@ -267,6 +267,8 @@ struct route_stats {
 	uint64_t	requests, failures, tokens;
 	struct excuse	excuse;		/* the latest series of failures */
 	struct histogram *ttft, *tpot;	/* NULL until the first sample */
+	/* Attempts that have ended without a failure of the server. */
+	uint64_t	finished;
 };
 
 struct sched_route {

@@ -342,6 +342,8 @@ struct ticket_attempt {
 	uint64_t		 owed_tokens;
 	/* Tokens sent to the route since the chat's previous turn, or 0. */
 	uint64_t		 distance;
+	/* It waits for a slot until route_stats.finished has this value. */
+	uint64_t		 runs_at;
 	uint32_t		 hit_tokens;	/* predicted to be cached */
 	uint32_t		 reserved;	/* tokens; see pool.h */
 	/* The value of silence.begun when the request was sent. */

@@ -95,6 +95,44 @@ request_sent_to_hung_server_spends_nothing(void)
 	}
 }
 
+/* Ollama is sent a backlog, which waits there for the only slot. */
+static void
+request_queued_in_server_spends_nothing(void)
+{
+	for (size_t finished = 0; finished < 2; finished++) {
+		struct ticket tickets[3];
+		struct bed bed;
+
+		make_bed(&bed, 1);
+		bed.backends[0].kind = SCHEDULE_OLLAMA;
+		bed.backends[0].slots = 0;
+		bed.models[0].slots = 1;
+		bed_take(&bed);
+		for (int i = 0; i < 10; i++) {
+			tickets[0] = bed_ticket();
+			(void)bed_ask(&bed, &tickets[0]);
+			bed.now_ms += 20;
+			(void)bed_end(&bed, &tickets[0], TICKET_DONE, false);
+		}
+		for (size_t i = 0; i < 3; i++) {
+			tickets[i] = bed_ticket();
+			CU_ASSERT_EQUAL_FATAL(bed_ask(&bed, &tickets[i]),
+			    TICKET_RUNS);
+		}
+		if (finished == 1)
+			(void)bed_end(&bed, &tickets[0], TICKET_DONE, false);
+		set_hung(&bed, 0, true);
+		for (size_t i = finished; i < 3; i++) {
+			(void)bed_end(&bed, &tickets[i], TICKET_HUNG, true);
+			CU_ASSERT_EQUAL(tickets[i].failures.count,
+			    i == finished);
+			CU_ASSERT_EQUAL(await(&bed, &tickets[i]),
+			    i == finished ? TICKET_ENDED : TICKET_WAITS);
+		}
+		bed_free(&bed);
+	}
+}
+
 static void
 failure_can_turn_out_to_be_hang(void)
 {
@@ -263,6 +301,8 @@ static const struct suite_test tests[] = {
 	    hung_server_does_not_get_request_again },
 	{ "a request that was sent to a hung server spends nothing",
 	    request_sent_to_hung_server_spends_nothing },
+	{ "a request that is queued in the server spends nothing",
+	    request_queued_in_server_spends_nothing },
 	{ "a failure can turn out to be a hang",
 	    failure_can_turn_out_to_be_hang },
 	{ "a request that hangs its servers moves once",
