@@ -1,6 +1,6 @@
 /*
  * Serves the RRD files of the cluster and of other nodes to a new member; see
- * core/series_copy.h.  The files are read in the thread pool.
+ * core/history/series_copy.h.  The files are read in the thread pool.
  */
 #include <errno.h>
 #include <fcntl.h>

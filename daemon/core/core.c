@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "core/core.h"
-#include "core/provider.h"
+#include "core/provider/provider.h"
 #include "core/publish/past_events.h"
 #include "core/tick.h"
 #include "join/settle.h"

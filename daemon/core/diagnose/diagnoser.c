@@ -5,8 +5,8 @@
 
 #include "core/diagnose/job.h"
 #include "core/faults/faults_parts.h"
+#include "core/machine/self_check.h"
 #include "core/publish/row_text.h"
-#include "core/self_check.h"
 #include "effector/diagnosis_json.h"
 #include "lib/util.h"
 #include "lib/vec.h"

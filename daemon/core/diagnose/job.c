@@ -3,7 +3,7 @@
 
 #include <math.h>
 
-#include "core/backlog_view.h"
+#include "core/diagnose/backlog_view.h"
 #include "effector/diagnosis_json.h"
 #include "lib/json_get.h"
 #include "lib/util.h"

@@ -1,8 +1,8 @@
 /* Derives the causes of the faults that concern a model store. */
 #include "core/diagnose/observe.h"
 
-#include "core/model_stores.h"
-#include "core/pull_watch.h"
+#include "core/servers/model_stores.h"
+#include "core/servers/pull_watch.h"
 
 void
 observe_failed_pull(const struct finding_subject *subject,

@@ -243,7 +243,7 @@ void	owner_watch_update(struct owner_watch *watch, struct log_reader *reader,
 enum drover_owner_state owner_watch_describe(const struct owner_watch *watch,
 	    const struct backend_status *status);
 
-/* The stages of stopping an idle backend and starting it; see core/sleep.c. */
+/* The stages of stopping an idle backend and starting it; see sleep.c. */
 enum sleep_phase {
 	SLEEP_AWAKE,
 	SLEEP_CLOSING,	/* shown as asleep, but still running */
@@ -267,7 +267,7 @@ struct backend_startup {
 	int64_t		 listened_ms;	/* when the port was last open */
 	int64_t		 search_ms;	/* when the next search is due */
 	int64_t		 delay_ms;	/* between searches */
-	/* See core/start_watch.h.  A hung start is no longer excused. */
+	/* See core/servers/start_watch.h.  A hung start is no longer excused. */
 	int64_t		 checked_ms;
 	unsigned int	 stalled_checks;
 	bool		 is_hung;
@@ -281,7 +281,7 @@ void	startup_update(struct backend_startup *startup,
 	    const struct client_count *count, int64_t now_ms,
 	    struct backend_status *status);
 
-/* What core/direct.c knows about the direct requests of one backend. */
+/* What core/direct/direct.c knows about the direct requests of one backend. */
 struct direct_traffic {
 	enum drover_coverage coverage;
 	/* The logged work that the backend's rates do not include yet. */

@@ -1,4 +1,4 @@
-/* What the core knows from the log of one local backend; see core/bypass.h. */
+/* What the core knows from the log of one local backend; see bypass.h. */
 #ifndef DROVER_CORE_SAMPLE_SERVER_LOG_H
 #define DROVER_CORE_SAMPLE_SERVER_LOG_H
 

@@ -91,7 +91,7 @@ void	shared_state_end_pull(struct shared_state *shared, const char *backend,
 	    const char *model, enum pull_error error);
 /*
  * Add a row of class pull.failed for each recent pull, oldest first.  The row
- * of a successful pull names no error; see core/pull_watch.h.
+ * of a successful pull names no error; see core/servers/pull_watch.h.
  */
 void	shared_state_report_pulls(struct shared_state *shared,
 	    struct finding_list *list, int64_t now_ms);

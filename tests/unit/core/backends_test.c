@@ -9,9 +9,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "core/healing.h"
+#include "core/control/healing.h"
 #include "core/sample/backends.h"
-#include "core/sleep.h"
+#include "core/servers/sleep.h"
 #include "tests/unit/suite.h"
 
 /* Return the number of addresses to probe with the given OLLAMA_HOST. */

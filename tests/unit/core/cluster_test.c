@@ -13,7 +13,7 @@
 
 #include "api/passed.h"
 #include "core/core.h"
-#include "core/provider.h"
+#include "core/provider/provider.h"
 #include "lib/file.h"
 #include "lib/version.h"
 #include "process/grant.h"

@@ -3,7 +3,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "core/energy.h"
+#include "core/history/energy.h"
 #include "lib/json_get.h"
 #include "lib/util.h"
 #include "store/usage_report.h"

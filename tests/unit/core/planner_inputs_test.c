@@ -13,7 +13,7 @@
 
 #include "core/core.h"
 #include "core/heal/healer.h"
-#include "core/provider.h"
+#include "core/provider/provider.h"
 #include "lib/json_get.h"
 #include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"

@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "core/core.h"
-#include "core/provider.h"
+#include "core/provider/provider.h"
 #include "lib/str.h"
 #include "lib/version.h"
 #include "process/directory.h"

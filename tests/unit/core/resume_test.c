@@ -3,7 +3,7 @@
 
 #include <drover/rows.h>
 
-#include "core/resume_check.h"
+#include "core/machine/resume_check.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "tests/unit/suite.h"

@@ -120,20 +120,20 @@ every_class_has_a_detector(void)
 		    kind->number == FAULT_NODE_DOWN ||
 		    kind->number == FAULT_NODE_ISOLATED ||
 		    kind->number == FAULT_STATE_DIVERGED;
-		/* core/self_check.c raises these. */
+		/* core/machine/self_check.c raises these. */
 		found |= kind->number >= FAULT_REQUESTS_FAILING &&
 		    kind->number <= FAULT_NOTIFY_FAILING;
 		found |= kind->number == FAULT_CERTIFICATE_EXPIRING;
 		/* core/reach raises these. */
 		found |= kind->number == FAULT_CLIENTS_REFUSED ||
 		    kind->number == FAULT_BACKEND_EXPOSED;
-		/* core/boot_watch.c raises these. */
+		/* core/machine/boot_watch.c raises these. */
 		found |= fault_kind_is_boot(kind->number);
-		/* core/pull_watch.c raises this. */
+		/* core/servers/pull_watch.c raises this. */
 		found |= kind->number == FAULT_PULL_FAILED;
-		/* core/gpu_resume.c raises this. */
+		/* core/machine/gpu_resume.c raises this. */
 		found |= kind->number == FAULT_GPU_RESUME;
-		/* core/server_exits.c raises these. */
+		/* core/servers/server_exits.c raises these. */
 		found |= kind->number == FAULT_RUNNER_ORPHANED ||
 		    kind->number == FAULT_BACKEND_OOM;
 		/* These come from the effector and from the router. */

@@ -1,0 +1,386 @@
+#include "core/direct/bypass.h"
+
+#include <fcntl.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "config/backend_kind.h"
+#include "core/publish/row_text.h"
+#include "core/sample/log_watch.h"
+#include "effector/logs/log_request.h"
+#include "intercept/record.h"
+#include "lib/clock.h"
+#include "lib/file.h"
+#include "lib/hash.h"
+#include "lib/str.h"
+#include "lib/util.h"
+
+/* A request or a plan that has ended this recently still counts as running. */
+#define RECENT_MS	3000
+/* A new server is discovered within this time. */
+#define DISCOVERY_NS	(30 * NS_PER_S)
+
+/* The effector's requests look like those of any other local client. */
+static bool
+is_plan_acting(const struct core_services *core, int64_t now_ns)
+{
+	const struct drover_plan_row *plan;
+
+	TABLE_IMAGE_EACH(plan, CORE_TABLE(core, PLAN))
+		if (strcmp(plan->node, core->name) == 0 &&
+		    (plan->state == DROVER_PLAN_STATE_RUNNING ||
+		    plan->state == DROVER_PLAN_STATE_ROLLING_BACK ||
+		    now_ns - plan->acted < RECENT_MS * NS_PER_MS))
+			return true;
+	return false;
+}
+
+static bool
+has_routed_request(const struct backend_status *status)
+{
+	int64_t since_ms = clock_ms(CLOCK_BOOTTIME) - RECENT_MS;
+
+	for (size_t i = 0; i < status->outcome_count; i++)
+		if (MAX(status->outcomes[i].served_ms,
+		    status->outcomes[i].failed_ms) > since_ms)
+			return true;
+	return status->routed > 0;
+}
+
+static void
+watch_backend(struct bypass *bypass, size_t which, bool has_plan,
+    int64_t now_ns)
+{
+	struct backends *backends = bypass->core->backends;
+	const struct backend_status *status = &backends->statuses[which];
+	const struct client_count *count = &backends->counts[which];
+	struct backend_entry *entry = backends_get_entry(backends, which);
+	struct direct_use *use = &entry->direct;
+	bool is_up = status->state == DROVER_BACKEND_STATE_UP &&
+	    !status->first_round;
+	char client[ADDRESS_BYTES] = "";
+	struct direct_sample sample = { .now_ns = now_ns, .client = client,
+		.has_expiry = is_up,
+		.has_log = entry->log.state == SERVER_LOG_FOLLOWED,
+		.has_own_use = has_plan || has_routed_request(status),
+		.has_canary = status->canary_wall_ns != use->canary_ns };
+
+	use->canary_ns = status->canary_wall_ns;
+	if (is_up && !has_plan && count->waiting + count->answered > 0)
+		socket_end_write(&count->active_client, false, client);
+	for (size_t i = 0; i < status->model_count; i++)
+		sample.expires_ns = MAX(sample.expires_ns,
+		    status->models[i].expires_ns);
+	if (use->period.since_ns != 0 || use->suspected_ns != 0)
+		use->is_intercepted = intercept_status_read(
+		    status->name).state == INTERCEPT_ACTIVE;
+	else
+		use->is_intercepted = false;
+	/* Under interception, a client is direct only while it is connected. */
+	if (use->is_intercepted) {
+		sample.has_own_use = true;
+		direct_use_expire(use, now_ns - RECENT_MS * NS_PER_MS);
+	}
+	direct_use_update(use, &sample);
+}
+
+/* Without the mark, drover's own requests to an Ollama would look direct. */
+static bool
+has_usable_log(const struct backend_status *status)
+{
+	const struct backend_traits *traits = backend_traits(status->kind);
+
+	return traits->llama_api ||
+	    (traits->ollama_api && !status->mark.is_rejected);
+}
+
+static bool
+has_local_log(const struct config *config, const struct backend_entry *entry,
+    const struct backend_status *status)
+{
+	if (status->hosted || !has_usable_log(status))
+		return false;
+	for (size_t i = 0; i < config->backend_count; i++)
+		if (strcmp(config->backends[i].name, status->name) == 0 &&
+		    config->backends[i].log[0] != '\0')
+			return true;
+	return status->listens || status->contained || entry->has_container ||
+	    entry->owner.name[0] != '\0';
+}
+
+static bool
+get_position_path(char path[PATH_MAX], const struct bypass *bypass,
+    const struct log_watch *watch)
+{
+	return watch->is_ollama && str_build(path, PATH_MAX,
+	    "%s/log-position.%s", bypass->core->options->state_directory,
+	    watch->backend) == 0;
+}
+
+/* A position is used only once, so a crash cannot count a request twice. */
+static void
+load_position(const struct bypass *bypass, struct log_watch *watch)
+{
+	char path[PATH_MAX], text[128];
+	json_t *object;
+
+	if (!get_position_path(path, bypass, watch) ||
+	    file_read_text(path, O_NOFOLLOW, text, sizeof(text)) < 0 ||
+	    unlink(path) != 0)
+		return;
+	object = json_loads(text, 0, NULL);
+	(void)log_wire_read_position(&watch->position, object);
+	json_decref(object);
+}
+
+static void
+save_position(const struct bypass *bypass, const struct log_watch *watch)
+{
+	json_t *object = log_wire_pack_position(log_watch_get_position(watch));
+	char *text = json_dumps(object, JSON_COMPACT), path[PATH_MAX];
+
+	if (text != NULL && watch->log.state == SERVER_LOG_FOLLOWED &&
+	    get_position_path(path, bypass, watch))
+		(void)file_save(path, 0600, &(struct file_piece){ text,
+		    strlen(text) }, 1);
+	free(text);
+	json_decref(object);
+}
+
+/* Return the watch of a backend, which is created if it needs one, or NULL. */
+static struct log_watch *
+get_watch(struct bypass *bypass, struct backend_entry *entry,
+    const struct backend_status *status, int64_t now_ns)
+{
+	struct log_watch *watch;
+	size_t count = 0;
+
+	for (watch = bypass->watches; watch != NULL; watch = watch->next) {
+		if (strcmp(watch->backend, status->name) == 0)
+			return watch;
+		count++;
+	}
+	entry->log = (struct server_log){ .state = SERVER_LOG_NONE };
+	if (!has_local_log(bypass->core->config, entry, status))
+		return NULL;
+	if (count == LOG_FOLLOWERS_MAX ||
+	    (watch = calloc(1, sizeof(*watch))) == NULL) {
+		entry->log = (struct server_log){
+			.state = SERVER_LOG_UNREADABLE,
+			.problem = "this node follows too many logs" };
+		return NULL;
+	}
+	str_set(watch->backend, sizeof(watch->backend), status->name);
+	watch->is_ollama = backend_traits(status->kind)->ollama_api;
+	watch->position.ns = !watch->is_ollama ? now_ns :
+	    MAX(bypass->core->backends->started_ns, now_ns - DISCOVERY_NS);
+	watch->position.ns = MAX(watch->position.ns, bypass->removed_ns);
+	load_position(bypass, watch);
+	watch->next = bypass->watches;
+	bypass->watches = watch;
+	return watch;
+}
+
+static bool
+is_needed(const struct backends *backends, const struct log_watch *watch)
+{
+	const struct backend_status *status = backends->statuses;
+
+	for (size_t i = 0; i < backends->published; i++, status++) {
+		if (strcmp(status->name, watch->backend) != 0)
+			continue;
+		return status->state != DROVER_BACKEND_STATE_UP ||
+		    (has_usable_log(status) && watch->is_ollama ==
+		    backend_traits(status->kind)->ollama_api);
+	}
+	return false;
+}
+
+static void
+remove_watch(struct log_watch **link)
+{
+	struct log_watch *watch = *link;
+
+	*link = watch->next;
+	log_watch_close(watch);
+	free(watch);
+}
+
+static void
+sample_router(struct own_tasks_sample *sample, const struct core_services *core,
+    const char *backend)
+{
+	const struct drover_request_row *request;
+	const struct drover_route_row *route;
+	int64_t ended_ns;
+
+	ROUTER_READER_EACH(route, core->router, ROUTE)
+		if (strcmp(route->backend, backend) == 0)
+			sample->ended += fmax(route->requests -
+			    fmax(route->in_flight, 0), 0);
+	ROUTER_READER_EACH(request, core->router, REQUEST) {
+		ended_ns = request->started +
+		    (int64_t)(fmax(request->duration, 0) * NS_PER_MS);
+		if (sample->routed_count < OWN_TASKS_ROUTED_MAX &&
+		    request->state == DROVER_REQUEST_STATE_DONE &&
+		    sample->now_ns - ended_ns < 2 * RECENT_MS * NS_PER_MS &&
+		    strcmp(request->backend, backend) == 0 &&
+		    strcmp(request->backend_node, core->name) == 0)
+			sample->routed[sample->routed_count++] =
+			    (struct own_task){ ended_ns, request->tokens };
+	}
+}
+
+/* A line does not say which of two servers has written it. */
+static void
+reject_shared_log(const struct bypass *bypass, const struct log_watch *watch,
+    struct server_log *log)
+{
+	const struct log_watch *other = bypass->watches;
+
+	for (; other != NULL && watch->source != 0; other = other->next) {
+		if (other == watch || other->source != watch->source ||
+		    !other->is_up)
+			continue;
+		*log = (struct server_log){
+			.state = SERVER_LOG_NOT_UNDERSTOOD };
+		str_fmt(log->problem, sizeof(log->problem),
+		    "the backend %s writes to the same log", other->backend);
+	}
+}
+
+static void
+follow_log(struct bypass *bypass, size_t which, bool has_plan, int64_t now_ns)
+{
+	const struct core_services *core = bypass->core;
+	const struct backend_status *status = &core->backends->statuses[which];
+	struct backend_entry *entry = backends_get_entry(core->backends, which);
+	struct log_watch *watch = get_watch(bypass, entry, status, now_ns);
+	struct direct_use *use = &entry->direct;
+	struct log_watch_input input = { .status = status,
+		.runtime_directory = core->options->runtime_directory,
+		.now_ms = clock_ms(CLOCK_MONOTONIC),
+		.poll_ms = MAX((int64_t)core->config->backend.probe_interval_ms,
+		    BACKEND_REST_MS),
+		.server = hash_string(hash_add(entry->settings,
+		    core->backends->counts[which].listener_inode),
+		    entry->owner.name),
+		.has_client = now_ns - use->period.seen_ns <
+		    RECENT_MS * NS_PER_MS,
+		.own = { .now_ns = now_ns, .canary_ns = status->canary_wall_ns,
+		    .is_routing = status->routed > 0, .has_plan = has_plan } };
+	const struct log_record *record;
+	unsigned int canaries;
+
+	if (status->state == DROVER_BACKEND_STATE_UP)
+		backend_watch_mark(entry->watch,
+		    watch != NULL && !watch->is_unmarked);
+	if (watch == NULL)
+		return;
+	if (!watch->is_ollama)
+		sample_router(&input.own, core, status->name);
+	log_watch_update(watch, &input);
+	if (watch->wants_models)
+		backend_watch_refresh(entry->watch, NULL);
+	entry->log = watch->log;
+	reject_shared_log(bypass, watch, &entry->log);
+	for (size_t i = 0; i < entry->log.count; i++) {
+		record = &entry->log.records[i];
+		if (record->kind == LOG_RECORD_REQUEST)
+			direct_use_count(use, now_ns, record->client,
+			    record->status >= 400);
+	}
+	if (use->period.since_ns != 0) {
+		/* The column log_requests includes routed requests. */
+		canaries = MIN(use->period.canaries, watch->marked);
+		use->period.canaries -= canaries;
+		use->period.requests += watch->marked - canaries;
+		use->period.errors += watch->marked_errors;
+	}
+}
+
+static void
+bypass_sample(void *state)
+{
+	struct bypass *bypass = state;
+	int64_t now_ns = clock_ns(CLOCK_REALTIME);
+	bool has_plan = is_plan_acting(bypass->core, now_ns);
+
+	for (struct log_watch **link = &bypass->watches; *link != NULL;)
+		if (is_needed(bypass->core->backends, *link))
+			link = &(*link)->next;
+		else {
+			remove_watch(link);
+			bypass->removed_ns = now_ns;
+		}
+	for (size_t i = 0; i < bypass->core->backends->published; i++) {
+		follow_log(bypass, i, has_plan, now_ns);
+		watch_backend(bypass, i, has_plan, now_ns);
+	}
+}
+
+static void
+fill_row(struct drover_bypass_row *row, const struct direct_use *use,
+    const struct backend_status *status)
+{
+	COPY(row->backend, status->name);
+	COPY(row->clients, use->period.clients);
+	row->since = use->period.since_ns;
+	row->last_seen = use->period.seen_ns;
+	row->interceptable = backend_traits(status->kind)->interceptable &&
+	    status->listens && !status->contained && !use->is_intercepted;
+	row->log_requests = row->log_errors = NAN;
+	if (!use->period.is_logged || !backend_traits(status->kind)->ollama_api)
+		return;
+	row->log_requests = use->period.requests;
+	row->log_errors = fmin(use->period.errors, row->log_requests);
+}
+
+int
+bypass_set_rows(const struct bypass *bypass, struct table_image *image)
+{
+	const struct backends *backends = bypass->core->backends;
+	const struct direct_use *use;
+	struct drover_bypass_row row;
+	int error = 0;
+
+	table_image_begin(image);
+	for (size_t i = 0; error == 0 && i < backends->published; i++) {
+		use = &backends_get_entry(backends, i)->direct;
+		if (use->period.since_ns == 0)
+			continue;
+		memset(&row, 0, sizeof(row));
+		COPY(row.node, bypass->core->name);
+		fill_row(&row, use, &backends->statuses[i]);
+		error = table_image_name(image, row.backend, &row);
+	}
+	table_image_end(image, NULL, NULL);
+	return error;
+}
+
+static void
+bypass_stop(void *state)
+{
+	struct bypass *bypass = state;
+
+	for (struct log_watch *watch = bypass->watches; watch != NULL;
+	    watch = watch->next) {
+		save_position(bypass, watch);
+		log_stream_close(&watch->stream);
+	}
+}
+
+static void
+bypass_free(void *state)
+{
+	struct bypass *bypass = state;
+
+	while (bypass->watches != NULL)
+		remove_watch(&bypass->watches);
+}
+
+const struct core_module bypass_module = {
+	.sample = bypass_sample,
+	.stop = bypass_stop,
+	.free = bypass_free,
+};
