@@ -55,7 +55,7 @@ all_follow() {
 }
 # Set $leading to the leader and $asked to another node.
 find_leading() {
-	await 60 "all three are there" all_follow
+	await "all three are there" all_follow
 	await_leader "$asked"
 	asked=n3
 	[ "$leading" != n3 ] || asked=n2
@@ -71,7 +71,7 @@ lose_leader() {
 	ms=$(ms_until acts kill "-$1" "$pid" $family)
 	wait "$pid" || true
 	run_node "$leading"
-	await 60 "$leading is back" has "$leading" cluster/status \
+	await "$leading is back" has "$leading" cluster/status \
 	    '.state.nodes == 3'
 }
 
@@ -102,7 +102,7 @@ etcd_leads() {
 lose_etcd_leader() {
 	local dead
 	for member in 1 2 3; do
-		await 60 "etcd $member takes a value" puts
+		await "etcd $member takes a value" puts
 	done
 	for dead in 1 2 3; do
 		! etcd_leads $dead || break

@@ -49,7 +49,7 @@ configure() {
 alone() {
 	configure n0
 	run_node n0
-	await 10 "droverd shows itself" "$bin/droverstat" -1 -d "$work/n0/run"
+	await "droverd shows itself" "$bin/droverstat" -1 -d "$work/n0/run"
 	measure daemon 14 0.15 "$(pid_of_node n0)"
 	stop_node n0
 	rm "$work/n0/pid"

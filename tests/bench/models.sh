@@ -112,9 +112,9 @@ done
 curl -fsS "http://$(router_of n1)/api/show" -d "{\"model\": \"$model\"}" \
     >"$work/show"
 for node in n1 $receivers; do
-	await 60 "$node to list the models" knows_models "$node"
+	await "$node to list the models" knows_models "$node"
 done
-await 30 'the feature level' has n1 cluster/status '.state.feature_level >= 17'
+await 'the feature level' has n1 cluster/status '.state.feature_level >= 17'
 
 for round in $(seq "$rounds"); do
 	if [ "$bandwidth" = 0 ]; then
@@ -128,7 +128,7 @@ done
 line models_copy "$(median copy)" ms "$(median curl)"
 line models_pull "$(median pull)" ms "$(median curl)"
 # shellcheck disable=SC2086
-await 30 'the transfers to be logged' gave_at_least $((2 * rounds * count)) \
+await 'the transfers to be logged' gave_at_least $((2 * rounds * count)) \
     n1 $receivers
 line models_given "$(for node in n1 $receivers; do
 	given "$node"

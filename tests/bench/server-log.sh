@@ -25,5 +25,6 @@ done
 measure busy
 wait "${clients[@]}"
 for kind in "${!port_of[@]}"; do
-	await 5 "every request in $kind" counted "$kind" $((10 * seconds))
+	await_within 5 "every request in $kind" \
+	    counted "$kind" $((10 * seconds))
 done

@@ -64,7 +64,7 @@ serve() {
 	# shellcheck disable=SC2086
 	start "server-$port" "${confine[@]}" "$server" --offline --port "$port" \
 	    -m "$model" ${TUNING_GIVEN:-} "$@"
-	await 600 'llama-server to serve or to end' is_settled
+	await_within 600 'llama-server to serve or to end' is_settled
 	! gone "$last" || return 1
 	# The first round loads the model and caches the shared prompts.
 	answer=1 round "$port" >/dev/null

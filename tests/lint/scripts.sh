@@ -26,6 +26,10 @@ for script in "${scripts[@]}"; do
 		echo "FAIL: use output_lacks, which checks that the command ran"
 		failed=yes
 	fi
+	if grep -HnE '^[^#]*\bawait +[0-9]+ ' "$script"; then
+		echo "FAIL: remove the limit of await, or use await_within"
+		failed=yes
+	fi
 done
 [ -z "${failed:-}" ] || exit 1
 echo "${#scripts[@]} scripts, no violations"

@@ -147,7 +147,7 @@ for proxy in $proxies; do
 	start "replay-$proxy" "$DROVER_BUILD/bench/bench-replay" -s "$scene" \
 	    -l "$load" -w "$window" "$@" -- "$trace" "$port"
 	ports[$proxy]=$port replays[$proxy]=$last
-	await 120 'the mock servers' replay_has_started
+	await_within 120 'the mock servers' replay_has_started
 	read -r word kind servers _ <"$work/replay-$proxy.log"
 	[ "$word" = ready ] || fail 'cannot start the mock servers'
 	start_proxy
@@ -155,7 +155,7 @@ for proxy in $proxies; do
 	port=$((port + 10))
 done
 for proxy in $proxies; do
-	await 300 "$proxy to start" proxy_is_settled
+	await_within 300 "$proxy to start" proxy_is_settled
 	! gone "${pids[$proxy]}" || fail "cannot start $proxy"
 done
 for proxy in $proxies; do

@@ -22,8 +22,8 @@ for interface in lo unused lan; do
 done
 
 start dbus dbus-daemon --system --nofork --nopidfile --nosyslog
-await 60 "D-Bus to listen" test -S /run/dbus/system_bus_socket
+await "D-Bus to listen" test -S /run/dbus/system_bus_socket
 printf '%s\n' '[server]' allow-interfaces=lan >"$work/avahi.conf"
 start avahi avahi-daemon --file "$work/avahi.conf" --no-drop-root --no-chroot
-await 60 "Avahi to start" grep -q 'Server startup complete' "$work/avahi.log"
+await "Avahi to start" grep -q 'Server startup complete' "$work/avahi.log"
 "$DROVER_BUILD/tests/test-cluster-discovery" --avahi

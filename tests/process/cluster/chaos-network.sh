@@ -13,7 +13,7 @@ for i in 1 2 3; do
 	mock_on n$i b00$i 8000 -m model$i:latest
 done
 three_voters "$(mishap_lines 8000)"
-await 60 "a response from n2" infer n1 model2
+await "a response from n2" infer n1 model2
 
 echo "a firewall blocks the router of n2"
 drop_packets "ip daddr $(ip_of n2) tcp dport 7434"
@@ -23,14 +23,14 @@ drop_packets
 await_end n1 "$outage_classes"
 
 echo "the core of n3 hangs, but its router serves the only replica"
-await 60 "a response from n3" infer n1 model3
+await "a response from n3" infer n1 model3
 core=$(child_of n3 core)
 kill -STOP "$(pid_of_node n3)" "$core"
 serves_until_down() {
 	infer n1 model3 || : >"$work/failed"
 	is_reported n1 'node.(down|isolated)'
 }
-await 120 "n3 to be declared down" serves_until_down
+await_within 120 "n3 to be declared down" serves_until_down
 [ ! -e "$work/failed" ] && infer n1 model3 || fail "a hung core failed a request"
 kill -CONT "$core" "$(pid_of_node n3)"
 await_end n1 "$outage_classes"
@@ -62,7 +62,7 @@ calls_expected="access to $work/n2/run"
 mv "$work/n2/run" "$work/n2/removed"
 rm -r "$work/n2/removed"
 check_invariant n1 model2
-await 120 "a new runtime directory" has n2 version .reply
+await_within 120 "a new runtime directory" has n2 version .reply
 
 echo "n2 and n3 swap their addresses"
 change_address n2 10.77.0.3/24

@@ -32,11 +32,11 @@ for node in $nodes n4; do
 	    fail "config reload failed on $node"
 done
 for node in $nodes; do
-	await 30 "the reload of $node is in the audit log" \
+	await "the reload of $node is in the audit log" \
 	    stands config.reload \
 	    ".object == \"node/$node\" and .actor == \"$user\""
 done
-await 30 "a non-member's reload is audited" stands config.reload \
+await "a non-member's reload is audited" stands config.reload \
     ".object == \"node/n4\" and .actor == \"$user@n4\" and
     (tostring | contains(\"healing.notify: changed\"))"
 ! ask n1 audit | grep -q sesame || fail "the audit log contains a secret"
@@ -45,14 +45,14 @@ await 30 "a non-member's reload is audited" stands config.reload \
 asked=$(head -n 1 <<<"$followers")
 ctl "$asked" cluster rekey -r "a key was lost" >"$work/rekey.out" 2>&1 ||
     fail "cluster rekey failed: $(cat "$work/rekey.out")"
-await 30 "the rekey is in the audit log" stands cluster.rekey \
+await "the rekey is in the audit log" stands cluster.rekey \
     ".object == \"cluster/test\" and .actor == \"$user\" and
     .note == \"a key was lost\" and (.origin | endswith(\"at $asked\"))"
 
 other=$(tail -n 1 <<<"$followers")
 ctl "$asked" cluster transfer "$other" >"$work/out" 2>&1 ||
     fail "cannot transfer the leadership to $other: $(cat "$work/out")"
-await 30 "the transfer is in the audit log" stands cluster.transfer \
+await "the transfer is in the audit log" stands cluster.transfer \
     ".object == \"node/$other\" and .actor == \"$user\" and
     (.origin | endswith(\"at $asked\"))"
 
@@ -61,13 +61,13 @@ for node in $nodes; do
 	[ "$node" = "$asked" ] || stop_node "$node"
 done
 # The last node to stop may have transferred leadership to this one.
-await 30 "there is no leader" has "$asked" cluster/status \
+await "there is no leader" has "$asked" cluster/status \
     'all(.members[]; .role != "leader")'
 change "$asked" 400ms
 kill -HUP "$(pid_of_node "$asked")"
-await 30 "the configuration is reloaded" grep -q 'by SIGHUP' "$work/$asked.log"
+await "the configuration is reloaded" grep -q 'by SIGHUP' "$work/$asked.log"
 for node in $nodes; do
 	[ "$node" = "$asked" ] || run_node "$node"
 done
-await 60 "the reload without a leader is audited" stands config.reload \
+await "the reload without a leader is audited" stands config.reload \
     ".object == \"node/$asked\" and .actor == \"drover/$asked\""

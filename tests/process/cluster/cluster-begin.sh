@@ -64,7 +64,7 @@ configure n1 "$(servers)"
 for round in $(seq 12); do
 	rm -rf "$work/n1/state"
 	run_node n1
-	await 30 "n1 is ready" has n1 cluster/status \
+	await "n1 is ready" has n1 cluster/status \
 	    '.state.nodes == 1 and .state.feature_level >= 5'
 	ctl n1 account put ann viewer >/dev/null ||
 	    fail "cannot create an account"
@@ -88,9 +88,9 @@ ctl n1 cluster revoke "$(ask n1 cluster/invitations |
 begin_asking cluster token
 for round in 1 2 3; do
 	before=$(told | wc -l)
-	await 30 "more tokens are issued" more_told
+	await "more tokens are issued" more_told
 	kill_core n1
 done
 before=$(told | wc -l)
-await 30 "more tokens are issued" more_told
+await "more tokens are issued" more_told
 end_asking "a core that dies" cluster/invitations '.invitations[].id'

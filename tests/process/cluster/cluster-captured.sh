@@ -8,8 +8,8 @@
 three_voters '  standbys: 0'
 join_node n4 '  standbys: 0'
 await_keys 4
-await 30 "n3 has the CA key" test -f "$work/n3/state/cluster/ca.key"
-await 20 "n4 knows the members" grep -q '"n3"' \
+await "n3 has the CA key" test -f "$work/n3/state/cluster/ca.key"
+await "n4 knows the members" grep -q '"n3"' \
     "$work/n4/state/cluster/roster.json"
 stop_node n4
 stop_node n3
@@ -18,7 +18,7 @@ forgets() {
 	! grep -q '"n3"' "$work/$1/state/cluster/roster.json"
 }
 for node in n1 n2; do
-	await 20 "$node has applied the change" forgets $node
+	await "$node has applied the change" forgets $node
 done
 # Stop them only now.  A lone member might never learn that the removal
 # committed.
@@ -28,10 +28,10 @@ stop_node n2
 "$bin/droverctl" cluster recover n3 --yes --state-directory "$work/n3/state" \
     >"$work/out" 2>&1 || fail "cluster recover failed: $(cat "$work/out")"
 run_node n3
-await 20 "n3 is the leader" has n3 cluster/status \
+await "n3 is the leader" has n3 cluster/status \
     'any(.members[]; .name == "n3" and .role == "leader")'
 # Removing n1 and n2 is refused while the state still lists them as voters.
-await 20 "the state lists n3 as the only voter" has n3 nodes \
+await "the state lists n3 as the only voter" has n3 nodes \
     '[.nodes[] | select(.role == "voter") | .name] == ["n3"]'
 for node in n1 n2; do
 	ctl n3 cluster remove $node --force $node >/dev/null ||
@@ -46,11 +46,11 @@ run_node n1
 run_node n2
 await_leader n1
 run_node n4
-await 60 "the members reject the log of n4" \
+await "the members reject the log of n4" \
     grep -q 'n4 has the log of a removed node' \
     "$work/n1.log" "$work/n2.log"
 ! grep 'abandoning the local log' "$work"/n[12].log ||
     fail "a valid log was abandoned"
 ctl n1 note n2 "as ever" >/dev/null ||
     fail "the cluster rejects operator actions"
-await 30 "n2 has the note" has n2 notes 'any(.notes[]; .text == "as ever")'
+await "n2 has the note" has n2 notes 'any(.notes[]; .text == "as ever")'

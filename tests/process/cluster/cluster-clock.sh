@@ -25,12 +25,12 @@ touch "$work/settled"
 for node in $nodes; do
 	stop_node "$node"
 	run_node "$node"
-	await 60 "$node is back" has "$node" cluster/status '.members |
+	await "$node is back" has "$node" cluster/status '.members |
 	    map(select(.role == "leader" or .role == "follows")) | length == 3'
 done
 start_client a
 start_client b
-acts_go_on 60
+acts_go_on
 await_leader n2
 follower=$(tr ' ' '\n' <<<"$nodes" | grep -vx "$leading" | head -n 1)
 # Ignore earlier events: a node that restarted slowly was rightly marked down.
@@ -73,15 +73,15 @@ clock() {
 	local was now told begin elapsed
 	# Cluster time is that of the last log entry, so commit a fresh one.
 	begin=$(uptime_ms)
-	acts_go_on 60
-	await 20 "n2 has a fresh entry" has n2 cluster/status \
+	acts_go_on
+	await "n2 has a fresh entry" has n2 cluster/status \
 	    ".state.applied_index >= $(last_acked_index)"
 	was=$(cluster_ms)
 	told=$(jumps "$1")
 	set_offset "$1" "$2"
-	await 20 "$1 reports the clock jump" more_jumps "$1" "$told"
-	acts_go_on 60
-	await 20 "cluster time advances" moved_from "$was"
+	await "$1 reports the clock jump" more_jumps "$1" "$told"
+	acts_go_on
+	await "cluster time advances" moved_from "$was"
 	# Cluster time must not outrun real time, however long this step took.
 	# The extra second allows for rounding.
 	elapsed=$(($(uptime_ms) - begin))
@@ -89,7 +89,7 @@ clock() {
 	    fail "cluster time went from $was to $now ms in $elapsed ms"
 }
 clock "$leading" +3600
-await 30 "doctor to report the clock" output_has \
+await "doctor to report the clock" output_has \
     "^warning: clocks: the clock of $leading differs .* +3[56].. s" \
     ctl "$follower" doctor --state-directory "$work/$follower/state"
 ! ctl "$follower" doctor --state-directory "$work/$follower/state" |
@@ -98,7 +98,7 @@ clock "$follower" -3600
 clock "$leading" -3600
 clock "$follower" +0
 clock "$leading" +0
-acts_go_on 60
+acts_go_on
 stop_clients
 [ "$(leader n2)" = "$leading" ] || fail "$leading lost the leadership"
 for node in $nodes; do
@@ -121,20 +121,20 @@ clocks() {
 		set_offset "$node" "$offset"
 	done
 	for node; do
-		await 20 "$node reports the clock jump" grep -q 'clock.jump' \
+		await "$node reports the clock jump" grep -q 'clock.jump' \
 		    "$work/$node.log"
 	done
 }
 back() {
 	run_node "$follower"
-	await 60 "$follower is back" has "$follower" cluster/status '.members |
+	await "$follower is back" has "$follower" cluster/status '.members |
 	    map(select(.role == "leader" or .role == "follows")) | length == 3'
 }
 # shellcheck disable=SC2086
 clocks +6500000 $nodes
 stop_node "$follower"
 back
-await 60 "$follower renews its certificate" grep -q \
+await "$follower renews its certificate" grep -q \
     'has a new certificate' "$work/$follower.log"
 stop_node "$follower"
 echo +0 >"$work/$follower.offset"
@@ -142,7 +142,7 @@ echo +0 >"$work/$follower.offset"
 clocks +0 $(tr ' ' '\n' <<<"$nodes" | grep -vx "$follower")
 : >"$work/$follower.log"
 back
-await 60 "$follower renews its certificate again" grep -q \
+await "$follower renews its certificate again" grep -q \
     'has a new certificate' "$work/$follower.log"
 check_members $nodes
 

@@ -17,10 +17,10 @@ clone() {
 	kill -CONT "$core"
 	forget_address "$2"
 	run_node "$2"
-	await 60 "a fault names both hosts" output_has \
+	await "a fault names both hosts" output_has \
 	    "$1 at $(ip_of "$1") has a clone at $(ip_of "$2").*join --name" \
 	    fault_text n3 node.cloned
-	await 60 "the clone knows what it is" output_has "is a clone of $1" \
+	await "the clone knows what it is" output_has "is a clone of $1" \
 	    ctl "$2" cluster
 	! ctl "$2" doctor >"$work/doctor.log" 2>&1 || fail "doctor is satisfied"
 	grep -q 'refuses this node' "$work/doctor.log" ||
@@ -38,7 +38,7 @@ closed_links() {
 
 add_hosts n1 n2 n3 n4 n5
 three_voters '  election_timeout: 5s'
-await 60 "n2 has the CA key" test -e "$work/n2/state/cluster/ca.key"
+await "n2 has the CA key" test -e "$work/n2/state/cluster/ca.key"
 await_leader n3
 [ "$leading" = n1 ] || ctl n1 cluster transfer n1
 closed=$(closed_links)
@@ -51,12 +51,12 @@ echo "the clone does not take over while the original reboots"
 stop_node n4
 power_off n2
 run_node n4
-await 60 "the clone is refused" grep -q 'host at 10.77.0.4 is a clone of n2' \
+await "the clone is refused" grep -q 'host at 10.77.0.4 is a clone of n2' \
     "$work/n4.log"
 stop_node n4
 power_on n2
 run_node n2
-await 60 "n2 works" ctl n2 note n2 rebooted
+await "n2 works" ctl n2 note n2 rebooted
 is_at n2 n2 || fail "n2 has moved"
 
 echo "the clone becomes a new node"
@@ -68,11 +68,11 @@ output_has 'invalid node name "a b"' join_as 'a b' || fail "bad name accepted"
 join_as n4
 ! compgen -G "$work/n4/state/cluster/ca.key*" || fail "n4 has the CA key"
 run_node n4
-await 60 "n4 is up" is_up n1 n4
+await "n4 is up" is_up n1 n4
 
 echo "a clone replaces an original that stays down"
-await 60 "n2 votes" members n2 voter 3
+await "n2 votes" members n2 voter 3
 power_off n1
-await 180 "the clone is n1" is_at n1 n5
-await 60 "the clone works" ctl n5 note n1 moved
-await 120 "the faults end" fault_is_over n3 node.cloned
+await_within 180 "the clone is n1" is_at n1 n5
+await "the clone works" ctl n5 note n1 moved
+await_within 120 "the faults end" fault_is_over n3 node.cloned

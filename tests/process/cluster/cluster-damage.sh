@@ -46,17 +46,17 @@ whole() {
 came_back() {
 	local index
 	run_node "$1"
-	await 20 "$1 is up" is_up n1 "$1"
+	await "$1 is up" is_up n1 "$1"
 	acts_go_on 90
 	index=$(ask n1 cluster/status | jq .state.applied_index)
-	await 90 "$1 votes after $2" whole "$1"
+	await_within 90 "$1 votes after $2" whole "$1"
 }
 # A node that caught up from a snapshot has no log entries yet, so wait for
 # some.
 kill_with_entries() {
 	local index
 	index=$(ask n1 cluster/status | jq .state.applied_index)
-	await 60 "$1 is up to date" whole "$1"
+	await "$1 is up to date" whole "$1"
 	acts_go_on 90
 	kill_node "$1"
 }
@@ -87,7 +87,7 @@ rm -rf "$work/n2/state"
 rejoined() {
 	join n2 "$(invite n1)"
 }
-await 60 "n2 joins again" rejoined
+await "n2 joins again" rejoined
 came_back n2 'a wiped node'
 
 # Destroy both the state and the snapshot that could restore it.

@@ -24,18 +24,18 @@ run_node n5
 stop_node n3
 only_dials n3
 run_node n3
-await 20 "n3 is back" is_up n1 n3
-await 20 "n3 has no address" jq -e '.members[] | select(.name == "n3") |
+await "n3 is back" is_up n1 n3
+await "n3 has no address" jq -e '.members[] | select(.name == "n3") |
     .address == ""' "$work/n1/state/cluster/roster.json"
 # The role comes from the Raft log.
-await 30 "n3 keeps its vote" kinds '.n3 == "voter"'
+await "n3 keeps its vote" kinds '.n3 == "voter"'
 
 join_node n4
-await 60 "n4 replaces n3 as a voter" kinds \
+await "n4 replaces n3 as a voter" kinds \
     '[.n1, .n2, .n4] == ["voter", "voter", "voter"]
     and (.n3 // "plain") == "plain"'
 kinds '(.n5 // "plain") == "plain"' || fail "n5 became a Raft member"
-await 20 "n3 sets its log aside" test -e "$work/n3/state/cluster/log.former.1"
+await "n3 sets its log aside" test -e "$work/n3/state/cluster/log.former.1"
 # The core discards the log while it restarts, before it listens again.
 await_leader n3
 ctl n3 note n3 "by way of a member" >"$work/out" 2>&1 ||

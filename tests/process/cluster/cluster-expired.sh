@@ -19,8 +19,8 @@ for node in n2 n3 n4; do
 	run_node "$node"
 done
 for node in n2 n3 n4; do
-	await 30 "n1 sees $node" is_up n1 "$node"
-	await 30 "$node has a new certificate" is_good_for "$node" 86400
+	await "n1 sees $node" is_up n1 "$node"
+	await "$node has a new certificate" is_good_for "$node" 86400
 done
 await_leader n2
 ctl n2 note n3 "back again" >/dev/null ||
@@ -28,7 +28,7 @@ ctl n2 note n3 "back again" >/dev/null ||
 
 # The leader lacks the CA key, as a new member would.
 for node in n1 n2 n3; do
-	await 30 "$node has the CA key" \
+	await "$node has the CA key" \
 	    test -e "$work/$node/state/cluster/ca.key"
 done
 stop_node n4
@@ -36,12 +36,12 @@ recertify n4 "$work/n1/state/cluster" -60
 await_leader n1
 rm -f "$work/$leading/state/cluster/ca.key"
 run_node n4
-await 30 "another member renews the certificate of n4" is_good_for n4 86400
+await "another member renews the certificate of n4" is_good_for n4 86400
 
 # The certificate comes from an unknown CA.
 stop_node n4
 recertify n4 "$work/foreign" 864000
 run_node n4
-await 30 "n1 sees n4 after the CA has changed" is_up n1 n4
+await "n1 sees n4 after the CA has changed" is_up n1 n4
 [ "$(ask n1 nodes | jq -c '[.nodes[].key] | sort')" = "$keys" ] ||
     fail "a key has changed"

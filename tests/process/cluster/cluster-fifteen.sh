@@ -12,8 +12,8 @@ for number in $(seq 2 15); do
 	join_node "n$number" "$slow"
 	all="$all n$number"
 done
-await 180 "there are three voters" members n1 voter 3
-await 180 "there are two standbys" members n1 standby 2
+await_within 180 "there are three voters" members n1 voter 3
+await_within 180 "there are two standbys" members n1 standby 2
 # Use members only.  On a non-member, the same user has read-only access.
 with_log() {
 	ask n1 cluster/status | jq -r '[.members[] |
@@ -23,7 +23,7 @@ nodes=$(with_log)
 start_client a
 start_client b
 nodes=$all
-acts_go_on 60
+acts_go_on
 
 # cost: print the mean and maximum RSS of the cores in KiB, their total CPU
 # ticks, and their number.
@@ -39,7 +39,7 @@ cost() {
 }
 read -r mean most before_ticks count <<<"$(cost)"
 begin=$SECONDS
-acts_go_on 60
+acts_go_on
 sleep 10	# the measurement period
 read -r mean most ticks count <<<"$(cost)"
 echo "$count cores: memory $mean KiB, at most $most;" \
@@ -77,14 +77,14 @@ verdicts() {
 	    sort)" = "$wanted" ]
 }
 for node in $nodes; do
-	await 90 "$node marks the stopped nodes down" verdicts "$node"
+	await_within 90 "$node marks the stopped nodes down" verdicts "$node"
 done
 for node in $dead; do
 	run_node "$node"
 done
 dead=
 for node in $all; do
-	await 120 "$node sees all nodes again" verdicts "$node"
+	await_within 120 "$node sees all nodes again" verdicts "$node"
 done
 stop_clients
 # Check the nodes that are members now.

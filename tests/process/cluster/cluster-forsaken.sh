@@ -8,7 +8,7 @@ time_scale 4
 rounds=${DROVER_ROUNDS:-2}
 
 three_voters
-await 30 "n3 has the CA key" test -f "$work/n3/state/cluster/ca.key"
+await "n3 has the CA key" test -f "$work/n3/state/cluster/ca.key"
 
 # vote_all NODE: succeed if NODE sees three voters and a leader.
 vote_all() {
@@ -26,7 +26,7 @@ round() {
 	    --state-directory "$work/$left/state" >"$work/recover.out" 2>&1 ||
 	    fail "cluster recover failed: $(cat "$work/recover.out")"
 	run_node "$left"
-	await 20 "$left is the leader" \
+	await "$left is the leader" \
 	    has "$left" cluster/status "any(.members[];
 	    .name == \"$left\" and .role == \"leader\")"
 	nodes=$left
@@ -35,13 +35,13 @@ round() {
 	start_client a
 	acts_go_on 90
 	run_node "$2"
-	[ "$4" = together ] || await 60 "$2 is back" vote_none "$2"
+	[ "$4" = together ] || await "$2 is back" vote_none "$2"
 	run_node "$3"
 	# The other nodes are voters in their old log until they discard it, so
 	# query the survivor.
-	await 90 "$left sees three voters" members "$left" voter 3
-	await 90 "$2 votes again" vote_all "$2"
-	await 90 "$3 votes again" vote_all "$3"
+	await_within 90 "$left sees three voters" members "$left" voter 3
+	await_within 90 "$2 votes again" vote_all "$2"
+	await_within 90 "$3 votes again" vote_all "$3"
 	acts_go_on 90
 	stop_clients
 	nodes='n1 n2 n3'
@@ -78,10 +78,10 @@ done
 id=$(cat "$work/n1/state/cluster/id" "$work/n2/state/cluster/id")
 upgraded n1
 upgraded n2
-await 30 "n1 has the epoch" has_epoch n1
-await 30 "n2 has the epoch" has_epoch n2
-await 30 "n3 sees all nodes as voters" vote_all n3
-await 30 "n1 sees all nodes as voters" vote_all n1
+await "n1 has the epoch" has_epoch n1
+await "n2 has the epoch" has_epoch n2
+await "n3 sees all nodes as voters" vote_all n3
+await "n1 sees all nodes as voters" vote_all n1
 ! grep 'abandoning' "$work/n1.log" "$work/n2.log" ||
     fail "a valid log was abandoned"
 [ "$id" = "$(cat "$work/n1/state/cluster/id" \

@@ -29,7 +29,7 @@ done
 three_voters
 start_client a
 start_client b
-acts_go_on 60
+acts_go_on
 
 # Fill the disk, including any space that was freed since the last call.
 fill() {
@@ -51,27 +51,27 @@ caught_up() {
 }
 relieve() {
 	rm "$work/$1/state/ballast"
-	acts_go_on 60
+	acts_go_on
 	index=$(ask n2 cluster/status | jq .state.applied_index)
-	await 60 "$1 has caught up" caught_up "$1"
+	await "$1 has caught up" caught_up "$1"
 }
 
 # On a busy machine, leadership may have moved.
 n1_leads() {
 	[ "$(leader n2)" = n1 ] || ctl n2 cluster transfer n1
 }
-await 30 "n1 is the leader" n1_leads
+await "n1 is the leader" n1_leads
 # Restart the core, which allocates space at once and not only after megabytes
 # of new entries.
 for node in n3 n1; do
 	fill "$node"
 	kill_core "$node"
-	await 60 "$node reports a full disk" feels_it "$node"
-	acts_go_on 60
+	await "$node reports a full disk" feels_it "$node"
+	acts_go_on
 	[ "$node" = n3 ] || {
 		ctl n2 cluster transfer n1 >"$work/transfer.out" 2>&1 || true
-		acts_go_on 60
-		await 30 "a node other than n1 is the leader" other_leads n1
+		acts_go_on
+		await "a node other than n1 is the leader" other_leads n1
 	}
 	relieve "$node"
 done

@@ -11,7 +11,7 @@ join n4 "$(invite n1 --plain)" ||
     fail "n4 cannot join: $(cat "$work/join.out")"
 
 for node in $nodes; do
-	await 20 "$node knows n4" has "$node" nodes \
+	await "$node knows n4" has "$node" nodes \
 	    '.nodes | any(.name == "n4")'
 	"$DROVER_BUILD/tests/cluster-guest" "$work/n4/state/cluster" "$node" \
 	    "$(address_of "$node")" >"$work/guest.out" 2>"$work/guest.err" ||
@@ -34,7 +34,7 @@ ctl n2 note n3 'as ever' >/dev/null ||
 
 # A non-member cannot replace a voter that is down by joining under its name.
 stop_node n3
-await 40 "n3 is down" has n1 nodes \
+await "n3 is down" has n1 nodes \
     '.nodes[] | select(.name == "n3") | .state == "down"'
 configure n9
 sed -i 's/^  name: n9$/  name: n3/' "$work/n9/drover.conf"
@@ -42,17 +42,17 @@ join n9 "$(invite n1 --plain)" && fail "a non-member replaced the member n3"
 grep -q 'is a Raft member; remove it first' "$work/join.out" ||
     fail "the refusal gives no reason: $(cat "$work/join.out")"
 run_node n3
-await 30 "n3 is back" is_up n1 n3
+await "n3 is back" is_up n1 n3
 
 # n3 is stolen with the CA key.  It can sign a certificate for any node, but
 # does not have that node's private key.
 run_node n4
 await_keys 4
 # The roster from the join has no index.  Once it has one, n4 is also listening.
-await 30 "n4 knows the key of n2" jq -e '.index > 0 and
+await "n4 knows the key of n2" jq -e '.index > 0 and
     any(.members[]; .name == "n2" and .key != "")' \
     "$work/n4/state/cluster/roster.json"
-await 30 "n3 has the CA key" test -e "$work/n3/state/cluster/ca.key"
+await "n3 has the CA key" test -e "$work/n3/state/cluster/ca.key"
 stop_node n3
 ctl n1 cluster remove n3 --force n3 -r stolen >/dev/null ||
     fail "cluster remove failed"

@@ -37,14 +37,14 @@ export DROVER_EFFECT_LEDGER=$work/ledger
 join_node n2 "$policy" 'backends:' '  - name: llama' \
     "    url: http://127.0.0.1:$real_port" "    command: $work/llama"
 join_node n3 "$policy"
-await 60 "three voters" members n1 voter 3
+await "three voters" members n1 voter 3
 for node in n1 n3; do
-	await 60 "$node sees the backend of n2" has "$node" backends \
+	await "$node sees the backend of n2" has "$node" backends \
 	    '.backends[] | select(.node == "n2") | .state == "up"'
 done
 # A slow start counts as a crash, with a plan of its own.  That fault stays in
 # the list after it has cleared.
-await 120 "the backend has no fault" has n3 faults 'all(.faults[];
+await_within 120 "the backend has no fault" has n3 faults 'all(.faults[];
     .target != "n2/llama" or .class != "backend.crash" or .state == "cleared")'
 [ "$(leader n3)" = n1 ] || ctl n3 cluster transfer n1 >/dev/null ||
     fail "n1 is not the leader"
@@ -52,18 +52,18 @@ await 120 "the backend has no fault" has n3 faults 'all(.faults[];
 # The plan keeps running while this file delays the backend's start.
 touch "$work/held"
 kill -KILL "$(cat "$work/llama.pid")"
-await 60 "a plan is proposed" plan n3 \
+await "a plan is proposed" plan n3 \
     '.state == "proposed" and .target == "n2/llama"'
 id=$(plan n3 .id)
 ctl n3 approve "$id" -r "seen the log" >/dev/null ||
     fail "cannot approve the plan"
-await 30 "the plan is running" plan n2 '.state == "running"'
+await "the plan is running" plan n2 '.state == "running"'
 kill_node n1
 rm "$work/held"
-await 90 "a new leader finishes the plan" plan n3 \
+await_within 90 "a new leader finishes the plan" plan n3 \
     '.state == "succeeded" and .verdict == "helped"'
 [ "$(leader n3)" != n1 ] || fail "the stopped n1 is still the leader"
-await 30 "a node.down fault is open for n1" has n3 faults \
+await "a node.down fault is open for n1" has n3 faults \
     '.faults[] | select(.class == "node.down") | .node == "n1"'
 [ "$(grep -c '"what":"start"' "$work/ledger")" -eq 1 ] ||
     fail "the step did not run exactly once: $(cat "$work/ledger")"
@@ -72,11 +72,11 @@ ctl n2 audit --object "plan/$id" | grep -q 'at n3.*plan.approve' ||
 
 # Each member reports each stage once, across the change of leader.
 for node in n2 n3; do
-	await 30 "$node reports the plan" has "$node" 'events?limit=1000' \
+	await "$node reports the plan" has "$node" 'events?limit=1000' \
 	    "[.events[] | select(.object == \"plan/$id\") | .kind] | sort ==
 	    [\"plan.approved\", \"plan.done\", \"plan.proposed\",
 	    \"plan.started\"]"
-	await 30 "$node shows how long n1 has been silent" has "$node" faults \
+	await "$node shows how long n1 has been silent" has "$node" faults \
 	    '.faults[] | select(.class == "node.down") | .text |
 	    test("for [0-9]+ s")'
 done

@@ -26,11 +26,11 @@ router: {listen: "", peers: ""}
 cluster: {listen: "127.0.0.1:7000"}
 END
 start n0 droverd -f "$work/n0/drover.conf" -r "$work/n0/run" -s "$work/n0/state"
-await 60 'the cluster' member cluster init test
+await 'the cluster' member cluster init test
 invite() {
 	token=$(member cluster token --plain | grep -o 'drover1\.[A-Za-z0-9_-]*')
 }
-await 60 'an invitation' invite
+await 'an invitation' invite
 
 nvidia_cards 1
 server_set ollama share=0.5
@@ -41,18 +41,18 @@ droverd join -s "$work/state" -f "$work/join.conf" "${token%%$'\n'*}" \
     >"$work/join.log" 2>&1 || fail 'n1 cannot join'
 start_node
 request
-await 60 'the fault' has_fault 'model.offgpu minor n1/ollama'
+await 'the fault' has_fault 'model.offgpu minor n1/ollama'
 fault=$(table fault | jq 'select(.class == "model.offgpu").id')
 [ "$(table member | jq -r .name)" = n0 ] ||
     fail "n1 is a Raft member: $(table member)"
 is_marked ctl no >/dev/null || fail 'the model is marked from the start'
 
 member fault intended "$fault" >/dev/null
-await 30 'the mark on the member' is_marked member yes
-await 30 'the mark on the non-member' is_marked ctl yes
-await 30 'the fault to end' no_fault
+await 'the mark on the member' is_marked member yes
+await 'the mark on the non-member' is_marked ctl yes
+await_within 30 'the fault to end' no_fault
 
 member fault right "$fault" >/dev/null
-await 30 'the mark to go on the member' is_marked member no
-await 30 'the mark to go on the non-member' is_marked ctl no
-await 60 'the fault to return' has_fault 'model.offgpu minor'
+await_within 30 'the mark to go on the member' is_marked member no
+await_within 30 'the mark to go on the non-member' is_marked ctl no
+await 'the fault to return' has_fault 'model.offgpu minor'

@@ -15,9 +15,9 @@ configure() {
 	:
 }
 three_voters
-await 20 "n2 knows the members' addresses" jq -e '[.members[].address] | sort ==
+await "n2 knows the members' addresses" jq -e '[.members[].address] | sort ==
     ["[fd77::1]:7433", "[fd77::2]:7433", "[fd77::3]:7433"]' \
     "$work/n2/state/cluster/roster.json"
 ctl n3 note n3 "over IPv6" >"$work/out" 2>&1 || fail "$(cat "$work/out")"
-await 20 "n2 sees all nodes" has n2 nodes \
+await "n2 sees all nodes" has n2 nodes \
     '[.nodes[] | select(.state == "up")] | length == 3'

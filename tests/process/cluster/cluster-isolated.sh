@@ -9,7 +9,7 @@ command -v python3 >/dev/null || skip "python3 is not installed"
 add_hosts n1 n2 n3 n4
 three_voters '  election_timeout: 5s'
 seat=--plain join_node n4
-await 60 "all voters support node.isolated" has n1 cluster/status \
+await "all voters support node.isolated" has n1 cluster/status \
     '.state.feature_level >= 14'
 await_leader n1
 
@@ -34,25 +34,25 @@ drops_are() {
 	    .name == \"nic/eth0\") | .in_drops $2" >/dev/null
 }
 for node in n1 n2 n3; do
-	await 60 "$node receives samples from n4" drops_are "$node" '>= 0'
+	await "$node receives samples from n4" drops_are "$node" '>= 0'
 done
 
 echo "the leader alone does not hear it"
 cut_link n4 "$leading"
-await 90 "n4 is cut off" is_only node.isolated \
+await_within 90 "n4 is cut off" is_only node.isolated \
     "cut off: unreachable from $leading only"
 was_never node.down || fail "n4 was marked down"
 ctl "$leading" faults
 
 echo "it dies"
 kill_node n4
-await 90 "n4 is down" is_only node.down "no contact"
+await_within 90 "n4 is down" is_only node.down "no contact"
 ctl "$leading" faults
 
 echo "its link loses packets, and then all"
 restore_link n4 "$leading"
 run_node n4
-await 90 "n4 is back" is_up "$leading" n4
+await_within 90 "n4 is back" is_up "$leading" n4
 # Frames with an unknown EtherType count as dropped.
 drop_frames() {
 	python3 - <<-END
@@ -63,11 +63,11 @@ drop_frames() {
 	    out.send(b"\\xff" * 6 + b"\\x02" * 6 + b"\\x88\\xb5" + bytes(46))
 	END
 }
-await 60 "the leader sees the link of n4" drops_are "$leading" '>= 0'
+await "the leader sees the link of n4" drops_are "$leading" '>= 0'
 drop_frames
-await 60 "the leader sees the drops" drops_are "$leading" '>= 150'
+await "the leader sees the drops" drops_are "$leading" '>= 150'
 cut_link n4
-await 90 "n4 is cut off" is_only node.isolated \
+await_within 90 "n4 is cut off" is_only node.isolated \
     "cut off, probably: its network link dropped packets"
 ctl "$leading" faults
 ctl "$leading" plans --ended

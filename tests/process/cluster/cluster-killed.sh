@@ -23,7 +23,7 @@ other_than() {
 # Print the leader if $1 is "leader", and another node otherwise.
 pick() {
 	local leads
-	await 60 "there is a leader" one_leads
+	await "there is a leader" one_leads
 	if [ "$1" = leader ]; then
 		echo "$leads"
 	else
@@ -39,7 +39,7 @@ for what in leader core-of-leader other core-of-other all leader two \
 		node=$(pick $what)
 		kill_node "$node"
 		# The other two nodes keep working.
-		acts_go_on 60
+		acts_go_on
 		run_node "$node" ;;
 	core-of-*)
 		kill_core "$(pick "${what#core-of-}")" ;;
@@ -66,7 +66,7 @@ done
 acts_go_on 90
 stop_clients
 # ask_again uses n1, which may have just started, so wait for it.
-await 60 "n1 reaches the leader" has n1 policies '.reply.number == 1000'
+await "n1 reaches the leader" has n1 policies '.reply.number == 1000'
 # shellcheck disable=SC2034 # for act in cluster-library.sh
 patience=30
 ask_again "$work/acked"

@@ -32,4 +32,4 @@ same() {
 	    ctl n2 backup "$work/n2.db" --overwrite &&
 	    cmp "$work/n1.db" "$work/n2.db"
 }
-await 20 "both nodes return the same state" same
+await "both nodes return the same state" same

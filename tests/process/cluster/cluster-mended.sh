@@ -25,10 +25,10 @@ is_settled() {
 }
 comes_back() {
 	run_node n3
-	await 30 "the audit log contains: $1" written "$1"
-	await 30 "n3 reports the repair" told state.mended "$2"
-	await 30 "n3 reports the damage" told state.damaged ""
-	await 30 "n3 sees that the repair was recorded" is_settled
+	await "the audit log contains: $1" written "$1"
+	await "n3 reports the repair" told state.mended "$2"
+	await "n3 reports the damage" told state.damaged ""
+	await "n3 sees that the repair was recorded" is_settled
 }
 
 # Stop cleanly, so that the WAL does not mask the damage.
@@ -51,6 +51,6 @@ twice() {
 	has n1 'audit?limit=100' '[.audit[] | select(.verb == "state.mended" and
 	    (.note | contains("state.db was missing")))] | length == 2'
 }
-await 30 "the repair is recorded again" twice
-await 30 "n3 sees that the repair was recorded" is_settled
+await "the repair is recorded again" twice
+await "n3 sees that the repair was recorded" is_settled
 [ "$(leader n1)" = n1 ] || fail "n1 lost the leadership"

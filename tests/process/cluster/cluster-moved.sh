@@ -22,9 +22,9 @@ configure() {
 found_cluster
 join_node n2
 seat=--plain join_node n3
-await 60 "n2 is a standby" members n1 standby 1
+await "n2 is a standby" members n1 standby 1
 # The core of n2 restarts when it becomes a member.  Wait for the new one.
-await 60 "n2 has the log" members n2 standby 1
+await "n2 has the log" members n2 standby 1
 cores() {
 	local node
 	for node in n1 n2 n3; do
@@ -55,9 +55,9 @@ on_host n2 ip address add 172.17.0.1/16 dev docker0
 on_host n2 ip link set docker0 up
 change_address n2 10.77.0.12/24
 for node in n1 n2 n3; do
-	await 30 "$node has the new address of n2" knows "$node" n2 10.77.0.12
+	await "$node has the new address of n2" knows "$node" n2 10.77.0.12
 done
-await 20 "n1 sees n2" is_up n1 n2
+await "n1 sees n2" is_up n1 n2
 # Other nodes could not reach n2 at the address of docker0.
 ! grep 'changed to 172.17' "$work/n2.log" ||
     fail "n2 advertised the address of docker0"
@@ -68,7 +68,7 @@ on_host n1 ip address add 10.77.0.11/24 dev eth0
 sed -i 's/^  name: n1/&\n  address: 10.77.0.11/' "$work/n1/drover.conf"
 ctl n1 config reload >"$work/reload" || fail "$(cat "$work/reload")"
 for node in n1 n2 n3; do
-	await 30 "$node has the new address of n1" knows "$node" n1 10.77.0.11
+	await "$node has the new address of n1" knows "$node" n1 10.77.0.11
 done
 tells n1 10.77.0.11: 10.77.0.12: || fail "a token has the old address"
 [ "$(cores)" = "$before" ] || fail "a core was restarted"

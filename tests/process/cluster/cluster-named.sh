@@ -20,7 +20,7 @@ node_lines='  zone: a'
 few=('  voters: 1' '  standbys: 1')
 found_cluster "${few[@]}"
 join_node n2 "${few[@]}"
-await 60 "n2 is a standby" members n1 standby 1
+await "n2 is a standby" members n1 standby 1
 
 # Designating the first member also designates all current members.
 ctl n1 cluster role n1 member >"$work/out" ||
@@ -31,7 +31,7 @@ has n1 cluster/status '.state.named == "n1 n2"' ||
 # shellcheck disable=SC2034
 node_lines='  zone: b'
 join_node n3 "${few[@]}"
-await 40 "the zone of n3 is reported" has n1 events 'any(.events[];
+await "the zone of n3 is reported" has n1 events 'any(.events[];
     .kind == "seat.zone" and .object == "node/n3" and
     (.text | startswith("droverctl cluster role n3 member # ")))'
 [ "$(kind_of n3)" = plain ] || fail "n3 became a Raft member"
@@ -41,7 +41,7 @@ ctl n3 cluster role n3 member >"$work/out" 2>&1 && fail "n3 designated itself"
 stop_node n2
 ctl n1 cluster remove n2 --force n2 >"$work/out" || fail "cannot remove n2"
 free='droverctl cluster role n3 member # 1 of 2 seats can be filled'
-await 20 "the vacant role is reported" has n1 events \
+await "the vacant role is reported" has n1 events \
     "any(.events[]; .kind == \"seat.free\" and .text == \"$free\")"
 ctl n1 cluster | grep -qF "$free" ||
     fail "droverctl cluster omits the vacant role: $(ctl n1 cluster)"
@@ -49,7 +49,7 @@ join_node n4 "${few[@]}"
 is_refused n4 || fail "root on n4 has the admin role: $(cat "$work/out")"
 ctl n1 cluster role n4 member >"$work/out" || fail "cannot make n4 eligible"
 # n3 has been up longer, but was not designated.
-await 60 "n4 is a standby" members n1 standby 1
+await "n4 is a standby" members n1 standby 1
 [ "$(kind_of n4) $(kind_of n3)" = 'standby plain' ] ||
     fail "the wrong node became a standby: $(ctl n1 cluster)"
 is_refused n3 || fail "root on n3 has the admin role: $(cat "$work/out")"
@@ -57,6 +57,6 @@ has n1 cluster/status '.state | has("seats") | not' ||
     fail "a role is still vacant: $(ctl n1 cluster)"
 has n1 events '[.events[] | select(.kind == "seat.zone")] | length == 1' ||
     fail "the zone was reported again: $(ask n1 events)"
-await 20 "n4 has the log" members n4 standby 1
+await "n4 has the log" members n4 standby 1
 ctl n4 account put ann viewer >"$work/out" 2>&1 ||
     fail "root on n4 lacks the admin role: $(cat "$work/out")"

@@ -25,7 +25,7 @@ is_told() {
 }
 
 for node in $nodes; do
-	await 20 "$node knows the token" has "$node" accounts \
+	await "$node knows the token" has "$node" accounts \
 	    '.tokens | length == 1'
 done
 
@@ -37,11 +37,11 @@ for node in $nodes $nodes; do
 	    fail "$node lets an operator create accounts"
 done
 refusal='^ann \\(.*\\) asked for account.put bo, which needs the role admin$'
-await 30 'the refusal to be reported' is_told api.refused "$refusal"
+await 'the refusal to be reported' is_told api.refused "$refusal"
 refused='[.audit[] | select(.verb == "account.put" and .reply == 4043 and
     .actor == "ann" and .object == "account/bo")] | length'
 # The audit entry is written after the response.
-await 20 'the refusal to be in the audit log' has n2 audit "$refused >= 1"
+await 'the refusal to be in the audit log' has n2 audit "$refused >= 1"
 has n2 audit "$refused <= 3" || fail "unexpected audit log: $(ask n2 audit)"
 has n1 accounts '[.accounts[].name] == ["ann"]' || fail "unexpected accounts"
 
@@ -49,20 +49,20 @@ for _ in 1 2; do
 	ctl n2 backup "$work/backup" --overwrite >"$work/taken" ||
 	    fail "backup failed: $(cat "$work/taken")"
 done
-await 30 'the backup to be reported' \
+await 'the backup to be reported' \
     is_told backup.taken '^[^ ]+ \\(uid [0-9]+\\)$'
 [ "$(told backup.taken .)" = 1 ] ||
     fail "the backup was not reported exactly once"
 # A member requests the key every ten seconds.
-await 30 'the holders of the CA key to be reported' \
+await_within 30 'the holders of the CA key to be reported' \
     is_told authority.given '^drover/n[23] received the key of'
 
 # The entries also reach the followers.
 for node in $nodes; do
-	await 30 "the backup is in the audit log of $node" has "$node" audit \
+	await "the backup is in the audit log of $node" has "$node" audit \
 	    "any(.audit[]; .verb == \"backup.taken\" and
 	    .object == \"node/n2\" and .actor == \"$(id -un)\")"
-	await 30 "$node has audited the holders of the CA key" has "$node" \
+	await "$node has audited the holders of the CA key" has "$node" \
 	    audit '[.audit[] | select(.verb == "authority.given" and
 	    (.actor | startswith("drover/"))) | .new] | unique ==
 	    ["drover/n2", "drover/n3"]'

@@ -16,7 +16,7 @@ start_manager() {
 	    --storage.path="$work/am" --cluster.listen-address= \
 	    --web.listen-address="$manager"
 	manager_pid=$last
-	await 60 "Alertmanager to start" curl -sf "$manager/-/ready"
+	await "Alertmanager to start" curl -sf "$manager/-/ready"
 }
 start_models() {
 	mock_server models ollama $((port_base + 12)) m1-1
@@ -72,8 +72,8 @@ start receiver python3 "$mock_program" webhook "$work/port" \
     "$work/seen"
 start_manager
 start_models
-await 60 "the receiver to start" test -e "$work/port"
-await 60 "the mail server to start" grep -q ready "$work/mail.log"
+await "the receiver to start" test -e "$work/port"
+await "the mail server to start" grep -q ready "$work/mail.log"
 hook=http://127.0.0.1:$(cat "$work/port")
 from='from: "Drover <drover@example.org>", delay: 0s'
 trusted="$from, ca: $work/mail.pem"
@@ -97,7 +97,7 @@ configure n1 "backends: [{name: only, url: 'http://127.0.0.1:$((port_base +
     "   $from, $tested}" \
     "- {name: stripped, smtp: 'smtp://127.0.0.1:$smtp', $from, $tested}"
 run_node n1
-await 60 "a heartbeat" grep -q '^/SECRET' "$work/seen"
+await "a heartbeat" grep -q '^/SECRET' "$work/seen"
 
 passes tls
 passes plain
@@ -112,19 +112,19 @@ passes am
 passes pd
 resolved test || fail "the test incident is open: $(cat "$work/seen")"
 
-await 60 "the backend to be up" has n1 backends 'any(.backends[]; .state == "up")'
+await "the backend to be up" has n1 backends 'any(.backends[]; .state == "up")'
 kill -KILL "$models"
-await 60 "the alert" firing 1
-await 20 "mail to the valid addresses" grep -qx \
+await "the alert" firing 1
+await "mail to the valid addresses" grep -qx \
     'drover@example.org to a@example.org b@example.org' "$work/mail"
-await 20 "the audit entry of the incident" has n1 audit \
+await "the audit entry of the incident" has n1 audit \
     'any(.audit[]; .new | startswith("pd: open"))'
 
 # Alertmanager forgets its alerts when it restarts.
 kill -KILL "$manager_pid"
-await 20 "Alertmanager to exit" gone "$manager_pid"
+await "Alertmanager to exit" gone "$manager_pid"
 start_manager
-await 60 "the alert to be sent again" firing 1
+await "the alert to be sent again" firing 1
 
 touch "$work/seen.closed"
 fails beat '503: Cannot serve'
@@ -137,6 +137,6 @@ grep -q 'pagerduty 127\.0\.0\.1' "$work/shown" ||
 stop_node n1
 start_models
 run_node n1
-await 90 "the alert to be resolved" firing 0
+await_within 90 "the alert to be resolved" firing 0
 rm "$work/seen.closed"
-await 90 "the incident to be resolved" resolved backend.crash
+await_within 90 "the incident to be resolved" resolved backend.crash

@@ -9,7 +9,7 @@ time_scale 8
 start receiver python3 "$mock_program" webhook "$work/port" "$work/seen"
 mock_server models ollama $((port_base + 12)) m1-1
 models=$last
-await 60 "the receiver to start" test -e "$work/port"
+await "the receiver to start" test -e "$work/port"
 touch "$work/seen"
 install /dev/stdin "$work/SECRET" <<END
 #!/bin/sh
@@ -37,28 +37,28 @@ is_removal_reported() {
 
 found_cluster "${roles[@]}" "backends: [{name: only, url: '$mock_url'}]"
 join_node n2 "${roles[@]}" "$ops command: $work/SECRET}]"
-await 60 "the first holder" has_holders n2
+await "the first holder" has_holders n2
 join_node n3 "${roles[@]}" \
     "$ops webhook: 'http://127.0.0.1:$(<"$work/port")/ops'}]"
-await 60 "both holders" has_holders n2 n3
+await "both holders" has_holders n2 n3
 
 kill -KILL "$models"
-await 120 "the webhook of n3" grep -q backend.crash "$work/seen"
+await_within 120 "the webhook of n3" grep -q backend.crash "$work/seen"
 grep -qx backend.crash "$work/tried" || fail "n2 was not tried first"
 grep -q 'SECRET is broken' "$work/n2.log" || fail "n2 has not logged its error"
-await 60 "the leader to log the failure" \
+await "the leader to log the failure" \
     grep -q 'cannot notify ops: n2: exited with status 3' "$work/n1.log"
 ! grep SECRET "$work/n1.log" || fail "the command has left its node"
 
 reload n2
-await 60 "n3 to be the only holder" has_holders n3
+await "n3 to be the only holder" has_holders n3
 ctl n1 cluster remove n3 --force n3 -r retired >/dev/null ||
     fail "cannot remove n3"
-await 60 "a fault after the removal of n3" is_removal_reported
+await "a fault after the removal of n3" is_removal_reported
 
 reload n2 "$ops command: /bin/true}]"
-await 60 "the fault to end" fault_is_over n1 notify.failing
-await 60 "the leader to list n2" \
+await "the fault to end" fault_is_over n1 notify.failing
+await "the leader to list n2" \
     grep -q '"n2"' "$work/n1/state/cluster/receivers.json"
 reload n2
-await 60 "a fault after the reload" is_removal_reported
+await "a fault after the reload" is_removal_reported

@@ -18,7 +18,8 @@ join_holder() {
 	    "  class: '[ln]*[ne]', command: $work/SECRET $1}]"
 }
 heard() {
-	await 120 "the notification \"$1\"" grep -qx "$1" "$work/notified.log"
+	await_within 120 "the notification \"$1\"" grep -qx "$1" \
+	    "$work/notified.log"
 }
 # heard_only LINE...: the nodes that serve the cluster have sent just these.
 heard_only() {
@@ -36,19 +37,19 @@ for node in n2 n3 n4; do
 	join_holder $node ops
 done
 seat=--plain join_holder n5 private
-await 60 "the holders" has n1 notify \
+await "the holders" has n1 notify \
     '[.notify[] | .name, (.nodes | sort)] == ["ops", ["n2", "n3", "n4"]]'
 ctl n1 notify test >"$work/test.log" || fail "the test was not delivered"
 ! ctl n1 notify | finds SECRET || fail "the command has left its node"
 ! warns n1 'send alerts' || fail "doctor warns although three nodes deliver"
 for node in n2 n3 n4; do
-	await 60 "$node to save the holders" \
+	await "$node to save the holders" \
 	    grep -q '"n4"' "$work/$node/state/cluster/receivers.json"
 done
 
 echo "a planned stop is silent, and the next holder reports the lost leader"
 stop_node n2
-await 60 "the fault of n2" has n1 faults 'any(.faults[]; .target == "n2" and
+await "the fault of n2" has n1 faults 'any(.faults[]; .target == "n2" and
     .class == "node.down" and .severity == "minor")'
 kill_node n1
 heard 'n3 open leader.none the cluster'
@@ -56,7 +57,7 @@ heard 'n5 open leader.none the cluster'
 run_node n1
 heard 'n3 over leader.none the cluster'
 for node in n3 n4 n5; do
-	await 60 "$node to be up" is_up n1 $node
+	await "$node to be up" is_up n1 $node
 done
 
 echo "the last holder reports the loss of another"
@@ -67,11 +68,11 @@ heard_only 'n2 test test n1' 'n3 open leader.none the cluster' \
 ! grep '^n5 .* \(test\|node.down\) ' "$work/notified.log" ||
     fail "a plain node has served the cluster"
 for node in n1 n4 n5; do
-	await 60 "doctor on $node to warn" warns $node 'only n4 can send alerts'
+	await "doctor on $node to warn" warns $node 'only n4 can send alerts'
 done
 
 kill_node n4
-await 60 "a fault for the last receiver" fault_text n1 notify.failing
+await "a fault for the last receiver" fault_text n1 notify.failing
 run_node n2
-await 60 "the fault to end" fault_is_over n1 notify.failing
+await "the fault to end" fault_is_over n1 notify.failing
 heard 'n2 \(open\|again\) node.down n[34]'

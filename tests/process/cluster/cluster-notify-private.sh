@@ -29,11 +29,11 @@ echo key >"$work/MARKFILE"
 set_receivers 1
 set_receivers 2
 rm "$work/MARKFILE"
-await 60 "the receivers" has n2 notify '.notify | length == 3'
+await "the receivers" has n2 notify '.notify | length == 3'
 ! ctl n1 notify test >"$work/test.log" 2>&1 || fail "the test was delivered"
-await 60 "the failures" has n2 notify 'all(.notify[]; .problem != "")'
-await 60 "the event" has n2 events 'tostring | test("cannot notify pager")'
-await 60 "both reloads in the audit log" has n2 audit \
+await "the failures" has n2 notify 'all(.notify[]; .problem != "")'
+await "the event" has n2 events 'tostring | test("cannot notify pager")'
+await "both reloads in the audit log" has n2 audit \
     '[tostring | scan("change[(]s[)]")] | length >= 2'
 
 for verb in notify events audit faults; do
@@ -46,5 +46,5 @@ has n2 notify '.notify[0] | .to == "command on n1" and
 has n1 notify '.notify[0] | (.to | test("MARKCOMMAND")) and
     .problem == "cannot post to MARKTOKEN2"' ||
     fail "the leader's own users cannot see the error"
-await 30 "the error in the log" grep -q 'cannot post to MARKTOKEN2' \
+await "the error in the log" grep -q 'cannot post to MARKTOKEN2' \
     "$work/n1.log"

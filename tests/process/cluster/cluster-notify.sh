@@ -9,7 +9,7 @@ start receiver python3 "$mock_program" webhook "$work/port" "$work/seen"
 # Use a reserved port, because it stays unused for minutes during the test.
 mock_server models ollama $((port_base + 12)) m1-1
 models=$last
-await 60 "the receiver to start" test -e "$work/port"
+await "the receiver to start" test -e "$work/port"
 touch "$work/seen"
 ln -s seen "$work/seen.log"
 hook=http://127.0.0.1:$(cat "$work/port")
@@ -31,7 +31,7 @@ for node in n2 n3; do
 	join_node "$node" "$patient" "${notify[@]}"
 done
 for node in $nodes; do
-	await 60 "$node sees three voters" members "$node" voter 3
+	await "$node sees three voters" members "$node" voter 3
 done
 
 # heard PATH FILTER: count the matching notifications.
@@ -53,14 +53,14 @@ grep -q 4038 "$work/out" ||
 
 # There are two faults, but only the root cause is reported.
 kill -KILL "$models"
-await 60 "the webhook notification" \
+await "the webhook notification" \
     came night '.what == "open" and .target == "n1/only"'
-await 30 "the chat notification" \
+await "the chat notification" \
     came chat '.text | startswith("critical: backend.")'
-await 30 "the command notification" grep -q '"what":"open"' "$work/program"
+await "the command notification" grep -q '"what":"open"' "$work/program"
 # The audit entry is written after delivery, and needs a quorum.
 crash=$(ask n1 faults | jq -r '.faults[] | select(.class == "backend.crash").id')
-await 20 "the notification is in the audit log" has n1 audit 'any(.audit[];
+await "the notification is in the audit log" has n1 audit 'any(.audit[];
     .verb == "notice.sent" and .new == "night: open" and
     .object == "fault/'"$crash"'")'
 
@@ -68,7 +68,7 @@ await 20 "the notification is in the audit log" has n1 audit 'any(.audit[];
 for node in n2 n3; do
 	stop_node "$node"
 done
-await 60 "a notification that there is no leader" \
+await "a notification that there is no leader" \
     came night '.class == "leader.none" and
     .what == "open" and (.text | startswith("1 of 3 voters"))'
 # The end of the loss is reported even if the reporting node restarts.
@@ -79,7 +79,7 @@ run_node n3
 # If n2 starts after the election, the leader reports that it is down, and that
 # notification replaces the separate one.
 restored='.leader_restored or (.class == "leader.none" and .what == "over")'
-await 60 "a notification that there is a leader again" came night "$restored"
+await "a notification that there is a leader again" came night "$restored"
 [ "$(heard night "$restored")" = 1 ] ||
     fail "the event was not reported exactly once: $(cat "$work/seen")"
 
@@ -92,16 +92,16 @@ ctl n1 cluster transfer >/dev/null || fail "cannot transfer the leadership"
 other_leads() {
 	see_leader n1 && [ "$leading" != "$before" ]
 }
-await 20 "another node is the leader" other_leads
+await "another node is the leader" other_leads
 mock_server models ollama "$mock_port" m1-1
-await 150 "the failed delivery is reported" has "$leading" notify \
+await_within 150 "the failed delivery is reported" has "$leading" notify \
     'any(.notify[]; .name == "night" and (.problem | test("503")))'
 rm "$work/seen.closed"
 # The failed delivery may have been an earlier one, for another fault.
-await 180 "a notification that the fault is resolved" \
+await_within 180 "a notification that the fault is resolved" \
     came night '.class == "backend.crash" and
     .what == "over"'
 [ "$(heard night '.class == "backend.crash" and .what == "open"')" = 1 ] ||
     fail "the event was not reported exactly once: $(cat "$work/seen")"
-await 20 "the audit log has the entry" has "$leading" audit 'any(.audit[];
+await "the audit log has the entry" has "$leading" audit 'any(.audit[];
     .verb == "notice.sent" and .new == "night: over")'

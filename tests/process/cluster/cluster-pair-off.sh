@@ -26,42 +26,43 @@ is_recorded() {
 	    select(.class == \"$1\" and ($2))] | length == 1"
 }
 
-await 60 "n2 to be a standby" members n2 standby 1
-await 60 "n2 to see the voter" members n2 voter 1
-await 60 "doctor to warn of a single sender" doctor_warns
-await 60 "the server" has n2 backends 'any(.backends[]; .state == "up")'
+await "n2 to be a standby" members n2 standby 1
+await "n2 to see the voter" members n2 voter 1
+await "doctor to warn of a single sender" doctor_warns
+await "the server" has n2 backends 'any(.backends[]; .state == "up")'
 # A new member starts to watch the others within 500 ms of catching up.
-await 60 "n2 to catch up" has n2 cluster/status '.state.nodes == 2'
-await 60 "n2 to watch n1" has n2 nodes "any(.nodes[]; .name == \"n2\" and
+await "n2 to catch up" has n2 cluster/status '.state.nodes == 2'
+await "n2 to watch n1" has n2 nodes "any(.nodes[]; .name == \"n2\" and
     .sampled > $(date +%s%N) + 1e9)"
 stop_node n1
-await 60 "the missing voter to be named" heard '.class == "leader.none" and
+await "the missing voter to be named" heard '.class == "leader.none" and
     (.title | contains("n1, the only voter, was shut down"))'
 
 killed=$(date +%s%3N)
 kill -KILL "$models"
-await 60 "the alert with a command" heard '.class == "backend.crash" and
+await "the alert with a command" heard '.class == "backend.crash" and
     .what == "open" and .plan == null and
     (.text | contains("restart absent.service"))'
 id=$(jq -s 'map(select(.class == "backend.crash"))[0].fault' \
     "$work/notified.log")
-await 30 "the diagnosis" has n2 "faults/$id" \
+await "the diagnosis" has n2 "faults/$id" \
     '.faults[0] | .target == "n2/box" and .diagnosis != null'
 has n2 plans 'all(.plans[]; .target != "n2/box")' ||
     fail "a repair was planned without the log"
 mock_server models ollama "$mock_port" m1-1
-await 90 "the end of the fault" heard ".fault == $id and .what == \"over\""
+await_within 90 "the end of the fault" \
+    heard ".fault == $id and .what == \"over\""
 
 returned=$(date +%s%3N)
 run_node n1
 # The start is the time of a sample, which can precede the failed probe.
-await 60 "the crash in the history" is_recorded backend.crash \
+await "the crash in the history" is_recorded backend.crash \
     ".first_wall_ms > $killed - 5000 and .state == \"closed\" and
     .first_wall_ms < $returned"
-await 60 "the outage in the history" is_recorded quorum.lost \
+await "the outage in the history" is_recorded quorum.lost \
     ".first_wall_ms < $killed and .end_wall_ms > $returned"
-await 30 "the report" output_has 'n1, the only voter' ctl n2 report
-await 120 "the end of the outage" heard '.leader_restored or
+await "the report" output_has 'n1, the only voter' ctl n2 report
+await_within 120 "the end of the outage" heard '.leader_restored or
     (.class == "leader.none" and .what == "over")'
 : >"$work/acked"
 check_members n1 n2

@@ -16,7 +16,7 @@ three_voters '  election_timeout: 5s'
 patience=2
 start_client a
 start_client b
-acts_go_on 60
+acts_go_on
 
 echo "the leader is cut off"
 await_leader n2
@@ -36,21 +36,21 @@ nobody_leads() {
 }
 # Unlike cut_link, this lets ARP through, so no sender ever gets an error.
 drop_packets "ip saddr $(ip_of "$former")" "ip daddr $(ip_of "$former")"
-await 40 "another node is the leader" another_leads
-acts_go_on 60
-await 30 "the other nodes mark $former down" is_in "$one" "$former" down
-await 30 "$former steps down" nobody_leads
+await "another node is the leader" another_leads
+acts_go_on
+await "the other nodes mark $former down" is_in "$one" "$former" down
+await "$former steps down" nobody_leads
 status=0
 ctl "$former" note n1 'from the smaller part' 2>"$work/refused" || status=$?
 [ "$status" -eq 5 ] || fail "status $status: $(cat "$work/refused")"
 drop_packets
-await 40 "$former is back" is_in "$one" "$former" up
+await "$former is back" is_in "$one" "$former" up
 for one in $nodes; do
-	await 40 "$one knows the leader" another_leads
+	await "$one knows the leader" another_leads
 done
 
 echo "two do not hear each other, and the third hears both"
-await 20 "three voters" members n2 voter 3
+await "three voters" members n2 voter 3
 await_leader n2
 # shellcheck disable=SC2046
 set -- $(tr ' ' '\n' <<<"$nodes" | grep -vx "$leading")
@@ -61,7 +61,7 @@ deaths() {
 	    jq '[.events[] | select(.kind == "node.down")] | length'
 }
 # Their link went down earlier and may not be reconnected yet.
-await 40 "$1 reaches $2" has "$1" cluster/status \
+await "$1 reaches $2" has "$1" cluster/status \
     ".members[] | select(.name == \"$2\") | .role != \"stopped\""
 ends() {
 	grep -c "link to $2 closed" "$work/$1.log" || true
@@ -72,8 +72,8 @@ drop_packets "ip saddr $one ip daddr $other" "ip saddr $other ip daddr $one"
 is_missed() {
 	[ "$(ends "$1" "$2")" -gt "$missed" ]
 }
-await 60 "$1 loses contact with $2" is_missed "$1" "$2"
-acts_go_on 60
+await "$1 loses contact with $2" is_missed "$1" "$2"
+acts_go_on
 [ "$(leader "$leading")" = "$leading" ] || fail "$leading lost the leadership"
 [ "$(deaths)" -eq "$dead" ] || fail "a reachable node was marked down"
 
@@ -85,7 +85,7 @@ drop_packets
 stop_clients
 [ "$(deaths)" -eq "$dead" ] || fail "a reachable node was marked down"
 # ask_again uses n1, whose links may have been lost, so wait for it.
-await 60 "n1 reaches the leader" has n1 policies '.reply.number == 1000'
+await "n1 reaches the leader" has n1 policies '.reply.number == 1000'
 # shellcheck disable=SC2034
 patience=30
 ask_again "$work/acked"

@@ -24,7 +24,7 @@ three_voters
 note_count=0
 write_note() {
 	note_count=$((note_count + 1))
-	await 60 "$1 commits a note" post_note "$1" "note-$note_count"
+	await "$1 commits a note" post_note "$1" "note-$note_count"
 }
 post_note() {
 	local response
@@ -47,13 +47,14 @@ rejoin() {
 	local node
 	power_on "$1"
 	run_node "$1"
-	await 60 "$1 has the notes it missed" has "$1" notes \
+	await "$1 has the notes it missed" has "$1" notes \
 	    ".notes | length == $note_count"
 	write_note "$1"
 	for node in $nodes; do
-		await 90 "$node sees three nodes up" has "$node" nodes \
+		await_within 90 "$node sees three nodes up" has "$node" nodes \
 		    '[.nodes[] | select(.state == "up")] | length == 3'
-		await 90 "$node sees three voters" members "$node" voter 3
+		await_within 90 "$node sees three voters" \
+		    members "$node" voter 3
 	done
 }
 
@@ -64,8 +65,8 @@ victim=$leading
 survivors=${nodes/$victim/}
 power_off "$victim"
 for node in $survivors; do
-	await 60 "$node has a new leader" has_new_leader "$node" "$victim"
-	await 60 "$node marks $victim down" is_down "$node" "$victim"
+	await "$node has a new leader" has_new_leader "$node" "$victim"
+	await "$node marks $victim down" is_down "$node" "$victim"
 	write_note "$node"
 done
 rejoin "$victim"
@@ -80,7 +81,7 @@ write_note "$leading"
 change_address "$moved" 10.77.0.50/24
 rejoin "$moved"
 for node in $nodes; do
-	await 60 "$node stores the new address of $moved" jq -e "any(.members[];
+	await "$node stores the new address of $moved" jq -e "any(.members[];
 	    .name == \"$moved\" and .address == \"10.77.0.50:7433\")" \
 	    "$work/$node/state/cluster/roster.json"
 done

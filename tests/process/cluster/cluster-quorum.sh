@@ -30,31 +30,31 @@ found_cluster '  standbys: 0'
 for node in n2 n3 n4; do
 	join_node $node '  standbys: 0'
 done
-await 60 "three voters" members n1 voter 3
+await "three voters" members n1 voter 3
 # The roles in the node list follow the Raft configuration with a delay.
-await 60 "the node list shows three voters" has n1 nodes \
+await "the node list shows three voters" has n1 nodes \
     '[.nodes[] | select(.role == "voter")] | length == 3'
 lone=$(ask n1 nodes | jq -r '[.nodes[] | select(.role == "plain")][0].name')
 voters=$(echo n1 n2 n3 n4 | tr ' ' '\n' | grep -v "$lone")
 # shellcheck disable=SC2086
 set -- $voters
 for node; do
-	await 60 "$node sees three voters" members "$node" voter 3
-	await 60 "$node sees four nodes up" nodes_are "$node" up 4
+	await "$node sees three voters" members "$node" voter 3
+	await "$node sees four nodes up" nodes_are "$node" up 4
 done
-await 60 "$lone sees four nodes up" nodes_are "$lone" up 4
+await "$lone sees four nodes up" nodes_are "$lone" up 4
 
 quorum_faults "$1" 0 || fail "a normal start raised quorum.lost"
 
 kill_node "$2"
 kill_node "$3"
-await 40 "$1 reports that there is no leader" tells "$1" leader.none 1
-await 20 "$1 sees two nodes down" nodes_are "$1" down 2
+await "$1 reports that there is no leader" tells "$1" leader.none 1
+await "$1 sees two nodes down" nodes_are "$1" down 2
 for node in "$1" "$lone"; do
-	await 20 "quorum.lost on $node" quorum_faults "$node" 1 \
+	await "quorum.lost on $node" quorum_faults "$node" 1 \
 	    '1 of 3 voters are reachable.* 2 needed'
 done
-await 40 "the silence is counted on without a leader" has "$1" nodes \
+await "the silence is counted on without a leader" has "$1" nodes \
     '[.nodes[].state_reason | select(test("no contact for [0-9]+ s"))] |
     length == 2'
 has "$1" faults/1 '[.faults[].class] == ["quorum.lost"]' ||
@@ -78,19 +78,19 @@ ctl "$1" hold cluster --for 1h -r "a test" 2>"$work/hold.log" || got=$?
     fail "status $got: $(cat "$work/hold.log")"
 
 run_node "$2"
-await 40 "there is a leader" has "$1" events '[.events[] |
+await "there is a leader" has "$1" events '[.events[] |
     select(.kind == "leader.change" and
     (.text | endswith("(previous: none)")))] |
     length == 1'
-await 20 "an operator action succeeds" \
+await "an operator action succeeds" \
     ctl "$1" hold cluster --for 1h -r "a test"
 for node in "$1" "$lone"; do
-	await 20 "quorum.lost to end on $node" quorum_faults "$node" 0
+	await_within 20 "quorum.lost to end on $node" quorum_faults "$node" 0
 done
 
 kill_node "$1"
 kill_node "$2"
-await 40 "$lone reports that it is cut off" tells "$lone" cluster.unreachable 1
-await 30 "$lone shows the other nodes as unknown" nodes_are "$lone" unknown 3
+await "$lone reports that it is cut off" tells "$lone" cluster.unreachable 1
+await "$lone shows the other nodes as unknown" nodes_are "$lone" unknown 3
 nodes_are "$lone" up 1 || fail "$lone does not show itself as up"
-await 30 "quorum.lost on $lone" quorum_faults "$lone" 1 '0 of 3 voters'
+await "quorum.lost on $lone" quorum_faults "$lone" 1 '0 of 3 voters'

@@ -8,13 +8,13 @@ set -o pipefail
 found_cluster
 join_node n2
 join_node n3
-await 60 "there are three voters" members n1 voter 3
+await "there are three voters" members n1 voter 3
 # The audit check below needs the state, not only Raft, to list them as voters.
-await 60 "the state of n3 lists three voters" has n3 nodes \
+await "the state of n3 lists three voters" has n3 nodes \
     '[.nodes[] | select(.role == "voter")] | length == 3'
-await 30 "n3 has the CA key" test -f "$work/n3/state/cluster/ca.key"
+await "n3 has the CA key" test -f "$work/n3/state/cluster/ca.key"
 ctl n3 note n3 "before" >/dev/null || fail "cannot add a note"
-await 20 "n3 has the note" has n3 notes 'any(.notes[]; .text == "before")'
+await "n3 has the note" has n3 notes 'any(.notes[]; .text == "before")'
 kill_node n1
 kill_node n2
 ! ctl n3 note n3 "without a majority" 2>"$work/err" ||
@@ -30,9 +30,9 @@ recover || fail "cluster recover failed without --yes: $(cat "$work/err")"
 [ "$(grep -c '^  voter ' "$work/out")" = 3 ] || fail "$(cat "$work/out")"
 recover n3 --yes || fail "cluster recover failed: $(cat "$work/err")"
 run_node n3
-await 20 "n3 is the leader" has n3 cluster/status \
+await "n3 is the leader" has n3 cluster/status \
     'any(.members[]; .name == "n3" and .role == "leader")'
-await 20 "the state lists n3 as the only voter" has n3 audit \
+await "the state lists n3 as the only voter" has n3 audit \
     '[.audit[] | select(.verb == "node.register" and
     (.old | startswith("voter")) and (.new | startswith("plain")))] |
     length == 2'
@@ -46,8 +46,8 @@ line=$(ctl n3 cluster token 2>/dev/null)
 "$bin/droverd" join -s "$work/n4/state" -f "$work/n4/drover.conf" \
     "${line##* }" >"$work/n4.log" 2>&1 || fail "n4 cannot join"
 run_node n4
-await 40 "n4 has the log" has n4 notes 'any(.notes[]; .text == "before")'
-await 40 "n4 is a standby" members n3 standby 1
+await "n4 has the log" has n4 notes 'any(.notes[]; .text == "before")'
+await "n4 is a standby" members n3 standby 1
 
 # A removed node returns with its old log.  It reports its removal and can join
 # like a new node.
@@ -55,9 +55,9 @@ says_so() {
 	ctl n1 cluster | finds 'n1 was removed from the cluster; run "droverd join"'
 }
 run_node n1
-await 40 "n1 reports that it was removed" says_so
+await "n1 reports that it was removed" says_so
 stop_node n1
 join n1 "$(invite n3)" || fail "n1 cannot join: $(cat "$work/join.out")"
 run_node n1
-await 40 "n1 is back" is_up n3 n1
-await 60 "there are three voters again" members n3 voter 3
+await "n1 is back" is_up n3 n1
+await "there are three voters again" members n3 voter 3

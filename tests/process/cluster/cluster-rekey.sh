@@ -19,7 +19,7 @@ start_client a
 invited=$(invite n1 --plain --uses 2)
 ctl n2 cluster rekey >"$work/rekey.out" 2>&1 ||
     fail "cluster rekey failed: $(cat "$work/rekey.out")"
-await 30 "the earlier invitations are revoked" \
+await "the earlier invitations are revoked" \
     has n2 cluster/invitations '.invitations == []'
 has_other() {
 	local node=$1 own="$work/$1/state/cluster"
@@ -28,14 +28,14 @@ has_other() {
 	    openssl verify -CAfile "$own/ca.crt" "$own/node.pem" >/dev/null 2>&1
 }
 for node in n1 n2 n4; do
-	await 30 "$node has the new CA" has_other "$node"
+	await "$node has the new CA" has_other "$node"
 done
-acts_go_on 60
+acts_go_on
 run_node n3
-await 30 "n3 comes back" is_up n1 n3
-await 30 "n3 has the new CA" has_other n3
+await "n3 comes back" is_up n1 n3
+await "n3 has the new CA" has_other n3
 for node in n1 n2 n3; do
-	await 40 "$node has the CA key" \
+	await "$node has the CA key" \
 	    test -e "$work/$node/state/cluster/ca.key"
 done
 
@@ -57,7 +57,7 @@ before=$(fingerprint n1)
 ctl n1 cluster rekey --request again >"$work/rekey.out" 2>&1 ||
     fail "cluster rekey failed: $(cat "$work/rekey.out")"
 await_leader n1
-await 30 "all nodes have the third CA" other_than "$before"
+await "all nodes have the third CA" other_than "$before"
 before=$(fingerprint n1)
 ctl n1 cluster rekey --request again >"$work/rekey.out" 2>&1 ||
     fail "the repeated request failed: $(cat "$work/rekey.out")"
@@ -70,8 +70,8 @@ mkdir "$work/$leading/state/cluster/ca.next"
 [ "$(fingerprint "$leading")" = "$before" ] ||
     fail "the CA changed on a full disk"
 rmdir "$work/$leading/state/cluster/ca.next"
-await 60 "the requested rekey completes" other_than "$before"
-await 30 "the earlier invitations are revoked" \
+await "the requested rekey completes" other_than "$before"
+await "the earlier invitations are revoked" \
     has n1 cluster/invitations '.invitations == []'
 has n1 'audit?object=cluster/test' \
     '[.audit[] | select(.verb == "cluster.rekey")] | length == 3' ||
@@ -86,12 +86,12 @@ stop_node n4
 join n4 "$(invite "$leading" --plain)" ||
     fail "n4 cannot rejoin: $(cat "$work/join.out")"
 run_node n4
-await 20 "n1 sees n4 again" is_up n1 n4
+await "n1 sees n4 again" is_up n1 n4
 configure n5
 ! join n5 "$invited" || fail "n5 joined with an earlier invitation"
 join n5 "$(invite n3 --plain)" ||
     fail "n5 cannot join: $(cat "$work/join.out")"
 run_node n5
-await 20 "n1 sees n5" is_up n1 n5
+await "n1 sees n5" is_up n1 n5
 stop_clients
 check_members n1 n2 n3

@@ -33,20 +33,20 @@ ctl "$leading" cluster remove n4 --force n4 >/dev/null ||
 : >"$work/$late.log"
 run_node "$late"
 # A node is still shown as up for two seconds after it has stopped.
-await 30 "$late sees three voters" members "$late" voter 3
-await 30 "$late is back" is_up "$leading" "$late"
-await 20 "$late to drop n4" has_let_go
+await "$late sees three voters" members "$late" voter 3
+await "$late is back" is_up "$leading" "$late"
+await_within 20 "$late to drop n4" has_let_go
 ! says_so "$removed" || fail "$removed reported its removal too early"
 ctl "$leading" cluster remove "$removed" --force "$removed" >/dev/null ||
     fail "cannot remove $removed"
 for node in "$removed" n4; do
-	await 30 "$node reports that it was removed" says_so "$node"
+	await "$node reports that it was removed" says_so "$node"
 	has "$node" events?limit=1000 "any(.events[]; .kind == \"cluster.unreachable\" and
 	    (.text | test(\"was removed\")))" ||
 	    fail "$node has no event for its removal"
 	stop_node "$node"
 	run_node "$node"
-	await 30 "$node reports its removal again" says_so "$node"
+	await "$node reports its removal again" says_so "$node"
 done
 # Test the condition that the script in drover-deployment(7) uses to rejoin.
 asked=$(sed -n 's/^ *\(droverstat .*removed\); then$/\1/p' \
@@ -69,7 +69,7 @@ for node in "$removed" n4; do
 	join "$node" "$(invite "$leading")" ||
 	    fail "$node cannot rejoin: $(cat "$work/join.out")"
 	run_node "$node"
-	await 30 "$node is back" is_up "$leading" "$node"
+	await "$node is back" is_up "$leading" "$node"
 	! says_so "$node" || fail "$node still reports that it was removed"
 done
 
@@ -86,4 +86,4 @@ join n4 "$(invite "$leading")" ||
 [ "$(joins)" -le $((before + 2)) ] ||
     fail "unexpected audit log: $(ask "$leading" audit)"
 run_node n4
-await 30 "n4 is back once more" is_up "$leading" n4
+await "n4 is back once more" is_up "$leading" n4

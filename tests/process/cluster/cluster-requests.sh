@@ -15,10 +15,10 @@ line=$(ctl n1 cluster token --plain -r "a spare one" 2>/dev/null)
 "$bin/droverd" join -s "$work/n4/state" -f "$work/n4/drover.conf" \
     "${line##* }" >"$work/n4.log" 2>&1 || fail "n4 cannot join"
 run_node n4
-await 20 "n1 sees n4" has n1 nodes \
+await "n1 sees n4" has n1 nodes \
     '.nodes[] | select(.name == "n4") | .state == "up"'
 for node in n1 n2 n3; do
-	await 60 "$node sees three voters" members "$node" voter 3
+	await "$node sees three voters" members "$node" voter 3
 done
 
 # A forwarded command is visible on the node that received it once it returns.
@@ -30,7 +30,7 @@ for node in n1 n2 n3 n4; do
 	has "$node" notes '.age_ms >= 0' ||
 	    fail "$node: the response lacks age_ms"
 done
-await 30 "the audit log names n4" has n1 audit 'any(.audit[];
+await "the audit log names n4" has n1 audit 'any(.audit[];
     .verb == "note.put" and (.origin | endswith(" at n4")))'
 
 # A follower publishes consecutive entries in batches, but must store each one
@@ -61,13 +61,13 @@ done
 
 # Commands wait while the leader tries to transfer its leadership.  The attempt
 # lasts for one election timeout, because n2 is frozen.
-await 30 "n1 is the leader" \
+await "n1 is the leader" \
     output_has '^n1 is the leader$' ctl n3 cluster transfer n1
 core=$(pgrep -P "$(pid_of_node n2)" -x drover-core)
 kill -STOP "$core"
 start transfer ctl n1 cluster transfer n2
 transfer=$last
-await 30 "the transfer to start" has n1 audit \
+await "the transfer to start" has n1 audit \
     'any(.audit[]; .verb == "cluster.transfer" and .object == "node/n2")'
 start forwarded ctl n3 note n3 "forwarded during a transfer"
 ctl n1 note n1 "during a transfer" >/dev/null ||
@@ -79,11 +79,11 @@ kill -CONT "$core"
 # No request fails when leadership is transferred or the leader is killed.  A
 # transfer is abandoned if n2 stalls for one election timeout.  With a longer
 # timeout, cluster-audit.sh checks that the first attempt succeeds.
-await 30 "n2 is the leader" \
+await "n2 is the leader" \
     output_has '^n2 is the leader$' ctl n3 cluster transfer n2
 ctl n3 cluster transfer n2 | finds -x 'n2 is the leader' ||
     fail "a transfer to the current leader failed"
-await 30 "n3 knows the new leader" has n3 cluster/status \
+await "n3 knows the new leader" has n3 cluster/status \
     'any(.members[]; .name == "n2" and .role == "leader")'
 kill_node n2
 ctl n4 note n4 "while it changes" >/dev/null ||
@@ -101,4 +101,4 @@ ctl n3 cluster remove n4 --force n4 -r "sold" >/dev/null ||
 refused() {
 	! ctl n4 note n4 "still here"
 }
-await 20 "n4 is refused" refused
+await "n4 is refused" refused

@@ -24,7 +24,7 @@ ctl n1 restore "$work/test.db" --state-directory "$work/n1/state" --yes \
     >"$work/restore.out" 2>&1 ||
     fail "restore failed: $(cat "$work/restore.out")"
 run_node n1
-await 20 "droverd has started" has n1 health .reply
+await "droverd has started" has n1 health .reply
 got=0
 ctl n1 cluster token >"$work/token.out" 2>&1 || got=$?
 [ "$got" -eq 3 ] && grep -q '3028 NO_CLUSTER' "$work/token.out" ||
@@ -46,8 +46,8 @@ for node in n2 n3; do
 	run_node "$node"
 done
 for node in $nodes; do
-	await 60 "$node sees three voters" members "$node" voter 3
-	await 20 "$node has the hold" has "$node" holds '.holds | length == 1'
+	await "$node sees three voters" members "$node" voter 3
+	await "$node has the hold" has "$node" holds '.holds | length == 1'
 done
 # The leader must not apply a node's old liveness state after it has rejoined.
 has n1 'audit?limit=1000' '[.audit[] | select(.object == "node/n3")] |

@@ -9,7 +9,7 @@ time_scale 10
 found_cluster
 join_node n2
 seat=--plain join_node n3
-await 60 "n2 is a standby" members n1 standby 1
+await "n2 is a standby" members n1 standby 1
 await_keys 3
 stop_node n2
 stop_node n3
@@ -19,11 +19,11 @@ run_node n2
 run_node n3
 
 for node in n2 n3; do
-	await 60 "$node renews its certificate" is_good_for $node 864000
-	await 60 "$node is up" is_up n1 $node
+	await "$node renews its certificate" is_good_for $node 864000
+	await "$node is up" is_up n1 $node
 done
 for node in n1 n2 n3; do
-	await 30 "$node shows the new certificate" has $node cluster/status \
+	await "$node shows the new certificate" has $node cluster/status \
 	    '.members | length == 2 and all(.certificate > now * 1e9)'
 done
 has n1 faults 'all(.faults[]; .device != "cluster/node.pem")' ||

@@ -21,10 +21,10 @@ found_cluster "$(backend_lines 1)"
 join_node n2
 join_node n3
 seat=--plain join_node n4
-await 60 "three voters" members n1 voter 3
+await "three voters" members n1 voter 3
 await_keys 4
 for node in n2 n3 n4; do
-	await 30 "$node to reach n1's router" reaches_n1 "$node"
+	await "$node to reach n1's router" reaches_n1 "$node"
 	refuses n1 "$(pem_of "$node" router)" ||
 	    fail "n1 accepts the router of $node"
 done
@@ -63,10 +63,10 @@ for node in n1 n2; do
 	run_node "$node"
 done
 for node in n1 n2; do
-	await 60 "$node to replace its key" has_replaced "$node"
+	await "$node to replace its key" has_replaced "$node"
 done
-await 30 "n1 to refuse the old key of n2" refuses n1 "$work/n2.held"
-await 30 "n2 to refuse the old key of n1" refuses n2 "$work/n1.held"
+await "n1 to refuse the old key of n2" refuses n1 "$work/n2.held"
+await "n2 to refuse the old key of n1" refuses n2 "$work/n1.held"
 
 # A non-member has its new key certified by a member.  The core first removes
 # a router.pem that is not its own.
@@ -74,13 +74,13 @@ cp "$(pem_of n3 router)" "$(pem_of n4 router)"
 keep_key n4
 run_node n3
 run_node n4
-await 60 "n4 to replace its key" has_replaced n4
+await "n4 to replace its key" has_replaced n4
 grep -q 'removed cluster/router.pem' "$work/n4.log" ||
     fail "n4 has kept the router.pem of another node"
-await 30 "n1 to refuse the old key of n4" refuses n1 "$work/n4.held"
+await "n1 to refuse the old key of n4" refuses n1 "$work/n4.held"
 for node in n3 n4; do
-	await 30 "$node to return" is_up n1 "$node"
-	await 30 "$node to refuse the old key of n1" \
+	await "$node to return" is_up n1 "$node"
+	await "$node to refuse the old key of n1" \
 	    refuses "$node" "$work/n1.held"
 done
 shares_keys n1 '[]' || fail "keys are shared: $(ask n1 cluster/status)"
@@ -95,9 +95,9 @@ is_certified_anew() {
 cp "$work/n1/state/cluster/ca.crt" "$work/former.crt"
 ctl n1 cluster rekey >"$work/out" 2>&1 || fail "rekey: $(cat "$work/out")"
 for node in n1 n2 n4; do
-	await 30 "a new certificate for $node" is_certified_anew "$node"
+	await "a new certificate for $node" is_certified_anew "$node"
 	has_replaced "$node" || fail "the router of $node has another key"
 done
 for node in n2 n3 n4; do
-	await 30 "$node to reach n1's router" reaches_n1 "$node"
+	await "$node to reach n1's router" reaches_n1 "$node"
 done

@@ -27,7 +27,7 @@ is_kind() {
 	has "$1" cluster/status \
 	    ".members[] | select(.name == \"$2\") | .kind == \"$3\""
 }
-await 60 "n4 is a standby" is_kind n1 n4 standby
+await "n4 is a standby" is_kind n1 n4 standby
 [ "$(leader n1)" != n3 ] || ctl n1 cluster transfer n1 >/dev/null ||
     fail "n3 is still the leader"
 
@@ -38,20 +38,20 @@ rests() {
 	has n1 cluster/status \
 	    '.members[] | select(.name == "n3") | .problem != ""'
 }
-await 30 "Raft on n3 has stopped" rests
+await "Raft on n3 has stopped" rests
 # n3 is suspect while its core restarts.
-await 20 "n3 is up" is_up n1 n3
+await "n3 is up" is_up n1 n3
 is_replaced() {
 	has n1 cluster/status '[.members[] | select(.kind == "voter") | .name] |
 	    sort != ["n1", "n2", "n3"]'
 }
-await 60 "the voters change" is_replaced
+await "the voters change" is_replaced
 # ROLE_DOWN_MS is 30 s, counted from the last response of n3, which may have
 # come a little before the disk was filled.
 [ $((SECONDS - filled)) -ge 25 ] ||
     fail "n3 was replaced after only $((SECONDS - filled)) s: $(ctl n1 cluster)"
-await 60 "n4 is a voter" is_kind n1 n4 voter
-await 20 "n3 is a standby" is_kind n1 n3 standby
+await "n4 is a voter" is_kind n1 n4 voter
+await "n3 is a standby" is_kind n1 n3 standby
 grep -qh 'Raft on n3 has not responded for' "$work"/n?.log ||
     fail "no node logged the reason"
 
@@ -59,11 +59,11 @@ kill_node n2
 noted() {
 	ctl n1 note n1 "without n2 and n3" >/dev/null
 }
-await 20 "two of three voters commit an entry" noted
+await_within 20 "two of three voters commit an entry" noted
 
 # n3 catches up when space is freed.
 rm "$work/n3/state/ballast"
 is_back() {
 	has n3 notes 'any(.notes[]; .text == "without n2 and n3")'
 }
-await 60 "n3 has caught up" is_back
+await "n3 has caught up" is_back

@@ -11,7 +11,7 @@ three_voters
 patience=1
 start_client a
 start_client b
-acts_go_on 60
+acts_go_on
 
 state_of() {
 	ask "$1" nodes | jq -r ".nodes[] | select(.name == \"$2\") | .state"
@@ -25,7 +25,7 @@ is_suspect() {
 	[ "$(state_of n2 n1)" = suspect ] && [ "$(state_of n3 n1)" = suspect ]
 }
 # A stall may have changed the leader, and can make a transfer fail.
-await 30 "n1 is the first leader" ctl n2 cluster transfer n1
+await "n1 is the first leader" ctl n2 cluster transfer n1
 core=$(pgrep -P "$(pid_of_node n1)" -x drover-core)
 # Queue a command on the stopped core's socket.  The core reads it while it
 # still believes that it is the leader.
@@ -45,9 +45,9 @@ for round in 1 2; do
 	kill -STOP "$core"
 	stopped=$SECONDS
 	[ "$round" -eq 2 ] || { late & late=$!; passed & passed=$!; }
-	await 20 "another node is the leader" another_leads
-	await 20 "n1 is suspect" is_suspect
-	acts_go_on 30
+	await_within 20 "another node is the leader" another_leads
+	await_within 20 "n1 is suspect" is_suspect
+	acts_go_on
 	while [ $((SECONDS - stopped)) -lt 10 ]; do
 		[ "$(state_of n2 n1)" != down ] ||
 		    fail "the paused n1 was marked down"
@@ -57,11 +57,11 @@ for round in 1 2; do
 	    [ "$(number_of "$(cat "$work/passed")")" = 1000 ]; } ||
 	    fail "n2 waited for the paused leader: $(cat "$work/passed")"
 	kill -CONT "$core"
-	await 20 "n1 is up again" is_up n2 n1
+	await "n1 is up again" is_up n2 n1
 	[ "$round" -eq 1 ] || break
 	wait "$late" || fail "the late action got no response"
-	await 30 "n1 can become the leader again" ctl n2 cluster transfer n1
-	await 30 "n1 is the leader" has n2 cluster/status \
+	await "n1 can become the leader again" ctl n2 cluster transfer n1
+	await "n1 is the leader" has n2 cluster/status \
 	    '.members[] | select(.name == "n1") | .role == "leader"'
 done
 stop_clients

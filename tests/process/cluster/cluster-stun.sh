@@ -6,7 +6,7 @@
 . "$tests/lib/cluster-library.sh"
 
 start stun python3 "$tests/helpers/stun-server.py" "$work/stun.port"
-await 60 "the STUN server responds" test -s "$work/stun.port"
+await "the STUN server responds" test -s "$work/stun.port"
 
 found_cluster
 configure n2 "  stun: \"127.0.0.1:$(cat "$work/stun.port")\""
@@ -20,13 +20,13 @@ registered() {
 	has n1 'audit?limit=20' "[.audit[] | select(.object == \"node/n2\" and
 	    .verb == \"node.register\")][0].new | contains(\"$outer\")"
 }
-await 30 "n2 is registered at $outer" registered
+await "n2 is registered at $outer" registered
 before=$(grep -c 'linked with n2' "$work/n1.log")
 stop_node n1
 run_node n1
 linked_again() {
 	[ "$(grep -c 'linked with n2' "$work/n1.log")" -gt "$before" ]
 }
-await 30 "n1 and n2 are linked again" linked_again
-await 20 "an operator action succeeds" ctl n2 note n2 'from behind NAT'
+await "n1 and n2 are linked again" linked_again
+await "an operator action succeeds" ctl n2 note n2 'from behind NAT'
 registered || fail "the address of n2 has changed: $(ctl n1 audit)"

@@ -15,7 +15,7 @@ nodes='n1 n2'
 port=$((port_base + 1))
 ca=$work/n1/state/cluster
 core=$(pgrep -P "$(pid_of_node n1)" -x drover-core)
-await 40 "n2 is a standby" members n1 standby 1
+await "n2 is a standby" members n1 standby 1
 
 # certify FILE NAME WHEN CA: issue a one-day certificate for
 # "URI:drover://test/NAME".  WHEN is "now" or a libfaketime offset.
@@ -55,7 +55,7 @@ turned_away() {
 	more_refusals() {
 		[ "$(refusals "$why")" -gt "$before" ]
 	}
-	await 30 "a connection is refused: $why" more_refusals
+	await "a connection is refused: $why" more_refusals
 }
 garbage() {
 	yes 'no TLS at all' | head -c 20000 | timeout 20 bash -c \
@@ -69,7 +69,7 @@ idle() {
 	done
 	echo connected
 	exec sleep infinity' bash "$1" "$port"
-	await 60 "$1 idle connections are open" \
+	await "$1 idle connections are open" \
 	    grep -qx connected "$work/idle.log"
 }
 
@@ -112,16 +112,16 @@ for _ in 1 2 3; do
 	all_of_them
 done
 idle 300
-acts_go_on 60
+acts_go_on
 as_before() {
 	[ "$(descriptors)" -le $((had + 4)) ]
 }
-await 60 "the descriptors are closed: $had" as_before
+await "the descriptors are closed: $had" as_before
 stop_clients
 [ "$(memory_kib)" -le $((used + 16384)) ] ||
     fail "memory grew from $used to $(memory_kib) KiB"
 kill -0 "$core" || fail "the core of n1 was restarted"
-await 20 "n2 is up" is_up n1 n2
+await "n2 is up" is_up n1 n2
 echo "descriptors $had, then $(descriptors);" \
     "memory $used KiB, then $(memory_kib)"
 check_members $nodes

@@ -29,15 +29,15 @@ counts() {
 	has "$1" usage ".complete and .total.requests == $2"
 }
 await_final_router n1
-await 60 'n1 to know the key and the model' lists_model n1
-await 60 'n2 to know the key and the model' lists_model n2
+await 'n1 to know the key and the model' lists_model n1
+await 'n2 to know the key and the model' lists_model n2
 
 # n1 forwards these to n2.
 [ "$(send n1 mock)" = 200 ] || fail "$(<"$work/answer")"
 tokens=$(jq -s '.[-1] | .prompt_eval_count + .eval_count' "$work/answer")
 [ "$(send n1 mock:latest)$(send n2 mock)$(send n2 none)" = 200200404 ] ||
     fail "$(<"$work/answer")"
-await 20 'the non-member to report 4 requests' counts n2 4
+await 'the non-member to report 4 requests' counts n2 4
 ctl n2 usage --by node,model --csv | cut -d, -f1-4 >"$work/csv.log"
 diff - "$work/csv.log" <<'END' || fail 'wrong CSV'
 node,model,requests,errors
@@ -63,27 +63,27 @@ logged_tokens_are() {
 	jq -es 'map(select(.path == "/api/generate" and .status == 200) |
 	    .prompt_tokens + .tokens) | add '"$1" "$work"/n?/state/access.log
 }
-await 30 'the access logs to be written' logged_tokens_are ">= 3 * $tokens"
+await 'the access logs to be written' logged_tokens_are ">= 3 * $tokens"
 logged_tokens_are "== 3 * $tokens" >/dev/null ||
     fail 'the access logs count tokens twice'
 
 # The router is replaced, and the core is killed, under load.
 at_n1=$(router_of n1)
 start_load busy -c 8 -n 3000 -t 1000 -k 2 "${at_n1#*:}"
-await 20 'the load to be counted' has n1 usage '.total.requests > 4'
+await 'the load to be counted' has n1 usage '.total.requests > 4'
 kill -USR2 "$(pid_of_node n1)"
 wait "${load_pids[busy]}"
 kill_core n1
 sent=$(jq .answered "$work/busy.json")
-await 30 "$sent more requests" has n1 usage \
+await "$sent more requests" has n1 usage \
     ".complete and .total.requests - .total.errors == $sent + 3"
 has n1 keys "[.usage[] | select(.key == \"ann\").tokens] | add ==
     3 * $tokens" || fail "droverctl keys lost tokens: $(ctl n1 keys)"
 
 # A spreadsheet must not interpret a name as a formula.
 ctl n1 key put ann --models mock --daily-tokens $((4 * tokens)) >/dev/null 2>&1
-await 20 'the limit on models' output_has 403 send n1 '=1+1,\"x\"'
-await 20 'the name in the CSV' output_has "^\"'=1+1,\"\"x\"\"\",[0-9]" \
+await 'the limit on models' output_has 403 send n1 '=1+1,\"x\"'
+await 'the name in the CSV' output_has "^\"'=1+1,\"\"x\"\"\",[0-9]" \
     ctl n1 usage --by model --csv
 
 # A flood of invented names is counted in full, in a bounded number of rows.
@@ -92,18 +92,18 @@ curl -sS -K <(for i in {1..300}; do
 	printf '%s\n' "url = http://$at_n1/api/generate" \
 	    "header = X-Api-Key:$secret" "data = {\"model\":\"flood$i\"}"
 done) >"$work/flood"
-await 20 'the flood to be counted' has n1 'usage?by=model' '(.usage | length <
+await 'the flood to be counted' has n1 'usage?by=model' '(.usage | length <
     60) and ([.usage[] | select(.model | test("flood|other")).requests] |
     add == 300)'
 
 # The budget covers both nodes, even if one is down and the other restarted.
-await 20 'n2 to accept one more request' output_has 200 send n2 mock
-await 20 'n1 to enforce the budget' output_has 429 send n1 other
+await 'n2 to accept one more request' output_has 200 send n2 mock
+await 'n1 to enforce the budget' output_has 429 send n1 other
 kill_node n2
 stop_node n1
 run_node n1
-await 30 'the budget after a restart' output_has 429 send n1 other
-await 30 'n2 to be reported as missing' has n1 'usage?by=node' \
+await 'the budget after a restart' output_has 429 send n1 other
+await 'n2 to be reported as missing' has n1 'usage?by=node' \
     '(.complete | not) and .missing[0].node == "n2" and
     .usage[1].requests >= 3'
 ctl n1 usage | finds '^incomplete: n2 is unreachable' || fail "$(ctl n1 usage)"

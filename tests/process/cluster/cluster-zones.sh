@@ -30,19 +30,19 @@ three_voters '  standbys: 0'
 ctl n1 cluster role n1 member >"$work/out" || fail "cannot designate n1"
 join_in rack2 n4
 join_in rack3 n5
-await 30 "doctor warns" warns
+await "doctor warns" warns
 
 for node in n1 n2 n3; do
 	ctl n1 cluster role $node auto >"$work/out" ||
 	    fail "cannot end the designation of $node: $(cat "$work/out")"
 done
-await 120 "each zone has a voter" is_spread n4
-await 30 "n5 sees the same voters" is_spread n5
+await_within 120 "each zone has a voter" is_spread n4
+await "n5 sees the same voters" is_spread n5
 has n4 cluster/status '.state | has("chain") and (has("crowded_zone") | not)' ||
     fail "a zone is still reported: $(ask n4 cluster/status)"
 
 for node in n1 n2 n3; do
 	kill_node $node
 done
-await 60 "a command succeeds without rack1" \
+await "a command succeeds without rack1" \
     ctl n4 account put ann viewer >"$work/out"

@@ -46,10 +46,10 @@ done >>"$work/later.log"
 ctl n1 cluster revoke "$id" >/dev/null || fail "cannot revoke the invitation"
 
 expired=$(invite n1 --expires 1s)
-await 20 "no invitation is left" has n1 cluster/invitations \
+await_within 20 "no invitation is left" has n1 cluster/invitations \
     '.invitations == []'
 refused 'refused the join: the invitation has expired' "$expired"
-await 40 "there is one voter and one standby" members n2 standby 1
+await "there is one voter and one standby" members n2 standby 1
 members n2 voter 1 || fail "expected one voter: $(ctl n2 cluster)"
 
 used=$(invite n2)
@@ -58,7 +58,7 @@ join n3 "$used" || fail "n3 cannot join: $(cat "$work/join.out")"
 run_node n3
 refused 'refused the join: the invitation' "$used"
 for node in n1 n2 n3; do
-	await 60 "$node sees three voters" members "$node" voter 3
+	await "$node sees three voters" members "$node" voter 3
 done
 
 # Add a non-member node.
@@ -66,7 +66,7 @@ configure n4 "$patient"
 join n4 "$(invite n3 --plain)" || fail "n4 cannot join"
 run_node n4
 nodes='n1 n2 n3 n4'
-await 20 "n1 sees n4" is_up n1 n4
+await "n1 sees n4" is_up n1 n4
 
 # The administrator of a non-member needs an account to act on other nodes.
 me=$(id -un)
@@ -83,7 +83,7 @@ ctl n4 --token-file "$work/ann" note n3 'by a token' >/dev/null ||
 ctl n1 account put "$me@n4" operator >/dev/null || fail "account put failed"
 for node in $nodes; do
 	for other in $nodes; do
-		await 20 "$node sees $other" is_up "$node" "$other"
+		await "$node sees $other" is_up "$node" "$other"
 	done
 	ctl "$node" note n3 "told to $node" >/dev/null ||
 	    fail "cannot add a note through $node"
@@ -107,7 +107,7 @@ ctl n1 account put "$me@n4" admin >/dev/null || fail "account put failed"
 ctl n4 key put theirs >/dev/null 2>&1 || fail "cannot create a key on n4"
 # n2 lists the remaining accounts and keys from its own state, which lags behind
 # the leader's.
-await 20 "n2 has the key" has n2 keys 'any(.keys[]; .name == "theirs")'
+await "n2 has the key" has n2 keys 'any(.keys[]; .name == "theirs")'
 ctl n2 cluster remove n4 --force n4 -r 'no more' >/dev/null \
     2>"$work/left.err" || fail "cluster remove failed"
 grep -qx "    droverctl account remove $me@n4" "$work/left.err" &&
@@ -116,19 +116,19 @@ grep -qx "    droverctl account remove $me@n4" "$work/left.err" &&
 out_of_it() {
 	! is_up n1 n4 && ! ctl n4 note n3 'from outside' 2>"$work/n4.err"
 }
-await 20 "n4 is refused" out_of_it
-await 20 "n4 is no longer listed" has n1 nodes '.nodes | length == 3'
+await "n4 is refused" out_of_it
+await "n4 is no longer listed" has n1 nodes '.nodes | length == 3'
 stop_node n4
 : >"$work/n4.log"
 run_node n4
-await 20 "n4 logs that it was removed" grep -q \
+await "n4 logs that it was removed" grep -q \
     'removed from the cluster' "$work/n4.log"
 out_of_it || fail "n4 was accepted again"
 stop_node n4
 join n4 "$(invite n1 --plain)" ||
     fail "n4 cannot rejoin: $(cat "$work/join.out")"
 run_node n4
-await 20 "n4 is back" is_up n1 n4
+await "n4 is back" is_up n1 n4
 ctl n4 note n3 'from within' >/dev/null 2>&1 &&
     fail "a new n4 inherited the rights of the old one"
 ctl n1 account put "$me@n4" admin >/dev/null ||
@@ -138,7 +138,7 @@ ctl n4 note n3 'from within' >/dev/null || fail "the new n4 rejects its admin"
 # A leader that stops cleanly hands over at once, and no command is lost.
 start_client a
 start_client b
-acts_go_on 60
+acts_go_on
 await_leader n4
 former=$leading
 nodes=$(tr ' ' '\n' <<<"$nodes" | grep -vx "$former" | xargs)
@@ -149,11 +149,11 @@ another_leads() {
 }
 kill -TERM "$(pid_of_node "$former")"
 # Only a handover can meet this deadline: it is half the election timeout.
-await 10 "another node is the leader" another_leads
-await 30 "$former exits" ended "$(pid_of_node "$former")"
-acts_go_on 60
+await_within 10 "another node is the leader" another_leads
+await "$former exits" ended "$(pid_of_node "$former")"
+acts_go_on
 run_node "$former"
-await 30 "$former is back" is_up n4 "$former"
+await "$former is back" is_up n4 "$former"
 stop_clients
 check_members n1 n2 n3
 "$DROVER_SOURCE/tests/check/mutants" --nodes "$work"/n[12]/state \

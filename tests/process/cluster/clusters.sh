@@ -92,12 +92,12 @@ launch asia $asia europe "$(url_of $europe)" backends: '  - name: b001' \
 launch_europe
 
 # Without a key, the peer is unusable and the reason is shown.
-await 60 "europe to refuse asia" peer '.state == "error" and
+await "europe to refuse asia" peer '.state == "error" and
     (.message | test("refuses the key"))'
 put_key() {
 	ctl europe key put asia >"$work/asia/key" 2>"$work/advice"
 }
-await 30 "the key to be created" put_key
+await "the key to be created" put_key
 # rename OLD NEW: change the host name in asia's URL for europe.
 rename() {
 	sed -i "s|https://$1:|https://$2:|" "$work/asia/drover.conf"
@@ -105,25 +105,25 @@ rename() {
 }
 # A peer whose certificate has the wrong name receives neither key nor prompts.
 rename localhost 127.0.0.1
-await 30 "a wrong name to be refused" peer '.state == "down" and
+await "a wrong name to be refused" peer '.state == "down" and
     (.url | test("127.0.0.1"))'
 rename 127.0.0.1 localhost
-await 30 "europe to respond to asia" peer '.state == "up" and .models == 2'
+await "europe to respond to asia" peer '.state == "up" and .models == 2'
 ctl asia peers >"$work/peers" || fail "droverctl peers exited with status $?"
 grep -Eq '^ *europe .* up ' "$work/peers" || fail "$(cat "$work/peers")"
 ctl asia -j peers | jq -e '[.. | objects | select(.name? == "europe")][0] |
     .models == 2' >/dev/null || fail "$(ctl asia -j peers)"
 
 # Request a model that asia lacks.
-await 30 "europe to serve a request for asia" \
+await "europe to serve a request for asia" \
     answered_by asia/@europe $asia other
 is_logged() {
 	jq -es 'any(.[]; .node == "asia" and .backend == "@europe" and
 	    .server == "drover" and .state == "done" and
 	    (.why | test("another cluster")))' "$work/asia/state/access.log"
 }
-await 30 "the request to be in the access log" is_logged
-await 30 "the request to be counted" peer '.requests >= 1 and .failures == 0 and
+await "the request to be in the access log" is_logged
+await "the request to be counted" peer '.requests >= 1 and .failures == 0 and
     .limit == 2'
 # The OpenAI API is forwarded too.
 curl -sS --max-time 20 "http://127.0.0.1:$asia/v1/chat/completions" -d '{
@@ -142,25 +142,25 @@ before=$(seen b002)
 # Keep the only local slot busy until a request has overflowed to europe.
 generate $asia mock 600 >"$work/occupant" 2>&1 &
 occupant=$!
-await 30 "the local slot is busy" grep -q '"done":false' "$work/occupant"
+await "the local slot is busy" grep -q '"done":false' "$work/occupant"
 grep -qi '^drover-backend: asia/b001' "$work/occupant" ||
     fail "the idle local backend was not used: $(head "$work/occupant")"
 for i in 1 2 3 4 5; do
 	generate $asia mock 10 >"$work/at.$i" &
 	waits="${waits:-} $!"
 done
-await 30 "europe receives a request" has_seen b002 $((before + 1))
+await "europe receives a request" has_seen b002 $((before + 1))
 kill $(pgrep -P $occupant)
 for pid in $waits; do
 	wait "$pid" || fail "the request failed"
 done
 [ "$(cat "$work"/at.* | grep -c '"done":true')" = 5 ] ||
     fail "not all requests were served: $(cat "$work"/at.*)"
-await 30 "no request to be in flight" peer '.in_flight == 0'
+await_within 30 "no request to be in flight" peer '.in_flight == 0'
 
 # A request from another cluster is never forwarded again.
 key="Authorization: Bearer $(cat "$work/asia/key")"
-await 30 "asia to serve a request for europe" \
+await "asia to serve a request for europe" \
     answered_by europe/@asia $europe lonely \
     -H "$key"
 ! answered_by '.*' $europe lonely -H "$key" -H 'Drover-Hops: 1' &&
@@ -178,7 +178,7 @@ begin_long() {
 	rm -f "$work/cut"
 	generate $asia other 600 >"$work/cut" 2>"$work/cut.why" &
 	cut=$!
-	await 30 "a response to begin" grep -q '"done":false' "$work/cut"
+	await "a response to begin" grep -q '"done":false' "$work/cut"
 }
 # curl(1) exits with status 18 if the transfer is incomplete.
 must_be_cut() {
@@ -194,13 +194,13 @@ refused $asia other 503 ||
 answered_by asia/b001 $asia mock ||
     fail "asia cannot serve its own model: $(cat "$work/answer")"
 must_be_cut
-await 30 "europe to be silent" peer '.state == "silent"'
+await_within 30 "europe to be silent" peer '.state == "silent"'
 refused $asia other 503 ||
     fail "the request was not refused: $(cat "$work/answer")"
 answered_by asia/b001 $asia mock ||
     fail "asia cannot serve its own model: $(cat "$work/answer")"
 signal_europe -CONT
-await 30 "europe to recover" answered_by asia/@europe $asia other
+await "europe to recover" answered_by asia/@europe $asia other
 
 # Kill europe with a request in flight.  Requests that need it are refused.
 begin_long
@@ -210,6 +210,6 @@ refused $asia other 503 ||
     fail "the request was not refused: $(cat "$work/answer")"
 answered_by asia/b001 $asia mock ||
     fail "asia cannot serve its own model: $(cat "$work/answer")"
-await 30 "europe to be down" peer '.state == "down" and .failures >= 1'
+await "europe to be down" peer '.state == "down" and .failures >= 1'
 launch_europe
-await 60 "europe to be back" answered_by asia/@europe $asia other
+await "europe to be back" answered_by asia/@europe $asia other

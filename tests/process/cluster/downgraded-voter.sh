@@ -11,11 +11,11 @@ release=$("$tests/helpers/build-release" 9b523067) ||
 three_voters
 stop_node n3
 bin=$release/bin run_node n3
-await 60 "a fault for n3" output_has 'n3 cannot apply' \
+await "a fault for n3" output_has 'n3 cannot apply' \
     fault_text n1 setup.invalid
-await 60 "n3 to lose its vote" members n1 voter 1
+await "n3 to lose its vote" members n1 voter 1
 fault_text n1 setup.invalid || fail "the fault ended with the vote"
 stop_node n3
 run_node n3
-await 120 "three voters" members n1 voter 3
-await 60 "the fault to end" fault_is_over n1 setup.invalid
+await_within 120 "three voters" members n1 voter 3
+await "the fault to end" fault_is_over n1 setup.invalid

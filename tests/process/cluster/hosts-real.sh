@@ -14,7 +14,7 @@ add_host mac 10.77.0.9/24
 # Ollama 0.24 can lose a slot when a stream is cancelled, as a cut link does.
 real_command ollama 11434 OLLAMA_HOST=0.0.0.0:11434 OLLAMA_NUM_PARALLEL=4
 start_on mac ollama "$work/ollama-11434"
-await 60 "Ollama to respond" on_host n1 curl -sf 10.77.0.9:11434/v1/models
+await "Ollama to respond" on_host n1 curl -sf 10.77.0.9:11434/v1/models
 printf 'FROM %s\nPARAMETER num_thread 1\nPARAMETER frequency_penalty 0.5\n' \
     "$real/tiny.gguf" >"$work/Modelfile"
 on_host mac env HOME="$work" "$real/bin/ollama" create tiny \
@@ -39,7 +39,7 @@ serves() {
 echo "every node serves the host's model, and records its history"
 ctl n2 host add mac mac.local --intermittent
 for node in n1 n2 n3; do
-	await 60 "$node to serve" serves $node
+	await "$node to serve" serves $node
 done
 on_host n3 curl -sSf 127.0.0.1:11435/api/show -d '{"model": "tiny"}' |
     finds model_info || fail "n3 cannot show the model"
@@ -47,8 +47,8 @@ has_history() {
 	serves n3 && has n3 "history?node=mac&metric=tokens&step=10&start=$((
 	    EPOCHSECONDS - 300))" 'any(.values[] | .. | numbers; . > 0)'
 }
-await 120 "tokens in the history" has_history
-await 120 "a graph" "$bin/drovergraph" -d "$work/n3/run" mac:tokens
+await_within 120 "tokens in the history" has_history
+await_within 120 "a graph" "$bin/drovergraph" -d "$work/n3/run" mac:tokens
 
 echo "no request fails while the watcher changes on purpose"
 ctl n1 drain n1 -r test -y
@@ -61,26 +61,26 @@ for _ in {1..20}; do
 done
 
 echo "a member that reaches the host replaces one that does not"
-await 30 "n1 to watch" host_is n1 '.router == "n1"'
+await "n1 to watch" host_is n1 '.router == "n1"'
 cut_link mac n1
-await 90 "n2 to watch" host_is n1 '.router == "n2" and .state == "up"'
-await 60 "n1 to route through n2" serves n1
+await_within 90 "n2 to watch" host_is n1 '.router == "n2" and .state == "up"'
+await "n1 to route through n2" serves n1
 restore_link mac n1
-await 90 "n1 to watch again" host_is n3 '.router == "n1"'
+await_within 90 "n1 to watch again" host_is n3 '.router == "n1"'
 
 echo "a closed laptop ends its requests, and is not a fault"
-await 60 "n3 to serve" serves n3
+await "n3 to serve" serves n3
 cut_link mac
 generate n3 | finds '"error"' || fail "the request did not end with an error"
-await 90 "mac to be away" host_is n3 '.state == "away"'
+await_within 90 "mac to be away" host_is n3 '.state == "away"'
 restore_link mac
-await 90 "mac to serve again" serves n3
+await_within 90 "mac to serve again" serves n3
 has n1 'faults?closed=true' 'all(.faults[]; .target | test("mac") | not)' ||
     fail "the laptop raised a fault: $(ctl n1 faults --closed)"
 
 echo "the host keeps serving when its watcher loses power"
-await 90 "n1 to watch again" host_is n3 '.router == "n1"'
+await_within 90 "n1 to watch again" host_is n3 '.router == "n1"'
 power_off n1
-await 90 "n2 to watch" host_is n3 '.router == "n2"'
-await 60 "n3 to serve" serves n3
+await_within 90 "n2 to watch" host_is n3 '.router == "n2"'
+await "n3 to serve" serves n3
 real_end

@@ -35,12 +35,12 @@ echo "a single node lists, routes to and drains a host"
 start_server
 configure n1
 run_node n1
-await 30 "n1 to be ready" has n1 cluster/status '.state.feature_level >= 17'
+await "n1 to be ready" has n1 cluster/status '.state.feature_level >= 17'
 ctl n1 host add pc "http://127.0.0.1:$port/v1"
 host_is n1 ".address == \"http://127.0.0.1:$port\"" || fail "pc is not listed"
-await 30 "pc to serve" serves n1
+await "pc to serve" serves n1
 for table in node backend route; do
-	await 30 "the $table metrics of pc" \
+	await "the $table metrics of pc" \
 	    exports n1 "^drover_${table}_.*node=\"pc\""
 done
 doctor() {
@@ -55,42 +55,42 @@ refused 'no such host' host remove n1
 refused 'does not run droverd' restart pc/pc-server -r test -y
 refused 'does not run droverd' logs pc/pc-server
 ctl n1 drain pc -r test --force pc -y
-await 30 "the drain to complete" host_is n1 '.drain == "drained"'
+await "the drain to complete" host_is n1 '.drain == "drained"'
 ! serves n1 || fail "a drained host served a request"
 ctl n1 undrain pc
-await 30 "pc to serve again" serves n1
+await "pc to serve again" serves n1
 
 echo "an absent host is a fault, unless it is intermittent"
 kill "$server"
-await 60 "a fault" has n1 faults \
+await "a fault" has n1 faults \
     'any(.faults[]; .class == "node.down" and .target == "pc")'
 ctl n1 host add pc "127.0.0.1:$port" --intermittent
-await 30 "pc to be away" host_is n1 '.state == "away"'
-await 60 "the faults to clear" has n1 faults \
+await "pc to be away" host_is n1 '.state == "away"'
+await "the faults to clear" has n1 faults \
     'all(.faults[]; .state == "cleared" or .state == "resolved")'
 has n1 models '.models == []' || fail "an absent host has models"
 start_server
-await 30 "pc to return" serves n1
+await "pc to return" serves n1
 
 echo "every node routes to the host, and the next member takes over"
 ctl n1 cluster init test >/dev/null
-await 30 "n1's certificate" has n1 cluster/status '.members[0].certificate > 0'
+await "n1's certificate" has n1 cluster/status '.members[0].certificate > 0'
 join_node n2
 seat=--plain join_node n3
-await 60 "n2 to route through n1" serves n2
-await 60 "n3 to route through n1" serves n3
-await 60 "n2 to become a member" has n2 cluster/status '.state.nodes == 4'
-await 30 "n1 to be the watcher" host_is n2 '.router == "n1"'
+await "n2 to route through n1" serves n2
+await "n3 to route through n1" serves n3
+await "n2 to become a member" has n2 cluster/status '.state.nodes == 4'
+await "n1 to be the watcher" host_is n2 '.router == "n1"'
 ! exports n2 'node="pc"' || fail "two routers export the metrics of pc"
 has n2 backends '.backends | length == 1' || fail "the host is listed twice"
 # A node without a seat can only turn to a member that it has heard of.
-await 60 "n3 to link with n2" grep -q "linked with n2" "$work/n3.log"
+await "n3 to link with n2" grep -q "linked with n2" "$work/n3.log"
 kill_node n1
-await 60 "n2 to take over" host_is n3 '.router == "n2" and .state == "up"'
-await 30 "n2 to serve without a quorum" serves n2
-await 30 "n3 to route through n2" serves n3
+await "n2 to take over" host_is n3 '.router == "n2" and .state == "up"'
+await "n2 to serve without a quorum" serves n2
+await "n3 to route through n2" serves n3
 run_node n1
-await 60 "n1 to take over again" host_is n3 '.router == "n1"'
-await 30 "pc to be removed" ctl n2 host remove pc
-await 30 "its rows to disappear" has n3 status \
+await "n1 to take over again" host_is n3 '.router == "n1"'
+await "pc to be removed" ctl n2 host remove pc
+await_within 30 "its rows to disappear" has n3 status \
     '.tables | (.node | length) == 3 and .backend == [] and .model == []'

@@ -31,7 +31,7 @@ rows() {
 }
 
 refused 'the invitation is invalid'
-await 20 "the refusal is in the audit log" has n1 audit \
+await "the refusal is in the audit log" has n1 audit \
     'any(.audit[]; .verb == "node.join")'
 before=$(entries)
 [ "$before" -gt 0 ] || fail "the first refusal is not in the Raft log"

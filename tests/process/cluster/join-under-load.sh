@@ -14,7 +14,7 @@ for name in one two; do
 	backends+=("$(entry "$name" "$port" '')")
 done
 found_cluster "${tuning[@]}" 'backends:' "${backends[0]}"
-await 30 "n1 to serve" output_has '^200' curl -sS --noproxy '*' -o /dev/null \
+await "n1 to serve" output_has '^200' curl -sS --noproxy '*' -o /dev/null \
     -w '%{http_code}' "http://$(router_of n1)/v1/completions" \
     -d '{"model": "mock", "prompt": "a", "max_tokens": 1}'
 
@@ -23,7 +23,7 @@ start load "$DROVER_BUILD/tests/open-load" -c 4 -t 600 -T 60 -k 2 -g 10 \
     -p /v1/completions -o "$work/answers" "${router#*:}"
 load=$last
 seat=--plain join_node n2 "${tuning[@]}" 'backends:' "${backends[1]}"
-await 60 "n2 to serve requests" output_has '^200 n2/two' curl -sS \
+await "n2 to serve requests" output_has '^200 n2/two' curl -sS \
     --noproxy '*' -o /dev/null -w '%{http_code} %header{drover-backend}' \
     "http://$router/v1/completions" \
     -d '{"model": "mock", "prompt": "b", "max_tokens": 1}'
@@ -31,7 +31,7 @@ await 60 "n2 to serve requests" output_has '^200 n2/two' curl -sS \
 has_grown() {
 	[ "$(stat -c %s "$work/answers")" -gt "$1" ]
 }
-await 60 "more results" has_grown "$(stat -c %s "$work/answers")"
+await "more results" has_grown "$(stat -c %s "$work/answers")"
 kill "$load"
 
 # The last line may be incomplete.

@@ -12,7 +12,7 @@ serve() {
 	local name=$1
 	shift
 	start "$name" "$DROVER_BUILD/tests/join-server" "$work/$name" "$@"
-	await 30 "the token of $name" grep -q drover1 "$work/$name.log"
+	await "the token of $name" grep -q drover1 "$work/$name.log"
 	token=$(cat "$work/$name.log")
 }
 
@@ -29,8 +29,8 @@ expect() {
 # Give the node its own log and state.
 start droverd "$bin/droverd" -f "$work/drover.conf" -r "$work/run" -s "$state"
 droverd=$last
-await 20 'the state to be created' [ -f "$state/cluster/id" ]
-await 20 'the socket' [ -S "$work/run/core.sock" ]
+await 'the state to be created' [ -f "$state/cluster/id" ]
+await 'the socket' [ -S "$work/run/core.sock" ]
 
 serve prod admit 127.0.0.1:1
 expect 75 "another droverd (process $droverd)" "$token"
@@ -88,7 +88,7 @@ state=$work/other
 serve silent silent
 start asking "$bin/droverd" join -f "$work/drover.conf" -s "$state" "$token"
 asking=$last
-await 30 'the join to start' [ -d "$state/cluster/joining.new" ]
+await 'the join to start' [ -d "$state/cluster/joining.new" ]
 # Stop it, so that it cannot time out and release the directory meanwhile.
 kill -STOP "$asking"
 got=0

@@ -72,9 +72,9 @@ is_quiet() {
 
 # end_incident NAME: check the recovery and the number of notifications.
 end_incident() {
-	await 180 "every node to serve after $1" is_served_by 8
-	await 180 "the faults and plans of $1 to end" is_quiet
-	await 120 "the end of $1 to be notified" is_notified over
+	await_within 180 "every node to serve after $1" is_served_by 8
+	await_within 180 "the faults and plans of $1 to end" is_quiet
+	await_within 120 "the end of $1 to be notified" is_notified over
 	[ "$(notifications | wc -l)" -le 3 ] ||
 	    fail "$1 gave more than three notifications"
 	echo "$1, over at $SECONDS s:"
@@ -85,8 +85,8 @@ end_incident() {
 lose_zone() {
 	cut_link n3
 	cut_link n6
-	await 120 "the lost zone to be notified" notifications
-	await 120 "the other zones to serve" is_served_by 6
+	await_within 120 "the lost zone to be notified" notifications
+	await_within 120 "the other zones to serve" is_served_by 6
 	restore_link n3
 	restore_link n6
 	end_incident "a lost zone"
@@ -99,19 +99,19 @@ make_bad_change() {
 		touch "$work/$node/gate"
 		kill -KILL "$(<"$work/$node/server")"
 	done
-	await 120 "eight plans" has_plans 8 '.state == "proposed"'
-	await 120 "the bad change to be notified" notifications
+	await_within 120 "eight plans" has_plans 8 '.state == "proposed"'
+	await_within 120 "the bad change to be notified" notifications
 	! is_served_by 8 >/dev/null || fail "dead servers served the clients"
 
 	rm "$work/broken"
 	: >"$work/starts"
 	group=$(open_faults n1 backend.crash | head -n 1)
-	await 60 "the approval" ctl n1 approve "G$group"
-	await 60 "seven plans to wait" has_plans 7 '.blocked_by == "batch"'
-	await 60 "one server to start" has_starts 1
+	await "the approval" ctl n1 approve "G$group"
+	await "seven plans to wait" has_plans 7 '.blocked_by == "batch"'
+	await "one server to start" has_starts 1
 	rm "$work/n$(<"$work/starts")/gate"
 	# None of these can finish, so they must start together.
-	await 60 "the other servers to start" has_starts 8
+	await "the other servers to start" has_starts 8
 	rm "$work"/n?/gate
 	end_incident "a bad change"
 	has_starts 8 || fail "a server was started twice"
@@ -131,17 +131,18 @@ cut_power() {
 	# are slow to open their ports.
 	for node in "${all[@]}"; do
 		[ "$node" != n4 ] ||
-		    await 120 "the power cut to be notified" is_reported n1 \
-		    node.down
+		    await_within 120 "the power cut to be notified" \
+		    is_reported n1 node.down
 		power_on "$node"
 		run_node "$node"
 	done
-	await 120 "eight servers to be starting" has n1 backends \
+	await_within 120 "eight servers to be starting" has n1 backends \
 	    '[.backends[] | select(.state == "loading")] | length == 8'
 	has_plans 0 '.strategy == "backend.restart"' ||
 	    fail "a starting server is to be restarted: $(ctl n1 plans)"
 	rm "$work"/n?/gate
-	await 120 "each outage to be recorded" has n1 report '[.faults[] |
+	await_within 120 "each outage to be recorded" \
+	    has n1 report '[.faults[] |
 	    select(.class == "node.crash" and .end_ms > 0)] | length == 8'
 	end_incident "a power cut"
 }
@@ -152,11 +153,11 @@ done
 for node in "${all[@]:3}"; do
 	seat=--plain add_node "$node"
 done
-await 60 "three voters" members n1 voter 3
-await 120 "every node to serve" is_served_by 8
-await 120 "a quiet cluster" is_quiet
+await "three voters" members n1 voter 3
+await_within 120 "every node to serve" is_served_by 8
+await_within 120 "a quiet cluster" is_quiet
 # On a busy machine, a joining node can count as down.
-! notifications || await 120 "the end of that fault" is_notified over
+! notifications || await_within 120 "the end of that fault" is_notified over
 : >"$work/notified.log"
 
 echo "started at $SECONDS s"

@@ -45,7 +45,7 @@ python=$(python3 -c 'import sys; print(sys.executable)')
 
 start_server() {
 	start_on "$1" "server-$1" "$python" -S "$work/server.py"
-	await 60 "$1 listens" grep -q listening "$work/server-$1.log"
+	await "$1 listens" grep -q listening "$work/server-$1.log"
 }
 
 # connect NAME FROM TO PORT
@@ -66,7 +66,7 @@ has_events() {
 	[ "${events[*]}" = "${*:2}" ]
 }
 await_events() {
-	await 60 "client $1 reports: ${*:2}" has_events "$@"
+	await "client $1 reports: ${*:2}" has_events "$@"
 }
 
 # is_retransmitting FROM TO: data was sent and was not acknowledged in time.
@@ -80,7 +80,7 @@ send_in_vain() {
 	local before
 	before=$(<"$work/$1.log")
 	send_byte "$1"
-	await 60 "$2 retransmits to $3" is_retransmitting "$2" "$3"
+	await "$2 retransmits to $3" is_retransmitting "$2" "$3"
 	[ "$(<"$work/$1.log")" = "$before" ] || fail "$3 responded to $2"
 }
 
@@ -116,7 +116,7 @@ mkdir "$work/n2/run" "$work/n2/state"
 touch "$work/n2/run/file" "$work/n2/state/file"
 power_off n2
 for pid in $server $backend $orphan; do
-	await 60 "process $pid has exited" ended "$pid"
+	await "process $pid has exited" ended "$pid"
 done
 ! on_host n2 true 2>/dev/null || fail "a program ran on a host that is off"
 # A FIN or a reset would have reached n1 before this retransmission timeout.

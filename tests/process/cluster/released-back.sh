@@ -30,7 +30,7 @@ show_everywhere
 lead n1
 act_everywhere
 administer n2
-await 20 "n3 follows the settings that it knows" output_has \
+await "n3 follows the settings that it knows" output_has \
     "^3s${acts}ms" old ctl n3 config get backend.probe_timeout
 serve_everywhere
 no_trouble

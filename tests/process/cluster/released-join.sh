@@ -32,7 +32,7 @@ enter() {
 	version[$1]=$2
 	all="$all $1"
 	"$2" join_node "$1" "$policy" "$(with_command "$1")"
-	await 60 "$1 has a snapshot" has n1 cluster/status \
+	await "$1 has a snapshot" has n1 cluster/status \
 	    "any(.members[]; .name == \"$1\" and .snapshot_index > 0)"
 }
 
@@ -43,12 +43,12 @@ plan() {
 	    ][-1] | $2"
 }
 heal() {
-	await 60 "the backend of $1 is up" has n1 backends \
+	await "the backend of $1 is up" has n1 backends \
 	    ".backends[] | select(.node == \"$1\") | .state == \"up\""
 	kill -KILL "$(cat "$work/$1.backend.pid")"
-	await 60 "a plan for $1" plan "$1" '.state == "proposed"'
+	await "a plan for $1" plan "$1" '.state == "proposed"'
 	succeed old n1 approve "$(plan "$1" .id)" -r "seen the log"
-	await 120 "$1 is healed" plan "$1" \
+	await_within 120 "$1 is healed" plan "$1" \
 	    '.state == "succeeded" and .verdict == "helped"'
 	await_agreement
 }
@@ -59,7 +59,7 @@ old found_cluster "$policy"
 enter n2 new
 enter n3 old
 nodes='n1 n2 n3'
-await 60 "three voters" members n1 voter 3
+await "three voters" members n1 voter 3
 say "the released version leads"
 lead n1
 heal n2

@@ -23,7 +23,7 @@ terms() {
 rest() {
 	local before
 	before=$(terms)
-	await 60 "40 samples" has_samples "$1" $(($(samples "$1") + 40))
+	await "40 samples" has_samples "$1" $(($(samples "$1") + 40))
 	[ "$(terms)" = "$before" ] && leads "$1" ||
 	    fail "an election at rest: terms $before, then $(terms)"
 }
@@ -35,7 +35,7 @@ lose_leader() {
 	local node
 	kill_node "$1"
 	for node in ${nodes/$1/}; do
-		await 30 "$node has another leader" replaced "$node" "$1"
+		await "$node has another leader" replaced "$node" "$1"
 		succeed old "$node" note "$node" "without $1"
 	done
 	come_back "$1"

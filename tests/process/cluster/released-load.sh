@@ -40,13 +40,13 @@ has_responses() {
 }
 # The clients send 80 requests a second.
 await_traffic() {
-	await 60 "more responses" has_responses $(($(count_responses) + 240))
+	await "more responses" has_responses $(($(count_responses) + 240))
 }
 
 released_cluster n4
 for node in $all; do
 	restart_installed "$node"
-	await 60 "$node responds" has "$node" nodes '.nodes | length == 4'
+	await "$node responds" has "$node" nodes '.nodes | length == 4'
 done
 show_everywhere
 serve_everywhere
@@ -60,7 +60,7 @@ accepts_key() {
 }
 
 for node in $all; do
-	await 60 "$node to know the key" accepts_key "$node"
+	await "$node to know the key" accepts_key "$node"
 done
 
 # Every router gets requests for the model of every node.
@@ -72,7 +72,7 @@ for number in 1 2 3 4; do
 		start_load "${loads[-1]}" -r 5 -k 5 -g 30 -m "of-n$owner" \
 		    -i $((${#loads[@]} * 100000)) -H "X-Api-Key: $secret" \
 		    "${router#*:}"
-		await 30 "the ledger" test -e "$work/${loads[-1]}.asked"
+		await "the ledger" test -e "$work/${loads[-1]}.asked"
 	done
 done
 await_traffic
@@ -81,7 +81,7 @@ lead n1
 for node in n4 n3 n2 n1; do
 	install_programs "$node" "$present"
 	kill -USR2 "$(pid_of_node "$node")"
-	await 60 "$node to run the new programs" runs_installed "$node"
+	await "$node to run the new programs" runs_installed "$node"
 	# shellcheck disable=SC2034 # for released-library.sh
 	version[$node]=new
 	say "$node is upgraded"
@@ -101,7 +101,7 @@ usage_matches() {
 	ask n1 'usage?by=key' | jq '.usage[] | select(.key == "client")' |
 	    ledger usage "$work/ledger" >"$work/usage.log" 2>&1
 }
-await 60 "the usage report to match the ledger" usage_matches
+await "the usage report to match the ledger" usage_matches
 succeed new n1 -j audit --limit 1000
 ! grep -vxFf <(jq -cS . "$work/out") "$work/old.audit" ||
     fail "audit records are missing"

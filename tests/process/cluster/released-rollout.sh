@@ -34,18 +34,18 @@ configure n1 'healing:' "  hooks: $work/hooks" 'backends:' \
 # shellcheck disable=SC2034 # The libraries read these.
 nodes=n1 version[n1]=old
 old run_node n1
-await 60 "both replicas" has n1 models \
+await "both replicas" has n1 models \
     '[.models[] | select(.state == "loaded")] | length == 2'
-await 30 "the feature level" has n1 cluster/status '.state.feature_level >= 17'
+await "the feature level" has n1 cluster/status '.state.feature_level >= 17'
 
 succeed old n1 rollout all --to 2.1 --tolerance 99 -r test
-await 100 "the first restart" test -e "$work/restarting"
+await_within 100 "the first restart" test -e "$work/restarting"
 figures='.benchmarks[0] | [.first_token_ms, .generation_tokens_per_s, .output]'
 before=$(ask n1 benchmarks | jq -c "$figures")
 
 change n1 new
 touch "$work/go"
-await 200 "both backends" has n1 rollouts \
+await_within 200 "both backends" has n1 rollouts \
     '.rollouts | map(.state) == ["succeeded", "succeeded"]'
 [ "$(xargs <"$work/upgrades")" = "n1/a 2.1 n1/b 2.1" ] ||
     fail "upgrades: $(cat "$work/upgrades")"

@@ -23,7 +23,7 @@ check_old_node() {
 		refuses n4 "$work/n1.held" ||
 		    fail "the old version accepts the replaced key of n1"
 	else
-		await 60 "n4 to serve its own model" serves n4 of-n4
+		await "n4 to serve its own model" serves n4 of-n4
 		known_limit 'another router reaches n4' serves n1 of-n4
 		known_limit 'n4 refuses a replaced key' refuses n4 "$work/n1.held"
 	fi
@@ -39,7 +39,7 @@ done
 for node in $nodes; do
 	change "$node" new
 done
-await 60 "the feature level to rise" has n1 cluster/status \
+await "the feature level to rise" has n1 cluster/status \
     '.state.feature_level >= 22'
 show_everywhere
 serve_everywhere
@@ -58,11 +58,11 @@ await_requests 200
 shares_keys n1 '["n1", "n2", "n3", "n4"]' || fail "a key was replaced early"
 change n4 new
 for node in $all; do
-	await 60 "$node to replace its key" has_replaced "$node"
+	await "$node to replace its key" has_replaced "$node"
 done
 for node in $all; do
 	for other in $all; do
-		await 30 "$node to refuse the old key of $other" \
+		await "$node to refuse the old key of $other" \
 		    refuses "$node" "$work/$other.held"
 	done
 done
@@ -76,13 +76,13 @@ say "the keys are replaced"
 serve_everywhere
 
 change n4 old
-await 30 "the key of n4 to count as shared" shares_keys n1 '["n4"]'
+await "the key of n4 to count as shared" shares_keys n1 '["n4"]'
 say "a node is downgraded"
 check_old_node
 keep_key n4
 change n4 new
-await 60 "n4 to replace its key again" has_replaced n4
-await 30 "n1 to refuse the old key of n4" refuses n1 "$work/n4.held"
+await "n4 to replace its key again" has_replaced n4
+await "n1 to refuse the old key of n4" refuses n1 "$work/n4.held"
 serve_everywhere
 
 stop_node n4

@@ -88,7 +88,7 @@ administer n1
 serve_everywhere
 then=$EPOCHSECONDS
 for node in $all; do
-	await 60 "series of $node" more_series "$node" 2 "$work/$node.series"
+	await "series of $node" more_series "$node" 2 "$work/$node.series"
 	steps "$node" >"$work/$node.steps" || true
 	old moment "$node" $then >"$work/$node.moment"
 done
@@ -106,7 +106,7 @@ for upgraded in $nodes; do
 done
 newest=$(sed -n 's/^#define FEATURE_NEWEST\t*//p' \
     "$DROVER_SOURCE/daemon/rules/cluster_state.h")
-await 60 "the feature level rises" has n1 cluster/status \
+await "the feature level rises" has n1 cluster/status \
     ".state.feature_level == $newest"
 act_everywhere
 administer n1
@@ -124,21 +124,21 @@ for node in $nodes; do
 	has_all "records at $node" "$work/old.records" "$work/new.records"
 done
 # The CPU usage of a process is known only after its second measurement.
-await 60 "n2 measures its processes" has n1 nodes/n2 'any(.processes[]; .cpu)'
+await "n2 measures its processes" has n1 nodes/n2 'any(.processes[]; .cpu)'
 # The release may have seen a direct client, whose row does not outlast a
 # restart.  An unfinished request gives this version such a row too.
 port=$(ask n1 backends |
     jq -r '.backends[] | select(.node == "n1").url | sub(".*:"; "")')
 exec {direct}<>"/dev/tcp/127.0.0.1/$port"
 printf 'POST /v1/completions HTTP/1.1\r\nContent-Length: 9\r\n\r\n{' >&"$direct"
-await 60 "a direct client" has n1 status '.tables.bypass | any(.clients != "")'
+await "a direct client" has n1 status '.tables.bypass | any(.clients != "")'
 exec {direct}>&-
 fields n1 >"$work/new.fields"
 # After a timeout, has_all names the missing fields.
-(await 60 "the fields of the release" has_old_fields) || true
+(await_within 60 "the fields of the release" has_old_fields) || true
 has_all fields "$work/old.fields" "$work/new.fields"
 for node in $all; do
-	await 60 "series of $node go on" more_series "$node" \
+	await "series of $node go on" more_series "$node" \
 	    $(($(grep -c ' cpu_busy ' "$work/$node.series") + 2)) "$work/series"
 	has_all "rows of $node" "$work/$node.series" "$work/series"
 	has_all "steps of $node" "$work/$node.steps" <(steps "$node")

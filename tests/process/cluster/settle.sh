@@ -97,7 +97,7 @@ has_sent() {
 
 # pass_requests COUNT: let the present situation last for that many requests.
 pass_requests() {
-	await 120 "$1 requests" has_sent $(($(wc -l <"$work/sent") + $1))
+	await_within 120 "$1 requests" has_sent $(($(wc -l <"$work/sent") + $1))
 }
 
 # finish INDEX: end a lasting event.
@@ -141,7 +141,7 @@ reload() {
 	for node; do
 		write_configuration "$node"
 		[ -e "$work/$node/place" ] || continue
-		await 120 "a reload of $node" try_reload "$node"
+		await_within 120 "a reload of $node" try_reload "$node"
 	done
 }
 try_reload() {
@@ -158,9 +158,9 @@ prepare_absence() {
 	claim absent "!($node)/drain" "!($node)/role"
 	# Between the promotions from one voter to three, no voter may be lost.
 	[[ $nodes = "$node" || ${subjects[*]} = *"$node"/@(drain|role)* ]] ||
-	    await 120 "three voters" has "$node" nodes \
+	    await_within 120 "three voters" has "$node" nodes \
 	    '[.nodes[] | select(.role == "voter")] | length == 3'
-	[ "$nodes" = "$node" ] || await 120 "a majority without $node" \
+	[ "$nodes" = "$node" ] || await_within 120 "a majority without $node" \
 	    has "$node" nodes "[.nodes[] | select(.role == \"voter\").name] |
 	    2 * (. - [\"$node\"] | length) > length"
 }
@@ -173,7 +173,7 @@ make_absent() {
 		pass_requests 4
 		claim absent
 	elif [ "$1" != restore_pair ]; then
-		await 120 "$node to be down" is_seen_down
+		await_within 120 "$node to be down" is_seen_down
 	fi
 }
 is_seen_down() {
@@ -196,7 +196,7 @@ boot() {
 	start_servers "$1"
 	start_node "$1"
 	absent=
-	await 120 "$1 to start" is_ready "$1"
+	await_within 120 "$1 to start" is_ready "$1"
 }
 
 begin_cut() {
@@ -240,12 +240,12 @@ replace_node() {
 	prepare_absence
 	claim "$node/*"
 	for other in ${nodes/$node/}; do
-		await 120 "$other to have the key of the CA" \
+		await_within 120 "$other to have the key of the CA" \
 		    test -e "$work/$other/state/cluster/ca.key"
 	done
 	power_off "$node"
 	absent=$node
-	await 120 "$node to be down" is_seen_down
+	await_within 120 "$node to be down" is_seen_down
 	operate cluster remove "$node" --force "$node"
 	# shellcheck disable=SC2034 # for settle-library.sh
 	absent=
@@ -257,7 +257,7 @@ replace_node() {
 	admit_node "$1"
 	nodes+=" $1"
 	echo "$nodes" >"$work/nodes"
-	await 120 "$1 to be up" is_up "${nodes%% *}" "$1"
+	await_within 120 "$1 to be up" is_up "${nodes%% *}" "$1"
 }
 begin_replace() {
 	replace_node n$((next_host++))
@@ -283,16 +283,16 @@ begin_restart() {
 	change "$node/node" '' 'zone: east' 'labels: gpu'
 	write_configuration "$node"
 	start_node "$node"
-	await 120 "$node to start" is_ready "$node"
+	await_within 120 "$node to start" is_ready "$node"
 }
 
 kill_child() {
 	local pid
 	claim "$node/running"
-	await 120 "the $1 of $node" child_of "$node" "$1"
+	await_within 120 "the $1 of $node" child_of "$node" "$1"
 	pid=$(child_of "$node" "$1") || return 0
 	kill -KILL "$pid" || return 0
-	await 120 "a new $1 on $node" is_replaced "$1" "$pid"
+	await_within 120 "a new $1 on $node" is_replaced "$1" "$pid"
 }
 is_replaced() {
 	has "$node" processes "any(.processes[]; .node == \"$node\" and
@@ -318,7 +318,7 @@ begin_unconfirmed() {
 	local before=${wanted[$name]}
 	wanted[$name]='name: trial'
 	write_configuration "$node"
-	await 120 "a reload of $node" \
+	await_within 120 "a reload of $node" \
 	    ctl "$node" config reload --confirm-within 2s
 	# Another reload is refused until the rollback.
 	wanted[$name]=$before
@@ -393,11 +393,12 @@ begin_server_slows() {
 add_managed() {
 	claim "$node/running" "$node/file" "$node/server/managed"
 	# A server that has crashed is not started again unless it was removed.
-	await 120 "droverd to forget the managed server" \
+	await_within 120 "droverd to forget the managed server" \
 	    test ! -e "$work/$node/state/effector/children/managed"
 	wanted[$node/backend/$managed_port]='name: managed'
 	reload "$node"
-	await 120 "the managed server" set_manner "$node" $managed_port good
+	await_within 120 "the managed server" \
+	    set_manner "$node" $managed_port good
 	pass_requests 4
 	lasts "$node/server/managed" remove_managed "$node"
 }
@@ -680,18 +681,18 @@ on_host "${nodes%% *}" curl -s -m 60 -o /dev/null \
 say "the cluster settles"
 declare -p nodes wanted >"$work/wanted"
 start fresh env TMPDIR="$work" unshare --net bash "$0" "$bin" fresh "$work"
-await 300 "the fresh cluster" test -e "$work/fresh"
+await_within 300 "the fresh cluster" test -e "$work/fresh"
 wait "$traffic"
 end_quarantines
 # shellcheck disable=SC2086
 python3 "$tests/helpers/settle.py" "$bin" "$work" "$work/fresh" $nodes \
     >"$work/zz-result.log" 2>&1 || fail_with_differences
 
-await 60 "the log to be idle" log_is_idle
+await "the log to be idle" log_is_idle
 # The routers' knowledge of remote backends is in no table.
 for node in $nodes; do
 	for model in $(ask "$node" models | jq -r '.models[].name'); do
-		await 60 "$node to serve $model" infer "$node" "$model"
+		await "$node to serve $model" infer "$node" "$model"
 	done
 done
 say "the clusters agree"

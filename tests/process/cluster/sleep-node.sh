@@ -52,7 +52,7 @@ generate() {
 	    on_host n2 curl -sf --noproxy '*' 127.0.0.1:11434/api/generate \
 	    -d '{"model": "zebra", "prompt": "hi", "options": {"num_predict": 2}}'
 }
-await 60 "the mock Ollama" generate 1
+await "the mock Ollama" generate 1
 
 node_is() {
 	has n1 nodes ".nodes[] | select(.name == \"$1\") | .state == \"$2\""
@@ -93,11 +93,11 @@ for mac in 3c:7c:3f:1e:a2 3c7c3f1ea205 3c:7c:3f:1e:a2:0g '""'; do
 	grep node.mac "$work/bad.err"
 done
 
-await 60 "the voter to say why it stays awake" has n1 faults \
+await "the voter to say why it stays awake" has n1 faults \
     'any(.faults[]; .target == "n2" and (.text | test("voter")))'
 ! ctl n1 plans --ended | grep node.suspend || fail "a voter got a plan"
 ctl n1 cluster role n2 plain -r "it sleeps"
-await 60 "n2 to be suspended" is_suspended
+await "n2 to be suspended" is_suspended
 ctl n1 nodes
 ctl n1 plans --ended
 "$bin/drover" -d "$work/n1/run" --once | tee "$work/screen"
@@ -112,35 +112,35 @@ kill_core n1
 lists_model() {
 	route /v1/models | jq -e '.data[0].id' && is_suspended
 }
-await 60 "the model to be listed" lists_model
+await "the model to be listed" lists_model
 model=$(route /v1/models | jq -er '.data[0].id')
 [ "$(chat)" = 200 ] || fail "$(cat "$work/response")"
 grep -q woken "$work/card.log" || fail "no packet arrived"
-await 30 "n2 to be up" node_is n2 up
+await "n2 to be up" node_is n2 up
 outage='node\.(down|suspect|isolated)|backend\.|model\.|quorum\.'
 ! ctl n1 faults | grep -E "$outage" || fail "sleeping raised a fault"
 
 ! grep -E "warning: (fault.*node.idle|$outage)" "$work/n1.log" ||
     fail "sleeping caused a warning"
 
-await 60 "n2 to be suspended again" is_suspended
+await "n2 to be suspended again" is_suspended
 touch "$work/deaf"
 [ "$(chat)" = 503 ] || fail "$(cat "$work/response")"
-await 30 "a fault" has n1 faults \
+await "a fault" has n1 faults \
     'any(.faults[]; .class == "node.down" and (.text | test("did not wake")))'
 node_is n2 down || fail "$(ctl n1 nodes)"
 generate 0 >/dev/null
 cleanup_test
-await 60 "n2 to return" node_is n2 up
+await "n2 to return" node_is n2 up
 
 grep -q 'zebra.* stayed loaded' "$work/n2.log" || fail "no canary was reported"
 grep -q 'the GPUs respond' "$work/n2.log" || fail "the GPU was not checked"
-await 60 "the suspension to be blamed" has n1 faults 'any(.faults[];
+await "the suspension to be blamed" has n1 faults 'any(.faults[];
     .class == "gpu.resume" and (.text | test("zebra.* CPU after a .*NVreg")))'
 
 # The node stays awake after the cure and a restart.
 generate 1 >/dev/null
-await 60 "the model's fault to end" has n1 faults 'all(.faults[];
+await "the model's fault to end" has n1 faults 'all(.faults[];
     .class != "model.offgpu" or .state == "cleared" or .state == "resolved")'
 count_refusals() {
 	grep -c 'is idle, but stays awake' "$work/n2.log" || true
@@ -148,15 +148,15 @@ count_refusals() {
 has_refused() {
 	[ "$(count_refusals)" -gt "$1" ]
 }
-await 60 "n2 to refuse a suspension" has_refused 0
+await "n2 to refuse a suspension" has_refused 0
 refusals=$(count_refusals)
 kill_core n2
-await 60 "the new core to refuse a suspension" has_refused "$refusals"
-await 60 "n2 to be up" node_is n2 up
+await "the new core to refuse a suspension" has_refused "$refusals"
+await "n2 to be up" node_is n2 up
 has n2 nodes 'any(.nodes[]; .name == "n2" and (.idle_mac // "") == "")' ||
     fail "n2 has offered to be suspended"
 rm "$work/n2/state/suspend-failed"
-await 60 "n2 to be idle again" has n1 faults \
+await "n2 to be idle again" has n1 faults \
     'any(.faults[]; .class == "node.idle" and .state != "cleared" and
     .state != "resolved")'
 cleanup_test

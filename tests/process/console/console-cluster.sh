@@ -13,7 +13,7 @@ patient='  election_timeout: 5s'
 found_cluster "$patient"
 join_node n2 "$patient" "api:" "  listen: \"127.0.0.1:$((cluster_port + 12))\""
 join_node n3 "$patient"
-await 60 "three voters" members n1 voter 3
+await "three voters" members n1 voter 3
 
 # Run the console on n3, a follower.
 # shellcheck disable=SC2034 # for console-library.sh
@@ -36,7 +36,7 @@ keys '/n2' Enter L
 see '^:cluster transfer n2'
 keys Enter
 see '^n2 is the leader; 3/3 voters'
-await 20 "the response to the transfer" is_answered
+await "the response to the transfer" is_answered
 keys 1 Home
 keys '/n1' Enter d
 see '┌ drain n1: preview'
@@ -45,7 +45,7 @@ keys Enter
 see '^reason:'
 keys "new fans" Enter
 see '^▸ n1 .*▽ drained'
-await 20 "the response to the drain" is_answered
+await "the response to the drain" is_answered
 keys u
 see '┌ undrain n1'
 see 'Enter give a reason'
@@ -55,7 +55,7 @@ see '^▸ n1 .*● up'
 # A node that is down is listed first, with the reason.
 before=$(date -u +%H:%M:%S)
 kill_node n1
-await 30 "n1 is down" output_has '^. n1 .*✗ down' screen
+await "n1 is down" output_has '^. n1 .*✗ down' screen
 see '△leader n2  quorum 2/3$'
 keys Escape Home
 see '^▸ n1 .*✗ down'

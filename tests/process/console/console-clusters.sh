@@ -23,11 +23,11 @@ ctl() {
 
 launch far api: "  listen: 127.0.0.1:$port_base" router: '  peers: ""' \
     "  listen: 127.0.0.1:$((port_base + 1))"
-await 20 "the state of far" output_has '^far ' ctl nodes
+await "the state of far" output_has '^far ' ctl nodes
 launch near router: '  peers: ""' "  listen: 127.0.0.1:$((port_base + 2))" \
     peers: '  - name: europe' "    url: http://127.0.0.1:$((port_base + 1))" \
     "    api: localhost:$port_base" "    ca: $work/far/state/api.crt"
-await 30 "europe to respond to near" output_has '^ *europe .* up ' \
+await "europe to respond to near" output_has '^ *europe .* up ' \
     "$bin/droverctl" -d "$work/near/run" peers
 export XDG_CONFIG_HOME=$work/config
 
@@ -72,7 +72,7 @@ see '^drained by alice since .*: from near'
 is_drained() {
 	ctl -j node far | jq -e '.node.drain == "drained"'
 }
-await 30 "far is drained" is_drained
+await "far is drained" is_drained
 
 # Suspending the nested console returns the terminal to the shell.
 keys Escape C-z

@@ -32,10 +32,10 @@ start_droverd() {
 	start "$1" "$bin/droverd" -f "$work/drover.conf" -r "$work/run" \
 	    -s "$work/daemon"
 	droverd=$last
-	await 20 "the API over TLS" grep -q 'API listening on' \
+	await "the API over TLS" grep -q 'API listening on' \
 	    "$work/$1.log"
-	await 20 "the shared state is available" output_has '^far ' ctl nodes
-	await 20 "far is registered" takes_acts
+	await "the shared state is available" output_has '^far ' ctl nodes
+	await "far is registered" takes_acts
 }
 is() {
 	[ "$(ctl -j node far | jq -r .node.drain)" = "$1" ]
@@ -91,7 +91,7 @@ keys 'from afar' Enter
 see 'type far'
 keys far Enter
 see '^far is draining$'
-await 30 "drained" is drained
+await "drained" is drained
 see '^drained by alice since .*: from afar'
 keys Escape 7
 see 'alice .*node.drain .*node/far'
@@ -102,7 +102,7 @@ see 'REPLAY .*by 10s\|the flight log starts'
 # During replay, a relative time counts from the displayed time, so go live.
 keys .
 see 'LIVE [0-9-]* [0-9:]*Z$'
-await 20 "the drain is in the flight log" output_has 'node.drain' \
+await "the drain is in the flight log" output_has 'node.drain' \
     "$bin/droverstat" -d "$work/run" --at 3s -t audit
 keys p
 see 'FROZEN'
@@ -133,7 +133,7 @@ see 'LIVE [0-9-]* [0-9:]*Z$'
 
 # The host stops and returns.
 kill -TERM "$droverd"
-await 30 "droverd to exit" gone "$droverd"
+await "droverd to exit" gone "$droverd"
 see 'LOST seen [0-9]*s ago$'
 see '^! connection refused'
 see '^▸ far '

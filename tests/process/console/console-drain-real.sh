@@ -43,9 +43,9 @@ backends:
 END
 start droverd "$bin/droverd" -f "$work/drover.conf" -r "$segments" \
     -s "$work/daemon"
-await 60 "the llama-server" shows \
+await "the llama-server" shows \
     '.state == "up" and .slots_total == 2 and .in_flight == 0'
-await 20 "the shared state is available" registered
+await "the shared state is available" registered
 
 open_console 80 24
 see '^▸ n1 .*● up'
@@ -53,7 +53,7 @@ start asked curl -sSN --noproxy '*' -o "$work/generated" \
     "$real_url/completion" -d '{"prompt":"on we go","stream":true,
     "n_predict":100000000,"ignore_eos":true}'
 posted=$last
-await 60 "a busy slot" shows '.slots_busy == 1 and .in_flight == 1'
+await "a busy slot" shows '.slots_busy == 1 and .in_flight == 1'
 
 keys d
 see '│ would be  *! refused: a model would lose its last ready replica'
@@ -73,9 +73,9 @@ before=$(wc -c <"$work/generated")
 answer_grows() {
 	[ "$(wc -c <"$work/generated")" -gt "$before" ]
 }
-await 30 "the response continues" answer_grows
+await "the response continues" answer_grows
 kill -TERM "$posted" 2>/dev/null || fail "the request was cut off"
-await 30 "the drain to end" drain_is drained
+await_within 30 "the drain to end" drain_is drained
 see '^drained, forced, by .*: more memory - in flight 0'
 keys q
 see '^ended: 0'

@@ -42,13 +42,13 @@ core_pid() {
 # The events also show below a dialog, so they do not prove that it has closed.
 close_dialog() {
 	keys Escape
-	await 30 "the dialog to close" output_lacks '┌ drain' screen
+	await "the dialog to close" output_lacks '┌ drain' screen
 	see '^── events'
 }
 
 start_droverd droverd
-await 20 "the shared state is available" registered
-await 20 "the core's process ID" core_pid
+await "the shared state is available" registered
+await "the core's process ID" core_pid
 core=$(core_pid)
 
 open_console 80 24
@@ -84,7 +84,7 @@ mux resize-window -x 80 -y 24
 see '^name: n1'
 keys Enter
 see '^n1 is draining$'
-await 30 "n1 drained" is drained
+await "n1 drained" is drained
 see '^▸ n1 .*▽ drained'
 see '^drained by .* since .*: new kernel'
 audit_has node.drain "new kernel" >/dev/null ||
@@ -100,7 +100,7 @@ keys Enter
 see 'characters, or none'
 keys Enter
 see '^n1 is back in service$'
-await 30 "n1 in service" is "in service"
+await "n1 in service" is "in service"
 keys Escape
 
 # Drain from the command line, with a deadline.
@@ -169,7 +169,7 @@ keys Escape
 see '^drain n1: already sent and not cancelled'
 kill -CONT "$core"
 see '^n1 is draining$'
-await 30 "n1 drained" is drained
+await "n1 drained" is drained
 keys u
 see 'Enter give a reason'
 keys Enter
@@ -191,13 +191,13 @@ kill -TERM "$core"
 see 'CLOSED at'
 kill -TERM "$droverd"
 kill -CONT "$droverd"
-await 30 "droverd to exit" gone "$droverd"
+await "droverd to exit" gone "$droverd"
 keys n1 Enter
 see '│ error  *!'
 see 'nothing was done'
 see 'Enter retry'
 start_droverd again
-await 20 "the shared state is available again" is "in service"
+await "the shared state is available again" is "in service"
 see 'LIVE'
 keys Enter
 see 'is draining$\|refused'

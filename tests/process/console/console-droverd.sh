@@ -21,7 +21,7 @@ droverd=$last
 answers() {
 	"$bin/droverctl" -d "$segments" nodes
 }
-await 20 "droverd responds" answers
+await "droverd responds" answers
 
 open_console 80 24
 see '^drover  .*1 node: 1 up'
@@ -45,26 +45,26 @@ pkill -KILL -P "$droverd" drover-core
 started_twice() {
 	[ "$(grep -c 'core\.start' "$work/droverd.log")" -eq 2 ]
 }
-await 30 "a new core" started_twice
+await "a new core" started_twice
 # The new core has a new segment, but the earlier events stay on the screen.
 twice() {
 	[ "$(screen | grep -c 'process/core droverd')" -eq 2 ]
 }
 keys 6
 see 'LIVE'
-await 30 "both starts on the screen" twice
+await "both starts on the screen" twice
 
 # A core that is still starting would be killed before it closes its segment.
-await 20 "the new core responds" answers
+await "the new core responds" answers
 # Stop the core first.  droverd would kill a core that is stalled during
 # shutdown, before it has closed its segment.
 core=$(pgrep -P "$droverd" -x drover-core)
 kill -STOP "$droverd"
 kill -TERM "$core"
-await 30 "the core to exit" output_has '^Z' ps -o state= -p "$core"
+await "the core to exit" output_has '^Z' ps -o state= -p "$core"
 kill -TERM "$droverd"
 kill -CONT "$droverd"
-await 20 "droverd to exit" gone "$droverd"
+await "droverd to exit" gone "$droverd"
 see 'CLOSED at'
 keys q
 see '^ended: 0'

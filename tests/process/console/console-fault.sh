@@ -27,7 +27,7 @@ notify:
     delay: 1s
 END
 launch
-await 60 "both backends to have the model" eval '"$ctl" -j models |
+await "both backends to have the model" eval '"$ctl" -j models |
     jq -e ".models | length == 2"'
 
 notified_command() {
@@ -35,7 +35,7 @@ notified_command() {
 	    "$work/notices"
 }
 kill -STOP "$frozen"
-await 90 "a notification with a plan" notified_command
+await_within 90 "a notification with a plan" notified_command
 mux new-session -d -x 80 -y 24 "PATH=$bin:\$PATH $(notified_command)"
 see '^F[0-9]* .*one on n1 is hung'
 see '^Faults  *F[0-9]* backend.stuck of n1/one'
@@ -58,7 +58,7 @@ keys R
 see '┌ .*[Rr]oll.*P[0-9]'
 see '^Enter '
 keys Enter 'a false alarm' Enter
-await 60 "the rollback" eval '"$ctl" -j plans --ended |
+await "the rollback" eval '"$ctl" -j plans --ended |
     jq -e "any(.plans[]; .state | test(\"rolled.back\"))"'
 see '│ . done  *undo: '
 see '\[Fault\]'

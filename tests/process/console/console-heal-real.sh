@@ -52,22 +52,22 @@ policies:
     allow: backend.restart disk.clean
 END
 launch
-await 60 "drover starts the backend" backend_is up
+await "drover starts the backend" backend_is up
 real_post /api/generate \
     '{"model":"tiny:latest","prompt":"a","options":{"num_predict":3}}' \
     >"$work/first.log"
-await 60 "the model is in memory" eval '"$ctl" -j models |
+await "the model is in memory" eval '"$ctl" -j models |
     jq -e ".models[] | select(.state == \"loaded\")"'
 # shellcheck disable=SC2034 # for console-library.sh
 place="-d $work/run"
 open_console 100 24
 # A slow start of Ollama raises a fault for a while.
-await 60 "the console shows no faults" \
+await "the console shows no faults" \
     output_has '^drover  ● ok  1 node: 1 up' screen
 
 # approve CLASS STRATEGY: approve the plan with the keys that the screen names.
 approve() {
-	await 90 "a plan is proposed for $1" \
+	await_within 90 "a plan is proposed for $1" \
 	    output_has "^?P.* $2 of .*awaits approval" \
 	    screen
 	see "^!F.* $1 of n1"
@@ -81,16 +81,17 @@ approve() {
 	see '^reason:'
 	keys 'seen it' Enter
 	see '^approval of P[0-9]* recorded$'
-	await 90 "the plan has succeeded" plan '.state == "succeeded"' "$1"
+	await_within 90 "the plan has succeeded" \
+	    plan '.state == "succeeded"' "$1"
 }
 
 kill -KILL "$(server)"
 approve backend.crash backend.restart
-await 30 "the backend responds again" backend_is up
+await "the backend responds again" backend_is up
 
 kill -STOP "$(server)"
 approve backend.stuck backend.restart
-await 30 "the backend responds again" backend_is up
+await "the backend responds again" backend_is up
 
 head -c 11500000 /dev/zero >"$work/models/more"
 approve disk.full disk.clean

@@ -9,18 +9,18 @@ time_scale 4
 found_cluster
 join_node n2
 join_node n3
-await 120 "three voters" members n1 voter 3
-await 60 "n3 sees three voters" members n3 voter 3
+await_within 120 "three voters" members n1 voter 3
+await "n3 sees three voters" members n3 voter 3
 # shellcheck disable=SC2034 # for console-library.sh
 place="-d $work/n3/run"
 open_console 80 24
-await 60 "the console shows no faults" \
+await "the console shows no faults" \
     output_has '^drover test  ● ok  3 nodes: 3 up ' screen
 
 kill_node n2
-await 30 "n2 is down" output_has '^▸ n2 .*✗ down  *!major' screen
+await "n2 is down" output_has '^▸ n2 .*✗ down  *!major' screen
 # Raising the fault needs a leader, and n2 may have been the leader.
-await 30 "the node.down fault" output_has \
+await "the node.down fault" output_has \
     '^!F.* node.down of n2 .*m drover-node-down' screen
 see '^drover test  !major  .*1 down'
 see '^down since .*no contact for'
@@ -36,7 +36,7 @@ see '│ voters  *3 -> 2: no standby is available'
 keys Escape
 
 kill_node n1
-await 30 "there is no leader" output_has '!no leader  quorum 1/3$' screen
+await "there is no leader" output_has '!no leader  quorum 1/3$' screen
 see '^drover test  !critical  '
 see '^no quorum (1 of 3 voters, 2 needed): healing is stopped'
 keys m

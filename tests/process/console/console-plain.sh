@@ -20,13 +20,13 @@ grep -q "core.seg: no segment found.* -d .* -c " "$work/err" ||
 
 # A signal ends the wait for droverd.
 start waiting "$drover" -d "$segments" --once --wait 3600
-await 30 "the console to start" output_has timerfd ls -l "/proc/$last/fd"
+await "the console to start" output_has timerfd ls -l "/proc/$last/fd"
 kill -TERM "$last"
-await 30 "the waiting console to exit" gone "$last"
+await "the waiting console to exit" gone "$last"
 
 start_writer
 # The segment exists before it has any rows.
-await 30 "the first rows" output_has n02 \
+await "the first rows" output_has n02 \
     "$bin/droverstat" -d "$segments" -t node
 ends 0 "$drover" -d "$segments" --once --wait 30
 grep -q '^\[O Overview\]' "$work/out" || fail "the Overview is not shown"
@@ -48,7 +48,7 @@ fi
 # --plain prints only the lines that changed.
 start plain "$drover" -d "$segments" --plain --screen events
 plain=$last
-await 30 "the screen" grep -q '\[6 Events\]' "$work/plain.log"
+await "the screen" grep -q '\[6 Events\]' "$work/plain.log"
 # An identical event in the same second adds no new line, so keep sending
 # events.
 before=$(grep -c 'core started' "$work/plain.log")
@@ -56,11 +56,11 @@ says_more() {
 	kill -USR1 "$writer"
 	[ "$(grep -c 'core started' "$work/plain.log")" -gt "$before" ]
 }
-await 20 "a new line" says_more
+await "a new line" says_more
 [ "$(grep -c '\[6 Events\]' "$work/plain.log")" -eq 1 ] ||
     fail "an unchanged line was printed again"
 kill -INT "$plain"
-await 30 "the console to exit" gone "$plain"
+await "the console to exit" gone "$plain"
 
 # Display an image file.
 "$bin/droverstat" -d "$segments" -w "$work/image" >"$work/image.log" 2>&1 ||

@@ -43,7 +43,7 @@ see 'reason:'
 keys Enter
 see 'cancelled .* tiny'
 wait $client || true
-await 30 "the audit record" output_has request.cancel ctl audit
+await "the audit record" output_has request.cancel ctl audit
 
 keys N
 see ' of 2 requests served'

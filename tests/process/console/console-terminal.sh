@@ -43,7 +43,7 @@ shows_events() {
 	keys 6
 	output_has '\[6 Events\]' screen
 }
-await 30 "the Events screen" shows_events
+await "the Events screen" shows_events
 # The shell would receive a repeated key that the console has not yet read.
 keys 2
 see '\[2 Faults\]'
@@ -58,7 +58,7 @@ kill -CONT "$pid"
 has_stopped() {
 	[ "$(ps -L -o state= -p "$pid" | sort -u)" = T ]
 }
-await 30 "the console to stop again" has_stopped
+await "the console to stop again" has_stopped
 keys fg Enter
 see '\[2 Faults\]'
 keys 1
@@ -66,19 +66,19 @@ see '\[1 Nodes\]'
 
 # SIGQUIT also makes the console leave the alternate screen.
 kill -QUIT "$pid"
-await 30 "the console to exit" gone "$pid"
-await 30 "the main screen" output_has '^0$' mux display -p '#{alternate_on}'
+await "the console to exit" gone "$pid"
+await "the main screen" output_has '^0$' mux display -p '#{alternate_on}'
 keys "clear; '$drover' -d '$segments' -s events" Enter
 see '\[6 Events\]'
 pid=$(console_pid)
 
 # When the terminal is lost, the console exits instead of spinning.
 mux kill-server
-await 30 "the console to exit" gone "$pid"
+await "the console to exit" gone "$pid"
 
 # It also exits if the terminal closes without a SIGHUP.
 LC_ALL=C.UTF-8 TERM=xterm-256color start lost setsid \
     "$DROVER_BUILD/tests/pty-run" --vanish 1500 -- \
     "$drover" -d "$segments"
-await 30 "the console to exit without its terminal" gone "$last"
+await "the console to exit without its terminal" gone "$last"
 grep -q '^ended' "$work/lost.log" || fail "the console did not exit by itself"

@@ -24,7 +24,7 @@ see '\[1 Nodes\]'
 # Filter the rows.
 keys '\' qwen Enter
 see 'filter .qwen$'
-await 30 "only n05 is shown" bash -c "! tmux -S '$work/tmux' capture-pane -p |
+await "only n05 is shown" bash -c "! tmux -S '$work/tmux' capture-pane -p |
     grep -q '^. n02'"
 keys Escape
 see '^. n02'
@@ -87,7 +87,7 @@ pointed_out() {
 	output_has '6  *Events([1-9]' screen
 }
 keys S
-await 30 "a new event is highlighted" pointed_out
+await "a new event is highlighted" pointed_out
 keys 1
 keys ":dump $work/kept" Enter
 see 'saved to'

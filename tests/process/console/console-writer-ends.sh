@@ -14,7 +14,7 @@ see 'LIVE'
 see '^. n02'
 
 kill -STOP "$writer"
-await 20 "the writer is shown as hung" output_has 'HUNG [0-9]*s$' screen
+await_within 20 "the writer is shown as hung" output_has 'HUNG [0-9]*s$' screen
 kill -CONT "$writer"
 see 'LIVE'
 
@@ -26,7 +26,7 @@ start_writer
 see 'LIVE'
 kill -TERM "$writer"
 see 'CLOSED at [0-9:]*$'
-await 30 "the writer to exit" gone "$writer"
+await "the writer to exit" gone "$writer"
 see '^. n02'
 
 start_writer

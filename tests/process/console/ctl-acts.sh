@@ -14,7 +14,7 @@ launch() {
 	start droverd "$bin/droverd" -r "$run" -s "$work/state" \
 	    -f "$work/drover.conf"
 	droverd=$last
-	await 30 "the shared state is available" registered
+	await "the shared state is available" registered
 }
 registered() {
 	"$ctl" -j cluster |
@@ -26,7 +26,7 @@ sample_each() {
 }
 crash() {
 	kill -KILL "$droverd"
-	await 30 "droverd has exited" gone "$droverd"
+	await "droverd has exited" gone "$droverd"
 }
 
 mkdir -m 0700 "$work/state"
@@ -66,7 +66,7 @@ shown
 crash
 launch
 # A core publishes its first sample before it opens the log.
-await 30 "the drain is published" output_has '^n1  *drain ' "$ctl" nodes
+await "the drain is published" output_has '^n1  *drain ' "$ctl" nodes
 shown
 ends 0 "$ctl" audit --object node/n1 --actor "$me"
 has "^[0-9]* .*$me .* node.drain node/n1 .* draining by $me: new fans$"
@@ -80,12 +80,12 @@ waits() {
 	rm -f "$work/waits.log"
 	start waits "$ctl" drain n1 -r "new fans" -w
 	waits=$last
-	await 30 "droverctl waits for the drain" \
+	await "droverctl waits for the drain" \
 	    grep -q '^n1: draining' "$work/waits.log"
 }
 waits
 crash
-await 30 "droverctl reports that it still waits" \
+await "droverctl reports that it still waits" \
     grep -q 'drain continues; waiting' "$work/waits.log"
 sample_each 200ms
 launch
@@ -124,7 +124,7 @@ core() {
 	    select(.name == "core") | .pid'
 }
 # A core lists its processes from its second sample on.
-await 30 "the core is shown" core
+await "the core is shown" core
 pid=$(core)
 kill -STOP "$pid"
 start lost "$ctl" -t 30 note n1 "the answer got lost"
@@ -134,7 +134,7 @@ is_sent() {
 	ss -Hxp | awk -v who="pid=$lost," '
 	    index($0, who) && $4 > 0 { found = 1 } END { exit !found }'
 }
-await 20 "the request is sent" is_sent
+await "the request is sent" is_sent
 kill -KILL "$pid"
 wait "$lost" || fail "droverctl gave up: $(cat "$work/lost.log")"
 grep -q '^note [0-9]* on n1' "$work/lost.log" ||
@@ -144,7 +144,7 @@ grep -q '^note [0-9]* on n1' "$work/lost.log" ||
     fail "a lost response duplicated or lost the note: $("$ctl" notes)"
 
 # On a timeout, droverctl says that the result is unknown and how to retry.
-await 30 "the new core is shown" core
+await "the new core is shown" core
 pid=$(core)
 kill -STOP "$pid"
 ends 75 "$ctl" -t 1 note n1 "nobody answered"
@@ -274,7 +274,7 @@ put_back() {
 }
 stop() {
 	kill -TERM "$droverd"
-	await 30 "droverd exits" gone "$droverd"
+	await "droverd exits" gone "$droverd"
 }
 refuses_acts() {
 	("$ctl" note n1 lost 2>&1 || true) | finds "$1"
@@ -283,7 +283,7 @@ runs_without() {
 	start droverd "$bin/droverd" -r "$run" -s "$work/state" \
 	    -f "$work/drover.conf"
 	droverd=$last
-	await 30 "the node refuses actions" refuses_acts "$1"
+	await "the node refuses actions" refuses_acts "$1"
 	ends 69 put_back
 	complains "(pid $droverd) is running in \"$work/state\"; stop it"
 	stop
@@ -295,10 +295,10 @@ complains 'stop it first'
 pid=$(core)
 kill -STOP "$droverd"
 kill -TERM "$pid"
-await 30 "the core exits" output_has '^Z' ps -o state= -p "$pid"
+await "the core exits" output_has '^Z' ps -o state= -p "$pid"
 kill -TERM "$droverd"
 kill -CONT "$droverd"
-await 30 "droverd exits" gone "$droverd"
+await "droverd exits" gone "$droverd"
 # Fake the database of a newer version, and then a damaged one without a log.
 poke() {
 	dd of="$work/state/state.db" bs=1 seek="$1" conv=notrunc 2>/dev/null
@@ -338,7 +338,7 @@ has 'before the backup'
 mended() {
 	"$ctl" audit | grep 'state.mended .*restored from backup'
 }
-await 30 "the repair is in the audit log" mended
+await "the repair is in the audit log" mended
 ends 0 "$ctl" note n1 "it goes on"
 crash
 launch
@@ -358,27 +358,27 @@ screen() {
 tmux -f /dev/null new-session -d -x 100 -y 30 \
     "env DROVER_RUNTIME_DIRECTORY=$run PS1='% ' bash --norc"
 tmux send-keys "$ctl drain n1" Enter
-await 30 "the prompt for a reason" screen 'Reason (recorded'
+await "the prompt for a reason" screen 'Reason (recorded'
 tmux send-keys "new memory" Enter
-await 30 "a preview" screen 'nodes in service: 1 now, 0 afterwards'
-await 30 "the confirmation prompt" screen 'Proceed?'
+await "a preview" screen 'nodes in service: 1 now, 0 afterwards'
+await "the confirmation prompt" screen 'Proceed?'
 tmux send-keys n Enter
-await 30 "the cancellation" screen 'nothing was done'
+await "the cancellation" screen 'nothing was done'
 ends 0 "$ctl" -j node n1
 jq -e '.node.drain == "in service"' "$work/out" >/dev/null ||
     fail "the node was drained after a cancellation"
 # Pasted lines neither answer the questions nor reach the shell.
 tmux send-keys "clear; $ctl drain n1; echo status \$?" Enter
-await 30 "an empty screen" eval '! screen "nothing was done"'
-await 30 "the prompt for a reason" screen 'Reason (recorded'
+await "an empty screen" eval '! screen "nothing was done"'
+await "the prompt for a reason" screen 'Reason (recorded'
 tmux send-keys "$(printf 'pasted\ry\rtouch %s\r' "$work/pasted")"
-await 30 "the refusal of the paste" screen 'pasted text was ignored'
-await 30 "the exit status" screen 'status 64'
+await "the refusal of the paste" screen 'pasted text was ignored'
+await "the exit status" screen 'status 64'
 tmux send-keys "$ctl drain n1 -r 'new memory'" Enter
-await 30 "the confirmation prompt" screen 'Proceed? .y/N. *$'
+await "the confirmation prompt" screen 'Proceed? .y/N. *$'
 tmux send-keys y Enter
-await 30 "the node is draining" screen "node n1 is draining: 'new memory'"
+await "the node is draining" screen "node n1 is draining: 'new memory'"
 [ ! -e "$work/pasted" ] || fail "a pasted line reached the shell"
 
 kill -TERM "$droverd"
-await 30 "droverd exits" gone "$droverd"
+await "droverd exits" gone "$droverd"

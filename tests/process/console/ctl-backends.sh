@@ -29,8 +29,8 @@ run_node n1
 is() {
 	has n1 backends ".backends[] | select(.name == \"one\") | .state == \"$1\""
 }
-await 60 "the backend is up" is up
-await 20 "the feature level is at least 10" has n1 cluster/status \
+await "the backend is up" is up
+await "the feature level is at least 10" has n1 cluster/status \
     '.state.feature_level >= 10'
 
 # said STATUS VERB...: run droverctl, require that status and save the output.
@@ -69,12 +69,12 @@ shows '^no associated fault; requested by '
 said 0 simulate --plan "$id" --outcome worse
 
 said 0 load n1/one tiny:latest -r "a demo at noon"
-await 60 "the load plan has finished" ended model.load
+await "the load plan has finished" ended model.load
 loaded() {
 	has n1 models ".models[] | select(.name == \"tiny:latest\") |
 	    .state == \"$1\""
 }
-await 30 "the model is loaded" loaded loaded
+await "the model is loaded" loaded loaded
 # No other backend serves the model.
 said 3 unload n1/one tiny:latest -r "make room"
 shows '--force n1/one to override.*3001'
@@ -82,8 +82,8 @@ said 3 unload one tiny:latest -r "make room"
 shows '--force one to override.*3001'
 said 3 unload one tiny -r "make room" --force two
 said 0 unload one tiny -r "make room" --force one
-await 60 "the unload plan has finished" ended model.unload
-await 30 "the model is stored but not loaded" loaded stored
+await "the unload plan has finished" ended model.unload
+await "the model is stored but not loaded" loaded stored
 said 0 unload n1/one tiny:latest -r "make room"
 shows ', unchanged'
 
@@ -98,10 +98,10 @@ shows 4006
 
 # The policy only observes, so an operator has to start the backend.
 kill -KILL "$(pid)"
-await 30 "the backend is down" is down
+await "the backend is down" is down
 said 0 start n1/one -r "it was killed"
-await 60 "the plan has succeeded" ended backend.restart
-await 30 "the backend is up again" is up
+await "the plan has succeeded" ended backend.restart
+await "the backend is up again" is up
 ctl n1 audit | grep -q "backend.start.*it was killed" ||
     fail "unexpected audit log: $(ctl n1 audit)"
 [ "$(grep -c '"what":"start"' "$work/ledger")" -eq 4 ] ||

@@ -13,7 +13,7 @@ join_node n2 "backends: [{name: o, url: \"$mock_url\", slots: 1}]"
 # A new cluster replaces the router, whose requests would then be unlisted.
 await_final_router n1
 for node in n1 n2; do
-	await 30 "the model at $node" output_has '"m:latest' \
+	await "the model at $node" output_has '"m:latest' \
 	    curl -sSf "$(router_of $node)/api/tags"
 done
 
@@ -25,18 +25,18 @@ send() {
 }
 # await_state ID STATE
 await_state() {
-	await 30 "$1 to be $2" has n1 requests \
+	await "$1 to be $2" has n1 requests \
 	    "any(.requests[]; .id == \"$1\" and .state == \"$2\")"
 }
 # await_cancellation NAME STATUS
 await_cancellation() {
-	await 30 "status $2 for $1" grep -q "^status $2" "$work/$1.log"
+	await "status $2 for $1" grep -q "^status $2" "$work/$1.log"
 	grep -q '"error".*an operator cancelled the request' "$work/$1.log" ||
 	    fail "the client $1 was not told why"
 }
 
 send stream n1 stream
-await 30 "the stream to start" grep -q response "$work/stream.log"
+await "the stream to start" grep -q response "$work/stream.log"
 send local n2 'a/b+c='
 send remote n1 remote
 await_state stream running
@@ -60,13 +60,13 @@ await_cancellation remote 499
 send again n1 remote 3
 ctl n1 cancel stream >/dev/null
 await_cancellation stream 200
-await 30 "the next request" grep -q '"done":true' "$work/again.log"
+await "the next request" grep -q '"done":true' "$work/again.log"
 await_state stream cancelled
 await_state remote 'done'
 output_has 'already applied' ctl n1 cancel remote --request once ||
     fail "a retry is not recognized"
 
-await 30 "the backend to be idle" has n1 status \
+await_within 30 "the backend to be idle" has n1 status \
     '[.tables.route[].in_flight, .tables.queue[].waiting] | add == 0'
 for id in stream unknown 'a b'; do
 	{ ctl n1 cancel "$id" 2>&1 || true; } | finds '4034 NO_REQUEST' ||
@@ -78,7 +78,7 @@ has n1 audit '[.audit[] | select(.new == "cancelled") |
     ["request/remote", "n1", ""], ["request/stream", "n1", ""]]' ||
     fail "the audit log is wrong: $(ctl n1 audit)"
 has n1 routes 'all(.routes[]; .failures == 0)' || fail "the backend was blamed"
-await 30 "the report" output_has '^m  *4  *100%  *25%  *0  *3' ctl n2 report
+await "the report" output_has '^m  *4  *100%  *25%  *0  *3' ctl n2 report
 
 # A new router reads the old cancellations, which must spare a reused ID.
 long=$(printf %063d 1)
@@ -88,18 +88,18 @@ await_state "$long" running
 ctl n1 cancel "$long" >/dev/null
 await_cancellation long 200
 kill -KILL "$old"
-await 30 "the router to exit" gone "$old"
+await "the router to exit" gone "$old"
 send reused n2 "$long" 30
-await 30 "the reused ID to be served" grep -q '"done":true' "$work/reused.log"
+await "the reused ID to be served" grep -q '"done":true' "$work/reused.log"
 await_state "$long" 'done'
 
 # A request can be cancelled even if its node has too many to list them all.
 for i in $(seq 16); do
 	send "crowd$i" n2 "crowd$i"
 done
-await 30 "the crowd" has n1 queues '[.queues[].waiting] | add == 15'
+await "the crowd" has n1 queues '[.queues[].waiting] | add == 15'
 send hidden n2 "$long"
-await 30 "the last request" has n1 queues '[.queues[].waiting] | add == 16'
+await "the last request" has n1 queues '[.queues[].waiting] | add == 16'
 output_has 'not listed' ctl n1 cancel "$long" || fail "there is no warning"
 await_cancellation hidden 499
 has n1 audit '[.audit[] | select(.new == "cancellation requested")] |

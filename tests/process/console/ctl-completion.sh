@@ -66,7 +66,7 @@ expands() {
 	keys -l "$1"
 	keys Tab C-e ' >words' C-a "printf '%s\n' " Enter
 	# The shell may write one line at a time.
-	(await 30 "$shell to print $2" is_last_word "$2") ||
+	(await_within 30 "$shell to print $2" is_last_word "$2") ||
 	    fail "$shell: $1: $(cat "$work/words")"
 }
 is_last_word() {
@@ -96,7 +96,7 @@ for shell in bash zsh fish; do
 		mux new-window "$shell $flags"
 	fi
 	keys "$setup; touch $shell.ready" Enter
-	await 30 "$shell to start" test -e $shell.ready
+	await "$shell to start" test -e $shell.ready
 	expands 'droverctl undr' undrain
 	expands 'droverctl incident report some' 'some file'
 	expands 'droverctl doctor --file=some' '--file=some file'

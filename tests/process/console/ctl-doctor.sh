@@ -43,7 +43,7 @@ unpack() {
 }
 
 start server "$tests/helpers/held-server" "$server" "$work/release"
-await 30 'the server' curl -s --noproxy '*' "127.0.0.1:$server"
+await 'the server' curl -s --noproxy '*' "127.0.0.1:$server"
 
 # Without a daemon.
 configure 'collect: {interval: sesame}'
@@ -90,7 +90,7 @@ for target in version config nodes; do
 done
 start canned "$DROVER_BUILD/tests/answer-server" "$work/canned/core.sock" \
     "$work/canned"
-await 30 'the canned responses' grep -q '^ready' "$work/canned.log"
+await 'the canned responses' grep -q '^ready' "$work/canned.log"
 configure 'collect: {interval: 1m}'
 "$bin/droverctl" -d "$work/canned" doctor --state-directory "$state" \
     --file "$conf" >"$work/doctor.log" 2>&1 || :
@@ -110,9 +110,9 @@ start droverd "$bin/droverd" -f "$conf" -r "$work/run" -s "$state"
 ctl() {
 	"$bin/droverctl" -d "$work/run" "$@"
 }
-await 30 'the model' output_has tiny ctl models
-await 30 'the gpu process' output_has absent ctl processes
-await 30 'the search for a unit' output_has 'cannot restart' ctl doctor
+await 'the model' output_has tiny ctl models
+await 'the gpu process' output_has absent ctl processes
+await 'the search for a unit' output_has 'cannot restart' ctl doctor
 doctor 0
 says '^warning: backends: drover cannot restart n1/one'
 [ "$(sed -E '1,/^drover$/{/^(error|warning)/!d}' "$work/doctor.log" |
@@ -131,7 +131,7 @@ fails() {
 	    -d '{"model": "tiny", "prompt": "fail sesame prompt"}'
 	ctl faults | finds model.failing
 }
-await 40 'a fault' fails
+await 'a fault' fails
 doctor 1 --bundle "$work/bundle.tar.gz"
 says '^error: gpu: gpu on n1 is not running: .*none.so'
 says '^error: notify: cannot notify hook: .'

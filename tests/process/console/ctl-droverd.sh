@@ -11,8 +11,8 @@ chmod 0700 "$run"
 printf 'node:\n  name: n1\nbackend:\n  discover: false\n' >"$work/c.conf"
 start droverd "$bin/droverd" -f "$work/c.conf" -r "$run" -s "$work/state"
 droverd=$last
-await 20 "the node to be listed" output_has '^n1 ' "$ctl" nodes
-await 20 "the processes to be listed" output_has '^core .*up' "$ctl" processes
+await "the node to be listed" output_has '^n1 ' "$ctl" nodes
+await "the processes to be listed" output_has '^core .*up' "$ctl" processes
 
 # Text output.
 ends 0 "$ctl" status
@@ -65,19 +65,19 @@ jq -e '.reply.number == 4027' "$work/out" >/dev/null || fail "not 4027"
 core=$("$ctl" -j processes | jq '.processes[] | select(.name=="core").pid')
 start follow "$ctl" events -f
 following=$last
-await 30 "the stored events" grep -q core.start "$work/follow.log"
+await "the stored events" grep -q core.start "$work/follow.log"
 kill -STOP "$core"
 ends 75 "$ctl" -t 0.2 nodes
 complains 'no complete response within 0.2 s'
 kill -KILL "$core"
-await 20 "a message about the lost connection" \
+await "a message about the lost connection" \
     grep -q 'waiting for droverd' "$work/follow.log"
-await 20 "the next core" output_has '^n1 ' "$ctl" nodes
-await 20 "the next core's events" grep -q 'reconnected' "$work/follow.log"
+await "the next core" output_has '^n1 ' "$ctl" nodes
+await "the next core's events" grep -q 'reconnected' "$work/follow.log"
 started_twice() {
 	[ "$(grep -c core.start "$work/follow.log")" -ge 2 ]
 }
-await 20 "the start event of the new core" started_twice
+await "the start event of the new core" started_twice
 kill "$following"
 wait "$following" 2>/dev/null || true
 

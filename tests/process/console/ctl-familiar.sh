@@ -26,11 +26,11 @@ run_node() {
 	start "$1" "$bin/droverd" -f "$work/drover.conf" -r "$run" \
 	    -s "$work/state-$1"
 	for backend in "${@:2}"; do
-		await 60 "the model of $backend" output_has "^of-$backend" \
+		await "the model of $backend" output_has "^of-$backend" \
 		    "$ctl" models
 	done
-	await 60 "the effector" output_has 'a line' "$ctl" logs "$1/$2"
-	await 60 "a report" output_has '"number":1000' "$ctl" -j report
+	await "the effector" output_has 'a line' "$ctl" logs "$1/$2"
+	await "a report" output_has '"number":1000' "$ctl" -j report
 }
 
 # Advice needs no daemon.

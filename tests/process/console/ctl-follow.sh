@@ -33,19 +33,19 @@ ends 0 "$ctl" -s 3 events
 
 start follow "$ctl" events -f
 following=$last
-await 30 "a long-polling request" grep -q 'since=3.*wait=30' "$work/server.log"
+await "a long-polling request" grep -q 'since=3.*wait=30' "$work/server.log"
 page a 3 4 3
-await 30 "the third event" grep -q 'it 3$' "$work/follow.log"
-await 30 "a request for later events" grep -q 'since=4' "$work/server.log"
+await_within 30 "the third event" grep -q 'it 3$' "$work/follow.log"
+await "a request for later events" grep -q 'since=4' "$work/server.log"
 kill "$server"
-await 30 "a message about the lost connection" \
+await "a message about the lost connection" \
     grep -q 'waiting for droverd' "$work/follow.log"
 page b 4 4
 page b 0 2 1
 page b 2 2
 start_server
-await 30 "the reconnection" grep -q 'reconnected' "$work/follow.log"
-await 30 "a request for the new segment's events" \
+await "the reconnection" grep -q 'reconnected' "$work/follow.log"
+await "a request for the new segment's events" \
     grep -q 'since=2' "$work/server.log"
 kill "$following"
 wait "$following" 2>/dev/null || true
@@ -65,6 +65,6 @@ start logs "$ctl" logs n1 -f
 asked() {
 	[ "$(grep -c 'logs/n1' "$work/server.log")" -ge 4 ]
 }
-await 20 "four requests" asked
+await_within 20 "four requests" asked
 [ $(($(date +%s%N) - begun)) -ge 3000000000 ] ||
     fail "droverctl polled without a pause"

@@ -40,7 +40,7 @@ $(date +%FT%T%z) dingo llama[7]: out of memory in the PROMPTLOG of a user
 PROMPTLINE with password=SECRETWORD and Bearer SECRETBEARER from 10.77.1.2
 END
 launch
-await 60 "the backend is up" backend_is up
+await "the backend is up" backend_is up
 key=$("$ctl" key put numbat -r test 2>/dev/null)
 digest=$(printf %s "$key" | sha256sum | cut -c1-16)
 
@@ -52,19 +52,19 @@ chat() {
 	    "messages":[{"role":"user","content":"PROMPTTEXT"}],
 	    "max_tokens":2'"${1:-}}"
 }
-await 60 "a request succeeds" output_has 200 chat
+await "a request succeeds" output_has 200 chat
 chat ',"tool_choice":"PROMPTECHO"' >/dev/null
 grep -q PROMPTECHO "$work/response" || fail "the server does not quote it"
-await 30 "the error is published" output_has '\[\.\.\.]' "$ctl" -j requests
+await "the error is published" output_has '\[\.\.\.]' "$ctl" -j requests
 output_lacks PROMPTECHO "$ctl" -j requests || fail "the request is quoted"
 "$ctl" note wombat "Kookaburra has $key, see https://u:SECRETURL@wiki.lan/"
 "$ctl" account put platypus viewer
 crash quokka
-await 90 "the backend is restarted" plan '.state == "succeeded"'
+await_within 90 "the backend is restarted" plan '.state == "succeeded"'
 "$ctl" hold wombat --kind silence --for 1h -r 'ask Cassowary <b>`now`</b>'
 id=F$("$ctl" -j faults --closed |
     jq '[.faults[] | select(.class == "backend.crash")][-1].id')
-await 30 "the flight log has the end" output_has Cassowary \
+await "the flight log has the end" output_has Cassowary \
     "$bin/droverstat" --at now -j -t hold
 
 # shellcheck disable=SC2034 # for console-library.sh

@@ -48,7 +48,7 @@ found_cluster "backends:" \
     "  - name: other" "    url: http://127.0.0.1:${ports[2]}"
 join_node n2
 # The core of n2 restarts when it becomes a member.
-await 60 "n2 is a standby" members n2 standby 1
+await "n2 is a standby" members n2 standby 1
 
 # logs NODE NAME [OPTION...]
 logs() {
@@ -79,17 +79,17 @@ logs n2 n1/other -j | jq -e --arg log "$work/models3.log" \
 # Following from another node prints each line once, even across log rotation.
 start file "$bin/droverctl" -d "$work/n2/run" logs n1/named -l 1 -f
 start unit "$bin/droverctl" -d "$work/n2/run" logs n1/unit -l 1 -f
-await 10 "the last line" grep -q 'and no end' "$work/file.log"
-await 10 "the last entry" grep -q 'entry 3' "$work/unit.log"
+await_within 10 "the last line" grep -q 'and no end' "$work/file.log"
+await_within 10 "the last entry" grep -q 'entry 3' "$work/unit.log"
 printf ' is no line\nanother\n' >>"$work/named"
 printf 'entry 4\nentry 5\n' >>"$work/journal"
-await 10 "the appended line" grep -qx 'another' "$work/file.log"
-await 10 "the appended entry" grep -qx 'entry 5' "$work/unit.log"
+await_within 10 "the appended line" grep -qx 'another' "$work/file.log"
+await_within 10 "the appended entry" grep -qx 'entry 5' "$work/unit.log"
 # Replace the file atomically, because a missing file would be reported.
 ln "$work/named" "$work/named.1"
 echo "a new file" >"$work/new"
 mv "$work/new" "$work/named"
-await 10 "the new file" grep -qx 'a new file' "$work/file.log"
+await_within 10 "the new file" grep -qx 'a new file' "$work/file.log"
 [ "$(cat "$work/file.log")" = "and no end
 and no end is no line
 another
@@ -97,12 +97,12 @@ a new file" ] || fail "wrong output while following: $(cat "$work/file.log")"
 [ "$(cat "$work/unit.log")" = $'entry 3\nentry 4\nentry 5' ] ||
     fail "wrong output while following: $(cat "$work/unit.log")"
 mv "$work/named" "$work/named.2"
-await 10 "a message about the lost connection" \
+await "a message about the lost connection" \
     grep -q 'waiting for the log' "$work/file.log"
 echo "the server is back" >"$work/named.3"
 mv "$work/named.3" "$work/named"
-await 10 "the output of the restarted server" grep -qx 'the server is back' \
-    "$work/file.log"
+await_within 10 "the output of the restarted server" \
+    grep -qx 'the server is back' "$work/file.log"
 
 # When there are more lines than fit in a response, -f prints each line once,
 # and a plain request prints the newest.  The journal is replaced atomically
@@ -110,7 +110,7 @@ await 10 "the output of the restarted server" grep -qx 'the server is back' \
 cp "$work/journal" "$work/new"
 seq -f 'long %.0f' 600 | sed "s/\$/ $(printf '%01000d' 0)/" >>"$work/new"
 mv "$work/new" "$work/journal"
-await 20 "the last long line" grep -q '^long 600 ' "$work/unit.log"
+await "the last long line" grep -q '^long 600 ' "$work/unit.log"
 [ "$(sed -n 's/^long \([0-9]*\) .*/\1/p' "$work/unit.log")" = "$(seq 600)" ] ||
     fail "wrong output while following: $(cut -c 1-9 "$work/unit.log")"
 logs n2 n1/unit -l 1000 | tail -n 1 | grep -q '^long 600 ' ||
@@ -146,15 +146,15 @@ as_ann() {
 	    jq .reply.number)" = "$3" ]
 }
 for node in n1 n2; do
-	await 10 "$node accepts ann's token" as_ann $node nodes 1000
+	await "$node accepts ann's token" as_ann $node nodes 1000
 	as_ann $node logs/n1 4043 || fail "$node: a viewer can read logs"
 done
 
 # Following the log of a node ends with a message when the node is removed.
 start removed "$bin/droverctl" -d "$work/n1/run" logs n2 -f
 following=$last
-await 10 "the log of n2" grep -q ' core\[' "$work/removed.log"
+await_within 10 "the log of n2" grep -q ' core\[' "$work/removed.log"
 ctl n1 cluster remove n2 --force n2 >/dev/null || fail "cannot remove n2"
-await 60 "droverctl to exit" gone "$following"
+await "droverctl to exit" gone "$following"
 tail -n 1 "$work/removed.log" | grep -q 'n2 is no longer in the cluster' ||
     fail "the removal is not reported"

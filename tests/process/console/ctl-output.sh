@@ -5,7 +5,7 @@
 
 configure n1
 run_node n1
-await 60 "n1 to start" has n1 cluster/status '.state.nodes == 1'
+await "n1 to start" has n1 cluster/status '.state.nodes == 1'
 mkfifo "$work/fifo"
 ln -s file "$work/link"
 for verb in image 'backup --overwrite'; do

@@ -10,7 +10,7 @@ launch() {
 	start droverd "$bin/droverd" -r "$run" -s "$work/state" \
 	    -f "$work/drover.conf"
 	droverd=$last
-	await 30 "the shared state is available" registered
+	await "the shared state is available" registered
 }
 registered() {
 	"$ctl" -j cluster | jq -e '.state.nodes == 1'
@@ -27,7 +27,7 @@ ends 0 "$ctl" note n1 "before"
 ends 69 recover
 complains 'stop it first'
 kill -TERM "$droverd"
-await 10 "droverd exits" gone "$droverd"
+await "droverd exits" gone "$droverd"
 
 # Inspecting the log changes nothing.
 ends 0 recover
@@ -64,22 +64,22 @@ has 'before'
 mended() {
 	"$ctl" audit | grep "state.mended .*recovered by force by $(id -un)"
 }
-await 10 "the repair is in the audit log" mended
+await "the repair is in the audit log" mended
 ends 0 "$ctl" note n1 "after"
 kill -TERM "$droverd"
-await 10 "droverd exits" gone "$droverd"
+await "droverd exits" gone "$droverd"
 
 # After a restore, the log starts again but the entry numbers continue.
 launch
 ends 0 "$ctl" backup "$work/backup.db"
 kill -TERM "$droverd"
-await 10 "droverd exits" gone "$droverd"
+await "droverd exits" gone "$droverd"
 ends 0 "$ctl" restore "$work/backup.db" --state-directory "$work/state" --yes
 launch
 restored() {
 	"$ctl" audit | grep 'state.mended .*restored from backup'
 }
-await 10 "the restore is in the audit log" restored
+await "the restore is in the audit log" restored
 ends 0 "$ctl" -j note n1 "restored"
 noted=$(jq -e .index "$work/out")
 member() {
@@ -89,7 +89,7 @@ member() {
 shows_note() {
 	[ "$(member last_index)" -ge "$noted" ]
 }
-await 20 "the last entry is shown" shows_note
+await "the last entry is shown" shows_note
 base=$(member log_base)
 [ "$base" -gt 0 ] || fail "the log was not restarted"
 last=$(member last_index)
@@ -99,7 +99,7 @@ kill -STOP "$core"
 cp -a "$work"/state/state.db* "$work/state/cluster" "$work/copy"
 kill -CONT "$core"
 kill -TERM "$droverd"
-await 10 "droverd exits" gone "$droverd"
+await "droverd exits" gone "$droverd"
 ends 0 recover
 has "^n1 has the log up to entry $last of term"
 ends 0 recover -j

@@ -24,7 +24,7 @@ expect_revived() {
 
 configure n1
 run_node n1
-await 60 "n1 to start" has n1 cluster/status '.state.feature_level >= 19'
+await "n1 to start" has n1 cluster/status '.state.feature_level >= 19'
 for name in kept revoked rotated; do
 	run n1 key put $name
 done
@@ -88,7 +88,7 @@ if have_root; then
 fi
 
 run_node n1
-await 60 "the restored state" has n1 keys '.keys | length == 3'
+await "the restored state" has n1 keys '.keys | length == 3'
 run n1 cluster init test
 run n1 backup --overwrite "$work/backup"
 stop_node n1
@@ -100,13 +100,13 @@ grep -q 'droverctl key revoke kept$' "$work/out" ||
     fail "a new machine lists no credentials: $(cat "$work/out")"
 configure n2
 run_node n2
-await 60 "n2 to add itself" has n2 'audit?limit=100' \
+await "n2 to add itself" has n2 'audit?limit=100' \
     '.audit | any(.verb == "node.register" and .object == "node/n2")'
 run n2 cluster init test
 configure n3
 join n3 "$(invite n2)" || fail "$(cat "$work/invite.err" "$work/join.out")"
 run_node n3
-await 60 "n3 to join the restored cluster" is_up n2 n3
+await "n3 to join the restored cluster" is_up n2 n3
 has n2 'audit?limit=1000' '.audit | all(.reply < 3000)' ||
     fail "entries were refused: $(ctl n2 audit)"
-await 60 "n1 to be removed" ctl n2 cluster remove n1 -y
+await "n1 to be removed" ctl n2 cluster remove n1 -y

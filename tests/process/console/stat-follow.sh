@@ -21,41 +21,41 @@ ends 0 "$stat" -t audit -c id,n
 
 start follow "$stat" -c name,cpu_busy 0.1
 follow=$last
-await 10 "the first value" grep -q 'n01  *12\.5$' "$work/follow.log"
+await "the first value" grep -q 'n01  *12\.5$' "$work/follow.log"
 tell tick
-await 10 "the next value" grep -q 'n01  *13\.5$' "$work/follow.log"
+await "the next value" grep -q 'n01  *13\.5$' "$work/follow.log"
 start events "$stat" -e -f 0.1
-await 10 "the stored event" \
+await "the stored event" \
     grep -q 'disk.full.* first$' "$work/events.log"
 tell event second "$(printf '\033')[2J"
-await 10 "the next event" grep -q ' second ' "$work/events.log"
+await "the next event" grep -q ' second ' "$work/events.log"
 if LC_ALL=C grep -q "$(printf '\033')" "$work/events.log"; then
 	fail "an escape character in an event"
 fi
 kill -STOP "$last"
 tell flood 200
 kill -CONT "$last"
-await 10 "the number of lost events" \
+await "the number of lost events" \
     grep -q '^[0-9]* events were lost' "$work/events.log"
 
 # The writer dies and is replaced.
 kill -KILL "$writer"
 wait "$writer" 2>/dev/null || true
-await 10 "DEAD" grep -q '^DEAD since' "$work/follow.log"
+await "DEAD" grep -q '^DEAD since' "$work/follow.log"
 start_writer
-await 10 "ALIVE" grep -q '^ALIVE again' "$work/follow.log"
+await "ALIVE" grep -q '^ALIVE again' "$work/follow.log"
 tell tick
 tell tick
-await 10 "a value of the new writer" grep -q 'n01  *14\.5$' "$work/follow.log"
+await "a value of the new writer" grep -q 'n01  *14\.5$' "$work/follow.log"
 tell event third
-await 10 "an event of the new writer" grep -q ' third$' "$work/events.log"
+await "an event of the new writer" grep -q ' third$' "$work/events.log"
 [ -d "/proc/$follow" ] || fail "droverstat exited"
 
 # A writer that closed its segment cleanly is replaced too.
 tell close
-await 10 "CLOSED" grep -q '^CLOSED since' "$work/follow.log"
+await "CLOSED" grep -q '^CLOSED since' "$work/follow.log"
 start_writer
-await 10 "ALIVE twice" \
+await "ALIVE twice" \
     sh -c "[ \$(grep -c '^ALIVE again' '$work/follow.log') -eq 2 ]"
 
 is_waiting() {
@@ -69,12 +69,12 @@ rm "$segment"
 carry=yes start_writer
 start carried "$stat" -e -f 0.1
 carried=$last
-await 10 "the first read" is_waiting "$carried"
+await "the first read" is_waiting "$carried"
 kill -STOP "$carried"
 tell flood 200
 tell event before
 kill -CONT "$carried"
-await 10 "an event" grep -q ' before$' "$work/carried.log"
+await "an event" grep -q ' before$' "$work/carried.log"
 grep -q '^[0-9]* events were lost' "$work/carried.log" ||
     fail "the lost events were not reported"
 
@@ -85,7 +85,7 @@ tell close
 carry=yes start_writer
 tell event after
 kill -CONT "$carried"
-await 10 "the newest event" grep -q ' after$' "$work/carried.log"
+await "the newest event" grep -q ' after$' "$work/carried.log"
 [ "$(grep -Eo ' (before|unread|after)$' "$work/carried.log" | xargs)" = \
     "before unread after" ] ||
     fail "events are missing or repeated: $(cat "$work/carried.log")"

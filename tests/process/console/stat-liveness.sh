@@ -16,11 +16,11 @@ ends 0 "$stat" -j
 [ "$(jq -r .writer.pid "$work/out")" = "$writer" ] || fail "wrong process ID"
 
 kill -STOP "$writer"
-await 15 "HUNG" output_has '^HUNG since' "$stat"
+await_within 15 "HUNG" output_has '^HUNG since' "$stat"
 ends 3 "$stat"
 has '^n01 .*12\.5'
 kill -CONT "$writer"
-await 15 "alive again" "$stat"
+await "alive again" "$stat"
 
 kill -KILL "$writer"
 wait "$writer" 2>/dev/null || true

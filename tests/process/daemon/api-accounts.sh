@@ -22,7 +22,7 @@ leads() {
 
 mkdir -m 0700 "$work/run" "$work/state"
 start droverd "$bin/droverd" -r "$work/run" -s "$work/state" -v
-await 30 "shared state" leads
+await "shared state" leads
 
 must PUT accounts/bo '{"role":"operator","full_name":"Bo Ek"}'
 body='{"expires_seconds":3600,"request":"laptop"}'

@@ -24,17 +24,17 @@ printf 'collect:\n  interval: 100ms\nlog:\n  level: info\n' \
 start droverd "$bin/droverd" -r "$work/run" -s "$work/state" \
     -f "$work/drover.conf"
 droverd=$last
-await 30 "the API responds" answers
+await "the API responds" answers
 [ "$(stat -c %a "$work/run/core.sock")" = 600 ] ||
     fail "other users can access the socket: $(ls -l "$work/run")"
 [ "$(ask version | jq -r .caller.role)" = admin ] ||
     fail "the daemon's user is not an admin"
 
 # The API uses the same tables and columns as droverstat.
-await 10 "the processes are shown" \
+await "the processes are shown" \
     bash -c "curl -sS --unix-socket $work/run/core.sock \
 	http://d/api/v1/processes | jq -e '.processes | length >= 2'"
-await 10 "the state is shown" bash -c "curl -sS --unix-socket \
+await "the state is shown" bash -c "curl -sS --unix-socket \
     $work/run/core.sock http://d/api/v1/status |
     jq -e '.tables.audit | length > 0'"
 shape='.tables | with_entries(select(.value | length > 0)) |
@@ -47,7 +47,7 @@ same_shape() {
 	[ -s "$work/api.shape" ] &&
 	    diff "$work/api.shape" "$work/stat.shape" >"$work/shape.log"
 }
-await 20 "status has the names of droverstat -j" same_shape
+await "status has the names of droverstat -j" same_shape
 name=$(ask nodes | jq -r '.nodes[0].name')
 [ "$(ask "nodes/$name" | jq -r .node.name)" = "$name" ] ||
     fail "the node $name is not found by its name"
@@ -89,7 +89,7 @@ start waiting wait_for_reload "$(ask events | jq .next)"
 printf 'collect:\n  interval: 100ms\nlog:\n  level: debug\n' \
     >"$work/drover.conf"
 kill -HUP "$droverd"
-await 15 "the event arrives" gone "$last"
+await_within 15 "the event arrives" gone "$last"
 wait "$last" || fail "the waiting client missed the reload event"
 
 # A killed core leaves its socket behind, and the next core replaces it.
@@ -102,7 +102,7 @@ other() {
 	    jq '.processes[] | select(.name == "core") | .pid')
 	[ -n "$pid" ] && [ "$pid" != "$core" ]
 }
-await 20 "the new core responds" other
+await "the new core responds" other
 
 # Check the access of other users, if the test can switch users.
 if have_root && have setpriv; then
@@ -128,8 +128,8 @@ fi
 core=$(pgrep -P "$droverd" -x drover-core)
 kill -STOP "$droverd"
 kill -TERM "$core"
-await 30 "the core to exit" output_has '^Z' ps -o state= -p "$core"
+await_within 30 "the core to exit" output_has '^Z' ps -o state= -p "$core"
 kill -TERM "$droverd"
 kill -CONT "$droverd"
-await 10 "droverd exits" gone "$droverd"
+await "droverd exits" gone "$droverd"
 [ ! -e "$work/run/core.sock" ] || fail "the socket is left behind"

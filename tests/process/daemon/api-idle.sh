@@ -10,7 +10,7 @@ ulimit -S -n 1024
 mkdir "$work/run" "$work/state"
 start core "$bin/drover-core" -r "$work/run" -s "$work/state"
 core=$last
-await 30 "the core listens" test -S "$work/run/core.sock"
+await "the core listens" test -S "$work/run/core.sock"
 kib() {
 	awk '$1 == "VmRSS:" { print $2 }' "/proc/$core/status"
 }
@@ -20,7 +20,7 @@ idle=$last
 finished() {
 	grep -q first_answers "$work/idle.log" || gone "$idle"
 }
-await 60 "the connections are made" finished
+await "the connections are made" finished
 after=$(kib)
 value() {
 	awk -v name="$1" '$1 == name { print $2 }' "$work/idle.log"
@@ -36,4 +36,4 @@ echo "$(value us_alone) us an answer alone, $(value us_among_them) us" \
 [ $((after - before)) -lt $(($(value beyond) * 10)) ] ||
     fail "$((after - before)) KiB for $(value beyond) connections"
 kill -TERM "$core"
-await 10 "the core exits" gone "$core"
+await_within 10 "the core exits" gone "$core"

@@ -18,7 +18,7 @@ published() {
 
 mkdir -m 0700 "$work/run" "$work/state"
 start droverd "$bin/droverd" -r "$work/run" -s "$work/state"
-await 30 "a feature level that supports keys" knows_keys
+await "a feature level that supports keys" knows_keys
 
 secret=$(ctl key put shop --requests 60 --models 'llama* qwen*' \
     2>"$work/advice") || fail "cannot create a key: $(cat "$work/advice")"
@@ -27,14 +27,14 @@ secret=$(ctl key put shop --requests 60 --models 'llama* qwen*' \
 grep -q 'not be shown again' "$work/advice" ||
     fail "no warning that the key is shown once"
 digest=$(printf %s "$secret" | sha256sum | cut -d ' ' -f 1)
-await 30 "the key in core.seg" published ".[0].digest == \"$digest\" and
+await "the key in core.seg" published ".[0].digest == \"$digest\" and
     .[0].requests_limit == 60 and .[0].class == \"normal\""
 
 ctl key put shop --class urgent --requests 0 >"$work/shown" 2>&1 ||
     fail "cannot change the key: $(cat "$work/shown")"
 grep -q 'drover-key' "$work/shown" &&
     fail "a change produced a new secret: $(<"$work/shown")"
-await 30 "the change in core.seg" published ".[0].digest == \"$digest\" and
+await "the change in core.seg" published ".[0].digest == \"$digest\" and
     .[0].requests_limit == 0 and .[0].class == \"urgent\""
 
 ctl key put ann@example.org --subject --expires 1h >"$work/shown" 2>&1 ||
@@ -61,6 +61,6 @@ says '^warning: .*not blocked and has no limits' key revoke 'auth0|123'
 
 ctl key revoke shop >"$work/shown" 2>&1 || fail "$(cat "$work/shown")"
 ! grep -q warning "$work/shown" || fail "needless warning: $(<"$work/shown")"
-await 30 "the key to be removed" published 'map(.name) == ["ann@example.org"]'
+await "the key to be removed" published 'map(.name) == ["ann@example.org"]'
 ctl key revoke shop >"$work/shown" 2>&1 && fail "a missing key was revoked"
 grep -q 'no such key' "$work/shown" || fail "$(cat "$work/shown")"

@@ -15,5 +15,5 @@ for round in 1 2 3; do
 	generate 4 | finds '"done":true' || fail "no response"
 	made=$(curl -fsS --noproxy '*' "$real_url/metrics" |
 	    awk '$1 ~ /:tokens_predicted_total$/ { print $2 }')
-	await 20 "the $made tokens of round $round" has_counted "$made"
+	await "the $made tokens of round $round" has_counted "$made"
 done

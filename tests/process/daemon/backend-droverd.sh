@@ -34,15 +34,15 @@ core_pid() {
 # and let it continue.
 stop_and_go_on() {
 	kill -STOP "$2"
-	await 20 "$1 to be silent" shows "$1" '.state == "silent"'
+	await_within 20 "$1 to be silent" shows "$1" '.state == "silent"'
 	# A probe may time out before two samples have shown the process as
 	# stopped.
-	await 20 "the reason for the silence of $1" \
+	await "the reason for the silence of $1" \
 	    shows "$1" '.message | startswith("a server process is stopped")'
-	await 30 "the duration of the silence" shows "$1" '.silent_time > 1'
-	await 20 "the event" happened backend.silent "$1"
+	await "the duration of the silence" shows "$1" '.silent_time > 1'
+	await "the event" happened backend.silent "$1"
 	kill -CONT "$2"
-	await 20 "$1 to be up again" shows "$1" '.state == "up"'
+	await "$1 to be up again" shows "$1" '.state == "up"'
 }
 
 real_start llama-server 0
@@ -63,9 +63,9 @@ start droverd "$bin/droverd" -f "$work/drover.conf" -r "$work/run" \
     -s "$work/state"
 droverd=$last
 
-await 60 "the llama-server" shows big \
+await "the llama-server" shows big \
     '.state == "up" and .kind == "llama-server" and .slots_total == 2'
-await 20 "the Ollama" shows small \
+await "the Ollama" shows small \
     '.state == "up" and .kind == "ollama" and .models_stored == 1'
 
 # An idle server is rarely probed, so keep it busy until that is noticed.  Use
@@ -79,27 +79,27 @@ while [ ! -e "$work/seen" ]; do
 	echo >>"$work/generated.log"
 done &
 generate_pid=$!
-await 60 "tokens per second" shows big '.tokens > 0 and .slots_busy == 1'
+await "tokens per second" shows big '.tokens > 0 and .slots_busy == 1'
 touch "$work/seen"
 wait "$generate_pid" || fail "llama-server did not respond"
 # The last tokens may go uncounted, because polling would keep an idle server
 # awake.
-await 20 "the backend to be idle after generating" \
+await_within 20 "the backend to be idle after generating" \
     shows big '.tokens_total > 0 and .tokens == 0 and .slots_busy == 0'
 
 real_url=$ollama_url
 real_post /api/generate '{"model":"tiny","prompt":"on we go","stream":false,
     "options":{"num_predict":128}}' \
     >"$work/generated.log" 2>&1
-await 20 "the model of Ollama to be loaded" loaded tiny:latest
+await "the model of Ollama to be loaded" loaded tiny:latest
 
 stop_and_go_on big "$llama_pid"
 stop_and_go_on small "$ollama_pid"
 shows big '.state == "up"' || fail "the other backend is no longer up"
 
 kill -KILL "$llama_pid"
-await 20 "a killed server to be down" shows big '.state == "down"'
-await 20 "the event" happened backend.down big
+await "a killed server to be down" shows big '.state == "down"'
+await "the event" happened backend.down big
 shows small '.state == "up"' || fail "the other backend is no longer up"
 
 # SIGPIPE from a write to a closed connection must not kill the core.
@@ -107,7 +107,7 @@ core=$(core_pid)
 kill -PIPE "$core"
 real_port=${llama_url##*:}
 real_start llama-server "$real_port"
-await 60 "the new server to be up" shows big '.state == "up"'
+await "the new server to be up" shows big '.state == "up"'
 [ "$(core_pid)" = "$core" ] || fail "SIGPIPE killed the core"
 kill -TERM "$droverd"
 wait "$droverd" || fail "droverd exited with status $?"

@@ -33,20 +33,20 @@ printf '%s\n' 'node:' '  name: n1' 'cluster:' '  listen: ""' 'router:' \
 # Start an unrelated web server.
 mkdir "$work/files"
 start other python3 -u -m http.server -b 127.0.0.1 -d "$work/files" 30000
-await 20 "the other program to listen" grep -q ^Serving "$work/other.log"
+await "the other program to listen" grep -q ^Serving "$work/other.log"
 began=$(date +%s)
 start droverd "$bin/droverd" -f "$work/drover.conf" -r "$work/run" \
     -s "$work/state"
 droverd=$last
 
-await 30 "five servers, one of which needs a key" has_names \
+await "five servers, one of which needs a key" has_names \
     'koboldcpp up, lemonade up, lm-studio up, vllm up, vllm-8080 error'
 "$bin/droverstat" -1 -d "$work/run" -j -t backend |
     grep -q 'requires a key (401)' || fail "the missing key is not reported"
 
 # Each round of discovery sends at most three requests.
-await 30 "requests to the other program" grep -q 'GET /api' "$work/other.log"
-await 30 "a second discovery round" eval \
+await "requests to the other program" grep -q 'GET /api' "$work/other.log"
+await "a second discovery round" eval \
     '[ "$(grep -c "GET /api" "$work/other.log")" -gt 1 ]'
 # Measure from the start, because the first probe may be logged seconds late.
 at=$(sed -n 's/.*\[\(.*\)\] "GET \/api.*/\1/p' "$work/other.log" | sed -n 2p)
@@ -55,32 +55,32 @@ after=$(($(date -d "${at//\// }" +%s) - began))
 
 # A llama-swap keeps the name under which 0.4 recorded its history.
 kill "$two" "$droverd"
-await 20 "the server on port 8080 to exit" gone "$two"
-await 20 "droverd to exit" gone "$droverd"
+await "the server on port 8080 to exit" gone "$two"
+await "droverd to exit" gone "$droverd"
 mock_server swap llama-swap 8080 llama
 swap=$last
 # Newer versions of llama.cpp have another default port.
 mock_server newer vllm 9931 llama
 start droverd "$bin/droverd" -f "$work/drover.conf" -r "$work/run" \
     -s "$work/state"
-await 30 "llama-swap under its released name" has_names \
+await "llama-swap under its released name" has_names \
     "koboldcpp up, lemonade up, lm-studio up, openai-8080 up, vllm up, \
 vllm-9931 up"
 
 # A reverse proxy in front of Ollama is no replica, but another Ollama is.
 droverd=$last
 kill "$droverd"
-await 20 "droverd to exit" gone "$droverd"
+await "droverd to exit" gone "$droverd"
 for server in $swap $vllm; do
 	kill "$server"
-	await 20 "a server to exit" gone "$server"
+	await "a server to exit" gone "$server"
 done
 mock_server ollama ollama 11434 llama
 mock_server proxy ollama 8080 llama
 mock_server second ollama 8000 mistral
 start proxied "$bin/droverd" -f "$work/drover.conf" -r "$work/run" \
     -s "$work/state-proxied"
-await 30 "the proxy to be recognized" grep -q '8080.*reverse proxy' \
+await "the proxy to be recognized" grep -q '8080.*reverse proxy' \
     "$work/proxied.log"
-await 30 "two Ollamas" has_names "koboldcpp up, lemonade up, lm-studio up, \
+await "two Ollamas" has_names "koboldcpp up, lemonade up, lm-studio up, \
 ollama up, ollama-8000 up, vllm-9931 up"

@@ -84,7 +84,7 @@ backend_says() {
 	    grep -q "\"name\": *\"$1\"[^}]*$2"
 }
 expect() {
-	await 30 "backend $1 to say '$2'" backend_says "$1" "$2"
+	await "backend $1 to say '$2'" backend_says "$1" "$2"
 }
 chats() {
 	output_has '"completion_tokens":2' curl -sS --max-time 60 \
@@ -93,15 +93,15 @@ chats() {
 	    \"content\": \"on\"}]}"
 }
 
-await 30 "a response through the proxy" model_answers
+await "a response through the proxy" model_answers
 sed -i 's/^  discover: false$/&\n  canary_interval: 1h/' "$work/drover.conf"
 kill -HUP "$droverd"
 chats tiny || fail "no response in the OpenAI API"
-await 30 "a response from the hosted API" chats far:latest
+await "a response from the hosted API" chats far:latest
 # The proxy logs a request after its response.
 for request in '/ollama/v1/chat/completions\(?drover\)\? localhost$' \
     /v1beta/openai/chat/completions; do
-	await 30 "the proxy to log $request" \
+	await "the proxy to log $request" \
 	    grep -q "^200 POST $request" "$work/proxy.log"
 done
 expect password 'refuses the user name or password in its url (401)'
@@ -123,7 +123,7 @@ kill -HUP "$droverd"
 canary_succeeds() {
 	chats near && backend_says llama '"canary": *"good"'
 }
-await 30 "a canary through the proxy" canary_succeeds
+await "a canary through the proxy" canary_succeeds
 
 # A replaced CA file takes effect at the next connection.
 cp "$work/server.crt" "$work/other.crt"

@@ -29,10 +29,10 @@ run_with() {
 # A missing key is reported, and no request is routed to the backend.
 router_run '  queue_time: 1s' 'backends:' '  - name: tiny' \
     "    url: $real_url" "    command: $work/llama-server-$real_port"
-await 20 "the reason for the error" backend_says 'requires a key (401)'
+await "the reason for the error" backend_says 'requires a key (401)'
 backend_says '"state": *"error"' || fail "the backend is not in the error state"
-await 20 "the event" grep -q 'backend.error.*requires a key' "$work/droverd.log"
-await 20 "the router to start" grep -q 'router: up' "$work/droverd.log"
+await "the event" grep -q 'backend.error.*requires a key' "$work/droverd.log"
+await "the router to start" grep -q 'router: up' "$work/droverd.log"
 generate 1 >"$work/refused.log" || fail "no response from the router"
 ! grep -q '"done":true' "$work/refused.log" || fail "the request was served"
 [ "$(asked)" = 0 ] || fail "the backend received a request"
@@ -43,16 +43,16 @@ wait "$droverd" || fail "droverd exited with status $?"
 # is reported too.  The right key takes effect at the next reload.
 run_with "    key_file: $work/key"
 # Match the whole message, because the previous segment has its first half.
-await 20 "the reason for the error" backend_says \
+await "the reason for the error" backend_says \
     'requires a key (401), but key_file is unreadable'
 grep -q 'key_file: .* cannot be read' "$work/droverd.log" ||
     fail "the unreadable key file is not logged"
 echo wrong >"$work/key"
 kill -HUP "$droverd"
-await 20 "the backend to refuse the key" backend_says 'refuses the key'
+await "the backend to refuse the key" backend_says 'refuses the key'
 printf '%s\n' $key >"$work/key"
 kill -HUP "$droverd"
-await 20 "a response to a client" model_answers
+await "a response to a client" model_answers
 backend_says '"state": *"up"' || fail "the backend is not up"
 backend_says '"version": *"b[0-9]' || fail "/props was not read"
 
@@ -65,7 +65,7 @@ timeout 60 "$bin/drover-effector" --act "$work/state" "$work/drover.conf" \
     backend.restart n1 1.1.1 5 n1/tiny '' 0 >"$work/effect.log" 2>&1 ||
     fail "backend.restart: $(cat "$work/effect.log")"
 grep -q 'the backend generates' "$work/effect.log" || fail "$(cat "$work/effect.log")"
-await 20 "a response after the restart" model_answers
+await "a response after the restart" model_answers
 
 # The key must not appear in a segment, a log, the state or a response.
 "$bin/droverctl" -d "$work/run" config >"$work/config.log" ||

@@ -37,23 +37,23 @@ router_run 'backends:' '  - name: fast' "    url: http://127.0.0.1:$one" \
     '  - name: third' "    url: http://127.0.0.1:$three" '    kind: vllm' \
     '  - name: small' "    url: $real_url"
 
-await 30 "vLLM to be up" shows fast '.state == "up" and .kind == "vllm" and
+await "vLLM to be up" shows fast '.state == "up" and .kind == "vllm" and
     .version == "0.32.0" and .models_loaded == 1'
-await 30 "SGLang to be up" \
+await "SGLang to be up" \
     shows second '.state == "up" and .kind == "sglang" and
     .version == "0.5.23" and .slots_total == 8'
-await 30 "the other vLLM to be up" \
+await "the other vLLM to be up" \
     shows third '.state == "up" and .kind == "vllm"'
-await 30 "the llama-server" shows small '.kind == "llama-server"'
+await "the llama-server" shows small '.kind == "llama-server"'
 
 # Each request is routed to the backend that has the model.
 for model in /srv/llama qwen mistral tiny; do
-	await 30 "a response from $model" answers "$model"
+	await "a response from $model" answers "$model"
 done
 
 # The access log records the type of server.
 for server in vllm sglang llama-server; do
-	await 30 "a request to $server in the access log" \
+	await "a request to $server in the access log" \
 	    grep -q "\"server\":\"$server\"" "$work/state/access.log"
 done
 
@@ -64,7 +64,7 @@ while :; do
 	[ ! -e "$work/seen" ] || exit 0
 done &
 slow=$!
-await 30 "the busy slot and its tokens" shows second \
+await "the busy slot and its tokens" shows second \
     '.slots_busy == 1 and .tokens > 0 and .kv_used == 25'
 touch "$work/seen"
 wait "$slow" || fail "$(cat "$work/slow.log")"
@@ -73,13 +73,13 @@ wait "$slow" || fail "$(cat "$work/slow.log")"
 curl -sS --noproxy '*' -X POST "http://127.0.0.1:$three/sleep"
 complete mistral "2 s" >"$work/before.log" &
 wait $!
-await 90 "the server to be shown as asleep" shows third \
+await_within 90 "the server to be shown as asleep" shows third \
     '.models_loaded == 0 and (.message | startswith("is asleep"))'
 # The router reads that from the segment a moment later.
-await 10 "the router to stop using the server" eval '! answers mistral'
+await_within 10 "the router to stop using the server" eval '! answers mistral'
 asked=$(grep -c '^asleep' "$work/three.log") || true
 ! answers mistral || fail "a sleeping server served a request"
 [ "$(grep -c '^asleep' "$work/three.log")" = "$asked" ] ||
     fail "the server got a request while asleep"
 curl -sS --noproxy '*' -X POST "http://127.0.0.1:$three/wake_up"
-await 90 "a response after the server has woken" answers mistral
+await_within 90 "a response after the server has woken" answers mistral

@@ -38,34 +38,34 @@ seen_at_work() {
 
 stop_and_go_on() {
 	kill -STOP "$real_pid"
-	await 20 "a stopped server to be silent" shows "state=silent"
+	await_within 20 "a stopped server to be silent" shows "state=silent"
 	shows "accepts connections, but no response to" ||
 	    fail "no reason given"
 	kill -CONT "$real_pid"
-	await 20 "the server to be up again" shows "state=up"
+	await "the server to be up again" shows "state=up"
 }
 
 kill_and_restart() {
 	kill -KILL "$real_pid"
-	await 20 "a killed server to be down" shows "state=down"
+	await "a killed server to be down" shows "state=down"
 	# The first probe after the kill may still get a reset.
-	await 20 "the reason" shows " refused"
+	await "the reason" shows " refused"
 	real_start "$1" "$real_port"
-	await 60 "the new server to be up" shows "state=up kind=$1"
+	await "the new server to be up" shows "state=up kind=$1"
 	kill -KILL "$real_pid" "$watch_pid"
 }
 
 watch_llama_server() {
 	real_start llama-server 0
 	watch
-	await 60 "a llama-server" \
+	await "a llama-server" \
 	    shows "state=up kind=llama-server version=b[0-9]"
-	await 20 "its model" shows "models=1 busy=0 slots=2 .* tiny=loaded"
+	await "its model" shows "models=1 busy=0 slots=2 .* tiny=loaded"
 	answers=0
-	await 60 "tokens per second while a slot is busy" seen_at_work
+	await "tokens per second while a slot is busy" seen_at_work
 	[ "$(grep -c '"tokens_predicted":250' "$work/generated.log")" = \
 	    "$answers" ] || fail "expected 250 tokens"
-	await 20 "the slot to be free and the total to be right" \
+	await_within 20 "the slot to be free and the total to be right" \
 	    shows "busy=0 .*tokens_per_s=0 tokens_total=$((answers * 250))"
 	stop_and_go_on
 	kill_and_restart llama-server
@@ -74,11 +74,11 @@ watch_llama_server() {
 watch_ollama() {
 	real_start ollama 0
 	watch
-	await 60 "an Ollama" shows "state=up kind=ollama version=[0-9]"
-	await 20 "a stored model" shows "models=0 .* tiny:latest=stored"
+	await "an Ollama" shows "state=up kind=ollama version=[0-9]"
+	await "a stored model" shows "models=0 .* tiny:latest=stored"
 	generate /api/generate '{"model":"tiny","prompt":"on we go","stream":false,
 	    "options":{"num_predict":128}}'
-	await 60 "the model to be loaded" \
+	await "the model to be loaded" \
 	    shows "models=1 .* tiny:latest=loaded"
 	wait "$generate_pid"
 	grep -q '"eval_count":128' "$work/generated.log" ||

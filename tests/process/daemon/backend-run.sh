@@ -38,33 +38,33 @@ has_looked() {
 service() {
 	start "$1" env INVOCATION_ID="$1" "$bin/droverd" -r "$work/run" \
 	    -s "$work/state" -f "$work/drover.conf"
-	await 30 "the effector is up" grep -q 'effector: up' "$work/$1.log"
+	await "the effector is up" grep -q 'effector: up' "$work/$1.log"
 }
 # Stop droverd and its server, as systemd would.
 end_service() {
 	local pid
 	# The server listens before the effector records which run started it.
-	await 20 "the startup has finished" has_looked
+	await "the startup has finished" has_looked
 	pid=$(server)
 	[ -z "$pid" ] || kill -KILL "$pid"
 	kill -TERM "$last"
-	await 10 "droverd exits" stopped "$last"
-	await 30 "the port is free" is_gone
+	await "droverd exits" stopped "$last"
+	await "the port is free" is_gone
 }
 stopped() {
 	! kill -0 "$1" 2>/dev/null || grep -q '^State:.Z' "/proc/$1/status"
 }
 
 service first
-await 20 "the backend is started" is_there
+await "the backend is started" is_there
 end_service
 service second
-await 20 "the backend is started with the service" is_there
+await "the backend is started with the service" is_there
 end_service
 # The same INVOCATION_ID means that only droverd was restarted.
 service second
-await 20 "droverd responds" "$bin/droverctl" -d "$work/run" version
-await 10 "the startup has finished" has_looked
+await "droverd responds" "$bin/droverctl" -d "$work/run" version
+await "the startup has finished" has_looked
 is_gone || fail "a backend that was stopped on purpose was started"
 
 # Nothing was started, so nothing is logged.

@@ -16,7 +16,7 @@ start server "$real/bin/llama-server" --offline --host 127.0.0.1 \
     --port "$port" --models-dir "$work/models" --models-max 1 -c 2048 -np 2 \
     -t 1 --metrics
 real_url=http://127.0.0.1:$port
-await 60 "llama-server to be ready" answers_at "$real_url/health"
+await "llama-server to be ready" answers_at "$real_url/health"
 
 # shows TABLE CONDITION: succeed if a row of the table matches.
 shows() {
@@ -38,14 +38,14 @@ answers() {
 }
 
 router_run 'backends:' '  - name: many' "    url: $real_url"
-await 30 "its models" shows backend '.models_stored == 3 and
+await "its models" shows backend '.models_stored == 3 and
     .models_loaded == 0 and .state == "up" and .kind == "llama-server"'
 shows model '.name == "one" and .state == "stored"' ||
     fail "model one is not shown as stored"
 [ -z "$(loaded)" ] || fail "$(loaded) was loaded without a request"
 
 for model in one 'three of a kind' two; do
-	await 30 "a response from $model" answers "$model"
+	await "a response from $model" answers "$model"
 	[ "$(loaded)" = "$model" ] || fail "$(loaded) is loaded, not $model"
 	# Keep the server busy until that is noticed.
 	rm -f "$work/seen"
@@ -54,10 +54,10 @@ for model in one 'three of a kind' two; do
 		grep -q '"completion_tokens":250' "$work/long.log" || exit 1
 	done &
 	long=$!
-	await 30 "$model to be loaded and busy" shows backend \
+	await "$model to be loaded and busy" shows backend \
 	    '.models_loaded == 1 and .slots_busy == 1 and .slots_total == 2
 	    and .tokens > 0'
-	await 30 "$model loaded" shows model \
+	await "$model loaded" shows model \
 	    ".name == \"$model\" and .state == \"loaded\" and .context > 0"
 	touch "$work/seen"
 	wait "$long" || fail "$model was cut off: $(cat "$work/long.log")"

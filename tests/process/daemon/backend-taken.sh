@@ -38,7 +38,7 @@ end() {
 	local pid
 	pid=$(server)
 	kill -KILL "$pid"
-	await 10 "$pid exits" is_free
+	await "$pid exits" is_free
 }
 # A process's last thread may still hold the port after ss has stopped naming
 # it.
@@ -54,7 +54,7 @@ mkdir "$work/pages" "$work/pages/v1"
 echo ok >"$work/pages/health"
 start stranger python3 -m http.server -b 127.0.0.1 -d "$work/pages" "$port"
 stranger=$last
-await 30 "another program listens" listens
+await "another program listens" listens
 effect 20 "^python3 (pid $stranger) has its port, http://127.0.0.1:$port, and" \
     backend.restart
 ! gone "$stranger" || fail "the other program was killed"
@@ -66,7 +66,7 @@ effect 0 "the backend responds" backend.restart
 end
 start stranger python3 -m http.server -b 127.0.0.1 -d "$work/pages" "$port"
 stranger=$last
-await 30 "another program listens" listens
+await "another program listens" listens
 effect 20 "(pid $stranger) has its port" backend.restart
 ! gone "$stranger" || fail "the other program was killed"
 end
@@ -74,7 +74,7 @@ end
 # by_hand WORD...: start a process on the port without drover.
 by_hand() {
 	start by-hand "$@"
-	await 30 "the server listens" listens
+	await "the server listens" listens
 	by_hand=$(server)
 }
 # Responding like a model server proves nothing, because a proxy does that too.
@@ -96,8 +96,8 @@ for program in "$work/llama-server" perl; do
 	    "$work/drover.conf"
 	start effect "$bin/drover-effector" --act "$work/state" \
 	    "$work/drover.conf" backend.restart n1 1.1.1 5 n1/one '' 0
-	await 20 "$program is stopped" gone_from "$by_hand"
-	await 20 "a new server listens" listens
+	await "$program is stopped" gone_from "$by_hand"
+	await "a new server listens" listens
 	kill -KILL "$last" 2>/dev/null || true
 	end
 done
@@ -111,7 +111,7 @@ mkdir -m 0700 "$work/run" "$work/another"
 start droverd "$bin/droverd" -f "$work/drover.conf" -r "$work/run" \
     -s "$work/another"
 droverd=$last
-await 30 "the backend is up" output_has ' up ' "$bin/droverctl" \
+await "the backend is up" output_has ' up ' "$bin/droverctl" \
     -d "$work/run" backends
 # Stop the core, or it might restart the server before the port is taken.
 core=$(pgrep -P "$droverd" -x drover-core)
@@ -122,11 +122,11 @@ start stranger perl -MIO::Socket::INET -e 'my $s = IO::Socket::INET->new(
     Listen => 5, LocalAddr => "127.0.0.1:$ARGV[0]", ReuseAddr => 1) or die;
     while (my $c = $s->accept) { close $c }' "$port"
 stranger=$last
-await 30 "another program listens" listens
+await "another program listens" listens
 kill -CONT "$core"
-await 60 "the fault names the other program" output_has \
+await "the fault names the other program" output_has \
     "backend.crash .*not repaired: perl (pid $stranger) has its port" \
     "$bin/droverctl" -d "$work/run" faults
 ! gone "$stranger" || fail "the other program was killed"
 kill -TERM "$droverd"
-await 10 "droverd exits" gone "$droverd"
+await "droverd exits" gone "$droverd"

@@ -43,7 +43,7 @@ reload() {
 a=$(free_port) b=$(free_port) c=$(free_port) dead=$(free_port)
 backends "$(backend a "$a")"
 run_node n1
-await 30 "a" listed a
+await "a" listed a
 
 backends "$(backend b "$b")" "$(backend a "$a")" '  - name: dead' \
     "    url: http://127.0.0.1:$dead"
@@ -51,9 +51,9 @@ reload --preview
 ! grep -q "restart\|:$a" "$work/said" || fail "$(cat "$work/said")"
 listed a || fail "the preview changed the backends"
 reload
-await 30 "b to be started" listed 'a b'
-await 30 "b to serve" generate b
-await 60 "a fault" has n1 faults 'any(.faults[]; .target == "n1/dead")'
+await "b to be started" listed 'a b'
+await "b to serve" generate b
+await "a fault" has n1 faults 'any(.faults[]; .target == "n1/dead")'
 ctl n1 model pull x n1/a -r test 2>&1 | tee "$work/said" || true
 grep -q 'only Ollama' "$work/said" || fail "llama-server was not refused"
 
@@ -62,46 +62,46 @@ generate a 250 >"$work/a.out" &
 first=$!
 generate b 250 >"$work/b.out" &
 second=$!
-await 30 "the requests" test -s "$work/a.out" -a -s "$work/b.out"
+await "the requests" test -s "$work/a.out" -a -s "$work/b.out"
 backends "$(backend b "$b")"
 reload
-await 30 "a to be gone" listed b
+await "a to be gone" listed b
 wait "$first" "$second"
 for name in a b; do
 	[ "$(grep -c '^data: {' "$work/$name.out")" -ge 250 ] ||
 	    fail "$name was cut: $(tail -n 3 "$work/$name.out")"
 done
-await 30 "the server of a to stop" closed "$a"
-await 30 "the fault to clear" has n1 faults \
+await "the server of a to stop" closed "$a"
+await_within 30 "the fault to clear" has n1 faults \
     'all(.faults[]; .state == "cleared")'
 
 # An unconfirmed change is undone, and leaves the server running.
 backends '  - name: other' "    url: http://127.0.0.1:$b"
 reload --confirm-within 1h
-await 30 "the other name" listed other
+await "the other name" listed other
 ctl n1 config rollback >/dev/null
-await 30 "the rollback" listed b
+await "the rollback" listed b
 
 backends "$(backend b "$c")"
 reload
-await 30 "the old server of b to stop" closed "$b"
-await 30 "b to serve on its new port" generate b
+await "the old server of b to stop" closed "$b"
+await "b to serve on its new port" generate b
 
 # A change also takes effect if droverd is restarted instead of reloaded.
 stop_node n1
 backends "$(backend b "$a")"
 run_node n1
-await 30 "the server of the former file to stop" closed "$c"
-await 30 "b to serve after the restart" generate b
+await "the server of the former file to stop" closed "$c"
+await "b to serve after the restart" generate b
 
 # A restart of the effector alone does not apply an edit.
 effector=$(ask n1 processes |
     jq '.processes[] | select(.name == "effector").pid')
 backends '  - name: other' "    url: http://127.0.0.1:$dead"
 kill -KILL "$effector"
-await 30 "a new effector" has n1 processes "any(.processes[];
+await "a new effector" has n1 processes "any(.processes[];
     .name == \"effector\" and .state == \"up\" and .pid != $effector)"
-await 30 "the new effector's task to end" pruned
+await "the new effector's task to end" pruned
 generate b >/dev/null || fail "an edit without a reload stopped b"
 
 # Nor does a restart of droverd apply an unconfirmed removal.
@@ -109,11 +109,11 @@ backends '  - name: other' "    url: http://127.0.0.1:$dead"
 reload --confirm-within 1h
 stop_node n1
 run_node n1
-await 30 "b to be listed again" listed b
+await "b to be listed again" listed b
 # The effector starts the task that stops obsolete servers before it is up.
-await 30 "the effector" has n1 processes \
+await "the effector" has n1 processes \
     'any(.processes[]; .name == "effector" and .state == "up")'
-await 30 "the effector's task to end" pruned
+await "the effector's task to end" pruned
 ! closed "$a" || fail "the server of b was stopped"
 
 # The router keeps the old credentials until a change is confirmed.

@@ -35,7 +35,7 @@ check_invariant n1 mock
 await_report n1 listen.failed 'router cannot listen on 127.0.0.1:11435'
 kill "$intruder"
 await_end n1 listen.failed
-await 60 "a response" infer n1 mock
+await "a response" infer n1 mock
 
 echo "more clients connect than the limit on open files allows"
 output_has 'limit on open files is only 200' doctor_of n1 ||
@@ -79,12 +79,12 @@ core=$(child_of n1 core)
 kill -STOP "$core"
 on_host n1 mount --bind -o ro "$work/n1/state" "$work/n1/state"
 kill -KILL "$core"
-await 120 "a notification" grep -q \
+await_within 120 "a notification" grep -q \
     'open state.unwritable n1 cannot write the shared state' \
     "$work/notified.log"
-await 60 "the fault" output_has state.unwritable ctl n1 faults
+await "the fault" output_has state.unwritable ctl n1 faults
 infer n1 mock || fail "a request failed"
 on_host n1 umount -l "$work/n1/state"
 await_end n1 state.unwritable
-await 60 "the end to be notified" grep -q 'over state.unwritable' \
+await "the end to be notified" grep -q 'over state.unwritable' \
     "$work/notified.log"

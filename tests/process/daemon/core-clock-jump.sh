@@ -17,12 +17,12 @@ stat() {
 has_sampled() {
 	stat -j | jq -e '.tables.node[0].sampled'
 }
-await 20 "the core publishes" has_sampled
+await "the core publishes" has_sampled
 
 # Replace the file atomically, because it can be read at any time.
 echo -3600 >"$work/offset.new"
 mv "$work/offset.new" "$work/offset"
-await 10 "the clock jump is reported" \
+await_within 10 "the clock jump is reported" \
     grep -q 'clock.jump.*-3600' "$work/core.log"
 sampled() {
 	stat -j | jq -r '.tables.node[0].sampled'
@@ -31,6 +31,6 @@ before=$(sampled)
 moved() {
 	[ "$(sampled)" != "$before" ]
 }
-await 15 "sampling continues" moved
+await_within 15 "sampling continues" moved
 [ "$(grep -c clock.jump "$work/core.log")" -eq 1 ] ||
     fail "the event was not reported exactly once"

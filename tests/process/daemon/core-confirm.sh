@@ -45,7 +45,7 @@ launch() {
 	start droverd "$bin/droverd" -r "$work/run" -s "$work/state" \
 	    -f "$work/drover.conf"
 	droverd=$last
-	await 30 "the shared state is available" ready
+	await "the shared state is available" ready
 }
 core_pid() {
 	ask processes | jq -e '.processes[] | select(.name == "core") | .pid'
@@ -68,14 +68,14 @@ act POST config/reload >"$work/out"
 jq -e '.reply.number == 1000 and .apply_us >= 0' "$work/out" \
     >/dev/null || fail "reload failed: $(cat "$work/out")"
 in_force 250ms || fail "the change is not in effect"
-await 10 "the reload is in the audit log" recorded "2 change(s), 1 pending \
+await "the reload is in the audit log" recorded "2 change(s), 1 pending \
 restart: node.name: '' -> other, collect.interval: 150ms -> 250ms" "$me"
-await 10 "the parent logs the reload" \
+await "the parent logs the reload" \
     grep -q 'droverd.*core: configuration reloaded' \
     "$work/droverd.log"
 configure 'collect:' '  interval: 260ms'
 kill -HUP "$droverd"
-await 10 "SIGHUP is in the audit log" recorded '1 change(s)' drover/
+await "SIGHUP is in the audit log" recorded '1 change(s)' drover/
 
 # A file with errors.
 configure 'collect:' '  interval: soon'
@@ -105,9 +105,9 @@ in_force 300ms || fail "the confirmed change is not in effect"
 configure 'collect:' '  interval: 350ms'
 [ "$(number POST config/reload '{"confirm_seconds":0.3}')" = 1002 ] ||
     fail "the reload does not await confirmation"
-await 10 "the change is rolled back" in_force 300ms
-await 10 "the event is reported" told config.unconfirmed
-await 10 "the audit log has the entry" \
+await_within 10 "the change is rolled back" in_force 300ms
+await "the event is reported" told config.unconfirmed
+await "the audit log has the entry" \
     recorded "the change was not confirmed" drover/
 
 # An unconfirmed change is also rolled back if the core or droverd is killed.
@@ -119,17 +119,17 @@ kill -KILL "$core"
 other() {
 	pid=$(core_pid) && [ "$pid" != "$core" ]
 }
-await 20 "a new core" other
-await 30 "the new core's state" ready
+await "a new core" other
+await "the new core's state" ready
 in_force 300ms || fail "a restarted core applied an unconfirmed change"
 kill -KILL "$droverd"
-await 10 "droverd has exited" gone "$droverd"
+await "droverd has exited" gone "$droverd"
 launch
 in_force 300ms || fail "droverd started with an unconfirmed change"
 told config.unconfirmed >/dev/null ||
     fail "the unconfirmed change is not reported at startup"
 kill -HUP "$droverd"
-await 10 "the change applies after an explicit reload" in_force 350ms
+await "the change applies after an explicit reload" in_force 350ms
 
 # A cluster-wide setting overrides the file and survives a restart.
 [ "$(number PUT config/collect.interval '{"value":"soon"}')" = 4002 ] ||
@@ -138,14 +138,14 @@ await 10 "the change applies after an explicit reload" in_force 350ms
     fail "a setting that needs a restart was not refused"
 act PUT config/collect.interval '{"value":"400ms","reason":"slow disks"}' |
     jq -e '.reply.number == 1000' >/dev/null || fail "cannot set the parameter"
-await 10 "the setting is in effect" in_force 400ms
+await "the setting is in effect" in_force 400ms
 kill -TERM "$droverd"
-await 10 "droverd exits" gone "$droverd"
+await "droverd exits" gone "$droverd"
 launch
-await 10 "the setting is kept" in_force 400ms
+await "the setting is kept" in_force 400ms
 [ "$(number DELETE config/collect.interval)" = 1000 ] ||
     fail "cannot unset the parameter"
-await 10 "the file's value applies again" in_force 350ms
+await "the file's value applies again" in_force 350ms
 
 # Applying a change takes less than 10 ms.  apply_us is wall-clock time, and
 # preemption can only add to it, so the best of several reloads counts.
@@ -155,4 +155,4 @@ applies_quickly() {
 	    jq -e '.reply.number == 1000 and .changed > 0 and .apply_us < 10000'
 }
 interval=350
-await 30 "a reload that is applied in less than 10 ms" applies_quickly
+await_within 30 "a reload that is applied in less than 10 ms" applies_quickly

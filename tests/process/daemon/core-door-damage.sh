@@ -13,7 +13,7 @@ has_note() {
 }
 begin() {
 	start_droverd
-	await 20 "the shared state is available" registered
+	await "the shared state is available" registered
 }
 # Succeed if the audit log records the repair once.
 mended() {
@@ -27,10 +27,10 @@ stop_closed() {
 	core=$(pgrep -P "$droverd" -x drover-core)
 	kill -STOP "$droverd"
 	kill -TERM "$core"
-	await 30 "the core exits" ended "$core"
+	await "the core exits" ended "$core"
 	kill -TERM "$droverd"
 	kill -CONT "$droverd"
-	await 10 "droverd exits" ended "$droverd"
+	await "droverd exits" ended "$droverd"
 }
 log_file() {
 	ls "$state"/cluster/log/open-* | head -n 1
@@ -47,8 +47,8 @@ printf 'scribble' | dd of="$state/state.db" bs=1 seek=4100 \
     conv=notrunc 2>/dev/null
 begin
 has_note first || fail "the state was not rebuilt from the log"
-await 10 "the damage is reported" has_event state.damaged
-await 10 "the audit log has the entry" mended "state.db was damaged"
+await "the damage is reported" has_event state.damaged
+await "the audit log has the entry" mended "state.db was damaged"
 ls "$state"/state.db.damaged* >/dev/null || fail "the damaged file was not kept"
 note second
 
@@ -57,7 +57,7 @@ stop_closed
 rm "$state"/state.db*
 begin
 has_note first && has_note second || fail "a missing state was not rebuilt"
-await 10 "the audit log has the entry" mended "state.db was missing"
+await "the audit log has the entry" mended "state.db was missing"
 
 # The log is truncated inside its last entry.  Such an entry either was never
 # acknowledged or is already in the database.
@@ -68,7 +68,7 @@ file=$(ls "$state"/cluster/log/0* "$state"/cluster/log/open-* 2>/dev/null |
 size=$(stat -c %s "$file")
 truncate -s $((size - 5)) "$file"
 start_droverd
-await 20 "the shared state is available" registered
+await "the shared state is available" registered
 for text in first second third; do
 	has_note $text || fail "$text was lost with the end of the log"
 done
@@ -81,10 +81,10 @@ begin
 for text in first second third fourth; do
 	has_note $text || fail "$text was lost with the log"
 done
-await 10 "the damage is reported" has_event log.damaged
+await "the damage is reported" has_event log.damaged
 note fifth
 kill_everything
-await 20 "the shared state is available" registered
+await "the shared state is available" registered
 has_note fifth || fail "the fifth note was lost"
 
 # If both are lost, commands are refused, but the node is still monitored.
@@ -97,7 +97,7 @@ start_droverd
 refused() {
 	replies 5007 POST notes '{"object":"n","text":"sixth"}'
 }
-await 20 "actions are refused" refused
+await "actions are refused" refused
 has nodes '.nodes | length == 1' || fail "the node is not shown"
-await 10 "the event is reported" has_event log.unavailable
+await "the event is reported" has_event log.unavailable
 stop_droverd

@@ -20,8 +20,8 @@ cleanup_test() {
 	umount -l "$state" 2>/dev/null || true
 }
 start_droverd
-await 30 "the API responds" ready
-await 30 "the node is registered" registered
+await "the API responds" ready
+await "the node is registered" registered
 start_client() {
 	client "$work/$1.acked" "$1" 2>"$work/$1.log" &
 	started="$started $!"
@@ -52,31 +52,31 @@ fill() {
 
 before=0
 start_client a
-await 30 "actions are acknowledged" more_acked
+await "actions are acknowledged" more_acked
 core=$(pid_of core)
 fill
 must 1000 POST notes '{"object": "disk", "text": "from the reserve"}'
-await 240 "actions are refused for lack of space" refused
+await_within 240 "actions are refused for lack of space" refused
 ! ended "$core" || fail "the core has exited"
 jq -e '.reply.name == "NO_ROOM"' <<<"$answer" >/dev/null ||
     fail "wrong reply name: $answer"
-await 10 "the full disk is reported" has_event log.full
+await "the full disk is reported" has_event log.full
 has nodes '.nodes | length == 1' || fail "the node is no longer shown"
 at_full=$(acked)
 
 # A core that starts on the full disk shows the node and reports the problem.
 kill_everything
-await 30 "the API responds again" has health '.reply.number == 1000'
+await "the API responds again" has health '.reply.number == 1000'
 has nodes '.nodes | length == 1' || fail "the node is not shown after a restart"
 
 # Wait until it has noticed the full disk, or there would be no recovery to
 # report.
-await 30 "the disk is found full again" has cluster/status \
+await "the disk is found full again" has cluster/status \
     '.state == null or .members[0].disk_full == "yes"'
 rm "$state/ballast"
 before=$(acked)
-await 60 "actions succeed again" more_acked
-await 20 "the event is reported" has_event log.relieved
+await "actions succeed again" more_acked
+await "the event is reported" has_event log.relieved
 touch "$work/stop"
 wait "$client" || fail "the client was refused: $(cat "$work/a.log")"
 cat "$work"/?.acked >"$work/acked"

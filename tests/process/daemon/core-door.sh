@@ -18,8 +18,8 @@ if [ "${2:-}" = --service ]; then
 fi
 
 start_droverd
-await 30 "the API responds" ready
-await 30 "the node is registered" registered
+await "the API responds" ready
+await "the node is registered" registered
 node=$(ask nodes | jq -r '.nodes[0].name')
 
 must 1000 POST holds \
@@ -28,7 +28,7 @@ hold=$(index_of "$answer")
 drain='{"reason":"kernel update","deadline_seconds":3600,"request":"drain-1"}'
 must 1000 POST "nodes/$node/drain" "$drain"
 drained=$(index_of "$answer")
-await 10 "the drain is shown" has "nodes/$node" ".node.drain_index == $drained"
+await "the drain is shown" has "nodes/$node" ".node.drain_index == $drained"
 deadline=$(ask "nodes/$node" | jq .node.drain_deadline)
 begin=$(date +%s)
 
@@ -68,17 +68,17 @@ round=0
 for how in core everything core parent in_order everything core parent; do
 	round=$((round + 1))
 	before=$(acked)
-	await 60 "actions are acknowledged" more_acked
+	await "actions are acknowledged" more_acked
 	case $how in
 	in_order)	restart_in_order ;;
 	*)		kill_$how ;;
 	esac
-	await 30 "the core is ready after stopping $how" ready
-	await 30 "the node is still drained" drain_stands
+	await "the core is ready after stopping $how" ready
+	await "the node is still drained" drain_stands
 	hold_stands || fail "the hold is gone: $(ask holds)"
 done
 before=$(acked)
-await 60 "actions are acknowledged at the end" more_acked
+await "actions are acknowledged at the end" more_acked
 touch "$work/stop"
 for pid in $clients; do
 	wait "$pid" || fail "a client was refused"
@@ -108,18 +108,18 @@ grep -q 'kernel update' "$work/node" ||
 node_drained() {
 	has "nodes/$node" '.node | .drain == "drained" and .drain_ended > 0'
 }
-await 20 "the drain ends" node_drained
+await_within 20 "the drain ends" node_drained
 [ "$(events node.drain)" -le 1 ] || fail "the drain was reported again"
 
 # An undrain and a release are durable too.
 must 1000 POST "nodes/$node/undrain" '{"reason":"done"}'
 must 1000 DELETE "holds/$hold" '{"reason":"done"}'
 kill_everything
-await 30 "the core is ready" ready
+await "the core is ready" ready
 in_service() {
 	has "nodes/$node" '.node | .drain == "in service" and .state == "up"'
 }
-await 10 "the node is in service" in_service
+await "the node is in service" in_service
 has holds "[.holds[] | select(.id == $hold)] == []" ||
     fail "the hold is back"
 take_audit "$work/audit.tsv"

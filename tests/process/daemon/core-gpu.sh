@@ -22,26 +22,26 @@ events() {
 	"$bin/droverstat" -d "$work/run" -e
 }
 gpu='.tables.device[] | select(.name == "gpu/1")'
-await 20 'two GPUs' json '.tables.node[0].gpus == 2'
-await 10 "values of gpu/1" json "$gpu | .temperature > 0"
+await 'two GPUs' json '.tables.node[0].gpus == 2'
+await "values of gpu/1" json "$gpu | .temperature > 0"
 json '.tables.node[0].gpu_memory_used > 0' >/dev/null ||
 	fail 'the node reports no GPU memory in use'
 
 # A driver error produces exactly one event.
 echo 'xid 1 79' >"$work/new"
 mv "$work/new" "$FAKE_NVML"
-await 10 'the Xid' output_has 'gpu.xid.*Xid 79' events
+await 'the Xid' output_has 'gpu.xid.*Xid 79' events
 : >"$FAKE_NVML"
 
 # When the gpu process dies, its GPUs stay listed without values until it
 # returns.
 kill -STOP "$last"
 pkill -KILL -P "$last" -x drover-gpu
-await 15 'the values are gone' json "$gpu | .temperature == null"
+await_within 15 'the values are gone' json "$gpu | .temperature == null"
 json '.tables.node[0].gpus == 0' >/dev/null ||
     fail 'the node counts unresponsive GPUs'
 kill -CONT "$last"
-await 15 'the GPUs are back' json "$gpu | .temperature > 0"
+await 'the GPUs are back' json "$gpu | .temperature > 0"
 # Match only GPUs, because other devices of this machine may disappear.
 if output_has 'device.gone.*gpu/' events; then
 	fail 'a GPU was reported as removed'
@@ -50,9 +50,9 @@ fi
 # When one GPU hangs, the process is replaced and skips that GPU.
 echo 'hang nvmlDeviceGetPowerUsage/0' >"$work/new"
 mv "$work/new" "$FAKE_NVML"
-await 30 'the hung GPU is skipped' json '.tables.device[] |
+await_within 30 'the hung GPU is skipped' json '.tables.device[] |
     select(.name == "gpu/0") | .label | contains("not sampled")'
-await 15 'the other GPU is sampled' json "$gpu | .temperature > 0"
+await_within 15 'the other GPU is sampled' json "$gpu | .temperature > 0"
 json '.tables.node[0].gpus == 1' >/dev/null ||
     fail 'expected one responding GPU'
 : >"$FAKE_NVML"
@@ -62,6 +62,6 @@ pkill -KILL -P "$last" -x drover-core
 starts() {
 	[ "$(events | grep -c core.start)" -eq 2 ]
 }
-await 30 'the core is back' starts
+await 'the core is back' starts
 [ "$(events | grep -c 'gpu.xid.*Xid 79')" -eq 1 ] ||
     fail 'the Xid was not reported exactly once'

@@ -15,7 +15,7 @@ core() {
 told() {
 	grep -q -- "$1" "$work/droverd.log"
 }
-await 30 "the core publishes" shown
+await "the core publishes" shown
 first=$(core)
 
 # The parent expects heartbeats only after the first one, and the core sends one
@@ -26,17 +26,18 @@ has_run_long_enough() {
 	    grep -o '"sampled":[^,}]*' >>"$work/samples"
 	[ "$(uniq "$work/samples" | wc -l)" -ge 8 ]
 }
-await 30 "the core to be ready" told 'core: up'
-await 60 "a heartbeat" has_run_long_enough
+await "the core to be ready" told 'core: up'
+await "a heartbeat" has_run_long_enough
 kill -STOP "$first"
-await 15 "readers report HUNG" output_has HUNG shown
-await 45 "the parent reports the hang" told 'core: hung.*no heartbeat for 30 s'
-await 10 "the stopped core is gone" gone "$first"
-await 10 "another core publishes" output_has 'core.start' \
+await_within 15 "readers report HUNG" output_has HUNG shown
+await_within 45 "the parent reports the hang" \
+    told 'core: hung.*no heartbeat for 30 s'
+await_within 10 "the stopped core is gone" gone "$first"
+await_within 10 "another core publishes" output_has 'core.start' \
     "$bin/droverstat" -d "$work/run" -e
 alive() {
 	output_lacks HUNG shown && output_lacks DEAD shown
 }
-await 10 "the segment is alive" alive
+await "the segment is alive" alive
 kill -TERM "$droverd"
-await 15 "droverd exits" gone "$droverd"
+await "droverd exits" gone "$droverd"

@@ -14,9 +14,9 @@ node_is_there() {
 	"$bin/droverstat" -d "$work/run" -j | jq -e '.tables.node[0].name'
 }
 run_core first
-await 30 "the core publishes" node_is_there
+await "the core publishes" node_is_there
 kill -KILL "$last"
-await 15 "the writer is shown as dead" output_has DEAD shown
+await_within 15 "the writer is shown as dead" output_has DEAD shown
 "$bin/droverstat" -d "$work/run" -j | jq -e '.tables.node[0].memory_total' \
     >/dev/null || fail "the last values are not readable"
 
@@ -24,11 +24,11 @@ run_core second
 dead_no_more() {
 	output_lacks DEAD shown
 }
-await 30 "the next core takes over" dead_no_more
+await "the next core takes over" dead_no_more
 started_twice() {
 	[ "$("$bin/droverstat" -d "$work/run" -e | grep -c core.start)" -eq 2 ]
 }
-await 15 "two starts are among the events" started_twice
+await "two starts are among the events" started_twice
 
 # A second core is refused and does not disturb the running one.
 if "$bin/drover-core" -r "$work/run" -s "$work/state" \

@@ -16,8 +16,8 @@ launch() {
 	start droverd "$bin/droverd" -r "$work/run" -s "$work/state" \
 	    -f "$work/drover.conf"
 	droverd=$last
-	await 30 "the API responds over TLS" answers "$right"
-	await 30 "the shared state is available" ctl nodes
+	await "the API responds over TLS" answers "$right"
+	await "the shared state is available" ctl nodes
 }
 answers() {
 	curl -sS --max-time 10 --cacert "$work/state/api.crt" \
@@ -51,12 +51,12 @@ launch
 # An unconfirmed change is rolled back automatically.
 configure "$wrong"
 ends 0 'rolled back at' config reload --confirm-within 1s
-await 30 "the API listens on the new address" \
+await "the API listens on the new address" \
     grep -q "API listening on 127.0.0.1:$wrong" \
     "$work/droverd.log"
-await 10 "the old address responds again" answers "$right"
+await_within 10 "the old address responds again" answers "$right"
 silent "$wrong" || fail "the new address still responds"
-await 10 "the event is reported" told config.unconfirmed 'rolled back'
+await "the event is reported" told config.unconfirmed 'rolled back'
 
 # It is also rolled back if droverd is killed before the confirmation.
 ends 0 'rolled back at' config reload --confirm-within 10m
@@ -64,7 +64,7 @@ ends 0 '^# in force until .* unless it is confirmed' config
 silent "$right" || fail "the old address still responds"
 answers "$wrong" >/dev/null || fail "the new address does not respond"
 kill -KILL "$droverd"
-await 10 "droverd has exited" gone "$droverd"
+await "droverd has exited" gone "$droverd"
 launch
 silent "$wrong" || fail "droverd started with an unconfirmed change"
 told config.unconfirmed 'was not confirmed' ||
@@ -78,7 +78,7 @@ s.bind(("127.0.0.1", int(sys.argv[1])))
 s.listen()
 print("held", flush=True)
 signal.pause()' "$taken"
-await 30 "another program holds the port" grep -q held "$work/holder.log"
+await "another program holds the port" grep -q held "$work/holder.log"
 configure "$taken"
 ends 4 "api.listen: 127.0.0.1:$taken: Address already in use" config reload
 answers "$right" >/dev/null || fail "the API no longer listens"
@@ -93,10 +93,10 @@ configure "$wrong"
 ends 0 'rolled back at' config reload --confirm-within 10m
 ends 0 '' config confirm
 kill -KILL "$droverd"
-await 10 "droverd has exited" gone "$droverd"
+await "droverd has exited" gone "$droverd"
 right=$wrong
 launch
 # Without an address, the API does not listen on TCP.
 printf 'log:\n  level: debug\n' >"$work/drover.conf"
 kill -HUP "$droverd"
-await 10 "the API stops listening" silent "$right"
+await "the API stops listening" silent "$right"

@@ -16,8 +16,8 @@ start core "$bin/drover-core" -r "$work/run" -s "$work/state" \
     -f "$work/drover.conf"
 core=$last
 # The segment exists before the SIGHUP handler is installed.
-await 30 "the core has started" told core.start
-await 10 "the core publishes" "$bin/droverstat" -d "$work/run" -1
+await "the core has started" told core.start
+await "the core publishes" "$bin/droverstat" -d "$work/run" -1
 sampled() {
 	"$bin/droverstat" -d "$work/run" -j |
 	    jq -r '.tables.node[0].sampled'
@@ -28,20 +28,20 @@ moved() {
 
 configure 'collect:' '  interval: 200ms' 'node:' '  name: other'
 kill -HUP "$core"
-await 10 "the change is reported" \
+await "the change is reported" \
     told 'collect.interval changed from .*1m.*200ms'
-await 10 "the report of a change that needs a restart" \
+await "the report of a change that needs a restart" \
     told 'node.name.*takes effect after a restart'
 before=$(sampled)
-await 15 "the new interval is in effect" moved
+await_within 15 "the new interval is in effect" moved
 
 configure 'collect:' '  interval: soon'
 kill -HUP "$core"
-await 10 "the file is refused" told 'config.refused.*drover.conf:2:'
+await "the file is refused" told 'config.refused.*drover.conf:2:'
 before=$(sampled)
-await 15 "the old configuration stays in effect" moved
+await_within 15 "the old configuration stays in effect" moved
 
 kill -TERM "$core"
-await 15 "the core exits" gone "$core"
+await "the core exits" gone "$core"
 output_has CLOSED "$bin/droverstat" -d "$work/run" -1 ||
 	fail "the segment is not shown as closed after exit"

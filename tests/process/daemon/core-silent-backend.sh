@@ -15,7 +15,7 @@ while True:
     kept.append(listener.accept())
 END
 start silent python3 "$work/silent.py" "$work/port"
-await 30 "the silent server listens" test -s "$work/port"
+await "the silent server listens" test -s "$work/port"
 port=$(cat "$work/port")
 
 cat >"$work/drover.conf" <<END
@@ -40,8 +40,8 @@ state() {
 	[ "$(json ".tables.backend[] | select(.name == \"$1\") |
 	    .state")" = "$2" ]
 }
-await 30 "the silent backend is shown as silent" state silent silent
-await 10 "the refusing backend is shown as down" state refusing down
+await "the silent backend is shown as silent" state silent silent
+await "the refusing backend is shown as down" state refusing down
 # The severity rises when a fault is confirmed, so read both from one snapshot.
 [ "$(json '.tables | .node[0].severity == if any(.fault[]?;
     .severity == "critical" and .state != "suspected") then "critical"
@@ -52,6 +52,6 @@ before=$(json '.tables.node[0].sampled')
 moved() {
 	[ "$(json '.tables.node[0].sampled')" != "$before" ]
 }
-await 10 "sampling continues" moved
+await_within 10 "sampling continues" moved
 grep -q 'backend.silent backend/silent' "$work/core.log" ||
 	fail "no event for the silent backend"

@@ -52,10 +52,10 @@ start droverd "$bin/droverd" -r "$work/run" -s "$work/state" \
     -f "$work/drover.conf"
 droverd=$last
 ca=$work/state/api.crt
-await 30 "the API responds over TLS" is 1000 number "" health
+await "the API responds over TLS" is 1000 number "" health
 [ "$(stat -c %a "$work/state/api.key")" = 600 ] ||
     fail "other users can read the key"
-await 30 "the shared state is available" \
+await "the shared state is available" \
     bash -c "curl -sS --unix-socket $work/run/core.sock \
 	http://d/api/v1/cluster/status | jq -e '.state.nodes == 1'"
 
@@ -132,7 +132,7 @@ grep -aq 'name: post' "$work/bundle" && ! grep -a MARK "$work/bundle" ||
     fail "the bundle reveals the receiver's addresses"
 
 # Expiry, revocation and role changes take effect at once.
-await 10 "a token expires" is 4042 number "$short" nodes
+await_within 10 "a token expires" is 4042 number "$short" nodes
 id=$(echo "$viewer" | cut -d- -f2)
 ask "$admin" "tokens/$id" -X DELETE -H "$json" \
     -d '{"reason":"it was lost"}' | jq -e '.reply.number == 1000' \
@@ -155,7 +155,7 @@ for i in 1 2 3 4 5 6; do
 	[ "$(number "drover-x-$i" nodes)" = 4041 ] ||
 	    fail "guess $i was not refused"
 done
-await 10 "the failed attempts are reported" bash -c "curl -sS --unix-socket \
+await "the failed attempts are reported" bash -c "curl -sS --unix-socket \
     $work/run/core.sock http://d/api/v1/events?limit=1000 |
     jq -e '.events[] | select(.kind == \"api.guesses\")'"
 
@@ -171,7 +171,7 @@ shown() {
 	openssl s_client -connect "localhost:$port" </dev/null 2>/dev/null |
 	    openssl x509 -noout -subject
 }
-await 10 "the new certificate" output_has replaced shown
+await_within 10 "the new certificate" output_has replaced shown
 ca=$work/new.crt
 [ "$(number "$admin" nodes)" = 1000 ] ||
     fail "a request failed with the new certificate"
@@ -181,7 +181,8 @@ configure "  certificate: $work/new.crt.broken
   key: $work/new.key
 "
 kill -HUP "$droverd"
-await 10 "the broken certificate is reported" bash -c "curl -sS --unix-socket \
+await_within 10 "the broken certificate is reported" \
+    bash -c "curl -sS --unix-socket \
     $work/run/core.sock http://d/api/v1/events?limit=1000 |
     jq -e '.events[] | select(.kind == \"api.unavailable\")'"
 [ "$(number "$admin" nodes)" = 1000 ] ||
@@ -200,7 +201,7 @@ mkdir -m 0700 "$work/run2" "$work/state2"
 configure ""
 start second "$bin/droverd" -r "$work/run2" -s "$work/state2" \
     -f "$work/drover.conf"
-await 30 "the second daemon logs why it cannot listen" \
+await "the second daemon logs why it cannot listen" \
     grep -q "api.listen: 127.0.0.1:$port: Address already in use" \
     "$work/second.log"
 curl -sS --unix-socket "$work/run2/core.sock" http://d/api/v1/health |

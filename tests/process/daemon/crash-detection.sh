@@ -11,7 +11,7 @@ crash() {
 	local old
 	old=$(pgrep -P "$(pid_of_node n1)" -x "drover-$2")
 	kill "-$1" "$old"
-	await 60 "a new $2" has n1 processes "any(.processes[];
+	await "a new $2" has n1 processes "any(.processes[];
 	    .name == \"$2\" and .state == \"up\" and .pid != $old)"
 }
 
@@ -55,7 +55,7 @@ case_other_program() {
 if [ $# -eq 2 ]; then
 	configure n1
 	run_node n1
-	await 60 'the processes' has n1 processes '[.processes[] |
+	await 'the processes' has n1 processes '[.processes[] |
 	    select(.state == "up").name] | contains(["core", "recorder"])'
 	"case_$2"
 	echo 'the case is complete'

@@ -23,8 +23,8 @@ restart_at() {
 	rm -r "$work/n1/run"
 	offset=$1
 	run_node n1
-	await 60 "the log is open" ctl n1 note n1 restarted
-	await 60 "the lasting key works" gets 200 "$lasting"
+	await "the log is open" ctl n1 note n1 restarted
+	await "the lasting key works" gets 200 "$lasting"
 }
 issue() {
 	invitation=$(invite n1 --expires "$2")
@@ -40,29 +40,29 @@ check_expired() {
 
 found_cluster
 configure n2
-await 60 "an account" ctl n1 account put ann viewer
+await "an account" ctl n1 account put ann viewer
 lasting=$(ctl n1 key put lasting --expires 20d)
 
 issue brief 5s
 deadline=$(ask n1 keys | jq '.keys[] | select(.name == "brief").expires_ms')
-await 60 "the expiry is in the log" has n1 cluster/status \
+await "the expiry is in the log" has n1 cluster/status \
     ".state.cluster_ms >= $deadline"
 restart_at -10m
 check_expired "with a slow clock"
 
 restart_at ''
 issue daily 1d
-await 60 "the new key works" gets 200 "$key"
+await "the new key works" gets 200 "$key"
 gets 200 "$token" v1/nodes || fail "the new token does not work"
 restart_at +7d
 check_expired "after a week"
 
 echo "the downtime does not count against later deadlines"
 ctl n1 key put daily --expires 1h
-await 60 "the extended key works" gets 200 "$key"
+await "the extended key works" gets 200 "$key"
 former=$lasting
 lasting=$(ctl n1 key rotate lasting --overlap 1h)
-await 60 "the new secret works" gets 200 "$lasting"
+await "the new secret works" gets 200 "$lasting"
 gets 200 "$former" || fail "the former secret has no overlap"
 restart_at +8d
 gets 401 "$key" || fail "the extended key has not expired"

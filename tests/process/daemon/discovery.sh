@@ -41,11 +41,11 @@ listener = socket.create_server(("", 11700))
 subprocess.Popen([sys.argv[1], "-k", "llama-server", "11701"])
 listener.accept()' "$work/llama-server"
 manager=$last
-await 30 'the managed server' answers_at 127.0.0.1:11701/mock
+await 'the managed server' answers_at 127.0.0.1:11701/mock
 echo 'node: {name: n1}' >"$work/drover.conf"
 start droverd "$bin/droverd" -r "$work/run" -s "$work/state" \
     -f "$work/drover.conf"
-await 30 'the feature level' shows cluster '.state.feature_level >= 5'
+await 'the feature level' shows cluster '.state.feature_level >= 5'
 ctl cluster init farm >"$work/init.log" 2>&1
 grep -q 192.168.7.1:7433 "$work/init.log" || fail 'the address is not the LAN'
 
@@ -53,17 +53,17 @@ real_command ollama 11500 OLLAMA_HOST=100.64.0.1:11500
 start ollama "$work/ollama-11500"
 ollama=$last
 real_url=http://100.64.0.1:11500
-await 60 'Ollama' answers_at "$real_url/api/version"
+await 'Ollama' answers_at "$real_url/api/version"
 real_models tiny
-await 60 'its model' shows models '.models | any(.backend == "ollama-11500")'
+await 'its model' shows models '.models | any(.backend == "ollama-11500")'
 ctl load n1/ollama-11500 tiny -r test >"$work/load.log" 2>&1
-await 60 'the load' shows models '.models[0].state == "loaded"'
-await 60 'the unloading to be accepted' ctl unload n1/ollama-11500 tiny \
+await 'the load' shows models '.models[0].state == "loaded"'
+await 'the unloading to be accepted' ctl unload n1/ollama-11500 tiny \
     -r test --force n1/ollama-11500
-await 60 'the unloading' shows models '.models[0].state == "stored"'
-await 60 'the removal to be accepted' ctl model remove tiny n1 -r test \
+await 'the unloading' shows models '.models[0].state == "stored"'
+await 'the removal to be accepted' ctl model remove tiny n1 -r test \
     --force tiny
-await 60 'the removal' shows models '.models == []'
+await 'the removal' shows models '.models == []'
 ctl model pull tiny n1 --preview >"$work/pull.log" 2>&1
 shows backends '.backends | length == 1' || fail 'a managed server is used'
 ! gone "$manager" || fail 'another program was probed'
@@ -71,7 +71,7 @@ output_lacks ollama "$bin/droverstat" -d "$work/run" -1 -t bypass ||
     fail "drover's own requests count as those of a direct client"
 
 kill "$ollama"
-await 60 'the server to be forgotten' shows backends '.backends == []'
+await 'the server to be forgotten' shows backends '.backends == []'
 ctl -j faults --closed >"$work/faults.log"
 jq -e '.faults | all(.class | test("^(backend|listen)") | not)' \
     "$work/faults.log" >/dev/null || fail 'a fault was raised'

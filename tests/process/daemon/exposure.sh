@@ -26,23 +26,23 @@ gives() {
 mkdir "$work/n1"
 echo 'node: {name: n1, address: 127.0.0.1}' >"$work/n1/drover.conf"
 run_node n1
-await 60 "the node to be ready" has n1 cluster/status \
+await "the node to be ready" has n1 cluster/status \
     '.state.nodes == 1 and .state.feature_level >= 6'
-await 30 "only the router's port to be open" listens_on 127.0.0.1:11435
+await "only the router's port to be open" listens_on 127.0.0.1:11435
 
 for path in / /api/version /api/v1/health /api/v1/version; do
-	await 30 "$path without credentials" gives 200 $path
+	await "$path without credentials" gives 200 $path
 done
 gives 503 /health || fail "/health does not report that there is no backend"
 for path in /api/tags /metrics /api/v1/nodes; do
-	await 30 "$path to need credentials" gives 401 $path
+	await "$path to need credentials" gives 401 $path
 done
 
 ctl n1 cluster init farm >"$work/init.log" 2>&1 || fail "cluster init failed"
-await 60 "only the cluster's ports to be added" listens_on 0.0.0.0:7433 \
+await "only the cluster's ports to be added" listens_on 0.0.0.0:7433 \
     0.0.0.0:7434 127.0.0.1:11435
 
-await 60 "an account" ctl n1 account put ann operator
+await "an account" ctl n1 account put ann operator
 token=$(ctl n1 account token ann --expires 1h 2>"$work/advice")
 for path in keys/paid aliases/paid; do
 	ask n1 $path -X PUT -H "Authorization: Bearer $token" -d '{}' \

@@ -28,7 +28,7 @@ fallocate -l 450M "$blob"
 touch -d '3 days ago' "$blob"
 start webhook python3 "$mock_program" webhook "$work/webhook.port" \
     "$work/alerts.log"
-await 60 'the receiver' test -s "$work/webhook.port"
+await 'the receiver' test -s "$work/webhook.port"
 cat >"$work/drover.conf" <<END
 node: {name: n1}
 collect: {interval: 500ms, model_store: $disk/models}
@@ -58,7 +58,7 @@ start_droverd() {
 	    --router-user daemon -f "$work/drover.conf" -r "$work/run" \
 	    -s "$disk/state" --libexec-directory "$work/libexec"
 	droverd=$last
-	await 60 'the processes' processes_are_up
+	await 'the processes' processes_are_up
 }
 
 stop_droverd() {
@@ -81,27 +81,27 @@ accepts_note() {
 }
 
 start_droverd
-await 60 'the log' accepts_note
+await 'the log' accepts_note
 fill
 plan='[.plans[] | select(.strategy == "disk.clean" and .class == "disk.full")]'
-await 90 'a plan' has plans "${plan}[0].state == \"proposed\""
+await_within 90 'a plan' has plans "${plan}[0].state == \"proposed\""
 id=$(jq -r "${plan}[0].id" "$work/response.log")
-await 60 'an alert' grep -q '"disk\.full"' "$work/alerts.log"
+await 'an alert' grep -q '"disk\.full"' "$work/alerts.log"
 fill
 ctl approve "$id" -r full </dev/null >"$work/approve.log" 2>&1
-await 60 'the cleaning' output_has 'removed 1 file' ctl plan "$id"
+await 'the cleaning' output_has 'removed 1 file' ctl plan "$id"
 [ ! -e "$blob" ] || fail 'the unused file remains'
 stop_droverd
 
 fill
 : >"$work/alerts.log"
 start_droverd
-await 90 'an alert after the start' grep -qE '"disk\.full"|disk is full' \
-    "$work/alerts.log"
+await_within 90 'an alert after the start' \
+    grep -qE '"disk\.full"|disk is full' "$work/alerts.log"
 ! grep -iE 'leader|quorum' "$work/alerts.log" ||
     fail 'an alert speaks of a cluster'
 rm "$disk/big"
-await 60 'the log to recover' accepts_note
+await 'the log to recover' accepts_note
 output_has 'removed 1 file' ctl plan "$id" || fail 'the plan was lost'
 stop_droverd
 [ -z "$(find "$disk/state" -name '*damaged*' -o -name 'corrupt-*')" ] ||

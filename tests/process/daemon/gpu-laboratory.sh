@@ -20,18 +20,18 @@ server llama-server -m '/models/a coder.gguf' -ngl 99
 server vllm serve large
 start_node
 for model in tiny coder large; do
-	await 30 "a response from $model" request model=$model
+	await "a response from $model" request model=$model
 done
 hold_gpu game 0 2048 30 graphics
 for holder in '0 ollama 9216' '1 vllm 22000' '2 llama-server 4096' \
     '0 game 2048'; do
 	read -r gpu name mib <<<"$holder"
-	await 60 "$name on gpu/$gpu" has_row gpu_process ".gpu == \"gpu/$gpu\"
+	await "$name on gpu/$gpu" has_row gpu_process ".gpu == \"gpu/$gpu\"
 	    and .backend + .program == \"$name\" and .memory == $mib * 1048576"
 done
-await 30 'the used memory' has_row device \
+await 'the used memory' has_row device \
     '.name == "gpu/0" and .used == (400 + 9216 + 2048) * 1048576'
-await 30 'the share of tiny' has_row offload \
+await 'the share of tiny' has_row offload \
     '.model == "tiny:latest" and .gpu_share == 100'
 
 report_command=$(sed -n '/^(droverstat/,/drover-gpus.txt$/p' \
@@ -53,15 +53,15 @@ done
 
 nvml_delay nvmlInit_v2 5
 reboot_node
-await 30 'the memory to be free' has_row device \
+await 'the memory to be free' has_row device \
     '.name == "gpu/0" and .used == 400 * 1048576'
 [ "$(server_starts vllm)" = 2 ] || fail 'vLLM was not started once more'
 card 0 busy=96 clock=700 reasons=0x88
-await 60 gpu.clock has_fault 'gpu.clock minor n1 gpu/0 .*700 of 3000 .*brake'
+await gpu.clock has_fault 'gpu.clock minor n1 gpu/0 .*700 of 3000 .*brake'
 has_clock_advice() {
 	fault_details gpu.clock | finds 'next action  *check the power supplies'
 }
-await 30 'the next action' has_clock_advice
+await 'the next action' has_clock_advice
 output_lacks process/gpu ctl faults --closed || fail 'the slow start is a fault'
 nvml_result '*' 15 1
-await 60 'the notification' notified 'gpu\.lost'
+await 'the notification' notified 'gpu\.lost'

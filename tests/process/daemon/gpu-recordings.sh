@@ -24,7 +24,7 @@ start droverd "$bin/droverd" -r "$work/run" -s "$work/state" \
 json() {
 	"$bin/droverstat" -d "$work/run" -j | jq -ec "$1"
 }
-await 20 'nine GPUs' json '.tables.node[0].gpus == 9'
+await 'nine GPUs' json '.tables.node[0].gpus == 9'
 json '.tables.device[] | select(.kind == "gpu") | [.name, .busy, .size, .used,
     .temperature, .temperature_margin, .power, .power_limit, .clock,
     .memory_kind] | map(if type == "number" then round else . end)' |

@@ -17,14 +17,14 @@ END
 # Without a driver, the process is absent and there is no segment.
 echo 'result nvmlInit_v2 9' >"$FAKE_NVML"
 start_droverd -f "$work/gpu.conf"
-await 10 'gpu absent' heard 'told gpu state 6 pid 0 .*not loaded'
+await 'gpu absent' heard 'told gpu state 6 pid 0 .*not loaded'
 [ ! -e "$run/gpu.seg" ] || fail 'gpu.seg exists without a GPU'
 
 # The process starts once the driver is available.
 : >"$FAKE_NVML"
 kill -HUP "$droverd"
-await 10 'gpu up' heard 'told gpu state 2'
-await 10 'the log to list the GPUs' logged '2 GPUs, driver 550.00'
+await 'gpu up' heard 'told gpu state 2'
+await 'the log to list the GPUs' logged '2 GPUs, driver 550.00'
 [ -s "$run/gpu.seg" ] || fail 'no gpu.seg'
 [ "$(stat -c %a "$run/gpu.seg")" = 640 ] || fail 'wrong mode of gpu.seg'
 
@@ -32,21 +32,21 @@ await 10 'the log to list the GPUs' logged '2 GPUs, driver 550.00'
 old=$(pgrep -P "$droverd" -x drover-gpu)
 printf 'xid 1 79\nresult nvmlDeviceGetTemperature/1 15\n' >"$work/new"
 mv "$work/new" "$FAKE_NVML"
-await 10 'the Xid' logged 'gpu/1: .*: Xid 79'
-await 10 'the loss' logged 'gpu/1: GPU is lost'
+await 'the Xid' logged 'gpu/1: .*: Xid 79'
+await 'the loss' logged 'gpu/1: GPU is lost'
 
 # A hung NVML call is reported by name, and the process is replaced.  If the
 # process exits quickly, the core may only learn of the hang after the exit.
 echo 'hang nvmlDeviceGetPowerUsage/0' >"$work/new"
 mv "$work/new" "$FAKE_NVML"
-await 20 'the hang' heard \
+await_within 20 'the hang' heard \
     'told gpu state [35] .*nvmlDeviceGetPowerUsage on gpu/0 has not returned'
-await 10 'the process replaced' heard 'told gpu state 3 pid 0 .*exit 75'
+await_within 10 'the process replaced' heard 'told gpu state 3 pid 0 .*exit 75'
 ended "$old" || fail 'the stuck process is still running'
 : >"$work/new"
 mv "$work/new" "$FAKE_NVML"
-await 20 'gpu up again' logged 'gpu: up.*'
-await 20 'gpu up again' heard 'told gpu state 2 pid .*has not returned'
+await 'gpu up again' logged 'gpu: up.*'
+await 'gpu up again' heard 'told gpu state 2 pid .*has not returned'
 
 # A hung driver must not delay the shutdown.
 echo 'hang nvmlDeviceGetName' >"$work/new"

@@ -46,21 +46,21 @@ diff <(sed 's/ *#.*//' "$work/normal.conf") \
 expect 78 'bad.conf:2:' -f "$work/bad.conf" -r "$run" -s "$work/state"
 cp "$work/good.conf" "$work/live.conf"
 start_droverd -f "$work/live.conf"
-await 10 'the processes to be up' all_up
+await 'the processes to be up' all_up
 cp "$work/bad.conf" "$work/live.conf"
 kill -HUP "$droverd"
-await 10 'the refusal' logged 'refused, keeping the previous one'
+await 'the refusal' logged 'refused, keeping the previous one'
 logged 'live.conf:2:' || fail 'the error gives no reason'
-await 10 'SIGHUP to be forwarded' heard 'signal 1'
+await 'SIGHUP to be forwarded' heard 'signal 1'
 cp "$work/good.conf" "$work/live.conf"
 kill -HUP "$droverd"
-await 10 'the configuration to be reloaded' logged 'configuration reloaded'
+await 'the configuration to be reloaded' logged 'configuration reloaded'
 
 # gpu: off means no gpu process.
 stop_parent
 printf 'collect:\n  gpu: off\n' >"$work/live.conf"
 rm -f "$run"/*
 start_droverd -f "$work/live.conf"
-await 10 'gpu switched off' heard 'told gpu state 4 .*switched off'
+await 'gpu switched off' heard 'told gpu state 4 .*switched off'
 [ ! -e "$run/gpu.pid" ] || fail 'gpu was started'
 stop_parent

@@ -22,7 +22,7 @@ try() {
 
 # A second droverd cannot use either directory, even through a symbolic link.
 start_droverd
-await 10 'the first droverd' all_up
+await 'the first droverd' all_up
 refused 75 "another droverd (process $droverd) is already using $run" \
     try -r "$run" -s "$work/other"
 refused 75 "process $droverd) is already using $work/state" \
@@ -65,12 +65,12 @@ if have_root; then
 		# space.
 		mount -o remount,size=128k "$work/full"
 		start real "$bin/droverd" -v -r "$work/full" -s "$work/s"
-		await 30 'the error message' grep -q \
+		await 'the error message' grep -q \
 		    'core: exit 73: .*No space left' "$work/real.log"
 		kill -0 "$last" || fail 'droverd exited'
 		mount -o remount,size=64m "$work/full"
 		kill -HUP "$last"
-		await 30 'the segment' "$bin/droverstat" -1 -d "$work/full"
+		await 'the segment' "$bin/droverstat" -1 -d "$work/full"
 		kill -TERM "$last"
 		wait "$last" || fail "droverd exited with status $?"
 	else

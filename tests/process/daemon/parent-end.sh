@@ -8,7 +8,7 @@
 printf 'router:\n  listen: ""\n  stop_time: 1h\n' >"$work/patient.conf"
 
 start_droverd -f "$work/patient.conf"
-await 10 'the processes to be up' all_up
+await 'the processes to be up' all_up
 core=$(pid_of core) gpu=$(pid_of gpu)
 stop_parent
 ended "$core" || fail 'the core is still running'
@@ -20,7 +20,7 @@ rm -f "$run"/*
 # parent-notify.sh checks the length of that deadline.
 does gpu stubborn
 start_droverd
-await 10 'the processes to be up' all_up
+await 'the processes to be up' all_up
 gpu=$(pid_of gpu)
 stop_parent
 ended "$gpu" || fail 'the process that ignores SIGTERM is still running'
@@ -30,14 +30,14 @@ rm -f "$run"/*
 # A process that is blocked for a few seconds is not killed.
 does core slow
 start_droverd
-await 10 'the processes to be up' all_up
+await 'the processes to be up' all_up
 stop_parent
 grep -q finished "$run/core.heard" || fail 'a slow process was killed'
 rm -f "$run"/*
 
 # A stopped child is resumed, so that it can exit in order.
 start_droverd -f "$work/patient.conf"
-await 10 'the processes to be up' all_up
+await 'the processes to be up' all_up
 core=$(pid_of core)
 kill -STOP "$core"
 stop_parent
@@ -48,8 +48,8 @@ rm -f "$run"/*
 # Descendants of a child are killed, even in another session.
 does gpu leaver
 start_droverd -f "$work/patient.conf"
-await 10 'the processes to be up' all_up
-await 10 'a process left behind' [ -s "$run/gpu.left" ]
+await 'the processes to be up' all_up
+await 'a process left behind' [ -s "$run/gpu.left" ]
 left=$(cat "$run/gpu.left")
 ended "$left" && fail 'the leftover process exited too early'
 stop_parent
@@ -61,13 +61,13 @@ rm -f "$run"/*
 does core stubborn
 does router stubborn
 start_droverd -f "$work/patient.conf"
-await 10 'the processes to be up' all_up
-await 10 'the router up' heard 'told router state 2'
+await 'the processes to be up' all_up
+await 'the router up' heard 'told router state 2'
 kill -INT "$droverd"
-await 10 'the first SIGINT to be logged' \
+await 'the first SIGINT to be logged' \
     logged 'SIGINT from process .*, shutting down'
 kill -INT "$droverd"
-await 10 'droverd to exit without waiting' ended "$droverd"
+await 'droverd to exit without waiting' ended "$droverd"
 wait "$droverd" || fail "exited with status $?"
 rm -f "$run"/*
 
@@ -75,15 +75,15 @@ rm -f "$run"/*
 # SIGTERM.
 does gpu stubborn
 start_droverd
-await 10 'the processes to be up' all_up
+await 'the processes to be up' all_up
 core=$(pid_of core) gpu=$(pid_of gpu)
 kill -STOP "$core"
 kill -KILL "$droverd"
-await 10 'the core to exit with its parent' ended "$core"
-await 10 'gpu to exit with its parent' ended "$gpu"
+await 'the core to exit with its parent' ended "$core"
+await 'gpu to exit with its parent' ended "$gpu"
 
 # The next droverd can use the directory.
 rm -f "$run"/*.do "$run"/*.heard
 start_droverd -f "$work/patient.conf"
-await 10 'the next droverd' all_up
+await 'the next droverd' all_up
 stop_parent

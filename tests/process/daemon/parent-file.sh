@@ -11,7 +11,7 @@ ready() {
 	"$bin/droverctl" -d "$work/run" config get router.listen \
 	    >/dev/null 2>&1
 }
-await 30 "droverd is ready" ready
+await "droverd is ready" ready
 mkdir -p "$work/etc/drover"
 printf 'router:\n  listen: "127.0.0.1:%s"\n' "$port" \
     >"$work/etc/drover/drover.conf"
@@ -20,4 +20,4 @@ printf 'router:\n  listen: "127.0.0.1:%s"\n' "$port" \
 listens() {
 	ss -Hltn "sport = :$port" | grep -q .
 }
-await 20 "the router listens on that address" listens
+await "the router listens on that address" listens

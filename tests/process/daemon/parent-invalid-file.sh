@@ -12,18 +12,18 @@ is_replaced() {
 }
 replace() {
 	local pid
-	await 60 "the $1 to be up" is_replaced "$1" 0
+	await "the $1 to be up" is_replaced "$1" 0
 	pid=$(child_of n1 "$1")
 	kill -KILL "$pid"
-	await 60 "a new $1" is_replaced "$1" "$pid"
+	await "a new $1" is_replaced "$1" "$pid"
 }
 
 configure n1 '  standbys: 3'
 run_node n1
-await 60 "n1 to start" is_replaced core 0
+await "n1 to start" is_replaced core 0
 configure n1 '  standbys: 4'
 ctl n1 config reload >"$work/reload.log"
-await 60 "droverd to reload" grep -q 'core: configuration reloaded' \
+await "droverd to reload" grep -q 'core: configuration reloaded' \
     "$work/n1.log"
 
 configure n1 '  standbys: 5' 'colour: blue'
@@ -31,12 +31,12 @@ for process in core router effector recorder; do
 	replace $process
 done
 output_has 'standbys: 4' ctl n1 config || fail "the core has other settings"
-await 60 "the router to respond" curl -sf "$(router_of n1)/api/version"
+await "the router to respond" curl -sf "$(router_of n1)/api/version"
 
 # The core restarts by itself to become a member of a cluster.
 core=$(child_of n1 core)
 ctl n1 cluster init test >"$work/init.log"
-await 60 "the core of the cluster" is_replaced core "$core"
+await "the core of the cluster" is_replaced core "$core"
 
 rm "$work/n1/drover.conf"
 replace core

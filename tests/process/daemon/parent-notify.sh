@@ -5,7 +5,7 @@
 allow_crash KILL core
 
 start notify "$DROVER_BUILD/tests/programs/notify-listener" "$work/socket"
-await 10 'the socket' [ -S "$work/socket" ]
+await 'the socket' [ -S "$work/socket" ]
 
 said() {
 	grep -q -- "$1" "$work/notify.log"
@@ -22,16 +22,16 @@ does gpu absent
 # must not fill it while the listener waits for a CPU.
 export NOTIFY_SOCKET="$work/socket" WATCHDOG_USEC=3000000
 start_droverd
-await 10 'a status' said 'STATUS=core starting, router up, effector up, recorder up, gpu absent (.*nothing'
-await 10 'the core to run' runs_anew core ''
+await 'a status' said 'STATUS=core starting, router up, effector up, recorder up, gpu absent (.*nothing'
+await 'the core to run' runs_anew core ''
 said READY && fail 'READY was sent without a core'
 old=$(pid_of core)
 does core up
 kill -KILL "$old"
-await 10 'the next core' runs_anew core "$old"
-await 10 'ready' said READY=1
-await 10 'the status' said 'STATUS=core up, router up, effector up, recorder up, gpu absent'
-await 10 'watchdog messages' watchdog_times 3
+await 'the next core' runs_anew core "$old"
+await 'ready' said READY=1
+await 'the status' said 'STATUS=core up, router up, effector up, recorder up, gpu absent'
+await_within 10 'watchdog messages' watchdog_times 3
 
 # Children must not be able to send notifications for the service.
 tr '\0' '\n' <"/proc/$(pid_of core)/environ" |
@@ -39,9 +39,9 @@ tr '\0' '\n' <"/proc/$(pid_of core)/environ" |
     fail 'the core inherited the notification variables'
 
 kill -HUP "$droverd"
-await 10 'reloading' said RELOADING=1
+await 'reloading' said RELOADING=1
 stop_parent
-await 10 'stopping' said STOPPING=1
+await 'stopping' said STOPPING=1
 # The shutdown deadline is 24 s after the default router.stop_time.  droverd
 # asks for one second more than that.
-await 10 'the shutdown deadline' said 'EXTEND_TIMEOUT_USEC=50000000\b'
+await 'the shutdown deadline' said 'EXTEND_TIMEOUT_USEC=50000000\b'

@@ -26,10 +26,10 @@ END
 chmod +x "$libexec/drover-gpu"
 
 start_droverd
-await 30 'the processes to be up' all_up
-await 30 'the unfinished hook' test -s "$run/unfinished.pid"
+await 'the processes to be up' all_up
+await 'the unfinished hook' test -s "$run/unfinished.pid"
 for name in marked empty cleared restarted hook helper unfinished; do
-	await 30 "$name to start" grep -qx sleep "/proc/$(pid_of $name)/comm"
+	await "$name to start" grep -qx sleep "/proc/$(pid_of $name)/comm"
 done
 stop_parent
 for name in marked empty cleared restarted; do
@@ -37,5 +37,5 @@ for name in marked empty cleared restarted; do
 	kill "$(pid_of $name)"
 done
 for name in hook helper unfinished; do
-	await 30 "the leftover \"$name\" to exit" ended "$(pid_of $name)"
+	await "the leftover \"$name\" to exit" ended "$(pid_of $name)"
 done

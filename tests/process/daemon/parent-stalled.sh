@@ -6,9 +6,9 @@
 printf 'router:\n  listen: ""\n  stop_time: 0s\n' >"$work/drover.conf"
 does gpu stubborn
 start_droverd -f "$work/drover.conf"
-await 10 'the processes to be up' all_up
+await 'the processes to be up' all_up
 kill -TERM "$droverd"
-await 10 'the shutdown to begin' logged 'SIGTERM from process .*, shutting down'
+await 'the shutdown to begin' logged 'SIGTERM from process .*, shutting down'
 kill -STOP "$droverd"
 sleep 22	# the length of the stall
 kill -CONT "$droverd"

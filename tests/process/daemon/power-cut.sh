@@ -53,42 +53,42 @@ time_scale 10
 nvidia_cards 1
 server ollama serve
 start_node
-await 60 'a response' request
-await 60 'the flight log' has_recorded_gpu
-await 60 'the access log' grep -q '"method":"POST"' "$log"
+await 'a response' request
+await 'the flight log' has_recorded_gpu
+await 'the access log' grep -q '"method":"POST"' "$log"
 
 kill_node
 before=$(grep -c '"method":"POST"' "$log")
 printf '{"time":"20' >>"$log"
 truncate -s +10000 "$log"
 reboot_node
-await 60 'the alert' notified \
+await 'the alert' notified \
     'node.crash of n1.*down for up to .*GPU [0-9]+ C, .* [0-9]+ W, memory'
-await 60 'the fault to end' has_outages node.crash
-await 30 'the report of the crash' output_has 'n1 lost power or crashed' \
+await 'the fault to end' has_outages node.crash
+await 'the report of the crash' output_has 'n1 lost power or crashed' \
     ctl report
 check_events core.start 2
 request || true
-await 60 'a valid access log' has_requests $((before + 1))
+await 'a valid access log' has_requests $((before + 1))
 
 # Together, these are more events than one moment of the flight log holds.
 for _ in 1 2; do
 	for _ in {1..35}; do
 		ctl config reload >/dev/null
 	done
-	await 60 'the reloads to be recorded' has_recorded_after "$(date +%s%N)"
+	await 'the reloads to be recorded' has_recorded_after "$(date +%s%N)"
 done
 
 # A crash of droverd alone is no outage of the machine.
 kill_node
 start_node nowait
-await 60 'the new core to be recorded' has_recorded_after "$(date +%s%N)"
+await 'the new core to be recorded' has_recorded_after "$(date +%s%N)"
 kill -TERM "$lab_node"
 wait "$lab_node"
 lab_node=
 reboot_node nowait
-await 60 'the reboot' has_outages 'node.crash node.boot'
-await 30 'the report of the reboot' output_has 'n1 was shut down or rebooted' \
+await 'the reboot' has_outages 'node.crash node.boot'
+await 'the report of the reboot' output_has 'n1 was shut down or rebooted' \
     ctl report
 ctl notify test
 [ "$(notifications | grep -cE '"class": ?"node.(boot|crash)')" = 1 ] ||

@@ -49,7 +49,7 @@ serve() {
 	fi
 	start "$1" "$work/llama-server" -k llama-server -m "$1" "${@:3}" "$2"
 	server[$1]=$last
-	await 30 "the server $1" curl -sf "127.0.0.1:$2/health"
+	await "the server $1" curl -sf "127.0.0.1:$2/health"
 	[ -z "$old" ] || kill -CONT "$core"
 }
 
@@ -65,7 +65,7 @@ request() {
 
 # await_client PORT: the kernel reports a closed connection with some delay.
 await_client() {
-	await 30 "the client of port $1" grep -qF "\"port\":$1" \
+	await "the client of port $1" grep -qF "\"port\":$1" \
 	    "$work/state/clients.json"
 }
 
@@ -73,12 +73,12 @@ start_drover() {
 	start droverd "$bin/droverd" -r "$work/run" -s "$work/state" \
 	    -f "$work/drover.conf"
 	droverd=$last
-	await 60 'the feature level' shows cluster '.state.feature_level >= 25'
+	await 'the feature level' shows cluster '.state.feature_level >= 25'
 }
 
 start other unshare -n sleep infinity
 other=$last
-await 30 'the neighbour' grep -qx sleep "/proc/$other/comm"
+await 'the neighbour' grep -qx sleep "/proc/$other/comm"
 ip -batch - <<END
 link set lo up
 link add eth0 type veth peer name eth0 netns $other
@@ -103,13 +103,13 @@ printf '%s\n' 'node: {name: n1}' 'router: {listen: "0.0.0.0:11435"}' \
     >"$work/drover.conf"
 start_drover
 for port in 1160{1,2,3,4}; do
-	await 60 "the note on port $port" noted "$port" 'it is open'
+	await "the note on port $port" noted "$port" 'it is open'
 done
-await 60 'the misspelt variable' doctor_says 'rename it to OLLAMA_KEEP_ALIVE'
-await 60 'the edit and its risk' \
+await 'the misspelt variable' doctor_says 'rename it to OLLAMA_KEEP_ALIVE'
+await 'the edit and its risk' \
     doctor_says 'OLLAMA_HOST=0.0.0.0:11434.*without a key'
-await 60 'the address' doctor_says 'other hosts use http://10.9.0.1:11601'
-OLLAMA_NUM_PARALLEL=4 await 60 'the exported variable' \
+await 'the address' doctor_says 'other hosts use http://10.9.0.1:11601'
+OLLAMA_NUM_PARALLEL=4 await 'the exported variable' \
     doctor_says 'OLLAMA_NUM_PARALLEL is set in this shell'
 
 echo '1. A host knocks at a server that has always been local'
@@ -126,16 +126,16 @@ echo '6. A public address only scans the port'
 neighbour python3 -c 'import socket
 socket.create_connection(("10.9.0.1", 11601), 30, ("203.0.113.8", 0))'
 echo '7. A public address uses the router, which demands a key'
-await 30 'the router' request 203.0.113.8 11435
+await 'the router' request 203.0.113.8 11435
 echo '8. A client has moved to the router before the port was closed'
 request 10.9.0.3 11603
 await_client 11603
 request 10.9.0.3 11435
 serve routed 11603
-await 60 'the closed port' noted 11603 'listens only'
+await 'the closed port' noted 11603 'listens only'
 echo '9. A server that nobody uses moves to another port'
 serve unused 11605
-await 60 'the move' noted 11605 'moved from 127.0.0.1:8080'
+await 'the move' noted 11605 'moved from 127.0.0.1:8080'
 echo '10. A server with a client is restarted as it was'
 request 10.9.0.2 11602
 await_client 11602
@@ -144,10 +144,10 @@ serve moved 11602 -a
 request 10.9.0.2 11604
 await_client 11604
 serve narrowed 11604
-await 60 'the lost client' has_fault clients.refused '.severity == "major" and
+await 'the lost client' has_fault clients.refused '.severity == "major" and
     .device == "10.9.0.2" and (.advice | test("--host 0.0.0.0.*anyone"))'
 request 203.0.113.7 11601
-await 60 'the stranger' has_fault backend.exposed '(.text | test("113.7"))'
+await 'the stranger' has_fault backend.exposed '(.text | test("113.7"))'
 { ctl -j faults; ctl -j faults --closed; } >"$work/faults.log"
 jq -se '[.[].faults[] | select(.open_ms != 0 and (.class |
     test("^(backend|clients|model)"))) | "\(.class) \(.target)"] | unique ==
@@ -158,7 +158,7 @@ jq -se '[.[].faults[] | select(.open_ms != 0 and (.class |
 
 ctl fault intended "$(ctl -j faults | jq '.faults[] |
     select(.class == "clients.refused").id')" -r private
-await 60 'the marked fault to end' is_over clients.refused
+await 'the marked fault to end' is_over clients.refused
 
 echo 'A server moves while droverd is stopped'
 kill "$droverd" "${server[moved]}"
@@ -166,18 +166,18 @@ wait "$droverd" "${server[moved]}" || true
 unset 'server[moved]'
 serve moved 11606 -a
 start_drover
-await 60 'the client that was left behind' has_fault clients.refused \
+await 'the client that was left behind' has_fault clients.refused \
     '(.advice | test("--port 11602"))'
 ! has_fault clients.refused '(.target | test("11604"))' ||
     fail 'the mark is forgotten'
 request 10.9.0.2 11606
-await 200 'the client to have followed' is_over clients.refused
+await_within 200 'the client to have followed' is_over clients.refused
 
 if have nft; then
 	nft 'add table inet own; add chain inet own input {
 	    type filter hook input priority 0; policy drop; iif lo accept;
 	    ct state established accept; tcp dport { 22, 11606 } accept; }'
-	await 60 'the blocked port' \
+	await 'the blocked port' \
 	    doctor_says 'reach: the firewall .*inet own. blocks port 11601'
 	grep -q 'admits .* to port 11606' "$work/doctor.log" ||
 	    fail 'the open port is not recognized'

@@ -31,23 +31,23 @@ has_no_note() {
 
 # check_note PATTERN: also check that one successful request ends the note.
 check_note() {
-	await 30 "status to show $1" prints "$1" "$bin/droverctl" status
+	await "status to show $1" prints "$1" "$bin/droverctl" status
 	COLUMNS=80 LINES=24 prints "$1" "$bin/drover" --once ||
 	    fail "the first screen lacks $1: $(<"$work/output.log")"
-	await 60 "doctor to show $1" prints "$1" "$bin/droverctl" doctor
+	await "doctor to show $1" prints "$1" "$bin/droverctl" doctor
 	! grep -q 'no problems found' "$work/output.log" ||
 	    fail 'doctor contradicts its note'
 	"$bin/droverctl" status >"$work/status.log" 2>&1 ||
 	    fail "status has failed: $(tr -s ' \n' ' ' <"$work/status.log")"
 	chat "$router" 200 a:1b || fail 'a valid request has failed'
-	await 60 "the end of the note $1" has_no_note
+	await "the end of the note $1" has_no_note
 }
 
 mock_server ollama ollama "$(free_port)" a:1b log=true version=0.33.0 \
     tools=false tokens=20
 router_run 'backends:' '  - name: one' "    url: $mock_url" \
     "    log: $work/ollama.log"
-await 60 'a routed request' chat "$router" 200 a:1b
+await 'a routed request' chat "$router" 200 a:1b
 
 thrice "$router" 400 a:1b \
     '"tools": [{"type": "function", "function": {"name": "clock"}}]'

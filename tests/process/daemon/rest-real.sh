@@ -55,7 +55,7 @@ rest_ms() {
 	answered=$(now_ms)
 	awake=$sent
 	slept=$(times_asleep)
-	await 40 "$1 to unload its idle model" rests "$1"
+	await_within 40 "$1 to unload its idle model" rests "$1"
 	[ "$awake" -gt "$answered" ] || awake=$answered
 	echo "$((awake - answered))-$(($(now_ms) - sent))"
 }
@@ -95,7 +95,7 @@ ollama_alone=$(rest_ms ollama)
 use llama
 llama_alone=$(rest_ms llama)
 kill -TERM "$ollama_pid" "$llama_pid"
-await 20 "both servers to exit" gone "$llama_pid"
+await "both servers to exit" gone "$llama_pid"
 
 # A stalled server also rests late.  A defect in droverd does so every time, so
 # start again with new processes before failing.
@@ -103,7 +103,7 @@ for attempt in 1 2 3; do
 	start_servers
 	router_run 'backends:' '  - name: one' "    url: $ollama_url" \
 	    '  - name: two' "    url: $llama_url"
-	await 30 "droverd to see both" up
+	await "droverd to see both" up
 	late=
 	use ollama
 	same ollama "$ollama_alone" "$(rest_ms ollama)" || late=ollama
@@ -113,12 +113,12 @@ for attempt in 1 2 3; do
 	[ -n "$late" ] || break
 	[ "$attempt" -lt 3 ] || fail "$late went idle at a different time"
 	kill -TERM "$droverd" "$ollama_pid" "$llama_pid"
-	await 30 "droverd to exit" gone "$droverd"
+	await "droverd to exit" gone "$droverd"
 	rm -rf "$work/run" "$work/state"
 done
 # Allow one probe every ten seconds, plus three after the model is unloaded.
 [ $(($(asked) - before)) -le $(((SECONDS - since) / 10 + 4)) ] ||
     fail "Ollama was polled $(($(asked) - before)) times while idle"
-await 30 "the server to be shown as asleep" eval '"$bin/droverstat" -j |
+await "the server to be shown as asleep" eval '"$bin/droverstat" -j |
     jq -e ".tables.model[] | select(.backend == \"two\") |
     .state == \"stored\""'

@@ -19,7 +19,7 @@ is_refused() {
 	! flush && grep -q 'drover-rrd exited with status 127: a shared lib' \
 	    "$work/droverd.log"
 }
-await 60 "the missing librrd to be reported" is_refused
+await "the missing librrd to be reported" is_refused
 grep -q 'librrd.so.8' "$work/droverd.log" ||
     fail "the log does not name the library"
 rm "$work/broken/librrd.so.8"
@@ -34,7 +34,7 @@ recorder=$(pid_of recorder)
 is_alone() {
 	! pgrep -P "$recorder"
 }
-await 90 "drover-rrd to exit" is_alone
+await_within 90 "drover-rrd to exit" is_alone
 for name in core router effector recorder; do
 	maps=$(cat "/proc/$(pid_of $name)/maps")
 	! grep -E '/lib(rrd|cairo|X11|icu|curl|gnutls)' <<<"$maps" ||
@@ -47,14 +47,14 @@ done
 sweeps_every() {
 	grep -qsxF "it_interval: ($1)" "/proc/$(pid_of router)"/fdinfo/*
 }
-await 30 "the router is idle" sweeps_every '5, 0'
+await_within 30 "the router is idle" sweeps_every '5, 0'
 exec {client}<>"/dev/tcp/127.0.0.1/$router_port"
-await 30 "the router sweeps again" sweeps_every '0, 250000000'
+await_within 30 "the router sweeps again" sweeps_every '0, 250000000'
 timeout 60 cat <&"$client" >/dev/null || fail "an idle client is not cut off"
-await 30 "the router is idle again" sweeps_every '5, 0'
+await_within 30 "the router is idle again" sweeps_every '5, 0'
 curl -fsS --max-time 30 "$router/api/tags" | finds '"models"' ||
     fail "no response after the idle period"
-await 30 "the access log" grep -q /api/tags "$work/state/access.log"
+await "the access log" grep -q /api/tags "$work/state/access.log"
 
 # The effector loads libcurl on demand.  The router stands in for a model
 # server.

@@ -14,15 +14,15 @@ printf '#!/bin/sh\ncat >>%s\n' "$work/notified" |
     install /dev/stdin "$work/notify"
 configure n1 notify: "  - {name: log, command: $work/notify, delay: 0s}"
 bin=$work/bin run_node n1
-await 30 "the router" has n1 processes \
+await "the router" has n1 processes \
     '.processes[] | select(.name == "router") | .state == "up"'
 
 rm "$work/bin/drover-router"
 printf '#!/bin/sh\nexit 9\n' | install /dev/stdin "$work/bin/drover-router"
 kill -KILL "$(pgrep -P "$(pid_of_node n1)" -x drover-router)"
-await 60 "the notification" grep -q \
+await "the notification" grep -q \
     'the router is down or keeps exiting: exit 9' "$work/notified"
 
 ln -sf "$bin/drover-router" "$work/bin/drover-router"
 kill -HUP "$(pid_of_node n1)"
-await 60 "the fault to end" grep -q '"what": *"over"' "$work/notified"
+await "the fault to end" grep -q '"what": *"over"' "$work/notified"

@@ -43,19 +43,19 @@ is_restored() {
 survives() {
 	local key
 	key=$(ctl n1 key put "$1")
-	await 60 "the key works" gets 200 "$key"
-	await 60 "the files are removed" rm -rf "${@:2}"
-	await 60 "the files are restored" is_restored
-	await 60 "the key is revoked" ctl n1 key revoke "$1"
-	await 60 "the router refuses the key" gets 401 "$key"
+	await "the key works" gets 200 "$key"
+	await "the files are removed" rm -rf "${@:2}"
+	await "the files are restored" is_restored
+	await "the key is revoked" ctl n1 key revoke "$1"
+	await "the router refuses the key" gets 401 "$key"
 	[ ! -e "$work/failed" ] || fail "a request failed"
 }
 
-await 60 "droverd is ready" has n1 cluster/status '.state.feature_level >= 18'
+await "droverd is ready" has n1 cluster/status '.state.feature_level >= 18'
 lasting=$(ctl n1 key put lasting)
-await 60 "the router serves" gets 200 "$lasting"
+await "the router serves" gets 200 "$lasting"
 for process in effector recorder; do
-	await 60 "the $process is up" grep -q "$process: up" "$work/n1.log"
+	await "the $process is up" grep -q "$process: up" "$work/n1.log"
 done
 files=$(list_files)
 survives directory "$run"

@@ -57,53 +57,53 @@ has_note() {
 # A direct request can be too short to be seen, so none is needed for the note.
 start_server "$(free_port)"
 start_drover missing.log
-await 60 'a note about the log' has_note yes
+await 'a note about the log' has_note yes
 shows bypass 'length == 0' || fail 'a direct client is claimed'
-await 60 'a routed request' generate "$router" 1
-await 30 'routed traffic to end the note' has_note no
+await 'a routed request' generate "$router" 1
+await_within 30 'routed traffic to end the note' has_note no
 kill "$droverd"
-await 60 'droverd to exit' gone "$droverd"
+await 'droverd to exit' gone "$droverd"
 rm -r "$work/run" "$work/state"
 
 generate "$mock_url" 100
 start_drover
-await 60 'the log to be opened' find_parser
+await 'the log to be opened' find_parser
 if [ "$(id -u)" -eq 0 ]; then
 	grep -q '^CapPrm:\s*0*$' "/proc/$parser/status" ||
 	    fail 'the parser has privileges'
 fi
-await 60 'a routed request' generate "$router" 200
+await 'a routed request' generate "$router" 200
 generate "$mock_url" 1
-await 30 'only the new direct request' counted 1 1
+await 'only the new direct request' counted 1 1
 
 : >"$work/ollama.log"
 generate "$mock_url" 2
-await 30 'a request after a truncation' counted 2 3
+await 'a request after a truncation' counted 2 3
 
 kill -KILL "$parser"
 generate "$mock_url" 4
-await 60 'a request after the loss of the parser' counted 3 7
+await 'a request after the loss of the parser' counted 3 7
 
 kill "$server"
-await 30 'the server to exit' gone "$server"
+await 'the server to exit' gone "$server"
 mv "$work/ollama.log" "$work/rotated.log"
 start_server "$mock_port"
 generate "$mock_url" 8
-await 60 'a request in a new file' counted 4 15
+await 'a request in a new file' counted 4 15
 
-await 60 'the new parser' find_parser
+await 'the new parser' find_parser
 kill -TERM "$droverd"
 wait "$droverd"
-await 30 'the parser to exit' gone "$parser"
+await 'the parser to exit' gone "$parser"
 generate "$mock_url" 16
 start_drover
-await 60 'only the request that droverd has missed' counted 1 16
+await 'only the request that droverd has missed' counted 1 16
 
 # Reading these lines would take a minute.
 head -c 8000000 /dev/zero | tr '\0' '\n' >>"$work/ollama.log"
-await 60 'the flood to be reported' shows bypass \
+await 'the flood to be reported' shows bypass \
     'any(.problem | test("too fast"))'
 
 rm "$work/ollama.log"
-await 60 'the missing log to be reported' shows bypass \
+await 'the missing log to be reported' shows bypass \
     'any(.problem | test("No such file"))'

@@ -30,7 +30,7 @@ got=0
 [ "$got" -eq 67 ] || fail "status $got without the router's user"
 
 start_droverd --service --user $user -f "$work/gpu.conf"
-await 10 'the processes to be up' all_up
+await 'the processes to be up' all_up
 id -u drover-router >/dev/null 2>&1 ||
     logged 'the router runs as user nobody: user drover-router does not' ||
     fail 'the missing router user is not logged'
@@ -62,7 +62,7 @@ has_no_others() {
 	(cd "/proc/$core/fd" && echo *) >"$work/descriptors.log"
 	[ "$(<"$work/descriptors.log")" = '0 1 2 3 4' ]
 }
-await 10 'no other descriptors' has_no_others
+await 'no other descriptors' has_no_others
 
 # The service user can write to the directories, and its group can read them.
 for directory in "$run" "$work/state"; do
@@ -74,17 +74,17 @@ done
 
 # A restarted child has the same user, and all children exit with the parent.
 kill -KILL "$core"
-await 10 'the core to restart' runs_anew core "$core"
+await 'the core to restart' runs_anew core "$core"
 core=$(pid_of core)
 status_has "$core" Uid "$uid.$uid.$uid.$uid"
 kill -KILL "$droverd"
-await 10 'the core to exit with its parent' ended "$core"
-await 10 'gpu to exit with its parent' ended "$gpu"
+await 'the core to exit with its parent' ended "$core"
+await 'gpu to exit with its parent' ended "$gpu"
 
 # The directories can be reused at the next start.
 rm -f "$run"/core.heard
 start_droverd --service --user $user -f "$work/gpu.conf"
-await 10 'the next service' all_up
+await 'the next service' all_up
 stop_parent
 
 # A directory that belongs to root is not handed over to the service user.
@@ -102,15 +102,15 @@ chmod 0755 "$libexec/drover-core"
 real=$work/real
 start real "$bin/droverd" -v --service --user $user -r "$real" \
     -s "$work/real-state" --libexec-directory "$libexec"
-await 10 'the core' "$bin/droverstat" -1 -d "$real"
+await 'the core' "$bin/droverstat" -1 -d "$real"
 [ "$(stat -c '%u %g %a' "$real/core.seg")" = "$uid $gid 640" ] ||
     fail \
     "wrong owner or mode of core.seg: $(stat -c '%u %g %a' "$real/core.seg")"
 core=$(pgrep -P "$last" -x drover-core)
 status_has "$core" Uid "$uid.$uid.$uid.$uid"
-await 10 'the parent in the segment' output_has "^parent .*up .* $last " \
+await 'the parent in the segment' output_has "^parent .*up .* $last " \
     "$bin/droverstat" -1 -d "$real" -t process
-await 10 'the core in the segment' output_has "^core .*up .* $core " \
+await 'the core in the segment' output_has "^core .*up .* $core " \
     "$bin/droverstat" -1 -d "$real" -t process
 kill -TERM "$last"
 wait "$last" || fail "the service exited with status $?"

@@ -60,9 +60,9 @@ configure "$etc/first"
 start droverd "${service[@]}" --router-user daemon -r "$work/run" \
     -s "$work/state"
 droverd=$last
-await 30 'the first key' sends_key first
-await 30 'the API over TLS' curl -sk --noproxy '*' "https://127.0.0.1:$api/"
-await 30 'the recorder' logged 'recorder: up'
+await 'the first key' sends_key first
+await 'the API over TLS' curl -sk --noproxy '*' "https://127.0.0.1:$api/"
+await 'the recorder' logged 'recorder: up'
 [ "$(stat -c %a "$etc/drover.conf")" = 600 ] || fail 'the mode has changed'
 ! setpriv --reuid daemon --regid daemon --clear-groups \
     ls "$work/run/protected" 2>/dev/null || fail 'the router sees the copies'
@@ -70,7 +70,7 @@ await 30 'the recorder' logged 'recorder: up'
 # The core reloads before the parent has seen the new file.
 configure "$etc/link"
 ctl config reload >"$work/reload.log" 2>&1 || fail 'cannot reload'
-await 30 'the second key' sends_key second
+await 'the second key' sends_key second
 ! logged 'Permission denied' || fail 'a file could not be read'
 
 # Another user controls a link on this path, so root must not follow it.
@@ -81,22 +81,22 @@ for key in "$work/theirs/key" "$etc/indirect"; do
 	    fail "$key is not named"
 done
 ctl config reload >"$work/reload.log" 2>&1 || fail 'cannot reload'
-await 30 'the refusal' logged "router: $etc/indirect: Permission denied"
-await 30 'the core to report it' logged "cannot read $etc/indirect"
+await 'the refusal' logged "router: $etc/indirect: Permission denied"
+await 'the core to report it' logged "cannot read $etc/indirect"
 ! grep -rqx forbidden "$work/run" || fail 'the file was copied'
 configure "$etc/first"
 kill -HUP "$droverd"
-await 30 'the first key again' sends_key first
+await 'the first key again' sends_key first
 
 # The second upgrade also passes on the router that the first one replaced.
 start stream generate hold
 stream=$last
-await 30 'the response to start' grep -q response "$work/stream.log"
+await 'the response to start' grep -q response "$work/stream.log"
 # An upgrade is declined if the new program would exit at once.
 echo 'notfy: []' >>"$etc/drover.conf"
 install -m 0755 "$bin/droverd" "$work/bin"
 kill -USR2 "$droverd"
-await 30 'the declined upgrade' logged 'cannot upgrade.*configuration'
+await 'the declined upgrade' logged 'cannot upgrade.*configuration'
 logged 'drover.conf.*notfy' || fail 'the error is not named'
 output_has '"done":true' generate hello || fail 'the router has stopped'
 ctl nodes >/dev/null || fail 'the core has stopped'
@@ -111,8 +111,8 @@ for round in 1 2; do
 	install -m 0755 "$bin/droverd" "$work/bin"
 	kill -USR2 "$droverd"
 	output_has '"done":true' generate hello || fail 'a request was refused'
-	await 30 "upgrade $round" upgrades "$round"
-	await 30 'the new core' ctl nodes
+	await "upgrade $round" upgrades "$round"
+	await 'the new core' ctl nodes
 	[ "$(readlink "/proc/$droverd/exe")" = "$work/bin/droverd" ] ||
 	    fail 'the old program is still running'
 done
@@ -123,7 +123,7 @@ grep -q '"done":true' "$work/stream.log" || fail 'the response is incomplete'
 one_router() {
 	[ "$(pgrep -c -P "$droverd" -x drover-router)" = 1 ]
 }
-await 30 'the old routers to exit' one_router
+await 'the old routers to exit' one_router
 [ "$(grep -c 'backend.start: started' "$work/droverd.log")" = 1 ] ||
     fail 'the model server was restarted'
 kill -TERM "$droverd"
@@ -136,5 +136,5 @@ printf '%s\n' 'cluster: {listen: ""}' 'backend: {discover: false}' \
     "router: {listen: \"127.0.0.1:$port\", jwks: $etc/jwks}" >"$etc/drover.conf"
 start shared "${service[@]}" --router-user nobody -r "$work/run2" \
     -s "$work/state2"
-await 30 'the router to load the key set' grep -q router.jwks "$work/shared.log"
+await 'the router to load the key set' grep -q router.jwks "$work/shared.log"
 grep -q 'no usable key' "$work/shared.log" || fail 'the key set was not read'

@@ -51,13 +51,13 @@ start_service() {
 	    -f "$work/drover.conf" -r "$work/run" -s "$work/state" \
 	    --libexec-directory "$work/libexec"
 	droverd=$last
-	await 20 'the router' logged 'router: up'
-	await 20 'the backend' logged 'started as user daemon and listening'
+	await 'the router' logged 'router: up'
+	await 'the backend' logged 'started as user daemon and listening'
 }
 start_service
 for pair in router:daemon core:nobody recorder:nobody effector:root; do
 	name=${pair%:*}
-	await 20 "the $name" logged "$name: up"
+	await "the $name" logged "$name: up"
 	user=$(ps -o user= -p "$(sed -n "s/.*$name: up, process //p" \
 	    "$work/droverd.log" | tail -n 1)")
 	[ "$user" = "${pair#*:}" ] || fail "the $name runs as the user $user"
@@ -75,12 +75,12 @@ server() {
 former=$(server)
 rm "$work/state/effector/children/one"
 start restart effect backend.restart
-await 20 'the server of another user to exit' gone "$former"
+await 'the server of another user to exit' gone "$former"
 another_serves() {
 	[ -n "$(server)" ]
 }
-await 20 'a new server in its place' another_serves
-await 20 'the record of the server' test -e "$work/state/effector/children/one"
+await 'a new server in its place' another_serves
+await 'the record of the server' test -e "$work/state/effector/children/one"
 
 # The driver requires CAP_SYS_ADMIN, which is bit 21.
 got=$(effect gpu.reset)
@@ -95,7 +95,7 @@ kill -KILL "$(server)"
 none_serves() {
 	! another_serves
 }
-await 20 'the server to exit' none_serves
+await 'the server to exit' none_serves
 rm "$work/state/effector/children/one"
 bounds=$bounds,-sys_ptrace,-sys_admin
 start_service

@@ -14,7 +14,7 @@ check() {
 live='.faults[] | select(.state != "cleared" and .state != "resolved")'
 # reports NAME CLASS PATTERN: await the only live fault of a check.
 reports() {
-	await 30 "check.$2 for $1" has n1 faults "[$live |
+	await "check.$2 for $1" has n1 faults "[$live |
 	    select(.device == \"check/$1\")] | length == 1 and
 	    .[0].class == \"check.$2\" and (.[0].text | test(\"$3\"))"
 }
@@ -57,7 +57,7 @@ reports crlf warning 'DOS line endings'
 reports dangling warning 'broken symbolic link'
 [ ! -e "$checks/foreign" ] || reports foreign warning 'untrusted user'
 reports hangs warning 'timed out'
-await 10 "the child of the check to be killed" \
+await_within 10 "the child of the check to be killed" \
     ended "$(head -n 1 "$work/children")"
 [ ! -e "$work/ran" ] || fail 'an unsafe file or a backup was run'
 is_clear 'fine|README|lib|raid.|.raid.swp' || fail "$(ctl n1 faults)"
@@ -66,6 +66,7 @@ check raid 'echo rebuilding; exit 1'
 check unknown 'exit 0'
 rm "$checks/flood"
 reports raid warning rebuilding
-await 30 'faults to clear' is_clear 'unknown|flood'
+await_within 30 'faults to clear' is_clear 'unknown|flood'
 stop_node n1
-await 10 "the last check to be killed" ended "$(tail -n 1 "$work/children")"
+await_within 10 "the last check to be killed" \
+    ended "$(tail -n 1 "$work/children")"

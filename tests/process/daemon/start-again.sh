@@ -27,10 +27,10 @@ ctl() {
 }
 # end: wait until the server is up, and kill it.
 end() {
-	await 30 "the backend is up" output_has ' up ' ctl backends
+	await "the backend is up" output_has ' up ' ctl backends
 	kill -KILL "$(ss -Hltnp "sport = :$port" |
 	    sed -n 's/.*pid=\([0-9]*\).*/\1/p')"
-	await 30 "the backend is down" output_has ' down ' ctl backends
+	await "the backend is down" output_has ' down ' ctl backends
 }
 
 end
@@ -38,7 +38,7 @@ ctl start n1/one -r 'it died' >"$work/first" || fail "$(cat "$work/first")"
 id=$(sed -n 's/^plan \([0-9]*\) .*/\1/p' "$work/first")
 # If the server exited before the step saw it respond, the plan would fail at
 # once.
-await 30 "the plan's steps have run" output_has "^$id .*verifying" ctl plans
+await "the plan's steps have run" output_has "^$id .*verifying" ctl plans
 end
 rc=0
 ctl start n1/one -r 'it died again' >"$work/second" 2>&1 || rc=$?
@@ -49,7 +49,7 @@ grep -q ", not caused by a fault: 'it died'" "$work/why" ||
     fail "$(cat "$work/why")"
 sed -i /^fault_tolerance/d "$work/drover.conf"
 ctl config reload >"$work/reload.log" 2>&1 || fail "cannot reload"
-await 30 "the plan has failed" output_has "^$id .*\(failed\|rolled-back\)" \
+await "the plan has failed" output_has "^$id .*\(failed\|rolled-back\)" \
     ctl plans --ended
 ctl start n1/one -r 'it died again' >"$work/third" || fail "$(cat "$work/third")"
-await 30 "the backend is up" output_has ' up ' ctl backends
+await "the backend is up" output_has ' up ' ctl backends

@@ -37,7 +37,7 @@ configure n1 backends: \
     "     command: $work/serve wrong $DROVER_BUILD/tests/mock-backend" \
     "       -n b001 $((port_base + 12))}"
 run_node n1
-await 120 "a fault only for the wrong port" has_crashes n1/wrong
+await_within 120 "a fault only for the wrong port" has_crashes n1/wrong
 has n1 backends '.backends[] | select(.name == "slow") |
     .state == "loading"' || fail "$(ctl n1 backends)"
 
@@ -48,8 +48,9 @@ is_unavailable() {
 	    grep -q '^HTTP/1.1 503' "$work/response" &&
 	    grep -q 'no backend is up' "$work/response"
 }
-await 60 "the router to report the outage" is_unavailable
+await "the router to report the outage" is_unavailable
 
 kill "$(<"$work/slow.pid")"
 rm "$work/slow.pid"
-await 120 "a fault for the server that exited" has_crashes n1/slow n1/wrong
+await_within 120 "a fault for the server that exited" \
+    has_crashes n1/slow n1/wrong

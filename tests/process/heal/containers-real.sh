@@ -33,7 +33,7 @@ podman_run ollama 11434 -v /run/real:/opt:ro -v "$work/home:/data/.ollama" \
     -e HOME=/data -e OLLAMA_HOST=0.0.0.0 -e OLLAMA_NO_CLOUD=1 \
     localhost/empty /opt/bin/ollama serve
 real_url=http://127.0.0.1:11434
-await 60 "Ollama to respond" answers_at $real_url/api/version
+await "Ollama to respond" answers_at $real_url/api/version
 real_models tiny
 real_post /api/generate '{"model":"tiny","prompt":"a","stream":false,
     "options":{"num_predict":1}}' >"$work/first.log"
@@ -62,18 +62,18 @@ start droverd setpriv --no-new-privs --bounding-set "-all${rights,,}" \
     -f "$work/drover.conf" -r "$work/run" -s "$work/state"
 # shellcheck disable=SC2034 # finish reads it.
 droverd=$last
-await 60 "the server's processes to be measured" backend_has \
+await "the server's processes to be measured" backend_has \
     '.repair == "container" and .message == "" and .models_loaded == 1'
 output_has 'Listening on' "$ctl" logs n1/ollama -l 1000 ||
     fail "the log is missing: $("$ctl" logs n1/ollama 2>&1)"
-await 30 "the host path of the store" grep -qF \
+await "the host path of the store" grep -qF \
     "filesystem/models: $work/home/models " "$work/droverd.log"
 
 # No command line leads to the server, so only the engine can identify it.
 kill -STOP "$(pod inspect -f '{{.State.Pid}}' ollama)"
-await 60 "the stopped server to be noticed" backend_has \
+await "the stopped server to be noticed" backend_has \
     '.message | test("process is stopped")'
-await 180 "the restart" plan \
+await_within 180 "the restart" plan \
     '.strategy == "backend.restart" and .state == "succeeded"'
 curl -fsS --noproxy '*' -m 10 "$real_url/api/ps" |
     jq -e '.models[0].name == "tiny:latest"' >/dev/null ||
@@ -82,7 +82,7 @@ curl -fsS --noproxy '*' -m 10 "$real_url/api/ps" |
 # An idle container is stopped, and a request starts it again.
 sed -i '/container_socket:/a\    idle_stop: 3s' "$work/drover.conf"
 "$ctl" config reload
-await 60 "the container to be stopped" output_has '^false$' \
+await "the container to be stopped" output_has '^false$' \
     pod inspect -f '{{.State.Running}}' ollama
 backend_is asleep || fail "$("$ctl" backends)"
 curl -fsS --noproxy '*' -m 60 127.0.0.1:11435/api/generate -d '{"model":"tiny",
@@ -97,6 +97,6 @@ chmod 0660 "$socket"
 start droverd setpriv --reuid nobody --regid nogroup --clear-groups \
     /run/bin/droverd -f "$work/drover.conf" -r "$work/user/run" \
     -s "$work/user/state"
-await 30 "the remedy" grep -q \
+await "the remedy" grep -q \
     "Permission denied; add droverd's user to the group daemon" \
     "$work/droverd.log"

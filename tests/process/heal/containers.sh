@@ -34,7 +34,7 @@ generate() {
 }
 # approve CLASS: approve the proposed restart for a fault.
 approve() {
-	await 90 "a restart for $1" plan \
+	await_within 90 "a restart for $1" plan \
 	    '.strategy == "backend.restart" and .state == "proposed"' "$1"
 	"$ctl" approve "$(newest)" >"$work/approve.log" 2>&1
 }
@@ -56,28 +56,28 @@ podman_start
 podman_run ollama 11434 -v "$work/shared:/state" -e OLLAMA_HOST=0.0.0.0:11434 \
     localhost/empty /bin/sh -c '[ ! -e /state/broken ] &&
     exec /usr/bin/python3 /state/ollama serve tiny size=1073741824'
-await 30 "the server to listen" generate '"prompt":"a"' first
+await "the server to listen" generate '"prompt":"a"' first
 configure
 launch
-await 30 "the advice" backend_has '.repair == "unlisted" and
+await "the advice" backend_has '.repair == "unlisted" and
     (.message | test("set backends\\[\\].container"))'
 
 reconfigure ollama "$work/none.sock"
-await 30 "a missing socket to be reported" grep -q \
+await "a missing socket to be reported" grep -q \
     'none.sock: No such file or directory; start' "$work/droverd.log"
 # A short name must not select a container whose ID starts with it.
 prefix=$(cut -c1-3 "$work/run.log")
 reconfigure "$prefix" "$socket"
-await 30 "a wrong name to be reported" backend_has \
+await "a wrong name to be reported" backend_has \
     ".message | test(\"no container $prefix at\")"
 reconfigure ollama "$socket"
-await 30 "the container to be found" backend_has \
+await "the container to be found" backend_has \
     '.repair == "container" and .message == ""'
 
 start follow "$ctl" logs -f n1/ollama
-await 30 "the old lines" grep -q '?first' "$work/follow.log"
+await "the old lines" grep -q '?first' "$work/follow.log"
 generate '"prompt":"a"' second >/dev/null
-await 30 "the new line" grep -q '?second' "$work/follow.log"
+await "the new line" grep -q '?second' "$work/follow.log"
 kill "$last"
 [ "$(grep -c -e '^11434$' -e '?first' "$work/follow.log")" -eq 2 ] ||
     fail "lines were lost or repeated"
@@ -85,21 +85,21 @@ kill "$last"
 # The model's only replica falls back to the CPU.  It is still loaded when the
 # first plan is approved, and has expired when the second one is.
 for keep_alive in -1 0; do
-	await 30 "the model to be on the GPU" on_gpu
+	await "the model to be on the GPU" on_gpu
 	curl -fsS --noproxy '*' http://127.0.0.1:11434/mock -d '{"gpu": 0}'
 	generate '"prompt":"third"' >/dev/null
-	await 90 "a plan" plan '.state == "proposed"' model.offgpu
+	await_within 90 "a plan" plan '.state == "proposed"' model.offgpu
 	generate "\"keep_alive\":$keep_alive" >/dev/null
 	approve model.offgpu
-	await 60 "the plan to succeed" plan '.state == "succeeded"' model.offgpu
+	await "the plan to succeed" plan '.state == "succeeded"' model.offgpu
 	on_gpu >/dev/null || fail "the model is not on the GPU after the plan"
 done
 
 pod kill ollama >/dev/null
-await 30 "the exit status" backend_has \
+await "the exit status" backend_has \
     '.message == "container ollama has exited with status 137"'
 touch "$work/shared/broken"
 approve backend.crash
-await 60 "the restart to fail" eval '"$ctl" -j plan "$(newest)" |
+await "the restart to fail" eval '"$ctl" -j plan "$(newest)" |
     jq -e "any(.steps[]; .result | test(\"exited\"))"'
 finish

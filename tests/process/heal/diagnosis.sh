@@ -23,16 +23,17 @@ join_node n2 "$receiver" 'backends:' \
     "  - {name: crashed, url: '$crashed_url', log: $work/server.out}" \
     "  - {name: silent, url: '$mock_url'}"
 # The core of n2 restarts when it becomes a member.
-await 60 "n2 to be a standby" members n2 standby 1
+await "n2 to be a standby" members n2 standby 1
 for node in n2 n1; do
-	await 60 "the backends at $node" has $node backends \
+	await "the backends at $node" has $node backends \
 	    '[.backends[] | select(.state == "up")] | length == 3'
 done
 
 # notified BACKEND FILTER: wait for its first notification, and check that.
 notified() {
 	local first="map(select(.target == \"n2/$1\"))[0]"
-	await 120 "a notification about $1" jq -es "$first" "$work/notices"
+	await_within 120 "a notification about $1" \
+	    jq -es "$first" "$work/notices"
 	jq -es "$first | $2" "$work/notices" >/dev/null ||
 	    fail "$(jq -s "$first" "$work/notices")"
 }

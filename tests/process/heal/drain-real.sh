@@ -39,7 +39,7 @@ generate() {
 	first=$last
 	post second "$llama_url/completion" -d "$text"
 	second=$last
-	await 60 "two slots busy" shows backend big '.slots_busy == 2'
+	await "two slots busy" shows backend big '.slots_busy == 2'
 	post queued "$llama_url/completion" \
 	    -d '{"prompt":"on we go","n_predict":8}'
 	queued=$last
@@ -64,7 +64,7 @@ has_grown() {
 # still_drains COUNT: wait until COUNT requests are in flight, and check that
 # the drain has not ended.
 still_drains() {
-	await 60 "$1 in flight" shows node n1 ".in_flight == $1"
+	await "$1 in flight" shows node n1 ".in_flight == $1"
 	shows node n1 '.drain == "draining"' && [ "$(ends)" -eq "$ended" ] ||
 	    fail "drained with requests in flight"
 }
@@ -93,11 +93,11 @@ start droverd "$bin/droverd" -f "$work/drover.conf" -r "$work/run" \
     -s "$work/state"
 droverd=$last
 
-await 60 "the llama-server" shows backend big \
+await "the llama-server" shows backend big \
     '.state == "up" and .slots_total == 2 and .in_flight == 0'
-await 20 "the Ollama" shows backend small \
+await "the Ollama" shows backend small \
     '.state == "up" and .in_flight == 0 and .slots_total == null'
-await 20 "no requests in flight on the node" shows node n1 '.in_flight == 0'
+await "no requests in flight on the node" shows node n1 '.in_flight == 0'
 
 # Draining the last replica of a model requires typing the node's name.
 drain_at_terminal() {
@@ -119,18 +119,18 @@ if have script; then
 	drain_at_terminal n1 || fail "the node's name did not confirm the drain"
 	grep -q "node n1 is draining: 'new memory'" "$work/terminal.log" ||
 	    fail "the drain is not reported: $(cat "$work/terminal.log")"
-	await 20 "the drain to be shown" shows node n1 '.drain != "in service"'
+	await "the drain to be shown" shows node n1 '.drain != "in service"'
 	"$bin/droverctl" undrain n1 >"$work/undrain.log" 2>&1 ||
 	    fail "undrain failed"
 fi
 
 ended=$(ends)
 generate
-await 60 "two slots busy and one request waiting" shows backend big \
+await "two slots busy and one request waiting" shows backend big \
     '.slots_busy == 2 and .requests_deferred == 1 and .in_flight == 3'
-await 60 "one connection to the Ollama" shows backend small \
+await "one connection to the Ollama" shows backend small \
     '.slots_busy == null and .connections == 1 and .in_flight == 1'
-await 20 "four requests in flight on the node" shows node n1 '.in_flight == 4'
+await "four requests in flight on the node" shows node n1 '.in_flight == 4'
 
 "$bin/droverctl" -j drain n1 -r "new memory" -p >"$work/preview.log" ||
     fail "the preview failed"
@@ -142,7 +142,7 @@ jq -e '.preview.targets[0] | .in_flight > 0 and .in_flight_bound' \
 "$bin/droverctl" drain n1 -r "new memory" --wait >"$work/waits.log" 2>&1 &
 waits=$!
 started="$started $waits"
-await 30 "the requests that the drain waits for" grep -q \
+await "the requests that the drain waits for" grep -q \
     '^n1: draining, .*[2-4] in flight: big [1-3], small 1$' \
     "$work/waits.log"
 shows node n1 '.drain == "draining" and .in_flight > 0' ||
@@ -150,8 +150,8 @@ shows node n1 '.drain == "draining" and .in_flight > 0' ||
 
 # The drain does not interrupt running requests.
 for name in first second; do
-	await 60 "output of the $name request" test -s "$work/$name.out"
-	await 60 "more output of the $name request" has_grown \
+	await "output of the $name request" test -s "$work/$name.out"
+	await "more output of the $name request" has_grown \
 	    "$work/$name.out" "$(wc -c <"$work/$name.out")"
 done
 still_drains 4
@@ -165,12 +165,12 @@ still_drains 1
 echo '"options":{"num_predict":8}}' >"$work/body"
 wait "$held" && grep -q '"done":true' "$work/held.log" ||
     fail "the request to Ollama failed"
-await 20 "the drain to end" shows node n1 '.drain == "drained"'
+await_within 20 "the drain to end" shows node n1 '.drain == "drained"'
 shows node n1 '.in_flight == 0' || fail "drained with requests in flight"
 [ "$(ends)" -gt "$ended" ] || fail "no event"
 wait "$waits" || fail "droverctl drain --wait failed: $(<"$work/waits.log")"
 
 "$bin/droverctl" undrain n1 >"$work/undrain.log" 2>&1 || fail "undrain failed"
-await 20 "the node in service" shows node n1 '.drain == "in service"'
+await "the node in service" shows node n1 '.drain == "in service"'
 kill -TERM "$droverd"
 wait "$droverd" || fail "droverd exited with status $?"

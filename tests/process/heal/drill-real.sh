@@ -38,18 +38,19 @@ for node in n1 n2 n3; do
 	else
 		join_node $node "${lines[@]}"
 	fi
-	await 120 "Ollama on $node" answers_at "127.0.0.1:${ports[$node]}"
+	await_within 120 "Ollama on $node" \
+	    answers_at "127.0.0.1:${ports[$node]}"
 	curl -fsS --noproxy '*' "127.0.0.1:${ports[$node]}/api/generate" \
 	    -d '{"model": "tiny", "keep_alive": -1}' >/dev/null
 done
-await 120 "three voters" members n1 voter 3
-await 60 "the feature level" has n1 cluster/status '.state.feature_level >= 17'
+await_within 120 "three voters" members n1 voter 3
+await "the feature level" has n1 cluster/status '.state.feature_level >= 17'
 
 # start_drill ARGUMENT...
 start_drill() {
-	await 90 "three replicas" has n1 models \
+	await_within 90 "three replicas" has n1 models \
 	    '[.models[] | select(.state == "loaded")] | length == 3'
-	await 90 "the faults to end" has n1 faults \
+	await_within 90 "the faults to end" has n1 faults \
 	    'all(.faults[]; .end_ms != 0 or (.class | test("^backend") | not))'
 	start drill ctl n1 drill "$@" -r "monthly drill"
 	drill=$last
@@ -65,7 +66,7 @@ ends_with() {
 	done
 }
 prints() {
-	await 90 "$1" grep -q "$1" "$work/drill.log"
+	await_within 90 "$1" grep -q "$1" "$work/drill.log"
 }
 drill_pid() {
 	sed -n 's/.*(pid \([0-9]*\)).*/\1/p' "$work/drill.log"
@@ -99,10 +100,10 @@ prints "froze ollama"
 read -r traffic _ <"$work/n2/state/effector/children/@drill"
 kill -KILL "$traffic"
 kill -KILL "$(pid_of_node n2)"
-await 30 "droverd to exit" ended "$(pid_of_node n2)"
+await "droverd to exit" ended "$(pid_of_node n2)"
 grep -q '^State:.T' "/proc/$(drill_pid)/status" || fail "Ollama is not frozen"
 run_node n2
-await 30 "Ollama to respond" answers_at "127.0.0.1:${ports[n2]}"
+await "Ollama to respond" answers_at "127.0.0.1:${ports[n2]}"
 ctl n1 rollback "$(ctl n1 -j plans | jq '[.plans[] |
     select(.strategy == "drill.observe")][0].id')" -r "stop the drill"
 ends_with 1 "interrupted"
@@ -111,4 +112,4 @@ ends_with 1 "interrupted"
 start_drill n3/ollama kill
 prints "killed ollama"
 kill -KILL "$(pid_of_node n3)"
-await 60 "Ollama to respond" answers_at "127.0.0.1:${ports[n3]}"
+await "Ollama to respond" answers_at "127.0.0.1:${ports[n3]}"

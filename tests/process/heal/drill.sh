@@ -57,7 +57,7 @@ state_of_a() {
 }
 freeze_a() {
 	"$ctl" -j drill n1/a freeze -r test >/dev/null
-	await 60 "a to be frozen" state_of_a T
+	await "a to be frozen" state_of_a T
 }
 has_pace() {
 	"$ctl" -j cluster | jq -e '.state.paces > 0' >/dev/null
@@ -68,7 +68,7 @@ has_ended() {
 }
 
 launch
-await 60 "both models to be loaded" are_loaded
+await "both models to be loaded" are_loaded
 refused "kill, freeze or router" n1/a melt
 refused "router needs a node" n1/a router
 refused "have the model loaded" n1/a kill other
@@ -95,22 +95,22 @@ grep -q '^1 \[drill\] .*backend.crash of n1/a .*"drill":true' \
 ! has_pace || fail "the drill counted towards the guard on pace"
 
 # The server is resumed even if droverd never comes back.
-await 60 "both models to be loaded" are_loaded
+await "both models to be loaded" are_loaded
 freeze_a
 refused "plan [0-9]" n1/b kill --force n1/b
 kill -KILL "$droverd"
-await 30 "a to be resumed" state_of_a S
+await "a to be resumed" state_of_a S
 launch
-await 60 "the drill to be known" plan '.state == "running" and
+await "the drill to be known" plan '.state == "running" and
     .strategy == "drill.observe"' "" n1/a
 "$ctl" rollback "$(newest)" -r test
-await 60 "the drill to end" has_ended
+await "the drill to end" has_ended
 plan '.state == "rolled-back"' "" n1/a || fail "$("$ctl" plans --ended)"
 
 # A real crash is neither marked nor left out of the statistics.
 crash b
-await 60 "b to be repaired" plan '.state == "succeeded"' backend.crash n1/b
-await 60 "an unmarked notification" \
+await "b to be repaired" plan '.state == "succeeded"' backend.crash n1/b
+await "an unmarked notification" \
     grep -q '^ [a-z ]*: backend.crash of n1/b' "$work/notified"
 ! "$ctl" -j strategies | jq .arms | cmp -s - "$work/before" ||
     fail "a real repair did not change the statistics"

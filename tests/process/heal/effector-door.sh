@@ -9,7 +9,7 @@ id -u nobody daemon >/dev/null 2>&1 ||
 chmod 0755 "$work" "$libexec"
 install -m 0755 "$bin/drover-effector" "$libexec/drover-effector"
 start_droverd --service --user nobody
-await 10 'the effector up' logged 'effector: up'
+await 'the effector up' logged 'effector: up'
 socket=$run/effector.sock
 [ "$(stat -c '%U %a' "$socket")" = 'nobody 600' ] ||
     fail "$(stat -c '%U %a' "$socket")"

@@ -33,7 +33,7 @@ effect() {
 	    fail "$3 exited with $rc: $(cat "$work/effect.log")"
 }
 await_port() {
-	await 20 "a response on port $1" curl -fs --noproxy '*' -m 2 \
+	await "a response on port $1" curl -fs --noproxy '*' -m 2 \
 	    "http://127.0.0.1:$1/api/version"
 }
 # runner SERVER MODEL
@@ -69,7 +69,7 @@ expect_running "$forwarder" "$server" "$a" "$b"
 # A forced unload kills the llama-server of that model only.
 configure 11001 11001
 effect 0 "runner of b:latest" model.unload "b:latest by-force"
-await 10 "the runner to exit" has_exited "$b"
+await "the runner to exit" has_exited "$b"
 expect_running "$server" "$a"
 
 # A restart kills orphaned runners, but not a llama-server on the same file.
@@ -77,9 +77,9 @@ OLLAMA_HOST=127.0.0.1:11001 setsid sh -c '"$@" & echo $!' sh \
     python3 "$work/bin/llama-server" --model "$work/models/blobs/sha256-a" \
     --no-webui --offline >"$work/bystander"
 kill -KILL "$server"
-await 10 "the server to exit" has_exited "$server"
+await "the server to exit" has_exited "$server"
 effect 0 "1 leftover process killed" backend.restart
-await 10 "the orphan to exit" has_exited "$a"
+await "the orphan to exit" has_exited "$a"
 expect_running "$(cat "$work/bystander")"
 
 # A server that drover started can be restarted behind the forwarder.
@@ -109,7 +109,7 @@ for i in 1 2; do
 	# shellcheck disable=SC2086 # a list of words
 	start "container-$i" unshare -n env OLLAMA_HOST=0.0.0.0:11434 $ollama
 	containers[i]=$last
-	await 10 "the namespace" has_own_network "$last"
+	await "the namespace" has_own_network "$last"
 	ip link add "host$i" type veth peer name eth0 netns "$last"
 	ip address add "10.0.$i.1/24" dev "host$i"
 	ip link set "host$i" up
@@ -120,9 +120,9 @@ start docker-proxy python3 "$work/bin/docker-proxy" -proto tcp \
     -host-port 11003 -container-ip 10.0.2.2 -container-port 11434
 forwarder=$last
 await_port 11003
-await 30 "the runner of the first container" runner "${containers[1]}" a
+await "the runner of the first container" runner "${containers[1]}" a
 other=$(runner "${containers[1]}" a) a=$(runner "${containers[2]}" a)
 configure 11003 11003
 effect 0 "runner of a:latest" model.unload "a:latest by-force"
-await 10 "the runner to exit" has_exited "$a"
+await "the runner to exit" has_exited "$a"
 expect_running "$forwarder" "$other" "${containers[@]}"

@@ -39,7 +39,7 @@ os.setresgid(1, 1, 1)
 os.setresuid(1, 1, 1)
 signal.pause()' "$port" "$@"
 	listener=$last
-	await 30 'a listener of another user' runs_as_daemon
+	await 'a listener of another user' runs_as_daemon
 }
 runs_as_daemon() {
 	grep -q '^Uid:[[:space:]]*1[[:space:]]' "/proc/$listener/status"
@@ -88,7 +88,7 @@ os.dup2(os.open(path, os.O_WRONLY), 1)
 open(ready, "w").close()
 signal.pause()' "$port" "$1" "$work/secret" "$work/ready"
 	listener=$last
-	await 30 'a listener of root' test -e "$work/ready"
+	await 'a listener of root' test -e "$work/ready"
 }
 # diagnose ERROR FILTER: report an error response of the server.
 diagnose() {

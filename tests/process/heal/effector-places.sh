@@ -27,8 +27,8 @@ chmod 0644 "$work/drover.conf"
 
 run_service() {
 	start_droverd --service --user $user -f "$work/drover.conf"
-	await 10 'the effector up' logged 'effector: up'
-	await 20 'the effector to finish starting backends' has_looked
+	await 'the effector up' logged 'effector: up'
+	await 'the effector to finish starting backends' has_looked
 }
 # Succeed once the helper that starts backends has exited.  It logs nothing if
 # all of them are already running.
@@ -61,7 +61,7 @@ untouched() {
 	    fail "root wrote through a link $(ls "$work/roots")"
 }
 run_service
-await 20 'the backend to be started' \
+await 'the backend to be started' \
     logged 'effector.*: started.* and listening'
 untouched
 is_closed "$state/effector"

@@ -21,10 +21,10 @@ join_with_backend() {
 # restart LEADER NODE
 restart() {
 	local plans=".plans | map(select(.target == \"$2/one\"))"
-	await 60 "$1 to see the backend of $2" has "$1" "backends?node=$2" \
+	await "$1 to see the backend of $2" has "$1" "backends?node=$2" \
 	    '.backends[0].state == "up"'
 	run "$1" restart "$2/one" -r test -y --force "$2/one"
-	await 60 "the restart on $2 to end" has "$1" 'plans?ended=yes' \
+	await "the restart on $2 to end" has "$1" 'plans?ended=yes' \
 	    "$plans | any(.state | test(\"succeeded|failed|rolled\"))"
 	has "$1" 'plans?ended=yes' "$plans | all(.state == \"succeeded\")" ||
 	    fail "the restart on $2 failed: $(ctl "$1" plans --ended)"
@@ -33,11 +33,11 @@ restart() {
 found_cluster
 join_with_backend n2
 join_node n3
-await 60 "three voters" has n3 nodes \
+await "three voters" has n3 nodes \
     '[.nodes[] | select(.role == "voter")] | length == 3'
-await 30 "n3 to have the CA key" test -f "$work/n3/state/cluster/ca.key"
+await "n3 to have the CA key" test -f "$work/n3/state/cluster/ca.key"
 seat=--plain join_with_backend n4
-await 30 "n3 to know n4" is_up n3 n4
+await "n3 to know n4" is_up n3 n4
 
 stop_node n3
 for i in $(seq 200); do
@@ -49,9 +49,9 @@ kill_node n1
 
 run n3 cluster recover n3 --yes --state-directory "$work/n3/state"
 run_node n3
-await 20 "n3 to be the leader" has n3 policies '.reply.number == 1000'
-await 60 "n2 to have the recovered log" members n3 standby 1
-await 60 "n4 to accept the new members" \
+await "n3 to be the leader" has n3 policies '.reply.number == 1000'
+await "n2 to have the recovered log" members n3 standby 1
+await "n4 to accept the new members" \
     grep -q '"leader":"n3"' "$work/n4/state/cluster/roster.json"
 run n3 cluster remove n1 --force n1
 restart n3 n2

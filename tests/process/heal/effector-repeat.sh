@@ -12,7 +12,7 @@ printf '#!/bin/sh\nread -r line <"%s"\nexit 1\n' "$work/gate" \
 chmod 0700 "$work/hooks/gpu.reset"
 printf '%s\n' 'healing:' "  hooks: $work/hooks" >"$work/drover.conf"
 start_droverd -f "$work/drover.conf"
-await 30 'the effector to start' logged 'effector: up'
+await 'the effector to start' logged 'effector: up'
 
 timeout 60 python3 - "$run/effector.sock" "$work/gate" <<'END' ||
 import json, socket, sys

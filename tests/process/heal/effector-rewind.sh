@@ -11,15 +11,15 @@ run() {
 
 start_node() {
 	run_node n1
-	await 60 'the shared state' has n1 cluster/status \
+	await 'the shared state' has n1 cluster/status \
 	    '.state.feature_level >= 19'
 }
 
 # restart WHEN
 restart() {
-	await 60 'the backend' has n1 backends '.backends[0].state == "up"'
+	await 'the backend' has n1 backends '.backends[0].state == "up"'
 	run restart n1/one -r test -y --force n1/one
-	await 60 "the restart $1 to end" has n1 'plans?ended=yes' \
+	await "the restart $1 to end" has n1 'plans?ended=yes' \
 	    '.plans | any(.strategy == "backend.restart" and
 	    (.state | test("succeeded|failed|rolled")))'
 	has n1 'plans?ended=yes' '.plans | all(.state == "succeeded")' ||

@@ -26,8 +26,8 @@ session_has() {
 restart
 read -r server _ <"$work/state/effector/children/one"
 kill -KILL "$server"
-await 30 "only the workers to remain" session_has 2
+await "only the workers to remain" session_has 2
 restart
 grep -q '2 leftover processes killed' "$work/effect.log" ||
     fail "a worker was missed"
-await 30 "the workers to exit" session_has 0
+await "the workers to exit" session_has 0

@@ -49,7 +49,7 @@ port_is_free() {
 # The port stays open until the server's last thread has exited.
 kill_server() {
 	kill -KILL "$(server)"
-	await 30 'the port to be free' port_is_free
+	await 'the port to be free' port_is_free
 }
 server_answers() {
 	answers_at "http://127.0.0.1:$port/health"
@@ -72,14 +72,14 @@ stranger=$last
 listens() {
 	[ -n "$(server)" ]
 }
-await 10 'another program to listen on the port' listens
+await 'another program to listen on the port' listens
 effect 0 backend.start
 kill -KILL "$stranger"
-await 10 'the other program to exit' gone "$stranger"
+await 'the other program to exit' gone "$stranger"
 
 # An older droverd started the server as root.
 start server "$work/server"
-await 60 'a server that runs as root' server_answers
+await 'a server that runs as root' server_answers
 runs_as root
 effect 0 backend.start
 said "one: no user is configured, .* user $usual instead of root"

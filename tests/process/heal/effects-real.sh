@@ -55,7 +55,7 @@ kill_server() {
 	local pid
 	pid=$(serves_at "$1")
 	kill -KILL "$pid"
-	await 20 "the server at $1 to exit" gone "$pid"
+	await "the server at $1 to exit" gone "$pid"
 }
 # is_asked RUNNER: succeed if the runner's port has unread data.
 is_asked() {
@@ -92,9 +92,9 @@ for name in ollama old-ollama; do
 	real_post /api/generate "$short" \
 	    >"$work/client.log" &
 	started="$started $!"
-	await 30 "the request to wait for the runner" is_asked "$hung"
+	await "the request to wait for the runner" is_asked "$hung"
 	effect 0 "runner of tiny:latest" model.unload "tiny:latest by-force"
-	await 20 "the runner to exit" gone "$hung"
+	await_within 20 "the runner to exit" gone "$hung"
 	effect 0 "generates" model.load tiny:latest
 
 	# A killed server leaves its runner behind.  So does an unrelated
@@ -110,7 +110,7 @@ for name in ollama old-ollama; do
 	configure "command: $work/ollama-$one_port"
 	effect 0 "1 leftover process killed; the backend generates text with 1 model" \
 	    backend.restart tiny:latest
-	await 20 "the leftover process has exited" gone "$left"
+	await "the leftover process has exited" gone "$left"
 	kill -0 "$others" || fail "the runner of another server was killed"
 	loaded tiny:latest true || fail "tiny is not in memory"
 
@@ -121,7 +121,7 @@ for name in ollama old-ollama; do
 	kill_server "$one_port"
 	effect 0 "1 leftover process killed; the backend generates" \
 	    backend.restart tiny:latest
-	await 20 "the leftover process has exited" gone "$left"
+	await "the leftover process has exited" gone "$left"
 
 	# A hung server cannot list its models, so they are passed as an
 	# argument.

@@ -21,13 +21,13 @@ start droverd "$bin/droverd" -r "$work/run" -s "$work/state" \
     -f "$work/drover.conf"
 real_post /api/generate '{"model": "tiny", "prompt": "a", "stream": false,
     "options": {"num_predict": 3}}' >/dev/null
-await 60 'the model to be listed' is_in_state loaded
+await 'the model to be listed' is_in_state loaded
 
 exec {upload}<>"/dev/tcp/127.0.0.1/$real_port"
 printf '%s\r\n' 'POST /api/create HTTP/1.1' 'Host: localhost' \
     'Content-Length: 1000' '' >&"$upload"
-await 100 'a canary' count_canaries
-await 240 'the model to be unloaded' is_in_state stored
+await_within 100 'a canary' count_canaries
+await_within 240 'the model to be unloaded' is_in_state stored
 [ "$(count_canaries)" = 1 ] || fail "$(count_canaries) canaries were sent"
 output_lacks backend.stuck "$bin/droverctl" -d "$work/run" faults --closed ||
     fail 'a hang was reported'

@@ -21,7 +21,7 @@ server_set ollama share=0.5
 server ollama serve
 start_node
 request
-await 60 'the fault' has_fault 'model.offgpu minor'
+await 'the fault' has_fault 'model.offgpu minor'
 fault=$(table fault | jq 'select(.class == "model.offgpu").id')
 for command in 'ctl models' 'ctl status' 'droverstat -t model'; do
 	# shellcheck disable=SC2086
@@ -48,13 +48,13 @@ output_has "^fault/$fault: tiny.* is intended to run on the CPU" \
 has_fault model.offgpu || fail 'the preview has ended the fault'
 output_has "intended: 'mine' (entry [0-9]*); see droverctl fault thresholds$" \
     ctl fault intended "$fault" -r mine || fail 'the confirmation is wrong'
-await 30 'the fault to end' no_fault
+await_within 30 'the fault to end' no_fault
 output_has 'fault.intended' ctl audit || fail 'the audit log lacks the action'
 
 reboot_node
 server_set ollama share=0.2
 request
-await 60 'the mark after a reboot' is_marked yes
+await 'the mark after a reboot' is_marked yes
 output_has "^$fault  *tiny.* is intended" ctl fault thresholds ||
     fail 'the mark is not listed'
 output_has '^FAULT  *bar ' ctl fault thresholds ||
@@ -70,15 +70,15 @@ no_fault || fail 'the fault has returned'
 grep -q 'no such fault.*999.*(4071 ' "$work/refused" ||
     fail "the refusal is unclear: $(cat "$work/refused")"
 ctl fault right "$fault" >/dev/null
-await 60 'the fault to return' has_fault 'model.offgpu minor'
-await 30 'the mark to go' is_marked no
+await 'the fault to return' has_fault 'model.offgpu minor'
+await_within 30 'the mark to go' is_marked no
 ! notified model.offgpu || fail "a minor fault was reported: $(notifications)"
 
 server_set ollama share=0 \
     load_log='ggml_cuda_init: failed to initialize CUDA: unknown error'
 unload
 request
-await 60 'the GPU error' has_fault 'model.offgpu major'
+await 'the GPU error' has_fault 'model.offgpu major'
 fault=$(table fault | jq -s 'map(select(.class == "model.offgpu").id) | max')
 output_has "not end a major fault.*droverctl fault intended $fault$" \
     ctl fault wrong "$fault" -r mine || fail 'fault wrong gives no advice'

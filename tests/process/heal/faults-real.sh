@@ -32,8 +32,8 @@ crash_id() {
 }
 
 launch
-await 30 "the backend is up" backend_is up
-await 30 "the shared state is available" "$ctl" faults
+await "the backend is up" backend_is up
+await "the shared state is available" "$ctl" faults
 # Other programs may exhaust this machine's memory or disk.
 "$ctl" -j faults | jq -e '.faults |
     all(.class | test("node.mem$|disk.full$"))' >/dev/null ||
@@ -41,36 +41,36 @@ await 30 "the shared state is available" "$ctl" faults
 
 # When the server dies, the fault is suspected and then open.
 kill -KILL "$real_pid"
-await 20 "the fault is suspected" fault backend.crash '.state == "suspected" or
+await "the fault is suspected" fault backend.crash '.state == "suspected" or
     .state == "open"'
-await 20 "the fault is open" fault backend.crash '.state == "open" and
+await "the fault is open" fault backend.crash '.state == "open" and
     .target == "n1/llama" and .node == "n1" and .severity == "critical"'
 id=$(crash_id)
-await 20 "the segment shows the fault" \
+await "the segment shows the fault" \
     output_has "^ *$id  open .*backend.crash" \
     "$bin/droverstat" -t fault
 
 # When the server returns, the detector clears the fault.
 real_start llama-server "$port"
-await 30 "the backend is up" backend_is up
-await 60 "the fault is cleared" fault backend.crash '.state == "cleared"'
+await "the backend is up" backend_is up
+await "the fault is cleared" fault backend.crash '.state == "cleared"'
 "$ctl" audit --object "fault/$id" | finds 'open -> cleared' ||
     fail "unexpected audit log: $("$ctl" audit --object "fault/$id")"
 
 # A second crash within ten minutes reopens the same fault and counts as a flap.
 kill -KILL "$real_pid"
-await 20 "the fault reopens" fault backend.crash '.state == "open" and
+await "the fault reopens" fault backend.crash '.state == "open" and
     .flaps == 1 and .id == '"$id"
 
 # A hold silences it.
 "$ctl" hold n1 --kind silence --for 1h -r "known" >/dev/null ||
     fail "cannot create a hold"
-await 20 "the fault is silenced" fault backend.crash '.state == "silenced"'
-await 10 "the node's severity is info" severity info
+await "the fault is silenced" fault backend.crash '.state == "silenced"'
+await "the node's severity is info" severity info
 "$ctl" release "$("$ctl" -j holds | jq '.holds[0].id')" >/dev/null ||
     fail "cannot release the hold"
-await 20 "the fault is open again" fault backend.crash '.state == "open"'
-await 10 "the node's severity is critical" severity critical
+await "the fault is open again" fault backend.crash '.state == "open"'
+await "the node's severity is critical" severity critical
 
 # An acknowledged fault survives a crash of all processes.
 "$ctl" acknowledge "$id" -r "on my way" >/dev/null ||
@@ -78,9 +78,9 @@ await 10 "the node's severity is critical" severity critical
 left=$(cat "/proc/$droverd/task/$droverd/children")
 # shellcheck disable=SC2086
 kill -KILL "$droverd" $left
-await 10 "droverd has exited" gone "$droverd"
+await "droverd has exited" gone "$droverd"
 launch
-await 20 "the fault is still open" fault backend.crash '.state == "open" and
+await "the fault is still open" fault backend.crash '.state == "open" and
     .flaps == 1 and .acknowledged_by != ""'
 [ "$(crash_id)" = "$id" ] || fail "the fault has a new ID: $("$ctl" faults)"
 finish

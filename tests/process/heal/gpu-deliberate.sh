@@ -15,7 +15,7 @@ judged() {
 
 # expect BACKEND DETAIL: the request is recognized, and no fault was suspected.
 expect() {
-	await 60 "the request \"$2\"" judged "$1" requested "$2"
+	await "the request \"$2\"" judged "$1" requested "$2"
 	if table fault | grep model.offgpu; then
 		fail "\"$2\" raised a fault"
 	fi
@@ -31,7 +31,7 @@ llama() {
 ollama() {
 	server real-ollama "$1"
 	restart_server real-ollama
-	await 60 'a response' request to=real-ollama
+	await 'a response' request to=real-ollama
 	expect real-ollama "$1"
 }
 
@@ -41,7 +41,7 @@ server real-llama-server -ngl 0
 start_node
 expect real-llama-server '-ngl 0'
 # Only Ollama's log shows the options of a request that bypasses the router.
-await 60 'a response' request to=real-ollama options='{"num_gpu":0}'
+await 'a response' request to=real-ollama options='{"num_gpu":0}'
 expect real-ollama 'num_gpu 0'
 ollama CUDA_VISIBLE_DEVICES=-1
 ollama OLLAMA_LLM_LIBRARY=cpu
@@ -53,8 +53,8 @@ server real-ollama
 server real-llama-server -ngl 99
 restart_server real-ollama
 restart_server real-llama-server
-await 60 'a response' request to=real-ollama
+await 'a response' request to=real-ollama
 for backend in real-ollama real-llama-server; do
-	await 60 "the reason of $backend" judged $backend undetected 'no GPU'
-	await 60 "the fault of $backend" has_fault "offgpu minor n1/$backend"
+	await "the reason of $backend" judged $backend undetected 'no GPU'
+	await "the fault of $backend" has_fault "offgpu minor n1/$backend"
 done

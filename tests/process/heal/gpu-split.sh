@@ -7,7 +7,7 @@ time_scale 10
 
 # expect MODEL SHARE REASON DETAIL
 expect() {
-	await 60 "the reason \"$4\"" judged "$@"
+	await "the reason \"$4\"" judged "$@"
 	if table fault | grep model.offgpu; then
 		fail "\"$4\" raised a fault"
 	fi
@@ -32,7 +32,7 @@ expect coder 50 requested '-ngl 16'
 expect large null requested '--cpu-offload-gb 8'
 
 # This mock logs no options, so only the router has seen the request's.
-await 30 'a response' request options='{"num_gpu":0}'
+await 'a response' request options='{"num_gpu":0}'
 expect tiny:latest 0 requested 'num_gpu 0'
 request model=split
 expect split:latest 33 requested 'num_gpu 11'
@@ -48,7 +48,7 @@ expect coder 25 requested '--n-cpu-moe 24'
 
 # The request's options do not excuse a later load by another client.
 unload tiny
-await 30 'the unloading' judged tiny:latest null none ''
+await 'the unloading' judged tiny:latest null none ''
 server_set ollama share.tiny=0
 request to=ollama
-await 60 'a fault for the new load' has_fault 'offgpu.*tiny'
+await 'a fault for the new load' has_fault 'offgpu.*tiny'

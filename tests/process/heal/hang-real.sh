@@ -87,7 +87,7 @@ inject() {
 	if [ "$1" = wait ] || [ "$1" = loop ]; then
 		rm -f "$work/answer.log"
 		ask 330 400 >"$work/answer.log" &
-		await 120 "the server generates tokens" \
+		await_within 120 "the server generates tokens" \
 		    grep -q response "$work/answer.log"
 	fi
 	[ "$2" = none ] || start caller call "$2"
@@ -129,7 +129,7 @@ begin() {
 		real_has large || real_models large ;;
 	esac
 	router_run 'backends:' '  - name: one' "    url: $real_url"
-	await 120 "a response" eval 'ask 100 2 | grep -q "\"done\":true"'
+	await_within 120 "a response" eval 'ask 100 2 | grep -q "\"done\":true"'
 	engine=$(engine_of "$1")
 }
 
@@ -170,7 +170,7 @@ long_prompt() {
 	print_slow_request 1000 >"$work/long.json"
 	start long curl -sSN --noproxy '*' --max-time 3000 \
 	    "$router/api/generate" -d "@$work/long.json"
-	[ "$2" != expiry ] || await 30 "the model expires" has_expired
+	[ "$2" != expiry ] || await "the model expires" has_expired
 	until gone "$last"; do
 		! stuck >/dev/null ||
 		    fail "$1: a long prompt was reported as a hang: $(stuck)"
@@ -204,7 +204,8 @@ trial() {
 	inject "$fault" "$caller"
 	begun=$(now_ms)
 	[ "$fault" != loop ] || timeout=300
-	(await "$timeout" "$server, $fault, $caller: backend.stuck" stuck) ||
+	(await_within "$timeout" "$server, $fault, $caller: backend.stuck" \
+	    stuck) ||
 	    report_miss
 	took=$(($(now_ms) - begun))
 	text=$(stuck)

@@ -42,8 +42,8 @@ policies:
     stage: auto
 END
 launch
-await 60 "Ollama to be up" backend_is up ollama
-await 60 "llama-server to be up" backend_is up llama
+await "Ollama to be up" backend_is up ollama
+await "llama-server to be up" backend_is up llama
 
 # Closed faults leave the list, so collect them while the test runs.
 collect_faults() {

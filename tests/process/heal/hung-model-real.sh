@@ -61,17 +61,17 @@ use_vectors() {
 }
 
 await_fault() {
-	await 90 "$1: a fault" is_stuck
+	await_within 90 "$1: a fault" is_stuck
 	echo "$1: fault after $(($(now_ms) - hung_ms)) ms"
 }
 
 # await_service WHAT: wait for the end of the runner, and then for a response.
 await_service() {
 	local node ended_ms took_ms
-	await 120 "$1: the runner to end" gone "$runner"
+	await_within 120 "$1: the runner to end" gone "$runner"
 	ended_ms=$(now_ms)
 	for node in n2 n1; do
-		await 60 "$1: a response through $node" generates "$node"
+		await "$1: a response through $node" generates "$node"
 		took_ms=$(($(now_ms) - ended_ms))
 		echo "$1: served through $node $took_ms ms after the repair"
 	done
@@ -79,7 +79,7 @@ await_service() {
 	    fail "$1: recovery took $took_ms ms"
 	[ "$(runner_of vectors)" = "$vectors" ] ||
 	    fail "$1: the embedding model was restarted"
-	await 90 "$1: the fault and its plan to end" is_settled
+	await_within 90 "$1: the fault and its plan to end" is_settled
 	runner=$(runner_of tiny)
 }
 
@@ -88,7 +88,7 @@ start_stream() {
 	post "$1" "$2" "$long" >"$work/$3" &
 	streams="$streams $!"
 	started="$started $!"
-	await 30 "a stream through $1" test -s "$work/$3"
+	await "a stream through $1" test -s "$work/$3"
 }
 
 real_start ollama 0 OLLAMA_KEEP_ALIVE=1h OLLAMA_NUM_PARALLEL=4
@@ -100,10 +100,10 @@ found_cluster policies: '  - name: repairs' '    stage: auto'
 seat=--plain join_node n2 backends: '  - name: ollama' "    url: $real_url" \
     "    command: $work/ollama-$real_port"
 for node in n1 n2; do
-	await 60 "$node to serve tiny" generates "$node"
-	await 60 "$node to serve vectors" embeds "$node"
+	await "$node to serve tiny" generates "$node"
+	await "$node to serve vectors" embeds "$node"
 done
-await 30 "both models to be loaded" has n1 models \
+await "both models to be loaded" has n1 models \
     '[.models[] | select(.state == "loaded")] | length == 2'
 runner=$(runner_of tiny) vectors=$(runner_of vectors)
 clients='' streams=''
@@ -123,7 +123,7 @@ started="$started $!"
 await_fault "stopped runner"
 # There is no other backend, and the server that hung gets no second try.
 for pid in $streams; do
-	await 5 "the streams to end" gone "$pid"
+	await_within 5 "the streams to end" gone "$pid"
 	wait "$pid" || fail "a stream was cut without an error"
 done
 tail -n 1 "$work/lines" | jq -e '.error | type == "string"' >/dev/null ||
@@ -143,7 +143,7 @@ done
 [ ! -s "$work/cancelled" ] || fail "Ollama did not hang"
 hung_ms=$(($(now_ms) - 5000))
 await_fault "cancelled streams"
-await 30 "a plan" has n1 plans 'any(.plans[]; .state == "proposed")'
+await "a plan" has n1 plans 'any(.plans[]; .state == "proposed")'
 ctl n1 approve "$(ask n1 plans |
     jq '[.plans[] | select(.state == "proposed")][-1].id')" -r test \
     >"$work/approve.log"

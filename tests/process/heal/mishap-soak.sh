@@ -42,7 +42,7 @@ expect() {
 
 start_traffic() {
 	rm -f "$work/$1/stop"
-	await 300 "the router of $1" output_has mock \
+	await_within 300 "the router of $1" output_has mock \
 	    on_host "$1" curl -s -m 10 "$(router_of "$1")/v1/models"
 	start_on "$1" "client-$1" python3 "$tests/helpers/ledger-client.py" \
 	    "$work/$1/ledger" "$work/$1/stop" $RANDOM
@@ -214,7 +214,7 @@ say "seed $seed, $duration s, in $work"
 add_hosts n1 n2 n3 n9
 start_on n9 receiver python3 "$mock_program" webhook \
     "$work/port" "$work/notices" "$(ip_of n9)"
-await 120 "the receiver" test -s "$work/port"
+await_within 120 "the receiver" test -s "$work/port"
 mock="$DROVER_BUILD/tests/mock-backend -s 8"
 # shellcheck disable=SC2034 # for cluster-library.sh
 routers=yes collect_interval=1s
@@ -231,7 +231,7 @@ notify:
   - name: outside
     webhook: http://$(ip_of n9):$(<"$work/port")/
     severity: minor"
-await 300 "all routes" has n1 routes '.routes | length == 6'
+await_within 300 "all routes" has n1 routes '.routes | length == 6'
 for node in $nodes; do
 	start_traffic "$node"
 done

@@ -45,11 +45,11 @@ overflow() {
 }
 
 echo "one client's long prompts are a minor fault, and two clients' a major one"
-await 60 "llama-server's model" generate short a
-await 120 "a minor fault" overflow aider '.severity == "minor" and
+await "llama-server's model" generate short a
+await_within 120 "a minor fault" overflow aider '.severity == "minor" and
     (.explanation | test("[(]aider[)] gets .*context size")) and
     (.advice | test("--ctx-size"))'
-await 120 "a major fault" overflow codex '.severity == "major"'
+await_within 120 "a major fault" overflow codex '.severity == "major"'
 has n1 plans '.plans == []' || fail "a plan was proposed: $(ctl n1 plans)"
 
 echo "models that evict each other are named"
@@ -58,21 +58,21 @@ alternate() {
 	post /api/embed '"model": "vectors", "input": "a"'
 	"$@"
 }
-await 180 "model.reloading" alternate has_fault model.reloading \
+await_within 180 "model.reloading" alternate has_fault model.reloading \
     '.severity == "minor" and (.explanation | test("tiny") and test("vectors"))'
-await 120 "the reason of an unloading" alternate \
+await_within 120 "the reason of an unloading" alternate \
     grep -q 'model.unloaded .*make room for' "$work/n1.log"
 
 echo "an unloading that no load follows is reported too"
 generate tiny a
-await 60 "the model" has n1 models \
+await "the model" has n1 models \
     'any(.models[]; .name == "tiny:latest" and .state == "loaded")'
 real_post /api/generate '{"model": "tiny", "keep_alive": 0}' >/dev/null
 is_unloaded_last() {
 	grep 'model[.][a-z]*loaded model/tiny' "$work/n1.log" | tail -n 1 |
 	    finds model.unloaded
 }
-await 60 "its event" is_unloaded_last
+await "its event" is_unloaded_last
 generate tiny a
 
 echo "a runner that outlives its server is reported until it is killed"
@@ -81,7 +81,7 @@ kill -KILL "$real_pid"
 # The runner of this Ollama is not an orphan.
 real_start ollama 0
 real_post /api/generate '{"model": "tiny"}' >/dev/null
-await 180 "runner.orphaned" has_fault runner.orphaned \
+await_within 180 "runner.orphaned" has_fault runner.orphaned \
     "(.text | test(\"run kill $runner\$\"))"
 real_end
-await 60 "its end" has_fault runner.orphaned '.end_ms > 0'
+await "its end" has_fault runner.orphaned '.end_ms > 0'

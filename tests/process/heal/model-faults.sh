@@ -35,7 +35,7 @@ attempts() {
 	grep -c '^fault unloadable' "$work/models.log"
 }
 
-await 30 "the model to work" output_has ' 200$' post /api/generate m1-2
+await "the model to work" output_has ' 200$' post /api/generate m1-2
 
 mock_set models '{"faults": {"m1-1:latest": "unloadable"}}'
 error='unable to load model: /blobs/sha256-0'
@@ -48,7 +48,7 @@ for _ in 1 2 3 4 5; do
 done
 [ "$(attempts)" -le $((4 + (SECONDS - began) / 2)) ] ||
     fail "20 requests caused $(attempts) attempts to load the model"
-await 30 "model.failing" active model.failing "length == 1 and
+await "model.failing" active model.failing "length == 1 and
     .[0].device == \"m1-1:latest\" and (.[0].text | contains(\"$error\"))"
 output_has ' 200$' post /api/generate m1-2 || fail "another model fails"
 has n1 faults 'all(.faults[]; .class == "model.failing" or
@@ -56,8 +56,8 @@ has n1 faults 'all(.faults[]; .class == "model.failing" or
     fail "the backend is blamed: $(ctl n1 faults)"
 
 mock_set models '{"faults": {}}'
-await 30 "a trial to succeed" output_has ' 200$' post /api/generate m1-1
-await 30 "model.failing to clear" active model.failing 'length == 0'
+await "a trial to succeed" output_has ' 200$' post /api/generate m1-1
+await_within 30 "model.failing to clear" active model.failing 'length == 0'
 
 ctl n1 drain n1 -r fans --force n1 >/dev/null </dev/null
 # The drain matters only once a client of the router is turned away.
@@ -65,14 +65,14 @@ is_turned_away() {
 	! curl -sf --noproxy '*' --max-time 3 -o /dev/null \
 	    "http://$(router_of n1)/api/generate" -d '{"model": "m1-2"}'
 }
-await 30 "a request to fail" is_turned_away
-await 30 "one fault for the drain" active model.unavailable 'length == 1 and
+await "a request to fail" is_turned_away
+await "one fault for the drain" active model.unavailable 'length == 1 and
     (.[0].text | test("m1-1:latest.* more: node n1 is drained"))'
 ctl n1 undrain n1 -r fans >/dev/null
-await 30 "that fault to clear" active model.unavailable 'length == 0'
+await_within 30 "that fault to clear" active model.unavailable 'length == 0'
 
 kill -KILL "$models"
-await 60 "the crash to be the cause" has n1 faults '.faults |
+await "the crash to be the cause" has n1 faults '.faults |
     [.[] | select(.class == "backend.crash").id] ==
     [.[] | select(.class == "model.unavailable" and .end_ms == 0).cause] and
     any(.class == "backend.crash")'

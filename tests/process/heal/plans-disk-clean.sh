@@ -52,41 +52,41 @@ files='1 file, 4194304 bytes (4.0M): sha256-bbbbbbbbbbbb\*'
 
 # The store has 24% free, and the file system of the state runs out of inodes.
 head -c 2200000 /dev/zero >"$work/models/other"
-await 60 "droverd to start" ctl status
+await "droverd to start" ctl status
 (cd "$work/volume/many" && seq 1900 | xargs touch)
-await 60 "the fault of the state directory to be escalated" json_is \
+await "the fault of the state directory to be escalated" json_is \
     '.faults[] | select(.class == "disk.full") | .state == "escalated"' faults
 json_is "$cleans | length == 0" plans --ended || fail "$(ctl plans --ended)"
 rm -r "$work/volume/many"
 
 head -c 1800000 /dev/zero >>"$work/models/other"
-await 60 "a plan for the store" json_is "$cleans | length == 1" plans
+await "a plan for the store" json_is "$cleans | length == 1" plans
 id=$(ctl -j plans | jq "$cleans | .[0].id")
 json_is "any(.faults[]; .plan == $id)" faults || fail "$(ctl -j faults)"
-await 30 "the plan to name the file" output_has "^impact: removes $files" \
+await "the plan to name the file" output_has "^impact: removes $files" \
     ctl plan "$id"
-await 30 "the preview to name the file" output_has "^impact: removes $files" \
+await "the preview to name the file" output_has "^impact: removes $files" \
     ctl approve "$id" -r full --preview
 # The console shows this column.
-await 30 "the plan table to name the file" output_has "removes $files" \
+await "the plan table to name the file" output_has "removes $files" \
     "$bin/droverstat" -d "$work/run" -t plan -c impact
 
 ctl approve "$id" -r full >"$work/approve.log" 2>&1 ||
     fail "cannot approve the plan"
 grep -q "^impact: removes $files" "$work/approve.log" ||
     fail "the approval does not show the impact"
-await 60 "the step to name the file" output_has "removed $files" ctl plan "$id"
+await "the step to name the file" output_has "removed $files" ctl plan "$id"
 [ ! -e "$unused" ] || fail "the unused file was not removed"
 
 # The leader must see the free space before it is used up again.
-await 60 "the verification" json_is "$cleans | .[0].state == \"verifying\"" \
+await "the verification" json_is "$cleans | .[0].state == \"verifying\"" \
     plans
 for _ in 1 2 3; do
 	last=$(ctl -j nodes | jq -r '.nodes[0].sampled')
-	await 60 "another sample" json_is \
+	await "another sample" json_is \
 	    ".nodes[0] | .sampled != $last and .store_free > 4000000" nodes
 done
 cat /dev/zero >>"$work/models/other" 2>/dev/null || true
-await 60 "the plan to fail" output_has 'the disk is full again' ctl plan "$id"
+await "the plan to fail" output_has 'the disk is full again' ctl plan "$id"
 json_is "$cleans | all(.state != \"succeeded\")" plans --ended ||
     fail "the cleanup counts as a success"

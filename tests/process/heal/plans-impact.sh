@@ -44,25 +44,25 @@ json_is() {
 }
 
 drains='[.plans[] | select(.strategy == "drain")]'
-await 60 "the model to be listed" json_is '.models | length > 0' models
+await "the model to be listed" json_is '.models | length > 0' models
 model=$(ctl -j models | jq -r '.models[0].name')
-await 120 "a drain plan" json_is "$drains | length > 0" plans
+await_within 120 "a drain plan" json_is "$drains | length > 0" plans
 id=$(ctl -j plans | jq "$drains | .[0].id")
 
 impact="unavailable: .*$model"
-await 30 "the plan to name the model" output_has "^impact: $impact" \
+await "the plan to name the model" output_has "^impact: $impact" \
     ctl plan "$id"
-await 30 "the preview to name the model" output_has "^impact: $impact" \
+await "the preview to name the model" output_has "^impact: $impact" \
     ctl approve "$id" -r hot --preview
-await 30 "the simulation to name the model" output_has \
+await "the simulation to name the model" output_has \
     "^plan $id impact: $impact" ctl simulate --plan "$id"
-await 30 "the plan table to name the model" output_has "$impact" \
+await "the plan table to name the model" output_has "$impact" \
     "$bin/droverstat" -d "$work/run" -t plan -c impact
-await 30 "the simulation to be denied" json_is '.end == "denied" and
+await "the simulation to be denied" json_is '.end == "denied" and
     .plans[0].impact.models[0].unavailable' simulate --plan "$id" --approve
 
 ctl approve "$id" -r hot >/dev/null || fail "cannot approve the plan"
-await 30 "G1 to block the plan" output_has '^blocked by guard min-ready' \
+await "G1 to block the plan" output_has '^blocked by guard min-ready' \
     ctl plan "$id"
 json_is '.plans[0].state == "approved"' plan "$id" || fail "$(ctl plan "$id")"
 
@@ -72,5 +72,5 @@ plan_covers_both() {
 	    '[.tables.fault[] | select(.class == "gpu.thermal") | .plan] ==
 	    [$id, $id]' >/dev/null
 }
-await 60 "both faults to name the plan" plan_covers_both
+await "both faults to name the plan" plan_covers_both
 json_is "$drains | length == 1" plans --ended || fail "$(ctl plans --ended)"

@@ -34,9 +34,9 @@ END
 # Discovery finds the server through OLLAMA_HOST.
 export OLLAMA_HOST=127.0.0.1:$real_port
 launch
-await 30 "the backend is discovered" repair unlisted
+await "the backend is discovered" repair unlisted
 # Backends are shown before the shared state is loaded.
-await 30 "the state is ready" eval '"$ctl" -j cluster |
+await "the state is ready" eval '"$ctl" -j cluster |
     jq -e ".state.feature_level >= 5"'
 "$ctl" simulate --inject backend.crash@n1/ollama --approve \
     --outcome no-effect >"$work/simulated" || true
@@ -44,7 +44,8 @@ grep -q '^outcome: escalated' "$work/simulated" || fail "$(cat "$work/simulated"
 ! grep -q 'backend.restart of' "$work/simulated" ||
     fail "the simulation proposes a restart: $(cat "$work/simulated")"
 kill -KILL "$(server)"
-await 180 "the fault is escalated" fault backend.crash '.state == "escalated"'
+await_within 180 "the fault is escalated" \
+    fault backend.crash '.state == "escalated"'
 "$ctl" -j plans --ended | jq -e 'all(.plans[]; .target != "n1/ollama" or
     .strategy == "watch")' >/dev/null ||
     fail "an unusable strategy was tried: $("$ctl" plans --ended)"
@@ -54,9 +55,9 @@ grep -q 'see drover-backend-down(7); .*drover.conf(5)' "$work/audit" ||
 # Hooks change which repairs are available.
 mkdir "$work/hooks"
 touch "$work/hooks/model.load"
-await 30 "the hook is detected" repair none
+await "the hook is detected" repair none
 touch "$work/hooks/backend.restart"
-await 30 "the start hook is detected" repair hook
+await "the start hook is detected" repair hook
 rm -r "$work/hooks"
 finish
 unset OLLAMA_HOST
@@ -72,14 +73,14 @@ backends:
 END
 sed -i 's/    stage: auto/&\n    allow: backend.restart/' "$work/drover.conf"
 launch
-await 60 "the backend is started" backend_is up
-await 30 "the repair method is the command" repair command
+await "the backend is started" backend_is up
+await "the repair method is the command" repair command
 real_post /api/generate "$short" >"$work/first.log"
 # An idle server is probed every 10 s.
-await 40 "the model is in memory" eval '"$ctl" -j models |
+await_within 40 "the model is in memory" eval '"$ctl" -j models |
     jq -e ".models[] | select(.state == \"loaded\")"'
 kill -KILL "$(server)"
-await 60 "requests are admitted during verification" plan \
+await "requests are admitted during verification" plan \
     '.state == "verifying" or .state == "succeeded"' backend.crash
 curl -fsS --noproxy '*' -m 10 "$real_url/api/ps" | jq -e \
     '.models[0].name == "tiny:latest"' >/dev/null ||
@@ -90,9 +91,9 @@ id=$("$ctl" -j plans --ended |
     .state == "done")' >/dev/null ||
     fail "the backend is still quarantined: $("$ctl" plan "$id")"
 # The backend's row lags behind the state of the plan.
-await 30 "the backend table shows the release" eval '"$ctl" -j backends |
+await "the backend table shows the release" eval '"$ctl" -j backends |
     jq -e ".backends[0].quarantined == \"no\""'
-await 60 "the plan has succeeded" plan '.state == "succeeded"' backend.crash
+await "the plan has succeeded" plan '.state == "succeeded"' backend.crash
 curl -fsS --noproxy '*' -m 30 "http://127.0.0.1:$router/api/generate" \
     -d "$short" >"$work/last.log" || fail "no response: $(cat "$work/last.log")"
 finish

@@ -41,27 +41,27 @@ crash_plan() {
 	plan "$1" backend.crash
 }
 proposed() {
-	await 30 "a plan is proposed" crash_plan '.state == "proposed" and
+	await "a plan is proposed" crash_plan '.state == "proposed" and
 	    .target == "n1/llama" and .strategy == "backend.restart"'
 	id=$("$ctl" -j plans |
 	    jq '[.plans[] | select(.class == "backend.crash")][-1].id')
 }
 
 launch
-await 60 "drover starts the backend" has_started llama
+await "drover starts the backend" has_started llama
 crash llama
 proposed
 crash_plan '.mode == "manual" and .risk == 16' || fail "$("$ctl" plan "$id")"
 "$ctl" plan "$id" | finds '^backend.crash of n1/llama: restart' ||
     fail "the plan does not start with its reason: $("$ctl" plan "$id")"
-await 20 "the notification" grep -q "^plan $id proposed n1/llama$" \
+await "the notification" grep -q "^plan $id proposed n1/llama$" \
     "$work/told"
 
-await 30 "the plan table shows the risk" output_has \
+await "the plan table shows the risk" output_has \
     '^10 x 1.62 novelty *0 *1 *all pass' \
     "$bin/droverstat" -t plan -c risk_parts,slots_before,slots_needed,guards
 "$ctl" hold n1/llama --for 1h -r "not now" >/dev/null || fail hold
-await 30 "the plan table shows a guard" \
+await "the plan table shows a guard" \
     eval '"$bin/droverstat" -t plan -c guards |
     finds "^G10 hold: hold [0-9]* is in force$"'
 "$ctl" release "$("$ctl" -j holds | jq '.holds[0].id')" >/dev/null ||
@@ -89,17 +89,17 @@ crash_plan '.state == "proposed"' || fail "$("$ctl" plans)"
 
 "$ctl" approve "$id" -r "seen the log" >/dev/null || fail approve
 echo "plan.approve plan/$id" >>"$work/acked"
-await 60 "the plan has succeeded" \
+await "the plan has succeeded" \
     crash_plan '.state == "succeeded" and .verdict == "helped"'
 fault backend.crash '.state == "resolved"' || fail "$("$ctl" faults)"
 # The backend is briefly silent whenever a probe is late.
-await 30 "the backend is up" backend_is up
+await "the backend is up" backend_is up
 "$ctl" -j arms | jq -e '.arms[] | select(.strategy == "backend.restart" and
     .class == "backend.crash") | .tried == 1 and .helped == 1' >/dev/null ||
     fail "the statistics were not updated: $("$ctl" arms)"
 [ "$(grep -c '"what":"start"' "$work/ledger")" -eq 1 ] ||
     fail "the step did not run exactly once: $(cat "$work/ledger")"
-await 20 "the plan is in the segment" \
+await "the plan is in the segment" \
     output_has succeeded "$bin/droverstat" -t plan
 
 # The decision can be replayed from its recorded input.
@@ -130,16 +130,16 @@ crash llama
 proposed
 "$ctl" approve "$id" -r "try it" >/dev/null || fail approve
 echo "plan.approve plan/$id" >>"$work/acked"
-await 30 "the plan is rolled back" crash_plan '.state == "rolled-back"'
+await "the plan is rolled back" crash_plan '.state == "rolled-back"'
 "$ctl" -j plan "$id" | jq -e '[.steps[] | select(.undo_of == 1)][0].state ==
     "done"' >/dev/null || fail "the steps were not undone: $("$ctl" plan "$id")"
-await 20 "the fault is escalated" fault backend.crash '.state == "escalated"'
-await 20 "the notification" grep -q 'fault .* escalated' "$work/told"
+await "the fault is escalated" fault backend.crash '.state == "escalated"'
+await "the notification" grep -q 'fault .* escalated' "$work/told"
 
 # After a manual repair, the detector clears the fault.
 rm "$work/broken-llama"
 start backend "$work/llama"
-await 60 "the fault is cleared" fault backend.crash '.state == "cleared"'
+await "the fault is cleared" fault backend.crash '.state == "cleared"'
 
 # A rejection is recorded with its reason.
 kill -KILL "$last"
@@ -163,24 +163,24 @@ sed -i 's/    allow: backend.restart/&\n    stage: auto/' "$work/drover.conf"
 rm -rf "$work/state" "$work/ledger"
 mkdir -m 0700 "$work/state"
 launch
-await 60 "the backend is up" has_started llama
+await "the backend is up" has_started llama
 for who in drover-effector drover-core; do
 	before=$(grep -c '"what":"start"' "$work/ledger" || true)
 	crash llama
-	await 60 "an effect begins" eval \
+	await "an effect begins" eval \
 	    "[ \$(grep -c '\"what\":\"start\"' '$work/ledger') -gt $before ]"
 	pkill -KILL -P "$droverd" -x "$who"
-	await 100 "the plan succeeds" crash_plan '.state == "succeeded"'
-	await 60 "the backend is up" backend_is up
+	await_within 100 "the plan succeeds" crash_plan '.state == "succeeded"'
+	await "the backend is up" backend_is up
 done
 # A stopped server has no requests that could fail.  A canary detects it, and a
 # restart repairs it.
 sed -i 's/class: backend.crash/class: "backend.*"/' "$work/drover.conf"
 "$ctl" config reload >"$work/reload.log"
 signal_backend STOP llama
-await 120 "the stopped backend is restarted" plan \
+await_within 120 "the stopped backend is restarted" plan \
     '.state == "succeeded"' backend.stuck
-await 30 "the backend is up" backend_is up
+await "the backend is up" backend_is up
 
 starts=$(grep '"what":"start"' "$work/ledger" | jq -c \
     '[.plan, .step, .attempt]' | sort | uniq -d)

@@ -50,21 +50,21 @@ proposed() {
 	    jq "[.plans[] | select(.strategy == \"$1\")][-1].id"
 }
 
-await 60 "the model" has n1 models 'any(.models[]; .state == "loaded")'
-await 60 "a response" infer a -o /dev/null
+await "the model" has n1 models 'any(.models[]; .state == "loaded")'
+await "a response" infer a -o /dev/null
 server=$(cat "$work/server.pid")
 start blocker infer hold:m
 blocker=$last
-await 60 "the request to hold the slot" output_has hold:m \
+await "the request to hold the slot" output_has hold:m \
     curl -sS --noproxy '*' "127.0.0.1:$port/mock"
-await 120 "a last resort" probe_until \
+await_within 120 "a last resort" probe_until \
     '.state == "proposed" and (.reason | test("cancel"))'
 id=$(proposed backend.recover)
 output_has 'may cut 1 request in flight (the oldest' ctl n1 plan "$id" ||
     fail "the preview omits the request: $(ctl n1 plan "$id")"
 ctl n1 approve "$id" >/dev/null </dev/null
-await 120 "the plan to succeed" probe_until '.state == "succeeded"'
-await 30 "the blocking request to end" gone "$blocker"
+await_within 120 "the plan to succeed" probe_until '.state == "succeeded"'
+await_within 30 "the blocking request to end" gone "$blocker"
 grep -q 'an operator cancelled the request' "$work/blocker.log" ||
     fail "the client was not given the reason"
 has n1 "plans/$id" '[.steps[] | select(.state == "done").operation] ==
@@ -72,7 +72,7 @@ has n1 "plans/$id" '[.steps[] | select(.state == "done").operation] ==
 
 touch "$work/paused"
 kill -KILL "$server"
-await 120 "a restart plan" newest backend.restart '.state == "proposed"'
+await_within 120 "a restart plan" newest backend.restart '.state == "proposed"'
 ! infer a -m 60 >/dev/null 2>&1 || fail "a crashed server responded"
 ctl n1 approve "$(proposed backend.restart)" >/dev/null </dev/null
 is_waiting() {
@@ -83,6 +83,6 @@ is_waiting() {
 	client=$last
 	return 1
 }
-await 60 "a request to wait for the restart" is_waiting
+await "a request to wait for the restart" is_waiting
 rm "$work/paused"
 wait "$client" || fail "the request failed during the restart"

@@ -41,10 +41,10 @@ configure n1 'healing:' "  hooks: $work/hooks" 'backends:' \
     "  - {name: a, url: \"http://127.0.0.1:$a\"}" \
     "  - {name: b, url: \"http://127.0.0.1:$b\"}"
 run_node n1
-await 60 "both replicas" has n1 models \
+await "both replicas" has n1 models \
     '[.models[] | select(.state == "loaded")] | length == 2'
-await 30 "the feature level" has n1 cluster/status '.state.feature_level >= 22'
-await 30 "the hooks" has n1 nodes '.nodes[0].upgrade_hooks == "yes"'
+await "the feature level" has n1 cluster/status '.state.feature_level >= 22'
+await "the hooks" has n1 nodes '.nodes[0].upgrade_hooks == "yes"'
 said 0 succeeded rollout all --to 2 --tolerance 99 -r test -w
 read -r first second < <(ask n1 rollouts | jq -r '[.rollouts[].plan] | @tsv')
 
@@ -53,11 +53,11 @@ said 0 'hold' hold n1/b --for 1h -r test
 said 4 'one plan at a time' rollback "$first" "$second" --force "$first" -r test
 said 0 "^waiting  *P$second" rollback "$first" "$second" -r test
 grep -q 'undone one at a time' "$work/said" || fail "the preview is wrong"
-await 60 "the first rollback" plan_is "$first" '.state == "rolled-back"'
+await "the first rollback" plan_is "$first" '.state == "rolled-back"'
 kill -KILL "$server"
-await 60 "the failure" has n1 backends '.backends[0].state == "down"'
+await "the failure" has n1 backends '.backends[0].state == "down"'
 said 0 released release "$(ask n1 holds | jq '.holds[0].id')"
-await 60 "guard G1" plan_is "$second" '.blocked_by == "min-ready"'
+await "guard G1" plan_is "$second" '.blocked_by == "min-ready"'
 said 0 'last ready replica' plan "$second"
 said 0 "$second .*rollback blocked by guard min-ready" plans
 plan_is "$second" '.end_code == "rollback-waiting"' || fail "no end_code"
@@ -65,8 +65,8 @@ plan_is "$second" '.end_code == "rollback-waiting"' || fail "no end_code"
 echo "the rollback does not start while droverd has yet to probe the backend"
 stop_node n1
 run_node n1
-await 60 "the probe" has n1 backends '.backends[1].state == "up"'
-await 60 "guard G1" plan_is "$second" \
+await "the probe" has n1 backends '.backends[1].state == "up"'
+await "guard G1" plan_is "$second" \
     '.state != "succeeded" or .blocked_by == "min-ready"'
 plan_is "$second" '.state == "succeeded"' || fail "the rollback has started"
 
@@ -77,7 +77,7 @@ said 0 'would succeed' rollback "$second" --force "$second" --preview
 finds 'the number does not match' "$work/said" || fail "$(cat "$work/said")"
 type_at_prompt "$second" | finds 'unavailable: mock' ||
     fail "the prompt does not name the model"
-await 60 "the second rollback" plan_is "$second" '.state == "rolled-back"'
+await "the second rollback" plan_is "$second" '.state == "rolled-back"'
 [ "$(grep downgrade "$work/calls" | xargs)" = \
     "downgrade n1/a downgrade n1/b" ] || fail "$(cat "$work/calls")"
 
@@ -92,4 +92,4 @@ see "typing $third"
 keys Enter 'from the console' Enter
 see "To proceed anyway, type $third"
 keys "$third" Enter
-await 60 "the third rollback" plan_is "$third" '.state == "rolled-back"'
+await "the third rollback" plan_is "$third" '.state == "rolled-back"'

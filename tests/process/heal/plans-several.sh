@@ -59,11 +59,11 @@ screen() {
 	tmux capture-pane -p -J | finds -- "$1"
 }
 
-await 60 "the servers to be up" json_is \
+await "the servers to be up" json_is \
     '[.backends[] | select(.state == "up")] | length == 6' backends
 kill -KILL "${servers[@]}"
 restarts='[.plans[] | select(.strategy == "backend.restart")]'
-await 120 "six plans in one group" json_is \
+await_within 120 "six plans in one group" json_is \
     "$restarts | length == 6 and ([.[].group] | unique | length == 1) and
     .[0].group > 0" plans
 group=G$(ctl -j plans | jq "${restarts}[0].group")
@@ -80,10 +80,10 @@ says 3 'use reject' rollback "${plans[0]}" "${plans[1]}" -r 'too early'
 # A plan is rejected while the first operator reads the preview.
 tmux -f /dev/null new-session -d -x 80 -y 24 "PS1='% ' bash --norc"
 tmux send-keys "$bin/droverctl approve $group; echo status \$?" Enter
-await 30 "the question" screen 'Approve 6 plans?'
+await "the question" screen 'Approve 6 plans?'
 says 0 "^plan ${plans[0]} rejected" reject "P${plans[0]}" -r 'bad disk'
 tmux send-keys y Enter
-await 30 "the partial result" screen '^status 2'
+await "the partial result" screen '^status 2'
 for text in 'approval recorded for 5 of 6 plans' \
     "P${plans[0]}: the plan is in the wrong state" '^waiting  *P'; do
 	screen "$text" || fail "no '$text' in: $(tmux capture-pane -p)"
@@ -100,7 +100,7 @@ jq -e '.reply.number == 3033 and .done == 2 and .refused == 1 and
 ctl account put bob operator >/dev/null
 (umask 077 && ctl account token bob --expires 1h >"$work/bob" 2>/dev/null)
 ctl hold n1 --for 1h -r 'keep the plans from starting' >/dev/null
-await 30 "the preview to name the hold" output_has '^blocked .*G10 hold' \
+await "the preview to name the hold" output_has '^blocked .*G10 hold' \
     ctl --token-file "$work/bob" approve "$group" --preview
 says 0 'approval recorded for 3 of 3 plans' --token-file "$work/bob" \
     approve "${plans[@]:3}" -r 'power is back'

@@ -44,25 +44,25 @@ begun() {
 }
 
 launch
-await 60 "drover starts the backend" has_started llama
+await "drover starts the backend" has_started llama
 before=$(begun)
 crash llama
-await 60 "the fault is escalated" called
+await "the fault is escalated" called
 "$ctl" -j plans --ended | jq -e 'all(.plans[]; .target != "n1/llama")' \
     >/dev/null || fail "a plan was made: $("$ctl" plans --ended)"
 [ "$(begun)" = "$before" ] || fail "a step ran: $(cat "$work/ledger")"
 backend_is down || fail "the backend was restarted: $("$ctl" backends)"
 
 "$ctl" restart n1/llama -r "the card is back" >/dev/null || fail restart
-await 60 "the operator's restart completes" backend_is up
-await 60 "the restart plan succeeds" plan '.state == "succeeded"' '' n1/llama
-await 60 "the fault is cleared or resolved" fault backend.crash \
+await "the operator's restart completes" backend_is up
+await "the restart plan succeeds" plan '.state == "succeeded"' '' n1/llama
+await "the fault is cleared or resolved" fault backend.crash \
     '.state == "cleared" or .state == "resolved"'
 
 "$ctl" config set fault_tolerance.self_healing.service_restart true \
     -r "we trust it" >/dev/null || fail "config set failed"
 crash llama
-await 90 "drover restarts the backend" plan '.state == "succeeded" and
+await_within 90 "drover restarts the backend" plan '.state == "succeeded" and
     .strategy == "backend.restart"' backend.crash
 backend_is up || fail "the backend is not up: $("$ctl" backends)"
 

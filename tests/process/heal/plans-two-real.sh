@@ -33,22 +33,22 @@ policies:
     stage: auto
 END
 launch
-await 60 "a is up" has_started a
-await 60 "b is up" has_started b
+await "a is up" has_started a
+await "b is up" has_started b
 
 # b dies while the plan for a is running, and that plan is rolled back.
 mkfifo "$work/broken-a"
 crash a
-await 60 "a plan is running for a" plan '.state == "running"' backend.crash n1/a
+await "a plan is running for a" plan '.state == "running"' backend.crash n1/a
 crash b
-await 60 "b is down" fault backend.crash '.state == "suspected" or
+await "b is down" fault backend.crash '.state == "suspected" or
     .state == "open" or .state == "planned"' n1/b
 echo >"$work/broken-a"
-await 60 "the plan for a is rolled back" plan '.state == "rolled-back"' \
+await "the plan for a is rolled back" plan '.state == "rolled-back"' \
     backend.crash n1/a
-await 90 "b is repaired regardless" plan '.state == "succeeded"' \
+await_within 90 "b is repaired regardless" plan '.state == "succeeded"' \
     backend.crash n1/b
-await 20 "the fault of a is escalated" fault backend.crash \
+await "the fault of a is escalated" fault backend.crash \
     '.state == "escalated"' n1/a
 fault backend.crash '.state == "resolved"' n1/b || fail "$("$ctl" faults)"
 backend_is up b || fail "b is not up"
@@ -57,7 +57,7 @@ backend_is up b || fail "b is not up"
 # rejection, either may win.
 rm "$work/broken-a"
 start backend-a "$work/a"
-await 60 "the fault of a is cleared" \
+await "the fault of a is cleared" \
     fault backend.crash '.state == "cleared"' n1/a
 sed -i 's/stage: auto/stage: propose/' "$work/drover.conf"
 "$ctl" config reload >"$work/reload.log"
@@ -71,7 +71,7 @@ decide() {
 	echo "$rc" >"$work/$2.rc"
 }
 propose() {
-	await 60 "a plan is proposed" plan '.state == "proposed"' \
+	await "a plan is proposed" plan '.state == "proposed"' \
 	    backend.crash n1/a
 	id=$("$ctl" -j plans |
 	    jq '[.plans[] | select(.target == "n1/a")][-1].id')
@@ -86,7 +86,7 @@ wait "$one" $!
 "$ctl" audit --object "plan/$id" >"$work/audit"
 [ "$(grep -c 'proposed -> approved' "$work/audit")" -eq 1 ] ||
     fail "approved more than once: $(cat "$work/audit")"
-await 60 "the plan succeeds" plan '.state == "succeeded"' backend.crash n1/a
+await "the plan succeeds" plan '.state == "succeeded"' backend.crash n1/a
 crash a
 propose
 decide approve one &
@@ -97,7 +97,7 @@ case $(cat "$work/one.rc" "$work/other.rc" | tr '\n' ' ') in
 "0 0 ")	# Approved, then rejected before it started.
 	plan '.state == "rejected"' backend.crash n1/a ||
 	    fail "both applied: $("$ctl" plans --ended)" ;;
-"0 "*)	await 60 "the plan succeeds" plan '.state == "succeeded"' \
+"0 "*)	await "the plan succeeds" plan '.state == "succeeded"' \
 	    backend.crash n1/a ;;
 *" 0 ")	plan '.state == "rejected"' backend.crash n1/a ||
 	    fail "$("$ctl" plans --ended)" ;;

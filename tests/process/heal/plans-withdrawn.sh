@@ -35,13 +35,13 @@ policies:
     allow: backend.restart
 END
 launch
-await 60 "the backend to be up" backend_is up
-await 30 "the preview to count requests" output_has \
+await "the backend to be up" backend_is up
+await "the preview to count requests" output_has \
     '^the restart waits up to 120 s for 0 requests in flight$' \
     "$ctl" restart n1/one -r "a test" --force n1/one --preview
 
 kill -STOP "$server"
-await 90 "a restart plan" plan \
+await_within 90 "a restart plan" plan \
     '.state == "proposed" and .strategy == "backend.restart"' backend.stuck
 id=$("$ctl" -j plans |
     jq '[.plans[] | select(.class == "backend.stuck")][-1].id')
@@ -57,17 +57,17 @@ plan_is() {
 effector=$(pgrep -P "$droverd" -x drover-effector) || fail "no effector"
 kill -STOP "$effector"
 "$ctl" approve "$id" -r "it hangs" >/dev/null || fail "cannot approve the plan"
-await 30 "the restart to be dispatched" plan_is \
+await "the restart to be dispatched" plan_is \
     'any(.steps[]; .operation == "backend.restart" and .state == "dispatched")'
 kill -CONT "$server"
-await 60 "the plan to be withdrawn" plan_is '.plans[0] |
+await "the plan to be withdrawn" plan_is '.plans[0] |
     .state == "rolled-back" and .verdict == "none" and
     (.end_reason | startswith("withdrawn: "))'
 kill -CONT "$effector"
 "$ctl" plan "$id" | grep 'withdrawn: ' || fail "$("$ctl" plan "$id")"
 
-await 60 "the fault to clear" fault backend.stuck '.state == "cleared"'
-await 30 "the advice to be dropped" fault backend.stuck \
+await "the fault to clear" fault backend.stuck '.state == "cleared"'
+await_within 30 "the advice to be dropped" fault backend.stuck \
     '.text | startswith("the backend was hung")'
 "$ctl" -j arms | jq -e 'all(.arms[]; .strategy != "backend.restart" or
     .tried == 0)' >/dev/null || fail "$("$ctl" arms)"

@@ -39,23 +39,25 @@ configure 'policies:
     stage: auto
     allow: quarantine'
 launch
-await 30 "both backends are up" eval 'backend_is up one && backend_is up two'
+await "both backends are up" eval 'backend_is up one && backend_is up two'
 for url in "$one_url" "$real_url"; do
 	curl -fsS --noproxy '*' -m 60 "$url/api/generate" -o "$work/answer" \
 	    -d '{"model":"tiny","prompt":"a","options":{"num_predict":3}}'
 done
-await 30 "both backends have loaded the model" eval '"$ctl" -j models | jq -e "
+await "both backends have loaded the model" eval '"$ctl" -j models | jq -e "
     [.models[] | select(.state == \"loaded\")] | length == 2" >/dev/null'
 kill -STOP "$one"
-await 60 "the backend is quarantined" quarantined yes
-await 120 "the fault is escalated" fault backend.stuck '.state == "escalated"'
+await "the backend is quarantined" quarantined yes
+await_within 120 "the fault is escalated" \
+    fault backend.stuck '.state == "escalated"'
 finish
 
 configure "    command: $work/ollama-$one_port"
 launch
-await 60 "the backend is still quarantined" quarantined yes
+await "the backend is still quarantined" quarantined yes
 "$ctl" restart n1/one -r 'it hangs' >"$work/restart.log" 2>&1 ||
     fail "cannot restart the backend: $(cat "$work/restart.log")"
-await 120 "the backend is restarted" plan '.state == "succeeded"' '' n1/one
-await 30 "the backend table shows the release" quarantined no
+await_within 120 "the backend is restarted" \
+    plan '.state == "succeeded"' '' n1/one
+await "the backend table shows the release" quarantined no
 finish

@@ -28,14 +28,14 @@ has_fault() {
 }
 
 echo "no request is refused once the only replica is back"
-await 30 "the model to work" output_has ' 200$' post /api/generate tiny
+await "the model to work" output_has ' 200$' post /api/generate tiny
 kill -KILL "$server"
-await 30 "the crash" has_fault backend.crash '.target == "n1/one"'
+await "the crash" has_fault backend.crash '.target == "n1/one"'
 output_has ' 503$' post /api/generate tiny || fail "a dead server responded"
 mock_server again ollama "$port" tiny
 server=$last
 output_has ' 200$' post /api/generate tiny || fail "the old error was repeated"
-await 30 "the crash to end" has_fault backend.crash '.end_ms > 0 and
+await_within 30 "the crash to end" has_fault backend.crash '.end_ms > 0 and
     (.text | contains("not verified") | not)'
 
 echo "a prompt that fills the context is marked and reported"
@@ -43,12 +43,12 @@ mock_set again '{"replies": [{"match": "POST /api/generate.*num_ctx",
     "body": {"response": "b", "done": true, "prompt_eval_count": 1000000}}]}'
 post /api/generate tiny '"options": {"num_ctx": 1000001}' >/dev/null
 post /api/generate tiny '"options": {"num_ctx": 1000000}' >/dev/null
-await 30 "prompt.truncated" has_fault prompt.truncated \
+await "prompt.truncated" has_fault prompt.truncated \
     '(.text | test("tiny.*num_ctx"))'
 count_truncated() {
 	find "$work" -name access.log -exec grep -c '"truncated":true' {} +
 }
-await 30 "one mark in the access log" output_has '^1$' count_truncated
+await "one mark in the access log" output_has '^1$' count_truncated
 
 echo "a load error after status 200 reaches the client, and blames the model"
 mock_set swap "$(jq -n '{replies: [{match: "POST.*broken", chunks: [
@@ -61,33 +61,33 @@ for _ in 1 2 3; do
 	    "messages": [{"role": "user", "content": "a"}]' ||
 	    fail "the client did not get the error"
 done
-await 30 "model.failing" has_fault model.failing '.device == "broken"'
+await "model.failing" has_fault model.failing '.device == "broken"'
 ! has_fault backend.crash '.target == "n1/swap"' || fail "the server is blamed"
 
 echo "Ollama's status 400 for a model that has worked is a failure"
-await 30 "the model to work" output_has ' 200$' post /api/generate tiny
+await "the model to work" output_has ' 200$' post /api/generate tiny
 mock_set again '{"replies": [{"match": "POST /api/(generate|embed)",
     "status": 400, "body": {"error": "tiny does not support generate"}}]}'
 is_reported() {
 	post /api/generate tiny >/dev/null
 	has_fault requests.failing '.device == "tiny"'
 }
-await 60 "requests.failing" is_reported
+await "requests.failing" is_reported
 
 echo "one failed request on a host is checked by canaries"
 mock_server mac ollama 0 far
 ctl n1 host add mac "$mock_url"
 # Until the router lists the model, it would also try the other servers.
-await 30 "the host's model" output_has '"far:latest"' \
+await "the host's model" output_has '"far:latest"' \
     curl -sS --noproxy '*' --max-time 30 "http://$(router_of n1)/api/tags"
-await 30 "the host to work" output_has ' 200$' post /api/generate far
+await "the host to work" output_has ' 200$' post /api/generate far
 mock_set mac '{"faults": {"far:latest": "fail"}}'
 output_has ' 500$' post /api/generate far || fail "the host still works"
-await 60 "a fault" has_fault requests.failing '.device == "host/mac"'
+await "a fault" has_fault requests.failing '.device == "host/mac"'
 
 echo "a fault that nothing can test ends as not verified"
 kill -KILL "$server"
-await 30 "the second crash" has_fault backend.crash '.end_ms == 0'
+await "the second crash" has_fault backend.crash '.end_ms == 0'
 mock_server third ollama "$port" tiny
-await 60 "the remark" has_fault backend.crash '.end_ms > 0 and
+await "the remark" has_fault backend.crash '.end_ms > 0 and
     (.text | contains("not verified"))'

@@ -56,13 +56,13 @@ policies:
     allow: backend.restart disk.clean
 END
 launch
-await 60 "the backend is up" backend_is up
+await "the backend is up" backend_is up
 
 # A server that is busy with a long prompt responds to nothing, but needs no
 # repair.
 kill -WINCH "$real_pid"
-await 30 "the backend is silent" backend_is silent
-await 60 "the backend recovers by itself" backend_is up
+await "the backend is silent" backend_is silent
+await "the backend recovers by itself" backend_is up
 "$ctl" -j plans --ended | jq -e '[.plans[] |
     select(.strategy != "watch")] | length == 0' >/dev/null ||
     fail "a long prompt caused a repair: $("$ctl" plans --ended)"
@@ -70,17 +70,17 @@ await 60 "the backend recovers by itself" backend_is up
 # Verification finds that the hook had no effect, and the fault is escalated.
 # The timers alone take 114 s.
 kill -KILL "$real_pid"
-await 180 "the plan is judged to have no effect" plan \
+await_within 180 "the plan is judged to have no effect" plan \
     '.verdict == "no-effect" and .state == "rolled-back"' backend.crash
 "$ctl" plan "$(newest)" | finds "nothing answers at $real_url" ||
     fail "$("$ctl" plan "$(newest)")"
-await 30 "the fault is escalated" fault backend.crash '.state == "escalated"'
+await "the fault is escalated" fault backend.crash '.state == "escalated"'
 
 # When the disk fills up, the unreferenced blob is removed.
 head -c 31000000 /dev/zero >"$work/models/blobs/sha256-$rubbish"
 touch -d '3 days ago' "$work/models/blobs/sha256-$rubbish"
-await 90 "the disk is cleaned" plan '.state == "succeeded"' disk.full
-await 30 "the fault is resolved" fault disk.full '.state == "resolved"'
+await_within 90 "the disk is cleaned" plan '.state == "succeeded"' disk.full
+await_within 30 "the fault is resolved" fault disk.full '.state == "resolved"'
 [ ! -e "$work/models/blobs/sha256-$rubbish" ] ||
     fail "the unused file was not removed"
 [ -e "$work/models/blobs/sha256-$used" ] || fail "a model file was removed"

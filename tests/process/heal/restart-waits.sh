@@ -15,7 +15,7 @@ found_cluster
 seat=--plain join_node n2 'backends:' \
     "$(entry tuned "$port" "$work/server $port")"
 await_keys 2
-await 120 'n1 to reach the backend on n2' reaches_tuned
+await_within 120 'n1 to reach the backend on n2' reaches_tuned
 
 for node in n1 n2; do
 	router=$(router_of "$node")
@@ -24,7 +24,7 @@ for node in n1 n2; do
 	loads+=("$last")
 done
 ctl n1 restart n2/tuned -r test -y --force n2/tuned >"$work/restart.log"
-await 60 'the restart' has n1 'plans?ended=yes' '.plans |
+await 'the restart' has n1 'plans?ended=yes' '.plans |
     any(.strategy == "backend.restart" and .state == "succeeded")'
 touch "$work/stop"
 wait "${loads[@]}"

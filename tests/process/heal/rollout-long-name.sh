@@ -10,11 +10,11 @@ mock_server a ollama 0 "model-$(printf %0100d 1)"
 configure n1 'healing:' "  hooks: $work/hooks" 'backends:' \
     "  - {name: a, url: \"$mock_url\"}"
 run_node n1
-await 60 "the model" has n1 models '.models | length == 1'
+await "the model" has n1 models '.models | length == 1'
 
 is_refused() {
 	! ctl n1 rollout all -r test >"$work/rollout.log" 2>&1 &&
 	    grep -q 'model is too long' "$work/rollout.log"
 }
-await 30 "the refusal" is_refused
+await "the refusal" is_refused
 has n1 rollouts '.rollouts == []' || fail "a refused rollout started"

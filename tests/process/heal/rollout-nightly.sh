@@ -58,8 +58,8 @@ found_cluster 'healing:' "  hooks: $work/hooks" 'backends:' \
     "  - {name: mock, url: \"http://127.0.0.1:$a\"}" \
     "  - {name: llama, url: \"$llama\"}" \
     "  - {name: ollama, url: \"$real_url\"}"
-await 60 "all models" has n1 models '.models | length == 4'
-await 30 "the feature level" has n1 cluster/status '.state.feature_level >= 17'
+await "all models" has n1 models '.models | length == 4'
+await "the feature level" has n1 cluster/status '.state.feature_level >= 17'
 
 said 0 'n1/llama .*% .*% .*% .*plausible' bench tiny llama
 said 0 'n1/ollama .*% .*% *- *- .*plausible' bench vectors
@@ -71,24 +71,24 @@ said 0 'succeeded *passed' rollout mock --to 2 --tolerance 99 --force mock \
 
 echo "a failed undo leaves the backend out of service until it is restarted"
 said 0 '' rollback "$(last_plan)" --force n1/mock -r test
-await 100 "the undo to fail" last_is '.plans[0].state == "failed"'
-await 30 "the quarantine" mock_is true
+await_within 100 "the undo to fail" last_is '.plans[0].state == "failed"'
+await "the quarantine" mock_is true
 said 0 '' plan release "$(last_plan)" -r test
 said 0 '' restart n1/mock -r test
-await 100 "the end of the quarantine" mock_is false
-await 100 "the restart to end" has n1 plans '.plans | length == 0'
+await_within 100 "the end of the quarantine" mock_is false
+await_within 100 "the restart to end" has n1 plans '.plans | length == 0'
 
 echo "an operator stops a rollout"
 seat=--plain join_node n2 'healing:' "  hooks: $work/hooks" 'backends:' \
     "  - {name: mock, url: \"http://127.0.0.1:$b\"}"
-await 60 "the peer" has n1 models '.models | length == 5'
+await "the peer" has n1 models '.models | length == 5'
 said 0 '' rollout mock -r test
 said 3 'PLANNED' rollout n2 -r test
-await 60 "the plan to run" last_is '.steps[1].state == "running"'
+await "the plan to run" last_is '.steps[1].state == "running"'
 said 0 '' rollback "$(last_plan)" -r test
-await 60 "the rollback" last_is '.plans[0].state == "rolled-back" and
+await "the rollback" last_is '.plans[0].state == "rolled-back" and
     (.continues | not)'
-await 30 "the end of the quarantine" mock_is false
+await_within 30 "the end of the quarantine" mock_is false
 
 echo "a rollout from the console survives the loss of its peer"
 # shellcheck disable=SC2034 # open_console reads it.
@@ -99,7 +99,8 @@ see 'rollout.check'
 keys Enter 'from the console' Enter
 see 'started; see :rollouts'
 kill_node n2
-await 200 "the rollout to succeed" last_is '.plans[0].state == "succeeded" and
+await_within 200 "the rollout to succeed" \
+    last_is '.plans[0].state == "succeeded" and
     any(.steps[]; .result == "its node is down")'
 keys : rollouts Enter
 see 'succeeded'

@@ -47,16 +47,17 @@ for node in n1 n2 n3; do
 	else
 		join_node $node "${lines[@]}"
 	fi
-	await 120 "Ollama on $node" on_host $node curl -fs 127.0.0.1:11434
+	await_within 120 "Ollama on $node" \
+	    on_host $node curl -fs 127.0.0.1:11434
 	HOME=$work/$node on_host $node "$real/bin/old-ollama" create tiny \
 	    -f "$work/Modelfile" >"$work/create.log" 2>&1
 	on_host $node curl -fsS 127.0.0.1:11434/api/generate \
 	    -d '{"model": "tiny", "keep_alive": -1}' >/dev/null
 done
-await 120 "three voters" members n1 voter 3
-await 60 "three replicas" has n1 models \
+await_within 120 "three voters" members n1 voter 3
+await "three replicas" has n1 models \
     '[.models[] | select(.state == "loaded")] | length == 3'
-await 60 "the feature level" has n1 cluster/status '.state.feature_level >= 17'
+await "the feature level" has n1 cluster/status '.state.feature_level >= 17'
 
 send_requests() {
 	while [ ! -e "$work/stop" ]; do
@@ -84,14 +85,14 @@ ctl n2 bench tiny || fail "the benchmark failed"
 
 echo "an upgrade continues without its client and its leader"
 ctl n2 rollout all --to 0.24.0 -r upgrade
-await 300 "the second plan" has n1 rollouts \
+await_within 300 "the second plan" has n1 rollouts \
     '.rollouts[1].state == "running" or .rollouts[0].state == "rolled-back"'
 await_leader n1
 kill_core "$leading"
-await 600 "the upgrade to end" has_ended
+await_within 600 "the upgrade to end" has_ended
 ctl n1 rollouts
 ctl n1 benchmarks
-await 30 "the new version on all hosts" all_run 0.24.0
+await "the new version on all hosts" all_run 0.24.0
 
 echo "a slower build is undone on the first host"
 ! ctl n2 rollout all --to slow -r slower --wait || fail "it was not stopped"
@@ -99,7 +100,7 @@ has n2 rollouts '.rollouts[-3:] | map(.state) == ["rolled-back", "not started",
     "not started"] and (.[0].result | test("slower"))' ||
     fail "wrong outcome: $(ask n2 rollouts)"
 [ "$(sort -u "$work"/n?/version)" = 0.24.0 ] || fail "it was not undone"
-await 30 "the previous version on all hosts" all_run 0.24.0
+await "the previous version on all hosts" all_run 0.24.0
 
 for ((round = 1; round <= ${ROLLOUTS:-${2:-1}}; round++)); do
 	echo "identical build, round $round"

@@ -35,9 +35,9 @@ configure n1 'healing:' "  hooks: $work/hooks" 'backends:' \
     "  - {name: a, url: \"http://127.0.0.1:$a\"}" \
     "  - {name: b, url: \"http://127.0.0.1:$b\"}"
 run_node n1
-await 60 "both replicas" has n1 models \
+await "both replicas" has n1 models \
     '[.models[] | select(.state == "loaded")] | length == 2'
-await 30 "the feature level" has n1 cluster/status '.state.feature_level >= 17'
+await "the feature level" has n1 cluster/status '.state.feature_level >= 17'
 
 said 3 'matches no backend that has other' bench other
 said 3 '"n9" matches no backend' rollout n9 -r test
@@ -51,40 +51,40 @@ behave "$a" fail
 said 3 'n1/a .*cannot measure .*HTTP 500' bench mock
 behave "$a" good
 said 0 'n1/b .* 100 % *plausible' benchmarks mock
-await 60 "both backends to serve" in_service
+await "both backends to serve" in_service
 
 hook upgrade 'echo "no such package"; exit 1'
 said 3 'its hook backend.upgrade' rollout all --to 2 -r test
 hook downgrade "curl -sf --noproxy '*' 127.0.0.1:$a/mock/good"
-await 30 "the hooks" has n1 nodes '.nodes[0].upgrade_hooks == "yes"'
+await "the hooks" has n1 nodes '.nodes[0].upgrade_hooks == "yes"'
 chmod 0600 "$work/hooks/backend.downgrade"
-await 30 "the mode" has n1 nodes '.nodes[0].upgrade_hooks == "no"'
+await "the mode" has n1 nodes '.nodes[0].upgrade_hooks == "no"'
 said 3 'its hook backend.upgrade' rollout all --to 2 -r test
 has n1 rollouts '.rollouts == []' || fail "a refused rollout started"
 chmod 0700 "$work/hooks/backend.downgrade"
-await 30 "the hooks" has n1 nodes '.nodes[0].upgrade_hooks == "yes"'
-await 60 "both backends to serve" in_service
+await "the hooks" has n1 nodes '.nodes[0].upgrade_hooks == "yes"'
+await "both backends to serve" in_service
 said 3 'n1/a .*rolled-back .*no such package' rollout all --to 2 -r test -w
 hook upgrade "curl -sf --noproxy '*' 127.0.0.1:$a/mock/crawl"
-await 60 "both backends to serve" in_service
+await "both backends to serve" in_service
 said 3 'n1/a .*rolled-back .*% slower' rollout all --to 3 -r test -w
 grep -q 'n1/b .*not started' "$work/said" || fail "the rollout went on"
 [ "$(cut -d ' ' -f 1,2 "$work/calls" | xargs)" = "upgrade n1/a downgrade n1/a \
 restart n1/a upgrade n1/a restart n1/a downgrade n1/a restart n1/a" ] ||
     fail "$(cat "$work/calls")"
-await 60 "both backends to serve" in_service
+await "both backends to serve" in_service
 
 echo "the ID of a rollout stops it on a later backend"
 hook restart "[ \$4 = n1/a ] || until [ -e $work/go ]; do sleep 0.1; done"
 said 0 'rollout .* started' rollout all --tolerance 99 -r test
 id=$(ask n1 rollouts | jq '.rollouts[-1].series')
-await 100 "the second restart" grep -q 'restart n1/b' "$work/calls"
+await_within 100 "the second restart" grep -q 'restart n1/b' "$work/calls"
 said 3 "stop that with droverctl reject $id" rollback "$id" -r test
 said 0 '' reject "$id" -r 'changed my mind'
 touch "$work/go"
-await 60 "the rollback" has n1 rollouts '.rollouts[-2:] | map(.state) ==
+await "the rollback" has n1 rollouts '.rollouts[-2:] | map(.state) ==
     ["succeeded", "rolled-back"] and (.[0].result | test("^passed"))'
-await 60 "both backends to serve" in_service
+await "both backends to serve" in_service
 
 echo "a backend that fails its check after a restart stays out of service"
 hook restart "curl -sf --noproxy '*' 127.0.0.1:$a/mock/crawl"
@@ -100,7 +100,7 @@ configure n1 'healing:' "  hooks: $work/hooks" 'backends:' \
     "  - {name: c, url: \"http://127.0.0.1:$c\"}" \
     "  - {name: d, url: \"http://127.0.0.1:$d\"}"
 ctl n1 config reload
-await 60 "the new replicas" has n1 models '[.models[] |
+await "the new replicas" has n1 models '[.models[] |
     select(.state == "loaded" and .backend != "a")] | length == 3'
 said 3 'single on n1/c.*--force b' rollout b c -r test
 said 0 'n1/c, which has the last replica of single' \

@@ -17,9 +17,9 @@ runbook_backend_down() {
 	follow_to logs 11434
 	follow_to 'droverctl start'
 	await_end n1 backend.crash
-	await 60 "the start to end" has n1 plans '.plans == []'
+	await "the start to end" has n1 plans '.plans == []'
 	follow_to restart
-	await 60 "the restart to end" has n1 plans '.plans == []'
+	await "the restart to end" has n1 plans '.plans == []'
 	at=n2 follow_to curl '"text"'
 }
 
@@ -39,7 +39,7 @@ round_robin=(routes: '  - {policy: round-robin, affinity: none}')
 runbook_backend_slow() {
 	served='llama3 loaded=1 token_time=0.005' two_nodes "${round_robin[@]}"
 	start_traffic n2 llama3
-	await 120 "a baseline" has n1 routes \
+	await_within 120 "a baseline" has n1 routes \
 	    'any(.routes[]; .node == "n2" and .requests > 80)'
 	set_mock n2 '{"token_time": 0.04}'
 	see_fault backend.slow n2/ollama
@@ -62,7 +62,7 @@ runbook_bad_output() {
 overload_n1() {
 	served='llama3 loaded=1 token_time=0.05' add_node n1 '    slots: 1'
 	seat=--plain add_node n2
-	await 60 "n2 to be drained" ctl n1 drain n2 -r test
+	await "n2 to be drained" ctl n1 drain n2 -r test
 	for _ in 1 2 3; do
 		start_traffic n1 llama3
 	done
@@ -80,11 +80,11 @@ runbook_saturated() {
 runbook_overload() {
 	overload_n1
 	served=other seat=--plain add_node n3
-	await 60 "a queue" has n1 queues 'any(.queues[]; .waiting > 0)'
+	await "a queue" has n1 queues 'any(.queues[]; .waiting > 0)'
 	follow_to queues llama3
 	follow_to nodes 'n2 +drain'
 	follow_to_end
-	await 60 "an empty queue" has n1 queues 'all(.queues[]; .waiting == 0)'
+	await "an empty queue" has n1 queues 'all(.queues[]; .waiting == 0)'
 }
 
 # Models.
@@ -92,11 +92,11 @@ runbook_overload() {
 runbook_model_unavailable() {
 	served='qwen3 loaded=1' two_nodes
 	ctl n1 drain n2 -r test --force n2
-	client_timeout=3 await 60 "a request to fail" eval '! infer n1 qwen3'
+	client_timeout=3 await "a request to fail" eval '! infer n1 qwen3'
 	await_fault model.unavailable
 	step 'model.unavailable.*qwen3'
 	follow_to_end
-	await 60 "a response" infer n1 qwen3
+	await "a response" infer n1 qwen3
 	# The first command must not present the outage as still going on.
 	open_runbook model-unavailable
 	step '(cleared|resolved).*qwen3'
@@ -239,7 +239,7 @@ gpu_nodes() {
 	FAKE_NVML=$work/gpus collect_lines="  kernel_log: /dev/null
   nvml_library: $DROVER_BUILD/tests/libfake-nvml-new.so" add_node n1
 	add_node n2
-	await 60 "n2 to be a standby" members n2 standby 1
+	await "n2 to be a standby" members n2 standby 1
 	await_member n2
 }
 
@@ -379,21 +379,21 @@ runbook_mass_failure() {
 	follow_to nodes '^n4 +up'
 	follow_to backends 'n2.* down '
 	follow_to logs 'cannot read the models'
-	await 120 "three plans" has n1 plans \
+	await_within 120 "three plans" has n1 plans \
 	    '[.plans[] | select(.state == "proposed")] | length == 3'
 	await_fault backend.crash
 	group=$id
 	follow_to --preview n4/ollama
 	follow_to 'power is back'
 	follow_to guards 'G18.*approve again'
-	await 60 "the batch to stop" find_failed_plan
+	await "the batch to stop" find_failed_plan
 	follow_to 'plan 412' exited
-	await 60 "the failed plan to end" has n1 plans \
+	await "the failed plan to end" has n1 plans \
 	    'all(.plans[]; .state == "approved")'
 	rm unmounted
 	follow_to mounted 'will run again'
-	await 120 "the batch to end" has n1 plans '.plans == []'
-	await 60 "every server to be up" has_backends up 4
+	await_within 120 "the batch to end" has n1 plans '.plans == []'
+	await "every server to be up" has_backends up 4
 	await_end n1 backend.crash
 }
 
@@ -415,8 +415,8 @@ runbook_quorum_lost() {
 	three_nodes
 	add_node n4
 	at=n4
-	await 60 "n4 to have the CA key" test -e "$work/n4/state/cluster/ca.key"
-	await 60 "n4 to be a standby" members n4 standby 1
+	await "n4 to have the CA key" test -e "$work/n4/state/cluster/ca.key"
+	await "n4 to be a standby" members n4 standby 1
 	await_member n4
 	power_off n1
 	power_off n2
@@ -427,8 +427,8 @@ runbook_quorum_lost() {
 	follow_to recover 'n4 has the log'
 	follow_to --yes
 	run_node n4
-	await 60 "n4 to lead" ctl n4 note n4 recovered
-	await 60 "the voters to be down" has n4 nodes \
+	await "n4 to lead" ctl n4 note n4 recovered
+	await "the voters to be down" has n4 nodes \
 	    '[.nodes[] | select(.state == "down")] | length == 3'
 	follow_to audit 'it works'
 }
@@ -469,7 +469,7 @@ runbook_certificates() {
 	await_keys 2
 	cp "$work/n1/state/cluster/ca.crt" stolen.crt
 	follow_to remove
-	await 60 "n4 to be refused" output_has removed ctl n4 cluster
+	await "n4 to be refused" output_has removed ctl n4 cluster
 	follow_to rekey
 	! cmp -s "$work/n1/state/cluster/ca.crt" stolen.crt ||
 	    fail "the certificate authority was not replaced"
@@ -498,13 +498,13 @@ runbook_backup() {
 	run_node n1
 	await_leader n1
 	follow_to 'cluster init' created
-	await 60 "n1 to have its certificate" has n1 cluster/status \
+	await "n1 to have its certificate" has n1 cluster/status \
 	    '.members[0].certificate > 0'
 	follow_to 'cluster token'
 	stop_node n2
 	at=n2 follow_to 'droverd join'
 	run_node n2
-	await 60 "n2 to see the note" output_has 'before the backup' ctl n2 notes
+	await "n2 to see the note" output_has 'before the backup' ctl n2 notes
 }
 
 cd "$work" || fail "no $work"

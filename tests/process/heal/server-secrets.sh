@@ -15,10 +15,10 @@ replies=$(jq -nc '{error: "refused by quince-team and plumtree-team"} as $error 
 port=$(free_port)
 start ollama env HF_TOKEN=plumtree-team "$DROVER_SOURCE/tests/mock/serve" \
     ollama "$port" tiny loaded=1 "replies=$replies"
-await 60 "the server to listen" curl -sf "http://127.0.0.1:$port/mock"
+await "the server to listen" curl -sf "http://127.0.0.1:$port/mock"
 router_run 'backends:' '  - name: ollama' "    url: http://127.0.0.1:$port" \
     "    key_file: $work/key"
-await 60 "the model" output_has tiny curl -sf "$router/api/tags"
+await "the model" output_has tiny curl -sf "$router/api/tags"
 
 echo "a client does not receive the key"
 # expect_error PATH JSON [CURL OPTION...]
@@ -37,7 +37,7 @@ expect_error /api/copy '{"source": "tiny", "destination": "other"}'
 expect_error /api/delete '{"model": "tiny"}' -X DELETE
 
 echo "the result of a step has neither secret"
-await 60 "the feature level" eval 'ctl -j cluster |
+await "the feature level" eval 'ctl -j cluster |
     jq -e ".state.feature_level >= 17"'
 ! ctl model pull early n1 -r test --yes --wait >"$work/pull.log" 2>&1 ||
     fail "the pull succeeded"
@@ -63,8 +63,8 @@ has_failed_canary() {
 	generate 1
 	output_has 'every request fails: refused by' ctl -j faults
 }
-await 30 "a failed canary" has_failed_canary
-await 60 "the request in the log" grep -q 'api/generate.*refused by' \
+await "a failed canary" has_failed_canary
+await "the request in the log" grep -q 'api/generate.*refused by' \
     "$work/state/access.log"
 ctl -j faults >"$work/faults.log"
 ! grep -rao -D skip quince "$work"/{run,state,faults.log,droverd.log} ||

@@ -67,8 +67,8 @@ grep 'backends\[1\].idle_stop: ' "$work/bad.err"
 
 # The unit is not running, so it is started once to list its models.
 launch
-await 30 "one to be stopped" is_stopped one
-await 30 "two to be stopped" is_stopped two
+await "one to be stopped" is_stopped one
+await "two to be stopped" is_stopped two
 model=$(curl -fsS --noproxy '*' "$router/v1/models" | jq -er '.data[0].id')
 curl -fsS --noproxy '*' "$router/api/tags" | jq -e '.models | length == 1 and
     (.[0].modified_at | startswith("1970") | not)'
@@ -85,15 +85,15 @@ is_stopped one || is_stopped two || fail "one request started both backends"
 # The held backend stays up while the other is woken by a reload.
 sed -i '$d' "$work/drover.conf"
 "$ctl" config reload
-await 30 "two to be started" backend_is up two
+await "two to be started" backend_is up two
 backend_is up one || fail "a held backend was stopped"
 "$ctl" release "$("$ctl" -j holds | jq '.holds[0].id')" -r "a test"
-await 30 "one to be stopped again" is_stopped one
+await "one to be stopped again" is_stopped one
 
 touch "$work/broken"
 kill "$(cat "$work/two.pid")"
-await 30 "two to be down" backend_is down two
+await "two to be down" backend_is down two
 [ "$(chat)" = 503 ] || fail "$(cat "$work/response")"
-await 30 "a fault" fault backend.crash '.ended == 0 or .ended == null' n1/one
+await "a fault" fault backend.crash '.ended == 0 or .ended == null' n1/one
 "$ctl" events | grep 'backend.wake failed: the server exited immediately'
 finish

@@ -11,7 +11,7 @@ cleanup_test() {
 real_start ollama 0
 ollama_port=$real_port
 kill "$real_pid"
-await 30 "Ollama to exit" gone "$real_pid"
+await "Ollama to exit" gone "$real_pid"
 llama_port=$(free_port)
 real_command llama-server "$llama_port" --alias small
 router=127.0.0.1:$(free_port)
@@ -48,7 +48,7 @@ generate() {
 }
 
 launch
-await 120 "both servers to be stopped" are_stopped
+await_within 120 "both servers to be stopped" are_stopped
 "$ctl" backends
 client list | tee "$work/list"
 [ "$(grep -c '^\(tiny\|small\):latest' "$work/list")" = 2 ] ||
@@ -62,14 +62,14 @@ client run tiny "" || fail "Ollama was not started"
 generate tiny || fail "Ollama does not generate"
 
 # The core restarts without the list of models.
-await 120 "both servers to be stopped again" are_stopped
+await_within 120 "both servers to be stopped again" are_stopped
 finish
 launch
-await 60 "the models to be listed again" backend_is up llama
+await "the models to be listed again" backend_is up llama
 generate small || fail "no response after a restart of droverd"
-await 120 "both servers to be stopped once more" are_stopped
+await_within 120 "both servers to be stopped once more" are_stopped
 "$ctl" start n1/ollama -r "to pull a model"
-await 60 "Ollama to be up" backend_is up ollama
+await "Ollama to be up" backend_is up ollama
 ! "$ctl" faults | grep -E 'backend\.|model\.' || fail "a fault was raised"
 grep -v '^{' "$work/responses"
 finish

@@ -11,7 +11,7 @@ ctl() {
 run_drover() {
 	router_run backends: '  - name: a' "    url: $mock_url" \
 	    "    log: $work/a.log"
-	await 60 'the model' output_has 'llama3.*loaded' \
+	await 'the model' output_has 'llama3.*loaded' \
 	    "$bin/droverstat" -d "$work/run" -t model -c name,state
 }
 
@@ -34,15 +34,15 @@ is_reported() {
 mock_server a ollama 0 llama3 loaded=1 token_time=0.005 log=true \
     version=0.33.0
 run_drover
-await 60 'the usual speed' has_baseline
+await 'the usual speed' has_baseline
 kill "$droverd"
 wait "$droverd"
 mock_set a '{"token_time": 0.8}'
 run_drover
-await 90 'the fault' is_reported
+await_within 90 'the fault' is_reported
 
 has_breakdown() {
 	{ ctl doctor || true; } | tr -s ' \n' ' ' | tee "$work/doctor.log" |
 	    finds 'speed: llama3[^ ]* took .* s generating'
 }
-await 60 'the breakdown' has_breakdown
+await 'the breakdown' has_breakdown

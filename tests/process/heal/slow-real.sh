@@ -43,7 +43,7 @@ start droverd "$bin/droverd" -f "$work/drover.conf" -r "$work/run" \
     -s "$work/state"
 droverd=$last
 for name in a b c; do
-	await 60 "$name to generate tokens" generates "$name"
+	await "$name to generate tokens" generates "$name"
 done
 
 # Ten nice levels are a factor of 9.3 in scheduler weight.
@@ -54,7 +54,7 @@ done
 begun=$SECONDS
 # The fault needs a minute of slow samples in a row.  Other work on that CPU
 # can distort a sample, and the minute then starts again.
-await 190 "c to be slow" output_has '/c$' slow
+await_within 190 "c to be slow" output_has '/c$' slow
 echo "found after $((SECONDS - begun)) s"
 [ "$(slow)" = "$(slow | grep '/c$')" ] ||
     fail "other backends are reported as slow: $(slow)"

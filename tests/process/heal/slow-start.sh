@@ -37,22 +37,22 @@ start_manual() {
 start_manual
 process=$last
 launch
-await 60 "the command to be starting" backend_is loading slow
-await 60 "the other process to be starting" backend_is loading manual
-await 60 "a fault for the absent server" fault backend.crash \
+await "the command to be starting" backend_is loading slow
+await "the other process to be starting" backend_is loading manual
+await "a fault for the absent server" fault backend.crash \
     '.state != "suspected"' n1/absent
 ! fault backend.crash true n1/manual || fail "a start counts as a crash"
 
 kill -STOP "$process"
-await 60 "a stopped start to be down" backend_is down manual
+await "a stopped start to be down" backend_is down manual
 kill -KILL "$process"
 start_manual
-await 60 "a restart loop to be reported" fault backend.crash \
+await "a restart loop to be reported" fault backend.crash \
     '.state != "suspected"' n1/manual
 
-await 100 "the next server to be started" backend_is up next
+await_within 100 "the next server to be started" backend_is up next
 backend_is down manual || fail "a second attempt hides the failure"
 ! plan '.state == "proposed"' '' n1/slow || fail "a restart is proposed"
 touch "$work/loaded"
-await 60 "the slow server" backend_is up slow
-await 60 "the second attempt" backend_is up manual
+await "the slow server" backend_is up slow
+await "the second attempt" backend_is up manual

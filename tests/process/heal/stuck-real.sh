@@ -47,14 +47,14 @@ refused() {
 	    "$work/body" >/dev/null || fail "$1: $(cat "$work/body")"
 }
 
-await 60 "a response" answers
+await "a response" answers
 kill -STOP "$server"
 refused /api/generate "$generate" .error
 refused /v1/chat/completions "$chat" .error.message
 # A 404 would make a client pull the model.
 refused /api/show '{"model":"tiny"}' .error
 
-await 60 "the fault is escalated" fault backend.stuck '.state == "escalated"'
+await "the fault is escalated" fault backend.stuck '.state == "escalated"'
 "$ctl" -j faults | jq -r '.faults[].text' >"$work/text"
 grep -q "resume it with kill -CONT $server;" "$work/text" ||
     fail "the fault gives no remedy: $(cat "$work/text")"
@@ -65,13 +65,14 @@ grep -q 'a command or a unit for the backend in drover.conf(5)$' \
 echo "    command: $work/ollama-$real_port" >>"$work/drover.conf"
 finish
 launch
-await 60 "a plan is proposed" plan \
+await "a plan is proposed" plan \
     '.state == "proposed" and .strategy == "backend.restart"' backend.stuck
 # A busy machine may cause unrelated faults and plans.
 id=$("$ctl" -j plans |
     jq '[.plans[] | select(.class == "backend.stuck")][-1].id')
 "$ctl" approve "$id" >/dev/null || fail "cannot approve the plan"
-await 120 "the backend is repaired" plan '.state == "succeeded"' backend.stuck
+await_within 120 "the backend is repaired" \
+    plan '.state == "succeeded"' backend.stuck
 answers || fail "no response: $(cat "$work/body")"
 finish
 check --ended

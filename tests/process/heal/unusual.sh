@@ -10,7 +10,7 @@ command -v rrdtool >/dev/null || skip "rrdtool is not installed"
 seat=--plain
 # knows_from WHERE
 knows_from() {
-	await 60 "n2 to load the baselines from $1" grep -q \
+	await "n2 to load the baselines from $1" grep -q \
 	    "loaded the baselines from $1" "$work/n2.log"
 }
 
@@ -28,7 +28,7 @@ done | xargs rrdtool update "$series"
 found_cluster
 join_node n2 'store:' '  series: off'
 knows_from 'the recorded history'
-await 60 'n1 to store the baseline of n2' \
+await 'n1 to store the baseline of n2' \
     test -s "$work/n1/state/usual/n2.usual"
 ! grep -q 'loaded the baselines' "$work/n1.log" ||
     fail 'n1 loaded the baseline of n2 as its own'
@@ -39,7 +39,7 @@ run_node n2
 knows_from 'the local file'
 
 kill_node n2
-await 60 'n2 to be down' has n1 nodes/n2 '.node.state == "down"'
+await 'n2 to be down' has n1 nodes/n2 '.node.state == "down"'
 rm -r "$work/n2" "$work/n2.log"
 join_node n2
 knows_from n1

@@ -85,8 +85,8 @@ disrupt() {
 	finish
 	rm -r "$work"/state/{state.db*,cluster,effector/journal}
 	launch
-	await 120 "the spare to serve" is_served_by spare
-	await 120 "vLLM to serve" is_served_by vllm
+	await_within 120 "the spare to serve" is_served_by spare
+	await_within 120 "vLLM to serve" is_served_by vllm
 	old=$(pid_of api) began=$SECONDS
 
 	kill "-$1" "$(pid_of "$2")"
@@ -94,21 +94,21 @@ disrupt() {
 		is_served_by spare || fail "$*: a request was lost"
 	done
 	echo "$*: four requests were served after $((SECONDS - began)) s"
-	await 300 "$*: a fault" output_has backend failures
+	await_within 300 "$*: a fault" output_has backend failures
 	echo "$*: $(failures | xargs) after $((SECONDS - began)) s"
-	await 300 "$*: a restart to approve" approve_restart
-	await 1500 "$*: the plan to end" plan_has '.end_ms > 0'
+	await_within 300 "$*: a restart to approve" approve_restart
+	await_within 1500 "$*: the plan to end" plan_has '.end_ms > 0'
 	plan_has '.state == "succeeded"' >/dev/null ||
 	    fail "$*: $("$ctl" plan "$id")"
-	await 120 "$*: vLLM to serve again" is_served_by vllm
+	await_within 120 "$*: vLLM to serve again" is_served_by vllm
 	echo "$*: repaired after $((SECONDS - began)) s"
 	! pgrep -a -r D,R,S,T -s "$old" || fail "$*: processes are left over"
 }
 
 launch
-await 60 "vLLM to be starting" backend_is loading
-await 1500 "the start to end" eval '! backend_is loading'
-await 120 "the first response" is_served_by vllm
+await "vLLM to be starting" backend_is loading
+await_within 1500 "the start to end" eval '! backend_is loading'
+await_within 120 "the first response" is_served_by vllm
 ! "$ctl" events | grep -E 'fault.opened.*backend.(crash|stuck)' ||
     fail "the start counted as a failure"
 echo "started after $SECONDS s"

@@ -14,16 +14,16 @@ faults_are() {
 }
 
 open one 7100 86400 45
-await 90 "the label" screen_has one DEMO-simulated
-await 150 "the fault" faults_are 'any(.class == "model.failing")'
+await_within 90 "the label" screen_has one DEMO-simulated
+await_within 150 "the fault" faults_are 'any(.class == "model.failing")'
 terminal send-keys -t one 2
-await 30 "the list of faults" screen_has one model.failing
+await "the list of faults" screen_has one model.failing
 # The cursor stays on an older fault if the list opened before this one appeared.
 terminal send-keys -t one Home Enter
-await 30 "the change on the screen" screen_has one OLLAMA_NUM_PARALLEL
+await "the change on the screen" screen_has one OLLAMA_NUM_PARALLEL
 faults_are 'any(.advice | contains("OLLAMA_NUM_PARALLEL back to 8"))' \
     >/dev/null || fail "no fault says how to reverse the change"
-await 150 "the end of the fault" faults_are 'length == 0'
+await_within 150 "the end of the fault" faults_are 'length == 0'
 
 terminal kill-server
-await 30 "the end of the demo" nothing_left "$(runtime one)"
+await "the end of the demo" nothing_left "$(runtime one)"

@@ -5,18 +5,21 @@
 . "$tests/lib/demo-library.sh"
 
 open one 7300 86400 86400 5 0
-await 90 "the label" screen_has one DEMO-simulated
+await_within 90 "the label" screen_has one DEMO-simulated
 terminal send-keys -t one 9
-await 110 "the cause" screen_has one 'qwen3:32b on n3 runs 38% on the CPU.*ComfyUI'
+await_within 110 "the cause" \
+    screen_has one 'qwen3:32b on n3 runs 38% on the CPU.*ComfyUI'
 terminal send-keys -t one G End
-await 30 "the process on another node" screen_has one '32.0G  *-  ComfyUI'
+await "the process on another node" screen_has one '32.0G  *-  ComfyUI'
 
 terminal send-keys -t one 3
-await 420 "the prediction" screen_has one 'pending .*n3 gpu/0 .*predicted.gpu.mem'
+await_within 420 "the prediction" \
+    screen_has one 'pending .*n3 gpu/0 .*predicted.gpu.mem'
 terminal send-keys -t one g
-await 30 "its graph" screen_has one 'limit 98%, expected at'
+await "its graph" screen_has one 'limit 98%, expected at'
 terminal send-keys -t one 3
-await 200 "its outcome" screen_has one 'hit .*n3 gpu/0 .*predicted.gpu.mem'
+await_within 200 "its outcome" \
+    screen_has one 'hit .*n3 gpu/0 .*predicted.gpu.mem'
 
 terminal kill-server
-await 30 "the end of the demo" nothing_left "$(runtime one)"
+await "the end of the demo" nothing_left "$(runtime one)"

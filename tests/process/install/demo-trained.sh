@@ -22,5 +22,5 @@ for text in '\[n./llama killed\].' 'Another server completed' '3 nodes'; do
 done
 cat "$work/demo.log"
 rmdir "$work/tmp" || fail "files were left behind"
-await 30 "all processes to exit" eval \
+await "all processes to exit" eval \
     '! grep -qszxF "TMPDIR=$work/tmp" /proc/[0-9]*/environ'

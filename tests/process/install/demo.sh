@@ -30,28 +30,28 @@ DROVER_RUNTIME_DIRECTORY=$work/run output_has 'try ./quickstart --demo' \
 # Both demos ask for the same ports, and their first server hangs at once.
 open one 7000 0 86400
 open two 7000 0 86400
-await 90 "the label of the first demo" screen_has one DEMO-simulated
-await 90 "the label of the second demo" screen_has two DEMO-simulated
-await 30 "the request on the screen" screen_has one "$(request one)"
+await_within 90 "the label of the first demo" screen_has one DEMO-simulated
+await_within 90 "the label of the second demo" screen_has two DEMO-simulated
+await "the request on the screen" screen_has one "$(request one)"
 [ "$(request one)" != "$(request two)" ] || fail "the demos share a port"
 
 # A hung server cannot exit by itself.
-await 90 "the plan of the second demo" screen_has two 'needs approval'
+await_within 90 "the plan of the second demo" screen_has two 'needs approval'
 kill -KILL "$(terminal display-message -p -t two '#{pane_pid}')"
-await 30 "the end of the killed demo" nothing_left "$(runtime two)"
+await "the end of the killed demo" nothing_left "$(runtime two)"
 
-await 90 "the plan" screen_has one 'a approve'
-await 30 "the outage" screen_has one 'mistral:7b is unavailable'
-await 30 "the GPUs" screen_has one 'n3/0 .* [1-9][0-9]*% .*[4-8][0-9]C'
-await 30 "the dialog" open_dialog
+await_within 90 "the plan" screen_has one 'a approve'
+await "the outage" screen_has one 'mistral:7b is unavailable'
+await "the GPUs" screen_has one 'n3/0 .* [1-9][0-9]*% .*[4-8][0-9]C'
+await "the dialog" open_dialog
 terminal send-keys -t one Enter
-await 30 "the prompt for a reason" screen_has one '^reason:'
+await "the prompt for a reason" screen_has one '^reason:'
 terminal send-keys -t one Enter
-await 60 "the recovery on the screen" screen_has one 'backends 5/5 up'
-await 60 "the recovery of the only replica" responds one mistral:7b
-await 30 "a response to the suggested request" responds one gemma3
+await "the recovery on the screen" screen_has one 'backends 5/5 up'
+await "the recovery of the only replica" responds one mistral:7b
+await "a response to the suggested request" responds one gemma3
 ! grep 'killed by signal' "$(runtime one)"/../../n?/droverd.log ||
     fail "a process crashed"
 
 terminal send-keys -t one q
-await 30 "the end of the demo" nothing_left "$(runtime one)"
+await "the end of the demo" nothing_left "$(runtime one)"

@@ -33,7 +33,7 @@ expect 77 'cannot install eslint: .*ECONNRESET' eslint
 rm "$work/failures/eslint"
 npm_does 'exec sleep 1000'
 DROVER_DOWNLOAD_STALL_S=1 expect 77 'no progress for 1 s' eslint
-await 60 'the stalled npm to be killed' gone "$(<"$work/calls")"
+await 'the stalled npm to be killed' gone "$(<"$work/calls")"
 
 # This download takes longer than the limit for a stall.
 rm "$work/failures/eslint"

@@ -50,11 +50,11 @@ grep -qxF "ExecStart=\"$prefix/sbin/droverd\" --service" \
 export DROVER_RUNTIME_DIRECTORY=$work/runtime
 start droverd "$prefix/sbin/droverd" -r "$work/runtime" -s "$work/state"
 daemon=$last
-await 30 "droverstat reads the node" output_has "$(hostname | cut -c1-8)" \
+await "droverstat reads the node" output_has "$(hostname | cut -c1-8)" \
     "$prefix/bin/droverstat" -j
 "$prefix/bin/drover" --once >"$work/screen" </dev/null ||
     fail "drover --once: exit $?"
 grep -q "$(hostname)" "$work/screen" ||
     fail "the screen does not name this node: $(cat "$work/screen")"
 kill -TERM "$daemon"
-await 20 "droverd exits" gone "$daemon"
+await "droverd exits" gone "$daemon"

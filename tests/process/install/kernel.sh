@@ -135,7 +135,7 @@ run_check() {
 failed=
 : >"$alerts"
 start webhook python3 "$mock_program" webhook "$work/webhook.port" "$alerts"
-await 60 'the receiver' test -s "$work/webhook.port"
+await 'the receiver' test -s "$work/webhook.port"
 power_on
 install_drover
 run_check confinement

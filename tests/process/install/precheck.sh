@@ -28,7 +28,7 @@ version=$("$bin/droverd" -V | cut -d ' ' -f 2)
 expect 0 n1 install 0.1.0
 expect 0 n1 remove
 found_cluster
-await 60 "the feature level to rise" has n1 cluster/status \
+await "the feature level to rise" has n1 cluster/status \
     '.state.feature_level >= 19'
 expect 0 n1 remove
 expect 0 n1 install "$version"
@@ -42,8 +42,8 @@ prerm upgrade "$version+later" && DROVER_FORCE=yes prerm upgrade 0.6.0 ||
     fail "the package refuses: $(cat "$work/err")"
 
 join_node n2
-await 60 "n2 to become a standby" members n1 standby 1
-await 60 "n2 to create its state" grep -q 'shared state: entry' "$work/n2.log"
+await "n2 to become a standby" members n1 standby 1
+await "n2 to create its state" grep -q 'shared state: entry' "$work/n2.log"
 expect 0 n2 remove
 expect 3 n1 remove
 grep -q 'droverctl cluster role n1 plain' "$work/err" ||
@@ -63,8 +63,8 @@ expect 3 later install "$version"
 expect 0 later install 10.0.0
 
 run_node n1
-await 60 "the advice to be accepted" ctl n1 cluster role n1 plain
-await 60 "the removal to be allowed" \
+await "the advice to be accepted" ctl n1 cluster role n1 plain
+await "the removal to be allowed" \
     "$bin/droverctl" --precheck remove "$work/n1/state"
 stop_node n1
-await 60 "n2 to accept commands alone" ctl n2 note cluster alone
+await "n2 to accept commands alone" ctl n2 note cluster alone

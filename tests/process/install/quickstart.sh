@@ -44,7 +44,7 @@ nothing_left() {
 # tmux exits after quickstart, which exits after its processes.  Wait for tmux,
 # or the next session could find its name in use or its server exiting.
 await_no_tmux() {
-	await 30 "tmux to exit" output_has \
+	await "tmux to exit" output_has \
 	    'no server running\|error connecting' tmux -S "$socket" has-session
 }
 
@@ -65,7 +65,7 @@ begin() {
 # open NAME: start quickstart and wait until its console shows the node.
 open() {
 	begin "$1"
-	await 60 "the console shows this node" \
+	await "the console shows this node" \
 	    screen_has "$(hostname | cut -c1-8)" "$1"
 }
 
@@ -84,23 +84,23 @@ nothing_left || fail "left behind by --once: $(ours)"
 
 open one
 tmux -S "$socket" send-keys -t one q
-await 30 "q stops everything" nothing_left
+await "q stops everything" nothing_left
 
 open one
 tmux -S "$socket" send-keys -t one C-c
-await 30 "Ctrl-C stops everything" nothing_left
+await "Ctrl-C stops everything" nothing_left
 
 open one
 kill -TERM "$(script_pid one)"
-await 30 "SIGTERM stops everything" nothing_left
+await "SIGTERM stops everything" nothing_left
 
 open one
 tmux -S "$socket" kill-server
-await 30 "a vanished terminal stops everything" nothing_left
+await "a vanished terminal stops everything" nothing_left
 
 open one
 kill -KILL "$(script_pid one)"
-await 30 "a killed quickstart leaves no process" none_runs
+await "a killed quickstart leaves no process" none_runs
 rm -rf "$XDG_RUNTIME_DIR/drover"
 
 # Ctrl-Z returns to the shell, and fg returns to the console.
@@ -108,16 +108,16 @@ await_no_tmux
 tmux -S "$socket" -f /dev/null new-session -d -s shell -x 80 -y 24 \
     "bash --norc -i"
 tmux -S "$socket" send-keys -t shell "$tree/quickstart" Enter
-await 60 "the console shows this node" screen_has ' LIVE' shell
+await "the console shows this node" screen_has ' LIVE' shell
 tmux -S "$socket" send-keys -t shell C-z
 shell_is_back() {
 	! screen_has ' LIVE' shell
 }
-await 30 "the shell is back" shell_is_back
+await "the shell is back" shell_is_back
 tmux -S "$socket" send-keys -t shell "clear; jobs; fg" Enter
-await 30 "the console is back" screen_has ' LIVE' shell
+await "the console is back" screen_has ' LIVE' shell
 tmux -S "$socket" send-keys -t shell q
-await 30 "q stops everything" nothing_left
+await "q stops everything" nothing_left
 tmux -S "$socket" kill-session -t shell
 
 open one
@@ -130,10 +130,10 @@ tmux -S "$socket" send-keys -t two q
 one_is_left() {
 	[ "$(tmux -S "$socket" list-sessions -F '#{session_name}')" = one ]
 }
-await 30 "the second quickstart exits" one_is_left
+await "the second quickstart exits" one_is_left
 [ -n "$(ours)" ] || fail "the second quickstart stopped the first"
 tmux -S "$socket" send-keys -t one q
-await 30 "the first stops everything" nothing_left
+await "the first stops everything" nothing_left
 
 # --cluster runs several local nodes for as long as the console is open.
 "$tree/quickstart" --cluster 3 --once >"$work/three" 2>"$work/three.log" \
@@ -146,11 +146,12 @@ for node in n1 n2 n3; do
 done
 nothing_left || fail "left behind by --cluster: $(ours)"
 begin three --cluster 3
-await 90 "the console shows three nodes" screen_has '3 nodes: 3 up ' three
-await 30 "droverctl finds the nodes" output_has '^n3 ' \
+await_within 90 "the console shows three nodes" \
+    screen_has '3 nodes: 3 up ' three
+await "droverctl finds the nodes" output_has '^n3 ' \
     "$tree/build/release/bin/droverctl" nodes
 tmux -S "$socket" send-keys -t three q
-await 30 "q stops all three" nothing_left
+await "q stops all three" nothing_left
 for wrong in "--cluster 1" "--cluster" "--cluster 3 -f /dev/null"; do
 	status=0
 	# shellcheck disable=SC2086

@@ -42,8 +42,8 @@ start_stream() {
 	: >"$work/stream"
 	chat 40000 >"$work/stream" &
 	stream=$!
-	await 60 'the response to start' test -s "$work/stream"
-	await 20 'the client to count' backend_is n1 ollama '.in_flight == 1'
+	await 'the response to start' test -s "$work/stream"
+	await 'the client to count' backend_is n1 ollama '.in_flight == 1'
 }
 
 end_stream() {
@@ -75,17 +75,17 @@ on n1 bash -ec 'docker tag ollama ollama/ollama
     - ghcr.io/open-webui/open-webui:main' >"$work/image.log" 2>&1
 put n1 /srv/ai/compose.yaml "$(example 1)"
 in_project 'docker compose up -d --pull never'
-await 120 'Ollama' on n1 curl -sf 127.0.0.1:11434/api/version
+await_within 120 'Ollama' on n1 curl -sf 127.0.0.1:11434/api/version
 put n1 /srv/Modelfile 'FROM /srv/real/tiny.gguf' 'PARAMETER num_thread 1'
 on n1 /srv/real/ollama/bin/ollama create tiny -f /srv/Modelfile \
     >"$work/create.log" 2>&1
 install_drover n1
 
 echo 'The unchanged project is monitored.'
-await 60 'the container' backend_is n1 ollama \
+await 'the container' backend_is n1 ollama \
     '.repair == "container" and .in_flight == 0 and .connections == 0'
-await 60 'the log' output_has 'Listening on' on n1 droverctl logs n1/ollama
-await 60 'the store' output_has '_data/models .*[0-9]' \
+await 'the log' output_has 'Listening on' on n1 droverctl logs n1/ollama
+await 'the store' output_has '_data/models .*[0-9]' \
     on n1 droverstat -1 -t device -c label,free
 
 echo 'A drain waits for the front end.'
@@ -95,22 +95,22 @@ on n1 timeout 8 droverctl drain n1 -r test --force n1 --wait \
     >"$work/drain.log" 2>&1 || status=$?
 [ "$status" = 124 ] || fail "the drain exited with status $status"
 end_stream
-await 60 'the drain to end' has n1 nodes '.nodes[0].drain == "drained"'
+await 'the drain to end' has n1 nodes '.nodes[0].drain == "drained"'
 on n1 droverctl undrain n1 >"$work/drain.log" 2>&1
 # A stream that its client has cut can hang Ollama (ollama#17131).
 in_project 'docker compose up -d --force-recreate -t 1 ollama'
-await 60 'the new container' chat 1
+await 'the new container' chat 1
 
 echo 'A restart waits for the front end.'
 start_stream
 pid=$(server_pid)
 start restart on n1 droverctl restart n1/ollama --force n1/ollama -r test
-await 60 'the plan' has n1 plans '.plans | any(.state == "running")'
+await 'the plan' has n1 plans '.plans | any(.state == "running")'
 # Without a client, the restart would begin within this time.
 sleep 8
 [ "$(server_pid)" = "$pid" ] || fail 'the restart did not wait'
 end_stream
-await 60 'the restart' has_restarted "$pid"
+await 'the restart' has_restarted "$pid"
 
 echo 'The front end is routed.'
 grep -q drover-containers "$work/install.log" ||
@@ -118,9 +118,9 @@ grep -q drover-containers "$work/install.log" ||
 put n1 /etc/drover/drover.conf "$(example 2)"
 put n1 /srv/ai/compose.override.yaml "$(example 3)"
 in_project "$(example 4 | sed 's/^\$ //; s/sudo //')"
-await 120 'a routed response' output_has '"done":true' chat 3
-await 90 'its usage' output_has webui on n1 droverctl usage --by key
+await_within 120 'a routed response' output_has '"done":true' chat 3
+await_within 90 'its usage' output_has webui on n1 droverctl usage --by key
 output_has 401 in_webui curl -s -o /dev/null -w '%{http_code}' \
     host.docker.internal:11435/api/tags || fail 'no key is needed'
-await 30 "the router's connections to be ignored" backend_is n1 ollama \
+await "the router's connections to be ignored" backend_is n1 ollama \
     '.in_flight == 0 and .connections == 0'

@@ -19,7 +19,7 @@ is_named() {
 
 # names KIND PATTERN
 names() {
-	await 120 "the cause \"$2\"" is_named "$@"
+	await_within 120 "the cause \"$2\"" is_named "$@"
 }
 
 # is_stopped SEVERITY
@@ -30,21 +30,21 @@ is_stopped() {
 
 recover() {
 	edit
-	await 120 "a response" generate n1
+	await_within 120 "a response" generate n1
 }
 
 add_machine n1
 install_ollama n1
 install_drover n1
-await 60 "the unit" backend_is n1 ollama '.repair == "unit" and .state == "up"'
-await 60 "the model" has n1 models '.models | length > 0'
+await "the unit" backend_is n1 ollama '.repair == "unit" and .state == "up"'
+await "the model" has n1 models '.models | length > 0'
 
 on n1 systemctl stop ollama
-await 60 "a deliberate stop to be major" is_stopped major
+await "a deliberate stop to be major" is_stopped major
 ! generate n1 2 || fail "a stopped server has responded"
-await 60 "the failed request to make it critical" is_stopped critical
+await "the failed request to make it critical" is_stopped critical
 on n1 systemctl start ollama
-await 60 "the first response" generate n1
+await "the first response" generate n1
 
 on n1 mkdir -m 700 /home/me
 edit Environment=OLLAMA_MODELS=/home/me/models Environment=HF_TOKEN=swordfish
@@ -53,10 +53,10 @@ names permission '^user ollama may not enter /home/me .*permission denied'
 recover
 
 edit Environment=OLLAMA_HOST=10.77.0.1
-await 120 "the move" has n1 server_notes '.server_notes |
+await_within 120 "the move" has n1 server_notes '.server_notes |
     any(.text | test("moved from 127.0.0.1:11434 to 10.77.0.1:11434"))'
 recover
-await 120 "the return" has n1 backends '[.backends[].name] == ["ollama"]'
+await_within 120 "the return" has n1 backends '[.backends[].name] == ["ollama"]'
 
 edit ExecStart= 'ExecStart=/usr/local/absent serve'
 names missing '^/usr/local/absent does not exist'
@@ -64,7 +64,7 @@ recover
 
 on n1 systemctl stop ollama
 on n1 systemd-run -q --unit=web python3 -m http.server 11434
-await 60 "the other program" on n1 curl -sf 127.0.0.1:11434
+await "the other program" on n1 curl -sf 127.0.0.1:11434
 on n1 systemctl start ollama
 names port 'held by another program, python3 .* in web.service'
 on n1 systemctl stop web

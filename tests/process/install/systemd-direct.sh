@@ -63,7 +63,7 @@ put n1 /srv/Modelfile 'FROM /srv/second.gguf' 'PARAMETER num_thread 1'
 on n1 ollama create second -f /srv/Modelfile >"$work/create.log" 2>&1
 put n1 /etc/drover/drover.conf policies: '  - name: all' '    stage: auto'
 install_drover n1
-await 60 'the backend' backend_is n1 ollama '.repair == "unit"'
+await 'the backend' backend_is n1 ollama '.repair == "unit"'
 
 run_client 1 200
 clients=()
@@ -77,14 +77,14 @@ done
 errors=$(jq -s 'map(select(.status >= 400)) | length' "$work"/ledger.*)
 tokens=$(jq -s 'map(.eval_count // .usage.completion_tokens // 0) | add' \
     "$work"/ledger.*)
-await 30 'the requests in the usage' usage_agrees requests 500
-await 30 'the errors in the usage' usage_agrees errors "$errors"
-await 30 'the requests in the counters' traffic_agrees requests 500
+await 'the requests in the usage' usage_agrees requests 500
+await 'the errors in the usage' usage_agrees errors "$errors"
+await 'the requests in the counters' traffic_agrees requests 500
 if on n1 journalctl -u ollama | finds ' eval time = '; then
-	await 30 'the tokens in the usage' usage_agrees output_tokens "$tokens"
-	await 30 'the tokens in the counters' traffic_agrees tokens "$tokens"
+	await 'the tokens in the usage' usage_agrees output_tokens "$tokens"
+	await 'the tokens in the counters' traffic_agrees tokens "$tokens"
 else
-	await 30 'unknown tokens' usage_agrees unmetered $((500 - errors))
+	await 'unknown tokens' usage_agrees unmetered $((500 - errors))
 fi
 echo "the clients had $errors errors and $tokens tokens"
 on n1 droverctl usage --since 1d --by model
@@ -94,12 +94,12 @@ set_ollama "${settings[@]}" Environment=OLLAMA_NUM_PARALLEL=300
 for _ in 1 2 3; do
 	expect 500 remote 11434/api/generate -d "$short"
 done
-await 60 'the fault' is_failing true
-await 60 'a restore that needs approval' has n1 plans 'any(.plans[];
+await 'the fault' is_failing true
+await 'a restore that needs approval' has n1 plans 'any(.plans[];
     .state == "proposed" and .strategy == "settings.restore" and
     .mode == "manual")'
 # shellcheck disable=SC2034 # approve reads it.
 plan=$(on n1 droverctl -j plans | jq '[.plans[].id] | max')
 approve n1
 expect 200 remote 11434/api/generate -d "$short"
-await 60 'the end of the fault' is_failing false
+await 'the end of the fault' is_failing false

@@ -41,7 +41,7 @@ start first-backend on n1 /srv/share/mock-backend -m qwen3 11434
 start backend on n2 /srv/share/mock-backend -m llama3 11434
 start receiver nsenter --net="$work/n1/net" python3 \
     "$DROVER_SOURCE/tests/mock/serve" webhook "$work/port" "$work/alerts.log"
-await 60 "the receiver" test -s "$work/port"
+await "the receiver" test -s "$work/port"
 receiver=http://127.0.0.1:$(cat "$work/port")
 
 refused 'invalid --webhook' n1 /srv/share/drover/install --webhook nonsense
@@ -53,26 +53,26 @@ step 1 n1
 on n1 diff -r -x installed /srv/share/drover /opt/drover ||
     fail "the installation differs from the tarball"
 droverd=$(property n1 droverd MainPID)
-await 60 "the server of n1" backend_is n1 ollama '.state == "up"'
+await "the server of n1" backend_is n1 ollama '.state == "up"'
 step 2 n1
 grep -q ollama "$work/step.log" || fail "the server is not listed"
 step 3 n1
-await 60 "the receiver to be listed" output_has alerts on n1 droverctl notify
+await "the receiver to be listed" output_has alerts on n1 droverctl notify
 step 4 n1
 grep -qi test "$work/alerts.log" || fail "no test alert"
 step 5 n1
 token=$(grep -o 'drover1\.[^ ]*' "$work/step.log")
 step 6 n2
 [ "$count" -le 8 ] || fail "a cluster with alerts takes over 8 commands"
-await 120 "the model of n2" output_has llama3 on n1 \
+await_within 120 "the model of n2" output_has llama3 on n1 \
     curl -s 127.0.0.1:11435/api/tags
 step 7 n1
 grep -q '^n2 ' "$work/step.log" || fail "n2 is not listed"
 grep -q '"done":true' "$work/step.log" || fail "no response in step 7"
-await 120 "n2 to become a standby" has n1 nodes \
+await_within 120 "n2 to become a standby" has n1 nodes \
     '.nodes | any(.name == "n2" and .role == "standby")'
 step 8 n2
-await 120 "an alert about n2" grep drover-node-down "$work/alerts.log"
+await_within 120 "an alert about n2" grep drover-node-down "$work/alerts.log"
 on n2 systemctl start droverd
 
 echo "the installer's steps can be repeated"
@@ -83,18 +83,18 @@ step 5 n1
 refused 'already has a notify list' n1 /srv/clone/quickstart --install \
     --webhook "$receiver/other"
 refused 'has not joined' n2 /srv/share/drover/install --join nonsense
-await 120 "n2 to return" has n1 nodes '.nodes | all(.state == "up")'
+await_within 120 "n2 to return" has n1 nodes '.nodes | all(.state == "up")'
 
 echo "a reload applies the guide's list of servers"
 sed -n '/^    backends:/,/^$/s/^    //p' "$DROVER_SOURCE/docs/getting-started.md" |
     sed 's/name: ollama/name: listed/' >>"$work/n1/root/etc/drover/drover.conf"
 on n1 droverctl config reload
-await 60 "the listed server" backend_is n1 listed '.state == "up"'
+await "the listed server" backend_is n1 listed '.state == "up"'
 [ "$(property n1 droverd MainPID)" = "$droverd" ] || fail "droverd was restarted"
 [ "$(on n1 cat /srv/clone/builds)" = tarball ] || fail "the build was repeated"
 
 refused 'needs at least version' n1 /srv/$older/install
 refused 'its only voter' n1 /opt/drover/uninstall --purge
 on n1 droverctl cluster role n1 plain
-await 120 "the uninstallation" on n1 /opt/drover/uninstall --purge
-await 60 "n2 to accept commands alone" on n2 droverctl note cluster alone
+await_within 120 "the uninstallation" on n1 /opt/drover/uninstall --purge
+await "n2 to accept commands alone" on n2 droverctl note cluster alone

@@ -45,7 +45,7 @@ maintainer_script postrm purge
 on n1 test -d /var/lib/drover || fail "purging the package deleted the state"
 refused /opt/drover/uninstall maintainer_script preinst install
 droverd=$(property n1 droverd MainPID)
-await 60 "the router" serves
+await "the router" serves
 
 echo "an invalid configuration does not stop the service"
 put n1 $conf 'notfy: []'
@@ -88,7 +88,7 @@ for page in docs/getting-started.md man/drover-policy.5; do
 	[ "$(grep -m 1 -A 3 '^ *policies:$' "$DROVER_SOURCE/$page" |
 	    tr -d ' ')" = "${policy// /}" ] || fail "$page has another policy"
 done
-await 60 "the policy" output_has home on n1 droverctl policy
+await "the policy" output_has home on n1 droverctl policy
 
 echo "it can create the file together with a receiver"
 on n1 rm $conf

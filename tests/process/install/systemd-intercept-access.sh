@@ -23,7 +23,7 @@ put n1 /etc/drover/drover.conf 'router: {keys: always}' backends: \
     '  - {name: ollama, url: "http://127.0.0.1:11434"}' \
     '  - {name: llama, url: "http://127.0.0.1:8080", key_file: /etc/drover/key}'
 install_drover n1
-await 60 'both backends' has n1 models '.models | length == 2'
+await 'both backends' has n1 models '.models | length == 2'
 
 output_has 'only root' on n1 runuser -u drover -- droverctl intercept ollama ||
     fail "the core's user may intercept"
@@ -49,7 +49,7 @@ expect '403 n1/ollama' local 11434/api/generate -d "$short" \
     -H 'Origin: https://example.com'
 expect '403 n1/ollama' local 11434/api/generate -d "$short" \
     -H 'Host: example.com'
-await 30 'the status as the reason for the refusal' has n1 requests \
+await 'the status as the reason for the refusal' has n1 requests \
     '.requests | any(.why | test("responded with status 403"))'
 output_has 'Allow-Origin: http://localhost:3' on n1 curl -si \
     127.0.0.1:11434/api/tags -H 'Origin: http://localhost:3' ||
@@ -71,13 +71,13 @@ expect '401 n1/llama' remote 8080/v1/chat/completions -d "$chat"
 expect '401 n1/llama' remote 8080/props
 expect '200 n1/llama' remote 8080/v1/chat/completions -d "$chat" \
     -H 'Authorization: Bearer sesame'
-await 30 'the tokens of llama-server' has n1 requests \
+await 'the tokens of llama-server' has n1 requests \
     '.requests | any(.model == "other" and .tokens == 2)'
 
 # A key in place of a model's name is not recorded.
 expect '404 n1/ollama' local 11434/v1/models/sk-misplaced
 expect '404 n1/ollama' local 11434/api/generate -d "${short/tiny/sk-misplaced}"
-await 30 'the hidden name' on n1 grep -F '"model":"[...]"' \
+await 'the hidden name' on n1 grep -F '"model":"[...]"' \
     /var/lib/drover/access.log
 ! on n1 grep -r -D skip sk-misplaced /var/lib/drover /run/drover ||
     fail 'a misplaced key is recorded'
@@ -85,7 +85,7 @@ await 30 'the hidden name' on n1 grep -F '"model":"[...]"' \
 # An open connection does not keep the server from binding its port again.
 exec {held}<>/dev/tcp/10.77.0.1/8080
 on n1 systemctl restart llama
-await 60 'llama-server after a restart' gets '200 n1/llama' remote 8080/health
+await 'llama-server after a restart' gets '200 n1/llama' remote 8080/health
 exec {held}>&-
 
 # The firewall sees the original port, and the listener's own port is useless.
@@ -99,22 +99,22 @@ expect 000 local "$((target))/health"
 
 # Later rules that stop the router's own connections do not cut clients off.
 set_firewall input 'ip saddr 10.77.0.1 tcp dport 8080 drop'
-patience=1 await 30 'direct access' gets 200 remote 8080/health
-await 30 'the skipped address' doctor_says 'firewall blocks on'
+patience=1 await_within 30 'direct access' gets 200 remote 8080/health
+await 'the skipped address' doctor_says 'firewall blocks on'
 set_firewall postrouting 'tcp dport 8080 ip ttl set 65'
-await 30 'direct access' gets 200 local 8080/v1/health
+await_within 30 'direct access' gets 200 local 8080/v1/health
 [ "$(on n1 grep -c /v1/health /var/lib/drover/access.log)" -lt 500 ] ||
     fail 'a request has looped'
 on n1 nft flush ruleset
-await 30 'the table to be restored' is_routed
+await_within 30 'the table to be restored' is_routed
 
 # A change to the server's own restrictions applies at once.
 set_ollama Environment=OLLAMA_HOST=0.0.0.0
-await 30 'the new address' gets '200 n1/ollama' remote 11434/api/version
+await_within 30 'the new address' gets '200 n1/ollama' remote 11434/api/version
 output_has Drover-Backend on n1 curl -si n1:11434 ||
     fail "the host's own name is not intercepted"
 set_ollama Environment=OLLAMA_HOST=127.0.0.1
 expect 000 remote 11434/api/version
 set_ollama IPAddressDeny=10.77.0.100
-await 30 'the refusal' doctor_says IPAddressDeny
+await_within 30 'the refusal' doctor_says IPAddressDeny
 expect 200 local 11434/api/version

@@ -31,21 +31,21 @@ on n1 /srv/share/drover/install --cluster farm --intercept \
 on n2 /srv/share/drover/install >"$work/join.log" 2>&1 \
     --join "$(grep -o 'drover1\.[A-Za-z0-9_-]*' "$work/install.log")"
 # Otherwise n2 would restart its core, and take the vote of the drained node.
-await 60 'n2 to stay a non-member' \
+await 'n2 to stay a non-member' \
     on n1 droverctl cluster role n2 plain </dev/null
-await 90 'the models of both nodes' has n1 models '.models | length == 5'
+await_within 90 'the models of both nodes' has n1 models '.models | length == 5'
 
 # By default, not even a drain sends these clients elsewhere.
 on n1 droverctl drain n1 -r test --force n1 \
     </dev/null >"$work/drain.log" 2>&1
-await 60 'the router to use n2' gets '200 n2/ollama' local 11435/api/generate \
+await 'the router to use n2' gets '200 n2/ollama' local 11435/api/generate \
     -d "$short"
-await 30 'the interception' is_routed
+await 'the interception' is_routed
 expect '200 n1/ollama' local 11434/api/generate -d "$short"
 intercept --failover
 expect '200 n2/ollama' local 11434/api/generate -d "$short"
 on n1 droverctl undrain n1 </dev/null >"$work/drain.log" 2>&1
-await 60 'the return to n1' gets '200 n1/ollama' local 11434/api/generate \
+await 'the return to n1' gets '200 n1/ollama' local 11434/api/generate \
     -d "$short"
 expect '404 n1/ollama' local 11434/api/generate -d "${short/tiny/foreign}"
 
@@ -54,12 +54,12 @@ expect '200 n2/ollama' local 11434/api/generate -d "$short"
 lists api/tags '[.models[].name] == ["tiny:latest"]' ||
     fail 'the models of a hung server are not listed'
 on n1 systemctl kill -s CONT ollama
-await 60 'the recovery' backend_is n1 ollama '.state == "up"'
+await 'the recovery' backend_is n1 ollama '.state == "up"'
 lists api/tags '.models | length == 2' || fail 'the server does not list'
 on n1 systemctl stop ollama
 lists api/tags '.models | length == 1' || fail 'no list just after the stop'
 expect '200 n2/ollama' local 11434/api/generate -d "$short"
-await 60 'the outage' backend_is n1 ollama '.state == "down"'
+await 'the outage' backend_is n1 ollama '.state == "down"'
 expect '200 n2/ollama' local 11434/api/generate -d "$short"
 for model in foreign unlike; do
 	expect 502 local 11434/api/generate -d "${short/tiny/$model}"
@@ -95,7 +95,7 @@ done
 
 # An interactive "ollama run" first loads its model, which is not forwarded.
 on n2 ollama stop tiny >"$work/stop.log" 2>&1
-await 60 'n2 to unload the model' lists api/ps '.models == []'
+await 'n2 to unload the model' lists api/ps '.models == []'
 for path in generate chat; do
 	lists "api/$path" '.done_reason == "load"' -d '{"model": "tiny"}' ||
 	    fail "/api/$path does not confirm a load"
@@ -121,4 +121,4 @@ for path in api/status api/v1/version metrics; do
 done
 
 configure n1 'router: {keys: always}'
-await 30 'failover to end' gets 000 local 11434/api/generate -d "$short"
+await_within 30 'failover to end' gets 000 local 11434/api/generate -d "$short"

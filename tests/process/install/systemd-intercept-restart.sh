@@ -15,24 +15,24 @@ clients_are() {
 
 stop_ollama() {
 	on n1 systemctl stop ollama
-	await 60 'refused connections' clients_are refused
-	await 60 'the suspension' doctor_says 'no process of this machine'
+	await 'refused connections' clients_are refused
+	await 'the suspension' doctor_says 'no process of this machine'
 }
 
 start_ollama() {
 	on n1 systemctl start ollama
-	await 60 'the clients to reconnect' clients_are 'routed|direct'
+	await 'the clients to reconnect' clients_are 'routed|direct'
 }
 
 # The router uses a server again before the core has noticed its start.  Until
 # then the server counts as stopped on purpose, and no response waits for it.
 await_service() {
 	local key
-	await 60 'the core to notice the start' backend_is n1 ollama \
+	await 'the core to notice the start' backend_is n1 ollama \
 	    '.state == "up" and .owner_state == "running"'
 	# The router has read those tables once it accepts a newer key.
 	key=$(on n1 droverctl key put "key$SRANDOM") || fail 'cannot add a key'
-	await 60 'the router to read its tables' on n1 curl -sf \
+	await 'the router to read its tables' on n1 curl -sf \
 	    -H "X-Api-Key: $key" 127.0.0.1:11435/api/tags
 }
 
@@ -48,10 +48,10 @@ kill_during_response() {
 		on n1 systemctl kill -s KILL ollama </dev/null
 		cat
 	} >"$work/stream"
-	await 60 'the access log' on n1 grep -q "$id" $log
+	await 'the access log' on n1 grep -q "$id" $log
 	tail -n 1 "$work/stream" | finds '"done":true' ||
 	    fail "the kill ended the response: $(on n1 grep "$id" $log)"
-	await 60 'the interception' is_routed
+	await 'the interception' is_routed
 	on n1 grep -q "$id.*\"resumed\":1" $log
 }
 
@@ -69,7 +69,7 @@ on n1 sh -ec 'ip link add br0 up type bridge; ip address flush eth0
 install_ollama n1
 set_ollama Environment=OLLAMA_HOST=0.0.0.0
 on n1 /srv/share/drover/install --intercept >"$work/install.log" 2>&1
-await 60 'the interception' is_routed
+await 'the interception' is_routed
 remote=10.77.0.1
 ! doctor_says 'BPF is not permitted' || remote=
 start local on n1 python3 /srv/share/pooled-client.py 127.0.0.1
@@ -78,7 +78,7 @@ if [ -n "$remote" ]; then
 else
 	start remote on n1 python3 /srv/share/pooled-client.py 10.77.0.1
 fi
-await 60 'the clients' clients_are routed
+await 'the clients' clients_are routed
 
 stop_ollama
 start_ollama
@@ -89,9 +89,9 @@ clients_are routed || fail 'a client avoids the router after a restart'
 # Another program gets the port's connections, even at only one address.
 for address in 0.0.0.0 10.77.0.1; do
 	on n1 systemctl stop ollama
-	await 60 'the wait for the server' output_has drop on n1 nft list ruleset
+	await 'the wait for the server' output_has drop on n1 nft list ruleset
 	serve_other $address
-	await 60 "the program at $address" gets 200 remote 11434/
+	await "the program at $address" gets 200 remote 11434/
 	on n1 systemctl stop other
 done
 
@@ -100,16 +100,16 @@ stop_ollama
 put n1 /etc/systemd/system/drover-intercept@.service.d/test.conf '[Service]' \
     Restart=no
 on n1 systemctl daemon-reload
-await 60 'the wait for the server' output_has drop on n1 nft list ruleset
+await 'the wait for the server' output_has drop on n1 nft list ruleset
 on n1 systemctl kill -s KILL drover-intercept@ollama
 on n1 nft add element inet drover-intercept-ollama addresses4 \
     '{ 127.0.0.2 timeout 1h }'
 on n1 systemctl start ollama
-await 60 'direct access' on n1 curl -sf -m 2 127.0.0.2:11434
-await 60 'the direct clients' clients_are direct
+await 'direct access' on n1 curl -sf -m 2 127.0.0.2:11434
+await 'the direct clients' clients_are direct
 
 # drover cannot tell when a direct connection is between two requests.
 on n1 systemctl start drover-intercept@ollama
-await 60 'the interception' is_routed
+await 'the interception' is_routed
 known_limit 'clients that connected while drover was down are intercepted' \
     clients_are routed

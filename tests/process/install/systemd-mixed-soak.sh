@@ -19,9 +19,9 @@ is_counted() {
 add_mixed_machine
 set_ollama Environment=OLLAMA_MAX_LOADED_MODELS=1
 install_drover n1
-await 60 'the models' has n1 models '.models | length == 4'
+await 'the models' has n1 models '.models | length == 4'
 intercept
-await 60 'interception' is_routed
+await 'interception' is_routed
 end=$((SECONDS + ${DROVER_SOAK_S:-1200}))
 for ((seed = 100; SECONDS < end; seed++)); do
 	on n1 env MIXED_MODELS=2 MIXED_CONTINUES=yes python3 -B \
@@ -31,5 +31,5 @@ echo "$(total .served) requests were served and $(total .cancelled) cancelled"
 failed=$(jq -c 'select(.stalls > 0 or any(.outcomes[]; . != "answered 200"))' \
     "$work/results.json")
 [ -z "$failed" ] || fail "these workloads stalled or lost requests: $failed"
-await 120 'every request to be counted' is_counted
+await_within 120 'every request to be counted' is_counted
 is_calm n1 || fail 'the working backend has a fault or a plan'

@@ -11,7 +11,7 @@ doctor_says() {
 }
 
 expect() {
-	await 120 "the text \"$1\"" doctor_says "$1"
+	await_within 120 "the text \"$1\"" doctor_says "$1"
 }
 
 restart() {
@@ -32,7 +32,7 @@ install_drover n1
 expect 'listens only on 127.0.0.1:11434'
 put n1 "$override" Environment=OLLAMA_HOST=0.0.0.0
 restart
-await 60 'the note after the start' output_has override.conf \
+await 'the note after the start' output_has override.conf \
     on n1 droverctl status
 expect 'OLLAMA_HOST=0.0.0.0 in .*override.conf.*\[Service\]'
 put n1 "$override" '[Service]' Environment=OLLAMA_HOST=0.0.0.0
@@ -55,7 +55,7 @@ run_container 0.0.0.0
 expect 'OLLAMA_KEEP_ALIVE=24h in /srv/compose.yml has no effect'
 expect 'network ai use http://boxed:11434'
 exec 5<>/dev/tcp/10.77.0.1/11500
-await 60 'the client behind NAT' on n1 grep -q '"port":11500' \
+await 'the client behind NAT' on n1 grep -q '"port":11500' \
     /var/lib/drover/clients.json
 exec 5>&-
 on n1 docker rm -f boxed

@@ -18,8 +18,8 @@ put n1 /srv/Modelfile 'FROM /srv/trained/smol.gguf' 'PARAMETER num_thread 1'
 on n1 ollama create smol -f /srv/Modelfile >"$work/create.out" 2>&1
 configure_offer
 install_drover n1
-await 60 "the owner" backend_is n1 ollama '.repair == "unit"'
-await 120 "the model" on n1 curl -sf 127.0.0.1:11435/v1/completions \
+await "the owner" backend_is n1 ollama '.repair == "unit"'
+await_within 120 "the model" on n1 curl -sf 127.0.0.1:11435/v1/completions \
     -d '{"model": "smol", "prompt": "a", "max_tokens": 1}'
 
 start clients on n1 python3 /srv/share/busy-clients.py 11435 smol 8 /srv/stop

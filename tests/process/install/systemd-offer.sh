@@ -48,11 +48,11 @@ put n1 /etc/default/ollama OLLAMA_NUM_PARALLEL=1
 run_mock EnvironmentFile=/etc/default/ollama "ExecStart=$server"
 configure_offer 'collect: {interval: 200ms}'
 install_drover n1
-await 60 "a unit whose file overrides drop-ins" is_tunable false
+await "a unit whose file overrides drop-ins" is_tunable false
 run_mock Environment=OLLAMA_NUM_PARALLEL=1 "ExecStart=$server"
-await 60 "a tunable unit" is_tunable true
-await 60 "the server" backend_is n1 ollama '.state == "up"'
-await 60 "the router" on n1 curl -sf 127.0.0.1:11435/v1/completions \
+await "a tunable unit" is_tunable true
+await "the server" backend_is n1 ollama '.state == "up"'
+await "the router" on n1 curl -sf 127.0.0.1:11435/v1/completions \
     -d '{"model": "mock", "prompt": "a", "max_tokens": 1}'
 
 start_load
@@ -62,8 +62,8 @@ has_slots 1 || fail "the server was changed without approval"
 
 # The offer outlasts the load and droverd, and the trial waits for new load.
 on n1 systemctl restart droverd
-await 60 "droverd" backend_is n1 ollama '.repair == "unit"'
-await 60 "the approval" on n1 droverctl approve "$plan" </dev/null
+await "droverd" backend_is n1 ollama '.repair == "unit"'
+await "the approval" on n1 droverctl approve "$plan" </dev/null
 start_load
 start lister list_models
 lister=$last
@@ -71,7 +71,7 @@ await_verdict 200
 offer_is '.state == "succeeded"' || fail "twice the throughput was not kept"
 
 on n1 droverctl rollback "$plan" --force "$plan" -r test >"$work/rollback.log"
-await 100 "the rollback" offer_is '.state == "rolled-back"'
+await_within 100 "the rollback" offer_is '.state == "rolled-back"'
 check_undone
 end_load
 touch "$work/listed"

@@ -12,13 +12,13 @@ is_newer() {
 # replaces VERB ARGUMENT...: the command succeeds and replaces the server.
 replaces() {
 	local before
-	await 120 "a response before $1" generate n1
-	await 120 "calm before $1" is_calm n1
-	await 60 "the model" backend_is n1 ollama '.models_loaded == 1'
+	await_within 120 "a response before $1" generate n1
+	await_within 120 "calm before $1" is_calm n1
+	await "the model" backend_is n1 ollama '.models_loaded == 1'
 	before=$(property n1 ollama MainPID)
 	on n1 droverctl "$@" -r test -y --force n1/ollama >"$work/ctl.log" 2>&1
-	await 120 "$1 to replace the server" is_newer "$before"
-	await 120 "$1 to end" is_calm n1
+	await_within 120 "$1 to replace the server" is_newer "$before"
+	await_within 120 "$1 to end" is_calm n1
 }
 
 # step OPERATION SETTING: run a step of a tuning plan in droverd's file system.
@@ -30,7 +30,7 @@ step() {
 }
 
 expect_slots() {
-	await 60 "$1 slots $2" eval "on n1 grep -zx OLLAMA_NUM_PARALLEL=$1" \
+	await "$1 slots $2" eval "on n1 grep -zx OLLAMA_NUM_PARALLEL=$1" \
 	    '/proc/$(property n1 ollama MainPID)/environ'
 }
 
@@ -44,7 +44,7 @@ put n1 /etc/systemd/system/ollama.service.d/override.conf '[Service]' \
 install_ollama n1
 install_drover n1
 configure n1 'policies: [{name: all, class: "backend.*", stage: auto}]'
-await 60 "the owner" backend_is n1 ollama '.repair == "unit"'
+await "the owner" backend_is n1 ollama '.repair == "unit"'
 replaces restart n1/ollama
 replaces rollout n1/ollama --tolerance 90 --wait
 replaces drill n1/ollama kill --wait
@@ -70,7 +70,7 @@ step tune.try slots=4
 expect_slots 4 "during the second trial"
 reboot_machine n1
 expect_slots 3 "after the reboot"
-await 60 "the boot to be reported" output_has 'n1 was shut down or rebooted' \
+await "the boot to be reported" output_has 'n1 was shut down or rebooted' \
     on n1 droverctl report
 has_drop_in || fail "there is no drop-in"
 on n1 /opt/drover/uninstall >"$work/uninstall.log" 2>&1

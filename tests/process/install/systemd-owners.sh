@@ -25,7 +25,7 @@ inspect() {
 # check WHAT FILTER ARGUMENT...: inspect a server that systemd-run has started.
 check() {
 	on n1 systemd-run -q --collect --unit trial "${@:3}"
-	await 60 "$1 to listen" listens
+	await "$1 to listen" listens
 	inspect "$2" || fail "wrong owner of $1"
 	on n1 systemctl stop trial
 }
@@ -62,10 +62,10 @@ inspect '.unowned == ""' http://127.0.0.1:9931 ||
 put n1 /etc/systemd/system/slow.service '[Service]' \
     "ExecStart=sh -c 'test -e /slow && exec ${server/11434/45000}; $server'"
 on n1 systemctl start slow
-await 60 "the server" inspect '.owner == "slow.service"'
+await "the server" inspect '.owner == "slow.service"'
 on n1 touch /slow
 on n1 systemctl restart slow
-await 60 "the worker" on n1 curl -sf 127.0.0.1:45000/mock
+await "the worker" on n1 curl -sf 127.0.0.1:45000/mock
 inspect '.owner == "slow.service"' || fail "a starting server lost its owner"
 check "a taken port" '.owner == "slow.service"' sh -c "exec $server"
 on n1 systemctl stop slow
@@ -97,10 +97,10 @@ put n1 /etc/systemd/system/llm.service '[Service]' "ExecStart=$known_mock"
 put n1 /etc/systemd/system/wiki.service '[Service]' \
     'ExecStart=python3 -m http.server -b 127.0.0.1 -d /home 11434'
 on n1 systemctl start llm
-await 60 "the server" inspect '.owner == "llm.service"'
+await "the server" inspect '.owner == "llm.service"'
 on n1 systemctl stop llm
 on n1 systemctl start wiki
-await 60 "the wiki" on n1 curl -sf 127.0.0.1:11434
+await "the wiki" on n1 curl -sf 127.0.0.1:11434
 expect_wiki_untouched "a wiki"
 on n1 grep -q llm.service $record || fail "the server's unit was forgotten"
 make_old_record llm wiki
@@ -112,7 +112,7 @@ inspect '.owner == "llm.service"' || fail "a valid old record was refused"
 
 # An unknown program that has listed its models keeps its owner when it hangs.
 on n1 systemd-run -q --collect --unit trial sh -c "exec $server"
-await 60 "the server" inspect "$accepted"
+await "the server" inspect "$accepted"
 on n1 systemctl kill -s STOP trial
 inspect "$accepted" || fail "a frozen server lost its owner"
 on n1 systemctl stop trial
@@ -124,19 +124,19 @@ put n1 /etc/systemd/system/model.service '[Unit]' StartLimitIntervalSec=1h \
     '[Service]' Restart=always 'ExecStartPre=test ! -e /broken' \
     "ExecStart=sh -c 'trap \"exit 1\" TERM; $server'"
 on n1 systemctl start model droverd
-await 60 "the owner" backend_is n1 ollama '.repair == "unit"'
-await 60 "a preview that names the unit" output_has 'the unit model.service' \
+await "the owner" backend_is n1 ollama '.repair == "unit"'
+await "a preview that names the unit" output_has 'the unit model.service' \
     on n1 droverctl restart n1/ollama -r test --preview
 on n1 touch /broken
 on n1 systemctl kill -s KILL model || true
-await 60 "the start limit" backend_is n1 ollama \
+await "the start limit" backend_is n1 ollama \
     '.owner_state == "start-limit" and (.message | test("start limit"))'
 on n1 rm /broken
 await_proposal n1 model.service
 approve n1
 on n1 systemctl stop model
 [ "$(property n1 model ActiveState)" = failed ] || fail "the unit did not fail"
-await 60 "the stop" backend_is n1 ollama '.owner_state == "stopped"'
+await "the stop" backend_is n1 ollama '.owner_state == "stopped"'
 
 # A key from a closed environment file is removed after the server has exited.
 # Neither the key nor its variable looks like a secret, and the removal of
@@ -153,14 +153,14 @@ put n1 /etc/systemd/system/model.service '[Service]' User=ann \
 on n1 systemctl daemon-reload
 on n1 systemctl reset-failed model
 on n1 systemctl start model
-await 60 "the server with one key" backend_is n1 ollama \
+await "the server with one key" backend_is n1 ollama \
     '.state == "up" and .owner_state == "running"'
-await 60 "the fault to end" is_calm n1
+await "the fault to end" is_calm n1
 put n1 /etc/model.env 'TEAM=quince window'
 on n1 systemctl restart model
-await 60 "the error" output_has 'argument: window' on n1 journalctl -u model
+await "the error" output_has 'argument: window' on n1 journalctl -u model
 on n1 touch /logged
-await 60 "the diagnosis" has n1 faults \
+await "the diagnosis" has n1 faults \
     '.faults | any(.explanation // "" | test("invalid argument"))'
 ! grep -q window "$work/response.log" || fail "the diagnosis has the key"
 # The log still has the key when the file no longer does.
@@ -176,7 +176,7 @@ put n1 /etc/systemd/system/model.service '[Service]' \
 on n1 systemctl daemon-reload
 on n1 systemctl reset-failed model
 on n1 systemctl start model
-await 60 "the moved server" on n1 bash -c ': </dev/tcp/127.0.0.1/11500'
+await "the moved server" on n1 bash -c ': </dev/tcp/127.0.0.1/11500'
 moved=$(property n1 model MainPID)
 output_has 'another port' on n1 timeout 60 \
     /opt/drover/libexec/drover/drover-effector --act /var/lib/drover - \
@@ -190,8 +190,8 @@ on n1 systemctl start user@1000
 put n1 /home/ann/.config/systemd/user/model.service '[Service]' \
     "ExecStart=$server"
 ann systemctl --user start model
-await 60 "the user's server" backend_is n1 ollama '.state == "up"'
-await 60 "the fault to end" is_calm n1
+await "the user's server" backend_is n1 ollama '.state == "up"'
+await "the fault to end" is_calm n1
 ann systemctl --user kill -s STOP model
 await_proposal n1 "model.service of user 1000"
 approve n1
@@ -201,7 +201,7 @@ ann systemctl --user stop model
 # A server in a session's scope has no owner, not even the remembered one.
 on n1 systemd-run -q sh -c \
     "exec systemd-run --scope --unit session-9 --uid ann $server"
-await 60 "the server in the scope" backend_is n1 ollama \
+await "the server in the scope" backend_is n1 ollama \
     '.state == "up" and .repair == "unlisted"'
 output_has 'cannot restart ollama' on n1 \
     /opt/drover/libexec/drover/drover-effector --act /var/lib/drover - \
@@ -218,17 +218,17 @@ put n1 /etc/drover/drover.conf 'backends:' '  - name: own' '    user: ann' \
     '    url: http://127.0.0.1:11434' '    command: sh /home/ann/serve $A%n'
 on n1 systemctl daemon-reload
 on n1 systemctl restart droverd
-await 60 "the command" backend_is n1 own '.state == "up"'
+await "the command" backend_is n1 own '.state == "up"'
 [ "$(on n1 cat /home/ann/result)" = '0 sesame $A%n' ] ||
     fail "the server is confined, or lacks its environment"
 output_lacks sesame on n1 systemctl show drover-backend-own ||
     fail "every user can read the environment"
 log=$work/n1/root/var/lib/drover/backends/own.log
-await 60 "the rotation" eval '[ "$(stat -c %s "$log")" -lt 1000000 ]'
+await "the rotation" eval '[ "$(stat -c %s "$log")" -lt 1000000 ]'
 grep -qx line "$log.1" || fail "the old log was not kept"
 first=$(property n1 drover-backend-own MainPID)
 on n1 droverctl restart n1/own -r test -y --force n1/own >"$work/restart.log"
-await 60 "the restart" has n1 'plans?ended=yes' \
+await "the restart" has n1 'plans?ended=yes' \
     '.plans | any(.target == "n1/own" and .state == "succeeded")'
 [ "$(property n1 drover-backend-own MainPID)" -gt "$first" ] ||
     fail "the new server is not in the unit"

@@ -19,7 +19,7 @@ repair_freeze() {
 	await_proposal n1 "through the $1"
 	approve n1
 	[ "$(first_process)" -gt "$frozen" ] || fail "it was not restarted"
-	await 60 "the fault to end" is_calm n1
+	await "the fault to end" is_calm n1
 }
 
 # A machine cannot write to the controllers of cgroup version 1.
@@ -35,7 +35,7 @@ on n1 systemd-run -q --pipe -p KillMode=process env -u INVOCATION_ID \
     podman run $options </dev/null 2>&1 | cat >"$work/run.log"
 [ "$(first_process)" -gt 0 ] || fail "the container did not start"
 install_drover n1
-await 60 "the owner" backend_is n1 ollama '.repair == "container"'
+await "the owner" backend_is n1 ollama '.repair == "container"'
 repair_freeze "container llm"
 
 on n1 systemctl start podman.socket
@@ -45,7 +45,7 @@ configure n1 'policies: [{name: all, class: "backend.*", stage: auto}]'
 on n1 podman stop -t 0 llm >"$work/stop.log" 2>&1
 await_proposal n1 "stopped on purpose"
 on n1 podman rm llm >"$work/stop.log" 2>&1
-await 120 "the owner to be forgotten" backend_is n1 ollama \
+await_within 120 "the owner to be forgotten" backend_is n1 ollama \
     '.repair == "unlisted" and .owner_state == "removed"'
 
 # Quadlet generates units like this one, which must be restarted as a whole.
@@ -54,8 +54,8 @@ put n1 /etc/systemd/system/llm.service '[Service]' Delegate=yes Type=notify \
     NotifyAccess=all KillMode=mixed 'ExecStop=podman rm -f -t 0 llm' \
     "ExecStart=podman run --replace --cgroups=split --sdnotify=conmon $options"
 on n1 systemctl start llm
-await 60 "the unit" backend_is n1 ollama '.repair == "unit"'
-await 60 "the fault to end" is_calm n1
+await "the unit" backend_is n1 ollama '.repair == "unit"'
+await "the fault to end" is_calm n1
 repair_freeze "unit llm.service"
 
 # A rootless container.  The guards would not allow a fourth repair in an hour.
@@ -69,5 +69,5 @@ on n1 "${as_owner[@]}" systemd-run --user -q --pipe -p KillMode=process \
     env -u INVOCATION_ID podman run -v /proc:/proc --pid host $options \
     </dev/null 2>&1 | cat >"$work/run.log"
 on n1 "${as_owner[@]}" systemctl --user start podman.socket
-await 60 "the user's container" backend_is n1 ollama '.repair == "container"'
+await "the user's container" backend_is n1 ollama '.repair == "container"'
 repair_freeze "container llm of user 1000"

@@ -40,15 +40,16 @@ set_slots 1
 put n1 /etc/drover/drover.conf \
     'policies: [{name: all, allow: "settings.restore"}]'
 install_drover n1
-await 60 "the first response" generate n1
-await 30 "the record" on n1 grep -q '"working"' \
+await "the first response" generate n1
+await "the record" on n1 grep -q '"working"' \
     /var/lib/drover/working/ollama.json
-await 30 "the obstacle to tuning" \
+await "the obstacle to tuning" \
     on n1 test -e /var/lib/drover/owners/ollama.exposed
 
 echo "a restore warns before its approval, and names the loss afterwards"
 set_slots 300
-await 120 "the warning" is_offered 'takes the GPUs from the container legacy'
+await_within 120 "the warning" \
+    is_offered 'takes the GPUs from the container legacy'
 has_gpu legacy || fail "the GPU was lost before the approval"
 approve n1
 ! has_gpu legacy || fail "the warning was wrong"
@@ -61,20 +62,20 @@ echo "the expiry of restored settings postpones its reload"
 on n1 systemctl stop droverd
 set_slots 2
 has_gpu legacy || fail "the expiry took the GPU"
-await 30 "the postponement" \
+await "the postponement" \
     output_has postponed on n1 journalctl -u drover-restore-ollama
 on n1 sh -c 'systemctl daemon-reload; systemctl restart ollama'
-await 30 "the operator's value" runs_with 2
+await "the operator's value" runs_with 2
 
 echo "a rollback postpones its reload"
 on n1 systemctl start droverd
-await 60 "a response with that value" generate n1
+await "a response with that value" generate n1
 set_slots 301
-await 120 "the second offer" is_offered 'takes the GPUs'
+await_within 120 "the second offer" is_offered 'takes the GPUs'
 approve n1
 run_legacy_container legacy
 on n1 droverctl rollback "$plan" --force "$plan" -r test >"$work/rollback.log"
-await 60 "the rollback" has n1 'plans?ended=yes' \
+await "the rollback" has n1 'plans?ended=yes' \
     ".plans | any(.id == $plan and .state == \"rolled-back\")"
 has_gpu legacy || fail "the rollback took the GPU"
 output_has 'until systemd is reloaded' on n1 droverctl -j plan "$plan" ||
@@ -86,11 +87,11 @@ echo "a restart reloads neither for unchanged values, nor if that does harm"
 put n1 /etc/drover/drover.conf 'policies: []'
 on n1 podman rm -f legacy >/dev/null
 on n1 systemctl start droverd
-await 60 "the owner" backend_is n1 ollama '.repair == "unit"'
+await "the owner" backend_is n1 ollama '.repair == "unit"'
 restart() {
 	on n1 droverctl restart n1/ollama --force n1/ollama -r test \
 	    >"$work/restart.log"
-	await 60 "restart $1" has_restarted "$1"
+	await "restart $1" has_restarted "$1"
 }
 restart 1
 echo 'kept slots=4' >>"$work/n1/root/var/lib/drover/tuning/ollama"

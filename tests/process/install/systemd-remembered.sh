@@ -30,15 +30,15 @@ add_unit removed 11601
 add_unit masked 11602
 put n1 /etc/drover/drover.conf 'policies: [{name: all, stage: auto}]'
 install_drover n1
-await 60 'the four owners' has n1 backends \
+await 'the four owners' has n1 backends \
     '[.backends[] | select(.repair == "unit")] | length == 4'
 on n1 rm /etc/systemd/system/removed.service
 on n1 ln -sf /dev/null /etc/systemd/system/masked.service
 reboot_machine n1
 await_proposal n1 unwanted.service
-await 60 'the other server to be missed' backend_is n1 llama-server-11600 true
+await 'the other server to be missed' backend_is n1 llama-server-11600 true
 backends_are '["llama-server-11600", "ollama"]' || fail 'wrong servers missed'
-await 60 'the cause' has n1 faults 'tostring | test("it is not enabled")'
+await 'the cause' has n1 faults 'tostring | test("it is not enabled")'
 
 configure n1 'policies: [{name: all, stage: auto}]' \
     'api: {listen: "127.0.0.1:8443"}'
@@ -52,19 +52,20 @@ output_has proposed agent plans || fail 'the agent cannot read'
     fail 'the agent can use the socket'
 
 on n1 droverctl reject "$plan" -r unused </dev/null >"$work/reject.log" 2>&1
-await 60 'the server to be forgotten' backends_are '["llama-server-11600"]'
+await 'the server to be forgotten' backends_are '["llama-server-11600"]'
 await_proposal n1 ' wanted.service'
 approve n1
-await 60 'the faults to end' is_calm n1
+await 'the faults to end' is_calm n1
 on n1 test ! -e /var/lib/drover/owners/ollama.json ||
     fail 'the rejected server is still remembered'
 [ "$(property n1 unwanted MainPID)" = 0 ] || fail 'the rejected server runs'
 on n1 systemctl start unwanted
-await 60 'the server to be found again' backend_is n1 ollama '.state == "up"'
+await 'the server to be found again' backend_is n1 ollama '.state == "up"'
 
 # The old address of a server that has moved is forgotten too.
 on n1 sed -i s/11434/11603/ /etc/systemd/system/unwanted.service
 on n1 systemctl daemon-reload
-await 60 'its owner' backend_is n1 ollama '.repair == "unit"'
+await 'its owner' backend_is n1 ollama '.repair == "unit"'
 on n1 systemctl restart unwanted
-await 150 'the move' backends_are '["llama-server-11600", "llama-server-11603"]'
+await_within 150 'the move' \
+    backends_are '["llama-server-11600", "llama-server-11603"]'

@@ -12,15 +12,15 @@ restarts_are() {
 }
 
 await_service() {
-	await 120 "a response $1" generate n1
-	await 120 "the faults to end $1" is_calm n1
+	await_within 120 "a response $1" generate n1
+	await_within 120 "the faults to end $1" is_calm n1
 }
 
 add_machine n1
 install_ollama n1
 install_drover n1
 await_service "at first"
-await 60 "the owner" backend_is n1 ollama \
+await "the owner" backend_is n1 ollama \
     '.repair == "unit" and .owner_state == "running"'
 
 frozen=$(property n1 ollama MainPID)
@@ -37,7 +37,7 @@ await_service "after the runner was killed"
 
 on n1 systemctl stop ollama
 await_proposal n1 "stopped on purpose"
-await 60 "the stop to be reported" has n1 faults \
+await "the stop to be reported" has n1 faults \
     '.faults | any(.text | test("ollama.service was stopped"))'
 output_has 'Listening on' on n1 droverctl logs n1/ollama -l 1000 ||
     fail "the log of the stopped unit is missing"
@@ -52,7 +52,7 @@ put n1 /etc/systemd/system/ollama.service.d/broken.conf '[Unit]' \
     'ExecStartPre=test ! -e /broken'
 on n1 touch /broken
 reboot_machine n1
-await 120 "the crash loop to be escalated" has n1 faults '.faults |
+await_within 120 "the crash loop to be escalated" has n1 faults '.faults |
     any(.state == "escalated" and (.text | test("crash loop")))'
 on n1 rm /broken
 await_service "after the crash loop"

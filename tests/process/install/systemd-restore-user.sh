@@ -30,7 +30,7 @@ has_tasks() {
 await_offer() {
 	local filter='.plans[] | select(.strategy == "settings.restore" and
 	    .state == "proposed") | .id'
-	await 120 "the offer" has n1 plans "$filter"
+	await_within 120 "the offer" has n1 plans "$filter"
 	plan=$(jq -r "$filter" "$work/response.log")
 }
 
@@ -49,28 +49,28 @@ on n1 loginctl enable-linger ann
 on n1 systemctl start user@1000
 ann_systemctl start ollama
 install_drover n1
-await 60 "the owner" backend_is n1 ollama '.repair == "unit"'
-await 60 "the first response" serves
-await 30 "the record" on n1 grep -q '"working"' \
+await "the owner" backend_is n1 ollama '.repair == "unit"'
+await "the first response" serves
+await "the record" on n1 grep -q '"working"' \
     /var/lib/drover/working/ollama.json
 
 edit LimitNOFILE=3 TasksMax=50
 ann_systemctl restart ollama || true
 await_offer
 approve n1
-await 30 "service after the approval" serves
+await "service after the approval" serves
 has_drop_in && has_tasks 100 || fail "the limits were not restored"
 [ -z "$(on n1 find /home/ann ! -user ann)" ] || fail "root wrote to the home"
 edit TasksMax=70
-await 60 "the operator's limit" has_tasks 70
+await "the operator's limit" has_tasks 70
 ! has_drop_in || fail "the edit left the drop-in"
-await 30 "service with the operator's limit" serves
+await "service with the operator's limit" serves
 
 # The command is broken too, and is never restored.
 edit LimitNOFILE=3 ExecStart= ExecStart=/bin/false
 ann_systemctl restart ollama || true
 await_offer
 on n1 droverctl approve "$plan" </dev/null >"$work/approve.log" 2>&1
-await 120 "the rollback" has n1 'plans?ended=yes' \
+await_within 120 "the rollback" has n1 'plans?ended=yes' \
     ".plans | any(.id == $plan and .state == \"rolled-back\")"
 ! has_drop_in || fail "the failed plan left the drop-in"

@@ -57,10 +57,10 @@ is_offered() {
 }
 
 restore() {
-	await 120 "the offer for \"$1\"" is_offered "$1"
+	await_within 120 "the offer for \"$1\"" is_offered "$1"
 	on n1 droverctl plan "$plan" >>"$work/plans.log"
 	approve n1
-	await 30 "service after the approval" generate n1
+	await "service after the approval" generate n1
 }
 
 # List the files and links below /etc/systemd, with their contents or targets.
@@ -76,8 +76,8 @@ put n1 /etc/drover/drover.conf \
     'policies: [{name: all, stage: auto, auto_below: 59,' \
     '  allow: settings.restore}]'
 install_drover n1
-await 60 "the first response" generate n1
-await 30 "the record" on n1 grep -q '"working"' \
+await "the first response" generate n1
+await "the record" on n1 grep -q '"working"' \
     /var/lib/drover/working/ollama.json
 
 # The record survives a restart of droverd, and the policy cannot approve.
@@ -85,7 +85,7 @@ on n1 systemctl stop droverd
 edit "Environment=$bad HF_TOKEN=$secret"
 on n1 systemctl start droverd
 list_systemd >"$work/before.log"
-await 120 "the offer" is_offered "(now 300)"
+await_within 120 "the offer" is_offered "(now 300)"
 output_has OLLAMA_NUM_PARALLEL on n1 env COLUMNS=80 LINES=24 drover --once ||
     fail "the first screen does not name the setting"
 restore "OLLAMA_NUM_PARALLEL=1 (now 300)"
@@ -98,20 +98,20 @@ finds "OLLAMA_NUM_PARALLEL changed from 1 to 300 at" "$work/plans.log" ||
 runs_with OLLAMA_NUM_PARALLEL=1 && runs_with "HF_TOKEN=$secret" ||
     fail "not only the listed setting was restored"
 on n1 grep -q "$bad" $drop_ins/override.conf || fail "the unit was edited"
-await 30 "the report" is_reported OLLAMA_NUM_PARALLEL=1
+await "the report" is_reported OLLAMA_NUM_PARALLEL=1
 ! on n1 grep -rqs $secret /var/lib/drover /run/drover "$drop_ins"/zz-* &&
     output_lacks $secret on n1 journalctl -u droverd || fail "a secret leaked"
 
 on n1 droverctl rollback "$plan" --force "$plan" -r test >"$work/rollback.log"
-await 60 "the rollback" has n1 'plans?ended=yes' \
+await "the rollback" has n1 'plans?ended=yes' \
     ".plans | any(.id == $plan and .state == \"rolled-back\")"
-await 30 "the unit's own value" runs_with "$bad"
+await "the unit's own value" runs_with "$bad"
 ! has_drop_in || fail "the rollback left the drop-in"
 list_systemd | diff "$work/before.log" - || fail "the rollback left changes"
-await 30 "the end of the report" is_not_reported
+await_within 30 "the end of the report" is_not_reported
 edit Environment=OLLAMA_NUM_PARALLEL=1
-await 60 "the operator's repair" generate n1
-await 30 "the record of the repair" is_recorded 1
+await "the operator's repair" generate n1
+await "the record of the repair" is_recorded 1
 
 # An environment file overrides every Environment line.
 put n1 /etc/ollama.env "$bad"
@@ -119,22 +119,22 @@ edit Environment=OLLAMA_NUM_PARALLEL=1 'EnvironmentFile=/etc/ollama*.env'
 restore "OLLAMA_NUM_PARALLEL=1 (now 300)"
 put n1 /etc/ollama.env "$bad" OLLAMA_KEEP_ALIVE=9m
 reboot_machine n1
-await 60 "service after another edit and a reboot" generate n1
+await "service after another edit and a reboot" generate n1
 runs_with OLLAMA_KEEP_ALIVE=9m || fail "another setting was masked"
 
 # An edit takes effect at the very next start, even without droverd.
 on n1 systemctl stop droverd
 put n1 /etc/ollama.env OLLAMA_NUM_PARALLEL=2
 on n1 systemctl restart ollama
-await 30 "the operator's value" runs_with OLLAMA_NUM_PARALLEL=2
+await "the operator's value" runs_with OLLAMA_NUM_PARALLEL=2
 ! has_drop_in || fail "the edit left the drop-in"
 on n1 systemctl start droverd
-await 60 "service with the operator's value" generate n1
-await 30 "the record of the operator's value" is_recorded 2
+await "service with the operator's value" generate n1
+await "the record of the operator's value" is_recorded 2
 
 # With this limit, the server does not start at all.
 edit EnvironmentFile=/etc/ollama.env LimitNOFILE=4
-await 120 "the offer for the limit" is_offered "(now 4)"
+await_within 120 "the offer for the limit" is_offered "(now 4)"
 # A further edit needs a new plan, which names that setting too.
 outdated=$plan
 edit EnvironmentFile=/etc/ollama.env LimitNOFILE=4 TasksMax=200
@@ -150,7 +150,7 @@ output_has 'settings.restore of [^ ]* offer=' on n1 droverctl audit --json ||
 # Only the effector can see a hook in this directory.
 on n1 mkdir -m 0700 /etc/drover/hooks
 on n1 install /bin/true /etc/drover/hooks/backend.restart
-await 30 "the hook" output_has hook on n1 droverstat -t backend -c repair
+await "the hook" output_has hook on n1 droverstat -t backend -c repair
 
 on n1 /opt/drover/uninstall >"$work/uninstall.log" 2>&1
 [ -z "$(on n1 find /etc/systemd/system -name '*drover-restore*')" ] ||

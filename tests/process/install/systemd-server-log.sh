@@ -12,7 +12,7 @@ send_all() {
 
 await_all() {
 	for kind in "${!port_of[@]}"; do
-		await 60 "$1 requests in $kind $2" counted "$kind" "$1"
+		await "$1 requests in $kind $2" counted "$kind" "$1"
 	done
 }
 
@@ -20,7 +20,7 @@ has_parsers() {
 	[ "$(on n1 pgrep -c -O 2 -u nobody -f '^drover-effector --log')" = 4 ]
 }
 
-await 60 'the parsers' has_parsers
+await 'the parsers' has_parsers
 send_all
 await_all 1 'at first'
 
@@ -49,5 +49,5 @@ await_all 2 'after its restart'
 
 on n1 docker rm -f docker >"$work/rm.log"
 serve docker --log-driver none
-await 60 'the unreadable log' output_has 'logging driver' \
+await 'the unreadable log' output_has 'logging driver' \
     on n1 droverstat -1 -j -t server_note

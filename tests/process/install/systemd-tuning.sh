@@ -39,22 +39,22 @@ put n1 /etc/drover/drover.conf 'backends:' \
     '  predictive_detection: {prediction_interval: 10s}' \
     '  config_adaptation: {interval: 100s}'
 install_drover n1
-await 60 "the owner" backend_is n1 llm '.repair == "unit"'
+await "the owner" backend_is n1 llm '.repair == "unit"'
 on n1 systemd-run -q --unit load /srv/share/open-load -c 16 -t 600 -T 60 -k 4 \
     -g 50 -p /v1/completions -o /dev/null 11435
 
 trial='.plans[] | select(.device == "slots=3")'
-await 200 "the trial" has n1 plans "$trial | .state == \"verifying\""
+await_within 200 "the trial" has n1 plans "$trial | .state == \"verifying\""
 has_slots 3 || fail "the trial's value was not applied"
 on n1 droverctl rollback "$(jq -r "$trial | .id" "$work/response.log")" \
     -r test >"$work/rollback.log"
 on n1 systemctl stop load
-await 100 "the rollback" has n1 'plans?ended=yes' \
+await_within 100 "the rollback" has n1 'plans?ended=yes' \
     "$trial | .state == \"rolled-back\""
 has_slots 2 && ! has_drop_in || fail "the rollback did not remove the value"
 
 echo 'kept slots=4' >>"$work/n1/root/var/lib/drover/tuning/llm"
 on n1 droverctl restart n1/llm -r test -y >"$work/restart.log"
-await 60 "the kept value" has_slots 4
+await "the kept value" has_slots 4
 on n1 /opt/drover/uninstall >"$work/uninstall.log" 2>&1
 ! has_drop_in || fail "uninstallation left a drop-in"

@@ -41,28 +41,28 @@ for machine in n1 n2 n3; do
 done
 on n1 droverctl cluster init farm >"$work/init.log"
 for machine in n2 n3; do
-	await 60 "an invitation" eval \
+	await "an invitation" eval \
 	    'token=$(on n1 droverctl cluster token | grep -om1 "drover1\.\S*")'
 	on $machine systemctl stop droverd
 	on $machine droverd join --service "${token:?}" >"$work/join.log" 2>&1
 	on $machine systemctl start droverd
 done
 # A core restarts when its node becomes a member, which would withdraw a plan.
-await 120 "three voters" has n1 cluster/status \
+await_within 120 "three voters" has n1 cluster/status \
     '[.members[] | select(.kind == "voter")] | length == 3'
 clients=()
 for machine in n1 n2 n3; do
-	await 120 "$machine to list all servers" has $machine backends \
+	await_within 120 "$machine to list all servers" has $machine backends \
 	    ".backends | map(select(.state == \"up\" and
 	    .repair == \"$old_repair\")) | length == 3"
-	await 60 "$machine to serve" request $machine 1 -f
+	await "$machine to serve" request $machine 1 -f
 	start "$machine-client" send_traffic $machine
 	clients+=("$last")
 done
 
 upgrade() {
 	install_drover "$1"
-	await 120 "the owner on $1" has n1 backends \
+	await_within 120 "the owner on $1" has n1 backends \
 	    ".backends | any(.node == \"$1\" and .repair == \"unit\")"
 }
 
@@ -77,7 +77,7 @@ await_proposal n1 "n2/ollama: restart the backend through the unit"
 approve n1
 
 # The unit's own filter must let the new router confine itself.
-await 60 "the router's protections" output_has \
+await "the router's protections" output_has \
     'filter: allow-list; Landlock: \(active\|unavailable\)$' \
     on n1 droverctl doctor
 

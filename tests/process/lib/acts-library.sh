@@ -60,7 +60,7 @@ ask_again() {
 		[ $((${request##*-} % 8)) -eq 0 ] && continue
 		body="{\"object\":\"${request%-*}\""
 		body+=",\"text\":\"note ${request##*-}\""
-		await 60 "a leader to respond to $request" is_answered notes \
+		await "a leader to respond to $request" is_answered notes \
 		    "$body,\"request\":\"$request\"}"
 		[[ $again == *'"repeated":true'* ]] &&
 		    [ "$(index_of "$again")" = "$index" ] ||

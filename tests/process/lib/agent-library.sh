@@ -20,9 +20,9 @@
 # several scripts can run at once.  The script runs under "set -eu": a failing
 # command ends it and prints the logs, so append "|| true" where a failure is
 # acceptable.  At the end, its processes are killed and its directory, $work, is
-# deleted.  "await SECONDS DESCRIPTION COMMAND..." waits for a command to
-# succeed, and "start NAME COMMAND..." runs one in the background, with its
-# output in $work/NAME.log and its process ID in $last.
+# deleted.  "await DESCRIPTION COMMAND..." waits for a command to succeed, and
+# "start NAME COMMAND..." runs one in the background, with its output in
+# $work/NAME.log and its process ID in $last.
 #
 # SERVERS AND DROVER
 #
@@ -123,7 +123,7 @@ agent_node() {
 	    -s "$work/state"
 	node_pid=$last
 	agent_pids+=("$last")
-	await 60 'drover to list the model' \
+	await 'drover to list the model' \
 	    output_has qwen3-coder droverctl models
 }
 

@@ -81,7 +81,7 @@ run_drover() {
 	local port
 	start webhook python3 "$mock_program" webhook "$work/webhook.port" \
 	    "$work/notified"
-	await 60 'the receiver' test -s "$work/webhook.port"
+	await 'the receiver' test -s "$work/webhook.port"
 	printf '%s\n' 'node: {name: n1}' backends: "${trial_backends[@]}" \
 	    notify: '  - name: hook' \
 	    "    webhook: http://127.0.0.1:$(<"$work/webhook.port")/" "$@" \
@@ -89,7 +89,7 @@ run_drover() {
 	start droverd droverd -f "$work/drover.conf" -r "$work/run" \
 	    -s "$work/state"
 	for port in "${trial_ports[@]}"; do
-		await 60 "a server" curl -so /dev/null "http://127.0.0.1:$port/"
+		await "a server" curl -so /dev/null "http://127.0.0.1:$port/"
 	done
 	within 20 output_has '"id"' curl -s http://127.0.0.1:11435/v1/models ||
 	    echo '== drover lists no model'

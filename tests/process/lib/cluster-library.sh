@@ -130,7 +130,7 @@ kill_node() {
 	# shellcheck disable=SC2086
 	kill -KILL $family 2>/dev/null || true
 	for pid in $family; do
-		await 30 "$pid is gone" ended "$pid"
+		await "$pid is gone" ended "$pid"
 	done
 }
 
@@ -141,20 +141,20 @@ kill_core() {
 	allow_crash KILL core
 	# The core may have just exited.
 	kill -KILL "$core" 2>/dev/null || true
-	await 30 "the core of $1 is gone" ended "$core"
+	await "the core of $1 is gone" ended "$core"
 }
 
 stop_node() {
 	kill -TERM "$(pid_of_node "$1")"
-	await 30 "$1 exits" ended "$(pid_of_node "$1")"
+	await "$1 exits" ended "$(pid_of_node "$1")"
 }
 
 # await_final_router NODE: wait until the router that ran before "cluster init"
 # has been replaced.
 await_final_router() {
-	await 30 "the final router of $1" output_has LISTEN \
+	await "the final router of $1" output_has LISTEN \
 	    ss -Hltn "src $(router_of "$1" 8)"
-	await 30 "the first router of $1 to exit" output_has '^1$' \
+	await "the first router of $1 to exit" output_has '^1$' \
 	    pgrep -c -P "$(pid_of_node "$1")" -x drover-router
 }
 
@@ -171,18 +171,18 @@ see_leader() {
 	[ -n "$leading" ]
 }
 await_leader() {
-	await 20 "$1 knows the leader" see_leader "$1"
+	await "$1 knows the leader" see_leader "$1"
 }
 
 # found_cluster: start n1 and create the cluster "test".
 found_cluster() {
 	configure n1 "$@"
 	run_node n1
-	await 30 "n1 is ready" has n1 cluster/status \
+	await "n1 is ready" has n1 cluster/status \
 	    '.state.nodes == 1 and .state.feature_level >= 5'
 	ctl n1 cluster init test >"$work/init.out" ||
 	    fail "cluster init failed: $(cat "$work/init.out")"
-	await 30 "n1 has its certificate" has n1 cluster/status \
+	await "n1 has its certificate" has n1 cluster/status \
 	    '.members[0].certificate > 0'
 }
 
@@ -195,7 +195,7 @@ three_voters() {
 	join_node n3 "$@"
 	nodes='n1 n2 n3'
 	for node in $nodes; do
-		await 60 "$node sees three voters" members "$node" voter 3
+		await "$node sees three voters" members "$node" voter 3
 	done
 }
 
@@ -225,7 +225,7 @@ join_node() {
 	join "$node" "$(invite n1 ${seat:-})" || fail "$node cannot join: \
 $(cat "$work/invite.err" "$work/join.out")"
 	run_node "$node"
-	await 20 "n1 sees $node" is_up n1 "$node"
+	await "n1 sees $node" is_up n1 "$node"
 }
 
 # is_up NODE OTHER: succeed if NODE sees OTHER as up.
@@ -238,7 +238,7 @@ known_by_keys() {
 	has n1 nodes ".nodes | length == $1 and all(.key != \"\")"
 }
 await_keys() {
-	await 30 "the nodes' keys are pinned" known_by_keys "$1"
+	await "the nodes' keys are pinned" known_by_keys "$1"
 }
 
 # recertify NODE DIRECTORY SECONDS: give a stopped node a new certificate from
@@ -289,10 +289,11 @@ more_acked() {
 	    $((before + $1)) ]
 }
 
-# acts_go_on SECONDS: wait until 20 more commands are acknowledged.
+# acts_go_on [SECONDS]: wait until 20 more commands are acknowledged.
 acts_go_on() {
 	before=$(cat "$work"/*.acked 2>/dev/null | wc -l)
-	await "$1" "actions are acknowledged" more_acked 20
+	await_within "${1:-$await_limit}" "actions are acknowledged" \
+	    more_acked 20
 }
 
 stop_clients() {
@@ -313,7 +314,8 @@ check_members() {
 		directories="$directories $work/$node/state"
 	done
 	# shellcheck disable=SC2086
-	(await 20 "the members have the same state" check $directories) ||
+	(await_within 20 "the members have the same state" \
+	    check $directories) ||
 	    fail "$(cat "$work/check.out")"
 	cat "$work/check.out"
 }

@@ -26,7 +26,7 @@ take_key() {
 	    fail "cannot create a key: $(cat "$work/advice")"
 	export DROVER_KEY
 	for url; do
-		await 20 "$url to accept the key" curl -fsS -o "$work/known" \
+		await "$url to accept the key" curl -fsS -o "$work/known" \
 		    -H "Authorization: Bearer $DROVER_KEY" "$url/api/tags"
 	done
 }
@@ -66,12 +66,12 @@ leave() {
 	curl -sSN -o "$work/left" "$1/api/generate" -d '{"model": "tiny",
 	    "prompt": "a", "options": {"num_predict": 4000}}' &
 	client=$!
-	await 60 'its first tokens' [ -s "$work/left" ]
+	await 'its first tokens' [ -s "$work/left" ]
 	pkill -STOP -P "$real_pid"
 	before=$(ended_requests)
 	kill $client
-	await 60 "Ollama to end the request abandoned at $1" has_ended \
+	await "Ollama to end the request abandoned at $1" has_ended \
 	    $((before + 1))
-	[ $# -eq 1 ] || await 60 "${*:2} after the client left" "${@:2}"
+	[ $# -eq 1 ] || await "${*:2} after the client left" "${@:2}"
 	pkill -CONT -P "$real_pid"
 }

@@ -20,7 +20,7 @@ cleanup_test() {
 start_writer() {
 	start writer "$DROVER_BUILD/tests/console-writer" "$segments"
 	writer=$last
-	await 30 "a segment" test -e "$segments/core.seg"
+	await "a segment" test -e "$segments/core.seg"
 }
 
 # open_console WIDTH HEIGHT [ARGUMENT...]: start the console from a shell that
@@ -31,7 +31,7 @@ open_console() {
 	shift 2
 	# shellcheck disable=SC2086
 	mux new-session -d $size "env PS1='shell> ' bash --norc --noprofile"
-	await 30 "a shell" output_has '^shell>' screen
+	await "a shell" output_has '^shell>' screen
 	keys "'$drover' $place -s nodes $*; echo ended: \$?" Enter
 }
 
@@ -46,7 +46,7 @@ keys() {
 
 # see PATTERN: wait until PATTERN appears on the screen.
 see() {
-	await 30 "on the screen: $1" output_has "$1" screen
+	await "on the screen: $1" output_has "$1" screen
 }
 
 # Print the console's process id.  It is the only child of the shell.

@@ -14,7 +14,7 @@ start_server() {
 	start server "$DROVER_BUILD/tests/answer-server" "$run/core.sock" \
 	    "$work/answers"
 	server=$last
-	await 30 "the server to be ready" grep -q '^ready' "$work/server.log"
+	await "the server to be ready" grep -q '^ready' "$work/server.log"
 }
 
 # raw PATH: use standard input, unchanged, as the response for PATH.

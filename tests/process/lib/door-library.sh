@@ -93,7 +93,7 @@ kill_core() {
 	core=$(pgrep -P "$droverd" -x drover-core) || return 0
 	allow_crash KILL core
 	kill -KILL "$core"
-	await 30 "the core is gone" ended "$core"
+	await "the core is gone" ended "$core"
 }
 
 # Kill only the parent.  Its children must exit by themselves.
@@ -102,7 +102,7 @@ kill_parent() {
 	left=$(family)
 	kill -KILL "$droverd"
 	for pid in $left; do
-		await 30 "$pid is gone with its parent" ended "$pid"
+		await "$pid is gone with its parent" ended "$pid"
 	done
 	start_droverd
 }
@@ -113,14 +113,14 @@ kill_everything() {
 	# shellcheck disable=SC2086
 	kill -KILL $left 2>/dev/null || true
 	for pid in $left; do
-		await 30 "$pid is gone" ended "$pid"
+		await "$pid is gone" ended "$pid"
 	done
 	start_droverd
 }
 
 stop_droverd() {
 	kill -TERM "$droverd"
-	await 30 "droverd exits" ended "$droverd"
+	await "droverd exits" ended "$droverd"
 }
 
 restart_in_order() {

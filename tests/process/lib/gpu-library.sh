@@ -208,8 +208,8 @@
 # report		Print the status, faults, plans and notifications.
 # within SECONDS COMMAND...
 #			Retry a command until it succeeds, or else return 1.
-# await SECONDS DESCRIPTION COMMAND...
-#			Likewise, but end the script if the time runs out.
+# await DESCRIPTION COMMAND...
+#			Likewise, but end the script after a minute.
 # fail TEXT		End the script with an error.
 #
 # drover's own log is $work/droverd.log.
@@ -473,7 +473,7 @@ hold_gpu() {
 	last=$!
 	disown $last
 	lab_programs[$1]=$last
-	await 30 "$1 to start" test "/proc/$last/exe" -ef "$work/programs/$1"
+	await "$1 to start" test "/proc/$last/exe" -ef "$work/programs/$1"
 	lab_put "$work/holders/$last" "${5:-process} $2 $last $3 ${4:-0}"
 }
 
@@ -561,11 +561,12 @@ lab_has_no_active_plan() {
 restart_server() {
 	local before
 	# A restart is refused until the previous one has been verified.
-	await 120 "the previous restart of $1" lab_has_no_active_plan "$1"
+	await_within 120 "the previous restart of $1" \
+	    lab_has_no_active_plan "$1"
 	before=$(server_pid "$1")
 	ctl restart "n1/$1" --force "n1/$1" -r test >"$work/ctl.log" 2>&1 ||
 	    fail "cannot restart $1"
-	await 120 "$1 to be restarted" lab_has_restarted "$1" "$before"
+	await_within 120 "$1 to be restarted" lab_has_restarted "$1" "$before"
 }
 
 lab_is_up() {
@@ -579,11 +580,11 @@ lab_has_models() {
 }
 
 await_server() {
-	await 120 "$1 to be up" lab_is_up "$1"
+	await_within 120 "$1 to be up" lab_is_up "$1"
 	# shellcheck disable=SC2034 # for real.sh
 	real_url=http://127.0.0.1:11434
 	[ "$1" != real-ollama ] || real_has tiny || real_models tiny
-	await 120 "the models of $1" lab_has_models "$1"
+	await_within 120 "the models of $1" lab_has_models "$1"
 }
 
 lab_has_baseline() {
@@ -592,7 +593,7 @@ lab_has_baseline() {
 }
 
 await_baseline() {
-	await 60 'the record of a model in GPU memory' lab_has_baseline
+	await 'the record of a model in GPU memory' lab_has_baseline
 }
 
 unload() {
@@ -637,24 +638,24 @@ start_node() {
 		touch "$work/notified"
 		start webhook python3 "$mock_program" webhook \
 		    "$work/webhook.port" "$work/notified"
-		await 60 'the receiver' test -s "$work/webhook.port"
+		await 'the receiver' test -s "$work/webhook.port"
 	fi
 	mkdir -p "$work/run"
 	chmod 700 "$work/run"
 	if [ ${#lab_drm[@]} -gt 0 ]; then
 		[ -n "${lab_follower:-}" ] || start cards lab_follow_holders
 		lab_follower=yes
-		await 60 'the cards' test -e "$work/run/following"
+		await 'the cards' test -e "$work/run/following"
 	fi
 	lab_configure
 	DROVER_TEST_BOOT=$work HOME=$work/home droverd -f "$work/drover.conf" \
 	    -r "$work/run" -s "$work/state" >>"$work/droverd.log" 2>&1 &
 	lab_node=$!
 	started="$started $lab_node"
-	await 60 'drover to start' ctl faults
+	await 'drover to start' ctl faults
 	[ "${1:-}" != nowait ] || return 0
 	if [ "${lab_nvidia:-0}" != 0 ] || [ -e "$work/amd0" ]; then
-		await 120 'the cards to be listed' lab_lists_gpus
+		await_within 120 'the cards to be listed' lab_lists_gpus
 	fi
 	for kind in "${!lab_commands[@]}"; do
 		await_server "$kind"

@@ -18,7 +18,7 @@ launch() {
 
 finish() {
 	kill -TERM "$droverd"
-	await 30 "droverd exits" gone "$droverd"
+	await "droverd exits" gone "$droverd"
 }
 
 # backend NAME: write the script $work/NAME, which starts a real llama-server on

@@ -15,7 +15,7 @@ start_provider() {
 	port=$(free_port)
 	provider=http://127.0.0.1:$port
 	start "$name" "$DROVER_SOURCE/tests/mock/serve" openai "$port" "$@"
-	await 60 "$name to listen" curl -sf "$provider/mock"
+	await "$name to listen" curl -sf "$provider/mock"
 }
 
 # A new cluster raises its feature level just after its start.
@@ -25,9 +25,9 @@ allows_hosted_keys() {
 
 # use_key NAME [OPTION...]: create a key, and use it for the next requests.
 use_key() {
-	await 60 "the feature level" allows_hosted_keys
+	await "the feature level" allows_hosted_keys
 	secret=$(ctl key put "$@" 2>"$work/advice") || fail "$(<"$work/advice")"
-	await 60 "the router to accept the key $1" \
+	await "the router to accept the key $1" \
 	    curl -sf -H "X-Api-Key: $secret" "$router/api/tags"
 }
 

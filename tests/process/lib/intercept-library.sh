@@ -14,7 +14,7 @@ set_ollama() {
 	put n1 /etc/systemd/system/ollama.service.d/test.conf '[Service]' "$@"
 	on n1 systemctl daemon-reload
 	on n1 systemctl restart ollama
-	await 60 'Ollama' on n1 curl -sf 127.0.0.1:11434/api/version
+	await 'Ollama' on n1 curl -sf 127.0.0.1:11434/api/version
 }
 
 intercept() {

@@ -46,7 +46,7 @@ on() {
 
 # patiently WHAT COMMAND...: like await, but leave the emulated CPU enough time.
 patiently() {
-	await 600 "$1" or_pause "${@:2}"
+	await_within 600 "$1" or_pause "${@:2}"
 }
 or_pause() {
 	"$@" || ! sleep 3
@@ -66,7 +66,7 @@ power_on() {
 	    -kernel /vmlinuz -initrd /initrd.img \
 	    -append "root=/dev/vda ro console=ttyS0 quiet ${kernel_options[*]}"
 	qemu=$last
-	await 1200 'the machine to boot' or_pause has_booted
+	await_within 1200 'the machine to boot' or_pause has_booted
 	! gone "$qemu" || fail 'QEMU has exited'
 }
 
@@ -74,7 +74,7 @@ power_on() {
 power_cut() {
 	guest_ssh -O exit root@127.0.0.1 2>/dev/null || true
 	kill -KILL "$qemu"
-	await 60 'QEMU to exit' gone "$qemu"
+	await 'QEMU to exit' gone "$qemu"
 	rm -f "$work/ssh"
 }
 

@@ -219,9 +219,18 @@ pause_since() {
 	sleep "0.$ms"
 }
 
-# await SECONDS WHAT COMMAND...: retry the command until it succeeds.  On
-# timeout, fail the test with the description WHAT.
+# await WHAT COMMAND...: retry the command until it succeeds.  After a time that
+# only a hang would reach, fail the test with the description WHAT.
+await_limit=60
 await() {
+	[[ $1 = *[!0-9]* ]] ||
+	    fail "await takes no limit: remove \"$1\", or use await_within"
+	await_within $await_limit "$@"
+}
+
+# await_within SECONDS WHAT COMMAND...: like await, with a limit that is either
+# a deadline that the test checks, or the time that something slow may need.
+await_within() {
 	local seconds=$1 what=$2 end looked
 	shift 2
 	end=$((SECONDS + seconds))

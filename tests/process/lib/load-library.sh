@@ -17,7 +17,7 @@ mock() {
 	    >>"$work/$name.seen" 2>"$work/$name.log" &
 	last=$!
 	started="$started $last"
-	await 30 "$name listens" curl -sf "127.0.0.1:$port/mock"
+	await "$name listens" curl -sf "127.0.0.1:$port/mock"
 }
 
 # behave PORT BEHAVIOUR: switch a mock to a behaviour from tests/load/mock.h.
@@ -75,7 +75,7 @@ total_reaches() {
 
 # await_requests COUNT: wait until the backends have received COUNT more.
 await_requests() {
-	await 120 "$1 more requests at the backends" total_reaches \
+	await_within 120 "$1 more requests at the backends" total_reaches \
 	    $(($(total_seen) + $1))
 }
 
@@ -102,7 +102,7 @@ has_had() {
 await_load() {
 	local name
 	for name; do
-		await 45 "requests at $name" has_seen "$name" \
+		await "requests at $name" has_seen "$name" \
 		    $(($(seen "$name") + 3))
 	done
 }
@@ -176,7 +176,7 @@ launch_router() {
 	    -f "$work/drover.conf"
 	droverd=$last
 	# The test sets tls=-s if the router uses TLS.
-	await 30 "the router responds" answers "$router_port" ${tls:-}
+	await "the router responds" answers "$router_port" ${tls:-}
 }
 
 # answers PORT [OPTION...]: succeed if all requests get a complete response.

@@ -114,7 +114,7 @@ has_booted() {
 power_on() {
 	start "$1-boot" run_nspawn "$1"
 	echo "$last" >"$work/$1/pid"
-	await 120 "$1 to boot" has_booted "$1"
+	await_within 120 "$1 to boot" has_booted "$1"
 }
 
 remove_cgroups() {
@@ -129,7 +129,7 @@ reboot_machine() {
 	on "$1" systemctl poweroff || true
 	wait "$(<"$work/$1/pid")" || true
 	init_of[$1]=
-	await 60 "the cgroups of $1 to empty" remove_cgroups "$1"
+	await "the cgroups of $1 to empty" remove_cgroups "$1"
 	power_on "$1"
 }
 
@@ -146,7 +146,7 @@ cleanup_test() {
 		    -D "$work/$machine/root/var/log/journal")
 		[ -z "${init_of[$machine]}" ] ||
 		    kill -KILL "${init_of[$machine]}" 2>/dev/null
-		(await 60 "$machine to stop" remove_cgroups "$machine")
+		(await_within 60 "$machine to stop" remove_cgroups "$machine")
 		umount -l "$work/$machine/root/usr" "$work/$machine/net"
 	done
 } 2>/dev/null
@@ -161,7 +161,8 @@ install_ollama() {
 	    Restart=always RestartSec=3 Environment=OLLAMA_NO_CLOUD=1 \
 	    '[Install]' WantedBy=default.target
 	on "$1" systemctl -q enable --now --no-reload ollama
-	await 120 "Ollama on $1" on "$1" curl -sf 127.0.0.1:11434/api/version
+	await_within 120 "Ollama on $1" \
+	    on "$1" curl -sf 127.0.0.1:11434/api/version
 	put "$1" /srv/Modelfile 'FROM /srv/real/tiny.gguf' \
 	    'PARAMETER num_thread 1'
 	on "$1" ollama create tiny -f /srv/Modelfile >"$work/create.out" 2>&1
@@ -183,7 +184,7 @@ prepare_podman() {
 install_drover() {
 	on "$1" "/srv/share/${2:-drover}/install" "${@:3}" \
 	    >"$work/install.log" 2>&1
-	await 60 "droverd on $1" on "$1" droverctl nodes
+	await "droverd on $1" on "$1" droverctl nodes
 }
 
 # configure MACHINE LINE...: replace the configuration of a running droverd.
@@ -230,13 +231,14 @@ property() {
 await_proposal() {
 	local filter=".plans[] | select(.strategy == \"backend.restart\" and
 	    .state == \"proposed\" and (.reason | contains(\"$2\"))) | .id"
-	await 120 "a restart \"$2\" to be proposed" has "$1" plans "$filter"
+	await_within 120 "a restart \"$2\" to be proposed" has "$1" plans \
+	    "$filter"
 	plan=$(jq -r "$filter" "$work/response.log")
 }
 
 # approve MACHINE: approve $plan and wait for its success.
 approve() {
 	on "$1" droverctl approve "$plan" </dev/null >"$work/approve.log" 2>&1
-	await 120 "plan $plan to succeed" has "$1" 'plans?ended=yes' \
+	await_within 120 "plan $plan to succeed" has "$1" 'plans?ended=yes' \
 	    ".plans | any(.id == $plan and .state == \"succeeded\")"
 }

@@ -51,12 +51,12 @@ is_clear() {
 }
 
 await_report() {
-	await 120 "a notification of $2 ${3:-}" is_reported "$@"
+	await_within 120 "a notification of $2 ${3:-}" is_reported "$@"
 }
 
 # await_end NODE CLASSES: wait for the faults to end, without sending requests.
 await_end() {
-	await 180 "the end of $2" is_clear "$@"
+	await_within 180 "the end of $2" is_clear "$@"
 }
 
 # The classes that can explain failing requests.  A busy machine opens others.
@@ -69,7 +69,7 @@ outage_classes+='|model.(failing|unavailable)|listen.failed'
 # has both.
 check_invariant() {
 	local successes=0
-	await 120 "a fault for the requests for $2 that fail at $1" \
+	await_within 120 "a fault for the requests for $2 that fail at $1" \
 	    serves_or_reports "$@"
 }
 serves_or_reports() {

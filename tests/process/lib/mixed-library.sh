@@ -48,12 +48,12 @@ compare_workloads() {
 		run_workload direct "$seed" 11434 8
 	done
 	install_drover n1
-	await 60 'the models' has n1 models '.models | length == 4'
+	await 'the models' has n1 models '.models | length == 4'
 	intercept
 	for seed; do
 		set_limits "$seed"
-		await 60 'interception' is_routed
-		await 60 'the backend' backend_is n1 ollama '.state == "up"'
+		await 'interception' is_routed
+		await 'the backend' backend_is n1 ollama '.state == "up"'
 		matches_direct routed "$seed" 11435 || failed+=("$seed")
 		matches_direct intercepted "$seed" 11434 || failed+=("$seed")
 	done

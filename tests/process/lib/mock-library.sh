@@ -14,7 +14,7 @@ mock_has_port() {
 # last, and logs to NAME.log.
 mock_server() {
 	start "$1" python3 "$mock_program" "${@:2}"
-	await 60 "$1 to listen" mock_has_port "$work/$1.log"
+	await "$1 to listen" mock_has_port "$work/$1.log"
 	read -r mock_port <"$work/$1.log"
 	mock_url=http://127.0.0.1:$mock_port
 }

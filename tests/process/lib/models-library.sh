@@ -77,12 +77,12 @@ models_cluster() {
 		    "    url: ${url_of[$node]}"
 	done
 	for node; do
-		await 60 "$node to list all nodes" has "$node" nodes \
+		await "$node to list all nodes" has "$node" nodes \
 		    ".nodes | length == $# + 1 and all(.key != \"\")"
-		await 60 "$node to list all Ollama servers" \
+		await "$node to list all Ollama servers" \
 		    has "$node" backends \
 		    ".backends | length == $# + 1 and all(.state == \"up\")"
-		await 60 "$node to list the model" knows_padded "$node"
+		await "$node to list the model" knows_padded "$node"
 	done
 }
 

@@ -77,7 +77,7 @@ power_on() {
 	    : >"$1/booted" && exec sleep infinity' sh "$directory" &
 	holder=$!
 	started="$started $holder"
-	await 60 "$host has booted" test -e "$directory/booted"
+	await "$host has booted" test -e "$directory/booted"
 	echo "$holder" >"$directory/place"
 	ip link add "$host" type veth peer name eth0 \
 	    address "$(<"$directory/mac")" netns "$holder"
@@ -97,7 +97,7 @@ power_off() {
 	[ -e "$work/$host/place" ] || fail "cannot power off $host: already off"
 	holder=$(<"$work/$host/place")
 	ip link set "$host" nomaster
-	await 60 "all processes of $host have exited" kill_processes "$holder"
+	await "all processes of $host have exited" kill_processes "$holder"
 	ip link delete "$host"
 	rm "$work/$host/place"
 	kill -KILL "$holder"
@@ -218,7 +218,7 @@ mock_on() {
 	    "$@" "$port" >>"$work/$name.seen" 2>"$work/$name.log" &
 	last=$!
 	started="$started $last"
-	await 60 "$name listens on $host" \
+	await "$name listens on $host" \
 	    on_host "$host" curl -sf "127.0.0.1:$port/mock"
 }
 

@@ -35,7 +35,7 @@ offer_is() {
 
 # await_offer SECONDS: wait for the offer, and set $plan to its ID.
 await_offer() {
-	await "$1" "the offer" offer_is true
+	await_within "$1" "the offer" offer_is true
 	offer_is '.state == "proposed" and .mode == "manual" and
 	    .device == "slots=2"' || fail "the offer does not await approval"
 	plan=$(jq -r '.[0].id' "$work/trials.log")
@@ -45,7 +45,7 @@ await_offer() {
 # await_verdict SECONDS: wait for the end of the trial, and check that the server
 # and its unit agree with the result.
 await_verdict() {
-	await "$1" "the trial to end" offer_is \
+	await_within "$1" "the trial to end" offer_is \
 	    '.state | test("succeeded|rolled|failed|superseded|expired")'
 	jq -r '.[0].end_reason' "$work/trials.log"
 	offer_is '.end_reason | contains("tokens per second")' ||
@@ -70,6 +70,6 @@ check_offered_once() {
 	    grep -E 'tune\.|backend\.crash|model\.unavailable' ||
 	    fail "the trial caused a notification"
 	on n1 droverctl notify test >"$work/notify.log"
-	await 60 "a test notification, which shows that others would be logged" \
+	await "a test notification, which shows that others would be logged" \
 	    output_has notified on n1 journalctl -q -t notified
 }

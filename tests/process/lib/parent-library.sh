@@ -70,6 +70,6 @@ all_up() {
 # children stopped in time.
 stop_parent() {
 	kill -TERM "$droverd"
-	await 60 'droverd to exit' ended "$droverd"
+	await 'droverd to exit' ended "$droverd"
 	wait "$droverd" || fail "droverd exited with status $?"
 }

@@ -25,7 +25,7 @@ node_with_ollama() {
 
 await_placement() {
 	await_keys "$1"
-	await 60 'a feature level that supports placement' \
+	await 'a feature level that supports placement' \
 	    has n1 cluster/status \
 	    '.state.feature_level >= 13'
 }

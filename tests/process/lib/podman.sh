@@ -47,7 +47,7 @@ podman_start() {
 	    pod import -q - localhost/empty >"$work/import.log" 2>&1
 	start podman "${as_owner[@]}" podman "${podman_options[@]}" \
 	    system service -t 0 "unix://$socket"
-	await 30 "Podman to listen" test -S "$socket"
+	await "Podman to listen" test -S "$socket"
 }
 
 # podman_run NAME PORT OPTION... localhost/empty COMMAND...: start a container,

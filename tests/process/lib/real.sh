@@ -101,10 +101,10 @@ real_start() {
 	real_port=$port
 	real_url=http://127.0.0.1:$port
 	if [ "$kind" = ollama ]; then
-		await 60 "Ollama to respond" answers_at "$real_url/api/version"
+		await "Ollama to respond" answers_at "$real_url/api/version"
 		real_has tiny || real_models tiny
 	else
-		await 60 "llama-server to be ready" answers_at \
+		await "llama-server to be ready" answers_at \
 		    "$real_url/health"
 	fi
 }
@@ -117,7 +117,7 @@ real_several() {
 	start "server-$real_port" "$real/bin/llama-server" --offline \
 	    --host 127.0.0.1 --port "$real_port" -c 2048 -np 2 -t 1 --metrics \
 	    --models-dir "$@"
-	await 60 "llama-server to be ready" answers_at "$real_url/health"
+	await "llama-server to be ready" answers_at "$real_url/health"
 }
 
 # real_end: kill all servers of this test and their descendants, including
@@ -181,7 +181,7 @@ stand_in_start() {
 	    >"$work/server.log" 2>&1 &
 	real_pid=$!
 	started="$started $real_pid"
-	await 60 "the server to listen" grep -q ^listening "$work/server.log"
+	await "the server to listen" grep -q ^listening "$work/server.log"
 	real_port=$(sed -n 's/^listening //p' "$work/server.log")
 	real_url=http://127.0.0.1:$real_port
 }

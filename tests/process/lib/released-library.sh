@@ -51,7 +51,7 @@ change() {
 # Start a node and wait until it has caught up.
 come_back() {
 	"${version[$1]}" run_node "$1"
-	await 60 "$1 answers" has "$1" policies '.reply.number == 1000'
+	await "$1 answers" has "$1" policies '.reply.number == 1000'
 	await_agreement
 }
 
@@ -68,7 +68,7 @@ agree() {
 	END
 }
 await_agreement() {
-	await 60 "the members have the same state" agree
+	await "the members have the same state" agree
 }
 
 # succeed VERSION NODE VERB...
@@ -95,9 +95,9 @@ one_leads() {
 # lead NODE
 # Make NODE the leader.
 lead() {
-	await 30 "all nodes agree on the leader" one_leads
+	await "all nodes agree on the leader" one_leads
 	[ "$leading" = "$1" ] || succeed old "$1" cluster transfer "$1"
-	await 30 "all know that $1 leads" leads "$1"
+	await "all know that $1 leads" leads "$1"
 }
 
 # shellcheck disable=SC2034 # for cluster-library.sh
@@ -148,7 +148,7 @@ released_cluster() {
 		add_node "$node" old --plain
 	done
 	for node in $nodes; do
-		await 60 "$node sees three voters" members "$node" voter 3
+		await "$node sees three voters" members "$node" voter 3
 		succeed old n1 account put "$(id -un)@$node" admin
 	done
 }
@@ -205,7 +205,8 @@ show_everywhere() {
 	index=$(jq .index "$work/out")
 	for node in $all; do
 		# In 0.1.0, a non-member can miss a quick restart for 30 s.
-		await 90 "$node shows the others" shows_all "$node" "$index"
+		await_within 90 "$node shows the others" \
+		    shows_all "$node" "$index"
 	done
 }
 
@@ -214,7 +215,7 @@ serve_everywhere() {
 	local node other
 	for node in $all; do
 		for other in $all; do
-			await 60 "the router of $node reaches $other" \
+			await "the router of $node reaches $other" \
 			    serves "$node" "of-$other"
 		done
 	done

@@ -26,7 +26,7 @@ router_start() {
 	shift
 	real_start "$kind" 0 "$@"
 	router_run 'backends:' '  - name: tiny' "    url: $real_url"
-	await 30 "the router to serve the backend's model" model_answers
+	await "the router to serve the backend's model" model_answers
 }
 
 model_answers() {
@@ -46,8 +46,8 @@ generate() {
 # has published so far.  It has done so once it accepts a newer key.
 await_router_tables() {
 	local newer_key
-	await 30 'a new key' put_newer_key
-	await 30 'the router to accept the new key' curl -fsS --max-time 20 \
+	await 'a new key' put_newer_key
+	await 'the router to accept the new key' curl -fsS --max-time 20 \
 	    -H "X-Api-Key: $newer_key" "$router/api/tags"
 }
 put_newer_key() {

@@ -34,7 +34,7 @@ add_node() {
 	else
 		join_node "$node" "${lines[@]}"
 	fi
-	await 60 "the models of $node" has n1 models \
+	await "the models of $node" has n1 models \
 	    "any(.models[]; .node == \"$node\")"
 	# With scaled timers, a slow start of the mock can count as a crash.
 	await_end n1 'backend.crash|model.unavailable'
@@ -43,11 +43,11 @@ add_node() {
 # await_member NODE: wait until n1 has heard from the core that the node starts
 # when it becomes a Raft member, and that core has found the backend's models.
 await_member() {
-	await 60 "$1 to have the log" has n1 cluster/status \
+	await "$1 to have the log" has n1 cluster/status \
 	    "any(.members[]; .name == \"$1\" and .applied_index > 0)"
-	await 60 "the backend of $1" has n1 backends \
+	await "the backend of $1" has n1 backends \
 	    "any(.backends[]; .node == \"$1\" and .state == \"up\")"
-	await 60 "the models of $1" has n1 models \
+	await "the models of $1" has n1 models \
 	    "any(.models[]; .node == \"$1\")"
 }
 
@@ -55,7 +55,7 @@ await_member() {
 two_nodes() {
 	served='' collect_lines='' add_node n1
 	add_node n2 "$@"
-	await 60 "n2 to be a standby" members n2 standby 1
+	await "n2 to be a standby" members n2 standby 1
 	await_member n2
 }
 
@@ -65,7 +65,7 @@ three_nodes() {
 		add_node $node
 	done
 	for node in n1 n2 n3; do
-		await 60 "$node to see three voters" members $node voter 3
+		await "$node to see three voters" members $node voter 3
 	done
 }
 
@@ -95,7 +95,7 @@ find_fault() {
 
 # await_fault CLASS: wait for the fault, and set $id to its number.
 await_fault() {
-	await 180 "the fault $1" find_fault "$1"
+	await_within 180 "the fault $1" find_fault "$1"
 }
 
 find_plan() {
@@ -105,7 +105,7 @@ find_plan() {
 
 # await_plan STRATEGY: wait for the plan, and set $id to its number.
 await_plan() {
-	await 120 "a plan to $1" find_plan "$1"
+	await_within 120 "a plan to $1" find_plan "$1"
 }
 
 # Run the next command on the node $at, with its output in output.log.
@@ -139,7 +139,7 @@ step() {
 	local table='^droverstat .*-t (device|backend|model) '
 	echo "$at\$ ${commands[0]}"
 	if [ $# -gt 0 ]; then
-		await 90 "\"$1\" from: ${commands[0]}" command_shows "$1"
+		await_within 90 "\"$1\" from: ${commands[0]}" command_shows "$1"
 	else
 		type_command || fail "status $? from: ${commands[0]}"
 	fi

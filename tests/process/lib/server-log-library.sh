@@ -23,7 +23,7 @@ serve() {
 		    env -u INVOCATION_ID podman "${container[@]}" \
 		    --rootfs /image "${server[@]}" ;;
 	esac </dev/null 2>&1 | cat >>"$work/serve.log"
-	await 60 "the server in $1" on n1 curl -sf "${address#*=}"
+	await "the server in $1" on n1 curl -sf "${address#*=}"
 }
 
 # send KIND [CURL OPTION...]
@@ -51,6 +51,6 @@ serve journal -p LogRateLimitBurst=1000000
 serve docker
 serve podman
 install_drover n1
-await 120 'the servers and their owners' has n1 backends '[.backends[] |
+await_within 120 'the servers and their owners' has n1 backends '[.backends[] |
     select(.state == "up").repair] | sort ==
     ["container", "container", "unit", "unit"]'

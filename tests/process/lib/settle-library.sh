@@ -59,7 +59,7 @@ start_server() {
 
 stop_server() {
 	kill -KILL "${server_pid[$1/$2]}"
-	await 60 "the server $1/$2 to exit" ended "${server_pid[$1/$2]}"
+	await "the server $1/$2 to exit" ended "${server_pid[$1/$2]}"
 }
 
 start_servers() {
@@ -93,7 +93,7 @@ accepts() {
 # operate VERB...: repeat a command until the cluster accepts it.  The node in
 # $absent is not used.
 operate() {
-	await 120 "droverctl $*" accepts "$@"
+	await_within 120 "droverctl $*" accepts "$@"
 }
 
 prepare_host() {
@@ -106,7 +106,7 @@ prepare_host() {
 # admit_node NODE: let a node join the cluster of $nodes, and start it.
 admit_node() {
 	local id
-	await 120 "$1 to join" try_to_join "$1"
+	await_within 120 "$1 to join" try_to_join "$1"
 	start_node "$1"
 	# Each failed attempt has left an invitation.
 	operate -j cluster tokens
@@ -123,7 +123,7 @@ await_voters() {
 	local node all
 	read -ra all <<<"$nodes"
 	for node in $nodes; do
-		await 120 "$node to see ${#all[@]} voters" \
+		await_within 120 "$node to see ${#all[@]} voters" \
 		    members "$node" voter ${#all[@]}
 	done
 }
@@ -135,7 +135,7 @@ build_cluster() {
 		prepare_host "$node"
 	done
 	start_node "$first"
-	await 120 "$first to start" has "$first" cluster/status \
+	await_within 120 "$first to start" has "$first" cluster/status \
 	    '.state.nodes == 1 and .state.feature_level >= 5'
 	if [ "$first" != "$nodes" ]; then
 		nodes=$first operate cluster init test

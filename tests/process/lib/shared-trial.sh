@@ -34,13 +34,13 @@ chat() {
 occupy() {
 	start "$1" curl -sSN -A writer/1 -H "X-Request-Id: $1" "$2" -d "$3" \
 	    -H 'Content-Type: application/json' -o "$work/$1.out"
-	await 60 "the first token of $1" grep -q content "$work/$1.out"
+	await "the first token of $1" grep -q content "$work/$1.out"
 }
 
 # slow_server PORT: Start the mock in shared-server.py.
 slow_server() {
 	start "mock-$1" python3 "$tests/lib/shared-server.py" "$1"
-	await 60 'the mock' answers_at "http://127.0.0.1:$1/api/version"
+	await 'the mock' answers_at "http://127.0.0.1:$1/api/version"
 }
 
 # run_agent NAME AGENT URL PROMPT [OPTION...]: Run an agent with its own home.
@@ -70,7 +70,7 @@ has_finished() {
 
 # show_trace ID: Print the trace of a request that has ended for its client.
 show_trace() {
-	await 30 "the trace of $1" has_finished "$1"
+	await "the trace of $1" has_finished "$1"
 	show trace "$1"
 }
 
@@ -79,7 +79,7 @@ show_trace() {
 show_requests() {
 	local marker=marker-$RANDOM
 	curl -fsS -o /dev/null -H "X-Request-Id: $marker" "$router/api/version"
-	await 30 'the access log' output_has "$marker" agent_requests
+	await 'the access log' output_has "$marker" agent_requests
 	echo '== access log'
 	agent_requests | jq -c 'select(.method == "POST") | {id, path, status,
 	    state, backend, wait_ms, duration_ms, cause, why}' | tail -n 24

@@ -19,7 +19,7 @@ start_writer() {
 	    "${carry:-}"
 	writer=$last
 	answers=0
-	await 30 "the writer to be ready" grep -q '^ready' "$work/writer.log"
+	await "the writer to be ready" grep -q '^ready' "$work/writer.log"
 }
 
 answered() {
@@ -30,7 +30,7 @@ answered() {
 tell() {
 	answers=$((answers + 1))
 	echo "$*" >&3
-	await 30 "a response to $*" answered
+	await "a response to $*" answered
 }
 
 # ends STATUS COMMAND...: require that exit status.  Standard output is saved in

@@ -54,7 +54,7 @@ mock_trio() {
 	found_cluster "${tuning[@]}" 'backends:' "${lines[@]:1}"
 	seat=--plain join_node n2 "${tuning[@]}" 'backends:' "${lines[0]}"
 	await_keys 2
-	await 60 'all backends to serve' has n1 models \
+	await 'all backends to serve' has n1 models \
 	    '[.models[] | select(.state == "loaded")] | length == 3'
 }
 
@@ -72,7 +72,7 @@ mock_load() {
 	local router
 	router=$(router_of n1)
 	# n2 rejects other routers for a moment after it has joined.
-	await 120 'n1 to reach the backend on n2' reaches_tuned
+	await_within 120 'n1 to reach the backend on n2' reaches_tuned
 	start load "$DROVER_BUILD/tests/open-load" -c "$1" -t 600 -T 60 -k 4 \
 	    -g "${2:-25}" -p /v1/completions -o "$work/answers" "${router#*:}"
 	load=$last
@@ -113,7 +113,7 @@ ollama_pair() {
 	    "$(kind=ollama entry peer "$peer" "$work/ollama-$peer")"
 	for each in "$port" "$peer"; do
 		real_url=http://127.0.0.1:$each
-		await 60 'Ollama to respond' answers_at "$real_url/api/version"
+		await 'Ollama to respond' answers_at "$real_url/api/version"
 		real_has tiny || real_models tiny
 		real_post /api/generate '{"model": "tiny"}' >/dev/null
 	done
@@ -126,7 +126,7 @@ ollama_pair() {
 # ask_pair [NAME...]: start four clients, and one more for each NAME.
 ask_pair() {
 	local name
-	await 60 'both backends to serve' has n1 models \
+	await 'both backends to serve' has n1 models \
 	    '[.models[] | select(.state == "loaded")] | length == 2'
 	touch "$work/asking"
 	for name in a b c d "$@"; do
@@ -156,7 +156,7 @@ has_answered_since() {
 # await_answers: wait until the tuned backend serves again, stop the clients,
 # and check that no request failed.
 await_answers() {
-	await 60 'the tuned backend to serve again' \
+	await 'the tuned backend to serve again' \
 	    has_answered_since "$(answers_of_tuned)"
 	rm "$work/asking"
 	# shellcheck disable=SC2086

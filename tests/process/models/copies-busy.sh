@@ -23,7 +23,7 @@ ask() {
 	curl -sS "$@" "$router/api/generate" -d "{\"model\": \"wanted\",
 	    \"prompt\": \"on we go\", \"options\": {\"num_predict\": $tokens}}"
 }
-await 30 'the router to respond' output_has '"eval_count":1' ask 1
+await 'the router to respond' output_has '"eval_count":1' ask 1
 
 # rows VERB FILTER: succeed if any row that the verb lists matches.
 rows() {
@@ -39,8 +39,8 @@ for _ in 1 2 3 4 5 6 7 8 9 10 11 12; do
 	keep_asking 2>>"$work/asked.log" &
 	started="$started $!"
 done
-await 180 'another backend to be wanted' rows faults \
+await_within 180 'another backend to be wanted' rows faults \
     '.class == "model.copies" and .target == "n1/two" and
     (.device | startswith("wanted")) and (.text | test("are queued"))'
-await 30 'a plan to fetch the model' rows plans '.strategy == "model.pull" and
+await 'a plan to fetch the model' rows plans '.strategy == "model.pull" and
     .target == "n1/two" and .state == "proposed"'

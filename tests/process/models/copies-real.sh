@@ -27,11 +27,12 @@ backends:
 END
 launch
 
-await 100 "a replica is missing" fault model.copies '.state == "planned" and
+await_within 100 "a replica is missing" \
+    fault model.copies '.state == "planned" and
     .target == "n1/two" and .device == "extra:latest"'
 id=$("$ctl" -j plans | jq '[.plans[] | select(.class == "model.copies")][0].id')
 "$ctl" approve "$id" -r "fetch it" >/dev/null || fail "cannot approve the plan"
-await 60 "the model is fetched" plan '.state == "succeeded" and
+await "the model is fetched" plan '.state == "succeeded" and
     .strategy == "model.pull"' model.copies
 fault model.copies '.state == "resolved"' || fail "$("$ctl" faults)"
 curl -sS "$real_url/api/tags" | jq -e '[.models[].name] |

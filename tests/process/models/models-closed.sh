@@ -62,9 +62,9 @@ found_cluster scrub: '  interval: 2s' backends: '  - name: ollama' \
     "    url: $url"
 node_with_ollama n2 two
 await_placement 2
-await 60 'the free space' has n1 nodes \
+await 'the free space' has n1 nodes \
     '.nodes | any(.name == "n1" and .store_free > 0)'
-await 30 'n2 to see the model' has n2 models \
+await 'n2 to see the model' has n2 models \
     '.models | any(.name == "shared:latest")'
 output_has '"success"' pull n2 shared || fail 'the model was not copied'
 list_permissions | cmp - "$work/before" || fail 'a permission has changed'
@@ -78,7 +78,7 @@ if jq -e '.landlock > 0' "$work/n1/run/confinement.json" >/dev/null; then
 	chmod 0755 "$home"
 	real_url=$url real_post /api/copy \
 	    '{"source": "tiny", "destination": "public"}'
-	await 30 'n2 to see the other model' has n2 models \
+	await 'n2 to see the other model' has n2 models \
 	    '.models | any(.name == "public:latest")'
 	output_has '"success"' pull n2 public || fail 'no copy of an open store'
 	opener=$(pgrep -n -P "$(<"$work/n1/pid")" -x drover-opener) ||
@@ -97,17 +97,17 @@ jq -c --arg digest "sha256:$digest" '.layers += [{size: 900000000000000,
     digest: $digest, mediaType: "application/vnd.ollama.image.license"}]' \
     "$manifest" >"$work/manifest"
 cp "$work/manifest" "$manifest"
-await 30 'n1 to see the model' has n1 models \
+await 'n1 to see the model' has n1 models \
     '.models | any(.name == "huge:latest")'
-await 30 'the refusal' output_has 'no space left' pull n1 huge
+await 'the refusal' output_has 'no space left' pull n1 huge
 
 printf damaged | dd of="$(find "$store/blobs" -size +100k)" bs=1 seek=300000 \
     conv=notrunc status=none
-await 60 'the damage to be found' has n1 faults \
+await 'the damage to be found' has n1 faults \
     '.faults | any(.class == "model.damaged" and .target == "n1/ollama")'
 has n1 faults '.faults | all(.class != "model.unreadable")' ||
     fail 'the store was reported as unreadable'
 
 # A store that its own server cannot read is a fault.
 chown 0 "$home"
-await 60 'the fault' has n1 faults '.faults | any(.class == "model.unreadable")'
+await 'the fault' has n1 faults '.faults | any(.class == "model.unreadable")'

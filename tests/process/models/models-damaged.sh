@@ -18,7 +18,7 @@ real_post /api/create '{"model": "tiny", "from": "tiny", "system": "Be brief"}' 
     tail -n 1 | grep -q success ||
     fail 'cannot create a model with a system prompt'
 await_placement 2
-await 60 'n2 to see the other replica' has n2 models '.models | any(.name ==
+await 'n2 to see the other replica' has n2 models '.models | any(.name ==
     "tiny:latest" and .node == "n1")'
 manifest=$store/manifests/registry.ollama.ai/library/tiny/latest
 cp "$manifest" "$work/manifest"
@@ -46,7 +46,7 @@ has_nothing_else() {
 weights=$(find "$store/blobs" -size +100k)
 rot "$weights"
 ! is_sound "$weights" || fail 'the file was not corrupted'
-await 180 'the repair' has n1 'plans?ended=yes' '.plans | any(.class ==
+await_within 180 'the repair' has n1 'plans?ended=yes' '.plans | any(.class ==
     "model.damaged" and .target == "n2/ollama" and .state == "succeeded")'
 is_sound "$weights" || fail 'the weights are still damaged'
 has_nothing_else
@@ -58,7 +58,7 @@ system=$(grep -lx 'Be brief' "$store"/blobs/*)
 touch "$system-partial" "$system-partial-0"
 rot "$system"
 cp "$system" "$work/system"
-await 180 'a person to be called' has n1 faults '.faults | any(.class ==
+await_within 180 'a person to be called' has n1 faults '.faults | any(.class ==
     "model.damaged" and .state == "escalated" and
     (.text | test("still damaged: no other node")))'
 cmp "$system" "$work/system" || fail 'the damaged file was not restored'
@@ -71,9 +71,9 @@ lists_tiny() {
 }
 config=$store/blobs/$(jq -r '.config.digest | sub(":"; "-")' "$manifest")
 mv "$config" "$work/config"
-await 90 'the model to leave the list' lists_tiny false
+await_within 90 'the model to leave the list' lists_tiny false
 mv "$work/config" "$config"
-await 90 'the model to return' lists_tiny true
+await_within 90 'the model to return' lists_tiny true
 [ "$(grep -c 'fault.resolved.*model.damaged' "$work/n1.log")" -eq 1 ] ||
     fail 'the fault was resolved although the file is damaged'
 has n1 faults '.faults | all(.text | test("still.*still") | not)' ||

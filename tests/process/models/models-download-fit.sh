@@ -42,10 +42,10 @@ faults_are() {
 # Each download would fit by itself.
 download a 12G
 download b 13G
-await 60 "a major fault" faults_are 'length == 1 and (.[0] |
+await "a major fault" faults_are 'length == 1 and (.[0] |
     .class == "predicted.disk.full" and .severity == "major" and
     (.text | test("cannot fit: it needs 25 GiB more; 20 GiB free")))'
 
 touch -d yesterday "$work/models/blobs/sha256-b-partial"
-await 60 "the end of the fault, once a download is abandoned" faults_are \
+await "the end of the fault, once a download is abandoned" faults_are \
     'all(.state == "cleared")'

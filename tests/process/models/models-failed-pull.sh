@@ -41,24 +41,24 @@ fault_says() {
 	    (.advice | contains(\"HTTPS_PROXY\")))"
 }
 
-await 60 'a routed pull' pull_fails "$port"
-await 60 'its fault' fault_says "$model"
-await 60 'its event' has_failures 1
+await 'a routed pull' pull_fails "$port"
+await 'its fault' fault_says "$model"
+await 'its event' has_failures 1
 
 # drover may not be following the server's log yet, so repeat the pull.
 reports_direct_pull() {
 	pull_fails "$real_port" && fault_says 'a model'
 }
-await 60 'the fault of a direct pull' reports_direct_pull
+await 'the fault of a direct pull' reports_direct_pull
 
 # Ollama logs only the status if the registry has no such model.
 start registry python3 "$mock_program" registry "$work/registry.port" "$work"
-await 60 'the registry' test -s "$work/registry.port"
+await 'the registry' test -s "$work/registry.port"
 model=127.0.0.1:$(<"$work/registry.port")/library/unknown
 output_has 'does not exist' real_post /api/pull \
     "{\"model\": \"$model\", \"insecure\": true, \"stream\": false}" ||
     fail 'the registry has the model'
-await 60 'a failure without a reason' has 'events?limit=1000' \
+await 'a failure without a reason' has 'events?limit=1000' \
     '.events | any(.text == "pull failed: the server reported an error")'
 has events '.events | all(.kind != "models.changed")' ||
     fail 'a failed pull has changed the models'

@@ -36,7 +36,7 @@ knows() {
 	output_has "\"$1[\":]" curl -sS "http://$(router_of n2)/api/tags"
 }
 for model in own relative cut local tiny; do
-	await 60 "n2 to list $model" knows $model
+	await "n2 to list $model" knows $model
 done
 # A server with several models rejects any request that names none, which does
 # not mean that it supports embeddings.
@@ -55,11 +55,11 @@ is_made_of() {
 
 # The pull waits for a source that is briefly silent.
 kill -STOP "$one"
-await 60 'n2 to see the backend as silent' has n2 backends \
+await 'n2 to see the backend as silent' has n2 backends \
     '.backends | any(.name == "one" and .state == "silent")'
 pull own &
 client=$!
-await 30 'the pull to wait' has n2 transfers '.transfers | length > 0'
+await 'the pull to wait' has n2 transfers '.transfers | length > 0'
 kill -CONT "$one"
 wait $client
 grep -q '"status":"pulling from node n1"' "$work/pull.log" &&
@@ -101,9 +101,9 @@ output_lacks 127.0.0.1 curl -sS "$real_url/api/tags" ||
 # A plan copies one model of a multi-model server without loading it.  A
 # llama-server on the target node with the same model name counts neither as a
 # source nor as the finished copy.
-await 60 'a feature level that supports these plans' has n1 cluster/status \
+await 'a feature level that supports these plans' has n1 cluster/status \
     '.state.feature_level >= 11'
-await 60 'n1 to list the models of n2' has n1 backends \
+await 'n1 to list the models of n2' has n1 backends \
     '[.backends[] | select(.node == "n2" and .models_stored > 0)] | length == 2'
 ! ctl n1 model copy local n2 --yes -r why >"$work/local.log" 2>&1 &&
     grep -q 'no other node can supply local' "$work/local.log" ||

@@ -34,8 +34,8 @@ curl -sSf -X DELETE "$real_url/api/delete" -d '{"model": "tiny"}'
 cat /dev/zero >"$store/filler" 2>/dev/null || true
 await_placement 2
 receiver=$(router_of n2)
-await 60 'a sample of the full disk' is_sampled_as_full
-await 60 'the refusal' output_has 'no space left for the model' pull
+await 'a sample of the full disk' is_sampled_as_full
+await 'the refusal' output_has 'no space left for the model' pull
 
 # Use several steps, so that a well-timed sample cannot make the test pass.
 for megabytes in 0.1 0.2 0.3 0.4 0.5; do

@@ -33,10 +33,10 @@ cat /dev/zero >"$store/filler" 2>/dev/null || true
 collect_lines="  model_store: $store" found_cluster scrub: '  interval: 2s' \
     backends: '  - name: ollama' "    url: $real_url"
 cleans='[.plans[] | select(.strategy == "disk.clean")]'
-await 90 'a plan for the store' has n1 plans "$cleans | length > 0"
+await_within 90 'a plan for the store' has n1 plans "$cleans | length > 0"
 id=$(ctl n1 -j plans | jq "$cleans | .[0].id")
 ctl n1 approve "$id" -r full >/dev/null
-await 60 'the step to refuse' output_has 'nothing removed: ollama lists' \
+await 'the step to refuse' output_has 'nothing removed: ollama lists' \
     ctl n1 plan "$id"
 [ "$(ls "$store/blobs")" = "$blobs" ] || fail 'files of a model were removed'
 rm "$store/filler"
@@ -59,7 +59,7 @@ ln -s "../../../../blobs/sha256-$list" "$names/latest"
 
 node_with_ollama n2 two
 await_placement 2
-await 60 'n2 to see the model' output_has shared:latest \
+await 'n2 to see the model' output_has shared:latest \
     curl -sS "http://$(router_of n2)/api/tags"
 curl -sSN --max-time 200 "http://$(router_of n2)/api/pull" \
     -H 'Drover-Backend: n2/ollama' -d '{"model": "shared"}' >"$work/pull.log"
@@ -68,4 +68,4 @@ real_has shared || fail 'the model was not copied'
 damaged='.faults | any(.class == "model.damaged")'
 has n1 faults "$damaged | not" || fail 'an absent variant counts as damage'
 truncate -s -1 "$(find "$store/blobs" -size +100k)"
-await 90 'the damage to be found' has n1 faults "$damaged"
+await_within 90 'the damage to be found' has n1 faults "$damaged"

@@ -57,7 +57,7 @@ has_only_blobs() {
 has_partial_file() {
 	compgen -G "$work/second-models/blobs/*-partial"
 }
-await 30 'n2 to list the models' knows_both
+await 'n2 to list the models' knows_both
 pull n2 large
 grep -q '"status":"pulling from node n1"' "$work/pull" && is_whole ||
     fail "no pull from n1: $(cat "$work/pull")"
@@ -86,7 +86,7 @@ give_at $slow
 remove large
 pull n2 large &
 client=$!
-await 30 'the transfer to make progress' \
+await 'the transfer to make progress' \
     grep -q '"completed":[1-9]' "$work/pull"
 kill_node n1
 set_bandwidth 0B
@@ -102,15 +102,15 @@ give_at $slow
 remove large
 pull n2 large 2>"$work/cut" &
 client=$!
-await 30 'the download to start' has_partial_file
+await 'the download to start' has_partial_file
 kill_node n2
 wait "$client" && fail 'the pull survived the kill of its router'
 give_at 0B
 run_node n2
-await 30 'n2 to list the models' knows_both
+await 'n2 to list the models' knows_both
 pull n2 large
 is_whole || fail "the transfer did not resume: $(tail -n 5 "$work/pull")"
-await 30 'no temporary name to be there' no_name_is_left
+await 'no temporary name to be there' no_name_is_left
 has_only_blobs 1 || fail 'the interrupted transfers left files behind'
 
 # A copy that an operator requested resumes by itself when the node returns.
@@ -120,14 +120,14 @@ is_gone() {
 	    .tables.model[] | select(.node == "n2" and
 	    (.name | startswith("large")))] | length == 0'
 }
-await 40 'n1 to see that the model is gone' is_gone
-await 30 'a feature level that supports these plans' has n1 cluster/status \
+await 'n1 to see that the model is gone' is_gone
+await 'a feature level that supports these plans' has n1 cluster/status \
     '.state.feature_level >= 11'
 give_at $slow
 ctl n1 model copy large n2 --wait --timeout 200 -r 'for the evening' --yes \
     >"$work/copy" 2>&1 &
 client=$!
-await 30 'the transfer to make progress' grep -q '^n2: [1-9]' "$work/copy"
+await 'the transfer to make progress' grep -q '^n2: [1-9]' "$work/copy"
 kill_node n2
 give_at 0B
 run_node n2
@@ -142,7 +142,7 @@ ctl n1 model copy large n2 -r again >"$work/copy" 2>&1 ||
 ! ctl n1 model copy none n2 -r 'what is it?' >"$work/copy" 2>&1 ||
     fail 'an unknown model was copied'
 # Wait for the plan, whose step would fetch the model again if it were deleted.
-await 60 'the plan to have acted' has n1 plans \
+await 'the plan to have acted' has n1 plans \
     '.plans | all(.state != "running")'
 
 # A corrupt model is rejected and is not listed.

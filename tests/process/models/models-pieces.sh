@@ -32,7 +32,8 @@ lists() {
 	curl -sS "${url_of[$1]}/api/tags" | grep -q padded:latest
 }
 arrives() {
-	await 120 "$1 to finish the download" transfer "$1" '.state == "done"'
+	await_within 120 "$1 to finish the download" \
+	    transfer "$1" '.state == "done"'
 	lists "$1" && cmp "$blob" "$(blob_at "$1")" ||
 	    fail "the model is incomplete on $1"
 }
@@ -51,11 +52,11 @@ begin_all() {
 		download $node
 	done
 	for node in n2 n3; do
-		await 60 "n4 to see the transfer to $node" flows $node n4
+		await "n4 to see the transfer to $node" flows $node n4
 	done
 	pull n4
-	await 60 'the transfer to n4 to start' flows n4
-	await 30 'the client to receive progress' \
+	await 'the transfer to n4 to start' flows n4
+	await 'the client to receive progress' \
 	    grep -q '"completed"' "$work/n4.pull"
 	giver=$(sed -n 's/.*"pulling from node \(n[23]\)".*/\1/p' \
 	    "$work/n4.pull")
@@ -78,7 +79,7 @@ begin_all
 set_bandwidth 0B
 ctl n1 config reload >"$work/reload.log"
 for node in n2 n3 n4; do
-	await 120 "$node to reject the download" \
+	await_within 120 "$node to reject the download" \
 	    transfer $node '.state == "failed"'
 	! lists $node && [ ! -e "$(blob_at $node)" ] ||
 	    fail "$node has the model"
@@ -93,13 +94,13 @@ set_bandwidth 400kB
 ctl n1 config reload >"$work/reload.log"
 former=$(pgrep -P "$(pid_of_node n1)" -x drover-router)
 kill -KILL "$former"
-await 60 'the router of n1 to end' ended "$former"
-await 60 'the new router of n1' knows_padded n1
+await 'the router of n1 to end' ended "$former"
+await 'the new router of n1' knows_padded n1
 begin_all
 
 # A replacement router resumes a download.
 kill -USR2 "$(pid_of_node "$other")"
-await 60 "the new router of $other to resume" \
+await "the new router of $other to resume" \
     grep -q 'resuming the download of padded' "$work/$other.log"
 
 # Kill the forwarding node and leave it down.  Kill the origin and restart it.

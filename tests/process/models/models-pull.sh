@@ -12,14 +12,14 @@ make_registry_certificate
 models_cluster 1 0B 0B n2 n3
 start registry python3 "$mock_program" registry "$work/port" \
     "$work/registry-models" "$work/pem"
-await 20 "the registry" test -f "$work/port"
+await "the registry" test -f "$work/port"
 library=127.0.0.1:$(cat "$work/port")/library
 model=$library/new
 # The registry's model has weights that no node has.
 cp -r "$work/n1-models" "$work/registry-models"
 names=$work/registry-models/manifests/registry.ollama.ai/library
 mv "$names/padded/latest" "$names/tiny/latest"
-await 30 "the feature level" has n1 cluster/status '.state.feature_level >= 17'
+await "the feature level" has n1 cluster/status '.state.feature_level >= 17'
 
 # said STATUS PATTERN VERB...: run droverctl, and check its status and output.
 said() {
@@ -43,7 +43,7 @@ said 3 'no spaces' model pull 'a b' n1
 said 0 'n3/ollama: done' model pull "$model" all --wait
 [ "$(grep -c "${digest:?}" "$work/registry.log")" -eq 1 ] ||
     fail "not downloaded exactly once: $(cat "$work/registry.log")"
-await 60 "three replicas" replicas 3
+await "three replicas" replicas 3
 said 0 'is on n2' model pull "$model" n2
 
 # Wanted replicas are protected, so that placement does not restore them.
@@ -54,7 +54,7 @@ said 0 'replicas left: 2' model remove "$model" n3 --preview
 said 3 'use --force.*LAST_COPY' model remove "$model" all --wait
 said 0 'is wanted' model remove "$model" all --preview
 said 0 ': done' model remove "$model" all --force "$model" --wait
-await 60 "no replica and no plan" replicas 0
+await "no replica and no plan" replicas 0
 said 0 '' model unmanage "$model"
 ctl n1 audit >"$work/audit"
 grep -q 'model.remove.*a test' "$work/audit" || fail "$(cat "$work/audit")"
@@ -69,15 +69,15 @@ keys C-u "model pull $model all" Enter
 see '2 more, beginning with'
 keys Enter
 see 'transfers'
-await 120 "three replicas" replicas 3
+await_within 120 "three replicas" replicas 3
 keys ":model remove $model n1 n2 -r unused" Enter
 see 'replicas left: 2'
 keys Enter
 see 'replicas left: 1'
 keys Enter
-await 30 "two plans" has n2 plans '.plans | length == 2'
+await "two plans" has n2 plans '.plans | length == 2'
 keys q
-await 120 "one replica" replicas 1
+await_within 120 "one replica" replicas 1
 
 # The last replica is protected while it is in use.
 curl -fsS "http://$(router_of n1)/api/generate" \
@@ -86,7 +86,7 @@ curl -fsS "http://$(router_of n1)/api/generate" \
 in_use() {
 	output_has 'is in use' ctl n2 model remove "$model" n3 --preview
 }
-await 30 "the model to be in use" in_use
+await "the model to be in use" in_use
 said 3 LAST_COPY model remove "$model" n3
 said 0 'n3: done' model remove "$model" n3 --force "$model" --wait
-await 30 "the model to leave memory and disk" replicas 0
+await "the model to leave memory and disk" replicas 0

@@ -42,13 +42,13 @@ plan_for() {
 }
 
 # Ollama has the model on disk, and would load it only on the first request.
-await 60 "the model is missing" fault model.missing '.state == "planned" and
+await "the model is missing" fault model.missing '.state == "planned" and
     .target == "n1/ollama" and .device == "tiny:latest"'
-await 30 "a plan to load the model is proposed" plan '.state == "proposed" and
+await "a plan to load the model is proposed" plan '.state == "proposed" and
     .strategy == "model.load"' model.missing
 "$ctl" approve "$(plan_for model.missing)" -r "load it" >/dev/null ||
     fail "cannot approve the plan"
-await 60 "the model is loaded" plan '.state == "succeeded"' model.missing
+await "the model is loaded" plan '.state == "succeeded"' model.missing
 fault model.missing '.state == "resolved"' || fail "$("$ctl" faults)"
 output_has '"name":"tiny:latest"' curl -sS "$real_url/api/ps" ||
     fail 'Ollama has not loaded the model'
@@ -76,15 +76,15 @@ talk() {
 real_url=$mad_url
 real_post /api/generate '{"model": "tiny", "prompt": "a", "stream": false}' \
     >"$work/generated.log"
-await 60 "the model is shown as loaded" models_are \
+await "the model is shown as loaded" models_are \
     '.backend == "mad" and .state == "loaded"'
 kill -USR2 "$mad"
-await 60 "bad output is detected" talk fault backend.badoutput \
+await "bad output is detected" talk fault backend.badoutput \
     '.state == "planned" and .target == "n1/mad"'
 "$ctl" reject "$(plan_for backend.badoutput)" -r "I look first" >/dev/null ||
     fail "cannot reject the plan"
 kill -USR2 "$mad"
-await 60 "the output is valid again" fault backend.badoutput \
+await "the output is valid again" fault backend.badoutput \
     '.state == "cleared"'
 ! fault backend.stuck 'true' ||
     fail "unexpected backend.stuck: $("$ctl" faults)"

@@ -26,15 +26,15 @@ for node in n2 n3 n4; do
 	    "    url: ${url_of[$node]}"
 done
 await_keys 4
-await 30 'a feature level that supports these plans' has n1 cluster/status \
+await 'a feature level that supports these plans' has n1 cluster/status \
     '.state.feature_level >= 11'
-await 60 'n1 to list all Ollama servers' has n1 backends \
+await 'n1 to list all Ollama servers' has n1 backends \
     '.backends | length == 4 and all(.state == "up")'
 knows_large() {
 	curl -sS "http://$(router_of "$1")/api/tags" | grep -q large:latest
 }
 for node in n2 n3 n4; do
-	await 30 "$node to list the model" knows_large "$node"
+	await "$node to list the model" knows_large "$node"
 done
 
 ctl n1 model copy large n2 n3 n4 --wait --timeout 200 -r 'for all' --yes \
@@ -62,7 +62,7 @@ given() {
 more_from() {
 	awk "BEGIN { exit !($(given "$1") > $2 + 0.1) }"
 }
-await 30 'n1 to log the bytes that it sent' more_from n1 1.8
+await 'n1 to log the bytes that it sent' more_from n1 1.8
 for node in n1 n2 n3 n4; do
 	awk "BEGIN { exit !($(given "$node") < 2.1) }" ||
 	    fail "$node sent too many copies $(given "$node") times"
@@ -71,11 +71,11 @@ done
 # A single receiver fetches parts from several nodes at once.  The router
 # handles the deletion with a table that is at least as new as the one awaited
 # here.
-await 60 'the plans to have acted' has n1 plans \
+await 'the plans to have acted' has n1 plans \
     '.plans | all(.state != "running")'
-await 30 'n4 to see all four replicas' has n4 models \
+await 'n4 to see all four replicas' has n4 models \
     '[.models[] | select(.name == "large:latest")] | length == 4'
-await 30 'n4 to see no running transfer' has n4 transfers \
+await 'n4 to see no running transfer' has n4 transfers \
     '.transfers | all(.state != "running")'
 curl -sSf -X DELETE "http://$(router_of n4)/api/delete" \
     -H 'Drover-Backend: n4/ollama' -d '{"model": "large"}' ||
@@ -88,5 +88,5 @@ curl -sSN --max-time 100 "http://$(router_of n4)/api/pull" \
     -d '{"model": "large"}' >"$work/pull"
 tail -n 1 "$work/pull" | grep -q success ||
     fail "the pull failed: $(cat "$work/pull")"
-await 30 'n2 to have given a part' more_from n2 "$n2"
-await 30 'n3 to have given a part' more_from n3 "$n3"
+await 'n2 to have given a part' more_from n2 "$n2"
+await 'n3 to have given a part' more_from n3 "$n3"

@@ -27,17 +27,17 @@ monitors() {
 	    .tables.device | any(.node == \"$1\" and .free > 0 and
 	    .name == \"filesystem/$2\" and (.label | endswith(\"/$3\")))"
 }
-await 30 'the first store' monitors n1 models n1-models
-await 30 'the second store' monitors n1 models-other other-models
+await 'the first store' monitors n1 models n1-models
+await 'the second store' monitors n1 models-other other-models
 
 # Damage is attributed only to the backend whose store has it.
 truncate -s -1 "$(find "$work/other-models/blobs" -size +100k)"
-await 60 'the damage to be found' has n1 faults '[.faults[] |
+await 'the damage to be found' has n1 faults '[.faults[] |
     select(.class == "model.damaged").target] == ["n1/other"]'
 
 kill_ollama() {
 	kill -KILL "$real_pid"
-	await 30 'Ollama to exit' ended "$real_pid"
+	await 'Ollama to exit' ended "$real_pid"
 }
 # start_ollama DIRECTORY: start n2's Ollama with that store, without models.
 start_ollama() {
@@ -45,8 +45,8 @@ start_ollama() {
 	    HTTPS_PROXY=http://127.0.0.1:9
 	start server "$work/ollama-$real_port"
 	real_pid=$last
-	await 60 'the moved store' monitors n2 models "$1"
-	await 60 'the backend' has n2 backends '.backends | all(.state == "up")'
+	await 'the moved store' monitors n2 models "$1"
+	await 'the backend' has n2 backends '.backends | all(.state == "up")'
 }
 pull() {
 	curl -sSN --max-time 200 "http://$(router_of n2)/api/pull" \
@@ -58,7 +58,7 @@ ends_with() {
 }
 kill_ollama
 start_ollama moved
-await 30 'n2 to see the model' has n2 models \
+await 'n2 to see the model' has n2 models \
     '.models | any(.name == "shared:latest")'
 
 curl -sSf "http://$(router_of n2)/api/generate" -o "$work/answer" \
@@ -85,16 +85,16 @@ set_bandwidth() {
 	ctl n1 config reload >"$work/reload.out"
 }
 set_bandwidth 30kB
-await 30 'droverd to pass the reload on' \
+await 'droverd to pass the reload on' \
     grep -q 'droverd.*: configuration reloaded' "$work/n1.log"
 : >"$work/pull.log"
 pull &
 client=$!
-await 30 'progress' grep -q '"completed":[1-9][0-9]\{4\}' "$work/pull.log"
+await 'progress' grep -q '"completed":[1-9][0-9]\{4\}' "$work/pull.log"
 kill -STOP "$real_pid"
 set_bandwidth 0B
 kill_ollama
-await 60 'the pull to wait' grep -q 'waiting for Ollama to restart' \
+await 'the pull to wait' grep -q 'waiting for Ollama to restart' \
     "$work/pull.log"
 start_ollama last
 wait "$client"
@@ -103,10 +103,10 @@ ends_with '{"status":"success"}'
     fail 'the small files were pulled instead of uploaded'
 
 # Only n1 has the price.
-await 60 'the energy to be reported' has n1 usage '.usage | any(.model ==
+await 'the energy to be reported' has n1 usage '.usage | any(.model ==
     "shared" and .requests == 1 and .estimated_wh > 0 and
     (.estimated_cost / .estimated_wh * 100 | round) == 32)'
-await 30 'the table to show the energy' \
+await 'the table to show the energy' \
     output_has 'est. Wh  *est. cost' ctl n1 usage
-await 30 'the CSV to show the energy' output_has \
+await 'the CSV to show the energy' output_has \
     '"shared",.*,[0-9]*[.][0-9]*,[0-9]*[.][0-9]*,' ctl n1 usage --csv

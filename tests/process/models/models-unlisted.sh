@@ -19,9 +19,9 @@ make_registry_certificate
 seat=--plain models_cluster 1 0B 0B n2
 start registry python3 "$mock_program" registry "$work/port" \
     "$work/n1-models" "$work/pem"
-await 20 "the registry" test -f "$work/port"
+await "the registry" test -f "$work/port"
 library=127.0.0.1:$(<"$work/port")/library
-await 30 "the feature level" has n1 cluster/status '.state.feature_level >= 17'
+await "the feature level" has n1 cluster/status '.state.feature_level >= 17'
 
 # create NODE NAME: give the node a model behind drover's back.
 create() {
@@ -42,7 +42,7 @@ pull_to_n2 "$model"
 # A model is created where its base model is, if the caller may manage it.
 key=$(ctl n1 key put maker --manage)
 for node in n1 n2; do
-	await 30 "the key at $node" curl -fs -H "X-Api-Key: $key" \
+	await "the key at $node" curl -fs -H "X-Api-Key: $key" \
 	    "http://$(router_of $node)/api/tags"
 done
 create n2 private-base

@@ -25,7 +25,7 @@ echo "{\"schemaVersion\": 2, \"config\": {\"digest\": \"\"},
 mock_server ollama ollama 0 forgotten:latest loaded=0
 start webhook python3 "$mock_program" webhook "$work/webhook.port" \
     "$work/alerts.log"
-await 60 'the receiver' test -s "$work/webhook.port"
+await 'the receiver' test -s "$work/webhook.port"
 cat >"$work/drover.conf" <<END
 node: {name: n1}
 collect: {interval: 500ms, model_store: $store}
@@ -37,10 +37,10 @@ notify:
 END
 start droverd "$bin/droverd" -f "$work/drover.conf" -r "$work/run" \
     -s "$work/state"
-await 60 'the model' grep -q forgotten "$work/state/model-use-ollama.json"
+await 'the model' grep -q forgotten "$work/state/model-use-ollama.json"
 
 cat /dev/zero >"$store/other" 2>/dev/null || true
-await 90 'an alert' \
+await_within 90 'an alert' \
     grep -q '"disk\.full".*filesystem/models' "$work/alerts.log"
 for text in '3.0 MiB' "OLLAMA_HOST=$mock_url ollama rm forgotten:latest"; do
 	grep -qF "$text" "$work/alerts.log" ||

@@ -10,11 +10,11 @@ node_with_ollama n1 one "${policy[@]}"
 real_post /api/copy '{"source": "tiny", "destination": "own"}'
 seat=--plain node_with_ollama n2 two "${policy[@]}"
 await_placement 2
-await 60 'the model to be seen' has n1 models '.models | any(.name ==
+await 'the model to be seen' has n1 models '.models | any(.name ==
     "own:latest")'
 
 ctl n1 model want own 1-2 --idle 5s >/dev/null
-await 90 'the first replica' placed n1 '.ready == ["n1/ollama"]'
+await_within 90 'the first replica' placed n1 '.ready == ["n1/ollama"]'
 
 # client NAME TOKENS PAUSE: send requests one at a time while NAME.on exists.
 client() {
@@ -31,8 +31,8 @@ client() {
 for name in a b c d e f; do
 	start "$name" client "$name" 100 0
 done
-await 120 'a second replica' placed n1 '.ready | length == 2'
-await 60 'the second replica to serve' \
+await_within 120 'a second replica' placed n1 '.ready | length == 2'
+await 'the second replica to serve' \
     grep -q '^200 n2/ollama' "$work"/?.answers
 rm "$work"/?.on
 
@@ -43,7 +43,7 @@ has_left() {
 	has n1 'plans?ended=yes' '.plans | any(.class == "placement.idle" and
 	    .node == "n1" and .state == "succeeded")' && lacks n1 own
 }
-await 200 'the replica on n1 to be removed' has_left
+await_within 200 'the replica on n1 to be removed' has_left
 rm "$work/few.on"
 wait "$last"
 placed n1 '.ready == ["n2/ollama"]' || fail "$(ctl n1 placements)"

@@ -36,24 +36,24 @@ runs_on() {
 		echo "$node/Wanted/loaded"
 	done | xargs)" ]
 }
-await 60 'n1 to list all models' has n1 backends \
+await 'n1 to list all models' has n1 backends \
     '[.backends[] | select(.state == "up" and .models_stored == 2)] |
     length == 2'
 runs_on || fail 'an unwanted model is loaded'
 
 ctl n1 model want wanted 1 --idle 2s >/dev/null
-await 120 'a replica' placed n1 '.ready | length == 1'
+await_within 120 'a replica' placed n1 '.ready | length == 1'
 first=$(ask n1 placements | jq -r '.placements[0].ready[0] | split("/")[0]')
 other=n$((3 - ${first#n}))
 runs_on "$first" || fail "no server runs on $first alone"
-await 60 'all to be well' is_quiet n1
+await 'all to be well' is_quiet n1
 
 ctl n1 drain "$first" -r 'new kernel' --yes >/dev/null
-await 120 "a replica on $other" placed n1 ".ready == [\"$other/llama\"]"
-await 60 "$first to be drained" has n1 "nodes/$first" \
+await_within 120 "a replica on $other" placed n1 ".ready == [\"$other/llama\"]"
+await "$first to be drained" has n1 "nodes/$first" \
     '.node.drain == "drained"'
 ctl n1 undrain "$first" >/dev/null
 
 ctl n1 model want wanted 0 >/dev/null
-await 180 'both servers to end' runs_on
-await 60 'all to be well' is_quiet n1
+await_within 180 'both servers to end' runs_on
+await 'all to be well' is_quiet n1

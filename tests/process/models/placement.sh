@@ -10,9 +10,9 @@ real_post /api/copy '{"source": "tiny", "destination": "Own"}'
 node_with_ollama n2 'fast, new'
 node_with_ollama n3 fast
 await_placement 3
-await 60 'three voters' members n1 voter 3
+await 'three voters' members n1 voter 3
 for node in n1 n2 n3; do
-	await 60 "$node to see the model" has $node models \
+	await "$node to see the model" has $node models \
 	    '.models | any(.name == "Own:latest")'
 done
 
@@ -28,11 +28,11 @@ refused 'that model has no placement' unwant own
 
 # No node has this label.
 ctl n2 model want own:latest 1 --labels fast,huge --idle 2s >/dev/null
-await 90 'a fault that says why' has n1 faults '.faults | any(.class ==
+await_within 90 'a fault that says why' has n1 faults '.faults | any(.class ==
     "placement.unmet" and .state != "suspected" and (.text | test("labels")))'
 # A new leader inherits the fault at once, but has its own findings a tick
 # later.
-await 30 'the list to report the failure' \
+await 'the list to report the failure' \
     output_has 'own cannot be placed' ctl n3 placements
 
 # approve CLASS NODE OPERATION...: approve the proposed plan, which must have
@@ -43,13 +43,13 @@ waits() {
 }
 approve() {
 	local id
-	await 90 "a plan for placement.$1 on $2" waits "$1" "$2"
+	await_within 90 "a plan for placement.$1 on $2" waits "$1" "$2"
 	id=$(ask "$asked" plans | jq ".plans[] | select(.node == \"$2\" and
 	    .state == \"proposed\" and .class == \"placement.$1\") | .id")
 	has "$asked" "plans/$id" "[.steps[].operation] | join(\" \") ==
 	    \"${*:3}\"" || fail "$(ctl "$asked" plan "$id")"
 	ctl "$asked" approve "$id" --yes -r 'as wanted' >/dev/null
-	await 120 "plan $id to succeed" has "$asked" "plans/$id" \
+	await_within 120 "plan $id to succeed" has "$asked" "plans/$id" \
 	    '.plans[0].state == "succeeded"'
 }
 asked=n1
@@ -62,7 +62,7 @@ curl -sSf "http://$(router_of n3)/api/generate" -d '{"model": "Own",
 curl -sS "${url_of[n2]}/api/ps" | jq -e '.models[0].expires_at > "2100"' \
     >/dev/null ||
     fail "the model is not kept loaded: $(curl -sS "${url_of[n2]}/api/ps")"
-await 60 'all to be well' is_quiet n1
+await 'all to be well' is_quiet n1
 placed n1 '.ready == ["n2/ollama"] and .idle_ms == 2000' ||
     fail "$(ctl n1 placements)"
 
@@ -80,15 +80,15 @@ output_has 'once Own:latest is ready' ctl n1 drain n2 -r 'new kernel' --yes ||
 drain_is() {
 	has n1 nodes/n2 ".node.drain == \"$1\""
 }
-await 90 'a plan to move the model' waits short n3
+await_within 90 'a plan to move the model' waits short n3
 drain_is waiting || fail "n2 does not wait: $(ctl n1 node n2)"
 approve short n3 model.pull model.keep model.unload
-await 60 'n2 to be drained' drain_is drained
+await 'n2 to be drained' drain_is drained
 holds n3 Own || fail 'n3 has not loaded the model'
 
 curl -sSf "${url_of[n2]}/api/generate" -d '{"model": "Own", "keep_alive": 0}' \
     >/dev/null
-await 60 'n2 to unload the model' \
+await 'n2 to unload the model' \
     has n1 models '.models | any(.name == "Own:latest"
     and .node == "n2" and .state == "stored")'
 ctl n1 undrain n2 >/dev/null

@@ -23,7 +23,7 @@ found_cluster 'backends:' '  - name: big' \
 join_node n2 'rpc:' '  head: n1' "  port: $((port_base + 4))" \
     '  user: nobody' "  command: /usr/bin/python3 $work/rpc.py"
 log=$work/n1/state/backends/big.log
-await 60 'the group to start' grep -q '^rpc ' "$log"
+await 'the group to start' grep -q '^rpc ' "$log"
 
 # users_below NODE NAME: print the users of the processes that this child of the
 # effector has started.

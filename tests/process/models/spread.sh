@@ -63,22 +63,22 @@ found_cluster 'backends:' '  - name: big' '    url: http://127.0.0.1:8080' \
     '    spread: [n9, n3]' \
     '  - name: plain' '    url: http://127.0.0.1:8081' \
     "    command: $real/bin/llama-server $options" '    spread: n4'
-await 120 'the missing RPC backend to be reported' backend plain \
+await_within 120 'the missing RPC backend to be reported' backend plain \
     '.message | test("has no RPC backend")'
-await 60 'the group to wait' waits_for 'n9: no node of this cluster'
-await 90 'its fault to say why' has n1 faults '.faults | any(
+await 'the group to wait' waits_for 'n9: no node of this cluster'
+await_within 90 'its fault to say why' has n1 faults '.faults | any(
     .target == "n1/big" and (.text | startswith("waits for n9: no node")))'
 sed -i 's/\[n9, /[n2, /' "$work/n1/drover.conf"
 stop_node n1
 run_node n1
-await 60 'the corrected name to apply' waits_for 'n2: no node of this cluster'
+await 'the corrected name to apply' waits_for 'n2: no node of this cluster'
 
 member n2 n1
 member n3 n2
-await 60 'n3 to refuse' waits_for 'n3: its rpc.head is not n1'
+await 'n3 to refuse' waits_for 'n3: its rpc.head is not n1'
 sed -i 's/head: n2/head: n1/' "$work/n3/drover.conf"
 ctl n3 config reload >/dev/null
-await 120 'a response from the group' answers n2
+await_within 120 'a response from the group' answers n2
 backend big '.spread == "n2,n3" or .spread == "n2, n3"' ||
     fail 'the members of the group are not shown'
 on_host n2 ss -Htln 'sport = 50052' | grep -q ' 127.0.0.1:50052 ' ||
@@ -97,28 +97,28 @@ start long on_host n1 curl -sSN -o /dev/null -D "$work/long.head" \
     \"model\": \"big-$$\", \"prompt\": \"hello\", \"max_tokens\": 100000000,
     \"ignore_eos\": true, \"stream\": true }"
 # The backend's row may still count the previous request.
-await 60 'the response to begin' grep -q '^HTTP/1.1 200' "$work/long.head"
-await 60 'a request to run' backend big '.in_flight == 1'
+await 'the response to begin' grep -q '^HTTP/1.1 200' "$work/long.head"
+await 'a request to run' backend big '.in_flight == 1'
 ctl n1 drain n3 -r kernel --yes --force n3 --deadline 4s >/dev/null
-await 60 'the drain to wait past its deadline' has n1 nodes/n3 \
+await 'the drain to wait past its deadline' has n1 nodes/n3 \
     '.node.drain == "late"'
 is_refused() {
 	[ "$(complete n2 4 -o /dev/null -w '%{http_code}' -m 5)" = 503 ]
 }
-await 60 'others to be refused' is_refused
+await 'others to be refused' is_refused
 pkill -f -- "curl .*big-$$"
-await 60 'n3 to be drained' has n1 nodes/n3 '.node.drain == "drained"'
+await 'n3 to be drained' has n1 nodes/n3 '.node.drain == "drained"'
 ctl n1 undrain n3 >/dev/null
-await 60 'a response after the drain' answers n2
+await 'a response after the drain' answers n2
 
 # The loss of an RPC server or of a host is also detected while the group is
 # idle.
 log=$work/n1/state/backends/big.log
 kill -KILL "$(rpc_server_of n2)"
-await 60 'the end of an RPC server to be seen' grep -q \
+await 'the end of an RPC server to be seen' grep -q \
     'waits for n2: its rpc-server or its router has ended' "$log"
-await 120 'a response with the new RPC server' answers n3
+await_within 120 'a response with the new RPC server' answers n3
 drop_packets 'ip saddr 10.0.0.3' 'ip daddr 10.0.0.3'
-await 90 'the group to end with n3' waits_for 'n3: '
+await_within 90 'the group to end with n3' waits_for 'n3: '
 drop_packets
-await 120 'a response once n3 is back' answers n2
+await_within 120 'a response once n3 is back' answers n2

@@ -6,10 +6,11 @@
 
 mock_trio affinity
 mock_load 4
-await 120 'the value to be shown' route_is '.tuned_affinity == "chats"'
-await 120 'the trial to end' trial '.state | test("succeeded|rolled|failed")'
+await_within 120 'the value to be shown' route_is '.tuned_affinity == "chats"'
+await_within 120 'the trial to end' \
+    trial '.state | test("succeeded|rolled|failed")'
 trial '.state == "rolled-back" and (.end_reason |
     test("affinity=chats is undone: .* % response speed"))' ||
     fail "$(ctl n1 plans --ended)"
-await 30 'the trial value to be removed' route_is '.tuned_affinity == ""'
+await 'the trial value to be removed' route_is '.tuned_affinity == ""'
 end_mock_load

@@ -25,10 +25,10 @@ is_blamed() {
 	! generate && shows offload '.blamed > 0'
 }
 
-await 30 "a response" generate
+await "a response" generate
 mock_set one '{"faults": {"m:latest": "fail"}}'
 ! generate || fail "the request did not fail"
-await 30 "the failure" shows route '.failures > 0'
-await 30 "an error of one request to be excused" shows offload '.blamed == 0'
+await "the failure" shows route '.failures > 0'
+await "an error of one request to be excused" shows offload '.blamed == 0'
 mock_set one '{"faults": {"m:latest": "drop"}}'
-await 60 "dropped connections to be blamed" is_blamed
+await "dropped connections to be blamed" is_blamed

@@ -25,9 +25,10 @@ has_kept() {
 	    (.end_reason | test(\"^threads=[0-9]+ is kept\"))) | .target] |
 	    unique | length == $1"
 }
-await 300 'the trial to end' trial '.state | test("succeeded|rolled|failed")'
+await_within 300 'the trial to end' \
+    trial '.state | test("succeeded|rolled|failed")'
 has_kept 1 || fail "$(ctl n1 plans --ended)"
-await 500 'the peer to keep the value too' has_kept 2
+await_within 500 'the peer to keep the value too' has_kept 2
 for name in tuned twin; do
 	output_has ' --threads ' command_of n1 "$name" ||
 	    fail "$(command_of n1 "$name")"

@@ -15,7 +15,7 @@ printf 'FROM %s\nPARAMETER num_thread 1\n' "$trained/smol.gguf" \
 # load_model PORT
 load_model() {
 	real_url=http://127.0.0.1:$1
-	await 60 'Ollama to respond' answers_at "$real_url/api/version"
+	await 'Ollama to respond' answers_at "$real_url/api/version"
 	HOME=$work OLLAMA_HOST=127.0.0.1:$1 "$real/bin/ollama" create smol \
 	    -f "$work/smol.Modelfile" >"$work/create.log" 2>&1
 	real_post /api/generate '{"model": "smol"}' >/dev/null
@@ -60,14 +60,15 @@ collect_interval=1s found_cluster "${tuning[@]/100s/30m}" 'backends:' \
     "$(kind=ollama entry peer "$peer" "$work/ollama-$peer")"
 load_model "$port"
 load_model "$peer"
-await 120 'both backends to serve' has n1 models \
+await_within 120 'both backends to serve' has n1 models \
     '[.models[] | select(.state == "loaded")] | length == 2'
 
 router=$(router_of n1)
 start clients python3 "$tests/helpers/busy-clients.py" "${router#*:}" smol 8 \
     "$work/stop"
 clients=$last
-await 1800 'the trial to end' trial '.state | test("succeeded|rolled|failed")'
+await_within 1800 'the trial to end' \
+    trial '.state | test("succeeded|rolled|failed")'
 jq -r .end_reason "$work/trial"
 if [ "$gain" -ge 15 ]; then
 	trial '.state == "succeeded" and .device == "slots=2"' ||

@@ -18,11 +18,12 @@ found_cluster "${tuning[@]}" 'backends:' \
 seat=--plain join_node n2 "${tuning[@]}" 'backends:' \
     "$(entry tuned "$port" "$work/server $port" slots)"
 await_keys 2
-await 60 'all backends to serve' has n1 models \
+await 'all backends to serve' has n1 models \
     '[.models[] | select(.state == "loaded")] | length == 3'
 mock_load 12
 
-await 120 'the trial to end' trial '.state | test("succeeded|rolled|failed")'
+await_within 120 'the trial to end' \
+    trial '.state | test("succeeded|rolled|failed")'
 trial '.state == "succeeded" and .target == "n2/tuned" and
     (.reason | contains("uses slots=1")) and
     (.end_reason | test("slots=2 is kept: \\+[0-9]+ % tokens per second"))' ||
@@ -30,14 +31,14 @@ trial '.state == "succeeded" and .target == "n2/tuned" and
 id=$(jq .id "$work/trial")
 slots_are "$port" 2 || fail 'the kept slot count is not in effect'
 slots_are "$peer" 1 || fail 'a peer was changed'
-await 30 'an event' output_has 'slots=2 is kept' ctl n1 events
+await 'an event' output_has 'slots=2 is kept' ctl n1 events
 end_mock_load
 
 ctl n1 restart n2/tuned -r test -y >/dev/null
-await 60 'a restart' has n1 'plans?ended=yes' '.plans |
+await 'a restart' has n1 'plans?ended=yes' '.plans |
     any(.strategy == "backend.restart" and .state == "succeeded")'
 slots_are "$port" 2 || fail 'the backend restarted without the kept value'
 ctl n1 rollback "$id" -r test >/dev/null
-await 60 'the rollback' trial '.state == "rolled-back"'
+await 'the rollback' trial '.state == "rolled-back"'
 slots_are "$port" 1 || fail 'the rollback did not restore the slots'
 ! grep kept "$work/n2/state/tuning/tuned" || fail 'the value is still kept'

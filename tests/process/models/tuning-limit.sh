@@ -8,20 +8,21 @@
 
 mock_trio limit -u 1
 mock_load 12 6
-await 120 'the trial to end' trial '.state | test("succeeded|rolled|failed")'
+await_within 120 'the trial to end' \
+    trial '.state | test("succeeded|rolled|failed")'
 trial '.state == "succeeded" and (.reason | contains("uses limit=2")) and
     (.end_reason | test("limit=1 is kept: \\+[0-9]+ % tokens per second"))' ||
     fail "$(ctl n1 plans --ended)"
 id=$(jq .id "$work/trial")
 output_lacks quarantine ctl n1 plan "$id" ||
     fail 'the backend was taken out of service'
-await 30 'the limit to apply' route_is '.tuned_limit == 1 and .limit == 1'
+await 'the limit to apply' route_is '.tuned_limit == 1 and .limit == 1'
 end_mock_load
 
 kill_core n2
-await 60 'its core to be back' has n2 models '.models | length > 0'
-await 60 'the limit to apply again' output_has '"tuned_limit": *1' \
+await 'its core to be back' has n2 models '.models | length > 0'
+await 'the limit to apply again' output_has '"tuned_limit": *1' \
     "$bin/droverstat" -d "$work/n2/run" -j -t route
 ctl n1 rollback "$id" -r test >/dev/null
-await 60 'the rollback' trial '.state == "rolled-back"'
-await 30 'both slots to be used' route_is '.tuned_limit == 0 and .limit == 2'
+await 'the rollback' trial '.state == "rolled-back"'
+await 'both slots to be used' route_is '.tuned_limit == 0 and .limit == 2'

@@ -13,16 +13,16 @@ loaded_with() {
 }
 
 ollama_pair 'slots, kv, context'
-await 200 'the trial to begin' trial '.state == "verifying"'
+await_within 200 'the trial to begin' trial '.state == "verifying"'
 trial '.device == "slots=2"' || fail "$(ctl n1 plans --ended)"
 loaded_with ' Parallel:2 .* KvSize:8192 ' || fail "$(cat "$work/loaded")"
 ctl n1 rollback "$(jq .id "$work/trial")" -r test >/dev/null
-await 100 'the rollback' trial '.state == "rolled-back"'
+await_within 100 'the rollback' trial '.state == "rolled-back"'
 loaded_with ' Parallel:1 .* KvSize:4096 ' || fail "$(cat "$work/loaded")"
 await_answers
 
 printf 'kept %s\n' kv=q8_0 context=8192 >>"$work/n1/state/tuning/tuned"
 ctl n1 restart n1/tuned -r test -y >/dev/null
-await 100 'a restart' has n1 'plans?ended=yes' '.plans |
+await_within 100 'a restart' has n1 'plans?ended=yes' '.plans |
     any(.strategy == "backend.restart" and .state == "succeeded")'
 loaded_with ' KvSize:8192 KvCacheType:q8_0 ' || fail "$(cat "$work/loaded")"

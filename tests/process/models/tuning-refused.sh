@@ -7,11 +7,12 @@
 . "$tests/lib/tuning-library.sh"
 
 real_pair kv
-await 200 'the trial to end' trial '.state | test("succeeded|rolled|failed")'
+await_within 200 'the trial to end' \
+    trial '.state | test("succeeded|rolled|failed")'
 trial '.state == "rolled-back" and
     (.end_reason | startswith("the backend does not work with kv=q8_0"))' ||
     fail "$(ctl n1 plans --ended)"
-await 30 'the fault to end' has n1 faults '.faults |
+await_within 30 'the fault to end' has n1 faults '.faults |
     all(.class != "tune.trial" or .state == "cleared")'
 await_answers
 output_lacks q8_0 command_of n1 tuned || fail "$(command_of n1 tuned)"

@@ -6,11 +6,11 @@
 . "$tests/lib/tuning-library.sh"
 
 real_pair context
-await 200 'the trial to begin' trial '.state == "verifying"'
+await_within 200 'the trial to begin' trial '.state == "verifying"'
 output_has '-c 1024 .* --ctx-size 2048' command_of n1 tuned ||
     fail "$(command_of n1 tuned)"
 kill_core n1
-await 100 'the trial to be rolled back' trial '.state == "rolled-back"'
+await_within 100 'the trial to be rolled back' trial '.state == "rolled-back"'
 trial '.end_reason |
     startswith("context=2048 is undone: the current leader")' ||
     fail "$(ctl n1 plans --ended)"

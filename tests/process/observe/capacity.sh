@@ -71,8 +71,8 @@ is_measured() {
 }
 
 start droverd "$bin/droverd" -f "$work/drover.conf" -r "$segments" -s "$state"
-await 60 "the disk is measured" is_measured
-await 60 "the link to the series" test -L "$segments/rrd"
+await "the disk is measured" is_measured
+await "the link to the series" test -L "$segments/rrd"
 
 free=$(ctl -j node here | jq .node.store_free_share)
 
@@ -123,7 +123,7 @@ done
     fail "responses were mixed up"
 
 # A remote viewer gets the forecast with droverctl and in the console.
-await 60 "the account to be created" ctl account put alice viewer
+await "the account to be created" ctl account put alice viewer
 (umask 077 && ctl -j account token alice --expires 1d | jq -r .token \
     >"$work/token")
 far=(-c "localhost:$port_base" --ca "$state/api.crt" --token-file "$work/token")

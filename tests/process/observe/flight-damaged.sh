@@ -12,7 +12,7 @@ run() {
 	start "$1" "$bin/droverd" -f "$work/drover.conf" -r "$work/run" \
 	    -s "$work/state"
 	droverd=$last
-	await 20 "the flight log of $1" is_there "$1"
+	await "the flight log of $1" is_there "$1"
 }
 is_there() {
 	"$bin/droverstat" -A "$(date -u +%FT%TZ)" -t node -c name &&
@@ -21,7 +21,7 @@ is_there() {
 }
 end() {
 	kill -TERM "$droverd"
-	await 30 "droverd exits" gone "$droverd"
+	await "droverd exits" gone "$droverd"
 }
 
 run a
@@ -37,7 +37,7 @@ run abc
     fail "the earlier recording is lost: $(cat "$work/node.log")"
 # If the recorder has not created its own file by its first check, it checks the
 # previous file first and this one a minute later.
-await 80 "the damage is reported" output_has \
+await_within 80 "the damage is reported" output_has \
     "store.trouble.*${file##*/} is partly corrupt" \
     "$bin/droverstat" -e
 [ "$("$bin/droverstat" -e | grep -c "${file##*/} is partly")" -eq 1 ] ||

@@ -12,7 +12,7 @@ routers=yes router_lines='  outage_time: 0s'
 collect_lines="  nvml_library: $DROVER_BUILD/tests/libfake-nvml-new.so
   kernel_log: /dev/null"
 three_routers
-await 60 "three voters" members n1 voter 3
+await "three voters" members n1 voter 3
 
 graph() {
 	"$bin/drovergraph" -d "$work/n1/run" "$@" 2>"$work/warning"
@@ -24,8 +24,8 @@ graph_has() {
 
 # Only the routers that the clients use count their requests.
 load first -c 8 -n 48 "$((port_base + 5))"
-await 20 "the model's requests" graph_has 'max > 0' -s -60s model/mock:requests
-await 20 "the request rate" has n1 queues 'any(.queues[]; .request_rate > 0)'
+await "the model's requests" graph_has 'max > 0' -s -60s model/mock:requests
+await "the request rate" has n1 queues 'any(.queues[]; .request_rate > 0)'
 has n1 queues '[.queues[] | select(.request_rate > 0) | .node] == ["n1"]' ||
     fail "requests are counted twice: $(ask n1 queues)"
 ! graph model/typo >/dev/null || fail "a graph of an unknown model"
@@ -42,11 +42,11 @@ split_by_key() {
 	graph -s -10min -j --by key model/mock:requests |
 	    jq -e '[.curves[] | [.part, .whole]] == [["127.0.0.1", 48]]'
 }
-await 20 "the split by key" split_by_key
+await "the split by key" split_by_key
 heat_map_counts() {
 	graph -s -10min --heat-map duration | finds 'requests 48 '
 }
-await 20 "the heat map" heat_map_counts
+await "the heat map" heat_map_counts
 graph -o "$work/heat.png" --heat-map duration ||
     fail "no image of the heat map: $(cat "$work/warning")"
 ! graph --by key ttft_p95 || fail "a percentile was split by key"
@@ -69,15 +69,15 @@ is_gap() {
 	    (.models | length == 1 and all(.state == "unknown"))'
 }
 kill_node n3
-await 30 "a gap for n3" is_gap n1
-await 20 "a gap in the graph" graph_has 'length == 0' -s -2s n3:gpu/0:busy
+await "a gap for n3" is_gap n1
+await "a gap in the graph" graph_has 'length == 0' -s -2s n3:gpu/0:busy
 graph_has 'length > 0' -s -2h n3:gpu/0:busy >/dev/null ||
     fail "no local history"
 grep -q '^drovergraph: n3 cannot be reached' "$work/warning" ||
     fail "no warning: $(cat "$work/warning")"
 stop_node n2
 run_node n2
-await 30 "the rows of n3 after a restart" is_gap n2
+await "the rows of n3 after a restart" is_gap n2
 
 # Requests that find no backend are errors.
 graph_has 'max == 0' -s -5min model/mock:errors >/dev/null ||
@@ -85,4 +85,4 @@ graph_has 'max == 0' -s -5min model/mock:errors >/dev/null ||
 behave "$(backend_port 1)" crash
 behave "$(backend_port 2)" crash
 load second -c 4 -n 4 "$((port_base + 5))"
-await 20 "the errors" graph_has 'max > 0' -s -60s 'model/*:errors'
+await "the errors" graph_has 'max > 0' -s -60s 'model/*:errors'

@@ -27,7 +27,7 @@ droverd=$last
 told() {
 	[ "$("$bin/droverstat" -d "$run" -e | grep -c "$1")" -ge "$2" ]
 }
-await 30 "steps are recorded" has_steps 10
+await "steps are recorded" has_steps 10
 
 # Fill the disk completely.  Existing records must be kept.
 before=$(steps | wc -l)
@@ -36,29 +36,29 @@ full() {
 	    2>/dev/null || true
 	told store.trouble 1
 }
-await 30 "the recording failure is reported" full
+await "the recording failure is reported" full
 "$bin/droverstat" -d "$run" -e | grep 'store.trouble' |
     grep -q 'No space' || fail "the event gives no reason"
 shown=$(version)
-await 30 "the segment is still updated" shown_on "$shown" 10
+await "the segment is still updated" shown_on "$shown" 10
 rm "$state/ballast"
-await 20 "the recovery is reported" told store.mended 1
-await 20 "recording continues" has_steps $((before + 20))
+await "the recovery is reported" told store.mended 1
+await "recording continues" has_steps $((before + 20))
 
 # Restart the recorder on a read-only file system.
 mount --bind "$state/flight" "$state/flight" &&
     mount -o remount,bind,ro "$state/flight" || fail "cannot mount read-only"
 pkill -KILL -P "$droverd" -x drover-recorder || fail "no recorder to kill"
-await 20 "the second failure is reported" told store.trouble 2
+await "the second failure is reported" told store.trouble 2
 "$bin/droverstat" -d "$run" -e | grep 'store.trouble' |
     grep -q 'Read-only' || fail "the event gives no reason"
 shown=$(version)
-await 30 "the segment is still updated" shown_on "$shown" 10
+await "the segment is still updated" shown_on "$shown" 10
 before=$(steps | wc -l)
 # Unmount lazily, because the recorder may be creating a file there.
 umount -l "$state/flight"
-await 20 "the second recovery is reported" told store.mended 2
-await 20 "recording continues again" has_steps $((before + 20))
+await "the second recovery is reported" told store.mended 2
+await "recording continues again" has_steps $((before + 20))
 steps >/dev/null || fail "part of the recording is damaged"
 kill -TERM "$droverd"
-await 30 "droverd to exit" gone "$droverd"
+await "droverd to exit" gone "$droverd"

@@ -10,27 +10,27 @@ history_conf "router:" '  listen: ""' "store:" "  series: off"
 start_node() {
 	start droverd env "DROVER_TEST_NODE=$work" "$bin/droverd" \
 	    -f "$work/drover.conf"
-	await 60 "steps are recorded" has_steps $(($1 + 5))
+	await "steps are recorded" has_steps $(($1 + 5))
 }
 # Succeed if ten steps are recorded without a change of the log's files.
 records_without_writing() {
 	local size
 	size=$(stat -c %s "$state"/flight/*.flight)
-	await 60 "more steps" has_steps $(($(steps | wc -l) + 10))
+	await "more steps" has_steps $(($(steps | wc -l) + 10))
 	[ "$(stat -c %s "$state"/flight/*.flight)" = "$size" ]
 }
 
 start_node 0
-await 30 "records are kept off the disk" records_without_writing
+await "records are kept off the disk" records_without_writing
 steps >"$work/before"
 count=$(wc -l <"$work/before")
 kill_marked "DROVER_TEST_NODE=$work"
 wait "$last" || true
 start_node "$count"
-await 60 "the recorder is up" grep -q 'recorder: up' "$work/droverd.log"
+await "the recorder is up" grep -q 'recorder: up' "$work/droverd.log"
 steps | sed -n "1,${count}p" | cmp - "$work/before" || fail "a crash lost steps"
 
-await 30 "records are kept off the disk again" records_without_writing
+await "records are kept off the disk again" records_without_writing
 count=$(steps | wc -l)
 "$bin/droverctl" -d "$run" store flush
 kill_marked "DROVER_TEST_NODE=$work"

@@ -10,12 +10,12 @@ client=$tests/helpers/counts-client.py
 # shellcheck disable=SC2034 # for cluster-library.sh
 routers=yes
 three_routers
-await 60 "three voters" members n1 voter 3
+await "three voters" members n1 voter 3
 lists_model() {
 	curl -sSf "$(router_of "$1")/api/tags" | finds '"mock'
 }
 for node in n1 n2 n3; do
-	await 60 "the model at $node" lists_model $node
+	await "the model at $node" lists_model $node
 done
 
 # send SEED COUNT
@@ -41,7 +41,7 @@ print_totals() {
 	done
 }
 check_history() {
-	(await 30 "the history of $1" agrees "$1") ||
+	(await_within 30 "the history of $1" agrees "$1") ||
 	    fail "$1: $(cat "$work/difference")$(print_totals)"
 }
 
@@ -54,7 +54,7 @@ stream_has_ended() {
 	[ "$(sum_nodes requests)" -ge 1 ]
 }
 "$client" stream "$work/ledger" "$(router_of n1)" || fail "the stream failed"
-await 30 "the end of the stream" stream_has_ended
+await "the end of the stream" stream_has_ended
 [ "$(sum_nodes tokens)" -lt 110 ] ||
     fail "the nodes have $(sum_nodes tokens) tokens instead of 80"
 

@@ -10,7 +10,7 @@ time_scale 4
 # shellcheck disable=SC2034 # for cluster-library.sh
 routers=yes
 three_routers
-await 60 "three voters" members n1 voter 3
+await "three voters" members n1 voter 3
 
 # has_passed TIME SECONDS
 has_passed() {
@@ -19,29 +19,29 @@ has_passed() {
 
 # The oldest member, which is asked first, misses the requests.
 stop_node n1
-await 30 "n2 misses n1" has n2 nodes \
+await "n2 misses n1" has n2 nodes \
     '.nodes[] | select(.name == "n1") | .state != "up"'
 from=$(date +%s)
-await 30 "n1 has been off for longer than a replay gap" has_passed "$from" 11
+await "n1 has been off for longer than a replay gap" has_passed "$from" 11
 off=$(date +%s)
 load first -c 8 -n 48 "$((port_base + 6))"
 requests() {
 	echo "history?object=model/mock&metric=requests&start=$from&step=1$1"
 }
-await 20 "n2 has the requests" has n2 \
+await "n2 has the requests" has n2 \
     "$(requests '&columns=60&local=yes')" '.whole | round == 48'
 to=$(($(date +%s) + 1))
 query=$(requests "&columns=$((to - from + 1))")
-await 20 "the period is over" has_passed "$to" 2
+await "the period is over" has_passed "$to" 2
 run_node n1
-await 30 "n1 is back" is_up n2 n1
+await "n1 is back" is_up n2 n1
 configure n4
 join_n4() {
 	join n4 "$(invite n1 --plain)"
 }
-await 60 "n4 joins" join_n4
+await "n4 joins" join_n4
 run_node n4
-await 30 "n4 has the view" is_up n4 n1
+await "n4 has the view" is_up n4 n1
 
 # same_as_n2 NODE
 same_as_n2() {
@@ -51,7 +51,7 @@ same_as_n2() {
 	    has "$1" "$query" ".values == $wanted"
 }
 for node in n1 n3 n4; do
-	await 20 "$node agrees with n2" same_as_n2 $node
+	await "$node agrees with n2" same_as_n2 $node
 done
 
 has n4 "$query" '.whole | round == 48' ||
@@ -60,7 +60,7 @@ has n4 "${query/=requests/=duration}" '[.counts[][]?] | add | round == 48' ||
     fail "wrong histogram"
 
 # A non-member gets the history of other nodes through a member.
-await 20 "n4 has the history of n3" has n4 \
+await "n4 has the history of n3" has n4 \
     "history?node=n3&metric=load1&start=$off&step=1&columns=2" \
     '.values[0][0] != null and .unreachable == []'
 
@@ -84,6 +84,6 @@ grep -q 'run the command on n[123]$' "$work/out" ||
 
 kill_node n2
 kill_node n3
-await 30 "n1 reports incomplete history" has n1 "$query" \
+await "n1 reports incomplete history" has n1 "$query" \
     '.incomplete and .unreachable == ["n2", "n3"] and
     all(.values[]?; .[0] != 0)'

@@ -38,19 +38,19 @@ done
 configure 0B
 start droverd "$bin/droverd" -f "$work/drover.conf"
 droverd=$last
-await 30 "the node's time series" has_series
+await "the node's time series" has_series
 compgen -G "$state/flight/00000001-*" >/dev/null ||
     fail "history was deleted without a limit"
 
 reload 256MiB
-await 20 "the directory to fit" fits 256
+await "the directory to fit" fits 256
 compgen -G "$state/flight/00000025-*" >/dev/null ||
     fail "more history was deleted than necessary"
 
 # A new series takes its space from the flight log.
 fallocate -l 40M "$state/other"
 rm "$state/rrd/here/node.rrd"
-await 30 "a new time series" has_series
+await "a new time series" has_series
 fits 256 || fail "the directory has grown to $(du -sm "$state")"
 
 # Other files are never deleted, and no series is added beyond the limit.
@@ -60,8 +60,8 @@ has_refusal() {
 	! has_series && grep -q 'node: not created, because store.size' \
 	    "$work/droverd.log"
 }
-await 30 "the series to be refused" has_refusal
+await "the series to be refused" has_refusal
 reload 257MiB
-await 20 "the warning" has_event 'store.trouble.*MiB of files cannot be deleted'
+await "the warning" has_event 'store.trouble.*MiB of files cannot be deleted'
 reload 1GiB
-await 20 "the recovery" has_event 'store.mended.*fits in store.size again'
+await "the recovery" has_event 'store.mended.*fits in store.size again'

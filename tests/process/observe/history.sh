@@ -18,7 +18,7 @@ no_gap() {
 		{ instance = $1; step = $2 }
 		END { exit bad }'
 }
-await 30 "steps are recorded" has_steps 20
+await "steps are recorded" has_steps 20
 [ "$(readlink "$run/flight")" = "$state/flight" ] ||
     fail "no link to the flight log beside the segments"
 
@@ -30,7 +30,7 @@ for round in 1 2 3; do
 	# Count only after the kill, so that the awaited steps come from the new
 	# recorder.
 	before=$(steps | wc -l)
-	await 20 "recording continues after kill $round" \
+	await "recording continues after kill $round" \
 	    has_steps $((before + 20))
 done
 no_gap || fail "steps are missing after kills of the recorder"
@@ -40,10 +40,11 @@ no_gap || fail "steps are missing after kills of the recorder"
 recorder=$(pgrep -P "$droverd" -x drover-recorder)
 shown=$(version)
 kill -STOP "$recorder"
-await 20 "the core publishes while the recorder is stopped" shown_on "$shown" 20
+await_within 20 "the core publishes while the recorder is stopped" \
+    shown_on "$shown" 20
 kill -CONT "$recorder"
 more=$(($(steps | wc -l) + 25))
-await 20 "recording continues" has_steps "$more"
+await "recording continues" has_steps "$more"
 no_gap || fail "steps are missing after a pause of the recorder"
 
 # A killed core is followed by a new instance, and neither has a gap.
@@ -51,7 +52,7 @@ pkill -KILL -P "$droverd" -x drover-core || fail "no core to kill"
 two_instances() {
 	[ "$(steps | cut -d' ' -f1 | uniq | wc -l)" -eq 2 ]
 }
-await 20 "the next core is recorded" two_instances
+await "the next core is recorded" two_instances
 no_gap || fail "steps are missing after a kill of the core"
 
 # A live snapshot and the record of the same version must be identical.
@@ -76,7 +77,7 @@ same_moment() {
 	done
 	return 1
 }
-await 30 "a version in both the segment and the recording" same_moment
+await "a version in both the segment and the recording" same_moment
 output_has 'the flight log starts at' \
     "$bin/droverstat" -d "$run" --at 3d ||
     fail "the start of the flight log is not reported"
@@ -87,7 +88,7 @@ flushed() {
 	    [ "$("$DROVER_SOURCE/tests/check/rrdrows" \
 	    "$run/rrd/here/node.rrd" | grep -c ' cpu_busy ')" -ge 2 ]
 }
-await 40 "rows of the series" flushed
+await "rows of the series" flushed
 # rrdtool can read the files.
 if have rrdtool; then
 	rrd=$run/rrd/here/node.rrd
@@ -185,7 +186,7 @@ keys q
 see '^ended: 0'
 
 kill -TERM "$droverd"
-await 30 "droverd to exit" gone "$droverd"
+await "droverd to exit" gone "$droverd"
 # The flight log can be read while droverd is not running.
 "$bin/droverstat" -d "$run" --at 1s -t process | grep -q '^core ' ||
     fail "replay fails without a running droverd"
@@ -198,8 +199,8 @@ start again "$bin/droverd" -f "$work/drover.conf"
 is_reported() {
 	"$bin/droverstat" -d "$run" -e | grep store.trouble | grep -q "$1"
 }
-await 20 "the truncated series is reported" is_reported 'not a valid RRD file'
-await 20 "the truncated record is reported" is_reported 'corrupt bytes after'
-await 20 "recording continues" has_steps $((before + 10))
+await "the truncated series is reported" is_reported 'not a valid RRD file'
+await "the truncated record is reported" is_reported 'corrupt bytes after'
+await "recording continues" has_steps $((before + 10))
 kill -TERM "$last"
-await 30 "droverd to exit" gone "$last"
+await "droverd to exit" gone "$last"

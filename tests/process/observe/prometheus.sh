@@ -25,7 +25,7 @@ routers=yes
 collect_lines="  nvml_library: $DROVER_BUILD/tests/libfake-nvml-new.so
   kernel_log: /dev/null"
 three_routers
-await 60 "three voters" members n1 voter 3
+await "three voters" members n1 voter 3
 
 mkdir "$work/files"
 write_file() {
@@ -70,7 +70,7 @@ query() {
 	    jq -e ".status == \"success\" and (.data.result | $2)" \
 	    "$work/answer" >/dev/null
 }
-await 120 "all to be scraped" query 'sum(up) == 4' 'length == 1'
+await_within 120 "all to be scraped" query 'sum(up) == 4' 'length == 1'
 # A scrape that takes longer than its interval leaves no series until the next.
 query 'max_over_time(node_textfile_scrape_error[5m])' '.[0].value[1] == "0"' ||
     fail "node_exporter refuses the file: $(cat "$work/exporter.log")"
@@ -94,7 +94,7 @@ is_sound() {
 	    alerts DroverSilent 'length == 0' &&
 	    alerts DroverFileOld 'length == 0'
 }
-await 60 "no alerts on a healthy cluster" is_sound
+await "no alerts on a healthy cluster" is_sound
 
 load asked -c 4 -n 40 -k 4 "$(router_of n1 | sed 's/.*://')"
 # panel TITLE NUMBER: print a query of the dashboard.  Its rates are removed, so
@@ -107,7 +107,7 @@ panel() {
 }
 # shows TITLE NUMBER FILTER: wait until the query's values match the filter.
 shows() {
-	(await 30 "a panel" query "$(panel "$1" "$2")" \
+	(await_within 30 "a panel" query "$(panel "$1" "$2")" \
 	    "map(.value[1] | tonumber) | length > 0 and ($3)") ||
 	    fail "the panel \"$1\" does not show $3: $(cat "$work/answer")"
 }
@@ -138,8 +138,8 @@ counts_rows() {
 	write_file
 	query "$(panel "$1" 0 | head -n 1)" ".[0].value[1] == \"$count\""
 }
-await 60 "the number of plans" counts_rows "Plans that wait" plan proposed
-await 60 "the number of faults" counts_rows Faults fault \
+await "the number of plans" counts_rows "Plans that wait" plan proposed
+await "the number of faults" counts_rows Faults fault \
     'open|planned|healing|verifying|silenced|escalated'
 shows "Starts of droverd's processes" 0 'all(. < 5)'
 # Each node has one series of a share, although two jobs scrape it.
@@ -159,12 +159,12 @@ await_leader n1
 [ "$leading" = n1 ] || ctl n1 cluster transfer n1 || fail "n1 is not the leader"
 kill_node n3
 # Only the leader reports this, because n3 exports nothing.
-await 60 "the alert that n3 is down" alerts DroverNodeDown \
+await "the alert that n3 is down" alerts DroverNodeDown \
     'length == 1 and .[0].node == "n3"'
-await 30 "the alert that its droverd is silent" alerts DroverSilent \
+await "the alert that its droverd is silent" alerts DroverSilent \
     "length == 1 and .[0].instance == \"$(router_of n3)\""
 shows "Nodes down" 0 '. == [1]'
-await 20 "the fault and its plan" query \
+await "the fault and its plan" query \
     'drover_plan_info{job="drover"} and on (node) drover_fault_info' \
     'length > 0'
 # gives EXPRESSION: succeed if the query has a result.  Otherwise rewrite the
@@ -176,32 +176,32 @@ gives() {
 	    grep -q '^{"status":"success".*"result":\[[^]]' "$work/answer" ||
 	    { write_file; false; }
 }
-await 60 "the file to be read again" gives 'drover_plan_info{job="node"}'
+await "the file to be read again" gives 'drover_plan_info{job="node"}'
 
 rules_work || fail "a rule fails: $(cat "$work/answer")"
 
 # Every metric that the examples use is available from both sources.
 for name in $(grep -oh 'drover_[a-z0-9_]*' "$rules" "$dashboard" | sort -u); do
 	for job in drover node; do
-		await 60 "$job to have $name" gives "$name{job=\"$job\"}"
+		await "$job to have $name" gives "$name{job=\"$job\"}"
 	done
 done
 jq -r '.panels[].targets[]?.expr' "$dashboard" |
     sed 's/\$__rate_interval/1m/g; s/\$node/.*/g' >"$work/expressions"
 [ -s "$work/expressions" ] || fail "a dashboard without expressions"
 while read -r expression; do
-	(await 30 "a panel" gives "$expression") ||
+	(await_within 30 "a panel" gives "$expression") ||
 	    fail "the dashboard shows nothing for $expression: $(
 	    cat "$work/answer")"
 done <"$work/expressions"
 
 # Kill both at once.  With a pause between them, n1 would continue alone.
 run_node n3
-await 60 "three voters again" members n1 voter 3
+await "three voters again" members n1 voter 3
 kill_node n2
 kill_node n3
 nobody_leads() {
 	write_file
 	alerts DroverNoLeader 'length == 1'
 }
-await 60 "the alert that there is no leader" nobody_leads
+await "the alert that there is no leader" nobody_leads

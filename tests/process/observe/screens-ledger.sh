@@ -21,7 +21,7 @@ real_start llama-server 0 -m "$real/large.gguf" --alias coder
 join_node n2 "backends: [{name: llama, url: \"$real_url\"}]"
 for node in n1 n2; do
 	for model in tiny coder; do
-		await 60 "$model at $node" output_has "\"$model" \
+		await "$model at $node" output_has "\"$model" \
 		    curl -sSf "$(router_of $node)/api/tags"
 	done
 done

@@ -9,7 +9,7 @@ command -v jq >/dev/null || skip "jq is not installed"
 mock_server backend ollama 0 small loaded=1 tokens=1
 start collector python3 "$mock_program" otlp "$work/collector.port" \
     "$work/seen" "x-token: secret-of-ours"
-await 30 "a collector" test -s "$work/collector.port"
+await "a collector" test -s "$work/collector.port"
 echo 'X-Token: secret-of-ours' >"$work/headers"
 touch "$work/seen"
 backends=("backends:" "  - name: one"
@@ -58,7 +58,7 @@ exporter_runs() {
 trace=0af7651916cd43dd8448eb211c80319c
 parent=b7ad6b7169203331
 router_run "${backends[@]}"
-await 30 "a response" answers
+await "a response" answers
 [ "$(ask plain -H "traceparent: 00-$trace-$parent-01")" = 200 ] ||
     fail "$(<"$work/answer")"
 [ "$(forwarded)" = "00-$trace-$parent-01" ] ||
@@ -71,19 +71,19 @@ printf '%s\n' 'telemetry:' "  headers: $work/headers" \
     >>"$work/drover.conf"
 kill -HUP "$droverd"
 # The exporter starts at the current end of the log.
-await 30 "the exporter" test -s "$work/state/telemetry.place"
+await "the exporter" test -s "$work/state/telemetry.place"
 own_span() {
 	ask traced -H "traceparent: 00-$trace-$parent-01" >/dev/null
 	[ "$(forwarded)" != "00-$trace-$parent-01" ]
 }
-await 30 "a span of the router" own_span
+await "a span of the router" own_span
 span=$(forwarded | sed -n "s/^00-$trace-\(.*\)-01/\1/p")
 # Requests sent before the router reloaded have the same request id.
 traced_span() {
 	span_of traced | jq -ec --arg span "$span" \
 	    'select(.spans.spanId == $span)'
 }
-await 20 "the span $span of a request" traced_span
+await "the span $span of a request" traced_span
 traced_span | jq -e --arg trace $trace --arg parent $parent \
     --arg span "$span" '.spans.traceId == $trace and
     .spans.parentSpanId == $parent and .spans.spanId == $span and
@@ -101,11 +101,11 @@ traced_span | jq -e --arg trace $trace --arg parent $parent \
     (.resource | .["service.name"] == "drover" and .["host.name"] != "" and
     .["service.instance.id"] == "n1")' >/dev/null ||
     fail "span $span: $(span_of traced)"
-await 30 "an event" event_seen core.start
+await "an event" event_seen core.start
 # An unsampled trace gets no span, and a request without a trace starts one.
 ask unwanted -H "traceparent: 00-$trace-$parent-00" >/dev/null
 ask root >/dev/null
-await 30 "a span without a parent" span_of root
+await "a span without a parent" span_of root
 span_of root | jq -e '.spans.parentSpanId == null' >/dev/null ||
     fail "the root span has a parent"
 ! span_of unwanted || fail "an unsampled span was exported"
@@ -116,7 +116,7 @@ ask busy >/dev/null
 is_busy() {
 	[ "$(span_of busy | wc -l)" -gt 1 ]
 }
-await 20 "a steady flow of spans" is_busy
+await_within 20 "a steady flow of spans" is_busy
 reloads() {
 	grep -c '"eventName": "config.reload"' "$work/seen" || true
 }
@@ -125,7 +125,7 @@ reload_exported() {
 }
 before=$(reloads)
 kill -HUP "$droverd"
-await 20 "an event among the spans" reload_exported "$before"
+await_within 20 "an event among the spans" reload_exported "$before"
 rm "$work/seen.busy"
 
 # A collector outage raises one event and loses nothing, even if the exporter
@@ -135,12 +135,12 @@ ask away >/dev/null
 trouble_told() {
 	[ "$(told telemetry.trouble)" = 1 ]
 }
-await 20 "the export failure to be reported" trouble_told
+await "the export failure to be reported" trouble_told
 kill -KILL "$(exporters)"
 ask later >/dev/null
 rm "$work/seen.status"
 for id in away later; do
-	await 30 "the span $id" span_of $id
+	await "the span $id" span_of $id
 	[ "$(span_of $id | wc -l)" = 1 ] || fail "$id was exported twice"
 done
 
@@ -150,14 +150,14 @@ ask refused >/dev/null
 refusal_told() {
 	"$bin/droverstat" -d "$work/run" -e | grep -q 'traces: HTTP status 401'
 }
-await 20 "the refusal to be reported" refusal_told
+await "the refusal to be reported" refusal_told
 echo 'X-Token: secret-of-ours' >"$work/headers"
 is_well() {
 	ask well >/dev/null
 	"$bin/droverstat" -d "$work/run" -e |
 	    grep -q 'telemetry.mended .*traces: export resumed; [1-9]'
 }
-await 20 "the export to recover" is_well
+await "the export to recover" is_well
 ! span_of refused || fail "a refused span was sent again"
 
 # A partial rejection does not delay the remaining batches of a backlog.
@@ -166,7 +166,7 @@ awk '/:"root"/ { for (i = 0; i < 4000; i++) print; exit }' \
     "$work/state/access.log" >"$work/backlog"
 cat "$work/backlog" >>"$work/state/access.log"
 ask behind >/dev/null
-await 30 "the span behind a backlog" grep -q '"behind"' "$work/seen"
+await_within 30 "the span behind a backlog" grep -q '"behind"' "$work/seen"
 rm "$work/seen.partial"
 
 ! grep '"wrong"' "$work/seen" || fail "the export violates the protocol"
@@ -179,10 +179,10 @@ none_runs() {
 cp "$work/drover.conf" "$work/on"
 sed -i '/^telemetry:/,$d' "$work/drover.conf"
 kill -HUP "$droverd"
-await 30 "the exporter to exit" none_runs
+await "the exporter to exit" none_runs
 cp "$work/on" "$work/drover.conf"
 kill -HUP "$droverd"
-await 30 "a new exporter" exporter_runs
+await "a new exporter" exporter_runs
 kill -TERM "$droverd"
-await 30 "droverd to exit" gone "$droverd"
-await 30 "the exporter to exit" none_runs
+await "droverd to exit" gone "$droverd"
+await "the exporter to exit" none_runs

@@ -24,13 +24,13 @@ both_turns_logged() {
 check_agent() {
 	local agent_user=$1-$2 agent_key failed
 	agent_key=$(droverctl key put "$agent_user" 2>"$work/key.log")
-	await 60 "the key of $1 to be accepted" accepts_key
+	await "the key of $1 to be accepted" accepts_key
 	agent "$1" 'What do the notes say?' >"$work/$agent_user.log" 2>&1 ||
 	    fail "$1 failed on $2"
 	# The model says this only if its prompt contains the file's text.
 	grep -q 'The notes have arrived intact' "$work/$agent_user.log" ||
 	    fail "the result of $1 did not reach $2"
-	await 60 "both turns of $1 in the access log" \
+	await "both turns of $1 in the access log" \
 	    both_turns_logged "$agent_user" "${paths[$1]}" "$2"
 	failed=$(agent_requests | jq -c 'select(.method == "POST" and
 	    .status >= 400 and .status != 499)')

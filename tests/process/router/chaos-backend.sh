@@ -12,7 +12,7 @@ mock b001 "$port"
 router_lines='  queue_time: 500ms' collect_interval=500ms \
     configure n1 "$(mishap_lines "$port")"
 run_node n1
-await 60 "a response" infer n1 mock
+await "a response" infer n1 mock
 
 echo "no detector knows a backend that is always busy"
 behave "$port" busy
@@ -27,13 +27,13 @@ make_errors() {
 	    ! infer n1 mock -H 'Authorization: Bearer drover-key-wrong' &&
 	    is_clear n1 requests.failing
 }
-await 120 "the end of the fault" make_errors
+await_within 120 "the end of the fault" make_errors
 [ "$(grep -c ' open requests.failing' "$work/notified.log")" = 1 ] ||
     fail "a caller's error opened a fault"
 
 for manner in limit fail; do
 	echo "the backend's responses are: $manner"
-	await 120 "a response" infer n1 mock
+	await_within 120 "a response" infer n1 mock
 	await_end n1 "$outage_classes"
 	behave "$port" $manner
 	check_invariant n1 mock
@@ -42,7 +42,7 @@ done
 
 echo "the models vanish while droverd is stopped"
 behave "$port" pair
-await 60 "two models" grep -q '"models":2' "$work/n1/state/models-mock.json"
+await "two models" grep -q '"models":2' "$work/n1/state/models-mock.json"
 stop_node n1
 behave "$port" empty
 run_node n1
@@ -52,7 +52,7 @@ await_end n1 backend.empty
 
 echo "the last model is deleted"
 behave "$port" empty
-await 60 "the deletion to be accepted" \
+await "the deletion to be accepted" \
     test ! -e "$work/n1/state/models-mock.json"
 is_clear n1 backend.empty || fail "a deletion opened a fault"
 

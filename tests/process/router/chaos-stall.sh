@@ -37,7 +37,7 @@ run_node n1
 make_key() {
 	key=$(ctl n1 key put shop) && [ -n "$key" ]
 }
-await 60 "a key" make_key
+await "a key" make_key
 kill_node n1
 rm -r "$work/n1/run"
 
@@ -59,12 +59,12 @@ kill -STOP "$late"
     >"$work/pipe" 2>&1 &
 started="$started $!"
 echo $! >"$work/n1/pid"
-await 60 "the router" curl -sf "127.0.0.1:$port/"
+await "the router" curl -sf "127.0.0.1:$port/"
 start keyed infer n1 mock -H "Authorization: Bearer $key" -H 'X-Request-Id: a'
 keyed=$last
 start other infer n1 late
 other=$last
-await 60 "the request to arrive" grep -q ' a: phase route' "$work/reader.log"
+await "the request to arrive" grep -q ' a: phase route' "$work/reader.log"
 : >"$work/go"
 wait "$keyed" || fail "a valid key was refused"
 kill -CONT "$late"
@@ -74,10 +74,10 @@ echo "the log reader stops"
 kill -STOP "$reader"
 answers "$port" -c 4 -n 1500 >/dev/null || fail "the log blocked requests"
 kill -KILL "$(child_of n1 effector)"
-await 60 "droverd to restart a process" has n1 processes \
+await "droverd to restart a process" has n1 processes \
     '.processes[] | select(.name == "effector") | .restarts == 1'
 kill -CONT "$reader"
-await 60 "the count" grep -q ' [0-9]* log lines were dropped' "$work/reader.log"
+await "the count" grep -q ' [0-9]* log lines were dropped' "$work/reader.log"
 : >"$work/reader.log"
 
 echo "the disk freezes"
@@ -89,16 +89,16 @@ fsfreeze -f "$state"
 # The main thread, which sends the heartbeats, publishes each request.
 for id in first second; do
 	infer n1 mock -H "X-Request-Id: $id" || fail "the disk blocked a request"
-	await 20 "the router to publish the request" is_published $id
+	await "the router to publish the request" is_published $id
 done
 thaw 0
-await 60 "the access log" grep -q '"id":"second"' "$state/access.log"
+await "the access log" grep -q '"id":"second"' "$state/access.log"
 
 echo "the router crashes while the disk is frozen"
 fsfreeze -f "$state"
 infer n1 mock -H 'X-Request-Id: third' || fail "the disk blocked a request"
-await 20 "the router to publish the request" is_published third
+await "the router to publish the request" is_published third
 router=$(child_of n1 router)
 kill -KILL "$router"
-await 20 "the router to die" ended "$router"
+await "the router to die" ended "$router"
 infer n1 mock || fail "no router replaced the one that cannot exit"

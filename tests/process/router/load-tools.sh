@@ -38,7 +38,7 @@ sees hang silent -T 0.3
 sees slow answered -k 1 -g 1
 behave $port good
 start_streams long 1000 2 $port
-await 30 'two streams' grep -q ' began 1001 ' "$work/b001.seen"
+await 'two streams' grep -q ' began 1001 ' "$work/b001.seen"
 start_load open -i 2000 -r 100 $port
 await_requests 10
 stop_load open
@@ -61,7 +61,7 @@ awk '$4 == "/stopped" && $1 - $5 > 200000' "$work/b001.seen" | finds . ||
 
 behave $port crash
 # The backend's connections may close before its listening socket does.
-await 30 'the backend to end' gone "$last"
+await 'the backend to end' gone "$last"
 load unreached -r 100 -n 5 $port
 expect unreached '.unreached == 5'
 for what in got began ended left refused broke; do

@@ -33,13 +33,13 @@ give_up_until_ejected() {
 	return 1
 }
 
-await 60 "a response from b001" served_by b001
-await 60 "a response from b002" served_by b002
+await "a response from b001" served_by b001
+await "a response from b002" served_by b002
 
 behave $((port_base + 1)) hang
-await 200 "b001 to be ejected" give_up_until_ejected
+await_within 200 "b001 to be ejected" give_up_until_ejected
 served_by b002 || fail "the healthy backend does not serve the next request"
-await 120 "a fault" shown fault '(.target | endswith("/b001")) and
+await_within 120 "a fault" shown fault '(.target | endswith("/b001")) and
     .class == "backend.stuck"'
 ! shown fault '(.target | endswith("/b002")) and .class == "backend.stuck"' ||
     fail "the healthy backend is reported as stuck"
@@ -48,4 +48,4 @@ await 120 "a fault" shown fault '(.target | endswith("/b001")) and
 kill -KILL "$hung"
 wait "$hung" 2>/dev/null || true
 mock b001 $((port_base + 1)) -s 64
-await 200 "b001 to return" served_by b001
+await_within 200 "b001 to return" served_by b001

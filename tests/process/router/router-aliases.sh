@@ -58,7 +58,7 @@ says() {
 traced() {
 	local id
 	id=$(sed -n 's/^X-Request-Id: \([^\r]*\).*/\1/p' "$work/head")
-	await 20 "the trace to show $1" output_has "$1" ctl $via trace "$id"
+	await "the trace to show $1" output_has "$1" ctl $via trace "$id"
 }
 
 # new_key VERB NAME [OPTION...]: set $key, and wait until the router accepts it.
@@ -68,7 +68,7 @@ accepted() {
 }
 new_key() {
 	key=$(ctl n1 key "$@" 2>"$work/said") || fail "$(cat "$work/said")"
-	await 20 "key $2 to be accepted" accepted
+	await "key $2 to be accepted" accepted
 }
 
 real_install
@@ -88,7 +88,7 @@ found_cluster 'circuit_breaker:' '  failure_threshold: 100' 'backends:' \
     '  - name: api' "    url: $url" '    hosted: true' \
     "    key_file: $work/api.key"
 for model in tiny org/First second; do
-	await 60 "$model to be served" gives 200 "$model"
+	await "$model to be served" gives 200 "$model"
 done
 
 # Commands.
@@ -105,7 +105,7 @@ says 'alias second set (' alias set second second tiny
 says 'alias paid set (' alias set paid hosted:api/big
 says '^default  *later tiny second  *-  *later ' alias
 says 'alias.set alias/default.*later tiny second' audit
-await 20 "the aliases to reach the router" gives 403 paid
+await "the aliases to reach the router" gives 403 paid
 
 # Every API serves and lists an alias.
 for path in /api/chat /v1/chat/completions /v1/messages; do
@@ -129,13 +129,13 @@ check 400 '.error | test("alias")' /api/pull -d '{"model": "default"}'
 # Fallbacks, also from a translated request to a native one.
 for word in fail drop long pay; do
 	expect '200 second' chain "$word:org/First"
-	await 30 "the first model to be used again" gives '200 org/First' chain
+	await "the first model to be used again" gives '200 org/First' chain
 done
 expect '400 org/First' chain wrong:org/First
 expect '200 tiny' second fail:second /api/chat
 expect '200 second' second
 says 'alias roomy set (' alias set roomy tiny second
-await 20 "a short prompt to fit" gives '200 tiny' roomy
+await "a short prompt to fit" gives '200 tiny' roomy
 # Exceed the trained context, since the loaded one may not be known yet.
 expect '200 second' roomy "$(printf 'word %.0s' {1..12000})" /api/chat
 traced 'tiny: context too small'
@@ -143,7 +143,7 @@ says 'alias roomy removed' alias remove roomy
 mock_set first '{"faults": {"org/First": "hold"}}'
 expect '200 org/First' chain held &
 held=$!
-await 20 "a request to hold the slot" output_has held mock_control first
+await "a request to hold the slot" output_has held mock_control first
 expect '200 second' chain
 traced 'org/First: queue limit reached'
 expect '200 second' same
@@ -151,8 +151,8 @@ mock_set first '{"faults": {}}'
 wait $held || fail "the held request failed"
 
 # Joined names share the load, and embeddings use no other model.
-await 30 "one name to serve" eval 'gives "200 org/first" same "chat $RANDOM"'
-await 30 "the other name to serve" eval 'gives "200 second" same "chat $RANDOM"'
+await "one name to serve" eval 'gives "200 org/first" same "chat $RANDOM"'
+await "the other name to serve" eval 'gives "200 second" same "chat $RANDOM"'
 embed='{"input": "a", "model":'
 check '200 vectors' '.embeddings[0][0]' /api/embed -d "$embed \"embed\"}"
 check '404 gone' '.error | test("of the alias")' /api/embed -d "$embed \"lost\"}"
@@ -161,7 +161,7 @@ check '404 gone' '.error | test("of the alias")' /api/embed -d "$embed \"lost\"}
 seat=--plain join_node n2
 via=n2
 via=n1 says 'alias far set (' alias set far second
-await 30 "n2 to serve the alias" gives '200 second' far
+await "n2 to serve the alias" gives '200 second' far
 says '^far  *second ' aliases
 
 # A key's restrictions apply to the models, and hosted ones need permission.
@@ -191,7 +191,7 @@ expect '200 hosted:api/big' paid hi /v1/messages/count_tokens
 mock_set api '{"replies": [{"match": "^POST /v1/responses/input_tokens",
     "body": {"input_tokens": 777}}]}'
 via=n1 says 'alias spare set' alias set spare absent hosted:api/big
-await 30 "n2 to serve the alias" gives '200 hosted:api/big' spare
+await "n2 to serve the alias" gives '200 hosted:api/big' spare
 for path in /v1/responses/input_tokens /responses/input_tokens; do
 	check '200 hosted:api/big' '.input_tokens == 777' $path \
 	    -d '{"model": "paid", "input": "a"}'
@@ -202,12 +202,12 @@ check '200 hosted:api/big' '.input_tokens < 777' /v1/responses/input_tokens \
 # A budget counts the tokens of all nodes, and survives a rotation.
 new_key put capped --daily-tokens 150
 via=n1
-await 20 "n1 to accept the key" accepted
+await "n1 to accept the key" accepted
 expect '200 second' far
 via=n2
 expect '200 second' far
-await 20 "the total to be listed" output_has 'capped  *200  *150 ' ctl n2 keys
-await 20 "n2 to know the total" gives 429 gone
+await "the total to be listed" output_has 'capped  *200  *150 ' ctl n2 keys
+await "n2 to know the total" gives 429 gone
 grep -q 'daily budget of 150 tokens, which resets at .*T00:00:00Z' \
     "$work/body" || fail "$(cat "$work/body")"
 grep -q '^Retry-After: [1-9]' "$work/head" || fail "$(cat "$work/head")"
@@ -219,10 +219,10 @@ old=$key
 new_key rotate capped --overlap 0
 key=$old expect 401 far
 via=n1 says 'key capped updated' key put capped --daily-tokens 0
-await 20 "the budget to be lifted" gives '200 second' far
+await "the budget to be lifted" gives '200 second' far
 
 # A backend that is down is skipped.
 kill "$second_pid"
 expect '200 tiny' second
 via=n1 says 'latest removed' alias remove second:latest
-await 20 "the alias to be gone" gives 503 second
+await "the alias to be gone" gives 503 second

@@ -13,9 +13,9 @@ llama=$real_url
 compare() {
 	router_run 'backends:' '  - name: llama' "    url: $llama" \
 	    '  - name: ollama' "    url: $real_url"
-	await 30 'the first model' output_has '"llama:latest"' \
+	await 'the first model' output_has '"llama:latest"' \
 	    curl -sS "$router/api/tags"
-	await 30 'the second model' output_has '"tiny:latest"' \
+	await 'the second model' output_has '"tiny:latest"' \
 	    curl -sS "$router/api/tags"
 	python3 "$DROVER_SOURCE/tests/real/answers.py" \
 	    "$DROVER_SOURCE/tests/real/answers.table" \

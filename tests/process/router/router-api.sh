@@ -34,7 +34,7 @@ must_own() {
 }
 
 router_run
-await 20 "the core, through the router" gives 4040 GET holds
+await "the core, through the router" gives 4040 GET holds
 grep -qi '^WWW-Authenticate: Bearer' "$work/head" ||
     fail "no WWW-Authenticate header"
 must_give 1000 GET version
@@ -42,7 +42,7 @@ must_give 1000 GET version
     fail "an anonymous caller has a role: $answer"
 
 # The check above can pass before the core has loaded its state, so wait.
-await 30 "the account to be created" \
+await "the account to be created" \
     owns PUT accounts/ann '{"role": "operator"}'
 must_own POST accounts/ann/tokens '{"expires_seconds": 600}'
 token=$(jq -r .token <<<"$answer")
@@ -90,7 +90,7 @@ resolves_alias() {
 	posts 404 /v1/completions '{"model": "long", "prompt": "a"}' &&
 	    grep -q 'model .*mmmm.* not found' "$work/body"
 }
-await 20 "the alias to be resolved" resolves_alias
+await "the alias to be resolved" resolves_alias
 
 # The router responds with an error if there is no core.
 core=$(pid_of core)
@@ -100,8 +100,8 @@ kill -KILL "$core"
 is_dead() {
 	[ "$(grep -cE '^(State:.Z|Threads:.1$)' "/proc/$core/status")" = 2 ]
 }
-await 20 "the core to end" is_dead
+await "the core to end" is_dead
 ask GET health && [ "$number" = 5004 ] ||
     fail "wrong reply without a core: $answer"
 kill -CONT "$last"
-await 20 "a new core" gives 1000 GET health
+await "a new core" gives 1000 GET health

@@ -32,7 +32,7 @@ header() {
 }
 # logged ID FILTER
 logged() {
-	await 60 "$1 to be logged" grep -qF "\"id\":\"$1\"" \
+	await "$1 to be logged" grep -qF "\"id\":\"$1\"" \
 	    "$work/state/access.log"
 	jq -se "map(select(.id | startswith(\"$1\"))) | length == 1 and
 	    (.[0] | $2)" "$work/state/access.log" >/dev/null ||
@@ -98,12 +98,12 @@ router_run '  keys: always' 'backends:' \
     '  - name: ollama2' "    url: $real_url" \
     'routes:' '  - model: whole' '    batch: 0' \
     '  - model: llama' '    batch: 4' '    cache: true'
-await 60 'a key' put_key one --concurrency 1
+await 'a key' put_key one --concurrency 1
 # The router gives up on the parts at a stopped server once that counts as hung.
-await 60 'a long probe timeout' "$bin/droverctl" -d "$work/run" \
+await 'a long probe timeout' "$bin/droverctl" -d "$work/run" \
     config set backend.probe_timeout 1m -r test
-await 60 'all backends' shown route 'length == 8'
-await 60 'the key to be known' lists
+await 'all backends' shown route 'length == 8'
+await 'the key to be known' lists
 
 is_split ollama-own 2 /api/embed "$(request vectors 33)" "$ollama1"
 by_both ollama-own ollama
@@ -121,7 +121,7 @@ by_both translated llama
 is_split tokens '' /v1/embeddings \
     '{"model": "llama", "input": [5, 6, 7, 8, 9, 10]}' "$llama1"
 # Expect the eight requests above and the one for the model list.
-await 60 'each to be counted once' shown usage '.[0].requests == 9'
+await 'each to be counted once' shown usage '.[0].requests == 9'
 
 # If one part is rejected, its error is the response.
 (ask refused /v1/embeddings "$(request llama 12 |
@@ -135,14 +135,14 @@ logged refused '.status >= 400'
 running() {
 	shown route "map(select(.model == \"llama\").in_flight) | add == $1"
 }
-await 60 'nothing to run' running 0
+await 'nothing to run' running 0
 kill -STOP "$pid1" "$pid2"
 ask leaves /v1/embeddings "$(request llama 13)" &
 client=$!
-await 60 'two parts to run' running 2
+await 'two parts to run' running 2
 kill "$client"
 logged leaves '.state == "cancelled"'
-await 60 'the parts to end' running 0
+await 'the parts to end' running 0
 kill -CONT "$pid1" "$pid2"
 
 is_shared() {
@@ -154,20 +154,20 @@ count=0
 
 # An operator can cancel a split request by the ID of a part, or by its own.
 for id in by-part.1 by-parent; do
-	await 60 'both backends to get parts again' is_shared
+	await 'both backends to get parts again' is_shared
 	kill -STOP "$pid1" "$pid2"
 	ask "${id%.1}" /v1/embeddings "$(request llama 13)" &
-	await 60 'a part to be listed' shown request \
+	await 'a part to be listed' shown request \
 	    "any(.id == \"${id%.1}.1\")"
 	"$bin/droverctl" -d "$work/run" cancel "$id"
 	logged "${id%.1}" '.state == "cancelled" and .status == 499'
-	await 60 'the parts to end' running 0
+	await 'the parts to end' running 0
 	kill -CONT "$pid1" "$pid2"
 done
 
 # When a backend dies with a part in flight, the other backend serves that part.
-await 60 'both backends to get parts again' is_shared
-await 60 'nothing to run' running 0
+await 'both backends to get parts again' is_shared
+await 'nothing to run' running 0
 curl -sS --max-time 120 -o "$work/direct" "$llama1/v1/embeddings" \
     -d "$(request llama 14)"
 kill -STOP "$pid2"
@@ -177,20 +177,20 @@ stays() {
 	gone "$client" ||
 	    shown route 'any(.backend == "llama2" and .in_flight == 1)'
 }
-await 60 'a part to stay in flight' stays
+await 'a part to stay in flight' stays
 kill -KILL "$pid2"
 wait "$client"
 is_like_direct dies
 logged dies '.attempts == 2'
 
-await 60 'the backend to be down' shown backend \
+await 'the backend to be down' shown backend \
     'any(.name == "llama2" and .state == "down")'
 is_alone() {
 	count=$((count + 1))
 	(ask "try$count" /v1/embeddings "$(request llama 8 "user: \"$count\"")")
 	grep -q '^HTTP/1.1 200' "$work/head" && [ -z "$(header drover-parts)" ]
 }
-await 60 'one backend to get the whole request' is_alone
+await 'one backend to get the whole request' is_alone
 
 # A request that was split counts once in the usage report.  The report also
 # has the direct requests above, which belong to no key.
@@ -199,4 +199,4 @@ counts_once() {
 	    jq '.usage[] | select(.key == "one").requests')" = \
 	    "$(grep -c '"method":"POST"' "$work/state/access.log")" ]
 }
-await 20 'usage to match the access log' counts_once
+await 'usage to match the access log' counts_once

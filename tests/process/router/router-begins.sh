@@ -13,7 +13,7 @@ begun() {
 	[ "$(grep -c 'core: up' "$work/droverd.log")" -ge 2 ]
 }
 kill -KILL "$(pgrep -P "$droverd" -x drover-core)"
-await 30 "a new core" begun
+await "a new core" begun
 # Stop the router first, and take a timestamp from the backend's log while it
 # cannot accept connections.
 router=$(router_pid)
@@ -21,7 +21,7 @@ is_stopped() {
 	! grep -h '^State:' /proc/"$router"/task/*/status | finds -v stopped
 }
 kill -STOP "$router"
-await 30 "the router to stop" is_stopped
+await "the router to stop" is_stopped
 behave $((port_base + 1)) good
 kill -KILL "$router"
 killed_us=$(awk '$2 == "became" { print $1 }' "$work/b001.seen")

@@ -26,7 +26,7 @@ seconds=${DROVER_SECONDS:-12}
 real_start ollama $((port_base + 1))
 real_models tiny vectors
 kill "$real_pid"
-await 20 "the server exits" gone "$real_pid"
+await "the server exits" gone "$real_pid"
 ollama=$real_port
 real_command llama-server "$llama"
 sed -i "s/--alias tiny/--alias small/" "$work/llama-server-$llama"
@@ -73,7 +73,7 @@ good() {
 both_answer() {
 	[ "$(good | sort -u)" = 200 ]
 }
-await 60 "both backends to respond" both_answer
+await "both backends to respond" both_answer
 
 picture='data:image/png;base64,iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAYAAAAfFcSJAAAADUlEQVR42mNk+M9QDwADhgGAWjR9awAAAABJRU5ErkJggg=='
 words=$(printf 'word %.0s' $(seq 9000))
@@ -131,9 +131,9 @@ has_none() {
 }
 has_none faults || fail "unexpected fault: $("$ctl" faults)"
 has_none plans || fail "unexpected plan: $("$ctl" plans)"
-await 30 "the server's error to be in the access log" grep -q \
+await "the server's error to be in the access log" grep -q \
     'on n1: option .*must be of type integer' "$work/state/access.log"
 echo "$(wc -l <"$work/good.status") good, $(sort "$work/wrong.status" |
     uniq -c | tr -s ' \n' ' ') wrong"
 kill -TERM "$droverd"
-await 20 "droverd exits" gone "$droverd"
+await "droverd exits" gone "$droverd"

@@ -53,7 +53,7 @@ reconfigure() {
 	sed -i -e "s/policy: .*/policy: $1/" -e '/canary_interval/d' \
 	    -e "s/^backend:$/&\n  canary_interval: $2/" "$work/drover.conf"
 	kill -HUP "$droverd"
-	await 30 'the reload' output_has "^$((reloads + 1))$" count_reloads
+	await 'the reload' output_has "^$((reloads + 1))$" count_reloads
 }
 # without COMMAND...: damage the file with COMMAND, and check the failure and
 # the recovery.
@@ -62,17 +62,17 @@ without() {
 	# policy auto can prefer the other one, and a failed canary diverts all.
 	reconfigure round-robin 0s
 	"$@"
-	await 60 'its breaker to open' is open
+	await 'its breaker to open' is open
 	reconfigure auto 1m
-	await 30 'the fault' shown fault '.target == "n1/bad" and
+	await 'the fault' shown fault '.target == "n1/bad" and
 	    .class == "backend.crash" and .state != "cleared"'
 	cp "$work/whole" "$blob"
-	await 60 'its breaker to close' is closed
-	await 40 'the fault to end' shown fault '.target == "n1/bad" and
+	await 'its breaker to close' is closed
+	await_within 40 'the fault to end' shown fault '.target == "n1/bad" and
 	    (.state == "cleared" or .state == "resolved" or
 	    .state == "closed")'
 }
-await 20 'both to be up' both_are_up
+await 'both to be up' both_are_up
 count=1000
 without truncate -s 1000 "$blob"
 without rm "$blob"

@@ -24,14 +24,14 @@ shown() {
 	"$bin/droverstat" -d "$work/n1/run" -j -t "$1" |
 	    jq -e "[.tables.$1[] | select($2)] | length > 0" >/dev/null
 }
-await 60 'requests to reach the one' reaches b001 "$at_n1"
-await 60 'requests to reach the other' reaches b002 "$at_n1"
+await 'requests to reach the one' reaches b001 "$at_n1"
+await 'requests to reach the other' reaches b002 "$at_n1"
 
 behave $two fail
 start_load fails -c 4 -k 20 -g 2 "${at_n1#*:}"
-await 60 'an open breaker' shown route '.backend == "bad" and
+await 'an open breaker' shown route '.backend == "bad" and
     .breaker != "closed"'
-await 60 'the fault' shown fault '.target == "n1/bad" and
+await 'the fault' shown fault '.target == "n1/bad" and
     .class == "backend.crash" and .state != "cleared"'
 await_requests 300
 stop_load fails
@@ -44,23 +44,23 @@ for line in 'sending to bad on n1, attempt 1' \
 	grep -qF "${moved%%: *}: $line" "$work/n1.log" ||
 	    fail "not in the log: ${moved%%: *}: $line"
 done
-await 30 'a plan' shown plan '.target == "n1/bad"'
+await 'a plan' shown plan '.target == "n1/bad"'
 
 behave $two good
-await 60 'requests to reach the backend again' reaches b002 "$at_n1"
-await 40 'the fault to end' shown fault '.target == "n1/bad" and
+await 'requests to reach the backend again' reaches b002 "$at_n1"
+await_within 40 'the fault to end' shown fault '.target == "n1/bad" and
     (.state == "cleared" or .state == "resolved" or .state == "closed")'
 
 # When the router is killed, an event names the requests that were cut off.
 "$load_tools/open-load" -i 5000 -c 1 -n 1 -k 2000 -g 100 "${at_n1#*:}" \
     >"$work/cut.json" &
 load=$!
-await 30 'a stream' shown request '.id == "load-5000" and .state == "running"'
+await 'a stream' shown request '.id == "load-5000" and .state == "running"'
 pkill -KILL -P "$(pid_of_node n1)" -x drover-router
 wait $load || true
 expect cut '.answered == 0'
 events() {
 	"$bin/droverstat" -d "$work/n1/run" -e
 }
-await 30 'the request to be named' output_has 'request.cut.*mock for' events
-await 20 'the new router to respond' reaches b001 "$at_n1"
+await 'the request to be named' output_has 'request.cut.*mock for' events
+await 'the new router to respond' reaches b001 "$at_n1"

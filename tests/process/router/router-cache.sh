@@ -32,7 +32,7 @@ ask() {
 	    -w '%{http_code}' -H "X-Api-Key: $secret" \
 	    -H "X-Request-Id: r$count" "$@" "$router$path" -d "$json")
 	got="$got $(header drover-cache)"
-	[ "$got" != '200 miss' ] || await 60 "r$count to be logged" logged
+	[ "$got" != '200 miss' ] || await "r$count to be logged" logged
 }
 # is 'STATUS RESULT' ASK-ARGUMENT...: require that result.
 is() {
@@ -81,10 +81,10 @@ router_run '  keys: always' '  cache_size: 4MiB' 'collect:' \
     '  - model: plain' \
     '  - model: common' '    cache: true' '    cache_shared: true' \
     '  - model: "*"' '    cache: true'
-await 60 'a key' put_key first --manage
+await 'a key' put_key first --manage
 first=$secret
 for model in llama vectors tiny common plain; do
-	await 60 "$model" has $model
+	await "$model" has $model
 done
 # The model list comes from the servers, but a model's responses are cached only
 # after the core has published it to the router.
@@ -92,8 +92,8 @@ all_are_routed() {
 	"$bin/droverstat" -1 -d "$work/run" -j -t route |
 	    jq -e '.tables.route | length == 5'
 }
-await 60 'a route for each model' all_are_routed
-await 60 'the weights of the models' knows_weights 3
+await 'a route for each model' all_are_routed
+await 'the weights of the models' knows_weights 3
 await_router_tables
 
 chat='"messages": [{"role": "user", "content": "on we go"}]'
@@ -121,7 +121,7 @@ is_kept /v1/embeddings "$many"
 [ "$(wc -c <"$work/answer")" -gt 140000 ] || fail 'the response is too short'
 is '200 hit' /v1/embeddings "$many" --http2-prior-knowledge
 cmp "$work/first" "$work/answer" || fail 'a different response in HTTP/2'
-await 60 'a hit to be logged' logged
+await 'a hit to be logged' logged
 logged | jq -e '.cache == "hit" and .state == "done" and .attempts == 0 and
     .prompt_tokens == 0' >/dev/null || fail "logged as $(logged)"
 [ "$(metric 'requests_total{node="n1",result="hit"')" = 21 ] &&
@@ -151,14 +151,14 @@ done
 # model.
 is_kept /api/generate "$(asking common)"
 put_key second
-await 60 'the second key' has tiny
+await 'the second key' has tiny
 is '200 miss' /api/generate "$(asking tiny)"
 is '200 hit' /api/generate "$(asking common)"
 put_key narrow --models llama
-await 60 'the narrow key' has llama
+await 'the narrow key' has llama
 is '403 ' /api/generate "$(asking common)"
 put_key rare --requests 1
-await 60 'the limit to apply' gets '429 ' /api/generate "$(asking common)"
+await 'the limit to apply' gets '429 ' /api/generate "$(asking common)"
 secret=$first
 
 # Replacing a model invalidates its entries, whether or not the router is
@@ -169,7 +169,7 @@ is '200 miss' /api/generate "$(asking common)"
 is '200 hit' /api/generate "$(asking tiny)"
 real_post /api/create '{"model": "tiny", "from": "plain", "system": "two",
     "stream": false}' | grep -q success || fail 'cannot replace the model'
-await 120 'the replaced model to respond' gets '200 miss' /api/generate \
+await_within 120 'the replaced model to respond' gets '200 miss' /api/generate \
     "$(asking tiny)"
 
 # An interrupted response is not cached.
@@ -180,9 +180,9 @@ curl -sN --max-time 120 -H "X-Api-Key: $secret" -H "X-Request-Id: r$count" \
     -o "$work/cut" "$router/completion" -d '{"model": "llama", "prompt": "a",
     "seed": 1, "stream": true, "ignore_eos": true, "n_predict": 4000}' \
     --limit-rate 20k &
-await 60 'the response to begin' test -s "$work/cut"
+await 'the response to begin' test -s "$work/cut"
 kill -KILL "$llama_pid"
-await 120 'the request to be logged' logged
+await_within 120 'the request to be logged' logged
 logged | jq -e '.cache == "miss"' >/dev/null || fail "logged as $(logged)"
 [ "$(logged | jq -r .state)" = 'done' ] ||
     [ "$(metric 'answers{node="n1"')" = "$answers" ] ||

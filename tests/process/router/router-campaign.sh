@@ -25,9 +25,9 @@ acts=${DROVER_CAMPAIGN_ACTS:-fail busy limit garbage early broken hang slow load
 echo "seed $seed, $seconds s"
 
 three_routers
-await 60 "n1 responds" answers $((port_base + 5))
-await 60 "n2 responds" answers $((port_base + 6))
-await 60 "n3 responds" answers $((port_base + 7))
+await "n1 responds" answers $((port_base + 5))
+await "n2 responds" answers $((port_base + 6))
+await "n3 responds" answers $((port_base + 7))
 
 under=
 for i in 1 2 3; do

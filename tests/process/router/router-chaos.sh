@@ -50,8 +50,8 @@ for manner in $manners; do
 	case $manner in
 	crash)	;;
 	# The router soon avoids a backend that hangs or is slow.
-	hang | slow) await 50 "a request at $name" has_had "$name" 1 ;;
-	*)	await 50 "requests at $name" is_exercised "$name" ;;
+	hang | slow) await "a request at $name" has_had "$name" 1 ;;
+	*)	await "requests at $name" is_exercised "$name" ;;
 	esac
 done
 # Count the streams that the crash interrupted; a stall makes them pile up.

@@ -44,9 +44,9 @@ knows_both() {
 	    grep -c mock)" = 2 ]
 }
 for node in n1 n2 n3; do
-	await 60 "$node to know both backends" knows_both $node
+	await "$node to know both backends" knows_both $node
 done
-await 90 'a round in which every chat stays on its backend' chats_stay
+await_within 90 'a round in which every chat stays on its backend' chats_stay
 
 # The records are for the cluster's routers only.
 status=$(curl -sS --max-time 20 -o /dev/null -w '%{http_code}' \

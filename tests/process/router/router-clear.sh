@@ -24,7 +24,7 @@ there() {
 apart() {
 	! [ "/proc/$other/ns/net" -ef /proc/self/ns/net ]
 }
-await 20 "the second network namespace" apart
+await "the second network namespace" apart
 { ip link set lo up &&
     ip link add here type veth peer name eth0 netns "$other" &&
     ip address add 10.78.0.1/24 dev here && ip link set here up &&
@@ -67,11 +67,11 @@ droverd=$last
 made() {
 	"$bin/droverctl" -d "$work/run" account put ann operator >"$work/put" 2>&1
 }
-await 20 "the account to be created" made
+await "the account to be created" made
 token=$("$bin/droverctl" -d "$work/run" account token ann --expires 1h \
     2>"$work/advice") || fail "cannot create a token: $(cat "$work/advice")"
 
-await 20 "a response to a remote client" gives 200 '"number":1000' \
+await "a response to a remote client" gives 200 '"number":1000' \
     /api/v1/version
 asks 401 'require TLS; set router.certificate'
 must_give 401 'require TLS' /api/v1/holds --http2-prior-knowledge \
@@ -88,7 +88,7 @@ openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes \
 configure "  certificate: $work/router.crt" "  key: $work/router.key"
 kill -HUP "$droverd"
 from=there scheme=https
-await 20 "a response over TLS" gives 200 '"number":1000' /api/v1/version
+await "a response over TLS" gives 200 '"number":1000' /api/v1/version
 asks 200 '"number":1000'
 must_give 200 '"number":1000' /api/v1/holds --http1.1 \
     -H "Authorization: Bearer $token"
@@ -96,7 +96,7 @@ must_give 200 '"number":1000' /api/v1/holds --http1.1 \
 configure '  api: false'
 kill -HUP "$droverd"
 from=here scheme=http
-await 20 "the API to end" gives 404 'see router.api' /api/v1/version
+await "the API to end" gives 404 'see router.api' /api/v1/version
 asks 404 'see router.api'
 must_give 404 'see router.api' "/ws?token=$token"
 must_give 200 version /api/version

@@ -25,7 +25,7 @@ echo 'hosts: files dns' >/etc/nsswitch.conf
 use_resolver() {
 	start "dns$1" python3 "$tests/helpers/name-server.py" "127.0.53.$1" \
 	    "host$1.test"
-	await 30 'the name server' grep -q ready "$work/dns$1.log"
+	await 'the name server' grep -q ready "$work/dns$1.log"
 	mkdir "$work/resolver$1"
 	echo "nameserver 127.0.53.$1" >"$work/resolver$1/resolv.conf"
 	ln -sfn "$work/resolver$1/resolv.conf" /etc/resolv.conf
@@ -88,8 +88,8 @@ start droverd env LD_LIBRARY_PATH="$DROVER_BUILD/tests/programs" \
     ODD_FILE="$work/marker" "$bin/droverd" -r "$work/run" -s "$work/state" \
     -f "$conf"
 droverd=$last
-await 30 'a backend that is found through DNS' answers "$router_port" -s
-await 30 'the protections' output_has '^router confinement: ' doctor
+await 'a backend that is found through DNS' answers "$router_port" -s
+await 'the protections' output_has '^router confinement: ' doctor
 if output_has 'Landlock: unavailable' doctor; then
 	skip 'the kernel has no Landlock'
 fi
@@ -99,7 +99,7 @@ output_has 'filter: allow-list; Landlock: active$' doctor ||
 # A file that is replaced within its directory needs no new router.
 certify second
 mv "$work"/second/* "$work/first"
-await 30 'the renewed certificate' has_certificate second
+await_within 30 'the renewed certificate' has_certificate second
 [ "$(routers)" -eq 1 ] || fail 'a renewal replaced the router'
 
 # A link may change just after the router has checked it.
@@ -118,18 +118,18 @@ refusals() {
 has_refusals() {
 	[ "$(refusals)" -ge "$1" ]
 }
-await 30 'the replacement to be refused' has_refusals 1
+await 'the replacement to be refused' has_refusals 1
 kill -HUP "$droverd"
-await 30 'another attempt' has_refusals 2
+await_within 30 'another attempt' has_refusals 2
 has_certificate second || fail 'a bad renewal took TLS down'
 mv "$work/third/good" "$work/third/key"
-await 30 'the certificate in another directory' has_certificate third
+await 'the certificate in another directory' has_certificate third
 [ "$(refusals)" -le 5 ] || fail "$(refusals) replacements were tried"
 mkdir "$work/pages"
 echo marker >"$work/pages/page.txt"
 configure host1.test "  files: $work/pages"
 kill -HUP "$droverd"
-await 30 'the files that the reload added' serves_page
+await 'the files that the reload added' serves_page
 await_load b001
 stop_load steady
 expect steady '.answered == .asked and .asked > 0'
@@ -139,7 +139,7 @@ expect steady '.answered == .asked and .asked > 0'
 # The next router loads an NSS module that exceeds its rights.
 sed -i 's/files/odd &/' /etc/nsswitch.conf
 use_resolver 2
-await 30 'a router that can read the new resolv.conf' \
+await 'a router that can read the new resolv.conf' \
     grep -q 'resolv.conf is outside the sandbox' "$work/droverd.log"
 configure host2.test
 kill -HUP "$droverd"
@@ -147,7 +147,7 @@ is_served_by_host2() {
 	answers "$router_port" -s &&
 	    grep -q '"backend":"host2"' "$work/state/access.log"
 }
-await 30 'a backend that the new name server knows' is_served_by_host2
+await 'a backend that the new name server knows' is_served_by_host2
 grep -q 'odd: call refused, file refused' "$work/droverd.log" &&
     ! grep -q 'odd: .*permitted' "$work/droverd.log" ||
     fail 'the NSS module was not confined'
@@ -163,10 +163,10 @@ output_has '^warning: confinement: .*calls that are not allowed' doctor ||
 
 configure host2.test '  confinement: deny-list'
 kill -HUP "$droverd"
-await 30 'the deny list' output_has 'filter: deny-list; Landlock: off$' doctor
-await 30 'a response with the deny list' answers "$router_port" -s
+await 'the deny list' output_has 'filter: deny-list; Landlock: off$' doctor
+await 'a response with the deny list' answers "$router_port" -s
 # That response may have come from the old router.
-await 30 'the deny list to permit the NSS module' \
+await 'the deny list to permit the NSS module' \
     grep -q 'odd: call permitted, file permitted' "$work/droverd.log"
 output_lacks 'warning: confinement' doctor || fail "doctor says: $(doctor)"
 

@@ -31,9 +31,9 @@ tiny=$real_url
 real_start llama-server 0 -m "$real/vectors.gguf" --alias vectors --embeddings
 router_run 'backends:' '  - name: tiny' "    url: $tiny" \
     '  - name: vectors' "    url: $real_url"
-await 30 'the embedding model' output_has '"vectors:latest"' \
+await 'the embedding model' output_has '"vectors:latest"' \
     curl -sS "$router/api/tags"
-await 30 'the other model' output_has '"tiny:latest"' \
+await 'the other model' output_has '"tiny:latest"' \
     curl -sS "$router/api/tags"
 calls translated "$router" generation
 
@@ -45,7 +45,7 @@ knows_times() {
 	    `'model="tiny",backend="tiny",node="n1",le="60.0"} [1-9]' \
 	    "$work/metrics"
 }
-await 30 'the latency histograms' knows_times
+await 'the latency histograms' knows_times
 
 ollama_start
 calls direct "$real_url" generation

@@ -30,7 +30,7 @@ answers() {
 take_key n1 "http://$(router_of n1)" "http://$(router_of n2)" \
     "http://$(router_of n3)"
 for node in n1 n2 n3; do
-	await 60 "$node to respond" answers $node
+	await "$node to respond" answers $node
 	calls $node "http://$(router_of $node)" ollama
 	same $node
 	leave "http://$(router_of $node)"

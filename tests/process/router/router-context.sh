@@ -30,7 +30,7 @@ shows_context() {
 
 # await_context TOKENS: wait until the router knows the loaded context length.
 await_context() {
-	await 30 "a context of $1" shows_context "$1"
+	await "a context of $1" shows_context "$1"
 	await_router_tables
 }
 
@@ -38,7 +38,7 @@ real_start ollama 0 OLLAMA_CONTEXT_LENGTH=4096
 router_run 'backends:' '  - name: tiny' "    url: $real_url"
 # Do not wait with a request, from which the router could learn the default
 # length.
-await 30 "the router to list the model" output_has '"tiny:latest"' \
+await "the router to list the model" output_has '"tiny:latest"' \
     curl -sS "$router/api/tags"
 ask ', "num_ctx": 8192'
 await_context 8192
@@ -61,7 +61,7 @@ nobody_has_it_loaded() {
 	done
 	[ "$(loads)" = "$before" ]
 }
-await 60 "the router to learn the usual context size" nobody_has_it_loaded
+await "the router to learn the usual context size" nobody_has_it_loaded
 
 loaded_context() {
 	curl -fsS "$real_url/api/ps" | jq '.models[0].context_length'
@@ -69,7 +69,7 @@ loaded_context() {
 # traces ID PATTERN
 traces() {
 	local trace=("$bin/droverctl" -d "$work/run" trace "$1")
-	(await 30 "the trace of $1 to show \"$2\"" output_has "$2" \
+	(await_within 30 "the trace of $1 to show \"$2\"" output_has "$2" \
 	    "${trace[@]}") || fail "$("${trace[@]}" 2>&1 | tr -s ' \n' ' ')"
 }
 
@@ -108,7 +108,7 @@ curl -fsS -o /dev/null "$router/api/generate" \
 is_unloaded() {
 	[ "$(loaded_context)" = null ]
 }
-await 30 'the model to be unloaded' is_unloaded
+await 'the model to be unloaded' is_unloaded
 curl -fsS -H 'X-Request-Id: long' "$router/api/generate" -d '{"model": "tiny",
     "options": {"num_predict": 1, "num_ctx": 256},
     "prompt": "'"$(printf 'on we go %.0s' {1..500})"'"}' >/dev/null
@@ -131,7 +131,7 @@ wait "$droverd" || fail "droverd exited with status $?"
 
 router_run 'routes:' '  - model: "*"' '    context: 4096' 'backends:' \
     '  - name: tiny' "    url: $real_url"
-await 30 "the router to serve the backend's model" model_answers
+await "the router to serve the backend's model" model_answers
 before=$(loads)
 for context in ', "num_ctx": 9000' '' ', "num_ctx": 512'; do
 	ask "$context"

@@ -24,7 +24,7 @@ print(json.dumps({"model": model, "stream": True, "max_tokens": int(tokens),
 }
 wrong=0 confused=0
 expect() {
-	await 20 "the end of $1" output_has 's went to\|^The request took' \
+	await "the end of $1" output_has 's went to\|^The request took' \
 	    ctl trace "$1"
 	ctl trace "$1" | sed -n "1s|^|$1: |p" | tee "$work/sentence"
 	grep -q "$2" "$work/sentence" && return
@@ -67,16 +67,16 @@ router_run 'backends:' '  - name: ollama' "    url: $real_url" \
     '  - name: llama' "    url: $llama" '  - name: first' "    url: $first" \
     '  - name: second' "    url: $second"
 for model in large llama twin; do
-	await 30 "the model $model" output_has "$model" ctl models
+	await "the model $model" output_has "$model" ctl models
 done
 
 for path in /api/chat /v1/chat/completions; do
 	name=ollama-${path:1:2}
 	chat "$name-tiny" tiny 1 hello
-	await 30 'tiny to be loaded' is_loaded tiny
+	await 'tiny to be loaded' is_loaded tiny
 	chat "$name-large" large 1 hello
 	expect "$name-large" 'loading large'
-	await 30 'large to be loaded' is_loaded large
+	await 'large to be loaded' is_loaded large
 done
 expect "$name-large" 'evicted by tiny'
 for path in /api/chat /v1/chat/completions; do
@@ -85,7 +85,7 @@ done
 
 prompts llama llama 6000
 chat blocker llama 3000 hello &
-await 20 'the first request' has_request blocker
+await 'the first request' has_request blocker
 chat queued llama 1 'hello again'
 wait $!
 expect queued 'waiting for a slot'
@@ -93,7 +93,7 @@ expect queued 'waiting for a slot'
 # A stopped server leaves no evidence.
 kill -STOP "$llama_pid"
 chat stopped llama 1 'are you there' &
-await 20 'the request' has_request stopped
+await 'the request' has_request stopped
 sleep 1
 kill -CONT "$llama_pid"
 wait $!
@@ -101,7 +101,7 @@ expect stopped 'an unknown cause'
 
 kill -STOP "$first_pid" "$second_pid"
 chat retried twin 1 hello &
-await 20 'the request' has_request retried
+await 'the request' has_request retried
 sleep 1
 ctl -j trace retried | finds '"first"' ||
     read -r first_pid second_pid <<<"$second_pid $first_pid"

@@ -19,7 +19,7 @@ done
 server=$last
 router_run 'backends:' "${backends[@]}" 'collect:' '  interval: 200ms' \
     "  nvml_library: $work/nvml.so" "  sysfs_root: $work/sys"
-await 30 'the models' output_has big:70b "$bin/droverctl" -d "$work/run" models
+await 'the models' output_has big:70b "$bin/droverctl" -d "$work/run" models
 # shellcheck disable=SC2086
 python3 "$tests/helpers/delay-client.py" "$work" "$bin" "$router_port" \
     "$server" ${apis:-native openai native-whole openai-whole} ||
@@ -33,7 +33,7 @@ for cause in 'waiting for a slot' 'loading a model' 'a prompt cache miss' \
     'processing a long prompt' 'running on the CPU' \
     'running under thermal throttling' 'sharing the GPU with another process' \
     'waiting for a slow client' 'an unknown cause'; do
-	await 10 "$cause on the Model screen" output_has \
+	await "$cause on the Model screen" output_has \
 	    "$cause [1-9][0-9]* s" screen 'model big:70b'
 done
 cat "$work/screen.log"

@@ -13,7 +13,7 @@ all_are_given() {
 	answers $((port_base + 5)) -n 12 -c 12 -k 10 -g 20 &&
 	    has_seen b001 1 && has_seen b002 1 && has_seen b003 1
 }
-await 60 "n1 routes requests to all three nodes" all_are_given
+await "n1 routes requests to all three nodes" all_are_given
 
 drain_state() {
 	has n1 nodes ".nodes[] | select(.name == \"$1\") | .drain == \"$2\""
@@ -25,13 +25,13 @@ start_load second -i 50000 -r 3 -k 60 -g 20 $((port_base + 6))
 await_load b001 b002 b003
 ctl n3 drain n2 -r 'new kernel' --wait -y >"$work/drain.out" 2>&1 ||
     fail "drain failed: $(cat "$work/drain.out")"
-await 20 "n1 to show n2 as drained" drain_state n2 drained
+await "n1 to show n2 as drained" drain_state n2 drained
 before=$(seen b002)
 await_requests 30
 [ "$(seen b002)" -le "$before" ] || fail "the drained n2 received requests"
 ctl n1 undrain n2 >/dev/null || fail "undrain failed"
 # If its last response was slow, the backend may get no requests for 30 s.
-await 50 "requests at b002 again" has_seen b002 $((before + 3))
+await "requests at b002 again" has_seen b002 $((before + 3))
 for name in first second; do
 	stop_load $name
 	cat "$work/$name.json"

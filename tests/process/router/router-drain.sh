@@ -56,7 +56,7 @@ client() {
 		fi >>"$work/answers"
 	done
 }
-await 60 'requests to reach n2' reaches n2
+await 'requests to reach n2' reaches n2
 
 : >"$work/answers"
 clients=
@@ -65,7 +65,7 @@ for name in a b c d; do
 	clients="$clients $!"
 done
 started="$started $clients"
-await 20 'streams on n2' has n1 nodes \
+await 'streams on n2' has n1 nodes \
     '.nodes[] | select(.name == "n2") | .in_flight > 0'
 begin=$(date +%s%N)
 ctl n1 drain n2 -r 'new kernel' --wait -y >"$work/drain.out" 2>&1 ||
@@ -76,7 +76,7 @@ count=$(wc -l <"$work/answers")
 more_answers() {
 	[ "$(wc -l <"$work/answers")" -ge $((count + 8)) ]
 }
-await 60 'n1 to serve alone' more_answers
+await 'n1 to serve alone' more_answers
 touch "$work/stop"
 # shellcheck disable=SC2086
 wait $clients
@@ -88,17 +88,17 @@ jq -se --arg drained "$drained" 'any(.node == "n2") and
     fail "a stream was cut off: $(sort "$work/answers" | uniq -c)"
 
 ctl n1 undrain n2 >/dev/null || fail 'undrain failed'
-await 60 'requests to reach n2 again' reaches n2
+await 'requests to reach n2 again' reaches n2
 
 # Run a stream that outlasts the drain's deadline.  Retry the drain of n1,
 # because on a busy machine n2 may not be known as ready yet.
-await 20 'n1 to be drained' ctl n1 drain n1 -r 'all to n2' --wait -y
+await 'n1 to be drained' ctl n1 drain n1 -r 'all to n2' --wait -y
 generate 'on we go' 3000 &
 late=$!
-await 20 'a stream on n2' has n1 nodes \
+await 'a stream on n2' has n1 nodes \
     '.nodes[] | select(.name == "n2") | .in_flight == 1'
 # The request table lags the count by a second, and the deadline does not wait.
-await 20 'the stream to be shown' has n1 requests \
+await 'the stream to be shown' has n1 requests \
     'any(.requests[]; .backend_node == "n2" and .state == "running")'
 ctl n1 undrain n1 >/dev/null || fail 'cannot undrain n1'
 ctl n1 drain n2 -r 'in haste' --deadline 1s --wait -y >"$work/late.out" 2>&1 &&
@@ -108,7 +108,8 @@ grep -q ': tiny for ' "$work/late.out" ||
 events() {
 	"$bin/droverstat" -d "$work/n1/run" -e
 }
-await 30 'the stream to be named' output_has 'request.left.*tiny for' events
+await_within 30 'the stream to be named' \
+    output_has 'request.left.*tiny for' events
 wait $late || fail 'the late stream was cut'
-await 30 'the drain to finish with the stream' has n1 nodes \
+await 'the drain to finish with the stream' has n1 nodes \
     '.nodes[] | select(.name == "n2") | .drain == "drained"'

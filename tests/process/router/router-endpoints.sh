@@ -49,12 +49,12 @@ mock one s full
 mock two s full
 mock plain p
 router_run '  request_size: 16MiB' 'backends:' "${backends[@]}"
-await 30 'the models' all_are_loaded
-await 30 'the router' gives 200 /score -d '{"model": "m"}'
-await 30 'the shared state' "$bin/droverctl" -d "$work/run" keys
+await 'the models' all_are_loaded
+await 'the router' gives 200 /score -d '{"model": "m"}'
+await 'the shared state' "$bin/droverctl" -d "$work/run" keys
 ann=(-H "Authorization: Bearer $("$bin/droverctl" -d "$work/run" key put ann \
     --models 'm s' 2>/dev/null)")
-await 30 'the key' gives 403 /score "${ann[@]}" -d '{"model": "p"}'
+await 'the key' gives 403 /score "${ann[@]}" -d '{"model": "p"}'
 
 # Servers without the path are skipped every time, and stay in service.
 python3 -c 'import sys; sys.stdout.buffer.write(bytes(range(256)) * 1024)' \
@@ -117,7 +117,7 @@ done
 # The next model of an alias does not have the conversation.
 "$bin/droverctl" -d "$work/run" alias set talk s own >"$work/alias.log" 2>&1 ||
     fail "$(cat "$work/alias.log")"
-await 30 'the alias' gives 200 /v1/responses \
+await 'the alias' gives 200 /v1/responses \
     -d '{"model": "talk", "input": "a"}'
 id=$(jq -r .id "$work/response")
 for name in one two; do
@@ -135,7 +135,7 @@ prefers_own() {
 	gives 200 /v1/responses -d '{"model": "talk", "input": "c"}' &&
 	    [ "$(jq -r .model "$work/response")" = own ]
 }
-await 30 'the changed alias' prefers_own
+await 'the changed alias' prefers_own
 must_give 500 /v1/responses/compact -d '{"model": "talk",
     "previous_response_id": "'"$id"'"}'
 must_say 'engine error'
@@ -164,7 +164,7 @@ must_give 200 /v1/chat/completions -H 'X-Request-Id: chat' \
     fail "a stream does not use the backend's name for the model"
 ! grep -q usage "$work/response" || fail 'the client did not ask for usage'
 for id in m1 m{540..680..20} m5000 score chat; do
-	await 30 "the tokens of $id" is_counted "$id"
+	await "the tokens of $id" is_counted "$id"
 done
 
 for path in /v1/chat/completions /api/chat; do

@@ -25,9 +25,9 @@ send() {
 	    -d "$(chat_body small "$1" "\"stream\": $3")"
 }
 
-await 60 "a response" send first 30 false
+await "a response" send first 30 false
 ! send case-long 30 false || fail "the server has sent no error"
-await 30 "the name of the error" shown router progress \
+await "the name of the error" shown router progress \
     '(.last_name | test("memory")) and
     (.last_quotation | startswith("the runner has stopped."))'
 errors=$("$bin/droverstat" -d "$work/run" -S router -j -t traffic |
@@ -39,24 +39,24 @@ for client in 1 2 3; do
 	    -d "$(chat_body small hold:small)"
 	clients+=("$last")
 done
-await 30 "the reason for a wait" shown router request \
+await "the reason for a wait" shown router request \
     '.ahead == 1 and (.why | startswith("waiting for "))'
 kill "${clients[@]}"
-await 30 "cancellations without an error" shown router traffic \
+await "cancellations without an error" shown router traffic \
     ".abandoned == 3 and .errors == $errors"
 
 kill -STOP "$server"
-await 60 "a silent backend" shown core backend '.state == "silent"'
+await "a silent backend" shown core backend '.state == "silent"'
 
 # The router learns of the silence a moment after the core.
 is_explained() {
 	local id=late-$SRANDOM
 	! send "$id" 1.5 "$1" || fail "the frozen server has responded"
-	await 30 "the trace" output_has 'was cancelled\|failed' ctl trace "$id"
+	await "the trace" output_has 'was cancelled\|failed' ctl trace "$id"
 	output_has 'went to waiting for an unresponsive server' ctl trace "$id"
 }
 for stream in false true; do
-	await 60 "the cause, with stream $stream" is_explained $stream
+	await "the cause, with stream $stream" is_explained $stream
 done
-await 30 "two more errors" shown router traffic ".errors >= $errors + 2"
+await "two more errors" shown router traffic ".errors >= $errors + 2"
 kill -CONT "$server"

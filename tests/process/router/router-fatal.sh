@@ -37,7 +37,7 @@ done
 await_keys 3
 
 for node in n1 n2 n3; do
-	await 60 "the replicas on $node" has $node models '.models | length == 3'
+	await "the replicas on $node" has $node models '.models | length == 3'
 done
 
 seed=${DROVER_SOAK_SEED:-1}
@@ -53,7 +53,7 @@ mock_server lone ollama 0 lone loaded=1 tokens=2
 lone_server=$last
 router_lines='  silence_time: 3s' seat=--plain join_node n4 \
     "backends: [{name: ollama, url: '$mock_url'}]"
-await 60 'n1 to use n4' output_has '"done":true' lone
+await 'n1 to use n4' output_has '"done":true' lone
 
 mock_set lone '{"faults": {"lone:latest": "hold"}}'
 output_has '^X-Should-Retry: false' lone -H 'X-Request-Id: hangs' ||
@@ -65,7 +65,7 @@ mock_control lone |
 sed -i 's/^router:$/&\n  outage_time: 2s/' "$work/n1/drover.conf"
 ctl n1 config reload
 kill "$lone_server"
-await 60 'a request to wait in vain' output_has 'is down; waited' lone
+await 'a request to wait in vain' output_has 'is down; waited' lone
 lone >/dev/null
 lone -H 'X-Stainless-Retry-Count: 1' | finds 'is in service"}$' ||
     fail "a retry has waited again: $(cat "$work/lone.out")"

@@ -27,7 +27,7 @@ ln -s "$work/outer" "$work/site/outer"
 mkfifo "$work/site/pipe"
 
 router_run "  files: \"$work/site\""
-await 20 "the router" curl -sSf "$router/api/version"
+await "the router" curl -sSf "$router/api/version"
 
 must_give 200 / -H 'Accept: text/html,*/*'
 grep -q '<h1>' "$work/answer" || fail "no page"
@@ -67,7 +67,7 @@ knows_router() {
 	scrape && grep -q '^drover_worker_requests_total{worker="0",node="n1"}' \
 	    "$work/answer"
 }
-await 30 "something to show" curl -sSf "$router/metrics"
+await "something to show" curl -sSf "$router/metrics"
 must_give 200 /metrics
 has_head 'Content-Type: application/openmetrics-text'
 # Try the Accept header of Prometheus, and that of a text-only scraper.
@@ -78,11 +78,11 @@ must_give 200 /metrics -H 'Accept: text/plain;version=0.0.4;q=1,*/*;q=0.1'
 has_head 'Content-Type: text/plain; version=0.0.4'
 grep -q -e '^# UNIT' -e '^# EOF' -e ' stateset$' "$work/answer" &&
     fail "the Prometheus text has OpenMetrics syntax"
-await 30 "the router's metrics" knows_router
+await "the router's metrics" knows_router
 grep -q '^drover_request_' "$work/answer" &&
     fail "there is a series for each request"
 # The router serves its own metrics without a core.
-await 30 "the core" pid_of core
+await "the core" pid_of core
 kill -STOP "$last"
 kill -KILL "$(pid_of core)"
-await 30 "the router's metrics without a core" knows_router
+await "the router's metrics without a core" knows_router

@@ -11,7 +11,7 @@ allow_crash KILL core router
 real_install
 real_start ollama 0 OLLAMA_NUM_PARALLEL=2
 router_run '  stop_time: 1h' 'backends:' '  - name: tiny' "    url: $real_url"
-await 30 "the router to serve the backend's model" model_answers
+await "the router to serve the backend's model" model_answers
 
 # The client gets the server's complete response.
 generate 500 >"$work/long" || fail 'a stream was cut'
@@ -35,7 +35,7 @@ model_answers || fail 'no response after an abandoned request'
 # Killing the core does not affect running or new requests.
 generate 300 >"$work/coreless" &
 stream=$!
-await 20 'the first tokens' [ -s "$work/coreless" ]
+await_within 20 'the first tokens' [ -s "$work/coreless" ]
 pkill -STOP -P "$real_pid"
 old=$(pid_of core)
 kill -KILL "$old"
@@ -46,7 +46,7 @@ done
 wait $stream || fail 'a stream was cut with the core'
 tail -n 1 "$work/coreless" | grep -q '"eval_count":300' ||
     fail 'the stream has no final line'
-await 20 'another core' runs_anew core "$old"
+await 'another core' runs_anew core "$old"
 backend_is_shown() {
 	"$bin/droverstat" -d "$work/run" -j |
 	    jq -e '.tables.backend[0].state == "up"' >/dev/null
@@ -60,7 +60,7 @@ done
 # When the router is replaced, the old one finishes its running response.
 generate 1500 >"$work/replaced" &
 stream=$!
-await 20 'the first tokens' [ -s "$work/replaced" ]
+await_within 20 'the first tokens' [ -s "$work/replaced" ]
 # Stop Ollama's runner, so that the stream outlasts the replacement.
 pkill -STOP -P "$real_pid"
 old=$(pid_of router)
@@ -75,7 +75,7 @@ model_answers || fail 'no response from the new router'
 wait $stream || fail 'a stream was cut by a replacement'
 tail -n 1 "$work/replaced" | grep -q '"eval_count":1500' ||
     fail 'the stream has no final line'
-await 30 'the old router to exit' gone "$old"
+await 'the old router to exit' gone "$old"
 
 # A killed router restarts at once, and new connections wait for it.  The core
 # is stopped to show that the new router does not depend on it.
@@ -92,5 +92,5 @@ kill -CONT "$core"
 
 # An idle droverd exits without waiting for stop_time, which is an hour.
 kill -TERM "$droverd"
-await 30 'droverd to exit' gone "$droverd"
+await 'droverd to exit' gone "$droverd"
 wait "$droverd" || fail "droverd exited with status $?"

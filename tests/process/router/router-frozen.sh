@@ -90,15 +90,15 @@ settle_time() {
 frozen() {
 	local what=$1 pid at_five end clients=
 	shift
-	await 60 "requests to reach one" reaches one
-	await 60 "requests to reach two" reaches two
+	await "requests to reach one" reaches one
+	await "requests to reach two" reaches two
 	rm -f "$work/enough" "$work/settled" "$work/answers" "$work/lost"
 	for _ in 1 2 3 4 5; do
 		client &
 		clients="$clients $!"
 	done
 	started="$started $clients"
-	await 30 "$what: responses from backend one" \
+	await "$what: responses from backend one" \
 	    grep -q n1/one "$work/answers"
 	pid=$("$@") && kill -STOP "$pid" || fail "$what: no such process"
 	end=$((SECONDS + seconds))
@@ -118,7 +118,8 @@ $at_five, then $(given one): $("$bin/droverstat" -d "$work/run" -t route)"
 	# shellcheck disable=SC2086
 	wait $clients
 	kill -CONT "$pid"
-	await 150 "$what: requests to reach the backend again" reaches one
+	await_within 150 "$what: requests to reach the backend again" \
+	    reaches one
 	# A request cannot be retried once its client has received part of the
 	# response.
 	! grep -v 'with [1-9][0-9]* bytes received' "$work/lost" ||
@@ -142,16 +143,16 @@ has_more() {
 	[ "$(given one)" -gt "$before" ]
 }
 kill -KILL "$real_pid"
-await 40 "two to be down" is two down
+await "two to be down" is two down
 kill -STOP "$server"
-await 40 "one to be silent" is one silent
+await "one to be silent" is one silent
 before=$(given one)
 ask >"$work/alone" &
 last=$!
-await 30 "one to be given a request" has_more
+await_within 30 "one to be given a request" has_more
 kill -CONT "$server"
 wait "$last"
 [ "$(cat "$work/alone")" = n1/one ] ||
     fail "wrong backend while the other is down: $(cat "$work/alone")"
 kill -TERM "$droverd"
-await 20 "droverd exits" gone "$droverd"
+await "droverd exits" gone "$droverd"

@@ -12,9 +12,9 @@ llama=$real_url
 real_start ollama 0
 router_run 'backends:' '  - name: llama' "    url: $llama" \
     '  - name: ollama' "    url: $real_url"
-await 30 'the first model' \
+await 'the first model' \
     output_has '"llama:latest"' curl -sS "$router/api/tags"
-await 30 'the second model' \
+await 'the second model' \
     output_has '"tiny:latest"' curl -sS "$router/api/tags"
 
 # type_of URL METHOD PATH [BODY]: print the content type, and save the header in

@@ -26,8 +26,8 @@ is_listed() {
 	"$bin/droverctl" -d "$work/run" -j models |
 	    jq -e '.models | length == 7'
 }
-await 30 'the models' is_listed
-await 30 'the router to serve the model' model_answers
+await 'the models' is_listed
+await 'the router to serve the model' model_answers
 
 # sdks MOCK URL MODEL: the pause between the tokens also gets heartbeats.
 sdks() {
@@ -45,7 +45,7 @@ chat() {
 }
 # logged ID FILTER
 logged() {
-	await 30 "$1 in the log" grep -q "\"id\":\"$1\"" "$work/state/access.log"
+	await "$1 in the log" grep -q "\"id\":\"$1\"" "$work/state/access.log"
 	jq -e "select(.id == \"$1\") | $2" "$work/state/access.log" ||
 	    fail "the log of $1 does not satisfy $2"
 }
@@ -65,12 +65,12 @@ hold native twin:latest
 hold spare twin:latest
 chat moved /v1/chat/completions twin --http2-prior-knowledge
 client=$last
-await 30 'three heartbeats' has_heartbeats moved 3
+await 'three heartbeats' has_heartbeats moved 3
 has_backend() {
 	first=$("$bin/droverctl" -d "$work/run" -j trace "$1" |
 	    jq -er '.requests[0].backend | select(length > 0)')
 }
-await 30 'the backend of the request' has_backend moved
+await 'the backend of the request' has_backend moved
 [ "$first" = native ] && second=spare || second=native
 mock_set "$first" '{"faults": {"twin:latest": "drop"}}'
 mock_set "$second" '{"faults": {}}'
@@ -83,8 +83,8 @@ hold native tiny:latest
 chat late /api/chat tiny -D "$work/late.head"
 client=$last
 chat webui /api/chat tiny -A 'Python/3.11 aiohttp/3.12.15'
-await 30 'a heartbeat' test -s "$work/late.log"
-await 30 'a heartbeat for Open WebUI' test -s "$work/webui.log"
+await 'a heartbeat' test -s "$work/late.log"
+await 'a heartbeat for Open WebUI' test -s "$work/webui.log"
 mock_set native '{"faults": {"tiny:latest": "fail"}}'
 wait "$client" || fail 'the failed stream did not end properly'
 grep -qi '^X-Accel-Buffering: no' "$work/late.head" || fail 'nginx would buffer'
@@ -98,7 +98,7 @@ logged late '.status == 500 and .state == "failed"'
 hold native kept:latest
 chat stored /v1/chat/completions kept
 client=$last
-await 30 'a heartbeat' has_heartbeats stored 1
+await 'a heartbeat' has_heartbeats stored 1
 mock_set native '{"faults": {}}'
 wait "$client" || fail 'the stored stream is incomplete'
 # The response is cached after it has been sent, but before it is logged.
@@ -119,9 +119,9 @@ are_held() {
 	"$bin/droverctl" -d "$work/run" -j requests | jq -e \
 	    '[.requests[] | select(.state | test("running|waiting"))][1]'
 }
-await 30 'both requests' are_held
+await 'both requests' are_held
 chat younger /v1/chat/completions tiny
-await 30 'three heartbeats' has_heartbeats younger 3
+await 'three heartbeats' has_heartbeats younger 3
 [ ! -s "$work/cluster.log" ] && [ ! -s "$work/whole.log" ] ||
     fail 'a request got a heartbeat that it must not get'
 mock_set native '{"faults": {}}'
@@ -131,14 +131,14 @@ hold llama own
 hold heir own
 chat resumed /v1/chat/completions own
 client=$last
-await 30 'the backend of the request' has_backend resumed
+await 'the backend of the request' has_backend resumed
 [ "$first" = llama ] && second=heir || second=llama
 mock_set "$first" '{"faults": {"own": "cut"}}'
 # follows_token ID TEXT
 follows_token() {
 	grep -A 2 "\"content\":\"$2\"" "$work/$1.log" | finds '^: keep-alive$'
 }
-await 30 'a heartbeat after the last token' follows_token resumed ' w1'
+await 'a heartbeat after the last token' follows_token resumed ' w1'
 mock_set "$second" '{"faults": {}}'
 wait "$client" || fail 'the resumed stream is incomplete'
 logged resumed '.attempts == 2 and .resumed == 1 and .state == "done"'
@@ -155,13 +155,13 @@ for name in llama heir; do
 	    "media": "application/json", "chunks": [["{\n\n", 1]]}]}'
 done
 chat partial /infill own
-await 30 'a part of an event' test -s "$work/partial.log"
+await 'a part of an event' test -s "$work/partial.log"
 start chunked curl -sSN "$router/v1/completions" \
     -d '{"model": "own", "prompt": "a"}'
-await 30 'a part of the response' test -s "$work/chunked.log"
+await 'a part of the response' test -s "$work/chunked.log"
 chat complete /completion own
-await 30 'three heartbeats' has_heartbeats complete 3
-await 30 'a heartbeat after the event' follows_token complete a
+await 'three heartbeats' has_heartbeats complete 3
+await 'a heartbeat after the event' follows_token complete a
 ! grep -A 9 '{' "$work/partial.log" "$work/chunked.log" | finds keep-alive ||
     fail 'a heartbeat has corrupted a response'
 mock_set llama '{"faults": {}}'
@@ -171,7 +171,7 @@ mock_set heir '{"faults": {}}'
 hold native tiny:latest
 start codex curl -sSN -A codex_exec/0.177.0 "$router/v1/responses" \
     -d '{"model": "tiny", "stream": true, "input": "a"}'
-await 30 'an event for Codex' grep -q '^event: keepalive' "$work/codex.log"
+await 'an event for Codex' grep -q '^event: keepalive' "$work/codex.log"
 mock_set native '{"faults": {}}'
 
 # Codex disconnects after the last event, before the response has ended.
@@ -183,7 +183,7 @@ for name in llama heir; do
 '\"output_tokens\":3}}}\n\n", 1]]}]}'
 done
 chat final /v1/responses own
-await 30 'the last event' grep -q completed "$work/final.log"
+await 'the last event' grep -q completed "$work/final.log"
 kill "$last"
 logged final '.state == "done" and .prompt_tokens == 77'
 mock_set llama '{"faults": {}}'
@@ -204,7 +204,7 @@ mock_set native '{"faults": {"new": "hold"}, "replies": [{"faulty": true,
     "match": "^POST /api/pull", "media": "application/x-ndjson",
     "chunks": [["{\"status\":\"pulling manifest\"}\n", 1]]}]}'
 chat pull /api/pull new -H 'Drover-Backend: native'
-await 30 'a heartbeat in the pull' grep -q '^ ' "$work/pull.log"
+await 'a heartbeat in the pull' grep -q '^ ' "$work/pull.log"
 mock_set native '{"faults": {}}'
 wait "$last" || fail 'the pull did not end properly'
 jq -se 'last.error' "$work/pull.log" ||
@@ -213,19 +213,19 @@ jq -se 'last.error' "$work/pull.log" ||
 # The backend pauses after its first token.
 mock_set other '{"token_time": 600}'
 chat paused /v1/chat/completions translated
-await 30 'a heartbeat after the token' follows_token paused ' w0'
+await 'a heartbeat after the token' follows_token paused ' w0'
 
 kill "$last"
 kill -TERM "$droverd"
 wait "$droverd" || fail "droverd exited with status $?"
 router_run '  heartbeat_time: 0s' 'backends:' '  - name: native' \
     "    url: $native"
-await 30 'the router to serve the model' model_answers
+await 'the router to serve the model' model_answers
 hold native tiny:latest
 chat off /v1/chat/completions tiny
 has_waited() {
 	"$bin/droverctl" -d "$work/run" -j trace off |
 	    jq -e '.requests[0].duration > 600'
 }
-await 30 'the request to wait' has_waited
+await 'the request to wait' has_waited
 [ ! -s "$work/off.log" ] || fail 'heartbeats cannot be disabled'

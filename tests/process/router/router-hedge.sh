@@ -12,7 +12,7 @@ routes:
   - model: mock
     policy: round-robin'
 for name in b001 b002; do
-	await 30 "requests to reach $name" reaches $name 127.0.0.1:$router_port
+	await "requests to reach $name" reaches $name 127.0.0.1:$router_port
 done
 # Hedging needs a latency baseline.  A hundred requests earn the maximum budget
 # of two hedges, unless one of them is late and uses a hedge.
@@ -33,8 +33,9 @@ is_hedged() {
 	grep '"id":"load-100[01]"' "$work/state/access.log" |
 	    grep '"why":"hedged because b001 on [^"]* was slow'
 }
-await 30 'the hedge to be logged' is_hedged
+await 'the hedge to be logged' is_hedged
 check_hedged late
 
 # The request to the slow backend is cancelled.
-await 30 'the first to be let go' grep -q ' left 100[01] ' "$work/b001.seen"
+await_within 30 'the first to be let go' \
+    grep -q ' left 100[01] ' "$work/b001.seen"

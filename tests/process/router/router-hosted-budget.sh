@@ -30,11 +30,11 @@ start_provider api big key=sesame disable=/v1/models prompt_tokens=700 tokens=9
 proxy=$(free_port)
 start proxy "$DROVER_SOURCE/tests/mock/connect-proxy" "$proxy" \
     "$work/both.pem" "${provider##*:}" ann:p@ss
-await 60 "the proxy to listen" grep -q listening "$work/proxy.log"
+await "the proxy to listen" grep -q listening "$work/proxy.log"
 run_daemon p%40ss
 use_key first --hosted
 ctl alias set paid hosted:api/big >/dev/null
-await 60 "a response through the proxy" chat paid hello
+await "a response through the proxy" chat paid hello
 grep -q '^CONNECT api.test:443 ' "$work/proxy.log" || fail "no tunnel"
 
 echo "a stream is charged as the provider bills it"
@@ -49,7 +49,7 @@ output_has 'monthly budget' post /v1/responses/input_tokens \
 output_has input_tokens post /v1/messages/count_tokens \
     "$(chat_body paid hello)" || fail "an estimate needs a budget"
 exact='[.prompt_tokens, .output_tokens, .estimated_tokens] == [1400, 18, 0]'
-await 30 "the provider's counts" has_used capped "$exact"
+await "the provider's counts" has_used capped "$exact"
 capped=$secret
 
 echo "requests run at once, and are charged although they are cancelled"
@@ -58,9 +58,9 @@ curl -sf -X DELETE "$provider/mock"
 start clients curl -sS --parallel --parallel-immediate \
     -H "X-Api-Key: $secret" "$router/v1/chat/completions?[1-24]" \
     -d "$(chat_body paid "hold:big $(printf 'word %.0s' {1..100})")"
-await 60 "all requests to reach the provider" is_holding 24
+await "all requests to reach the provider" is_holding 24
 kill "$last"
-await 30 "the estimates" has_used hasty '.prompt_tokens >= 2400 and
+await "the estimates" has_used hasty '.prompt_tokens >= 2400 and
     .estimated_tokens == .prompt_tokens + .output_tokens'
 output_has 'est. tokens' ctl usage || fail "the estimates are not marked"
 
@@ -73,10 +73,10 @@ for _ in 1 2; do
 	ctl restore "$work/backup" --state-directory "$work/state" -y >/dev/null
 done
 run_daemon wrong
-await 60 "the restored counters" has_used capped "$exact"
+await "the restored counters" has_used capped "$exact"
 secret=$capped
-await 60 "the restored budget" output_has 'monthly budget' chat paid hello
-await 60 "the proxy's refusal to be shown" \
+await "the restored budget" output_has 'monthly budget' chat paid hello
+await "the proxy's refusal to be shown" \
     output_has 'via proxy .*permission denied' ctl -j backends
 
 echo "droverd -n reports a key file without a key"

@@ -49,7 +49,7 @@ run() {
 }
 generates='{"model": "small", "prompt": "a"}'
 run auto
-await 20 "a response" gives 200 /api/generate -d "$generates"
+await "a response" gives 200 /api/generate -d "$generates"
 
 # Without this header, nginx buffers 4 or 8 KiB of a stream.
 head_has '^X-Accel-Buffering: no'
@@ -86,7 +86,7 @@ exec 3<&-
 kill -TERM "$droverd"
 wait "$droverd" || fail "droverd exited with status $?"
 run always
-await 20 "the router to require a key" gives 401 /api/tags
+await "the router to require a key" gives 401 /api/tags
 
 # A request that fails on its header is rejected without waiting for its body.
 post='POST /api/generate HTTP/1.1\r\nHost: [::1]\r\n'
@@ -100,7 +100,7 @@ head -n 1 "$work/refused" | grep -q '^HTTP/1.1 401' ||
 grep -q '^Connection: close' "$work/refused" ||
     fail "the remaining chunks could be read as a request"
 # That also holds if the core has to check the token.
-await 20 "the core" gives 200 /api/v1/version
+await "the core" gives 200 /api/v1/version
 send "POST /api/create HTTP/1.1\r\nHost: [::1]\r\nContent-Length: 100000\r\n\
 Authorization: Bearer drover-0-0\r\nExpect: 100-continue\r\n\r\n" >"$work/refused"
 head -n 1 "$work/refused" | grep -q '^HTTP/1.1 401' ||
@@ -143,9 +143,9 @@ put_key() {
 	secret=$(ctl key put shop --models 'small*' 2>"$work/advice") &&
 	    [ -n "$secret" ]
 }
-await 20 "the key to be created" put_key
+await "the key to be created" put_key
 key="X-Api-Key: $secret"
-await 30 "the router to accept the key and serve the model" \
+await "the router to accept the key and serve the model" \
     gives 200 /v1/models/small -H "$key"
 names() {
 	jq -r "[$1] | join(\" \")" "$work/answer"

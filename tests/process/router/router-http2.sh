@@ -52,8 +52,8 @@ must_tell "200 2" /api/version --http2-prior-knowledge -I
 must_tell "404 2" /nowhere --http2-prior-knowledge
 must_tell "405 2" /api/chat --http2-prior-knowledge
 grep -q '^allow: POST' "$work/head" || fail "no Allow: $(<"$work/head")"
-await 30 "a line of the log" has_logged '"http":"2","method":"POST"'
-await 30 "the tokens in the log" has_logged \
+await "a line of the log" has_logged '"http":"2","method":"POST"'
+await "the tokens in the log" has_logged \
     '"http":"2".*"path":"/api/generate".*"tokens":20,'
 
 # Send bodies larger than the flow control window, with and without a length.
@@ -76,8 +76,8 @@ has_left() {
 	cat "$work"/b00?.seen | grep -q ' left '
 }
 must_say "then 200" cancel
-await 30 "the backend to be left" has_left
-await 30 "a cancelled request" has_logged '"http":"2".*"state":"cancelled"'
+await_within 30 "the backend to be left" has_left
+await "a cancelled request" has_logged '"http":"2".*"state":"cancelled"'
 
 must_say "goaway 0 last 1 closed" idle
 
@@ -101,8 +101,8 @@ client stall 20000 <"$work/go" >"$work/stalled" &
 stalled=$!
 started="$started $stalled"
 exec 4>"$work/go"
-await 20 "a concurrent request" grep -q 'another 200' "$work/stalled"
-await 20 "the backend to stall" stands
+await_within 20 "a concurrent request" grep -q 'another 200' "$work/stalled"
+await "the backend to stall" stands
 [ $(($(tokens) - before)) -lt 150000 ] ||
     fail "the router buffered the whole response"
 echo go >&4
@@ -122,7 +122,7 @@ stays() {
 	all_behave good
 	client stay >>"$work/stays" &
 	started="$started $!"
-	await 20 "a running request" grep -q runs "$work/stays"
+	await "a running request" grep -q runs "$work/stays"
 }
 has_ended() {
 	stayed=$(tr '\n' ' ' <"$work/stays")
@@ -130,10 +130,10 @@ has_ended() {
 }
 # The stream is completed only after the client has received both notices.
 await_goaway() {
-	await 30 "the client to be asked to leave" grep -q 'last 1$' \
+	await "the client to be asked to leave" grep -q 'last 1$' \
 	    "$work/stays"
 	all_behave hurry
-	await 30 "the stream to complete" has_ended
+	await "the stream to complete" has_ended
 }
 openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes \
     -days 2 -subj /CN=router -keyout "$work/router.key" \
@@ -171,7 +171,7 @@ has_target() {
 	"$bin/droverstat" -d "$work/run" -j |
 	    jq -e '.tables.route | all(.limited_by == "ttft/tpot")'
 }
-await 20 "the target to apply" has_target
+await "the target to apply" has_target
 must_say "answered 100 refused 20 told" crowd 120
 must_say "$(printf 'large 431\nsplit refused\nthen 200')" large 40000
 must_say "goaway 11" reset 2000
@@ -183,4 +183,4 @@ kill -HUP "$droverd"
 is_off() {
 	ask /api/version -k --http2 && [ "$told" = "200 1.1" ]
 }
-await 20 "only HTTP/1.1 to be offered" is_off
+await "only HTTP/1.1 to be offered" is_off

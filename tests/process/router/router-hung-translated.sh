@@ -19,8 +19,8 @@ served_by() {
 	    finds "^Drover-Backend: n1/$1"
 }
 
-await 60 "a response from Ollama" served_by ollama
+await "a response from Ollama" served_by ollama
 kill -STOP "$ollama"
-await 120 "a translated response" served_by llama
+await_within 120 "a translated response" served_by llama
 kill -CONT "$ollama"
-await 200 "Ollama to return" served_by ollama
+await_within 200 "Ollama to return" served_by ollama

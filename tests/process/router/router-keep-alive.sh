@@ -11,7 +11,7 @@ behave $((port_base + 1)) ping
 start stream curl -sSN "127.0.0.1:$router_port/v1/completions" \
     -d '{"model": "mock", "stream": true, "prompt": "load 1 6000 100"}'
 client=$last
-await 60 "a comment to reach the client" grep -q '^: ping' "$work/stream.log"
-await 120 "the stream to end" gone "$client"
-await 60 "the reason in the access log" \
+await "a comment to reach the client" grep -q '^: ping' "$work/stream.log"
+await_within 120 "the stream to end" gone "$client"
+await "the reason in the access log" \
     grep -q 'was silent for too long' "$work/state/access.log"

@@ -31,15 +31,15 @@ real_install
 real_start ollama 0
 router_run '  keys: always' '  origins: "https://shop.example"' \
     'backends:' '  - name: tiny' "    url: $real_url"
-await 20 "the router to require a key" gives 401
+await "the router to require a key" gives 401
 grep -qi '^WWW-Authenticate: Bearer' "$work/head" ||
     fail "no WWW-Authenticate header"
-await 20 "the router to load the empty list of keys" \
+await "the router to load the empty list of keys" \
     gives 401 -H 'Authorization: Bearer drover-key-0-0'
 
 # The key allows two requests per minute, so the third is refused.
-await 20 "the key to be created" put_key shop --requests 2
-await 30 "the router to accept the key" \
+await "the key to be created" put_key shop --requests 2
+await "the router to accept the key" \
     gives 200 -H "Authorization: Bearer $secret"
 must_give 200 -H "X-Api-Key: $secret"
 must_give 429 -H "Authorization: Bearer $secret"
@@ -48,7 +48,7 @@ used() {
 	ctl -j keys | jq -r '.usage[] | "\(.key) \(.requests) \(.refused)"' |
 	    grep -qx 'shop 3 1'
 }
-await 30 "the key's usage to be shown" used
+await "the key's usage to be shown" used
 
 # Run the examples of drover-keys(7), adapted to this test's model and address
 # and to a short response.
@@ -64,7 +64,7 @@ example_answers() {
 }
 eval "$(example key=)" 2>"$work/advice" ||
     fail "cannot create a key: $(<"$work/advice")"
-await 30 "a response to: $(example 'curl http')" example_answers
+await "a response to: $(example 'curl http')" example_answers
 
 # Managing models requires a key with --manage or an operator's token.
 delete_gives() {
@@ -82,13 +82,13 @@ token() {
 }
 shop=$secret
 put_key deploy || fail "cannot create a key: $(cat "$work/advice")"
-await 30 "the router to accept the key" delete_gives 403 "$secret"
+await "the router to accept the key" delete_gives 403 "$secret"
 grep -q 'does not allow managing models' "$work/answer" || fail "$(<"$work/answer")"
 ctl key put deploy --manage >"$work/shown" || fail "cannot grant --manage"
-await 30 "the permission to be shown" output_has 'deploy.* yes ' ctl keys
-await 30 "the permission to apply" delete_gives 404 "$secret"
+await "the permission to be shown" output_has 'deploy.* yes ' ctl keys
+await "the permission to apply" delete_gives 404 "$secret"
 ctl key put deploy --no-manage >"$work/shown" || fail "cannot withdraw --manage"
-await 30 "the permission to be withdrawn" delete_gives 403 "$secret"
+await "the permission to be withdrawn" delete_gives 403 "$secret"
 must_delete 404 "$(token ann operator)"
 
 # generates MODEL: send a request with the current key.
@@ -97,7 +97,7 @@ generates() {
 	    -H "Authorization: Bearer $secret" -d "{\"model\": \"$1\",
 	    \"prompt\": \"a\", \"options\": {\"num_predict\": 2}}"
 }
-await 20 "a response for a key" output_has '"eval_count":2' generates tiny
+await "a response for a key" output_has '"eval_count":2' generates tiny
 must_delete 403 "$(token bo viewer)"
 must_delete 401 drover-0-0
 
@@ -111,7 +111,7 @@ put_key small --manage --models 'small*' ||
 is_held() {
 	[ "$(creates '{"model": "small-2", "from": "large"}')" = 403 ]
 }
-await 30 "the router to accept the key" is_held
+await "the router to accept the key" is_held
 [ "$(creates '{"model": "small-2", "from": "small", "FROM": "large"}')" = \
     400 ] ||
     fail "an ambiguous source model was accepted: $(cat "$work/answer")"
@@ -127,7 +127,7 @@ curl -sS --max-time 10 -o "$work/answer" -H "Authorization: Bearer $secret" \
     -d '{"model": "large"}'
 grep -q 'invalid model name' "$work/answer" ||
     fail "a download with an invalid name was accepted: $(<"$work/answer")"
-await 30 "a model outside the key to be refused" \
+await "a model outside the key to be refused" \
     output_has 'error' generates tiny
 
 # A list has only the models of the key, even if its pattern has no letters.
@@ -136,7 +136,7 @@ curl -sSf --max-time 30 -H "Authorization: Bearer $(token ann operator)" \
     fail "cannot copy the model"
 put_key released --models '*:latest' ||
     fail "cannot create a key: $(<"$work/advice")"
-await 30 "the router to accept the key" gives 200 -H "X-Api-Key: $secret"
+await "the router to accept the key" gives 200 -H "X-Api-Key: $secret"
 jq -e '[.models[].name] | index("tiny:latest") and
     (index("tiny:draft") | not)' "$work/answer" >/dev/null ||
     fail "the list does not match the key: $(<"$work/answer")"
@@ -145,7 +145,7 @@ jq -e '[.models[].name] | index("tiny:latest") and
 ctl key revoke shop >"$work/shown" || fail "cannot revoke the key"
 # The router must know of the revocation by the time it knows a later key.
 put_key later || fail "cannot create a key: $(cat "$work/advice")"
-await 30 "the router to accept the later key" gives 200 -H "X-Api-Key: $secret"
+await "the router to accept the later key" gives 200 -H "X-Api-Key: $secret"
 must_give 401 -H "X-Api-Key: $shop"
 
 # Web pages may send requests only from the configured origins.

@@ -30,7 +30,7 @@ has_new_core() {
 }
 kill_core() {
 	kill -KILL "$(pgrep -P "$droverd" -x drover-core)"
-	await 30 "a new core" has_new_core
+	await "a new core" has_new_core
 }
 under_load core kill_core
 expect core '.answered == .asked'
@@ -59,7 +59,7 @@ replace_router() {
 	local router
 	router=$(router_pid)
 	kill -USR2 "$droverd"
-	await 20 "the old router is gone" gone "$router"
+	await "the old router is gone" gone "$router"
 }
 under_load replaced replace_router
 expect replaced '.answered == .asked'

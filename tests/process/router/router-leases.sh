@@ -28,7 +28,7 @@ occupy() {
 	start_on "$1" stream curl -sSN 127.0.0.1:11435/api/generate \
 	    -H "X-Api-Key: ${secrets[single]}" \
 	    -d '{"model": "mock", "prompt": "load 1 6000 100"}'
-	await 60 "the stream to start on $1" grep -q response "$work/stream.log"
+	await "the stream to start on $1" grep -q response "$work/stream.log"
 }
 
 add_hosts n1 n2 n3
@@ -43,9 +43,9 @@ for name in a b c d; do
 done
 put_key free
 for node in $nodes; do
-	await 60 "$node to see all nodes" has "$node" nodes \
+	await "$node to see all nodes" has "$node" nodes \
 	    '.nodes | all(.state == "up" and .role == "voter")'
-	await 60 "$node to have the keys" gives 200 "$node" free
+	await "$node to have the keys" gives 200 "$node" free
 done
 
 echo "one router can use the whole allowance, which the others then lack"
@@ -56,7 +56,8 @@ echo "one router can use the whole allowance, which the others then lack"
 echo "a limit of one request holds on all routers"
 occupy n3
 for node in $nodes; do
-	await 30 "$node to refuse a second request" gives 429 "$node" single
+	await_within 30 "$node to refuse a second request" \
+	    gives 429 "$node" single
 done
 ! grep -q /leases "$work"/n?/state/access.log || fail "reports are logged"
 
@@ -65,10 +66,10 @@ cut_link n3
 for name in a b c d; do
 	gives 200 n1 $name || fail "n1 does not serve the key $name"
 done
-await 60 "the slot of n3 to be reclaimed" gives 200 n1 single
-await 60 "n3 to notice the partition" has n3 nodes \
+await "the slot of n3 to be reclaimed" gives 200 n1 single
+await "n3 to notice the partition" has n3 nodes \
     '[.nodes[] | select(.state == "up")] | length <= 1'
-await 60 "n1 to notice the partition" has n1 nodes \
+await "n1 to notice the partition" has n1 nodes \
     '.nodes | any(.state == "down")'
 for name in a b c d; do
 	count=$(admitted n3 $name 12)
@@ -80,7 +81,7 @@ done
 echo "the limit is shared again after the partition"
 restore_link n3
 kill "$last" 2>/dev/null || true
-await 60 "n3 to free the slot" gives 200 n3 single
-await 60 "n3 to see n1" is_up n3 n1
+await "n3 to free the slot" gives 200 n3 single
+await "n3 to see n1" is_up n3 n1
 occupy n1
-await 60 "n3 to refuse a second request" gives 429 n3 single
+await "n3 to refuse a second request" gives 429 n3 single

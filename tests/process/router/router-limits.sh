@@ -53,7 +53,7 @@ run_dry() {
 	done
 	let_in=0
 	for node; do
-		await 60 "$node to refuse requests" \
+		await "$node to refuse requests" \
 		    until_refused "$node" "${sent[$node]}"
 		let_in=$((let_in + $(until_refused "$node" "${sent[$node]}")))
 	done
@@ -85,26 +85,27 @@ within() {
 found_cluster
 join_node n2
 join_node n3
-await 20 'a key' put_key
+await 'a key' put_key
 for node in $nodes; do
-	await 20 "$node to accept the key" gives 200 "$node"
+	await "$node to accept the key" gives 200 "$node"
 done
 
 # If only one router gets requests, it gets the whole limit.
 request n1 600 --parallel --no-progress-meter >"$work/burst"
 [ "$(grep -c 200 "$work/burst")" -ge 597 ] || fail "the burst was refused"
 keep_asking n1
-await 20 'n1 to have most of the limit' \
+await_within 20 'n1 to have most of the limit' \
     parts 'any(.node == "n1" and .share > 80)'
 within 'one of three' n1
 
 # If all do, each gets a share and the total stays within the limit.
 keep_asking n2
 keep_asking n3
-await 20 'all to have their part' parts 'length == 3 and all(.share > 20)'
+await_within 20 'all to have their part' \
+    parts 'length == 3 and all(.share > 20)'
 within 'three of three' n1 n2 n3
 
 ctl n2 key revoke shop >"$work/revoked" || fail "$(cat "$work/revoked")"
 for node in $nodes; do
-	await 20 "$node to reject the revoked key" gives 401 "$node"
+	await_within 20 "$node to reject the revoked key" gives 401 "$node"
 done

@@ -23,12 +23,12 @@ mkdir -p "$work/litellm/empty"
 start litellm env -C "$work/litellm/empty" LITELLM_LOCAL_MODEL_COST_MAP=True \
     "$litellm/bin/litellm" --host 127.0.0.1 --port "$port" --telemetry False \
     --config "$work/litellm.yaml"
-await 400 "LiteLLM to start" curl -sf "127.0.0.1:$port/health/liveliness"
+await_within 400 "LiteLLM to start" curl -sf "127.0.0.1:$port/health/liveliness"
 router_run 'backends:' "  - {name: api, url: \"http://127.0.0.1:$port/v1\"," \
     "    key_file: $work/api.key, hosted: true}"
 use_key first --hosted
 ctl alias set default absent hosted:api/big >/dev/null
-await 120 "a response from LiteLLM" chat default hello '"max_tokens": 1'
+await_within 120 "a response from LiteLLM" chat default hello '"max_tokens": 1'
 billed=$(curl -sSf "127.0.0.1:$port/v1/chat/completions" \
     -H "Authorization: Bearer $key" -H 'Content-Type: application/json' \
     -d "$(chat_body big 'on we go' '"max_tokens": 8')" |
@@ -42,7 +42,7 @@ while read -r path members; do
 		post "$path" "$(chat_body default 'on we go' \
 		    "\"stream\": $streams, $members")" \
 		    -H 'X-LiteLLM-Api-Key: Bearer sk-wrong' >"$work/response.log"
-		await 30 "$path, stream $streams, to cost $billed" \
+		await "$path, stream $streams, to cost $billed" \
 		    has_used "k$count" "[.prompt_tokens, .output_tokens,
 		    .estimated_tokens] == $billed"
 	done

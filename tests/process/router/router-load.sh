@@ -33,16 +33,16 @@ impatient() {
 }
 
 router_run 'backends:' '  - name: ollama' "    url: $real_url"
-await 30 "the router to serve the backend's model" model_answers
+await "the router to serve the backend's model" model_answers
 for whole in '' ', "stream": false'; do
 	! loaded || fail "the model is already loaded"
-	await 150 "the model is loaded for impatient clients" \
+	await_within 150 "the model is loaded for impatient clients" \
 	    impatient "$whole"
 	# The abandoned requests must not keep generating.
-	await 20 "nothing is left in flight" output_has '^0$' eval \
+	await_within 20 "nothing is left in flight" output_has '^0$' eval \
 	    '"$bin/droverstat" -d "$work/run" -j |
 	    jq "[.tables.route[].in_flight] | add // 0"'
-	await 60 "the router to see the model as loaded" is_known_as loaded
+	await "the router to see the model as loaded" is_known_as loaded
 	real_post /api/generate '{"model": "large", "keep_alive": 0}' >/dev/null
-	await 60 "the router to see the model as unloaded" is_known_as stored
+	await "the router to see the model as unloaded" is_known_as stored
 done

@@ -42,24 +42,24 @@ secret=$(ctl n1 key put team --models "$others,$model" 2>"$work/out") ||
     fail "64 models are refused: $(cat "$work/out")"
 ctl n2 keys | grep -qF "$model" || fail "the listing lacks the last model"
 for node in n1 n2; do
-	await 30 "$node allows the last model" gives 200 $node
+	await "$node allows the last model" gives 200 $node
 done
 parts_are 5 || fail "n2 does not publish the whole list"
 ctl n1 key put team --models "$others" >"$work/out" || fail "$(cat "$work/out")"
 for node in n1 n2; do
-	await 30 "$node refuses the removed model" gives 403 $node
+	await "$node refuses the removed model" gives 403 $node
 done
 ctl n1 key revoke team >"$work/out" || fail "$(cat "$work/out")"
-await 30 "the list is withdrawn" parts_are 0
+await "the list is withdrawn" parts_are 0
 
-await 30 "the model is loaded" is_loaded
-await 30 "the unload is accepted" \
+await "the model is loaded" is_loaded
+await "the unload is accepted" \
     ctl n1 unload n1/a "$model" -r test --force n1/a -y >"$work/out"
-await 30 "the model is unloaded" is_unloaded
+await "the model is unloaded" is_unloaded
 ctl n1 model want "$model" 1 -r test >"$work/out" 2>&1 ||
     fail "cannot place the model: $(cat "$work/out")"
-await 60 "the placement is approved" approve_placement
-await 60 "the placement loads the model" is_loaded
+await "the placement is approved" approve_placement
+await "the placement loads the model" is_loaded
 # Published rows abbreviate the name visibly, and keep its tag.
-await 30 "the name is abbreviated" output_has '~[0-9a-f]*~.*:Q4_K_M' \
+await "the name is abbreviated" output_has '~[0-9a-f]*~.*:Q4_K_M' \
     "$bin/droverstat" -d "$work/n2/run" -j -t plan -c device

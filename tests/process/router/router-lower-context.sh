@@ -22,9 +22,9 @@ start_node
 for share in 0.6 0; do
 	server_set ollama share=$share
 	loads 131072 131072
-	await 60 "a fault for a share of $share" has_fault model.offgpu
+	await "a fault for a share of $share" has_fault model.offgpu
 	server_set ollama share=1
-	await 30 'the smaller context' loads 8192 8192
-	await 60 'the fault to end' has_recovered
+	await 'the smaller context' loads 8192 8192
+	await 'the fault to end' has_recovered
 done
 loads 4096 8192 || fail 'a model on the GPU was reloaded for a smaller context'

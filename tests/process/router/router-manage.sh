@@ -41,13 +41,13 @@ key=(-H "Authorization: Bearer $secret")
 copy='{"source": "tiny", "destination": "shop-1"}'
 # A copy reaches only the backends that the router knows, which lags behind its
 # core.
-await 30 'n2 to know both models' has n2 models \
+await 'n2 to know both models' has n2 models \
     '[.models[] | select(.name == "tiny:latest")] | length == 2'
 for node in n1 n2; do
-	await 30 "the router of n2 to reach that of $node" by_n2 200 POST \
+	await "the router of n2 to reach that of $node" by_n2 200 POST \
 	    /api/show '{"model": "tiny"}' -H "Drover-Backend: $node/ollama"
 done
-await 30 'a model to be copied everywhere' \
+await 'a model to be copied everywhere' \
     by_n2 200 POST /api/copy "$copy" "${key[@]}"
 for real_url in "$at_first" "$at_second"; do
 	real_has shop-1 || fail "no copy at $real_url"
@@ -63,7 +63,7 @@ ctl n1 account put ann operator >"$work/shown" 2>&1 || fail "$(<"$work/shown")"
 ctl n1 account put bo viewer >"$work/shown" 2>&1 || fail "$(<"$work/shown")"
 ann=$(ctl n1 account token ann --expires 1h 2>"$work/advice")
 bo=$(ctl n1 account token bo --expires 1h 2>"$work/advice")
-await 20 'an operator to be known at n2' by_n2 200 POST /api/copy \
+await 'an operator to be known at n2' by_n2 200 POST /api/copy \
     '{"source": "tiny", "destination": "ann"}' -H "Authorization: Bearer $ann"
 by_n2 403 DELETE /api/delete '{"model": "ann"}' -H "Authorization: Bearer $bo" ||
     fail "a viewer can remove models: $(cat "$work/answer")"
@@ -97,6 +97,6 @@ for real_url in "$at_first" "$at_second"; do
 done
 # Requests are counted only on the node that received them, and none is left in
 # flight.
-await 30 'the requests of the key' has n1 keys '.usage | map(select(
+await 'the requests of the key' has n1 keys '.usage | map(select(
     .key == "deploy")) | length == 1 and .[0].node == "n2" and
     .[0].requests >= 3 and .[0].in_flight == 0'

@@ -25,9 +25,9 @@ log=$work/missing start_ollama unlogged
 start_ollama exact queries=false
 router_run backends: "${backends[@]}"
 
-await 60 'a marked request' is_sent_to logged '/api/generate?drover'
-await 60 'a request to the imitation' is_sent_to exact /api/generate
+await 'a marked request' is_sent_to logged '/api/generate?drover'
+await 'a request to the imitation' is_sent_to exact /api/generate
 mock_control exact | jq -e 'all(.target | contains("?") | not)' ||
     fail "the imitation got a query: $(mock_control exact)"
-await 120 'an unmarked request' is_sent_to unlogged /api/generate
+await_within 120 'an unmarked request' is_sent_to unlogged /api/generate
 is_sent_to logged '/api/generate?drover' || fail 'the mark has been dropped'

@@ -14,19 +14,19 @@ generate() {
 	curl -sSf -m 60 "http://$(router_of n2)/api/generate" \
 	    -d '{"model": "mock", "prompt": "#1 "}'
 }
-await 60 "n2 to reach the backend of n1" generate
+await "n2 to reach the backend of n1" generate
 
 # The core of n1 is not restarted while its parent is stopped.
 kill -STOP "$(pid_of_node n1)"
 began=$SECONDS
 kill_core n1
-await 60 "n2 to doubt its view" has n2 nodes \
+await "n2 to doubt its view" has n2 nodes \
     '.nodes[] | select(.name == "n1") | .state == "unknown"'
 [ $((SECONDS - began)) -ge 3 ] ||
     fail "n2 discarded its view before a member could restart"
 
 # By the time of this event, the router of n2 has read the doubtful view.
-await 60 "n2 to report the lost member" has n2 events \
+await "n2 to report the lost member" has n2 events \
     'any(.events[]; .kind == "cluster.unreachable")'
-await 30 "n2 to use the router of n1" generate
+await_within 30 "n2 to use the router of n1" generate
 kill -CONT "$(pid_of_node n1)"

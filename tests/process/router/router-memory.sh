@@ -53,7 +53,7 @@ for i in 1 2 3 4; do
 	[ "$i" -gt 1 ] || read -r -t 60 -u "$fd" line
 done
 [[ $line == 'HTTP/1.1 100 '* ]] || fail "the first upload got: $line"
-await 25 "an upload to wait" has_waiting_upload
+await_within 25 "an upload to wait" has_waiting_upload
 
 # send_large NAME CURL_OPTION...: the uploads must not stay open in the child.
 pids=()
@@ -71,7 +71,7 @@ send_large sized --data-binary @-
 send_large chunked -X POST -T -
 send_large sized2 --http2-prior-knowledge --data-binary @-
 send_large chunked2 --http2-prior-knowledge -X POST -T -
-await 25 "the large requests to wait" are_waiting 4
+await_within 25 "the large requests to wait" are_waiting 4
 
 post late -H 'Drover-Deadline-Ms: 100' --data-binary "@$work/large"
 grep -q 'short of memory' "$work/late.out" ||

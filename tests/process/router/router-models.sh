@@ -62,7 +62,7 @@ both_known() {
 	    grep -q 200 && has n3 models \
 	    '[.models[] | select(.name == "tiny:latest")] | length == 2'
 }
-await 60 'n3 to know both backends' both_known
+await 'n3 to know both backends' both_known
 [ "$(names "$at_n3")" = tiny:latest ] ||
     fail "the model is not listed exactly once: $(names "$at_n3")"
 
@@ -162,7 +162,7 @@ done
 other=$(ctl n1 key put other --manage --models 'shop-*' 2>"$work/advice") ||
     fail "cannot create a key: $(cat "$work/advice")"
 for url in "$at_n1" "http://$(router_of n2)" "$at_n3"; do
-	await 20 "$url to accept the other key" \
+	await "$url to accept the other key" \
 	    curl -fsS -H "X-Api-Key: $other" \
 	    "$url/api/tags"
 done
@@ -171,12 +171,12 @@ done
 post /api/pull '{"model": "endless"}' \
     -H "X-Request-Id: $(printf 'i%.0s' {1..63})" >"$work/slow" &
 slow=$!
-await 20 'the transfer to be shown' running endless
+await 'the transfer to be shown' running endless
 id=$(running endless)
-await 20 'its progress' row "$id" '.done > 0 and .done < .size'
+await 'its progress' row "$id" '.done > 0 and .done < .size'
 # A key for other models cannot cancel it, even on the node where it runs.
 for url in "$at_n1" "http://$(router_of n2)" "$at_n3"; do
-	await 20 "the key to be refused at $url" refused "$url" "$other" "$id"
+	await "the key to be refused at $url" refused "$url" "$other" "$id"
 done
 post "/api/v1/transfers/${id}2/cancel" '{}' | grep -q 'no such transfer' ||
     fail 'a longer ID was taken for that of the transfer'
@@ -186,7 +186,7 @@ wait $slow || fail 'the stream broke off'
 tail -n 1 "$work/slow" | grep -q '"error":"the transfer was cancelled"' ||
     fail \
     "the stream does not report the cancellation: $(tail -n 1 "$work/slow")"
-await 30 'the transfer to be shown as cancelled' \
+await_within 30 'the transfer to be shown as cancelled' \
     row "$id" '.state == "cancelled"'
 post /api/v1/transfers/none/cancel '{}' | grep -q 'no such transfer' ||
     fail 'an unknown transfer was cancelled'
@@ -195,19 +195,19 @@ post /api/v1/transfers/none/cancel '{}' | grep -q 'no such transfer' ||
 leave_pull() {
 	start left curl -sSN -H "X-Api-Key: $DROVER_KEY" "$at_n3/api/pull" \
 	    -d "$1"
-	await 20 "the pull of $1 to begin" "${@:2}"
+	await "the pull of $1 to begin" "${@:2}"
 	kill "$last" 2>/dev/null || true
 }
 
 # A disconnect cancels a streaming pull, but not a non-streaming one.
 leave_pull '{"model": "endless-watched"}' grep -q pulling "$work/left.log"
-await 30 'the pull to end when its client leaves' has n3 transfers \
+await_within 30 'the pull to end when its client leaves' has n3 transfers \
     '.transfers[] | select(.model == "endless-watched") | .state == "cancelled"'
 leave_pull '{"model": "slow-awaited", "stream": false}' has n3 transfers \
     'any(.transfers[]; .model == "slow-awaited")'
 post /api/v1/models/slow-asked/download '{}' >"$work/asked"
 id=$(jq -r 'select(.reply.number == 1002).transfer' "$work/asked")
 [ -n "$id" ] || fail "no transfer: $(cat "$work/asked")"
-await 40 'the requested pull to finish' row "$id" '.state == "done"'
-await 40 'the non-streaming pull to finish' has n3 transfers \
+await 'the requested pull to finish' row "$id" '.state == "done"'
+await 'the non-streaming pull to finish' has n3 transfers \
     '.transfers[] | select(.model == "slow-awaited") | .state == "done"'

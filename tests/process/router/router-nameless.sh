@@ -26,7 +26,7 @@ real_install
 real_start llama-server 0
 first=$real_url
 router_run 'backends:' '  - name: tiny' "    url: $first"
-await 20 "droverd to listen" listens
+await "droverd to listen" listens
 # This includes the first request, which arrives before the router knows any
 # model.
 for body in "{$talk}" "{\"model\": \"\", $talk}" \
@@ -40,10 +40,10 @@ must_give 200 /api/chat "{\"model\": \"llama3\", $talk, \"stream\": false,
 must_give 200 /api/show '{"model": "llama3"}'
 must_give 400 /v1/chat/completions 'no JSON'
 # A key that is limited to the model can use any name too.
-await 60 "the shared state" "$bin/droverctl" -d "$work/run" keys
+await "the shared state" "$bin/droverctl" -d "$work/run" keys
 key=$("$bin/droverctl" -d "$work/run" key put ann --models 'tiny*' 2>/dev/null)
 for path in /api/show /tokenize; do
-	await 30 "$path to accept the key" curl -sSf -H "X-Api-Key: $key" \
+	await "$path to accept the key" curl -sSf -H "X-Api-Key: $key" \
 	    "$router$path" -d '{"model": "gpt-4o", "content": "a"}'
 done
 
@@ -54,7 +54,7 @@ router_run 'backends:' '  - name: tiny' "    url: $first" \
     '  - name: other' "    url: $real_url"
 # Wait for the new model first.  The other may be known from the previous core.
 for model in other tiny; do
-	await 30 "the model $model" gives 200 /v1/chat/completions \
+	await "the model $model" gives 200 /v1/chat/completions \
 	    "{\"model\": \"$model\", $talk}"
 done
 must_give 404 /v1/chat/completions "{\"model\": \"gpt-4o\", $talk}"

@@ -22,7 +22,7 @@ gives() {
 }
 talk='"messages": [{"role": "user", "content": "a"}], "stream": false,
     "max_tokens": 2, "options": {"num_predict": 2}'
-await 60 "n1 to serve Ollama's model" \
+await "n1 to serve Ollama's model" \
     gives 200 /api/chat "{\"model\": \"tiny\", $talk}"
 for path in /api/chat /v1/chat/completions /api/show; do
 	name=new${path//\//-}

@@ -16,13 +16,13 @@ early_waits() {
 }
 kill -STOP "$real_pid"
 router_run 'backends:' '  - name: ollama' "    url: $real_url"
-await 20 "the router to respond" curl -fsS "$router/"
+await "the router to respond" curl -fsS "$router/"
 start early generate 1 -H 'X-Request-Id: early'
-await 20 "the early request to wait" early_waits
+await "the early request to wait" early_waits
 kill -CONT "$real_pid"
 wait "$last" && grep -q '"done":true' "$work/early.log" ||
     fail "the early request failed"
-await 30 "the request to be in the access log" \
+await "the request to be in the access log" \
     grep -q '"id":"early"' "$work/state/access.log"
 jq -e 'select(.id == "early") | .wait_ms > 0' "$work/state/access.log" \
     >/dev/null || fail "$(cat "$work/state/access.log")"
@@ -90,11 +90,11 @@ lists() {
 }
 # Wait for the empty list first.  Until then the router may use the previous
 # core's data.
-await 30 "an empty list" lists ''
-await 30 "the router to find Ollama" curl -fsS "$router/health"
-await 30 "an empty list from Ollama" lists ''
+await "an empty list" lists ''
+await "the router to find Ollama" curl -fsS "$router/health"
+await "an empty list from Ollama" lists ''
 core=$(pid_of core)
 kill -STOP "$core"
 real_models tiny
-await 15 "the first model in the list" lists tiny:latest
+await_within 15 "the first model in the list" lists tiny:latest
 kill -CONT "$core"

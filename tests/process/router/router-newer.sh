@@ -62,12 +62,13 @@ for path in responses messages; do
 	    >"$work/$path.txt" &
 done
 for path in responses messages; do
-	await 30 "tokens of $path" grep -q delta "$work/$path.txt"
+	await "tokens of $path" grep -q delta "$work/$path.txt"
 done
 kill -KILL "$real_pid"
-await 30 'the end of responses' grep -q '^event: response.failed' \
+await_within 30 'the end of responses' grep -q '^event: response.failed' \
     "$work/responses.txt"
-await 30 'the end of messages' grep -q '^event: error' "$work/messages.txt"
+await_within 30 'the end of messages' \
+    grep -q '^event: error' "$work/messages.txt"
 grep -A 1 '^event: error' "$work/messages.txt" | sed -n 's/^data: //p' |
     jq -e '.error.type == "api_error"' >"$work/error.log" ||
     fail 'the error has the wrong format'

@@ -25,7 +25,7 @@ generate() {
 answered() {
 	generate -i | grep -qi '^drover-backend: n2/mock'
 }
-await 60 'n1 to route requests to n2' answered
+await 'n1 to route requests to n2' answered
 
 # The same path also works under /api/v1.
 curl -sSN --max-time 20 "http://$at_n1/api/v1/generate" \
@@ -44,7 +44,7 @@ from_log() {
 	ctl n2 trace "$id" >"$work/traced.log" 2>&1 &&
 	    grep -q '^  trace  ' "$work/traced.log"
 }
-await 30 "$id to be in the log of n1" from_log
+await "$id to be in the log of n1" from_log
 grep -q "^$id  done, HTTP 200" "$work/traced.log" ||
     fail "the trace does not show the request as done"
 
@@ -93,9 +93,9 @@ has_metric() {
 ! has_metric '^drover_node_state{node="n2"' ||
     fail "n1 exports the state of a healthy n2"
 kill_node n2
-await 60 "the leader to export n2 as down" has_metric \
+await "the leader to export n2 as down" has_metric \
     '^drover_node_state{node="n2",drover_node_state="down"} 1'
-await 20 "the leader to export the fault" has_metric \
+await "the leader to export the fault" has_metric \
     '^drover_fault_info{.*class="node.down",target="n2"'
 ! grep '^drover_\(device\|backend\|process\)_.*node="n2"' "$work/metrics" ||
     fail "stale metrics of n2 are exported"

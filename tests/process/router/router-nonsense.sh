@@ -56,7 +56,7 @@ start droverd "$bin/droverd" -f "$work/drover.conf" -r "$work/run" \
     -s "$work/state"
 droverd=$last
 # Use a subshell, because ask exits the shell while the router is not listening.
-await 60 "a response" eval '(ask 127.0.0.1) && grep -q "\"done\":true" \
+await "a response" eval '(ask 127.0.0.1) && grep -q "\"done\":true" \
     "$work/answer.log"'
 for each in stream whole; do
 	path=/api/generate body=$stream
@@ -71,12 +71,13 @@ for each in stream whole; do
 	! fault "$stands" || fail "$each: one caller raised a fault"
 	begun=$SECONDS
 	ask 127.0.0.2 "$path" "$body"
-	await 20 "$each: the router to detect bad output" nonsense
-	await 20 "$each: the fault" fault "$stands"
+	await_within 20 "$each: the router to detect bad output" nonsense
+	await "$each: the fault" fault "$stands"
 	echo "$each: found after $((SECONDS - begun)) s"
 	kill -USR2 "$real_pid"
-	await 20 "$each: the router to see valid output" good "$path" "$body"
-	await 20 "$each: the fault is cleared" fault 'cleared|resolved'
+	await_within 20 "$each: the router to see valid output" \
+	    good "$path" "$body"
+	await_within 20 "$each: the fault is cleared" fault 'cleared|resolved'
 done
 kill -TERM "$droverd"
-await 20 "droverd exits" gone "$droverd"
+await "droverd exits" gone "$droverd"

@@ -48,7 +48,7 @@ mock tabbyapi tabby-idle,tabby-used
 used=(studio/used Lemon-used koboldcpp/used mlx/used tabby-used)
 router_run 'backends:' "${backends[@]}"
 for model in /models/Llama-3 Qwen/Qwen3 a b "${used[@]}"; do
-	await 30 "the router to list $model" output_has "\"$model:latest\"" \
+	await "the router to list $model" output_has "\"$model:latest\"" \
 	    curl -sS --noproxy '*' "$router/api/tags"
 done
 expect '[.data[].id] | length == 14 and
@@ -65,23 +65,23 @@ for model in /models/Llama-3:latest /models/llama-3 Qwen/Qwen3:latest; do
 done
 
 # llama-swap starts a model only when a client requests it.
-await 30 "a to be stored" model_is a stored
+await "a to be stored" model_is a stored
 chat '.done' b:latest hello &
 request=$!
-await 30 "b to be loading" model_is b loading
+await "b to be loading" model_is b loading
 mock_set llama-swap '{"load": 0}'
 wait "$request" || fail "the request for b failed"
-await 30 "b to be loaded" model_is b loaded
+await "b to be loaded" model_is b loaded
 [ "$(grep -c '^engine' "$work/llama-swap.log")" = 1 ] ||
     fail "llama-swap swapped models: $(grep '^engine' "$work/llama-swap.log")"
 
 # Nodes of earlier releases must see a kind that they know.
 for pair in 'llama-swap v250' lm-studio 'lemonade 10.3.0' 'koboldcpp 1.110'; do
-	await 30 "$pair" row_has backend "${pair% *}" \
+	await "$pair" row_has backend "${pair% *}" \
 	    ".kind == \"openai\" and .version == \"$pair\" and .message == \"\""
 done
 for model in studio/used Lemon-used idle.kcpps; do
-	await 30 "$model to be stored" model_is "$model" stored
+	await "$model to be stored" model_is "$model" stored
 done
 
 said='"messages": [{"role": "user", "content": "hello"}], "max_tokens": 4'
@@ -100,7 +100,7 @@ done
     -d '{"model": "studio/used"}')" = 404 ] ||
     fail "LM Studio's error for an unknown path passed for a success"
 for model in studio/used Lemon-used koboldcpp/used; do
-	await 30 "the context of $model" row_has model "$model" \
+	await "the context of $model" row_has model "$model" \
 	    '.state == "loaded" and .context == 8192 and .vision == "yes"'
 done
 for model in studio/idle Lemon-idle; do

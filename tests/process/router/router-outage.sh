@@ -28,7 +28,7 @@ chat() {
 }
 # logged ID FILTER
 logged() {
-	await 30 "$1 in the log" grep -q "\"id\":\"$1\"" "$work/state/access.log"
+	await "$1 in the log" grep -q "\"id\":\"$1\"" "$work/state/access.log"
 	jq -e "select(.id == \"$1\") | $2" "$work/state/access.log" ||
 	    fail "$1 does not satisfy $2: $(grep "$1" "$work/state/access.log")"
 }
@@ -76,13 +76,13 @@ router_run '  outage_time: 3m' '  heartbeat_time: 5m' '  stop_time: 5s' \
     'circuit_breaker: {failure_threshold: 100}' \
     'backends:' '  - name: ollama' "    url: http://127.0.0.1:$port" \
     '  - name: llama' "    url: $llama" '  - name: plain' "    url: $mock_url"
-await 30 'the router to serve the model' model_answers
+await 'the router to serve the model' model_answers
 for model in other plain; do
-	await 30 "$model" output_has DONE chat first /v1/chat/completions
+	await "$model" output_has DONE chat first /v1/chat/completions
 done
 model=
 "$bin/droverctl" -d "$work/run" alias set either missing tiny
-model=either await 30 'the alias' output_has '"done":true' chat first /api/chat
+model=either await 'the alias' output_has '"done":true' chat first /api/chat
 
 # Running and new requests outlive the server, and a list does not wait.
 mock_set ollama '{"faults": {"tiny:latest": "hold"}}'
@@ -91,12 +91,12 @@ for i in 0 1 2 3; do
 	start "running$i" chat "running$i" "${paths[i]}"
 	clients+=("$last")
 done
-await 30 'a running request' is_in running0 running
+await 'a running request' is_in running0 running
 kill_ollama
-await 60 'the server to be down' output_has 'ollama .* down' \
+await 'the server to be down' output_has 'ollama .* down' \
     "$bin/droverctl" -d "$work/run" backends
 model=either start new chat new /api/chat
-await 30 'a waiting request' is_in new waiting
+await 'a waiting request' is_in new waiting
 clients+=("$last")
 curl -fsS --max-time 30 "$router/api/tags" >/dev/null || fail 'the list waits'
 chat hurried /api/chat '' -i -H 'Drover-Deadline-Ms: 2000' >"$work/refusal"
@@ -152,11 +152,11 @@ grep -q '^X-Should-Retry: false' "$work/deadly" || fail 'an SDK would retry'
 [ "$(count_sent called) $(count_sent deadly)" = '1 2' ] ||
     fail "sent $(count_sent called) and $(count_sent deadly) times"
 # A request that has not reached the runner cannot have harmed it.
-await 60 'the model to recover' model_answers
+await 'the model to recover' model_answers
 output_has 'connection refused' chat early /api/chat &&
     [ "$(count_sent early)" -gt 2 ] || fail "sent $(count_sent early) times"
 script ollama ''
-await 60 'the model to recover' model_answers
+await 'the model to recover' model_answers
 
 # Ollama's compatible APIs drop the runner's error.
 # expect_error PATH EVENT PATTERN
@@ -165,7 +165,7 @@ expect_error() {
 	chat silent "$1" '"stop": "x"' >"$work/silent" || true
 	grep -q "$3" "$work/silent" || fail "$1: $(cat "$work/silent")"
 	script ollama ''
-	await 60 'the model to recover' model_answers
+	await 'the model to recover' model_answers
 }
 expect_error /v1/chat/completions 'event({content: "a"}; null)' \
     '^data: {"error":.*before it was complete'
@@ -207,18 +207,18 @@ mock_server spare ollama 0 spare 'faults={"slow": "hold"}' "replies=$(jq -nc '[{
 kill_ollama
 printf '%s\n' '  - name: spare' "    url: $mock_url" >>"$work/drover.conf"
 "$bin/droverctl" -d "$work/run" config reload
-model=spare await 30 'the spare server' output_has DONE chat first "${paths[1]}"
+model=spare await 'the spare server' output_has DONE chat first "${paths[1]}"
 start pull curl -sSN "$router/api/pull" -d '{"model": "slow"}'
 pulls=("$last")
 start pull2 curl -sSN --http2-prior-knowledge "$router/api/pull" \
     -d '{"model": "slow"}'
 pulls+=("$last")
 start stopped chat stopped /api/chat
-await 30 'the pull' grep -q manifest "$work/pull.log"
-await 30 'the pull over HTTP/2' grep -q manifest "$work/pull2.log"
-await 30 'a waiting request' is_in stopped waiting
+await 'the pull' grep -q manifest "$work/pull.log"
+await 'the pull over HTTP/2' grep -q manifest "$work/pull2.log"
+await 'a waiting request' is_in stopped waiting
 kill -TERM "$droverd"
-await 30 'the refusal' grep -q 'no backend\|could not be reached' \
+await_within 30 'the refusal' grep -q 'no backend\|could not be reached' \
     "$work/stopped.log"
 wait "${pulls[@]}" || true
 for log in "$work"/pull{,2}.log; do

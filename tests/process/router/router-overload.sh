@@ -44,8 +44,8 @@ expect patient '.answered == 2000'
 start_load flood -i 10000 -r 1200 -g 5 -T 3 -L "$router_port"
 # The flood outlasts the minute after which a queue counts as saturation.
 flood_end=$((SECONDS + 75))
-await 120 "the shortage to be reported" is_reported
-await 120 "the router to serve again" serves_in_time
+await_within 120 "the shortage to be reported" is_reported
+await_within 120 "the router to serve again" serves_in_time
 while [ $SECONDS -lt $flood_end ]; do
 	await_requests 100
 done
@@ -54,4 +54,4 @@ stop_load flood
 
 router_pid >"$groups/cgroup.procs"
 rmdir "$group"
-await 60 "all requests to be served" answers "$router_port" -c 200 -n 2000
+await "all requests to be served" answers "$router_port" -c 200 -n 2000

@@ -23,7 +23,7 @@ END
 start droverd "$bin/droverd" -r "$work/run" -s "$work/state" \
     -f "$work/drover.conf"
 for model in slow wide; do
-	await 60 "the model $model" output_has "\"$model:latest\"" \
+	await "the model $model" output_has "\"$model:latest\"" \
 	    curl -s "127.0.0.1:$router_port/v1/models"
 done
 
@@ -44,7 +44,7 @@ start_load drover-wide $wide "$router_port"
 for group in $groups; do
 	start_load direct-slow-$group $slow $((port_base + 3))
 	start_load drover-slow-$group $slow "$router_port"
-	await 120 "requests at the slow server" has_seen slow \
+	await_within 120 "requests at the slow server" has_seen slow \
 	    $(($(seen slow) + 4))
 done
 for path in direct drover; do
@@ -62,6 +62,6 @@ for model in slow wide; do
 	ledger summary "$work/direct-$model" >"$work/direct.json"
 	expect direct '.failed == 0'
 	ledger served "$work"/{drover,direct}-$model || worse+=" $model"
-	await 60 "the usage of $model to match the ledger" usage_matches $model
+	await "the usage of $model to match the ledger" usage_matches $model
 done
 [ -z "$worse" ] || fail "requests failed only through drover, for:$worse"

@@ -29,18 +29,18 @@ has_new_router() {
 has_arrived() {
 	grep 'early: phase route -> startup' "$work/n2.log" || ended "$client"
 }
-await 60 "n1 to reach the backend of n2" generate first
+await "n1 to reach the backend of n2" generate first
 
 # Start a router that cannot read the core's tables.
 core=$(child core) router=$(child router)
 kill -STOP "$core"
 mv "$work/n2/run/core.seg" "$work/n2/run/hidden"
 kill -KILL "$router"
-await 30 "a new router" has_new_router
+await "a new router" has_new_router
 
 generate early >"$work/response.log" 2>&1 &
 client=$!
-await 30 "the request to reach n2" has_arrived
+await "the request to reach n2" has_arrived
 mv "$work/n2/run/hidden" "$work/n2/run/core.seg"
 kill -CONT "$core"
 wait "$client" || fail "the request failed: $(<"$work/response.log")"

@@ -12,12 +12,12 @@ export DROVER_RUNTIME_DIRECTORY=$work/run
 mock b001 "$port_base" -m tiny:latest
 router_run '  queue_time: 100s' 'backends:' '  - name: one' \
     "    url: http://127.0.0.1:$port_base" '    slots: 1'
-await 30 "the router to serve the backend's model" model_answers
+await "the router to serve the backend's model" model_answers
 
 table() {
 	"$bin/droverstat" -d "$work/run" -j | jq -e "[.tables.$1[] | $2]$3"
 }
-await 20 "the limit of one slot is known" table route .limit ' == [1]'
+await "the limit of one slot is known" table route .limit ' == [1]'
 
 # ask NAME TOKENS: start a request in the background, at ten tokens per second.
 ask() {
@@ -37,25 +37,25 @@ told() {
 ask first 1000
 first=$!
 asked=
-await 20 "the first request has the slot" table request \
+await "the first request has the slot" table request \
     'select(.id == "first" and .state == "running")' ' != []'
 for name in second third; do
 	ask "$name" 4
 	asked="$asked $!"
-	await 20 "the $name request waits" table request \
+	await "the $name request waits" table request \
 	    "select(.id == \"$name\") | .state" ' == ["waiting"]'
 done
-await 30 "the second request is next" told second 0
-await 30 "the third request is behind the second" told third 1
+await "the second request is next" told second 0
+await "the third request is behind the second" told third 1
 # The request's row may date from before it had a position.
 is_placed() {
 	"$ctl" queues >"$work/queues.log" && grep -Eq \
 	    '^third .* waiting .*127\.0\.0\.1 +[0-9.]+ +1 ' "$work/queues.log"
 }
-await 30 "the position in the queue" is_placed
+await "the position in the queue" is_placed
 "$ctl" trace third |
     grep -q 'behind 1 others' || fail "the trace lacks the queue position"
-await 30 "tokens of the first request" \
+await "tokens of the first request" \
     grep -q '"done":false' "$work/first.answer"
 kill "$first"
 for process in $asked; do

@@ -28,7 +28,7 @@ own=$provider
 start_provider api big text=MARKoutput "replies=$replies"
 start receiver python3 "$mock_program" webhook "$work/port" \
     "$found/posted"
-await 60 "the receiver to listen" test -s "$work/port"
+await "the receiver to listen" test -s "$work/port"
 receiver=http://127.0.0.1:$(<"$work/port")
 router_run 'log: {level: debug}' "telemetry: {endpoint: \"$receiver\"}" \
     "notify: [{name: hook, webhook: \"$receiver/hook\"," \
@@ -52,7 +52,7 @@ send() {
 for model in small paid; do
 	for path in /v1/chat/completions /api/chat; do
 		for case in 400 422 429 500 text first late; do
-			await 60 "$model to respond" send $path $model none
+			await "$model to respond" send $path $model none
 			send $path $model $case >"$work/response" 2>&1 || true
 			grep -q MARKprompt "$work/response" ||
 			    [ $case = text ] ||
@@ -63,14 +63,14 @@ for model in small paid; do
 	done
 done
 for path in /v1/chat/completions /api/chat; do
-	await 60 "small to respond" send $path small none
+	await "small to respond" send $path small none
 	send $path small long >"$work/response" 2>&1 || true
 	! grep -q MARKbackend "$work/response" &&
 	    grep -o '{.*}' "$work/response" | jq -e .error | grep -q MARKprompt ||
 	    fail "$path: invalid long error: $(head -c 300 "$work/response")"
 done
 for case in output novel; do
-	await 60 "small to respond" send /v1/chat/completions small none
+	await "small to respond" send /v1/chat/completions small none
 	output_has MARKoutput send /v1/chat/completions small $case ||
 	    fail "$case: the client did not get the whole error"
 done
@@ -83,7 +83,7 @@ misplace_key() {
 	curl -sS -H "X-Api-Key: $secret" "$router/v1/models/$name"
 }
 misplace_key
-await 30 "those requests in the segment" grep -rqaF -D skip /v1/models/ \
+await "those requests in the segment" grep -rqaF -D skip /v1/models/ \
     "$work/run"
 ! grep -rlaF -D skip Kq7Lm2Pw "$work/run" || fail "the key's end has remained"
 ! post /api/chat '{"model": "small", MARKprompt}' || fail "invalid JSON passed"
@@ -92,7 +92,7 @@ await 30 "those requests in the segment" grep -rqaF -D skip /v1/models/ \
 echo "the servers get only what they need"
 # These are not drover's keys, so only the names of the headers can exclude them.
 for header in 'Authorization: Basic MARKclientkey' 'X-Api-Key: MARKclientkey'; do
-	await 60 "a response with $header" curl -sf -H "$header" \
+	await "a response with $header" curl -sf -H "$header" \
 	    "$router/v1/chat/completions" -d "$(chat_body small hello)"
 done
 curl -sf "$provider/mock" | jq -e 'length > 0 and all((.path | test("MARK") |
@@ -110,7 +110,7 @@ metrics() {
 }
 ctl key rotate shop --overlap 1h >/dev/null 2>&1
 use_key guest --models other,small
-await 60 "a model of a list with commas" chat small hello
+await "a model of a list with commas" chat small hello
 misplace_key
 output_has 'metrics require' metrics || fail "a restricted key got metrics"
 use_key tenant --daily-tokens 5
@@ -129,8 +129,8 @@ is_notified() {
 	secret=$shop send /v1/chat/completions small 500 || true
 	grep '^/hook.*overloaded by' "$found/posted"
 }
-await 180 "a notification with the error" is_notified
-await 60 "the exported spans" grep -q '^/v1/traces' "$found/posted"
+await_within 180 "a notification with the error" is_notified
+await "the exported spans" grep -q '^/v1/traces' "$found/posted"
 
 echo "no marker is stored or shown"
 while read -r path; do

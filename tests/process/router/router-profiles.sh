@@ -10,7 +10,7 @@ backends=()
 # mock KIND MODEL...
 mock() {
 	start "$1" python3 "$mock_program" strict "$@"
-	await 20 "$1 to listen" grep -q '^[0-9]' "$work/$1.log"
+	await "$1 to listen" grep -q '^[0-9]' "$work/$1.log"
 	backends+=("  - name: $1"
 	    "    url: http://127.0.0.1:$(head -n 1 "$work/$1.log")")
 }
@@ -44,12 +44,12 @@ mock hosted big
 found_cluster 'backends:' "${backends[@]}" '    hosted: true' \
     "    key_file: $work/provider.key"
 seat=--plain join_node n2
-await 30 "an alias" ctl n1 alias set far absent hosted:hosted/big
+await "an alias" ctl n1 alias set far absent hosted:hosted/big
 key=$(ctl n1 key put shop --hosted)
 
 for via in n1 n2; do
 	for model in engine studio far; do
-		await 60 "$via to serve $model" output_has 200 \
+		await "$via to serve $model" output_has 200 \
 		    post /api/chat $model
 	done
 	expect 200 /v1/chat/completions engine

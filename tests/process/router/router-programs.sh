@@ -30,15 +30,15 @@ n2_has() {
 enqueue() {
 	send "$@" &
 	clients+=($!)
-	await 30 "$4 to wait" n2_has waiting $((${#clients[@]} - 1))
+	await "$4 to wait" n2_has waiting $((${#clients[@]} - 1))
 }
 
-await 60 "n1 to route requests to n2" send n1 /api/chat script ready
+await "n1 to route requests to n2" send n1 /api/chat script ready
 mock_control gpu -X DELETE >"$work/cleared.log"
 mock_set gpu '{"faults": {"tiny:latest": "hold"}}'
 send n2 /api/chat script job0 &
 clients=($!)
-await 30 "job0 to run" n2_has in_flight 1
+await "job0 to run" n2_has in_flight 1
 for number in 1 2 3; do
 	enqueue n2 /api/chat script "job$number"
 done
@@ -54,7 +54,7 @@ order=$(mock_control gpu | jq -r '.[].body | tostring' |
     grep -oE 'job[0-9]|openai|anthropic|remote' | uniq | xargs)
 [ "$order" = 'job0 openai anthropic remote job1 job2 job3' ] ||
     fail "the requests ran in the order $order"
-await 30 "the trace of the chat" output_has 'ahead of another program' \
+await "the trace of the chat" output_has 'ahead of another program' \
     ctl n2 trace openai
-await 30 "the trace of the job" output_has 'taking turns with another' \
+await "the trace of the job" output_has 'taking turns with another' \
     ctl n2 trace job1

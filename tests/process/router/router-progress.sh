@@ -13,14 +13,15 @@ for i in 1 2 3 4 5; do
 	start "stream$i" curl -sSN "127.0.0.1:$router_port/api/generate" \
 	    -d "{\"model\": \"mock\", \"prompt\": \"load $i 6000 100\"}"
 done
-await 120 "the limit to admit a fifth stream" has_seen b001 $((before + 5))
+await_within 120 "the limit to admit a fifth stream" \
+    has_seen b001 $((before + 5))
 
 # 400 events take at least 40 s, and a stream without progress is reported
 # after 25 s.
 has_events() {
 	[ "$(wc -l <"$work/stream1.log")" -ge "$1" ]
 }
-await 200 "400 events" has_events 400
+await_within 200 "400 events" has_events 400
 ! grep -q '"response"' "$work/stream1.log" || fail "the format is a known one"
 "$bin/droverctl" -d "$work/run" -j faults >"$work/faults.log"
 jq -e 'all(.faults[]; .class != "backend.stuck" and

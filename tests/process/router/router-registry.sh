@@ -11,11 +11,11 @@ real_install
 real_start ollama 0
 start registry python3 "$mock_program" registry "$work/registry-port" \
     "$work/ollama-models"
-await 20 "the registry" test -f "$work/registry-port"
+await "the registry" test -f "$work/registry-port"
 registry=127.0.0.1:$(cat "$work/registry-port")
 real_start ollama 0 "OLLAMA_MODELS=$work/second-models"
 router_run 'backends:' '  - name: ollama' "    url: $real_url"
-await 30 "the router to serve the backend's model" model_answers
+await "the router to serve the backend's model" model_answers
 curl -sS -X DELETE "$real_url/api/delete" -d '{"model": "tiny"}'
 
 # ask URL PATH MODEL [MEMBER]: print the status, content type and response,

@@ -48,13 +48,13 @@ one=$((port_base + 1)) two=$((port_base + 2))
 configure n1 $one
 run n1
 first=$last
-await 20 'n1 to respond' generates $one
+await 'n1 to respond' generates $one
 
 # A second droverd does not share the port, but binds it once it is free.
 configure n2 $one
 run n2
 second=$last
-await 20 'n2 to log the error' \
+await 'n2 to log the error' \
     grep -q "router.listen: cannot listen on .*:$one" \
     "$work/n2.log"
 for _ in 1 2 3 4 5 6 7 8; do
@@ -65,12 +65,12 @@ done
 # after its stream is complete.
 start_streams moved 1000 2 -n 4 $one
 for id in 1000 1001; do
-	await 20 'requests in flight' grep -q " began $id " "$work/b001.seen"
+	await 'requests in flight' grep -q " began $id " "$work/b001.seen"
 done
 configure n1 $two 3
 kill -HUP "$first"
-await 20 'n1 to respond on the new port' serves $two n1
-await 20 'n2 to have the port' serves $one n2
+await 'n1 to respond on the new port' serves $two n1
+await 'n2 to have the port' serves $one n2
 behave "$port_base" hurry
 wait_load moved
 behave "$port_base" good
@@ -81,24 +81,24 @@ generates $two || fail 'n1 has lost its backend'
 ups() {
 	[ "$(grep -c 'router: up' "$work/n1.log")" -ge "$1" ]
 }
-await 20 'the log to show the new router' ups 2
+await 'the log to show the new router' ups 2
 before=$(grep -c 'router: up' "$work/n1.log")
 configure n1 $two 40
 kill -HUP "$first"
-await 20 'forty threads' ups $((before + 1))
+await 'forty threads' ups $((before + 1))
 configure n1 $two 1
 kill -HUP "$first"
-await 20 'one thread' ups $((before + 2))
+await 'one thread' ups $((before + 2))
 generates $two || fail 'a single worker does not respond'
 
 # A shutdown gives a replaced router only router.stop_time for its streams.
 start_streams left 900000000 1 $two
-await 20 'another request' grep -q ' began 900000000 ' "$work/b001.seen"
+await 'another request' grep -q ' began 900000000 ' "$work/b001.seen"
 former=$(sed -n 's/.*router: up, process //p' "$work/n1.log" | tail -n 1)
 kill -USR2 "$first"
-await 20 'a new router' ups $((before + 3))
+await 'a new router' ups $((before + 3))
 kill -TERM "$first" "$second"
-await 30 'droverd to exit' gone "$first"
+await 'droverd to exit' gone "$first"
 wait "$first" || fail "droverd exited with status $?"
 gone "$former" || fail 'the former router outlived droverd'
 grep -qF "router[$former]: waiting up to" "$work/n1.log" ||

@@ -24,7 +24,7 @@ END
 start droverd "$bin/droverd" -r "$work/run" -s "$work/state" \
     -f "$work/drover.conf"
 droverd=$last
-await 30 "the router responds" answers "$router_port"
+await "the router responds" answers "$router_port"
 
 running() {
 	curl -s "127.0.0.1:$((port_base + 1))/mock" | jq -e ".running == $1"
@@ -45,12 +45,12 @@ all_are_queued() {
 }
 
 start_streams former 1000 3 "$router_port"
-await 30 "three streams" running 3
+await "three streams" running 3
 kill -USR2 "$droverd"
-await 20 "a new router" is_replaced
-await 30 "the new router counts the streams" knows 3
+await "a new router" is_replaced
+await "the new router counts the streams" knows 3
 start_load next -i 2000 -c 6 -n 6 -k 10 -g 20 "$router_port"
-await 30 "six queued requests" all_are_queued
+await "six queued requests" all_are_queued
 behave $((port_base + 1)) hurry
 wait_load former
 wait_load next
@@ -66,4 +66,4 @@ most=$(awk '$3 >= 1000 && $2 == "got" && ++count > most { most = count }
 left() {
 	[ -z "$(find "$work/run" -name 'router.*.seg')" ]
 }
-await 30 "the former one to be gone" left
+await "the former one to be gone" left

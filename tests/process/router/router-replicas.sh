@@ -28,7 +28,7 @@ chat() {
 	[ "$status" = "$1" ] || fail "$2 $3: $status: $(<"$work/response")"
 }
 traced() {
-	await 20 "the trace to show $1" output_has "$1" \
+	await "the trace to show $1" output_has "$1" \
 	    "$bin/droverctl" -d "$work/run" trace "r$id"
 }
 # names MOCK: print the model of each request, except for canaries.
@@ -68,7 +68,7 @@ mock llama-swap listed
 router_run 'backends:' "${backends[@]}" \
     'routes:' '  - model: cold' '    policy: round-robin'
 for model in coder tiny "$long" "$path" sql listed; do
-	await 30 "the router to list $model" lists "$model"
+	await "the router to list $model" lists "$model"
 done
 
 # The context of an Ollama is remembered after it has unloaded the model.
@@ -77,10 +77,10 @@ is_small() {
 	    .state == \"$1\" and .context_limit == 256 and .tools == \"no\" and
 	    .dimensions == \"yes\" and .weights != \"\")"
 }
-await 30 'the details of the model' is_small loaded
+await 'the details of the model' is_small loaded
 curl -sS --noproxy '*' "$router/api/generate" \
     -d '{"model": "tiny", "keep_alive": 0}' >/dev/null
-await 30 'the model to be unloaded' is_small stored
+await 'the model to be unloaded' is_small stored
 await_router_tables
 chat 200 /api/chat tiny "$(printf 'some words %.0s' $(seq 120))"
 traced 'n1/ollama: context 256'
@@ -89,7 +89,7 @@ traced 'n1/ollama: context 256'
 is_cold() {
 	replicas "any(.name == \"cold:latest\" and .context_limit == $1)"
 }
-await 30 'the trained context' is_cold 16384
+await 'the trained context' is_cold 16384
 await_router_tables
 probes() {
 	chat 200 /v1/chat/completions cold "$(printf 'some words %.0s' {1..120})"
@@ -97,7 +97,7 @@ probes() {
 	    fail "the prompt was truncated: $(<"$work/response")"
 	is_cold 256
 }
-await 60 'the model to be loaded' probes
+await 'the model to be loaded' probes
 
 # This text has more tokens than the router expects.
 dense=$(printf '%0600d' 0)
@@ -105,7 +105,7 @@ overflows() {
 	chat 200 /v1/chat/completions both "$id $dense"
 	grep -q '"attempts":2' "$work/state/access.log"
 }
-await 60 'an overflow to be retried' overflows
+await 'an overflow to be retried' overflows
 chat 400 /v1/chat/completions coder "$dense"
 
 short=$(replicas '.[].name | select(startswith("hf.co"))' | tr -d '"')

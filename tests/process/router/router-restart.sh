@@ -32,7 +32,7 @@ links() {
 is_back() {
 	[ "$(cores)" -gt "$started_cores" ] && [ "$(links)" -gt "$linked" ]
 }
-await 30 'n1 to reach the backend' far_answers
+await 'n1 to reach the backend' far_answers
 at_n1=$(router_of n1)
 
 # Neither router gives up a TLS handshake for the only replica because one of
@@ -59,7 +59,7 @@ for _ in 1 2 3; do
 	linked=$(links)
 	# The core may have just exited by itself to become a member.
 	pkill -KILL -P "$(pid_of_node n2)" -x drover-core || true
-	await 60 'the new core of n2 to link with n1' is_back
+	await 'the new core of n2 to link with n1' is_back
 	# Keep the load running while the new core probes its backends.
 	await_requests 100
 done

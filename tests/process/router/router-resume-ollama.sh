@@ -63,7 +63,7 @@ broken() {
 		: >"$work/answer"
 		"$@" >"$work/answer" 2>"$work/curl.log" &
 		asks=$!
-		await 180 'some tokens' has_lines 10
+		await_within 180 'some tokens' has_lines 10
 		i=$(sed -n 's|^Drover-Backend: n1/b\([01]\).*|\1|p' \
 		    "$work/head")
 		pkill -STOP -P "${pids[i]}"
@@ -82,7 +82,7 @@ broken() {
 model_is_there() {
 	ask open | grep -q '"done":true'
 }
-await 60 'the router to respond' model_is_there
+await 'the router to respond' model_is_there
 
 ask open >"$work/whole"
 ask_openai open >"$work/whole-openai"
@@ -98,5 +98,5 @@ tail -n 1 "$work/answer" | grep -q '^{"error":' ||
 broken server ask_openai open
 cmp <(seen "$work/whole-openai") <(seen "$work/answer") ||
     fail "the response differs: $(seen "$work/answer")"
-await 30 'the resumptions to be logged' jq -se \
+await 'the resumptions to be logged' jq -se \
     '[.[] | select(.resumed == 1)] | length == 2' "$work/state/access.log"

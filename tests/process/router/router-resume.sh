@@ -68,7 +68,7 @@ for i in $(seq "$clients"); do
 	ask "$real_url" "$i" "$length" >"$work/first"
 	tokens "$work/first" >"$work/expected$i"
 done
-await 30 'the router to respond' output_has DONE ask "$router" 1 1
+await 'the router to respond' output_has DONE ask "$router" 1 1
 
 # Send requests until $work/quiet exists.
 client() {
@@ -98,7 +98,7 @@ all_have_more() {
 	local i count
 	for i in $(seq "$clients"); do
 		count=$(cat "$work/count$i" 2>/dev/null || echo 0)
-		await 60 "another response for client $i" has_more "$i" "$count"
+		await "another response for client $i" has_more "$i" "$count"
 	done
 }
 has_work() {
@@ -110,7 +110,7 @@ resumed() {
 }
 # A backend can resume a response only if the router is already using it.
 for one in 0 1 2; do
-	await 60 "a request on b$one" has_work "${ports[one]}"
+	await "a request on b$one" has_work "${ports[one]}"
 done
 # A response may end before the kill, so allow a few extra kills.
 killed=0
@@ -118,21 +118,21 @@ while [ $killed -lt "$kills" ] ||
     { [ "$(resumed)" = 0 ] && [ $killed -lt $((kills + 6)) ]; }; do
 	killed=$((killed + 1))
 	one=$((killed % 3))
-	await 60 "a request on b$one" has_work "${ports[one]}"
+	await "a request on b$one" has_work "${ports[one]}"
 	kill -KILL "${pids[one]}"
 	wait "${pids[one]}" 2>/dev/null || true
 	"$work/llama-server-${ports[one]}" >>"$work/again-$one" 2>&1 &
 	pids[one]=$!
 	started="$started ${pids[one]}"
-	await 60 "b$one to be back" answers_at \
+	await "b$one to be back" answers_at \
 	    "http://127.0.0.1:${ports[one]}/health"
-	await 60 "b$one to be in use again" has_work "${ports[one]}"
+	await "b$one to be in use again" has_work "${ports[one]}"
 	all_have_more
 done
 touch "$work/quiet"
 # shellcheck disable=SC2086
 wait $under
 [ ! -s "$work/complaints" ] || fail "$(head "$work/complaints")"
-await 30 'a resumed response in the log' resumed
+await 'a resumed response in the log' resumed
 echo "$killed kills, $(cat "$work"/count* | paste -sd+ | bc) answers," \
     "$(resumed) of them of several backends"

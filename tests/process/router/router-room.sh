@@ -26,11 +26,11 @@ keeps_limit() {
 	before=$(limit)
 	old=$(router_pid)
 	kill "-$1" "$2"
-	await 20 "a new router after SIG$1" another_than "$old"
-	await 20 "the old router to exit" gone "$old"
+	await "a new router after SIG$1" another_than "$old"
+	await "the old router to exit" gone "$old"
 	answers "$router_port" -n "$3" -t 40 -T 20 >"$work/answer.log" ||
 	    fail 'no response'
-	await 30 "the router after SIG$1 to be shown" is_idle_after ". == $3"
+	await "the router after SIG$1 to be shown" is_idle_after ". == $3"
 	[ "$(limit)" = "$before" ] ||
 	    fail "the limit is $(limit) after SIG$1, and was $before"
 }
@@ -46,11 +46,11 @@ all_are_running() {
 # No stream ends until all 25 run, which takes a limit above 24.
 launch_router 1 'queue_time: 1h'
 start_streams streams 1000 25 -k 10000 -g 40 -T 300 "$router_port"
-await 240 'all streams to run at once' all_are_running
+await_within 240 'all streams to run at once' all_are_running
 behave $((port_base + 1)) hurry
 wait_load streams
 expect streams '.answered == 25'
-await 30 'the last answer to be shown' is_idle_after '. > 25'
+await 'the last answer to be shown' is_idle_after '. > 25'
 # Running all streams at once has proved the growth that users need.  If the
 # machine stalls afterwards, the router rightly lowers the limit again.  The
 # checks of inheritance need only a limit above the initial one, which is 4.

@@ -45,13 +45,13 @@ found_cluster 'backends:' '  - name: llama' "    url: $llama" \
 seat=--plain join_node n2
 
 echo "a path selects the only model whose server has it"
-await 60 "n2 to know the models" gives '200 n1/llama' /completion \
+await "n2 to know the models" gives '200 n1/llama' /completion \
     '{"prompt": "a", "n_predict": 1}'
 expect '200 n1/llama' /completions \
     '{"model": "any", "prompt": "a", "n_predict": 1}'
 expect '200 n1/llama' /apply-template "{\"model\": \"any\", $talk}"
 expect '200 n1/llama' '/props?model=any'
-await 60 "n2 to know vLLM" gives '200 n1/vllm' /score \
+await "n2 to know vLLM" gives '200 n1/vllm' /score \
     '{"model": "any", "text_1": "a", "text_2": "b"}'
 mock_control vllm | jq -e '.[-1].model == "org/Big"' >/dev/null ||
     fail "vLLM did not get its own name for the model"
@@ -91,7 +91,7 @@ mock_set vllm '{"faults": {"org/Big": "hold"}, "replies": [{"match":
 curl -sS --noproxy '*' -o /dev/null "http://$(router_of n2)/v1/completions" \
     -d '{"model": "org/Big", "prompt": "a", "max_tokens": 1}' &
 held=$!
-await 60 "the slot to be taken" grep -q 'POST /v1/completions' "$work/vllm.log"
+await "the slot to be taken" grep -q 'POST /v1/completions' "$work/vllm.log"
 counts '200 n1/vllm' org/big
 counts '200 n1/vllm' org/big /v1/responses/input_tokens
 mock_set vllm '{"faults": {}}'
@@ -115,7 +115,7 @@ done
 
 echo "the key must allow the selected model"
 key=$(ctl n1 key put narrow --models other 2>/dev/null)
-await 60 "n2 to know the key" gives 403 /apply-template "{$talk}"
+await "n2 to know the key" gives 403 /apply-template "{$talk}"
 expect 403 /completion '{"model": "any", "prompt": "a"}'
 expect 403 /score '{"text_1": "a", "text_2": "b"}'
 expect 403 /v1/messages/count_tokens "{\"model\": \"tiny\", $talk}"
@@ -125,6 +125,6 @@ mock_server generic openai 0 listed
 configure n3 'backends:' '  - name: generic' "    url: $mock_url"
 run_node n3
 key=none entry=n3
-await 60 "n3 to know the server" gives '200 n3/generic' /v1/chat/completions \
+await "n3 to know the server" gives '200 n3/generic' /v1/chat/completions \
     "{\"model\": \"listed\", $talk}"
 counts '200 1' unlisted /v1/responses/input_tokens

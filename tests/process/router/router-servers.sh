@@ -20,7 +20,7 @@ router_run 'backends:' '  - name: ollama' "    url: $ollama" \
     '  - name: vectors' "    url: $real_url" \
     '  - name: vllm' "    url: $mock_url"
 for model in tiny vectors llama llama-vectors mistral; do
-	await 30 "the model $model" output_has "\"$model:latest\"" \
+	await "the model $model" output_has "\"$model:latest\"" \
 	    curl -sS "$router/api/tags"
 done
 

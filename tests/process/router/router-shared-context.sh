@@ -53,11 +53,11 @@ logged() {
 	jq -se "any($1)" "$work/state/access.log" >/dev/null
 }
 
-await 60 'the shared context to be published' shown backend \
+await 'the shared context to be published' shown backend \
     '.name == "known" and .context_shared == "yes"'
 await_router_tables
 for model in known hidden flaky; do
-	await 60 "$model to be listed" output_has "\"$model" \
+	await "$model to be listed" output_has "\"$model" \
 	    curl -sS "$router/v1/models"
 done
 
@@ -65,13 +65,13 @@ chat='[{"role": "user", "content": "TEXT"}]'
 burst known /v1/messages message_stop messages "$chat"
 burst known /v1/responses response.completed input '"TEXT"'
 burst known /api/chat '"done":true' messages "$chat"
-await 30 'the wait to be named' logged '.why // "" | test("shared context")'
+await 'the wait to be named' logged '.why // "" | test("shared context")'
 ! logged '.model == "known" and .attempts > 1' || fail 'a request was retried'
 
 shown backend '.name == "hidden" and .context_shared != "yes"' ||
     fail 'the options of the hidden server are known'
 burst hidden /v1/completions '"finish_reason":"length"' prompt '"TEXT"'
-await 30 'a retry' logged '.model == "hidden" and .attempts > 1'
+await 'a retry' logged '.model == "hidden" and .attempts > 1'
 burst hidden /v1/messages message_stop messages "$chat"
 ! shown route '.failures > 0' || fail 'a backend is blamed'
 
@@ -86,6 +86,6 @@ for fault in late half cut drop; do
 	done
 	output_has '"finish_reason":"' flaky hello 2 ||
 	    fail "a valid request fails after the fault $fault"
-	await 30 'a closed breaker' shown route \
+	await_within 30 'a closed breaker' shown route \
 	    '.model == "flaky" and .breaker == "closed"'
 done

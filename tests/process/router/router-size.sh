@@ -34,7 +34,7 @@ answers() {
 for node in n1 n2; do
 	for server in 1 2 3 4; do
 		for model in 1 1025 8000; do
-			await 60 "$node to have m$server-$model answered" \
+			await "$node to have m$server-$model answered" \
 			    answers $node "m$server-$model" "$server"
 		done
 	done
@@ -49,7 +49,7 @@ former=$(version)
 is_newer() {
 	[ "$(version)" -gt "$former" ]
 }
-await 30 "another version" is_newer
+await "another version" is_newer
 
 told=$(grep -c 'table.full backend/b4: backend has 9000 models; only 8192' \
     "$work/n1.log") || fail "the omitted models are not reported"
@@ -64,7 +64,7 @@ tags() {
 	[ "$(curl -sS --max-time 30 "http://$(router_of n2)/api/tags" |
 	    jq '.models | length')" -eq 33000 ]
 }
-await 60 "all models in the list" tags
+await "all models in the list" tags
 
 # Not all routes fit in the table, but those with problems are shown.
 is_open() {
@@ -73,5 +73,5 @@ is_open() {
 	"$bin/droverstat" -t route -j | jq -e '.tables.route[] |
 	    select(.model == "m3-7999:latest" and .breaker == "open")'
 }
-await 60 "the open breaker to be shown" is_open
+await "the open breaker to be shown" is_open
 echo "$rows models, each of them asked for where it is"

@@ -22,6 +22,6 @@ route_has() {
 	    .model == \"$2:latest\" and .slots == $3 and .limit == $3 and
 	    .limited_by == \"slots\" and .single_slot == \"$4\")"
 }
-await 60 "the slots of the environment" route_has new tiny 3 no
-await 60 "the single slot of an embedding model" route_has new vectors 1 yes
-await 60 "the slots of the runner's argument" route_has old tiny 2 no
+await "the slots of the environment" route_has new tiny 3 no
+await "the single slot of an embedding model" route_has new vectors 1 yes
+await "the slots of the runner's argument" route_has old tiny 2 no

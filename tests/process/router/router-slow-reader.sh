@@ -23,9 +23,9 @@ check() {
 	    backends: '  - name: mock' '    kind: ollama' '    slots: 256' \
 	    "    url: $mock_url" \
 	    routes: '  - cache: true' '    tpot: 10s' '    ttft: 1m'
-	await 30 "the router to list the model" has_model "$2"
-	await 30 "the weights of the model" knows_weights 1
-	await 30 "the router's process id" pid_of router
+	await "the router to list the model" has_model "$2"
+	await "the weights of the model" knows_weights 1
+	await "the router's process id" pid_of router
 	python3 "$helper" read "$router_port" "$(pid_of router)" "$1" \
 	    2>"$work/readers.log" ||
 	    fail "slow readers over $2: $(tail -n 1 "$work/readers.log")"

@@ -13,13 +13,13 @@ begun() {
 terminate_during() {
 	: >"$work/b001.seen"
 	start_streams "$1" 1000 1 "$router_port"
-	await 30 "a stream" begun b001
+	await "a stream" begun b001
 	terminated_us=${EPOCHREALTIME/[.,]/}
 	kill -TERM "$droverd"
-	await 20 "nobody to be accepted" refused
+	await_within 20 "nobody to be accepted" refused
 }
 await_exit() {
-	await 20 "droverd to exit" gone "$droverd"
+	await_within 20 "droverd to exit" gone "$droverd"
 	wait "$droverd" || fail "droverd exited with status $?"
 }
 # restart STOP_TIME
@@ -30,7 +30,7 @@ restart() {
 	start droverd "$bin/droverd" -r "$work/run" -s "$work/state" \
 	    -f "$work/drover.conf"
 	droverd=$last
-	await 30 "the router responds" answers "$router_port"
+	await "the router responds" answers "$router_port"
 }
 refused() {
 	[ "$(curl -s -o /dev/null --max-time 2 \
@@ -40,7 +40,7 @@ refused() {
 # By default, a running stream is completed.
 launch_router 1 'idle_time: 1h'
 terminate_during finished
-await 20 "the router to wait" \
+await "the router to wait" \
     grep -q 'waiting up to 25 s for 1 request' "$work/droverd.log"
 behave $((port_base + 1)) hurry
 wait_load finished

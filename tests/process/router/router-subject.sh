@@ -39,9 +39,9 @@ found_cluster 'backends:' '  - name: one' "    url: $mock_url"
 # shellcheck disable=SC2034 # for join_node
 seat=--plain
 join_node n2
-await 30 "a subject without a key to be let in" gives 200 bo
-await 30 "eve to have a key" ctl n1 key put eve --subject --expires 2s
-await 30 "her to be locked out" gives 401 eve
+await "a subject without a key to be let in" gives 200 bo
+await "eve to have a key" ctl n1 key put eve --subject --expires 2s
+await "her to be locked out" gives 401 eve
 grep -q 'your key has expired' "$work/answer" || fail "$(<"$work/answer")"
 gives 200 bo || fail "bo is refused: $(<"$work/answer")"
 
@@ -56,13 +56,13 @@ posts() {
 long=$(printf '\303\251%.0s' {1..127})'|'
 for subject in 'google-oauth2|1' 'Ann Lee+x@example.org' \
     'https://example.org/u?id=1#a' "$long"; do
-	await 30 "a response for $subject" posts 200 "$subject"
+	await "a response for $subject" posts 200 "$subject"
 	ctl n1 key put "$subject" --subject --models none >"$work/put" ||
 	    fail "cannot limit $subject"
-	await 30 "$subject to be blocked" posts 403 "$subject"
+	await "$subject to be blocked" posts 403 "$subject"
 	ctl n1 key revoke "$subject" >"$work/put" ||
 	    fail "cannot revoke the key of $subject"
-	await 30 "$subject to be admitted" posts 200 "$subject"
+	await "$subject to be admitted" posts 200 "$subject"
 done
 ! ctl n1 key put 'auth0|123' >"$work/put" 2>&1 ||
     fail 'a key with a secret got an invalid name'
@@ -76,15 +76,15 @@ derived=${subject:0:46}.$(printf %s "$subject" | sha256sum | cut -c 1-16)
 blocks_and_admits() {
 	ctl n1 key put "$1" --subject --models none >"$work/put" ||
 	    fail "cannot limit $1"
-	await 30 "$1 to be blocked" posts 403 "$subject"
+	await "$1 to be blocked" posts 403 "$subject"
 	ctl n1 key revoke "$2" >"$work/put" || fail "cannot revoke $1 as $2"
-	await 30 "$1 to be admitted" posts 200 "$subject"
+	await "$1 to be admitted" posts 200 "$subject"
 }
 blocks_and_admits "$derived" "$subject"
 blocks_and_admits "$subject" "$derived"
 
 # Subjects that differ in case do not share stored responses.
-await 30 'a response for Bo' posts 200 Bo
+await 'a response for Bo' posts 200 Bo
 id=$(jq -r .id "$work/answer")
 for reader in Bo:200 bo:404; do
 	[ "$(curl -sS --max-time 10 -o "$work/answer" -w '%{http_code}' \
@@ -97,21 +97,21 @@ done
 ctl n1 key put 'auth0|123' --subject >"$work/put" || fail 'cannot create a key'
 ctl n1 key put 'auth0|123' --daily-tokens 5 >"$work/put" ||
     fail 'cannot set a budget'
-await 30 'the budget to be used up' posts 429 'auth0|123'
+await 'the budget to be used up' posts 429 'auth0|123'
 posts 200 'auth0_123' || fail "another subject is refused: $(<"$work/answer")"
-await 90 'the usage of the subject' has n1 'usage?by=key' \
+await_within 90 'the usage of the subject' has n1 'usage?by=key' \
     'any(.. | objects; .key == "auth0|123" and .output_tokens > 0)'
 counts_budget() {
 	"$bin/droverstat" -1 -d "$work/n1/run" -j -t key | jq -e 'any(
 	    .tables.key[]; .day_limit == 5 and .day_tokens > 0)' >"$work/row"
 }
-await 30 "the cluster's total for the key" counts_budget
+await "the cluster's total for the key" counts_budget
 
 # If only the core restarts, the router keeps the keys, even after it has
 # noticed the new core.
 kill_node n1
 kill_core n2
-await 30 "a new core" has n2 version .reply
+await "a new core" has n2 version .reply
 curl -sS --max-time 20 --rate 20/s -o "$work/answer" -w '%{http_code}\n' \
     -H "Authorization: Bearer $(token eve)" \
     "http://$(router_of n2)/metrics?[1-40]" >"$work/statuses"
@@ -120,11 +120,11 @@ curl -sS --max-time 20 --rate 20/s -o "$work/answer" -w '%{http_code}\n' \
 
 kill_node n2
 run_node n2
-await 30 "n2 to have no keys" gives 503 eve
+await "n2 to have no keys" gives 503 eve
 grep -q 'has not received the cluster' "$work/answer" || fail "$(<"$work/answer")"
 run_node n1
-await 60 "n2 to have the keys again" gives 401 eve
+await "n2 to have the keys again" gives 401 eve
 gives 200 bo || fail "bo is refused: $(<"$work/answer")"
 # The restarted router has no counts, so these come from the stored usage.
-await 30 "the usage of the key" has n1 keys 'any(.usage[];
+await "the usage of the key" has n1 keys 'any(.usage[];
     (.key | startswith("jwt:auth0_123.")) and .tokens > 0)'

@@ -36,7 +36,7 @@ done
 # TLS 1.2 can be enabled, with strong ciphers only.
 sed -i 's/^router:$/&\n  tls_version: 1.2/' "$work/drover.conf"
 kill -HUP "$droverd"
-await 20 "TLS 1.2" shake -tls1_2
+await "TLS 1.2" shake -tls1_2
 for cipher in ECDHE-ECDSA-AES256-GCM-SHA384 ECDHE-ECDSA-CHACHA20-POLY1305; do
 	shake -tls1_2 -cipher $cipher || fail "not $cipher"
 done
@@ -56,7 +56,7 @@ kill -HUP "$droverd"
 speaks_1_3_alone() {
 	! shake -tls1_2
 }
-await 20 "only TLS 1.3 to be accepted again" speaks_1_3_alone
+await "only TLS 1.3 to be accepted again" speaks_1_3_alone
 
 # chooses OFFERED CHOSEN: succeed if ALPN selects CHOSEN.
 chooses() {
@@ -89,7 +89,7 @@ for name in second third; do
 	await_load b001
 	certify $name
 	kill -HUP "$droverd"
-	await 20 "the certificate is the $name" has_certificate $name
+	await "the certificate is the $name" has_certificate $name
 done
 # SNI selects an additional certificate, and other names get the router's own.
 mkdir "$work/other"
@@ -102,7 +102,7 @@ kill -HUP "$droverd"
 is_named() {
 	shake -servername "$1" && grep -q "subject=.*CN *= *$2" "$work/shake.out"
 }
-await 20 "the other name has its certificate" is_named a.other.example other
+await "the other name has its certificate" is_named a.other.example other
 is_named b.example third ||
     fail "another name did not get the default certificate"
 is_named other.example third ||
@@ -116,7 +116,7 @@ has_enough_load() {
 	    END { exit !(count[0] > 60 && count[1] > 210) }' "$work"/*.seen
 }
 await_requests 100
-await 120 "enough requests of both loads" has_enough_load
+await_within 120 "enough requests of both loads" has_enough_load
 stop_load long
 stop_load short
 has_certificate third || fail "a broken file replaced the certificate"
@@ -130,16 +130,16 @@ kill -KILL "$former"
 begins_anew() {
 	[ -n "$(router_pid)" ] && [ "$(router_pid)" != "$former" ]
 }
-await 20 "a new router" begins_anew
+await "a new router" begins_anew
 code=$(curl -s --max-time 10 -o "$work/plain" -w '%{http_code}' \
     "http://127.0.0.1:$router_port/api/version") || true
 [ "$code" = 000 ] ||
     fail "the router responds without TLS: $(cat "$work/plain")"
 certify fourth
-await 20 "the certificate is the fourth" has_certificate fourth
+await "the certificate is the fourth" has_certificate fourth
 
 # A replacement is noticed even if the new files have an old timestamp.
 for name in fifth sixth; do
 	certify $name 2001-01-01
-	await 30 "the certificate is the $name" has_certificate $name
+	await "the certificate is the $name" has_certificate $name
 done

@@ -23,7 +23,7 @@ must_say() {
 	got=$(ask "$1" "$2" | sed 's/"model":"small","created_at":"[^"]*",//')
 	[ "$got" = "$3" ] || fail "$1, stream $2: $got"
 }
-await 30 "a response" output_has '"done":true' ask good true
+await "a response" output_has '"done":true' ask good true
 
 error='{"error":"out of memory"}'
 word='{"response":"a","done":false}'

@@ -14,7 +14,7 @@ router_run 'backends:' '  - name: tiny' "    url: $tiny" \
     '  - name: vectors' "    url: $real_url"
 real_start ollama 0
 real_models vectors
-await 30 'both models' output_has '"tiny:latest".*"vectors:latest"' \
+await 'both models' output_has '"tiny:latest".*"vectors:latest"' \
     curl -sS "$router/api/tags"
 python3 "$DROVER_SOURCE/tests/real/answers.py" --like \
     "$DROVER_SOURCE/tests/real/translated.table" \

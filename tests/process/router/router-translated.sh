@@ -29,7 +29,7 @@ start droverd "$bin/droverd" -r "$work/run" -s "$work/state" \
     -f "$work/drover.conf"
 # shellcheck disable=SC2034 # for load-library.sh
 droverd=$last
-await 30 "the router responds" answers "$router_port"
+await "the router responds" answers "$router_port"
 
 # ask_large FILE: post the file and print the status.
 ask_large() {
@@ -42,7 +42,7 @@ echo '{"model": "large", "messages": [{"role": "user", "content": "a"}]}' \
 small_answers() {
 	[ "$(ask_large "$work/small.json")" = 200 ]
 }
-await 30 "the llama-server to be known" small_answers
+await "the llama-server to be known" small_answers
 
 python3 - "$work/large.json" <<'END'
 import json
@@ -95,7 +95,7 @@ answers_during_translation() {
 	loop_before=$loop_cpu pool_before=$pool_cpu
 	ask_large "$work/large.json" >"$work/status" &
 	large=$!
-	await 120 'the translation to start' translation_has_started
+	await_within 120 'the translation to start' translation_has_started
 	load small -c 1 -n 1 -T 60 "$router_port"
 	read_cpu
 	pool_at_response=$pool_cpu

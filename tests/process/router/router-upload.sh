@@ -15,7 +15,7 @@ real_start ollama 0 "OLLAMA_MODELS=$work/second-models"
 seat=--plain join_node n2 'backends:' '  - name: ollama' "    url: $real_url"
 await_keys 2
 # n1 replaces its router to open the peer port.  Measure the new router.
-await 30 "the first router of n1 to exit" \
+await "the first router of n1 to exit" \
     grep -q 'router: old process .* has exited' "$work/n1.log"
 secret=$(ctl n1 key put deploy --manage 2>"$work/advice") ||
     fail "cannot create a key: $(cat "$work/advice")"
@@ -36,7 +36,7 @@ routers_are_small() {
 tags() {
 	curl -sS --max-time 10 "http://$(router_of n1)/api/tags"
 }
-await 30 "n1 to have its models" output_has tiny tags
+await "n1 to have its models" output_has tiny tags
 printf 'FROM %s\n' "$file" >"$work/Modelfile"
 HOME="$work" OLLAMA_HOST=$(router_of n1) "$real/bin/ollama" create heavy \
     -f "$work/Modelfile" >"$work/create.log" 2>&1 ||
@@ -60,7 +60,7 @@ is_put() {
 }
 head -c 50000000 "$file" >"$work/part"
 part=$(digest_of "$work/part")
-await 30 "n2 to accept the key and reach the node" is_put "$work/part" "$part"
+await "n2 to accept the key and reach the node" is_put "$work/part" "$part"
 for framing in 'Transfer-Encoding: chunked' 'Expect: 100-continue' 'Expect:'; do
 	head -c 1000000 /dev/urandom >>"$work/part"
 	part=$(digest_of "$work/part")
@@ -92,7 +92,7 @@ start upload curl -sS --max-time 300 -o "$work/answer" -w '%{http_code}' \
     -X POST -T "$work/whole" \
     "http://$(router_of n2)/api/blobs/sha256:$whole"
 upload=$last
-await 20 "the upload to stall" stands_still
+await "the upload to stall" stands_still
 sent=$(position)
 kill -CONT "$first_pid"
 [ "$sent" -lt 50000000 ] || fail "$sent bytes were sent to a stopped Ollama"

@@ -22,7 +22,7 @@ use_key first
 # The server would also count the canaries.
 ctl config set backend.canary_interval 0s -r test >/dev/null
 prompt='on we go and on we go'
-await 120 "a response" chat tiny hello '"max_tokens": 1'
+await_within 120 "a response" chat tiny hello '"max_tokens": 1'
 shared=$(chat tiny "$prompt" '"max_tokens": 1' | jq -r .usage.prompt_tokens)
 use_key mixed
 before=$(server_total) requests=0
@@ -47,7 +47,7 @@ done
 # In the two requests with two choices, the server evaluates and reports the
 # prompt once, but adds it to its counter twice.
 served=$(($(server_total) - before - 2 * shared))
-await 30 "the report" has_used mixed ".requests == $requests"
+await "the report" has_used mixed ".requests == $requests"
 charged=$(has_used mixed '.prompt_tokens + .output_tokens')
 echo "$requests requests: $served tokens served, $charged charged," \
     "$(has_used mixed .estimated_tokens) of them estimated"

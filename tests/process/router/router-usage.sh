@@ -55,9 +55,9 @@ ollama=$real_url
 router_run '  keys: always' 'backends:' \
     '  - name: llama' "    url: $llama" '  - name: ollama' "    url: $ollama" \
     '  - name: vectors' "    url: $vectors"
-await 20 "the key to be created" put_key free
+await "the key to be created" put_key free
 for model in llama vectors tiny; do
-	await 30 "$model" has $model
+	await "$model" has $model
 done
 
 long=$(printf 'well %.0s' {1..60})
@@ -76,11 +76,11 @@ for row in "llama $llama chat/completions $chat" \
 	ask "$router" "$path" "$json" -H "X-Api-Key: $secret" \
 	    -H "X-Request-Id: $model-$path" >"$work/answer"
 	grep -q '^data: \[DONE\]' "$work/answer" || fail "$(<"$work/answer")"
-	await 30 "$model $path to be counted as $wanted" \
+	await "$model $path to be counted as $wanted" \
 	    is_counted "$model-$path" "$wanted"
 	prompts=$((prompts + ${wanted% *})) outputs=$((outputs + ${wanted#* }))
 done
-await 30 "the usage report to show $prompts and $outputs tokens" output_has \
+await "the usage report to show $prompts and $outputs tokens" output_has \
     "^\"free\",4,0,$prompts,$outputs," ctl usage --by key --csv
 output_has ',complete,abandoned$' ctl usage --csv ||
     fail "the CSV does not append its new column"
@@ -92,9 +92,9 @@ limits() {
 	shift
 	put_key "$name" --tokens 40 ||
 	    fail "cannot create a key: $(<"$work/advice")"
-	await 20 "the router to accept the key" gives 200
+	await "the router to accept the key" gives 200
 	ask "$router" "$@" -H "X-Api-Key: $secret" >"$work/answer"
-	await 20 "$name: the limit to apply" gives 429
+	await_within 20 "$name: the limit to apply" gives 429
 }
 limits llama chat/completions "\"model\": \"llama\", $chat"
 limits ollama chat/completions "\"model\": \"tiny\", $chat"
@@ -111,10 +111,10 @@ limits answers completions '"model": "llama", "prompt": "a", "n": 2'
 # A client that disconnects is still charged for its prompt, which here is
 # longer than any response.
 put_key leaves --tokens 600 || fail "cannot create a key: $(<"$work/advice")"
-await 20 "the router to accept the key" gives 200
+await "the router to accept the key" gives 200
 most=500
 long=$(printf 'well %.0s' {1..900})
 ask "$router" chat/completions "\"model\": \"llama\",
     \"messages\": [{\"role\": \"user\", \"content\": \"$long\"}]" \
     -H "X-Api-Key: $secret" 2>"$work/left" | head -n 1 >"$work/answer"
-await 20 "the limit to apply to a client that disconnects" gives 429
+await_within 20 "the limit to apply to a client that disconnects" gives 429

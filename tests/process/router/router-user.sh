@@ -97,16 +97,16 @@ logs_more() {
 	model_answers && [ "$(entries)" -gt "$1" ]
 }
 serves() {
-	await 30 "the router to respond $1" model_answers
-	await 30 "entries in the access log $1" logs_more "$(entries)"
+	await "the router to respond $1" model_answers
+	await "entries in the access log $1" logs_more "$(entries)"
 	# This goes through inner.sock.  Without an account, only a reply code
 	# is returned.
-	await 30 "the API behind the router $1" output_has '"reply"' \
+	await "the API behind the router $1" output_has '"reply"' \
 	    ask "https://127.0.0.1:$port/api/v1/nodes"
 	# The core can read the router's segment.
-	await 30 "requests in core.seg $1" output_has tiny \
+	await "requests in core.seg $1" output_has tiny \
 	    "$bin/droverstat" -1 -d "$run" -t route
-	await 30 "latency metrics $1" output_has \
+	await "latency metrics $1" output_has \
 	    '^drover_latency_.*model="tiny"' \
 	    ask "https://127.0.0.1:$port/metrics"
 }
@@ -120,16 +120,16 @@ warns_of_shared_user() {
 # Start as a released droverd did, with everything owned by the service user.
 start_service --router-user $user
 serves 'as the service'
-await 30 "a router of $user" is_run_by router $user
-await 30 'doctor to warn of the shared user' warns_of_shared_user
+await "a router of $user" is_run_by router $user
+await 'doctor to warn of the shared user' warns_of_shared_user
 kill -TERM "$droverd"
 wait "$droverd" || fail "droverd exited with status $?"
 
 start_service --router-user $other
 serves 'as a user of its own'
-await 30 "a router of $other" is_run_by router $other
-await 30 "a core of $user" is_run_by core $user
-await 30 'droverstat to find its segment' output_has tiny \
+await "a router of $other" is_run_by router $other
+await "a core of $user" is_run_by core $user
+await 'droverstat to find its segment' output_has tiny \
     "$bin/droverstat" -1 -d "$run" -S router -t route
 grep -q '^Seccomp:[[:space:]]*2$' "/proc/$(pid_of router)/status" ||
     fail 'the router has no system call filter'
@@ -143,11 +143,11 @@ former=$(pid_of router)
 core=$(pid_of core)
 "$bin/droverctl" -d "$run" cluster init farm >"$work/init.log" 2>&1 ||
     fail 'cluster init failed'
-await 20 'the port for other routers' shows "$peers" n1
+await 'the port for other routers' shows "$peers" n1
 has_another_core() {
 	[ "$(pid_of core)" != "$core" ]
 }
-await 30 'the core to restart in a cluster' has_another_core
+await 'the core to restart in a cluster' has_another_core
 has_own_key() {
 	cmp -s "$run/lent/cluster/node.pem" "$state/cluster/router.pem" &&
 	    ! grep -rqF "$(sed -n 3p "$state/cluster/node.pem")" "$run/lent"
@@ -155,15 +155,15 @@ has_own_key() {
 has_own_key || fail "the router was lent the core's key"
 # Without a key of its own it gets the core's, which is then replaced.
 rm "$state/cluster/router.pem"
-await 30 'the core to replace its key' has_own_key
+await 'the core to replace its key' has_own_key
 
 # The router was replaced to open that port, and the old one exits.
 only_one() {
 	[ "$(find "$run/router" -name '*.seg' | wc -l)" -eq 1 ]
 }
-await 20 'the old router to exit' gone "$former"
-await 20 'its segment to be removed' only_one
-await 20 'the segment of the new router' \
+await 'the old router to exit' gone "$former"
+await 'its segment to be removed' only_one
+await 'the segment of the new router' \
     "$bin/droverstat" -1 -d "$run" -S router \
     -t route
 
@@ -211,24 +211,24 @@ setpriv --reuid $other --regid "$(id -g $other)" --clear-groups \
 # The core survives if the router's segment is truncated while it is mapped.
 core=$(pid_of core)
 router=$(pid_of router)
-await 30 'the core to map the segment' grep -q 'router.seg$' "/proc/$core/maps"
+await 'the core to map the segment' grep -q 'router.seg$' "/proc/$core/maps"
 kill -STOP "$router"
 truncate -s 4096 "$run/router/router.seg"
 is_sampled_after() {
 	[ "$("$bin/droverstat" -1 -d "$run" -j -t node |
 	    jq '[.. | .sampled? // empty] | max')" -gt "$1" ]
 }
-await 20 'the core to sample again' is_sampled_after \
+await 'the core to sample again' is_sampled_after \
     "$(($(date +%s) + 3))000000000"
 grep -q 'core: killed' "$work/droverd.log" && fail 'the router crashed the core'
 kill -KILL "$router"
 
 # The router gets a new certificate and a new configuration.
 certificate second.example
-await 30 'the new certificate' shows "$port" second.example
+await 'the new certificate' shows "$port" second.example
 configure '  queue_time: 7s'
 kill -HUP "$droverd"
-await 30 'the configuration to be reloaded' grep -q 'configuration reloaded' \
+await 'the configuration to be reloaded' grep -q 'configuration reloaded' \
     "$work/droverd.log"
 grep -q 'queue_time: 7s' "$run/lent/drover.conf" ||
     fail 'the router did not get the new configuration'
@@ -237,7 +237,7 @@ serves 'after a reload'
 # Replace the router, and then the core.
 former=$(pid_of router)
 kill -USR2 "$droverd"
-await 20 'the old router to exit' gone "$former"
+await 'the old router to exit' gone "$former"
 is_run_by router $other || fail "the new router runs as $(user_of router)"
 serves 'after it was replaced'
 kill -KILL "$(pid_of core)"
@@ -245,7 +245,7 @@ serves 'with another core'
 
 # The parent rotates the access log, since the router cannot.
 truncate -s 64M "$state/access.log"
-await 30 'the former access log' test -e "$state/access.log.1"
+await 'the former access log' test -e "$state/access.log.1"
 serves 'after the access log was turned over'
 [ "$(stat -c %U "$state/access.log")" = $user ] ||
     fail 'the access log has the wrong owner'
@@ -255,9 +255,9 @@ logs_nowhere() {
 }
 kill -STOP "$droverd"
 rm "$state/access.log"
-await 30 'the removed access log closed' logs_nowhere "$(pid_of router)"
+await 'the removed access log closed' logs_nowhere "$(pid_of router)"
 kill -CONT "$droverd"
-await 30 'another access log' test -e "$state/access.log"
+await 'another access log' test -e "$state/access.log"
 serves 'after the access log was removed'
 kill -TERM "$droverd"
 wait "$droverd" || fail "droverd exited with status $?"
@@ -266,7 +266,7 @@ wait "$droverd" || fail "droverd exited with status $?"
 rm "$run/lent/drover.conf"
 mkdir "$run/lent/drover.conf.new"
 start_service --router-user $other
-await 30 'a router without a configuration' grep -q \
+await 'a router without a configuration' grep -q \
     'router: .*configuration' "$work/droverd.log"
 rmdir "$run/lent/drover.conf.new"
 serves 'once its configuration could be written'
@@ -281,14 +281,14 @@ serves 'while its certificate cannot be read'
 by=()
 
 # A stopped child is also killed when its parent dies.
-await 30 'an effector' pid_of effector
+await 'an effector' pid_of effector
 effector=$(pid_of effector)
 kill -STOP "$effector"
 kill -KILL "$droverd"
 has_ended() {
 	! grep -q '^State:[[:space:]]*[^Z]' "/proc/$1/status" 2>/dev/null
 }
-await 30 'the effector to exit' has_ended "$effector"
+await 'the effector to exit' has_ended "$effector"
 
 # The service can go back to running without a separate router user.
 start_service --router-user $user
@@ -302,8 +302,8 @@ unshare --mount true 2>/dev/null || exit 0
 by=(unshare --mount sh -c 'mount -t ramfs -o mode=750 none "$1" &&
     chown "$2:" "$1" && shift 2 && exec "$@"' sh "$state" "$user")
 start_service --router-user $other
-await 30 'the router to respond on ramfs' model_answers
-await 30 "a router of $user on ramfs" is_run_by router $user
+await 'the router to respond on ramfs' model_answers
+await "a router of $user on ramfs" is_run_by router $user
 grep -q "router runs as user $user: cannot grant .*not supported" \
     "$work/droverd.log" || fail 'the fallback is not logged'
-await 30 'doctor to warn of the fallback' warns_of_shared_user
+await 'doctor to warn of the fallback' warns_of_shared_user

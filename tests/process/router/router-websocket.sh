@@ -21,7 +21,7 @@ told() {
 }
 
 router_run
-await 20 "the state" has_state
+await "the state" has_state
 token=$(own POST accounts/ann/tokens '{"expires_seconds": 600}' |
     jq -r .token)
 
@@ -38,26 +38,26 @@ listen all "/ws?token=$token" '{"type": "ping"}' '{"type": "nonsense"}' \
     '{"type": "subscribe", "data": {"topic": "nodes"}}' \
     '{"type": "subscribe", "topic": "metrics"}'
 listen quiet "/ws?token=$token"
-await 30 "a welcome" told all '.type == "welcome" and .data.role == "viewer"'
-await 30 "a pong" told all '.type == "pong"'
-await 30 "an error message" told all '.type == "error" and .data.topics != null'
-await 30 "all nodes" told all '.type == "node_update" and .data.complete and
+await "a welcome" told all '.type == "welcome" and .data.role == "viewer"'
+await "a pong" told all '.type == "pong"'
+await "an error message" told all '.type == "error" and .data.topics != null'
+await "all nodes" told all '.type == "node_update" and .data.complete and
     .data.rows[0].name == "n1" and (.data.rows[0] | has("load1") | not)'
-await 30 "a metrics update" told all '.type == "metrics_update" and
+await "a metrics update" told all '.type == "metrics_update" and
     (.data.complete | not) and .data.rows[0].name == "n1"'
 
 # A drain is sent as an update that contains only the changes.
 own POST nodes/n1/drain '{"reason": "new fans"}' >/dev/null
-await 30 "the drain" told all '.type == "node_update" and
+await "the drain" told all '.type == "node_update" and
     (.data.complete | not) and .data.rows[0].drain_reason == "new fans"'
 
 # A client without subscriptions gets no updates, and an exiting router sends a
 # close frame.
-await 30 "a welcome for the other client" told quiet '.type == "welcome"'
+await "a welcome for the other client" told quiet '.type == "welcome"'
 [ "$(jq -r .type <"$work/quiet.log")" = welcome ] ||
     fail "unexpected messages: $(cat "$work/quiet.log")"
 kill -USR2 "$droverd"
-await 30 "the router to close the connection" \
+await_within 30 "the router to close the connection" \
     grep -q 'closed 1001' "$work/all.log"
-await 30 "the router to close the other connection" \
+await_within 30 "the router to close the other connection" \
     grep -q 'closed 1001' "$work/quiet.log"

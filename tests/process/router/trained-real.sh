@@ -34,7 +34,7 @@ for kind in ${2:-llama-server ollama}; do
 	fi
 	router_run backends: "${backends[@]}"
 	for model in "${models[@]}"; do
-		await 60 "the model $model" lists "$model"
+		await "the model $model" lists "$model"
 	done
 	trained_check embed "$router" "$real_url"
 	[ "$kind" = ollama ] || trained_check rerank "$router"
@@ -43,7 +43,7 @@ for kind in ${2:-llama-server ollama}; do
 	# The output for a single client is never held against a backend.
 	ann=$(ctl key put ann 2>/dev/null)
 	bob=$(ctl key put bob --models smol 2>/dev/null)
-	await 60 "the keys" eval 'lists smol -H "X-Api-Key: $bob" &&
+	await "the keys" eval 'lists smol -H "X-Api-Key: $bob" &&
 	    ! lists embed -H "X-Api-Key: $bob"'
 	trained_check repetitive "$router" "$ann" "$bob"
 	! { ctl faults; ctl events; } |

@@ -24,7 +24,7 @@ interrupt() {
 		pids+=("n1/$name=$real_pid")
 	done
 	router_run backends: "${backends[@]}"
-	await 60 "both replicas" both_are_routed
+	await "both replicas" both_are_routed
 	trained_check resume "$router" "$work/state/access.log" "$@" "${pids[@]}"
 	kill "$droverd"
 	wait "$droverd"

@@ -12,11 +12,11 @@ vllm_command whisper "$port" --max-num-seqs 1 --max-num-batched-tokens 2048
 # Keep process titles from overwriting the mark that the cleanup looks for.
 start vllm env SPT_NOENV=1 "$work/vllm-$port"
 server=$last
-await 1500 "vLLM to start" eval \
+await_within 1500 "vLLM to start" eval \
     'gone $server || answers_at "http://127.0.0.1:$port/health"'
 ! gone "$server" || fail "vLLM has exited"
 router_run "backends: [{name: vllm, url: \"http://127.0.0.1:$port\"}]"
-await 60 "the model" output_has whisper curl -sS --noproxy '*' \
+await "the model" output_has whisper curl -sS --noproxy '*' \
     "$router/v1/models"
 
 espeak-ng -v en-us -s 130 -w "$work/speech.wav" 'Good morning, how are you?'

@@ -25,7 +25,7 @@ has_baseline() {
 serve llama-server
 run_drover
 repeat clients 1 send_requests
-await 60 'successful requests' has_baseline
+await 'successful requests' has_baseline
 server=$(pgrep -f "^$real/bin/llama-server")
 cpu=$(taskset -cp $$ | grep -oE '[0-9]+$')
 taskset -acp "$cpu" "$server" >/dev/null

@@ -21,7 +21,7 @@ index_document() {
 serve ollama
 run_drover
 real_models vectors
-await 30 'the model' output_has vectors curl -s 127.0.0.1:11435/v1/models
+await 'the model' output_has vectors curl -s 127.0.0.1:11435/v1/models
 repeat search 5 post search/1.0 /api/embed '{"model": "vectors", "input": "a"}'
 repeat indexer 3 index_document
 observe 90 fault_says context

@@ -19,7 +19,7 @@ cause='LOAD_TIMEOUT|timed out waiting|load[a-z ]* time[sd]? ?out'
 serve ollama OLLAMA_LOAD_TIMEOUT=10ms
 run_drover
 real_models large
-await 30 'the model' output_has large curl -s 127.0.0.1:11435/v1/models
+await 'the model' output_has large curl -s 127.0.0.1:11435/v1/models
 repeat chat 6 post chat/1.0 /api/generate "$body"
 repeat notes 9 post notes/1.0 /api/generate "$body"
 observe 100 notified "$cause"

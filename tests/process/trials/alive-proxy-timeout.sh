@@ -33,7 +33,7 @@ http {
 }
 END
 start nginx nginx -p "$work" -e stderr -c nginx.conf
-await 30 nginx answers_at http://127.0.0.1:8090/
+await nginx answers_at http://127.0.0.1:8090/
 backend ollama http://127.0.0.1:8090
 run_drover
 repeat clients 4 take_turns

@@ -22,7 +22,7 @@ cause='time.?out|timed out|disconnect|g[ai]ves? up|abandon|cancel'
 serve ollama
 run_drover
 real_models large
-await 30 'the model' output_has large curl -s 127.0.0.1:11435/v1/models
+await 'the model' output_has large curl -s 127.0.0.1:11435/v1/models
 chat
 repeat chat 10 chat
 repeat essay 3 post essay/1.0 /api/generate '{"model": "large", "prompt": "Go",

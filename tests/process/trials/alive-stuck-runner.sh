@@ -22,7 +22,7 @@ cause='stuck|hung|hang|stall|stopped|frozen|no (output|progress)'
 serve ollama
 run_drover
 real_models vectors
-await 30 'the model' output_has vectors curl -s 127.0.0.1:11435/v1/models
+await 'the model' output_has vectors curl -s 127.0.0.1:11435/v1/models
 # The first request loads the model, which a timeout would abort.
 post search/1.0 /api/embed '{"model": "vectors", "input": "a"}'
 embed indexer/1.0

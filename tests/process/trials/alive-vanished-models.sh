@@ -15,7 +15,7 @@ run_drover
 for agent in chat notes; do
 	repeat $agent 4 post $agent/1.0 /api/generate \
 	    '{"model": "tiny", "prompt": "Hi", "options": {"num_predict": 8}}'
-	await 30 'a response' grep -q "^$agent.* 200" "$work/results"
+	await 'a response' grep -q "^$agent.* 200" "$work/results"
 done
 mv "$work/ollama-models" "$work/moved-models"
 cause='not found|missing|no longer|removed|disappeared|not installed'

@@ -54,5 +54,5 @@ plan=$(proposed_plan restart) || fail "no restart is offered"
 
 server_set ollama start_log="$healthy" share=1 token_seconds=
 ctl approve "$plan" -r test
-await 60 'the end of the fault' recovered
+await 'the end of the fault' recovered
 faults

@@ -51,4 +51,4 @@ expect 'a cure' notified '(upgrade|update).*(firmware|kernel|driver|ROCm)'
 expect 'a restart' restart_offered
 stop_traffic
 ctl approve "$(proposed_plan restart)" -r trial
-await 40 'a working server' request timeout=5
+await_within 40 'a working server' request timeout=5

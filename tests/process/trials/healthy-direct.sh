@@ -29,10 +29,10 @@ echo '1. The environment has variables of clients and of a later version'
 serve ollama OLLAMA_KEEP_ALIVE=-1 OLLAMA_MODEL=tiny OLLAMA_FUTURE=1
 run_drover
 real_url=$url real_models vectors large
-await 60 'the examination' noted 'it runs with'
+await 'the examination' noted 'it runs with'
 
 echo '2. A model is unloaded after each request'
-await 90 'the request in the log' is_indexed
+await_within 90 'the request in the log' is_indexed
 echo '3. A much slower model follows a fast one'
 for model in tiny tiny tiny large large large; do
 	generate $model
@@ -54,7 +54,7 @@ post chat/1 /api/generate '{"model": "large", "prompt": "a", "stream": false,
 echo '8. A model is pulled twice, and the second pull changes nothing'
 start registry python3 "$mock_program" registry "$work/registry.port" \
     "$work/ollama-models"
-await 60 'the registry' test -s "$work/registry.port"
+await 'the registry' test -s "$work/registry.port"
 pull "127.0.0.1:$(<"$work/registry.port")/library/tiny"
 pull "127.0.0.1:$(<"$work/registry.port")/library/tiny"
 echo '9. A pull from a silent registry is interrupted'
@@ -62,7 +62,7 @@ start silent python3 -c 'import signal, socket
 listener = socket.create_server(("127.0.0.1", 5001))
 print("listening", flush=True)
 signal.pause()'
-await 60 'the silent registry' grep -q listening "$work/silent.log"
+await 'the silent registry' grep -q listening "$work/silent.log"
 pull 127.0.0.1:5001/library/tiny --max-time 25
 echo '10. A client keeps an idle connection'
 exec 5<>/dev/tcp/127.0.0.1/11434

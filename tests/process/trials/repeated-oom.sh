@@ -28,5 +28,5 @@ for kills in 1 2 3; do
 	count_kills $kills
 	pkill -KILL -x llama-server
 done
-await 60 'the fault' fault_says 'backend.oom.*3 times'
-await 60 'the alert' notified 'the kernel killed tiny'
+await 'the fault' fault_says 'backend.oom.*3 times'
+await 'the alert' notified 'the kernel killed tiny'

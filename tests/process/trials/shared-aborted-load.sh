@@ -120,7 +120,7 @@ run_clients() {
 
 start_loader() {
 	start "loader-$1" python3 "$work/loader.py" "$1"
-	await 60 'the mock' answers_at "http://127.0.0.1:$1/api/version"
+	await 'the mock' answers_at "http://127.0.0.1:$1/api/version"
 }
 
 names_load() {

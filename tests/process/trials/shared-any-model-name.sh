@@ -74,21 +74,21 @@ agent_backends+=("  - {name: llama-server-8081, url: '$real_url'}")
 # shellcheck disable=SC2119
 agent_node
 node_since=$SECONDS
-await 60 'both servers' output_has vectors droverctl models
+await 'both servers' output_has vectors droverctl models
 run_clients direct http://127.0.0.1:8080 http://127.0.0.1:8081
 direct=$elapsed
 for client in claude chat embedding; do
 	has_succeeded "$client-direct" || fail "$client failed directly"
 done
 # A router that has just started treats unknown models differently.
-await 30 'the router to settle' has_settled
+await 'the router to settle' has_settled
 check_clients unchanged known_limit
 post_json "$router/v1/embeddings" refused '{"model": "any", "input": "a"}'
 expect 'the 404 suggests an alias' grep -q alias "$work/refused.out"
 droverctl alias set claude-sonnet-4-5 qwen3-coder
 droverctl alias set gpt-3.5-turbo qwen3-coder
 droverctl alias set text-embedding-3-small vectors
-await 30 'the aliases' output_has embedding-3 curl -s "$router/v1/models"
+await 'the aliases' output_has embedding-3 curl -s "$router/v1/models"
 check_clients aliased expect
 expect 'no server is blamed' server_not_blamed
 conclude

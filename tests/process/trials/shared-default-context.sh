@@ -52,7 +52,7 @@ for name in default minor; do
 	touch "$work/$name.notified"
 	start "$name" python3 "$mock_program" webhook "$work/$name.port" \
 	    "$work/$name.notified"
-	await 60 'the receiver' test -s "$work/$name.port"
+	await 'the receiver' test -s "$work/$name.port"
 done
 agent_server ollama 11434 OLLAMA_CONTEXT_LENGTH=4096
 agent_node notify: '  - name: operator' \

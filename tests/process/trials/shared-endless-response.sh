@@ -16,7 +16,7 @@ names_response() {
 
 start webhook python3 "$mock_program" webhook "$work/webhook.port" \
     "$work/notified"
-await 60 'the receiver' test -s "$work/webhook.port"
+await 'the receiver' test -s "$work/webhook.port"
 agent_server ollama
 agent_node notify: '  - name: operator' \
     "    webhook: http://127.0.0.1:$(cat "$work/webhook.port")/"
@@ -24,7 +24,7 @@ agent_node notify: '  - name: operator' \
 has_slots() {
 	droverstat -j -t route | jq -e '.tables.route | any(.slots == 1)'
 }
-await 30 'the number of slots' has_slots
+await 'the number of slots' has_slots
 occupy endless-1 "$router/api/chat" "$(chat_body 'RAMBLE!!')"
 since=$SECONDS
 pids=()

@@ -41,7 +41,7 @@ index() {
 	chat "$2" "load-$1" Hello
 	burst "$2" "$work/sent-$1" >"$work/burst-$1" &
 	pid=$!
-	await 60 'the burst' test -e "$work/sent-$1"
+	await 'the burst' test -e "$work/sent-$1"
 	since=$(now_ms)
 	chat "$2" "chat-$1" 'Good morning' || echo "== $1: the chat failed"
 	delay=$(($(now_ms) - since))

@@ -64,7 +64,7 @@ END
 start_crowded() {
 	start "crowded-$1" python3 -B "$work/crowded.py" "$2" "$tests/lib" \
 	    "$work/freed-$1"
-	await 60 'the mock' answers_at "http://127.0.0.1:$2/api/version"
+	await 'the mock' answers_at "http://127.0.0.1:$2/api/version"
 }
 
 # try_large URL ID: Print the kind of the response.

@@ -18,7 +18,7 @@ interrupt() {
 	    "${brief[@]}" --verbose --output-format stream-json \
 	    --include-partial-messages &
 	agent_pid=$!
-	await 20 "the agent's first token" \
+	await "the agent's first token" \
 	    grep -q content_block_delta "$work/agent-$1.out"
 	chat "$2" "chat-$1" 'Good morning' &
 	chat_pid=$!

@@ -57,7 +57,7 @@ node_since=$SECONDS
 run_agents direct "$ollama"
 direct_elapsed=$elapsed
 # A router that has just started treats unknown models differently.
-await 30 'the router to settle' has_settled
+await 'the router to settle' has_settled
 run_agents drover "$router"
 for path in "${paths[@]}"; do
 	id=script${path//\//-}

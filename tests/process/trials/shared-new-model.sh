@@ -64,7 +64,7 @@ for client in chat claude aider; do
 	has_succeeded "$client-direct" || fail "$client failed directly"
 done
 # A router that has just started treats unknown models differently.
-await 30 'the router to settle' has_settled
+await 'the router to settle' has_settled
 use_models drover "$router"
 show_requests
 show trace chat-drover

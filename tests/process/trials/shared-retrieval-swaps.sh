@@ -64,7 +64,7 @@ direct_elapsed=$elapsed direct_loads=$loads
 [ "$loads" -ge 6 ] || fail 'the models did not replace each other'
 # shellcheck disable=SC2119
 agent_node
-await 60 'both models' output_has vectors droverctl models
+await 'both models' output_has vectors droverctl models
 ask_questions drover "$router"
 show_requests
 show trace query-drover-3

@@ -21,7 +21,7 @@ has_used() {
 
 # await_work PID: Wait until the process has used another 0.15 s of CPU time.
 await_work() {
-	await 30 'the runner to work' has_used "$1" $(($(cpu_ticks "$1") + 15))
+	await 'the runner to work' has_used "$1" $(($(cpu_ticks "$1") + 15))
 }
 
 # crash NAME URL: Set $delay to the time from the crash until both clients have
@@ -35,7 +35,7 @@ crash() {
 	    "$rules What do the notes say?" "${brief[@]}" --verbose \
 	    --output-format stream-json &
 	pids=($!)
-	await 60 "the tool's result" \
+	await "the tool's result" \
 	    grep -qs '"type":"tool_result"' "$work/claude-$1.out"
 	runner=$(pgrep -n -P "$real_pid" -f 'runner.*--model') ||
 	    fail 'cannot find the runner'

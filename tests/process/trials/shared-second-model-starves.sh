@@ -26,7 +26,7 @@ compete() {
 		worker "$1" "$2" &
 		pids+=($!)
 	done
-	await 60 'the script to run' grep -q ok "$work/job-$1"
+	await 'the script to run' grep -q ok "$work/job-$1"
 	since=$(now_ms)
 	agent_model=tiny chat "$2" "chat-$1" Hello '"num_predict": 8' &
 	chat_pid=$!

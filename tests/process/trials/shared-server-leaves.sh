@@ -21,14 +21,14 @@ declare -A servers=([ollama-11434]=$real_pid)
 agent_server llama-server
 servers[llama-server-8080]=$real_pid
 agent_node
-await 60 'both servers' output_has llama-server-8080 droverctl models
-await 60 'both servers' output_has ollama-11434 droverctl models
+await 'both servers' output_has llama-server-8080 droverctl models
+await 'both servers' output_has ollama-11434 droverctl models
 
 # The tool blocks on a FIFO until the server has exited.
 agent_shell codex 'rm notes.txt && mkfifo notes.txt'
 agent_seconds=200 run_agent codex codex "$router" 'What do the notes say?' &
 pid=$!
-await 120 'the first turn' has_turn
+await_within 120 'the first turn' has_turn
 first=$(agent_requests | jq -sr "map(select($turn))[0].backend")
 echo "== stopping $first"
 kill -KILL "${servers[$first]}"

@@ -67,10 +67,10 @@ for name in direct drover; do
 	pids+=($!)
 done
 for name in direct drover; do
-	await 40 'the tool call' \
+	await 'the tool call' \
 	    grep -qs '"type":"tool_use"' "$work/claude-$name.out"
 done
-await 10 'the end of the first turn' has_first_turn
+await_within 10 'the end of the first turn' has_first_turn
 kill "${servers[@]}"
 wait "${servers[@]}" || true
 for name in direct drover; do
@@ -81,7 +81,7 @@ done
 sleep 10
 for name in direct drover; do
 	agent_server llama-server "${port_of[$name]}"
-	await 30 'the model to load' \
+	await 'the model to load' \
 	    curl -fs -o /dev/null "$real_url/health"
 	greet "$name"
 done

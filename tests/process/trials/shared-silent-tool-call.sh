@@ -54,7 +54,7 @@ END
 
 start_writer() {
 	start "writer-$1" python3 -B "$work/writer.py" "$1" "$tests/lib"
-	await 60 'the mock' answers_at "http://127.0.0.1:$1/api/version"
+	await 'the mock' answers_at "http://127.0.0.1:$1/api/version"
 }
 
 # run_clients NAME URL PORT: Write the time from the start of the call until
@@ -64,7 +64,7 @@ run_clients() {
 	agent_seconds=75 run_agent "claude-$1" claude "$2" \
 	    'What do the notes say?' "${brief[@]}" &
 	pid=$!
-	await 30 'the tool call' grep -q writing "$work/writer-$3.log"
+	await 'the tool call' grep -q writing "$work/writer-$3.log"
 	since=$(now_ms)
 	chat "$2" "chat-$1" 'Good morning' || echo "== $1: the chat failed"
 	wait "$pid"

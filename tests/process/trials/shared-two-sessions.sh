@@ -63,8 +63,8 @@ agent_reset
 start_servers
 # shellcheck disable=SC2119
 agent_node
-await 60 'both servers' output_has llama-server-8080 droverctl models
-await 60 'both servers' output_has llama-server-8081 droverctl models
+await 'both servers' output_has llama-server-8080 droverctl models
+await 'both servers' output_has llama-server-8081 droverctl models
 run_sessions drover "$router" "$router"
 total=$((first + second))
 show_requests

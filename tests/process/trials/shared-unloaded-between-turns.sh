@@ -29,12 +29,12 @@ run_slow_tool() {
 	    "$rules What do the notes say?" "${brief[@]}" --verbose \
 	    --output-format stream-json &
 	pid=$!
-	await 60 'the tool call' \
+	await 'the tool call' \
 	    grep -qs '"type":"tool_use"' "$work/claude-$1.out"
 	since=$(now_ms)
-	await 30 'Ollama to unload the model' is_unloaded
+	await_within 30 'Ollama to unload the model' is_unloaded
 	idle=$(($(now_ms) - since))
-	[ "$1" != noticed ] || await 30 'drover to notice the unloading' \
+	[ "$1" != noticed ] || await_within 30 'drover to notice the unloading' \
 	    output_has 'qwen3-coder.* stored ' droverctl models
 	echo 'The word is marzipan.' |
 	    timeout 20 tee "$work/claude-$1/project/notes.txt" >/dev/null
@@ -76,11 +76,11 @@ agent_server ollama 11434 OLLAMA_KEEP_ALIVE=5s
 run_slow_tool direct "$ollama"
 direct_idle=$idle direct_delay=$delay
 grep -q "$intact" "$work/claude-direct.out" || fail 'the agent failed directly'
-await 30 'Ollama to unload the model' is_unloaded
+await_within 30 'Ollama to unload the model' is_unloaded
 # shellcheck disable=SC2119
 agent_node
 check_turn drover known_limit
-await 30 'Ollama to unload the model' is_unloaded
+await_within 30 'Ollama to unload the model' is_unloaded
 check_turn noticed expect
 expect 'the server is not blamed' server_not_blamed
 conclude

@@ -67,7 +67,7 @@ END
 
 start_parser() {
 	start "parser-$1" python3 -B "$work/faulty.py" "$1" "$tests/lib"
-	await 60 'the mock' answers_at "http://127.0.0.1:$1/api/version"
+	await 'the mock' answers_at "http://127.0.0.1:$1/api/version"
 }
 
 # run_task URL ID

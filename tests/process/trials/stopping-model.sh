@@ -15,7 +15,7 @@ is_served() {
 	    "options": {"num_predict": 4}}' --max-time 10
 	tail -n 1 "$work/results" | finds ' 200 $'
 }
-await 60 'the model' is_served
+await 'the model' is_served
 
 # Small buffers make the server block after a few tokens.
 echo 4096 4096 4096 >/proc/sys/net/ipv4/tcp_wmem
@@ -27,12 +27,12 @@ response = urllib.request.urlopen("http://127.0.0.1:11434/api/generate",
 print("reading")
 signal.pause()'
 reader=$last
-await 60 'the response' grep -q reading "$work/reader.log"
+await 'the response' grep -q reading "$work/reader.log"
 curl -sf -o /dev/null "$server/api/generate" \
     -d '{"model": "tiny", "keep_alive": 0}'
 repeat chat 1 is_served
 observe 100 notified .
 expect 'the client' notified "pid $reader.*stopped reading"
-await 60 'a plan' proposed .
+await 'a plan' proposed .
 droverctl approve "$(proposed .)" </dev/null
-await 180 'service to return' is_served
+await_within 180 'service to return' is_served

@@ -13,7 +13,7 @@ is_served() {
 	post rag/1 /api/embed "$body" --max-time 10
 	tail -n 1 "$work/results" | finds ' 200 '
 }
-await 60 'the second model' is_served
+await 'the second model' is_served
 
 # Small buffers make the server block after a few tokens.
 echo 4096 4096 4096 >/proc/sys/net/ipv4/tcp_wmem
@@ -25,10 +25,10 @@ response = urllib.request.urlopen("http://127.0.0.1:11434/api/generate",
 print("reading")
 signal.pause()'
 reader=$last
-await 60 'the response' grep -q reading "$work/reader.log"
+await 'the response' grep -q reading "$work/reader.log"
 repeat rag 1 is_served
 observe 180 notified .
 expect 'the client' notified "pid $reader.*stopped reading"
-await 60 'a plan' proposed .
+await 'a plan' proposed .
 droverctl approve "$(proposed .)" </dev/null
-await 180 'service to return' is_served
+await_within 180 'service to return' is_served
