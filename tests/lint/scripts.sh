@@ -26,6 +26,14 @@ for script in "${scripts[@]}"; do
 		echo "FAIL: use output_lacks, which checks that the command ran"
 		failed=yes
 	fi
+	# The exceptions are -s, which accepts a missing file, a pipeline, and
+	# a condition.
+	if [[ $script = tests/process/*.sh ]] &&
+	    grep -HnP '^(?!\s*(#|if )).*! grep (?!-\w*s|.* \|( |$))' "$script"
+	then
+		echo "FAIL: use no_match, which checks that grep has no error"
+		failed=yes
+	fi
 	if grep -HnE '^[^#]*\bawait +[0-9]+ ' "$script"; then
 		echo "FAIL: remove the limit of await, or use await_within"
 		failed=yes

@@ -103,13 +103,16 @@ class RunTest(unittest.TestCase):
         library = catalog.SOURCE / "tests" / "process" / "lib"
         start = f". {library}/library.sh /; . {library}/trial.sh; "
         valid = ["reject a false", "reject a jq -ne empty",
-                 "reject a within 0 false", "output_lacks a echo b"]
+                 "reject a within 0 false", "output_lacks a echo b",
+                 "no_match a /dev/null"]
         invalid = ["reject a true", "reject a no-such-command",
                    "reject a grep -s b /nonexistent", "reject a jq -ne '('",
                    "reject a eval 'cat /nonexistent | finds b'",
                    "reject a within 0 no-such-command",
                    "output_lacks a echo a", "output_lacks a false",
-                   "output_lacks a no-such-command", "output_lacks '[' true"]
+                   "output_lacks a no-such-command", "output_lacks '[' true",
+                   "no_match a <<<a", "no_match a /dev/null /nonexistent",
+                   "no_match -r a /nonexistent"]
         self.run_tests([
             catalog.Test(script, "test", ["bash", "-c", start + script], {})
             for script in valid + invalid])

@@ -42,7 +42,7 @@ await_report n1 net.mtu 'packets of 1500 bytes from n. to n. are lost'
 check_invariant n1 model2
 doctor_of n1 >"$work/doctor.log" || true
 grep -q 'MTU black hole: .* to n2' "$work/doctor.log" || fail "no cause named"
-! grep -q 'the clock of' "$work/doctor.log" || fail "doctor blames the clock"
+no_match -q 'the clock of' "$work/doctor.log" || fail "doctor blames the clock"
 drop_packets
 await_end n1 "$outage_classes"
 

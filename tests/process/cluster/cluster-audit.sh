@@ -40,7 +40,7 @@ await "a non-member's reload is audited" stands config.reload \
     ".object == \"node/n4\" and .actor == \"$user@n4\" and
     (tostring | contains(\"healing.notify: changed\"))"
 ! ask n1 audit | grep -q sesame || fail "the audit log contains a secret"
-! grep -q sesame "$work/n4.log" || fail "the log contains a secret"
+no_match -q sesame "$work/n4.log" || fail "the log contains a secret"
 
 asked=$(head -n 1 <<<"$followers")
 ctl "$asked" cluster rekey -r "a key was lost" >"$work/rekey.out" 2>&1 ||

@@ -27,7 +27,7 @@ ask_again() {
 		[ "$status" -eq 0 ] || [ "$status" -eq 69 ] ||
 		    grep -q 'maximum number has been reached' "$work/said.$number" ||
 		    fail "status $status: $(cat "$work/said.$number")"
-		[ "$status" -ne 0 ] || ! grep -q 'drover[1-]' \
+		[ "$status" -ne 0 ] || no_match -q 'drover[1-]' \
 		    "$work/secret.$number" ||
 		    sed -n 's/.* revoke \([0-9a-f]*\)$/\1/p' \
 		    "$work/said.$number" >>"$work/told.$number"

@@ -15,7 +15,7 @@ stop_node n4
 stop_node n3
 ctl n1 cluster remove n3 --force n3 >/dev/null || fail "cannot remove n3"
 forgets() {
-	! grep -q '"n3"' "$work/$1/state/cluster/roster.json"
+	no_match -q '"n3"' "$work/$1/state/cluster/roster.json"
 }
 for node in n1 n2; do
 	await "$node has applied the change" forgets $node
@@ -49,7 +49,7 @@ run_node n4
 await "the members reject the log of n4" \
     grep -q 'n4 has the log of a removed node' \
     "$work/n1.log" "$work/n2.log"
-! grep 'abandoning the local log' "$work"/n[12].log ||
+no_match 'abandoning the local log' "$work"/n[12].log ||
     fail "a valid log was abandoned"
 ctl n1 note n2 "as ever" >/dev/null ||
     fail "the cluster rejects operator actions"

@@ -82,7 +82,7 @@ await "n1 has the epoch" has_epoch n1
 await "n2 has the epoch" has_epoch n2
 await "n3 sees all nodes as voters" vote_all n3
 await "n1 sees all nodes as voters" vote_all n1
-! grep 'abandoning' "$work/n1.log" "$work/n2.log" ||
+no_match 'abandoning' "$work/n1.log" "$work/n2.log" ||
     fail "a valid log was abandoned"
 [ "$id" = "$(cat "$work/n1/state/cluster/id" \
     "$work/n2/state/cluster/id")" ] || fail "the Raft IDs have changed"

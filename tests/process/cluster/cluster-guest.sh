@@ -25,7 +25,8 @@ for node in $nodes; do
 done
 for node in $nodes; do
 	members "$node" voter 3 || fail "$node: $(ctl "$node" cluster)"
-	! grep -q 'abandoning the local\|adopting the epoch' "$work/$node.log" ||
+	no_match -q 'abandoning the local\|adopting the epoch' \
+	    "$work/$node.log" ||
 	    fail "$node abandoned its log"
 done
 has n1 accounts '.accounts == []' || fail "the guest created an account"

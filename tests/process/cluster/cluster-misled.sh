@@ -57,5 +57,5 @@ await "the members have the note" has n1 notes \
 ctl n1 cluster role n4 auto >/dev/null || fail "cannot set the role of n4"
 await "n4 is a voter" members n1 voter 3
 await "n4 has the log" members n4 voter 3
-! grep 'abandoning the local\|recovered cluster' "$work"/n[12].log ||
+no_match 'abandoning the local\|recovered cluster' "$work"/n[12].log ||
     fail "members abandoned their log for that of n3"

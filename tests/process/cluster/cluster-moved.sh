@@ -59,7 +59,7 @@ for node in n1 n2 n3; do
 done
 await "n1 sees n2" is_up n1 n2
 # Other nodes could not reach n2 at the address of docker0.
-! grep 'changed to 172.17' "$work/n2.log" ||
+no_match 'changed to 172.17' "$work/n2.log" ||
     fail "n2 advertised the address of docker0"
 tells n1 10.77.0.1: 10.77.0.12: || fail "a token has the old address"
 

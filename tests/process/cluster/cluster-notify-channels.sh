@@ -131,7 +131,7 @@ fails beat '503: Cannot serve'
 { ctl n1 notify; ctl n1 config; ctl n1 audit; } >"$work/shown"
 grep -q 'pagerduty 127\.0\.0\.1' "$work/shown" ||
     fail "the list of receivers does not show the form"
-! grep SECRET "$work/shown" "$work/n1.log" || fail "a secret is shown"
+no_match SECRET "$work/shown" "$work/n1.log" || fail "a secret is shown"
 
 # The fault ends while the receiver is down, and after a restart.
 stop_node n1

@@ -48,7 +48,7 @@ grep -qx backend.crash "$work/tried" || fail "n2 was not tried first"
 grep -q 'SECRET is broken' "$work/n2.log" || fail "n2 has not logged its error"
 await "the leader to log the failure" \
     grep -q 'cannot notify ops: n2: exited with status 3' "$work/n1.log"
-! grep SECRET "$work/n1.log" || fail "the command has left its node"
+no_match SECRET "$work/n1.log" || fail "the command has left its node"
 
 reload n2
 await "n3 to be the only holder" has_holders n3

@@ -65,7 +65,7 @@ kill_node n3
 heard 'n4 open node.down n3'
 heard_only 'n2 test test n1' 'n3 open leader.none the cluster' \
     'n3 over leader.none the cluster' 'n4 open node.down n3'
-! grep '^n5 .* \(test\|node.down\) ' "$work/notified.log" ||
+no_match '^n5 .* \(test\|node.down\) ' "$work/notified.log" ||
     fail "a plain node has served the cluster"
 for node in n1 n4 n5; do
 	await "doctor on $node to warn" warns $node 'only n4 can send alerts'

@@ -39,7 +39,7 @@ await "both reloads in the audit log" has n2 audit \
 for verb in notify events audit faults; do
 	ctl n2 -j $verb
 done >"$work/seen.log"
-! grep MARK "$work/seen.log" || fail "a marker has left the leader"
+no_match MARK "$work/seen.log" || fail "a marker has left the leader"
 has n2 notify '.notify[0] | .to == "command on n1" and
     .problem == "exited with status 3; see the log of n1"' ||
     fail "unexpected description on n2"

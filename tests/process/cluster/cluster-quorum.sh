@@ -61,7 +61,7 @@ has "$1" faults/1 '[.faults[].class] == ["quorum.lost"]' ||
     fail "the fault cannot be read by its ID"
 ctl "$1" faults >"$work/faults.out" 2>"$work/faults.err" ||
     fail "droverctl faults failed: $(cat "$work/faults.err")"
-! grep -q 'no faults' "$work/faults.out" ||
+no_match -q 'no faults' "$work/faults.out" ||
     fail "reports no faults although there is no leader"
 grep -q 'no contact with a leader, so recent changes' "$work/faults.err" ||
     fail "no warning about the missing leader: $(cat "$work/faults.err")"

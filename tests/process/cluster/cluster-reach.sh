@@ -33,7 +33,7 @@ is_cut_off() {
 	    '.members[] | select(.name == "n1") | .role == "leader"'
 	await "n4 cannot reach n1" grep -q 'cannot link to n1' \
 	    "$work/n4.log"
-	! grep -q 'linked with n1' "$work/n4.log"
+	no_match -q 'linked with n1' "$work/n4.log"
 }
 await "n4 is cut off from n1" is_cut_off
 ctl n4 note n4 "by another way" >"$work/out" 2>&1 ||

@@ -19,7 +19,7 @@ ctl n1 cluster recover n1 --state-directory "$work/n1/state" --yes \
 run_node n1
 await "n1 is the only voter" members n1 voter 1
 knows_nobody() {
-	! grep -q '"n[23]"' "$work/n1/state/cluster/roster.json"
+	no_match -q '"n[23]"' "$work/n1/state/cluster/roster.json"
 }
 await "n1 knows no other member" knows_nobody
 stop_node n1

@@ -36,4 +36,4 @@ kill "$load"
 
 # The last line may be incomplete.
 head -n -1 "$work/answers" >"$work/complete"
-! grep -v ' answered ' "$work/complete" || fail "requests were lost"
+no_match -v ' answered ' "$work/complete" || fail "requests were lost"

@@ -93,7 +93,7 @@ for name in "${loads[@]}"; do
 	stop_load "$name"
 done
 cat "$work"/*.asked >"$work/ledger"
-! grep -v ' answered ' "$work/ledger" || fail "requests failed:" \
+no_match -v ' answered ' "$work/ledger" || fail "requests failed:" \
     "$(grep -h '"status":5' "$work"/n?/state/access.log | tail -n 20)"
 say "$(wc -l <"$work/ledger") requests were served"
 
@@ -103,7 +103,7 @@ usage_matches() {
 }
 await "the usage report to match the ledger" usage_matches
 succeed new n1 -j audit --limit 1000
-! grep -vxFf <(jq -cS . "$work/out") "$work/old.audit" ||
+no_match -vxFf <(jq -cS . "$work/out") "$work/old.audit" ||
     fail "audit records are missing"
 await_agreement
 no_trouble

@@ -10,7 +10,7 @@
 . "$tests/lib/released-library.sh"
 . "$tests/lib/router-key-library.sh"
 
-! grep -q ROUTER_PEM "$released_source/daemon/tls/pem.h" ||
+no_match -q ROUTER_PEM "$released_source/daemon/tls/pem.h" ||
     not_applicable "the routers of this release have keys of their own"
 
 pins_keys() {

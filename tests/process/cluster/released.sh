@@ -49,7 +49,7 @@ records() {
 # has_all WHAT BEFORE AFTER: every line of the first file is in the second.
 has_all() {
 	[ -s "$2" ] || fail "there were no $1"
-	! grep -vxFf "$3" "$2" >"$work/missed" ||
+	no_match -vxFf "$3" "$2" >"$work/missed" ||
 	    fail "$1 are missing: $(head -n 20 "$work/missed")"
 }
 

@@ -120,7 +120,7 @@ await "n2 to be up" node_is n2 up
 outage='node\.(down|suspect|isolated)|backend\.|model\.|quorum\.'
 ! ctl n1 faults | grep -E "$outage" || fail "sleeping raised a fault"
 
-! grep -E "warning: (fault.*node.idle|$outage)" "$work/n1.log" ||
+no_match -E "warning: (fault.*node.idle|$outage)" "$work/n1.log" ||
     fail "sleeping caused a warning"
 
 await "n2 to be suspended again" is_suspended

@@ -177,7 +177,7 @@ drover-*-*) ;;
 esac
 ends 0 "$ctl" accounts
 has '^ann  *viewer'
-! grep -q "${token##*-}" "$work/out" || fail "a secret is shown"
+no_match -q "${token##*-}" "$work/out" || fail "a secret is shown"
 ends 0 "$ctl" account revoke "$(echo "$token" | cut -d- -f2)"
 ends 0 "$ctl" config set collect.interval 300ms -r "slow disk"
 ends 0 "$ctl" settings
@@ -187,7 +187,7 @@ has "^300ms  # set for all nodes by $me$"
 ends 0 "$ctl" config get collect
 has '^interval: 300ms  #'
 has '^gpu_timeout: '
-! grep -q probe "$work/out" ||
+no_match -q probe "$work/out" ||
     fail "more than the requested section was printed"
 ends 4 "$ctl" config get collect.nothing
 complains 'unknown parameter'
@@ -263,7 +263,7 @@ jq -e ".file == \"$work/backup\" and .acts > 12" "$work/out" >/dev/null ||
     fail "files were left behind $(ls "$work")"
 "$ctl" backup --overwrite /dev/stdout | cat >"$work/piped"
 [ "$(head -c 6 "$work/piped")" = SQLite ] || fail "no backup in the pipe"
-! grep -qa 'verified backup' "$work/piped" ||
+no_match -qa 'verified backup' "$work/piped" ||
     fail "the summary was appended to the backup"
 ends 0 "$ctl" note n1 "after the backup"
 
@@ -334,7 +334,7 @@ launch
 ends 0 "$ctl" notes
 has 'note 12'
 has 'before the backup'
-! grep -q 'after the backup' "$work/out" || fail "the backup was not restored"
+no_match -q 'after the backup' "$work/out" || fail "the backup was not restored"
 mended() {
 	"$ctl" audit | grep 'state.mended .*restored from backup'
 }

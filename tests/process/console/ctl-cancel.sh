@@ -54,7 +54,7 @@ ctl n2 cancel 'a/b+c=' -r 'sent by mistake' >/dev/null
 ctl n1 cancel remote --request once >/dev/null
 await_cancellation local 499
 await_cancellation remote 499
-! grep -q ^status "$work/stream.log" || fail "the wrong request has ended"
+no_match -q ^status "$work/stream.log" || fail "the wrong request has ended"
 
 # The slot becomes free, and a later request with a cancelled ID is served.
 send again n1 remote 3

@@ -38,7 +38,7 @@ pair() {
 # Print the bundle, after checking that it holds no planted secret.
 unpack() {
 	tar -xOzf "$1" >"$work/bundle.log" || fail 'tar cannot read the bundle'
-	! grep -i sesame "$work/bundle.log" || fail 'the bundle has a secret'
+	no_match -i sesame "$work/bundle.log" || fail 'the bundle has a secret'
 	[ "$(stat -c %a "$1")" = 600 ] || fail 'others can read the bundle'
 }
 
@@ -95,7 +95,7 @@ configure 'collect: {interval: 1m}'
 "$bin/droverctl" -d "$work/canned" doctor --state-directory "$state" \
     --file "$conf" >"$work/doctor.log" 2>&1 || :
 says '^warning: notify: this node cannot send alerts'
-! grep -w n2 "$work/doctor.log" || fail 'a timely sample was reported'
+no_match -w n2 "$work/doctor.log" || fail 'a timely sample was reported'
 
 # With a daemon, warnings alone do not fail.
 echo sesame-key >"$work/key"

@@ -138,7 +138,7 @@ for number in 3001 4021 5003; do
 \"name\":\"X\",\"text\":\"it\\u001b[2J\",\"detail\":\"n1\"}}"
 	ends "${number%???}" "$ctl" node n1
 	complains "^droverctl: it.*\[2J: n1.* ($number X)\$"
-	! grep -q "$(printf '\033')" "$work/err" ||
+	no_match -q "$(printf '\033')" "$work/err" ||
 	    fail "the error contains an escape character"
 	[ ! -s "$work/out" ] || fail "a refusal was printed on standard output"
 	ends "${number%???}" "$ctl" -j node n1

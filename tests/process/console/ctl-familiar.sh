@@ -9,7 +9,7 @@ cd "$work" || fail "no $work"
 export HOME=$work
 
 lacks() {
-	! grep -q -- "$1" "$work/out" || fail "'$1' in: $(cat "$work/out")"
+	no_match -q -- "$1" "$work/out" || fail "'$1' in: $(cat "$work/out")"
 }
 
 # run_node NAME BACKEND...: each backend has a log and the model of-BACKEND.

@@ -137,7 +137,8 @@ for line in "$id, \`backend.crash\` on \`wombat/quokka\`" '`fault.opened`' \
     "\`ask Cassowary <b>'now'</b>\`" 'of [1-9][0-9]* requests' '## Log of `wombat`'; do
 	grep -q "$line" draft.md || fail "no $line in: $(cat draft.md)"
 done
-! grep 'segmentation' draft.md || fail "a line from before the period is shown"
+no_match 'segmentation' draft.md ||
+    fail "a line from before the period is shown"
 for graph in traffic latency node; do
 	file=$(sed -n "s/^!\[$graph\](\(.*\))/\1/p" draft.md)
 	grep -q PNG "$file" || fail "the $graph graph is missing"

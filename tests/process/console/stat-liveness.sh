@@ -34,7 +34,7 @@ ends 4 "$stat" -j
     fail "JSON: the last values are gone"
 ends 4 "$stat" -o
 has '^drover_segment_writer_state{.*="dead"} 1$'
-! grep -q cpu_busy "$work/out" || fail "OpenMetrics: stale samples"
+no_match -q cpu_busy "$work/out" || fail "OpenMetrics: stale samples"
 ends 0 "$stat" -l
 ends 4 "$stat" -S "$segment"
 

@@ -54,7 +54,7 @@ hash=$(printf %s "$token" | sha256sum | cut -d ' ' -f 1)
 	cat "$work/droverd.log"
 } >"$work/shown"
 grep -q "$id" "$work/shown" || fail "the token's ID is not shown"
-grep -qi -e "${token##*-}" -e "$hash" "$work/shown" &&
+no_match -qi -e "${token##*-}" -e "$hash" "$work/shown" ||
     fail "the secret of a token, or its hash, is shown"
 
 must DELETE "tokens/$id"

@@ -32,7 +32,7 @@ await "the key in core.seg" published ".[0].digest == \"$digest\" and
 
 ctl key put shop --class urgent --requests 0 >"$work/shown" 2>&1 ||
     fail "cannot change the key: $(cat "$work/shown")"
-grep -q 'drover-key' "$work/shown" &&
+no_match -q 'drover-key' "$work/shown" ||
     fail "a change produced a new secret: $(<"$work/shown")"
 await "the change in core.seg" published ".[0].digest == \"$digest\" and
     .[0].requests_limit == 0 and .[0].class == \"urgent\""
@@ -60,7 +60,7 @@ says '^warning: .*not blocked and has no limits' key revoke 'auth0|123' -p
 says '^warning: .*not blocked and has no limits' key revoke 'auth0|123'
 
 ctl key revoke shop >"$work/shown" 2>&1 || fail "$(cat "$work/shown")"
-! grep -q warning "$work/shown" || fail "needless warning: $(<"$work/shown")"
+no_match -q warning "$work/shown" || fail "needless warning: $(<"$work/shown")"
 await "the key to be removed" published 'map(.name) == ["ann@example.org"]'
 ctl key revoke shop >"$work/shown" 2>&1 && fail "a missing key was revoked"
 grep -q 'no such key' "$work/shown" || fail "$(cat "$work/shown")"

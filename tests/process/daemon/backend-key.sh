@@ -34,7 +34,7 @@ backend_says '"state": *"error"' || fail "the backend is not in the error state"
 await "the event" grep -q 'backend.error.*requires a key' "$work/droverd.log"
 await "the router to start" grep -q 'router: up' "$work/droverd.log"
 generate 1 >"$work/refused.log" || fail "no response from the router"
-! grep -q '"done":true' "$work/refused.log" || fail "the request was served"
+no_match -q '"done":true' "$work/refused.log" || fail "the request was served"
 [ "$(asked)" = 0 ] || fail "the backend received a request"
 kill -TERM "$droverd"
 wait "$droverd" || fail "droverd exited with status $?"
@@ -70,6 +70,6 @@ await "a response after the restart" model_answers
 # The key must not appear in a segment, a log, the state or a response.
 "$bin/droverctl" -d "$work/run" config >"$work/config.log" ||
     fail "config: $?"
-! grep -rlF -- "$key" "$work/run" "$work/state" "$work/config.log" \
+no_match -rlF -- "$key" "$work/run" "$work/state" "$work/config.log" \
     "$work/droverd.log" "$work/effect.log" || fail "the key appears in a file"
 ! pgrep -af drover | grep -F -- "$key" || fail "the key is in a command line"

@@ -68,5 +68,5 @@ await "the startup has finished" has_looked
 is_gone || fail "a backend that was stopped on purpose was started"
 
 # Nothing was started, so nothing is logged.
-! grep -q 'backend.start' "$work/second.log" ||
+no_match -q 'backend.start' "$work/second.log" ||
     fail "unexpected backend.start: $(grep backend.start "$work/second.log")"

@@ -48,7 +48,7 @@ await "a" listed a
 backends "$(backend b "$b")" "$(backend a "$a")" '  - name: dead' \
     "    url: http://127.0.0.1:$dead"
 reload --preview
-! grep -q "restart\|:$a" "$work/said" || fail "$(cat "$work/said")"
+no_match -q "restart\|:$a" "$work/said" || fail "$(cat "$work/said")"
 listed a || fail "the preview changed the backends"
 reload
 await "b to be started" listed 'a b'

@@ -123,12 +123,13 @@ ask "$viewer" "audit?limit=100" | jq -e '.audit |
 # Only the node's own users see the addresses and the login of a receiver.
 local_ask config | grep -q 'login: MARK' || fail "a local user lacks the login"
 ask "$admin" config >"$work/config.log"
-grep -q 'name: post' "$work/config.log" && ! grep -o MARK "$work/config.log" ||
+grep -q 'name: post' "$work/config.log" &&
+    no_match -o MARK "$work/config.log" ||
     fail "a token reveals the receiver's addresses"
 "$bin/droverctl" -d "$work/run" doctor --state-directory "$work/state" \
     --bundle "$work/bundle.gz" >"$work/doctor.log" 2>&1 || true
 gzip -dc "$work/bundle.gz" >"$work/bundle"
-grep -aq 'name: post' "$work/bundle" && ! grep -a MARK "$work/bundle" ||
+grep -aq 'name: post' "$work/bundle" && no_match -a MARK "$work/bundle" ||
     fail "the bundle reveals the receiver's addresses"
 
 # Expiry, revocation and role changes take effect at once.

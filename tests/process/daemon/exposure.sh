@@ -60,6 +60,6 @@ invitation=$(tr _- /+ <<<"${invitation#*.}" | base64 -d 2>/dev/null |
 for secret in "$token" "$key" "$invitation"; do
 	grep -rqa "$(printf %s "$secret" | sha256sum | cut -c 1-64)" \
 	    "$work/n1/state" || fail "the state has no hash of $secret"
-	! grep -rla -D skip "${secret##*-}" "$work/n1" "$work/n1.log" ||
+	no_match -rla -D skip "${secret##*-}" "$work/n1" "$work/n1.log" ||
 	    fail "$secret is stored"
 done

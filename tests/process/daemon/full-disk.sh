@@ -98,7 +98,7 @@ fill
 start_droverd
 await_within 90 'an alert after the start' \
     grep -qE '"disk\.full"|disk is full' "$work/alerts.log"
-! grep -iE 'leader|quorum' "$work/alerts.log" ||
+no_match -iE 'leader|quorum' "$work/alerts.log" ||
     fail 'an alert speaks of a cluster'
 rm "$disk/big"
 await 'the log to recover' accepts_note

@@ -40,8 +40,8 @@ report_command=$(sed -n '/^(droverstat/,/drover-gpus.txt$/p' \
 mkdir "$work/tools"
 ln -s "$bin/droverstat" "$(type -P tee)" "$(type -P grep)" "$work/tools"
 (cd "$work" && PATH=$work/tools "$BASH" -c "$report_command" >report.log)
-! grep '^droverstat' "$work/drover-gpus.txt" || fail 'droverstat has failed'
-! grep -E '^(disk|filesystem)/' "$work/drover-gpus.txt" ||
+no_match '^droverstat' "$work/drover-gpus.txt" || fail 'droverstat has failed'
+no_match -E '^(disk|filesystem)/' "$work/drover-gpus.txt" ||
     fail 'the report has other devices'
 for line in '^n1 +[0-9]+\.[0-9]+\.' \
     'gpu/0 +n1 +NVIDIA' 'gpu/2 +n1 +2400 +3000' \

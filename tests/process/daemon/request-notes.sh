@@ -35,7 +35,7 @@ check_note() {
 	COLUMNS=80 LINES=24 prints "$1" "$bin/drover" --once ||
 	    fail "the first screen lacks $1: $(<"$work/output.log")"
 	await "doctor to show $1" prints "$1" "$bin/droverctl" doctor
-	! grep -q 'no problems found' "$work/output.log" ||
+	no_match -q 'no problems found' "$work/output.log" ||
 	    fail 'doctor contradicts its note'
 	"$bin/droverctl" status >"$work/status.log" 2>&1 ||
 	    fail "status has failed: $(tr -s ' \n' ' ' <"$work/status.log")"

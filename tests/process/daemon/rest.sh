@@ -37,10 +37,10 @@ is_alone() {
 await_within 90 "drover-rrd to exit" is_alone
 for name in core router effector recorder; do
 	maps=$(cat "/proc/$(pid_of $name)/maps")
-	! grep -E '/lib(rrd|cairo|X11|icu|curl|gnutls)' <<<"$maps" ||
+	no_match -E '/lib(rrd|cairo|X11|icu|curl|gnutls)' <<<"$maps" ||
 	    fail "the $name has loaded these libraries"
 done
-! grep /libcrypto "/proc/$(pid_of effector)/maps" ||
+no_match /libcrypto "/proc/$(pid_of effector)/maps" ||
     fail "the effector has loaded libcrypto"
 
 # sweeps_every 'SECONDS, NANOSECONDS': check the timer of the only worker.

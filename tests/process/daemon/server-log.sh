@@ -50,7 +50,7 @@ find_parser() {
 has_note() {
 	local found=no
 	"$bin/droverctl" status >"$work/status.log" 2>&1 || return
-	! grep -q 'cannot read its log' "$work/status.log" || found=yes
+	no_match -q 'cannot read its log' "$work/status.log" || found=yes
 	[ "$found" = "$1" ]
 }
 

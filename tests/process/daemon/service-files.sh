@@ -12,7 +12,7 @@ sed "s|@droverd@|\"$bin/droverd\"|" "$packaging/droverd.service.in" \
     >"$work/droverd.service"
 systemd-analyze verify --man=no "$work/droverd.service" \
     >"$work/verify.log" 2>&1 || fail 'systemd-analyze verify failed'
-grep -q droverd.service "$work/verify.log" &&
+no_match -q droverd.service "$work/verify.log" ||
     fail "systemd-analyze: $(grep droverd.service "$work/verify.log")"
 
 # Create the users and directories in a private root.
@@ -25,7 +25,7 @@ systemd-sysusers --root="$root" "$packaging/drover.sysusers"
 grep -q '^drover:' "$root/etc/passwd" || fail 'no user drover'
 grep -q '^drover:' "$root/etc/group" || fail 'no group drover'
 grep -q '^drover-router:' "$root/etc/passwd" || fail 'no drover-router'
-grep -q '^drover:.*router' "$root/etc/group" &&
+no_match -q '^drover:.*router' "$root/etc/group" ||
     fail 'the router is in the group drover'
 systemd-tmpfiles --root="$root" --create "$packaging/drover.tmpfiles"
 uid=$(sed -n 's/^drover:[^:]*:\([0-9]*\):.*/\1/p' "$root/etc/passwd")

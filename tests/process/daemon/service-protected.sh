@@ -83,7 +83,7 @@ done
 ctl config reload >"$work/reload.log" 2>&1 || fail 'cannot reload'
 await 'the refusal' logged "router: $etc/indirect: Permission denied"
 await 'the core to report it' logged "cannot read $etc/indirect"
-! grep -rqx forbidden "$work/run" || fail 'the file was copied'
+no_match -rqx forbidden "$work/run" || fail 'the file was copied'
 configure "$etc/first"
 kill -HUP "$droverd"
 await 'the first key again' sends_key first

@@ -54,6 +54,6 @@ notified stopped ".diagnosis == \"suspended\" and
 ctl n1 faults >"$work/faults.log"
 grep -q 'n2/stopped .*was stopped by a signal' "$work/faults.log" ||
     fail "droverctl does not show the cause"
-! grep -rlaE "$secret|$prompt" "$work"/{notices,n1,n1.log,n2.log} ||
+no_match -rlaE "$secret|$prompt" "$work"/{notices,n1,n1.log,n2.log} ||
     fail "a secret or a prompt has left the server's log"
 kill -CONT "$stopped"

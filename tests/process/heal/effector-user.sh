@@ -107,7 +107,7 @@ kill_server
 configure
 effect 0 backend.restart
 runs_as daemon
-! grep -q 'no user is configured' "$work/effect.log" ||
+no_match -q 'no user is configured' "$work/effect.log" ||
     fail 'the last known user was not used'
 
 # The configuration check rejects an unknown user.

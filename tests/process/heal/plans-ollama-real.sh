@@ -41,7 +41,7 @@ await "the state is ready" eval '"$ctl" -j cluster |
 "$ctl" simulate --inject backend.crash@n1/ollama --approve \
     --outcome no-effect >"$work/simulated" || true
 grep -q '^outcome: escalated' "$work/simulated" || fail "$(cat "$work/simulated")"
-! grep -q 'backend.restart of' "$work/simulated" ||
+no_match -q 'backend.restart of' "$work/simulated" ||
     fail "the simulation proposes a restart: $(cat "$work/simulated")"
 kill -KILL "$(server)"
 await_within 180 "the fault is escalated" \

@@ -111,5 +111,5 @@ done
 touch "$work/stop"
 # shellcheck disable=SC2086 # a list of process IDs
 wait $clients
-! grep -v '"done":true' "$work"/n?.responses || fail "requests were lost"
+no_match -v '"done":true' "$work"/n?.responses || fail "requests were lost"
 echo "$(cat "$work"/n?.responses | wc -l) requests, none lost"

@@ -24,7 +24,8 @@ echo "a client does not receive the key"
 # expect_error PATH JSON [CURL OPTION...]
 expect_error() {
 	curl -sS --max-time 60 "$router$1" -d "$2" "${@:3}" >"$work/response"
-	grep -q 'refused by' "$work/response" && ! grep quince "$work/response" ||
+	grep -q 'refused by' "$work/response" &&
+	    no_match quince "$work/response" ||
 	    fail "$1 $2: $(<"$work/response")"
 }
 for model in early late; do
@@ -53,7 +54,7 @@ for verb in audit events plans; do
 done >"$work/shared.log"
 grep -rqa 'refused by' "$work/state/cluster/log" ||
     fail "the Raft log lacks the error"
-! grep -raoE 'quince|plumtree' "$work"/{pull,load,shared}.log \
+no_match -raoE 'quince|plumtree' "$work"/{pull,load,shared}.log \
     "$work/state/cluster/log" || fail "a secret has left the effector"
 
 echo "the errors of requests and canaries are stored without the key"
@@ -67,5 +68,5 @@ await "a failed canary" has_failed_canary
 await "the request in the log" grep -q 'api/generate.*refused by' \
     "$work/state/access.log"
 ctl -j faults >"$work/faults.log"
-! grep -rao -D skip quince "$work"/{run,state,faults.log,droverd.log} ||
+no_match -rao -D skip quince "$work"/{run,state,faults.log,droverd.log} ||
     fail "the key has leaked"

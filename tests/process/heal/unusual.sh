@@ -30,7 +30,7 @@ join_node n2 'store:' '  series: off'
 knows_from 'the recorded history'
 await 'n1 to store the baseline of n2' \
     test -s "$work/n1/state/usual/n2.usual"
-! grep -q 'loaded the baselines' "$work/n1.log" ||
+no_match -q 'loaded the baselines' "$work/n1.log" ||
     fail 'n1 loaded the baseline of n2 as its own'
 
 stop_node n2

@@ -118,7 +118,7 @@ add_backports_to_copy() (
 	add_backports libraft-dev
 )
 ! add_backports_to_copy || fail "a source without the package was accepted"
-! grep -r backports "$apt" || fail "a useless source was kept"
+no_match -r backports "$apt" || fail "a useless source was kept"
 echo 'deb http://mirror.example bookworm main' >"$apt/sources.list.d/own.list"
 add_backports_to_copy || fail "another repository hid the mirror"
 [ "$(stat -c %a "$apt"/sources.list.d/drover-backports.*)" = 644 ] ||

@@ -50,7 +50,7 @@ terminal send-keys -t one Enter
 await "the recovery on the screen" screen_has one 'backends 5/5 up'
 await "the recovery of the only replica" responds one mistral:7b
 await "a response to the suggested request" responds one gemma3
-! grep 'killed by signal' "$(runtime one)"/../../n?/droverd.log ||
+no_match 'killed by signal' "$(runtime one)"/../../n?/droverd.log ||
     fail "a process crashed"
 
 terminal send-keys -t one q

@@ -70,4 +70,4 @@ echo "a failed build does not install the previous one"
 touch "$tree/lib/broken.c"
 write_script "$tree/tools/package" 'exit 1'
 exits 1 building --install
-! grep -q installed quickstart.log || fail "the installer ran"
+no_match -q installed quickstart.log || fail "the installer ran"

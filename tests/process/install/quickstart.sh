@@ -78,7 +78,7 @@ script_pid() {
     fail "quickstart --once: exit $?"
 grep -q "$(hostname | cut -c1-8)" "$work/once" ||
     fail "quickstart --once does not show this node"
-! grep -q "$(printf '\033')" "$work/once" ||
+no_match -q "$(printf '\033')" "$work/once" ||
     fail "quickstart --once prints escape sequences"
 nothing_left || fail "left behind by --once: $(ours)"
 

@@ -49,7 +49,7 @@ await "the first response" generate n1
 on n1 mkdir -m 700 /home/me
 edit Environment=OLLAMA_MODELS=/home/me/models Environment=HF_TOKEN=swordfish
 names permission '^user ollama may not enter /home/me .*permission denied'
-! grep -q swordfish "$work/response.log" || fail "a secret was published"
+no_match -q swordfish "$work/response.log" || fail "a secret was published"
 recover
 
 edit Environment=OLLAMA_HOST=10.77.0.1

@@ -162,7 +162,7 @@ await "the error" output_has 'argument: window' on n1 journalctl -u model
 on n1 touch /logged
 await "the diagnosis" has n1 faults \
     '.faults | any(.explanation // "" | test("invalid argument"))'
-! grep -q window "$work/response.log" || fail "the diagnosis has the key"
+no_match -q window "$work/response.log" || fail "the diagnosis has the key"
 # The log still has the key when the file no longer does.
 put n1 /etc/model.env TEAM=quince
 on n1 droverctl logs n1/ollama >"$work/lines.log"

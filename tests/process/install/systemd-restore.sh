@@ -91,7 +91,7 @@ output_has OLLAMA_NUM_PARALLEL on n1 env COLUMNS=80 LINES=24 drover --once ||
 restore "OLLAMA_NUM_PARALLEL=1 (now 300)"
 list_systemd | comm -3 "$work/before.log" - >"$work/written.log"
 finds zz-drover-restore "$work/written.log" || fail "no drop-in was listed"
-! grep -Ev " ($drop_ins/zz-drover-restore\.[a-z]+|$own_unit)\$" \
+no_match -Ev " ($drop_ins/zz-drover-restore\.[a-z]+|$own_unit)\$" \
     "$work/written.log" || fail "the plan changed other files"
 finds "OLLAMA_NUM_PARALLEL changed from 1 to 300 at" "$work/plans.log" ||
     fail "the plan does not show the change"

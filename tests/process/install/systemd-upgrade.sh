@@ -84,7 +84,7 @@ await "the router's protections" output_has \
 touch "$work/enough"
 wait "${clients[@]}"
 cat "$work"/n?.responses >"$work/all"
-! grep -Ev '^(\{.*\}|200)$' "$work/all" || fail "requests failed"
+no_match -Ev '^(\{.*\}|200)$' "$work/all" || fail "requests failed"
 served=$(grep -c '"done": *true' "$work/all")
 [ "$served" -eq "$(grep -cx 200 "$work/all")" ] || fail "responses were cut"
 echo "$served requests were served"

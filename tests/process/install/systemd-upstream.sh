@@ -70,7 +70,7 @@ check_store /var/lib/docker/volumes/ollama/_data/models
 check_cleanup /var/lib/docker/volumes/ollama/_data/models
 on n1 droverctl logs n1/ollama >"$work/logs.log"
 grep -q 'Listening on' "$work/logs.log" || fail 'the log is missing'
-! grep -q /api/ps "$work/logs.log" || fail 'the log shows polls'
+no_match -q /api/ps "$work/logs.log" || fail 'the log shows polls'
 
 # Each restart changes the carrier of Docker's bridge twice.
 for _ in 1 2 3; do

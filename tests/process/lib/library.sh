@@ -267,6 +267,21 @@ output_lacks() {
 	[ $status -eq 1 ]
 }
 
+# no_match OPTION... PATTERN FILE...: grep can search the files, and finds
+# nothing.  A negated grep would also hold after an error, such as a missing
+# file.  A recursive search is repeated, because a file may vanish during it.
+no_match() {
+	local status
+	for _ in 1 2 3; do
+		grep "$@" && return 1
+		status=$?
+		[ $status -ne 1 ] || return 0
+		[[ $1 = -*r* ]] || break
+	done
+	echo "FAIL: status $status of: grep $*" >&2
+	return $status
+}
+
 gone() {
 	! kill -0 "$1" 2>/dev/null
 }

@@ -233,7 +233,7 @@ serves() {
 
 # Fail if a node diverged, crashed or discarded a damaged file.
 no_trouble() {
-	! grep 'diverged\|killed by signal' "$work"/n?.log ||
+	no_match 'diverged\|killed by signal' "$work"/n?.log ||
 	    fail "a node diverged or crashed"
 	! find "$work"/n?/state -name '*damaged*' -o -name '*.former*' |
 	    grep . || fail "a node discarded a state file"

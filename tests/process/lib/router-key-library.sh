@@ -60,6 +60,6 @@ shares_keys() {
 warns_of_open_boundary() {
 	ctl "$1" doctor --file "$work/$1/drover.conf" \
 	    --state-directory "$work/$1/state" >"$work/doctor.out" 2>&1 || true
-	! grep '^droverctl:' "$work/doctor.out" || fail "cannot run doctor"
+	no_match '^droverctl:' "$work/doctor.out" || fail "cannot run doctor"
 	grep -q 'boundary between router and core is open' "$work/doctor.out"
 }

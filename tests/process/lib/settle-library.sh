@@ -84,7 +84,7 @@ accepts() {
 	for node in $nodes; do
 		[ "$node" != "${absent:-}" ] || continue
 		! ctl "$node" "$@" >"$work/command.log" 2>&1 || return 0
-		! grep -qE ' NO_(NODE|INVITATION|SETTING|KEY|PLACEMENT|ALIAS|HOST)\)' \
+		no_match -qE ' NO_(NODE|INVITATION|SETTING|KEY|PLACEMENT|ALIAS|HOST)\)' \
 		    "$work/command.log" || return 0
 	done
 	return 1

@@ -65,7 +65,8 @@ show() {
 }
 
 has_finished() {
-	droverctl trace "$1" >"$work/trace" && ! grep -q '^So far' "$work/trace"
+	droverctl trace "$1" >"$work/trace" &&
+	    no_match -q '^So far' "$work/trace"
 }
 
 # show_trace ID: Print the trace of a request that has ended for its client.

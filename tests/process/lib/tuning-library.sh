@@ -84,7 +84,7 @@ end_mock_load() {
 	kill "$load"
 	head -n -1 "$work/answers" >"$work/whole"
 	[ -s "$work/whole" ] || fail 'no request was logged'
-	! grep -v ' answered ' "$work/whole" || fail 'requests were lost'
+	no_match -v ' answered ' "$work/whole" || fail 'requests were lost'
 }
 
 # real_pair KNOBS: let n1 start two llama-servers and tune the one at $port.
@@ -161,7 +161,7 @@ await_answers() {
 	rm "$work/asking"
 	# shellcheck disable=SC2086
 	wait $askers
-	! grep -qv '^200' "$work"/?.answers ||
+	no_match -qv '^200' "$work"/?.answers ||
 	    fail "requests were lost: $(sort "$work"/?.answers | uniq -c)"
 }
 

@@ -45,7 +45,7 @@ digest() {
 }
 no_name_is_left() {
 	curl -sS "$at_second/api/tags" >"$work/tags" &&
-	    ! grep -q 127.0.0.1 "$work/tags"
+	    no_match -q 127.0.0.1 "$work/tags"
 }
 # has_only_blobs COUNT: succeed if the store of n2 has no temporary or partial
 # file, and that many large files.
@@ -64,7 +64,7 @@ grep -q '"status":"pulling from node n1"' "$work/pull" && is_whole ||
 [ "$(digest "$at_first" large)" = "$(digest "$at_second" large)" ] ||
     fail 'the copied model differs'
 no_name_is_left || fail "a damaged model is still listed: $(cat "$work/tags")"
-! grep 'msg="downloading' "$log" || fail 'a file was not uploaded'
+no_match 'msg="downloading' "$log" || fail 'a file was not uploaded'
 
 # The sending node is killed and returns.
 remove() {
@@ -153,6 +153,6 @@ pull n2 large
 ! is_whole && grep -q 'digest mismatch' "$work/pull" ||
     fail "a wrong digest was not refused: $(tail -n 5 "$work/pull")"
 curl -sS "$at_second/api/tags" >"$work/tags"
-! grep -q large "$work/tags" ||
+no_match -q large "$work/tags" ||
     fail "the damaged model is listed: $(cat "$work/tags")"
 no_name_is_left && has_only_blobs 0 || fail 'the corrupt file was kept'

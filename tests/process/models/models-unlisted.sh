@@ -57,4 +57,4 @@ curl -fsS -o /dev/null "${url_of[n2]}/api/show" -d "{\"model\": \"$model\"}"
 
 pull_to_n2 "$library/public"
 grep -q /public/ "$work/registry.log" || fail "the registry logs no names"
-! grep private "$work/registry.log" || fail "the registry learned a name"
+no_match private "$work/registry.log" || fail "the registry learned a name"

@@ -47,5 +47,5 @@ await_within 200 'the replica on n1 to be removed' has_left
 rm "$work/few.on"
 wait "$last"
 placed n1 '.ready == ["n2/ollama"]' || fail "$(ctl n1 placements)"
-grep -q '^200' "$work/few.answers" && ! grep -qv '^200' "$work/few.answers" ||
+grep -q '^200' "$work/few.answers" && no_match -qv '^200' "$work/few.answers" ||
     fail "requests were lost: $(sort "$work/few.answers" | uniq -c)"

@@ -41,4 +41,4 @@ slots_are "$port" 2 || fail 'the backend restarted without the kept value'
 ctl n1 rollback "$id" -r test >/dev/null
 await 'the rollback' trial '.state == "rolled-back"'
 slots_are "$port" 1 || fail 'the rollback did not restore the slots'
-! grep kept "$work/n2/state/tuning/tuned" || fail 'the value is still kept'
+no_match kept "$work/n2/state/tuning/tuned" || fail 'the value is still kept'

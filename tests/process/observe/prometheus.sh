@@ -153,7 +153,7 @@ shows "Temperature of GPUs" 0 'all(. > 10 and . < 120)'
 curl -sSf -H 'Accept: text/plain' "$(router_of n1)/metrics" >"$work/scraped"
 promtool check metrics <"$work/scraped" ||
     fail "promtool rejects /metrics after requests"
-! grep -E '[{,](delays|chain)=' "$work/scraped" ||
+no_match -E '[{,](delays|chain)=' "$work/scraped" ||
     fail "a label holds a measurement"
 await_leader n1
 [ "$leading" = n1 ] || ctl n1 cluster transfer n1 || fail "n1 is not the leader"

@@ -169,8 +169,8 @@ ask behind >/dev/null
 await_within 30 "the span behind a backlog" grep -q '"behind"' "$work/seen"
 rm "$work/seen.partial"
 
-! grep '"wrong"' "$work/seen" || fail "the export violates the protocol"
-! grep -E 'whisper|secret-of' "$work/seen" "$work/droverd.log" ||
+no_match '"wrong"' "$work/seen" || fail "the export violates the protocol"
+no_match -E 'whisper|secret-of' "$work/seen" "$work/droverd.log" ||
     fail "a prompt or a token was disclosed"
 # The exporter exits when a reload disables it, and when droverd exits.
 none_runs() {

@@ -26,7 +26,7 @@ for path in /api/generate /api/chat /v1/chat/completions /v1/completions; do
 	sees broken cut -p "$path"
 	sees broken cut -p "$path" -w
 done
-grep -qvE '^[0-9]+ answered 200 b001 ' "$work/good.asked" &&
+no_match -qvE '^[0-9]+ answered 200 b001 ' "$work/good.asked" ||
     fail \
     "a request was not served by its backend: $(head -n 3 "$work/good.asked")"
 sees fail failed

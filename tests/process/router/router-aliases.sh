@@ -173,7 +173,7 @@ check 200 '[.data[].id] | sort == ["chain", "default", "embed", "far", "same",
     "second"]' /v1/models
 new_key put plain
 expect '500 second' chain 'fail:org/First fail:second'
-! grep -q '^POST' "$work/api.log" || fail "unwanted: $(cat "$work/api.log")"
+no_match -q '^POST' "$work/api.log" || fail "unwanted: $(cat "$work/api.log")"
 new_key put rich --hosted
 for model in hosted:api/big library/HOSTED:api/big; do
 	expect 403 $model

@@ -76,4 +76,4 @@ await 'both to be up' both_are_up
 count=1000
 without truncate -s 1000 "$blob"
 without rm "$blob"
-! grep -v 200 "$work/statuses" || fail 'some clients got an error'
+no_match -v 200 "$work/statuses" || fail 'some clients got an error'

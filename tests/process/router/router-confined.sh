@@ -149,7 +149,7 @@ is_served_by_host2() {
 }
 await 'a backend that the new name server knows' is_served_by_host2
 grep -q 'odd: call refused, file refused' "$work/droverd.log" &&
-    ! grep -q 'odd: .*permitted' "$work/droverd.log" ||
+    no_match -q 'odd: .*permitted' "$work/droverd.log" ||
     fail 'the NSS module was not confined'
 for denial in 'system call' "access to $work/marker"; do
 	output_has "$denial" unexpected_call_logged ||

@@ -84,7 +84,7 @@ wait $clients
 jq -se --arg drained "$drained" 'any(.node == "n2") and
     all(.node != "n2" or .time <= $drained)' "$work/n1/state/access.log" \
     >/dev/null || fail 'a drained node got requests'
-! grep -q cut "$work/answers" ||
+no_match -q cut "$work/answers" ||
     fail "a stream was cut off: $(sort "$work/answers" | uniq -c)"
 
 ctl n1 undrain n2 >/dev/null || fail 'undrain failed'

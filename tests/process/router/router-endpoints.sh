@@ -75,7 +75,7 @@ for path in v1/load_lora_adapter sleep slots/0 v1/score/ api/delete/; do
 	must_give 403 "/$path" "${ann[@]}" -d '{"model": "m"}'
 done
 must_give 404 /v1/load_lora_adapter -d '{"lora_name": "m"}'
-! grep -E 'lora|sleep|slots|delete' "$work"/{bare1,bare2,full}.log ||
+no_match -E 'lora|sleep|slots|delete' "$work"/{bare1,bare2,full}.log ||
     fail 'an administrative request reached a backend'
 must_give 200 /v1/load_lora_adapter -d '{"model": "m"}'
 
@@ -160,9 +160,9 @@ done
 must_give 200 /score -H 'X-Request-Id: score' -d '{"model": "m"}'
 must_give 200 /v1/chat/completions -H 'X-Request-Id: chat' \
     -d '{"model": "p:latest", "stream": true, "messages": [{"role": "user"}]}'
-! grep 'completions p:latest' "$work/plain.log" ||
+no_match 'completions p:latest' "$work/plain.log" ||
     fail "a stream does not use the backend's name for the model"
-! grep -q usage "$work/response" || fail 'the client did not ask for usage'
+no_match -q usage "$work/response" || fail 'the client did not ask for usage'
 for id in m1 m{540..680..20} m5000 score chat; do
 	await "the tokens of $id" is_counted "$id"
 done

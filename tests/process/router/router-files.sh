@@ -34,7 +34,7 @@ grep -q '<h1>' "$work/answer" || fail "no page"
 has_head 'Content-Type: text/html'
 has_head 'X-Content-Type-Options: nosniff'
 must_give 200 /
-grep -q '<h1>' "$work/answer" && fail "a non-browser client got the page"
+no_match -q '<h1>' "$work/answer" || fail "a non-browser client got the page"
 must_give 200 /api/version -H 'Origin: http://localhost:3000'
 has_head 'Access-Control-Expose-Headers:.* X-Should-Retry.* Drover-Estimated'
 must_give 200 /ui/a.js
@@ -49,7 +49,7 @@ for path in /none /ui /ui/ /.env /ui/.git/config /link /outer/secret /pipe \
     /%2fetc/passwd //etc/passwd '/ui\..\..\secret' /ui/a.js/; do
 	got=$(status "$path")
 	[[ $got = 404 || $got = 400 ]] || fail "$path: $got"
-	! grep -q -e secret -e root: "$work/answer" ||
+	no_match -q -e secret -e root: "$work/answer" ||
 	    fail "$path was disclosed"
 done
 [ "$(status /none -X POST)" = 404 ] || fail "a POST to a file was not refused"
@@ -76,10 +76,10 @@ must_give 200 /metrics -H 'Accept: application/openmetrics-text;version=1.0.0;'`
 has_head 'Content-Type: application/openmetrics-text'
 must_give 200 /metrics -H 'Accept: text/plain;version=0.0.4;q=1,*/*;q=0.1'
 has_head 'Content-Type: text/plain; version=0.0.4'
-grep -q -e '^# UNIT' -e '^# EOF' -e ' stateset$' "$work/answer" &&
+no_match -q -e '^# UNIT' -e '^# EOF' -e ' stateset$' "$work/answer" ||
     fail "the Prometheus text has OpenMetrics syntax"
 await "the router's metrics" knows_router
-grep -q '^drover_request_' "$work/answer" &&
+no_match -q '^drover_request_' "$work/answer" ||
     fail "there is a series for each request"
 # The router serves its own metrics without a core.
 await "the core" pid_of core

@@ -122,9 +122,9 @@ $at_five, then $(given one): $("$bin/droverstat" -d "$work/run" -t route)"
 	    reaches one
 	# A request cannot be retried once its client has received part of the
 	# response.
-	! grep -v 'with [1-9][0-9]* bytes received' "$work/lost" ||
+	no_match -v 'with [1-9][0-9]* bytes received' "$work/lost" ||
 	    fail "$what: requests were lost: $(cat "$work/lost")"
-	! grep -v '^n1/' "$work/answers" ||
+	no_match -v '^n1/' "$work/answers" ||
 	    fail "$what: some requests were refused"
 	echo "$what: $(wc -l <"$work/answers") answered, none lost"
 }

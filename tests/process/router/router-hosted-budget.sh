@@ -41,7 +41,7 @@ echo "a stream is charged as the provider bills it"
 use_key capped --hosted --monthly-tokens 1000
 for _ in 1 2; do
 	chat paid hello '"stream": true' >"$work/stream"
-	! grep usage "$work/stream" || fail "the client did not ask for usage"
+	no_match usage "$work/stream" || fail "the client did not ask for usage"
 done
 output_has 'monthly budget' chat paid hello || fail "the budget is ignored"
 output_has 'monthly budget' post /v1/responses/input_tokens \

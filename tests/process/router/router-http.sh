@@ -14,7 +14,7 @@ head_has() {
 	grep -qi -- "$1" "$work/head" || fail "no $1: $(<"$work/head")"
 }
 head_lacks() {
-	! grep -qi -- "$1" "$work/head" || fail "$1: $(<"$work/head")"
+	no_match -qi -- "$1" "$work/head" || fail "$1: $(<"$work/head")"
 }
 # ask PATH [CURL OPTION...]: set $status, and save the body in $work/answer.
 ask() {

@@ -59,7 +59,7 @@ for node in $nodes; do
 	await_within 30 "$node to refuse a second request" \
 	    gives 429 "$node" single
 done
-! grep -q /leases "$work"/n?/state/access.log || fail "reports are logged"
+no_match -q /leases "$work"/n?/state/access.log || fail "reports are logged"
 
 echo "both sides of a partition keep serving"
 cut_link n3

@@ -53,7 +53,7 @@ refused() {
 	'HTTP/1.1 4'??' '*|'HTTP/1.1 50'[15]' '*|'') ;;
 	*)	fail "$1 was accepted: $answer" ;;
 	esac
-	grep -qE ' (got|smuggled) 666 |/hidden' "$work/b001.seen" &&
+	no_match -qE ' (got|smuggled) 666 |/hidden' "$work/b001.seen" ||
 	    fail "$1 reached the backend: $(tail -n 3 "$work/b001.seen")"
 	return 0
 }
@@ -218,7 +218,7 @@ patience=20 send \
 [ "$(grep -o 'HTTP/1.1 [0-9]*' "$work/both.out" | xargs)" = \
     'HTTP/1.1 200 HTTP/1.1 404' ] ||
     fail "wrong statuses for two requests: $(cat "$work/both.out")"
-grep -q /hidden "$work/b001.seen" && fail "an unknown path was forwarded"
+no_match -q /hidden "$work/b001.seen" || fail "an unknown path was forwarded"
 
 wait $slow
 [ ! -s "$work/slow.out" ] || grep -q '^HTTP/1.1 4' "$work/slow.out" ||

@@ -97,5 +97,5 @@ await "the leader to export n2 as down" has_metric \
     '^drover_node_state{node="n2",drover_node_state="down"} 1'
 await "the leader to export the fault" has_metric \
     '^drover_fault_info{.*class="node.down",target="n2"'
-! grep '^drover_\(device\|backend\|process\)_.*node="n2"' "$work/metrics" ||
+no_match '^drover_\(device\|backend\|process\)_.*node="n2"' "$work/metrics" ||
     fail "stale metrics of n2 are exported"

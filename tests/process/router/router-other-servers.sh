@@ -107,4 +107,4 @@ for model in studio/idle Lemon-idle; do
 	row_has model "$model" '.state == "stored" and .tools == "yes"' ||
 	    fail "$model is not a stored model that accepts tools"
 done
-! grep '^load .*idle' "$work"/*.log || fail "an unrequested model was loaded"
+no_match '^load .*idle' "$work"/*.log || fail "an unrequested model was loaded"

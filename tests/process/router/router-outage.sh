@@ -181,7 +181,7 @@ script plain 'events("unmarked"; event({content: "a"}; null),
 for model in other plain; do
 	chat unmarked /v1/chat/completions >"$work/unmarked" &&
 	    grep -q '"content":"a"' "$work/unmarked" &&
-	    ! grep -q error "$work/unmarked" ||
+	    no_match -q error "$work/unmarked" ||
 	    fail "$model: $(cat "$work/unmarked")"
 done
 

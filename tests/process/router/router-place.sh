@@ -64,5 +64,5 @@ done
 for name in second third; do
 	grep -q '"done":true' "$work/$name.answer" || fail "$name: no response"
 done
-! grep -qi '^drover-queue' "$work/first.head" ||
+no_match -qi '^drover-queue' "$work/first.head" ||
     fail "the first request has a queue header"

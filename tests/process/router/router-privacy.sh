@@ -57,7 +57,7 @@ for model in small paid; do
 			grep -q MARKprompt "$work/response" ||
 			    [ $case = text ] ||
 			    fail "$path $case: no error: $(<"$work/response")"
-			[ $case = late ] || ! grep MARKbackend "$work/response" ||
+			[ $case = late ] || no_match MARKbackend "$work/response" ||
 			    fail "$path $case: the client got the backend's key"
 		done
 	done
@@ -65,7 +65,7 @@ done
 for path in /v1/chat/completions /api/chat; do
 	await "small to respond" send $path small none
 	send $path small long >"$work/response" 2>&1 || true
-	! grep -q MARKbackend "$work/response" &&
+	no_match -q MARKbackend "$work/response" &&
 	    grep -o '{.*}' "$work/response" | jq -e .error | grep -q MARKprompt ||
 	    fail "$path: invalid long error: $(head -c 300 "$work/response")"
 done
@@ -85,7 +85,7 @@ misplace_key() {
 misplace_key
 await "those requests in the segment" grep -rqaF -D skip /v1/models/ \
     "$work/run"
-! grep -rlaF -D skip Kq7Lm2Pw "$work/run" || fail "the key's end has remained"
+no_match -rlaF -D skip Kq7Lm2Pw "$work/run" || fail "the key's end has remained"
 ! post /api/chat '{"model": "small", MARKprompt}' || fail "invalid JSON passed"
 ! secret=drover-key-MARKwrongkey chat small hello || fail "a wrong key passed"
 
@@ -101,7 +101,7 @@ curl -sf "$provider/mock" | jq -e 'length > 0 and all((.path | test("MARK") |
     fail "the hosted API got private headers"
 curl -sf "$own/mock" >"$work/received"
 grep -q MARKheader "$work/received" || fail "a local server lost a header"
-! grep -o -e MARKclientkey -e "$shop" "$work/received" ||
+no_match -o -e MARKclientkey -e "$shop" "$work/received" ||
     fail "a local server got the client's key"
 
 echo "a key does not see other keys or hidden models"
@@ -146,5 +146,5 @@ ctl doctor --state-directory "$work/state" --bundle "$work/bundle.gz" \
 gzip -dc "$work/incident.gz" "$work/bundle.gz" >"$found/archives"
 grep -qF 'overloaded by [...]' "$work/state/access.log" ||
     fail "the log lacks the rest of the error"
-! grep -raoE -D skip "MARK[a-z]{5,}|$shop" "$found" "$work/run" "$work/state" \
+no_match -raoE -D skip "MARK[a-z]{5,}|$shop" "$found" "$work/run" "$work/state" \
     "$work/droverd.log" || fail "a marker has leaked"

@@ -78,7 +78,7 @@ grep -q 'no such model' "$work/check.log" || fail "the error is not shown"
 ctl n1 alias set locked absent hosted:hosted/forbidden
 ! ctl n1 alias check locked 2>"$work/check.log" || fail "a wrong key passed"
 grep -q 'bad key' "$work/check.log" || fail "the refusal is not shown"
-! grep -q of-the-provider "$work/check.log" || fail "the key is shown"
+no_match -q of-the-provider "$work/check.log" || fail "the key is shown"
 
 # The Ollama fails, either before or after vLLM has responded with 404.
 expect 200 /api/chat mixed '"options": {"top_k": 0}'

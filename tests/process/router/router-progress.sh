@@ -22,7 +22,7 @@ has_events() {
 	[ "$(wc -l <"$work/stream1.log")" -ge "$1" ]
 }
 await_within 200 "400 events" has_events 400
-! grep -q '"response"' "$work/stream1.log" || fail "the format is a known one"
+no_match -q '"response"' "$work/stream1.log" || fail "the format is a known one"
 "$bin/droverctl" -d "$work/run" -j faults >"$work/faults.log"
 jq -e 'all(.faults[]; .class != "backend.stuck" and
     .class != "backend.prefill")' "$work/faults.log" >/dev/null ||

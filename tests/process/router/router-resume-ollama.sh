@@ -91,7 +91,7 @@ cmp <(seen "$work/whole") <(seen "$work/answer") ||
     fail "the response differs: $(seen "$work/answer")"
 
 broken runner ask closed
-! grep -q '"done":true' "$work/answer" || fail 'a closed message was resumed'
+no_match -q '"done":true' "$work/answer" || fail 'a closed message was resumed'
 tail -n 1 "$work/answer" | grep -q '^{"error":' ||
     fail "no error: $(tail -n 2 "$work/answer")"
 

@@ -135,7 +135,7 @@ grep -q '^Seccomp:[[:space:]]*2$' "/proc/$(pid_of router)/status" ||
     fail 'the router has no system call filter'
 ! warns_of_shared_user || fail 'doctor warns although the users differ'
 shows "$port" first.example || fail 'wrong certificate'
-grep -q sesame "$run/lent/drover.conf" &&
+no_match -q sesame "$run/lent/drover.conf" ||
     fail 'the router can read the commands'
 
 # The router presents the cluster certificate to other routers.
@@ -150,7 +150,7 @@ has_another_core() {
 await 'the core to restart in a cluster' has_another_core
 has_own_key() {
 	cmp -s "$run/lent/cluster/node.pem" "$state/cluster/router.pem" &&
-	    ! grep -rqF "$(sed -n 3p "$state/cluster/node.pem")" "$run/lent"
+	    no_match -rqF "$(sed -n 3p "$state/cluster/node.pem")" "$run/lent"
 }
 has_own_key || fail "the router was lent the core's key"
 # Without a key of its own it gets the core's, which is then replaced.
@@ -220,7 +220,8 @@ is_sampled_after() {
 }
 await 'the core to sample again' is_sampled_after \
     "$(($(date +%s) + 3))000000000"
-grep -q 'core: killed' "$work/droverd.log" && fail 'the router crashed the core'
+no_match -q 'core: killed' "$work/droverd.log" ||
+    fail 'the router crashed the core'
 kill -KILL "$router"
 
 # The router gets a new certificate and a new configuration.
@@ -286,7 +287,7 @@ effector=$(pid_of effector)
 kill -STOP "$effector"
 kill -KILL "$droverd"
 has_ended() {
-	! grep -q '^State:[[:space:]]*[^Z]' "/proc/$1/status" 2>/dev/null
+	! grep -qs '^State:[[:space:]]*[^Z]' "/proc/$1/status"
 }
 await 'the effector to exit' has_ended "$effector"
 

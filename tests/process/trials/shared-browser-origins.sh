@@ -107,7 +107,7 @@ agent_server ollama 11434 'OLLAMA_ORIGINS=chrome-extension://*'
 browse "$ollama" >"$work/direct"
 echo '== direct'
 cat "$work/direct"
-! grep -q blocked "$work/direct" || fail 'a request was blocked directly'
+no_match -q blocked "$work/direct" || fail 'a request was blocked directly'
 [ "$(call_extension "$ollama")" = 200 ] || fail 'Ollama refused the extension'
 # shellcheck disable=SC2119
 agent_node

@@ -34,7 +34,7 @@ run_agents() {
 
 # no_worse AGENT PATTERN
 no_worse() {
-	! grep -q "$2" "$work/$1-direct.out" ||
+	no_match -q "$2" "$work/$1-direct.out" ||
 	    grep -q "$2" "$work/$1-drover.out"
 }
 

@@ -62,7 +62,7 @@ run_agents direct "$ollama"
 direct=$elapsed
 grep -q "$message" "$work"/{opencode,qwen}-direct.out ||
     fail 'Ollama did not reject the tools'
-! grep -q failed "$work/chats-direct" || fail 'a direct chat failed'
+no_match -q failed "$work/chats-direct" || fail 'a direct chat failed'
 # shellcheck disable=SC2119
 agent_node
 run_agents drover "$router"

@@ -45,7 +45,7 @@ crash() {
 	await_work "$runner"
 	kill -KILL "$runner"
 	since=$(now_ms)
-	! grep -q "$intact" "$work/claude-$1.out" ||
+	no_match -q "$intact" "$work/claude-$1.out" ||
 	    fail 'the turn ended before the crash'
 	wait "${pids[@]}" || true
 	delay=$(($(now_ms) - since))
@@ -57,7 +57,7 @@ crash() {
 
 # no_worse CLIENT PATTERN
 no_worse() {
-	! grep -q "$2" "$work/$1-direct.out" ||
+	no_match -q "$2" "$work/$1-direct.out" ||
 	    grep -q "$2" "$work/$1-drover.out"
 }
 

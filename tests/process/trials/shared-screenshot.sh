@@ -73,7 +73,7 @@ run_clients() {
 
 # no_worse SESSION PATTERN
 no_worse() {
-	! grep -q "$2" "$work/$1-direct.out" ||
+	no_match -q "$2" "$work/$1-direct.out" ||
 	    grep -q "$2" "$work/$1-drover.out"
 }
 

@@ -49,7 +49,7 @@ no_worse() {
 	grep -q "$intact" "$work/$1-direct.out" && return 1
 	[ "$(run_time "$1-drover")" -le $(($(run_time "$1-direct") + 10)) ] ||
 	    return
-	! grep -q "$message" "$work/$1-direct.out" ||
+	no_match -q "$message" "$work/$1-direct.out" ||
 	    grep -q "$message" "$work/$1-drover.out"
 }
 
@@ -94,7 +94,7 @@ for name in claude codex; do
 done
 grep -q "$message" "$work/server-11500.log" "$work"/*-direct.out ||
     fail 'the template rejected no request'
-! grep -q failed "$work/chats-direct" || fail 'a direct chat failed'
+no_match -q failed "$work/chats-direct" || fail 'a direct chat failed'
 echo "== chats through drover: $(sort "$work/chats-drover" | uniq -c | xargs)"
 show_requests
 expect 'Claude Code is no worse off' no_worse claude

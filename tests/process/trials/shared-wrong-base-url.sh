@@ -55,7 +55,7 @@ status_is_right() {
 }
 
 spares_model() {
-	! grep -Eiq 'qwen3-coder[^ ]* not found|unknown model|no such model' \
+	no_match -Eiq 'qwen3-coder[^ ]* not found|unknown model|no such model' \
 	    "$work/$1.out"
 }
 
@@ -63,7 +63,7 @@ spares_model() {
 agent_seconds=150
 agent_server ollama
 run_agents direct "$ollama"
-! grep -q "$intact" "$work"/{claude,qwen}-direct.out ||
+no_match -q "$intact" "$work"/{claude,qwen}-direct.out ||
     fail 'Ollama accepted a wrong URL'
 # shellcheck disable=SC2119
 agent_node
