@@ -8,6 +8,7 @@
 #include <string.h>
 #include <sys/random.h>
 #include <sys/socket.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "lib/clock.h"
@@ -228,7 +229,7 @@ log_change(struct process *process, int64_t now_ns)
 	}
 }
 
-static void
+void
 process_signal(const struct process *process, int number)
 {
 	if (process->pid == 0)
@@ -259,8 +260,9 @@ process_act(struct process *process, unsigned int acts, int64_t now_ns)
 		process_signal(process, SIGCONT);
 	}
 	if ((acts & SUPERVISE_KILL) != 0) {
-		log_warnx("%s: did not exit, killing process %ld",
-		    process->name, (long)process->pid);
+		if (process->supervised.stopping)
+			log_warnx("%s: hung: did not exit, killing process %ld",
+			    process->name, (long)process->pid);
 		process_signal(process, SIGKILL);
 	}
 }
@@ -375,11 +377,28 @@ process_listen(struct process *process)
 }
 
 void
+process_log_crash(const struct process *process, int status)
+{
+	char text[SUPERVISE_MESSAGE_BYTES];
+	int number = WTERMSIG(status);
+
+	/* These signals are the ways in which a process is made to stop. */
+	if (!WIFSIGNALED(status) || number == SIGHUP || number == SIGINT ||
+	    number == SIGTERM || number == SIGKILL)
+		return;
+	supervise_describe_signal(status, text);
+	log_warnx("%s: %s; process %ld will not be restarted", process->name,
+	    text, (long)process->pid);
+}
+
+void
 process_reaped(struct process *process, int64_t now_ns, int status)
 {
 	/* Read the child's last message, which may explain why it exited. */
 	process_listen(process);
 	process_disconnect(process);
+	if (process->supervised.stopping)
+		process_log_crash(process, status);
 	process->pid = 0;
 	process_act(process, supervise_ended(&process->supervised, now_ns,
 	    status), now_ns);

@@ -121,6 +121,13 @@ void	process_act(struct process *process, unsigned int acts, int64_t now_ns);
 void	process_listen(struct process *process);
 /* Close the control socket, which makes the process exit. */
 void	process_disconnect(struct process *process);
+/* Send a signal to the process, if it is running. */
+void	process_signal(const struct process *process, int number);
+/*
+ * Log a wait(2) status that shows a crash, for a process that was stopping or
+ * has been replaced.  The supervisor reports any other exit.
+ */
+void	process_log_crash(const struct process *process, int status);
 /* Handle the exit of the process, given its wait(2) status. */
 void	process_reaped(struct process *process, int64_t now_ns, int status);
 void	process_status(const struct process *process,

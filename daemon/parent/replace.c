@@ -197,6 +197,7 @@ replace_reaped(struct replace *replace, pid_t pid, int status, int64_t now_ns)
 	}
 	for (i = 0; i < replace->former_count; i++)
 		if (replace->formers[i].pid == pid) {
+			process_log_crash(&replace->formers[i], status);
 			log_info("%s: old process %ld has exited",
 			    replace->process->name, (long)pid);
 			remove_former(replace, i);

@@ -268,9 +268,7 @@ stop_all(struct parent *parent, const char *signal_name, uint32_t sender)
 		log_info("%s received again, killing the remaining processes",
 		    signal_name);
 		for (i = 0; i < PROCESSES; i++)
-			if (parent->processes[i].pid != 0)
-				process_act(&parent->processes[i],
-				    SUPERVISE_KILL, now_ns);
+			process_signal(&parent->processes[i], SIGKILL);
 		return;
 	}
 	log_info("%s from process %lu, shutting down", signal_name,

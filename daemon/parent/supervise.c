@@ -142,10 +142,20 @@ exit_meaning(int code)
 	}
 }
 
+void
+supervise_describe_signal(int status, char text[SUPERVISE_MESSAGE_BYTES])
+{
+	const char *name = sigabbrev_np(WTERMSIG(status));
+
+	str_fmt(text, SUPERVISE_MESSAGE_BYTES, "killed by signal %d (SIG%s)%s",
+	    WTERMSIG(status), name != NULL ? name : "?",
+	    WCOREDUMP(status) ? ", core dumped" : "");
+}
+
 static void
 describe_end(struct supervised *process, int status)
 {
-	const char *meaning, *name;
+	const char *meaning;
 
 	if (WIFSIGNALED(status) && process->watched &&
 	    process->state == DROVER_PROCESS_STATE_HUNG) {
@@ -153,11 +163,7 @@ describe_end(struct supervised *process, int status)
 		return;
 	}
 	if (WIFSIGNALED(status)) {
-		name = sigabbrev_np(WTERMSIG(status));
-		str_fmt(process->message, sizeof(process->message),
-		    "killed by signal %d (SIG%s)%s", WTERMSIG(status),
-		    name != NULL ? name : "?",
-		    WCOREDUMP(status) ? ", core dumped" : "");
+		supervise_describe_signal(status, process->message);
 		return;
 	}
 	/* Prefer the process's own message to the meaning of its exit code. */

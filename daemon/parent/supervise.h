@@ -96,6 +96,9 @@ void	supervise_lives(struct supervised *process, int64_t now_ns);
 /* Handle the exit of the process, given its wait(2) status. */
 unsigned int supervise_ended(struct supervised *process, int64_t now_ns,
 	    int status);
+/* Describe a wait(2) status for which WIFSIGNALED() is true. */
+void	supervise_describe_signal(int status,
+	    char text[SUPERVISE_MESSAGE_BYTES]);
 unsigned int supervise_reload(struct supervised *process);
 unsigned int supervise_stop(struct supervised *process, int64_t now_ns,
 	    const char *why);

@@ -40,6 +40,15 @@ case_replaced_log() {
 	stop_node n1
 	start n1 true
 }
+# A stopped process receives the signal when droverd resumes it to stop it.
+case_shutdown() {
+	local recorder
+	recorder=$(pgrep -P "$(pid_of_node n1)" -x drover-recorder)
+	kill -STOP "$recorder"
+	await 'the recorder to stop' grep -q '^State:.T' "/proc/$recorder/status"
+	kill -ABRT "$recorder"
+	stop_node n1
+}
 case_parent() {
 	kill -ABRT "$(pid_of_node n1)"
 	wait "$(pid_of_node n1)" || true
@@ -79,6 +88,7 @@ check declared
 check other_signal core ABRT
 check other_process recorder KILL
 check replaced_log recorder ABRT
+check shutdown recorder ABRT
 check parent droverd ABRT
 check power_cut
 check other_program

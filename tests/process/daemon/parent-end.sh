@@ -18,13 +18,14 @@ rm -f "$run"/*
 
 # A process that ignores SIGTERM is killed before the default shutdown deadline.
 # parent-notify.sh checks the length of that deadline.
+allow_crash HANG gpu
 does gpu stubborn
 start_droverd
 await 'the processes to be up' all_up
 gpu=$(pid_of gpu)
 stop_parent
 ended "$gpu" || fail 'the process that ignores SIGTERM is still running'
-logged 'gpu: did not exit, killing' || fail 'the log has no such message'
+logged 'gpu: hung: did not exit, killing' || fail 'the log has no such message'
 rm -f "$run"/*
 
 # A process that is blocked for a few seconds is not killed.

@@ -4,6 +4,7 @@
 . "$tests/lib/parent-library.sh"
 
 printf 'router:\n  listen: ""\n  stop_time: 0s\n' >"$work/drover.conf"
+allow_crash HANG gpu
 does gpu stubborn
 start_droverd -f "$work/drover.conf"
 await 'the processes to be up' all_up
@@ -15,4 +16,4 @@ kill -CONT "$droverd"
 # The kernel would resume its wait with the time that was left.
 kill -CHLD "$droverd"
 wait "$droverd" || fail "exited with status $? after a stall"
-logged 'gpu: did not exit, killing' || fail 'the log has no such message'
+logged 'gpu: hung: did not exit, killing' || fail 'the log has no such message'

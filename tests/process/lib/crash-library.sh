@@ -5,8 +5,9 @@
 # declared.  Logs are read before cleanup() kills anything.
 
 # allow_crash SIGNAL PROCESS...: declare that the test makes these processes die
-# of that signal, such as KILL.  The signal HANG stands for a missed heartbeat.
-# A process has the name that it uses in the log, such as core or droverd.
+# of that signal, such as KILL.  The signal HANG stands for a missed heartbeat or
+# shutdown deadline.  A process has the name that it uses in the log, such as
+# core or droverd.
 allow_crash() {
 	local process
 	for process in "${@:2}"; do
@@ -22,12 +23,10 @@ collect_crashes() {
 	local unit='(droverd|drover-intercept)(@[^ ]*)?\.service: Main process'
 	local signal='code=(killed|dumped), status=[0-9]+\/([A-Z]+)'
 	local assertion='[^ ]+:[0-9]+: .*Assertion .* failed'
-	# droverd does not log how a replaced or stopping process has exited,
-	# but a failed assertion is logged by the process itself.
-	LC_ALL=C grep -ashE 'by signal|heartbeat|Main process|Assertion' "$@" |
+	LC_ALL=C grep -ashE 'by signal|hung: |Main process|Assertion' "$@" |
 	    LC_ALL=C sed -nE "
 	    s/.*${parent}killed by signal [0-9]+ \(SIG([^)]+)\).*/\3 \4 &/p; t
-	    s/.*${parent}hung: no heartbeat.*/\3 HANG &/p; t
+	    s/.*${parent}hung: (no heartbeat|did not exit).*/\3 HANG &/p; t
 	    s/.*$helper (4|6|7|8|11)\b.*/\2 \3 &/p; t
 	    s/.*$unit exited, $signal.*/\1 \4 &/p; t
 	    s/^(.* )?(drover[a-z-]*): $assertion.*/\2 ABRT &/p
