@@ -28,7 +28,7 @@ lists_model() {
 counts() {
 	has "$1" usage ".complete and .total.requests == $2"
 }
-await_final_router n1
+barrier n1
 await 'n1 to know the key and the model' lists_model n1
 await 'n2 to know the key and the model' lists_model n2
 

@@ -11,7 +11,7 @@ mock_server ollama ollama 0 m loaded=1 slots=1 token_time=0.05
 found_cluster
 join_node n2 "backends: [{name: o, url: \"$mock_url\", slots: 1}]"
 # A new cluster replaces the router, whose requests would then be unlisted.
-await_final_router n1
+barrier n1
 for node in n1 n2; do
 	await "the model at $node" output_has '"m:latest' \
 	    curl -sSf "$(router_of $node)/api/tags"

@@ -27,13 +27,9 @@ start_ollama() {
 # The router uses a server again before the core has noticed its start.  Until
 # then the server counts as stopped on purpose, and no response waits for it.
 await_service() {
-	local key
 	await 'the core to notice the start' backend_is n1 ollama \
 	    '.state == "up" and .owner_state == "running"'
-	# The router has read those tables once it accepts a newer key.
-	key=$(on n1 droverctl key put "key$SRANDOM") || fail 'cannot add a key'
-	await 'the router to read its tables' on n1 curl -sf \
-	    -H "X-Api-Key: $key" 127.0.0.1:11435/api/tags
+	barrier n1
 }
 
 # Kill Ollama during a response, which must complete.  Fails without ending the

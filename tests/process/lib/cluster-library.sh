@@ -149,13 +149,13 @@ stop_node() {
 	await "$1 exits" ended "$(pid_of_node "$1")"
 }
 
-# await_final_router NODE: wait until the router that ran before "cluster init"
-# has been replaced.
-await_final_router() {
-	await "the final router of $1" output_has LISTEN \
-	    ss -Hltn "src $(router_of "$1" 8)"
-	await "the first router of $1 to exit" output_has '^1$' \
-	    pgrep -c -P "$(pid_of_node "$1")" -x drover-router
+# locate_node NODE: see barrier-library.sh.
+locate_node() {
+	read -ra host <<<"$(place_of "$1")"
+	control=(ctl "$1")
+	parent=$(pid_of_node "$1")
+	url=http://$(router_of "$1")
+	[ ! -e "$work/$1/state/cluster/node.pem" ] || peers=$(router_of "$1" 8)
 }
 
 # Print the leader according to NODE.  A stalled former leader is still listed

@@ -9,6 +9,7 @@ work=$(mktemp -d)
 started=
 # This variable marks every process that descends from the test.
 export DROVER_TEST_DIRECTORY=$work
+. "$tests/lib/barrier-library.sh"
 . "$tests/lib/crash-library.sh"
 . "$tests/lib/mock-library.sh"
 

@@ -40,6 +40,15 @@ on() {
 	    PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin "${@:2}"
 }
 
+# locate_node MACHINE: see barrier-library.sh.
+locate_node() {
+	host=(on "$1")
+	control=(on "$1" droverctl)
+	parent=$(property "$1" droverd MainPID)
+	url=http://127.0.0.1:11435
+	[ ! -e "$work/$1/root/var/lib/drover/cluster/node.pem" ] || peers=:7434
+}
+
 # put MACHINE PATH LINE...: write a file.
 put() {
 	mkdir -p "$work/$1/root${2%/*}"

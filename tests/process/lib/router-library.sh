@@ -42,19 +42,6 @@ generate() {
 	    \"options\": {\"num_predict\": $tokens}}"
 }
 
-# await_router_tables: wait until the router has read everything that the core
-# has published so far.  It has done so once it accepts a newer key.
-await_router_tables() {
-	local newer_key
-	await 'a new key' put_newer_key
-	await 'the router to accept the new key' curl -fsS --max-time 20 \
-	    -H "X-Api-Key: $newer_key" "$router/api/tags"
-}
-put_newer_key() {
-	newer_key=$("$bin/droverctl" -d "$work/run" key put "key$SRANDOM") &&
-	    [ -n "$newer_key" ]
-}
-
 # knows_weights COUNT: succeed if the core has published the weights of that
 # many Ollama models.  They follow the model list, and invalidate the cache.
 knows_weights() {

@@ -94,7 +94,7 @@ all_are_routed() {
 }
 await 'a route for each model' all_are_routed
 await 'the weights of the models' knows_weights 3
-await_router_tables
+barrier
 
 chat='"messages": [{"role": "user", "content": "on we go"}]'
 cold='"options": {"temperature": 0, "num_predict": 4}'

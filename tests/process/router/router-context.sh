@@ -31,7 +31,7 @@ shows_context() {
 # await_context TOKENS: wait until the router knows the loaded context length.
 await_context() {
 	await "a context of $1" shows_context "$1"
-	await_router_tables
+	barrier
 }
 
 real_start ollama 0 OLLAMA_CONTEXT_LENGTH=4096

@@ -81,7 +81,7 @@ await 'the details of the model' is_small loaded
 curl -sS --noproxy '*' "$router/api/generate" \
     -d '{"model": "tiny", "keep_alive": 0}' >/dev/null
 await 'the model to be unloaded' is_small stored
-await_router_tables
+barrier
 chat 200 /api/chat tiny "$(printf 'some words %.0s' $(seq 120))"
 traced 'n1/ollama: context 256'
 
@@ -90,7 +90,7 @@ is_cold() {
 	replicas "any(.name == \"cold:latest\" and .context_limit == $1)"
 }
 await 'the trained context' is_cold 16384
-await_router_tables
+barrier
 probes() {
 	chat 200 /v1/chat/completions cold "$(printf 'some words %.0s' {1..120})"
 	grep -qi '^drover-backend: n1/large' "$work/head" ||

@@ -55,7 +55,7 @@ logged() {
 
 await 'the shared context to be published' shown backend \
     '.name == "known" and .context_shared == "yes"'
-await_router_tables
+barrier
 for model in known hidden flaky; do
 	await "$model to be listed" output_has "\"$model" \
 	    curl -sS "$router/v1/models"

@@ -15,8 +15,7 @@ real_start ollama 0 "OLLAMA_MODELS=$work/second-models"
 seat=--plain join_node n2 'backends:' '  - name: ollama' "    url: $real_url"
 await_keys 2
 # n1 replaces its router to open the peer port.  Measure the new router.
-await "the first router of n1 to exit" \
-    grep -q 'router: old process .* has exited' "$work/n1.log"
+barrier n1
 secret=$(ctl n1 key put deploy --manage 2>"$work/advice") ||
     fail "cannot create a key: $(cat "$work/advice")"
 
