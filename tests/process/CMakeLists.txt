@@ -51,7 +51,7 @@ set(label_docker systemd-compose systemd-intercept-clients systemd-notes
 # Nightly tests that need a large download, a further build or hours.  They are
 # never in the sample that CI runs.
 set(label_heavy downgraded-voter hang-nightly healing-soak mishap-soak
-	hang-expired systemd-notes
+	exhaustion hang-expired systemd-notes
 	reproducible-build router-litellm router-provider-schemas
 	systemd-intercept-clients systemd-mixed-seeds systemd-mixed-soak
 	systemd-compose systemd-upstream)
@@ -60,13 +60,10 @@ set(label_heavy downgraded-voter hang-nightly healing-soak mishap-soak
 # --label soak.
 set(label_soak healing-soak mishap-soak systemd-mixed-soak)
 
-# Tests whose router keeps its default port.  If another test held that port,
-# they would see the fault listen.failed.
-set(own_network api-accounts api-curl api-keys backend-droverd console-drain
-	console-drain-real console-droverd console-heal-real core-confirm
-	core-door core-door-damage core-gpu core-hung ctl-acts ctl-droverd
-	ctl-recover drain-real faults-real history history-full plans-real
-	plans-switch plans-two-real repair-real slow-real)
+# Each test gets a network namespace, so that it shares no port with another.
+# The exceptions are the tests that check the host's addresses, and those with
+# the label heavy or docker, which download what they lack.
+set(host_network core-tls)
 
 # Time limits in seconds.  They exist only to stop a test that hangs.
 set(timeout_default 500)
@@ -117,9 +114,9 @@ function(add_process_test name script)
 		set(timeout ${timeout_${stem}})
 	endif()
 	math(EXPR limit "${timeout} - 10")
-	set(wrapper "")
-	if(stem IN_LIST own_network)
-		set(wrapper ${CMAKE_CURRENT_SOURCE_DIR}/helpers/own-network)
+	set(wrapper ${CMAKE_CURRENT_SOURCE_DIR}/helpers/own-network)
+	if(stem IN_LIST host_network OR TEST_LABELS MATCHES "heavy|docker")
+		set(wrapper "")
 	endif()
 	add_test(NAME process-${name} COMMAND timeout ${limit} ${wrapper}
 		bash ${CMAKE_CURRENT_SOURCE_DIR}/${script}
