@@ -61,7 +61,13 @@ enum error_effect {
 	ERROR_EFFECT_LACKS = 0x40,
 	/* The backend may be at fault, although the status is 4xx. */
 	ERROR_EFFECT_UNSUPPORTED = 0x80,
-	ERROR_EFFECT_UNKNOWN_PATH = 0x100
+	ERROR_EFFECT_UNKNOWN_PATH = 0x100,
+	/* Ollama's runner has died during the request. */
+	ERROR_EFFECT_CRASH = 0x200,
+	/* The runner was dead before the request. */
+	ERROR_EFFECT_UNREACHED = 0x400,
+	/* The same if the model was loaded; otherwise, its load has failed. */
+	ERROR_EFFECT_GONE = 0x800
 };
 
 struct error_pattern {

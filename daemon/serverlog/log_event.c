@@ -1,10 +1,8 @@
-/*
- * A client can choose parts of many lines, such as a path or a quoted error.
- * Each form is therefore recognized from the start of the line.
- */
+/* Finds the parts of a line, and matches them against log_lines.def. */
 #include "serverlog/log_event.h"
 
 #include <arpa/inet.h>
+#include <ctype.h>
 #include <math.h>
 #include <stdio.h>
 
@@ -14,9 +12,29 @@
 
 #define DIGITS	"0123456789"
 
-struct message_form {
-	const char		*prefix;
+enum line_place {
+	PLACE_OLLAMA = 0x1,
+	PLACE_SLOT = 0x2,
+	PLACE_SERVER = 0x4,
+	PLACE_RUNNER = PLACE_SLOT | PLACE_SERVER,
+	PLACE_START = 0x8,
+	PLACE_NOCASE = 0x10,
+	PLACE_INSIDE = 0x20,
+	PLACE_WORD = 0x40,
+	PLACE_ANY = 0x80
+};
+
+static const struct line_form {
+	enum line_place		 place;
 	enum log_event_kind	 kind;
+	unsigned int		 traits;
+	const char *const	*texts;		/* ends with NULL */
+} forms[] = {
+#define LINE(PLACE, KIND, traits, ...)					\
+	{ PLACE_##PLACE, LOG_EVENT_##KIND, traits,			\
+	    (const char *const[]){ __VA_ARGS__, NULL } },
+#include "serverlog/log_lines.def"
+#undef LINE
 };
 
 /* Advance past spaces and a prefix, if the text starts with them. */
@@ -31,13 +49,65 @@ skip(const char **at, const char *prefix)
 	return true;
 }
 
-/* The table ends with an empty prefix, which always matches. */
-static enum log_event_kind
-skip_form(const char **at, const struct message_form *form)
+/* Search for words of a list, but not in the names in a stack trace. */
+static bool
+has_word(const char *text, const char *list)
 {
-	while (!skip(at, form->prefix))
-		form++;
-	return form->kind;
+	char word[16];
+	size_t length;
+
+	for (const char *at = text; *at != '\0'; at += MAX(length, 1)) {
+		for (length = 0; isalnum((unsigned char)at[length]) ||
+		    at[length] == '_'; length++)
+			if (length < sizeof(word))
+				word[length] = (char)tolower(
+				    (unsigned char)at[length]);
+		if (length == 0 || length > sizeof(word) ||
+		    (at > text && strchr("./-*", at[-1]) != NULL) ||
+		    at[length] == '(' || at[length] == '=')
+			continue;
+		if (str_lists_word(list, word, length))
+			return true;
+	}
+	return false;
+}
+
+/* Return where a message has a text in the given place, or NULL. */
+static const char *
+find_text(const char *message, enum line_place place, const char *text)
+{
+	switch (place) {
+	case PLACE_NOCASE:
+		return strncasecmp(message, text, strlen(text)) == 0 ?
+		    message : NULL;
+	case PLACE_WORD:
+		return has_word(message, text) ? message : NULL;
+	case PLACE_INSIDE:
+	case PLACE_ANY:
+		return strstr(message, text);
+	default:
+		return str_has_prefix(message, text) ? message : NULL;
+	}
+}
+
+static void
+apply_forms(struct log_event *event, unsigned int places, const char *message)
+{
+	const struct line_form *form;
+	const char *const *text, *at;
+
+	message += strspn(message, " ");
+	for (form = forms; form < forms + ARRAY_SIZE(forms); form++)
+		for (text = form->texts; (form->place & places) != 0 &&
+		    *text != NULL; text++) {
+			at = find_text(message, form->place, *text);
+			if (at == NULL)
+				continue;
+			event->traits |= form->traits;
+			if (event->kind == LOG_EVENT_NONE &&
+			    (event->kind = form->kind) != LOG_EVENT_NONE)
+				event->rest = at + strlen(*text);
+		}
 }
 
 static double
@@ -111,6 +181,33 @@ log_event_hash_name(const char *name)
 	return MAX((uint32_t)hash, 1U);
 }
 
+/*
+ * Servers log requests in many formats, but all have the method before the
+ * path, and the status as their first number of three digits.
+ */
+static void
+classify_request(struct log_event *event, const char *at)
+{
+	static const char separators[] = " \t\"|";
+	unsigned int method = 0, traits = 0;
+	const char *status = NULL;
+	size_t length;
+
+	for (; *(at += strspn(at, separators)) != '\0'; at += length) {
+		length = strcspn(at, separators);
+		/* A server responds to these even if no model can run. */
+		if (at[0] == '/' && traits == 0 && !str_lists_word("/api/show "
+		    "/apply-template /detokenize /tokenize", at, length))
+			traits = method;
+		method = str_lists_word("GET HEAD", at, length) ? LOG_POLL :
+		    str_lists_word("POST", at, length) ? LOG_SERVED : 0;
+		if (status == NULL && length == 3 && strspn(at, DIGITS) == 3)
+			status = at;
+	}
+	if (status != NULL && str_has_prefix(status, "200"))
+		event->traits |= traits;
+}
+
 /* [GIN] DATE - TIME | STATUS | DURATION | CLIENT | METHOD "TARGET" */
 static void
 parse_access(struct log_event *event, const char *at)
@@ -138,74 +235,46 @@ parse_access(struct log_event *event, const char *at)
 		    LOG_EVENT_PULL : LOG_EVENT_REQUEST;
 }
 
-static const struct message_form ollama_forms[] = {
-	{ "Listening on ", LOG_EVENT_START },
-	{ "starting llama-server\"", LOG_EVENT_LOAD },
-	{ "starting llama server\"", LOG_EVENT_LOAD },
-	{ "starting runner\"", LOG_EVENT_LOAD },
-	{ "llama-server started in ", LOG_EVENT_LOADED },
-	{ "llama runner started in ", LOG_EVENT_LOADED },
-	{ "template selection\" model=", LOG_EVENT_MODEL },
-	{ "loaded runners\"", LOG_EVENT_RUNNERS },
-	{ "truncating input prompt\"", LOG_EVENT_TRUNCATION },
-	{ "aborting ", LOG_EVENT_CANCELLATION },
-	/* The other parsers log such a line too, but continue the response. */
-	{ "qwen tool call parsing failed\"", LOG_EVENT_INVALID_CALL },
-	{ "qwen3 tool call parsing failed\"", LOG_EVENT_INVALID_CALL },
-	{ "qwen3.5 tool call parsing failed\"", LOG_EVENT_INVALID_CALL },
-	{ "glm-4.6 tool call parsing failed\"", LOG_EVENT_INVALID_CALL },
-	{ "request failed: ", LOG_EVENT_PULL_ERROR },
-	{ "Load failed\"", LOG_EVENT_ERROR },
-	{ "NewLlamaServer failed\"", LOG_EVENT_ERROR },
-	{ "failed to create server\"", LOG_EVENT_ERROR },
-	{ "model request too large for system\"", LOG_EVENT_ERROR },
-	{ "couldn't open model file\"", LOG_EVENT_ERROR },
-	{ "llama-server terminated\"", LOG_EVENT_CRASH },
-	{ "llama runner terminated\"", LOG_EVENT_CRASH },
-	{ "llama-server completion error\"", LOG_EVENT_CRASH },
-	{ "llama-server chat error\"", LOG_EVENT_CRASH },
-	{ "post predict\"", LOG_EVENT_CRASH },
-	{ "llama-server process no longer running\"", LOG_EVENT_DEAD },
-	{ "llama runner process no longer running\"", LOG_EVENT_DEAD },
-	{ "", LOG_EVENT_NONE }
-};
-
 /* Ollama's other files log the mistakes of clients and models as errors. */
-static enum log_event_kind
-classify_by_source(const char *level, const char *file, const char *text)
+static void
+classify_by_source(struct log_event *event, const char *level, const char *file)
 {
 	/* A part of a download is tried six times. */
 	if (strcmp(file, "download.go") == 0 &&
-	    strstr(text, " attempt 5 failed: ") != NULL)
-		return LOG_EVENT_PULL_ERROR;
-	if (strcmp(level, "INFO") == 0 || !str_lists_word("sched.go server.go "
-	    "llama_server.go", file, strlen(file)))
-		return LOG_EVENT_NONE;
-	return strcmp(level, "WARN") == 0 ? LOG_EVENT_SUSPECT : LOG_EVENT_ERROR;
+	    strstr(event->text, " attempt 5 failed: ") != NULL)
+		event->kind = LOG_EVENT_PULL_ERROR;
+	if (!str_lists_word("sched.go server.go llama_server.go", file,
+	    strlen(file)))
+		return;
+	if (strcmp(level, "ERROR") == 0)
+		event->kind = LOG_EVENT_ERROR;
+	else if (strcmp(level, "WARN") == 0)
+		event->traits |= LOG_SUSPECT;
 }
 
 /* time=TIME level=LEVEL source=FILE:LINE msg="MESSAGE" KEY=VALUE... */
 static void
 parse_structured(struct log_event *event, const char *at)
 {
-	char level[8], file[32];
+	char level[8] = "", file[32];
 	int length = 0;
 
-	if (sscanf(at, "%*s level=%7s source=%31[^: ]:%*[0-9] msg=\"%n", level,
-	    file, &length) != 2 || length == 0 ||
+	(void)sscanf(at, "%*s level=%7s source=%31[^: ]:%*[0-9] msg=\"%n",
+	    level, file, &length);
+	event->traits = LOG_STRUCTURED |
+	    (str_has_prefix(level, "ERROR") ? LOG_ERROR : 0);
+	if (length == 0 ||
 	    !str_lists_word("INFO WARN ERROR", level, strlen(level)))
 		return;
-	event->text = at += length;
-	event->kind = skip_form(&at, ollama_forms);
+	event->text = at + length;
+	apply_forms(event, PLACE_OLLAMA, event->text);
+	at = event->rest;
 	switch (event->kind) {
 	case LOG_EVENT_NONE:
-		event->kind = classify_by_source(level, file, at);
+		classify_by_source(event, level, file);
 		break;
 	case LOG_EVENT_LOAD:
-		/* A runner without a model only searches for GPUs. */
 		event->blob = model_blob_id(strstr(at, " --model "));
-		if (event->blob == 0)
-			event->kind = LOG_EVENT_NONE;
 		break;
 	case LOG_EVENT_LOADED:
 		event->ms = fmin(read_number(&at) * MS_PER_S, LOG_NUMBER_MAX);
@@ -223,10 +292,13 @@ parse_structured(struct log_event *event, const char *at)
 	default:
 		break;
 	}
-	if (event->kind != LOG_EVENT_NONE &&
-	    str_has_suffix(at, "context canceled\""))
+	if ((event->kind != LOG_EVENT_NONE ||
+	    (event->traits & LOG_SUSPECT) != 0) &&
+	    str_has_suffix(at, "context canceled\"")) {
+		event->traits &= ~(unsigned int)LOG_SUSPECT;
 		event->kind = event->kind == LOG_EVENT_PULL_ERROR ?
 		    LOG_EVENT_NONE : LOG_EVENT_CANCELLATION;
+	}
 }
 
 /* The children of a llama-server with several models reuse the numbers. */
@@ -239,74 +311,64 @@ read_task(const char **at, double port)
 	    (int64_t)port << 32 | (int64_t)number;
 }
 
+/* Read the figures that follow the prefix of llama-server's message. */
 static void
-parse_task_message(struct log_event *event, const char *at)
+parse_task(struct log_event *event, double port)
 {
-	static const struct message_form forms[] = {
-		{ "processing task", LOG_EVENT_LAUNCH },
-		{ "new prompt, ", LOG_EVENT_PROMPT },
-		{ "prompt eval time =", LOG_EVENT_PROMPT_TIME },
-		{ "eval time =", LOG_EVENT_OUTPUT_TIME },
-		{ "stop processing: ", LOG_EVENT_RELEASE },
-		{ "", LOG_EVENT_SLOT }
-	};
+	const char *at = event->rest;
 
-	event->kind = skip_form(&at, forms);
-	if (event->kind == LOG_EVENT_LAUNCH)
+	switch (event->kind) {
+	case LOG_EVENT_LAUNCH:
 		event->count = find_number(at, "is_child =");
-	else if (event->kind == LOG_EVENT_PROMPT)
+		break;
+	case LOG_EVENT_PROMPT:
 		event->count = find_number(at, "_tokens =");
-	else if (event->kind == LOG_EVENT_RELEASE) {
-		if (str_has_suffix(at, "truncated = 0"))
-			event->count = find_number(at, "=");
-	} else if (event->kind != LOG_EVENT_SLOT) {
+		break;
+	case LOG_EVENT_PROMPT_TIME:
+	case LOG_EVENT_OUTPUT_TIME:
 		event->ms = read_number(&at);
 		if (skip(&at, "ms /"))
 			event->count = read_number(&at);
+		break;
+	case LOG_EVENT_RELEASE:
+		if (str_has_suffix(at, "truncated = 0"))
+			event->count = find_number(at, "=");
+		else
+			event->traits &= ~(unsigned int)LOG_ROUTINE;
+		break;
+	case LOG_EVENT_TASK_CANCEL:
+	case LOG_EVENT_TASK_ERROR:
+		event->task = read_task(&at, port);
+		(void)skip(&at, ", error: ");
+		event->count = find_number(at, "request (");
+		event->kept = find_number(at, "context size (");
+		event->text = at;
+		break;
+	default:
+		break;
 	}
-}
-
-static enum log_event_kind
-classify_plain(const char *at)
-{
-	static const struct message_form forms[] = {
-		{ "panic: ", LOG_EVENT_CRASH },
-		{ "fatal error: ", LOG_EVENT_CRASH },
-		{ "CUDA error: ", LOG_EVENT_CRASH },
-		{ "ROCm error: ", LOG_EVENT_CRASH },
-		{ "SIGSEGV: ", LOG_EVENT_CRASH },
-		{ "SIGABRT: ", LOG_EVENT_CRASH },
-		{ "SIGILL: ", LOG_EVENT_CRASH },
-		{ "terminate called ", LOG_EVENT_CRASH },
-		{ "Suppressed ", LOG_EVENT_SUPPRESSED },
-		{ "", LOG_EVENT_NONE }
-	};
-	/* The catalogue is too slow to search for every line. */
-	static const char *const hints[] = { "rror", "ailed", "nable to",
-		"annot", "out of ", "xception", "ASSERT" };
-	enum log_event_kind kind = skip_form(&at, forms);
-
-	for (size_t i = 0; kind == LOG_EVENT_NONE && i < ARRAY_SIZE(hints); i++)
-		if (strstr(at, hints[i]) != NULL)
-			kind = LOG_EVENT_SUSPECT;
-	return kind;
 }
 
 /* Skip "[PORT] TIME LEVEL ", of which each part is optional. */
 static const char *
-skip_llama_prefix(const char *line, double *port)
+skip_llama_prefix(const char *at, double *port, char *level)
 {
-	const char *at = line, *end = line;
+	const char *end = at;
+	size_t length;
 
 	if (skip(&end, "[") && !isnan(*port = read_number(&end)) &&
 	    skip(&end, "]"))
 		at = end;
 	else
 		*port = 0;
-	at += strspn(at, DIGITS ". ");
-	if (at[0] != '\0' && strchr("IWE", at[0]) != NULL && at[1] == ' ')
+	length = strspn(at, DIGITS ".:/ ");
+	if (length > 0 && at[length - 1] == ' ')
+		at += length;
+	if (at[0] != '\0' && strchr("DIWE", at[0]) != NULL && at[1] == ' ') {
+		*level = at[0];
 		at += 2;
-	return at;
+	}
+	return at + strspn(at, " \t");
 }
 
 /* One runner can interrupt the long list of another's cached prompts. */
@@ -319,50 +381,120 @@ skip_fragment(const char *line)
 	return slot != NULL && strstr(slot, " | task ") != NULL ? slot : line;
 }
 
+/* slot FUNCTION: id SLOT | task TASK | MESSAGE, or srv FUNCTION: MESSAGE */
 static void
-parse_llama(struct log_event *event, const char *line)
+parse_llama(struct log_event *event, double port)
+{
+	const char *start = skip_fragment(event->message);
+	const char *at = strchrnul(start, ':');
+
+	if (str_has_prefix(start, "slot ") && skip(&at, ": id") &&
+	    !isnan(read_number(&at)) && skip(&at, "| task")) {
+		event->task = read_task(&at, port);
+		(void)skip(&at, "-1");
+		if (skip(&at, "|"))
+			apply_forms(event, PLACE_SLOT, at);
+		if (event->kind == LOG_EVENT_NONE)
+			event->kind = LOG_EVENT_SLOT;
+	} else if (str_has_prefix(start, "srv ") && skip(&at, ":")) {
+		apply_forms(event, PLACE_SERVER, at);
+	} else {
+		event->task = LOG_TASK_PREVIOUS;
+		apply_forms(event, PLACE_START, start);
+	}
+	parse_task(event, port);
+}
+
+static void
+parse_plain(struct log_event *event, const char *line)
 {
 	double port;
-	const char *at = skip_fragment(skip_llama_prefix(line, &port));
-	const char *message = strchrnul(at, ':');
+	char level = '\0';
 
-	/* Each request lists all cached prompts, which can be hundreds. */
-	if (str_has_prefix(message, ":    - prompt "))
+	event->message = skip_llama_prefix(line, &port, &level);
+	event->traits = level == 'E' ? LOG_ERROR :
+	    level == 'D' || level == 'W' ? LOG_HARMLESS : 0;
+	if (level == 'D')
 		return;
-	if (str_has_prefix(at, "slot ") && skip(&message, ": id") &&
-	    !isnan(read_number(&message)) && skip(&message, "| task")) {
-		event->kind = LOG_EVENT_SLOT;
-		event->task = read_task(&message, port);
-		if (skip(&message, "|"))
-			parse_task_message(event, message);
-	} else if (str_has_prefix(at, "srv ") &&
-	    skip(&message, ": cancel task, id_task =")) {
-		event->kind = LOG_EVENT_TASK_CANCEL;
-		event->task = read_task(&message, port);
-	} else if (skip(&at, "srv ") && skip(&at, "send_error: task id =")) {
-		event->kind = LOG_EVENT_TASK_ERROR;
-		event->task = read_task(&at, port);
-		(void)skip(&at, ", error: ");
-		event->count = find_number(at, "request (");
-		event->kept = find_number(at, "context size (");
-		event->text = at;
-	} else if (str_has_prefix(at, "prompt eval time =") ||
-	    str_has_prefix(at, "eval time =")) {
-		event->task = LOG_TASK_PREVIOUS;
-		parse_task_message(event, at);
-	} else if (!str_has_prefix(at, "D "))
-		event->kind = classify_plain(at);
+	parse_llama(event, port);
+	if ((event->traits & LOG_ROUTINE) == 0)
+		apply_forms(event, PLACE_NOCASE | PLACE_INSIDE, event->message);
+	/* These lines are a separate llama-server's only record of requests. */
+	if (event->message != line + strspn(line, " \t"))
+		event->traits &= ~(unsigned int)LOG_ROUTINE;
 }
 
 void
 log_event_parse(struct log_event *event, const char *line)
 {
+	int length = 0;
+
+	/* An engine adds "TIME ", and journalctl adds "TIME PROGRAM[PID]: ". */
+	if (isdigit((unsigned char)line[0])) {
+		(void)sscanf(line, "%*[0-9-]T%*[0-9:.Z+-] %n%*[^[ ][%*[0-9]]: "
+		    "%n", &length, &length);
+		line += length;
+	}
 	*event = (struct log_event){ .task = LOG_TASK_NONE, .count = NAN,
-		.kept = NAN, .ms = NAN, .text = line };
+		.kept = NAN, .ms = NAN, .message = line, .text = line,
+		.rest = line };
 	if (skip(&line, "[GIN] "))
 		parse_access(event, line);
-	else if (str_has_prefix(line, "time="))
+	else if (str_has_prefix(line, "time=") &&
+	    strstr(line, " level=") != NULL)
 		parse_structured(event, line);
 	else
-		parse_llama(event, line);
+		parse_plain(event, line);
+	/* Each request lists all cached prompts, which can be hundreds. */
+	if ((event->traits & LOG_ROUTINE) != 0) {
+		event->traits |= LOG_CLIENT;
+		return;
+	}
+	apply_forms(event, PLACE_ANY, event->message);
+	classify_request(event, event->message);
+}
+
+bool
+log_event_has_trait(const char *line, unsigned int traits)
+{
+	struct log_event event;
+
+	log_event_parse(&event, line);
+	return (event.traits & traits) != 0;
+}
+
+enum log_event_level
+log_event_get_level(const struct log_event *event)
+{
+	struct log_event words = *event;
+	const char *message = event->message;
+
+	if ((event->traits & LOG_STRUCTURED) != 0)
+		return (event->traits & LOG_ERROR) != 0 ? LOG_LINE_ERROR :
+		    LOG_LINE_OTHER;
+	apply_forms(&words, PLACE_WORD, message);
+	if ((words.traits & LOG_HARMLESS) != 0 || message[0] == '\0' ||
+	    ((words.traits & (LOG_FAILURE | LOG_ERROR | LOG_FATAL)) == 0 &&
+	    known_error_match_log(message) == NULL))
+		return LOG_LINE_OTHER;
+	if ((words.traits & LOG_FATAL) != 0 ||
+	    strcasestr(message, "assert") != NULL)
+		return LOG_LINE_FATAL;
+	return (words.traits & LOG_ERROR) != 0 ? LOG_LINE_ERROR :
+	    LOG_LINE_FAILURE;
+}
+
+size_t
+log_event_find_run(const char *text, size_t length)
+{
+	const char *last = text, *const *mark, *at;
+	const struct line_form *form = forms;
+
+	while (form->kind != LOG_EVENT_RUN)
+		form++;
+	for (mark = form->texts; *mark != NULL; mark++)
+		for (at = last; (at = memmem(at, length - (size_t)(at - text),
+		    *mark, strlen(*mark))) != NULL; at++)
+			last = at;
+	return (size_t)(last - text);
 }

@@ -559,7 +559,7 @@ note_error(struct log_tracker *tracker, const struct log_event *event)
 		if (known_error_outranks(sent, error))
 			error = sent;
 	}
-	if (event->kind == LOG_EVENT_SUSPECT && (error == NULL ||
+	if (event->kind < LOG_EVENT_ERROR && (error == NULL ||
 	    (error->traits & (ERROR_OF_REQUEST | ERROR_ROUTINE)) != 0))
 		return;
 	if (tracker->now.ms - tracker->error_ms > FAILURE_MS ||
@@ -598,6 +598,9 @@ note_invalid_call(struct log_tracker *tracker)
 static void
 note_load(struct log_tracker *tracker, const struct log_event *event)
 {
+	/* A runner without a model only searches for GPUs. */
+	if (event->kind == LOG_EVENT_LOAD && event->blob == 0)
+		return;
 	tracker->loading_ms = tracker->now.ms;
 	if (event->kind == LOG_EVENT_RUNNERS) {
 		tracker->only_blob = event->count == 1 &&
@@ -703,11 +706,11 @@ log_tracker_add(struct log_tracker *tracker, const char *line,
 		task = log_tasks_apply(&tracker->tasks, &event, tracker->now);
 		if (task != NULL)
 			end_task(tracker, task);
-	} else if (event.kind >= LOG_EVENT_SUSPECT &&
-	    event.kind <= LOG_EVENT_CRASH)
-		note_error(tracker, &event);
-	else if (event.kind == LOG_EVENT_SUPPRESSED)
+	} else if (event.kind == LOG_EVENT_SUPPRESSED)
 		tracker->status.has_skipped = true;
+	else if (event.kind == LOG_EVENT_ERROR ||
+	    event.kind == LOG_EVENT_CRASH || (event.traits & LOG_SUSPECT) != 0)
+		note_error(tracker, &event);
 	else if (tracker->is_ollama)
 		apply_ollama_event(tracker, &event);
 }

@@ -9,6 +9,7 @@
 
 #include "effector/logs/log_tail.h"
 #include "lib/json_get.h"
+#include "serverlog/log_event.h"
 #include "tests/fuzz/support.h"
 
 #define HIDES_POLLS	1
@@ -28,7 +29,7 @@ check_line(const struct log_input *input, const json_t *line)
 	/* A replacement character takes three bytes. */
 	REQUIRE(strlen(text) < 3 * LOG_LINE_BYTES);
 	REQUIRE(strpbrk(text, "\n\033") == NULL);
-	REQUIRE(!input->hides_polls || !log_tail_is_poll(text));
+	REQUIRE(!input->hides_polls || !log_event_has_trait(text, LOG_POLL));
 }
 
 /* Return the reply, which the caller releases. */

@@ -49,8 +49,6 @@ struct gpu_scan {
 	struct gpu_passage	finished, named;
 };
 
-/* A prompt can be about anything, including the messages of a GPU. */
-bool	gpu_log_may_quote_client(const char *line);
 /* Process the next line of the log.  Does no I/O. */
 void	gpu_log_add_line(struct gpu_scan *scan, const char *line);
 /* Copy the result to a setup that has no facts from a log yet. */

@@ -112,10 +112,6 @@ log_tail_count(const struct log_input *input)
  * the first lines did not fit, and with "problem", which is "" on success.
  */
 json_t	*log_tail_parse(const struct log_input *input);
-/* Return true if a line of a server's log records a successful GET or HEAD. */
-bool	log_tail_is_poll(const char *line);
-/* Return true for a line that Ollama's runner logs for ordinary requests. */
-bool	log_tail_is_routine(const char *line);
 /* Add the lines of a container's log without frames, and set the cursor. */
 void	log_tail_parse_container(struct log_tail *tail, const char *at,
 	    size_t length, size_t limit, const char *after);

@@ -13,6 +13,7 @@
 #include "http/http_buffer.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "serverlog/log_event.h"
 #include "text.h"
 
 #define CURSOR_LINE	"-- cursor: "
@@ -226,100 +227,6 @@ log_tail_parse_container(struct log_tail *tail, const char *at, size_t length,
 	    "-%" PRId64, last_s, count);
 }
 
-/*
- * Servers log requests in many formats, but all have the method before the
- * path, and the status as their first number of three digits.  No server
- * generates text in response to these methods.
- */
-bool
-log_tail_is_poll(const char *line)
-{
-	static const char separators[] = " \t\"|";
-	bool reads = false, after_method = false;
-	const char *status = NULL;
-	size_t length;
-
-	/* llama-server logs this for each request of /slots or /metrics. */
-	if (str_has_suffix(line, "update_slots: all slots are idle"))
-		return true;
-	for (; *(line += strspn(line, separators)) != '\0'; line += length) {
-		length = strcspn(line, separators);
-		reads |= after_method && line[0] == '/';
-		after_method = str_lists_word("GET HEAD", line, length);
-		if (status == NULL && length == 3 &&
-		    strspn(line, "0123456789") == 3)
-			status = line;
-	}
-	return reads && status != NULL && str_has_prefix(status, "200");
-}
-
-/*
- * Ollama's runner logs no levels, and its errors come from the same functions
- * as these messages.  A message that is not listed is therefore kept.
- */
-static const char *const routine_messages[] = {
-	/* The choice of a slot. */
-	"conv_id=", "- skipping, ", "- checking sim ", "selected slot by ",
-	/* The prompt cache. */
-	"updating prompt cache", "prompt cache update took ",
-	"saving idle slot ", "clearing prompt with ", "- saving prompt with ",
-	"- looking for better prompt", "- found better prompt ",
-	"- prompt with length ", "- prompt 0x", "- prompt is already in ",
-	"- removing obsolete cached ", "- cache state: ",
-	"checking checkpoint with ", "created context checkpoint ",
-	"restored context checkpoint ", "superseding context checkpoint ",
-	"erased invalidated context checkpoint ",
-	"erasing context checkpoint ", "erasing old context checkpoint ",
-	/* The task. */
-	"sampler chain: ", "sampler params:", "processing task, ",
-	"new prompt, ", "need to evaluate at least ", "n_past was set to ",
-	"cached n_tokens = ", "init sampler, ", "prompt processing, ",
-	/* Its statistics. */
-	"n_gen = ", "prompt eval time = ", "eval time = ", "total time = ",
-	"graphs reused = ", "graph reallocs = ", "draft acceptance = ",
-	"acc per pos = "
-};
-
-/* These lines continue the message "sampler params:". */
-static const char *const sampler_lines[] = { "repeat_last_n = ",
-	"dry_multiplier = ", "top_k = ", "mirostat = " };
-
-static bool
-starts_with_any(const char *text, const char *const *prefixes, size_t count)
-{
-	text += strspn(text, " \t");
-	while (count-- > 0)
-		if (str_has_prefix(text, prefixes[count]))
-			return true;
-	return false;
-}
-
-/*
- * A llama-server of its own starts each line with a time and a level.  Those
- * lines do not match, because they are its only record of a request.
- */
-bool
-log_tail_is_routine(const char *line)
-{
-	int skip = 0;
-
-	/* journalctl adds "TIME PROGRAM[PID]: ". */
-	(void)sscanf(line, "%*[0-9T:+-] %*[^[ ][%*[0-9]]: %n", &skip);
-	line += skip;
-	skip = 0;
-	(void)sscanf(line, "slot %*[^:]: id %*[0-9] | task %*[0-9-] | %n",
-	    &skip);
-	if (skip == 0)
-		(void)sscanf(line, "srv %*[^:]: %n", &skip);
-	if (skip == 0)
-		return starts_with_any(line, sampler_lines,
-		    ARRAY_SIZE(sampler_lines));
-	if (str_has_prefix(line + skip, "stop processing: "))
-		return str_has_suffix(line, "truncated = 0");
-	return starts_with_any(line + skip, routine_messages,
-	    ARRAY_SIZE(routine_messages));
-}
-
 /* Remove polls and routine lines.  Keep "limit" lines, within "room" bytes. */
 static void
 remove_polls(struct log_tail *tail, size_t limit, size_t room)
@@ -329,8 +236,8 @@ remove_polls(struct log_tail *tail, size_t limit, size_t room)
 
 	while (i > 0 && json_array_size(kept) < limit) {
 		line = json_array_get(tail->lines, --i);
-		if (log_tail_is_poll(json_string_value(line)) ||
-		    log_tail_is_routine(json_string_value(line))) {
+		if (log_event_has_trait(json_string_value(line),
+		    LOG_POLL | LOG_ROUTINE)) {
 			tail->hidden++;
 			continue;
 		}

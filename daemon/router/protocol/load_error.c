@@ -69,23 +69,11 @@ copy_text(char *message, size_t size, const char *body, size_t length)
 	message[length] = '\0';
 }
 
-/* Recognize how Ollama reports that its runner has died during a request. */
 static bool
-is_crash(const char *message)
+has_effect(const struct ticket_error *error, unsigned int effects)
 {
-	static const char *const starts[] = {
-		"an error was encountered while running the model",
-		"model runner has unexpectedly stopped",
-		"error reading llama-server", "error reading llm response",
-		"do embedding request: ", "health resp: ",
-		"server not responding"
-	};
-
-	for (size_t i = 0; i < ARRAY_SIZE(starts); i++)
-		if (str_has_prefix(message, starts[i]))
-			return true;
-	/* This is how Go reports a failed request, here one to the runner. */
-	return strstr(message, "Post \"http://127.0.0.1:") != NULL;
+	return known_error_find_effect(effects, error->message,
+	    error->status) != NULL;
 }
 
 void
@@ -103,12 +91,11 @@ load_error_parse(struct ticket_error *error, int status, const char *body,
 		str_fmt(error->message, sizeof(error->message),
 		    "the response is empty or incomplete");
 	line_make(error->message);
-	error->is_crash = is_crash(error->message);
-	if (known_error_find_effect(ERROR_EFFECT_LOAD, error->message,
-	    status) != NULL)
+	error->is_crash = has_effect(error, ERROR_EFFECT_CRASH);
+	if (has_effect(error, ERROR_EFFECT_LOAD))
 		error->kind = TICKET_ERROR_LOAD;
-	else if (known_error_find_effect(ERROR_EFFECT_LOAD_OPTIONS,
-	    error->message, status) != NULL)
+	else if (has_effect(error, ERROR_EFFECT_LOAD_OPTIONS |
+	    ERROR_EFFECT_GONE))
 		error->kind = demanding ? TICKET_ERROR_OPTIONS :
 		    TICKET_ERROR_LOAD;
 }
@@ -116,10 +103,6 @@ load_error_parse(struct ticket_error *error, int status, const char *body,
 bool
 load_error_is_unreached(const struct ticket_error *error, bool was_loaded)
 {
-	/* Without a loaded model, the second text reports a failed load. */
-	return strcmp(error->message, "connection refused") == 0 ||
-	    (was_loaded && (str_has_prefix(error->message,
-	    "llama-server process no longer running") ||
-	    str_has_prefix(error->message,
-	    "llama runner process no longer running")));
+	return has_effect(error, ERROR_EFFECT_UNREACHED |
+	    (was_loaded ? ERROR_EFFECT_GONE : 0));
 }

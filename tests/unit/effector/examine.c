@@ -161,6 +161,41 @@ duration_is_no_status(void)
 	CU_ASSERT_EQUAL(result.cause, DIAGNOSIS_FILES);
 }
 
+#define API		"(APIServer pid=70) "
+#define ENGINE		"(EngineCore pid=71) "
+#define SERVED		API "INFO:     127.0.0.1:40000 - \"POST " \
+	"/v1/chat/completions HTTP/1.1\" 200 OK"
+
+static void
+served_request_outdates_error_of_vllm(void)
+{
+	begin();
+	log_line(API "ValueError: This model's maximum context length is 9");
+	log_line(SERVED);
+	log_exit("exited", "1", "exit-code");
+	conclude();
+	LACKS(result.explanation, "context");
+
+	/* A stream gets its status before it needs the engine. */
+	begin();
+	log_line(ENGINE "EngineCore encountered a fatal error.");
+	log_line(ENGINE "RuntimeError: CUDA error: out of memory");
+	log_line(API "vllm.v1.engine.exceptions.EngineDeadError: See above.");
+	log_line(SERVED);
+	log_exit("exited", "1", "exit-code");
+	conclude();
+	HAS(result.explanation, "out of memory");
+
+	/* A file also has the lines of earlier runs. */
+	begin();
+	log_line(API "vllm.v1.engine.exceptions.EngineDeadError: See above.");
+	log_line(API "INFO:     Application startup complete.");
+	log_line(SERVED);
+	log_exit("exited", "1", "exit-code");
+	conclude();
+	LACKS(result.explanation, "EngineDeadError");
+}
+
 static void
 requested_stop_is_no_failure(void)
 {
@@ -451,6 +486,8 @@ error_response_is_quoted_without_log(void)
 }
 
 static const struct suite_test tests[] = {
+	{ "a served request outdates an error of vLLM",
+	    served_request_outdates_error_of_vllm },
 	{ "the first error of the last failed run is quoted",
 	    first_error_of_last_run_quoted },
 	{ "a fatal line is found before a stack trace",

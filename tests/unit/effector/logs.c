@@ -15,6 +15,7 @@
 #include "effector/server/supervised.h"
 #include "lib/util.h"
 #include "rules/plan.h"
+#include "serverlog/log_event.h"
 #include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"
 
@@ -137,7 +138,7 @@ only_successful_reads_are_polls(void)
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
-		CU_ASSERT_EQUAL(log_tail_is_poll(cases[i].line),
+		CU_ASSERT_EQUAL(log_event_has_trait(cases[i].line, LOG_POLL),
 		    cases[i].is_poll);
 }
 

@@ -7,6 +7,7 @@
 #include "config/backend_kind.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "serverlog/log_event.h"
 
 /* A server logs up to this many lines after it has failed or begun to hang. */
 #define LAST_LINES	8
@@ -348,12 +349,6 @@ add_driver_error(struct examination *exam)
 	advice_write(clue->advice, exam, ERROR_ACTION_RECOVER_GPU, NULL);
 }
 
-static bool
-is_poll(const char *line)
-{
-	return strstr(line, "GET /") != NULL;
-}
-
 /* Return true if vLLM's engine keeps reporting that it waits for workers. */
 static bool
 waits_for_workers(const struct examination *exam)
@@ -364,7 +359,7 @@ waits_for_workers(const struct examination *exam)
 		if (strstr(exam->log[i].text,
 		    "shared memory broadcast block") != NULL)
 			return exam->server != 0 && exam->exit.count == 0;
-		lines += !is_poll(exam->log[i].text);
+		lines += !log_event_has_trait(exam->log[i].text, LOG_POLL);
 	}
 	return false;
 }

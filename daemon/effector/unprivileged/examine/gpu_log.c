@@ -13,6 +13,7 @@
 #include "config/backend_kind.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "serverlog/log_event.h"
 
 /* The start of the run is searched for in this much of a file. */
 #define FILE_BYTES	((size_t)64 << 20)
@@ -21,25 +22,6 @@
 #define TAIL_BYTES	((size_t)1 << 20)
 #define LAYERS_MAX	100000
 #define BUFFER_MIB_MAX	1e8
-
-/*
- * These are logged once in a run, before any line about the GPU.  Ollama's
- * runners log the lines of llama-server too, so those are not listed.
- */
-static const char *const run_marks[] = { "\"server config\"",
-	"INFO server config", "API server version", "non-default args:" };
-
-static bool
-has_any(const char *line, const char *const *texts, size_t count)
-{
-	while (count-- > 0)
-		if (strstr(line, texts[count]) != NULL)
-			return true;
-	return false;
-}
-#define HAS_ANY(line, ...)						\
-	has_any(line, (const char *const[]){ __VA_ARGS__ },		\
-	    ARRAY_SIZE(((const char *const[]){ __VA_ARGS__ })))
 
 static bool
 is_ollama(const struct gpu_scan *scan)
@@ -99,26 +81,18 @@ names_host(const char *name)
 
 /* llama-server lists its devices in lines such as "- CUDA0 : NAME (...)". */
 static void
-parse_devices(struct gpu_scan *scan, const char *line)
+parse_device(struct gpu_scan *scan, const char *line)
 {
 	const char *item = strstr(line, " - ");
 	char name[32];
 
-	if (strstr(line, "device_info:") != NULL) {
-		scan->lists_devices = true;
-		scan->presence = GPU_PRESENCE_NONE;
-	} else if (!scan->lists_devices || item == NULL ||
+	if (!scan->lists_devices || item == NULL ||
 	    sscanf(item, " - %31[^ :]", name) != 1) {
 		scan->lists_devices = false;
 	} else if (!names_host(name)) {
 		scan->presence = GPU_PRESENCE_FOUND;
 		note_success(&scan->current);
 	}
-	if (HAS_ANY(line, "no usable GPU found", "detected platform cpu"))
-		scan->presence = GPU_PRESENCE_NONE;
-	else if (HAS_ANY(line, " using device ", "detected platform cuda",
-	    "detected platform rocm"))
-		scan->presence = GPU_PRESENCE_FOUND;
 }
 
 /*
@@ -127,17 +101,21 @@ parse_devices(struct gpu_scan *scan, const char *line)
  * load that failed, everything before it is of an earlier run.
  */
 static void
-parse_llama_run(struct gpu_scan *scan, const char *line)
+parse_llama_run(struct gpu_scan *scan, const struct log_event *event,
+    const char *line)
 {
 	if ((scan->finished.is_used || scan->current.layers > 0) &&
-	    HAS_ANY(line, "ggml_cuda_init:", "load_backend:",
-	    "no usable GPU found", "log_info: verbosity", "build: ",
-	    "print_info: build", "device_info:")) {
+	    (event->traits & LOG_BANNER) != 0) {
 		memset(&scan->current, 0, sizeof(scan->current));
 		memset(&scan->finished, 0, sizeof(scan->finished));
 		scan->presence = GPU_PRESENCE_UNKNOWN;
 	}
-	parse_devices(scan, line);
+	parse_device(scan, line);
+	scan->lists_devices |= event->kind == LOG_EVENT_DEVICES;
+	if (event->kind == LOG_EVENT_DEVICES || event->kind == LOG_EVENT_NO_GPU)
+		scan->presence = GPU_PRESENCE_NONE;
+	else if (event->kind == LOG_EVENT_GPU)
+		scan->presence = GPU_PRESENCE_FOUND;
 }
 
 /* Return the number after a label, or -1. */
@@ -159,17 +137,10 @@ find_number(const char *line, const char *label)
 static void
 parse_request(struct gpu_passage *load, const char *line)
 {
-	const char *label = NULL;
+	const char *at = strstr(line, "requested=");
 
-	if (strstr(line, " layers.requested=") != NULL)
-		label = " layers.requested=";
-	else if (strstr(line, "\"loading model\"") != NULL)
-		label = " requested=";
-	else if (strstr(line, "\"starting llama-server\"") != NULL)
-		label = " -ngl ";
-	if (label == NULL)
-		return;
-	load->asked = find_number(line, label) + 1;
+	load->asked = 1 + (at != NULL ? find_number(at, "=") :
+	    find_number(line, " -ngl "));
 	/* Any figures so far are those of a load that has failed. */
 	load->layers = load->gpu_layers = 0;
 	load->gpu_bytes = load->cpu_bytes = 0;
@@ -278,36 +249,33 @@ parse_error(struct gpu_scan *scan, const char *line)
 	str_clip(passage->line, sizeof(passage->line), line);
 }
 
-bool
-gpu_log_may_quote_client(const char *line)
-{
-	return HAS_ANY(line, "[GIN]", "prompt=", "prompt:", "request:");
-}
-
 void
 gpu_log_add_line(struct gpu_scan *scan, const char *line)
 {
 	const char *hint = scan->exam->symptoms.gpu.model_hint;
 	struct gpu_passage *load = &scan->current;
+	struct log_event event;
 
-	if (gpu_log_may_quote_client(line))
+	log_event_parse(&event, line);
+	/* A prompt can be about anything, including the messages of a GPU. */
+	if ((event.traits & LOG_CLIENT) != 0)
 		return;
-	if (has_any(line, run_marks, ARRAY_SIZE(run_marks))) {
+	if (event.kind == LOG_EVENT_RUN) {
 		begin_run(scan);
 		return;
 	}
-	if (strstr(line, "inference compute") != NULL) {
+	if (event.kind == LOG_EVENT_DISCOVERY) {
 		parse_discovery(scan, line);
 		return;
 	}
 	if (line[0] != '\0')
-		scan->ends_in_nccl = strstr(line, "using nccl==") != NULL;
-	if (is_ollama(scan)) {
+		scan->ends_in_nccl = event.kind == LOG_EVENT_NCCL;
+	if (!is_ollama(scan))
+		parse_llama_run(scan, &event, line);
+	else if ((event.traits & LOG_ASKS_LAYERS) != 0)
 		parse_request(load, line);
+	else
 		parse_slots(load, line);
-	} else {
-		parse_llama_run(scan, line);
-	}
 	load->names_model |= hint != NULL && hint[0] != '\0' &&
 	    strstr(line, hint) != NULL;
 	parse_layers(load, line);
@@ -315,9 +283,8 @@ gpu_log_add_line(struct gpu_scan *scan, const char *line)
 	parse_weights(load, line);
 	parse_overflow(load, line);
 	parse_error(scan, line);
-	if (is_ollama(scan) ? HAS_ANY(line, "runner started in",
-	    "llama-server started in") : HAS_ANY(line, "is listening on",
-	    ": listening on", "Application startup complete")) {
+	if (event.kind == (is_ollama(scan) ? LOG_EVENT_LOADED :
+	    LOG_EVENT_LISTENING)) {
 		load->is_used = true;
 		finish_load(scan);
 	}
@@ -392,7 +359,6 @@ gpu_log_conclude(const struct gpu_scan *scan, struct gpu_setup *setup)
 		APPEND(setup->option, "num_gpu %d", (int)load->asked - 1);
 }
 
-/* A container's lines start with a time, which does no harm here. */
 static void
 scan_text(struct gpu_scan *scan, const char *text, size_t length)
 {
@@ -407,19 +373,6 @@ scan_text(struct gpu_scan *scan, const char *text, size_t length)
 		length -= (size_t)(end - text);
 		text = end;
 	}
-}
-
-/* Return the offset of the last mark of a run, or 0. */
-static size_t
-find_run(const char *text, size_t length)
-{
-	const char *last = text, *at;
-
-	for (size_t i = 0; i < ARRAY_SIZE(run_marks); i++)
-		for (at = last; (at = memmem(at, length - (size_t)(at - text),
-		    run_marks[i], strlen(run_marks[i]))) != NULL; at++)
-			last = at;
-	return (size_t)(last - text);
 }
 
 static void
@@ -437,7 +390,7 @@ scan_file(struct gpu_scan *scan, int file)
 	got = text == NULL ? -1 : pread(file, text, length,
 	    status.st_size - (off_t)length);
 	length = got > 0 ? (size_t)got : 0;
-	run = length > 0 ? find_run(text, length) : 0;
+	run = length > 0 ? log_event_find_run(text, length) : 0;
 	if (length - run > HEAD_BYTES + TAIL_BYTES) {
 		/* Without a mark, the beginning may be of an earlier run. */
 		if (run > 0)

@@ -18,6 +18,7 @@
 #include "lib/str.h"
 #include "lib/util.h"
 #include "lib/vec.h"
+#include "serverlog/log_event.h"
 
 /* An exit can precede the symptom by this long, and still be its cause. */
 #define EXIT_LEAD_MS	5000
@@ -64,8 +65,9 @@ history_add_line(struct examination *exam, int64_t at_ms, const char *text,
 
 	history_clean_line(line, text, length);
 	/* One routine line suffices to show that the server went on working. */
-	if (exam->log_count > 0 && log_tail_is_routine(line) &&
-	    log_tail_is_routine(exam->log[exam->log_count - 1].text))
+	if (exam->log_count > 0 && log_event_has_trait(line, LOG_ROUTINE) &&
+	    log_event_has_trait(exam->log[exam->log_count - 1].text,
+	    LOG_ROUTINE))
 		return;
 	copy = strdup(line);
 	record = copy == NULL ? NULL : vec_append(&exam->log, &exam->log_count,
@@ -424,8 +426,8 @@ find_last_lines(const json_t *lines, size_t count)
 	bool is_routine, was_routine = false;
 
 	for (; first > 0 && count > 0; was_routine = is_routine) {
-		is_routine = log_tail_is_routine(json_string_value(
-		    json_array_get(lines, --first)));
+		is_routine = log_event_has_trait(json_string_value(
+		    json_array_get(lines, --first)), LOG_ROUTINE);
 		count -= !is_routine || !was_routine;
 	}
 	return first;

@@ -5,7 +5,6 @@
  */
 #include "effector/examine/examine_gpu.h"
 
-#include <ctype.h>
 #include <signal.h>
 #include <stdio.h>
 
@@ -13,6 +12,7 @@
 #include "lib/json_get.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "serverlog/log_event.h"
 
 /* Errors with at most this many lines between them are about one failure. */
 #define GAP_LINES	6
@@ -28,42 +28,13 @@
 #define SETUP_STATUS_MAX 245
 #define GO_PANIC_STATUS	2
 
-enum line_level {
-	LINE_OTHER,
-	LINE_NOTICE,	/* reports an error, but at a low log level */
-	LINE_FAILURE,	/* says that something failed */
-	LINE_ERROR,
-	LINE_FATAL	/* a crash, or a program's last message */
-};
-
 struct parsed_line {
-	enum line_level	level;
-	bool		is_structured;
-	char		text[LOG_LINE_BYTES + 8];
+	enum log_event_level	 level;
+	bool			 is_structured;
+	char			 text[LOG_LINE_BYTES + 8];
+	/* The part of the text that a structured line has as its error. */
+	const char		*error;
 };
-
-/* Search for words of a list, but not in the names in a stack trace. */
-static bool
-has_word(const char *text, const char *list)
-{
-	char word[16];
-	size_t length;
-
-	for (const char *at = text; *at != '\0'; at += MAX(length, 1)) {
-		for (length = 0; isalnum((unsigned char)at[length]) ||
-		    at[length] == '_'; length++)
-			if (length < sizeof(word))
-				word[length] = (char)tolower(
-				    (unsigned char)at[length]);
-		if (length == 0 || length > sizeof(word) ||
-		    (at > text && strchr("./-*", at[-1]) != NULL) ||
-		    at[length] == '(' || at[length] == '=')
-			continue;
-		if (str_lists_word(list, word, length))
-			return true;
-	}
-	return false;
-}
 
 /* Append the value of a key in a line of the form KEY=VALUE KEY="VALUE". */
 static bool
@@ -98,97 +69,64 @@ append_value(struct parsed_line *parsed, const char *line, const char *key)
 
 /* Keep only the message and the error.  Other keys may hold a prompt. */
 static void
-parse_structured(struct parsed_line *parsed, const char *line)
+extract_message(struct parsed_line *parsed, const char *line)
 {
-	const char *level = strstr(line, " level=") + strlen(" level=");
-	bool has_error;
+	size_t length;
 
-	parsed->is_structured = true;
 	(void)append_value(parsed, line, " msg=");
-	has_error = append_value(parsed, line, " error=") ||
-	    append_value(parsed, line, " err=");
-	if (str_has_prefix(level, "ERROR"))
-		parsed->level = LINE_ERROR;
-	else if (has_error)
-		parsed->level = LINE_NOTICE;
-}
-
-/* Skip a time and a one-letter level, such as "0.01.234 E ". */
-static const char *
-skip_prefix(const char *line, char *level)
-{
-	size_t length = strspn(line, "0123456789.:/ ");
-
-	if (length > 0 && line[length - 1] == ' ')
-		line += length;
-	*level = '\0';
-	if (line[0] != '\0' && strchr("DIWE", line[0]) != NULL &&
-	    line[1] == ' ') {
-		*level = line[0];
-		line += 2;
-	}
-	return line + strspn(line, " \t");
+	length = strlen(parsed->text);
+	if (append_value(parsed, line, " error=") ||
+	    append_value(parsed, line, " err="))
+		parsed->error = parsed->text + length +
+		    strspn(parsed->text + length, ": ");
 }
 
 static void
 parse_line(struct parsed_line *parsed, const char *line)
 {
-	static const char *const fatal[] = { "error:", "error while ", "panic:",
-		"fatal error:", "fatal:", "what():" };
-	char level;
+	struct log_event event;
 
-	parsed->level = LINE_OTHER;
-	parsed->is_structured = false;
+	log_event_parse(&event, line);
+	parsed->level = log_event_get_level(&event);
+	parsed->is_structured = (event.traits & LOG_STRUCTURED) != 0;
 	parsed->text[0] = '\0';
-	if (str_has_prefix(line, "time=") && strstr(line, " level=") != NULL) {
-		parse_structured(parsed, line);
-		return;
-	}
-	line = skip_prefix(line, &level);
-	str_clip(parsed->text, sizeof(parsed->text), line);
-	if (level == 'D' || level == 'W' || str_has_prefix(line, "[GIN]") ||
-	    has_word(line, "warn warning") || line[0] == '\0')
-		return;
-	if (has_word(line, "failed failure cannot couldn unable denied") ||
-	    known_error_match_log(line) != NULL)
-		parsed->level = LINE_FAILURE;
-	if (level == 'E' || has_word(line, "error exception fatal invalid") ||
-	    strstr(line, "Error: ") != NULL)
-		parsed->level = LINE_ERROR;
-	if (strcasestr(line, "assert") != NULL && parsed->level != LINE_OTHER)
-		parsed->level = LINE_FATAL;
-	for (size_t i = 0; i < ARRAY_SIZE(fatal); i++)
-		if (strncasecmp(line, fatal[i], strlen(fatal[i])) == 0)
-			parsed->level = LINE_FATAL;
+	parsed->error = NULL;
+	if (parsed->is_structured)
+		extract_message(parsed, line);
+	else
+		str_clip(parsed->text, sizeof(parsed->text), event.message);
 }
 
-static enum line_level
+static enum log_event_level
 get_level(const struct exam_line *record, bool *is_classified)
 {
 	struct parsed_line parsed;
 
 	parse_line(&parsed, record->text);
 	*is_classified = known_error_match_log(parsed.text) != NULL;
-	return record->of_manager ? LINE_OTHER : parsed.level;
+	return record->of_manager ? LOG_LINE_OTHER : parsed.level;
 }
 
-/* The status must be a whole word, because a duration can start with 200. */
-static bool
-is_successful_request(const char *line)
-{
-	return (strstr(line, " 200 ") != NULL ||
-	    str_has_suffix(line, " 200")) && strstr(line, " POST ") != NULL &&
-	    strstr(line, "/api/show") == NULL;
-}
-
-/* Return the index of the first record after the last successful request. */
+/*
+ * Return the index of the first record after the last successful request.  vLLM
+ * logs the status 200 at the start of a stream, even if its engine has died.
+ */
 static size_t
 find_start(const struct examination *exam)
 {
-	size_t start = exam->log_count;
+	struct log_event event;
+	bool is_dead = false;
+	size_t start = 0;
 
-	while (start > 0 && !is_successful_request(exam->log[start - 1].text))
-		start--;
+	for (size_t i = 0; i < exam->log_count; i++) {
+		log_event_parse(&event, exam->log[i].text);
+		if (event.kind == LOG_EVENT_ENGINE_DEAD)
+			is_dead = true;
+		else if (event.kind == LOG_EVENT_LISTENING)
+			is_dead = false;
+		else if ((event.traits & LOG_SERVED) != 0 && !is_dead)
+			start = i + 1;
+	}
 	return start;
 }
 
@@ -200,20 +138,20 @@ static size_t
 choose_in_group(const struct examination *exam, size_t start, size_t last)
 {
 	size_t best = last, previous = last;
-	enum line_level level;
+	enum log_event_level level;
 	int score, best_score = 0;
 	bool is_classified;
 
 	for (size_t i = last + 1; i-- > start && previous - i <= GAP_LINES;) {
 		level = get_level(&exam->log[i], &is_classified);
-		if (level < LINE_FAILURE)
+		if (level < LOG_LINE_FAILURE)
 			continue;
 		previous = i;
-		score = level == LINE_FATAL ? 4 + is_classified :
-		    is_classified ? 3 : level == LINE_ERROR ? 2 : 1;
+		score = level == LOG_LINE_FATAL ? 4 + is_classified :
+		    is_classified ? 3 : level == LOG_LINE_ERROR ? 2 : 1;
 		/* Of two fatal lines, the earlier may be from another run. */
 		if (score > best_score ||
-		    (score == best_score && level != LINE_FATAL)) {
+		    (score == best_score && level != LOG_LINE_FATAL)) {
 			best = i;
 			best_score = score;
 		}
@@ -243,7 +181,7 @@ find_exception(const struct examination *exam, size_t start)
 	    exam->log_count - i <= SHUTDOWN_LINES;) {
 		if (traceback_is_exception(exam->log[i].text))
 			return &exam->log[traceback_find_cause(exam, start, i)];
-		if (get_level(&exam->log[i], &is_classified) == LINE_FATAL)
+		if (get_level(&exam->log[i], &is_classified) == LOG_LINE_FATAL)
 			break;
 	}
 	return NULL;
@@ -257,19 +195,15 @@ static const struct exam_line *
 find_gpu_error(const struct examination *exam, size_t start)
 {
 	const struct exam_line *found = NULL;
-	const char *text;
+	struct log_event event;
 
 	for (size_t i = exam->log_count; i-- > start &&
 	    exam->log_count - i <= TRACE_LINES;) {
-		text = exam->log[i].text;
-		if (strstr(text, "[GIN]") != NULL ||
-		    strcasestr(text, "listening on") != NULL ||
-		    strstr(text, "Application startup complete") != NULL ||
-		    strstr(text, "inference compute") != NULL ||
-		    strstr(text, "load_tensors:") != NULL)
+		log_event_parse(&event, exam->log[i].text);
+		if ((event.traits & LOG_PROGRESS) != 0)
 			break;
-		if (advice_concerns_gpu(exam, known_error_match_log(text)) &&
-		    !gpu_log_may_quote_client(text))
+		if ((event.traits & LOG_CLIENT) == 0 && advice_concerns_gpu(
+		    exam, known_error_match_log(event.message)))
 			found = &exam->log[i];
 		else if (found != NULL)
 			break;
@@ -285,7 +219,7 @@ find_final_crash(const struct examination *exam, size_t start)
 
 	for (size_t i = exam->log_count; i-- > start &&
 	    exam->log_count - i <= GAP_LINES;)
-		if (get_level(&exam->log[i], &is_classified) == LINE_FATAL)
+		if (get_level(&exam->log[i], &is_classified) == LOG_LINE_FATAL)
 			return &exam->log[i];
 	return NULL;
 }
@@ -297,7 +231,7 @@ find_fatal_record(const struct examination *exam)
 	const struct exit_record *exit = &exam->exit;
 	size_t start = find_start(exam);
 	const struct exam_line *exception = find_exception(exam, start);
-	enum line_level level;
+	enum log_event_level level;
 	bool is_classified;
 
 	if (exit->signal == SIGKILL || exit->signal == SIGTERM)
@@ -309,8 +243,8 @@ find_fatal_record(const struct examination *exam)
 		return find_final_crash(exam, start);
 	for (size_t i = exam->log_count; i-- > start;) {
 		level = get_level(&exam->log[i], &is_classified);
-		if (level >= LINE_FAILURE && exam->log_count - i <=
-		    get_reach(exit, level == LINE_FATAL, is_classified))
+		if (level >= LOG_LINE_FAILURE && exam->log_count - i <=
+		    get_reach(exit, level == LOG_LINE_FATAL, is_classified))
 			return &exam->log[choose_in_group(exam, start, i)];
 	}
 	return find_gpu_error(exam, start);
@@ -326,7 +260,8 @@ has_request_error(const struct examination *exam,
 
 	return exam->symptoms.has_logged_failures && error != NULL &&
 	    (error == known_error_match_log(parsed->text) ||
-	    error == known_error_match_response(parsed->text, 0));
+	    error == known_error_match_response(parsed->error != NULL ?
+	    parsed->error : parsed->text, 0));
 }
 
 /* Return the record that best explains the errors of a running server. */
@@ -345,22 +280,23 @@ find_recent_record(const struct examination *exam)
 	for (size_t i = exam->log_count; i-- > start;) {
 		record = &exam->log[i];
 		parse_line(&parsed, record->text);
-		/* The log has the whole of a response that was truncated. */
-		if (parsed.level == LINE_NOTICE && error[0] != '\0' &&
-		    strstr(parsed.text, head) != NULL)
-			parsed.level = LINE_ERROR;
-		/* Ollama logs most failed loads at the level INFO. */
-		if (parsed.level == LINE_NOTICE &&
-		    has_request_error(exam, &parsed))
-			parsed.level = LINE_FATAL;
-		if (record->of_manager || parsed.level < LINE_FAILURE)
+		if (parsed.level == LOG_LINE_OTHER && parsed.error != NULL) {
+			/* The log has the whole of a truncated response. */
+			if (error[0] != '\0' &&
+			    strstr(parsed.text, head) != NULL)
+				parsed.level = LOG_LINE_ERROR;
+			/* Ollama logs most failed loads at the level INFO. */
+			else if (has_request_error(exam, &parsed))
+				parsed.level = LOG_LINE_FATAL;
+		}
+		if (record->of_manager || parsed.level < LOG_LINE_FAILURE)
 			continue;
 		if (newest_ms == 0)
 			newest_ms = record->at_ms;
 		if (newest_ms - record->at_ms > RECENT_MS)
 			break;
 		score = known_error_match_log(parsed.text) != NULL ? 3 :
-		    parsed.level == LINE_FATAL ? 2 : parsed.level == LINE_ERROR;
+		    parsed.level == LOG_LINE_FATAL ? 2 : parsed.level == LOG_LINE_ERROR;
 		/* A broken server also logs errors that fail no request. */
 		if (has_request_error(exam, &parsed))
 			score = 4;
@@ -389,22 +325,17 @@ find_manager_record(const struct examination *exam)
 		return NULL;
 	for (size_t i = 0; i < exam->log_count; i++)
 		if (exam->log[i].of_manager && (found == NULL ||
-		    !has_word(found->text, "failed")))
+		    strcasestr(found->text, "failed") == NULL))
 			found = &exam->log[i];
 	return found;
 }
 
-/* Servers that log prompts do so after a label. */
 static bool
 may_have_prompt(const struct examination *exam)
 {
-	static const char *const labels[] = { "request:", "prompt:", "prompt=",
-		" POST " };
-
 	for (size_t i = 0; i < exam->log_count; i++)
-		for (size_t j = 0; j < ARRAY_SIZE(labels); j++)
-			if (strstr(exam->log[i].text, labels[j]) != NULL)
-				return true;
+		if (log_event_has_trait(exam->log[i].text, LOG_CLIENT))
+			return true;
 	return !exam->log_is_from_startup;
 }
 
@@ -435,12 +366,11 @@ message_quote_line(char quote[QUOTE_BYTES], const char *line,
 {
 	struct parsed_line parsed = { .text = "" };
 
-	/* A container's line has a time in front of the server's own. */
-	if (strstr(line, "level=") == NULL ||
-	    !append_value(&parsed, line, " msg="))
+	/* Even a structured line without a time may have other keys. */
+	if (strstr(line, "level=") != NULL)
+		extract_message(&parsed, line);
+	if (parsed.text[0] == '\0')
 		parse_line(&parsed, line);
-	else if (!append_value(&parsed, line, " error="))
-		(void)append_value(&parsed, line, " err=");
 	quote_make(quote, parsed.text, QUOTE_UNKNOWN, exam);
 }
 

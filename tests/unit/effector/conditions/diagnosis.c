@@ -120,6 +120,9 @@ an_error_must_be_near_the_end_of_the_run(void)
 	VARY_TEXT("failed", logs("failed\na POST /v1 2000", 0));
 	VARY_TEXT("failed", logs("failed\na GET /v1 200", 0));
 	VARY_TEXT("failed", logs("failed\na POST /api/show 200", 0));
+	VARY_TEXT("", logs("failed\n\"POST /v1 HTTP/1.1\" 200 OK", 0));
+	VARY_TEXT("failed", logs("failed\n\"POST /tokenize HTTP/1.1\" 200", 0));
+	VARY_TEXT("failed", logs("failed\n\"POST /v1 HTTP/1.1\" 502 200 ", 0));
 	/* A program that fails at once needs no particular words. */
 	VARY_TEXT("b", logs("a\nb", 0), log_at(0, "c", true),
 	    exam.exit.status = 1);

@@ -1,4 +1,5 @@
 /* The lines and the cursor of each kind of log. */
+#include "serverlog/log_event.h"
 #include "tests/unit/effector/conditions/scene.h"
 
 #include <sys/stat.h>
@@ -113,13 +114,15 @@ long_logs_are_cut(void)
 static void
 successful_polls_can_be_hidden(void)
 {
-	CHECK(true, log_tail_is_poll("12 | 200 | 404 | HEAD \"/\""));
-	CHECK(true, log_tail_is_poll("abc 1234 GET /a 200"));
-	CHECK(true, log_tail_is_poll("x update_slots: all slots are idle"));
-	CHECK(false, log_tail_is_poll("GET /a 404 200"));
-	CHECK(false, log_tail_is_poll("POST /a 200"));
-	CHECK(false, log_tail_is_poll("GET a /a 200"));
-	CHECK(false, log_tail_is_poll("GET /a 200ms"));
+	CHECK(true, log_event_has_trait("12 | 200 | 404 | HEAD \"/\"",
+	    LOG_POLL));
+	CHECK(true, log_event_has_trait("abc 1234 GET /a 200", LOG_POLL));
+	CHECK(true, log_event_has_trait("x update_slots: all slots are idle",
+	    LOG_POLL));
+	CHECK(false, log_event_has_trait("GET /a 404 200", LOG_POLL));
+	CHECK(false, log_event_has_trait("POST /a 200", LOG_POLL));
+	CHECK(false, log_event_has_trait("GET a /a 200", LOG_POLL));
+	CHECK(false, log_event_has_trait("GET /a 200ms", LOG_POLL));
 	BASELINE_TEXT("b|c@6", log_file, read_log);
 	VARY_TEXT("b|c@39", write_log("a\n" POLL "b\n" POLL "c\n" POLL),
 	    input.hides_polls = true);

@@ -480,7 +480,30 @@ error_of_direct_requests_is_the_cause(void)
 	}
 }
 
+#define FAILED_LOAD(reason)						\
+	"time=2027-01-01T13:24:58.000Z level=INFO source=sched.go:641 "	\
+	"msg=\"Load failed\" model=/a error=\"llama-server process has " \
+	"terminated: exit status 1: error loading model: " reason "\""
+
+static void
+reason_of_failed_load_is_quoted(void)
+{
+	char unknown[] = FAILED_LOAD("invalid rope type");
+	char known[] = FAILED_LOAD("tensor 'output_norm.weight' not found");
+
+	examine_direct_failure("runner_exited", unknown);
+	CU_ASSERT_EQUAL_FATAL(exam.clue_count, 1);
+	CU_ASSERT_PTR_NOT_NULL(strstr(exam.clues[0].text, "invalid rope type"));
+
+	examine_direct_failure("model_tensor_missing", known);
+	CU_ASSERT_EQUAL_FATAL(exam.clue_count, 1);
+	CU_ASSERT_PTR_NOT_NULL(strstr(exam.clues[0].text, "output_norm"));
+	CU_ASSERT_TRUE(exam.clues[0].survives_restart);
+}
+
 const struct suite_test failure_tests[] = {
+	{ "the reason of a failed load is quoted",
+	    reason_of_failed_load_is_quoted },
 	{ "the error of direct requests is the cause",
 	    error_of_direct_requests_is_the_cause },
 	{ "a clue has the error's name, a summary and the quotation",
