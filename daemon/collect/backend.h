@@ -120,8 +120,8 @@ struct backend_status {
 	int			server;
 	const char		*store;
 	struct llama_context	context;
-	/* The pid of a server in a container, for which "server" is 0. */
-	int			container_server;
+	/* The server is in a container, so its paths and users are not ours. */
+	bool			has_own_paths;
 	/* The part of in_flight that may only be idle connections. */
 	double			presumed;
 	/* The sums over the server's processes; see prompt_cache.h. */

@@ -169,9 +169,7 @@ culprits_watch(struct faults *faults, const double *node,
 	if (culprits->source.list == NULL)
 		return;
 	for (size_t i = 0; i < seen->backend_count; i++)
-		servers = hash_add(servers, (uint64_t)MAX(
-		    seen->backends[i].server,
-		    seen->backends[i].container_server));
+		servers = hash_add(servers, (uint64_t)seen->backends[i].server);
 	/* A new server or model must not look like a server that has grown. */
 	for (size_t i = 0; i < culprits->count; i++) {
 		culprits->watches[i].outdated |= faults->foresight.loads ||

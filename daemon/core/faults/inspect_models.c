@@ -253,7 +253,7 @@ add_backend(struct model_inspection *stock, const struct backend_status *status,
 	if (backend == NULL)
 		return;
 	backend->runtime = runtime_directory;
-	backend->server = status->server;
+	backend->server = status->has_own_paths ? 0 : status->server;
 	COPY(backend->name, status->name);
 	COPY(backend->store, status->store != NULL ? status->store : "");
 	backend->models = status->state != DROVER_BACKEND_STATE_UP ||

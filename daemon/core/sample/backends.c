@@ -586,12 +586,10 @@ sample_work(struct backends *backends, size_t which,
 	status->server = entry->work.server;
 	status->context = entry->work.context;
 	status->store = backend_watch_store(entry->watch, status->server);
-	/* A server in a container knows only the container's paths. */
-	if (entry->has_container || entry->owner.is_container) {
+	status->has_own_paths = entry->has_container ||
+	    entry->owner.is_container;
+	if (status->has_own_paths)
 		status->store = entry->owner.store;
-		status->container_server = status->server;
-		status->server = 0;
-	}
 	status->listens = count->listener_inode != 0;
 	waiting_sample(&entry->waiting, &(struct waiting_input){
 	    .router = router, .status = status, .processes = &entry->report,

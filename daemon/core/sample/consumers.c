@@ -70,8 +70,7 @@ find_backend(const struct process_table *table,
     size_t count)
 {
 	for (size_t i = 0; i < count; i++) {
-		int server = MAX(backends[i].server,
-		    backends[i].container_server);
+		int server = backends[i].server;
 
 		if (server > 0 && (process->pid == server ||
 		    process_table_descends(table, process, server)))

@@ -74,12 +74,13 @@ locate_store(const struct core_services *core, struct model_store *store,
 	const char *path = status->store[0] != '\0' ? status->store :
 	    store->expected;
 	bool other = strcmp(store->backend, status->name) != 0;
+	int server = status->has_own_paths ? 0 : status->server;
 
-	if (other || (status->server != 0 && status->server != store->server)) {
+	if (other || (server != 0 && server != store->server)) {
 		spawn_kill(store->query);
 		store->query = NULL;
 		store->expected[0] = '\0';
-		store->server = status->server;
+		store->server = server;
 		if (store->server != 0)
 			read_environment(store, core->loop);
 	}
