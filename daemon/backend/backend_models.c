@@ -93,6 +93,18 @@ backend_model_next_alias(const char **cursor, char alias[MODEL_ID_BYTES])
 	return length > 0;
 }
 
+bool
+backend_model_has_name(const struct backend_model *model, const char *name)
+{
+	const char *cursor = model->aliases;
+	char alias[MODEL_ID_BYTES];
+
+	while (*cursor != '\0' && backend_model_next_alias(&cursor, alias))
+		if (model_name_same(alias, name))
+			return true;
+	return model_name_same(model->name, name);
+}
+
 static int
 compare_to_name(const void *name, const void *model)
 {

@@ -73,6 +73,9 @@ const char *backend_model_id(const struct backend_model *model);
 /* Copy the alias at *cursor and advance.  Returns false at the end. */
 bool	backend_model_next_alias(const char **cursor,
 	    char alias[MODEL_ID_BYTES]);
+/* Check whether this is the model's name or one of its aliases. */
+bool	backend_model_has_name(const struct backend_model *model,
+	    const char *name);
 
 /* Return the model with exactly this name in a sorted array, or NULL. */
 struct backend_model *backend_model_find(const struct backend_model *models,

@@ -604,20 +604,23 @@ backend_watch_status(struct backend_watch *watch, struct backend_status *status)
 	status->value[BACKEND_METRIC_silent_time] = silent;
 }
 
-bool
-backend_status_serves(const struct backend_status *status, const char *model)
+const struct backend_model *
+backend_status_find(const struct backend_status *status, const char *model)
 {
 	const struct backend_model *found = backend_model_find(status->models,
 	    status->model_count, model);
-	char alias[MODEL_ID_BYTES];
-	const char *cursor;
-	size_t i;
 
-	for (i = 0; found == NULL && i < status->model_count; i++)
-		for (cursor = status->models[i].aliases;
-		    backend_model_next_alias(&cursor, alias);)
-			if (model_name_same(alias, model))
-				found = &status->models[i];
+	for (size_t i = 0; found == NULL && i < status->model_count; i++)
+		if (backend_model_has_name(&status->models[i], model))
+			found = &status->models[i];
+	return found;
+}
+
+bool
+backend_status_serves(const struct backend_status *status, const char *model)
+{
+	const struct backend_model *found = backend_status_find(status, model);
+
 	return found != NULL && found->state == DROVER_MODEL_STATE_LOADED;
 }
 

@@ -42,16 +42,6 @@ struct backend_options {
 	uint64_t		canary_timeout_ms;
 };
 
-#define BACKEND_OUTCOMES_MAX	8
-
-/* How the routed requests for a model have ended; see schedule/evidence.h. */
-struct model_outcomes {
-	char		model[MODEL_NAME_BYTES];
-	int64_t		served_ms, failed_ms;	/* CLOCK_BOOTTIME, or 0 */
-	unsigned int	failures;
-	bool		timed_out;
-};
-
 enum backend_count {
 	BACKEND_COUNT_REQUESTS,
 	BACKEND_COUNT_TOKENS,
@@ -110,9 +100,8 @@ struct backend_status {
 	/* Time of a good response after nonsense_ms. */
 	int64_t			sense_ms;
 	const char		*nonsense_model;	/* may be NULL */
-	/* The models that were used most recently. */
-	const struct model_outcomes *outcomes;
-	size_t			outcome_count;
+	/* What has happened to the models, or NULL; see replicas/record.h. */
+	const struct replica_records *records;
 	double			routed;		/* requests in flight */
 	/* Changes whenever the engine makes progress; NaN if not reported. */
 	double			steps;
@@ -250,6 +239,9 @@ void	backend_watch_status(struct backend_watch *watch,
  */
 void	backend_watch_clients(const struct backend_watch *watch,
 	    struct client_count *count);
+/* Return the model that has this name or alias, or NULL. */
+const struct backend_model *backend_status_find(
+	    const struct backend_status *status, const char *model);
 /* Return true if the model is loaded. */
 bool	backend_status_serves(const struct backend_status *status,
 	    const char *model);

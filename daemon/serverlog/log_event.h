@@ -2,7 +2,7 @@
 #ifndef DROVER_SERVERLOG_LOG_EVENT_H
 #define DROVER_SERVERLOG_LOG_EVENT_H
 
-#include "serverlog/log_record.h"
+#include "serverlog/request_report.h"
 
 enum log_event_kind {
 	LOG_EVENT_NONE,
@@ -50,7 +50,7 @@ enum log_trait {
 	LOG_STRUCTURED = 0x1,	/* it has the form KEY=VALUE KEY="VALUE" */
 	LOG_ROUTINE = 0x2,	/* Ollama's runner logs it for any request */
 	LOG_POLL = 0x4,		/* a successful GET or HEAD */
-	LOG_SERVED = 0x8,	/* a successful POST that may have run a model */
+	LOG_SERVED = 0x8,	/* a good POST that may have run a model */
 	LOG_CLIENT = 0x10,	/* it or its neighbours may quote a client */
 	LOG_PROGRESS = 0x20,	/* the server has survived any earlier error */
 	LOG_BANNER = 0x40,	/* it is among llama-server's first lines */

@@ -16,10 +16,10 @@ log_tasks_remove(struct log_tasks *tasks, struct log_task *task)
 
 void
 log_tasks_move(struct log_tasks *tasks, struct log_task *task,
-    struct log_record *record)
+    struct request_report *record)
 {
 	/* A runner logs the size of a prompt before it rejects it. */
-	record->prompt_tokens = task->result == LOG_RESULT_CLIENT_ERROR ?
+	record->prompt_tokens = task->result == REPORT_CLIENT_ERROR ?
 	    NAN : task->prompt_tokens;
 	if (task->prompt_tokens >= task->read_tokens)
 		record->cached_tokens = task->prompt_tokens - task->read_tokens;
@@ -30,7 +30,7 @@ log_tasks_move(struct log_tasks *tasks, struct log_task *task,
 	record->result = task->result;
 	record->error = task->error;
 	record->has_server_error = task->error != NULL &&
-	    task->result == LOG_RESULT_FAILED;
+	    task->result == REPORT_FAILED;
 	if (task->sent_tokens > task->context_tokens) {
 		record->sent_tokens = task->sent_tokens;
 		record->kept_tokens = task->context_tokens;
@@ -101,10 +101,10 @@ set_error(struct log_task *task, const char *text, bool has_launched)
 
 	if (!has_launched || is_of_request) {
 		task->error = is_of_request ? error : NULL;
-		task->result = LOG_RESULT_CLIENT_ERROR;
+		task->result = REPORT_CLIENT_ERROR;
 		return;
 	}
-	task->result = LOG_RESULT_FAILED;
+	task->result = REPORT_FAILED;
 	task->error = error;
 }
 
@@ -152,7 +152,7 @@ log_tasks_apply(struct log_tasks *tasks, const struct log_event *event,
 	case LOG_EVENT_TASK_CANCEL:
 		if (!isnan(task->output_tokens))
 			return NULL;
-		task->result = LOG_RESULT_CANCELLED;
+		task->result = REPORT_CANCELLED;
 		break;
 	case LOG_EVENT_TASK_ERROR:
 		set_error(task, event->text, task->start.line != now.line);

@@ -17,7 +17,7 @@ struct log_task {
 	int64_t			 id;
 	struct log_moment	 start, end;
 	int64_t			 seen_ms;	/* its latest line */
-	enum log_result		 result;
+	enum report_outcome		 result;
 	const struct known_error *error;
 	double			 prompt_tokens, read_tokens, output_tokens;
 	double			 prompt_ms, generation_ms;
@@ -39,6 +39,6 @@ struct log_task *log_tasks_apply(struct log_tasks *tasks,
 void	log_tasks_remove(struct log_tasks *tasks, struct log_task *task);
 /* Copy a task's figures to a record, and remove the task. */
 void	log_tasks_move(struct log_tasks *tasks, struct log_task *task,
-	    struct log_record *record);
+	    struct request_report *record);
 
 #endif

@@ -25,20 +25,21 @@ get_pending(struct log_tracker *tracker, size_t i)
 	return &tracker->pending[(tracker->first + i) % LOG_PENDING_MAX];
 }
 
-static enum log_result
+static enum report_outcome
 classify_status(int status)
 {
 	if (status == STATUS_CLIENT_LEFT)
-		return LOG_RESULT_CANCELLED;
+		return REPORT_CANCELLED;
 	if (status / 100 == 4 || status == STATUS_NOT_IMPLEMENTED)
-		return LOG_RESULT_CLIENT_ERROR;
-	return status >= 500 ? LOG_RESULT_FAILED : LOG_RESULT_SERVED;
+		return REPORT_CLIENT_ERROR;
+	return status >= 500 ? REPORT_FAILED : REPORT_SERVED;
 }
 
 static void
-confirm_failure(const struct log_tracker *tracker, struct log_record *record)
+confirm_failure(const struct log_tracker *tracker,
+    struct request_report *record)
 {
-	record->result = LOG_RESULT_FAILED;
+	record->result = REPORT_FAILED;
 	record->has_server_error = true;
 	if (known_error_outranks(tracker->error, record->error))
 		record->error = tracker->error;
@@ -54,15 +55,15 @@ get_work_ms(const struct log_task *task)
 static bool
 can_belong(const struct log_task *task, const struct log_pending *request)
 {
-	const struct log_record *record = &request->entry.record;
+	const struct request_report *record = &request->entry.record;
 	double duration_ms = record->duration_ms;
 
-	if (request->has_task || record->kind != LOG_RECORD_REQUEST ||
+	if (request->has_task || record->kind != REPORT_OF_REQUEST ||
 	    task->start.ms < request->start_ms)
 		return false;
-	if (task->result == LOG_RESULT_CLIENT_ERROR)
+	if (task->result == REPORT_CLIENT_ERROR)
 		return record->status >= 400;
-	if (classify_status(record->status) == LOG_RESULT_CLIENT_ERROR)
+	if (classify_status(record->status) == REPORT_CLIENT_ERROR)
 		return false;
 	if (log_path_embeds(record->path))
 		return record->status >= 400 && isnan(task->output_tokens);
@@ -75,7 +76,7 @@ can_belong(const struct log_task *task, const struct log_pending *request)
 static void
 charge_load(struct log_tracker *tracker, struct log_pending *request)
 {
-	struct log_record *record = &request->entry.record;
+	struct request_report *record = &request->entry.record;
 
 	/* The time of a load is rounded to 10 ms. */
 	if (!(tracker->load.ms > 0) ||
@@ -90,8 +91,8 @@ static void
 attach_task(struct log_tracker *tracker, struct log_pending *request,
     struct log_task *task)
 {
-	struct log_record *record = &request->entry.record;
-	const struct log_record before = *record;
+	struct request_report *record = &request->entry.record;
+	const struct request_report before = *record;
 	bool has_ended = task->end.line != 0;
 
 	if (tracker->load.end.line != 0 &&
@@ -111,12 +112,12 @@ attach_task(struct log_tracker *tracker, struct log_pending *request,
 		    fmax(record->prompt_ms, 0) - record->generation_ms));
 	if (!has_ended) {
 		/* Ollama logs a killed runner only at the next request. */
-		record->result = LOG_RESULT_FAILED;
+		record->result = REPORT_FAILED;
 		record->has_server_error =
 		    tracker->dead_ms >= request->start_ms;
-	} else if (record->result == LOG_RESULT_SERVED)
+	} else if (record->result == REPORT_SERVED)
 		record->result = classify_status(record->status);
-	if (record->result == LOG_RESULT_FAILED && before.has_server_error) {
+	if (record->result == REPORT_FAILED && before.has_server_error) {
 		record->has_server_error = true;
 		if (known_error_outranks(before.error, record->error))
 			record->error = before.error;
@@ -138,7 +139,7 @@ claim_ended_task(struct log_tracker *tracker, struct log_pending *request,
 			continue;
 		/* Until then, another request is more likely to claim it. */
 		if (!is_last_chance &&
-		    has_failed != (task->result != LOG_RESULT_SERVED))
+		    has_failed != (task->result != REPORT_SERVED))
 			continue;
 		if (best == NULL || get_work_ms(task) > get_work_ms(best))
 			best = task;
@@ -154,16 +155,16 @@ claim_ended_task(struct log_tracker *tracker, struct log_pending *request,
 static void
 claim_left_task(struct log_tracker *tracker, struct log_pending *request)
 {
-	struct log_record *record = &request->entry.record;
+	struct request_report *record = &request->entry.record;
 	struct log_task *task;
 
-	if (record->kind != LOG_RECORD_REQUEST ||
+	if (record->kind != REPORT_OF_REQUEST ||
 	    log_path_embeds(record->path) || record->status >= 400)
 		return;
 	for (size_t i = 0; !request->has_task && i < tracker->tasks.count;
 	    i++) {
 		task = &tracker->tasks.list[i];
-		if (task->end.line == 0 || task->result != LOG_RESULT_SERVED ||
+		if (task->end.line == 0 || task->result != REPORT_SERVED ||
 		    llabs(task->end.ms - request->end.ms) >
 		    tracker->slack_ms + SWAP_MS)
 			continue;
@@ -178,9 +179,9 @@ static bool
 is_beside_preload(const struct log_tracker *tracker,
     const struct log_task *task, const struct log_pending *request)
 {
-	const struct log_record *record = &request->entry.record;
+	const struct request_report *record = &request->entry.record;
 
-	return record->result == LOG_RESULT_SERVED && record->load_ms > 0 &&
+	return record->result == REPORT_SERVED && record->load_ms > 0 &&
 	    request->end.ms - tracker->load.end.ms < EMPTY_MS &&
 	    task->start.line < tracker->load.end.line;
 }
@@ -189,12 +190,12 @@ is_beside_preload(const struct log_tracker *tracker,
 static void
 claim_dead_task(struct log_tracker *tracker, struct log_pending *request)
 {
-	const struct log_record *record = &request->entry.record;
+	const struct request_report *record = &request->entry.record;
 	struct log_task *task;
 
 	/* Among other tasks, this could be a request without a prompt. */
-	if (record->result == LOG_RESULT_CANCELLED || (record->result ==
-	    LOG_RESULT_SERVED && record->duration_ms < tracker->slack_ms))
+	if (record->result == REPORT_CANCELLED || (record->result ==
+	    REPORT_SERVED && record->duration_ms < tracker->slack_ms))
 		return;
 	for (size_t i = 0; i < tracker->tasks.count; i++) {
 		task = &tracker->tasks.list[i];
@@ -210,10 +211,10 @@ claim_dead_task(struct log_tracker *tracker, struct log_pending *request)
 static void
 claim_embeddings(struct log_tracker *tracker, struct log_pending *request)
 {
-	struct log_record *record = &request->entry.record;
+	struct request_report *record = &request->entry.record;
 
 	if (!log_path_embeds(record->path) || tracker->embedded_tokens == 0 ||
-	    record->result == LOG_RESULT_CLIENT_ERROR)
+	    record->result == REPORT_CLIENT_ERROR)
 		return;
 	record->prompt_tokens = fmax(record->prompt_tokens, 0) +
 	    tracker->embedded_tokens;
@@ -224,7 +225,7 @@ claim_embeddings(struct log_tracker *tracker, struct log_pending *request)
 static void
 claim_truncation(struct log_tracker *tracker, struct log_pending *request)
 {
-	struct log_record *record = &request->entry.record;
+	struct request_report *record = &request->entry.record;
 	struct log_truncation *cut = tracker->truncations;
 
 	for (size_t i = 0; i < LOG_TRUNCATIONS_MAX; i++, cut++) {
@@ -244,10 +245,10 @@ claim_truncation(struct log_tracker *tracker, struct log_pending *request)
 static bool
 lacks_task(const struct log_tracker *tracker, const struct log_pending *request)
 {
-	const struct log_record *record = &request->entry.record;
+	const struct request_report *record = &request->entry.record;
 
 	return tracker->status.has_tokens && !request->has_task &&
-	    record->result == LOG_RESULT_SERVED &&
+	    record->result == REPORT_SERVED &&
 	    !log_path_embeds(record->path);
 }
 
@@ -255,7 +256,7 @@ lacks_task(const struct log_tracker *tracker, const struct log_pending *request)
 static bool
 is_empty(const struct log_tracker *tracker, const struct log_pending *request)
 {
-	const struct log_record *record = &request->entry.record;
+	const struct request_report *record = &request->entry.record;
 
 	return lacks_task(tracker, request) &&
 	    (strcmp(record->path, "/api/generate") == 0 ||
@@ -276,7 +277,7 @@ finish_oldest(struct log_tracker *tracker)
 		claim_embeddings(tracker, request);
 	/* Its task looks cancelled or served. */
 	if (request->has_invalid_call) {
-		entry->record.result = LOG_RESULT_FAILED;
+		entry->record.result = REPORT_FAILED;
 		entry->record.has_server_error = entry->has_run = true;
 	}
 	if (lacks_task(tracker, request))
@@ -285,7 +286,7 @@ finish_oldest(struct log_tracker *tracker)
 		claim_truncation(tracker, request);
 	else if (!entry->record.has_server_error)
 		entry->blob = 0;
-	if (entry->is_marked && entry->record.kind == LOG_RECORD_REQUEST) {
+	if (entry->is_marked && entry->record.kind == REPORT_OF_REQUEST) {
 		tracker->status.marked++;
 		tracker->status.marked_errors += entry->record.status >= 400;
 	} else if (!entry->is_marked && !is_empty(tracker, request))
@@ -346,11 +347,11 @@ static void
 judge_request(struct log_tracker *tracker, struct log_pending *request)
 {
 	struct log_entry *entry = &request->entry;
-	struct log_record *record = &entry->record;
+	struct request_report *record = &entry->record;
 	int64_t since_ms = MAX(request->start_ms, 1);
 	bool has_crashed = tracker->crash_ms >= since_ms;
 
-	if (record->result == LOG_RESULT_CLIENT_ERROR)
+	if (record->result == REPORT_CLIENT_ERROR)
 		return;
 	if (tracker->invalid_call_ms >= MAX(since_ms,
 	    tracker->now.ms - tracker->slack_ms - SWAP_MS) &&
@@ -358,8 +359,8 @@ judge_request(struct log_tracker *tracker, struct log_pending *request)
 		request->has_invalid_call = true;
 		tracker->invalid_call_ms = 0;
 	}
-	entry->has_run = record->result == LOG_RESULT_SERVED || has_crashed;
-	if (record->result == LOG_RESULT_SERVED) {
+	entry->has_run = record->result == REPORT_SERVED || has_crashed;
+	if (record->result == REPORT_SERVED) {
 		/* Another model's stream outlives the crash. */
 		if (has_crashed &&
 		    tracker->now.ms - tracker->crash_ms < FAILURE_MS)
@@ -367,8 +368,8 @@ judge_request(struct log_tracker *tracker, struct log_pending *request)
 	} else if (tracker->cancellations > 0 &&
 	    tracker->cancel_ms >= since_ms) {
 		tracker->cancellations--;
-		record->result = LOG_RESULT_CANCELLED;
-	} else if (record->result == LOG_RESULT_FAILED &&
+		record->result = REPORT_CANCELLED;
+	} else if (record->result == REPORT_FAILED &&
 	    MAX(tracker->error_ms, tracker->dead_ms) >= since_ms) {
 		if (tracker->error_ms < since_ms)
 			tracker->error = NULL;
@@ -405,7 +406,7 @@ static void
 add_request(struct log_tracker *tracker, const struct log_event *event)
 {
 	struct log_pending *request;
-	struct log_record *record;
+	struct request_report *record;
 
 	if (tracker->pending_count == LOG_PENDING_MAX)
 		finish_oldest(tracker);
@@ -426,7 +427,7 @@ add_request(struct log_tracker *tracker, const struct log_event *event)
 	record->duration_ms = event->ms;
 	str_set(record->client, sizeof(record->client), event->client);
 	if (event->kind == LOG_EVENT_PULL) {
-		record->kind = LOG_RECORD_PULL;
+		record->kind = REPORT_OF_PULL;
 		return;
 	}
 	record->load_ms = 0;
@@ -451,13 +452,13 @@ explain_pull(struct log_tracker *tracker)
 	for (size_t i = tracker->pending_count;
 	    tracker->pull_error != PULL_ERROR_NONE && i-- > 0;) {
 		pull = get_pending(tracker, i);
-		if (pull->entry.record.kind != LOG_RECORD_PULL ||
+		if (pull->entry.record.kind != REPORT_OF_PULL ||
 		    pull->entry.record.pull_error != PULL_ERROR_NONE ||
 		    tracker->pull_error_ms > pull->end.ms + SWAP_MS ||
 		    tracker->pull_error_ms < MAX(pull->start_ms,
 		    pull->end.ms - 40 * MS_PER_S))
 			continue;
-		pull->entry.record.result = LOG_RESULT_FAILED;
+		pull->entry.record.result = REPORT_FAILED;
 		pull->entry.record.pull_error = tracker->pull_error;
 		tracker->pull_error = PULL_ERROR_NONE;
 	}
@@ -469,7 +470,7 @@ emit_task(struct log_tracker *tracker, struct log_task *task)
 {
 	struct log_entry entry = { .record = log_wire_empty_record(),
 		.position = tracker->position, .has_run = true };
-	struct log_record *record = &entry.record;
+	struct request_report *record = &entry.record;
 	bool has_error = tracker->error_ms >= task->start.ms;
 	bool is_child = task->is_child;
 
@@ -478,9 +479,9 @@ emit_task(struct log_tracker *tracker, struct log_task *task)
 	    fmax((double)(tracker->now.ms - task->start.ms), 0) :
 	    get_work_ms(task);
 	log_tasks_move(&tracker->tasks, task, record);
-	if (record->result == LOG_RESULT_FAILED && has_error)
+	if (record->result == REPORT_FAILED && has_error)
 		confirm_failure(tracker, record);
-	if (record->result == LOG_RESULT_SERVED && isnan(record->output_tokens))
+	if (record->result == REPORT_SERVED && isnan(record->output_tokens))
 		record->output_tokens = 0;
 	if (!is_child)
 		tracker->emit(tracker->context, &entry);
@@ -495,7 +496,7 @@ end_task(struct log_tracker *tracker, struct log_task *task)
 		emit_task(tracker, task);
 		return;
 	}
-	if (task->result == LOG_RESULT_SERVED && isnan(task->output_tokens)) {
+	if (task->result == REPORT_SERVED && isnan(task->output_tokens)) {
 		tracker->embedded_tokens += fmax(task->prompt_tokens, 0);
 		log_tasks_remove(&tracker->tasks, task);
 		return;
@@ -505,7 +506,7 @@ end_task(struct log_tracker *tracker, struct log_task *task)
 		if (!can_belong(task, request))
 			continue;
 		/* All lines of a short task can follow that of its request. */
-		if (task->result == LOG_RESULT_SERVED ?
+		if (task->result == REPORT_SERVED ?
 		    request->entry.record.status < 400 &&
 		    task->end.ms <= request->end.ms + SWAP_MS :
 		    task->start.line < request->end.line) {
@@ -524,22 +525,22 @@ may_match(struct log_tracker *tracker, const char *text)
 
 /* An error can follow the line of the request that it has failed. */
 static void
-explain_late(struct log_tracker *tracker, enum log_result result)
+explain_late(struct log_tracker *tracker, enum report_outcome result)
 {
 	struct log_pending *last;
 
 	if (tracker->pending_count == 0)
 		return;
 	last = get_pending(tracker, tracker->pending_count - 1);
-	if (last->entry.record.kind != LOG_RECORD_REQUEST ||
-	    last->entry.record.result != LOG_RESULT_FAILED ||
+	if (last->entry.record.kind != REPORT_OF_REQUEST ||
+	    last->entry.record.result != REPORT_FAILED ||
 	    last->entry.record.has_server_error ||
 	    tracker->now.ms > last->end.ms + SWAP_MS ||
 	    tracker->load.start.line > last->end.line)
 		return;
 	last->entry.record.result = result;
 	last->entry.blob = 0;
-	if (result == LOG_RESULT_FAILED)
+	if (result == REPORT_FAILED)
 		confirm_failure(tracker, &last->entry.record);
 }
 
@@ -566,12 +567,12 @@ note_error(struct log_tracker *tracker, const struct log_event *event)
 	    known_error_outranks(error, tracker->error))
 		tracker->error = error;
 	tracker->error_ms = tracker->now.ms;
-	explain_late(tracker, LOG_RESULT_FAILED);
+	explain_late(tracker, REPORT_FAILED);
 	if (event->kind != LOG_EVENT_CRASH || is_loading(tracker))
 		return;
 	tracker->crash_ms = tracker->now.ms;
 	while (!tracker->is_ollama && tracker->tasks.count > 0) {
-		tracker->tasks.list[0].result = LOG_RESULT_FAILED;
+		tracker->tasks.list[0].result = REPORT_FAILED;
 		emit_task(tracker, tracker->tasks.list);
 	}
 }
@@ -668,7 +669,7 @@ apply_ollama_event(struct log_tracker *tracker, const struct log_event *event)
 			tracker->cancellations = 0;
 		tracker->cancellations++;
 		tracker->cancel_ms = tracker->now.ms;
-		explain_late(tracker, LOG_RESULT_CANCELLED);
+		explain_late(tracker, REPORT_CANCELLED);
 		break;
 	case LOG_EVENT_INVALID_CALL:
 		note_invalid_call(tracker);

@@ -11,11 +11,11 @@
 	NUMBER(generation_ms) NUMBER(prompt_tokens) NUMBER(cached_tokens) \
 	NUMBER(output_tokens) NUMBER(sent_tokens) NUMBER(kept_tokens)
 
-struct log_record
+struct request_report
 log_wire_empty_record(void)
 {
 #define NUMBER(name)	.name = NAN,
-	return (struct log_record){ NUMBERS(NUMBER) .path = "" };
+	return (struct request_report){ NUMBERS(NUMBER) .path = "" };
 #undef NUMBER
 }
 
@@ -30,7 +30,7 @@ log_wire_pack_position(const struct log_position *position)
 json_t *
 log_wire_pack_entry(const struct log_entry *entry)
 {
-	const struct log_record *record = &entry->record;
+	const struct request_report *record = &entry->record;
 	json_t *object = json_pack("{s:o, s:i, s:i, s:s, s:s, s:b, s:b, s:b, "
 	    "s:s, s:s, s:I, s:I, s:I, s:I, s:b}",
 	    "position", log_wire_pack_position(&entry->position),
@@ -99,7 +99,7 @@ bool
 log_wire_read_entry(struct log_entry *entry, const json_t *object)
 {
 	const char *path = log_path_find(json_get_text(object, "path"));
-	struct log_record *record = &entry->record;
+	struct request_report *record = &entry->record;
 
 	*entry = (struct log_entry){ .record.path = "",
 		.blob = (uint32_t)json_get_integer(object, "blob"),
@@ -107,16 +107,16 @@ log_wire_read_entry(struct log_entry *entry, const json_t *object)
 		.window_ms = get_count(object, "window_ms"),
 		.loading_ms = json_get_integer(object, "loading_ms"),
 		.has_run = json_get_flag(object, "ran") };
-	if (!(get_number(object, "result") < LOG_RESULTS) ||
+	if (!(get_number(object, "result") < REPORT_OUTCOMES) ||
 	    get_count(object, "status") >= 600 || !log_wire_read_position(
 	    &entry->position, json_object_get(object, "position")))
 		return false;
 	if (path != NULL)
 		record->path = path;
 	if (strcmp(record->path, LOG_PATH_PULL) == 0)
-		record->kind = LOG_RECORD_PULL;
+		record->kind = REPORT_OF_PULL;
 	record->ended_ns = entry->position.ns;
-	record->result = (enum log_result)get_count(object, "result");
+	record->result = (enum report_outcome)get_count(object, "result");
 	record->status = (int)get_count(object, "status");
 	log_event_copy_client(record->client, json_get_text(object, "client"));
 	record->is_truncated = json_get_flag(object, "truncated");

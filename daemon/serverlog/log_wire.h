@@ -7,7 +7,7 @@
 
 #include <jansson.h>
 
-#include "serverlog/log_record.h"
+#include "serverlog/request_report.h"
 
 #define LOG_REPORT_BYTES	4096
 /* The follower reports its status at least this often. */
@@ -23,7 +23,7 @@ struct log_position {
 
 /* A record without its model, and the facts from which the core names that. */
 struct log_entry {
-	struct log_record	record;
+	struct request_report	record;
 	struct log_position	position;
 	uint32_t		blob;		/* see model_blob_id(), or 0 */
 	/* With a blob, log_event_hash_name() of its runner's model, or 0. */
@@ -51,7 +51,7 @@ struct log_status {
 };
 
 /* Return a record of which nothing is known. */
-struct log_record log_wire_empty_record(void);
+struct request_report log_wire_empty_record(void);
 
 /* These return new objects. */
 json_t	*log_wire_pack_position(const struct log_position *position);

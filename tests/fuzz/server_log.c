@@ -11,9 +11,9 @@
 #include "tests/fuzz/support.h"
 
 static void
-check_record(const struct log_record *record)
+check_record(const struct request_report *record)
 {
-	REQUIRE(record->result < LOG_RESULTS && record->path != NULL);
+	REQUIRE(record->result < REPORT_OUTCOMES && record->path != NULL);
 	REQUIRE(record->pull_error < PULL_ERRORS && record->model[0] == '\0');
 	REQUIRE(record->client[strspn(record->client,
 	    "0123456789abcdefABCDEF.:")] == '\0');

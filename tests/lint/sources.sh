@@ -38,7 +38,8 @@ floor_of()
 # directory rank above all its modules.  Modules that are joined by commas have the same
 # rank, and must not include each other.
 modules="\
-daemon/core publish sample state serving faults heal optimize notify cluster
+daemon/core publish replicas sample state serving faults heal optimize \
+notify cluster
 daemon/router protocol translate catalog auth engine upstream \
 proxy,cache,batch,transfer handlers report
 console/ui draw data status state view input"

@@ -5,7 +5,6 @@
 #include "core/faults/recovery.h"
 #include "core/servers/hosts.h"
 #include "lib/util.h"
-#include "serverlog/log_record.h"
 
 static void
 detection_reload(void *state)
@@ -113,23 +112,6 @@ test_recoveries(const struct core_services *core)
 }
 
 static void
-add_logged_requests(const struct core_services *core)
-{
-	int64_t offset_ns = core->sample->wall_ns - core->sample->boottime_ns;
-	struct backends *backends = core->backends;
-	const struct backend_entry *entry;
-
-	for (size_t i = 0; i < backends->published; i++) {
-		entry = backends_get_entry(backends, i);
-		for (size_t k = 0; k < entry->log.count; k++)
-			recovery_add_logged(core->faults,
-			    backends->statuses[i].name, &entry->log.records[k],
-			    (entry->log.records[k].ended_ns - offset_ns) /
-			    NS_PER_MS);
-	}
-}
-
-static void
 detection_detect(void *state)
 {
 	struct detection *detection = state;
@@ -138,7 +120,6 @@ detection_detect(void *state)
 		core->backends->statuses, core->backends->published,
 		healing_is_drilled(core->healing) };
 
-	add_logged_requests(core);
 	faults_sample(core->faults, core->sample, &input);
 	clones_update_finding(core->cluster);
 	faults_explain_crashes(core->faults,

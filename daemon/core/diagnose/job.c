@@ -188,16 +188,13 @@ bool
 job_has_failed_since(const struct diagnosis_job *job,
     const struct backend_status *status, int64_t since_ms)
 {
-	const struct backends *backends = job->diagnoser->core->backends;
-	const struct backend_entry *entry = backends_get_entry(backends,
-	    (size_t)(status - backends->statuses));
+	const struct replica_record *record;
 
-	if (entry != NULL && entry->direct_traffic.streak.failed_ms > since_ms)
-		return true;
-	for (size_t i = 0; i < status->outcome_count; i++)
-		if (status->outcomes[i].failed_ms > since_ms &&
-		    concerns_model(job, status->outcomes[i].model))
+	RECORD_EACH(record, status)
+		if ((record->model[0] == '\0' ||
+		    concerns_model(job, record->model)) &&
+		    record_get_history(status, record->model,
+		    OF_ANY).failed_ms > since_ms)
 			return true;
-	return status->canary_errors > 0 && status->canary_ms > since_ms &&
-	    concerns_model(job, status->canary_model);
+	return false;
 }

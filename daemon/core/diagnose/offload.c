@@ -14,7 +14,6 @@
 #include "lib/time_scale.h"
 #include "lib/util.h"
 #include "replica/name.h"
-#include "serverlog/log_record.h"
 #include "text/gpu_use.h"
 
 /*
@@ -503,24 +502,6 @@ raise_finding(struct offload *offload, const struct offload_replica *replica)
 }
 
 static void
-note_use(struct offload *offload, const struct backend_status *status,
-    struct offload_replica *replica, const struct backend_model *model)
-{
-	struct replica_sighting sighting = { .status = status, .model = model,
-		.held_bytes = replica->held_bytes,
-		.now_ns = offload->core->sample->wall_ns };
-	struct progress_row routed;
-
-	if (router_progress_read(offload->core->router, status->name,
-	    model->name, &routed))
-		sighting.routed = &routed;
-	replica_past_read_log(&sighting,
-	    &find_entry(offload->core->backends, status)->log);
-	offload->memory.changed |= replica_past_update(&replica->use,
-	    &sighting);
-}
-
-static void
 watch_replica(struct offload *offload, const struct local_server *server,
     struct offload_replica *replica)
 {
@@ -533,7 +514,9 @@ watch_replica(struct offload *offload, const struct local_server *server,
 
 	replica->is_listed = model != NULL;
 	if (model != NULL)
-		note_use(offload, status, replica, model);
+		offload_memory_note_use(&offload->memory, &replica->use,
+		    record_find(status, model->name), model->memory_bytes > 0 ?
+		    model->memory_bytes : replica->held_bytes);
 	if (model != NULL && model->state == DROVER_MODEL_STATE_LOADED &&
 	    replica->load != 0 && !backend_state_sleeps(status->state)) {
 		if (replica->judged_ms == 0 && replica->setup_due_ms == 0)
@@ -582,6 +565,7 @@ watch_server(struct offload *offload, const struct backend_status *status)
 	struct local_server server = { .status = status,
 		.entry = find_entry(offload->core->backends, status) };
 	const struct backend_model *model = status->models;
+	const struct replica_record *record;
 
 	server.run = hash_add(hash_add(hash_string(offload->boot, status->name),
 	    server.entry->work.inode), server.entry->work.server_start_ticks);
@@ -589,10 +573,8 @@ watch_server(struct offload *offload, const struct backend_status *status)
 		if (model->state == DROVER_MODEL_STATE_LOADED &&
 		    !model->elsewhere && !backend_state_sleeps(status->state))
 			note_load(offload, &server, model);
-	for (size_t i = 0; i < status->outcome_count; i++)
-		add_unseen(offload, status, status->outcomes[i].model);
-	for (size_t i = 0; i < server.entry->log.count; i++)
-		add_unseen(offload, status, server.entry->log.records[i].model);
+	RECORD_EACH(record, status)
+		add_unseen(offload, status, record->model);
 	for (size_t i = 0; i < offload->memory.count; i++)
 		if (is_of(&offload->memory.replicas[i], status))
 			watch_replica(offload, &server,

@@ -14,6 +14,8 @@
 
 #define FILE_VERSION	1
 #define CLOSE_MS	2000
+/* A crash loses at most this much of the time of the last use. */
+#define SAVE_NS		(600 * NS_PER_S)
 
 struct offload_replica *
 offload_memory_find(const struct offload_memory *memory, const char *backend,
@@ -201,4 +203,25 @@ offload_memory_close(struct offload_memory *memory)
 	free(memory->replicas);
 	memory->replicas = NULL;
 	memory->count = memory->capacity = 0;
+}
+
+void
+offload_memory_note_use(struct offload_memory *memory,
+    struct replica_past *past, const struct replica_record *record,
+    double bytes)
+{
+	bool is_new = past->memory_bytes == 0 && bytes > 0;
+
+	if (bytes > 0)
+		past->memory_bytes = bytes;
+	if (record != NULL)
+		past->used_ns = MAX(past->used_ns, record->used_ns);
+	if (record != NULL && record->speed > 0) {
+		is_new |= past->speed == 0;
+		past->speed = record->speed;
+	}
+	if (!is_new && past->used_ns - past->saved_ns < SAVE_NS)
+		return;
+	past->saved_ns = past->used_ns;
+	memory->changed = true;
 }

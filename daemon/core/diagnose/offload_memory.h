@@ -8,12 +8,20 @@
 #include <limits.h>
 
 #include "core/diagnose/offload_judge.h"
-#include "core/sample/replica_past.h"
+#include "core/replicas/record.h"
 #include "process/io_thread.h"
 
 #define OFFLOAD_FILE		"offload.json"
 /* Beyond this number, the replica that was used least recently is dropped. */
 #define OFFLOAD_REPLICAS_MAX	512
+
+/* Every member is 0 while it is unknown.  The times are UNIX times. */
+struct replica_past {
+	int64_t	used_ns;
+	double	speed;		/* tokens per second */
+	double	memory_bytes;
+	int64_t	saved_ns;	/* used_ns when it was last worth storing */
+};
 
 struct offload_replica {
 	/* These members are stored. */
@@ -71,5 +79,12 @@ struct offload_replica *offload_memory_find(const struct offload_memory *memory,
  */
 struct offload_replica *offload_memory_use(struct offload_memory *memory,
 	    const char *backend, const char *url, const char *model);
+/*
+ * Keep a replica's use and its need of memory, which may be NaN.  "record" may
+ * be NULL.
+ */
+void	offload_memory_note_use(struct offload_memory *memory,
+	    struct replica_past *past, const struct replica_record *record,
+	    double bytes);
 
 #endif

@@ -6,6 +6,7 @@
 
 #include "config/backend_kind.h"
 #include "core/publish/row_text.h"
+#include "core/replicas/sources.h"
 #include "core/sample/log_watch.h"
 #include "effector/logs/log_request.h"
 #include "intercept/record.h"
@@ -38,13 +39,8 @@ is_plan_acting(const struct core_services *core, int64_t now_ns)
 static bool
 has_routed_request(const struct backend_status *status)
 {
-	int64_t since_ms = clock_ms(CLOCK_BOOTTIME) - RECENT_MS;
-
-	for (size_t i = 0; i < status->outcome_count; i++)
-		if (MAX(status->outcomes[i].served_ms,
-		    status->outcomes[i].failed_ms) > since_ms)
-			return true;
-	return status->routed > 0;
+	return record_sum_history(status, OF_ROUTER).seen_ms >
+	    status->records->now_ms - RECENT_MS;
 }
 
 static void
@@ -60,7 +56,8 @@ watch_backend(struct bypass *bypass, size_t which, bool has_plan,
 	    !status->first_round;
 	char client[ADDRESS_BYTES] = "";
 	struct direct_sample sample = { .now_ns = now_ns, .client = client,
-		.has_expiry = is_up,
+		.has_renewal = record_sum_history(status, OF_EXPIRY).seen_ms ==
+		    entry->records.now_ms,
 		.has_log = entry->log.state == SERVER_LOG_FOLLOWED,
 		.has_own_use = has_plan || has_routed_request(status),
 		.has_canary = status->canary_wall_ns != use->canary_ns };
@@ -68,9 +65,6 @@ watch_backend(struct bypass *bypass, size_t which, bool has_plan,
 	use->canary_ns = status->canary_wall_ns;
 	if (is_up && !has_plan && count->waiting + count->answered > 0)
 		socket_end_write(&count->active_client, false, client);
-	for (size_t i = 0; i < status->model_count; i++)
-		sample.expires_ns = MAX(sample.expires_ns,
-		    status->models[i].expires_ns);
 	if (use->period.since_ns != 0 || use->suspected_ns != 0)
 		use->is_intercepted = intercept_status_read(
 		    status->name).state == INTERCEPT_ACTIVE;
@@ -269,7 +263,7 @@ follow_log(struct bypass *bypass, size_t which, bool has_plan, int64_t now_ns)
 		    RECENT_MS * NS_PER_MS,
 		.own = { .now_ns = now_ns, .canary_ns = status->canary_wall_ns,
 		    .is_routing = status->routed > 0, .has_plan = has_plan } };
-	const struct log_record *record;
+	const struct request_report *record;
 	unsigned int canaries;
 
 	if (status->state == DROVER_BACKEND_STATE_UP)
@@ -286,10 +280,14 @@ follow_log(struct bypass *bypass, size_t which, bool has_plan, int64_t now_ns)
 	reject_shared_log(bypass, watch, &entry->log);
 	for (size_t i = 0; i < entry->log.count; i++) {
 		record = &entry->log.records[i];
-		if (record->kind == LOG_RECORD_REQUEST)
-			direct_use_count(use, now_ns, record->client,
-			    record->status >= 400);
+		if (record->kind == REPORT_OF_REQUEST)
+			sources_add_logged(&entry->records, status,
+			    core->backends->counts[which].listener_inode,
+			    record);
 	}
+	RECORD_EACH_ENDED(record, status)
+		direct_use_count(use, now_ns, record->client,
+		    record->status >= 400);
 	if (use->period.since_ns != 0) {
 		/* The column log_requests includes routed requests. */
 		canaries = MIN(use->period.canaries, watch->marked);

@@ -1,7 +1,7 @@
 /*
  * Notices clients that call a local backend directly, whose requests the router
  * cannot count, and publishes the table "bypass".  It also follows the servers'
- * logs, and passes their records on to other modules; see sample/server_log.h.
+ * logs, and reports their requests to the records; see replicas/record.h.
  */
 #ifndef DROVER_CORE_BYPASS_H
 #define DROVER_CORE_BYPASS_H

@@ -63,7 +63,7 @@ sample_backend(struct direct *direct, size_t which)
 	const struct backend_status *status = &backends->statuses[which];
 	struct backend_entry *entry = backends_get_entry(backends, which);
 	struct direct_traffic *traffic = &entry->direct_traffic;
-	const struct log_record *record = entry->log.records;
+	const struct request_report *record;
 	struct direct_failures *failures = direct->failures;
 
 	/* The server has been restarted or stopped. */
@@ -71,15 +71,13 @@ sample_backend(struct direct *direct, size_t which)
 		tracker_doubt_streaks(&failures->tracker, status->name,
 		    failures->now_ms);
 	traffic->listener = backends->counts[which].listener_inode;
-	if (entry->log.count > 0)
+	RECORD_EACH_ENDED(record, status) {
 		update_networks(direct->counts);
-	for (size_t i = 0; i < entry->log.count; i++, record++)
-		if (record->kind == LOG_RECORD_REQUEST && direct_counts_add(
-		    direct->counts, traffic, status->name, record))
-			direct_failures_record(failures, &traffic->streak,
-			    status, record);
-	if (direct_failures_check(failures, &traffic->streak, status))
-		backends_test_recovery(backends, which, traffic->streak.model);
+		if (direct_counts_add(direct->counts, traffic, status->name,
+		    record))
+			direct_failures_record(failures, status, record);
+	}
+	direct_failures_check(failures, traffic, status);
 	/* A restart clears has_tokens, so only later requests are evidence. */
 	if (entry->log.has_tokens)
 		traffic->has_served = false;
@@ -107,7 +105,6 @@ direct_sample(void *state)
 	int64_t now_ms = clock_ms(CLOCK_MONOTONIC);
 
 	direct->failures->now_ms = now_ms;
-	direct->failures->boot_ms = clock_ms(CLOCK_BOOTTIME);
 	direct_counts_begin(direct->counts, now_ms,
 	    direct->core->sample->wall_ns);
 	for (size_t i = 0; i < direct->core->backends->published; i++)

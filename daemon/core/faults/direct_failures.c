@@ -9,7 +9,7 @@
 
 static struct request_record
 describe_request(const struct direct_failures *failures,
-    const struct backend_status *status, const struct log_record *record)
+    const struct backend_status *status, const struct request_report *record)
 {
 	return (struct request_record){ .result = RESULT_SERVED,
 		.node = failures->node, .backend = status->name,
@@ -20,7 +20,7 @@ describe_request(const struct direct_failures *failures,
 /* A status alone proves nothing, since invalid requests can get 500 too. */
 static void
 track_failure(struct direct_failures *failures,
-    const struct backend_status *status, const struct log_record *record,
+    const struct backend_status *status, const struct request_report *record,
     unsigned int streak)
 {
 	struct request_record request = describe_request(failures, status,
@@ -31,7 +31,7 @@ track_failure(struct direct_failures *failures,
 		.error = &error, .address = record->client, .direct = true,
 		.confirmed = streak > 0, .streak = streak, .sent = true };
 
-	if (record->error != NULL && record->result == LOG_RESULT_FAILED)
+	if (record->error != NULL && record->result == REPORT_FAILED)
 		COPY(error.name, record->error->name);
 	request.failure = &failure;
 	request.result = streak > 0 ? RESULT_BACKEND_ERROR :
@@ -41,7 +41,7 @@ track_failure(struct direct_failures *failures,
 
 static void
 track_truncation(struct direct_failures *failures,
-    const struct backend_status *status, const struct log_record *record)
+    const struct backend_status *status, const struct request_report *record)
 {
 	struct truncated_prompt prompt = { .model = record->model,
 		.node = failures->node, .backend = status->name,
@@ -53,105 +53,54 @@ track_truncation(struct direct_failures *failures,
 	truncations_record(&failures->truncations, &prompt, failures->now_ms);
 }
 
-static void
-extend_streak(struct direct_streak *streak, const struct log_record *record,
-    int64_t boot_ms)
-{
-	if (boot_ms - streak->failed_ms >= DOUBT_KEEP_MS)
-		streak->confirmed = streak->unconfirmed = 0;
-	streak->failed_ms = boot_ms;
-	streak->status = record->status;
-	model_name_shorten(streak->model, record->model);
-	if (record->has_server_error)
-		streak->confirmed++;
-	else
-		streak->unconfirmed++;
-}
-
 void
 direct_failures_record(struct direct_failures *failures,
-    struct direct_streak *streak, const struct backend_status *status,
-    const struct log_record *record)
+    const struct backend_status *status, const struct request_report *record)
 {
 	struct request_record request = describe_request(failures, status,
 	    record);
 
 	if (record->is_truncated)
 		track_truncation(failures, status, record);
-	if (record->result == LOG_RESULT_SERVED) {
-		streak->confirmed = streak->unconfirmed = 0;
+	if (record->result == REPORT_SERVED) {
 		/* The request may have been for a model that was failing. */
 		if (request.model == NULL)
 			tracker_doubt_streaks(&failures->tracker, status->name,
 			    failures->now_ms);
 		(void)tracker_record(&failures->tracker, &request,
 		    failures->now_ms);
-	} else if (record->result == LOG_RESULT_FAILED) {
-		extend_streak(streak, record, failures->boot_ms);
+	} else if (record->result == REPORT_FAILED) {
 		track_failure(failures, status, record,
-		    record->has_server_error ? streak->confirmed : 0);
-	} else if (record->result == LOG_RESULT_CLIENT_ERROR) {
+		    record->has_server_error ? record->streak : 0);
+	} else if (record->result == REPORT_CLIENT_ERROR) {
 		track_failure(failures, status, record, 0);
 	}
 }
 
-static bool
-concerns_model(const struct direct_streak *streak, const char *model)
-{
-	return streak->model[0] == '\0' ||
-	    model_name_same(streak->model, model);
-}
-
-static bool
-has_routed_success(const struct direct_streak *streak,
-    const struct backend_status *status)
-{
-	for (size_t i = 0; i < status->outcome_count; i++)
-		if (status->outcomes[i].served_ms > streak->failed_ms &&
-		    concerns_model(streak, status->outcomes[i].model))
-			return true;
-	return false;
-}
-
-static void
-confirm_streak(struct direct_failures *failures, struct direct_streak *streak,
-    const struct backend_status *status)
-{
-	struct log_record record = { .status = streak->status, .path = "" };
-
-	COPY(record.model, streak->model);
-	streak->confirmed += streak->unconfirmed;
-	streak->unconfirmed = 0;
-	track_failure(failures, status, &record, streak->confirmed);
-}
-
-bool
+void
 direct_failures_check(struct direct_failures *failures,
-    struct direct_streak *streak, const struct backend_status *status)
+    struct direct_traffic *traffic, const struct backend_status *status)
 {
-	if (streak->confirmed + streak->unconfirmed == 0)
-		return false;
-	if (has_routed_success(streak, status) ||
-	    failures->boot_ms - streak->failed_ms >= DOUBT_KEEP_MS) {
-		streak->confirmed = streak->unconfirmed = 0;
+	int64_t failed_ms = record_sum_history(status, OF_DIRECT).failed_ms;
+	const struct replica_record *record;
+	struct request_history trusted;
+
+	if (failed_ms == traffic->overruled_ms)
+		return;
+	RECORD_EACH(record, status) {
+		if (record_get_history(status, record->model,
+		    OF_DIRECT).failed_ms != failed_ms)
+			continue;
+		trusted = record->model[0] == '\0' ?
+		    record_sum_history(status, OF_CLIENTS | OF_TRUSTED) :
+		    record_get_history(status, record->model,
+		    OF_CLIENTS | OF_TRUSTED);
+		if (trusted.served_ms <= failed_ms)
+			continue;
+		traffic->overruled_ms = failed_ms;
 		tracker_doubt_streaks(&failures->tracker, status->name,
 		    failures->now_ms);
 	}
-	if (streak->unconfirmed == 0 ||
-	    streak->confirmed + streak->unconfirmed < DOUBT_FAILURES)
-		return false;
-	if (status->canary_errors > 0 &&
-	    streak->failed_ms - status->canary_ms < DOUBT_REST_MS &&
-	    concerns_model(streak, status->canary_model)) {
-		confirm_streak(failures, streak, status);
-		return false;
-	}
-	/* A canary evicts a prompt cache, so a client must not provoke many. */
-	if (failures->boot_ms - streak->probed_ms >= DOUBT_REST_MS &&
-	    streak->failed_ms > streak->probed_ms)
-		streak->probed_ms = failures->boot_ms;
-	return status->canary_ms < streak->probed_ms &&
-	    failures->boot_ms - streak->probed_ms < DOUBT_REST_MS;
 }
 
 /* Append a row, unless the list has a current one for the same finding. */

@@ -8,7 +8,7 @@
 
 #include "core/faults/faults_parts.h"
 #include "core/publish/row_text.h"
-#include "core/sample/doubt.h"
+#include "core/replicas/probe.h"
 #include "lib/str.h"
 #include "replica/alias_list.h"
 #include "replica/model_name.h"
@@ -113,20 +113,25 @@ faults_sweep(struct faults *faults, enum fault_class class)
 
 /* The router needs several callers to blame a model; canaries need none. */
 static void
-check_canaries(struct faults *faults, const struct backend_status *status)
+check_canaries(struct faults *faults, const struct backend_status *status,
+    const char *model)
 {
-	const char *model = doubt_find_failing(status, faults->checked_ms);
 	const struct finding_standing *standing;
 	char object[TARGET_BYTES], text[FINDINGS_TEXT_BYTES];
 	struct finding_place place;
 
-	if (model == NULL ||
+	if (!probe_confirms_failure(status, model) ||
 	    status->value[BACKEND_METRIC_failing] >= CRASH_PERCENT)
 		return;
 	target_of_backend(object, faults->node, status->name);
 	findings_set_place(&place, object, model);
 	standing = findings_find(&faults->findings, FAULT_MODEL_FAILING,
 	    place.object, place.device);
+	/* The status has only the error of the last model that was tested. */
+	if (!model_name_same(status->canary_model, model)) {
+		faults_retain(faults, FAULT_MODEL_FAILING, status->name, model);
+		return;
+	}
 	str_fmt(text, sizeof(text), "every request fails: %s",
 	    status->canary_error);
 	if (standing == NULL || standing->stale)
@@ -138,6 +143,7 @@ void
 faults_check_failing(struct faults *faults, const struct progress_row *rows,
     size_t count, const struct faults_input *seen)
 {
+	const struct replica_record *record;
 	char text[sizeof(rows->error) + 32];
 
 	for (; count-- > 0; rows++) {
@@ -148,7 +154,9 @@ faults_check_failing(struct faults *faults, const struct progress_row *rows,
 			    rows->backend, rows->model, text);
 	}
 	for (size_t i = 0; i < seen->backend_count; i++)
-		check_canaries(faults, &seen->backends[i]);
+		RECORD_EACH(record, &seen->backends[i])
+			check_canaries(faults, &seen->backends[i],
+			    record->model);
 	faults_sweep(faults, FAULT_MODEL_FAILING);
 }
 

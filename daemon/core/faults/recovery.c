@@ -7,12 +7,12 @@
 #include "config/backend_kind.h"
 #include "core/faults/faults_parts.h"
 #include "core/publish/row_text.h"
+#include "core/replicas/record.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "replica/model_name.h"
 #include "rules/fault.h"
 #include "rules/line.h"
-#include "serverlog/log_record.h"
 
 /* A detector can notice a valid response this late. */
 #define LAG_MS	5000
@@ -138,19 +138,21 @@ get_start_ms(const struct retest *one)
 static struct results
 collect_results(const struct retest *one, const struct backend_status *status)
 {
-	const struct model_outcomes *outcomes;
+	const struct replica_record *record;
 	struct results results = { .served_ms = 0 };
+	struct request_history clients;
 
-	for (size_t i = 0; i < status->outcome_count; i++) {
-		outcomes = &status->outcomes[i];
-		if (!covers(one, status, outcomes->model))
+	RECORD_EACH(record, status) {
+		if (!covers(one, status, record->model))
 			continue;
-		results.served_ms = MAX(results.served_ms, outcomes->served_ms);
+		clients = record_get_history(status, record->model,
+		    OF_CLIENTS | OF_TRUSTED);
+		results.served_ms = MAX(results.served_ms, clients.served_ms);
 		/* One broken model does not keep its server's fault open. */
 		if (one->model[0] != '\0' || status->model_count == 1 ||
-		    backend_status_serves(status, outcomes->model))
+		    backend_status_serves(status, record->model))
 			results.failed_ms = MAX(results.failed_ms,
-			    outcomes->failed_ms);
+			    clients.failed_ms);
 	}
 	if (!covers(one, status, status->canary_model))
 		return results;
@@ -179,40 +181,21 @@ is_verified(struct retest *one, const struct results *results)
 	    (valid_ms >= results->failed_ms || valid_ms > one->ended_ms);
 }
 
-/* A log without tokens shows a stream that died as a success. */
-void
-recovery_add_logged(struct faults *faults, const char *backend,
-    const struct log_record *record, int64_t ended_ms)
-{
-	struct recoveries *all = &faults->recoveries;
-	struct logged_success *success;
-
-	if (record->kind != LOG_RECORD_REQUEST ||
-	    record->result != LOG_RESULT_SERVED || !(record->prompt_tokens > 0))
-		return;
-	success = &all->logged[all->logged_count++ % RECOVERY_LOGGED_MAX];
-	COPY(success->backend, backend);
-	model_name_shorten(success->model, record->model);
-	success->ended_ms = ended_ms;
-}
-
 static void
-find_logged_success(struct faults *faults, struct retest *one,
+find_direct_success(struct faults *faults, struct retest *one,
     const struct backend_status *status)
 {
-	const struct recoveries *all = &faults->recoveries;
-	const struct logged_success *success = all->logged;
+	const struct replica_record *record;
 
 	/* A log does not show whether the output was garbled. */
-	if (one->has_logged_success || one->class == FAULT_BACKEND_BADOUTPUT)
+	if (one->has_direct_success || one->class == FAULT_BACKEND_BADOUTPUT)
 		return;
-	for (size_t i = 0; i < MIN(all->logged_count, RECOVERY_LOGGED_MAX);
-	    i++, success++)
-		if (success->ended_ms > get_start_ms(one) &&
-		    strcmp(success->backend, status->name) == 0 &&
-		    covers(one, status, success->model))
-			one->has_logged_success = true;
-	faults->findings.revision += one->has_logged_success;
+	RECORD_EACH(record, status)
+		if (covers(one, status, record->model) &&
+		    record_get_history(status, record->model,
+		    OF_DIRECT).completed_ms > get_start_ms(one))
+			one->has_direct_success = true;
+	faults->findings.revision += one->has_direct_success;
 }
 
 /* Check whether the state of the server is another fault's business. */
@@ -332,7 +315,7 @@ list_unverified(struct faults *faults)
 	faults->findings.unverified_count = 0;
 	for (size_t i = 0; i < faults->recoveries.count; i++, one++)
 		if (one->state == RECOVERY_UNVERIFIED &&
-		    !one->has_logged_success)
+		    !one->has_direct_success)
 			recovery_add_unverified(faults, one->class,
 			    &one->place);
 }
@@ -363,7 +346,7 @@ recovery_step(struct faults *faults, const struct backend_status *backends,
 			if (is_on_backend(faults, one, backends[k].name))
 				status = &backends[k];
 		if (status != NULL)
-			find_logged_success(faults, one, status);
+			find_direct_success(faults, one, status);
 		state = status == NULL ? RECOVERY_OVER :
 		    judge_recovery(faults, one, status);
 		faults->findings.revision += state != one->state;

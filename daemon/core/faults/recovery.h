@@ -11,10 +11,7 @@
 #include "lib/time_scale.h"
 #include "replica/model_name.h"
 
-struct log_record;
-
 #define RECOVERY_MAX		64
-#define RECOVERY_LOGGED_MAX	16
 /* How long to wait for a canary or a running request that shows nothing. */
 #define RECOVERY_PATIENCE_MS	30000
 /* How long to wait for clients whose requests have been failing. */
@@ -42,20 +39,16 @@ struct retest {
 	/* Canaries succeeded in spite of the fault, so they prove nothing. */
 	bool			needs_client;
 	bool			canary_fails;
-	/* The server's log has a valid response to a direct request. */
-	bool			has_logged_success;
+	/*
+	 * A direct request has got a whole response.  That can be forged, so it
+	 * only keeps a finding that ends anyway from being called unverified.
+	 */
+	bool			has_direct_success;
 };
 
 struct recoveries {
 	struct retest	list[RECOVERY_MAX];
 	size_t		count;
-	/* A ring of the latest, since one can precede the start of a test. */
-	struct logged_success {
-		char	backend[64];
-		char	model[MODEL_NAME_BYTES];
-		int64_t	ended_ms;
-	}		logged[RECOVERY_LOGGED_MAX];
-	size_t		logged_count;
 };
 
 /*
@@ -70,13 +63,6 @@ void	recovery_cancel(struct faults *faults,
 /* Check whether the symptom of the finding has gone. */
 bool	recovery_has_begun(const struct faults *faults,
 	    const struct finding_standing *standing);
-/*
- * Report a record of a backend's log; ended_ms is its time in CLOCK_BOOTTIME.
- * A log can be forged, so a success never ends a finding.  It only keeps a
- * finding that ends anyway from being reported as unverified.
- */
-void	recovery_add_logged(struct faults *faults, const char *backend,
-	    const struct log_record *record, int64_t ended_ms);
 /* End the findings that can end.  faults_sample() calls this. */
 void	recovery_step(struct faults *faults,
 	    const struct backend_status *backends, size_t count);

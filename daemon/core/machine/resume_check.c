@@ -4,6 +4,7 @@
 
 #include <drover/rows.h>
 
+#include "core/replicas/record.h"
 #include "lib/hash.h"
 #include "lib/str.h"
 #include "lib/util.h"
@@ -170,12 +171,8 @@ has_served(const struct resume_subject *subject, int64_t since_ms)
 {
 	const struct backend_status *backend = subject->backend;
 
-	for (size_t i = 0; i < backend->outcome_count; i++)
-		if (backend->outcomes[i].served_ms >= since_ms &&
-		    backend->nonsense_ms < since_ms &&
-		    model_name_same(backend->outcomes[i].model, subject->model))
-			return true;
-	return false;
+	return backend->nonsense_ms < since_ms && record_get_history(backend,
+	    subject->model, OF_CLIENTS | OF_TRUSTED).served_ms >= since_ms;
 }
 
 /* The server reports a survivor as on the GPU even if its context is lost. */

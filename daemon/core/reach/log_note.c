@@ -22,23 +22,14 @@ has_outside_client(const struct server_access *access, int64_t since_ms)
 }
 
 static bool
-is_routed(const struct backend_status *status, int64_t since_ms)
-{
-	for (size_t i = 0; i < status->outcome_count; i++)
-		if (MAX(status->outcomes[i].served_ms,
-		    status->outcomes[i].failed_ms) > MAX(since_ms, 0))
-			return true;
-	return status->routed > 0;
-}
-
-static bool
 may_have_direct_clients(const struct log_note_input *input)
 {
 	if (input->entry->direct.period.since_ns != 0)
 		return true;
 	return !input->is_intercepted &&
 	    (has_outside_client(input->access, input->now_ms - CLIENT_MS) ||
-	    !is_routed(input->status, input->boot_ms - ROUTED_MS));
+	    record_sum_history(input->status, OF_ROUTER).seen_ms <=
+	    MAX(input->boot_ms - ROUTED_MS, 0));
 }
 
 void

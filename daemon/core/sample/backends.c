@@ -8,6 +8,8 @@
 #include "collect/prompt_cache.h"
 #include "config/backend_kind.h"
 #include "config/key_file.h"
+#include "core/replicas/probe.h"
+#include "core/replicas/sources.h"
 #include "core/sample/backends.h"
 #include "core/sample/candidates.h"
 #include "core/sample/conditions.h"
@@ -177,8 +179,10 @@ free_entries(struct backends *backends)
 	size_t i;
 
 	for (i = 0; i < backends->count; i++)
-		if (backends->entries[i].watch != NULL)
+		if (backends->entries[i].watch != NULL) {
 			backend_watch_stop(backends->entries[i].watch);
+			records_free(&backends->entries[i].records);
+		}
 	free(backends->entries);
 	free(backends->statuses);
 	free(backends->counts);
@@ -314,8 +318,7 @@ request_canary_if_suspect(struct backends *backends, size_t which,
 	const char *suspect = waiting_model_name(&entry->waiting,
 	    entry->probe_model);
 	bool urgent;
-	const char *doubted = doubt_find_model(status,
-	    clock_ms(CLOCK_BOOTTIME), &urgent);
+	const char *doubted = probe_find_model(status, &urgent);
 
 	note_routed_models(entry->watch, router, status->name);
 	backend_watch_postpone_canary(entry->watch,
@@ -336,6 +339,8 @@ request_canary_if_suspect(struct backends *backends, size_t which,
 		doubted = NULL;
 	entry->probe_model = HANG_ANY_MODEL;
 	entry->recovering[0] = '\0';
+	if (doubted != NULL)
+		backend_watch_doubt_canaries(entry->watch);
 	if (doubted != NULL && urgent)
 		backend_watch_need_canary(entry->watch);
 	else if (entry->traffic.open || ejected != NULL || doubted != NULL)
@@ -621,16 +626,21 @@ count_clients(struct backends *backends,
 	for (i = 0; i < backends->published; i++) {
 		status = &backends->statuses[i];
 		entry = backends_get_entry(backends, i);
-		doubt_sample(&entry->outcomes, requests->router, status);
+		records_begin(&entry->records, status, clock_ms(CLOCK_BOOTTIME),
+		    clock_ns(CLOCK_REALTIME));
+		status->routed = router_reader_in_flight(requests->router,
+		    status->name);
+		router_progress_report(requests->router, status->name,
+		    &entry->records);
+		sources_add_canary(&entry->records, status);
 		traffic_step(&entry->traffic, requests->router,
 		    requests->queues, clock_ms(CLOCK_BOOTTIME), status);
 		backend_status_conclude(status, counts[i].connections,
-		    (double)counts[i].idle,
-		    router_reader_in_flight(requests->router, status->name));
+		    (double)counts[i].idle, status->routed);
 		request_canary_if_suspect(backends, i, requests->router);
 		sample_work(backends, i, requests->router);
-		traffic_hide_unmeasured(status,
-		    router_reader_in_flight(requests->router, status->name));
+		sources_add_status(&entry->records, status);
+		traffic_hide_unmeasured(status, status->routed);
 		traffic_average_demand(&entry->demand,
 		    clock_ms(CLOCK_BOOTTIME), status);
 		traffic_measure_rates(entry, clock_ms(CLOCK_BOOTTIME), status);

@@ -21,8 +21,8 @@
 #include "config/knob.h"
 #include "core/publish/events.h"
 #include "core/publish/table_image.h"
+#include "core/replicas/record.h"
 #include "core/sample/direct_use.h"
-#include "core/sample/doubt.h"
 #include "core/sample/router_reader.h"
 #include "core/sample/server_log.h"
 #include "core/sample/throughput.h"
@@ -256,7 +256,7 @@ struct backend_sleep {
 	enum sleep_phase phase;
 	int64_t		 since_ms;	/* loop time when the phase began */
 	int64_t		 used_ms;	/* loop time of the last use */
-	int64_t		 expires_ns;	/* latest expiry time of a model */
+	int64_t		 seen_ms;	/* of the last request; see record.h */
 	bool		 sent, done;	/* progress of the effector's task */
 	bool		 was_loading;
 };
@@ -267,7 +267,7 @@ struct backend_startup {
 	int64_t		 listened_ms;	/* when the port was last open */
 	int64_t		 search_ms;	/* when the next search is due */
 	int64_t		 delay_ms;	/* between searches */
-	/* See core/servers/start_watch.h.  A hung start is no longer excused. */
+	/* See core/servers/start_watch.h.  A hung start is not excused. */
 	int64_t		 checked_ms;
 	unsigned int	 stalled_checks;
 	bool		 is_hung;
@@ -291,13 +291,8 @@ struct direct_traffic {
 	int64_t		excess_ms;	/* when the uncounted part appeared */
 	bool		has_served;	/* so the log could have had tokens */
 	uint64_t	listener;	/* the inode of the server's socket */
-	/* The failures since the last success; see faults/direct_failures.h. */
-	struct direct_streak {
-		unsigned int	confirmed, unconfirmed;
-		int64_t		failed_ms, probed_ms;
-		int		status;
-		char		model[MODEL_NAME_BYTES];
-	}		streak;
+	/* The last failure that a trusted success has overruled. */
+	int64_t		overruled_ms;
 };
 
 struct backend_entry {
@@ -346,7 +341,7 @@ struct backend_entry {
 	struct hang_row			 hang;
 	/* hang_model_id() of the model to probe. */
 	uint64_t			 probe_model;
-	struct backend_outcomes		 outcomes;
+	struct replica_records		 records;
 	/* The model whose recovery the next canary should test, or "". */
 	char				 recovering[96];
 };

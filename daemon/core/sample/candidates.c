@@ -391,6 +391,7 @@ forget_server(struct backends *backends, struct backend_entry *entry,
 	log_reader_ask(effector, request, ignore_response, NULL);
 	json_decref(request);
 	backend_watch_stop(entry->watch);
+	records_free(&entry->records);
 	memset(entry, 0, sizeof(*entry));
 	backends->search.digest = 0;
 	if (!is_extra && backends_watch(backends, entry, status->name,

@@ -68,19 +68,19 @@ add_usage(json_t *usage, const char *counter, double amount)
 
 static void
 count_usage(json_t *usage, const struct drover_request_row *row,
-    const struct tally_ending *ending, enum log_result result)
+    const struct tally_ending *ending, enum report_outcome result)
 {
 	add_usage(usage, "requests", 1);
 	add_usage(usage, "errors",
-	    ending->is_error || result == LOG_RESULT_CLIENT_ERROR);
-	add_usage(usage, "client_errors", result == LOG_RESULT_CLIENT_ERROR);
+	    ending->is_error || result == REPORT_CLIENT_ERROR);
+	add_usage(usage, "client_errors", result == REPORT_CLIENT_ERROR);
 	add_usage(usage, "abandoned", ending->is_abandoned);
 	add_usage(usage, "prompt_tokens", row->prompt_tokens);
 	add_usage(usage, "output_tokens", row->tokens);
 	add_usage(usage, "unmetered", ending->has_response &&
-	    isnan(row->tokens) && (result != LOG_RESULT_SERVED ||
+	    isnan(row->tokens) && (result != REPORT_SERVED ||
 	    isnan(row->prompt_tokens)));
-	if (result != LOG_RESULT_SERVED || isnan(row->duration))
+	if (result != REPORT_SERVED || isnan(row->duration))
 		return;
 	add_usage(usage, "completed", 1);
 	add_usage(usage, "untimed", isnan(row->ttft) != 0);
@@ -89,8 +89,8 @@ count_usage(json_t *usage, const struct drover_request_row *row,
 }
 
 static void
-describe_origin(struct drover_request_row *row, const struct log_record *record,
-    const struct networks *networks)
+describe_origin(struct drover_request_row *row,
+    const struct request_report *record, const struct networks *networks)
 {
 	struct in6_addr address;
 
@@ -102,7 +102,7 @@ describe_origin(struct drover_request_row *row, const struct log_record *record,
 
 static void
 describe_rejection(struct drover_request_row *row,
-    const struct log_record *record)
+    const struct request_report *record)
 {
 	row->state = DROVER_REQUEST_STATE_REFUSED;
 	row->outcome = DROVER_REQUEST_OUTCOME_BACKEND_ERROR;
@@ -119,16 +119,17 @@ describe_rejection(struct drover_request_row *row,
 }
 
 static void
-describe_result(struct drover_request_row *row, const struct log_record *record)
+describe_result(struct drover_request_row *row,
+    const struct request_report *record)
 {
 	row->state = DROVER_REQUEST_STATE_DONE;
 	row->outcome = DROVER_REQUEST_OUTCOME_NONE;
-	if (record->result == LOG_RESULT_CANCELLED) {
+	if (record->result == REPORT_CANCELLED) {
 		row->state = DROVER_REQUEST_STATE_CANCELLED;
 		/* A server can log an error that the client never received. */
 		if (row->status >= 400)
 			row->status = 499;
-	} else if (record->result == LOG_RESULT_FAILED) {
+	} else if (record->result == REPORT_FAILED) {
 		row->state = DROVER_REQUEST_STATE_FAILED;
 		row->outcome = record->status >= 400 ?
 		    DROVER_REQUEST_OUTCOME_BACKEND_ERROR :
@@ -139,7 +140,7 @@ describe_result(struct drover_request_row *row, const struct log_record *record)
 			str_fmt(row->why, sizeof(row->why), "the reason is "
 			    "unknown; see \"droverctl logs %s/%s\"",
 			    row->backend_node, row->backend);
-	} else if (record->result == LOG_RESULT_CLIENT_ERROR) {
+	} else if (record->result == REPORT_CLIENT_ERROR) {
 		describe_rejection(row, record);
 	} else if (record->is_truncated) {
 		str_add(row->why, sizeof(row->why),
@@ -159,7 +160,8 @@ describe_result(struct drover_request_row *row, const struct log_record *record)
 }
 
 static void
-describe_delay(struct drover_request_row *row, const struct log_record *record)
+describe_delay(struct drover_request_row *row,
+    const struct request_report *record)
 {
 	double least_ms = fmax(DELAY_MS, record->duration_ms / 4);
 
@@ -179,11 +181,11 @@ describe_delay(struct drover_request_row *row, const struct log_record *record)
 
 static const struct drover_request_row *
 add_request(struct direct_counts *counts, const char *backend,
-    const struct log_record *record)
+    const struct request_report *record)
 {
 	struct drover_request_row *row = counts->requests;
 
-	if (record->result == LOG_RESULT_FAILED)
+	if (record->result == REPORT_FAILED)
 		row += ROUTER_REQUESTS_MAX +
 		    counts->failed++ % ROUTER_REQUESTS_MAX;
 	else
@@ -221,18 +223,18 @@ add_request(struct direct_counts *counts, const char *backend,
 
 bool
 direct_counts_add(struct direct_counts *counts, struct direct_traffic *traffic,
-    const char *backend, const struct log_record *record)
+    const char *backend, const struct request_report *record)
 {
 	const struct drover_request_row *row = add_request(counts, backend,
 	    record);
 	struct tally_ending ending = { .ttft_ms = row->ttft,
 		.tpot_ms = row->tokens >= 2 ?
 		    record->generation_ms / row->tokens : NAN,
-		.is_error = record->result == LOG_RESULT_FAILED,
-		.is_abandoned = record->result == LOG_RESULT_CANCELLED &&
+		.is_error = record->result == REPORT_FAILED,
+		.is_abandoned = record->result == REPORT_CANCELLED &&
 		    record->status >= 400,
 		.has_response = record->status < 400 &&
-		    record->result != LOG_RESULT_CLIENT_ERROR };
+		    record->result != REPORT_CLIENT_ERROR };
 
 	count_usage(get_usage(counts, row->key, row->model, record->ended_ns),
 	    row, &ending, record->result);

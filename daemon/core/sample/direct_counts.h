@@ -7,7 +7,7 @@
 
 #include "checkup/networks.h"
 #include "core/sample/backends.h"
-#include "serverlog/log_record.h"
+#include "serverlog/request_report.h"
 #include "store/tally.h"
 
 /* Failures are kept apart, so that later successes do not displace them. */
@@ -39,7 +39,7 @@ void	direct_counts_begin(struct direct_counts *counts, int64_t now_ms,
  */
 bool	direct_counts_add(struct direct_counts *counts,
 	    struct direct_traffic *traffic, const char *backend,
-	    const struct log_record *record);
+	    const struct request_report *record);
 /*
  * Count the work that a server's counters show beyond that of the router.  Call
  * this at every tick, for a backend whose log is not used.

@@ -5,7 +5,7 @@
 
 /* An idle server is polled every 10 s, so a request can show up this late. */
 #define LAG_S		13
-/* The router and the canaries report their own requests within this time. */
+/* The router reports its own requests within this time. */
 #define CONFIRM_S	3
 /* A request appears in the records of a log within this time. */
 #define LOG_S		5
@@ -36,16 +36,9 @@ static bool
 has_unexplained_expiry(struct direct_use *use,
     const struct direct_sample *sample)
 {
-	if (use->has_expiry && sample->expires_ns > use->expires_ns &&
-	    use->suspected_ns == 0) {
+	if (sample->has_renewal && use->suspected_ns == 0)
 		use->suspected_ns = sample->now_ns;
-		use->suspects_load = use->expires_ns == 0;
-	}
-	use->expires_ns = sample->expires_ns;
-	use->has_expiry = sample->has_expiry;
-	/* A canary follows a load, but never causes one. */
-	if (sample->has_own_use || (sample->has_canary &&
-	    !(use->suspected_ns != 0 && use->suspects_load)))
+	if (sample->has_own_use)
 		use->own_ns = sample->now_ns;
 	if (sample->now_ns - use->own_ns < LAG_S * NS_PER_S)
 		use->suspected_ns = 0;
@@ -62,8 +55,7 @@ direct_use_update(struct direct_use *use, const struct direct_sample *sample)
 	bool has_client = sample->client[0] != '\0';
 	bool had_client = use->client_ns != 0 &&
 	    use->client_ns == use->sampled_ns;
-	bool has_served = !sample->has_own_use && !sample->has_canary &&
-	    sample->expires_ns > use->expires_ns;
+	bool has_served = sample->has_renewal && !sample->has_own_use;
 
 	/* A client that is seen only once may just have listed the models. */
 	if ((has_unexplained_expiry(use, sample) && !sample->has_log) ||

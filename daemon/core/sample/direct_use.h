@@ -14,9 +14,8 @@ struct direct_sample {
 	int64_t		 now_ns;
 	/* The address of a direct client that has a request open, or "". */
 	const char	*client;
-	/* The latest expiry time of a model, which each request advances. */
-	int64_t		 expires_ns;
-	bool		 has_expiry;	/* the loaded models are known */
+	/* A model's expiry time has just advanced, and not for a canary. */
+	bool		 has_renewal;
 	/* drover itself has just used the backend, or is using it. */
 	bool		 has_own_use;
 	bool		 has_canary;	/* a canary has just ended */
@@ -32,11 +31,9 @@ struct direct_use {
 		unsigned int	canaries, requests, errors;
 		bool		is_logged;	/* it has a direct request */
 	}		period;
-	int64_t		sampled_ns, expires_ns, own_ns, canary_ns;
+	int64_t		sampled_ns, own_ns, canary_ns;
 	/* When the expiry time advanced without a known cause, or 0. */
 	int64_t		suspected_ns;
-	bool		suspects_load;	/* no model was loaded before that */
-	bool		has_expiry;
 	/* The client that was last seen with an open request, and when. */
 	char		client[ADDRESS_BYTES];
 	int64_t		client_ns;

@@ -144,7 +144,7 @@ log_model_find(const struct log_model *models,
     const struct backend_status *status, const struct log_entry *entry,
     bool is_fresh)
 {
-	const struct log_record *record = &entry->record;
+	const struct request_report *record = &entry->record;
 	const struct log_only_model *only = log_path_embeds(record->path) ?
 	    &models->any : &models->generating;
 	int64_t end_ms = record->ended_ns / NS_PER_MS;

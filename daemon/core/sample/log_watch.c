@@ -136,7 +136,7 @@ static void
 add_entry(struct log_watch *watch, const struct log_watch_input *input,
     struct log_entry *entry)
 {
-	struct log_record *record = &entry->record, *more;
+	struct request_report *record = &entry->record, *more;
 	size_t capacity = MAX(2 * watch->capacity, 8);
 
 	note_understood(watch, input);

@@ -49,7 +49,7 @@ struct log_watch {
 	struct log_stream	 stream;
 	struct log_model	 models;
 	struct own_tasks	 own;
-	struct log_record	*records;
+	struct request_report	*records;
 	size_t			 count, capacity;
 	struct log_unnamed	 unnamed[LOG_UNNAMED_MAX];
 	size_t			 unnamed_count;

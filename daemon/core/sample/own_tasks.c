@@ -61,7 +61,7 @@ match_once(struct own_tasks *own, const struct own_task *task)
 /* Check whether a task resembles a particular request of drover's. */
 static bool
 match_exactly(struct own_tasks *own, const struct own_tasks_sample *sample,
-    const struct log_record *record)
+    const struct request_report *record)
 {
 	const struct own_task *task = sample->routed;
 
@@ -83,7 +83,7 @@ match_exactly(struct own_tasks *own, const struct own_tasks_sample *sample,
  * its request.  Such tasks count only while the router is idle.
  */
 static bool
-may_be_own(struct own_tasks *own, const struct log_record *record)
+may_be_own(struct own_tasks *own, const struct request_report *record)
 {
 	int64_t start_ns = record->ended_ns -
 	    (int64_t)(fmax(record->duration_ms, 0) * NS_PER_MS);
@@ -95,7 +95,7 @@ may_be_own(struct own_tasks *own, const struct log_record *record)
 
 size_t
 own_tasks_remove(struct own_tasks *own, const struct own_tasks_sample *sample,
-    struct log_record *records, size_t *count)
+    struct request_report *records, size_t *count)
 {
 	size_t left = 0, direct = 0;
 	bool is_due = true;

@@ -6,7 +6,7 @@
 #ifndef DROVER_CORE_SAMPLE_OWN_TASKS_H
 #define DROVER_CORE_SAMPLE_OWN_TASKS_H
 
-#include "serverlog/log_record.h"
+#include "serverlog/request_report.h"
 
 #define OWN_TASKS_SECONDS	10
 #define OWN_TASKS_ROUTED_MAX	128
@@ -41,7 +41,7 @@ struct own_tasks {
  * many records at the start are direct.  The others must be passed again.
  */
 size_t	own_tasks_remove(struct own_tasks *own,
-	    const struct own_tasks_sample *sample, struct log_record *records,
-	    size_t *count);
+	    const struct own_tasks_sample *sample,
+	    struct request_report *records, size_t *count);
 
 #endif

@@ -1,3 +1,4 @@
+#include "core/replicas/sources.h"
 #include "core/sample/router_reader.h"
 
 #include <string.h>
@@ -215,10 +216,20 @@ router_progress_failing(const struct router_reader *reader,
 	    &(struct row_query){ .failing = true }, rows, max);
 }
 
-int
-router_progress_latest(const struct router_reader *reader, const char *backend,
-    struct progress_row *rows, int max)
+/* Only the latest routes are read, so that their records all stay. */
+void
+router_progress_report(const struct router_reader *reader, const char *backend,
+    struct replica_records *records)
 {
-	return read_rows(reader->segment,
-	    &(struct row_query){ .backend = backend }, rows, max);
+	struct progress_row rows[REPLICA_RECORDS_MAX / 4];
+	int count = read_rows(reader->segment,
+	    &(struct row_query){ .backend = backend }, rows, ARRAY_SIZE(rows));
+	const struct drover_route_row *route;
+
+	for (int i = 0; i < count; i++)
+		sources_add_routed(records, &rows[i]);
+	ROUTER_READER_EACH(route, reader, ROUTE)
+		if (reader->lives && strcmp(route->backend, backend) == 0)
+			sources_add_routing(records, route->model,
+			    route->in_flight);
 }

@@ -14,6 +14,7 @@
 
 #include "core/publish/events.h"
 #include "core/publish/table_image.h"
+#include "core/replicas/record.h"
 #include "shm/progress_table.h"
 #include "shm/table_rows.h"
 #include "shm/finding_table.h"
@@ -119,12 +120,9 @@ int64_t	router_progress_gpu_layers(const struct router_reader *reader,
 int	router_progress_failing(const struct router_reader *reader,
 	    struct progress_row *rows, int max);
 
-/*
- * Copy the rows of the backend's routes whose requests ended last, at most max.
- * Returns as router_progress_failing() does.
- */
-int	router_progress_latest(const struct router_reader *reader,
-	    const char *backend, struct progress_row *rows, int max);
+/* Report the requests of a backend's routes to its records. */
+void	router_progress_report(const struct router_reader *reader,
+	    const char *backend, struct replica_records *records);
 
 /*
  * router_findings.c: read the router's findings.  The list is left unchanged if

@@ -28,11 +28,10 @@ struct server_log {
 	bool			 has_tokens;	/* it has shown token counts */
 	/*
 	 * The direct requests and the pulls that are new in this tick, oldest
-	 * first; see serverlog/log_record.h.  The module "bypass" replaces them
-	 * in its sample hook, so any hook that runs once in a tick sees each
-	 * record once.
+	 * first; see serverlog/request_report.h.  The module "bypass" replaces
+	 * them in its sample hook.  Read the requests from replicas/record.h.
 	 */
-	const struct log_record	*records;
+	const struct request_report *records;
 	size_t			 count;
 };
 

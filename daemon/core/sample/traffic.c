@@ -122,17 +122,19 @@ sum_routes(struct backend_traffic *sums, const struct router_reader *router,
 static bool
 has_working_neighbour(const struct backend_status *status, const char *model)
 {
-	int64_t own_ms = 0, other_ms = 0;
-	const struct model_outcomes *one;
+	const unsigned int traits = OF_CLIENTS | OF_TRUSTED;
+	int64_t since_ms = record_get_history(status, model, traits).failed_ms -
+	    TRAFFIC_WINDOW_MS;
+	const struct replica_record *record;
+	struct request_history other;
 
-	for (size_t i = 0; i < status->outcome_count; i++) {
-		one = &status->outcomes[i];
-		if (model_name_same(one->model, model))
-			own_ms = one->failed_ms - TRAFFIC_WINDOW_MS;
-		else if (one->failures == 0)
-			other_ms = MAX(other_ms, one->served_ms);
+	RECORD_EACH(record, status) {
+		other = record_get_history(status, record->model, traits);
+		if (!model_name_same(record->model, model) &&
+		    other.failures == 0 && other.served_ms > MAX(since_ms, 0))
+			return true;
 	}
-	return other_ms > 0 && other_ms > own_ms;
+	return false;
 }
 
 /* Check whether the failures of a route say nothing about its server. */

@@ -8,12 +8,12 @@
 
 #include "backend/model_space.h"
 #include "core/publish/row_text.h"
+#include "core/replicas/record.h"
 #include "lib/file.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "lib/vec.h"
-#include "serverlog/log_record.h"
 #include "text/value.h"
 
 #define SAVE_MS		3600000
@@ -232,21 +232,20 @@ mark_used(struct unused_models *unused, const char *name)
 
 void
 unused_models_add_use(struct unused_models *unused,
-    const struct backend_status *status, const struct server_log *log)
+    const struct backend_status *status)
 {
-	const struct model_outcomes *outcome = status->outcomes;
+	int64_t since_ms = MAX(unused->sampled_ms - GAP_MAX_MS, 0);
+	const struct replica_record *record;
 
 	for (size_t i = 0; i < status->model_count; i++)
 		if (status->models[i].state == DROVER_MODEL_STATE_LOADED ||
 		    status->models[i].state == DROVER_MODEL_STATE_LOADING)
 			mark_used(unused, status->models[i].name);
 	/* A model can be loaded and unloaded between two samples. */
-	for (size_t i = 0; i < status->outcome_count; i++, outcome++)
-		if (MAX(outcome->served_ms, outcome->failed_ms) >
-		    unused->sampled_ms - GAP_MAX_MS)
-			mark_used(unused, outcome->model);
-	for (size_t i = 0; i < log->count; i++)
-		mark_used(unused, log->records[i].model);
+	RECORD_EACH(record, status)
+		if (record_get_history(status, record->model,
+		    OF_CLIENTS).seen_ms > since_ms)
+			mark_used(unused, record->model);
 }
 
 static bool
@@ -292,7 +291,7 @@ unused_models_poll(struct unused_models *unused,
 			if (gap_ms <= GAP_MAX_MS)
 				unused->list.models[i].idle_ms += gap_ms;
 		update_names(unused, status);
-		unused_models_add_use(unused, status, input->log);
+		unused_models_add_use(unused, status);
 	}
 	if (input->is_full)
 		set_command(unused, status);

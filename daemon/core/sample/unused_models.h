@@ -9,7 +9,6 @@
 
 #include "backend/store_reader.h"
 #include "collect/backend.h"
-#include "core/sample/server_log.h"
 #include "detect/health/diagnosis.h"
 #include "process/io_thread.h"
 
@@ -56,7 +55,6 @@ struct unused_input {
 	const char			*state_directory;
 	int64_t				 now_ms;	/* CLOCK_BOOTTIME */
 	bool				 is_full;	/* measure the space */
-	const struct server_log		*log;
 };
 
 /* Call after each sample, for the server that is in charge of the store. */
@@ -64,7 +62,7 @@ void	unused_models_poll(struct unused_models *unused,
 	    const struct unused_input *input);
 /* Record the models in use at another server that shares the store. */
 void	unused_models_add_use(struct unused_models *unused,
-	    const struct backend_status *status, const struct server_log *log);
+	    const struct backend_status *status);
 /* Name the largest unused models, or leave the diagnosis unchanged. */
 void	unused_models_diagnose(const struct unused_models *unused,
 	    struct diagnosis *found);

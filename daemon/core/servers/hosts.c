@@ -7,6 +7,7 @@
 #include "core/faults/faults_parts.h"
 #include "core/publish/row_text.h"
 #include "core/publish/summary.h"
+#include "core/replicas/probe.h"
 #include "core/sample/processes.h"
 #include "core/sample/rows.h"
 #include "core/show/local_rows.h"
@@ -171,7 +172,6 @@ judge_server(struct hosts *hosts, size_t which)
 	const struct backend_status *status = &hosts->backends.statuses[which];
 	int64_t now_ms = hosts->core->sample->boottime_ns / NS_PER_MS;
 	struct judge_row row = faults_describe_backend(status, now_ms);
-	const char *failing = doubt_find_failing(status, now_ms);
 	struct judge *judge = &hosts->judges[which];
 	struct judgement result[JUDGE_FINDINGS];
 	char symptom[256] = "";
@@ -194,9 +194,10 @@ judge_server(struct hosts *hosts, size_t which)
 		str_fmt(symptom, sizeof(symptom), "the server's output is "
 		    "garbled; restart it there");
 		backends_want_canary(&hosts->backends, which);
-	} else if (failing != NULL)
+	} else if (probe_confirms_failure(status, status->canary_model))
 		str_fmt(symptom, sizeof(symptom), "every request for %s "
-		    "fails: %s", CLIP(failing, 40), status->canary_error);
+		    "fails: %s", CLIP(status->canary_model, 40),
+		    status->canary_error);
 	if (symptom[0] != '\0')
 		report_host(hosts, status->name, symptom);
 }

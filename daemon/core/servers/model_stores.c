@@ -9,6 +9,7 @@
 #include "core/faults/faults_parts.h"
 #include "core/faults/shortfall.h"
 #include "core/faults/spawn.h"
+#include "core/replicas/probe.h"
 #include "detect/download.h"
 #include "lib/clock.h"
 #include "lib/protected.h"
@@ -183,27 +184,14 @@ report_damage(const struct core_services *core,
 	}
 }
 
-/*
- * Check the files of the model that failed last.  Reading them is expensive,
- * and waits until the failures have repeated.
- */
 static void
 check_suspect(struct scrubber *scrubber, const struct backend_status *status,
     int64_t now_ms)
 {
-	const struct model_outcomes *one, *latest = NULL;
+	const char *model;
+	int64_t failed_ms = probe_find_damage(status, &model);
 
-	for (size_t i = 0; i < status->outcome_count; i++) {
-		one = &status->outcomes[i];
-		if (doubt_stands(one, now_ms) && !one->timed_out &&
-		    (latest == NULL || one->failed_ms > latest->failed_ms))
-			latest = one;
-	}
-	if (latest != NULL)
-		scrubber_suspect(scrubber, latest->failures >= DOUBT_FAILURES &&
-		    (status->canary != CANARY_OUTCOME_GOOD ||
-		    !backend_status_serves(status, latest->model)) ?
-		    latest->model : "", latest->failed_ms, now_ms);
+	scrubber_suspect(scrubber, model, failed_ms, now_ms);
 }
 
 static const char *
@@ -220,16 +208,13 @@ watch_use(const struct model_stores *stores, struct model_store *store,
 {
 	const struct core_services *core = stores->core;
 	const struct backend_status *status = &core->backends->statuses[which];
-	const struct backend_entry *entry = backends_get_entry(core->backends,
-	    which);
 
 	if (strcmp(store->backend, status->name) != 0) {
-		unused_models_add_use(&store->unused, status, &entry->log);
+		unused_models_add_use(&store->unused, status);
 		return;
 	}
 	unused_models_poll(&store->unused, &(struct unused_input){
-		.status = status, .log = &entry->log,
-		.store = &store->monitored,
+		.status = status, .store = &store->monitored,
 		.state_directory = core->options->state_directory,
 		.now_ms = core->sample->boottime_ns / NS_PER_MS,
 		.is_full = findings_find(&core->faults->findings,

@@ -6,7 +6,7 @@
 #include "lib/str.h"
 #include "lib/time_scale.h"
 #include "lib/util.h"
-#include "serverlog/log_record.h"
+#include "serverlog/request_report.h"
 
 /* The fault ends after this time, unless a pull succeeds earlier. */
 #define SHOWN_MS	policy_time(900000)
@@ -109,12 +109,12 @@ static void
 read_direct_pulls(struct pull_watch *watch, const char *backend,
     const struct server_log *log)
 {
-	const struct log_record *record;
+	const struct request_report *record;
 	struct watched_pull *pull;
 
 	for (size_t i = 0; i < log->count; i++) {
 		record = &log->records[i];
-		if (record->kind != LOG_RECORD_PULL ||
+		if (record->kind != REPORT_OF_PULL ||
 		    record->status / 100 == 4)
 			continue;
 		pull = get_pull(watch, backend);

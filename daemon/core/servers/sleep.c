@@ -54,23 +54,14 @@ must_stay_awake(const struct core_services *core, const char *backend)
 	return stays;
 }
 
-/*
- * Return true if the backend has worked since the last sample.  A short request
- * that bypassed the router may show only as a new expiry time of its model.
- */
+/* Return true if the backend has worked since the last sample. */
 static bool
 was_used(struct backend_entry *entry, const struct backend_status *status)
 {
-	int64_t expires_ns = entry->sleep.expires_ns;
-	size_t i;
+	int64_t before_ms = entry->sleep.seen_ms;
 
-	entry->sleep.expires_ns = 0;
-	for (i = 0; i < status->model_count; i++)
-		entry->sleep.expires_ns = MAX(entry->sleep.expires_ns,
-		    status->models[i].expires_ns);
-	return entry->sleep.expires_ns > expires_ns ||
-	    entry->traffic.ended > 0 ||
-	    status->value[BACKEND_METRIC_in_flight] > 0 ||
+	entry->sleep.seen_ms = record_sum_history(status, OF_CLIENTS).seen_ms;
+	return entry->sleep.seen_ms > before_ms || entry->traffic.ended > 0 ||
 	    status->value[BACKEND_METRIC_tokens] > 0;
 }
 
@@ -222,7 +213,7 @@ static void
 enter_phase(struct backend_sleep *sleep, enum sleep_phase phase, int64_t now_ms)
 {
 	*sleep = (struct backend_sleep){ .phase = phase, .since_ms = now_ms,
-		.used_ms = now_ms, .expires_ns = sleep->expires_ns };
+		.used_ms = now_ms, .seen_ms = sleep->seen_ms };
 }
 
 void

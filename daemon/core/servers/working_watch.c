@@ -9,7 +9,7 @@
 #include "lib/json_get.h"
 #include "lib/str.h"
 #include "lib/util.h"
-#include "serverlog/log_record.h"
+#include "serverlog/request_report.h"
 
 /*
  * Each query starts several processes.  The first request that a server serves
@@ -71,32 +71,16 @@ find_routed_service(const struct core_services *core, const char *backend)
 	return served_ms;
 }
 
-/*
- * Likewise for a new direct request.  A log without tokens shows a stream that
- * dies as a success, so the next request must have found its runner alive.
- */
+/* Likewise for a new direct request. */
 static int64_t
-find_logged_service(const struct backends *backends,
-    struct watched_server *server, const struct backend_status *status)
+find_direct_service(const struct backend_status *status)
 {
-	const struct backend_entry *entry = backends_get_entry(backends,
-	    (size_t)(status - backends->statuses));
-	const struct log_record *record;
-	bool is_served, is_warm;
+	const struct request_report *report;
 	int64_t served_ms = 0;
 
-	for (size_t i = 0; entry != NULL && i < entry->log.count; i++) {
-		record = &entry->log.records[i];
-		if (record->kind != LOG_RECORD_REQUEST)
-			continue;
-		is_served = record->result == LOG_RESULT_SERVED;
-		is_warm = is_served && record->load_ms == 0 &&
-		    status->value[BACKEND_METRIC_models_loaded] >= 1;
-		if ((is_served && record->prompt_tokens > 0) ||
-		    (is_warm && server->has_warm_success))
-			served_ms = record->ended_ns / NS_PER_MS;
-		server->has_warm_success = is_warm;
-	}
+	RECORD_EACH_ENDED(report, status)
+		if (report->is_complete)
+			served_ms = report->ended_ns / NS_PER_MS;
 	return served_ms;
 }
 
@@ -108,9 +92,9 @@ note_service(const struct core_services *core, struct watched_server *server,
 	double tokens = status->value[BACKEND_METRIC_tokens_total];
 	int64_t now_ms = clock_ms(CLOCK_REALTIME);
 	int64_t served_ms = find_routed_service(core, status->name);
-	int64_t logged_ms = find_logged_service(core->backends, server, status);
+	int64_t direct_ms = find_direct_service(status);
 
-	served_ms = MAX(served_ms, logged_ms);
+	served_ms = MAX(served_ms, direct_ms);
 	if (tokens > server->tokens)
 		served_ms = now_ms;
 	server->tokens = tokens;
@@ -149,7 +133,6 @@ note_instance(struct watched_server *server,
 	server->noticed_ms[1] = server->noticed_ms[0];
 	server->noticed_ms[0] = clock_ms(CLOCK_REALTIME);
 	server->tokens = NAN;
-	server->has_warm_success = false;
 }
 
 static void

@@ -20,8 +20,6 @@ struct watched_server {
 	/* When the instance of the last served request was noticed. */
 	int64_t			 after_ms;
 	double			 tokens;	/* the server's own counter */
-	/* The last direct request was served without a load. */
-	bool			 has_warm_success;
 	uint64_t		 sent_ms;	/* last query, in loop time */
 	/* The pause before further service is reported. */
 	uint64_t		 pause_ms;

@@ -95,13 +95,12 @@ sources_read_router(const struct router_reader *reader, int64_t *serial,
 }
 
 bool
-sources_convert_record(const struct log_record *record,
+sources_convert_record(const struct request_report *record,
     struct request_timing *timing)
 {
 	double work_ms;
 
-	if (record->kind != LOG_RECORD_REQUEST ||
-	    record->result != LOG_RESULT_SERVED)
+	if (record->result != REPORT_SERVED)
 		return false;
 	*timing = (struct request_timing){
 		.load_ms = fmax(record->load_ms, 0),

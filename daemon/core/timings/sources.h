@@ -3,7 +3,7 @@
 #define DROVER_CORE_TIMINGS_SOURCES_H
 
 #include "core/sample/router_reader.h"
-#include "serverlog/log_record.h"
+#include "serverlog/request_report.h"
 #include "shm/timing_table.h"
 
 /*
@@ -13,7 +13,7 @@
 size_t	sources_read_router(const struct router_reader *reader, int64_t *serial,
 	    struct timing_row rows[TIMING_ROWS_MAX]);
 /* Convert a log record.  Returns false unless it is a complete response. */
-bool	sources_convert_record(const struct log_record *record,
+bool	sources_convert_record(const struct request_report *record,
 	    struct request_timing *timing);
 
 #endif

@@ -205,13 +205,12 @@ add_response(struct timings *timings, struct timed_backend *backend,
 
 static void
 add_direct(struct timings *timings, struct timed_backend *backend,
-    const struct backend_status *status, const struct server_log *log)
+    const struct backend_status *status)
 {
+	const struct request_report *record;
 	struct request_timing timing;
 
-	for (size_t i = 0; i < log->count; i++) {
-		const struct log_record *record = &log->records[i];
-
+	RECORD_EACH_ENDED(record, status) {
 		if (record->model[0] == '\0' ||
 		    !sources_convert_record(record, &timing))
 			continue;
@@ -312,7 +311,7 @@ sample_backend(struct timings *timings, size_t which, double running,
 		if (strcmp(rows[i].backend, status->name) == 0)
 			add_response(timings, backend, status, rows[i].model,
 			    &rows[i].timing, rows[i].serial);
-	add_direct(timings, backend, status, &entry->log);
+	add_direct(timings, backend, status);
 	entry->traffic.speed.drop = find_drop(backend);
 }
 

@@ -181,7 +181,7 @@ def list_batches(options: argparse.Namespace,
                 yield batches[(seed + i) % len(batches)]
 
 
-def log_result(key: Key, result: dict, seconds: float) -> None:
+def report_outcome(key: Key, result: dict, seconds: float) -> None:
     summary = ledger.summarize(result["ledger"])
     print(f"{key.scene}, seed {key.seed}, {key.router}: "
           f"{summary.tokens_per_second:.1f} tokens/s, "
@@ -204,7 +204,7 @@ def measure_all(options: argparse.Namespace, done: set[Key]) -> int:
                 continue
             for key, result in zip(keys, measured):
                 results.append(options.results, key, result)
-                log_result(key, result, time.monotonic() - started)
+                report_outcome(key, result, time.monotonic() - started)
     return status
 
 

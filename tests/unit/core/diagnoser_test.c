@@ -8,6 +8,7 @@
 #include "core/publish/best_cause.h"
 #include "core/publish/publish.h"
 #include "core/publish/row_text.h"
+#include "core/replicas/sources.h"
 #include "effector/diagnosis_json.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
@@ -141,7 +142,7 @@ time_in_the_servers_queue_is_not_running_time(void)
 static void
 a_restart_does_not_erase_the_cause(void)
 {
-	static struct model_outcomes outcomes = { .model = "stored" };
+	static struct replica_records records;
 
 	found = (struct diagnosis){ .cause = DIAGNOSIS_ERROR,
 		.explanation = "first" };
@@ -153,9 +154,9 @@ a_restart_does_not_erase_the_cause(void)
 
 	found = (struct diagnosis){ .cause = DIAGNOSIS_MEMORY,
 		.explanation = "second" };
-	outcomes.failed_ms = faults.checked_ms;
-	status.outcomes = &outcomes;
-	status.outcome_count = 1;
+	records_begin(&records, &status, faults.checked_ms, 1);
+	sources_add_routed(&records, &(struct progress_row){ .model = "stored",
+	    .failed = 1, .failures = 1 });
 	run_minutes(1);
 	CU_ASSERT_STRING_EQUAL(finding.diagnosis.explanation, "second");
 }

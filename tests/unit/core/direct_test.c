@@ -6,6 +6,7 @@
 #include "core/faults/faults_parts.h"
 #include "core/faults/router_faults.h"
 #include "core/publish/row_text.h"
+#include "core/replicas/sources.h"
 #include "core/sample/direct_counts.h"
 #include "lib/json_get.h"
 #include "lib/util.h"
@@ -25,7 +26,6 @@ static struct router_faults state;
 static struct finding_list list;
 static struct faults *faults;
 static int64_t now_ms;
-static bool wants_canary;
 
 static void
 advance(int seconds)
@@ -35,14 +35,15 @@ advance(int seconds)
 		&tables[DROVER_TABLE_FAULT] };
 
 	while (seconds-- > 0) {
-		failures.now_ms = failures.boot_ms = now_ms += 1000;
+		failures.now_ms = now_ms += 1000;
+		records_begin(&entry.records, &status, now_ms, WALL_NS);
 		traffic_measure_rates(&entry, now_ms, &status);
 		direct_counts_begin(&counts, now_ms, WALL_NS);
 		if (entry.direct_traffic.coverage == DROVER_COVERAGE_COUNTERS)
 			direct_counts_add_excess(&counts, &entry, &status);
 		direct_counts_end(&counts);
-		wants_canary = direct_failures_check(&failures,
-		    &entry.direct_traffic.streak, &status);
+		direct_failures_check(&failures, &entry.direct_traffic,
+		    &status);
 		direct_failures_report(&failures, &list);
 		router_faults_confirm(&state, faults, &list, &view, now_ms);
 		faults_sweep(faults, FAULT_REQUESTS_FAILING);
@@ -68,6 +69,7 @@ start(void)
 		.state = DROVER_BACKEND_STATE_UP };
 	status.value[BACKEND_METRIC_tokens_total] = NAN;
 	status.value[BACKEND_METRIC_slots_busy] = NAN;
+	records_free(&entry.records);
 	memset(&entry, 0, sizeof(entry));
 	state = (struct router_faults){ 0 };
 	list.count = 0;
@@ -75,11 +77,11 @@ start(void)
 	advance(12);
 }
 
-static struct log_record
-make_record(enum log_result result, int code, const char *model)
+static struct request_report
+make_record(enum report_outcome result, int code, const char *model)
 {
-	bool served = result == LOG_RESULT_SERVED;
-	struct log_record record = { .result = result, .status = code,
+	bool served = result == REPORT_SERVED;
+	struct request_report record = { .result = result, .status = code,
 		.ended_ns = WALL_NS, .path = "/api/chat", .client = "10.0.0.9",
 		.duration_ms = 900, .generation_ms = served ? 800 : NAN,
 		.prompt_tokens = served ? 7 : NAN,
@@ -90,24 +92,28 @@ make_record(enum log_result result, int code, const char *model)
 }
 
 static void
-deliver(struct log_record record)
+deliver(struct request_report record)
 {
+	const struct request_report *report;
+
+	entry.records.ended_count = 0;
+	sources_add_logged(&entry.records, &status, 0, &record);
+	report = record_ended_at(&status, 0);
 	if (direct_counts_add(&counts, &entry.direct_traffic, status.name,
-	    &record))
-		direct_failures_record(&failures, &entry.direct_traffic.streak,
-		    &status, &record);
+	    report))
+		direct_failures_record(&failures, &status, report);
 }
 
 static void
 serve(const char *model)
 {
-	deliver(make_record(LOG_RESULT_SERVED, 200, model));
+	deliver(make_record(REPORT_SERVED, 200, model));
 }
 
 static void
 fail_requests(int count, const char *model, bool is_confirmed)
 {
-	struct log_record record = make_record(LOG_RESULT_FAILED, 500, model);
+	struct request_report record = make_record(REPORT_FAILED, 500, model);
 
 	record.has_server_error = is_confirmed;
 	while (count-- > 0)
@@ -152,8 +158,8 @@ requests_reach_every_count(void)
 	serve("tiny");
 	serve("tiny");
 	fail_requests(1, "tiny", true);
-	deliver(make_record(LOG_RESULT_CANCELLED, 500, "tiny"));
-	deliver(make_record(LOG_RESULT_CLIENT_ERROR, 400, "tiny"));
+	deliver(make_record(REPORT_CANCELLED, 500, "tiny"));
+	deliver(make_record(REPORT_CLIENT_ERROR, 400, "tiny"));
 	advance(1);
 	traffic = first_row(DROVER_TABLE_TRAFFIC);
 	queue = first_row(DROVER_TABLE_QUEUE);
@@ -172,10 +178,10 @@ requests_reach_every_count(void)
 static void
 old_requests_count_only_as_usage(void)
 {
-	struct log_record record;
+	struct request_report record;
 
 	start();
-	record = make_record(LOG_RESULT_FAILED, 500, "tiny");
+	record = make_record(REPORT_FAILED, 500, "tiny");
 	record.has_server_error = true;
 	advance(600);
 	for (int i = 0; i < 3; i++)
@@ -272,38 +278,61 @@ a_restart_ends_an_outage_unverified(void)
 }
 
 static void
-a_canary_confirms_failures(void)
+three_models_are_an_outage_too(void)
 {
 	start();
-	fail_requests(3, "tiny", false);
+	fail_requests(1, "one", true);
+	fail_requests(1, "two", true);
+	fail_requests(1, "three", true);
 	advance(10);
-	CU_ASSERT(wants_canary && !has_outage("tiny"));
-	COPY(status.canary_model, "tiny");
-	status.canary_ms = now_ms;
-	advance(60);
-	CU_ASSERT(!wants_canary && !has_outage("tiny"));
-	fail_requests(1, "tiny", false);
-	advance(1);
-	CU_ASSERT(wants_canary);
-	status.canary_ms = now_ms;
-	status.canary_errors = 1;
+	CU_ASSERT(has_outage("three"));
+}
+
+static void
+another_model_does_not_hide_an_outage(void)
+{
+	start();
+	for (int i = 0; i < 3; i++) {
+		serve("other");
+		advance(1);
+		fail_requests(1, "tiny", true);
+		advance(1);
+	}
 	advance(10);
 	CU_ASSERT(has_outage("tiny"));
 }
 
 static void
+a_routed_success_ends_an_outage(void)
+{
+	struct progress_row route = { .model = "other" };
+
+	start();
+	fail_requests(3, "tiny", true);
+	advance(10);
+	route.served = WALL_NS;
+	sources_add_routed(&entry.records, &route);
+	advance(30);
+	CU_ASSERT(has_outage("tiny"));
+	route = (struct progress_row){ .model = "tiny", .served = WALL_NS };
+	sources_add_routed(&entry.records, &route);
+	advance(30);
+	CU_ASSERT(!has_outage("tiny"));
+}
+
+static void
 clients_cause_no_major_fault(void)
 {
-	const struct log_record kinds[] = {
-		make_record(LOG_RESULT_CANCELLED, 500, "tiny"),
-		make_record(LOG_RESULT_CLIENT_ERROR, 400, "tiny"),
-		make_record(LOG_RESULT_CLIENT_ERROR, 404, ""),
-		make_record(LOG_RESULT_FAILED, 503, "tiny") };
+	const struct request_report kinds[] = {
+		make_record(REPORT_CANCELLED, 500, "tiny"),
+		make_record(REPORT_CLIENT_ERROR, 400, "tiny"),
+		make_record(REPORT_CLIENT_ERROR, 404, ""),
+		make_record(REPORT_FAILED, 503, "tiny") };
 
 	start();
 	serve("tiny");
 	for (size_t i = 0; i < 200; i++) {
-		struct log_record record = kinds[i % ARRAY_SIZE(kinds)];
+		struct request_report record = kinds[i % ARRAY_SIZE(kinds)];
 
 		record.ended_ns = WALL_NS;
 		record.client[0] = (char)('1' + i % 3);
@@ -333,10 +362,10 @@ the_routers_finding_takes_precedence(void)
 static void
 a_truncation_is_reported(void)
 {
-	struct log_record record;
+	struct request_report record;
 
 	start();
-	record = make_record(LOG_RESULT_SERVED, 200, "");
+	record = make_record(REPORT_SERVED, 200, "");
 	record.is_truncated = true;
 	record.kept_tokens = 130;
 	deliver(record);
@@ -376,7 +405,10 @@ static const struct suite_test tests[] = {
 	    a_prompt_success_prevents_the_fault },
 	{ "a restart ends an outage unverified",
 	    a_restart_ends_an_outage_unverified },
-	{ "a canary confirms failures", a_canary_confirms_failures },
+	{ "three models are an outage too", three_models_are_an_outage_too },
+	{ "another model does not hide an outage",
+	    another_model_does_not_hide_an_outage },
+	{ "a routed success ends an outage", a_routed_success_ends_an_outage },
 	{ "clients cause no major fault", clients_cause_no_major_fault },
 	{ "the router's finding takes precedence",
 	    the_routers_finding_takes_precedence },

@@ -15,6 +15,7 @@ run(int seconds)
 	while (seconds-- > 0) {
 		sample.now_ns += NS_PER_S;
 		direct_use_update(&use, &sample);
+		sample.has_renewal = false;
 	}
 	sample.client = "";
 	sample.has_own_use = sample.has_canary = false;
@@ -25,8 +26,8 @@ static void
 begin(void)
 {
 	memset(&use, 0, sizeof(use));
-	sample = (struct direct_sample){ .client = "", .expires_ns = 1,
-		.has_expiry = true, .now_ns = 1000 * NS_PER_S };
+	sample = (struct direct_sample){ .client = "",
+		.now_ns = 1000 * NS_PER_S };
 	CU_ASSERT_FALSE(run(60));
 }
 
@@ -50,36 +51,22 @@ static void
 short_request_counts(void)
 {
 	begin();
-	sample.expires_ns++;
+	sample.has_renewal = true;
 	CU_ASSERT_TRUE(run(5));
-}
-
-static void
-first_load_counts(void)
-{
-	begin();
-	memset(&use, 0, sizeof(use));
-	sample.expires_ns = 0;
-	(void)run(2);
-	sample.expires_ns = 1;
-	(void)run(1);
-	sample.has_canary = true;
-	(void)run(1);
-	CU_ASSERT_TRUE(run(3));
 }
 
 static void
 own_requests_do_not_count(void)
 {
 	begin();
-	sample.has_canary = true;
+	sample.has_own_use = true;
 	(void)run(1);
 	(void)run(9);
-	sample.expires_ns++;
+	sample.has_renewal = true;
 	CU_ASSERT_FALSE(run(60));
 
 	/* The router reports its request after the server has. */
-	sample.expires_ns++;
+	sample.has_renewal = true;
 	(void)run(2);
 	sample.has_own_use = true;
 	(void)run(1);
@@ -114,7 +101,6 @@ management_does_not_count(void)
 static const struct suite_test tests[] = {
 	{ "an open request counts for 15 minutes", open_request_counts },
 	{ "a request between two samples counts", short_request_counts },
-	{ "a load just after the start counts", first_load_counts },
 	{ "managing models does not count", management_does_not_count },
 	{ "drover's own requests do not count", own_requests_do_not_count },
 	{ "a logged request counts for 15 minutes", logged_request_counts },

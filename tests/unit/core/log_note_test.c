@@ -1,12 +1,12 @@
 /* Test when the note about an unusable log appears. */
 #include "core/reach/log_note.h"
+#include "core/replicas/sources.h"
 #include "lib/util.h"
 #include "tests/unit/suite.h"
 
 static struct backend_status status;
 static struct backend_entry entry;
 static struct server_access reached;
-static struct model_outcomes outcomes;
 static struct log_note_input input;
 
 static void
@@ -15,12 +15,19 @@ begin(void)
 	memset(&entry, 0, sizeof(entry));
 	memset(&reached, 0, sizeof(reached));
 	entry.log.state = SERVER_LOG_UNREADABLE;
-	outcomes.served_ms = 0;
 	status = (struct backend_status){ .state = DROVER_BACKEND_STATE_UP,
-		.name = "ollama", .outcomes = &outcomes, .outcome_count = 1 };
+		.name = "ollama" };
 	input = (struct log_note_input){ .status = &status, .entry = &entry,
 		.node = "n1", .access = &reached, .now_ms = DAY_MS,
 		.boot_ms = MINUTE_MS };
+}
+
+static void
+route_request(void)
+{
+	records_begin(&entry.records, &status, input.boot_ms, 1);
+	sources_add_routed(&entry.records,
+	    &(struct progress_row){ .model = "m", .served = 1 });
 }
 
 static bool
@@ -52,7 +59,7 @@ static void
 routed_traffic_is_exempt(void)
 {
 	begin();
-	outcomes.served_ms = input.boot_ms;
+	route_request();
 	CU_ASSERT_FALSE(has_note());
 	input.boot_ms += DAY_MS;
 	CU_ASSERT(has_note());
@@ -64,7 +71,7 @@ static void
 direct_client_ends_exemption(void)
 {
 	begin();
-	outcomes.served_ms = input.boot_ms;
+	route_request();
 	reached.client_count = 1;
 	reached.clients[0].seen_ms = input.now_ms;
 	CU_ASSERT(network_parse(&reached.clients[0].peer, "192.168.1.9"));

@@ -13,7 +13,7 @@ static struct backend_model models[2];
 static struct backend_status status;
 static struct log_watch watch;
 static struct log_watch_input input;
-static struct log_record last;
+static struct request_report last;
 static int follower = -1;
 
 /* Return the number of records of some ticks. */

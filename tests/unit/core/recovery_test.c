@@ -7,8 +7,9 @@
 
 #include "core/faults/faults_parts.h"
 #include "core/faults/reconcile.h"
-#include "core/sample/doubt.h"
-#include "serverlog/log_record.h"
+#include "core/replicas/probe.h"
+#include "core/replicas/sources.h"
+#include "lib/util.h"
 #include "tests/unit/suite.h"
 
 static struct faults *faults;
@@ -16,13 +17,23 @@ static struct reconciler *watch;
 static struct sample sample;
 static struct backend_status backend;
 static struct backend_model models[2];
-static struct model_outcomes outcomes[2];
+static struct replica_records records;
+static struct progress_row routes[2];
 static struct row_fault fault;
 /* The router's report that every request for the first model fails. */
 static const struct progress_row failing = { .model = "a", .backend = "b",
 	.error = "out of memory" };
 static bool reports_failing;
 static int64_t now_ms;
+
+static void
+update_records(void)
+{
+	records_begin(&records, &backend, now_ms, now_ms * NS_PER_MS);
+	sources_add_routed(&records, &routes[0]);
+	sources_add_routed(&records, &routes[1]);
+	sources_add_canary(&records, &backend);
+}
 
 static void
 run(int seconds)
@@ -34,6 +45,7 @@ run(int seconds)
 	for (; seconds > 0; seconds--) {
 		now_ms += 1000;
 		sample.boottime_ns = now_ms * 1000000;
+		update_records();
 		faults_sample(faults, &sample, &seen);
 		faults_check_failing(faults, &failing, reports_failing, &seen);
 		report = faults_build_report(faults);
@@ -62,16 +74,17 @@ begin(enum fault_class class, const char *device)
 	watch = reconcile_new("n1", NULL);
 	backend = (struct backend_status){ .name = "b", .models = models,
 		.kind = DROVER_BACKEND_KIND_OLLAMA, .model_count = 2,
-		.state = DROVER_BACKEND_STATE_UP, .canary_model = "a",
-		.outcomes = outcomes, .outcome_count = 2 };
+		.state = DROVER_BACKEND_STATE_UP, .canary_model = "a" };
 	for (size_t i = 0; i < BACKEND_METRICS; i++)
 		backend.value[i] = NAN;
 	for (size_t i = 0; i < NODE_METRICS; i++)
 		sample.node[i] = NAN;
 	models[0] = (struct backend_model){ .name = "a" };
 	models[1] = (struct backend_model){ .name = "z" };
-	outcomes[0] = (struct model_outcomes){ .model = "a" };
-	outcomes[1] = (struct model_outcomes){ .model = "z" };
+	records_free(&records);
+	memset(&records, 0, sizeof(records));
+	routes[0] = (struct progress_row){ .model = "a" };
+	routes[1] = (struct progress_row){ .model = "z" };
 	fault = (struct row_fault){ .class = class, .node = "n1",
 		.target = "n1/b" };
 	memcpy(fault.device, device, strlen(device) + 1);
@@ -92,6 +105,7 @@ end_canary(enum canary_outcome outcome)
 {
 	backend.canary = outcome;
 	backend.canary_ms = ++now_ms;
+	backend.canary_wall_ns = now_ms * NS_PER_MS;
 	backend.canary_errors = outcome == CANARY_OUTCOME_FAILED ?
 	    backend.canary_errors + 1 : 0;
 	strcpy(backend.canary_error, "no kernel image");
@@ -100,15 +114,15 @@ end_canary(enum canary_outcome outcome)
 static void
 fail_request(void)
 {
-	outcomes[0].failed_ms = ++now_ms;
-	outcomes[0].failures++;
+	routes[0].failed = ++now_ms * NS_PER_MS;
+	routes[0].failures++;
 }
 
 static void
 serve(size_t model)
 {
-	outcomes[model].served_ms = ++now_ms;
-	outcomes[model].failures = 0;
+	routes[model].served = ++now_ms * NS_PER_MS;
+	routes[model].failures = 0;
 }
 
 static void
@@ -161,10 +175,12 @@ fault_without_a_test_ends_unverified(void)
 }
 
 static void
-log_request(const char *name, enum log_result result, int64_t ended_ms)
+log_request(enum report_outcome result, int64_t ended_ms)
 {
-	recovery_add_logged(faults, name, &(struct log_record){ .model = "a",
-	    .result = result, .prompt_tokens = 31 }, ended_ms);
+	update_records();
+	sources_add_logged(&records, &backend, 0, &(struct request_report){
+	    .model = "a", .result = result, .prompt_tokens = 31,
+	    .ended_ns = ended_ms * NS_PER_MS });
 }
 
 static void
@@ -172,20 +188,19 @@ direct_request_verifies_but_ends_nothing(void)
 {
 	crash_and_return(DROVER_BACKEND_STATE_UP);
 	set_loaded(false);
-	log_request("b", LOG_RESULT_SERVED, now_ms - 60000);
+	log_request(REPORT_SERVED, now_ms - 60000);
 	run(6);
-	log_request("b", LOG_RESULT_FAILED, now_ms);
-	log_request("other", LOG_RESULT_SERVED, now_ms);
+	log_request(REPORT_FAILED, now_ms);
 	run(1);
 	CU_ASSERT_TRUE(reconcile_is_unverified(watch, &fault));
-	log_request("b", LOG_RESULT_SERVED, now_ms);
+	log_request(REPORT_SERVED, now_ms);
 	run(1);
 	CU_ASSERT_FALSE(stands() || reconcile_is_unverified(watch, &fault));
 
 	/* A request can end before the detector reports the recovery. */
 	crash_and_return(DROVER_BACKEND_STATE_UP);
 	set_loaded(false);
-	log_request("b", LOG_RESULT_SERVED, now_ms);
+	log_request(REPORT_SERVED, now_ms);
 	run(6);
 	CU_ASSERT_FALSE(stands() || reconcile_is_unverified(watch, &fault));
 
@@ -193,7 +208,7 @@ direct_request_verifies_but_ends_nothing(void)
 	crash_and_return(DROVER_BACKEND_STATE_UP);
 	run(6);
 	end_canary(CANARY_OUTCOME_FAILED);
-	log_request("b", LOG_RESULT_SERVED, ++now_ms);
+	log_request(REPORT_SERVED, ++now_ms);
 	run(20);
 	CU_ASSERT_TRUE(stands());
 }
@@ -244,7 +259,8 @@ wants_canary(void)
 {
 	bool urgent;
 
-	return doubt_find_model(&backend, now_ms, &urgent) != NULL;
+	update_records();
+	return probe_find_model(&backend, &urgent) != NULL;
 }
 
 static void
@@ -253,7 +269,7 @@ canaries_confirm_the_errors_of_one_client(void)
 	begin(FAULT_MODEL_FAILING, "a");
 	CU_ASSERT_FALSE(wants_canary());
 	fail_request();
-	for (int i = 0; i < DOUBT_CANARIES; i++) {
+	for (int i = 0; i < PROBE_CANARIES; i++) {
 		CU_ASSERT_TRUE(wants_canary());
 		CU_ASSERT_FALSE(stands());
 		end_canary(CANARY_OUTCOME_FAILED);
@@ -288,7 +304,8 @@ harmful_canaries_are_not_sent(void)
 	set_loaded(false);
 	CU_ASSERT_FALSE(wants_canary());
 	set_loaded(true);
-	outcomes[0].timed_out = true;
+	routes[0].timed_out = true;
+	fail_request();
 	backend.routed = 1;
 	CU_ASSERT_FALSE(wants_canary());
 	backend.routed = 0;

@@ -4,10 +4,11 @@
 #include <unistd.h>
 
 #include "core/diagnose/observe.h"
+#include "core/replicas/sources.h"
 #include "core/timings/timings.h"
 #include "lib/str.h"
 #include "lib/util.h"
-#include "serverlog/log_record.h"
+#include "serverlog/request_report.h"
 #include "tests/unit/suite.h"
 
 static char directory[] = "/tmp/drover-timings-XXXXXX", path[64];
@@ -23,7 +24,7 @@ static struct timings timings;
 static const struct core_services core = { .options = &options,
 	.backends = &backends, .sample = &sample, .router = &router,
 	.timings = &timings };
-static struct log_record record;
+static struct request_report record;
 static double faults_per_s;
 /* The pressure ends with each response, as the server stops competing. */
 static double cpu_pressure;
@@ -36,8 +37,16 @@ advance(int seconds)
 		sample.wall_ns += NS_PER_S;
 		entry.report.major_faults += faults_per_s;
 		timings_module.sample(&timings);
-		entry.log.count = 0;
+		entry.records.ended_count = 0;
 	}
+}
+
+static void
+log_response(void)
+{
+	records_begin(&entry.records, &status, sample.boottime_ns / NS_PER_MS,
+	    sample.wall_ns);
+	sources_add_logged(&entry.records, &status, 0, &record);
 }
 
 /* Returns true if a slowdown is reported after these responses. */
@@ -51,7 +60,7 @@ respond(int count, double tokens_per_s)
 		advance((int)(record.generation_ms / 1000) + 1);
 		sample.node[NODE_METRIC_psi_cpu_some] = 0;
 		record.ended_ns = sample.wall_ns;
-		entry.log.count = 1;
+		log_response();
 		advance(1);
 	}
 	return entry.traffic.speed.drop != NULL;
@@ -78,9 +87,9 @@ begin(int normal_responses)
 		.kind = DROVER_BACKEND_KIND_OLLAMA,
 		.state = DROVER_BACKEND_STATE_UP, .models = models,
 		.model_count = 2, .speed = &entry.traffic.speed };
+	records_free(&entry.records);
 	entry = (struct backend_entry){ .published = true };
-	entry.log.records = &record;
-	record = (struct log_record){ .model = "m", .duration_ms = NAN,
+	record = (struct request_report){ .model = "m", .duration_ms = NAN,
 		.prompt_tokens = 20, .output_tokens = 25 };
 	faults_per_s = cpu_pressure = 0;
 	CU_ASSERT_FALSE(respond(normal_responses, 25));
@@ -145,9 +154,9 @@ explained_slowness_is_no_drop(void)
 	status.value[BACKEND_METRIC_slots_busy] = 6;
 	CU_ASSERT_FALSE(respond(20, 4));
 	status.value[BACKEND_METRIC_slots_busy] = 1;
-	record.result = LOG_RESULT_CANCELLED;
+	record.result = REPORT_CANCELLED;
 	CU_ASSERT_FALSE(respond(20, 4));
-	record.result = LOG_RESULT_SERVED;
+	record.result = REPORT_SERVED;
 	cpu_pressure = 90;
 	CU_ASSERT_FALSE(respond(3, 4));
 	/* None of those responses has changed the baseline. */
@@ -249,7 +258,7 @@ a_shared_load_counts_once(void)
 	record.load_ms = 20000;
 	(void)respond(1, 25);
 	for (int i = 0; i < 3; i++) {
-		entry.log.count = 1;
+		log_response();
 		advance(1);
 	}
 	CU_ASSERT_EQUAL(timings.backends->models[0].breakdown.count, 4);

@@ -5,8 +5,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "core/replicas/sources.h"
 #include "core/sample/unused_models.h"
-#include "serverlog/log_record.h"
 #include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"
 
@@ -20,7 +20,6 @@ static struct store_reader reader;
 static struct backend_model models[MODELS];
 static struct backend_status status;
 static struct unused_models instances[8], *unused = instances;
-static struct server_log server_log;
 static struct diagnosis found;
 static int64_t now_ms;
 
@@ -61,7 +60,7 @@ sample_after(int64_t ms, bool is_full)
 	now_ms += ms;
 	do {
 		unused_models_poll(unused, &(struct unused_input){ &status,
-		    &reader, store, now_ms, is_full, &server_log });
+		    &reader, store, now_ms, is_full });
 		CU_ASSERT_TRUE_FATAL(io_thread_finish(&unused->thread, 60000));
 	} while (unused->is_pending);
 	found = (struct diagnosis){ .cause = DIAGNOSIS_NONE };
@@ -154,12 +153,15 @@ counts_only_monitored_time(void)
 static void
 counts_a_direct_request_as_use(void)
 {
-	const struct log_record record = { .model = "forgotten:latest" };
+	static struct replica_records records;
 
 	begin();
-	server_log = (struct server_log){ .records = &record, .count = 1 };
+	records_begin(&records, &status, now_ms + MINUTE_MS, 0);
+	sources_add_logged(&records, &status, 0,
+	    &(struct request_report){ .model = "forgotten:latest" });
 	sample_after(MINUTE_MS, false);
-	server_log.count = 0;
+	status.records = NULL;
+	records_free(&records);
 	fill_after(1);
 	CU_ASSERT_TRUE(explains("spare"));
 	CU_ASSERT_FALSE(explains("forgotten"));

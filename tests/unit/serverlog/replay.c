@@ -127,7 +127,7 @@ check_entry(size_t i, bool has_tasks)
 {
 	static const char *const results[] = { "served", "cancelled", "refused",
 		"failed" };
-	const struct log_record *record = &entries[i].record;
+	const struct request_report *record = &entries[i].record;
 	const char *situation = seen[i].situation;
 
 	if (strcmp(results[record->result],
@@ -173,7 +173,7 @@ check_recording(const char *name, bool has_tasks)
 	CU_ASSERT_STRING_EQUAL(find("forwarded")->record.client, "2001:db8::7");
 	CU_ASSERT(find("failed load")->blob != 0);
 	CU_ASSERT_PTR_NOT_NULL(find("failed load")->record.error);
-	CU_ASSERT(find("failed pull")->record.kind == LOG_RECORD_PULL);
+	CU_ASSERT(find("failed pull")->record.kind == REPORT_OF_PULL);
 	CU_ASSERT(find("failed pull")->record.pull_error ==
 	    pull_error_match("connect: connection refused"));
 }
@@ -207,7 +207,7 @@ stopped_responses(void)
 			CU_ASSERT(is_invalid ==
 			    (strcmp(seen[i].result, "failed") == 0));
 			CU_ASSERT(is_invalid ==
-			    (entries[i].record.result == LOG_RESULT_FAILED));
+			    (entries[i].record.result == REPORT_FAILED));
 			CU_ASSERT(is_invalid ==
 			    entries[i].record.has_server_error);
 			CU_ASSERT(entries[i].blob != 0);

@@ -27,7 +27,7 @@
 
 static struct log_tracker tracker;
 static struct log_splitter splitter;
-static struct log_record records[4];
+static struct request_report records[4];
 static size_t count, windows, blobs;
 
 static void
@@ -126,17 +126,17 @@ static void
 crashed_stream(void)
 {
 	CU_ASSERT(parse("CUDA error: out of memory\n" CHAT(200, "9s")) == 1);
-	CU_ASSERT(records[0].result == LOG_RESULT_FAILED);
+	CU_ASSERT(records[0].result == REPORT_FAILED);
 	CU_ASSERT(known_error_is_of_gpu(records[0].error));
 	add(4000, CHAT(200, "1s") CHAT(500, "1s"));
-	CU_ASSERT(finish() == 3 && records[1].result == LOG_RESULT_SERVED);
+	CU_ASSERT(finish() == 3 && records[1].result == REPORT_SERVED);
 	CU_ASSERT_FALSE(records[2].has_server_error);
 	CU_ASSERT(parse(LAUNCH(1) "CUDA error: out of memory\n"
 	    CHAT(200, "9s")) == 1 && records[0].has_server_error);
 	/* The runner of another model has crashed. */
 	CU_ASSERT(parse(LAUNCH(1) "CUDA error: out of memory\n"
 	    FINISH(1, 900, 5) CHAT(200, "9s")) == 1);
-	CU_ASSERT(records[0].result == LOG_RESULT_SERVED);
+	CU_ASSERT(records[0].result == REPORT_SERVED);
 }
 
 #define UNPARSED(parser) MESSAGE("WARN", "parser.go",			\
@@ -149,14 +149,14 @@ invalid_tool_call(void)
 	CU_ASSERT(parse(LAUNCH(1) UNPARSED("qwen") UNPARSED("qwen3.5")
 	    CHAT(500, "1s") CANCEL(1) LAUNCH(2) CHAT(200, "1s")
 	    CANCEL(2)) == 2);
-	CU_ASSERT(records[0].result == LOG_RESULT_FAILED);
-	CU_ASSERT(records[1].result == LOG_RESULT_CANCELLED);
+	CU_ASSERT(records[0].result == REPORT_FAILED);
+	CU_ASSERT(records[1].result == REPORT_CANCELLED);
 	CU_ASSERT(parse(LAUNCH(1) CHAT(200, "1s") UNPARSED("qwen") CANCEL(1)
 	    LAUNCH(2) FINISH(2, 9, 5) CHAT(200, "20ms")) == 2);
 	CU_ASSERT(records[0].has_server_error);
-	CU_ASSERT(records[1].result == LOG_RESULT_SERVED);
+	CU_ASSERT(records[1].result == REPORT_SERVED);
 	CU_ASSERT(parse(LAUNCH(1) UNPARSED("gemma4") FINISH(1, 900, 5)
-	    CHAT(200, "1s")) == 1 && records[0].result == LOG_RESULT_SERVED);
+	    CHAT(200, "1s")) == 1 && records[0].result == REPORT_SERVED);
 }
 
 static void
@@ -167,7 +167,7 @@ preload_beside_task(void)
 	add(1000, LAUNCH(7));
 	add(4000, LOADED(5.00) CHAT(200, "5.1s"));
 	add(9000, FINISH(7, 12000, 50) CHAT(200, "13.1s"));
-	CU_ASSERT(finish() == 1 && records[0].result == LOG_RESULT_SERVED);
+	CU_ASSERT(finish() == 1 && records[0].result == REPORT_SERVED);
 	CU_ASSERT(records[0].output_tokens == 50);
 }
 
@@ -182,7 +182,7 @@ request_without_runner(void)
 	CU_ASSERT(finish() == 1 && blobs == 1);
 	add(9000, CHAT(200, "3s"));
 	CU_ASSERT(finish() == 2 && blobs == 1);
-	CU_ASSERT(records[1].result == LOG_RESULT_SERVED);
+	CU_ASSERT(records[1].result == REPORT_SERVED);
 }
 
 static void
@@ -218,11 +218,11 @@ early_cancellation(void)
 	CU_ASSERT(parse(MESSAGE("ERROR", "server.go", "\"post predict\" "
 	    "error=\"Post \\\"http://x\\\": context canceled\"")
 	    CHAT(500, "1s")) == 1);
-	CU_ASSERT(records[0].result == LOG_RESULT_CANCELLED);
+	CU_ASSERT(records[0].result == REPORT_CANCELLED);
 	/* The task of the request ahead of it goes on. */
 	CU_ASSERT(parse(LAUNCH(1) MESSAGE("INFO", "llama_server.go",
 	    "\"aborting completion request\"") CHAT(500, "1s")) == 1);
-	CU_ASSERT(records[0].result == LOG_RESULT_CANCELLED);
+	CU_ASSERT(records[0].result == REPORT_CANCELLED);
 	CU_ASSERT(tracker.tasks.count == 1);
 }
 

@@ -296,7 +296,8 @@ find_recent_record(const struct examination *exam)
 		if (newest_ms - record->at_ms > RECENT_MS)
 			break;
 		score = known_error_match_log(parsed.text) != NULL ? 3 :
-		    parsed.level == LOG_LINE_FATAL ? 2 : parsed.level == LOG_LINE_ERROR;
+		    parsed.level == LOG_LINE_FATAL ? 2 :
+		    parsed.level == LOG_LINE_ERROR;
 		/* A broken server also logs errors that fail no request. */
 		if (has_request_error(exam, &parsed))
 			score = 4;

@@ -1,0 +1,31 @@
+/*
+ * Turns what each source shows into reports for the records.  Call each of
+ * these once in a tick, after records_begin().  Does no I/O.
+ */
+#ifndef DROVER_CORE_REPLICAS_SOURCES_H
+#define DROVER_CORE_REPLICAS_SOURCES_H
+
+#include "core/replicas/record.h"
+#include "shm/progress_table.h"
+
+/* An idle server is polled every 10 s, so a request can show up this late. */
+#define SOURCES_LAG_MS	(BACKEND_REST_MS + 3000)
+
+/* Report the results of a route that are new since the last tick. */
+void	sources_add_routed(struct replica_records *records,
+	    const struct progress_row *row);
+/* Report the requests that are running on a route. */
+void	sources_add_routing(struct replica_records *records, const char *model,
+	    double count);
+/* Report the last canary, if it is new. */
+void	sources_add_canary(struct replica_records *records,
+	    const struct backend_status *status);
+/* Then report the connections and the expiry times of a complete status. */
+void	sources_add_status(struct replica_records *records,
+	    const struct backend_status *status);
+/* Report a logged request.  "listener" changes when the server restarts. */
+void	sources_add_logged(struct replica_records *records,
+	    const struct backend_status *status, uint64_t listener,
+	    const struct request_report *logged);
+
+#endif

@@ -1,0 +1,99 @@
+/*
+ * What a source has seen of a request.  A server's log can contain clients'
+ * text, so a report holds no free text, and one from a log can be forged.
+ */
+#ifndef DROVER_SERVERLOG_REQUEST_REPORT_H
+#define DROVER_SERVERLOG_REQUEST_REPORT_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "errors/known_error.h"
+#include "errors/pull_error.h"
+#include "replica/model_name.h"
+
+#define LOG_CLIENT_BYTES	48
+
+enum report_kind {
+	REPORT_OF_REQUEST,	/* an inference request has ended */
+	REPORT_OF_PULL,		/* a pull has ended */
+	REPORT_KINDS
+};
+
+enum request_source {
+#define SOURCE(NAME, traits)	SOURCE_##NAME,
+#include "serverlog/request_sources.def"
+#undef SOURCE
+	REQUEST_SOURCES
+};
+
+/*
+ * A source reports each running request again at every tick, so that a lost end
+ * leaves nothing behind.
+ */
+enum request_stage {
+	REQUEST_ENDED,
+	REQUEST_STARTED,	/* it is running, and no output is known */
+	REQUEST_ADVANCED
+};
+
+enum report_outcome {
+	REPORT_SERVED,
+	REPORT_CANCELLED,	/* the client left, with any status */
+	REPORT_CLIENT_ERROR,
+	REPORT_FAILED,		/* includes a stream that died as 200 */
+	REPORT_OUTCOMES
+};
+
+/* What the source does not show is NaN, or else 0, "" or NULL. */
+struct request_report {
+	enum report_kind	 kind;
+	enum report_outcome	 result;
+	int64_t			 ended_ns;	/* UNIX time; always known */
+	int			 status;
+	const char		*path;		/* a constant; never NULL */
+	/* An IP address, which a client can choose with X-Forwarded-For. */
+	char			 client[LOG_CLIENT_BYTES];
+	char			 model[MODEL_NAME_BYTES];
+	double			 duration_ms;
+	/* load_ms is 0 if no model was loaded during the request. */
+	double			 load_ms, prompt_ms, generation_ms;
+	/* The time that was spent behind earlier requests. */
+	double			 wait_ms;
+	/* prompt_tokens includes cached_tokens. */
+	double			 prompt_tokens, cached_tokens, output_tokens;
+	/*
+	 * The size of a truncated prompt before and after the cut, or
+	 * that of a rejected prompt and of the context.
+	 */
+	double			 sent_tokens, kept_tokens;
+	bool			 is_truncated;
+	/*
+	 * Another request is known to have run meanwhile.  The tokens, and the
+	 * times of the prompt and the generation, may then be that request's.
+	 */
+	bool			 is_concurrent;
+	/* The request failed, and the server logged an error of its own. */
+	bool			 has_server_error;
+	const struct known_error *error;	/* that error, or a client's */
+	/* A streamed pull has status 200 even if it fails. */
+	enum pull_error		 pull_error;
+
+	/* The core sets the remaining members. */
+	enum request_source	 source;
+	enum request_stage	 stage;
+	/*
+	 * The number of like requests that this stands for.  It is 0 for the
+	 * progress of requests that have been counted, or are over.
+	 */
+	unsigned int		 count;
+	/* The response is known not to have been cut off. */
+	bool			 is_complete;
+	/* The client has given up on a server that sent nothing. */
+	bool			 has_timed_out;
+	double			 speed;		/* tokens per second */
+	/* The server's errors in a row, up to this failed request. */
+	unsigned int		 streak;
+};
+
+#endif
