@@ -452,6 +452,13 @@ backend_watch_slots(struct backend_watch *watch, unsigned int slots)
 }
 
 void
+backend_watch_context(struct backend_watch *watch,
+    const struct llama_context *context)
+{
+	watch->status.context = *context;
+}
+
+void
 backend_watch_key(struct backend_watch *watch, const char *key, int error)
 {
 	watch->has_key = key[0] != '\0';

@@ -178,6 +178,9 @@ void	backend_watch_key(struct backend_watch *watch, const char *key,
 void	backend_watch_mark(struct backend_watch *watch, bool wanted);
 /* Set the slot count for a server that does not report it, such as Ollama. */
 void	backend_watch_slots(struct backend_watch *watch, unsigned int slots);
+/* Set the options of a llama-server, whose API does not report them. */
+void	backend_watch_context(struct backend_watch *watch,
+	    const struct llama_context *context);
 /* Return the model store that the server with this pid reported, or "". */
 const char *backend_watch_store(struct backend_watch *watch, int server);
 /* Request a canary as soon as one may be sent; see canary_stay.h. */

@@ -251,22 +251,29 @@ conclude_llama_models(struct backend_watch *watch)
 	value[BACKEND_METRIC_models_loaded] = (double)loaded;
 }
 
-/* Estimate KV cache usage from the slots, if the server does not report it. */
+/*
+ * Estimate KV cache usage from the slots, if the server does not report it.
+ * Each slot reports the whole of a shared context.  The server purges idle
+ * slots when that is full, so their prompts do not add up.
+ */
 static double
-slots_used_percent(const struct llama_slots *slots)
+slots_used_percent(const struct backend_watch *watch)
 {
-	double used = 0, capacity = 0;
-	bool known = false;
-	size_t i;
+	const struct llama_slots *slots = &watch->slots;
+	const struct llama_slot *slot = slots->slot;
+	bool is_shared = !watch->props.several && slots->count > 0 &&
+	    llama_context_is_shared(&watch->status.context,
+	    (double)slots->seen, slot->context);
+	double used = 0, capacity = 0, largest = NAN;
 
-	for (i = 0; i < slots->count; i++) {
-		capacity += slots->slot[i].context;
-		if (isnan(slots->slot[i].used))
-			continue;
-		used += slots->slot[i].used;
-		known = true;
+	for (; slot < slots->slot + slots->count; slot++) {
+		capacity = slot->context + (is_shared ? 0 : capacity);
+		largest = fmax(largest, slot->used);
+		if (slot->busy || !is_shared)
+			used += fmax(slot->used, 0);
 	}
-	return known && capacity > 0 ? fmin(100 * used / capacity, 100) : NAN;
+	return !isnan(largest) && capacity > 0 ?
+	    fmin(100 * fmax(used, largest) / capacity, 100) : NAN;
 }
 
 static void
@@ -288,8 +295,7 @@ conclude_llama_slots(struct backend_watch *watch)
 			value[BACKEND_METRIC_slots_busy] =
 			    (double)watch->slots.busy;
 		value[BACKEND_METRIC_slots_total] = (double)watch->slots.seen;
-		value[BACKEND_METRIC_kv_used] =
-		    slots_used_percent(&watch->slots);
+		value[BACKEND_METRIC_kv_used] = slots_used_percent(watch);
 	}
 	if (watch->metrics_known && !isnan(watch->metrics.kv_cache_usage_ratio))
 		value[BACKEND_METRIC_kv_used] =

@@ -590,6 +590,7 @@ sample_work(struct backends *backends, size_t which,
 		backend_watch_doubt_canaries(entry->watch);
 	status->server = entry->work.server;
 	status->context = entry->work.context;
+	backend_watch_context(entry->watch, &status->context);
 	status->store = backend_watch_store(entry->watch, status->server);
 	status->has_own_paths = entry->has_container ||
 	    entry->owner.is_container;

@@ -337,7 +337,52 @@ test_slow_details_do_not_block_other_models(void)
 	CU_ASSERT_EQUAL(uv_loop_close(&loop), 0);
 }
 
+#define SLOT(busy, tokens)						\
+	"{\"is_processing\":" #busy ",\"n_ctx\":1000,"			\
+	"\"n_prompt_tokens\":" #tokens "}"
+
+static bool
+has_cache_usage(struct backend_watch *watch, double percent)
+{
+	struct backend_status status;
+
+	backend_watch_status(watch, &status);
+	return status.value[BACKEND_METRIC_kv_used] == percent;
+}
+
+static void
+test_shared_context_counts_once(void)
+{
+	struct backend_options options = { .name = "tested", .interval_ms = 10,
+		.timeout_ms = 5000, .kind = DROVER_BACKEND_KIND_LLAMA_SERVER };
+	struct backend_watch *watch;
+	struct mock_server *mock;
+	uv_loop_t loop;
+
+	uv_loop_init(&loop);
+	mock = mock_open(&loop, "127.0.0.1", 0);
+	options.url = mock_url(mock);
+	mock_json(mock, "/health", 200, "{\"status\":\"ok\"}");
+	mock_json(mock, "/v1/models", 200, "{\"data\":[{\"id\":\"tiny\"}]}");
+	mock_json(mock, "/metrics", 501, "{}");
+	mock_json(mock, "/slots", 200, "[" SLOT(true, 300) ","
+	    SLOT(true, 200) "," SLOT(false, 400) "," SLOT(false, 100) "]");
+	CU_ASSERT_EQUAL_FATAL(backend_watch_start(&watch, &loop, &options), 0);
+	AWAIT(&loop, has_cache_usage(watch, 25));
+	backend_watch_context(watch,
+	    &(struct llama_context){ .automatic = true });
+	AWAIT(&loop, has_cache_usage(watch, 50));
+	mock_json(mock, "/slots", 200, "[" SLOT(false, 300) ","
+	    SLOT(false, 200) "," SLOT(false, 400) "," SLOT(false, 100) "]");
+	AWAIT(&loop, has_cache_usage(watch, 40));
+	backend_watch_stop(watch);
+	mock_close(mock);
+	uv_run(&loop, UV_RUN_DEFAULT);
+	CU_ASSERT_EQUAL(uv_loop_close(&loop), 0);
+}
+
 static const struct suite_test tests[] = {
+	{ "a shared context counts once", test_shared_context_counts_once },
 	{ "slow details do not block other models",
 	    test_slow_details_do_not_block_other_models },
 	{ "a status keeps its models", test_status_keeps_its_models },
