@@ -60,6 +60,9 @@ append_delay(char text[DELAY_TEXT_BYTES], const char *before,
 {
 	const char *phrase = causes[row->cause].phrase;
 
+	/* The detail names the backend, unless the time went to an outage. */
+	if (row->cause == DROVER_DELAY_RETRY && row->cause_detail[0] == '\0')
+		phrase = "waiting for a server to return";
 	if (is_unrated(row)) {
 		str_add(text, DELAY_TEXT_BYTES, "%sMost of the %.1f s went to "
 		    "generating; %s.", before, row->duration / 1000,

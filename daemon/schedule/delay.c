@@ -282,7 +282,7 @@ delay_judge(const struct delay_facts *facts,
 	struct delay_verdict verdict = { .baseline = *baseline };
 	struct expected_times expected = { 0 };
 	struct phases parts;
-	float delay = facts->total_ms, unrated = 0;
+	float delay = facts->total_ms - facts->resumed_ms, unrated = 0;
 	unsigned int harmless = 0;
 	bool slow;
 

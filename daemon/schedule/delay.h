@@ -20,6 +20,8 @@ struct delay_reload {
 
 struct delay_facts {
 	float		total_ms, wait_ms, retry_ms, upload_ms;
+	/* Failed attempts generated output that was kept for this long. */
+	float		resumed_ms;
 	/* The last attempt, its first token, and its waits for the client. */
 	float		backend_ms, first_ms, paused_ms;
 	struct delay_report report;
@@ -41,7 +43,8 @@ struct delay_facts {
 	bool		cold;		/* the model was not loaded */
 	bool		used_last;	/* no other model was used since */
 	bool		complete;	/* the response is complete */
-	char		failed_on[48];	/* backend of the failed attempt */
+	/* The backend of the failed attempt, or "" if an outage was longer. */
+	char		failed_on[48];
 };
 
 /* The normal speed of a replica.  Zero it before use. */

@@ -368,12 +368,18 @@ complete_facts(const struct request *request,
 {
 	const struct ticket *ticket = &request->ticket;
 	bool done = request->response.state == DROVER_REQUEST_STATE_DONE;
+	float outage_ms = (float)ticket->result.outage_ms;
 
+	if (ticket->state == TICKET_WAITS && ticket->outage.held_ms != 0)
+		outage_ms += (float)(dispatch_now_ms() -
+		    ticket->outage.held_ms);
 	*facts = request->response.facts;
 	facts->total_ms = (float)row->duration;
 	/* More slots would not have shortened a wait for a lost backend. */
-	facts->wait_ms = (float)row->wait - (float)ticket->result.outage_ms;
-	facts->retry_ms += (float)ticket->result.outage_ms;
+	facts->wait_ms = MAX(0, (float)row->wait - outage_ms);
+	if (outage_ms > facts->retry_ms)
+		facts->failed_on[0] = '\0';
+	facts->retry_ms += outage_ms;
 	/* The search for an unknown model is not a wait for a slot. */
 	if (row->status == 404 && row->backend[0] == '\0') {
 		facts->total_ms -= facts->wait_ms;
@@ -424,6 +430,9 @@ request_explain(const struct request *request, struct drover_request_row *row)
 	    request->kind != KIND_OTHER && row->passed_by[0] == '\0') {
 		row->cause = (uint8_t)verdict.cause;
 		row->cause_time = (int64_t)verdict.ms[verdict.cause];
+		if (verdict.cause == DROVER_DELAY_RETRY)
+			str_clip(row->cause_detail, sizeof(row->cause_detail),
+			    facts.failed_on);
 	}
 }
 

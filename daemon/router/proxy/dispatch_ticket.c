@@ -346,6 +346,7 @@ log_outcome(const struct forward *forward, enum ticket_outcome outcome)
 	};
 	const struct ticket *ticket = forward->ticket;
 	struct request *request = forward->request;
+	int64_t kept_ms = 0;
 
 	if (words[outcome] == NULL)
 		return;
@@ -354,12 +355,14 @@ log_outcome(const struct forward *forward, enum ticket_outcome outcome)
 	if (forward->rival != NULL)
 		return;
 	request->response.failed_ms = ticket->attempt.dispatched_ms;
+	if (ticket->attempt.began)
+		kept_ms = MAX(0, (int64_t)forward->progress_ms -
+		    ticket->attempt.began_ms);
+	request->response.facts.resumed_ms += (float)kept_ms;
 	/* The scheduler counts that time as a wait. */
 	if (outcome != TICKET_BUSY || !ticket->wait.patient)
-		request->response.facts.retry_ms +=
-		    (float)(dispatch_now_ms() - (ticket->attempt.began ?
-		    (int64_t)forward->progress_ms :
-		    ticket->attempt.dispatched_ms));
+		request->response.facts.retry_ms += (float)(dispatch_now_ms() -
+		    ticket->attempt.dispatched_ms - kept_ms);
 	str_fmt(request->response.facts.failed_on,
 	    sizeof(request->response.facts.failed_on), "%s/%s",
 	    CLIP(ticket->result.node, 22), CLIP(ticket->result.backend, 23));

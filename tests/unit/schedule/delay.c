@@ -20,7 +20,7 @@ judge(struct delay_facts facts, struct delay_baseline baseline)
 	float sum = 0;
 
 	facts.total_ms = facts.wait_ms + facts.retry_ms + facts.upload_ms +
-	    facts.backend_ms;
+	    facts.resumed_ms + facts.backend_ms;
 	verdict = delay_judge(&facts, &baseline);
 	for (int i = 0; i < DELAY_CAUSES; i++) {
 		CU_ASSERT(verdict.ms[i] >= 0);
@@ -34,6 +34,9 @@ static void
 each_cause_is_named(void)
 {
 	EXPECT(QUEUE, known, STREAM(50, 2000), .wait_ms = 900);
+	EXPECT(NONE, known, STREAM(50, 500), .resumed_ms = 1500);
+	EXPECT(RETRY, known, STREAM(50, 500), .resumed_ms = 1500,
+	    .retry_ms = 900);
 	EXPECT(QUEUE, known, STREAM(900, 2000), .ahead = 1);
 	EXPECT(LOAD, none, STREAM(900, 2000), .cold = true);
 	EXPECT(LOAD, known, STREAM(900, 2000), .report.load_ms = 850);

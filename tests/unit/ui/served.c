@@ -267,6 +267,10 @@ request_can_be_filtered_and_opened(void)
 	stage_draw(&stage);
 	CU_ASSERT(stage_shows(&stage,
 	    "11.2 s of 12.0 s went to a failed attempt on n2/b."));
+	ROW_EACH(row, &stage.data, request)
+		((struct drover_request_row *)(void *)row)->cause_detail[0] = 0;
+	stage_draw(&stage);
+	CU_ASSERT(stage_shows(&stage, "waiting for a server to return"));
 	strcpy(stage.ui.subject.request, "n02-1");
 	stage_draw(&stage);
 	CU_ASSERT(stage_shows(&stage, "droverctl trace n02-1"));
