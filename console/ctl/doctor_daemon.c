@@ -36,7 +36,7 @@ report_missing_owner(struct doctor *doctor, const json_t *backend)
 		    name);
 }
 
-/* A quarantine can remain after its fault has resolved. */
+/* A quarantine can remain without a fault, as after a failed rollout. */
 static void
 report_quarantine(struct doctor *doctor, const json_t *backend)
 {

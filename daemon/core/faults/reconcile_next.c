@@ -4,6 +4,7 @@
 #include "core/faults/predictions.h"
 #include "core/faults/reconcile_parts.h"
 #include "core/serving/stops.h"
+#include "core/state/isolation.h"
 #include "detect/predict/accuracy.h"
 #include "lib/str.h"
 #include "lib/time_scale.h"
@@ -416,6 +417,7 @@ get_ending_kind(const struct comparison *pass, const struct row_fault *fault)
 	return fault_next((enum fault_state)fault->state,
 	    FAULT_EVENT_CLEAR) != FAULT_STATE_NONE && reconcile_is_cleared(
 	    pass->watch, pass->state, fault, pass->now_ms) &&
+	    isolation_find_quarantine(pass->state, fault) == NULL &&
 	    has_stayed_up(pass, fault) ? ENTRY_FAULT_CLEAR : 0;
 }
 

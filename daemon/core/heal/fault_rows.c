@@ -16,6 +16,7 @@
 #include "core/publish/row_text.h"
 #include "core/publish/table_image.h"
 #include "core/publish/wording.h"
+#include "core/state/isolation.h"
 #include "detect/fault.h"
 #include "lib/str.h"
 #include "plan/planner.h"
@@ -139,15 +140,20 @@ fill_text(struct drover_fault_row *row, struct table_image *image,
     const struct row_fault *fault)
 {
 	const struct finding_standing *finding = current_finding(healer, fault);
-	char symptom[FAULT_TEXT_BYTES];
+	char symptom[FAULT_TEXT_BYTES], note[ISOLATION_NOTE_BYTES];
+	bool has_reports = healer != NULL && healer->watch != NULL;
+	bool is_cleared = has_reports && state != NULL &&
+	    isolation_find_quarantine(state, fault) != NULL &&
+	    reconcile_is_cleared(healer->watch, state, fault, healer->now_ms);
 
 	get_symptom(symptom, image, healer, state, fault);
-	if (fault->end_ms != 0 && healer != NULL && healer->watch != NULL &&
+	if (fault->end_ms != 0 && has_reports &&
 	    reconcile_is_unverified(healer->watch, fault))
 		str_add(symptom, sizeof(symptom), "; not verified");
 	row->typed = true;
 	row->note_bytes = (int64_t)fault_text_format(row->text,
-	    sizeof(row->text), symptom, fault_repair_note(fault));
+	    sizeof(row->text), symptom,
+	    isolation_get_note(note, state, fault, is_cleared));
 	row->expected_in = forecast_seconds(finding, MEASUREMENT_EXPECTED);
 	row->soonest_in = forecast_seconds(finding, MEASUREMENT_SOONEST);
 	row->latest_in = forecast_seconds(finding, MEASUREMENT_LATEST);

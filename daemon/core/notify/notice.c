@@ -55,6 +55,8 @@ notice_title(const struct fault_notice *notice, char title[NOTICE_TITLE_BYTES])
 	else if (notice->batch_stopped)
 		str_fmt(prefix, sizeof(prefix), "%srestart batch stopped: %s",
 		    notice->worse ? "worse: " : "", severity);
+	else if (notice->quarantined && notice->group == NULL)
+		str_fmt(prefix, sizeof(prefix), "quarantined: %s", severity);
 	else if (notice->came_true)
 		str_clip(prefix, sizeof(prefix), "came true");
 	else if (notice->intended)

@@ -60,6 +60,7 @@ struct fault_notice {
 	bool		 drill;		/* a drill caused the fault */
 	bool		 came_true;	/* a prediction ended at its limit */
 	bool		 intended;	/* an operator's mark ended the fault */
+	bool		 quarantined;	/* its backend is out of service */
 	bool		 unannounced;	/* the end is the first notification */
 	/*
 	 * The "group" member of the JSON form, or NULL.  The other fields then

@@ -19,7 +19,7 @@
 #define WIRE_FLAGS(FIELD)						\
 	FIELD(legacy) FIELD(drill) FIELD(came_true) FIELD(worse)	\
 	FIELD(leader_restored) FIELD(batch_stopped) FIELD(intended)	\
-	FIELD(unannounced)
+	FIELD(unannounced) FIELD(quarantined)
 #define WIRE_DIAGNOSIS(FIELD)						\
 	FIELD(diagnosis) FIELD(explanation) FIELD(advice) FIELD(evidence)
 

@@ -9,6 +9,7 @@
 #include "config/hours.h"
 #include "core/publish/wording.h"
 #include "core/serving/stops.h"
+#include "core/state/isolation.h"
 #include "detect/fault.h"
 #include "detect/health/diagnosis.h"
 #include "lib/clock.h"
@@ -97,6 +98,22 @@ notices_failed_repair(const struct cluster_state *state,
 	return found;
 }
 
+bool
+notices_have_new_quarantine(const struct cluster_state *state,
+    const struct row_fault *fault, int64_t reported_ms)
+{
+	const struct row_plan *plan = isolation_find_quarantine(state, fault);
+
+	return plan != NULL && plan->mode < PLAN_MODE_MANUAL &&
+	    plan->end_ms > reported_ms;
+}
+
+bool
+notices_is_cleared(const struct notices_now *now, const struct row_fault *fault)
+{
+	return now->is_cleared != NULL && now->is_cleared(now->context, fault);
+}
+
 /* A receiver without a delay does not want to wait for a repair. */
 bool
 notices_is_ending(const struct notices_now *now, const struct row_fault *fault)
@@ -104,8 +121,8 @@ notices_is_ending(const struct notices_now *now, const struct row_fault *fault)
 	const struct row_plan *repair = notices_running_repair(now->state,
 	    fault);
 
-	if (now->is_cleared != NULL && now->is_cleared(now->context, fault))
-		return true;
+	if (notices_is_cleared(now, fault))
+		return isolation_find_quarantine(now->state, fault) == NULL;
 	return repair != NULL && now->entry->delay_ms > 0 &&
 	    now->now_ms - repair->start_ms < REPAIR_MS;
 }
@@ -124,6 +141,8 @@ needs_operator(const struct cluster_state *state, const struct row_fault *fault)
 	const struct row_node *node = state_node(state, fault->node);
 	const struct row_fault *outage;
 
+	if (isolation_find_quarantine(state, fault) != NULL)
+		return true;
 	if (fault->end_ms != 0 || kind->severity == DROVER_SEVERITY_INFO ||
 	    fault_kind_is_predicted(kind->number))
 		return false;
@@ -249,8 +268,11 @@ due_for_active_fault(const struct notices_now *now,
 	if (plan != NULL && plan->id != told->plan &&
 	    !is_announced_elsewhere(now, fault, plan))
 		return NOTICE_PLAN;
+	if (notices_have_new_quarantine(now->state, fault, told->reported_ms))
+		return NOTICE_AGAIN;
 	/* Wait briefly, so that one notification can name the next plan too. */
 	if (failed != NULL && failed->end_ms > told->reported_ms &&
+	    !notices_is_cleared(now, fault) &&
 	    (fault->state != FAULT_STATE_OPEN ||
 	    now->now_ms - failed->end_ms >= NOTICES_DECIDED_MS))
 		return NOTICE_AGAIN;

@@ -327,8 +327,8 @@ is_approval_due(const struct group_scan *scan)
 }
 
 /*
- * Return the member whose failed repair must be reported, or NULL.  After the
- * group's update, that is so only if the failure has stopped the other plans.
+ * Return the member whose quarantine or failed repair must be reported, or
+ * NULL.  After the group's update, a failure must have stopped the other plans.
  */
 static const struct row_fault *
 find_failure(const struct group_scan *scan)
@@ -342,6 +342,10 @@ find_failure(const struct group_scan *scan)
 		fault = scan->group->members[i];
 		if (fault->end_ms != 0)
 			continue;
+		if (notices_have_new_quarantine(now->state, fault,
+		    scan->told.reported_ms) &&
+		    !notices_is_suppressed(now, fault))
+			return fault;
 		plan = state_plan_of(now->state, fault->id);
 		stopped |= plan != NULL && plan->blocked_by == GUARD_BATCH_STOP;
 		plan = notices_failed_repair(now->state, fault);

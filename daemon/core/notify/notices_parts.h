@@ -43,6 +43,12 @@ bool	notices_is_suppressed(const struct notices_now *now,
 /* Return true while the fault still awaits its diagnosis or its first plan. */
 bool	notices_is_undecided(const struct notices_now *now,
 	    const struct row_fault *fault);
+/* Check for a quarantine after that time, which no operator has approved. */
+bool	notices_have_new_quarantine(const struct cluster_state *state,
+	    const struct row_fault *fault, int64_t reported_ms);
+/* Return true if the fault's finding has gone. */
+bool	notices_is_cleared(const struct notices_now *now,
+	    const struct row_fault *fault);
 /*
  * Return true if the fault is about to end, so that a notification would be
  * outdated when it is read.

@@ -4,6 +4,7 @@
 
 #include "core/notify/notices_parts.h"
 #include "core/publish/wording.h"
+#include "core/state/isolation.h"
 #include "lib/str.h"
 #include "plan/planner.h"
 #include "rules/bar.h"
@@ -45,7 +46,9 @@ describe_fault(const struct notices_now *now, const struct row_fault *fault,
 	    notices_failed_repair(now->state, fault);
 	bool unverified = over && now->is_unverified != NULL &&
 	    now->is_unverified(now->context, fault);
-	char symptom[FAULT_TEXT_BYTES];
+	char symptom[FAULT_TEXT_BYTES], buffer[ISOLATION_NOTE_BYTES];
+	const char *note = over ? "" : isolation_get_note(buffer, now->state,
+	    fault, notices_is_cleared(now, fault));
 	size_t note_bytes = 0;
 
 	/* The published text may already have the remark that is added here. */
@@ -63,7 +66,7 @@ describe_fault(const struct notices_now *now, const struct row_fault *fault,
 		    fault_kind_find((unsigned int)fault->class)->help);
 	else
 		note_bytes = fault_text_format(text, FAULT_TEXT_BYTES, symptom,
-		    over ? "" : fault_repair_note(fault));
+		    note);
 	notice->symptom_bytes = (int64_t)(strlen(text) - note_bytes);
 	if (unverified)
 		str_add(text, FAULT_TEXT_BYTES,
@@ -73,6 +76,9 @@ describe_fault(const struct notices_now *now, const struct row_fault *fault,
 		    "; %s by P%" PRId64 " (%s)",
 		    over ? "repaired" : "being repaired", repair->id,
 		    strategy_find((unsigned int)repair->strategy)->name);
+	if (isolation_is_drained(now->state, fault))
+		str_add(text, FAULT_TEXT_BYTES, "; to end the drain, run "
+		    "\"droverctl undrain %s\"", fault->node);
 	if (failed != NULL)
 		str_add(text, FAULT_TEXT_BYTES,
 		    "; P%" PRId64 " (%s) %s: %s", failed->id,
@@ -149,6 +155,8 @@ notices_fill(const struct notices_now *now, const struct row_fault *fault,
 	    correlate_hit(now->state, fault) != NULL;
 	notice->intended = notice->kind == NOTICE_OVER &&
 	    bar_find_fault_mark(now->state, fault) != NULL;
+	notice->quarantined =
+	    isolation_find_quarantine(now->state, fault) != NULL;
 	notice->text = describe_fault(now, fault, notice, text);
 	notice->page = kind->page;
 	notice->drill = drill_explains(now->state, fault);

@@ -280,6 +280,63 @@ a_rejection_lasts_until_the_fault_recurs(void)
 }
 
 static void
+a_quarantine_is_announced_and_keeps_its_fault(void)
+{
+	char title[NOTICE_TITLE_BYTES];
+
+	/* With spare capacity, the quarantine causes the first notification. */
+	for (int has_spare = 0; has_spare <= 1; has_spare++) {
+		begin_news();
+		spare_milli = has_spare ? 5000 : 0;
+		configure("policies: [{name: p, class: '*', stage: auto, "
+		    "allow: quarantine}]");
+		receiver.delay_ms = 0;
+		add_replica("n1", "m", DROVER_MODEL_STATE_LOADED);
+		find(FAULT_BACKEND_BADOUTPUT, "n2/a", "");
+		strcpy(standing[1][0].text, "garbage");
+		CU_ASSERT(count_alerts(200) > 0);
+		CU_ASSERT_PTR_NOT_NULL_FATAL(state_curb(door.state, "n2/a"));
+		notice_title(&notice, title);
+		CU_ASSERT_PTR_NOT_NULL(strstr(title, "quarantined: "));
+		CU_ASSERT_PTR_NOT_NULL(strstr(notice.text,
+		    "droverctl rollback"));
+
+		bring_up();
+		CU_ASSERT_EQUAL(count_alerts(1800), 0);
+		CU_ASSERT_EQUAL(only_fault()->state, FAULT_STATE_ESCALATED);
+
+		decide(ENTRY_PLAN_ROLLBACK, plan_at(count_plans() - 1));
+		CU_ASSERT_EQUAL(count_alerts(60), 1);
+		CU_ASSERT_EQUAL(notice.kind, NOTICE_OVER);
+		CU_ASSERT_PTR_NULL(state_curb(door.state, "n2/a"));
+		end_news();
+	}
+}
+
+static void
+an_alert_about_a_drain_names_its_end(void)
+{
+	struct row_node *node = malloc(sizeof(*node));
+	struct row_fault *fault = malloc(sizeof(*fault));
+
+	CU_ASSERT_FATAL(node != NULL && fault != NULL);
+	*node = (struct row_node){ .name = "n1", .state = NODE_UP,
+		.drain = DRAIN_DONE };
+	*fault = (struct row_fault){ .id = 7, .node = "n1", .target = "n1",
+		.class = FAULT_MODEL_UNAVAILABLE, .since_ms = 1, .open_ms = 1,
+		.severity = DROVER_SEVERITY_MAJOR,
+		.state = FAULT_STATE_ESCALATED };
+	begin_news();
+	CU_ASSERT_EQUAL(state_put(door.state, ROW_TABLE_NODE, node), 0);
+	CU_ASSERT_EQUAL(state_put(door.state, ROW_TABLE_FAULT, fault), 0);
+	CU_ASSERT_FATAL(notices_next(&notices, &(struct notices_now){
+	    .entry = &receiver, .state = door.state, .now_ms = 600000 },
+	    &notice));
+	CU_ASSERT_PTR_NOT_NULL(strstr(notice.text, "droverctl undrain n1"));
+	end_news();
+}
+
+static void
 brief_maintenance_is_not_notified(void)
 {
 	begin_news();
@@ -463,6 +520,10 @@ static const struct suite_test tests[] = {
 	    only_an_operators_approval_expires },
 	{ "a rejection lasts until the fault recurs",
 	    a_rejection_lasts_until_the_fault_recurs },
+	{ "a quarantine is announced, and keeps its fault open",
+	    a_quarantine_is_announced_and_keeps_its_fault },
+	{ "an alert about a drain names its end",
+	    an_alert_about_a_drain_names_its_end },
 	{ "brief maintenance is not notified",
 	    brief_maintenance_is_not_notified },
 	{ "a long stop is major after two minutes",
