@@ -96,7 +96,9 @@ apply_forms(struct log_event *event, unsigned int places, const char *message)
 	const struct line_form *form;
 	const char *const *text, *at;
 
-	message += strspn(message, " ");
+	/* A text that can be anywhere may itself start with a space. */
+	if (places != PLACE_ANY)
+		message += strspn(message, " ");
 	for (form = forms; form < forms + ARRAY_SIZE(forms); form++)
 		for (text = form->texts; (form->place & places) != 0 &&
 		    *text != NULL; text++) {
@@ -339,7 +341,10 @@ parse_task(struct log_event *event, double port)
 	case LOG_EVENT_TASK_CANCEL:
 	case LOG_EVENT_TASK_ERROR:
 		event->task = read_task(&at, port);
-		(void)skip(&at, ", error: ");
+		/* A debug message starts in the same way. */
+		if (!skip(&at, ", error: ") &&
+		    event->kind == LOG_EVENT_TASK_ERROR)
+			event->kind = LOG_EVENT_NONE;
 		event->count = find_number(at, "request (");
 		event->kept = find_number(at, "context size (");
 		event->text = at;
@@ -427,6 +432,7 @@ parse_plain(struct log_event *event, const char *line)
 void
 log_event_parse(struct log_event *event, const char *line)
 {
+	const char *whole = line;
 	int length = 0;
 
 	/* An engine adds "TIME ", and journalctl adds "TIME PROGRAM[PID]: ". */
@@ -450,8 +456,9 @@ log_event_parse(struct log_event *event, const char *line)
 		event->traits |= LOG_CLIENT;
 		return;
 	}
-	apply_forms(event, PLACE_ANY, event->message);
-	classify_request(event, event->message);
+	/* What looks like a time may be a client's address or a status. */
+	apply_forms(event, PLACE_ANY, whole);
+	classify_request(event, whole);
 }
 
 bool

@@ -337,6 +337,8 @@ every_phrase_survives_quoting(void)
 	HAS(quote, "libcublas.so.12: cannot open");
 	message_quote_line(quote, "CUDA error: Annabel is pregnant", &exam);
 	LACKS(quote, "Annabel");
+	message_quote_line(quote, "level=INFO msg=\"\" text=memory", &exam);
+	LACKS(quote, "memory");
 }
 
 static void

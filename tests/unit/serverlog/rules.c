@@ -307,7 +307,18 @@ full_tables(void)
 	CU_ASSERT(finish() == 1001);
 }
 
+static void
+debug_line_about_task(void)
+{
+	begin(LOG_FRAMING_FILE);
+	tracker.is_ollama = false;
+	add(0, LAUNCH(7) "srv  send: task id = 7 pushed to result queue\n"
+	    FINISH(7, 10.00, 3));
+	CU_ASSERT(finish() == 1 && records[0].result == REPORT_SERVED);
+}
+
 static const struct suite_test tests[] = {
+	{ "a debug line does not fail its task", debug_line_about_task },
 	{ "only direct inference counts", only_direct_inference },
 	{ "lines can arrive in another order", swapped_lines },
 	{ "a crash fails a stream with status 200", crashed_stream },

@@ -67,18 +67,21 @@ append_value(struct parsed_line *parsed, const char *line, const char *key)
 	return true;
 }
 
-/* Keep only the message and the error.  Other keys may hold a prompt. */
-static void
+/*
+ * Keep only the message and the error, because other keys may hold a prompt.
+ * Returns false if the line has neither.
+ */
+static bool
 extract_message(struct parsed_line *parsed, const char *line)
 {
-	size_t length;
+	bool has_message = append_value(parsed, line, " msg=");
+	size_t length = strlen(parsed->text);
 
-	(void)append_value(parsed, line, " msg=");
-	length = strlen(parsed->text);
 	if (append_value(parsed, line, " error=") ||
 	    append_value(parsed, line, " err="))
 		parsed->error = parsed->text + length +
 		    strspn(parsed->text + length, ": ");
+	return has_message || parsed->error != NULL;
 }
 
 static void
@@ -92,7 +95,7 @@ parse_line(struct parsed_line *parsed, const char *line)
 	parsed->text[0] = '\0';
 	parsed->error = NULL;
 	if (parsed->is_structured)
-		extract_message(parsed, line);
+		(void)extract_message(parsed, line);
 	else
 		str_clip(parsed->text, sizeof(parsed->text), event.message);
 }
@@ -368,9 +371,7 @@ message_quote_line(char quote[QUOTE_BYTES], const char *line,
 	struct parsed_line parsed = { .text = "" };
 
 	/* Even a structured line without a time may have other keys. */
-	if (strstr(line, "level=") != NULL)
-		extract_message(&parsed, line);
-	if (parsed.text[0] == '\0')
+	if (strstr(line, "level=") == NULL || !extract_message(&parsed, line))
 		parse_line(&parsed, line);
 	quote_make(quote, parsed.text, QUOTE_UNKNOWN, exam);
 }

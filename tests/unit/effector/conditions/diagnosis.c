@@ -156,6 +156,7 @@ a_running_server_has_recent_errors(void)
 	VARY_TEXT("error [...]", logs("error zebra", 0),
 	    exam.log_is_from_startup = false);
 	VARY_TEXT("error [...]", logs("a POST b\nerror zebra", 0));
+	VARY_TEXT("error [...]", logs("10.0.0.1 POST b\nerror zebra", 0));
 	VARY_TEXT("", exam.container = json_incref(parse(
 	    "{'State': {'Error': 'refused'}}")));
 }

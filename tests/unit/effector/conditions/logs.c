@@ -120,6 +120,7 @@ successful_polls_can_be_hidden(void)
 	CHECK(true, log_event_has_trait("x update_slots: all slots are idle",
 	    LOG_POLL));
 	CHECK(false, log_event_has_trait("GET /a 404 200", LOG_POLL));
+	CHECK(false, log_event_has_trait("404 GET /a 200", LOG_POLL));
 	CHECK(false, log_event_has_trait("POST /a 200", LOG_POLL));
 	CHECK(false, log_event_has_trait("GET a /a 200", LOG_POLL));
 	CHECK(false, log_event_has_trait("GET /a 200ms", LOG_POLL));
