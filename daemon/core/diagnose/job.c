@@ -108,6 +108,34 @@ add_last_response(json_t *request, const struct diagnosis_job *job,
 			    failing[count].error);
 }
 
+/*
+ * A response often says only that a load has failed, while the log gives the
+ * reason.  Name the logged error if it is more specific than the request's.
+ */
+static void
+add_direct_error(json_t *request, const struct diagnosis_job *job,
+    const struct backend_status *status)
+{
+	const struct known_error *best = known_error_find(
+	    json_get_text(request, "known_error"));
+	const struct replica_record *record;
+	struct request_history direct;
+
+	if (best == NULL)
+		best = known_error_match_response(json_get_text(request,
+		    "error"), (int)json_get_integer(request, "status"));
+	RECORD_EACH(record, status) {
+		direct = record_get_history(status, record->model, OF_DIRECT);
+		if (direct.errors == 0 || !concerns_model(job, record->model) ||
+		    !known_error_outranks(direct.error, best) ||
+		    (direct.error->traits & ERROR_OF_REQUEST) != 0)
+			continue;
+		best = direct.error;
+		set_text(request, "known_error", best->name);
+		json_object_set_new(request, "logged_failures", json_true());
+	}
+}
+
 /* Add the server's error.  Each source here overrides those before it. */
 static void
 add_error(json_t *request, const struct diagnosis_job *job,
@@ -178,8 +206,11 @@ job_add_facts(json_t *request, struct diagnosis_job *job,
 	if ((job->traits & CHANGES) != 0)
 		json_object_set_new(request, "observed",
 		    diagnosis_to_json(&job->observed));
-	if ((job->traits & ERRORS) != 0 && !subject->status->refuses)
+	if ((job->traits & ERRORS) != 0 && !subject->status->refuses) {
 		add_error(request, job, subject);
+		if ((job->traits & REQUESTS) != 0)
+			add_direct_error(request, job, subject->status);
+	}
 	add_backlog(request, subject->core, subject->status);
 	add_gpu_clues(request, job, subject->status);
 }

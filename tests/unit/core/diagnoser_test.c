@@ -162,6 +162,31 @@ a_restart_does_not_erase_the_cause(void)
 }
 
 static void
+the_most_specific_error_is_used(void)
+{
+	static struct replica_records records;
+	const struct request_report failure = { .source = SOURCE_LOG,
+		.stage = REQUEST_ENDED, .result = REPORT_FAILED, .count = 1,
+		.model = "stored", .status = 500, .has_server_error = true,
+		.ended_ns = 1,
+		.error = known_error_find("model_tensor_missing") };
+
+	open_fault(FAULT_MODEL_FAILING, NULL, 0);
+	records_begin(&records, &status, faults.checked_ms, 1);
+	records_report(&records, &failure);
+	status.canary_errors = 1;
+	COPY(status.canary_error, "llama-server process has terminated");
+	run_minutes(1);
+	CU_ASSERT_STRING_EQUAL(json_get_text(asked, "known_error"),
+	    "model_tensor_missing");
+
+	COPY(status.canary_error, "cudaMalloc failed: out of memory");
+	run_minutes(1);
+	CU_ASSERT_STRING_EQUAL(json_get_text(asked, "known_error"), "");
+	records_free(&records);
+}
+
+static void
 brief_misses_do_not_permit_a_useless_restart(void)
 {
 	found = (struct diagnosis){ .cause = DIAGNOSIS_THROTTLED,
@@ -416,6 +441,7 @@ an_unknown_cause_keeps_its_evidence(void)
 }
 
 static const struct suite_test tests[] = {
+	{ "the most specific error is used", the_most_specific_error_is_used },
 	{ "an earlier error does not explain timeouts",
 	    an_earlier_error_does_not_explain_timeouts },
 	{ "plans wait for the checks of a local replica",
