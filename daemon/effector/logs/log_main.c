@@ -17,6 +17,7 @@
 #include "effector/settings/server_secrets.h"
 #include "effector/settings/working_state.h"
 #include "lib/json_get.h"
+#include "lib/str.h"
 #include "process/child.h"
 #include "text.h"
 
@@ -147,6 +148,10 @@ log_main(int argc, char **argv)
 	if (log_config_load(&part, argv[LOG_CONFIGURATION],
 	    json_get_text(request, "backend")))
 		config = &part.config;
+	/* Without configured backends, only a listener identifies a server. */
+	if (config != NULL && config->backend_count == 0)
+		str_clip(problem, sizeof(problem),
+		    "no model server listens at the backend's address");
 	if (json_get_flag(request, "hooks")) {
 		if (config != NULL)
 			response = hook_list(config->healing.hooks);

@@ -349,6 +349,11 @@ flag_selects_the_query(void)
 		trace_failing = "configuration";
 		CHECK_TEXT(INVALID, request_log(cases[i].request));
 	}
+	reset();
+	scene.config.backend_count = 0;
+	CHECK_TEXT(SERVED("", "{'problem':'no model server listens at the "
+	    "backend's address'}"),
+	    request_log("{'backend':'b','observe':true}"));
 }
 
 /* Read up to four lines, and return the trace and the outcome. */
