@@ -121,16 +121,6 @@ on_body(struct httpd_connection *http, const char *bytes, size_t length)
 }
 
 static void
-begin(struct api_exchange *exchange)
-{
-	exchange->hurry = NULL;
-	if (exchange->connection == NULL)
-		exchange_free(exchange);
-	else
-		serve(exchange);
-}
-
-static void
 on_request(struct httpd_connection *http)
 {
 	struct api_connection *connection = connection_of(http);
@@ -145,7 +135,7 @@ on_request(struct httpd_connection *http)
 	    connection->in_a_row + 1;
 	if (connection->in_a_row % API_REQUESTS_A_TURN == 0 &&
 	    connection->in_a_row > 0)
-		connection_pause(connection, 1, begin);
+		connection_pause(connection, 1, serve_again);
 	else
 		serve(exchange);
 }

@@ -7,6 +7,9 @@
 #include "api/server.h"
 #include "lib/str.h"
 
+/* Actions wait for the feature level until a new log has this age. */
+#define NEW_LOG_MS	10000
+
 /* Identify a local user.  An account overrides the group's default role. */
 static void
 identify_local(struct api_exchange *exchange, const struct cluster_state *state)
@@ -55,6 +58,28 @@ identify(struct api_exchange *exchange, const char **detail)
 	    token, &exchange->peer);
 }
 
+/* A new log starts at the lowest feature level, which is raised at once. */
+static bool
+awaits_feature_level(const struct api_exchange *exchange)
+{
+	const struct cluster_state *state = exchange_state(exchange);
+
+	return exchange->connection != NULL &&
+	    route_entry(exchange->match.route) != 0 && state != NULL &&
+	    state_meta(state)->feature_level == FEATURE_BEGIN &&
+	    exchange_time_ms(exchange) < NEW_LOG_MS;
+}
+
+void
+serve_again(struct api_exchange *exchange)
+{
+	exchange->hurry = NULL;
+	if (exchange->connection == NULL)
+		exchange_free(exchange);
+	else
+		serve(exchange);
+}
+
 void
 serve(struct api_exchange *exchange)
 {
@@ -68,6 +93,11 @@ serve(struct api_exchange *exchange)
 		reply = REPLY_NO_RESOURCE;
 	if (reply != REPLY_OK) {
 		exchange_refuse(exchange, reply, detail);
+		return;
+	}
+	if (awaits_feature_level(exchange)) {
+		connection_pause(exchange->connection, API_PASS_SOON_MS,
+		    serve_again);
 		return;
 	}
 	if (!session_resolve(exchange))

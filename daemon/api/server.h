@@ -155,6 +155,8 @@ void	exchange_free(struct api_exchange *exchange);
 
 /* Serve a request. exchange->peer holds the connection's peer; see peer.h. */
 void	serve(struct api_exchange *exchange);
+/* Serve a request after connection_pause(), or free it if its client left. */
+void	serve_again(struct api_exchange *exchange);
 /*
  * Continue serving a request after authentication.  If "reply" is REPLY_OK,
  * exchange->peer is the caller.  Otherwise "reply" and "detail" give the reason

@@ -214,6 +214,9 @@ open_state(struct fixture *fixture)
 	CU_ASSERT_EQUAL_FATAL(state_open(&fixture->state, path, &report), 0);
 	fixture->shared = state_new();
 	CU_ASSERT_PTR_NOT_NULL_FATAL(fixture->shared);
+	state_set_meta(fixture->shared,
+	    &(struct state_meta){ .feature_level = FEATURE_BEGIN + 1 });
+	CU_ASSERT_PTR_NOT_NULL_FATAL(fixture->shared);
 }
 
 static void

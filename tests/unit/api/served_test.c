@@ -205,7 +205,35 @@ an_old_node_cannot_cancel(void)
 	fixture_close(&fixture);
 }
 
+static void
+first_action_awaits_the_feature_level(void)
+{
+	struct state_meta meta = { .feature_level = FEATURE_BEGIN };
+	struct fixture fixture;
+	struct client client;
+
+	for (int is_raised = 0; is_raised <= 1; is_raised++) {
+		fixture_open(&fixture, NULL);
+		meta.feature_level = FEATURE_BEGIN;
+		state_set_meta(fixture.shared, &meta);
+		client_open(&client, &fixture);
+		client_say(&client, "POST /api/v1/nodes/n1/drain HTTP/1.1\r\n"
+		    "Host: x\r\nContent-Type: application/json\r\n"
+		    "Content-Length: 14\r\n\r\n{\"reason\":\"a\"}");
+		ask(&fixture, "notes", "200 OK", "\"notes\":[]");
+		CU_ASSERT_EQUAL(client_heard(&client, "HTTP/1.1 "), 0);
+		meta.feature_level += is_raised;
+		state_set_meta(fixture.shared, &meta);
+		fixture.now_ms = is_raised ? 0 : 10000;
+		AWAIT(&fixture.loop, client_heard(&client, "HTTP/1.1 ") == 1);
+		client_close(&client);
+		fixture_close(&fixture);
+	}
+}
+
 static const struct suite_test tests[] = {
+	{ "the first action awaits the feature level",
+	    first_action_awaits_the_feature_level },
 	{ "an old node cannot cancel",
 	    an_old_node_cannot_cancel },
 	{ "an invalid note filter matches nothing",
