@@ -56,6 +56,18 @@ explain_state(json_t *fault, const struct drover_fault_row *row,
 		    json_string("came-true"));
 }
 
+/* Date an active fault that has recurred from its latest occurrence. */
+static void
+update_start(json_t *fault, const struct drover_fault_row *row)
+{
+	json_int_t later_ms = json_get_integer(fault, "since_ms") -
+	    json_get_integer(fault, "first_ms");
+
+	if (row->flaps > 0 && row->ended == 0 && later_ms > 0)
+		(void)json_object_set_new(fault, "first_wall_ms", json_integer(
+		    json_get_integer(fault, "first_wall_ms") + later_ms));
+}
+
 /* Return sorted copies of the faults, adding "from" to those with a cause. */
 static json_t *
 sort_faults(const json_t *faults)
@@ -81,6 +93,7 @@ sort_faults(const json_t *faults)
 			(void)json_object_set(copy, "from",
 			    json_object_get(copy, "cause"));
 		explain_state(copy, &rows[places[i]], faults);
+		update_start(copy, &rows[places[i]]);
 		(void)json_array_append_new(all, copy);
 	}
 out:

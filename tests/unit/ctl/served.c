@@ -323,7 +323,19 @@ usage_says_which_node_is_meant(void)
 	    "\"total\":{},\"usage\":[{}]}"), "node that received"));
 }
 
+static void
+a_recurrence_is_listed_with_its_own_start(void)
+{
+	const char *text = printed(list_faults, "{\"faults\":[{\"id\":1,"
+	    "\"flaps\":1,\"first_ms\":5,\"since_ms\":420005,"
+	    "\"first_wall_ms\":1795219921000}]}");
+
+	CU_ASSERT_PTR_NOT_NULL(strstr(text, ":19:01"));
+}
+
 static const struct suite_test tests[] = {
+	{ "a recurrence is listed with its own start",
+	    a_recurrence_is_listed_with_its_own_start },
 	{ "usage says which node is meant", usage_says_which_node_is_meant },
 	{ "the report claims no more than it knows",
 	    the_report_claims_no_more_than_it_knows },
