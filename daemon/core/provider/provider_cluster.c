@@ -13,6 +13,7 @@
 #include "core/provider/provider.h"
 #include "core/publish/row_text.h"
 #include "core/publish/wording.h"
+#include "core/state/isolation.h"
 #include "lib/str.h"
 #include "process/log.h"
 #include "rules/fault.h"
@@ -255,6 +256,18 @@ find_fault(void *context, int64_t id)
 	return wording_find_row(core->shared.published, id);
 }
 
+/* The note about a quarantine is not in the shared state. */
+static void
+update_note(struct core *core, struct row_fault *fault)
+{
+	const struct cluster_state *state = shared_current(&core->shared);
+	char note[ISOLATION_NOTE_BYTES];
+
+	if (state != NULL && isolation_find_quarantine(state, fault) != NULL)
+		COPY(fault->repair_note, isolation_get_note(note, state, fault,
+		    false));
+}
+
 static void
 update_text(void *context, enum row_table table, void *row)
 {
@@ -278,6 +291,7 @@ update_text(void *context, enum row_table table, void *row)
 		wording_get_symptom(text, core->shared.published, fault);
 		COPY(fault->text, text);
 		fault->note_bytes = 0;
+		update_note(core, fault);
 		return;
 	}
 	prediction->outcome = prediction_outcome(prediction);

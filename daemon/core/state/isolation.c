@@ -39,8 +39,8 @@ isolation_get_note(char note[ISOLATION_NOTE_BYTES],
 		return fault_repair_note(fault);
 	str_fmt(note, ISOLATION_NOTE_BYTES, "%s \"droverctl rollback %" PRId64
 	    "\"", is_cleared ? "the symptom has gone, but the backend is "
-	    "quarantined until you run" : "the backend is quarantined; repair "
-	    "it, and then run", plan->id);
+	    "quarantined until you run" : "the backend is quarantined; once it "
+	    "works again, run", plan->id);
 	return note;
 }
 

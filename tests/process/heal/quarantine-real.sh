@@ -50,6 +50,8 @@ kill -STOP "$one"
 await "the backend is quarantined" quarantined yes
 await_within 120 "the fault is escalated" \
     fault backend.stuck '.state == "escalated"'
+await "the fault names the end of the quarantine" \
+    output_has 'quarantined.*droverctl rollback' "$ctl" -j faults
 finish
 
 configure "    command: $work/ollama-$one_port"
