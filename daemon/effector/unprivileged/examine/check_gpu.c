@@ -215,7 +215,8 @@ has_failed_to_start(const struct examination *exam)
 	/* Each request for a model that is not loaded starts a new runner. */
 	if (!examine_is_gone(exam) && exam->exit.count == 0)
 		return backend_traits(exam->symptoms.kind)->has_engines &&
-		    exam->symptoms.error[0] != '\0';
+		    (exam->symptoms.error[0] != '\0' ||
+		    exam->symptoms.has_logged_failures);
 	for (size_t i = exam->log_count; i-- > 0 &&
 	    exam->log_count - i <= LAST_LINES;)
 		if (strstr(exam->log[i].text, "model loading error") != NULL ||
