@@ -108,7 +108,9 @@ act() {
 # has NODE PATH FILTER: succeed if the jq filter is true for the response.
 has() {
 	local shown
-	shown=$(ask "$1" "$2") && jq -e "$3" >/dev/null <<<"$shown"
+	# Tests poll with this, and a call of ask() would cost one more fork.
+	shown=$(exec "$api_client" "$work/$1/run/core.sock" 30 GET "$2") &&
+	    jq -e "$3" >/dev/null <<<"$shown"
 }
 
 ended() {

@@ -135,7 +135,7 @@ jq() {
 		[[ ! $word =~ ^-[a-zA-Z]+$ ]] || flags+=$word
 	done
 	case $flags in
-	*e*)	result=$(command "$fast_jq" "$@") ||
+	*e*)	result=$(exec "$fast_jq" "$@") ||
 		    return $(($? == 4 ? 1 : $?))
 		[ -n "$result" ] || return 1
 		printf '%s\n' "$result" ;;
@@ -211,12 +211,16 @@ start() {
 	started="$started $last"
 }
 
-# pause_since TIME: pause after a check that started at that $EPOCHREALTIME, for
-# ten times as long as the check took, but for 0.05 to 0.3 s.  Polling then
-# leaves the CPU to the programs that it waits for.
+# pause_since CHECK WAIT: pause between two checks.  The arguments are the values
+# of $EPOCHREALTIME when the last check and the whole wait started.  Polling must
+# leave the CPU to the programs that it waits for, so the pause is ten times as
+# long as the check, within 0.05 to 0.3 s.  In a long wait, it grows to 0.5 s.
 pause_since() {
-	local ms=$(((${EPOCHREALTIME/[.,]/} - ${1/[.,]/}) / 100))
-	printf -v ms %03d $((ms < 50 ? 50 : ms > 300 ? 300 : ms))
+	local now=${EPOCHREALTIME/[.,]/} ms grown
+	ms=$(((now - ${1/[.,]/}) / 100))
+	ms=$((ms < 50 ? 50 : ms > 300 ? 300 : ms))
+	grown=$(((now - ${2/[.,]/}) / 5000))
+	printf -v ms %03d $((grown > 500 ? 500 : grown > ms ? grown : ms))
 	sleep "0.$ms"
 }
 
@@ -232,13 +236,13 @@ await() {
 # await_within SECONDS WHAT COMMAND...: like await, with a limit that is either
 # a deadline that the test checks, or the time that something slow may need.
 await_within() {
-	local seconds=$1 what=$2 end looked
+	local seconds=$1 what=$2 end looked first_look=$EPOCHREALTIME
 	shift 2
 	end=$((SECONDS + seconds))
 	until looked=$EPOCHREALTIME; "$@" >/dev/null 2>&1; do
 		[ "$SECONDS" -lt "$end" ] ||
 		    fail "timed out after $seconds s waiting for: $what"
-		pause_since "$looked"
+		pause_since "$looked" "$first_look"
 	done
 }
 
