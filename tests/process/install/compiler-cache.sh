@@ -31,3 +31,18 @@ grep -q unused "$work/compiler.log" || fail "the warning was lost"
 CCACHE_DIR=/proc/none compile one other clean ||
     fail "a cache that cannot be written stops the build"
 [ -s "$work/one/build/other/clean.o" ] || fail "no object without a cache"
+
+# The build of a release takes objects from the cache, but must not store its
+# unoptimized ones there.
+quickly() {
+	CCACHE_READONLY=1 CCACHE_PREFIX=$tests/helpers/compile-quickly \
+	    compile "$@"
+}
+compile one test clean -O2
+quickly old release clean -O2
+cmp "$work/one/build/test/clean.o" "$work/old/build/release/clean.o" ||
+    fail "a release was not given the cached object"
+quickly old release clean -O1
+compile one test clean -O1
+! cmp -s "$work/one/build/test/clean.o" "$work/old/build/release/clean.o" ||
+    fail "an unoptimized object was cached"
