@@ -15,13 +15,33 @@ if [ -n "${DROVER_CHANGED+set}" ]; then
 	mapfile -t scripts < <(printf '%s\n' "${scripts[@]}" |
 	    grep -xF -e "$DROVER_CHANGED")
 fi
-for script in "${scripts[@]}"; do
+passed=${XDG_CACHE_HOME:-${HOME:?}/.cache}/drover-tests/passed
+mkdir -p "$passed"
+rules=$(shellcheck --version | cat - "$0" | sha256sum)
+cached=0
+
+# run_shellcheck SCRIPT: check it, unless it has passed with the same contents.
+run_shellcheck()
+{
+	local digest line library=() stamp
+
+	digest=$(sha256sum <"$1") || return
+	stamp=$passed/${rules:0:8}${digest:0:24}
+	if [[ -z ${DROVER_TEST_RERUN:-} && -e $stamp ]]; then
+		cached=$((cached + 1))
+		return
+	fi
 	# A library has no shebang line, and sets variables for its users
 	# (SC2034).
-	read -r line <"$script"
-	[[ $line = '#!'* ]] && library=() || library=(-s bash -e SC2034)
+	read -r line <"$1"
+	[[ $line = '#!'* ]] || library=(-s bash -e SC2034)
 	shellcheck "${library[@]}" -S warning \
-	    -e SC2154,SC2254,SC2206,SC2046,SC1091 "$script" || failed=yes
+	    -e SC2154,SC2254,SC2206,SC2046,SC1091 "$1" || return
+	touch "$stamp" || true
+}
+
+for script in "${scripts[@]}"; do
+	run_shellcheck "$script" || failed=yes
 	if grep -HnE '(!|reject .*) +output_has ' "$script"; then
 		echo "FAIL: use output_lacks, which checks that the command ran"
 		failed=yes
@@ -39,5 +59,7 @@ for script in "${scripts[@]}"; do
 		failed=yes
 	fi
 done
+[ $cached -eq 0 ] || echo "NOT RUN: $cached of ${#scripts[@]} scripts have" \
+    "passed shellcheck with the same contents"
 [ -z "${failed:-}" ] || exit 1
 echo "${#scripts[@]} scripts, no violations"
