@@ -139,7 +139,8 @@ set(mixed_releases
 list(REMOVE_DUPLICATES mixed_releases)
 
 # released.sh upgrades the data of every release, and CI runs it for the last
-# one.  The other scripts test mixed clusters in depth.
+# one.  The other scripts test mixed clusters in depth.  A test of the last
+# release has no commit in its name, so that it keeps its line in tests/timings.
 function(add_upgrade_tests name script)
 	set(releases ${mixed_releases})
 	if(name STREQUAL released)
@@ -151,7 +152,7 @@ function(add_upgrade_tests name script)
 			add_process_test(${name} ${script} ${release}
 				LABELS long)
 		elseif(release STREQUAL DROVER_LAST_RELEASE)
-			add_process_test(${name}-${release} ${script} ${release}
+			add_process_test(${name} ${script} ${release}
 				LABELS nightly)
 		else()
 			add_process_test(${name}-${release} ${script} ${release}

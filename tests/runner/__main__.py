@@ -101,7 +101,8 @@ def record(results: report.Results, tests: list[Test],
     known = {test.name for test in tests} | {
         name for name in schedule.read_timings() if name.startswith(absent)}
     measured = complete_timings(results)
-    schedule.record_timings(measured, known)
+    schedule.record_timings(measured, known,
+                            {test.name for test in sample.nightly(tests)})
     print(f"Recorded the times of {len(measured)} tests in tests/timings.")
 
 

@@ -4,6 +4,7 @@ import contextlib
 import io
 import os
 import re
+import subprocess
 import tempfile
 import unittest
 from fnmatch import fnmatch
@@ -213,6 +214,30 @@ class RunTest(unittest.TestCase):
         self.assertEqual(log.read_text().split(),
                          ["longest", "end", "middle", "end", "short", "end"])
 
+    def test_a_background_test_yields_to_the_others(self):
+        # Each test ends only when the other has started.
+        def meet(own, other):
+            return (f"cd {self.scratch}; nice >{own}; "
+                    f"until [ -s {other} ]; do sleep 0.1; done")
+
+        tests = [shell_test("lint", meet("lint", "busy") + "; sleep 2",
+                            "background", TIMEOUT=1),
+                 shell_test("busy", meet("busy", "lint"), TIMEOUT=60)]
+        with mock.patch("schedule.BACKGROUND_DELAY_S", 60):
+            self.run_tests(tests, {"lint": Timing(10, 10),
+                                   "busy": Timing(10, 9)})
+        self.assertCountEqual(self.results(True).passed, ["lint", "busy"])
+        self.assertEqual(int((self.scratch / "lint").read_text()), 19)
+        self.assertEqual(int((self.scratch / "busy").read_text()), os.nice(0))
+
+    def test_a_quick_nightly_test_keeps_its_line(self):
+        table = self.scratch / "timings"
+        table.write_text("")
+        measured = dict.fromkeys(("daily", "night"), Timing(0.2, 0.1))
+        with mock.patch("schedule.TIMINGS", table):
+            schedule.record_timings(measured, set(measured), {"night"})
+            self.assertEqual(set(schedule.read_timings()), {"night"})
+
     def test_a_slower_machine_runs_fewer_tests_at_once(self):
         log = self.scratch / "log"
         script = f"echo start >>{log}; sleep 0.2; echo end >>{log}"
@@ -229,13 +254,13 @@ class RunTest(unittest.TestCase):
             return speed.read_slowdown()
 
         with mock.patch.dict(os.environ, XDG_CACHE_HOME=str(self.scratch)):
-            self.assertEqual(speed.read_slowdown(), 1)
+            self.assertEqual(speed.read_slowdown(), speed.UNKNOWN_SLOWDOWN)
             self.assertEqual(after(times(3) | times(90, count=1)), 1.5)
             self.assertEqual(after(times(6, count=3)), 1.5)
             self.assertEqual(after(times(6)), 2)
             self.assertEqual(after(times(1)), 1)
             speed.cache_file().write_text("")
-            self.assertEqual(speed.read_slowdown(), 1)
+            self.assertEqual(speed.read_slowdown(), speed.UNKNOWN_SLOWDOWN)
 
 
 class SelectionTest(unittest.TestCase):
@@ -317,6 +342,37 @@ class SampleTest(unittest.TestCase):
         self.assertRegex(sample.describe(self.tests, self.timings, 1),
                          r"of the 59 nightly .*\n"
                          r".*: 1 heavy, 1 serial, 2 too slow, 1 unmeasured")
+
+    def test_only_a_released_exception_may_lack_a_time(self) -> None:
+        def blamed(listed, released) -> list[str]:
+            return [line.split()[0] for line in sample.check_unmeasured(
+                self.tests, self.timings, listed, released)]
+
+        self.tests += [shell_test("daily", ""),
+                       shell_test("download", "", "nightly", "heavy"),
+                       shell_test("new", "", "nightly")]
+        self.assertEqual(blamed(set(), None), ["new"])
+        self.assertEqual(blamed({"new"}, None), [])
+        self.assertEqual(blamed({"new"}, {"new", "night1"}), [])
+        self.assertEqual(blamed({"new"}, set()), ["new"])
+        self.assertEqual(blamed({"new", "gone", "night1"}, None),
+                         ["gone", "night1"])
+
+    def test_every_nightly_test_has_a_time(self) -> None:
+        folder = catalog.SOURCE / "tests"
+        release = (folder / "releases").read_text().split()[-1]
+        shown = subprocess.run(["git", "show", f"{release}:tests/unmeasured"],
+                               cwd=folder, capture_output=True, text=True,
+                               check=False)
+        released = None
+        if shown.returncode == 0:
+            released = sample.read_unmeasured(shown.stdout)
+        for mistake in sample.check_unmeasured(
+                catalog.load("test"), schedule.read_timings(),
+                sample.read_unmeasured((folder / "unmeasured").read_text()),
+                released):
+            with self.subTest(mistake):
+                self.fail(mistake)
 
     def test_ci_runs_the_sample_and_shorter_modes_do_not(self) -> None:
         for mode, names in (("all", self.draw(1)), ("sample", self.draw(1)),

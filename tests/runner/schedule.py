@@ -3,6 +3,7 @@
 ctest starts tests in order of COST while the sum of their PROCESSORS stays
 within its job limit.  Here the cost is the measured elapsed time, and a core
 counts as SHARES processors, so that many tests that mostly wait can share it.
+Those tests leave gaps, which the tests with the label "background" fill.
 """
 
 import math
@@ -17,10 +18,19 @@ from pathlib import Path
 from catalog import SOURCE, Test, build_directory
 
 TIMINGS = SOURCE / "tests" / "timings"
-SHARES = 20
+# Each reservation is rounded up, so coarser shares would leave the cores idle.
+SHARES = 100
 
 # A test that waits also has bursts of work, such as starting its daemons.
-MINIMUM_SHARES = 2
+MINIMUM_SHARES = 10
+
+# A background test may get no CPU time until all other tests have finished.
+BACKGROUND_DELAY_S = 7200
+
+# With scheduler autogroups, a nice value counts only within its session, so the
+# test's session needs one too.
+LOWEST_PRIORITY = ["sh", "-c", "echo 19 2>/dev/null >/proc/self/autogroup; "
+                   'exec nice -n 19 "$@"', "sh"]
 
 # Tests beyond either limit are labelled "long".
 LONG_ELAPSED_S = 30
@@ -36,6 +46,7 @@ SANITIZER_OPTIONS = [
 TIMINGS_HEADER = """\
 # Elapsed and CPU seconds of each test that takes a second or more, on two
 # cores.  tests/run schedules by this table, and --record rewrites it.
+# A test of the last release may have been measured with an earlier one.
 """
 
 
@@ -54,14 +65,19 @@ def read_timings() -> dict[str, Timing]:
     return timings
 
 
-def record_timings(measured: dict[str, Timing], known: set[str]) -> None:
-    """Store new measurements, and forget the tests that no longer exist."""
+def record_timings(measured: dict[str, Timing], known: set[str],
+                   required: set[str]) -> None:
+    """Store new measurements, and forget the tests that no longer exist.
+
+    A test that takes less than a second gets a line only if it is required.
+    """
     timings = {name: timing for name, timing in read_timings().items()
                if name in known}
     timings.update(measured)
     TIMINGS.write_text(TIMINGS_HEADER + "".join(
         f"{name} {timing.elapsed:.0f} {timing.cpu:.1f}\n"
-        for name, timing in sorted(timings.items()) if timing.elapsed >= 1))
+        for name, timing in sorted(timings.items())
+        if timing.elapsed >= 1 or name in required))
 
 
 def is_long(timing: Timing | None) -> bool:
@@ -71,6 +87,8 @@ def is_long(timing: Timing | None) -> bool:
 
 def shares(test: Test, timing: Timing | None, slowdown: float = 1) -> int:
     """Return the part of a core to reserve for a test; see speed.py."""
+    if "background" in test.labels:
+        return 1
     if "cpu" in test.labels:
         return SHARES
     if timing is None:
@@ -103,8 +121,10 @@ def quote(value: object) -> str:
 def describe(test: Test, timing: Timing | None, directory: Path,
              slowdown: float) -> str:
     """Return the lines of CTestTestfile.cmake for one test."""
+    background = "background" in test.labels
     command = [str(build_directory("test") / "tests" / "measure"),
-               str(directory / "times" / test.name), *test.command]
+               str(directory / "times" / test.name),
+               *(LOWEST_PRIORITY if background else []), *test.command]
     if test.labels & {"process", "bench", "isolated"}:
         command = isolation() + command
     command = test.wrapper + command
@@ -118,6 +138,10 @@ def describe(test: Test, timing: Timing | None, directory: Path,
     properties["ENVIRONMENT"] = [
         *SANITIZER_OPTIONS, *properties.get("ENVIRONMENT", [])]
     properties["TIMEOUT"] = int(properties["TIMEOUT"])
+    if background:
+        properties["TIMEOUT"] += BACKGROUND_DELAY_S
+        # Start it before any other test.
+        properties["COST"] += BACKGROUND_DELAY_S
     pairs = " ".join(f"{key} {quote(value)}"
                      for key, value in properties.items())
     return (f"add_test({quote(test.name)} {' '.join(map(quote, command))})\n"

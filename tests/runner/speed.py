@@ -16,6 +16,8 @@ MINIMUM_TESTS = 20
 MINIMUM_CPU_S = 1
 # Slower tests also last longer, so a larger factor leaves the cores idle.
 MAXIMUM_SLOWDOWN = 2.0
+# The first run on a machine keeps this margin.
+UNKNOWN_SLOWDOWN = 1.15
 
 
 def cache_file() -> Path:
@@ -28,7 +30,7 @@ def read_slowdown() -> float:
     try:
         slowdown = float(cache_file().read_text())
     except (OSError, ValueError):
-        return 1.0
+        return UNKNOWN_SLOWDOWN
     return min(slowdown, MAXIMUM_SLOWDOWN) if slowdown > 1 else 1.0
 
 
