@@ -3,6 +3,7 @@
 #include "api/server.h"
 #include "lib/clock.h"
 #include "lib/util.h"
+#include "rules/strategy.h"
 
 #define DAY_S		(DAY_MS / MS_PER_S)
 /* Nothing is kept for longer, so a longer period is shortened to this. */
@@ -34,12 +35,14 @@ is_fault_in_period(const struct api_exchange *exchange, const void *row)
 	    fault->end_wall_ms >= get_start_ms(exchange);
 }
 
+/* A plan that only watched a fault has repaired nothing, and has not failed. */
 static bool
 is_plan_in_period(const struct api_exchange *exchange, const void *row)
 {
 	const struct row_plan *plan = row;
 
 	return plan->state != DROVER_PLAN_STATE_SUPERSEDED &&
+	    !strategy_has(plan->strategy, TRAIT_WAITS) &&
 	    (plan->end_ms == 0 || plan->end_wall_ms >= get_start_ms(exchange));
 }
 

@@ -37,4 +37,7 @@ void	planner_measure(const struct planner_input *asked,
 	    enum strategy_number strategy, const struct risk *risk,
 	    struct planner_plan *plan);
 
+/* Return why waiting cannot end the fault, or NULL if it may. */
+const char *planner_check_wait(const struct planner_input *asked);
+
 #endif

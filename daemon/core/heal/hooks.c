@@ -4,6 +4,7 @@
 #include "lib/util.h"
 
 static const struct leader_hooks *const table[] = {
+	[STRATEGY_WATCH] = &hooks_watch,
 	[STRATEGY_BACKEND_RESTART] = &hooks_restart,
 	[STRATEGY_MODEL_UNLOAD] = &hooks_model_unload,
 	[STRATEGY_DRAIN] = &hooks_drain,

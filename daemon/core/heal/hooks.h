@@ -73,6 +73,7 @@ const struct leader_hooks *hooks_get(int64_t strategy);
 extern const struct leader_hooks hooks_bench, hooks_disk_clean, hooks_drain,
 	    hooks_drill_inject, hooks_failover, hooks_model_pull,
 	    hooks_model_remove, hooks_model_repair, hooks_model_unload,
-	    hooks_recover, hooks_restart, hooks_rollout, hooks_tune;
+	    hooks_recover, hooks_restart, hooks_rollout, hooks_tune,
+	    hooks_watch;
 
 #endif

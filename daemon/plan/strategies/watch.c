@@ -3,6 +3,7 @@
 
 #include "detect/fault.h"
 #include "plan/history.h"
+#include "plan/planner_parts.h"
 #include "plan/precondition.h"
 #include "plan/strategies/common.h"
 #include "rules/fault.h"
@@ -24,18 +25,43 @@ follows_relapse(const struct planner_input *asked)
 	return false;
 }
 
+/*
+ * A server that drover has started from a command has no other owner.  If no
+ * owner is known at all, an unknown supervisor may yet restart the server.
+ */
+static bool
+stays_dead(const struct planner_input *asked)
+{
+	switch (asked->backend.owner_state) {
+	case DROVER_OWNER_STATE_FAILED:
+	case DROVER_OWNER_STATE_START_LIMIT:
+		return true;
+	case DROVER_OWNER_STATE_STOPPED:
+	case DROVER_OWNER_STATE_REMOVED:
+		return asked->diagnosis.is_dead;
+	case DROVER_OWNER_STATE_UNKNOWN:
+		return asked->diagnosis.is_dead &&
+		    asked->backend.repair == DROVER_REPAIR_COMMAND;
+	default:
+		return false;
+	}
+}
+
+const char *
+planner_check_wait(const struct planner_input *asked)
+{
+	return asked->fault->class == FAULT_BACKEND_CRASH && stays_dead(asked) ?
+	    "the server's owner will not start it again" : NULL;
+}
+
 static const char *
 check_watch(const struct planner_input *asked)
 {
-	enum drover_owner_state owner = asked->backend.owner_state;
-
 	/* Heat is predicted only minutes ahead, and a drain needs that time. */
 	if (asked->fault->class == FAULT_PREDICTED_GPU_THERMAL)
 		return "waiting would use up the warning time";
-	if (asked->fault->class == FAULT_BACKEND_CRASH &&
-	    (owner == DROVER_OWNER_STATE_FAILED ||
-	    owner == DROVER_OWNER_STATE_START_LIMIT))
-		return "the server's owner will not start it again";
+	if (planner_check_wait(asked) != NULL)
+		return planner_check_wait(asked);
 	return follows_relapse(asked) ?
 	    "the backend has failed again after a repair" : NULL;
 }

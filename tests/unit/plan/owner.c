@@ -91,14 +91,16 @@ mild_stages_are_not_retried(void)
 
 /* Return how many of 50 crashes are only watched at first. */
 static int
-count_watched(enum drover_owner_state state)
+count_watched(enum drover_repair repair, enum drover_owner_state state,
+    bool is_dead)
 {
 	struct cluster_state *shared = state_of_level(FEATURE_NEWEST);
 	struct row_fault fault = { .class = FAULT_BACKEND_CRASH,
 		.confidence_ppm = 990000, .target = "n1/a", .node = "n1" };
 	const struct planner_input asked = { .state = shared, .fault = &fault,
 		.seed = "s", .store = "", .needed_slots = 1,
-		.backend = { .repair = DROVER_REPAIR_UNIT,
+		.diagnosis.is_dead = is_dead,
+		.backend = { .repair = repair,
 		    .state = DROVER_BACKEND_STATE_DOWN, .owner_state = state },
 		.policy = { .name = "p", .two_from = 60, .allow = "" } };
 	int count = 0;
@@ -115,9 +117,26 @@ count_watched(enum drover_owner_state state)
 static void
 a_failed_owner_is_not_watched(void)
 {
-	CU_ASSERT_EQUAL(count_watched(DROVER_OWNER_STATE_FAILED), 0);
-	CU_ASSERT_EQUAL(count_watched(DROVER_OWNER_STATE_START_LIMIT), 0);
-	CU_ASSERT_TRUE(count_watched(DROVER_OWNER_STATE_UNKNOWN) > 0);
+	static const struct {
+		enum drover_repair	repair;
+		enum drover_owner_state	state;
+		bool			is_dead, is_watched;
+	} cases[] = {
+		{ DROVER_REPAIR_UNIT, DROVER_OWNER_STATE_FAILED, false, false },
+		{ DROVER_REPAIR_UNIT, DROVER_OWNER_STATE_START_LIMIT, false,
+		    false },
+		{ DROVER_REPAIR_UNIT, DROVER_OWNER_STATE_STOPPED, true, false },
+		{ DROVER_REPAIR_UNIT, DROVER_OWNER_STATE_UNKNOWN, true, true },
+		{ DROVER_REPAIR_COMMAND, DROVER_OWNER_STATE_UNKNOWN, true,
+		    false },
+		{ DROVER_REPAIR_COMMAND, DROVER_OWNER_STATE_UNKNOWN, false,
+		    true },
+		{ DROVER_REPAIR_HOOK, DROVER_OWNER_STATE_UNKNOWN, true, true },
+	};
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
+		CU_ASSERT_EQUAL(count_watched(cases[i].repair, cases[i].state,
+		    cases[i].is_dead) > 0, cases[i].is_watched);
 }
 
 static const struct suite_test tests[] = {
