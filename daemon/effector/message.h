@@ -16,7 +16,8 @@
  *	PROBED  code and text of a probe
  *
  * From the leader to a core:
- *	CANARY  send a canary to the target and publish the result
+ *	CANARY  send a canary to the target, for the model in "argument" if that
+ *	        is set, and publish the result
  *
  * From a core to its effector:
  *	TASK  stop or start a backend without a plan, and send one RESULT

@@ -108,13 +108,16 @@ on_models_changed(void *context, const char *target)
 
 /* Request a canary and a model list from a backend that was just repaired. */
 static void
-want_canary(void *context, const char *target)
+want_canary(void *context, const char *target, const char *model)
 {
 	struct healing *healing = context;
 	ssize_t i = find_backend(healing->core, target);
 
 	if (i >= 0)
 		backends_test_repair(healing->core->backends, (size_t)i);
+	if (i >= 0 && model[0] != '\0')
+		backends_test_recovery(healing->core->backends, (size_t)i,
+		    model);
 	on_models_changed(context, target);
 }
 

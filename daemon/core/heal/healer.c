@@ -147,6 +147,7 @@ healer_want_canary(struct healer *healer, const struct row_plan *plan)
 {
 	struct effector_message message = { .type = EFFECTOR_CANARY,
 		.plan = plan->id };
+	const struct drover_model_row *suspect;
 
 	if (strchr(plan->target, '/') == NULL ||
 	    !healer_claim_attempt(healer->sent,
@@ -154,6 +155,12 @@ healer_want_canary(struct healer *healer, const struct row_plan *plan)
 		return;
 	memcpy(message.node, plan->node, sizeof(message.node));
 	memcpy(message.target, plan->target, sizeof(message.target));
+	suspect = healer_find_suspect(healer, service_backend(
+	    healer_get_service(healer, shared_current(healer->shared)),
+	    plan->target), plan);
+	if (suspect != NULL)
+		str_set(message.argument, sizeof(message.argument),
+		    suspect->name);
 	healer_send(healer, &message);
 }
 

@@ -492,18 +492,16 @@ add_room_fact(const struct healer *healer, const struct service_node *node,
 }
 
 /*
- * Return true if the fault of a running plan is no longer detected.  Trials
- * are exempt, because their finding ends when they start.
+ * Return true if the fault of a running plan has been cured.  Trials are
+ * exempt, because their finding ends when they start.
  */
 static bool
 is_gone(const struct healer *healer, const struct cluster_state *state,
     const struct row_plan *plan)
 {
-	const struct row_fault *fault = state_fault(state, plan->fault);
-
-	return healer->watch != NULL && plan->state == PLAN_STATE_RUNNING &&
-	    plan->class != FAULT_TUNE_TRIAL && fault != NULL &&
-	    reconcile_is_cleared(healer->watch, state, fault, healer->now_ms);
+	return plan->state == PLAN_STATE_RUNNING &&
+	    plan->class != FAULT_TUNE_TRIAL &&
+	    healer_is_cured(healer, state, plan);
 }
 
 /*

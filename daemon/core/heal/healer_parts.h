@@ -70,6 +70,15 @@ bool	healer_withdraw(struct healer *healer, const struct row_plan *plan,
  */
 enum plan_verdict healer_verify_repair(struct healer *healer,
 	    const struct cluster_state *state, const struct row_plan *plan);
+/*
+ * Return true if the fault of a running plan has ended, and not just because
+ * requests no longer reach the plan's replica.
+ */
+bool	healer_is_cured(const struct healer *healer,
+	    const struct cluster_state *state, const struct row_plan *plan);
+/* Return the replica that a request must reach to test a repair; NULL: any. */
+const struct drover_model_row *healer_find_suspect(const struct healer *healer,
+	    const struct service_backend *backend, const struct row_plan *plan);
 /* Ask the plan's node for a canary, at most once in HEALER_SEND_MS. */
 void	healer_want_canary(struct healer *healer, const struct row_plan *plan);
 
@@ -118,9 +127,13 @@ struct request_view {
 
 struct request_view request_view_of(const struct healer *healer,
 	    const struct service_backend *backend);
-/* Return whether a request that was sent in the last period has succeeded. */
+/*
+ * Return whether a request that was sent in the last period has succeeded.  A
+ * NULL model matches any.
+ */
 bool	request_view_has_served(const struct healer *healer,
-	    const struct service_backend *backend, int64_t period_ms);
+	    const struct service_backend *backend, const char *model,
+	    int64_t period_ms);
 /* Fill in the planner's view of the traffic.  The diagnosis must be set. */
 void	request_view_fill(const struct healer *healer,
 	    const struct service_backend *backend, struct planner_input *input);

@@ -154,7 +154,7 @@ still_serves(const struct healer *healer, const struct service_backend *backend,
 
 bool
 request_view_has_served(const struct healer *healer,
-    const struct service_backend *backend, int64_t period_ms)
+    const struct service_backend *backend, const char *model, int64_t period_ms)
 {
 	const struct drover_request_row *request;
 
@@ -162,6 +162,8 @@ request_view_has_served(const struct healer *healer,
 		return false;
 	TABLE_IMAGE_EACH(request, healer->requests)
 		if (is_on_backend(request, backend) && is_success(request) &&
+		    (model == NULL ||
+		    model_name_denotes(model, request->model)) &&
 		    (request->tokens > 0 || request->prompt_tokens > 0) &&
 		    (backend->node->row->sampled - run_time_sent_ns(request)) /
 		    NS_PER_MS < period_ms)

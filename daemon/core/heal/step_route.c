@@ -34,7 +34,7 @@ refresh_target(struct step_route *route, const struct effector_message *message)
 	    str_has_prefix(message->op, "settings.") ||
 	    strcmp(message->op, "tune.try") == 0 || strcmp(message->op,
 	    "tune.undo") == 0 || str_has_prefix(message->op, "model."))
-		route->calls.canary(route->calls.context, message->target);
+		route->calls.canary(route->calls.context, message->target, "");
 }
 
 /* Handle a message from the local effector. */
@@ -201,7 +201,8 @@ deliver_locally(struct step_route *route,
     const struct effector_message *message)
 {
 	if (message->type == EFFECTOR_CANARY)
-		route->calls.canary(route->calls.context, message->target);
+		route->calls.canary(route->calls.context, message->target,
+		    message->argument);
 	else if (message->type == EFFECTOR_DISPATCH &&
 	    message->code != PRECONDITION_NONE)
 		hold_step(route, message);

@@ -41,8 +41,8 @@ void	effector_link_send(struct effector_link *link,
 #define STEP_ROUTE_HELD_MAX	8
 
 struct step_route_calls {
-	/* Request a canary for a local backend. */
-	void	(*canary)(void *context, const char *target);
+	/* Request a canary for a local backend.  The model is "" for any. */
+	void	(*canary)(void *context, const char *target, const char *model);
 	/* Report that the models of a local backend have changed. */
 	void	(*changed)(void *context, const char *target);
 	/* Collect the evidence for a local backend.  "model" may be "". */

@@ -214,6 +214,9 @@ describe_success(const struct row_plan *plan, const struct verify_facts *facts)
 	if (facts->unverified)
 		return "not verified: the symptom has gone, but drover has "
 		    "seen no valid response yet";
+	if (facts->untestable)
+		return "not verified: the backend responds, but no request has "
+		    "tested it";
 	return plan->class ? "the fault has cleared" : "the target is healthy";
 }
 

@@ -2,7 +2,8 @@
  * Decides whether a plan that has acted has helped.  The fault must clear and
  * stay clear for a while, the backend must respond, and a canary must succeed
  * if one can be sent.  The fault of a replica clears only by the rule in
- * core/faults/recovery.h.  Does no I/O.
+ * core/faults/recovery.h.  If nothing can test the replica, the plan succeeds
+ * as "not verified", because there is no reason to undo it.  Does no I/O.
  *
  * A plan that only isolates its target or fails over to another node is not
  * expected to repair anything; it only has to do no harm for a while.
@@ -97,11 +98,16 @@ struct verify_facts {
 	/* The backend responded before the plan's last step ended. */
 	bool	proven;
 	bool	loads; /* the backend reports that it is loading a model */
-	/* The backend is known to generate tokens, or canaries are disabled. */
+	/* The backend is known to generate tokens, or cannot be tested. */
 	bool	canaries;
 	/* A canary or a request has produced output since the plan acted. */
 	bool	reported;
-	/* An operator's pull has arrived.  It has no fault that could recur. */
+	/* Nothing can send the backend a request that would show this. */
+	bool	untestable;
+	/*
+	 * The result needs no time to prove itself: an operator's pull has
+	 * arrived, or the plan has only waited for the finding to end.
+	 */
 	bool	delivered;
 };
 

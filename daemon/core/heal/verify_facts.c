@@ -3,6 +3,7 @@
 
 #include <drover/rows.h>
 
+#include "core/faults/recovery.h"
 #include "core/heal/healer_parts.h"
 #include "core/heal/hooks.h"
 #include "core/heal/policies.h"
@@ -10,7 +11,10 @@
 #include "detect/fault.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "rules/absence.h"
+#include "rules/fault_group.h"
 #include "rules/plan_work.h"
+#include "shm/finding_table.h"
 
 /*
  * Return true if a completed step proves that the backend generates.  On nodes
@@ -58,22 +62,89 @@ makes_progress(const struct healer *healer,
 }
 
 /*
- * Return whether the backend has served a request or a canary since the plan
- * acted.  This is assumed if canaries are disabled.  The canary's age is
- * measured with the clock of the backend's node.
+ * A router's fault ends when any replica of its model serves.  For the faults
+ * of one replica, its own node tests the right model; see recovery.h.
+ */
+const struct drover_model_row *
+healer_find_suspect(const struct healer *healer,
+    const struct service_backend *backend, const struct row_plan *plan)
+{
+	if (backend == NULL || plan->class != FAULT_REQUESTS_FAILING ||
+	    plan->device[0] == '\0' ||
+	    finding_get_backend(plan->device) != NULL)
+		return NULL;
+	return healer_find_replica(healer, backend->row, plan->device);
+}
+
+/* The canary's age is measured with the clock of the backend's node. */
+static bool
+has_recent_canary(const struct service_backend *backend, int64_t period_ms)
+{
+	return backend->node == NULL || (backend->node->row->sampled -
+	    backend->row->canary_ended) / NS_PER_MS <= period_ms;
+}
+
+/*
+ * Return whether the plan's replica has served a request or a canary in the
+ * last period.  The backend's row does not say which model it refers to.
  */
 static bool
-generates(const struct healer *healer, const struct service_backend *backend,
-    int64_t acted_ago_ms)
+has_served(const struct healer *healer, const struct service_backend *backend,
+    const struct row_plan *plan, int64_t period_ms)
+{
+	const struct drover_model_row *suspect = healer_find_suspect(healer,
+	    backend, plan);
+
+	if (request_view_has_served(healer, backend,
+	    suspect != NULL ? suspect->name : NULL, period_ms))
+		return true;
+	if (suspect != NULL && (suspect->state != DROVER_MODEL_STATE_LOADED ||
+	    backend->row->models_loaded > 1))
+		return false;
+	return makes_progress(healer, backend, period_ms) ||
+	    (backend->row->canary == DROVER_CANARY_GOOD &&
+	    has_recent_canary(backend, period_ms));
+}
+
+/*
+ * Return whether to stop waiting for a test of a replica that has not served.
+ * A canary needs a loaded model, and yields to the requests of clients.
+ */
+static bool
+is_untestable(const struct service_backend *backend, int64_t acted_ago_ms)
 {
 	const struct drover_backend_row *row = backend->row;
-	int64_t ago_ms = backend->node == NULL ? 0 :
-	    (backend->node->row->sampled - row->canary_ended) / 1000000;
 
-	return row->canary == DROVER_CANARY_OFF ||
-	    makes_progress(healer, backend, acted_ago_ms) ||
-	    request_view_has_served(healer, backend, acted_ago_ms) ||
-	    (row->canary == DROVER_CANARY_GOOD && ago_ms <= acted_ago_ms);
+	if ((row->canary == DROVER_CANARY_FAILED ||
+	    row->canary == DROVER_CANARY_WRONG) &&
+	    has_recent_canary(backend, acted_ago_ms))
+		return false;
+	return row->canary == DROVER_CANARY_OFF || row->models_loaded < 1 ||
+	    acted_ago_ms >= RECOVERY_PATIENCE_MS;
+}
+
+bool
+healer_is_cured(const struct healer *healer, const struct cluster_state *state,
+    const struct row_plan *plan)
+{
+	const struct row_fault *fault = state_fault(state, plan->fault);
+	const struct service_backend *backend = service_backend(
+	    healer_get_service(healer, state), plan->target);
+	const struct row_curb *curb = state_curb(state, plan->target);
+
+	if (healer->watch == NULL || fault == NULL ||
+	    !reconcile_is_cleared(healer->watch, state, fault, healer->now_ms))
+		return false;
+	if (backend == NULL)
+		return true;
+	/* Slowness and overload need requests, which a quarantine removes. */
+	if (fault_group_family(plan->class) == FAULT_FAMILY_EFFECT &&
+	    curb != NULL && curb->quarantined != 0)
+		return false;
+	if (plan->class == FAULT_REQUESTS_FAILING)
+		return has_served(healer, backend, plan,
+		    shared_time_ms(healer->shared) - plan->start_ms);
+	return !reconcile_is_unverified(healer->watch, fault);
 }
 
 /* A plan's own restart opens no fault, so look at the node's finding. */
@@ -131,7 +202,7 @@ has_worked(const struct service_backend *backend,
 {
 	const struct drover_backend_row *row = backend->row;
 
-	if (facts->reported && row->canary != DROVER_CANARY_OFF)
+	if (facts->reported)
 		return true;
 	return (row->repair == DROVER_REPAIR_UNIT ||
 	    row->repair == DROVER_REPAIR_CONTAINER ||
@@ -164,6 +235,18 @@ get_outage(const struct healer *healer, const struct service_backend *backend,
 		    row->canary == DROVER_CANARY_FAILED)) };
 }
 
+/*
+ * A node's detectors end a finding as carefully as if there were no watch, so a
+ * further test would only lengthen the recorded outage.
+ */
+static bool
+is_left_to_detectors(const struct row_plan *plan)
+{
+	return strategy_has(plan->strategy, TRAIT_WAITS) &&
+	    !absence_is_class(plan->class) &&
+	    !reconcile_is_replica_class(plan->class);
+}
+
 void
 healer_get_verify_facts(const struct healer *healer,
     const struct cluster_state *state,
@@ -174,12 +257,15 @@ healer_get_verify_facts(const struct healer *healer,
 	int64_t now_ms = shared_time_ms(healer->shared);
 	const struct leader_hooks *hooks = hooks_get(plan->strategy);
 	const struct row_fault *fault = state_fault(state, plan->fault);
+	bool only_waits = is_left_to_detectors(plan);
+	int64_t acted_ago_ms = now_ms - plan->acted_ms;
+	bool tested, untestable;
 
 	*facts = (struct verify_facts){ .now_ms = healer->now_ms,
 		.cluster_ms = now_ms,
 		.gap_ms = 5 * (int64_t)healer->config->collect.interval_ms +
 		    5000, .watch_ms = policies_monitoring_ms(healer->config),
-		.canaries = true };
+		.canaries = true, .delivered = only_waits };
 	facts->stands = healer->watch == NULL ||
 	    reconcile_fault_persists(healer->watch,
 	    state, plan, healer->now_ms);
@@ -198,14 +284,16 @@ healer_get_verify_facts(const struct healer *healer,
 	facts->proven = backend->row->repair == DROVER_REPAIR_COMMAND &&
 	    strategy_effect(plan->strategy)->needs == STRATEGY_NEEDS_RESTART;
 	facts->loads = backend->row->state == DROVER_BACKEND_STATE_LOADING;
-	facts->reported = generates(healer, backend, now_ms - plan->acted_ms);
+	facts->reported = has_served(healer, backend, plan, acted_ago_ms);
 	if (hooks->amend_facts != NULL)
 		hooks->amend_facts(healer, plan, backend->row, facts);
+	tested = facts->reported || is_proven(backend, state, plan);
+	untestable = !tested && is_untestable(backend, acted_ago_ms);
 	facts->canaries = !restart_is_incomplete(healer, plan) &&
-	    (facts->reported || is_proven(backend, state, plan));
+	    (tested || untestable || only_waits);
+	facts->untestable = untestable && !only_waits;
 	if (healer->watch == NULL || !revives_server(plan))
 		return;
-	facts->outage = get_outage(healer, backend, plan,
-	    now_ms - plan->acted_ms);
+	facts->outage = get_outage(healer, backend, plan, acted_ago_ms);
 	facts->outage.worked = has_worked(backend, state, plan, facts);
 }

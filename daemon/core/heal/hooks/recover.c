@@ -70,16 +70,16 @@ static int
 await_recovery(struct healer *healer, const struct cluster_state *state,
     const struct row_plan *plan, bool is_late)
 {
-	const struct row_fault *fault = state_fault(state, plan->fault);
-
-	if (fault != NULL && healer->watch != NULL &&
-	    reconcile_is_cleared(healer->watch, state, fault, healer->now_ms)) {
+	if (healer_is_cured(healer, state, plan)) {
 		str_clip(healer->text, sizeof(healer->text),
 		    "the fault has cleared");
 		return STEP_CODE_DONE;
 	}
 	healer_want_canary(healer, plan);
-	str_clip(healer->text, sizeof(healer->text), "the fault persists");
+	str_clip(healer->text, sizeof(healer->text), healer->watch == NULL ||
+	    reconcile_fault_persists(healer->watch, state, plan,
+	    healer->now_ms) ? "the fault persists" :
+	    "no request shows that the replica works");
 	return is_late ? STEP_CODE_REFUSED : -1;
 }
 
