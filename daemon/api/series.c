@@ -3,16 +3,10 @@
 
 #include "api/resources.h"
 #include "backend/bench.h"
+#include "lib/str.h"
 #include "replica/model_name.h"
-#include "rules/plan_work.h"
+#include "rules/plan_series.h"
 #include "rules/strategy.h"
-
-/* A series is identified by its first plan. */
-static json_int_t
-series_id(const struct row_plan *plan)
-{
-	return plan->series_id != 0 ? plan->series_id : plan->id;
-}
 
 static void
 add_figures(json_t *row, const struct bench *bench)
@@ -53,7 +47,8 @@ add_benchmarks(json_t *rows, const struct cluster_state *state,
 		    plan_is_live(plan->state))))
 			continue;
 		row = json_pack("{s:I, s:I, s:I, s:s, s:s, s:s}", "series",
-		    series_id(plan), "plan", (json_int_t)plan->id,
+		    (json_int_t)plan_get_series_id(plan),
+		    "plan", (json_int_t)plan->id,
 		    "wall_ms", (json_int_t)plan->proposed_wall_ms, "model",
 		    plan->device, "target", step->target, "note", when);
 		if (bench_decode(&bench, step->measurements))
@@ -71,19 +66,25 @@ static void
 add_rollout(json_t *rows, const struct cluster_state *state,
     const struct row_plan *plan)
 {
+	json_int_t series = plan_get_series_id(plan);
 	const char *result = plan->end_reason;
+	char passed[sizeof(plan->end_reason) * 2 + 2];
 	const struct row_step *step;
 	char rest[sizeof(plan->series_rest)], *target, *position;
 	int64_t n;
 
-	for (n = 0; (step = state_step(state, plan->id, n)) != NULL; n++)
+	for (n = 0; (step = state_step(state, plan->id, n)) != NULL; n++) {
 		if (step->state == STEP_STATE_RUNNING)
 			result = operation_find(step->operation)->help;
-		else if (step->operation == OPERATION_ROLLOUT_CHECK &&
-		    step->undo_of == 0 && plan->state == PLAN_STATE_SUCCEEDED)
-			result = step->result;
+		if (step->operation != OPERATION_ROLLOUT_CHECK ||
+		    step->undo_of != 0 || plan->state != PLAN_STATE_SUCCEEDED)
+			continue;
+		str_fmt(passed, sizeof(passed), "%s; %s", step->result,
+		    plan->end_reason);
+		result = passed;
+	}
 	(void)json_array_append_new(rows, json_pack("{s:I, s:I, s:I, s:s, s:s, "
-	    "s:s, s:s}", "series", series_id(plan), "plan",
+	    "s:s, s:s}", "series", series, "plan",
 	    (json_int_t)plan->id, "wall_ms", (json_int_t)plan->proposed_wall_ms,
 	    "target", plan->target, "version", plan->series_version,
 	    "state", plan_state_word(plan->state), "result", result));
@@ -93,7 +94,7 @@ add_rollout(json_t *rows, const struct cluster_state *state,
 	for (target = strtok_r(rest, " ", &position); target != NULL;
 	    target = strtok_r(NULL, " ", &position))
 		(void)json_array_append_new(rows, json_pack("{s:I, s:s, s:s}",
-		    "series", series_id(plan), "target", target,
+		    "series", series, "target", target,
 		    "state", "not started"));
 }
 

@@ -6,7 +6,7 @@ add_library(drover-rules STATIC apply.c apply_account.c apply_alias.c
 	apply_plan.c apply_prediction.c apply_setting.c apply_step.c check.c
 	correlate.c digest.c drains.c drill.c entry.c fault.c forget.c guard.c
 	expiry.c kind.c line.c cluster_state.c plan.c plan_rate.c
-	batch.c plan_retry.c plan_stage.c rollback.c
+	batch.c plan_retry.c plan_series.c plan_stage.c rollback.c
 	plan_audit.c plan_text.c plan_work.c priority.c reply.c risk.c row.c raft_role.c
 	strategy.c target.c absence.c typed.c downgrade.c eviction.c
 	key_rows.c fault_group.c)

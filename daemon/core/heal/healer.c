@@ -345,6 +345,34 @@ why_unneeded(struct healer *healer, const struct cluster_state *state,
 	return healer->text;
 }
 
+static bool
+supersede_plan(struct healer *healer, const struct row_plan *plan,
+    const char *why)
+{
+	struct entry entry = { .kind = ENTRY_PLAN_SUPERSEDE };
+
+	(void)entry_add_number(&entry, ARGUMENT_ID, plan->id);
+	(void)entry_add_text(&entry, ARGUMENT_REASON, why);
+	healer_propose(healer, &entry);
+	return true;
+}
+
+static bool
+stop_if_harmful(struct healer *healer, const struct cluster_state *state,
+    const struct row_plan *plan)
+{
+	const struct leader_hooks *hooks = hooks_get(plan->strategy);
+	const char *why;
+
+	if (hooks->why_stop == NULL || (plan->state != PLAN_STATE_APPROVED &&
+	    plan->state != PLAN_STATE_RUNNING) ||
+	    (why = hooks->why_stop(healer, state, plan)) == NULL)
+		return false;
+	return plan->state == PLAN_STATE_RUNNING ?
+	    healer_withdraw(healer, plan, why) :
+	    supersede_plan(healer, plan, why);
+}
+
 /*
  * Withdraw a plan that has not started, if a setting changed since then
  * forbids its strategy, or if it awaits approval but is no longer needed.  A
@@ -354,7 +382,6 @@ static bool
 withdraw_if_unwanted(struct healer *healer, const struct cluster_state *state,
     const struct row_plan *plan)
 {
-	struct entry entry = { .kind = ENTRY_PLAN_SUPERSEDE };
 	const char *why;
 
 	if (plan_is_asked(plan) || (plan->state != PLAN_STATE_PROPOSED &&
@@ -365,12 +392,7 @@ withdraw_if_unwanted(struct healer *healer, const struct cluster_state *state,
 		why = why_unneeded(healer, state, plan);
 	if (why == NULL)
 		why = replan_review(healer, state, plan);
-	if (why == NULL)
-		return false;
-	(void)entry_add_number(&entry, ARGUMENT_ID, plan->id);
-	(void)entry_add_text(&entry, ARGUMENT_REASON, why);
-	healer_propose(healer, &entry);
-	return true;
+	return why != NULL && supersede_plan(healer, plan, why);
 }
 
 /* Return true for a tuning trial that has no baseline to compare with yet. */
@@ -396,6 +418,7 @@ advance_plan(struct healer *healer, const struct cluster_state *state,
 		    healer->now_ms, HEALER_START_MS) &&
 		    hooks->successor(healer, state, plan);
 	if (withdraw_if_unwanted(healer, state, plan) ||
+	    stop_if_harmful(healer, state, plan) ||
 	    drill_undo_response(healer, state, plan) ||
 	    plan_queue_propose_due(healer, state, plan))
 		return true;

@@ -6,7 +6,7 @@
 
 #include <drover/rows.h>
 
-#include "core/heal/healer.h"
+#include "core/heal/healer_parts.h"
 #include "core/heal/policies.h"
 #include "replica/model_name.h"
 #include "rules/fault.h"
@@ -28,9 +28,9 @@ can_load(const struct service_backend *backend, const char *model)
 	    !model_name_is_shortened(model);
 }
 
-/* Find the best replica on another node.  The result's node is NULL if none. */
-static struct planner_offer
-find_offer(const struct service *service, const char *node, const char *model)
+struct planner_offer
+healer_find_offer(const struct service *service, const char *avoided,
+    const char *model)
 {
 	struct planner_offer best = { .node = NULL }, offer;
 	const struct service_backend *backend;
@@ -38,10 +38,11 @@ find_offer(const struct service *service, const char *node, const char *model)
 
 	REPLICA_EACH_OF_MODEL(replica, &service->replicas, model) {
 		copy = replica->row;
-		if (strcmp(copy->node, node) == 0)
-			continue;
 		backend = service_backend_of(service, replica);
-		if (backend == NULL || !backend->healthy ||
+		if (backend == NULL || strcmp(copy->node, avoided) == 0 ||
+		    strcmp(backend->target, avoided) == 0)
+			continue;
+		if (!backend->healthy ||
 		    backend->node == NULL || !backend->node->in_service ||
 		    (copy->state != DROVER_MODEL_STATE_LOADED &&
 		    !can_load(backend, copy->name)))
@@ -68,7 +69,7 @@ healer_add_offers(const struct healer *healer, struct planner_input *input)
 
 	for (i = 0; i < input->model_count &&
 	    input->offer_count < PLANNER_OFFERS_MAX; i++) {
-		offer = find_offer(service, input->fault->node,
+		offer = healer_find_offer(service, input->fault->node,
 		    input->models[i]);
 		if (offer.node != NULL)
 			input->offers[input->offer_count++] = offer;
@@ -87,7 +88,7 @@ healer_needs_failover(const struct healer *healer,
 
 	for (n = 0; (step = state_step(state, plan->id, n)) != NULL; n++)
 		if (step->operation == OPERATION_MODEL_LOAD &&
-		    !find_offer(service, node, step->operand).ready)
+		    !healer_find_offer(service, node, step->operand).ready)
 			return true;
 	return false;
 }

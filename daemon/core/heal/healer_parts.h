@@ -96,6 +96,15 @@ void	healer_complete_request(const struct healer *healer,
 enum reply series_begin(struct healer *healer,
 	    const struct cluster_state *state, struct entry *entry,
 	    struct healer_request *asked);
+/* Propose the plan for the next backend.  Returns true if it did. */
+bool	series_continue(struct healer *healer,
+	    const struct cluster_state *state, const struct row_plan *plan);
+/*
+ * Find the best replica of a model outside a node or backend.  The result's
+ * node is NULL if there is none.
+ */
+struct planner_offer healer_find_offer(const struct service *service,
+	    const char *avoided, const char *model);
 
 /* Send a message to the effector of the node named in it. */
 void	healer_send(const struct healer *healer,

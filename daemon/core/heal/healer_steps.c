@@ -4,6 +4,7 @@
 
 #include "core/heal/healer_parts.h"
 #include "core/heal/hooks.h"
+#include "core/heal/regression.h"
 #include "lib/str.h"
 #include "plan/precondition.h"
 #include "plan/simulate.h"
@@ -356,7 +357,7 @@ run_core_step(struct healer *healer, const struct cluster_state *state,
 {
 	const struct operation *operation = operation_find(step->operation);
 	const struct leader_hooks *hooks = hooks_get(plan->strategy);
-	struct measurements times = { .version = "" };
+	struct measurements figures = { .version = "" };
 	char encoded[MEASUREMENTS_BYTES];
 	int code;
 
@@ -377,7 +378,7 @@ run_core_step(struct healer *healer, const struct cluster_state *state,
 	str_fmt(healer->text, sizeof(healer->text),
 	    "the leader cannot carry out this step");
 	if (step->operation == OPERATION_DRILL_OBSERVE)
-		code = drill_observe(healer, state, plan, step, &times);
+		code = drill_observe(healer, state, plan, step, &figures);
 	else if (hooks->run_step != NULL)
 		code = hooks->run_step(healer, state, plan, step);
 	else
@@ -389,8 +390,10 @@ run_core_step(struct healer *healer, const struct cluster_state *state,
 	if (step->operation == OPERATION_BACKEND_SETTLE &&
 	    code != STEP_CODE_DONE && plan->state == PLAN_STATE_RUNNING)
 		return healer_withdraw(healer, plan, healer->text);
+	if (step->operation == OPERATION_ROLLOUT_CHECK)
+		regression_add_counters(healer, state, plan, &figures);
 	propose_measured(healer, step, code, healer->text,
-	    measurements_encode(&times, encoded));
+	    measurements_encode(&figures, encoded));
 	return true;
 }
 

@@ -24,6 +24,11 @@ struct leader_hooks {
 	int	(*impact)(struct impact *impact, const struct healer *healer,
 		    const struct cluster_state *state,
 		    const struct row_plan *plan);
+	/* Adjust the impact that was measured for the scope. */
+	void	(*amend_impact)(struct impact *impact,
+		    const struct healer *healer,
+		    const struct cluster_state *state,
+		    const struct row_plan *plan);
 	/*
 	 * Replace or extend the preview's text, which describes the impact on
 	 * models.  Returns true if the plan would destroy something.
@@ -31,6 +36,10 @@ struct leader_hooks {
 	bool	(*describe)(const struct healer *healer,
 		    const struct cluster_state *state,
 		    const struct row_plan *plan, char *text, size_t size);
+	/* Return why an approved or running plan must stop, or NULL. */
+	const char *(*why_stop)(struct healer *healer,
+		    const struct cluster_state *state,
+		    const struct row_plan *plan);
 	/* Return true while the steps of a running plan must not advance. */
 	bool	(*must_wait)(const struct healer *healer,
 		    const struct cluster_state *state,

@@ -267,6 +267,8 @@ impact_measure(struct impact *impact, const struct healer *healer,
 		}
 	}
 	rank_models(impact, &scope);
+	if (hooks->amend_impact != NULL)
+		hooks->amend_impact(impact, healer, state, plan);
 	return 0;
 }
 

@@ -12,6 +12,7 @@
 
 #include "core/heal/healer_parts.h"
 #include "core/heal/hooks.h"
+#include "core/heal/regression.h"
 #include "core/serving/serving.h"
 #include "lib/str.h"
 #include "plan/planner_parts.h"
@@ -21,6 +22,8 @@
 
 #define TOO_MANY		"too many backends for one command"
 #define TOLERANCE_PERCENT	10
+/* The loads of these offers and the other steps must fit in a plan. */
+#define OFFERS_MAX		(PLAN_STEPS_MAX / 2)
 /* Time for a new leader to receive the rows of the next backend. */
 #define ROWS_WAIT_MS		30000
 #define LONG_NAME	"the name of its model is too long; choose another"
@@ -113,7 +116,7 @@ has_long_name(const struct healer *healer,
     const struct drover_model_row *replica)
 {
 	return replica != NULL &&
-	    !names_fit_plan(healer->shared->current, replica->name);
+	    !names_fit_plan(shared_current(healer->shared), replica->name);
 }
 
 static bool
@@ -144,18 +147,45 @@ choose_peer(const struct healer *healer, const struct service *service,
 			continue;
 		input->offers[0] = (struct planner_offer){
 		    .node = peer->row->node, .target = peer->target,
-		    .model = replica->name };
+		    .model = replica->name, .ready = true };
 		input->offer_count = 1;
 		if (is_listed(rest, peer->target))
 			return;
 	}
 }
 
-/* Complete the entry with a plan for the next backend of healer->series. */
+/* Find a stored replica of each model that would be left with no ready one. */
+static void
+choose_standbys(const struct healer *healer, const struct service *service,
+    struct planner_input *input)
+{
+	struct row_plan plan = { .strategy = STRATEGY_ROLLOUT };
+	struct planner_offer offer;
+	struct impact impact;
+
+	put_text(plan.target, input->fault->target);
+	(void)impact_measure(&impact, healer, input->state, &plan);
+	for (size_t i = 0; i < impact.count &&
+	    input->offer_count < OFFERS_MAX; i++) {
+		offer = healer_find_offer(service, plan.target,
+		    impact.models[i].name);
+		if (offer.node != NULL && !offer.ready)
+			input->offers[input->offer_count++] = offer;
+	}
+	impact_free(&impact);
+}
+
+/*
+ * Complete the entry with a plan for the next backend of healer->series.  An
+ * operator who forces a rollout accepts the loss of a last replica, so nothing
+ * is loaded for it.
+ */
 static enum reply
 plan_next_backend(struct healer *healer, const struct cluster_state *state,
-    struct entry *entry, struct healer_request *asked)
+    bool is_forced, struct entry *entry, struct healer_request *asked)
 {
+	bool is_rollout = asked->plan.strategy == STRATEGY_ROLLOUT;
+	struct measurements baseline = { .version = "" };
 	const struct service *service = healer_get_service(healer, state);
 	struct plan_series *series = &healer->series;
 	const char *rest = series->rest;
@@ -183,7 +213,14 @@ plan_next_backend(struct healer *healer, const struct cluster_state *state,
 	    is_version(backend->row->version) ? backend->row->version : "";
 	input.tolerance = (int)series->tolerance;
 	choose_peer(healer, service, series->rest, &input);
+	if (is_forced)
+		put_text(plan->policy, PLAN_FORCED);
+	else if (is_rollout)
+		choose_standbys(healer, service, &input);
 	planner_steps(&input, (enum strategy_number)plan->strategy, made);
+	if (is_rollout && backend != NULL)
+		regression_add_baseline(healer, state, backend, &baseline);
+	(void)measurements_encode(&baseline, made->measurements);
 	if (!write_why(series, made->why, sizeof(made->why)))
 		return REFUSE(asked, TOO_MANY);
 	if (plan_text_write(made->steps, made->step_count, made->text,
@@ -355,8 +392,7 @@ series_begin(struct healer *healer, const struct cluster_state *state,
 	return reply;
 }
 
-/* Propose the plan for the next backend, as soon as that is possible. */
-static bool
+bool
 series_continue(struct healer *healer, const struct cluster_state *state,
     const struct row_plan *plan)
 {
@@ -365,18 +401,19 @@ series_continue(struct healer *healer, const struct cluster_state *state,
 	struct healer_request asked = { .plan.strategy = plan->strategy };
 	const struct service *service = healer_get_service(healer, state);
 	int64_t waited_ms = shared_time_ms(healer->shared) - plan->end_ms;
+	bool is_forced = strcmp(plan->policy, PLAN_FORCED) == 0;
 
 	if (first_backend(service, plan->series_rest) == NULL &&
 	    waited_ms <= ROWS_WAIT_MS)
 		return false;
 	typed_get_series(plan, &healer->series);
-	if (healer->series.id == 0)
-		healer->series.id = plan->id;
-	if (plan_next_backend(healer, state, &entry, &asked) != REPLY_OK)
+	healer->series.id = plan_get_series_id(plan);
+	if (plan_next_backend(healer, state, is_forced, &entry, &asked) !=
+	    REPLY_OK)
 		return false;
 	(void)entry_add_number(&entry, ARGUMENT_ID, plan->id);
 	(void)entry_add_text(&entry, ARGUMENT_REASON, plan->reason);
-	if (strcmp(plan->policy, PLAN_FORCED) == 0)
+	if (is_forced)
 		(void)entry_add_text(&entry, ARGUMENT_TYPED, asked.plan.target);
 	healer_propose(healer, &entry);
 	return true;
@@ -395,10 +432,6 @@ verify_bench(struct healer *healer, const struct cluster_state *state,
 
 const struct leader_hooks hooks_bench = {
 	.verify = verify_bench,
-	.successor = series_continue,
-};
-
-const struct leader_hooks hooks_rollout = {
 	.successor = series_continue,
 };
 

@@ -16,12 +16,40 @@ add_measurement(const struct planner_input *asked, struct planner_plan *plan)
 	struct row_step *step;
 
 	build_bench(asked, plan);
-	if (asked->offer_count == 0)
+	if (asked->offer_count == 0 || !peer->ready)
 		return;
 	step = &plan->steps[strategy_add_step(plan, STEP_PHASE_ACT,
 	    OPERATION_MODEL_BENCH, peer->node, peer->target)];
 	step_set_input(step, peer->model, STEP_PEER, 0);
 	step->after = step[-1].after;
+}
+
+static void
+add_load(struct planner_plan *plan, const char *node, const char *target,
+    const char *model)
+{
+	step_set_input(&plan->steps[strategy_add_step(plan, STEP_PHASE_CAPACITY,
+	    OPERATION_MODEL_LOAD, node, target)], model, 0, 0);
+}
+
+/*
+ * Load the offers that are only stored.  Guard G12 takes the node of the first
+ * step for that of the plan, so start with the model that is to be measured.
+ */
+static void
+add_standbys(const struct planner_input *asked, struct planner_plan *plan)
+{
+	const struct planner_offer *offer = asked->offers;
+	const struct row_fault *fault = asked->fault;
+
+	for (size_t i = 0; i < asked->offer_count; i++, offer++) {
+		if (offer->ready)
+			continue;
+		if (plan->step_count == 0)
+			add_load(plan, fault->node, fault->target,
+			    fault->device);
+		add_load(plan, offer->node, offer->target, offer->model);
+	}
 }
 
 /*
@@ -35,6 +63,7 @@ build_rollout(const struct planner_input *asked, struct planner_plan *plan)
 	size_t held, upgraded = 0, check, released;
 	struct row_step *undo;
 
+	add_standbys(asked, plan);
 	held = strategy_add_step(plan, STEP_PHASE_ISOLATE, OPERATION_QUARANTINE,
 	    fault->node, fault->target);
 	(void)strategy_add_step(plan, STEP_PHASE_ISOLATE,

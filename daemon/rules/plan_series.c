@@ -1,0 +1,17 @@
+#include "rules/plan_series.h"
+
+#include "rules/strategy.h"
+
+int64_t
+plan_get_series_id(const struct row_plan *plan)
+{
+	return plan->series_id != 0 ? plan->series_id : plan->id;
+}
+
+bool
+plan_shares_rollout(const struct row_plan *plan, const struct row_plan *other)
+{
+	return plan->strategy == STRATEGY_ROLLOUT &&
+	    other->strategy == STRATEGY_ROLLOUT &&
+	    plan_get_series_id(plan) == plan_get_series_id(other);
+}
