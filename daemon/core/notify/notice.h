@@ -30,6 +30,8 @@ struct fault_notice {
 	enum notice_kind kind;
 	const char	*cluster;	/* "" if not in a cluster */
 	int64_t		 fault;		/* fault id; 0 if none */
+	/* The plan at which a rollout stopped, or 0.  It replaces the fault. */
+	int64_t		 stopped_plan;
 	/* The fault or group under which the receiver was first notified. */
 	int64_t		 incident;
 	const char	*class;		/* such as "backend.crash" */
@@ -77,6 +79,13 @@ struct fault_notice {
 	/* Wait this long between reaching the receiver and sending to it. */
 	int64_t		 pause_ms;
 };
+
+/* Return the ID under which a delivery is recorded, or 0 if it is not. */
+static inline int64_t
+notice_get_record_id(const struct fault_notice *notice)
+{
+	return notice->fault != 0 ? notice->fault : notice->stopped_plan;
+}
 
 #define NOTICE_TITLE_BYTES	288
 #define NOTICE_HEADLINE_MAX	200

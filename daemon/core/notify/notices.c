@@ -42,9 +42,8 @@ notices_find(struct notices *notices, int64_t fault)
 	return NULL;
 }
 
-/* Return the record of a fault, loading it from the audit log on first use. */
-static struct notices_told *
-get_record(struct notices *notices, const struct notices_now *now,
+struct notices_told *
+notices_get(struct notices *notices, const struct notices_now *now,
     int64_t fault)
 {
 	struct notices_told *told = notices_find(notices, fault);
@@ -463,7 +462,7 @@ notices_next(struct notices *notices, const struct notices_now *now,
 	notices_prune(notices, now);
 	STATE_EACH(fault, now->state, FAULT)
 		if (is_reportable(fault) &&
-		    (told = get_record(notices, now, fault->id)) != NULL)
+		    (told = notices_get(notices, now, fault->id)) != NULL)
 			told->covered = false;
 	for (size_t i = 0; groups != NULL && i < groups->count; i++)
 		if (notices_group_check(notices, now, &groups->list[i], &due))
@@ -475,7 +474,8 @@ notices_next(struct notices *notices, const struct notices_now *now,
 		    check_fault(notices, now, fault, told, &due))
 			keep_first(notices, &chosen, &due);
 	if (chosen.fault == NULL)
-		return next_removed(notices, now, notice);
+		return next_removed(notices, now, notice) ||
+		    notices_rollout_next(notices, now, notice);
 	notices_fill(now, chosen.fault, &chosen.notice, notices->text);
 	notices_add_diagnosis(now, chosen.fault, &chosen.notice,
 	    notices->summary);
@@ -492,7 +492,8 @@ void
 notices_went(struct notices *notices, const struct fault_notice *notice,
     bool arrived, int64_t now_ms)
 {
-	struct notices_told *told = notices_find(notices, notice->fault);
+	int64_t id = notice_get_record_id(notice);
+	struct notices_told *told = notices_find(notices, id);
 
 	if (arrived && notices->failed == notice->fault)
 		notices->failed = 0;
@@ -504,7 +505,7 @@ notices_went(struct notices *notices, const struct fault_notice *notice,
 	} else if (notice->refresh) {
 		told->refreshed_ms = now_ms;
 	} else {
-		*told = (struct notices_told){ .fault = notice->fault,
+		*told = (struct notices_told){ .fault = id,
 			.incident = notice->incident, .cause = notice->cause,
 			.reported_ms = now_ms, .refreshed_ms = now_ms,
 			.plan = notice->plan != 0 ? notice->plan : told->plan,

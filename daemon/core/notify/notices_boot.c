@@ -15,8 +15,6 @@
 #define GATHER_MS	policy_time(60000)
 /* Faults that open this close together are taken for one power cut. */
 #define TOGETHER_MS	policy_time(120000)
-/* An alert that must be opened and resolved stays open for this long. */
-#define ALERT_MS	policy_time(300000)
 #define NODES_LISTED	8
 
 enum notice_kind
@@ -26,7 +24,7 @@ notices_boot_find_due(const struct notices_now *now,
 	int64_t age_ms = notices_get_age_ms(now, fault);
 
 	if (notices_is_firing(told))
-		return now->now_ms - told->reported_ms >= ALERT_MS ?
+		return now->now_ms - told->reported_ms >= NOTICES_ALERT_MS ?
 		    NOTICE_OVER : NOTICE_KINDS;
 	/* A new receiver must not get the crashes of earlier days. */
 	if (fault->class != FAULT_NODE_CRASH || told->over || age_ms > DAY_MS ||

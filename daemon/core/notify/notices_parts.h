@@ -1,6 +1,6 @@
 /*
  * Declarations shared by notices.c, which handles single faults, and the files
- * that handle texts, groups, incidents, boots and removed faults.
+ * that handle texts, groups, incidents, boots, rollouts and removed faults.
  */
 #ifndef DROVER_CORE_NOTICES_PARTS_H
 #define DROVER_CORE_NOTICES_PARTS_H
@@ -13,6 +13,8 @@
  * notification can include the outcome.
  */
 #define NOTICES_DECIDED_MS	policy_time(10000)
+/* The alert for an event, which has no end, stays open for this long. */
+#define NOTICES_ALERT_MS	policy_time(300000)
 
 /* A notification that is due.  Its texts are filled in once it is chosen. */
 struct notices_due {
@@ -25,6 +27,9 @@ struct notices_due {
 
 /* Return the record of a fault, or NULL if there is none. */
 struct notices_told *notices_find(struct notices *notices, int64_t fault);
+/* Likewise, but load it from the audit log first.  NULL: out of memory. */
+struct notices_told *notices_get(struct notices *notices,
+	    const struct notices_now *now, int64_t fault);
 /* Return the severity that is compared with a receiver's threshold. */
 int64_t	notices_get_urgency(const struct notices_now *now,
 	    const struct row_fault *fault);
@@ -119,6 +124,10 @@ bool	notices_incident_covers(struct notices *notices,
 /* Name the other active faults of a fault's incident.  Returns the buffer. */
 const char *notices_incident_list(const struct notices_now *now, int64_t fault,
 	    char text[FAULT_TEXT_BYTES]);
+
+/* Like notices_next(), for the rollouts that have stopped. */
+bool	notices_rollout_next(struct notices *notices,
+	    const struct notices_now *now, struct fault_notice *notice);
 
 /* Drop the records of removed faults, unless their end is still due. */
 void	notices_prune(struct notices *notices, const struct notices_now *now);

@@ -68,7 +68,8 @@ notices_prune(struct notices *notices, const struct notices_now *now)
 		else if (copy != NULL && !removed)
 			state_delete(notices->copies, ROW_TABLE_FAULT,
 			    &(struct row_fault){ .id = told->fault });
-		if (fault != NULL || removed)
+		if (fault != NULL || removed ||
+		    state_plan(now->state, told->fault) != NULL)
 			notices->reported[kept++] = *told;
 	}
 	notices->count = kept;

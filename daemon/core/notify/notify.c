@@ -245,10 +245,10 @@ handle_success(struct receiver *receiver)
 		receiver->test_ms = 0;
 	if (sent->leader_restored)
 		release_holders(receiver, true);
-	if (sent->fault != 0 && !sent->refresh &&
+	if (notice_get_record_id(sent) != 0 && !sent->refresh &&
 	    shared_leads(receiver->notify->options.shared)) {
 		delivery = notices_get_record(&receiver->entry, sent);
-		propose_record(receiver, sent->fault, &delivery);
+		propose_record(receiver, notice_get_record_id(sent), &delivery);
 	}
 }
 

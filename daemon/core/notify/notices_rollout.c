@@ -1,0 +1,137 @@
+/*
+ * Reports a rollout that has stopped.  That is an event and not a fault, so it
+ * gets one notification, which is recorded under the ID of the last plan.
+ */
+#include <fnmatch.h>
+#include <inttypes.h>
+
+#include "config/hours.h"
+#include "core/notify/notices_parts.h"
+#include "lib/str.h"
+#include "lib/util.h"
+#include "rules/line.h"
+#include "rules/plan_series.h"
+#include "rules/strategy.h"
+
+#define STOP_CLASS	"rollout.stopped"
+
+/*
+ * A stop is reported as soon as its undo begins.  The rollback of a rollout
+ * that had finished is not a stop, although it changes the last verdict.
+ */
+static bool
+has_stopped(const struct row_plan *plan, int64_t now_ms)
+{
+	if (plan->strategy != STRATEGY_ROLLOUT || plan->successor != 0 ||
+	    plan_awaits_successor(plan, now_ms) || (plan_is_live(plan->state) &&
+	    plan->state != PLAN_STATE_ROLLING_BACK))
+		return false;
+	return plan->series_rest[0] != '\0' || plan->acted_ms == 0 ||
+	    (plan->verdict != PLAN_VERDICT_HELPED &&
+	    plan->verdict != PLAN_VERDICT_NO_EFFECT);
+}
+
+static bool
+is_filtered(const struct notices_now *now, const struct row_plan *plan)
+{
+	const struct config_notify_entry *entry = now->entry;
+	struct row_fault place = { .id = 0 };
+	struct hours quiet;
+
+	memcpy(place.node, plan->node, sizeof(place.node));
+	memcpy(place.target, plan->target, sizeof(place.target));
+	return fnmatch(entry->class, STOP_CLASS, 0) != 0 ||
+	    fnmatch(entry->node, plan->node, 0) != 0 ||
+	    (int)entry->severity > DROVER_SEVERITY_MAJOR ||
+	    (hours_read(entry->quiet, &quiet) &&
+	    hours_have(&quiet, now->minute)) ||
+	    state_is_silenced(now->state, &place, now->now_ms);
+}
+
+static enum notice_kind
+find_due(const struct notices_now *now, const struct row_plan *plan,
+    const struct notices_told *told)
+{
+	bool keeps_alerts = now->entry->form == CONFIG_NOTIFY_ALERTMANAGER ||
+	    now->entry->form == CONFIG_NOTIFY_PAGERDUTY;
+
+	if (told->reported_ms == 0)
+		return is_filtered(now, plan) ? NOTICE_KINDS : NOTICE_OPEN;
+	if (told->over)
+		return NOTICE_KINDS;
+	/* The undo has failed since the first notification. */
+	if (plan->kept != 0 && plan->end_ms > told->reported_ms)
+		return NOTICE_AGAIN;
+	return keeps_alerts && now->now_ms - told->reported_ms >=
+	    NOTICES_ALERT_MS ? NOTICE_OVER : NOTICE_KINDS;
+}
+
+static size_t
+count_changed(const struct cluster_state *state, const struct row_plan *last)
+{
+	const struct row_plan *plan;
+	size_t count = 0;
+
+	STATE_EACH(plan, state, PLAN)
+		count += plan_shares_rollout(plan, last) &&
+		    plan->state == PLAN_STATE_SUCCEEDED;
+	return count;
+}
+
+static void
+describe_stop(const struct notices_now *now, const struct row_plan *plan,
+    struct fault_notice *notice, char text[FAULT_TEXT_BYTES])
+{
+	const struct row_cluster *cluster = state_cluster(now->state);
+	const char *version = plan->series_version;
+	size_t changed = count_changed(now->state, plan);
+
+	str_fmt(text, FAULT_TEXT_BYTES, "rollout R%" PRId64 " %s%s has "
+	    "stopped: %s", plan_get_series_id(plan),
+	    version[0] != '\0' ? "to version " : "of restarts", version,
+	    plan->state == PLAN_STATE_SUCCEEDED ?
+	    "the next backend got no plan" : plan->end_reason);
+	notice->symptom_bytes = (int64_t)strlen(text);
+	if (plan->kept != 0)
+		str_add(text, FAULT_TEXT_BYTES, "; %s stays out of service",
+		    plan->target);
+	if (changed > 0 && version[0] != '\0')
+		str_add(text, FAULT_TEXT_BYTES, "; %zu %s that version; to "
+		    "undo the rollout, run droverctl rollback R%" PRId64,
+		    changed, changed == 1 ? "backend keeps" : "backends keep",
+		    plan_get_series_id(plan));
+	line_make(text);
+	notice->cluster = cluster == NULL ? "" : cluster->name;
+	notice->class = STOP_CLASS;
+	notice->severity = notice->previous = DROVER_SEVERITY_MAJOR;
+	notice->node = plan->node;
+	notice->target = plan->target;
+	notice->device = notice->strategy = "";
+	notice->text = notice->symptom = text;
+	notice->page = "drover-rollout";
+	/* PagerDuty's key contains this time, which must thus never change. */
+	notice->since_ms = plan->proposed_wall_ms;
+}
+
+bool
+notices_rollout_next(struct notices *notices, const struct notices_now *now,
+    struct fault_notice *notice)
+{
+	const struct notices_told *told;
+	const struct row_plan *plan;
+
+	STATE_EACH(plan, now->state, PLAN) {
+		/* A new receiver must not get the rollouts of earlier days. */
+		if (!has_stopped(plan, now->now_ms) || (plan->end_ms != 0 &&
+		    now->now_ms - plan->end_ms > DAY_MS) ||
+		    (told = notices_get(notices, now, plan->id)) == NULL)
+			continue;
+		*notice = (struct fault_notice){ .stopped_plan = plan->id,
+			.kind = find_due(now, plan, told) };
+		if (notice->kind == NOTICE_KINDS)
+			continue;
+		describe_stop(now, plan, notice, notices->text);
+		return true;
+	}
+	return false;
+}
