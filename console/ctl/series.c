@@ -250,5 +250,9 @@ perform_wait_series(struct session *session, const struct ctl_options *options,
 		    bench ? first : progress.plan);
 	if (!bench)
 		print_rows(session, VERB_ROLLOUTS, "series", first);
+	if (progress.status == CTL_EXIT_REFUSED && progress.plan != first &&
+	    options->call.options[VERB_OPTION_TO] != NULL && act_flush() == 0)
+		fprintf(stderr, "to undo the rollout: droverctl rollback R%lld "
+		    "-r REASON\n", (long long)first);
 	return progress.status != 0 ? progress.status : act_flush();
 }

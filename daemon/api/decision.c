@@ -18,7 +18,7 @@
 #include "rules/guard.h"
 #include "rules/kind.h"
 #include "rules/line.h"
-#include "rules/plan_work.h"
+#include "rules/plan_series.h"
 #include "rules/rollback.h"
 #include "rules/strategy.h"
 
@@ -236,6 +236,67 @@ parse_group(struct decision *decision, const struct cluster_state *state,
 	return REPLY_NOT_ABLE;
 }
 
+/* Return true if undoing the rollout "first" requires a decision on a plan. */
+static bool
+is_part_of_undo(const struct cluster_state *state, const struct row_plan *plan,
+    const struct row_plan *first)
+{
+	return plan_shares_rollout(plan, first) &&
+	    (plan->state == PLAN_STATE_APPROVED ||
+	    rollback_has_effect(state, plan));
+}
+
+/* Like a group, a rollout can grow, so only a preview may name one. */
+static enum reply
+parse_rollout(struct decision *decision, const struct cluster_state *state,
+    char detail[FIELDS_DETAIL_BYTES])
+{
+	int64_t number = json_get_integer(decision->object, "rollout");
+	const struct row_plan *plan, *first = state_plan(state, number);
+
+	if (decision->kind != ENTRY_PLAN_ROLLBACK ||
+	    !decision->fields.preview || number <= 0 ||
+	    json_object_get(decision->object, "group") != NULL ||
+	    json_object_get(decision->object, "plans") != NULL)
+		return set_detail(detail, REPLY_BAD_FIELD, "rollout: give its "
+		    "ID only to preview a rollback, and then send the plans");
+	if (first == NULL || first->strategy != STRATEGY_ROLLOUT)
+		return set_detail(detail, REPLY_NOT_ABLE, "there is no such "
+		    "rollout; droverctl rollouts lists them");
+	STATE_EACH(plan, state, PLAN)
+		if (is_part_of_undo(state, plan, first) && add_plan(decision,
+		    &(struct decision_plan){ .id = plan->id }) != REPLY_OK)
+			decision->omitted++;
+	return decision->count > 0 ? REPLY_OK : set_detail(detail,
+	    REPLY_NOT_ABLE, "the rollout has left nothing to undo");
+}
+
+static bool
+lists_plan(const struct decision *decision, int64_t id)
+{
+	for (size_t i = 0; i < decision->count; i++)
+		if (decision->plans[i].id == id)
+			return true;
+	return false;
+}
+
+/* Return true if the decision rolls back all that is left of a rollout. */
+static bool
+undoes_rollout(const struct decision *decision,
+    const struct cluster_state *state, const struct row_plan *member)
+{
+	const struct row_plan *plan;
+
+	if (decision->kind != ENTRY_PLAN_ROLLBACK || member == NULL ||
+	    member->strategy != STRATEGY_ROLLOUT)
+		return false;
+	STATE_EACH(plan, state, PLAN)
+		if (is_part_of_undo(state, plan, member) &&
+		    !lists_plan(decision, plan->id))
+			return false;
+	return true;
+}
+
 /* Check the fields that all plans share, as for a decision on one plan. */
 static enum reply
 parse_fields(struct decision *decision, char detail[FIELDS_DETAIL_BYTES])
@@ -251,6 +312,7 @@ parse_fields(struct decision *decision, char detail[FIELDS_DETAIL_BYTES])
 	}
 	json_object_del(common, "plans");
 	json_object_del(common, "group");
+	json_object_del(common, "rollout");
 	if (decision->kind == ENTRY_PLAN_APPROVE)
 		json_object_set_new(common, "hash", json_string(""));
 	reply = json_object_get(decision->object, "hash") != NULL ?
@@ -331,6 +393,10 @@ decide_plan(struct decision_plan *plan, const struct cluster_state *state)
 		    row != NULL ? row->hash : "none");
 	if (decision->reason != NULL)
 		(void)entry_add_text(&entry, ARGUMENT_REASON, decision->reason);
+	/* This is only for the leader, which removes it from the entry. */
+	if (undoes_rollout(decision, state, row))
+		(void)entry_add_number(&entry, ARGUMENT_SERIES_ID,
+		    plan_get_series_id(row));
 	if (rights_of_action(exchange, &entry, detail) != REPLY_OK) {
 		plan->result.reply = REPLY_ROLE;
 		str_clip(plan->result.subject, sizeof(plan->result.subject),
@@ -360,6 +426,8 @@ parse_decision(struct decision *decision, const struct cluster_state *state,
 	if (reply != REPLY_OK)
 		return reply;
 	peer_name(&decision->exchange->peer);
+	if (json_object_get(decision->object, "rollout") != NULL)
+		return parse_rollout(decision, state, detail);
 	if (json_object_get(decision->object, "group") != NULL)
 		return parse_group(decision, state, detail);
 	return parse_plans(decision, json_object_get(decision->object, "plans"),

@@ -60,8 +60,8 @@ int	verb_read_words(struct verb_call *call, int count, char **words,
 
 /*
  * id.c: Parse IDs as they appear on screens and in notifications: F20 is a
- * fault, P49 a plan, G20 a group and ~7 a prediction. The letter may be in
- * lower case.
+ * fault, P49 a plan, G20 a group, R116 a rollout and ~7 a prediction. The
+ * letter may be in lower case.
  */
 #define VERB_OBJECT_BYTES	32
 
@@ -75,7 +75,7 @@ int	verb_parse_ids(struct verb_call *call, char **first,
 	    char diagnostic[VERB_DIAGNOSTIC_BYTES]);
 /* Return true if the verb approves, rejects or rolls back plans. */
 bool	verb_is_decision(const struct verb *verb);
-/* Return true if the call decides on a group or on more than one plan. */
+/* Return true if the call decides on a group, a rollout or several plans. */
 bool	verb_decides_several(const struct verb_call *call);
 /*
  * Return the value of --object, or NULL if it was not given. For the audit

@@ -10,8 +10,8 @@
 
 #define ID_DIGITS_MAX	18
 
-enum id_kind { ID_FAULT, ID_PLAN, ID_GROUP, ID_PREDICTION, ID_HOLD, ID_NOTE,
-	ID_NONE };
+enum id_kind { ID_FAULT, ID_PLAN, ID_GROUP, ID_ROLLOUT, ID_PREDICTION, ID_HOLD,
+	ID_NOTE, ID_NONE };
 
 static const struct {
 	char		 letter;	/* 0 if there is no prefix */
@@ -20,6 +20,7 @@ static const struct {
 	[ID_FAULT] = { 'F', "fault" },
 	[ID_PLAN] = { 'P', "plan" },
 	[ID_GROUP] = { 'G', "group" },
+	[ID_ROLLOUT] = { 'R', "rollout" },
 	[ID_PREDICTION] = { '~', "prediction" },
 	[ID_HOLD] = { 0, "hold" },
 	[ID_NOTE] = { 0, "note" },
@@ -81,14 +82,25 @@ verb_is_decision(const struct verb *verb)
 	    verb->id == VERB_ROLLBACK;
 }
 
+/* Return true if the only argument is a group, or a rollout to undo. */
+static bool
+names_set(const struct verb_call *call)
+{
+	enum id_kind kind = call->count == 1 ?
+	    kind_of_word(call->arguments[0]) : ID_NONE;
+
+	return kind == ID_GROUP ||
+	    (kind == ID_ROLLOUT && call->verb->id == VERB_ROLLBACK);
+}
+
 bool
 verb_decides_several(const struct verb_call *call)
 {
-	return verb_is_decision(call->verb) && (call->count > 1 ||
-	    (call->count == 1 && kind_of_word(call->arguments[0]) == ID_GROUP));
+	return verb_is_decision(call->verb) &&
+	    (call->count > 1 || names_set(call));
 }
 
-/* Parse one group, or a list of plans. */
+/* Parse one group or rollout, or a list of plans. */
 static int
 parse_several(const struct verb_call *call, char **words,
     char diagnostic[VERB_DIAGNOSTIC_BYTES])
@@ -105,8 +117,7 @@ parse_several(const struct verb_call *call, char **words,
 	for (int i = 0; i < call->count; i++) {
 		enum id_kind kind = kind_of_word(words[i]);
 
-		digits = words[i] + (kind == ID_PLAN ||
-		    (kind == ID_GROUP && call->count == 1));
+		digits = words[i] + (kind == ID_PLAN || names_set(call));
 		length = strspn(digits, "0123456789");
 		if (length > ID_DIGITS_MAX || digits[length] != '\0' ||
 		    strspn(digits, "0") == length) {
@@ -116,8 +127,8 @@ parse_several(const struct verb_call *call, char **words,
 			    "P50, or one group, such as G20", clean);
 			return -EINVAL;
 		}
-		if (kind == ID_GROUP)
-			words[i][0] = kinds[ID_GROUP].letter;
+		if (names_set(call))
+			words[i][0] = kinds[kind].letter;
 		else if (kind == ID_PLAN)
 			words[i]++;
 	}

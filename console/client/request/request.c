@@ -343,7 +343,8 @@ fill_decision(struct verb_request *request, const struct verb_call *call)
 	str_setf(request->target, sizeof(request->target), "/api/v1/plans/%s",
 	    call->verb->name);
 	if (!isdigit((unsigned char)call->arguments[0][0])) {
-		request->body = json_pack("{s:I}", "group",
+		request->body = json_pack("{s:I}",
+		    call->arguments[0][0] == 'R' ? "rollout" : "group",
 		    (json_int_t)strtoll(call->arguments[0] + 1, NULL, 10));
 		return request->body == NULL ? -ENOMEM : 0;
 	}

@@ -475,6 +475,7 @@ decision_bind(json_t *body, const json_t *preview)
 	size_t i;
 
 	json_object_del(body, "group");
+	json_object_del(body, "rollout");
 	if (json_object_set_new(body, "plans", plans) != 0)
 		return -ENOMEM;
 	json_array_foreach(json_object_get(preview, "plans"), i, plan)

@@ -8,6 +8,7 @@
 #include "core/heal/policies.h"
 #include "detect/fault.h"
 #include "lib/str.h"
+#include "rules/plan_series.h"
 #include "rules/rollback.h"
 
 #define IMPACT_BYTES	256
@@ -65,14 +66,44 @@ add_rollback_facts(const struct healer *healer,
 	impact_free(&impact);
 }
 
-/* Older nodes cannot decode a confirmation, and their rules need none. */
+static bool
+would_lose_last_replica(const struct healer *healer,
+    const struct cluster_state *state, const struct row_plan *plan)
+{
+	struct entry entry = { .kind = ENTRY_PLAN_ROLLBACK };
+
+	add_rollback_facts(healer, state, plan, &entry);
+	return guard_last_copy(&entry) != NULL;
+}
+
+/*
+ * Return whether the plan cannot be undone now, but another of its rollout can.
+ * That one may bring back the replica that this one needs.
+ */
+static bool
+must_follow_another(const struct healer *healer,
+    const struct cluster_state *state, const struct row_plan *plan)
+{
+	const struct row_plan *other;
+
+	if (!would_lose_last_replica(healer, state, plan))
+		return false;
+	STATE_EACH(other, state, PLAN)
+		if (plan_shares_rollout(other, plan) &&
+		    (plan_is_acting(other->state) ||
+		    (other->state == PLAN_STATE_SUCCEEDED &&
+		    !would_lose_last_replica(healer, state, other))))
+			return true;
+	return false;
+}
+
 static void
-drop_confirmation(struct entry *entry)
+drop_argument(struct entry *entry, unsigned int number)
 {
 	uint8_t count = 0;
 
 	for (size_t i = 0; i < entry->argument_count; i++)
-		if (entry->arguments[i].number != ARGUMENT_TYPED)
+		if (entry->arguments[i].number != number)
 			entry->arguments[count++] = entry->arguments[i];
 	entry->argument_count = count;
 }
@@ -81,25 +112,31 @@ enum reply
 decisions_add_facts(const struct healer *healer, struct entry *entry,
     struct healer_request *asked)
 {
+	bool is_whole = entry_argument(entry, ARGUMENT_SERIES_ID) != NULL;
 	const struct cluster_state *state;
 	const struct row_plan *plan;
 
 	if (entry->kind != ENTRY_PLAN_APPROVE &&
+	    entry->kind != ENTRY_PLAN_REJECT &&
 	    entry->kind != ENTRY_PLAN_ROLLBACK)
 		return REPLY_OK;
+	drop_argument(entry, ARGUMENT_SERIES_ID);
 	state = shared_current(healer->shared);
 	if (state == NULL)
 		return REPLY_OK;
+	/* Older nodes cannot decode a confirmation, and do not need one. */
 	if (entry->kind == ENTRY_PLAN_ROLLBACK &&
 	    state_meta(state)->feature_level < FEATURE_BOUNDARIES)
-		drop_confirmation(entry);
+		drop_argument(entry, ARGUMENT_TYPED);
 	plan = state_plan(state, entry_number(entry, ARGUMENT_ID, 0));
 	if (plan == NULL)
 		return REPLY_OK;
 	if (entry->kind == ENTRY_PLAN_APPROVE && plan_can_retry(state, plan))
 		return add_retry_facts(healer, state, plan, entry, asked);
+	/* Without facts, a rollback waits, and is judged in its turn. */
 	if (entry->kind == ENTRY_PLAN_ROLLBACK &&
-	    rollback_is_guarded(state, plan))
+	    rollback_is_guarded(state, plan) &&
+	    !(is_whole && must_follow_another(healer, state, plan)))
 		add_rollback_facts(healer, state, plan, entry);
 	return REPLY_OK;
 }

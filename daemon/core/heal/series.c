@@ -17,7 +17,8 @@
 #include "lib/str.h"
 #include "plan/planner_parts.h"
 #include "rules/guard.h"
-#include "rules/plan_work.h"
+#include "rules/plan_series.h"
+#include "rules/rollback.h"
 #include "rules/typed.h"
 
 #define TOO_MANY		"too many backends for one command"
@@ -384,7 +385,8 @@ series_begin(struct healer *healer, const struct cluster_state *state,
 	if (reply == REPLY_OK)
 		reply = series->rest[0] == '\0' ?
 		    REFUSE(asked, "no backend was named") :
-		    plan_next_backend(healer, state, entry, asked);
+		    plan_next_backend(healer, state, typed[0] != '\0', entry,
+		    asked);
 	/* The operator repeats the first word; the rule expects the target. */
 	if (typed[0] != '\0' && strcmp(typed, words) == 0)
 		entry_replace_text(entry, ARGUMENT_TYPED, asked->plan.target);
@@ -443,10 +445,19 @@ series_redirect(const struct healer *healer, struct entry *entry,
 	    entry->kind == ENTRY_PLAN_ROLLBACK ?
 	    shared_current(healer->shared) : NULL;
 	int64_t id = entry_number(entry, ARGUMENT_ID, 0);
-	const struct row_plan *plan = state != NULL ? state_plan(state, id) :
-	    NULL;
+	const struct row_plan *named = state != NULL ? state_plan(state, id) :
+	    NULL, *plan = named;
 	size_t i;
 
+	/* A decision on a whole rollout has an entry for each of its plans. */
+	if (named != NULL &&
+	    entry_argument(entry, ARGUMENT_SERIES_ID) != NULL) {
+		if (named->state == PLAN_STATE_APPROVED)
+			entry->kind = ENTRY_PLAN_REJECT;
+		return REPLY_OK;
+	}
+	if (named != NULL && rollback_is_waiting(named))
+		return REPLY_OK;
 	while (plan != NULL && plan->successor != 0)
 		plan = state_plan(state, plan->successor);
 	if (plan == NULL || (plan->strategy != STRATEGY_ROLLOUT &&

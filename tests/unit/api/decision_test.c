@@ -23,6 +23,8 @@ static struct fixture fixture;
 /* The entries that can be committed before this node loses leadership. */
 static int entries_left;
 static int audited;
+/* The entries that were marked as part of the undo of a whole rollout. */
+static int whole_undos;
 static json_t *response;
 
 static void
@@ -32,6 +34,11 @@ apply_entry(struct entry *entry, struct changes *changes)
 	struct entry decoded;
 	size_t length;
 
+	/* The core would remove this mark, which is the last argument. */
+	if (entry_argument(entry, ARGUMENT_SERIES_ID) != NULL) {
+		entry->argument_count--;
+		whole_undos++;
+	}
 	/* The core would add these facts. */
 	if (entry->kind == ENTRY_PLAN_APPROVE)
 		(void)entry_add_fact(entry, FACT_APPROVAL_MODE, "default",
@@ -487,6 +494,37 @@ group_is_rolled_back(void)
 }
 
 static void
+rollout_is_rolled_back(void)
+{
+	char *body;
+
+	open_cluster(3, PLAN_MODE_MANUAL);
+	for (int n = 0; n < 3; n++) {
+		complete_restore(get_plan(n));
+		get_plan(n)->strategy = STRATEGY_ROLLOUT;
+	}
+	get_plan(2)->series_id = 0;
+	CU_ASSERT_EQUAL(decide("alice", "rollback", "{\"rollout\":2000,"
+	    "\"reason\":\"why\"}"), REPLY_BAD_FIELD);
+	CU_ASSERT_EQUAL(decide("alice", "reject", "{\"rollout\":2000,"
+	    "\"preview\":true,\"reason\":\"why\"}"), REPLY_BAD_FIELD);
+	CU_ASSERT_EQUAL(decide("alice", "rollback", "{\"rollout\":7,"
+	    "\"preview\":true,\"reason\":\"why\"}"), REPLY_NOT_ABLE);
+	CU_ASSERT_EQUAL(decide("alice", "rollback", "{\"rollout\":2000,"
+	    "\"preview\":true,\"reason\":\"why\"}"), REPLY_PREVIEW);
+	body = bind_preview("r1");
+	whole_undos = 0;
+	CU_ASSERT_EQUAL(decide("alice", "rollback", "{\"plans\":[{\"id\":"
+	    "2001}],\"preview\":true,\"reason\":\"why\"}"), REPLY_PREVIEW);
+	CU_ASSERT_EQUAL(whole_undos, 0);
+	CU_ASSERT_EQUAL(decide("alice", "rollback", body), REPLY_OK);
+	CU_ASSERT_EQUAL(json_get_integer(response, "done"), 2);
+	CU_ASSERT_EQUAL(whole_undos, 2);
+	free(body);
+	close_cluster();
+}
+
+static void
 preview_lists_the_settings_of_each_plan(void)
 {
 	char *text = NULL;
@@ -529,6 +567,7 @@ refused_rollback_carries_state(void)
 }
 
 static const struct suite_test tests[] = {
+	{ "a rollout is rolled back", rollout_is_rolled_back },
 	{ "only the plans that were shown are approved",
 	    only_shown_plans_are_approved },
 	{ "two approvals are still needed", two_approvals_are_still_needed },

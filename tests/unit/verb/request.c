@@ -80,6 +80,8 @@ static const struct { const char *line, *method, *target, *body; }
 	{ "plan P49", "GET", "/api/v1/plans/49", "" },
 	{ "plan release P49 -r x", "POST", "/api/v1/plans/49/release",
 	    "{\"reason\":\"x\"}" },
+	{ "rollback r116 -r x", "POST", "/api/v1/plans/rollback",
+	    "{\"reason\":\"x\",\"rollout\":116}" },
 	{ "why P49", "GET", "/api/v1/plans/49/why", "" },
 	{ "why F20", "GET", "/api/v1/plans/f20/why", "" },
 	{ "simulate --plan P49", "GET", "/api/v1/simulate?plan=49", "" },
