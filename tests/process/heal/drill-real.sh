@@ -90,6 +90,7 @@ ends_with 1 "not repaired .*backend.restart, not approved" \
 start_drill n1/ollama freeze
 ends_with 0 "detected after .*notified after .*repaired after" "avoided after"
 
+allow_crash HANG router
 start_drill n2 router
 ends_with 0 "droverd replaced it after" "avoided after" \
     "replaced by droverd after [1-9].* without a fault"
