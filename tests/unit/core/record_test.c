@@ -244,7 +244,8 @@ any_failure_prompts_a_look_at_the_files(void)
 	fail_routed(RECORD_FAILURES);
 	(void)probe_find_damage(&status, &model);
 	CU_ASSERT_STRING_EQUAL(model, "m");
-	run(1);
+	/* The first failure makes both models suspect. */
+	run(2);
 	(void)probe_find_damage(&status, &model);
 	CU_ASSERT_STRING_EQUAL(model, "");
 }
