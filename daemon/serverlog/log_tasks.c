@@ -6,6 +6,12 @@
 /* The tasks of a killed runner never end, but a live one logs its progress. */
 #define SILENT_MS	600000
 
+double
+log_tasks_get_work_ms(const struct log_task *task)
+{
+	return fmax(task->prompt_ms + task->generation_ms, 0);
+}
+
 void
 log_tasks_remove(struct log_tasks *tasks, struct log_task *task)
 {
@@ -18,8 +24,9 @@ void
 log_tasks_move(struct log_tasks *tasks, struct log_task *task,
     struct request_report *record)
 {
-	/* A runner logs the size of a prompt before it rejects it. */
-	record->prompt_tokens = task->result == REPORT_CLIENT_ERROR ?
+	/* A runner logs the size of a prompt before it reads or rejects it. */
+	record->prompt_tokens = task->result == REPORT_CLIENT_ERROR ||
+	    (task->result == REPORT_CANCELLED && isnan(task->output_tokens)) ?
 	    NAN : task->prompt_tokens;
 	if (task->prompt_tokens >= task->read_tokens)
 		record->cached_tokens = task->prompt_tokens - task->read_tokens;
@@ -70,15 +77,16 @@ expects(const struct log_task *task, enum log_event_kind kind)
 	case LOG_EVENT_PROMPT_TIME:
 		return isnan(task->read_tokens);
 	case LOG_EVENT_RELEASE:
-		return !isnan(task->output_tokens);
+		return !isnan(task->output_tokens) ||
+		    task->result == REPORT_CANCELLED;
 	default:
 		return isnan(task->output_tokens);
 	}
 }
 
 /* Two runners of an Ollama can have tasks with the same number. */
-static struct log_task *
-find_running(struct log_tasks *tasks, int64_t id, enum log_event_kind kind)
+struct log_task *
+log_tasks_find(struct log_tasks *tasks, int64_t id, enum log_event_kind kind)
 {
 	struct log_task *found = NULL, *task;
 
@@ -108,6 +116,23 @@ set_error(struct log_task *task, const char *text, bool has_launched)
 	task->error = error;
 }
 
+/* The context holds what was read and written, except for the last token. */
+static void
+count_context(struct log_task *task, double tokens)
+{
+	if (task->result != REPORT_CANCELLED) {
+		if (isnan(task->prompt_tokens) &&
+		    !(tokens < task->output_tokens))
+			task->prompt_tokens = tokens -
+			    fmax(task->output_tokens - 1, 0);
+	} else if (tokens > task->prompt_tokens) {
+		task->output_tokens = tokens - task->prompt_tokens + 1;
+	} else if (tokens <= task->prompt_tokens) {
+		task->prompt_tokens = tokens;
+		task->output_tokens = 0;
+	}
+}
+
 struct log_task *
 log_tasks_apply(struct log_tasks *tasks, const struct log_event *event,
     struct log_moment now)
@@ -119,7 +144,7 @@ log_tasks_apply(struct log_tasks *tasks, const struct log_event *event,
 		tasks->previous = event->task;
 	if (tasks->previous == LOG_TASK_NONE)
 		return NULL;
-	task = find_running(tasks, tasks->previous, kind);
+	task = log_tasks_find(tasks, tasks->previous, kind);
 	/* A task may have been launched before the log was opened. */
 	if (kind == LOG_EVENT_LAUNCH || (task == NULL &&
 	    (kind == LOG_EVENT_PROMPT_TIME || kind == LOG_EVENT_TASK_ERROR)))
@@ -143,17 +168,13 @@ log_tasks_apply(struct log_tasks *tasks, const struct log_event *event,
 		task->generation_ms = event->ms;
 		return NULL;
 	case LOG_EVENT_RELEASE:
-		/* The last token of the output never enters the context. */
-		if (isnan(task->prompt_tokens) &&
-		    !(event->count < task->output_tokens))
-			task->prompt_tokens = event->count -
-			    fmax(task->output_tokens - 1, 0);
+		count_context(task, event->count);
 		break;
 	case LOG_EVENT_TASK_CANCEL:
-		if (!isnan(task->output_tokens))
-			return NULL;
-		task->result = REPORT_CANCELLED;
-		break;
+		/* The runner finishes its batch before it releases the task. */
+		if (isnan(task->output_tokens))
+			task->result = REPORT_CANCELLED;
+		return NULL;
 	case LOG_EVENT_TASK_ERROR:
 		set_error(task, event->text, task->start.line != now.line);
 		task->sent_tokens = event->count;

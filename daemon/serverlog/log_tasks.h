@@ -17,7 +17,7 @@ struct log_task {
 	int64_t			 id;
 	struct log_moment	 start, end;
 	int64_t			 seen_ms;	/* its latest line */
-	enum report_outcome		 result;
+	enum report_outcome	 result;
 	const struct known_error *error;
 	double			 prompt_tokens, read_tokens, output_tokens;
 	double			 prompt_ms, generation_ms;
@@ -36,6 +36,11 @@ struct log_tasks {
 /* Apply an event that names a task.  Returns that task if it has just ended. */
 struct log_task *log_tasks_apply(struct log_tasks *tasks,
 	    const struct log_event *event, struct log_moment now);
+/* Return the running task to which such an event would apply, or NULL. */
+struct log_task *log_tasks_find(struct log_tasks *tasks, int64_t id,
+	    enum log_event_kind kind);
+/* Return the logged time of a task's prompt and output, or 0. */
+double	log_tasks_get_work_ms(const struct log_task *task);
 void	log_tasks_remove(struct log_tasks *tasks, struct log_task *task);
 /* Copy a task's figures to a record, and remove the task. */
 void	log_tasks_move(struct log_tasks *tasks, struct log_task *task,

@@ -3,37 +3,20 @@
 #include <math.h>
 #include <stdlib.h>
 
+#include "serverlog/log_claim.h"
 #include "serverlog/log_path.h"
 
 /* llama-server checks once a second whether its client has left. */
 #define HOLD_MS		2000
 /* The lines about one failure are at most this far apart. */
 #define FAILURE_MS	5000
-/* A container engine can swap lines of the two outputs that are this close. */
-#define SWAP_MS		300
-/* Ollama needs less than this for a request without a prompt. */
-#define EMPTY_MS	500
+/* A working runner logs the progress of a task at least this often. */
+#define PROGRESS_MS	30000
+/* A new follower reads the start of a running task again for this long. */
+#define REREAD_MS	120000
 /* The bytes per second that are compared with the catalogue. */
 #define MATCH_BYTES	16384
 #define STATUS_NOT_FOUND	404
-#define STATUS_CLIENT_LEFT	499
-#define STATUS_NOT_IMPLEMENTED	501
-
-static struct log_pending *
-get_pending(struct log_tracker *tracker, size_t i)
-{
-	return &tracker->pending[(tracker->first + i) % LOG_PENDING_MAX];
-}
-
-static enum report_outcome
-classify_status(int status)
-{
-	if (status == STATUS_CLIENT_LEFT)
-		return REPORT_CANCELLED;
-	if (status / 100 == 4 || status == STATUS_NOT_IMPLEMENTED)
-		return REPORT_CLIENT_ERROR;
-	return status >= 500 ? REPORT_FAILED : REPORT_SERVED;
-}
 
 static void
 confirm_failure(const struct log_tracker *tracker,
@@ -43,183 +26,6 @@ confirm_failure(const struct log_tracker *tracker,
 	record->has_server_error = true;
 	if (known_error_outranks(tracker->error, record->error))
 		record->error = tracker->error;
-}
-
-static double
-get_work_ms(const struct log_task *task)
-{
-	return fmax(task->prompt_ms + task->generation_ms, 0);
-}
-
-/* Check whether a task can be that of a request. */
-static bool
-can_belong(const struct log_task *task, const struct log_pending *request)
-{
-	const struct request_report *record = &request->entry.record;
-	double duration_ms = record->duration_ms;
-
-	if (request->has_task || record->kind != REPORT_OF_REQUEST ||
-	    task->start.ms < request->start_ms)
-		return false;
-	if (task->result == REPORT_CLIENT_ERROR)
-		return record->status >= 400;
-	if (classify_status(record->status) == REPORT_CLIENT_ERROR)
-		return false;
-	if (log_path_embeds(record->path))
-		return record->status >= 400 && isnan(task->output_tokens);
-	/* Above a minute, a duration is cut to whole seconds. */
-	return get_work_ms(task) <= duration_ms +
-	    (duration_ms >= 60 * MS_PER_S ? MS_PER_S : 0);
-}
-
-/* The first request that can have waited for a load is charged with it. */
-static void
-charge_load(struct log_tracker *tracker, struct log_pending *request)
-{
-	struct request_report *record = &request->entry.record;
-
-	/* The time of a load is rounded to 10 ms. */
-	if (!(tracker->load.ms > 0) ||
-	    request->start_ms > tracker->load.start.ms ||
-	    record->duration_ms + 10 < tracker->load.ms)
-		return;
-	record->load_ms = fmin(tracker->load.ms, record->duration_ms);
-	tracker->load.ms = 0;
-}
-
-static void
-attach_task(struct log_tracker *tracker, struct log_pending *request,
-    struct log_task *task)
-{
-	struct request_report *record = &request->entry.record;
-	const struct request_report before = *record;
-	bool has_ended = task->end.line != 0;
-
-	if (tracker->load.end.line != 0 &&
-	    task->start.line > tracker->load.end.line) {
-		charge_load(tracker, request);
-		/* Only a new runner has such a task. */
-		if (task->id == 0 && record->load_ms > 0) {
-			request->entry.blob = tracker->load.blob;
-			request->entry.name = tracker->load.name;
-		}
-	}
-	request->has_task = request->entry.has_run = true;
-	log_tasks_move(&tracker->tasks, task, record);
-	if (!record->is_concurrent && record->generation_ms >= 0)
-		record->wait_ms = fmax(0, fmin(request->overlap_ms,
-		    record->duration_ms - record->load_ms -
-		    fmax(record->prompt_ms, 0) - record->generation_ms));
-	if (!has_ended) {
-		/* Ollama logs a killed runner only at the next request. */
-		record->result = REPORT_FAILED;
-		record->has_server_error =
-		    tracker->dead_ms >= request->start_ms;
-	} else if (record->result == REPORT_SERVED)
-		record->result = classify_status(record->status);
-	if (record->result == REPORT_FAILED && before.has_server_error) {
-		record->has_server_error = true;
-		if (known_error_outranks(before.error, record->error))
-			record->error = before.error;
-	}
-}
-
-/* The longest task that fits leaves the shorter ones for shorter requests. */
-static void
-claim_ended_task(struct log_tracker *tracker, struct log_pending *request,
-    bool is_last_chance)
-{
-	bool has_failed = request->entry.record.status >= 400;
-	struct log_task *best = NULL, *task;
-
-	for (size_t i = 0; i < tracker->tasks.count; i++) {
-		task = &tracker->tasks.list[i];
-		if (task->end.line == 0 || !can_belong(task, request) ||
-		    task->start.ms > request->end.ms + SWAP_MS)
-			continue;
-		/* Until then, another request is more likely to claim it. */
-		if (!is_last_chance &&
-		    has_failed != (task->result != REPORT_SERVED))
-			continue;
-		if (best == NULL || get_work_ms(task) > get_work_ms(best))
-			best = task;
-	}
-	if (best != NULL)
-		attach_task(tracker, request, best);
-}
-
-/*
- * If a long task is logged late, its request takes a shorter request's task.
- * The shorter request then gets the tokens of the long one, but not its times.
- */
-static void
-claim_left_task(struct log_tracker *tracker, struct log_pending *request)
-{
-	struct request_report *record = &request->entry.record;
-	struct log_task *task;
-
-	if (record->kind != REPORT_OF_REQUEST ||
-	    log_path_embeds(record->path) || record->status >= 400)
-		return;
-	for (size_t i = 0; !request->has_task && i < tracker->tasks.count;
-	    i++) {
-		task = &tracker->tasks.list[i];
-		if (task->end.line == 0 || task->result != REPORT_SERVED ||
-		    llabs(task->end.ms - request->end.ms) >
-		    tracker->slack_ms + SWAP_MS)
-			continue;
-		task->prompt_ms = task->generation_ms = NAN;
-		task->is_concurrent = true;
-		attach_task(tracker, request, task);
-	}
-}
-
-/* A request without a prompt ends with its load, while other models run on. */
-static bool
-is_beside_preload(const struct log_tracker *tracker,
-    const struct log_task *task, const struct log_pending *request)
-{
-	const struct request_report *record = &request->entry.record;
-
-	return record->result == REPORT_SERVED && record->load_ms > 0 &&
-	    request->end.ms - tracker->load.end.ms < EMPTY_MS &&
-	    task->start.line < tracker->load.end.line;
-}
-
-/* A task that fell silent with a request's end has died with its runner. */
-static void
-claim_dead_task(struct log_tracker *tracker, struct log_pending *request)
-{
-	const struct request_report *record = &request->entry.record;
-	struct log_task *task;
-
-	/* Among other tasks, this could be a request without a prompt. */
-	if (record->result == REPORT_CANCELLED || (record->result ==
-	    REPORT_SERVED && record->duration_ms < tracker->slack_ms))
-		return;
-	for (size_t i = 0; i < tracker->tasks.count; i++) {
-		task = &tracker->tasks.list[i];
-		if (task->end.line == 0 && can_belong(task, request) &&
-		    task->start.line < request->end.line &&
-		    task->seen_ms <= request->end.ms + SWAP_MS &&
-		    !is_beside_preload(tracker, task, request))
-			attach_task(tracker, request, task);
-	}
-}
-
-/* One request can have thousands of inputs, so their tasks are not kept. */
-static void
-claim_embeddings(struct log_tracker *tracker, struct log_pending *request)
-{
-	struct request_report *record = &request->entry.record;
-
-	if (!log_path_embeds(record->path) || tracker->embedded_tokens == 0 ||
-	    record->result == REPORT_CLIENT_ERROR)
-		return;
-	record->prompt_tokens = fmax(record->prompt_tokens, 0) +
-	    tracker->embedded_tokens;
-	record->output_tokens = 0;
-	tracker->embedded_tokens = 0;
 }
 
 static void
@@ -270,11 +76,7 @@ finish_oldest(struct log_tracker *tracker)
 	struct log_pending *request = get_pending(tracker, 0);
 	struct log_entry *entry = &request->entry;
 
-	claim_ended_task(tracker, request, true);
-	claim_left_task(tracker, request);
-	claim_dead_task(tracker, request);
-	if (isnan(entry->record.prompt_tokens))
-		claim_embeddings(tracker, request);
+	log_claim_last(tracker, request);
 	/* Its task looks cancelled or served. */
 	if (request->has_invalid_call) {
 		entry->record.result = REPORT_FAILED;
@@ -288,7 +90,8 @@ finish_oldest(struct log_tracker *tracker)
 		entry->blob = 0;
 	if (entry->is_marked && entry->record.kind == REPORT_OF_REQUEST) {
 		tracker->status.marked++;
-		tracker->status.marked_errors += entry->record.status >= 400;
+		tracker->status.marked_errors +=
+		    report_is_error(&entry->record);
 	} else if (!entry->is_marked && !is_empty(tracker, request))
 		tracker->emit(tracker->context, entry);
 	tracker->status.position = entry->position;
@@ -306,14 +109,15 @@ get_hold_ms(const struct log_pending *request)
 	    request->entry.window_ms + LOG_EXPIRY_MS : 0;
 }
 
-/* Check for recent tokens whose access line has not been read yet. */
+/* Check for a recent task whose access line has not been read yet. */
 static bool
-has_unclaimed_tokens(const struct log_tracker *tracker, int64_t now_ms)
+has_unclaimed_task(const struct log_tracker *tracker, int64_t now_ms)
 {
 	const struct log_task *task = tracker->tasks.list;
 
 	for (size_t i = 0; i < tracker->tasks.count; i++, task++)
-		if (!isnan(task->read_tokens) &&
+		if (task->end.line == 0 ?
+		    llabs(now_ms - task->start.ms) < REREAD_MS :
 		    llabs(now_ms - task->seen_ms) < HOLD_MS)
 			return true;
 	return false;
@@ -331,8 +135,8 @@ log_tracker_advance(struct log_tracker *tracker, int64_t now_ms)
 			return;
 		finish_oldest(tracker);
 	}
-	/* The next follower must read the tokens together with the request. */
-	if (!tracker->is_ollama || !has_unclaimed_tokens(tracker, now_ms))
+	/* The next follower must read a task together with its request. */
+	if (!tracker->is_ollama || !has_unclaimed_task(tracker, now_ms))
 		tracker->status.position = tracker->position;
 }
 
@@ -422,7 +226,7 @@ add_request(struct log_tracker *tracker, const struct log_event *event)
 		    .is_marked = event->is_marked } };
 	record = &request->entry.record;
 	record->status = event->status;
-	record->result = classify_status(event->status);
+	record->result = log_claim_classify(event->status);
 	record->path = event->path;
 	record->duration_ms = event->ms;
 	str_set(record->client, sizeof(record->client), event->client);
@@ -437,10 +241,7 @@ add_request(struct log_tracker *tracker, const struct log_event *event)
 	if (record->status != STATUS_NOT_FOUND)
 		note_use(tracker, request);
 	judge_request(tracker, request);
-	claim_embeddings(tracker, request);
-	claim_ended_task(tracker, request, false);
-	if (!request->has_task && request->entry.has_run)
-		charge_load(tracker, request);
+	log_claim_first(tracker, request);
 }
 
 /* Ollama waits 32 s after the last attempt at a part of a download. */
@@ -477,7 +278,7 @@ emit_task(struct log_tracker *tracker, struct log_task *task)
 	record->load_ms = 0;
 	record->duration_ms = isnan(task->generation_ms) ?
 	    fmax((double)(tracker->now.ms - task->start.ms), 0) :
-	    get_work_ms(task);
+	    log_tasks_get_work_ms(task);
 	log_tasks_move(&tracker->tasks, task, record);
 	if (record->result == REPORT_FAILED && has_error)
 		confirm_failure(tracker, record);
@@ -487,33 +288,27 @@ emit_task(struct log_tracker *tracker, struct log_task *task)
 		tracker->emit(tracker->context, &entry);
 }
 
+/* Ollama logs nothing about the requests that its own end has cut off. */
 static void
-end_task(struct log_tracker *tracker, struct log_task *task)
+fail_cut_tasks(struct log_tracker *tracker)
 {
-	struct log_pending *request;
+	const struct log_task *task = tracker->tasks.list;
+	struct log_entry entry = { .record = log_wire_empty_record(),
+		.position = tracker->position, .blob = tracker->only_blob,
+		.name = tracker->load.name, .loading_ms = tracker->loading_ms,
+		.has_run = true };
 
-	if (!tracker->is_ollama) {
-		emit_task(tracker, task);
-		return;
-	}
-	if (task->result == REPORT_SERVED && isnan(task->output_tokens)) {
-		tracker->embedded_tokens += fmax(task->prompt_tokens, 0);
-		log_tasks_remove(&tracker->tasks, task);
-		return;
-	}
-	for (size_t i = 0; i < tracker->pending_count; i++) {
-		request = get_pending(tracker, i);
-		if (!can_belong(task, request))
+	entry.record.result = REPORT_FAILED;
+	for (size_t i = 0; i < tracker->tasks.count; i++, task++) {
+		if (task->end.line != 0 || task->result != REPORT_SERVED ||
+		    task->is_child || !isnan(task->output_tokens) ||
+		    task->seen_ms < MAX(tracker->answered_ms - PROGRESS_MS,
+		    tracker->dead_ms))
 			continue;
-		/* All lines of a short task can follow that of its request. */
-		if (task->result == REPORT_SERVED ?
-		    request->entry.record.status < 400 &&
-		    task->end.ms <= request->end.ms + SWAP_MS :
-		    task->start.line < request->end.line) {
-			attach_task(tracker, request, task);
-			return;
-		}
+		entry.cut_task_ms = task->start.ms;
+		tracker->emit(tracker->context, &entry);
 	}
+	tracker->tasks.count = 0;
 }
 
 static bool
@@ -589,8 +384,7 @@ note_invalid_call(struct log_tracker *tracker)
 		return;
 	last = get_pending(tracker, tracker->pending_count - 1);
 	if (tracker->now.ms > last->end.ms + SWAP_MS ||
-	    !can_belong(&tasks->list[tasks->count - 1], last) ||
-	    tasks->list[tasks->count - 1].start.line > last->end.line)
+	    !log_claim_ran_during(&tasks->list[tasks->count - 1], last))
 		return;
 	last->has_invalid_call = true;
 	tracker->invalid_call_ms = 0;
@@ -610,6 +404,7 @@ note_load(struct log_tracker *tracker, const struct log_event *event)
 	}
 	if (event->kind == LOG_EVENT_LOAD) {
 		tracker->load.start = tracker->now;
+		tracker->launched_ms = tracker->now.ms;
 		tracker->load.end.line = 0;
 		tracker->load.blob = event->blob;
 		tracker->load.name = 0;
@@ -632,9 +427,11 @@ apply_ollama_event(struct log_tracker *tracker, const struct log_event *event)
 		add_request(tracker, event);
 		if (event->kind == LOG_EVENT_PULL)
 			explain_pull(tracker);
+		tracker->answered_ms = tracker->now.ms;
 		tracker->status.understood++;
 		break;
 	case LOG_EVENT_POLL:
+		tracker->answered_ms = tracker->now.ms;
 		tracker->status.understood++;
 		break;
 	case LOG_EVENT_PULL_ERROR:
@@ -645,7 +442,7 @@ apply_ollama_event(struct log_tracker *tracker, const struct log_event *event)
 	case LOG_EVENT_START:
 		while (tracker->pending_count > 0)
 			finish_oldest(tracker);
-		tracker->tasks.count = 0;
+		fail_cut_tasks(tracker);
 		tracker->only_blob = 0;
 		tracker->load.start.line = 0;
 		tracker->status.has_tokens = false;
@@ -705,8 +502,12 @@ log_tracker_add(struct log_tracker *tracker, const char *line,
 		    event.kind == LOG_EVENT_RELEASE);
 		tracker->status.has_tokens = true;
 		task = log_tasks_apply(&tracker->tasks, &event, tracker->now);
-		if (task != NULL)
-			end_task(tracker, task);
+		if (task != NULL && !tracker->is_ollama)
+			emit_task(tracker, task);
+		else if (task != NULL)
+			log_claim_offer_task(tracker, task);
+		else if (event.kind == LOG_EVENT_TASK_CANCEL)
+			log_claim_note_cancel(tracker, event.task);
 	} else if (event.kind == LOG_EVENT_SUPPRESSED)
 		tracker->status.has_skipped = true;
 	else if (event.kind == LOG_EVENT_ERROR ||

@@ -50,6 +50,8 @@ struct log_tracker {
 	/* The times of the latest such lines, or 0. */
 	int64_t			 error_ms, crash_ms, dead_ms, cancel_ms;
 	int64_t			 pull_error_ms, invalid_call_ms;
+	int64_t			 launched_ms;	/* a runner */
+	int64_t			 answered_ms;	/* any request */
 	unsigned int		 cancellations;
 	const struct known_error *error;
 	enum pull_error		 pull_error;

@@ -32,7 +32,7 @@ log_wire_pack_entry(const struct log_entry *entry)
 {
 	const struct request_report *record = &entry->record;
 	json_t *object = json_pack("{s:o, s:i, s:i, s:s, s:s, s:b, s:b, s:b, "
-	    "s:s, s:s, s:I, s:I, s:I, s:I, s:b}",
+	    "s:s, s:s, s:I, s:I, s:I, s:I, s:I, s:b}",
 	    "position", log_wire_pack_position(&entry->position),
 	    "result", (int)record->result, "status", record->status,
 	    "path", record->path, "client", record->client,
@@ -45,6 +45,7 @@ log_wire_pack_entry(const struct log_entry *entry)
 	    "name", (json_int_t)entry->name,
 	    "window_ms", (json_int_t)entry->window_ms,
 	    "loading_ms", (json_int_t)entry->loading_ms,
+	    "cut_task_ms", (json_int_t)entry->cut_task_ms,
 	    "ran", entry->has_run);
 
 	/* JSON has no NaN, so such a member is not set. */
@@ -106,6 +107,7 @@ log_wire_read_entry(struct log_entry *entry, const json_t *object)
 		.name = (uint32_t)json_get_integer(object, "name"),
 		.window_ms = get_count(object, "window_ms"),
 		.loading_ms = json_get_integer(object, "loading_ms"),
+		.cut_task_ms = json_get_integer(object, "cut_task_ms"),
 		.has_run = json_get_flag(object, "ran") };
 	if (!(get_number(object, "result") < REPORT_OUTCOMES) ||
 	    get_count(object, "status") >= 600 || !log_wire_read_position(

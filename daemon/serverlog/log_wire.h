@@ -34,6 +34,11 @@ struct log_entry {
 	 */
 	unsigned int		window_ms;
 	int64_t			loading_ms;	/* when a load was last seen */
+	/*
+	 * If the server's end has cut off a task, the time of its launch, and
+	 * otherwise 0.  Its request has no line, so it may have been marked.
+	 */
+	int64_t			cut_task_ms;
 	bool			has_run;	/* on a loaded model */
 	bool			is_marked;	/* see log_path.h */
 };

@@ -96,4 +96,12 @@ struct request_report {
 	unsigned int		 streak;
 };
 
+/* This is what every count of errors includes, whatever the status. */
+static inline bool
+report_is_error(const struct request_report *report)
+{
+	return report->result == REPORT_FAILED ||
+	    report->result == REPORT_CLIENT_ERROR;
+}
+
 #endif

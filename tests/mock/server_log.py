@@ -38,6 +38,10 @@ def task(job: Any, cached: int = 0, prefix: str = "") -> Iterator[None]:
              f"tokens ({ms / tokens:8.2f} ms per token, "
              f"{tokens * 1000 / max(ms, 0.01):8.2f} tokens per second)")
 
+    def release() -> None:
+        slot("release", "stop processing: n_tokens = "
+             f"{job.prompt_tokens + max(job.tokens - 1, 0)}, truncated = 0")
+
     number, start = next(TASKS), time.monotonic()
     slot("launch_slot_", "processing task, is_child = 0")
     try:
@@ -47,11 +51,11 @@ def task(job: Any, cached: int = 0, prefix: str = "") -> Iterator[None]:
         raise
     except ConnectionError:
         write(f"{prefix}srv          stop: cancel task, id_task = {number}")
+        release()
         raise
     prompt_ms = job.durations.get("prompt_eval_duration", 0) / 1e6
     if job.tokens:
         timing("prompt eval", prompt_ms, max(job.prompt_tokens - cached, 1))
         timing("eval", (time.monotonic() - start) * 1000 - prompt_ms,
                job.tokens)
-    slot("release", "stop processing: n_tokens = "
-         f"{job.prompt_tokens + max(job.tokens - 1, 0)}, truncated = 0")
+    release()

@@ -287,7 +287,7 @@ follow_log(struct bypass *bypass, size_t which, bool has_plan, int64_t now_ns)
 	}
 	RECORD_EACH_ENDED(record, status)
 		direct_use_count(use, now_ns, record->client,
-		    record->status >= 400);
+		    report_is_error(record));
 	if (use->period.since_ns != 0) {
 		/* The column log_requests includes routed requests. */
 		canaries = MIN(use->period.canaries, watch->marked);

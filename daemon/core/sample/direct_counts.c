@@ -68,11 +68,12 @@ add_usage(json_t *usage, const char *counter, double amount)
 
 static void
 count_usage(json_t *usage, const struct drover_request_row *row,
-    const struct tally_ending *ending, enum report_outcome result)
+    const struct tally_ending *ending, const struct request_report *record)
 {
+	enum report_outcome result = record->result;
+
 	add_usage(usage, "requests", 1);
-	add_usage(usage, "errors",
-	    ending->is_error || result == REPORT_CLIENT_ERROR);
+	add_usage(usage, "errors", report_is_error(record));
 	add_usage(usage, "client_errors", result == REPORT_CLIENT_ERROR);
 	add_usage(usage, "abandoned", ending->is_abandoned);
 	add_usage(usage, "prompt_tokens", row->prompt_tokens);
@@ -237,7 +238,7 @@ direct_counts_add(struct direct_counts *counts, struct direct_traffic *traffic,
 		    record->result != REPORT_CLIENT_ERROR };
 
 	count_usage(get_usage(counts, row->key, row->model, record->ended_ns),
-	    row, &ending, record->result);
+	    row, &ending, record);
 	if (counts->now_ns - record->ended_ns > CURRENT_NS)
 		return false;
 	/* A tally starts no row for a rejected name, but this one is safe. */

@@ -11,17 +11,28 @@
 /* The list of loaded models can be this much out of date. */
 #define LAG_MS	(BACKEND_REST_MS + 5000)
 
+enum model_job { JOB_ANY, JOB_GENERATING, JOB_EMBEDDING };
+
+/* A model whose capabilities are not known can do anything. */
+static bool
+can_do(const struct backend_model *model, enum model_job job)
+{
+	if (job == JOB_GENERATING)
+		return (model->supports & MODEL_EMBEDDING) == 0;
+	return job == JOB_ANY || (model->unsupported & MODEL_EMBEDDING) == 0;
+}
+
 /* Return the name of the only model that matches, or "".  Blob 0 is any. */
 static const char *
 find_only(const struct backend_status *status, uint32_t blob, bool is_loaded,
-    unsigned int excluded)
+    enum model_job job)
 {
 	const struct backend_model *model = status->models, *found = NULL;
 
 	for (size_t i = 0; i < status->model_count; i++, model++) {
 		if ((blob != 0 && model->blob != blob) ||
 		    (is_loaded && model->state != DROVER_MODEL_STATE_LOADED) ||
-		    (model->supports & excluded) != 0)
+		    !can_do(model, job))
 			continue;
 		if (found != NULL)
 			return "";
@@ -73,9 +84,11 @@ void
 log_model_update(struct log_model *models, const struct backend_status *status,
     int64_t now_ms)
 {
-	set_only(&models->any, find_only(status, 0, true, 0), now_ms);
+	set_only(&models->any, find_only(status, 0, true, JOB_ANY), now_ms);
 	set_only(&models->generating, find_only(status, 0, true,
-	    MODEL_EMBEDDING), now_ms);
+	    JOB_GENERATING), now_ms);
+	set_only(&models->embedding, find_only(status, 0, true,
+	    JOB_EMBEDDING), now_ms);
 	models->now_ms = now_ms;
 	update_expiries(models, status);
 	models->has_remote = models->has_loaded = false;
@@ -129,14 +142,24 @@ find_by_load(const struct backend_status *status, const struct log_entry *entry,
 			return model->name;
 	if (entry->name != 0)
 		return "";
-	name = find_only(status, entry->blob, false, 0);
+	name = find_only(status, entry->blob, false, JOB_ANY);
 	if (name[0] != '\0' || !is_list_current)
 		return name;
 	/* The blob of a damaged model is unknown. */
 	if (status->model_count == 1 && model->blob == 0)
 		return model->name;
 	/* Models with the same weights share a runner, which has one name. */
-	return entry->has_run ? find_only(status, entry->blob, true, 0) : "";
+	return entry->has_run ? find_only(status, entry->blob, true, JOB_ANY) :
+	    "";
+}
+
+/* An Ollama that logs no tokens may embed with a chat model. */
+static const struct log_only_model *
+get_only(const struct log_model *models, const struct request_report *record)
+{
+	if (!log_path_embeds(record->path))
+		return &models->generating;
+	return isnan(record->prompt_tokens) ? &models->any : &models->embedding;
 }
 
 const char *
@@ -145,8 +168,7 @@ log_model_find(const struct log_model *models,
     bool is_fresh)
 {
 	const struct request_report *record = &entry->record;
-	const struct log_only_model *only = log_path_embeds(record->path) ?
-	    &models->any : &models->generating;
+	const struct log_only_model *only = get_only(models, record);
 	int64_t end_ms = record->ended_ns / NS_PER_MS;
 	bool is_settled = entry->loading_ms < end_ms - LAG_MS;
 	bool is_ollama = backend_traits(status->kind)->ollama_api;

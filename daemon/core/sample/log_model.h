@@ -13,7 +13,7 @@ struct log_model {
 	struct log_only_model {
 		char	name[MODEL_NAME_BYTES];	/* "" if none or several */
 		int64_t	since_ms;		/* UNIX time */
-	}	any, generating;
+	}	any, generating, embedding;
 	/* The loaded models' expiries, and when each first appeared, or 0. */
 	struct log_expiry {
 		int64_t	expires_ns, seen_ms;

@@ -132,6 +132,19 @@ retry_unnamed(struct log_watch *watch, const struct log_watch_input *input)
 	watch->unnamed_count = left;
 }
 
+/* Check whether the request can be drover's, although it has no mark. */
+static bool
+may_be_own(const struct log_watch *watch, const struct log_entry *entry)
+{
+	const struct request_report *record = &entry->record;
+
+	if (entry->cut_task_ms != 0)
+		return entry->cut_task_ms < MAX(watch->marked_ns,
+		    watch->sending_ns + NS_PER_S) / NS_PER_MS;
+	return record->ended_ns - (int64_t)(fmax(record->duration_ms, 0) *
+	    NS_PER_MS) < watch->marked_ns;
+}
+
 static void
 add_entry(struct log_watch *watch, const struct log_watch_input *input,
     struct log_entry *entry)
@@ -140,8 +153,7 @@ add_entry(struct log_watch *watch, const struct log_watch_input *input,
 	size_t capacity = MAX(2 * watch->capacity, 8);
 
 	note_understood(watch, input);
-	if (record->ended_ns - (int64_t)(fmax(record->duration_ms, 0) *
-	    NS_PER_MS) < watch->marked_ns) {
+	if (may_be_own(watch, entry)) {
 		watch->position = entry->position;
 		return;
 	}
@@ -250,6 +262,9 @@ log_watch_update(struct log_watch *watch, const struct log_watch_input *input)
 	if (watch->is_ollama && (!input->status->mark.is_wanted ||
 	    input->status->mark.is_rejected))
 		watch->marked_ns = input->own.now_ns + MARK_DELAY_NS;
+	if (input->own.is_routing || input->own.has_plan ||
+	    input->status->canary_pending)
+		watch->sending_ns = input->own.now_ns;
 	watch->count -= watch->log.count;
 	if (watch->count > 0)
 		memmove(watch->records, watch->records + watch->log.count,

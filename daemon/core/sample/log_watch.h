@@ -58,6 +58,8 @@ struct log_watch {
 	int64_t			 canary_ns;
 	/* Requests that started earlier may be drover's, but lack the mark. */
 	int64_t			 marked_ns;
+	/* drover may last have had a request on the server at this time. */
+	int64_t			 sending_ns;
 	/* These times are in CLOCK_MONOTONIC, or 0. */
 	int64_t			 retry_ms, reported_ms, understood_ms;
 	int64_t			 expected_ms, skipped_ms;

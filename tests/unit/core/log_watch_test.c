@@ -1,6 +1,7 @@
 /* Test the core's side of a followed log, in virtual time. */
 #include "core/sample/log_watch.h"
 
+#include <math.h>
 #include <stdlib.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -178,6 +179,58 @@ model_is_never_guessed(void)
 	NAMES("", .has_run = true);
 }
 
+static const char *
+name_embedding_model(double tokens)
+{
+	struct log_entry entry = { .record = log_wire_empty_record(),
+		.position.ns = input.own.now_ns, .has_run = true };
+
+	entry.record.path = "/api/embed";
+	entry.record.duration_ms = entry.record.load_ms = 0;
+	entry.record.prompt_tokens = tokens;
+	report(log_wire_pack_entry(&entry));
+	CU_ASSERT(run(1) == 1 || run(2) == 1);
+	return last.model;
+}
+
+static void
+chat_model_does_not_embed(void)
+{
+	begin(DROVER_BACKEND_KIND_OLLAMA);
+	models[1].state = DROVER_MODEL_STATE_LOADED;
+	models[1].supports = MODEL_EMBEDDING;
+	(void)run(3);
+	CU_ASSERT_STRING_EQUAL(name_embedding_model(4), "");
+	models[0].unsupported = MODEL_EMBEDDING;
+	(void)run(3);
+	CU_ASSERT_STRING_EQUAL(name_embedding_model(4), "b");
+	CU_ASSERT_STRING_EQUAL(name_embedding_model(NAN), "");
+}
+
+static size_t
+count_cut_task(int64_t launched_ns)
+{
+	report_entry((struct log_entry){ .has_run = true,
+	    .cut_task_ms = launched_ns / NS_PER_MS }, NAN);
+	return run(3);
+}
+
+/* The router has counted its own request. */
+static void
+cut_task_may_be_routed(void)
+{
+	int64_t launched_ns;
+
+	begin(DROVER_BACKEND_KIND_OLLAMA);
+	launched_ns = input.own.now_ns;
+	CU_ASSERT(count_cut_task(launched_ns) == 1);
+	input.own.is_routing = true;
+	(void)run(1);
+	input.own.is_routing = false;
+	CU_ASSERT(count_cut_task(launched_ns) == 0);
+	CU_ASSERT(count_cut_task(input.own.now_ns) == 1);
+}
+
 /* A client can use a cloud model that the server does not list. */
 static void
 unloaded_model_has_not_served(void)
@@ -309,6 +362,8 @@ static const struct suite_test tests[] = {
 	{ "an invalid report closes the stream", invalid_report },
 	{ "a model is never guessed", model_is_never_guessed },
 	{ "an unloaded model has not served", unloaded_model_has_not_served },
+	{ "a chat model does not embed", chat_model_does_not_embed },
+	{ "a cut task may be a routed one", cut_task_may_be_routed },
 	{ "a load names a new or copied model", load_names_model },
 	{ "a new expiry names one of two models", expiry_names_model },
 	{ "drover's tasks in llama-server are removed", own_tasks_are_removed },

@@ -226,6 +226,85 @@ early_cancellation(void)
 	CU_ASSERT(tracker.tasks.count == 1);
 }
 
+#define PROMPT(task, tokens)	SLOT(task, "new prompt, n_ctx_slot = 4096, " \
+	"n_keep = 4, task.n_tokens = " #tokens)
+#define RELEASE(task, tokens)						\
+	SLOT(task, "stop processing: n_tokens = " #tokens ", truncated = 0")
+
+/* The second task is never launched, and the third only after its request. */
+static void
+cancelled_in_the_runner(void)
+{
+	begin(LOG_FRAMING_FILE);
+	add(0, LAUNCH(9) PROMPT(9, 3001) CHAT(500, "100ms"));
+	add(400, CHAT(500, "80ms"));
+	add(200, CHAT(500, "80ms"));
+	add(400, CANCEL(9) CANCEL(11));
+	add(400, RELEASE(9, 1537) LAUNCH(14) PROMPT(14, 3001) CANCEL(14));
+	add(200, RELEASE(14, 515));
+	CU_ASSERT_FATAL(finish() == 3 && tracker.tasks.count == 0);
+	for (size_t i = 0; i < count; i++)
+		CU_ASSERT(records[i].result == REPORT_CANCELLED);
+	CU_ASSERT(records[0].prompt_tokens == 1537);
+	CU_ASSERT(records[0].output_tokens == 0);
+	/* One cancellation explains one request, and no logged error. */
+	CU_ASSERT(parse(MESSAGE("INFO", "sched.go", "\"Load failed\" error=x")
+	    CHAT(500, "1s") CANCEL(1)) == 1 && records[0].has_server_error);
+	CU_ASSERT(records[0].result == REPORT_FAILED);
+	CU_ASSERT(parse(CHAT(500, "1s") CHAT(500, "1s") CANCEL(1)) == 2);
+	CU_ASSERT(records[1].result == REPORT_FAILED);
+}
+
+static void
+tokens_of_a_stopped_response(void)
+{
+	CU_ASSERT(parse(LAUNCH(1) PROMPT(1, 7) CHAT(200, "9s") CANCEL(1)
+	    RELEASE(1, 106)) == 1 && records[0].result == REPORT_CANCELLED);
+	CU_ASSERT(records[0].prompt_tokens == 7);
+	CU_ASSERT(records[0].output_tokens == 100);
+	/* A slow runner is still busy with a batch of the prompt. */
+	CU_ASSERT(parse(LAUNCH(1) PROMPT(1, 3001) CHAT(500, "9s")
+	    CANCEL(1)) == 1 && records[0].result == REPORT_CANCELLED);
+	CU_ASSERT(isnan(records[0].prompt_tokens) && tracker.tasks.count == 0);
+}
+
+static void
+evicted_runner(void)
+{
+	CU_ASSERT(parse(LAUNCH(0) CHAT(200, "1s") LOAD) == 1);
+	CU_ASSERT(records[0].result == REPORT_SERVED);
+	CU_ASSERT(parse(LAUNCH(0) SLOT(0, "eval time = 9.00 ms / 5 tokens")
+	    CHAT(200, "1s")) == 1 && records[0].result == REPORT_SERVED);
+	CU_ASSERT(records[0].output_tokens == 5);
+	CU_ASSERT(parse(LAUNCH(0) CHAT(200, "1s")) == 1);
+	CU_ASSERT(records[0].result == REPORT_FAILED);
+	CU_ASSERT(parse(LAUNCH(0) CHAT(200, "1s") MESSAGE("WARN", "server.go",
+	    "\"llama-server process no longer running\"") LOAD) == 1);
+	CU_ASSERT(records[0].result == REPORT_FAILED);
+}
+
+#define LISTENING	MESSAGE("INFO", "routes.go", "\"Listening on :11434\"")
+
+static void
+killed_server(void)
+{
+	static const char log[] = LAUNCH(1) PROMPT(1, 7);
+
+	begin(LOG_FRAMING_FILE);
+	add(0, log);
+	/* The next follower must see the task too. */
+	CU_ASSERT(finish() == 0 && tracker.status.position.offset == 0);
+	add(9000, LISTENING LISTENING);
+	CU_ASSERT(finish() == 1 && records[0].result == REPORT_FAILED);
+	CU_ASSERT(parse(LAUNCH(1) CANCEL(1) LAUNCH(2) FINISH(2, 9, 5)
+	    LISTENING) == 0);
+	/* This task had ended long before the server did. */
+	begin(LOG_FRAMING_FILE);
+	add(0, log);
+	add(60000, ACCESS(200, "1ms", "/api/show") LISTENING);
+	CU_ASSERT(finish() == 0);
+}
+
 static void
 text_of_clients(void)
 {
@@ -328,6 +407,10 @@ static const struct suite_test tests[] = {
 	{ "neighbours decide the wait and the window", neighbouring_requests },
 	{ "an oversized prompt keeps its reason", oversized_prompt },
 	{ "a cancellation with status 500 is no failure", early_cancellation },
+	{ "nor is one that only the runner logs", cancelled_in_the_runner },
+	{ "a stopped response has its tokens", tokens_of_a_stopped_response },
+	{ "an evicted runner has not died", evicted_runner },
+	{ "the server's death fails its running tasks", killed_server },
 	{ "a client's text is neither kept nor believed", text_of_clients },
 	{ "a stream continues after its position", continued_stream },
 	{ "a new follower finds a held request's tokens", replaced_follower },
