@@ -67,7 +67,8 @@ charge_load(struct log_tracker *tracker, struct log_pending *request)
 
 /*
  * Ollama stops a runner as soon as another model needs its memory, which can
- * lose the last lines of a task.  It logs a killed runner before the next load.
+ * lose the last lines of a task.  It logs a killed runner if the next load is
+ * of the same model.  Before another model, a kill looks like such a stop.
  */
 static bool
 has_died(const struct log_tracker *tracker, const struct log_task *task,
@@ -293,8 +294,9 @@ log_claim_note_cancel(struct log_tracker *tracker, int64_t id)
 	    LOG_EVENT_TASK_CANCEL);
 	struct log_pending *request = find_cancelled(tracker, task);
 
-	if (request == NULL ||
-	    (task != NULL && task->result != REPORT_CANCELLED))
+	/* The runner also cancels a task that it has just failed. */
+	if (request == NULL || (task != NULL ?
+	    task->result != REPORT_CANCELLED : id == tracker->tasks.ended))
 		return;
 	request->entry.record.result = REPORT_CANCELLED;
 	if (task != NULL && log_claim_ran_during(task, request))

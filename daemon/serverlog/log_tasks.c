@@ -184,5 +184,6 @@ log_tasks_apply(struct log_tasks *tasks, const struct log_event *event,
 		return NULL;
 	}
 	task->end = now;
+	tasks->ended = task->id;
 	return task;
 }

@@ -30,6 +30,7 @@ struct log_task {
 struct log_tasks {
 	size_t		count;
 	int64_t		previous;	/* see LOG_TASK_PREVIOUS */
+	int64_t		ended;		/* the task that has ended last */
 	struct log_task	list[LOG_TASKS_MAX];	/* oldest first */
 };
 

@@ -136,6 +136,8 @@ log_tracker_advance(struct log_tracker *tracker, int64_t now_ms)
 		finish_oldest(tracker);
 	}
 	/* The next follower must read a task together with its request. */
+	if (now_ms == INT64_MAX)
+		now_ms = tracker->now.ms;
 	if (!tracker->is_ollama || !has_unclaimed_task(tracker, now_ms))
 		tracker->status.position = tracker->position;
 }

@@ -69,7 +69,7 @@ struct log_tracker {
 
 void	log_tracker_add(struct log_tracker *tracker, const char *line,
 	    const struct log_position *position);
-/* Note that the log has no further line up to this UNIX time. */
+/* Note that the log has no further line up to a UNIX time, or INT64_MAX. */
 void	log_tracker_advance(struct log_tracker *tracker, int64_t now_ms);
 
 #endif

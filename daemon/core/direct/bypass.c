@@ -170,6 +170,8 @@ get_watch(struct bypass *bypass, struct backend_entry *entry,
 	    MAX(bypass->core->backends->started_ns, now_ns - DISCOVERY_NS);
 	watch->position.ns = MAX(watch->position.ns, bypass->removed_ns);
 	load_position(bypass, watch);
+	/* The requests of an earlier droverd are not known. */
+	watch->sending_ns = bypass->core->backends->started_ns;
 	watch->next = bypass->watches;
 	bypass->watches = watch;
 	return watch;

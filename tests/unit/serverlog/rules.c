@@ -253,6 +253,10 @@ cancelled_in_the_runner(void)
 	CU_ASSERT(records[0].result == REPORT_FAILED);
 	CU_ASSERT(parse(CHAT(500, "1s") CHAT(500, "1s") CANCEL(1)) == 2);
 	CU_ASSERT(records[1].result == REPORT_FAILED);
+	begin(LOG_FRAMING_FILE);
+	add(0, CHAT(500, "1s"));
+	add(900, "srv send_error: task id = 5, error: invalid\n" CANCEL(5));
+	CU_ASSERT(finish() == 1 && records[0].result == REPORT_FAILED);
 }
 
 static void
@@ -294,6 +298,8 @@ killed_server(void)
 	add(0, log);
 	/* The next follower must see the task too. */
 	CU_ASSERT(finish() == 0 && tracker.status.position.offset == 0);
+	log_tracker_advance(&tracker, INT64_MAX);
+	CU_ASSERT(tracker.status.position.offset == 0);
 	add(9000, LISTENING LISTENING);
 	CU_ASSERT(finish() == 1 && records[0].result == REPORT_FAILED);
 	CU_ASSERT(parse(LAUNCH(1) CANCEL(1) LAUNCH(2) FINISH(2, 9, 5)
