@@ -128,7 +128,8 @@ check_canaries(struct faults *faults, const struct backend_status *status,
 	standing = findings_find(&faults->findings, FAULT_MODEL_FAILING,
 	    place.object, place.device);
 	/* The status has only the error of the last model that was tested. */
-	if (!model_name_same(status->canary_model, model)) {
+	if (!model_name_same(status->canary_model, model) ||
+	    status->canary_errors == 0) {
 		faults_retain(faults, FAULT_MODEL_FAILING, status->name, model);
 		return;
 	}

@@ -103,7 +103,8 @@ probe_confirms_failure(const struct backend_status *status, const char *model)
 	    backend_status_serves(status, model) &&
 	    find_suspicion(status, model, &suspicion) &&
 	    !suspicion.clients.timed_out && canaries.failed_ms >
-	    record_get_history(status, model, OF_CLIENTS).served_ms;
+	    record_get_history(status, model,
+	    OF_CLIENTS | OF_TRUSTED).served_ms;
 }
 
 /* Reading the files is expensive, and waits until errors have repeated. */

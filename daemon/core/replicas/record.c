@@ -180,7 +180,10 @@ add_failure(struct request_history *history,
 		history->failing_ms = at_ms;
 	history->failed_ms = MAX(history->failed_ms, at_ms);
 	history->failures += report->count;
-	history->errors += report->has_server_error ? report->count : 0;
+	if (report->has_server_error)
+		history->errors += report->count;
+	else if (has_traits(report->source, OF_CANARIES))
+		history->errors = 0;
 	history->timed_out = report->has_timed_out;
 	history->status = report->status;
 	history->error = report->error;
@@ -234,7 +237,8 @@ records_report(struct replica_records *records,
 	if (report->result == REPORT_SERVED) {
 		add_success(history, report, at_ms);
 		end_streaks(records, report, at_ms);
-	} else if (report->result == REPORT_FAILED) {
+	} else if (report->result == REPORT_FAILED &&
+	    records->now_ms - at_ms < RECORD_KEEP_MS) {
 		add_failure(history, report, at_ms);
 	}
 	if (has_traits(report->source, OF_DIRECT))

@@ -44,7 +44,10 @@ struct request_history {
 	 */
 	unsigned int	failures;
 	int64_t		failing_ms;
-	/* Those of the failures for which the server has given an error. */
+	/*
+	 * Those of the failures for which the server has given an error.  For
+	 * canaries, only the last consecutive ones count.
+	 */
 	unsigned int	errors;
 	unsigned int	running;
 	/* These describe the last failure.  The error may be NULL. */
@@ -65,6 +68,7 @@ struct replica_record {
 		int64_t	last, served, failed, failures;
 	}			routed;
 	int64_t			expires_ns;
+	int64_t			probed_ms;	/* the end of a canary */
 };
 
 /* Zero it before use. */

@@ -112,6 +112,8 @@ sources_add_canary(struct replica_records *records,
 	report.has_timed_out = status->canary == CANARY_OUTCOME_FAILED &&
 	    !report.has_server_error;
 	records_report(records, &report);
+	/* A failed canary has the time of its start. */
+	records_open(records, report.model)->probed_ms = records->now_ms;
 }
 
 /* A connection does not show its model, but a slot of the only one does. */
@@ -145,7 +147,7 @@ report_expiry(struct replica_records *records,
 	    REQUEST_ADVANCED, model->name, records->now_ns);
 	struct replica_record *record = records_open(records, model->name);
 	int64_t before_ns = record->expires_ns;
-	int64_t canary_ms = record->sources[SOURCE_CANARY].seen_ms;
+	int64_t canary_ms = record->probed_ms;
 
 	record->expires_ns = model->expires_ns;
 	if (!records->was_listed || model->expires_ns <= before_ns)

@@ -161,6 +161,39 @@ a_log_overrules_no_trusted_source(void)
 	CU_ASSERT_EQUAL(count_failures("m"), 3);
 	serve_routed();
 	CU_ASSERT_EQUAL(count_failures("m"), 0);
+
+	begin();
+	broken = "m";
+	fail_routed(1);
+	run(5);
+	CU_ASSERT(probe_confirms_failure(&status, "m"));
+	log_requests(1, "m", REPORT_SERVED);
+	CU_ASSERT(probe_confirms_failure(&status, "m"));
+}
+
+static void
+a_timeout_ends_the_errors_of_canaries(void)
+{
+	begin();
+	broken = "m";
+	fail_routed(1);
+	for (unsigned int i = 0; i < 3; i++) {
+		end_canary("m");
+		status.canary_errors = i != 1;
+		tick();
+	}
+	CU_ASSERT_FALSE(probe_confirms_failure(&status, "m"));
+}
+
+/* A new core reads the results that the router has kept. */
+static void
+an_old_failure_is_not_news(void)
+{
+	begin();
+	route.failed = WALL_NS - RECORD_KEEP_MS * NS_PER_MS;
+	route.failures = RECORD_FAILURES;
+	tick();
+	CU_ASSERT_EQUAL(count_failures("m"), 0);
 }
 
 static void
@@ -258,6 +291,11 @@ a_renewal_is_use_unless_a_canary_explains_it(void)
 	run(9);
 	models[1].expires_ns++;
 	run(60);
+	/* This canary has taken a long time. */
+	end_canary("m");
+	status.canary_ms -= 2 * SOURCES_LAG_MS;
+	models[1].expires_ns++;
+	run(60);
 	CU_ASSERT_EQUAL(record_sum_history(&status, OF_CLIENTS).seen_ms, 0);
 	end_canary("k");
 	models[1].expires_ns++;
@@ -311,6 +349,8 @@ static const struct suite_test tests[] = {
 #define TEST(name)	{ #name, name }
 	TEST(routed_totals_count_once),
 	TEST(a_log_overrules_no_trusted_source),
+	TEST(a_timeout_ends_the_errors_of_canaries),
+	TEST(an_old_failure_is_not_news),
 	TEST(only_a_success_or_time_ends_failures),
 	TEST(every_source_leads_to_the_same_confirmation),
 	TEST(a_forged_log_gets_few_canaries_and_no_fault),
