@@ -190,14 +190,23 @@ function(add_runbook_tests name script)
 	endforeach()
 endfunction()
 
-# A trial is heavy if it downloads the coding agents.
+# A trial is heavy if it downloads the coding agents.  A trial of GPUs or of a
+# live server that sends requests also runs with direct clients.
 function(add_trial name script)
 	set(labels nightly)
 	file(STRINGS ${script} agents REGEX "^\\. .*/agent-library")
 	if(agents)
 		list(APPEND labels heavy)
 	endif()
-	add_process_test(trial-${name} ${script} LABELS ${labels})
+	add_process_test(trial-${name} ${script} ${ARGN} LABELS ${labels})
+	file(STRINGS ${script} requests
+		REGEX "^[^#]*post |^\t*(request|traffic)( |$)")
+	if(requests AND name MATCHES "^(alive|gpu)-")
+		add_process_test(trial-${name}-direct ${script} ${ARGN}
+			LABELS ${labels})
+		set_property(TEST process-trial-${name}-direct APPEND
+			PROPERTY ENVIRONMENT DROVER_TRIAL_CLIENTS=direct)
+	endif()
 endfunction()
 
 foreach(script ${scripts})
@@ -228,8 +237,7 @@ foreach(script ${scripts})
 	endif()
 endforeach()
 
-add_process_test(trial-alive-excess-threads-paced
-	trials/alive-excess-threads.sh paced LABELS nightly)
+add_trial(alive-excess-threads-paced trials/alive-excess-threads.sh paced)
 
 # These tests also run with the llama-server of Debian testing.
 foreach(script daemon/backend-real.sh heal/drain-real.sh
@@ -257,7 +265,9 @@ set_tests_properties(process-history-ledger PROPERTIES RUN_SERIAL TRUE)
 set_tests_properties(process-tuning-gain-real PROPERTIES RUN_SERIAL TRUE)
 # A starved server would miss the proxy's time limit even for a canary.
 set_tests_properties(process-trial-alive-proxy-timeout
-	PROPERTIES RUN_SERIAL TRUE)
+	process-trial-alive-proxy-timeout-direct PROPERTIES RUN_SERIAL TRUE)
 # They compare speeds on one particular processor, and overload it.
 set_tests_properties(process-trial-alive-excess-threads
-	process-trial-alive-excess-threads-paced PROPERTIES RUN_SERIAL TRUE)
+	process-trial-alive-excess-threads-direct
+	process-trial-alive-excess-threads-paced
+	process-trial-alive-excess-threads-paced-direct PROPERTIES RUN_SERIAL TRUE)

@@ -28,7 +28,8 @@
 #			these lines in drover.conf.  droverctl then works.
 # post AGENT PATH BODY [CURL OPTION...]
 #	Send a request through drover with that User-Agent, and record its
-#	status.  It never fails.  Set $url to send it elsewhere.
+#	status.  It never fails.  Set $url to send it elsewhere.  With
+#	DROVER_TRIAL_CLIENTS=direct, it goes to the server that was declared last.
 # repeat NAME SECONDS COMMAND...
 #	Run a command in the background with such pauses, at most 1,000 times.
 #	$last is the process to kill.
@@ -41,6 +42,8 @@
 #	End the trial with a failure unless, or if, the command succeeds.
 # known_limit TEXT [!] COMMAND...
 #	Record an expected failure unless the check succeeds, and continue.
+# direct_limits TEXT...
+#	With direct clients, do the same for these checks of expect and reject.
 
 # shellcheck disable=SC2154
 export DROVER_SOURCE=${DROVER_SOURCE:-${tests%/tests/process}}
@@ -71,10 +74,12 @@ serve() {
 	trial_backends+=("  - name: $1" "    url: http://127.0.0.1:$port"
 	    "    command: $work/$1-$port")
 	trial_ports+=("$port")
+	! has_direct_clients || url=http://127.0.0.1:$port
 }
 
 backend() {
 	trial_backends+=("  - {name: $1, url: '$2'}")
+	! has_direct_clients || url=$2
 }
 
 run_drover() {

@@ -186,6 +186,7 @@
 #	left in $work/response.  The settings are model (tiny), tokens (8),
 #	prompt, timeout (60 seconds), to (a KIND, to bypass the router), and
 #	options, which selects Ollama's own API, as in options='{"num_gpu":0}'.
+#	With DROVER_TRIAL_CLIENTS=direct, "to" defaults to the last server.
 # traffic [SETTING=VALUE...]
 #	Repeat such a request in the background, with a pause of "pause" seconds
 #	(1), until stop_traffic.
@@ -518,6 +519,7 @@ server() {
 		command+=${command:+ }$word
 	done
 	lab_commands[$kind]=$command
+	lab_last_kind=$kind
 	[ -n "$lab_node" ] || return 0
 	lab_configure
 	ctl config reload >"$work/ctl.log" 2>&1 || fail "cannot reload"
@@ -690,6 +692,7 @@ request() {
 	local model=tiny tokens=8 prompt=Hello timeout=60 to='' options='' pause
 	local port=11435 path=v1/chat/completions members
 	[ $# = 0 ] || local "$@"
+	! has_direct_clients || to=${to:-$lab_last_kind}
 	[ -z "$to" ] || port=$(lab_port "$to")
 	members="max_tokens: $tokens"
 	if [ -n "$options" ]; then

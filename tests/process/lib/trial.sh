@@ -4,6 +4,22 @@
 # shellcheck disable=SC2154
 . "$tests/lib/known-limit.sh"
 
+# With DROVER_TRIAL_CLIENTS=direct, the clients of a trial bypass the router.
+has_direct_clients() {
+	[ "${DROVER_TRIAL_CLIENTS:-}" = direct ]
+}
+
+# direct_limits DESCRIPTION...: With direct clients, treat the checks of expect
+# and reject that have these descriptions as known limits.
+declare -A trial_limits=()
+direct_limits() {
+	local description
+	has_direct_clients || return 0
+	for description; do
+		trial_limits[$description]=yes
+	done
+}
+
 # within SECONDS COMMAND...: Retry a command until it succeeds, or return 1.
 # The errors of the last attempt are printed.
 within() {
@@ -30,6 +46,10 @@ observe() {
 
 # expect DESCRIPTION COMMAND...: Fail the trial unless the command succeeds.
 expect() {
+	if [ -n "${trial_limits[$1]:-}" ]; then
+		known_limit "$@"
+		return
+	fi
 	"${@:2}" >/dev/null || fail "expected $1"
 }
 
@@ -38,6 +58,10 @@ expect() {
 # hide a failure at the start of a pipeline.
 reject() {
 	local errors status=0
+	if [ -n "${trial_limits[$1]:-}" ]; then
+		known_limit "absence of $1" ! "${@:2}"
+		return
+	fi
 	errors=$("${@:2}" 2>&1 >/dev/null) || status=$?
 	[ $status -ne 0 ] || fail "did not expect $1"
 	[ $status -eq 1 ] && [ -z "$errors" ] ||

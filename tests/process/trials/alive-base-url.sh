@@ -10,6 +10,9 @@
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/alive-trial.sh"
 
+# With direct clients, requests for an unknown path raise no fault.
+direct_limits 'the path' 'the client'
+
 serve ollama
 run_drover
 chat='{"model": "tiny", "max_tokens": 8,

@@ -10,6 +10,9 @@
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/alive-trial.sh"
 
+# With direct clients, clients that give up cause no alert.
+direct_limits 'an alert about the CPU'
+
 send_requests() {
 	local agent
 	for agent in chat/1.0 notes/1.0; do

@@ -9,6 +9,9 @@
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/alive-trial.sh"
 
+# With direct clients, the fault is minor, and does not name the context.
+direct_limits 'an alert about the context'
+
 serve llama-server -c 8192 -np 16
 run_drover
 size=250

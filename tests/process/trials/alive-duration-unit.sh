@@ -10,6 +10,10 @@
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/alive-trial.sh"
 
+# With direct clients, the server's log has neither the error's text nor the
+# client's program.
+direct_limits 'the cause' 'the client'
+
 body='"model": "tiny", "prompt": "Hello", "options": {"num_predict": 8}'
 serve ollama
 run_drover

@@ -10,6 +10,10 @@
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/alive-trial.sh"
 
+# With direct clients, the server's log has neither the error's text nor the
+# client's program.
+direct_limits 'a fault about the model' 'the name of the client'
+
 real_start ollama 11434
 real_models vectors
 kill "$real_pid"

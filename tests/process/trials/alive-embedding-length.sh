@@ -10,6 +10,10 @@
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/alive-trial.sh"
 
+# With direct clients, the fault names neither the error nor the client's
+# program.
+direct_limits 'the cause' 'the client'
+
 index_document() {
 	local lines
 	for lines in 20 30 2000; do

@@ -14,6 +14,9 @@
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/alive-trial.sh"
 
+# With direct clients, drover learns no speed from this Ollama's log.
+direct_limits 'a fault about the thread count'
+
 # The server inherits this restriction to a single processor.
 taskset -cp "$(taskset -cp $$ | grep -oE '[0-9]+$')" $$
 serve ollama

@@ -11,6 +11,9 @@
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/alive-trial.sh"
 
+# With direct clients, intermittent responses with status 503 raise no fault.
+direct_limits 'the cause'
+
 send_burst() {
 	local i
 	for i in {1..24}; do

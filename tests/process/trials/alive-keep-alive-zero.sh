@@ -10,6 +10,9 @@
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/alive-trial.sh"
 
+# With direct clients, repeated loads raise no fault.
+direct_limits 'the cause'
+
 serve ollama
 run_drover
 repeat report 5 post report/1.0 /api/generate '{"model": "tiny",

@@ -11,6 +11,9 @@
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/alive-trial.sh"
 
+# With direct clients, clients that give up cause no alert.
+direct_limits 'a response, or an alert with the cause'
+
 serve ollama
 run_drover
 send_requests() {

@@ -10,6 +10,9 @@
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/alive-trial.sh"
 
+# With direct clients, clients that give up cause no alert.
+direct_limits 'an alert with the cause'
+
 serve ollama
 real_start ollama 0
 real_models large

@@ -11,6 +11,9 @@
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/alive-trial.sh"
 
+# With direct clients, drover does not see these refusals in the server's log.
+direct_limits 'a response or an alert'
+
 served_or_reported() {
 	grep -q ' 200 ' "$work/results" || notified 'not loaded|autoload'
 }

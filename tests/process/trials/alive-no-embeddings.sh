@@ -10,6 +10,9 @@
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/alive-trial.sh"
 
+# With direct clients, drover does not see these refusals in the server's log.
+direct_limits 'a fault about the option'
+
 serve llama-server
 run_drover
 repeat chat 5 post webui/1.0 /v1/completions \

@@ -10,6 +10,9 @@
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/alive-trial.sh"
 
+# With direct clients, clients that give up cause no alert.
+direct_limits 'an alert about the prompts'
+
 send_prompts() {
 	local agent
 	for agent in coder/1.0 reviewer/1.0; do

@@ -11,6 +11,9 @@
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/alive-trial.sh"
 
+# With direct clients, drover does not see the proxy's responses.
+direct_limits 'the cause'
+
 take_turns() {
 	local client
 	for client in notes mail; do

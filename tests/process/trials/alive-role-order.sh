@@ -10,6 +10,9 @@
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/alive-trial.sh"
 
+# With direct clients, drover does not see these refusals in the server's log.
+direct_limits 'a fault about the roles' 'the name of the client'
+
 cat >"$work/chat.jinja" <<'END'
 {% for m in messages %}
 {% if not loop.first and m.role == 'user' and

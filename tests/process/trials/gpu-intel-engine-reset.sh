@@ -15,6 +15,10 @@
 # shellcheck source=tests/process/lib/gpu-trial.sh
 . "$tests/lib/gpu-trial.sh"
 
+# With direct clients, a request that makes no progress is not noticed in time.
+direct_limits 'a notification of the hang' 'the engine reset as its cause' \
+    'a restart plan'
+
 intel_card name='Intel Arc Pro B70'
 server_set llama-server size=21100 memory=22500 cards=intel0
 set_log llama-server start_log <<EOF
