@@ -6,7 +6,7 @@
 #define TURN_MS		10000
 
 /* The failures of clients that a replica may have caused. */
-struct suspicion {
+struct doubt {
 	struct request_history	clients;
 	/* None of the failed requests is known to have been for this model. */
 	bool			is_shared;
@@ -17,14 +17,14 @@ struct suspicion {
  * failures.  It therefore needs several of them, for this or for any models.
  */
 static bool
-find_suspicion(const struct backend_status *status, const char *model,
-    struct suspicion *suspicion)
+find_doubt(const struct backend_status *status, const char *model,
+    struct doubt *doubt)
 {
-	struct request_history *clients = &suspicion->clients;
+	struct request_history *clients = &doubt->clients;
 
 	*clients = record_get_history(status, model, OF_CLIENTS);
-	suspicion->is_shared = clients->failures == 0;
-	if (suspicion->is_shared)
+	doubt->is_shared = clients->failures == 0;
+	if (doubt->is_shared)
 		*clients = record_get_history(status, RECORD_UNKNOWN_MODEL,
 		    OF_CLIENTS);
 	if (clients->failures == 0)
@@ -37,9 +37,9 @@ find_suspicion(const struct backend_status *status, const char *model,
 
 static bool
 is_canary_due(const struct backend_status *status, const char *model,
-    const struct suspicion *suspicion)
+    const struct doubt *doubt)
 {
-	const struct request_history *clients = &suspicion->clients;
+	const struct request_history *clients = &doubt->clients;
 	struct request_history canaries = record_get_history(status, model,
 	    OF_CANARIES);
 	int64_t rested_ms = status->records->now_ms - canaries.seen_ms;
@@ -55,7 +55,7 @@ is_canary_due(const struct backend_status *status, const char *model,
 		return rested_ms >= rest_ms || (!canaries.timed_out &&
 		    canaries.errors > 0 && canaries.errors < PROBE_CANARIES);
 	/* The pauses of a model that may be innocent keep doubling. */
-	if (suspicion->is_shared)
+	if (doubt->is_shared)
 		rest_ms = MAX(rest_ms, canaries.seen_ms - clients->failing_ms);
 	return clients->failed_ms > canaries.seen_ms && rested_ms >= rest_ms;
 }
@@ -68,20 +68,20 @@ probe_find_model(const struct backend_status *status, bool *urgent)
 		const char	*model;
 		bool		 is_urgent;
 	} due[REPLICA_RECORDS_MAX];
-	struct suspicion suspicion;
+	struct doubt doubt;
 	size_t count = 0, turn;
 
 	*urgent = false;
 	for (size_t i = 0; i < status->model_count && count < ARRAY_SIZE(due);
 	    i++, model++) {
 		if (model->state != DROVER_MODEL_STATE_LOADED ||
-		    !find_suspicion(status, model->name, &suspicion) ||
-		    !is_canary_due(status, model->name, &suspicion))
+		    !find_doubt(status, model->name, &doubt) ||
+		    !is_canary_due(status, model->name, &doubt))
 			continue;
 		due[count].model = model->name;
 		/* An engine that responds cannot block the other models. */
-		due[count++].is_urgent = !suspicion.clients.timed_out &&
-		    suspicion.clients.errors >= RECORD_FAILURES;
+		due[count++].is_urgent = !doubt.clients.timed_out &&
+		    doubt.clients.errors >= RECORD_FAILURES;
 	}
 	if (count == 0)
 		return NULL;
@@ -95,14 +95,14 @@ probe_confirms_failure(const struct backend_status *status, const char *model)
 {
 	struct request_history canaries = record_get_history(status, model,
 	    OF_CANARIES);
-	struct suspicion suspicion;
+	struct doubt doubt;
 
 	return canaries.errors >= PROBE_CANARIES && !canaries.timed_out &&
 	    canaries.failed_ms == canaries.seen_ms &&
 	    status->state == DROVER_BACKEND_STATE_UP &&
 	    backend_status_serves(status, model) &&
-	    find_suspicion(status, model, &suspicion) &&
-	    !suspicion.clients.timed_out && canaries.failed_ms >
+	    find_doubt(status, model, &doubt) &&
+	    !doubt.clients.timed_out && canaries.failed_ms >
 	    record_get_history(status, model,
 	    OF_CLIENTS | OF_TRUSTED).served_ms;
 }
