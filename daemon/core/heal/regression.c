@@ -31,7 +31,7 @@ struct change {
 	struct measurements		 baseline;
 };
 
-struct results {
+struct scores {
 	int64_t	served, failed;
 };
 
@@ -191,7 +191,7 @@ sum_routes(const struct change *change, struct counters *sum)
 	return found;
 }
 
-static struct results
+static struct scores
 count_routed(const struct change *change, const struct row_step *check)
 {
 	struct measurements then = measurements_decode(check->measurements);
@@ -200,13 +200,13 @@ count_routed(const struct change *change, const struct row_step *check)
 	struct counters now;
 
 	if (!then.has[MEASUREMENT_ROUTED] || !sum_routes(change, &now))
-		return (struct results){ .served = 0 };
+		return (struct scores){ .served = 0 };
 	/* A restart of the router resets its counters. */
 	if (now.sent >= sent && now.failed >= failed) {
 		now.sent -= sent;
 		now.failed -= failed;
 	}
-	return (struct results){ .failed = now.failed,
+	return (struct scores){ .failed = now.failed,
 		.served = MAX(now.sent - now.failed - now.in_flight, 0) };
 }
 
@@ -249,13 +249,13 @@ get_complete_since_ns(const struct healer *healer, const char *node)
 }
 
 /* Count the listed requests, direct or routed, that began in the period. */
-static struct results
+static struct scores
 count_listed(const struct change *change, bool direct, int64_t period_ms)
 {
 	const struct healer *healer = change->healer;
 	int64_t start_ns = get_start_ns(change->backend, period_ms), since_ns;
 	const struct drover_request_row *request;
-	struct results results = { .served = 0 };
+	struct scores results = { .served = 0 };
 
 	if (healer->requests == NULL)
 		return results;
@@ -280,25 +280,25 @@ count_listed(const struct change *change, bool direct, int64_t period_ms)
 }
 
 /* Count the results since the backend returned to service. */
-static struct results
+static struct scores
 count_results(const struct change *change)
 {
 	const struct row_step *check = find_step(change,
 	    OPERATION_ROLLOUT_CHECK);
-	struct results routed, direct;
+	struct scores routed, direct;
 
 	if (check == NULL)
-		return (struct results){ .served = 0 };
+		return (struct scores){ .served = 0 };
 	routed = count_routed(change, check);
 	direct = count_listed(change, true,
 	    shared_time_ms(change->healer->shared) - check->end_ms);
-	return (struct results){ routed.served + direct.served,
+	return (struct scores){ routed.served + direct.served,
 		routed.failed + direct.failed };
 }
 
 /* Allow for the former share of failures, and two standard deviations. */
 static bool
-fails_more(const struct change *change, struct results results)
+fails_more(const struct change *change, struct scores results)
 {
 	double share = (double)MIN(change->baseline.value[
 	    MEASUREMENT_FAILED_BEFORE], 1000000) / 1e6;
@@ -312,7 +312,7 @@ fails_more(const struct change *change, struct results results)
 
 static void
 describe_results(struct healer *healer, const struct row_plan *plan,
-    struct results results)
+    struct scores results)
 {
 	str_fmt(healer->text, sizeof(healer->text), "%" PRId64 " of %" PRId64
 	    " client requests to %s failed after the change", results.failed,
@@ -321,7 +321,7 @@ describe_results(struct healer *healer, const struct row_plan *plan,
 
 /* A few requests cannot show that every request fails. */
 static double
-get_failed_share(struct results results)
+get_failed_share(struct scores results)
 {
 	return (double)results.failed /
 	    (double)(results.served + results.failed + 1);
@@ -368,7 +368,7 @@ is_worse(struct healer *healer, const struct cluster_state *state,
 {
 	const struct change change = get_change(healer, state, plan);
 	const struct row_fault *fault;
-	struct results results;
+	struct scores results;
 
 	if (change.backend == NULL)
 		return false;
@@ -431,7 +431,7 @@ expects_clients(const struct change *change)
  * only after a while.  It stays under watch while the others are changed.
  */
 static bool
-needs_more_requests(const struct change *change, struct results results)
+needs_more_requests(const struct change *change, struct scores results)
 {
 	const struct row_plan *plan = change->plan;
 
@@ -449,7 +449,7 @@ regression_watch(struct healer *healer, const struct cluster_state *state,
     const struct row_plan *plan)
 {
 	const struct change change = get_change(healer, state, plan);
-	struct results results;
+	struct scores results;
 
 	if (change.backend == NULL)
 		return PLAN_VERDICT_NONE;
