@@ -1,11 +1,13 @@
 /* Validates that each receiver has exactly one complete delivery method. */
 #include <errno.h>
+#include <fnmatch.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "config/hours.h"
 #include "config/loader.h"
+#include "config/notify_class.h"
 #include "lib/str.h"
 
 /* Return the position of a member of a notify entry. */
@@ -110,7 +112,8 @@ rules_check_notify(const struct config *config, const struct origin *origin,
 		    diagnostics);
 		check_file(entry->ca, i, "ca", origin, diagnostics);
 		class = mark_of(origin, i, "class");
-		meant = class->refused || !diagnostics->errors->strict ? NULL :
+		meant = class->refused || !diagnostics->errors->strict ||
+		    fnmatch(entry->class, NOTIFY_CLASS_ROLLOUT, 0) == 0 ? NULL :
 		    rules_class_meant(entry->class);
 		if (meant != NULL)
 			complain(diagnostics, class, "notify[%zu].class: "

@@ -6,14 +6,13 @@
 #include <inttypes.h>
 
 #include "config/hours.h"
+#include "config/notify_class.h"
 #include "core/notify/notices_parts.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "rules/line.h"
 #include "rules/plan_series.h"
 #include "rules/strategy.h"
-
-#define STOP_CLASS	"rollout.stopped"
 
 /*
  * A stop is reported as soon as its undo begins.  The rollback of a rollout
@@ -40,7 +39,7 @@ is_filtered(const struct notices_now *now, const struct row_plan *plan)
 
 	memcpy(place.node, plan->node, sizeof(place.node));
 	memcpy(place.target, plan->target, sizeof(place.target));
-	return fnmatch(entry->class, STOP_CLASS, 0) != 0 ||
+	return fnmatch(entry->class, NOTIFY_CLASS_ROLLOUT, 0) != 0 ||
 	    fnmatch(entry->node, plan->node, 0) != 0 ||
 	    (int)entry->severity > DROVER_SEVERITY_MAJOR ||
 	    (hours_read(entry->quiet, &quiet) &&
@@ -102,7 +101,7 @@ describe_stop(const struct notices_now *now, const struct row_plan *plan,
 		    plan_get_series_id(plan));
 	line_make(text);
 	notice->cluster = cluster == NULL ? "" : cluster->name;
-	notice->class = STOP_CLASS;
+	notice->class = NOTIFY_CLASS_ROLLOUT;
 	notice->severity = notice->previous = DROVER_SEVERITY_MAJOR;
 	notice->node = plan->node;
 	notice->target = plan->target;
