@@ -27,6 +27,23 @@ isolation_find_quarantine(const struct cluster_state *state,
 	return NULL;
 }
 
+/* If the plan cannot be rolled back, any restart ends its quarantine. */
+static void
+add_commands(char note[ISOLATION_NOTE_BYTES], const struct row_plan *plan)
+{
+	if (plan_next((enum plan_state)plan->state, PLAN_EVENT_BACK) !=
+	    PLAN_STATE_NONE) {
+		str_add(note, ISOLATION_NOTE_BYTES,
+		    "\"droverctl rollback %" PRId64 "\"", plan->id);
+		return;
+	}
+	if (plan->kept != 0)
+		str_add(note, ISOLATION_NOTE_BYTES,
+		    "\"droverctl plan release %" PRId64 "\" and ", plan->id);
+	str_add(note, ISOLATION_NOTE_BYTES, "\"droverctl restart %s\"",
+	    plan->target);
+}
+
 const char *
 isolation_get_note(char note[ISOLATION_NOTE_BYTES],
     const struct cluster_state *state, const struct row_fault *fault,
@@ -37,10 +54,10 @@ isolation_get_note(char note[ISOLATION_NOTE_BYTES],
 
 	if (plan == NULL)
 		return fault_repair_note(fault);
-	str_fmt(note, ISOLATION_NOTE_BYTES, "%s \"droverctl rollback %" PRId64
-	    "\"", is_cleared ? "the symptom has gone, but the backend is "
-	    "quarantined until you run" : "the backend is quarantined; once it "
-	    "works again, run", plan->id);
+	str_fmt(note, ISOLATION_NOTE_BYTES, "%s ", is_cleared ?
+	    "the symptom has gone, but the backend is quarantined until you "
+	    "run" : "the backend is quarantined; once it works again, run");
+	add_commands(note, plan);
 	return note;
 }
 
