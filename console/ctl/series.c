@@ -26,6 +26,7 @@ struct series_progress {
 	/* The state last printed for each step; the last entry is the plan. */
 	char		seen[PLAN_STEPS_MAX + 1][LIST_WORD_BYTES];
 	int		status;
+	bool		is_halted;	/* its last plan keeps the change */
 	json_t		*figures;	/* of a drill with -j, or NULL */
 };
 
@@ -173,9 +174,10 @@ poll_series(void *context)
 		print_proposal(progress, plan);
 	ended = json_get_integer(plan, "end_ms") != 0 &&
 	    !json_get_flag(document, "continues");
+	progress->is_halted = json_get_flag(document, "halted");
 	if (ended && (strcmp(json_get_text(plan, "state"), "succeeded") != 0 ||
 	    (json_get_integer(plan, "successor") == 0 &&
-	    has_later_backends(plan)))) {
+	    (progress->is_halted || has_later_backends(plan))))) {
 		progress->status = CTL_EXIT_REFUSED;
 		fprintf(stderr, "droverctl: plan %" JSON_INTEGER_FORMAT " on "
 		    "%s %s: %s\n", progress->plan, LIST_WORD(plan, "target"),
@@ -250,7 +252,8 @@ perform_wait_series(struct session *session, const struct ctl_options *options,
 		    bench ? first : progress.plan);
 	if (!bench)
 		print_rows(session, VERB_ROLLOUTS, "series", first);
-	if (progress.status == CTL_EXIT_REFUSED && progress.plan != first &&
+	if (progress.status == CTL_EXIT_REFUSED &&
+	    (progress.plan != first || progress.is_halted) &&
 	    options->call.options[VERB_OPTION_TO] != NULL && act_flush() == 0)
 		fprintf(stderr, "to undo the rollout: droverctl rollback R%lld "
 		    "-r REASON\n", (long long)first);

@@ -10,7 +10,7 @@
 #include "lib/util.h"
 #include "rules/expiry.h"
 #include "rules/fault.h"
-#include "rules/plan_work.h"
+#include "rules/plan_series.h"
 #include "rules/rollback.h"
 
 const struct cluster_state *
@@ -219,9 +219,11 @@ resource_plan(struct api_exchange *exchange)
 	    ROW_TABLE_APPROVAL, is_of_plan);
 	impact = provider->impact == NULL ? NULL :
 	    provider->impact(provider->context, id);
-	answer(exchange, json_pack("{s:o*, s:b}", "impact", impact, "continues",
-	    plan_awaits_successor(state_plan(state, id),
-	    exchange_time_ms(exchange))), &text);
+	answer(exchange, json_pack("{s:o*, s:b, s:o*}", "impact", impact,
+	    "continues", plan_awaits_successor(state_plan(state, id),
+	    exchange_time_ms(exchange)), "halted",
+	    plan_get_halt_reason(state_plan(state, id)) != NULL ? json_true() :
+	    NULL), &text);
 }
 
 /* Respond with body on success, or else refuse with "what" as the detail. */

@@ -1,6 +1,7 @@
 #include "rules/plan_series.h"
 
 #include "rules/strategy.h"
+#include "text/stored/halt_label.h"
 
 int64_t
 plan_get_series_id(const struct row_plan *plan)
@@ -14,4 +15,12 @@ plan_shares_rollout(const struct row_plan *plan, const struct row_plan *other)
 	return plan->strategy == STRATEGY_ROLLOUT &&
 	    other->strategy == STRATEGY_ROLLOUT &&
 	    plan_get_series_id(plan) == plan_get_series_id(other);
+}
+
+const char *
+plan_get_halt_reason(const struct row_plan *plan)
+{
+	return plan->strategy == STRATEGY_ROLLOUT &&
+	    plan->state == PLAN_STATE_SUCCEEDED ?
+	    halt_label_skip(plan->end_reason) : NULL;
 }

@@ -133,6 +133,13 @@ decisions_add_facts(const struct healer *healer, struct entry *entry,
 		return REPLY_OK;
 	if (entry->kind == ENTRY_PLAN_APPROVE && plan_can_retry(state, plan))
 		return add_retry_facts(healer, state, plan, entry, asked);
+	/* No guard applies to a live plan, and its rollback cannot wait. */
+	if (entry->kind == ENTRY_PLAN_ROLLBACK && is_whole &&
+	    plan->state == PLAN_STATE_VERIFYING &&
+	    would_lose_last_replica(healer, state, plan))
+		return REFUSE(asked, "%s has a last replica; repeat this "
+		    "after its watch, or roll back plan %lld",
+		    CLIP(plan->target, 32), (long long)plan->id);
 	/* Without facts, a rollback waits, and is judged in its turn. */
 	if (entry->kind == ENTRY_PLAN_ROLLBACK &&
 	    rollback_is_guarded(state, plan) &&

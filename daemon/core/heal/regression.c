@@ -21,6 +21,22 @@
 /* Clients are expected back if they were seen this long before the plan. */
 #define TRAFFIC_MS	(2 * REGRESSION_WATCH_MS)
 
+#define BLAMES_MAX	64
+
+enum proof {
+	PROOF_NONE,
+	/* It may come from the server's log alone. */
+	PROOF_LOGGED,
+	/* It comes from polls, routed requests or canaries. */
+	PROOF_CONFIRMED
+};
+
+/* A cached result of request_view_blame(), which scans all requests. */
+struct culprit {
+	const struct row_fault		*fault;
+	const struct service_backend	*backend;
+};
+
 /* One backend of a rollout. */
 struct change {
 	const struct healer		*healer;
@@ -33,6 +49,11 @@ struct change {
 
 struct scores {
 	int64_t	served, failed;
+};
+
+/* The results since a backend returned to service. */
+struct all_scores {
+	struct scores	routed, all;
 };
 
 /* The router's counters for a backend. */
@@ -68,12 +89,9 @@ find_step(const struct change *change, enum operation_number operation)
  * the server.  Overload is not, because the rollout itself shifts the load.
  */
 static bool
-concerns_backend(const struct healer *healer, const struct cluster_state *state,
-    const struct row_fault *fault, const struct service_backend *backend)
+concerns_backend(const struct row_fault *fault,
+    const struct service_backend *backend)
 {
-	if (fault->class == FAULT_REQUESTS_FAILING)
-		return request_view_blame(healer, healer_get_service(healer,
-		    state), fault) == backend;
 	if (strcmp(fault->target, backend->target) != 0)
 		return false;
 	return fault_group_family(fault->class) == FAULT_FAMILY_SERVER ||
@@ -81,6 +99,23 @@ concerns_backend(const struct healer *healer, const struct cluster_state *state,
 	    fault->class == FAULT_CLIENTS_REFUSED ||
 	    (fault->class == FAULT_MODEL_OFFGPU &&
 	    fault->severity >= DROVER_SEVERITY_MAJOR);
+}
+
+/* Return whether a requests.failing fault is attributed to the backend. */
+static bool
+is_blamed(const struct change *change, const struct row_fault *fault,
+    struct culprit blames[BLAMES_MAX])
+{
+	struct culprit *blame = &blames[fault->id % BLAMES_MAX];
+
+	if (fault->class != FAULT_REQUESTS_FAILING)
+		return false;
+	if (blame->fault != fault)
+		*blame = (struct culprit){ fault,
+			request_view_blame(change->healer,
+			healer_get_service(change->healer, change->state),
+			fault) };
+	return blame->backend == change->backend;
 }
 
 /*
@@ -108,21 +143,65 @@ has_lasted(const struct row_fault *fault, int64_t now_ms)
 	    now_ms - fault->since_ms >= policy_time(kind->confirm_ms));
 }
 
-static const struct row_fault *
-find_new_fault(const struct change *change)
+/*
+ * Return the time from which a fault counts.  The restart itself interrupts the
+ * service, but it also loads the models, which can reveal other faults.
+ */
+static int64_t
+get_onset_ms(const struct row_step *restart, const struct row_fault *fault)
+{
+	switch (fault->class) {
+	case FAULT_BACKEND_CRASH:
+	case FAULT_BACKEND_EMPTY:
+	case FAULT_BACKEND_STUCK:
+	case FAULT_MODEL_FAILING:
+	case FAULT_MODEL_MISSING:
+	case FAULT_REQUESTS_FAILING:
+		return restart->end_ms;
+	default:
+		return restart->begin_ms;
+	}
+}
+
+/*
+ * The blame for failing requests falls on the only replica that is up, even if
+ * another one has caused them, so the backend must have failures of its own.
+ */
+static enum proof
+weigh_fault(const struct change *change, const struct row_fault *fault,
+    const struct all_scores *outcome, struct culprit blames[BLAMES_MAX])
+{
+	if (outcome->all.failed > 0 && is_blamed(change, fault, blames))
+		return outcome->routed.failed > 0 ? PROOF_CONFIRMED :
+		    PROOF_LOGGED;
+	if (!concerns_backend(fault, change->backend))
+		return PROOF_NONE;
+	return fault_group_family(fault->class) == FAULT_FAMILY_SERVER ?
+	    PROOF_CONFIRMED : PROOF_LOGGED;
+}
+
+/* Return the strongest evidence of a new fault, and store its class. */
+static enum proof
+find_new_fault(const struct change *change, const struct all_scores *outcome,
+    struct culprit blames[BLAMES_MAX], int64_t *class)
 {
 	const struct row_step *restart = find_step(change,
 	    OPERATION_BACKEND_RESTART);
 	int64_t now_ms = shared_time_ms(change->healer->shared);
+	enum proof strongest = PROOF_NONE, evidence;
 	const struct row_fault *fault;
 
-	STATE_EACH(fault, change->state, FAULT)
-		if (restart != NULL && fault->since_ms >= restart->end_ms &&
-		    !is_older(change, fault) && concerns_backend(change->healer,
-		    change->state, fault, change->backend) &&
-		    has_lasted(fault, now_ms))
-			return fault;
-	return NULL;
+	STATE_EACH(fault, change->state, FAULT) {
+		if (restart == NULL || is_older(change, fault) ||
+		    fault->since_ms < get_onset_ms(restart, fault))
+			continue;
+		evidence = weigh_fault(change, fault, outcome, blames);
+		if (evidence > strongest && has_lasted(fault, now_ms)) {
+			strongest = evidence;
+			*class = fault->class;
+		}
+	}
+	return strongest;
 }
 
 /* A crash gets no fault while the plan that restarted the server is active. */
@@ -157,8 +236,7 @@ was_failing(const struct change *change, const char *model)
 		if (is_older(change, fault) &&
 		    (fault->device[0] == '\0' ||
 		    model_name_denotes(fault->device, model)) &&
-		    concerns_backend(change->healer, change->state, fault,
-		    change->backend))
+		    concerns_backend(fault, change->backend))
 			return true;
 	return false;
 }
@@ -191,23 +269,15 @@ sum_routes(const struct change *change, struct counters *sum)
 	return found;
 }
 
+/* Return the results between two readings of the counters. */
 static struct scores
-count_routed(const struct change *change, const struct row_step *check)
+subtract_counters(struct counters now, struct counters then)
 {
-	struct measurements then = measurements_decode(check->measurements);
-	int64_t sent = then.value[MEASUREMENT_ROUTED];
-	int64_t failed = then.value[MEASUREMENT_ROUTED_FAILED];
-	struct counters now;
+	int64_t failed = now.failed - then.failed;
 
-	if (!then.has[MEASUREMENT_ROUTED] || !sum_routes(change, &now))
-		return (struct scores){ .served = 0 };
-	/* A restart of the router resets its counters. */
-	if (now.sent >= sent && now.failed >= failed) {
-		now.sent -= sent;
-		now.failed -= failed;
-	}
-	return (struct scores){ .failed = now.failed,
-		.served = MAX(now.sent - now.failed - now.in_flight, 0) };
+	return (struct scores){ .failed = failed,
+		.served = MAX(now.sent - then.sent - failed - now.in_flight,
+		0) };
 }
 
 static bool
@@ -279,21 +349,43 @@ count_listed(const struct change *change, bool direct, int64_t period_ms)
 	return results;
 }
 
-/* Count the results since the backend returned to service. */
+static int64_t
+get_age_ms(const struct change *change, const struct row_step *step)
+{
+	return shared_time_ms(change->healer->shared) - step->end_ms;
+}
+
+/*
+ * The sums fall if the router restarts or a model's route disappears.  They
+ * then show nothing about the period, so only the listed requests remain.
+ */
 static struct scores
-count_results(const struct change *change)
+count_routed(const struct change *change, const struct row_step *check)
+{
+	struct measurements stored = measurements_decode(check->measurements);
+	struct counters now, then = { .sent = stored.value[MEASUREMENT_ROUTED],
+		.failed = stored.value[MEASUREMENT_ROUTED_FAILED] };
+
+	if (!stored.has[MEASUREMENT_ROUTED] || !sum_routes(change, &now))
+		return (struct scores){ .served = 0 };
+	if (now.sent < then.sent || now.failed < then.failed)
+		return count_listed(change, false, get_age_ms(change, check));
+	return subtract_counters(now, then);
+}
+
+static struct all_scores
+count_outcome(const struct change *change)
 {
 	const struct row_step *check = find_step(change,
 	    OPERATION_ROLLOUT_CHECK);
 	struct scores routed, direct;
 
 	if (check == NULL)
-		return (struct scores){ .served = 0 };
+		return (struct all_scores){ .all.served = 0 };
 	routed = count_routed(change, check);
-	direct = count_listed(change, true,
-	    shared_time_ms(change->healer->shared) - check->end_ms);
-	return (struct scores){ routed.served + direct.served,
-		routed.failed + direct.failed };
+	direct = count_listed(change, true, get_age_ms(change, check));
+	return (struct all_scores){ routed, { routed.served + direct.served,
+		routed.failed + direct.failed } };
 }
 
 /* Allow for the former share of failures, and two standard deviations. */
@@ -327,25 +419,42 @@ get_failed_share(struct scores results)
 	    (double)(results.served + results.failed + 1);
 }
 
+/* Only the router's counters include the failures that a retry has hidden. */
+static double
+get_baseline_share(const struct change *change)
+{
+	double share = fmax(
+	    get_failed_share(count_listed(change, true, BASELINE_MS)),
+	    get_failed_share(count_listed(change, false, BASELINE_MS)));
+	struct counters sum;
+
+	(void)sum_routes(change, &sum);
+	return fmax(share, get_failed_share(subtract_counters(sum,
+	    (struct counters){ .sent = 0 })));
+}
+
 void
 regression_add_baseline(const struct healer *healer,
     const struct cluster_state *state, const struct service_backend *backend,
     struct measurements *set)
 {
-	const struct change change = { .healer = healer, .state = state,
-		.backend = backend };
-	double share = fmax(backend->row->failing / 100,
-	    fmax(get_failed_share(count_listed(&change, true, BASELINE_MS)),
-	    get_failed_share(count_listed(&change, false, BASELINE_MS))));
+	const struct row_plan plan = {
+		.proposed_ms = shared_time_ms(healer->shared) };
+	struct change change = { .healer = healer, .state = state,
+		.plan = &plan, .backend = backend };
+	struct culprit blames[BLAMES_MAX] = { { .fault = NULL } };
 	const struct row_fault *fault;
 	int64_t faults = 0;
 
 	STATE_EACH(fault, state, FAULT)
 		faults += fault->end_ms == 0 &&
-		    concerns_backend(healer, state, fault, backend);
+		    (concerns_backend(fault, backend) ||
+		    is_blamed(&change, fault, blames));
 	measurements_set(set, MEASUREMENT_FAULTS_BEFORE, faults);
+	/* Omit the models that the later results omit; see was_failing(). */
+	change.baseline = *set;
 	measurements_set(set, MEASUREMENT_FAILED_BEFORE,
-	    (int64_t)(1e6 * share));
+	    (int64_t)(1e6 * get_baseline_share(&change)));
 }
 
 void
@@ -363,42 +472,63 @@ regression_add_counters(const struct healer *healer,
 }
 
 static bool
-is_worse(struct healer *healer, const struct cluster_state *state,
-    const struct row_plan *plan)
+has_failed_canary(const struct change *change)
 {
-	const struct change change = get_change(healer, state, plan);
-	const struct row_fault *fault;
-	struct scores results;
+	const struct drover_backend_row *row = change->backend->row;
 
-	if (change.backend == NULL)
-		return false;
-	fault = find_new_fault(&change);
-	if (fault != NULL || has_crashed(&change)) {
-		str_fmt(healer->text, sizeof(healer->text),
-		    "%s developed %s after the change", plan->target,
-		    fault_kind_find(fault != NULL ? (unsigned int)fault->class :
-		    FAULT_BACKEND_CRASH)->name);
-		return true;
+	return (row->canary == DROVER_CANARY_FAILED ||
+	    row->canary == DROVER_CANARY_WRONG) && row->canary_ended >=
+	    get_start_ns(change->backend,
+	    shared_time_ms(change->healer->shared) - change->plan->acted_ms);
+}
+
+/* Look for a regression.  If there is one, describe it in healer->text. */
+static enum proof
+weigh_change(struct healer *healer, const struct change *change,
+    const struct all_scores *outcome, struct culprit blames[BLAMES_MAX])
+{
+	int64_t class = FAULT_BACKEND_CRASH;
+	enum proof evidence = has_crashed(change) ? PROOF_CONFIRMED :
+	    find_new_fault(change, outcome, blames, &class);
+
+	if (evidence != PROOF_CONFIRMED &&
+	    fails_more(change, outcome->routed)) {
+		describe_results(healer, change->plan, outcome->routed);
+		return PROOF_CONFIRMED;
 	}
-	results = count_results(&change);
-	if (!fails_more(&change, results))
-		return false;
-	describe_results(healer, plan, results);
-	return true;
+	if (evidence != PROOF_NONE) {
+		str_fmt(healer->text, sizeof(healer->text),
+		    "%s developed %s after the change", change->plan->target,
+		    fault_kind_find((unsigned int)class)->name);
+		return evidence;
+	}
+	if (!fails_more(change, outcome->all))
+		return PROOF_NONE;
+	describe_results(healer, change->plan, outcome->all);
+	return PROOF_LOGGED;
 }
 
 bool
 regression_find(struct healer *healer, const struct cluster_state *state,
     const struct row_plan *plan)
 {
+	struct culprit blames[BLAMES_MAX] = { { .fault = NULL } };
 	const struct row_plan *other;
+	struct all_scores outcome;
+	struct change change;
 
-	STATE_EACH(other, state, PLAN)
-		if (plan_shares_rollout(other, plan) &&
-		    (other->state == PLAN_STATE_SUCCEEDED ||
-		    other->state == PLAN_STATE_VERIFYING) &&
-		    is_worse(healer, state, other))
+	STATE_EACH(other, state, PLAN) {
+		if (!plan_shares_rollout(other, plan) ||
+		    other->state != PLAN_STATE_SUCCEEDED)
+			continue;
+		change = get_change(healer, state, other);
+		if (change.backend == NULL)
+			continue;
+		outcome = count_outcome(&change);
+		if (weigh_change(healer, &change, &outcome, blames) !=
+		    PROOF_NONE)
 			return true;
+	}
 	return false;
 }
 
@@ -444,26 +574,47 @@ needs_more_requests(const struct change *change, struct scores results)
 	    results.served < REGRESSION_SERVED_MIN;
 }
 
-enum plan_verdict
-regression_watch(struct healer *healer, const struct cluster_state *state,
-    const struct row_plan *plan)
+/* Conclude a watch that has shown no clear regression. */
+static enum proof
+weigh_watch(struct healer *healer, const struct change *change,
+    const struct all_scores *outcome)
 {
-	const struct change change = get_change(healer, state, plan);
-	struct scores results;
-
-	if (change.backend == NULL)
-		return PLAN_VERDICT_NONE;
-	results = count_results(&change);
-	if (needs_more_requests(&change, results))
-		return PLAN_VERDICT_NONE;
-	if (results.served + results.failed == 0) {
+	if (outcome->all.served + outcome->all.failed == 0) {
 		str_add(healer->text, sizeof(healer->text),
 		    ", but drover has seen no client request");
-		return PLAN_VERDICT_HELPED;
+		return PROOF_NONE;
 	}
-	describe_results(healer, plan, results);
+	describe_results(healer, change->plan, outcome->all);
 	/* Rare clients must not lose their backends one after another. */
-	return results.served == 0 &&
-	    change.baseline.value[MEASUREMENT_FAILED_BEFORE] == 0 ?
-	    PLAN_VERDICT_WORSE : PLAN_VERDICT_HELPED;
+	if (outcome->all.served > 0 ||
+	    change->baseline.value[MEASUREMENT_FAILED_BEFORE] >=
+	    (int64_t)VERIFY_FAILED_PERCENT * 10000)
+		return PROOF_NONE;
+	return outcome->routed.failed > 0 ? PROOF_CONFIRMED :
+	    PROOF_LOGGED;
+}
+
+enum regression_result
+regression_watch(struct healer *healer, const struct cluster_state *state,
+    const struct row_plan *plan, bool is_healthy)
+{
+	const struct change change = get_change(healer, state, plan);
+	struct culprit blames[BLAMES_MAX] = { { .fault = NULL } };
+	struct all_scores outcome;
+	enum proof evidence;
+	bool is_over;
+
+	if (change.backend == NULL)
+		return REGRESSION_PENDING;
+	outcome = count_outcome(&change);
+	evidence = weigh_change(healer, &change, &outcome, blames);
+	is_over = is_healthy && !needs_more_requests(&change, outcome.all);
+	if (is_over && evidence == PROOF_NONE)
+		evidence = weigh_watch(healer, &change, &outcome);
+	if (evidence == PROOF_CONFIRMED ||
+	    (evidence == PROOF_LOGGED && has_failed_canary(&change)))
+		return REGRESSION_CONFIRMED;
+	if (!is_over)
+		return REGRESSION_PENDING;
+	return evidence == PROOF_NONE ? REGRESSION_NONE : REGRESSION_LOGGED;
 }

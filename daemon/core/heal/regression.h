@@ -1,8 +1,8 @@
 /*
  * Decides whether a rollout has made its backends worse for their clients.  A
  * changed backend is worse if it has a new fault, or if clearly more of its
- * requests fail than before.  Direct requests count too: their log can be
- * forged, but the only consequence is that the rollout stops.
+ * requests fail than before.  Direct requests count too, but their log can be
+ * forged, so without confirmation it must only stop the rollout.
  *
  * The baselines are stored with the plans and steps, so a new leader comes to
  * the same result.  Call these functions from the core's loop.
@@ -17,6 +17,13 @@
 /* After the first backend, this many successes in a row end the watch early. */
 #define REGRESSION_SERVED_MIN	10
 
+enum regression_result {
+	REGRESSION_PENDING,	/* the watch continues */
+	REGRESSION_NONE,
+	REGRESSION_LOGGED,	/* the evidence may come from a log alone */
+	REGRESSION_CONFIRMED	/* by polls, routed requests or canaries */
+};
+
 /* Add the backend's present health to the measurements of a new plan. */
 void	regression_add_baseline(const struct healer *healer,
 	    const struct cluster_state *state,
@@ -26,16 +33,18 @@ void	regression_add_counters(const struct healer *healer,
 	    const struct cluster_state *state, const struct row_plan *plan,
 	    struct measurements *set);
 /*
- * Return true if the rollout of this plan has made a backend worse, with the
- * reason in healer->text.  The plan's own backend counts once it is released.
+ * Return true if an earlier plan of this rollout has made its backend worse,
+ * with the reason in healer->text.  This scans all requests for each backend.
  */
 bool	regression_find(struct healer *healer,
 	    const struct cluster_state *state, const struct row_plan *plan);
 /*
- * Judge a plan whose backend is healthy by its clients' requests.  Returns
- * PLAN_VERDICT_NONE until the watch is over; the reason is in healer->text.
+ * Judge the backend of a plan that is being verified.  Only a confirmed
+ * regression ends the watch before the backend is healthy and has had its
+ * requests.  The reason is in healer->text.
  */
-enum plan_verdict regression_watch(struct healer *healer,
-	    const struct cluster_state *state, const struct row_plan *plan);
+enum regression_result regression_watch(struct healer *healer,
+	    const struct cluster_state *state, const struct row_plan *plan,
+	    bool is_healthy);
 
 #endif

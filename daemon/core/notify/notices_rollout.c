@@ -15,19 +15,33 @@
 #include "rules/strategy.h"
 
 /*
- * A stop is reported as soon as its undo begins.  The rollback of a rollout
- * that had finished is not a stop, although it changes the last verdict.
+ * Return whether an operator has rolled back a plan that had succeeded.  Only
+ * that request moves the plan's deadline after the plan has acted.
  */
 static bool
-has_stopped(const struct row_plan *plan, int64_t now_ms)
+was_undone_later(const struct row_plan *plan)
 {
-	if (plan->strategy != STRATEGY_ROLLOUT || plan->successor != 0 ||
-	    plan_awaits_successor(plan, now_ms) || (plan_is_live(plan->state) &&
-	    plan->state != PLAN_STATE_ROLLING_BACK))
-		return false;
-	return plan->series_rest[0] != '\0' || plan->acted_ms == 0 ||
-	    (plan->verdict != PLAN_VERDICT_HELPED &&
-	    plan->verdict != PLAN_VERDICT_NO_EFFECT);
+	return plan->acted_ms != 0 &&
+	    plan->decide_by_ms - PLAN_DECIDE_MS >= plan->acted_ms;
+}
+
+/* A stop is reported as soon as its undo begins. */
+static bool
+is_last(const struct row_plan *plan, int64_t now_ms)
+{
+	return plan->strategy == STRATEGY_ROLLOUT && plan->successor == 0 &&
+	    !plan_awaits_successor(plan, now_ms) &&
+	    (!plan_is_live(plan->state) ||
+	    plan->state == PLAN_STATE_ROLLING_BACK);
+}
+
+/* The rollback of a rollout that had finished is not a stop. */
+static bool
+has_stopped(const struct row_plan *last)
+{
+	return last->series_rest[0] != '\0' ||
+	    plan_get_halt_reason(last) != NULL ||
+	    (last->state != PLAN_STATE_SUCCEEDED && !was_undone_later(last));
 }
 
 static bool
@@ -55,7 +69,8 @@ find_due(const struct notices_now *now, const struct row_plan *plan,
 	    now->entry->form == CONFIG_NOTIFY_PAGERDUTY;
 
 	if (told->reported_ms == 0)
-		return is_filtered(now, plan) ? NOTICE_KINDS : NOTICE_OPEN;
+		return has_stopped(plan) && !is_filtered(now, plan) ?
+		    NOTICE_OPEN : NOTICE_KINDS;
 	if (told->over)
 		return NOTICE_KINDS;
 	/* The undo has failed since the first notification. */
@@ -77,6 +92,15 @@ count_changed(const struct cluster_state *state, const struct row_plan *last)
 	return count;
 }
 
+static const char *
+get_reason(const struct row_plan *last)
+{
+	if (plan_get_halt_reason(last) != NULL)
+		return plan_get_halt_reason(last);
+	return last->state == PLAN_STATE_SUCCEEDED ?
+	    "the next backend got no plan" : last->end_reason;
+}
+
 static void
 describe_stop(const struct notices_now *now, const struct row_plan *plan,
     struct fault_notice *notice, char text[FAULT_TEXT_BYTES])
@@ -88,8 +112,7 @@ describe_stop(const struct notices_now *now, const struct row_plan *plan,
 	str_fmt(text, FAULT_TEXT_BYTES, "rollout R%" PRId64 " %s%s has "
 	    "stopped: %s", plan_get_series_id(plan),
 	    version[0] != '\0' ? "to version " : "of restarts", version,
-	    plan->state == PLAN_STATE_SUCCEEDED ?
-	    "the next backend got no plan" : plan->end_reason);
+	    get_reason(plan));
 	notice->symptom_bytes = (int64_t)strlen(text);
 	if (plan->kept != 0)
 		str_add(text, FAULT_TEXT_BYTES, "; %s stays out of service",
@@ -121,7 +144,7 @@ notices_rollout_next(struct notices *notices, const struct notices_now *now,
 
 	STATE_EACH(plan, now->state, PLAN) {
 		/* A new receiver must not get the rollouts of earlier days. */
-		if (!has_stopped(plan, now->now_ms) || (plan->end_ms != 0 &&
+		if (!is_last(plan, now->now_ms) || (plan->end_ms != 0 &&
 		    now->now_ms - plan->end_ms > DAY_MS) ||
 		    (told = notices_get(notices, now, plan->id)) == NULL)
 			continue;

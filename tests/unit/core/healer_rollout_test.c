@@ -10,6 +10,7 @@
 #include "core/heal/decisions.h"
 #include "core/heal/regression.h"
 #include "core/notify/notice.h"
+#include "core/state/isolation.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "rules/plan_work.h"
@@ -41,6 +42,7 @@ static char changes[256];	/* such as "+n1 +n2 -n2" */
 static enum path path;
 static int64_t request_gap_ms;	/* 0: there are no clients */
 static bool loads_work;
+static bool holds_restart;	/* the result of a restart is delayed */
 
 static void
 set_replica(const char *node, enum drover_model_state state)
@@ -107,9 +109,10 @@ send_request(struct server *server)
 	int nth = server->upgraded ? server->new_fails : server->old_fails;
 	int number = ++server->sent;
 	bool fails = nth != 0 && number % nth == 0;
+	bool is_listed = fails && path == DIRECT;
 	struct drover_request_row row = { .model = "m", .backend = "a",
-		.endpoint = "/api/chat", .status = fails ? 500 : 200,
-		.state = fails ? DROVER_REQUEST_STATE_FAILED :
+		.endpoint = "/api/chat", .status = is_listed ? 500 : 200,
+		.state = is_listed ? DROVER_REQUEST_STATE_FAILED :
 		    DROVER_REQUEST_STATE_DONE,
 		.attempts = path == DIRECT ? NAN : 1,
 		.started = door.now_ms * NS_PER_MS };
@@ -141,6 +144,13 @@ send_requests(void)
 	}
 }
 
+static bool
+is_held(const struct effector_message *reply)
+{
+	return holds_restart && reply->type == EFFECTOR_RESULT &&
+	    strcmp(reply->op, "backend.restart") == 0;
+}
+
 static void
 advance(int64_t span_ms)
 {
@@ -153,7 +163,7 @@ advance(int64_t span_ms)
 		if (request_gap_ms != 0 && door.now_ms % request_gap_ms == 0)
 			send_requests();
 		run(STEP_MS);
-		while (reply_count > 0) {
+		while (reply_count > 0 && !is_held(&replies[reply_count - 1])) {
 			reply = replies[--reply_count];
 			if (reply.type == EFFECTOR_RESULT && loads_work &&
 			    strcmp(reply.op, "model.load") == 0)
@@ -380,7 +390,9 @@ failing_requests_stop_a_rollout(void)
 			set_up(how, cases[i].gap_ms);
 			servers[0].new_fails = cases[i].nth;
 			begin_rollout();
-			check_stopped("+n1 -n1", "requests to n1/a failed");
+			/* A log alone must not take a backend away. */
+			check_stopped(how == DIRECT ? "+n1" : "+n1 -n1",
+			    "requests to n1/a failed");
 			tear_down();
 		}
 }
@@ -417,12 +429,179 @@ an_earlier_backend_stays_under_watch(void)
 			report_now(FAULT_BACKEND_BADOUTPUT, "n1/a", "");
 		else
 			servers[0].new_fails = 1;
-		check_stopped("+n1 +n2 -n2", has_fault ?
+		check_stopped("+n1 +n2", has_fault ?
 		    "n1/a developed backend.badoutput" : "to n1/a failed");
 		CU_ASSERT_PTR_NOT_NULL(strstr(get_alert(),
-		    "1 backend keeps that version"));
+		    "2 backends keep that version"));
 		tear_down();
 	}
+}
+
+static void
+a_last_plan_reports_its_halt(void)
+{
+	set_up(ROUTED, 1000);
+	begin_rollout();
+	await_state(2, PLAN_STATE_VERIFYING);
+	servers[0].new_fails = 1;
+	check_stopped("+n1 +n2 +n3", "to n1/a failed");
+	for (int node = 0; node < NODES; node++)
+		CU_ASSERT_EQUAL(undo(node), REPLY_OK);
+	advance(ROLLOUT_MS);
+	for (int node = 0; node < NODES; node++)
+		CU_ASSERT_FALSE(servers[node].upgraded);
+	tear_down();
+}
+
+static void
+a_canary_confirms_a_log(void)
+{
+	struct drover_backend_row *row;
+
+	set_up(DIRECT, 1000);
+	servers[0].new_fails = 1;
+	begin_rollout();
+	await_state(0, PLAN_STATE_VERIFYING);
+	advance(5000);
+	TABLE_IMAGE_EACH(row, &backends)
+		if (strcmp(row->node, "n1") == 0) {
+			row->canary = DROVER_CANARY_FAILED;
+			row->canary_ended = door.now_ms * NS_PER_MS;
+		}
+	check_stopped("+n1 -n1", "requests to n1/a failed");
+	tear_down();
+}
+
+static void
+a_fault_during_the_restart_counts(void)
+{
+	const struct row_step *step;
+	int64_t n = 0;
+
+	set_up(ROUTED, 1000);
+	begin_rollout();
+	while ((step = state_step(door.state, find_plan(0)->id,
+	    n))->operation != OPERATION_BACKEND_RESTART)
+		n++;
+	holds_restart = true;
+	for (int i = 0; i < 1000 && step->begin_ms == 0; i++) {
+		advance(STEP_MS);
+		step = state_step(door.state, find_plan(0)->id, n);
+	}
+	advance(2000);
+	report_now(FAULT_BACKEND_OOM, "n1/a", "");
+	advance(2000);
+	CU_ASSERT_EQUAL(state_step(door.state, find_plan(0)->id, n)->end_ms, 0);
+	holds_restart = false;
+	check_stopped("+n1", "n1/a developed backend.oom");
+	tear_down();
+}
+
+static void
+an_open_breaker_is_no_baseline(void)
+{
+	struct drover_backend_row *row;
+
+	set_up(ROUTED, 1000);
+	servers[0].new_fails = 1;
+	TABLE_IMAGE_EACH(row, &backends)
+		row->failing = 100;
+	begin_rollout();
+	TABLE_IMAGE_EACH(row, &backends)
+		row->failing = 0;
+	check_stopped("+n1 -n1", "requests to n1/a failed");
+	tear_down();
+}
+
+static void
+the_failures_of_another_backend_do_not_count(void)
+{
+	set_up(ROUTED, 1000);
+	advance(60000);
+	CU_ASSERT_EQUAL_FATAL(roll_out("n1"), REPLY_OK);
+	await_state(0, PLAN_STATE_VERIFYING);
+	set_backend("n2", DROVER_BACKEND_STATE_DOWN);
+	set_backend("n3", DROVER_BACKEND_STATE_DOWN);
+	report_now(FAULT_REQUESTS_FAILING, "n2", "m");
+	advance(ROLLOUT_MS);
+	CU_ASSERT_STRING_EQUAL(changes, "+n1");
+	CU_ASSERT_STRING_EQUAL(get_alert(), "");
+	tear_down();
+}
+
+static void
+a_lost_route_does_not_revive_old_failures(void)
+{
+	struct drover_route_row other = { .model = "other", .backend = "a",
+		.node = "n1", .requests = 100000 };
+
+	set_up(ROUTED, 1000);
+	servers[0].route.requests = servers[0].route.failures = 100;
+	CU_ASSERT_EQUAL(table_image_name(&routes, "other", &other), 0);
+	begin_rollout();
+	await_state(0, PLAN_STATE_VERIFYING);
+	str_clip(other.node, sizeof(other.node), "n9");
+	CU_ASSERT_EQUAL(table_image_name(&routes, "other", &other), 0);
+	check_finished();
+	tear_down();
+}
+
+static void
+a_stop_of_the_last_plan_is_reported(void)
+{
+	set_up(ROUTED, 1000);
+	begin_rollout();
+	await_state(2, PLAN_STATE_VERIFYING);
+	CU_ASSERT_EQUAL(undo(2), REPLY_OK);
+	check_stopped("+n1 +n2 +n3 -n3", "a test");
+	tear_down();
+}
+
+static void
+an_undo_spares_a_watched_last_replica(void)
+{
+	set_up(ROUTED, 1000);
+	begin_rollout();
+	await_state(1, PLAN_STATE_VERIFYING);
+	set_backend("n1", DROVER_BACKEND_STATE_DOWN);
+	set_backend("n3", DROVER_BACKEND_STATE_DOWN);
+	CU_ASSERT_EQUAL(undo(0), REPLY_OK);
+	CU_ASSERT_EQUAL(undo(1), REPLY_NOT_ABLE);
+	set_backend("n3", DROVER_BACKEND_STATE_UP);
+	check_stopped("+n1 +n2 -n1", "an operator has rolled back");
+	tear_down();
+}
+
+static void
+a_failed_plans_quarantine_names_its_end(void)
+{
+	const struct row_fault fault = { .id = 7 };
+	struct row_plan plan = { .id = 5, .fault = 7, .target = "n2/a",
+		.node = "n2", .strategy = STRATEGY_BACKEND_RESTART,
+		.state = PLAN_STATE_FAILED, .end_ms = 1, .kept = 1 };
+	char note[ISOLATION_NOTE_BYTES];
+	const struct row_curb *curb;
+	struct entry entry;
+
+	set_up(ROUTED, 0);
+	put(ROW_TABLE_PLAN, &plan);
+	put(ROW_TABLE_CURB, &(struct row_curb){ .target = "n2/a",
+	    .quarantined = plan.id });
+	CU_ASSERT_PTR_NOT_NULL(strstr(isolation_get_note(note, door.state,
+	    &fault, true), "\"droverctl plan release 5\" and "
+	    "\"droverctl restart n2/a\""));
+	begin_entry(&entry, ENTRY_PLAN_RELEASE, "");
+	(void)entry_add_number(&entry, ARGUMENT_ID, plan.id);
+	CU_ASSERT_EQUAL(submit(&entry), REPLY_OK);
+	CU_ASSERT_PTR_NOT_NULL(strstr(isolation_get_note(note, door.state,
+	    &fault, true), "run \"droverctl restart n2/a\""));
+	begin_entry(&entry, ENTRY_BACKEND_RESTART, "");
+	(void)entry_add_target(&entry, "n2/a");
+	CU_ASSERT_EQUAL(submit(&entry), REPLY_OK);
+	advance(ROLLOUT_MS);
+	curb = state_curb(door.state, "n2/a");
+	CU_ASSERT(curb == NULL || curb->quarantined == 0);
+	tear_down();
 }
 
 static void
@@ -520,6 +699,21 @@ static const struct suite_test tests[] = {
 	    earlier_failures_do_not_stop_a_rollout },
 	{ "an earlier backend stays under watch",
 	    an_earlier_backend_stays_under_watch },
+	{ "a last plan reports its halt", a_last_plan_reports_its_halt },
+	{ "a canary confirms a log", a_canary_confirms_a_log },
+	{ "a fault during the restart counts",
+	    a_fault_during_the_restart_counts },
+	{ "an open breaker is no baseline", an_open_breaker_is_no_baseline },
+	{ "the failures of another backend do not count",
+	    the_failures_of_another_backend_do_not_count },
+	{ "a lost route does not revive old failures",
+	    a_lost_route_does_not_revive_old_failures },
+	{ "a stop of the last plan is reported",
+	    a_stop_of_the_last_plan_is_reported },
+	{ "an undo spares a watched last replica",
+	    an_undo_spares_a_watched_last_replica },
+	{ "a failed plan's quarantine names its end",
+	    a_failed_plans_quarantine_names_its_end },
 	{ "the next backend is not touched", the_next_backend_is_not_touched },
 	{ "other faults do not stop a rollout",
 	    other_faults_do_not_stop_a_rollout },

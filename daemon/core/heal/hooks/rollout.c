@@ -2,11 +2,16 @@
 #include "core/heal/healer_parts.h"
 #include "core/heal/hooks.h"
 #include "core/heal/regression.h"
+#include "lib/str.h"
 #include "replica/model_name.h"
-#include "rules/plan_work.h"
+#include "rules/plan_series.h"
+#include "rules/rollback.h"
+#include "text/stored/halt_label.h"
 
 /* Time for a replica that the plan has loaded to show in the rows. */
 #define STANDBY_MS	60000
+/* The earlier backends are checked at most this often. */
+#define REVIEW_MS	1000
 
 /*
  * Return whether the plan has yet to load the model on another backend.  One
@@ -63,27 +68,76 @@ has_lost_standby(const struct healer *healer, const struct cluster_state *state,
 	    shared_time_ms(healer->shared) - load->end_ms >= STANDBY_MS;
 }
 
+/* Return the reason if an earlier plan has ended the rollout, or else NULL. */
+static const char *
+why_ended(const struct cluster_state *state, const struct row_plan *plan)
+{
+	const struct row_plan *other;
+
+	STATE_EACH(other, state, PLAN) {
+		if (!plan_shares_rollout(other, plan))
+			continue;
+		if (plan_get_halt_reason(other) != NULL)
+			return plan_get_halt_reason(other);
+		if (rollback_is_waiting(other) ||
+		    other->state == PLAN_STATE_ROLLING_BACK ||
+		    other->state == PLAN_STATE_ROLLED_BACK)
+			return "an operator has rolled back an earlier backend";
+	}
+	return NULL;
+}
+
 static const char *
 why_stop(struct healer *healer, const struct cluster_state *state,
     const struct row_plan *plan)
 {
-	if (regression_find(healer, state, plan))
+	const char *why = why_ended(state, plan);
+
+	if (why != NULL)
+		return why;
+	if (healer_claim_attempt(healer->reviews, plan->id, healer->now_ms,
+	    REVIEW_MS) && regression_find(healer, state, plan))
 		return healer->text;
 	return has_lost_standby(healer, state, plan) ? "a guard still blocks "
 	    "the plan after it has loaded another replica" : NULL;
 }
 
-/* The backend worked before, so any failure means that it has become worse. */
+/* End the rollout, but leave this plan's backend in service as it is. */
+static enum plan_verdict
+halt_rollout(struct healer *healer, const char *why)
+{
+	char reason[sizeof(healer->text)];
+
+	str_clip(reason, sizeof(reason), why);
+	str_fmt(healer->text, sizeof(healer->text), HALT_LABEL "%s", reason);
+	return PLAN_VERDICT_HELPED;
+}
+
+/*
+ * The backend worked before, so any failure means that it has become worse.  No
+ * guard applies to the undo that follows, so only confirmed evidence against
+ * this very backend may start it.
+ */
 static enum plan_verdict
 verify_rollout(struct healer *healer, const struct cluster_state *state,
     const struct row_plan *plan)
 {
-	enum plan_verdict verdict = regression_find(healer, state, plan) ?
-	    PLAN_VERDICT_WORSE : healer_verify_repair(healer, state, plan);
+	enum plan_verdict verdict = healer_verify_repair(healer, state, plan);
+	enum regression_result result;
+	const char *why;
 
-	if (verdict == PLAN_VERDICT_HELPED)
-		return regression_watch(healer, state, plan);
-	return verdict == PLAN_VERDICT_NONE ? verdict : PLAN_VERDICT_WORSE;
+	if (verdict != PLAN_VERDICT_NONE && verdict != PLAN_VERDICT_HELPED)
+		return PLAN_VERDICT_WORSE;
+	result = regression_watch(healer, state, plan,
+	    verdict == PLAN_VERDICT_HELPED);
+	if (result == REGRESSION_PENDING)
+		return PLAN_VERDICT_NONE;
+	if (result == REGRESSION_CONFIRMED)
+		return PLAN_VERDICT_WORSE;
+	if (result == REGRESSION_LOGGED || regression_find(healer, state, plan))
+		return halt_rollout(healer, healer->text);
+	why = why_ended(state, plan);
+	return why != NULL ? halt_rollout(healer, why) : PLAN_VERDICT_HELPED;
 }
 
 const struct leader_hooks hooks_rollout = {
