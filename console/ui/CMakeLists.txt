@@ -10,7 +10,7 @@ add_library(drover-ui STATIC
 	data/manual.c data/fetch.c data/fetch_decode.c data/recent.c
 	data/ui_data.c data/rates.c data/serving.c
 	data/source.c data/source_api.c data/trend.c data/residence.c
-	data/serving_failure.c data/serving_fault.c data/serving_replica.c
+	data/serving_fault.c data/serving_replica.c
 	data/serving_health.c
 
 	status/event_text.c

@@ -26,6 +26,7 @@
 
 /* Reasons why a site cannot load a model, in the order of the checks. */
 enum obstacle {
+	OBSTACLE_MODEL,
 	OBSTACLE_SERVER,
 	OBSTACLE_LABELS,
 	OBSTACLE_UNLISTED,
@@ -36,6 +37,7 @@ enum obstacle {
 };
 
 static const char *const obstacles[] = {
+	[OBSTACLE_MODEL] = "the model fails wherever it is loaded",
 	[OBSTACLE_SERVER] = "no other suitable backend is in service",
 	[OBSTACLE_LABELS] = "no other backend has the required labels",
 	[OBSTACLE_UNLISTED] =
@@ -49,6 +51,7 @@ static const char *const obstacles[] = {
 struct replica_count {
 	size_t	ready;		/* excluding those being removed */
 	size_t	coming;
+	size_t	broken;		/* loaded on backends that are in service */
 	size_t	proposed;	/* proposed in the previous pass */
 	size_t	min;		/* minimum; at least 1 if recently used */
 	size_t	needed;		/* needed now */
@@ -108,7 +111,8 @@ bool
 placement_is_ready(const struct placement_case *asked,
     const struct placement_model *model, const struct placement_copy *copy)
 {
-	return copy->loaded && is_suitable(&asked->sites[copy->site], model);
+	return copy->loaded && !copy->broken &&
+	    is_suitable(&asked->sites[copy->site], model);
 }
 
 /* Return whether a plan or a routed request is loading the replica. */
@@ -117,7 +121,8 @@ is_coming(const struct placement_case *asked,
     const struct placement_model *model, const struct placement_copy *copy)
 {
 	return !copy->loaded && is_suitable(&asked->sites[copy->site], model) &&
-	    (copy->acting == PLACEMENT_ADD || copy->in_flight > 0);
+	    (copy->acting == PLACEMENT_ADD ||
+	    (copy->in_flight > 0 && !copy->broken));
 }
 
 static int
@@ -268,7 +273,10 @@ count_replicas(const struct placement_case *asked,
 	double slots = 0;
 
 	for (i = 0; i < model->copy_count; i++, copy++) {
-		loaded += copy->loaded && asked->sites[copy->site].serves;
+		if (copy->loaded && asked->sites[copy->site].serves) {
+			loaded++;
+			tally->broken += copy->broken;
+		}
 		if (placement_is_ready(asked, model, copy)) {
 			tally->ready++;
 			saturating += asked->sites[copy->site].saturating;
@@ -415,7 +423,7 @@ rank_for_copy(const struct placement_work *work, size_t which,
 	const struct placement_site *site = &work->asked->sites[copy->site];
 	double alone = count_zone_replicas(work, which, site->node) == 0;
 
-	return (struct rank){ { !copy->avoided,
+	return (struct rank){ { !copy->avoided && !copy->broken,
 		copy->proposed == PLACEMENT_ADD,
 		required ? alone : copy->stored,
 		    required ? copy->stored : alone,
@@ -576,18 +584,26 @@ free_memory_for(struct placement_work *work, size_t which, bool required)
 	return true;
 }
 
+/* Without this limit, a bad model would be loaded on every backend. */
+static bool
+fails_everywhere(const struct replica_count *tally)
+{
+	return tally->ready == 0 && tally->broken > MAX(tally->min, 1);
+}
+
 /* Add replicas until their number, including those loading, reaches "goal". */
 static void
 grow_replicas(struct placement_work *work, size_t which, size_t goal,
     bool required)
 {
 	struct replica_count *tally = &work->tallies[which];
-	enum obstacle obstacle;
+	enum obstacle obstacle = OBSTACLE_MODEL;
 
 	for (; tally->ready + tally->coming < goal &&
 	    work->count < work->capacity && tally->coming < PLACEMENT_ADDS_MAX;
 	    tally->coming++) {
-		if (add_copy(work, which, required, &obstacle) ||
+		if ((!fails_everywhere(tally) &&
+		    add_copy(work, which, required, &obstacle)) ||
 		    (obstacle == OBSTACLE_MEMORY &&
 		    (required || tally->waits) &&
 		    free_memory_for(work, which, required)))
@@ -649,6 +665,7 @@ shrink_replicas(struct placement_work *work, size_t which)
 	if (best != NULL)
 		remove_replica(work, which, best, placement_is_ready(asked,
 		    model, best) ? "fewer replicas are sufficient" :
+		    best->broken ? "the replica does not work" :
 		    "its node lacks the required labels", "");
 }
 

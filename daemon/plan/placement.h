@@ -69,6 +69,7 @@ struct placement_copy {
 	size_t			site;
 	bool			stored;
 	bool			loaded;
+	bool			broken;		/* it counts as missing */
 	bool			avoided;	/* a plan has failed here */
 	enum placement_kind	proposed; /* proposed in the previous pass */
 	/* the move that a plan is executing */
@@ -141,7 +142,7 @@ int	placement_plan(const struct placement_case *asked,
  * load one, possibly after unloading another model.  No history is needed.
  */
 bool	placement_has_place(const struct placement_case *asked, size_t which);
-/* Return whether a replica is loaded, in service, and on a suitable node. */
+/* Return whether a replica is loaded, works, and is on a suitable node. */
 bool	placement_is_ready(const struct placement_case *asked,
 	    const struct placement_model *model,
 	    const struct placement_copy *copy);

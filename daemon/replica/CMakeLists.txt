@@ -1,5 +1,7 @@
 # The names of models, the index that joins replicas to their backends and
-# nodes, and the kinds of request that a replica has served.  It does no I/O.
+# nodes, the verdict on a replica, and the kinds of request that it has served.
+# It does no I/O.
 add_library(drover-replica STATIC alias_list.c blame.c fit.c index.c
-	model_name.c name.c)
-target_link_libraries(drover-replica PUBLIC drover-lib PRIVATE drover-text)
+	model_name.c name.c verdict.c)
+target_link_libraries(drover-replica PUBLIC drover-lib
+	PRIVATE drover-backend-kind drover-text m)

@@ -39,6 +39,10 @@ struct replica_backend {
 	const struct drover_backend_row	*row;
 	const struct drover_node_row	*node;		/* NULL if missing */
 	struct replica_list		 replicas;
+	/* These belong to verdict.c. */
+	uint32_t			 verdict, partial, seen;
+	/* The row of its fault backend.stuck, or NULL. */
+	const struct drover_fault_row	*hang;
 };
 
 struct replica_entry {
@@ -47,6 +51,7 @@ struct replica_entry {
 	const struct drover_node_row	*node;		/* NULL if missing */
 	const struct replica_entry	*next_of_model;
 	const struct replica_entry	*next_on_backend;
+	uint32_t			 verdict;	/* see verdict_of() */
 };
 
 /* A zeroed index is valid and empty.  The arrays are in table order. */
@@ -59,21 +64,6 @@ struct replica_index {
 	struct replica_list	*models;
 	size_t			 model_count;
 	struct map		 by_node, by_backend, by_model;
-};
-
-/* The status of a replica is the first of these that applies. */
-enum replica_status {
-	REPLICA_STATUS_NODE_DRAINED,	/* or quarantined */
-	REPLICA_STATUS_NODE_DOWN,
-	REPLICA_STATUS_BACKEND_DOWN,
-	REPLICA_STATUS_BACKEND_SILENT,
-	REPLICA_STATUS_BACKEND_ERROR,
-	REPLICA_STATUS_QUARANTINED,
-	REPLICA_STATUS_UNKNOWN,		/* the backend has not been polled */
-	REPLICA_STATUS_ASLEEP,		/* or waking */
-	REPLICA_STATUS_STARTING,	/* the backend is still loading */
-	REPLICA_STATUS_LOADABLE,
-	REPLICA_STATUS_READY
 };
 
 /*
@@ -99,9 +89,6 @@ const struct replica_entry *replica_index_model(
 /* Find a backend's replica, preferably a loaded one.  NULL is any model. */
 const struct replica_entry *replica_find(const struct replica_backend *backend,
 	    const char *model);
-
-/* Derive the status from the current values of the replica's rows. */
-enum replica_status replica_get_status(const struct replica_entry *replica);
 
 /* Each macro declares "replica", and runs a statement for every match. */
 #define REPLICA_EACH_FROM(replica, first)				\

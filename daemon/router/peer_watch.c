@@ -64,7 +64,7 @@ static bool
 is_served(const struct core_image *image, const char *name)
 {
 	REPLICA_EACH_OF_MODEL(replica, &image->replicas, name)
-		if (replica_get_status(replica) >= REPLICA_STATUS_LOADABLE &&
+		if (verdict_allows(verdict_of(replica), FOR_WEIGHT) &&
 		    replica->node != NULL &&
 		    replica->node->state == DROVER_NODE_STATE_UP &&
 		    replica->node->drain == DROVER_NODE_DRAIN_NONE)

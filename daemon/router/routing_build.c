@@ -199,31 +199,6 @@ monotonic_ms(int64_t unix_ns)
 	    (clock_ns(CLOCK_REALTIME) - unix_ns) / NS_PER_MS;
 }
 
-/* Check whether a node is drained. One that awaits its turn keeps serving. */
-static bool
-is_drained(const struct drover_node_row *node)
-{
-	return node->drain != DROVER_NODE_DRAIN_NONE &&
-	    node->drain != DROVER_NODE_DRAIN_WAITING;
-}
-
-/*
- * Check whether a backend may receive requests. A silent backend may, because
- * it can serve them when it recovers.
- */
-static bool
-is_in_service(const struct drover_backend_row *backend,
-    const struct drover_node_row *node, const struct upstream *upstream)
-{
-	bool responsive = is_reached(backend) ||
-	    backend->state == DROVER_BACKEND_STATE_SILENT;
-
-	return upstream->address_count > 0 && !backend->quarantined &&
-	    responsive && (upstream->is_local || (node != NULL &&
-	    node->state != DROVER_NODE_STATE_DOWN &&
-	    node->state != DROVER_NODE_STATE_QUARANTINE));
-}
-
 /* Return the slots, reduced to what a plan allows, or 0 if unknown. */
 static unsigned int
 slots_of(const struct drover_backend_row *row)
@@ -250,9 +225,14 @@ failed_canary(const struct drover_backend_row *backend)
 
 static void
 make_backend(struct schedule_backend *built,
-    const struct drover_backend_row *row, const struct drover_node_row *node,
-    const struct upstream *upstream)
+    const struct replica_backend *backend, const struct upstream *upstream)
 {
+	const struct drover_backend_row *row = backend->row;
+	const struct drover_node_row *node = backend->node;
+	/* This router knows better than the cluster that its node is up. */
+	uint32_t verdict = verdict_of_server(backend) &
+	    ~(upstream->is_local ? VERDICT_OF_NODE : 0);
+
 	memset(built, 0, sizeof(*built));
 	str_set(built->node, sizeof(built->node), row->node);
 	str_set(built->name, sizeof(built->name), row->name);
@@ -262,7 +242,8 @@ make_backend(struct schedule_backend *built,
 		built->sleep = row->state == DROVER_BACKEND_STATE_WAKING ?
 		    SCHEDULE_WAKING : SCHEDULE_STOPPED;
 	built->in_service = built->sleep != SCHEDULE_AWAKE ?
-	    !row->quarantined : is_in_service(row, node, upstream);
+	    !row->quarantined : upstream->address_count > 0 &&
+	    verdict_allows(verdict, FOR_ROUTING);
 	if (row->restarting && !built->in_service) {
 		built->sleep = SCHEDULE_RESTARTING;
 		built->in_service = true;
@@ -285,12 +266,9 @@ make_backend(struct schedule_backend *built,
 	    monotonic_ms(row->canary_ended) : INT64_MIN;
 	built->doubtful = failed_canary(row);
 	built->doubt_ms = monotonic_ms(row->canary_ended);
-	built->silent = built->unhealthy =
-	    row->state == DROVER_BACKEND_STATE_SILENT;
 	if (node == NULL)
 		return;
 	str_set(built->zone, sizeof(built->zone), node->zone);
-	built->draining = is_drained(node);
 	if (node->state == DROVER_NODE_STATE_ASLEEP)
 		built->sleep = SCHEDULE_SUSPENDED;
 }
@@ -306,36 +284,6 @@ apply_revival(struct schedule_backend *built, struct upstream *upstream,
 		built->in_service |= revival_watch(dispatch, upstream);
 }
 
-/* A group is drained or out of service if any of its members is. */
-static void
-apply_group_members(struct schedule_backend *built, const char *members,
-    const struct core_image *image)
-{
-	const struct drover_node_row *node;
-	char name[GROUP_NAME_BYTES];
-
-	while (members[0] != '\0' && group_next(&members, name)) {
-		node = core_image_node(image, name);
-		built->draining |= node != NULL && is_drained(node);
-		built->in_service &= node != NULL &&
-		    node->state != DROVER_NODE_STATE_DOWN &&
-		    node->state != DROVER_NODE_STATE_QUARANTINE;
-	}
-}
-
-/* Check for an unresolved fault that reports a hang or bad output. */
-static bool
-is_health_fault(const struct drover_fault_row *fault)
-{
-	if (strcmp(fault->class, "backend.stuck") != 0 &&
-	    strcmp(fault->class, "backend.badoutput") != 0)
-		return false;
-	return (fault->state >= DROVER_FAULT_STATE_OPEN &&
-	    fault->state <= DROVER_FAULT_STATE_VERIFYING) ||
-	    fault->state == DROVER_FAULT_STATE_SILENCED ||
-	    fault->state == DROVER_FAULT_STATE_ESCALATED;
-}
-
 enum schedule_hang
 routing_hang(const struct drover_fault_row *fault,
     const struct drover_backend_row *backend)
@@ -345,48 +293,23 @@ routing_hang(const struct drover_fault_row *fault,
 	    backend->silent_time > 0 ? SCHEDULE_HANGS : SCHEDULE_HANGS_PARTLY;
 }
 
-/* Check whether any route of the backend has the given health. */
-static bool
-has_route(const struct core_image *image,
-    const struct drover_backend_row *backend, enum drover_health health)
-{
-	const struct drover_route_row *route;
-	size_t i;
-
-	for (i = 0; (route = table_rows_at(&image->routes, i)) != NULL; i++)
-		if (route->health == health &&
-		    strcmp(route->backend, backend->name) == 0 &&
-		    strcmp(route->node, backend->node) == 0)
-			return true;
-	return false;
-}
-
 /*
- * Mark the backends that have a hang or bad output.  The routes show which
- * models are hung, and reflect a repair sooner than the fault does.  A hang
- * therefore applies to the whole backend only if no route is healthy, which
- * includes nodes that are too old to report route health.
+ * The routes show which models are hung, and reflect a repair sooner than the
+ * fault does, so only a hang of the whole server makes it unhealthy.
  */
 static void
-mark_unhealthy(struct schedule_backend *backends,
-    const struct core_image *image)
+apply_verdict(struct schedule_backend *built,
+    const struct replica_backend *backend)
 {
-	const struct drover_backend_row *rows =
-	    table_rows_at(&image->backends, 0), *row;
-	const struct drover_fault_row *fault;
-	bool stuck;
-	size_t i;
+	uint32_t verdict = verdict_of_backend(backend);
 
-	for (i = 0; (fault = table_rows_at(&image->faults, i)) != NULL; i++) {
-		row = is_health_fault(fault) ?
-		    routing_fault_backend(image, fault) : NULL;
-		stuck = strcmp(fault->class, "backend.stuck") == 0;
-		if (row == NULL ||
-		    (stuck && has_route(image, row, DROVER_HEALTH_OK)))
-			continue;
-		backends[row - rows].unhealthy = true;
-		if (stuck)
-			backends[row - rows].hang = routing_hang(fault, row);
+	built->draining = verdict & (VERDICT_DRAINED | VERDICT_PART_DRAINED);
+	built->in_service &= !(verdict & VERDICT_PART_DOWN);
+	built->silent = verdict & VERDICT_SILENT;
+	built->unhealthy = verdict & (VERDICT_SILENT | VERDICT_GARBLED);
+	if (verdict_of_server(backend) & VERDICT_STUCK) {
+		built->unhealthy = true;
+		built->hang = routing_hang(backend->hang, backend->row);
 	}
 }
 
@@ -400,7 +323,6 @@ add_route(struct schedule_model *built, const struct drover_route_row *route)
 	built->limited_by = (enum drover_limit)route->limited_by;
 	if (route->slots >= 1)
 		built->slots = (unsigned int)fmin(route->slots, LIMIT_MAX);
-	built->hung = route->health == DROVER_HEALTH_HUNG;
 	built->open = route->breaker == DROVER_BREAKER_OPEN;
 	built->half_open = route->breaker == DROVER_BREAKER_HALF_OPEN;
 	if (strcmp(route->tuned_affinity, "none") == 0)
@@ -485,6 +407,8 @@ make_models(const struct table *table, struct schedule_model *built,
 		make_model(table, &built[count], image, row,
 		    upstreams[backend - backends].is_local);
 		add_properties(&built[count], row, backend);
+		built[count].hung = verdict_of(replica) & VERDICT_HUNG;
+		built[count].damaged = verdict_of(replica) & VERDICT_DAMAGED;
 		built[count++].backend = (uint32_t)(backend - backends);
 	}
 	return count;
@@ -525,8 +449,7 @@ is_open(const struct drover_fault_row *fault, const char *class)
 }
 
 /*
- * Mark the replicas that are used only as a last resort: those that are
- * damaged, and those that a plan is unloading, which a request would reload.
+ * Mark the replicas that a plan is unloading, which a request would reload.
  * Only its fault shows that a replica without any GPU memory should have some.
  */
 static void
@@ -539,17 +462,15 @@ mark_replicas(struct dispatch_table *built, const struct core_image *image)
 	size_t i, j;
 
 	for (i = 0; (fault = table_rows_at(&image->faults, i)) != NULL; i++) {
-		bool damaged = is_open(fault, "model.damaged");
 		bool is_off_gpu = is_open(fault, "model.offgpu");
 
-		row = is_leaving(fault) || damaged || is_off_gpu ?
+		row = is_leaving(fault) || is_off_gpu ?
 		    routing_fault_backend(image, fault) : NULL;
 		for (j = 0; row != NULL && j < built->model_count; j++) {
 			model = &built->models[j];
 			if (&rows[model->backend] != row ||
 			    !model_name_denotes(fault->device, model->name))
 				continue;
-			model->damaged |= damaged;
 			model->is_off_gpu |= is_off_gpu;
 			model->leaving |= is_leaving(fault);
 			model->loaded &= !model->leaving;
@@ -627,6 +548,7 @@ static int
 make_rows(struct table *table, const struct core_image *image,
     const struct clusters_view *view, struct dispatch_table *built)
 {
+	const struct replica_backend *backend = image->replicas.backends;
 	const struct drover_backend_row *row;
 	const struct drover_node_row *node;
 	struct upstream *upstream;
@@ -646,19 +568,19 @@ make_rows(struct table *table, const struct core_image *image,
 	if (built->upstreams == NULL || built->nodes == NULL ||
 	    built->backends == NULL || built->models == NULL)
 		return -ENOMEM;
-	for (i = 0; (row = table_rows_at(&image->backends, i)) != NULL; i++) {
-		node = core_image_node(image, row->node);
+	for (i = 0; i < image->replicas.backend_count; i++, backend++) {
+		row = backend->row;
+		node = backend->node;
 		upstream = &built->upstreams[i];
 		make_upstream(table, upstream, row, image);
 		upstream->progress_ms = progress_ms(table->router, row);
-		make_backend(&built->backends[i], row, node, upstream);
-		apply_group_members(&built->backends[i], row->spread, image);
+		make_backend(&built->backends[i], backend, upstream);
+		apply_verdict(&built->backends[i], backend);
 		built->backends[i].outlook = routing_outlook(
 		    &built->backends[i], row, node);
 		apply_revival(&built->backends[i], upstream, row,
 		    &table->router->dispatch);
 	}
-	mark_unhealthy(built->backends, image);
 	routing_mark_incurable(built->backends, image);
 	for (i = 0; (node = table_rows_at(&image->nodes, i)) != NULL; i++)
 		make_node(&built->nodes[i], node);
@@ -671,7 +593,7 @@ make_rows(struct table *table, const struct core_image *image,
 }
 
 int
-routing_build(struct table *table, const struct core_image *image,
+routing_build(struct table *table, struct core_image *image,
     struct dispatch_table *built)
 {
 	int64_t began_ms = clock_ms(CLOCK_MONOTONIC);
@@ -679,6 +601,8 @@ routing_build(struct table *table, const struct core_image *image,
 	int error = clusters_view(table->router->clusters, &view);
 
 	*built = (struct dispatch_table){ 0 };
+	/* The router's own probes of its peers may have changed the rows. */
+	core_image_judge(image);
 	if (error == 0)
 		error = make_rows(table, image, &view, built);
 	/* Without a pause, every name has had its turn. */

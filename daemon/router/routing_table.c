@@ -95,7 +95,7 @@ check_settled(struct table *table, const struct dispatch_table *built)
 
 /* The dispatcher takes ownership of two arrays, and copies the others. */
 static int
-update_dispatch(struct table *table, const struct core_image *image)
+update_dispatch(struct table *table, struct core_image *image)
 {
 	struct dispatch_table built;
 	int error = routing_build(table, image, &built);

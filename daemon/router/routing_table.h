@@ -76,7 +76,7 @@ struct reload_facts explain_request(struct table *table,
  * one per remote cluster.  Returns 0 or -ENOMEM.  The caller frees the four
  * arrays in either case.
  */
-int	routing_build(struct table *table, const struct core_image *image,
+int	routing_build(struct table *table, struct core_image *image,
 	    struct dispatch_table *built);
 /*
  * Determine how much of a backend with a backend.stuck fault is hung.  Ollama

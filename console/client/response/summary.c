@@ -13,6 +13,7 @@
 #include "lib/util.h"
 #include "list.h"
 #include "replica/model_name.h"
+#include "replica/verdict.h"
 #include "text.h"
 #include "text/fault_tally.h"
 #include "text/fault_text.h"
@@ -404,7 +405,10 @@ print_totals(const struct summary *summary, const char *table,
 	json_decref(sets);
 }
 
-/* Fill in "serving", which maps each backend to an array of failing models. */
+/*
+ * Fill in "serving", which maps each backend to an array of failing models, or
+ * of "" for all.  The response lacks the routes, which say what has hung.
+ */
 static void
 add_failing_models(const struct summary *summary, json_t *serving)
 {
@@ -414,8 +418,9 @@ add_failing_models(const struct summary *summary, json_t *serving)
 	json_array_foreach(get_rows(summary, "fault"), i, fault)
 		if (is_active(fault) &&
 		    !is_one_of(fault, "state", "verifying") &&
-		    traits_class_has(json_get_text(fault, "class"),
-		    CLASS_BREAKS_REPLICA))
+		    !verdict_allows(VERDICT_UNREPAIRED | (~VERDICT_HANGS &
+		    verdict_of_class(json_get_text(fault, "class"))),
+		    FOR_SCREEN))
 			json_array_append_new(json_object_get(serving,
 			    json_get_text(fault, "target")),
 			    json_string(json_get_text(fault, "device")));
@@ -428,7 +433,8 @@ serves_model(const json_t *serving, const char *backend, const char *name)
 	size_t i;
 
 	json_array_foreach(failing, i, brief)
-		if (model_name_denotes(json_string_value(brief), name))
+		if (json_string_length(brief) == 0 ||
+		    model_name_denotes(json_string_value(brief), name))
 			return false;
 	return failing != NULL;
 }

@@ -19,8 +19,6 @@ enum class_display {
 	CLASS_OUTAGE,
 	/* Requests fail, even if the routers have not counted an error. */
 	CLASS_FAILS_REQUESTS,
-	/* The backend cannot serve the model named in the column "device". */
-	CLASS_BREAKS_REPLICA,
 	/* The cluster has no majority of its voters. */
 	CLASS_NO_QUORUM,
 	/* The fault's text names a metric that deviates from its baseline. */

@@ -9,9 +9,9 @@
 #include "data/ui_data.h"
 #include "lib/util.h"
 #include "lib/vec.h"
-#include "replica/index.h"
 #include "replica/model_name.h"
 #include "replica/name.h"
+#include "rules/target.h"
 #include "store/counts.h"
 #include "text.h"
 
@@ -94,74 +94,42 @@ describe_table(const struct ui_data *data, enum drover_core_table id)
 		table->row_bytes };
 }
 
-static bool
-is_silent(const struct replica_backend *backend)
+uint32_t
+serving_verdict(const struct ui_data *data,
+    const struct drover_model_row *replica)
 {
-	return backend != NULL &&
-	    (backend->row->state == DROVER_BACKEND_STATE_SILENT ||
-	    backend->row->state == DROVER_BACKEND_STATE_DOWN);
-}
+	uint32_t slot = data_slot(data, DROVER_TABLE_MODEL, replica);
 
-/* Return why a replica is unusable, or NULL, and store its state. */
-static const char *
-classify_replica(const struct ui_data *data, const struct drover_model_row *row,
-    enum replica_state *state, bool *whole_node)
-{
-	const struct ui_serving *serving = &data->serving;
-	uint32_t slot = data_slot(data, DROVER_TABLE_MODEL, row);
-	enum replica_status status = slot < serving->status_count ?
-	    serving->statuses[slot] : REPLICA_STATUS_UNKNOWN;
-	const struct drover_route_row *route = data_row(data,
-	    DROVER_TABLE_ROUTE, lookup_find(&serving->blocked,
-	    serving_key(row->name, row->node, row->backend)));
-
-	*whole_node = true;
-	*state = REPLICA_DRAINED;
-	if (status == REPLICA_STATUS_NODE_DRAINED)
-		return "is drained";
-	*state = REPLICA_FAILING;
-	if (status == REPLICA_STATUS_NODE_DOWN)
-		return "is down";
-	*whole_node = false;
-	if (status == REPLICA_STATUS_BACKEND_DOWN)
-		return "is down";
-	if (status == REPLICA_STATUS_BACKEND_SILENT)
-		return "is not responding";
-	if (route != NULL && route->health == DROVER_HEALTH_HUNG)
-		return "is hung";
-	if (route != NULL || status == REPLICA_STATUS_BACKEND_ERROR ||
-	    serving_replica_fault(data, row) != NULL)
-		return "keeps failing";
-	*state = REPLICA_DRAINED;
-	if (status == REPLICA_STATUS_QUARANTINED)
-		return "is quarantined";
-	*state = row->state == DROVER_MODEL_STATE_LOADED ? REPLICA_LOADED :
-	    row->state == DROVER_MODEL_STATE_LOADING ? REPLICA_LOADING :
-	    REPLICA_STORED;
-	return NULL;
+	return slot < data->serving.verdict_count ?
+	    data->serving.verdicts[slot] : VERDICT_UNPOLLED;
 }
 
 enum replica_state
 serving_replica(const struct ui_data *data,
     const struct drover_model_row *replica)
 {
-	enum replica_state state;
-	bool whole_node;
+	uint32_t reason = verdict_find_obstacle(serving_verdict(data, replica),
+	    FOR_SCREEN);
 
-	(void)classify_replica(data, replica, &state, &whole_node);
-	return state;
+	if (reason != 0)
+		return reason & VERDICT_INTENDED ? REPLICA_DRAINED :
+		    REPLICA_FAILING;
+	return replica->state == DROVER_MODEL_STATE_LOADED ? REPLICA_LOADED :
+	    replica->state == DROVER_MODEL_STATE_LOADING ? REPLICA_LOADING :
+	    REPLICA_STORED;
 }
 
 void
 serving_explain(const struct ui_data *data,
     const struct drover_model_row *replica, char *text, size_t size)
 {
-	enum replica_state state;
-	bool node;
-	const char *why = classify_replica(data, replica, &state, &node);
+	uint32_t reason = verdict_find_obstacle(serving_verdict(data, replica),
+	    FOR_SCREEN);
+	bool node = reason & VERDICT_OF_NODE;
 
 	str_fmt(text, size, "%s%s%s %s", replica->node, node ? "" : "/",
-	    node ? "" : replica->backend, why != NULL ? why : "is up");
+	    node ? "" : replica->backend,
+	    reason != 0 ? verdict_describe(reason) : "is up");
 }
 
 static void
@@ -173,12 +141,14 @@ note_replica(struct ui_serving *serving, const struct ui_data *data,
 	struct model_summary *served = get_model(serving, row->name);
 	enum replica_state state;
 
-	serving->statuses[slot] = (uint8_t)replica_get_status(replica);
+	serving->verdicts[slot] = verdict_of(replica);
 	if (served == NULL)
 		return;
 	state = serving_replica(data, row);
 	served->replicas[state]++;
 	served->expected++;
+	served->fails_by_log |= verdict_find_obstacle(verdict_of(replica),
+	    FOR_SCREEN) == VERDICT_FAILING_BY_LOG;
 	served->used |= row->state != DROVER_MODEL_STATE_STORED;
 	/* Prefer a failing replica to one that was drained. */
 	if (state < REPLICA_PULLING)
@@ -189,10 +159,11 @@ note_replica(struct ui_serving *serving, const struct ui_data *data,
 		return;
 	served->replica_count++;
 	served->copy = slot;
-	served->mute += is_silent(replica->backend);
+	served->mute += (verdict_of(replica) &
+	    (VERDICT_SILENT | VERDICT_DOWN)) != 0;
 }
 
-/* Only the statuses are kept, because they need much less memory. */
+/* Only the verdicts are kept, because they need much less memory. */
 static void
 note_replicas(struct ui_serving *serving, const struct ui_data *data)
 {
@@ -205,13 +176,18 @@ note_replicas(struct ui_serving *serving, const struct ui_data *data)
 	struct model_summary *served;
 	size_t i;
 
-	free(serving->statuses);
-	serving->status_count = 0;
-	serving->statuses = calloc(source.models.count + 1, sizeof(uint8_t));
-	if (serving->statuses == NULL ||
+	free(serving->verdicts);
+	serving->verdict_count = 0;
+	serving->verdicts = calloc(source.models.count + 1, sizeof(uint32_t));
+	if (serving->verdicts == NULL ||
 	    replica_index_build(&index, &source) != 0)
 		return;
-	serving->status_count = source.models.count;
+	serving->verdict_count = source.models.count;
+	verdict_judge(&index, &(struct verdict_source){
+	    .routes = describe_table(data, DROVER_TABLE_ROUTE),
+	    .offloads = describe_table(data, DROVER_TABLE_OFFLOAD),
+	    .faults = describe_table(data, DROVER_TABLE_FAULT),
+	    .get_row = get_used_row, .format_target = target_in_segment });
 	for (i = 0; i < index.entry_count; i++)
 		note_replica(serving, data, &index.entries[i]);
 	replica_index_free(&index);
@@ -315,8 +291,6 @@ note_routes(struct ui_serving *serving, const struct ui_data *data)
 	struct model_summary *served;
 	uint64_t key;
 
-	(void)lookup_begin(&serving->blocked,
-	    data->table[DROVER_TABLE_ROUTE].slots);
 	(void)lookup_begin(&serving->routed,
 	    data->table[DROVER_TABLE_ROUTE].slots);
 	ROW_EACH(row, data, route) {
@@ -324,10 +298,6 @@ note_routes(struct ui_serving *serving, const struct ui_data *data)
 		if (served == NULL)
 			continue;
 		key = serving_key(row->model, row->node, row->backend);
-		if (row->breaker == DROVER_BREAKER_OPEN ||
-		    row->health == DROVER_HEALTH_HUNG)
-			lookup_put(&serving->blocked, key, data_slot(data,
-			    DROVER_TABLE_ROUTE, row));
 		lookup_put(&serving->routed, key,
 		    data_slot(data, DROVER_TABLE_ROUTE, row));
 		add_route(served, row);
@@ -556,7 +526,6 @@ serving_note(struct ui_serving *serving, const struct ui_data *data)
 	    data->table[DROVER_TABLE_FAULT].slots +
 	    data->table[DROVER_TABLE_QUEUE].slots) != 0)
 		return;
-	serving_index_faults(serving, data);
 	note_routes(serving, data);
 	note_replicas(serving, data);
 	note_gpu_use(serving, data);
@@ -565,7 +534,6 @@ serving_note(struct ui_serving *serving, const struct ui_data *data)
 	combine_latencies(serving, data);
 	note_wanted(serving, data);
 	serving_note_use(serving, data);
-	serving_mark_failing(serving, data);
 	serving_note_faults(serving, data);
 	note_totals(serving);
 	note_keys(serving, data);
@@ -577,11 +545,10 @@ serving_release(struct ui_serving *serving)
 {
 	free(serving->models);
 	free(serving->keys);
-	free(serving->statuses);
+	free(serving->verdicts);
 	lookup_release(&serving->by_name);
 	lookup_release(&serving->by_key);
 	lookup_release(&serving->away);
-	lookup_release(&serving->blocked);
 	lookup_release(&serving->faulted);
 	lookup_release(&serving->offloads);
 	lookup_release(&serving->loaded);

@@ -15,6 +15,7 @@
 #include "data/residence.h"
 #include "replica/fit.h"
 #include "replica/model_name.h"
+#include "replica/verdict.h"
 #include "text/gpu_use.h"
 
 /*
@@ -109,6 +110,7 @@ struct model_summary {
 	double		wanted;		/* set by "model want" */
 	/* A confirmed fault says that requests for the model fail. */
 	bool		has_failure_fault;
+	bool		fails_by_log;	/* a replica does, without proof */
 	bool		used;		/* it is loaded or has been requested */
 	bool		peered;		/* a peer cluster can serve it */
 	uint32_t	broken;		/* slot of an unusable replica */
@@ -174,11 +176,10 @@ struct ui_serving {
 	struct lookup	 by_key;	/* index into keys */
 	struct lookup	 away;		/* nodes that are down */
 	uint32_t	 away_count;
-	/* The enum replica_status of each slot in the model table. */
-	uint8_t		*statuses;
-	size_t		 status_count;
-	struct lookup	 blocked;	/* slots of routes that are failing */
-	struct lookup	 faulted;	/* see serving_index_faults() */
+	/* The verdict on each slot in the model table. */
+	uint32_t	*verdicts;
+	size_t		 verdict_count;
+	struct lookup	 faulted;	/* see serving_backend_fails() */
 	struct lookup	 offloads;	/* slots in the offload table */
 	struct lookup	 loaded;	/* slots of the loaded replicas */
 	struct lookup	 routed;	/* slots in the route table */
@@ -222,6 +223,8 @@ double	served_mask(const struct model_summary *served, enum unseen figure,
 /* Return the percentage of requests that fail, or NaN if it is unknown. */
 double	served_error_percent(const struct model_summary *served);
 double	error_percent(double errors, double requests);
+uint32_t serving_verdict(const struct ui_data *data,
+	    const struct drover_model_row *replica);
 enum replica_state serving_replica(const struct ui_data *data,
 	    const struct drover_model_row *replica);
 /* Return where a model runs on a backend.  The share is NaN if unknown. */
@@ -269,26 +272,16 @@ double	key_use_share(const struct key_use *use,
 	    const struct drover_key_row *key);
 
 /*
- * serving_failure.c: Keeps the figures from contradicting a fault.  The routers
+ * serving_fault.c: Keeps the figures from contradicting a fault.  The routers
  * do not see canaries, and their rates cover ten seconds.
  */
 
-/* Index the faults that say that requests fail, for the functions below. */
-void	serving_index_faults(struct ui_serving *serving,
-	    const struct ui_data *data);
-/* Return the fault that says that a replica cannot serve, or NULL. */
-const struct drover_fault_row *serving_replica_fault(const struct ui_data *data,
-	    const struct drover_model_row *replica);
 /* Return true if a fault says that a backend, or a model on it, is failing. */
 bool	serving_backend_fails(const struct ui_serving *serving,
 	    const struct drover_backend_row *backend);
-/* Set each model's has_failure_fault.  This is a step of serving_note(). */
-void	serving_mark_failing(struct ui_serving *serving,
-	    const struct ui_data *data);
-
 /* Return true for a fault that is open or under repair, and not silenced. */
 bool	fault_is_confirmed(const struct drover_fault_row *fault);
-/* Set each model's fault_severity.  This is a step of serving_note(). */
+/* Set fault_severity and has_failure_fault, as a step of serving_note(). */
 void	serving_note_faults(struct ui_serving *serving,
 	    const struct ui_data *data);
 /* Return true if the fault is already shown as a model's outage. */

@@ -1,10 +1,11 @@
-/* Match the faults that report outages with the models that they affect. */
+/* Match the faults that report outages and failures with their models. */
 #include <string.h>
 
 #include "data/serving.h"
 #include "data/ui_data.h"
 #include "lib/util.h"
 #include "rules/target.h"
+#include "shm/finding_table.h"
 #include "traits.h"
 
 bool
@@ -46,11 +47,74 @@ assign_by_target(struct ui_serving *serving, const struct ui_data *data,
 	}
 }
 
+/* Mark a model, and return it, or NULL if it is unknown. */
+static struct model_summary *
+mark_model(struct ui_serving *serving, const char *name)
+{
+	const struct model_summary *found = serving_find(serving, name);
+
+	if (found == NULL)
+		return NULL;
+	serving->models[found - serving->models].has_failure_fault = true;
+	return &serving->models[found - serving->models];
+}
+
+static void
+note_failure(struct ui_serving *serving, const struct ui_data *data,
+    const struct drover_fault_row *fault)
+{
+	const char *named = fault->severity < DROVER_SEVERITY_MAJOR ? NULL :
+	    finding_get_backend(fault->device);
+	const char *target = named != NULL ? named : fault->target;
+	uint32_t reasons = verdict_of_class(fault->class) &
+	    (VERDICT_FAILING | VERDICT_EMPTY | VERDICT_GARBLED);
+	struct model_summary *served;
+	char backend[TARGET_BYTES];
+
+	serving->total.has_failure_fault = true;
+	mark_model(serving, fault->device);
+	lookup_put(&serving->faulted, serving_key("", target, ""), 0);
+	ROW_EACH(row, data, model) {
+		if (fault->node[0] != '\0' &&
+		    strcmp(row->node, fault->node) != 0)
+			continue;
+		target_in_segment(backend, row->node, row->backend);
+		served = strcmp(backend, target) != 0 ? NULL :
+		    mark_model(serving, row->name);
+		/* The outage must not look more severe than its fault. */
+		if (served != NULL && served_is_unavailable(served) &&
+		    (serving_verdict(data, row) & reasons))
+			served->fault_severity = MAX(served->fault_severity,
+			    fault->severity);
+	}
+}
+
+bool
+serving_backend_fails(const struct ui_serving *serving,
+    const struct drover_backend_row *backend)
+{
+	char target[TARGET_BYTES];
+
+	if (!serving->total.has_failure_fault)
+		return false;
+	target_in_segment(target, backend->node, backend->name);
+	return lookup_find(&serving->faulted, serving_key("", target, "")) !=
+	    LOOKUP_NONE;
+}
+
 void
 serving_note_faults(struct ui_serving *serving, const struct ui_data *data)
 {
 	(void)lookup_begin(&serving->covered,
 	    data->table[DROVER_TABLE_FAULT].slots);
+	(void)lookup_begin(&serving->faulted,
+	    data->table[DROVER_TABLE_FAULT].slots);
+	/* While a repair is being verified, requests may already succeed. */
+	ROW_EACH(fault, data, fault)
+		if (fault_is_confirmed(fault) &&
+		    fault->state != DROVER_FAULT_STATE_VERIFYING &&
+		    traits_class_has(fault->class, CLASS_FAILS_REQUESTS))
+			note_failure(serving, data, fault);
 	ROW_EACH(fault, data, fault) {
 		if (!fault_is_confirmed(fault) ||
 		    !traits_class_has(fault->class, CLASS_OUTAGE))

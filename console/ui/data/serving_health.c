@@ -70,7 +70,8 @@ served_severity(const struct model_summary *served)
 
 	if (served->fault_severity > DROVER_SEVERITY_INFO)
 		return served->fault_severity;
-	if (unavailable && (served->errors > 0 || served->waiting > 0))
+	if (unavailable && !served->fails_by_log &&
+	    (served->errors > 0 || served->waiting > 0))
 		return ALARM_SEVERITY(NO_REPLICA);
 	if (share >= ERRORS_MAJOR)
 		return DROVER_SEVERITY_MAJOR;

@@ -129,7 +129,7 @@ collect_evidence(void *context, const char *target, const char *model,
 	const struct core_services *core = healing->core;
 	const struct evidence_source source = { core->faults,
 		core->backends->statuses, core->backends->published,
-		healing->healer.rows.routes, core->name };
+		&healing->healer.rows, core->name };
 
 	evidence_collect(evidence, &source, target, model);
 }
@@ -261,7 +261,9 @@ start_healer(struct healing *healing)
 		.nodes = CORE_TABLE(core, NODE),
 		.backends = CORE_TABLE(core, BACKEND),
 		.models = CORE_TABLE(core, MODEL),
-		.routes = CORE_TABLE(core, ROUTE) };
+		.routes = CORE_TABLE(core, ROUTE),
+		.offloads = CORE_TABLE(core, OFFLOAD),
+		.faults = CORE_TABLE(core, FAULT) };
 	healing->availability.transfers = CORE_TABLE(core, TRANSFER);
 	healing->availability.stops = healer->pager.stops = &healing->stops;
 	healing->stops.faults = CORE_TABLE(core, FAULT);

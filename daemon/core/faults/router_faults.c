@@ -111,15 +111,8 @@ replica_has_fault(const struct router_faults_view *view, const char *node,
 static bool
 is_in_service(const struct replica_entry *replica)
 {
-	switch (replica_get_status(replica)) {
-	case REPLICA_STATUS_NODE_DRAINED:
-	case REPLICA_STATUS_NODE_DOWN:
-	case REPLICA_STATUS_BACKEND_DOWN:
-	case REPLICA_STATUS_UNKNOWN:
-		return false;
-	default:
-		return !replica->backend->row->quarantined;
-	}
+	return !(verdict_of(replica) & (VERDICT_INTENDED | VERDICT_NODE_DOWN |
+	    VERDICT_DOWN | VERDICT_UNPOLLED));
 }
 
 /* A fault of one replica does not explain why the others fail too. */
@@ -328,8 +321,10 @@ router_faults_confirm(struct router_faults *state, struct faults *faults,
 			}
 			/* A healthy node never needs the index. */
 			if (index.entries == NULL)
-				(void)service_index_rows(&index, view->nodes,
-				    view->backends, view->models);
+				(void)service_index_rows(&index,
+				    &(struct serving){ .nodes = view->nodes,
+				    .backends = view->backends,
+				    .models = view->models });
 			if (is_explained(view, &index, row) ||
 			    (row->class == FAULT_REQUESTS_REJECTED &&
 			    lists_outage(list, row->device)))

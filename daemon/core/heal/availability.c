@@ -30,7 +30,7 @@
  */
 enum reason {
 	REASON_NONE,
-	REASON_FAILING,		/* already reported as model.failing */
+	REASON_FAILING,		/* another fault reports it */
 	REASON_DRAINED,
 	REASON_QUARANTINED,
 	REASON_CRASHED,
@@ -52,13 +52,6 @@ struct outage {
 	const char	*target;	/* the failed node or backend */
 };
 
-/* The state of a backend, by its index in the service. */
-struct backend_outage {
-	struct outage	whole;
-	bool		some_failing;	/* only some of its models fail */
-	bool		some_hung;
-};
-
 struct lost_model {
 	const char	*name;
 	bool		 stored; /* the model was not loaded on that replica */
@@ -72,7 +65,6 @@ struct replica_search {
 	const struct service		*service;
 	const struct cluster_state	*state;
 	const struct stops		*stops;
-	struct backend_outage		*backends;
 	struct lost_model		*lost;
 	size_t				 count;
 };
@@ -85,149 +77,66 @@ is_open(const struct row_fault *fault)
 	    fault->end_ms == 0;
 }
 
-static enum reason
-reason_of_fault(const struct row_fault *fault)
-{
-	if (!is_open(fault))
-		return REASON_NONE;
-	switch (fault->class) {
-	case FAULT_BACKEND_STUCK:
-		return REASON_HUNG;
-	case FAULT_BACKEND_CRASH:
-		return REASON_CRASHED;
-	case FAULT_MODEL_FAILING:
-		return REASON_FAILING;
-	default:
-		return REASON_NONE;
-	}
-}
-
 /* A node that is shut down while it is drained is out of service on purpose. */
 static struct outage
-node_outage(const struct service_node *node)
+find_node_outage(const struct service_node *node)
 {
 	struct outage outage = { REASON_NONE, NULL, NULL };
 
 	if (node == NULL)
 		return outage;
 	outage.node = outage.target = node->row->name;
-	if (node->drained)
+	if (node->verdict & VERDICT_DRAINED)
 		outage.reason = REASON_DRAINED;
-	else if (node->row->state == DROVER_NODE_STATE_DOWN)
+	else if (node->verdict & VERDICT_NODE_DOWN)
 		outage.reason = REASON_NODE_DOWN;
-	else if (node->row->state == DROVER_NODE_STATE_QUARANTINE)
+	else if (node->verdict & VERDICT_NODE_QUARANTINED)
 		outage.reason = REASON_QUARANTINED;
 	return outage;
 }
 
-/* A drain stops only the router's requests, and a user may send none. */
-static bool
-serves_despite_drain(const struct replica_search *search,
-    const struct service_backend *backend)
+static enum reason
+find_reason(const struct replica_entry *replica)
 {
-	return (backend->healthy ||
-	    backend->row->state == DROVER_BACKEND_STATE_LOADING) &&
-	    stops_get_kind(search->stops, backend->row->node) != STOP_HARMFUL;
+	uint32_t verdict = verdict_of(replica);
+
+	/* Requests wait for a planned restart, so its models are not lost. */
+	if (replica->backend->row->restarting)
+		verdict &= ~(VERDICT_DOWN | VERDICT_ERROR |
+		    VERDICT_QUARANTINED);
+	if ((verdict & VERDICT_STUCK) || ((verdict & VERDICT_HUNG) &&
+	    (verdict_of_backend(replica->backend) & VERDICT_STUCK) &&
+	    replica->row->state != DROVER_MODEL_STATE_STORED))
+		return REASON_HUNG;
+	if (verdict & (VERDICT_DOWN | VERDICT_ERROR | VERDICT_CRASHED))
+		return REASON_CRASHED;
+	if (verdict & VERDICT_QUARANTINED)
+		return REASON_QUARANTINED;
+	return verdict & VERDICT_FAILS ? REASON_FAILING : REASON_NONE;
 }
 
+/* Determine why a replica is unusable, and whose outage that is. */
 static struct outage
-backend_outage(const struct replica_search *search,
-    const struct service_backend *backend)
+find_outage(const struct replica_search *search,
+    const struct service_backend *backend, const struct replica_entry *replica)
 {
-	const struct service *service = search->service;
-	const struct drover_backend_row *row = backend->row;
-	struct outage outage = node_outage(backend->node);
-	const char *members = row->spread;
+	struct outage outage = find_node_outage(backend->node);
+	const char *members = backend->row->spread;
 	char name[GROUP_NAME_BYTES];
 
+	/* A drain stops only routed requests, and a user may send none. */
 	if (outage.reason == REASON_DRAINED &&
-	    serves_despite_drain(search, backend))
+	    verdict_allows(verdict_of_backend(backend->indexed) &
+	    ~(VERDICT_OF_NODE | VERDICT_STARTING), FOR_WEIGHT) &&
+	    stops_get_kind(search->stops, backend->row->node) != STOP_HARMFUL)
 		outage.reason = REASON_NONE;
 	while (outage.reason == REASON_NONE && members[0] != '\0' &&
 	    group_next(&members, name))
-		outage = node_outage(service_node(service, name));
+		outage = find_node_outage(service_node(search->service, name));
 	if (outage.reason != REASON_NONE)
 		return outage;
-	outage.node = row->node;
-	outage.target = backend->target;
-	/* Requests wait for a planned restart, so its models are not lost. */
-	if (row->restarting)
-		return outage;
-	if (row->state == DROVER_BACKEND_STATE_DOWN ||
-	    row->state == DROVER_BACKEND_STATE_ERROR)
-		outage.reason = REASON_CRASHED;
-	else if (row->quarantined)
-		outage.reason = REASON_QUARANTINED;
-	return outage;
-}
-
-static void
-worsen(struct outage *outage, const struct service_backend *backend,
-    enum reason reason)
-{
-	/* If the whole node is out of service, keep that as the reason. */
-	if (outage->target == backend->target && outage->reason < reason)
-		outage->reason = reason;
-}
-
-/* Determine each backend's state.  Returns true if any has a problem. */
-static bool
-check_backends(struct replica_search *search)
-{
-	const struct service *service = search->service;
-	const struct service_backend *backend;
-	const struct row_fault *fault;
-	struct backend_outage *one;
-	bool any = false;
-	size_t i;
-
-	for (i = 0; i < service->backend_count; i++) {
-		search->backends[i].whole = backend_outage(search,
-		    &service->backends[i]);
-		any |= search->backends[i].whole.reason != REASON_NONE;
-	}
-	STATE_EACH(fault, search->state, FAULT) {
-		backend = reason_of_fault(fault) == REASON_NONE ? NULL :
-		    service_backend(service, fault->target);
-		if (backend == NULL)
-			continue;
-		one = &search->backends[backend - service->backends];
-		if (fault->class == FAULT_MODEL_FAILING)
-			one->some_failing = true;
-		else if (fault->class == FAULT_BACKEND_STUCK &&
-		    backend->partly_hung)
-			one->some_hung = true;
-		else
-			worsen(&one->whole, backend, reason_of_fault(fault));
-		any = true;
-	}
-	return any;
-}
-
-/*
- * Determine why a replica is unusable, if it is.  Returns false if its backend
- * is unknown.
- */
-static bool
-check_replica(const struct replica_search *search,
-    const struct replica_entry *entry, struct outage *outage)
-{
-	const struct service_backend *backend = service_backend_of(
-	    search->service, entry);
-	const struct drover_model_row *replica = entry->row;
-	const struct backend_outage *one;
-
-	if (backend == NULL)
-		return false;
-	one = &search->backends[backend - search->service->backends];
-	*outage = one->whole;
-	if (one->some_hung && replica->state != DROVER_MODEL_STATE_STORED &&
-	    !service_replica_works(search->service, backend, replica->name))
-		worsen(outage, backend, REASON_HUNG);
-	if (one->some_failing &&
-	    service_replica_fails(search->state, backend, replica->name))
-		worsen(outage, backend, REASON_FAILING);
-	return true;
+	return (struct outage){ find_reason(replica), backend->row->node,
+		backend->target };
 }
 
 static int
@@ -282,12 +191,16 @@ static void
 check_model(struct replica_search *search, const struct replica_list *model)
 {
 	struct lost_model *lost = &search->lost[search->count];
+	const struct service_backend *backend;
 	struct outage outage;
 	size_t i, count = 0;
 
 	REPLICA_EACH_FROM(replica, model->first) {
-		if (!check_replica(search, replica, &outage) ||
-		    outage.reason == REASON_FAILING)
+		backend = service_backend_of(search->service, replica);
+		if (backend == NULL)
+			continue;
+		outage = find_outage(search, backend, replica);
+		if (outage.reason == REASON_FAILING)
 			continue;
 		if (outage.reason == REASON_NONE)
 			return;
@@ -468,26 +381,17 @@ availability_find(struct availability *availability,
 
 	availability->count = 0;
 	availability->valid = false;
-	search.backends = calloc(service->backend_count + 1,
-	    sizeof(*search.backends));
-	if (search.backends == NULL || !service->made)
-		goto out;
-	if (check_backends(&search)) {
-		search.lost = calloc(index->entry_count + 1,
-		    sizeof(*search.lost));
-		if (search.lost == NULL)
-			goto out;
-		for (i = 0; i < index->model_count; i++)
-			check_model(&search, &index->models[i]);
-		report_lost(availability, &search, now_ms);
-	}
+	if (!service->made || (search.lost = calloc(index->entry_count + 1,
+	    sizeof(*search.lost))) == NULL)
+		return;
+	for (i = 0; i < index->model_count; i++)
+		check_model(&search, &index->models[i]);
+	report_lost(availability, &search, now_ms);
 	keep_unverifiable(availability, &search, now_ms);
 	keep_starts(availability);
 	availability->valid = availability_find_mismatches(availability,
 	    service, now_ms) == 0;
 	find_idle_nodes(availability, &search, now_ms);
-out:
-	free(search.backends);
 	free(search.lost);
 }
 

@@ -1,27 +1,27 @@
 #include "core/heal/step_route.h"
 
-#include <math.h>
 #include <string.h>
 
 #include <drover/rows.h>
 
+#include "core/serving/service.h"
 #include "rules/target.h"
 
-/* Count a backend's routed requests, excluding those for hung models. */
-static double
-count_healthy_requests(const struct evidence_source *source,
-    const char *backend)
+/* If only some models are hung, requests for the others still count. */
+static void
+omit_hung_requests(struct precondition_evidence *evidence,
+    const struct evidence_source *source)
 {
-	const struct drover_route_row *route;
-	double count = 0;
+	struct replica_index index = { .entries = NULL };
+	const struct replica_backend *backend;
 
-	TABLE_IMAGE_EACH(route, source->routes)
-		if (strcmp(route->node, source->node) == 0 &&
-		    strcmp(route->backend, backend) == 0 &&
-		    !faults_model_is_hung(source->faults, backend,
-		    route->model))
-			count += fmax(route->in_flight, 0);
-	return count;
+	(void)service_index_rows(&index, source->rows);
+	backend = replica_index_backend(&index, source->node,
+	    evidence->backend);
+	if (backend != NULL)
+		evidence->in_flight = service_count_awaited(backend,
+		    source->rows->routes, "", true);
+	replica_index_free(&index);
 }
 
 void
@@ -55,7 +55,8 @@ evidence_collect(struct precondition_evidence *evidence,
 	    evidence->doubt, sizeof(evidence->doubt)))
 		return;
 	evidence->proven = true;
-	/* If only one model is hung, requests for the others still count. */
-	evidence->in_flight = down ? 0 :
-	    count_healthy_requests(source, evidence->backend);
+	if (down || faults_model_is_hung(source->faults, evidence->backend, ""))
+		evidence->in_flight = 0;
+	else
+		omit_hung_requests(evidence, source);
 }

@@ -42,8 +42,8 @@ healer_find_offer(const struct service *service, const char *avoided,
 		if (backend == NULL || strcmp(copy->node, avoided) == 0 ||
 		    strcmp(backend->target, avoided) == 0)
 			continue;
-		if (!backend->healthy ||
-		    backend->node == NULL || !backend->node->in_service ||
+		if (service_ready_slots(backend) == 0 ||
+		    !verdict_allows(verdict_of(replica), FOR_PLACEMENT) ||
 		    (copy->state != DROVER_MODEL_STATE_LOADED &&
 		    !can_load(backend, copy->name)))
 			continue;

@@ -75,44 +75,55 @@ is_in_scope(const struct impact_scope *scope,
 }
 
 /*
- * Return true if the backend has capacity to lose.  One that is down, hung or
- * drained has none, so it can be repaired even if it holds the last replica.
- * When a whole node is affected, loading backends and suspect nodes still
- * count, because those states are brief compared with a drain.
- */
-static bool
-has_something_to_lose(const struct impact_scope *scope,
-    const struct service_backend *backend)
-{
-	if (scope->node == NULL)
-		return service_ready_slots(backend) > 0;
-	if (backend->drained || (backend->node != NULL &&
-	    (backend->node->drained ||
-	    backend->node->row->state == DROVER_NODE_STATE_DOWN)))
-		return false;
-	return backend->healthy ||
-	    backend->row->state == DROVER_BACKEND_STATE_LOADING;
-}
-
-/*
- * When a whole node goes out of service, replicas that are only stored on disk
- * count too, as for an operator's drain.
+ * A replica that does not work is no loss, so it can be repaired even if it is
+ * the last.  When a whole node goes out of service, replicas that are only
+ * stored on disk count too, as for an operator's drain.
  */
 static bool
 is_affected(const struct impact_scope *scope,
-    const struct drover_model_row *replica)
+    const struct replica_entry *replica)
 {
 	if (scope->model != NULL &&
-	    !model_name_same(replica->name, scope->model))
+	    !model_name_same(replica->row->name, scope->model))
 		return false;
-	return replica->state == DROVER_MODEL_STATE_LOADED ||
-	    replica->state == DROVER_MODEL_STATE_LOADING ||
-	    (replica->state == DROVER_MODEL_STATE_STORED &&
-	    (scope->node != NULL || scope->lasting));
+	if (scope->node != NULL)
+		return verdict_allows(verdict_of(replica), FOR_DRAIN_LOSS);
+	return verdict_allows(verdict_of(replica), FOR_LOSS) &&
+	    (replica->row->state != DROVER_MODEL_STATE_STORED ||
+	    scope->lasting);
 }
 
-/* Find or append the entry for a model.  Returns NULL if out of memory. */
-static struct impact_model *
+/* Count the slots that a model has and loses, and find a survivor. */
+static void
+count_slots(struct impact_model *model, const struct impact_scope *scope)
+{
+	const struct service_backend *backend;
+	bool is_taken;
+
+	REPLICA_EACH_OF_MODEL(replica, &scope->service->replicas, model->name) {
+		backend = service_backend_of(scope->service, replica);
+		is_taken = backend != NULL && is_in_scope(scope, backend);
+		if (backend == NULL || !verdict_allows(verdict_of(replica),
+		    is_taken ? FOR_LOSS : FOR_SURVIVOR))
+			continue;
+		model->unavailable &= is_taken;
+		if (replica->row->state != DROVER_MODEL_STATE_LOADED)
+			continue;
+		model->ready += backend->slots;
+		model->lost += is_taken ? backend->slots : 0;
+	}
+}
+
+/* The other models of a server must not keep it hung, or its output bad. */
+static bool
+is_repair(const struct impact_scope *scope)
+{
+	return scope->node == NULL && scope->model == NULL &&
+	    (verdict_of_backend(scope->backend->indexed) & VERDICT_BROKEN);
+}
+
+/* Add the entry for a model, unless it has one.  Returns 0 or -ENOMEM. */
+static int
 add_model(struct impact *impact, const struct impact_scope *scope,
     const char *name)
 {
@@ -122,17 +133,18 @@ add_model(struct impact *impact, const struct impact_scope *scope,
 
 	for (i = 0; i < impact->count; i++)
 		if (model_name_same(impact->models[i].name, name))
-			return &impact->models[i];
+			return 0;
 	models = reallocarray(impact->models, i + 1, sizeof(*models));
 	if (models == NULL)
-		return NULL;
+		return -ENOMEM;
 	impact->models = models;
 	impact->count++;
 	total = service_total(scope->service, name);
 	/* An unloaded model stays on disk and is loaded again on demand. */
-	models[i] = (struct impact_model){ .name = name, .ready = total.ready,
+	models[i] = (struct impact_model){ .name = name,
 		.needed = impact_slots_needed(total.desired),
 		.unavailable = scope->model == NULL };
+	count_slots(&models[i], scope);
 	/* As for an operator's drain, one remaining replica is enough. */
 	if (scope->node != NULL) {
 		models[i].needed = 1;
@@ -145,26 +157,19 @@ add_model(struct impact *impact, const struct impact_scope *scope,
 	if (scope->approved_restart)
 		models[i].needed = MIN(models[i].needed,
 		    MAX(total.desired - scope->backend->slots, 0));
-	if (scope->attended)
+	if (scope->attended || is_repair(scope))
 		models[i].needed = 0;
-	return &models[i];
+	return 0;
 }
 
 static int
 add_backend(struct impact *impact, const struct impact_scope *scope,
     const struct service_backend *backend)
 {
-	struct impact_model *model;
-
-	REPLICA_EACH_ON_BACKEND(replica, backend->indexed) {
-		if (!is_affected(scope, replica->row))
-			continue;
-		model = add_model(impact, scope, replica->row->name);
-		if (model == NULL)
+	REPLICA_EACH_ON_BACKEND(replica, backend->indexed)
+		if (is_affected(scope, replica) &&
+		    add_model(impact, scope, replica->row->name) != 0)
 			return -ENOMEM;
-		if (replica->row->state == DROVER_MODEL_STATE_LOADED)
-			model->lost += service_ready_slots(backend);
-	}
 	return 0;
 }
 
@@ -174,33 +179,6 @@ compare_names(const void *left, const void *right)
 	const struct impact_model *a = left, *b = right;
 
 	return model_name_compare(a->name, b->name);
-}
-
-/*
- * Return true if the model keeps a usable replica outside the scope.  When a
- * whole node is affected, a failing replica cannot replace a working one.  In
- * other plans it can, or two backends could block each other's restart.
- */
-static bool
-has_other_replica(const struct impact_scope *scope, const char *model)
-{
-	const struct service_backend *backend;
-	bool loses_working = false, keeps_failing = false, fails;
-
-	REPLICA_EACH_OF_MODEL(replica, &scope->service->replicas, model) {
-		backend = serving_lasting_backend(scope->service, replica);
-		if (backend == NULL || !backend->healthy)
-			continue;
-		fails = scope->node != NULL && service_replica_fails(
-		    scope->state, backend, replica->row->name);
-		if (is_in_scope(scope, backend))
-			loses_working |= !fails;
-		else if (fails)
-			keeps_failing = true;
-		else
-			return true;
-	}
-	return keeps_failing && !loses_working;
 }
 
 static int64_t
@@ -229,15 +207,12 @@ compare_harm(const void *left, const void *right)
 
 /* Drop the models that lose nothing, and sort the others. */
 static void
-rank_models(struct impact *impact, const struct impact_scope *scope)
+rank_models(struct impact *impact)
 {
 	size_t i, kept = 0;
 
 	if (impact->models == NULL)
 		return;
-	for (i = 0; i < impact->count; i++)
-		if (has_other_replica(scope, impact->models[i].name))
-			impact->models[i].unavailable = false;
 	for (i = 0; i < impact->count; i++)
 		if (impact->models[i].unavailable || impact->models[i].lost > 0)
 			impact->models[kept++] = impact->models[i];
@@ -260,13 +235,12 @@ impact_measure(struct impact *impact, const struct healer *healer,
 	for (i = 0; i < scope.service->backend_count; i++) {
 		backend = &scope.service->backends[i];
 		if (is_in_scope(&scope, backend) &&
-		    has_something_to_lose(&scope, backend) &&
 		    add_backend(impact, &scope, backend) != 0) {
 			impact_free(impact);
 			return -ENOMEM;
 		}
 	}
-	rank_models(impact, &scope);
+	rank_models(impact);
 	if (hooks->amend_impact != NULL)
 		hooks->amend_impact(impact, healer, state, plan);
 	return 0;
@@ -313,7 +287,7 @@ impact_measure_rollback(struct impact *impact, const struct healer *healer,
 			return -ENODATA;
 		}
 		if (scope.backend == NULL ||
-		    !has_something_to_lose(&scope, scope.backend))
+		    service_ready_slots(scope.backend) == 0)
 			continue;
 		slots += service_ready_slots(scope.backend);
 		if (add_backend(impact, &scope, scope.backend) != 0) {
@@ -321,7 +295,7 @@ impact_measure_rollback(struct impact *impact, const struct healer *healer,
 			return -ENOMEM;
 		}
 	}
-	rank_models(impact, &scope);
+	rank_models(impact);
 	return slots;
 }
 
@@ -418,7 +392,7 @@ impact_describe(const struct impact *impact, const struct healer *healer,
 /* Add the requests that an operator's restart would wait for. */
 static json_t *
 add_requests(json_t *preview, const struct service *service,
-    const struct row_plan *plan)
+    const struct table_image *routes, const struct row_plan *plan)
 {
 	const struct service_backend *backend = service_backend(service,
 	    plan->target);
@@ -427,7 +401,8 @@ add_requests(json_t *preview, const struct service *service,
 	if (!plan_is_asked(plan) || backend == NULL ||
 	    !strategy_has(plan->strategy, TRAIT_INSISTS))
 		return preview;
-	count = backend->row->in_flight;
+	count = isnan(backend->row->in_flight) ? NAN :
+	    service_count_awaited(backend->indexed, routes, "", true);
 	(void)json_object_set_new(preview, "requests", isnan(count) ?
 	    json_null() : json_integer((json_int_t)count));
 	(void)json_object_set_new(preview, "requests_text", isnan(count) ?
@@ -487,5 +462,6 @@ impact_preview(const struct healer *healer, const struct cluster_state *state,
 	impact_free(&impact);
 	return add_requests(json_pack("{s:s, s:o, s:b}", "text", text, "models",
 	    models, "other_effects", hooks_get(plan->strategy)->describe !=
-	    NULL), healer_get_service(healer, state), plan);
+	    NULL), healer_get_service(healer, state), healer->rows.routes,
+	    plan);
 }

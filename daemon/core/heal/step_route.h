@@ -106,7 +106,7 @@ struct evidence_source {
 	const struct faults		*faults;	/* may be NULL */
 	const struct backend_status	*backends;
 	size_t				 backend_count;
-	const struct table_image	*routes;
+	const struct serving		*rows;
 	const char			*node;
 };
 

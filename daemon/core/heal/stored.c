@@ -9,7 +9,6 @@
 #include "core/heal/healer_parts.h"
 #include "core/heal/hooks.h"
 #include "core/serving/copies.h"
-#include "core/serving/serving.h"
 #include "core/serving/service.h"
 #include "lib/str.h"
 #include "lib/util.h"
@@ -41,14 +40,6 @@ has_twin(const struct cluster_state *state, const struct row_plan *plan,
 	return false;
 }
 
-static bool
-is_damaged(const struct cluster_state *state, const char *target,
-    const struct drover_model_row *replica)
-{
-	return state_fault_of(state, FAULT_MODEL_DAMAGED, target,
-	    replica->name) != NULL;
-}
-
 struct stored_loss
 stored_measure(const struct healer *healer, const struct cluster_state *state,
     const struct row_plan *plan)
@@ -57,7 +48,6 @@ stored_measure(const struct healer *healer, const struct cluster_state *state,
 	const struct service *service = healer_get_service(healer, state);
 	struct stored_loss loss = {
 		.wanted = copies_target(healer->config, plan->device) };
-	const struct service_backend *backend;
 	const struct drover_model_row *row;
 	const struct drover_queue_row *queue;
 	char target[TARGET_BYTES];
@@ -69,12 +59,9 @@ stored_measure(const struct healer *healer, const struct cluster_state *state,
 		row = replica->row;
 		loss.used |= row->state != DROVER_MODEL_STATE_STORED;
 		target_of_backend(target, row->node, row->backend);
-		backend = serving_lasting_backend(service, replica);
 		if (strcmp(target, plan->target) == 0)
 			loss.bytes = row->size;
-		else if (backend != NULL && backend->healthy &&
-		    !is_damaged(state, target, row) &&
-		    !service_replica_fails(state, backend, row->name) &&
+		else if (verdict_allows(verdict_of(replica), FOR_SURVIVOR) &&
 		    !has_twin(state, plan, target))
 			loss.remaining++;
 	}
@@ -131,7 +118,7 @@ lacks_source(const struct healer *healer, const struct cluster_state *state,
 		    backend->node->row->state != DROVER_NODE_STATE_UP ||
 		    backend->row->state != DROVER_BACKEND_STATE_UP)
 			continue;
-		if (!is_damaged(state, backend->target, replica->row))
+		if (!(verdict_of(replica) & VERDICT_DAMAGED))
 			return false;
 	}
 	return true;

@@ -71,17 +71,11 @@ has_fault(const struct cluster_state *shared,
 
 /* Include suspected faults, because they stay suspected while a plan acts. */
 static bool
-is_broken(const struct cluster_state *shared,
-    const struct service_backend *backend)
+is_broken(const struct service_backend *backend)
 {
-	static const enum fault_class classes[] = { FAULT_BACKEND_STUCK,
-		FAULT_BACKEND_BADOUTPUT };
-
-	for (size_t i = 0; i < ARRAY_SIZE(classes); i++)
-		if (state_fault_of(shared, classes[i], backend->target,
-		    "") != NULL)
-			return true;
-	return backend->row->state == DROVER_BACKEND_STATE_DOWN;
+	return verdict_of_backend(backend->indexed) & (VERDICT_DOWN |
+	    VERDICT_STUCK | VERDICT_MAYBE_STUCK | VERDICT_GARBLED |
+	    VERDICT_MAYBE_GARBLED);
 }
 
 static bool
@@ -174,7 +168,7 @@ add_route(const struct tuner *tuner, const struct tuner_track *track,
 		return;
 	if (strcmp(target, track->target) == 0) {
 		add_counts(tuner, &pool->own, route);
-		pool->serves = backend->healthy;
+		pool->serves = service_ready_slots(backend) > 0;
 	} else {
 		add_counts(tuner, &pool->peers, route);
 		pool->peer_count++;
@@ -190,7 +184,7 @@ tuner_measure_pool(const struct tuner *tuner, const struct tuner_track *track)
 	    healer_get_service(tuner->healer, tuner->shared), track->target);
 	struct tuner_pool pool = {
 		.queued = is_queued(tuner->tables.queues, track->model),
-		.broken = is_in_service(own) && is_broken(tuner->shared, own),
+		.broken = is_in_service(own) && is_broken(own),
 		.frozen = policies_check_strategy(tuner->healer->config,
 		    FAULT_TUNE_TRIAL, STRATEGY_TUNE) };
 	const struct drover_route_row *route;

@@ -68,6 +68,8 @@ serving_of(struct core *core)
 		.models = PUBLISHED(core, MODEL),
 		.shared = core->shared.current,
 		.routes = PUBLISHED(core, ROUTE),
+		.offloads = PUBLISHED(core, OFFLOAD),
+		.faults = PUBLISHED(core, FAULT),
 	};
 }
 

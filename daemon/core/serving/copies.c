@@ -24,11 +24,10 @@
 /* A backend, as a candidate for one model. */
 struct site {
 	const struct drover_backend_row	*backend;
+	uint32_t			 verdict;
 	const struct drover_node_row	*node;	/* NULL if it is down */
 	/* The backend has the model or is assigned it. */
 	bool				 has;
-	/* A model on the backend is hung. */
-	bool				 hung;
 };
 
 /* Limits for all models, from fault_tolerance in drover.conf(5). */
@@ -56,22 +55,6 @@ struct sites {
 	const char			*node;	/* name of this node */
 };
 
-/* Check whether any model of the backend is hung, or the given one. */
-static bool
-is_hung(const struct table_image *routes,
-    const struct drover_backend_row *backend, const char *model)
-{
-	const struct drover_route_row *row;
-
-	TABLE_IMAGE_EACH(row, routes)
-		if (row->health == DROVER_HEALTH_HUNG &&
-		    strcmp(row->backend, backend->name) == 0 &&
-		    strcmp(row->node, backend->node) == 0 &&
-		    (model == NULL || model_name_same(row->model, model)))
-			return true;
-	return false;
-}
-
 /* List all backends.  The list stays NULL if memory runs out. */
 static void
 list_sites(const struct table_image *tables, struct sites *sites)
@@ -79,8 +62,11 @@ list_sites(const struct table_image *tables, struct sites *sites)
 	const struct replica_backend *backend;
 	struct site *site;
 
-	if (service_index_rows(&sites->index, &tables[DROVER_TABLE_NODE],
-	    &tables[DROVER_TABLE_BACKEND], &tables[DROVER_TABLE_MODEL]) != 0)
+	if (service_index_rows(&sites->index, &(struct serving){
+	    .nodes = &tables[DROVER_TABLE_NODE],
+	    .backends = &tables[DROVER_TABLE_BACKEND],
+	    .models = &tables[DROVER_TABLE_MODEL],
+	    .routes = &tables[DROVER_TABLE_ROUTE] }) != 0)
 		return;
 	sites->routes = &tables[DROVER_TABLE_ROUTE];
 	sites->list = calloc(sites->index.backend_count + 1, sizeof(*site));
@@ -90,7 +76,7 @@ list_sites(const struct table_image *tables, struct sites *sites)
 		backend = &sites->index.backends[sites->count];
 		site = &sites->list[sites->count++];
 		site->backend = backend->row;
-		site->hung = is_hung(sites->routes, backend->row, NULL);
+		site->verdict = verdict_of_backend(backend);
 		if (backend->node != NULL &&
 		    backend->node->state != DROVER_NODE_STATE_DOWN)
 			site->node = backend->node;
@@ -119,8 +105,7 @@ mark_replicas(const struct sites *sites, const char *name, double *size)
 		if (site->node == NULL)
 			continue;
 		site->has = true;
-		if (!site->hung || !is_hung(sites->routes, site->backend, name))
-			count++;
+		count += !(verdict_of(replica) & VERDICT_HANGS);
 	}
 	return count;
 }
@@ -129,13 +114,11 @@ mark_replicas(const struct sites *sites, const char *name, double *size)
 static bool
 can_take(const struct site *site, double size)
 {
-	return site->node != NULL && !site->has && !site->hung &&
+	return site->node != NULL && !site->has &&
+	    verdict_allows(site->verdict, FOR_PLACEMENT) &&
 	    site->backend->repair != DROVER_REPAIR_AGENTLESS &&
 	    backend_traits(site->backend->kind)->manages_models &&
-	    site->backend->state == DROVER_BACKEND_STATE_UP &&
-	    !site->backend->quarantined &&
 	    site->node->state == DROVER_NODE_STATE_UP &&
-	    site->node->drain == DROVER_NODE_DRAIN_NONE &&
 	    !(site->node->store_free < size * ROOM_FACTOR);
 }
 

@@ -10,12 +10,7 @@
 
 #include "config/backend_kind.h"
 #include "detect/fault.h"
-#include "detect/finding.h"
-#include "lib/str.h"
 #include "replica/model_name.h"
-#include "rules/drains.h"
-#include "rules/fault.h"
-#include "rules/line.h"
 
 /* Free everything except the replica index, which depends only on the rows. */
 static void
@@ -96,102 +91,45 @@ service_backend_of(const struct service *service,
 	    service->by_position[replica->backend - service->replicas.backends];
 }
 
-/* Count the routes of a backend with that health; a NULL model matches all. */
-static size_t
-count_routes(const struct service *service,
-    const struct service_backend *backend, const char *model,
-    enum drover_health health)
+static bool
+is_resident(const struct drover_model_row *replica)
 {
-	const struct drover_route_row *route;
-	size_t count = 0;
-
-	TABLE_IMAGE_EACH(route, service->routes)
-		count += route->health == health &&
-		    strcmp(route->backend, backend->row->name) == 0 &&
-		    strcmp(route->node, backend->row->node) == 0 &&
-		    (model == NULL || model_name_same(route->model, model));
-	return count;
-}
-
-bool
-service_replica_works(const struct service *service,
-    const struct service_backend *backend, const char *model)
-{
-	return backend->healthy || (backend->partly_hung &&
-	    count_routes(service, backend, model, DROVER_HEALTH_HUNG) == 0);
-}
-
-bool
-service_replica_fails(const struct cluster_state *state,
-    const struct service_backend *backend, const char *model)
-{
-	const struct row_fault *fault;
-	char device[FINDING_NAME_MAX];
-
-	str_clip(device, sizeof(device), model);
-	line_make(device);
-	fault = state_fault_of(state, FAULT_MODEL_FAILING, backend->target,
-	    device);
-	return fault != NULL && fault->open_ms != 0 &&
-	    fault->state != FAULT_STATE_SUSPECTED;
+	return replica->state != DROVER_MODEL_STATE_STORED &&
+	    replica->state != DROVER_MODEL_STATE_LOADING;
 }
 
 const struct drover_model_row *
 service_copy(const struct service *service,
     const struct service_backend *backend, size_t i)
 {
-	const struct drover_model_row *row;
-	size_t at;
-
-	if (!backend->partly_hung)
+	if (!(verdict_of_backend(backend->indexed) & VERDICT_HANGS) ||
+	    !verdict_allows(verdict_of_server(backend->indexed) &
+	    ~VERDICT_OF_NODE, FOR_WEIGHT))
 		return i < backend->count ?
 		    service->resident[backend->first + i] : NULL;
-	for (at = 0; at < backend->count; at++) {
-		row = service->resident[backend->first + at];
-		if (!service_replica_works(service, backend, row->name) &&
-		    i-- == 0)
-			return row;
-	}
+	REPLICA_EACH_ON_BACKEND(replica, backend->indexed)
+		if (is_resident(replica->row) &&
+		    (verdict_of(replica) & VERDICT_HUNG) && i-- == 0)
+			return replica->row;
 	return NULL;
 }
 
 static void
-add_nodes(struct service *service, const struct serving *serving)
+add_nodes(struct service *service, const struct table_image *nodes,
+    const struct verdict_source *source)
 {
 	const struct drover_node_row *row;
-	const struct row_node *node;
 	struct service_node *one;
 
-	TABLE_IMAGE_EACH(row, serving->nodes) {
-		node = state_node(serving->shared, row->name);
+	TABLE_IMAGE_EACH(row, nodes) {
 		one = &service->nodes[service->node_count++];
 		one->row = row;
-		one->drained = node != NULL && drain_takes(node);
-		one->draining = node != NULL && node->drain == DRAIN_WAITING;
-		one->in_service = !one->drained &&
-		    row->state != DROVER_NODE_STATE_DOWN &&
-		    row->state != DROVER_NODE_STATE_SUSPECT &&
-		    row->state != DROVER_NODE_STATE_AWAY &&
-		    row->state != DROVER_NODE_STATE_ASLEEP &&
-		    row->state != DROVER_NODE_STATE_QUARANTINE;
+		one->verdict = verdict_of_node(row, source);
+		one->drained = (one->verdict & VERDICT_DRAINED) != 0;
+		one->in_service = verdict_allows(one->verdict, FOR_WEIGHT);
 	}
 	qsort(service->nodes, service->node_count, sizeof(*service->nodes),
 	    compare_nodes);
-}
-
-static void
-check_group_members(const struct service *service,
-    struct service_backend *backend)
-{
-	const char *members = backend->row->spread;
-	const struct service_node *node;
-	char name[GROUP_NAME_BYTES];
-
-	while (members[0] != '\0' && group_next(&members, name)) {
-		node = service_node(service, name);
-		backend->healthy &= node != NULL && node->in_service;
-		backend->drained |= node != NULL && node->drained;
-	}
 }
 
 double
@@ -236,8 +174,6 @@ add_backends(struct service *service)
 		one->node = service_node(service, row->node);
 		one->slots = row->slots_total >= 1 ?
 		    (int64_t)row->slots_total : 1;
-		one->healthy = row->state == DROVER_BACKEND_STATE_UP;
-		check_group_members(service, one);
 		target_of_backend(one->target, row->node, row->name);
 	}
 	qsort(service->backends, service->backend_count,
@@ -254,68 +190,35 @@ add_backends(struct service *service)
 	}
 }
 
-/* Return true for an open fault that makes the backend's responses unusable. */
-static bool
-is_out_of_order(const struct row_fault *fault)
+static unsigned int
+get_drain(const void *state, const char *name)
 {
-	return (fault->class == FAULT_BACKEND_CRASH ||
-	    fault->class == FAULT_BACKEND_STUCK ||
-	    fault->class == FAULT_BACKEND_BADOUTPUT) &&
-	    fault->open_ms != 0 && fault->end_ms == 0;
-}
+	const struct row_node *node = state_node(state, name);
 
-static void
-mark_unusable(struct service *service, const char *target)
-{
-	struct service_backend *backend = service_backend(service, target);
-
-	if (backend != NULL)
-		backend->healthy = backend->partly_hung = false;
-}
-
-static void
-mark_hung(struct service *service, const char *target)
-{
-	struct service_backend *backend = service_backend(service, target);
-
-	if (backend == NULL || !backend->healthy)
-		return;
-	backend->healthy = false;
-	backend->partly_hung = service->routes != NULL &&
-	    count_routes(service, backend, NULL, DROVER_HEALTH_OK) > 0;
-}
-
-static void
-mark_hung_routes(struct service *service)
-{
-	const struct drover_route_row *route;
-	char target[TARGET_BYTES];
-
-	TABLE_IMAGE_EACH(route, service->routes) {
-		if (route->health != DROVER_HEALTH_HUNG)
-			continue;
-		target_of_backend(target, route->node, route->backend);
-		mark_hung(service, target);
-	}
+	return node == NULL ? DRAIN_NONE : (unsigned int)node->drain;
 }
 
 static void
 apply_shared_state(struct service *service, const struct cluster_state *state)
 {
+	const struct service_backend *backend;
+	const struct fault_kind *kind;
 	const struct row_fault *fault;
 	const struct row_curb *curb;
 
 	STATE_EACH(fault, state, FAULT) {
-		if (!is_out_of_order(fault))
-			continue;
-		if (fault->class == FAULT_BACKEND_STUCK)
-			mark_hung(service, fault->target);
-		else
-			mark_unusable(service, fault->target);
+		backend = service_backend(service, fault->target);
+		kind = fault_kind_find((unsigned int)fault->class);
+		if (fault->end_ms == 0 && backend != NULL && kind != NULL)
+			verdict_add_fault(&service->replicas, backend->indexed,
+			    kind->name, (enum drover_fault_state)fault->state,
+			    fault->device);
 	}
 	STATE_EACH(curb, state, CURB)
-		if (curb->quarantined != 0)
-			mark_unusable(service, curb->target);
+		if (curb->quarantined != 0 &&
+		    (backend = service_backend(service, curb->target)) != NULL)
+			verdict_add_quarantine(&service->replicas,
+			    backend->indexed);
 }
 
 static void
@@ -329,32 +232,25 @@ add_resident(struct service *service)
 		assert(backend->indexed != NULL);
 		backend->first = count;
 		REPLICA_EACH_ON_BACKEND(replica, backend->indexed)
-			if (replica->row->state != DROVER_MODEL_STATE_STORED &&
-			    replica->row->state != DROVER_MODEL_STATE_LOADING)
+			if (is_resident(replica->row))
 				service->resident[count++] = replica->row;
 		backend->count = count - backend->first;
 	}
 }
 
-static int64_t
-slots_in_service(const struct service_backend *backend)
-{
-	return backend->node == NULL || backend->node->in_service ?
-	    backend->slots : 0;
-}
-
 int64_t
 service_ready_slots(const struct service_backend *backend)
 {
-	return backend->healthy ? slots_in_service(backend) : 0;
+	return verdict_allows(verdict_of_backend(backend->indexed),
+	    FOR_WEIGHT) ? backend->slots : 0;
 }
 
 /* The capacity of a drained backend is not expected. */
 static bool
 is_desired(const struct service_backend *backend)
 {
-	return !backend->drained &&
-	    (backend->node == NULL || !backend->node->drained);
+	return !(verdict_of_server(backend->indexed) &
+	    (VERDICT_DRAINED | VERDICT_PART_DRAINED));
 }
 
 /* The state of a replica becomes unknown when its backend or node fails. */
@@ -388,8 +284,8 @@ sum_slots(const struct service *service, const struct replica_list *model)
 			total.desired += backend->slots;
 			total.replicas++;
 		}
-		if (service_replica_works(service, backend, total.model))
-			total.ready += slots_in_service(backend);
+		if (verdict_allows(verdict_of(replica), FOR_WEIGHT))
+			total.ready += backend->slots;
 	}
 	return total;
 }
@@ -415,23 +311,57 @@ get_image_row(const void *element)
 	return ((const struct table_image_row *)element)->row;
 }
 
-int
-service_index_rows(struct replica_index *index, const struct table_image *nodes,
-    const struct table_image *backends, const struct table_image *models)
+static struct replica_table
+describe_image(const struct table_image *image)
 {
-	const size_t bytes = sizeof(struct table_image_row);
+	return image == NULL ? (struct replica_table){ .count = 0 } :
+	    (struct replica_table){ image->rows, image->slots,
+	    sizeof(*image->rows) };
+}
 
+static struct verdict_source
+get_source(const struct serving *rows)
+{
+	return (struct verdict_source){ .routes = describe_image(rows->routes),
+		.offloads = describe_image(rows->offloads),
+		.faults = describe_image(rows->faults),
+		.get_row = get_image_row, .format_target = target_in_segment };
+}
+
+double
+service_count_awaited(const struct replica_backend *backend,
+    const struct table_image *routes, const char *model, bool skips_hung)
+{
+	return verdict_count_awaited(backend, &(struct verdict_source){
+	    .routes = describe_image(routes), .get_row = get_image_row },
+	    model, skips_hung);
+}
+
+static int
+build_index(struct replica_index *index, const struct serving *rows)
+{
 	return replica_index_build(index, &(struct replica_source){
-	    .nodes = { nodes->rows, nodes->slots, bytes },
-	    .backends = { backends->rows, backends->slots, bytes },
-	    .models = { models->rows, models->slots, bytes },
+	    .nodes = describe_image(rows->nodes),
+	    .backends = describe_image(rows->backends),
+	    .models = describe_image(rows->models),
 	    .get_row = get_image_row });
+}
+
+int
+service_index_rows(struct replica_index *index, const struct serving *rows)
+{
+	const struct verdict_source source = get_source(rows);
+	int error = build_index(index, rows);
+
+	verdict_judge(index, &source);
+	return error;
 }
 
 static int
 build_derived(struct service *service, const struct serving *serving)
 {
 	const struct replica_index *index = &service->replicas;
+	struct verdict_source source = get_source(serving);
 
 	free_derived(service);
 	service->nodes = calloc(serving->nodes->slots + 1,
@@ -450,11 +380,11 @@ build_derived(struct service *service, const struct serving *serving)
 		service_free(service);
 		return -ENOMEM;
 	}
-	add_nodes(service, serving);
+	source.get_drain = get_drain;
+	source.state = serving->shared;
+	verdict_judge(&service->replicas, &source);
+	add_nodes(service, serving->nodes, &source);
 	add_backends(service);
-	service->routes = serving->routes;
-	if (service->routes != NULL)
-		mark_hung_routes(service);
 	apply_shared_state(service, serving->shared);
 	add_resident(service);
 	add_totals(service);
@@ -469,8 +399,7 @@ service_make(struct service *service, const struct serving *serving)
 	int error;
 
 	service_free(service);
-	error = service_index_rows(&service->replicas, serving->nodes,
-	    serving->backends, serving->models);
+	error = build_index(&service->replicas, serving);
 	return error != 0 ? error : build_derived(service, serving);
 }
 

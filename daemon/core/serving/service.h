@@ -1,6 +1,6 @@
 /*
- * The replica index, combined with the drains, quarantines and faults in the
- * shared state.  It is built once and then answers many queries about capacity.
+ * The replica index, judged by the drains, quarantines and faults in the shared
+ * state.  It is built once and then answers many queries about capacity.
  * It points into the published rows, so free it before they are updated.
  */
 #ifndef DROVER_CORE_SERVICE_H
@@ -13,7 +13,7 @@
 #include <drover/enums.h>
 
 #include "core/publish/table_image.h"
-#include "replica/index.h"
+#include "replica/verdict.h"
 #include "rules/cluster_state.h"
 #include "rules/entry.h"
 #include "rules/target.h"
@@ -24,19 +24,19 @@ struct serving {
 	const struct table_image	*backends;
 	const struct table_image	*models;
 	const struct cluster_state		*shared;
-	const struct table_image	*routes;	/* may be NULL */
+	/* These may be NULL. */
+	const struct table_image	*routes, *offloads, *faults;
 };
 
 struct service_node {
 	const struct drover_node_row	*row;
-	/* The node is not down, suspect, quarantined, drained or draining. */
+	uint32_t			 verdict;
+	/* The node is not down, suspect, away, quarantined or drained. */
 	bool				 in_service;
 	/* The node is drained, so its capacity is not expected. */
 	bool				 drained;
 	struct service_backend		*backends;	/* linked list, or
 							   NULL */
-	/* The node is waiting to be drained, and serves until then. */
-	bool				 draining;
 };
 
 struct service_backend {
@@ -48,12 +48,6 @@ struct service_backend {
 	char				 target[TARGET_BYTES];
 	/* Number of slots, or 1 if the backend does not report it. */
 	int64_t				 slots;
-	/* The backend is up, not quarantined, and gives usable output. */
-	bool				 healthy;
-	/* The backend would work, except that some of its models are hung. */
-	bool				 partly_hung;
-	/* A node that holds a part of the backend's model is drained. */
-	bool				 drained;
 	/* The backend's range in the service's array "resident". */
 	size_t				 first;
 	size_t				 count;
@@ -74,7 +68,6 @@ struct service {
 	/* Metadata of the state that the index was built from. */
 	struct state_meta	 meta;
 	bool			 made;
-	const struct table_image *routes;
 	struct service_node	*nodes;		/* sorted by name */
 	size_t			 node_count;
 	struct service_backend	*backends;	/* sorted by target */
@@ -96,10 +89,16 @@ int	service_make(struct service *service, const struct serving *serving);
 /* Update the index if the shared state has changed since it was built. */
 void	service_update(struct service *service, const struct serving *serving);
 void	service_free(struct service *service);
-/* Build only a replica index, for callers that need no shared state. */
+/*
+ * Build and judge only a replica index, from the rows without the shared state.
+ * Returns 0 or -ENOMEM.
+ */
 int	service_index_rows(struct replica_index *index,
-	    const struct table_image *nodes, const struct table_image *backends,
-	    const struct table_image *models);
+	    const struct serving *rows);
+/* Call verdict_count_awaited() with these routes, which may be NULL. */
+double	service_count_awaited(const struct replica_backend *backend,
+	    const struct table_image *routes, const char *model,
+	    bool skips_hung);
 
 /* Count the requests on multi-node backends that include this node. */
 double	service_group_requests(const struct table_image *backends,
@@ -120,12 +119,6 @@ const struct service_backend *service_backend_of(const struct service *service,
 const struct drover_model_row *service_copy(const struct service *service,
 	    const struct service_backend *backend, size_t i);
 
-/* Check whether a backend can serve a model, even if another one is hung. */
-bool	service_replica_works(const struct service *service,
-	    const struct service_backend *backend, const char *model);
-/* Check whether an open fault says that every request for a replica fails. */
-bool	service_replica_fails(const struct cluster_state *state,
-	    const struct service_backend *backend, const char *model);
 /* Return the slots of a backend, or 0 if it cannot serve requests now. */
 int64_t	service_ready_slots(const struct service_backend *backend);
 /* Return the slots of all backends that have the model loaded. */

@@ -36,54 +36,6 @@ serving_is_taken(const char *const *targets, size_t count,
 	return words_find(targets, count, backend->node, strcmp) >= 0;
 }
 
-bool
-serving_awaits_drain(const struct service *service,
-    const struct service_backend *backend)
-{
-	const char *members = backend->row->spread;
-	const struct service_node *node;
-	char name[GROUP_NAME_BYTES];
-
-	while (members[0] != '\0' && group_next(&members, name)) {
-		node = service_node(service, name);
-		if (node != NULL && node->draining)
-			return true;
-	}
-	return backend->node != NULL && backend->node->draining;
-}
-
-/* Return the backend that can serve this replica, or NULL. */
-static const struct service_backend *
-find_server(const struct service *service, const struct replica_entry *replica)
-{
-	const struct service_backend *backend = service_backend_of(service,
-	    replica);
-	const struct drover_model_row *row = replica->row;
-
-	if (row->state != DROVER_MODEL_STATE_LOADED &&
-	    row->state != DROVER_MODEL_STATE_LOADING &&
-	    row->state != DROVER_MODEL_STATE_STORED)
-		return NULL;
-	return backend != NULL && !backend->drained &&
-	    (backend->row->state == DROVER_BACKEND_STATE_UP ||
-	    backend_state_sleeps(backend->row->state) ||
-	    backend->row->state == DROVER_BACKEND_STATE_LOADING) ?
-	    backend : NULL;
-}
-
-const struct service_backend *
-serving_lasting_backend(const struct service *service,
-    const struct replica_entry *replica)
-{
-	const struct service_backend *backend = find_server(service, replica);
-	const struct service_node *node = backend == NULL ? NULL :
-	    backend->node;
-
-	/* Replicas on a node that is waiting to be drained do not count. */
-	return node != NULL && node->in_service &&
-	    !serving_awaits_drain(service, backend) ? backend : NULL;
-}
-
 static int
 compare_models(const void *left, const void *right)
 {
@@ -106,54 +58,47 @@ copy_name(char name[97], const char *from)
 			name[i] = '?';
 }
 
+/* A drain lists a broken replica too, because it may recover. */
 static bool
-keeps_serving(const struct service *service,
-    const struct replica_entry *replica)
+is_listed(const struct replica_entry *replica)
 {
-	const struct service_backend *server = serving_lasting_backend(service,
-	    replica);
-
-	return server != NULL &&
-	    (server->row->state == DROVER_BACKEND_STATE_LOADING ||
-	    service_replica_works(service, server, replica->row->name));
+	return !(verdict_of(replica) & (VERDICT_DOWN | VERDICT_SILENT |
+	    VERDICT_ERROR | VERDICT_UNPOLLED | VERDICT_UNLISTED |
+	    VERDICT_PART_DRAINED));
 }
 
 /* Count the replicas of one model, on the targets and elsewhere. */
 static struct serving_model
-count_replicas(const struct service *service, const struct cluster_state *state,
-    const struct replica_list *list, const char *const *targets,
+count_replicas(const struct replica_list *list, const char *const *targets,
     size_t target_count)
 {
 	struct serving_model model = { .on_targets = 0 };
-	const struct service_backend *server;
-	unsigned int failing_elsewhere = 0;
-	bool loses_working = false, loaded, fails;
+	/* A model that fails everywhere must not prevent a drain. */
+	uint32_t excused = VERDICT_FAILING | VERDICT_UNPROVEN, verdict;
 
 	REPLICA_EACH_FROM(replica, list->first) {
-		server = find_server(service, replica);
-		if (server == NULL)
+		if (!is_listed(replica) || !serving_is_taken(targets,
+		    target_count, replica->backend->row))
 			continue;
-		fails = service_replica_fails(state, server,
-		    replica->row->name);
-		loaded = replica->row->state == DROVER_MODEL_STATE_LOADED;
-		if (serving_is_taken(targets, target_count, server->row)) {
-			if (model.on_targets++ == 0)
-				copy_name(model.name, replica->row->name);
-			model.loaded += loaded;
-			loses_working |= !fails;
-		} else if (keeps_serving(service, replica)) {
-			model.elsewhere++;
-			model.ready += loaded;
-			failing_elsewhere += fails;
-		}
+		if (model.on_targets++ == 0)
+			copy_name(model.name, replica->row->name);
+		model.loaded +=
+		    replica->row->state == DROVER_MODEL_STATE_LOADED;
+		if (!(verdict_of(replica) & VERDICT_BROKEN))
+			excused = 0;
 	}
-	/*
-	 * A failing replica cannot replace a working one.  Leave "ready"
-	 * unchanged: the placer counts failing replicas, so a drain would wait
-	 * for a replacement that is never loaded.
-	 */
-	if (loses_working)
-		model.elsewhere -= failing_elsewhere;
+	REPLICA_EACH_FROM(replica, list->first) {
+		if (!is_listed(replica) || serving_is_taken(targets,
+		    target_count, replica->backend->row))
+			continue;
+		/* A server starts in less time than a drain takes. */
+		verdict = verdict_of(replica) & ~(excused | VERDICT_STARTING);
+		model.elsewhere += verdict_allows(verdict, FOR_SURVIVOR);
+		/* The placer loads no replacement because of a log. */
+		model.ready +=
+		    replica->row->state == DROVER_MODEL_STATE_LOADED &&
+		    verdict_allows(verdict & ~VERDICT_UNPROVEN, FOR_SURVIVOR);
+	}
 	return model;
 }
 
@@ -185,8 +130,8 @@ serving_models(const struct serving *serving, const char *const *targets,
 	if (*models == NULL || service_make(&service, serving) != 0)
 		return -ENOMEM;
 	for (i = 0; i < service.replicas.model_count; i++) {
-		model = count_replicas(&service, serving->shared,
-		    &service.replicas.models[i], targets, target_count);
+		model = count_replicas(&service.replicas.models[i], targets,
+		    target_count);
 		if (model.on_targets == 0)
 			continue;
 		model.moves = must_move(serving, &model);
@@ -245,8 +190,8 @@ capacity_without(const struct service *service, const char *const *targets,
 	for (i = 0; i < service->backend_count; i++) {
 		backend = service->backends[i].row;
 		node = service_node(service, backend->node);
-		if (node != NULL && node->in_service &&
-		    !service->backends[i].drained &&
+		if (node != NULL && node->in_service && !(VERDICT_PART_DRAINED &
+		    verdict_of_server(service->backends[i].indexed)) &&
 		    !serving_is_taken(targets, target_count, backend))
 			add_backend(&capacity, backend);
 	}

@@ -35,16 +35,6 @@ struct serving_model {
 /* Return whether a drain of the targets takes the backend out of service. */
 bool	serving_is_taken(const char *const *targets, size_t count,
 	    const struct drover_backend_row *backend);
-/* Return whether a node that the backend runs on is waiting to be drained. */
-bool	serving_awaits_drain(const struct service *service,
-	    const struct service_backend *backend);
-/*
- * Return the backend that serves a loaded or stored replica, or NULL if the
- * backend does not respond or its node is not going to stay in service.
- */
-const struct service_backend *serving_lasting_backend(
-	    const struct service *service,
-	    const struct replica_entry *replica);
 
 /*
  * List the models that the targets serve, sorted by name.  The caller frees

@@ -154,7 +154,7 @@ blame_stops(struct stops *stops, const struct replica_index *index,
 	char target[TARGET_BYTES];
 
 	REPLICA_EACH_OF_MODEL(replica, index, model)
-		if (replica_get_status(replica) >= REPLICA_STATUS_LOADABLE)
+		if (verdict_allows(verdict_of(replica), FOR_WEIGHT))
 			return;
 	REPLICA_EACH_OF_MODEL(replica, index, model) {
 		target_of_backend(target, replica->row->node,
@@ -174,8 +174,7 @@ find_affected_clients(struct stops *stops, const struct serving *rows)
 		if (!(queue->waiting > 0 || queue->error_rate > 0))
 			continue;
 		if (index.entries == NULL)
-			(void)service_index_rows(&index, rows->nodes,
-			    rows->backends, rows->models);
+			(void)service_index_rows(&index, rows);
 		blame_stops(stops, &index, queue->model);
 	}
 	replica_index_free(&index);

@@ -125,19 +125,6 @@ add_risks(struct survey *survey, const struct survey_source *source)
 	free(risks.list);
 }
 
-/* A suspect node usually returns before a new replica would be ready. */
-static bool
-is_going_to_serve(const struct service *service,
-    const struct service_backend *backend)
-{
-	const struct service_node *node = backend->node;
-
-	return backend->healthy && node != NULL &&
-	    !serving_awaits_drain(service, backend) &&
-	    (node->in_service || (!node->drained &&
-	    node->row->state == DROVER_NODE_STATE_SUSPECT));
-}
-
 /* A llama-server with a single model keeps it loaded for as long as it runs. */
 static bool
 loads_on_request(const struct drover_backend_row *row)
@@ -170,9 +157,12 @@ add_sites(struct survey *survey, const struct service *service,
 			    (size_t)(backend->node - service->nodes)],
 			.slots = (double)backend->slots,
 			.in_flight = or_zero(backend->row->in_flight),
-			.serves = is_going_to_serve(service, backend),
+			.serves = verdict_allows(
+			    verdict_of_server(backend->indexed), FOR_PLACEMENT),
 			.saturating = is_saturating(shared, backend->target),
-			.manages = loads_on_request(backend->row),
+			.manages = loads_on_request(backend->row) &&
+			    !(verdict_of_backend(backend->indexed) &
+			    VERDICT_BROKEN),
 			.fetches = backend_traits(
 			    backend->row->kind)->manages_models,
 			.listed = backend->row->repair !=
@@ -273,14 +263,16 @@ note_source(const struct survey_work *work, struct placement_model *model,
 
 static void
 note_replica(struct survey_work *work, struct placement_model *model,
-    const struct drover_model_row *row)
+    const struct replica_entry *replica)
 {
+	const struct drover_model_row *row = replica->row;
 	struct placement_copy *copy = add_note_of(work, model, row->node,
 	    row->backend);
 
 	if (copy == NULL)
 		return;
 	copy->stored = true;
+	copy->broken = !verdict_allows(verdict_of(replica), FOR_PLACEMENT);
 	copy->loaded = row->state == DROVER_MODEL_STATE_LOADED;
 	copy->memory = copy->loaded ? or_zero(row->memory) : 0;
 	model->memory = fmax(model->memory, copy->memory);
@@ -298,7 +290,7 @@ note_models(struct survey_work *work)
 
 	for (i = 0; i < work->survey->asked.model_count; i++, model++)
 		REPLICA_EACH_OF_MODEL(replica, index, model->name)
-			note_replica(work, model, replica->row);
+			note_replica(work, model, replica);
 }
 
 /* Ollama reports no slots, so use the router's concurrency limit. */
@@ -419,6 +411,7 @@ merge_copy(struct placement_copy *copy, const struct placement_copy *more)
 	copy->site = more->site;
 	copy->stored |= more->stored;
 	copy->loaded |= more->loaded;
+	copy->broken |= more->broken;
 	copy->avoided |= more->avoided;
 	copy->in_flight += more->in_flight;
 	copy->memory += more->memory;

@@ -3,6 +3,7 @@
 #include "replica/model_name.h"
 #include "replica/name.h"
 #include "router/catalog/core_snapshot.h"
+#include "rules/target.h"
 
 #include <errno.h>
 #include <string.h>
@@ -70,13 +71,26 @@ describe_table(const struct table_rows *rows)
 		rows->binding.row_bytes };
 }
 
+void
+core_image_judge(struct core_image *image)
+{
+	/* The records are omitted, because a log must not move traffic. */
+	verdict_judge(&image->replicas, &(struct verdict_source){
+	    .routes = describe_table(&image->routes),
+	    .faults = describe_table(&image->faults),
+	    .format_target = target_in_segment });
+}
+
 int
 core_image_index_replicas(struct core_image *image)
 {
-	return replica_index_build(&image->replicas, &(struct replica_source){
-	    .nodes = describe_table(&image->nodes),
+	int error = replica_index_build(&image->replicas,
+	    &(struct replica_source){ .nodes = describe_table(&image->nodes),
 	    .backends = describe_table(&image->backends),
 	    .models = describe_table(&image->models) });
+
+	core_image_judge(image);
+	return error;
 }
 
 static uint64_t

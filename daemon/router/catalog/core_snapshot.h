@@ -11,7 +11,7 @@
 #include <drover/rows.h>
 
 #include "lib/map.h"
-#include "replica/index.h"
+#include "replica/verdict.h"
 #include "shm/table_rows.h"
 
 /* Zero it before use. */
@@ -36,6 +36,8 @@ int	core_image_read(struct core_image *image,
 	    const struct drover_segment *segment, uint64_t version);
 /* Rebuild image->replicas after rows were added.  Returns 0 or -ENOMEM. */
 int	core_image_index_replicas(struct core_image *image);
+/* Update the verdicts after changing the values in a row. */
+void	core_image_judge(struct core_image *image);
 void	core_image_clear(struct core_image *image);
 
 /* Each lookup returns NULL if there is no such row. */

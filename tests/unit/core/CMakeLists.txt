@@ -91,7 +91,7 @@ foreach(subject leader_tasks_nodes healer healer_ask tuner)
 endforeach()
 foreach(subject healer_plans healer_outcome healer_recover healer_relapse
 		healer_guard healer_rollback healer_terms healer_withdraw news
-		healer_rollout healer_verify)
+		healer_rollout healer_verify verdict)
 	drover_unit_test(core-${subject}
 		SOURCES ${subject}_test.c door.c plan_fixture.c rows.c
 		LIBS drover-core-parts rules-generate)

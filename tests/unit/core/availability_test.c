@@ -120,7 +120,8 @@ open_fault(enum fault_class class, const char *target, const char *device)
 static const char *
 finding(void)
 {
-	struct serving serving = { &nodes, &backends, &models, state, &routes };
+	struct serving serving = { &nodes, &backends, &models, state,
+		.routes = &routes };
 	struct service service = { .made = false };
 
 	CU_ASSERT_EQUAL_FATAL(service_make(&service, &serving), 0);
@@ -135,16 +136,17 @@ finding(void)
 static void
 test_reasons(void)
 {
-	struct drover_backend_row *row;
+	struct row_curb *curb = malloc(sizeof(*curb));
 
+	CU_ASSERT_PTR_NOT_NULL_FATAL(curb);
 	begin();
 	set_healthy("n1", "a");
 	CU_ASSERT_STRING_EQUAL(finding(), "");
 	set_node("n1", DROVER_NODE_STATE_SUSPECT, DROVER_BACKEND_STATE_LOADING,
 	    "a");
 	CU_ASSERT_STRING_EQUAL(finding(), "");
-	row = (void *)backends.rows[0].row;
-	row->quarantined = 1;
+	*curb = (struct row_curb){ .target = "n1/b", .quarantined = 1 };
+	CU_ASSERT_EQUAL(state_put(state, ROW_TABLE_CURB, curb), 0);
 	CU_ASSERT_STRING_EQUAL(finding(),
 	    "no usable replica of a: backend n1/b is quarantined");
 	set_node("n1", DROVER_NODE_STATE_UP, DROVER_BACKEND_STATE_DOWN, "a");

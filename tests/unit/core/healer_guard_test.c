@@ -81,6 +81,7 @@ put_failing_replica(int64_t id, const char *target)
 
 	snprintf(fault.target, sizeof(fault.target), "%s", target);
 	put(ROW_TABLE_FAULT, &fault);
+	healer_forget_rows(&healer);
 }
 
 static bool
@@ -94,6 +95,18 @@ takes_last_replica(const struct row_plan *plan)
 	takes = impact.count > 0 && impact.models[0].unavailable;
 	impact_free(&impact);
 	return takes;
+}
+
+static size_t
+count_losses(const struct row_plan *plan)
+{
+	struct impact impact;
+	size_t count;
+
+	CU_ASSERT_EQUAL(impact_measure(&impact, &healer, door.state, plan), 0);
+	count = impact.count;
+	impact_free(&impact);
+	return count;
 }
 
 static void
@@ -111,10 +124,11 @@ a_failing_replica_is_no_substitute(void)
 	CU_ASSERT_FALSE(takes_last_replica(&drain));
 	put_failing_replica(900, "n3/a");
 	CU_ASSERT_TRUE(takes_last_replica(&drain));
-	CU_ASSERT_FALSE(takes_last_replica(&restart));
-	/* A model that fails everywhere must not prevent a drain. */
+	CU_ASSERT_TRUE(takes_last_replica(&restart));
+	/* A model that fails everywhere must not prevent a repair. */
 	put_failing_replica(901, "n2/a");
-	CU_ASSERT_FALSE(takes_last_replica(&drain));
+	CU_ASSERT_EQUAL(count_losses(&drain), 0);
+	CU_ASSERT_EQUAL(count_losses(&restart), 0);
 	end();
 }
 

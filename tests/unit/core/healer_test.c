@@ -281,7 +281,7 @@ make_healer(size_t i)
 	healers[i].shared = &door.members[i];
 	healers[i].watch = watches[i];
 	healers[i].rows = (struct serving){ &nodes, &backends, &models,
-		NULL, NULL };
+		.shared = NULL };
 	healers[i].config = config;
 	healers[i].node = names[i];
 	healers[i].calls = (struct healer_calls){ .look_soon = look_soon,

@@ -95,8 +95,8 @@ static void
 observe(void *context, const char *target, const char *model,
     struct precondition_evidence *evidence)
 {
-	const struct evidence_source source = { detectors, &status, 1, &routes,
-		"n2" };
+	const struct evidence_source source = { detectors, &status, 1,
+		&healer.rows, "n2" };
 
 	(void)context;
 	evidence_collect(evidence, &source, target, model);
@@ -107,9 +107,11 @@ static void
 route_request(const char *model)
 {
 	struct drover_route_row row = { .node = "n2", .backend = "a",
-		.in_flight = 1 };
+		.in_flight = 1, .health = DROVER_HEALTH_OK };
 
 	snprintf(row.model, sizeof(row.model), "%s", model);
+	if (__wrap_faults_model_is_hung(NULL, "a", model))
+		row.health = DROVER_HEALTH_HUNG;
 	CU_ASSERT_EQUAL(table_image_name(&routes, model, &row), 0);
 }
 
@@ -254,8 +256,8 @@ a_proven_hang_is_restarted_despite_requests(void)
 {
 	set_up(FEATURE_NEWEST);
 	publish_in_flight(3);
-	route_request("big");
 	hung = true;
+	route_request("big");
 	approve_restart(FAULT_BACKEND_STUCK);
 	advance(8000);
 	CU_ASSERT_EQUAL(effects, 1);
@@ -270,6 +272,20 @@ a_hung_model_does_not_cut_other_requests(void)
 	hung = true;
 	route_request("big");
 	route_request("small");
+	approve_restart(FAULT_BACKEND_STUCK);
+	advance(8000);
+	check_withdrawn("would cut 1 request in flight");
+	tear_down();
+}
+
+static void
+a_hung_model_does_not_cut_direct_requests(void)
+{
+	set_up(FEATURE_NEWEST);
+	add_replica("n2", "small", DROVER_MODEL_STATE_LOADED);
+	publish_in_flight(2);
+	hung = true;
+	route_request("big");
 	approve_restart(FAULT_BACKEND_STUCK);
 	advance(8000);
 	check_withdrawn("would cut 1 request in flight");
@@ -592,6 +608,8 @@ static const struct suite_test tests[] = {
 	    a_proven_hang_is_restarted_despite_requests },
 	{ "a hung model does not cut other requests",
 	    a_hung_model_does_not_cut_other_requests },
+	{ "a hung model does not cut direct requests",
+	    a_hung_model_does_not_cut_direct_requests },
 	{ "a fault that clears during the plan withdraws it",
 	    a_fault_that_clears_during_the_plan_withdraws_it },
 	{ "a withdrawn restart is retried with backoff",

@@ -112,7 +112,7 @@ begin(int64_t level)
 	    .stops = &stops });
 	CU_ASSERT_PTR_NOT_NULL_FATAL(watch);
 	healer = (struct healer){ .shared = &door.members[0], .watch = watch,
-		.rows = { &nodes, &backends, &models, NULL },
+		.rows = { &nodes, &backends, .models = &models },
 		.calls = { .look_soon = ignore_look, .send = ignore_message },
 		.config = config, .node = "n1", .state_room_mib = -1,
 		.state_directory = directory };
@@ -176,7 +176,7 @@ run(int64_t span_ms)
 		healer_forget_rows(&healer);
 		stops.cluster_ms = shared_time_ms(healer.shared);
 		stops_update(&stops, &(struct serving){ &nodes, &backends,
-		    &models, door.state, NULL }, door.now_ms);
+		    &models, .shared = door.state }, door.now_ms);
 		for (i = 0; i < NODES; i++) {
 			finish_drain(names[i]);
 			bytes = findings_write(&findings[i], door.now_ms, true);

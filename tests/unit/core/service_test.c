@@ -62,7 +62,7 @@ static struct service_slots
 slots_of(const char *target, const char *model)
 {
 	struct serving serving = { &nodes, &backends, &models, shared,
-		&routes };
+		.routes = &routes };
 	const struct service_backend *backend;
 
 	CU_ASSERT_EQUAL_FATAL(service_make(&service, &serving), 0);
@@ -193,7 +193,7 @@ target_counts_even_without_model_loaded(void)
 static void
 counts_rebuilt_when_state_changes(void)
 {
-	struct serving serving = { &nodes, &backends, &models, NULL, NULL };
+	struct serving serving = { &nodes, &backends, .models = &models };
 	struct cluster_state *tried;
 
 	begin();

@@ -34,7 +34,8 @@ begin(void)
 	image_begin(&backends, DROVER_TABLE_BACKEND);
 	image_begin(&models, DROVER_TABLE_MODEL);
 	shared = state_new();
-	serving = (struct serving){ &nodes, &backends, &models, shared, NULL };
+	serving = (struct serving){ &nodes, &backends, &models,
+		.shared = shared };
 	found = NULL;
 }
 

@@ -112,6 +112,12 @@ failing_replica_is_not_up(void)
 	CU_ASSERT_PTR_NOT_NULL(strstr(text, "m5: 2 up (0 loaded), 1 down\n"));
 	CU_ASSERT_PTR_NOT_NULL(strstr(text, "m0: 3 up (0 loaded)\n"));
 	free(text);
+	add_row(response, "fault", json_pack("{s:i, s:s, s:s, s:s, s:s}",
+	    "id", 8, "state", "open", "severity", "major",
+	    "class", "backend.badoutput", "target", "n1/ollama"));
+	text = summarize(response, false);
+	CU_ASSERT_PTR_NOT_NULL(strstr(text, "m5: 1 up (0 loaded), 2 down\n"));
+	free(text);
 	json_decref(response);
 }
 

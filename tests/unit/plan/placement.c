@@ -443,7 +443,25 @@ the_last_replica_is_on_a_safe_node(void)
 	CU_ASSERT_TRUE(does(PLACEMENT_REMOVE, 0, 0));
 }
 
+static void
+a_broken_replica_is_replaced_and_then_removed(void)
+{
+	begin();
+	load(0, 0);
+	copies[0][0].broken = true;
+	CU_ASSERT_TRUE(look(0) == 1 && moves[0].kind == PLACEMENT_ADD);
+	CU_ASSERT_NOT_EQUAL(moves[0].site, 0);
+	load(0, 1);
+	look(2 * IDLE_MS);
+	CU_ASSERT_TRUE(does(PLACEMENT_REMOVE, 0, 0));
+	CU_ASSERT_STRING_EQUAL(moves[0].text, "the replica does not work");
+	copies[0][1].broken = true;
+	CU_ASSERT_TRUE(is_unmet("fails wherever it is loaded"));
+}
+
 static const struct suite_test tests[] = {
+	{ "a broken replica is replaced and then removed",
+	    a_broken_replica_is_replaced_and_then_removed },
 	{ "the last replica is on a safe node",
 	    the_last_replica_is_on_a_safe_node },
 	{ "predicted saturation adds one replica",

@@ -1,6 +1,6 @@
 /* Tests of the index that joins replicas to their backends and nodes. */
 #include "lib/util.h"
-#include "replica/index.h"
+#include "replica/verdict.h"
 #include "tests/unit/suite.h"
 
 #define TABLE(array)	{ array, ARRAY_SIZE(array), sizeof((array)[0]) }
@@ -21,6 +21,7 @@ static struct drover_model_row models[] = {
 	{ .node = "n3", .backend = "a", .name = "other" },
 };
 static struct replica_index replicas;
+static const struct verdict_source no_tables;
 
 static const void *
 skip_unused(const void *element)
@@ -73,35 +74,74 @@ tolerates_missing_rows(void)
 	build();
 	CU_ASSERT_PTR_NULL(replicas.entries[3].backend);
 	CU_ASSERT_PTR_EQUAL(replicas.entries[3].node, &nodes[1]);
-	CU_ASSERT_EQUAL(replica_get_status(&replicas.entries[3]),
-	    REPLICA_STATUS_UNKNOWN);
+	verdict_judge(&replicas, &no_tables);
+	CU_ASSERT(verdict_of(&replicas.entries[3]) & VERDICT_UNPOLLED);
+	CU_ASSERT(verdict_of(&replicas.entries[4]) & VERDICT_NODE_UNKNOWN);
 	CU_ASSERT_PTR_EQUAL(replicas.entries[4].backend->row, &backends[2]);
 	CU_ASSERT_PTR_NULL(replicas.entries[4].node);
 	replica_index_free(&replicas);
 }
 
-#define CHECK_STATUS(i, NAME)						\
-	CU_ASSERT_EQUAL(replica_get_status(&replicas.entries[i]),	\
-	    REPLICA_STATUS_##NAME)
+/* Return the reason that rules out a purpose for the loaded replica. */
+static uint32_t
+find_obstacle(enum verdict_purpose purpose)
+{
+	verdict_judge(&replicas, &no_tables);
+	return verdict_find_obstacle(verdict_of(&replicas.entries[2]), purpose);
+}
 
 static void
-status_follows_the_rows(void)
+verdict_follows_the_rows(void)
 {
 	build();
 	backends[0].state = DROVER_BACKEND_STATE_UP;
 	nodes[0].drain = DROVER_NODE_DRAIN_WAITING;
-	CHECK_STATUS(2, READY);
-	CHECK_STATUS(0, LOADABLE);
+	CU_ASSERT_EQUAL(find_obstacle(FOR_SCREEN), 0);
+	CU_ASSERT_EQUAL(find_obstacle(FOR_SURVIVOR), VERDICT_DRAINING);
 	backends[0].state = DROVER_BACKEND_STATE_WAKING;
-	CHECK_STATUS(2, ASLEEP);
+	CU_ASSERT_EQUAL(find_obstacle(FOR_SCREEN), 0);
+	CU_ASSERT_EQUAL(find_obstacle(FOR_LOSS), VERDICT_ASLEEP);
 	backends[0].quarantined = 1;
-	CHECK_STATUS(2, QUARANTINED);
+	CU_ASSERT_EQUAL(find_obstacle(FOR_SCREEN), VERDICT_QUARANTINED);
 	backends[0].state = DROVER_BACKEND_STATE_DOWN;
-	CHECK_STATUS(2, BACKEND_DOWN);
+	CU_ASSERT_EQUAL(find_obstacle(FOR_SCREEN), VERDICT_DOWN);
+	strcpy(backends[0].spread, "n2,n9");
+	CU_ASSERT_EQUAL(find_obstacle(FOR_SCREEN), VERDICT_PART_DOWN);
 	nodes[0].state = DROVER_NODE_STATE_DOWN;
-	CHECK_STATUS(2, NODE_DOWN);
+	CU_ASSERT_EQUAL(find_obstacle(FOR_SCREEN), VERDICT_NODE_DOWN);
 	nodes[0].drain = DROVER_NODE_DRAIN_DONE;
-	CHECK_STATUS(2, NODE_DRAINED);
+	CU_ASSERT_EQUAL(find_obstacle(FOR_SCREEN), VERDICT_DRAINED);
+	replica_index_free(&replicas);
+}
+
+static uint32_t
+judge_fault(const char *class, enum drover_fault_state state, size_t replica)
+{
+	verdict_judge(&replicas, &no_tables);
+	verdict_add_fault(&replicas, &replicas.backends[0], class, state,
+	    replicas.entries[replica].row->name);
+	return verdict_of(&replicas.entries[replica]);
+}
+
+static void
+verdict_follows_a_fault(void)
+{
+	uint32_t verdict;
+
+	nodes[0] = (struct drover_node_row){ .name = "n1" };
+	backends[0] = (struct drover_backend_row){ .node = "n1", .name = "a",
+		.state = DROVER_BACKEND_STATE_UP };
+	build();
+	CU_ASSERT_EQUAL(judge_fault("model.failing",
+	    DROVER_FAULT_STATE_SUSPECTED, 2), 0);
+	CU_ASSERT_EQUAL(judge_fault("model.failing",
+	    DROVER_FAULT_STATE_CLEARED, 2), 0);
+	verdict = judge_fault("model.failing", DROVER_FAULT_STATE_VERIFYING, 2);
+	CU_ASSERT_TRUE(verdict_allows(verdict, FOR_SCREEN));
+	CU_ASSERT_FALSE(verdict_allows(verdict, FOR_SURVIVOR));
+	/* Only the replica that is not loaded needs its files. */
+	CU_ASSERT_FALSE(verdict_allows(judge_fault("model.damaged",
+	    DROVER_FAULT_STATE_OPEN, 0), FOR_SCREEN));
 	replica_index_free(&replicas);
 }
 
@@ -109,7 +149,8 @@ static const struct suite_test tests[] = {
 	{ "groups the spellings of a model", groups_the_spellings_of_a_model },
 	{ "finds the replicas of a backend", finds_the_replicas_of_a_backend },
 	{ "tolerates missing rows", tolerates_missing_rows },
-	{ "status follows the rows", status_follows_the_rows },
+	{ "the verdict follows the rows", verdict_follows_the_rows },
+	{ "the verdict follows a fault", verdict_follows_a_fault },
 };
 
 SUITE_MAIN("replica index", tests)

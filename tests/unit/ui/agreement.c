@@ -114,6 +114,32 @@ another_replica_explains_the_lack_of_errors(void)
 }
 
 static void
+bad_output_is_not_up_even_if_silenced(void)
+{
+	begin("backend.badoutput", "n1/a", "", 50);
+	add_server("b");
+	((struct drover_fault_row *)data_row(&stage.data, DROVER_TABLE_FAULT,
+	    0))->state = DROVER_FAULT_STATE_SILENCED;
+	show_fault();
+	SEE("1/2 up");
+	stage_close(&stage);
+}
+
+static void
+a_log_alone_is_not_critical(void)
+{
+	begin("disk.full", "n1", "", 0);
+	((struct drover_queue_row *)data_row(&stage.data, DROVER_TABLE_QUEUE,
+	    0))->error_rate = 1;
+	model_add(&stage.data, DROVER_TABLE_OFFLOAD,
+	    &(struct drover_offload_row){.node = "n1", .backend = "a",
+	    .model = "tiny:latest", .failures = 3});
+	draw();
+	SEE("!major  tiny:latest is unavailable");
+	stage_close(&stage);
+}
+
+static void
 a_server_without_models_serves_none(void)
 {
 	begin("backend.empty", "n1/a", "", 0);
@@ -265,6 +291,9 @@ an_unknown_models_failure_ages_out(void)
 }
 
 static const struct suite_test tests[] = {
+	{"a log alone is not critical", a_log_alone_is_not_critical},
+	{"bad output is not up, even if silenced",
+	    bad_output_is_not_up_even_if_silenced},
 	{"the Node screen has its servers' notes",
 	    the_node_screen_has_its_servers_notes},
 #define TEST(name)	{ #name, name }
