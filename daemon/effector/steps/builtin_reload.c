@@ -13,16 +13,21 @@
 #include <drover/rows.h>
 #include <drover/segment.h>
 
+#include "collect/clients.h"
 #include "core/state/reload.h"
 #include "effector/builtin.h"
+#include "http/http_url.h"
 #include "lib/file.h"
 #include "lib/str.h"
+#include "net/resolve.h"
 #include "rules/plan.h"
 
 /* Time for the routers to learn of a change and to publish their requests. */
 #define SETTLE_S	3
 /* Maximum time for the requests on a removed backend to finish. */
 #define FINISH_S	600
+/* A connection that awaits no response is idle after this long. */
+#define IDLE_MS		15000
 
 void
 backend_record_url(const struct step_context *asked,
@@ -85,6 +90,46 @@ is_busy(const struct step_context *asked, const char *name)
 	return count != 0;
 }
 
+/* Returns 0 if the core has no segment. */
+static int
+find_core(const struct step_context *asked)
+{
+	struct drover_segment_info info;
+	struct drover_segment *segment;
+	char path[PATH_MAX];
+
+	if (drover_segment_path(asked->runtime_directory, "core", path,
+	    sizeof(path)) != 0 || drover_segment_attach(&segment, path) != 0)
+		return 0;
+	drover_segment_info(segment, &info);
+	drover_segment_detach(segment);
+	return (int)info.writer_pid;
+}
+
+/* The core no longer samples a removed backend, so read its sockets here. */
+static bool
+has_direct_request(const struct step_context *asked, const char *path)
+{
+	struct client_count count = { .own = { -1, -1, -1 },
+		.idle_ms = IDLE_MS };
+	struct clients *clients;
+	struct resolved found;
+	struct http_url url;
+	char text[256];
+
+	if (file_read_line(path, text, sizeof(text)) != 0 ||
+	    http_url_parse(&url, text) != 0 ||
+	    resolve_host(&found, url.host, url.port) != 0 ||
+	    clients_open(&clients) != 0)
+		return false;
+	count.addresses = found.addresses;
+	count.address_count = found.count;
+	/* The core may have discovered the server, and poll it. */
+	clients_count(clients, &count, 1, find_core(asked));
+	clients_close(clients);
+	return count.connections > (double)count.idle;
+}
+
 /* Read the configuration again, because a later reload may have changed it. */
 static bool
 is_obsolete(const struct step_context *asked, const char *name,
@@ -114,8 +159,9 @@ stop_if_obsolete(const struct step_context *asked, const char *name)
 
 	str_setf(path, sizeof(path), "%s/urls/%s", asked->directory, name);
 	for (waited_s = 0; is_obsolete(asked, name, path); waited_s++) {
-		if (waited_s < SETTLE_S ||
-		    (waited_s < FINISH_S && is_busy(asked, name))) {
+		if (waited_s < SETTLE_S || (waited_s < FINISH_S &&
+		    (is_busy(asked, name) ||
+		    has_direct_request(asked, path)))) {
 			(void)sleep(1);
 			continue;
 		}

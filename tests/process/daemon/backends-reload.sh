@@ -82,8 +82,16 @@ await "the other name" listed other
 ctl n1 config rollback >/dev/null
 await "the rollback" listed b
 
+# A request that bypasses the router outlasts a change of the URL too.
+curl -fsSN "http://127.0.0.1:$b/v1/completions" -d '{"stream": true,
+    "model": "b", "prompt": "load 1 400 20"}' >"$work/direct.out" &
+first=$!
+await "the direct request" test -s "$work/direct.out"
 backends "$(backend b "$c")"
 reload
+wait "$first" || fail "the direct request was cut"
+[ "$(grep -c '^data: {' "$work/direct.out")" -ge 400 ] ||
+    fail "the direct response is incomplete"
 await "the old server of b to stop" closed "$b"
 await "b to serve on its new port" generate b
 
