@@ -18,6 +18,13 @@ OUTSIDE = ("tests/", "tools/", "examples/", "packaging/")
 INDEX = r"(?:\[[^][]*(?:\[[^][]*\][^][]*)*\])*"
 NAMES = ("name|node|model|backend|alias|path|directory|file|socket|url|host|"
          "address|key|token|secret|id|target|unit|zone")
+# The faults that break a replica, and the code that must not interpret them.
+BREAKING = ("backend.stuck|backend.badoutput|backend.empty|model.failing|"
+            "model.damaged")
+VERDICT_READERS = ("console/", "daemon/router/", "daemon/core/serving/",
+                   "daemon/core/optimize/", "daemon/core/heal/availability",
+                   "daemon/core/heal/evidence", "daemon/core/heal/impact",
+                   "daemon/core/heal/settle", "daemon/core/heal/stored")
 
 
 @dataclass(frozen=True)
@@ -27,6 +34,7 @@ class Rule:
     example: str
     owners: tuple[str, ...] = ()    # the prefixes of the files that may use it
     in_strings: bool = False
+    readers: tuple[str, ...] = ("",)    # the prefixes of those that it checks
 
 
 RULES = [
@@ -49,6 +57,24 @@ RULES = [
          ("daemon/net/resolve.c",)),
     Rule(r"\bTCP_USER_TIMEOUT\b", "use net/liveness.h", "TCP_USER_TIMEOUT",
          ("daemon/net/liveness.c",)),
+    # local_rows.c writes the column.
+    Rule(r"\bDROVER_HEALTH_(?:HUNG|OK)\b", "use replica/verdict.h",
+         "route->health == DROVER_HEALTH_HUNG",
+         ("daemon/replica/verdict.c", "daemon/core/show/local_rows.c")),
+    Rule(r"->(?:canary_passed|unattributed\s*[<>])",
+         "use replica/verdict.h", "row->unattributed >= 3",
+         ("daemon/replica/verdict.c", "daemon/core/diagnose/offload_rows.c")),
+    Rule(r"(?:indexed|replica|backend)->(?:verdict|partial)\b",
+         "use verdict_of() or verdict_of_backend()", "replica->verdict",
+         ("daemon/replica/verdict.c",)),
+    Rule(rf"\bFAULT_(?:{BREAKING.upper().replace('.', '_')})\b",
+         "use replica/verdict.h", "fault->class == FAULT_MODEL_FAILING",
+         readers=VERDICT_READERS),
+    Rule(rf'"(?:{BREAKING})"', "use replica/verdict.h",
+         'strcmp(fault->class, "backend.stuck")', in_strings=True,
+         readers=VERDICT_READERS),
+    Rule(r"\brecord\w*(?:->|\.)sources\[", "use record_get_history()",
+         "record->sources[SOURCE_LOG]", ("daemon/core/replicas/",)),
 ]
 
 
@@ -68,7 +94,7 @@ def find_violations(path: str, text: str) -> Iterator[tuple[int, str, Rule]]:
     code = {in_strings: blank(text, not in_strings)
             for in_strings in (False, True)}
     for rule in RULES:
-        if path.startswith(rule.owners):
+        if path.startswith(rule.owners) or not path.startswith(rule.readers):
             continue
         for found in re.finditer(rule.pattern, code[rule.in_strings]):
             yield (text.count("\n", 0, found.start()) + 1,
@@ -79,7 +105,8 @@ def main(prefixes: list[str]) -> int:
     """Check the files that start with one of the prefixes, or all files."""
     for rule in RULES:
         if rule not in (found[2] for found in
-                        find_violations("example.c", rule.example)):
+                        find_violations(rule.readers[0] + "example.c",
+                                        rule.example)):
             sys.exit(f"FAIL: no rule rejects {rule.example}")
     count = 0
     for path in subprocess.check_output(
