@@ -30,7 +30,7 @@ can_load(const struct service_backend *backend, const char *model)
 
 struct planner_offer
 healer_find_offer(const struct service *service, const char *avoided,
-    const char *model)
+    const char *model, bool is_standby)
 {
 	struct planner_offer best = { .node = NULL }, offer;
 	const struct service_backend *backend;
@@ -44,6 +44,8 @@ healer_find_offer(const struct service *service, const char *avoided,
 			continue;
 		if (service_ready_slots(backend) == 0 ||
 		    !verdict_allows(verdict_of(replica), FOR_PLACEMENT) ||
+		    (is_standby &&
+		    !verdict_allows(verdict_of(replica), FOR_SURVIVOR)) ||
 		    (copy->state != DROVER_MODEL_STATE_LOADED &&
 		    !can_load(backend, copy->name)))
 			continue;
@@ -70,7 +72,7 @@ healer_add_offers(const struct healer *healer, struct planner_input *input)
 	for (i = 0; i < input->model_count &&
 	    input->offer_count < PLANNER_OFFERS_MAX; i++) {
 		offer = healer_find_offer(service, input->fault->node,
-		    input->models[i]);
+		    input->models[i], false);
 		if (offer.node != NULL)
 			input->offers[input->offer_count++] = offer;
 	}
@@ -88,7 +90,8 @@ healer_needs_failover(const struct healer *healer,
 
 	for (n = 0; (step = state_step(state, plan->id, n)) != NULL; n++)
 		if (step->operation == OPERATION_MODEL_LOAD &&
-		    !healer_find_offer(service, node, step->operand).ready)
+		    !healer_find_offer(service, node, step->operand,
+		    false).ready)
 			return true;
 	return false;
 }

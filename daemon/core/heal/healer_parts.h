@@ -101,10 +101,10 @@ bool	series_continue(struct healer *healer,
 	    const struct cluster_state *state, const struct row_plan *plan);
 /*
  * Find the best replica of a model outside a node or backend.  The result's
- * node is NULL if there is none.
+ * node is NULL if there is none.  A standby must also satisfy guard G1.
  */
 struct planner_offer healer_find_offer(const struct service *service,
-	    const char *avoided, const char *model);
+	    const char *avoided, const char *model, bool is_standby);
 
 /* Send a message to the effector of the node named in it. */
 void	healer_send(const struct healer *healer,

@@ -169,7 +169,7 @@ choose_standbys(const struct healer *healer, const struct service *service,
 	for (size_t i = 0; i < impact.count &&
 	    input->offer_count < OFFERS_MAX; i++) {
 		offer = healer_find_offer(service, plan.target,
-		    impact.models[i].name);
+		    impact.models[i].name, true);
 		if (offer.node != NULL && !offer.ready)
 			input->offers[input->offer_count++] = offer;
 	}

@@ -26,7 +26,7 @@ will_load(const struct healer *healer, const struct cluster_state *state,
 	if (plan->id == 0)
 		return strcmp(plan->policy, PLAN_FORCED) != 0 &&
 		    healer_find_offer(healer_get_service(healer, state),
-		    plan->target, model).node != NULL;
+		    plan->target, model, true).node != NULL;
 	for (int64_t n = 0; (step = state_step(state, plan->id, n)) != NULL;
 	    n++)
 		if (step->operation == OPERATION_MODEL_LOAD &&
