@@ -14,6 +14,7 @@
 #include "lib/str.h"
 #include "lib/util.h"
 #include "rules/plan_work.h"
+#include "shm/finding_table.h"
 #include "tests/unit/core/door.h"
 #include "tests/unit/core/plan_fixture.h"
 #include "tests/unit/core/rows.h"
@@ -689,6 +690,48 @@ the_undo_of_a_last_replica_waits_for_the_others(void)
 	tear_down();
 }
 
+/* Leave n1 with the last replica, and as the only backend to be undone. */
+static void
+leave_last_replica(enum path how)
+{
+	set_up(how, 1000);
+	CU_ASSERT_EQUAL_FATAL(roll_out("n1"), REPLY_OK);
+	await_state(0, PLAN_STATE_SUCCEEDED);
+	set_backend("n2", DROVER_BACKEND_STATE_DOWN);
+	set_backend("n3", DROVER_BACKEND_STATE_DOWN);
+	CU_ASSERT_EQUAL(undo(0), REPLY_LAST_COPY);
+	servers[0].new_fails = 1;
+}
+
+static void
+only_trusted_evidence_waives_the_last_replica(void)
+{
+	leave_last_replica(DIRECT);
+	report_now(FAULT_REQUESTS_FAILING, "n1", FINDING_BACKEND "n1/a");
+	advance(60000);
+	CU_ASSERT_EQUAL(undo(0), REPLY_LAST_COPY);
+	tear_down();
+
+	leave_last_replica(ROUTED);
+	report_now(FAULT_MODEL_FAILING, "n1/a", "m");
+	advance(60000);
+	CU_ASSERT_EQUAL(undo(0), REPLY_OK);
+	advance(60000);
+	CU_ASSERT_STRING_EQUAL(changes, "+n1 -n1");
+	tear_down();
+}
+
+static void
+a_broken_model_waives_nothing_for_another(void)
+{
+	leave_last_replica(ROUTED);
+	add_replica("n1", "other", DROVER_MODEL_STATE_LOADED);
+	report_now(FAULT_MODEL_FAILING, "n1/a", "m");
+	advance(60000);
+	CU_ASSERT_EQUAL(undo(0), REPLY_LAST_COPY);
+	tear_down();
+}
+
 static const struct suite_test tests[] = {
 	{ "a good version is watched for a bounded time",
 	    a_good_version_is_watched_for_a_bounded_time },
@@ -722,6 +765,10 @@ static const struct suite_test tests[] = {
 	    a_stored_replica_is_loaded_first },
 	{ "the undo of a last replica waits for the others",
 	    the_undo_of_a_last_replica_waits_for_the_others },
+	{ "only trusted evidence waives the last replica",
+	    only_trusted_evidence_waives_the_last_replica },
+	{ "a broken model waives nothing for another",
+	    a_broken_model_waives_nothing_for_another },
 };
 
 SUITE_MAIN("core-healer_rollout", tests)
