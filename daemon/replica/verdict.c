@@ -358,8 +358,15 @@ verdict_of(const struct replica_entry *replica)
 {
 	uint32_t verdict = replica->verdict;
 
-	if (replica->backend != NULL)
+	if (replica->backend != NULL) {
 		verdict |= replica->backend->verdict;
+		/* No guard protects it from the repair of its neighbour. */
+		if (replica->backend->partial &
+		    (VERDICT_HANGS | VERDICT_MAYBE_STUCK))
+			verdict |= VERDICT_MAYBE_STUCK;
+		if (replica->backend->partial & VERDICT_GARBLED)
+			verdict |= VERDICT_MAYBE_GARBLED;
+	}
 	if ((verdict & VERDICT_DAMAGED) &&
 	    replica->row->state != DROVER_MODEL_STATE_LOADED)
 		verdict |= VERDICT_UNLOADABLE;

@@ -94,10 +94,11 @@ count_replicas(const struct replica_list *list, const char *const *targets,
 		/* A server starts in less time than a drain takes. */
 		verdict = verdict_of(replica) & ~(excused | VERDICT_STARTING);
 		model.elsewhere += verdict_allows(verdict, FOR_SURVIVOR);
-		/* The placer loads no replacement because of a log. */
+		/* The placer loads no replacement because of a doubt. */
 		model.ready +=
 		    replica->row->state == DROVER_MODEL_STATE_LOADED &&
-		    verdict_allows(verdict & ~VERDICT_UNPROVEN, FOR_SURVIVOR);
+		    verdict_allows(verdict & ~(VERDICT_UNPROVEN |
+		    VERDICT_MAYBE_STUCK | VERDICT_MAYBE_GARBLED), FOR_SURVIVOR);
 	}
 	return model;
 }

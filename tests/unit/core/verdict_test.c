@@ -50,10 +50,10 @@ static const struct scene {
 	const char		*alone, *beside, *neighbour;
 } scenes[] = {
 	{ FAULT_NONE, BY_CANARY, "USLPRW", "USLPRW", "USLPRW" },
-	{ FAULT_BACKEND_STUCK, BY_ROUTE, "R", "RW", "USLPRW" },
+	{ FAULT_BACKEND_STUCK, BY_ROUTE, "R", "RW", "ULPRW" },
 	{ FAULT_BACKEND_STUCK, BY_ALL_ROUTES, "R", "R", "R" },
 	{ FAULT_BACKEND_STUCK, BY_FAULT_ALONE, "R", "R", "R" },
-	{ FAULT_BACKEND_BADOUTPUT, BY_ROUTE, "RW", "RW", "USLPRW" },
+	{ FAULT_BACKEND_BADOUTPUT, BY_ROUTE, "RW", "RW", "ULPRW" },
 	{ FAULT_BACKEND_BADOUTPUT, BY_CANARY, "RW", "RW", "RW" },
 	/* The server responds, so it may have recovered already. */
 	{ FAULT_BACKEND_CRASH, BY_CANARY, "URW", "URW", "URW" },
@@ -368,6 +368,22 @@ an_unload_waits_for_a_direct_request(void)
 	tear_down();
 }
 
+static void
+a_recurring_fault_leaves_no_survivor(void)
+{
+	struct row_fault fault = { .id = 900, .state = FAULT_STATE_SUSPECTED,
+		.target = "n3/a", .open_ms = 1 };
+
+	for (int i = 0; i < 2; i++) {
+		set_up(&scenes[0], 1);
+		fault.class = i == 0 ? FAULT_BACKEND_STUCK :
+		    FAULT_BACKEND_BADOUTPUT;
+		put(ROW_TABLE_FAULT, &fault);
+		CU_ASSERT_FALSE(is_survivor("m"));
+		tear_down();
+	}
+}
+
 static const struct suite_test tests[] = {
 	{ "readers agree", readers_agree },
 	{ "a neighbour does not prevent the repair of a hang",
@@ -375,6 +391,8 @@ static const struct suite_test tests[] = {
 	{ "a log waives no guard", a_log_waives_no_guard },
 	{ "an unload waits for a direct request",
 	    an_unload_waits_for_a_direct_request },
+	{ "a recurring fault leaves no survivor",
+	    a_recurring_fault_leaves_no_survivor },
 };
 
 SUITE_MAIN("core-verdict", tests)
