@@ -27,6 +27,19 @@ count_errors(const struct request_history *clients,
 	    0 : clients->errors;
 }
 
+/* One model's success says nothing about another's failure. */
+static bool
+has_failing_canary(const struct backend_status *status)
+{
+	const struct replica_record *record;
+
+	RECORD_EACH(record, status)
+		if (record_get_history(status, record->model,
+		    OF_CANARIES).failures > 0)
+			return true;
+	return false;
+}
+
 /* Routed requests need no columns, because the route table has them. */
 static void
 set_evidence(struct drover_offload_row *row,
@@ -41,7 +54,8 @@ set_evidence(struct drover_offload_row *row,
 	    canaries.served_ms > clients.failing_ms;
 	clients = record_get_history(status, RECORD_UNKNOWN_MODEL, OF_DIRECT);
 	canaries = record_sum_history(status, OF_CANARIES);
-	row->unattributed = count_errors(&clients, &canaries);
+	row->unattributed = has_failing_canary(status) ? clients.errors :
+	    count_errors(&clients, &canaries);
 }
 
 int
@@ -67,7 +81,8 @@ offload_set_rows(const struct offload *offload, struct table_image *image)
 			    row.backend) == 0)
 				set_evidence(&row, &backends->statuses[n]);
 		if (replica->load == 0 && isnan(replica->past.last_share) &&
-		    replica->use.used_ns == 0 && row.failures == 0)
+		    replica->use.used_ns == 0 && row.failures == 0 &&
+		    row.unattributed == 0)
 			continue;
 		row.gpu_share = to_percent(replica->share);
 		row.gpu_share_last = to_percent(replica->past.last_share);

@@ -384,6 +384,20 @@ a_recurring_fault_leaves_no_survivor(void)
 	}
 }
 
+static void
+a_neighbour_does_not_end_unattributed_errors(void)
+{
+	set_up(&(struct scene){ .source = BY_LOG_WITHOUT_MODEL }, 2);
+	report(SOURCE_CANARY, "m", true, 1);
+	report(SOURCE_CANARY, "k", false, 1);
+	publish_records(2);
+	CU_ASSERT_FALSE(is_survivor("m"));
+	report(SOURCE_CANARY, "m", false, 1);
+	publish_records(2);
+	CU_ASSERT(is_survivor("m"));
+	tear_down();
+}
+
 static const struct suite_test tests[] = {
 	{ "readers agree", readers_agree },
 	{ "a neighbour does not prevent the repair of a hang",
@@ -393,6 +407,8 @@ static const struct suite_test tests[] = {
 	    an_unload_waits_for_a_direct_request },
 	{ "a recurring fault leaves no survivor",
 	    a_recurring_fault_leaves_no_survivor },
+	{ "a neighbour does not end unattributed errors",
+	    a_neighbour_does_not_end_unattributed_errors },
 };
 
 SUITE_MAIN("core-verdict", tests)
