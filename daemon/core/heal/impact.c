@@ -93,17 +93,30 @@ is_affected(const struct impact_scope *scope,
 	    scope->lasting);
 }
 
+/* Two replicas that are both in doubt must not block each other's restart. */
+static uint32_t
+find_excused(const struct impact_scope *scope, const char *model)
+{
+	const struct replica_entry *target = !scope->approved_restart ? NULL :
+	    replica_find(scope->backend->indexed, model);
+
+	return target != NULL && (verdict_of(target) & VERDICT_UNPROVEN) ?
+	    VERDICT_UNPROVEN : 0;
+}
+
 /* Count the slots that a model has and loses, and find a survivor. */
 static void
 count_slots(struct impact_model *model, const struct impact_scope *scope)
 {
 	const struct service_backend *backend;
+	uint32_t excused = find_excused(scope, model->name);
 	bool is_taken;
 
 	REPLICA_EACH_OF_MODEL(replica, &scope->service->replicas, model->name) {
 		backend = service_backend_of(scope->service, replica);
 		is_taken = backend != NULL && is_in_scope(scope, backend);
-		if (backend == NULL || !verdict_allows(verdict_of(replica),
+		if (backend == NULL ||
+		    !verdict_allows(verdict_of(replica) & ~excused,
 		    is_taken ? FOR_LOSS : FOR_SURVIVOR))
 			continue;
 		model->unavailable &= is_taken;
@@ -118,7 +131,7 @@ count_slots(struct impact_model *model, const struct impact_scope *scope)
 static bool
 is_repair(const struct impact_scope *scope)
 {
-	return scope->node == NULL && scope->model == NULL &&
+	return scope->node == NULL && scope->model == NULL && !scope->undoes &&
 	    (verdict_of_backend(scope->backend->indexed) & VERDICT_BROKEN);
 }
 
@@ -143,7 +156,8 @@ add_model(struct impact *impact, const struct impact_scope *scope,
 	/* An unloaded model stays on disk and is loaded again on demand. */
 	models[i] = (struct impact_model){ .name = name,
 		.needed = impact_slots_needed(total.desired),
-		.unavailable = scope->model == NULL };
+		.unavailable = scope->model == NULL,
+		.waived = is_repair(scope) };
 	count_slots(&models[i], scope);
 	/* As for an operator's drain, one remaining replica is enough. */
 	if (scope->node != NULL) {
@@ -157,7 +171,7 @@ add_model(struct impact *impact, const struct impact_scope *scope,
 	if (scope->approved_restart)
 		models[i].needed = MIN(models[i].needed,
 		    MAX(total.desired - scope->backend->slots, 0));
-	if (scope->attended || is_repair(scope))
+	if (scope->attended || models[i].waived)
 		models[i].needed = 0;
 	return 0;
 }
@@ -269,7 +283,7 @@ impact_measure_rollback(struct impact *impact, const struct healer *healer,
     const struct cluster_state *state, const struct row_plan *plan)
 {
 	struct impact_scope scope = { .state = state,
-		.service = healer_get_service(healer, state) };
+		.service = healer_get_service(healer, state), .undoes = true };
 	const struct row_step *step;
 	int64_t slots = 0;
 
@@ -286,14 +300,16 @@ impact_measure_rollback(struct impact *impact, const struct healer *healer,
 			impact_free(impact);
 			return -ENODATA;
 		}
-		if (scope.backend == NULL ||
-		    service_ready_slots(scope.backend) == 0)
+		if (scope.backend == NULL || !verdict_allows(
+		    verdict_of_server(scope.backend->indexed), FOR_WEIGHT))
 			continue;
-		slots += service_ready_slots(scope.backend);
 		if (add_backend(impact, &scope, scope.backend) != 0) {
 			impact_free(impact);
 			return -ENOMEM;
 		}
+		/* A working model keeps a partly broken server guarded. */
+		slots += impact->count > 0 ? scope.backend->slots :
+		    service_ready_slots(scope.backend);
 	}
 	rank_models(impact);
 	return slots;
@@ -324,6 +340,8 @@ impact_add_facts(const struct impact *impact, struct entry *entry)
 	for (i = 0; i < impact->count &&
 	    entry->fact_count + FACTS_PER_MODEL <= ENTRY_FACTS_MAX; i++) {
 		model = &impact->models[i];
+		if (model->waived)
+			continue;
 		name = valid_name(model);
 		(void)entry_add_fact(entry, FACT_SLOTS_NEEDED, name,
 		    model->any_replica && !model->unavailable ? 0 :

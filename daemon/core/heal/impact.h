@@ -22,6 +22,8 @@ struct impact_model {
 	/* Guard G1 also accepts a replica that is only stored on disk. */
 	bool		 any_replica;
 	bool		 unavailable;	/* no usable replica remains */
+	/* The plan repairs the server, so guard G1 ignores this model. */
+	bool		 waived;
 };
 
 struct impact {
@@ -43,6 +45,8 @@ struct impact_scope {
 	bool				 attended;
 	/* The backend may not return, so its stored replicas count too. */
 	bool				 lasting;
+	/* The steps undo a plan, which is not known to repair anything. */
+	bool				 undoes;
 };
 
 /*

@@ -732,7 +732,30 @@ a_broken_model_waives_nothing_for_another(void)
 	tear_down();
 }
 
+static void
+a_hung_model_waives_nothing_for_another(void)
+{
+	struct drover_route_row route = { .node = "n1", .backend = "a",
+		.model = "other", .health = DROVER_HEALTH_HUNG };
+	const struct table_image *saved;
+	struct table_image hung;
+
+	leave_last_replica(ROUTED);
+	add_replica("n1", "other", DROVER_MODEL_STATE_LOADED);
+	begin_image(&hung, DROVER_TABLE_ROUTE);
+	CU_ASSERT_EQUAL(table_image_name(&hung, "other", &route), 0);
+	saved = healer.rows.routes;
+	healer.rows.routes = &hung;
+	healer_forget_rows(&healer);
+	CU_ASSERT_EQUAL(undo(0), REPLY_LAST_COPY);
+	healer.rows.routes = saved;
+	tear_down();
+	table_image_free(&hung);
+}
+
 static const struct suite_test tests[] = {
+	{ "a hung model waives nothing for another",
+	    a_hung_model_waives_nothing_for_another },
 	{ "a good version is watched for a bounded time",
 	    a_good_version_is_watched_for_a_bounded_time },
 	{ "without clients, nothing is awaited",

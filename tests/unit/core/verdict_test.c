@@ -15,6 +15,7 @@
 #include "lib/str.h"
 #include "lib/util.h"
 #include "rules/fault.h"
+#include "rules/guard.h"
 #include "shm/finding_table.h"
 #include "tests/unit/core/door.h"
 #include "tests/unit/core/plan_fixture.h"
@@ -398,6 +399,50 @@ a_neighbour_does_not_end_unattributed_errors(void)
 	tear_down();
 }
 
+static void
+a_repair_needs_no_confirmation(void)
+{
+	struct row_plan plan = { .strategy = STRATEGY_BACKEND_RESTART,
+		.node = "n3", .target = "n3/a" };
+	struct impact impact;
+
+	/* Only the first scene leaves nothing to repair. */
+	for (size_t i = 0; i < 2; i++) {
+		struct entry entry = { .fact_count = 0 };
+
+		set_up(&scenes[i], 2);
+		CU_ASSERT_EQUAL(impact_measure(&impact, &healer, door.state,
+		    &plan), 0);
+		impact_add_facts(&impact, &entry);
+		CU_ASSERT_EQUAL(guard_last_copy(&entry) != NULL, i == 0);
+		impact_free(&impact);
+		tear_down();
+	}
+}
+
+static void
+a_shared_doubt_blocks_no_approved_restart(void)
+{
+	struct row_plan plan = { .strategy = STRATEGY_BACKEND_RESTART,
+		.node = "n2", .target = "n2/a", .mode = PLAN_MODE_MANUAL,
+		.class = FAULT_BACKEND_SLOW, .fault = 900 };
+	struct drover_route_row route = { .node = "n2", .backend = "a",
+		.model = "m", .breaker = DROVER_BREAKER_OPEN };
+	struct impact impact;
+
+	set_up(&(struct scene){ .source = BY_LOG }, 1);
+	for (int shared = 0; shared < 2; shared++) {
+		CU_ASSERT_EQUAL(impact_measure(&impact, &healer, door.state,
+		    &plan), 0);
+		CU_ASSERT_EQUAL_FATAL(impact.count, 1);
+		CU_ASSERT_EQUAL(impact.models[0].unavailable, !shared);
+		impact_free(&impact);
+		CU_ASSERT_EQUAL(table_image_name(&routes, "n2", &route), 0);
+		healer_forget_rows(&healer);
+	}
+	tear_down();
+}
+
 static const struct suite_test tests[] = {
 	{ "readers agree", readers_agree },
 	{ "a neighbour does not prevent the repair of a hang",
@@ -409,6 +454,10 @@ static const struct suite_test tests[] = {
 	    a_recurring_fault_leaves_no_survivor },
 	{ "a neighbour does not end unattributed errors",
 	    a_neighbour_does_not_end_unattributed_errors },
+	{ "a repair needs no confirmation",
+	    a_repair_needs_no_confirmation },
+	{ "a shared doubt blocks no approved restart",
+	    a_shared_doubt_blocks_no_approved_restart },
 };
 
 SUITE_MAIN("core-verdict", tests)
