@@ -51,7 +51,7 @@ static const char *const obstacles[] = {
 struct replica_count {
 	size_t	ready;		/* excluding those being removed */
 	size_t	coming;
-	size_t	broken;		/* loaded on backends that are in service */
+	size_t	broken;		/* loaded on backends that serve or fail */
 	size_t	proposed;	/* proposed in the previous pass */
 	size_t	min;		/* minimum; at least 1 if recently used */
 	size_t	needed;		/* needed now */
@@ -269,18 +269,19 @@ count_replicas(const struct placement_case *asked,
 {
 	struct placement_history *history = model->history;
 	const struct placement_copy *copy = model->replicas;
+	const struct placement_site *site;
 	size_t loaded = 0, saturating = 0, i;
 	double slots = 0;
 
 	for (i = 0; i < model->copy_count; i++, copy++) {
-		if (copy->loaded && asked->sites[copy->site].serves) {
-			loaded++;
-			tally->broken += copy->broken;
-		}
+		site = &asked->sites[copy->site];
+		loaded += copy->loaded && site->serves;
+		tally->broken += copy->loaded && copy->broken &&
+		    (site->serves || site->fails);
 		if (placement_is_ready(asked, model, copy)) {
 			tally->ready++;
-			saturating += asked->sites[copy->site].saturating;
-			slots += asked->sites[copy->site].slots;
+			saturating += site->saturating;
+			slots += site->slots;
 		} else if (is_coming(asked, model, copy))
 			tally->coming++;
 		else

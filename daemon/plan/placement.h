@@ -56,6 +56,8 @@ struct placement_site {
 	double			 slots;		/* for all its models */
 	double			 in_flight;
 	bool			 serves; /* in service, and not being drained */
+	/* It does not serve because of a fault that a model may have caused. */
+	bool			 fails;
 	bool			 manages;	/* can load models on request */
 	/* The backend is listed in drover.conf, so drover may control it. */
 	bool			 listed;

@@ -159,6 +159,8 @@ add_sites(struct survey *survey, const struct service *service,
 			.in_flight = or_zero(backend->row->in_flight),
 			.serves = verdict_allows(
 			    verdict_of_server(backend->indexed), FOR_PLACEMENT),
+			.fails = verdict_of_server(backend->indexed) &
+			    VERDICT_FAILS,
 			.saturating = is_saturating(shared, backend->target),
 			.manages = loads_on_request(backend->row) &&
 			    !(verdict_of_backend(backend->indexed) &

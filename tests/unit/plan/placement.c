@@ -459,7 +459,24 @@ a_broken_replica_is_replaced_and_then_removed(void)
 	CU_ASSERT_TRUE(is_unmet("fails wherever it is loaded"));
 }
 
+static void
+a_model_that_breaks_its_servers_is_not_spread(void)
+{
+	begin();
+	for (size_t i = 0; i < 2; i++) {
+		load(0, i);
+		copies[0][i].broken = true;
+		sites[i].serves = false;
+	}
+	/* Backends that are merely drained say nothing about the model. */
+	CU_ASSERT_TRUE(look(0) == 1 && moves[0].kind == PLACEMENT_ADD);
+	sites[0].fails = sites[1].fails = true;
+	CU_ASSERT_TRUE(is_unmet("fails wherever it is loaded"));
+}
+
 static const struct suite_test tests[] = {
+	{ "a model that breaks its servers is not spread",
+	    a_model_that_breaks_its_servers_is_not_spread },
 	{ "a broken replica is replaced and then removed",
 	    a_broken_replica_is_replaced_and_then_removed },
 	{ "the last replica is on a safe node",
