@@ -318,9 +318,10 @@ place(struct world *world)
 	for (j = 0; j < NODES; j++) {
 		nodes[j] = (struct placement_node){ "", "", PLACES + 0.5, NAN,
 			0 };
-		sites[j] = (struct placement_site){ &nodes[j], SLOTS,
-			in_flight(world, j, MODELS), is_up(world, j), true,
-			true, true, false };
+		sites[j] = (struct placement_site){ .node = &nodes[j],
+			.slots = SLOTS, .serves = is_up(world, j),
+			.in_flight = in_flight(world, j, MODELS),
+			.manages = true, .listed = true, .fetches = true };
 	}
 	for (i = 0; i < MODELS; i++) {
 		models[i] = (struct placement_model){ .name = "", .labels = "",
