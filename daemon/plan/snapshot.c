@@ -166,10 +166,11 @@ static json_t *
 diagnosis_write(const struct diagnosis *diagnosis)
 {
 	/* The explanation is omitted if it is not valid UTF-8. */
-	return json_pack("{s:i, s:b, s:b, s:o*, s:o*, s:o*}",
+	return json_pack("{s:i, s:b, s:b, s:b, s:o*, s:o*, s:o*}",
 	    "cause", (int)diagnosis->cause,
 	    "restart_is_useless", diagnosis->restart_is_useless,
 	    "blames_settings", diagnosis->blames_settings,
+	    "is_dead", diagnosis->is_dead,
 	    "explanation", json_string(diagnosis->explanation),
 	    "restores", diagnosis->blames_settings ?
 	    json_string(diagnosis->restores) : NULL,
@@ -345,6 +346,7 @@ cause_read(struct planner_input *asked, const json_t *value)
 	diagnosis->restart_is_useless = json_get_flag(found,
 	    "restart_is_useless");
 	diagnosis->blames_settings = json_get_flag(found, "blames_settings");
+	diagnosis->is_dead = json_get_flag(found, "is_dead");
 	diagnosis->offer = json_get_integer(found, "offer");
 	str_clip(diagnosis->explanation, sizeof(diagnosis->explanation),
 	    json_get_text(found, "explanation"));

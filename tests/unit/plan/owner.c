@@ -95,7 +95,7 @@ count_watched(enum drover_repair repair, enum drover_owner_state state,
     bool is_dead)
 {
 	struct cluster_state *shared = state_of_level(FEATURE_NEWEST);
-	struct row_fault fault = { .class = FAULT_BACKEND_CRASH,
+	struct row_fault fault = { .id = 1, .class = FAULT_BACKEND_CRASH,
 		.confidence_ppm = 990000, .target = "n1/a", .node = "n1" };
 	const struct planner_input asked = { .state = shared, .fault = &fault,
 		.seed = "s", .store = "", .needed_slots = 1,
@@ -103,8 +103,15 @@ count_watched(enum drover_repair repair, enum drover_owner_state state,
 		.backend = { .repair = repair,
 		    .state = DROVER_BACKEND_STATE_DOWN, .owner_state = state },
 		.policy = { .name = "p", .two_from = 60, .allow = "" } };
+	json_t *kept = snapshot_write(&asked);
+	struct snapshot *snapshot;
 	int count = 0;
 
+	/* droverctl why repeats the decision from a snapshot. */
+	CU_ASSERT_EQUAL_FATAL(snapshot_read(&snapshot, kept), 0);
+	CU_ASSERT_EQUAL(snapshot_case(snapshot)->diagnosis.is_dead, is_dead);
+	snapshot_free(snapshot);
+	json_decref(kept);
 	for (fault.id = 1; fault.id <= 50; fault.id++) {
 		CU_ASSERT_EQUAL(planner_make(&asked, &made), 0);
 		count += made.arms[made.chosen].strategy->number ==
