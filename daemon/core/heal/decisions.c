@@ -168,7 +168,7 @@ decisions_advance_rollback(struct healer *healer,
 
 static void
 add_warnings(json_t *warnings, const struct cluster_state *state,
-    const struct row_plan *plan, const struct impact *impact)
+    const struct row_plan *plan, const struct impact *impact, bool can_follow)
 {
 	const struct row_step *step;
 	char text[IMPACT_BYTES];
@@ -176,7 +176,9 @@ add_warnings(json_t *warnings, const struct cluster_state *state,
 	impact_format(impact, text, sizeof(text));
 	if (impact->count > 0)
 		(void)json_array_append_new(warnings, json_sprintf(
-		    "impact of the rollback: %s", text));
+		    "impact of the rollback%s: %s", can_follow ?
+		    ", unless it waits for the rest of its rollout" : "",
+		    text));
 	for (int64_t n = 0; (step = state_step(state, plan->id, n)) != NULL;
 	    n++)
 		if (step->operation == OPERATION_SETTINGS_UNDO)
@@ -203,6 +205,7 @@ decisions_preview_rollback(const struct healer *healer, int64_t id,
 		(void)json_array_append_new(warnings, json_string("the state "
 		    "of the backend is unknown; without --force, the rollback "
 		    "waits until it is known"));
-	add_warnings(warnings, state, plan, &impact);
+	add_warnings(warnings, state, plan, &impact,
+	    must_follow_another(healer, state, plan));
 	impact_free(&impact);
 }
