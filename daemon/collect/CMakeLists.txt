@@ -52,3 +52,7 @@ target_sources(drover-collect PRIVATE
 	driver_sglang.c
 	driver_vllm.c)
 target_link_libraries(drover-collect PUBLIC drover-backend drover-http-client)
+if(DROVER_TESTS)
+	set_source_files_properties(pressure.c PROPERTIES
+		COMPILE_DEFINITIONS DROVER_TESTS)
+endif()

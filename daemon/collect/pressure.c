@@ -3,6 +3,8 @@
  * the last sample is computed from the growth of "total".  The kernel's own
  * averages are not used, because they lag.
  */
+#include <stdlib.h>
+
 #include "collect/host_parts.h"
 
 static void
@@ -15,6 +17,22 @@ open_file(struct pressure_file *file, const char *root, const char *name,
 	file->full = full;
 }
 
+/* A test shares its machine, whose shortages would delay its repairs. */
+static void
+substitute_file(struct pressure_file *file)
+{
+#ifdef DROVER_TESTS
+	const char *path = secure_getenv("DROVER_TEST_MEMORY_PRESSURE");
+
+	if (path == NULL)
+		return;
+	source_file_close(&file->source);
+	source_file_open(&file->source, "%s", path);
+#else
+	(void)file;
+#endif
+}
+
 /* System-wide "full" pressure is undefined for the CPU. */
 void
 pressure_open(struct pressure *pressure, const char *root)
@@ -23,6 +41,7 @@ pressure_open(struct pressure *pressure, const char *root)
 	    NODE_METRICS);
 	open_file(&pressure->memory, root, "memory",
 	    NODE_METRIC_psi_memory_some, NODE_METRIC_psi_memory_full);
+	substitute_file(&pressure->memory);
 	open_file(&pressure->io, root, "io", NODE_METRIC_psi_io_some,
 	    NODE_METRIC_psi_io_full);
 }

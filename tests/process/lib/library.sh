@@ -9,6 +9,8 @@ work=$(mktemp -d)
 started=
 # This variable marks every process that descends from the test.
 export DROVER_TEST_DIRECTORY=$work
+# Other programs on this machine must not raise node.mem.
+export DROVER_TEST_MEMORY_PRESSURE=$tests/helpers/no-pressure
 . "$tests/lib/barrier-library.sh"
 . "$tests/lib/crash-library.sh"
 . "$tests/lib/mock-library.sh"
