@@ -61,9 +61,9 @@ set(label_heavy downgraded-voter hang-nightly healing-soak mishap-soak
 set(label_soak healing-soak mishap-soak systemd-mixed-soak)
 
 # Each test gets a network namespace, so that it shares no port with another.
-# The exceptions are the tests that check the host's addresses, and those with
+# The exceptions are the tests that need the host's interfaces, and those with
 # the label heavy or docker, which download what they lack.
-set(host_network core-tls)
+set(host_network core-tls prometheus)
 
 # Time limits in seconds.  They exist only to stop a test that hangs.
 set(timeout_default 500)
