@@ -66,7 +66,8 @@ drover_unit_test(effector-steps SOURCES steps/backend.c steps/drill.c
 	steps/model.c steps/proof.c steps/world.c LIBS drover-effector-room)
 foreach(function ask ask_delete ask_filter_error ask_router ask_unload
 	ask_with clock_gettime container_control container_find
-	drover_segment_attach drover_segment_detach drover_segment_path
+	drover_segment_attach drover_segment_detach drover_segment_info
+	drover_segment_path
 	drover_table_copy drover_table_describe drover_table_find family_end
 	family_of family_of_session family_orphans family_runner holder_is_proxy
 	holder_name kill nanosleep occupant_find occupant_find_holder

@@ -526,6 +526,12 @@ MOCK(void, drover_segment_detach, UNUSED struct drover_segment *segment)
 	close(attachment);
 }
 
+MOCK(void, drover_segment_info, UNUSED const struct drover_segment *segment,
+    struct drover_segment_info *info)
+{
+	*info = (struct drover_segment_info){ .writer_pid = 0 };
+}
+
 MOCK(int, drover_table_find, UNUSED const struct drover_segment *segment,
     const char *name)
 {
