@@ -6,6 +6,8 @@
 
 #include <drover/rows.h>
 
+#include <stdio.h>
+
 #include "core/notify/notice.h"
 #include "rules/fault.h"
 #include "rules/plan.h"
@@ -21,6 +23,8 @@
 static struct config_notify_entry receiver;
 static struct notices notices;
 static struct fault_notice notice;	/* the last one */
+/* Its texts are copied, because they can point into the state. */
+static char title[NOTICE_TITLE_BYTES], body[FAULT_TEXT_BYTES];
 static struct table_image queues;
 
 static void
@@ -73,6 +77,8 @@ count_alerts(int seconds)
 		now.now_ms = shared_time_ms(healer.shared);
 		if (!notices_next(&notices, &now, &due))
 			continue;
+		notice_title(&due, title);
+		snprintf(body, sizeof(body), "%s", due.text);
 		notices_went(&notices, &due, true, now.now_ms);
 		notice = due;
 		count++;
@@ -282,8 +288,6 @@ a_rejection_lasts_until_the_fault_recurs(void)
 static void
 a_quarantine_is_announced_and_keeps_its_fault(void)
 {
-	char title[NOTICE_TITLE_BYTES];
-
 	/* With spare capacity, the quarantine causes the first notification. */
 	for (int has_spare = 0; has_spare <= 1; has_spare++) {
 		begin_news();
@@ -296,10 +300,8 @@ a_quarantine_is_announced_and_keeps_its_fault(void)
 		strcpy(standing[1][0].text, "garbage");
 		CU_ASSERT(count_alerts(200) > 0);
 		CU_ASSERT_PTR_NOT_NULL_FATAL(state_curb(door.state, "n2/a"));
-		notice_title(&notice, title);
 		CU_ASSERT_PTR_NOT_NULL(strstr(title, "quarantined: "));
-		CU_ASSERT_PTR_NOT_NULL(strstr(notice.text,
-		    "droverctl rollback"));
+		CU_ASSERT_PTR_NOT_NULL(strstr(body, "droverctl rollback"));
 
 		bring_up();
 		CU_ASSERT_EQUAL(count_alerts(1800), 0);
