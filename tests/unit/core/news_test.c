@@ -2,11 +2,10 @@
  * Test that only news is notified, from the findings to the receiver: waiting
  * and rejected plans, deliberate stops, and the times of an outage.
  */
+#include <stdio.h>
 #include <string.h>
 
 #include <drover/rows.h>
-
-#include <stdio.h>
 
 #include "core/notify/notice.h"
 #include "rules/fault.h"
