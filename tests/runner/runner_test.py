@@ -220,6 +220,7 @@ class RunTest(unittest.TestCase):
             return (f"cd {self.scratch}; nice >{own}; "
                     f"until [ -s {other} ]; do sleep 0.1; done")
 
+        # The sleep makes the background test outlast its own time limit.
         tests = [shell_test("lint", meet("lint", "busy") + "; sleep 2",
                             "background", TIMEOUT=1),
                  shell_test("busy", meet("busy", "lint"), TIMEOUT=60)]

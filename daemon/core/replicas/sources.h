@@ -20,7 +20,11 @@ void	sources_add_routing(struct replica_records *records, const char *model,
 /* Report the last canary, if it is new. */
 void	sources_add_canary(struct replica_records *records,
 	    const struct backend_status *status);
-/* Then report the connections and the expiry times of a complete status. */
+/*
+ * Report the use that the server's connections and the models' expiry times
+ * show.  Call this after sources_add_canary(), because a canary also changes an
+ * expiry time, and after the routed requests have been added to the status.
+ */
 void	sources_add_status(struct replica_records *records,
 	    const struct backend_status *status);
 /* Report a logged request.  "listener" changes when the server restarts. */
