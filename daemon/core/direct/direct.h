@@ -1,7 +1,6 @@
 /*
  * Adds direct requests to the counts, usage and findings that the router
- * supplies for routed ones; see docs/dev/counts.md.  Also publishes the notes
- * about both kinds.
+ * supplies for routed ones; see docs/dev/counts.md.
  */
 #ifndef DROVER_CORE_DIRECT_H
 #define DROVER_CORE_DIRECT_H
@@ -22,12 +21,6 @@ void	direct_add_findings(const struct direct *direct,
 	    struct finding_list *list);
 /* Set the column "coverage" in the local rows of the bypass table. */
 void	direct_fill_coverage(const struct direct *direct,
-	    struct table_image *image);
-/*
- * Add the notes about routed and direct requests to the local rows of the table
- * server_note.  Returns 0 or -ENOMEM.
- */
-int	direct_add_notes(const struct direct *direct,
 	    struct table_image *image);
 
 #endif

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "core/diagnose/offload.h"
-#include "core/direct/direct.h"
+#include "core/direct/notes.h"
 #include "core/publish/row_text.h"
 #include "core/reach/log_note.h"
 #include "core/reach/reach.h"
