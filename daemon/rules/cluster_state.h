@@ -18,7 +18,7 @@
 #include "rules/row.h"
 
 /* The highest feature level that this version supports. */
-#define FEATURE_NEWEST		25
+#define FEATURE_NEWEST		26
 /*
  * The initial level of every log, whichever version creates it, so that a
  * replay from the first entry gives the same state.  The leader raises it.
@@ -75,6 +75,8 @@
  * of faults that began while the log was unavailable.
  */
 #define FEATURE_REACH		25
+/* This level adds the fault backend.unstable. */
+#define FEATURE_DEATHS		26
 
 /* State that belongs to no table. */
 struct state_meta {

@@ -13,8 +13,6 @@ _Static_assert(sizeof(struct hang) <= HANG_BYTES_MAX, "grew");
 #define FORGET_MS		120000
 /* A failed probe counts as proof of a hang for this long. */
 #define PROOF_MS		60000
-/* Minimum delay after a successful probe of an idle server. */
-#define PROBE_REST_MS		120000
 /*
  * Minimum age of a request whose output may be held back.  The client of a
  * younger request may still give up, which frees the slot for a probe.
@@ -625,7 +623,7 @@ needs_probe(const struct hang_history *history, const struct hang_task *task,
 	/* A probe evicts Ollama's prompt cache, so probe rarely. */
 	return is_unattributed(row, task) && task->requests > 0 &&
 	    history->idle_ms >= HANG_PROBE_MS && (history->probed_ms == 0 ||
-	    row->at_ms - history->probed_ms >= PROBE_REST_MS);
+	    row->at_ms - history->probed_ms >= HANG_PROBE_REST_MS);
 }
 
 static struct hang_verdict

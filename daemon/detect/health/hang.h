@@ -30,6 +30,8 @@
 #define HANG_LATE_MS		25000
 /* How long an engine may be idle, or a request overdue, before a probe. */
 #define HANG_PROBE_MS		10000
+/* Minimum delay after a successful probe of an idle server. */
+#define HANG_PROBE_REST_MS	120000
 /* Time allowed for work that drover cannot observe. */
 #define HANG_HIDDEN_MS		900000
 /* A prompt may take this multiple of its estimated processing time. */
@@ -96,6 +98,8 @@ struct hang_probe {
 	bool			withheld;
 	/* A new probe would get a slot without queueing. */
 	bool			has_slot;
+	/* One of several loaded models has had no recent probe. */
+	bool			has_untested;
 };
 
 /* One sample of a server. */

@@ -135,7 +135,8 @@ every_class_has_a_detector(void)
 		found |= kind->number == FAULT_GPU_RESUME;
 		/* core/servers/server_exits.c raises these. */
 		found |= kind->number == FAULT_RUNNER_ORPHANED ||
-		    kind->number == FAULT_BACKEND_OOM;
+		    kind->number == FAULT_BACKEND_OOM ||
+		    kind->number == FAULT_BACKEND_UNSTABLE;
 		/* These come from the effector and from the router. */
 		found |= kind->number == FAULT_SETTINGS_RESTORED ||
 		    kind->number == FAULT_PROMPT_TRUNCATED ||
