@@ -573,6 +573,7 @@ openmetrics_lasts(const char *table)
 	    strcmp(table, "request") != 0 && strcmp(table, "audit") != 0 &&
 	    strcmp(table, "note") != 0 && strcmp(table, "gpu_process") != 0 &&
 	    strcmp(table, "key_models") != 0 &&
+	    strcmp(table, "request_progress") != 0 &&
 	    strcmp(table, PROGRESS_TABLE_NAME) != 0 &&
 	    strcmp(table, TIMING_TABLE_NAME) != 0 &&
 	    strcmp(table, FINDING_TABLE_NAME) != 0;

@@ -261,7 +261,8 @@ is_default_table(const struct choice *choice, const char *table)
 		return openmetrics_lasts(table);
 	if (strcmp(table, "metric") == 0)
 		return choice->options->output == OUTPUT_LIST;
-	if (strcmp(table, "request") == 0)
+	if (strcmp(table, "request") == 0 ||
+	    strcmp(table, "request_progress") == 0)
 		return choice->options->output != OUTPUT_TABLE &&
 		    choice->options->output != OUTPUT_OPENMETRICS;
 	return true;

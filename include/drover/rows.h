@@ -195,6 +195,11 @@ struct drover_server_note_row {
 #include <drover/tables/server_note.def>
 };
 
+struct drover_request_progress_row {
+	struct drover_row_header	header;
+#include <drover/tables/request_progress.def>
+};
+
 #ifdef __cplusplus
 #undef class
 #endif
