@@ -128,8 +128,15 @@ delay_text(char text[DELAY_TEXT_BYTES], const struct drover_request_row *row)
 	bool active = row->state < DROVER_REQUEST_STATE_DONE;
 
 	text[0] = '\0';
-	if (has_failed(row))
+	if (row->state == DROVER_REQUEST_STATE_UNKNOWN)
+		str_fmt(text, DELAY_TEXT_BYTES, "The request ended after "
+		    "%.1f s, but %s.", row->duration / 1000, row->why);
+	else if (has_failed(row))
 		describe_failure(text, row);
+	else if (active && request_is_direct(row))
+		str_fmt(text, DELAY_TEXT_BYTES, "The request has been running "
+		    "for %.1f s, according to the server's log.",
+		    row->duration / 1000);
 	else if (has_delay(row))
 		append_delay(text, active ? "So far, " : "", row);
 	else if (row->cause == DROVER_DELAY_NONE)

@@ -50,6 +50,17 @@ log_claim_ran_during(const struct log_task *task,
 	    task->start.line < request->end.line;
 }
 
+/* An older runner that has had no task yet also numbers its first one 0. */
+bool
+log_claim_is_of_load(const struct log_tracker *tracker,
+    const struct log_task *task)
+{
+	return task->id == 0 && tracker->load.end.line != 0 &&
+	    task->start.line > tracker->load.end.line &&
+	    task->start.ms - tracker->load.end.ms <
+	    EMPTY_MS + tracker->slack_ms;
+}
+
 /* The first request that can have waited for a load is charged with it. */
 static void
 charge_load(struct log_tracker *tracker, struct log_pending *request)
@@ -89,8 +100,11 @@ attach_task(struct log_tracker *tracker, struct log_pending *request,
 {
 	struct request_report *record = &request->entry.record;
 	const struct request_report before = *record;
-	bool is_cut = has_died(tracker, task, request);
 
+	request->is_cut = has_died(tracker, task, request);
+	request->has_failed_task = task->result == REPORT_FAILED;
+	request->task_id = task->id;
+	tracker->has_task_news = true;
 	if (tracker->load.end.line != 0 &&
 	    task->start.line > tracker->load.end.line) {
 		charge_load(tracker, request);
@@ -106,12 +120,9 @@ attach_task(struct log_tracker *tracker, struct log_pending *request,
 		record->wait_ms = fmax(0, fmin(request->overlap_ms,
 		    record->duration_ms - record->load_ms -
 		    fmax(record->prompt_ms, 0) - record->generation_ms));
-	if (is_cut) {
-		/* Ollama logs a killed runner only at the next request. */
+	if (request->is_cut)
 		record->result = REPORT_FAILED;
-		record->has_server_error =
-		    tracker->dead_ms >= request->start_ms;
-	} else if (record->result == REPORT_SERVED)
+	else if (record->result == REPORT_SERVED)
 		record->result = log_claim_classify(record->status);
 	if (record->result == REPORT_FAILED && before.has_server_error) {
 		record->has_server_error = true;
@@ -188,16 +199,19 @@ static void
 claim_unended_task(struct log_tracker *tracker, struct log_pending *request)
 {
 	const struct request_report *record = &request->entry.record;
+	/* Among other tasks, this could be a request without a prompt. */
+	bool may_be_empty = record->result == REPORT_SERVED &&
+	    record->duration_ms < tracker->slack_ms;
 	struct log_task *task;
 
-	/* Among other tasks, this could be a request without a prompt. */
-	if (record->result == REPORT_SERVED &&
-	    record->duration_ms < tracker->slack_ms)
-		return;
 	for (size_t i = 0; i < tracker->tasks.count; i++) {
 		task = &tracker->tasks.list[i];
 		if (task->end.line != 0 || !log_claim_ran_during(task, request))
 			continue;
+		if (may_be_empty) {
+			task->may_have_ended = tracker->has_task_news = true;
+			continue;
+		}
 		if (task->result == REPORT_CANCELLED ||
 		    (record->result != REPORT_CANCELLED &&
 		    task->seen_ms <= request->end.ms + SWAP_MS &&
@@ -283,6 +297,24 @@ find_cancelled(struct log_tracker *tracker, const struct log_task *task)
 	return oldest;
 }
 
+/* A runner that is short of CPU time can be late with its cancellation. */
+static bool
+cancel_cut_request(struct log_tracker *tracker, int64_t id)
+{
+	struct log_pending *request;
+
+	for (size_t i = 0; i < tracker->pending_count; i++) {
+		request = get_pending(tracker, i);
+		if (!request->is_cut || request->task_id != id ||
+		    request->entry.record.has_server_error)
+			continue;
+		request->is_cut = false;
+		request->entry.record.result = REPORT_CANCELLED;
+		return true;
+	}
+	return false;
+}
+
 /*
  * Ollama logs status 500 if a client leaves before the first token.  The runner
  * notices that later, and may launch the task only then, or never.
@@ -294,6 +326,8 @@ log_claim_note_cancel(struct log_tracker *tracker, int64_t id)
 	    LOG_EVENT_TASK_CANCEL);
 	struct log_pending *request = find_cancelled(tracker, task);
 
+	if (task == NULL && cancel_cut_request(tracker, id))
+		return;
 	/* The runner also cancels a task that it has just failed. */
 	if (request == NULL || (task != NULL ?
 	    task->result != REPORT_CANCELLED : id == tracker->tasks.ended))

@@ -23,6 +23,9 @@ enum report_outcome log_claim_classify(int status);
 /* Check whether a task that began before a request's end can be its task. */
 bool	log_claim_ran_during(const struct log_task *task,
 	    const struct log_pending *request);
+/* Check whether a task is the first one of the runner that was loaded last. */
+bool	log_claim_is_of_load(const struct log_tracker *tracker,
+	    const struct log_task *task);
 /* Look for a request's task when its line is read, and before it is emitted. */
 void	log_claim_first(struct log_tracker *tracker,
 	    struct log_pending *request);

@@ -313,6 +313,25 @@ read_task(const char **at, double port)
 	    (int64_t)port << 32 | (int64_t)number;
 }
 
+/* COUNT, tg = MEAN t/s[, tg_3s = RECENT t/s] */
+static void
+parse_writing(struct log_event *event, const char *at)
+{
+	double mean;
+
+	event->count = read_number(&at);
+	/* A debug message starts in the same way, and quotes a token. */
+	if (!skip(&at, ", tg =")) {
+		event->kind = LOG_EVENT_SLOT;
+		return;
+	}
+	mean = read_number(&at);
+	event->speed = skip(&at, "t/s, tg_3s =") ? read_number(&at) : mean;
+	if (mean > 0)
+		event->ms = fmin(MS_PER_S * event->count / mean,
+		    LOG_NUMBER_MAX);
+}
+
 /* Read the figures that follow the prefix of llama-server's message. */
 static void
 parse_task(struct log_event *event, double port)
@@ -325,6 +344,16 @@ parse_task(struct log_event *event, double port)
 		break;
 	case LOG_EVENT_PROMPT:
 		event->count = find_number(at, "_tokens =");
+		event->kept = find_number(at, "n_ctx_slot =");
+		break;
+	case LOG_EVENT_BATCH:
+		event->count = read_number(&at);
+		break;
+	case LOG_EVENT_READING:
+		event->share = find_number(at, "progress =");
+		break;
+	case LOG_EVENT_WRITING:
+		parse_writing(event, at);
 		break;
 	case LOG_EVENT_PROMPT_TIME:
 	case LOG_EVENT_OUTPUT_TIME:
@@ -442,8 +471,8 @@ log_event_parse(struct log_event *event, const char *line)
 		line += length;
 	}
 	*event = (struct log_event){ .task = LOG_TASK_NONE, .count = NAN,
-		.kept = NAN, .ms = NAN, .message = line, .text = line,
-		.rest = line };
+		.kept = NAN, .ms = NAN, .share = NAN, .speed = NAN,
+		.message = line, .text = line, .rest = line };
 	if (skip(&line, "[GIN] "))
 		parse_access(event, line);
 	else if (str_has_prefix(line, "time=") &&

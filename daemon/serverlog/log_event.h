@@ -38,7 +38,10 @@ enum log_event_kind {
 	/* These are from llama-server, and name a task. */
 	LOG_EVENT_SLOT,		/* any other line about a slot */
 	LOG_EVENT_LAUNCH,	/* count is 1 for a further choice */
-	LOG_EVENT_PROMPT,	/* count */
+	LOG_EVENT_PROMPT,	/* count; kept is the size of the context */
+	LOG_EVENT_BATCH,	/* count, of the tokens that precede it */
+	LOG_EVENT_READING,	/* share */
+	LOG_EVENT_WRITING,	/* count, ms and speed */
 	LOG_EVENT_PROMPT_TIME,	/* count and ms */
 	LOG_EVENT_OUTPUT_TIME,	/* count and ms */
 	LOG_EVENT_RELEASE,	/* count, unless the context was shifted */
@@ -81,6 +84,7 @@ struct log_event {
 	unsigned int		 traits;
 	int64_t			 task;
 	double			 count, kept, ms;	/* NaN if invalid */
+	double			 share, speed;		/* likewise */
 	uint32_t		 blob;		/* see model_blob_id() */
 	uint32_t		 name;		/* see log_event_hash_name() */
 	int			 status;

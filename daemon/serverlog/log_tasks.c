@@ -3,13 +3,52 @@
 #include <math.h>
 #include <string.h>
 
+#include "lib/util.h"
+
 /* The tasks of a killed runner never end, but a live one logs its progress. */
 #define SILENT_MS	600000
+/* Tasks that were launched at the same time differ in these bits. */
+#define ID_BITS		16
 
 double
 log_tasks_get_work_ms(const struct log_task *task)
 {
 	return fmax(task->prompt_ms + task->generation_ms, 0);
+}
+
+bool
+log_tasks_is_running(const struct log_task *task)
+{
+	return task->end.line == 0 && task->result == REPORT_SERVED &&
+	    isnan(task->output_tokens) && !task->is_child &&
+	    !task->may_have_ended;
+}
+
+/* Each runner numbers its tasks from zero, so the time is needed too. */
+static int64_t
+make_id(const struct log_task *task)
+{
+	return (int64_t)((uint64_t)task->start.ms << ID_BITS |
+	    (uint16_t)task->id);
+}
+
+void
+log_tasks_describe(const struct log_task *task, struct request_report *record)
+{
+	const struct log_progress *progress = &task->progress;
+	bool is_writing = !isnan(progress->written);
+
+	record->id = make_id(task);
+	record->started_ns = task->start.ms * NS_PER_MS;
+	record->advanced_ns = task->seen_ms * NS_PER_MS;
+	record->prompt_tokens = task->prompt_tokens;
+	record->cached_tokens = progress->cached;
+	record->read_tokens = is_writing ? task->prompt_tokens : progress->read;
+	record->read_share = is_writing ? 1 : progress->read_share;
+	record->output_tokens = progress->written;
+	record->generation_ms = progress->writing_ms;
+	record->speed = progress->speed;
+	record->context_tokens = progress->context;
 }
 
 void
@@ -24,13 +63,24 @@ void
 log_tasks_move(struct log_tasks *tasks, struct log_task *task,
     struct request_report *record)
 {
+	const struct log_progress *progress = &task->progress;
+
+	record->id = make_id(task);
+	record->output_tokens = isnan(task->output_tokens) ? progress->written :
+	    task->output_tokens;
+	record->speed = progress->speed;
 	/* A runner logs the size of a prompt before it reads or rejects it. */
-	record->prompt_tokens = task->result == REPORT_CLIENT_ERROR ||
-	    (task->result == REPORT_CANCELLED && isnan(task->output_tokens)) ?
-	    NAN : task->prompt_tokens;
+	if (task->result == REPORT_CLIENT_ERROR)
+		record->prompt_tokens = NAN;
+	else if (task->result == REPORT_CANCELLED &&
+	    isnan(record->output_tokens))
+		record->prompt_tokens = progress->read;
+	else
+		record->prompt_tokens = task->prompt_tokens;
 	if (task->prompt_tokens >= task->read_tokens)
 		record->cached_tokens = task->prompt_tokens - task->read_tokens;
-	record->output_tokens = task->output_tokens;
+	else if (record->prompt_tokens >= progress->cached)
+		record->cached_tokens = progress->cached;
 	record->prompt_ms = task->prompt_ms;
 	record->generation_ms = task->generation_ms;
 	record->is_concurrent = task->is_concurrent;
@@ -64,6 +114,7 @@ add_task(struct log_tasks *tasks, int64_t id, struct log_moment now)
 	*task = (struct log_task){ .id = id, .start = now,
 		.prompt_tokens = NAN, .read_tokens = NAN, .output_tokens = NAN,
 		.prompt_ms = NAN, .generation_ms = NAN,
+		.progress = { NAN, NAN, NAN, NAN, NAN, NAN, NAN },
 		.is_concurrent = is_concurrent };
 	return task;
 }
@@ -76,6 +127,10 @@ expects(const struct log_task *task, enum log_event_kind kind)
 		return isnan(task->prompt_tokens);
 	case LOG_EVENT_PROMPT_TIME:
 		return isnan(task->read_tokens);
+	case LOG_EVENT_BATCH:
+	case LOG_EVENT_READING:
+		return isnan(task->read_tokens) &&
+		    isnan(task->progress.written);
 	case LOG_EVENT_RELEASE:
 		return !isnan(task->output_tokens) ||
 		    task->result == REPORT_CANCELLED;
@@ -133,6 +188,29 @@ count_context(struct log_task *task, double tokens)
 	}
 }
 
+static void
+note_progress(struct log_task *task, const struct log_event *event)
+{
+	struct log_progress *progress = &task->progress;
+
+	if (event->kind == LOG_EVENT_WRITING) {
+		progress->written = event->count;
+		progress->writing_ms = event->ms;
+		progress->speed = event->speed;
+	} else if (event->kind == LOG_EVENT_READING) {
+		if (event->share <= 1)
+			progress->read_share = event->share;
+	} else if (isnan(progress->cached)) {
+		/* Only the cached tokens precede the first batch. */
+		progress->read = progress->cached = event->count;
+	} else {
+		progress->read = event->count;
+		if (event->count < task->prompt_tokens)
+			progress->read_share = event->count /
+			    task->prompt_tokens;
+	}
+}
+
 struct log_task *
 log_tasks_apply(struct log_tasks *tasks, const struct log_event *event,
     struct log_moment now)
@@ -147,17 +225,25 @@ log_tasks_apply(struct log_tasks *tasks, const struct log_event *event,
 	task = log_tasks_find(tasks, tasks->previous, kind);
 	/* A task may have been launched before the log was opened. */
 	if (kind == LOG_EVENT_LAUNCH || (task == NULL &&
-	    (kind == LOG_EVENT_PROMPT_TIME || kind == LOG_EVENT_TASK_ERROR)))
+	    (kind == LOG_EVENT_READING || kind == LOG_EVENT_WRITING ||
+	    kind == LOG_EVENT_PROMPT_TIME || kind == LOG_EVENT_TASK_ERROR)))
 		task = add_task(tasks, tasks->previous, now);
 	if (task == NULL)
 		return NULL;
 	task->seen_ms = now.ms;
+	task->may_have_ended = false;
 	switch (kind) {
 	case LOG_EVENT_LAUNCH:
 		task->is_child = event->count == 1;
 		return NULL;
 	case LOG_EVENT_PROMPT:
 		task->prompt_tokens = event->count;
+		task->progress.context = event->kept;
+		return NULL;
+	case LOG_EVENT_BATCH:
+	case LOG_EVENT_READING:
+	case LOG_EVENT_WRITING:
+		note_progress(task, event);
 		return NULL;
 	case LOG_EVENT_PROMPT_TIME:
 		task->read_tokens = event->count;

@@ -22,6 +22,13 @@ struct log_task {
 	double			 prompt_tokens, read_tokens, output_tokens;
 	double			 prompt_ms, generation_ms;
 	double			 sent_tokens, context_tokens; /* if rejected */
+	/* What the lines between its launch and its end have shown. */
+	struct log_progress {
+		double	cached, read, written, context;	/* tokens */
+		double	read_share, writing_ms, speed;
+	}			 progress;
+	/* Its last lines may be lost.  Any further line disproves that. */
+	bool			 may_have_ended;
 	bool			 is_concurrent;
 	bool			 is_child;	/* of another task's request */
 };
@@ -42,6 +49,10 @@ struct log_task *log_tasks_find(struct log_tasks *tasks, int64_t id,
 	    enum log_event_kind kind);
 /* Return the logged time of a task's prompt and output, or 0. */
 double	log_tasks_get_work_ms(const struct log_task *task);
+bool	log_tasks_is_running(const struct log_task *task);
+/* Copy the identity and the progress of a running task to a record. */
+void	log_tasks_describe(const struct log_task *task,
+	    struct request_report *record);
 void	log_tasks_remove(struct log_tasks *tasks, struct log_task *task);
 /* Copy a task's figures to a record, and remove the task. */
 void	log_tasks_move(struct log_tasks *tasks, struct log_task *task,

@@ -10,6 +10,8 @@
 #define HOLD_MS		2000
 /* The lines about one failure are at most this far apart. */
 #define FAILURE_MS	5000
+/* A request whose task has fallen silent waits this long for the reason. */
+#define CUT_MS		30000
 /* A working runner logs the progress of a task at least this often. */
 #define PROGRESS_MS	30000
 /* A new follower reads the start of a running task again for this long. */
@@ -17,6 +19,7 @@
 /* The bytes per second that are compared with the catalogue. */
 #define MATCH_BYTES	16384
 #define STATUS_NOT_FOUND	404
+#define STATUS_ERROR		500
 
 static void
 confirm_failure(const struct log_tracker *tracker,
@@ -70,6 +73,24 @@ is_empty(const struct log_tracker *tracker, const struct log_pending *request)
 	    (record->duration_ms < EMPTY_MS || record->load_ms > 0);
 }
 
+/*
+ * Ollama also logs status 500 for a client that leaves, and it can stop a
+ * runner before that has logged the end of its task.  Neither proves a failure.
+ */
+static void
+require_evidence(const struct log_tracker *tracker, struct log_pending *request)
+{
+	struct request_report *record = &request->entry.record;
+
+	if (record->result != REPORT_FAILED || record->has_server_error ||
+	    record->kind != REPORT_OF_REQUEST || request->has_failed_task)
+		return;
+	if (request->is_cut && tracker->dead_ms >= request->start_ms)
+		record->has_server_error = true;
+	else if (request->is_cut || record->status == STATUS_ERROR)
+		record->result = REPORT_UNKNOWN;
+}
+
 static void
 finish_oldest(struct log_tracker *tracker)
 {
@@ -82,6 +103,7 @@ finish_oldest(struct log_tracker *tracker)
 		entry->record.result = REPORT_FAILED;
 		entry->record.has_server_error = entry->has_run = true;
 	}
+	require_evidence(tracker, request);
 	if (lacks_task(tracker, request))
 		entry->has_run = false;
 	if (entry->has_run)
@@ -123,6 +145,29 @@ has_unclaimed_task(const struct log_tracker *tracker, int64_t now_ms)
 	return false;
 }
 
+/* Ollama logs a killed runner only at the next request for its model. */
+static bool
+awaits_death(struct log_tracker *tracker, int64_t now_ms)
+{
+	struct log_pending *oldest = get_pending(tracker, 0), *request;
+
+	if (!oldest->has_task)
+		log_claim_last(tracker, oldest);
+	if (!oldest->is_cut || oldest->entry.record.has_server_error ||
+	    llabs(now_ms - oldest->end.ms) >= CUT_MS ||
+	    tracker->dead_ms >= oldest->start_ms ||
+	    tracker->launched_ms > oldest->end.ms ||
+	    tracker->previous_end.ms > oldest->end.ms + HOLD_MS)
+		return false;
+	/* The runner's other tasks must not seem to run meanwhile. */
+	for (size_t i = 1; i < tracker->pending_count; i++) {
+		request = get_pending(tracker, i);
+		if (!request->has_task && now_ms - request->end.ms >= HOLD_MS)
+			log_claim_last(tracker, request);
+	}
+	return true;
+}
+
 void
 log_tracker_advance(struct log_tracker *tracker, int64_t now_ms)
 {
@@ -131,7 +176,8 @@ log_tracker_advance(struct log_tracker *tracker, int64_t now_ms)
 	while (tracker->pending_count > 0) {
 		request = get_pending(tracker, 0);
 		/* The clock may also have been set back. */
-		if (llabs(now_ms - request->end.ms) < get_hold_ms(request))
+		if (llabs(now_ms - request->end.ms) < get_hold_ms(request) ||
+		    awaits_death(tracker, now_ms))
 			return;
 		finish_oldest(tracker);
 	}
@@ -290,27 +336,68 @@ emit_task(struct log_tracker *tracker, struct log_task *task)
 		tracker->emit(tracker->context, &entry);
 }
 
-/* Ollama logs nothing about the requests that its own end has cut off. */
-static void
-fail_cut_tasks(struct log_tracker *tracker)
+/* Make an entry for a task whose request has no line. */
+static struct log_entry
+describe_task(const struct log_tracker *tracker, const struct log_task *task)
 {
-	const struct log_task *task = tracker->tasks.list;
 	struct log_entry entry = { .record = log_wire_empty_record(),
 		.position = tracker->position, .blob = tracker->only_blob,
 		.name = tracker->load.name, .loading_ms = tracker->loading_ms,
 		.has_run = true };
 
-	entry.record.result = REPORT_FAILED;
-	for (size_t i = 0; i < tracker->tasks.count; i++, task++) {
-		if (task->end.line != 0 || task->result != REPORT_SERVED ||
-		    task->is_child || !isnan(task->output_tokens) ||
-		    task->seen_ms < MAX(tracker->answered_ms - PROGRESS_MS,
-		    tracker->dead_ms))
+	if (log_claim_is_of_load(tracker, task))
+		entry.blob = tracker->load.blob;
+	log_tasks_describe(task, &entry.record);
+	return entry;
+}
+
+size_t
+log_tracker_list_running(const struct log_tracker *tracker,
+    struct log_entry entries[LOG_RUNNING_MAX])
+{
+	const struct log_task *task = tracker->tasks.list;
+	size_t count = 0;
+
+	for (size_t i = 0; i < tracker->tasks.count && count < LOG_RUNNING_MAX;
+	    i++, task++) {
+		if (!log_tasks_is_running(task))
 			continue;
-		entry.cut_task_ms = task->start.ms;
+		entries[count] = describe_task(tracker, task);
+		entries[count++].is_running = true;
+	}
+	return count;
+}
+
+/* Check whether a task was running when Ollama died. */
+static bool
+is_cut_off(const struct log_tracker *tracker, const struct log_task *task)
+{
+	/* A runner that outlives Ollama cancels its tasks. */
+	if (task->result == REPORT_CANCELLED)
+		return !task->is_child && tracker->answered_ms != 0 &&
+		    task->seen_ms > tracker->answered_ms;
+	return log_tasks_is_running(task) && task->seen_ms >=
+	    MAX(tracker->answered_ms - PROGRESS_MS, tracker->dead_ms);
+}
+
+/* Ollama logs nothing about the requests that its own end has cut off. */
+static void
+fail_cut_tasks(struct log_tracker *tracker)
+{
+	const struct log_task *task = tracker->tasks.list;
+	struct log_entry entry;
+
+	for (size_t i = 0; i < tracker->tasks.count; i++, task++) {
+		if (!is_cut_off(tracker, task))
+			continue;
+		entry = describe_task(tracker, task);
+		entry.is_cut_off = true;
+		entry.record.result = REPORT_FAILED;
+		entry.record.prompt_tokens = entry.record.read_tokens;
 		tracker->emit(tracker->context, &entry);
 	}
 	tracker->tasks.count = 0;
+	tracker->has_task_news = true;
 }
 
 static bool
@@ -368,6 +455,7 @@ note_error(struct log_tracker *tracker, const struct log_event *event)
 	if (event->kind != LOG_EVENT_CRASH || is_loading(tracker))
 		return;
 	tracker->crash_ms = tracker->now.ms;
+	tracker->has_task_news = true;
 	while (!tracker->is_ollama && tracker->tasks.count > 0) {
 		tracker->tasks.list[0].result = REPORT_FAILED;
 		emit_task(tracker, tracker->tasks.list);
@@ -392,6 +480,19 @@ note_invalid_call(struct log_tracker *tracker)
 	tracker->invalid_call_ms = 0;
 }
 
+/* If the newest runner is the only one, the tasks of the others are over. */
+static void
+note_runners(struct log_tracker *tracker, double count)
+{
+	struct log_task *task = tracker->tasks.list;
+
+	tracker->only_blob = count == 1 && tracker->load.start.line != 0 ?
+	    tracker->load.blob : 0;
+	for (size_t i = 0; count == 1 && i < tracker->tasks.count; i++, task++)
+		if (task->start.line < tracker->load.start.line)
+			task->may_have_ended = tracker->has_task_news = true;
+}
+
 static void
 note_load(struct log_tracker *tracker, const struct log_event *event)
 {
@@ -400,8 +501,7 @@ note_load(struct log_tracker *tracker, const struct log_event *event)
 		return;
 	tracker->loading_ms = tracker->now.ms;
 	if (event->kind == LOG_EVENT_RUNNERS) {
-		tracker->only_blob = event->count == 1 &&
-		    tracker->load.start.line != 0 ? tracker->load.blob : 0;
+		note_runners(tracker, event->count);
 		return;
 	}
 	if (event->kind == LOG_EVENT_LOAD) {
@@ -448,6 +548,7 @@ apply_ollama_event(struct log_tracker *tracker, const struct log_event *event)
 		tracker->only_blob = 0;
 		tracker->load.start.line = 0;
 		tracker->status.has_tokens = false;
+		tracker->status.has_progress = false;
 		break;
 	case LOG_EVENT_LOAD:
 	case LOG_EVENT_LOADED:
@@ -502,7 +603,10 @@ log_tracker_add(struct log_tracker *tracker, const char *line,
 		tracker->status.understood += !tracker->is_ollama &&
 		    (event.kind == LOG_EVENT_LAUNCH ||
 		    event.kind == LOG_EVENT_RELEASE);
-		tracker->status.has_tokens = true;
+		tracker->status.has_tokens = tracker->has_task_news = true;
+		tracker->status.has_progress |= event.kind == LOG_EVENT_BATCH ||
+		    event.kind == LOG_EVENT_READING ||
+		    event.kind == LOG_EVENT_WRITING;
 		task = log_tasks_apply(&tracker->tasks, &event, tracker->now);
 		if (task != NULL && !tracker->is_ollama)
 			emit_task(tracker, task);

@@ -18,7 +18,10 @@ struct log_pending {
 	int64_t			start_ms;	/* the earliest possible */
 	/* The previous request that ran has ended this long after the start. */
 	double			overlap_ms;
-	bool			has_task, has_invalid_call;
+	bool			has_task, has_failed_task, has_invalid_call;
+	/* Its task, which has this number, has logged no end. */
+	bool			is_cut;
+	int64_t			task_id;
 };
 
 /* Zero it, and set the first group of members. */
@@ -38,6 +41,8 @@ struct log_tracker {
 	struct log_status	 status;
 	struct log_position	 position;	/* of the latest line */
 	struct log_moment	 now, previous_end;
+	/* The running tasks may have changed.  The caller may reset this. */
+	bool			 has_task_news;
 	struct {
 		struct log_moment	start, end;
 		uint32_t		blob, name;
@@ -71,5 +76,8 @@ void	log_tracker_add(struct log_tracker *tracker, const char *line,
 	    const struct log_position *position);
 /* Note that the log has no further line up to a UNIX time, or INT64_MAX. */
 void	log_tracker_advance(struct log_tracker *tracker, int64_t now_ms);
+/* Describe the running tasks, oldest first.  Returns their number. */
+size_t	log_tracker_list_running(const struct log_tracker *tracker,
+	    struct log_entry entries[LOG_RUNNING_MAX]);
 
 #endif

@@ -9,7 +9,9 @@
 #define NUMBERS(NUMBER)							\
 	NUMBER(duration_ms) NUMBER(load_ms) NUMBER(prompt_ms) NUMBER(wait_ms) \
 	NUMBER(generation_ms) NUMBER(prompt_tokens) NUMBER(cached_tokens) \
-	NUMBER(output_tokens) NUMBER(sent_tokens) NUMBER(kept_tokens)
+	NUMBER(output_tokens) NUMBER(sent_tokens) NUMBER(kept_tokens) \
+	NUMBER(read_tokens) NUMBER(read_share) NUMBER(context_tokens)	\
+	NUMBER(speed)
 
 struct request_report
 log_wire_empty_record(void)
@@ -32,7 +34,7 @@ log_wire_pack_entry(const struct log_entry *entry)
 {
 	const struct request_report *record = &entry->record;
 	json_t *object = json_pack("{s:o, s:i, s:i, s:s, s:s, s:b, s:b, s:b, "
-	    "s:s, s:s, s:I, s:I, s:I, s:I, s:I, s:b}",
+	    "s:s, s:s, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:b, s:b, s:b}",
 	    "position", log_wire_pack_position(&entry->position),
 	    "result", (int)record->result, "status", record->status,
 	    "path", record->path, "client", record->client,
@@ -45,7 +47,10 @@ log_wire_pack_entry(const struct log_entry *entry)
 	    "name", (json_int_t)entry->name,
 	    "window_ms", (json_int_t)entry->window_ms,
 	    "loading_ms", (json_int_t)entry->loading_ms,
-	    "cut_task_ms", (json_int_t)entry->cut_task_ms,
+	    "id", (json_int_t)record->id,
+	    "started_ns", (json_int_t)record->started_ns,
+	    "advanced_ns", (json_int_t)record->advanced_ns,
+	    "running", entry->is_running, "cut_off", entry->is_cut_off,
 	    "ran", entry->has_run);
 
 	/* JSON has no NaN, so such a member is not set. */
@@ -59,13 +64,14 @@ log_wire_pack_entry(const struct log_entry *entry)
 json_t *
 log_wire_pack_status(const struct log_status *status)
 {
-	return json_pack("{s:o, s:I, s:I, s:I, s:I, s:b, s:b}",
+	return json_pack("{s:o, s:I, s:I, s:I, s:I, s:b, s:b, s:b}",
 	    "position", log_wire_pack_position(&status->position),
 	    "source", (json_int_t)status->source,
 	    "understood", (json_int_t)status->understood,
 	    "marked", (json_int_t)status->marked,
 	    "marked_errors", (json_int_t)status->marked_errors,
-	    "tokens", status->has_tokens, "skipped", status->has_skipped);
+	    "tokens", status->has_tokens, "progress", status->has_progress,
+	    "skipped", status->has_skipped);
 }
 
 static double
@@ -81,6 +87,15 @@ static unsigned int
 get_count(const json_t *object, const char *name)
 {
 	return (unsigned int)fmax(get_number(object, name), 0);
+}
+
+static int64_t
+get_past_ns(const json_t *object, const char *name,
+    const struct log_entry *entry)
+{
+	int64_t ns = json_get_integer(object, name);
+
+	return MIN(MAX(ns, 0), entry->position.ns);
 }
 
 bool
@@ -107,7 +122,8 @@ log_wire_read_entry(struct log_entry *entry, const json_t *object)
 		.name = (uint32_t)json_get_integer(object, "name"),
 		.window_ms = get_count(object, "window_ms"),
 		.loading_ms = json_get_integer(object, "loading_ms"),
-		.cut_task_ms = json_get_integer(object, "cut_task_ms"),
+		.is_running = json_get_flag(object, "running"),
+		.is_cut_off = json_get_flag(object, "cut_off"),
 		.has_run = json_get_flag(object, "ran") };
 	if (!(get_number(object, "result") < REPORT_OUTCOMES) ||
 	    get_count(object, "status") >= 600 || !log_wire_read_position(
@@ -118,6 +134,9 @@ log_wire_read_entry(struct log_entry *entry, const json_t *object)
 	if (strcmp(record->path, LOG_PATH_PULL) == 0)
 		record->kind = REPORT_OF_PULL;
 	record->ended_ns = entry->position.ns;
+	record->id = json_get_integer(object, "id");
+	record->started_ns = get_past_ns(object, "started_ns", entry);
+	record->advanced_ns = get_past_ns(object, "advanced_ns", entry);
 	record->result = (enum report_outcome)get_count(object, "result");
 	record->status = (int)get_count(object, "status");
 	log_event_copy_client(record->client, json_get_text(object, "client"));
@@ -142,6 +161,7 @@ log_wire_read_status(struct log_status *status, const json_t *object)
 		.marked = get_count(object, "marked"),
 		.marked_errors = get_count(object, "marked_errors"),
 		.has_tokens = json_get_flag(object, "tokens"),
+		.has_progress = json_get_flag(object, "progress"),
 		.has_skipped = json_get_flag(object, "skipped") };
 	return status->source != 0 && log_wire_read_position(&status->position,
 	    json_object_get(object, "position"));

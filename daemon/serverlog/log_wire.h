@@ -12,6 +12,8 @@
 #define LOG_REPORT_BYTES	4096
 /* The follower reports its status at least this often. */
 #define LOG_STATUS_MS		10000
+/* Before each status, it reports up to this many running tasks. */
+#define LOG_RUNNING_MAX		16
 /* Ollama sets a model's expiry at most this long after it logs a request. */
 #define LOG_EXPIRY_MS		50
 
@@ -35,10 +37,10 @@ struct log_entry {
 	unsigned int		window_ms;
 	int64_t			loading_ms;	/* when a load was last seen */
 	/*
-	 * If the server's end has cut off a task, the time of its launch, and
-	 * otherwise 0.  Its request has no line, so it may have been marked.
+	 * The entry is a task that is running, or that the server's end has cut
+	 * off.  Its request has no line, so it may be a marked one.
 	 */
-	int64_t			cut_task_ms;
+	bool			is_running, is_cut_off;
 	bool			has_run;	/* on a loaded model */
 	bool			is_marked;	/* see log_path.h */
 };
@@ -51,7 +53,7 @@ struct log_status {
 	unsigned int		understood;
 	/* Marked requests are only counted. */
 	unsigned int		marked, marked_errors;
-	bool			has_tokens;
+	bool			has_tokens, has_progress;
 	bool			has_skipped;	/* lines were lost */
 };
 

@@ -42,6 +42,8 @@ enum report_outcome {
 	REPORT_CANCELLED,	/* the client left, with any status */
 	REPORT_CLIENT_ERROR,
 	REPORT_FAILED,		/* includes a stream that died as 200 */
+	/* An error or a cancellation is possible, but neither is proven. */
+	REPORT_UNKNOWN,
 	REPORT_OUTCOMES
 };
 
@@ -50,6 +52,8 @@ struct request_report {
 	enum report_kind	 kind;
 	enum report_outcome	 result;
 	int64_t			 ended_ns;	/* UNIX time; always known */
+	/* The source's number for the request in all stages, or 0. */
+	int64_t			 id;
 	int			 status;
 	const char		*path;		/* a constant; never NULL */
 	/* An IP address, which a client can choose with X-Forwarded-For. */
@@ -78,6 +82,16 @@ struct request_report {
 	const struct known_error *error;	/* that error, or a client's */
 	/* A streamed pull has status 200 even if it fails. */
 	enum pull_error		 pull_error;
+	double			 speed;		/* tokens per second */
+
+	/*
+	 * These describe one running request, whose ended_ns is the present.
+	 * Its figures are those of advanced_ns, so they are lower bounds.
+	 */
+	int64_t			 started_ns, advanced_ns;
+	/* The part of the prompt that is cached or read, and its share of 1. */
+	double			 read_tokens, read_share;
+	double			 context_tokens;	/* the most that fit */
 
 	/* The core sets the remaining members. */
 	enum request_source	 source;
@@ -91,7 +105,6 @@ struct request_report {
 	bool			 is_complete;
 	/* The client has given up on a server that sent nothing. */
 	bool			 has_timed_out;
-	double			 speed;		/* tokens per second */
 	/* The server's errors in a row, up to this failed request. */
 	unsigned int		 streak;
 };

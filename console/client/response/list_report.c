@@ -43,7 +43,7 @@ static double
 count_served(const json_t *row)
 {
 	return fmax(0, get_count(row, "requests") - get_count(row, "errors") -
-	    get_count(row, "abandoned"));
+	    get_count(row, "abandoned") - get_count(row, "unknown_results"));
 }
 
 /* Round down, so that only a period without failures has 100%. */
@@ -288,6 +288,10 @@ print_models(FILE *stream, const json_t *response)
 	if (get_count(total, "client_errors") > 0)
 		fputs("The other requests were rejected, or cancelled by an "
 		    "operator.\n", stream);
+	if (get_count(total, "unknown_results") > 0)
+		fprintf(stream, "The servers' logs do not show the result of "
+		    "%.0f of the requests.\n",
+		    get_count(total, "unknown_results"));
 	/* The counters of a long period begin at a whole hour or day. */
 	if (since[0] != '\0' && (strchr(since, 'T') == NULL ||
 	    utc_read(since) / NS_PER_S / 60 !=

@@ -84,6 +84,7 @@ list_usage(FILE *stream, const json_t *response)
 	json_t *total = json_copy(json_object_get(response, "total"));
 	struct column_set set = select_columns(response, columns);
 	long long unmetered = json_get_integer(total, "unmetered");
+	long long cached = json_get_integer(total, "cached_tokens");
 	bool complete = json_get_flag(response, "complete");
 
 	fprintf(stream, "Usage from %s to %s (whole %ss, UTC)%s\n",
@@ -101,6 +102,10 @@ list_usage(FILE *stream, const json_t *response)
 		fputs("Requests count for the node that received them from the "
 		    "client.\nTo see which node served them, run: drovergraph "
 		    "--by node requests\n", stream);
+	if (cached > 0)
+		fprintf(stream, "The servers had cached %lld of the tokens in "
+		    "direct requests' prompts.\nThe column \"cached\" counts "
+		    "only responses from drover's own cache.\n", cached);
 	if (unmetered > 0)
 		fprintf(stream, "The servers did not report all tokens of %lld "
 		    "direct request%s.\n", unmetered,

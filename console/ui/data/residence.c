@@ -5,6 +5,7 @@
 
 #include "data/ui_data.h"
 #include "lib/util.h"
+#include "text/request_routine.h"
 
 /* Ollama expresses "forever" as a time that is centuries away. */
 #define FOREVER_NS	(INT64_C(3650) * 86400 * NS_PER_S)
@@ -76,6 +77,29 @@ request_speed(const struct drover_request_row *row)
 
 	return row->tokens > 1 && generating >= TIMED_MS_MIN ?
 	    1000 * tokens / generating : NAN;
+}
+
+const struct drover_request_progress_row *
+request_find_progress(const struct ui_data *data,
+    const struct drover_request_row *row)
+{
+	if (row->state != DROVER_REQUEST_STATE_RUNNING ||
+	    !request_is_direct(row))
+		return NULL;
+	ROW_EACH(progress, data, request_progress)
+		if (strcmp(progress->id, row->id) == 0)
+			return progress;
+	return NULL;
+}
+
+double
+request_current_speed(const struct ui_data *data,
+    const struct drover_request_row *row)
+{
+	const struct drover_request_progress_row *progress =
+	    request_find_progress(data, row);
+
+	return progress != NULL ? progress->speed : request_speed(row);
 }
 
 bool

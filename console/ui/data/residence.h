@@ -39,6 +39,12 @@ void	residence_add(struct residence *residence, const struct ui_data *data,
 	    const struct drover_model_row *replica);
 /* Return a response's tokens per second, or NaN if it is too short to time. */
 double	request_speed(const struct drover_request_row *row);
+/* Likewise, but prefer the speed that a server reports for a running one. */
+double	request_current_speed(const struct ui_data *data,
+	    const struct drover_request_row *row);
+/* Return the progress of a running direct request, or NULL. */
+const struct drover_request_progress_row *request_find_progress(
+	    const struct ui_data *data, const struct drover_request_row *row);
 /* Return true if all tokens arrived at once, so that they cannot be timed. */
 bool	request_was_buffered(const struct drover_request_row *row);
 

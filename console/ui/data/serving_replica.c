@@ -35,7 +35,7 @@ hash_backend(const char *node, const char *backend)
 	return text_hash(data_node_hash(node), backend);
 }
 
-/* The tokens of a direct response are logged only when it ends. */
+/* The first tokens of a direct response are logged late, if at all. */
 static void
 note_bypass(struct ui_serving *serving, const struct ui_data *data,
     const struct drover_bypass_row *row)
@@ -188,7 +188,7 @@ serving_replica_use(const struct ui_data *data,
 	else if (route != NULL && route->tpot_p50 > 0)
 		use.speed = MS_PER_S / route->tpot_p50;
 	else if (running != NULL)
-		use.speed = request_speed(running);
+		use.speed = request_current_speed(data, running);
 	if (route == NULL)
 		return use;
 	use.busy = route_busy(route);

@@ -53,6 +53,18 @@ state_sort_key(const struct drover_request_row *row, double age)
 	    2 * FIRST : FIRST);
 }
 
+/* A server logs nothing after the last batch, so the share is a minimum. */
+static void
+show_reading(struct table_cell *cell,
+    const struct drover_request_progress_row *progress)
+{
+	if (progress == NULL || !(progress->prompt_read < 100))
+		return;
+	str_fmt(cell->made, sizeof(cell->made), "read %.0f%%+",
+	    floor(progress->prompt_read + 1e-6));
+	cell->text = cell->made;
+}
+
 static void
 fill_cell(const struct ui_data *data, const void *of, int column,
     struct table_cell *cell)
@@ -66,6 +78,7 @@ fill_cell(const struct ui_data *data, const void *of, int column,
 	case REQUEST_STATE:
 		cell_sign(cell, sign_of(SIGN_REQUEST_STATE, row->state),
 		    state_sort_key(row, age));
+		show_reading(cell, request_find_progress(data, row));
 		break;
 	case REQUEST_AGE:
 		if (age < 9950)
@@ -83,6 +96,8 @@ fill_cell(const struct ui_data *data, const void *of, int column,
 	case REQUEST_STATUS:
 		cell_value(cell, row->status == 0 ? NAN : (double)row->status,
 		    UNIT_code);
+		if (row->state == DROVER_REQUEST_STATE_UNKNOWN)
+			break;
 		if (row->status >= 500)
 			cell->role = ROLE_MAJOR;
 		else if (row->status >= 400)
@@ -109,7 +124,7 @@ fill_cell(const struct ui_data *data, const void *of, int column,
 		cell_value(cell, row->tokens, UNIT_tokens);
 		break;
 	case REQUEST_SPEED:
-		cell_value(cell, request_speed(row), UNIT_per_s);
+		cell_value(cell, request_current_speed(data, row), UNIT_per_s);
 		break;
 	case REQUEST_PROMPT:
 		cell_value(cell, row->prompt_tokens, UNIT_tokens);

@@ -53,7 +53,8 @@ line_text(const struct ui_data *data, const struct drover_request_row *row,
 		    (long long)row->status);
 		break;
 	case LINE_MODEL:
-		str_fmt(text, size, "%s via %s", row->model, row->endpoint);
+		str_fmt(text, size, "%s%s%s", row->model,
+		    row->endpoint[0] != '\0' ? " via " : "", row->endpoint);
 		break;
 	case LINE_CALLER:
 		str_clip(text, size, row->key);
@@ -93,7 +94,7 @@ line_text(const struct ui_data *data, const struct drover_request_row *row,
 		str_fmt(text, size, "%s generated, %s in the prompt; %s per "
 		    "second", FORMAT_SHORT(row->tokens, UNIT_tokens),
 		    FORMAT_SHORT(row->prompt_tokens, UNIT_tokens),
-		    FORMAT_SHORT(request_speed(row), UNIT_per_s));
+		    FORMAT_SHORT(request_current_speed(data, row), UNIT_per_s));
 		break;
 	case LINE_TOOK:
 		str_fmt(text, size, "%s%s", FORMAT_SHORT(request_is_over(row) ?

@@ -287,6 +287,9 @@ follow_log(struct bypass *bypass, size_t which, bool has_plan, int64_t now_ns)
 			    core->backends->counts[which].listener_inode,
 			    record);
 	}
+	sources_add_logged_running(&entry->records, entry->log.running,
+	    entry->log.running_count, entry->log.has_progress &&
+	    entry->log.state == SERVER_LOG_FOLLOWED);
 	RECORD_EACH_ENDED(record, status)
 		direct_use_count(use, now_ns, record->client,
 		    report_is_error(record));

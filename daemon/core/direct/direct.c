@@ -72,6 +72,9 @@ sample_backend(struct direct *direct, size_t which)
 		    record))
 			direct_failures_record(failures, status, record);
 	}
+	RECORD_EACH_RUNNING(record, status)
+		direct_counts_add_running(direct->counts, traffic, status->name,
+		    record);
 	direct_failures_check(failures, traffic, status);
 	/* A restart clears has_tokens, so only later requests are evidence. */
 	if (entry->log.has_tokens)

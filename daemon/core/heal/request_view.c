@@ -63,12 +63,16 @@ count_request(struct request_view *traffic,
     const struct service_backend *backend,
     const struct drover_request_row *request)
 {
+	/* The router can neither limit nor cancel a direct request. */
+	if (request_is_direct(request) && run_time_is_sent(request))
+		return;
 	if (run_time_is_sent(request)) {
 		traffic->running++;
 		if (traffic->oldest == NULL ||
 		    request->duration > traffic->oldest->duration)
 			traffic->oldest = request;
 	} else if (request->state == DROVER_REQUEST_STATE_WAITING ||
+	    request->state == DROVER_REQUEST_STATE_UNKNOWN ||
 	    ended_ago_ms(backend, request) >= (double)RECENT_MS) {
 		return;
 	} else if (is_success(request)) {

@@ -39,7 +39,8 @@ records_begin(struct replica_records *records, struct backend_status *status,
 
 	records->now_ms = now_ms;
 	records->now_ns = now_ns;
-	records->ended_count = 0;
+	records->ended_count = records->running_count = 0;
+	records->shows_progress = false;
 	for (size_t i = 0; i < records->count; i++)
 		for (size_t source = 0; source < REQUEST_SOURCES; source++) {
 			history = &records->list[i].sources[source];
@@ -217,6 +218,25 @@ list_ended(struct replica_records *records, const struct replica_record *record,
 		    join_records(records, OF_DIRECT).errors);
 }
 
+static void
+list_running(struct replica_records *records,
+    const struct request_report *report)
+{
+	struct request_report *copy = vec_append(&records->running,
+	    &records->running_count, &records->running_capacity);
+
+	if (copy != NULL)
+		*copy = *report;
+}
+
+/* An unknown result is no error, but it calls for the same checks. */
+static bool
+casts_doubt(const struct request_report *report)
+{
+	return report->result == REPORT_FAILED ||
+	    report->result == REPORT_UNKNOWN;
+}
+
 void
 records_report(struct replica_records *records,
     const struct request_report *report)
@@ -231,13 +251,15 @@ records_report(struct replica_records *records,
 	add_use(record, report);
 	if (report->stage != REQUEST_ENDED) {
 		history->running += report->count;
+		if (report->id != 0 && has_traits(report->source, OF_DIRECT))
+			list_running(records, report);
 		return;
 	}
 	assert(report->count > 0);
 	if (report->result == REPORT_SERVED) {
 		add_success(history, report, at_ms);
 		end_streaks(records, report, at_ms);
-	} else if (report->result == REPORT_FAILED &&
+	} else if (casts_doubt(report) &&
 	    records->now_ms - at_ms < RECORD_KEEP_MS) {
 		add_failure(history, report, at_ms);
 	}
@@ -249,6 +271,7 @@ void
 records_free(struct replica_records *records)
 {
 	free(records->ended);
+	free(records->running);
 }
 
 struct request_history
@@ -295,4 +318,18 @@ record_ended_at(const struct backend_status *status, size_t index)
 {
 	return status->records != NULL && index < status->records->ended_count ?
 	    &status->records->ended[index] : NULL;
+}
+
+const struct request_report *
+record_running_at(const struct backend_status *status, size_t index)
+{
+	return status->records != NULL &&
+	    index < status->records->running_count ?
+	    &status->records->running[index] : NULL;
+}
+
+bool
+record_shows_progress(const struct backend_status *status)
+{
+	return status->records != NULL && status->records->shows_progress;
 }

@@ -38,9 +38,10 @@ struct request_history {
 	/* The last response that is known not to have been cut off. */
 	int64_t		completed_ms;
 	/*
-	 * The failures since the last success, and the time of the first.  No
-	 * canary ends a client's failures, since its request is another one,
-	 * and no source ends those of a more trusted one.
+	 * The failures since the last success, and the time of the first.  They
+	 * include unknown results.  No canary ends a client's failures, since
+	 * its request is another one, and no source ends those of a more
+	 * trusted one.
 	 */
 	unsigned int	failures;
 	int64_t		failing_ms;
@@ -78,6 +79,10 @@ struct replica_records {
 	/* The direct requests that have ended in this tick, oldest first. */
 	struct request_report	*ended;
 	size_t			 ended_count, ended_capacity;
+	/* The running direct requests that a source can tell apart. */
+	struct request_report	*running;
+	size_t			 running_count, running_capacity;
+	bool			 shows_progress;
 	int64_t			 now_ms, now_ns;
 	/* These belong to sources.c. */
 	int64_t			 canary_ns;
@@ -112,6 +117,14 @@ const struct replica_record *record_at(const struct backend_status *status,
 /* Likewise for the direct requests that have ended in this tick. */
 const struct request_report *record_ended_at(
 	    const struct backend_status *status, size_t index);
+/*
+ * Likewise for the running direct requests that have an ID.  Their number is a
+ * lower bound; see "Running requests" in docs/dev/replicas.md.
+ */
+const struct request_report *record_running_at(
+	    const struct backend_status *status, size_t index);
+/* Check whether a source has shown the progress of this server's requests. */
+bool	record_shows_progress(const struct backend_status *status);
 
 #define RECORD_EACH(record, status)					\
 	for (size_t record##_index = 0; ((record) = record_at(status,	\
@@ -119,5 +132,8 @@ const struct request_report *record_ended_at(
 #define RECORD_EACH_ENDED(report, status)				\
 	for (size_t report##_index = 0; ((report) = record_ended_at(status, \
 	    report##_index)) != NULL; report##_index++)
+#define RECORD_EACH_RUNNING(report, status)				\
+	for (size_t report##_index = 0; ((report) = record_running_at(	\
+	    status, report##_index)) != NULL; report##_index++)
 
 #endif

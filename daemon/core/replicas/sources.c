@@ -216,3 +216,21 @@ sources_add_logged(struct replica_records *records,
 		    logged->generation_ms;
 	records_report(records, &report);
 }
+
+void
+sources_add_logged_running(struct replica_records *records,
+    const struct request_report *running, size_t count, bool shows_progress)
+{
+	struct request_report report;
+
+	records->shows_progress |= shows_progress;
+	for (size_t i = 0; i < count; i++) {
+		report = running[i];
+		report.source = SOURCE_LOG;
+		report.stage = report.output_tokens > 0 ? REQUEST_ADVANCED :
+		    REQUEST_STARTED;
+		/* The sockets have counted it. */
+		report.count = 0;
+		records_report(records, &report);
+	}
+}

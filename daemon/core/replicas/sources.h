@@ -31,5 +31,9 @@ void	sources_add_status(struct replica_records *records,
 void	sources_add_logged(struct replica_records *records,
 	    const struct backend_status *status, uint64_t listener,
 	    const struct request_report *logged);
+/* Report the direct requests that a log shows as running. */
+void	sources_add_logged_running(struct replica_records *records,
+	    const struct request_report *running, size_t count,
+	    bool shows_progress);
 
 #endif

@@ -6,6 +6,7 @@
 #include "config/backend_kind.h"
 #include "core/sample/run_time.h"
 #include "replica/model_name.h"
+#include "text/request_routine.h"
 
 /*
  * A stream that has a slot is expected to produce output within this time after
@@ -189,6 +190,7 @@ deferred_mark(struct table_image *local, const struct table_image *published,
 	}
 	TABLE_IMAGE_EACH(request, &local[DROVER_TABLE_REQUEST])
 		if (request->given != 0 && !has_output(request) &&
+		    !request_is_direct(request) &&
 		    !check_request(request, local, router))
 			(void)check_request(request, published, router);
 }

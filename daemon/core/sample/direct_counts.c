@@ -32,6 +32,7 @@ direct_counts_begin(struct direct_counts *counts, int64_t now_ms,
 {
 	counts->now_ms = now_ms;
 	counts->now_ns = now_ns;
+	counts->running_count = 0;
 	counts->tally.offset_ns = now_ns - now_ms * NS_PER_MS;
 }
 
@@ -76,7 +77,9 @@ count_usage(json_t *usage, const struct drover_request_row *row,
 	add_usage(usage, "errors", report_is_error(record));
 	add_usage(usage, "client_errors", result == REPORT_CLIENT_ERROR);
 	add_usage(usage, "abandoned", ending->is_abandoned);
+	add_usage(usage, "unknown_results", result == REPORT_UNKNOWN);
 	add_usage(usage, "prompt_tokens", row->prompt_tokens);
+	add_usage(usage, "cached_tokens", record->cached_tokens);
 	add_usage(usage, "output_tokens", row->tokens);
 	add_usage(usage, "unmetered", ending->has_response &&
 	    isnan(row->tokens) && (result != REPORT_SERVED ||
@@ -141,6 +144,11 @@ describe_result(struct drover_request_row *row,
 			str_fmt(row->why, sizeof(row->why), "the reason is "
 			    "unknown; see \"droverctl logs %s/%s\"",
 			    row->backend_node, row->backend);
+	} else if (record->result == REPORT_UNKNOWN) {
+		row->state = DROVER_REQUEST_STATE_UNKNOWN;
+		COPY(row->why, record->status >= 400 ? "the log does not show "
+		    "whether the client left or the server failed" :
+		    "the log does not show whether the response was complete");
 	} else if (record->result == REPORT_CLIENT_ERROR) {
 		describe_rejection(row, record);
 	} else if (record->is_truncated) {
@@ -180,7 +188,46 @@ describe_delay(struct drover_request_row *row,
 	}
 }
 
-static const struct drover_request_row *
+/* A request with a stream keeps its ID from its first report to its end. */
+static void
+name_request(struct direct_counts *counts, struct drover_request_row *row,
+    struct direct_stream *stream, const struct request_report *record)
+{
+	if (stream != NULL && stream->row_id[0] != '\0') {
+		COPY(row->id, stream->row_id);
+		return;
+	}
+	str_setf(row->id, sizeof(row->id), "%s-d%08x%04x",
+	    CLIP(counts->node, 40), (unsigned int)(record->ended_ns / NS_PER_S),
+	    ++counts->named & 0xffff);
+	if (stream != NULL)
+		COPY(stream->row_id, row->id);
+}
+
+/* Set the columns that running and finished requests have in common. */
+static void
+describe_request(struct direct_counts *counts, struct drover_request_row *row,
+    const char *backend, const struct request_report *record)
+{
+	memset(row, 0, sizeof(*row));
+	COPY(row->node, counts->node);
+	COPY(row->backend_node, counts->node);
+	COPY(row->backend, backend);
+	COPY(row->endpoint, record->path);
+	COPY(row->key, record->client[0] != '\0' ? record->client :
+	    UNKNOWN_CLIENT);
+	model_name_shorten(row->model, record->model[0] != '\0' ?
+	    record->model : COUNTS_UNKNOWN_MODEL);
+	row->status = record->status;
+	row->duration = record->duration_ms;
+	row->prompt_tokens = record->prompt_tokens;
+	row->tokens = record->output_tokens;
+	row->wait = record->wait_ms;
+	row->attempts = row->ahead = row->ttft = NAN;
+	describe_origin(row, record, &counts->networks);
+}
+
+static struct drover_request_row *
 add_request(struct direct_counts *counts, const char *backend,
     const struct request_report *record)
 {
@@ -192,42 +239,42 @@ add_request(struct direct_counts *counts, const char *backend,
 	else
 		row += counts->served++ % ROUTER_REQUESTS_MAX;
 	counts->errors[row - counts->requests] = record->error;
-	memset(row, 0, sizeof(*row));
-	str_setf(row->id, sizeof(row->id), "%s-d%08x%04x",
-	    CLIP(counts->node, 40), (unsigned int)(record->ended_ns / NS_PER_S),
-	    (counts->served + counts->failed) & 0xffff);
-	COPY(row->node, counts->node);
-	COPY(row->backend_node, counts->node);
-	COPY(row->backend, backend);
-	COPY(row->endpoint, record->path);
-	COPY(row->key, record->client[0] != '\0' ? record->client :
-	    UNKNOWN_CLIENT);
-	model_name_shorten(row->model, record->model[0] != '\0' ?
-	    record->model : COUNTS_UNKNOWN_MODEL);
-	row->status = record->status;
+	describe_request(counts, row, backend, record);
 	row->given = row->started = record->ended_ns -
 	    llround(fmax(record->duration_ms, 0) * NS_PER_MS);
-	row->duration = record->duration_ms;
-	row->prompt_tokens = record->prompt_tokens;
-	row->tokens = record->output_tokens;
-	row->wait = record->wait_ms;
-	row->attempts = row->ahead = row->ttft = NAN;
 	if (!record->is_concurrent &&
 	    record->duration_ms >= record->generation_ms)
 		row->ttft = record->duration_ms - record->generation_ms;
 	row->early = !isnan(row->ttft);
-	describe_origin(row, record, &counts->networks);
 	describe_result(row, record);
 	describe_delay(row, record);
 	return row;
+}
+
+static void
+count_ending(struct direct_counts *counts, struct direct_traffic *traffic,
+    struct direct_stream *stream, struct drover_request_row row,
+    const struct tally_ending *ending, const struct request_report *record)
+{
+	traffic->has_served |= ending->has_response;
+	traffic->logged[BACKEND_COUNT_REQUESTS]++;
+	traffic->logged[BACKEND_COUNT_TOKENS] += stream == NULL ?
+	    fmax(row.tokens, 0) : direct_stream_add(stream, record, row.model);
+	if (stream != NULL)
+		row.tokens = 0;
+	/* A tally starts no row for a rejected name, but this one is safe. */
+	tally_add(&counts->tally, row.model, &(struct tally_counts){ 0 },
+	    counts->now_ms);
+	tally_count(&counts->tally, &row, ending, counts->now_ms);
 }
 
 bool
 direct_counts_add(struct direct_counts *counts, struct direct_traffic *traffic,
     const char *backend, const struct request_report *record)
 {
-	const struct drover_request_row *row = add_request(counts, backend,
-	    record);
+	struct direct_stream *stream = direct_streams_open(&counts->streams,
+	    backend, record->id, counts->now_ms);
+	struct drover_request_row *row = add_request(counts, backend, record);
 	struct tally_ending ending = { .ttft_ms = row->ttft,
 		.tpot_ms = row->tokens >= 2 ?
 		    record->generation_ms / row->tokens : NAN,
@@ -237,18 +284,83 @@ direct_counts_add(struct direct_counts *counts, struct direct_traffic *traffic,
 		.has_response = record->status < 400 &&
 		    record->result != REPORT_CLIENT_ERROR };
 
+	name_request(counts, row, stream, record);
 	count_usage(get_usage(counts, row->key, row->model, record->ended_ns),
 	    row, &ending, record);
 	if (counts->now_ns - record->ended_ns > CURRENT_NS)
 		return false;
-	/* A tally starts no row for a rejected name, but this one is safe. */
-	tally_add(&counts->tally, row->model, &(struct tally_counts){ 0 },
-	    counts->now_ms);
-	tally_count(&counts->tally, row, &ending, counts->now_ms);
-	traffic->has_served |= ending.has_response;
-	traffic->logged[BACKEND_COUNT_REQUESTS]++;
-	traffic->logged[BACKEND_COUNT_TOKENS] += fmax(row->tokens, 0);
+	count_ending(counts, traffic, stream, *row, &ending, record);
 	return true;
+}
+
+static void
+describe_progress(struct drover_request_progress_row *progress,
+    const struct drover_request_row *row, const struct request_report *report)
+{
+	double used = report->prompt_tokens + fmax(report->output_tokens, 0);
+
+	memset(progress, 0, sizeof(*progress));
+	COPY(progress->id, row->id);
+	COPY(progress->node, row->node);
+	progress->advanced = report->advanced_ns;
+	progress->cached_tokens = report->cached_tokens;
+	progress->prompt_read = 100 * report->read_share;
+	progress->speed = report->speed;
+	progress->context = report->context_tokens;
+	/* A server can drop old tokens to make space for new ones. */
+	progress->context_used = used > report->context_tokens ?
+	    report->context_tokens : used;
+}
+
+static void
+explain_progress(struct drover_request_row *row,
+    const struct drover_request_progress_row *progress)
+{
+	char *text = row->why;
+	size_t size = sizeof(row->why);
+
+	if (row->tokens > 0 && progress->speed >= 0)
+		str_add(text, size, "; writing %.1f tok/s", progress->speed);
+	else if (progress->prompt_read >= 0)
+		str_add(text, size, "; read at least %.0f%% of the prompt",
+		    floor(progress->prompt_read + 1e-6));
+	if (!(row->tokens > 0) && progress->cached_tokens > 0)
+		str_add(text, size, "; %.0f tokens cached",
+		    progress->cached_tokens);
+	if (progress->context_used >= 0 && progress->context > 0)
+		str_add(text, size, "; context %.0f of %.0f tokens (%.0f%%)",
+		    progress->context_used, progress->context,
+		    floor(100 * progress->context_used / progress->context));
+}
+
+void
+direct_counts_add_running(struct direct_counts *counts,
+    struct direct_traffic *traffic, const char *backend,
+    const struct request_report *report)
+{
+	struct direct_stream *stream = direct_streams_open(&counts->streams,
+	    backend, report->id, counts->now_ms);
+	struct direct_running *running;
+	struct drover_request_row *row;
+
+	if (stream == NULL)
+		return;
+	traffic->logged[BACKEND_COUNT_TOKENS] += direct_stream_add(stream,
+	    report, report->model);
+	if (counts->running_count == ARRAY_SIZE(counts->running))
+		return;
+	running = &counts->running[counts->running_count++];
+	row = &running->row;
+	describe_request(counts, row, backend, report);
+	name_request(counts, row, stream, report);
+	row->state = DROVER_REQUEST_STATE_RUNNING;
+	row->outcome = DROVER_REQUEST_OUTCOME_NONE;
+	row->given = row->started = report->started_ns;
+	if (report->generation_ms >= 0)
+		row->ttft = fmax(0, (double)(report->advanced_ns -
+		    report->started_ns) / NS_PER_MS - report->generation_ms);
+	describe_progress(&running->progress, row, report);
+	explain_progress(row, &running->progress);
 }
 
 /*
@@ -306,8 +418,12 @@ direct_counts_add_excess(struct direct_counts *counts,
 void
 direct_counts_end(struct direct_counts *counts)
 {
-	if (counts->now_ms - counts->stepped_ms < STEP_MS)
+	int64_t elapsed_ms = counts->now_ms - counts->stepped_ms;
+
+	if (elapsed_ms < STEP_MS)
 		return;
+	direct_streams_release(&counts->streams, &counts->tally, elapsed_ms,
+	    counts->now_ms);
 	counts->stepped_ms = counts->now_ms;
 	tally_step(&counts->tally, counts->now_ms);
 }
@@ -410,6 +526,22 @@ direct_counts_add_rows(struct direct_counts *counts, struct table_image *image,
 			error = add_counters(counts, image, model);
 		else if (image->table == DROVER_TABLE_RESPONSE_TIME)
 			error = add_histograms(counts, image, model);
+	return error;
+}
+
+int
+direct_counts_set_progress(const struct direct_counts *counts,
+    struct table_image *image, size_t max)
+{
+	const struct direct_running *running = counts->running;
+	int error = 0;
+
+	table_image_begin(image);
+	for (size_t i = 0; error == 0 && i < MIN(max, counts->running_count);
+	    i++, running++)
+		error = table_image_name(image, running->progress.id,
+		    &running->progress);
+	table_image_end(image, NULL, NULL);
 	return error;
 }
 

@@ -7,8 +7,7 @@
 
 #include "checkup/networks.h"
 #include "core/sample/backends.h"
-#include "serverlog/request_report.h"
-#include "store/tally.h"
+#include "core/sample/direct_streams.h"
 
 /* Failures are kept apart, so that later successes do not displace them. */
 #define DIRECT_REQUESTS		(2 * ROUTER_REQUESTS_MAX)
@@ -24,7 +23,14 @@ struct direct_counts {
 	struct drover_request_row	 requests[DIRECT_REQUESTS];
 	/* The error that the server logged for each of them, or NULL. */
 	const struct known_error	*errors[DIRECT_REQUESTS];
-	unsigned int			 served, failed;
+	unsigned int			 served, failed, named;
+	/* The requests that are running in this tick. */
+	struct direct_running {
+		struct drover_request_row		row;
+		struct drover_request_progress_row	progress;
+	}				 running[ROUTER_REQUESTS_MAX];
+	size_t				 running_count;
+	struct direct_streams		 streams;
 	/* Records for the usage spool by their identity, or NULL. */
 	json_t				*usage;
 	int64_t				 now_ms, now_ns, stepped_ms;
@@ -40,6 +46,10 @@ void	direct_counts_begin(struct direct_counts *counts, int64_t now_ms,
 bool	direct_counts_add(struct direct_counts *counts,
 	    struct direct_traffic *traffic, const char *backend,
 	    const struct request_report *record);
+/* List a running request, and count its new tokens.  Call this at each tick. */
+void	direct_counts_add_running(struct direct_counts *counts,
+	    struct direct_traffic *traffic, const char *backend,
+	    const struct request_report *report);
 /*
  * Count the work that a server's counters show beyond that of the router.  Call
  * this at every tick, for a backend whose log is not used.
@@ -53,6 +63,9 @@ void	direct_counts_end(struct direct_counts *counts);
  * up to "max" further ones.  Returns 0 or -ENOMEM.
  */
 int	direct_counts_add_rows(struct direct_counts *counts,
+	    struct table_image *image, size_t max);
+/* Replace the rows of the table request_progress.  Returns 0 or -ENOMEM. */
+int	direct_counts_set_progress(const struct direct_counts *counts,
 	    struct table_image *image, size_t max);
 /* Add the rates of a model to a router's row.  Call this before the above. */
 void	direct_counts_merge_queue(struct direct_counts *counts,

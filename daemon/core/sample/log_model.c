@@ -97,6 +97,8 @@ log_model_update(struct log_model *models, const struct backend_status *status,
 		models->has_loaded |=
 		    status->models[i].state == DROVER_MODEL_STATE_LOADED;
 	}
+	if (models->has_loaded)
+		models->loaded_ms = now_ms;
 }
 
 /*
@@ -155,8 +157,13 @@ find_by_load(const struct backend_status *status, const struct log_entry *entry,
 
 /* An Ollama that logs no tokens may embed with a chat model. */
 static const struct log_only_model *
-get_only(const struct log_model *models, const struct request_report *record)
+get_only(const struct log_model *models, const struct log_entry *entry)
 {
+	const struct request_report *record = &entry->record;
+
+	/* Until a task writes, it may be that of an embedding. */
+	if (entry->is_running && !(record->output_tokens > 0))
+		return &models->any;
 	if (!log_path_embeds(record->path))
 		return &models->generating;
 	return isnan(record->prompt_tokens) ? &models->any : &models->embedding;
@@ -168,11 +175,12 @@ log_model_find(const struct log_model *models,
     bool is_fresh)
 {
 	const struct request_report *record = &entry->record;
-	const struct log_only_model *only = get_only(models, record);
+	const struct log_only_model *only = get_only(models, entry);
 	int64_t end_ms = record->ended_ns / NS_PER_MS;
 	bool is_settled = entry->loading_ms < end_ms - LAG_MS;
 	bool is_ollama = backend_traits(status->kind)->ollama_api;
-	bool may_be_remote = entry->has_run && isnan(record->prompt_tokens);
+	bool may_be_remote = entry->has_run && isnan(record->prompt_tokens) &&
+	    !entry->is_running && !entry->is_cut_off;
 
 	if (!entry->has_run && entry->blob == 0)
 		return "";

@@ -19,6 +19,7 @@ struct log_model {
 		int64_t	expires_ns, seen_ms;
 	}	expiries[LOG_EXPIRIES_MAX];
 	int64_t	now_ms;
+	int64_t	loaded_ms;	/* when a model was last listed as loaded */
 	bool	has_remote, has_loaded, was_listed;
 };
 

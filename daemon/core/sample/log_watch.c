@@ -19,6 +19,8 @@
 #define MARK_DELAY_NS	(2 * NS_PER_S)
 /* Older requests would distort the present rates too much. */
 #define CATCH_UP_NS	(300 * NS_PER_S)
+/* Ollama rejects invalid options sooner than it can fail a load. */
+#define LOAD_MIN_MS	100
 
 static void
 set_state(struct log_watch *watch, enum server_log_state state,
@@ -44,6 +46,7 @@ retry_later(struct log_watch *watch, int64_t now_ms)
 {
 	log_stream_close(&watch->stream);
 	watch->source = 0;
+	log_running_clear(&watch->running);
 	watch->retry_ms = now_ms + MIN(RETRY_MAX_MS,
 	    (((int64_t)1 << 2 * MIN(watch->failures, 6)) - 1) * MS_PER_S / 3);
 	watch->failures++;
@@ -93,7 +96,24 @@ note_understood(struct log_watch *watch, const struct log_watch_input *input)
 	}
 }
 
-/* Hold the next record back if a new list of the models could name it. */
+/*
+ * Ollama logs status 500 for a cancellation only if the request has reached a
+ * runner.  Without a runner it has failed, even if the log lacks the output
+ * that has the loads and their errors.  No canary could show that.
+ */
+static bool
+lacks_runner(const struct log_watch *watch, const struct log_entry *entry)
+{
+	const struct request_report *record = &entry->record;
+
+	return record->result == REPORT_UNKNOWN && !entry->has_run &&
+	    entry->loading_ms == 0 && record->duration_ms >= LOAD_MIN_MS &&
+	    watch->models.was_listed && watch->models.loaded_ms <
+	    record->ended_ns / NS_PER_MS - (int64_t)record->duration_ms -
+	    BACKEND_REST_MS;
+}
+
+/* Hold the next record back if a new list of the models could explain it. */
 static void
 await_models(struct log_watch *watch, const struct log_watch_input *input,
     const struct log_entry *entry)
@@ -101,7 +121,8 @@ await_models(struct log_watch *watch, const struct log_watch_input *input,
 	if (!watch->is_ollama || !watch->is_up ||
 	    watch->unnamed_count == LOG_UNNAMED_MAX)
 		return;
-	if (entry->blob == 0 && (!entry->has_run ||
+	if (entry->blob == 0 && !lacks_runner(watch, entry) &&
+	    (!entry->has_run ||
 	    (entry->window_ms == 0 && input->status->model_count > 1)))
 		return;
 	watch->unnamed[watch->unnamed_count++] = (struct log_unnamed){
@@ -120,12 +141,17 @@ retry_unnamed(struct log_watch *watch, const struct log_watch_input *input)
 
 	for (size_t i = 0; i < watch->unnamed_count; i++) {
 		struct log_unnamed held = watch->unnamed[i];
-		const char *name = log_model_find(&watch->models, input->status,
-		    &held.entry, watch->is_up && probes > held.probes);
+		bool is_fresh = watch->is_up && probes > held.probes;
+		struct request_report *record;
 
 		held.index -= watch->log.count;
-		model_name_shorten(watch->records[held.index].model, name);
-		if (name[0] == '\0' &&
+		record = &watch->records[held.index];
+		model_name_shorten(record->model, log_model_find(&watch->models,
+		    input->status, &held.entry, is_fresh));
+		if (is_fresh && lacks_runner(watch, &held.entry)) {
+			record->result = REPORT_FAILED;
+			record->has_server_error = true;
+		} else if (record->model[0] == '\0' &&
 		    input->now_ms - held.read_ms < UNNAMED_MS)
 			watch->unnamed[left++] = held;
 	}
@@ -138,9 +164,10 @@ may_be_own(const struct log_watch *watch, const struct log_entry *entry)
 {
 	const struct request_report *record = &entry->record;
 
-	if (entry->cut_task_ms != 0)
-		return entry->cut_task_ms < MAX(watch->marked_ns,
-		    watch->sending_ns + NS_PER_S) / NS_PER_MS;
+	if (entry->is_cut_off)
+		return !log_running_was_direct(&watch->running, record->id) &&
+		    record->started_ns < MAX(watch->marked_ns,
+		    watch->sending_ns + NS_PER_S);
 	return record->ended_ns - (int64_t)(fmax(record->duration_ms, 0) *
 	    NS_PER_MS) < watch->marked_ns;
 }
@@ -152,6 +179,10 @@ add_entry(struct log_watch *watch, const struct log_watch_input *input,
 	struct request_report *record = &entry->record, *more;
 	size_t capacity = MAX(2 * watch->capacity, 8);
 
+	if (entry->is_running) {
+		log_running_announce(&watch->running, entry);
+		return;
+	}
 	note_understood(watch, input);
 	if (may_be_own(watch, entry)) {
 		watch->position = entry->position;
@@ -183,6 +214,8 @@ add_status(struct log_watch *watch, const struct log_watch_input *input,
 	watch->marked += status->marked;
 	watch->marked_errors += status->marked_errors;
 	watch->log.has_tokens = status->has_tokens;
+	watch->log.has_progress = status->has_progress;
+	log_running_commit(&watch->running);
 	if (status->has_skipped) {
 		watch->skipped_ms = input->now_ms;
 		watch->failures = 0;
@@ -252,6 +285,16 @@ check_silence(struct log_watch *watch, const struct log_watch_input *input)
 	retry_later(watch, input->now_ms);
 }
 
+static void
+list_running(struct log_watch *watch, const struct log_watch_input *input)
+{
+	log_running_update(&watch->running, &watch->models, input->status,
+	    watch->sending_ns, input->own.now_ns);
+	watch->wants_models |= watch->running.wants_models;
+	watch->log.running = watch->running.direct;
+	watch->log.running_count = watch->running.direct_count;
+}
+
 void
 log_watch_update(struct log_watch *watch, const struct log_watch_input *input)
 {
@@ -290,6 +333,7 @@ log_watch_update(struct log_watch *watch, const struct log_watch_input *input)
 	if (is_up && !watch->stream.is_open && input->now_ms >= watch->retry_ms)
 		open_log(watch, input);
 	watch->canary_ns = input->status->canary_wall_ns;
+	list_running(watch, input);
 	watch->log.records = watch->records;
 	watch->log.count = watch->is_ollama ? watch->count : own_tasks_remove(
 	    &watch->own, &input->own, watch->records, &watch->count);

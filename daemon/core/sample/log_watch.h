@@ -3,6 +3,7 @@
 #define DROVER_CORE_SAMPLE_LOG_WATCH_H
 
 #include "core/sample/log_model.h"
+#include "core/sample/log_running.h"
 #include "core/sample/log_stream.h"
 #include "core/sample/own_tasks.h"
 #include "core/sample/server_log.h"
@@ -48,6 +49,7 @@ struct log_watch {
 
 	struct log_stream	 stream;
 	struct log_model	 models;
+	struct log_running	 running;
 	struct own_tasks	 own;
 	struct request_report	*records;
 	size_t			 count, capacity;

@@ -69,14 +69,19 @@ is_among(const struct drover_request_row *request,
 static const struct drover_request_row *
 get_request(const struct router_reader *reader, size_t *cursor)
 {
-	size_t routed = reader->tables[ROUTER_TABLE_REQUEST].count;
+	size_t skipped = reader->tables[ROUTER_TABLE_REQUEST].count;
 	const struct drover_request_row *row;
 
-	if (*cursor < routed)
+	if (*cursor < skipped)
 		return router_reader_row(reader, ROUTER_TABLE_REQUEST,
 		    (*cursor)++);
-	while (reader->direct != NULL && *cursor - routed < DIRECT_REQUESTS) {
-		row = &reader->direct->requests[(*cursor)++ - routed];
+	if (reader->direct == NULL)
+		return NULL;
+	if (*cursor - skipped < reader->direct->running_count)
+		return &reader->direct->running[(*cursor)++ - skipped].row;
+	skipped += reader->direct->running_count;
+	while (*cursor - skipped < DIRECT_REQUESTS) {
+		row = &reader->direct->requests[(*cursor)++ - skipped];
 		if (row->id[0] != '\0')
 			return row;
 	}
@@ -225,6 +230,10 @@ router_rows_name(struct table_image *tables,
 		    nodes));
 	ROUTER_TABLE_LIST(TABLE)
 #undef TABLE
+	if (error == 0 && reader->direct != NULL)
+		error = direct_counts_set_progress(reader->direct,
+		    &tables[DROVER_TABLE_REQUEST_PROGRESS],
+		    router_rows_requests(nodes));
 	return error;
 }
 

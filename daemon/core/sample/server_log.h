@@ -26,6 +26,7 @@ struct server_log {
 	/* The UNIX time since which the log has been followed, or 0. */
 	int64_t			 since_ns;
 	bool			 has_tokens;	/* it has shown token counts */
+	bool			 has_progress;	/* of running tasks */
 	/*
 	 * The direct requests and the pulls that are new in this tick, oldest
 	 * first; see serverlog/request_report.h.  The module "bypass" replaces
@@ -33,6 +34,9 @@ struct server_log {
 	 */
 	const struct request_report *records;
 	size_t			 count;
+	/* Likewise for the direct requests that are running. */
+	const struct request_report *running;
+	size_t			 running_count;
 };
 
 #endif

@@ -71,10 +71,14 @@ static void
 send_status(struct log_follower *follower)
 {
 	struct log_status *status = &follower->tracker.status;
+	struct log_entry running[LOG_RUNNING_MAX];
+	size_t count = log_tracker_list_running(&follower->tracker, running);
 
+	for (size_t i = 0; i < count; i++)
+		send_report(follower, log_wire_pack_entry(&running[i]));
 	send_report(follower, log_wire_pack_status(status));
 	status->understood = status->marked = status->marked_errors = 0;
-	status->has_skipped = false;
+	status->has_skipped = follower->tracker.has_task_news = false;
 	follower->status_ms = clock_ms(CLOCK_MONOTONIC);
 }
 
@@ -231,6 +235,7 @@ follow(struct log_follower *follower)
 		log_tracker_advance(tracker, tracker->now.ms + now_ms -
 		    follower->read_ms);
 		if (tracker->status.understood + tracker->status.marked > 0 ||
+		    tracker->has_task_news ||
 		    now_ms - follower->status_ms >= LOG_STATUS_MS / 2)
 			send_status(follower);
 	} while (follower->error == 0 && await_round(follower));

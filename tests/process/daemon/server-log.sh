@@ -99,6 +99,18 @@ generate "$mock_url" 16
 start_drover
 await 'only the request that droverd has missed' counted 1 16
 
+printf 'slot x: id  0 | task 7 | %s\n' 'processing task, is_child = 0' \
+    'new prompt, n_ctx_slot = 4096, n_keep = 4, task.n_tokens = 2000' \
+    'cached n_tokens = 0, ' 'cached n_tokens = 500, ' >>"$work/ollama.log"
+await 'a running request' shows request_progress \
+    'map([.prompt_read, .context]) == [[25, 4096]]'
+await 'its progress on the first screen' output_has 'read 25%' \
+    "$bin/drover" --once
+echo 'slot x: id  0 | task 7 | n_gen = 100, tg = 62.00 t/s' >>"$work/ollama.log"
+await 'its speed' output_has 'running .*writing 62.0 tok/s; context 2100 of' \
+    "$bin/droverctl" requests
+await 'its tokens before its end' counted 1 116
+
 # Reading these lines would take a minute.
 head -c 8000000 /dev/zero | tr '\0' '\n' >>"$work/ollama.log"
 await 'the flood to be reported' shows bypass \

@@ -6,6 +6,7 @@
 #include "core/faults/faults_parts.h"
 #include "core/faults/router_faults.h"
 #include "core/publish/row_text.h"
+#include "core/replicas/probe.h"
 #include "core/replicas/sources.h"
 #include "core/sample/direct_counts.h"
 #include "lib/json_get.h"
@@ -26,6 +27,8 @@ static struct router_faults state;
 static struct finding_list list;
 static struct faults *faults;
 static int64_t now_ms;
+/* It is reported at each tick while it has an ID. */
+static struct request_report running;
 
 static void
 advance(int seconds)
@@ -33,6 +36,7 @@ advance(int seconds)
 	const struct router_faults_view view = { &tables[DROVER_TABLE_NODE],
 		&tables[DROVER_TABLE_BACKEND], &tables[DROVER_TABLE_MODEL],
 		&tables[DROVER_TABLE_FAULT] };
+	const struct request_report *report;
 
 	while (seconds-- > 0) {
 		failures.now_ms = now_ms += 1000;
@@ -41,6 +45,11 @@ advance(int seconds)
 		direct_counts_begin(&counts, now_ms, WALL_NS);
 		if (entry.direct_traffic.coverage == DROVER_COVERAGE_COUNTERS)
 			direct_counts_add_excess(&counts, &entry, &status);
+		sources_add_logged_running(&entry.records, &running,
+		    running.id != 0, true);
+		RECORD_EACH_RUNNING(report, &status)
+			direct_counts_add_running(&counts,
+			    &entry.direct_traffic, status.name, report);
 		direct_counts_end(&counts);
 		direct_failures_check(&failures, &entry.direct_traffic,
 		    &status);
@@ -173,6 +182,98 @@ requests_reach_every_count(void)
 	/* Building the rows again in the same second loses none. */
 	advance(0);
 	CU_ASSERT_EQUAL(table_image_count(&tables[DROVER_TABLE_QUEUE]), 1);
+}
+
+/* Return the most tokens that one of some seconds has added. */
+static double
+find_peak(int seconds)
+{
+	const struct drover_traffic_row *row = first_row(DROVER_TABLE_TRAFFIC);
+	double before, peak = 0;
+
+	while (seconds-- > 0) {
+		before = row->tokens;
+		advance(1);
+		row = first_row(DROVER_TABLE_TRAFFIC);
+		peak = fmax(peak, row->tokens - before);
+	}
+	return peak;
+}
+
+static void
+tokens_count_at_their_speed(void)
+{
+	const struct drover_request_progress_row *progress;
+	const struct drover_traffic_row *traffic;
+	const struct drover_request_row *row;
+	struct request_report record;
+	char id[sizeof(row->id)];
+
+	start();
+	running = (struct request_report){ .id = 7, .path = "", .model = "tiny",
+		.started_ns = WALL_NS, .prompt_tokens = 900, .read_share = 1,
+		.output_tokens = 100, .speed = 8, .context_tokens = 4000 };
+	advance(1);
+	row = first_row(DROVER_TABLE_REQUEST);
+	progress = first_row(DROVER_TABLE_REQUEST_PROGRESS);
+	CU_ASSERT(row->state == DROVER_REQUEST_STATE_RUNNING);
+	CU_ASSERT(progress->speed == 8 && progress->context_used == 1000);
+	CU_ASSERT_STRING_EQUAL(progress->id, row->id);
+	COPY(id, row->id);
+	CU_ASSERT(find_peak(3) == 8);
+	running.id = 0;
+	record = make_record(REPORT_CANCELLED, 200, "tiny");
+	record.id = 7;
+	record.output_tokens = 130;
+	record.cached_tokens = 32;
+	record.speed = 8;
+	deliver(record);
+	CU_ASSERT(find_peak(20) == 8);
+	traffic = first_row(DROVER_TABLE_TRAFFIC);
+	row = first_row(DROVER_TABLE_REQUEST);
+	CU_ASSERT(traffic->tokens == 130 && traffic->requests == 1);
+	CU_ASSERT(sum_usage("output_tokens") == 130);
+	CU_ASSERT(sum_usage("cached_tokens") == 32);
+	CU_ASSERT_STRING_EQUAL(row->id, id);
+	CU_ASSERT(table_image_count(&tables[DROVER_TABLE_REQUEST]) == 1);
+	CU_ASSERT(table_image_count(
+	    &tables[DROVER_TABLE_REQUEST_PROGRESS]) == 0);
+}
+
+static void
+unknown_results_permit_a_canary(void)
+{
+	struct backend_model model = { .name = "tiny",
+		.state = DROVER_MODEL_STATE_LOADED };
+	const struct drover_traffic_row *traffic;
+	const struct drover_request_row *row;
+	bool is_urgent;
+
+	start();
+	status.models = &model;
+	status.model_count = 1;
+	for (int i = 0; i < RECORD_FAILURES; i++) {
+		CU_ASSERT_PTR_NULL(probe_find_model(&status, &is_urgent));
+		deliver(make_record(REPORT_UNKNOWN, 500, ""));
+	}
+	CU_ASSERT_PTR_NOT_NULL(probe_find_model(&status, &is_urgent));
+	advance(30);
+	row = first_row(DROVER_TABLE_REQUEST);
+	traffic = first_row(DROVER_TABLE_TRAFFIC);
+	CU_ASSERT(row->state == DROVER_REQUEST_STATE_UNKNOWN);
+	CU_ASSERT(traffic->errors == 0 && list.count == 0);
+	CU_ASSERT(sum_usage("errors") == 0 && sum_usage("completed") == 0);
+	CU_ASSERT(sum_usage("unknown_results") == RECORD_FAILURES);
+	status.canary = CANARY_OUTCOME_FAILED;
+	COPY(status.canary_model, "tiny");
+	while (status.canary_errors < PROBE_CANARIES) {
+		CU_ASSERT_FALSE(probe_confirms_failure(&status, "tiny"));
+		status.canary_errors++;
+		status.canary_ms = now_ms;
+		status.canary_wall_ns++;
+		sources_add_canary(&entry.records, &status);
+	}
+	CU_ASSERT(probe_confirms_failure(&status, "tiny"));
 }
 
 static void
@@ -395,6 +496,8 @@ logged_findings_have_no_automatic_repair(void)
 
 static const struct suite_test tests[] = {
 	{ "requests reach every count", requests_reach_every_count },
+	{ "tokens count at their speed", tokens_count_at_their_speed },
+	{ "unknown results permit a canary", unknown_results_permit_a_canary },
 	{ "old requests count only as usage",
 	    old_requests_count_only_as_usage },
 	{ "unseen rates are unknown", unseen_rates_are_unknown },

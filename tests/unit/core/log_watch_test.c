@@ -210,8 +210,10 @@ chat_model_does_not_embed(void)
 static size_t
 count_cut_task(int64_t launched_ns)
 {
-	report_entry((struct log_entry){ .has_run = true,
-	    .cut_task_ms = launched_ns / NS_PER_MS }, NAN);
+	report(log_wire_pack_entry(&(struct log_entry){ .has_run = true,
+	    .is_cut_off = true, .position.ns = input.own.now_ns,
+	    .record = { .path = "", .id = launched_ns,
+	    .started_ns = launched_ns } }));
 	return run(3);
 }
 
@@ -229,6 +231,69 @@ cut_task_may_be_routed(void)
 	input.own.is_routing = false;
 	CU_ASSERT(count_cut_task(launched_ns) == 0);
 	CU_ASSERT(count_cut_task(input.own.now_ns) == 1);
+}
+
+/* Return the number of direct tasks after a tick in which this one runs. */
+static size_t
+count_running(int64_t started_ns, int64_t advanced_ns)
+{
+	report(log_wire_pack_entry(&(struct log_entry){ .has_run = true,
+	    .is_running = true, .position.ns = input.own.now_ns,
+	    .record = { .path = "", .id = started_ns, .started_ns = started_ns,
+	    .advanced_ns = advanced_ns } }));
+	report_status(false);
+	CU_ASSERT(watch.log.count == 0);
+	return watch.log.running_count;
+}
+
+static void
+running_task_may_be_routed(void)
+{
+	int64_t started_ns;
+
+	begin(DROVER_BACKEND_KIND_OLLAMA);
+	started_ns = input.own.now_ns;
+	CU_ASSERT_FATAL(count_running(started_ns, started_ns) == 1);
+	CU_ASSERT_STRING_EQUAL(watch.log.running[0].model, "a");
+	/* A later plan changes neither the task nor its failure. */
+	input.own.has_plan = true;
+	CU_ASSERT(count_running(started_ns, started_ns) == 1);
+	report_status(false);
+	CU_ASSERT(watch.log.running_count == 0);
+	CU_ASSERT(count_cut_task(started_ns) == 1);
+	started_ns = input.own.now_ns;
+	CU_ASSERT(count_running(started_ns, started_ns) == 0);
+	/* The runner may have died with drover's request. */
+	input.own.has_plan = false;
+	for (int i = 0; i < 5; i++)
+		CU_ASSERT(count_running(started_ns, started_ns) == 0);
+	CU_ASSERT(count_running(started_ns, input.own.now_ns) == 1);
+	status.state = DROVER_BACKEND_STATE_DOWN;
+	CU_ASSERT(count_running(started_ns, input.own.now_ns) == 0);
+}
+
+static enum report_outcome
+judge_unknown(int64_t loading_ms)
+{
+	report(log_wire_pack_entry(&(struct log_entry){
+	    .position.ns = input.own.now_ns, .loading_ms = loading_ms,
+	    .record = { .path = "", .result = REPORT_UNKNOWN, .status = 500,
+	    .duration_ms = 400 } }));
+	CU_ASSERT(run(3) == 1);
+	return last.result;
+}
+
+/* The log may have only the server's standard output. */
+static void
+error_without_runner_is_a_failure(void)
+{
+	begin(DROVER_BACKEND_KIND_OLLAMA);
+	CU_ASSERT(judge_unknown(0) == REPORT_UNKNOWN);
+	models[0].state = DROVER_MODEL_STATE_STORED;
+	CU_ASSERT(judge_unknown(0) == REPORT_UNKNOWN);
+	(void)run(10);
+	CU_ASSERT(judge_unknown(1) == REPORT_UNKNOWN);
+	CU_ASSERT(judge_unknown(0) == REPORT_FAILED && last.has_server_error);
 }
 
 /* A client can use a cloud model that the server does not list. */
@@ -364,6 +429,9 @@ static const struct suite_test tests[] = {
 	{ "an unloaded model has not served", unloaded_model_has_not_served },
 	{ "a chat model does not embed", chat_model_does_not_embed },
 	{ "a cut task may be a routed one", cut_task_may_be_routed },
+	{ "so may a running task", running_task_may_be_routed },
+	{ "an error without a runner is a failure",
+	    error_without_runner_is_a_failure },
 	{ "a load names a new or copied model", load_names_model },
 	{ "a new expiry names one of two models", expiry_names_model },
 	{ "drover's tasks in llama-server are removed", own_tasks_are_removed },

@@ -22,6 +22,8 @@ static struct observation seen[ENTRIES_MAX];
 static struct log_entry entries[ENTRIES_MAX];
 static size_t seen_count, entry_count;
 static struct log_tracker tracker;
+/* Omit the lines that a runner logs about its tasks. */
+static bool is_quiet;
 
 static void
 collect(void *context, const struct log_entry *entry)
@@ -41,6 +43,9 @@ feed(struct log_splitter *splitter, const char *line)
 	long ms = strtol(line, &message, 10);
 
 	message++;
+	if (is_quiet && (str_has_prefix(message, "slot ") ||
+	    str_has_prefix(message, "srv ")))
+		return;
 	if (splitter->framing == LOG_FRAMING_FILE) {
 		splitter->position.ns = START_S * NS_PER_S + ms * NS_PER_MS;
 		str_set(text, sizeof(text), message);
@@ -109,8 +114,9 @@ get_visible_result(const struct observation *client, bool has_tasks)
 {
 	if (!has_tasks && str_has_suffix(client->situation, " stream"))
 		return "served";
-	if (!has_tasks && strcmp(client->situation, "cancelled response") == 0)
-		return "failed";
+	if (!has_tasks && (str_has_suffix(client->situation, " response") ||
+	    strcmp(client->situation, "invalid format") == 0))
+		return "unknown";
 	return client->result;
 }
 
@@ -126,7 +132,7 @@ static void
 check_entry(size_t i, bool has_tasks)
 {
 	static const char *const results[] = { "served", "cancelled", "refused",
-		"failed" };
+		"failed", "unknown" };
 	const struct request_report *record = &entries[i].record;
 	const char *situation = seen[i].situation;
 
@@ -193,6 +199,29 @@ current_ollama(void)
 	CU_ASSERT_DOUBLE_EQUAL(entries[1].record.generation_ms, 2.6, 1e-6);
 }
 
+/* Ollama's pull request 17913 proposes to lower the runner's verbosity. */
+static void
+quiet_runner(void)
+{
+	struct log_entry running[LOG_RUNNING_MAX];
+	const struct request_report *record;
+
+	is_quiet = true;
+	replay("ollama-0.33", LOG_FRAMING_JOURNAL);
+	is_quiet = false;
+	CU_ASSERT(log_tracker_list_running(&tracker, running) == 0);
+	CU_ASSERT(!tracker.status.has_tokens && !tracker.status.has_progress);
+	for (size_t i = 0; i < entry_count; i++) {
+		record = &entries[i].record;
+		CU_ASSERT(record->result != REPORT_FAILED ||
+		    strcmp(seen[i].result, "failed") == 0);
+		CU_ASSERT(record->result == REPORT_SERVED ||
+		    strcmp(seen[i].result, "served") != 0);
+		CU_ASSERT(isnan(record->prompt_tokens) &&
+		    isnan(record->output_tokens));
+	}
+}
+
 /* Nothing in the log tells a stop for repetition from a cancellation. */
 static void
 stopped_responses(void)
@@ -225,6 +254,7 @@ llama_server(void)
 static const struct suite_test tests[] = {
 	{ "Ollama without tasks", older_ollama },
 	{ "Ollama with tasks", current_ollama },
+	{ "Ollama whose runner logs no tasks", quiet_runner },
 	{ "responses that Ollama stops", stopped_responses },
 	{ "llama-server", llama_server },
 };

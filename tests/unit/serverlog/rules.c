@@ -83,7 +83,7 @@ only_direct_inference(void)
 	CU_ASSERT(parse(ACCESS(200, "1s", "/api/show")
 	    ACCESS(200, "1s", "/api/pull?drover")
 	    ACCESS(404, "1s", "/api/chatter")
-	    ACCESS(500, "1s", "/v1/messages?beta=true&drover")
+	    ACCESS(503, "1s", "/v1/messages?beta=true&drover")
 	    LAUNCH(1) FINISH(1, 900, 50) ACCESS(200, "1s", "/api/chat?drover")
 	    LAUNCH(2) FINISH(2, 800, 5)
 	    ACCESS(200, "1m2s", "/v1/messages?beta=true")) == 1);
@@ -252,11 +252,11 @@ cancelled_in_the_runner(void)
 	    CHAT(500, "1s") CANCEL(1)) == 1 && records[0].has_server_error);
 	CU_ASSERT(records[0].result == REPORT_FAILED);
 	CU_ASSERT(parse(CHAT(500, "1s") CHAT(500, "1s") CANCEL(1)) == 2);
-	CU_ASSERT(records[1].result == REPORT_FAILED);
+	CU_ASSERT(records[1].result == REPORT_UNKNOWN);
 	begin(LOG_FRAMING_FILE);
 	add(0, CHAT(500, "1s"));
 	add(900, "srv send_error: task id = 5, error: invalid\n" CANCEL(5));
-	CU_ASSERT(finish() == 1 && records[0].result == REPORT_FAILED);
+	CU_ASSERT(finish() == 1 && records[0].result == REPORT_UNKNOWN);
 }
 
 static void
@@ -272,6 +272,9 @@ tokens_of_a_stopped_response(void)
 	CU_ASSERT(isnan(records[0].prompt_tokens) && tracker.tasks.count == 0);
 }
 
+#define DEAD	MESSAGE("WARN", "server.go",				\
+	"\"llama-server process no longer running\"")
+
 static void
 evicted_runner(void)
 {
@@ -280,11 +283,126 @@ evicted_runner(void)
 	CU_ASSERT(parse(LAUNCH(0) SLOT(0, "eval time = 9.00 ms / 5 tokens")
 	    CHAT(200, "1s")) == 1 && records[0].result == REPORT_SERVED);
 	CU_ASSERT(records[0].output_tokens == 5);
-	CU_ASSERT(parse(LAUNCH(0) CHAT(200, "1s")) == 1);
+	CU_ASSERT(parse(LAUNCH(0) CHAT(200, "1s") DEAD LOAD) == 1);
 	CU_ASSERT(records[0].result == REPORT_FAILED);
-	CU_ASSERT(parse(LAUNCH(0) CHAT(200, "1s") MESSAGE("WARN", "server.go",
-	    "\"llama-server process no longer running\"") LOAD) == 1);
-	CU_ASSERT(records[0].result == REPORT_FAILED);
+}
+
+static struct log_entry running[LOG_RUNNING_MAX];
+
+/* The entries take the way of those that the core receives. */
+static size_t
+list_running(void)
+{
+	size_t listed = log_tracker_list_running(&tracker, running);
+	json_t *report;
+
+	for (size_t i = 0; i < listed; i++) {
+		report = log_wire_pack_entry(&running[i]);
+		CU_ASSERT(log_wire_read_entry(&running[i], report));
+		CU_ASSERT(running[i].is_running);
+		json_decref(report);
+	}
+	return listed;
+}
+
+/* Return the result of a stream whose task fell silent 20 s before a line. */
+static enum report_outcome
+explain_silence(const char *lines)
+{
+	CU_ASSERT(parse(LAUNCH(0) LAUNCH(1) CHAT(200, "1s")
+	    CHAT(200, "1s")) == 0);
+	CU_ASSERT(list_running() == 0);
+	add(20000, lines);
+	log_tracker_advance(&tracker, tracker.now.ms + 10000);
+	CU_ASSERT(count == 2);
+	return records[0].result;
+}
+
+/* With keep_alive 0, Ollama stops the runner as soon as the response ends. */
+static void
+silent_task(void)
+{
+	CU_ASSERT(explain_silence("\n") == REPORT_UNKNOWN);
+	CU_ASSERT(explain_silence(LOAD) == REPORT_UNKNOWN);
+	CU_ASSERT(explain_silence(CANCEL(0)) == REPORT_CANCELLED);
+	CU_ASSERT(explain_silence(DEAD LOAD) == REPORT_FAILED);
+	CU_ASSERT(records[0].has_server_error && records[1].has_server_error);
+}
+
+static void
+unexplained_status(void)
+{
+	CU_ASSERT(parse(CHAT(500, "1s") CHAT(503, "1s")) == 2);
+	CU_ASSERT(records[0].result == REPORT_UNKNOWN);
+	CU_ASSERT_FALSE(report_is_error(&records[0]));
+	CU_ASSERT(records[1].result == REPORT_FAILED);
+	CU_ASSERT(parse(LAUNCH(1) "srv send_error: task id = 1, error: odd\n"
+	    CHAT(500, "1s")) == 1 && records[0].result == REPORT_FAILED);
+}
+
+#define BATCH(task, tokens)						\
+	SLOT(task, "cached n_tokens = " #tokens ", memory_seq_rm [0, end)")
+#define WRITTEN(task, tokens) SLOT(task, "n_gen =    " #tokens		\
+	", tg =   5.00 t/s, tg_3s =   7.25 t/s")
+
+static void
+progress_of_a_task(void)
+{
+	const struct request_report *task = &running[0].record;
+
+	begin(LOG_FRAMING_FILE);
+	add(0, LAUNCH(1) PROMPT(1, 2000) BATCH(1, 32));
+	CU_ASSERT(list_running() == 1 && tracker.status.has_progress);
+	CU_ASSERT(task->prompt_tokens == 2000 && task->cached_tokens == 32);
+	CU_ASSERT(task->context_tokens == 4096 && isnan(task->read_share));
+	add(2000, BATCH(1, 500));
+	CU_ASSERT(list_running() == 1 && task->read_share == 0.25);
+	CU_ASSERT(task->read_tokens == 500 && task->cached_tokens == 32);
+	CU_ASSERT(task->advanced_ns - task->started_ns == 2 * NS_PER_S);
+	add(1000, SLOT(1, "n_gen = 3, n_remaining = 9, next token: 1 'a'"));
+	CU_ASSERT(list_running() == 1 && isnan(task->output_tokens));
+	add(20000, WRITTEN(1, 100));
+	CU_ASSERT(list_running() == 1 && task->output_tokens == 100);
+	CU_ASSERT(task->speed == 7.25 && task->generation_ms == 20000);
+	CU_ASSERT(task->read_tokens == 2000 && task->read_share == 1);
+	/* The runner does not release the task in time. */
+	add(1000, CHAT(200, "25s") CANCEL(1));
+	CU_ASSERT(list_running() == 0 && finish() == 1);
+	CU_ASSERT(records[0].id == task->id && records[0].output_tokens == 100);
+	CU_ASSERT(records[0].cached_tokens == 32);
+	CU_ASSERT(parse(LAUNCH(1) PROMPT(1, 2000) BATCH(1, 0) BATCH(1, 512)
+	    CHAT(500, "9s") CANCEL(1)) == 1 && records[0].prompt_tokens == 512);
+}
+
+/* At its default verbosity, it logs no sizes. */
+static void
+progress_in_llama_server(void)
+{
+	const struct request_report *task = &running[0].record;
+
+	begin(LOG_FRAMING_FILE);
+	tracker.is_ollama = false;
+	add(0, "0.05.185.210 I " SLOT(1, "prompt processing, n_tokens =   "
+	    "2048, progress = 0.50, t =   3.10 s / 660.65 tokens per second"));
+	CU_ASSERT(list_running() == 1 && task->read_share == 0.5);
+	add(9000, SLOT(1, "n_decoded =    100, tg =  25.00 t/s"));
+	CU_ASSERT(list_running() == 1 && task->speed == 25);
+	CU_ASSERT(isnan(task->prompt_tokens) && isnan(task->context_tokens));
+	add(900, CANCEL(1) RELEASE(1, 4200));
+	CU_ASSERT(list_running() == 0 && count == 1);
+	CU_ASSERT(records[0].output_tokens == 100);
+}
+
+static void
+task_of_an_evicted_runner(void)
+{
+	CU_ASSERT(parse(LAUNCH(0) CHAT(200, "90ms")) == 0);
+	CU_ASSERT(list_running() == 0);
+	/* Its request was another one. */
+	add(3000, WRITTEN(0, 100));
+	CU_ASSERT(list_running() == 1);
+	add(10, LOAD MESSAGE("INFO", "sched.go", "\"loaded runners\" count=1"));
+	CU_ASSERT(list_running() == 0);
 }
 
 #define LISTENING	MESSAGE("INFO", "routes.go", "\"Listening on :11434\"")
@@ -304,6 +422,13 @@ killed_server(void)
 	CU_ASSERT(finish() == 1 && records[0].result == REPORT_FAILED);
 	CU_ASSERT(parse(LAUNCH(1) CANCEL(1) LAUNCH(2) FINISH(2, 9, 5)
 	    LISTENING) == 0);
+	/* The runner has outlived the server. */
+	begin(LOG_FRAMING_FILE);
+	add(0, LAUNCH(1) PROMPT(1, 7) ACCESS(200, "1ms", "/api/show"));
+	add(900, CANCEL(1) RELEASE(1, 50) LISTENING);
+	CU_ASSERT(finish() == 1 && records[0].result == REPORT_FAILED);
+	/* With keep_alive 0, a short response can lose its task's end. */
+	CU_ASSERT(parse(LAUNCH(1) CHAT(200, "90ms") LISTENING) == 0);
 	/* This task had ended long before the server did. */
 	begin(LOG_FRAMING_FILE);
 	add(0, log);
@@ -416,6 +541,11 @@ static const struct suite_test tests[] = {
 	{ "nor is one that only the runner logs", cancelled_in_the_runner },
 	{ "a stopped response has its tokens", tokens_of_a_stopped_response },
 	{ "an evicted runner has not died", evicted_runner },
+	{ "a silent task fails only with a dead runner", silent_task },
+	{ "an unexplained 500 is unknown", unexplained_status },
+	{ "a running task has its progress", progress_of_a_task },
+	{ "likewise in llama-server", progress_in_llama_server },
+	{ "an evicted runner's task does not run", task_of_an_evicted_runner },
 	{ "the server's death fails its running tasks", killed_server },
 	{ "a client's text is neither kept nor believed", text_of_clients },
 	{ "a stream continues after its position", continued_stream },

@@ -1,0 +1,125 @@
+#include "core/sample/log_running.h"
+
+#include "config/backend_kind.h"
+#include "lib/util.h"
+
+/* The router publishes a new request within this time. */
+#define ROUTER_LAG_NS	NS_PER_S
+/* A task can outlive its cancelled request by this time. */
+#define CANCEL_LAG_NS	(2 * NS_PER_S)
+/* The list of loaded models can be this much out of date. */
+#define MODELS_LAG_NS	((BACKEND_REST_MS + 5000) * NS_PER_MS)
+
+#define TASK_EACH(task, running)					\
+	for ((task) = (running)->tasks;					\
+	    (task) < (running)->tasks + ARRAY_SIZE((running)->tasks); (task)++)
+
+void
+log_running_announce(struct log_running *running, const struct log_entry *entry)
+{
+	struct log_running_task *task, *oldest = NULL;
+
+	TASK_EACH(task, running) {
+		if (task->entry.record.id == entry->record.id) {
+			task->entry = *entry;
+			task->is_announced = true;
+			return;
+		}
+		if (!task->is_announced && !task->is_running &&
+		    (oldest == NULL ||
+		    task->entry.position.ns < oldest->entry.position.ns))
+			oldest = task;
+	}
+	if (oldest != NULL)
+		*oldest = (struct log_running_task){ .entry = *entry,
+			.is_announced = true };
+}
+
+void
+log_running_commit(struct log_running *running)
+{
+	struct log_running_task *task;
+
+	TASK_EACH(task, running) {
+		task->is_running = task->is_announced;
+		task->is_announced = false;
+	}
+}
+
+void
+log_running_clear(struct log_running *running)
+{
+	struct log_running_task *task;
+
+	TASK_EACH(task, running)
+		task->is_running = task->is_announced = false;
+}
+
+/* A direct task starts or advances while drover has no request. */
+static bool
+proves_direct(const struct request_report *task, int64_t sending_ns,
+    int64_t now_ns)
+{
+	return now_ns - task->started_ns >= ROUTER_LAG_NS &&
+	    (task->started_ns > sending_ns ||
+	    task->advanced_ns - CANCEL_LAG_NS > sending_ns);
+}
+
+/* The log lacks the end of a task if its lines have been lost. */
+static bool
+can_run(const struct log_running_task *task, const struct log_model *models,
+    const struct backend_status *status, int64_t now_ns)
+{
+	return task->is_running && status->state == DROVER_BACKEND_STATE_UP &&
+	    (models->has_loaded || !backend_traits(status->kind)->ollama_api ||
+	    now_ns - task->entry.record.advanced_ns < MODELS_LAG_NS);
+}
+
+static void
+list_task(struct log_running *running, struct log_running_task *task,
+    const struct log_model *models, const struct backend_status *status,
+    int64_t now_ns)
+{
+	struct request_report *report;
+
+	task->entry.record.ended_ns = now_ns;
+	task->entry.record.duration_ms =
+	    (double)(now_ns - task->entry.record.started_ns) / NS_PER_MS;
+	if (task->model[0] == '\0')
+		model_name_shorten(task->model,
+		    log_model_find(models, status, &task->entry, false));
+	/* The model may be too new to be listed as loaded. */
+	running->wants_models |= !models->has_loaded;
+	report = &running->direct[running->direct_count++];
+	*report = task->entry.record;
+	model_name_shorten(report->model, task->model);
+}
+
+void
+log_running_update(struct log_running *running, const struct log_model *models,
+    const struct backend_status *status, int64_t sending_ns, int64_t now_ns)
+{
+	struct log_running_task *task;
+
+	running->direct_count = 0;
+	running->wants_models = false;
+	TASK_EACH(task, running) {
+		if (!can_run(task, models, status, now_ns))
+			continue;
+		task->is_direct |= proves_direct(&task->entry.record,
+		    sending_ns, now_ns);
+		if (task->is_direct && running->direct_count < LOG_RUNNING_MAX)
+			list_task(running, task, models, status, now_ns);
+	}
+}
+
+bool
+log_running_was_direct(const struct log_running *running, int64_t id)
+{
+	const struct log_running_task *task;
+
+	TASK_EACH(task, running)
+		if (task->entry.record.id == id)
+			return task->is_direct;
+	return false;
+}
