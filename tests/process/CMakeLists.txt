@@ -42,6 +42,7 @@ set(label_nightly agents-real systemd-diagnosis systemd-intercept-clients
 	demo-change demo-offgpu systemd-restore systemd-restore-user
 	tuning-affinity tuning-confined tuning-gain-real tuning-ollama
 	tuning-undone systemd-mixed-seeds systemd-mixed-soak
+	server-log-cancellations-real
 	models-spread router-resume-ollama router-upload slow-real)
 
 # Tests of the real Docker engine, which tests/run downloads for them.
