@@ -11,35 +11,18 @@
 #include "text/fault_text.h"
 #include "text/stored/fault_parts.h"
 #include "traits.h"
+#include "word.h"
 
 #define LABEL_WIDTH	10
 #define COMMAND_BYTES	96
-#define WORD(dictionary, NAME, value, text)	{ text, value },
 #define READ(to, member)						\
 	text_valid((to)->member, sizeof((to)->member),			\
 	    json_get_text(fault, #member))
-
-struct word {
-	const char	*text;		/* NULL terminates the array */
-	uint8_t		 value;
-};
 
 struct incident_cursor {
 	const struct incident_list	*list;
 	int64_t				 id;
 };
-
-/* Map a member's text to its dictionary value, or to 0 if it is unknown. */
-static uint8_t
-parse_word(const json_t *fault, const char *member, const struct word *word)
-{
-	const char *text = json_get_string(fault, member);
-
-	for (; text != NULL && word->text != NULL; word++)
-		if (strcmp(word->text, text) == 0)
-			return word->value;
-	return 0;
-}
 
 static int64_t
 read_time(const json_t *fault, const char *member)
@@ -78,12 +61,6 @@ read_texts(struct drover_fault_row *row, const json_t *fault)
 void
 incident_list_read_row(struct drover_fault_row *row, const json_t *fault)
 {
-	static const struct word states[] = {
-		DROVER_DICTIONARY_FAULT_STATE(WORD) { NULL, 0 }
-	}, severities[] = {
-		DROVER_DICTIONARY_SEVERITY(WORD) { NULL, 0 }
-	};
-
 	*row = (struct drover_fault_row){ .id = json_get_integer(fault, "id"),
 		.cause = json_get_integer(fault, "cause"),
 		.group = json_get_integer(fault, "group"),
@@ -92,8 +69,8 @@ incident_list_read_row(struct drover_fault_row *row, const json_t *fault)
 		.flaps = json_get_integer(fault, "flaps"),
 		.since = read_time(fault, "first_wall_ms"),
 		.ended = read_time(fault, "end_wall_ms"),
-		.state = parse_word(fault, "state", states),
-		.severity = parse_word(fault, "severity", severities),
+		.state = WORD_READ(fault, "state", FAULT_STATE),
+		.severity = WORD_READ(fault, "severity", SEVERITY),
 		.priority = json_get_number(fault, "priority") };
 	READ(row, class);
 	READ(row, node);

@@ -12,13 +12,12 @@
 #include "lib/str.h"
 #include "lib/util.h"
 #include "list.h"
-#include "replica/model_name.h"
-#include "replica/verdict.h"
+#include "status_replicas.h"
 #include "text.h"
 #include "text/fault_tally.h"
 #include "text/fault_text.h"
 #include "text/usage.h"
-#include "traits.h"
+#include "word.h"
 
 #define LINE_BYTES	1024
 #define LABEL_WIDTH	10
@@ -129,23 +128,12 @@ add_name(json_t *sets, const char *key, const char *name)
 	    json_null());
 }
 
-static int
-parse_severity(const json_t *fault)
-{
-	int severity = DROVER_SEVERITY_CRITICAL;
-
-	while (severity > DROVER_SEVERITY_INFO && strcmp(json_get_text(fault,
-	    "severity"), severity_word(severity)) != 0)
-		severity--;
-	return severity;
-}
-
 static bool
 is_active(const json_t *fault)
 {
 	return is_one_of(fault, "state",
 	    "open planned healing verifying escalated") &&
-	    parse_severity(fault) > DROVER_SEVERITY_INFO;
+	    WORD_READ(fault, "severity", SEVERITY) > DROVER_SEVERITY_INFO;
 }
 
 /* Sort by severity, then by size, and then by the order of the response. */
@@ -405,126 +393,93 @@ print_totals(const struct summary *summary, const char *table,
 	json_decref(sets);
 }
 
-/*
- * Fill in "serving", which maps each backend to an array of failing models, or
- * of "" for all.  The response lacks the routes, which say what has hung.
- */
-static void
-add_failing_models(const struct summary *summary, json_t *serving)
+struct replica_tally {
+	size_t	up, loaded, down, out_of_service;
+};
+
+static struct replica_tally
+count_replicas(const struct summary *summary, const struct replica_list *model)
 {
-	const json_t *fault;
-	size_t i;
+	struct replica_tally tally = { .up = 0 };
+	uint32_t verdict, reason;
 
-	json_array_foreach(get_rows(summary, "fault"), i, fault)
-		if (is_active(fault) &&
-		    !is_one_of(fault, "state", "verifying") &&
-		    !verdict_allows(VERDICT_UNREPAIRED | (~VERDICT_HANGS &
-		    verdict_of_class(json_get_text(fault, "class"))),
-		    FOR_SCREEN))
-			json_array_append_new(json_object_get(serving,
-			    json_get_text(fault, "target")),
-			    json_string(json_get_text(fault, "device")));
-}
-
-static bool
-serves_model(const json_t *serving, const char *backend, const char *name)
-{
-	const json_t *failing = json_object_get(serving, backend), *brief;
-	size_t i;
-
-	json_array_foreach(failing, i, brief)
-		if (json_string_length(brief) == 0 ||
-		    model_name_denotes(json_string_value(brief), name))
-			return false;
-	return failing != NULL;
-}
-
-/* Return the number of replicas of each model in each state. */
-static json_t *
-count_replicas(const struct summary *summary)
-{
-	json_t *serving = json_object(), *models = json_object();
-	const char *state;
-	const json_t *row;
-	char backend[160];
-	size_t i;
-
-	json_array_foreach(get_rows(summary, "backend"), i, row) {
-		if (str_build(backend, sizeof(backend), "%s/%s",
-		    json_get_text(row, "node"),
-		    json_get_text(row, "name")) != 0)
-			continue;
-		if (!is_absent(summary, row) &&
-		    !is_one_of(row, "state", "down silent error unknown"))
-			json_object_set_new_nocheck(serving, backend,
-			    json_array());
+	REPLICA_EACH_FROM(replica, model->first) {
+		verdict = verdict_of(replica);
+		reason = verdict_find_obstacle(verdict, FOR_SCREEN);
+		if (reason & VERDICT_INTENDED) {
+			tally.out_of_service++;
+		} else if (reason != 0 || (verdict & VERDICT_UNPOLLED) ||
+		    json_object_get(summary->absent, replica->row->node) !=
+		    NULL) {
+			tally.down++;
+		} else {
+			tally.up++;
+			tally.loaded +=
+			    replica->row->state == DROVER_MODEL_STATE_LOADED;
+		}
 	}
-	add_failing_models(summary, serving);
-	json_array_foreach(get_rows(summary, "model"), i, row) {
-		const char *name = json_get_text(row, "name");
-
-		if (str_build(backend, sizeof(backend), "%s/%s",
-		    json_get_text(row, "node"),
-		    json_get_text(row, "backend")) != 0 ||
-		    !serves_model(serving, backend, name))
-			state = "lost";
-		else
-			state = is_one_of(row, "state", "loaded") ? "loaded" :
-			    "stored";
-		if (json_object_get(models, name) == NULL)
-			json_object_set_new(models, name, json_object());
-		json_object_set_new(json_object_get(models, name), state,
-		    json_integer(json_get_integer(json_object_get(models, name),
-		    state) + 1));
-	}
-	json_decref(serving);
-	return models;
+	return tally;
 }
 
 /* Rank unavailable models first, then degraded ones, then those in memory. */
 static int
-rank_model(const json_t *counts)
+rank_model(const struct replica_tally *tally)
 {
-	if (json_get_integer(counts, "lost") == 0)
-		return json_get_integer(counts, "loaded") > 0 ? 2 : 3;
-	return json_object_size(counts) == 1 ? 0 : 1;
+	if (tally->up == 0)
+		return 0;
+	if (tally->down > 0)
+		return 1;
+	return tally->loaded > 0 ? 2 : 3;
 }
 
 static void
-print_models(const struct summary *summary)
+print_model(const struct summary *summary, const char *label, const char *name,
+    const struct replica_tally *tally)
 {
-	json_t *models = count_replicas(summary), *counts;
+	char rest[96] = "";
+
+	if (tally->down > 0)
+		str_add(rest, sizeof(rest), ", %zu down", tally->down);
+	if (tally->out_of_service > 0)
+		str_add(rest, sizeof(rest), ", %zu out of service",
+		    tally->out_of_service);
+	print_line(summary, label, "%s: %zu up (%zu loaded)%s", name, tally->up,
+	    tally->loaded, rest);
+}
+
+static void
+print_models(const struct summary *summary, const struct replica_index *index)
+{
+	struct replica_tally tally;
 	size_t shown = 0;
-	const char *name;
-	long long lost, loaded, up;
 
 	for (int rank = 0; rank <= 3; rank++)
-		json_object_foreach(models, name, counts) {
-			if (rank_model(counts) != rank || shown == MODELS_MAX)
+		for (size_t i = 0; i < index->model_count && shown < MODELS_MAX;
+		    i++) {
+			tally = count_replicas(summary, &index->models[i]);
+			if (rank_model(&tally) != rank)
 				continue;
-			lost = json_get_integer(counts, "lost");
-			loaded = json_get_integer(counts, "loaded");
-			up = loaded + json_get_integer(counts, "stored");
-			print_line(summary, shown++ == 0 ? "replicas" : "",
-			    lost > 0 ? "%s: %lld up (%lld loaded), %lld down" :
-			    "%s: %lld up (%lld loaded)", name, up, loaded,
-			    lost);
+			print_model(summary, shown++ == 0 ? "replicas" : "",
+			    index->models[i].first->row->name, &tally);
 		}
 	if (shown == 0)
 		print_line(summary, "replicas", "none");
-	else if (shown < json_object_size(models))
+	else if (shown < index->model_count)
 		print_line(summary, "", "%zu more models; droverctl models "
-		    "lists every replica", json_object_size(models) - shown);
-	json_decref(models);
+		    "lists every replica", index->model_count - shown);
 }
 
 static void
 print_overview(const struct summary *summary, const json_t *response)
 {
+	struct status_replicas replicas;
+
 	print_totals(summary, "node", "nodes");
 	print_totals(summary, "backend", "backends");
 	print_totals(summary, "process", "processes");
-	print_models(summary);
+	if (status_replicas_judge(&replicas, summary->tables) == 0)
+		print_models(summary, &replicas.index);
+	status_replicas_free(&replicas);
 	fputc('\n', summary->stream);
 	show_writer(summary->stream, response);
 	fputs("This is a summary; droverctl status --all prints every row.\n",

@@ -122,6 +122,62 @@ failing_replica_is_not_up(void)
 }
 
 static void
+check_shown(const json_t *response, const char *expected)
+{
+	char *text = summarize(response, false);
+
+	CU_ASSERT_PTR_NOT_NULL(strstr(text, expected));
+	free(text);
+}
+
+static void
+add_fault(json_t *response, const char *class, const char *state,
+    const char *target, const char *device)
+{
+	add_row(response, "fault", json_pack("{si ss ss ss ss ss}", "id", 7,
+	    "class", class, "state", state, "severity", "major",
+	    "target", target, "device", device));
+}
+
+static void
+hung_replica_is_not_up(void)
+{
+	json_t *response = make_cluster(3, 0);
+
+	add_fault(response, "backend.stuck", "open", "n1/ollama", "");
+	check_shown(response, "m0: 2 up (0 loaded), 1 down\n");
+	/* The routes show that only one of the server's models hangs. */
+	for (int m = 0; m <= 1; m++)
+		add_row(response, "route", json_pack("{ss ss ss ss}",
+		    "model", m == 0 ? "m0" : "m1", "backend", "ollama",
+		    "node", "n1", "health", m == 0 ? "ok" : "hung"));
+	check_shown(response, "m0: 3 up (0 loaded)\n");
+	check_shown(response, "m1: 2 up (0 loaded), 1 down\n");
+	json_decref(response);
+}
+
+static void
+replicas_are_judged_by_the_verdict(void)
+{
+	json_t *response = make_cluster(3, 0);
+	json_t *backends = json_object_get(json_object_get(response, "tables"),
+	    "backend");
+
+	add_fault(response, "model.damaged", "open", "n1/ollama", "m1");
+	check_shown(response, "m1: 2 up (0 loaded), 1 down\n");
+	add_fault(response, "model.failing", "silenced", "n1/ollama", "m2");
+	check_shown(response, "m2: 2 up (0 loaded), 1 down\n");
+	add_row(response, "offload", json_pack("{ss ss ss si}", "model", "m3",
+	    "backend", "ollama", "node", "n1", "failures", 3));
+	check_shown(response, "m3: 2 up (0 loaded), 1 down\n");
+	json_object_set_new(json_array_get(backends, 1), "quarantined",
+	    json_string("yes"));
+	check_shown(response,
+	    "m3: 1 up (0 loaded), 1 down, 1 out of service\n");
+	json_decref(response);
+}
+
+static void
 incident_takes_three_lines(void)
 {
 	json_t *response = make_cluster(1, 0);
@@ -325,6 +381,9 @@ static const struct suite_test tests[] = {
 	{ "unfinished drains are not called drained",
 	    unfinished_drains_are_not_called_drained },
 	{ "a failing replica is not up", failing_replica_is_not_up },
+	{ "a hung replica is not up", hung_replica_is_not_up },
+	{ "replicas are judged by the verdict",
+	    replicas_are_judged_by_the_verdict },
 	{ "an incident takes three lines", incident_takes_three_lines },
 	{ "long parts share the lines", long_parts_share_the_lines },
 	{ "forty nodes fit on a screen", forty_nodes_fit_on_a_screen },
