@@ -146,6 +146,17 @@ print_proposal(struct series_progress *progress, const json_t *drill)
 	json_decref(document);
 }
 
+/* A halted plan has the state "succeeded", which would mislead here. */
+static void
+print_stop(const struct series_progress *progress, const json_t *plan)
+{
+	fprintf(stderr, "droverctl: plan %" JSON_INTEGER_FORMAT " on %s ",
+	    progress->plan, LIST_WORD(plan, "target"));
+	if (!progress->is_halted)
+		fprintf(stderr, "%s: ", LIST_WORD(plan, "state"));
+	fprintf(stderr, "%s\n", LIST_WORD(plan, "end_reason"));
+}
+
 /* Poll the current plan once.  Returns true if the series has ended. */
 static bool
 poll_series(void *context)
@@ -179,9 +190,7 @@ poll_series(void *context)
 	    (json_get_integer(plan, "successor") == 0 &&
 	    (progress->is_halted || has_later_backends(plan))))) {
 		progress->status = CTL_EXIT_REFUSED;
-		fprintf(stderr, "droverctl: plan %" JSON_INTEGER_FORMAT " on "
-		    "%s %s: %s\n", progress->plan, LIST_WORD(plan, "target"),
-		    LIST_WORD(plan, "state"), LIST_WORD(plan, "end_reason"));
+		print_stop(progress, plan);
 	}
 	if (ended && json_get_integer(plan, "kept") != 0)
 		fprintf(stderr, "droverctl: the backend stays out of service; "

@@ -173,6 +173,17 @@ answer api/v1/image 503 '{"reply":{"number":5003,"text":"t","detail":""}}'
 ends 5 "$ctl" image "$work/image"
 [ "$(cat "$work/image")" = abcd ] || fail "a refusal was saved as the image"
 
+# A rollout that has halted fails, although its only plan has succeeded.
+answer api/v1/rollouts 200 '{"reply":{"number":1000},"index":7}'
+plan='"plans":[{"id":7,"target":"n1/a","state":"succeeded","end_ms":1,
+    "series_rest":"","end_reason":"halted: requests failed"}]'
+answer api/v1/plans/7 200 "{$plan}"
+ends 0 "$ctl" rollout all --to 2 -r test -w
+answer api/v1/plans/7 200 "{$plan,\"halted\":true}"
+ends 3 "$ctl" rollout all --to 2 -r test -w
+grep -qx 'droverctl: plan 7 on n1/a halted: requests failed' "$work/err" &&
+    grep -q 'droverctl rollback R7 ' "$work/err" || fail "$(cat "$work/err")"
+
 # The output cannot be written.
 rm -r "$work/answers/api/v1/nodes"
 answer api/v1/nodes 200 '{"reply":{"number":1000},"nodes":[]}'
