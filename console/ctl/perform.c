@@ -257,7 +257,8 @@ print_result(const struct verb_action *action, const json_t *document)
 		report_done(stdout, &action->options,
 		    action->request.body, document);
 		if ((action->options.call.verb->id == VERB_KEY_REVOKE ||
-		    action->options.call.verb->id == VERB_CANCEL) &&
+		    action->options.call.verb->id == VERB_CANCEL ||
+		    verb_is_decision(action->options.call.verb)) &&
 		    fflush(stdout) == 0)
 			report_warnings(document);
 		if (action->options.call.verb->id == VERB_CLUSTER_INIT)

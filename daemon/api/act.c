@@ -210,6 +210,10 @@ outcome_body(struct api_action *action, const struct api_outcome *outcome)
 	add_remarks(body, action, result);
 	if (action->entry.kind == ENTRY_PLAN_APPROVE)
 		act_add_retry(body, exchange_state(action->exchange), result);
+	if (action->entry.kind == ENTRY_PLAN_REJECT ||
+	    action->entry.kind == ENTRY_PLAN_ROLLBACK)
+		series_warn_of_upgrades(body, exchange_state(action->exchange),
+		    entry_number(&action->entry, ARGUMENT_ID, 0));
 	if (action->entry.kind == ENTRY_CLUSTER_INIT)
 		act_open_cluster(action, body);
 	if (action->entry.kind == ENTRY_ALIAS_PUT)

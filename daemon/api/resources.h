@@ -43,6 +43,12 @@ void	resource_rows(struct api_exchange *exchange, json_t *body,
 const struct cluster_state *resource_state(struct api_exchange *exchange);
 /* Add age_ms, because a follower may lag behind the leader (shared.c). */
 void	shared_add_age(const struct api_exchange *exchange, json_t *body);
+/*
+ * If the plan is part of a rollout, add "warnings" about the backends that stay
+ * upgraded (series.c).  The state may be NULL.
+ */
+void	series_warn_of_upgrades(json_t *body, const struct cluster_state *state,
+	    int64_t id);
 /* Return a new array that describes all aliases (aliases.c). */
 json_t	*resource_alias_rows(struct api_exchange *exchange,
 	    const struct cluster_state *state);

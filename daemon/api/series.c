@@ -98,6 +98,32 @@ add_rollout(json_t *rows, const struct cluster_state *state,
 		    "state", "not started"));
 }
 
+void
+series_warn_of_upgrades(json_t *body, const struct cluster_state *state,
+    int64_t id)
+{
+	const struct row_plan *plan, *stopped = state == NULL ? NULL :
+	    state_plan(state, id);
+	json_t *warnings;
+
+	if (stopped == NULL)
+		return;
+	warnings = json_array();
+	STATE_EACH(plan, state, PLAN)
+		if (plan_shares_rollout(plan, stopped) &&
+		    plan_keeps_upgrade(plan))
+			(void)json_array_append_new(warnings, json_sprintf(
+			    "%s keeps version %s", plan->target,
+			    plan->series_version));
+	if (json_array_size(warnings) > 0) {
+		(void)json_array_append_new(warnings, json_sprintf("to undo "
+		    "the whole rollout, run droverctl rollback R%lld",
+		    (long long)plan_get_series_id(stopped)));
+		(void)json_object_set(body, "warnings", warnings);
+	}
+	json_decref(warnings);
+}
+
 static void
 list_series(struct api_exchange *exchange, bool rollouts)
 {

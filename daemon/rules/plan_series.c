@@ -1,5 +1,6 @@
 #include "rules/plan_series.h"
 
+#include "rules/rollback.h"
 #include "rules/strategy.h"
 #include "text/stored/halt_label.h"
 
@@ -15,6 +16,14 @@ plan_shares_rollout(const struct row_plan *plan, const struct row_plan *other)
 	return plan->strategy == STRATEGY_ROLLOUT &&
 	    other->strategy == STRATEGY_ROLLOUT &&
 	    plan_get_series_id(plan) == plan_get_series_id(other);
+}
+
+bool
+plan_keeps_upgrade(const struct row_plan *plan)
+{
+	return plan->strategy == STRATEGY_ROLLOUT &&
+	    plan->state == PLAN_STATE_SUCCEEDED &&
+	    plan->series_version[0] != '\0' && !rollback_is_waiting(plan);
 }
 
 const char *

@@ -4,12 +4,14 @@
 
 #include "rules/plan_work.h"
 
-/* Return the ID of a benchmark or a rollout, which is its first plan's. */
+/* Return the ID of the first plan, which identifies a benchmark or rollout. */
 int64_t	plan_get_series_id(const struct row_plan *plan);
 /* Return whether both plans belong to the same rollout. */
 bool	plan_shares_rollout(const struct row_plan *plan,
 	    const struct row_plan *other);
-/* Return why a plan that has succeeded has ended its rollout, or NULL. */
+/* Return whether a rollout's plan leaves its backend upgraded. */
+bool	plan_keeps_upgrade(const struct row_plan *plan);
+/* If a successful plan has halted its rollout, return the reason, else NULL. */
 const char *plan_get_halt_reason(const struct row_plan *plan);
 
 #endif

@@ -88,7 +88,7 @@ count_changed(const struct cluster_state *state, const struct row_plan *last)
 
 	STATE_EACH(plan, state, PLAN)
 		count += plan_shares_rollout(plan, last) &&
-		    plan->state == PLAN_STATE_SUCCEEDED;
+		    plan_keeps_upgrade(plan);
 	return count;
 }
 
@@ -98,7 +98,7 @@ get_reason(const struct row_plan *last)
 	if (plan_get_halt_reason(last) != NULL)
 		return plan_get_halt_reason(last);
 	return last->state == PLAN_STATE_SUCCEEDED ?
-	    "the next backend got no plan" : last->end_reason;
+	    "cannot make a plan for the next backend" : last->end_reason;
 }
 
 static void
@@ -117,7 +117,7 @@ describe_stop(const struct notices_now *now, const struct row_plan *plan,
 	if (plan->kept != 0)
 		str_add(text, FAULT_TEXT_BYTES, "; %s stays out of service",
 		    plan->target);
-	if (changed > 0 && version[0] != '\0')
+	if (changed > 0)
 		str_add(text, FAULT_TEXT_BYTES, "; %zu %s that version; to "
 		    "undo the rollout, run droverctl rollback R%" PRId64,
 		    changed, changed == 1 ? "backend keeps" : "backends keep",

@@ -76,11 +76,14 @@ await "both backends to serve" in_service
 
 echo "the ID of a rollout stops it on a later backend"
 hook restart "[ \$4 = n1/a ] || until [ -e $work/go ]; do sleep 0.1; done"
-said 0 'rollout .* started' rollout all --tolerance 99 -r test
+hook upgrade :
+said 0 'rollout .* started' rollout all --to 4 --tolerance 99 -r test
 id=$(ask n1 rollouts | jq '.rollouts[-1].series')
 await_within 100 "the second restart" grep -q 'restart n1/b' "$work/calls"
 said 3 "stop that with droverctl reject $id" rollback "$id" -r test
-said 0 '' reject "$id" -r 'changed my mind'
+said 0 'n1/a keeps version 4' reject "$id" -r 'changed my mind'
+grep -q "droverctl rollback R$id" "$work/said" || fail "no advice"
+no_match 'n1/b keeps' "$work/said" || fail "n1/b is being restored"
 touch "$work/go"
 await "the rollback" has n1 rollouts '.rollouts[-2:] | map(.state) ==
     ["succeeded", "rolled-back"] and (.[0].result | test("^passed"))'
