@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "doctor.h"
+#include "lib/clock.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "protections.h"
@@ -84,7 +85,7 @@ query_daemon(struct doctor *doctor, const struct ctl_options *options)
 {
 	static const char *const targets[] = { "version", "config", "nodes",
 	    "devices", "backends", "models", "processes", "cluster/status",
-	    "faults", "notify", "routes" };
+	    "faults", "notify", "routes", "keys" };
 	struct session session = { .quiet = true };
 	enum client_fault fault = client_open(&session.client, &options->place,
 	    options->timeout_ms);
@@ -176,6 +177,7 @@ act_doctor(const struct ctl_options *options)
 	else
 		doctor_check_node(&doctor, &options->call);
 	doctor_check_daemon(&doctor);
+	doctor_check_keys(&doctor, clock_ms(CLOCK_REALTIME));
 	doctor_check_models(&doctor);
 	doctor_check_membership(&doctor);
 	doctor_check_interceptions(&doctor);
@@ -183,7 +185,8 @@ act_doctor(const struct ctl_options *options)
 	if (doctor.protections != NULL)
 		json_object_set_new(result, "confinement", doctor.protections);
 	json_object_set_new(result, "servers", doctor_check_servers(&doctor));
-	/* Notes can quote a client, so they must not reach a bundle. */
+	/* These name or quote clients, so they must not reach a bundle. */
+	json_object_del(doctor.answers, "keys");
 	json_object_del(doctor.answers, "examination");
 	json_object_del(doctor.answers, "server_notes");
 	if (options->json)

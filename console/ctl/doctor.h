@@ -106,6 +106,7 @@ void	doctor_check_models(struct doctor *doctor);
 
 /* doctor_daemon.c */
 void	doctor_check_daemon(struct doctor *doctor);
+void	doctor_check_keys(struct doctor *doctor, int64_t now_ms);
 void	doctor_check_protections(struct doctor *doctor);
 void	doctor_check_prompt_caches(struct doctor *doctor);
 void	doctor_check_receiver(struct doctor *doctor, const char *name);

@@ -5,7 +5,12 @@
 #include "doctor.h"
 #include "incident_list.h"
 #include "lib/str.h"
+#include "lib/util.h"
 #include "text/fault_text.h"
+
+/* A key that is meant to be short-lived is reported only near its end. */
+#define KEY_WARNING_MS		(2 * (int64_t)WEEK_MS)
+#define KEY_WARNING_SHARE	0.3
 
 static struct problem_kind
 classify_fault(const json_t *fault)
@@ -97,6 +102,26 @@ doctor_check_daemon(struct doctor *doctor)
 		json_object_set(json_array_get(doctor->problems,
 		    json_array_size(doctor->problems) - 1), "target",
 		    json_object_get(row, "target"));
+	}
+}
+
+void
+doctor_check_keys(struct doctor *doctor, int64_t now_ms)
+{
+	double expires_ms, left_ms;
+	json_t *row;
+	size_t i;
+
+	EACH_ROW("keys") {
+		expires_ms = json_get_number(row, "expires") / NS_PER_MS;
+		left_ms = expires_ms - (double)now_ms;
+		if (left_ms > 0 && left_ms < KEY_WARNING_MS &&
+		    left_ms < KEY_WARNING_SHARE *
+		    (expires_ms - json_get_number(row, "made_wall_ms")))
+			doctor_report(doctor, WARNING("keys"),
+			    json_get_text(row, "name"), "if it is still "
+			    "needed, run \"droverctl key put NAME --expires "
+			    "SPAN\"", "an API key expires within 14 days");
 	}
 }
 

@@ -4,6 +4,7 @@
 
 #include "answer.h"
 #include "doctor.h"
+#include "lib/util.h"
 #include "tests/unit/suite.h"
 
 static const char responses[] = "{"
@@ -53,6 +54,32 @@ quarantine_without_a_fault_is_a_warning(void)
 	CU_ASSERT_EQUAL(doctor.errors, 0);
 	CU_ASSERT(row_is(json_array_get(doctor.problems, 0), "summary",
 	    "n1/b is quarantined"));
+	json_decref(doctor.problems);
+	json_decref(doctor.answers);
+}
+
+static json_t *
+make_key(const char *name, int made_day, int last_day)
+{
+	return json_pack("{s:s, s:I, s:o}", "name", name, "made_wall_ms",
+	    (json_int_t)made_day * DAY_MS, "expires", last_day == 0 ?
+	    json_null() :
+	    json_integer((json_int_t)last_day * DAY_MS * NS_PER_MS));
+}
+
+static void
+expiring_key_is_a_warning(void)
+{
+	struct doctor doctor = { .problems = json_array(),
+		.answers = json_pack("{s:{s:[ooooo]}}", "keys", "keys",
+		    make_key("lasting", 1, 0), make_key("expired", 1, 99),
+		    make_key("later", 1, 115), make_key("guest", 99, 106),
+		    make_key("shop", 1, 113)) };
+
+	doctor_check_keys(&doctor, (int64_t)100 * DAY_MS);
+	CU_ASSERT_EQUAL(json_array_size(doctor.problems), 1);
+	CU_ASSERT_EQUAL(doctor.errors, 0);
+	CU_ASSERT(row_is(json_array_get(doctor.problems, 0), "detail", "shop"));
 	json_decref(doctor.problems);
 	json_decref(doctor.answers);
 }
@@ -171,6 +198,7 @@ static const struct suite_test tests[] = {
 	    unwanted_placement_without_a_fault_is_a_warning },
 	{ "a quarantine without a fault is a warning",
 	    quarantine_without_a_fault_is_a_warning },
+	{ "an expiring key is a warning", expiring_key_is_a_warning },
 	{ "only current rows are reported", only_current_rows_are_reported },
 };
 
