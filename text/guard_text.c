@@ -50,9 +50,11 @@ choose_template(enum guard_number guard, int64_t have, int64_t need)
 		return have == 0 ? "a model would lose its last ready replica" :
 		    "a model would keep {have} ready slot{s} but needs {need}";
 	case GUARD_BUDGET:
+		/* The pause after a rollback is reported as one plan. */
 		return need == 0 ? "plan {have} has locked the node or "
 		    "backend" :
-		    "{have} disruptive plan{s} already running (limit {need})";
+		    "{have} disruptive plan{s} running or just finished "
+		    "(limit {need})";
 	case GUARD_PACE:
 		return have == 0 ? "waiting {need} s after a failed repair" :
 		    "{have} similar plan{s} already running (limit {need})";

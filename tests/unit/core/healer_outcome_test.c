@@ -332,8 +332,8 @@ a_guard_explains_itself_with_units(void)
 	} cases[] = {
 		{ { GUARD_BUDGET, 64, 0 },
 		    "G2 budget: plan 64 has locked the node or backend" },
-		{ { GUARD_BUDGET, 1, 1 },
-		    "G2 budget: 1 disruptive plan already running (limit 1)" },
+		{ { GUARD_BUDGET, 1, 1 }, "G2 budget: 1 disruptive plan "
+		    "running or just finished (limit 1)" },
 		{ { GUARD_PACE, 0, 24339 },
 		    "G3 pace: waiting 25 s after a failed repair" },
 		{ { GUARD_FRESH, INT64_MAX, 30000 },
