@@ -7,7 +7,7 @@
 #include "api/server.h"
 #include "lib/str.h"
 
-/* Actions wait for the feature level until a new log has this age. */
+/* In a log younger than this, actions wait for the feature level to rise. */
 #define NEW_LOG_MS	10000
 
 /* Identify a local user.  An account overrides the group's default role. */

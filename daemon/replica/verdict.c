@@ -360,7 +360,7 @@ verdict_of(const struct replica_entry *replica)
 
 	if (replica->backend != NULL) {
 		verdict |= replica->backend->verdict;
-		/* No guard protects it from the repair of its neighbour. */
+		/* Repairing another model would restart this one too. */
 		if (replica->backend->partial &
 		    (VERDICT_HANGS | VERDICT_MAYBE_STUCK))
 			verdict |= VERDICT_MAYBE_STUCK;

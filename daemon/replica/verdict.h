@@ -20,7 +20,7 @@ enum verdict_purpose {
 	FOR_SURVIVOR	= 1 << 1,
 	/* Protect it from a plan that interrupts its server. */
 	FOR_LOSS	= 1 << 2,
-	/* Likewise for its whole node, which outlasts the brief states. */
+	/* Likewise for a plan that takes its whole node out of service. */
 	FOR_DRAIN_LOSS	= 1 << 3,
 	/* Count its slots in the priority and severity of faults. */
 	FOR_WEIGHT	= 1 << 4,
@@ -88,7 +88,7 @@ struct verdict_source {
 /* Judge every backend and replica.  Repeat this after a row has changed. */
 void	verdict_judge(struct replica_index *index,
 	    const struct verdict_source *source);
-/* Then add a fault of a backend that has not ended, or its quarantine. */
+/* After verdict_judge(), add an active fault or a quarantine of a backend. */
 void	verdict_add_fault(struct replica_index *index,
 	    const struct replica_backend *backend, const char *class,
 	    enum drover_fault_state state, const char *device);
@@ -110,7 +110,7 @@ uint32_t verdict_of_class(const char *class);
 /* Return the first reason that rules out the purpose, or 0. */
 uint32_t verdict_find_obstacle(uint32_t verdict, enum verdict_purpose purpose);
 bool	verdict_allows(uint32_t verdict, enum verdict_purpose purpose);
-/* Return the predicate for one reason, as in "is drained". */
+/* Return the text for one reason, such as "is drained". */
 const char *verdict_describe(uint32_t reason);
 
 /*

@@ -77,8 +77,8 @@ would_lose_last_replica(const struct healer *healer,
 }
 
 /*
- * Return whether the plan cannot be undone now, but another of its rollout can.
- * That one may bring back the replica that this one needs.
+ * Return whether undoing the plan would lose a last replica, which the undo of
+ * another plan of its rollout may bring back.
  */
 static bool
 must_follow_another(const struct healer *healer,
@@ -137,8 +137,8 @@ decisions_add_facts(const struct healer *healer, struct entry *entry,
 	if (entry->kind == ENTRY_PLAN_ROLLBACK && is_whole &&
 	    plan->state == PLAN_STATE_VERIFYING &&
 	    would_lose_last_replica(healer, state, plan))
-		return REFUSE(asked, "%s has a last replica; repeat this "
-		    "after its watch, or roll back plan %lld",
+		return REFUSE(asked, "%s has a model's last replica; retry "
+		    "after its watch has ended, or roll back plan %lld",
 		    CLIP(plan->target, 32), (long long)plan->id);
 	/* Without facts, a rollback waits, and is judged in its turn. */
 	if (entry->kind == ENTRY_PLAN_ROLLBACK &&

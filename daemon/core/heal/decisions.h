@@ -11,7 +11,7 @@
 /*
  * Add the facts that the rules need for an approval or a rollback, and leave
  * other entries unchanged.  Returns REPLY_OK, or REPLY_NOT_ABLE with the reason
- * in "asked" if the configuration forbids a retry.
+ * in "asked" if a retry is forbidden, or a rollout cannot be undone yet.
  */
 enum reply decisions_add_facts(const struct healer *healer, struct entry *entry,
 	    struct healer_request *asked);

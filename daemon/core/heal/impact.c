@@ -93,7 +93,10 @@ is_affected(const struct impact_scope *scope,
 	    scope->lasting);
 }
 
-/* Two replicas that are both in doubt must not block each other's restart. */
+/*
+ * Return the reasons to ignore in the verdicts on other replicas.  Two replicas
+ * with unconfirmed failures must not block each other's restart.
+ */
 static uint32_t
 find_excused(const struct impact_scope *scope, const char *model)
 {
@@ -127,7 +130,7 @@ count_slots(struct impact_model *model, const struct impact_scope *scope)
 	}
 }
 
-/* The other models of a server must not keep it hung, or its output bad. */
+/* Check for the repair of a broken server, which no other model may block. */
 static bool
 is_repair(const struct impact_scope *scope)
 {

@@ -85,8 +85,8 @@ find_step(const struct change *change, enum operation_number operation)
 /* Faults */
 
 /*
- * Return whether the fault harms the backend's clients, and can be the fault of
- * the server.  Overload is not, because the rollout itself shifts the load.
+ * Return whether the fault harms the backend's clients, and a new version can
+ * have caused it.  Overload is excluded, because the rollout shifts the load.
  */
 static bool
 concerns_backend(const struct row_fault *fault,
@@ -119,8 +119,8 @@ is_blamed(const struct change *change, const struct row_fault *fault,
 }
 
 /*
- * A restart interrupts a fault, which then recurs in its old row.  So does the
- * fault of an earlier attempt at the same upgrade, but that one had ended.
+ * Return whether the fault was active when the plan was proposed.  A fault that
+ * recurs reuses its row, so its first occurrence alone does not show that.
  */
 static bool
 is_older(const struct change *change, const struct row_fault *fault)
@@ -411,7 +411,7 @@ describe_results(struct healer *healer, const struct row_plan *plan,
 	    results.served + results.failed, plan->target);
 }
 
-/* A few requests cannot show that every request fails. */
+/* The extra request keeps a small sample from giving a share of 100%. */
 static double
 get_failed_share(struct scores results)
 {
@@ -585,7 +585,7 @@ weigh_watch(struct healer *healer, const struct change *change,
 		return PROOF_NONE;
 	}
 	describe_results(healer, change->plan, outcome->all);
-	/* Rare clients must not lose their backends one after another. */
+	/* With little traffic, it suffices that every request has failed. */
 	if (outcome->all.served > 0 ||
 	    change->baseline.value[MEASUREMENT_FAILED_BEFORE] >=
 	    (int64_t)VERIFY_FAILED_PERCENT * 10000)

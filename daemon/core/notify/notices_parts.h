@@ -27,7 +27,7 @@ struct notices_due {
 
 /* Return the record of a fault, or NULL if there is none. */
 struct notices_told *notices_find(struct notices *notices, int64_t fault);
-/* Likewise, but load it from the audit log first.  NULL: out of memory. */
+/* Likewise, but load it from the audit log.  Returns NULL if out of memory. */
 struct notices_told *notices_get(struct notices *notices,
 	    const struct notices_now *now, int64_t fault);
 /* Return the severity that is compared with a receiver's threshold. */

@@ -10,8 +10,8 @@
 #define ISOLATION_NOTE_BYTES	160
 
 /*
- * Return the ended plan whose quarantine keeps a fault open, or NULL.  That of
- * a drill does not, because it is undone when the fault ends.
+ * Return the ended plan whose quarantine keeps a fault open, or NULL.  A
+ * drill's quarantine is ignored, because it is undone when the fault ends.
  */
 const struct row_plan *isolation_find_quarantine(
 	    const struct cluster_state *state, const struct row_fault *fault);

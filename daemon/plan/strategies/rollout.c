@@ -33,8 +33,8 @@ add_load(struct planner_plan *plan, const char *node, const char *target,
 }
 
 /*
- * Load the offers that are only stored.  Guard G12 takes the node of the first
- * step for that of the plan, so start with the model that is to be measured.
+ * Load the offers that are only stored.  Guard G12 assumes that the first step
+ * runs on the plan's node, so start with the model that is to be measured.
  */
 static void
 add_standbys(const struct planner_input *asked, struct planner_plan *plan)

@@ -57,11 +57,13 @@ planner_check_wait(const struct planner_input *asked)
 static const char *
 check_watch(const struct planner_input *asked)
 {
+	const char *why = planner_check_wait(asked);
+
 	/* Heat is predicted only minutes ahead, and a drain needs that time. */
 	if (asked->fault->class == FAULT_PREDICTED_GPU_THERMAL)
 		return "waiting would use up the warning time";
-	if (planner_check_wait(asked) != NULL)
-		return planner_check_wait(asked);
+	if (why != NULL)
+		return why;
 	return follows_relapse(asked) ?
 	    "the backend has failed again after a repair" : NULL;
 }

@@ -14,8 +14,8 @@
 #define REVIEW_MS	1000
 
 /*
- * Return whether the plan has yet to load the model on another backend.  One
- * that is only being considered has no ID, and no steps in the state.
+ * Return whether the plan has yet to load the model on another backend.  A plan
+ * that has not been proposed has no ID, and no steps in the state.
  */
 static bool
 will_load(const struct healer *healer, const struct cluster_state *state,

@@ -4,7 +4,7 @@
 #include "lib/str.h"
 #include "plan/planner_parts.h"
 
-/* The owner of a dead server may give up, or become known, during the wait. */
+/* End the wait as soon as it is known that nothing will restart the server. */
 static enum plan_verdict
 verify_watch(struct healer *healer, const struct cluster_state *state,
     const struct row_plan *plan)
