@@ -134,6 +134,9 @@ struct request_view {
 	double	queued_ms;	/* its wait in the server's own queue */
 };
 
+/* Return whether a request, routed or direct, was sent to the backend. */
+bool	request_is_on(const struct drover_request_row *request,
+	    const struct service_backend *backend);
 struct request_view request_view_of(const struct healer *healer,
 	    const struct service_backend *backend);
 /*

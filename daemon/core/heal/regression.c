@@ -280,14 +280,6 @@ subtract_counters(struct counters now, struct counters then)
 		0) };
 }
 
-static bool
-is_sent_to(const struct drover_request_row *request,
-    const struct service_backend *backend)
-{
-	return strcmp(request->backend_node, backend->row->node) == 0 &&
-	    strcmp(request->backend, backend->row->name) == 0;
-}
-
 /* Return the start of a period that ends now, by the backend's own clock. */
 static int64_t
 get_start_ns(const struct service_backend *backend, int64_t period_ms)
@@ -332,7 +324,7 @@ count_listed(const struct change *change, bool direct, int64_t period_ms)
 	since_ns = direct ? get_complete_since_ns(healer,
 	    change->backend->row->node) : 0;
 	TABLE_IMAGE_EACH(request, healer->requests) {
-		if (!is_sent_to(request, change->backend) ||
+		if (!request_is_on(request, change->backend) ||
 		    request_is_direct(request) != direct ||
 		    request->started < start_ns ||
 		    run_time_end_ns(request) < since_ns ||
@@ -547,7 +539,7 @@ expects_clients(const struct change *change)
 		if (run_time_end_ns(request) < start_ns ||
 		    request_is_routine(request))
 			continue;
-		if (is_sent_to(request, change->backend) ||
+		if (request_is_on(request, change->backend) ||
 		    (!request_is_direct(request) && request->model[0] != '\0' &&
 		    replica_find(change->backend->indexed, request->model) !=
 		    NULL))

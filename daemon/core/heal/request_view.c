@@ -33,8 +33,8 @@ ended_ago_ms(const struct service_backend *backend,
 	return (double)(now_ns - run_time_end_ns(request)) / NS_PER_MS;
 }
 
-static bool
-is_on_backend(const struct drover_request_row *request,
+bool
+request_is_on(const struct drover_request_row *request,
     const struct service_backend *backend)
 {
 	return strcmp(request->backend_node, backend->row->node) == 0 &&
@@ -95,13 +95,13 @@ count_requests(const struct healer *healer,
 	if (healer->requests == NULL)
 		return traffic;
 	TABLE_IMAGE_EACH(request, healer->requests)
-		if (is_on_backend(request, backend) &&
+		if (request_is_on(request, backend) &&
 		    (model == NULL || model_name_same(request->model, model)))
 			count_request(&traffic, backend, request);
 	if (traffic.oldest == NULL)
 		return traffic;
 	TABLE_IMAGE_EACH(request, healer->requests)
-		if (is_on_backend(request, backend))
+		if (request_is_on(request, backend))
 			traffic.queued_ms = fmax(traffic.queued_ms,
 			    run_time_wait_ms(traffic.oldest, request));
 	return traffic;
@@ -149,7 +149,7 @@ still_serves(const struct healer *healer, const struct service_backend *backend,
 	if (healer->requests == NULL)
 		return false;
 	TABLE_IMAGE_EACH(request, healer->requests)
-		if (is_on_backend(request, backend) && is_success(request) &&
+		if (request_is_on(request, backend) && is_success(request) &&
 		    model_name_same(request->model, model) &&
 		    ended_ago_ms(backend, request) < (double)SERVING_MS)
 			return true;
@@ -165,7 +165,7 @@ request_view_has_served(const struct healer *healer,
 	if (healer->requests == NULL || backend->node == NULL)
 		return false;
 	TABLE_IMAGE_EACH(request, healer->requests)
-		if (is_on_backend(request, backend) && is_success(request) &&
+		if (request_is_on(request, backend) && is_success(request) &&
 		    (model == NULL ||
 		    model_name_denotes(model, request->model)) &&
 		    (request->tokens > 0 || request->prompt_tokens > 0) &&
@@ -180,7 +180,7 @@ static bool
 is_routed_to(const struct drover_request_row *request,
     const struct service_backend *backend)
 {
-	return is_on_backend(request, backend) && !request_is_direct(request);
+	return request_is_on(request, backend) && !request_is_direct(request);
 }
 
 /* Return whether the latest routed request, if any, found the backend idle. */
