@@ -57,6 +57,7 @@ struct fault_notice {
 	const char	*strategy;	/* strategy of that plan */
 	int64_t		 sent_ms;	/* UNIX time of this attempt */
 	unsigned int	 previous;	/* severity that the receiver has */
+	uint64_t	 refusal;	/* see notices_hash_refusal() */
 	bool		 legacy;	/* see struct notices_told */
 	bool		 refresh;	/* periodic repetition; not audited */
 	bool		 drill;		/* a drill caused the fault */
@@ -158,6 +159,8 @@ struct notices_told {
 	bool	covered;	/* the fault is now reported with its group */
 };
 
+#define NOTICES_REFUSALS	32
+
 /* The notifications sent to one receiver.  Must be zeroed before first use. */
 struct notices {
 	struct notices_told	*reported;
@@ -166,6 +169,12 @@ struct notices {
 	size_t			 found;	/* index of the last lookup */
 	int64_t			 failed; /* fault of the last failure */
 	struct cluster_state	*copies; /* see notices_removed.c */
+	/* The latest refusals and timeouts that have been reported. */
+	struct notices_refusal {
+		uint64_t	hash;
+		int64_t		reported_ms;
+	}			 refusals[NOTICES_REFUSALS];
+	size_t			 refusal_count;
 	char			 text[FAULT_TEXT_BYTES];
 	char			 summary[FAULT_SUMMARY_BYTES];
 	char			 related[FAULT_TEXT_BYTES];

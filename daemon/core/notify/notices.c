@@ -375,7 +375,8 @@ check_fault(struct notices *notices, const struct notices_now *now,
 	if (due->notice.kind != NOTICE_OPEN || notices_is_firing(told) ||
 	    is_boot)
 		return due->notice.kind != NOTICE_KINDS;
-	if (notices_incident_covers(notices, now, fault, told))
+	if (notices_is_repeated(notices, now, fault) ||
+	    notices_incident_covers(notices, now, fault, told))
 		return false;
 	notices_set_pending(now, told);
 	if (!notices_is_ending(now, fault))
@@ -479,6 +480,8 @@ notices_next(struct notices *notices, const struct notices_now *now,
 	notices_fill(now, chosen.fault, &chosen.notice, notices->text);
 	notices_add_diagnosis(now, chosen.fault, &chosen.notice,
 	    notices->summary);
+	if (chosen.notice.kind == NOTICE_OPEN && !chosen.notice.refresh)
+		chosen.notice.refusal = notices_hash_refusal(now, chosen.fault);
 	if (chosen.group != NULL)
 		notices_group_describe(notices, now, &chosen);
 	else if (chosen.notice.kind != NOTICE_OVER)
@@ -497,6 +500,9 @@ notices_went(struct notices *notices, const struct fault_notice *notice,
 
 	if (arrived && notices->failed == notice->fault)
 		notices->failed = 0;
+	if (arrived && notice->refusal != 0)
+		notices->refusals[notices->refusal_count++ % NOTICES_REFUSALS] =
+		    (struct notices_refusal){ notice->refusal, now_ms };
 	if (told == NULL)
 		return;
 	if (!arrived) {

@@ -1,13 +1,16 @@
 /*
  * Decides whether a fault is left to the notification of its cause, or to that
- * of another fault with the same server and cause.
+ * of another fault with the same server and cause, open or recent.
  */
+#include <ctype.h>
 #include <inttypes.h>
 #include <string.h>
 
 #include "core/notify/notices_parts.h"
 #include "core/publish/wording.h"
+#include "lib/hash.h"
 #include "lib/str.h"
+#include "lib/util.h"
 #include "rules/correlate.h"
 #include "rules/plan_work.h"
 #include "text/stored/fault_parts.h"
@@ -157,6 +160,47 @@ precedes(const struct notices_now *now, const struct row_fault *a,
 	return a->id == lead || (b->id != lead && a->id < b->id);
 }
 
+uint64_t
+notices_hash_refusal(const struct notices_now *now,
+    const struct row_fault *fault)
+{
+	const struct drover_fault_row *row;
+	const struct fault_parts *parts;
+	uint64_t hash = hash_add(HASH_START, (uint64_t)fault->severity);
+	const char *at;
+
+	if (fault->class != FAULT_REQUESTS_REJECTED ||
+	    (row = wording_find_row(now->published, fault->id)) == NULL)
+		return 0;
+	parts = FAULT_PARTS(row);
+	hash = hash_string(hash, parts->server[0] != '\0' ? parts->server :
+	    row->target);
+	hash = hash_string(hash_string(hash, row->diagnosis),
+	    parts->known_error);
+	if (parts->known_error[0] != '\0')
+		return hash | 1;
+	/* If the error has no text, only the advice shows its status. */
+	hash = hash_string(hash, row->advice);
+	/* The numbers in an error differ from one request to the next. */
+	for (at = parts->quotation; *at != '\0'; at++)
+		if (isalpha((unsigned char)*at))
+			hash = hash_add(hash, (unsigned char)*at);
+	return hash | 1;
+}
+
+bool
+notices_is_repeated(const struct notices *notices,
+    const struct notices_now *now, const struct row_fault *fault)
+{
+	uint64_t hash = notices_hash_refusal(now, fault);
+
+	for (size_t i = 0; hash != 0 && i < NOTICES_REFUSALS; i++)
+		if (notices->refusals[i].hash == hash &&
+		    now->now_ms - notices->refusals[i].reported_ms < DAY_MS)
+			return true;
+	return false;
+}
+
 /* Check whether the notification of "other" says all that the fault's would. */
 static bool
 is_covered_by(struct notices *notices, const struct notices_now *now,
@@ -182,6 +226,7 @@ is_covered_by(struct notices *notices, const struct notices_now *now,
 		return false;
 	if (!notices_is_firing(told))
 		return cover->flaps == 0 &&
+		    !notices_is_repeated(notices, now, cover) &&
 		    precedes(now, cover, fault, other->incident);
 	if (plan != NULL && plan != notices_waiting_plan(now->state, cover))
 		return false;

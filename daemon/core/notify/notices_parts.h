@@ -121,6 +121,15 @@ void	notices_remember_cause(const struct notices_now *now,
 bool	notices_incident_covers(struct notices *notices,
 	    const struct notices_now *now, const struct row_fault *fault,
 	    struct notices_told *told);
+/*
+ * Return a hash of the server, cause and severity of a requests.rejected fault,
+ * or 0 for any other class.
+ */
+uint64_t notices_hash_refusal(const struct notices_now *now,
+	    const struct row_fault *fault);
+/* Return true if the receiver was told of that refusal within the last day. */
+bool	notices_is_repeated(const struct notices *notices,
+	    const struct notices_now *now, const struct row_fault *fault);
 /* Name the other active faults of a fault's incident.  Returns the buffer. */
 const char *notices_incident_list(const struct notices_now *now, int64_t fault,
 	    char text[FAULT_TEXT_BYTES]);
