@@ -343,6 +343,25 @@ may_have_prompt(const struct examination *exam)
 	return !exam->log_is_from_startup;
 }
 
+/*
+ * llama-server logs an exception as the JSON of its response.  The filter must
+ * see that wrapper, since it treats what is inside of it as a quotation.
+ */
+static void
+unwrap_exception(char quote[QUOTE_BYTES])
+{
+	static const char label[] = "\"message\":\"";
+	const char *start = strstr(quote, "got exception: {");
+	char *end;
+
+	if (start == NULL || (start = strstr(start, label)) == NULL)
+		return;
+	start += strlen(label);
+	memmove(quote, start, strlen(start) + 1);
+	if ((end = strstr(quote, "\",\"type\":")) != NULL)
+		*end = '\0';
+}
+
 static void
 quote_record(struct examination *exam, const struct exam_line *record)
 {
@@ -361,6 +380,7 @@ quote_record(struct examination *exam, const struct exam_line *record)
 	    str_has_prefix(text + length, ": "))
 		text += length + 2;
 	quote_make(exam->message, text, trust, exam);
+	unwrap_exception(exam->message);
 	exam->known_error = known_error_match_log(text);
 }
 
