@@ -28,6 +28,6 @@ target_link_libraries(drover-baselines PUBLIC drover-usual)
 # The tracker of failed requests, which the router links too.
 add_library(drover-request-tracker STATIC requests/failure_set.c
 	requests/finding_list.c requests/outages.c requests/rejections.c
-	requests/request_notes.c requests/tracker.c requests/truncations.c)
+	requests/streaks.c requests/tracker.c requests/truncations.c)
 target_link_libraries(drover-request-tracker PUBLIC drover-replica drover-lib
-	PRIVATE drover-errors drover-text)
+	PRIVATE m)

@@ -15,7 +15,32 @@
 #define LOG_PATH_PULL	"/api/pull"
 #define LOG_PATH_BYTES	256
 
-/* Return the constant for the path of inference or a pull, or else NULL. */
+static inline const char *
+log_path_search(const char *const *paths, size_t count, const char *target)
+{
+	size_t length = (size_t)(strchrnul(target, '?') - target);
+
+	for (size_t i = 0; i < count; i++)
+		if (strncmp(target, paths[i], length) == 0 &&
+		    paths[i][length] == '\0')
+			return paths[i];
+	return NULL;
+}
+
+/* Return the constant for a path that a wrong base URL leads to, or NULL. */
+static inline const char *
+log_path_find_wrong(const char *target)
+{
+	static const char *const paths[] = { "/api/api/chat",
+		"/api/chat/completions", "/api/v1/chat/completions",
+		"/chat/completions", "/completions", "/embeddings", "/messages",
+		"/responses", "/v1/api/chat", "/v1/api/generate",
+		"/v1/v1/chat/completions", "/v1/v1/messages" };
+
+	return log_path_search(paths, ARRAY_SIZE(paths), target);
+}
+
+/* Return the constant for any path that gets a record, or else NULL. */
 static inline const char *
 log_path_find(const char *target)
 {
@@ -24,13 +49,9 @@ log_path_find(const char *target)
 		"/v1/audio/transcriptions", "/v1/completions", "/v1/embeddings",
 		"/v1/messages", "/v1/responses", "/v1/responses/compact",
 		LOG_PATH_PULL };
-	size_t length = (size_t)(strchrnul(target, '?') - target);
+	const char *path = log_path_search(paths, ARRAY_SIZE(paths), target);
 
-	for (size_t i = 0; i < ARRAY_SIZE(paths); i++)
-		if (strncmp(target, paths[i], length) == 0 &&
-		    paths[i][length] == '\0')
-			return paths[i];
-	return NULL;
+	return path != NULL ? path : log_path_find_wrong(target);
 }
 
 static inline bool

@@ -288,6 +288,8 @@ add_request(struct log_tracker *tracker, const struct log_event *event)
 	tracker->previous_end = tracker->now;
 	if (record->status != STATUS_NOT_FOUND)
 		note_use(tracker, request);
+	else if (log_path_find_wrong(record->path) != NULL)
+		record->error = known_error_find("unknown_endpoint");
 	judge_request(tracker, request);
 	log_claim_first(tracker, request);
 }

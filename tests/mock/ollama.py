@@ -47,6 +47,7 @@ class Server(openai.Server):
         # as in Ollama 0.30, which is hung and so cannot be unloaded.
         "runners": "",
         "log": False,      # log as Ollama does, with tasks from version 0.30
+        "refusal_line": None,  # logged for a refusal; may contain {prompt}
         "log_padding": 0,  # further routine lines for each task
     }
     routes = openai.Server.routes | {
@@ -90,6 +91,9 @@ class Server(openai.Server):
         try:
             super().inject_fault(request, model)
         except Refusal as refusal:
+            if self.settings.refusal_line:
+                server_log.write(self.settings.refusal_line.replace(
+                    "{prompt}", openai.prompt_of(request.body)))
             if refusal.message.startswith("unable to load"):
                 self.log_load(model)
                 self.log_message(

@@ -60,6 +60,7 @@ class Server(base.Server):
         "context": None,        # in tokens; a token is four characters
         "prompt_tokens": None,  # reported instead of the prompt's length
         "tokens": None,         # the model stops after so many tokens
+        "limit": 0,             # the token limit of a request that has none
         "text": " w{}",         # each token; {} is its number
         "thinking": 0,          # number of reasoning tokens
         "token_time": 0,        # seconds for each token
@@ -109,7 +110,7 @@ class Server(base.Server):
         model, settings = self.find_model(request.model), self.settings
         self.inject_fault(request, model)
         prompt = prompt_of(request.body)
-        limit = max(self.token_limit(request), 0)
+        limit = max(self.token_limit(request), 0) or settings.limit
         tokens = min(filter(None, (limit, settings.tokens)), default=16)
         job = Job(model, prompt,
                   settings.prompt_tokens or max(len(prompt) // 4, 1), tokens,

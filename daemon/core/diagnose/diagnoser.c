@@ -148,7 +148,9 @@ is_source_better(const struct diagnosis_job *job,
     const struct diagnosis *result)
 {
 	return job->observed.cause != DIAGNOSIS_NONE &&
-	    (result->explanation[0] == '\0' || (job->blames_request &&
+	    (result->explanation[0] == '\0' ||
+	    (job->needs_quotation && result->quotation[0] == '\0') ||
+	    (job->blames_request &&
 	    strcmp(result->known_error, job->observed.known_error) != 0));
 }
 
@@ -235,6 +237,8 @@ start_checks(struct diagnosis_job *job, const struct finding_subject *subject)
 	job_add_facts(request, job, subject);
 	job->blames_request = (job->traits & CLIENTS) != 0 &&
 	    subject->row != NULL && subject->row->status / 100 == 4;
+	job->needs_quotation = (job->traits & CLIENTS) != 0 &&
+	    subject->row != NULL && (subject->row->flags & FINDING_LOGGED) != 0;
 	job->is_outdated = false;
 	job->state = status->state;
 	job->was_idle = is_idle(status);

@@ -149,16 +149,19 @@ add_error(json_t *request, const struct diagnosis_job *job,
 	    concerns_model(job, status->canary_model))
 		set_error(request, "", status->canary_error);
 	add_last_response(request, job, status);
-	if (row != NULL && (row->flags & FINDING_LOGGED) != 0) {
+	if (row == NULL)
+		return;
+	observe_name_recipient(recipient, row);
+	if ((row->flags & FINDING_LOGGED) != 0) {
+		set_text(request, "recipient", recipient);
 		json_object_set_new(request, "logged_failures", json_true());
 		if (json_object_get(request, "error") == NULL)
 			set_text(request, "known_error", row->error.name);
 	}
-	if (row == NULL || !observe_quotes_server(row))
+	if (!observe_quotes_server(row))
 		return;
 	set_error(request, row->error.name, row->error.quotation);
 	json_object_set_new(request, "status", json_integer(row->status));
-	observe_name_recipient(recipient, row);
 	set_text(request, "recipient", recipient);
 }
 

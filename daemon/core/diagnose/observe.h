@@ -41,6 +41,9 @@ observe_source	observe_failures, observe_rejections, observe_reloads;
 bool	observe_quotes_server(const struct finding_row *row);
 /* Return true if the state of a server cannot explain a finding's errors. */
 bool	observe_is_refusal(const struct finding_row *row);
+/* Write why the requests have failed.  Returns false if that is unknown. */
+bool	observe_write_reason(char text[DIAGNOSIS_EXPLANATION_BYTES],
+	    const struct finding_row *row);
 /* Write the start of a sentence, such as "app (curl) gets ". */
 void	observe_name_recipient(char text[OBSERVE_RECIPIENT_BYTES],
 	    const struct finding_row *row);

@@ -14,6 +14,9 @@
 #include "text/fault_text.h"
 #include "text/text.h"
 
+/* A smaller context is unlikely to be what exhausts the memory. */
+#define LARGE_CONTEXT	8192
+
 #define ADD(text, ...)	str_add(text, sizeof(text), __VA_ARGS__)
 #define SET(text, from)	set_text(text, sizeof(text), from)
 
@@ -85,10 +88,22 @@ advise_on_key(const struct finding_row *row)
 	    "set key_file for the backend in drover.conf";
 }
 
+/* Ollama sends this status without a reason, and logs none. */
+static bool
+is_denied_by_ollama(const struct finding_row *row)
+{
+	return row->status == 403 && (row->flags & FINDING_DIRECT) != 0 &&
+	    get_traits(row)->ollama_api && !observe_quotes_server(row) &&
+	    find_error(row) == NULL;
+}
+
 /* Return the action if the client or its request is at fault, or else NULL. */
 static const char *
 advise_on_refusal(const struct finding_row *row)
 {
+	if (is_denied_by_ollama(row))
+		return "list a browser extension or page in OLLAMA_ORIGINS, or "
+		    "make a proxy send \"Host: localhost\"";
 	/* Aliases do not apply to intercepted clients. */
 	if ((row->flags & FINDING_NO_MODEL) != 0 &&
 	    (row->flags & FINDING_DIRECT) != 0)
@@ -111,8 +126,41 @@ advise_on_refusal(const struct finding_row *row)
 bool
 observe_is_refusal(const struct finding_row *row)
 {
-	return row->class == FAULT_REQUESTS_REJECTED &&
-	    (!observe_quotes_server(row) || advise_on_refusal(row) != NULL);
+	if (row->class != FAULT_REQUESTS_REJECTED)
+		return false;
+	/* Only the checks can quote an error that the catalogue lacks. */
+	if ((row->flags & FINDING_LOGGED) != 0)
+		return (row->flags & FINDING_TIMEOUTS) != 0 ||
+		    find_error(row) != NULL ||
+		    (row->status > 400 && row->status < 500);
+	return !observe_quotes_server(row) || advise_on_refusal(row) != NULL;
+}
+
+bool
+observe_write_reason(char text[DIAGNOSIS_EXPLANATION_BYTES],
+    const struct finding_row *row)
+{
+	const size_t size = DIAGNOSIS_EXPLANATION_BYTES;
+	const struct known_error *error = find_error(row);
+	const char *reason = row->error.quotation;
+
+	if (row->context_to > 0) {
+		str_fmt(text, size, "the prompt has %" PRId64 " tokens, but "
+		    "the context holds only %" PRId64, row->shortest_failed,
+		    row->context_to);
+		return true;
+	}
+	/* The server's own words say more than a vague error's summary. */
+	if (error != NULL &&
+	    (reason[0] == '\0' || (error->traits & ERROR_VAGUE) == 0))
+		reason = error->summary;
+	else if (is_denied_by_ollama(row))
+		reason = "the server does not allow the Origin or Host, or a "
+		    "cloud model";
+	else if (reason[0] == '\0' && (row->flags & FINDING_NO_MODEL) != 0)
+		reason = "the server does not have the requested model";
+	set_text(text, size, reason);
+	return text[0] != '\0';
 }
 
 void
@@ -133,7 +181,7 @@ observe_name_recipient(char text[OBSERVE_RECIPIENT_BYTES],
 static void
 describe_error(const struct finding_row *row, struct diagnosis *found)
 {
-	char text[DIAGNOSIS_EXPLANATION_BYTES];
+	char text[DIAGNOSIS_EXPLANATION_BYTES], reason[sizeof(text)];
 
 	found->cause = DIAGNOSIS_ERROR;
 	found->weight = CLUE_LIKELY;
@@ -144,6 +192,9 @@ describe_error(const struct finding_row *row, struct diagnosis *found)
 	else if ((row->flags & FINDING_NO_MODEL) != 0 && row->model[0] == '\0')
 		ADD(text, "status 404 for a model that %s on %s does not have",
 		    row->backend, row->node);
+	else if ((row->flags & FINDING_NO_MODEL) == 0 &&
+	    observe_write_reason(reason, row))
+		ADD(text, "an error: %s", reason);
 	else
 		ADD(text, "an error from %s on %s", row->backend, row->node);
 	if ((row->flags & FINDING_NO_MODEL) != 0 &&
@@ -184,11 +235,37 @@ observe_failures(const struct finding_subject *subject, struct diagnosis *found)
 		explain_error(subject->row, found);
 }
 
+static void
+explain_timeouts(const struct finding_row *row, struct diagnosis *found)
+{
+	char client[sizeof(row->client)];
+
+	SET(client, row->client);
+	found->cause = DIAGNOSIS_OVERLOAD;
+	found->weight = CLUE_LIKELY;
+	ADD(found->explanation, "%s gives up before it gets a response",
+	    client[0] != '\0' ? CLIP(client, 46) : "a client");
+	if ((row->flags & FINDING_LONG_PROMPTS) == 0) {
+		COPY(found->advice, "raise the client's timeout, or find the "
+		    "delay in droverctl requests");
+		return;
+	}
+	COPY(found->summary, found->explanation);
+	ADD(found->explanation, " to its long prompts (about %" PRId64
+	    " tokens)", row->shortest_failed);
+	COPY(found->advice, "raise the client's timeout, or shorten the "
+	    "prompts");
+}
+
 void
 observe_rejections(const struct finding_subject *subject,
     struct diagnosis *found)
 {
-	if (subject->row != NULL)
+	if (subject->row == NULL)
+		return;
+	if ((subject->row->flags & FINDING_TIMEOUTS) != 0)
+		explain_timeouts(subject->row, found);
+	else
 		explain_error(subject->row, found);
 }
 
@@ -259,6 +336,26 @@ observe_reloads(const struct finding_subject *subject, struct diagnosis *found)
 	}
 }
 
+/* A client's num_ctx overrides the server's settings, so name it instead. */
+static void
+name_context(const struct finding_row *row, struct diagnosis *found)
+{
+	const struct known_error *error = known_error_find(found->known_error);
+	char client[sizeof(row->client)];
+
+	if (row->class == FAULT_MODEL_RELOADING || found->blames_settings ||
+	    row->context_from < LARGE_CONTEXT ||
+	    error == NULL || (error->action != ERROR_ACTION_SAVE_MEMORY &&
+	    error->action != ERROR_ACTION_SAVE_GPU_MEMORY &&
+	    error->action != ERROR_ACTION_SHRINK_MODEL))
+		return;
+	SET(client, row->client);
+	str_fmt(found->advice, sizeof(found->advice), "lower num_ctx, which %s "
+	    "sets to %" PRId64 ", or use a smaller model",
+	    client[0] != '\0' ? CLIP(client, 46) : "a client",
+	    row->context_from);
+}
+
 void
 observe_add_scope(const struct finding_row *row, struct diagnosis *found)
 {
@@ -268,6 +365,7 @@ observe_add_scope(const struct finding_row *row, struct diagnosis *found)
 		target_in_segment(target, row->node, row->backend);
 		text_clean(found->server, sizeof(found->server), target);
 	}
+	name_context(row, found);
 	/* A small difference in length can be chance. */
 	if (row->longest_served <= 0 ||
 	    row->longest_served > row->shortest_failed / 2)

@@ -6,15 +6,19 @@
 
 #include "config/backend_kind.h"
 #include "core/faults/direct_failures.h"
+#include "core/faults/faults_parts.h"
 #include "core/history/usage_records.h"
 #include "core/publish/row_text.h"
 #include "core/sample/direct_counts.h"
 #include "core/sample/router_reader.h"
 #include "lib/clock.h"
+#include "lib/str.h"
 
 /* Each file of the spool costs a transaction of the usage database. */
 #define SPOOL_MS	2000
 #define NETWORKS_MS	10000
+/* A diagnosis explains the failures that have ended within this time. */
+#define EXPLAINED_NS	(60 * NS_PER_S)
 
 /* The counters of a remote server also include other routers' requests. */
 static enum drover_coverage
@@ -84,6 +88,22 @@ sample_backend(struct direct *direct, size_t which)
 		direct_counts_add_excess(direct->counts, entry, status);
 }
 
+/* A direct client that got no answers may have moved to the router. */
+static void
+overrule_streaks(const struct direct *direct)
+{
+	struct direct_failures *failures = direct->failures;
+	const struct drover_request_row *row;
+
+	ROUTER_READER_EACH(row, direct->core->router, REQUEST)
+		if (row->state == DROVER_REQUEST_STATE_DONE &&
+		    row->status < 400)
+			streaks_overrule(&failures->tracker.streaks, row->key,
+			    row->endpoint, failures->now_ms -
+			    (direct->counts->now_ns - row->started) /
+			    NS_PER_MS);
+}
+
 static void
 write_usage(void *state)
 {
@@ -108,8 +128,65 @@ direct_sample(void *state)
 	for (size_t i = 0; i < direct->core->backends->published; i++)
 		sample_backend(direct, i);
 	direct_counts_end(direct->counts);
+	overrule_streaks(direct);
 	if (now_ms - direct->spooled_ms >= SPOOL_MS)
 		write_usage(direct);
+}
+
+/* A refusal that has its own status also has its own reason. */
+static bool
+lacks_reason(const struct direct_counts *counts, size_t index)
+{
+	const struct drover_request_row *row = &counts->requests[index];
+
+	return counts->errors[index] == NULL &&
+	    (row->state == DROVER_REQUEST_STATE_FAILED ||
+	    (row->state == DROVER_REQUEST_STATE_REFUSED &&
+	    row->status <= 400)) && counts->now_ns - row->started <
+	    EXPLAINED_NS + llround(fmax(row->duration, 0) * NS_PER_MS);
+}
+
+static bool
+explains_request(const struct finding_standing *finding,
+    const struct drover_request_row *row)
+{
+	const struct diagnosis *found = &finding->diagnosis;
+	const char *device = finding->place.device;
+	char target[TARGET_BYTES];
+
+	if (finding->class != FAULT_REQUESTS_REJECTED &&
+	    (row->state == DROVER_REQUEST_STATE_REFUSED ||
+	    (finding->class != FAULT_REQUESTS_FAILING &&
+	    finding->class != FAULT_MODEL_FAILING)))
+		return false;
+	if (found->quotation[0] == '\0' && found->weight < CLUE_CERTAIN)
+		return false;
+	target_in_segment(target, row->backend_node, row->backend);
+	if (strcmp(found->server, target) != 0 &&
+	    strcmp(finding->place.object, target) != 0)
+		return false;
+	if (str_has_prefix(device, FINDING_STATUS))
+		return strtol(device + strlen(FINDING_STATUS), NULL, 10) ==
+		    row->status;
+	return finding_get_backend(device) != NULL ||
+	    model_name_denotes(device, row->model);
+}
+
+/* A log's records have no text, so only a diagnosis can quote their errors. */
+static void
+explain_requests(void *state)
+{
+	const struct direct *direct = state;
+	const struct findings *findings = &direct->core->faults->findings;
+	const struct finding_standing *finding = findings->standing;
+	struct drover_request_row *rows = direct->counts->requests;
+
+	for (size_t i = 0; i < findings->standing_count; i++, finding++)
+		for (size_t j = 0; finding->diagnosis.summary[0] != '\0' &&
+		    j < DIRECT_REQUESTS; j++)
+			if (lacks_reason(direct->counts, j) &&
+			    explains_request(finding, &rows[j]))
+				COPY(rows[j].why, finding->diagnosis.summary);
 }
 
 void
@@ -167,6 +244,7 @@ direct_free(void *state)
 const struct core_module direct_module = {
 	.start = direct_start,
 	.sample = direct_sample,
+	.detect = explain_requests,
 	.stop = write_usage,
 	.free = direct_free,
 };

@@ -1,42 +1,52 @@
 #include "core/direct/notes.h"
 
-#include <errno.h>
-#include <stdlib.h>
+#include <inttypes.h>
 
+#include "core/diagnose/observe.h"
+#include "core/machine/self_check.h"
 #include "core/publish/row_text.h"
-#include "core/sample/direct_counts.h"
-#include "core/sample/router_reader.h"
 #include "core/timings/timings.h"
-#include "detect/requests/request_notes.h"
 #include "lib/str.h"
-#include "text/request_routine.h"
+#include "text/text.h"
 
+#define TOPIC_NAME	"requests"
+#define STREAK_NOTES_MAX 4
 #define MODELS_NAMED	3
+/* A single refusal may be a client's test for a feature. */
+#define REFUSALS_MIN	2
+#define CUTS_MIN	3
+#define LIMITED_MIN	3
+#define LIMITED_AGE_MS	900000
 
+/* The names of models and clients, and a server's error, are users' text. */
 static int
 add_note(const struct direct *direct, struct table_image *image,
-    const char *backend, struct drover_server_note_row *note)
+    const char *backend, const char *text, const char *advice)
 {
 	const struct drover_server_note_row *other;
+	struct drover_server_note_row note;
 	char key[TABLE_IMAGE_KEY_BYTES];
 
-	COPY(note->node, direct->core->name);
-	COPY(note->backend, backend);
-	COPY(note->topic, REQUEST_NOTES_TOPIC);
-	note->notable = true;
-	note->position = 1;
+	memset(&note, 0, sizeof(note));
+	COPY(note.node, direct->core->name);
+	COPY(note.backend, backend);
+	COPY(note.topic, TOPIC_NAME);
+	text_clean(note.text, sizeof(note.text), text);
+	text_clean(note.advice, sizeof(note.advice), advice);
+	note.notable = true;
+	note.position = 1;
 	TABLE_IMAGE_EACH(other, image)
-		note->position += strcmp(other->backend, note->backend) == 0;
-	str_setf(key, sizeof(key), "%s/%s/%d", note->backend, note->topic,
-	    (int)note->position);
-	return table_image_name(image, key, note);
+		note.position += strcmp(other->backend, note.backend) == 0;
+	str_setf(key, sizeof(key), "%s/%s/%d", note.backend, note.topic,
+	    (int)note.position);
+	return table_image_name(image, key, &note);
 }
 
 static const struct backend_status *
 find_local_backend(const struct core_services *core,
-    const struct drover_request_row *row)
+    const struct finding_row *row)
 {
-	if (strcmp(row->backend_node, core->name) != 0)
+	if (strcmp(row->node, core->name) != 0)
 		return NULL;
 	for (size_t i = 0; i < core->backends->published; i++)
 		if (strcmp(core->backends->statuses[i].name, row->backend) == 0)
@@ -44,109 +54,106 @@ find_local_backend(const struct core_services *core,
 	return NULL;
 }
 
-/* The router keeps only the last error of each replica. */
-static const struct known_error *
-find_routed_error(const struct router_reader *router,
-    const struct drover_request_row *refused)
+static void
+advise_on_name(char advice[DIAGNOSIS_ADVICE_BYTES],
+    const struct backend_status *status)
 {
-	const struct drover_request_row *row;
-	struct progress_row route;
+	const size_t size = DIAGNOSIS_ADVICE_BYTES;
+	size_t count = status != NULL ? status->model_count : 0;
+	bool fits = count > 0 && count <= MODELS_NAMED;
+	size_t length;
 
-	if (refused->outcome != DROVER_REQUEST_OUTCOME_BACKEND_ERROR)
-		return NULL;
-	ROUTER_READER_EACH(row, router, REQUEST)
-		if (row->outcome == DROVER_REQUEST_OUTCOME_BACKEND_ERROR &&
-		    row->started > refused->started &&
-		    strcmp(row->backend, refused->backend) == 0 &&
-		    model_name_same(row->model, refused->model))
-			return NULL;
-	return router_progress_read(router, refused->backend, refused->model,
-	    &route) ? known_error_find(route.last_error.name) : NULL;
+	str_clip(advice, size, "install the model, or request one by its full "
+	    "name: ");
+	length = strlen(advice);
+	for (size_t i = 0; fits && i < count; i++)
+		fits = str_extend(advice, size, "%s%s", i > 0 ? ", " : "",
+		    status->models[i].name) == 0;
+	if (!fits)
+		str_clip(advice + length, size - length,
+		    "see droverctl models");
 }
 
-/* Returns false if the list is too long. */
 static bool
-list_models(const struct backend_status *status, char *text, size_t size)
+deserves_note(const struct finding_row *row)
 {
-	for (size_t i = 0; i < status->model_count; i++)
-		if (i == MODELS_NAMED || str_extend(text, size, "%s%s",
-		    i > 0 ? ", " : "", status->models[i].name) != 0)
-			return false;
-	return true;
+	if (row->class != FAULT_NONE)
+		return false;
+	if ((row->flags & FINDING_TIMEOUTS) != 0)
+		return row->status == 200 && row->count >= CUTS_MIN;
+	/* The log of llama-server has no statuses. */
+	return row->count >= REFUSALS_MIN && (row->status / 100 == 4 ||
+	    (row->status == 0 && row->error.name[0] != '\0'));
 }
 
 static int
-add_refusal(const struct direct *direct, struct table_image *image,
-    const struct refusal_series *series)
+add_streak(const struct direct *direct, struct table_image *image,
+    const struct finding_row *row)
 {
-	const struct drover_request_row *row = series->latest;
 	const struct backend_status *status = find_local_backend(direct->core,
 	    row);
-	struct drover_server_note_row note;
-	char models[160] = "";
-	struct refusal_facts facts = { .models = models };
+	char text[2 * DIAGNOSIS_EXPLANATION_BYTES];
+	char reason[DIAGNOSIS_EXPLANATION_BYTES];
+	struct diagnosis found = { .cause = DIAGNOSIS_NONE };
 
-	if (status != NULL) {
-		facts.kind = status->kind;
-		facts.error = request_is_direct(row) ?
-		    direct->counts->errors[row - direct->counts->requests] :
-		    find_routed_error(direct->core->router, row);
-		if (!list_models(status, models, sizeof(models)))
-			models[0] = '\0';
-		for (size_t i = 0; i < status->model_count; i++)
-			facts.has_model |= model_name_same(row->model,
-			    status->models[i].name);
+	str_fmt(text, sizeof(text), "%" PRId64 " requests", row->count);
+	if (row->client[0] != '\0')
+		str_add(text, sizeof(text), " from %s", CLIP(row->client, 48));
+	if (row->model[0] != '\0')
+		str_add(text, sizeof(text), " for %s", CLIP(row->model, 60));
+	else if (row->endpoint[0] != '\0')
+		str_add(text, sizeof(text), " to %s", row->endpoint);
+	if ((row->flags & FINDING_TIMEOUTS) != 0) {
+		str_add(text, sizeof(text), " ended after the same time, so "
+		    "the client has probably cancelled their responses");
+		COPY(found.advice, "raise the client's timeout, or limit the "
+		    "length of the responses");
+	} else {
+		str_add(text, sizeof(text), row->status == 0 ? " have failed" :
+		    " were refused");
+		if (row->status != 0)
+			str_add(text, sizeof(text), " (%d)", (int)row->status);
+		str_add(text, sizeof(text), ": %s", observe_write_reason(reason,
+		    row) ? reason : "the reason is unknown");
+		observe_rejections(&(struct finding_subject){ .row = row },
+		    &found);
 	}
-	memset(&note, 0, sizeof(note));
-	request_notes_explain(&note, series, &facts);
+	if ((row->flags & FINDING_NO_MODEL) != 0)
+		advise_on_name(found.advice, status);
 	return add_note(direct, image, status != NULL ? status->name : "router",
-	    &note);
+	    text, found.advice);
 }
 
 static int
-add_refusals(const struct direct *direct, struct table_image *image)
+add_limit(const struct direct *direct, struct table_image *image,
+    const char *backend, const struct timed_model *model)
 {
-	const struct router_reader *router = direct->core->router;
-	const struct drover_request_row *row, **rows = calloc(DIRECT_REQUESTS +
-	    router->tables[ROUTER_TABLE_REQUEST].count,
-	    sizeof(const struct drover_request_row *));
-	struct refusal_series series[REQUEST_NOTES_MAX];
-	size_t count = 0;
-	int error = 0;
+	char text[DIAGNOSIS_EXPLANATION_BYTES];
 
-	if (rows == NULL)
-		return -ENOMEM;
-	ROUTER_READER_EACH(row, router, REQUEST)
-		rows[count++] = row;
-	for (size_t i = 0; i < DIRECT_REQUESTS; i++)
-		rows[count++] = &direct->counts->requests[i];
-	count = request_notes_find(rows, count, direct->core->sample->wall_ns,
-	    series);
-	free(rows);
-	for (size_t i = 0; error == 0 && i < count; i++)
-		error = add_refusal(direct, image, &series[i]);
-	return error;
+	if (model->limited < LIMITED_MIN || !(model->limited_tokens > 0) ||
+	    direct->core->timings->now_ms - model->used_ms > LIMITED_AGE_MS)
+		return 0;
+	str_fmt(text, sizeof(text), "the last %u responses of %s were cut off "
+	    "at a token limit, the latest after %.0f tokens", model->limited,
+	    CLIP(model->name, 60), model->limited_tokens);
+	return add_note(direct, image, backend, text, "raise num_predict or "
+	    "the context size on the server, since the client sets no limit");
 }
 
 int
 direct_add_notes(const struct direct *direct, struct table_image *image)
 {
-	const struct timings *timings = direct->core->timings;
-	const struct timed_backend *backend = timings->backends;
-	struct drover_server_note_row note;
-	int error = direct->counts == NULL ? 0 : add_refusals(direct, image);
+	const struct finding_list *list = &direct->core->self_check->reported;
+	const struct timed_backend *backend = direct->core->timings->backends;
+	size_t count = 0;
+	int error = 0;
 
+	for (size_t i = 0; error == 0 && i < list->count; i++)
+		if (deserves_note(&list->rows[i]) && count++ < STREAK_NOTES_MAX)
+			error = add_streak(direct, image, &list->rows[i]);
 	for (; backend != NULL; backend = backend->next)
-		for (size_t i = 0; error == 0 && i < backend->count; i++) {
-			const struct timed_model *model = &backend->models[i];
-
-			memset(&note, 0, sizeof(note));
-			if (timings->now_ms - model->used_ms <=
-			    REQUEST_NOTES_AGE_MS && request_notes_explain_limit(
-			    &note, model->name, model->limited,
-			    model->limited_tokens))
-				error = add_note(direct, image, backend->name,
-				    &note);
-		}
+		for (size_t i = 0; error == 0 && i < backend->count; i++)
+			error = add_limit(direct, image, backend->name,
+			    &backend->models[i]);
 	return error;
 }

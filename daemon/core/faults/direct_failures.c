@@ -4,39 +4,71 @@
 
 #include "config/backend_kind.h"
 #include "core/publish/row_text.h"
+#include "detect/requests/finding_list.h"
 #include "lib/str.h"
 #include "lib/util.h"
+
+/* A timer of whole seconds ends a request within this much of its time. */
+#define TIMER_SLACK_MS	50
+
+static uint32_t
+count_tokens(double tokens)
+{
+	return (uint32_t)fmin(fmax(tokens, 0), UINT32_MAX);
+}
+
+/*
+ * Ollama logs an error status for a client that leaves before the response has
+ * started.  A log without tokens does not show a client that leaves later.
+ */
+static bool
+may_be_cut(const struct request_report *record)
+{
+	if (record->result == REPORT_CANCELLED)
+		return record->status == 0 ? record->output_tokens > 0 :
+		    record->status < 400;
+	return record->result == REPORT_SERVED &&
+	    isnan(record->output_tokens) &&
+	    fabs(remainder(record->duration_ms, MS_PER_S)) <= TIMER_SLACK_MS;
+}
 
 static struct request_record
 describe_request(const struct direct_failures *failures,
     const struct backend_status *status, const struct request_report *record)
 {
-	return (struct request_record){ .result = RESULT_SERVED,
+	return (struct request_record){ .result = RESULT_NEUTRAL,
 		.node = failures->node, .backend = status->name,
 		.endpoint = record->path, .caller = record->client,
-		.model = record->model[0] != '\0' ? record->model : NULL };
+		.model = record->model[0] != '\0' ? record->model : NULL,
+		.cold = record->status == 499 || record->load_ms > 0,
+		.duration_ms = fmax(record->duration_ms, 0),
+		.age_ms = MAX(status->records->now_ns - record->ended_ns, 0) /
+		    NS_PER_MS,
+		.is_cut = may_be_cut(record), .is_logged = true };
 }
 
 /* A status alone proves nothing, since invalid requests can get 500 too. */
 static void
-track_failure(struct direct_failures *failures,
-    const struct backend_status *status, const struct request_report *record,
-    unsigned int streak)
+describe_error(struct request_record *request, struct request_failure *failure,
+    struct error_facts *error, const struct request_report *record)
 {
-	struct request_record request = describe_request(failures, status,
-	    record);
-	struct error_facts error = { .name = "" };
-	const struct request_failure failure = { .status = record->status,
-		.rejecter = REJECTED_BY_SERVER, .server = status->kind,
-		.error = &error, .address = record->client, .direct = true,
-		.confirmed = streak > 0, .streak = streak, .sent = true };
-
-	if (record->error != NULL && record->result == REPORT_FAILED)
-		COPY(error.name, record->error->name);
-	request.failure = &failure;
-	request.result = streak > 0 ? RESULT_BACKEND_ERROR :
-	    record->status == 404 ? RESULT_NO_MODEL : RESULT_NEUTRAL;
-	(void)tracker_record(&failures->tracker, &request, failures->now_ms);
+	failure->rejecter = REJECTED_BY_SERVER;
+	if (record->result == REPORT_FAILED && record->has_server_error)
+		failure->streak = record->streak;
+	failure->confirmed = failure->streak > 0;
+	failure->is_doubtful = record->result == REPORT_FAILED &&
+	    record->status == 500 && !record->has_server_error;
+	if (record->error != NULL)
+		COPY(error->name, record->error->name);
+	if (!record->is_truncated &&
+	    record->sent_tokens > record->kept_tokens) {
+		request->tokens = count_tokens(record->sent_tokens);
+		failure->context = count_tokens(record->kept_tokens);
+	}
+	if (failure->confirmed)
+		request->result = RESULT_BACKEND_ERROR;
+	else if (record->status == 404 && record->error == NULL)
+		request->result = RESULT_NO_MODEL;
 }
 
 static void
@@ -47,8 +79,7 @@ track_truncation(struct direct_failures *failures,
 		.node = failures->node, .backend = status->name,
 		.setting = backend_traits(status->kind)->ollama_api ?
 		    "OLLAMA_CONTEXT_LENGTH or num_ctx" : "--ctx-size",
-		.kept = (unsigned int)fmin(fmax(record->kept_tokens, 0),
-		    UINT_MAX) };
+		.kept = count_tokens(record->kept_tokens) };
 
 	truncations_record(&failures->truncations, &prompt, failures->now_ms);
 }
@@ -59,22 +90,30 @@ direct_failures_record(struct direct_failures *failures,
 {
 	struct request_record request = describe_request(failures, status,
 	    record);
+	struct error_facts error = { .name = "" };
+	struct request_failure failure = { .status = record->status,
+		.server = status->kind, .error = &error,
+		.address = record->client, .direct = true, .sent = true };
 
+	request.failure = &failure;
 	if (record->is_truncated)
 		track_truncation(failures, status, record);
 	if (record->result == REPORT_SERVED) {
+		request.result = RESULT_SERVED;
+		request.tokens = count_tokens(record->prompt_tokens);
 		/* The request may have been for a model that was failing. */
 		if (request.model == NULL)
 			tracker_doubt_streaks(&failures->tracker, status->name,
 			    failures->now_ms);
-		(void)tracker_record(&failures->tracker, &request,
-		    failures->now_ms);
-	} else if (record->result == REPORT_FAILED) {
-		track_failure(failures, status, record,
-		    record->has_server_error ? record->streak : 0);
-	} else if (record->result == REPORT_CLIENT_ERROR) {
-		track_failure(failures, status, record, 0);
+	} else if (record->result == REPORT_CANCELLED) {
+		if (!request.is_cut)
+			request.result = RESULT_ABANDONED;
+	} else if (report_is_error(record)) {
+		describe_error(&request, &failure, &error, record);
+	} else {
+		return;
 	}
+	(void)tracker_record(&failures->tracker, &request, failures->now_ms);
 }
 
 void
@@ -103,18 +142,17 @@ direct_failures_check(struct direct_failures *failures,
 	}
 }
 
-/* Append a row, unless the list has a current one for the same finding. */
+/* Append a row, unless the list has that finding, current and as severe. */
 static void
 merge_row(struct finding_list *list, const struct finding_row *row)
 {
-	struct finding_row *same = list->rows;
+	struct finding_row *same = row->class == FAULT_NONE ? NULL :
+	    finding_list_find(list, row->class, row->device);
 
-	while (same < list->rows + list->count && (same->class != row->class ||
-	    !model_name_same(same->device, row->device)))
-		same++;
-	if (same == list->rows + list->count)
-		list->count++;
-	else if ((same->flags & FINDING_UNTESTED) == 0)
+	if (same == NULL)
+		same = &list->rows[list->count++];
+	else if ((same->flags & FINDING_UNTESTED) == 0 &&
+	    (row->flags & ~same->flags & FINDING_MAJOR) == 0)
 		return;
 	memmove(same, row, sizeof(*row));
 }
@@ -137,8 +175,6 @@ direct_failures_report(struct direct_failures *failures,
 	all = list->count;
 	list->count = routed;
 	for (size_t i = routed; i < all; i++) {
-		/* One client can pose as several, so rejections stay minor. */
-		list->rows[i].flags &= ~FINDING_MAJOR;
 		list->rows[i].flags |= FINDING_LOGGED;
 		merge_row(list, &list->rows[i]);
 	}

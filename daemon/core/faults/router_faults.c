@@ -137,7 +137,9 @@ static struct explained_model
 recall_model(const struct router_faults *state, const struct finding_row *row,
     int64_t now_ms)
 {
-	uint64_t key = name_hash_model(row->device) + (uint64_t)row->class;
+	/* A row without a class can become a requests.rejected finding. */
+	uint64_t key = name_hash_model(row->device) +
+	    (row->class == FAULT_REQUESTS_FAILING);
 	size_t i;
 
 	for (i = 0; i < state->count; i++)
@@ -309,6 +311,7 @@ router_faults_confirm(struct router_faults *state, struct faults *faults,
 	state->count = 0;
 	for (row = list->rows; row < list->rows + list->count; row++) {
 		switch (row->class) {
+		case FAULT_NONE:
 		case FAULT_REQUESTS_FAILING:
 		case FAULT_REQUESTS_REJECTED:
 			model = &state->models[state->count++];
@@ -326,9 +329,11 @@ router_faults_confirm(struct router_faults *state, struct faults *faults,
 				    .backends = view->backends,
 				    .models = view->models });
 			if (is_explained(view, &index, row) ||
-			    (row->class == FAULT_REQUESTS_REJECTED &&
+			    (row->class != FAULT_REQUESTS_FAILING &&
 			    lists_outage(list, row->device)))
 				model->at_ms = now_ms;
+			if (row->class == FAULT_NONE)
+				continue;
 			if (row->class == FAULT_REQUESTS_FAILING &&
 			    ends_with_plan(model, faults, view, &index, row,
 			    now_ms))

@@ -110,8 +110,11 @@ describe_rejection(struct drover_request_row *row,
 {
 	row->state = DROVER_REQUEST_STATE_REFUSED;
 	row->outcome = DROVER_REQUEST_OUTCOME_BACKEND_ERROR;
-	if (record->status == 404)
+	if (record->status == 404 && record->error == NULL)
 		COPY(row->why, "the server does not have the requested model");
+	else if (record->status == 403)
+		COPY(row->why, "the server does not allow the Origin or Host, "
+		    "or a cloud model");
 	else if (!record->is_truncated &&
 	    record->sent_tokens > record->kept_tokens)
 		str_fmt(row->why, sizeof(row->why), "the prompt has %.0f "

@@ -32,8 +32,8 @@ format_client(char *label, size_t size, const struct request_record *request)
 	str_clip(label, size, request->caller);
 	if (label[0] == '\0' || failure->status == 401)
 		str_clip(label, size, failure->address);
-	if (failure->program != NULL && failure->program[0] != '\0')
-		str_add(label, size, " (%s)", failure->program);
+	if (request->program != NULL && request->program[0] != '\0')
+		str_add(label, size, " (%s)", request->program);
 }
 
 static void
@@ -108,7 +108,9 @@ failure_set_sample(struct failure_sample *sample,
 	const struct request_failure *failure = request->failure;
 
 	*sample = (struct failure_sample){ .result = request->result,
-		.status = failure->status, .server = failure->server };
+		.status = failure->status, .server = failure->server,
+		.asked_context = failure->asked_context,
+		.context = failure->context };
 	if (failure->own_error)
 		sample->flags |= FINDING_OWN_ERROR;
 	if (failure->direct)
@@ -152,6 +154,8 @@ failure_set_describe(const struct failure_set *set,
 	row->flags = sample->flags;
 	row->status = sample->status;
 	row->server = sample->server;
+	row->context_from = sample->asked_context;
+	row->context_to = sample->context;
 	str_set(row->node, sizeof(row->node), sample->node);
 	str_set(row->backend, sizeof(row->backend), sample->backend);
 	str_set(row->endpoint, sizeof(row->endpoint), sample->endpoint);

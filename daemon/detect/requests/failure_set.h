@@ -35,6 +35,7 @@ struct failure_sample {
 	int			 status;
 	enum drover_backend_kind server;
 	unsigned int		 flags;		/* enum finding_flag */
+	uint32_t		 asked_context, context;
 	struct error_facts	 error;
 	char			 model[MODEL_NAME_BYTES];
 	char			 node[64], backend[64], endpoint[32];
@@ -53,7 +54,10 @@ size_t	failure_set_count_clients(const struct failure_set *set);
 /* Copy a failed request. */
 void	failure_set_sample(struct failure_sample *sample,
 	    const struct request_record *request);
-/* Store the facts of the failures and of a typical one in a finding. */
+/*
+ * Store the facts of the failures and of a typical one in a finding.  Its
+ * context_from is the client's num_ctx, and context_to the exceeded context.
+ */
 void	failure_set_describe(const struct failure_set *set,
 	    const struct failure_sample *sample, struct finding_row *row);
 

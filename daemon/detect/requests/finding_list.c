@@ -23,3 +23,13 @@ finding_list_add(struct finding_list *list, enum fault_class class,
 	va_end(arguments);
 	return row;
 }
+
+struct finding_row *
+finding_list_find(struct finding_list *list, int64_t class, const char *device)
+{
+	for (size_t i = 0; i < list->count; i++)
+		if (list->rows[i].class == class &&
+		    model_name_same(list->rows[i].device, device))
+			return &list->rows[i];
+	return NULL;
+}

@@ -9,5 +9,8 @@
 struct finding_row *finding_list_add(struct finding_list *list,
 	    enum fault_class class, const char *device, const char *format, ...)
 	    __attribute__((format(printf, 4, 5)));
+/* Return the finding of this class and device, or NULL. */
+struct finding_row *finding_list_find(struct finding_list *list, int64_t class,
+	    const char *device);
 
 #endif

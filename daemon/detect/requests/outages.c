@@ -152,19 +152,13 @@ static uint64_t
 hash_client(const struct request_record *request)
 {
 	return hash_known(hash_known(HASH_START, request->caller),
-	    request->failure->program);
-}
-
-static bool
-is_timeout(enum request_result result)
-{
-	return result == RESULT_ABANDONED || result == RESULT_IMPATIENT;
+	    request->program);
 }
 
 static bool
 is_unserved(const struct request_record *request)
 {
-	return is_timeout(request->result) && !request->cold &&
+	return request_result_is_timeout(request->result) && !request->cold &&
 	    request->duration_ms >= TIMEOUT_MS && request->failure->sent;
 }
 
@@ -369,7 +363,7 @@ record_failure(struct outage_series *series,
 		series->failures++;
 	/* A timeout depends on the queue, not on the kind of request. */
 	series->relapses += series->served_other && request->shape != 0 &&
-	    !is_timeout(request->result);
+	    !request_result_is_timeout(request->result);
 	series->served_same = series->served_other = false;
 	failure_set_add(&series->set, request, now_ms);
 	update_share(series, true);
@@ -455,7 +449,7 @@ outages_record(struct outages *outages, const char *subject,
 static void
 describe_error(char *text, size_t size, const struct failure_sample *last)
 {
-	if (is_timeout(last->result))
+	if (request_result_is_timeout(last->result))
 		str_fmt(text, size,
 		    "clients time out before the response starts");
 	else if (last->result == RESULT_NO_MODEL)
@@ -534,7 +528,7 @@ report_model(const struct outage_model *model, const char *router,
 	failure_set_describe(&series->set, &error->last, row);
 	if (is_selective(series))
 		row->flags |= FINDING_SELECTIVE;
-	if (is_timeout(error->last.result)) {
+	if (request_result_is_timeout(error->last.result)) {
 		row->flags |= FINDING_TIMEOUTS;
 		if (series->set.shortest_failed / 2 >
 		    MAX(model->longest_prompt, LONG_PROMPT / 2))

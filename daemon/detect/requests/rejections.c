@@ -40,6 +40,21 @@ is_refusal(const char *subject, const struct request_record *request)
 }
 
 /*
+ * Use the status as the device of a refusal.  Otherwise each unknown model name
+ * would open another fault.
+ */
+void
+rejections_name_device(char device[MODEL_NAME_BYTES], const char *subject,
+    const struct request_record *request)
+{
+	if (!is_refusal(subject, request) && subject[0] != '\0')
+		model_name_shorten(device, subject);
+	else
+		str_setf(device, MODEL_NAME_BYTES, FINDING_STATUS "%d",
+		    request->failure->status);
+}
+
+/*
  * Of an unknown error, hash only the letters of the first words, because the
  * same error has different numbers, and loses different parts when prompts are
  * removed.
@@ -109,11 +124,14 @@ rejections_record_failure(struct rejections *rejections, const char *subject,
 {
 	struct rejection_group *group;
 
-	if (request->failure->rejecter == REJECTED_BY_NOBODY)
+	if (request->failure->rejecter == REJECTED_BY_NOBODY ||
+	    request->failure->rejecter == REJECTED_QUERY)
 		return;
 	group = get_group(rejections, hash_group(subject, request), now_ms);
 	model_name_shorten(group->subject, subject);
 	group->is_refusal = is_refusal(subject, request);
+	group->is_logged = request->is_logged;
+	rejections_name_device(group->device, subject, request);
 	group->streak = 0;
 	/* A request that the router has held back names no backend. */
 	if (request->backend[0] != '\0' || group->last.backend[0] == '\0')
@@ -161,22 +179,9 @@ rejections_record_success(struct rejections *rejections, const char *subject,
 static bool
 is_major(const struct rejection_group *group)
 {
-	return !group->is_refusal && group->last.status != 404 &&
+	return !group->is_refusal && !group->is_logged &&
+	    group->last.status != 404 &&
 	    failure_set_count_clients(&group->set) > 1;
-}
-
-/*
- * Use the status as the device of a refusal.  Otherwise each unknown model name
- * would open another fault.
- */
-static void
-get_device(const struct rejection_group *group, char device[MODEL_NAME_BYTES])
-{
-	if (!group->is_refusal && group->subject[0] != '\0')
-		model_name_shorten(device, group->subject);
-	else
-		str_setf(device, MODEL_NAME_BYTES, FINDING_STATUS "%d",
-		    group->last.status);
 }
 
 /* Prefer the older group, so that a fault does not keep changing its text. */
@@ -193,26 +198,23 @@ outranks(const struct rejection_group *one, const struct rejection_group *other)
 
 static bool
 is_worst(const struct rejections *rejections,
-    const struct rejection_group *group, const char *device)
+    const struct rejection_group *group)
 {
 	const struct rejection_group *other = rejections->groups;
-	char name[MODEL_NAME_BYTES];
 
-	for (; other < rejections->groups + rejections->count; other++) {
-		get_device(other, name);
-		if (other->reported && model_name_same(name, device) &&
-		    outranks(other, group))
+	for (; other < rejections->groups + rejections->count; other++)
+		if (other->reported && outranks(other, group) &&
+		    model_name_same(other->device, group->device))
 			return false;
-	}
 	return true;
 }
 
 static void
-report_group(const struct rejection_group *group, const char *device,
-    struct finding_list *list)
+report_group(const struct rejection_group *group, struct finding_list *list)
 {
 	struct finding_row *row = finding_list_add(list,
-	    FAULT_REQUESTS_REJECTED, device, "%llu requests%s%s have failed",
+	    FAULT_REQUESTS_REJECTED, group->device,
+	    "%llu requests%s%s have failed",
 	    (unsigned long long)group->set.count,
 	    group->last.endpoint[0] != '\0' ? " to " : "",
 	    group->last.endpoint);
@@ -246,7 +248,6 @@ rejections_report(struct rejections *rejections, struct finding_list *list,
     int64_t now_ms)
 {
 	struct rejection_group *group;
-	char device[MODEL_NAME_BYTES];
 
 	for (size_t i = rejections->count; i-- > 0;) {
 		group = &rejections->groups[i];
@@ -257,8 +258,7 @@ rejections_report(struct rejections *rejections, struct finding_list *list,
 	}
 	for (size_t i = 0; i < rejections->count; i++) {
 		group = &rejections->groups[i];
-		get_device(group, device);
-		if (group->reported && is_worst(rejections, group, device))
-			report_group(group, device, list);
+		if (group->reported && is_worst(rejections, group))
+			report_group(group, list);
 	}
 }

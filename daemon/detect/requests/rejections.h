@@ -13,11 +13,12 @@
 struct rejection_group {
 	uint64_t		key;
 	char			subject[MODEL_NAME_BYTES];
+	char			device[MODEL_NAME_BYTES];
 	struct failure_set	set;
 	struct failure_sample	last;
 	/* Successes of this kind in all, and since the last failure. */
 	uint64_t		successes, streak;
-	bool			is_refusal;
+	bool			is_refusal, is_logged;
 	bool			reported;
 	/* The finding has ended for lack of requests. */
 	bool			is_quiet;
@@ -34,6 +35,9 @@ void	rejections_record_success(struct rejections *rejections,
 void	rejections_record_failure(struct rejections *rejections,
 	    const char *subject, const struct request_record *request,
 	    int64_t now_ms);
+/* Write the device under which requests.rejected reports this failure. */
+void	rejections_name_device(char device[MODEL_NAME_BYTES],
+	    const char *subject, const struct request_record *request);
 /* Add a requests.rejected finding for the worst group of each device. */
 void	rejections_report(struct rejections *rejections,
 	    struct finding_list *list, int64_t now_ms);

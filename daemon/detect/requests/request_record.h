@@ -21,11 +21,18 @@ enum request_result {
 	RESULT_IMPATIENT	/* likewise, but the response may be long */
 };
 
+static inline bool
+request_result_is_timeout(enum request_result result)
+{
+	return result == RESULT_ABANDONED || result == RESULT_IMPATIENT;
+}
+
 /* Who has rejected a request, whether or not the service is at fault. */
 enum request_rejecter {
 	REJECTED_BY_NOBODY,
 	REJECTED_BY_ROUTER,
-	REJECTED_BY_SERVER	/* includes a response that broke off */
+	REJECTED_BY_SERVER,	/* includes a response that broke off */
+	REJECTED_QUERY		/* either one, but it would run no model */
 };
 
 /* The details of a request that was not served.  Any of them may be unknown. */
@@ -34,7 +41,7 @@ struct request_failure {
 	enum request_rejecter	 rejecter;
 	enum drover_backend_kind server;
 	const struct error_facts *error;
-	const char		*address, *program;	/* of the client */
+	const char		*address;	/* of the client */
 	bool			 own_error;	/* the router wrote the error */
 	/* The server received the client's credentials, and not drover's. */
 	bool			 direct;
@@ -45,6 +52,10 @@ struct request_failure {
 	 * source whose failures no circuit breaker sees should set this.
 	 */
 	unsigned int		 streak;
+	/* The source cannot tell this failure from a cancellation. */
+	bool			 is_doubtful;
+	/* The client's num_ctx, and a context that the prompt has exceeded. */
+	uint32_t		 asked_context, context;
 	bool			 sent;		/* it has reached a server */
 	bool			 streams;
 };
@@ -60,12 +71,19 @@ struct request_record {
 	 */
 	const char		*model, *alias;
 	const char		*caller;	/* a key, account or address */
+	const char		*program;
 	/* The request's shape and prompt size; see replica/blame.h. */
 	uint64_t		 shape;
 	uint32_t		 tokens;
 	bool			 cold;		/* the model was not loaded */
 	double			 wait_ms, first_byte_ms, duration_ms;
-	/* This is required unless the result is RESULT_SERVED. */
+	/* The time since its end, if the source reports it late. */
+	int64_t			 age_ms;
+	/* The client has left, or may have, after the response had started. */
+	bool			 is_cut;
+	/* The source is a log, in which one client can pose as several. */
+	bool			 is_logged;
+	/* This is required if it is cut, or its result is not RESULT_SERVED. */
 	const struct request_failure *failure;
 };
 

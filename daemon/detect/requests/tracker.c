@@ -5,13 +5,20 @@
 
 #include "lib/str.h"
 
+/* "is_repeated" means that the request also counts for another subject. */
 static bool
 record_for(struct request_tracker *tracker, const char *subject,
-    const struct request_record *request, int64_t now_ms)
+    const struct request_record *request, bool is_repeated, int64_t now_ms)
 {
-	enum outage_effect effect = outages_record(&tracker->outages, subject,
-	    request, now_ms);
+	enum outage_effect effect = OUTAGE_NONE;
 
+	/* A log does not show how long a response normally takes to start. */
+	if (!request->is_logged || !request_result_is_timeout(request->result))
+		effect = outages_record(&tracker->outages, subject, request,
+		    now_ms);
+	if (!is_repeated)
+		streaks_record(&tracker->streaks, subject, request,
+		    effect != OUTAGE_NONE, now_ms);
 	if (request->result == RESULT_SERVED) {
 		if (tracker->rejections.count > 0)
 			rejections_record_success(&tracker->rejections, subject,
@@ -37,7 +44,8 @@ record_for_backend(struct request_tracker *tracker,
 	    request->backend);
 	model_name_shorten(subject, name);
 	tracker->has_unknown_models = true;
-	return record_for(tracker, subject, &copy, now_ms);
+	return record_for(tracker, subject, &copy, request->model != NULL,
+	    now_ms);
 }
 
 bool
@@ -49,7 +57,7 @@ tracker_record(struct request_tracker *tracker,
 	/* A source may learn the model only when a request succeeds. */
 	if (tracker->has_unknown_models && request->result == RESULT_SERVED)
 		(void)record_for_backend(tracker, request, now_ms);
-	return record_for(tracker, request->model, request, now_ms);
+	return record_for(tracker, request->model, request, false, now_ms);
 }
 
 void
@@ -58,6 +66,7 @@ tracker_report(struct request_tracker *tracker, const char *router,
 {
 	outages_report(&tracker->outages, router, list, now_ms);
 	rejections_report(&tracker->rejections, list, now_ms);
+	streaks_report(&tracker->streaks, list, now_ms);
 }
 
 void
@@ -65,6 +74,7 @@ tracker_report_untested(const struct request_tracker *tracker,
     struct finding_list *list, int64_t now_ms)
 {
 	outages_report_untested(&tracker->outages, list, now_ms);
+	streaks_report_others(&tracker->streaks, list, now_ms);
 }
 
 void

@@ -7,11 +7,13 @@
 
 #include "detect/requests/outages.h"
 #include "detect/requests/rejections.h"
+#include "detect/requests/streaks.h"
 
 /* Must be zeroed before first use. */
 struct request_tracker {
 	struct outages		outages;
 	struct rejections	rejections;
+	struct streaks		streaks;
 	bool			has_unknown_models;
 };
 
@@ -25,8 +27,9 @@ bool	tracker_record(struct request_tracker *tracker,
 void	tracker_report(struct request_tracker *tracker, const char *router,
 	    struct finding_list *list, int64_t now_ms);
 /*
- * Append the outages that have recently ended without a success.  Call this
- * last, so that they displace no current finding from a full list.
+ * Append the findings that have recently ended without a success, and the rows
+ * of streaks.h that are not faults.  Call this last, so that they displace no
+ * current finding from a full list.
  */
 void	tracker_report_untested(const struct request_tracker *tracker,
 	    struct finding_list *list, int64_t now_ms);

@@ -456,7 +456,8 @@ log_request(const struct request *request)
 		request_result_fill(request, entry);
 		entry->outline = request->fields.outline;
 		entry->truncation = request->usage.truncation;
-		entry->at_limit = request->usage.at_limit;
+		entry->at_limit = request->usage.at_limit &&
+		    request->usage.demand.limit == 0;
 		entry->server = request->server;
 		entry->resumed = request->ticket.result.resumed;
 		entry->streams = is_streamed(request);

@@ -56,11 +56,15 @@ struct journal_entry {
 	uint64_t			shape;
 	uint32_t			shape_tokens;
 	struct truncation		truncation;
-	bool				at_limit; /* a token limit ended it */
+	/* A token limit has ended it, although the client has set none. */
+	bool				at_limit;
+	/* The client left after the response had started. */
+	bool				is_cut;
+	char				program[24];	/* from User-Agent */
 	/* These are set unless the result is RESULT_SERVED. */
 	/* The server received the client's credentials, and not drover's. */
 	bool				verbatim;
-	char				program[24];	/* from User-Agent */
+	uint32_t			asked_context;	/* num_ctx, or 0 */
 	/* The router wrote the error, so it is no server's message. */
 	bool				own_error;
 	/* The client left because the service was not responding. */

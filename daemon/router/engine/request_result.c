@@ -119,12 +119,30 @@ copy_error(const struct request *request, struct journal_entry *entry)
 	}
 }
 
+/* A route's context replaces the client's. */
+static uint32_t
+get_asked_context(const struct request *request)
+{
+	uint32_t context = request->ticket.runner.context;
+	const struct config_route_entry *route;
+
+	if (context == 0 || request->routing.verbatim)
+		return context;
+	route = request_route(request);
+	return route != NULL && route->context > 0 ? 0 : context;
+}
+
 void
 request_result_fill(const struct request *request, struct journal_entry *entry)
 {
 	entry->result = classify_request(request, entry->row.duration);
 	entry->shape = request->ticket.report.shape;
 	entry->shape_tokens = request->ticket.prompt_tokens;
+	entry->is_cut = request->kind != KIND_OTHER && !request->caller.peer &&
+	    request->response.state == DROVER_REQUEST_STATE_CANCELLED &&
+	    request->started && !request->response.cancelled;
+	copy_program(entry->program, sizeof(entry->program),
+	    request_header(request, "user-agent"));
 	if (entry->result == RESULT_SERVED)
 		return;
 	copy_error(request, entry);
@@ -132,6 +150,5 @@ request_result_fill(const struct request *request, struct journal_entry *entry)
 	    request->response.state == DROVER_REQUEST_STATE_CANCELLED &&
 	    !request->response.cancelled;
 	entry->verbatim = request->routing.verbatim;
-	copy_program(entry->program, sizeof(entry->program),
-	    request_header(request, "user-agent"));
+	entry->asked_context = get_asked_context(request);
 }

@@ -6,8 +6,12 @@ find_rejecter(const struct journal_entry *entry)
 	const struct drover_request_row *row = &entry->row;
 
 	/* The client's own router reports a forwarded request. */
-	if (!entry->inference || row->passed_by[0] != '\0')
+	if (row->passed_by[0] != '\0')
 		return REJECTED_BY_NOBODY;
+	/* A client that is denied access gets no further than its query. */
+	if (!entry->inference)
+		return row->status == 401 || row->status == 403 ?
+		    REJECTED_QUERY : REJECTED_BY_NOBODY;
 	switch (row->outcome) {
 	case DROVER_REQUEST_OUTCOME_REFUSED:
 		/* Status 429 is a key's limit, which works as configured. */
@@ -31,7 +35,7 @@ describe_failure(const struct journal_entry *entry)
 		.server = entry->server,
 		.error = &entry->error,
 		.address = entry->address,
-		.program = entry->program,
+		.asked_context = entry->asked_context,
 		.own_error = entry->own_error,
 		.direct = entry->verbatim,
 		.sent = entry->row.attempts > 0,
@@ -53,12 +57,14 @@ results_record(struct request_tracker *tracker, struct journal_entry *entry,
 		.model = row->model,
 		.alias = row->alias,
 		.caller = row->key,
+		.program = entry->program,
 		.shape = entry->shape,
 		.tokens = entry->shape_tokens,
 		.cold = entry->facts.cold,
 		.wait_ms = row->wait,
 		.first_byte_ms = row->ttft,
 		.duration_ms = row->duration,
+		.is_cut = entry->is_cut,
 		.failure = NULL,
 	};
 

@@ -56,7 +56,17 @@ check_note 'refused (400): .* accept tools.* use a model that supports tools'
 thrice "$router" 404 b
 check_note 'refused (404): .* not found.* install the model'
 
+# A limit that the client has chosen ends the note about the server's.
+set_limit() {
+	curl -sf -m 60 -o /dev/null "$mock_url/mock" -d "{\"limit\": $1}"
+}
+set_limit 12
+thrice "$router" 200 a:1b
+await 'a note' prints 'token limit' "$bin/droverctl" status
 thrice "$router" 200 a:1b '"options": {"num_predict": 12}'
+await "no note about the client's limit" has_no_note
+thrice "$router" 200 a:1b
+set_limit 0
 check_note 'cut off at a token limit.* 12 tokens.* raise num_predict'
 
 thrice "$mock_url" 404 a

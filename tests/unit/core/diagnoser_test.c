@@ -285,6 +285,33 @@ rejections_offer_no_repair(void)
 }
 
 static void
+failures_show_their_evidence(void)
+{
+	found = (struct diagnosis){ .cause = DIAGNOSIS_NONE };
+	HAS(DIAGNOSE(REQUESTS_REJECTED, .flags = FINDING_TIMEOUTS,
+	    .client = "app")->summary, "app gives up");
+	CU_ASSERT_PTR_NULL(asked);
+	HAS(DIAGNOSE(REQUESTS_REJECTED, .status = 403,
+	    .flags = FINDING_DIRECT | FINDING_LOGGED)->advice,
+	    "OLLAMA_ORIGINS");
+	HAS(DIAGNOSE(REQUESTS_REJECTED, .error.name = "prompt_too_long",
+	    .flags = FINDING_DIRECT | FINDING_LOGGED, .shortest_failed = 2600,
+	    .context_to = 1024)->explanation,
+	    "2600 tokens, but the context holds only 1024");
+	HAS(DIAGNOSE(REQUESTS_REJECTED, .status = 500, .client = "app",
+	    .error.quotation = "CUDA error: out of memory",
+	    .context_from = 131072)->advice,
+	    "lower num_ctx, which app sets to 131072");
+
+	/* Without a quotation, the checks' result may be about anything. */
+	found = (struct diagnosis){ .cause = DIAGNOSIS_CONTENTION,
+		.explanation = "busy" };
+	CU_ASSERT_EQUAL(DIAGNOSE(REQUESTS_REJECTED, .status = 400,
+	    .flags = FINDING_DIRECT | FINDING_LOGGED)->cause, DIAGNOSIS_ERROR);
+	CU_ASSERT_PTR_NOT_NULL(asked);
+}
+
+static void
 reloads_are_explained(void)
 {
 	found = (struct diagnosis){ .cause = DIAGNOSIS_NONE };
@@ -441,6 +468,7 @@ an_unknown_cause_keeps_its_evidence(void)
 }
 
 static const struct suite_test tests[] = {
+	{ "failures show their evidence", failures_show_their_evidence },
 	{ "the most specific error is used", the_most_specific_error_is_used },
 	{ "an earlier error does not explain timeouts",
 	    an_earlier_error_does_not_explain_timeouts },

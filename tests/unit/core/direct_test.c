@@ -136,6 +136,17 @@ has_outage(const char *device)
 	    device) != NULL;
 }
 
+/* Leave out the streaks that are not faults. */
+static size_t
+count_findings(void)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < list.count; i++)
+		count += list.rows[i].class != FAULT_NONE;
+	return count;
+}
+
 static const void *
 first_row(enum drover_core_table table)
 {
@@ -338,7 +349,7 @@ three_failures_are_an_outage_at_any_pace(void)
 		start();
 		for (int i = 0; i < 3; i++) {
 			advance(pause);
-			CU_ASSERT_EQUAL(list.count, 0);
+			CU_ASSERT_EQUAL(count_findings(), 0);
 			fail_requests(1, "", true);
 		}
 		advance(10);
@@ -422,7 +433,7 @@ a_routed_success_ends_an_outage(void)
 }
 
 static void
-clients_cause_no_major_fault(void)
+new_clients_cause_no_major_fault(void)
 {
 	const struct request_report kinds[] = {
 		make_record(REPORT_CANCELLED, 500, "tiny"),
@@ -436,14 +447,62 @@ clients_cause_no_major_fault(void)
 		struct request_report record = kinds[i % ARRAY_SIZE(kinds)];
 
 		record.ended_ns = WALL_NS;
-		record.client[0] = (char)('1' + i % 3);
+		record.client[0] = (char)('2' + i % 3);
 		deliver(record);
 		advance(1);
 	}
-	CU_ASSERT_EQUAL(list.count, 2);
+	CU_ASSERT_EQUAL(count_findings(), 2);
 	for (size_t i = 0; i < list.count; i++)
-		CU_ASSERT(list.rows[i].class == FAULT_REQUESTS_REJECTED &&
+		CU_ASSERT(list.rows[i].class != FAULT_REQUESTS_FAILING &&
 		    (list.rows[i].flags & FINDING_MAJOR) == 0);
+}
+
+/* Fail at these pauses, and check whether a major finding follows. */
+static bool
+is_major_after(struct request_report record, int count, int pause)
+{
+	start();
+	serve("tiny");
+	while (count-- > 0) {
+		advance(pause + (int)(record.duration_ms / 1000));
+		record.ended_ns = WALL_NS;
+		deliver(record);
+	}
+	advance(30);
+	return list.count > 0 && (list.rows[0].flags & FINDING_MAJOR) != 0;
+}
+
+static void
+a_served_client_without_answers_is_major(void)
+{
+	struct request_report record = make_record(REPORT_CLIENT_ERROR, 400,
+	    "");
+
+	record.sent_tokens = 2600;
+	record.kept_tokens = 1024;
+	CU_ASSERT(!is_major_after(record, 3, 1));
+	CU_ASSERT(is_major_after(record, 3, 4));
+	CU_ASSERT_EQUAL(list.rows[0].context_to, 1024);
+	record = make_record(REPORT_CANCELLED, 500, "tiny");
+	record.duration_ms = 15000;
+	CU_ASSERT(is_major_after(record, 9, 4));
+	CU_ASSERT(list.count == 1 && !has_outage("tiny"));
+}
+
+static void
+logged_cancellations_and_mistakes_are_silent(void)
+{
+	struct request_report kinds[] = {
+		make_record(REPORT_CANCELLED, 200, "tiny"),
+		make_record(REPORT_CANCELLED, 499, "tiny"),
+		make_record(REPORT_FAILED, 500, "tiny"),
+		make_record(REPORT_CLIENT_ERROR, 404, ""),
+		make_record(REPORT_CLIENT_ERROR, 429, "") };
+
+	for (size_t i = 0; i < ARRAY_SIZE(kinds); i++) {
+		kinds[i].duration_ms = 15000;
+		CU_ASSERT(!is_major_after(kinds[i], 9, 4));
+	}
 }
 
 static void
@@ -454,10 +513,10 @@ the_routers_finding_takes_precedence(void)
 		.class = FAULT_REQUESTS_FAILING };
 	fail_requests(3, "tiny:latest", true);
 	advance(10);
-	CU_ASSERT(list.count == 1 && list.rows[0].flags == 0);
+	CU_ASSERT(count_findings() == 1 && list.rows[0].flags == 0);
 	list.rows[0].flags = FINDING_UNTESTED;
 	advance(1);
-	CU_ASSERT(list.count == 1 && has_outage("tiny:latest"));
+	CU_ASSERT(count_findings() == 1 && has_outage("tiny:latest"));
 }
 
 static void
@@ -512,7 +571,12 @@ static const struct suite_test tests[] = {
 	{ "another model does not hide an outage",
 	    another_model_does_not_hide_an_outage },
 	{ "a routed success ends an outage", a_routed_success_ends_an_outage },
-	{ "clients cause no major fault", clients_cause_no_major_fault },
+	{ "new clients cause no major fault",
+	    new_clients_cause_no_major_fault },
+	{ "a served client without answers is major",
+	    a_served_client_without_answers_is_major },
+	{ "logged cancellations and mistakes are silent",
+	    logged_cancellations_and_mistakes_are_silent },
 	{ "the router's finding takes precedence",
 	    the_routers_finding_takes_precedence },
 	{ "a truncation is reported", a_truncation_is_reported },

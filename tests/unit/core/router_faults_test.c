@@ -107,6 +107,20 @@ a_repair_leaves_no_new_fault(void)
 	CU_ASSERT(raises_fault(true));
 }
 
+static void
+an_explained_streak_does_not_become_a_fault(void)
+{
+	start_outage();
+	list.rows[0].class = FAULT_NONE;
+	CU_ASSERT(!raises_fault(true));
+	open_fault("backend.crash", "n2/ollama", "");
+	CU_ASSERT(!raises_fault(true));
+	table_image_forget(&tables[DROVER_TABLE_FAULT], "backend.crash");
+	list.rows[0].class = FAULT_REQUESTS_REJECTED;
+	CU_ASSERT(!raises_fault(false));
+	CU_ASSERT(raises_fault(true));
+}
+
 /* Let requests fail, and then stop them while a plan is being verified. */
 static void
 repair_outage(enum drover_canary during_outage, int64_t flags)
@@ -232,6 +246,8 @@ the_longest_target_has_its_fault(void)
 }
 
 static const struct suite_test tests[] = {
+	{ "an explained streak does not become a fault",
+	    an_explained_streak_does_not_become_a_fault },
 	{ "a fault of the longest target",
 	    the_longest_target_has_its_fault },
 	{ "unrelated faults", unrelated_faults_explain_nothing },

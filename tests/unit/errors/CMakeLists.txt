@@ -3,5 +3,3 @@ drover_unit_test(known-errors SOURCES known_errors.c
 target_compile_definitions(test-known-errors PRIVATE
 	CORPUS_DIRECTORY="${CMAKE_CURRENT_SOURCE_DIR}")
 drover_unit_test(pull-errors SOURCES pull_errors.c LIBS drover-errors)
-drover_unit_test(request-notes SOURCES request_notes.c
-	LIBS drover-errors drover-request-tracker)

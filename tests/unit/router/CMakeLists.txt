@@ -24,7 +24,8 @@ router_tests(cache cache)
 router_tests(batch split)
 router_tests(transfer pieces store transfers)
 router_tests(handlers endpoint)
-router_tests(main tally hang outages rejections reloads explain spelling)
+router_tests(main tally hang outages rejections reloads explain spelling
+	streaks)
 # A router with a sanitizer is not confined.
 if(NOT DROVER_SANITIZE)
 	router_tests(main confinement seccomp)

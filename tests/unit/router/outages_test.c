@@ -30,11 +30,12 @@ start_serving(void)
 	finish(1000, RESULT_SERVED, 200);
 }
 
+/* streaks_test.c covers the findings about single clients. */
 static size_t
 count_findings(void)
 {
 	list.count = 0;
-	tracker_report(&tracker, "n1", &list, now_ms);
+	outages_report(&tracker.outages, "n1", &list, now_ms);
 	return list.count;
 }
 
@@ -176,7 +177,7 @@ static size_t
 count_untested(void)
 {
 	CU_ASSERT_EQUAL(count_findings(), 0);
-	tracker_report_untested(&tracker, &list, now_ms);
+	outages_report_untested(&tracker.outages, &list, now_ms);
 	return list.count;
 }
 
