@@ -60,8 +60,8 @@ alternate() {
 }
 await_within 180 "model.reloading" alternate has_fault model.reloading \
     '.severity == "minor" and (.explanation | test("tiny") and test("vectors"))'
-await_within 120 "the reason of an unloading" alternate \
-    grep -q 'model.unloaded .*make room for' "$work/n1.log"
+await_within 120 "the successor of an unloaded model" alternate \
+    grep -q 'model.unloaded .*time that .* was loaded' "$work/n1.log"
 
 echo "an unloading that no load follows is reported too"
 generate tiny a

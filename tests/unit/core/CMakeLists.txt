@@ -121,6 +121,8 @@ drover_unit_test(core-health-matrix SOURCES health_matrix_test.c virtual_server.
 drover_unit_test(core-culprits SOURCES culprits_test.c LIBS drover-core-parts)
 drover_unit_test(core-cache_note SOURCES cache_note_test.c
 	LIBS drover-core-parts)
+drover_unit_test(core-model_events SOURCES model_events_test.c
+	LIBS drover-core-parts)
 drover_unit_test(core-log_note SOURCES log_note_test.c LIBS drover-core-parts)
 drover_unit_test(core-server_kills SOURCES server_kills_test.c
 	LIBS drover-core-parts)
