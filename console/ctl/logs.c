@@ -76,6 +76,17 @@ mention_polls(const json_t *response, size_t count)
 		    hidden == 1 ? "" : "s");
 }
 
+static void
+mention_missing(const json_t *response)
+{
+	char clean[256];
+
+	text_clean(clean, sizeof(clean), json_get_text(response, "missing"));
+	if (clean[0] != '\0')
+		fprintf(stderr, "droverctl: the server's log is incomplete: "
+		    "%s\n", clean);
+}
+
 static int
 handle_page(const struct ctl_options *options, const json_t *response,
     struct log_place *place, size_t *count)
@@ -89,8 +100,10 @@ handle_page(const struct ctl_options *options, const json_t *response,
 		return CTL_EXIT_PROTOCOL;
 	}
 	*count = json_array_size(json_object_get(response, "lines"));
-	if (!place->started)
+	if (!place->started) {
+		mention_missing(response);
 		mention_polls(response, *count);
+	}
 	/* When following, skip empty responses after the first. */
 	if (*count > 0 || !place->started)
 		print_lines(options, response);

@@ -8,7 +8,7 @@ target_link_libraries(drover-effector-message PUBLIC drover-backend
 add_library(drover-effector-room STATIC
 	builtin.c effect.c journal.c place.c socket.c
 	examine/clue.c examine/evidence.c examine/examine.c examine/monitor.c
-	logs/log_config.c logs/log_follow.c
+	logs/log_access.c logs/log_config.c logs/log_follow.c
 	logs/log_main.c logs/log_read.c logs/log_source.c
 	rights/parser.c rights/path_walk.c rights/server_store.c
 	rights/server_task.c rights/server_user.c
@@ -29,7 +29,7 @@ add_library(drover-effector-room STATIC
 # These files run only in the children of server_user_run().
 target_sources(drover-effector-room PRIVATE
 	unprivileged/container_parse.c unprivileged/environment_file.c
-	unprivileged/log_follower.c
+	unprivileged/log_follower.c unprivileged/log_merge.c
 	unprivileged/log_tail.c unprivileged/repair_files.c
 	unprivileged/server_definition.c unprivileged/server_files.c
 	unprivileged/store_request.c unprivileged/unit_parse.c

@@ -74,6 +74,16 @@ find_ollama_line(const char *message)
 	return access != NULL && access < structured ? access : structured;
 }
 
+static void
+pass_message(struct log_splitter *splitter, const char *message)
+{
+	if (splitter->divert != NULL)
+		splitter->divert(splitter->context, message);
+	else
+		log_tracker_add(splitter->tracker, message,
+		    &splitter->position);
+}
+
 /*
  * Ollama copies its runner's output in blocks, so its own lines can appear in
  * the middle of the runner's.
@@ -95,13 +105,12 @@ add_message(struct log_splitter *splitter, const char *message)
 		    str_has_prefix(message, "srv ");
 		str_add(fragment, sizeof(splitter->fragment), "%s",
 		    is_new ? "" : message);
-		log_tracker_add(splitter->tracker, fragment,
-		    &splitter->position);
+		pass_message(splitter, fragment);
 		fragment[0] = '\0';
 		if (!is_new)
 			return;
 	}
-	log_tracker_add(splitter->tracker, message, &splitter->position);
+	pass_message(splitter, message);
 }
 
 static void

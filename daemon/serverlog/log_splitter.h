@@ -14,6 +14,9 @@ enum log_framing {
 struct log_splitter {
 	enum log_framing	 framing;
 	struct log_tracker	*tracker;
+	/* If set, this receives the messages in place of the tracker. */
+	void			(*divert)(void *context, const char *message);
+	void			*context;
 	/*
 	 * For a file, the caller keeps the time current.  Otherwise, the first
 	 * lines are skipped until one is later.

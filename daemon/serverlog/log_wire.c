@@ -21,12 +21,22 @@ log_wire_empty_record(void)
 #undef NUMBER
 }
 
+static json_t *
+pack_nonzero(int64_t value)
+{
+	return value != 0 ? json_integer(value) : NULL;
+}
+
 json_t *
 log_wire_pack_position(const struct log_position *position)
 {
-	return json_pack("{s:I, s:I, s:I}", "ns", (json_int_t)position->ns,
+	return json_pack("{s:I, s:I, s:I, s:o*, s:o*, s:o*}",
+	    "ns", (json_int_t)position->ns,
 	    "inode", (json_int_t)position->inode,
-	    "offset", (json_int_t)position->offset);
+	    "offset", (json_int_t)position->offset,
+	    "second_inode", pack_nonzero(position->second_inode),
+	    "second_offset", pack_nonzero(position->second_offset),
+	    "journal_ns", pack_nonzero(position->journal_ns));
 }
 
 json_t *
@@ -103,9 +113,12 @@ log_wire_read_position(struct log_position *position, const json_t *object)
 {
 	struct log_position read = { json_get_integer(object, "ns"),
 		json_get_integer(object, "inode"),
-		json_get_integer(object, "offset") };
+		json_get_integer(object, "offset"),
+		json_get_integer(object, "second_inode"),
+		json_get_integer(object, "second_offset"),
+		json_get_integer(object, "journal_ns") };
 
-	if (read.ns <= 0 || read.offset < 0)
+	if (read.ns <= 0 || read.offset < 0 || read.second_offset < 0)
 		return false;
 	*position = read;
 	return true;

@@ -21,6 +21,8 @@
 struct log_position {
 	int64_t	ns;		/* UNIX time */
 	int64_t	inode, offset;	/* 0 unless the log is a file */
+	/* For an output that goes to a second file, or to the journal. */
+	int64_t	second_inode, second_offset, journal_ns;
 };
 
 /* A record without its model, and the facts from which the core names that. */

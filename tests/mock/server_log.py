@@ -11,15 +11,15 @@ ROUTINE = ("srv        update:  - cache state: 1 prompts, 0.014 MiB (limits: "
            "8192.000 MiB, 1024 tokens, 8120931 est)")
 
 
-def write(line: str) -> None:
-    os.write(2, f"{line}\n".encode())
+def write(line: str, output: int = 2) -> None:
+    os.write(output, f"{line}\n".encode())
 
 
 def write_access(request: Any, seconds: float) -> None:
     client = request.headers["X-Forwarded-For"] or request.client_address[0]
     write(f"[GIN] {time.strftime('%Y/%m/%d - %T')} | {request.status} | "
           f"{seconds * 1000:11.6f}ms | {client:>15} | {request.command:8} "
-          f'"{request.target}"')
+          f'"{request.target}"', output=1)
 
 
 def write_message(level: str, source: str, text: str, keys: str = "") -> None:

@@ -10,14 +10,18 @@
 void
 flow_show_log(struct ui *ui, json_t *response)
 {
+	const char *missing = json_get_text(response, "missing");
+	bool is_first = ui->flow.line_count == 0;
 	const json_t *line;
 	size_t i;
 
-	if (ui->flow.line_count == 0)
+	if (is_first)
 		flow_add(ui, ROLE_DIM, "", "# %s%s",
 		    json_get_text(response, "source"),
 		    json_get_integer(response, "hidden") > 0 ?
 		    "; :logs --polls also shows routine lines" : "");
+	if (is_first && missing[0] != '\0')
+		flow_add(ui, ROLE_DIM, "", "# incomplete: %s", missing);
 	json_array_foreach(json_object_get(response, "lines"), i, line)
 		if (json_is_string(line)) {
 			/* A split line fills at least half of each part. */

@@ -115,7 +115,7 @@ get_position_path(char path[PATH_MAX], const struct bypass *bypass,
 static void
 load_position(const struct bypass *bypass, struct log_watch *watch)
 {
-	char path[PATH_MAX], text[128];
+	char path[PATH_MAX], text[256];
 	json_t *object;
 
 	if (!get_position_path(path, bypass, watch) ||

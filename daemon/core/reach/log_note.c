@@ -36,17 +36,24 @@ void
 log_note_add(struct note_list *list, const struct log_note_input *input)
 {
 	const struct server_log *log = &input->entry->log;
+	bool lacks_errors = log->state == SERVER_LOG_FOLLOWED &&
+	    log->missing[0] != '\0';
 	struct server_note *note;
 
-	if (log->state < SERVER_LOG_UNREADABLE ||
+	if ((log->state < SERVER_LOG_UNREADABLE && !lacks_errors) ||
 	    input->status->state != DROVER_BACKEND_STATE_UP ||
 	    !may_have_direct_clients(input))
 		return;
 	note = note_add(list, "log", true);
-	NOTE_SAY(note, "drover cannot %s its log, so direct requests can fail "
-	    "unnoticed: %s", log->state == SERVER_LOG_UNREADABLE ? "read" :
-	    log->state == SERVER_LOG_FLOODED ? "read all of" : "understand",
-	    log->problem);
+	if (lacks_errors)
+		NOTE_SAY(note, "drover cannot read its errors, so direct "
+		    "requests can fail unnoticed: %s", log->missing);
+	else
+		NOTE_SAY(note, "drover cannot %s its log, so direct requests "
+		    "can fail unnoticed: %s",
+		    log->state == SERVER_LOG_UNREADABLE ? "read" :
+		    log->state == SERVER_LOG_FLOODED ? "read all of" :
+		    "understand", log->problem);
 	NOTE_ADVISE(note, "check the output of \"droverctl logs %s/%s\", or "
 	    "send all requests through the router; see drover-clients(7)",
 	    input->node, input->status->name);

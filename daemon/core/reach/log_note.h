@@ -16,7 +16,10 @@ struct log_note_input {
 	int64_t				 boot_ms;	/* CLOCK_BOOTTIME */
 };
 
-/* Add a note if the log is unusable and the server may have direct clients. */
+/*
+ * Add a note if the log is unusable or lacks the server's errors, and the
+ * server may have direct clients.
+ */
 void	log_note_add(struct note_list *list,
 	    const struct log_note_input *input);
 

@@ -23,11 +23,17 @@
 #define LOAD_MIN_MS	100
 
 static void
+copy_clause(char *text, size_t size, const char *clause)
+{
+	for (str_clip(text, size, clause); *text != '\0'; text++)
+		if ((unsigned char)*text < ' ')
+			*text = ' ';
+}
+
+static void
 set_state(struct log_watch *watch, enum server_log_state state,
     const char *problem)
 {
-	char *text = watch->log.problem;
-
 	watch->log.state = state;
 	if (state == SERVER_LOG_UNREADABLE ||
 	    state == SERVER_LOG_NOT_UNDERSTOOD)
@@ -35,10 +41,7 @@ set_state(struct log_watch *watch, enum server_log_state state,
 		    watch->understood_ms == 0;
 	if (state != SERVER_LOG_FOLLOWED)
 		watch->log.since_ns = 0;
-	for (str_clip(text, sizeof(watch->log.problem), problem); *text != '\0';
-	    text++)
-		if ((unsigned char)*text < ' ')
-			*text = ' ';
+	copy_clause(watch->log.problem, sizeof(watch->log.problem), problem);
 }
 
 static void
@@ -241,6 +244,10 @@ read_reports(struct log_watch *watch, const struct log_watch_input *input)
 			add_entry(watch, input, &entry);
 		else if (log_wire_read_status(&status, report))
 			add_status(watch, input, &status);
+		else if (json_object_get(report, "missing") != NULL)
+			copy_clause(watch->log.missing,
+			    sizeof(watch->log.missing),
+			    json_get_text(report, "missing"));
 		else {
 			str_clip(problem, sizeof(problem),
 			    json_get_text(report, "problem"));

@@ -23,6 +23,8 @@ struct server_log {
 	enum server_log_state	 state;
 	/* A clause that explains one of the last three states, or "". */
 	char			 problem[256];
+	/* Why the log lacks the server's standard error, or "". */
+	char			 missing[192];
 	/* The UNIX time since which the log has been followed, or 0. */
 	int64_t			 since_ns;
 	bool			 has_tokens;	/* it has shown token counts */

@@ -178,6 +178,7 @@ static bool
 open_unit_output(const struct examination *exam, struct log_source *source)
 {
 	char text[UNIT_BYTES], *path;
+	const char *line;
 	size_t offset = 0;
 
 	if (exam->evidence.properties == NULL || exam->owner.of_user)
@@ -189,7 +190,12 @@ open_unit_output(const struct examination *exam, struct log_source *source)
 		return false;
 	path = text + offset + 1;
 	path[strcspn(path, "\n")] = '\0';
-	return log_source_open(source, path) == 0;
+	if (log_source_open(source, path) != 0)
+		return false;
+	line = memrchr(text, '\n', offset);
+	if (str_has_prefix(line != NULL ? line + 1 : text, "StandardError="))
+		source->file_output = LOG_STDERR;
+	return true;
 }
 
 void
@@ -200,14 +206,27 @@ evidence_open_log(struct examination *exam, const struct config *config,
 	const struct log_backend backend = { .name = exam->backend->name,
 		.url = exam->backend->url, .logs = logs,
 		.state_directory = state };
+	struct server_evidence *evidence = &exam->evidence;
 	struct log_source source;
 
-	if (exam->evidence.description.text != NULL)
+	if (evidence->description.text != NULL)
 		return;
 	(void)place_open(state, "backends", logs);
-	if ((log_source_find(&source, config, &backend, problem) &&
-	    source.file != -1) || open_unit_output(exam, &source))
-		exam->evidence.log_file = source.file;
+	if (!log_source_find(&source, config, &backend, problem))
+		source.file = -1;
+	str_set(evidence->missing, sizeof(evidence->missing),
+	    source.missing[LOG_STDERR]);
+	if (source.file == -1) {
+		if (!open_unit_output(exam, &source))
+			return;
+		evidence->missing[0] = '\0';
+	}
+	evidence->log_file = source.file;
+	evidence->file_has_errors = source.file_output == LOG_STDERR;
+	if (source.second_name[0] != '\0' && source.second_file != -1) {
+		evidence->output_file = source.file;
+		evidence->log_file = source.second_file;
+	}
 }
 
 void
@@ -223,5 +242,7 @@ evidence_release(struct server_evidence *evidence)
 	free(evidence->start_log.text);
 	if (evidence->log_file != 0)
 		close(evidence->log_file);
+	if (evidence->output_file != 0)
+		close(evidence->output_file);
 	*evidence = (struct server_evidence){ 0 };
 }

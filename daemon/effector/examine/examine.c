@@ -320,6 +320,7 @@ run_analyst(struct examination *exam, int (*run)(void *exam, int output),
 	/* Without a monitor, the child examines the server's paths itself. */
 	task.files[1] = monitor > 0 ? exam->monitor : exam->user != NULL ?
 	    exam->user->process : -1;
+	task.files[2] = exam->evidence.output_file;
 	if (monitor >= 0)
 		error = server_user_run_fixed(choose_analyst(exam), &task,
 		    result, size);
@@ -374,6 +375,10 @@ analyze(struct examination *exam)
 	if (error != 0)
 		APPEND(clue_add(exam, DIAGNOSIS_UNKNOWN, CLUE_CONTEXT, 0)->text,
 		    "cannot run the checks: %s", strerror(-error));
+	else if (exam->evidence.missing[0] != '\0' &&
+	    !exam->symptoms.gpu.wants_setup && exam->clue_count < CLUES_MAX)
+		APPEND(clue_add(exam, DIAGNOSIS_UNKNOWN, CLUE_CONTEXT, 0)->text,
+		    "%s", exam->evidence.missing);
 }
 
 /* A server may work for a while under settings that harm it. */

@@ -144,7 +144,12 @@ struct server_evidence {
 	bool			 has_container_log;
 	/* The first output of the running server, from either owner. */
 	struct buf		 start_log;
-	int			 log_file;	/* a descriptor, or 0 */
+	/* Descriptors, or 0.  With two files, log_file has the errors. */
+	int			 log_file, output_file;
+	/* The standard error goes to log_file, and so is not in the journal. */
+	bool			 file_has_errors;
+	/* Why the standard error cannot be read, or "". */
+	char			 missing[LOG_MISSING_BYTES];
 	/* Only for notes: the unit's files, and the parsed settings. */
 	char			*unit_text;
 	json_t			*settings;

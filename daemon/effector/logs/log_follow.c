@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
+#include <stdio.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 #include <unistd.h>
@@ -157,27 +158,30 @@ follow(struct log_follower_input *input)
 	    .sa_handler = exit_if_abandoned, .sa_flags = SA_RESTART }, NULL);
 	error = server_user_run(NULL, &(struct server_task){
 	    .run = run_follower, .context = input,
-	    .files = { input->log, input->core } });
+	    .files = { input->core, input->parts[0].file,
+	    input->parts[1].file } });
 	(void)signal(SIGALRM, SIG_DFL);
 	(void)alarm(LOG_LIMIT_S);
 	close(input->core);
 	return error;
 }
 
+/* Follow a log whose last part is a journal or a container's. */
 static int
 follow_stream(const struct log_source *source, struct log_follower_input *input)
 {
-	int64_t since_s = input->position.ns / NS_PER_S;
+	struct log_part *part = &input->parts[input->part_count - 1];
+	int64_t since_s = log_follower_get_start_ns(input) / NS_PER_S;
 	int ends[2], error;
 	pid_t pid;
 
 	if (pipe2(ends, O_CLOEXEC) != 0)
 		return -errno;
-	pid = input->framing == LOG_FRAMING_JOURNAL ?
+	pid = part->framing == LOG_FRAMING_JOURNAL ?
 	    start_journal(source, since_s, ends[1]) :
 	    start_engine(&source->container, since_s, ends[1]);
 	close(ends[1]);
-	input->log = ends[0];
+	part->file = ends[0];
 	error = pid < 0 ? pid : follow(input);
 	close(ends[0]);
 	if (pid > 0) {
@@ -187,26 +191,57 @@ follow_stream(const struct log_source *source, struct log_follower_input *input)
 	return error;
 }
 
+static int
+report_missing(const struct log_source *source)
+{
+	json_t *report = json_pack("{s:s}", "missing",
+	    source->missing[LOG_STDERR]);
+	bool written = json_dumpf(report, stdout, JSON_COMPACT) == 0 &&
+	    putchar('\n') != EOF && fflush(stdout) == 0;
+
+	json_decref(report);
+	return written ? 0 : -EIO;
+}
+
+static void
+add_part(struct log_follower_input *input, const struct log_source *source)
+{
+	input->parts[input->part_count++] = (struct log_part){
+		choose_framing(source), source->file };
+}
+
 void
 log_follow(struct log_source *source, const json_t *request, char problem[512])
 {
-	struct log_follower_input input = { .framing = choose_framing(source),
-		.log = source->file,
+	struct log_follower_input input = {
 		.is_ollama = json_get_flag(request, "ollama"),
 		.source = (int64_t)(hash_string(hash_string(source->user,
 		    source->name), source->container.id) >> 1 | 1) };
+	struct log_source second, *last = source;
 	int error = -EINVAL;
 
+	/* Ollama logs its requests to one output, llama-server to the other. */
+	str_set(problem, 512,
+	    source->missing[input.is_ollama ? LOG_STDOUT : LOG_STDERR]);
+	if (problem[0] != '\0')
+		return;
+	add_part(&input, source);
+	if (log_source_get_second(source, &second)) {
+		add_part(&input, &second);
+		last = &second;
+	}
 	if (log_wire_read_position(&input.position,
 	    json_object_get(request, "follow")))
-		error = input.framing == LOG_FRAMING_FILE ? follow(&input) :
-		    follow_stream(source, &input);
-	problem[0] = '\0';
+		error = report_missing(source);
+	if (error == 0)
+		error = last->file != -1 ? follow(&input) :
+		    follow_stream(last, &input);
 	if (error != 0)
 		str_fmt(problem, 512, "cannot follow the log of %s%s: %s",
-		    CLIP(source->name, 128),
-		    input.framing == LOG_FRAMING_JOURNAL ? " with journalctl" :
-		    "", error == -EPIPE ? "its output has ended" :
+		    CLIP(last->name, 128),
+		    choose_framing(last) == LOG_FRAMING_JOURNAL ?
+		    " with journalctl" : "",
+		    error == -EPIPE ? "its output has ended" :
 		    error == -ENOTSUP ? "its logging driver cannot be read" :
 		    strerror(-error));
 }

@@ -15,12 +15,25 @@ void	log_follow(struct log_source *source, const json_t *request,
 /* log_follower.c, which runs only without root. */
 
 struct log_follower_input {
-	enum log_framing	framing;
-	int			log, core;	/* descriptors */
+	/* Only a file can have a second part, which is a file or a journal. */
+	struct log_part {
+		enum log_framing	framing;
+		int			file;
+	}			parts[LOG_OUTPUTS];
+	size_t			part_count;
+	int			core;		/* a descriptor */
 	bool			is_ollama;
 	struct log_position	position;
 	int64_t			source;
 };
+
+/* Return the time after which the lines of a journal or an engine are new. */
+static inline int64_t
+log_follower_get_start_ns(const struct log_follower_input *input)
+{
+	return input->part_count > 1 && input->position.journal_ns > 0 ?
+	    input->position.journal_ns : input->position.ns;
+}
 
 /* Returns 0, -EPIPE if the log has ended, or another negative errno. */
 int	log_follower_run(const struct log_follower_input *input);

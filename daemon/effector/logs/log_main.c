@@ -48,10 +48,12 @@ find(struct log_source *source, const struct config *config,
 		.state_directory = state };
 
 	if (*backend.name == '\0')
-		return log_source_own(source, problem);
+		return log_source_own(source, problem) &&
+		    log_access_check(source, problem);
 	(void)place_open(state, "backends", logs);
 	return config != NULL &&
-	    log_source_find(source, config, &backend, problem);
+	    log_source_find(source, config, &backend, problem) &&
+	    log_access_check(source, problem);
 }
 
 static size_t
@@ -93,6 +95,22 @@ read_log(struct log_tail *tail, const struct log_source *source,
 	return done;
 }
 
+static json_t *
+pack_log(const struct log_tail *tail, const struct log_source *source)
+{
+	const char *missing = source->missing[
+	    source->missing[LOG_STDERR][0] != '\0' ? LOG_STDERR : LOG_STDOUT];
+	char names[3 * sizeof(source->name)], valid[3 * sizeof(names)];
+
+	str_setf(names, sizeof(names), "%s%s%s", source->name,
+	    source->second_name[0] != '\0' ? " and " : "", source->second_name);
+	text_valid(valid, sizeof(valid), names);
+	return json_pack("{s:s, s:O, s:s, s:I, s:s*}", "source", valid,
+	    "lines", tail->lines, "cursor", tail->cursor,
+	    "hidden", (json_int_t)tail->hidden,
+	    "missing", missing[0] != '\0' ? missing : NULL);
+}
+
 /* Record the state of a server.  Returns NULL if the request is invalid. */
 static json_t *
 observe(const struct config *config, const char *state, const json_t *request)
@@ -131,7 +149,7 @@ log_main(int argc, char **argv)
 	struct log_tail tail = { .lines = NULL };
 	struct log_source source;
 	char problem[512] = "the configuration cannot be read, or has changed";
-	char name[3 * sizeof(source.name)];
+	char valid[3 * sizeof(problem)];
 	const struct config *config = NULL;
 	struct log_config part;
 	json_t *request, *response = NULL;
@@ -174,16 +192,13 @@ log_main(int argc, char **argv)
 	} else if (find(&source, config, request, argv[LOG_STATE], problem) &&
 	    read_log(&tail, &source, get_backend(config, argv[LOG_STATE],
 	    request), argv[LOG_STATE], request, problem)) {
-		text_valid(name, sizeof(name), source.name);
-		response = json_pack("{s:s, s:O, s:s, s:I}", "source", name,
-		    "lines", tail.lines, "cursor", tail.cursor,
-		    "hidden", (json_int_t)tail.hidden);
+		response = pack_log(&tail, &source);
 	}
 	json_decref(part.texts);
 	json_decref(tail.lines);
 	if (response == NULL) {
-		text_valid(name, sizeof(name), problem);
-		response = json_pack("{s:s}", "problem", name);
+		text_valid(valid, sizeof(valid), problem);
+		response = json_pack("{s:s}", "problem", valid);
 	}
 	written = json_dumpf(response, stdout,
 	    JSON_COMPACT | JSON_ENSURE_ASCII) == 0 && fflush(stdout) == 0;

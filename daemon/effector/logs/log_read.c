@@ -12,6 +12,14 @@
 #include "lib/str.h"
 #include "lib/util.h"
 
+/* The two parts of a log.  Their cursors are joined by a comma. */
+struct log_pair {
+	struct log_source	sources[2];
+	struct log_tail		tails[2];
+	char			after[2][LOG_CURSOR_BYTES];
+	size_t			limit;
+};
+
 /*
  * --user-unit= covers only the calling user's units, so use the equivalent
  * matches for another user.
@@ -160,8 +168,8 @@ log_tail_accept(struct log_tail *tail, const json_t *reply)
 	return true;
 }
 
-bool
-log_tail_read(struct log_tail *tail, const struct log_source *source,
+static bool
+read_single(struct log_tail *tail, const struct log_source *source,
     size_t limit, const char *after, char problem[512])
 {
 	struct log_input input = { .file = source->file, .limit = limit,
@@ -171,12 +179,6 @@ log_tail_read(struct log_tail *tail, const struct log_source *source,
 	json_t *reply;
 	bool done;
 
-	tail->lines = NULL;
-	if (strlen(after) >= LOG_CURSOR_BYTES) {
-		str_fmt(problem, 512, "invalid cursor: expected at most %d "
-		    "bytes", LOG_CURSOR_BYTES - 1);
-		return false;
-	}
 	str_fmt(problem, 512, "cannot parse the log of %s",
 	    CLIP(source->name, 400));
 	if (source->container.id[0] != '\0')
@@ -191,4 +193,100 @@ log_tail_read(struct log_tail *tail, const struct log_source *source,
 	done = failure[0] == '\0' && log_tail_accept(tail, reply);
 	json_decref(reply);
 	return done;
+}
+
+static json_t *
+merge_pair(const void *context)
+{
+	const struct log_pair *pair = context;
+
+	return log_merge_lines(pair->tails[0].lines, pair->tails[1].lines,
+	    pair->limit);
+}
+
+/* When following the log, the parts share the limit, so no line is dropped. */
+static bool
+read_parts(struct log_pair *pair, char problem[512])
+{
+	bool is_following = pair->after[0][0] != '\0';
+	size_t limit = is_following ? (pair->limit + 1) / 2 : pair->limit;
+
+	for (size_t i = 0; i < ARRAY_SIZE(pair->tails); i++) {
+		json_decref(pair->tails[i].lines);
+		pair->tails[i].lines = NULL;
+		pair->tails[i].hidden = 0;
+		str_set(pair->tails[i].cursor, LOG_CURSOR_BYTES,
+		    pair->after[i]);
+		if (limit > 0 && !read_single(&pair->tails[i],
+		    &pair->sources[i], limit, pair->after[i], problem))
+			return false;
+		if (is_following)
+			limit = pair->limit - MIN(pair->limit,
+			    json_array_size(pair->tails[i].lines));
+	}
+	return true;
+}
+
+static size_t
+count_bytes(const json_t *lines)
+{
+	size_t bytes = 0;
+
+	for (size_t i = 0; i < json_array_size(lines); i++)
+		bytes += json_string_length(json_array_get(lines, i));
+	return bytes;
+}
+
+static bool
+join_parts(struct log_tail *tail, const struct log_pair *pair)
+{
+	const struct log_tail *parts = pair->tails;
+	json_t *reply = json_pack("{s:o, s:o, s:I}",
+	    "lines", parser_run_json(NULL, merge_pair, pair, -1),
+	    "cursor", json_sprintf("%s,%s", parts[0].cursor, parts[1].cursor),
+	    "hidden", (json_int_t)(parts[0].hidden + parts[1].hidden));
+	bool done = log_tail_accept(tail, reply);
+
+	json_decref(reply);
+	return done;
+}
+
+static bool
+read_pair(struct log_tail *tail, struct log_pair *pair, const char *after,
+    char problem[512])
+{
+	size_t length = strcspn(after, ",");
+	bool done;
+
+	str_setf(pair->after[0], LOG_CURSOR_BYTES, "%.*s", (int)length, after);
+	str_set(pair->after[1], LOG_CURSOR_BYTES,
+	    after + length + (after[length] != '\0'));
+	pair->tails[0] = pair->tails[1] = *tail;
+	/* Together, the parts must fit in one response. */
+	while ((done = read_parts(pair, problem) && join_parts(tail, pair)) &&
+	    pair->limit > 1 && count_bytes(tail->lines) > LOG_BYTES_MAX) {
+		json_decref(tail->lines);
+		tail->lines = NULL;
+		pair->limit /= 2;
+	}
+	json_decref(pair->tails[0].lines);
+	json_decref(pair->tails[1].lines);
+	return done;
+}
+
+bool
+log_tail_read(struct log_tail *tail, const struct log_source *source,
+    size_t limit, const char *after, char problem[512])
+{
+	struct log_pair pair = { .sources[0] = *source, .limit = limit };
+
+	tail->lines = NULL;
+	if (strlen(after) >= LOG_CURSOR_BYTES) {
+		str_fmt(problem, 512, "invalid cursor: expected at most %d "
+		    "bytes", LOG_CURSOR_BYTES - 1);
+		return false;
+	}
+	if (log_source_get_second(source, &pair.sources[1]))
+		return read_pair(tail, &pair, after, problem);
+	return read_single(tail, source, limit, after, problem);
 }

@@ -8,11 +8,13 @@
  * response to get only newer lines.  The response is one object, followed by
  * the end of the connection.  It has "source", "lines" and "cursor", or only
  * "problem" with an error message.  If the request has "hides_polls": true,
- * successful status requests are omitted, and "hidden" is their number.
+ * successful status requests are omitted, and "hidden" is their number.  If one
+ * of the server's outputs cannot be read, "missing" says why.
  *
  * With "follow": position and the flag "ollama" instead of "after", the
- * connection stays open.  The reports of serverlog/log_wire.h then precede a
- * final "problem".
+ * connection stays open.  The first line has "missing", which is "" unless the
+ * server's standard error cannot be read.  The reports of serverlog/log_wire.h
+ * then precede a final "problem".
  *
  * The request {"backend": name, "url": address, "inspect": true} queries the
  * backend's unit or container instead; see owner.h.  The response has one of:
@@ -55,6 +57,7 @@
 #define LOG_SOCKET		"logs.sock"
 #define LOG_REQUEST_BYTES	8192
 #define LOG_CURSOR_BYTES	512
+#define LOG_MISSING_BYTES	192
 #define LOG_LINES_MAX		1000	/* per response */
 #define LOG_BYTES_MAX		262144	/* log bytes per response */
 #define LOG_LINE_BYTES		4096	/* longer lines are truncated */

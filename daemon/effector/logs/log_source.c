@@ -12,6 +12,7 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
+#include <sys/sysmacros.h>
 #include <unistd.h>
 
 #include "backend/store_protocol.h"
@@ -28,6 +29,12 @@ struct open_request {
 	const char	*path;
 	int		 flags;
 	int		 socket;
+};
+
+/* The destination of a process's standard output or standard error. */
+struct destination {
+	struct stat		status;	/* zero if it is not known */
+	struct log_source	log;	/* has a file if that can be read */
 };
 
 /* Keep a descriptor if it is of a regular file.  Returns 0 or an errno. */
@@ -138,37 +145,54 @@ log_source_open(struct log_source *source, const char *path)
 	return keep_file(source, open_named(path), path);
 }
 
-/*
- * Open the file that a process writes to through fd.  Having a descriptor does
- * not prove the right to read, since anyone can open any file with O_PATH.
- */
 static bool
-open_output(struct log_source *source, const struct server_user *user, int fd)
+is_same_file(const struct stat *one, const struct stat *other)
 {
-	char path[64], shown[sizeof(source->name)];
-	struct stat link, status;
-	bool taken = false;
+	return one->st_dev == other->st_dev && one->st_ino == other->st_ino;
+}
+
+/*
+ * Find what a process writes to through fd, and open it if it is a regular file
+ * other than "known", which may be NULL.  Having a descriptor does not prove
+ * the right to read, since anyone can open any file with O_PATH.
+ */
+static void
+open_output(struct destination *output, const struct server_user *user, int fd,
+    const struct stat *known)
+{
+	char path[64], shown[sizeof(output->log.name)];
+	struct stat link;
 	ssize_t length;
 	int held;
 
+	*output = (struct destination){ .log.file = -1 };
 	str_setf(path, sizeof(path), "/proc/%d/fd/%d", user->server, fd);
 	length = readlink(path, shown, sizeof(shown) - 1);
 	/* The link's mode reflects the descriptor's access mode. */
 	if (length <= 0 || lstat(path, &link) != 0 ||
 	    (link.st_mode & S_IWUSR) == 0)
-		return false;
+		return;
 	shown[length] = '\0';
 	held = open(path, O_PATH | O_CLOEXEC);
 	if (held == -1)
-		return false;
-	if (fstat(held, &status) == 0 && S_ISREG(status.st_mode)) {
+		return;
+	if (fstat(held, &output->status) == 0 &&
+	    S_ISREG(output->status.st_mode) &&
+	    (known == NULL || !is_same_file(&output->status, known))) {
 		str_setf(path, sizeof(path), "/proc/self/fd/%d", held);
-		taken = keep_file(source, open_as_user(user, path, 0, held),
-		    shown) == 0;
-		source->closed = !taken;
+		(void)keep_file(&output->log, open_as_user(user, path, 0, held),
+		    shown);
 	}
 	close(held);
-	return taken;
+}
+
+static void
+open_outputs(struct destination outputs[LOG_OUTPUTS],
+    const struct server_user *user)
+{
+	open_output(&outputs[LOG_STDOUT], user, STDOUT_FILENO, NULL);
+	open_output(&outputs[LOG_STDERR], user, STDERR_FILENO,
+	    &outputs[LOG_STDOUT].status);
 }
 
 bool
@@ -209,13 +233,94 @@ find_unit(struct log_source *source, int pid)
 	return false;
 }
 
-static bool
-find_process_log(struct log_source *source, const struct server_user *user)
+void
+log_source_set_missing(struct log_source *source, enum log_output output,
+    const char *place, const char *remedy)
 {
-	/* Output that goes to a file is not in the journal. */
-	return open_output(source, user, STDOUT_FILENO) ||
-	    open_output(source, user, STDERR_FILENO) ||
-	    (!source->closed && find_unit(source, user->server));
+	str_fmt(source->missing[output], LOG_MISSING_BYTES,
+	    "its standard %s goes to %s; %s",
+	    output == LOG_STDOUT ? "output" : "error", CLIP(place, 64),
+	    CLIP(remedy, 96));
+}
+
+static void
+explain_missing(struct log_source *source, enum log_output output,
+    const struct stat *status)
+{
+	mode_t mode = status->st_mode;
+
+	if (S_ISREG(mode))
+		log_source_set_missing(source, output, "a file that the "
+		    "server's user cannot read", "let that user read the file");
+	else if (mode != 0)
+		log_source_set_missing(source, output, S_ISFIFO(mode) ?
+		    "a pipe" : S_ISSOCK(mode) ? "a socket" :
+		    status->st_rdev == makedev(1, 3) ? "/dev/null" :
+		    "a terminal", "send it to a file or the journal");
+}
+
+/*
+ * A pipe may lead to the journal, as through tee.  The log shows whether it
+ * does only if the pipe carries the standard output, which has the requests.
+ */
+static bool
+may_reach_journal(const struct destination outputs[LOG_OUTPUTS],
+    enum log_output output)
+{
+	mode_t mode = outputs[output].status.st_mode;
+
+	return S_ISSOCK(mode) ||
+	    (S_ISFIFO(mode) && S_ISFIFO(outputs[LOG_STDOUT].status.st_mode));
+}
+
+static void
+add_second(struct log_source *source, const struct log_source *second)
+{
+	str_set(source->second_name, sizeof(source->second_name), second->name);
+	source->second_file = second->file;
+	source->of_user = second->of_user;
+	source->user = second->user;
+}
+
+bool
+log_source_get_second(const struct log_source *source,
+    struct log_source *second)
+{
+	*second = (struct log_source){ .file = source->second_file,
+		.of_user = source->of_user, .user = source->user };
+	str_set(second->name, sizeof(second->name), source->second_name);
+	return second->name[0] != '\0';
+}
+
+/* Make one source of a process's outputs.  Returns false if it has no log. */
+static bool
+join_outputs(struct log_source *source,
+    const struct destination outputs[LOG_OUTPUTS], pid_t server)
+{
+	enum log_output first = outputs[LOG_STDOUT].log.file != -1 ?
+	    LOG_STDOUT : LOG_STDERR;
+	enum log_output other = first == LOG_STDOUT ? LOG_STDERR : LOG_STDOUT;
+	struct log_source unit = { .file = -1 };
+	bool has_unit = find_unit(&unit, server);
+
+	if (outputs[first].log.file == -1) {
+		*source = unit;
+		for (int i = 0; i < LOG_OUTPUTS; i++)
+			if (!has_unit || !may_reach_journal(outputs, i))
+				explain_missing(source, i, &outputs[i].status);
+		return has_unit;
+	}
+	*source = outputs[first].log;
+	if (is_same_file(&outputs[first].status, &outputs[other].status))
+		return true;
+	source->file_output = first;
+	if (outputs[other].log.file != -1)
+		add_second(source, &outputs[other].log);
+	else if (has_unit && may_reach_journal(outputs, other))
+		add_second(source, &unit);
+	else
+		explain_missing(source, other, &outputs[other].status);
+	return true;
 }
 
 const struct config_backend_entry *
@@ -241,26 +346,92 @@ open_own_log(struct log_source *source, const struct log_backend *backend)
 	    shown) == 0;
 }
 
+/* Open the outputs of a server, if its user can be verified. */
+static bool
+open_server_outputs(struct destination outputs[LOG_OUTPUTS], const char *state,
+    const struct config_backend_entry *entry, pid_t server)
+{
+	struct server_user user;
+	bool found = server_user_find(&user, state, entry, server) == 0 &&
+	    user.server == server;
+
+	if (found)
+		open_outputs(outputs, &user);
+	server_user_free(&user);
+	return found;
+}
+
 /*
  * Use the log of the process that holds the port, if that is a model server.
  * "owned" is the server that the backend's owner runs, or 0.
  */
 static bool
 find_holder_log(struct log_source *source, const char *state,
-    const struct config_backend_entry *entry, pid_t owned)
+    const struct config_backend_entry *entry, pid_t owned, char problem[512])
 {
 	struct occupant occupant = occupant_find(entry);
+	struct destination outputs[LOG_OUTPUTS];
 	pid_t pid = occupant.holder;
-	struct server_user user;
-	bool found;
+	const char *reason;
 
-	if (pid <= 1 || holder_is_proxy(pid) ||
-	    (pid != owned && !owner_verify_occupant(state, entry, &occupant)))
-		return false;
-	found = server_user_find(&user, state, entry, pid) == 0 &&
-	    user.server == pid && find_process_log(source, &user);
-	server_user_free(&user);
-	return found;
+	/* Only root can see the descriptors of another user's process. */
+	if (pid == 0 && occupant.port != 0 && geteuid() != 0)
+		return log_access_find(source, occupant.server, problem);
+	if (pid > 1 && !holder_is_proxy(pid) &&
+	    (pid == owned || owner_verify_occupant(state, entry, &occupant)) &&
+	    open_server_outputs(outputs, state, entry, pid) &&
+	    join_outputs(source, outputs, pid))
+		return true;
+	reason = source->missing[LOG_STDOUT];
+	str_fmt(problem, 512, "cannot find the log of %s: %s%sset its "
+	    "container, unit or log in the configuration",
+	    CLIP(entry->name, 64), CLIP(reason, LOG_MISSING_BYTES),
+	    reason[0] != '\0' ? ", or " : "");
+	return false;
+}
+
+/* Let a configured file stand for the output that goes to it, if one does. */
+static bool
+place_file(struct destination outputs[LOG_OUTPUTS],
+    const struct log_source *source)
+{
+	struct stat status;
+
+	for (int i = 0; i < LOG_OUTPUTS; i++) {
+		if (fstat(source->file, &status) != 0 ||
+		    !is_same_file(&status, &outputs[i].status))
+			continue;
+		if (outputs[i].log.file != -1)
+			close(outputs[i].log.file);
+		outputs[i].log = *source;
+		return true;
+	}
+	return false;
+}
+
+/* A configured file or unit may lack one of the running server's outputs. */
+static void
+complete_source(struct log_source *source, const char *state,
+    const struct config_backend_entry *entry)
+{
+	pid_t server = occupant_find(entry).server;
+	struct destination outputs[LOG_OUTPUTS];
+	struct log_source joined;
+
+	if (server == 0 || !open_server_outputs(outputs, state, entry, server))
+		return;
+	if (source->file != -1 && !place_file(outputs, source)) {
+		for (int i = 0; i < LOG_OUTPUTS; i++)
+			if (outputs[i].log.file != -1)
+				close(outputs[i].log.file);
+		return;
+	}
+	if (!join_outputs(&joined, outputs, server))
+		return;
+	if (joined.file != -1)
+		*source = joined;
+	else
+		memcpy(source->missing, joined.missing, sizeof(joined.missing));
 }
 
 static bool
@@ -303,13 +474,21 @@ log_source_find(struct log_source *source, const struct config *config,
 		str_fmt(problem, 512, "%s: %s", CLIP(entry->log, 400),
 		    error == -EINVAL || error == -ELOOP ?
 		    "not a regular file" : strerror(-error));
+		if (error == 0)
+			complete_source(source, backend->state_directory,
+			    entry);
 		return error == 0;
 	}
 	if (entry->command[0] != '\0' && open_own_log(source, backend))
 		return true;
 	if (entry->unit[0] != '\0' || entry->container[0] != '\0') {
 		search.owner = owner_configured(entry);
-		return find_owner_log(source, &search.owner, problem);
+		if (!find_owner_log(source, &search.owner, problem))
+			return false;
+		if (search.owner.kind == DROVER_REPAIR_UNIT)
+			complete_source(source, backend->state_directory,
+			    entry);
+		return true;
 	}
 	/* A unit's running server may write to a file instead. */
 	if (owner_open_directory(backend->state_directory, directory) == 0 &&
@@ -318,27 +497,24 @@ log_source_find(struct log_source *source, const struct config *config,
 	    owner_find(&search, backend->state_directory, entry) &&
 	    (search.server == 0 || search.owner.kind != DROVER_REPAIR_UNIT))
 		return find_owner_log(source, &search.owner, problem);
-	str_fmt(problem, 512, "cannot find the log of %s: set its "
-	    "container, unit or log in the configuration",
-	    CLIP(backend->name, 64));
 	return find_holder_log(source, backend->state_directory, entry,
-	    search.server);
+	    search.server, problem);
 }
 
 bool
 log_source_own(struct log_source *source, char problem[512])
 {
+	struct destination output = { .log.file = -1 };
 	struct server_user user;
 	struct stat status;
-	bool is_file;
 
-	*source = (struct log_source){ .file = -1 };
 	str_fmt(problem, 512, "droverd logs to its standard error, which is "
 	    "neither a file nor the journal");
-	is_file = server_user_of_process(&user, getpid()) == 0 &&
-	    open_output(source, &user, STDERR_FILENO);
+	if (server_user_of_process(&user, getpid()) == 0)
+		open_output(&output, &user, STDERR_FILENO, NULL);
 	server_user_free(&user);
-	if (is_file)
+	*source = output.log;
+	if (source->file != -1)
 		return true;
 	return getenv("JOURNAL_STREAM") != NULL &&
 	    fstat(STDERR_FILENO, &status) == 0 && S_ISSOCK(status.st_mode) &&

@@ -28,6 +28,22 @@
 #define ROTATION_S	60
 /* An engine's last lines can include some that are newer than the request. */
 #define BACKLOG_LINES	(LOG_SEARCH_LINES - LOG_SEARCH_LINES / 20)
+/* The time in which journalctl starts to deliver old lines. */
+#define JOURNAL_START_MS 1000
+
+/* Reads one part of the log. */
+struct part_reader {
+	int			 file;
+	struct log_splitter	 splitter;
+	/* The bytes from "start" to "end" have yet to reach the splitter. */
+	char			 bytes[16384];
+	size_t			 start, end;
+	bool			 is_drained;	/* in this round */
+	/* A file's name, and the bytes that were last taken from it. */
+	char			 name[PATH_MAX], last[64];
+	size_t			 last_bytes;
+	struct timespec		 changed, written;
+};
 
 struct log_follower {
 	const struct log_follower_input	*input;
@@ -35,12 +51,9 @@ struct log_follower {
 	int64_t			 budget;	/* bytes left in this round */
 	/* These times are in CLOCK_MONOTONIC. */
 	int64_t			 read_ms, lagging_ms, status_ms;
-	/* A file's name, and the bytes that were last read from it. */
-	char			 name[PATH_MAX], last[64];
-	size_t			 last_bytes;
-	struct timespec		 changed;
+	int64_t			 round_ns;	/* UNIX time */
 	bool			 is_rotated;
-	struct log_splitter	 splitter;
+	struct part_reader	 readers[LOG_OUTPUTS];
 	struct log_tracker	 tracker;
 };
 
@@ -93,94 +106,206 @@ read_name(int file, char name[PATH_MAX])
 	name[MAX(length, 0)] = '\0';
 }
 
+static bool
+is_file(const struct part_reader *reader)
+{
+	return reader->splitter.framing == LOG_FRAMING_FILE;
+}
+
 /* An unknown file is read from its start only if all its lines are new. */
 static int
-seek_file(struct log_follower *follower)
+seek_file(struct part_reader *reader)
 {
-	struct log_position *position = &follower->splitter.position;
+	struct log_position *position = &reader->splitter.position;
 	int64_t since_ns = position->ns -
 	    (position->inode != 0 ? ROTATION_S * NS_PER_S : 0);
-	int file = follower->input->log;
 	struct statx birth;
 	struct stat status;
 
-	if (fstat(file, &status) != 0)
+	if (fstat(reader->file, &status) != 0)
 		return -errno;
 	if (position->inode != (int64_t)status.st_ino)
-		position->offset = statx(file, "", AT_EMPTY_PATH, STATX_BTIME,
-		    &birth) == 0 && (birth.stx_mask & STATX_BTIME) != 0 &&
+		position->offset = statx(reader->file, "", AT_EMPTY_PATH,
+		    STATX_BTIME, &birth) == 0 &&
+		    (birth.stx_mask & STATX_BTIME) != 0 &&
 		    birth.stx_btime.tv_sec > since_ns / NS_PER_S ? 0 :
 		    status.st_size;
 	position->inode = (int64_t)status.st_ino;
-	read_name(file, follower->name);
+	read_name(reader->file, reader->name);
 	return 0;
 }
 
 /* Notice a rotation.  Returns true if the file has unread bytes. */
 static bool
-check_file(struct log_follower *follower)
+check_file(struct log_follower *follower, struct part_reader *reader)
 {
-	struct log_position *position = &follower->splitter.position;
-	char name[PATH_MAX], last[sizeof(follower->last)];
-	ssize_t length = (ssize_t)follower->last_bytes;
-	int file = follower->input->log;
+	struct log_position *position = &reader->splitter.position;
+	char name[PATH_MAX], last[sizeof(reader->last)];
+	ssize_t length = (ssize_t)reader->last_bytes;
+	int file = reader->file;
 	struct stat status;
 	off_t start;
 
+	/* The file may have been truncated since these bytes were read. */
+	reader->start = reader->end = 0;
 	if (fstat(file, &status) != 0 || (status.st_size == position->offset &&
-	    status.st_ctim.tv_sec == follower->changed.tv_sec &&
-	    status.st_ctim.tv_nsec == follower->changed.tv_nsec))
+	    status.st_ctim.tv_sec == reader->changed.tv_sec &&
+	    status.st_ctim.tv_nsec == reader->changed.tv_nsec))
 		return false;
-	follower->changed = status.st_ctim;
+	reader->changed = status.st_ctim;
 	read_name(file, name);
-	follower->is_rotated = strcmp(name, follower->name) != 0;
+	follower->is_rotated |= strcmp(name, reader->name) != 0;
 	/* A truncated file may already have grown back. */
 	if (status.st_size < position->offset ||
 	    pread(file, last, (size_t)length, position->offset - length) !=
-	    length || memcmp(last, follower->last, (size_t)length) != 0) {
+	    length || memcmp(last, reader->last, (size_t)length) != 0) {
 		position->offset = 0;
-		follower->splitter.length = follower->last_bytes = 0;
+		reader->splitter.length = reader->last_bytes = 0;
 	}
 	/* A writer that does not append leaves a hole after a truncation. */
 	if (position->offset == 0 && (start = lseek(file, 0, SEEK_DATA)) > 0)
 		position->offset = start;
-	position->ns = clock_ns(CLOCK_REALTIME);
+	position->ns = follower->round_ns;
 	return true;
 }
 
-/* Returns 0 or a negative errno. */
+static void
+start_round(struct log_follower *follower, struct part_reader *reader)
+{
+	reader->is_drained = is_file(reader) && !check_file(follower, reader);
+}
+
+/* Stop at the end of a line, so that the time of the next one is not cut. */
+static ssize_t
+read_file(struct part_reader *reader)
+{
+	ssize_t length = pread(reader->file, reader->bytes,
+	    sizeof(reader->bytes), reader->splitter.position.offset);
+	struct stat status;
+	const char *end;
+
+	if (length <= 0)
+		return length;
+	if (fstat(reader->file, &status) == 0)
+		reader->written = status.st_mtim;
+	end = memrchr(reader->bytes, '\n', (size_t)length);
+	return end != NULL ? end + 1 - reader->bytes : length;
+}
+
+/* Refill an empty buffer.  Returns 0 or a negative errno. */
+static int
+fill_buffer(struct part_reader *reader)
+{
+	ssize_t length;
+
+	if (reader->start < reader->end || reader->is_drained)
+		return 0;
+	length = is_file(reader) ? read_file(reader) :
+	    read(reader->file, reader->bytes, sizeof(reader->bytes));
+	reader->start = 0;
+	reader->end = (size_t)MAX(length, 0);
+	reader->is_drained = length <= 0;
+	if (length < 0)
+		return errno == EAGAIN || errno == EINTR ? 0 : -errno;
+	return length == 0 && !is_file(reader) ? -EPIPE : 0;
+}
+
+static int64_t
+rank_next_line(const struct part_reader *reader)
+{
+	return log_merge_rank(reader->bytes + reader->start,
+	    reader->end - reader->start,
+	    is_file(reader) ? &reader->written : NULL);
+}
+
+/* Pass the buffer to the splitter, or only its first line. */
+static void
+split_buffer(struct log_follower *follower, struct part_reader *reader,
+    bool one_line)
+{
+	const char *bytes = reader->bytes + reader->start;
+	size_t length = reader->end - reader->start;
+	const char *end = one_line ? memchr(bytes, '\n', length) : NULL;
+	uint64_t line = follower->tracker.now.line;
+
+	if (end != NULL)
+		length = (size_t)(end + 1 - bytes);
+	log_splitter_add(&reader->splitter, bytes, length);
+	reader->start += length;
+	follower->budget -= (int64_t)length + LINE_BYTES *
+	    (int64_t)(follower->tracker.now.line - line);
+	reader->last_bytes = MIN(length, sizeof(reader->last));
+	memcpy(reader->last, bytes + length - reader->last_bytes,
+	    reader->last_bytes);
+	follower->read_ms = clock_ms(CLOCK_MONOTONIC);
+}
+
+/*
+ * The first part usually has the access lines.  It is read first, so that the
+ * errors which precede such a line are at hand.  Returns 0 or a negative errno.
+ */
 static int
 read_round(struct log_follower *follower)
 {
-	const struct log_follower_input *input = follower->input;
-	struct log_splitter *splitter = &follower->splitter;
-	bool is_file = input->framing == LOG_FRAMING_FILE;
-	char bytes[16384];
-	uint64_t line;
-	ssize_t length;
+	struct part_reader *first = follower->readers, *second = first + 1;
+	size_t count = follower->input->part_count;
+	bool has_first, has_second;
+	int error;
 
 	follower->budget = ROUND_BYTES;
-	if (is_file && !check_file(follower))
-		return 0;
+	follower->round_ns = clock_ns(CLOCK_REALTIME);
+	for (size_t i = 0; i < count; i++)
+		start_round(follower, &follower->readers[i]);
 	while (follower->budget > 0) {
-		length = is_file ? pread(input->log, bytes, sizeof(bytes),
-		    splitter->position.offset) :
-		    read(input->log, bytes, sizeof(bytes));
-		if (length == 0)
-			return is_file ? 0 : -EPIPE;
-		if (length < 0)
-			return errno == EAGAIN || errno == EINTR ? 0 : -errno;
-		line = follower->tracker.now.line;
-		log_splitter_add(splitter, bytes, (size_t)length);
-		follower->budget -= length + LINE_BYTES *
-		    (int64_t)(follower->tracker.now.line - line);
-		follower->last_bytes = MIN((size_t)length,
-		    sizeof(follower->last));
-		memcpy(follower->last, bytes + length - follower->last_bytes,
-		    follower->last_bytes);
-		follower->read_ms = clock_ms(CLOCK_MONOTONIC);
+		if (first->start == first->end && !first->is_drained &&
+		    second->is_drained)
+			start_round(follower, second);
+		if ((error = fill_buffer(first)) != 0 ||
+		    (count > 1 && (error = fill_buffer(second)) != 0))
+			return error;
+		has_first = first->start < first->end;
+		has_second = second->start < second->end;
+		if (!has_first && !has_second)
+			break;
+		split_buffer(follower, !has_second || (has_first &&
+		    rank_next_line(first) < rank_next_line(second)) ? first :
+		    second, has_first && has_second);
 	}
 	return 0;
+}
+
+/* Return the offset of the first line that has not been passed on. */
+static int64_t
+get_line_offset(const struct log_splitter *splitter)
+{
+	return splitter->position.offset - (int64_t)splitter->length;
+}
+
+/* The lines of both parts get the time of their reading, as a file's do. */
+static struct log_position
+join_positions(const struct log_follower *follower)
+{
+	const struct log_splitter *first = &follower->readers[0].splitter;
+	const struct log_splitter *second = &follower->readers[1].splitter;
+	struct log_position position = { .ns = follower->round_ns,
+		.inode = first->position.inode,
+		.offset = get_line_offset(first) };
+
+	if (second->framing == LOG_FRAMING_FILE) {
+		position.second_inode = second->position.inode;
+		position.second_offset = get_line_offset(second);
+	} else
+		position.journal_ns = second->position.ns;
+	return position;
+}
+
+static void
+add_joined_message(void *context, const char *message)
+{
+	struct log_follower *follower = context;
+	struct log_position position = join_positions(follower);
+
+	log_tracker_add(&follower->tracker, message, &position);
 }
 
 /* In a flood, journalctl or the engine can be slower than this process. */
@@ -201,10 +326,10 @@ static bool
 await_round(const struct log_follower *follower)
 {
 	struct pollfd files[] = { { follower->input->core, POLLIN, 0 },
-		{ follower->input->log, POLLIN, 0 } };
+		{ follower->readers[0].file, POLLIN, 0 } };
 
 	(void)poll(files, 1, ROUND_MS);
-	if (follower->input->framing != LOG_FRAMING_FILE &&
+	if (!is_file(&follower->readers[0]) &&
 	    follower->tracker.pending_count == 0)
 		(void)poll(files, ARRAY_SIZE(files), LOG_STATUS_MS / 2);
 	return files[0].revents == 0;
@@ -242,44 +367,73 @@ follow(struct log_follower *follower)
 	return 0;
 }
 
+static int
+start_reader(struct log_follower *follower, size_t index)
+{
+	const struct log_follower_input *input = follower->input;
+	const struct log_position *start = &input->position;
+	struct part_reader *reader = &follower->readers[index];
+	struct log_splitter *splitter = &reader->splitter;
+
+	reader->file = input->parts[index].file;
+	splitter->framing = input->parts[index].framing;
+	splitter->tracker = &follower->tracker;
+	if (input->part_count > 1) {
+		splitter->divert = add_joined_message;
+		splitter->context = follower;
+	}
+	if (is_file(reader)) {
+		splitter->position = (struct log_position){ .ns = start->ns,
+			.inode = index == 0 ? start->inode :
+			    start->second_inode,
+			.offset = index == 0 ? start->offset :
+			    start->second_offset };
+		return seek_file(reader);
+	}
+	splitter->position.ns = log_follower_get_start_ns(input);
+	(void)fcntl(reader->file, F_SETPIPE_SZ, ROUND_BYTES);
+	(void)fcntl(reader->file, F_SETFL, O_NONBLOCK);
+	if (splitter->framing == LOG_FRAMING_ENGINE) {
+		splitter->backlog_lines = BACKLOG_LINES;
+		splitter->opened_ns = clock_ns(CLOCK_REALTIME);
+	}
+	/* Otherwise, all old lines of the file would precede the journal's. */
+	if (index > 0)
+		(void)poll(&(struct pollfd){ reader->file, POLLIN, 0 }, 1,
+		    JOURNAL_START_MS);
+	return 0;
+}
+
 int
 log_follower_run(const struct log_follower_input *input)
 {
 	struct log_follower *follower = calloc(1, sizeof(*follower));
+	const struct log_splitter *splitter;
 	struct log_tracker *tracker;
 	int error = 0;
 
 	if (follower == NULL)
 		return -ENOMEM;
 	follower->input = input;
-	follower->splitter.framing = input->framing;
-	follower->splitter.tracker = tracker = &follower->tracker;
+	follower->round_ns = input->position.ns;
+	splitter = &follower->readers[0].splitter;
+	tracker = &follower->tracker;
 	tracker->is_ollama = input->is_ollama;
 	tracker->emit = send_entry;
 	tracker->context = follower;
 	tracker->status.source = input->source;
-	if (input->framing == LOG_FRAMING_FILE) {
-		tracker->slack_ms = FILE_SLACK_MS;
-		follower->splitter.position = input->position;
-		error = seek_file(follower);
-	} else {
-		tracker->slack_ms = STAMP_SLACK_MS;
-		follower->splitter.position.ns = input->position.ns;
-		(void)fcntl(input->log, F_SETPIPE_SZ, ROUND_BYTES);
-		(void)fcntl(input->log, F_SETFL, O_NONBLOCK);
-	}
-	if (input->framing == LOG_FRAMING_ENGINE) {
-		follower->splitter.backlog_lines = BACKLOG_LINES;
-		follower->splitter.opened_ns = clock_ns(CLOCK_REALTIME);
-	}
-	tracker->position = follower->splitter.position;
+	tracker->slack_ms = input->parts[0].framing == LOG_FRAMING_FILE ?
+	    FILE_SLACK_MS : STAMP_SLACK_MS;
+	for (size_t i = 0; error == 0 && i < input->part_count; i++)
+		error = start_reader(follower, i);
+	tracker->position = input->part_count > 1 ? join_positions(follower) :
+	    splitter->position;
 	if (error == 0)
 		error = follow(follower);
 	log_tracker_advance(tracker, INT64_MAX);
 	send_status(follower);
-	if (follower->splitter.http_status >= 400)
-		error = follower->splitter.http_status == 404 ? -ENOENT :
-		    -ENOTSUP;
+	if (splitter->http_status >= 400)
+		error = splitter->http_status == 404 ? -ENOENT : -ENOTSUP;
 	free(follower);
 	return error;
 }

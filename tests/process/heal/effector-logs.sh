@@ -24,16 +24,17 @@ run_listener() {
 	start listener python3 "$work/$program" "${@:2}"
 }
 
-# listen NAME FILE FLAGS: listen as the user daemon, with FILE as the output.
+# listen NAME FILE FLAGS [ERRORS]: listen as the user daemon, with FILE as the
+# standard output, and as the standard error unless ERRORS names another file.
 listen() {
 	run_listener 'import os, signal, socket, sys
-port, name, path, flags = sys.argv[1:]
+port, name, path, flags, *errors = sys.argv[1:]
 listener = socket.create_server(("127.0.0.1", int(port)))
 with open("/proc/self/comm", "w") as comm:
     comm.write(name)
 output = os.open(path, getattr(os, flags))
 os.dup2(output, 1)
-os.dup2(output, 2)
+os.dup2(os.open(errors[0], os.O_WRONLY) if errors else output, 2)
 os.setgroups([])
 os.setresgid(1, 1, 1)
 os.setresuid(1, 1, 1)
@@ -63,6 +64,12 @@ answers() {
 
 listen server "$work/open" O_WRONLY
 answers '.lines == ["for everybody"]'
+echo 'an error' >"$work/errors"
+chmod 0644 "$work/errors"
+listen server "$work/open" O_WRONLY "$work/errors"
+answers '.lines == ["for everybody", "an error"] and .missing == null'
+listen server "$work/open" O_WRONLY "$work/secret"
+answers '.lines == ["for everybody"] and (.missing | test("cannot read"))'
 listen server "$work/secret" O_PATH
 answers '.problem | test("unit or log")'
 # The user can write to the file but cannot read it.

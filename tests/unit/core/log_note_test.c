@@ -96,7 +96,22 @@ flood_has_its_own_text(void)
 	    "\"droverctl logs n1/ollama\""));
 }
 
+static void
+missing_errors_get_a_note(void)
+{
+	struct note_list list = { .count = 0 };
+
+	begin();
+	entry.log = (struct server_log){ .state = SERVER_LOG_FOLLOWED,
+		.missing = "a reason" };
+	log_note_add(&list, &input);
+	CU_ASSERT_EQUAL_FATAL(list.count, 1);
+	CU_ASSERT_PTR_NOT_NULL(strstr(list.notes[0].text, "read its errors"));
+	CU_ASSERT(str_has_suffix(list.notes[0].text, ": a reason"));
+}
+
 static const struct suite_test tests[] = {
+	{ "missing errors get a note", missing_errors_get_a_note },
 	{ "the note names a flood, and a complete command",
 	    flood_has_its_own_text },
 	{ "the note needs no seen client", no_client_is_needed },

@@ -7,6 +7,7 @@ drover_unit_test(effector-store-layouts SOURCES store_layouts.c
 drover_unit_test(effector-store-session SOURCES store_session.c
 	LIBS drover-effector-room)
 drover_unit_test(effector-logs SOURCES logs.c LIBS drover-effector-room)
+drover_unit_test(effector-follower SOURCES follower.c LIBS drover-effector-room)
 drover_unit_test(effector-container SOURCES container.c
 	LIBS drover-effector-room)
 drover_unit_test(effector-drill SOURCES drill.c LIBS drover-effector-room)

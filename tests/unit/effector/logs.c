@@ -189,6 +189,66 @@ limit_counts_only_other_lines(void)
 }
 
 static void
+add_text(FILE *file, const char *text)
+{
+	CU_ASSERT(fputs(text, file) != EOF && fflush(file) == 0);
+}
+
+#define OUT(s)	"2026/01/02 - 10:00:0" #s
+#define ERR(s)	"time=2026-01-02T10:00:0" #s "+01:00"
+
+static void
+two_outputs_are_merged(void)
+{
+	FILE *out = tmpfile(), *err = tmpfile();
+	char problem[512], after[LOG_CURSOR_BYTES];
+	struct log_source source = { .second_name = "err" };
+	struct log_tail tail = { .lines = NULL };
+
+	CU_ASSERT_FATAL(out != NULL && err != NULL);
+	source.file = fileno(out);
+	source.second_file = fileno(err);
+	add_text(out, "a\nb\nc\n");
+	add_text(err, "x\ny\nz\n");
+	CU_ASSERT_TRUE(log_tail_read(&tail, &source, 4, "", problem));
+	expect_lines(&tail, "[\"b\",\"c\",\"y\",\"z\"]", 0);
+	memcpy(after, tail.cursor, sizeof(after));
+	add_text(out, OUT(1) "\n" OUT(3) "\n");
+	add_text(err, ERR(1.500) "\ncause\n" ERR(2.000) "\n");
+	CU_ASSERT_TRUE(log_tail_read(&tail, &source, 9, after, problem));
+	expect_lines(&tail, "[\"" ERR(1.500) "\",\"cause\",\"" OUT(1) "\",\""
+	    ERR(2.000) "\",\"" OUT(3) "\"]", 0);
+	CU_ASSERT_TRUE(log_tail_read(&tail, &source, 2, "", problem));
+	expect_lines(&tail, "[\"" ERR(2.000) "\",\"" OUT(3) "\"]", 0);
+	/* In small steps, each line is returned once. */
+	for (size_t i = 0; i < 6; i++) {
+		CU_ASSERT_TRUE(log_tail_read(&tail, &source, 1, after,
+		    problem));
+		CU_ASSERT_EQUAL(json_array_size(tail.lines), i < 5);
+		json_decref(tail.lines);
+		memcpy(after, tail.cursor, sizeof(after));
+	}
+	fclose(out);
+	fclose(err);
+}
+
+static int64_t
+rank(const char *line, time_t written_s)
+{
+	return log_merge_rank(line, strlen(line),
+	    &(struct timespec){ written_s, 300 * NS_PER_MS });
+}
+
+static void
+last_write_refines_an_access_line(void)
+{
+	CU_ASSERT(rank(OUT(1), 61) > rank(ERR(1.300), 61));
+	CU_ASSERT(rank(OUT(1), 61) < rank(ERR(1.400), 61));
+	CU_ASSERT(rank(OUT(1), 62) > rank(ERR(1.900), 62));
+	CU_ASSERT_EQUAL(rank("no time\n" OUT(1), 61), 0);
+}
+
+static void
 routine_lines_of_runner_are_hidden(void)
 {
 #define SLOT(function)	"slot " function ": id  0 | task -1 | "
@@ -327,6 +387,9 @@ container_cursor_is_not_sent_to_journal(void)
 static const struct suite_test tests[] = {
 	{ "only successful reads are polls", only_successful_reads_are_polls },
 	{ "the limit counts only other lines", limit_counts_only_other_lines },
+	{ "two outputs are merged", two_outputs_are_merged },
+	{ "the last write refines an access line",
+	    last_write_refines_an_access_line },
 	{ "the routine lines of a runner are hidden",
 	    routine_lines_of_runner_are_hidden },
 	{ "a process is mapped to its systemd unit",

@@ -415,6 +415,9 @@ gpu_log_setup(struct examination *exam)
 		start.length = container_strip_frames(start.text, start.length);
 	if (exam->log_is_from_file) {
 		scan_file(scan, exam->evidence.log_file);
+		/* vLLM logs its start to the standard output. */
+		if (exam->evidence.output_file != 0)
+			scan_file(scan, exam->evidence.output_file);
 	} else {
 		scan_text(scan, start.text, MIN(start.length, TAIL_BYTES));
 		for (size_t i = 0; i < exam->log_count; i++)

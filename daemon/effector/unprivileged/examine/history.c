@@ -433,28 +433,49 @@ find_last_lines(const json_t *lines, size_t count)
 	return first;
 }
 
+/* Return the last lines of a file as a new array, or NULL if it is old. */
+static json_t *
+read_recent_lines(const struct examination *exam, int file)
+{
+	const struct log_input input = { .format = LOG_FORMAT_FILE,
+		.file = file, .after = "", .limit = LOG_SEARCH_LINES };
+	size_t count = examine_is_gone(exam) ? LOG_LINES_MAX : FILE_LINES;
+	json_t *tail, *lines, *recent;
+	struct stat status;
+
+	if (file == 0 || fstat(file, &status) != 0 || status.st_mtime <
+	    (examine_failure_start_ms(exam) - LOG_LEAD_MS) / MS_PER_S)
+		return NULL;
+	tail = log_tail_parse(&input);
+	lines = json_object_get(tail, "lines");
+	recent = json_array();
+	for (size_t i = find_last_lines(lines, count);
+	    i < json_array_size(lines); i++)
+		(void)json_array_append(recent, json_array_get(lines, i));
+	json_decref(tail);
+	return recent;
+}
+
 void
 history_parse_file(struct examination *exam)
 {
-	const struct log_input input = { .format = LOG_FORMAT_FILE,
-		.file = exam->evidence.log_file, .after = "",
-		.limit = LOG_SEARCH_LINES };
-	json_t *tail = NULL, *lines, *line;
-	struct stat status;
+	const struct server_evidence *evidence = &exam->evidence;
+	json_t *output, *errors, *lines, *line;
 	size_t i;
 
-	if (input.file == 0 || has_server_output(exam))
+	if (evidence->log_file == 0 ||
+	    (has_server_output(exam) && !evidence->file_has_errors))
 		return;
 	exam->has_log = exam->log_is_from_file = true;
 	exam->log_is_from_startup = false;
-	if (fstat(input.file, &status) == 0 && status.st_mtime >=
-	    (examine_failure_start_ms(exam) - LOG_LEAD_MS) / MS_PER_S)
-		tail = log_tail_parse(&input);
-	lines = json_object_get(tail, "lines");
-	i = find_last_lines(lines, examine_is_gone(exam) ? LOG_LINES_MAX :
-	    FILE_LINES);
-	while ((line = json_array_get(lines, i++)) != NULL)
+	output = read_recent_lines(exam, evidence->output_file);
+	errors = read_recent_lines(exam, evidence->log_file);
+	lines = log_merge_lines(output, errors,
+	    json_array_size(output) + json_array_size(errors));
+	json_array_foreach(lines, i, line)
 		history_add_line(exam, 0, json_string_value(line),
 		    json_string_length(line), false);
-	json_decref(tail);
+	json_decref(output);
+	json_decref(errors);
+	json_decref(lines);
 }

@@ -102,6 +102,12 @@ MOCK(bool, log_source_find, struct log_source *source,
 	return trace_error("source") == 0;
 }
 
+MOCK(bool, log_access_check, UNUSED struct log_source *source,
+    UNUSED char problem[512])
+{
+	return true;
+}
+
 MOCK(void, server_secrets_find, UNUSED struct secret_set *set,
     UNUSED const char *state, const struct config_backend_entry *backend)
 {

@@ -23,7 +23,7 @@ static struct scene {
 	/* The recorded owner, if its kind is set. */
 	struct owner_search		 search;
 	const char			*recorded_url, *groups;
-	pid_t				 holder, server;
+	pid_t				 holder, server, recognized;
 	uid_t				 link_owner;
 	/* The files that the server has as its output, or NULL for a socket. */
 	const char			*outputs[2];
@@ -84,7 +84,8 @@ MOCK(int, server_user_run, UNUSED const struct server_user *user,
 MOCK(struct occupant, occupant_find,
     UNUSED const struct config_backend_entry *backend)
 {
-	return (struct occupant){ .holder = scene.holder };
+	return (struct occupant){ .holder = scene.holder,
+		.server = scene.recognized };
 }
 
 MOCK(bool, owner_verify_occupant, UNUSED const char *state,
@@ -205,6 +206,16 @@ find_log(void)
 		(void)dup2(saved[i], STDOUT_FILENO + i);
 		close(saved[i]);
 	}
+	if (found && source.second_name[0] != '\0') {
+		trace_note("and %s", basename(source.second_name));
+		if (source.second_file != -1)
+			close(source.second_file);
+	}
+	/* Omit the remedies. */
+	for (int i = 0; found && i < LOG_OUTPUTS; i++)
+		if (source.missing[i][0] != '\0')
+			trace_note("%.*s", (int)strcspn(source.missing[i], ";"),
+			    source.missing[i]);
 	if (!found)
 		trace_note("%s", problem);
 	else if (source.file == -1)
@@ -285,13 +296,10 @@ static void
 process_reveals_its_log(void)
 {
 	enter();
-	FINDS("<file out>", OUTPUTS("out", "err"));
-	FINDS("<file err>", OUTPUTS("/dev/null", "err"));
+	FINDS("<file out>", OUTPUTS("out", "out"));
 	FINDS("<s.service>", OUTPUTS("out", "err"),
 	    scene.output_flags = O_RDONLY);
 	FINDS("<old.service>", scene.groups = "1:name=systemd:/old.service\n");
-	FINDS(NOT_FOUND, scene.groups = "0::/\n");
-	FINDS(NOT_FOUND, OUTPUTS("out", NULL), trace_failing = "rights");
 	FINDS(NOT_FOUND, scene.holder = scene.server = 1);
 	FINDS(NOT_FOUND, scene.holder++);
 	FINDS(NOT_FOUND, trace_failing = "proxy");
@@ -299,6 +307,55 @@ process_reveals_its_log(void)
 	FINDS("<s.service>", trace_failing = "evidence",
 	    record_owner(DROVER_REPAIR_UNIT, getpid()));
 	FINDS(NOT_FOUND, trace_failing = "user");
+	leave();
+}
+
+#define NO_UNIT		scene.groups = "0::/\n"
+#define RECOGNIZED	scene.recognized = getpid()
+#define ERRORS_GO(to)	"<its standard error goes to " to ">"
+#define CLOSED		"a file that the server's user cannot read"
+
+static void
+both_outputs_are_read(void)
+{
+	enter();
+	FINDS("<and err><file out>", OUTPUTS("out", "err"));
+	FINDS("<and s.service><file out>", OUTPUTS("out", NULL));
+	FINDS("<and s.service><file err>", OUTPUTS(NULL, "err"));
+	/* The configuration names only one of them. */
+	FINDS("<and err><file out>", OUTPUTS("out", "err"), RECOGNIZED,
+	    LOG("out"));
+	FINDS("<and err><file out>", OUTPUTS("out", "err"), RECOGNIZED,
+	    LOG("err"));
+	FINDS("<and s.service><file err>", OUTPUTS(NULL, "err"), RECOGNIZED,
+	    scene.backend.unit = "s.service");
+	FINDS("<file out>", OUTPUTS("err", "err"), RECOGNIZED, LOG("out"));
+	leave();
+}
+
+static void
+missing_output_is_named(void)
+{
+	enter();
+	CHECK(0, mkfifo("pipe", 0600));
+	FINDS(ERRORS_GO("/dev/null") "<file out>", OUTPUTS("out", "/dev/null"));
+	FINDS(ERRORS_GO("/dev/null") "<s.service>", OUTPUTS(NULL, "/dev/null"));
+	FINDS(ERRORS_GO("a socket") "<file out>", OUTPUTS("out", NULL),
+	    NO_UNIT);
+	FINDS(ERRORS_GO("a pipe") "<file out>", OUTPUTS("out", "pipe"),
+	    scene.output_flags = O_RDWR);
+	FINDS("<s.service>", OUTPUTS("pipe", "pipe"),
+	    scene.output_flags = O_RDWR);
+	FINDS("<its standard output goes to /dev/null><file err>",
+	    OUTPUTS("/dev/null", "err"));
+	FINDS("<cannot find the log of a: its standard output goes to a "
+	    "socket; send it to a file or the journal, or set its container, "
+	    "unit or log in the configuration>", NO_UNIT);
+	/* Naming one file gives no right to the other. */
+	FINDS(ERRORS_GO(CLOSED) "<file out>", OUTPUTS("out", "err"), RECOGNIZED,
+	    LOG("out"), trace_failing = "rights");
+	FINDS(ERRORS_GO(CLOSED) "<s.service>", OUTPUTS(NULL, "err"),
+	    trace_failing = "rights");
 	leave();
 }
 
@@ -376,6 +433,8 @@ static const struct suite_test tests[] = {
 	    configured_log_must_be_a_regular_file },
 	{ "the owner has the log", owner_has_the_log },
 	{ "a process reveals its log", process_reveals_its_log },
+	{ "both outputs are read", both_outputs_are_read },
+	{ "a missing output is named", missing_output_is_named },
 	{ "droverd's own log is its standard error",
 	    own_log_is_the_standard_error },
 	{ "only a full log is rotated", only_a_full_log_is_rotated },

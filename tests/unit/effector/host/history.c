@@ -238,6 +238,8 @@ log_file_is_read_if_recent(void)
 		{ "StandardOutput", "StandardError", .of_user = true,
 		    .summary = ":" },
 		{ "StandardOutput", "StandardError", .has_output = true,
+		    .summary = ": a err" },
+		{ "StandardOutput", "#StandardError", .has_output = true,
 		    .summary = ": a" },
 	};
 	struct timespec times[2] = { { 0 } };
