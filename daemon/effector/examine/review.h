@@ -27,6 +27,8 @@ struct review {
 	json_t			*written;
 	/* The files have changed since the server started. */
 	bool			 is_edited;
+	/* The file that removes each variable with UnsetEnvironment. */
+	json_t			*unset;
 };
 
 /* review.c */

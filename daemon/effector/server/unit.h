@@ -106,6 +106,8 @@ bool	unit_needs_reload(const struct owner *owner);
  */
 bool	unit_reload_files(const struct owner *owner);
 
+/* The drop-in, an environment file, a script and its checksum. */
+#define RESTORE_FILES		"zz-drover-restore"
 /* This exceeds the number of settings that can be restored. */
 #define UNIT_RESTORED_MAX	64
 

@@ -22,8 +22,6 @@
 #define TEXT_BYTES	512
 #define NAME_BYTES	160
 
-/* The drop-in, an environment file, a script and its checksum. */
-#define RESTORE_FILES	"zz-drover-restore"
 #define RESTORE_BYTES	4096
 #define RESTORE_HEADER	"# Written by drover; see drover-changes(7).\n"
 #define UNIT_CHARACTERS	"abcdefghijklmnopqrstuvwxyz" \

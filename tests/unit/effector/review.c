@@ -25,7 +25,7 @@ check_case(const struct review_case *one)
 		.symptoms.kind = DROVER_BACKEND_KIND_OLLAMA };
 	struct note_list notes = { .count = 0 };
 	struct review review = { &exam, &notes, json_object(), json_object(),
-		true };
+		true, json_object() };
 	char text[512], said[2048] = "";
 
 	json_object_set_new(review.running, one->name, json_string(one->value));
@@ -52,6 +52,7 @@ check_case(const struct review_case *one)
 	CU_ASSERT_PTR_NULL(strstr(said, "swordfish"));
 	json_decref(review.running);
 	json_decref(review.written);
+	json_decref(review.unset);
 }
 
 static void
@@ -89,6 +90,19 @@ files_are_compared_with_the_process(void)
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
 		check_case(&(struct review_case){ KEEP, "1h", cases[i][0],
 		    cases[i][1], cases[i][2] });
+}
+
+static void
+removed_variables_get_no_syntax_advice(void)
+{
+	static const char text[] = SERVICE "Environment=" KEEP "=2h\n"
+	    "UnsetEnvironment=" KEEP;
+
+	check_case(&(struct review_case){ "HOME", "/", "a.conf", text,
+	    "because UnsetEnvironment in a.conf removes it; \n" });
+	check_case(&(struct review_case){ "HOME", "/",
+	    "/a.d/zz-drover-restore.conf", text, "working settings; remove or "
+	    "correct it; see drover-changes(7)\n" });
 }
 
 static void
@@ -135,6 +149,8 @@ static const struct suite_test tests[] = {
 	    a_full_list_keeps_its_notable_notes },
 	{ "files are compared with the process",
 	    files_are_compared_with_the_process },
+	{ "removed variables get no syntax advice",
+	    removed_variables_get_no_syntax_advice },
 	{ "variables are checked", variables_are_checked },
 };
 

@@ -301,7 +301,8 @@ void
 review_run(struct examination *exam, struct review_result *result)
 {
 	struct review review = { .exam = exam, .notes = &result->notes,
-		.running = read_environment(exam), .written = json_object() };
+		.running = read_environment(exam), .written = json_object(),
+		.unset = json_object() };
 	struct server_note *note = result->notes.notes;
 
 	history_parse_owner(exam);
@@ -331,5 +332,6 @@ review_run(struct examination *exam, struct review_result *result)
 	}
 	json_decref(review.running);
 	json_decref(review.written);
+	json_decref(review.unset);
 	history_release(exam);
 }

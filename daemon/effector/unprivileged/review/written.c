@@ -6,6 +6,7 @@
  */
 #include "effector/examine/review.h"
 
+#include "effector/server/unit.h"
 #include "effector/settings/server_state.h"
 #include "lib/json_get.h"
 
@@ -120,6 +121,20 @@ note_stray_key(struct review *review, const char *path, const char *line)
 	review_advise_restart(review, note);
 }
 
+/* An empty list cancels the earlier ones. */
+static void
+scan_unset(struct review *review, const char *path, char *line)
+{
+	char *rest = strchr(line, '=') + 1, *name;
+
+	if (rest[strspn(rest, BLANKS)] == '\0')
+		(void)json_object_clear(review->unset);
+	while ((name = strsep(&rest, BLANKS "\"'")) != NULL)
+		if (variables_concern_server(name))
+			(void)json_object_set_new(review->unset, name,
+			    json_string(path));
+}
+
 /* "systemctl cat" precedes each of the unit's files with its path. */
 static bool
 is_file_header(const struct review *review, const char *line)
@@ -157,8 +172,14 @@ written_scan_unit(struct review *review, const char *path, char *text)
 			note_stray_key(review, path, line);
 		if (strcmp(line, "Environment=") == 0 && !is_misnamed)
 			(void)json_object_clear(review->written);
+		if (has_key(line, "UnsetEnvironment")) {
+			if (!is_misnamed &&
+			    str_has_prefix(section, "[Service]"))
+				scan_unset(review, path, line);
+			continue;
+		}
 		if (str_has_prefix(line, "Exec") ||
-		    has_key(line, "Description UnsetEnvironment"))
+		    has_key(line, "Description"))
 			continue;
 		scan_line(review, path, line, "=", is_misnamed ?
 		    FLAW_FILE_NAME : !str_has_prefix(section, "[Service]") ?
@@ -227,6 +248,20 @@ is_in_effect(const char *written, const char *running, enum flaw flaw)
 	    strchr(BLANKS "\"'", running[length]) != NULL;
 }
 
+/* A repair has removed the setting on purpose, so do not help it back. */
+static void
+explain_unset(struct server_note *note, const char *path)
+{
+	if (strstr(path, "/" RESTORE_FILES ".") == NULL) {
+		NOTE_SAY(note, ", because UnsetEnvironment in %s removes it",
+		    path);
+		return;
+	}
+	NOTE_SAY(note, ", because drover has restored the last working "
+	    "settings");
+	NOTE_ADVISE(note, "remove or correct it; see drover-changes(7)");
+}
+
 /* Returns true if the variable has got a note. */
 static bool
 review_assignment(const struct review *review, const char *name,
@@ -236,6 +271,7 @@ review_assignment(const struct review *review, const char *name,
 	enum flaw flaw = (enum flaw)json_get_integer(item, "flaw");
 	const char *value = json_get_text(item, "value");
 	const char *path = json_get_text(item, "path");
+	const char *remover = json_get_string(review->unset, name);
 	char key[SETTING_KEY_BYTES];
 	struct server_note *note;
 	const json_t *defined;
@@ -252,6 +288,10 @@ review_assignment(const struct review *review, const char *name,
 	defined = json_object_get(get_set(review, STATE_DEFINITION), key);
 	note = note_add(review->notes, "settings", true);
 	NOTE_SAY(note, "%s in %s has no effect", ASSIGNMENT(name, value), path);
+	if (remover != NULL && running == NULL) {
+		explain_unset(note, remover);
+		return true;
+	}
 	if (flaw != FLAW_NONE) {
 		NOTE_SAY(note, ", because %s", flaws[flaw].reason);
 		NOTE_ADVISE(note, "%s, and ", flaws[flaw].remedy);
