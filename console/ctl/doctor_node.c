@@ -176,6 +176,24 @@ doctor_check_listen(struct doctor *doctor, const char *setting,
 	close(fd);
 }
 
+/* Only droverd knows whether the router's port has ever been used. */
+static void
+check_router_port(struct doctor *doctor)
+{
+	json_t *row;
+	size_t i;
+
+	EACH_ROW("server_notes")
+		if (row_is(row, "topic", "port") &&
+		    row_is(row, "node", doctor->node)) {
+			doctor_note(doctor, "ports", json_get_text(row, "text"),
+			    json_get_text(row, "advice"));
+			return;
+		}
+	doctor_check_listen(doctor, "router.listen",
+	    doctor->config->router.listen);
+}
+
 void
 doctor_check_node(struct doctor *doctor, const struct verb_call *call)
 {
@@ -205,7 +223,7 @@ doctor_check_node(struct doctor *doctor, const struct verb_call *call)
 	}
 	check_limits(doctor);
 	doctor_check_prompt_caches(doctor);
-	doctor_check_listen(doctor, "router.listen", config->router.listen);
+	check_router_port(doctor);
 	if (!doctor->running)
 		doctor_check_listen(doctor, "api.listen", config->api.listen);
 	doctor_check_certificate(doctor, config->api.certificate,

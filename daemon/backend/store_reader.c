@@ -122,14 +122,20 @@ int
 store_reader_space(struct store_reader *reader, struct statvfs *space)
 {
 	struct store_reply reply;
+	struct stat status;
 	int error, file;
 
 	reader->pending_bytes = 0;
 	if (access(reader->store.path, R_OK | X_OK) == 0)
 		return measure_directly(reader, space);
-	if (errno != EACCES)
-		return -errno;
+	error = -errno;
+	if (error == -ENOENT && lstat(reader->store.path, &status) == 0)
+		return -ELOOP;
+	if (error != -EACCES)
+		return error;
 	error = query_effector(reader, STORE_SPACE, "", &reply, &file);
+	if (error == -EACCES && reader->socket == -1)
+		return -EPERM;
 	if (error == 0) {
 		*space = reply.space;
 		reader->pending_bytes = reply.pending_bytes;

@@ -28,7 +28,9 @@ void	store_reader_close(struct store_reader *reader);
 
 /*
  * Measure the store's file system, and update reader->pending_bytes.  Fails if
- * the store cannot be read.
+ * the store cannot be read: with -EACCES if the effector has tried in vain with
+ * the server's rights, with -EPERM if it would not try, and with -ELOOP at a
+ * link that cannot be followed.
  */
 int	store_reader_space(struct store_reader *reader, struct statvfs *space);
 /* Return the free space in bytes, or NaN if unknown.  Opens no directory. */

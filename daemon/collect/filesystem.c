@@ -44,6 +44,7 @@ struct filesystem_context {
 	struct filesystem_space	space;
 	struct store_reader	reader;
 	int64_t			retry_ns, pause_ns;
+	int			error;		/* of the last attempt */
 };
 
 /* Return 0 or an errno.  Even after an error, *status may be valid. */
@@ -56,9 +57,9 @@ measure(struct filesystem_context *context, struct statvfs *status,
 
 	if (now_ns < context->retry_ns &&
 	    access(reader->store.path, R_OK | X_OK) != 0)
-		error = errno;
+		error = context->error;
 	else {
-		error = -store_reader_space(reader, status);
+		error = context->error = -store_reader_space(reader, status);
 		context->pause_ns = error == 0 ? 0 :
 		    MIN(2 * context->pause_ns + PACE_NS / 2, RETRY_MAX_NS);
 		context->retry_ns = now_ns + context->pause_ns;

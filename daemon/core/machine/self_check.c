@@ -56,6 +56,7 @@ check_router(struct self_check *self)
 		CORE_TABLE(core, FAULT) };
 
 	router_findings_read(core->router, &self->reported);
+	router_port_check(&self->port, core, &self->reported);
 	direct_add_findings(core->direct, &self->reported);
 	router_faults_confirm(&self->router_faults, core->faults,
 	    &self->reported, &view, clock_ms(CLOCK_MONOTONIC));

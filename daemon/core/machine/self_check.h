@@ -7,6 +7,7 @@
 
 #include "core/faults/inspection.h"
 #include "core/faults/router_faults.h"
+#include "core/machine/router_port.h"
 #include "core/module.h"
 
 struct notify_nobody;
@@ -27,6 +28,7 @@ struct self_check {
 	struct setup_inspection	setup;
 	struct model_inspection	models;
 	struct router_faults	router_faults;
+	struct router_port	port;
 	struct finding_list	reported;
 };
 

@@ -4,10 +4,12 @@
 
 #include "core/diagnose/offload.h"
 #include "core/direct/notes.h"
+#include "core/machine/self_check.h"
 #include "core/publish/row_text.h"
 #include "core/reach/log_note.h"
 #include "core/reach/reach.h"
 #include "core/sample/cache_note.h"
+#include "core/servers/model_stores.h"
 #include "core/timings/timings.h"
 #include "lib/clock.h"
 #include "lib/hash.h"
@@ -82,6 +84,7 @@ collect_notes(const struct server_notes *notes, size_t which,
 
 	list->count = 0;
 	add_log_note(core, which, list);
+	model_stores_add_note(core->model_stores, status->name, list);
 	if (access != NULL && status->listens && runs_here(status))
 		access_describe(access, &core->reach->networks, list);
 	if (server != NULL && runs_here(status))
@@ -295,6 +298,9 @@ server_notes_set_rows(const struct server_notes *notes,
 	}
 	if (error == 0)
 		error = direct_add_notes(notes->core->direct, image);
+	if (error == 0)
+		error = router_port_add_note(&notes->core->self_check->port,
+		    notes->core, image);
 	table_image_end(image, NULL, NULL);
 	return error;
 }

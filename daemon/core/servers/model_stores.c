@@ -97,35 +97,79 @@ locate_store(const struct core_services *core, struct model_store *store,
 	str_set(store->linked, sizeof(store->linked), path);
 }
 
+/* Explain an error that only drover has.  Returns NULL for any other. */
+static const char *
+explain_blindness(int error)
+{
+	switch (error) {
+	case ELOOP:
+		return "its path has a symbolic link that drover cannot follow";
+	case ENOENT:
+		return "drover finds no such directory";
+	case EPERM:
+		return "it is closed to drover, which cannot confirm that the "
+		    "server uses it";
+	default:
+		return NULL;
+	}
+}
+
 /*
  * The effector reads a closed store only while its server runs, and only in
  * service mode.  In other cases, a denial does not show that anything is wrong.
+ * Any error is a fault if the operator has named the store.
  */
 static void
 report_unreadable(const struct core_services *core, struct model_store *store,
     const struct filesystem *filesystem)
 {
 	const char *path = store->monitored.store.path;
-	bool denied = filesystem->error == EACCES;
+	bool denied = filesystem->error == EACCES || filesystem->error == EPERM;
+	bool is_named = core->config->collect.model_store[0] != '\0';
 	char text[256];
 
-	if (denied && core->config->collect.model_store[0] == '\0' &&
-	    getenv(PROTECTED_ENVIRONMENT) == NULL) {
+	if (denied && !is_named && getenv(PROTECTED_ENVIRONMENT) == NULL) {
 		if (!store->denial_logged)
 			log_warnx("model store %s is closed to this user; run "
 			    "droverd as a service to monitor it and to copy "
 			    "its models", path);
 		store->denial_logged = true;
+		store->blind_reason = "it is closed to the user who has "
+		    "started droverd";
 		return;
 	}
 	if (denied && (!store->up ||
 	    core->sample->boottime_ns - store->opened_ns < DENIAL_GRACE_NS))
 		return;
+	if (!is_named)
+		store->blind_reason = explain_blindness(filesystem->error);
+	if (store->blind_reason != NULL)
+		return;
 	str_fmt(text, sizeof(text), "cannot read model store %s: %s; "
 	    "see drover-model-stores(7)", CLIP(path, 80),
-	    strerror(filesystem->error));
+	    strerror(denied ? EACCES : filesystem->error));
 	faults_confirm(core->faults, FAULT_MODEL_UNREADABLE, NULL,
 	    filesystem->name, text);
+}
+
+void
+model_stores_add_note(const struct model_stores *stores, const char *backend,
+    struct note_list *list)
+{
+	const struct model_store *store = stores->list;
+	struct server_note *note;
+
+	for (; store < stores->list + MODEL_STORES_MAX; store++) {
+		if (store->blind_reason == NULL || !store->up ||
+		    strcmp(store->backend, backend) != 0)
+			continue;
+		/* A trial without privileges is no mistake. */
+		note = note_add(list, "store", !store->denial_logged);
+		NOTE_SAY(note, "drover does not monitor the model store %s, "
+		    "because %s", CLIP(store->monitored.store.path, 200),
+		    store->blind_reason);
+		NOTE_ADVISE(note, "see drover-model-stores(7)");
+	}
 }
 
 /*
@@ -144,6 +188,7 @@ monitor_store(struct model_stores *stores, struct model_store *store,
 	bool retries = up && !store->up && filesystem->error != 0;
 
 	store->up = up;
+	store->blind_reason = NULL;
 	filesystem_sample(&store->filesystem, &(struct collect_round){
 	    .sample = core->sample });
 	shortfall_check_download(core->faults, filesystem->name,

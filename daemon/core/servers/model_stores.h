@@ -10,6 +10,7 @@
 #include "core/module.h"
 #include "core/sample/scrub.h"
 #include "core/sample/unused_models.h"
+#include "effector/note.h"
 
 #define MODEL_STORES_MAX	16
 
@@ -22,6 +23,8 @@ struct model_store {
 	struct store_reader monitored;	/* never connected */
 	bool		 up;		/* the backend is up */
 	bool		 denial_logged;
+	/* Why drover is blind to a store that may be healthy, or NULL. */
+	const char	*blind_reason;
 	int64_t		 opened_ns;	/* CLOCK_BOOTTIME */
 	struct spawn	*query;		/* running systemctl, or NULL */
 	struct filesystem filesystem;
@@ -39,6 +42,9 @@ extern const struct core_module model_stores_module;
 /* Return true if an unfinished download has just filled a backend's store. */
 bool	model_stores_ran_out(const struct model_stores *stores,
 	    const char *backend);
+/* Add a note if drover cannot monitor a backend's store. */
+void	model_stores_add_note(const struct model_stores *stores,
+	    const char *backend, struct note_list *list);
 /* Name the unused models on a full file system, if it has any. */
 void	model_stores_diagnose(const struct model_stores *stores,
 	    const char *device, struct diagnosis *found);

@@ -88,6 +88,35 @@ leads_to(const char *path, const char *own)
 	    stat(own, &other) == 0 && is_same_file(&one, &other));
 }
 
+/* Like store_file_find(), but fail with -ELOOP at any link. */
+static int
+find_in_container(const struct server_store *store, int root)
+{
+	int found = store_file_find(root, store->inner_path);
+	struct stat status;
+
+	if (found < 0)
+		return found == -ENOTDIR ? -ELOOP : found;
+	if (fstat(found, &status) != 0 || !S_ISLNK(status.st_mode))
+		return found;
+	close(found);
+	return -ELOOP;
+}
+
+static bool
+is_linked_in_container(const struct server_store *store)
+{
+	int root = server_user_open_root(&store->user), found;
+
+	if (root < 0)
+		return false;
+	found = find_in_container(store, root);
+	if (found >= 0)
+		close(found);
+	close(root);
+	return found == -ELOOP;
+}
+
 int
 server_store_verify(struct server_store *store, const char *path,
     bool configured)
@@ -107,7 +136,9 @@ server_store_verify(struct server_store *store, const char *path,
 		return -EACCES;
 	/* From here on, the core cannot change where the path leads. */
 	str_set(contained ? store->inner_path : store->path, sizeof(own), own);
-	return contained ? error : 0;
+	/* A container's link dangles on the host.  Let each use report it. */
+	return contained && error != 0 && !is_linked_in_container(store) ?
+	    error : 0;
 }
 
 /*
@@ -298,7 +329,7 @@ open_expected(const struct server_store *store, int parent, const char *path)
 	    is_same_file(&status, &store->directory))
 		return directory;
 	close(directory);
-	return -EACCES;
+	return -EPERM;
 }
 
 /*
@@ -309,10 +340,10 @@ open_expected(const struct server_store *store, int parent, const char *path)
 static int
 open_in_container(const struct server_store *store, int root)
 {
-	int directory, found = store_file_find(root, store->inner_path);
+	int directory, found = find_in_container(store, root);
 
 	if (found < 0)
-		return -EACCES;
+		return found == -EACCES || found == -ELOOP ? found : -EPERM;
 	directory = open_expected(store, found, ".");
 	close(found);
 	return directory;

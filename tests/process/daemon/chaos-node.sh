@@ -27,6 +27,8 @@ collect_interval=500ms configure n1 "$(mishap_lines 8000)" \
 echo "another program has the router's port"
 mock_on n1 b002 11435
 intruder=$last
+mkdir -m 700 "$work/n1/state"
+: >"$work/n1/state/router-used"
 on_host n1 curl -sf -o /dev/null 127.0.0.1:11435/mock/fail
 start_on n1 n1 prlimit --nofile=200 "$work/bin/droverd" -r "$work/small/run" \
     -s "$work/n1/state" -f "$work/n1/drover.conf"

@@ -291,6 +291,8 @@ runbook_listen_failed() {
 	add_host n1
 	mock_on n1 busy 11435
 	intruder=$last
+	mkdir -m 700 "$work/n1/state"
+	: >"$work/n1/state/router-used"
 	add_node n1
 	see_fault listen.failed 11435
 	kill "$intruder"

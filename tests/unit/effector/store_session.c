@@ -387,12 +387,18 @@ root_in_container_cannot_select_hosts_files(void)
 	start_server(0, "engine/box");
 	snprintf(store, sizeof(store), "%s/other", scratch);
 	start_session();
-	expect_refused(STORE_OPEN, BLOB, -EACCES);
+	expect_refused(STORE_OPEN, BLOB, -EPERM);
 	stop_session();
 	shell("inner=$(readlink volume); rm -r \"$inner\"; "
 	    "ln -s \"$PWD/other\" \"$inner\"");
 	start_session();
-	expect_refused(STORE_OPEN, BLOB, -EACCES);
+	expect_refused(STORE_OPEN, BLOB, -ELOOP);
+	stop_session();
+	/* Usually the link leads nowhere on the host. */
+	shell("rm -r other");
+	snprintf(store, sizeof(store), "%s/volume", scratch);
+	start_session();
+	CU_ASSERT_EQUAL(request(STORE_SPACE, ""), -ELOOP);
 	finish();
 }
 
