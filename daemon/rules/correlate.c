@@ -184,15 +184,15 @@ correlate_waits(const struct cluster_state *state,
 }
 
 /* The class "predicted.NAME" predicts the class "NAME". */
-static bool
-predicts_class(int64_t predicted, int64_t actual)
+int64_t
+correlate_actual_class(int64_t class)
 {
-	const struct fault_kind *one = fault_kind_find((unsigned int)predicted);
-	const struct fault_kind *other = fault_kind_find((unsigned int)actual);
+	const struct fault_kind *kind = fault_kind_find((unsigned int)class);
 
-	return one != NULL && other != NULL &&
-	    fault_kind_is_predicted(one->number) &&
-	    strcmp(one->name + strlen("predicted."), other->name) == 0;
+	if (kind == NULL || !fault_kind_is_predicted(kind->number))
+		return class;
+	kind = fault_kind_by_name(kind->name + strlen("predicted."));
+	return kind != NULL ? kind->number : class;
 }
 
 const struct row_plan *
@@ -212,7 +212,7 @@ correlate_replacement(const struct cluster_state *state,
 		    (other->class == plan->class ||
 		    (other->strategy == plan->strategy &&
 		    !strategy_has(plan->strategy, TRAIT_WAITS)) ||
-		    predicts_class(plan->class, other->class)))
+		    correlate_actual_class(plan->class) == other->class))
 			return other;
 	return NULL;
 }

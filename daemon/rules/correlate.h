@@ -38,6 +38,8 @@ bool	correlate_waits(const struct cluster_state *state,
  */
 const struct row_plan *correlate_replacement(const struct cluster_state *state,
 	    const struct row_plan *plan);
+/* Return the class that a class predicts, or else the class itself. */
+int64_t	correlate_actual_class(int64_t class);
 /* Return the prediction of the fault's last occurrence, if it came true. */
 const struct row_prediction *correlate_hit(const struct cluster_state *state,
 	    const struct row_fault *fault);

@@ -31,6 +31,8 @@ struct incident_member {
 	const struct row_fault		*fault;
 	int64_t				 start_ms;	/* cluster time */
 	enum fault_family		 family;
+	/* The class that the fault predicts, or else its own. */
+	int64_t				 actual_class;
 	/* This is DIAGNOSIS_NONE unless a cause was found. */
 	enum diagnosis_cause		 cause;
 	/* These are hashes, or 0 for an empty text. */
@@ -72,6 +74,7 @@ make_member(struct drover_fault_row *row, const struct row_fault *fault)
 		.start_ms = fault->first_ms + fault_start_wall_ms(fault) -
 		    fault->first_wall_ms,
 		.family = fault_group_family(fault->class),
+		.actual_class = correlate_actual_class(fault->class),
 		.cause = row->explanation[0] == '\0' ? DIAGNOSIS_NONE :
 		    diagnosis_find(row->diagnosis),
 		.node = hash_part(row->node),
@@ -105,6 +108,12 @@ static bool
 is_active(const struct incident_member *member)
 {
 	return member->fault->end_ms == 0;
+}
+
+static bool
+is_forecast(const struct incident_member *member)
+{
+	return member->actual_class != member->fault->class;
 }
 
 /* Check that two faults overlap, and that an active one gets an active lead. */
@@ -221,9 +230,22 @@ lacks_server(const struct incident_member *lead,
 }
 
 static bool
+is_prediction_of(const struct incident_member *lead,
+    const struct incident_member *member)
+{
+	return is_forecast(member) &&
+	    member->actual_class == lead->fault->class &&
+	    strcmp(lead->fault->target, member->fault->target) == 0 &&
+	    (strcmp(lead->fault->device, member->fault->device) == 0 ||
+	    (lead->is_on_shared_disk && member->is_on_shared_disk));
+}
+
+static bool
 shares_cause(const struct incident_member *lead,
     const struct incident_member *member)
 {
+	if (is_prediction_of(lead, member))
+		return coincide(lead, member);
 	if ((lead->server != member->server && !lacks_server(lead, member)) ||
 	    !coincide(lead, member))
 		return false;
@@ -284,6 +306,8 @@ compare_members(const void *one, const void *other)
 		return is_active(b) - is_active(a);
 	if (a->family != b->family)
 		return ranks[a->family] - ranks[b->family];
+	if (is_forecast(a) != is_forecast(b))
+		return is_forecast(a) - is_forecast(b);
 	if (a->row->severity != b->row->severity)
 		return b->row->severity - a->row->severity;
 	return (a->row->id > b->row->id) - (a->row->id < b->row->id);

@@ -6,6 +6,7 @@
 #include "core/publish/wording.h"
 #include "detect/predict/accuracy.h"
 #include "rules/absence.h"
+#include "rules/correlate.h"
 #include "rules/fault.h"
 #include "rules/kind.h"
 
@@ -20,6 +21,33 @@ predictions_is_unproven(const struct cluster_state *state,
 
 	return standing->shadow && (row == NULL || row->hits < PROVEN_HITS ||
 	    row->hits_milli < 2 * row->misses_milli);
+}
+
+bool
+predictions_is_overtaken(const struct cluster_state *state,
+    const struct finding_standing *standing)
+{
+	const struct finding_place *place = &standing->place;
+	int64_t class = correlate_actual_class(standing->class);
+	const struct row_fault *actual, *predicted;
+
+	if (class == standing->class)
+		return false;
+	actual = state_recent_fault_of(state, class, place->object,
+	    place->device);
+	if (actual == NULL || actual->state == FAULT_STATE_SUSPECTED ||
+	    actual->open_ms == 0)
+		return false;
+	predicted = state_recent_fault_of(state, standing->class, place->object,
+	    place->device);
+	/* A forecast loses its probability at the limit, but clears slowly. */
+	if (predicted == NULL || predicted->end_ms != 0)
+		return actual->end_ms == 0 || (standing->horizon_ms > 0 &&
+		    standing->probability_ppm == 0);
+	/* Without a hit, or during a repair, its end would count as a cure. */
+	return actual->end_ms == 0 && correlate_hit(state, predicted) != NULL &&
+	    predicted->state != FAULT_STATE_HEALING &&
+	    predicted->state != FAULT_STATE_VERIFYING;
 }
 
 static void

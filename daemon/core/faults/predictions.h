@@ -29,6 +29,9 @@ struct prediction_texts {
 /* Return true if the finding is in shadow mode, and must raise no fault. */
 bool	predictions_is_unproven(const struct cluster_state *state,
 	    const struct finding_standing *standing);
+/* Return true if the fault that a finding predicts has taken its place. */
+bool	predictions_is_overtaken(const struct cluster_state *state,
+	    const struct finding_standing *standing);
 /*
  * Build the entry that creates or updates the prediction for an active
  * finding, with "text" as its buffer.  Returns false if none is due.

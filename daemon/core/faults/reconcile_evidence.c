@@ -63,6 +63,7 @@ reconcile_is_barred(const struct cluster_state *state,
     const struct finding_standing *standing, int64_t now_ms)
 {
 	return predictions_is_unproven(state, standing) ||
+	    predictions_is_overtaken(state, standing) ||
 	    bar_stops(state, &(struct bar_finding){
 	    .class = standing->class, .target = standing->place.object,
 	    .device = standing->place.device,

@@ -105,7 +105,10 @@ bool	reconcile_node_is_removed(const struct reconciler *watch,
 bool	reconcile_node_is_down(const struct cluster_state *state,
 	    const char *node);
 
-/* Return true if shadow mode or a false-alarm threshold hides the finding. */
+/*
+ * Return true if shadow mode, a false-alarm threshold or the fault that the
+ * finding predicts hides it.
+ */
 bool	reconcile_is_barred(const struct cluster_state *state,
 	    const struct finding_standing *standing, int64_t now_ms);
 /* Return true if the node reports a finding for the fault that counts. */

@@ -218,6 +218,10 @@ is_covered_by(struct notices *notices, const struct notices_now *now,
 	/* A cause has a remedy of its own, which its effect does not name. */
 	if (other->cause == fault->id || adds_failures(now, fault, cover))
 		return false;
+	/* A warning does not say that the trouble has arrived. */
+	if (cover->class != fault->class &&
+	    correlate_actual_class(cover->class) == fault->class)
+		return false;
 	/* An operator who silences a reported fault knows of its incident. */
 	if (notices_is_suppressed(now, cover) &&
 	    !(notices_is_firing(told) && notices_is_silenced(now, cover)))

@@ -711,7 +711,77 @@ crash_overtakes_the_end_of_a_storm(void)
 	end();
 }
 
+static void
+check_nodes(int64_t ms)
+{
+	pass(ms);
+	nodes[0].revision++;
+	report_all(true);
+	lead(0);
+}
+
+static void
+prediction_gives_way_to_its_fault(void)
+{
+	const struct row_fault *predicted;
+
+	begin(1);
+	find(0, FAULT_PREDICTED_DISK_FULL, "disk");
+	nodes[0].standing[0].horizon_ms = 7200000;
+	nodes[0].standing[0].probability_ppm = 900000;
+	strcpy(nodes[0].standing[0].text, "198 MiB free");
+	check_nodes(SECOND_MS);
+	pass(600000);
+	/* The detector keeps its finding for another minute. */
+	reach(0, 1);
+	nodes[0].standing[0].probability_ppm = 0;
+	check_nodes(SECOND_MS);
+	CU_ASSERT_EQUAL(state_recent_fault_of(rows, FAULT_PREDICTED_DISK_FULL,
+	    "n0", "disk")->end_ms, 0);
+	find(0, FAULT_DISK_FULL, "disk");
+	for (int i = 0; i < 2; i++) {
+		check_nodes(SECOND_MS);
+		CU_ASSERT_EQUAL(fault_of(0)->end_ms != 0, i);
+		predicted = state_recent_fault_of(rows,
+		    FAULT_PREDICTED_DISK_FULL, "n0", "disk");
+		CU_ASSERT_NOT_EQUAL(predicted->end_ms, 0);
+		CU_ASSERT_PTR_NOT_NULL(strstr(predicted->text, "came true"));
+		nodes[0].standing_count = 1;
+	}
+	/* New growth is a new warning. */
+	nodes[0].standing[0].probability_ppm = 900000;
+	nodes[0].standing[0].since_ms = now_ms + 10 * SECOND_MS;
+	check_nodes(20 * SECOND_MS);
+	CU_ASSERT_EQUAL(state_recent_fault_of(rows, FAULT_PREDICTED_DISK_FULL,
+	    "n0", "disk")->end_ms, 0);
+	end();
+}
+
+static void
+recurrence_has_its_own_start(void)
+{
+	int64_t first_ms;
+
+	begin(1);
+	find(0, FAULT_DISK_FULL, "disk");
+	check_nodes(0);
+	first_ms = fault_present_wall_ms(fault_of(0));
+	nodes[0].standing_count = 0;
+	check_nodes(60000);
+	pass(80000);
+	find(0, FAULT_DISK_FULL, "disk");
+	check_nodes(0);
+	CU_ASSERT_EQUAL(fault_of(0)->flaps, 1);
+	/* The symptom had lasted for 20 s. */
+	CU_ASSERT_EQUAL(fault_present_wall_ms(fault_of(0)), first_ms + 120000);
+	CU_ASSERT_EQUAL(fault_start_wall_ms(fault_of(0)), first_ms);
+	end();
+}
+
 static const struct suite_test tests[] = {
+	{ "a prediction gives way to its fault",
+	    prediction_gives_way_to_its_fault },
+	{ "a recurrence has its own start", recurrence_has_its_own_start },
 	{ "each node has its own faults", each_node_has_its_own_faults },
 	{ "a new leader continues with existing faults",
 	    new_leader_continues_with_existing_faults },

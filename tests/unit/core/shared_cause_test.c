@@ -610,7 +610,7 @@ one_disk_is_one_alert(void)
 	CU_ASSERT_EQUAL(count_alerts(600), 1);
 	open_fault(5, FAULT_DISK_FULL, "n1", "filesystem/models-other");
 	CU_ASSERT_EQUAL(count_alerts(600), 1);
-	CU_ASSERT_STRING_EQUAL(list_incidents(), "11335");
+	CU_ASSERT_STRING_EQUAL(list_incidents(), "33335");
 	end_fault(3);
 	end_fault(4);
 	CU_ASSERT_EQUAL(count_alerts(600), 1);
@@ -618,7 +618,35 @@ one_disk_is_one_alert(void)
 	end();
 }
 
+static void
+prediction_joins_its_fault(void)
+{
+	static const enum fault_class pairs[][2] = {
+		{ FAULT_PREDICTED_DISK_FULL, FAULT_DISK_FULL },
+		{ FAULT_PREDICTED_NODE_MEM, FAULT_NODE_MEM },
+		{ FAULT_PREDICTED_GPU_THERMAL, FAULT_GPU_THERMAL },
+		{ FAULT_PREDICTED_GPU_LOST, FAULT_GPU_LOST },
+		{ FAULT_PREDICTED_BACKEND_SLOW, FAULT_BACKEND_SLOW },
+		{ FAULT_PREDICTED_NET_FLAP, FAULT_NET_FLAP },
+		{ FAULT_PREDICTED_CAP_SATURATED, FAULT_CAP_SATURATED },
+	};
+
+	for (size_t i = 0; i < sizeof(pairs) / sizeof(pairs[0]); i++) {
+		begin();
+		open_fault(1, pairs[i][0], "n1", "one");
+		diagnose(1, "space", "it grows");
+		CU_ASSERT_EQUAL(count_alerts(60), 1);
+		open_fault(2, pairs[i][1], "n1", "one");
+		CU_ASSERT_EQUAL(count_alerts(60), 1);
+		open_fault(3, pairs[i][0], "n1", "other");
+		publish();
+		CU_ASSERT_STRING_EQUAL(list_incidents(), "223");
+		end();
+	}
+}
+
 static const struct suite_test tests[] = {
+	{ "a prediction joins its fault", prediction_joins_its_fault },
 	{ "an earlier suspicion splits no incident",
 	    earlier_suspicion_splits_no_incident },
 	{ "one disk is one alert", one_disk_is_one_alert },
