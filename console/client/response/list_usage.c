@@ -85,6 +85,7 @@ list_usage(FILE *stream, const json_t *response)
 	struct column_set set = select_columns(response, columns);
 	long long unmetered = json_get_integer(total, "unmetered");
 	long long cached = json_get_integer(total, "cached_tokens");
+	long long rejected = json_get_integer(total, "client_errors");
 	bool complete = json_get_flag(response, "complete");
 
 	fprintf(stream, "Usage from %s to %s (whole %ss, UTC)%s\n",
@@ -106,6 +107,12 @@ list_usage(FILE *stream, const json_t *response)
 		fprintf(stream, "The servers had cached %lld of the tokens in "
 		    "direct requests' prompts.\nThe column \"cached\" counts "
 		    "only responses from drover's own cache.\n", cached);
+	/* The report and the graphs count only the failures as errors. */
+	if (rejected > 0)
+		fprintf(stream, "Of the errors, %lld failed; %lld %s rejected, "
+		    "or cancelled by an operator.\n",
+		    json_get_integer(total, "errors") - rejected, rejected,
+		    rejected == 1 ? "was" : "were");
 	if (unmetered > 0)
 		fprintf(stream, "The servers did not report all tokens of %lld "
 		    "direct request%s.\n", unmetered,

@@ -147,8 +147,6 @@ note_replica(struct ui_serving *serving, const struct ui_data *data,
 	state = serving_replica(data, row);
 	served->replicas[state]++;
 	served->expected++;
-	served->fails_by_log |= verdict_find_obstacle(verdict_of(replica),
-	    FOR_SCREEN) == VERDICT_FAILING_BY_LOG;
 	served->used |= row->state != DROVER_MODEL_STATE_STORED;
 	/* Prefer a failing replica to one that was drained. */
 	if (state < REPLICA_PULLING)

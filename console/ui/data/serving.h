@@ -110,7 +110,6 @@ struct model_summary {
 	double		wanted;		/* set by "model want" */
 	/* A confirmed fault says that requests for the model fail. */
 	bool		has_failure_fault;
-	bool		fails_by_log;	/* a replica does, without proof */
 	bool		used;		/* it is loaded or has been requested */
 	bool		peered;		/* a peer cluster can serve it */
 	uint32_t	broken;		/* slot of an unusable replica */
@@ -143,7 +142,7 @@ struct model_summary {
 	bool		is_bypassed;	/* a backend has direct clients */
 	unsigned int	unseen;		/* enum unseen */
 	int64_t		requested_ns;	/* last request, or 0 */
-	unsigned int	fault_severity;	/* highest of its outage faults */
+	unsigned int	fault_severity;	/* highest of its faults */
 	struct residence residence;
 	/* The replica that is furthest from the GPU; unwanted ones first. */
 	struct gpu_use	gpu;
@@ -215,7 +214,10 @@ bool	served_is_unavailable(const struct model_summary *served);
 const char *served_outage_phrase(const struct model_summary *served);
 /* Return true if requests are queued, and none has made progress lately. */
 bool	served_is_stalled(const struct model_summary *served);
-/* Return the enum drover_severity of the model's failures or outage. */
+/*
+ * Return the enum drover_severity of the faults that break the model.  Without
+ * one, an outage or a stall is a warning, and failed requests raise nothing.
+ */
 unsigned int served_severity(const struct model_summary *served);
 /* Return a model's figure, or NaN for a zero that may omit direct requests. */
 double	served_mask(const struct model_summary *served, enum unseen figure,

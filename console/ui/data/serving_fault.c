@@ -20,7 +20,8 @@ static void
 assign_fault(struct ui_serving *serving, const struct drover_fault_row *fault,
     const struct model_summary *served)
 {
-	if (served == NULL || served_severity(served) == DROVER_SEVERITY_INFO)
+	if (served == NULL || !served_is_unavailable(served) ||
+	    served_severity(served) == DROVER_SEVERITY_INFO)
 		return;
 	serving->models[served - serving->models].fault_severity =
 	    MAX(served->fault_severity, fault->severity);
@@ -47,16 +48,22 @@ assign_by_target(struct ui_serving *serving, const struct ui_data *data,
 	}
 }
 
-/* Mark a model, and return it, or NULL if it is unknown. */
-static struct model_summary *
-mark_model(struct ui_serving *serving, const char *name)
+/* The model gets the fault's severity only while it shows the symptom. */
+static void
+mark_model(struct ui_serving *serving, const char *name,
+    const struct drover_fault_row *fault, bool breaks_replica)
 {
 	const struct model_summary *found = serving_find(serving, name);
+	struct model_summary *served;
 
 	if (found == NULL)
-		return NULL;
-	serving->models[found - serving->models].has_failure_fault = true;
-	return &serving->models[found - serving->models];
+		return;
+	served = &serving->models[found - serving->models];
+	served->has_failure_fault = true;
+	if (served->errors > 0 ||
+	    (breaks_replica && served_is_unavailable(served)))
+		served->fault_severity = MAX(served->fault_severity,
+		    fault->severity);
 }
 
 static void
@@ -68,24 +75,19 @@ note_failure(struct ui_serving *serving, const struct ui_data *data,
 	const char *target = named != NULL ? named : fault->target;
 	uint32_t reasons = verdict_of_class(fault->class) &
 	    (VERDICT_FAILING | VERDICT_EMPTY | VERDICT_GARBLED);
-	struct model_summary *served;
 	char backend[TARGET_BYTES];
 
 	serving->total.has_failure_fault = true;
-	mark_model(serving, fault->device);
+	mark_model(serving, fault->device, fault, false);
 	lookup_put(&serving->faulted, serving_key("", target, ""), 0);
 	ROW_EACH(row, data, model) {
 		if (fault->node[0] != '\0' &&
 		    strcmp(row->node, fault->node) != 0)
 			continue;
 		target_in_segment(backend, row->node, row->backend);
-		served = strcmp(backend, target) != 0 ? NULL :
-		    mark_model(serving, row->name);
-		/* The outage must not look more severe than its fault. */
-		if (served != NULL && served_is_unavailable(served) &&
-		    (serving_verdict(data, row) & reasons))
-			served->fault_severity = MAX(served->fault_severity,
-			    fault->severity);
+		if (strcmp(backend, target) == 0)
+			mark_model(serving, row->name, fault,
+			    (serving_verdict(data, row) & reasons) != 0);
 	}
 }
 

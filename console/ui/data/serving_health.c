@@ -3,11 +3,7 @@
 
 #include "data/serving.h"
 #include "data/ui_data.h"
-#include "detect/alarm.h"
 
-/* The share of failed requests, in percent, that raises each severity. */
-#define ERRORS_WARNING	1
-#define ERRORS_MAJOR	25
 #define STALLED_MS	10000	/* the period over which rates are averaged */
 
 bool
@@ -62,21 +58,22 @@ served_is_stalled(const struct model_summary *served)
 	    served->replicas[REPLICA_LOADING] == 0 && !responds;
 }
 
+static bool
+has_unserved_requests(const struct model_summary *served)
+{
+	return served->errors > 0 || served->waiting > 0;
+}
+
+/* The warning only keeps "ok" off the screen until the core opens a fault. */
 unsigned int
 served_severity(const struct model_summary *served)
 {
-	bool unavailable = served_is_unavailable(served);
-	double share = served_error_percent(served);
-
 	if (served->fault_severity > DROVER_SEVERITY_INFO)
 		return served->fault_severity;
-	if (unavailable && !served->fails_by_log &&
-	    (served->errors > 0 || served->waiting > 0))
-		return ALARM_SEVERITY(NO_REPLICA);
-	if (share >= ERRORS_MAJOR)
-		return DROVER_SEVERITY_MAJOR;
-	return share >= ERRORS_WARNING || (unavailable && served->used) ||
-	    served_is_stalled(served) ? DROVER_SEVERITY_WARNING :
+	if (served_is_unavailable(served) &&
+	    (served->used || has_unserved_requests(served)))
+		return DROVER_SEVERITY_WARNING;
+	return served_is_stalled(served) ? DROVER_SEVERITY_WARNING :
 	    DROVER_SEVERITY_INFO;
 }
 
@@ -86,7 +83,8 @@ served_outage_phrase(const struct model_summary *served)
 {
 	return served->replicas[REPLICA_DRAINED] == served->expected &&
 	    served->mute < served->replica_count &&
-	    served_severity(served) <= DROVER_SEVERITY_WARNING ?
+	    !has_unserved_requests(served) &&
+	    served->fault_severity <= DROVER_SEVERITY_WARNING ?
 	    "is not routed" : "is unavailable";
 }
 

@@ -43,13 +43,14 @@ is_inference(const struct drover_request_row *row)
 }
 
 int
-requests_count_rejected(const struct ui_data *data, int64_t since_ns)
+requests_count_recent(const struct ui_data *data, enum request_ending result)
 {
+	int64_t since_ns = data->now_ns -
+	    (int64_t)RECENT_STEPS * RECENT_STEP_S * NS_PER_S;
 	int count = 0;
 
-	/* The status 499 means that the client left. */
 	ROW_EACH(row, data, request)
-		count += row->status >= 400 && row->status < 499 &&
+		count += request_classify(row) == result &&
 		    row->started >= since_ns && row->passed_by[0] == '\0' &&
 		    is_inference(row);
 	return count;

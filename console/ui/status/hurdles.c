@@ -9,6 +9,10 @@
 #include "lib/util.h"
 #include "status/status.h"
 
+/* A user notices such a delay, and may look for its cause this much later. */
+#define DELAYED_MS	10000
+#define DELAYED_KEEP_MS	300000
+
 #define NEAR		80	/* percentage of a limit */
 
 struct hurdle *
@@ -151,6 +155,42 @@ hurdles_sum_delays(const struct ui_data *data,
 		    max == DROVER_DELAY_LOAD ? "a model" : "", seconds[max]);
 		seconds[max] = 0;
 	}
+}
+
+/* A long prompt and a slow reader are the client's own doing. */
+static bool
+is_delayed(const struct drover_request_row *row, int64_t now_ns)
+{
+	enum request_ending result = request_classify(row);
+	double age_ms = (double)(now_ns - row->started) / NS_PER_MS;
+
+	if (row->cause <= DROVER_DELAY_UNKNOWN || row->cause >= DELAY_CAUSES ||
+	    row->cause == DROVER_DELAY_PROMPT ||
+	    row->cause == DROVER_DELAY_CLIENT ||
+	    !(row->cause_time >= DELAYED_MS) || !request_is_from_client(row))
+		return false;
+	return result == ENDING_PENDING ||
+	    ((result == ENDING_SERVED || result == ENDING_CANCELLED) &&
+	    age_ms - row->duration < DELAYED_KEEP_MS);
+}
+
+const struct drover_request_row *
+hurdles_find_delayed(const struct ui_data *data)
+{
+	const struct drover_request_row *worst = NULL;
+	const struct model_summary *served;
+
+	ROW_EACH(row, data, request) {
+		if (!is_delayed(row, data->now_ns) ||
+		    (worst != NULL && row->cause_time <= worst->cause_time))
+			continue;
+		/* An outage or a stall is already listed, with its remedy. */
+		served = serving_find(&data->serving, row->model);
+		if (served == NULL ||
+		    served_severity(served) == DROVER_SEVERITY_INFO)
+			worst = row;
+	}
+	return worst;
 }
 
 /* Append ", 12 of 10 concurrent" or similar, if that limit is set. */

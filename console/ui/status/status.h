@@ -14,6 +14,7 @@
 #include "draw/grid.h"
 #include "draw/sign.h"
 #include "text/fault_text.h"
+#include "text/request_ending.h"
 
 /*
  * node_health.c: Summarize the health of a node, and rank nodes by their need
@@ -298,6 +299,12 @@ void	hurdles_add_routes(const struct ui_data *data, bool ejected,
  */
 bool	hurdles_sum_delays(const struct ui_data *data,
 	    const struct model_summary *served, char text[HURDLE_BYTES]);
+/*
+ * Return the request that has lost the most time in the last few minutes, or
+ * NULL if no loss is worth a user's attention.
+ */
+const struct drover_request_row *hurdles_find_delayed(
+	    const struct ui_data *data);
 /* Explain a route's state, as in "open since 00:11, 1m05s: no connection". */
 void	route_why(const struct drover_route_row *row, int64_t now_ns,
 	    char *text, size_t size);
@@ -315,8 +322,9 @@ const char *served_format_name(const char *name, char text[MODEL_NAME_BYTES]);
 
 /* clients.c: The clients of the routers, and those that bypass them. */
 bool	bypass_exists(const struct ui_data *data);
-/* Count the listed inference requests since a time that got a 4xx status. */
-int	requests_count_rejected(const struct ui_data *data, int64_t since_ns);
+/* Count the listed inference requests of the charts' period by result. */
+int	requests_count_recent(const struct ui_data *data,
+	    enum request_ending result);
 /* Return true unless the row is routine, is forwarded or names no model. */
 bool	request_is_from_client(const struct drover_request_row *row);
 /* Append what is known about direct clients, and how to count the rest. */

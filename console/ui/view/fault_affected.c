@@ -115,16 +115,18 @@ overlaps_fault(const struct drover_request_row *request,
 static bool
 has_failed(const struct drover_request_row *request, bool fails_requests)
 {
-	switch (request->state) {
-	case DROVER_REQUEST_STATE_FAILED:
+	switch (request_classify(request)) {
+	case ENDING_FAILED:
 		return true;
-	case DROVER_REQUEST_STATE_REFUSED:
-		return request->status >= 500 || (fails_requests &&
-		    (request->status == 404 || request_is_direct(request)));
-	case DROVER_REQUEST_STATE_CANCELLED:
+	case ENDING_REJECTED:
+		return fails_requests &&
+		    (request->state != DROVER_REQUEST_STATE_REFUSED ||
+		    request->status == 404 || request_is_direct(request));
+	case ENDING_CANCELLED:
+	case ENDING_UNKNOWN:
 		return fails_requests && !(request->tokens > 0);
 	default:
-		return fails_requests && request->status >= 400;
+		return false;
 	}
 }
 

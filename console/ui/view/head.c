@@ -29,7 +29,7 @@ struct totals {
 	double	requests, tokens, ttft, waiting, errors;
 	int	backends, backends_up, backends_asleep;
 	int	backends_failing;	/* although they are up */
-	int	rejected;
+	int	rejected, unexplained;	/* recent requests */
 	bool	has_failure_fault;
 	bool	is_partial;	/* some direct requests are not counted */
 	bool	unseen;		/* a node has never reported */
@@ -68,9 +68,8 @@ compute_totals(const struct ui_data *data)
 		    serving_backend_fails(&data->serving, backend);
 	}
 	sum.has_failure_fault = routed->has_failure_fault;
-	if (sum.has_failure_fault)
-		sum.rejected = requests_count_rejected(data, data->now_ns -
-		    (int64_t)RECENT_STEPS * RECENT_STEP_S * NS_PER_S);
+	sum.rejected = requests_count_recent(data, ENDING_REJECTED);
+	sum.unexplained = requests_count_recent(data, ENDING_UNKNOWN);
 	if (!isnan(data->recent.now[TRAFFIC_ttft_p50]))
 		sum.ttft = data->recent.now[TRAFFIC_ttft_p50];
 	sum.is_partial = (routed->unseen & UNSEEN_REQUESTS) != 0 ||
@@ -437,6 +436,10 @@ draw_serving(const struct totals *sum, struct grid *grid, int end)
 	if (sum->rejected > 0)
 		x = draw_total(grid, x, end, "rejected ",
 		    FORMAT_SHORT(sum->rejected, UNIT_count), ROLE_WARNING, "");
+	if (sum->unexplained > 0)
+		x = draw_total(grid, x, end, "unknown ",
+		    FORMAT_SHORT(sum->unexplained, UNIT_count), ROLE_NOTICE,
+		    "");
 	if (sum->backends_failing > 0)
 		str_fmt(after, sizeof(after), " up (%d failing)",
 		    sum->backends_failing);

@@ -16,6 +16,7 @@ enum overview_kind {
 	OVERVIEW_NODE,		/* node table; down, but without a fault */
 	OVERVIEW_PROCESS,	/* process table */
 	OVERVIEW_PLAN,		/* plan table; no other entry offers it */
+	OVERVIEW_DELAY,		/* request table */
 	OVERVIEW_MODEL,		/* serving.models */
 	OVERVIEW_GPU,		/* device table */
 	OVERVIEW_HOST		/* node table; a node without a GPU */
@@ -101,7 +102,7 @@ void	overview_activity_draw(const struct ui_data *data, struct panel area,
  */
 int	overview_charts_draw(const struct ui_data *data, struct panel area,
 	    struct grid *grid);
-/* Put the number of requests with a 4xx status, if any, on a panel's frame. */
+/* Put the number of rejected requests, if any, on a panel's frame. */
 void	overview_rejections_draw(const struct ui_data *data, struct panel panel,
 	    struct grid *grid);
 

@@ -69,13 +69,13 @@ void
 overview_rejections_draw(const struct ui_data *data, struct panel panel,
     struct grid *grid)
 {
-	int count = requests_count_rejected(data, data->now_ns - RECENT_NS);
+	int count = requests_count_recent(data, ENDING_REJECTED);
 	char text[80];
 
 	if (count == 0)
 		return;
-	str_fmt(text, sizeof(text), "%d recent request%s rejected (4xx); "
-	    "press 0", count, count == 1 ? "" : "s");
+	str_fmt(text, sizeof(text), "%d recent request%s rejected; press 0",
+	    count, count == 1 ? "" : "s");
 	panel_footer(grid, panel, ROLE_WARNING, text);
 }
 

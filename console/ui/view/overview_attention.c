@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "delay_text.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "rules/target.h"
@@ -36,14 +37,21 @@ describe_outage(const struct ui_data *data, const struct model_summary *served,
 	if (served_is_stalled(served))
 		str_fmt(text, size, "%s is stalled: a request has been queued "
 		    "for %s", served->name, FORMAT_AGE(served->longest / 1000));
-	else if (served_is_unavailable(served))
+	else
 		str_fmt(text, size, "%s %s: %s", served->name,
 		    served_outage_phrase(served),
 		    replica != NULL ? cause : "no backend has it");
-	else
-		str_fmt(text, size, "%s fails %s of its requests%s%s",
-		    served->name, FORMAT_SHORT(served_error_percent(served),
-		    UNIT_percent), replica != NULL ? ": " : "", cause);
+}
+
+static void
+describe_delay(const struct drover_request_row *request, char *text,
+    size_t size)
+{
+	char cause[DELAY_TEXT_BYTES];
+
+	delay_text(cause, request);
+	str_fmt(text, size, "%s for %s at %s: %s", request->model,
+	    request->key, FORMAT_CLOCK(request->started), cause);
 }
 
 /* Return the worst model that an incident breaks, and count all of them. */
@@ -131,6 +139,9 @@ describe_item(const struct ui_data *data, const struct item *item,
 	case OVERVIEW_PROCESS:
 		str_fmt(text, size, "drover's %s process on %s %s",
 		    process->name, process->node, process_trouble(process));
+		break;
+	case OVERVIEW_DELAY:
+		describe_delay(overview_row(data, item), text, size);
 		break;
 	default:
 		str_fmt(text, size, "%s of %s: %s", plan->strategy,
@@ -242,7 +253,7 @@ overview_attention_about(const struct ui_data *data, const struct item *item,
 		selection->page = event_page("node.down");
 	} else if (item->kind == OVERVIEW_PROCESS) {
 		selection->node = data_node(data, process->node);
-	} else {
+	} else if (item->kind == OVERVIEW_PLAN) {
 		selection->plan = row;
 	}
 }
@@ -524,6 +535,8 @@ draw_entry(const struct ui_data *data, const struct ui *ui,
 	describe_impact(data, item, &about, impact);
 	if (item->kind == OVERVIEW_PLAN)
 		sign = (struct sign){"plan", GLYPH_UNKNOWN, ROLE_NOTICE};
+	else if (item->kind == OVERVIEW_DELAY)
+		sign = (struct sign){"slow", GLYPH_BUSY, ROLE_NOTICE};
 	sign_draw(sign, grid, y, 2, SEVERITY_WIDTH);
 	if (item->kind == OVERVIEW_GROUP || item->kind == OVERVIEW_MEMBER) {
 		grid_glyph(grid, y, area.x, ROLE_KEY,

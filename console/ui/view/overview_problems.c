@@ -33,6 +33,8 @@ overview_row(const struct ui_data *data, const struct item *item)
 		return data_row(data, DROVER_TABLE_NODE, item->index);
 	case OVERVIEW_PROCESS:
 		return data_row(data, DROVER_TABLE_PROCESS, item->index);
+	case OVERVIEW_DELAY:
+		return data_row(data, DROVER_TABLE_REQUEST, item->index);
 	default:
 		return data_row(data, DROVER_TABLE_PLAN, item->index);
 	}
@@ -212,7 +214,10 @@ add_outages(const struct ui_data *data, const struct lookup *entries,
 		const struct model_summary *served = &data->serving.models[i];
 		int64_t incident;
 
-		if (served_severity(served) == DROVER_SEVERITY_INFO)
+		/* Mere failures are described by the entry of their fault. */
+		if (served_severity(served) == DROVER_SEVERITY_INFO ||
+		    (!served_is_unavailable(served) &&
+		    !served_is_stalled(served)))
 			continue;
 		incident = incidents_find_for_model(data, served);
 		if (incident == 0 ||
@@ -227,6 +232,7 @@ overview_attention_items(const struct ui_data *data, const struct ui *ui,
 {
 	struct quorum quorum = quorum_of(data);
 	bool lost = quorum_is_lost(&quorum);
+	const struct drover_request_row *delayed = hurdles_find_delayed(data);
 	struct lookup entries = {0};
 
 	if (!ui->replay.active && (cluster_is_stale(data) ||
@@ -250,6 +256,9 @@ overview_attention_items(const struct ui_data *data, const struct ui *ui,
 			add_item(list, OVERVIEW_PLAN, data_slot(data,
 			    DROVER_TABLE_PLAN, plan), (uint64_t)plan->id);
 	}
+	if (delayed != NULL)
+		add_item(list, OVERVIEW_DELAY, data_slot(data,
+		    DROVER_TABLE_REQUEST, delayed), 0);
 	lookup_release(&entries);
 	sort_items(data, list);
 	overview_groups_open(data, ui, list);

@@ -395,6 +395,9 @@ overview_enter(struct ui *ui, const struct ui_data *data,
 		    about.waits)->id);
 	else if (item->kind == OVERVIEW_MODEL || item->kind == OVERVIEW_OUTAGE)
 		ui_show_model(ui, data->serving.models[item->index].name);
+	else if (item->kind == OVERVIEW_DELAY)
+		ui_show_request(ui, ((const struct drover_request_row *)
+		    overview_row(data, item))->id);
 	else if (about.node != NULL)
 		ui_show_node(ui, about.node->name);
 	else

@@ -9,6 +9,7 @@
 #include "replica/model_name.h"
 #include "replica/name.h"
 #include "router/engine/request_log.h"
+#include "text/request_ending.h"
 
 #define ENTRIES_FIRST	64
 /*
@@ -32,7 +33,7 @@ bool
 request_log_is_error(int state, int64_t status)
 {
 	return state == DROVER_REQUEST_STATE_FAILED ||
-	    (status >= 500 && status != 501);
+	    status_is_failure(status);
 }
 
 static bool

@@ -5,7 +5,7 @@
 
 start_writer
 open_console 80 24
-see '^drover  !critical  llama3:70b has errors .*1 down'
+see '^drover  !critical  6 nodes: .*1 down'
 see 'LIVE [0-9:]*$'
 see '\[1 Nodes\]'
 

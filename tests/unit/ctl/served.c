@@ -319,6 +319,9 @@ usage_says_which_node_is_meant(void)
 {
 	CU_ASSERT_PTR_NOT_NULL(strstr(printed(list_usage, "{\"by\":[\"key\","
 	    "\"node\"],\"total\":{},\"usage\":[{}]}"), "node that received"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(printed(list_usage, "{\"by\":[\"key\"],"
+	    "\"total\":{\"errors\":5,\"client_errors\":3},\"usage\":[]}"),
+	    "2 failed; 3 were rejected"));
 	CU_ASSERT_PTR_NULL(strstr(printed(list_usage, "{\"by\":[\"key\"],"
 	    "\"total\":{},\"usage\":[{}]}"), "node that received"));
 }

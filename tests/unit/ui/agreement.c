@@ -7,6 +7,7 @@
 #include "fixture.h"
 #include "input/input.h"
 #include "lib/str.h"
+#include "lib/util.h"
 #include "stage.h"
 #include "tests/unit/suite.h"
 
@@ -290,6 +291,92 @@ an_unknown_models_failure_ages_out(void)
 	}
 }
 
+/* Return the row of a direct request that has just ended. */
+static struct drover_request_row *
+add_direct(uint8_t state, int status)
+{
+	struct drover_request_row *row;
+
+	add_request(state, status);
+	row = (void *)data_row(&stage.data, DROVER_TABLE_REQUEST,
+	    stage.data.table[DROVER_TABLE_REQUEST].slots - 1);
+	row->attempts = NAN;
+	return row;
+}
+
+static void
+begin_without_fault(void)
+{
+	begin("disk.full", "n1", "", 50);
+	stage.data.table[DROVER_TABLE_FAULT].slots = 0;
+}
+
+static void
+only_a_fault_rates_failures(void)
+{
+	struct drover_fault_row *fault;
+
+	begin("requests.failing", "n1", "tiny", 0);
+	fault = (void *)data_row(&stage.data, DROVER_TABLE_FAULT, 0);
+	fault->state = DROVER_FAULT_STATE_SUSPECTED;
+	((struct drover_queue_row *)data_row(&stage.data, DROVER_TABLE_QUEUE,
+	    0))->error_rate = 1;
+	draw();
+	SEE(" ok  ");
+	SEE("errors 100%");
+	fault->state = DROVER_FAULT_STATE_OPEN;
+	fault->severity = DROVER_SEVERITY_MINOR;
+	draw();
+	SEE("!minor  tiny:latest has errors");
+	MISS("major");
+	stage_close(&stage);
+}
+
+static void
+the_header_counts_requests_without_a_fault(void)
+{
+	begin_without_fault();
+	add_direct(DROVER_REQUEST_STATE_REFUSED, 403);
+	add_direct(DROVER_REQUEST_STATE_REFUSED, 500);
+	add_request(DROVER_REQUEST_STATE_DONE, 501);
+	add_request(DROVER_REQUEST_STATE_REFUSED, 503);
+	add_direct(DROVER_REQUEST_STATE_CANCELLED, 499);
+	add_direct(DROVER_REQUEST_STATE_UNKNOWN, 500);
+	draw();
+	SEE("errors 0%  rejected 3  unknown 1  ");
+	SEE("3 recent requests rejected");
+	stage_close(&stage);
+}
+
+static void
+a_measured_delay_needs_attention(void)
+{
+	struct drover_request_row *row;
+
+	begin_without_fault();
+	row = add_direct(DROVER_REQUEST_STATE_DONE, 200);
+	row->duration = 50000;
+	row->cause_time = 49000;
+	row->cause = DROVER_DELAY_PROMPT;
+	draw();
+	MISS("slow");
+	row->cause = DROVER_DELAY_QUEUE;
+	draw();
+	SEE("slow");
+	SEE("tiny for app at");
+	SEE("49.0 s of 50.0 s went to");
+	SEE(" ok  ");
+	row->started -= 400 * NS_PER_S;
+	draw();
+	MISS("slow");
+	row->state = DROVER_REQUEST_STATE_RUNNING;
+	draw();
+	SEE("slow");
+	stage_type(&stage, "\r");
+	CU_ASSERT_EQUAL(stage.ui.screen, SCREEN_REQUEST);
+	stage_close(&stage);
+}
+
 static const struct suite_test tests[] = {
 	{"a log alone is not critical", a_log_alone_is_not_critical},
 	{"bad output is not up, even if silenced",
@@ -297,6 +384,9 @@ static const struct suite_test tests[] = {
 	{"the Node screen has its servers' notes",
 	    the_node_screen_has_its_servers_notes},
 #define TEST(name)	{ #name, name }
+	TEST(only_a_fault_rates_failures),
+	TEST(the_header_counts_requests_without_a_fault),
+	TEST(a_measured_delay_needs_attention),
 	TEST(a_failing_replica_is_not_up),
 	TEST(another_replica_explains_the_lack_of_errors),
 	TEST(a_server_without_models_serves_none),

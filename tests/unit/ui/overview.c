@@ -233,7 +233,7 @@ CASE(killed_server, 3)
 	add_fault("backend.crash", "n3/ollama", "connection refused",
 	    "backend.restart");
 	refresh();
-	SEE("!critical  1 plan needs approval");
+	SEE("!major  1 plan needs approval");
 	SEE("errors 25%  backends 2/3 up");
 	SEE("ollama on n3 has failed; mistral:7b is unavailable");
 	SEE("refused");
@@ -314,7 +314,7 @@ CASE(hung_server, 3)
 	add_fault("backend.stuck", "n3/ollama", "no output for 31 s",
 	    "backend.restart");
 	refresh();
-	SEE("!critical");
+	SEE("!major");
 	SEE("ollama on n3 is hung; mistral:7b is unavailable");
 	SEE("queued requests: 14");
 	SEE("no output for 31 s");
@@ -405,7 +405,7 @@ CASE(drained_last_replica, 3)
 	SEE("△warning  mistral:7b is not routed");
 	fail_mistral();
 	refresh();
-	SEE("!critical  mistral:7b is unavailable");
+	SEE("△warning  mistral:7b is unavailable");
 	SEE("mistral:7b is unavailable: n3 is drained");
 	SEE("u undrain n3");
 	stage_type(&stage, "9");
@@ -510,7 +510,8 @@ CASE(older_router_has_an_error_rate, 3)
 	queue->refused += 30;
 	stage.data.now_ns += 10 * NS_PER_S;
 	refresh();
-	SEE("llama3:70b fails 50% of its requests");
+	CU_ASSERT_DOUBLE_EQUAL(served_error_percent(
+	    serving_find(&stage.data.serving, "llama3:70b")), 50, 0.1);
 }
 
 CASE(direct_traffic_is_shown, 3)

@@ -688,14 +688,16 @@ rejections_are_counted(void)
 {
 	open_cluster();
 	ADD(REQUEST, request, .node = "n1", .endpoint = "/favicon.ico",
-	    .status = 404, .started = AGO(1));
+	    .state = DROVER_REQUEST_STATE_REFUSED, .status = 404,
+	    .started = AGO(1));
 	ADD(REQUEST, request, .node = "n1", .endpoint = "/api/chat",
-	    .status = 400, .started = AGO(3600));
+	    .state = DROVER_REQUEST_STATE_REFUSED, .status = 400,
+	    .started = AGO(3600));
 	press("");
 	CU_ASSERT(!reads("rejected"));
 	ROW(REQUEST, request, 4)->started = AGO(60);
 	press("");
-	expect("1 recent request rejected (4xx)");
+	expect("1 recent request rejected; press 0");
 	close_stage();
 }
 
