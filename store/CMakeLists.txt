@@ -43,12 +43,17 @@ add_library(drover-series INTERFACE)
 target_link_libraries(drover-series INTERFACE drover-series-files
 	drover-series-rrd)
 
+# The history of requests, for the programs that do not open its database.
+add_library(drover-requests STATIC request_batch.c request_json.c
+	request_list.c)
+target_link_libraries(drover-requests PUBLIC drover-json drover-static)
+
 add_library(drover-store STATIC releases.c state.c state_backup.c
 	state_check.c state_reserve.c
-	state_prune.c state_sql.c usage_db.c usage_report.c)
+	state_prune.c state_sql.c usage_db.c usage_report.c usage_requests.c)
 target_include_directories(drover-store PRIVATE ${CMAKE_CURRENT_BINARY_DIR})
 target_link_libraries(drover-store PUBLIC drover-flight drover-rules PkgConfig::SQLITE
-	PkgConfig::JANSSON Threads::Threads)
+	drover-requests PkgConfig::JANSSON Threads::Threads)
 
 add_library(drover-usual-file STATIC usual_file.c)
 target_link_libraries(drover-usual-file PUBLIC drover-flight)

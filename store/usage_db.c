@@ -186,7 +186,7 @@ open_for_writing(struct usage_db *db)
 		db->sequence = MAX(db->sequence, highest);
 	}
 	db->run = db->sequence;
-	(void)usage_sql_run(db, NULL, "%s", schema);
+	(void)usage_sql_run(db, NULL, "%s %s", schema, usage_requests_schema);
 }
 
 /* Count the periods that have data, so that a wrong clock deletes nothing. */
@@ -336,6 +336,10 @@ usage_db_add(struct usage_db *db, const char *file, const json_t *records)
 	if (usage_sql_run(db, NULL, "INSERT OR IGNORE INTO files VALUES (%Q); "
 	    "SELECT changes()", file) == 0)
 		return;
+	if (json_is_object(records)) {
+		usage_requests_add(db, records);
+		return;
+	}
 	for (int i = 0; i < USAGE_PERIODS && db->status == SQLITE_OK; i++)
 		add_records(db, (enum usage_period)i, file, records);
 }

@@ -59,7 +59,7 @@ void	usage_db_begin(struct usage_db *db, int64_t today);
 bool	usage_db_commit(struct usage_db *db);
 void	usage_db_close(struct usage_db *db);
 
-/* Add the records of a router's spool file, unless that was already done. */
+/* Add the counters or requests of a spool file, unless already added. */
 void	usage_db_add(struct usage_db *db, const char *file,
 	    const json_t *records);
 /* Forget all spool files.  Call this only if none exists. */

@@ -18,4 +18,9 @@ int64_t	usage_sql_run(struct usage_db *db, char **text, const char *format,
 /* Parse the text of usage_sql_run(), which may be NULL, and free it. */
 json_t	*usage_sql_parse(char *text);
 
+/* usage_requests.c: the statement that creates the table of requests. */
+extern const char usage_requests_schema[];
+/* Add the content of a file of request_batch.h. */
+void	usage_requests_add(struct usage_db *db, const json_t *batch);
+
 #endif

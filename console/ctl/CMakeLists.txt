@@ -5,7 +5,8 @@ add_library(drover-ctl STATIC act.c alias_check.c api.c audit.c backup.c
 	doctor_router_key.c episode.c events.c export.c follow.c help.c
 	history.c image.c left.c logs.c offline.c options.c perform.c person.c
 	post_mortem.c precheck.c preview.c protections.c recover.c refusal.c
-	reload.c report.c restore.c revived.c series.c session.c setting.c
+	reload.c report.c requests.c restore.c revived.c series.c session.c
+	setting.c
 	doctor_firewall.c doctor_servers.c doctor_shell.c packet_filter.c
 	packet_filter_parse.c
 	doctor_intercept.c intercept.c named.c wait.c)

@@ -186,6 +186,18 @@ print_status(json_t *response)
 	return status;
 }
 
+static int
+print_requests(const json_t *response)
+{
+	int status;
+
+	list_requests(stdout, response);
+	if ((status = act_flush()) == 0 && list_is_terminal(stdout))
+		fputs("For earlier requests, use -l 100, --since 2h or "
+		    "--failed.\n", stderr);
+	return status;
+}
+
 /* Print the response in the human-readable format of the verb. */
 static int
 print_answer(const struct ctl_options *options, json_t *response)
@@ -200,6 +212,8 @@ print_answer(const struct ctl_options *options, json_t *response)
 	if (verb == VERB_STATUS &&
 	    options->call.options[VERB_OPTION_ALL] == NULL)
 		return print_status(response);
+	if (verb == VERB_REQUESTS)
+		return print_requests(response);
 	if (answer_print(verb, stdout, response))
 		return act_flush();
 	if (verb == VERB_CONFIG_GET)
@@ -374,6 +388,10 @@ dispatch_verb(struct session *session, const struct ctl_options *options)
 		return act_logs(session, options);
 	case VERB_AUDIT:
 		return act_audit(session, options);
+	case VERB_REQUESTS:
+		if (act_is_request_history(&options->call))
+			return act_request_history(session, options);
+		break;
 	case VERB_BACKUP:
 		return act_backup(session, options);
 	case VERB_STATUS:

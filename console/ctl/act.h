@@ -121,6 +121,10 @@ int	act_events(struct session *session, const struct ctl_options *options);
 int	act_logs(struct session *session, const struct ctl_options *options);
 /* Print the audit log, newest entry first (audit.c). */
 int	act_audit(struct session *session, const struct ctl_options *options);
+/* Search the history of requests, if the options ask for that (requests.c). */
+bool	act_is_request_history(const struct verb_call *call);
+int	act_request_history(struct session *session,
+	    const struct ctl_options *options);
 /* Download a backup, verify it and save it atomically (backup.c). */
 int	act_backup(struct session *session, const struct ctl_options *options);
 /* Replace the state of a stopped droverd with a backup (restore.c). */

@@ -47,13 +47,14 @@ add_library(drover-ui STATIC
 
 	input/act.c input/chooser.c input/command.c input/complete.c
 	input/loop.c input/loop_outlook.c input/loop_past.c input/loop_visit.c
-	input/loop_graph.c input/paste.c input/prompt.c input/settings.c
+	input/loop_graph.c input/loop_requests.c
+	input/paste.c input/prompt.c input/settings.c
 	input/verb_key.c input/verb_line.c)
 target_include_directories(drover-ui PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(drover-ui PUBLIC drover-answer drover-client
 	drover-detect drover-flight drover-history drover-recorder-client
 	drover-replica drover-rules drover-static drover-text drover-verb
-	drover-backend-kind drover-event-records drover-incident
+	drover-backend-kind drover-event-records drover-incident drover-requests
 	PkgConfig::NCURSESW m)
 
 add_executable(drover-console input/main.c)

@@ -168,6 +168,21 @@ gather_add_self(struct gather *gather)
 	    gather->is_member ? GATHER_MEMBER : GATHER_OTHER);
 }
 
+bool
+gather_add_all(struct gather *gather)
+{
+	const struct drover_node_row *row = NULL;
+
+	gather_add_self(gather);
+	while ((row = next_node(gather, row, false)) != NULL) {
+		if (gather->count + 1 >= GATHER_SOURCES_MAX &&
+		    strcmp(row->name, gather->sources[0].node) != 0)
+			return false;
+		gather_add_node(gather, row->name, GATHER_OTHER);
+	}
+	return true;
+}
+
 void
 gather_add_delegate(struct gather *gather)
 {

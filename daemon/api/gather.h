@@ -92,6 +92,8 @@ void	gather_add_node(struct gather *gather, const char *node,
 /* Add the members, oldest first, and optionally a few former members. */
 void	gather_add_members(struct gather *gather, bool former);
 void	gather_add_self(struct gather *gather);
+/* Add this node and the others, oldest first.  Returns false if not all fit. */
+bool	gather_add_all(struct gather *gather);
 /* If this node is not a member, add a member as its delegate. */
 void	gather_add_delegate(struct gather *gather);
 

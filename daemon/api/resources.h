@@ -67,9 +67,12 @@ void	resource_report_reply(struct api_exchange *exchange, json_t *body,
 void	resource_backup_reply(struct api_exchange *exchange, void *image,
 	    size_t size);
 
+/* Return the UNIX time before which stored requests expire (requests.c). */
+int64_t	requests_kept_since(const struct api *api);
+
 /*
- * trace.c: looks up older requests in this node's access log; see
- * drover-access-log(7).  The log is read in the thread pool.
+ * trace.c: looks up older requests in this node's access log, which has more
+ * details, and then in its history.  Both are read in the thread pool.
  */
 
 /* Get the name of this node, or "" if it is unknown. */

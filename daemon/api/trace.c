@@ -13,6 +13,7 @@
 #include "api/server.h"
 #include "lib/json_get.h"
 #include "shm/sigbus.h"
+#include "store/usage_requests.h"
 #include "text/utc.h"
 
 #define KEY_BYTES	(ROUTE_NAME_BYTES + 8)
@@ -23,6 +24,9 @@ struct trace_search {
 	char		 path[API_PATH_BYTES + 16];
 	char		 id[ROUTE_NAME_BYTES];
 	char		*line;
+	struct usage_db	 db;
+	struct request_query	 query;
+	struct request_list	 stored;
 };
 
 /* Copy the last log line that contains "key", since clients may reuse IDs. */
@@ -85,6 +89,9 @@ on_work(void *context)
 		return;
 	str_setf(previous, sizeof(previous), "%s.1", search->path);
 	search->line = trace_line(previous, search->id);
+	if (search->line == NULL)
+		(void)usage_requests_read(&search->db, &search->query,
+		    &search->stored);
 }
 
 /* Rename access log fields to the column names of the request table. */
@@ -125,6 +132,16 @@ trace_own_node(struct api_exchange *exchange, char node[ENTRY_NAME_MAX + 1])
 }
 
 static void
+reply_stored(struct api_exchange *exchange, const struct request_list *stored)
+{
+	struct json_writer text = { 0 };
+
+	request_list_write(stored, &text);
+	exchange_reply_text(exchange, REPLY_OK, json_object(), &text);
+	json_writer_free(&text);
+}
+
+static void
 on_done(void *context, bool ran)
 {
 	struct trace_search *search = context;
@@ -139,15 +156,18 @@ on_done(void *context, bool ran)
 		exchange_free(exchange);
 	} else if (!ran) {
 		exchange_refuse(exchange, REPLY_STARTING, "");
+	} else if (search->stored.count > 0) {
+		reply_stored(exchange, &search->stored);
 	} else if (entry == NULL) {
 		exchange_refuse(exchange, REPLY_NO_REQUEST,
-		    "not found in the tables or in this node's access log; try "
-		    "the node that received it");
+		    "not found in the tables, or in this node's access log or "
+		    "history; try the node that received it");
 	} else {
 		trace_own_node(exchange, node);
 		exchange_reply(exchange, REPLY_OK, json_pack("{s:[o]}",
 		    "requests", row_of(entry, node)));
 	}
+	request_list_free(&search->stored);
 	free(search->line);
 	free(search);
 }
@@ -169,6 +189,9 @@ trace_find(struct api_exchange *exchange)
 	search->exchange = exchange;
 	str_set(search->path, sizeof(search->path), api->access_log);
 	str_set(search->id, sizeof(search->id), exchange->match.name);
+	search->db.directory = api->state_directory;
+	search->query = (struct request_query){ .id = search->id, .limit = 1,
+		.since_ns = requests_kept_since(api), .until_ns = INT64_MAX };
 	if (api_job_add(api, API_QUEUE_REPORTS, &search->queued))
 		return;
 	free(search);

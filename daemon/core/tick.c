@@ -106,8 +106,10 @@ sample_processes(struct core *core, uint32_t router_restarts)
 	/* Relay an exited process's events, then its successor's. */
 	relay_events(core);
 	gpu_reader_sample(&core->gpus);
-	if (router_reader_sample(&core->router, router_restarts) > 0)
+	if (router_reader_sample(&core->router, router_restarts) > 0) {
 		interrupted_report_exit(&core->router, &core->sink);
+		router_rows_record_cut(&core->router);
+	}
 	relay_events(core);
 }
 

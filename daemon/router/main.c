@@ -159,6 +159,7 @@ drain_journal(struct main_thread *thread)
 			    (unsigned long long)ended->lost);
 		record_results(thread, ended);
 		access_write(&thread->access, ended);
+		usage_spool_add(&thread->usage, ended);
 		publish_ended(&thread->publisher, ended);
 	}
 }

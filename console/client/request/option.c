@@ -79,6 +79,9 @@ verb_option_check(const struct verb *verb, enum verb_option option,
 	    !is_count(value) && !is_time(value))
 		why = "is not a whole number or a time; expected a sequence "
 		    "number, " WHEN_ALLOWED;
+	if ((option == VERB_OPTION_SINCE || option == VERB_OPTION_UNTIL) &&
+	    verb->id == VERB_REQUESTS && !is_time(value))
+		why = "is not a valid time; expected " WHEN_ALLOWED;
 	switch (verb_options[option].type) {
 	case VERB_TYPE_COUNT:
 		if (!is_count(value))

@@ -50,6 +50,7 @@ data_release(struct ui_data *data)
 	for (i = 0; i < DROVER_TABLES; i++)
 		free(data->table[i].rows);
 	free(data->events);
+	request_list_free(&data->history);
 	trends_release(&data->trends);
 	serving_release(&data->serving);
 	memset(data, 0, sizeof(*data));
@@ -98,6 +99,22 @@ data_add_event(struct ui_data *data, const struct drover_event *event)
 	slot = &data->events[data->event_count++ % DATA_EVENTS];
 	slot->event = *event;
 	slot->key = key;
+}
+
+void
+data_add_history(struct ui_data *data, struct request_list *list, bool replaces)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < list->count; i++)
+		if (request_is_over(&list->items[i].row))
+			memmove(&list->items[count++], &list->items[i],
+			    sizeof(*list->items));
+	list->count = count;
+	if (replaces)
+		request_list_free(&data->history);
+	request_list_move(&data->history, list);
+	request_list_trim(&data->history, SIZE_MAX);
 }
 
 /* Complete the data's copies of the rows that older versions published. */
@@ -220,6 +237,9 @@ data_row(const struct ui_data *data, enum drover_core_table table,
 	const struct data_table *rows = &data->table[table];
 	const struct drover_row_header *header;
 
+	if (table == DROVER_TABLE_REQUEST && slot >= DATA_HISTORY_SLOT &&
+	    slot - DATA_HISTORY_SLOT < data->history.count)
+		return &data->history.items[slot - DATA_HISTORY_SLOT].row;
 	if (slot >= rows->slots)
 		return NULL;
 	header = (const void *)(rows->rows + (size_t)slot * rows->row_bytes);

@@ -17,6 +17,7 @@
 #include "data/serving.h"
 #include "draw/format.h"
 #include "draw/grid.h"
+#include "store/request_list.h"
 #include "store/series_traffic.h"
 
 /*
@@ -149,6 +150,8 @@ struct ui_data {
 	struct trends		 trends;
 	struct recent		 recent;
 	struct ui_serving		 serving;
+	/* Finished requests from droverd's history, some also in the table. */
+	struct request_list	 history;
 
 	bool			 attached;
 	enum drover_liveness	 liveness;
@@ -180,6 +183,9 @@ int	data_table_reserve(struct data_table *table, uint32_t slots);
  * republishes the events of its predecessor.
  */
 void	data_add_event(struct ui_data *data, const struct drover_event *event);
+/* Move the finished requests of a list to the history, or replace it. */
+void	data_add_history(struct ui_data *data, struct request_list *list,
+	    bool replaces);
 /* Update the node trends and serving totals from the current snapshot. */
 void	data_note(struct ui_data *data);
 
@@ -205,6 +211,9 @@ const void *data_next_with_down(const struct ui_data *data,
 #define ROW_LOOP(next, row, data, table)				\
 	for (const struct drover_##table##_row *row = NULL;		\
 	    (row = next(data, (int)DATA_TABLE_##table, row)) != NULL;)
+
+/* In the request table, this slot and the following ones are the history's. */
+#define DATA_HISTORY_SLOT	(UINT32_C(1) << 30)
 
 /*
  * Return the row in a slot that data_slot() gave, or NULL if the slot is empty.

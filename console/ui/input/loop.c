@@ -92,6 +92,8 @@ loop_close(struct loop *loop)
 {
 	async_client_close(loop->async_client);
 	async_client_close(loop->outlook_client);
+	async_client_close(loop->requests.client);
+	request_list_free(&loop->requests.received);
 	fetch_close(&loop->curves);
 	fetch_close(&loop->fault);
 	fetch_close(&loop->totals);
@@ -131,6 +133,7 @@ make_grid(struct loop *loop)
 	if (ui->screen == SCREEN_FAULT)
 		load_runbook(ui, shown(loop));
 	loop_load_history(loop, false);
+	loop_load_requests(loop, false);
 	loop_ask_outlook(loop);
 	if (grid_resize(&loop->grid, ui->width, ui->height) != 0)
 		return;
@@ -443,6 +446,7 @@ wait_for_work(struct loop *loop, int tty)
 		    POLLIN, 0},
 		{async_client_descriptor(loop->past.async_client), POLLIN, 0},
 		{async_client_descriptor(loop->outlook_client), POLLIN, 0},
+		{async_client_descriptor(loop->requests.client), POLLIN, 0},
 		watch_fetch(&loop->curves), watch_fetch(&loop->fault),
 		watch_fetch(&loop->totals),
 		watch_fetch(&loop->gpus[GPU_MEASURE_BUSY]),
@@ -474,7 +478,9 @@ wait_for_work(struct loop *loop, int tty)
 		loop_apply_past(loop);
 	if (wait[6].revents != 0)
 		loop_apply_outlook(loop);
-	for (size_t i = 7; i < ARRAY_SIZE(wait); i++)
+	if (wait[7].revents != 0)
+		loop_apply_requests(loop);
+	for (size_t i = 8; i < ARRAY_SIZE(wait); i++)
 		if (wait[i].revents != 0)
 			loop_apply_history(loop);
 }
@@ -598,6 +604,7 @@ loop_once(struct ui *ui, struct ui_source *source,
 	} else {
 		loop_await_outlook(&loop);
 		loop_load_history(&loop, true);
+		loop_load_requests(&loop, true);
 		make_grid(&loop);
 		status = plain_write(&loop.grid, stdout) == 0 ? 0 : 1;
 	}

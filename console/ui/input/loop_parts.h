@@ -14,6 +14,15 @@
 #include "state/past.h"
 #include "state/ui.h"
 
+struct request_loader {
+	struct async_client	*client;	/* opened on demand */
+	struct request_list	 received;	/* until nothing is pending */
+	int64_t			 asked_ms;
+	int			 pending;	/* responses */
+	bool			 replaces;	/* they hold the whole list */
+	bool			 is_loaded;	/* none has failed */
+};
+
 struct loop {
 	struct ui	*ui;
 	struct ui_source	*source;
@@ -34,6 +43,7 @@ struct loop {
 	struct fetch	 gpus[GPU_MEASURES];	/* load ui->gpus */
 	struct fetch	 totals;	/* loads "recent" */
 	struct graph	 recent;	/* the history for model->recent */
+	struct request_loader requests;	/* loads data.history */
 	int		 signals;
 	int		 timer;
 	bool		 stop;
@@ -64,6 +74,10 @@ void	loop_play(struct loop *loop);
 void	loop_load_history(struct loop *loop, bool wait);
 /* Handle the responses to loop_load_history() that have arrived. */
 void	loop_apply_history(struct loop *loop);
+
+/* Likewise, load the finished requests (loop_requests.c). */
+void	loop_load_requests(struct loop *loop, bool wait);
+void	loop_apply_requests(struct loop *loop);
 
 /*
  * Request the capacity forecast if the Capacity screen is displayed and has no

@@ -15,14 +15,10 @@ request_find(const struct ui_data *data, const char *id)
 	ROW_EACH_WITH_DOWN(row, data, request)
 		if (strcmp(row->id, id) == 0)
 			return row;
+	for (size_t i = 0; i < data->history.count; i++)
+		if (strcmp(data->history.items[i].row.id, id) == 0)
+			return &data->history.items[i].row;
 	return NULL;
-}
-
-bool
-request_is_over(const struct drover_request_row *row)
-{
-	return row->state != DROVER_REQUEST_STATE_WAITING &&
-	    row->state != DROVER_REQUEST_STATE_RUNNING;
 }
 
 double

@@ -100,7 +100,6 @@ extern const struct table_view request_sheet;
 /* Return the request with this ID, or NULL if it is no longer listed. */
 const struct drover_request_row *request_find(const struct ui_data *data,
 	    const char *id);
-bool	request_is_over(const struct drover_request_row *row);
 /* Return the time since the request arrived, in ms. */
 double	request_age(const struct drover_request_row *row, int64_t now_ns);
 /* Return the manual page for troubleshooting queued or failed requests. */

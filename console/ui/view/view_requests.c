@@ -56,22 +56,55 @@ row_text(const struct drover_request_row *row, char *text, size_t size)
 }
 
 static void
+add_item(const struct ui_data *data, const struct ui *ui, uint32_t slot,
+    struct ui_list *list)
+{
+	const struct drover_request_row *row =
+	    data_row(data, DROVER_TABLE_REQUEST, slot);
+	char text[640];
+
+	if (ui->filter[SCREEN_REQUESTS][0] != '\0') {
+		row_text(row, text, sizeof(text));
+		if (!text_contains(text, ui->filter[SCREEN_REQUESTS]))
+			return;
+	} else if (request_is_routine(row)) {
+		return;
+	}
+	list_add(list, 0, slot, text_hash(TEXT_HASH_START, row->id));
+}
+
+/* The history follows the table, which may have some of the same requests. */
+static void
+add_history(const struct ui_data *data, const struct ui *ui,
+    struct ui_list *list)
+{
+	struct lookup listed = {0};
+
+	if (data->history.count == 0 || lookup_begin(&listed,
+	    data->table[DROVER_TABLE_REQUEST].slots) != 0)
+		return;
+	ROW_EACH_WITH_DOWN(row, data, request)
+		(void)lookup_put(&listed, text_hash((uint64_t)row->started,
+		    row->id), 0);
+	for (uint32_t i = 0; i < data->history.count; i++) {
+		const struct drover_request_row *row =
+		    &data->history.items[i].row;
+
+		if (lookup_find(&listed, text_hash((uint64_t)row->started,
+		    row->id)) == LOOKUP_NONE)
+			add_item(data, ui, DATA_HISTORY_SLOT + i, list);
+	}
+	lookup_release(&listed);
+}
+
+static void
 requests_items(const struct ui_data *data, const struct ui *ui,
     struct ui_list *list)
 {
-	char text[640];
-
-	ROW_EACH_WITH_DOWN(row, data, request) {
-		if (ui->filter[SCREEN_REQUESTS][0] != '\0') {
-			row_text(row, text, sizeof(text));
-			if (!text_contains(text, ui->filter[SCREEN_REQUESTS]))
-				continue;
-		} else if (request_is_routine(row)) {
-			continue;
-		}
-		list_add(list, 0, data_slot(data, DROVER_TABLE_REQUEST,
-		    row), text_hash(TEXT_HASH_START, row->id));
-	}
+	ROW_EACH_WITH_DOWN(row, data, request)
+		add_item(data, ui, data_slot(data, DROVER_TABLE_REQUEST, row),
+		    list);
+	add_history(data, ui, list);
 	table_view_sort(&request_sheet, data, &ui->order[ui->screen], list);
 }
 

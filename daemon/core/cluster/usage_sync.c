@@ -22,14 +22,15 @@
 #include "process/grant.h"
 #include "process/log.h"
 #include "rules/key_rows.h"
-#include "store/usage_db.h"
+#include "store/usage_requests.h"
 #include "text/utc.h"
 
 #define BATCH_MS	200	/* collect changes into one transaction */
 #define RETRY_MS	2000
 /* Spool files per job.  The first job blocks the start of the core. */
 #define FILES_MAX	32
-#define FILES_FIRST	2
+#define FILES_FIRST	4
+#define EXPIRY_MS	3600000	/* between deletions of old requests */
 #define USAGE_FEATURE_LEVEL 17	/* the first that records usage */
 
 /* Each JSON member is an object whose keys are names of nodes. */
@@ -39,6 +40,7 @@ struct usage_job {
 	json_t	*asks;		/* result: the next requests */
 	json_t	*totals;	/* result: see read_totals() */
 	int64_t	 day;
+	int64_t	 expired_ns;	/* delete older requests, unless it is 0 */
 	int	 files;		/* how many to read at most */
 	bool	 failed, behind;
 };
@@ -54,6 +56,7 @@ struct usage_sync {
 	json_t			*received, *wanted, *totals;
 	json_t			*current;	/* nodes with no backlog */
 	int64_t			 day;		/* of totals */
+	int64_t			 expiry_ms;	/* when the next one is due */
 	bool			 busy, due, failed, behind, stopped;
 };
 
@@ -140,6 +143,8 @@ run_job(uv_work_t *work)
 	while (added < MIN(count, job->files) && sync->db.status == 0 &&
 	    add_file(sync, files[added]))
 		added++;
+	if (job->expired_ns != 0)
+		usage_requests_expire(&sync->db, job->expired_ns);
 	job->behind = unlisted || added < count;
 	json_object_foreach(job->received, node, value)
 		json_object_set_new(job->asks, node, usage_db_merge(&sync->db,
@@ -248,12 +253,23 @@ prepare_job(struct usage_sync *sync, int files)
 	sync->due = false;
 }
 
+static bool
+is_expiry_due(const struct usage_sync *sync)
+{
+	return clock_ms(CLOCK_BOOTTIME) >= sync->expiry_ms;
+}
+
 static void
 on_timer(uv_timer_t *timer)
 {
 	struct usage_sync *sync = timer->data;
 
 	prepare_job(sync, FILES_MAX);
+	if (is_expiry_due(sync)) {
+		sync->expiry_ms = clock_ms(CLOCK_BOOTTIME) + EXPIRY_MS;
+		sync->job.expired_ns = clock_ns(CLOCK_REALTIME) - NS_PER_MS *
+		    (int64_t)sync->cluster->config->store.flight_age_ms;
+	}
 	(void)uv_queue_work(timer->loop, &sync->work, run_job, finish_job);
 }
 
@@ -386,7 +402,7 @@ usage_sync_fill_keys(struct usage_sync *sync, struct table_image *keys)
 		return;
 	/* Poll the spool if inotify is not available. */
 	if (sync->day != utc_day(clock_ns(CLOCK_REALTIME)) ||
-	    !uv_is_active((uv_handle_t *)&sync->watch))
+	    is_expiry_due(sync) || !uv_is_active((uv_handle_t *)&sync->watch))
 		schedule_job(sync);
 	fill_totals(keys, sync->totals, sync->day);
 }

@@ -109,7 +109,11 @@ write_usage(void *state)
 {
 	struct direct *direct = state;
 
-	if (direct->counts == NULL || direct->counts->usage == NULL)
+	if (direct->counts == NULL)
+		return;
+	usage_records_write_requests(&direct->counts->finished,
+	    direct->core->options->state_directory);
+	if (direct->counts->usage == NULL)
 		return;
 	direct->spooled_ms = direct->counts->now_ms;
 	usage_records_write(&direct->counts->usage,

@@ -29,3 +29,17 @@ usage_records_write(json_t **records, const char *state_directory,
 	json_decref(list);
 	free(text);
 }
+
+void
+usage_records_write_requests(struct request_batch *batch,
+    const char *state_directory)
+{
+	char spool[PATH_MAX];
+
+	while (request_batch_seal(batch)) {
+		str_setf(spool, sizeof(spool), "%s/" GRANT_USAGE,
+		    state_directory);
+		if (request_batch_write(batch, spool) != 0)
+			break;
+	}
+}

@@ -4,11 +4,16 @@
 
 #include <jansson.h>
 
+#include "store/request_batch.h"
+
 /*
  * Write the values of an object to a file whose name includes "source".  On
  * success, *records is released and set to NULL.
  */
 void	usage_records_write(json_t **records, const char *state_directory,
 	    const char *source);
+/* Write the finished requests, if any.  On failure, the batch keeps them. */
+void	usage_records_write_requests(struct request_batch *batch,
+	    const char *state_directory);
 
 #endif

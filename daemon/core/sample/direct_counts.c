@@ -288,6 +288,7 @@ direct_counts_add(struct direct_counts *counts, struct direct_traffic *traffic,
 		    record->result != REPORT_CLIENT_ERROR };
 
 	name_request(counts, row, stream, record);
+	request_batch_add(&counts->finished, row, counts->now_ms);
 	count_usage(get_usage(counts, row->key, row->model, record->ended_ns),
 	    row, &ending, record);
 	if (counts->now_ns - record->ended_ns > CURRENT_NS)
@@ -553,4 +554,5 @@ direct_counts_free(struct direct_counts *counts)
 {
 	free(counts->tally.models);
 	json_decref(counts->usage);
+	request_batch_free(&counts->finished);
 }

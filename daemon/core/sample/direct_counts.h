@@ -8,6 +8,7 @@
 #include "checkup/networks.h"
 #include "core/sample/backends.h"
 #include "core/sample/direct_streams.h"
+#include "store/request_batch.h"
 
 /* Failures are kept apart, so that later successes do not displace them. */
 #define DIRECT_REQUESTS		(2 * ROUTER_REQUESTS_MAX)
@@ -33,6 +34,7 @@ struct direct_counts {
 	struct direct_streams		 streams;
 	/* Records for the usage spool by their identity, or NULL. */
 	json_t				*usage;
+	struct request_batch		 finished;	/* for the history */
 	int64_t				 now_ms, now_ns, stepped_ms;
 };
 

@@ -164,6 +164,12 @@ size_t	router_rows_choose(const struct router_reader *reader, size_t max,
 	    const struct drover_request_row **chosen);
 
 /*
+ * Add the requests that the router's exit has cut off to the history, along
+ * with the direct ones.  Call this when router_reader_sample() reports some.
+ */
+void	router_rows_record_cut(const struct router_reader *reader);
+
+/*
  * Build the address at which other nodes reach the router, from the host of
  * the node's address and the port of router.peers.  It is "" if there is none.
  */

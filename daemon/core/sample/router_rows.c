@@ -238,6 +238,19 @@ router_rows_name(struct table_image *tables,
 }
 
 void
+router_rows_record_cut(const struct router_reader *reader)
+{
+	const struct drover_request_row *row;
+
+	if (reader->direct == NULL)
+		return;
+	ROUTER_READER_EACH(row, reader, REQUEST)
+		if (row->outcome == DROVER_REQUEST_OUTCOME_ROUTER_ENDED)
+			request_batch_add(&reader->direct->finished, row,
+			    reader->direct->now_ms);
+}
+
+void
 router_rows_address(const char *node, const char *peers, char *address,
     size_t size)
 {

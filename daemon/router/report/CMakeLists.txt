@@ -5,4 +5,4 @@ add_library(drover-router-report STATIC access_log.c handover.c last_errors.c
 	schema.c timing_ring.c usage_spool.c)
 target_link_libraries(drover-router-report PUBLIC drover-router-handlers
 	drover-child-configuration drover-collect drover-checkup drover-flight
-	drover-request-tracker)
+	drover-request-tracker drover-requests)

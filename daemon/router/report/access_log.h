@@ -19,6 +19,7 @@
 #include "process/io_thread.h"
 #include "process/line_queue.h"
 #include "router/engine/request_log.h"
+#include "store/request_batch.h"
 
 struct router;
 
@@ -45,25 +46,30 @@ void	access_flush(struct access_log *log);
 void	access_write(struct access_log *log, const struct journal_ended *ended);
 
 /*
- * Hands the workers' usage counters to the core, as one JSON file per second
- * in STATE/usage-spool.  Files outlast both processes, and an old and a new
- * router can write them side by side.  Main thread only.
+ * Hands the workers' usage counters and the finished requests to the core, each
+ * as one JSON file per second in STATE/usage-spool.  Files outlast both
+ * processes, and an old and a new router can write them side by side.  Main
+ * thread only.
  */
 
 /* Must be zeroed before first use. */
 struct usage_spool {
 	uv_work_t		work;
 	struct json_writer	text;		/* not written yet */
-	char			path[PATH_MAX];
+	char			directory[PATH_MAX], path[PATH_MAX];
 	_Atomic bool		writing; /* a thread owns the fields above */
+	struct request_batch	requests;
 	bool			queued;		/* the work request is in use */
 	int			error;		/* last error logged */
 };
 
-/* Start writing the counters on a thread, if there are any. */
+/* Add finished requests to the history. */
+void	usage_spool_add(struct usage_spool *spool,
+	    const struct journal_ended *ended);
+/* Start writing the files on a thread, if there is anything to write. */
 void	usage_spool_flush(struct usage_spool *spool, struct router *router,
 	    uv_loop_t *loop);
-/* Write the remaining counters, after the workers and the loop have stopped. */
+/* Write what remains, after the workers and the loop have stopped. */
 void	usage_spool_finish(struct usage_spool *spool, struct router *router);
 
 #endif

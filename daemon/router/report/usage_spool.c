@@ -36,18 +36,25 @@ add_record(struct json_writer *text, const struct usage_record *record)
 	json_writer_text(text, "}");
 }
 
-/*
- * Prepare a file, and return false if there is nothing to write.  While an
- * earlier file cannot be written, the counters keep growing in the workers.
- */
-static bool
+void
+usage_spool_add(struct usage_spool *spool, const struct journal_ended *ended)
+{
+	int64_t now_ms = clock_ms(CLOCK_MONOTONIC);
+
+	for (size_t i = 0; i < ended->count; i++)
+		request_batch_add(&spool->requests, &ended->entries[i].row,
+		    now_ms);
+}
+
+/* While an earlier file is unwritten, the workers keep the counters. */
+static void
 collect_records(struct usage_spool *spool, struct router *router)
 {
 	struct map records;
 	size_t i, j;
 
 	if (spool->text.length > 0)
-		return true;
+		return;
 	for (i = 0; i < router->worker_count; i++) {
 		records = request_log_take_usage(&router->workers[i].journal);
 		for (j = 0; j < records.size; j++) {
@@ -60,18 +67,21 @@ collect_records(struct usage_spool *spool, struct router *router)
 	str_setf(spool->path, sizeof(spool->path), "%s/"
 	    GRANT_USAGE "/%lld-%ld.json", router->options.state_directory,
 	    (long long)clock_ns(CLOCK_REALTIME), (long)getpid());
-	return spool->text.length > 0;
 }
 
-/*
- * Write the counters to a spool file, without syncing it. The core reads the
- * file a moment later and syncs the counters to disk itself.
- */
-static void
-write_file(uv_work_t *work)
+/* Returns false if there is nothing to write. */
+static bool
+prepare_files(struct usage_spool *spool, struct router *router)
 {
-	struct usage_spool *spool = container_of(work, struct usage_spool,
-	    work);
+	collect_records(spool, router);
+	str_setf(spool->directory, sizeof(spool->directory), "%s/" GRANT_USAGE,
+	    router->options.state_directory);
+	return request_batch_seal(&spool->requests) || spool->text.length > 0;
+}
+
+static int
+write_counters(struct usage_spool *spool)
+{
 	const struct file_piece pieces[] = {
 		{ spool->text.bytes, spool->text.length }, { "]\n", 2 } };
 	int error = file_replace(spool->path, 0644, pieces, ARRAY_SIZE(pieces),
@@ -80,9 +90,26 @@ write_file(uv_work_t *work)
 	if (error == 0) {
 		json_writer_free(&spool->text);
 		spool->text = (struct json_writer){ 0 };
-	} else if (error != spool->error)
-		log_warnx("cannot write usage counters to %s: %s", spool->path,
-		    strerror(-error));
+	}
+	return error;
+}
+
+/*
+ * Write the files without syncing them.  The core reads them a moment later,
+ * and syncs their content to disk itself.
+ */
+static void
+write_files(uv_work_t *work)
+{
+	struct usage_spool *spool = container_of(work, struct usage_spool,
+	    work);
+	int error = spool->text.length > 0 ? write_counters(spool) : 0;
+
+	if (error == 0)
+		error = request_batch_write(&spool->requests, spool->directory);
+	if (error != 0 && error != spool->error)
+		log_warnx("cannot write usage counters to %s: %s",
+		    spool->directory, strerror(-error));
 	spool->error = error;
 	spool->writing = false;
 }
@@ -98,10 +125,10 @@ void
 usage_spool_flush(struct usage_spool *spool, struct router *router,
     uv_loop_t *loop)
 {
-	if (spool->queued || !collect_records(spool, router))
+	if (spool->queued || !prepare_files(spool, router))
 		return;
 	spool->writing = spool->queued = true;
-	(void)uv_queue_work(loop, &spool->work, write_file, on_written);
+	(void)uv_queue_work(loop, &spool->work, write_files, on_written);
 }
 
 void
@@ -111,8 +138,9 @@ usage_spool_finish(struct usage_spool *spool, struct router *router)
 		while (spool->writing)
 			uv_sleep(1);
 	do {
-		if (!collect_records(spool, router))
+		if (!prepare_files(spool, router))
 			break;
-		write_file(&spool->work);
+		write_files(&spool->work);
 	} while (spool->error == 0);
+	request_batch_free(&spool->requests);
 }

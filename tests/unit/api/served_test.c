@@ -12,6 +12,9 @@
 #include "../suite.h"
 #include "api/resources.h"
 #include "fixture.h"
+#include "lib/clock.h"
+#include "lib/util.h"
+#include "store/usage_db.h"
 
 #define TAIL	" HTTP/1.1\r\nHost: x\r\n\r\n"
 #define LINE(id, model)							\
@@ -114,6 +117,55 @@ request_found_while_log_exists(void)
 	ask(&fixture, "requests/one-1", "404", "NO_REQUEST");
 	unlink(log);
 	unlink(former);
+	fixture_close(&fixture);
+}
+
+/* Store a request of the node "one" that arrived some hours ago. */
+static void
+store_request(const struct fixture *fixture, const char *id, int hours)
+{
+	struct usage_db db = { .directory = fixture->directory, .node = "one" };
+	json_t *file = json_pack("{s:i, s:[{s:s, s:s, s:s, s:I}]}", "version",
+	    1, "requests", "id", id, "node", "one", "state", "failed",
+	    "started", (json_int_t)(clock_ns(CLOCK_REALTIME) -
+	    hours * NS_PER_S * 3600));
+
+	usage_db_begin(&db, 0);
+	usage_db_add(&db, id, file);
+	CU_ASSERT(usage_db_commit(&db));
+	usage_db_close(&db);
+	json_decref(file);
+}
+
+static void
+history_is_searched_on_request(void)
+{
+	static const char *const files[] = { "", "-wal", "-shm" };
+	struct fixture fixture;
+	char path[128];
+
+	fixture_open(&fixture, NULL);
+	free(fixture.config->node.name);
+	fixture.config->node.name = strdup("one");
+	ask(&fixture, "requests?limit=5", "200 OK", "cannot read its usage");
+	store_request(&fixture, "one-1", 7 * 24 + 1);
+	store_request(&fixture, "one-2", 7 * 24 - 1);
+	store_request(&fixture, "one-3", 1);
+	ask(&fixture, "requests", "200 OK", "\"requests\":[]");
+	ask(&fixture, "requests?since=2h", "200 OK", "\"id\":\"one-");
+	ask(&fixture, "requests?until=2h", "200 OK", "\"id\":\"one-");
+	ask(&fixture, "requests?limit=1", "200 OK", "\"more\":true");
+	ask(&fixture, "requests?limit=2", "200 OK", "\"more\":false");
+	ask(&fixture, "requests?failed=yes&node=two", "200 OK",
+	    "\"requests\":[]");
+	ask(&fixture, "requests?since=never", "400 Bad", "BAD_FIELD");
+	ask(&fixture, "requests/one-2", "200 OK", "\"state\":\"failed\"");
+	ask(&fixture, "requests/one-1", "404", "NO_REQUEST");
+	for (size_t i = 0; i < ARRAY_SIZE(files); i++) {
+		snprintf(path, sizeof(path), "%s/usage.db%s", fixture.directory,
+		    files[i]);
+		unlink(path);
+	}
 	fixture_close(&fixture);
 }
 
@@ -241,6 +293,8 @@ static const struct suite_test tests[] = {
 	{ "a model is found by any of its names", model_found_by_any_of_names },
 	{ "a request is found while its log exists",
 	    request_found_while_log_exists },
+	{ "the history is searched on request",
+	    history_is_searched_on_request },
 	{ "the last complete log line is returned",
 	    last_complete_log_line_returned },
 	{ "a lookup may outlive its client", lookup_may_outlive_client },

@@ -9,6 +9,7 @@ target_compile_definitions(test-store-typed PRIVATE
 	FORMAT_11="${CMAKE_CURRENT_SOURCE_DIR}/format-11.sql"
 	FORMAT_12="${CMAKE_CURRENT_SOURCE_DIR}/format-12.sql")
 drover_unit_test(store-killed SOURCES killed.c LIBS store-place)
+drover_unit_test(store-requests SOURCES requests.c LIBS drover-store)
 drover_unit_test(store-usage SOURCES usage.c LIBS drover-store)
 
 add_library(store-moments STATIC moments.c)

@@ -6,6 +6,7 @@
 
 #include "data/serving.h"
 #include "input/input.h"
+#include "lib/vec.h"
 #include "stage.h"
 #include "status/status.h"
 #include "tests/unit/suite.h"
@@ -224,6 +225,32 @@ expired_request_is_not_replaced_by_another(void)
 	CU_ASSERT_EQUAL(stage.ui.screen, SCREEN_REQUESTS);
 	stage_type(&stage, "j\r");
 	CU_ASSERT_EQUAL(stage.ui.screen, SCREEN_REQUEST);
+	stage_close(&stage);
+}
+
+static void
+history_extends_the_requests(void)
+{
+	const struct ui_list *list = &stage.ui.list[SCREEN_REQUESTS];
+	struct request_list received = {0};
+	int count;
+
+	begin();
+	stage_type(&stage, "0");
+	count = list->count;
+	ROW_EACH(row, &stage.data, request)
+		((struct listed_request *)vec_append(&received.items,
+		    &received.count, &received.capacity))->row = *row;
+	((struct listed_request *)vec_append(&received.items, &received.count,
+	    &received.capacity))->row = (struct drover_request_row){
+	    .id = "n02-old", .model = "yesterday", .started = 1, .status = 503,
+	    .state = DROVER_REQUEST_STATE_FAILED};
+	data_add_history(&stage.data, &received, true);
+	stage_draw(&stage);
+	CU_ASSERT_EQUAL(list->count, count + 1);
+	stage_type(&stage, "\\yesterday\re\r");
+	CU_ASSERT_EQUAL(stage.ui.screen, SCREEN_REQUEST);
+	CU_ASSERT(stage_shows(&stage, "failed, HTTP 503"));
 	stage_close(&stage);
 }
 
@@ -575,6 +602,7 @@ selected_gpu_is_described_in_full(void)
 }
 
 static const struct suite_test tests[] = {
+	{"the history extends the requests", history_extends_the_requests},
 	{"a refused request awaits no backend",
 	    refused_request_awaits_no_backend},
 	{"a tall screen counts excess bottlenecks",

@@ -1,0 +1,122 @@
+#include "store/request_json.h"
+
+#include <math.h>
+#include <string.h>
+
+#include "lib/json_get.h"
+#include "lib/str.h"
+#include "lib/words.h"
+#include "shm/writer.h"
+
+#define TABLE	(&segment_core_schema.tables[DROVER_TABLE_REQUEST])
+
+static const struct segment_dictionary *
+find_dictionary(const struct segment_column *column)
+{
+	const struct segment_dictionary *dictionary =
+	    segment_core_schema.dictionaries;
+
+	while (strcmp(dictionary->name, column->dictionary) != 0)
+		dictionary++;
+	return dictionary;
+}
+
+static bool
+is_empty(const struct segment_column *column, const void *cell)
+{
+	switch (column->type) {
+	case DROVER_TYPE_F64:
+		return isnan(*(const double *)cell);
+	case DROVER_TYPE_I64:
+		return *(const int64_t *)cell == 0;
+	default:
+		return *(const char *)cell == '\0';
+	}
+}
+
+static void
+write_cell(struct json_writer *text, const struct segment_column *column,
+    const void *cell)
+{
+	const struct segment_dictionary *dictionary;
+	uint8_t word;
+
+	switch (column->type) {
+	case DROVER_TYPE_F64:
+		json_writer_real(text, *(const double *)cell);
+		break;
+	case DROVER_TYPE_I64:
+		json_writer_integer(text, *(const int64_t *)cell);
+		break;
+	case DROVER_TYPE_ENUM8:
+		dictionary = find_dictionary(column);
+		word = *(const uint8_t *)cell;
+		json_writer_string(text, word < dictionary->word_count ?
+		    dictionary->words[word] : "");
+		break;
+	default:
+		json_writer_string(text, cell);
+		break;
+	}
+}
+
+void
+request_json_write(struct json_writer *text,
+    const struct drover_request_row *row, bool brief)
+{
+	const struct segment_column *column = TABLE->columns;
+	const char *cell, *separator = "";
+
+	json_writer_text(text, "{");
+	for (; column < TABLE->columns + TABLE->column_count; column++) {
+		cell = (const char *)row + column->offset;
+		if (brief && is_empty(column, cell))
+			continue;
+		json_writer_text(text, separator);
+		json_writer_string(text, column->name);
+		json_writer_text(text, ":");
+		write_cell(text, column, cell);
+		separator = ",";
+	}
+}
+
+static void
+read_cell(void *cell, const struct segment_column *column, const json_t *object)
+{
+	const struct segment_dictionary *dictionary;
+	int word;
+
+	switch (column->type) {
+	case DROVER_TYPE_F64:
+		*(double *)cell = json_get_number(object, column->name);
+		break;
+	case DROVER_TYPE_I64:
+		*(int64_t *)cell = json_get_integer(object, column->name);
+		break;
+	case DROVER_TYPE_ENUM8:
+		dictionary = find_dictionary(column);
+		word = words_find(dictionary->words, dictionary->word_count,
+		    json_get_text(object, column->name), strcmp);
+		*(uint8_t *)cell = (uint8_t)MAX(word, 0);
+		break;
+	default:
+		str_clip(cell, column->width,
+		    json_get_text(object, column->name));
+		break;
+	}
+}
+
+bool
+request_json_read(struct drover_request_row *row, const json_t *object)
+{
+	const struct segment_column *column = TABLE->columns;
+
+	memset(row, 0, sizeof(*row));
+	for (; column < TABLE->columns + TABLE->column_count; column++)
+		read_cell((char *)row + column->offset, column, object);
+	/* The word of a later version must not read as the first state. */
+	if (row->state == DROVER_REQUEST_STATE_WAITING &&
+	    strcmp(json_get_text(object, "state"), "waiting") != 0)
+		row->state = DROVER_REQUEST_STATE_UNKNOWN;
+	return row->id[0] != '\0';
+}
