@@ -22,7 +22,7 @@
 #define REASON_BYTES	160
 #define VALUE_BYTES	64
 
-struct request_search {
+struct history_search {
 	struct request_query	 query;
 	struct request_list	 list;
 	/* Why the requests of each source are incomplete, or "". */
@@ -101,7 +101,7 @@ parse_query(const struct api_request *request, struct request_query *query)
 
 /* If "node" is not NULL, the rows count as that node's, whatever they claim. */
 static void
-add_rows(struct request_search *search, const json_t *rows, const char *node)
+add_rows(struct history_search *search, const json_t *rows, const char *node)
 {
 	struct listed_request *item;
 
@@ -123,7 +123,7 @@ add_rows(struct request_search *search, const json_t *rows, const char *node)
 
 /* The table has the running requests, and those that are not stored yet. */
 static void
-add_table_rows(struct request_search *search, const struct api_view *view,
+add_table_rows(struct history_search *search, const struct api_view *view,
     const char *node)
 {
 	struct json_writer text = { 0 };
@@ -142,7 +142,7 @@ add_table_rows(struct request_search *search, const struct api_view *view,
 static char *
 get_reason(const struct gather_source *source)
 {
-	struct request_search *search = source->gather->context;
+	struct history_search *search = source->gather->context;
 
 	return search->reasons[source - source->gather->sources];
 }
@@ -150,7 +150,7 @@ get_reason(const struct gather_source *source)
 static void
 read_history(void *context)
 {
-	struct request_search *search = context;
+	struct history_search *search = context;
 
 	search->was_read = usage_requests_read(&search->db,
 	    &search->local_query, &search->stored);
@@ -159,7 +159,7 @@ read_history(void *context)
 static void
 on_history_read(void *context, bool ran)
 {
-	struct request_search *search = context;
+	struct history_search *search = context;
 	struct gather_source *source = search->local;
 	const struct api *api = source->gather->api;
 	const char *gap = NULL;
@@ -179,7 +179,7 @@ on_history_read(void *context, bool ran)
 static void
 read_local(struct gather_source *source)
 {
-	struct request_search *search = source->gather->context;
+	struct history_search *search = source->gather->context;
 	struct api *api = source->gather->api;
 	int64_t kept_ns = requests_kept_since(api);
 
@@ -199,7 +199,7 @@ static bool
 accept_response(struct gather_source *source,
     const struct passed_response *response)
 {
-	struct request_search *search = source->gather->context;
+	struct history_search *search = source->gather->context;
 	const json_t *missing = json_object_get(source->body, "missing");
 
 	if (response == NULL)
@@ -224,7 +224,7 @@ add_missing(json_t *missing, const char *node, const char *reason)
 static json_t *
 list_missing(const struct gather *gather)
 {
-	const struct request_search *search = gather->context;
+	const struct history_search *search = gather->context;
 	const struct gather_source *source = gather->sources;
 	json_t *missing = json_array();
 
@@ -245,7 +245,7 @@ static void
 finish_search(struct gather *gather)
 {
 	struct api_exchange *exchange = gather->exchange;
-	struct request_search *search = gather->context;
+	struct history_search *search = gather->context;
 	struct json_writer text = { 0 };
 
 	if (gather->api->stopping) {
@@ -265,7 +265,7 @@ start_search(struct api_exchange *exchange, const struct request_query *query,
 {
 	static const struct gather_calls calls = { read_local, accept_response,
 		finish_search };
-	struct request_search *search = calloc(1, sizeof(*search));
+	struct history_search *search = calloc(1, sizeof(*search));
 	struct gather *gather;
 
 	if (search == NULL) {
