@@ -232,6 +232,8 @@ parse_access(struct log_event *event, const char *at)
 	log_event_copy_client(event->client, client);
 	event->is_marked = log_path_is_marked(target);
 	event->path = log_path_find(target);
+	if (event->path == NULL && event->status == 404)
+		event->path = log_path_find_wrong(target);
 	if (event->path != NULL)
 		event->kind = strcmp(event->path, LOG_PATH_PULL) == 0 ?
 		    LOG_EVENT_PULL : LOG_EVENT_REQUEST;

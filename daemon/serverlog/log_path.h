@@ -27,7 +27,10 @@ log_path_search(const char *const *paths, size_t count, const char *target)
 	return NULL;
 }
 
-/* Return the constant for a path that a wrong base URL leads to, or NULL. */
+/*
+ * Return the constant for a path that a wrong base URL leads to, or NULL.  Its
+ * record serves only to explain the mistake, and is in no count.
+ */
 static inline const char *
 log_path_find_wrong(const char *target)
 {
@@ -40,7 +43,7 @@ log_path_find_wrong(const char *target)
 	return log_path_search(paths, ARRAY_SIZE(paths), target);
 }
 
-/* Return the constant for any path that gets a record, or else NULL. */
+/* Return the constant for the path of inference or a pull, or else NULL. */
 static inline const char *
 log_path_find(const char *target)
 {
@@ -49,9 +52,8 @@ log_path_find(const char *target)
 		"/v1/audio/transcriptions", "/v1/completions", "/v1/embeddings",
 		"/v1/messages", "/v1/responses", "/v1/responses/compact",
 		LOG_PATH_PULL };
-	const char *path = log_path_search(paths, ARRAY_SIZE(paths), target);
 
-	return path != NULL ? path : log_path_find_wrong(target);
+	return log_path_search(paths, ARRAY_SIZE(paths), target);
 }
 
 static inline bool

@@ -142,6 +142,8 @@ log_wire_read_entry(struct log_entry *entry, const json_t *object)
 	    get_count(object, "status") >= 600 || !log_wire_read_position(
 	    &entry->position, json_object_get(object, "position")))
 		return false;
+	if (path == NULL)
+		path = log_path_find_wrong(json_get_text(object, "path"));
 	if (path != NULL)
 		record->path = path;
 	if (strcmp(record->path, LOG_PATH_PULL) == 0)

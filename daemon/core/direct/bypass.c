@@ -15,6 +15,7 @@
 #include "lib/hash.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "serverlog/log_path.h"
 
 /* A request or a plan that has ended this recently still counts as running. */
 #define RECENT_MS	3000
@@ -291,8 +292,9 @@ follow_log(struct bypass *bypass, size_t which, bool has_plan, int64_t now_ns)
 	    entry->log.running_count, entry->log.has_progress &&
 	    entry->log.state == SERVER_LOG_FOLLOWED);
 	RECORD_EACH_ENDED(record, status)
-		direct_use_count(use, now_ns, record->client,
-		    report_is_error(record));
+		if (log_path_find_wrong(record->path) == NULL)
+			direct_use_count(use, now_ns, record->client,
+			    report_is_error(record));
 	if (use->period.since_ns != 0) {
 		/* The column log_requests includes routed requests. */
 		canaries = MIN(use->period.canaries, watch->marked);

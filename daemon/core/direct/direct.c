@@ -13,6 +13,7 @@
 #include "core/sample/router_reader.h"
 #include "lib/clock.h"
 #include "lib/str.h"
+#include "serverlog/log_path.h"
 
 /* Each file of the spool costs a transaction of the usage database. */
 #define SPOOL_MS	2000
@@ -72,7 +73,8 @@ sample_backend(struct direct *direct, size_t which)
 	traffic->listener = backends->counts[which].listener_inode;
 	RECORD_EACH_ENDED(record, status) {
 		update_networks(direct->counts);
-		if (direct_counts_add(direct->counts, traffic, status->name,
+		if (log_path_find_wrong(record->path) != NULL ||
+		    direct_counts_add(direct->counts, traffic, status->name,
 		    record))
 			direct_failures_record(failures, status, record);
 	}

@@ -56,8 +56,6 @@ describe_error(struct request_record *request, struct request_failure *failure,
 	if (record->result == REPORT_FAILED && record->has_server_error)
 		failure->streak = record->streak;
 	failure->confirmed = failure->streak > 0;
-	failure->is_doubtful = record->result == REPORT_FAILED &&
-	    record->status == 500 && !record->has_server_error;
 	if (record->error != NULL)
 		COPY(error->name, record->error->name);
 	if (!record->is_truncated &&
@@ -110,8 +108,6 @@ direct_failures_record(struct direct_failures *failures,
 			request.result = RESULT_ABANDONED;
 	} else if (report_is_error(record)) {
 		describe_error(&request, &failure, &error, record);
-	} else {
-		return;
 	}
 	(void)tracker_record(&failures->tracker, &request, failures->now_ms);
 }

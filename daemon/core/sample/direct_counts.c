@@ -110,7 +110,7 @@ describe_rejection(struct drover_request_row *row,
 {
 	row->state = DROVER_REQUEST_STATE_REFUSED;
 	row->outcome = DROVER_REQUEST_OUTCOME_BACKEND_ERROR;
-	if (record->status == 404 && record->error == NULL)
+	if (record->status == 404)
 		COPY(row->why, "the server does not have the requested model");
 	else if (record->status == 403)
 		COPY(row->why, "the server does not allow the Origin or Host, "

@@ -52,8 +52,6 @@ struct request_failure {
 	 * source whose failures no circuit breaker sees should set this.
 	 */
 	unsigned int		 streak;
-	/* The source cannot tell this failure from a cancellation. */
-	bool			 is_doubtful;
 	/* The client's num_ctx, and a context that the prompt has exceeded. */
 	uint32_t		 asked_context, context;
 	bool			 sent;		/* it has reached a server */

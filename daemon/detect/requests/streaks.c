@@ -46,10 +46,10 @@ hash_text(uint64_t hash, const char *text)
  * shows the model of a failed request.
  */
 static uint64_t
-hash_streak(uint64_t caller, const char *subject,
+hash_streak(uint64_t caller, const char *program, const char *subject,
     const struct request_record *request)
 {
-	uint64_t hash = hash_text(hash_text(caller, request->program),
+	uint64_t hash = hash_text(hash_text(caller, program),
 	    request->endpoint);
 
 	return hash_mix(request->is_logged ? hash_text(hash, request->backend) :
@@ -79,7 +79,7 @@ classify_request(const struct request_record *request)
 		    STREAK_TIMED : STREAK_NONE;
 	}
 	/* Status 429 is a quota, which works as configured. */
-	if (failure->status == 429 || failure->is_doubtful)
+	if (failure->status == 429)
 		return STREAK_NONE;
 	return failure->rejecter != REJECTED_BY_NOBODY ||
 	    request->result == RESULT_ROUTER_ERROR ? STREAK_FAILED :
@@ -98,7 +98,8 @@ end_streaks(struct streaks *streaks, uint64_t caller, uint64_t key,
 
 	for (size_t i = streaks->count; i-- > 0;) {
 		streak = &streaks->list[i];
-		if (streak->key == key || (is_served && !streak->was_served &&
+		if (streak->key == key || streak->unnamed == key ||
+		    (is_served && !streak->was_served &&
 		    streak->caller == caller &&
 		    streak->last.status / 100 == 4 &&
 		    !request_result_is_timeout(streak->last.result)))
@@ -184,14 +185,16 @@ can_be_fault(const struct streak *streak)
 	    request_result_is_timeout(streak->last.result));
 }
 
+/* A request that names no program may be from any of the caller's. */
 static bool
-was_served(const struct streaks *streaks, uint64_t key,
+was_served(const struct streaks *streaks, uint64_t key, uint64_t unnamed,
     const struct request_record *request)
 {
 	/* A log does not show whether the missing model is a mistyped one. */
 	if (request->is_logged && request->result == RESULT_NO_MODEL)
 		return false;
-	return streaks->served[key % STREAKS_SLOTS] == get_tag(key);
+	return streaks->served[key % STREAKS_SLOTS] == get_tag(key) ||
+	    streaks->served[unnamed % STREAKS_SLOTS] == get_tag(unnamed);
 }
 
 static void
@@ -215,10 +218,11 @@ streaks_record(struct streaks *streaks, const char *subject,
     const struct request_record *request, bool is_suspect, int64_t now_ms)
 {
 	uint64_t caller = hash_text(HASH_START, request->caller);
-	uint64_t key = hash_streak(caller, subject, request);
+	uint64_t key = hash_streak(caller, request->program, subject, request);
 	enum streak_kind kind = classify_request(request);
 	bool is_served = request->result == RESULT_SERVED || request->is_cut;
 	struct streak *streak;
+	uint64_t unnamed;
 	bool has_history;
 
 	if (is_served)
@@ -230,12 +234,14 @@ streaks_record(struct streaks *streaks, const char *subject,
 			end_streaks(streaks, caller, key, is_served);
 		return;
 	}
-	has_history = was_served(streaks, key, request);
+	unnamed = hash_streak(caller, NULL, subject, request);
+	has_history = was_served(streaks, key, unnamed, request);
 	streak = get_streak(streaks, key, now_ms);
 	if (!continues(streak, kind, request, now_ms) ||
 	    has_history != streak->was_served)
 		*streak = (struct streak){ .caller = caller, .key = key,
-			.kind = kind, .was_served = has_history,
+			.unnamed = unnamed, .kind = kind,
+			.was_served = has_history,
 			.duration_ms = request->duration_ms };
 	add_failure(streak, subject, request, now_ms - request->age_ms);
 	if (streak->due_ms == 0 && can_be_fault(streak))

@@ -27,6 +27,8 @@ enum streak_kind {
 struct streak {
 	/* Hashes of the caller, and of all that identifies the streak. */
 	uint64_t		caller, key;
+	/* The key of a similar request that names no program. */
+	uint64_t		unnamed;
 	enum streak_kind	kind;
 	bool			was_served;
 	/* The number of tries, and the size and first end of the last one. */

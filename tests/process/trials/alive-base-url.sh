@@ -10,8 +10,8 @@
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/alive-trial.sh"
 
-# With direct clients, requests for an unknown path raise no fault.
-direct_limits 'the path' 'the client'
+# With direct clients, the server's log does not name the client's program.
+direct_limits 'the client'
 
 serve ollama
 run_drover

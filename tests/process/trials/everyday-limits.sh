@@ -1,7 +1,7 @@
 #!/bin/bash
-# Everyday situations from public reports that drover does not yet explain: a
-# second Ollama on the router's port, a base URL without /v1, and a user who
-# gives up on three responses.
+# Everyday situations from public reports that wake nobody: a second Ollama on
+# the router's port, a base URL without /v1, and a client whose timeout cuts off
+# three responses.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/alive-trial.sh"
 export url=http://127.0.0.1:11434
@@ -22,13 +22,15 @@ for _ in 1 2 3; do
 	post chat/1 /chat/completions '{"model": "tiny",
 	    "messages": [{"role": "user", "content": "a"}]}'
 done
-known_limit 'the wrong path is named' within 15 noted '/chat/completions'
+expect 'the wrong path' within 15 noted '/chat/completions'
+expect 'no count of those requests' output_lacks /chat/completions \
+    droverctl -j requests
 
 for _ in 1 2 3; do
 	post chat/1 /api/generate '{"model": "large", "prompt": "a",
 	    "options": {"num_predict": 3000}}' --max-time 10
 done
-known_limit 'the cancellations are noted' within 15 noted 'cancel|abandon'
+expect 'the cancellations' within 15 noted 'cancel|abandon'
 
 known_limit 'an unused router raises no alert' ! notified 'listen'
 reject 'an alert about the requests' notified 'requests\.'

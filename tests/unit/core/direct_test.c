@@ -495,7 +495,7 @@ logged_cancellations_and_mistakes_are_silent(void)
 	struct request_report kinds[] = {
 		make_record(REPORT_CANCELLED, 200, "tiny"),
 		make_record(REPORT_CANCELLED, 499, "tiny"),
-		make_record(REPORT_FAILED, 500, "tiny"),
+		make_record(REPORT_UNKNOWN, 500, "tiny"),
 		make_record(REPORT_CLIENT_ERROR, 404, ""),
 		make_record(REPORT_CLIENT_ERROR, 429, "") };
 

@@ -178,6 +178,18 @@ timeouts_of_a_new_client_are_minor(void)
 }
 
 static void
+an_unnamed_program_may_be_any(void)
+{
+	begin_timeouts(15000);
+	SET(served.program, "");
+	submit(&served, 1, 0);
+	SET(failed.program, "editor");
+	CU_ASSERT_EQUAL(try_thrice(), MAJOR);
+	submit(&served, 1, 0);
+	CU_ASSERT_EQUAL(advance(0), SILENT);
+}
+
+static void
 pressing_stop_is_silent(void)
 {
 	begin_timeouts(0);
@@ -316,6 +328,7 @@ static const struct suite_test tests[] = {
 	    three_timeouts_are_major_and_have_no_plan },
 	{ "timeouts of a new client are minor",
 	    timeouts_of_a_new_client_are_minor },
+	{ "an unnamed program may be any", an_unnamed_program_may_be_any },
 	{ "pressing Stop is silent", pressing_stop_is_silent },
 	{ "an editor is silent", an_editor_is_silent },
 	{ "mistakes, probes and scanners are silent",
