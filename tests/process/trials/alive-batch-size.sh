@@ -10,9 +10,6 @@
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/alive-trial.sh"
 
-# With direct clients, the fault does not quote the error that the server has
-# logged.
-direct_limits 'the cause'
 
 serve llama-server -m "$real/vectors.gguf" --embeddings --pooling mean -ub 128
 run_drover

@@ -8,6 +8,8 @@ foreach(subject authority backends conditions copies feed findings names notices
 endforeach()
 drover_unit_test(core-notices-removed SOURCES notices_removed_test.c
 	LIBS drover-core-parts)
+drover_unit_test(core-notices-repeat SOURCES notices_repeat_test.c
+	LIBS drover-core-parts)
 drover_unit_test(core-gpus SOURCES gpus_test.c LIBS drover-core-parts)
 drover_unit_test(core-resume SOURCES resume_test.c LIBS drover-core-parts)
 drover_unit_test(core-hello SOURCES hello_test.c LIBS drover-core-parts)

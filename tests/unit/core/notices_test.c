@@ -9,19 +9,14 @@
 
 #include "config/hours.h"
 #include "core/notify/notice.h"
-#include "core/publish/table_image.h"
 #include "detect/fault.h"
 #include "lib/json_get.h"
-#include "lib/str.h"
-#include "lib/util.h"
 #include "plan/trial.h"
 #include "rules/fault.h"
 #include "rules/plan.h"
 #include "rules/strategy.h"
-#include "shm/schema.h"
 #include "tests/unit/rules/level.h"
 #include "tests/unit/suite.h"
-#include "text/stored/fault_parts.h"
 #include "text/stored/legacy_text.h"
 
 #define NOON		(12 * 60)
@@ -102,55 +97,6 @@ fault_and_end_each_notified_once(void)
 	CU_ASSERT_TRUE(tells(1, NOTICE_OVER));
 	put(FAULT_STATE_CLOSED);
 	CU_ASSERT_TRUE(tells(3600, NOTICE_KINDS));
-	end();
-}
-
-/* Let a new fault open and end, and return whether it was reported. */
-static bool
-reports_again(enum fault_class class, const char *error, int hours)
-{
-	struct drover_fault_row row = { .target = "n1", .diagnosis = "error",
-		.explanation = "requests fail" };
-	struct fault_parts parts = { .server = "n1/ollama", .summary = "no" };
-	char key[24];
-	bool is_reported;
-
-	now.now_ms += hours * HOUR_MS;
-	fault.class = class;
-	fault.since_ms = fault.open_ms = now.now_ms;
-	fault.end_ms = 0;
-	row.id = ++fault.id;
-	str_set(parts.known_error, sizeof(parts.known_error), error);
-	fault_parts_store(&row, &parts);
-	str_setf(key, sizeof(key), "%d", (int)row.id);
-	table_image_name(now.published, key, &row);
-	put(FAULT_STATE_ESCALATED);
-	is_reported = !tells(60, NOTICE_KINDS);
-	fault.end_ms = now.now_ms;
-	put(FAULT_STATE_CLOSED);
-	CU_ASSERT_TRUE(tells(60, is_reported ? NOTICE_OVER : NOTICE_KINDS));
-	return is_reported;
-}
-
-static void
-same_refusal_is_notified_once_a_day(void)
-{
-	struct table_image published;
-
-	begin();
-	fault.open_ms = 0;
-	put(FAULT_STATE_CLOSED);
-	table_image_init(&published, DROVER_TABLE_FAULT,
-	    &segment_core_schema.tables[DROVER_TABLE_FAULT]);
-	now.published = &published;
-	CU_ASSERT(reports_again(FAULT_REQUESTS_REJECTED, "no_tools", 0));
-	CU_ASSERT(!reports_again(FAULT_REQUESTS_REJECTED, "no_tools", 1));
-	CU_ASSERT(reports_again(FAULT_REQUESTS_REJECTED, "context_full", 0));
-	CU_ASSERT(reports_again(FAULT_REQUESTS_FAILING, "no_tools", 0));
-	CU_ASSERT(reports_again(FAULT_REQUESTS_FAILING, "no_tools", 0));
-	CU_ASSERT(!reports_again(FAULT_REQUESTS_REJECTED, "no_tools", 22));
-	CU_ASSERT(reports_again(FAULT_REQUESTS_REJECTED, "no_tools", 1));
-	table_image_free(&published);
 	end();
 }
 
@@ -798,8 +744,6 @@ failed_plan_notified_once(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "the same refusal is notified once a day",
-	    same_refusal_is_notified_once_a_day },
 	{ "an untested repair is not claimed",
 	    an_untested_repair_is_not_claimed },
 	{ "a failed plan is notified once", failed_plan_notified_once },
