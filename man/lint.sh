@@ -25,6 +25,8 @@ for page in "$directory"/man[1-8]/*.[1-8]; do
 	[ -e "$page" ] || continue
 	count=$((count + 1))
 	mandoc -Tlint -Wwarning "$page" || failed=1
+	! grep -nE '^\.(.* )?Pq [.,:;?!]$' "$page" ||
+	    complain "$page: punctuation in Pq needs the escape \\&"
 	case ${page##*/} in
 	*[!A-Za-z0-9_.-]*) complain "$page: invalid name" ;;
 	esac

@@ -374,11 +374,12 @@ commands(void)
 	puts(".El");
 }
 
+/* Without the escape, mdoc treats a key such as "?" as closing punctuation. */
 static void
 screen_key(char key)
 {
 	if (key != 0)
-		printf(" Pq %c\n", key);
+		printf(" Pq \\&%c\n", key);
 	else
 		puts(" Pq Enter");
 }
