@@ -4,7 +4,7 @@
  * store_selection, and then any number of requests, each of which gets one
  * reply.  The effector closes the connection if it refuses the selection, if
  * the store's server has exited, or after STORE_IDLE_S without a request.
- * SECURITY.md lists what can be read.
+ * docs/dev/security.md lists what can be read.
  */
 #ifndef DROVER_BACKEND_STORE_PROTOCOL_H
 #define DROVER_BACKEND_STORE_PROTOCOL_H

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Check that every test that SECURITY.md names exists.
+"""Check that every test that docs/dev/security.md names exists.
 
 A reference has the form [test: `a`] or [tests: `a`, `b`], and may be wrapped.
 The names are those of ctest in the build directory DROVER_BUILD.
@@ -42,7 +42,7 @@ def find_problems(text, tests):
 
 
 def main():
-    path = sys.argv[1] if len(sys.argv) > 1 else "SECURITY.md"
+    path = sys.argv[1] if len(sys.argv) > 1 else "docs/dev/security.md"
     text = pathlib.Path(path).read_text(encoding="utf-8")
     tests = list_tests(os.environ.get("DROVER_BUILD", "build/test"))
     return "\n".join(f"{path}: {problem}"

@@ -37,7 +37,7 @@ enum stand_in_action {
 	STAND_IN_LOAD		/* only for a request without a prompt */
 };
 
-/* SECURITY.md and drover-intercept(7) list these paths. */
+/* docs/dev/security.md and drover-intercept(7) list these paths. */
 static const struct stand_in_path {
 	const char		*method;	/* GET includes HEAD */
 	const char		*path;

@@ -1,6 +1,7 @@
 /*
  * Test that the effector acts for a server only with the rights of its user;
- * see SECURITY.md.  The server is an idle process, whose port is simulated.
+ * see docs/dev/security.md.  The server is an idle process, whose port is
+ * simulated.
  */
 #include <errno.h>
 #include <fcntl.h>

@@ -1,6 +1,6 @@
 /*
  * Test what the effector reads from a model store, and what it refuses; see
- * SECURITY.md.  The server is an idle process of another user.
+ * docs/dev/security.md.  The server is an idle process of another user.
  */
 #include <errno.h>
 #include <fcntl.h>
