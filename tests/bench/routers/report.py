@@ -1,4 +1,4 @@
-"""Print the results as Markdown: the README's table, and one with every run."""
+"""Print the results as Markdown: the summary table, and one with every run."""
 import collections
 import math
 from collections.abc import Iterable, Iterator, Mapping
