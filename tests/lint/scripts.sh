@@ -19,6 +19,8 @@ passed=${XDG_CACHE_HOME:-${HOME:?}/.cache}/drover-tests/passed
 mkdir -p "$passed"
 rules=$(shellcheck --version | cat - "$0" | sha256sum)
 cached=0
+# The tests query drover and its hosts with these commands.
+queries='(ask|ctl|"\$ctl"|"\$bin/[a-z]+"|droverctl|on|on_host)'
 
 # run_shellcheck SCRIPT: check it, unless it has passed with the same contents.
 run_shellcheck()
@@ -42,7 +44,8 @@ run_shellcheck()
 
 for script in "${scripts[@]}"; do
 	run_shellcheck "$script" || failed=yes
-	if grep -HnE '(!|reject .*) +output_has ' "$script"; then
+	if grep -HnE -e '(!|reject .*) +output_has ' \
+	    -e "^[^#]*! $queries .* \|( grep| finds|\$)" "$script"; then
 		echo "FAIL: use output_lacks, which checks that the command ran"
 		failed=yes
 	fi

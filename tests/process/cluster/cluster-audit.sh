@@ -39,7 +39,7 @@ done
 await "a non-member's reload is audited" stands config.reload \
     ".object == \"node/n4\" and .actor == \"$user@n4\" and
     (tostring | contains(\"healing.notify: changed\"))"
-! ask n1 audit | grep -q sesame || fail "the audit log contains a secret"
+output_lacks sesame ask n1 audit || fail "the audit log contains a secret"
 no_match -q sesame "$work/n4.log" || fail "the log contains a secret"
 
 asked=$(head -n 1 <<<"$followers")

@@ -92,8 +92,10 @@ clock "$leading" +3600
 await "doctor to report the clock" output_has \
     "^warning: clocks: the clock of $leading differs .* +3[56].. s" \
     ctl "$follower" doctor --state-directory "$work/$follower/state"
-! ctl "$follower" doctor --state-directory "$work/$follower/state" |
-    grep 'ports\|permissions\|certificates' || fail "doctor is mistaken"
+ctl "$follower" doctor --state-directory "$work/$follower/state" \
+    >"$work/doctor.log" || [ -s "$work/doctor.log" ] || fail "doctor is silent"
+no_match 'ports\|permissions\|certificates' "$work/doctor.log" ||
+    fail "doctor is mistaken"
 clock "$follower" -3600
 clock "$leading" -3600
 clock "$follower" +0

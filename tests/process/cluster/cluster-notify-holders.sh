@@ -40,7 +40,7 @@ seat=--plain join_holder n5 private
 await "the holders" has n1 notify \
     '[.notify[] | .name, (.nodes | sort)] == ["ops", ["n2", "n3", "n4"]]'
 ctl n1 notify test >"$work/test.log" || fail "the test was not delivered"
-! ctl n1 notify | finds SECRET || fail "the command has left its node"
+output_lacks SECRET ctl n1 notify || fail "the command has left its node"
 ! warns n1 'send alerts' || fail "doctor warns although three nodes deliver"
 for node in n2 n3 n4; do
 	await "$node to save the holders" \

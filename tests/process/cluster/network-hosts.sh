@@ -166,7 +166,8 @@ await_events one echo echo echo echo
 echo "change_address moves a running host"
 change_address n2 10.77.0.12/24
 [ "$(address_of n2)" = 10.77.0.12:7433 ] || fail "n2 is at $(address_of n2)"
-! on_host n2 ip address | finds -F 10.77.0.2/ || fail "n2 kept its old address"
+output_lacks '10\.77\.0\.2/' on_host n2 ip address ||
+    fail "n2 kept its old address"
 connect moved n1 n2 7000
 
 echo "change_address applies to the next boot of a host that is off"

@@ -60,7 +60,7 @@ node_is() {
 is_suspended() {
 	has n1 nodes '.nodes[] | select(.name == "n2") | .state == "asleep" and
 	    (.state_reason | startswith("suspended"))' &&
-	    ! ctl n1 plans | grep -E '(running|verifying).*node.suspend'
+	    output_lacks -E '(running|verifying).*node.suspend' ctl n1 plans
 }
 route() {
 	local path=$1
@@ -95,7 +95,7 @@ done
 
 await "the voter to say why it stays awake" has n1 faults \
     'any(.faults[]; .target == "n2" and (.text | test("voter")))'
-! ctl n1 plans --ended | grep node.suspend || fail "a voter got a plan"
+output_lacks node.suspend ctl n1 plans --ended || fail "a voter got a plan"
 ctl n1 cluster role n2 plain -r "it sleeps"
 await "n2 to be suspended" is_suspended
 ctl n1 nodes
@@ -118,7 +118,7 @@ model=$(route /v1/models | jq -er '.data[0].id')
 grep -q woken "$work/card.log" || fail "no packet arrived"
 await "n2 to be up" node_is n2 up
 outage='node\.(down|suspect|isolated)|backend\.|model\.|quorum\.'
-! ctl n1 faults | grep -E "$outage" || fail "sleeping raised a fault"
+output_lacks -E "$outage" ctl n1 faults || fail "sleeping raised a fault"
 
 no_match -E "warning: (fault.*node.idle|$outage)" "$work/n1.log" ||
     fail "sleeping caused a warning"

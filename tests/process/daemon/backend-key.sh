@@ -72,4 +72,5 @@ await "a response after the restart" model_answers
     fail "config: $?"
 no_match -rlF -- "$key" "$work/run" "$work/state" "$work/config.log" \
     "$work/droverd.log" "$work/effect.log" || fail "the key appears in a file"
-! pgrep -af drover | grep -F -- "$key" || fail "the key is in a command line"
+pgrep -af drover >"$work/commands"
+no_match -F -- "$key" "$work/commands" || fail "the key is in a command line"

@@ -117,8 +117,7 @@ ask "$viewer" "audit?limit=100" | jq -e '.audit |
     .note == "cables"' >/dev/null ||
     fail "unexpected audit log: $(ask "$viewer" \
     "audit?limit=5")"
-! ask "$admin" accounts | grep -q "${admin##*-}" ||
-    fail "a secret is shown"
+output_lacks "${admin##*-}" ask "$admin" accounts || fail "a secret is shown"
 
 # Only the node's own users see the addresses and the login of a receiver.
 local_ask config | grep -q 'login: MARK' || fail "a local user lacks the login"

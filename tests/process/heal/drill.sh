@@ -59,8 +59,8 @@ freeze_a() {
 	"$ctl" -j drill n1/a freeze -r test >/dev/null
 	await "a to be frozen" state_of_a T
 }
-has_pace() {
-	"$ctl" -j cluster | jq -e '.state.paces > 0' >/dev/null
+has_paces() {
+	"$ctl" -j cluster | jq -e ".state.paces $1" >/dev/null
 }
 has_ended() {
 	"$ctl" -j plans | jq -e 'all(.plans[]; .strategy != "drill.observe")' \
@@ -92,7 +92,7 @@ grep -q '^1 \[drill\] .*backend.crash of n1/a .*"drill":true' \
     "$work/notified" || fail "$(cat "$work/notified")"
 "$ctl" -j strategies | jq .arms | cmp - "$work/before" ||
     fail "the drill changed the statistics"
-! has_pace || fail "the drill counted towards the guard on pace"
+has_paces '== 0' || fail "the drill counted towards the guard on pace"
 
 # The server is resumed even if droverd never comes back.
 await "both models to be loaded" are_loaded
@@ -114,7 +114,8 @@ await "an unmarked notification" \
     grep -q '^ [a-z ]*: backend.crash of n1/b' "$work/notified"
 ! "$ctl" -j strategies | jq .arms | cmp -s - "$work/before" ||
     fail "a real repair did not change the statistics"
-has_pace || fail "a real repair did not count towards the guard on pace"
+has_paces '> 0' ||
+    fail "a real repair did not count towards the guard on pace"
 
 # The post-mortem draft tells the drill from the real crash.
 "$ctl" incident export 10m now --file "$work/incident"

@@ -62,7 +62,9 @@ for _ in 1 2 3; do
 	    fail "the client did not get the error"
 done
 await "model.failing" has_fault model.failing '.device == "broken"'
-! has_fault backend.crash '.target == "n1/swap"' || fail "the server is blamed"
+has n1 faults 'any(.faults[]; .class == "backend.crash" and
+    .state != "suspected" and .target == "n1/swap") | not' ||
+    fail "the server is blamed"
 
 echo "Ollama's status 400 for a model that has worked is a failure"
 await "the model to work" output_has ' 200$' post /api/generate tiny

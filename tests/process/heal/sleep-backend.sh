@@ -80,7 +80,7 @@ grep asleep "$work/screen" || fail "$(cat "$work/screen")"
 "$ctl" hold n1 --for 1h -r "a test"
 [ "$(chat)" = 200 ] || fail "$(cat "$work/response")"
 is_stopped one || is_stopped two || fail "one request started both backends"
-! "$ctl" faults | grep -E 'backend\.|model\.' || fail "a fault was raised"
+output_lacks -E 'backend\.|model\.' "$ctl" faults || fail "a fault was raised"
 
 # The held backend stays up while the other is woken by a reload.
 sed -i '$d' "$work/drover.conf"

@@ -70,6 +70,6 @@ generate small || fail "no response after a restart of droverd"
 await_within 120 "both servers to be stopped once more" are_stopped
 "$ctl" start n1/ollama -r "to pull a model"
 await "Ollama to be up" backend_is up ollama
-! "$ctl" faults | grep -E 'backend\.|model\.' || fail "a fault was raised"
+output_lacks -E 'backend\.|model\.' "$ctl" faults || fail "a fault was raised"
 grep -v '^{' "$work/responses"
 finish

@@ -109,7 +109,7 @@ launch
 await "vLLM to be starting" backend_is loading
 await_within 1500 "the start to end" eval '! backend_is loading'
 await_within 120 "the first response" is_served_by vllm
-! "$ctl" events | grep -E 'fault.opened.*backend.(crash|stuck)' ||
+output_lacks -E 'fault.opened.*backend.(crash|stuck)' "$ctl" events ||
     fail "the start counted as a failure"
 echo "started after $SECONDS s"
 

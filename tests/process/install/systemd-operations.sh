@@ -38,6 +38,10 @@ has_drop_in() {
 	output_has drover on n1 systemctl cat ollama
 }
 
+lacks_drop_in() {
+	output_lacks drover on n1 systemctl cat ollama
+}
+
 add_machine n1
 put n1 /etc/systemd/system/ollama.service.d/override.conf '[Service]' \
     Environment=OLLAMA_NUM_PARALLEL=2 EnvironmentFile=-/etc/ollama
@@ -57,11 +61,11 @@ step tune.try slots=3
 expect_slots 3 "during the trial"
 step tune.undo slots=3
 expect_slots 2 "after the rollback"
-! has_drop_in || fail "the rollback left a drop-in"
+lacks_drop_in || fail "the rollback left a drop-in"
 
 put n1 /etc/ollama OLLAMA_NUM_PARALLEL=2
 ! step tune.try slots=3 && grep -q overrides "$work/step.log" &&
-    ! has_drop_in || fail "a trial without effect was accepted"
+    lacks_drop_in || fail "a trial without effect was accepted"
 on n1 rm /etc/ollama
 
 step tune.try slots=3
@@ -74,6 +78,6 @@ await "the boot to be reported" output_has 'n1 was shut down or rebooted' \
     on n1 droverctl report
 has_drop_in || fail "there is no drop-in"
 on n1 /opt/drover/uninstall >"$work/uninstall.log" 2>&1
-! has_drop_in || fail "uninstallation left a drop-in"
+lacks_drop_in || fail "uninstallation left a drop-in"
 on n1 systemctl restart ollama
 expect_slots 2 "after uninstallation"

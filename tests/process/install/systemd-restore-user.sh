@@ -23,6 +23,10 @@ has_drop_in() {
 	output_has zz-drover-restore ann_systemctl cat ollama
 }
 
+lacks_drop_in() {
+	output_lacks zz-drover-restore ann_systemctl cat ollama
+}
+
 has_tasks() {
 	[ "$(ann_systemctl show -P TasksMax ollama)" = "$1" ]
 }
@@ -63,7 +67,7 @@ has_drop_in && has_tasks 100 || fail "the limits were not restored"
 [ -z "$(on n1 find /home/ann ! -user ann)" ] || fail "root wrote to the home"
 edit TasksMax=70
 await "the operator's limit" has_tasks 70
-! has_drop_in || fail "the edit left the drop-in"
+lacks_drop_in || fail "the edit left the drop-in"
 await "service with the operator's limit" serves
 
 # The command is broken too, and is never restored.
@@ -73,4 +77,4 @@ await_offer
 on n1 droverctl approve "$plan" </dev/null >"$work/approve.log" 2>&1
 await_within 120 "the rollback" has n1 'plans?ended=yes' \
     ".plans | any(.id == $plan and .state == \"rolled-back\")"
-! has_drop_in || fail "the failed plan left the drop-in"
+lacks_drop_in || fail "the failed plan left the drop-in"

@@ -30,8 +30,8 @@ is_recorded() {
 	    >/dev/null
 }
 
-has_drop_in() {
-	output_has zz-drover-restore on n1 systemctl cat ollama
+lacks_drop_in() {
+	output_lacks zz-drover-restore on n1 systemctl cat ollama
 }
 
 # is_reported TEXT: a fault shows the restored settings.
@@ -106,7 +106,7 @@ on n1 droverctl rollback "$plan" --force "$plan" -r test >"$work/rollback.log"
 await "the rollback" has n1 'plans?ended=yes' \
     ".plans | any(.id == $plan and .state == \"rolled-back\")"
 await "the unit's own value" runs_with "$bad"
-! has_drop_in || fail "the rollback left the drop-in"
+lacks_drop_in || fail "the rollback left the drop-in"
 list_systemd | diff "$work/before.log" - || fail "the rollback left changes"
 await_within 30 "the end of the report" is_not_reported
 edit Environment=OLLAMA_NUM_PARALLEL=1
@@ -127,7 +127,7 @@ on n1 systemctl stop droverd
 put n1 /etc/ollama.env OLLAMA_NUM_PARALLEL=2
 on n1 systemctl restart ollama
 await "the operator's value" runs_with OLLAMA_NUM_PARALLEL=2
-! has_drop_in || fail "the edit left the drop-in"
+lacks_drop_in || fail "the edit left the drop-in"
 on n1 systemctl start droverd
 await "service with the operator's value" generate n1
 await "the record of the operator's value" is_recorded 2

@@ -15,8 +15,8 @@ has_slots() {
 	    "/proc/$(ann_systemctl show -P MainPID llm)/environ"
 }
 
-has_drop_in() {
-	output_has drover ann_systemctl cat llm
+lacks_drop_in() {
+	output_lacks drover ann_systemctl cat llm
 }
 
 cp "$DROVER_BUILD/tests/open-load" "$work/share"
@@ -51,10 +51,10 @@ on n1 droverctl rollback "$(jq -r "$trial | .id" "$work/response.log")" \
 on n1 systemctl stop load
 await_within 100 "the rollback" has n1 'plans?ended=yes' \
     "$trial | .state == \"rolled-back\""
-has_slots 2 && ! has_drop_in || fail "the rollback did not remove the value"
+has_slots 2 && lacks_drop_in || fail "the rollback did not remove the value"
 
 echo 'kept slots=4' >>"$work/n1/root/var/lib/drover/tuning/llm"
 on n1 droverctl restart n1/llm -r test -y >"$work/restart.log"
 await "the kept value" has_slots 4
 on n1 /opt/drover/uninstall >"$work/uninstall.log" 2>&1
-! has_drop_in || fail "uninstallation left a drop-in"
+lacks_drop_in || fail "uninstallation left a drop-in"

@@ -262,15 +262,17 @@ output_has() {
 	"$@" 2>&1 | finds -- "$pattern"
 }
 
-# output_lacks PATTERN COMMAND...: the command succeeds, and its output does not
-# match.  A negated output_has would also hold if the command could not run.
+# output_lacks [-E] PATTERN COMMAND...: the command succeeds, and its output
+# does not match.  Matching lines are printed.  A negated output_has or pipeline
+# would also hold if the command could not run.
 output_lacks() {
-	local output status=0
+	local output status=0 syntax=-G
+	[ "$1" != -E ] || { syntax=-E; shift; }
 	output=$("${@:2}" 2>&1) || {
 		echo "FAIL: $2 exited with status $?: $output" >&2
 		return 1
 	}
-	finds -- "$1" <<<"$output" || status=$?
+	grep $syntax -- "$1" <<<"$output" || status=$?
 	[ $status -eq 1 ]
 }
 

@@ -66,8 +66,8 @@ check_undone() {
 
 check_offered_once() {
 	offer_is true || fail "the trial was offered again"
-	! on n1 journalctl -q -t notified |
-	    grep -E 'tune\.|backend\.crash|model\.unavailable' ||
+	output_lacks -E 'tune\.|backend\.crash|model\.unavailable' \
+	    on n1 journalctl -q -t notified ||
 	    fail "the trial caused a notification"
 	on n1 droverctl notify test >"$work/notify.log"
 	await "a test notification, which shows that others would be logged" \

@@ -67,8 +67,8 @@ done
 must_give 200 /v1/audio/translations "${ann[@]}" -F model=m \
     -F "file=@$work/speech"
 must_give 404 /classify -d '{"model": "m"}'
-! "$bin/droverstat" -1 -d "$work/run" -j -t queue |
-    jq -e 'any(.tables.queue[]; .failures > 0)' | grep -q true ||
+"$bin/droverstat" -1 -d "$work/run" -j -t queue |
+    jq -e 'any(.tables.queue[]; .failures > 0) | not' >/dev/null ||
     fail 'a missing path counts as a failure'
 
 for path in v1/load_lora_adapter sleep slots/0 v1/score/ api/delete/; do

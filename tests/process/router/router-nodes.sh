@@ -90,7 +90,8 @@ has_metric() {
 	curl -sS --max-time 10 "http://$at_n1/metrics" >"$work/metrics" &&
 	    grep -q "$1" "$work/metrics"
 }
-! has_metric '^drover_node_state{node="n2"' ||
+output_lacks '^drover_node_state{node="n2"' \
+    curl -fsS --max-time 10 "http://$at_n1/metrics" ||
     fail "n1 exports the state of a healthy n2"
 kill_node n2
 await "the leader to export n2 as down" has_metric \

@@ -12,8 +12,9 @@ group=$groups/drover-test-overload
 mkdir -p "$group" 2>/dev/null || skip "cannot create a control group"
 
 open_faults() {
-	"$bin/droverstat" -d "$work/run" -j -t fault | jq -r '.tables.fault[] |
-	    select(.state != "suspected") | "\(.class) \(.target) \(.device)"'
+	"$bin/droverstat" -d "$work/run" -j -t fault >"$work/faults" &&
+	    jq -r '.tables.fault[] | select(.state != "suspected") |
+	    "\(.class) \(.target) \(.device)"' "$work/faults"
 }
 
 is_reported() {
@@ -50,7 +51,8 @@ while [ $SECONDS -lt $flood_end ]; do
 	await_requests 100
 done
 stop_load flood
-! open_faults | grep -E '/b00|mock' || fail "a backend or the model is blamed"
+output_lacks -E '/b00|mock' open_faults ||
+    fail "a backend or the model is blamed"
 
 router_pid >"$groups/cgroup.procs"
 rmdir "$group"

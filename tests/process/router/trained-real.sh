@@ -46,8 +46,8 @@ for kind in ${2:-llama-server ollama}; do
 	await "the keys" eval 'lists smol -H "X-Api-Key: $bob" &&
 	    ! lists embed -H "X-Api-Key: $bob"'
 	trained_check repetitive "$router" "$ann" "$bob"
-	! { ctl faults; ctl events; } |
-	    grep -E 'backend\.(badoutput|stuck|crash)|model\.failing' ||
+	output_lacks -E 'backend\.(badoutput|stuck|crash)|model\.failing' \
+	    eval 'ctl faults && ctl events' ||
 	    fail "a healthy $kind has a fault"
 
 	kill "$droverd"

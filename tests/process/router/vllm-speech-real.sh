@@ -26,5 +26,5 @@ for stream in false true; do
 	    -F stream=$stream | tee "$work/response"
 	grep -qi morning "$work/response" || fail "the transcript is wrong"
 done
-! "$bin/droverctl" -d "$work/run" events |
-    grep -E 'fault.opened.*(backend|model)\.' || fail "vLLM has a fault"
+output_lacks -E 'fault.opened.*(backend|model)\.' \
+    "$bin/droverctl" -d "$work/run" events || fail "vLLM has a fault"
