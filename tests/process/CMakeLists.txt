@@ -57,6 +57,9 @@ set(label_heavy downgraded-voter hang-nightly healing-soak mishap-soak
 	systemd-intercept-clients systemd-mixed-seeds systemd-mixed-soak
 	systemd-compose systemd-upstream)
 
+# Nightly tests that take too long for that sample by design.
+set(label_slow demo-offgpu rollout-real systemd-campaign)
+
 # Nightly tests that repeat one workload for a long time.  They run only with
 # --label soak.
 set(label_soak healing-soak mishap-soak systemd-mixed-soak)
@@ -105,7 +108,7 @@ function(add_process_test name script)
 	cmake_parse_arguments(TEST "" "" LABELS ${ARGN})
 	cmake_path(GET script STEM stem)
 	cmake_path(GET script PARENT_PATH area)
-	foreach(label cpu asan tsan long root nightly heavy soak docker)
+	foreach(label cpu asan tsan long root nightly heavy slow soak docker)
 		if(stem IN_LIST label_${label})
 			list(APPEND TEST_LABELS ${label})
 		endif()

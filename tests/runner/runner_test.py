@@ -332,6 +332,7 @@ class SampleTest(unittest.TestCase):
             shell_test("daily", ""),
             shell_test("download", "", "nightly", "heavy"),
             shell_test("serial", "", "nightly", RUN_SERIAL=True),
+            shell_test("campaign", "", "nightly", "slow"),
             *(shell_test(name, "", "nightly")
               for name in ("slow", "costly", "unmeasured"))]
         self.timings.update(
@@ -342,7 +343,7 @@ class SampleTest(unittest.TestCase):
                           if "unmeasured" in test.labels], ["unmeasured"])
         self.assertRegex(sample.describe(self.tests, self.timings, 1),
                          r"of the 59 nightly .*\n"
-                         r".*: 1 heavy, 1 serial, 2 too slow, 1 unmeasured")
+                         r".*: 1 heavy, 1 serial, 3 too slow, 1 unmeasured")
 
     def test_only_a_released_exception_may_lack_a_time(self) -> None:
         def blamed(listed, released) -> list[str]:

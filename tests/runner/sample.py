@@ -44,6 +44,8 @@ def obstacle(test: Test, timing: Timing | None) -> str | None:
         return "heavy"
     if test.properties.get("RUN_SERIAL"):
         return "serial"
+    if "slow" in test.labels:
+        return "too slow"
     if timing is None:
         return "unmeasured"
     if (timing.elapsed > MAXIMUM_ELAPSED_S

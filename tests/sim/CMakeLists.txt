@@ -25,8 +25,8 @@ drover_sim("" unit 0 1 1000)
 drover_sim(-hasty-answer unit 1 1 1000)
 drover_sim(-hasty-step unit 2 1 3000)
 drover_sim(-new-request unit 3 1 1000)
-drover_sim(-nightly-1 "nightly;cpu" 0 1001 250000)
-drover_sim(-nightly-2 "nightly;cpu" 0 250001 500000)
+drover_sim(-nightly-1 "nightly;cpu;slow" 0 1001 250000)
+drover_sim(-nightly-2 "nightly;cpu;slow" 0 250001 500000)
 
 # Simulate up to 256 nodes around the real leader, with door.c for its log.
 function(drover_fleet_test name)

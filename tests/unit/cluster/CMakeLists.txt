@@ -5,7 +5,7 @@ drover_unit_test(cluster-suspicion-days SOURCES suspicion_days.c
 	LIBS drover-cluster detect-virtual)
 add_test(NAME cluster-suspicion-days-long COMMAND test-cluster-suspicion-days)
 set_tests_properties(cluster-suspicion-days-long PROPERTIES TIMEOUT 1200
-	LABELS nightly ENVIRONMENT "DROVER_DAYS=40")
+	LABELS "nightly;slow" ENVIRONMENT "DROVER_DAYS=40")
 
 # Addresses and discovery.
 drover_unit_test(cluster-address SOURCES address.c LIBS drover-cluster)
