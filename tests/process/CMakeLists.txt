@@ -149,6 +149,9 @@ function(add_upgrade_tests name script)
 	set(releases ${mixed_releases})
 	if(name STREQUAL released)
 		set(releases ${DROVER_RELEASES})
+	elseif(name STREQUAL released-router-key)
+		# It needs a release whose routers share the key of their core.
+		list(REMOVE_ITEM releases ${DROVER_LAST_RELEASE})
 	endif()
 	foreach(release ${releases})
 		if(name STREQUAL released AND release STREQUAL
