@@ -67,7 +67,7 @@ set_tests_properties(core-shared_killed-long PROPERTIES TIMEOUT 1200
 	LABELS nightly ENVIRONMENT "DROVER_KILLS=30")
 add_test(NAME core-shared_killed-nightly COMMAND test-core-shared_killed)
 set_tests_properties(core-shared_killed-nightly PROPERTIES TIMEOUT 2400
-	LABELS nightly ENVIRONMENT "DROVER_KILLS=all")
+	LABELS "nightly;slow" ENVIRONMENT "DROVER_KILLS=all")
 
 drover_unit_test(core-report_stream SOURCES report_stream_test.c rows.c
 	LIBS drover-core-parts)
