@@ -289,6 +289,9 @@ parse_structured(struct log_event *event, const char *at)
 	case LOG_EVENT_RUNNERS:
 		event->count = find_number(at, " count=");
 		break;
+	case LOG_EVENT_DEAD:
+		event->count = find_number(at, " sys=");
+		break;
 	case LOG_EVENT_TRUNCATION:
 		event->count = find_number(at, " prompt=");
 		event->kept = find_number(at, " new=");

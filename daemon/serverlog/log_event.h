@@ -33,7 +33,7 @@ enum log_event_kind {
 	/* These have a text. */
 	LOG_EVENT_ERROR,
 	LOG_EVENT_CRASH,	/* the runner is dying */
-	LOG_EVENT_DEAD,		/* the runner died at some earlier time */
+	LOG_EVENT_DEAD,		/* a runner died earlier; count: wait status */
 
 	/* These are from llama-server, and name a task. */
 	LOG_EVENT_SLOT,		/* any other line about a slot */

@@ -1,5 +1,7 @@
 #include "serverlog/log_tracker.h"
 
+#include <sys/wait.h>
+
 #include <math.h>
 #include <stdlib.h>
 
@@ -458,6 +460,11 @@ note_error(struct log_tracker *tracker, const struct log_event *event)
 		return;
 	tracker->crash_ms = tracker->now.ms;
 	tracker->has_task_news = true;
+	/* Ollama logs this for an unload if the runner ever had an error. */
+	if (value == NULL ||
+	    !str_has_prefix(value + strlen(key), "signal: killed\""))
+		tracker->status.crash = (struct log_crash){
+			.ns = tracker->position.ns, .error = tracker->error };
 	while (!tracker->is_ollama && tracker->tasks.count > 0) {
 		tracker->tasks.list[0].result = REPORT_FAILED;
 		emit_task(tracker, tracker->tasks.list);
@@ -523,6 +530,22 @@ note_load(struct log_tracker *tracker, const struct log_event *event)
 }
 
 static void
+note_death(struct log_tracker *tracker, double wait_status)
+{
+	struct log_crash *crash = &tracker->status.crash;
+
+	tracker->dead_ms = tracker->now.ms;
+	if (is_loading(tracker))
+		return;
+	/* An error since the last load is this runner's. */
+	if (tracker->crash_ms == 0)
+		crash->error = NULL;
+	crash->ns = tracker->position.ns;
+	crash->signal = WTERMSIG((int)fmin(fmax(wait_status, 0), UINT16_MAX));
+	tracker->has_task_news = true;
+}
+
+static void
 apply_ollama_event(struct log_tracker *tracker, const struct log_event *event)
 {
 	switch (event->kind) {
@@ -577,7 +600,7 @@ apply_ollama_event(struct log_tracker *tracker, const struct log_event *event)
 		note_invalid_call(tracker);
 		break;
 	case LOG_EVENT_DEAD:
-		tracker->dead_ms = tracker->now.ms;
+		note_death(tracker, event->count);
 		break;
 	default:
 		break;

@@ -1,6 +1,7 @@
 #include "serverlog/log_wire.h"
 
 #include <math.h>
+#include <signal.h>
 
 #include "lib/json_get.h"
 #include "serverlog/log_event.h"
@@ -74,14 +75,19 @@ log_wire_pack_entry(const struct log_entry *entry)
 json_t *
 log_wire_pack_status(const struct log_status *status)
 {
-	return json_pack("{s:o, s:I, s:I, s:I, s:I, s:b, s:b, s:b}",
+	const struct log_crash *crash = &status->crash;
+
+	return json_pack("{s:o, s:I, s:I, s:I, s:I, s:b, s:b, s:b, s:I, s:i, "
+	    "s:s}",
 	    "position", log_wire_pack_position(&status->position),
 	    "source", (json_int_t)status->source,
 	    "understood", (json_int_t)status->understood,
 	    "marked", (json_int_t)status->marked,
 	    "marked_errors", (json_int_t)status->marked_errors,
 	    "tokens", status->has_tokens, "progress", status->has_progress,
-	    "skipped", status->has_skipped);
+	    "skipped", status->has_skipped, "crash_ns", (json_int_t)crash->ns,
+	    "signal", crash->signal,
+	    "error", crash->error != NULL ? crash->error->name : "");
 }
 
 static double
@@ -177,7 +183,11 @@ log_wire_read_status(struct log_status *status, const json_t *object)
 		.marked_errors = get_count(object, "marked_errors"),
 		.has_tokens = json_get_flag(object, "tokens"),
 		.has_progress = json_get_flag(object, "progress"),
-		.has_skipped = json_get_flag(object, "skipped") };
+		.has_skipped = json_get_flag(object, "skipped"),
+		.crash = { .ns = MAX(json_get_integer(object, "crash_ns"), 0),
+		    .signal = (int)(get_count(object, "signal") % NSIG),
+		    .error = known_error_find(json_get_text(object,
+			"error")) } };
 	return status->source != 0 && log_wire_read_position(&status->position,
 	    json_object_get(object, "position"));
 }

@@ -7,6 +7,7 @@
 
 #include <jansson.h>
 
+#include "serverlog/log_crash.h"
 #include "serverlog/request_report.h"
 
 #define LOG_REPORT_BYTES	4096
@@ -57,6 +58,7 @@ struct log_status {
 	unsigned int		marked, marked_errors;
 	bool			has_tokens, has_progress;
 	bool			has_skipped;	/* lines were lost */
+	struct log_crash	crash;
 };
 
 /* Return a record of which nothing is known. */

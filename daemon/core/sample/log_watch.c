@@ -218,6 +218,7 @@ add_status(struct log_watch *watch, const struct log_watch_input *input,
 	watch->marked_errors += status->marked_errors;
 	watch->log.has_tokens = status->has_tokens;
 	watch->log.has_progress = status->has_progress;
+	watch->log.crash = status->crash;
 	log_running_commit(&watch->running);
 	if (status->has_skipped) {
 		watch->skipped_ms = input->now_ms;

@@ -6,6 +6,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "serverlog/log_crash.h"
+
 enum server_log_state {
 	/* The backend is remote, or of a kind whose log is not used. */
 	SERVER_LOG_NONE,
@@ -29,6 +31,7 @@ struct server_log {
 	int64_t			 since_ns;
 	bool			 has_tokens;	/* it has shown token counts */
 	bool			 has_progress;	/* of running tasks */
+	struct log_crash	 crash;
 	/*
 	 * The direct requests and the pulls that are new in this tick, oldest
 	 * first; see serverlog/request_report.h.  The module "bypass" replaces

@@ -527,6 +527,41 @@ debug_line_about_task(void)
 	CU_ASSERT(finish() == 1 && records[0].result == REPORT_SERVED);
 }
 
+#define TERMINATED(error) MESSAGE("ERROR", "llama_server.go",		\
+	"\"llama-server terminated\" error=\"" error "\"")
+#define KILLED(status)	MESSAGE("WARN", "llama_server.go",		\
+	"\"llama-server process no longer running\" sys=" #status)
+
+static struct log_crash
+find_crash(const char *text)
+{
+	struct log_status status;
+	json_t *object;
+
+	(void)parse(text);
+	tracker.status.source = 1;
+	object = log_wire_pack_status(&tracker.status);
+	CU_ASSERT(log_wire_read_status(&status, object));
+	json_decref(object);
+	return status.crash;
+}
+
+static void
+crashed_runner(void)
+{
+	struct log_crash crash = find_crash(LOAD LOADED(1)
+	    "CUDA error: out of memory\n" TERMINATED("signal: aborted")
+	    KILLED(134));
+
+	CU_ASSERT(crash.ns != 0 && crash.signal == 6 && crash.error != NULL);
+	crash = find_crash("CUDA error: out of memory\n" LOAD LOADED(1)
+	    KILLED(11));
+	CU_ASSERT(crash.ns != 0 && crash.signal == 11 && crash.error == NULL);
+	CU_ASSERT(find_crash(TERMINATED("signal: killed")).ns == 0);
+	CU_ASSERT(find_crash(LOAD TERMINATED("exit status 1")
+	    KILLED(6)).ns == 0);
+}
+
 static const struct suite_test tests[] = {
 	{ "a debug line does not fail its task", debug_line_about_task },
 	{ "only direct inference counts", only_direct_inference },
@@ -541,6 +576,7 @@ static const struct suite_test tests[] = {
 	{ "nor is one that only the runner logs", cancelled_in_the_runner },
 	{ "a stopped response has its tokens", tokens_of_a_stopped_response },
 	{ "an evicted runner has not died", evicted_runner },
+	{ "a crash has its signal and its error", crashed_runner },
 	{ "a silent task fails only with a dead runner", silent_task },
 	{ "an unexplained 500 is unknown", unexplained_status },
 	{ "a running task has its progress", progress_of_a_task },
