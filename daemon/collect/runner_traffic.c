@@ -17,6 +17,8 @@
 #define IDLE_LIMIT_MS		95000
 /* Ollama checks the health of a runner a few times before each request. */
 #define HEALTH_CHECKS_MAX	3
+/* llama-server sends a comment of at most this size on a silent stream. */
+#define PING_BYTES		16
 
 struct traffic_sample {
 	const struct runner_traffic	*previous;
@@ -64,7 +66,7 @@ sample_connection(void *context, const struct socket_seen *seen)
 	 * apart.  However, health checks send at most two TCP segments for each
 	 * one received.
 	 */
-	if (out > 2 * in)
+	if (out > 2 * in && seen->bytes_out - old.bytes_out > PING_BYTES)
 		sample->next.output_bytes += (double)(seen->bytes_out -
 		    old.bytes_out);
 	sample->next.connections[sample->next.count++] =

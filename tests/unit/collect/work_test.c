@@ -1,9 +1,11 @@
 /* Test measuring the CPU use and state of real processes that hold a socket. */
 #include <math.h>
+#include <netinet/in.h>
 #include <signal.h>
 #include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/ptrace.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
@@ -335,6 +337,54 @@ unmeasured_runners_may_be_working(void)
 	CU_ASSERT_FALSE(is_identified_with_runners(HANG_ENGINES_MAX + 1));
 }
 
+/* Return the runner's output once it has sent a text that has arrived. */
+static double
+send_as_runner(struct runner_traffic *traffic, uint16_t port,
+    const int ends[2], const char *text)
+{
+	const struct program_info runner = { .port = port,
+		.kind = DROVER_BACKEND_KIND_LLAMA_SERVER };
+	uint64_t sent = traffic->connections[0].bytes_out + strlen(text);
+	struct hang_engine engine = { .pid = getpid() };
+	int64_t limit_ns = now_ns() + GUARD_NS;
+
+	CU_ASSERT_EQUAL(write(ends[0], text, strlen(text)),
+	    (ssize_t)strlen(text));
+	/* Sample only after the acknowledgement, as a later tick would. */
+	for (struct runner_traffic copy = *traffic;
+	    copy.connections[0].bytes_out < sent && now_ns() < limit_ns;)
+		runner_traffic_sample(&copy, &runner, &engine);
+	runner_traffic_sample(traffic, &runner, &engine);
+	CU_ASSERT_EQUAL(traffic->connections[0].bytes_out, sent);
+	return engine.output_bytes;
+}
+
+static void
+a_ping_is_no_output(void)
+{
+	struct sockaddr_in address = { .sin_family = AF_INET,
+		.sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
+	struct sockaddr *generic = (struct sockaddr *)&address;
+	socklen_t length = sizeof(address);
+	struct runner_traffic traffic = { .count = 0 };
+	int server = socket(AF_INET, SOCK_STREAM, 0);
+	int ends[2] = { -1, socket(AF_INET, SOCK_STREAM, 0) };
+
+	CU_ASSERT_FATAL(bind(server, generic, length) == 0 &&
+	    listen(server, 1) == 0 &&
+	    getsockname(server, generic, &length) == 0 &&
+	    connect(ends[1], generic, length) == 0);
+	ends[0] = accept(server, NULL, NULL);
+	for (int i = 0; i < 3; i++)
+		CU_ASSERT(send_as_runner(&traffic, ntohs(address.sin_port),
+		    ends, "3\r\n:\n\n\r\n") == 0);
+	CU_ASSERT(send_as_runner(&traffic, ntohs(address.sin_port), ends,
+	    "17\r\ndata: {\"content\":\"a\"}\n\n\r\n") > 0);
+	close(ends[0]);
+	close(ends[1]);
+	close(server);
+}
+
 static const struct suite_test tests[] = {
 	{ "CPU use of children counts for the server",
 	    cpu_use_of_children_counts_for_server },
@@ -349,6 +399,7 @@ static const struct suite_test tests[] = {
 	    a_round_reads_all_processes_once },
 	{ "a server is idle only with proof",
 	    a_server_is_idle_only_with_proof },
+	{ "a runner's ping is no output", a_ping_is_no_output },
 	{ "runners that are not measured may be working",
 	    unmeasured_runners_may_be_working },
 };
