@@ -198,6 +198,21 @@ add_gpu_clues(json_t *request, struct diagnosis_job *job,
 	json_object_set_new(request, "gpu", clues);
 }
 
+static bool
+has_unused_runners(const struct backend_status *status)
+{
+	const struct hang_processes *processes;
+
+	if (status->hang == NULL || !status->hang->processes.identified)
+		return false;
+	processes = &status->hang->processes;
+	for (size_t i = 0; i < processes->count; i++)
+		if (!processes->engines[i].requests_known ||
+		    processes->engines[i].requests > 0)
+			return false;
+	return processes->count > 0;
+}
+
 void
 job_add_facts(json_t *request, struct diagnosis_job *job,
     const struct finding_subject *subject)
@@ -206,6 +221,8 @@ job_add_facts(json_t *request, struct diagnosis_job *job,
 
 	if (row != NULL && (row->flags & FINDING_LONG_PROMPTS) != 0)
 		json_object_set_new(request, "long_prompts", json_true());
+	if (has_unused_runners(subject->status))
+		json_object_set_new(request, "unused_runners", json_true());
 	if ((job->traits & CHANGES) != 0)
 		json_object_set_new(request, "observed",
 		    diagnosis_to_json(&job->observed));

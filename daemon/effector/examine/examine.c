@@ -72,6 +72,7 @@ examine_parse_request(const json_t *object)
 		.sent = json_get_integer(object, "sent"),
 		.previous_s = json_get_integer(object, "previous_s"),
 		.has_long_prompts = json_get_flag(object, "long_prompts"),
+		.has_unused_runners = json_get_flag(object, "unused_runners"),
 		.wants_notes = json_get_flag(object, "notes"),
 		.gpu = parse_gpu_symptoms(json_object_get(object, "gpu")) };
 
@@ -393,6 +394,7 @@ find_changes(struct examination *exam, const char *state)
 	    &exam->owner, exam->server, exam->changes);
 	if (exam->change_count == 0 &&
 	    (exam->symptoms.class == FAULT_BACKEND_SLOW ||
+	    exam->symptoms.class == FAULT_BACKEND_UNSTABLE ||
 	    exam->symptoms.class == FAULT_MODEL_OFFGPU ||
 	    cause == DIAGNOSIS_RELOAD ||
 	    cause == DIAGNOSIS_THROTTLED || cause == DIAGNOSIS_MEMORY ||

@@ -109,6 +109,8 @@ struct symptoms {
 	int64_t		 previous_s;
 	/* Clients time out on far longer prompts than have ever succeeded. */
 	bool		 has_long_prompts;
+	/* The server has runners, and none of them has a request. */
+	bool		 has_unused_runners;
 	/* Direct requests fail, and only the log has their error. */
 	bool		 has_logged_failures;
 	/* There is no fault, and the core wants notes; see review.h. */

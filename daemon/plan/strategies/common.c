@@ -49,6 +49,14 @@ strategy_is_engine_hung(const struct planner_input *asked)
 	    strategy_check_unload(asked, true) == NULL;
 }
 
+bool
+strategy_is_model_held(const struct planner_input *asked)
+{
+	return asked->fault->class == FAULT_BACKEND_STUCK &&
+	    asked->diagnosis.cause == DIAGNOSIS_REQUEST &&
+	    asked->backend.repair != DROVER_REPAIR_NONE;
+}
+
 const char *
 strategy_check_redundancy(const struct planner_input *asked)
 {

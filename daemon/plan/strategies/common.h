@@ -20,6 +20,11 @@ const char *strategy_check_unload(const struct planner_input *asked,
  * server with one engine for each model still responds if an engine hangs.
  */
 bool	strategy_is_engine_hung(const struct planner_input *asked);
+/*
+ * Return true if direct requests hold a hung model in the server, which can be
+ * restarted.  Neither an unload nor the death of the runner ends them.
+ */
+bool	strategy_is_model_held(const struct planner_input *asked);
 /* Return NULL if another backend serves the target's models, or a reason. */
 const char *strategy_check_redundancy(const struct planner_input *asked);
 

@@ -8,6 +8,8 @@ check_unload(const struct planner_input *asked)
 {
 	if (planner_check_cause(asked) != NULL)
 		return planner_check_cause(asked);
+	if (strategy_is_model_held(asked))
+		return "a request holds the model, so only a restart frees it";
 	return strategy_check_unload(asked,
 	    asked->fault->class == FAULT_BACKEND_STUCK);
 }

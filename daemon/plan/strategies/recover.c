@@ -125,7 +125,7 @@ find_model(const struct planner_input *asked)
 	size_t i;
 
 	if (asked->keeps_models || strategy_check_unload(asked, true) != NULL ||
-	    has_tried_mild_stages(asked))
+	    strategy_is_model_held(asked) || has_tried_mild_stages(asked))
 		return NULL;
 	for (i = 0; i < asked->model_count; i++)
 		if (model_name_same(asked->models[i], device))

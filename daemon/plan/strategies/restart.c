@@ -38,6 +38,7 @@ prefers_unload(const struct planner_input *asked)
 	size_t i;
 
 	if (!strategy_is_engine_hung(asked) || has_failed_repair(asked) ||
+	    strategy_is_model_held(asked) ||
 	    history_check(asked, STRATEGY_MODEL_UNLOAD) != NULL)
 		return false;
 	for (i = 0; i < PLANNER_ARMS_MAX &&

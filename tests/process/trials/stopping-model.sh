@@ -34,5 +34,10 @@ repeat chat 1 is_served
 observe 100 notified .
 expect 'the client' notified "pid $reader.*stopped reading"
 await 'a plan' proposed .
-droverctl approve "$(proposed .)" </dev/null
-await_within 180 'service to return' is_served
+plan=$(proposed .)
+droverctl -j plan "$plan" >"$work/plan.json"
+expect 'a restart without an unload' jq -e '[.steps[].operation] |
+    index("backend.restart") and (index("model.unload") | not)' \
+    "$work/plan.json"
+droverctl approve "$plan" </dev/null
+await 'service to return' is_served

@@ -146,12 +146,54 @@ a_failed_owner_is_not_watched(void)
 		    cases[i].is_dead) > 0, cases[i].is_watched);
 }
 
+/* Return whether the plan for a hung model unloads it. */
+static bool
+unloads(enum diagnosis_cause cause, enum drover_repair repair, bool is_auto)
+{
+	struct cluster_state *shared = state_of_level(FEATURE_NEWEST);
+	const struct row_fault fault = { .id = 4, .class = FAULT_BACKEND_STUCK,
+		.confidence_ppm = 990000, .target = "n1/a", .node = "n1" };
+	const struct planner_input asked = { .state = shared, .fault = &fault,
+		.models = { "m" }, .model_count = 1, .seed = "s", .store = "",
+		.steady = true, .needed_slots = 1, .diagnosis.cause = cause,
+		.backend = { .kind = DROVER_BACKEND_KIND_OLLAMA,
+		    .state = DROVER_BACKEND_STATE_UP, .repair = repair },
+		.policy = { .name = "p", .allow = "", .two_from = 101,
+		    .stage = POLICY_AUTO, .auto_below = is_auto ? 100 : 0 } };
+	bool has_unload = false, has_restart = false;
+
+	CU_ASSERT_EQUAL(planner_make(&asked, &made), 0);
+	for (size_t i = 0; i < made.step_count; i++) {
+		has_unload |= made.steps[i].operation == OPERATION_MODEL_UNLOAD;
+		has_restart |= made.steps[i].operation ==
+		    OPERATION_BACKEND_RESTART;
+	}
+	CU_ASSERT(has_unload || has_restart);
+	state_drop(shared);
+	return has_unload;
+}
+
+static void
+a_held_model_needs_a_restart(void)
+{
+	for (int is_auto = 0; is_auto < 2; is_auto++) {
+		CU_ASSERT(unloads(DIAGNOSIS_UNKNOWN, DROVER_REPAIR_UNIT,
+		    is_auto));
+		CU_ASSERT(!unloads(DIAGNOSIS_REQUEST, DROVER_REPAIR_UNIT,
+		    is_auto));
+		CU_ASSERT(unloads(DIAGNOSIS_REQUEST, DROVER_REPAIR_NONE,
+		    is_auto));
+	}
+}
+
 static const struct suite_test tests[] = {
 	{ "a failed owner is not watched", a_failed_owner_is_not_watched },
 	{ "the plan depends on the owner", plan_depends_on_owner },
 	{ "the node checks the owner again", node_checks_owner_again },
 	{ "the mild stages of a recovery are not retried",
 	    mild_stages_are_not_retried },
+	{ "a model that a request holds needs a restart",
+	    a_held_model_needs_a_restart },
 };
 
 SUITE_MAIN("plan-owner", tests)

@@ -3,6 +3,8 @@
 
 #include <inttypes.h>
 
+#include "config/backend_kind.h"
+
 #define LONG_REQUEST_S	15
 /* This is most of the minute of waiting that raises cap.saturated. */
 #define SATURATING_S	45
@@ -57,14 +59,15 @@ add_direct_client(struct examination *exam, pid_t client, bool is_cause)
 }
 
 /* The server keeps the slot and the model until the response has been read. */
-static void
+static bool
 check_stalled_client(struct examination *exam)
 {
 	pid_t client = network_find_stalled_client(exam);
+	bool is_ollama = backend_traits(exam->symptoms.kind)->has_engines;
 	struct clue *clue;
 
 	if (client == 0)
-		return;
+		return false;
 	clue = clue_add(exam, DIAGNOSIS_REQUEST,
 	    exam->cpus_used < BUSY_CPUS &&
 	    exam->symptoms.request_tokens == 0 ?
@@ -73,7 +76,24 @@ check_stalled_client(struct examination *exam)
 	    "its response", PROCESS_NAME(client));
 	APPEND(clue->summary, "%s has stopped reading its response",
 	    PROCESS_NAME(client));
-	APPEND(clue->advice, "stop process %d", (int)client);
+	/* Ollama does not release the slot of such a client when it exits. */
+	APPEND(clue->advice, "%s process %d", is_ollama ? "restart the server, "
+	    "or resume" : "stop", (int)client);
+	return true;
+}
+
+/* The handler of such a stream waits forever; see ollama#17131. */
+static void
+add_lost_slot(struct examination *exam)
+{
+	struct clue *clue = clue_add(exam, DIAGNOSIS_REQUEST, CLUE_LIKELY, 0);
+
+	APPEND(clue->text, "Ollama passes no requests to its idle runner; this "
+	    "is a known bug, in which a client that leaves a stream or stops "
+	    "reading it keeps its slot");
+	APPEND(clue->summary, "an abandoned stream probably holds Ollama's "
+	    "slot");
+	APPEND(clue->advice, "restart the server");
 }
 
 static void
@@ -131,7 +151,10 @@ check_requests(struct examination *exam)
 
 	if (exam->server == 0 || !examine_is_stalled(exam))
 		return false;
-	check_stalled_client(exam);
+	if (!check_stalled_client(exam) && symptoms->has_unused_runners &&
+	    symptoms->class == FAULT_BACKEND_STUCK &&
+	    symptoms->state == DROVER_BACKEND_STATE_UP)
+		add_lost_slot(exam);
 	client = network_find_direct_client(exam);
 	if (client != 0)
 		add_direct_client(exam, client, is_queueing &&
