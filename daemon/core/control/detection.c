@@ -66,7 +66,13 @@ detection_sample(void *state)
 	struct detection *detection = state;
 	const struct core_services *core = detection->core;
 	const struct cluster_state *shared = shared_current(core->shared);
+	struct backend_entry *entry;
 
+	for (size_t i = 0; i < core->backends->published; i++) {
+		entry = backends_get_entry(core->backends, i);
+		waiting_read_record(&entry->waiting,
+		    &core->backends->statuses[i], &entry->report);
+	}
 	if (!healing_is_drilled(core->healing))
 		anomalies_sample(&detection->anomalies, core->sample,
 		    core->backends->statuses, core->backends->published,

@@ -31,6 +31,12 @@ observe_source	observe_nothing, observe_offload, observe_gpu_clock,
 
 observe_source	observe_timings;
 
+/* observe_deaths.c */
+observe_source	observe_deaths;
+
+/* Return the deaths on the subject's backend if they are a fault, or NULL. */
+const struct deaths *observe_find_deaths(const struct finding_subject *subject);
+
 /* observe_store.c */
 observe_source	observe_failed_pull, observe_full_disk;
 

@@ -327,6 +327,8 @@ observe_reloads(const struct finding_subject *subject, struct diagnosis *found)
 		explain_eviction(row, found);
 	} else if (row->context_to != 0) {
 		explain_contexts(row, label, found);
+	} else if (observe_find_deaths(subject) != NULL) {
+		observe_deaths(subject, found);
 	} else {
 		found->weight = CLUE_LIKELY;
 		ADD(found->explanation, "%s does not stay loaded between "

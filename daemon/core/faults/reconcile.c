@@ -298,6 +298,7 @@ reconcile_get_severity(const struct reconciler *watch,
 	    standing->class != FAULT_BACKEND_EXPOSED &&
 	    standing->class != FAULT_CLIENTS_REFUSED &&
 	    standing->class != FAULT_BACKEND_OOM &&
+	    standing->class != FAULT_BACKEND_UNSTABLE &&
 	    standing->class != FAULT_BACKEND_UNUSUAL &&
 	    standing->class != FAULT_MODEL_FAILING &&
 	    standing->class != FAULT_MODEL_MISMATCH &&

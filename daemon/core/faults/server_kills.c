@@ -99,6 +99,22 @@ update_victim(struct exit_victim *victim, const struct work_member *member,
 		    cache->limit_bytes) ? cache->bytes : 0;
 }
 
+/* The server comes first in the list, and takes its runners with it. */
+static void
+record_exit(struct server_kills *kills, const struct known_process *process,
+    int64_t now_ms)
+{
+	struct process_exit *exit = &kills->exit;
+	bool is_server = process->pid == kills->server;
+
+	exit_history_add_exit(&kills->history, &process->victim, now_ms);
+	if (exit->exited_ms == now_ms || !(is_server || process->has_model))
+		return;
+	*exit = (struct process_exit){ .found_ms = process->found_ms,
+		.exited_ms = now_ms, .is_server = is_server };
+	model_name_shorten(exit->model, process->victim.model);
+}
+
 static void
 follow_processes(struct server_kills *kills, const struct kills_sample *sample)
 {
@@ -113,13 +129,16 @@ follow_processes(struct server_kills *kills, const struct kills_sample *sample)
 		if (j < count)
 			next[j] = kills->processes[i];
 		else
-			exit_history_add_exit(&kills->history,
-			    &kills->processes[i].victim, sample->now_ms);
+			record_exit(kills, &kills->processes[i],
+			    sample->now_ms);
 	}
 	for (j = 0; j < count; j++) {
+		if (next[j].pid == 0)
+			next[j].found_ms = sample->now_ms;
 		next[j].pid = work->members[j].pid;
 		update_victim(&next[j].victim, &work->members[j],
 		    sample->status);
+		next[j].has_model = work->members[j].program.blob != 0;
 	}
 	memcpy(kills->processes, next, sizeof(next));
 	kills->count = count;

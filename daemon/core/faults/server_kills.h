@@ -6,6 +6,7 @@
 #include "collect/work.h"
 #include "core/faults/findings.h"
 #include "core/sample/consumers.h"
+#include "core/sample/deaths.h"
 #include "detect/health/exit_history.h"
 
 struct kills_sample {
@@ -25,9 +26,14 @@ struct server_kills {
 	struct exit_history	history;
 	struct known_process {
 		int			pid;
+		int64_t			found_ms;
+		/* Ollama also starts processes that only search for GPUs. */
+		bool			has_model;
 		struct exit_victim	victim;
 	}			processes[WORK_PROCESSES_MAX];
 	size_t			count;
+	/* The latest exit of the server or a runner, whatever its cause. */
+	struct process_exit	exit;
 	/* The last server, when it replaced another, and its control group. */
 	int			server;
 	int64_t			replaced_ms;

@@ -96,6 +96,7 @@ concerns_backend(const struct row_fault *fault,
 		return false;
 	return fault_group_family(fault->class) == FAULT_FAMILY_SERVER ||
 	    fault->class == FAULT_BACKEND_OOM ||
+	    fault->class == FAULT_BACKEND_UNSTABLE ||
 	    fault->class == FAULT_CLIENTS_REFUSED ||
 	    (fault->class == FAULT_MODEL_OFFGPU &&
 	    fault->severity >= DROVER_SEVERITY_MAJOR);

@@ -304,6 +304,23 @@ note_routed_models(struct backend_watch *watch,
 }
 
 /*
+ * Ollama can lose a slot when a client leaves a stream (ollama#17131), and then
+ * passes no more requests to that runner.  If their connections are hidden in a
+ * container, the only sign is a client that gives up while the server is idle.
+ */
+static const char *
+find_unanswered_model(const struct backend_entry *entry,
+    const struct backend_status *status)
+{
+	int64_t since_ms = entry->waiting.unanswered_ms;
+
+	if (since_ms == 0 || !(entry->report.percent < HANG_IDLE_PERCENT) ||
+	    entry->records.now_ms - since_ms >= HANG_PROBE_REST_MS)
+		return NULL;
+	return waiting_find_untested(status, since_ms);
+}
+
+/*
  * A backend whose breaker is open, or whose clients gave up, gets no requests.
  * Only a canary can show whether it has recovered or is stuck, and whether a
  * failed request was the fault of its client.
@@ -320,6 +337,10 @@ request_canary_if_suspect(struct backends *backends, size_t which,
 	bool urgent;
 	const char *doubted = probe_find_model(status, &urgent);
 
+	if (doubted == NULL) {
+		doubted = find_unanswered_model(entry, status);
+		urgent = false;
+	}
 	note_routed_models(entry->watch, router, status->name);
 	backend_watch_postpone_canary(entry->watch,
 	    is_model_waiting(router, status));
@@ -378,6 +399,9 @@ backends_need_canary(struct backends *backends, size_t which, uint64_t model)
 {
 	struct backend_entry *entry = backends_get_entry(backends, which);
 
+	if (model == HANG_ANY_MODEL)
+		model = waiting_choose_probe(&entry->waiting,
+		    &backends->statuses[which]);
 	entry->probe_model = model;
 	if (model != HANG_ANY_MODEL)
 		backend_watch_doubt(entry->watch,
@@ -426,6 +450,7 @@ sample_processes(struct backend_entry *entry, struct work_round *round,
 		.models = status->models, .model_count = status->model_count,
 		.has_runners = backend_traits(status->kind)->has_engines,
 		.in_doubt = in_doubt || entry->waiting.silent_s > 0 ||
+		    entry->waiting.has_stalled ||
 		    is_in_doubt(status, entry->report.percent),
 		.now_ns = clock_ns(CLOCK_MONOTONIC) };
 

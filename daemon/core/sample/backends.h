@@ -22,7 +22,9 @@
 #include "core/publish/events.h"
 #include "core/publish/table_image.h"
 #include "core/replicas/record.h"
+#include "core/sample/deaths.h"
 #include "core/sample/direct_use.h"
+#include "core/sample/logged_work.h"
 #include "core/sample/router_reader.h"
 #include "core/sample/server_log.h"
 #include "core/sample/throughput.h"
@@ -78,6 +80,7 @@ struct backend_waiting {
 		/* Number of samples in which the model had output. */
 		double		output;
 		bool		loaded;
+		struct logged_work logged;
 	}			models[WAITING_MODELS_MAX];
 	size_t			count;
 	/* Number of times that any model had output. */
@@ -88,6 +91,10 @@ struct backend_waiting {
 	struct hang_task	tasks[HANG_TASKS_MAX];
 	/* The age of the oldest request without output, or 0. */
 	double			silent_s;
+	/* The log has shown no progress of a direct request for a while. */
+	bool			has_stalled;
+	/* When a direct client last gave up unserved (CLOCK_BOOTTIME), or 0. */
+	int64_t			unanswered_ms;
 };
 
 struct waiting_input {
@@ -104,6 +111,25 @@ struct waiting_input {
  */
 void	waiting_sample(struct backend_waiting *waiting,
 	    const struct waiting_input *input, struct hang_row *row);
+/*
+ * Take the direct requests from the replicas' record, for the next sample.
+ * Call this at each tick, after the log has been read.
+ */
+void	waiting_read_record(struct backend_waiting *waiting,
+	    const struct backend_status *status,
+	    const struct work_report *processes);
+/*
+ * Return the loaded model whose last canary has timed out, or else one that has
+ * had none since a time of CLOCK_BOOTTIME.  Returns NULL if there is none.
+ */
+const char *waiting_find_untested(const struct backend_status *status,
+	    int64_t since_ms);
+/*
+ * Return the hang_model_id() of the model to probe for direct requests whose
+ * model is unknown, or HANG_ANY_MODEL if any will do.
+ */
+uint64_t waiting_choose_probe(struct backend_waiting *waiting,
+	    const struct backend_status *status);
 /* Return the name of the model with that hang_model_id(), or "". */
 const char *waiting_model_name(const struct backend_waiting *waiting,
 	    uint64_t model);
@@ -335,6 +361,7 @@ struct backend_entry {
 	struct direct_use		 direct;
 	struct direct_traffic		 direct_traffic;
 	struct server_log		 log;
+	struct deaths			 deaths;
 	struct backend_sleep		 sleep;
 	struct backend_startup		 startup;
 	struct backend_waiting		 waiting;

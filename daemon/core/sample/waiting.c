@@ -22,15 +22,13 @@
 #define COLD_NS			INT64_C(600000000000)
 /* A poll shows a newly loaded model at most this long after its response. */
 #define POLL_LAG_NS		INT64_C(4000000000)
-/*
- * The prompt length at which the cost of attention roughly halves the average
- * processing speed.
- */
-#define SLOWDOWN_TOKENS		16384.0
 /* The router may record output just after the sample's time was read. */
 #define SAMPLE_LAG_NS		INT64_C(1000000000)
 /* An unused model disappears from the polls this soon after its expiry. */
 #define UNLOAD_NS		INT64_C(20000000000)
+
+/* A client that gives up after this long has not merely changed its mind. */
+#define UNANSWERED_MS		10000
 
 /* The requests on one route. */
 struct requests {
@@ -137,6 +135,14 @@ add_model(struct backend_waiting *waiting, const char *name, int64_t now_ns)
 		    waiting->changed_ns - POLL_LAG_NS };
 	model_name_shorten(model->name, name);
 	return model;
+}
+
+static struct waiting_model *
+get_model(struct backend_waiting *waiting, const char *name, int64_t now_ns)
+{
+	struct waiting_model *model = find_model(waiting, name);
+
+	return model != NULL ? model : add_model(waiting, name, now_ns);
 }
 
 /*
@@ -308,6 +314,55 @@ scan_loaded(struct backend_waiting *waiting,
 	waiting->loaded = loaded;
 }
 
+const char *
+waiting_find_untested(const struct backend_status *status, int64_t since_ms)
+{
+	const struct backend_model *model = status->models;
+	const struct replica_record *record;
+	struct request_history canaries;
+	const char *untested = NULL;
+
+	for (size_t i = 0; status->records != NULL && i < status->model_count;
+	    i++, model++) {
+		/* An expired model gets no canary. */
+		if (model->state != DROVER_MODEL_STATE_LOADED ||
+		    (model->expires_ns != 0 &&
+		    model->expires_ns < status->records->now_ns))
+			continue;
+		canaries = record_get_history(status, model->name, OF_CANARIES);
+		if (canaries.failures > 0 && canaries.timed_out)
+			return model->name;
+		record = record_find(status, model->name);
+		if (untested == NULL && (record == NULL ||
+		    record->probed_ms == 0 || record->probed_ms < since_ms))
+			untested = model->name;
+	}
+	return untested;
+}
+
+/* One model's success says nothing about a request for another. */
+static const char *
+find_next_probe(const struct backend_status *status)
+{
+	if (status->records == NULL ||
+	    !backend_traits(status->kind)->has_engines ||
+	    !(status->value[BACKEND_METRIC_models_loaded] > 1))
+		return NULL;
+	return waiting_find_untested(status,
+	    status->records->now_ms - HANG_PROBE_REST_MS);
+}
+
+uint64_t
+waiting_choose_probe(struct backend_waiting *waiting,
+    const struct backend_status *status)
+{
+	const char *name = find_next_probe(status);
+	const struct waiting_model *model = name == NULL ? NULL :
+	    get_model(waiting, name, status->records->now_ns);
+
+	return model != NULL ? hang_model_id(model->name) : HANG_ANY_MODEL;
+}
+
 static struct hang_probe
 describe_probe(struct backend_waiting *waiting,
     const struct backend_status *status, const struct hang_row *row)
@@ -329,7 +384,41 @@ describe_probe(struct backend_waiting *waiting,
 		.answered = status->canary_errors > 0,
 		.possible = status->canaries,
 		.withheld = status->canary_withheld,
-		.has_slot = slots > 0 ? busy < slots : status->batches };
+		.has_slot = slots > 0 ? busy < slots : status->batches,
+		.has_untested = find_next_probe(status) != NULL };
+}
+
+/* A log can be forged or incomplete, so the engine must have a request too. */
+static bool
+is_engine_asked(const struct waiting_input *input, const char *model)
+{
+	const struct hang_engine *engine = input->processes->engines;
+
+	for (size_t i = 0; i < input->processes->engine_count; i++, engine++)
+		if (engine->requests > 0 && (engine->model[0] == '\0' ||
+		    model_name_same(engine->model, model)))
+			return true;
+	return false;
+}
+
+/* Add the direct requests that the log shows to the task of their model. */
+static void
+add_logged(struct backend_waiting *waiting, const struct waiting_input *input,
+    struct hang_task *task, bool has_unknown_prompt)
+{
+	const struct logged_work *work =
+	    &find_model(waiting, task->name)->logged;
+
+	if (work->requests == 0 || !is_engine_asked(input, task->name)) {
+		/* A request may be queued behind one of unknown length. */
+		if (has_unknown_prompt)
+			task->prompt_s = NAN;
+		return;
+	}
+	task->requests += work->requests;
+	task->has_stream = true;
+	if (!(task->prompt_s > work->needed_s))
+		task->prompt_s = work->needed_s;
 }
 
 static void
@@ -349,11 +438,12 @@ describe_requests(struct backend_waiting *waiting,
 		count = keep_loaded(waiting, status, input->now_ns, row);
 	else
 		any = merge_tasks(waiting, status, input->now_ns);
+	for (i = 0; i < count; i++)
+		add_logged(waiting, input, &waiting->tasks[i], direct > 0);
 	any.requests += (unsigned int)direct;
+	if (direct > 0)
+		any.prompt_s = NAN;
 	waiting->tasks[count++] = any;
-	/* Any request may be queued behind a direct one of unknown length. */
-	for (i = 0; i < count && direct > 0; i++)
-		waiting->tasks[i].prompt_s = NAN;
 	row->tasks = waiting->tasks;
 	row->task_count = count;
 }
@@ -385,6 +475,88 @@ waiting_sample(struct backend_waiting *waiting,
 		.prompt_speed = NAN, .context_tokens = NAN };
 	describe_requests(waiting, input, row);
 	row->probe = describe_probe(waiting, status, row);
+}
+
+/* The log does not always name the model, but only one runner may be busy. */
+static const char *
+name_model(const struct request_report *report,
+    const struct work_report *processes)
+{
+	const char *name = "";
+	size_t busy = 0;
+
+	for (size_t i = 0; i < processes->engine_count; i++)
+		if (processes->engines[i].requests > 0)
+			name = busy++ == 0 ? processes->engines[i].model : "";
+	return report->model[0] != '\0' ? report->model : name;
+}
+
+static struct waiting_model *
+get_asked_model(struct backend_waiting *waiting,
+    const struct backend_status *status, const char *name)
+{
+	const struct backend_model *listed = backend_status_find(status, name);
+	struct waiting_model *model;
+
+	if (listed == NULL || listed->state != DROVER_MODEL_STATE_LOADED ||
+	    (model = get_model(waiting, listed->name,
+	    status->records->now_ns)) == NULL)
+		return NULL;
+	model->asked_ns = status->records->now_ns;
+	logged_work_place(&model->logged, listed);
+	return model;
+}
+
+static void
+read_ended(struct backend_waiting *waiting, const struct backend_status *status)
+{
+	const struct request_report *report;
+	struct waiting_model *model;
+
+	RECORD_EACH_ENDED(report, status) {
+		for (size_t i = 0; i < waiting->count; i++)
+			logged_work_end(&waiting->models[i].logged, report);
+		if (report->result == REPORT_SERVED) {
+			/* The figures may be those of another model. */
+			if (report->is_concurrent &&
+			    status->value[BACKEND_METRIC_models_loaded] > 1)
+				continue;
+			model = get_asked_model(waiting, status, report->model);
+			if (model != NULL)
+				logged_work_measure(&model->logged, report);
+		} else if (!report_is_error(report) && report->id == 0 &&
+		    report->duration_ms >= UNANSWERED_MS &&
+		    !(report->load_ms > 0)) {
+			waiting->unanswered_ms = status->records->now_ms;
+		}
+	}
+}
+
+void
+waiting_read_record(struct backend_waiting *waiting,
+    const struct backend_status *status, const struct work_report *processes)
+{
+	const struct request_report *report;
+	struct waiting_model *model;
+
+	waiting->has_stalled = false;
+	if (status->records == NULL ||
+	    !backend_traits(status->kind)->has_engines)
+		return;
+	read_ended(waiting, status);
+	for (size_t i = 0; i < waiting->count; i++)
+		logged_work_begin(&waiting->models[i].logged, status);
+	if (!record_shows_progress(status))
+		return;
+	RECORD_EACH_RUNNING(report, status) {
+		waiting->has_stalled |= status->records->now_ns -
+		    report->advanced_ns >= POLL_LAG_NS;
+		model = get_asked_model(waiting, status,
+		    name_model(report, processes));
+		if (model != NULL && logged_work_add(&model->logged, report,
+		    status->records->now_ms))
+			model->output++;
+	}
 }
 
 const char *

@@ -19,6 +19,8 @@
 /* A kill is attributed to a shortage that was seen this long before it. */
 #define SHORTAGE_MS	30000
 #define FULL_PERCENT	90
+/* A sample shows the exits that a plan has caused within this time. */
+#define PLAN_LAG_NS	(3 * NS_PER_S)
 
 struct tracked_server {
 	char			name[64];
@@ -66,8 +68,54 @@ report_orphans(struct faults *faults, const struct orphaned_runners *orphans)
 	faults_confirm(faults, FAULT_RUNNER_ORPHANED, NULL, "", text);
 }
 
+static bool
+has_plan(const struct core_services *core, const char *target)
+{
+	const struct drover_plan_row *plan;
+
+	TABLE_IMAGE_EACH(plan, CORE_TABLE(core, PLAN))
+		if ((strcmp(plan->target, target) == 0 ||
+		    strcmp(plan->target, core->name) == 0) &&
+		    (plan->state == DROVER_PLAN_STATE_RUNNING ||
+		    plan->state == DROVER_PLAN_STATE_ROLLING_BACK ||
+		    core->sample->wall_ns - plan->acted < PLAN_LAG_NS))
+			return true;
+	return false;
+}
+
 static void
-watch_server(struct server_exits *watch, const struct kills_sample *sample)
+watch_deaths(const struct core_services *core, struct backend_entry *entry,
+    const struct server_kills *kills, const struct kills_sample *sample)
+{
+	char object[TARGET_BYTES], text[FINDINGS_TEXT_BYTES];
+	const struct backend_status *status = sample->status;
+	struct finding_standing *finding;
+
+	target_of_backend(object, core->name, status->name);
+	deaths_step(&entry->deaths, &(struct deaths_sample){ .status = status,
+	    .log = &entry->log, .exit = &kills->exit,
+	    .engines = entry->report.engine_count,
+	    .restarts = entry->owner.restarts,
+	    .has_plan = kills->exit.exited_ms == sample->now_ms &&
+		has_plan(core, object),
+	    .killed_ms = kills->history.killed_ms,
+	    .now_ms = sample->now_ms, .now_ns = core->sample->wall_ns });
+	if (!entry->deaths.is_fault)
+		return;
+	deaths_describe(&entry->deaths, text, sizeof(text));
+	faults_confirm(core->faults, FAULT_BACKEND_UNSTABLE, status->name, "",
+	    text);
+	/* The diagnosis ignores the exits that precede a finding. */
+	finding = findings_find(&core->faults->findings, FAULT_BACKEND_UNSTABLE,
+	    object, "");
+	if (finding != NULL)
+		finding->since_ms = MIN(finding->since_ms,
+		    entry->deaths.victim.exited_ms);
+}
+
+static void
+watch_server(struct server_exits *watch, struct backend_entry *entry,
+    const struct kills_sample *sample)
 {
 	const struct backend_status *status = sample->status;
 	struct tracked_server *server = get_server(watch, status->name);
@@ -86,6 +134,7 @@ watch_server(struct server_exits *watch, const struct kills_sample *sample)
 	server->pid = status->server;
 	if ((text = server_kills_step(&server->kills, sample)) != NULL)
 		report_kills(watch->core->faults, status->name, text);
+	watch_deaths(watch->core, entry, &server->kills, sample);
 }
 
 static void
@@ -110,9 +159,11 @@ watch_servers(struct server_exits *watch, const double *node, int64_t now_ms)
 	sample.has_stalled = now_ms < watch->stalled_until_ms;
 	sample.was_full = now_ms < watch->full_until_ms;
 	for (size_t i = 0; i < backends->published; i++) {
+		struct backend_entry *entry = backends_get_entry(backends, i);
+
 		sample.status = &backends->statuses[i];
-		sample.work = &backends_get_entry(backends, i)->work;
-		watch_server(watch, &sample);
+		sample.work = &entry->work;
+		watch_server(watch, entry, &sample);
 	}
 }
 
@@ -136,6 +187,7 @@ server_exits_detect(void *state)
 	if (watch->orphans.count > 0)
 		report_orphans(core->faults, &watch->orphans);
 	faults_sweep(core->faults, FAULT_BACKEND_OOM);
+	faults_sweep(core->faults, FAULT_BACKEND_UNSTABLE);
 	faults_sweep(core->faults, FAULT_RUNNER_ORPHANED);
 }
 

@@ -1,6 +1,6 @@
 /*
- * Reports what the quick restart of a server would hide: OOM kills, and
- * runners that the old server has left behind.
+ * Reports what the quick restart of a server would hide: OOM kills, repeated
+ * crashes, and runners that the old server has left behind.
  */
 #ifndef DROVER_CORE_SERVER_EXITS_H
 #define DROVER_CORE_SERVER_EXITS_H

@@ -264,6 +264,34 @@ expire_models(struct timed_backend *backend,
 	}
 }
 
+/*
+ * No setting avoids the load after a crash.  A death can be recognized after
+ * the response that has waited for that load.
+ */
+static void
+excuse_load(struct timed_backend *backend, const struct process_exit *victim)
+{
+	struct timed_model *model = backend->models;
+
+	if (victim->exited_ms == backend->died_ms)
+		return;
+	backend->died_ms = victim->exited_ms;
+	for (size_t i = 0; i < backend->count; i++, model++) {
+		struct timed_response *response = model->breakdown.responses;
+
+		if (victim->model[0] != '\0' &&
+		    !model_name_same(victim->model, model->name))
+			continue;
+		model->has_exited = true;
+		for (size_t j = 0; j < model->breakdown.count; j++, response++)
+			if (response->at_ms >= victim->exited_ms - MS_PER_S &&
+			    response->timing.load_ms > 0) {
+				response->load_reason = LOSS_NONE;
+				model->has_exited = false;
+			}
+	}
+}
+
 static const struct speed_drop *
 find_drop(struct timed_backend *backend)
 {
@@ -307,6 +335,7 @@ sample_backend(struct timings *timings, size_t which, double running,
 	    timings->now_ms, entry->report.major_faults, running,
 	    timings->core->sample->node[NODE_METRIC_psi_cpu_some] });
 	expire_models(backend, status, timings->now_ms);
+	excuse_load(backend, &entry->deaths.victim);
 	for (size_t i = 0; i < count; i++)
 		if (strcmp(rows[i].backend, status->name) == 0)
 			add_response(timings, backend, status, rows[i].model,

@@ -18,7 +18,7 @@ struct timed_model {
 	int64_t			used_ms;
 	double			context_tokens;	/* at that time */
 	uint64_t		digest_hash;	/* likewise */
-	bool			has_exited;	/* its server, since then */
+	bool			has_exited;	/* its process, since then */
 	/* The latest responses in a row that ended at a token limit. */
 	unsigned int		limited;
 	double			limited_tokens;	/* of the last one */
@@ -32,6 +32,7 @@ struct timed_backend {
 	int			 server;	/* its pid, or 0 */
 	int64_t			 seen_ms;
 	int64_t			 used_ms;	/* of any model */
+	int64_t			 died_ms;	/* see deaths.h */
 	struct server_activity	 activity;
 	struct timed_model	*models;
 	size_t			 count, capacity;

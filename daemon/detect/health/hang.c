@@ -623,6 +623,7 @@ needs_probe(const struct hang_history *history, const struct hang_task *task,
 	/* A probe evicts Ollama's prompt cache, so probe rarely. */
 	return is_unattributed(row, task) && task->requests > 0 &&
 	    history->idle_ms >= HANG_PROBE_MS && (history->probed_ms == 0 ||
+	    row->probe.has_untested ||
 	    row->at_ms - history->probed_ms >= HANG_PROBE_REST_MS);
 }
 

@@ -128,6 +128,9 @@ drover_unit_test(core-model_events SOURCES model_events_test.c
 drover_unit_test(core-log_note SOURCES log_note_test.c LIBS drover-core-parts)
 drover_unit_test(core-server_kills SOURCES server_kills_test.c
 	LIBS drover-core-parts)
+drover_unit_test(core-deaths SOURCES deaths_test.c LIBS drover-core-parts)
+drover_unit_test(core-direct_hang SOURCES direct_hang_test.c
+	LIBS drover-core-parts)
 drover_unit_test(core-timings SOURCES timings_test.c LIBS drover-core-parts)
 drover_unit_test(core-harmless SOURCES harmless_test.c LIBS drover-core-parts)
 drover_unit_test(core-gpu-clock SOURCES gpu_clock_test.c LIBS drover-core-parts)

@@ -252,6 +252,29 @@ a_new_server_or_model_must_load(void)
 }
 
 static void
+a_crash_is_no_pause(void)
+{
+	begin(0);
+	record.load_ms = 20000;
+	(void)respond(1, 25);
+	for (int i = 0; i < 6; i++) {
+		const struct process_exit victim = { .model = "m",
+			.exited_ms = sample.boottime_ns / NS_PER_MS + 5000 };
+
+		advance(5);
+		/* The death is recognized before or after the response. */
+		if (i % 2 == 0)
+			entry.deaths.victim = victim;
+		(void)respond(1, 25);
+		entry.deaths.victim = victim;
+		advance(1);
+		CU_ASSERT_EQUAL(explain().loss, LOSS_NONE);
+	}
+	(void)respond(3, 25);
+	CU_ASSERT_EQUAL(explain().loss, LOSS_LOAD);
+}
+
+static void
 a_shared_load_counts_once(void)
 {
 	begin(0);
@@ -287,6 +310,7 @@ uncached_turns_and_waits_are_named(void)
 #define TEST(name)	{ #name, name }
 
 static const struct suite_test tests[] = {
+	{ "a load after a crash follows no pause", a_crash_is_no_pause },
 	TEST(three_slow_responses_are_a_drop),
 	TEST(a_drop_does_not_last_forever),
 	TEST(explained_slowness_is_no_drop),

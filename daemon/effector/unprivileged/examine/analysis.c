@@ -56,6 +56,23 @@ add_reloads(struct examination *exam)
 	    observed->weight > CLUE_LIKELY ? TOPIC(SIZE) : 0);
 }
 
+/* Only the server's owner knows how the server itself has exited. */
+static void
+add_deaths(struct examination *exam)
+{
+	const struct diagnosis *observed = &exam->symptoms.observed;
+
+	if (exam->exit.count > 0) {
+		message_choose(exam);
+		(void)check_failure(exam);
+	}
+	if (exam->clue_count > 0 && exam->clues[0].cause == observed->cause)
+		return;
+	/* The core accepts only a result that has its own cause. */
+	exam->clue_count = 0;
+	(void)clue_add_observed(exam, observed, observed->weight, TOPICS_ANY);
+}
+
 void
 analysis_run(struct examination *exam, struct analysis *analysis)
 {
@@ -67,6 +84,8 @@ analysis_run(struct examination *exam, struct analysis *analysis)
 		(void)check_gpu(exam);
 	else if (exam->symptoms.class == FAULT_MODEL_RELOADING)
 		add_reloads(exam);
+	else if (exam->symptoms.class == FAULT_BACKEND_UNSTABLE)
+		add_deaths(exam);
 	else
 		run_checks(exam);
 	analysis->setup = exam->setup;

@@ -1,0 +1,411 @@
+/*
+ * Test the detection of hangs that only direct clients suffer, in virtual time.
+ * The server is an Ollama with one slot for each model.  Its runners log each
+ * batch of a prompt, and a response every three seconds from its 100th token.
+ */
+#include <math.h>
+
+#include "core/replicas/sources.h"
+#include "core/sample/backends.h"
+#include "lib/util.h"
+#include "tests/unit/expect.h"
+#include "tests/unit/suite.h"
+
+#define BATCH_TOKENS	2048
+#define CANARY_TIMEOUT_S 10
+#define NEVER		(-1)
+
+/* The variations of a setup, as bits. */
+enum {
+	/* A runner's output, and clients that have got bytes, are invisible. */
+	IN_CONTAINER = 1,
+	TWO_LOADED = 2,
+	UNSTREAMED = 4,
+	/* The model has outlasted its keep-alive time, and gets no canary. */
+	EXPIRED = 8,
+	SETUPS = 16
+};
+
+static struct world {
+	unsigned int		setup;
+	int			now_s;
+	double			prompt_speed, output_speed;
+	/* The request for models[1], and what the log has shown of it. */
+	bool			is_asked, is_logged, shows_progress;
+	double			read, written, wanted;
+	struct request_report	task;
+	bool			spins, has_lost_slot;
+	int			canary_s;	/* its start, or 0 */
+	struct backend_model	models[2];
+	struct backend_status	status;
+	struct replica_records	records;
+	struct work_report	report;
+	struct backend_waiting	waiting;
+	struct hang		hang;
+	struct hang_probe	probe;
+	struct hang_verdict	verdict;
+} world;
+
+static int64_t
+now_ns(void)
+{
+	return world.now_s * NS_PER_S;
+}
+
+static void
+begin(unsigned int setup, double prompt_speed, double output_speed)
+{
+	records_free(&world.records);
+	world = (struct world){ .setup = setup, .now_s = 100000,
+		.prompt_speed = prompt_speed, .output_speed = output_speed,
+		.shows_progress = true, .models = {
+		    { .name = "a", .context_tokens = 65536 },
+		    { .name = "m", .context_tokens = 65536, .memory_bytes = 1,
+		    .state = DROVER_MODEL_STATE_LOADED } },
+		.status = { .kind = DROVER_BACKEND_KIND_OLLAMA, .steps = NAN,
+		    .state = DROVER_BACKEND_STATE_UP, .models = world.models,
+		    .model_count = 2, .canaries = true },
+		.report = { .identified = true, .engine_count = 1, .engines = {
+		    { .pid = 1, .model = "m", .requests_known = true },
+		    { .pid = 2, .model = "a", .requests_known = true } } } };
+	for (size_t i = 0; i < BACKEND_METRICS; i++)
+		world.status.value[i] = NAN;
+	if ((setup & TWO_LOADED) != 0) {
+		world.models[0].state = DROVER_MODEL_STATE_LOADED;
+		world.report.engine_count++;
+	}
+	world.status.value[BACKEND_METRIC_models_loaded] =
+	    (double)world.report.engine_count;
+	for (size_t i = 0; i < 2; i++)
+		world.report.engines[i].traffic_known = !(setup & IN_CONTAINER);
+}
+
+static void
+ask(double prompt_tokens, double output_tokens)
+{
+	world.is_asked = world.is_logged = true;
+	world.read = world.written = 0;
+	world.wanted = output_tokens;
+	world.task = (struct request_report){ .model = "m", .id = world.now_s,
+		.prompt_tokens = prompt_tokens, .advanced_ns = now_ns(),
+		.output_tokens = NAN, .speed = NAN };
+}
+
+static void
+end_request(enum report_outcome result)
+{
+	struct request_report report = world.task;
+
+	report.result = result;
+	report.ended_ns = now_ns();
+	report.prompt_ms = 1000 * world.read / world.prompt_speed;
+	report.output_tokens = world.written;
+	report.generation_ms = 1000 * world.written / world.output_speed;
+	sources_add_logged(&world.records, &world.status, 0, &report);
+	world.is_asked = world.is_logged = false;
+}
+
+static void
+run_runner(void)
+{
+	struct hang_engine *engine = world.report.engines;
+	struct request_report *task = &world.task;
+
+	engine->requests = world.is_asked && !world.has_lost_slot;
+	engine->cpu_s += engine->requests > 0 || world.spins;
+	if (engine->requests == 0 || world.spins)
+		return;
+	if (world.read < task->prompt_tokens) {
+		world.read += world.prompt_speed;
+		if (world.read - task->read_tokens < BATCH_TOKENS)
+			return;
+		task->read_tokens += BATCH_TOKENS;
+		task->advanced_ns = now_ns();
+		return;
+	}
+	engine->output_bytes += floor(world.written + world.output_speed) -
+	    floor(world.written);
+	world.written += world.output_speed;
+	if (world.written >= world.wanted) {
+		end_request(REPORT_SERVED);
+	} else if (world.written >= 100 &&
+	    now_ns() - task->advanced_ns >= 3 * NS_PER_S) {
+		task->read_tokens = task->prompt_tokens;
+		task->speed = world.output_speed;
+		task->advanced_ns = now_ns();
+	}
+}
+
+static void
+end_canary(enum canary_outcome outcome)
+{
+	struct backend_status *status = &world.status;
+
+	status->canary = outcome;
+	status->canary_ms = world.now_s * MS_PER_S;
+	status->canary_wall_ns = now_ns();
+	status->canary_late = outcome == CANARY_OUTCOME_FAILED;
+	world.probe = (struct hang_probe){ .at_ms = status->canary_ms,
+		.result = status->canary_late ? HANG_PROBE_LATE :
+		    HANG_PROBE_GOOD };
+	sources_add_canary(&world.records, status);
+}
+
+/* A canary for the busy model waits for its only slot. */
+static void
+run_canary(void)
+{
+	struct backend_status *status = &world.status;
+	uint64_t model = world.verdict.probe_model;
+
+	status->canary_withheld = (world.setup & EXPIRED) != 0;
+	if (world.canary_s == 0 && world.verdict.wants_probe &&
+	    !status->canary_withheld) {
+		if (model == HANG_ANY_MODEL)
+			model = waiting_choose_probe(&world.waiting, status);
+		model_name_shorten(status->canary_model,
+		    model != HANG_ANY_MODEL ?
+		    waiting_model_name(&world.waiting, model) :
+		    (world.setup & TWO_LOADED) != 0 ? "a" : "m");
+		world.canary_s = world.now_s;
+	} else if (world.canary_s != 0 && (status->canary_model[0] == 'a' ||
+	    !(world.is_asked || world.spins || world.has_lost_slot))) {
+		end_canary(CANARY_OUTCOME_GOOD);
+		world.canary_s = 0;
+	} else if (world.canary_s + CANARY_TIMEOUT_S == world.now_s) {
+		end_canary(CANARY_OUTCOME_FAILED);
+	}
+}
+
+static void
+judge(void)
+{
+	static const struct router_reader router;
+	bool is_streaming = world.written > 0 && !(world.setup & UNSTREAMED);
+	struct client_count clients = {
+		.waiting = world.is_asked && !is_streaming };
+	struct hang_row row;
+
+	waiting_sample(&world.waiting, &(struct waiting_input){
+	    .router = &router, .status = &world.status, .clients = &clients,
+	    .processes = &world.report, .now_ns = now_ns() }, &row);
+	row.at_ms = world.now_s * MS_PER_S;
+	row.probe.result = world.probe.result;
+	row.probe.at_ms = world.probe.at_ms;
+	world.verdict = hang_step(&world.hang, &row, 30000);
+}
+
+/* Return the seconds until a hang is reported. */
+static int
+run(int seconds)
+{
+	for (int i = 0; i < seconds; i++) {
+		world.now_s++;
+		records_begin(&world.records, &world.status,
+		    world.now_s * MS_PER_S, now_ns());
+		run_runner();
+		run_canary();
+		judge();
+		world.task.ended_ns = now_ns();
+		sources_add_logged_running(&world.records, &world.task,
+		    world.is_logged, world.shows_progress);
+		waiting_read_record(&world.waiting, &world.status,
+		    &world.report);
+		if (world.verdict.kind != HANG_NONE)
+			return i;
+	}
+	return NEVER;
+}
+
+/* Return true if the request is served without a hang being reported. */
+static bool
+serve(double prompt_tokens, double output_tokens)
+{
+	ask(prompt_tokens, output_tokens);
+	while (world.is_asked)
+		if (run(1) != NEVER)
+			return false;
+	return run(5) == NEVER;
+}
+
+static void
+slow_work_wakes_nobody(void)
+{
+	for (unsigned int setup = 0; setup < SETUPS; setup++) {
+		begin(setup, 6, 0.5);
+		EXPECT(setup, serve(20, 30), true);
+		EXPECT(setup, serve(30000, 2000), true);
+		EXPECT(setup, serve(20, 99), true);
+		/* Another program takes two thirds of the machine. */
+		world.prompt_speed /= 3;
+		world.output_speed /= 3;
+		EXPECT(setup, serve(4000, 300), true);
+		/* The first request has no speeds to go by. */
+		begin(setup, 6, 0.5);
+		EXPECT(setup, serve(30000, 2000), true);
+	}
+}
+
+static void
+speeds_on_a_gpu_do_not_apply_to_a_cpu(void)
+{
+	for (unsigned int setup = 0; setup < SETUPS; setup++) {
+		begin(setup, 3000, 100);
+		world.models[1].memory_gpu_bytes = 1;
+		CU_ASSERT_TRUE(serve(3000, 300));
+		world.models[1].memory_gpu_bytes = 0;
+		world.prompt_speed = 6;
+		world.output_speed = 0.5;
+		EXPECT(setup, serve(3000, 300), true);
+	}
+}
+
+/* Return the seconds until a runner that spins after some work is reported. */
+static int
+spin_after(int seconds)
+{
+	ask(20, 5000);
+	CU_ASSERT_EQUAL(run(seconds), NEVER);
+	world.spins = true;
+	return run(800);
+}
+
+static void
+a_spinning_runner_is_reported(void)
+{
+	static const int onsets_s[] = { 0, 3, 60 };
+	int seconds;
+
+	for (unsigned int setup = 0; setup < SETUPS; setup++)
+		for (size_t i = 0; i < ARRAY_SIZE(onsets_s); i++) {
+			begin(setup, 200, 20);
+			CU_ASSERT_TRUE(serve(20, 30));
+			seconds = spin_after(onsets_s[i]);
+			EXPECT(setup, seconds > 85 && seconds < 120,
+			    true);
+			CU_ASSERT_TRUE(hang_affects(&world.hang, "m"));
+			CU_ASSERT_FALSE(hang_affects(&world.hang, "a"));
+			/* A restart needs a canary or the runner's silence. */
+			EXPECT(setup, world.verdict.proven,
+			    !(setup & IN_CONTAINER) ||
+			    !(setup & (TWO_LOADED | EXPIRED)));
+		}
+}
+
+static void
+no_speeds_or_lines_keep_the_long_allowance(void)
+{
+	begin(UNSTREAMED, 200, 20);
+	CU_ASSERT_EQUAL(spin_after(3), NEVER);
+	begin(UNSTREAMED, 200, 20);
+	world.shows_progress = false;
+	CU_ASSERT_TRUE(serve(20, 30));
+	CU_ASSERT_EQUAL(spin_after(3), NEVER);
+}
+
+static void
+a_retry_behind_a_spinning_runner_counts(void)
+{
+	for (unsigned int setup = 0; setup < SETUPS; setup++) {
+		begin(setup, 200, 20);
+		CU_ASSERT_TRUE(serve(20, 30));
+		ask(20, 5000);
+		world.spins = true;
+		CU_ASSERT_EQUAL(run(30), NEVER);
+		end_request(REPORT_CANCELLED);
+		CU_ASSERT_EQUAL(run(5), NEVER);
+		world.is_asked = true;
+		EXPECT(setup, run(90) != NEVER, true);
+	}
+}
+
+static void
+pressing_stop_wakes_nobody(void)
+{
+	for (unsigned int setup = 0; setup < SETUPS; setup++) {
+		begin(setup, 200, 20);
+		CU_ASSERT_TRUE(serve(20, 30));
+		ask(20, 5000);
+		CU_ASSERT_EQUAL(run(3), NEVER);
+		end_request(REPORT_CANCELLED);
+		EXPECT(setup, run(3600), NEVER);
+		EXPECT(setup, serve(60000, 5000), true);
+	}
+}
+
+static void
+a_log_alone_shows_no_hang(void)
+{
+	for (unsigned int setup = 0; setup < SETUPS; setup++) {
+		begin(setup, 200, 20);
+		CU_ASSERT_TRUE(serve(20, 30));
+		ask(20, 5000);
+		world.is_asked = false;
+		EXPECT(setup, run(3600), NEVER);
+		CU_ASSERT_EQUAL(world.status.canary, CANARY_OUTCOME_NONE);
+	}
+}
+
+static void
+a_lost_slot_is_found_among_several_models(void)
+{
+	for (unsigned int setup = 0; setup < EXPIRED; setup++) {
+		begin(setup, 200, 20);
+		world.is_asked = world.has_lost_slot = true;
+		EXPECT(setup, run(40) != NEVER, true);
+		CU_ASSERT_TRUE(world.verdict.proven);
+		CU_ASSERT_STRING_EQUAL(world.status.canary_model, "m");
+	}
+}
+
+static void
+give_up_after(double seconds)
+{
+	const struct request_report report = { .result = REPORT_CANCELLED,
+		.ended_ns = now_ns(), .duration_ms = 1000 * seconds };
+
+	sources_add_logged(&world.records, &world.status, 0, &report);
+	waiting_read_record(&world.waiting, &world.status, &world.report);
+}
+
+static void
+a_client_that_gives_up_prompts_one_canary_for_each_model(void)
+{
+	const char *model;
+
+	begin(IN_CONTAINER | TWO_LOADED, 200, 20);
+	(void)run(1);
+	give_up_after(2);
+	CU_ASSERT_EQUAL(world.waiting.unanswered_ms, 0);
+	give_up_after(30);
+	CU_ASSERT_NOT_EQUAL_FATAL(world.waiting.unanswered_ms, 0);
+	for (size_t i = 0; i < 2; i++) {
+		(void)run(1);
+		model = waiting_find_untested(&world.status,
+		    world.waiting.unanswered_ms);
+		CU_ASSERT_PTR_EQUAL_FATAL(model, world.models[i].name);
+		model_name_shorten(world.status.canary_model, model);
+		end_canary(CANARY_OUTCOME_GOOD);
+	}
+	CU_ASSERT_PTR_NULL(waiting_find_untested(&world.status,
+	    world.waiting.unanswered_ms));
+}
+
+static const struct suite_test tests[] = {
+	{ "slow work wakes nobody", slow_work_wakes_nobody },
+	{ "speeds on a GPU do not apply to a CPU",
+	    speeds_on_a_gpu_do_not_apply_to_a_cpu },
+	{ "pressing Stop wakes nobody", pressing_stop_wakes_nobody },
+	{ "a log alone shows no hang", a_log_alone_shows_no_hang },
+	{ "without speeds or lines, the allowance stays long",
+	    no_speeds_or_lines_keep_the_long_allowance },
+	{ "a spinning runner is reported", a_spinning_runner_is_reported },
+	{ "a retry behind a spinning runner counts",
+	    a_retry_behind_a_spinning_runner_counts },
+	{ "a lost slot is found among several models",
+	    a_lost_slot_is_found_among_several_models },
+	{ "a client that gives up prompts one canary for each model",
+	    a_client_that_gives_up_prompts_one_canary_for_each_model },
+};
+
+SUITE_MAIN("core-direct_hang", tests)
