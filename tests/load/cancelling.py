@@ -13,6 +13,7 @@ import sys
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any, NamedTuple
+from urllib.request import urlopen
 
 CLIENTS = 3
 STALL_S = 15
@@ -29,7 +30,14 @@ class Request(NamedTuple):
     leaves_stream: bool = False
 
 
-def draw_request(draw: random.Random) -> Request:
+def survives_cut_streams(port: int) -> bool:
+    """They hang Ollama 0.24 so often that the requests would take too long."""
+    with urlopen(f"http://127.0.0.1:{port}/api/version") as response:
+        version = json.load(response)["version"].split(".")
+    return (int(version[0]), int(version[1])) >= (0, 33)
+
+
+def draw_request(draw: random.Random, cuts_streams: bool) -> Request:
     kind = draw.choices(list(KINDS), list(KINDS.values()))[0]
     size = 3000 if kind == "leave early" else 20
     prompt = "".join(draw.choices("abcdefgh", k=size))
@@ -44,7 +52,9 @@ def draw_request(draw: random.Random) -> Request:
         body["keep_alive"] = 0
     elif kind == "leave load":
         body["model"] = "second"
-    if kind == "leave stream":
+    if kind.startswith("leave") and not cuts_streams:
+        body["stream"] = False
+    elif kind == "leave stream":
         return Request("/api/generate", body, leaves_stream=True)
     leave_s = draw.uniform(0.01, 0.15) if kind.startswith("leave") else None
     return Request("/api/generate", body, leave_s)
@@ -83,7 +93,8 @@ def send_and_recover(port: int, request: Request) -> str:
 def main() -> None:
     seed, port, count = map(int, sys.argv[1:])
     draw = random.Random(seed)
-    requests = [draw_request(draw) for _ in range(count)]
+    cuts_streams = survives_cut_streams(port)
+    requests = [draw_request(draw, cuts_streams) for _ in range(count)]
     results = Counter(served=0, cancelled=0, stalled=0, rejected=0, failed=0)
     with ThreadPoolExecutor(CLIENTS) as pool:
         results.update(pool.map(lambda one: send_and_recover(port, one),
