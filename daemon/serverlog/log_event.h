@@ -18,6 +18,7 @@ enum log_event_kind {
 	LOG_EVENT_TRUNCATION,	/* count and kept */
 	LOG_EVENT_CANCELLATION,
 	LOG_EVENT_INVALID_CALL,	/* Ollama fails a response for its tool call */
+	LOG_EVENT_IDLE,		/* some runner has no task */
 	LOG_EVENT_SUPPRESSED,	/* journald has dropped lines */
 
 	/* These matter only to a diagnosis. */

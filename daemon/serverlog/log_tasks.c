@@ -7,6 +7,8 @@
 
 /* The tasks of a killed runner never end, but a live one logs its progress. */
 #define SILENT_MS	600000
+/* A task that writes logs its progress every 3 s. */
+#define WRITING_MS	5000
 /* Tasks that were launched at the same time differ in these bits. */
 #define ID_BITS		16
 
@@ -17,11 +19,19 @@ log_tasks_get_work_ms(const struct log_task *task)
 }
 
 bool
-log_tasks_is_running(const struct log_task *task)
+log_tasks_is_running(const struct log_task *task, int64_t now_ms)
 {
 	return task->end.line == 0 && task->result == REPORT_SERVED &&
 	    isnan(task->output_tokens) && !task->is_child &&
-	    !task->may_have_ended;
+	    !task->may_have_ended &&
+	    !(task->precedes_idle && now_ms - task->seen_ms >= WRITING_MS);
+}
+
+void
+log_tasks_note_idle(struct log_tasks *tasks)
+{
+	for (size_t i = 0; i < tasks->count; i++)
+		tasks->list[i].precedes_idle = true;
 }
 
 /* Each runner numbers its tasks from zero, so the time is needed too. */
@@ -231,7 +241,7 @@ log_tasks_apply(struct log_tasks *tasks, const struct log_event *event,
 	if (task == NULL)
 		return NULL;
 	task->seen_ms = now.ms;
-	task->may_have_ended = false;
+	task->may_have_ended = task->precedes_idle = false;
 	switch (kind) {
 	case LOG_EVENT_LAUNCH:
 		task->is_child = event->count == 1;

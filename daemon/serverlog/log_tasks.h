@@ -29,6 +29,8 @@ struct log_task {
 	}			 progress;
 	/* Its last lines may be lost.  Any further line disproves that. */
 	bool			 may_have_ended;
+	/* A runner, which may be its own, has been idle since its last line. */
+	bool			 precedes_idle;
 	bool			 is_concurrent;
 	bool			 is_child;	/* of another task's request */
 };
@@ -49,7 +51,8 @@ struct log_task *log_tasks_find(struct log_tasks *tasks, int64_t id,
 	    enum log_event_kind kind);
 /* Return the logged time of a task's prompt and output, or 0. */
 double	log_tasks_get_work_ms(const struct log_task *task);
-bool	log_tasks_is_running(const struct log_task *task);
+bool	log_tasks_is_running(const struct log_task *task, int64_t now_ms);
+void	log_tasks_note_idle(struct log_tasks *tasks);
 /* Copy the identity and the progress of a running task to a record. */
 void	log_tasks_describe(const struct log_task *task,
 	    struct request_report *record);

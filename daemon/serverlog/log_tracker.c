@@ -106,6 +106,7 @@ finish_oldest(struct log_tracker *tracker)
 		entry->record.has_server_error = entry->has_run = true;
 	}
 	require_evidence(tracker, request);
+	entry->has_tasks = tracker->status.has_tokens;
 	if (lacks_task(tracker, request))
 		entry->has_run = false;
 	if (entry->has_run)
@@ -364,7 +365,7 @@ log_tracker_list_running(const struct log_tracker *tracker,
 
 	for (size_t i = 0; i < tracker->tasks.count && count < LOG_RUNNING_MAX;
 	    i++, task++) {
-		if (!log_tasks_is_running(task))
+		if (!log_tasks_is_running(task, tracker->now.ms))
 			continue;
 		entries[count] = describe_task(tracker, task);
 		entries[count++].is_running = true;
@@ -380,7 +381,7 @@ is_cut_off(const struct log_tracker *tracker, const struct log_task *task)
 	if (task->result == REPORT_CANCELLED)
 		return !task->is_child && tracker->answered_ms != 0 &&
 		    task->seen_ms > tracker->answered_ms;
-	return log_tasks_is_running(task) && task->seen_ms >=
+	return log_tasks_is_running(task, tracker->now.ms) && task->seen_ms >=
 	    MAX(tracker->answered_ms - PROGRESS_MS, tracker->dead_ms);
 }
 
@@ -639,7 +640,9 @@ log_tracker_add(struct log_tracker *tracker, const char *line,
 			log_claim_offer_task(tracker, task);
 		else if (event.kind == LOG_EVENT_TASK_CANCEL)
 			log_claim_note_cancel(tracker, event.task);
-	} else if (event.kind == LOG_EVENT_SUPPRESSED)
+	} else if (event.kind == LOG_EVENT_IDLE)
+		log_tasks_note_idle(&tracker->tasks);
+	else if (event.kind == LOG_EVENT_SUPPRESSED)
 		tracker->status.has_skipped = true;
 	else if (event.kind == LOG_EVENT_ERROR ||
 	    event.kind == LOG_EVENT_CRASH || (event.traits & LOG_SUSPECT) != 0)

@@ -45,6 +45,7 @@ struct log_entry {
 	 */
 	bool			is_running, is_cut_off;
 	bool			has_run;	/* on a loaded model */
+	bool			has_tasks;	/* the server logs them */
 	bool			is_marked;	/* see log_path.h */
 };
 

@@ -53,7 +53,7 @@ direct_stream_add(struct direct_stream *stream,
 		stream->id = 0;
 	if (model[0] == '\0' || stream->accepted == stream->reported)
 		return tokens;
-	COPY(stream->model, model);
+	model_name_shorten(stream->model, model);
 	stream->accepted = stream->reported;
 	stream->speed = fmax(get_speed(report),
 	    (stream->accepted - stream->released) / BACKLOG_S);

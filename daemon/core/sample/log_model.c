@@ -155,7 +155,7 @@ find_by_load(const struct backend_status *status, const struct log_entry *entry,
 	    "";
 }
 
-/* An Ollama that logs no tokens may embed with a chat model. */
+/* An Ollama that logs no tasks may embed with a chat model. */
 static const struct log_only_model *
 get_only(const struct log_model *models, const struct log_entry *entry)
 {
@@ -166,7 +166,7 @@ get_only(const struct log_model *models, const struct log_entry *entry)
 		return &models->any;
 	if (!log_path_embeds(record->path))
 		return &models->generating;
-	return isnan(record->prompt_tokens) ? &models->any : &models->embedding;
+	return entry->has_tasks ? &models->embedding : &models->any;
 }
 
 const char *

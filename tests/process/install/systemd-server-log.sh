@@ -47,6 +47,13 @@ await_all 1 'while droverd was stopped'
 send_all
 await_all 2 'after its restart'
 
+pid=$(on n1 docker inspect -f '{{.State.Pid}}' docker)
+put n1 /srv/task 'slot x: id  0 | task 9999 | processing task, is_child = 0' \
+    'slot x: id  0 | task 9999 | n_gen = 100, tg = 62.00 t/s'
+on n1 sh -c "cat /srv/task >/proc/$pid/fd/2"
+await 'a running request in Docker' output_has 'running .*writing 62.0 tok/s' \
+    on n1 droverctl requests
+
 on n1 docker rm -f docker >"$work/rm.log"
 serve docker --log-driver none
 await 'the unreadable log' output_has 'logging driver' \

@@ -180,14 +180,15 @@ model_is_never_guessed(void)
 }
 
 static const char *
-name_embedding_model(double tokens)
+name_embedding_model(bool has_tasks)
 {
 	struct log_entry entry = { .record = log_wire_empty_record(),
 		.position.ns = input.own.now_ns, .has_run = true };
 
 	entry.record.path = "/api/embed";
 	entry.record.duration_ms = entry.record.load_ms = 0;
-	entry.record.prompt_tokens = tokens;
+	/* In a burst, a neighbour can get the request's tokens. */
+	entry.has_tasks = has_tasks;
 	report(log_wire_pack_entry(&entry));
 	CU_ASSERT(run(1) == 1 || run(2) == 1);
 	return last.model;
@@ -200,11 +201,11 @@ chat_model_does_not_embed(void)
 	models[1].state = DROVER_MODEL_STATE_LOADED;
 	models[1].supports = MODEL_EMBEDDING;
 	(void)run(3);
-	CU_ASSERT_STRING_EQUAL(name_embedding_model(4), "");
+	CU_ASSERT_STRING_EQUAL(name_embedding_model(true), "");
 	models[0].unsupported = MODEL_EMBEDDING;
 	(void)run(3);
-	CU_ASSERT_STRING_EQUAL(name_embedding_model(4), "b");
-	CU_ASSERT_STRING_EQUAL(name_embedding_model(NAN), "");
+	CU_ASSERT_STRING_EQUAL(name_embedding_model(true), "b");
+	CU_ASSERT_STRING_EQUAL(name_embedding_model(false), "");
 }
 
 static size_t

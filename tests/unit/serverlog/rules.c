@@ -393,6 +393,23 @@ progress_in_llama_server(void)
 	CU_ASSERT(records[0].output_tokens == 100);
 }
 
+#define IDLE	"srv  update_slots: all slots are idle\n"
+
+/* The idle runner may be another one, so the task gets time to advance. */
+static void
+task_whose_end_is_lost(void)
+{
+	begin(LOG_FRAMING_FILE);
+	add(0, LAUNCH(1) IDLE);
+	add(3000, WRITTEN(1, 100));
+	add(60000, ACCESS(200, "1ms", "/api/show"));
+	CU_ASSERT(list_running() == 1);
+	add(0, WRITTEN(1, 500) IDLE);
+	CU_ASSERT(list_running() == 1);
+	add(5000, ACCESS(200, "1ms", "/api/show"));
+	CU_ASSERT(list_running() == 0);
+}
+
 static void
 task_of_an_evicted_runner(void)
 {
@@ -581,6 +598,7 @@ static const struct suite_test tests[] = {
 	{ "an unexplained 500 is unknown", unexplained_status },
 	{ "a running task has its progress", progress_of_a_task },
 	{ "likewise in llama-server", progress_in_llama_server },
+	{ "a task whose end is lost does not run", task_whose_end_is_lost },
 	{ "an evicted runner's task does not run", task_of_an_evicted_runner },
 	{ "the server's death fails its running tasks", killed_server },
 	{ "a client's text is neither kept nor believed", text_of_clients },
