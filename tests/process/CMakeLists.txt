@@ -52,7 +52,7 @@ set(label_docker systemd-compose systemd-intercept-clients systemd-notes
 # Nightly tests that need a large download, a further build or hours.  They are
 # never in the sample that CI runs.
 set(label_heavy downgraded-voter hang-nightly healing-soak mishap-soak
-	exhaustion hang-expired systemd-notes
+	exhaustion hang-expired systemd-notes server-log-cancellations-real
 	reproducible-build router-litellm router-provider-schemas
 	systemd-intercept-clients systemd-mixed-seeds systemd-mixed-soak
 	systemd-compose systemd-upstream)
@@ -83,6 +83,7 @@ set(timeout_reproducible-build 1200)
 set(timeout_rollout-real 3600)
 set(timeout_router-campaign 900)
 set(timeout_settle 900)
+set(timeout_server-log-cancellations-real 7200)
 set(timeout_systemd-direct 900)
 set(timeout_systemd-campaign 1800)
 set(timeout_systemd-mixed-seeds 7200)
