@@ -79,11 +79,6 @@ select_period(struct export *export, const struct verb_call *call)
 	export->from_ns = fault->since - MARGIN_NS;
 	if (fault->ended != 0)
 		export->to_ns = fault->ended + MARGIN_NS;
-	/* Just before a recurrence, the row still had the first start. */
-	else if (fault->flaps > 0 &&
-	    flight_reader_seek(export->reader, fault->since - NS_PER_S) == 0 &&
-	    (fault = find_fault(export)) != NULL)
-		export->from_ns = fault->since - MARGIN_NS;
 	return true;
 }
 
