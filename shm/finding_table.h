@@ -48,7 +48,9 @@ enum finding_flag {
 	/* Clients give up before the response starts. */
 	FINDING_TIMEOUTS = 1 << 8,
 	/* The core has found this in a server's log. */
-	FINDING_LOGGED = 1 << 9
+	FINDING_LOGGED = 1 << 9,
+	/* The timeouts may instead be errors that the server has not logged. */
+	FINDING_AMBIGUOUS = 1 << 10
 };
 
 /* The core reads rows in place, so new columns must be appended. */

@@ -241,8 +241,17 @@ explain_timeouts(const struct finding_row *row, struct diagnosis *found)
 	char client[sizeof(row->client)];
 
 	SET(client, row->client);
-	found->cause = DIAGNOSIS_OVERLOAD;
 	found->weight = CLUE_LIKELY;
+	if ((row->flags & FINDING_AMBIGUOUS) != 0) {
+		found->cause = DIAGNOSIS_ERROR;
+		ADD(found->explanation, "either %s gives up, or the server "
+		    "fails silently",
+		    client[0] != '\0' ? CLIP(client, 46) : "a client");
+		COPY(found->advice, "check the client's error message, and "
+		    "raise its timeout if that has expired");
+		return;
+	}
+	found->cause = DIAGNOSIS_OVERLOAD;
 	ADD(found->explanation, "%s gives up before it gets a response",
 	    client[0] != '\0' ? CLIP(client, 46) : "a client");
 	if ((row->flags & FINDING_LONG_PROMPTS) == 0) {

@@ -10,6 +10,8 @@
 
 /* A timer of whole seconds ends a request within this much of its time. */
 #define TIMER_SLACK_MS	50
+/* Ollama cuts longer durations to whole seconds. */
+#define PRECISE_MS	60000
 
 static uint32_t
 count_tokens(double tokens)
@@ -28,7 +30,7 @@ may_be_cut(const struct request_report *record)
 		return record->status == 0 ? record->output_tokens > 0 :
 		    record->status < 400;
 	return record->result == REPORT_SERVED &&
-	    isnan(record->output_tokens) &&
+	    isnan(record->output_tokens) && record->duration_ms < PRECISE_MS &&
 	    fabs(remainder(record->duration_ms, MS_PER_S)) <= TIMER_SLACK_MS;
 }
 
@@ -106,6 +108,10 @@ direct_failures_record(struct direct_failures *failures,
 	} else if (record->result == REPORT_CANCELLED) {
 		if (!request.is_cut)
 			request.result = RESULT_ABANDONED;
+	} else if (record->result == REPORT_UNKNOWN && record->status >= 400) {
+		/* Whether it left or the server failed, it got no answer. */
+		request.result = RESULT_ABANDONED;
+		failure.is_ambiguous = true;
 	} else if (report_is_error(record)) {
 		describe_error(&request, &failure, &error, record);
 	}

@@ -115,6 +115,8 @@ failure_set_sample(struct failure_sample *sample,
 		sample->flags |= FINDING_OWN_ERROR;
 	if (failure->direct)
 		sample->flags |= FINDING_DIRECT;
+	if (failure->is_ambiguous)
+		sample->flags |= FINDING_AMBIGUOUS;
 	if (request->result == RESULT_NO_MODEL)
 		sample->flags |= FINDING_NO_MODEL;
 	if (failure->error != NULL)

@@ -185,13 +185,19 @@ can_be_fault(const struct streak *streak)
 	    request_result_is_timeout(streak->last.result));
 }
 
+/* A log does not show whether the missing model is a mistyped one. */
+static bool
+may_be_typo(const struct request_record *request)
+{
+	return request->is_logged && request->result == RESULT_NO_MODEL;
+}
+
 /* A request that names no program may be from any of the caller's. */
 static bool
 was_served(const struct streaks *streaks, uint64_t key, uint64_t unnamed,
     const struct request_record *request)
 {
-	/* A log does not show whether the missing model is a mistyped one. */
-	if (request->is_logged && request->result == RESULT_NO_MODEL)
+	if (may_be_typo(request))
 		return false;
 	return streaks->served[key % STREAKS_SLOTS] == get_tag(key) ||
 	    streaks->served[unnamed % STREAKS_SLOTS] == get_tag(unnamed);
@@ -201,14 +207,17 @@ static void
 add_failure(struct streak *streak, const char *subject,
     const struct request_record *request, int64_t ended_ms)
 {
-	/* Each failure that follows the end of the fault must settle again. */
+	/* If the fault has ended, it reopens only after the usual delay. */
 	if (ended_ms - streak->set.last_ms >= QUIET_MS)
 		streak->due_ms = 0;
 	count_try(streak, request, ended_ms);
 	failure_set_add(&streak->set, request, ended_ms);
 	failure_set_sample(&streak->last, request);
 	rejections_name_device(streak->group, subject, request);
-	/* Only a client that was never served can invent names of models. */
+	/*
+	 * Use the model as the device only if it has served this client.
+	 * Otherwise each mistyped name would open another fault.
+	 */
 	model_name_shorten(streak->device, streak->was_served &&
 	    subject[0] != '\0' ? subject : streak->group);
 }
@@ -236,6 +245,9 @@ streaks_record(struct streaks *streaks, const char *subject,
 	}
 	unnamed = hash_streak(caller, NULL, subject, request);
 	has_history = was_served(streaks, key, unnamed, request);
+	/* A typo must not replace the streak of the client's other failures. */
+	if (may_be_typo(request))
+		key = hash_mix(key + 1);
 	streak = get_streak(streaks, key, now_ms);
 	if (!continues(streak, kind, request, now_ms) ||
 	    has_history != streak->was_served)
@@ -278,8 +290,10 @@ describe_streak(const struct streak *streak, struct finding_row *row)
 		row->status = 0;
 		if (streak->set.shortest_failed >= LONG_PROMPT)
 			row->flags |= FINDING_LONG_PROMPTS;
-		str_add(row->text, sizeof(row->text), " before the client gave "
-		    "up");
+		str_add(row->text, sizeof(row->text), "%s",
+		    (last->flags & FINDING_AMBIGUOUS) != 0 ?
+		    "; the client gave up or the server failed" :
+		    " before the client gave up");
 	} else if (last->status >= 400) {
 		str_add(row->text, sizeof(row->text), " (status %d)",
 		    last->status);

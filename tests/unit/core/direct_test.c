@@ -495,7 +495,7 @@ logged_cancellations_and_mistakes_are_silent(void)
 	struct request_report kinds[] = {
 		make_record(REPORT_CANCELLED, 200, "tiny"),
 		make_record(REPORT_CANCELLED, 499, "tiny"),
-		make_record(REPORT_UNKNOWN, 500, "tiny"),
+		make_record(REPORT_UNKNOWN, 200, "tiny"),
 		make_record(REPORT_CLIENT_ERROR, 404, ""),
 		make_record(REPORT_CLIENT_ERROR, 429, "") };
 
@@ -553,7 +553,58 @@ logged_findings_have_no_automatic_repair(void)
 #undef REMEDY
 }
 
+static void
+an_unknown_result_counts_as_a_timeout(void)
+{
+	struct request_report record = make_record(REPORT_UNKNOWN, 500, "tiny");
+
+	/* An editor cancels sooner. */
+	CU_ASSERT(!is_major_after(record, 9, 4));
+	CU_ASSERT_EQUAL(list.count, 0);
+	record.duration_ms = 15000;
+	CU_ASSERT_FATAL(is_major_after(record, 3, 4));
+	CU_ASSERT_EQUAL(list.rows[0].class, FAULT_REQUESTS_REJECTED);
+	CU_ASSERT((list.rows[0].flags & FINDING_AMBIGUOUS) != 0);
+	CU_ASSERT_PTR_NOT_NULL(strstr(list.rows[0].text, "or the server"));
+}
+
+static void
+a_typo_does_not_reset_a_streak(void)
+{
+	start();
+	serve("tiny");
+	for (int i = 0; i < 5; i++) {
+		advance(4);
+		deliver(make_record(REPORT_CLIENT_ERROR, i % 2 == 0 ? 400 : 404,
+		    ""));
+	}
+	advance(30);
+	CU_ASSERT_EQUAL_FATAL(count_findings(), 1);
+	CU_ASSERT((list.rows[0].flags & FINDING_MAJOR) != 0);
+	CU_ASSERT_EQUAL(list.rows[0].count, 3);
+}
+
+static void
+a_rounded_duration_shows_no_timer(void)
+{
+	struct request_report record = make_record(REPORT_SERVED, 200, "tiny");
+
+	record.output_tokens = NAN;
+	record.duration_ms = 10000;
+	CU_ASSERT(!is_major_after(record, 3, 4));
+	CU_ASSERT(list.count == 1 && list.rows[0].count == 3);
+	record.duration_ms = 61000;
+	CU_ASSERT(!is_major_after(record, 3, 4));
+	CU_ASSERT_EQUAL(list.count, 0);
+}
+
 static const struct suite_test tests[] = {
+	{ "a rounded duration shows no timer",
+	    a_rounded_duration_shows_no_timer },
+	{ "a typo does not reset a streak",
+	    a_typo_does_not_reset_a_streak },
+	{ "an unknown result counts as a timeout",
+	    an_unknown_result_counts_as_a_timeout },
 	{ "requests reach every count", requests_reach_every_count },
 	{ "tokens count at their speed", tokens_count_at_their_speed },
 	{ "unknown results permit a canary", unknown_results_permit_a_canary },
