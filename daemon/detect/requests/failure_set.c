@@ -101,6 +101,17 @@ failure_set_count_clients(const struct failure_set *set)
 	return count;
 }
 
+/* Readers of a row also see the bytes after a text, so edit a copy. */
+static void
+copy_without_secrets(char *to, size_t size, const char *from)
+{
+	char text[256];
+
+	str_clip(text, sizeof(text), from);
+	secret_remove(text, sizeof(text), NULL, SECRET_MARK);
+	str_clip(to, size, text);
+}
+
 void
 failure_set_sample(struct failure_sample *sample,
     const struct request_record *request)
@@ -125,18 +136,9 @@ failure_set_sample(struct failure_sample *sample,
 		model_name_shorten(sample->model, request->model);
 	str_set(sample->node, sizeof(sample->node), request->node);
 	str_set(sample->backend, sizeof(sample->backend), request->backend);
-	str_clip(sample->endpoint, sizeof(sample->endpoint), request->endpoint);
-}
-
-/* Readers of a row also see the bytes after a text, so edit a copy. */
-static void
-copy_without_secrets(char *to, size_t size, const char *from)
-{
-	char text[256];
-
-	str_clip(text, sizeof(text), from);
-	secret_remove(text, sizeof(text), NULL, SECRET_MARK);
-	str_clip(to, size, text);
+	/* A wrong path is the client's own text, and appears in findings. */
+	copy_without_secrets(sample->endpoint, sizeof(sample->endpoint),
+	    request->endpoint);
 }
 
 void

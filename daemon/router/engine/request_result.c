@@ -74,7 +74,8 @@ classify_request(const struct request *request, double duration_ms)
 		    strcmp(request->head.method, "DELETE") == 0 ?
 		    RESULT_DELETED : RESULT_NEUTRAL;
 	if (request->response.state == DROVER_REQUEST_STATE_CANCELLED) {
-		if (request->started)
+		/* If an operator has cancelled it, the client was waiting. */
+		if (request->started || request->response.cancelled)
 			return RESULT_NEUTRAL;
 		return may_be_long(request, duration_ms) ? RESULT_IMPATIENT :
 		    RESULT_ABANDONED;

@@ -14,10 +14,11 @@ find_rejecter(const struct journal_entry *entry)
 		    REJECTED_QUERY : REJECTED_BY_NOBODY;
 	switch (row->outcome) {
 	case DROVER_REQUEST_OUTCOME_REFUSED:
-		/* Status 429 is a key's limit, which works as configured. */
-		return (row->status / 100 == 4 && row->status != 429) ||
-		    row->status == 501 ? REJECTED_BY_ROUTER :
-		    REJECTED_BY_NOBODY;
+		/* A key's limit and an operator's cancellation are intended. */
+		if (row->status == 429 || row->status == 499)
+			return REJECTED_BY_NOBODY;
+		return row->status / 100 == 4 || row->status == 501 ?
+		    REJECTED_BY_ROUTER : REJECTED_BY_NOBODY;
 	case DROVER_REQUEST_OUTCOME_BACKEND_ERROR:
 	case DROVER_REQUEST_OUTCOME_INTERRUPTED:
 		return REJECTED_BY_SERVER;

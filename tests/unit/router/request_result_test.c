@@ -69,7 +69,24 @@ timeout_without_generation_counts(void)
 	CU_ASSERT(classify_cancelled(0, false, true) == RESULT_ABANDONED);
 }
 
+static void
+operators_cancellation_is_no_timeout(void)
+{
+	struct request *request = calloc(1, sizeof(*request));
+	struct journal_entry entry = { .row.duration = 30000 };
+
+	CU_ASSERT_PTR_NOT_NULL_FATAL(request);
+	request->kind = KIND_GENERATE;
+	request->response.state = DROVER_REQUEST_STATE_CANCELLED;
+	request->response.cancelled = true;
+	request_result_fill(request, &entry);
+	free(request);
+	CU_ASSERT_EQUAL(entry.result, RESULT_NEUTRAL);
+}
+
 static const struct suite_test tests[] = {
+	{ "an operator's cancellation is no timeout",
+	    operators_cancellation_is_no_timeout },
 	{ "a timeout without generation counts",
 	    timeout_without_generation_counts },
 	{ "a caller's own deadline is no failure", own_deadline_is_no_failure },

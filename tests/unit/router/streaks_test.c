@@ -1,4 +1,6 @@
 /* Which clients without answers get a fault, in virtual time. */
+#include <string.h>
+
 #include "detect/fault.h"
 #include "lib/str.h"
 #include "router/report/results.h"
@@ -316,7 +318,38 @@ a_flood_hides_no_streak(void)
 	CU_ASSERT_EQUAL(advance(0), MAJOR);
 }
 
+static void
+a_path_loses_its_secrets(void)
+{
+	begin(400);
+	SET(failed.row.endpoint, "/v1/api_key=hunter2x9");
+	submit(&failed, 2, 3000);
+	(void)advance(0);
+	CU_ASSERT_EQUAL_FATAL(list.count, 1);
+	CU_ASSERT_PTR_NULL(strstr(list.rows[0].endpoint, "hunter2"));
+	CU_ASSERT_PTR_NULL(strstr(list.rows[0].text, "hunter2"));
+
+	begin(400);
+	SET(failed.row.endpoint, "/v1/chat/completions");
+	submit(&failed, 2, 3000);
+	(void)advance(0);
+	CU_ASSERT_STRING_EQUAL(list.rows[0].endpoint, "/v1/chat/completions");
+}
+
+static void
+an_operators_cancellation_is_silent(void)
+{
+	begin(499);
+	failed.row.outcome = DROVER_REQUEST_OUTCOME_REFUSED;
+	submit(&failed, 10, 10000);
+	CU_ASSERT(advance(60000) == SILENT && list.count == 0);
+}
+
 static const struct suite_test tests[] = {
+	{ "an operator's cancellation is silent",
+	    an_operators_cancellation_is_silent },
+	{ "a path loses its secrets",
+	    a_path_loses_its_secrets },
 	{ "three refusals are major", three_refusals_are_major },
 	{ "only its own success ends a streak",
 	    only_its_own_success_ends_a_streak },
