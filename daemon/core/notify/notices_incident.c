@@ -8,11 +8,13 @@
 
 #include "core/notify/notices_parts.h"
 #include "core/publish/wording.h"
+#include "errors/known_error.h"
 #include "lib/hash.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "rules/correlate.h"
 #include "rules/plan_work.h"
+#include "shm/finding_table.h"
 #include "text/stored/fault_parts.h"
 
 /* The other faults of an incident get this long to end after the first. */
@@ -160,6 +162,23 @@ precedes(const struct notices_now *now, const struct row_fault *a,
 	return a->id == lead || (b->id != lead && a->id < b->id);
 }
 
+/*
+ * Check for evidence that a working server refuses the requests, or that their
+ * client gives up.  Any other failure may be a new outage.
+ */
+static bool
+is_refusal_or_timeout(const struct drover_fault_row *row,
+    const struct fault_parts *parts)
+{
+	const struct known_error *error = known_error_find(parts->known_error);
+
+	if (str_has_prefix(row->device, FINDING_STATUS "4"))
+		return true;
+	if (error != NULL)
+		return (error->traits & ERROR_OF_REQUEST) != 0;
+	return diagnosis_find(row->diagnosis) == DIAGNOSIS_OVERLOAD;
+}
+
 uint64_t
 notices_hash_refusal(const struct notices_now *now,
     const struct row_fault *fault)
@@ -173,6 +192,9 @@ notices_hash_refusal(const struct notices_now *now,
 	    (row = wording_find_row(now->published, fault->id)) == NULL)
 		return 0;
 	parts = FAULT_PARTS(row);
+	if (!is_refusal_or_timeout(row, parts))
+		return 0;
+	hash = hash_string(hash, row->device);
 	hash = hash_string(hash, parts->server[0] != '\0' ? parts->server :
 	    row->target);
 	hash = hash_string(hash_string(hash, row->diagnosis),

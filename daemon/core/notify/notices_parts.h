@@ -122,8 +122,8 @@ bool	notices_incident_covers(struct notices *notices,
 	    const struct notices_now *now, const struct row_fault *fault,
 	    struct notices_told *told);
 /*
- * Return a hash of the server, cause and severity of a requests.rejected fault,
- * or 0 for any other class.
+ * Return a hash of the server, device, cause and severity of a fault that is
+ * known to be a refusal or a timeout, or 0 for any other fault.
  */
 uint64_t notices_hash_refusal(const struct notices_now *now,
 	    const struct row_fault *fault);

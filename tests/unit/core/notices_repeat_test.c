@@ -21,6 +21,7 @@ static struct row_fault fault = { .node = "n1", .target = "n1",
 static struct cluster_state *rows;
 static struct notices notices;
 static struct fault_notice notice;
+static const char *device = "tiny", *cause = "error";
 
 static void
 put(enum fault_state state)
@@ -52,7 +53,7 @@ tells(int seconds, enum notice_kind kind)
 static bool
 reports_again(enum fault_class class, const char *error, int hours)
 {
-	struct drover_fault_row row = { .target = "n1", .diagnosis = "error",
+	struct drover_fault_row row = { .target = "n1",
 		.explanation = "requests fail" };
 	struct fault_parts parts = { .server = "n1/ollama", .summary = "no" };
 	char key[24];
@@ -63,6 +64,8 @@ reports_again(enum fault_class class, const char *error, int hours)
 	fault.since_ms = fault.open_ms = now.now_ms;
 	fault.end_ms = 0;
 	row.id = ++fault.id;
+	str_set(row.device, sizeof(row.device), device);
+	str_set(row.diagnosis, sizeof(row.diagnosis), cause);
 	str_set(parts.known_error, sizeof(parts.known_error), error);
 	fault_parts_store(&row, &parts);
 	str_setf(key, sizeof(key), "%d", (int)row.id);
@@ -92,6 +95,18 @@ same_refusal_is_notified_once_a_day(void)
 	CU_ASSERT(reports_again(FAULT_REQUESTS_FAILING, "no_tools", 0));
 	CU_ASSERT(!reports_again(FAULT_REQUESTS_REJECTED, "no_tools", 22));
 	CU_ASSERT(reports_again(FAULT_REQUESTS_REJECTED, "no_tools", 1));
+	device = "large";
+	CU_ASSERT(reports_again(FAULT_REQUESTS_REJECTED, "no_tools", 0));
+	/* An error that is not known to be a refusal may be a new outage. */
+	CU_ASSERT(reports_again(FAULT_REQUESTS_REJECTED, "", 0));
+	CU_ASSERT(reports_again(FAULT_REQUESTS_REJECTED, "", 1));
+	cause = "overload";
+	CU_ASSERT(reports_again(FAULT_REQUESTS_REJECTED, "", 0));
+	CU_ASSERT(!reports_again(FAULT_REQUESTS_REJECTED, "", 1));
+	cause = "error";
+	device = "status/401";
+	CU_ASSERT(reports_again(FAULT_REQUESTS_REJECTED, "", 0));
+	CU_ASSERT(!reports_again(FAULT_REQUESTS_REJECTED, "", 1));
 	table_image_free(&published);
 	notices_free(&notices);
 	state_drop(rows);
