@@ -73,8 +73,9 @@ router_port_add_note(const struct router_port *port,
 	COPY(row.backend, "router");
 	COPY(row.topic, "port");
 	str_fmt(row.text, sizeof(row.text), "the router is off, because "
-	    "another program has %s; direct clients are not affected",
+	    "it could not open %s; direct clients are not affected",
 	    core->config->router.listen);
-	COPY(row.advice, "to use the router, set " SETTING " to a free port");
+	COPY(row.advice, "to use the router, set " SETTING " to a free port; "
+	    "droverd's log gives the error");
 	return table_image_name(image, "\nport", &row);
 }

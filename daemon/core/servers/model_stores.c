@@ -141,7 +141,8 @@ report_unreadable(const struct core_services *core, struct model_store *store,
 	if (denied && (!store->up ||
 	    core->sample->boottime_ns - store->opened_ns < DENIAL_GRACE_NS))
 		return;
-	if (!is_named)
+	/* Unless the server finds its models, their disk may be lost. */
+	if (!is_named && (denied || store->has_models))
 		store->blind_reason = explain_blindness(filesystem->error);
 	if (store->blind_reason != NULL)
 		return;
@@ -320,6 +321,8 @@ model_stores_sample(void *state)
 		for (owner = stores->list; owner < store && (path[0] == '\0' ||
 		    strcmp(owner->monitored.store.path, path) != 0);)
 			owner++;
+		store->has_models = status->state == DROVER_BACKEND_STATE_UP &&
+		    status->model_count > 0;
 		monitor_store(stores, store, owner == store ? path : "",
 		    status->state == DROVER_BACKEND_STATE_UP);
 		str_setf(file, sizeof(file), "%s/scrub%s%s.json",

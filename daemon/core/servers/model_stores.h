@@ -22,6 +22,7 @@ struct model_store {
 	char		 linked[MANIFEST_STORE_BYTES];
 	struct store_reader monitored;	/* never connected */
 	bool		 up;		/* the backend is up */
+	bool		 has_models;	/* it is up, and lists models */
 	bool		 denial_logged;
 	/* Why drover is blind to a store that may be healthy, or NULL. */
 	const char	*blind_reason;
