@@ -32,5 +32,5 @@ for _ in 1 2 3; do
 done
 expect 'the cancellations' within 15 noted 'cancel|abandon'
 
-known_limit 'an unused router raises no alert' ! notified 'listen'
+reject 'an alert about the unused router' notified 'listen'
 reject 'an alert about the requests' notified 'requests\.'
