@@ -18,6 +18,7 @@ struct request_search {
 	/* A node that has the request, but is too old to cancel it. */
 	const struct row_node *old_node;
 	bool		 is_active, is_on_several, has_ended, may_be_split;
+	bool		 is_direct;
 	/* The table omits requests of a busy router, and of a replaced one. */
 	double		 unlisted;
 };
@@ -61,6 +62,12 @@ check_row(void *context, uint32_t slot, uint32_t generation,
 
 	(void)slot;
 	(void)generation;
+	/* No router has a direct request; see request_is_direct(). */
+	if (is_active && !json_is_number(json_object_get(row, "attempts"))) {
+		search->is_direct |= matches;
+		json_decref(row);
+		return;
+	}
 	/* Only the rows of the queue and route tables have these numbers. */
 	search->unlisted += json_number_value(json_object_get(row, "waiting")) +
 	    json_number_value(json_object_get(row, "in_flight")) - is_active;
@@ -75,7 +82,7 @@ check_row(void *context, uint32_t slot, uint32_t generation,
 static bool
 is_of_request(const struct drover_column *column)
 {
-	return str_lists_word("id node started state", column->name,
+	return str_lists_word("attempts id node started state", column->name,
 	    strlen(column->name));
 }
 
@@ -123,6 +130,11 @@ act_find_request(struct api_action *action, char detail[FIELDS_DETAIL_BYTES])
 	if (search.is_active || state_request(search.state,
 	    action->entry.caller.name, action->entry.request) != NULL)
 		return REPLY_OK;
+	if (search.is_direct) {
+		str_fmt(detail, FIELDS_DETAIL_BYTES, "%s is a direct request, "
+		    "which only its client can cancel", search.id);
+		return REPLY_NO_REQUEST;
+	}
 	(void)view_each(view, "queue", is_of_queue, check_row, &search);
 	(void)view_each(view, "route", is_of_route, check_row, &search);
 	action->is_unverified = search.may_be_split || search.unlisted > 0;

@@ -15,6 +15,7 @@
 #include "state/ui.h"
 #include "status/sections.h"
 #include "status/status.h"
+#include "text/request_routine.h"
 #include "view/view.h"
 
 /* Room for the names of all marked nodes and one more. */
@@ -419,6 +420,10 @@ cancel_request(struct ui *ui, const struct drover_request_row *request)
 
 	if (request == NULL || request_is_over(request)) {
 		ui_say(ui, true, "no waiting or running request is selected");
+		return;
+	}
+	if (request_is_direct(request)) {
+		ui_say(ui, true, "only its client can cancel a direct request");
 		return;
 	}
 	str_set(id, sizeof(id), request->id);

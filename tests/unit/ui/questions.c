@@ -273,6 +273,15 @@ only_active_requests_are_cancelled(void)
 	answer("{\"reply\": {\"number\": 1000}}");
 	expect(QWEN " from alice");
 	close_stage();
+
+	open_cluster();
+	CU_ASSERT_STRING_EQUAL(ROW(REQUEST, request, 1)->id, "long");
+	ROW(REQUEST, request, 1)->attempts = NAN;
+	press("0ex");
+	stage_type(&stage, "kx");
+	CU_ASSERT(!take());
+	expect("only its client can cancel a direct request");
+	close_stage();
 }
 
 static void
