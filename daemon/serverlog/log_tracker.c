@@ -22,6 +22,7 @@
 #define MATCH_BYTES	16384
 #define STATUS_NOT_FOUND	404
 #define STATUS_ERROR		500
+#define STATUS_CLOUD_ERROR	502
 
 static void
 confirm_failure(const struct log_tracker *tracker,
@@ -76,8 +77,9 @@ is_empty(const struct log_tracker *tracker, const struct log_pending *request)
 }
 
 /*
- * Ollama also logs status 500 for a client that leaves, and it can stop a
- * runner before that has logged the end of its task.  Neither proves a failure.
+ * Ollama also logs status 500 for a client that leaves, or 502 if the model is
+ * in the cloud.  It can also stop a runner before that has logged the end of
+ * its task.  None of these proves a failure.
  */
 static void
 require_evidence(const struct log_tracker *tracker, struct log_pending *request)
@@ -89,7 +91,8 @@ require_evidence(const struct log_tracker *tracker, struct log_pending *request)
 		return;
 	if (request->is_cut && tracker->dead_ms >= request->start_ms)
 		record->has_server_error = true;
-	else if (request->is_cut || record->status == STATUS_ERROR)
+	else if (request->is_cut || record->status == STATUS_ERROR ||
+	    record->status == STATUS_CLOUD_ERROR)
 		record->result = REPORT_UNKNOWN;
 }
 

@@ -229,12 +229,12 @@ list_running(struct replica_records *records,
 		*copy = *report;
 }
 
-/* An unknown result is no error, but it calls for the same checks. */
+/* An unconfirmed error status is no failure, but calls for the same checks. */
 static bool
 casts_doubt(const struct request_report *report)
 {
 	return report->result == REPORT_FAILED ||
-	    report->result == REPORT_UNKNOWN;
+	    (report->result == REPORT_UNKNOWN && report->status >= 500);
 }
 
 void

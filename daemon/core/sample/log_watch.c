@@ -101,15 +101,16 @@ note_understood(struct log_watch *watch, const struct log_watch_input *input)
 
 /*
  * Ollama logs status 500 for a cancellation only if the request has reached a
- * runner.  Without a runner it has failed, even if the log lacks the output
- * that has the loads and their errors.  No canary could show that.
+ * runner.  Without a runner it has failed.  No canary could show that, so it is
+ * inferred if the log lacks the output that has the loads and their errors.
  */
 static bool
 lacks_runner(const struct log_watch *watch, const struct log_entry *entry)
 {
 	const struct request_report *record = &entry->record;
 
-	return record->result == REPORT_UNKNOWN && !entry->has_run &&
+	return watch->log.missing[0] != '\0' && record->status == 500 &&
+	    record->result == REPORT_UNKNOWN && !entry->has_run &&
 	    entry->loading_ms == 0 && record->duration_ms >= LOAD_MIN_MS &&
 	    watch->models.was_listed && watch->models.loaded_ms <
 	    record->ended_ns / NS_PER_MS - (int64_t)record->duration_ms -

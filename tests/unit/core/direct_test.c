@@ -263,6 +263,9 @@ unknown_results_permit_a_canary(void)
 	start();
 	status.models = &model;
 	status.model_count = 1;
+	/* With keep_alive 0, served requests can end like this. */
+	for (int i = 0; i < RECORD_FAILURES; i++)
+		deliver(make_record(REPORT_UNKNOWN, 200, ""));
 	for (int i = 0; i < RECORD_FAILURES; i++) {
 		CU_ASSERT_PTR_NULL(probe_find_model(&status, &is_urgent));
 		deliver(make_record(REPORT_UNKNOWN, 500, ""));
@@ -274,7 +277,7 @@ unknown_results_permit_a_canary(void)
 	CU_ASSERT(row->state == DROVER_REQUEST_STATE_UNKNOWN);
 	CU_ASSERT(traffic->errors == 0 && list.count == 0);
 	CU_ASSERT(sum_usage("errors") == 0 && sum_usage("completed") == 0);
-	CU_ASSERT(sum_usage("unknown_results") == RECORD_FAILURES);
+	CU_ASSERT(sum_usage("unknown_results") == 2 * RECORD_FAILURES);
 	status.canary = CANARY_OUTCOME_FAILED;
 	COPY(status.canary_model, "tiny");
 	while (status.canary_errors < PROBE_CANARIES) {

@@ -289,12 +289,16 @@ static void
 error_without_runner_is_a_failure(void)
 {
 	begin(DROVER_BACKEND_KIND_OLLAMA);
+	report(json_pack("{s:s}", "missing", "it goes to /dev/null"));
 	CU_ASSERT(judge_unknown(0) == REPORT_UNKNOWN);
 	models[0].state = DROVER_MODEL_STATE_STORED;
 	CU_ASSERT(judge_unknown(0) == REPORT_UNKNOWN);
 	(void)run(10);
 	CU_ASSERT(judge_unknown(1) == REPORT_UNKNOWN);
 	CU_ASSERT(judge_unknown(0) == REPORT_FAILED && last.has_server_error);
+	/* A complete log would have shown the failure of a load. */
+	report(json_pack("{s:s}", "missing", ""));
+	CU_ASSERT(judge_unknown(0) == REPORT_UNKNOWN);
 }
 
 /* A client can use a cloud model that the server does not list. */

@@ -332,6 +332,8 @@ silent_task(void)
 static void
 unexplained_status(void)
 {
+	CU_ASSERT(parse(CHAT(502, "1s")) == 1);
+	CU_ASSERT(records[0].result == REPORT_UNKNOWN);
 	CU_ASSERT(parse(CHAT(500, "1s") CHAT(503, "1s")) == 2);
 	CU_ASSERT(records[0].result == REPORT_UNKNOWN);
 	CU_ASSERT_FALSE(report_is_error(&records[0]));
