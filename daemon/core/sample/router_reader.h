@@ -156,9 +156,10 @@ int	router_rows_name(struct table_image *tables,
 	    const struct router_reader *reader, size_t nodes,
 	    const struct table_image *shown);
 /*
- * Choose the requests to show.  Half are the longest running, a quarter the
- * most recently failed, and the rest the most recently finished.  Any unused
- * share goes to the other groups.  Returns the number stored in chosen.
+ * Choose the requests to show.  Half are the longest running, with routed ones
+ * before direct ones.  A quarter are the most recently failed, and the rest the
+ * most recently finished.  Any unused share goes to the other groups.  Returns
+ * the number stored in chosen.
  */
 size_t	router_rows_choose(const struct router_reader *reader, size_t max,
 	    const struct drover_request_row **chosen);

@@ -49,6 +49,10 @@ static bool
 goes_first(enum kind kind, const struct drover_request_row *one,
     const struct drover_request_row *other)
 {
+	/* The healer must see the requests that it can cancel or wait for. */
+	if (kind == KIND_RUNS &&
+	    request_is_direct(one) != request_is_direct(other))
+		return request_is_direct(other);
 	return kind == KIND_RUNS ? one->started < other->started :
 	    ended_ns(one) > ended_ns(other);
 }

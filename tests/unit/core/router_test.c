@@ -13,6 +13,7 @@
 #include <drover/rows.h>
 
 #include "collect/backend.h"
+#include "core/sample/direct_counts.h"
 #include "core/sample/router_reader.h"
 #include "tests/unit/suite.h"
 
@@ -409,7 +410,30 @@ peers_reach_router_at_node_host(void)
 	CU_ASSERT_STRING_EQUAL(address_of("10.0.0.5:7433", "0.0.0.0:0"), "");
 }
 
+static void
+routed_requests_precede_direct_ones(void)
+{
+	static struct direct_counts counts = { .running_count = 1 };
+	const struct drover_request_row *chosen[2];
+
+	set_up();
+	open_writer();
+	put_request(7, DROVER_REQUEST_STATE_RUNNING, 100);
+	CU_ASSERT_EQUAL(segment_publish(writer), 0);
+	(void)router_reader_sample(&reader, 0);
+	counts.running[0].row = (struct drover_request_row){ .id = "older",
+		.state = DROVER_REQUEST_STATE_RUNNING, .attempts = NAN };
+	reader.direct = &counts;
+	CU_ASSERT_EQUAL_FATAL(router_rows_choose(&reader, 2, chosen), 2);
+	CU_ASSERT_STRING_EQUAL(chosen[0]->id, "r7");
+	CU_ASSERT_STRING_EQUAL(chosen[1]->id, "older");
+	reader.direct = NULL;
+	tear_down();
+}
+
 static const struct suite_test tests[] = {
+	{ "routed requests precede direct ones",
+	    routed_requests_precede_direct_ones },
 	{ "router rows are limited to the core's capacity",
 	    router_rows_limited_to_core_capacity },
 	{ "a table part with shorter rows is ignored",
