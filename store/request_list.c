@@ -8,6 +8,7 @@
 #include "lib/util.h"
 #include "lib/vec.h"
 #include "store/request_json.h"
+#include "text/request_ending.h"
 
 /* This keeps the sums of untrusted times within their type. */
 #define DURATION_MS_MAX	1e12
@@ -15,14 +16,14 @@
 enum history_share
 history_share_of(const struct drover_request_row *row)
 {
-	if (row->state == DROVER_REQUEST_STATE_CANCELLED)
-		return HISTORY_SHARE_ORDINARY;
-	if (row->status >= 400 && row->status < 500)
+	switch (request_classify(row)) {
+	case ENDING_FAILED:
+		return HISTORY_SHARE_FAILED;
+	case ENDING_REJECTED:
 		return HISTORY_SHARE_REJECTED;
-	return row->status >= 500 ||
-	    row->state == DROVER_REQUEST_STATE_FAILED ||
-	    row->state == DROVER_REQUEST_STATE_REFUSED ? HISTORY_SHARE_FAILED :
-	    HISTORY_SHARE_ORDINARY;
+	default:
+		return HISTORY_SHARE_ORDINARY;
+	}
 }
 
 bool

@@ -13,7 +13,7 @@
 /* The history limits each of these separately.  The values are stored. */
 enum history_share {
 	HISTORY_SHARE_ORDINARY,
-	HISTORY_SHARE_REJECTED,	/* with a status below 500 */
+	HISTORY_SHARE_REJECTED,	/* errors of the client */
 	HISTORY_SHARE_FAILED,
 	HISTORY_SHARES
 };

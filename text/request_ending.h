@@ -1,4 +1,4 @@
-/* The one rule by which screens count the rows of the request table. */
+/* The one rule for classifying the rows of the request table. */
 #ifndef DROVER_TEXT_REQUEST_ENDING_H
 #define DROVER_TEXT_REQUEST_ENDING_H
 

@@ -11,7 +11,7 @@
 #include "state/ui.h"
 #include "status/status.h"
 #include "text.h"
-#include "text/request_routine.h"
+#include "text/request_ending.h"
 #include "view/table_view.h"
 #include "view/view.h"
 
@@ -176,9 +176,9 @@ requests_about(const struct ui_data *data, const struct ui *ui,
 	(void)ui;
 	selection->page = requests_page_of(data);
 	selection->request = row;
-	selection->wrong = row != NULL && (row->status >= 400 ||
-	    row->state == DROVER_REQUEST_STATE_FAILED ||
-	    row->state == DROVER_REQUEST_STATE_REFUSED);
+	selection->wrong = row != NULL &&
+	    (request_classify(row) == ENDING_FAILED ||
+	    request_classify(row) == ENDING_REJECTED);
 }
 
 static void

@@ -299,7 +299,21 @@ idle_transactions_write_nothing(void)
 	stop();
 }
 
+static void
+unknown_result_is_no_error(void)
+{
+	struct drover_request_row row = make_row(500);
+
+	CU_ASSERT_EQUAL(history_share_of(&row), HISTORY_SHARE_FAILED);
+	row.state = DROVER_REQUEST_STATE_UNKNOWN;
+	CU_ASSERT_EQUAL(history_share_of(&row), HISTORY_SHARE_ORDINARY);
+	CU_ASSERT_FALSE(request_query_matches(
+	    &(struct request_query){ ALL, .failed = true }, &row));
+}
+
 static const struct suite_test tests[] = {
+	{ "an unknown result is no error",
+	    unknown_result_is_no_error },
 	{ "every column survives a restart", every_column_survives_a_restart },
 	{ "queries select by time and result",
 	    queries_select_by_time_and_result },
