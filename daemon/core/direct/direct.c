@@ -18,8 +18,6 @@
 /* Each file of the spool costs a transaction of the usage database. */
 #define SPOOL_MS	2000
 #define NETWORKS_MS	10000
-/* A diagnosis explains the failures that have ended within this time. */
-#define EXPLAINED_NS	(60 * NS_PER_S)
 
 /* The counters of a remote server also include other routers' requests. */
 static enum drover_coverage
@@ -139,19 +137,6 @@ direct_sample(void *state)
 		write_usage(direct);
 }
 
-/* A refusal that has its own status also has its own reason. */
-static bool
-lacks_reason(const struct direct_counts *counts, size_t index)
-{
-	const struct drover_request_row *row = &counts->requests[index];
-
-	return counts->errors[index] == NULL &&
-	    (row->state == DROVER_REQUEST_STATE_FAILED ||
-	    (row->state == DROVER_REQUEST_STATE_REFUSED &&
-	    row->status <= 400)) && counts->now_ns - row->started <
-	    EXPLAINED_NS + llround(fmax(row->duration, 0) * NS_PER_MS);
-}
-
 static bool
 explains_request(const struct finding_standing *finding,
     const struct drover_request_row *row)
@@ -185,14 +170,15 @@ explain_requests(void *state)
 	const struct direct *direct = state;
 	const struct findings *findings = &direct->core->faults->findings;
 	const struct finding_standing *finding = findings->standing;
-	struct drover_request_row *rows = direct->counts->requests;
+	const struct drover_request_row *rows = direct->counts->requests;
 
 	for (size_t i = 0; i < findings->standing_count; i++, finding++)
 		for (size_t j = 0; finding->diagnosis.summary[0] != '\0' &&
 		    j < DIRECT_REQUESTS; j++)
-			if (lacks_reason(direct->counts, j) &&
+			if (direct_counts_lacks_reason(direct->counts, j) &&
 			    explains_request(finding, &rows[j]))
-				COPY(rows[j].why, finding->diagnosis.summary);
+				direct_counts_explain(direct->counts, j,
+				    finding->diagnosis.summary);
 }
 
 void
@@ -234,6 +220,16 @@ direct_start(void *state)
 }
 
 static void
+direct_stop(void *state)
+{
+	struct direct *direct = state;
+
+	if (direct->counts != NULL)
+		direct_counts_release_all(direct->counts);
+	write_usage(direct);
+}
+
+static void
 direct_free(void *state)
 {
 	struct direct *direct = state;
@@ -251,6 +247,6 @@ const struct core_module direct_module = {
 	.start = direct_start,
 	.sample = direct_sample,
 	.detect = explain_requests,
-	.stop = write_usage,
+	.stop = direct_stop,
 	.free = direct_free,
 };

@@ -12,6 +12,8 @@
 
 /* Older requests ended while droverd was not running. */
 #define CURRENT_NS	(120 * NS_PER_S)
+/* A diagnosis explains the failures that have ended within this time. */
+#define EXPLAINED_NS	(60 * NS_PER_S)
 /* A model's rates are published for this long after its last request. */
 #define LISTED_MS	900000
 /* Ticks are not exactly one second apart. */
@@ -230,6 +232,44 @@ describe_request(struct direct_counts *counts, struct drover_request_row *row,
 	describe_origin(row, record, &counts->networks);
 }
 
+/* A refusal that has its own status also has its own reason. */
+bool
+direct_counts_lacks_reason(const struct direct_counts *counts, size_t index)
+{
+	const struct drover_request_row *row = &counts->requests[index];
+
+	return counts->errors[index] == NULL &&
+	    (row->state == DROVER_REQUEST_STATE_FAILED ||
+	    (row->state == DROVER_REQUEST_STATE_REFUSED &&
+	    row->status <= 400)) && counts->now_ns - row->started <
+	    EXPLAINED_NS + llround(fmax(row->duration, 0) * NS_PER_MS);
+}
+
+/* Add a request to the history, unless it is already there. */
+static void
+release_request(struct direct_counts *counts, size_t index)
+{
+	if (counts->is_held[index])
+		request_batch_add(&counts->finished, &counts->requests[index],
+		    counts->now_ms);
+	counts->is_held[index] = false;
+}
+
+void
+direct_counts_explain(struct direct_counts *counts, size_t index,
+    const char *reason)
+{
+	COPY(counts->requests[index].why, reason);
+	release_request(counts, index);
+}
+
+void
+direct_counts_release_all(struct direct_counts *counts)
+{
+	for (size_t i = 0; i < DIRECT_REQUESTS; i++)
+		release_request(counts, i);
+}
+
 static struct drover_request_row *
 add_request(struct direct_counts *counts, const char *backend,
     const struct request_report *record)
@@ -241,6 +281,7 @@ add_request(struct direct_counts *counts, const char *backend,
 		    counts->failed++ % ROUTER_REQUESTS_MAX;
 	else
 		row += counts->served++ % ROUTER_REQUESTS_MAX;
+	release_request(counts, (size_t)(row - counts->requests));
 	counts->errors[row - counts->requests] = record->error;
 	describe_request(counts, row, backend, record);
 	row->given = row->started = record->ended_ns -
@@ -286,9 +327,12 @@ direct_counts_add(struct direct_counts *counts, struct direct_traffic *traffic,
 		    record->status >= 400,
 		.has_response = record->status < 400 &&
 		    record->result != REPORT_CLIENT_ERROR };
+	size_t index = (size_t)(row - counts->requests);
 
 	name_request(counts, row, stream, record);
-	request_batch_add(&counts->finished, row, counts->now_ms);
+	counts->is_held[index] = true;
+	if (!direct_counts_lacks_reason(counts, index))
+		release_request(counts, index);
 	count_usage(get_usage(counts, row->key, row->model, record->ended_ns),
 	    row, &ending, record);
 	if (counts->now_ns - record->ended_ns > CURRENT_NS)
@@ -424,6 +468,9 @@ direct_counts_end(struct direct_counts *counts)
 {
 	int64_t elapsed_ms = counts->now_ms - counts->stepped_ms;
 
+	for (size_t i = 0; i < DIRECT_REQUESTS; i++)
+		if (!direct_counts_lacks_reason(counts, i))
+			release_request(counts, i);
 	if (elapsed_ms < STEP_MS)
 		return;
 	direct_streams_release(&counts->streams, &counts->tally, elapsed_ms,

@@ -24,6 +24,8 @@ struct direct_counts {
 	struct drover_request_row	 requests[DIRECT_REQUESTS];
 	/* The error that the server logged for each of them, or NULL. */
 	const struct known_error	*errors[DIRECT_REQUESTS];
+	/* These wait for a reason before they are added to the history. */
+	bool				 is_held[DIRECT_REQUESTS];
 	unsigned int			 served, failed, named;
 	/* The requests that are running in this tick. */
 	struct direct_running {
@@ -48,6 +50,14 @@ void	direct_counts_begin(struct direct_counts *counts, int64_t now_ms,
 bool	direct_counts_add(struct direct_counts *counts,
 	    struct direct_traffic *traffic, const char *backend,
 	    const struct request_report *record);
+/* Check whether a diagnosis may still give the reason of requests[index]. */
+bool	direct_counts_lacks_reason(const struct direct_counts *counts,
+	    size_t index);
+/* Set the reason of requests[index].  The history keeps the first one. */
+void	direct_counts_explain(struct direct_counts *counts, size_t index,
+	    const char *reason);
+/* Add the requests that still wait for a reason to the history. */
+void	direct_counts_release_all(struct direct_counts *counts);
 /* List a running request, and count its new tokens.  Call this at each tick. */
 void	direct_counts_add_running(struct direct_counts *counts,
 	    struct direct_traffic *traffic, const char *backend,

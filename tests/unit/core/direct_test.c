@@ -601,6 +601,35 @@ a_rounded_duration_shows_no_timer(void)
 	CU_ASSERT_EQUAL(list.count, 0);
 }
 
+static void
+a_failure_is_stored_once_with_its_reason(void)
+{
+	const struct json_writer *stored = &counts.finished.rows;
+	size_t length;
+
+	start();
+	fail_requests(2, "tiny", true);
+	advance(1);
+	CU_ASSERT(stored->length == 0);
+	direct_counts_explain(&counts, ROUTER_REQUESTS_MAX, "no memory");
+	length = stored->length;
+	CU_ASSERT_FATAL(length > 0);
+	CU_ASSERT_PTR_NOT_NULL(memmem(stored->bytes, length, "no memory", 9));
+	direct_counts_explain(&counts, ROUTER_REQUESTS_MAX, "no memory");
+	CU_ASSERT(stored->length == length);
+	/* The other failure gets no diagnosis. */
+	direct_counts_begin(&counts, now_ms, counts.now_ns + 61 * NS_PER_S);
+	direct_counts_end(&counts);
+	CU_ASSERT(stored->length > length);
+	length = stored->length;
+	direct_counts_release_all(&counts);
+	CU_ASSERT(stored->length == length);
+	/* A row is stored before its place is reused. */
+	start();
+	fail_requests(ROUTER_REQUESTS_MAX + 1, "tiny", true);
+	CU_ASSERT(stored->length > 0);
+}
+
 static const struct suite_test tests[] = {
 	{ "a rounded duration shows no timer",
 	    a_rounded_duration_shows_no_timer },
@@ -608,6 +637,8 @@ static const struct suite_test tests[] = {
 	    a_typo_does_not_reset_a_streak },
 	{ "an unknown result counts as a timeout",
 	    an_unknown_result_counts_as_a_timeout },
+	{ "a failure is stored once, with its reason",
+	    a_failure_is_stored_once_with_its_reason },
 	{ "requests reach every count", requests_reach_every_count },
 	{ "tokens count at their speed", tokens_count_at_their_speed },
 	{ "unknown results permit a canary", unknown_results_permit_a_canary },
