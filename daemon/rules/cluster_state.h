@@ -75,7 +75,10 @@
  * of faults that began while the log was unavailable.
  */
 #define FEATURE_REACH		25
-/* This level adds the fault backend.unstable. */
+/*
+ * This level adds the fault backend.unstable.  From it on, nodes also exchange
+ * the direct requests that are running or have an unknown result.
+ */
 #define FEATURE_DEATHS		26
 
 /* State that belongs to no table. */

@@ -306,6 +306,9 @@ void	cluster_restart_core(struct cluster *cluster, const char *why);
  * report_capture().  findings is the result of faults_build_report(), or NULL.
  */
 void	cluster_report_changes(struct cluster *cluster, const char *findings);
+/* Like report_step(), but without the rows that older nodes would misread. */
+struct flight_record *cluster_report_step(const struct cluster *cluster,
+	    struct report *report);
 void	cluster_report_receive_findings(struct cluster *cluster,
 	    struct peers_node *node, const void *bytes, size_t length);
 /* Send an event to the view's subscribers, and optionally to the members. */

@@ -97,6 +97,16 @@ cluster_report_all_rows(struct cluster *cluster, struct peers_node *node)
 		send_findings(cluster, node, faults_build_full_report(faults));
 }
 
+struct flight_record *
+cluster_report_step(const struct cluster *cluster, struct report *report)
+{
+	const struct cluster_state *state = cluster_shared(cluster);
+
+	if (state == NULL || state_meta(state)->feature_level < FEATURE_DEATHS)
+		report_withhold_direct(report);
+	return report_step(report);
+}
+
 void
 cluster_report_changes(struct cluster *cluster, const char *findings)
 {
@@ -106,7 +116,8 @@ cluster_report_changes(struct cluster *cluster, const char *findings)
 
 	if (cluster->links == NULL)
 		return;
-	step = report_stream_wrap(report_step(cluster->report));
+	step = report_stream_wrap(cluster_report_step(cluster,
+	    cluster->report));
 	PEERS_EACH(node, &cluster->peers) {
 		if (!node->linked || !node->about.has_log)
 			continue;

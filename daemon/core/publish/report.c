@@ -7,6 +7,7 @@
 #include "lib/util.h"
 #include "shm/schema.h"
 #include "store/flight_record.h"
+#include "text/request_routine.h"
 
 /* First step number; larger than any number of parts. */
 #define STEP_FIRST	1000
@@ -103,6 +104,31 @@ report_capture(struct report *report, const struct table_image *tables,
 			    (size_t)part * tables[i].rows_max);
 	report->now.moment.wall_ns = wall_ns;
 	return error;
+}
+
+static void
+withhold_in_table(struct flight_table *table)
+{
+	struct drover_request_row row;
+
+	for (uint32_t slot = table->used; slot-- > 0;) {
+		memcpy(&row, flight_row(table, slot), sizeof(row));
+		if (request_is_direct(&row) &&
+		    (row.state == DROVER_REQUEST_STATE_RUNNING ||
+		    row.state == DROVER_REQUEST_STATE_UNKNOWN))
+			memset(flight_row(table, slot), 0, table->row_bytes);
+		if (slot + 1 == table->used &&
+		    flight_generation(flight_row(table, slot)) == 0)
+			(void)flight_table_resize(table, slot);
+	}
+}
+
+void
+report_withhold_direct(struct report *report)
+{
+	for (uint32_t i = 0; i < segment_tables_of(DROVER_TABLE_REQUEST); i++)
+		withhold_in_table(&report->now.tables[
+		    segment_table_part(DROVER_TABLE_REQUEST, i)]);
 }
 
 /*

@@ -69,6 +69,12 @@ void	report_free(struct report *report);
 int	report_capture(struct report *report, const struct table_image *tables,
 	    int64_t wall_ns);
 /*
+ * Remove the direct requests that are running or have an unknown result from
+ * report->now.  Nodes before 0.16.0 would try to cancel the former, and count
+ * the latter as lost.
+ */
+void	report_withhold_direct(struct report *report);
+/*
  * Encode the changes since the last step, and mark them as sent.  The caller
  * frees the record with free().  Returns NULL if nothing changed or if out of
  * memory; in the latter case, the next step includes the changes.

@@ -384,7 +384,43 @@ upgrade_leaves_no_stale_rows(void)
 	end();
 }
 
+static void
+running_direct_requests_withheld(void)
+{
+	static const struct drover_request_row rows[] = {
+		{ .id = "a", .state = DROVER_REQUEST_STATE_UNKNOWN,
+		    .attempts = NAN },
+		{ .id = "b", .state = DROVER_REQUEST_STATE_RUNNING },
+		{ .id = "c", .state = DROVER_REQUEST_STATE_DONE,
+		    .attempts = NAN },
+		{ .id = "d", .state = DROVER_REQUEST_STATE_RUNNING,
+		    .attempts = NAN } };
+	struct table_image *image = &tables[DROVER_TABLE_REQUEST];
+	const struct flight_table *table;
+	struct flight_record *record;
+
+	begin();
+	table_image_begin(image);
+	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++)
+		CU_ASSERT(table_image_name(image, rows[i].id, &rows[i]) == 0);
+	table_image_end(image, NULL, NULL);
+	CU_ASSERT_EQUAL_FATAL(report_capture(&report, tables, 1), 0);
+	report_withhold_direct(&report);
+	record = report_step(&report);
+	CU_ASSERT_PTR_NOT_NULL_FATAL(record);
+	free(record);
+	table = &report.sent.tables[segment_table_part(DROVER_TABLE_REQUEST,
+	    0)];
+	CU_ASSERT_EQUAL_FATAL(table->used, 3);
+	CU_ASSERT(flight_generation(flight_row(table, 0)) == 0);
+	CU_ASSERT(flight_generation(flight_row(table, 1)) != 0);
+	CU_ASSERT(flight_generation(flight_row(table, 2)) != 0);
+	end();
+}
+
 static const struct suite_test tests[] = {
+	{ "running direct requests can be withheld",
+	    running_direct_requests_withheld },
 	{ "rows arrive as deltas", rows_arrive_as_deltas },
 	{ "an out-of-sequence delta is rejected",
 	    out_of_sequence_delta_rejected },
