@@ -409,6 +409,21 @@ place_file(struct destination outputs[LOG_OUTPUTS],
 	return false;
 }
 
+/* Anyone can hold a free port, and can give a user unit any name. */
+static bool
+runs_in_unit(pid_t server, const struct log_source *wanted)
+{
+	struct log_source unit = { .file = -1 };
+	size_t length = strlen(wanted->name);
+
+	if (!find_unit(&unit, server) ||
+	    (unit.of_user && (!wanted->of_user || unit.user != wanted->user)))
+		return false;
+	return strncmp(unit.name, wanted->name, length) == 0 &&
+	    (unit.name[length] == '\0' ||
+	    strcmp(unit.name + length, ".service") == 0);
+}
+
 /* A configured file or unit may lack one of the running server's outputs. */
 static void
 complete_source(struct log_source *source, const char *state,
@@ -418,7 +433,9 @@ complete_source(struct log_source *source, const char *state,
 	struct destination outputs[LOG_OUTPUTS];
 	struct log_source joined;
 
-	if (server == 0 || !open_server_outputs(outputs, state, entry, server))
+	if (server == 0 ||
+	    (source->file == -1 && !runs_in_unit(server, source)) ||
+	    !open_server_outputs(outputs, state, entry, server))
 		return;
 	if (source->file != -1 && !place_file(outputs, source)) {
 		for (int i = 0; i < LOG_OUTPUTS; i++)

@@ -329,6 +329,14 @@ both_outputs_are_read(void)
 	    LOG("err"));
 	FINDS("<and s.service><file err>", OUTPUTS(NULL, "err"), RECOGNIZED,
 	    scene.backend.unit = "s.service");
+	FINDS("<and s.service><file err>", OUTPUTS(NULL, "err"), RECOGNIZED,
+	    scene.backend.unit = "s");
+	/* A server outside the configured unit cannot replace its log. */
+	FINDS("<t.service>", OUTPUTS("out", "err"), RECOGNIZED,
+	    scene.backend.unit = "t.service");
+	FINDS("<s.service>", OUTPUTS("out", "err"), RECOGNIZED,
+	    scene.backend.unit = "s.service",
+	    scene.groups = "0::/user@54321.service/s.service\n");
 	FINDS("<file out>", OUTPUTS("err", "err"), RECOGNIZED, LOG("out"));
 	leave();
 }
