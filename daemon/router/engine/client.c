@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <unistd.h>
 
 #include <openssl/ssl.h>
@@ -375,6 +376,17 @@ client_cut_all(struct worker *worker)
 	}
 }
 
+/* A busy loop runs its timers before it reads what has arrived meanwhile. */
+static bool
+has_unread_bytes(const struct httpd_connection *http)
+{
+	uv_os_fd_t fd;
+	int bytes;
+
+	return uv_fileno((const uv_handle_t *)&http->stream.uv.tcp, &fd) == 0 &&
+	    ioctl(fd, FIONREAD, &bytes) == 0 && bytes > 0;
+}
+
 /*
  * Check whether a connection has been idle long enough to close. Closing a
  * recently used one could lose a request that is already in transit. Such a
@@ -385,7 +397,7 @@ can_close_idle(const struct httpd_connection *http, uint64_t now_ms)
 {
 	return http->phase == HTTPD_IDLE && http->input_bytes == 0 &&
 	    !http->slow && http->due_ms + LEAVE_MS <=
-	    now_ms + http->server->limits.idle_ms;
+	    now_ms + http->server->limits.idle_ms && !has_unread_bytes(http);
 }
 
 /* Return how many of the request and its parts are running. */
