@@ -160,9 +160,9 @@ resource_request(struct api_exchange *exchange)
 	if (!came_elsewhere(exchange, node))
 		trace_find(exchange);
 	else if (!pass_to(exchange, node, REPLY_NO_REQUEST, "the node that "
-	    "received it has its access log, but is unreachable from here")) {
-		str_fmt(detail, sizeof(detail), "it is in the access log of "
-		    "%s; query that node", node);
+	    "received it has its records, but is unreachable from here")) {
+		str_fmt(detail, sizeof(detail), "it is in the request history "
+		    "or access log of %s; query that node", node);
 		exchange_refuse(exchange, REPLY_NO_REQUEST, detail);
 	}
 }
