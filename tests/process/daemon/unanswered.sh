@@ -29,7 +29,7 @@ exception() {
 }
 
 declare -A message=(
-	[prompt]='Unable to generate parser for this template: {prompt}'
+	[prompt]='Unable to generate grammar for this template: {prompt}'
 	[response]='Failed to parse input at pos 7: {prompt}')
 declare -A url
 backends=()
@@ -57,7 +57,7 @@ for _ in 1 2 3; do
 done
 grep -q 'Ann has diabetes' "$work/prompt.log"
 grep -q 'broken pipe' "$work/response.log"
-for reason in 'Unable to generate parser' 'Failed to parse input'; do
+for reason in 'Unable to generate grammar' 'Failed to parse input'; do
 	await "an alert with \"$reason\"" grep -qs "$reason" "$work/alerts.out"
 	await "a request with \"$reason\"" is_listed "$reason"
 done
