@@ -10,7 +10,6 @@
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/alive-trial.sh"
 
-
 serve llama-server -m "$real/vectors.gguf" --embeddings --pooling mean -ub 128
 run_drover
 embed() {
