@@ -1,6 +1,7 @@
 #!/bin/bash
-# Without configuration, drover follows a file and the logs of the real
-# journald, Docker and Podman, and counts each request once.
+# Without configuration, drover follows files and the logs of the real
+# journald, Docker and Podman, and counts each request once.  Without root, it
+# follows those that its user may read.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/server-log-library.sh"
 
@@ -31,7 +32,8 @@ await_all 2 'after a rotation'
 
 on n1 systemctl stop file journal
 on n1 sh -ec 'docker rm -f docker; podman rm -f -t 0 podman' >"$work/rm.log" 2>&1
-serve file -p StandardOutput=append:/var/log/ollama.log
+serve file -p StandardOutput=append:/var/log/ollama.log \
+    -p StandardError=append:/var/log/ollama.err
 serve journal
 serve docker --tty
 serve podman
@@ -54,7 +56,41 @@ on n1 sh -c "cat /srv/task >/proc/$pid/fd/2"
 await 'a running request in Docker' output_has 'running .*writing 62.0 tok/s' \
     on n1 droverctl requests
 
+# has_note PATTERN [DROVERSTAT OPTION...]
+has_note() {
+	output_has "$1" on n1 droverstat -1 -j -t server_note "${@:2}"
+}
+
+on n1 systemctl stop file
+serve file -p StandardOutput=append:/var/log/ollama.log -p StandardError=null
 on n1 docker rm -f docker >"$work/rm.log"
 serve docker --log-driver none
-await 'the unreadable log' output_has 'logging driver' \
-    on n1 droverstat -1 -j -t server_note
+await 'the unreadable log' has_note 'logging driver'
+await 'the missing output' has_note 'standard error goes to /dev/null'
+
+# start_trial GROUPS: run droverd as an ordinary user, as ./quickstart does.
+start_trial() {
+	on n1 systemd-run -q -u trial --uid user -p SupplementaryGroups="$1" \
+	    /opt/drover/sbin/droverd -r $run -s /home/user/state \
+	    -f /etc/trial.conf
+}
+
+run=/home/user/run
+on n1 systemctl stop droverd
+on n1 docker rm -f docker >"$work/rm.log"
+serve docker
+on n1 useradd -m user
+put n1 /etc/trial.conf 'backends:' \
+    '  - name: journal' "    url: http://127.0.0.1:${port_of[journal]}" \
+    '  - name: docker' "    url: http://127.0.0.1:${port_of[docker]}"
+start_trial ''
+await 'the remedy for the journal' has_note 'group systemd-journal' -d $run
+await 'the remedy for Docker' has_note 'group docker' -d $run
+on n1 systemctl stop trial
+start_trial 'systemd-journal docker'
+for kind in journal docker; do
+	await "the log in $kind" output_has GIN \
+	    on n1 droverctl -d $run logs --polls "n1/$kind"
+	send $kind
+	await "a request in $kind without root" counted $kind 1 -d $run
+done

@@ -33,9 +33,9 @@ send() {
 	    "${@:2}" >/dev/null
 }
 
-# counted KIND REQUESTS
+# counted KIND REQUESTS [DROVERSTAT OPTION...]
 counted() {
-	on n1 droverstat -1 -j -t traffic >"$work/traffic.log" &&
+	on n1 droverstat -1 -j -t traffic "${@:3}" >"$work/traffic.log" &&
 	    jq -e ".tables.traffic | any(.model == \"$1:latest\" and
 	    .requests == $2 and .tokens == 3 * $2)" "$work/traffic.log"
 }
@@ -46,7 +46,7 @@ add_machine n1
 install_docker
 prepare_podman n1
 on n1 sh -c 'tar -c -C /image . | docker import - empty' >"$work/image.log"
-serve file -p StandardOutput=append:/var/log/ollama.log
+serve file -p StandardOutput=append:/var/log/ollama.log -p StandardError=journal
 serve journal -p LogRateLimitBurst=1000000
 serve docker
 serve podman
