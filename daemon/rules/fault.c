@@ -72,15 +72,6 @@ fault_start_wall_ms(const struct row_fault *fault)
 	return fault->first_wall_ms + fault->since_ms - fault->first_ms;
 }
 
-int64_t
-fault_present_wall_ms(const struct row_fault *fault)
-{
-	if (fault->flaps > 0 && fault->end_ms == 0 &&
-	    fault->since_ms > fault->first_ms)
-		return fault->first_wall_ms + fault->since_ms - fault->first_ms;
-	return fault_start_wall_ms(fault);
-}
-
 const char *
 fault_state_word(int64_t state)
 {

@@ -54,8 +54,6 @@ const char *fault_state_word(int64_t state);
  * was created for a suspicion that cleared without being confirmed.
  */
 int64_t	fault_start_wall_ms(const struct row_fault *fault);
-/* The same, but date an active fault from its latest recurrence. */
-int64_t	fault_present_wall_ms(const struct row_fault *fault);
 
 /* Return why the fault is not repaired, or "" once it needs no repair. */
 static inline const char *

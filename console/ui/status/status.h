@@ -402,11 +402,4 @@ void	member_draw(const struct ui_data *data,
 	    const struct drover_member_row *member, struct grid *grid,
 	    int y);
 
-/* Return the start of a fault's present occurrence, or else of its first. */
-static inline int64_t
-fault_row_start(const struct drover_fault_row *fault)
-{
-	return fault->recurred != 0 ? fault->recurred : fault->since;
-}
-
 #endif

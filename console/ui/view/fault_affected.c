@@ -97,8 +97,7 @@ static bool
 overlaps_fault(const struct drover_request_row *request,
     const struct drover_fault_row *fault)
 {
-	double lead_ms = (double)(fault_row_start(fault) - request->started) /
-	    NS_PER_MS;
+	double lead_ms = (double)(fault->since - request->started) / NS_PER_MS;
 
 	if (fault->ended != 0 && request->started > fault->ended)
 		return false;

@@ -128,7 +128,7 @@ put_fault(const struct ui_data *data, const struct drover_node_row *node,
 	str_fmt(line, sizeof(line), "%sF%lld %s of %s%s%s since "
 	    "%s%s%s", fault_is_problem(fault) ? "!" : "", (long long)fault->id,
 	    fault->class, fault->target, fault->device[0] != '\0' ? " " : "",
-	    fault->device, FORMAT_MOMENT(fault_row_start(fault), data->now_ns),
+	    fault->device, FORMAT_MOMENT(fault->since, data->now_ns),
 	    said ? "" : ": ", said ? "" : fault->text);
 	/* Name the runbook only if it fits; the m key works either way. */
 	if (fault->page[0] != '\0' && (int)strlen(line) + 4 +

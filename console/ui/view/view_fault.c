@@ -226,8 +226,8 @@ draw_heading(const struct ui_data *data, const struct drover_fault_row *fault,
 	    fault_is_over(fault) ? ROLE_DIM : severity.role, severity.word);
 	x += 2 + grid_rest(grid, y, x, ROLE_STRONG, FAULT_HEADLINE(fault));
 	grid_print(grid, y, x, ROLE_DIM, "%s from %s",
-	    FORMAT_SPAN(end_ns - fault_row_start(fault)),
-	    FORMAT_MOMENT(fault_row_start(fault), data->now_ns));
+	    FORMAT_SPAN(end_ns - fault->since),
+	    FORMAT_MOMENT(fault->since, data->now_ns));
 }
 
 static const char *

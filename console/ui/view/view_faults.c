@@ -84,7 +84,7 @@ fill_cell(const struct ui_data *data, const void *of, int column,
 			cell->role = sign_severity(row->severity).role;
 		break;
 	case FAULTS_SINCE:
-		cell_clock(cell, fault_row_start(row), data->now_ns);
+		cell_clock(cell, row->since, data->now_ns);
 		break;
 	case FAULTS_TARGET:
 		cell_target(cell, row->target, row->device);

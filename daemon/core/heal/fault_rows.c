@@ -246,8 +246,6 @@ set_fault_row(struct publisher *publisher, const struct healer *healer,
 	row.severity = (uint8_t)fault->severity;
 	row.confidence = (double)fault->confidence_ppm / 10000;
 	row.since = MS_TO_NS(fault_start_wall_ms(fault));
-	if (fault->flaps > 0 && fault->end_ms == 0)
-		row.recurred = MS_TO_NS(fault_present_wall_ms(fault));
 	row.ended = MS_TO_NS(fault->end_wall_ms);
 	row.flaps = fault->flaps;
 	if (state != NULL)

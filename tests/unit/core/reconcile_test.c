@@ -757,31 +757,9 @@ prediction_gives_way_to_its_fault(void)
 	end();
 }
 
-static void
-recurrence_has_its_own_start(void)
-{
-	int64_t first_ms;
-
-	begin(1);
-	find(0, FAULT_DISK_FULL, "disk");
-	check_nodes(0);
-	first_ms = fault_present_wall_ms(fault_of(0));
-	nodes[0].standing_count = 0;
-	check_nodes(60000);
-	pass(80000);
-	find(0, FAULT_DISK_FULL, "disk");
-	check_nodes(0);
-	CU_ASSERT_EQUAL(fault_of(0)->flaps, 1);
-	/* The symptom had lasted for 20 s. */
-	CU_ASSERT_EQUAL(fault_present_wall_ms(fault_of(0)), first_ms + 120000);
-	CU_ASSERT_EQUAL(fault_start_wall_ms(fault_of(0)), first_ms);
-	end();
-}
-
 static const struct suite_test tests[] = {
 	{ "a prediction gives way to its fault",
 	    prediction_gives_way_to_its_fault },
-	{ "a recurrence has its own start", recurrence_has_its_own_start },
 	{ "each node has its own faults", each_node_has_its_own_faults },
 	{ "a new leader continues with existing faults",
 	    new_leader_continues_with_existing_faults },
