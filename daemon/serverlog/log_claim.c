@@ -73,6 +73,7 @@ charge_load(struct log_tracker *tracker, struct log_pending *request)
 	    record->duration_ms + 10 < tracker->load.ms)
 		return;
 	record->load_ms = fmin(tracker->load.ms, record->duration_ms);
+	request->loaded = tracker->load.end;
 	tracker->load.ms = 0;
 }
 
@@ -184,14 +185,12 @@ claim_left_task(struct log_tracker *tracker, struct log_pending *request)
 
 /* A request without a prompt ends with its load, while other models run on. */
 static bool
-is_beside_preload(const struct log_tracker *tracker,
-    const struct log_task *task, const struct log_pending *request)
+is_beside_preload(const struct log_task *task,
+    const struct log_pending *request)
 {
-	const struct request_report *record = &request->entry.record;
-
-	return record->result == REPORT_SERVED && record->load_ms > 0 &&
-	    request->end.ms - tracker->load.end.ms < EMPTY_MS &&
-	    task->start.line < tracker->load.end.line;
+	return request->entry.record.result == REPORT_SERVED &&
+	    request->end.ms - request->loaded.ms < EMPTY_MS &&
+	    task->start.line < request->loaded.line;
 }
 
 /* Claim a task that was cancelled, or fell silent with the request's end. */
@@ -208,14 +207,15 @@ claim_unended_task(struct log_tracker *tracker, struct log_pending *request)
 		task = &tracker->tasks.list[i];
 		if (task->end.line != 0 || !log_claim_ran_during(task, request))
 			continue;
-		if (may_be_empty) {
+		/* A logged time has already been compared with the duration. */
+		if (may_be_empty && isnan(task->generation_ms)) {
 			task->may_have_ended = tracker->has_task_news = true;
 			continue;
 		}
 		if (task->result == REPORT_CANCELLED ||
 		    (record->result != REPORT_CANCELLED &&
 		    task->seen_ms <= request->end.ms + SWAP_MS &&
-		    !is_beside_preload(tracker, task, request)))
+		    !is_beside_preload(task, request)))
 			attach_task(tracker, request, task);
 	}
 }

@@ -133,6 +133,9 @@ static bool
 expects(const struct log_task *task, enum log_event_kind kind)
 {
 	switch (kind) {
+	case LOG_EVENT_SLOT:
+		/* Such lines precede and follow the times of a task. */
+		return true;
 	case LOG_EVENT_PROMPT:
 		return isnan(task->prompt_tokens);
 	case LOG_EVENT_PROMPT_TIME:
@@ -149,7 +152,10 @@ expects(const struct log_task *task, enum log_event_kind kind)
 	}
 }
 
-/* Two runners of an Ollama can have tasks with the same number. */
+/*
+ * Two runners of an Ollama can have tasks with the same number.  A line goes to
+ * the newest task that expects it, since an older one may have been evicted.
+ */
 struct log_task *
 log_tasks_find(struct log_tasks *tasks, int64_t id, enum log_event_kind kind)
 {

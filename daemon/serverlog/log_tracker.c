@@ -493,17 +493,26 @@ note_invalid_call(struct log_tracker *tracker)
 	tracker->invalid_call_ms = 0;
 }
 
-/* If the newest runner is the only one, the tasks of the others are over. */
+/*
+ * If the newest runner is the only one, the tasks of the others are over.
+ * Their requests claim them now, lest they take the new runner's first task.
+ */
 static void
 note_runners(struct log_tracker *tracker, double count)
 {
 	struct log_task *task = tracker->tasks.list;
+	struct log_pending *request;
 
 	tracker->only_blob = count == 1 && tracker->load.start.line != 0 ?
 	    tracker->load.blob : 0;
 	for (size_t i = 0; count == 1 && i < tracker->tasks.count; i++, task++)
 		if (task->start.line < tracker->load.start.line)
 			task->may_have_ended = tracker->has_task_news = true;
+	for (size_t i = 0; count == 1 && i < tracker->pending_count; i++) {
+		request = get_pending(tracker, i);
+		if (request->end.line < tracker->load.start.line)
+			log_claim_last(tracker, request);
+	}
 }
 
 static void

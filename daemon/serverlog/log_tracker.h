@@ -15,6 +15,7 @@
 struct log_pending {
 	struct log_entry	entry;
 	struct log_moment	end;
+	struct log_moment	loaded;		/* the end of its own load */
 	int64_t			start_ms;	/* the earliest possible */
 	/* The previous request that ran has ended this long after the start. */
 	double			overlap_ms;

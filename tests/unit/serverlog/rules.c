@@ -287,6 +287,70 @@ evicted_runner(void)
 	CU_ASSERT(records[0].result == REPORT_FAILED);
 }
 
+#define TIMES(task, ms, tokens)						\
+	SLOT(task, "prompt eval time = 1.00 ms / 7 tokens")		\
+	SLOT(task, "       eval time = " #ms " ms / " #tokens " tokens") \
+	SLOT(task, "      total time = " #ms " ms / 99 tokens")
+
+/* The first task of each runner has the number 0. */
+static void
+successor_of_an_evicted_runner(void)
+{
+	begin(LOG_FRAMING_FILE);
+	add(0, LOAD);
+	add(250, LOADED(0.25) LAUNCH(0));
+	add(100, CHAT(200, "360ms") LOAD);
+	add(250, LOADED(0.25) LAUNCH(0));
+	add(100, TIMES(0, 90, 60) RELEASE(0, 66) CHAT(200, "600ms"));
+	CU_ASSERT_FATAL(finish() == 2);
+	CU_ASSERT(records[0].result == REPORT_SERVED);
+	CU_ASSERT(isnan(records[0].output_tokens));
+	CU_ASSERT(records[1].output_tokens == 60);
+}
+
+#define ALONE	MESSAGE("INFO", "sched.go", "\"loaded runners\" count=1")
+
+/* The next runner's task ends soon enough to be a late one of the request. */
+static void
+quick_swap(void)
+{
+	begin(LOG_FRAMING_FILE);
+	add(0, LAUNCH(0));
+	add(400, CHAT(200, "410ms") LOAD);
+	add(250, LOADED(0.25) ALONE LAUNCH(0));
+	add(40, TIMES(0, 30, 60) RELEASE(0, 66) CHAT(200, "300ms"));
+	CU_ASSERT_FATAL(finish() == 2);
+	CU_ASSERT(records[0].result == REPORT_SERVED);
+	CU_ASSERT(records[1].output_tokens == 60);
+	/* A preload and an unload precede the next swap. */
+	add(3000, LOAD);
+	add(900, LOADED(0.90) ALONE CHAT(200, "950ms") CHAT(200, "2ms") LOAD);
+	add(250, LOADED(0.25) ALONE);
+	CU_ASSERT(finish() == 2);
+}
+
+static void
+load_after_a_request(void)
+{
+	begin(LOG_FRAMING_FILE);
+	add(0, LOAD);
+	add(5000, LOADED(5.00) LAUNCH(0));
+	add(9000, CHAT(200, "14.1s") LOAD);
+	add(1000, LOADED(1.00));
+	CU_ASSERT(finish() == 1 && records[0].result == REPORT_SERVED);
+}
+
+static void
+short_request_without_release(void)
+{
+	CU_ASSERT(parse(LAUNCH(7) TIMES(7, 15, 12) CHAT(200, "55ms")) == 1);
+	CU_ASSERT(records[0].result == REPORT_SERVED);
+	CU_ASSERT(records[0].output_tokens == 12);
+	/* The first request only unloads a model. */
+	CU_ASSERT(parse(LAUNCH(7) CHAT(200, "2ms") TIMES(7, 15, 12)
+	    CHAT(200, "55ms")) == 1 && records[0].duration_ms == 55);
+}
+
 static struct log_entry running[LOG_RUNNING_MAX];
 
 /* The entries take the way of those that the core receives. */
@@ -420,7 +484,7 @@ task_of_an_evicted_runner(void)
 	/* Its request was another one. */
 	add(3000, WRITTEN(0, 100));
 	CU_ASSERT(list_running() == 1);
-	add(10, LOAD MESSAGE("INFO", "sched.go", "\"loaded runners\" count=1"));
+	add(10, LOAD ALONE);
 	CU_ASSERT(list_running() == 0);
 }
 
@@ -595,6 +659,11 @@ static const struct suite_test tests[] = {
 	{ "nor is one that only the runner logs", cancelled_in_the_runner },
 	{ "a stopped response has its tokens", tokens_of_a_stopped_response },
 	{ "an evicted runner has not died", evicted_runner },
+	{ "its task gets no lines of the next runner",
+	    successor_of_an_evicted_runner },
+	{ "nor does its request get the next task", quick_swap },
+	{ "a later load does not make it a preload", load_after_a_request },
+	{ "a short request needs no release", short_request_without_release },
 	{ "a crash has its signal and its error", crashed_runner },
 	{ "a silent task fails only with a dead runner", silent_task },
 	{ "an unexplained 500 is unknown", unexplained_status },
