@@ -77,8 +77,8 @@ check_stalled_client(struct examination *exam)
 	APPEND(clue->summary, "%s has stopped reading its response",
 	    PROCESS_NAME(client));
 	/* Ollama does not release the slot of such a client when it exits. */
-	APPEND(clue->advice, "%s process %d", is_ollama ? "restart the server, "
-	    "or resume" : "stop", (int)client);
+	APPEND(clue->advice, "%s the client (pid %d)", is_ollama ?
+	    "restart the server, or resume" : "stop", (int)client);
 	return true;
 }
 
