@@ -23,19 +23,33 @@ logged_work_place(struct logged_work *work, const struct backend_model *model)
 	work->prompt_speed = work->output_speed = 0;
 }
 
+/*
+ * A timing line can be forged, so any part of the request's duration that the
+ * log does not explain counts against both speeds.
+ */
 void
 logged_work_measure(struct logged_work *work,
     const struct request_report *report)
 {
 	double tokens = report->prompt_tokens - fmax(report->cached_tokens, 0);
+	double unexplained_ms = fmax(report->duration_ms -
+	    fmax(report->load_ms, 0) - fmax(report->wait_ms, 0) -
+	    fmax(report->prompt_ms, 0) - fmax(report->generation_ms, 0), 0);
 
 	if (report->speed > 0)
-		work->output_speed = report->speed;
+		work->output_speed = fmin(report->speed,
+		    1000 * report->output_tokens /
+		    (report->generation_ms + unexplained_ms));
 	if (tokens >= PROMPT_TOKENS_MIN && report->prompt_ms > 0)
-		work->prompt_speed = 1000 * tokens / report->prompt_ms;
+		work->prompt_speed = 1000 * tokens /
+		    (report->prompt_ms + unexplained_ms);
 }
 
-/* Any task but a cancelled one that was running shows that engines work. */
+/*
+ * Stop counting the requests once the server has served a request, or has ended
+ * a different task.  The end of the counted task is otherwise no sign of
+ * recovery, because its client may have left a hung engine.
+ */
 void
 logged_work_end(struct logged_work *work, const struct request_report *report)
 {

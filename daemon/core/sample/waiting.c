@@ -401,8 +401,11 @@ is_engine_asked(const struct waiting_input *input, const char *model)
 	return false;
 }
 
-/* Add the direct requests that the log shows to the task of their model. */
-static void
+/*
+ * Add the direct requests that the log shows to the task of their model.
+ * Returns true if the log may have affected the task's output or allowance.
+ */
+static bool
 add_logged(struct backend_waiting *waiting, const struct waiting_input *input,
     struct hang_task *task, bool has_unknown_prompt)
 {
@@ -413,12 +416,13 @@ add_logged(struct backend_waiting *waiting, const struct waiting_input *input,
 		/* A request may be queued behind one of unknown length. */
 		if (has_unknown_prompt)
 			task->prompt_s = NAN;
-		return;
+		return work->is_listed;
 	}
 	task->requests += work->requests;
 	task->has_stream = true;
 	if (!(task->prompt_s > work->needed_s))
 		task->prompt_s = work->needed_s;
+	return true;
 }
 
 static void
@@ -429,6 +433,7 @@ describe_requests(struct backend_waiting *waiting,
 	/* Do not count clients that wait while Ollama pulls a model. */
 	size_t direct = input->processes->busy ? 0 : input->clients->waiting;
 	struct hang_task any = { .model = HANG_ANY_MODEL };
+	bool uses_log = false;
 	size_t i, count = 0;
 
 	waiting->silent_s = 0;
@@ -439,9 +444,11 @@ describe_requests(struct backend_waiting *waiting,
 	else
 		any = merge_tasks(waiting, status, input->now_ns);
 	for (i = 0; i < count; i++)
-		add_logged(waiting, input, &waiting->tasks[i], direct > 0);
+		uses_log |= add_logged(waiting, input, &waiting->tasks[i],
+		    direct > 0);
 	any.requests += (unsigned int)direct;
-	if (direct > 0)
+	/* This also tells the detector that a log is no proof of the length. */
+	if (direct > 0 || uses_log)
 		any.prompt_s = NAN;
 	waiting->tasks[count++] = any;
 	row->tasks = waiting->tasks;

@@ -59,6 +59,20 @@ is_unattributed(const struct hang_row *row, const struct hang_task *task)
 	return row->engine_per_model && task->model == HANG_ANY_MODEL;
 }
 
+/*
+ * Return true if requests for some model bypass the router.  The output and the
+ * prompt time of a task may then come from the server's log, which can be
+ * forged.
+ */
+static bool
+may_rely_on_log(const struct hang_row *row)
+{
+	for (size_t i = 0; i < row->task_count; i++)
+		if (is_unattributed(row, &row->tasks[i]))
+			return isnan(row->tasks[i].prompt_s);
+	return false;
+}
+
 static bool
 is_probed(const struct hang_row *row, const struct hang_task *task)
 {
@@ -135,9 +149,13 @@ has_progress(const struct hang *hang, const struct hang_history *history,
 {
 	const struct hang_row *row = signs->row;
 	const struct hang_tracked *engine = engine_of(hang, row, task);
+	/* A log does not end a hang if the engine's traffic can do so. */
+	bool needs_traffic = history->suspect && may_rely_on_log(row) &&
+	    signs->activity.traffic_known &&
+	    (engine != NULL || hang->engines.count == 1);
 
-	if (has_changed(history->output, task->output) || signs->counted ||
-	    (signs->probed && is_probed(row, task)))
+	if ((has_changed(history->output, task->output) && !needs_traffic) ||
+	    signs->counted || (signs->probed && is_probed(row, task)))
 		return true;
 	if (engine != NULL)
 		return engine->output_ms == row->at_ms;
@@ -230,26 +248,29 @@ batch_allowance_ms(const struct hang_row *row)
 	return fmax(allowance_ms(row, BATCH_TOKENS), BATCH_MIN_MS);
 }
 
-/*
- * Return the time allowed for processing a task's prompt.  If the prompt
- * bypassed the router, its length is unknown and may be the full context size.
- */
+/* A prompt that has bypassed the router may fill the whole context. */
 static double
-prompt_allowance_ms(const struct hang *hang, const struct hang_task *task,
-    const struct hang_row *row)
+unknown_allowance_ms(const struct hang *hang, const struct hang_row *row)
 {
 	double tokens = row->context_tokens > 0 ? row->context_tokens :
 	    CONTEXT_TOKENS;
 
-	if (task->requests == 0)
-		return 0;
-	if (!isnan(task->prompt_s))
-		return 1000 * HANG_ESTIMATES * task->prompt_s;
 	if (hang->has_steps && row->steps_in_prompt)
 		return batch_allowance_ms(row);
 	if (row->processes.on_gpu && !(row->prompt_speed > 0))
 		tokens *= HANG_SPEED_MIN / GPU_SPEED_MIN;
 	return fmax(allowance_ms(row, tokens), HANG_HIDDEN_MS);
+}
+
+static double
+prompt_allowance_ms(const struct hang *hang, const struct hang_task *task,
+    const struct hang_row *row)
+{
+	if (task->requests == 0)
+		return 0;
+	if (isnan(task->prompt_s))
+		return unknown_allowance_ms(hang, row);
+	return 1000 * HANG_ESTIMATES * task->prompt_s;
 }
 
 /*
@@ -491,6 +512,18 @@ mark_engines(struct hang *hang, const struct hang_task *task,
 	}
 }
 
+/*
+ * Return true if visible counters or traffic have stopped for too long, even
+ * without an allowance that the log has shortened.
+ */
+static bool
+is_surely_late(const struct hang *hang, const struct hang_history *history,
+    const struct sample_signs *signs)
+{
+	return is_observable(hang, signs) && (!may_rely_on_log(signs->row) ||
+	    history->spent_ms >= unknown_allowance_ms(hang, signs->row));
+}
+
 static void
 judge_tasks(struct hang *hang, const struct sample_signs *signs)
 {
@@ -520,11 +553,8 @@ judge_tasks(struct hang *hang, const struct sample_signs *signs)
 		    make_verdict(HANG_IDLE, history->idle_ms, HANG_IDLE_MS) :
 		    make_verdict(HANG_LATE, history->quiet_ms, HANG_LATE_MS +
 		    history->quiet_ms - history->late_ms);
-		/*
-		 * The hang is confirmed if the engine is idle, or if its
-		 * counters or traffic are visible and have stopped.
-		 */
-		hang->found.proven = idle || is_observable(hang, signs);
+		hang->found.proven = idle ||
+		    is_surely_late(hang, history, signs);
 		hang->found.model = task->model;
 		hang->found.requests = task->requests;
 	}

@@ -285,11 +285,84 @@ a_spinning_runner_is_reported(void)
 			    true);
 			CU_ASSERT_TRUE(hang_affects(&world.hang, "m"));
 			CU_ASSERT_FALSE(hang_affects(&world.hang, "a"));
-			/* A restart needs a canary or the runner's silence. */
+			/* A restart needs a failed canary. */
 			EXPECT(setup, world.verdict.proven,
-			    !(setup & IN_CONTAINER) ||
 			    !(setup & (TWO_LOADED | EXPIRED)));
 		}
+}
+
+/* Log a request whose timing lines claim a millisecond for each phase. */
+static void
+forge_speeds(double duration_s)
+{
+	const struct request_report report = { .model = "m",
+		.result = REPORT_SERVED, .ended_ns = now_ns(),
+		.duration_ms = 1000 * duration_s, .prompt_tokens = 300,
+		.prompt_ms = 1, .output_tokens = 30, .generation_ms = 1 };
+
+	sources_add_logged(&world.records, &world.status, 0, &report);
+	waiting_read_record(&world.waiting, &world.status, &world.report);
+}
+
+static void
+speeds_are_bounded_by_the_duration(void)
+{
+	for (unsigned int setup = 0; setup < SETUPS; setup++) {
+		begin(setup, 6, 0.5);
+		(void)run(1);
+		forge_speeds(110);
+		EXPECT(setup, serve(4000, 300), true);
+	}
+}
+
+static void
+forged_speeds_prove_no_hang(void)
+{
+	for (unsigned int setup = 0; setup < SETUPS; setup++) {
+		begin(setup, 6, 0.5);
+		(void)run(1);
+		forge_speeds(0);
+		ask(4000, 300);
+		while (world.is_asked && !world.verdict.proven)
+			(void)run(1);
+		EXPECT(setup, world.verdict.proven,
+		    world.status.canary == CANARY_OUTCOME_FAILED);
+	}
+}
+
+static void
+the_long_allowance_proves_a_hang_without_a_canary(void)
+{
+	int start_s;
+
+	begin(TWO_LOADED, 200, 20);
+	world.models[0].context_tokens = world.models[1].context_tokens = 1024;
+	CU_ASSERT_TRUE(serve(20, 30));
+	start_s = world.now_s;
+	CU_ASSERT_NOT_EQUAL(spin_after(3), NEVER);
+	while (!world.verdict.proven && world.now_s < start_s + 3600)
+		(void)run(1);
+	CU_ASSERT_DOUBLE_EQUAL(world.now_s - start_s, HANG_HIDDEN_MS / 1000.0,
+	    10);
+}
+
+static void
+only_the_runner_ends_a_hang_if_it_is_observable(void)
+{
+	for (unsigned int setup = 0; setup < SETUPS; setup++) {
+		begin(setup, 200, 20);
+		CU_ASSERT_TRUE(serve(20, 30));
+		CU_ASSERT_NOT_EQUAL(spin_after(3), NEVER);
+		world.task.advanced_ns = now_ns();
+		for (int i = 0; i < 3; i++)
+			(void)run(1);
+		EXPECT(setup, hang_affects(&world.hang, "m"),
+		    !(setup & IN_CONTAINER));
+		world.spins = false;
+		for (int i = 0; i < 3; i++)
+			(void)run(1);
+		EXPECT(setup, world.verdict.kind, HANG_NONE);
+	}
 }
 
 static void
@@ -400,6 +473,13 @@ static const struct suite_test tests[] = {
 	{ "without speeds or lines, the allowance stays long",
 	    no_speeds_or_lines_keep_the_long_allowance },
 	{ "a spinning runner is reported", a_spinning_runner_is_reported },
+	{ "speeds are bounded by the duration",
+	    speeds_are_bounded_by_the_duration },
+	{ "forged speeds prove no hang", forged_speeds_prove_no_hang },
+	{ "the long allowance proves a hang without a canary",
+	    the_long_allowance_proves_a_hang_without_a_canary },
+	{ "only the runner ends a hang if it is observable",
+	    only_the_runner_ends_a_hang_if_it_is_observable },
 	{ "a retry behind a spinning runner counts",
 	    a_retry_behind_a_spinning_runner_counts },
 	{ "a lost slot is found among several models",
