@@ -9,6 +9,11 @@
 /* Minimum growth in memory use or bytes read that counts as activity. */
 #define MEMORY_BYTES	(4 * MIB)
 #define READ_BYTES	(1 * MIB)
+/*
+ * An engine that wants a CPU for less than this share of a sample also sleeps.
+ * The margin is needed because the kernel reports a wait only when it ends.
+ */
+#define SLEEPING_SHARE	0.75
 
 /* Return the index of a process, or engines->count if it is not tracked. */
 static size_t
@@ -69,6 +74,18 @@ restart_tracking(struct hang_tracked *tracked, const struct hang_engine *engine)
 	mark_working(tracked);
 }
 
+/*
+ * Return the engine's speed relative to that on an idle machine.  Waiting for a
+ * CPU does not prolong the time that it sleeps, for example while a GPU works.
+ */
+static double
+measure_share(double ran_s, double waited_s, double passed_s)
+{
+	if (ran_s + waited_s < SLEEPING_SHARE * passed_s)
+		return 1 - waited_s / passed_s;
+	return ran_s / (ran_s + waited_s);
+}
+
 static void
 compare_samples(struct hang_tracked *tracked, const struct hang_engine *engine,
     int64_t at_ms, int64_t passed_ms, struct hang_activity *activity)
@@ -93,7 +110,7 @@ compare_samples(struct hang_tracked *tracked, const struct hang_engine *engine,
 	/* Waiting also delays a thread that feeds a GPU in short bursts. */
 	if (ran_s + waited_s >= idle_s)
 		activity->cpu_share = fmin(activity->cpu_share,
-		    ran_s / (ran_s + waited_s));
+		    measure_share(ran_s, waited_s, (double)passed_ms / 1000));
 	activity->output |= output;
 	activity->loading |= loading;
 	activity->suspect_works |= tracked->suspect && tracked->progressing;

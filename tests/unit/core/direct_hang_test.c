@@ -35,6 +35,8 @@ static struct world {
 	double			read, written, wanted;
 	struct request_report	task;
 	bool			spins, has_lost_slot;
+	/* The runner's time on a CPU, and waiting for one, in each second. */
+	double			running_s, waiting_s;
 	int			canary_s;	/* its start, or 0 */
 	struct backend_model	models[2];
 	struct backend_status	status;
@@ -58,7 +60,7 @@ begin(unsigned int setup, double prompt_speed, double output_speed)
 	records_free(&world.records);
 	world = (struct world){ .setup = setup, .now_s = 100000,
 		.prompt_speed = prompt_speed, .output_speed = output_speed,
-		.shows_progress = true, .models = {
+		.running_s = 1, .shows_progress = true, .models = {
 		    { .name = "a", .context_tokens = 65536 },
 		    { .name = "m", .context_tokens = 65536, .memory_bytes = 1,
 		    .state = DROVER_MODEL_STATE_LOADED } },
@@ -112,7 +114,10 @@ run_runner(void)
 	struct request_report *task = &world.task;
 
 	engine->requests = world.is_asked && !world.has_lost_slot;
-	engine->cpu_s += engine->requests > 0 || world.spins;
+	if (engine->requests > 0 || world.spins) {
+		engine->cpu_s += world.running_s;
+		engine->runnable_s += world.waiting_s;
+	}
 	if (engine->requests == 0 || world.spins)
 		return;
 	if (world.read < task->prompt_tokens) {
@@ -289,6 +294,20 @@ a_spinning_runner_is_reported(void)
 			EXPECT(setup, world.verdict.proven,
 			    !(setup & (TWO_LOADED | EXPIRED)));
 		}
+}
+
+static void
+a_busy_machine_adds_only_the_time_that_the_runner_waits(void)
+{
+	int seconds;
+
+	begin(0, 200, 20);
+	CU_ASSERT_TRUE(serve(20, 30));
+	world.running_s = 0.15;
+	world.waiting_s = 0.3;
+	seconds = spin_after(3);
+	/* The allowance of 80 s passes at 70% of the normal rate. */
+	CU_ASSERT_TRUE(seconds > 130 && seconds < 145);
 }
 
 /* Log a request whose timing lines claim a millisecond for each phase. */
@@ -473,6 +492,8 @@ static const struct suite_test tests[] = {
 	{ "without speeds or lines, the allowance stays long",
 	    no_speeds_or_lines_keep_the_long_allowance },
 	{ "a spinning runner is reported", a_spinning_runner_is_reported },
+	{ "a busy machine adds only the time that the runner waits",
+	    a_busy_machine_adds_only_the_time_that_the_runner_waits },
 	{ "speeds are bounded by the duration",
 	    speeds_are_bounded_by_the_duration },
 	{ "forged speeds prove no hang", forged_speeds_prove_no_hang },
