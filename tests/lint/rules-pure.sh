@@ -10,7 +10,8 @@ allowed="$allowed|llabs|qsort"
 allowed="$allowed|str(r?chr|cmp|cpy|cspn|len|ncmp|nlen|sep|spn)|__.*"
 allowed="$allowed|SHA256_(Init|Update|Final)"
 # These functions belong to the detect module, which is also pure.
-allowed="$allowed|fault_kind_(find|is_(boot|predicted|placement|routine))"
+allowed="$allowed|fault_kind_(by_name|find)"
+allowed="$allowed|fault_kind_is_(boot|predicted|placement|routine)"
 allowed="$allowed|outcome_(word|when_due|when_reached)"
 allowed="$allowed|accuracy_(settle|unforeseen)"
 # These functions only convert between values and text.

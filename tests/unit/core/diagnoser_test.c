@@ -20,7 +20,9 @@
 
 static struct backend_model model = { .name = "stored:latest" };
 static struct backend_status status;
-static struct backends backends = { .statuses = &status, .published = 1 };
+static struct backend_entry local_entry = { .published = true };
+static struct backends backends = { .entries = &local_entry, .count = 1,
+	.statuses = &status, .published = 1 };
 static struct gpu_reader gpus;
 static struct offload offload;
 static struct finding_standing finding;

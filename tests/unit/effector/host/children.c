@@ -312,7 +312,7 @@ store_is_opened_by_each_route(void)
 	str_set(store.inner_path, sizeof(store.inner_path), store.path);
 	CU_ASSERT_EQUAL(run_in_store(&store), 0);
 	store.directory.st_ino++;
-	CU_ASSERT_EQUAL(run_in_store(&store), -EACCES);
+	CU_ASSERT_EQUAL(run_in_store(&store), -EPERM);
 	host_reset();
 	CU_ASSERT_EQUAL(run_in_store(&store), -ESRCH);
 	server_store_close(&store);
