@@ -36,7 +36,7 @@ find_expiry(struct model_events *events, const char *backend, const char *model)
 		if (expiry->backend[0] == '\0')
 			unused = expiry;
 		else if (strcmp(expiry->backend, backend) == 0 &&
-		    strcmp(expiry->model, model) == 0)
+		    model_name_identical(expiry->model, model))
 			return expiry;
 	}
 	return unused;
@@ -59,7 +59,7 @@ watch_expiry(struct model_events *events, const struct backend_status *status,
 		return;
 	if (model->expires_ns > now_ns) {
 		str_set(expiry->backend, sizeof(expiry->backend), status->name);
-		str_set(expiry->model, sizeof(expiry->model), model->name);
+		model_name_shorten(expiry->model, model->name);
 		expiry->expires_ns = model->expires_ns;
 	} else if (model->expires_ns != expiry->expires_ns ||
 	    (probes != expiry->probes &&
