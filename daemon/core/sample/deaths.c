@@ -143,16 +143,17 @@ deaths_describe(const struct deaths *deaths, char *text, size_t size)
 {
 	const struct process_exit *victim = &deaths->victim;
 
-	if (victim->is_server)
-		str_fmt(text, size, "the server");
-	else if (victim->model[0] == '\0')
-		str_fmt(text, size, "a runner");
-	else
-		str_fmt(text, size, "the runner of %s",
-		    CLIP(victim->model, 40));
+	/* The earlier victims may have been other processes. */
 	if (deaths->count >= DEATHS_MIN)
-		str_add(text, size, " has died %zu times within an hour",
-		    deaths->count);
+		str_fmt(text, size, "%zu of its processes have died within an "
+		    "hour", deaths->count);
 	else
-		str_add(text, size, " has died repeatedly");
+		str_fmt(text, size, "its processes have died repeatedly");
+	if (victim->is_server)
+		str_add(text, size, ", most recently the server");
+	else if (victim->model[0] == '\0')
+		str_add(text, size, ", most recently a runner");
+	else
+		str_add(text, size, ", most recently the runner of %s",
+		    CLIP(victim->model, 40));
 }

@@ -32,4 +32,4 @@ for _ in 1 2 3; do
 done
 chat
 await 'the alert' notified 'backend.unstable.*signal 9'
-expect 'the count' fault_says 'runner of tiny.* has died 3 times'
+expect 'the count' fault_says '3 of its processes have died.*runner of tiny'

@@ -247,9 +247,17 @@ the_third_death_is_a_fault(void)
 		EXPECT(i, entry.deaths.is_fault, true);
 		deaths_describe(&entry.deaths, text, sizeof(text));
 		EXPECT_TEXT(i, text, i < 3 ?
-		    "the runner of m has died 3 times within an hour" :
-		    "the server has died 3 times within an hour");
+		    "3 of its processes have died within an hour, most "
+		    "recently the runner of m" :
+		    "3 of its processes have died within an hour, most "
+		    "recently the server");
 	}
+	begin();
+	repeat(die_and_reload, 3, 20);
+	repeat(restart_by_owner, 1, 5);
+	deaths_describe(&entry.deaths, text, sizeof(text));
+	CU_ASSERT_STRING_EQUAL(text, "4 of its processes have died within an "
+	    "hour, most recently the server");
 }
 
 static void
