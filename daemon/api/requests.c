@@ -15,6 +15,7 @@
 #include "lib/util.h"
 #include "store/usage_requests.h"
 #include "text/request_routine.h"
+#include "text/utc.h"
 #include "text/when.h"
 
 #define LIMIT_DEFAULT	100
@@ -65,38 +66,65 @@ is_history_query(const struct api_request *request)
 	return false;
 }
 
-/* Leave *time_ns unchanged if the parameter is absent. */
 static bool
-parse_time(const struct api_request *request, const char *name,
-    int64_t *time_ns)
+parse_since(const struct api_request *request, int64_t now_ns,
+    struct request_query *query)
 {
 	char value[VALUE_BYTES];
-	int error = route_query(request, name, value, sizeof(value));
+	int error = route_query(request, "since", value, sizeof(value));
 
 	return error == -ENOENT || (error == 0 &&
-	    when_parse(value, clock_ns(CLOCK_REALTIME), time_ns) == 0);
+	    when_parse(value, now_ns, &query->since_ns) == 0);
 }
 
+/* A day or a month is included as a whole. */
 static bool
-parse_query(const struct api_request *request, struct request_query *query)
+parse_until(const struct api_request *request, int64_t now_ns,
+    struct request_query *query)
 {
+	char value[VALUE_BYTES];
+	int error = route_query(request, "until", value, sizeof(value));
+	int64_t day;
+
+	if (error != 0)
+		return error == -ENOENT;
+	if (when_parse(value, now_ns, &query->until_ns) != 0)
+		return false;
+	if (strchr(value, ':') == NULL && !when_is_zoneless(value) &&
+	    when_parse_day(value, now_ns, true, &day) == 0)
+		query->until_ns = (day + 1) * UTC_DAY_NS - 1;
+	/* At 14:05, the period from 14:00 until 14:10 has not ended yet. */
+	else if (when_is_time_of_day(value) &&
+	    utc_day(query->until_ns) < utc_day(query->since_ns))
+		query->until_ns += UTC_DAY_NS;
+	return true;
+}
+
+/* Returns NULL, or the detail of a refusal. */
+static const char *
+parse_query(const struct api_exchange *exchange, struct request_query *query)
+{
+	const struct api_request *request = &exchange->request;
+	int64_t now_ns = clock_ns(CLOCK_REALTIME);
 	char failed[sizeof("yes")] = "no";
 	unsigned long long limit, before;
 
 	*query = (struct request_query){ .until_ns = INT64_MAX };
-	if (!parse_time(request, "since", &query->since_ns) ||
-	    !parse_time(request, "until", &query->until_ns) ||
+	if (!parse_since(request, now_ns, query) ||
+	    !parse_until(request, now_ns, query) ||
 	    !route_query_optional(request, "failed", failed, sizeof(failed)) ||
 	    !str_lists_word("yes no", failed, strlen(failed)) ||
 	    route_query_number(request, "before", 0, INT64_MAX, INT64_MAX,
 	    &before) != 0 ||
 	    route_query_number(request, "limit", 0, INT64_MAX, LIMIT_DEFAULT,
 	    &limit) != 0)
-		return false;
+		return exchange->match.route->query;
+	if (query->since_ns > query->until_ns)
+		return "since: must not be later than until";
 	query->until_ns = MIN(query->until_ns, (int64_t)before);
 	query->failed = strcmp(failed, "yes") == 0;
 	query->limit = limit == 0 ? LIMIT_MAX : MIN(limit, LIMIT_MAX);
-	return true;
+	return NULL;
 }
 
 /* If "node" is not NULL, the rows count as that node's, whatever they claim. */
@@ -294,12 +322,12 @@ resource_requests(struct api_exchange *exchange)
 {
 	char node[ROUTE_NAME_BYTES];
 	struct request_query query;
+	const char *problem;
 
 	if (!is_history_query(&exchange->request))
 		resource_table(exchange);
-	else if (!parse_query(&exchange->request, &query))
-		exchange_refuse(exchange, REPLY_BAD_FIELD,
-		    exchange->match.route->query);
+	else if ((problem = parse_query(exchange, &query)) != NULL)
+		exchange_refuse(exchange, REPLY_BAD_FIELD, problem);
 	else if (resource_asked_node(exchange, node))
 		start_search(exchange, &query, node);
 }

@@ -158,6 +158,9 @@ history_is_searched_on_request(void)
 	ask(&fixture, "requests?limit=2", "200 OK", "\"more\":false");
 	ask(&fixture, "requests?failed=yes&node=two", "200 OK",
 	    "\"requests\":[]");
+	store_request(&fixture, "one-4", 0);
+	ask(&fixture, "requests?since=1m&until=today", "200 OK", "\"one-4\"");
+	ask(&fixture, "requests?since=1h&until=2h", "400 Bad", "not be later");
 	ask(&fixture, "requests?since=never", "400 Bad", "BAD_FIELD");
 	ask(&fixture, "requests/one-2", "200 OK", "\"state\":\"failed\"");
 	ask(&fixture, "requests/one-1", "404", "NO_REQUEST");
