@@ -235,8 +235,10 @@ list_request(FILE *stream, const json_t *response)
 	    VALUE(row, "state"));
 	if (has_value(row, "status"))
 		fprintf(stream, ", HTTP %s", VALUE(row, "status"));
-	fprintf(stream, "\n  request   %s for %s\n", VALUE(row, "endpoint"),
-	    VALUE(row, "model"));
+	fputs("\n  request   ", stream);
+	if (has_value(row, "endpoint"))
+		fprintf(stream, "%s ", VALUE(row, "endpoint"));
+	fprintf(stream, "for %s\n", VALUE(row, "model"));
 	print_member(stream, "alias", row, "alias");
 	print_member(stream, "not used", row, "passed_over");
 	fprintf(stream, "  received  %s on %s, from %s", VALUE(row, "started"),

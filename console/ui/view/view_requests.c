@@ -141,7 +141,8 @@ draw_detail(const struct ui_data *data, const struct item *item,
 		y += grid_wrapped(grid, y, end - y, ROLE_TEXT, row->why);
 	if (y < end)
 		grid_print(grid, y++, 0, ROLE_DIM, "%s at %s, from %s %s %s",
-		    row->endpoint, FORMAT_CLOCK(row->started), row->key,
+		    row->endpoint[0] != '\0' ? row->endpoint : "received",
+		    FORMAT_CLOCK(row->started), row->key,
 		    request_is_direct(row) ? "directly to" : "via", row->node);
 	if (y < end && row->tokens > 0)
 		grid_print(grid, y, 0, ROLE_DIM,

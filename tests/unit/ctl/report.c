@@ -594,7 +594,23 @@ plan_starts_with_its_summary(void)
 	    "        - restart n1/a with the settings of its unit\n");
 }
 
+static void
+refused_cancellation_gives_reason(void)
+{
+	struct ctl_options options = options_of(VERB_CANCEL, NULL, 0);
+	json_t *reply = json_pack("{s:i, s:s, s:s}", "number",
+	    NUMBER_NO_REQUEST, "text", "there is no such request", "detail",
+	    "x is direct");
+	char line[REFUSAL_BYTES];
+
+	CU_ASSERT_STRING_EQUAL(refusal_line(&options, reply, NULL, line),
+	    "cannot cancel the request: x is direct (4034)");
+	json_decref(reply);
+}
+
 static const struct suite_test tests[] = {
+	{ "a refused cancellation gives its reason",
+	    refused_cancellation_gives_reason },
 	{ "plan starts with its summary",
 	    plan_starts_with_its_summary },
 	{ "a refused rollback gives its reason",

@@ -336,7 +336,16 @@ a_recurrence_is_listed_with_its_own_start(void)
 	CU_ASSERT_PTR_NOT_NULL(strstr(text, ":19:01"));
 }
 
+static void
+unknown_endpoint_is_omitted(void)
+{
+	CU_ASSERT_PTR_NOT_NULL(strstr(printed(list_request, "{\"requests\":[{"
+	    "\"state\":\"running\",\"endpoint\":\"\",\"model\":\"tiny\"}]}"),
+	    "  request   for tiny\n"));
+}
+
 static const struct suite_test tests[] = {
+	{ "an unknown endpoint is omitted", unknown_endpoint_is_omitted },
 	{ "a recurrence is listed with its own start",
 	    a_recurrence_is_listed_with_its_own_start },
 	{ "usage says which node is meant", usage_says_which_node_is_meant },
