@@ -4,13 +4,12 @@
 #include <string.h>
 
 #include "lib/util.h"
+#include "serverlog/log_wire.h"
 
 /* The tasks of a killed runner never end, but a live one logs its progress. */
 #define SILENT_MS	600000
 /* A task that writes logs its progress every 3 s. */
 #define WRITING_MS	5000
-/* Tasks that were launched at the same time differ in these bits. */
-#define ID_BITS		16
 
 double
 log_tasks_get_work_ms(const struct log_task *task)
@@ -38,8 +37,8 @@ log_tasks_note_idle(struct log_tasks *tasks)
 static int64_t
 make_id(const struct log_task *task)
 {
-	return (int64_t)((uint64_t)task->start.ms << ID_BITS |
-	    (uint16_t)task->id);
+	return (int64_t)((uint64_t)task->start.ms * LOG_TASK_NUMBERS +
+	    (uint64_t)task->id % LOG_TASK_NUMBERS);
 }
 
 void

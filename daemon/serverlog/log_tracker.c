@@ -109,6 +109,9 @@ finish_oldest(struct log_tracker *tracker)
 		entry->record.has_server_error = entry->has_run = true;
 	}
 	require_evidence(tracker, request);
+	if (request->is_cut && tracker->dead_ms >= request->start_ms &&
+	    entry->record.error == NULL)
+		entry->record.error = known_error_find("runner_exited");
 	entry->has_tasks = tracker->status.has_tokens;
 	if (lacks_task(tracker, request))
 		entry->has_run = false;

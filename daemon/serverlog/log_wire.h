@@ -10,6 +10,9 @@
 #include "serverlog/log_crash.h"
 #include "serverlog/request_report.h"
 
+/* A task's ID modulo this is the number that its runner has given it. */
+#define LOG_TASK_NUMBERS	65536
+
 #define LOG_REPORT_BYTES	4096
 /* The follower reports its status at least this often. */
 #define LOG_STATUS_MS		10000

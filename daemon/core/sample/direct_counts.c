@@ -127,6 +127,14 @@ describe_rejection(struct drover_request_row *row,
 		    "the server rejected the request");
 }
 
+/* Other finished requests are reported without the time of their start. */
+static bool
+is_cut_by_exit(const struct request_report *record)
+{
+	return record->result == REPORT_FAILED && record->status == 0 &&
+	    record->started_ns != 0;
+}
+
 static void
 describe_result(struct drover_request_row *row,
     const struct request_report *record)
@@ -138,6 +146,8 @@ describe_result(struct drover_request_row *row,
 		/* A server can log an error that the client never received. */
 		if (row->status >= 400)
 			row->status = 499;
+		str_add(row->why, sizeof(row->why),
+		    "; the client left before the response was complete");
 	} else if (record->result == REPORT_FAILED) {
 		row->state = DROVER_REQUEST_STATE_FAILED;
 		row->outcome = record->status >= 400 ?
@@ -145,6 +155,8 @@ describe_result(struct drover_request_row *row,
 		    DROVER_REQUEST_OUTCOME_INTERRUPTED;
 		if (record->error != NULL)
 			COPY(row->why, record->error->summary);
+		else if (is_cut_by_exit(record))
+			COPY(row->why, "the server exited during the request");
 		else
 			str_fmt(row->why, sizeof(row->why), "the reason is "
 			    "unknown; see \"droverctl logs %s/%s\"",
@@ -284,7 +296,8 @@ add_request(struct direct_counts *counts, const char *backend,
 	release_request(counts, (size_t)(row - counts->requests));
 	counts->errors[row - counts->requests] = record->error;
 	describe_request(counts, row, backend, record);
-	row->given = row->started = record->ended_ns -
+	row->given = row->started = is_cut_by_exit(record) ?
+	    record->started_ns : record->ended_ns -
 	    llround(fmax(record->duration_ms, 0) * NS_PER_MS);
 	if (!record->is_concurrent &&
 	    record->duration_ms >= record->generation_ms)
@@ -300,7 +313,8 @@ count_ending(struct direct_counts *counts, struct direct_traffic *traffic,
     struct direct_stream *stream, struct drover_request_row row,
     const struct tally_ending *ending, const struct request_report *record)
 {
-	traffic->has_served |= ending->has_response;
+	/* A request with an ID had a task, so its log does show tokens. */
+	traffic->has_served |= ending->has_response && record->id == 0;
 	traffic->logged[BACKEND_COUNT_REQUESTS]++;
 	traffic->logged[BACKEND_COUNT_TOKENS] += stream == NULL ?
 	    fmax(row.tokens, 0) : direct_stream_add(stream, record, row.model);

@@ -1,5 +1,7 @@
 #include "core/sample/log_running.h"
 
+#include <math.h>
+
 #include "config/backend_kind.h"
 #include "lib/util.h"
 
@@ -9,6 +11,8 @@
 #define CANCEL_LAG_NS	(2 * NS_PER_S)
 /* The list of loaded models can be this much out of date. */
 #define MODELS_LAG_NS	((BACKEND_REST_MS + 5000) * NS_PER_MS)
+/* A lost task is recognized if the server restarts within this time. */
+#define LOST_NS		(600 * NS_PER_S)
 
 #define TASK_EACH(task, running)					\
 	for ((task) = (running)->tasks;					\
@@ -23,6 +27,7 @@ log_running_announce(struct log_running *running, const struct log_entry *entry)
 		if (task->entry.record.id == entry->record.id) {
 			task->entry = *entry;
 			task->is_announced = true;
+			task->is_lost = false;
 			return;
 		}
 		if (!task->is_announced && !task->is_running &&
@@ -51,8 +56,50 @@ log_running_clear(struct log_running *running)
 {
 	struct log_running_task *task;
 
-	TASK_EACH(task, running)
+	TASK_EACH(task, running) {
+		task->is_lost |= task->is_running;
 		task->is_running = task->is_announced = false;
+	}
+}
+
+/*
+ * The lines of a file have the time of their reading, so a task gets another
+ * ID from each follower.  Only its number stays the same.
+ */
+static bool
+is_same_task(const struct log_running_task *task, const struct log_entry *entry)
+{
+	int64_t id = task->entry.record.id;
+
+	return id != 0 && (id == entry->record.id || (task->is_lost &&
+	    id % LOG_TASK_NUMBERS == entry->record.id % LOG_TASK_NUMBERS &&
+	    entry->position.ns - task->entry.position.ns < LOST_NS));
+}
+
+void
+log_running_restore(struct log_running *running, struct log_entry *entry)
+{
+	struct request_report *record = &entry->record;
+	struct log_running_task *task, *first = NULL;
+	const struct request_report *known;
+
+	TASK_EACH(task, running) {
+		if (!is_same_task(task, entry))
+			continue;
+		task->is_lost = false;
+		if (first == NULL || task->entry.record.started_ns <
+		    first->entry.record.started_ns)
+			first = task;
+	}
+	if (first == NULL)
+		return;
+	known = &first->entry.record;
+	if (record->id != known->id)
+		record->advanced_ns = known->advanced_ns;
+	record->id = known->id;
+	record->started_ns = known->started_ns;
+	record->prompt_tokens = fmax(record->prompt_tokens, known->read_tokens);
+	model_name_shorten(record->model, first->model);
 }
 
 /* A direct task starts or advances while drover has no request. */

@@ -13,6 +13,8 @@ struct log_running {
 	struct log_running_task {
 		struct log_entry	entry;
 		bool			is_announced, is_running, is_direct;
+		/* It was running when its follower ended. */
+		bool			is_lost;
 		char			model[MODEL_NAME_BYTES];
 	}			tasks[2 * LOG_RUNNING_MAX];
 	/* The result of log_running_update(). */
@@ -35,6 +37,12 @@ void	log_running_clear(struct log_running *running);
 void	log_running_update(struct log_running *running,
 	    const struct log_model *models, const struct backend_status *status,
 	    int64_t sending_ns, int64_t now_ns);
+/*
+ * Give the entry of a task that the server's exit has cut off the ID, times,
+ * prompt size and model that the task had while it ran.
+ */
+void	log_running_restore(struct log_running *running,
+	    struct log_entry *entry);
 /* Check whether a recent task has been recognized as direct. */
 bool	log_running_was_direct(const struct log_running *running, int64_t id);
 

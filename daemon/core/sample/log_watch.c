@@ -188,6 +188,8 @@ add_entry(struct log_watch *watch, const struct log_watch_input *input,
 		return;
 	}
 	note_understood(watch, input);
+	if (entry->is_cut_off)
+		log_running_restore(&watch->running, entry);
 	if (may_be_own(watch, entry)) {
 		watch->position = entry->position;
 		return;
@@ -200,10 +202,15 @@ add_entry(struct log_watch *watch, const struct log_watch_input *input,
 		watch->capacity = capacity;
 	}
 	record->ended_ns = MIN(record->ended_ns, input->own.now_ns);
-	model_name_shorten(record->model,
-	    log_model_find(&watch->models, input->status, entry, false));
+	if (record->model[0] == '\0')
+		model_name_shorten(record->model, log_model_find(&watch->models,
+		    input->status, entry, false));
 	if (record->model[0] == '\0')
 		await_models(watch, input, entry);
+	/* The log shows the server's restart, but not the time of its exit. */
+	if (entry->is_cut_off && record->advanced_ns > record->started_ns)
+		record->duration_ms = (double)(record->advanced_ns -
+		    record->started_ns) / NS_PER_MS;
 	watch->records[watch->count++] = *record;
 	watch->position = entry->position;
 	watch->log.has_tokens |= !isnan(record->output_tokens);

@@ -459,6 +459,8 @@ describe_error(char *text, size_t size, const struct failure_sample *last)
 		    "status 504, probably the timeout of a proxy");
 	else if (last->status == 0 && last->result == RESULT_BACKEND_ERROR)
 		str_fmt(text, size, "errors from the backend");
+	else if (last->result == RESULT_BACKEND_ERROR && last->status < 300)
+		str_fmt(text, size, "responses are interrupted");
 	else if (last->result == RESULT_BACKEND_ERROR)
 		str_fmt(text, size, "status %d from the backend", last->status);
 	else if (last->status >= 400)

@@ -630,7 +630,39 @@ a_failure_is_stored_once_with_its_reason(void)
 	CU_ASSERT(stored->length > 0);
 }
 
+static void
+interruptions_are_explained(void)
+{
+	const struct drover_request_row *row =
+	    &counts.requests[ROUTER_REQUESTS_MAX];
+	struct request_report record;
+
+	start();
+	record = make_record(REPORT_FAILED, 0, "tiny");
+	record.id = 7;
+	record.started_ns = WALL_NS - 20 * NS_PER_S;
+	deliver(record);
+	CU_ASSERT_STRING_EQUAL(row->why,
+	    "the server exited during the request");
+	CU_ASSERT(row->started == record.started_ns);
+	CU_ASSERT_FALSE(entry.direct_traffic.has_served);
+	deliver(make_record(REPORT_CANCELLED, 200, "tiny"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(counts.requests[0].why, "client left"));
+	CU_ASSERT_TRUE(entry.direct_traffic.has_served);
+
+	start();
+	record = make_record(REPORT_FAILED, 200, "tiny");
+	record.has_server_error = true;
+	for (int i = 0; i < 3; i++)
+		deliver(record);
+	advance(20);
+	CU_ASSERT_FATAL(has_outage("tiny"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(list.rows[0].text,
+	    "responses are interrupted"));
+}
+
 static const struct suite_test tests[] = {
+	{ "interruptions are explained", interruptions_are_explained },
 	{ "a rounded duration shows no timer",
 	    a_rounded_duration_shows_no_timer },
 	{ "a typo does not reset a streak",

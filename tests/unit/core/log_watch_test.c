@@ -425,7 +425,47 @@ log_that_starts_to_work_skips_earlier_requests(void)
 	CU_ASSERT_FALSE(watch.is_unmarked);
 }
 
+static void
+cut_task_keeps_its_identity(void)
+{
+	struct log_entry entry = { .record = log_wire_empty_record(),
+		.has_run = true, .is_running = true };
+	const int64_t id = 5 * LOG_TASK_NUMBERS + 7;
+	int64_t started_ns;
+
+	begin(DROVER_BACKEND_KIND_OLLAMA);
+	entry.record.started_ns = started_ns = input.own.now_ns;
+	(void)run(9);
+	entry.record.advanced_ns = entry.position.ns = input.own.now_ns;
+	entry.record.id = id;
+	entry.record.read_tokens = 23;
+	report(log_wire_pack_entry(&entry));
+	report_status(false);
+	/* The next follower reads the task's last lines at a later time. */
+	log_running_clear(&watch.running);
+	models[0].state = DROVER_MODEL_STATE_STORED;
+	(void)run(4);
+	entry.is_running = false;
+	entry.is_cut_off = true;
+	entry.record.read_tokens = NAN;
+	entry.record.started_ns = entry.record.advanced_ns = entry.position.ns =
+	    input.own.now_ns;
+	entry.record.id = id + LOG_TASK_NUMBERS + 1;
+	report(log_wire_pack_entry(&entry));
+	CU_ASSERT(run(3) == 1 && last.id != id && last.model[0] == '\0');
+	entry.record.id = id + LOG_TASK_NUMBERS;
+	report(log_wire_pack_entry(&entry));
+	CU_ASSERT(run(1) == 1 && last.id == id);
+	CU_ASSERT(last.started_ns == started_ns && last.duration_ms == 9000);
+	CU_ASSERT(last.prompt_tokens == 23);
+	CU_ASSERT_STRING_EQUAL(last.model, "a");
+	/* A later runner uses the same number for another task. */
+	report(log_wire_pack_entry(&entry));
+	CU_ASSERT(run(3) == 1 && last.id != id);
+}
+
 static const struct suite_test tests[] = {
+	{ "a cut task keeps its identity", cut_task_keeps_its_identity },
 	{ "a log that starts to work skips earlier requests",
 	    log_that_starts_to_work_skips_earlier_requests },
 	{ "the state follows the evidence", states },

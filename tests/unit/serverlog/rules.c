@@ -285,6 +285,8 @@ evicted_runner(void)
 	CU_ASSERT(records[0].output_tokens == 5);
 	CU_ASSERT(parse(LAUNCH(0) CHAT(200, "1s") DEAD LOAD) == 1);
 	CU_ASSERT(records[0].result == REPORT_FAILED);
+	CU_ASSERT_PTR_NOT_NULL_FATAL(records[0].error);
+	CU_ASSERT_STRING_EQUAL(records[0].error->name, "runner_exited");
 }
 
 #define TIMES(task, ms, tokens)						\
