@@ -57,7 +57,7 @@ struct deaths {
 };
 
 void	deaths_step(struct deaths *deaths, const struct deaths_sample *sample);
-/* Write a clause such as "the runner of m has died 3 times within an hour". */
+/* Write a clause that gives the number of deaths and the last victim. */
 void	deaths_describe(const struct deaths *deaths, char *text, size_t size);
 
 #endif
