@@ -239,6 +239,9 @@ verb_read_words(struct verb_call *call, int count, char **words,
 	if (count == 0) {
 		str_fmt(diagnostic, VERB_DIAGNOSTIC_BYTES,
 		    "no verb was given");
+		/* Users of systemctl give this option without a verb. */
+		if (call->options[VERB_OPTION_FAILED] != NULL)
+			(void)verb_advise("failed", diagnostic);
 		return -EINVAL;
 	}
 	call->verb = verb_find(count, words, &used, diagnostic);
