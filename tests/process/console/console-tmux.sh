@@ -6,7 +6,7 @@
 start_writer
 open_console 80 24
 see '^drover  !critical  6 nodes: .*1 down'
-see 'LIVE [0-9:]*$'
+see 'LIVE [0-9-]* [0-9:]*Z$'
 see '\[1 Nodes\]'
 
 # Nodes with problems are listed first.
