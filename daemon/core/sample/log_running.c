@@ -151,11 +151,12 @@ log_running_update(struct log_running *running, const struct log_model *models,
 	running->direct_count = 0;
 	running->wants_models = false;
 	TASK_EACH(task, running) {
-		if (!can_run(task, models, status, now_ns))
-			continue;
-		task->is_direct |= proves_direct(&task->entry.record,
-		    sending_ns, now_ns);
-		if (task->is_direct && running->direct_count < LOG_RUNNING_MAX)
+		/* The server can die before a new task is old enough to tell. */
+		if (task->is_running || task->is_lost)
+			task->is_direct |= proves_direct(&task->entry.record,
+			    sending_ns, now_ns);
+		if (task->is_direct && can_run(task, models, status, now_ns) &&
+		    running->direct_count < LOG_RUNNING_MAX)
 			list_task(running, task, models, status, now_ns);
 	}
 }
