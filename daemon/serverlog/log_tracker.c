@@ -623,6 +623,21 @@ apply_ollama_event(struct log_tracker *tracker, const struct log_event *event)
 	}
 }
 
+/*
+ * journald gives one time to all the lines that it reads at once, and the next
+ * follower skips the lines of its position's time.  It must read a task's
+ * launch again, unless it would also count a request again.
+ */
+static void
+keep_launch(struct log_tracker *tracker)
+{
+	struct log_position *kept = &tracker->status.position;
+
+	if (kept->inode == 0 && kept->ns == tracker->position.ns &&
+	    tracker->previous_end.ms != tracker->now.ms)
+		kept->ns--;
+}
+
 void
 log_tracker_add(struct log_tracker *tracker, const char *line,
     const struct log_position *position)
@@ -639,6 +654,8 @@ log_tracker_add(struct log_tracker *tracker, const char *line,
 	log_event_parse(&event, line);
 	if (event.kind == LOG_EVENT_TASK_ERROR && !may_match(tracker, line))
 		event.text = "";
+	if (event.kind == LOG_EVENT_LAUNCH && tracker->is_ollama)
+		keep_launch(tracker);
 	if (event.kind >= LOG_EVENT_SLOT) {
 		/* At a low verbosity, llama-server logs only its warnings. */
 		tracker->status.understood += !tracker->is_ollama &&

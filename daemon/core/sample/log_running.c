@@ -151,7 +151,7 @@ log_running_update(struct log_running *running, const struct log_model *models,
 	running->direct_count = 0;
 	running->wants_models = false;
 	TASK_EACH(task, running) {
-		/* The server can die before a new task is old enough to tell. */
+		/* The server can die in the first second of a task. */
 		if (task->is_running || task->is_lost)
 			task->is_direct |= proves_direct(&task->entry.record,
 			    sending_ns, now_ns);

@@ -271,6 +271,11 @@ running_task_may_be_routed(void)
 	CU_ASSERT(count_running(started_ns, input.own.now_ns) == 1);
 	status.state = DROVER_BACKEND_STATE_DOWN;
 	CU_ASSERT(count_running(started_ns, input.own.now_ns) == 0);
+	/* A task also proves direct if its server has already died. */
+	started_ns = input.own.now_ns;
+	CU_ASSERT(count_running(started_ns, started_ns) == 0);
+	input.own.has_plan = true;
+	CU_ASSERT(count_cut_task(started_ns) == 1);
 }
 
 static enum report_outcome

@@ -647,7 +647,22 @@ crashed_runner(void)
 	    KILLED(6)).ns == 0);
 }
 
+static void
+position_precedes_launch_with_same_time(void)
+{
+	const struct log_position position = { .ns = 2000 * NS_PER_S };
+
+	begin(LOG_FRAMING_JOURNAL);
+	log_tracker_add(&tracker, "srv x: updating prompt cache", &position);
+	log_tracker_add(&tracker, "slot x: id  0 | task 4 | processing task",
+	    &position);
+	CU_ASSERT(finish() == 0 && tracker.status.position.ns > 0);
+	CU_ASSERT(tracker.status.position.ns < position.ns);
+}
+
 static const struct suite_test tests[] = {
+	{ "the position precedes a launch that has its time",
+	    position_precedes_launch_with_same_time },
 	{ "a debug line does not fail its task", debug_line_about_task },
 	{ "only direct inference counts", only_direct_inference },
 	{ "lines can arrive in another order", swapped_lines },
