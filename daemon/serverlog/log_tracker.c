@@ -636,6 +636,10 @@ keep_launch(struct log_tracker *tracker)
 	if (kept->inode == 0 && kept->ns == tracker->position.ns &&
 	    tracker->previous_end.ms != tracker->now.ms)
 		kept->ns--;
+	/* Beside a file, the journal has no requests. */
+	if (kept->journal_ns != 0 &&
+	    kept->journal_ns == tracker->position.journal_ns)
+		kept->journal_ns--;
 }
 
 void

@@ -335,6 +335,14 @@ await_round(const struct log_follower *follower)
 	return files[0].revents == 0;
 }
 
+/* The task of a request may still be on its way through the other output. */
+static bool
+awaits_second(const struct log_follower *follower)
+{
+	return follower->input->part_count > 1 &&
+	    follower->tracker.pending_count > 0;
+}
+
 static int
 follow(struct log_follower *follower)
 {
@@ -354,7 +362,7 @@ follow(struct log_follower *follower)
 		}
 		if (follower->budget <= 0)
 			follower->read_ms = now_ms;
-		else if (follower->is_rotated)
+		else if (follower->is_rotated && !awaits_second(follower))
 			break;
 		/* The lines may be old, so the log has a clock of its own. */
 		log_tracker_advance(tracker, tracker->now.ms + now_ms -
