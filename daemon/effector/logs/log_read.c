@@ -244,7 +244,8 @@ join_parts(struct log_tail *tail, const struct log_pair *pair)
 	json_t *reply = json_pack("{s:o, s:o, s:I}",
 	    "lines", parser_run_json(NULL, merge_pair, pair, -1),
 	    "cursor", json_sprintf("%s,%s", parts[0].cursor, parts[1].cursor),
-	    "hidden", (json_int_t)(parts[0].hidden + parts[1].hidden));
+	    "hidden", (json_int_t)parts[0].hidden +
+	    (json_int_t)parts[1].hidden);
 	bool done = log_tail_accept(tail, reply);
 
 	json_decref(reply);
