@@ -5,10 +5,25 @@
 
 #include "lib/json_get.h"
 #include "lib/str.h"
+#include "lib/util.h"
 #include "lib/words.h"
 #include "shm/writer.h"
 
 #define TABLE	(&segment_core_schema.tables[DROVER_TABLE_REQUEST])
+
+/* The text before each column's value.  The router writes many of these. */
+static const struct {
+	const char	*text;
+	size_t		 length;
+} labels[] = {
+#define LABEL(text)		{ text, sizeof(text) - 1 },
+#define COLUMN(name, ...)	LABEL(",\"" #name "\":")
+#define PRIVACY(...)
+#include <drover/tables/request.def>
+#undef PRIVACY
+#undef COLUMN
+#undef LABEL
+};
 
 static const struct segment_dictionary *
 find_dictionary(const struct segment_column *column)
@@ -16,7 +31,8 @@ find_dictionary(const struct segment_column *column)
 	const struct segment_dictionary *dictionary =
 	    segment_core_schema.dictionaries;
 
-	while (strcmp(dictionary->name, column->dictionary) != 0)
+	while (dictionary->name[0] != column->dictionary[0] ||
+	    strcmp(dictionary->name, column->dictionary) != 0)
 		dictionary++;
 	return dictionary;
 }
@@ -65,18 +81,18 @@ request_json_write(struct json_writer *text,
     const struct drover_request_row *row, bool brief)
 {
 	const struct segment_column *column = TABLE->columns;
-	const char *cell, *separator = "";
+	size_t skipped = 1;	/* the first label's comma */
+	const char *cell;
 
 	json_writer_text(text, "{");
-	for (; column < TABLE->columns + TABLE->column_count; column++) {
+	for (size_t i = 0; i < ARRAY_SIZE(labels); i++, column++) {
 		cell = (const char *)row + column->offset;
 		if (brief && is_empty(column, cell))
 			continue;
-		json_writer_text(text, separator);
-		json_writer_string(text, column->name);
-		json_writer_text(text, ":");
+		json_writer_add(text, labels[i].text + skipped,
+		    labels[i].length - skipped);
 		write_cell(text, column, cell);
-		separator = ",";
+		skipped = 0;
 	}
 }
 
