@@ -28,7 +28,10 @@ struct request_query {
 
 struct listed_request {
 	struct drover_request_row	row;
-	/* The number of requests around this one that were not recorded. */
+	/*
+	 * The number of requests that exceeded the limits of the history, and
+	 * were dropped at about the time that this one was stored.
+	 */
 	int64_t				skipped;
 };
 

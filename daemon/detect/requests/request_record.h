@@ -52,7 +52,10 @@ struct request_failure {
 	 * source whose failures no circuit breaker sees should set this.
 	 */
 	unsigned int		 streak;
-	/* The client's num_ctx, and a context that the prompt has exceeded. */
+	/*
+	 * Context sizes in tokens: the one that the client requested, and the
+	 * server's, if the prompt did not fit in it.
+	 */
 	uint32_t		 asked_context, context;
 	bool			 sent;		/* it has reached a server */
 	bool			 streams;
