@@ -388,7 +388,7 @@ static void
 screens(void)
 {
 	puts(".Bl -tag -width Ds");
-#define SCREEN(NAME, name, title, key, help)				\
+#define SCREEN(NAME, name, title, tab, key, help)			\
 	mdoc_item("Sy", title);						\
 	screen_key(key);						\
 	mdoc_paragraph(help);

@@ -25,6 +25,10 @@ add_library(drover-ui STATIC
 	state/fault_state.c state/list.c state/outlook_state.c
 	state/gpu_history.c state/past.c state/roll.c state/ui.c
 
+	view/view_history.c
+
+	view/view_problems.c
+
 	view/flow_about.c view/frame.c view/head.c view/keys.c view/mark_row.c
 	view/node_columns.c view/node_detail.c view/node_place.c view/peer_rows.c
 	view/plan_brief.c
@@ -38,7 +42,7 @@ add_library(drover-ui STATIC
 	view/view_usage.c view/graph_cells.c view/graph_legend.c
 	view/view_fault.c view/fault_affected.c view/fault_charts.c
 	view/fault_plan.c view/fault_summary.c
-	view/tabs.c view/view_more.c view/search.c
+	view/tabs.c view/search.c
 	view/view_gpus.c view/gpu_card.c view/model_sheet.c view/model_detail.c
 	view/hurdle_rows.c view/overview_activity.c
 	view/view_overview.c view/overview_attention.c view/overview_charts.c

@@ -14,6 +14,7 @@ enum key_code {
 	KEY_CODE_BACKSPACE,
 	KEY_CODE_DELETE,
 	KEY_CODE_F1,
+	KEY_CODE_BACK_TAB,
 	KEY_CODE_CLICK,		/* comes with a position */
 	KEY_CODE_WHEEL_UP,
 	KEY_CODE_WHEEL_DOWN

@@ -607,6 +607,7 @@ map_key(wint_t key)
 		{KEY_BACKSPACE, KEY_CODE_BACKSPACE},
 		{KEY_DC, KEY_CODE_DELETE},
 		{KEY_F(1), KEY_CODE_F1},
+		{KEY_BTAB, KEY_CODE_BACK_TAB},
 		{KEY_ENTER, '\r'},
 	};
 	size_t i;

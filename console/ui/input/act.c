@@ -172,13 +172,14 @@ chooser_open(struct ui *ui, enum chooser_mode mode)
 	    ui->order[ui->screen].column : 0;
 }
 
-/* Return the next screen that has a key. */
+/* Return the tab after (1) or before (-1) that of a screen. */
 static enum screen
-next_screen(enum screen screen)
+next_tab(enum screen screen, int step)
 {
+	screen = screen_tabs[screen];
 	do
-		screen = (enum screen)((screen + 1) % SCREENS);
-	while (screen_keys[screen] == 0);
+		screen = (enum screen)((SCREENS + step + screen) % SCREENS);
+	while (!screen_is_tab(screen));
 	return screen;
 }
 
@@ -190,8 +191,9 @@ handle_common_key(struct ui *ui, const struct ui_data *data, enum key key,
 	case KEY_SCREEN:
 		ui_show(ui, key_screen(code));
 		break;
-	case KEY_NEXT_SCREEN:
-		ui_show(ui, next_screen(ui->screen));
+	case KEY_NEXT_TAB:
+	case KEY_PREVIOUS_TAB:
+		ui_show(ui, next_tab(ui->screen, key == KEY_NEXT_TAB ? 1 : -1));
 		break;
 	case KEY_UP:
 	case KEY_DOWN:
@@ -254,9 +256,6 @@ handle_common_key(struct ui *ui, const struct ui_data *data, enum key key,
 		break;
 	case KEY_GRAPH:
 		view_graph_selection(ui, data);
-		break;
-	case KEY_CAPACITY:
-		ui_show(ui, SCREEN_CAPACITY);
 		break;
 	case KEY_COMMAND:
 		prompt_open(ui, PROMPT_COMMAND);

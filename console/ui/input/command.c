@@ -217,11 +217,11 @@ show_capacity(struct ui *ui, int count, char **words)
 static int
 show_screen(struct ui *ui, const char *name)
 {
-	int screen = words_find(screen_names, SCREENS, name, strcasecmp);
+	enum screen screen = screen_find(name);
 
-	if (screen < 0)
+	if (screen == SCREENS)
 		return -EINVAL;
-	ui_show(ui, (enum screen)screen);
+	ui_show(ui, screen);
 	return 0;
 }
 

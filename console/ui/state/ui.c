@@ -4,26 +4,64 @@
 #include <string.h>
 
 #include "lib/str.h"
+#include "lib/util.h"
 #include "replica/model_name.h"
 #include "state/ui.h"
 
 const char *const screen_names[SCREENS] = {
-#define SCREEN(NAME, name, title, key, help)	name,
+#define SCREEN(NAME, name, title, tab, key, help)	name,
 #include <drover/tables/screens.def>
 #undef SCREEN
 };
 
 const char *const screen_titles[SCREENS] = {
-#define SCREEN(NAME, name, title, key, help)	title,
+#define SCREEN(NAME, name, title, tab, key, help)	title,
 #include <drover/tables/screens.def>
 #undef SCREEN
 };
 
 const char screen_keys[SCREENS] = {
-#define SCREEN(NAME, name, title, key, help)	key,
+#define SCREEN(NAME, name, title, tab, key, help)	key,
 #include <drover/tables/screens.def>
 #undef SCREEN
 };
+
+const enum screen screen_tabs[SCREENS] = {
+#define SCREEN(NAME, name, title, tab, key, help)	SCREEN_##tab,
+#include <drover/tables/screens.def>
+#undef SCREEN
+};
+
+static const struct {
+	const char	*name;
+	char		 key;
+	enum screen	 screen;
+} routes[] = {
+#define SCREEN(NAME, name, title, tab, key, help) {name, key, SCREEN_##NAME},
+#include <drover/tables/screens.def>
+#undef SCREEN
+#define SCREEN_ALIAS(name, key, NAME)	{name, key, SCREEN_##NAME},
+#include <drover/tables/screen_aliases.def>
+#undef SCREEN_ALIAS
+};
+
+enum screen
+screen_find(const char *name)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(routes); i++)
+		if (strcmp(routes[i].name, name) == 0)
+			return routes[i].screen;
+	return SCREENS;
+}
+
+enum screen
+key_screen(uint32_t code)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(routes); i++)
+		if (code != 0 && (uint32_t)routes[i].key == code)
+			return routes[i].screen;
+	return SCREENS;
+}
 
 void
 ui_init(struct ui *ui)
@@ -205,7 +243,8 @@ void
 ui_back(struct ui *ui)
 {
 	if (ui->back_count == 0) {
-		ui->screen = SCREEN_OVERVIEW;
+		ui->screen = screen_is_tab(ui->screen) ? SCREEN_OVERVIEW :
+		    screen_tabs[ui->screen];
 		return;
 	}
 	ui->screen = ui->back[--ui->back_count];

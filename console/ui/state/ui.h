@@ -101,7 +101,7 @@ void	outlook_answered(struct outlook_state *outlook, const char *problem,
 #define UI_BACK		16
 
 enum screen {
-#define SCREEN(NAME, name, title, key, help)	SCREEN_##NAME,
+#define SCREEN(NAME, name, title, tab, key, help)	SCREEN_##NAME,
 #include <drover/tables/screens.def>
 #undef SCREEN
 	SCREENS
@@ -343,6 +343,17 @@ void	ui_tick(struct ui *ui);
 extern const char *const screen_names[SCREENS];
 extern const char *const screen_titles[SCREENS];
 extern const char screen_keys[SCREENS];	/* 0 if the screen has no key */
+extern const enum screen screen_tabs[SCREENS];	/* the tab of each screen */
+
+static inline bool
+screen_is_tab(enum screen screen)
+{
+	return screen_tabs[screen] == screen;
+}
+
+/* Return the screen with this name or key, or SCREENS if there is none. */
+enum screen screen_find(const char *name);
+enum screen key_screen(uint32_t code);
 
 /*
  * list.c: A list whose cursor stays on the same object as rows are added and

@@ -72,8 +72,6 @@ is_offered(const struct ui *ui, const struct ui_data *data, enum key key,
 	case KEY_INTENDED:
 		return here->fault != NULL && here->fault->ended == 0 &&
 		    traits_class_takes_mark(here->fault->class);
-	case KEY_CAPACITY:
-		return ui->screen == SCREEN_PREDICTIONS;
 	case KEY_QUIT:
 	case KEY_LEAVE:
 		return (ui->visited != NULL) == (key == KEY_LEAVE);
@@ -93,7 +91,8 @@ static bool
 is_kept(enum key key)
 {
 	return key == KEY_APPROVE || key == KEY_HELP || key == KEY_QUIT ||
-	    key == KEY_LEAVE || key == KEY_APPROVE_GROUP || key == KEY_INTENDED;
+	    key == KEY_LEAVE || key == KEY_APPROVE_GROUP ||
+	    key == KEY_INTENDED || key == KEY_NEXT_TAB;
 }
 
 /* Show the position in a list that does not fit.  Returns the columns used. */
@@ -112,12 +111,32 @@ draw_position(const struct ui *ui, struct grid *grid, int y)
 	return grid_right(grid, y, 0, grid->width, ROLE_DIM, text);
 }
 
+/* Offer the details that the tab bar has no room for.  Returns the width. */
+static int
+draw_details(const struct ui *ui, const struct ui_data *data, struct grid *grid,
+    int y)
+{
+	enum screen omitted[SCREENS];
+	int count = tabs_list_omitted(ui, data, omitted), x = 0;
+
+	if (!screen_is_tab(ui->screen) || grid->width < VIEW_WIDE)
+		return 0;
+	for (int i = 0; i < count; i++) {
+		grid_put(grid, y, x, ROLE_KEY,
+		    (uint32_t)screen_keys[omitted[i]]);
+		x += 4 + grid_rest(grid, y, x + 2, ROLE_DIM,
+		    screen_titles[omitted[i]]);
+	}
+	return x;
+}
+
 static void
 draw_keys(const struct ui *ui, const struct ui_data *data, struct grid *grid,
     int y)
 {
 	struct selection here;
-	int key, x = 0, kept = draw_position(ui, grid, y);
+	int key, x = draw_details(ui, data, grid, y);
+	int kept = draw_position(ui, grid, y);
 
 	view_selection(ui, data, &here);
 	for (key = 0; key < KEYS; key++)

@@ -46,15 +46,3 @@ key_find(uint32_t code, enum screen screen)
 	}
 	return key_screen(code) < SCREENS ? KEY_SCREEN : KEYS;
 }
-
-enum screen
-key_screen(uint32_t code)
-{
-	int screen;
-
-	for (screen = 0; screen < SCREENS; screen++)
-		if (screen_keys[screen] != 0 &&
-		    (uint32_t)screen_keys[screen] == code)
-			break;
-	return (enum screen)screen;
-}

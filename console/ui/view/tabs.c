@@ -1,6 +1,6 @@
 /*
- * The tab bar takes one row.  It shows the most used screens and those that
- * have news, as far as they fit.  The More screen lists the others.
+ * The tab bar takes one row.  The five tabs are always in the same place, and
+ * the details of the current tab follow them, each with its key.
  */
 
 #include <string.h>
@@ -11,20 +11,21 @@
 #include "text.h"
 #include "view/view.h"
 
-/* The screens up to this one keep their tabs when others have news. */
-#define LAST_FIXED	SCREEN_FAULTS
-/* The screens after this one have a tab only while they have news. */
-#define LAST_COMMON	SCREEN_USAGE
-
-enum tab_rank { RANK_CURRENT, RANK_MORE, RANK_FIXED, RANK_NEWS, RANK_COMMON,
-	RANK_HIDDEN };
-
-struct tab {
-	char		label[32];
+struct label {
+	enum screen	screen;
+	char		text[32];
 	char		news[16];
-	enum tab_rank	rank;
+	int		x;
 	int		width;		/* with a column on each side */
-	bool		is_shown;
+};
+
+struct bar {
+	struct label	labels[SCREENS];
+	int		count;
+	int		end;		/* the first unused column */
+	int		limit;
+	int		divider;	/* the column after the tabs */
+	char		filter[UI_LINE_BYTES];
 };
 
 /* Count the unseen events of severity minor or higher. */
@@ -49,15 +50,11 @@ tabs_count_news(const struct ui *ui, const struct ui_data *data,
 	int count = 0;
 
 	switch (screen) {
+	case SCREEN_PROBLEMS:
 	case SCREEN_FAULTS:
 		ROW_EACH(row, data, fault)
 			count += fault_is_problem(row) &&
 			    fault_is_confirmed(row);
-		return count;
-	case SCREEN_PREDICTIONS:
-		ROW_EACH(row, data, prediction)
-			count += row->outcome == DROVER_OUTCOME_OPEN &&
-			    !row->unproven;
 		return count;
 	case SCREEN_PLANS:
 		return plans_waiting(data);
@@ -68,114 +65,143 @@ tabs_count_news(const struct ui *ui, const struct ui_data *data,
 	}
 }
 
-static enum tab_rank
-rank_tab(const struct ui *ui, enum screen screen, int news)
+/* Return true if the screen is a detail to offer on the current tab. */
+static bool
+is_offered(const struct ui *ui, const struct ui_data *data, enum screen screen)
 {
-	if (screen == ui->screen)
-		return RANK_CURRENT;
-	if (screen == SCREEN_MORE)
-		return RANK_MORE;
-	if (screen_keys[screen] == 0)
-		return RANK_HIDDEN;
-	if (screen <= LAST_FIXED)
-		return RANK_FIXED;
-	/* Most serious events become faults, which already have a tab. */
-	if (news > 0)
-		return screen == SCREEN_EVENTS ? RANK_COMMON : RANK_NEWS;
-	return screen <= LAST_COMMON ? RANK_COMMON : RANK_HIDDEN;
+	if (screen_is_tab(screen) || screen_keys[screen] == 0 ||
+	    screen_tabs[screen] != screen_tabs[ui->screen])
+		return false;
+	return screen != SCREEN_CONSENSUS || data_has_others(data);
 }
 
-static struct tab
-make_tab(const struct ui *ui, const struct ui_data *data, enum screen screen)
+static struct label
+make_label(const struct ui *ui, const struct ui_data *data, enum screen screen)
 {
 	const char key[] = {screen_keys[screen], ' ', '\0'};
 	int news = tabs_count_news(ui, data, screen);
-	struct tab tab = {.rank = rank_tab(ui, screen, news)};
+	struct label label = {.screen = screen};
 
-	str_fmt(tab.label, sizeof(tab.label), "%s%s", key,
-	    screen_titles[screen]);
-	if (news > 0)
-		str_fmt(tab.news, sizeof(tab.news), "(%d)", news);
-	tab.width = (int)(strlen(tab.label) + strlen(tab.news)) + 2;
-	return tab;
+	str_fmt(label.text, sizeof(label.text), "%s%s",
+	    screen_is_tab(screen) ? "" : key, screen_titles[screen]);
+	/* The faults are counted once, in their tab. */
+	if (news > 0 && screen != SCREEN_FAULTS)
+		str_fmt(label.news, sizeof(label.news), "(%d)", news);
+	label.width = (int)(strlen(label.text) + strlen(label.news)) + 2;
+	return label;
 }
 
-/* Format the filter indicator that follows the tabs.  Returns its width. */
-static int
-format_filter(const struct ui *ui, char text[UI_LINE_BYTES])
+static bool
+is_current(const struct ui *ui, enum screen screen)
 {
-	text[0] = '\0';
-	if (ui->filter[ui->screen][0] != '\0')
-		str_fmt(text, UI_LINE_BYTES, "filter \\%s",
-		    ui->filter[ui->screen]);
-	return MIN(text_columns(text, ui->glyphs == GLYPH_MODE_ASCII),
+	return screen == ui->screen || screen == screen_tabs[ui->screen];
+}
+
+/* Add a label if it fits.  The bar always has room for the current ones. */
+static void
+add_label(struct bar *bar, const struct ui *ui, struct label label)
+{
+	if (is_current(ui, label.screen))
+		bar->limit += label.width;
+	else if (bar->end + label.width > bar->limit)
+		return;
+	label.x = bar->end;
+	bar->end += label.width;
+	bar->labels[bar->count++] = label;
+}
+
+static int
+filter_width(const struct ui *ui, const struct bar *bar)
+{
+	return MIN(text_columns(bar->filter, ui->glyphs == GLYPH_MODE_ASCII),
 	    ui->width / 2);
 }
 
 static void
-choose_tabs(const struct ui *ui, const struct ui_data *data,
-    struct tab tabs[SCREENS])
+lay_out(const struct ui *ui, const struct ui_data *data, struct bar *bar)
 {
-	char filter[UI_LINE_BYTES];
-	int spare = ui->width - format_filter(ui, filter);
+	enum screen i;
 
-	for (int i = 0; i < SCREENS; i++)
-		tabs[i] = make_tab(ui, data, (enum screen)i);
-	for (enum tab_rank rank = RANK_CURRENT; rank < RANK_HIDDEN; rank++)
-		for (int i = 0; i < SCREENS; i++) {
-			if (tabs[i].rank != rank)
-				continue;
-			if (tabs[i].width > spare && rank != RANK_CURRENT)
-				return;
-			spare -= tabs[i].width;
-			tabs[i].is_shown = true;
-		}
+	bar->count = bar->end = 0;
+	bar->filter[0] = '\0';
+	if (ui->filter[ui->screen][0] != '\0')
+		str_fmt(bar->filter, sizeof(bar->filter), "filter \\%s",
+		    ui->filter[ui->screen]);
+	bar->limit = ui->width - filter_width(ui, bar);
+	for (i = 0; i < SCREENS; i++)
+		if (is_current(ui, i))
+			bar->limit -= make_label(ui, data, i).width;
+	for (i = 0; i < SCREENS; i++)
+		if (screen_is_tab(i))
+			add_label(bar, ui, make_label(ui, data, i));
+	bar->divider = bar->end++;
+	for (i = 0; i < SCREENS; i++)
+		if (is_offered(ui, data, i) ||
+		    (i == ui->screen && !screen_is_tab(i)))
+			add_label(bar, ui, make_label(ui, data, i));
 }
 
 int
 frame_tab_at(const struct ui *ui, const struct ui_data *data, int y, int x)
 {
-	struct tab tabs[SCREENS];
+	struct bar bar;
 
-	if (y != frame_tabs(ui) || x < 0)
+	if (y != frame_tabs(ui))
 		return -1;
-	choose_tabs(ui, data, tabs);
-	for (int i = 0; i < SCREENS; i++) {
-		x -= tabs[i].is_shown ? tabs[i].width : 0;
-		if (x < 0)
-			return i;
-	}
+	lay_out(ui, data, &bar);
+	for (int i = 0; i < bar.count; i++)
+		if (x >= bar.labels[i].x &&
+		    x < bar.labels[i].x + bar.labels[i].width)
+			return (int)bar.labels[i].screen;
 	return -1;
 }
 
-static void
-draw_tab(const struct tab *tab, struct grid *grid, int y, int x)
+int
+tabs_list_omitted(const struct ui *ui, const struct ui_data *data,
+    enum screen omitted[SCREENS])
 {
-	int used;
+	bool is_shown[SCREENS] = {false};
+	struct bar bar;
+	int count = 0;
 
-	if (tab->rank == RANK_CURRENT) {
-		grid_print(grid, y, x, ROLE_TAB_HERE, "[%s%s]", tab->label,
-		    tab->news);
+	lay_out(ui, data, &bar);
+	for (int i = 0; i < bar.count; i++)
+		is_shown[bar.labels[i].screen] = true;
+	for (enum screen i = 0; i < SCREENS; i++)
+		if (!is_shown[i] && is_offered(ui, data, i))
+			omitted[count++] = i;
+	return count;
+}
+
+static void
+draw_label(const struct ui *ui, const struct label *label, struct grid *grid,
+    int y)
+{
+	bool is_tab = screen_is_tab(label->screen);
+	int x = label->x + 1, used;
+
+	if (is_current(ui, label->screen)) {
+		grid_print(grid, y, label->x, is_tab ? ROLE_TAB_HERE :
+		    ROLE_STRONG, "[%s%s]", label->text, label->news);
 		return;
 	}
-	used = grid_rest(grid, y, x + 1, ROLE_TAB, tab->label);
-	grid_put(grid, y, x + 1, ROLE_KEY, (uint32_t)tab->label[0]);
-	grid_rest(grid, y, x + 1 + used, ROLE_WARNING, tab->news);
+	used = grid_rest(grid, y, x, is_tab ? ROLE_TAB : ROLE_DIM, label->text);
+	if (!is_tab)
+		grid_put(grid, y, x, ROLE_KEY, (uint32_t)label->text[0]);
+	grid_rest(grid, y, x + used, ROLE_WARNING, label->news);
 }
 
 void
 tabs_draw(const struct ui *ui, const struct ui_data *data, struct grid *grid)
 {
-	struct tab tabs[SCREENS];
-	char filter[UI_LINE_BYTES];
-	int width = format_filter(ui, filter), y = frame_tabs(ui), x = 0;
+	struct bar bar;
+	int y = frame_tabs(ui), width;
 
-	choose_tabs(ui, data, tabs);
-	for (int i = 0; i < SCREENS; i++) {
-		if (!tabs[i].is_shown)
-			continue;
-		draw_tab(&tabs[i], grid, y, x);
-		x += tabs[i].width;
-	}
-	grid_text(grid, y, grid->width - width, width, ROLE_NOTICE, filter);
+	lay_out(ui, data, &bar);
+	for (int i = 0; i < bar.count; i++)
+		draw_label(ui, &bar.labels[i], grid, y);
+	if (bar.end > bar.divider + 1)
+		grid_glyph(grid, y, bar.divider, ROLE_DIM, GLYPH_SIDE);
+	width = filter_width(ui, &bar);
+	grid_text(grid, y, grid->width - width, width, ROLE_NOTICE, bar.filter);
 }

@@ -9,7 +9,7 @@
 #include "view/view.h"
 
 const struct view *const views[SCREENS] = {
-#define SCREEN(NAME, name, title, key, help)	&view_##NAME,
+#define SCREEN(NAME, name, title, tab, key, help)	&view_##NAME,
 #include <drover/tables/screens.def>
 #undef SCREEN
 };

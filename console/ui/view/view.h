@@ -39,8 +39,6 @@ enum key key_find(uint32_t code, enum screen screen);
 bool	key_on_screen(enum key key, enum screen screen);
 /* Return true if the key starts an action that changes the cluster. */
 bool	key_acts(enum key key);
-/* Return the screen that a key code selects, or SCREENS if there is none. */
-enum screen key_screen(uint32_t code);
 
 struct section;
 
@@ -122,7 +120,7 @@ struct view {
 			    int y, int x);
 };
 
-#define SCREEN(NAME, name, title, key, help)				\
+#define SCREEN(NAME, name, title, tab, key, help)			\
 extern const struct view view_##NAME;
 #include <drover/tables/screens.def>
 #undef SCREEN
@@ -274,6 +272,9 @@ void	tabs_draw(const struct ui *ui, const struct ui_data *data,
 /* Return the number of items on a screen that an operator should see. */
 int	tabs_count_news(const struct ui *ui, const struct ui_data *data,
 	    enum screen screen);
+/* List the current tab's details that do not fit.  Returns their number. */
+int	tabs_list_omitted(const struct ui *ui, const struct ui_data *data,
+	    enum screen omitted[SCREENS]);
 /* Return the screen whose tab is at a position, or -1. */
 int	frame_tab_at(const struct ui *ui, const struct ui_data *data, int y,
 	    int x);

@@ -58,7 +58,7 @@ rm "$work/config/drover/europe.token"
 keys Enter
 see '^drover europe .*1 node: 1 up .*LIVE'
 see 'q back'
-see '\[O Overview\]'
+see '\[Now\]'
 keys 1
 see '^▸ far .*● up'
 keys d

@@ -127,7 +127,7 @@ kill -STOP "$core"
 see '^! no response yet'
 see 'LOST seen [0-9]*s ago$'
 keys 1
-see '\[1 Nodes\]'
+see '\[Nodes\]'
 kill -CONT "$core"
 see 'LIVE [0-9-]* [0-9:]*Z$'
 

@@ -27,7 +27,7 @@ see '^down since .*no contact for'
 keys m
 see '^ DROVER-NODE-DOWN(7)'
 keys q
-see '\[1 Nodes\]'
+see '\[Nodes\]'
 
 # The preview of a removal shows its effect on the voters.
 keys X

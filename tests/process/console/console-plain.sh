@@ -29,11 +29,11 @@ start_writer
 await "the first rows" output_has n02 \
     "$bin/droverstat" -d "$segments" -t node
 ends 0 "$drover" -d "$segments" --once --wait 30
-grep -q '^\[O Overview\]' "$work/out" || fail "the Overview is not shown"
+grep -q '^\[Now\]' "$work/out" || fail "the Overview is not shown"
 grep -q '● loaded' "$work/out" || fail "the output lacks UTF-8 symbols"
 # Without a terminal, it behaves as with --once.
 ends 0 "$drover" -d "$segments"
-grep -q '^\[O Overview\]' "$work/out" || fail "no output without a terminal"
+grep -q '^\[Now\]' "$work/out" || fail "no output without a terminal"
 # The output respects COLUMNS and has no control characters.
 COLUMNS=60 ends 0 "$drover" -d "$segments" --once
 [ "$(wc -L <"$work/out")" -le 60 ] || fail "the output is too wide"

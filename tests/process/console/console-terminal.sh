@@ -5,7 +5,7 @@
 
 start_writer
 open_console 80 24
-see '\[1 Nodes\]'
+see '\[Nodes\]'
 
 mux resize-window -x 200 -y 50
 see 'LIVE [0-9-]* [0-9:]*Z$'
@@ -13,7 +13,7 @@ see 'REQ/S'
 mux resize-window -x 10 -y 3
 see '^too small$'
 mux resize-window -x 40 -y 10
-see '\[1 Nodes\]'
+see '\[Nodes\]'
 mux resize-window -x 80 -y 24
 see '^── events'
 
@@ -37,7 +37,7 @@ see 'Stopped'
 keys 'stty -a | grep -o " echo "' Enter
 see '^ echo'
 keys fg Enter
-see '\[1 Nodes\]'
+see '\[Nodes\]'
 # Keys are ignored for a moment after an unmarked paste.
 shows_events() {
 	keys 6
@@ -62,7 +62,7 @@ await "the console to stop again" has_stopped
 keys fg Enter
 see '\[2 Faults\]'
 keys 1
-see '\[1 Nodes\]'
+see '\[Nodes\]'
 
 # SIGQUIT also makes the console leave the alternate screen.
 kill -QUIT "$pid"

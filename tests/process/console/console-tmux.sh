@@ -7,7 +7,7 @@ start_writer
 open_console 80 24
 see '^drover  !critical  6 nodes: .*1 down'
 see 'LIVE [0-9-]* [0-9:]*Z$'
-see '\[1 Nodes\]'
+see '\[Nodes\]'
 
 # Nodes with problems are listed first.
 see '^▸ n10 .*✗ down'
@@ -19,7 +19,7 @@ keys Enter
 see ' n03  ● up  ! major'
 see 'llama .*● up'
 keys Escape
-see '\[1 Nodes\]'
+see '\[Nodes\]'
 
 # Filter the rows.
 keys '\' qwen Enter
@@ -39,7 +39,7 @@ see '^▸ n03'
 keys C
 see 'columns: Space toggles'
 keys Down Down Down Space Escape
-see '\[1 Nodes\]'
+see '\[Nodes\]'
 
 # Show the events and open the runbook of one.
 keys 6
@@ -91,7 +91,7 @@ await "a new event is highlighted" pointed_out
 keys 1
 keys ":dump $work/kept" Enter
 see 'saved to'
-grep -q ' \[1 Nodes\]' "$work/kept" ||
+grep -q ' \[Nodes\]' "$work/kept" ||
     fail "the dump does not contain the screen"
 
 # An unknown command is reported and has no effect.

@@ -134,7 +134,7 @@ output_has '^recommended: .* more disk on here' "$drover" --once "${far[@]}" \
 # shellcheck disable=SC2034 # open_console reads it
 place=${far[*]}
 open_console 80 24
-see '\[1 Nodes\]'
+see '\[Nodes\]'
 keys F
 see '7 d ago .* now .* in 7 d'
 keys - End

@@ -83,48 +83,73 @@ graph_shows_selected_row_metric(void)
 }
 
 static void
-screen_keys_stay_same(void)
+released_keys_and_names_lead_to_screens(void)
 {
-	static const char known[] = "O1234567890UM?GNS";
-	size_t screens = 0;
-	int screen;
+	static const struct {
+		char		 key;
+		const char	*name;
+		enum screen	 tab;
+	} released[] = {
+		{'O', "overview", SCREEN_OVERVIEW},
+		{'9', "models", SCREEN_OVERVIEW},
+		{'G', "gpus", SCREEN_OVERVIEW},
+		{'0', "requests", SCREEN_OVERVIEW},
+		{'5', "graph", SCREEN_HISTORY},
+		{'6', "events", SCREEN_HISTORY},
+		{'7', "audit", SCREEN_HISTORY},
+		{'U', "usage", SCREEN_HISTORY},
+		{'N', "report", SCREEN_HISTORY},
+		{'2', "faults", SCREEN_PROBLEMS},
+		{'3', "predictions", SCREEN_PROBLEMS},
+		{'4', "plans", SCREEN_PROBLEMS},
+		{'1', "nodes", SCREEN_NODES},
+		{'F', "capacity", SCREEN_NODES},
+		{'8', "consensus", SCREEN_NODES},
+		{'M', "manual", SCREEN_MANUAL},
+		{'?', "help", SCREEN_MANUAL},
+		{'S', "more", SCREEN_MANUAL},
+	};
 
-	for (screen = 0; screen < SCREENS; screen++)
-		if (screen_keys[screen] != 0) {
-			CU_ASSERT(strchr(known, screen_keys[screen]) != NULL);
-			screens++;
-		}
-	CU_ASSERT_EQUAL(screens, strlen(known));
 	open_stage();
-	stage_type(&stage, "8");
-	CU_ASSERT_EQUAL(stage.ui.screen, SCREEN_CONSENSUS);
-	stage_type(&stage, "9");
-	CU_ASSERT_EQUAL(stage.ui.screen, SCREEN_MODELS);
-	stage_type(&stage, "0");
-	CU_ASSERT_EQUAL(stage.ui.screen, SCREEN_REQUESTS);
-	stage_type(&stage, "2");
-	CU_ASSERT_EQUAL(stage.ui.screen, SCREEN_FAULTS);
-	CU_ASSERT(strstr(keys[KEY_SCREEN].keys, "1 2 3 4 5 6 7 8 9 0 U M") !=
-	    NULL);
+	for (size_t i = 0; i < ARRAY_SIZE(released); i++) {
+		enum screen screen;
+
+		stage_key(&stage, (uint32_t)released[i].key);
+		screen = stage.ui.screen;
+		CU_ASSERT_EQUAL(screen_tabs[screen], released[i].tab);
+		stage.ui.screen = SCREEN_NODE;
+		CU_ASSERT_EQUAL(command_run(&stage.ui, released[i].name), 0);
+		CU_ASSERT_EQUAL(stage.ui.screen, screen);
+	}
 	stage_close(&stage);
 }
 
 static void
-digits_and_tab_switch_screens(void)
+tab_cycles_through_five_tabs(void)
 {
+	static const char *const tabs[] = {"[Manual]", "[Now]", "[History]",
+		"[Problems", "[Nodes]"};
+
 	open_stage();
-	stage_type(&stage, "6");
-	CU_ASSERT_EQUAL(stage.ui.screen, SCREEN_EVENTS);
-	stage_type(&stage, "\t");
-	CU_ASSERT_EQUAL(stage.ui.screen, SCREEN_PREDICTIONS);
-	stage_type(&stage, "1\r");
+	for (size_t i = 0; i < ARRAY_SIZE(tabs); i++) {
+		stage_type(&stage, "\t");
+		CU_ASSERT(stage_shows(&stage, tabs[i]));
+	}
+	stage_type(&stage, "\r");
+	CU_ASSERT(stage_shows(&stage, "[Nodes]"));
 	CU_ASSERT(stage_shows(&stage, "[Node]"));
-	stage_type(&stage, "\t");
-	CU_ASSERT_EQUAL(stage.ui.screen, SCREEN_REPORT);
-	stage_type(&stage, "?");
-	CU_ASSERT(stage_shows(&stage, "[? Help]"));
-	stage_type(&stage, "\033\033\033\033\033\033");
-	CU_ASSERT_EQUAL(stage.ui.screen, SCREEN_NODES);
+	stage_key(&stage, KEY_CODE_BACK_TAB);
+	CU_ASSERT_EQUAL(stage.ui.screen, SCREEN_PROBLEMS);
+	stage_type(&stage, "\033");
+	CU_ASSERT_EQUAL(stage.ui.screen, SCREEN_NODE);
+
+	/* After "--screen events", Esc leads to the tab and then to Now. */
+	stage_type(&stage, "6");
+	stage.ui.back_count = 0;
+	stage_type(&stage, "\033");
+	CU_ASSERT_EQUAL(stage.ui.screen, SCREEN_HISTORY);
+	stage_type(&stage, "\033");
+	CU_ASSERT_EQUAL(stage.ui.screen, SCREEN_OVERVIEW);
 	stage_close(&stage);
 }
 
@@ -687,8 +712,9 @@ static const struct suite_test tests[] = {
 	{"no key has two bindings", no_key_has_two_bindings},
 	{"a graph shows the selected row's metric",
 	    graph_shows_selected_row_metric},
-	{"screen keys stay the same", screen_keys_stay_same},
-	{"digits and Tab switch screens", digits_and_tab_switch_screens},
+	{"released keys and names lead to screens",
+	    released_keys_and_names_lead_to_screens},
+	{"Tab cycles through five tabs", tab_cycles_through_five_tabs},
 	{"Enter shows the node under the cursor",
 	    enter_shows_the_node_under_the_cursor},
 	{"the cursor stays on its node", the_cursor_stays_on_its_node},

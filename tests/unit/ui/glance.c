@@ -492,8 +492,8 @@ a_filter_fits_beside_tabs(void)
 {
 	begin(80, 24);
 	stage_type(&stage, "\\n0\r");
-	CU_ASSERT(stage_shows(&stage, "[1 Nodes]"));
-	CU_ASSERT(stage_shows(&stage, "S More"));
+	CU_ASSERT(stage_shows(&stage, "[Nodes]"));
+	CU_ASSERT(stage_shows(&stage, "Manual"));
 	CU_ASSERT_EQUAL(stage_row_of(&stage, "filter \\n0"), 2);
 	stage_close(&stage);
 }

@@ -190,9 +190,9 @@ check_healthy(void)
 	SEE("errors 0%");
 	SEE("● nothing");
 	SEE("mistral:7b");
-	SEE("O Overview");
+	SEE("[Now]");
 	SEE("9 Models");
-	SEE("S More");
+	SEE("Manual");
 }
 
 CASE(one_node, 1)
@@ -588,9 +588,9 @@ CASE(every_tab_has_a_name, 3)
 		data_add_event(&stage.data, &event);
 	for (i = 0; i < ARRAY_SIZE(ways); i++) {
 		stage_type(&stage, ways[i]);
-		SEE("2 Faults");
-		SEE("S More");
-		stage_type(&stage, stage.ui.width > 80 ? "O" : "S");
+		SEE("Problems");
+		SEE("Manual");
+		stage_type(&stage, "T");
 		SEE("Events(120)");
 	}
 }

@@ -388,16 +388,20 @@ static void
 every_screen_is_reachable(void)
 {
 	open_cluster();
-	for (const char *key = "O1234567890UGN"; *key != '\0'; key++) {
+	for (enum screen screen = 0; screen < SCREENS; screen++) {
 		char entry[64];
 
-		stage_key(&stage, (uint32_t)*key);
-		str_fmt(entry, sizeof(entry), "[%c %s", *key,
-		    screen_titles[stage.ui.screen]);
-		CU_ASSERT_EQUAL(stage_row_of(&stage, entry), 2);
-		CU_ASSERT_EQUAL(stage_row_of(&stage, "S More"), 2);
-		stage_type(&stage, "S");
+		if (screen_keys[screen] == 0 || screen_is_tab(screen))
+			continue;
+		str_fmt(entry, sizeof(entry), "[%c %s", screen_keys[screen],
+		    screen_titles[screen]);
+		stage_key(&stage, (uint32_t)screen_keys[screen_tabs[screen]]);
 		expect(entry + 1);
+		stage_key(&stage, (uint32_t)screen_keys[screen]);
+		CU_ASSERT_EQUAL(stage_row_of(&stage, entry),
+		    frame_tabs(&stage.ui));
+		stage_type(&stage, "\033");
+		CU_ASSERT_EQUAL(stage.ui.screen, screen_tabs[screen]);
 	}
 	close_stage();
 }
