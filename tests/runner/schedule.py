@@ -125,9 +125,7 @@ def describe(test: Test, timing: Timing | None, directory: Path,
     command = [str(build_directory("test") / "tests" / "measure"),
                str(directory / "times" / test.name),
                *(LOWEST_PRIORITY if background else []), *test.command]
-    if test.labels & {"process", "bench", "isolated"}:
-        command = isolation() + command
-    command = test.wrapper + command
+    command = test.wrapper + isolation() + command
     properties = {
         "TIMEOUT": 300,
         **test.properties,

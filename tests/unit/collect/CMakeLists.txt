@@ -48,8 +48,6 @@ drover_unit_test(collect-ollama-slots SOURCES ollama_slots_test.c
 	LIBS drover-collect)
 drover_unit_test(collect-run-queue SOURCES run_queue_test.c LIBS drover-collect)
 drover_unit_test(collect-identity SOURCES identity_test.c LIBS drover-collect)
-# The model servers of other tests would be candidates too.
-set_property(TEST collect-identity APPEND PROPERTY LABELS isolated)
 drover_unit_test(http SOURCES http_test.c mock_server.c LIBS drover-collect)
 drover_unit_test(backend-parse SOURCES backend_parse_test.c
 	LIBS drover-collect)
