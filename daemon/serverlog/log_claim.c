@@ -7,6 +7,8 @@
 
 #define STATUS_CLIENT_LEFT	499
 #define STATUS_NOT_IMPLEMENTED	501
+/* A container engine that is short of CPU time can delay one output so long. */
+#define LATE_MS			1500
 
 enum report_outcome
 log_claim_classify(int status)
@@ -160,12 +162,14 @@ claim_ended_task(struct log_tracker *tracker, struct log_pending *request,
 /*
  * If a long task is logged late, its request takes a shorter request's task.
  * The shorter request then gets the tokens of the long one, but not its times.
+ * A task that fits in the request is accepted after a longer delay.
  */
 static void
 claim_left_task(struct log_tracker *tracker, struct log_pending *request)
 {
 	struct request_report *record = &request->entry.record;
 	struct log_task *task;
+	int64_t limit_ms;
 
 	if (record->kind != REPORT_OF_REQUEST ||
 	    log_path_embeds(record->path) || record->status >= 400)
@@ -173,9 +177,10 @@ claim_left_task(struct log_tracker *tracker, struct log_pending *request)
 	for (size_t i = 0; !request->has_task && i < tracker->tasks.count;
 	    i++) {
 		task = &tracker->tasks.list[i];
+		limit_ms = log_tasks_get_work_ms(task) <= record->duration_ms ?
+		    LATE_MS : tracker->slack_ms + SWAP_MS;
 		if (task->end.line == 0 || task->result != REPORT_SERVED ||
-		    llabs(task->end.ms - request->end.ms) >
-		    tracker->slack_ms + SWAP_MS)
+		    llabs(task->end.ms - request->end.ms) > limit_ms)
 			continue;
 		task->prompt_ms = task->generation_ms = NAN;
 		task->is_concurrent = true;

@@ -123,6 +123,24 @@ swapped_lines(void)
 }
 
 static void
+late_output(void)
+{
+	begin(LOG_FRAMING_FILE);
+	add(0, CHAT(200, "9ms"));
+	add(1200, LAUNCH(1) FINISH(1, 3, 6));
+	CU_ASSERT(finish() == 1 && records[0].output_tokens == 6);
+	begin(LOG_FRAMING_FILE);
+	add(0, LAUNCH(1) FINISH(1, 3, 6));
+	add(1200, CHAT(200, "9ms"));
+	CU_ASSERT(finish() == 1 && records[0].output_tokens == 6);
+	/* A preload does not get the task of the request that follows it. */
+	begin(LOG_FRAMING_FILE);
+	add(0, CHAT(200, "9ms"));
+	add(1200, LAUNCH(1) FINISH(1, 3, 6) CHAT(200, "8ms"));
+	CU_ASSERT(finish() == 1 && records[0].duration_ms == 8);
+}
+
+static void
 crashed_stream(void)
 {
 	CU_ASSERT(parse("CUDA error: out of memory\n" CHAT(200, "9s")) == 1);
@@ -666,6 +684,7 @@ static const struct suite_test tests[] = {
 	{ "a debug line does not fail its task", debug_line_about_task },
 	{ "only direct inference counts", only_direct_inference },
 	{ "lines can arrive in another order", swapped_lines },
+	{ "one output can be over a second late", late_output },
 	{ "a crash fails a stream with status 200", crashed_stream },
 	{ "an invalid tool call fails only its request", invalid_tool_call },
 	{ "a preload does not fail another model's task", preload_beside_task },
