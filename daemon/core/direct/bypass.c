@@ -264,6 +264,8 @@ follow_log(struct bypass *bypass, size_t which, bool has_plan, int64_t now_ns)
 		    entry->owner.name),
 		.has_client = now_ns - use->period.seen_ns <
 		    RECENT_MS * NS_PER_MS,
+		.seeks_owner = entry->owner.pending &&
+		    entry->owner.name[0] == '\0',
 		.own = { .now_ns = now_ns, .canary_ns = status->canary_wall_ns,
 		    .is_routing = status->routed > 0, .has_plan = has_plan } };
 	const struct request_report *record;

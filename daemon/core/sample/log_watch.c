@@ -59,6 +59,9 @@ static void
 note_failure(struct log_watch *watch, const struct log_watch_input *input,
     const char *problem)
 {
+	/* A container's log cannot be found before the container is. */
+	if (input->seeks_owner && watch->log.state == SERVER_LOG_OPENING)
+		watch->failures = 0;
 	retry_later(watch, input->now_ms);
 	if (watch->failures > EXCUSED_FAILURES)
 		set_state(watch, SERVER_LOG_UNREADABLE, problem[0] != '\0' ?

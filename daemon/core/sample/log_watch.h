@@ -16,6 +16,8 @@ struct log_watch_input {
 	/* This changes when the server or its configuration is replaced. */
 	uint64_t			 server;
 	bool				 has_client;	/* a direct one */
+	/* The effector is looking for the server's unit or container. */
+	bool				 seeks_owner;
 	/* For Ollama, only the time must be set. */
 	struct own_tasks_sample		 own;
 };

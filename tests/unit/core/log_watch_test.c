@@ -136,6 +136,20 @@ states(void)
 	CU_ASSERT(watch.log.state == SERVER_LOG_NOT_UNDERSTOOD);
 }
 
+/* Without the marks, the first direct requests would not be counted. */
+static void
+slow_search_for_owner(void)
+{
+	begin(DROVER_BACKEND_KIND_OLLAMA);
+	input.seeks_owner = true;
+	CU_ASSERT(shutdown(follower, SHUT_WR) == 0);
+	(void)run(10);
+	CU_ASSERT(watch.log.state == SERVER_LOG_OPENING && !watch.is_unmarked);
+	input.seeks_owner = false;
+	(void)run(3);
+	CU_ASSERT(watch.log.state == SERVER_LOG_UNREADABLE);
+}
+
 static void
 invalid_report(void)
 {
@@ -475,6 +489,7 @@ static const struct suite_test tests[] = {
 	    log_that_starts_to_work_skips_earlier_requests },
 	{ "the state follows the evidence", states },
 	{ "an invalid report closes the stream", invalid_report },
+	{ "a log may wait for its server's owner", slow_search_for_owner },
 	{ "a model is never guessed", model_is_never_guessed },
 	{ "an unloaded model has not served", unloaded_model_has_not_served },
 	{ "a chat model does not embed", chat_model_does_not_embed },
