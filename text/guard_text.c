@@ -47,7 +47,7 @@ choose_template(enum guard_number guard, int64_t have, int64_t need)
 {
 	switch (guard) {
 	case GUARD_MIN_READY:
-		return have == 0 ? "a model would lose its last ready replica" :
+		return have == 0 ? "a model would become unavailable" :
 		    "a model would keep {have} ready slot{s} but needs {need}";
 	case GUARD_BUDGET:
 		/* The pause after a rollback is reported as one plan. */

@@ -3,6 +3,7 @@
 #include <time.h>
 
 #include "act.h"
+#include "action_text.h"
 #include "answer.h"
 #include "lib/clock.h"
 #include "lib/json_get.h"
@@ -415,42 +416,41 @@ confirm_by_name(struct verb_action *action)
 	    call->verb->id == VERB_CLUSTER_REMOVE))
 		return report_error(CTL_EXIT_REFUSED,
 		    "to override this check, name one node at a time");
-	if (call->verb->id == VERB_ROLLBACK)
-		str_fmt(question, sizeof(question), "To roll the plan back "
-		    "anyway, type its number (%s):",
-		    CLIP(call->arguments[0], 64));
-	else
-		str_fmt(question, sizeof(question),
-		    "To %s it anyway, type its name (%s):",
-		    call->verb->id == VERB_CLUSTER_REMOVE ||
-		    call->verb->id == VERB_MODEL_REMOVE ?
-		    "remove" : call->verb->id == VERB_UNLOAD ||
-		    call->verb->id == VERB_ROLLOUT ? "do" :
-		    call->verb->name, CLIP(call->arguments[0], 64));
-	if (!person_line(question, action->typed,
-	    sizeof(action->typed)) ||
+	str_fmt(question, sizeof(question),
+	    "To %s it anyway, type its name (%s):",
+	    call->verb->id == VERB_CLUSTER_REMOVE ||
+	    call->verb->id == VERB_MODEL_REMOVE ? "remove" :
+	    call->verb->id == VERB_UNLOAD || call->verb->id == VERB_ROLLOUT ?
+	    "do" : call->verb->name, CLIP(call->arguments[0], 64));
+	if (!person_line(question, action->typed, sizeof(action->typed)) ||
 	    strcmp(action->typed, call->arguments[0]) != 0)
 		return report_error(CTL_EXIT_REFUSED,
-		    call->verb->id == VERB_ROLLBACK ?
-		    "the number does not match; nothing was done" :
 		    "the name does not match; nothing was done");
 	call->options[VERB_OPTION_FORCE] = action->typed;
 	return build_request(action);
 }
 
+/* The user's "yes" takes the place of --force. */
 static int
-confirm_preview(struct verb_action *action, const json_t *document)
+confirm_rollback(struct verb_action *action, const json_t *would)
 {
-	const json_t *would = json_object_get(document, "would");
-	json_int_t number = json_get_integer(would, "number");
+	struct verb_call *call = &action->options.call;
+
+	fprintf(stderr, ACTION_TEXT_INTERRUPTS "\n",
+	    LIST_WORD(would, "subject"));
+	if (!person_agrees("Roll back anyway? [y/N]"))
+		return report_error(CTL_EXIT_REFUSED, "nothing was done");
+	call->options[VERB_OPTION_FORCE] = call->arguments[0];
+	return build_request(action);
+}
+
+static int
+confirm_action(struct verb_action *action, const json_t *document)
+{
+	json_int_t number = json_get_integer(json_object_get(document,
+	    "would"), "number");
 	int status = 0;
 
-	/* A rollback may be urgent, so it prompts only for a last replica. */
-	if (action->options.call.verb->id == VERB_ROLLBACK &&
-	    number != NUMBER_LAST_COPY) {
-		report_warnings(document);
-		return 0;
-	}
 	report_moves(stderr, document);
 	if (refusal_status(number) != CTL_EXIT_DONE ||
 	    number == NUMBER_UNCHANGED)
@@ -465,6 +465,24 @@ confirm_preview(struct verb_action *action, const json_t *document)
 	    VERB_CLUSTER_REMOVE ? "Remove permanently from the cluster? [y/N]" :
 	    "Proceed? [y/N]"))
 		status = report_error(CTL_EXIT_REFUSED, "nothing was done");
+	return status;
+}
+
+static int
+confirm_preview(struct verb_action *action, const json_t *document)
+{
+	const json_t *would = json_object_get(document, "would");
+	int status;
+
+	if (action->options.call.verb->id != VERB_ROLLBACK) {
+		status = confirm_action(action, document);
+	} else {
+		report_warnings(document);
+		/* A rollback may be urgent, so a harmless one has no prompt. */
+		if (json_get_integer(would, "number") != NUMBER_LAST_COPY)
+			return 0;
+		status = confirm_rollback(action, would);
+	}
 	/* Apply the action only to the state version that was previewed. */
 	if (status == 0 && json_object_set(action->request.body,
 	    "version", json_object_get(document, "version")) != 0)

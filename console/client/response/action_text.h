@@ -10,6 +10,10 @@
 
 #include <jansson.h>
 
+/* The warning before a rollback that needs a confirmation, given the model. */
+#define ACTION_TEXT_INTERRUPTS						\
+	"The rollback interrupts service: %s will be unavailable."
+
 #define ACTION_TEXT_BYTES	1280
 
 enum {

@@ -159,7 +159,7 @@ key_waiting(const json_t *plan, char text[LINE_BYTES])
 	if (is_accepted(plan) && strcmp(json_get_text(json_object_get(plan,
 	    "result"), "subject"), "waiting") == 0)
 		str_fmt(text, LINE_BYTES, "starts in its turn, unless a model "
-		    "would then lose its last ready replica");
+		    "would then become unavailable");
 }
 
 static void

@@ -128,6 +128,14 @@ describe_step(const json_t *plan, const json_t *step,
 	    text);
 }
 
+/* The summary leaves routing to the table of steps. */
+static bool
+only_routes(const json_t *plan, const json_t *step)
+{
+	return traits_step_only_routes(json_get_text(plan, "strategy"),
+	    json_get_text(step, "operation"));
+}
+
 static void
 print_interruption(FILE *stream, const json_t *steps, const char *label)
 {
@@ -169,7 +177,8 @@ print_undo(FILE *stream, const json_t *plan, const json_t *steps, bool pending)
 		str_setf(id, sizeof(id), " %" JSON_INTEGER_FORMAT,
 		    json_get_integer(plan, "id"));
 	json_array_foreach(steps, i, step) {
-		if (json_get_integer(step, "undo_of") <= 0 || (!pending &&
+		if (json_get_integer(step, "undo_of") <= 0 ||
+		    only_routes(plan, step) || (!pending &&
 		    strcmp(json_get_text(step, "state"), "cancelled") == 0))
 			continue;
 		str_fmt(text, sizeof(text), "%s\"droverctl rollback%s -r "
@@ -204,10 +213,11 @@ print_summary(FILE *stream, const json_t *response, const json_t *plan,
 
 	print_head(stream, plan);
 	json_array_foreach(steps, i, step) {
-		if (json_get_integer(step, "undo_of") > 0)
+		if (json_get_integer(step, "undo_of") > 0 ||
+		    only_routes(plan, step))
 			continue;
-		str_fmt(text, sizeof(text), "%" JSON_INTEGER_FORMAT ". %s",
-		    json_get_integer(step, "n"),
+		str_fmt(text, sizeof(text), "%s%s",
+		    label[0] == '\0' ? "then " : "",
 		    describe_step(plan, step, phrase));
 		print_item(stream, &label, text);
 	}

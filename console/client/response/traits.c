@@ -140,3 +140,22 @@ traits_plan_is_reversible(const char *strategy)
 
 	return known != NULL && known->undo;
 }
+
+const char *
+traits_plan_help(const char *strategy)
+{
+	const struct strategy *known = strategy_find(find_strategy(strategy));
+
+	return known != NULL ? known->help : strategy;
+}
+
+bool
+traits_step_only_routes(const char *strategy, const char *operation)
+{
+	unsigned int plan = find_strategy(strategy);
+	unsigned int step = find_number(operations, ARRAY_SIZE(operations),
+	    operation);
+
+	return plan != 0 && plan != STRATEGY_QUARANTINE &&
+	    (step == OPERATION_QUARANTINE || step == OPERATION_RELEASE);
+}

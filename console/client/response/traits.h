@@ -71,5 +71,9 @@ bool	traits_plan_waits(const char *strategy);
 /* Return true if the strategy times the response to a drill's fault. */
 bool	traits_plan_observes_drill(const char *strategy);
 bool	traits_plan_is_reversible(const char *strategy);
+/* Say what a strategy does.  Returns its name if it is unknown. */
+const char *traits_plan_help(const char *strategy);
+/* Return true if a step only keeps routed requests away from a repair. */
+bool	traits_step_only_routes(const char *strategy, const char *operation);
 
 #endif

@@ -17,7 +17,7 @@
 #include "lib/util.h"
 #include "state/flow.h"
 #include "status/status.h"
-#include "view/view.h"
+#include "view/problems.h"
 
 #define EXIT_GONE	1
 #define ASK_TIMEOUT_MS	10000	/* timeout for the response to an action */
@@ -138,6 +138,11 @@ make_grid(struct loop *loop)
 	if (grid_resize(&loop->grid, ui->width, ui->height) != 0)
 		return;
 	view_settle(ui, shown(loop));
+	if (problem_list_has_side(ui)) {
+		problem_list_follow(ui, shown(loop));
+		load_runbook(ui, shown(loop));
+		loop_load_history(loop, false);
+	}
 	view_draw(ui, shown(loop), &loop->grid);
 }
 

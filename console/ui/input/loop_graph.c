@@ -9,6 +9,7 @@
 #include "lib/util.h"
 #include "status/status.h"
 #include "view/gpus.h"
+#include "view/problems.h"
 #include "view/view.h"
 
 /* A split can take a request for every node, so it is reloaded less often. */
@@ -153,7 +154,8 @@ loop_load_history(struct loop *loop, bool wait)
 		ui_say(ui, true, "an image has no history to graph");
 	else if (ui->screen == SCREEN_GRAPH)
 		load_graph(loop, wait);
-	else if (ui->screen == SCREEN_FAULT && !image)
+	else if ((ui->screen == SCREEN_FAULT || problem_list_has_side(ui)) &&
+	    !image)
 		load_fault(loop, wait);
 	else if (ui->screen == SCREEN_GPUS && !image)
 		load_gpus(loop, wait);

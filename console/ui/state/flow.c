@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "call.h"
 #include "decision.h"
 #include "draw/key_code.h"
 #include "lib/util.h"
@@ -45,6 +46,13 @@ flow_is_approval(const struct flow *flow)
 }
 
 bool
+flow_is_decision(const struct flow *flow)
+{
+	return flow->state == FLOW_PREVIEW &&
+	    verb_is_decision(&verbs[flow->action.verb]);
+}
+
+bool
 flow_is_waiting(const struct flow *flow)
 {
 	return flow->state == FLOW_PREVIEW_WAIT || flow->state == FLOW_SUBMIT;
@@ -66,6 +74,13 @@ bool
 flow_unloads_last(const struct flow *flow)
 {
 	return flow->action.verb == VERB_UNLOAD &&
+	    flow->predicted_reply == REPLY_CODE_LAST_COPY;
+}
+
+bool
+flow_needs_yes(const struct flow *flow)
+{
+	return flow->action.verb == VERB_ROLLBACK && flow->action.guarded &&
 	    flow->predicted_reply == REPLY_CODE_LAST_COPY;
 }
 
@@ -290,6 +305,8 @@ advance_flow(struct ui *ui)
 	if (flow->state == FLOW_PREVIEW && flow->action.reason != FLOW_NO &&
 	    !flow_has_reason(flow))
 		open_prompt(ui, FLOW_REASON, PROMPT_REASON);
+	else if (flow_needs_yes(flow) && flow_must_type(flow))
+		flow->state = FLOW_PREVIEW;
 	else if (flow->state != FLOW_TYPED && flow_must_type(flow))
 		open_prompt(ui, FLOW_TYPED, PROMPT_TYPED);
 	else
@@ -341,6 +358,28 @@ handle_enter(struct ui *ui)
 	}
 }
 
+/* Confirm a decision on plans without prompting for a reason. */
+static void
+handle_yes(struct ui *ui)
+{
+	struct flow *flow = &ui->flow;
+
+	if (flow_is_barred(flow) || flow_is_idle(flow)) {
+		handle_enter(ui);
+		return;
+	}
+	if (flow->action.reason == FLOW_MUST && !flow_has_reason(flow))
+		json_object_set_new(flow->action.body, "reason",
+		    json_string(FLOW_DEFAULT_REASON));
+	if (flow_needs_yes(flow))
+		json_object_set_new(flow->action.body, "typed",
+		    json_string(flow->action.name));
+	if (flow_must_type(flow))
+		open_prompt(ui, FLOW_TYPED, PROMPT_TYPED);
+	else
+		submit_action(ui);
+}
+
 static void
 scroll_dialog(struct flow *flow, int rows)
 {
@@ -362,6 +401,14 @@ flow_key(struct ui *ui, uint32_t code)
 	case 'q':
 	case 3:
 		abandon_flow(ui);
+		break;
+	case 'y':
+		if (flow_is_decision(flow))
+			handle_yes(ui);
+		break;
+	case 'n':
+		if (flow_is_decision(flow))
+			abandon_flow(ui);
 		break;
 	case 't':
 		if (ui->flow.state == FLOW_PREVIEW &&

@@ -8,6 +8,7 @@
  * skipped if there is one target and no limit is violated. A separate key leads
  * from PREVIEW to DEADLINE and back. Esc closes the dialog at any point; a
  * request that was already sent still takes effect, and its result is reported.
+ * A decision on plans also goes from PREVIEW straight to SUBMIT, with "y".
  * The targets are fixed at the start by name, never by row.
  *
  * This is a pure state machine: it consumes keys and responses and produces
@@ -31,6 +32,7 @@
 #define FLOW_NAME_BYTES		2048	/* any word of a command line */
 #define FLOW_ID_BYTES		80
 #define FLOW_REASON_LEAST	3	/* in characters */
+#define FLOW_DEFAULT_REASON	"requested in the console"
 /* lines; enough for a plan and its steps */
 #define FLOW_ABOUT		40
 
@@ -200,6 +202,10 @@ void	flow_tick(struct ui *ui);
 bool	flow_is_waiting(const struct flow *flow);
 /* Return true if a plan is being shown for approval. */
 bool	flow_is_approval(const struct flow *flow);
+/* Return true if an approval, rejection or rollback awaits confirmation. */
+bool	flow_is_decision(const struct flow *flow);
+/* Return true for a rollback that interrupts a model; only "y" confirms it. */
+bool	flow_needs_yes(const struct flow *flow);
 bool	flow_has_reason(const struct flow *flow);
 /* Return the deadline in seconds, or 0 if there is none. */
 int64_t	flow_deadline_s(const struct flow *flow);

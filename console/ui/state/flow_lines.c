@@ -235,6 +235,11 @@ add_verdict(struct ui *ui, const json_t *would)
 	/* update_unload() shows this verdict, which depends on current use. */
 	if (flow_unloads_last(flow))
 		return;
+	if (flow_needs_yes(flow)) {
+		flow_add(ui, ROLE_MAJOR, "impact", ACTION_TEXT_INTERRUPTS,
+		    json_get_text(would, "subject"));
+		return;
+	}
 	flow_add(ui, ROLE_MAJOR, "would be", "! refused: %s", flow->why);
 	add_advice(ui);
 }

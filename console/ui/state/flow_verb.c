@@ -9,7 +9,6 @@
 #include "state/ui.h"
 
 #define AUDIT_LIMIT	"200"	/* records per request */
-#define DEFAULT_REASON	"requested in the console"
 
 /* Return true if each argument is a name, not a word of a sentence. */
 static bool
@@ -137,7 +136,7 @@ adopt_body(struct flow_action *action, const struct verb_call *call,
 	    FLOW_MUST : FLOW_MAY;
 	if (!given && has_default_reason(action->verb))
 		json_object_set_new(body, "reason",
-		    json_string(DEFAULT_REASON));
+		    json_string(FLOW_DEFAULT_REASON));
 	else if (!given)
 		json_object_del(body, "reason");
 }

@@ -194,13 +194,19 @@ ui_show_request(struct ui *ui, const char *id)
 }
 
 void
-ui_show_fault(struct ui *ui, int64_t id)
+ui_select_fault(struct ui *ui, int64_t id)
 {
 	if (ui->fault.id != id) {
 		fault_state_release(&ui->fault);
 		ui->fault.id = id;
 		ui->list[SCREEN_FAULT].top = 0;
 	}
+}
+
+void
+ui_show_fault(struct ui *ui, int64_t id)
+{
+	ui_select_fault(ui, id);
 	ui_show(ui, SCREEN_FAULT);
 }
 

@@ -315,6 +315,8 @@ void	ui_say(struct ui *ui, bool bad, const char *format, ...)
 int	ui_refuse(struct ui *ui, const char *message);
 void	ui_show(struct ui *ui, enum screen screen);
 void	ui_show_node(struct ui *ui, const char *name);
+/* Choose the fault of ui->fault without changing the screen. */
+void	ui_select_fault(struct ui *ui, int64_t id);
 void	ui_show_fault(struct ui *ui, int64_t id);
 void	ui_show_plan(struct ui *ui, int64_t id);
 void	ui_show_model(struct ui *ui, const char *name);

@@ -252,6 +252,8 @@ format_proposed(const struct drover_plan_row *plan, int64_t now_ns,
 	if (plan->veto_until != 0)
 		str_fmt(text, size, "starts in %s unless rejected",
 		    FORMAT_SPAN(plan->veto_until - now_ns));
+	else if (plan->approvals_needed <= 1)
+		str_clip(text, size, "awaits approval");
 	else
 		str_fmt(text, size, "awaits approval, %lld of %lld given",
 		    (long long)plan->approvals,

@@ -82,17 +82,14 @@ write_step(struct plan_writer *writer, const struct ui_data *data,
     const struct drover_step_row *step)
 {
 	bool waiting = step->state == DROVER_STEP_STATE_WAITING;
-	char action[STEP_BYTES], text[STEP_BYTES + 32];
+	char action[STEP_BYTES], text[STEP_BYTES + 8];
 
 	/* An undo step matters only once a rollback has reached it. */
 	if (step->undo_of > 0 && waiting)
 		return;
 	view_describe_step(data, step, action);
-	if (step->undo_of > 0)
-		str_fmt(text, sizeof(text), "undo: %s", action);
-	else
-		str_fmt(text, sizeof(text), "%lld. %s", (long long)step->n,
-		    action);
+	str_fmt(text, sizeof(text), "%s%s", step->undo_of > 0 ? "undo: " : "",
+	    action);
 	write_entry(writer, sign_of(SIGN_STEP_STATE, step->state), ROLE_TEXT,
 	    text);
 	if (step->state != DROVER_STEP_STATE_DONE)
@@ -113,7 +110,8 @@ write_plan(struct plan_writer *writer, const struct ui_data *data,
 	write_entry(writer, sign_of(SIGN_PLAN_STATE, plan->state), ROLE_STRONG,
 	    text);
 	for (int i = 0; i < count; i++)
-		write_step(writer, data, steps[i]);
+		if (!plan_brief_omits(data, plan, steps[i]))
+			write_step(writer, data, steps[i]);
 	if (plan->started == 0 && plan_goes_on(plan)) {
 		write_fact(writer, "impact", ROLE_TEXT, plan->impact);
 		if (plan_cuts(data, steps, count, text))

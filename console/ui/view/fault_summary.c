@@ -1,4 +1,4 @@
-/* The labelled parts at the top of the Fault screen. */
+/* The labelled lines that describe a fault. */
 
 #include <string.h>
 
@@ -8,17 +8,8 @@
 #include "status/status.h"
 #include "view/fault_panels.h"
 
-#define LABEL_WIDTH	10
 #define FAULTS_BYTES	512
 #define FAULTS_NAMED	3
-
-struct labelled_part {
-	const char	*label;
-	const char	*text;
-	/* Parts with a lower rank get their rows first. */
-	int		 rank;
-	int		 rows;
-};
 
 static void
 name_faults(const struct ui_data *data, const struct drover_fault_row *fault,
@@ -35,6 +26,9 @@ name_faults(const struct ui_data *data, const struct drover_fault_row *fault,
 	if (fault->group != 0)
 		str_add(text, FAULTS_BYTES, ", in G%lld",
 		    (long long)fault->group);
+	if (fault->acknowledged_by[0] != '\0')
+		str_add(text, FAULTS_BYTES, ", acknowledged by %s",
+		    fault->acknowledged_by);
 	ROW_EACH(other, data, fault)
 		if (other != fault && fault_incident_id(other) ==
 		    fault_incident_id(fault) && ++count <= FAULTS_NAMED)
@@ -45,53 +39,69 @@ name_faults(const struct ui_data *data, const struct drover_fault_row *fault,
 		    count - FAULTS_NAMED);
 }
 
-/* Give every part one row, and then the rest of the rows that it needs. */
-static int
-share_rows(struct labelled_part *parts, int count, int width, int limit)
-{
-	int used = 0, wanted;
-
-	for (int turn = 0; turn < 2 * count; turn++)
-		for (int i = 0; i < count; i++) {
-			if (parts[i].rank != turn % count)
-				continue;
-			wanted = grid_count_rows(parts[i].text, width);
-			wanted = turn < count ? MIN(wanted, 1) :
-			    wanted - parts[i].rows;
-			wanted = MIN(wanted, limit - used);
-			parts[i].rows += wanted;
-			used += wanted;
-		}
-	return used;
-}
-
-int
-fault_summary_draw(const struct ui_data *data,
-    const struct drover_fault_row *fault, struct panel area, struct grid *grid)
+void
+fault_summary_add_cause(struct plan_brief *brief,
+    const struct drover_fault_row *fault)
 {
 	struct fault_details details;
-	char faults[FAULTS_BYTES];
-	struct labelled_part parts[] = {
-		{"Cause", details.cause, 0, 0},
-		{"Detail", details.detail, 2, 0},
-		{"Symptom", details.symptom, 3, 0},
-		{"Evidence", details.evidence, 5, 0},
-		{"Action", fault_text_action(fault), 1, 0},
-		{"Faults", faults, 4, 0}
-	};
-	int width = area.width - LABEL_WIDTH, used;
 
 	fault_text_details(&details, fault);
+	plan_brief_add(brief, ROLE_TEXT, "cause", "%s", details.cause);
+	plan_brief_add(brief, ROLE_TEXT, "detail", "%s", details.detail);
+	plan_brief_add(brief, ROLE_TEXT, "symptom", "%s", details.symptom);
+	plan_brief_add(brief, ROLE_TEXT, "evidence", "%s", details.evidence);
+}
+
+void
+fault_summary_add_names(struct plan_brief *brief, const struct ui_data *data,
+    const struct drover_fault_row *fault)
+{
+	char faults[FAULTS_BYTES];
+
 	name_faults(data, fault, faults);
-	used = share_rows(parts, (int)ARRAY_SIZE(parts), width, area.height);
-	for (size_t i = 0; grid != NULL && i < ARRAY_SIZE(parts); i++) {
-		if (parts[i].rows == 0)
+	plan_brief_add(brief, ROLE_DIM, "faults", "%s", faults);
+}
+
+/* A row has only the first start, so the events must supply a later one. */
+static int64_t
+find_recurrence(const struct ui_data *data,
+    const struct drover_fault_row *fault)
+{
+	char object[32];
+
+	str_setf(object, sizeof(object), "fault/%lld", (long long)fault->id);
+	for (uint64_t i = 0; i < data_events(data); i++) {
+		const struct drover_event *event = &data_event(data, i)->event;
+
+		if (strcmp(event->object, object) != 0)
 			continue;
-		grid_text(grid, area.y, area.x, LABEL_WIDTH, ROLE_DIM,
-		    parts[i].label);
-		grid_paragraph(grid, area.y, area.x + LABEL_WIDTH,
-		    parts[i].rows, width, ROLE_TEXT, parts[i].text);
-		area.y += parts[i].rows;
+		if (strcmp(event->kind, "fault.opened") == 0)
+			return event->time_ns;
+		if (strcmp(event->kind, "fault.resolved") == 0)
+			break;
 	}
-	return used;
+	return 0;
+}
+
+const char *
+fault_summary_time(const struct ui_data *data,
+    const struct drover_fault_row *fault, char text[FAULT_TIME_BYTES])
+{
+	int64_t again_ns = fault->flaps > 0 && fault->ended == 0 ?
+	    find_recurrence(data, fault) : 0;
+
+	text[0] = '\0';
+	if (again_ns != 0)
+		str_add(text, FAULT_TIME_BYTES, "again since %s, ",
+		    FORMAT_MOMENT(again_ns, data->now_ns));
+	if (fault->flaps > 0)
+		str_add(text, FAULT_TIME_BYTES, "%lld times ",
+		    (long long)fault->flaps + 1);
+	str_add(text, FAULT_TIME_BYTES, "%s %s",
+	    fault->ended != 0 || again_ns != 0 ? "from" : "since",
+	    FORMAT_MOMENT(fault->since, data->now_ns));
+	if (fault->ended != 0)
+		str_add(text, FAULT_TIME_BYTES, " to %s",
+		    FORMAT_MOMENT(fault->ended, data->now_ns));
+	return text;
 }

@@ -118,8 +118,8 @@ add_risk(struct flow *flow, const struct ui_data *data,
 	    plan->risk < RISK_HIGH ? "medium" : "high", (long long)plan->risk,
 	    plan->approvals_needed > 1 ? "; two operators must approve" : "");
 	if (arm == NULL || arm->tried == 0) {
-		add_line(flow, ROLE_TEXT, "history", "never tried for %s",
-		    plan->class);
+		add_line(flow, ROLE_TEXT, "history",
+		    "never tried for this kind of problem");
 	} else {
 		add_line(flow, ROLE_TEXT, "history", arm->last == 0 ?
 		    "worked %lld of %lld times, did harm %lld" :
@@ -158,9 +158,12 @@ add_fault(struct flow *flow, const struct drover_fault_row *fault)
 		add_line(flow, ROLE_STRONG, "cause", "%s", cause);
 	if (fault->advice[0] != '\0')
 		add_line(flow, ROLE_TEXT, "advice", "%s", fault->advice);
-	add_line(flow, ROLE_STRONG, "problem", "%s%s%s %s: %s", fault->target,
-	    fault->device[0] != '\0' ? " " : "", fault->device, fault->class,
-	    fault_text_brief(symptom, fault));
+	if (fault_headline_suffices(fault))
+		add_line(flow, ROLE_STRONG, "problem", "%s",
+		    fault_text_brief(symptom, fault));
+	else
+		add_line(flow, ROLE_STRONG, "problem", "%s: %s",
+		    FAULT_HEADLINE(fault), fault->text);
 	if (evidence[0] != '\0')
 		add_line(flow, ROLE_TEXT, "evidence", "%s", evidence);
 }
@@ -171,7 +174,7 @@ add_plan(struct flow *flow, const struct ui_data *data)
 {
 	const struct drover_plan_row *plan = find_plan(flow, data);
 	const struct drover_fault_row *fault;
-	struct plan_brief brief;
+	struct plan_brief brief = {.count = 0};
 
 	if (plan == NULL)
 		return;
@@ -180,7 +183,7 @@ add_plan(struct flow *flow, const struct ui_data *data)
 		    "rollback of %s of %s", plan->strategy, plan->target);
 		return;
 	}
-	plan_brief_make(&brief, data, plan, flow->action.verb);
+	plan_brief_add_plan(&brief, data, plan, flow->action.verb);
 	for (int i = 0; i < brief.count; i++)
 		add_line(flow, brief.lines[i].role, brief.lines[i].label, "%s",
 		    brief.lines[i].text);

@@ -5,6 +5,7 @@
  */
 
 #include <errno.h>
+#include <math.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -17,7 +18,6 @@
 #include "view/fault_panels.h"
 #include "view/overview.h"
 
-#define TWO_COLUMNS	140	/* the width that two columns need */
 #define CHART_FROM	72	/* the width that a chart needs */
 #define PANEL_MIN	3	/* the height of a panel with one line */
 #define CAUSES_MAX	8
@@ -34,13 +34,28 @@ struct fault_layout {
 static int
 runbook_panel_width(const struct ui *ui)
 {
-	return ui->width >= TWO_COLUMNS ? MAX(ui->width / 2, 80) : ui->width;
+	if (ui->width < FAULT_TWO_COLUMNS)
+		return ui->width;
+	return MAX(ui->width / 2, 80);
 }
 
 int
 view_fault_runbook_width(const struct ui *ui)
 {
 	return runbook_panel_width(ui) - 1;
+}
+
+static int
+draw_summary(const struct ui_data *data, const struct drover_fault_row *fault,
+    struct panel area, struct grid *grid)
+{
+	struct plan_brief brief = {.count = 0};
+
+	fault_summary_add_cause(&brief, fault);
+	plan_brief_add(&brief, ROLE_TEXT, "advice", "%s",
+	    fault_text_action(fault));
+	fault_summary_add_names(&brief, data, fault);
+	return plan_brief_draw(&brief, area, grid);
 }
 
 /* The cause matters more than the panels below it. */
@@ -52,8 +67,7 @@ place_summary(const struct ui_data *data, const struct ui *ui)
 	struct panel area = {frame_top(ui) + 1, 0, frame_body(ui) / 2,
 		ui->width};
 
-	area.height = fault == NULL ? 0 :
-	    fault_summary_draw(data, fault, area, NULL);
+	area.height = fault == NULL ? 0 : draw_summary(data, fault, area, NULL);
 	return area;
 }
 
@@ -115,7 +129,7 @@ compute_layout(const struct ui_data *data, const struct ui *ui)
 	struct panel area = {frame_top(ui) + 1 + rows, 0,
 		frame_body(ui) - 1 - rows, ui->width};
 
-	if (ui->width >= TWO_COLUMNS)
+	if (ui->width >= FAULT_TWO_COLUMNS)
 		place_two_columns(&layout, ui, area);
 	else
 		place_one_column(&layout, data, ui, area);
@@ -169,23 +183,17 @@ fault_settle(struct ui *ui, const struct ui_data *data)
 		ui->fault.plan = plan->id;
 }
 
-/* List the runbook from its procedure on; the screen shows the symptoms. */
 static void
 fault_items(const struct ui_data *data, const struct ui *ui,
     struct ui_list *list)
 {
-	const struct manual *runbook = &ui->fault.runbook;
-	int first = 0;
+	const struct drover_fault_row *fault = fault_with_id(data,
+	    ui->fault.id);
 
-	(void)data;
-	for (int i = 0; i < runbook->line_count && first == 0; i++)
-		if (strcmp(runbook->lines[i].text, "PROCEDURE") == 0)
-			first = i + 1;
 	/* A single column has no space for blank lines. */
-	for (int i = first; i < runbook->line_count; i++)
-		if (runbook->lines[i].text[0] != '\0' ||
-		    ui->width >= TWO_COLUMNS)
-			list_add(list, 0, (uint32_t)i, 0);
+	fault_runbook_select(&ui->fault.runbook,
+	    fault != NULL ? fault->class : "", ui->width >= FAULT_TWO_COLUMNS,
+	    list);
 	/* Keys need an item, so an empty runbook gets a blank line. */
 	if (list->count == 0)
 		list_add(list, 0, ITEM_TITLE, 0);
@@ -198,7 +206,7 @@ fault_page(const struct ui_data *data, const struct ui *ui)
 	int rows = compute_layout(data, ui).runbook.height - 2;
 
 	/* Returning to the top would shrink the panel and hide the end. */
-	if (list->top > 0 && ui->width < TWO_COLUMNS)
+	if (list->top > 0 && ui->width < FAULT_TWO_COLUMNS)
 		rows = MIN(rows, list->count - 1);
 	return MAX(rows, 1);
 }
@@ -217,7 +225,7 @@ draw_heading(const struct ui_data *data, const struct drover_fault_row *fault,
     struct grid *grid, int y)
 {
 	struct sign severity = sign_severity(fault->severity);
-	int64_t end_ns = fault->ended != 0 ? fault->ended : data->now_ns;
+	char text[FAULT_TIME_BYTES];
 	int x = 1 + grid_print(grid, y, 0, ROLE_STRONG, "F%lld",
 	    (long long)fault->id);
 
@@ -225,9 +233,15 @@ draw_heading(const struct ui_data *data, const struct drover_fault_row *fault,
 	x += 2 + grid_rest(grid, y, x,
 	    fault_is_over(fault) ? ROLE_DIM : severity.role, severity.word);
 	x += 2 + grid_rest(grid, y, x, ROLE_STRONG, FAULT_HEADLINE(fault));
-	grid_print(grid, y, x, ROLE_DIM, "%s from %s",
-	    FORMAT_SPAN(end_ns - fault->since),
-	    FORMAT_MOMENT(fault->since, data->now_ns));
+	x += grid_rest(grid, y, x, ROLE_DIM,
+	    fault_summary_time(data, fault, text));
+	str_fmt(text, sizeof(text), "%.0f%% confidence", fault->confidence);
+	if (!isnan(fault->impact))
+		str_add(text, sizeof(text), ", impact %.0f%%", fault->impact);
+	if (!isnan(fault->priority))
+		str_add(text, sizeof(text), ", priority %.0f", fault->priority);
+	if (x + (int)strlen(text) + 2 <= grid->width)
+		grid_right(grid, y, x, grid->width - x, ROLE_DIM, text);
 }
 
 static const char *
@@ -243,9 +257,8 @@ describe_missing_runbook(const struct ui *ui,
 
 static void
 draw_runbook(const struct ui *ui, const struct drover_fault_row *fault,
-    struct panel panel, struct grid *grid)
+    const struct ui_list *list, struct panel panel, struct grid *grid)
 {
-	const struct ui_list *list = &ui->list[SCREEN_FAULT];
 	int x = panel_frame(grid, panel, ROLE_RULE, "Runbook");
 	int rows = MIN(panel.height - 2, list->count - list->top);
 	char text[64];
@@ -267,7 +280,28 @@ draw_runbook(const struct ui *ui, const struct drover_fault_row *fault,
 		    panel.y + 1 + i, panel.x + 1, panel.x + panel.width - 1);
 	}
 	if (!ui->plain)
-		panel_footer(grid, panel, ROLE_KEY, "j k scroll  m whole page");
+		panel_footer(grid, panel, ROLE_KEY, ui->screen == SCREEN_FAULT ?
+		    "j k scroll  m whole page" : "m whole page");
+}
+
+void
+fault_side_draw(const struct ui_data *data, const struct ui *ui,
+    const struct drover_fault_row *fault, struct panel area, struct grid *grid)
+{
+	struct panel charts = cut_rows(&area, ui->plain ? 0 : area.height / 5);
+	struct panel affected = cut_rows(&area, area.height / 5);
+	struct ui_list lines = {.count = 0};
+
+	if (affected.height >= PANEL_MIN)
+		fault_affected_draw(data, fault, affected, grid);
+	if (ui->fault.id != fault->id)
+		return;
+	if (charts.height >= PANEL_MIN)
+		fault_charts_draw(&ui->fault.graph, fault, charts, grid);
+	fault_runbook_select(&ui->fault.runbook, fault->class, true, &lines);
+	if (area.height >= PANEL_MIN)
+		draw_runbook(ui, fault, &lines, area, grid);
+	list_release(&lines);
 }
 
 static void
@@ -302,7 +336,7 @@ fault_draw(const struct ui_data *data, const struct ui *ui, struct grid *grid)
 		return;
 	}
 	draw_heading(data, fault, grid, frame_top(ui));
-	(void)fault_summary_draw(data, fault, layout.summary, grid);
+	(void)draw_summary(data, fault, layout.summary, grid);
 	if (layout.charts.height >= PANEL_MIN)
 		fault_charts_draw(&ui->fault.graph, fault, layout.charts, grid);
 	if (layout.affected.height >= PANEL_MIN)
@@ -310,7 +344,8 @@ fault_draw(const struct ui_data *data, const struct ui *ui, struct grid *grid)
 	if (layout.plan.height >= PANEL_MIN)
 		fault_plan_draw(data, ui, layout.plan, grid);
 	if (layout.runbook.height >= PANEL_MIN)
-		draw_runbook(ui, fault, layout.runbook, grid);
+		draw_runbook(ui, fault, &ui->list[SCREEN_FAULT], layout.runbook,
+		    grid);
 }
 
 static void

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "call.h"
 #include "draw/canvas.h"
 #include "draw/format.h"
 #include "lib/str.h"
@@ -46,8 +47,11 @@ format_title(const struct ui *ui, char title[FLOW_TITLE_BYTES + 32])
 		title[0] = (char)toupper((unsigned char)title[0]);
 		return;
 	}
-	if (flow->action.verb == VERB_APPROVE && flow->state != FLOW_RESULT) {
-		str_fmt(title, FLOW_TITLE_BYTES + 32, "Approve plan P%s?",
+	if (verb_is_decision(&verbs[flow->action.verb]) &&
+	    flow->state != FLOW_RESULT) {
+		str_fmt(title, FLOW_TITLE_BYTES + 32, "%s plan P%s?",
+		    flow->action.verb == VERB_APPROVE ? "Approve" :
+		    flow->action.verb == VERB_REJECT ? "Reject" : "Roll back",
 		    flow->action.name);
 		return;
 	}
@@ -330,9 +334,11 @@ preview_hint(const struct flow *flow)
 	if (flow_is_barred(flow) || flow_is_idle(flow))
 		return "Esc close";
 	if (flow_is_approval(flow))
-		return flow_has_reason(flow) ?
-		    "Enter approve  x reject  Esc back" :
-		    "Enter continue  x reject  Esc back";
+		return flow_has_reason(flow) ? "y approve  x reject  Esc back" :
+		    "y approve  x reject  Enter give a reason  Esc back";
+	if (flow_is_decision(flow))
+		return flow_has_reason(flow) ? "y yes  n no" :
+		    "y yes  n no  Enter give a reason";
 	if (flow_has_reason(flow) && flow_must_type(flow) &&
 	    !flow->action.deadline)
 		return "Enter continue  Esc cancel";

@@ -125,14 +125,14 @@ plan_items(const struct ui_data *data, const struct ui *ui,
 {
 	const struct drover_plan_row *plan = plan_find(data, ui->subject.plan);
 	const struct drover_step_row *steps[PLAN_STEPS_MOST];
-	struct plan_brief brief;
+	struct plan_brief brief = {.count = 0};
 	struct plan_row_guard guard;
 	int width = ui->width - REASON_INDENT, i, count;
 
 	if (plan == NULL)
 		return;
 	add_line(list, LINE_STATE, 0);
-	plan_brief_make(&brief, data, plan, VERB_PLAN);
+	plan_brief_add_plan(&brief, data, plan, VERB_PLAN);
 	for (i = 0; i < brief.count; i++)
 		add_wrapped(LINE_BRIEF, (size_t)i * BRIEF_BYTES,
 		    brief.lines[i].text, ui->width - BRIEF_INDENT, list);
@@ -409,7 +409,7 @@ plan_draw(const struct ui_data *data, const struct ui *ui, struct grid *grid)
 	const struct drover_plan_row *plan = plan_find(data, ui->subject.plan);
 	const struct ui_list *list = &ui->list[SCREEN_PLAN];
 	int i, y = frame_top(ui);
-	struct plan_brief brief;
+	struct plan_brief brief = {.count = 0};
 	char title[160];
 
 	if (plan == NULL) {
@@ -420,7 +420,7 @@ plan_draw(const struct ui_data *data, const struct ui *ui, struct grid *grid)
 	str_fmt(title, sizeof(title), "P%lld  %s of %s",
 	    (long long)plan->id, plan->strategy, plan->target);
 	grid_rule(grid, y++, title);
-	plan_brief_make(&brief, data, plan, VERB_PLAN);
+	plan_brief_add_plan(&brief, data, plan, VERB_PLAN);
 	for (i = 0; i < list->page && list->top + i < list->count; i++) {
 		draw_line(data, plan, &brief, &list->items[list->top + i], grid,
 		    y + i);

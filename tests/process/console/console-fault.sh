@@ -1,6 +1,6 @@
 #!/bin/bash
-# The command in a notification opens the fault in the console.  On that one
-# screen, three keys approve the plan, and R rolls it back.
+# The command in a notification opens the fault in the console.  On the
+# Problems tab, one key and a confirmation approve the plan, and roll it back.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/mock-library.sh"
 . "$tests/lib/healing-library.sh"
@@ -48,20 +48,28 @@ see '│ .*proposed  *awaits approval'
 see '┌ Runbook .*drover-backend-stuck(7)'
 see '^│  *1\. '
 
+keys '!'
+see '│▸.*one on n1 is hung'
+see '│  *Cause .* was stopped by a signal'
+see '│  *Repair .*stop sending requests to n1/one'
+see 'press a to approve'
 keys a
-see 'Enter continue  x reject'
+see 'y approve  x reject'
 see ' Cause  .* was stopped by a signal'
-keys Enter Enter
-see '│ . done  *0\. '
-see 'R roll back'
+keys y
+see '^approval of P[0-9]* recorded'
+see '│  *Status  *succeeded'
+see '│  *Undo .*R will resume sending requests to n1/one'
 keys R
-see '┌ .*[Rr]oll.*P[0-9]'
-see '^Enter '
-keys Enter 'a false alarm' Enter
+see '┌ Roll back plan P[0-9]'
+see '^y yes  n no'
+keys y
 await "the rollback" eval '"$ctl" -j plans --ended |
     jq -e "any(.plans[]; .state | test(\"rolled.back\"))"'
+output_has 'requested in the console' "$ctl" audit ||
+    fail "the rollback has no reason in the audit log"
+keys Escape
 see '│ . done  *undo: '
-see '\[Fault\]'
 
 output_has '^F999999 is not among' "$drover" --fault F999999 --once ||
     fail "an unknown fault is not reported"

@@ -74,8 +74,8 @@ approve() {
 	see '^drover  !.*  1 plan needs approval  '
 	see '  a approve  '
 	keys a
-	see 'Enter continue  x reject'
-	see "│ Problem  *n1.* $1: "
+	see 'y approve  x reject'
+	see "│ Problem  .*n1"
 	[ "$2" != disk.clean ] || see '│ Impact  *removes 1 file, .*: sha256-'
 	keys Enter
 	see '^reason:'

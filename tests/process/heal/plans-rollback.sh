@@ -58,7 +58,7 @@ kill -KILL "$server"
 await "the failure" has n1 backends '.backends[0].state == "down"'
 said 0 released release "$(ask n1 holds | jq '.holds[0].id')"
 await "guard G1" plan_is "$second" '.blocked_by == "min-ready"'
-said 0 'last ready replica' plan "$second"
+said 0 'would become unavailable' plan "$second"
 said 0 "$second .*rollback blocked by guard min-ready" plans
 plan_is "$second" '.end_code == "rollback-waiting"' || fail "no end_code"
 
@@ -73,9 +73,10 @@ plan_is "$second" '.state == "succeeded"' || fail "the rollback has started"
 said 3 "use --force $second.*LAST_COPY" rollback "$second" -r test
 said 3 NOT_TYPED rollback "$second" --force n1/a -r test
 said 0 'would succeed' rollback "$second" --force "$second" --preview
-! type_at_prompt "$first" >"$work/said" || fail "a wrong number was accepted"
-finds 'the number does not match' "$work/said" || fail "$(cat "$work/said")"
-type_at_prompt "$second" | finds 'unavailable: mock' ||
+said 3 LAST_COPY rollback "$second" --yes -r test
+! type_at_prompt '' >"$work/said" || fail "an empty answer was accepted"
+finds 'nothing was done' "$work/said" || fail "$(cat "$work/said")"
+type_at_prompt y | finds 'mock.* will be unavailable' ||
     fail "the prompt does not name the model"
 await "the second rollback" plan_is "$second" '.state == "rolled-back"'
 [ "$(grep downgrade "$work/calls" | xargs)" = \
@@ -88,8 +89,9 @@ third=$(ask n1 rollouts | jq '.rollouts[-1].plan')
 place="-d $work/n1/run"
 open_console 120 40
 keys : "rollback $third" Enter
-see "typing $third"
-keys Enter 'from the console' Enter
-see "To proceed anyway, type $third"
-keys "$third" Enter
+see 'mock.* will be unavailable'
+keys Enter 'from the console' Enter Enter
+see '^y yes  n no$'
+plan_is "$third" '.state == "succeeded"' || fail "Enter has confirmed it"
+keys y
 await "the third rollback" plan_is "$third" '.state == "rolled-back"'

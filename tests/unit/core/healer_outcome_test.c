@@ -300,7 +300,7 @@ a_drain_step_yields_to_a_concurrent_drain(void)
 	run(3000);
 	CU_ASSERT_EQUAL(state_node(door.state, "n2")->drain, DRAIN_NONE);
 	CU_ASSERT_STRING_EQUAL(plan_at(0)->end_reason, "withdrawn: G1 "
-	    "min-ready: a model would lose its last ready replica");
+	    "min-ready: a model would become unavailable");
 	end();
 }
 

@@ -36,6 +36,14 @@ propose(int64_t id)
 	stage_draw(&stage);
 }
 
+static bool
+is_selected(const char *id)
+{
+	int y = stage_row_of(&stage, id);
+
+	return y >= 0 && stage.grid.cells[y * stage.grid.width + 4].selected;
+}
+
 static void
 leave_alone(void)
 {
@@ -52,9 +60,9 @@ new_plan_does_not_move_cursor(void)
 {
 	begin(120, 24);
 	stage_type(&stage, "4");
-	CU_ASSERT(stage_shows(&stage, "\342\226\270 P501"));
+	CU_ASSERT(is_selected("P501"));
 	propose(600);
-	CU_ASSERT(stage_shows(&stage, "\342\226\270 P501"));
+	CU_ASSERT(is_selected("P501"));
 	stage_type(&stage, "a");
 	CU_ASSERT_STRING_EQUAL(stage.ui.flow.action.name, "501");
 	stage_close(&stage);
@@ -71,7 +79,7 @@ plan_that_just_appeared_cannot_be_approved(void)
 		stage_type(&stage, "4");
 		leave_alone();
 		propose(600);
-		CU_ASSERT(stage_shows(&stage, "\342\226\270 P600"));
+		CU_ASSERT(is_selected("P600"));
 		stage_type(&stage, keys_to_act[i]);
 		CU_ASSERT_EQUAL(stage.ui.flow.state, FLOW_NONE);
 		CU_ASSERT(stage_shows(&stage, "just moved to P600"));
@@ -310,7 +318,7 @@ impossible_undo_not_offered(void)
 	    .number = stage.ui.flow.number, .body = preview,
 	    .length = sizeof(preview) - 1 });
 	stage_draw(&stage);
-	CU_ASSERT(stage_shows(&stage, "Action     roll back backend.restart"));
+	CU_ASSERT(stage_shows(&stage, "Roll back plan P500?"));
 	CU_ASSERT_FALSE(stage_shows(&stage, "Would be"));
 	stage_close(&stage);
 }
@@ -509,7 +517,7 @@ worst_fault_listed_first(void)
 	    DROVER_TABLE_FAULT, 1);
 	fault->severity = DROVER_SEVERITY_CRITICAL;
 	stage_type(&stage, "2");
-	CU_ASSERT_EQUAL(stage_row_of(&stage, "F401"), 4);
+	CU_ASSERT_EQUAL(stage.ui.list[SCREEN_FAULTS].items[0].key, 401);
 	stage_close(&stage);
 }
 

@@ -9,7 +9,7 @@
 #define WARNING	"selection just moved"
 
 /* The keys of the screens that list faults or plans. */
-static const char *const screens[] = {"O", "2", "4"};
+static const char *const screens[] = {"O", "!", "2", "4"};
 static struct stage stage;
 
 static void

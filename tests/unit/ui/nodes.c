@@ -249,7 +249,7 @@ long_fault_text_shown_in_full(void)
 	stage_type(&stage, "g");
 	stage_type(&stage, "2");
 	CU_ASSERT(stage_shows(&stage, "by a restart"));
-	CU_ASSERT(stage_shows(&stage, "runbook: "));
+	CU_ASSERT(stage_shows(&stage, "m man"));
 	stage_close(&stage);
 }
 

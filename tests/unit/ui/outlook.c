@@ -136,7 +136,7 @@ anomaly_named_but_not_alarm(void)
 	CU_ASSERT_TRUE(stage_shows(&stage, "unusual on ollama: slow tokens"));
 	stage_type(&stage, "2e");
 	CU_ASSERT_TRUE(stage_shows(&stage, "no problems on this screen"));
-	CU_ASSERT_TRUE(stage_shows(&stage, ". open"));
+	CU_ASSERT_TRUE(stage_shows(&stage, ". info"));
 	view_selection(&stage.ui, &stage.data, &here);
 	CU_ASSERT_STRING_EQUAL(here.graph, "psi_io_some");
 	stage_type(&stage, "j");

@@ -291,7 +291,7 @@ CASE(one_entry_per_incident, 3)
 	stage_type(&stage, "\r");
 	SEE("Cause     the model cannot load");
 	SEE("Detail    n_seq_max must be <= 256 after");
-	SEE("Action    restore the setting");
+	SEE("Advice    restore the setting");
 	SEE("; F10 requests.failing");
 	CU_ASSERT_FALSE(stage_shows(&stage, "Symptom"));
 }
@@ -684,14 +684,14 @@ CASE(approval_dialog, 3)
 	CU_ASSERT_FATAL(take());
 	answer("{\"reply\": {\"number\": 1003}}");
 	SEE("┌ Approve plan P12? ─");
-	SEE("│ Problem    n3/ollama backend.stuck: no output for 31 s");
-	SEE("0. restart n3/ollama: systemctl restart ollama.service");
+	SEE("│ Problem    ollama on n3 is hung: no output for 31 s");
+	SEE("restart n3/ollama: systemctl restart ollama.service");
 	SEE("Impact     unavailable: mistral:7b");
 	SEE("Risk       low (16 of 100)");
 	SEE("worked 3 of 4 times, did harm 0; last 00:02; takes 6s");
 	SEE("Blocked    the evidence is 31 s old");
-	SEE("Undo       backend.restart cannot be undone");
-	SEE("Enter continue  x reject  Esc back ┘");
+	SEE("Undo       this cannot be undone");
+	SEE("y approve  x reject  Enter give a reason  Esc back ┘");
 	TEXT(ROW(step, STEP, 0)->operation, "model.unload");
 	TEXT(ROW(step, STEP, 0)->argument, "tiny by-force");
 	refresh();

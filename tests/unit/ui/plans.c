@@ -101,13 +101,13 @@ plan_visible_during_approval(void)
 	stage_type(&stage, "a");
 	for (i = 0; i < 2; i++) {
 		CU_ASSERT(stage_shows(&stage,
-		    "Problem    n02/ollama backend.crash: connection"));
+		    "Problem    ollama on n02 has failed: connection"));
 		CU_ASSERT(stage_shows(&stage,
 		    "Risk       low (16 of 100)"));
 		CU_ASSERT(stage_shows(&stage,
-		    "Action     0. stop sending requests to n02/ollama"));
+		    "Action     stop sending requests to n02/ollama"));
 		CU_ASSERT(stage_shows(&stage,
-		    "           1. restart n02/ollama"));
+		    "           then restart n02/ollama"));
 		CU_ASSERT(stage_shows(&stage,
 		    "Undo       while it runs, R will resume"));
 		flow_answered(&stage.ui, &(struct flow_response){
@@ -115,7 +115,7 @@ plan_visible_during_approval(void)
 		    .length = strlen(WOULD_BE_DONE) });
 		stage_draw(&stage);
 	}
-	CU_ASSERT(stage_shows(&stage, "Enter continue"));
+	CU_ASSERT(stage_shows(&stage, "y approve"));
 	stage_type(&stage, "\n");
 	CU_ASSERT(stage_shows(&stage, "Not approved yet"));
 	CU_ASSERT(stage_shows(&stage, "Enter approve  Esc cancel"));
@@ -175,7 +175,7 @@ short_screen_shows_result_first(void)
 	    .number = stage.ui.flow.number, .body = WOULD_BE_DONE,
 	    .length = strlen(WOULD_BE_DONE) });
 	stage_draw(&stage);
-	CU_ASSERT_EQUAL(stage_row_of(&stage, "action: 0. stop"), 3);
+	CU_ASSERT_EQUAL(stage_row_of(&stage, "action: stop"), 3);
 	CU_ASSERT(stage_shows(&stage, "more lines: j"));
 	stage_close(&stage);
 }
@@ -462,7 +462,7 @@ waiting_plan_opens_from_every_screen(void)
 		stage_type(&stage, "a");
 		/* On the Fault screen, the key means that fault's plan. */
 		CU_ASSERT(stage_shows(&stage, screen == SCREEN_FAULT ?
-		    "press 4" : "1. restart n02/ollama"));
+		    "press 4" : "then restart n02/ollama"));
 		stage_close(&stage);
 	}
 }

@@ -1,0 +1,241 @@
+/* The headline and the card of an item of the Problems tab. */
+
+#include <string.h>
+
+#include "data/foreseen.h"
+#include "lib/str.h"
+#include "status/incidents.h"
+#include "status/status.h"
+#include "view/overview.h"
+#include "view/problems.h"
+
+static const void *
+get_row(const struct ui_data *data, const struct item *item)
+{
+	return data_row(data, item->kind == PROBLEM_PLAN ? DROVER_TABLE_PLAN :
+	    item->kind == PROBLEM_PREDICTION ? DROVER_TABLE_PREDICTION :
+	    DROVER_TABLE_FAULT, item->index);
+}
+
+static bool
+is_incident(const struct item *item)
+{
+	return item->kind == OVERVIEW_FAULT || item->kind == OVERVIEW_GROUP;
+}
+
+bool
+problem_is_over(const struct ui_data *data, const struct item *item)
+{
+	const struct drover_plan_row *plan = get_row(data, item);
+
+	if (item->kind == PROBLEM_FAULT)
+		return fault_is_over(get_row(data, item));
+	return item->kind == PROBLEM_PLAN && !plan_waits(plan) &&
+	    !plan_goes_on(plan) && !plan_awaits_rollback(plan);
+}
+
+void
+problem_about(const struct ui_data *data, const struct ui *ui,
+    const struct item *item, struct selection *selection)
+{
+	if (item == NULL)
+		return;
+	if (item->kind == PROBLEM_PLAN) {
+		selection->plan = get_row(data, item);
+		selection->wrong = plan_waits(selection->plan);
+		return;
+	}
+	if (item->kind == PROBLEM_PREDICTION)
+		views[SCREEN_PREDICTIONS]->about(data, ui, item, selection);
+	else if (item->kind == PROBLEM_FAULT)
+		view_fault_about(data, get_row(data, item), selection);
+	else
+		overview_attention_about(data, item, selection);
+	/* The card shows this plan, so every key must act on it. */
+	if (selection->fault != NULL)
+		selection->plan = selection->waits;
+}
+
+/* Return the plan in the card of an item, or NULL. */
+static const struct drover_plan_row *
+find_plan(const struct ui_data *data, const struct item *item)
+{
+	struct selection about = {.page = ""};
+
+	problem_about(data, NULL, item, &about);
+	return about.plan != NULL ? about.plan : about.waits;
+}
+
+static void
+describe_plan(const struct ui_data *data, const struct drover_plan_row *plan,
+    struct problem_head *head)
+{
+	char text[STEP_BYTES];
+
+	head->sign = sign_of(SIGN_PLAN_STATE, plan->state);
+	str_clip(head->title, sizeof(head->title),
+	    plan_brief_title(plan, text));
+	str_clip(head->state, sizeof(head->state), FORMAT_MOMENT(
+	    plan->ended != 0 ? plan->ended : plan->proposed, data->now_ns));
+	group_format(group_of_plan(data, plan), text);
+	str_fmt(head->id, sizeof(head->id), "%s%sP%lld", CLIP(text, 24),
+	    text[0] != '\0' ? " " : "", (long long)plan->id);
+}
+
+static void
+describe_prediction(const struct ui_data *data,
+    const struct drover_prediction_row *row, struct problem_head *head)
+{
+	struct drover_fault_row fault = {.id = 0};
+
+	str_set(fault.class, sizeof(fault.class), row->class);
+	str_set(fault.target, sizeof(fault.target), row->target);
+	str_set(fault.device, sizeof(fault.device), row->device);
+	str_clip(head->title, sizeof(head->title), FAULT_HEADLINE(&fault));
+	head->sign = (struct sign){"likely", GLYPH_WARNING, ROLE_NOTICE};
+	if (row->latest < 50)
+		head->sign.word = "possible";
+	str_fmt(head->state, sizeof(head->state), "%s %s",
+	    row->expected != 0 ? "about" : "by",
+	    FORMAT_MOMENT(foreseen_time(row), data->now_ns));
+}
+
+static void
+describe_fault(const struct ui_data *data, const struct item *item,
+    struct problem_head *head)
+{
+	const struct drover_fault_row *fault = get_row(data, item);
+	struct fault_incident incident = {.lead = NULL};
+	struct incident_text text;
+	char group[GROUP_ID_BYTES];
+
+	head->sign = fault_is_confirmed(fault) ?
+	    sign_severity(fault->severity) : view_fault_sign(fault);
+	str_clip(head->title, sizeof(head->title), FAULT_HEADLINE(fault));
+	fault_summary_time(data, fault, head->state);
+	if (is_incident(item))
+		incident = incidents_find(data, fault);
+	if (incident.lead != NULL) {
+		head->sign = sign_severity(overview_severity(data, item));
+		fault_incident_describe(&incident, &text);
+		str_clip(head->title, sizeof(head->title), text.title);
+	}
+	group_format(fault->group, group);
+	if (item->kind != OVERVIEW_GROUP)
+		str_fmt(head->id, sizeof(head->id), "%s%sF%lld", group,
+		    group[0] != '\0' ? " " : "", (long long)fault->id);
+}
+
+void
+problem_describe(const struct ui_data *data, const struct item *item,
+    struct problem_head *head)
+{
+	const struct drover_plan_row *plan = find_plan(data, item);
+
+	*head = (struct problem_head){.is_over = problem_is_over(data, item)};
+	if (item->kind == PROBLEM_PLAN) {
+		describe_plan(data, plan, head);
+		return;
+	}
+	if (item->kind == PROBLEM_PREDICTION) {
+		describe_prediction(data, get_row(data, item), head);
+	} else if (item->kind == PROBLEM_FAULT || is_incident(item)) {
+		describe_fault(data, item, head);
+	} else {
+		head->sign = sign_severity(overview_severity(data, item));
+		overview_attention_text(data, item, head->title,
+		    sizeof(head->title));
+	}
+	head->waits = plan != NULL && plan_takes(plan, "APPROVE");
+}
+
+static void
+add_plan(struct plan_brief *brief, const struct ui_data *data,
+    const struct drover_plan_row *plan, bool has_keys)
+{
+	struct sign state = sign_of(SIGN_PLAN_STATE, plan->state);
+	char phrase[PLAN_CUTS_BYTES], guard[GUARD_PHRASE_BYTES];
+
+	plan_brief_add_plan(brief, data, plan, VERB_FAULT);
+	plan_phrase(plan, data->now_ns, phrase, sizeof(phrase));
+	if (plan_takes(plan, "APPROVE"))
+		plan_brief_add(brief, ROLE_WARNING, "status", "%s%s", phrase,
+		    has_keys ? ": press a to approve, x to reject" : "");
+	else if (plan_goes_on(plan))
+		plan_brief_add(brief, ROLE_NOTICE, "status", "%s", phrase);
+	else
+		plan_brief_add(brief, state.role, "status", "%s%s%s",
+		    state.word, phrase[0] != '\0' ? ": " : "", phrase);
+	if (plan->state == DROVER_PLAN_STATE_PROPOSED &&
+	    guard_phrase(plan, 0, guard))
+		plan_brief_add(brief, ROLE_NOTICE, "blocked", "%s", guard);
+}
+
+static void
+add_prediction(struct plan_brief *brief, const struct ui_data *data,
+    const struct drover_prediction_row *row)
+{
+	plan_brief_add(brief, ROLE_TEXT, "forecast", "%s", row->text);
+	if (row->expected != 0)
+		plan_brief_add(brief, ROLE_TEXT, "when",
+		    "probably between %s and %s",
+		    FORMAT_MOMENT(row->band_begin, data->now_ns),
+		    FORMAT_MOMENT(row->band_end, data->now_ns));
+}
+
+static void
+add_group(struct plan_brief *brief, const struct ui_data *data,
+    const struct ui *ui, const struct item *item)
+{
+	const struct drover_fault_row *lead = get_row(data, item);
+	struct group_plans plans = group_count_plans(data, lead->group);
+	char text[INCIDENT_PART_BYTES];
+
+	overview_group_impact(data, fault_incident_id(lead), text,
+	    sizeof(text));
+	plan_brief_add(brief, ROLE_TEXT, "impact", "%s", text);
+	if (plans.waiting + plans.queued + plans.running == 0)
+		return;
+	if (overview_group_key(data, ui, item, ui->no_acts == NULL, text,
+	    sizeof(text)) == KEY_APPROVE)
+		plan_brief_add(brief, ROLE_WARNING, "status", "press a to %s",
+		    text);
+	else
+		plan_brief_add(brief, ROLE_NOTICE, "status", "%d repairs await "
+		    "approval, %d are queued and %d are running", plans.waiting,
+		    plans.queued, plans.running);
+}
+
+void
+problem_add_card(struct plan_brief *brief, const struct ui_data *data,
+    const struct ui *ui, const struct item *item)
+{
+	const struct drover_plan_row *plan = find_plan(data, item);
+	const struct drover_fault_row *fault = NULL, *source;
+
+	if (item->kind == PROBLEM_FAULT || is_incident(item))
+		fault = get_row(data, item);
+	else if (item->kind == PROBLEM_PLAN)
+		fault = plan_fault(data, plan);
+	else if (item->kind == PROBLEM_PREDICTION)
+		add_prediction(brief, data, get_row(data, item));
+	source = is_incident(item) ? incidents_find(data, fault).source : fault;
+	if (item->kind == PROBLEM_PLAN)
+		plan_brief_add(brief, ROLE_TEXT, fault != NULL ? "problem" :
+		    "reason", "%s", fault != NULL ? FAULT_HEADLINE(fault) :
+		    plan->reason);
+	if (source != NULL)
+		fault_summary_add_cause(brief, source);
+	if (item->kind == OVERVIEW_GROUP)
+		add_group(brief, data, ui, item);
+	if (plan != NULL)
+		add_plan(brief, data, plan, ui->no_acts == NULL &&
+		    item == list_here(&ui->list[ui->screen]));
+	/* The usual action for a class would compete with the plan. */
+	if (source != NULL && !problem_is_over(data, item))
+		plan_brief_add(brief, ROLE_TEXT, "advice", "%s",
+		    plan != NULL && plan_goes_on(plan) ? source->advice :
+		    fault_text_action(source));
+	if (fault != NULL && ui->screen != SCREEN_PROBLEMS)
+		fault_summary_add_names(brief, data, fault);
+}

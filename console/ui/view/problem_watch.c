@@ -1,0 +1,135 @@
+/* Say what drover watches and what it cannot see, so that silence is clear. */
+
+#include <string.h>
+
+#include "lib/str.h"
+#include "status/status.h"
+#include "view/problems.h"
+
+/* With more servers than this, they are counted instead of named. */
+#define SERVERS_NAMED	3
+
+struct watch_counts {
+	int	servers, up, tested;
+	int	gpus, disks, nodes;
+};
+
+static struct watch_counts
+count_watched(const struct ui_data *data)
+{
+	struct watch_counts counts = {.servers = 0};
+
+	ROW_EACH_WITH_DOWN(row, data, backend)
+		counts.servers++;
+	ROW_EACH(row, data, backend) {
+		counts.up += backend_is_up(row);
+		counts.tested += row->canary == DROVER_CANARY_GOOD;
+	}
+	ROW_EACH(row, data, device) {
+		counts.gpus += row->kind == DROVER_DEVICE_KIND_GPU &&
+		    gpu_explain_absence(data, row) == NULL;
+		counts.disks += row->kind == DROVER_DEVICE_KIND_FILESYSTEM;
+	}
+	ROW_EACH(row, data, node)
+		counts.nodes += node_health_is_up(row) && !row->agentless;
+	return counts;
+}
+
+static void
+add_servers(struct plan_brief *brief, const struct ui_data *data,
+    const struct watch_counts *counts)
+{
+	if (counts->servers > SERVERS_NAMED) {
+		plan_brief_add(brief, ROLE_TEXT, "watched", "%d servers: %d "
+		    "up, %d passed their last test prompt", counts->servers,
+		    counts->up, counts->tested);
+		return;
+	}
+	ROW_EACH(row, data, backend) {
+		char test[64] = "";
+
+		if (row->canary == DROVER_CANARY_GOOD && row->canary_ended != 0)
+			str_fmt(test, sizeof(test), ", and passed a test "
+			    "prompt at %s", FORMAT_MOMENT(row->canary_ended,
+			    data->now_ns));
+		plan_brief_add(brief, ROLE_TEXT, "watched",
+		    "%s on %s: its state is %s%s", row->name, row->node,
+		    sign_of(SIGN_BACKEND_STATE, row->state).word, test);
+	}
+}
+
+/* Describe the direct requests whose failures are visible, or the others. */
+static void
+add_requests(struct plan_brief *brief, const struct ui_data *data, bool seen)
+{
+	const struct drover_bypass_row *first = NULL;
+	char others[48] = "";
+	int count = 0;
+
+	ROW_EACH(row, data, bypass)
+		if (((bypass_get_unseen(row) & UNSEEN_ERRORS) == 0) == seen &&
+		    count++ == 0)
+			first = row;
+	if (first == NULL)
+		return;
+	if (count > 1)
+		str_fmt(others, sizeof(others), " and %d more", count - 1);
+	if (seen)
+		plan_brief_add(brief, ROLE_TEXT, "watched", "the requests to "
+		    "%s on %s%s, in the server's log", first->backend,
+		    first->node, others);
+	else
+		plan_brief_add(brief, ROLE_NOTICE, "unknown", "whether the "
+		    "requests to %s on %s%s fail: %s", first->backend,
+		    first->node, others, first->problem[0] != '\0' ?
+		    first->problem : "see drover-clients(7)");
+}
+
+static void
+add_unknown(struct plan_brief *brief, const struct ui_data *data,
+    const struct watch_counts *counts)
+{
+	int untested = 0, unread = 0;
+
+	if (counts->servers == 0)
+		plan_brief_add(brief, ROLE_WARNING, "unknown", "no model "
+		    "server was found; see drover-servers(7)");
+	add_requests(brief, data, false);
+	ROW_EACH(row, data, server_note)
+		if (strcmp(row->topic, "log") == 0 && unread++ == 0)
+			plan_brief_add(brief, ROLE_NOTICE, "unknown",
+			    "%s on %s: %s", row->backend, row->node, row->text);
+	ROW_EACH(row, data, backend)
+		untested += row->canary == DROVER_CANARY_OFF ||
+		    row->canary == DROVER_CANARY_NONE;
+	if (untested > 0 && counts->servers == 1)
+		plan_brief_add(brief, ROLE_NOTICE, "unknown", "whether the "
+		    "server passes a test prompt: none was sent");
+	else if (untested > 0)
+		plan_brief_add(brief, ROLE_NOTICE, "unknown", "whether %d of "
+		    "the servers pass a test prompt: none was sent", untested);
+	if (counts->gpus == 0)
+		plan_brief_add(brief, ROLE_NOTICE, "unknown",
+		    "the state of any GPU: drover can read none");
+}
+
+void
+problem_add_watch(struct plan_brief *brief, const struct ui_data *data)
+{
+	struct watch_counts counts = count_watched(data);
+
+	add_servers(brief, data, &counts);
+	add_requests(brief, data, true);
+	if (plan_brief_is_routed(data))
+		plan_brief_add(brief, ROLE_TEXT, "watched",
+		    "the requests that pass through the router");
+	if (counts.gpus > 0)
+		plan_brief_add(brief, ROLE_TEXT, "watched", "%d GPU%s",
+		    counts.gpus, counts.gpus == 1 ? "" : "s");
+	if (counts.nodes > 0)
+		plan_brief_add(brief, ROLE_TEXT, "watched",
+		    "the memory%s of %d machine%s", counts.disks > 0 ?
+		    " and disk space" : "", counts.nodes,
+		    counts.nodes == 1 ? "" : "s");
+	add_unknown(brief, data, &counts);
+}

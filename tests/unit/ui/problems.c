@@ -1,0 +1,317 @@
+/* Check the Problems tab, and the decisions that are made on it. */
+#include <locale.h>
+#include <string.h>
+
+#include "answers.h"
+#include "asked.h"
+#include "fixture.h"
+#include "fixture_machine.h"
+#include "input/input.h"
+#include "lib/util.h"
+#include "status/status.h"
+#include "tests/unit/suite.h"
+#include "view/fault_panels.h"
+
+#define SEE(text)	CU_ASSERT(stage_shows(&stage, text))
+#define MISS(text)	CU_ASSERT_FALSE(stage_shows(&stage, text))
+#define WOULD(number)	ANSWER_PREVIEWED "\"would\":{\"number\":" #number \
+	",\"subject\":\"gemma3\"}}"
+#define HOUR_NS		(3600 * NS_PER_S)
+
+static struct drover_fault_row *fault;
+static struct drover_plan_row *plan;
+
+static void
+open_tab(enum machine_scene scene, int width, int height)
+{
+	setlocale(LC_CTYPE, "C.UTF-8");
+	machine_open(&stage, scene, width, height, GLYPH_MODE_BLOCK);
+	stage.ui.no_acts = NULL;
+	body = NULL;
+	fault = (struct drover_fault_row *)fault_with_id(&stage.data, 11);
+	plan = (struct drover_plan_row *)plan_find(&stage.data, 12);
+	stage_type(&stage, "!");
+}
+
+/* Let the moved-row warning expire. */
+static void
+settle(void)
+{
+	data_note(&stage.data);
+	for (int i = 0; i <= UI_FREEZE_TICKS; i++) {
+		stage_draw(&stage);
+		ui_tick(&stage.ui);
+	}
+}
+
+static void
+finish_repair(int64_t age_ns)
+{
+	plan->state = DROVER_PLAN_STATE_SUCCEEDED;
+	plan->undoable = DROVER_SUPPORT_YES;
+	plan->started = plan->ended = fault->ended = FIXTURE_NOW_NS - age_ns;
+	fault->state = DROVER_FAULT_STATE_CLOSED;
+	fault->plan = 0;
+	settle();
+}
+
+static void
+preview(const char *key, const char *response)
+{
+	stage_type(&stage, key);
+	CU_ASSERT(take());
+	answer(response);
+}
+
+static void
+fault_has_cause_and_repair_above_predictions(void)
+{
+	struct drover_prediction_row prediction;
+
+	open_tab(MACHINE_BROKEN, 80, 24);
+	fixture_prediction(&prediction, 0, FIXTURE_NOW_NS);
+	model_add(&stage.data, DROVER_TABLE_PREDICTION, &prediction);
+	settle();
+	CU_ASSERT(stage_row_of(&stage, "Cause ") > 0);
+	CU_ASSERT(stage_row_of(&stage, "Cause ") <
+	    stage_row_of(&stage, "Repair "));
+	CU_ASSERT(stage_row_of(&stage, "Repair ") <
+	    stage_row_of(&stage, "is filling up"));
+	SEE("press a to approve");
+	MISS("No problem");
+	stage_type(&stage, "j\r");
+	CU_ASSERT_EQUAL(stage.ui.screen, SCREEN_PREDICTIONS);
+	close_stage();
+}
+
+static void
+routing_is_mentioned_only_if_it_happens(void)
+{
+	struct drover_step_row step = {.plan = 12, .n = 9,
+		.operation = "quarantine", .target = "n1/ollama"};
+	struct drover_route_row route = {.requests = 1};
+
+	open_tab(MACHINE_BROKEN, 120, 40);
+	model_add(&stage.data, DROVER_TABLE_STEP, &step);
+	preview("a", WOULD(1000));
+	MISS("sending requests");
+	MISS("replica");
+	model_add(&stage.data, DROVER_TABLE_ROUTE, &route);
+	stage_draw(&stage);
+	SEE("stop sending requests");
+	close_stage();
+}
+
+static void
+yes_approves_displayed_plan(void)
+{
+	open_tab(MACHINE_BROKEN, 80, 24);
+	strcpy(plan->hash, "abc");
+	/* A key that was typed before the preview confirms nothing. */
+	preview("ay", WOULD(1000));
+	CU_ASSERT_EQUAL(stage.ui.flow.state, FLOW_PREVIEW);
+	stage_type(&stage, "n");
+	CU_ASSERT_EQUAL(stage.ui.flow.state, FLOW_NONE);
+	preview("a", WOULD(1000));
+	stage_type(&stage, "y");
+	CU_ASSERT_FATAL(take());
+	CU_ASSERT_STRING_EQUAL(request.target, "/api/v1/plans/12/approve");
+	CU_ASSERT_STRING_EQUAL(text_of("hash"), "abc");
+	CU_ASSERT_FALSE(has("preview"));
+	close_stage();
+}
+
+static void
+only_yes_confirms_interrupting_rollback(void)
+{
+	open_tab(MACHINE_BROKEN, 80, 24);
+	finish_repair(2 * HOUR_NS);
+	preview("R", WOULD(3001));
+	SEE("gemma3 will be unavailable");
+	MISS("replica");
+	MISS("refused");
+	stage_type(&stage, "\rtoo slow\r\r");
+	CU_ASSERT_EQUAL(stage.ui.flow.state, FLOW_PREVIEW);
+	stage_type(&stage, "y");
+	CU_ASSERT_FATAL(take());
+	CU_ASSERT_STRING_EQUAL(text_of("typed"), "12");
+	CU_ASSERT_STRING_EQUAL(text_of("reason"), "too slow");
+	close_stage();
+}
+
+static void
+yes_overrides_only_displayed_warning(void)
+{
+	open_tab(MACHINE_BROKEN, 80, 24);
+	finish_repair(0);
+	preview("R", WOULD(3003));
+	stage_type(&stage, "y");
+	CU_ASSERT_EQUAL(stage.ui.flow.state, FLOW_PREVIEW);
+	preview("nR", WOULD(1000));
+	stage_type(&stage, "y");
+	CU_ASSERT_FATAL(take());
+	CU_ASSERT_FALSE(has("typed"));
+	CU_ASSERT_STRING_EQUAL(text_of("reason"), FLOW_DEFAULT_REASON);
+	/* A drain still needs its reason and the name. */
+	preview("\033:drain n1\r", WOULD(3001));
+	stage_type(&stage, "y");
+	CU_ASSERT_EQUAL(stage.ui.flow.state, FLOW_PREVIEW);
+	close_stage();
+}
+
+static void
+ended_problem_stays_while_it_can_be_undone(void)
+{
+	open_tab(MACHINE_BROKEN, 80, 24);
+	finish_repair(2 * HOUR_NS);
+	SEE("R undo");
+	plan->undoable = DROVER_SUPPORT_NO;
+	settle();
+	MISS("Ended");
+	plan->undoable = DROVER_SUPPORT_YES;
+	fault->header.generation = 0;
+	settle();
+	SEE("R undo");
+	plan->ended -= 24 * HOUR_NS;
+	settle();
+	MISS("Ended");
+	close_stage();
+}
+
+static void
+plan_without_fault_is_listed_once(void)
+{
+	open_tab(MACHINE_BROKEN, 80, 24);
+	fault->header.generation = 0;
+	plan->fault = plan->id;
+	for (int state = DROVER_PLAN_STATE_PROPOSED;
+	    state <= DROVER_PLAN_STATE_ROLLING_BACK; state++) {
+		const struct ui_list *list = &stage.ui.list[SCREEN_PROBLEMS];
+
+		plan->state = (uint8_t)state;
+		settle();
+		CU_ASSERT_EQUAL(list->count, 1);
+		SEE("Repair ");
+	}
+	close_stage();
+}
+
+static void
+calm_tab_says_what_is_unknown(void)
+{
+	struct drover_bypass_row *bypass;
+
+	open_tab(MACHINE_IDLE, 100, 24);
+	SEE("No problem found");
+	SEE("in the server's log");
+	SEE("1 GPU");
+	bypass = (void *)data_next(&stage.data, DROVER_TABLE_BYPASS, NULL);
+	bypass->coverage = DROVER_COVERAGE_UNREADABLE;
+	strcpy(bypass->problem, "permission denied");
+	machine_remove_gpu(&stage);
+	settle();
+	MISS("in the server's log");
+	SEE("fail: permission denied");
+	SEE("drover can read none");
+	stage.data.liveness = DROVER_WRITER_CLOSED;
+	settle();
+	SEE("droverd is not responding");
+	MISS("No problem found");
+	MISS("Watched");
+	close_stage();
+}
+
+static void
+recurring_fault_has_latest_start(void)
+{
+	struct drover_event event = {.kind = "fault.opened",
+		.object = "fault/11", .time_ns = FIXTURE_NOW_NS};
+
+	open_tab(MACHINE_BROKEN, 120, 24);
+	fault->flaps = 2;
+	fault->since = FIXTURE_NOW_NS - 600 * NS_PER_S;
+	data_add_event(&stage.data, &event);
+	settle();
+	SEE("again since 00:12, 3 times from 00:02");
+	close_stage();
+}
+
+static void
+selected_item_is_visible_at_every_size(void)
+{
+	const struct ui_list *list = &stage.ui.list[SCREEN_PROBLEMS];
+
+	for (int height = 8; height < 50; height += 4) {
+		open_stage(20 + 4 * height, height);
+		stage_type(&stage, "!");
+		CU_ASSERT(list->count > 4);
+		for (int i = 0; i < list->count; i++) {
+			int y = stage_row_of(&stage, "│▸");
+
+			CU_ASSERT_EQUAL(view_line_at(&stage.ui, &stage.data, y,
+			    4), i);
+			stage_type(&stage, "j");
+		}
+		close_stage();
+	}
+}
+
+/* Return the last letter of each selected line. */
+static const char *
+select_steps(const char *class)
+{
+	static const char text[] = "NAME\n     x\nPROCEDURE\n"
+	    "     1.   Look at a\n     2.   For gpu.link, b\n          c\n"
+	    "     3.   For gpu.lost or gpu.missing, d\n"
+	    "   e\n     gpu.clock means f\nVERIFICATION\n     g\n"
+	    "SEE ALSO\n     x\n";
+	static char letters[16];
+	struct manual page = {.line_count = 0};
+	struct ui_list list = {.count = 0};
+
+	CU_ASSERT_EQUAL(manual_parse(&page, text, (int)strlen(text)), 0);
+	fault_runbook_select(&page, class, false, &list);
+	memset(letters, 0, sizeof(letters));
+	for (int i = 0; i < list.count; i++) {
+		const char *line = page.lines[list.items[i].index].text;
+
+		letters[i] = line[strlen(line) - 1];
+	}
+	list_release(&list);
+	manual_release(&page);
+	return letters;
+}
+
+static void
+runbook_has_steps_of_its_fault(void)
+{
+	CU_ASSERT_STRING_EQUAL(select_steps("gpu.link"), "abcNg");
+	CU_ASSERT_STRING_EQUAL(select_steps("gpu.missing"), "adNg");
+	CU_ASSERT_STRING_EQUAL(select_steps("gpu.clock"), "ef");
+	CU_ASSERT_STRING_EQUAL(select_steps("gpu.xid"), "aNg");
+}
+
+static const struct suite_test tests[] = {
+	{"a fault has its cause and repair above the predictions",
+	    fault_has_cause_and_repair_above_predictions},
+	{"routing is mentioned only if it happens",
+	    routing_is_mentioned_only_if_it_happens},
+	{"yes approves the displayed plan", yes_approves_displayed_plan},
+	{"only yes confirms an interrupting rollback",
+	    only_yes_confirms_interrupting_rollback},
+	{"yes overrides only the displayed warning",
+	    yes_overrides_only_displayed_warning},
+	{"an ended problem stays while it can be undone",
+	    ended_problem_stays_while_it_can_be_undone},
+	{"a plan without a fault is listed once",
+	    plan_without_fault_is_listed_once},
+	{"a calm tab says what is unknown", calm_tab_says_what_is_unknown},
+	{"a recurring fault has its latest start",
+	    recurring_fault_has_latest_start},
+	{"the selected item is visible at every size",
+	    selected_item_is_visible_at_every_size},
+	{"the runbook has the steps of its fault",
+	    runbook_has_steps_of_its_fault},
+};
+
+SUITE_MAIN("ui-problems", tests)
