@@ -11,13 +11,26 @@
 
 #define TABLE	(&segment_core_schema.tables[DROVER_TABLE_REQUEST])
 
-/* The text before each column's value.  The router writes many of these. */
+/* The position of each dictionary in the schema. */
+enum {
+#define DICTIONARY(name, NAME)	INDEX_##name,
+	DROVER_DICTIONARIES(DICTIONARY)
+#undef DICTIONARY
+};
+
+#define DICTIONARY_CHAR(argument)	0
+#define DICTIONARY_ENUM8(argument)	INDEX_##argument
+#define DICTIONARY_F64(argument)	0
+#define DICTIONARY_I64(argument)	0
+
+/* The router writes many rows, so these are computed in advance. */
 static const struct {
-	const char	*text;
-	size_t		 length;
-} labels[] = {
-#define LABEL(text)		{ text, sizeof(text) - 1 },
-#define COLUMN(name, ...)	LABEL(",\"" #name "\":")
+	const char	*label;		/* the text before a column's value */
+	size_t		 label_length, dictionary;
+} members[] = {
+#define LABEL(text)	text, sizeof(text) - 1
+#define COLUMN(name, type, argument, ...)				\
+	{ LABEL(",\"" #name "\":"), DICTIONARY_##type(argument) },
 #define PRIVACY(...)
 #include <drover/tables/request.def>
 #undef PRIVACY
@@ -26,15 +39,11 @@ static const struct {
 };
 
 static const struct segment_dictionary *
-find_dictionary(const struct segment_column *column)
+get_dictionary(const struct segment_column *column)
 {
-	const struct segment_dictionary *dictionary =
-	    segment_core_schema.dictionaries;
+	size_t index = members[column - TABLE->columns].dictionary;
 
-	while (dictionary->name[0] != column->dictionary[0] ||
-	    strcmp(dictionary->name, column->dictionary) != 0)
-		dictionary++;
-	return dictionary;
+	return &segment_core_schema.dictionaries[index];
 }
 
 static bool
@@ -65,7 +74,7 @@ write_cell(struct json_writer *text, const struct segment_column *column,
 		json_writer_integer(text, *(const int64_t *)cell);
 		break;
 	case DROVER_TYPE_ENUM8:
-		dictionary = find_dictionary(column);
+		dictionary = get_dictionary(column);
 		word = *(const uint8_t *)cell;
 		json_writer_string(text, word < dictionary->word_count ?
 		    dictionary->words[word] : "");
@@ -85,12 +94,12 @@ request_json_write(struct json_writer *text,
 	const char *cell;
 
 	json_writer_text(text, "{");
-	for (size_t i = 0; i < ARRAY_SIZE(labels); i++, column++) {
+	for (size_t i = 0; i < ARRAY_SIZE(members); i++, column++) {
 		cell = (const char *)row + column->offset;
 		if (brief && is_empty(column, cell))
 			continue;
-		json_writer_add(text, labels[i].text + skipped,
-		    labels[i].length - skipped);
+		json_writer_add(text, members[i].label + skipped,
+		    members[i].label_length - skipped);
 		write_cell(text, column, cell);
 		skipped = 0;
 	}
@@ -110,7 +119,7 @@ read_cell(void *cell, const struct segment_column *column, const json_t *object)
 		*(int64_t *)cell = json_get_integer(object, column->name);
 		break;
 	case DROVER_TYPE_ENUM8:
-		dictionary = find_dictionary(column);
+		dictionary = get_dictionary(column);
 		word = words_find(dictionary->words, dictionary->word_count,
 		    json_get_text(object, column->name), strcmp);
 		*(uint8_t *)cell = (uint8_t)MAX(word, 0);

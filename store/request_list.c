@@ -9,9 +9,7 @@
 #include "lib/vec.h"
 #include "store/request_json.h"
 #include "text/request_ending.h"
-
-/* This keeps the sums of untrusted times within their type. */
-#define DURATION_MS_MAX	1e12
+#include "text/request_time.h"
 
 enum history_share
 history_share_of(const struct drover_request_row *row)
@@ -31,15 +29,6 @@ request_is_over(const struct drover_request_row *row)
 {
 	return row->state != DROVER_REQUEST_STATE_WAITING &&
 	    row->state != DROVER_REQUEST_STATE_RUNNING;
-}
-
-int64_t
-request_end_ns(const struct drover_request_row *row)
-{
-	int64_t duration_ns = (int64_t)(fmin(fmax(row->duration, 0),
-	    DURATION_MS_MAX) * NS_PER_MS);
-
-	return MIN(row->started, INT64_MAX - duration_ns) + duration_ns;
 }
 
 bool

@@ -44,8 +44,6 @@ struct request_list {
 
 enum history_share history_share_of(const struct drover_request_row *row);
 bool	request_is_over(const struct drover_request_row *row);
-/* Return the UNIX time at which a request ended, or was last seen running. */
-int64_t	request_end_ns(const struct drover_request_row *row);
 bool	request_query_matches(const struct request_query *query,
 	    const struct drover_request_row *row);
 

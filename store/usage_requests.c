@@ -8,6 +8,7 @@
 #include "store/request_batch.h"
 #include "store/request_json.h"
 #include "store/usage_sql.h"
+#include "text/request_time.h"
 
 /* Pruning scans the table, so it happens once for this many new rows. */
 #define PRUNE_STEP	250

@@ -5,10 +5,12 @@
 
 #include "api/act.h"
 #include "api/server.h"
-#include "lib/json_get.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "store/request_json.h"
+#include "store/request_list.h"
 #include "text/request_id.h"
+#include "text/request_routine.h"
 
 struct request_search {
 	const struct cluster_state *state;
@@ -33,49 +35,58 @@ may_be_part(const char *listed, const char *id)
 }
 
 static void
-add_match(struct request_search *search, const json_t *row)
+add_match(struct request_search *search, const struct drover_request_row *row)
 {
-	const char *name = json_get_text(row, "node");
-	const struct row_node *node = state_node(search->state, name);
+	const struct row_node *node = state_node(search->state, row->node);
 
 	search->is_on_several |= search->is_active &&
-	    strcmp(search->node, name) != 0;
+	    strcmp(search->node, row->node) != 0;
 	search->is_active |=
-	    str_copy(search->node, sizeof(search->node), name) == 0;
-	search->started_ns = MAX(search->started_ns,
-	    (int64_t)json_get_integer(row, "started"));
+	    str_copy(search->node, sizeof(search->node), row->node) == 0;
+	search->started_ns = MAX(search->started_ns, row->started);
 	/* The feature level says nothing about nodes that are not members. */
 	if (node != NULL && strverscmp(node->version, "0.13") < 0)
 		search->old_node = node;
 }
 
 static void
-check_row(void *context, uint32_t slot, uint32_t generation,
+check_request(void *context, uint32_t slot, uint32_t generation,
     const struct json_writer *text)
 {
-	json_t *row = json_loadb(text->bytes, text->length, 0, NULL);
-	const char *state = json_get_text(row, "state");
-	bool is_active = strcmp(state, "waiting") == 0 ||
-	    strcmp(state, "running") == 0;
+	json_t *object = json_loadb(text->bytes, text->length, 0, NULL);
 	struct request_search *search = context;
-	bool matches = strcmp(json_get_text(row, "id"), search->id) == 0;
+	struct drover_request_row row;
+	bool matches;
 
 	(void)slot;
 	(void)generation;
-	/* No router has a direct request; see request_is_direct(). */
-	if (is_active && !json_is_number(json_object_get(row, "attempts"))) {
+	(void)request_json_read(&row, object);
+	json_decref(object);
+	matches = strcmp(row.id, search->id) == 0;
+	if (request_is_over(&row)) {
+		search->has_ended |= matches;
+	} else if (request_is_direct(&row)) {
 		search->is_direct |= matches;
-		json_decref(row);
-		return;
+	} else {
+		search->unlisted--;
+		search->may_be_split |= may_be_part(row.id, search->id);
+		if (matches)
+			add_match(search, &row);
 	}
-	/* Only the rows of the queue and route tables have these numbers. */
+}
+
+/* Add the active requests in a row of the queue table or the route table. */
+static void
+count_active(void *context, uint32_t slot, uint32_t generation,
+    const struct json_writer *text)
+{
+	json_t *row = json_loadb(text->bytes, text->length, 0, NULL);
+	struct request_search *search = context;
+
+	(void)slot;
+	(void)generation;
 	search->unlisted += json_number_value(json_object_get(row, "waiting")) +
-	    json_number_value(json_object_get(row, "in_flight")) - is_active;
-	search->has_ended |= matches && !is_active;
-	search->may_be_split |= is_active &&
-	    may_be_part(json_get_text(row, "id"), search->id);
-	if (matches && is_active)
-		add_match(search, row);
+	    json_number_value(json_object_get(row, "in_flight"));
 	json_decref(row);
 }
 
@@ -108,7 +119,8 @@ act_find_request(struct api_action *action, char detail[FIELDS_DETAIL_BYTES])
 	if (!request_id_is_valid(search.id))
 		return REPLY_NO_REQUEST;
 	if (search.state == NULL || view_refresh(view) != 0 ||
-	    view_each(view, "request", is_of_request, check_row, &search) != 0)
+	    view_each(view, "request", is_of_request, check_request,
+	    &search) != 0)
 		return REPLY_STARTING;
 	if (search.old_node != NULL) {
 		str_fmt(detail, FIELDS_DETAIL_BYTES, "%s runs drover %s; "
@@ -135,8 +147,8 @@ act_find_request(struct api_action *action, char detail[FIELDS_DETAIL_BYTES])
 		    "which only its client can cancel", search.id);
 		return REPLY_NO_REQUEST;
 	}
-	(void)view_each(view, "queue", is_of_queue, check_row, &search);
-	(void)view_each(view, "route", is_of_route, check_row, &search);
+	(void)view_each(view, "queue", is_of_queue, count_active, &search);
+	(void)view_each(view, "route", is_of_route, count_active, &search);
 	action->is_unverified = search.may_be_split || search.unlisted > 0;
 	if (action->is_unverified)
 		return REPLY_OK;

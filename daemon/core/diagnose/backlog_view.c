@@ -43,7 +43,7 @@ was_waiting(const struct drover_request_row *row,
 	case DROVER_REQUEST_STATE_RUNNING:
 		return backlog_view_is_on(row, core->name, status);
 	case DROVER_REQUEST_STATE_CANCELLED:
-		return run_time_end_ns(row) > at_ns &&
+		return request_end_ns(row) > at_ns &&
 		    is_for_own_model(row, view->oldest, status);
 	default:
 		return false;
@@ -111,7 +111,7 @@ backlog_view_of(const struct core_services *core,
 			view.oldest = row;
 		if (row->state == DROVER_REQUEST_STATE_DONE &&
 		    (previous == NULL ||
-		    run_time_end_ns(row) > run_time_end_ns(previous)))
+		    request_end_ns(row) > request_end_ns(previous)))
 			previous = row;
 	}
 	count_waiting(&view, core, status, INT64_MAX);
@@ -122,6 +122,6 @@ backlog_view_of(const struct core_services *core,
 	    core->sample->wall_ns);
 	if (previous != NULL)
 		view.previous_s = measure_run_s(core, status, previous,
-		    run_time_end_ns(previous));
+		    request_end_ns(previous));
 	return view;
 }

@@ -12,6 +12,7 @@
 #include "replica/model_name.h"
 #include "rules/target.h"
 #include "text/fault_text.h"
+#include "text/refusal_text.h"
 #include "text/text.h"
 
 /* A smaller context is unlikely to be what exhausts the memory. */
@@ -145,9 +146,8 @@ observe_write_reason(char text[DIAGNOSIS_EXPLANATION_BYTES],
 	const char *reason = row->error.quotation;
 
 	if (row->context_to > 0) {
-		str_fmt(text, size, "the prompt has %" PRId64 " tokens, but "
-		    "the context holds only %" PRId64, row->shortest_failed,
-		    row->context_to);
+		refusal_text_context(text, size, (double)row->shortest_failed,
+		    (double)row->context_to);
 		return true;
 	}
 	/* The server's own words say more than a vague error's summary. */
@@ -155,10 +155,9 @@ observe_write_reason(char text[DIAGNOSIS_EXPLANATION_BYTES],
 	    (reason[0] == '\0' || (error->traits & ERROR_VAGUE) == 0))
 		reason = error->summary;
 	else if (is_denied_by_ollama(row))
-		reason = "the server does not allow the Origin or Host, or a "
-		    "cloud model";
+		reason = REFUSAL_TEXT_DENIED;
 	else if (reason[0] == '\0' && (row->flags & FINDING_NO_MODEL) != 0)
-		reason = "the server does not have the requested model";
+		reason = REFUSAL_TEXT_NO_MODEL;
 	set_text(text, size, reason);
 	return text[0] != '\0';
 }

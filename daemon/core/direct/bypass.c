@@ -8,6 +8,7 @@
 #include "core/publish/row_text.h"
 #include "core/replicas/sources.h"
 #include "core/sample/log_watch.h"
+#include "core/servers/acting_plan.h"
 #include "effector/logs/log_request.h"
 #include "intercept/record.h"
 #include "lib/clock.h"
@@ -16,26 +17,12 @@
 #include "lib/str.h"
 #include "lib/util.h"
 #include "serverlog/log_path.h"
+#include "text/request_time.h"
 
-/* A request or a plan that has ended this recently still counts as running. */
+/* A request that has ended this recently still counts as running. */
 #define RECENT_MS	3000
 /* A new server is discovered within this time. */
 #define DISCOVERY_NS	(30 * NS_PER_S)
-
-/* The effector's requests look like those of any other local client. */
-static bool
-is_plan_acting(const struct core_services *core, int64_t now_ns)
-{
-	const struct drover_plan_row *plan;
-
-	TABLE_IMAGE_EACH(plan, CORE_TABLE(core, PLAN))
-		if (strcmp(plan->node, core->name) == 0 &&
-		    (plan->state == DROVER_PLAN_STATE_RUNNING ||
-		    plan->state == DROVER_PLAN_STATE_ROLLING_BACK ||
-		    now_ns - plan->acted < RECENT_MS * NS_PER_MS))
-			return true;
-	return false;
-}
 
 static bool
 has_routed_request(const struct backend_status *status)
@@ -216,8 +203,7 @@ sample_router(struct own_tasks_sample *sample, const struct core_services *core,
 			sample->ended += fmax(route->requests -
 			    fmax(route->in_flight, 0), 0);
 	ROUTER_READER_EACH(request, core->router, REQUEST) {
-		ended_ns = request->started +
-		    (int64_t)(fmax(request->duration, 0) * NS_PER_MS);
+		ended_ns = request_end_ns(request);
 		if (sample->routed_count < OWN_TASKS_ROUTED_MAX &&
 		    request->state == DROVER_REQUEST_STATE_DONE &&
 		    sample->now_ns - ended_ns < 2 * RECENT_MS * NS_PER_MS &&
@@ -311,7 +297,8 @@ bypass_sample(void *state)
 {
 	struct bypass *bypass = state;
 	int64_t now_ns = clock_ns(CLOCK_REALTIME);
-	bool has_plan = is_plan_acting(bypass->core, now_ns);
+	/* The effector's requests look like those of any other local client. */
+	bool has_plan = is_plan_acting(bypass->core, NULL);
 
 	for (struct log_watch **link = &bypass->watches; *link != NULL;)
 		if (is_needed(bypass->core->backends, *link))

@@ -305,7 +305,7 @@ get_complete_since_ns(const struct healer *healer, const char *node)
 		if (request_is_direct(request) &&
 		    request->state != DROVER_REQUEST_STATE_FAILED &&
 		    strcmp(request->backend_node, node) == 0) {
-			oldest_ns = MIN(oldest_ns, run_time_end_ns(request));
+			oldest_ns = MIN(oldest_ns, request_end_ns(request));
 			count++;
 		}
 	return count < ROUTER_REQUESTS_MAX ? 0 : oldest_ns;
@@ -328,7 +328,7 @@ count_listed(const struct change *change, bool direct, int64_t period_ms)
 		if (!request_is_on(request, change->backend) ||
 		    request_is_direct(request) != direct ||
 		    request->started < start_ns ||
-		    run_time_end_ns(request) < since_ns ||
+		    request_end_ns(request) < since_ns ||
 		    request_is_routine(request) ||
 		    was_failing(change, request->model))
 			continue;
@@ -537,7 +537,7 @@ expects_clients(const struct change *change)
 	if (healer->requests == NULL)
 		return false;
 	TABLE_IMAGE_EACH(request, healer->requests) {
-		if (run_time_end_ns(request) < start_ns ||
+		if (request_end_ns(request) < start_ns ||
 		    request_is_routine(request))
 			continue;
 		if (request_is_on(request, change->backend) ||

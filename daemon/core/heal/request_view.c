@@ -30,7 +30,7 @@ ended_ago_ms(const struct service_backend *backend,
 	int64_t now_ns = backend->node == NULL ? 0 :
 	    backend->node->row->sampled;
 
-	return (double)(now_ns - run_time_end_ns(request)) / NS_PER_MS;
+	return (double)(now_ns - request_end_ns(request)) / NS_PER_MS;
 }
 
 bool
@@ -199,7 +199,7 @@ is_serial(const struct healer *healer, const struct service_backend *backend)
 		return true;
 	TABLE_IMAGE_EACH(request, healer->requests)
 		if (request != latest && is_routed_to(request, backend) &&
-		    run_time_end_ns(request) >
+		    request_end_ns(request) >
 		    run_time_sent_ns(latest) + OVERLAP_NS)
 			return false;
 	return true;

@@ -5,8 +5,9 @@
 #include "lib/str.h"
 #include "lib/util.h"
 #include "replica/model_name.h"
-#include "text/utc.h"
 #include "text/request_routine.h"
+#include "text/request_time.h"
+#include "text/utc.h"
 
 /*
  * A request can take this long to appear in router.seg, so each window is
@@ -42,18 +43,12 @@ add_energy(struct energy *energy, const char *key, const char *model,
 	    energy->previous.to_ns + delay_s * NS_PER_S);
 }
 
-static int64_t
-get_end_ns(const struct drover_request_row *request)
-{
-	return request->started + llround(request->duration * 1e6);
-}
-
 /* Return how long a local server worked on the request within a window. */
 static double
 get_overlap_ns(const struct core_services *core,
     const struct drover_request_row *request, struct energy_window window)
 {
-	int64_t ns = MIN(get_end_ns(request), window.to_ns) - MAX(
+	int64_t ns = MIN(request_end_ns(request), window.to_ns) - MAX(
 	    request->started + llround(request->wait * 1e6), window.from_ns);
 
 	for (size_t i = 0; ns > 0 && i < core->backends->published; i++)
@@ -81,7 +76,7 @@ attribute_window(struct energy *energy)
 		if (row->state != DROVER_REQUEST_STATE_WAITING &&
 		    row->state != DROVER_REQUEST_STATE_RUNNING &&
 		    !request_is_routine(row)) {
-			oldest_ns = MIN(oldest_ns, get_end_ns(row));
+			oldest_ns = MIN(oldest_ns, request_end_ns(row));
 			finished++;
 		}
 	/* If the window's requests are gone, later ones stand in for them. */

@@ -1,6 +1,7 @@
 #include "core/replicas/probe.h"
 
 #include "lib/util.h"
+#include "replica/verdict.h"
 
 /* A model that can get no canary holds up the others for this long. */
 #define TURN_MS		10000
@@ -29,9 +30,9 @@ find_doubt(const struct backend_status *status, const char *model,
 		    OF_CLIENTS);
 	if (clients->failures == 0)
 		return false;
-	return clients->failures >= RECORD_FAILURES ||
+	return clients->failures >= VERDICT_FAILURES ||
 	    record_sum_history(status, OF_CLIENTS).failures >=
-	    RECORD_FAILURES || record_get_history(status, model,
+	    VERDICT_FAILURES || record_get_history(status, model,
 	    OF_CLIENTS | OF_TRUSTED).failures > 0;
 }
 
@@ -81,7 +82,7 @@ probe_find_model(const struct backend_status *status, bool *urgent)
 		due[count].model = model->name;
 		/* An engine that responds cannot block the other models. */
 		due[count++].is_urgent = !doubt.clients.timed_out &&
-		    doubt.clients.errors >= RECORD_FAILURES;
+		    doubt.clients.errors >= VERDICT_FAILURES;
 	}
 	if (count == 0)
 		return NULL;
@@ -124,7 +125,7 @@ probe_find_damage(const struct backend_status *status, const char **model)
 		}
 	}
 	canaries = record_get_history(status, *model, OF_CANARIES);
-	if (latest.errors < RECORD_FAILURES ||
+	if (latest.errors < VERDICT_FAILURES ||
 	    (canaries.served_ms > canaries.failed_ms &&
 	    backend_status_serves(status, *model)))
 		*model = "";

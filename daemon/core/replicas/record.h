@@ -14,8 +14,6 @@
 #define REPLICA_RECORDS_MAX	32
 /* A failure that no request has repeated for this long is forgotten. */
 #define RECORD_KEEP_MS		900000
-/* This many consecutive failures are more than one client's mistake. */
-#define RECORD_FAILURES		3
 /* The name of the record for the requests whose model is not known. */
 #define RECORD_UNKNOWN_MODEL	""
 

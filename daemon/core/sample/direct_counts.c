@@ -8,6 +8,8 @@
 #include "lib/json_get.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "text/refusal_text.h"
+#include "text/request_time.h"
 #include "text/utc.h"
 
 /* Older requests ended while droverd was not running. */
@@ -113,14 +115,12 @@ describe_rejection(struct drover_request_row *row,
 	row->state = DROVER_REQUEST_STATE_REFUSED;
 	row->outcome = DROVER_REQUEST_OUTCOME_BACKEND_ERROR;
 	if (record->status == 404)
-		COPY(row->why, "the server does not have the requested model");
+		COPY(row->why, REFUSAL_TEXT_NO_MODEL);
 	else if (record->status == 403)
-		COPY(row->why, "the server does not allow the Origin or Host, "
-		    "or a cloud model");
+		COPY(row->why, REFUSAL_TEXT_DENIED);
 	else if (!record->is_truncated &&
 	    record->sent_tokens > record->kept_tokens)
-		str_fmt(row->why, sizeof(row->why), "the prompt has %.0f "
-		    "tokens, but the context holds only %.0f",
+		refusal_text_context(row->why, sizeof(row->why),
 		    record->sent_tokens, record->kept_tokens);
 	else
 		COPY(row->why, record->error != NULL ? record->error->summary :
@@ -253,8 +253,8 @@ direct_counts_lacks_reason(const struct direct_counts *counts, size_t index)
 	return counts->errors[index] == NULL &&
 	    (row->state == DROVER_REQUEST_STATE_FAILED ||
 	    (row->state == DROVER_REQUEST_STATE_REFUSED &&
-	    row->status <= 400)) && counts->now_ns - row->started <
-	    EXPLAINED_NS + llround(fmax(row->duration, 0) * NS_PER_MS);
+	    row->status <= 400)) &&
+	    counts->now_ns - request_end_ns(row) < EXPLAINED_NS;
 }
 
 /* Add a request to the history, unless it is already there. */

@@ -2,6 +2,7 @@
 #include "core/sample/direct_counts.h"
 #include "lib/str.h"
 #include "text/request_routine.h"
+#include "text/request_time.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -38,13 +39,6 @@ kind_of(const struct drover_request_row *request)
 	}
 }
 
-static int64_t
-ended_ns(const struct drover_request_row *request)
-{
-	return request->started + (request->duration > 0 ?
-	    (int64_t)(request->duration * 1e6) : 0);
-}
-
 static bool
 goes_first(enum kind kind, const struct drover_request_row *one,
     const struct drover_request_row *other)
@@ -54,7 +48,7 @@ goes_first(enum kind kind, const struct drover_request_row *one,
 	    request_is_direct(one) != request_is_direct(other))
 		return request_is_direct(other);
 	return kind == KIND_RUNS ? one->started < other->started :
-	    ended_ns(one) > ended_ns(other);
+	    request_end_ns(one) > request_end_ns(other);
 }
 
 static bool

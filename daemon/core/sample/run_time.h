@@ -11,6 +11,7 @@
 #include <drover/rows.h>
 
 #include "lib/util.h"
+#include "text/request_time.h"
 
 /* Check whether a backend has the request, which may still wait there. */
 static inline bool
@@ -29,14 +30,6 @@ run_time_sent_ns(const struct drover_request_row *request)
 	    (int64_t)(fmax(request->wait, 0) * NS_PER_MS);
 }
 
-/* Return when a request ended, or was last published, in UNIX time. */
-static inline int64_t
-run_time_end_ns(const struct drover_request_row *request)
-{
-	return request->started +
-	    (int64_t)(fmax(request->duration, 0) * NS_PER_MS);
-}
-
 /*
  * Return how long the request may have waited in the server for "other", a
  * request on the same backend, to free a slot.
@@ -46,7 +39,7 @@ run_time_wait_ms(const struct drover_request_row *request,
     const struct drover_request_row *other)
 {
 	int64_t sent_ns = run_time_sent_ns(request);
-	int64_t until_ns = run_time_end_ns(other);
+	int64_t until_ns = request_end_ns(other);
 
 	if (other == request || other->state != DROVER_REQUEST_STATE_DONE ||
 	    run_time_sent_ns(other) > sent_ns)

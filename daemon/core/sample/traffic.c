@@ -8,6 +8,7 @@
 #include "replica/avoid_mask.h"
 #include "replica/model_name.h"
 #include "replica/name.h"
+#include "text/request_time.h"
 
 #include <math.h>
 #include <string.h>
@@ -302,8 +303,7 @@ measure_speed(struct traffic *traffic, const struct router_reader *router,
 		    strcmp(request->backend_node, sums->node) != 0 ||
 		    !measure_response(request, &sample))
 			continue;
-		end_ns = request->started +
-		    (int64_t)request->duration * NS_PER_MS;
+		end_ns = request_end_ns(request);
 		if (sample.kind == SPEED_RUNNING ? !advanced :
 		    end_ns <= after_ns || end_ns > future_ns)
 			continue;

@@ -9,6 +9,7 @@
 #include "config/backend_kind.h"
 #include "lib/util.h"
 #include "replica/model_name.h"
+#include "text/request_time.h"
 
 /*
  * Minimum wait that counts.  Many short requests, such as refused ones, must
@@ -63,8 +64,7 @@ static void
 add_request(const struct drover_request_row *request, int64_t now_ns,
     struct requests *requests)
 {
-	int64_t ended_ns = request->started +
-	    (int64_t)(request->duration * 1e6);
+	int64_t ended_ns = request_end_ns(request);
 	double age_ms = request->duration - fmax(request->wait, 0);
 
 	if (request->state == DROVER_REQUEST_STATE_DONE &&

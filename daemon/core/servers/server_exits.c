@@ -7,6 +7,7 @@
 #include "config/backend_kind.h"
 #include "core/faults/faults_parts.h"
 #include "core/faults/server_kills.h"
+#include "core/servers/acting_plan.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "lib/vec.h"
@@ -19,8 +20,6 @@
 /* A kill is attributed to a shortage that was seen this long before it. */
 #define SHORTAGE_MS	30000
 #define FULL_PERCENT	90
-/* A sample shows the exits that a plan has caused within this time. */
-#define PLAN_LAG_NS	(3 * NS_PER_S)
 
 struct tracked_server {
 	char			name[64];
@@ -68,21 +67,6 @@ report_orphans(struct faults *faults, const struct orphaned_runners *orphans)
 	faults_confirm(faults, FAULT_RUNNER_ORPHANED, NULL, "", text);
 }
 
-static bool
-has_plan(const struct core_services *core, const char *target)
-{
-	const struct drover_plan_row *plan;
-
-	TABLE_IMAGE_EACH(plan, CORE_TABLE(core, PLAN))
-		if ((strcmp(plan->target, target) == 0 ||
-		    strcmp(plan->target, core->name) == 0) &&
-		    (plan->state == DROVER_PLAN_STATE_RUNNING ||
-		    plan->state == DROVER_PLAN_STATE_ROLLING_BACK ||
-		    core->sample->wall_ns - plan->acted < PLAN_LAG_NS))
-			return true;
-	return false;
-}
-
 static void
 watch_deaths(const struct core_services *core, struct backend_entry *entry,
     const struct server_kills *kills, const struct kills_sample *sample)
@@ -97,7 +81,7 @@ watch_deaths(const struct core_services *core, struct backend_entry *entry,
 	    .engines = entry->report.engine_count,
 	    .restarts = entry->owner.restarts,
 	    .has_plan = kills->exit.exited_ms == sample->now_ms &&
-		has_plan(core, object),
+		is_plan_acting(core, object),
 	    .killed_ms = kills->history.killed_ms,
 	    .now_ms = sample->now_ms, .now_ns = core->sample->wall_ns });
 	if (!entry->deaths.is_fault)

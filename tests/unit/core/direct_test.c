@@ -11,6 +11,7 @@
 #include "core/sample/direct_counts.h"
 #include "lib/json_get.h"
 #include "lib/util.h"
+#include "replica/verdict.h"
 #include "rules/strategy.h"
 #include "shm/schema.h"
 #include "tests/unit/suite.h"
@@ -264,9 +265,9 @@ unknown_results_permit_a_canary(void)
 	status.models = &model;
 	status.model_count = 1;
 	/* With keep_alive 0, served requests can end like this. */
-	for (int i = 0; i < RECORD_FAILURES; i++)
+	for (int i = 0; i < VERDICT_FAILURES; i++)
 		deliver(make_record(REPORT_UNKNOWN, 200, ""));
-	for (int i = 0; i < RECORD_FAILURES; i++) {
+	for (int i = 0; i < VERDICT_FAILURES; i++) {
 		CU_ASSERT_PTR_NULL(probe_find_model(&status, &is_urgent));
 		deliver(make_record(REPORT_UNKNOWN, 500, ""));
 	}
@@ -277,7 +278,7 @@ unknown_results_permit_a_canary(void)
 	CU_ASSERT(row->state == DROVER_REQUEST_STATE_UNKNOWN);
 	CU_ASSERT(traffic->errors == 0 && list.count == 0);
 	CU_ASSERT(sum_usage("errors") == 0 && sum_usage("completed") == 0);
-	CU_ASSERT(sum_usage("unknown_results") == 2 * RECORD_FAILURES);
+	CU_ASSERT(sum_usage("unknown_results") == 2 * VERDICT_FAILURES);
 	status.canary = CANARY_OUTCOME_FAILED;
 	COPY(status.canary_model, "tiny");
 	while (status.canary_errors < PROBE_CANARIES) {

@@ -9,6 +9,7 @@
 #include "core/replicas/sources.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "replica/verdict.h"
 #include "tests/unit/suite.h"
 
 #define WALL_NS	((INT64_C(1800000000000) + now_ms) * NS_PER_MS)
@@ -191,7 +192,7 @@ an_old_failure_is_not_news(void)
 {
 	begin();
 	route.failed = WALL_NS - RECORD_KEEP_MS * NS_PER_MS;
-	route.failures = RECORD_FAILURES;
+	route.failures = VERDICT_FAILURES;
 	tick();
 	CU_ASSERT_EQUAL(count_failures("m"), 0);
 }
@@ -223,7 +224,7 @@ every_source_leads_to_the_same_confirmation(void)
 		if (names[i] == NULL)
 			fail_routed(1);
 		else
-			log_requests(RECORD_FAILURES, names[i],
+			log_requests(VERDICT_FAILURES, names[i],
 			    REPORT_FAILED);
 		CU_ASSERT_FALSE(probe_confirms_failure(&status, "m"));
 		run(20);
@@ -256,7 +257,7 @@ a_model_without_canaries_blocks_no_other(void)
 	begin();
 	withheld = "k";
 	broken = "m";
-	log_requests(RECORD_FAILURES, "", REPORT_FAILED);
+	log_requests(VERDICT_FAILURES, "", REPORT_FAILED);
 	run(30);
 	CU_ASSERT_TRUE(probe_confirms_failure(&status, "m"));
 }
@@ -271,10 +272,10 @@ any_failure_prompts_a_look_at_the_files(void)
 	log_requests(1, "", REPORT_FAILED);
 	CU_ASSERT_EQUAL(probe_find_damage(&status, &model), now_ms);
 	/* A bare status may be a cancellation, which justifies no reading. */
-	log_requests(RECORD_FAILURES, "m", REPORT_FAILED);
+	log_requests(VERDICT_FAILURES, "m", REPORT_FAILED);
 	CU_ASSERT_EQUAL(probe_find_damage(&status, &model), now_ms);
 	CU_ASSERT_STRING_EQUAL(model, "");
-	fail_routed(RECORD_FAILURES);
+	fail_routed(VERDICT_FAILURES);
 	(void)probe_find_damage(&status, &model);
 	CU_ASSERT_STRING_EQUAL(model, "m");
 	/* The first failure makes both models suspect. */
