@@ -12,8 +12,8 @@
 #include "text/request_routine.h"
 
 /*
- * The rows wait in memory while the spool is unwritable.  Failures may use
- * twice as much.
+ * The limit on the rows that wait in memory while the spool is unwritable.  It
+ * is twice as high for failed requests.
  */
 #define ROWS_BYTES_MAX	((size_t)2 << 20)
 

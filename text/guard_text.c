@@ -50,7 +50,7 @@ choose_template(enum guard_number guard, int64_t have, int64_t need)
 		return have == 0 ? "a model would become unavailable" :
 		    "a model would keep {have} ready slot{s} but needs {need}";
 	case GUARD_BUDGET:
-		/* The pause after a rollback is reported as one plan. */
+		/* During the pause after a rollback, "have" is 1. */
 		return need == 0 ? "plan {have} has locked the node or "
 		    "backend" :
 		    "{have} disruptive plan{s} running or just finished "

@@ -202,7 +202,7 @@ refusal_line(const struct ctl_options *options, const json_t *reply,
 	if (number == NUMBER_NO_BAR)
 		str_clip(text, sizeof(text), "there is no such fault, or it "
 		    "does not have a threshold or mark");
-	/* The request may exist, and the detail says what prevents this. */
+	/* The request may exist; the detail says why it cannot be cancelled. */
 	if (number == NUMBER_NO_REQUEST && detail[0] != '\0' &&
 	    options->call.verb->id == VERB_CANCEL)
 		str_clip(text, sizeof(text), "cannot cancel the request");

@@ -96,7 +96,7 @@ add_page(struct pages *pages, json_t *page)
 	    json_object_size(pages->seen) > known;
 }
 
-/* Say on standard error in which ways the list is incomplete. */
+/* Report any gaps in the list on standard error. */
 static void
 print_omissions(const struct verb_call *call, const json_t *document)
 {

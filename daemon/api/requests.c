@@ -1,6 +1,6 @@
 /*
- * Lists requests.  Without a query of the history, these are the rows of the
- * request table.  Otherwise each node adds those that it has stored.
+ * Lists requests.  A plain query returns the rows of the request table.  A
+ * search of the history also returns the requests that each node has stored.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -127,7 +127,7 @@ parse_query(const struct api_exchange *exchange, struct request_query *query)
 	return NULL;
 }
 
-/* If "node" is not NULL, the rows count as that node's, whatever they claim. */
+/* If "node" is not NULL, it replaces the node that each row names. */
 static void
 add_rows(struct history_search *search, const json_t *rows, const char *node)
 {
@@ -305,7 +305,7 @@ start_search(struct api_exchange *exchange, const struct request_query *query,
 	search->query = *query;
 	search->has_all_nodes = true;
 	gather->together = true;
-	/* A node that asks has the table itself, and asks the others too. */
+	/* A forwarding node reads the table and the other nodes itself. */
 	if (exchange->performed != NULL)
 		gather_add_self(gather);
 	else if (node[0] != '\0')

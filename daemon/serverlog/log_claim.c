@@ -203,7 +203,7 @@ static void
 claim_unended_task(struct log_tracker *tracker, struct log_pending *request)
 {
 	const struct request_report *record = &request->entry.record;
-	/* Among other tasks, this could be a request without a prompt. */
+	/* This may be a request without a prompt, which has no task. */
 	bool may_be_empty = record->result == REPORT_SERVED &&
 	    record->duration_ms < tracker->slack_ms;
 	struct log_task *task;

@@ -22,7 +22,7 @@ struct log_task {
 	double			 prompt_tokens, read_tokens, output_tokens;
 	double			 prompt_ms, generation_ms;
 	double			 sent_tokens, context_tokens; /* if rejected */
-	/* What the lines between its launch and its end have shown. */
+	/* The progress that the task has logged while running. */
 	struct log_progress {
 		double	cached, read, written, context;	/* tokens */
 		double	read_share, writing_ms, speed;

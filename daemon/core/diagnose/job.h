@@ -44,7 +44,7 @@ struct diagnosis_job {
 	bool			 was_idle;
 	/* The errors have a status of 4xx. */
 	bool			 blames_request;
-	/* The checks run only to find the words of a logged error. */
+	/* The checks run only to quote an error from the log. */
 	bool			 needs_quotation;
 	bool			 is_running;
 	bool			 is_wanted;	/* in the latest sample */

@@ -44,7 +44,10 @@ explain_signal(int number, struct diagnosis *found)
 		    "signal");
 }
 
-/* The texts lack the count, since each change makes the effector run again. */
+/*
+ * The texts omit the number of deaths, because any change to them starts
+ * another examination.
+ */
 void
 observe_deaths(const struct finding_subject *subject, struct diagnosis *found)
 {

@@ -88,7 +88,9 @@ sample_backend(struct direct *direct, size_t which)
 		direct_counts_add_excess(direct->counts, entry, status);
 }
 
-/* A direct client that got no answers may have moved to the router. */
+/*
+ * End the streaks of direct clients that have since been served by the router.
+ */
 static void
 overrule_streaks(const struct direct *direct)
 {

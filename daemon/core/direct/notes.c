@@ -104,8 +104,8 @@ add_streak(const struct direct *direct, struct table_image *image,
 	else if (row->endpoint[0] != '\0')
 		str_add(text, sizeof(text), " to %s", row->endpoint);
 	if ((row->flags & FINDING_TIMEOUTS) != 0) {
-		str_add(text, sizeof(text), " ended after the same time, so "
-		    "the client has probably cancelled their responses");
+		str_add(text, sizeof(text), " had the same duration, so the "
+		    "client's timeout has probably cut them off");
 		COPY(found.advice, "raise the client's timeout, or limit the "
 		    "length of the responses");
 	} else {

@@ -8,7 +8,7 @@
 #include "lib/str.h"
 #include "lib/util.h"
 
-/* A timer of whole seconds ends a request within this much of its time. */
+/* A client's timeout ends a request this close to a whole second. */
 #define TIMER_SLACK_MS	50
 /* Ollama cuts longer durations to whole seconds. */
 #define PRECISE_MS	60000
@@ -109,7 +109,9 @@ direct_failures_record(struct direct_failures *failures,
 		if (!request.is_cut)
 			request.result = RESULT_ABANDONED;
 	} else if (record->result == REPORT_UNKNOWN && record->status >= 400) {
-		/* Whether it left or the server failed, it got no answer. */
+		/*
+		 * The client left or the server failed; neither is an answer.
+		 */
 		request.result = RESULT_ABANDONED;
 		failure.is_ambiguous = true;
 	} else if (report_is_error(record)) {
@@ -144,7 +146,10 @@ direct_failures_check(struct direct_failures *failures,
 	}
 }
 
-/* Append a row, unless the list has that finding, current and as severe. */
+/*
+ * Add a finding, or replace the one with the same class and device.  An
+ * existing finding stays if it is current and at least as severe.
+ */
 static void
 merge_row(struct finding_list *list, const struct finding_row *row)
 {

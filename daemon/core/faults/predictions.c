@@ -40,11 +40,18 @@ predictions_is_overtaken(const struct cluster_state *state,
 		return false;
 	predicted = state_recent_fault_of(state, standing->class, place->object,
 	    place->device);
-	/* A forecast loses its probability at the limit, but clears slowly. */
+	/*
+	 * When the limit is reached, the forecast's probability drops to zero
+	 * at once, but its finding takes longer to clear.
+	 */
 	if (predicted == NULL || predicted->end_ms != 0)
 		return actual->end_ms == 0 || (standing->horizon_ms > 0 &&
 		    standing->probability_ppm == 0);
-	/* Without a hit, or during a repair, its end would count as a cure. */
+	/*
+	 * Keep the predicted fault until the prediction is recorded as a hit,
+	 * and while it is being repaired.  Ending it sooner would count as a
+	 * successful repair.
+	 */
 	return actual->end_ms == 0 && correlate_hit(state, predicted) != NULL &&
 	    predicted->state != FAULT_STATE_HEALING &&
 	    predicted->state != FAULT_STATE_VERIFYING;

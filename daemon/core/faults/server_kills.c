@@ -99,7 +99,10 @@ update_victim(struct exit_victim *victim, const struct work_member *member,
 		    cache->limit_bytes) ? cache->bytes : 0;
 }
 
-/* The server comes first in the list, and takes its runners with it. */
+/*
+ * Record the first exit of a sample.  The server precedes its runners in the
+ * list, so their exits do not count separately from its own.
+ */
 static void
 record_exit(struct server_kills *kills, const struct known_process *process,
     int64_t now_ms)

@@ -1,5 +1,5 @@
 /*
- * Decides whether anyone misses the router when its port is taken.  A second
+ * Decides whether a taken router port is a fault or only a note.  A second
  * Ollama often has the default port, on a machine whose clients are all direct.
  * The empty file STATE/router-used records that the router has had a client.
  */
@@ -14,7 +14,7 @@ struct router_port {
 	bool	has_note;
 };
 
-/* At each tick, replace the finding about a port that nobody misses. */
+/* At each tick, turn the finding about an unused default port into a note. */
 void	router_port_check(struct router_port *port,
 	    const struct core_services *core, struct finding_list *findings);
 /* Add its row to the table "server_note".  Returns 0 or a negative errno. */

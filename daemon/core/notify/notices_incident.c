@@ -240,7 +240,7 @@ is_covered_by(struct notices *notices, const struct notices_now *now,
 	/* A cause has a remedy of its own, which its effect does not name. */
 	if (other->cause == fault->id || adds_failures(now, fault, cover))
 		return false;
-	/* A warning does not say that the trouble has arrived. */
+	/* A prediction's notification does not cover the actual fault. */
 	if (cover->class != fault->class &&
 	    correlate_actual_class(cover->class) == fault->class)
 		return false;

@@ -229,7 +229,7 @@ sources_add_logged_running(struct replica_records *records,
 		report.source = SOURCE_LOG;
 		report.stage = report.output_tokens > 0 ? REQUEST_ADVANCED :
 		    REQUEST_STARTED;
-		/* The sockets have counted it. */
+		/* The request has already been counted by its socket. */
 		report.count = 0;
 		records_report(records, &report);
 	}

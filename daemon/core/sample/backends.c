@@ -305,8 +305,9 @@ note_routed_models(struct backend_watch *watch,
 
 /*
  * Ollama can lose a slot when a client leaves a stream (ollama#17131), and then
- * passes no more requests to that runner.  If their connections are hidden in a
- * container, the only sign is a client that gives up while the server is idle.
+ * passes no more requests to that runner.  In a container, the waiting
+ * connections are invisible, so the only sign is a client that gives up while
+ * the server is idle.
  */
 static const char *
 find_unanswered_model(const struct backend_entry *entry,

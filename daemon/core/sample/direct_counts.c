@@ -244,7 +244,7 @@ describe_request(struct direct_counts *counts, struct drover_request_row *row,
 	describe_origin(row, record, &counts->networks);
 }
 
-/* A refusal that has its own status also has its own reason. */
+/* A status above 400 explains a refusal, so it needs no diagnosis. */
 bool
 direct_counts_lacks_reason(const struct direct_counts *counts, size_t index)
 {
@@ -320,7 +320,11 @@ count_ending(struct direct_counts *counts, struct direct_traffic *traffic,
 	    fmax(row.tokens, 0) : direct_stream_add(stream, record, row.model);
 	if (stream != NULL)
 		row.tokens = 0;
-	/* A tally starts no row for a rejected name, but this one is safe. */
+	/*
+	 * tally_count() adds no row for a refused request, whose model may be
+	 * any name that a client has sent.  This name is not the client's, so
+	 * add it.
+	 */
 	tally_add(&counts->tally, row.model, &(struct tally_counts){ 0 },
 	    counts->now_ms);
 	tally_count(&counts->tally, &row, ending, counts->now_ms);

@@ -7,7 +7,7 @@
 
 /* Tokens that waited longer would make an idle server look busy. */
 #define BACKLOG_S	30
-/* The report of a request's end follows that of its progress within this. */
+/* Forget a request after this long without a report of its progress or end. */
 #define END_MS		60000
 
 struct direct_stream *

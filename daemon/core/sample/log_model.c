@@ -161,7 +161,7 @@ get_only(const struct log_model *models, const struct log_entry *entry)
 {
 	const struct request_report *record = &entry->record;
 
-	/* Until a task writes, it may be that of an embedding. */
+	/* A task without output may be an embedding. */
 	if (entry->is_running && !(record->output_tokens > 0))
 		return &models->any;
 	if (!log_path_embeds(record->path))

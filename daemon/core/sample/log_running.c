@@ -63,8 +63,9 @@ log_running_clear(struct log_running *running)
 }
 
 /*
- * The lines of a file have the time of their reading, so a task gets another
- * ID from each follower.  Only its number stays the same.
+ * A task's ID includes its start time.  For a file, that is the time at which
+ * the line was read, so each follower assigns another ID.  Only the task's
+ * number stays the same.
  */
 static bool
 is_same_task(const struct log_running_task *task, const struct log_entry *entry)
@@ -112,7 +113,10 @@ proves_direct(const struct request_report *task, int64_t sending_ns,
 	    task->advanced_ns - CANCEL_LAG_NS > sending_ns);
 }
 
-/* The log lacks the end of a task if its lines have been lost. */
+/*
+ * Check whether a task can still be running.  The log alone does not show that,
+ * because a task's last lines can be lost.
+ */
 static bool
 can_run(const struct log_running_task *task, const struct log_model *models,
     const struct backend_status *status, int64_t now_ns)

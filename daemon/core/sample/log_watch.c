@@ -104,8 +104,9 @@ note_understood(struct log_watch *watch, const struct log_watch_input *input)
 
 /*
  * Ollama logs status 500 for a cancellation only if the request has reached a
- * runner.  Without a runner it has failed.  No canary could show that, so it is
- * inferred if the log lacks the output that has the loads and their errors.
+ * runner, so that status without a runner is a failure.  A canary cannot
+ * confirm it, because no model is loaded.  Infer it only if the log lacks the
+ * standard error, which would show the failed load.
  */
 static bool
 lacks_runner(const struct log_watch *watch, const struct log_entry *entry)

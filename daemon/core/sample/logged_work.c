@@ -24,8 +24,8 @@ logged_work_place(struct logged_work *work, const struct backend_model *model)
 }
 
 /*
- * A timing line can be forged, so any part of the request's duration that the
- * log does not explain counts against both speeds.
+ * A timing line can be forged, so any time that the log does not account for is
+ * added to both the prompt's time and the output's.
  */
 void
 logged_work_measure(struct logged_work *work,

@@ -340,7 +340,7 @@ waiting_find_untested(const struct backend_status *status, int64_t since_ms)
 	return untested;
 }
 
-/* One model's success says nothing about a request for another. */
+/* Probe the loaded models in turn, because only one of them may hang. */
 static const char *
 find_next_probe(const struct backend_status *status)
 {
@@ -447,7 +447,7 @@ describe_requests(struct backend_waiting *waiting,
 		uses_log |= add_logged(waiting, input, &waiting->tasks[i],
 		    direct > 0);
 	any.requests += (unsigned int)direct;
-	/* This also tells the detector that a log is no proof of the length. */
+	/* NaN also tells the detector not to trust a logged prompt length. */
 	if (direct > 0 || uses_log)
 		any.prompt_s = NAN;
 	waiting->tasks[count++] = any;

@@ -16,14 +16,14 @@ enum keep_alive { KEEP_ALIVE_UNKNOWN, KEEP_ALIVE_RUNNING, KEEP_ALIVE_ENDED };
 
 /* Zero it before use.  An entry is free if its backend is "". */
 struct model_events {
-	/* The unloadings that another model's load may yet follow. */
+	/* Recent unloads, which wait to see if another model is loaded. */
 	struct pending_unload {
 		char		backend[64];
 		char		object[48];
 		enum keep_alive	keep_alive;
 		int64_t		since_ns;	/* CLOCK_BOOTTIME */
 	}	pending[UNLOADS_PENDING_MAX];
-	/* The expiries that were announced, and have not been outlived. */
+	/* The listed expiry times, unless the model has stayed beyond them. */
 	struct model_expiry {
 		char		backend[64];
 		char		model[MODEL_NAME_BYTES];
@@ -37,7 +37,7 @@ struct model_events {
 void	model_events_emit(struct model_events *events,
 	    const struct core_services *core,
 	    const struct backend_status *status);
-/* After each sample, emit the unloadings that no load has followed in time. */
+/* After each sample, report the unloads that no load has followed in time. */
 void	model_events_flush(struct model_events *events,
 	    const struct core_services *core);
 

@@ -97,7 +97,7 @@ locate_store(const struct core_services *core, struct model_store *store,
 	str_set(store->linked, sizeof(store->linked), path);
 }
 
-/* Explain an error that only drover has.  Returns NULL for any other. */
+/* Explain an error that need not affect the server, or else return NULL. */
 static const char *
 explain_blindness(int error)
 {
@@ -105,10 +105,10 @@ explain_blindness(int error)
 	case ELOOP:
 		return "its path has a symbolic link that drover cannot follow";
 	case ENOENT:
-		return "drover finds no such directory";
+		return "the directory does not exist";
 	case EPERM:
-		return "it is closed to drover, which cannot confirm that the "
-		    "server uses it";
+		return "it may not read it, and cannot confirm that the server "
+		    "uses it";
 	default:
 		return NULL;
 	}
@@ -134,14 +134,14 @@ report_unreadable(const struct core_services *core, struct model_store *store,
 			    "droverd as a service to monitor it and to copy "
 			    "its models", path);
 		store->denial_logged = true;
-		store->blind_reason = "it is closed to the user who has "
-		    "started droverd";
+		store->blind_reason = "the user who started droverd may not "
+		    "read it";
 		return;
 	}
 	if (denied && (!store->up ||
 	    core->sample->boottime_ns - store->opened_ns < DENIAL_GRACE_NS))
 		return;
-	/* Unless the server finds its models, their disk may be lost. */
+	/* If the server lists no models either, their disk may be lost. */
 	if (!is_named && (denied || store->has_models))
 		store->blind_reason = explain_blindness(filesystem->error);
 	if (store->blind_reason != NULL)
@@ -164,7 +164,7 @@ model_stores_add_note(const struct model_stores *stores, const char *backend,
 		if (store->blind_reason == NULL || !store->up ||
 		    strcmp(store->backend, backend) != 0)
 			continue;
-		/* A trial without privileges is no mistake. */
+		/* A denial is expected if droverd runs without root. */
 		note = note_add(list, "store", !store->denial_logged);
 		NOTE_SAY(note, "drover does not monitor the model store %s, "
 		    "because %s", CLIP(store->monitored.store.path, 200),

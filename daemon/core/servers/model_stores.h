@@ -24,7 +24,7 @@ struct model_store {
 	bool		 up;		/* the backend is up */
 	bool		 has_models;	/* it is up, and lists models */
 	bool		 denial_logged;
-	/* Why drover is blind to a store that may be healthy, or NULL. */
+	/* Why drover cannot read a store that may be healthy, or NULL. */
 	const char	*blind_reason;
 	int64_t		 opened_ns;	/* CLOCK_BOOTTIME */
 	struct spawn	*query;		/* running systemctl, or NULL */

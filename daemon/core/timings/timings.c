@@ -142,7 +142,10 @@ static enum time_loss
 find_load_reason(const struct timed_backend *backend,
     const struct timed_model *model, const struct backend_model *listed)
 {
-	/* No setting avoids the load after a restart or a new version. */
+	/*
+	 * Do not count the load after a crash as avoidable.  The crash may be
+	 * recognized only after the response that has waited for that load.
+	 */
 	if (model->used_ms != 0 && (model->has_exited ||
 	    model->digest_hash != hash_string(0, listed->digest)))
 		return LOSS_NONE;

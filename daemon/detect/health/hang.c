@@ -149,7 +149,7 @@ has_progress(const struct hang *hang, const struct hang_history *history,
 {
 	const struct hang_row *row = signs->row;
 	const struct hang_tracked *engine = engine_of(hang, row, task);
-	/* A log does not end a hang if the engine's traffic can do so. */
+	/* If the engine's traffic is visible, only that can end a hang. */
 	bool needs_traffic = history->suspect && may_rely_on_log(row) &&
 	    signs->activity.traffic_known &&
 	    (engine != NULL || hang->engines.count == 1);
@@ -513,8 +513,9 @@ mark_engines(struct hang *hang, const struct hang_task *task,
 }
 
 /*
- * Return true if visible counters or traffic have stopped for too long, even
- * without an allowance that the log has shortened.
+ * Return true if visible counters or traffic have stopped for too long.  If the
+ * log may have shortened the allowance, that for an unknown prompt must have
+ * passed too.
  */
 static bool
 is_surely_late(const struct hang *hang, const struct hang_history *history,

@@ -10,8 +10,9 @@
 #define MEMORY_BYTES	(4 * MIB)
 #define READ_BYTES	(1 * MIB)
 /*
- * An engine that wants a CPU for less than this share of a sample also sleeps.
- * The margin is needed because the kernel reports a wait only when it ends.
+ * An engine that runs or waits for a CPU for less than this share of a sample
+ * has slept for the rest.  The margin is needed because the kernel reports a
+ * wait only when it ends.
  */
 #define SLEEPING_SHARE	0.75
 

@@ -101,7 +101,10 @@ failure_set_count_clients(const struct failure_set *set)
 	return count;
 }
 
-/* Readers of a row also see the bytes after a text, so edit a copy. */
+/*
+ * Edit a copy, because removing a secret in place could leave part of it after
+ * the terminator, where readers of the row would see it.
+ */
 static void
 copy_without_secrets(char *to, size_t size, const char *from)
 {

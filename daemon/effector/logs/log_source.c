@@ -260,8 +260,8 @@ explain_missing(struct log_source *source, enum log_output output,
 }
 
 /*
- * A pipe may lead to the journal, as through tee.  The log shows whether it
- * does only if the pipe carries the standard output, which has the requests.
+ * A pipe may lead to the journal, as through tee.  Assume so only if the
+ * standard output is a pipe, because its request lines will confirm it.
  */
 static bool
 may_reach_journal(const struct destination outputs[LOG_OUTPUTS],
@@ -390,7 +390,10 @@ find_holder_log(struct log_source *source, const char *state,
 	return false;
 }
 
-/* Let a configured file stand for the output that goes to it, if one does. */
+/*
+ * Use a configured file as the log of the output that is written to it.
+ * Returns false if neither output is.
+ */
 static bool
 place_file(struct destination outputs[LOG_OUTPUTS],
     const struct log_source *source)

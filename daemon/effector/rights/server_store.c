@@ -136,7 +136,10 @@ server_store_verify(struct server_store *store, const char *path,
 		return -EACCES;
 	/* From here on, the core cannot change where the path leads. */
 	str_set(contained ? store->inner_path : store->path, sizeof(own), own);
-	/* A container's link dangles on the host.  Let each use report it. */
+	/*
+	 * A link in a container may not resolve on the host.  Accept the store,
+	 * so that each operation on it reports the link.
+	 */
 	return contained && error != 0 && !is_linked_in_container(store) ?
 	    error : 0;
 }

@@ -376,7 +376,10 @@ client_cut_all(struct worker *worker)
 	}
 }
 
-/* A busy loop runs its timers before it reads what has arrived meanwhile. */
+/*
+ * A busy event loop runs its timers before it reads, so a connection can look
+ * idle although a request has arrived.
+ */
 static bool
 has_unread_bytes(const struct httpd_connection *http)
 {

@@ -8,7 +8,10 @@ find_rejecter(const struct journal_entry *entry)
 	/* The client's own router reports a forwarded request. */
 	if (row->passed_by[0] != '\0')
 		return REJECTED_BY_NOBODY;
-	/* A client that is denied access gets no further than its query. */
+	/*
+	 * A client whose list of models is denied never sends an inference
+	 * request, so count the denied query.
+	 */
 	if (!entry->inference)
 		return row->status == 401 || row->status == 403 ?
 		    REJECTED_QUERY : REJECTED_BY_NOBODY;

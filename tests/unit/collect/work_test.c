@@ -337,7 +337,7 @@ unmeasured_runners_may_be_working(void)
 	CU_ASSERT_FALSE(is_identified_with_runners(HANG_ENGINES_MAX + 1));
 }
 
-/* Return the runner's output once it has sent a text that has arrived. */
+/* Send a text as the runner, and return the output that is measured. */
 static double
 send_as_runner(struct runner_traffic *traffic, uint16_t port,
     const int ends[2], const char *text)

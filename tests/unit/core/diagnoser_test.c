@@ -305,7 +305,7 @@ failures_show_their_evidence(void)
 	    .context_from = 131072)->advice,
 	    "lower num_ctx, which app sets to 131072");
 
-	/* Without a quotation, the checks' result may be about anything. */
+	/* A result without a quotation may be unrelated to the refusal. */
 	found = (struct diagnosis){ .cause = DIAGNOSIS_CONTENTION,
 		.explanation = "busy" };
 	CU_ASSERT_EQUAL(DIAGNOSE(REQUESTS_REJECTED, .status = 400,

@@ -17,7 +17,7 @@
 
 /* The variations of a setup, as bits. */
 enum {
-	/* A runner's output, and clients that have got bytes, are invisible. */
+	/* The traffic of the runner and its clients is invisible. */
 	IN_CONTAINER = 1,
 	TWO_LOADED = 2,
 	UNSTREAMED = 4,

@@ -196,7 +196,7 @@ requests_reach_every_count(void)
 	CU_ASSERT_EQUAL(table_image_count(&tables[DROVER_TABLE_QUEUE]), 1);
 }
 
-/* Return the most tokens that one of some seconds has added. */
+/* Run for some seconds, and return the most tokens counted in one of them. */
 static double
 find_peak(int seconds)
 {
@@ -461,7 +461,7 @@ new_clients_cause_no_major_fault(void)
 		    (list.rows[i].flags & FINDING_MAJOR) == 0);
 }
 
-/* Fail at these pauses, and check whether a major finding follows. */
+/* Repeat a failure after each pause, and check for a major finding. */
 static bool
 is_major_after(struct request_report record, int count, int pause)
 {

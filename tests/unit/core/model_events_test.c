@@ -1,4 +1,4 @@
-/* Test what the event of an unloading says, with the lists of Ollama 0.33. */
+/* Test the events for unloaded models, with the lists of Ollama 0.33. */
 #include "core/servers/model_events.h"
 #include "lib/str.h"
 #include "lib/util.h"

@@ -373,7 +373,7 @@ short_request_without_release(void)
 
 static struct log_entry running[LOG_RUNNING_MAX];
 
-/* The entries take the way of those that the core receives. */
+/* Pack and parse the entries, as if they were sent to the core. */
 static size_t
 list_running(void)
 {
@@ -501,7 +501,7 @@ task_of_an_evicted_runner(void)
 {
 	CU_ASSERT(parse(LAUNCH(0) CHAT(200, "90ms")) == 0);
 	CU_ASSERT(list_running() == 0);
-	/* Its request was another one. */
+	/* Further progress shows that the task is still running. */
 	add(3000, WRITTEN(0, 100));
 	CU_ASSERT(list_running() == 1);
 	add(10, LOAD ALONE);

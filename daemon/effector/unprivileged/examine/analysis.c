@@ -68,7 +68,9 @@ add_deaths(struct examination *exam)
 	}
 	if (exam->clue_count > 0 && exam->clues[0].cause == observed->cause)
 		return;
-	/* The core accepts only a result that has its own cause. */
+	/*
+	 * The core ignores a result whose cause differs from the observed one.
+	 */
 	exam->clue_count = 0;
 	(void)clue_add_observed(exam, observed, observed->weight, TOPICS_ANY);
 }

@@ -248,7 +248,7 @@ is_in_effect(const char *written, const char *running, enum flaw flaw)
 	    strchr(BLANKS "\"'", running[length]) != NULL;
 }
 
-/* A repair has removed the setting on purpose, so do not help it back. */
+/* A repair removes a setting on purpose, so do not advise restoring it. */
 static void
 explain_unset(struct server_note *note, const char *path)
 {
