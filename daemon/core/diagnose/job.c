@@ -219,6 +219,7 @@ job_add_facts(json_t *request, struct diagnosis_job *job,
 {
 	const struct finding_row *row = subject->row;
 
+	set_text(request, "node", subject->core->name);
 	if (row != NULL && (row->flags & FINDING_LONG_PROMPTS) != 0)
 		json_object_set_new(request, "long_prompts", json_true());
 	if (has_unused_runners(subject->status))

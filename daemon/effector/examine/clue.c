@@ -6,6 +6,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "effector/logs/log_request.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "text/fault_text.h"
@@ -16,6 +17,8 @@
 #define DRAFT_BYTES	2048
 /* A shorter part of an error, such as an exit status, explains nothing. */
 #define EXCERPT_MIN	16
+/* The longest phrase by which the operator searches a log. */
+#define PHRASE_MAX	32
 
 struct clue *
 clue_add(struct examination *exam, enum diagnosis_cause cause,
@@ -183,6 +186,51 @@ append_remedy(char text[DRAFT_BYTES], const struct examination *exam,
 		    exam->changes[__builtin_ctz(suspects)].name);
 }
 
+/*
+ * Find the longest run of words in a quotation.  It has only letters and single
+ * spaces, so it is safe in a shell, and the log has it in the same form.
+ */
+static void
+find_phrase(char phrase[PHRASE_MAX + 1], const char *quotation)
+{
+	size_t length, best = 0;
+
+	phrase[0] = '\0';
+	for (const char *at = quotation; *at != '\0'; at += MAX(length, 1)) {
+		for (length = 0; isalpha((unsigned char)at[length]) ||
+		    (length > 0 && at[length] == ' ' &&
+		    isalpha((unsigned char)at[length + 1]));)
+			length++;
+		if (length > best)
+			str_clip(phrase, MIN(length, PHRASE_MAX) + 1, at);
+		best = MAX(best, length);
+	}
+}
+
+/* Operators may see what the filter has removed, so tell them how. */
+static void
+advise_on_log(char text[DRAFT_BYTES], const struct examination *exam,
+    const struct clue *best)
+{
+	const char *node = exam->symptoms.node;
+	bool has_node = node != NULL && node[0] != '\0';
+	char phrase[PHRASE_MAX + 1];
+
+	if (best == NULL || !best->quotes_log) {
+		str_clip(text, DRAFT_BYTES, "read the server's log with "
+		    "droverctl logs");
+		return;
+	}
+	if (strstr(best->quotation, OMISSION) == NULL)
+		return;
+	str_fmt(text, DRAFT_BYTES, "for the whole error, run droverctl logs "
+	    "%s%s%s -l %d", has_node ? node : "", has_node ? "/" : "",
+	    exam->backend->name, LOG_LINES_MAX);
+	find_phrase(phrase, best->quotation);
+	if (phrase[0] != '\0')
+		str_add(text, DRAFT_BYTES, " | grep '%s'", phrase);
+}
+
 /* A screen may show only the start, which must be the best action. */
 static void
 advise(char text[DRAFT_BYTES], const struct examination *exam,
@@ -192,10 +240,9 @@ advise(char text[DRAFT_BYTES], const struct examination *exam,
 	const struct server_change *change;
 
 	if (suspects == 0) {
-		if (action[0] == '\0' && exam->has_log &&
-		    (best == NULL || !best->quotes_log))
-			action = "read the server's log with droverctl logs";
 		str_clip(text, DRAFT_BYTES, action);
+		if (action[0] == '\0' && exam->has_log)
+			advise_on_log(text, exam, best);
 		return;
 	}
 	change = &exam->changes[__builtin_ctz(suspects)];

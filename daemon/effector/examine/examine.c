@@ -55,6 +55,7 @@ examine_parse_request(const json_t *object)
 		    "kind"),
 		.state = (enum drover_backend_state)json_get_integer(object,
 		    "state"),
+		.node = json_get_text(object, "node"),
 		.onset_ms = json_get_integer(object, "onset_ms"),
 		.up_ms = json_get_integer(object, "up_ms"),
 		.oom_ms = json_get_integer(object, "oom_ms"),

@@ -54,7 +54,7 @@ struct clue {
 	/* The name of the catalogue's row, and the error as "text" has it. */
 	char			known_error[DIAGNOSIS_KNOWN_ERROR_BYTES];
 	char			quotation[DIAGNOSIS_QUOTATION_BYTES];
-	/* The text quotes the log, so the operator need not read that. */
+	/* The quotation is from the log. */
 	bool			quotes_log;
 };
 
@@ -86,6 +86,8 @@ struct symptoms {
 	enum fault_class class;
 	enum drover_backend_kind kind;
 	enum drover_backend_state state;
+	/* The name of this node, or "". */
+	const char	*node;
 	int64_t		 onset_ms;
 	int64_t		 up_ms;		/* when the backend was last up */
 	int64_t		 oom_ms;	/* the node's last OOM kill */

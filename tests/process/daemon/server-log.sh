@@ -110,6 +110,10 @@ echo 'slot x: id  0 | task 7 | n_gen = 100, tg = 62.00 t/s' >>"$work/ollama.log"
 await 'its speed' output_has 'running .*writing 62.0 tok/s; context 2100 of' \
     "$bin/droverctl" requests
 await 'its tokens before its end' counted 1 116
+id=$("$bin/droverctl" -j requests |
+    jq -r '.requests[] | select(.state == "running") | .id')
+{ "$bin/droverctl" cancel "$id" 2>&1 || true; } | finds 'is a direct request' ||
+	fail 'the cancellation of a direct request was not refused'
 
 # Reading these lines would take a minute.
 head -c 8000000 /dev/zero | tr '\0' '\n' >>"$work/ollama.log"

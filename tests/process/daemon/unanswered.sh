@@ -61,6 +61,9 @@ for reason in 'Unable to generate grammar' 'Failed to parse input'; do
 	await "an alert with \"$reason\"" grep -qs "$reason" "$work/alerts.out"
 	await "a request with \"$reason\"" is_listed "$reason"
 done
+advice=$("$bin/droverctl" -j faults | grep -o "droverctl logs [^ ]*/prompt [^\"]*'")
+PATH=$bin:$PATH output_has 'Ann has diabetes' sh -c "$advice" ||
+	fail 'the advised command does not show the whole error'
 "$bin/droverctl" -j plans | jq -e '.plans == []' || fail 'a plan was proposed'
 {
 	"$bin/droverctl" -j faults

@@ -323,6 +323,47 @@ prompts_removed(void)
 }
 
 static void
+conclude_on_refusal(const char *message)
+{
+	char line[512];
+
+	begin();
+	exam.server = getpid();
+	exam.has_log = true;
+	exam.symptoms.class = FAULT_REQUESTS_REJECTED;
+	exam.symptoms.has_logged_failures = true;
+	exam.symptoms.known_error = "";
+	exam.symptoms.node = "n1";
+	str_setf(line, sizeof(line), "srv    operator(): got exception: "
+	    "{\"error\":{\"code\":400,\"message\":\"%s\",\"type\":"
+	    "\"invalid_request_error\"}}", message);
+	log_line(line);
+	conclude();
+}
+
+static void
+filtered_error_leads_to_its_line(void)
+{
+	/* Ollama 0.33 logs only this line for an invalid format. */
+	conclude_on_refusal("Unable to generate parser for this template. "
+	    "Automatic parser generation failed: JSON schema error at "
+	    "#/properties/a: cannot resolve $ref #/defs/missing, defs not "
+	    "found");
+	CU_ASSERT_STRING_EQUAL(result.quotation,
+	    "Unable to generate [...] not found");
+	CU_ASSERT_STRING_EQUAL(result.advice, "for the whole error, run "
+	    "droverctl logs n1/one -l 1000 | grep 'Unable to generate'");
+
+	conclude_on_refusal("diary'; kill the server; '");
+	HAS(result.advice, "| grep 'kill the server'");
+	LACKS(result.advice, "diary");
+
+	conclude_on_refusal("Unable to generate grammar");
+	CU_ASSERT_STRING_EQUAL(result.quotation, "Unable to generate grammar");
+	CU_ASSERT_STRING_EQUAL(result.advice, "");
+}
+
+static void
 long_message_keeps_its_end(void)
 {
 	char text[2000];
@@ -505,6 +546,8 @@ static const struct suite_test tests[] = {
 	    lone_change_is_only_a_lead },
 	{ "the advice names every suspect", advice_names_every_suspect },
 	{ "prompts are removed", prompts_removed },
+	{ "the advice leads to the line of a filtered error",
+	    filtered_error_leads_to_its_line },
 	{ "a long message keeps its end", long_message_keeps_its_end },
 	{ "paths are resolved through links", paths_resolved_through_links },
 	{ "a diagnosis survives a round trip", diagnosis_survives_round_trip },
