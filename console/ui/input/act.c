@@ -47,7 +47,7 @@ toggle_fold(struct ui *ui)
 
 /* Fold or unfold the current group. Returns false if nothing changed. */
 static bool
-set_fold(struct ui *ui, bool open)
+set_fold(struct ui *ui, const struct ui_data *data, bool open)
 {
 	const struct item *here = list_here(current_list(ui));
 	bool is_open;
@@ -56,7 +56,8 @@ set_fold(struct ui *ui, bool open)
 		return false;
 	is_open = views[ui->screen]->sections != NULL ?
 	    !view_section_is_folded(ui, here) :
-	    ui_has(ui->turned, ui->turned_count, here->key);
+	    ui_has(ui->turned, ui->turned_count, here->key) ||
+	    !data_has_others(data);
 	if (is_head(ui, here) ? is_open == open : open)
 		return false;
 	toggle_fold(ui);
@@ -204,10 +205,10 @@ handle_common_key(struct ui *ui, const struct ui_data *data, enum key key,
 		move_cursor(ui, key);
 		break;
 	case KEY_LEFT:
-		(void)set_fold(ui, false);
+		(void)set_fold(ui, data, false);
 		break;
 	case KEY_RIGHT:
-		if (!set_fold(ui, true) && code == 'l' &&
+		if (!set_fold(ui, data, true) && code == 'l' &&
 		    key_on_screen(KEY_ROW_LOG, ui->screen))
 			verb_line_log(ui, data);
 		break;

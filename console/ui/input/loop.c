@@ -509,6 +509,8 @@ loop_screen(struct ui *ui, struct ui_source *source,
 		loop_close(&loop);
 		return 1;
 	}
+	/* --once and --plain, which programs may read, default to UTC. */
+	format_set_local(ui->saved.local != 0);
 	term_set_theme(loop.term, (enum theme)ui->theme);
 	term_set_mouse(loop.term, ui->mouse);
 	term_size(loop.term, &ui->width, &ui->height);

@@ -20,17 +20,6 @@ fault_is_problem(const struct drover_fault_row *row)
 }
 
 const struct drover_fault_row *
-fault_next_unusual(const struct ui_data *data, const char *node,
-    const struct drover_fault_row *row)
-{
-	while ((row = data_next(data, DROVER_TABLE_FAULT, row)) != NULL)
-		if (!fault_is_over(row) && strcmp(row->node, node) == 0 &&
-		    traits_class_has(row->class, CLASS_ANOMALY))
-			break;
-	return row;
-}
-
-const struct drover_fault_row *
 fault_of_prediction(const struct ui_data *data,
     const struct drover_prediction_row *prediction)
 {

@@ -58,8 +58,8 @@ static const struct section_field backend_fields[] = {
 	BACKEND("wait", requests_deferred, count, 4),
 	BACKEND("REQ/S", requests, per_s, 5),
 	BACKEND("TOK/S", tokens, per_s, 5),
-	BACKEND("TTFT", ttft, ms, 6),
-	BACKEND("KV%", kv_used, percent, 4),
+	BACKEND("first token", ttft, ms, 11),
+	BACKEND("cache", kv_used, percent, 5),
 	BACKEND("memory", memory, bytes, 6),
 	BACKEND("VRAM", memory_gpu, bytes, 6),
 	BACKEND("silent", silent_time, seconds, 6),
@@ -576,19 +576,16 @@ section_reason_width(const struct section *section, const struct ui_data *data,
 
 void
 section_draw_row(const struct section *section, const struct ui_data *data,
-    uint32_t i, const char *note, int reason_width, struct grid *grid, int y)
+    uint32_t i, int reason_width, struct grid *grid, int y)
 {
 	const void *row = data_row(data, section->table, i);
-	char own[SECTION_NOTE_BYTES];
+	char note[SECTION_NOTE_BYTES];
 	int field, x = 3;
 	int end = grid->width - reason_width;
 	bool is_notable = section->table == DROVER_TABLE_SERVER_NOTE &&
 	    ((const struct drover_server_note_row *)row)->notable;
 
-	if (note == NULL) {
-		section_row_note(section, data, i, own);
-		note = own;
-	}
+	section_row_note(section, data, i, note);
 	grid_text(grid, y, x, SECTION_NAME_WIDTH - 1, ROLE_NAME,
 	    section_row_name(section, data, i));
 	x += SECTION_NAME_WIDTH;

@@ -76,9 +76,8 @@ int	section_reason_width(const struct section *section,
  */
 void	section_draw_title(const struct section *section, bool folded,
 	    int reason_width, struct grid *grid, int y);
-/* If "note" is NULL, section_row_note() supplies it. */
 void	section_draw_row(const struct section *section,
-	    const struct ui_data *data, uint32_t i, const char *note,
-	    int reason_width, struct grid *grid, int y);
+	    const struct ui_data *data, uint32_t i, int reason_width,
+	    struct grid *grid, int y);
 
 #endif

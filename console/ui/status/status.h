@@ -144,9 +144,6 @@ const struct drover_fault_row *fault_with_id(const struct ui_data *data,
 	    int64_t id);
 /* Return true if the fault is active and more severe than "info". */
 bool	fault_is_problem(const struct drover_fault_row *row);
-/* Return the next active anomaly on a node or its backends. Start with NULL. */
-const struct drover_fault_row *fault_next_unusual(const struct ui_data *data,
-	    const char *node, const struct drover_fault_row *row);
 /* Return the fault that corresponds to a prediction, or NULL. */
 const struct drover_fault_row *fault_of_prediction(const struct ui_data *data,
 	    const struct drover_prediction_row *prediction);

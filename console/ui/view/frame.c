@@ -30,6 +30,8 @@ static bool
 is_offered(const struct ui *ui, const struct ui_data *data, enum key key,
     const struct selection *here)
 {
+	const struct ui_list *list = &ui->list[ui->screen];
+
 	if (*keys[key].bar == '\0' || !key_on_screen(key, ui->screen))
 		return false;
 	if (key_acts(key) && ui->no_acts != NULL)
@@ -37,6 +39,16 @@ is_offered(const struct ui *ui, const struct ui_data *data, enum key key,
 	if (decides_several(ui, data, key, here))
 		return true;
 	switch (key) {
+	case KEY_ENTER:
+		return list->count > 0;
+	case KEY_BACK:
+		return !screen_is_tab(ui->screen);
+	case KEY_FILTER:
+	case KEY_SORT:
+		return list->count > 1 &&
+		    (ui->screen != SCREEN_NODES || data_has_others(data));
+	case KEY_MANUAL:
+		return here->page[0] != '\0' && ui->screen != SCREEN_HELP;
 	case KEY_APPROVE_GROUP:
 		return here->group == 0 && group_count_plans(data,
 		    view_selected_group(data, here)).waiting > 1;
@@ -67,8 +79,12 @@ is_offered(const struct ui *ui, const struct ui_data *data, enum key key,
 	case KEY_ROLLBACK:
 		return here->plan != NULL && plan_goes_back(data, here->plan);
 	case KEY_DRAIN:
-		return ui->screen != SCREEN_OVERVIEW || (here->node != NULL &&
-		    here->node->drain == DROVER_NODE_DRAIN_NONE);
+	case KEY_UNDRAIN:
+		if (here->node == NULL)
+			return false;
+		return here->node->drain != DROVER_NODE_DRAIN_NONE ?
+		    key == KEY_UNDRAIN : key == KEY_DRAIN &&
+		    data_has_others(data);
 	case KEY_INTENDED:
 		return here->fault != NULL && here->fault->ended == 0 &&
 		    traits_class_takes_mark(here->fault->class);

@@ -55,8 +55,25 @@ node_column_name(int column)
 const char *
 node_column_title(int column)
 {
-	return column < NODE_COLUMN_METRIC ? properties[column].title :
-	    node_metrics[column - NODE_COLUMN_METRIC].title;
+	/* These replace abbreviations, which droverstat keeps as released. */
+	static const char *const titles[NODE_METRICS] = {
+		[NODE_METRIC_ttft] = "FIRST TOKEN",
+		[NODE_METRIC_in_flight] = "RUNNING",
+		[NODE_METRIC_requests_deferred] = "WAITING",
+		[NODE_METRIC_kv_used] = "CACHE",
+		[NODE_METRIC_gpu_busy] = "GPU",
+		[NODE_METRIC_gpu_memory_used] = "GPU MEM",
+		[NODE_METRIC_load1] = "LOAD",
+		[NODE_METRIC_store_free_share] = "DISK FREE",
+		[NODE_METRIC_net_receive] = "NET IN",
+		[NODE_METRIC_net_transmit] = "NET OUT",
+	};
+	int metric = column - NODE_COLUMN_METRIC;
+
+	if (metric < 0)
+		return properties[column].title;
+	return titles[metric] != NULL ? titles[metric] :
+	    node_metrics[metric].title;
 }
 
 const char *

@@ -1,17 +1,22 @@
+/* The panel that summarizes one node on the Nodes tab. */
+
 #include <math.h>
-#include <stdio.h>
 #include <string.h>
 
-#include "data/foreseen.h"
+#include "draw/canvas.h"
 #include "draw/format.h"
 #include "draw/sign.h"
 #include "lib/str.h"
+#include "lib/util.h"
 #include "status/status.h"
+#include "text.h"
 #include "view/nodes.h"
 #include "view/view.h"
 
 #define FAULTS_MOST	4
 #define LINE_BYTES	640
+#define LABEL_WIDTH	10
+#define TREND_WIDTH	32
 
 /* A range of rows that is filled from the top. */
 struct rows {
@@ -44,25 +49,6 @@ node_backend_draw(const struct ui_data *data,
 		x += grid_print(grid, y, x, ROLE_TEXT, "  %s tok/s",
 		    FORMAT_SHORT(row->tokens, UNIT_per_s));
 	grid_print(grid, y, x + 2, ROLE_DIM, "%s", row->url);
-}
-
-static void
-put_line(struct rows *rows, enum role role, const char *line)
-{
-	if (line[0] != '\0' && rows->y < rows->end)
-		grid_text(rows->grid, rows->y++, 0, rows->grid->width, role,
-		    line);
-}
-
-/* Wrap a long line, leaving one row free if possible. */
-static void
-put_wrapped(struct rows *rows, enum role role, const char *line)
-{
-	int left = rows->end - rows->y;
-
-	if (left > 0)
-		rows->y += grid_wrapped(rows->grid, rows->y, left > 2 ?
-		    left - 1 : left, role, line);
 }
 
 /* Collect the node's most important active faults, in display order. */
@@ -99,87 +85,55 @@ node_procedure(const struct ui_data *data, const struct drover_node_row *node)
 	    event_page("node.down") : "";
 }
 
-/* Loss of quorum stops all healing, so it is shown first. */
+/* Add a fault, followed by its plan if that is waiting for an operator. */
 static void
-put_quorum(const struct ui_data *data, struct rows *rows)
-{
-	struct quorum quorum = quorum_of(data);
-	char line[LINE_BYTES];
-
-	if (!quorum_is_lost(&quorum))
-		return;
-	str_fmt(line, sizeof(line),
-	    "no quorum (%d of %d voters, %d needed): healing is stopped  m %s",
-	    quorum.reachable, quorum.voters, quorum.needed,
-	    event_page("leader.none"));
-	put_line(rows, ROLE_CRITICAL, line);
-}
-
-/* Draw a fault, followed by its plan if that is waiting for an operator. */
-static void
-put_fault(const struct ui_data *data, const struct drover_node_row *node,
-    const struct drover_fault_row *fault, struct rows *rows)
+add_fault(const struct ui_data *data, const struct drover_fault_row *fault,
+    struct hurdles *notes)
 {
 	const struct drover_plan_row *plan = plan_of_fault(data, fault->id);
-	/* Do not repeat the reason why the node is down. */
-	bool said = strcmp(fault->text, node->state_reason) == 0;
-	char line[LINE_BYTES], phrase[192];
+	struct sign sign = sign_severity(fault->severity);
+	char phrase[192];
 
-	str_fmt(line, sizeof(line), "%sF%lld %s of %s%s%s since "
-	    "%s%s%s", fault_is_problem(fault) ? "!" : "", (long long)fault->id,
-	    fault->class, fault->target, fault->device[0] != '\0' ? " " : "",
-	    fault->device, FORMAT_MOMENT(fault->since, data->now_ns),
-	    said ? "" : ": ", said ? "" : fault->text);
-	/* Name the runbook only if it fits; the m key works either way. */
-	if (fault->page[0] != '\0' && (int)strlen(line) + 4 +
-	    (int)strlen(fault->page) <= rows->grid->width)
-		str_add(line, sizeof(line), "  m %s", fault->page);
-	put_wrapped(rows, sign_severity(fault->severity).role, line);
+	hurdles_add(notes, sign.role, sign.glyph, "%s (since %s): %s",
+	    FAULT_HEADLINE(fault), FORMAT_MOMENT(fault->since, data->now_ns),
+	    fault->text);
 	if (plan == NULL || !plan_waits(plan))
 		return;
 	plan_phrase(plan, data->now_ns, phrase, sizeof(phrase));
-	str_fmt(line, sizeof(line), "?P%lld %s of %s: %s",
-	    (long long)plan->id, plan->strategy, plan->target, phrase);
-	put_line(rows, ROLE_WARNING, line);
+	hurdles_add(notes, ROLE_WARNING, GLYPH_ARROW, "its repair (%s) %s",
+	    plan->strategy, phrase);
 }
 
 static void
-put_predictions(const struct ui_data *data, const char *node, struct rows *rows)
+add_problems(const struct ui_data *data, const struct drover_node_row *node,
+    struct hurdles *notes)
 {
-	char line[LINE_BYTES];
+	const struct drover_fault_row *faults[FAULTS_MOST];
+	struct sign sign = sign_of(SIGN_NODE_STATE, node->state);
+	int count = collect_faults(data, node->name, faults);
+	char line[DRAIN_LINE_BYTES];
 
-	ROW_EACH(row, data, prediction) {
-		if (row->outcome != DROVER_OUTCOME_OPEN ||
-		    strcmp(row->node, node) != 0)
-			continue;
-		str_fmt(line, sizeof(line), "~%lld %s %s %s %s, "
-		    "%.0f%% likely: %s", (long long)row->id, row->class,
-		    row->device, row->expected != 0 ? "at" : "until",
-		    FORMAT_MOMENT(foreseen_time(row), data->now_ns),
-		    row->latest, row->text);
-		put_line(rows, ROLE_NOTICE, line);
-	}
-}
-
-/* List the node's failing drover processes. */
-static void
-put_processes(const struct ui_data *data, const char *node, struct rows *rows)
-{
-	char line[LINE_BYTES];
-
-	ROW_EACH(row, data, process) {
-		if (strcmp(row->node, node) != 0 || !process_is_ill(data, row))
-			continue;
-		str_fmt(line, sizeof(line), "droverd process %s %s%s%s",
-		    row->name, process_trouble(row), row->message[0] != '\0' ?
-		    ": " : "", row->message);
-		put_line(rows, ROLE_MINOR, line);
-	}
+	node_health_line(node, data->now_ns, line);
+	if (line[0] != '\0')
+		hurdles_add(notes, sign.role, sign.glyph, "%s", line);
+	drain_line(node, data->now_ns, line);
+	if (line[0] != '\0')
+		hurdles_add(notes, ROLE_NOTICE, GLYPH_AWAY, "%s", line);
+	/* Do not repeat the reason why the node is down. */
+	for (int i = 0; i < count; i++)
+		if (strcmp(faults[i]->text, node->state_reason) != 0)
+			add_fault(data, faults[i], notes);
+	ROW_EACH(row, data, process)
+		if (strcmp(row->node, node->name) == 0 &&
+		    process_is_ill(data, row))
+			hurdles_add(notes, ROLE_MINOR, GLYPH_ALARM,
+			    "droverd process %s %s%s%s", row->name,
+			    process_trouble(row), row->message[0] != '\0' ?
+			    ": " : "", row->message);
 }
 
 static void
-put_holds_and_notes(const struct ui_data *data, const char *node,
-    struct rows *rows)
+add_remarks(const struct ui_data *data, const char *node, struct hurdles *notes)
 {
 	char line[DRAIN_LINE_BYTES];
 
@@ -187,117 +141,157 @@ put_holds_and_notes(const struct ui_data *data, const char *node,
 		if (!hold_concerns(hold, node))
 			continue;
 		hold_line(hold, data->now_ns, line);
-		put_line(rows, ROLE_NOTICE, line);
+		hurdles_add(notes, ROLE_NOTICE, GLYPH_SHUT, "%s", line);
 	}
 	ROW_EACH(note, data, note) {
 		if (strcmp(note->object, node) != 0)
 			continue;
 		note_line(note, data->now_ns, line);
-		put_line(rows, ROLE_TEXT, line);
+		hurdles_add(notes, ROLE_TEXT, GLYPH_INFO, "%s", line);
+	}
+	ROW_EACH(row, data, server_note)
+		if (row->notable && strcmp(row->node, node) == 0)
+			hurdles_add(notes, ROLE_TEXT, GLYPH_WARNING, "%s: %s",
+			    row->backend, row->text);
+}
+
+/* Draw a percentage, unless it is unknown.  Returns true if it was drawn. */
+static bool
+put_meter(struct rows *rows, const char *label, double percent, enum role role,
+    const char *text)
+{
+	struct grid *grid = rows->grid;
+	int x = 2 + LABEL_WIDTH, width = grid->width / 5, y = rows->y;
+
+	if (isnan(percent) || y >= rows->end)
+		return false;
+	grid_text(grid, y, 2, LABEL_WIDTH - 1, ROLE_HEAD, label);
+	panel_meter(grid, y, x, width, percent, role);
+	grid_right(grid, y, x + width, 5, ROLE_STRONG,
+	    FORMAT_SHORT(percent, UNIT_percent));
+	grid_rest(grid, y, x + width + 7, ROLE_TEXT, text);
+	rows->y++;
+	return true;
+}
+
+/* Append a value between two words, unless it is unknown. */
+static void
+add_value(char text[LINE_BYTES], const char *before, double value,
+    enum unit unit, const char *after)
+{
+	if (!isnan(value))
+		str_add(text, LINE_BYTES, "%s%s%s", text[0] != '\0' ? before :
+		    "", FORMAT_LONG(value, unit), after);
+}
+
+static void
+put_trend(const struct ui_data *data, const struct ui *ui,
+    const struct drover_node_row *node, enum node_metric metric,
+    const struct rows *rows)
+{
+	if (!ui->plain && ui->width >= 4 * TREND_WIDTH)
+		trend_draw(trend_of(&data->trends, data_node_hash(node->name)),
+		    metric, rows->grid, rows->y - 1, ui->width - TREND_WIDTH,
+		    TREND_WIDTH);
+}
+
+static void
+put_machine(const struct ui_data *data, const struct ui *ui,
+    const struct drover_node_row *node, struct rows *rows)
+{
+	char cpu[LINE_BYTES] = "", memory[LINE_BYTES] = "";
+
+	add_value(cpu, "", node->cpus, UNIT_count, " CPUs");
+	add_value(cpu, ", ", node->temperature_max, UNIT_celsius, "");
+	if (put_meter(rows, "CPU", node->cpu_busy, ROLE_CURVE_4, cpu))
+		put_trend(data, ui, node, NODE_METRIC_cpu_busy, rows);
+	add_value(memory, "", node->memory_available, UNIT_bytes, " free");
+	add_value(memory, " of ", node->memory_total, UNIT_bytes, "");
+	if (put_meter(rows, "memory", node->memory_used, ROLE_TREND, memory))
+		put_trend(data, ui, node, NODE_METRIC_memory_used, rows);
+}
+
+static void
+put_devices(const struct ui_data *data, const char *node,
+    enum drover_device_kind kind, struct rows *rows)
+{
+	bool is_gpu = kind == DROVER_DEVICE_KIND_GPU;
+
+	ROW_EACH(row, data, device) {
+		char label[LINE_BYTES], text[LINE_BYTES] = "";
+		const char *slash = strchr(row->name, '/');
+
+		if (row->kind != kind || strcmp(row->node, node) != 0)
+			continue;
+		str_fmt(label, sizeof(label), "GPU %s", slash != NULL ?
+		    slash + 1 : row->name);
+		add_value(text, "", isnan(row->free) ? row->size - row->used :
+		    row->free, UNIT_bytes, " free");
+		add_value(text, " of ", row->size, UNIT_bytes, "");
+		if (is_gpu)
+			add_value(text, ", ", row->busy, UNIT_percent, " busy");
+		str_add(text, sizeof(text), "  %s", row->label);
+		put_meter(rows, is_gpu ? label : "disk", row->used_share,
+		    ROLE_TREND, text);
 	}
 }
 
-/* Draw everything that needs attention, ahead of the statistics. */
-static void
-put_problems(const struct ui_data *data, const struct drover_node_row *node,
-    struct rows *rows)
-{
-	const struct drover_fault_row *faults[FAULTS_MOST];
-	char line[DRAIN_LINE_BYTES];
-	int count = collect_faults(data, node->name, faults), i;
-
-	put_quorum(data, rows);
-	node_health_line(node, data->now_ns, line);
-	put_line(rows, sign_of(SIGN_NODE_STATE, node->state).role, line);
-	drain_line(node, data->now_ns, line);
-	put_line(rows, ROLE_NOTICE, line);
-	for (i = 0; i < count; i++)
-		put_fault(data, node, faults[i], rows);
-	put_processes(data, node->name, rows);
-	put_holds_and_notes(data, node->name, rows);
-	put_predictions(data, node->name, rows);
-}
-
-static void
-put_machine(const struct drover_node_row *node, struct rows *rows)
-{
-	char line[LINE_BYTES];
-
-	str_fmt(line, sizeof(line), "%s CPUs  %s of %s available  up %s",
-	    FORMAT_SHORT(node->cpus, UNIT_count),
-	    FORMAT_LONG(node->memory_available, UNIT_bytes),
-	    FORMAT_LONG(node->memory_total, UNIT_bytes),
-	    FORMAT_AGE(node->uptime));
-	put_line(rows, ROLE_TEXT, line);
-}
-
-static void
-put_pressure(const struct drover_node_row *node, struct rows *rows)
-{
-	char some[3][FORMAT_BYTES], line[LINE_BYTES];
-
-	format_short(some[0], node->psi_cpu_some, UNIT_percent);
-	format_short(some[1], node->psi_memory_some, UNIT_percent);
-	format_short(some[2], node->psi_io_some, UNIT_percent);
-	str_fmt(line, sizeof(line), "pressure: CPU %s, memory %s, I/O %s",
-	    some[0], some[1], some[2]);
-	put_line(rows, ROLE_TEXT, line);
-}
-
+/* With one node, the list above the panel already has the backends. */
 static void
 put_backends(const struct ui_data *data, const struct drover_node_row *node,
     struct rows *rows)
 {
-	const struct drover_backend_row *row;
-	uint32_t slot;
-	int first = rows->y;
+	bool found = false;
 
-	for (slot = 0; slot < data->table[DROVER_TABLE_BACKEND].slots &&
-	    rows->y < rows->end; slot++) {
-		row = data_row(data, DROVER_TABLE_BACKEND, slot);
-		if (row != NULL && strcmp(row->node, node->name) == 0)
-			node_backend_draw(data, row, rows->grid, rows->y++, 0);
+	ROW_EACH_WITH_DOWN(row, data, backend) {
+		if (strcmp(row->node, node->name) != 0)
+			continue;
+		found = true;
+		if (data_has_others(data) && rows->y < rows->end)
+			node_backend_draw(data, row, rows->grid, rows->y++, 2);
 	}
-	if (rows->y == first && node_health_is_up(node) && !node->agentless)
-		put_line(rows, ROLE_DIM,
-		    "no model server found; see backend in "
-		    "drover.conf(5)");
-}
-
-static void
-put_identity(const struct drover_node_row *node, struct rows *rows)
-{
-	char line[LINE_BYTES];
-
-	str_fmt(line, sizeof(line), "%s  %s %s  %s%s%s", node->system,
-	    node->agentless ? "watched by" : "droverd",
-	    node->agentless ? node->router : node->version, node->address,
-	    node->zone[0] != '\0' ? "  in " : "", node->zone);
-	put_line(rows, ROLE_DIM, line);
+	if (!found && node_health_is_up(node) && !node->agentless &&
+	    rows->y < rows->end)
+		grid_rest(rows->grid, rows->y++, 2, ROLE_DIM,
+		    "no model server found; see backend in drover.conf(5)");
 }
 
 void
-node_detail_draw(const struct ui_data *data,
-    const struct drover_node_row *node, struct grid *grid, int y, int rows)
+node_identity_draw(const struct drover_node_row *node, struct grid *grid,
+    int y, int x)
 {
-	struct rows all = {grid, y + 1, y + rows}, first = all;
-	bool known, roomy;
+	char text[LINE_BYTES];
 
-	if (node == NULL || rows < 4)
+	str_fmt(text, sizeof(text), " %s", node->system);
+	add_value(text, "  up ", node->uptime, UNIT_seconds, "");
+	str_add(text, sizeof(text), "  %s %s  %s ",
+	    node->agentless ? "watched by" : "droverd",
+	    node->agentless ? node->router : node->version, node->address);
+	grid_rest(grid, y, x, ROLE_DIM, text);
+}
+
+void
+node_detail_draw(const struct ui_data *data, const struct ui *ui,
+    const struct drover_node_row *node, struct grid *grid, int y, int height)
+{
+	struct rows rows = {grid, y + 1, y + height};
+	struct hurdles notes;
+
+	if (node == NULL || height < 4)
 		return;
-	grid_rule(grid, y, node->name);
-	/* If the node has metrics, reserve half of the panel for them. */
-	known = !isnan(node->cpu_busy);
-	if (known)
-		first.end = all.y + rows / 2;
-	put_problems(data, node, &first);
-	roomy = first.y == all.y || rows > 6;
-	all.y = first.y;
-	if (roomy)
-		put_identity(node, &all);
-	if (known)
-		put_machine(node, &all);
-	if (known && roomy)
-		put_pressure(node, &all);
-	put_backends(data, node, &all);
+	grid_rule(grid, y, data_has_others(data) ? node->name : "resources");
+	if (data_has_others(data))
+		node_identity_draw(node, grid, y, 4 + text_columns(node->name,
+		    grid->mode == GLYPH_MODE_ASCII));
+	notes.count = 0;
+	add_problems(data, node, &notes);
+	add_remarks(data, node->name, &notes);
+	/* The notes may displace the meters from half of the panel. */
+	rows.end -= MIN(hurdle_rows_count(&notes, grid->width), height / 2);
+	put_backends(data, node, &rows);
+	put_machine(data, ui, node, &rows);
+	put_devices(data, node->name, DROVER_DEVICE_KIND_GPU, &rows);
+	put_devices(data, node->name, DROVER_DEVICE_KIND_FILESYSTEM, &rows);
+	hurdle_rows_draw(&notes, grid, rows.y, y + height - rows.y,
+	    "Enter shows all");
 }

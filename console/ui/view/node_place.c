@@ -12,42 +12,34 @@
 
 /*
  * The default columns from left to right. On a narrow screen, those with the
- * highest rank are dropped first. The drain columns appear only while some node
- * has a drain.
+ * highest rank are dropped first.
  */
 static const struct {
 	int	column;
 	int	rank;
-	bool	of_drain;
 } usual[] = {
-	{NODE_COLUMN_NAME, 0, false},
-	{NODE_COLUMN_STATE, 1, false},
-	{NODE_COLUMN_FLAG, 2, false},
-	{NODE_COLUMN_DRAIN_WHO, 17, true},
-	{NODE_COLUMN_DRAIN_SINCE, 21, true},
-	{NODE_COLUMN_DRAIN_UNTIL, 22, true},
-	{NODE_COLUMN_DRAIN_WHY, 23, true},
-	{NODE_COLUMN_MODEL, 5, false},
-	{NODE_COLUMN_METRIC + NODE_METRIC_requests, 11, false},
-	{NODE_COLUMN_METRIC + NODE_METRIC_tokens, 9, false},
-	{NODE_COLUMN_METRIC + NODE_METRIC_ttft, 12, false},
-	{NODE_COLUMN_METRIC + NODE_METRIC_in_flight, 16, false},
-	{NODE_COLUMN_METRIC + NODE_METRIC_requests_deferred, 14, false},
-	{NODE_COLUMN_METRIC + NODE_METRIC_kv_used, 13, false},
-	{NODE_COLUMN_METRIC + NODE_METRIC_gpu_busy, 10, false},
-	{NODE_COLUMN_METRIC + NODE_METRIC_gpu_memory_used, 15, false},
-	{NODE_COLUMN_METRIC + NODE_METRIC_cpu_busy, 6, false},
-	{NODE_COLUMN_METRIC + NODE_METRIC_memory_used, 7, false},
-	{NODE_COLUMN_METRIC + NODE_METRIC_load1, 19, false},
-	{NODE_COLUMN_METRIC + NODE_METRIC_temperature_max, 18, false},
-	{NODE_COLUMN_METRIC + NODE_METRIC_psi_memory_some, 25, false},
-	{NODE_COLUMN_METRIC + NODE_METRIC_psi_io_some, 26, false},
-	{NODE_COLUMN_METRIC + NODE_METRIC_store_free_share, 27, false},
-	{NODE_COLUMN_METRIC + NODE_METRIC_net_receive, 28, false},
-	{NODE_COLUMN_METRIC + NODE_METRIC_net_transmit, 29, false},
-	{NODE_COLUMN_ZONE, 20, false},
-	{NODE_COLUMN_ROLE, 24, false},
-	{NODE_COLUMN_TREND, 8, false},
+	{NODE_COLUMN_NAME, 0},
+	{NODE_COLUMN_STATE, 1},
+	{NODE_COLUMN_FLAG, 2},
+	{NODE_COLUMN_MODEL, 5},
+	{NODE_COLUMN_METRIC + NODE_METRIC_requests, 11},
+	{NODE_COLUMN_METRIC + NODE_METRIC_tokens, 9},
+	{NODE_COLUMN_METRIC + NODE_METRIC_ttft, 12},
+	{NODE_COLUMN_METRIC + NODE_METRIC_in_flight, 16},
+	{NODE_COLUMN_METRIC + NODE_METRIC_requests_deferred, 14},
+	{NODE_COLUMN_METRIC + NODE_METRIC_kv_used, 13},
+	{NODE_COLUMN_METRIC + NODE_METRIC_gpu_busy, 10},
+	{NODE_COLUMN_METRIC + NODE_METRIC_gpu_memory_used, 15},
+	{NODE_COLUMN_METRIC + NODE_METRIC_cpu_busy, 6},
+	{NODE_COLUMN_METRIC + NODE_METRIC_memory_used, 7},
+	{NODE_COLUMN_METRIC + NODE_METRIC_load1, 19},
+	{NODE_COLUMN_METRIC + NODE_METRIC_temperature_max, 18},
+	{NODE_COLUMN_METRIC + NODE_METRIC_store_free_share, 27},
+	{NODE_COLUMN_METRIC + NODE_METRIC_net_receive, 28},
+	{NODE_COLUMN_METRIC + NODE_METRIC_net_transmit, 29},
+	{NODE_COLUMN_ZONE, 20},
+	{NODE_COLUMN_ROLE, 24},
+	{NODE_COLUMN_TREND, 8},
 };
 #define USUAL	(int)(ARRAY_SIZE(usual))
 _Static_assert(ARRAY_SIZE(usual) <= UI_COLUMNS, "too many default columns");
@@ -68,22 +60,16 @@ columns_wanted(const struct ui *ui, int chosen[UI_COLUMNS])
 }
 
 static bool
-some_node_drains(const struct ui_data *data)
-{
-	ROW_EACH(node, data, node)
-		if (node->drain != DROVER_NODE_DRAIN_NONE)
-			return true;
-	return false;
-}
-
-static bool
-has_value(const struct drover_node_row *node, int column)
+has_value(const struct drover_node_row *node,
+    const struct drover_node_row *first, int column)
 {
 	switch (column) {
+	case NODE_COLUMN_FLAG:
+		return node_health_severity(node) > DROVER_SEVERITY_INFO;
 	case NODE_COLUMN_MODEL:
 		return node->model[0] != '\0';
 	case NODE_COLUMN_ZONE:
-		return node->zone[0] != '\0';
+		return strcmp(node->zone, first->zone) != 0;
 	case NODE_COLUMN_ROLE:
 		return node->role != DROVER_MEMBER_KIND_VOTER;
 	default:
@@ -96,17 +82,12 @@ has_value(const struct drover_node_row *node, int column)
 static bool
 is_missing(const struct ui_data *data, int column)
 {
-	uint32_t slots = data->table[DROVER_TABLE_NODE].slots;
+	const void *first = data_next(data, DROVER_TABLE_NODE, NULL);
 
-	/* Dashes show that the traffic of direct clients is unknown. */
-	if ((column == NODE_COLUMN_METRIC + NODE_METRIC_requests ||
-	    column == NODE_COLUMN_METRIC + NODE_METRIC_tokens) &&
-	    bypass_exists(data))
-		return false;
 	ROW_EACH(node, data, node)
-		if (has_value(node, column))
+		if (has_value(node, first, column))
 			return false;
-	return slots > 0;
+	return first != NULL;
 }
 
 /* Return the index of the column to drop first. */
@@ -178,13 +159,11 @@ node_columns_place(const struct ui *ui, const struct ui_data *data,
 	int chosen[UI_COLUMNS], ranks[UI_COLUMNS];
 	int count = columns_wanted(ui, chosen), i, kept = 0;
 	int capacity = ui->width - CURSOR_WIDTH;
-	bool drains = some_node_drains(data);
 
 	for (i = 0; i < count; i++) {
 		if (chosen[i] == NODE_COLUMN_TREND && ui->plain)
 			continue;
-		if (ui->column_count == 0 && (is_missing(data, chosen[i]) ||
-		    (usual[i].of_drain && !drains)))
+		if (ui->column_count == 0 && is_missing(data, chosen[i]))
 			continue;
 		placed[kept].column = chosen[i];
 		placed[kept].width = node_column_width(data, ui, chosen[i]);

@@ -7,6 +7,14 @@
 #include "state/ui.h"
 #include "view/table_view.h"
 
+/* Get the GPUs that have a card on the screen, and return their number. */
+int	nodes_get_cards(const struct ui_data *data, const struct ui *ui,
+	    const struct drover_device_row *gpus[GRAPH_CURVES]);
+/* Return true if the screen has room for the capacity forecast. */
+bool	nodes_show_capacity(const struct ui_data *data, const struct ui *ui);
+/* Draw that forecast, from row y to the end of the body (view_capacity.c). */
+void	capacity_panel_draw(const struct ui *ui, struct grid *grid, int y);
+
 /*
  * node_columns.c: The columns of the Nodes screen: properties, metrics and the
  * sparkline.
@@ -65,13 +73,13 @@ int	node_column_compare(int column, const struct drover_node_row *a,
  * selected node.
  */
 
-/*
- * Draw the node's problems, holds, notes and predictions, followed by its
- * resources and backends. "node" may be NULL.
- */
-void	node_detail_draw(const struct ui_data *data,
+/* Draw the node's backends, resources, problems and notes.  It may be NULL. */
+void	node_detail_draw(const struct ui_data *data, const struct ui *ui,
 	    const struct drover_node_row *node, struct grid *grid, int y,
-	    int rows);
+	    int height);
+/* Draw the node's system, uptime, version and address. */
+void	node_identity_draw(const struct drover_node_row *node,
+	    struct grid *grid, int y, int x);
 /* Return the runbook for the node's main problem, or "" if there is none. */
 const char *node_procedure(const struct ui_data *data,
 	    const struct drover_node_row *node);

@@ -15,9 +15,14 @@
 #include "lib/str.h"
 #include "state/ui.h"
 #include "text.h"
+#include "view/nodes.h"
 #include "view/view.h"
 
 #define CURVE_LEAST	14	/* minimum body height for the graph */
+
+/* droverctl keeps its released headings. */
+static const char *const headings[CAPACITY_CELLS] = { "RESOURCE", "WHERE",
+	"NOW", "PEAK", "PEAK RANGE", "LIMIT", "REACHED" };
 
 /* Column widths for an 80-column screen. Extra width goes to node names. */
 static const int widths[CAPACITY_CELLS] = { 10, 8, 8, 8, 11, 8, 18 };
@@ -316,7 +321,7 @@ capacity_draw(const struct ui_data *data, const struct ui *ui,
 	for (i = 0; i < count; i++)
 		grid_rest(grid, y++, 0, i == 0 ? ROLE_STRONG : ROLE_TEXT,
 		    lines[i]);
-	draw_cells(capacity_headings, ROLE_HEAD, grid, y++);
+	draw_cells(headings, ROLE_HEAD, grid, y++);
 	for (i = 0; i < list->page && list->top + i < list->count; i++) {
 		draw_row(ui, get_row(ui, &list->items[list->top + i]), grid,
 		    y + i);
@@ -325,6 +330,27 @@ capacity_draw(const struct ui_data *data, const struct ui *ui,
 	view_list_nothing(ui, grid, y, "no measurements");
 	if (curve_rows(ui) > 0 && list_here(list) != NULL)
 		draw_curve(ui, get_row(ui, list_here(list)), grid);
+}
+
+void
+capacity_panel_draw(const struct ui *ui, struct grid *grid, int y)
+{
+	const json_t *forecast = get_forecast(ui);
+	int end = frame_top(ui) + frame_body(ui);
+	char verdict[CAPACITY_LINE_BYTES];
+	struct item item = { 0 };
+
+	if (forecast == NULL)
+		return;
+	grid_rule(grid, y++, "capacity");
+	capacity_verdict(forecast, verdict);
+	grid_rest(grid, y++, 2, ROLE_STRONG, verdict);
+	if (end - y < 3)
+		return;
+	draw_cells(headings, ROLE_HEAD, grid, y++);
+	for (; y < end && get_row(ui, &item) != NULL; item.index++)
+		if (capacity_is_listed(forecast, item.index))
+			draw_row(ui, get_row(ui, &item), grid, y++);
 }
 
 static void

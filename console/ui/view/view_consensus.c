@@ -99,7 +99,7 @@ consensus_draw(const struct ui_data *data, const struct ui *ui,
 			section_draw_title(part, ui_has(ui->turned,
 			    ui->turned_count, item->key), 0, grid, y + i);
 		else
-			section_draw_row(part, data, item->index, NULL, 0, grid,
+			section_draw_row(part, data, item->index, 0, grid,
 			    y + i);
 		view_list_mark(ui, list->top + i, grid, y + i);
 	}

@@ -1,6 +1,8 @@
-/* The Help screen lists all keys and commands, generated from their tables. */
+/*
+ * The Help screen starts with one page of tabs and common keys.  All keys and
+ * commands follow, generated from their tables.
+ */
 
-#include <stdio.h>
 #include <string.h>
 
 #include "lib/str.h"
@@ -9,17 +11,27 @@
 #include "state/ui.h"
 #include "view/view.h"
 
-#define INDENT		22
+#define INDENT		15
 
 #define WIDE		60	/* width needed for the full layout */
 
-enum kind { KIND_HERE, KIND_KEYS, KIND_COMMANDS, KIND_VERBS, KIND_SIGNS,
-	KIND_KEY, KIND_COMMAND, KIND_VERB, KIND_SIGN, KIND_SPACE };
+/* For an entry, the item's key is the offset of the row in the wrapped text. */
+enum kind { KIND_TITLE, KIND_TAB, KIND_SIGN, KIND_KEY, KIND_COMMAND,
+	KIND_VERB };
 
-/*
- * The symbol legend. In all other items, "key" is the offset of the row in the
- * wrapped help text.
- */
+enum title { TITLE_NONE, TITLE_TABS, TITLE_COMMON, TITLE_MORE, TITLE_HERE,
+	TITLE_KEYS, TITLE_COMMANDS, TITLE_VERBS, TITLE_SIGNS };
+
+static const char *const titles[] = {"",
+	"TABS and their details; Tab and Shift-Tab switch between tabs",
+	"COMMON KEYS", "PgDn shows all keys, commands and symbols.",
+	"KEYS of the screen that you were on", "KEYS of other screens",
+	"COMMANDS", "VERBS, as in droverctl(8)", "SYMBOLS"};
+
+/* With the tabs, these fill a terminal of 80 by 24. */
+static const enum key common_keys[] = {KEY_ENTER, KEY_BACK, KEY_SEARCH,
+	KEY_APPROVE, KEY_ROLLBACK, KEY_LOG, KEY_MANUAL, KEY_TIME, KEY_COMMAND,
+	KEY_QUIT};
 
 static const char *const signs[] = {
 	"!word    a severity: info, warning, minor, major or critical",
@@ -68,7 +80,7 @@ help_column(int width, const struct item *item)
 	char left[64];
 
 	if (item->kind != KIND_KEY && width >= WIDE)
-		column += 4;
+		column += 11;
 	format_term(item, left, sizeof(left));
 	end = 4 + (int)strlen(left);
 	return end > column ? end : column;
@@ -115,29 +127,41 @@ add_keys(const struct ui *ui, struct ui_list *list, bool here)
 }
 
 static void
+add_title(struct ui_list *list, enum title title)
+{
+	list_add(list, KIND_TITLE, TITLE_NONE, 0);
+	list_add(list, KIND_TITLE, title, 0);
+}
+
+static void
 help_items(const struct ui_data *data, const struct ui *ui,
     struct ui_list *list)
 {
 	uint32_t i;
 
 	(void)data;
-	list_add(list, KIND_HERE, 0, 0);
+	list_add(list, KIND_TITLE, TITLE_TABS, 0);
+	for (i = 0; i < SCREENS; i++)
+		if (screen_is_tab((enum screen)i))
+			list_add(list, KIND_TAB, i, 0);
+	add_title(list, TITLE_COMMON);
+	for (i = 0; i < ARRAY_SIZE(common_keys); i++)
+		add_entry(ui, list, KIND_KEY, common_keys[i]);
+	if (ui->height < 30)
+		add_title(list, TITLE_MORE);
+	add_title(list, TITLE_HERE);
 	add_keys(ui, list, true);
-	list_add(list, KIND_SPACE, 0, 0);
-	list_add(list, KIND_KEYS, 0, 0);
+	add_title(list, TITLE_KEYS);
 	add_keys(ui, list, false);
-	list_add(list, KIND_SPACE, 0, 0);
-	list_add(list, KIND_COMMANDS, 0, 0);
+	add_title(list, TITLE_COMMANDS);
 	for (i = 0; i < COMMANDS; i++)
 		add_entry(ui, list, KIND_COMMAND, i);
-	list_add(list, KIND_SPACE, 0, 0);
-	list_add(list, KIND_VERBS, 0, 0);
+	add_title(list, TITLE_VERBS);
 	for (i = 0; i < VERBS; i++)
 		if (verb_is_offered(&verbs[i]) &&
 		    !command_exists(verbs[i].name))
 			add_entry(ui, list, KIND_VERB, i);
-	list_add(list, KIND_SPACE, 0, 0);
-	list_add(list, KIND_SIGNS, 0, 0);
+	add_title(list, TITLE_SIGNS);
 	for (i = 0; i < SIGNS; i++)
 		list_add(list, KIND_SIGN, i, 0);
 }
@@ -153,46 +177,44 @@ help_text(const struct ui_data *data, const struct ui *ui,
 	*text = '\0';
 	if (item->kind == KIND_SIGN)
 		str_clip(text, size, signs[item->index]);
-	if (item->kind != KIND_KEY && item->kind != KIND_COMMAND &&
-	    item->kind != KIND_VERB)
+	if (item->kind < KIND_KEY)
 		return;
 	format_term(item, left, sizeof(left));
 	str_fmt(text, size, "%s %s", item->key == 0 ? left : "",
 	    get_help(item) + item->key);
 }
 
+/* Draw a tab and its details, with their keys. */
 static void
-draw_title(const struct ui *ui, enum kind kind, struct grid *grid, int y)
+draw_tab(enum screen tab, struct grid *grid, int y)
 {
-	static const char *const titles[] = {"KEYS", "KEYS of other screens",
-		"COMMANDS", "VERBS, as in droverctl(8)", "SYMBOLS"};
-	enum screen screen = previous_screen(ui);
+	int x = 2;
 
-	if (kind == KIND_HERE && screen != SCREEN_HELP)
-		grid_print(grid, y, 0, ROLE_HEAD, "KEYS of the %s screen",
-		    screen_titles[screen]);
-	else
-		grid_rest(grid, y, 0, ROLE_HEAD, titles[kind]);
+	for (enum screen i = tab; i < SCREENS && screen_tabs[i] == tab; i++) {
+		if (screen_keys[i] == 0)
+			continue;
+		grid_put(grid, y, x, ROLE_KEY, (uint32_t)screen_keys[i]);
+		x += 4 + grid_rest(grid, y, x + 2, i == tab ? ROLE_NAME :
+		    ROLE_TEXT, screen_titles[i]);
+		x = MAX(x, INDENT);
+	}
 }
 
 static void
-draw_item(const struct ui *ui, const struct item *item, struct grid *grid,
-    int y)
+draw_item(const struct item *item, struct grid *grid, int y)
 {
 	const char *text;
 	char left[64], row[512];
 	int x;
 
-	if (item->kind == KIND_SPACE)
-		return;
-	if (item->kind <= KIND_SIGNS) {
-		draw_title(ui, (enum kind)item->kind, grid, y);
-		return;
-	}
-	if (item->kind == KIND_SIGN) {
+	if (item->kind == KIND_TITLE)
+		grid_rest(grid, y, 0, ROLE_HEAD, titles[item->index]);
+	else if (item->kind == KIND_TAB)
+		draw_tab((enum screen)item->index, grid, y);
+	else if (item->kind == KIND_SIGN)
 		grid_rest(grid, y, 2, ROLE_TEXT, signs[item->index]);
+	if (item->kind < KIND_KEY)
 		return;
-	}
 	x = help_column(grid->width, item);
 	format_term(item, left, sizeof(left));
 	if (item->key == 0)
@@ -210,9 +232,8 @@ help_draw(const struct ui_data *data, const struct ui *ui, struct grid *grid)
 	int i, y = frame_top(ui);
 
 	(void)data;
-	for (i = 0; i < list->page && list->top + i < list->count; i++) {
-		draw_item(ui, &list->items[list->top + i], grid, y + i);
-	}
+	for (i = 0; i < list->page && list->top + i < list->count; i++)
+		draw_item(&list->items[list->top + i], grid, y + i);
 }
 
 static bool

@@ -17,7 +17,6 @@
 #define NAME_WIDTH	SECTION_NAME_WIDTH
 #define VALUE_WIDTH	10
 #define RATE_WIDTH	9
-#define UNUSUAL_ROWS	3
 
 /* The kind of an item is the index of its section. */
 
@@ -62,52 +61,6 @@ hint_rows(const struct ui_data *data, const struct ui *ui)
 }
 
 /*
- * Anomalies get rows in the header, because the faults section is too narrow
- * for the metrics that they name.
- */
-static int
-unusual_rows(const struct ui_data *data, const struct ui *ui,
-    const struct drover_node_row *node)
-{
-	const struct drover_fault_row *fault = NULL;
-	int rows = 0;
-
-	while (rows < UNUSUAL_ROWS && rows < frame_body(ui) / 6 &&
-	    (fault = fault_next_unusual(data, node->name, fault)) != NULL)
-		rows++;
-	return rows;
-}
-
-/* Return the item's fault if it is also shown in the header, or else NULL. */
-static const struct drover_fault_row *
-fault_in_head(const struct ui_data *data, const struct ui *ui,
-    const struct item *item)
-{
-	const struct drover_node_row *node = ui_node(ui, data);
-	const struct drover_fault_row *fault = NULL;
-	int rows;
-
-	if (sections[item->kind].table != DROVER_TABLE_FAULT)
-		return NULL;
-	for (rows = unusual_rows(data, ui, node); rows > 0; rows--) {
-		fault = fault_next_unusual(data, node->name, fault);
-		if (fault == data_row(data, DROVER_TABLE_FAULT, item->index))
-			return fault;
-	}
-	return NULL;
-}
-
-static void
-unusual_label(const struct drover_fault_row *fault,
-    char label[SECTION_NOTE_BYTES])
-{
-	const char *backend = strchr(fault->target, '/');
-
-	str_fmt(label, SECTION_NOTE_BYTES, "unusual%s%s:", backend == NULL ?
-	    "" : " on ", backend == NULL ? "" : backend + 1);
-}
-
-/*
  * Return the failure risk of the node or one of its GPUs that has this rank,
  * from 0, or NULL.  The report describes the present, so a replay has none.
  */
@@ -140,7 +93,7 @@ risk_rows(const struct ui *ui, const struct drover_node_row *node)
 	return rows;
 }
 
-/* The header has extra rows for an outage, a drain, anomalies and risks. */
+/* The header has extra rows for an outage, a drain and risks. */
 static int
 head_rows(const struct ui_data *data, const struct ui *ui)
 {
@@ -151,8 +104,7 @@ head_rows(const struct ui_data *data, const struct ui *ui)
 		return 1;
 	node_health_line(node, data->now_ns, line);
 	return 1 + (line[0] != '\0') +
-	    (node->drain != DROVER_NODE_DRAIN_NONE) +
-	    unusual_rows(data, ui, node) + risk_rows(ui, node);
+	    (node->drain != DROVER_NODE_DRAIN_NONE) + risk_rows(ui, node);
 }
 
 static void
@@ -286,18 +238,13 @@ draw_item(const struct ui_data *data, const struct ui *ui,
 {
 	const struct section *part = &sections[item->kind];
 	int reasons = measure_reasons(data, &ui->list[SCREEN_NODE], part);
-	const struct drover_fault_row *fault;
 
 	if (item->index == ITEM_TITLE)
 		draw_title(ui, node, item, reasons, grid, y);
 	else if (part->fields == NULL)
 		draw_metric(data, ui, node, item->index, grid, y);
-	else if ((fault = fault_in_head(data, ui, item)) != NULL)
-		section_draw_row(part, data, item->index, fault->target,
-		    reasons, grid, y);
 	else
-		section_draw_row(part, data, item->index, NULL, reasons, grid,
-		    y);
+		section_draw_row(part, data, item->index, reasons, grid, y);
 }
 
 static void
@@ -327,23 +274,6 @@ draw_head(const struct drover_node_row *node, int64_t now_ns,
 	grid_rest(grid, y + 1, 1, ROLE_NOTICE, line);
 }
 
-/* Draw the anomalies in the rows just above "end". */
-static void
-draw_unusual(const struct ui_data *data, const struct ui *ui,
-    const struct drover_node_row *node, struct grid *grid, int end)
-{
-	const struct drover_fault_row *fault = NULL;
-	char label[SECTION_NOTE_BYTES];
-	int y, x;
-
-	for (y = end - unusual_rows(data, ui, node); y < end; y++) {
-		fault = fault_next_unusual(data, node->name, fault);
-		unusual_label(fault, label);
-		x = 2 + grid_print(grid, y, 1, ROLE_DIM, "%s", label);
-		grid_rest(grid, y, x, ROLE_TEXT, fault->text);
-	}
-}
-
 /* Draw the failure risks in the rows just above "end". */
 static void
 draw_risks(const struct ui *ui, const struct drover_node_row *node,
@@ -365,19 +295,6 @@ draw_risks(const struct ui *ui, const struct drover_node_row *node,
 	}
 }
 
-static bool
-is_whole_in_head(const struct ui_data *data, const struct ui *ui,
-    const struct item *item)
-{
-	const struct drover_fault_row *fault = fault_in_head(data, ui, item);
-	char label[SECTION_NOTE_BYTES];
-
-	if (fault == NULL)
-		return false;
-	unusual_label(fault, label);
-	return 2 + strlen(label) + strlen(fault->text) <= (size_t)ui->width;
-}
-
 static void
 draw_hint(const struct ui_data *data, const struct ui *ui, struct grid *grid)
 {
@@ -386,8 +303,7 @@ draw_hint(const struct ui_data *data, const struct ui *ui, struct grid *grid)
 	int rows = frame_top(ui) + frame_body(ui) - y;
 	char note[SECTION_NOTE_BYTES];
 
-	if (rows <= 0 || here == NULL || here->index == ITEM_TITLE ||
-	    is_whole_in_head(data, ui, here))
+	if (rows <= 0 || here == NULL || here->index == ITEM_TITLE)
 		return;
 	section_row_note(&sections[here->kind], data, here->index, note);
 	grid_wrapped(grid, y, rows, ROLE_DIM, note);
@@ -408,7 +324,6 @@ node_draw(const struct ui_data *data, const struct ui *ui, struct grid *grid)
 	}
 	draw_head(node, data->now_ns, grid, y);
 	y += head_rows(data, ui);
-	draw_unusual(data, ui, node, grid, y - risk_rows(ui, node));
 	draw_risks(ui, node, grid, y);
 	for (i = 0; i < list->page && list->top + i < list->count; i++) {
 		draw_item(data, ui, node, &list->items[list->top + i], grid,

@@ -1,19 +1,29 @@
 /*
- * The Nodes screen shows the node table, details of the selection and events.
+ * The Nodes tab shows the node table, the state of the cluster and the selected
+ * node.  A single node needs no table, and is listed with its backends.
  */
 
 #include <math.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "draw/sign.h"
 #include "lib/str.h"
+#include "lib/util.h"
 #include "state/ui.h"
 #include "status/status.h"
 #include "text.h"
+#include "view/gpus.h"
 #include "view/nodes.h"
-#include "view/view.h"
+
+#define LIST_STEP	4	/* the list of a single node grows by this */
+#define DRAINS_MOST	3
+#define MACHINE_LEAST	7
+#define MACHINE_ROWS	11	/* more is used for the other panels */
+#define CAPACITY_ROWS	8
+#define CAPACITY_NODES	16	/* a forecast for more is too slow to poll */
+#define CARD_ROWS	18
+#define CARD_WIDTH	60
 
 enum kind { KIND_NODE, KIND_BACKEND, KIND_MODEL, KIND_PEER };
 
@@ -22,40 +32,71 @@ struct sorting {
 	const struct ui		*ui;
 };
 
-/* The heights of the node table, the detail panel and the event panel. */
+/* The heights of the panels, from top to bottom. */
 struct nodes_panels {
 	int	table;
-	int	detail;
-	int	events;
+	int	cluster;
+	int	machine;
+	int	cards;
+	int	capacity;
 };
 
-/*
- * A short table leaves the remaining rows to the events. On a short screen, a
- * long table displaces them.
- */
+static bool
+has_gpus(const struct ui_data *data)
+{
+	ROW_EACH(row, data, device)
+		if (row->kind == DROVER_DEVICE_KIND_GPU)
+			return true;
+	return false;
+}
+
+/* The heights do not depend on the selection, so that nothing jumps. */
 static struct nodes_panels
 size_panels(const struct ui_data *data, const struct ui *ui)
 {
-	int body = frame_body(ui), max;
-	int rows = ui->list[SCREEN_NODES].count;
-	int nodes = (int)data->table[DROVER_TABLE_NODE].slots;
-	struct nodes_panels panels = {body, 0, 0};
+	int body = frame_body(ui), rows = ui->list[SCREEN_NODES].count;
+	struct nodes_panels panels = {.table = body};
+	int nodes = 0, drains = 0, spare;
 
+	ROW_EACH(node, data, node) {
+		nodes++;
+		drains += node->drain != DROVER_NODE_DRAIN_NONE;
+	}
 	if (body < 14 || nodes == 0)
 		return panels;
-	if (rows < nodes)
-		rows = nodes;
-	panels.detail = body >= 30 ? 9 : 6;
-	max = body - panels.detail - (body >= 30 ? 9 : 0);
-	panels.table = rows + 2 < max ? rows + 2 : max;
-	panels.events = body - panels.table - panels.detail;
+	if (nodes > 1)
+		panels.cluster = 2 + MIN(drains, MIN(DRAINS_MOST, body / 12));
+	rows = nodes > 1 ? MAX(rows, nodes) + 1 :
+	    (rows / LIST_STEP + 1) * LIST_STEP;
+	panels.table = MIN(rows, body - panels.cluster -
+	    (body >= 30 ? MACHINE_ROWS : MACHINE_LEAST));
+	panels.machine = body - panels.table - panels.cluster;
+	spare = panels.machine - MACHINE_ROWS;
+	if (spare - CAPACITY_ROWS > GPU_CARD_ROWS && has_gpus(data))
+		panels.cards = MIN(spare - CAPACITY_ROWS, CARD_ROWS);
+	if (spare - panels.cards >= 2 && nodes <= CAPACITY_NODES &&
+	    !ui->replay.active)
+		panels.capacity = spare - panels.cards;
+	panels.machine -= panels.cards + panels.capacity;
 	return panels;
+}
+
+bool
+nodes_show_capacity(const struct ui_data *data, const struct ui *ui)
+{
+	return ui->screen == SCREEN_NODES && size_panels(data, ui).capacity > 0;
+}
+
+static int
+nodes_first(const struct ui_data *data, const struct ui *ui)
+{
+	return frame_top(ui) + data_has_others(data);
 }
 
 static int
 nodes_page(const struct ui_data *data, const struct ui *ui)
 {
-	return size_panels(data, ui).table - 1;
+	return size_panels(data, ui).table - data_has_others(data);
 }
 
 static int
@@ -177,7 +218,8 @@ nodes_items(const struct ui_data *data, const struct ui *ui,
 		    data_row(data, DROVER_TABLE_NODE, nodes[i].index);
 
 		list_add(list, KIND_NODE, nodes[i].index, nodes[i].key);
-		if (ui_has(ui->turned, ui->turned_count, nodes[i].key))
+		if (ui_has(ui->turned, ui->turned_count, nodes[i].key) ||
+		    !data_has_others(data))
 			add_backends(data, list, node->name, nodes[i].key);
 	}
 	add_peers(data, ui, list);
@@ -238,6 +280,8 @@ draw_titles(const struct ui *ui, const struct placed *placed, int count,
 		grid_glyph(grid, y, x, role, by->descending ?
 		    GLYPH_FALLING : GLYPH_RISING);
 	}
+	if (ui->flow.state == FLOW_NONE && ui->chooser == CHOOSER_NONE)
+		grid_underline(grid, y, ROLE_HEAD);
 }
 
 static void
@@ -255,6 +299,15 @@ draw_model(const struct ui_data *data, const struct drover_model_row *row,
 	if (use.share < 100)
 		grid_print(grid, y, x, ROLE_TEXT, "%s GPU  %s",
 		    FORMAT_LONG(use.share, UNIT_percent), gpu_use_label(&use));
+}
+
+static void
+draw_single_node(const struct drover_node_row *node, struct grid *grid, int y)
+{
+	int x = 4 + grid_text(grid, y, 2, 24, ROLE_NAME, node->name);
+
+	x += sign_draw(node_health_sign(node), grid, y, x, grid->width - x);
+	node_identity_draw(node, grid, y, x + 1);
 }
 
 static void
@@ -283,6 +336,9 @@ draw_item(const struct ui_data *data, const struct ui *ui,
 	}
 	if (ui_has(ui->marks, ui->mark_count, item->key))
 		grid_glyph(grid, y, 1, ROLE_KEY, GLYPH_MARK);
+	if (count == 0)
+		draw_single_node(data_row(data, DROVER_TABLE_NODE, item->index),
+		    grid, y);
 	for (i = 0; i < count; i++)
 		node_column_draw(ui, data, data_row(data,
 		    DROVER_TABLE_NODE, item->index), &placed[i], grid, y);
@@ -309,20 +365,53 @@ item_backend(const struct ui_data *data, const struct item *item)
 	    data_row(data, DROVER_TABLE_BACKEND, item->index);
 }
 
-static void
-draw_events(const struct ui_data *data, struct grid *grid, int y, int rows)
+int
+nodes_get_cards(const struct ui_data *data, const struct ui *ui,
+    const struct drover_device_row *gpus[GRAPH_CURVES])
 {
-	int i;
+	const struct drover_node_row *node = item_node(data,
+	    list_here(&ui->list[SCREEN_NODES]));
+	int count = 0, most = MIN(ui->width / CARD_WIDTH, GRAPH_CURVES);
 
-	if (rows < 2)
+	if (node == NULL || size_panels(data, ui).cards == 0)
+		return 0;
+	ROW_EACH(row, data, device)
+		if (row->kind == DROVER_DEVICE_KIND_GPU && count < most &&
+		    strcmp(row->node, node->name) == 0)
+			gpus[count++] = row;
+	return count;
+}
+
+static void
+draw_cards(const struct ui_data *data, const struct ui *ui, struct grid *grid,
+    int y, int rows)
+{
+	const struct drover_device_row *gpus[GRAPH_CURVES];
+	int count = nodes_get_cards(data, ui, gpus);
+
+	for (int i = 0; i < count; i++)
+		gpu_card_draw(data, ui, gpus[i], (struct panel){y,
+		    i * (grid->width / count), rows, grid->width / count},
+		    grid);
+}
+
+/* Draw the leader, the quorum and as many drains as fit. */
+static void
+draw_cluster(const struct ui_data *data, struct grid *grid, int y, int rows)
+{
+	char line[DRAIN_LINE_BYTES];
+	int end = y + rows;
+
+	if (rows == 0)
 		return;
-	grid_rule(grid, y, "events");
-	for (i = 0; i < rows - 1; i++) {
-		const struct data_event *event =
-		    data_event(data, (uint64_t)i);
-
-		if (event != NULL)
-			event_line(data, event, grid, y + 1 + i, 0, false);
+	grid_rule(grid, y++, "cluster");
+	member_quorum_draw(data, grid, y++);
+	ROW_EACH(node, data, node) {
+		if (node->drain == DROVER_NODE_DRAIN_NONE || y == end)
+			continue;
+		drain_line(node, data->now_ns, line);
+		grid_print(grid, y++, 0, ROLE_NOTICE, "%s: %s", node->name,
+		    line);
 	}
 }
 
@@ -333,24 +422,31 @@ nodes_draw(const struct ui_data *data, const struct ui *ui, struct grid *grid)
 	const struct item *here = list_here(list);
 	struct nodes_panels panels = size_panels(data, ui);
 	struct placed placed[UI_COLUMNS];
-	int count = node_columns_place(ui, data, placed);
-	int i, y = frame_top(ui);
+	int count = 0, y = nodes_first(data, ui);
 
-	draw_titles(ui, placed, count, grid, y);
-	for (i = 0; i < list->page && list->top + i < list->count; i++) {
-		draw_item(data, ui, &list->items[list->top + i], placed,
-		    count, grid, y + 1 + i);
-		view_list_mark(ui, list->top + i, grid, y + 1 + i);
+	if (data_has_others(data)) {
+		count = node_columns_place(ui, data, placed);
+		draw_titles(ui, placed, count, grid, y - 1);
 	}
-	view_list_nothing(ui, grid, y + 1, "no nodes yet");
+	for (int i = 0; i < list->page && list->top + i < list->count; i++) {
+		draw_item(data, ui, &list->items[list->top + i], placed,
+		    count, grid, y + i);
+		view_list_mark(ui, list->top + i, grid, y + i);
+	}
+	view_list_nothing(ui, grid, y, "no nodes yet");
+	y = frame_top(ui) + panels.table;
+	draw_cluster(data, grid, y, panels.cluster);
+	y += panels.cluster;
 	if (here != NULL && here->kind == KIND_PEER)
 		peer_detail_draw(data, data_row(data, DROVER_TABLE_PEER,
-		    here->index), grid, y + panels.table, panels.detail);
+		    here->index), grid, y, panels.machine);
 	else
-		node_detail_draw(data, item_node(data, here), grid,
-		    y + panels.table, panels.detail);
-	draw_events(data, grid, y + panels.table + panels.detail,
-	    panels.events);
+		node_detail_draw(data, ui, item_node(data, here), grid, y,
+		    panels.machine);
+	draw_cards(data, ui, grid, y + panels.machine, panels.cards);
+	if (panels.capacity > 0)
+		capacity_panel_draw(ui, grid,
+		    y + panels.machine + panels.cards);
 }
 
 static void
@@ -412,10 +508,9 @@ nodes_key(struct ui *ui, enum key key)
 
 const struct view view_NODES = {
 	.letter = 'N',
-	.has_titles = true,
 	.items = nodes_items,
 	.page = nodes_page,
-	.head_rows = 1,
+	.first = nodes_first,
 	.text = nodes_text,
 	.draw = nodes_draw,
 	.about = nodes_about,

@@ -59,7 +59,7 @@ await "n1 is down" output_has '^. n1 .*✗ down' screen
 see '△leader n2  quorum 2/3$'
 keys Escape Home
 see '^▸ n1 .*✗ down'
-see '^down since .*no contact for'
+see '^✗ down since .*no contact for'
 keys Enter
 see ' n1  ✗ down .*as of'
 

@@ -39,11 +39,10 @@ core_pid() {
 	ctl -j processes |
 	    jq '.processes[] | select(.name == "core").pid' | grep '[0-9]'
 }
-# The events also show below a dialog, so they do not prove that it has closed.
 close_dialog() {
 	keys Escape
 	await "the dialog to close" output_lacks '┌ drain' screen
-	see '^── events'
+	see '^── resources'
 }
 
 start_droverd droverd

@@ -27,7 +27,7 @@ open_console 80 24
 see '^drover  .*1 node: 1 up'
 see '^▸ here .*● up'
 # Expanding a row without further details shows its log and follows it.
-keys l l
+keys l
 see ' core\[[0-9]*\]: core.start'
 kill -HUP "$droverd"
 see ' core\[[0-9]*\]: config.reload'

@@ -68,9 +68,9 @@ await "the console shows no faults" \
 # approve CLASS STRATEGY: approve the plan with the keys that the screen names.
 approve() {
 	await_within 90 "a plan is proposed for $1" \
-	    output_has "^?P.* $2 of .*awaits approval" \
+	    output_has "its repair ($2) .*awaits approval" \
 	    screen
-	see "^!F.* $1 of n1"
+	see '^! .* (since '
 	see '^drover  !.*  1 plan needs approval  '
 	see '  a approve  '
 	keys a

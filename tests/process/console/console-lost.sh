@@ -20,10 +20,9 @@ await "the console shows no faults" \
 kill_node n2
 await "n2 is down" output_has '^▸ n2 .*✗ down  *!major' screen
 # Raising the fault needs a leader, and n2 may have been the leader.
-await "the node.down fault" output_has \
-    '^!F.* node.down of n2 .*m drover-node-down' screen
+await "the node.down fault" output_has ' Problems([1-9]' screen
 see '^drover test  !major  .*1 down'
-see '^down since .*no contact for'
+see '^✗ down since .*no contact for'
 keys m
 see '^ DROVER-NODE-DOWN(7)'
 keys q
@@ -38,7 +37,7 @@ keys Escape
 kill_node n1
 await "there is no leader" output_has '!no leader  quorum 1/3$' screen
 see '^drover test  !critical  '
-see '^no quorum (1 of 3 voters, 2 needed): healing is stopped'
+see 'no leader; 1/3 voters reachable, 2 needed: repairs and changes are blocked'
 keys m
 see '^ DROVER-QUORUM-LOST(7)'
 keys q q

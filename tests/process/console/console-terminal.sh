@@ -8,14 +8,14 @@ open_console 80 24
 see '\[Nodes\]'
 
 mux resize-window -x 200 -y 50
-see 'LIVE [0-9-]* [0-9:]*Z$'
+see 'LIVE [0-9-]* [0-9:]*$'
 see 'REQ/S'
 mux resize-window -x 10 -y 3
 see '^too small$'
 mux resize-window -x 40 -y 10
 see '\[Nodes\]'
 mux resize-window -x 80 -y 24
-see '^── events'
+see '^── cluster'
 
 # Pasted text is not a series of keys, whether or not the terminal marks it.
 mux set-buffer $'quit now\nquit now\n'

@@ -6,7 +6,7 @@
 start_writer
 open_console 80 24
 see '^drover  !critical  6 nodes: .*1 down'
-see 'LIVE [0-9-]* [0-9:]*Z$'
+see 'LIVE [0-9-]* [0-9:]*$'
 see '\[Nodes\]'
 
 # Nodes with problems are listed first.
@@ -77,16 +77,16 @@ see 'waited .*in the queue'
 keys Escape
 
 keys '?'
-see '^KEYS'
+see '^TABS'
 keys End
 see '^SYMBOLS'
 
 # A new event is counted, and a screen can be saved to a file.
 pointed_out() {
 	kill -USR1 "$writer"
-	output_has '6  *Events([1-9]' screen
+	output_has '6 Events([1-9]' screen
 }
-keys S
+keys T
 await "a new event is highlighted" pointed_out
 keys 1
 keys ":dump $work/kept" Enter

@@ -13,6 +13,7 @@
 #include "stage.h"
 #include "state/ui.h"
 #include "tests/unit/scratch.h"
+#include "lib/util.h"
 #include "tests/unit/suite.h"
 #include "view/view.h"
 #include "view/nodes.h"

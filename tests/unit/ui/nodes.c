@@ -8,6 +8,7 @@
 
 #include "cluster.h"
 #include "input/input.h"
+#include "lib/util.h"
 #include "status/status.h"
 #include "tests/unit/suite.h"
 #include "view/nodes.h"
@@ -32,9 +33,9 @@ nodes_that_need_attention_listed_first(void)
 	CU_ASSERT_EQUAL(stage_row_of(&stage, "  n3 "), 6);
 	CU_ASSERT_EQUAL(stage_row_of(&stage, "  n5 "), 7);
 	CU_ASSERT_EQUAL(stage_row_of(&stage, "  n1 "), 8);
-	/* The reason and the runbook are shown without a key press. */
+	/* The reason and the runbook's key are shown without a key press. */
 	CU_ASSERT(stage_shows(&stage, "down since 00:05, 7m00s: no contact"));
-	CU_ASSERT(stage_shows(&stage, "m drover-node-down"));
+	CU_ASSERT(stage_shows(&stage, "m runbook"));
 	stage_type(&stage, "m");
 	CU_ASSERT_STRING_EQUAL(stage.ui.want_page, "drover-node-down(7)");
 	stage_close(&stage);
@@ -273,42 +274,54 @@ a_fault_follows_its_cause(void)
 	stage_close(&stage);
 }
 
-static int
-rows_with(const char *text)
+static void
+quorum_and_drains_follow_the_table(void)
 {
-	int count = 0, y;
-
-	/* Erase each matching row, so that the next one is found. */
-	while ((y = stage_row_of(&stage, text)) >= 0) {
-		grid_print(&stage.grid, y, 0, ROLE_TEXT, "%*s",
-		    stage.grid.width, "");
-		count++;
-	}
-	return count;
+	begin();
+	CU_ASSERT(stage_row_of(&stage, "n1 is the leader; 2/3 voters") >
+	    stage_row_of(&stage, "  n1 "));
+	CU_ASSERT(stage_shows(&stage, "n5: drained by alice"));
+	CU_ASSERT(stage_shows(&stage, "8 Consensus"));
+	stage_close(&stage);
 }
 
 static void
-anomaly_shown_once(void)
+constant_columns_are_hidden(void)
 {
-	struct drover_fault_row fault = { .id = 901, .class = "unusual",
-		.target = "n9", .node = "n9", .text = "psi_x, load1",
-		.state = DROVER_FAULT_STATE_OPEN };
-	struct drover_node_row node = { .name = "n9",
-		.state = DROVER_NODE_STATE_UP };
-	int width;
+	begin();
+	stage.ui.width = 200;
+	stage_draw(&stage);
+	CU_ASSERT(stage_shows(&stage, "ZONE"));
+	ROW_EACH(node, &stage.data, node)
+		strcpy(cluster_node(&stage, node->name)->zone, "rack-a");
+	stage_draw(&stage);
+	CU_ASSERT_FALSE(stage_shows(&stage, "ZONE"));
+	stage_close(&stage);
+}
 
-	setlocale(LC_CTYPE, "C.UTF-8");
-	for (width = 80; width <= 200; width += 120) {
-		stage_open(&stage, width, 24, GLYPH_MODE_ASCII);
-		model_add(&stage.data, DROVER_TABLE_FAULT, &fault);
-		model_add(&stage.data, DROVER_TABLE_NODE, &node);
-		ui_show_node(&stage.ui, "n9");
-		stage_draw(&stage);
-		stage_type(&stage, "j");
-		CU_ASSERT(stage_shows(&stage, "unusual: psi_x, load1"));
-		CU_ASSERT_EQUAL(rows_with("psi_x"), 1);
-		stage_close(&stage);
-	}
+static void
+single_node_has_no_table(void)
+{
+	static const char *const absent[] = {"STATE", "leader", "Consensus",
+		"d drain", "s sort"};
+	struct selection here;
+
+	begin();
+	ROW_EACH(node, &stage.data, node)
+		if (!node->here)
+			cluster_node(&stage, node->name)->header.generation = 0;
+	stage.ui.no_acts = NULL;
+	stage_draw(&stage);
+	for (size_t i = 0; i < ARRAY_SIZE(absent); i++)
+		CU_ASSERT_FALSE(stage_shows(&stage, absent[i]));
+	CU_ASSERT(stage_shows(&stage, "CPUs"));
+	CU_ASSERT(stage_shows(&stage, "free of"));
+	stage_type(&stage, "j");
+	view_selection(&stage.ui, &stage.data, &here);
+	CU_ASSERT_PTR_NOT_NULL(here.backend);
+	stage_type(&stage, "\r");
+	CU_ASSERT_EQUAL(stage.ui.screen, SCREEN_NODE);
+	stage_close(&stage);
 }
 
 static void
@@ -341,7 +354,10 @@ static const struct suite_test tests[] = {
 	    prompt_scrolls_by_whole_characters},
 	{"versions are sorted by their numbers",
 	    versions_sorted_by_number},
-	{"an anomaly is shown once", anomaly_shown_once},
+	{"the quorum and the drains follow the table",
+	    quorum_and_drains_follow_the_table},
+	{"constant columns are hidden", constant_columns_are_hidden},
+	{"a single node has no table", single_node_has_no_table},
 	{ "a fault follows its cause", a_fault_follows_its_cause },
 	{"a long fault text is shown in full", long_fault_text_shown_in_full},
 	{"nodes that need attention are listed first",

@@ -130,10 +130,10 @@ anomaly_named_but_not_alarm(void)
 	make_unusual(1, "backend.unusual", "n03/ollama",
 	    "slow tokens [tpot]; cache [kv_used]");
 	ui_show_node(&stage.ui, "n03");
-	stage_draw(&stage);
-	CU_ASSERT_TRUE(stage_shows(&stage, "unusual: unlike before: "
+	stage_type(&stage, "/psi_io_some\r");
+	CU_ASSERT_TRUE(stage_shows(&stage, "unlike before: "
 	    "psi_io_some, disk_write, cpu_iowait, load1"));
-	CU_ASSERT_TRUE(stage_shows(&stage, "unusual on ollama: slow tokens"));
+	CU_ASSERT_TRUE(stage_shows(&stage, "n03/ollama: slow tokens"));
 	stage_type(&stage, "2e");
 	CU_ASSERT_TRUE(stage_shows(&stage, "no problems on this screen"));
 	CU_ASSERT_TRUE(stage_shows(&stage, ". info"));
