@@ -42,7 +42,8 @@ is_offered(const struct ui *ui, const struct ui_data *data, enum key key,
 	case KEY_ENTER:
 		return list->count > 0;
 	case KEY_BACK:
-		return !screen_is_tab(ui->screen);
+	case KEY_NEXT_TAB:
+		return screen_is_tab(ui->screen) == (key == KEY_NEXT_TAB);
 	case KEY_FILTER:
 	case KEY_SORT:
 		return list->count > 1 &&
@@ -99,16 +100,21 @@ is_offered(const struct ui *ui, const struct ui_data *data, enum key key,
 static int
 bar_width(enum key key)
 {
-	return (int)(strlen(keys[key].keys) + 1 + strlen(keys[key].bar));
+	return (int)(strlen(keys[key].keys) + strlen(keys[key].bar)) + 3;
 }
 
-/* These keys stay in the bar even when others are dropped for lack of space. */
-static bool
-is_kept(enum key key)
+/* If the bar is too short, the keys with the highest rank are dropped first. */
+#define KEY_RANKS	3
+
+static int
+rank_key(enum key key)
 {
-	return key == KEY_APPROVE || key == KEY_HELP || key == KEY_QUIT ||
-	    key == KEY_LEAVE || key == KEY_APPROVE_GROUP ||
-	    key == KEY_INTENDED || key == KEY_NEXT_TAB;
+	if (key == KEY_FILTER || key == KEY_SORT || key == KEY_COMMAND ||
+	    key == KEY_BACK)
+		return 2;
+	return key != KEY_APPROVE && key != KEY_APPROVE_GROUP &&
+	    key != KEY_INTENDED && key != KEY_NEXT_TAB && key != KEY_HELP &&
+	    key != KEY_QUIT && key != KEY_LEAVE;
 }
 
 /* Show the position in a list that does not fit.  Returns the columns used. */
@@ -151,20 +157,21 @@ draw_keys(const struct ui *ui, const struct ui_data *data, struct grid *grid,
     int y)
 {
 	struct selection here;
-	int key, x = draw_details(ui, data, grid, y);
-	int kept = draw_position(ui, grid, y);
+	bool is_shown[KEYS] = {false};
+	int x = draw_details(ui, data, grid, y);
+	int spare = grid->width + 2 - x - draw_position(ui, grid, y);
+	enum key key;
 
 	view_selection(ui, data, &here);
-	for (key = 0; key < KEYS; key++)
-		if (is_kept((enum key)key) && is_offered(ui, data,
-		    (enum key)key, &here))
-			kept += bar_width((enum key)key) + 2;
+	for (int rank = 0; rank < KEY_RANKS; rank++)
+		for (key = 0; key < KEYS; key++)
+			if (rank_key(key) == rank && bar_width(key) <= spare &&
+			    is_offered(ui, data, key, &here)) {
+				is_shown[key] = true;
+				spare -= bar_width(key);
+			}
 	for (key = 0; key < KEYS; key++) {
-		if (!is_offered(ui, data, (enum key)key, &here))
-			continue;
-		if (is_kept((enum key)key))
-			kept -= bar_width((enum key)key) + 2;
-		if (x + bar_width((enum key)key) + kept > grid->width)
+		if (!is_shown[key])
 			continue;
 		x += 1 + grid_text(grid, y, x, grid->width, ROLE_KEY,
 		    keys[key].keys);

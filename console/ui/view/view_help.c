@@ -25,7 +25,7 @@ enum title { TITLE_NONE, TITLE_TABS, TITLE_COMMON, TITLE_MORE, TITLE_HERE,
 static const char *const titles[] = {"",
 	"TABS and their details; Tab and Shift-Tab switch between tabs",
 	"COMMON KEYS", "PgDn shows all keys, commands and symbols.",
-	"KEYS of the screen that you were on", "KEYS of other screens",
+	"KEYS of the previous screen", "KEYS of other screens",
 	"COMMANDS", "VERBS, as in droverctl(8)", "SYMBOLS"};
 
 /* With the tabs, these fill a terminal of 80 by 24. */

@@ -1,5 +1,5 @@
 drover_unit_test(ui-golden SOURCES golden.c cluster.c stage.c fixture.c
-	fixture_served.c
+	fixture_machine.c fixture_served.c
 	LIBS drover-ui)
 target_compile_definitions(test-ui-golden PRIVATE
 	GOLDEN_DIRECTORY="${CMAKE_CURRENT_SOURCE_DIR}/golden"

@@ -500,11 +500,12 @@ a_click_selects_and_opens(void)
 	act_key(&stage.ui, &stage.data, KEY_CODE_CLICK, 6, 10);
 	CU_ASSERT_EQUAL(stage.ui.screen, SCREEN_NODE);
 	stage_draw(&stage);
-	act_key(&stage.ui, &stage.data, KEY_CODE_CLICK, 2, 15);
-	CU_ASSERT_EQUAL(stage.ui.screen, SCREEN_MODELS);
+	act_key(&stage.ui, &stage.data, KEY_CODE_CLICK, frame_tabs(&stage.ui),
+	    8);
+	CU_ASSERT_EQUAL(stage.ui.screen, SCREEN_HISTORY);
 	act_key(&stage.ui, &stage.data, KEY_CODE_CLICK, 23, 79);
 	act_key(&stage.ui, &stage.data, KEY_CODE_CLICK, -1, 500);
-	CU_ASSERT_EQUAL(stage.ui.screen, SCREEN_MODELS);
+	CU_ASSERT_EQUAL(stage.ui.screen, SCREEN_HISTORY);
 	stage_close(&stage);
 }
 
@@ -594,7 +595,7 @@ nothing_shows_through_the_key_bar(void)
 	stage_open(&stage, 40, 10, GLYPH_MODE_BLOCK);
 	stage.data.attached = false;
 	stage_draw(&stage);
-	CU_ASSERT(line_has(9, "Enter show  \\ filter  ? help  q quit"));
+	CU_ASSERT(line_has(9, "s sort  Tab next tab  ? help  q quit"));
 	stage_close(&stage);
 }
 

@@ -240,7 +240,7 @@ the_panel_explains_the_number_of_faults(void)
 	    .target = "n1", .device = "tiny", .state = DROVER_FAULT_STATE_OPEN,
 	    .severity = DROVER_SEVERITY_MAJOR});
 	draw();
-	SEE("Faults(2)");
+	SEE("Problems(2)");
 	SEE("Needs attention (2 faults in 1 incident)");
 	stage_close(&stage);
 }

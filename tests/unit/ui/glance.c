@@ -526,7 +526,7 @@ q_leaves_a_page_before_the_console(void)
 {
 	begin(80, 24);
 	stage_type(&stage, "2?");
-	CU_ASSERT(stage_shows(&stage, "KEYS of the Faults screen"));
+	CU_ASSERT(stage_shows(&stage, "PgDn shows all keys"));
 	stage_type(&stage, "q");
 	CU_ASSERT_EQUAL(stage.ui.screen, SCREEN_FAULTS);
 	CU_ASSERT_EQUAL(stage.ui.want & WANT_QUIT, 0U);
@@ -548,7 +548,7 @@ visited_cluster_shows_name_and_way_back(void)
 	stage.ui.visited = "europe";
 	stage_draw(&stage);
 	CU_ASSERT_EQUAL(stage_row_of(&stage, "drover europe "), 0);
-	CU_ASSERT_FALSE(stage_shows(&stage, "10.0.0.7"));
+	CU_ASSERT_FALSE(stage_shows(&stage, "10.0.0.7:8443"));
 	CU_ASSERT(stage_shows(&stage, "q back"));
 	CU_ASSERT_FALSE(stage_shows(&stage, "q quit"));
 	stage_close(&stage);

@@ -13,6 +13,7 @@
 #include "cluster.h"
 #include "draw/grid.h"
 #include "fixture.h"
+#include "fixture_machine.h"
 #include "input/input.h"
 #include "outlook_answer.h"
 #include "stage.h"
@@ -546,6 +547,30 @@ cluster_golden(void)
 	check_cluster("cluster-events", to_events);
 }
 
+static enum machine_scene scene;
+
+static void
+open_machine(struct stage *stage, int width, int height, enum glyph_mode mode)
+{
+	machine_open(stage, scene, width, height, mode);
+	stage->ui.no_acts = NULL;
+}
+
+static void
+to_machine(struct stage *stage)
+{
+	outlook_answered(&stage->ui.reports.capacity, NULL, OUTLOOK_ANSWER,
+	    strlen(OUTLOOK_ANSWER));
+	stage_type(stage, "1");
+}
+
+static void
+machine_golden(void)
+{
+	scene = MACHINE_BUSY;
+	check_on(open_machine, "machine-nodes", to_machine);
+}
+
 static void
 members_golden(void)
 {
@@ -661,6 +686,7 @@ static const struct suite_test tests[] = {
 	{"action dialogs match the golden files", action_dialogs_golden},
 	{"a remote host matches the golden files", remote_host_golden},
 	{"a cluster matches the golden files", cluster_golden},
+	{"one machine matches the golden files", machine_golden},
 	{"members match the golden files", members_golden},
 	{"faults match the golden files", faults_golden},
 	{"predictions match the golden files", predictions_golden},

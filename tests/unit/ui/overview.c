@@ -648,7 +648,7 @@ CASE(keys_and_clicks_act_on_the_row, 3)
 	CU_ASSERT_STRING_EQUAL(stage.ui.flow.action.title, "drain n2");
 	stage_type(&stage, "\033");
 	act_key(&stage.ui, &stage.data, KEY_CODE_CLICK,
-	    stage_row_of(&stage, "9 Models"), 15);
+	    stage_row_of(&stage, "9 Models"), 46);
 	CU_ASSERT_EQUAL(stage.ui.screen, SCREEN_MODELS);
 }
 

@@ -727,7 +727,7 @@ bypassed_node_has_no_rates(void)
 	CU_ASSERT_EQUAL(ROW(NODE, node, 1)->tokens, 0);
 	ADD(BYPASS, bypass, .node = "n2", .backend = "ollama");
 	press("1");
-	expect("TOK/S");
+	CU_ASSERT_FALSE(reads("TOK/S"));
 	close_stage();
 }
 
