@@ -81,7 +81,8 @@ is_offered(const struct ui *ui, const struct ui_data *data, enum key key,
 		return here->plan != NULL && plan_goes_back(data, here->plan);
 	case KEY_DRAIN:
 	case KEY_UNDRAIN:
-		if (here->node == NULL)
+		if (here->node == NULL || (ui->screen != SCREEN_OVERVIEW &&
+		    screen_tabs[ui->screen] != SCREEN_NODES))
 			return false;
 		return here->node->drain != DROVER_NODE_DRAIN_NONE ?
 		    key == KEY_UNDRAIN : key == KEY_DRAIN &&

@@ -15,7 +15,7 @@
 
 #define FAULTS_MOST	4
 #define LINE_BYTES	640
-#define LABEL_WIDTH	10
+#define LABEL_WIDTH	11
 #define TREND_WIDTH	32
 
 /* A range of rows that is filled from the top. */
@@ -223,7 +223,7 @@ put_devices(const struct ui_data *data, const char *node,
 
 		if (row->kind != kind || strcmp(row->node, node) != 0)
 			continue;
-		str_fmt(label, sizeof(label), "GPU %s", slash != NULL ?
+		str_fmt(label, sizeof(label), "GPU %s mem", slash != NULL ?
 		    slash + 1 : row->name);
 		add_value(text, "", isnan(row->free) ? row->size - row->used :
 		    row->free, UNIT_bytes, " free");

@@ -16,10 +16,11 @@
 #include "view/gpus.h"
 #include "view/nodes.h"
 
-#define LIST_STEP	4	/* the list of a single node grows by this */
+#define LIST_STEP	5	/* the list of a single node grows by this */
 #define DRAINS_MOST	3
 #define MACHINE_LEAST	7
 #define MACHINE_ROWS	11	/* more is used for the other panels */
+#define SINGLE_ROWS	9
 #define CAPACITY_ROWS	8
 #define CAPACITY_NODES	16	/* a forecast for more is too slow to poll */
 #define CARD_ROWS	18
@@ -71,7 +72,7 @@ size_panels(const struct ui_data *data, const struct ui *ui)
 	panels.table = MIN(rows, body - panels.cluster -
 	    (body >= 30 ? MACHINE_ROWS : MACHINE_LEAST));
 	panels.machine = body - panels.table - panels.cluster;
-	spare = panels.machine - MACHINE_ROWS;
+	spare = panels.machine - (nodes > 1 ? MACHINE_ROWS : SINGLE_ROWS);
 	if (spare - CAPACITY_ROWS > GPU_CARD_ROWS && has_gpus(data))
 		panels.cards = MIN(spare - CAPACITY_ROWS, CARD_ROWS);
 	if (spare - panels.cards >= 2 && nodes <= CAPACITY_NODES &&
