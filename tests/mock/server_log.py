@@ -4,7 +4,9 @@ import contextlib
 import itertools
 import os
 import time
-from typing import Any, Iterator
+from typing import Any, Callable, Iterator
+
+from .transport import Refusal
 
 TASKS = itertools.count()
 ROUTINE = ("srv        update:  - cache state: 1 prompts, 0.014 MiB (limits: "
@@ -28,8 +30,10 @@ def write_message(level: str, source: str, text: str, keys: str = "") -> None:
 
 
 @contextlib.contextmanager
-def task(job: Any, cached: int = 0, prefix: str = "") -> Iterator[None]:
-    """Log a task of llama-server, which is cancelled if its client leaves."""
+def task(job: Any, cached: int = 0,
+         prefix: str = "") -> Iterator[Callable[[str, str], None]]:
+    """Log a task of llama-server, which is cancelled if its client leaves.
+    Yields a function that logs a further line about the task."""
     def slot(function: str, text: str) -> None:
         write(f"{prefix}slot {function:>12}: id  0 | task {number} | {text}")
 
@@ -45,7 +49,12 @@ def task(job: Any, cached: int = 0, prefix: str = "") -> Iterator[None]:
     number, start = next(TASKS), time.monotonic()
     slot("launch_slot_", "processing task, is_child = 0")
     try:
-        yield
+        yield slot
+    except Refusal as refusal:
+        write(f"{prefix}srv    send_error: task id = {number}, error: "
+              f"{refusal.message}")
+        slot("release", "stop processing: n_tokens = 0, truncated = 0")
+        raise
     except ConnectionAbortedError:
         # The runner has died, and logs nothing more.
         raise

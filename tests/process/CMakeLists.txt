@@ -39,7 +39,7 @@ set(label_nightly agents-real systemd-diagnosis systemd-intercept-clients
 	chaos-network downgraded-voter systemd-guide systemd-install
 	reproducible-build router-campaign router-size
 	systemd-offer-real systemd-upstream systemd-reload-plans
-	demo-change demo-offgpu systemd-restore systemd-restore-user
+	demo-change demo-machine demo-offgpu systemd-restore systemd-restore-user
 	tuning-affinity tuning-confined tuning-gain-real tuning-ollama
 	tuning-undone systemd-mixed-seeds systemd-mixed-soak
 	server-log-cancellations-real

@@ -26,20 +26,22 @@ screen_has() {
 
 # open NAME PORT HANG CHANGE [CROWD [LEAK]]: start a demo, with the delays of
 # its faults in seconds.  The port must be outside the range of other tests.
+# The demo starts with its cluster, unless $part is set; empty means both parts.
 open() {
 	terminal new-session -d -s "$1" -x 80 -y 24 "TMPDIR=$work/tmp \
 	    DROVER_DEMO_PORT=$2 DROVER_DEMO_HANG=$3 DROVER_DEMO_CHANGE=$4 \
 	    DROVER_DEMO_CROWD=${5:-86400} DROVER_DEMO_LEAK=${6:-86400} \
+	    DROVER_DEMO_PART=${part-cluster} DROVER_DEMO_UNLOAD=0 \
 	    TERM=screen exec '$tree/quickstart' --demo 2>$work/$1.log"
 }
 
 # Print the runtime directory that a demo announced.
 runtime() {
-	sed -n 's/.* -d \(.*\) models$/\1/p' "$work/$1.log"
+	sed -n 's/.* -d \(.*\) models$/\1/p' "$work/$1.log" | tail -n 1
 }
 
 nothing_left() {
-	local directory=${1%/n1/run}
+	local directory=${1%/*/run}
 
 	[ ! -e "$directory" ] && ! grep -qszxF \
 	    "DROVER_DEMO_DIRECTORY=$directory" /proc/[0-9]*/environ
