@@ -362,13 +362,21 @@ keys(void)
 }
 
 static void
+command(const char *synopsis, const char *help)
+{
+	if (help[0] == '\0')
+		return;
+	mdoc_item("Ic", synopsis);
+	putchar('\n');
+	mdoc_paragraph(help);
+}
+
+static void
 commands(void)
 {
 	puts(".Bl -tag -width Ds");
 #define COMMAND(NAME, name, arguments, words, help)			\
-	mdoc_item("Ic", ":" name " " arguments);			\
-	putchar('\n');							\
-	mdoc_paragraph(help);
+	command(":" name " " arguments, help);
 #include <drover/tables/commands.def>
 #undef COMMAND
 	puts(".El");

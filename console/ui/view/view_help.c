@@ -26,7 +26,8 @@ static const char *const titles[] = {"",
 	"TABS and their details; Tab and Shift-Tab switch between tabs",
 	"COMMON KEYS", "PgDn shows all keys, commands and symbols.",
 	"KEYS of the previous screen", "KEYS of other screens",
-	"COMMANDS", "VERBS, as in droverctl(8)", "SYMBOLS"};
+	"COMMANDS; the name of a screen, such as :events, is also one",
+	"VERBS, as in droverctl(8)", "SYMBOLS"};
 
 /* With the tabs, these fill a terminal of 80 by 24. */
 static const enum key common_keys[] = {KEY_ENTER, KEY_BACK, KEY_SEARCH,
@@ -155,7 +156,8 @@ help_items(const struct ui_data *data, const struct ui *ui,
 	add_keys(ui, list, false);
 	add_title(list, TITLE_COMMANDS);
 	for (i = 0; i < COMMANDS; i++)
-		add_entry(ui, list, KIND_COMMAND, i);
+		if (commands[i].help[0] != '\0')
+			add_entry(ui, list, KIND_COMMAND, i);
 	add_title(list, TITLE_VERBS);
 	for (i = 0; i < VERBS; i++)
 		if (verb_is_offered(&verbs[i]) &&
