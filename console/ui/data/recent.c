@@ -4,6 +4,8 @@
 #include "data/ui_data.h"
 #include "lib/util.h"
 
+#define LIGHT_RATE	0.5	/* requests per second */
+
 static struct flight_table
 wrap_table(const struct data_table *table)
 {
@@ -29,6 +31,20 @@ recent_traffic(const struct ui_data *data, const char *name,
 	values[TRAFFIC_waiting] += series_traffic_deferred(&routes, name);
 }
 
+/* The last minute counts too, so that the screen does not switch too often. */
+static bool
+is_light(const struct ui_data *data)
+{
+	const double *requests = data->recent.value[TRAFFIC_requests];
+	double peak = throughput_current(data).requests;
+
+	for (int i = RECENT_STEPS - 60 / RECENT_STEP_S; i < RECENT_STEPS; i++)
+		peak = fmax(peak, requests[i]);
+	/* Some nodes report rates, but no counts. */
+	return !(peak >= LIGHT_RATE) &&
+	    (!(peak > 0) || data->serving.total.finished > 0);
+}
+
 void
 recent_note(struct ui_data *data)
 {
@@ -49,6 +65,7 @@ recent_note(struct ui_data *data)
 			    value[i + shift] : NAN;
 		value[RECENT_STEPS - 1] = recent->now[metric];
 	}
+	data->serving.is_light = is_light(data);
 }
 
 struct throughput

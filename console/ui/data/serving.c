@@ -20,9 +20,10 @@
 static const struct model_summary unknown = {.wanted = NAN, .in_flight = NAN,
 	.limit = NAN, .waiting = NAN, .longest = NAN, .requests = NAN,
 	.tokens = NAN, .errors = NAN, .failing = NAN, .refusing = NAN,
-	.failed = NAN, .refused = NAN, .ttft_p50 = NAN, .tpot_p50 = NAN,
-	.ttft_p90 = NAN, .tpot_p90 = NAN, .ttft_p95 = NAN,
-	.slots = NAN, .broken = LOOKUP_NONE, .gpu.share = NAN};
+	.failed = NAN, .refused = NAN, .finished = NAN, .ttft_p50 = NAN,
+	.tpot_p50 = NAN, .ttft_p90 = NAN, .tpot_p90 = NAN, .ttft_p95 = NAN,
+	.slots = NAN, .broken = LOOKUP_NONE, .running = LOOKUP_NONE,
+	.gpu.share = NAN};
 
 static uint64_t
 name_key(const char *name)
@@ -369,18 +370,23 @@ static void
 note_failures(struct ui_serving *serving, const struct ui_data *data)
 {
 	struct lookup counted = {0};
-	struct model_summary *served;
+	struct model_summary *served, *total = &serving->total;
 
 	if (lookup_begin(&counted,
 	    data->table[DROVER_TABLE_TRAFFIC].slots) != 0)
 		return;
 	/* A total must not shrink when a node goes down. */
 	ROW_EACH_WITH_DOWN(row, data, traffic) {
+		total->finished = metric_plus(total->finished, row->requests);
+		total->failed = metric_plus(total->failed, row->errors);
+		if (total->counted_ns == 0 || row->since < total->counted_ns)
+			total->counted_ns = row->since;
 		served = is_unattributed(row->model) ? &serving->unattributed :
 		    find_model(serving, row->model);
 		if (served == NULL)
 			continue;
 		served->failed = metric_plus(served->failed, row->errors);
+		served->finished = metric_plus(served->finished, row->requests);
 		served->requested_ns = MAX(served->requested_ns, row->updated);
 		lookup_put(&counted, text_hash(served->key, row->node), 0);
 	}

@@ -115,6 +115,7 @@ struct model_summary {
 	uint32_t	broken;		/* slot of an unusable replica */
 	int		mute;		/* replicas on unresponsive backends */
 	uint32_t	copy;		/* slot of one replica */
+	uint32_t	running;	/* slot of its oldest running request */
 	int		routes;		/* backends known to a router */
 	int		open;		/* routes whose breaker is not closed */
 	int		ejected;
@@ -130,6 +131,8 @@ struct model_summary {
 	double		refusing;
 	double		failed;		/* total since the routers started */
 	double		refused;
+	double		finished;	/* requests, like "failed" */
+	int64_t		counted_ns;	/* since when; only in the total */
 	/* ms; weighted mean over the backends */
 	double		ttft_p50;
 	double		tpot_p50;
@@ -168,6 +171,8 @@ struct ui_serving {
 	struct model_summary  total;
 	/* The direct requests whose model is unknown. */
 	struct model_summary  unattributed;
+	/* Requests are so rare that counts say more than rates. */
+	bool		 is_light;
 	int		 outages;	/* number of models with a problem */
 	/* The model with the most severe problem, or NULL. */
 	const struct model_summary *worst;

@@ -52,6 +52,26 @@ note_bypass(struct ui_serving *serving, const struct ui_data *data,
 }
 
 static void
+note_running(struct ui_serving *serving, const struct ui_data *data,
+    const struct drover_request_row *row)
+{
+	uint32_t slot = data_slot(data, DROVER_TABLE_REQUEST, row);
+	uint32_t i = lookup_find(&serving->by_name,
+	    name_hash_model(row->model));
+	const struct drover_request_row *oldest;
+
+	if (!isnan(request_speed(row)))
+		lookup_put(&serving->generating, serving_key(row->model,
+		    row->backend_node, row->backend), slot);
+	if (i == LOOKUP_NONE || serving_is_away(serving, row->backend_node))
+		return;
+	oldest = data_row(data, DROVER_TABLE_REQUEST,
+	    serving->models[i].running);
+	if (oldest == NULL || row->started < oldest->started)
+		serving->models[i].running = slot;
+}
+
+static void
 build_lookups(struct ui_serving *serving, const struct ui_data *data)
 {
 	(void)lookup_begin(&serving->backends,
@@ -66,11 +86,8 @@ build_lookups(struct ui_serving *serving, const struct ui_data *data)
 	ROW_EACH(row, data, bypass)
 		note_bypass(serving, data, row);
 	ROW_EACH(row, data, request)
-		if (row->state == DROVER_REQUEST_STATE_RUNNING &&
-		    !isnan(request_speed(row)))
-			lookup_put(&serving->generating, serving_key(row->model,
-			    row->backend_node, row->backend),
-			    data_slot(data, DROVER_TABLE_REQUEST, row));
+		if (row->state == DROVER_REQUEST_STATE_RUNNING)
+			note_running(serving, data, row);
 }
 
 bool

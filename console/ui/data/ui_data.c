@@ -322,6 +322,16 @@ data_target_with_down(const struct ui_data *data, const char *target)
 	return NULL;
 }
 
+const struct drover_backend_row *
+data_only_backend(const struct ui_data *data)
+{
+	const void *first = data_next_with_down(data, DROVER_TABLE_BACKEND,
+	    NULL);
+
+	return data_next_with_down(data, DROVER_TABLE_BACKEND, first) == NULL ?
+	    first : NULL;
+}
+
 bool
 data_has_others(const struct ui_data *data)
 {

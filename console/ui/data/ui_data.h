@@ -233,6 +233,8 @@ const struct drover_backend_row *data_backend_with_down(
 const struct drover_backend_row *data_target_with_down(
 	    const struct ui_data *data, const char *target);
 bool	data_has_others(const struct ui_data *data);
+/* Return the backend if there is exactly one, or else NULL. */
+const struct drover_backend_row *data_only_backend(const struct ui_data *data);
 /* Return event i, where 0 is the newest, or NULL if it is no longer kept. */
 const struct data_event *data_event(const struct ui_data *data, uint64_t i);
 uint64_t data_events(const struct ui_data *data);

@@ -21,6 +21,15 @@ bypass_exists(const struct ui_data *data)
 	return data_next(data, DROVER_TABLE_BYPASS, NULL) != NULL;
 }
 
+const char *
+requests_explain_none(const struct ui_data *data, const char *none)
+{
+	ROW_EACH(row, data, bypass)
+		if (row->coverage < DROVER_COVERAGE_REQUESTS)
+			return "the requests of direct clients are unknown";
+	return none;
+}
+
 static bool
 is_inference(const struct drover_request_row *row)
 {
@@ -89,7 +98,6 @@ static void
 add_direct_clients(const struct ui_data *data,
     const struct drover_bypass_row *row, struct hurdles *notes)
 {
-	bool is_counted = (bypass_get_unseen(row) & UNSEEN_REQUESTS) == 0;
 	char text[HURDLE_BYTES];
 	int others = 0;
 
@@ -109,8 +117,7 @@ add_direct_clients(const struct ui_data *data,
 	if (others > 0)
 		str_add(text, sizeof(text), ".  So do those of %d other "
 		    "server%s", others, others == 1 ? "" : "s");
-	hurdles_add(notes, is_counted ? ROLE_TEXT : ROLE_NOTICE,
-	    is_counted ? GLYPH_INFO : GLYPH_UNKNOWN, "%s.", text);
+	hurdles_add(notes, ROLE_NOTICE, GLYPH_UNKNOWN, "%s.", text);
 }
 
 static void
@@ -168,7 +175,7 @@ bypass_add_notes(const struct ui_data *data, struct hurdles *notes)
 		    row->coverage == DROVER_COVERAGE_UNREADABLE ? "read" :
 		    "understand", row->problem[0] != '\0' ? ": " : "",
 		    CLIP(row->problem, 110));
-	else
+	else if (bypass_get_unseen(row) & UNSEEN_REQUESTS)
 		add_direct_clients(data, row, notes);
 	if (bypass_get_unseen(row) != 0)
 		add_routing_advice(data, row, notes);
@@ -195,7 +202,9 @@ count_clients(const struct ui_data *data, struct client_tally *clients)
 	if (lookup_begin(&known, data->table[DROVER_TABLE_REQUEST].slots) != 0)
 		return 0;
 	ROW_EACH(row, data, request) {
-		if (!request_is_from_client(row))
+		/* A log names the client only when the request ends. */
+		if (!request_is_from_client(row) ||
+		    (request_is_direct(row) && !request_is_over(row)))
 			continue;
 		i = lookup_put(&known, text_hash(TEXT_HASH_START, row->key),
 		    count);

@@ -33,19 +33,26 @@ hurdles_add(struct hurdles *found, enum role role, enum glyph glyph,
 	return hurdle;
 }
 
+struct sign
+route_sign(const struct drover_route_row *row)
+{
+	struct sign sign = sign_of(SIGN_BREAKER, row->breaker);
+
+	sign.word = row->breaker == DROVER_BREAKER_HALF_OPEN ? "on trial" :
+	    row->breaker == DROVER_BREAKER_CLOSED && !row->ejected ? "in use" :
+	    "avoided";
+	return sign;
+}
+
 void
 route_why(const struct drover_route_row *row, int64_t now_ns, char *text,
     size_t size)
 {
-	bool closed = row->breaker == DROVER_BREAKER_CLOSED;
-
-	*text = '\0';
-	if (closed && !row->ejected) {
+	if (row->breaker == DROVER_BREAKER_CLOSED && !row->ejected) {
 		str_clip(text, size, row->message);
 		return;
 	}
-	str_fmt(text, size, "%s since %s, %s%s%s",
-	    closed ? "ejected" : sign_of(SIGN_BREAKER, row->breaker).word,
+	str_fmt(text, size, "%s since %s, %s%s%s", route_sign(row).word,
 	    FORMAT_MOMENT(row->since, now_ns), FORMAT_SPAN(now_ns - row->since),
 	    row->message[0] != '\0' ? ": " : "", row->message);
 }
@@ -60,12 +67,11 @@ hurdles_add_routes(const struct ui_data *data, bool ejected,
 		if ((row->breaker == DROVER_BREAKER_CLOSED) != ejected ||
 		    (ejected && !row->ejected))
 			continue;
-		sign = sign_of(SIGN_BREAKER, row->breaker);
+		sign = route_sign(row);
 		hurdles_add(found, ejected ? ROLE_WARNING : sign.role,
 		    ejected ? GLYPH_AWAY : sign.glyph,
 		    "%s on %s/%s: %s for %s: %s", row->model, row->node,
-		    row->backend, row->breaker == DROVER_BREAKER_HALF_OPEN ?
-		    "on trial" : "avoided",
+		    row->backend, sign.word,
 		    FORMAT_SPAN(data->now_ns - row->since), row->message);
 	}
 }

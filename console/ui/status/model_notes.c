@@ -156,18 +156,26 @@ add_fits(const struct ui_data *data, const struct model_summary *served,
 	}
 }
 
-/* Give the verdicts on the first other models that are not loaded anywhere. */
-static void
-add_fit_summary(const struct ui_data *data,
-    const struct model_summary *selected, struct hurdles *notes)
+const char *
+model_fit_phrase(unsigned int verdict)
 {
 	static const char *const verdicts[] = {
+		[FIT_UNKNOWN] = "",
 		[FIT_YES] = "should fit",
 		[FIT_EVICTS] = "should fit by evicting others",
 		[FIT_PARTLY] = "would probably run partly on the CPU",
 		[FIT_NO] = "is unlikely to fit",
 		[FIT_NO_DISK] = "lacks disk space",
 	};
+
+	return verdicts[verdict];
+}
+
+/* Give the verdicts on the first other models that are not loaded anywhere. */
+static void
+add_fit_summary(const struct ui_data *data,
+    const struct model_summary *selected, struct hurdles *notes)
+{
 	const struct model_summary *served;
 	char text[HURDLE_BYTES] = "";
 	struct model_fit fit;
@@ -184,7 +192,7 @@ add_fit_summary(const struct ui_data *data,
 		if (fit.verdict != FIT_UNKNOWN)
 			str_add(text, sizeof(text), "%s%s on %s %s",
 			    text[0] != '\0' ? "; " : "", SHORT_NAME(row->name),
-			    row->node, verdicts[fit.verdict]);
+			    row->node, model_fit_phrase(fit.verdict));
 	}
 	if (text[0] != '\0')
 		hurdles_add(notes, ROLE_TEXT, GLYPH_ARROW, "%s%s", text,

@@ -302,7 +302,9 @@ bool	hurdles_sum_delays(const struct ui_data *data,
  */
 const struct drover_request_row *hurdles_find_delayed(
 	    const struct ui_data *data);
-/* Explain a route's state, as in "open since 00:11, 1m05s: no connection". */
+/* Return whether the routers use a route, avoid it or have it on trial. */
+struct sign route_sign(const struct drover_route_row *row);
+/* Explain a route's state, as in "avoided since 00:11, 1m05s: timeout". */
 void	route_why(const struct drover_route_row *row, int64_t now_ns,
 	    char *text, size_t size);
 
@@ -314,17 +316,21 @@ void	model_notes_find(const struct ui_data *data,
 	    const struct model_summary *selected, struct hurdles *notes);
 /* Append the replicas that run on the CPU of a node that has a GPU. */
 void	model_notes_add_cpu(const struct ui_data *data, struct hurdles *notes);
+/* Describe an enum fit_verdict, as in "should fit", or return "". */
+const char *model_fit_phrase(unsigned int verdict);
 /* Copy a model's name without the default tag.  Returns the text. */
 const char *served_format_name(const char *name, char text[MODEL_NAME_BYTES]);
 
 /* clients.c: The clients of the routers, and those that bypass them. */
 bool	bypass_exists(const struct ui_data *data);
+/* Return the text for an empty list of requests: "none", or a warning. */
+const char *requests_explain_none(const struct ui_data *data, const char *none);
 /* Count the listed inference requests of the charts' period by result. */
 int	requests_count_recent(const struct ui_data *data,
 	    enum request_ending result);
 /* Return true unless the row is routine, is forwarded or names no model. */
 bool	request_is_from_client(const struct drover_request_row *row);
-/* Append what is known about direct clients, and how to count the rest. */
+/* Append what drover misses of direct clients, and how to count it. */
 void	bypass_add_notes(const struct ui_data *data, struct hurdles *notes);
 /* Append the clients of the listed requests, busiest first. */
 void	clients_add_note(const struct ui_data *data, struct hurdles *notes);

@@ -8,20 +8,13 @@
 #include "status/status.h"
 #include "view/gpus.h"
 
-#define HOLDERS_MOST	16
 #define TEXT_BYTES	1024
 #define CHART_LEAST	3	/* rows that a table of processes must leave */
 #define AXIS_WIDTH	7
 
-/* The processes that hold the most memory, largest first. */
-struct gpu_holders {
-	const struct drover_gpu_process_row	*rows[HOLDERS_MOST + 1];
-	int					 count;
-	int					 total;
-};
-
-static struct gpu_holders
-find_holders(const struct ui_data *data, const struct drover_device_row *gpu)
+struct gpu_holders
+gpu_find_holders(const struct ui_data *data,
+    const struct drover_device_row *gpu)
 {
 	struct gpu_holders holders = {.count = 0};
 	int i;
@@ -35,13 +28,13 @@ find_holders(const struct ui_data *data, const struct drover_device_row *gpu)
 			holders.rows[i] = holders.rows[i - 1];
 		holders.rows[i] = row;
 		holders.total++;
-		holders.count = MIN(holders.total, HOLDERS_MOST);
+		holders.count = MIN(holders.total, GPU_HOLDERS_MOST);
 	}
 	return holders;
 }
 
-static const char *
-name_holder(const struct drover_gpu_process_row *row)
+const char *
+gpu_name_holder(const struct drover_gpu_process_row *row)
 {
 	if (row->model[0] != '\0')
 		return row->model;
@@ -64,7 +57,7 @@ describe_holders(const struct drover_device_row *gpu,
 	text[0] = '\0';
 	for (int i = 0; i < holders->count; i++)
 		str_add(text, TEXT_BYTES, "%s%s %s (pid %lld)",
-		    i > 0 ? ", " : "", name_holder(holders->rows[i]),
+		    i > 0 ? ", " : "", gpu_name_holder(holders->rows[i]),
 		    FORMAT_SHORT(holders->rows[i]->memory, UNIT_bytes),
 		    (long long)holders->rows[i]->pid);
 	if (holders->total > holders->count)
@@ -89,7 +82,8 @@ draw_holder_table(const struct gpu_holders *holders, struct grid *grid, int y,
 
 		str_fmt(text, sizeof(text), "%9lld  %6s %5s  %s",
 		    (long long)row->pid, FORMAT_SHORT(row->memory, UNIT_bytes),
-		    FORMAT_SHORT(row->busy, UNIT_percent), name_holder(row));
+		    FORMAT_SHORT(row->busy, UNIT_percent),
+		    gpu_name_holder(row));
 		if (row->model[0] != '\0')
 			str_add(text, sizeof(text), " in %s", row->backend);
 		grid_text(grid, y + i, x, width, ROLE_TEXT, text);
@@ -256,7 +250,7 @@ gpu_card_draw(const struct ui_data *data, const struct ui *ui,
 	struct panel area = {panel.y + 1, panel.x + 2, panel.height - 2,
 		panel.width - 4};
 	const char *absence = gpu_explain_absence(data, gpu);
-	struct gpu_holders holders = find_holders(data, gpu);
+	struct gpu_holders holders = gpu_find_holders(data, gpu);
 	char problem[TEXT_BYTES] = "";
 	int rows;
 

@@ -30,10 +30,11 @@ struct totals {
 	int	backends, backends_up, backends_asleep;
 	int	backends_failing;	/* although they are up */
 	int	rejected, unexplained;	/* recent requests */
-	bool	has_failure_fault;
 	bool	is_partial;	/* some direct requests are not counted */
 	bool	unseen;		/* a node has never reported */
 	double	cpu, memory;
+	/* The only backend of the only node, or NULL. */
+	const struct drover_backend_row *server;
 };
 
 static struct totals
@@ -67,7 +68,8 @@ compute_totals(const struct ui_data *data)
 		    backend->state == DROVER_BACKEND_STATE_UP &&
 		    serving_backend_fails(&data->serving, backend);
 	}
-	sum.has_failure_fault = routed->has_failure_fault;
+	if (sum.nodes == 1)
+		sum.server = data_only_backend(data);
 	sum.rejected = requests_count_recent(data, ENDING_REJECTED);
 	sum.unexplained = requests_count_recent(data, ENDING_UNKNOWN);
 	if (!isnan(data->recent.now[TRAFFIC_ttft_p50]))
@@ -169,6 +171,30 @@ states_text(const struct totals *sum, bool whole, char *text, size_t size)
 			    sum->by_state[order[i]],
 			    sign_of(SIGN_NODE_STATE, order[i]).word);
 	return (int)strlen(text);
+}
+
+/* On one machine, name its only server.  Returns false if there is none. */
+static bool
+draw_server(const struct totals *sum, struct grid *grid, int x, int end)
+{
+	static const char *const titles[] = {
+#define KIND(context, NAME, value, word, driver, title, ...)	[value] = title,
+		DROVER_BACKEND_KINDS(KIND, 0)
+#undef KIND
+	};
+	const struct drover_backend_row *server = sum->server;
+	char text[192];
+
+	if (server == NULL || sum->by_state[DROVER_NODE_STATE_UP] == 0)
+		return false;
+	str_fmt(text, sizeof(text), "%s%s%s on %s",
+	    server->kind > DROVER_BACKEND_KIND_UNKNOWN &&
+	    server->kind < DROVER_BACKEND_KIND_OPENAI ? titles[server->kind] :
+	    server->name, server->version[0] != '\0' ? " " : "",
+	    server->version, server->node);
+	if (text_columns(text, false) <= end - x)
+		grid_text(grid, 0, x, end - x, ROLE_TEXT, text);
+	return true;
 }
 
 static void
@@ -346,7 +372,8 @@ draw_first_line(const struct ui *ui, const struct ui_data *data,
 		x += 2 + grid_text(grid, 0, x, end - x, ROLE_MAJOR,
 		    quorum->removed ? "removed" : "no leader");
 	x = draw_outage(&data->serving, grid, x, end);
-	draw_states(sum, grid, x, end);
+	if (!draw_server(sum, grid, x, end))
+		draw_states(sum, grid, x, end);
 }
 
 /*
@@ -381,7 +408,7 @@ draw_quorum(const struct quorum *quorum, bool old, struct grid *grid)
 	return x - 2;
 }
 
-/* Draw one total. If it does not fit, skip it and all following ones. */
+/* Draw one total.  If it does not fit, skip it and all following ones. */
 static int
 draw_total(struct grid *grid, int x, int end, const char *before,
     const char *value, enum role role, const char *after)
@@ -389,81 +416,122 @@ draw_total(struct grid *grid, int x, int end, const char *before,
 	if (x + (int)(strlen(before) + strlen(value) + strlen(after)) > end)
 		return end;
 	x += grid_print(grid, 1, x, ROLE_DIM, "%s", before);
-	x += grid_print(grid, 1, x, strcmp(value, "-") == 0 ? ROLE_DIM :
-	    role, "%s", value);
+	x += grid_print(grid, 1, x, role, "%s", value);
 	return x + 2 + grid_print(grid, 1, x, ROLE_DIM, "%s", after);
 }
 
+/* Likewise for a number, which is omitted if it is unknown. */
 static int
 draw_value(struct grid *grid, int x, int end, const char *before,
     double value, enum unit unit, const char *after)
 {
-	return draw_total(grid, x, end, before, FORMAT_SHORT(value, unit),
-	    ROLE_TEXT, after);
+	return isnan(value) ? x : draw_total(grid, x, end, before,
+	    FORMAT_SHORT(value, unit), ROLE_TEXT, after);
+}
+
+/* With light traffic, a rate or a percentage would describe one request. */
+static int
+draw_counts(const struct ui_data *data, const struct totals *sum,
+    struct grid *grid, int end)
+{
+	const struct model_summary *total = &data->serving.total;
+	double failed = served_mask(total, UNSEEN_ERRORS, total->failed);
+	char after[64];
+	int x = draw_value(grid, 0, end, "", sum->tokens, UNIT_per_s,
+	    sum->is_partial ? " tok/s (partial)" : " tok/s");
+
+	if (!(total->finished > 0))
+		return x;
+	str_fmt(after, sizeof(after), " request%s since %s",
+	    total->finished == 1 ? "" : "s",
+	    FORMAT_MOMENT(total->counted_ns, data->now_ns));
+	x = draw_value(grid, x, end, total->unseen & UNSEEN_REQUESTS ?
+	    "at least " : "", total->finished, UNIT_count, after);
+	/* Canaries are not counted, so zero would contradict their fault. */
+	if (isnan(failed) || (failed == 0 && total->has_failure_fault))
+		return x;
+	return draw_total(grid, x, end, "", FORMAT_SHORT(failed, UNIT_count),
+	    failed > 0 && requests_count_recent(data, ENDING_FAILED) > 0 ?
+	    ROLE_MAJOR : ROLE_TEXT, " failed");
 }
 
 static int
 draw_rates(const struct totals *sum, struct grid *grid, int end)
 {
-	int x;
-
-	if (sum->is_partial && isnan(sum->requests) && isnan(sum->tokens))
-		return draw_total(grid, 0, end, "traffic ", "unknown",
-		    ROLE_NOTICE, "");
-	x = draw_value(grid, 0, end, end >= LABEL_WIDTH ? "traffic " : "",
+	int x = draw_value(grid, 0, end, end >= LABEL_WIDTH ? "traffic " : "",
 	    sum->requests, UNIT_per_s, " req/s");
+
 	/* A single space keeps both rates under the label. */
-	return draw_value(grid, x - 1, end, "", sum->tokens, UNIT_per_s,
-	    sum->is_partial ? " tok/s (partial)" : " tok/s");
+	x = draw_value(grid, x - (x > 0 && !isnan(sum->tokens)), end, "",
+	    sum->tokens, UNIT_per_s, sum->is_partial ? " tok/s (partial)" :
+	    " tok/s");
+	return isnan(sum->errors) ? x : draw_total(grid, x, end, end >= WIDE ?
+	    "server errors " : "errors ", FORMAT_SHORT(sum->errors,
+	    UNIT_percent), sum->errors > 0 ? ROLE_MAJOR : ROLE_TEXT, "");
 }
 
 static int
-draw_serving(const struct totals *sum, struct grid *grid, int end)
+draw_backends(const struct totals *sum, struct grid *grid, int x, int end)
 {
 	char text[2 * FORMAT_BYTES], after[32] = " up";
-	int x;
+	bool is_ill = sum->unseen || sum->backends_failing > 0 ||
+	    sum->backends_up + sum->backends_asleep < sum->backends;
 
-	if (sum->backends == 0)
-		return draw_total(grid, 0, end, "no model server", "",
-		    ROLE_TEXT, "");
-	x = draw_rates(sum, grid, end);
-	format_short(text, sum->errors, UNIT_percent);
-	/* Beside failing requests, a dash would be read as "no errors". */
-	if (!sum->has_failure_fault || !isnan(sum->errors))
-		x = draw_total(grid, x, end, end >= WIDE ?
-		    "server errors " : "errors ", text,
-		    sum->errors > 0 ? ROLE_MAJOR : ROLE_TEXT, "");
-	if (sum->rejected > 0)
-		x = draw_total(grid, x, end, "rejected ",
-		    FORMAT_SHORT(sum->rejected, UNIT_count), ROLE_WARNING, "");
-	if (sum->unexplained > 0)
-		x = draw_total(grid, x, end, "unknown ",
-		    FORMAT_SHORT(sum->unexplained, UNIT_count), ROLE_NOTICE,
-		    "");
+	/* The first line names the only server. */
+	if (sum->server != NULL && sum->backends_up == 1 && !is_ill)
+		return x;
 	if (sum->backends_failing > 0)
 		str_fmt(after, sizeof(after), " up (%d failing)",
 		    sum->backends_failing);
 	str_fmt(text, sizeof(text), "%d/%d%s", sum->backends_up, sum->backends,
 	    sum->unseen ? "+?" : "");
-	x = draw_total(grid, x, end, "backends ", text, sum->unseen ||
-	    sum->backends_failing > 0 ||
-	    sum->backends_up + sum->backends_asleep < sum->backends ?
-	    ROLE_WARNING : ROLE_TEXT, after);
-	x = draw_value(grid, x, end, "TTFT ", sum->ttft, UNIT_ms, "");
-	return draw_value(grid, x, end, "queued ", sum->waiting, UNIT_count,
-	    "");
+	return draw_total(grid, x, end, "backends ", text,
+	    is_ill ? ROLE_WARNING : ROLE_TEXT, after);
+}
+
+static int
+draw_serving(const struct ui_data *data, const struct totals *sum,
+    struct grid *grid, int end)
+{
+	bool is_light = data->serving.is_light;
+	int x;
+
+	if (sum->backends == 0)
+		return draw_total(grid, 0, end, "no model server", "",
+		    ROLE_TEXT, "");
+	if (sum->is_partial && isnan(sum->requests) && isnan(sum->tokens))
+		x = draw_total(grid, 0, end, "traffic ", "unknown",
+		    ROLE_NOTICE, "");
+	else if (is_light)
+		x = draw_counts(data, sum, grid, end);
+	else
+		x = draw_rates(sum, grid, end);
+	if (sum->rejected > 0)
+		x = draw_total(grid, x, end, is_light ? "" : "rejected ",
+		    FORMAT_SHORT(sum->rejected, UNIT_count), ROLE_WARNING,
+		    is_light ? " recently rejected" : "");
+	if (sum->unexplained > 0)
+		x = draw_total(grid, x, end, "unknown ",
+		    FORMAT_SHORT(sum->unexplained, UNIT_count), ROLE_NOTICE,
+		    "");
+	x = draw_backends(sum, grid, x, end);
+	if (!is_light || sum->waiting > 0)
+		x = draw_value(grid, x, end, "queued ", sum->waiting,
+		    UNIT_count, "");
+	return is_light ? x : draw_value(grid, x, end, "first token ",
+	    sum->ttft, UNIT_ms, "");
 }
 
 static void
-draw_second_line(const struct totals *sum, const struct quorum *quorum,
-    bool old, struct grid *grid)
+draw_second_line(const struct ui_data *data, const struct totals *sum,
+    const struct quorum *quorum, bool old, struct grid *grid)
 {
 	bool one = sum->nodes == 1;
 	int end = draw_quorum(quorum, old, grid), x;
 
 	if (sum->nodes == 0)
 		return;
-	x = draw_serving(sum, grid, end);
+	x = draw_serving(data, sum, grid, end);
 	x = draw_value(grid, x, end, one ? "CPU " : "CPU max ", sum->cpu,
 	    UNIT_percent, "");
 	draw_value(grid, x, end, one ? "memory " : "memory max ",
@@ -502,5 +570,5 @@ head_draw(const struct ui *ui, const struct ui_data *data, struct grid *grid)
 	if (frame_top(ui) > 2 && data->attached && data->lost)
 		draw_lost(data, grid);
 	else if (frame_top(ui) > 2 && data->attached)
-		draw_second_line(&sum, &quorum, old, grid);
+		draw_second_line(data, &sum, &quorum, old, grid);
 }

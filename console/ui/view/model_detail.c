@@ -77,6 +77,21 @@ draw_replicas(const struct ui_data *data, const struct ui *ui,
 	return shown;
 }
 
+static void
+draw_results(const struct ui_data *data, const struct model_summary *served,
+    struct panel panel, struct grid *grid)
+{
+	struct ui_list results = {0};
+
+	overview_requests_items(data, OVERVIEW_RESULT, served, "",
+	    panel.height - 3, &results);
+	if (results.count > 0)
+		overview_results_draw(data, &(struct overview_list){
+		    .panel = panel, .items = results.items, .y = panel.y + 2,
+		    .count = results.count, .visible = results.count}, grid);
+	list_release(&results);
+}
+
 void
 model_detail_draw(const struct ui_data *data, const struct ui *ui,
     const struct model_summary *served, struct grid *grid, int y, int rows)
@@ -108,6 +123,6 @@ model_detail_draw(const struct ui_data *data, const struct ui *ui,
 	y += grid_paragraph(grid, y, TABLE_VIEW_FIRST, end - y,
 	    grid->width - TABLE_VIEW_FIRST, ROLE_TEXT, text);
 	if (end - y >= REQUESTS_LEAST)
-		overview_requests_draw(data, served,
+		draw_results(data, served,
 		    (struct panel){y, 0, end - y, grid->width}, grid);
 }

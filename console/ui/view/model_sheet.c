@@ -102,11 +102,7 @@ fill_residence(const struct ui_data *data, const struct residence *residence,
 		cell_value(cell, residence->disk, UNIT_bytes);
 		break;
 	case MODEL_CONTEXT:
-		cell_value(cell, residence->context, UNIT_tokens);
-		if (residence->context > 0 &&
-		    fmod(residence->context, 1024) == 0)
-			str_fmt(cell->made, sizeof(cell->made), "%.0fk",
-			    residence->context / 1024);
+		cell_context(cell, residence->context);
 		break;
 	case MODEL_SPEED:
 		cell_value(cell, residence->speed, UNIT_per_s);
@@ -160,6 +156,10 @@ fill_cell(const struct ui_data *data, const void *of, int column,
 		if (row->waiting > 0)
 			cell->role = ROLE_WARNING;
 		break;
+	case MODEL_FINISHED:
+		cell_value(cell, served_mask(row, UNSEEN_REQUESTS,
+		    row->finished), UNIT_count);
+		break;
 	case MODEL_LONGEST:
 		cell_value(cell, row->longest, UNIT_ms);
 		break;
@@ -184,7 +184,8 @@ fill_cell(const struct ui_data *data, const void *of, int column,
 		cell_value(cell, row->tpot_p90, UNIT_ms);
 		break;
 	case MODEL_REFUSED:
-		fill_errors(cell, row->refused, row->refusing);
+		fill_errors(cell, bypass_mask(row->is_bypassed, row->refused),
+		    row->refusing);
 		break;
 	case MODEL_FAILED:
 		fill_errors(cell, served_mask(row, UNSEEN_ERRORS, row->failed),
@@ -196,9 +197,13 @@ fill_cell(const struct ui_data *data, const void *of, int column,
 		cell->role = ROLE_NAME;
 		break;
 	default:
-		fill_residence(data, &row->residence, row->in_flight > 0,
-		    column, cell);
+		fill_residence(data, &row->residence, row->in_flight > 0 ||
+		    row->running != LOOKUP_NONE, column, cell);
 	}
+	if (column == MODEL_ERRORS || column == MODEL_REQUESTS ||
+	    column == MODEL_TOKENS || column == MODEL_TTFT_90 ||
+	    column == MODEL_TPOT_90)
+		cell->is_trivial |= data->serving.is_light;
 }
 
 const struct table_view models_sheet = {&sheet_columns_model, DROVER_TABLES,

@@ -1,4 +1,4 @@
-/* The parts of the Overview screen. */
+/* The parts of the first screen. */
 #ifndef DROVER_UI_OVERVIEW_H
 #define DROVER_UI_OVERVIEW_H
 
@@ -19,7 +19,9 @@ enum overview_kind {
 	OVERVIEW_DELAY,		/* request table */
 	OVERVIEW_MODEL,		/* serving.models */
 	OVERVIEW_GPU,		/* device table */
-	OVERVIEW_HOST		/* node table; a node without a GPU */
+	OVERVIEW_HOST,		/* node table; a node without a GPU */
+	OVERVIEW_RUNNING,	/* request table; may also be waiting */
+	OVERVIEW_RESULT		/* request table or history */
 };
 
 /* Return the key of an item, given a number that identifies its object. */
@@ -86,24 +88,34 @@ void	overview_gpus_items(const struct ui_data *data, int many,
 /* Draw a heat map in the rows between the frame and list->y, if any. */
 void	overview_gpus_draw(const struct ui_data *data,
 	    const struct overview_list *list, struct grid *grid);
-
-/* Return true if there are requests or recent events to show. */
-bool	overview_has_activity(const struct ui_data *data);
-/* Draw the latest requests for a model or, with NULL, for all models. */
-void	overview_requests_draw(const struct ui_data *data,
-	    const struct model_summary *served, struct panel panel,
-	    struct grid *grid);
-void	overview_activity_draw(const struct ui_data *data, struct panel area,
-	    struct grid *grid);
+/* Draw the meters of a GPU or node, and who holds its memory, in three rows. */
+void	overview_card_draw(const struct ui_data *data, const struct item *item,
+	    bool has_chart, struct panel panel, struct grid *grid);
 
 /*
- * Draw the charts that are not flat side by side, and return their number.
- * With a NULL grid, only count them.
+ * Append the first "most" requests of a kind that match the filter, for a model
+ * or, with NULL, for all models.
  */
-int	overview_charts_draw(const struct ui_data *data, struct panel area,
+void	overview_requests_items(const struct ui_data *data,
+	    enum overview_kind kind, const struct model_summary *served,
+	    const char *filter, int most, struct ui_list *list);
+/* Say what the server does for a running request, as in "writing". */
+const char *overview_name_phase(const struct ui_data *data,
+	    const struct drover_request_row *row);
+void	overview_running_draw(const struct ui_data *data,
+	    const struct overview_list *list, struct grid *grid);
+void	overview_results_draw(const struct ui_data *data,
+	    const struct overview_list *list, struct grid *grid);
+/* Count the recent events that overview_events_draw() would show. */
+int	overview_count_events(const struct ui_data *data);
+void	overview_events_draw(const struct ui_data *data, struct panel panel,
 	    struct grid *grid);
-/* Put the number of rejected requests, if any, on a panel's frame. */
-void	overview_rejections_draw(const struct ui_data *data, struct panel panel,
+
+/* Draw several framed charts side by side. */
+void	overview_charts_draw(const struct ui_data *data, struct panel area,
+	    struct grid *grid);
+/* Fill an area with a chart of the tokens per second, without a frame. */
+void	overview_throughput_draw(const struct ui_data *data, struct panel area,
 	    struct grid *grid);
 
 #endif

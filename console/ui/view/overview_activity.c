@@ -1,5 +1,6 @@
-/* The latest requests and events, which fill the rest of the Overview. */
+/* The lower panels of the first screen: requests, results and events. */
 
+#include <math.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -7,11 +8,19 @@
 #include "lib/util.h"
 #include "status/event_text.h"
 #include "status/status.h"
+#include "text.h"
+#include "text/request_time.h"
 #include "view/overview.h"
 
 #define EVENTS_MOST	32
 #define RECENT_NS	((int64_t)RECENT_STEPS * RECENT_STEP_S * NS_PER_S)
-#define REQUESTS_LEAST	5	/* the frame, the headings and two rows */
+#define PHRASE_WIDTH	31
+#define CONTEXT_WIDTH	11	/* "59% of 32k" */
+#define METER_WIDTH	8
+#define BAR_WIDTH	28
+#define WIDE		120
+/* A server logs nothing while it reads the last batch of a prompt. */
+#define BATCH_TOKENS	2048
 
 /* Routine events matter only if they concern models, servers or repairs. */
 static bool
@@ -55,104 +64,320 @@ pick_events(const struct ui_data *data,
 	return count;
 }
 
-static int
-count_requests(const struct ui_data *data)
-{
-	int count = 0;
+/* The first "most" requests of a kind, which are kept in order. */
+struct request_choice {
+	const struct model_summary	*served;
+	const char			*filter;
+	struct ui_list			*list;
+	enum overview_kind		 kind;
+	int				 first, most;
+};
 
-	ROW_EACH(row, data, request)
-		count += request_is_from_client(row);
-	return count;
+/* Running requests precede waiting ones, and the latest results come first. */
+static bool
+sorts_before(const struct drover_request_row *a,
+    const struct drover_request_row *b)
+{
+	if (request_is_over(a))
+		return request_end_ns(a) > request_end_ns(b);
+	return a->state != b->state ? a->state == DROVER_REQUEST_STATE_RUNNING :
+	    a->started < b->started;
+}
+
+static const struct drover_request_row *
+get_request(const struct ui_data *data, const struct item *item)
+{
+	return data_row(data, DROVER_TABLE_REQUEST, item->index);
+}
+
+static void
+consider_request(const struct ui_data *data, uint32_t slot, void *context)
+{
+	const struct drover_request_row *row = data_row(data,
+	    DROVER_TABLE_REQUEST, slot);
+	const struct request_choice *choice = context;
+	struct ui_list *list = choice->list;
+	bool is_full = list->count - choice->first == choice->most;
+	char text[640] = "";
+
+	if (request_is_over(row) != (choice->kind == OVERVIEW_RESULT) ||
+	    (is_full && !sorts_before(row, get_request(data,
+	    &list->items[list->count - 1]))) || !request_is_from_client(row) ||
+	    (!request_is_over(row) &&
+	    serving_is_away(&data->serving, row->node)) ||
+	    (choice->served != NULL &&
+	    serving_find(&data->serving, row->model) != choice->served))
+		return;
+	if (choice->filter[0] != '\0')
+		request_format_text(row, text, sizeof(text));
+	if (!text_contains(text, choice->filter))
+		return;
+	list->count -= is_full;
+	list_add(list, choice->kind, slot, text_hash(TEXT_HASH_START, row->id));
+	for (int i = list->count - 1; i > choice->first &&
+	    sorts_before(row, get_request(data, &list->items[i - 1])); i--) {
+		struct item later = list->items[i - 1];
+
+		list->items[i - 1] = list->items[i];
+		list->items[i] = later;
+	}
 }
 
 void
-overview_rejections_draw(const struct ui_data *data, struct panel panel,
-    struct grid *grid)
+overview_requests_items(const struct ui_data *data, enum overview_kind kind,
+    const struct model_summary *served, const char *filter, int most,
+    struct ui_list *list)
 {
-	int count = requests_count_recent(data, ENDING_REJECTED);
-	char text[80];
-
-	if (count == 0)
-		return;
-	str_fmt(text, sizeof(text), "%d recent request%s rejected; press 0",
-	    count, count == 1 ? "" : "s");
-	panel_footer(grid, panel, ROLE_WARNING, text);
+	if (most > 0)
+		requests_visit(data, consider_request, &(struct request_choice){
+		    served, filter, list, kind, list->count, most});
 }
 
-bool
-overview_has_activity(const struct ui_data *data)
+const char *
+overview_name_phase(const struct ui_data *data,
+    const struct drover_request_row *row)
+{
+	const struct drover_request_progress_row *progress =
+	    request_find_progress(data, row);
+
+	if (row->tokens > 0)
+		return "writing";
+	return progress != NULL && row->prompt_tokens *
+	    (100 - progress->prompt_read) / 100 > BATCH_TOKENS ? "reading" :
+	    "working";
+}
+
+static void
+describe_progress(const struct ui_data *data,
+    const struct drover_request_row *row,
+    const struct drover_request_progress_row *progress, char *text, size_t size)
+{
+	double speed = request_current_speed(data, row);
+
+	if (row->state == DROVER_REQUEST_STATE_WAITING) {
+		str_fmt(text, size, "waiting%s%s", row->why[0] != '\0' ? ": " :
+		    "", row->why);
+	} else if (row->tokens > 0) {
+		str_fmt(text, size, "wrote %s token%s", FORMAT_SHORT(
+		    row->tokens, UNIT_tokens), row->tokens == 1 ? "" : "s");
+		if (speed > 0)
+			str_add(text, size, " at %s tok/s",
+			    FORMAT_SHORT(speed, UNIT_per_s));
+	} else {
+		/* The last batch is not logged, so this is a minimum. */
+		if (progress != NULL && progress->prompt_read >= 1)
+			str_fmt(text, size, "read %.0f%%%s of", floor(
+			    progress->prompt_read + 1e-6),
+			    progress->prompt_read < 100 ? "+" : "");
+		else
+			str_clip(text, size, "working on");
+		if (row->prompt_tokens > 0)
+			str_add(text, size, " %s tokens",
+			    FORMAT_SHORT(row->prompt_tokens, UNIT_tokens));
+		else
+			str_add(text, size, " the prompt");
+	}
+}
+
+/* Draw the share of the context that a request uses, if it is known. */
+static void
+draw_context(const struct ui_data *data, const struct drover_request_row *row,
+    const struct drover_request_progress_row *progress, struct panel area,
+    struct grid *grid)
+{
+	double used = row->prompt_tokens + fmax(row->tokens, 0), size = NAN;
+	const struct drover_model_row *replica = data_row(data,
+	    DROVER_TABLE_MODEL, lookup_find(&data->serving.loaded,
+	    serving_key(row->model, row->backend_node, row->backend)));
+	int meter = MIN(area.width - CONTEXT_WIDTH - 9, 4 * METER_WIDTH);
+	struct table_cell cell;
+	double share;
+
+	if (progress != NULL) {
+		used = progress->context_used;
+		size = progress->context;
+	} else if (replica != NULL) {
+		size = replica->context;
+	}
+	share = floor(fmin(100 * used / size, 100));
+	if (!(size > 0) || isnan(used) || area.width < CONTEXT_WIDTH + 8)
+		return;
+	area.x += grid_rest(grid, area.y, area.x, ROLE_DIM, "context ");
+	if (meter >= METER_WIDTH / 2) {
+		panel_meter(grid, area.y, area.x, meter, share,
+		    share >= 90 ? ROLE_WARNING : ROLE_TREND);
+		area.x += meter + 1;
+	}
+	cell_context(&cell, size);
+	grid_print(grid, area.y, area.x, ROLE_TEXT, "%.0f%% of %s", share,
+	    cell.made);
+}
+
+/* Draw a request from column x, after its model and its client. */
+static void
+draw_progress(const struct ui_data *data, const struct drover_request_row *row,
+    struct grid *grid, int y, int x)
+{
+	const struct drover_request_progress_row *progress =
+	    request_find_progress(data, row);
+	bool is_waiting = row->state == DROVER_REQUEST_STATE_WAITING;
+	int end = grid->width - 2, width = PHRASE_WIDTH;
+	char text[TABLE_VIEW_CELL_BYTES];
+
+	grid_right(grid, y, x, 5, ROLE_DIM,
+	    FORMAT_AGE(request_age(row, data->now_ns) / 1000));
+	x += 7;
+	describe_progress(data, row, progress, text, sizeof(text));
+	if (grid->width >= WIDE) {
+		width += PHRASE_WIDTH * 3 / 4;
+		if (progress != NULL && progress->cached_tokens >= 0 &&
+		    row->prompt_tokens > 0)
+			str_add(text, sizeof(text), "; prompt %.0f%% cached",
+			    floor(100 * progress->cached_tokens /
+			    row->prompt_tokens));
+	}
+	grid_text(grid, y, x, is_waiting ? end - x : MIN(width, end - x),
+	    is_waiting ? ROLE_NOTICE : row->tokens > 0 ? ROLE_CURVE_4 :
+	    ROLE_TEXT, text);
+	x += width + 1;
+	if (!is_waiting)
+		draw_context(data, row, progress, (struct panel){y, x, 1,
+		    end - x}, grid);
+}
+
+/* Draw a text column of the table of requests, and return the next column. */
+static int
+draw_column(const struct ui_data *data, const struct overview_list *list,
+    enum request_column column, int most, struct grid *grid, int x)
+{
+	int width = 0;
+
+	for (int i = 0; i < list->visible; i++) {
+		struct table_cell cell = {.text = cell.made};
+
+		request_sheet.fill(data, get_request(data,
+		    &list->items[list->top + i]), (int)column, &cell);
+		if (!cell.is_trivial)
+			width = MAX(width, 2 + grid_path(grid, list->y + i, x,
+			    most, column == REQUEST_MODEL ? ROLE_NAME :
+			    ROLE_TEXT, cell.text));
+	}
+	return x + width;
+}
+
+static void
+describe_idle(const struct ui_data *data, char *text, size_t size)
+{
+	str_clip(text, size, requests_explain_none(data, "no requests"));
+	ROW_EACH(row, data, bypass)
+		if (row->coverage == DROVER_COVERAGE_REQUESTS)
+			str_clip(text, size,
+			    "direct requests are listed when they end");
+}
+
+void
+overview_running_draw(const struct ui_data *data,
+    const struct overview_list *list, struct grid *grid)
+{
+	int x = panel_frame(grid, list->panel, ROLE_RULE, "Running");
+	int most = grid->width / 6;
+	char text[80] = "";
+
+	if (data->serving.total.waiting > 0)
+		str_fmt(text, sizeof(text), "(%.0f waiting)",
+		    data->serving.total.waiting);
+	panel_label(grid, list->panel, list->panel.y, x, ROLE_WARNING, text);
+	if (list->count == 0) {
+		describe_idle(data, text, sizeof(text));
+		grid_text(grid, list->y, 2, grid->width - 4, ROLE_DIM, text);
+	}
+	x = draw_column(data, list, REQUEST_MODEL, MAX(most, 16), grid, 2);
+	if (grid->width >= VIEW_WIDE)
+		x = draw_column(data, list, REQUEST_KEY, most, grid, x);
+	if (grid->width >= WIDE)
+		x = draw_column(data, list, REQUEST_BACKEND, most, grid, x);
+	for (int i = 0; i < list->visible; i++)
+		draw_progress(data, get_request(data,
+		    &list->items[list->top + i]), grid, list->y + i, x);
+}
+
+/* Draw a bar for each response, whose length shows its duration. */
+static void
+draw_timings(const struct ui_data *data, const struct overview_list *list,
+    struct grid *grid, int x)
+{
+	const struct drover_request_row *row;
+	double scale_ms = MS_PER_S;
+
+	for (int i = 0; i < list->visible; i++) {
+		row = get_request(data, &list->items[i]);
+		while (row->ttft >= 0 && scale_ms < row->duration &&
+		    isfinite(row->duration))
+			scale_ms *= 2;
+	}
+	request_draw_legend(grid, list->y - 1, x, grid->width - 2);
+	for (int i = 0; i < list->visible; i++) {
+		row = get_request(data, &list->items[i]);
+		if (row->ttft >= 0 && row->duration > 0 &&
+		    row->duration <= scale_ms &&
+		    request_classify(row) <= ENDING_CANCELLED)
+			request_draw_timing(row, row->duration,
+			    (int)ceil(BAR_WIDTH * row->duration / scale_ms),
+			    grid, list->y + i, x);
+	}
+}
+
+void
+overview_results_draw(const struct ui_data *data,
+    const struct overview_list *list, struct grid *grid)
+{
+	struct placed placed[TABLE_VIEW_COLUMNS];
+	int bars = grid->width >= WIDE + BAR_WIDTH ? BAR_WIDTH + 2 : 0;
+	int count;
+
+	panel_frame(grid, list->panel, ROLE_RULE, "Finished");
+	if (list->count == 0) {
+		grid_text(grid, list->y - 1, 2, grid->width - 4, ROLE_DIM,
+		    requests_explain_none(data, "no requests"));
+		return;
+	}
+	count = table_view_place(&result_sheet, data, list->items,
+	    list->visible, list->panel.width - 2 - bars, placed);
+	/* The bars go between the figures and the notes. */
+	if (bars > 0)
+		draw_timings(data, list, grid, placed[count - 1].x);
+	placed[count - 1].x += bars;
+	table_view_titles(&result_sheet, placed, count, -1, false, grid,
+	    list->y - 1);
+	for (int i = 0; i < list->visible; i++)
+		table_view_row(&result_sheet, placed, count, data,
+		    get_request(data, &list->items[i]), grid, list->y + i);
+}
+
+int
+overview_count_events(const struct ui_data *data)
 {
 	const struct drover_event *picked[EVENTS_MOST];
 
-	return count_requests(data) > 0 || pick_events(data, picked) > 0;
-}
-
-void
-overview_requests_draw(const struct ui_data *data,
-    const struct model_summary *served, struct panel panel, struct grid *grid)
-{
-	struct placed placed[TABLE_VIEW_COLUMNS];
-	struct ui_list list = {0};
-	int rows, count;
-
-	ROW_EACH(row, data, request)
-		if (request_is_from_client(row) && (served == NULL ||
-		    serving_find(&data->serving, row->model) == served))
-			list_add(&list, 0, data_slot(data, DROVER_TABLE_REQUEST,
-			    row), 0);
-	if (list.count == 0)
-		return;
-	table_view_sort(&request_sheet, data,
-	    &(struct order){REQUEST_STATE, false}, &list);
-	rows = MIN(list.count, panel.height - 3);
-	count = table_view_place(&request_sheet, data, list.items, rows,
-	    panel.width - 2, placed);
-	panel_frame(grid, panel, ROLE_RULE, "Latest requests");
-	table_view_titles(&request_sheet, placed, count, -1, false, grid,
-	    panel.y + 1);
-	for (int i = 0; i < rows; i++)
-		table_view_row(&request_sheet, placed, count, data,
-		    table_view_get(&request_sheet, data, &list.items[i]), grid,
-		    panel.y + 2 + i);
-	list_release(&list);
+	return pick_events(data, picked);
 }
 
 /* The severity is omitted, because only the event's fault can determine it. */
-static void
-draw_events(const struct ui_data *data,
-    const struct drover_event *const *events, int count, struct panel panel,
+void
+overview_events_draw(const struct ui_data *data, struct panel panel,
     struct grid *grid)
 {
+	const struct drover_event *events[EVENTS_MOST];
+	int count = pick_events(data, events);
 	int y = panel.y + 1, end = panel.y + panel.height - 1, x;
 	char text[EVENT_FULL_BYTES];
 
 	panel_frame(grid, panel, ROLE_RULE, "Recent events");
 	for (int i = 0; i < count && y < end; i++) {
 		event_describe(data, events[i], text, sizeof(text));
-		x = 3 + grid_rest(grid, y, 2, ROLE_DIM,
+		x = panel.x + 3 + grid_rest(grid, y, panel.x + 2, ROLE_DIM,
 		    FORMAT_CLOCK(events[i]->time_ns));
-		y += grid_paragraph(grid, y, x, end - y, panel.width - 2 - x,
-		    ROLE_TEXT, text);
+		y += grid_paragraph(grid, y, x, end - y,
+		    panel.x + panel.width - 2 - x, ROLE_TEXT, text);
 	}
-}
-
-void
-overview_activity_draw(const struct ui_data *data, struct panel area,
-    struct grid *grid)
-{
-	const struct drover_event *picked[EVENTS_MOST];
-	int events = pick_events(data, picked), requests = count_requests(data);
-	struct panel upper = area;
-
-	if (requests == 0)
-		upper.height = 0;
-	else if (events > 0 && area.height >= REQUESTS_LEAST + 4)
-		upper.height = MIN(requests + 3, area.height -
-		    MIN(events + 3, MAX(4, area.height * 2 / 5)));
-	if (upper.height > 0)
-		overview_requests_draw(data, NULL, upper, grid);
-	area.y += upper.height;
-	area.height -= upper.height;
-	if (area.height > 0)
-		draw_events(data, picked, events, area, grid);
 }

@@ -318,7 +318,11 @@ describe_impact(const struct ui_data *data, const struct item *item,
 		    fault_incident_id(overview_row(data, item)), text,
 		    TEXT_BYTES);
 	} else if (served != NULL) {
-		if (served->errors > 0)
+		if (served->errors > 0 && data->serving.is_light &&
+		    served->failed > 0 && served->finished > 0)
+			str_fmt(text, TEXT_BYTES, "%.0f of %.0f requests "
+			    "failed", served->failed, served->finished);
+		else if (served->errors > 0)
 			str_fmt(text, TEXT_BYTES, "%s of %s req/s fail",
 			    FORMAT_SHORT(served_error_percent(served),
 			    UNIT_percent),
@@ -590,10 +594,8 @@ overview_attention_draw(const struct ui_data *data, const struct ui *ui,
 			role = ROLE_MAJOR;
 	draw_frame(data, ui, list->panel, role, grid);
 	if (list->count == 0)
-		sign_draw((struct sign){ui->filter[ui->screen][0] != '\0' ?
-		    "no matches; Esc clears the filter" :
-		    quorum_none(data, "nothing"), GLYPH_GOOD, ROLE_GOOD}, grid,
-		    list->y, 2, list->panel.width - 4);
+		sign_draw((struct sign){quorum_none(data, ""), GLYPH_UNKNOWN,
+		    ROLE_NOTICE}, grid, list->y, 2, list->panel.width - 4);
 	for (i = list->top; i < list->top + list->visible; i++) {
 		draw_entry(data, ui, list, &list->items[i], grid, y);
 		y += overview_item_rows(data, list, &list->items[i]);

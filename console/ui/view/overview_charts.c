@@ -117,8 +117,9 @@ static void
 set_now(struct chart *chart, int i, const char *before, double value,
     enum unit unit, const char *after)
 {
-	str_fmt(chart->now[i], sizeof(chart->now[i]), "%s%s%s", before,
-	    FORMAT_SHORT(value, unit), after);
+	if (!isnan(value))
+		str_fmt(chart->now[i], sizeof(chart->now[i]), "%s%s%s", before,
+		    FORMAT_SHORT(value, unit), after);
 }
 
 static bool
@@ -130,8 +131,8 @@ is_flat(const struct chart *chart)
 	return true;
 }
 
-/* Draw the charts that fit and are not all zero.  Returns the number drawn. */
-static int
+/* Draw the first chart, and those that fit and are not all zero. */
+static void
 draw_charts(struct chart *charts, int total, int steps, struct panel area,
     struct grid *grid)
 {
@@ -139,17 +140,72 @@ draw_charts(struct chart *charts, int total, int steps, struct panel area,
 	struct panel panel = area;
 
 	for (int i = 0; i < total && count < most; i++)
-		if (!is_flat(&charts[i]))
+		if (i == 0 || !is_flat(&charts[i]))
 			charts[count++] = charts[i];
-	for (int i = 0; grid != NULL && i < count; i++) {
+	for (int i = 0; i < count; i++) {
 		panel.x = area.width * i / count;
 		panel.width = area.width * (i + 1) / count - panel.x;
 		draw_chart(&charts[i], steps, panel, grid);
 	}
-	return count;
 }
 
-int
+/* Only the console has sampled these metrics, so their period is shorter. */
+static void
+draw_load(const struct ui_data *data, const char *title,
+    enum node_metric metric, enum role role, struct panel panel,
+    struct grid *grid)
+{
+	double none[RECENT_STEPS], values[RECENT_STEPS];
+	struct chart chart = {title, values, NULL, UNIT_percent, role, 100,
+		{""}, false};
+
+	for (int i = 0; i < RECENT_STEPS; i++)
+		none[i] = NAN;
+	merge_direct(data, none, metric, values);
+	values[RECENT_STEPS - 1] = metric_value(&node_metrics[metric],
+	    data_next(data, DROVER_TABLE_NODE, NULL));
+	draw_chart(&chart, 5 * MINUTE_STEPS, panel, grid);
+}
+
+/* Draw the throughput of one machine, beside the load of its GPUs or CPU. */
+static void
+draw_machine(const struct ui_data *data, const struct drover_node_row *node,
+    const struct chart *throughput, int steps, struct panel area,
+    struct grid *grid)
+{
+	struct panel panel = {area.y, 0, area.height, area.width / 2};
+	bool has_gpu = node->gpus > 0;
+
+	draw_chart(throughput, steps, panel, grid);
+	panel = (struct panel){area.y, panel.width, area.height,
+	    area.width / 4};
+	draw_load(data, has_gpu ? "GPU busy" : "CPU busy", has_gpu ?
+	    NODE_METRIC_gpu_busy : NODE_METRIC_cpu_busy, ROLE_CURVE_2, panel,
+	    grid);
+	panel.x += panel.width;
+	panel.width = area.width - panel.x;
+	draw_load(data, has_gpu ? "GPU memory" : "Memory", has_gpu ?
+	    NODE_METRIC_gpu_memory_used : NODE_METRIC_memory_used, ROLE_TREND,
+	    panel, grid);
+}
+
+void
+overview_throughput_draw(const struct ui_data *data, struct panel area,
+    struct grid *grid)
+{
+	double tokens[RECENT_STEPS];
+	int steps = MIN(RECENT_STEPS, area.width * canvas_across(grid->mode));
+
+	merge_direct(data, data->recent.value[TRAFFIC_tokens],
+	    NODE_METRIC_tokens, tokens);
+	/* panel_chart() leaves a cell free on each side. */
+	panel_chart(grid, (struct panel){area.y - 1, area.x - 1,
+	    area.height + 2, area.width + 2}, tokens + RECENT_STEPS - steps,
+	    steps, find_top(tokens + RECENT_STEPS - steps, steps, 10), true,
+	    ROLE_CURVE_4);
+}
+
+void
 overview_charts_draw(const struct ui_data *data, struct panel area,
     struct grid *grid)
 {
@@ -171,6 +227,8 @@ overview_charts_draw(const struct ui_data *data, struct panel area,
 		{"Requests", requests, NULL, UNIT_count, ROLE_TREND, 1, {""},
 		    false},
 	};
+	const struct drover_node_row *node = data_next(data, DROVER_TABLE_NODE,
+	    NULL);
 	int steps, i;
 
 	merge_direct(data, recent[TRAFFIC_tokens], NODE_METRIC_tokens, tokens);
@@ -194,5 +252,8 @@ overview_charts_draw(const struct ui_data *data, struct panel area,
 	set_now(&charts[4], 0, "", served_mask(total, UNSEEN_REQUESTS,
 	    now.requests), UNIT_per_s, " req/s");
 	set_now(&charts[3], 0, "", total->waiting, UNIT_count, "");
-	return draw_charts(charts, ARRAY_SIZE(charts), steps, area, grid);
+	if (node != NULL && !data_has_others(data) && data->serving.is_light)
+		draw_machine(data, node, &charts[0], steps, area, grid);
+	else
+		draw_charts(charts, ARRAY_SIZE(charts), steps, area, grid);
 }

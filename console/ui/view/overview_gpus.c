@@ -1,6 +1,6 @@
 /*
- * The GPU panel of the Overview screen.  A node without a GPU shows its CPU and
- * main memory instead.
+ * The GPUs of the first screen: a card for each, or else a row in one panel.
+ * A node without a GPU shows its CPU and main memory instead.
  */
 
 #include <math.h>
@@ -13,11 +13,14 @@
 #include "state/ui.h"
 #include "status/status.h"
 #include "text.h"
+#include "view/gpus.h"
 #include "view/overview.h"
 
 #define NAME_MOST	18
 #define LABEL_WIDTH	17
 #define SIZES_WIDTH	13
+#define CARD_LABEL	7	/* width of the label of a card's meter */
+#define CARD_VALUE	15
 
 /* The figures of a GPU, or of a node that has none. */
 struct meters {
@@ -238,4 +241,154 @@ overview_gpus_draw(const struct ui_data *data, const struct overview_list *list,
 		draw_row(&meters, width, grid, list->y + i, x,
 		    x + list->panel.width - 4);
 	}
+}
+
+/* The memory bar of a card and its legend, which grow with each holder. */
+struct memory_bar {
+	struct panel	area;
+	double		size, taken;
+	int		count;
+	int		legend_x, legend_end;
+};
+
+static void
+add_holder(struct memory_bar *bar, const char *name, double bytes,
+    bool is_foreign, struct grid *grid)
+{
+	static const enum role roles[] = {ROLE_CURVE_1, ROLE_CURVE_2,
+		ROLE_CURVE_6};
+	enum role role = is_foreign ? ROLE_CURVE_3 :
+	    roles[bar->count % ARRAY_SIZE(roles)];
+	int y = bar->area.y, x = bar->legend_x, width = bar->area.width, space;
+	char text[MODEL_NAME_BYTES], size[FORMAT_BYTES] = "";
+
+	bar->count++;
+	if (bytes > 0 && bar->size > 0) {
+		for (long i = lround(fmin(bar->taken / bar->size, 1) * width);
+		    i < lround(fmin((bar->taken + bytes) / bar->size, 1) *
+		    width); i++)
+			grid_glyph(grid, y, bar->area.x + (int)i, role,
+			    GLYPH_METER);
+		bar->taken += bytes;
+		format_short(size, bytes, UNIT_bytes);
+	}
+	space = bar->legend_end - x - 3 - (int)strlen(size);
+	if (space < MIN(text_columns(served_format_name(name, text), false),
+	    CARD_LABEL)) {
+		if (x <= bar->legend_end)
+			grid_glyph(grid, y + 1, x - 1, ROLE_DIM,
+			    GLYPH_ELLIPSIS);
+		bar->legend_x = bar->legend_end + 1;
+		return;
+	}
+	grid_glyph(grid, y + 1, x, role, GLYPH_METER);
+	x += 3 + grid_path(grid, y + 1, x + 2, MIN(space, 2 * NAME_MOST),
+	    ROLE_TEXT, text);
+	bar->legend_x = x + 2 + grid_rest(grid, y + 1, x, ROLE_DIM, size);
+}
+
+static void
+add_holders(const struct ui_data *data, const struct meters *meters,
+    const struct drover_device_row *gpu, struct memory_bar *bar,
+    struct grid *grid)
+{
+	struct gpu_holders holders;
+
+	if (gpu == NULL) {
+		ROW_EACH(row, data, model)
+			if (copy_is_loaded(row) && !row->alias &&
+			    strcmp(row->node, meters->node) == 0)
+				add_holder(bar, row->name, row->memory, false,
+				    grid);
+		return;
+	}
+	holders = gpu_find_holders(data, gpu);
+	for (int i = 0; i < holders.count; i++)
+		add_holder(bar, gpu_name_holder(holders.rows[i]),
+		    holders.rows[i]->memory,
+		    holders.rows[i]->backend[0] == '\0', grid);
+}
+
+/* The first words of the product name give way to the readings. */
+static void
+draw_card_frame(const struct ui_data *data, const struct meters *meters,
+    const struct drover_device_row *gpu, struct panel panel, struct grid *grid)
+{
+	const struct gpu_throttle *throttle = gpu == NULL || meters->lost ?
+	    NULL : gpu_find_throttle(gpu);
+	const char *label = meters->label;
+	char title[160], text[160] = "";
+	int x, end;
+
+	if (data_has_others(data))
+		str_fmt(title, sizeof(title), "%s%s", meters->node,
+		    meters->device);
+	else
+		str_fmt(title, sizeof(title), gpu != NULL ? "GPU %s" : "%s",
+		    gpu != NULL ? meters->device + (meters->device[0] == '/') :
+		    meters->node);
+	x = panel_frame(grid, panel, ROLE_RULE, title);
+	if (throttle != NULL)
+		str_fmt(text, sizeof(text), "slowed: %s  ", throttle->word);
+	if (!isnan(meters->temperature))
+		str_add(text, sizeof(text), "%.0f C  ", meters->temperature);
+	if (gpu != NULL && !isnan(gpu->power) && (throttle == NULL ||
+	    panel.width >= VIEW_WIDE))
+		str_add(text, sizeof(text), "%.0f W  ", gpu->power);
+	text[MAX(strlen(text), 2) - 2] = '\0';
+	end = panel.x + panel.width - 3 - (int)strlen(text);
+	panel_label(grid, panel, panel.y, end, throttle != NULL ?
+	    throttle->role : meters->temperature >= GPU_HOT_CELSIUS ?
+	    ROLE_WARNING : ROLE_TEXT, text);
+	while (text_columns(label, false) > end - x - 2 &&
+	    strchr(label, ' ') != NULL)
+		label = strchr(label, ' ') + 1;
+	x += 1 + grid_text(grid, panel.y, x + 1, end - x - 2, ROLE_TEXT, label);
+	grid_put(grid, panel.y, x, ROLE_TEXT, ' ');
+}
+
+void
+overview_card_draw(const struct ui_data *data, const struct item *item,
+    bool has_chart, struct panel panel, struct grid *grid)
+{
+	const struct drover_device_row *gpu = item->kind != OVERVIEW_GPU ?
+	    NULL : data_row(data, DROVER_TABLE_DEVICE, item->index);
+	struct meters meters = get_meters(data, item);
+	int y = panel.y + 1, x = panel.x + 2, end = panel.x + panel.width - 2;
+	int chart = has_chart ? panel.width / 3 : 0;
+	int value = end - chart - CARD_VALUE;
+	struct memory_bar bar = {{y + 1, x + CARD_LABEL, 1, value - x -
+		CARD_LABEL - 1}, meters.size, 0, 0, x, end};
+
+	draw_card_frame(data, &meters, gpu, panel, grid);
+	if (meters.host != NULL || meters.lost) {
+		sign_draw(meters.host != NULL ? node_health_sign(meters.host) :
+		    (struct sign){"no data", GLYPH_BAD, ROLE_MAJOR}, grid, y, x,
+		    end - x);
+		grid_paragraph(grid, y + 1, x, 2, end - x, ROLE_TEXT,
+		    meters.host != NULL ? meters.host->system : gpu != NULL ?
+		    gpu_explain_absence(data, gpu) : "");
+		return;
+	}
+	grid_rest(grid, y, x, ROLE_HEAD, "busy");
+	panel_meter(grid, y, bar.area.x, bar.area.width, meters.busy,
+	    ROLE_CURVE_4);
+	if (!isnan(meters.busy))
+		grid_print(grid, y, value, ROLE_STRONG, "%.0f%%", meters.busy);
+	grid_rest(grid, y + 1, x, ROLE_HEAD, "memory");
+	panel_meter(grid, y + 1, bar.area.x, bar.area.width, meters.share,
+	    ROLE_DIM);
+	if (meters.size > 0 && !isnan(meters.used))
+		grid_print(grid, y + 1, value, meters.share >=
+		    GPU_FULL_PERCENT ? ROLE_NOTICE : ROLE_STRONG, "%s of %s",
+		    FORMAT_SHORT(meters.used, UNIT_bytes),
+		    FORMAT_SHORT(meters.size, UNIT_bytes));
+	if (panel.width >= VIEW_WIDE)
+		bar.legend_x = bar.area.x;
+	add_holders(data, &meters, gpu, &bar, grid);
+	if (!has_chart)
+		return;
+	grid_right(grid, y, value, CARD_VALUE - 1, ROLE_HEAD, "tok/s");
+	overview_throughput_draw(data, (struct panel){y, end - chart, 2, chart},
+	    grid);
 }

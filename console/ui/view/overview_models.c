@@ -1,4 +1,7 @@
-/* The Models panel of the Overview screen: a grid of models by nodes. */
+/*
+ * The Models panel of the first screen.  On one machine it says what each model
+ * is doing, and otherwise it is a grid of models by nodes.
+ */
 
 #include <math.h>
 #include <stdio.h>
@@ -22,11 +25,12 @@
 #define NAME_LEAST	13
 #define NAME_MOST	36
 #define FIGURE_WIDTH	6
+#define STATE_WIDTH	11
 
 /* The figures to the right of the grid, most important first. */
 enum figure { FIGURE_UP, FIGURE_WANTED, FIGURE_GPU, FIGURE_SPEED,
 	FIGURE_ERRORS, FIGURE_REQUESTS, FIGURE_WAITING, FIGURE_TTFT, FIGURES };
-static const char *const figure_titles[FIGURES] = {"UP", "WANT", "GPU%",
+static const char *const figure_titles[FIGURES] = {"UP", "WANT", "ON GPU",
 	"TOK/S", "FAIL", "REQ/S", "QUEUE", "P95"};
 
 struct model_grid {
@@ -190,6 +194,13 @@ draw_counts(const struct model_summary *served,
 		grid_glyph(grid, y, x, SIGN_ON_CPU.role, SIGN_ON_CPU.glyph);
 }
 
+static int
+measure_figure(enum figure figure)
+{
+	return figure == FIGURE_GPU ? FIGURE_WIDTH + 2 : FIGURE_WIDTH;
+}
+
+/* Draw a figure so that it ends before column x. */
 static void
 draw_figure(const struct model_summary *served, enum figure figure,
     struct grid *grid, int y, int x)
@@ -217,7 +228,7 @@ draw_figure(const struct model_summary *served, enum figure figure,
 	    served->replicas[REPLICA_LOADED] < served->wanted))
 		cell.role = ROLE_WARNING;
 	/* In a large cluster, the count of replicas extends to the left. */
-	grid_right(grid, y, 0, x + FIGURE_WIDTH, cell.role, cell.made);
+	grid_right(grid, y, 0, x, cell.role, cell.made);
 }
 
 /* Returns the width of the entry, which is 0 if it does not fit. */
@@ -259,40 +270,164 @@ draw_legend(const struct ui_data *data, struct panel panel, struct grid *grid)
 	}
 }
 
-void
-overview_models_draw(const struct ui_data *data,
+/* Return a model's state, which says what it is doing if it has no problem. */
+static struct sign
+describe_state(const struct ui_data *data, const struct model_summary *served,
+    struct table_cell *cell)
+{
+	const struct drover_request_row *request = data_row(data,
+	    DROVER_TABLE_REQUEST, served->running);
+
+	served_state(served, cell);
+	if (request != NULL && cell->role == ROLE_GOOD)
+		return (struct sign){overview_name_phase(data, request),
+		    GLYPH_BUSY, ROLE_CURVE_4};
+	return (struct sign){cell->text, cell->glyph, cell->role};
+}
+
+/* A row of labelled facts, which ends with the last one that fits. */
+struct fact_row {
+	const struct ui_data		*data;
+	const struct model_summary	*served;
+	struct grid			*grid;
+	int				 y, x, end;
+};
+
+/* Draw a cell of the table of models, and reserve "width" columns for it. */
+static void
+add_fact(struct fact_row *row, enum model_column column, const char *before,
+    int width, const char *after)
+{
+	struct table_cell cell = {.text = cell.made, .role = ROLE_TEXT};
+	int x = row->x;
+
+	models_sheet.fill(row->data, row->served, (int)column, &cell);
+	width = MAX(width, (int)strlen(cell.text));
+	row->x += (int)(strlen(before) + strlen(after)) + width + 1;
+	if (cell.is_trivial || row->x - 1 > row->end)
+		return;
+	x += grid_rest(row->grid, row->y, x, ROLE_DIM, before);
+	grid_right(row->grid, row->y, x, width, cell.role, cell.text);
+	grid_rest(row->grid, row->y, x + width, ROLE_DIM, after);
+}
+
+static void
+add_stored_facts(struct fact_row *row)
+{
+	const struct drover_model_row *replica = served_copy(row->served,
+	    row->data);
+	struct model_fit fit;
+
+	if (row->served->residence.last_used_ns != 0)
+		add_fact(row, MODEL_USED, " used ", 0, " ago ");
+	if (replica == NULL ||
+	    serving_replica(row->data, replica) != REPLICA_STORED)
+		return;
+	serving_fit(row->data, replica, &fit);
+	grid_text(row->grid, row->y, row->x + 1, row->end - row->x - 1,
+	    fit.verdict > FIT_EVICTS ? ROLE_NOTICE : ROLE_DIM,
+	    model_fit_phrase(fit.verdict));
+}
+
+static void
+add_loaded_facts(struct fact_row *row)
+{
+	const struct model_summary *served = row->served;
+	int64_t expires_ns = served->residence.expires_ns;
+	bool is_wide;
+
+	if (served->gpu.reason != DROVER_CPU_REASON_NO_GPU)
+		add_fact(row, MODEL_GPU, "", 4, " on GPU");
+	add_fact(row, MODEL_CONTEXT, "", 4, " context");
+	add_fact(row, MODEL_SPEED, "", 4, " tok/s");
+	if (row->end - row->x >= NAME_MOST + STATE_WIDTH) {
+		add_fact(row, MODEL_FINISHED, "", 6, " requests");
+		add_fact(row, MODEL_FAILED, "", 4, " failed ");
+	}
+	is_wide = row->end - row->x >= 15;
+	if (expires_ns == RESIDENCE_NEVER)
+		grid_text(row->grid, row->y, row->x, row->end - row->x,
+		    ROLE_DIM, is_wide ? " stays loaded" : " forever");
+	else if (served->running == LOOKUP_NONE && !(served->in_flight > 0))
+		add_fact(row, MODEL_EXPIRES, is_wide ? " unloads in " : " ", 0,
+		    is_wide ? "" : " left");
+}
+
+static void
+draw_facts(const struct ui_data *data, const struct model_summary *served,
+    struct panel area, struct grid *grid)
+{
+	struct fact_row row = {data, served, grid, area.y, area.x + STATE_WIDTH,
+		area.x + area.width};
+	struct table_cell cell = {.text = cell.made};
+
+	sign_draw(describe_state(data, served, &cell), grid, area.y, area.x,
+	    MIN(STATE_WIDTH, area.width));
+	add_fact(&row, MODEL_SIZE, "", 5, " ");
+	if (served->residence.is_loaded)
+		add_loaded_facts(&row);
+	else
+		add_stored_facts(&row);
+	if (served->replicas[REPLICA_PULLING] == 0)
+		return;
+	ROW_EACH(transfer, data, transfer)
+		if (transfer->state == DROVER_TRANSFER_STATE_RUNNING &&
+		    transfer->size > 0 && served->residence.count == 0 &&
+		    serving_find(&data->serving, transfer->model) == served)
+			grid_print(grid, area.y, area.x + STATE_WIDTH,
+			    ROLE_TREND, "%.0f%% of %s", floor(100 *
+			    transfer->done / transfer->size),
+			    FORMAT_SHORT(transfer->size, UNIT_bytes));
+}
+
+/* Draw the names, and return the width of their column. */
+static int
+draw_names(const struct ui_data *data, const struct overview_list *list,
+    int least, int most, struct grid *grid)
+{
+	const struct model_summary *served, *models = data->serving.models;
+	char text[sizeof(served->name)];
+	int width = least, i;
+
+	for (i = 0; i < list->count; i++)
+		width = MAX(width, 1 + text_columns(served_format_name(
+		    models[list->items[i].index].name, text), false));
+	width = MIN(MIN(width, NAME_MOST), MAX(least, most));
+	for (i = 0; i < list->visible; i++) {
+		served = &models[list->items[list->top + i].index];
+		grid_path(grid, list->y + i, list->panel.x + 2, width - 1,
+		    served_severity(served) >= DROVER_SEVERITY_MAJOR ?
+		    ROLE_MAJOR : ROLE_NAME,
+		    served_format_name(served->name, text));
+	}
+	return width;
+}
+
+static void
+draw_grid(const struct ui_data *data,
     const struct overview_list *list, struct grid *grid)
 {
 	const struct model_summary *served, *models = data->serving.models;
 	struct model_grid columns = {.count = 0};
 	int longest = collect_nodes(data, &columns), left = list->panel.x + 2;
-	int capacity = list->panel.width - 4, name = NAME_LEAST, count = 0, i,
-	    j, y;
+	int capacity = list->panel.width - 4, count = 0, i, j, x, y, state;
+	int name = draw_names(data, list, NAME_LEAST, capacity * 2 / 5, grid);
 	int min = columns.count * NODE_LEAST;
 	enum figure figures[FIGURES];
-	char text[sizeof(served->name)];
 
-	panel_frame(grid, list->panel, ROLE_RULE, "Models");
-	if (list->count == 0) {
-		grid_text(grid, list->y - 1, left, capacity, ROLE_DIM,
-		    "no backend lists a model");
-		return;
-	}
-	for (i = 0; i < list->count; i++)
-		name = MAX(name, 1 + text_columns(served_format_name(
-		    models[list->items[i].index].name, text), false));
-	name = MIN(MIN(name, NAME_MOST), MAX(NAME_LEAST,
-	    columns.count == 1 ? capacity / 2 : capacity * 2 / 5));
 	if (min == 0 || name + min + FIGURE_WIDTH > capacity) {
 		columns.count = 0;
 		min = MIN(capacity / 4, 20);
 	}
 	capacity -= name;
-	for (i = 0; i < FIGURES && capacity - FIGURE_WIDTH >= min; i++) {
-		if (i == FIGURE_WANTED && !(data->serving.total.wanted > 0))
+	for (i = 0; i < FIGURES; i++) {
+		if (capacity - measure_figure(i) < min ||
+		    (i == FIGURE_WANTED && !(data->serving.total.wanted > 0)) ||
+		    (data->serving.is_light && i > FIGURE_SPEED &&
+		    (i != FIGURE_WAITING || bypass_exists(data))))
 			continue;
 		figures[count++] = (enum figure)i;
-		capacity -= FIGURE_WIDTH;
+		capacity -= measure_figure(i);
 		/* Legible node names matter more than the further figures. */
 		min = MAX(min, columns.count * MIN(longest + 1,
 		    NODE_USUAL - 1));
@@ -301,30 +436,63 @@ overview_models_draw(const struct ui_data *data,
 	columns.end = columns.x + capacity;
 	columns.step = MIN(capacity / MAX(columns.count, 1),
 	    MIN(MAX(longest + 2, NODE_USUAL), NODE_MOST));
+	state = columns.x + columns.count * columns.step;
 	for (j = 0; j < columns.count; j++)
 		draw_node_name(columns.nodes[j], columns.step - 1, grid,
 		    list->y - 1, columns.x + j * columns.step);
 	if (columns.count == 0)
 		grid_text(grid, list->y - 1, columns.x, capacity, ROLE_HEAD,
 		    "REPLICAS");
-	for (j = 0; j < count; j++)
-		grid_right(grid, list->y - 1, columns.end + j * FIGURE_WIDTH,
-		    FIGURE_WIDTH, ROLE_HEAD, figure_titles[figures[j]]);
+	for (j = 0, x = columns.end; j < count;
+	    x += measure_figure(figures[j++]))
+		grid_right(grid, list->y - 1, x, measure_figure(figures[j]),
+		    ROLE_HEAD, figure_titles[figures[j]]);
 	for (i = 0, y = list->y; i < list->visible; i++, y++) {
 		served = &models[list->items[list->top + i].index];
-		grid_path(grid, y, left, name - 1, served_severity(served) >=
-		    DROVER_SEVERITY_MAJOR ? ROLE_MAJOR : ROLE_NAME,
-		    served_format_name(served->name, text));
+		if (state + STATE_WIDTH <= columns.end && columns.count > 0) {
+			struct table_cell cell = {.text = cell.made};
+
+			sign_draw(describe_state(data, served, &cell), grid, y,
+			    state, STATE_WIDTH);
+		}
 		for (j = 0; j < columns.count; j++)
 			grid_glyph(grid, y, columns.x + j * columns.step,
 			    ROLE_DIM, GLYPH_INFO);
 		if (columns.count == 0)
 			draw_counts(served, &columns, grid, y);
-		for (j = 0; j < count; j++)
-			draw_figure(served, figures[j], grid, y,
-			    columns.end + j * FIGURE_WIDTH);
+		for (j = 0, x = columns.end; j < count; j++) {
+			x += measure_figure(figures[j]);
+			draw_figure(served, figures[j], grid, y, x);
+		}
 	}
 	if (columns.count > 0)
 		draw_replicas(data, list, &columns, grid);
 	draw_legend(data, list->panel, grid);
+}
+
+void
+overview_models_draw(const struct ui_data *data,
+    const struct overview_list *list, struct grid *grid)
+{
+	struct panel area = {list->y, 2, 1, list->panel.width - 4};
+	int name;
+
+	panel_frame(grid, list->panel, ROLE_RULE, "Models");
+	if (list->count == 0) {
+		grid_text(grid, list->panel.y + 1, area.x, area.width, ROLE_DIM,
+		    data->serving.count > 0 ? "none to show" :
+		    "no backend lists a model");
+		return;
+	}
+	/* Only the grid has headings. */
+	if (list->y > list->panel.y + 1) {
+		draw_grid(data, list, grid);
+		return;
+	}
+	name = 1 + draw_names(data, list, 0, area.width / 4, grid);
+	area.x += name;
+	area.width -= name;
+	for (int i = 0; i < list->visible; i++, area.y++)
+		draw_facts(data, &data->serving.models[
+		    list->items[list->top + i].index], area, grid);
 }

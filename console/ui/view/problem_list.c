@@ -311,7 +311,7 @@ problem_list_draw(const struct ui_data *data, const struct ui *ui,
 	if (side.width > 0 && fault != NULL)
 		fault_side_draw(data, ui, fault, side, grid);
 	else if (side.width > 0)
-		overview_activity_draw(data, side, grid);
+		overview_events_draw(data, side, grid);
 }
 
 int

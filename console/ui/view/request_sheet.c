@@ -1,13 +1,17 @@
 #include <math.h>
 #include <string.h>
 
+#include "delay_text.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "state/ui.h"
 #include "status/status.h"
+#include "text.h"
+#include "text/request_time.h"
 #include "view/table_view.h"
 
 #define FIRST		1e15	/* larger than any age in ms */
+#define HALF_DAY_NS	(INT64_C(43200) * NS_PER_S)
 
 const struct drover_request_row *
 request_find(const struct ui_data *data, const char *id)
@@ -19,6 +23,87 @@ request_find(const struct ui_data *data, const char *id)
 		if (strcmp(data->history.items[i].row.id, id) == 0)
 			return &data->history.items[i].row;
 	return NULL;
+}
+
+void
+requests_visit(const struct ui_data *data,
+    void (*visit)(const struct ui_data *, uint32_t, void *), void *context)
+{
+	struct lookup listed = {0};
+	bool has_history = data->history.count > 0 && lookup_begin(&listed,
+	    data->table[DROVER_TABLE_REQUEST].slots) == 0;
+
+	ROW_EACH_WITH_DOWN(row, data, request) {
+		visit(data, data_slot(data, DROVER_TABLE_REQUEST, row),
+		    context);
+		if (has_history)
+			(void)lookup_put(&listed, text_hash(
+			    (uint64_t)row->started, row->id), 0);
+	}
+	for (uint32_t i = 0; has_history && i < data->history.count; i++) {
+		const struct drover_request_row *row =
+		    &data->history.items[i].row;
+
+		if (lookup_find(&listed, text_hash((uint64_t)row->started,
+		    row->id)) == LOOKUP_NONE)
+			visit(data, DATA_HISTORY_SLOT + i, context);
+	}
+	lookup_release(&listed);
+}
+
+void
+request_format_text(const struct drover_request_row *row, char *text,
+    size_t size)
+{
+	str_fmt(text, size, "%s %s %s %s %s/%s %s %lld %s",
+	    sign_of(SIGN_REQUEST_STATE, row->state).word, row->model, row->key,
+	    row->endpoint, row->backend_node, row->backend, row->id,
+	    (long long)row->status, row->why);
+}
+
+void
+request_draw_timing(const struct drover_request_row *row, double duration,
+    int width, struct grid *grid, int y, int x)
+{
+	double first = isnan(row->ttft) ? duration : row->ttft, at;
+
+	for (int i = 0; i < width && duration > 0; i++) {
+		at = duration * (i + 0.5) / width;
+		grid_glyph(grid, y, x + i, at < row->wait ? ROLE_WARNING :
+		    at < first ? ROLE_TREND : ROLE_GOOD, at < row->wait ?
+		    GLYPH_PART_LEFT : at < first ? GLYPH_PART_UNDER_WAY :
+		    GLYPH_METER);
+	}
+}
+
+void
+request_draw_legend(struct grid *grid, int y, int x, int end)
+{
+	static const struct sign parts[] = {
+		{"queued", GLYPH_PART_LEFT, ROLE_WARNING},
+		{"until the first byte", GLYPH_PART_UNDER_WAY, ROLE_TREND},
+		{"generating", GLYPH_METER, ROLE_GOOD},
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(parts); i++)
+		x += 2 + sign_draw(parts[i], grid, y, x, end - x);
+}
+
+static bool
+has_error(const struct drover_request_row *row)
+{
+	return request_classify(row) > ENDING_CANCELLED;
+}
+
+/* The first clause of a direct request without an error is only its origin. */
+const char *
+request_get_reason(const struct drover_request_row *row)
+{
+	const char *end = strchrnul(row->why, ';');
+
+	if (!request_is_direct(row) || has_error(row))
+		return row->why;
+	return end + strspn(end, "; ");
 }
 
 double
@@ -62,14 +147,22 @@ show_reading(struct table_cell *cell,
 }
 
 static void
+fill_reason(const struct drover_request_row *row, struct table_cell *cell)
+{
+	cell->text = request_get_reason(row);
+	cell->is_urgent = has_error(row) && cell->text[0] != '\0';
+	if (cell->is_urgent)
+		cell->role = request_classify(row) == ENDING_FAILED ?
+		    ROLE_MAJOR : ROLE_NOTICE;
+}
+
+static void
 fill_cell(const struct ui_data *data, const void *of, int column,
     struct table_cell *cell)
 {
 	const struct drover_request_row *row = of;
 	double age = request_age(row, data->now_ns);
 
-	if (request_is_over(row))
-		cell->role = ROLE_DIM;
 	switch ((enum request_column)column) {
 	case REQUEST_STATE:
 		cell_sign(cell, sign_of(SIGN_REQUEST_STATE, row->state),
@@ -105,9 +198,14 @@ fill_cell(const struct ui_data *data, const void *of, int column,
 		else
 			str_fmt(cell->made, sizeof(cell->made), "%s/%s",
 			    row->backend_node, row->backend);
+		cell->is_trivial |= data_only_backend(data) != NULL;
 		break;
 	case REQUEST_KEY:
-		cell->text = row->key;
+		/* A log names the client only when the request ends. */
+		if (request_is_direct(row) && !request_is_over(row))
+			cell_value(cell, NAN, UNIT_none);
+		else
+			cell->text = row->key;
 		break;
 	case REQUEST_WAIT:
 		cell_value(cell, row->wait, UNIT_ms);
@@ -126,7 +224,9 @@ fill_cell(const struct ui_data *data, const void *of, int column,
 		cell_value(cell, row->prompt_tokens, UNIT_tokens);
 		break;
 	case REQUEST_ATTEMPTS:
-		cell_value(cell, row->attempts, UNIT_count);
+		cell_value(cell, row->attempts > 0 ? row->attempts - 1 : NAN,
+		    UNIT_count);
+		cell->is_trivial = !(row->attempts > 1);
 		if (row->attempts > 1)
 			cell->role = ROLE_NOTICE;
 		break;
@@ -135,11 +235,77 @@ fill_cell(const struct ui_data *data, const void *of, int column,
 		break;
 	case REQUEST_ID:
 		cell->text = row->id;
+		cell->role = ROLE_DIM;
 		break;
 	default:
-		cell->text = row->why;
+		fill_reason(row, cell);
 	}
 }
 
 const struct table_view request_sheet = {&sheet_columns_request,
 	DROVER_TABLE_REQUEST, fill_cell, REQUEST_STATE};
+
+/* Give the error, or else what delayed the request. */
+static void
+fill_note(const struct drover_request_row *row, struct table_cell *cell)
+{
+	char text[DELAY_TEXT_BYTES];
+
+	cell->role = ROLE_DIM;
+	fill_reason(row, cell);
+	if (row->state == DROVER_REQUEST_STATE_CANCELLED) {
+		str_set(cell->brief, sizeof(cell->brief), "cancelled");
+		if (cell->text[0] == '\0')
+			cell->text = cell->brief;
+	} else if (has_error(row) ? !cell->is_urgent :
+	    row->cause > DROVER_DELAY_UNKNOWN && row->cause < DELAY_CAUSES) {
+		delay_text(text, row);
+		str_clip(cell->made, sizeof(cell->made), text);
+		cell->text = cell->made;
+		cell->role = ROLE_NOTICE;
+		cell->is_urgent = has_error(row);
+		if (!cell->is_urgent)
+			str_fmt(cell->brief, sizeof(cell->brief), "%s %s",
+			    delay_words[row->cause],
+			    FORMAT_SHORT(row->cause_time, UNIT_ms));
+	}
+}
+
+static void
+fill_result(const struct ui_data *data, const void *of, int column,
+    struct table_cell *cell)
+{
+	static const int shared[] = {[RESULT_KEY] = REQUEST_KEY,
+		[RESULT_MODEL] = REQUEST_MODEL, [RESULT_TTFT] = REQUEST_TTFT,
+		[RESULT_BACKEND] = REQUEST_BACKEND,
+		[RESULT_PROMPT] = REQUEST_PROMPT,
+		[RESULT_TOKENS] = REQUEST_TOKENS,
+		[RESULT_SPEED] = REQUEST_SPEED};
+	const struct drover_request_row *row = of;
+
+	if (column == RESULT_TIME) {
+		cell_sign(cell, sign_of(SIGN_REQUEST_STATE, row->state), NAN);
+		if (request_classify(row) == ENDING_SERVED)
+			cell_sign(cell, (struct sign){"", GLYPH_CHOSEN,
+			    ROLE_GOOD}, NAN);
+		else if (row->state == DROVER_REQUEST_STATE_DONE)
+			cell_sign(cell, sign_of(SIGN_REQUEST_STATE,
+			    DROVER_REQUEST_STATE_REFUSED), NAN);
+		/* The time of day is unambiguous for half a day. */
+		cell->text = format_moment(cell->made, request_end_ns(row),
+		    data->now_ns - request_end_ns(row) < HALF_DAY_NS ?
+		    request_end_ns(row) : data->now_ns);
+	} else if (column == RESULT_DURATION) {
+		cell_value(cell, row->duration, UNIT_ms);
+	} else if (column == RESULT_NOTE) {
+		fill_note(row, cell);
+	} else {
+		fill_cell(data, row, shared[column], cell);
+	}
+	/* The columns stay in place while the rows scroll through them. */
+	cell->is_trivial = column == RESULT_BACKEND &&
+	    data_only_backend(data) != NULL;
+}
+
+const struct table_view result_sheet = {&sheet_columns_result,
+	DROVER_TABLE_REQUEST, fill_result, RESULT_TIME};

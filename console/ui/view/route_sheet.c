@@ -9,14 +9,11 @@
 #include "text.h"
 #include "view/table_view.h"
 
-void
+/* Fill a cell with a fraction such as "7/8". */
+static void
 cell_share(struct table_cell *cell, double part, double whole)
 {
 	cell->order = part;
-	if (isnan(part) && isnan(whole)) {
-		cell_value(cell, NAN, UNIT_count);
-		return;
-	}
 	str_fmt(cell->made, sizeof(cell->made), "%s/%s",
 	    FORMAT_SHORT(part, UNIT_count), FORMAT_SHORT(whole, UNIT_count));
 	if (part >= whole && whole > 0)
@@ -26,7 +23,7 @@ cell_share(struct table_cell *cell, double part, double whole)
 void
 cell_slots(struct table_cell *cell, double in_flight, double slots)
 {
-	if (slots > 0)
+	if (slots > 0 && !isnan(in_flight))
 		cell_share(cell, in_flight, slots);
 	else
 		cell_value(cell, in_flight, UNIT_count);
@@ -36,6 +33,7 @@ void
 cell_ready(struct table_cell *cell, const struct model_summary *served)
 {
 	cell_share(cell, served->ready, served->expected);
+	cell->is_trivial = served->ready == 1 && served->expected == 1;
 	cell->role = served_is_unavailable(served) ? ROLE_MAJOR :
 	    served->ready < served->expected ? ROLE_WARNING : ROLE_TEXT;
 }
@@ -47,6 +45,7 @@ cell_gpu_use(struct table_cell *cell, struct gpu_use use, bool as_reason)
 		cell->text = gpu_use_label(&use);
 	else
 		cell_value(cell, use.share, UNIT_percent);
+	cell->is_trivial |= use.reason == DROVER_CPU_REASON_NO_GPU;
 	if (use.is_unwanted)
 		cell->role = ROLE_WARNING;
 }
@@ -211,11 +210,11 @@ fill_state(enum trouble trouble, const struct drover_route_row *row,
 		cell_sign(cell, (struct sign){"node down", GLYPH_BAD,
 		    ROLE_MAJOR}, -(double)trouble);
 	else if (trouble == TROUBLE_EJECTED)
-		cell_sign(cell, (struct sign){"ejected", GLYPH_AWAY,
+		cell_sign(cell, (struct sign){"avoided", GLYPH_AWAY,
 		    ROLE_WARNING}, -(double)trouble);
 	else
-		cell_sign(cell, sign_of(SIGN_BREAKER, row->breaker),
-		    -(double)trouble);
+		cell_sign(cell, route_sign(row), -(double)trouble);
+	cell->is_trivial = trouble == TROUBLE_NONE;
 }
 
 static void
@@ -272,9 +271,11 @@ fill_cell(const struct ui_data *data, const void *of, int column,
 		break;
 	case ROUTE_GIVEN:
 		cell_value(cell, row->requests, UNIT_count);
+		cell->is_trivial = !(row->requests > 0);
 		break;
 	default:
 		cell_value(cell, row->failures, UNIT_count);
+		cell->is_trivial = !(row->requests > 0 || row->failures > 0);
 		if (get_rate(data, row, 1) > 0)
 			cell->role = ROLE_WARNING;
 	}

@@ -14,6 +14,7 @@
 #define NAME_WIDTH	16
 /* On a narrower screen, a column reserves space only for its brief texts. */
 #define FULL_TEXT_WIDTH	120
+#define PROSE_WIDTH	128	/* the least max_width of a column of prose */
 
 #define SHEET(set)	static const struct column set##_array[] = {
 #define SHEET_COLUMN(id, word, heading, side, min, max, order, text)	\
@@ -77,6 +78,16 @@ measure_values(struct sheet_rows *source, int row_count, int column,
 	return (int)longest;
 }
 
+static bool
+is_informative(struct sheet_rows *source, int row_count, int column)
+{
+	for (int row = 0; row < row_count; row++)
+		if (get_cell(source, (size_t)row, column).text[0] != '\0' &&
+		    !source->cell.is_trivial)
+			return true;
+	return row_count == 0;
+}
+
 /* Return the least width of a column, which is 0 if it is not shown. */
 static int
 choose_width(struct sheet_rows *source, int row_count,
@@ -84,6 +95,8 @@ choose_width(struct sheet_rows *source, int row_count,
 {
 	int longest;
 
+	if (column->rank > 0 && !is_informative(source, row_count, at))
+		return 0;
 	/* A column of numbers grows rather than cutting one. */
 	if (column->width > 0 && column->align == ALIGN_LEFT)
 		return column->width;
@@ -95,6 +108,22 @@ choose_width(struct sheet_rows *source, int row_count,
 		longest = MIN(longest, MIN(column->max_width,
 		    MAX(screen_width / 4, NAME_WIDTH)));
 	return MAX((int)strlen(column->title), longest);
+}
+
+/* Widen a final column of prose, so that less important ones give way to it. */
+static void
+widen_prose(struct sheet_rows *source, int row_count, struct column *columns,
+    int last, int width)
+{
+	if (last < 0 || columns[last].max_width < PROSE_WIDTH ||
+	    columns[last].rank == 0)
+		return;
+	for (int i = 0; i < last; i++)
+		if (columns[i].rank <= columns[last].rank)
+			width -= columns[i].width + 2;
+	if (width > columns[last].width)
+		columns[last].width = MAX(columns[last].width, MIN(width,
+		    measure_values(source, row_count, last, false)));
 }
 
 int
@@ -122,6 +151,8 @@ table_view_place(const struct table_view *sheet, const struct ui_data *data,
 		    &columns[at], at, width);
 		table.columns.count += columns[at].width > 0;
 	}
+	widen_prose(&source, row_count, columns, table.columns.count - 1,
+	    width - TABLE_VIEW_FIRST);
 	table_fit(&table, TABLE_VIEW_FIRST, width);
 	for (int i = 0; i < table.placed_count; i++)
 		placed[i].column = source.columns[placed[i].column];
@@ -163,14 +194,44 @@ table_view_titles(const struct table_view *sheet, const struct placed *placed,
 	}
 }
 
+/*
+ * Draw an urgent text that its column lacks or cuts over the figures on its
+ * left.  Returns the number of columns that remain to be drawn.
+ */
+static int
+draw_urgent(const struct table_view *sheet, const struct placed *placed,
+    int count, const struct ui_data *data, const void *row, struct grid *grid,
+    int y)
+{
+	struct table_cell cell = {.text = cell.made, .role = ROLE_TEXT};
+	int last = sheet->columns->count - 1, first = count, x;
+
+	if (count == 0 || sheet->columns->column[last].max_width < PROSE_WIDTH)
+		return count;
+	sheet->fill(data, row, last, &cell);
+	if (!cell.is_urgent)
+		return count;
+	if (placed[count - 1].column == last &&
+	    placed[--first].width >= (int)strlen(cell.text))
+		return count;
+	while (first > 0 &&
+	    !table_view_is_text(sheet, placed[first - 1].column))
+		first--;
+	if (first == count)
+		return count;
+	x = placed[first].x;
+	grid_text(grid, y, x, grid->width - TABLE_VIEW_FIRST - x, cell.role,
+	    cell.text);
+	return first;
+}
+
 void
 table_view_row(const struct table_view *sheet, const struct placed *placed,
     int count, const struct ui_data *data, const void *row, struct grid *grid,
     int y)
 {
-	int i;
-
-	for (i = 0; i < count; i++) {
+	count = draw_urgent(sheet, placed, count, data, row, grid, y);
+	for (int i = 0; i < count; i++) {
 		struct table_cell cell = {.text = cell.made,
 			.role = ROLE_TEXT, .glyph = GLYPHS};
 		int x = placed[i].x, width = placed[i].width;
@@ -198,8 +259,17 @@ cell_value(struct table_cell *cell, double value, enum unit unit)
 {
 	format_short(cell->made, value, unit);
 	cell->order = value;
-	if (!isfinite(value))
+	cell->is_trivial = !isfinite(value);
+	if (cell->is_trivial)
 		cell->role = ROLE_DIM;
+}
+
+void
+cell_context(struct table_cell *cell, double tokens)
+{
+	cell_value(cell, tokens, UNIT_tokens);
+	if (tokens > 0 && fmod(tokens, 1024) == 0)
+		str_fmt(cell->made, sizeof(cell->made), "%.0fk", tokens / 1024);
 }
 
 void

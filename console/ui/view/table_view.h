@@ -13,7 +13,7 @@
 #include "draw/sign.h"
 #include "text/table.h"
 
-#define TABLE_VIEW_COLUMNS	24
+#define TABLE_VIEW_COLUMNS	28
 #define TABLE_VIEW_FIRST	2	/* first column after the cursor */
 #define TABLE_VIEW_CELL_BYTES	192	/* enough for a plan's progress */
 
@@ -37,6 +37,10 @@ struct table_cell {
 	enum glyph	 glyph;		/* GLYPHS for none */
 	double		 order;		/* NaN to sort by text */
 	bool		 is_path;	/* shorten it as grid_path() does */
+	/* The value is unknown, or cannot be different in this setup. */
+	bool		 is_trivial;
+	/* In the last column: if it does not fit, it replaces the figures. */
+	bool		 is_urgent;
 };
 
 struct table_view {
@@ -51,7 +55,8 @@ struct table_view {
 
 /*
  * Lay out the columns in the given width, widening text columns to fit the
- * rows. Returns the number of columns placed.
+ * rows.  A column is omitted if all its cells are empty or trivial, unless its
+ * rank is 0.  Returns the number of columns placed.
  */
 int	table_view_place(const struct table_view *sheet,
 	    const struct ui_data *data, const struct item *rows, int row_count,
@@ -92,11 +97,24 @@ void	cell_target(struct table_cell *cell, const char *target,
 	    const char *device);
 
 /*
- * request_sheet.c: The table of router requests, and helpers for showing a
- * single request.
+ * request_sheet.c: The table of requests, a shorter one for their results, and
+ * helpers for showing a single request.
  */
-extern const struct table_view request_sheet;
+extern const struct table_view request_sheet, result_sheet;
 
+/* Call "visit" for each slot of the table, and for the rest of the history. */
+void	requests_visit(const struct ui_data *data,
+	    void (*visit)(const struct ui_data *, uint32_t slot, void *),
+	    void *context);
+/* Format the text of a request that filters and searches match. */
+void	request_format_text(const struct drover_request_row *row, char *text,
+	    size_t size);
+/* Draw a bar split into queueing, prompt processing and generation. */
+void	request_draw_timing(const struct drover_request_row *row,
+	    double duration, int width, struct grid *grid, int y, int x);
+void	request_draw_legend(struct grid *grid, int y, int x, int end);
+/* Return what a request's row says apart from its figures, or "". */
+const char *request_get_reason(const struct drover_request_row *row);
 /* Return the request with this ID, or NULL if it is no longer listed. */
 const struct drover_request_row *request_find(const struct ui_data *data,
 	    const char *id);
@@ -126,9 +144,9 @@ void	served_state(const struct model_summary *served,
     struct table_cell *cell);
 /* Return the manual page for a model's problem. "served" may be NULL. */
 const char *served_page(const struct model_summary *served);
-/* Fill a cell with a fraction such as "7/8". */
-void	cell_share(struct table_cell *cell, double part, double whole);
-/* Fill a cell with the busy slots, and with their total if it is known. */
+/* Fill a cell with a number of tokens, such as "32k" for a context. */
+void	cell_context(struct table_cell *cell, double tokens);
+/* Fill a cell with the busy slots, and their total if both are known. */
 void	cell_slots(struct table_cell *cell, double in_flight, double slots);
 /* Fill a cell with the usable and the total number of replicas. */
 void	cell_ready(struct table_cell *cell, const struct model_summary *served);

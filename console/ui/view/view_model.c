@@ -1,6 +1,6 @@
 /*
  * The Model screen shows one model with its backends, its queue on each router,
- * and its active requests.
+ * and its active and latest requests.
  */
 
 #include <math.h>
@@ -12,6 +12,8 @@
 #include "state/ui.h"
 #include "status/status.h"
 #include "text.h"
+#include "view/models.h"
+#include "view/overview.h"
 #include "view/table_view.h"
 #include "view/view.h"
 
@@ -126,6 +128,7 @@ model_items(const struct ui_data *data, const struct ui *ui,
 {
 	const struct model_summary *served =
 	    serving_find(&data->serving, ui->subject.model);
+	int first;
 
 	if (served == NULL)
 		return;
@@ -134,7 +137,8 @@ model_items(const struct ui_data *data, const struct ui *ui,
 	add_copies(data, served, list);
 	begin_part(list, KIND_QUEUE);
 	ROW_EACH(row, data, queue)
-		if (names_model(data, served, row->model))
+		if (names_model(data, served, row->model) &&
+		    (row->requests > 0 || row->waiting > 0))
 			list_add(list, KIND_QUEUE, data_slot(data,
 			    DROVER_TABLE_QUEUE, row),
 			    text_hash(KIND_QUEUE, row->node));
@@ -145,6 +149,11 @@ model_items(const struct ui_data *data, const struct ui *ui,
 			list_add(list, KIND_REQUEST, data_slot(data,
 			    DROVER_TABLE_REQUEST, row),
 			    text_hash(KIND_REQUEST, row->id));
+	first = list->count;
+	overview_requests_items(data, OVERVIEW_RESULT, served, "",
+	    frame_body(ui) - HEAD_ROWS - first, list);
+	while (first < list->count)
+		list->items[first++].kind = KIND_REQUEST;
 	if (list->items[list->count - 1].index == ITEM_TITLE)
 		list->count--;
 }
@@ -272,60 +281,46 @@ draw_item(const struct ui_data *data, const struct item *item,
 		    table_view_get(sheet, data, item), grid, y);
 }
 
+/* Draw a cell of the table of models with a label, unless it is trivial. */
 static int
-put_value(struct grid *grid, int y, int x, const char *before, double value,
-    enum unit unit, const char *after)
-{
-	x += grid_rest(grid, y, x, ROLE_DIM, before);
-	x += grid_rest(grid, y, x, ROLE_TEXT, FORMAT_SHORT(value, unit));
-	return x + 2 + grid_rest(grid, y, x, ROLE_DIM, after);
-}
-
-static int
-put_share(struct grid *grid, int y, int x, double part, double whole,
+put_cell(const struct ui_data *data, const struct model_summary *served,
+    enum model_column column, struct grid *grid, int y, int x,
     const char *after)
 {
 	struct table_cell cell = {.text = cell.made, .role = ROLE_TEXT};
 
-	cell_share(&cell, part, whole);
+	models_sheet.fill(data, served, (int)column, &cell);
+	if (cell.is_trivial)
+		return x;
 	x += grid_rest(grid, y, x, cell.role, cell.text);
 	return x + 2 + grid_rest(grid, y, x, ROLE_DIM, after);
 }
 
 static void
-draw_head(const struct model_summary *served, struct grid *grid, int y)
+draw_head(const struct ui_data *data, const struct model_summary *served,
+    struct grid *grid, int y)
 {
 	struct table_cell state = {.text = state.made};
-	bool partial = served->is_bypassed;
-	double busy = bypass_mask(partial, served->in_flight);
 	int x;
 
-	grid_rule(grid, y, served->name);
+	grid_rule(grid, y++, served->name);
 	served_state(served, &state);
 	x = 2 + sign_draw((struct sign){state.text, state.glyph, state.role},
-	    grid, y + 1, 0, grid->width);
-	x = put_share(grid, y + 1, x, served->ready, served->expected,
-	    " replicas up");
-	if (served->slots > 0)
-		x = put_share(grid, y + 1, x, busy, served->slots,
-		    " slots busy");
-	else
-		x = put_value(grid, y + 1, x, "", busy, UNIT_count,
-		    " in flight");
-	x = put_value(grid, y + 1, x, "", bypass_mask(partial, served->waiting),
-	    UNIT_count, " queued");
-	if (partial)
-		grid_rest(grid, y + 1, x, ROLE_NOTICE, "(routed only)");
-	x = put_value(grid, y + 2, 0, "", served_mask(served, UNSEEN_REQUESTS,
-	    served->requests), UNIT_per_s, " req/s");
-	x = put_value(grid, y + 2, x, "", served_mask(served, UNSEEN_TOKENS,
-	    served->tokens), UNIT_per_s, " tok/s in total");
-	x = put_value(grid, y + 2, x, "TTFT ", served->ttft_p50, UNIT_ms, "");
-	x = put_value(grid, y + 2, x, "TPOT ", served->tpot_p50, UNIT_ms, "");
-	x = put_value(grid, y + 2, x, "refused ", served->refused, UNIT_count,
-	    "");
-	put_value(grid, y + 2, x, "failed ",
-	    served_mask(served, UNSEEN_ERRORS, served->failed), UNIT_count, "");
+	    grid, y, 0, grid->width);
+	x = put_cell(data, served, MODEL_COPIES, grid, y, x, " replicas up");
+	x = put_cell(data, served, MODEL_SLOTS, grid, y, x,
+	    served->slots > 0 ? " slots busy" : " in flight");
+	x = put_cell(data, served, MODEL_WAITING, grid, y, x,
+	    served->is_bypassed ? " queued (routed only)" : " queued");
+	x = put_cell(data, served, MODEL_FINISHED, grid, y, x, " requests");
+	x = put_cell(data, served, MODEL_FAILED, grid, y, x, " failed");
+	if (served->refused > 0)
+		put_cell(data, served, MODEL_REFUSED, grid, y, x, " refused");
+	x = put_cell(data, served, MODEL_REQUESTS, grid, ++y, 0, " req/s");
+	x = put_cell(data, served, MODEL_TOKENS, grid, y, x, " tok/s in total");
+	x = put_cell(data, served, MODEL_SPEED, grid, y, x,
+	    " tok/s per response");
+	put_cell(data, served, MODEL_TTFT, grid, y, x, " to first token");
 }
 
 static void
@@ -336,8 +331,7 @@ draw_delays(const struct ui_data *data, const struct model_summary *served,
 
 	grid_wrapped(grid, y, DELAY_ROWS, ROLE_TEXT,
 	    hurdles_sum_delays(data, served, text) ? text :
-	    served->is_bypassed ? "the delays of direct clients are unknown" :
-	    "no delays in the last hour");
+	    served->is_bypassed ? "" : "no delays in the last hour");
 }
 
 static void
@@ -354,7 +348,7 @@ model_draw(const struct ui_data *data, const struct ui *ui, struct grid *grid)
 		    "this model is no longer available");
 		return;
 	}
-	draw_head(served, grid, y);
+	draw_head(data, served, grid, y);
 	draw_delays(data, served, grid, y + HEAD_ROWS - DELAY_ROWS);
 	y += HEAD_ROWS;
 	compute_layout(data, list, grid->width, &layout);

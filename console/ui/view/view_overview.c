@@ -1,7 +1,10 @@
 /*
- * The Overview screen shows the traffic, the problems that need an operator,
- * the replicas of each model and the load of each GPU. One cursor moves through
- * the rows of all panels.
+ * The first screen shows what is happening now: the problems that need an
+ * operator, the GPUs, the models, and the running and finished requests.  One
+ * cursor moves through the rows of all panels.
+ *
+ * The panels keep their places while requests come and go.  They depend only
+ * on the terminal, the problems, and the numbers of GPUs and models.
  */
 
 #include <stdio.h>
@@ -17,19 +20,45 @@
 #include "view/view.h"
 
 #define NARROW		72	/* below this width, only two panels fit */
+#define TALL		32	/* from this height, cards get charts too */
 #define LISTS_LEAST	6	/* height of the model and GPU panels */
-#define ACTIVITY_LEAST	4
 #define CHARTS_LEAST	4
+#define CARD_ROWS	4	/* without the bottom of the frame */
+#define CARD_WIDTH	40
+#define CARD_NODES	2
+#define RESULTS_LEAST	4	/* the frame, the headings and one row */
+#define EVENTS_LEAST	10	/* rows that results can share with events */
+#define RUNNING_LISTED	64
 
-enum { ATTENTION, MODELS, GPUS, LISTS };
+enum { ATTENTION, MODELS, GPUS, RUNNING, RESULTS, LISTS };
 
 struct layout {
 	struct panel		charts;
 	struct overview_list	lists[LISTS];
-	struct panel		activity;
+	struct panel		events;
 	struct hurdles		notes;		/* about clients */
 	int			note_rows;
+	bool			has_cards;	/* instead of a list of GPUs */
 };
+
+/* Return true if a card for each GPU, or node without one, fits in one row. */
+static bool
+fits_cards(const struct ui_data *data, const struct ui *ui)
+{
+	int nodes = 0, cards = 0, gpus;
+
+	ROW_EACH(node, data, node)
+		if (++nodes > CARD_NODES)
+			return false;
+	ROW_EACH(node, data, node) {
+		gpus = 0;
+		ROW_EACH_WITH_DOWN(gpu, data, device)
+			gpus += gpu->kind == DROVER_DEVICE_KIND_GPU &&
+			    strcmp(gpu->node, node->name) == 0;
+		cards += MAX(gpus, 1);
+	}
+	return cards * CARD_WIDTH <= ui->width;
+}
 
 /* Return the number of GPUs above which a heat map is shown. */
 static int
@@ -103,8 +132,11 @@ split_items(const struct ui_list *all, struct overview_list lists[LISTS])
 	for (i = 0; i < LISTS; i++)
 		lists[i].lines = 1;
 	for (i = 0; i < all->count; i++) {
-		list = &lists[(all->items[i].kind >= OVERVIEW_MODEL) +
-		    (all->items[i].kind >= OVERVIEW_GPU)];
+		uint32_t kind = all->items[i].kind;
+
+		list = &lists[(kind >= OVERVIEW_MODEL) +
+		    (kind >= OVERVIEW_GPU) + (kind >= OVERVIEW_RUNNING) +
+		    (kind >= OVERVIEW_RESULT)];
 		if (list->count++ == 0)
 			list->items = &all->items[i];
 	}
@@ -119,6 +151,15 @@ has_open_group(const struct overview_list *list)
 	return false;
 }
 
+/* Only a leader opens faults, so without one their absence means nothing. */
+static bool
+lacks_leader(const struct ui_data *data)
+{
+	struct quorum quorum = quorum_of(data);
+
+	return quorum.members > 0 && quorum.leader[0] == '\0';
+}
+
 /* Set the rows of each problem, and return the height of their panel. */
 static int
 size_attention(const struct ui_data *data, const struct ui *ui, int body,
@@ -126,6 +167,8 @@ size_attention(const struct ui_data *data, const struct ui *ui, int body,
 {
 	int max = MAX(2, body * 9 / 20), rows = 0, count;
 
+	if (list->count == 0 && !lacks_leader(data))
+		return 0;
 	list->panel.width = ui->width;
 	/* The members of an open group take the space of the charts. */
 	if (has_open_group(list))
@@ -144,54 +187,131 @@ size_attention(const struct ui_data *data, const struct ui *ui, int body,
 }
 
 /*
- * Problems get their space first.  The charts then take a part of what the
- * lists do not need, and the latest requests and events fill the rest.
+ * Take the top rows of an area for a panel.  If "is_joined" is set, its frame
+ * ends in the first row of the next panel.
  */
+static struct panel
+take_panel(struct panel *area, int height, bool is_joined)
+{
+	struct panel panel = {area->y, 0, MIN(height, area->height),
+		area->width};
+	int rows = panel.height - (is_joined && panel.height > 0);
+
+	area->y += rows;
+	area->height -= rows;
+	return panel;
+}
+
+/* Lay out one or two machines: their cards, and the models below them. */
+static void
+place_cards(const struct ui_data *data, const struct item *cursor,
+    struct panel *area, struct layout *layout)
+{
+	struct overview_list *lists = layout->lists;
+	int headings = data_has_others(data), rows;
+
+	if (area->height >= CARD_ROWS + LISTS_LEAST && lists[GPUS].count > 0)
+		lists[GPUS].panel = take_panel(area, CARD_ROWS + 1, true);
+	if (area->height < 3 + headings)
+		return;
+	rows = MAX(1, MIN(lists[MODELS].count, area->height / 4));
+	/* The grid has its legend at the bottom of its frame. */
+	rows += 2 + headings;
+	if (area->height - rows + !headings < RESULTS_LEAST)
+		rows = area->height;
+	place_list(data, &lists[MODELS], take_panel(area, rows,
+	    !headings && rows < area->height), headings, cursor);
+}
+
+/* Lay out a cluster: the grid of models, and the list of GPUs beside it. */
+static void
+place_lists(const struct ui_data *data, const struct ui *ui,
+    const struct item *cursor, struct panel *area, struct layout *layout)
+{
+	struct overview_list *lists = layout->lists;
+	int width = ui->width, heat = 0, rows = 3 + MAX(lists[GPUS].count,
+	    MAX(1, MIN(lists[MODELS].count, area->height / 2 - 3)));
+	int split = width < NARROW ? width : width * (width < 100 ? 23 : 21) /
+	    40;
+	struct panel panel;
+
+	if (area->height < 4)
+		return;
+	panel = take_panel(area, area->height - rows < RESULTS_LEAST ?
+	    area->height : rows, false);
+	if (lists[GPUS].count > many_gpus(ui) && split < width)
+		heat = MIN((lists[GPUS].count - 1) / (width - split - 4) + 1,
+		    (panel.height - 3) / 2);
+	place_list(data, &lists[MODELS], (struct panel){panel.y, 0,
+	    panel.height, split}, 1, cursor);
+	if (split < width)
+		place_list(data, &lists[GPUS], (struct panel){panel.y, split,
+		    panel.height, width - split}, 1 + heat, cursor);
+}
+
+/* The running requests have a fixed space, and the results fill the rest. */
+static void
+place_requests(const struct ui_data *data, const struct item *cursor,
+    struct panel area, struct layout *layout)
+{
+	int rows = MIN(area.height / 4, layout->has_cards ? 4 : 8), events = 0;
+
+	if (area.height < RESULTS_LEAST)
+		return;
+	if (area.height >= RESULTS_LEAST + 2)
+		place_list(data, &layout->lists[RUNNING],
+		    take_panel(&area, rows + 2, true), 0, cursor);
+	if (area.height >= EVENTS_LEAST)
+		events = MIN(overview_count_events(data), area.height / 5);
+	place_list(data, &layout->lists[RESULTS], take_panel(&area,
+	    area.height - (events > 0 ? events + 1 : 0), events > 0), 1, NULL);
+	layout->events = area;
+}
+
+/* Problems get their space first, then the charts, the lists and requests. */
 static struct layout
 compute_layout(const struct ui_data *data, const struct ui *ui)
 {
 	const struct item *cursor = list_here(&ui->list[SCREEN_OVERVIEW]);
-	struct layout layout = {0};
+	struct layout layout = {.has_cards = fits_cards(data, ui)};
 	struct overview_list *lists = layout.lists;
-	int body = frame_body(ui), y = frame_top(ui), width = ui->width;
-	int attention, charts = 0, lower, heat = 0;
-	int split = width < NARROW ? width : width * (width < 100 ? 23 : 21) /
-	    40;
+	struct panel area = {frame_top(ui), 0, frame_body(ui), ui->width};
+	int body = area.height, attention;
+	bool has_charts;
 
 	split_items(&ui->list[SCREEN_OVERVIEW], lists);
 	if (body >= 12) {
 		add_request_note(data, &layout.notes);
 		bypass_add_notes(data, &layout.notes);
 	}
-	layout.note_rows = MIN(hurdle_rows_count(&layout.notes, width),
-	    body / 4);
-	y += layout.note_rows;
-	body -= layout.note_rows;
-	attention = size_attention(data, ui, body, &lists[ATTENTION]);
-	lower = 3 + MAX(1, MAX(lists[MODELS].count, lists[GPUS].count));
-	if (!ui->streamed && width >= NARROW &&
-	    body - attention >= LISTS_LEAST + CHARTS_LEAST &&
-	    overview_charts_draw(data, layout.charts, NULL) > 0)
-		charts = MAX(MAX(CHARTS_LEAST, body / 5),
-		    MIN(body / 3, body - attention - lower));
-	if (body - attention - charts - lower < ACTIVITY_LEAST ||
-	    !overview_has_activity(data))
-		lower = body - attention - charts;
-	if (lists[GPUS].count > many_gpus(ui) && split < width)
-		heat = MIN((lists[GPUS].count - 1) / (width - split - 4) + 1,
-		    MAX(lower - 3, 0) / 2);
-	layout.charts = (struct panel){y, 0, charts, width};
-	y += charts;
-	place_list(data, &lists[ATTENTION],
-	    (struct panel){y, 0, attention, width}, 0, cursor);
-	y += attention;
-	place_list(data, &lists[MODELS], (struct panel){y, 0, lower, split}, 1,
-	    cursor);
-	place_list(data, &lists[GPUS], (struct panel){y, split, split < width ?
-	    lower : 0, width - split}, 1 + heat, cursor);
-	layout.activity = (struct panel){y + lower, 0,
-	    body - charts - attention - lower, width};
+	layout.note_rows = take_panel(&area, MIN(body / 4,
+	    hurdle_rows_count(&layout.notes, ui->width)), false).height;
+	attention = size_attention(data, ui, area.height, &lists[ATTENTION]);
+	has_charts = !ui->streamed && ui->width >= NARROW &&
+	    area.height - attention >= LISTS_LEAST + CHARTS_LEAST &&
+	    (!layout.has_cards || body >= TALL);
+	place_list(data, &lists[ATTENTION], take_panel(&area, attention,
+	    layout.has_cards && !has_charts && area.height - attention >= 3),
+	    0, cursor);
+	if (has_charts)
+		layout.charts = take_panel(&area, MAX(CHARTS_LEAST,
+		    MIN((body + 1) / 4, area.height / 3)), false);
+	if (layout.has_cards)
+		place_cards(data, cursor, &area, &layout);
+	else
+		place_lists(data, ui, cursor, &area, &layout);
+	place_requests(data, cursor, area, &layout);
 	return layout;
+}
+
+static struct panel
+locate_card(const struct overview_list *list, int i)
+{
+	struct panel panel = list->panel;
+
+	panel.x = list->panel.width * i / list->count;
+	panel.width = list->panel.width * (i + 1) / list->count - panel.x;
+	return panel;
 }
 
 static void
@@ -211,6 +331,9 @@ overview_text(const struct ui_data *data, const struct ui *ui,
 		str_clip(text, size, node->name);
 	} else if (item->kind == OVERVIEW_MODEL) {
 		str_clip(text, size, data->serving.models[item->index].name);
+	} else if (item->kind >= OVERVIEW_RUNNING) {
+		request_format_text(data_row(data, DROVER_TABLE_REQUEST,
+		    item->index), text, size);
 	} else {
 		overview_attention_text(data, item, text, size);
 	}
@@ -255,26 +378,47 @@ release_cursor(const struct ui_data *data, const struct ui *ui,
 			list->shown = 0;
 }
 
+/* Rows that are not drawn must not be selectable. */
+static void
+drop_hidden(const struct layout *layout, struct ui_list *list)
+{
+	int kept = layout->lists[ATTENTION].count;
+
+	for (int i = kept; i < list->count; i++)
+		if (layout->lists[list->items[i].kind == OVERVIEW_MODEL ?
+		    MODELS : GPUS].panel.height > 0)
+			list->items[kept++] = list->items[i];
+	list->count = kept;
+}
+
 static void
 overview_items(const struct ui_data *data, const struct ui *ui,
     struct ui_list *list)
 {
+	const char *filter = ui->filter[SCREEN_OVERVIEW];
+	bool has_cards = fits_cards(data, ui);
+	struct layout layout;
 	int first;
 
 	overview_attention_items(data, ui, list);
 	finish_panel(data, ui, list, 0);
 	release_cursor(data, ui, list);
-	/* Rows that are not drawn must not be selectable. */
-	if (frame_body(ui) < 8)
-		return;
-	first = list->count;
-	overview_models_items(data, list);
-	finish_panel(data, ui, list, first);
-	if (ui->width < NARROW)
-		return;
-	first = list->count;
-	overview_gpus_items(data, many_gpus(ui), list);
-	finish_panel(data, ui, list, first);
+	/* The cards are above the models, and the list of GPUs follows them. */
+	for (int i = 0; i < 2; i++) {
+		first = list->count;
+		if (i == has_cards)
+			overview_models_items(data, list);
+		else if (has_cards || ui->width >= NARROW)
+			overview_gpus_items(data, many_gpus(ui), list);
+		finish_panel(data, ui, list, first);
+	}
+	layout = compute_layout(data, ui);
+	drop_hidden(&layout, list);
+	if (layout.lists[RUNNING].panel.height > 0)
+		overview_requests_items(data, OVERVIEW_RUNNING, NULL, filter,
+		    RUNNING_LISTED, list);
+	overview_requests_items(data, OVERVIEW_RESULT, NULL, filter,
+	    layout.lists[RESULTS].panel.height - 3, list);
 }
 
 /* Draw the cursor and the number of hidden rows. */
@@ -308,40 +452,84 @@ decorate_list(const struct ui_data *data, const struct ui *ui,
 }
 
 static void
+draw_cards(const struct ui_data *data, const struct ui *ui,
+    const struct layout *layout, struct grid *grid)
+{
+	const struct overview_list *list = &layout->lists[GPUS];
+
+	for (int i = 0; i < list->count; i++) {
+		struct panel card = locate_card(list, i);
+
+		overview_card_draw(data, &list->items[i], !ui->streamed &&
+		    list->count == 1 && card.width >= NARROW &&
+		    layout->charts.height == 0, card, grid);
+		if (!ui->plain &&
+		    &list->items[i] == list_here(&ui->list[SCREEN_OVERVIEW]))
+			grid_glyph(grid, card.y + 1, card.x + 1, ROLE_KEY,
+			    GLYPH_CURSOR);
+	}
+}
+
+/* Connect the top corners of a panel to the frame that ends in their row. */
+static void
+join_panel(struct panel upper, struct panel lower, struct grid *grid)
+{
+	if (upper.height == 0 || lower.height == 0 ||
+	    upper.y + upper.height - 1 != lower.y)
+		return;
+	grid_glyph(grid, lower.y, 0, ROLE_RULE, GLYPH_JOIN_LEFT);
+	grid_glyph(grid, lower.y, lower.width - 1, ROLE_RULE, GLYPH_JOIN_RIGHT);
+}
+
+static void
 overview_draw(const struct ui_data *data, const struct ui *ui,
     struct grid *grid)
 {
 	struct layout layout = compute_layout(data, ui);
-	int i;
+	const struct overview_list *lists = layout.lists;
 
 	hurdle_rows_draw(&layout.notes, grid, frame_top(ui), layout.note_rows,
 	    "press 0 for the requests");
-	if (layout.charts.height > 2)
+	if (lists[ATTENTION].panel.height > 0)
+		overview_attention_draw(data, ui, &lists[ATTENTION], grid);
+	if (layout.charts.height > 0)
 		overview_charts_draw(data, layout.charts, grid);
-	overview_attention_draw(data, ui, &layout.lists[ATTENTION], grid);
-	overview_rejections_draw(data, layout.lists[ATTENTION].panel, grid);
-	if (frame_body(ui) >= 8)
-		overview_models_draw(data, &layout.lists[MODELS], grid);
-	if (frame_body(ui) >= 8 && ui->width >= NARROW)
-		overview_gpus_draw(data, &layout.lists[GPUS], grid);
-	if (layout.activity.height > 0)
-		overview_activity_draw(data, layout.activity, grid);
-	for (i = 0; i < LISTS; i++)
-		decorate_list(data, ui, &layout.lists[i], grid);
+	if (layout.has_cards)
+		draw_cards(data, ui, &layout, grid);
+	else if (lists[GPUS].panel.height > 0)
+		overview_gpus_draw(data, &lists[GPUS], grid);
+	if (lists[MODELS].panel.height > 0)
+		overview_models_draw(data, &lists[MODELS], grid);
+	if (lists[RUNNING].panel.height > 0)
+		overview_running_draw(data, &lists[RUNNING], grid);
+	if (lists[RESULTS].panel.height > 0)
+		overview_results_draw(data, &lists[RESULTS], grid);
+	if (layout.events.height > 0)
+		overview_events_draw(data, layout.events, grid);
+	for (int i = 0; i < LISTS; i++) {
+		for (int j = 0; j < LISTS; j++)
+			join_panel(lists[i].panel, lists[j].panel, grid);
+		if (i != GPUS || !layout.has_cards)
+			decorate_list(data, ui, &lists[i], grid);
+	}
+	join_panel(lists[RESULTS].panel, layout.events, grid);
 }
 
 static int
 overview_item_at(const struct ui_data *data, const struct ui *ui, int y, int x)
 {
 	struct layout layout = compute_layout(data, ui);
-	const struct overview_list *list;
-	const struct item *item;
+	const struct overview_list *list = &layout.lists[GPUS];
+	const struct item *item, *first = ui->list[SCREEN_OVERVIEW].items;
 
+	if (layout.has_cards && list->count > 0 && y >= list->panel.y &&
+	    y < list->panel.y + CARD_ROWS && x >= 0 && x < ui->width)
+		return (int)(list->items - first) + x * list->count / ui->width;
 	for (list = layout.lists; list < layout.lists + LISTS; list++)
 		if (x >= list->panel.x &&
 		    x < list->panel.x + list->panel.width &&
 		    (item = find_item(data, list, y)) != NULL)
-			return (int)(item - ui->list[SCREEN_OVERVIEW].items);
+			return (int)(item - first);
 	return -1;
 }
 
@@ -374,9 +562,19 @@ overview_about(const struct ui_data *data, const struct ui *ui,
 		if (served_is_unavailable(served))
 			overview_attention_about(data, &(struct item){
 			    OVERVIEW_OUTAGE, item->index, 0}, selection);
+	} else if (item->kind >= OVERVIEW_RUNNING) {
+		selection->request = data_row(data, DROVER_TABLE_REQUEST,
+		    item->index);
+		selection->page = requests_page_of(data);
+		selection->wrong = request_classify(selection->request) >
+		    ENDING_CANCELLED;
 	} else {
 		overview_attention_about(data, item, selection);
 	}
+	/* With one server, its log and its restart need no other selection. */
+	if (item->kind >= OVERVIEW_MODEL && selection->backend == NULL &&
+	    !data_has_others(data))
+		selection->backend = data_only_backend(data);
 }
 
 static void
@@ -398,6 +596,8 @@ overview_enter(struct ui *ui, const struct ui_data *data,
 	else if (item->kind == OVERVIEW_DELAY)
 		ui_show_request(ui, ((const struct drover_request_row *)
 		    overview_row(data, item))->id);
+	else if (about.request != NULL)
+		ui_show_request(ui, about.request->id);
 	else if (about.node != NULL)
 		ui_show_node(ui, about.node->name);
 	else

@@ -23,24 +23,22 @@ enum line { LINE_STATE, LINE_PARTS, LINE_LEGEND, LINE_MODEL, LINE_CALLER,
 static const char *const labels[LINES] = {
 	[LINE_STATE] = "state", [LINE_PARTS] = "timing", [LINE_LEGEND] = "",
 	[LINE_MODEL] = "model",
-	[LINE_CALLER] = "caller", [LINE_CAME] = "received", [LINE_WAIT] =
+	[LINE_CALLER] = "client", [LINE_CAME] = "received", [LINE_WAIT] =
 	"waited", [LINE_BACKEND] = "backend", [LINE_WHY] = "why",
 	[LINE_FIRST] = "first byte", [LINE_TOKENS] = "tokens", [LINE_TOOK] =
 	"duration", [LINE_ID] = "id",
 };
 
 static void
-request_items(const struct ui_data *data, const struct ui *ui,
-    struct ui_list *list)
+add_figure(char *text, size_t size, double value, enum unit unit,
+    const char *meaning)
 {
-	uint32_t line;
-
-	if (request_find(data, ui->subject.request) == NULL)
-		return;
-	for (line = 0; line < LINES; line++)
-		list_add(list, line, 0, line + 1);
+	if (!isnan(value))
+		str_add(text, size, "%s%s %s", *text != '\0' ? ", " : "",
+		    FORMAT_SHORT(value, unit), meaning);
 }
 
+/* The text is empty if the fact is unknown. */
 static void
 line_text(const struct ui_data *data, const struct drover_request_row *row,
     enum line line, char *text, size_t size)
@@ -57,18 +55,15 @@ line_text(const struct ui_data *data, const struct drover_request_row *row,
 		    row->endpoint[0] != '\0' ? " via " : "", row->endpoint);
 		break;
 	case LINE_CALLER:
-		str_clip(text, size, row->key);
+		if (request_is_over(row) || !request_is_direct(row))
+			str_clip(text, size, row->key);
 		break;
 	case LINE_CAME:
 		str_fmt(text, size, "%s on %s", FORMAT_DATE(row->started),
 		    row->node);
 		break;
 	case LINE_WAIT:
-		if (request_is_direct(row) && isnan(row->wait))
-			str_clip(text, size, "unknown for a direct request");
-		else
-			str_fmt(text, size, "%s in the queue",
-			    FORMAT_SHORT(row->wait, UNIT_ms));
+		add_figure(text, size, row->wait, UNIT_ms, "in the queue");
 		break;
 	case LINE_BACKEND:
 		if (row->backend[0] != '\0')
@@ -80,21 +75,22 @@ line_text(const struct ui_data *data, const struct drover_request_row *row,
 			    request_is_over(row) ? "none" : "none yet");
 		break;
 	case LINE_WHY:
-		str_clip(text, size, row->why);
+		str_clip(text, size, request_get_reason(row));
 		break;
 	case LINE_FIRST:
 		if (request_was_buffered(row))
 			str_clip(text, size, "not streamed; the Models screen "
 			    "has the speed");
-		else
+		else if (!isnan(row->ttft))
 			str_fmt(text, size, "after %s",
 			    FORMAT_SHORT(row->ttft, UNIT_ms));
 		break;
 	case LINE_TOKENS:
-		str_fmt(text, size, "%s generated, %s in the prompt; %s per "
-		    "second", FORMAT_SHORT(row->tokens, UNIT_tokens),
-		    FORMAT_SHORT(row->prompt_tokens, UNIT_tokens),
-		    FORMAT_SHORT(request_current_speed(data, row), UNIT_per_s));
+		add_figure(text, size, row->prompt_tokens, UNIT_tokens,
+		    "in the prompt");
+		add_figure(text, size, row->tokens, UNIT_tokens, "generated");
+		add_figure(text, size, request_current_speed(data, row),
+		    UNIT_per_s, "per second");
 		break;
 	case LINE_TOOK:
 		str_fmt(text, size, "%s%s", FORMAT_SHORT(request_is_over(row) ?
@@ -110,6 +106,23 @@ line_text(const struct ui_data *data, const struct drover_request_row *row,
 }
 
 static void
+request_items(const struct ui_data *data, const struct ui *ui,
+    struct ui_list *list)
+{
+	const struct drover_request_row *row =
+	    request_find(data, ui->subject.request);
+	char text[LINE_BYTES];
+
+	for (uint32_t line = 0; row != NULL && line < LINES; line++) {
+		line_text(data, row, (enum line)line, text, sizeof(text));
+		if (text[0] != '\0' || ((line == LINE_PARTS ||
+		    line == LINE_LEGEND) && (!isnan(row->ttft) ||
+		    row->wait > 0 || !request_is_direct(row))))
+			list_add(list, line, 0, line + 1);
+	}
+}
+
+static void
 request_text(const struct ui_data *data, const struct ui *ui,
     const struct item *item, char *text, size_t size)
 {
@@ -119,41 +132,6 @@ request_text(const struct ui_data *data, const struct ui *ui,
 	*text = '\0';
 	if (row != NULL)
 		line_text(data, row, (enum line)item->kind, text, size);
-}
-
-/* Draw a bar split into queueing, prompt processing and generation. */
-static void
-draw_parts(const struct ui_data *data, const struct drover_request_row *row,
-    struct grid *grid, int y, int x)
-{
-	int i, width = grid->width - x < 60 ? grid->width - x : 60;
-	double whole = request_is_over(row) ? row->duration :
-	    request_age(row, data->now_ns);
-	double first = isnan(row->ttft) ? whole : row->ttft, at;
-
-	for (i = 0; i < width && whole > 0; i++) {
-		at = whole * (i + 0.5) / width;
-		if (at < row->wait)
-			grid_glyph(grid, y, x + i, ROLE_WARNING,
-			    GLYPH_PART_LEFT);
-		else
-			grid_glyph(grid, y, x + i, at < first ? ROLE_NOTICE :
-			    ROLE_GOOD, at < first ? GLYPH_PART_UNDER_WAY :
-			    GLYPH_PART_DONE);
-	}
-}
-
-static void
-draw_legend(struct grid *grid, int y, int x)
-{
-	static const struct sign parts[] = {
-		{"queued", GLYPH_PART_LEFT, ROLE_WARNING},
-		{"until the first byte", GLYPH_PART_UNDER_WAY, ROLE_NOTICE},
-		{"generating", GLYPH_PART_DONE, ROLE_GOOD},
-	};
-
-	for (size_t i = 0; i < ARRAY_SIZE(parts); i++)
-		x += 2 + sign_draw(parts[i], grid, y, x, grid->width - x);
 }
 
 static void
@@ -168,11 +146,13 @@ draw_line(const struct ui_data *data, const struct drover_request_row *row,
 
 	grid_text(grid, y, 2, LABEL_WIDTH, ROLE_DIM, labels[line]);
 	if (line == LINE_PARTS) {
-		draw_parts(data, row, grid, y, x);
+		request_draw_timing(row, request_is_over(row) ? row->duration :
+		    request_age(row, data->now_ns), MIN(grid->width - x, 60),
+		    grid, y, x);
 		return;
 	}
 	if (line == LINE_LEGEND) {
-		draw_legend(grid, y, x);
+		request_draw_legend(grid, y, x, grid->width);
 		return;
 	}
 	if (line == LINE_STATE) {

@@ -46,25 +46,22 @@ requests_first(const struct ui_data *data, const struct ui *ui)
 	return frame_top(ui) + summarize(data, ui, &notes) + 1;
 }
 
-static void
-row_text(const struct drover_request_row *row, char *text, size_t size)
-{
-	str_fmt(text, size, "%s %s %s %s %s/%s %s %lld %s",
-	    sign_of(SIGN_REQUEST_STATE, row->state).word, row->model, row->key,
-	    row->endpoint, row->backend_node, row->backend, row->id,
-	    (long long)row->status, row->why);
-}
+struct listing {
+	const struct ui	*ui;
+	struct ui_list	*list;
+};
 
 static void
-add_item(const struct ui_data *data, const struct ui *ui, uint32_t slot,
-    struct ui_list *list)
+add_item(const struct ui_data *data, uint32_t slot, void *context)
 {
+	const struct ui *ui = ((struct listing *)context)->ui;
+	struct ui_list *list = ((struct listing *)context)->list;
 	const struct drover_request_row *row =
 	    data_row(data, DROVER_TABLE_REQUEST, slot);
 	char text[640];
 
 	if (ui->filter[SCREEN_REQUESTS][0] != '\0') {
-		row_text(row, text, sizeof(text));
+		request_format_text(row, text, sizeof(text));
 		if (!text_contains(text, ui->filter[SCREEN_REQUESTS]))
 			return;
 	} else if (request_is_routine(row)) {
@@ -73,38 +70,11 @@ add_item(const struct ui_data *data, const struct ui *ui, uint32_t slot,
 	list_add(list, 0, slot, text_hash(TEXT_HASH_START, row->id));
 }
 
-/* The history follows the table, which may have some of the same requests. */
-static void
-add_history(const struct ui_data *data, const struct ui *ui,
-    struct ui_list *list)
-{
-	struct lookup listed = {0};
-
-	if (data->history.count == 0 || lookup_begin(&listed,
-	    data->table[DROVER_TABLE_REQUEST].slots) != 0)
-		return;
-	ROW_EACH_WITH_DOWN(row, data, request)
-		(void)lookup_put(&listed, text_hash((uint64_t)row->started,
-		    row->id), 0);
-	for (uint32_t i = 0; i < data->history.count; i++) {
-		const struct drover_request_row *row =
-		    &data->history.items[i].row;
-
-		if (lookup_find(&listed, text_hash((uint64_t)row->started,
-		    row->id)) == LOOKUP_NONE)
-			add_item(data, ui, DATA_HISTORY_SLOT + i, list);
-	}
-	lookup_release(&listed);
-}
-
 static void
 requests_items(const struct ui_data *data, const struct ui *ui,
     struct ui_list *list)
 {
-	ROW_EACH_WITH_DOWN(row, data, request)
-		add_item(data, ui, data_slot(data, DROVER_TABLE_REQUEST, row),
-		    list);
-	add_history(data, ui, list);
+	requests_visit(data, add_item, &(struct listing){ui, list});
 	table_view_sort(&request_sheet, data, &ui->order[ui->screen], list);
 }
 
@@ -118,7 +88,7 @@ requests_text(const struct ui_data *data, const struct ui *ui,
 	(void)ui;
 	*text = '\0';
 	if (row != NULL)
-		row_text(row, text, size);
+		request_format_text(row, text, size);
 }
 
 /* Draw the fields that a narrow table omits. */
@@ -136,10 +106,12 @@ draw_detail(const struct ui_data *data, const struct item *item,
 	if (row->cause != DROVER_DELAY_UNRECORDED || row->status >= 400)
 		delay_text(cause, row);
 	y += grid_wrapped(grid, y, end - y, ROLE_STRONG, cause);
-	if (row->why[0] != '\0' &&
+	if (request_get_reason(row)[0] != '\0' &&
 	    (cause[0] == '\0' || !delay_text_has_reason(row)))
-		y += grid_wrapped(grid, y, end - y, ROLE_TEXT, row->why);
-	if (y < end)
+		y += grid_wrapped(grid, y, end - y, ROLE_TEXT,
+		    request_get_reason(row));
+	/* A log names the path and the client only when the request ends. */
+	if (y < end && (request_is_over(row) || !request_is_direct(row)))
 		grid_print(grid, y++, 0, ROLE_DIM, "%s at %s, from %s %s %s",
 		    row->endpoint[0] != '\0' ? row->endpoint : "received",
 		    FORMAT_CLOCK(row->started), row->key,
@@ -161,10 +133,7 @@ requests_draw(const struct ui_data *data, const struct ui *ui,
 	hurdle_rows_draw(&notes, grid, y, rows,
 	    "see each model (9) and GPU (G)");
 	view_sheet_draw(data, ui, &request_sheet, grid, y + rows,
-	    (data->serving.total.unseen & ~UNSEEN_TOKENS) != 0 ?
-	    "the requests of direct clients are unknown" :
-	    bypass_exists(data) ? "direct requests are listed when they end" :
-	    "no inference requests yet; see drover-router(7)");
+	    requests_explain_none(data, "no inference requests yet"));
 }
 
 static void

@@ -63,7 +63,7 @@ place="-d $work/run"
 open_console 100 24
 # A slow start of Ollama raises a fault for a while.
 await "the console shows no faults" \
-    output_has '^drover  ● ok  1 node: 1 up' screen
+    output_has '^drover  ● ok  .* on ' screen
 
 # approve CLASS STRATEGY: approve the plan with the keys that the screen names.
 approve() {

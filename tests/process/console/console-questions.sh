@@ -12,7 +12,8 @@ start_node
 hold_gpu painter 0 18000
 request
 open_console 80 24 -d "$work/run" -s overview --glyphs ascii
-see 'backends 1/1 up'
+see 'Ollama .* on n1'
+see '# painter 17.6G'
 
 keys 9
 see 'tiny .* 60% *9.0G *9.0G *4k .* never'

@@ -141,12 +141,12 @@ def check_latencies():
                          spread(first_ms)[1])
     overview.expect("coder", "P95", *firsts)
     for screen, row in (models, "coder"), (detail, "n2/llama"):
-        screen.expect(row, "TTFT", *firsts)
-        screen.expect(row, "TPOT", *steps)
+        screen.expect(row, "FIRST", *firsts)
+        screen.expect(row, "PER TOKEN", *steps)
     for screen in overview, models:
         screen.expect("coder", "TOK/S", *speeds)
-    for heading, bounds in (("TTFT", firsts), ("TOK/S", speeds),
-                            ("TOKENS", [TOKENS["coder"]])):
+    for heading, bounds in (("FIRST", firsts), ("TOK/S", speeds),
+                            ("OUTPUT", [TOKENS["coder"]])):
         for shown in requests.cells(r". done .* coder", heading):
             requests.check(heading, shown, *bounds)
 
@@ -179,7 +179,7 @@ def check_loaded():
     models = Screen("models")
     models.expect("tiny", "SIZE", loaded["size"])
     models.expect("tiny", "CTX", loaded["context_length"] * 1000 / 1024)
-    models.expect("tiny", "GPU%", 100 * loaded["size_vram"] / loaded["size"])
+    models.expect("tiny", "ON GPU", 100 * loaded["size_vram"] / loaded["size"])
     left_ms = 3e5 + ledger["tiny"][-1].end_us / 1000 - 1000 * time.monotonic()
     models.expect("tiny", "UNLOAD", left_ms - 3e4, left_ms)
 

@@ -184,7 +184,7 @@ rejected_requests_are_counted(void)
 	begin("requests.rejected", "n1", "tiny", 50);
 	add_request(DROVER_REQUEST_STATE_DONE, 400);
 	show_fault();
-	SEE("errors 0%  rejected 1  backends 1/1 up  ");
+	SEE("errors 0%  rejected 1  queued 0  ");
 	SEE("1 failed, 0 queued");
 	stage_close(&stage);
 }
@@ -195,7 +195,7 @@ another_fault_changes_no_figure(void)
 	begin("model.offgpu", "n1/a", "tiny", 0);
 	add_request(DROVER_REQUEST_STATE_CANCELLED, 499);
 	show_fault();
-	SEE("errors 0%  backends 1/1 up  ");
+	SEE("errors 0%  queued 0  ");
 	SEE("no recent request failed");
 	model_add(&stage.data, DROVER_TABLE_BYPASS,
 	    &(struct drover_bypass_row){.node = "n1", .backend = "a"});
@@ -225,7 +225,7 @@ rejections_replace_an_unknown_error_rate(void)
 	begin("requests.rejected", "n1", "tiny", 0);
 	add_request(DROVER_REQUEST_STATE_DONE, 400);
 	draw();
-	SEE("tok/s  rejected 1  backends");
+	SEE("tok/s  rejected 1  ");
 	stage_close(&stage);
 }
 
@@ -344,7 +344,7 @@ the_header_counts_requests_without_a_fault(void)
 	add_direct(DROVER_REQUEST_STATE_UNKNOWN, 500);
 	draw();
 	SEE("errors 0%  rejected 3  unknown 1  ");
-	SEE("3 recent requests rejected");
+	SEE("The request failed with HTTP 403");
 	stage_close(&stage);
 }
 

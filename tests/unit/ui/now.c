@@ -1,27 +1,308 @@
-/* The first screen of one machine with direct clients. */
+/* The first screen of one machine with direct clients, and its details. */
 #include <locale.h>
-#include <stdlib.h>
+#include <math.h>
+#include <stdio.h>
+#include <string.h>
 
+#include "fixture.h"
 #include "fixture_machine.h"
+#include "input/input.h"
+#include "lib/str.h"
+#include "lib/util.h"
+#include "lib/vec.h"
 #include "tests/unit/suite.h"
+
+#define SEE(text)	CU_ASSERT(is_shown(text))
+#define MISS(text)	CU_ASSERT_FALSE(reads(text))
+#define ROW(TABLE, table, slot)	((struct drover_##table##_row *)	\
+	data_row(&stage.data, DROVER_TABLE_##TABLE, slot))
 
 static struct stage stage;
 
 static void
-scenes_have_their_health(void)
+begin(enum machine_scene scene, bool is_large)
 {
 	setlocale(LC_ALL, "C.UTF-8");
+	machine_open(&stage, scene, is_large ? 160 : 80, is_large ? 48 : 24,
+	    GLYPH_MODE_BRAILLE);
+}
+
+static void
+refresh(void)
+{
+	data_note(&stage.data);
+	stage_draw(&stage);
+}
+
+/* Search each row, with single spaces between its words. */
+static bool
+reads(const char *text)
+{
+	char line[1024], words[1024], *rest, *word;
+
+	for (int y = 0; y < stage.grid.height; y++) {
+		grid_line(&stage.grid, y, line, sizeof(line));
+		words[0] = '\0';
+		for (rest = line; (word = strsep(&rest, " ")) != NULL;)
+			if (*word != '\0')
+				str_add(words, sizeof(words), "%s ", word);
+		if (strstr(words, text) != NULL)
+			return true;
+	}
+	return false;
+}
+
+static bool
+is_shown(const char *text)
+{
+	if (reads(text))
+		return true;
+	fprintf(stderr, "missing: %s\n", text);
+	plain_write(&stage.grid, stderr);
+	return false;
+}
+
+static void
+busy_machine_is_described(void)
+{
+	for (int is_large = 0; is_large < 2; is_large++) {
+		begin(MACHINE_BUSY, is_large);
+		SEE("● ok Ollama 0.33.0 on n1");
+		SEE("62 tok/s 214 requests since");
+		SEE("GPU 0 NVIDIA GeForce RTX 4090");
+		SEE("68 C 310 W");
+		SEE("97%");
+		SEE("14.2G of 24.0G");
+		SEE("■ qwen3:14b 8.8G ■ gemma3 2.9G ■ ComfyUI 2.4G");
+		SEE("qwen3:14b ◐ writing 8.8G 100% on GPU 32k context 63 tok");
+		SEE("gemma3 ◐ reading");
+		SEE("llama3.1:8b ○ on disk 4.9G used 3d ago should fit");
+		SEE("qwen3:14b 19s wrote 1106 tokens at 62 tok/s");
+		SEE("59% of 32k");
+		SEE("gemma3 4s read 48%+ of 6100 tokens");
+		SEE("172.17.0.3 qwen3:14b 17420 412");
+		SEE("the prompt has 20111 tokens, but the context");
+		SEE(is_large ? "went to waiting for a slot" : "queue 4.90s");
+		MISS("Needs attention");
+		MISS("direct");
+		MISS("req/s");
+		stage_close(&stage);
+	}
+}
+
+static void
+header_has_no_dashes(void)
+{
 	for (enum machine_scene i = 0; i < MACHINE_SCENES; i++) {
-		machine_open(&stage, i, 80, 24, GLYPH_MODE_BRAILLE);
-		CU_ASSERT_EQUAL(stage_row_of(&stage, i == MACHINE_BROKEN ?
-		    "major" : "● ok"), 0);
-		CU_ASSERT(stage_shows(&stage, "qwen3:14b"));
+		char line[1024];
+
+		begin(i, true);
+		ROW(NODE, node, 0)->cpu_busy = NAN;
+		refresh();
+		grid_line(&stage.grid, 1, line, sizeof(line));
+		CU_ASSERT(strstr(line, " -") == NULL && line[0] != '-');
+		SEE(i == MACHINE_BROKEN ? " 4 failed" : " 0 failed");
+		stage_close(&stage);
+	}
+}
+
+static void
+heavy_traffic_is_shown_as_rates(void)
+{
+	begin(MACHINE_BUSY, false);
+	ROW(QUEUE, queue, 0)->request_rate = 3;
+	refresh();
+	SEE("3 req/s 62 tok/s errors 0%");
+	/* A short pause does not change the header. */
+	ROW(QUEUE, queue, 0)->request_rate = 0;
+	stage.data.now_ns += 20 * NS_PER_S;
+	refresh();
+	SEE("0 req/s");
+	stage.data.now_ns += 60 * NS_PER_S;
+	refresh();
+	MISS("req/s");
+	stage_close(&stage);
+}
+
+/* Return a number that combines the rows of the panels' titles. */
+static int
+locate_panels(void)
+{
+	static const char *const titles[] = {"GPU 0", "├ Models", "├ Running",
+		"├ Finished"};
+	int rows = 0;
+
+	for (size_t i = 0; i < ARRAY_SIZE(titles); i++) {
+		SEE(titles[i]);
+		rows = rows * 100 + stage_row_of(&stage, titles[i]);
+	}
+	return rows;
+}
+
+static void
+layout_does_not_jump(void)
+{
+	for (int is_large = 0; is_large < 2; is_large++) {
+		struct drover_request_row waiting;
+		int rows;
+
+		begin(MACHINE_IDLE, is_large);
+		rows = locate_panels();
+		stage.data.table[DROVER_TABLE_REQUEST].slots = 0;
+		stage.data.now_ns += 3600 * NS_PER_S;
+		ROW(MODEL, model, 0)->state = DROVER_MODEL_STATE_STORED;
+		stage.data.table[DROVER_TABLE_GPU_PROCESS].slots = 0;
+		refresh();
+		CU_ASSERT_EQUAL(locate_panels(), rows);
+		stage_close(&stage);
+		begin(MACHINE_BUSY, is_large);
+		CU_ASSERT_EQUAL(locate_panels(), rows);
+		waiting = *ROW(REQUEST, request, 0);
+		waiting.state = DROVER_REQUEST_STATE_WAITING;
+		for (waiting.id[0] = 'a'; waiting.id[0] < 'm'; waiting.id[0]++)
+			model_add(&stage.data, DROVER_TABLE_REQUEST, &waiting);
+		ROW(QUEUE, queue, 0)->waiting = 12;
+		ROW(QUEUE, queue, 0)->request_rate = 5;
+		refresh();
+		CU_ASSERT_EQUAL(locate_panels(), rows);
+		SEE("Running (12 waiting)");
+		SEE("of 14");
+		stage_close(&stage);
+	}
+}
+
+static void
+problem_adds_three_lines(void)
+{
+	int row;
+
+	begin(MACHINE_IDLE, false);
+	row = stage_row_of(&stage, "GPU 0");
+	stage_close(&stage);
+	begin(MACHINE_BROKEN, false);
+	CU_ASSERT_EQUAL(stage_row_of(&stage, "Needs attention"), row);
+	CU_ASSERT_EQUAL(stage_row_of(&stage, "GPU 0"), row + 1 + 3);
+	SEE("OLLAMA_NUM_PARALLEL changed from 1 to 300");
+	SEE("a approve P12");
+	SEE("n_seq_max must be <= 256");
+	stage_close(&stage);
+}
+
+static void
+machine_without_gpu_shows_its_cpu(void)
+{
+	begin(MACHINE_BUSY, false);
+	machine_remove_gpu(&stage);
+	SEE("n1 CPU");
+	SEE("5.0G of 32.0G");
+	SEE("■ qwen3:14b 8.8G ■ gemma3 2.9G");
+	SEE("qwen3:14b ◐ writing 8.8G 32k context");
+	MISS("on GPU");
+	stage_type(&stage, "9");
+	MISS("ON GPU");
+	stage_close(&stage);
+}
+
+/* After a restart of droverd, only the history has the earlier requests. */
+static void
+history_fills_the_results(void)
+{
+	struct request_list received = {0};
+
+	begin(MACHINE_IDLE, true);
+	ROW_EACH(row, &stage.data, request)
+		((struct listed_request *)vec_append(&received.items,
+		    &received.count, &received.capacity))->row = *row;
+	data_add_history(&stage.data, &received, true);
+	stage.data.table[DROVER_TABLE_REQUEST].slots = 1;
+	stage.data.event_count = 0;
+	refresh();
+	CU_ASSERT_EQUAL(stage_row_of(&stage, "17420") + 1,
+	    stage_row_of(&stage, "the prompt has 20111"));
+	stage_key(&stage, KEY_CODE_END);
+	CU_ASSERT_EQUAL(stage_row_of(&stage, "│▸"), stage.ui.height - 3);
+	stage_type(&stage, "\r");
+	SEE("done, HTTP 200");
+	stage_close(&stage);
+}
+
+static void
+unreadable_log_is_not_idle(void)
+{
+	begin(MACHINE_IDLE, false);
+	SEE("no requests");
+	ROW(BYPASS, bypass, 0)->coverage = DROVER_COVERAGE_UNREADABLE;
+	refresh();
+	MISS("no requests");
+	SEE("the requests of direct clients are unknown");
+	ROW(BYPASS, bypass, 0)->coverage = DROVER_COVERAGE_REQUESTS;
+	refresh();
+	SEE("direct requests are listed when they end");
+	stage_close(&stage);
+}
+
+static void
+details_show_only_what_applies(void)
+{
+	static const char *const ways[] = {"0", "0\r", "0jj\r", "9", "9\r"};
+	static const char *const absent[] = {"direct request", "(direct)",
+		"RETRIES", "ROUTING", "ROUTER", "REQ/S", " UP ", "-/1",
+		"routed"};
+
+	for (size_t i = 0; i < ARRAY_SIZE(ways); i++) {
+		begin(MACHINE_BUSY, true);
+		stage_type(&stage, ways[i]);
+		for (size_t j = 0; j < ARRAY_SIZE(absent); j++)
+			MISS(absent[j]);
+		stage_close(&stage);
+	}
+}
+
+static void
+id_gives_way_to_a_reason(void)
+{
+	begin(MACHINE_IDLE, true);
+	stage_type(&stage, "0");
+	for (stage.ui.width = 80; stage.ui.width < 220; stage.ui.width++) {
+		stage_draw(&stage);
+		SEE("the prompt has 20111");
+		CU_ASSERT(!reads(" ID ") || reads("holds only 8192"));
+	}
+	SEE(" ID ");
+	stage_close(&stage);
+}
+
+/* The selected row must be visible, and nothing may be drawn out of bounds. */
+static void
+every_size_shows_the_cursor(void)
+{
+	for (enum machine_scene i = 0; i < MACHINE_SCENES; i++) {
+		begin(i, false);
+		for (int width = UI_LEAST_WIDTH; width < 210; width += 17)
+			for (int height = 7; height < 50; height++) {
+				stage.ui.width = width;
+				stage.ui.height = height;
+				stage_draw(&stage);
+				stage_key(&stage, height % 2 ? KEY_CODE_HOME :
+				    KEY_CODE_END);
+				CU_ASSERT_FATAL(is_shown("│▸"));
+			}
 		stage_close(&stage);
 	}
 }
 
 static const struct suite_test tests[] = {
-	{"the scenes have their health", scenes_have_their_health},
+	{"a busy machine is described", busy_machine_is_described},
+	{"the header has no dashes", header_has_no_dashes},
+	{"heavy traffic is shown as rates", heavy_traffic_is_shown_as_rates},
+	{"the layout does not jump", layout_does_not_jump},
+	{"a problem adds three lines", problem_adds_three_lines},
+	{"a machine without a GPU", machine_without_gpu_shows_its_cpu},
+	{"the history fills the results", history_fills_the_results},
+	{"an unreadable log is not idle", unreadable_log_is_not_idle},
+	{"the details show only what applies", details_show_only_what_applies},
+	{"an ID gives way to a reason", id_gives_way_to_a_reason},
+	{"every size shows the cursor", every_size_shows_the_cursor},
 };
 
 SUITE_MAIN("ui-now", tests)

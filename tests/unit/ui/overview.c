@@ -186,9 +186,11 @@ static void
 check_healthy(void)
 {
 	SEE("● ok");
-	SEE("Throughput 480 tok/s");
+	SEE("req/s 480 tok/s");
+	if (data_has_others(&stage.data) || stage.ui.width > 80)
+		SEE("Throughput 480 tok/s");
 	SEE("errors 0%");
-	SEE("● nothing");
+	CU_ASSERT_FALSE(stage_shows(&stage, "Needs attention"));
 	SEE("mistral:7b");
 	SEE("[Now]");
 	SEE("9 Models");
@@ -198,8 +200,8 @@ check_healthy(void)
 CASE(one_node, 1)
 {
 	check_healthy();
-	SEE("backends 1/1 up");
-	SEE("GPUs of n1");
+	SEE("Ollama 0.5.4 on n1");
+	SEE("GPU 0 H100");
 	SEE("37%");
 }
 
@@ -276,7 +278,7 @@ CASE(one_entry_per_incident, 3)
 	SEE("OLLAMA_NUM_PARALLEL changed from 1 to 300");
 	SEE("restore the setting");
 	SEE("a approve P12");
-	CU_ASSERT_EQUAL(stage_row_of(&stage, "┌ Models"),
+	CU_ASSERT_EQUAL(stage_row_of(&stage, "┌ Throughput"),
 	    stage_row_of(&stage, "Needs attention") + 5);
 	/* A second plan and a worse fault stay visible. */
 	other = *ROW(plan, PLAN, 0);

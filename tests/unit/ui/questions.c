@@ -176,7 +176,7 @@ static const struct {
 } questions[] = {
 	{"Is everything up?", "", {"2 nodes: 2 up", "backends 2/2 up"}},
 	{"What is loaded, and until when?", "9",
-	    {"MODEL STATE▲ NODE GPU% SIZE CTX TOK/S BUSY UNLOAD USED",
+	    {"MODEL STATE▲ NODE ON GPU SIZE CTX TOK/S BUSY UNLOAD USED",
 	    QWEN " ◐ 1 wait n1 100% 19.2G 32k 71 1/1 never now",
 	    OSS " △ on CPU n2 62% 24.0G 128k 9 0 2m 3m"}},
 	{"How full and hot is each GPU?", "G",
@@ -192,7 +192,7 @@ static const struct {
 	    "the weights fit the GPUs, but not together with the context"}},
 	{"Which process holds GPU memory?", "G",
 	    {"412 19.2G 0% " QWEN " in ollama ■ 977 2.1G - ComfyUI"}},
-	{"How fast is each model?", "", {"GPU% TOK/S", "100% 71", "62% 9"}},
+	{"How fast is each model?", "", {"ON GPU TOK/S", "100% 71", "62% 9"}},
 	{"Why was it unloaded?", "9", {"llama2:13b on n2 at 11-20 23:12: "
 	    "unloaded, probably to make room for " OSS}},
 	{"Which model can be deleted?", "9",
@@ -335,8 +335,7 @@ running_direct_response_is_not_zero(void)
 	ROW(BACKEND, backend, 0)->in_flight = 1;
 	ROW(BACKEND, backend, 0)->tokens = ROW(NODE, node, 0)->tokens = NAN;
 	press("");
-	expect("- tok/s");
-	CU_ASSERT(!reads(" 0 tok/s") && !reads("To count"));
+	CU_ASSERT(!reads("tok/s") && !reads("To count"));
 	ROW(BACKEND, backend, 0)->in_flight = 0;
 	press("");
 	expect(" 0 tok/s");
@@ -370,6 +369,8 @@ direct_traffic_is_unknown_or_partial(void)
 static void
 overview_omits_flat_charts_and_stale_events(void)
 {
+	int row;
+
 	open_cluster();
 	stage.ui.height = 48;
 	add_event(20, "authority.given", "node/n2", "received the key");
@@ -377,10 +378,12 @@ overview_omits_flat_charts_and_stale_events(void)
 	press("");
 	expect(OSS " on n2: loaded");
 	CU_ASSERT(!reads("received the key") && !reads("make room"));
-	CU_ASSERT(!reads("Throughput") && !reads("Errors"));
-	stage.data.recent.value[TRAFFIC_tokens][RECENT_STEPS - 9] = 5;
+	CU_ASSERT(!reads("First token") && !reads("Errors"));
+	row = stage_row_of(&stage, "Models ─");
+	stage.data.recent.value[TRAFFIC_ttft_p95][RECENT_STEPS - 9] = 5;
 	stage_draw(&stage);
-	CU_ASSERT(reads("Throughput") && !reads("Errors"));
+	CU_ASSERT(reads("First token") && !reads("Errors"));
+	CU_ASSERT(row > 0 && stage_row_of(&stage, "Models ─") == row);
 	close_stage();
 }
 
@@ -497,6 +500,7 @@ unknown_expiry_is_not_never(void)
 	ROW(BACKEND, backend, 0)->kind = DROVER_BACKEND_KIND_OPENAI;
 	COPY(ROW(BACKEND, backend, 0)->version, "llama-swap 170");
 	ROW(ROUTE, route, 0)->in_flight = 0;
+	ROW(REQUEST, request, 1)->state = DROVER_REQUEST_STATE_DONE;
 	press("9");
 	expect("71 0/1 - 1s");
 	close_stage();
@@ -509,11 +513,11 @@ bypass_masks_only_its_models(void)
 	ADD(BYPASS, bypass, .node = "n1", .backend = "ollama");
 	ROW(ROUTE, route, 0)->in_flight = 0;
 	press("9");
-	expect("32k 71 -/1");
+	expect("32k 71 - never");
 	expect("128k 9 0 2m");
 	press("9\r");
-	expect("-/1 slots busy 1 queued (routed only) - req/s");
-	CU_ASSERT(!reads(" 0/1 "));
+	expect("1 wait 1 queued (routed only)");
+	CU_ASSERT(!reads(" 0/1 ") && !reads("req/s"));
 	close_stage();
 }
 
@@ -669,7 +673,7 @@ routine_requests_are_hidden(void)
 	    .state = DROVER_REQUEST_STATE_DONE);
 	stage.ui.height = 48;
 	press("");
-	CU_ASSERT(reads("Latest requests") && !reads("shown"));
+	CU_ASSERT(reads("Finished") && !reads("shown"));
 	press("0");
 	CU_ASSERT(!reads("/api/ps") && !reads("shown"));
 	ROW(REQUEST, request, 4)->status = 404;
@@ -678,7 +682,7 @@ routine_requests_are_hidden(void)
 	COPY(stage.ui.filter[SCREEN_REQUESTS], "/");
 	stage_draw(&stage);
 	expect("/api/ps");
-	expect("TOK/S");
+	CU_ASSERT(!reads("TOK/S"));
 	close_stage();
 }
 
@@ -710,7 +714,7 @@ rejections_are_counted(void)
 	CU_ASSERT(!reads("rejected"));
 	ROW(REQUEST, request, 4)->started = AGO(60);
 	press("");
-	expect("1 recent request rejected; press 0");
+	expect("1 recently rejected");
 	close_stage();
 }
 

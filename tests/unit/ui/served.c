@@ -328,7 +328,7 @@ nothing_shown_without_router(void)
 	stage.data.table[DROVER_TABLE_USAGE].slots = 0;
 	note();
 	stage_type(&stage, "0");
-	CU_ASSERT(stage_shows(&stage, "no inference requests yet; see"));
+	CU_ASSERT(stage_shows(&stage, "no inference requests yet"));
 	stage_type(&stage, "9");
 	CU_ASSERT(stage_shows(&stage, "39.6G on disk"));
 	stage_type(&stage, "\r");
