@@ -13,13 +13,14 @@ add_library(drover-ui STATIC
 	data/serving_fault.c data/serving_replica.c
 	data/serving_health.c
 
-	status/event_text.c
+	status/event_text.c status/happenings.c
 	status/backend_acts.c status/cluster_health.c status/drain.c
 	status/faults.c status/groups.c
 	status/incidents.c status/hurdles.c status/members.c
 	status/node_health.c status/plans.c status/quorum.c
 	status/sections.c status/clients.c status/gpus.c status/model_notes.c
 
+	state/timeline.c
 	state/command_table.c state/flow.c state/flow_answer.c
 	state/flow_decision.c state/flow_lines.c state/flow_log.c state/flow_verb.c
 	state/fault_state.c state/list.c state/outlook_state.c
@@ -39,6 +40,7 @@ add_library(drover-ui STATIC
 	view/view_manual.c view/view_model.c view/view_models.c
 	view/view_node.c view/view_nodes.c view/view_plan.c view/view_plans.c
 	view/view_predictions.c view/view_request.c view/view_requests.c
+	view/history_charts.c view/usage_table.c
 	view/view_usage.c view/graph_cells.c view/graph_legend.c
 	view/view_fault.c view/fault_affected.c view/fault_charts.c
 	view/fault_plan.c view/fault_runbook.c view/fault_summary.c

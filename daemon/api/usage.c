@@ -253,7 +253,7 @@ parse_report(const struct api_request *request, struct usage_query *query)
 		    "2 days" },
 	};
 	char by[VALUE_BYTES] = "key,model", until[VALUE_BYTES] = "now";
-	char since[VALUE_BYTES];
+	char since[VALUE_BYTES], period[VALUE_BYTES] = "day";
 	struct usage_range *range = &query->range;
 	int64_t now_ns = clock_ns(CLOCK_REALTIME);
 	const struct usage_table *table;
@@ -264,8 +264,12 @@ parse_report(const struct api_request *request, struct usage_query *query)
 	    parse_by(by, query->by, list) != 0)
 		return "by: expected none, or a list of key, model, node, "
 		    "minute, hour, day and month";
+	if (!route_query_optional(request, "period", period, sizeof(period)) ||
+	    !str_lists_word("day hour minute", period, strlen(period)))
+		return "period: expected day, hour or minute";
 	for (int i = 0; i < USAGE_PERIODS; i++)
-		if (strstr(query->by, usage_tables[i].period) != NULL)
+		if (strstr(query->by, usage_tables[i].period) != NULL ||
+		    strcmp(period, usage_tables[i].period) == 0)
 			range->period = (enum usage_period)i;
 	table = &usage_tables[range->period];
 	str_set(since, sizeof(since), texts[range->period].since);

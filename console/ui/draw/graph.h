@@ -253,6 +253,8 @@ void	graph_span_rows(struct graph *graph, int columns, int64_t step_s,
 bool	graph_is_estimated(const struct graph *graph, int curve);
 /* Return the column of a Unix time. It may be outside the graph. */
 int	graph_column(const struct graph *graph, int64_t second);
+/* Return the distance between the labels of a time axis of this width. */
+int64_t	graph_tick_step(int64_t span_s, int width, int64_t least_s);
 /* Return how many seconds before now the loaded data starts, or 0. */
 int64_t	graph_history_s(const struct graph *graph);
 

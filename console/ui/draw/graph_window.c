@@ -185,6 +185,20 @@ graph_column(const struct graph *graph, int64_t second)
 }
 
 int64_t
+graph_tick_step(int64_t span_s, int width, int64_t least_s)
+{
+	static const int64_t steps[] = { 30, 60, 120, 300, 600, 1800, 3600,
+		7200, 10800, 21600, 43200, DAY_S, 2 * DAY_S, 7 * DAY_S,
+		14 * DAY_S, 28 * DAY_S, 91 * DAY_S, 182 * DAY_S };
+	size_t i;
+
+	for (i = 0; i < ARRAY_SIZE(steps) - 1; i++)
+		if (steps[i] >= least_s && span_s / steps[i] * 12 <= width)
+			break;
+	return steps[i];
+}
+
+int64_t
 graph_history_s(const struct graph *graph)
 {
 	const struct history_curve *data;

@@ -99,6 +99,8 @@ loop_close(struct loop *loop)
 	fetch_close(&loop->totals);
 	for (int i = 0; i < GPU_MEASURES; i++)
 		fetch_close(&loop->gpus[i]);
+	for (int i = 0; i < TIMELINE_GRAPHS; i++)
+		fetch_close(&loop->timeline[i]);
 	graph_release(&loop->recent);
 	close(loop->timer);
 	close(loop->signals);
@@ -454,6 +456,8 @@ wait_for_work(struct loop *loop, int tty)
 		{async_client_descriptor(loop->requests.client), POLLIN, 0},
 		watch_fetch(&loop->curves), watch_fetch(&loop->fault),
 		watch_fetch(&loop->totals),
+		watch_fetch(&loop->timeline[TIMELINE_TRAFFIC]),
+		watch_fetch(&loop->timeline[TIMELINE_LOAD]),
 		watch_fetch(&loop->gpus[GPU_MEASURE_BUSY]),
 		watch_fetch(&loop->gpus[GPU_MEASURE_MEMORY])};
 
@@ -609,8 +613,8 @@ loop_once(struct ui *ui, struct ui_source *source,
 		    "; if it runs elsewhere, use -d DIRECTORY or -c HOST");
 		status = 1;
 	} else {
-		loop_await_outlook(&loop);
 		loop_load_history(&loop, true);
+		loop_await_outlook(&loop);
 		loop_load_requests(&loop, true);
 		make_grid(&loop);
 		status = plain_write(&loop.grid, stdout) == 0 ? 0 : 1;

@@ -1,4 +1,4 @@
-/* Load the history for the Graphs, Fault, GPUs and Overview screens. */
+/* Load the curves for the screens that have graphs or charts. */
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
@@ -95,6 +95,22 @@ load_gpus(struct loop *loop, bool wait)
 }
 
 static void
+load_timeline(struct loop *loop, bool wait, bool image)
+{
+	struct timeline *timeline = &loop->ui->timeline;
+
+	timeline_settle(loop->ui, shown(loop));
+	for (enum timeline_graph i = 0; i < TIMELINE_GRAPHS && !image; i++) {
+		struct graph *graph = &timeline->graphs[i];
+
+		if ((graph->stale || !fetch_is_pending(&loop->timeline[i])) &&
+		    timeline_needs_load(timeline, i))
+			start_fetch(loop, &loop->timeline[i], graph);
+		fetch_apply(&loop->timeline[i], graph, wait);
+	}
+}
+
+static void
 request_recent(struct loop *loop, int64_t start_s)
 {
 	struct graph *graph = &loop->recent;
@@ -157,6 +173,8 @@ loop_load_history(struct loop *loop, bool wait)
 	else if ((ui->screen == SCREEN_FAULT || problem_list_has_side(ui)) &&
 	    !image)
 		load_fault(loop, wait);
+	else if (ui->screen == SCREEN_HISTORY)
+		load_timeline(loop, wait, image);
 	else if (ui->screen == SCREEN_GPUS && !image)
 		load_gpus(loop, wait);
 	else if (ui->screen == SCREEN_OVERVIEW && shown(loop)->attached &&
@@ -172,5 +190,8 @@ loop_apply_history(struct loop *loop)
 	fetch_apply(&loop->totals, &loop->recent, false);
 	for (int i = 0; i < GPU_MEASURES; i++)
 		fetch_apply(&loop->gpus[i], &loop->ui->gpus.graphs[i], false);
+	for (int i = 0; i < TIMELINE_GRAPHS; i++)
+		fetch_apply(&loop->timeline[i], &loop->ui->timeline.graphs[i],
+		    false);
 	loop->stale = true;
 }

@@ -1,4 +1,4 @@
-/* Fetch the reports for the Capacity, Usage, Report and Node screens. */
+/* Fetch the reports in ui->reports. */
 #include <errno.h>
 #include <poll.h>
 #include <string.h>
@@ -21,14 +21,29 @@ get_report(struct ui *ui)
 		return &ui->reports.capacity;
 	if (ui->reports.usage.waiting)
 		return &ui->reports.usage;
+	if (ui->reports.users.waiting)
+		return &ui->reports.users;
 	if (ui->reports.cluster.waiting)
 		return &ui->reports.cluster;
 	if (ui->reports.risks.waiting || ui->screen == SCREEN_NODE)
 		return &ui->reports.risks;
+	if (ui->screen == SCREEN_HISTORY)
+		return &ui->reports.users;
 	if (ui->screen == SCREEN_REPORT)
 		return &ui->reports.cluster;
 	return ui->screen == SCREEN_USAGE ? &ui->reports.usage :
 	    &ui->reports.capacity;
+}
+
+/* Only the History screen asks for fixed times, which a replay needs. */
+static bool
+is_wanted(const struct ui *ui)
+{
+	if (ui->screen == SCREEN_HISTORY)
+		return ui->reports.users.path != NULL;
+	return !ui->replay.active && (ui->screen == SCREEN_CAPACITY ||
+	    ui->screen == SCREEN_NODE || ui->screen == SCREEN_REPORT ||
+	    ui->screen == SCREEN_USAGE);
 }
 
 void
@@ -38,16 +53,14 @@ loop_ask_outlook(struct loop *loop)
 	char target[OUTLOOK_TARGET_BYTES];
 	int error = 0;
 
-	if ((loop->ui->screen != SCREEN_CAPACITY &&
-	    loop->ui->screen != SCREEN_NODE &&
-	    loop->ui->screen != SCREEN_REPORT &&
-	    loop->ui->screen != SCREEN_USAGE) || loop->ui->replay.active ||
-	    !outlook_ask(outlook, target))
+	if (!is_wanted(loop->ui) || !outlook_ask(outlook, target))
 		return;
 	if (loop->place == NULL) {
 		outlook_answered(outlook,
 		    outlook->is_report ? "an image has no history to report" :
-		    outlook->grouping > 0 ? "an image has no usage report" :
+		    outlook->grouping > 0 ||
+		    outlook == &loop->ui->reports.users ?
+		    "an image has no usage report" :
 		    "an image has no history to forecast from", NULL, 0);
 		return;
 	}

@@ -18,6 +18,7 @@ struct request_loader {
 	struct async_client	*client;	/* opened on demand */
 	struct request_list	 received;	/* until nothing is pending */
 	int64_t			 asked_ms;
+	char			 period[96];	/* the URL of a period, or "" */
 	int			 pending;	/* responses */
 	bool			 replaces;	/* they hold the whole list */
 	bool			 is_loaded;	/* none has failed */
@@ -41,6 +42,7 @@ struct loop {
 	struct fetch	 curves;	/* loads ui->graph */
 	struct fetch	 fault;		/* loads ui->fault.graph */
 	struct fetch	 gpus[GPU_MEASURES];	/* load ui->gpus */
+	struct fetch	 timeline[TIMELINE_GRAPHS];	/* load ui->timeline */
 	struct fetch	 totals;	/* loads "recent" */
 	struct graph	 recent;	/* the history for model->recent */
 	struct request_loader requests;	/* loads data.history */

@@ -1,14 +1,18 @@
-/* Load the history of requests for the Requests screen. */
+/* Load the history of requests for the screens that list them. */
 #include <errno.h>
 #include <poll.h>
+#include <string.h>
 
 #include "input/loop_parts.h"
 #include "lib/clock.h"
+#include "lib/json_get.h"
+#include "lib/str.h"
 
 #define TIMEOUT_MS	15000
 #define REFRESH_MS	2000
 /* After a longer pause, the target "latest" would leave a gap. */
 #define RELOAD_MS	10000
+#define PERIOD_MS	15000	/* between two loads of the same period */
 #define REQUESTS_MAX	1500
 
 /* Older failures are loaded too, because a user looks for those. */
@@ -34,28 +38,55 @@ send_targets(struct loop *loop, const char *const *targets)
 static bool
 is_wanted(const struct loop *loop)
 {
-	return loop->ui->screen == SCREEN_REQUESTS && loop->place != NULL &&
+	return (loop->ui->screen == SCREEN_REQUESTS ||
+	    loop->ui->screen == SCREEN_HISTORY) && loop->place != NULL &&
 	    !loop->ui->replay.active && !loop->ui->frozen &&
 	    loop->data.attached && !loop->data.lost &&
 	    loop->data.liveness != DROVER_WRITER_HUNG &&
 	    !loop->source->image;
 }
 
+/* The History screen needs only the failures of its period. */
+static void
+load_period(struct loop *loop, const struct period *period, int64_t now_ms)
+{
+	struct request_loader *loader = &loop->requests;
+	bool only_failed = loop->ui->screen == SCREEN_HISTORY;
+	char target[sizeof(loader->period)];
+
+	str_setf(target, sizeof(target), "/api/v1/requests?since=@%lld&"
+	    "until=@%lld&%s", (long long)period->start_s,
+	    (long long)period->end_s, only_failed ? "failed=yes&limit=250" :
+	    "limit=1000");
+	if (strcmp(target, loader->period) == 0 &&
+	    now_ms - loader->asked_ms < PERIOD_MS)
+		return;
+	str_set(loader->period, sizeof(loader->period), target);
+	loader->asked_ms = now_ms;
+	loader->replaces = loader->is_loaded = true;
+	send_targets(loop, (const char *const[]){ target, NULL });
+}
+
 void
 loop_load_requests(struct loop *loop, bool wait)
 {
 	struct request_loader *loader = &loop->requests;
+	const struct period *period = timeline_requests_period(loop->ui);
 	int64_t now_ms = clock_ms(CLOCK_BOOTTIME);
 	struct pollfd ready = { .events = POLLIN };
 
-	if (is_wanted(loop) && loader->pending == 0 &&
-	    (loader->asked_ms == 0 ||
+	if (is_wanted(loop) && loader->pending == 0 && period != NULL) {
+		load_period(loop, period, now_ms);
+	} else if (is_wanted(loop) && loader->pending == 0 &&
+	    (loader->asked_ms == 0 || loader->period[0] != '\0' ||
 	    now_ms - loader->asked_ms >= REFRESH_MS)) {
 		loader->replaces = !loader->is_loaded ||
+		    loader->period[0] != '\0' ||
 		    now_ms - loader->asked_ms > RELOAD_MS ||
 		    loop->data.history.count > REQUESTS_MAX;
 		loader->asked_ms = now_ms;
 		loader->is_loaded = true;
+		loader->period[0] = '\0';
 		send_targets(loop, loader->replaces ? everything : latest);
 	}
 	ready.fd = async_client_descriptor(loader->client);
@@ -66,7 +97,8 @@ loop_load_requests(struct loop *loop, bool wait)
 
 /* Returns false for a failure, such as the refusal of an older droverd. */
 static bool
-add_response(struct request_list *list, const struct async_response *response)
+add_response(struct request_list *list, const struct async_response *response,
+    const char **gap)
 {
 	json_t *body = response->fault != CLIENT_OK ? NULL :
 	    json_loadb(response->response.body, response->response.length, 0,
@@ -76,6 +108,11 @@ add_response(struct request_list *list, const struct async_response *response)
 
 	for (size_t i = 0; i < json_array_size(rows); i++)
 		(void)request_list_add(list, json_array_get(rows, i));
+	*gap = !is_valid ? "droverd did not provide the requests" :
+	    json_array_size(json_object_get(body, "missing")) > 0 ?
+	    "the requests of some nodes are missing" :
+	    json_get_flag(body, "more") ? "earlier requests are omitted; "
+	    "choose a shorter period" : NULL;
 	json_decref(body);
 	return is_valid;
 }
@@ -85,9 +122,13 @@ loop_apply_requests(struct loop *loop)
 {
 	struct request_loader *loader = &loop->requests;
 	struct async_response response;
+	const char *gap;
 
 	while (async_client_receive(loader->client, &response)) {
-		loader->is_loaded &= add_response(&loader->received, &response);
+		loader->is_loaded &= add_response(&loader->received, &response,
+		    &gap);
+		if (loader->period[0] != '\0')
+			loop->ui->timeline.requests_gap = gap;
 		response_release(&response.response);
 		if (--loader->pending > 0)
 			continue;

@@ -4,6 +4,7 @@
 
 #include "answer.h"
 #include "detect/season/season.h"
+#include "lib/json_get.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "list.h"
@@ -93,6 +94,38 @@ format_lines(enum verb_id verb, json_t *response)
 	return lines;
 }
 
+static int
+compare_requests(const void *one, const void *other)
+{
+	json_int_t a = json_get_integer(*(json_t *const *)one, "requests");
+	json_int_t b = json_get_integer(*(json_t *const *)other, "requests");
+
+	return (a < b) - (a > b);
+}
+
+/* Put the busiest rows of a usage report first, unless they are times. */
+static void
+sort_usage(json_t *response)
+{
+	json_t *rows = json_object_get(response, "usage"), *sorted;
+	const json_t *first = json_array_get(rows, 0);
+	size_t count = json_array_size(rows);
+	json_t **order;
+
+	if (json_object_get(first, "day") != NULL ||
+	    json_object_get(first, "hour") != NULL ||
+	    (order = calloc(count + 1, sizeof(json_t *))) == NULL)
+		return;
+	for (size_t i = 0; i < count; i++)
+		order[i] = json_array_get(rows, i);
+	qsort((void *)order, count, sizeof(json_t *), compare_requests);
+	sorted = json_array();
+	for (size_t i = 0; i < count; i++)
+		json_array_append(sorted, order[i]);
+	json_object_set_new(response, "usage", sorted);
+	free((void *)order);
+}
+
 void
 outlook_answered(struct outlook_state *outlook, const char *problem,
     const char *body, size_t length)
@@ -102,8 +135,13 @@ outlook_answered(struct outlook_state *outlook, const char *problem,
 	const json_t *reply = json_object_get(response, "reply");
 	char text[LIST_WORD_BYTES], detail[LIST_WORD_BYTES];
 
-	outlook_release(outlook);
 	outlook->waiting = false;
+	/* The response is for a period that is no longer displayed. */
+	if (outlook->path != NULL && outlook->asked_s != outlook->in_s) {
+		json_decref(response);
+		return;
+	}
+	outlook_release(outlook);
 	outlook->problem[0] = '\0';
 	if (json_is_array(json_object_get(response, "resources"))) {
 		outlook->response = response;
@@ -116,8 +154,9 @@ outlook_answered(struct outlook_state *outlook, const char *problem,
 		return;
 	}
 	if (json_is_array(json_object_get(response, "usage"))) {
-		outlook->response = format_lines(outlook->is_report ?
-		    VERB_REPORT : VERB_USAGE, response);
+		sort_usage(response);
+		outlook->response = outlook->is_report ?
+		    format_lines(VERB_REPORT, response) : response;
 		return;
 	}
 	list_word(reply, "detail", detail);

@@ -102,7 +102,9 @@ ui_release(struct ui *ui)
 	graph_release(&ui->graph);
 	gpu_history_release(&ui->gpus);
 	outlook_release(&ui->reports.capacity);
+	timeline_release(&ui->timeline);
 	outlook_release(&ui->reports.usage);
+	outlook_release(&ui->reports.users);
 	outlook_release(&ui->reports.cluster);
 	outlook_release(&ui->reports.risks);
 }
@@ -335,4 +337,5 @@ ui_tick(struct ui *ui)
 	count_down(&ui->reports.cluster.ticks);
 	count_down(&ui->reports.risks.ticks);
 	count_down(&ui->reports.usage.ticks);
+	count_down(&ui->reports.users.ticks);
 }

@@ -20,6 +20,7 @@
 #include "state/fault_state.h"
 #include "state/flow.h"
 #include "state/gpu_history.h"
+#include "state/timeline.h"
 
 /*
  * roll.c: A rolling drain takes the marked nodes out of service one at a time.
@@ -64,15 +65,15 @@ void	roll_advance(struct ui *ui, const struct ui_data *data);
 #define OUTLOOK_TARGET_BYTES	80
 
 struct outlook_state {
-	const char *path;	/* URL of a report without parameters */
+	const char *path;	/* a whole URL; change in_s with it */
 	int64_t	 in_s;		/* forecast horizon, or period of usage */
 	int	 grouping;	/* usage grouping from 1, or 0 */
-	int	 shift;		/* characters hidden at the left */
+	int	 shift;		/* steps scrolled out to the left */
 	bool	 is_report;	/* the cluster report */
 	int64_t	 asked_s;	/* horizon of the last request, or 0 */
 	int	 ticks;		/* ticks until the next refresh */
 	bool	 waiting;	/* a request is in progress */
-	json_t	*response;	/* forecast, risks, lines of text, or NULL */
+	json_t	*response;	/* the body, or a report's lines, or NULL */
 	char	 problem[256];	/* error message, or "" */
 };
 
@@ -235,6 +236,7 @@ struct ui_plan_marks {
 struct ui_reports {
 	struct outlook_state capacity;		/* on the Capacity screen */
 	struct outlook_state usage;		/* on the Usage screen */
+	struct outlook_state users;		/* on the History screen */
 	struct outlook_state cluster;	/* on the Report screen */
 	struct outlook_state risks;		/* on the Node screen */
 };
@@ -278,6 +280,7 @@ struct ui {
 	struct ui_subject subject;
 	struct fault_state fault;		/* on the Fault screen */
 	struct graph	 graph;			/* on the Graphs screen */
+	struct timeline	 timeline;		/* on the History screen */
 	struct gpu_curves gpus;	/* on the GPUs screen */
 	struct ui_reports reports;
 	bool		 audit_all;	/* list drover's own actions too */

@@ -14,6 +14,7 @@
 #include "data/ui_data.h"
 #include "draw/grid.h"
 #include "state/ui.h"
+#include "status/event_text.h"
 #include "view/table_view.h"
 
 /* The key bindings, defined in tables/keys.def. */
@@ -187,8 +188,6 @@ void	event_line(const struct ui_data *data,
 /* Describe an event without its time and severity. */
 void	event_describe(const struct ui_data *data,
 	    const struct drover_event *event, char *text, size_t size);
-/* Return the runbook for a kind of event, or "" if there is none. */
-const char *event_page(const char *kind);
 
 /* Fill in the selection for a fault (view_faults.c). */
 void	view_fault_about(const struct ui_data *data,

@@ -13,63 +13,6 @@
 #include "text.h"
 #include "view/view.h"
 
-static const struct {
-	const char	*kind;
-	const char	*page;
-	const char	*help;
-} kinds[] = {
-#define EVENT(NAME, kind, severity, page, help)	{kind, page, help},
-#include <drover/tables/events.def>
-#undef EVENT
-	{"", "", ""}
-};
-
-/* An unknown kind, from a newer version, gets the empty last entry. */
-static size_t
-find_kind(const char *kind)
-{
-	size_t i = 0;
-
-	while (i + 1 < ARRAY_SIZE(kinds) && strcmp(kinds[i].kind, kind) != 0)
-		i++;
-	return i;
-}
-
-const char *
-event_page(const char *kind)
-{
-	return kinds[find_kind(kind)].page;
-}
-
-/* Return the node name if the event's object is a node, or else NULL. */
-static const char *
-whole_node(const struct drover_event *event)
-{
-	static const char node[] = "node/";
-
-	return strncmp(event->object, node, strlen(node)) == 0 ?
-	    event->object + strlen(node) : NULL;
-}
-
-/* Every member reports these events, so the sender is irrelevant. */
-static bool
-is_healing(const struct drover_event *event)
-{
-	return str_has_prefix(event->object, "fault/") ||
-	    str_has_prefix(event->object, "hold/") ||
-	    str_has_prefix(event->object, "plan/");
-}
-
-/* Return the node that the event is about, which may not be its sender. */
-static const char *
-event_node(const struct drover_event *event)
-{
-	const char *node = whole_node(event);
-
-	return node != NULL ? node : is_healing(event) ? "cluster" :
-	    event->node;
-}
-
 void
 event_describe(const struct ui_data *data, const struct drover_event *event,
     char *text, size_t size)
@@ -77,11 +20,11 @@ event_describe(const struct ui_data *data, const struct drover_event *event,
 	char whole[EVENT_FULL_BYTES];
 
 	event_text_complete(data, event, whole);
-	if (is_healing(event))
+	if (event_is_healing(event))
 		str_fmt(text, size, "%s %s", event->object, whole);
-	else if (whole_node(event) != NULL)
-		str_fmt(text, size, "%s %s: %s", whole_node(event), event->kind,
-		    whole);
+	else if (event_whole_node(event) != NULL)
+		str_fmt(text, size, "%s %s: %s", event_whole_node(event),
+		    event->kind, whole);
 	else
 		str_fmt(text, size, "%s on %s: %s", event->object, event->node,
 		    whole);
@@ -101,7 +44,7 @@ struct event_widths {
 static const char *
 event_object(const struct drover_event *event)
 {
-	return whole_node(event) != NULL ? event->kind : event->object;
+	return event_whole_node(event) != NULL ? event->kind : event->object;
 }
 
 /* Make the columns no wider than their contents, to leave space for texts. */
@@ -151,7 +94,7 @@ event_line(const struct ui_data *data, const struct data_event *shown,
 	grid_text(grid, y, x + 1, 8, sign.role, sign.word);
 	x += 10;
 	end = grid->width - (int)strlen(event_text_complete(data, event, text));
-	if (grid->width >= 60 || data_has_others(data))
+	if (data_has_others(data))
 		x += draw_field(grid, y, x, widths.node,
 		    end - x - widths.node - widths.object - 2, ROLE_NAME,
 		    event_node(event));
@@ -213,9 +156,9 @@ draw_detail(const struct ui_data *data, const struct item *item,
 	y += grid_wrapped(grid, y + 1, TEXT_ROWS, ROLE_STRONG,
 	    event_text_complete(data, event, text));
 	grid_print(grid, y + 1, 0, ROLE_TEXT, "%s%s%s: %s",
-	    whole_node(event) != NULL ? "" : event->object,
-	    whole_node(event) != NULL ? "" : " on ", event_node(event),
-	    kinds[find_kind(event->kind)].help);
+	    event_whole_node(event) != NULL ? "" : event->object,
+	    event_whole_node(event) != NULL ? "" : " on ", event_node(event),
+	    event_help(event->kind));
 	if (*page == '\0') {
 		grid_rest(grid, y + 2, 0, ROLE_DIM, "no action needed");
 		return;
@@ -234,7 +177,11 @@ draw_titles(const struct ui_data *data, const struct ui *ui,
 	if (ui->width >= 60) {
 		grid_text(grid, y, x, 15, ROLE_HEAD, "WHEN");
 		grid_text(grid, y, x + 16, 9, ROLE_HEAD, "SEVERITY");
-		if (ui->width >= ALIGNED_FROM)
+		if (!data_has_others(data))
+			grid_print(grid, y, x + 26, ROLE_HEAD, "%-*s WHAT",
+			    ui->width >= ALIGNED_FROM ? widths.object : 0,
+			    ui->width >= ALIGNED_FROM ? "OBJECT" : "OBJECT,");
+		else if (ui->width >= ALIGNED_FROM)
 			grid_print(grid, y, x + 26, ROLE_HEAD, "%-*s %-*s WHAT",
 			    widths.node, "NODE", widths.object, "OBJECT");
 		else
@@ -289,7 +236,7 @@ events_enter(struct ui *ui, const struct ui_data *data, const struct item *item)
 	const struct drover_event *event =
 	    &data_event(data, item->index)->event;
 
-	if (is_healing(event))
+	if (event_is_healing(event))
 		view_enter_object(ui, data, event->object);
 	else
 		ui_show_node(ui, event_node(event));

@@ -252,26 +252,12 @@ format_tick(const struct graph *graph, time_t wall, char text[24])
 	    span_s <= 120 * 86400 ? "%m-%d" : "%Y-%m-%d", &time);
 }
 
-static int64_t
-tick_step(const struct graph *graph, const struct graph_layout *layout)
-{
-	static const int64_t steps[] = { 30, 60, 120, 300, 600, 1800, 3600,
-		7200, 10800, 21600, 43200, 86400, 2 * 86400, 7 * 86400,
-		14 * 86400, 28 * 86400, 91 * 86400, 182 * 86400 };
-	int64_t span_s = graph->columns * graph->column_s;
-	size_t i;
-
-	for (i = 0; i < ARRAY_SIZE(steps) - 1; i++)
-		if (span_s / steps[i] * 12 <= layout->width)
-			break;
-	return steps[i];
-}
-
 static void
 draw_times(const struct graph *graph, struct grid *grid,
     const struct graph_layout *layout)
 {
-	int64_t step_s = tick_step(graph, layout), wall;
+	int64_t wall, step_s = graph_tick_step(graph->columns * graph->column_s,
+	    layout->width, 0);
 	int64_t offset_s = format_offset_s(graph->start_s);
 	int64_t end_s = graph->start_s + graph->columns * graph->column_s;
 	int free = GRAPH_AXIS, x;

@@ -1,17 +1,349 @@
-/* The History tab shows what has happened. */
+/*
+ * The History screen shows one period: its charts, who used the servers, and
+ * what happened.  Its list holds the latter.
+ */
 
-#include "view/view.h"
+#include <string.h>
+
+#include "lib/str.h"
+#include "lib/util.h"
+#include "status/status.h"
+#include "text.h"
+#include "view/history_parts.h"
+
+#define CHARTS_FROM	12	/* the body height that the charts need */
+#define USERS_FROM	17
+#define NEARBY_S	300	/* the requests that belong to an event */
+#define DAY_S		86400
+
+/* Adjacent panels share a row of their frames. */
+struct history_layout {
+	struct panel	charts, users, happenings;
+};
+
+static struct history_layout
+compute_layout(const struct ui *ui)
+{
+	int body = frame_body(ui), top = frame_top(ui);
+	int users = body < USERS_FROM ? 0 : 2 + MAX(body / 8, 3);
+	int charts = body < CHARTS_FROM ? 0 : body - users - 2 - body / 4;
+
+	return (struct history_layout){ { top, 0, charts + 1, ui->width },
+		{ top + charts, 0, users + 1, ui->width },
+		{ top + charts + users, 0, body - charts - users, ui->width } };
+}
+
+static const struct happening *
+get_happening(const struct ui *ui, const struct item *item)
+{
+	return &ui->timeline.happenings.list[item->index];
+}
+
+static void
+history_settle(struct ui *ui, const struct ui_data *data)
+{
+	struct timeline *timeline = &ui->timeline;
+
+	timeline_settle(ui, data);
+	timeline->requests = (struct period){ 0, 0 };
+	happenings_find(&timeline->happenings, data,
+	    timeline->period.start_s * NS_PER_S,
+	    timeline->period.end_s * NS_PER_S);
+}
+
+static void
+history_text(const struct ui_data *data, const struct ui *ui,
+    const struct item *item, char *text, size_t size)
+{
+	char whole[HAPPENING_BYTES];
+
+	str_clip(text, size, happening_describe(get_happening(ui, item), data,
+	    whole));
+}
+
+static void
+history_items(const struct ui_data *data, const struct ui *ui,
+    struct ui_list *list)
+{
+	const struct happenings *found = &ui->timeline.happenings;
+	const char *filter = ui->filter[SCREEN_HISTORY];
+	char text[HAPPENING_BYTES];
+
+	for (uint32_t i = 0; i < found->count; i++)
+		if (found->list[i].count > 0 && (filter[0] == '\0' ||
+		    text_contains(happening_describe(&found->list[i], data,
+		    text), filter)))
+			list_add(list, 0, i, found->list[i].key);
+}
+
+static int
+history_first(const struct ui_data *data, const struct ui *ui)
+{
+	(void)data;
+	return compute_layout(ui).happenings.y + 1;
+}
+
+static int
+history_page(const struct ui_data *data, const struct ui *ui)
+{
+	(void)data;
+	return MAX(compute_layout(ui).happenings.height - 2, 1);
+}
+
+/* Draw a panel's frame, and join it to the panel above it, if there is one. */
+static int
+draw_frame(const struct ui *ui, struct panel panel, const char *title,
+    struct grid *grid)
+{
+	int x = panel_frame(grid, panel, ROLE_RULE, title);
+
+	if (panel.y > frame_top(ui)) {
+		grid_glyph(grid, panel.y, 0, ROLE_RULE, GLYPH_JOIN_LEFT);
+		grid_glyph(grid, panel.y, panel.width - 1, ROLE_RULE,
+		    GLYPH_JOIN_RIGHT);
+	}
+	return x;
+}
+
+/* Put a text at the right end of a panel's top row, if it fits after x. */
+static void
+draw_hint(const struct ui *ui, struct panel panel, int x, const char *text,
+    struct grid *grid)
+{
+	int start = panel.width - 4 - (int)strlen(text);
+
+	if (!ui->plain && start > x)
+		panel_label(grid, panel, panel.y, start, ROLE_KEY, text);
+}
+
+static void
+draw_users(const struct ui *ui, struct panel panel, struct grid *grid)
+{
+	const struct outlook_state *state = &ui->reports.users;
+	int count = (int)json_array_size(json_object_get(state->response,
+	    "usage"));
+	int rows = MIN(count, panel.height - 3);
+	int x = draw_frame(ui, panel, "Who used it", grid);
+	char text[USAGE_NAME_BYTES];
+
+	if (count > rows) {
+		str_fmt(text, sizeof(text), "the busiest %d of %d", rows,
+		    count);
+		x = panel_label(grid, panel, panel.y, x, ROLE_DIM, text);
+	}
+	if (usage_table_warning(state->response, text))
+		x += 1 + grid_text(grid, panel.y, x + 1, panel.width - x - 3,
+		    ROLE_WARNING, text);
+	draw_hint(ui, panel, x, ui->timeline.by_model ? "v by client" :
+	    "v by model", grid);
+	if (count > 0)
+		(void)usage_table_draw(state->response, NULL, 0, (struct panel){
+		    panel.y + 1, 2, rows + 1, panel.width - 4 }, grid);
+	else
+		grid_paragraph(grid, panel.y + 1, 2, panel.height - 2,
+		    panel.width - 4, ROLE_DIM, state->response != NULL ?
+		    "no requests were counted" : state->problem[0] != '\0' ?
+		    state->problem : "loading ...");
+}
+
+/* Say what the list lacks, so that an empty one does not mislead. */
+static const char *
+explain_gaps(const struct ui *ui, const struct ui_data *data,
+    char text[UI_LINE_BYTES])
+{
+	const struct timeline *timeline = &ui->timeline;
+	int64_t oldest_ns = data_events(data) < DATA_EVENTS / 2 ? 0 :
+	    data_event(data, data_events(data) - 1)->event.time_ns;
+
+	if (ui->replay.active)
+		return "a replay lists only the latest failed requests";
+	if (timeline->requests_gap != NULL)
+		return timeline->requests_gap;
+	if (timeline->period.start_s < timeline->now_s - 7 * DAY_S)
+		return "after about a week, only faults and repairs are listed";
+	if (oldest_ns / NS_PER_S <= timeline->period.start_s)
+		return "";
+	str_fmt(text, UI_LINE_BYTES, "model loads and events before %s are "
+	    "not listed", FORMAT_MOMENT(oldest_ns, data->now_ns));
+	return text;
+}
+
+static void
+draw_happenings(const struct ui *ui, const struct ui_data *data,
+    struct panel panel, struct grid *grid)
+{
+	const struct ui_list *list = &ui->list[SCREEN_HISTORY];
+	int rows = MIN(list->page, list->count - list->top), width = 0;
+	int x = draw_frame(ui, panel, "What happened", grid);
+	/* The title of a single day has its date. */
+	int64_t day_ns = ui->timeline.period.start_s * NS_PER_S;
+	char text[HAPPENING_BYTES];
+
+	if (ui->timeline.period.end_s - ui->timeline.period.start_s > 2 * DAY_S)
+		day_ns = 0;
+	if (list->count > list->page) {
+		str_fmt(text, sizeof(text), "%d to %d of %d", list->top + 1,
+		    list->top + rows, list->count);
+		x = panel_label(grid, panel, panel.y, x, ROLE_DIM, text);
+	}
+	draw_hint(ui, panel, x, "r requests  b replay", grid);
+	for (int i = 0; i < rows; i++) {
+		int used = grid_rest(grid, panel.y + 1 + i, 2, ROLE_DIM,
+		    FORMAT_MOMENT(get_happening(ui,
+		    &list->items[list->top + i])->time_ns, day_ns));
+
+		width = MAX(width, used);
+	}
+	for (int i = 0, y = panel.y + 1; i < rows; i++, y++) {
+		const struct happening *one = get_happening(ui,
+		    &list->items[list->top + i]);
+		struct sign sign = happening_sign(one);
+
+		grid_glyph(grid, y, width + 3, sign.role, sign.glyph);
+		grid_text(grid, y, width + 5, panel.width - width - 6,
+		    ROLE_TEXT, happening_describe(one, data, text));
+		if (list->top + i != list->cursor || ui->plain)
+			continue;
+		grid_glyph(grid, y, 1, ROLE_KEY, GLYPH_CURSOR);
+		for (x = 1; x < panel.width - 1; x++)
+			grid->cells[y * grid->width + x].selected = true;
+	}
+	if (list->count == 0)
+		grid_text(grid, panel.y + 1, 2, panel.width - 3, ROLE_DIM,
+		    ui->filter[SCREEN_HISTORY][0] != '\0' ?
+		    "no matches; Esc clears the filter" : "no fault, repair, "
+		    "model load or failed request is recorded");
+	panel_footer(grid, panel, ROLE_NOTICE, explain_gaps(ui, data, text));
+}
 
 static void
 history_draw(const struct ui_data *data, const struct ui *ui, struct grid *grid)
 {
-	for (int i = 0; i < frame_body(ui) && (size_t)i < data_events(data);
-	    i++)
-		event_line(data, data_event(data, (size_t)i), grid,
-		    frame_top(ui) + i, 0, true);
+	struct history_layout layout = compute_layout(ui);
+	char name[TIMELINE_NAME_BYTES];
+
+	if (layout.charts.height > 1) {
+		draw_hint(ui, layout.charts, draw_frame(ui, layout.charts,
+		    timeline_name(&ui->timeline, name), grid),
+		    ui->timeline.at_s == 0 ? "< earlier" :
+		    "< earlier  > later  . now", grid);
+		history_charts_draw(ui, data, layout.charts, grid);
+	}
+	if (layout.users.height > 1)
+		draw_users(ui, layout.users, grid);
+	draw_happenings(ui, data, layout.happenings, grid);
+	if (layout.charts.height <= 1)
+		panel_label(grid, layout.happenings, layout.happenings.y, 16,
+		    ROLE_DIM, timeline_name(&ui->timeline, name));
+}
+
+static void
+history_about(const struct ui_data *data, const struct ui *ui,
+    const struct item *item, struct selection *selection)
+{
+	const struct happening *one = item == NULL ? NULL :
+	    get_happening(ui, item);
+
+	if (one == NULL)
+		return;
+	if (one->kind == HAPPENING_FAULT)
+		selection->page = ((const struct drover_fault_row *)data_row(
+		    data, DROVER_TABLE_FAULT, one->slot))->page;
+	selection->wrong = one->severity > DROVER_SEVERITY_INFO;
+}
+
+static void
+show_requests(struct ui *ui, struct period period)
+{
+	ui->timeline.requests = period;
+	ui->list[SCREEN_REQUESTS].cursor_key = 0;
+	ui_show(ui, SCREEN_REQUESTS);
+}
+
+static void
+history_enter(struct ui *ui, const struct ui_data *data,
+    const struct item *item)
+{
+	const struct happening *one = get_happening(ui, item);
+	const struct drover_fault_row *fault;
+	const struct drover_plan_row *plan;
+	const struct drover_request_row *request;
+
+	switch (one->kind) {
+	case HAPPENING_FAULT:
+		fault = data_row(data, DROVER_TABLE_FAULT, one->slot);
+		ui_show_fault(ui, fault->id);
+		break;
+	case HAPPENING_PLAN:
+		plan = data_row(data, DROVER_TABLE_PLAN, one->slot);
+		ui_show_plan(ui, plan->id);
+		break;
+	case HAPPENING_REQUEST:
+		request = data_row(data, DROVER_TABLE_REQUEST, one->slot);
+		ui_show_request(ui, request->id);
+		break;
+	case HAPPENING_LOAD:
+		show_requests(ui, (struct period){ one->time_ns / NS_PER_S -
+		    NEARBY_S, one->time_ns / NS_PER_S + NEARBY_S });
+		break;
+	case HAPPENING_EVENT:
+		ui_show(ui, SCREEN_EVENTS);
+		ui->filter[SCREEN_EVENTS][0] = '\0';
+		ui->list[SCREEN_EVENTS].cursor_key =
+		    data_event(data, one->slot)->key;
+	}
+}
+
+static bool
+history_key(struct ui *ui, enum key key)
+{
+	struct timeline *timeline = &ui->timeline;
+	struct ui_list *list = &ui->list[SCREEN_HISTORY];
+	const struct item *here = list_here(list);
+
+	switch (key) {
+	case KEY_ZOOM_IN:
+		/* Keep a line in view once the user has moved to it. */
+		timeline_zoom(timeline, -1, here == NULL ||
+		    (list->cursor_key == 0 && list->frozen == 0) ? 0 :
+		    get_happening(ui, here)->time_ns / NS_PER_S);
+		return true;
+	case KEY_ZOOM_OUT:
+		timeline_zoom(timeline, 1, 0);
+		return true;
+	case KEY_EARLIER_PERIOD:
+	case KEY_LATER_PERIOD:
+		timeline_move(timeline, key == KEY_LATER_PERIOD ? 1 : -1);
+		list->cursor_key = 0;
+		list->frozen = 0;
+		return true;
+	case KEY_BY_MODEL:
+		timeline->by_model = !timeline->by_model;
+		return true;
+	case KEY_PERIOD_REQUESTS:
+		show_requests(ui, timeline->period);
+		return true;
+	case KEY_NOW:
+		/* The key also ends a replay. */
+		timeline->at_s = 0;
+		return false;
+	default:
+		return false;
+	}
 }
 
 const struct view view_HISTORY = {
 	.letter = 'J',
+	.follows = true,
+	.has_panels = true,
+	.manual = "drover-post-mortem",
+	.settle = history_settle,
+	.items = history_items,
+	.page = history_page,
+	.first = history_first,
+	.text = history_text,
 	.draw = history_draw,
+	.about = history_about,
+	.enter = history_enter,
+	.key = history_key,
 };

@@ -12,6 +12,7 @@
 #include "status/status.h"
 #include "text.h"
 #include "text/request_ending.h"
+#include "text/request_time.h"
 #include "view/table_view.h"
 #include "view/view.h"
 
@@ -23,10 +24,20 @@ static int
 summarize(const struct ui_data *data, const struct ui *ui,
     struct hurdles *notes)
 {
+	const struct period *period = timeline_requests_period(ui);
+	const char *gap = ui->timeline.requests_gap;
 	char delays[HURDLE_BYTES];
 	int rows;
 
 	notes->count = 0;
+	if (period != NULL) {
+		hurdles_add(notes, ROLE_STRONG, GLYPH_INFO, "Requests from %s "
+		    "to %s%s%s", FORMAT_MOMENT(period->start_s * NS_PER_S,
+		    data->now_ns), FORMAT_MOMENT(MIN(period->end_s * NS_PER_S,
+		    data->now_ns), data->now_ns), gap != NULL ? "; " : "",
+		    gap != NULL ? gap : "");
+		return hurdle_rows_count(notes, ui->width);
+	}
 	clients_add_note(data, notes);
 	hurdles_find(data, notes);
 	bypass_add_notes(data, notes);
@@ -58,8 +69,12 @@ add_item(const struct ui_data *data, uint32_t slot, void *context)
 	struct ui_list *list = ((struct listing *)context)->list;
 	const struct drover_request_row *row =
 	    data_row(data, DROVER_TABLE_REQUEST, slot);
+	const struct period *period = timeline_requests_period(ui);
 	char text[640];
 
+	if (period != NULL && (row->started >= period->end_s * NS_PER_S ||
+	    request_end_ns(row) < period->start_s * NS_PER_S))
+		return;
 	if (ui->filter[SCREEN_REQUESTS][0] != '\0') {
 		request_format_text(row, text, sizeof(text));
 		if (!text_contains(text, ui->filter[SCREEN_REQUESTS]))
@@ -133,6 +148,7 @@ requests_draw(const struct ui_data *data, const struct ui *ui,
 	hurdle_rows_draw(&notes, grid, y, rows,
 	    "see each model (9) and GPU (G)");
 	view_sheet_draw(data, ui, &request_sheet, grid, y + rows,
+	    timeline_requests_period(ui) != NULL ? "none are recorded" :
 	    requests_explain_none(data, "no inference requests yet"));
 }
 

@@ -1,9 +1,14 @@
-/* The Usage and Report screens show what the verbs of these names print. */
+/*
+ * The Usage screen has the whole table of usage, and the Report screen shows
+ * what "droverctl report" prints.
+ */
 
+#include "lib/json_get.h"
 #include "lib/str.h"
-#include "state/ui.h"
+#include "lib/util.h"
+#include "list.h"
 #include "text.h"
-#include "view/view.h"
+#include "view/history_parts.h"
 
 /* The period and the headings precede the rows, and do not scroll. */
 #define HEAD_LINES	2
@@ -25,7 +30,8 @@ get_visible(const struct ui *ui, size_t index)
 {
 	const char *line = get_line(ui, index);
 
-	for (int i = 0; i < STATE_OF(ui)->shift && *line != '\0'; i++)
+	for (int i = STATE_OF(ui)->shift * SHIFT_STEP; i > 0 && *line != '\0';
+	    i--)
 		(void)text_next(&line);
 	return line;
 }
@@ -57,34 +63,44 @@ static void
 usage_text(const struct ui_data *data, const struct ui *ui,
     const struct item *item, char *text, size_t size)
 {
+	char name[USAGE_NAME_BYTES];
+
 	(void)data;
-	str_clip(text, size, get_line(ui, item->index));
+	str_clip(text, size, ui->screen == SCREEN_REPORT ?
+	    get_line(ui, item->index) :
+	    usage_table_name(ui->reports.usage.response, item->index, name));
 }
 
 static void
 usage_items(const struct ui_data *data, const struct ui *ui,
     struct ui_list *list)
 {
-	const char *line;
-	uint32_t i = (uint32_t)views[ui->screen]->head_rows;
+	const json_t *response = STATE_OF(ui)->response;
+	size_t end = json_array_size(json_object_get(response, "usage"));
+	struct item item = { .index = ui->screen == SCREEN_REPORT };
+	char text[LIST_WORD_BYTES];
 
-	(void)data;
-	for (; (line = get_line(ui, i)) != NULL; i++)
-		if (text_contains(line, ui->filter[ui->screen]))
-			list_add(list, 0, i, i);
+	/* Several rows of usage are followed by their total. */
+	end += end > 1 ? 1 : json_array_size(response);
+	for (; !ui->replay.active && item.index < end; item.index++) {
+		usage_text(data, ui, &item, text, sizeof(text));
+		if (text_contains(text, ui->filter[ui->screen]))
+			list_add(list, 0, item.index, item.index + 1);
+	}
 }
 
-/* Explain why there are no lines.  Returns false if there are some. */
+/* Explain why there is no report.  Returns false if there is one. */
 static bool
 draw_absence(const struct ui *ui, struct grid *grid)
 {
 	const char *problem = STATE_OF(ui)->problem;
 
-	if (get_line(ui, 1) != NULL)
-		return false;
 	if (ui->replay.active)
 		problem = "this screen is not available during replay; press . "
 		    "to return to live view";
+	else if (ui->screen == SCREEN_REPORT ? get_line(ui, 1) != NULL :
+	    ui->reports.usage.response != NULL)
+		return false;
 	grid_wrapped(grid, frame_top(ui) + 1, 3, ROLE_DIM,
 	    problem[0] != '\0' ? problem : "waiting for droverd ...");
 	return true;
@@ -113,18 +129,25 @@ static void
 usage_draw(const struct ui_data *data, const struct ui *ui, struct grid *grid)
 {
 	const struct ui_list *list = &ui->list[SCREEN_USAGE];
-	int y = frame_top(ui), i;
+	const json_t *report = ui->reports.usage.response;
+	int y = frame_top(ui), rows = MIN(list->page, list->count - list->top);
+	char text[USAGE_NAME_BYTES];
+	int x;
 
 	(void)data;
 	if (draw_absence(ui, grid))
 		return;
-	grid_rest(grid, y++, 0, ROLE_STRONG, get_line(ui, 0));
-	draw_line(ui, 1, ROLE_HEAD, grid, y++);
-	for (i = 0; i < list->page && list->top + i < list->count; i++) {
-		draw_line(ui, list->items[list->top + i].index, ROLE_TEXT, grid,
-		    y + i);
-		view_list_mark(ui, list->top + i, grid, y + i);
-	}
+	x = 2 + grid_print(grid, y, 0, ROLE_STRONG, "Usage from %s to %s (UTC)",
+	    json_get_text(report, "since"), json_get_text(report, "until"));
+	if (usage_table_warning(report, text))
+		grid_rest(grid, y, x, ROLE_WARNING, text);
+	view_list_nothing(ui, grid, y + 1, "no requests were counted");
+	if (rows > 0 && usage_table_draw(report, list->items + list->top,
+	    ui->reports.usage.shift, (struct panel){ y + 1, 2, rows + 1,
+	    grid->width - 4 }, grid))
+		grid_glyph(grid, y + 1, grid->width - 1, ROLE_KEY, GLYPH_ARROW);
+	for (int i = 0; i < rows; i++)
+		view_list_mark(ui, list->top + i, grid, y + HEAD_LINES + i);
 }
 
 static bool
@@ -133,9 +156,10 @@ usage_key(struct ui *ui, enum key key)
 	struct outlook_state *state = STATE_OF(ui);
 
 	if (key == KEY_SHIFT_LEFT)
-		state->shift -= state->shift > 0 ? SHIFT_STEP : 0;
+		state->shift -= state->shift > 0;
 	else if (key == KEY_SHIFT_RIGHT)
-		state->shift += overflows(ui) ? SHIFT_STEP : 0;
+		state->shift += state->is_report ? overflows(ui) :
+		    state->shift + 1 < usage_table_count(state->response);
 	else if (key == KEY_GROUP)
 		outlook_regroup(&ui->reports.usage);
 	else if (key == KEY_ZOOM_IN || key == KEY_ZOOM_OUT)

@@ -30,6 +30,8 @@ drover_unit_test(ui-theme SOURCES theme.c stage.c fixture.c
 	fixture_served.c LIBS drover-ui)
 drover_unit_test(ui-outlook SOURCES outlook.c stage.c fixture.c
 	fixture_served.c LIBS drover-ui)
+drover_unit_test(ui-history SOURCES history.c fixture_machine.c stage.c
+	fixture.c fixture_served.c LIBS drover-ui)
 drover_unit_test(ui-words SOURCES words.c LIBS drover-ui)
 drover_pkg_config(SOURCE_TEST_SSL libssl)
 drover_unit_test(ui-source-api SOURCES source_api.c ../verb/tls_server.c

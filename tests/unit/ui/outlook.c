@@ -344,8 +344,8 @@ usage_is_shown_and_regrouped(void)
 	CU_ASSERT_STRING_EQUAL(target, "/api/v1/usage?since=2592000s&by=key");
 	outlook_answered(&stage.ui.reports.usage, NULL, body, strlen(body));
 	stage_draw(&stage);
-	CU_ASSERT_TRUE(stage_shows(&stage, "bob      42"));
-	CU_ASSERT_TRUE(stage_shows(&stage, "PARTIAL  73"));
+	CU_ASSERT_TRUE(stage_shows(&stage, "bob                  42"));
+	CU_ASSERT_TRUE(stage_shows(&stage, "partial total        73"));
 	CU_ASSERT_TRUE(stage_shows(&stage, "incomplete: n2 is unreachable"));
 	CU_ASSERT_FALSE(outlook_ask(&stage.ui.reports.usage, target));
 	stage_type(&stage, "v+");

@@ -1,0 +1,346 @@
+#include "status/happenings.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "detect/fault.h"
+#include "lib/str.h"
+#include "lib/util.h"
+#include "lib/vec.h"
+#include "status/event_text.h"
+#include "status/status.h"
+#include "store/counts.h"
+#include "text.h"
+#include "text/delay_text.h"
+#include "text/utc.h"
+#include "traits.h"
+
+/* An event can precede the first symptom of its fault by this much. */
+#define SYMPTOM_LEAD_NS	(30 * NS_PER_S)
+
+/* The events below the severity "warning" that are not routine. */
+static const char notable_events[] = "core.start model.loaded models.changed "
+    "config.reload config.set node.drain node.undrain node.join hold.put "
+    "tune.kept";
+
+struct search {
+	struct happenings	*found;
+	const struct ui_data	*data;
+	int64_t			 start_ns, end_ns;
+};
+
+static void
+add(struct search *search, struct happening happening)
+{
+	struct happenings *found = search->found;
+
+	happening.end_ns = MAX(happening.end_ns, happening.time_ns);
+	if (happening.end_ns >= search->start_ns &&
+	    happening.time_ns < search->end_ns && vec_reserve(&found->list,
+	    &found->capacity, found->count + 1) == 0)
+		found->list[found->count++] = happening;
+}
+
+/* A symptom that ended before it could be confirmed is not a fault. */
+static bool
+was_confirmed(const struct drover_fault_row *row)
+{
+	const struct fault_kind *kind = fault_kind_by_name(row->class);
+
+	if (row->ended == 0)
+		return row->state != DROVER_FAULT_STATE_SUSPECTED ||
+		    row->flaps > 0;
+	return kind == NULL || row->flaps > 0 ||
+	    row->ended - row->since >= kind->confirm_ms * NS_PER_MS;
+}
+
+/* Of the faults that share a cause, only the one that represents them. */
+static void
+add_faults(struct search *search)
+{
+	const struct ui_data *data = search->data;
+	bool is_boot;
+
+	ROW_EACH(row, data, fault) {
+		if ((row->ended != 0 && row->ended < search->start_ns) ||
+		    (row->incident != 0 && row->incident != row->id))
+			continue;
+		is_boot = traits_class_has(row->class, CLASS_BOOT);
+		if (is_boot || (row->severity > DROVER_SEVERITY_INFO &&
+		    was_confirmed(row)))
+			add(search, (struct happening){ .kind = HAPPENING_FAULT,
+			    .slot = data_slot(data, DROVER_TABLE_FAULT, row),
+			    .key = text_hash((uint64_t)row->id, "fault"),
+			    .time_ns = is_boot && utc_read(row->device) != 0 ?
+			    utc_read(row->device) : row->since,
+			    .end_ns = row->ended != 0 ? row->ended :
+			    data->now_ns, .severity = row->severity });
+	}
+}
+
+static bool
+has_failed(const struct drover_plan_row *plan)
+{
+	return plan->state == DROVER_PLAN_STATE_FAILED ||
+	    plan->verdict == DROVER_PLAN_VERDICT_NO_EFFECT ||
+	    plan->verdict == DROVER_PLAN_VERDICT_WORSE;
+}
+
+static void
+add_plans(struct search *search)
+{
+	ROW_EACH(row, search->data, plan)
+		if (row->started != 0 && !traits_plan_waits(row->strategy))
+			add(search, (struct happening){ .kind = HAPPENING_PLAN,
+			    .slot = data_slot(search->data, DROVER_TABLE_PLAN,
+			    row), .key = text_hash((uint64_t)row->id, "plan"),
+			    .time_ns = row->started, .severity =
+			    has_failed(row) ? DROVER_SEVERITY_MINOR : 0 });
+}
+
+static void
+add_request(struct search *search, const struct drover_request_row *row,
+    uint32_t slot)
+{
+	enum request_ending ending = request_classify(row);
+
+	/* The router that forwarded a request lists it too. */
+	if ((ending != ENDING_FAILED && ending != ENDING_REJECTED) ||
+	    row->passed_by[0] != '\0')
+		return;
+	add(search, (struct happening){ .kind = HAPPENING_REQUEST,
+	    .slot = slot, .time_ns = row->started,
+	    .key = text_hash(text_hash((uint64_t)row->status << 8 |
+	    row->outcome, row->key), row->model),
+	    .severity = ending == ENDING_FAILED ? DROVER_SEVERITY_MAJOR :
+	    DROVER_SEVERITY_WARNING });
+}
+
+/* Return true if a listed fault already describes what an event reports. */
+static bool
+is_symptom(const struct search *search, size_t faults,
+    const struct drover_event *event)
+{
+	const struct happening *fault = search->found->list;
+	const struct drover_fault_row *row;
+
+	for (size_t i = 0; i < faults; i++) {
+		if (event->time_ns < fault[i].time_ns - SYMPTOM_LEAD_NS ||
+		    event->time_ns > fault[i].end_ns)
+			continue;
+		row = data_row(search->data, DROVER_TABLE_FAULT, fault[i].slot);
+		if (strcmp(row->node, event_node(event)) == 0 &&
+		    strcmp(row->page, event_page(event->kind)) == 0)
+			return true;
+	}
+	return false;
+}
+
+static void
+add_events(struct search *search, size_t faults)
+{
+	for (uint32_t i = 0; i < data_events(search->data); i++) {
+		const struct drover_event *event =
+		    &data_event(search->data, i)->event;
+
+		if (event->time_ns < search->start_ns ||
+		    str_has_prefix(event->object, "fault/") ||
+		    str_has_prefix(event->object, "plan/"))
+			continue;
+		if (event->severity >= DROVER_SEVERITY_WARNING ?
+		    is_symptom(search, faults, event) :
+		    !str_lists_word(notable_events, event->kind,
+		    strlen(event->kind)))
+			continue;
+		add(search, (struct happening){ .kind = strcmp(event->kind,
+		    "model.loaded") == 0 ? HAPPENING_LOAD : HAPPENING_EVENT,
+		    .slot = i, .time_ns = event->time_ns,
+		    .key = text_hash(text_hash(text_hash(TEXT_HASH_START,
+		    event->kind), event->object), event_node(event)),
+		    .severity = event->severity });
+	}
+}
+
+static int
+compare_times(const void *one, const void *other)
+{
+	const struct happening *a = one, *b = other;
+
+	if (a->time_ns != b->time_ns)
+		return a->time_ns < b->time_ns ? 1 : -1;
+	return (a->key > b->key) - (a->key < b->key);
+}
+
+static void
+count_repetitions(struct happenings *found)
+{
+	struct lookup latest = { 0 };
+	struct happening *one, *last;
+	uint32_t index;
+
+	(void)lookup_begin(&latest, (uint32_t)found->count);
+	for (uint32_t i = 0; i < found->count; i++) {
+		one = &found->list[i];
+		index = lookup_put(&latest, one->key, i);
+		last = index < i ? &found->list[index] : one;
+		/* A request can be in both the table and the history. */
+		last->count += last == one || last->first_ns != one->time_ns;
+		last->first_ns = one->time_ns;
+	}
+	lookup_release(&latest);
+}
+
+void
+happenings_find(struct happenings *found, const struct ui_data *data,
+    int64_t start_ns, int64_t end_ns)
+{
+	struct search search = { found, data, start_ns, end_ns };
+
+	found->count = 0;
+	add_faults(&search);
+	add_events(&search, found->count);
+	add_plans(&search);
+	ROW_EACH_WITH_DOWN(row, data, request)
+		add_request(&search, row, data_slot(data, DROVER_TABLE_REQUEST,
+		    row));
+	for (uint32_t i = 0; i < data->history.count; i++)
+		add_request(&search, &data->history.items[i].row,
+		    DATA_HISTORY_SLOT + i);
+	if (found->count == 0)
+		return;
+	qsort(found->list, found->count, sizeof(*found->list), compare_times);
+	count_repetitions(found);
+}
+
+struct sign
+happening_sign(const struct happening *happening)
+{
+	struct sign sign = sign_severity(happening->severity);
+
+	if (happening->kind == HAPPENING_REQUEST)
+		sign.glyph = GLYPH_BAD;
+	else if (happening->severity > DROVER_SEVERITY_INFO)
+		return sign;
+	else if (happening->kind == HAPPENING_PLAN)
+		sign = (struct sign){ "", GLYPH_GOOD, ROLE_GOOD };
+	else
+		sign = (struct sign){ "", GLYPH_IDLE, ROLE_TREND };
+	return sign;
+}
+
+static void
+describe_fault(const struct drover_fault_row *row, char text[HAPPENING_BYTES])
+{
+	struct fault_details details;
+
+	fault_text_details(&details, row);
+	str_clip(text, HAPPENING_BYTES, FAULT_HEADLINE(row));
+	if (row->ended == 0)
+		str_add(text, HAPPENING_BYTES, " (not over)");
+	else if (row->flaps > 0)
+		str_add(text, HAPPENING_BYTES, " (%.0f times, now over)",
+		    (double)row->flaps + 1);
+	else if (!traits_class_has(row->class, CLASS_BOOT))
+		str_add(text, HAPPENING_BYTES, " (over after %s)",
+		    FORMAT_SPAN(row->ended - row->since));
+	str_add(text, HAPPENING_BYTES, ": %s", details.cause[0] != '\0' ?
+	    details.cause : details.symptom);
+}
+
+static void
+describe_plan(const struct drover_plan_row *plan, char text[HAPPENING_BYTES])
+{
+	const char *result = "was done";
+
+	if (plan->state == DROVER_PLAN_STATE_ROLLED_BACK)
+		result = "was undone";
+	else if (plan_goes_on(plan))
+		result = "is in progress";
+	else if (has_failed(plan))
+		result = plan_is_manual(plan) ? "failed" : "did not help";
+	else if (plan->state != DROVER_PLAN_STATE_SUCCEEDED)
+		result = "was stopped";
+	else if (plan->verdict == DROVER_PLAN_VERDICT_HELPED &&
+	    !plan_is_manual(plan))
+		result = "helped";
+	str_fmt(text, HAPPENING_BYTES, "%s%s on %s%s%s %s: %s",
+	    plan_is_manual(plan) ? plan->decided_by : "",
+	    plan_is_manual(plan) ? "'s action" : "a repair", plan->target,
+	    plan->device[0] != '\0' ? " for " : "", plan->device, result,
+	    traits_plan_help(plan->strategy));
+}
+
+static void
+describe_request(const struct drover_request_row *row, int count,
+    char text[HAPPENING_BYTES])
+{
+	char model[MODEL_NAME_BYTES];
+
+	if (count > 1)
+		str_fmt(text, HAPPENING_BYTES, "%d requests", count);
+	else
+		str_clip(text, HAPPENING_BYTES, "a request");
+	if (row->key[0] != '\0')
+		str_add(text, HAPPENING_BYTES, " from %s", row->key);
+	if (row->model[0] != '\0' &&
+	    strcmp(row->model, COUNTS_UNKNOWN_MODEL) != 0)
+		str_add(text, HAPPENING_BYTES, " to %s",
+		    served_format_name(row->model, model));
+	if (delay_text_has_reason(row) || row->status < 400)
+		str_add(text, HAPPENING_BYTES, " failed: %s", row->why);
+	else
+		str_add(text, HAPPENING_BYTES, " failed with status %lld",
+		    (long long)row->status);
+}
+
+static void
+describe_event(const struct ui_data *data, const struct drover_event *event,
+    char text[HAPPENING_BYTES])
+{
+	const char *slash = strchr(event->object, '/');
+	char detail[EVENT_FULL_BYTES] = "", model[MODEL_NAME_BYTES];
+
+	if (strcmp(event->kind, "core.start") == 0) {
+		str_clip(text, HAPPENING_BYTES, "drover started");
+	} else if (strcmp(event->kind, "model.loaded") == 0 && slash != NULL) {
+		str_fmt(text, HAPPENING_BYTES, "%s was loaded",
+		    served_format_name(slash + 1, model));
+	} else {
+		str_clip(text, HAPPENING_BYTES, event_help(event->kind));
+		if (slash != NULL)
+			str_add(text, HAPPENING_BYTES, " (%s)", slash + 1);
+		(void)event_text_complete(data, event, detail);
+	}
+	if (data_has_others(data) && event_node(event) == event->node)
+		str_add(text, HAPPENING_BYTES, " on %s", event->node);
+	if (detail[0] != '\0')
+		str_add(text, HAPPENING_BYTES, ": %s", detail);
+}
+
+const char *
+happening_describe(const struct happening *happening,
+    const struct ui_data *data, char text[HAPPENING_BYTES])
+{
+	uint32_t slot = happening->slot;
+
+	switch (happening->kind) {
+	case HAPPENING_FAULT:
+		describe_fault(data_row(data, DROVER_TABLE_FAULT, slot), text);
+		break;
+	case HAPPENING_PLAN:
+		describe_plan(data_row(data, DROVER_TABLE_PLAN, slot), text);
+		break;
+	case HAPPENING_REQUEST:
+		describe_request(data_row(data, DROVER_TABLE_REQUEST, slot),
+		    happening->count, text);
+		break;
+	case HAPPENING_LOAD:
+	case HAPPENING_EVENT:
+		describe_event(data, &data_event(data, slot)->event, text);
+		if (happening->count > 1)
+			str_add(text, HAPPENING_BYTES, " (%d times since %s)",
+			    happening->count, FORMAT_MOMENT(happening->first_ns,
+			    happening->time_ns));
+	}
+	return text;
+}

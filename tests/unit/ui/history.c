@@ -1,0 +1,339 @@
+/* The History screen: its periods, charts, users and list. */
+#include <locale.h>
+#include <math.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "tests/unit/suite.h"
+#include "fixture.h"
+#include "fixture_machine.h"
+#include "lib/str.h"
+#include "lib/util.h"
+#include "text/utc.h"
+
+#define HOUR		3600
+#define AGO(seconds)	(FIXTURE_NOW_NS - (seconds) * NS_PER_S)
+#define SHOWS(text)	CU_ASSERT_TRUE(stage_shows(&stage, text))
+#define LACKS(text)	CU_ASSERT_FALSE(stage_shows(&stage, text))
+/* It is 14:12 in this zone, and 00:12 in UTC. */
+#define ZONE		"XXX-14"
+
+static struct stage stage;
+static struct timeline *const timeline = &stage.ui.timeline;
+static char target[OUTLOOK_TARGET_BYTES];
+
+static const char usage[] = "{\"by\":[\"key\"],\"complete\":true,\"usage\":["
+    "{\"key\":\"127.0.0.1\",\"requests\":26,\"errors\":0,"
+    "\"prompt_tokens\":9100,\"output_tokens\":4020,\"ttft_ms\":900,"
+    "\"duration_ms\":3100},"
+    "{\"key\":\"172.17.0.3\",\"requests\":188,\"errors\":3,"
+    "\"prompt_tokens\":1400000,\"output_tokens\":87000,\"ttft_ms\":420,"
+    "\"duration_ms\":7800}],\"total\":{\"requests\":214,\"errors\":3,"
+    "\"prompt_tokens\":1409100,\"output_tokens\":91020,\"ttft_ms\":480,"
+    "\"duration_ms\":7200,\"abandoned\":0,\"cached\":0}}";
+
+static void
+set_zone(const char *zone)
+{
+	setenv("TZ", zone, 1);
+	tzset();
+	format_set_local(true);
+}
+
+static void
+add_event(int64_t age_s, const char *kind, const char *object,
+    enum drover_severity severity)
+{
+	struct drover_event event = { .time_ns = AGO(age_s), .node = "n1",
+		.severity = severity };
+
+	str_set(event.kind, sizeof(event.kind), kind);
+	str_set(event.object, sizeof(event.object), object);
+	data_add_event(&stage.data, &event);
+}
+
+/* Open the screen of a machine on which drover started this long ago. */
+static void
+open_history(enum machine_scene scene, int64_t age_s, int width, int height)
+{
+	setlocale(LC_ALL, "C.UTF-8");
+	set_zone(ZONE);
+	machine_open(&stage, scene, width, height, GLYPH_MODE_BRAILLE);
+	stage.data.event_count = 0;
+	add_event(age_s, "core.start", "process/core", DROVER_SEVERITY_INFO);
+	stage_type(&stage, "T");
+}
+
+static double
+make_value(const char *metric, int64_t second)
+{
+	double busy = fmax(sin((double)second / 2100) +
+	    0.4 * sin((double)second / 470) - 0.2, 0) / 1.2;
+
+	if (strcmp(metric, "tpot_p50") == 0)
+		return busy > 0 ? 15 + 4 * busy : NAN;
+	if (strcmp(metric, "ttft_p50") == 0)
+		return busy > 0 ? 300 + 900 * busy * busy : NAN;
+	if (strstr(metric, "memory") != NULL)
+		return busy > 0 ? 59 : 10;
+	return busy * (strstr(metric, "busy") != NULL ? 97 :
+	    strcmp(metric, "tokens") == 0 ? 40 : 0.1);
+}
+
+static void
+fill_curve(const struct graph *graph, struct graph_curve *curve)
+{
+	double value;
+
+	graph_curve_free(curve);
+	curve->error = history_init(&(struct history_query){ .node = "",
+	    .start_s = graph->start_s, .column_s = graph->column_s,
+	    .columns = graph->columns }, &curve->data);
+	for (int x = 0; x < MIN(graph->now + 1, graph->columns); x++) {
+		value = make_value(curve->metric, graph->start_s +
+		    x * graph->column_s);
+		curve->data.columns[x] =
+		    (struct history_column){ value, value, value };
+	}
+	curve->data.whole = (strcmp(curve->metric, "tpot_p50") == 0 ? 16 :
+	    400) * (curve->before_s != 0 ? 2 : 1);
+}
+
+/* Do what the event loop does.  Returns the number of graphs that were due. */
+static int
+load(const char *body)
+{
+	int due = 0;
+
+	for (enum timeline_graph i = 0; i < TIMELINE_GRAPHS; i++) {
+		struct graph *graph = &timeline->graphs[i];
+
+		if (!timeline_needs_load(timeline, i))
+			continue;
+		due++;
+		graph->stale = false;
+		for (int j = 0; j < graph->count; j++)
+			fill_curve(graph, &graph->curves[j]);
+	}
+	if (outlook_ask(&stage.ui.reports.users, target))
+		outlook_answered(&stage.ui.reports.users, NULL, body,
+		    strlen(body));
+	timeline->requests_gap = NULL;
+	stage_draw(&stage);
+	return due;
+}
+
+static void
+add_fault(int64_t id, int64_t age_s, int64_t lasted_s, int64_t incident)
+{
+	model_add(&stage.data, DROVER_TABLE_FAULT, &(struct drover_fault_row){
+	    .id = id, .incident = incident, .class = "backend.crash",
+	    .target = "n1/ollama", .node = "n1", .page = "drover-backend-down",
+	    .state = DROVER_FAULT_STATE_CLOSED, .text = "connection refused",
+	    .severity = DROVER_SEVERITY_MAJOR, .since = AGO(age_s),
+	    .ended = AGO(age_s - lasted_s) });
+}
+
+/* Ollama crashed at 03:12, and was restarted. */
+static void
+add_night(void)
+{
+	add_fault(5, 11 * HOUR, 2460, 5);
+	add_fault(6, 11 * HOUR, 2000, 5);
+	add_fault(8, 2 * HOUR, 1, 8);
+	model_add(&stage.data, DROVER_TABLE_PLAN, &(struct drover_plan_row){
+	    .id = 7, .fault = 5, .strategy = "backend.restart",
+	    .target = "n1/ollama", .node = "n1",
+	    .state = DROVER_PLAN_STATE_SUCCEEDED,
+	    .verdict = DROVER_PLAN_VERDICT_HELPED,
+	    .started = AGO(11 * HOUR - 2400) });
+	add_event(11 * HOUR, "backend.down", "backend/ollama",
+	    DROVER_SEVERITY_MAJOR);
+	add_event(10 * HOUR, "backend.up", "backend/ollama", 0);
+	for (int hours = 9; hours > 0; hours -= 4) {
+		add_event(hours * HOUR, "model.loaded", "model/qwen3:14b", 0);
+		add_event(hours * HOUR - 900, "model.unloaded",
+		    "model/qwen3:14b", 0);
+	}
+	stage_draw(&stage);
+}
+
+static void
+today_has_users_and_comparison(void)
+{
+	open_history(MACHINE_IDLE, 40 * HOUR, 80, 24);
+	CU_ASSERT_EQUAL(load(usage), 2);
+	CU_ASSERT_STRING_EQUAL(target, "/api/v1/usage?since=@1795168800&"
+	    "until=@1795255199&by=key&period=minute");
+	SHOWS("Today");
+	SHOWS("GPU memory");
+	SHOWS("91.0k in all");
+	SHOWS("62 tok/s (yesterday 31)");
+	CU_ASSERT(stage_row_of(&stage, "172.17.0.3        188") ==
+	    stage_row_of(&stage, "CLIENT") + 1);
+	LACKS("GAVE UP");
+	CU_ASSERT_EQUAL(load(usage), 0);
+	stage_type(&stage, "v<");
+	SHOWS("Yesterday");
+	LACKS("188");
+	CU_ASSERT_EQUAL(load(usage), 2);
+	CU_ASSERT_STRING_EQUAL(target, "/api/v1/usage?since=@1795082400&"
+	    "until=@1795168799&by=model&period=minute");
+	stage_type(&stage, "<");
+	SHOWS("Thu 11-19");
+	(void)load(usage);
+	CU_ASSERT_PTR_NOT_NULL(strstr(target, "period=hour"));
+	stage_type(&stage, ">>>");
+	SHOWS("Today");
+	stage_type(&stage, "<<.");
+	SHOWS("Today");
+	stage_close(&stage);
+}
+
+static void
+late_response_is_dropped(void)
+{
+	open_history(MACHINE_IDLE, 40 * HOUR, 80, 24);
+	CU_ASSERT_TRUE(outlook_ask(&stage.ui.reports.users, target));
+	stage_type(&stage, "<");
+	outlook_answered(&stage.ui.reports.users, NULL, usage, strlen(usage));
+	stage_draw(&stage);
+	LACKS("188");
+	CU_ASSERT_TRUE(outlook_ask(&stage.ui.reports.users, target));
+	outlook_answered(&stage.ui.reports.users, "connection refused", NULL,
+	    0);
+	stage_draw(&stage);
+	SHOWS("connection refused");
+	stage_close(&stage);
+}
+
+static void
+period_grows_with_the_installation(void)
+{
+	open_history(MACHINE_IDLE, 600, 80, 24);
+	SHOWS("Last 15 minutes");
+	stage.data.now_ns += HOUR * NS_PER_S;
+	stage_draw(&stage);
+	SHOWS("Last 3 hours");
+	stage.data.now_ns += 2 * HOUR * NS_PER_S;
+	stage_draw(&stage);
+	SHOWS("Today");
+	/* Shortly after midnight, today would be almost empty. */
+	stage.data.now_ns += 7 * HOUR * NS_PER_S;
+	stage_draw(&stage);
+	SHOWS("Last 3 hours");
+	stage_close(&stage);
+}
+
+static void
+day_follows_the_clocks(void)
+{
+	open_history(MACHINE_IDLE, 40 * HOUR, 80, 24);
+	set_zone("CET-1CEST,M3.5.0,M10.5.0/3");
+	stage.data.now_ns = utc_read("2027-03-29T10:00:00Z");
+	stage_draw(&stage);
+	stage_type(&stage, "<<");
+	stage_type(&stage, ">");
+	SHOWS("Yesterday");
+	CU_ASSERT_EQUAL(timeline->period.start_s * NS_PER_S,
+	    utc_read("2027-03-27T23:00:00Z"));
+	CU_ASSERT_EQUAL(timeline->period.end_s - timeline->period.start_s,
+	    23 * HOUR);
+	stage_close(&stage);
+}
+
+static void
+list_omits_noise_and_repetitions(void)
+{
+	open_history(MACHINE_BROKEN, 40 * HOUR, 160, 48);
+	add_night();
+	(void)load(usage);
+	SHOWS("4 requests from 172.17.0.3 to gemma3 failed: n_seq_max");
+	SHOWS("gemma3 on n1 fails every request (not over): the model cannot");
+	SHOWS("a request from 172.17.0.3 to gemma3 failed: the prompt has");
+	SHOWS("qwen3:14b was loaded (3 times since 05:12)");
+	SHOWS("03:52 ● a repair on n1/ollama helped: restart the backend");
+	SHOWS("03:12 ! ollama on n1 has failed (over after 41m");
+	CU_ASSERT_EQUAL(stage.ui.list[SCREEN_HISTORY].count, 6);
+	CU_ASSERT(stage_row_of(&stage, "!━━") + 1 ==
+	    stage_row_of(&stage, "00:00"));
+	/* Without a fault, the event is the only record of the outage. */
+	add_event(60, "backend.silent", "backend/ollama",
+	    DROVER_SEVERITY_MAJOR);
+	stage_draw(&stage);
+	SHOWS("does not respond (ollama)");
+	stage_type(&stage, "<");
+	(void)load(usage);
+	SHOWS("no fault, repair, model load or failed request is recorded");
+	stage_close(&stage);
+}
+
+static void
+lines_open_their_details(void)
+{
+	static const enum screen screens[] = { SCREEN_REQUEST, SCREEN_REQUESTS,
+		SCREEN_PLAN, SCREEN_FAULT };
+
+	open_history(MACHINE_IDLE, 40 * HOUR, 80, 24);
+	add_night();
+	for (size_t i = 0; i < ARRAY_SIZE(screens); i++) {
+		stage_type(&stage, "\r");
+		CU_ASSERT_EQUAL(stage.ui.screen, screens[i]);
+		stage_type(&stage, "\033j");
+	}
+	stage_type(&stage, "+++");
+	SHOWS("Sat 11-21 02:43 to 03:43");
+	stage_type(&stage, "r");
+	SHOWS("Requests from 02:43 to 03:43");
+	CU_ASSERT_EQUAL(stage.ui.list[SCREEN_REQUESTS].count, 0);
+	stage_type(&stage, "\033" "0");
+	CU_ASSERT_PTR_NULL(timeline_requests_period(&stage.ui));
+	CU_ASSERT(stage.ui.list[SCREEN_REQUESTS].count > 40);
+	stage_close(&stage);
+}
+
+static void
+charts_suit_the_setup(void)
+{
+	open_history(MACHINE_IDLE, 40 * HOUR, 160, 48);
+	machine_remove_gpu(&stage);
+	stage_draw(&stage);
+	(void)load("{\"by\":[\"key\"],\"usage\":[{\"requests\":9}],"
+	    "\"total\":{\"requests\":9,\"unmetered\":9}}");
+	SHOWS("CPU busy");
+	LACKS("GPU busy");
+	/* A server that logs no tokens has not generated zero of them. */
+	LACKS("tokens/s");
+	SHOWS("the tokens of 9 requests are unknown");
+	stage_close(&stage);
+
+	stage_open(&stage, 160, 48, GLYPH_MODE_BRAILLE);
+	stage_type(&stage, "T");
+	(void)load(usage);
+	SHOWS("waiting");
+	LACKS("GPU busy");
+	for (int i = UI_LEAST_HEIGHT; i < 30; i++) {
+		stage.ui.height = i;
+		stage.ui.width = 4 * i;
+		stage_draw(&stage);
+		SHOWS("What happ");
+	}
+	stage_close(&stage);
+}
+
+static const struct suite_test tests[] = {
+	{ "today has its users, and is compared with yesterday",
+	    today_has_users_and_comparison },
+	{ "a response for another period is dropped",
+	    late_response_is_dropped },
+	{ "the period grows with the installation",
+	    period_grows_with_the_installation },
+	{ "a day follows a change of the clocks", day_follows_the_clocks },
+	{ "the list omits noise and repetitions",
+	    list_omits_noise_and_repetitions },
+	{ "lines open their details", lines_open_their_details },
+	{ "the charts suit the setup", charts_suit_the_setup },
+};
+
+SUITE_MAIN("ui-history", tests)
