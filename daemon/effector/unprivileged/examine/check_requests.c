@@ -143,6 +143,8 @@ check_requests(struct examination *exam)
 	/* In a server that is hung or slow, every request is a victim. */
 	bool is_queueing = symptoms->class == FAULT_REQUESTS_FAILING ||
 	    symptoms->class == FAULT_CAP_SATURATED;
+	/* Other programs can leave a working server little CPU time. */
+	bool is_active = is_queueing && exam->cpus_used >= ACTIVE_CPUS;
 	bool is_occupied = is_queueing &&
 	    (symptoms->request_tokens > 0 || exam->cpus_used >= BUSY_CPUS);
 	bool has_backlog = is_occupied &&
@@ -157,10 +159,9 @@ check_requests(struct examination *exam)
 		add_lost_slot(exam);
 	client = network_find_direct_client(exam);
 	if (client != 0)
-		add_direct_client(exam, client, is_queueing &&
-		    exam->cpus_used >= ACTIVE_CPUS &&
+		add_direct_client(exam, client, is_active &&
 		    symptoms->request_tokens == 0);
-	if (is_occupied && !has_backlog && symptoms->has_long_prompts &&
+	if (is_active && !has_backlog && symptoms->has_long_prompts &&
 	    symptoms->request_tokens == 0)
 		add_long_prompts(exam);
 	if (symptoms->request_s >= LONG_REQUEST_S)

@@ -309,6 +309,25 @@ long_request_is_blamed_only_if_server_works(void)
 	CU_ASSERT_FALSE(check_requests(&exam));
 }
 
+/* The planner proposes no restart for an overload. */
+static void
+starved_server_still_processes_prompts(void)
+{
+	static const double cpus[] = { 0.04, 0.05, 0.18, 1 };
+
+	for (size_t i = 0; i < ARRAY_SIZE(cpus); i++) {
+		host_reset();
+		(void)host_spawn_server(NULL);
+		exam.symptoms = (struct symptoms){ .error = "",
+			.class = FAULT_REQUESTS_FAILING,
+			.has_long_prompts = true };
+		exam.cpus_used = cpus[i];
+		CU_ASSERT_TRUE(check_requests(&exam));
+		CU_ASSERT_EQUAL(exam.clue_count == 1 &&
+		    exam.clues[0].cause == DIAGNOSIS_OVERLOAD, i > 0);
+	}
+}
+
 static void
 small_batch_has_no_long_request(void)
 {
@@ -502,6 +521,8 @@ reason_of_failed_load_is_quoted(void)
 }
 
 const struct suite_test failure_tests[] = {
+	{ "a starved server still processes prompts",
+	    starved_server_still_processes_prompts },
 	{ "the reason of a failed load is quoted",
 	    reason_of_failed_load_is_quoted },
 	{ "the error of direct requests is the cause",
