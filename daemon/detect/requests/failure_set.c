@@ -129,6 +129,8 @@ failure_set_sample(struct failure_sample *sample,
 		sample->flags |= FINDING_OWN_ERROR;
 	if (failure->direct)
 		sample->flags |= FINDING_DIRECT;
+	if (request_result_is_timeout(request->result))
+		sample->flags |= FINDING_TIMEOUTS;
 	if (failure->is_ambiguous)
 		sample->flags |= FINDING_AMBIGUOUS;
 	if (request->result == RESULT_NO_MODEL)

@@ -18,8 +18,6 @@
 #define FAILURES_MIN	3
 #define LASTING_MS	policy_time(20000)
 #define SHARE_HIGH	0.25
-/* At this share, even the errors of a single client are an outage. */
-#define SHARE_TOTAL	0.95
 /* An outage ends at this share, which is a mean over about SHARE_REQUESTS. */
 #define SHARE_LOW	0.05
 #define SHARE_REQUESTS	64
@@ -62,7 +60,7 @@ struct outage_error {
 /* A series of requests that starts with a failure. */
 struct outage_series {
 	struct failure_set	set;
-	uint64_t		requests, failures;
+	uint64_t		requests;
 	double			share;		/* of failures, recently */
 	bool			served;		/* since the last failure */
 	/*
@@ -95,8 +93,6 @@ struct outage_model {
 	double			slowest_ms, slowest_cold_ms;
 	uint32_t		longest_prompt;	/* in tokens */
 	char			node[64], backend[64];
-	/* The first start and last end of timeouts since the last success. */
-	int64_t			waiting_ms, waited_ms;
 	/* The timeouts of requests whose model was already loaded. */
 	struct unserved_clients {
 		unsigned int	timeouts, turns;
@@ -181,22 +177,7 @@ count_unserved(struct unserved_clients *unserved,
 	    unserved->turns >= TURNS_MIN;
 }
 
-static void
-record_timeout(struct outage_model *model, const struct request_record *request,
-    int64_t now_ms)
-{
-	if (request->result != RESULT_ABANDONED ||
-	    request->duration_ms < TIMEOUT_MS)
-		return;
-	if (model->waited_ms == 0 || now_ms - model->waited_ms >= QUIET_MS)
-		model->waiting_ms = now_ms - (int64_t)request->duration_ms;
-	model->waited_ms = now_ms;
-}
-
-/*
- * Check whether a client has waited for much longer than any response has
- * taken.  Consecutive timeouts add up, because clients retry.
- */
+/* Check whether a client has waited much longer than any response has taken. */
 static bool
 is_overdue(const struct outage_model *model,
     const struct request_record *request)
@@ -204,13 +185,8 @@ is_overdue(const struct outage_model *model,
 	double normal_ms = MAX(model->slowest_ms,
 	    request->cold ? model->slowest_cold_ms : 0);
 
-	/* Without streaming, no response arrives before its normal time. */
-	if (!request->failure->streams && request->failure->sent &&
-	    request->duration_ms < normal_ms)
-		return false;
-	return request->duration_ms >= TIMEOUT_MS && MAX(request->duration_ms,
-	    (double)(model->waited_ms - model->waiting_ms)) >=
-	    TIMEOUT_FACTOR * normal_ms;
+	return request->duration_ms >= TIMEOUT_MS &&
+	    request->duration_ms >= TIMEOUT_FACTOR * normal_ms;
 }
 
 /* Servers also respond to some invalid requests with status 500. */
@@ -347,7 +323,7 @@ static void
 record_failure(struct outage_series *series,
     const struct request_record *request, int64_t now_ms)
 {
-	if (series->failures++ == 0) {
+	if (series->set.count == 0) {
 		series->culprit = hash_culprit(request);
 		series->caller = hash_known(HASH_START, request->caller);
 	} else if (series->culprit != hash_culprit(request)) {
@@ -358,9 +334,6 @@ record_failure(struct outage_series *series,
 		    request->failure->streak);
 		series->streak_until_ms = now_ms + STREAK_KEEP_MS;
 	}
-	/* A long wait counts twice, or a lone client would need minutes. */
-	if (request->wait_ms >= (double)LASTING_MS)
-		series->failures++;
 	/* A timeout depends on the queue, not on the kind of request. */
 	series->relapses += series->served_other && request->shape != 0 &&
 	    !request_result_is_timeout(request->result);
@@ -369,10 +342,10 @@ record_failure(struct outage_series *series,
 	update_share(series, true);
 	count_error(series, request);
 	/* requests.rejected covers one client that fails among successes. */
-	if (series->culprit != 0 && series->share < SHARE_TOTAL &&
+	if (series->culprit != 0 &&
 	    (series->relapses > 0 || series->spares_others))
 		return;
-	series->reported |= series->failures >= FAILURES_MIN &&
+	series->reported |= series->set.count >= FAILURES_MIN &&
 	    now_ms - series->set.first_ms >= LASTING_MS &&
 	    series->share >= SHARE_HIGH;
 }
@@ -398,14 +371,13 @@ record_success(struct outage_model *model, const struct request_record *request)
 	set_backend(model, request);
 	model->served = true;
 	model->unserved.timeouts = 0;
-	model->waiting_ms = model->waited_ms = 0;
 	blame_answered(&model->blame, request->shape, request->tokens);
 	/* Let one slow response fade away. */
 	*slowest_ms -= *slowest_ms / SHARE_REQUESTS;
 	if (ttft_ms > *slowest_ms)
 		*slowest_ms = ttft_ms;
 	model->longest_prompt = MAX(model->longest_prompt, request->tokens);
-	if (model->series.failures > 0)
+	if (model->series.set.count > 0)
 		count_success(&model->series, request);
 }
 
@@ -417,8 +389,6 @@ outages_record(struct outages *outages, const char *subject,
 	bool failed = false;
 
 	if (request->result != RESULT_SERVED) {
-		if (model != NULL)
-			record_timeout(model, request, now_ms);
 		failed = is_failure(model, request);
 		if (model != NULL && request->result == RESULT_DELETED)
 			*model = outages->models[--outages->count];
@@ -428,7 +398,7 @@ outages_record(struct outages *outages, const char *subject,
 	if (model == NULL && (model = add_model(outages, subject)) == NULL)
 		return failed ? OUTAGE_SUSPECTED : OUTAGE_NONE;
 	model->used_ms = now_ms;
-	if (model->series.failures > 0)
+	if (model->series.set.count > 0)
 		expire_series(model, now_ms);
 	if (request->result == RESULT_SERVED) {
 		record_success(model, request);
@@ -530,12 +500,10 @@ report_model(const struct outage_model *model, const char *router,
 	failure_set_describe(&series->set, &error->last, row);
 	if (is_selective(series))
 		row->flags |= FINDING_SELECTIVE;
-	if (request_result_is_timeout(error->last.result)) {
-		row->flags |= FINDING_TIMEOUTS;
-		if (series->set.shortest_failed / 2 >
-		    MAX(model->longest_prompt, LONG_PROMPT / 2))
-			row->flags |= FINDING_LONG_PROMPTS;
-	}
+	if (request_result_is_timeout(error->last.result) &&
+	    series->set.shortest_failed / 2 >
+	    MAX(model->longest_prompt, LONG_PROMPT / 2))
+		row->flags |= FINDING_LONG_PROMPTS;
 	if (model->backend[0] != '\0') {
 		str_set(row->node, sizeof(row->node), model->node);
 		str_set(row->backend, sizeof(row->backend), model->backend);
@@ -549,7 +517,7 @@ outages_report(struct outages *outages, const char *router,
 	for (size_t i = 0; i < outages->count; i++) {
 		struct outage_series *series = &outages->models[i].series;
 
-		if (series->failures > 0)
+		if (series->set.count > 0)
 			expire_series(&outages->models[i], now_ms);
 		series->reported |= series->streak >= FAILURES_MIN &&
 		    now_ms - series->set.first_ms >= STREAK_MS;

@@ -58,7 +58,6 @@ struct request_failure {
 	 */
 	uint32_t		 asked_context, context;
 	bool			 sent;		/* it has reached a server */
-	bool			 streams;
 	/* A timeout may instead be an error that the server has not logged. */
 	bool			 is_ambiguous;
 };

@@ -286,7 +286,6 @@ describe_streak(const struct streak *streak, struct finding_row *row)
 		row->flags |= FINDING_TIMEOUTS;
 		row->status = 200;
 	} else if (request_result_is_timeout(last->result)) {
-		row->flags |= FINDING_TIMEOUTS;
 		row->status = 0;
 		if (streak->set.shortest_failed >= LONG_PROMPT)
 			row->flags |= FINDING_LONG_PROMPTS;

@@ -43,7 +43,6 @@ describe_failure(const struct journal_entry *entry)
 		.own_error = entry->own_error,
 		.direct = entry->verbatim,
 		.sent = entry->row.attempts > 0,
-		.streams = entry->streams,
 	};
 }
 

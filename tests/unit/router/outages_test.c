@@ -129,33 +129,6 @@ a_slow_load_hides_no_timeouts(void)
 }
 
 static void
-consecutive_timeouts_add_up(void)
-{
-	start_serving();
-	entry.row.ttft = 6000;
-	finish(1, RESULT_SERVED, 200);
-	for (int i = 0; i < 10; i++) {
-		time_out(1);
-		finish(1, RESULT_SERVED, 200);
-	}
-	CU_ASSERT_EQUAL(count_findings(), 0);
-	time_out(4);
-	CU_ASSERT_EQUAL(count_findings(), 1);
-}
-
-static void
-counts_long_waits_twice(void)
-{
-	start_serving();
-	entry.row.wait = 30000;
-	finish(1, RESULT_ROUTER_ERROR, 503);
-	now_ms += 30000;
-	CU_ASSERT_EQUAL(count_findings(), 0);
-	finish(1, RESULT_ROUTER_ERROR, 503);
-	CU_ASSERT_EQUAL(count_findings(), 1);
-}
-
-static void
 needs_a_large_share_of_failures(void)
 {
 	int i;
@@ -297,8 +270,6 @@ static const struct suite_test tests[] = {
 	{ "ignores the errors of callers", ignores_the_errors_of_callers },
 	{ "counts clients that time out", counts_clients_that_time_out },
 	{ "a slow load hides no timeouts", a_slow_load_hides_no_timeouts },
-	{ "consecutive timeouts add up", consecutive_timeouts_add_up },
-	{ "counts long waits twice", counts_long_waits_twice },
 	{ "needs a large share of failures", needs_a_large_share_of_failures },
 };
 

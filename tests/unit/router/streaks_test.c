@@ -167,6 +167,22 @@ three_timeouts_are_major_and_have_no_plan(void)
 }
 
 static void
+a_slow_models_timeouts_do_not_add_up(void)
+{
+	begin_timeouts(15000);
+	served.row.ttft = served.row.duration = 6000;
+	failed.shape_tokens = served.shape_tokens;
+	submit(&served, 1, 0);
+	cancel_irregularly(5000);
+	CU_ASSERT_EQUAL(worst, SILENT);
+	failed.row.duration = 15000;
+	submit(&failed, 6, 3000);
+	CU_ASSERT_EQUAL(advance(10000), MAJOR);
+	CU_ASSERT(list.count == 1 &&
+	    list.rows[0].class == FAULT_REQUESTS_REJECTED);
+}
+
+static void
 timeouts_of_a_new_client_are_minor(void)
 {
 	begin_timeouts(6000);
@@ -359,6 +375,8 @@ static const struct suite_test tests[] = {
 	    errors_count_whoever_is_to_blame },
 	{ "three timeouts are major and have no plan",
 	    three_timeouts_are_major_and_have_no_plan },
+	{ "a slow model's timeouts do not add up",
+	    a_slow_models_timeouts_do_not_add_up },
 	{ "timeouts of a new client are minor",
 	    timeouts_of_a_new_client_are_minor },
 	{ "an unnamed program may be any", an_unnamed_program_may_be_any },
