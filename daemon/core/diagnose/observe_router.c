@@ -191,13 +191,21 @@ describe_error(const struct finding_row *row, struct diagnosis *found)
 	else if ((row->flags & FINDING_NO_MODEL) != 0 && row->model[0] == '\0')
 		ADD(text, "status 404 for a model that %s on %s does not have",
 		    row->backend, row->node);
+	else if ((row->flags & FINDING_NO_MODEL) != 0 &&
+	    (row->flags & FINDING_LOGGED) != 0)
+		ADD(text, "status 404 since the removal of its last model, %s",
+		    row->model);
+	else if ((row->flags & FINDING_AMBIGUOUS) != 0)
+		ADD(text, "status %d from %s on %s, which logs no reason",
+		    (int)row->status, row->backend, row->node);
 	else if ((row->flags & FINDING_NO_MODEL) == 0 &&
 	    observe_write_reason(reason, row))
 		ADD(text, "an error: %s", reason);
 	else
 		ADD(text, "an error from %s on %s", row->backend, row->node);
-	if ((row->flags & FINDING_NO_MODEL) != 0 &&
-	    (row->flags & FINDING_DIRECT) != 0 && row->model[0] != '\0')
+	if ((row->flags & (FINDING_NO_MODEL | FINDING_DIRECT |
+	    FINDING_LOGGED)) == (FINDING_NO_MODEL | FINDING_DIRECT) &&
+	    row->model[0] != '\0')
 		ADD(text, " for %s", row->model);
 	SET(found->explanation, text);
 }
@@ -210,6 +218,8 @@ explain_error(const struct finding_row *row, struct diagnosis *found)
 	const char *advice = advise_on_refusal(row);
 
 	describe_error(row, found);
+	if ((row->flags & FINDING_AMBIGUOUS) != 0)
+		advice = "read the error message in the client";
 	if (advice != NULL || error == NULL) {
 		COPY(found->advice, advice != NULL ? advice :
 		    "read the server's log with droverctl logs");

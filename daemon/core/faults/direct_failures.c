@@ -5,6 +5,7 @@
 #include "config/backend_kind.h"
 #include "core/publish/row_text.h"
 #include "detect/requests/finding_list.h"
+#include "lib/hash.h"
 #include "lib/str.h"
 #include "lib/util.h"
 
@@ -12,11 +13,19 @@
 #define TIMER_SLACK_MS	50
 /* Ollama cuts longer durations to whole seconds. */
 #define PRECISE_MS	60000
+/* Even an editor seldom cancels a request this soon. */
+#define INSTANT_MS	50
 
 static uint32_t
 count_tokens(double tokens)
 {
 	return (uint32_t)fmin(fmax(tokens, 0), UINT32_MAX);
+}
+
+static bool
+has_whole_seconds(const struct request_report *record)
+{
+	return fabs(remainder(record->duration_ms, MS_PER_S)) <= TIMER_SLACK_MS;
 }
 
 /*
@@ -31,7 +40,56 @@ may_be_cut(const struct request_report *record)
 		    record->status < 400;
 	return record->result == REPORT_SERVED &&
 	    isnan(record->output_tokens) && record->duration_ms < PRECISE_MS &&
-	    fabs(remainder(record->duration_ms, MS_PER_S)) <= TIMER_SLACK_MS;
+	    has_whole_seconds(record);
+}
+
+/*
+ * Check whether an unknown result is more likely an error than a cancellation.
+ * A log that shows the progress of tasks also shows nearly all cancellations,
+ * except those of cloud models, which have status 502.
+ */
+static bool
+is_likely_error(const struct backend_status *status,
+    const struct request_report *record)
+{
+	return record->status == 500 && record->duration_ms <
+	    (record_shows_progress(status) ? STREAKS_WAIT_MS : INSTANT_MS);
+}
+
+static uint64_t
+hash_client(const struct backend_status *status,
+    const struct request_report *record)
+{
+	return hash_mix(hash_string(hash_string(hash_string(HASH_START,
+	    status->name), record->path), record->client));
+}
+
+static void
+remember_model(struct direct_failures *failures,
+    const struct backend_status *status, const struct request_report *record)
+{
+	uint64_t key = hash_client(status, record);
+	struct direct_client *client =
+	    &failures->clients[key % DIRECT_CLIENT_SLOTS];
+
+	client->key = key;
+	COPY(client->model, record->model);
+}
+
+/* Return the client's last model if the server no longer lists it, or NULL. */
+static const char *
+find_removed_model(const struct direct_failures *failures,
+    const struct backend_status *status, const struct request_report *record)
+{
+	uint64_t key = hash_client(status, record);
+	const struct direct_client *client =
+	    &failures->clients[key % DIRECT_CLIENT_SLOTS];
+
+	if (client->key != key || status->first_round ||
+	    status->state != DROVER_BACKEND_STATE_UP ||
+	    backend_status_find(status, client->model) != NULL)
+		return NULL;
+	return client->model;
 }
 
 static struct request_record
@@ -98,6 +156,9 @@ direct_failures_record(struct direct_failures *failures,
 	request.failure = &failure;
 	if (record->is_truncated)
 		track_truncation(failures, status, record);
+	if (request.model != NULL &&
+	    (record->result == REPORT_SERVED || request.is_cut))
+		remember_model(failures, status, record);
 	if (record->result == REPORT_SERVED) {
 		request.result = RESULT_SERVED;
 		request.tokens = count_tokens(record->prompt_tokens);
@@ -112,11 +173,18 @@ direct_failures_record(struct direct_failures *failures,
 		/*
 		 * The client left or the server failed; neither is an answer.
 		 */
-		request.result = RESULT_ABANDONED;
+		if (!is_likely_error(status, record))
+			request.result = RESULT_ABANDONED;
 		failure.is_ambiguous = true;
 	} else if (report_is_error(record)) {
 		describe_error(&request, &failure, &error, record);
 	}
+	if (request.result == RESULT_NO_MODEL)
+		failure.removed_model = find_removed_model(failures, status,
+		    record);
+	failure.has_timer = request.result == RESULT_ABANDONED &&
+	    !request.cold && record->duration_ms >= STREAKS_WAIT_MS &&
+	    has_whole_seconds(record);
 	(void)tracker_record(&failures->tracker, &request, failures->now_ms);
 }
 

@@ -14,12 +14,20 @@
 #include "detect/requests/truncations.h"
 #include "serverlog/request_report.h"
 
+/* Clients that share a slot displace each other until they are served again. */
+#define DIRECT_CLIENT_SLOTS	128
+
 /* Zero it, set "node", and set the time before each use. */
 struct direct_failures {
 	const char		*node;
 	int64_t			 now_ms;	/* CLOCK_MONOTONIC */
 	struct request_tracker	 tracker;
 	struct truncations	 truncations;
+	/* The last known model that has served each client. */
+	struct direct_client {
+		uint64_t	key;
+		char		model[MODEL_NAME_BYTES];
+	}			 clients[DIRECT_CLIENT_SLOTS];
 };
 
 void	direct_failures_record(struct direct_failures *failures,

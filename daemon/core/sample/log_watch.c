@@ -121,6 +121,13 @@ lacks_runner(const struct log_watch *watch, const struct log_entry *entry)
 	    BACKEND_REST_MS;
 }
 
+/* Only a new list shows whether the model has just been removed. */
+static bool
+lacks_model(const struct log_entry *entry)
+{
+	return entry->record.status == 404 && entry->record.error == NULL;
+}
+
 /* Hold the next record back if a new list of the models could explain it. */
 static void
 await_models(struct log_watch *watch, const struct log_watch_input *input,
@@ -130,7 +137,7 @@ await_models(struct log_watch *watch, const struct log_watch_input *input,
 	    watch->unnamed_count == LOG_UNNAMED_MAX)
 		return;
 	if (entry->blob == 0 && !lacks_runner(watch, entry) &&
-	    (!entry->has_run ||
+	    !lacks_model(entry) && (!entry->has_run ||
 	    (entry->window_ms == 0 && input->status->model_count > 1)))
 		return;
 	watch->unnamed[watch->unnamed_count++] = (struct log_unnamed){

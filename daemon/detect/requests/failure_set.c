@@ -139,6 +139,8 @@ failure_set_sample(struct failure_sample *sample,
 		sample->error = *failure->error;
 	if (request->model != NULL)
 		model_name_shorten(sample->model, request->model);
+	else if (failure->removed_model != NULL)
+		model_name_shorten(sample->model, failure->removed_model);
 	str_set(sample->node, sizeof(sample->node), request->node);
 	str_set(sample->backend, sizeof(sample->backend), request->backend);
 	/* A wrong path is the client's own text, and appears in findings. */

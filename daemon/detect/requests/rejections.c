@@ -1,12 +1,14 @@
 #include "detect/requests/rejections.h"
 
 #include <ctype.h>
+#include <math.h>
 #include <string.h>
 
 #include "detect/requests/finding_list.h"
 #include "lib/hash.h"
 #include "lib/str.h"
 #include "lib/time_scale.h"
+#include "lib/util.h"
 #include "replica/name.h"
 
 #define OCCASIONS_MIN	5
@@ -82,6 +84,9 @@ hash_group(const char *subject, const struct request_record *request)
 	uint64_t hash = hash_add(hash_string(name_hash_model(subject),
 	    request->endpoint), (uint64_t)failure->status);
 
+	if (failure->has_timer)
+		return hash_add(hash,
+		    (uint64_t)llround(request->duration_ms / MS_PER_S));
 	hash = hash_add(hash, is_refusal(subject, request));
 	return failure->error != NULL ? hash_error(hash, failure->error) : hash;
 }
@@ -124,7 +129,9 @@ rejections_record_failure(struct rejections *rejections, const char *subject,
 {
 	struct rejection_group *group;
 
-	if (request->failure->rejecter == REJECTED_BY_NOBODY ||
+	/* Another program at the same address ends a timer's streaks. */
+	if ((request->failure->rejecter == REJECTED_BY_NOBODY &&
+	    !request->failure->has_timer) ||
 	    request->failure->rejecter == REJECTED_QUERY)
 		return;
 	group = get_group(rejections, hash_group(subject, request), now_ms);
@@ -212,16 +219,17 @@ is_worst(const struct rejections *rejections,
 static void
 report_group(const struct rejection_group *group, struct finding_list *list)
 {
+	bool times_out = request_result_is_timeout(group->last.result);
 	struct finding_row *row = finding_list_add(list,
 	    FAULT_REQUESTS_REJECTED, group->device,
-	    "%llu requests%s%s have failed",
+	    "%llu requests%s%s have %s",
 	    (unsigned long long)group->set.count,
 	    group->last.endpoint[0] != '\0' ? " to " : "",
-	    group->last.endpoint);
+	    group->last.endpoint, times_out ? "timed out" : "failed");
 
 	if (row == NULL)
 		return;
-	if (group->last.status >= 400)
+	if (!times_out && group->last.status >= 400)
 		str_add(row->text, sizeof(row->text), " with status %d",
 		    group->last.status);
 	failure_set_describe(&group->set, &group->last, row);

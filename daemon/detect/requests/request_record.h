@@ -58,8 +58,15 @@ struct request_failure {
 	 */
 	uint32_t		 asked_context, context;
 	bool			 sent;		/* it has reached a server */
-	/* A timeout may instead be an error that the server has not logged. */
+	/*
+	 * The server has logged no reason.  A timeout may thus be an error, and
+	 * an error may be a cancellation.
+	 */
 	bool			 is_ambiguous;
+	/* The client has left after a whole number of seconds. */
+	bool			 has_timer;
+	/* The model that last served this client, if it has been removed. */
+	const char		*removed_model;
 };
 
 /* An unknown value is 0 or NULL.  The tracker keeps none of the pointers. */

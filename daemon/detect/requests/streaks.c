@@ -19,8 +19,6 @@
 #define RETRY_MS	2500
 #define TRY_ATTEMPTS	3
 #define TRY_MS		8000
-/* A shorter wait is a cancellation. */
-#define WAIT_MS		4000
 /* A wait this long is a failure even if a person ends it, or a model loads. */
 #define LONG_WAIT_MS	30000
 /* The waits that a timer ends differ by less than this share. */
@@ -68,22 +66,43 @@ classify_request(const struct request_record *request)
 	const struct request_failure *failure = request->failure;
 
 	if (request->is_cut)
-		return request->duration_ms >= WAIT_MS ? STREAK_CUT :
+		return request->duration_ms >= STREAKS_WAIT_MS ? STREAK_CUT :
 		    STREAK_NONE;
 	if (request->result == RESULT_SERVED)
 		return STREAK_NONE;
 	if (request_result_is_timeout(request->result)) {
 		if (request->duration_ms >= LONG_WAIT_MS)
 			return STREAK_FAILED;
-		return request->duration_ms >= WAIT_MS && !request->cold ?
-		    STREAK_TIMED : STREAK_NONE;
+		return request->duration_ms >= STREAKS_WAIT_MS &&
+		    !request->cold ? STREAK_TIMED : STREAK_NONE;
 	}
 	/* Status 429 is a quota, which works as configured. */
 	if (failure->status == 429)
 		return STREAK_NONE;
 	return failure->rejecter != REJECTED_BY_NOBODY ||
-	    request->result == RESULT_ROUTER_ERROR ? STREAK_FAILED :
-	    STREAK_NONE;
+	    request->result == RESULT_ROUTER_ERROR || failure->is_ambiguous ?
+	    STREAK_FAILED : STREAK_NONE;
+}
+
+static bool
+is_unexplained_error(const struct failure_sample *sample)
+{
+	return (sample->flags & (FINDING_AMBIGUOUS | FINDING_TIMEOUTS)) ==
+	    FINDING_AMBIGUOUS;
+}
+
+/* The unexplained errors of a client that cancels may be cancellations too. */
+static void
+excuse_errors(struct streaks *streaks, uint64_t key)
+{
+	struct streak *streak;
+
+	for (size_t i = streaks->count; i-- > 0;) {
+		streak = &streaks->list[i];
+		if (streak->key == key && is_unexplained_error(&streak->last))
+			memmove(streak, &streaks->list[--streaks->count],
+			    sizeof(*streak));
+	}
 }
 
 /*
@@ -181,15 +200,16 @@ static bool
 can_be_fault(const struct streak *streak)
 {
 	return streak->tries >= TRIES_MIN && streak->kind != STREAK_CUT &&
-	    (streak->was_served ||
+	    (streak->was_served || is_unexplained_error(&streak->last) ||
 	    request_result_is_timeout(streak->last.result));
 }
 
-/* A log does not show whether the missing model is a mistyped one. */
+/* A log does not name the missing model. */
 static bool
 may_be_typo(const struct request_record *request)
 {
-	return request->is_logged && request->result == RESULT_NO_MODEL;
+	return request->is_logged && request->result == RESULT_NO_MODEL &&
+	    request->failure->removed_model == NULL;
 }
 
 /* A request that names no program may be from any of the caller's. */
@@ -216,10 +236,12 @@ add_failure(struct streak *streak, const char *subject,
 	rejections_name_device(streak->group, subject, request);
 	/*
 	 * Use the model as the device only if it has served this client.
-	 * Otherwise each mistyped name would open another fault.
+	 * Otherwise each mistyped name would open another fault.  The device
+	 * of a logged 404 must show that it is a refusal.
 	 */
 	model_name_shorten(streak->device, streak->was_served &&
-	    subject[0] != '\0' ? subject : streak->group);
+	    subject[0] != '\0' && request->failure->removed_model == NULL ?
+	    subject : streak->group);
 }
 
 void
@@ -241,6 +263,8 @@ streaks_record(struct streaks *streaks, const char *subject,
 		if (is_served || (request->result == RESULT_NEUTRAL &&
 		    request->failure->status / 100 == 2))
 			end_streaks(streaks, caller, key, is_served);
+		else if (request_result_is_timeout(request->result))
+			excuse_errors(streaks, key);
 		return;
 	}
 	unnamed = hash_streak(caller, NULL, subject, request);
@@ -257,7 +281,9 @@ streaks_record(struct streaks *streaks, const char *subject,
 			.duration_ms = request->duration_ms };
 	add_failure(streak, subject, request, now_ms - request->age_ms);
 	if (streak->due_ms == 0 && can_be_fault(streak))
-		streak->due_ms = now_ms + (is_suspect ? OUTAGE_MS : SETTLE_MS);
+		streak->due_ms = now_ms + (is_suspect ||
+		    is_unexplained_error(&streak->last) ? OUTAGE_MS :
+		    SETTLE_MS);
 }
 
 void

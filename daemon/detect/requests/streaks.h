@@ -15,6 +15,8 @@
 #define STREAKS_MAX	16
 /* Clients that share a slot displace each other until they are served again. */
 #define STREAKS_SLOTS	2048
+/* A client that leaves sooner has cancelled its request. */
+#define STREAKS_WAIT_MS	4000
 
 /* The kinds of evidence.  Only requests of one kind form a streak. */
 enum streak_kind {

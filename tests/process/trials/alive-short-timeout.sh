@@ -7,12 +7,12 @@
 # Right outcome: a minor fault names the script and says that it disconnects
 # before the response is complete. There is no alert and no plan.
 #
-# With direct clients, the two programs cannot be told apart.
+# A server's log has no User-Agent, so it cannot name a direct client's program.
 
 # shellcheck disable=SC1091,SC2154
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/alive-trial.sh"
-direct_limits 'a fault names the client' 'a fault names the cause'
+direct_limits 'a fault names the client'
 
 chat() {
 	post chat/1.0 /api/generate '{"model": "large", "prompt": "Hi",
@@ -29,7 +29,7 @@ repeat chat 10 chat
 repeat essay 3 post essay/1.0 /api/generate '{"model": "large", "prompt": "Go",
     "stream": false, "options": {"num_predict": 1500, "frequency_penalty": 1}}
     ' --max-time 6
-observe 100 fault_says essay
+observe 100 fault_says "$cause"
 expect 'a fault names the client' fault_says essay
 expect 'a fault names the cause' fault_says "$cause"
 observe 30 notified .

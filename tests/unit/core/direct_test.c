@@ -30,6 +30,8 @@ static struct faults *faults;
 static int64_t now_ms;
 /* It is reported at each tick while it has an ID. */
 static struct request_report running;
+/* The log has no tasks, like that of Ollama 0.24. */
+static bool is_old;
 
 static void
 advance(int seconds)
@@ -47,7 +49,7 @@ advance(int seconds)
 		if (entry.direct_traffic.coverage == DROVER_COVERAGE_COUNTERS)
 			direct_counts_add_excess(&counts, &entry, &status);
 		sources_add_logged_running(&entry.records, &running,
-		    running.id != 0, true);
+		    running.id != 0, !is_old);
 		RECORD_EACH_RUNNING(report, &status)
 			direct_counts_add_running(&counts,
 			    &entry.direct_traffic, status.name, report);
@@ -276,7 +278,7 @@ unknown_results_permit_a_canary(void)
 	row = first_row(DROVER_TABLE_REQUEST);
 	traffic = first_row(DROVER_TABLE_TRAFFIC);
 	CU_ASSERT(row->state == DROVER_REQUEST_STATE_UNKNOWN);
-	CU_ASSERT(traffic->errors == 0 && list.count == 0);
+	CU_ASSERT(traffic->errors == 0 && count_findings() == 0);
 	CU_ASSERT(sum_usage("errors") == 0 && sum_usage("completed") == 0);
 	CU_ASSERT(sum_usage("unknown_results") == 2 * VERDICT_FAILURES);
 	status.canary = CANARY_OUTCOME_FAILED;
@@ -461,11 +463,21 @@ new_clients_cause_no_major_fault(void)
 		    (list.rows[i].flags & FINDING_MAJOR) == 0);
 }
 
+static void
+list_model(void)
+{
+	static struct backend_model model = { .name = "tiny" };
+
+	status.models = &model;
+	status.model_count = 1;
+}
+
 /* Repeat a failure after each pause, and check for a major finding. */
 static bool
 is_major_after(struct request_report record, int count, int pause)
 {
 	start();
+	list_model();
 	serve("tiny");
 	while (count-- > 0) {
 		advance(pause + (int)(record.duration_ms / 1000));
@@ -563,8 +575,10 @@ an_unknown_result_counts_as_a_timeout(void)
 	struct request_report record = make_record(REPORT_UNKNOWN, 500, "tiny");
 
 	/* An editor cancels sooner. */
+	is_old = true;
 	CU_ASSERT(!is_major_after(record, 9, 4));
 	CU_ASSERT_EQUAL(list.count, 0);
+	is_old = false;
 	record.duration_ms = 15000;
 	CU_ASSERT_FATAL(is_major_after(record, 3, 4));
 	CU_ASSERT_EQUAL(list.rows[0].class, FAULT_REQUESTS_REJECTED);
@@ -573,9 +587,111 @@ an_unknown_result_counts_as_a_timeout(void)
 }
 
 static void
+unexplained_errors_are_major_but_not_counted(void)
+{
+	struct request_report record = make_record(REPORT_UNKNOWN, 500, "");
+
+	CU_ASSERT(!is_major_after(record, 3, 1));
+	CU_ASSERT_FATAL(is_major_after(record, 3, 4));
+	CU_ASSERT_EQUAL(list.rows[0].class, FAULT_REQUESTS_REJECTED);
+	CU_ASSERT_EQUAL(list.rows[0].flags & (FINDING_AMBIGUOUS |
+	    FINDING_TIMEOUTS), FINDING_AMBIGUOUS);
+	CU_ASSERT_EQUAL(sum_usage("errors"), 0);
+	is_old = true;
+	record.duration_ms = 49;
+	CU_ASSERT(is_major_after(record, 3, 4));
+	record.duration_ms = 50;
+	CU_ASSERT(!is_major_after(record, 9, 4));
+	is_old = false;
+	record.status = 502;
+	CU_ASSERT(!is_major_after(record, 9, 4));
+}
+
+static void
+an_editors_unexplained_errors_are_silent(void)
+{
+	start();
+	serve("tiny");
+	for (int i = 0; i < 60; i++) {
+		deliver(make_record(i % 3 == 2 ? REPORT_CANCELLED :
+		    REPORT_UNKNOWN, 500, ""));
+		advance(i % 3 == 1 ? 30 : 4);
+		CU_ASSERT_EQUAL(count_findings(), 0);
+	}
+}
+
+static bool
+is_major_after_404s(void)
+{
+	for (int i = 0; i < 3; i++) {
+		advance(4);
+		deliver(make_record(REPORT_CLIENT_ERROR, 404, ""));
+	}
+	advance(30);
+	return count_findings() == 1 &&
+	    (list.rows[0].flags & FINDING_MAJOR) != 0;
+}
+
+static void
+only_a_removed_model_makes_404_major(void)
+{
+	struct backend_model models[] = { { .name = "other" },
+		{ .name = "tiny" } };
+
+	start();
+	status.models = models;
+	status.model_count = 2;
+	serve("tiny");
+	CU_ASSERT(!is_major_after_404s());
+	/* Ollama 0.24 logs the unload before a removal as a success. */
+	serve("");
+	status.model_count = 1;
+	CU_ASSERT_FATAL(is_major_after_404s());
+	CU_ASSERT_STRING_EQUAL(list.rows[0].device, "status/404");
+	CU_ASSERT_STRING_EQUAL(list.rows[0].model, "tiny");
+	serve("other");
+	advance(1);
+	CU_ASSERT_EQUAL(count_findings(), 0);
+	CU_ASSERT(!is_major_after_404s());
+}
+
+/* One program is served, while another at its address gives up. */
+static size_t
+give_up_among_successes(double wait_ms, double step_ms)
+{
+	struct request_report record = make_record(REPORT_CANCELLED, 500,
+	    "tiny");
+
+	start();
+	for (int i = 0; i < 6; i++) {
+		serve("tiny");
+		advance(20);
+		record.ended_ns = WALL_NS;
+		record.duration_ms = wait_ms + i * step_ms;
+		deliver(record);
+	}
+	advance(1);
+	return count_findings();
+}
+
+static void
+a_timer_among_successes_is_minor(void)
+{
+	CU_ASSERT_EQUAL(give_up_among_successes(3000, 0), 0);
+	CU_ASSERT_EQUAL(give_up_among_successes(6100, 100), 0);
+	CU_ASSERT_EQUAL(give_up_among_successes(6000, 1000), 0);
+	CU_ASSERT_EQUAL_FATAL(give_up_among_successes(5990, 5), 1);
+	CU_ASSERT_EQUAL(list.rows[0].flags & (FINDING_MAJOR | FINDING_TIMEOUTS),
+	    FINDING_TIMEOUTS);
+	CU_ASSERT_STRING_EQUAL(list.rows[0].text,
+	    "6 requests to /api/chat have timed out");
+}
+
+static void
 a_typo_does_not_reset_a_streak(void)
 {
 	start();
+	list_model();
 	serve("tiny");
 	for (int i = 0; i < 5; i++) {
 		advance(4);
@@ -666,6 +782,14 @@ static const struct suite_test tests[] = {
 	{ "interruptions are explained", interruptions_are_explained },
 	{ "a rounded duration shows no timer",
 	    a_rounded_duration_shows_no_timer },
+	{ "unexplained errors are major, but not counted",
+	    unexplained_errors_are_major_but_not_counted },
+	{ "an editor's unexplained errors are silent",
+	    an_editors_unexplained_errors_are_silent },
+	{ "only a removed model makes 404 major",
+	    only_a_removed_model_makes_404_major },
+	{ "a timer among successes is minor",
+	    a_timer_among_successes_is_minor },
 	{ "a typo does not reset a streak",
 	    a_typo_does_not_reset_a_streak },
 	{ "an unknown result counts as a timeout",
