@@ -13,6 +13,7 @@
 
 #include "detect/fault.h"
 #include "detect/health/diagnosis.h"
+#include "errors/known_error.h"
 #include "lib/str.h"
 #include "lib/time_scale.h"
 #include "replica/model_name.h"
@@ -39,6 +40,8 @@ struct incident_member {
 	uint64_t			 node, server;
 	uint64_t			 summary, error, quotation, change;
 	bool				 is_settled, is_on_shared_disk;
+	/* Its error says only that a runner has died. */
+	bool				 shows_death;
 	struct incident_member		*parent;
 	/* In a lead, the member whose diagnosis the others must agree with. */
 	const struct incident_member	*diagnosed;
@@ -65,6 +68,19 @@ are_different(uint64_t one, uint64_t other)
 	return one != 0 && other != 0 && one != other;
 }
 
+bool
+incidents_error_shows_death(const char *name)
+{
+	const struct known_error *error = known_error_find(name);
+
+	for (size_t i = 0; error != NULL && error->patterns[i].text != NULL;
+	    i++)
+		if (error->patterns[i].effect == ERROR_EFFECT_CRASH ||
+		    error->patterns[i].effect == ERROR_EFFECT_GONE)
+			return true;
+	return false;
+}
+
 static struct incident_member
 make_member(struct drover_fault_row *row, const struct row_fault *fault)
 {
@@ -83,7 +99,9 @@ make_member(struct drover_fault_row *row, const struct row_fault *fault)
 		.summary = hash_part(parts->summary),
 		.error = hash_part(parts->known_error),
 		.quotation = hash_part(parts->quotation),
-		.change = hash_part(parts->change) };
+		.change = hash_part(parts->change),
+		.shows_death = incidents_error_shows_death(
+		    parts->known_error) };
 }
 
 /* A full disk that holds both the models and the state has two faults. */
@@ -241,6 +259,15 @@ is_prediction_of(const struct incident_member *lead,
 }
 
 static bool
+is_due_to_deaths(const struct incident_member *deaths,
+    const struct incident_member *other)
+{
+	return deaths->fault->class == FAULT_BACKEND_UNSTABLE &&
+	    (other->cause == DIAGNOSIS_EXIT || other->shows_death ||
+	    are_equal(deaths->error, other->error));
+}
+
+static bool
 shares_cause(const struct incident_member *lead,
     const struct incident_member *member)
 {
@@ -253,6 +280,8 @@ shares_cause(const struct incident_member *lead,
 		return lead->fault->class == member->fault->class;
 	if (member->fault->class == FAULT_BACKEND_OOM)
 		return lead->cause == DIAGNOSIS_MEMORY;
+	if (is_due_to_deaths(lead, member) || is_due_to_deaths(member, lead))
+		return true;
 	/* The router may see failures before the server's own fault opens. */
 	if (member->fault->class == FAULT_REQUESTS_FAILING &&
 	    lead->family == FAULT_FAMILY_SERVER &&

@@ -17,5 +17,7 @@
  */
 int	incidents_assign(struct table_image *faults,
 	    const struct table_image *nodes, const struct cluster_state *state);
+/* Check whether the known error of this name says that a runner has died. */
+bool	incidents_error_shows_death(const char *name);
 
 #endif

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "core/faults/faults_parts.h"
+#include "core/faults/incidents.h"
 #include "core/publish/row_text.h"
 #include "core/serving/service.h"
 #include "lib/str.h"
@@ -10,11 +11,14 @@
 #include "lib/util.h"
 #include "replica/model_name.h"
 #include "replica/name.h"
+#include "text/stored/fault_parts.h"
 
 /* Failures must outlast their explanation by this time. */
 #define AFTERMATH_MS	policy_time(15000)
 /* If canaries prove nothing, clients get this long to test a repair. */
 #define RETEST_MS	policy_time(30000)
+/* A death is recognized this long after the request that it has failed. */
+#define DEATH_MS	10000
 /* At most this many routers report the same peer. */
 #define WITNESSES_MAX	3
 
@@ -22,6 +26,7 @@
 enum explanation {
 	EXPLAINS_NOTHING,
 	EXPLAINS_TARGET,	/* the replica's backend or node */
+	EXPLAINS_DEATHS,	/* its backend, if deaths fit the errors */
 	EXPLAINS_MODEL,		/* the replica itself */
 	EXPLAINS_HOST,		/* the replica's host, which has no droverd */
 	EXPLAINS_PATH		/* the path to the replica's node */
@@ -37,6 +42,7 @@ static const enum explanation explanations[] = {
 	[FAULT_NODE_ISOLATED] = EXPLAINS_TARGET,
 	[FAULT_MODEL_UNAVAILABLE] = EXPLAINS_TARGET,
 	[FAULT_FILES_LIMIT] = EXPLAINS_TARGET,
+	[FAULT_BACKEND_UNSTABLE] = EXPLAINS_DEATHS,
 	[FAULT_MODEL_FAILING] = EXPLAINS_MODEL,
 	[FAULT_MODEL_DAMAGED] = EXPLAINS_MODEL,
 	[FAULT_MODEL_MISSING] = EXPLAINS_MODEL,
@@ -68,9 +74,30 @@ has_device(const struct drover_fault_row *fault, const char *device)
 	return model_name_identical(fault->device, brief);
 }
 
+/* backend.unstable lasts for an hour, so it must not hide other failures. */
 static bool
-fault_explains(const struct drover_fault_row *fault, const char *node,
-    const char *target, const char *model)
+are_due_to_deaths(const struct drover_fault_row *fault,
+    const struct finding_row *row)
+{
+	const struct fault_parts *parts = FAULT_PARTS(fault);
+
+	/* Only requests.failing can offer to restore a changed setting. */
+	if (row->class == FAULT_REQUESTS_FAILING && parts->change[0] != '\0')
+		return false;
+	if ((row->flags & (FINDING_AMBIGUOUS | FINDING_TIMEOUTS)) != 0)
+		return (row->flags & FINDING_AMBIGUOUS) != 0;
+	if (row->error.name[0] != '\0')
+		return incidents_error_shows_death(row->error.name) ||
+		    strcmp(row->error.name, parts->known_error) == 0;
+	/* The responses were interrupted without an error from the server. */
+	return row->status < 300 && (row->error.quotation[0] == '\0' ||
+	    (row->flags & FINDING_OWN_ERROR) != 0);
+}
+
+static bool
+fault_explains(const struct drover_fault_row *fault,
+    const struct finding_row *row, const char *node, const char *target,
+    const char *model)
 {
 	size_t class = get_open_class(fault);
 
@@ -79,6 +106,9 @@ fault_explains(const struct drover_fault_row *fault, const char *node,
 	case EXPLAINS_TARGET:
 		return strcmp(fault->target, target) == 0 ||
 		    strcmp(fault->target, node) == 0;
+	case EXPLAINS_DEATHS:
+		return strcmp(fault->target, target) == 0 &&
+		    are_due_to_deaths(fault, row);
 	case EXPLAINS_MODEL:
 		return strcmp(fault->target, target) == 0 &&
 		    (finding_get_backend(model) != NULL ||
@@ -95,15 +125,16 @@ fault_explains(const struct drover_fault_row *fault, const char *node,
 }
 
 static bool
-replica_has_fault(const struct router_faults_view *view, const char *node,
-    const char *backend, const char *model)
+replica_has_fault(const struct router_faults_view *view,
+    const struct finding_row *row, const char *node, const char *backend,
+    const char *model)
 {
 	const struct drover_fault_row *fault;
 	char target[TARGET_BYTES];
 
 	target_in_segment(target, node, backend);
 	TABLE_IMAGE_EACH(fault, view->faults)
-		if (fault_explains(fault, node, target, model))
+		if (fault_explains(fault, row, node, target, model))
 			return true;
 	return false;
 }
@@ -120,11 +151,11 @@ static bool
 is_explained(const struct router_faults_view *view,
     const struct replica_index *index, const struct finding_row *row)
 {
-	bool found = replica_has_fault(view, row->node, row->backend,
+	bool found = replica_has_fault(view, row, row->node, row->backend,
 	    row->device);
 
 	REPLICA_EACH_OF_MODEL(replica, index, row->device) {
-		if (replica_has_fault(view, replica->row->node,
+		if (replica_has_fault(view, row, replica->row->node,
 		    replica->row->backend, replica->row->name))
 			found = true;
 		else if (is_in_service(replica))
@@ -339,7 +370,8 @@ router_faults_confirm(struct router_faults *state, struct faults *faults,
 			    now_ms))
 				continue;
 			is_new = outlasts_explanation(model, &index, row,
-			    now_ms);
+			    now_ms) && (!view->has_deaths ||
+			    now_ms - model->since_ms >= DEATH_MS);
 			break;
 		case FAULT_PEER_UNREACHABLE:
 		case FAULT_NET_MTU:

@@ -11,6 +11,8 @@
 /* The published rows of all nodes. */
 struct router_faults_view {
 	const struct table_image *nodes, *backends, *models, *faults;
+	/* One more death of a local server's process would be a fault. */
+	bool			  has_deaths;
 };
 
 /* Must be zeroed before first use. */

@@ -47,13 +47,23 @@ has_lasted(int64_t *since_ms, bool present, int64_t duration_ms)
 	return present && now_ms - *since_ms >= duration_ms;
 }
 
+static bool
+has_deaths(const struct backends *backends)
+{
+	for (size_t i = 0; i < backends->published; i++)
+		if (backends_get_entry(backends, i)->deaths.count >=
+		    DEATHS_MIN - 1)
+			return true;
+	return false;
+}
+
 static void
 check_router(struct self_check *self)
 {
 	const struct core_services *core = self->core;
 	const struct router_faults_view view = { CORE_TABLE(core, NODE),
 		CORE_TABLE(core, BACKEND), CORE_TABLE(core, MODEL),
-		CORE_TABLE(core, FAULT) };
+		CORE_TABLE(core, FAULT), has_deaths(core->backends) };
 
 	router_findings_read(core->router, &self->reported);
 	router_port_check(&self->port, core, &self->reported);

@@ -38,7 +38,7 @@ advance(int seconds)
 {
 	const struct router_faults_view view = { &tables[DROVER_TABLE_NODE],
 		&tables[DROVER_TABLE_BACKEND], &tables[DROVER_TABLE_MODEL],
-		&tables[DROVER_TABLE_FAULT] };
+		&tables[DROVER_TABLE_FAULT], false };
 	const struct request_report *report;
 
 	while (seconds-- > 0) {

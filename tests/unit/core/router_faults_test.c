@@ -5,6 +5,7 @@
 #include "core/faults/faults_parts.h"
 #include "core/faults/router_faults.h"
 #include "core/publish/row_text.h"
+#include "lib/util.h"
 #include "shm/schema.h"
 #include "tests/unit/suite.h"
 
@@ -13,6 +14,7 @@ static struct router_faults state;
 static struct finding_list list;
 static struct faults *faults;
 static int64_t now_ms;
+static bool has_deaths;
 
 static void
 add_replica(const char *node)
@@ -50,21 +52,21 @@ start_outage(void)
 	faults_free(faults);
 	faults = faults_new("n1");
 	state = (struct router_faults){ 0 };
+	has_deaths = false;
 	list.count = 1;
 	list.rows[0] = (struct finding_row){ .class = FAULT_REQUESTS_FAILING,
 		.device = "tiny", .node = "n2", .backend = "ollama" };
 	add_replica("n2");
 }
 
-/* Return true if there is a finding after half a minute. */
 static bool
-raises_fault(bool still_failing)
+has_finding_after(int seconds, bool still_failing)
 {
 	const struct router_faults_view view = { &tables[DROVER_TABLE_NODE],
 		&tables[DROVER_TABLE_BACKEND], &tables[DROVER_TABLE_MODEL],
-		&tables[DROVER_TABLE_FAULT] };
+		&tables[DROVER_TABLE_FAULT], has_deaths };
 
-	for (int i = 0; i < 30; i++) {
+	for (int i = 0; i < seconds; i++) {
 		now_ms += 1000;
 		if (still_failing)
 			list.rows[0].last = list.rows[1].last = now_ms;
@@ -72,6 +74,57 @@ raises_fault(bool still_failing)
 		faults_sweep(faults, FAULT_REQUESTS_FAILING);
 	}
 	return faults->findings.standing_count > 0;
+}
+
+static bool
+raises_fault(bool still_failing)
+{
+	return has_finding_after(30, still_failing);
+}
+
+static void
+deaths_explain_only_their_own_errors(void)
+{
+	static const struct {
+		const char	*error, *quotation;
+		int		 status, flags;
+		bool		 is_explained;
+	} cases[] = {
+		{ "runner_exited", "", 200, FINDING_LOGGED, true },
+		{ "runner_crashed", "EOF", 500, 0, true },
+		{ "", "", 200, 0, true },
+		{ "", "", 500, FINDING_AMBIGUOUS, true },
+		{ "", "", 0, FINDING_TIMEOUTS, false },
+		{ "", "invalid tool call", 200, 0, false },
+		{ "", "", 503, 0, false },
+		{ "gpu_out_of_memory", "", 500, 0, false },
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		start_outage();
+		open_fault("backend.unstable", "n2/ollama", "");
+		COPY(list.rows[0].error.name, cases[i].error);
+		COPY(list.rows[0].error.quotation, cases[i].quotation);
+		list.rows[0].status = cases[i].status;
+		list.rows[0].flags = cases[i].flags;
+		CU_ASSERT_EQUAL(raises_fault(true), !cases[i].is_explained);
+	}
+}
+
+static void
+an_outage_waits_for_the_third_death(void)
+{
+	for (int dies = 0; dies <= 1; dies++) {
+		start_outage();
+		list.count = 0;
+		CU_ASSERT(!raises_fault(false));
+		list.count = 1;
+		has_deaths = true;
+		CU_ASSERT(!has_finding_after(9, true));
+		if (dies)
+			open_fault("backend.unstable", "n2/ollama", "");
+		CU_ASSERT_EQUAL(has_finding_after(2, true), !dies);
+	}
 }
 
 static void
@@ -246,6 +299,10 @@ the_longest_target_has_its_fault(void)
 }
 
 static const struct suite_test tests[] = {
+	{ "deaths explain only their own errors",
+	    deaths_explain_only_their_own_errors },
+	{ "an outage waits for the third death",
+	    an_outage_waits_for_the_third_death },
 	{ "an explained streak does not become a fault",
 	    an_explained_streak_does_not_become_a_fault },
 	{ "a fault of the longest target",

@@ -336,6 +336,26 @@ models_are_joined_by_their_errors(void)
 }
 
 static void
+deaths_join_the_outage_that_they_cause(void)
+{
+	struct fault_parts parts = { .server = SERVER, .summary = "it exits",
+		.known_error = "runner_exited" };
+
+	begin();
+	open_fault(1, FAULT_REQUESTS_FAILING, "n1", "tiny");
+	diagnose(1, "error", "it exits");
+	fault_parts_store(&rows[1], &parts);
+	CU_ASSERT_EQUAL(count_alerts(60), 1);
+	open_fault(2, FAULT_BACKEND_UNSTABLE, SERVER, "");
+	diagnose(2, "exit", "killed");
+	CU_ASSERT_EQUAL(count_alerts(60), 0);
+	open_fault(3, FAULT_REQUESTS_FAILING, "n1", "other");
+	diagnose(3, "error", SLOTS);
+	CU_ASSERT_STRING_EQUAL(list_incidents(), "223");
+	end();
+}
+
+static void
 server_without_models_explains_failures(void)
 {
 	begin();
@@ -646,6 +666,8 @@ prediction_joins_its_fault(void)
 }
 
 static const struct suite_test tests[] = {
+	{ "deaths join the outage that they cause",
+	    deaths_join_the_outage_that_they_cause },
 	{ "a prediction joins its fault", prediction_joins_its_fault },
 	{ "an earlier suspicion splits no incident",
 	    earlier_suspicion_splits_no_incident },
