@@ -12,7 +12,6 @@
 #include "lib/json_get.h"
 #include "lib/util.h"
 #include "replica/verdict.h"
-#include "rules/strategy.h"
 #include "shm/schema.h"
 #include "tests/unit/suite.h"
 
@@ -66,6 +65,8 @@ advance(int seconds)
 static void
 start(void)
 {
+	static struct backend_model model = { .name = "tiny" };
+
 	for (uint32_t i = 0; i < DROVER_TABLES; i++) {
 		table_image_free(&tables[i]);
 		table_image_init(&tables[i], i, &segment_core_schema.tables[i]);
@@ -77,6 +78,7 @@ start(void)
 	counts = (struct direct_counts){ .node = "n1" };
 	failures = (struct direct_failures){ .node = "n1" };
 	status = (struct backend_status){ .name = "ollama",
+		.models = &model, .model_count = 1,
 		.kind = DROVER_BACKEND_KIND_OLLAMA,
 		.state = DROVER_BACKEND_STATE_UP };
 	status.value[BACKEND_METRIC_tokens_total] = NAN;
@@ -463,21 +465,11 @@ new_clients_cause_no_major_fault(void)
 		    (list.rows[i].flags & FINDING_MAJOR) == 0);
 }
 
-static void
-list_model(void)
-{
-	static struct backend_model model = { .name = "tiny" };
-
-	status.models = &model;
-	status.model_count = 1;
-}
-
 /* Repeat a failure after each pause, and check for a major finding. */
 static bool
 is_major_after(struct request_report record, int count, int pause)
 {
 	start();
-	list_model();
 	serve("tiny");
 	while (count-- > 0) {
 		advance(pause + (int)(record.duration_ms / 1000));
@@ -549,24 +541,6 @@ a_truncation_is_reported(void)
 	CU_ASSERT_PTR_NOT_NULL(findings_find(&faults->findings,
 	    FAULT_PROMPT_TRUNCATED, "n1", "backend/n1/ollama"));
 	CU_ASSERT_PTR_NOT_NULL(strstr(list.rows[0].text, "to 130 tokens"));
-}
-
-static void
-check_remedy(enum fault_class class, enum strategy_number strategy)
-{
-	if (class == FAULT_REQUESTS_FAILING ||
-	    class == FAULT_REQUESTS_REJECTED || class == FAULT_PROMPT_TRUNCATED)
-		CU_ASSERT(strategy_has(strategy, TRAIT_ATTENDED));
-}
-
-static void
-logged_findings_have_no_automatic_repair(void)
-{
-#define REMEDY(CLASS, STRATEGY)						\
-	check_remedy(FAULT_##CLASS, STRATEGY_##STRATEGY);
-#define LATER_REMEDY	REMEDY
-#include <drover/tables/remedies.def>
-#undef REMEDY
 }
 
 static void
@@ -691,7 +665,6 @@ static void
 a_typo_does_not_reset_a_streak(void)
 {
 	start();
-	list_model();
 	serve("tiny");
 	for (int i = 0; i < 5; i++) {
 		advance(4);
@@ -822,8 +795,6 @@ static const struct suite_test tests[] = {
 	{ "the router's finding takes precedence",
 	    the_routers_finding_takes_precedence },
 	{ "a truncation is reported", a_truncation_is_reported },
-	{ "logged findings have no automatic repair",
-	    logged_findings_have_no_automatic_repair },
 };
 
 SUITE_MAIN("direct", tests)

@@ -6,6 +6,7 @@
 #include "core/faults/router_faults.h"
 #include "core/publish/row_text.h"
 #include "lib/util.h"
+#include "rules/strategy.h"
 #include "shm/schema.h"
 #include "tests/unit/suite.h"
 
@@ -298,7 +299,27 @@ the_longest_target_has_its_fault(void)
 	CU_ASSERT(!raises_fault(true));
 }
 
+static void
+check_remedy(enum fault_class class, enum strategy_number strategy)
+{
+	if (class == FAULT_REQUESTS_FAILING ||
+	    class == FAULT_REQUESTS_REJECTED || class == FAULT_PROMPT_TRUNCATED)
+		CU_ASSERT(strategy_has(strategy, TRAIT_ATTENDED));
+}
+
+static void
+logged_findings_have_no_automatic_repair(void)
+{
+#define REMEDY(CLASS, STRATEGY)						\
+	check_remedy(FAULT_##CLASS, STRATEGY_##STRATEGY);
+#define LATER_REMEDY	REMEDY
+#include <drover/tables/remedies.def>
+#undef REMEDY
+}
+
 static const struct suite_test tests[] = {
+	{ "logged findings have no automatic repair",
+	    logged_findings_have_no_automatic_repair },
 	{ "deaths explain only their own errors",
 	    deaths_explain_only_their_own_errors },
 	{ "an outage waits for the third death",
