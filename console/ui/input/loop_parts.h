@@ -19,6 +19,9 @@ struct request_loader {
 	struct request_list	 received;	/* until nothing is pending */
 	int64_t			 asked_ms;
 	char			 period[96];	/* the URL of a period, or "" */
+	/* When the first screen last checked its results, and their hash. */
+	int64_t			 results_ms;
+	uint64_t		 results;
 	int			 pending;	/* responses */
 	bool			 replaces;	/* they hold the whole list */
 	bool			 is_loaded;	/* none has failed */

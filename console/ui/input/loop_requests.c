@@ -7,12 +7,15 @@
 #include "lib/clock.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
+#include "status/status.h"
 
 #define TIMEOUT_MS	15000
 #define REFRESH_MS	2000
 /* After a longer pause, the target "latest" would leave a gap. */
 #define RELOAD_MS	10000
 #define PERIOD_MS	15000	/* between two loads of the same period */
+#define RESULTS_MS	15000	/* between two loads for the first screen */
+#define PATIENCE_MS	1000	/* the first screen is useful without them */
 #define REQUESTS_MAX	1500
 
 /* Older failures are loaded too, because a user looks for those. */
@@ -36,14 +39,49 @@ send_targets(struct loop *loop, const char *const *targets)
 }
 
 static bool
+can_load(const struct loop *loop)
+{
+	return loop->place != NULL && !loop->ui->replay.active &&
+	    !loop->ui->frozen && loop->data.attached && !loop->data.lost &&
+	    loop->data.liveness != DROVER_WRITER_HUNG && !loop->source->image;
+}
+
+static bool
 is_wanted(const struct loop *loop)
 {
 	return (loop->ui->screen == SCREEN_REQUESTS ||
-	    loop->ui->screen == SCREEN_HISTORY) && loop->place != NULL &&
-	    !loop->ui->replay.active && !loop->ui->frozen &&
-	    loop->data.attached && !loop->data.lost &&
-	    loop->data.liveness != DROVER_WRITER_HUNG &&
-	    !loop->source->image;
+	    loop->ui->screen == SCREEN_HISTORY) && can_load(loop);
+}
+
+/*
+ * The table has only a few results of each node, and none after a restart.  If
+ * they cannot fill the first screen, load more whenever they have changed.
+ */
+static void
+load_results(struct loop *loop, int64_t now_ms)
+{
+	struct request_loader *loader = &loop->requests;
+	bool was_replaced = loader->asked_ms != 0 || loader->results_ms == 0;
+	uint64_t hash = 0;
+	int count = 0;
+
+	if (!was_replaced && now_ms - loader->results_ms < RESULTS_MS)
+		return;
+	ROW_EACH(row, &loop->data, request)
+		if (request_is_over(row) && request_is_from_client(row)) {
+			hash += (uint64_t)row->started;
+			count++;
+		}
+	loader->results_ms = now_ms;
+	/* This makes the other screens load their whole lists again. */
+	loader->asked_ms = 0;
+	if (count >= loop->ui->height ||
+	    (!was_replaced && loader->is_loaded && hash == loader->results))
+		return;
+	loader->results = hash;
+	loader->replaces = loader->is_loaded = true;
+	send_targets(loop, (const char *const[]){ "/api/v1/requests?limit=64",
+	    NULL });
 }
 
 /* The History screen needs only the failures of its period. */
@@ -74,6 +112,8 @@ loop_load_requests(struct loop *loop, bool wait)
 	const struct period *period = timeline_requests_period(loop->ui);
 	int64_t now_ms = clock_ms(CLOCK_BOOTTIME);
 	struct pollfd ready = { .events = POLLIN };
+	bool is_first = loop->ui->screen == SCREEN_OVERVIEW;
+	int count;
 
 	if (is_wanted(loop) && loader->pending == 0 && period != NULL) {
 		load_period(loop, period, now_ms);
@@ -89,10 +129,15 @@ loop_load_requests(struct loop *loop, bool wait)
 		loader->period[0] = '\0';
 		send_targets(loop, loader->replaces ? everything : latest);
 	}
+	if (is_first && can_load(loop) && loader->pending == 0)
+		load_results(loop, now_ms);
 	ready.fd = async_client_descriptor(loader->client);
-	while (wait && loader->pending > 0 &&
-	    (poll(&ready, 1, -1) >= 0 || errno == EINTR))
+	while (wait && loader->pending > 0) {
+		count = poll(&ready, 1, is_first ? PATIENCE_MS : -1);
+		if (count == 0 || (count < 0 && errno != EINTR))
+			break;
 		loop_apply_requests(loop);
+	}
 }
 
 /* Returns false for a failure, such as the refusal of an older droverd. */

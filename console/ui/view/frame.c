@@ -74,7 +74,9 @@ is_offered(const struct ui *ui, const struct ui_data *data, enum key key,
 	case KEY_REJECT:
 		return here->plan != NULL && plan_takes(here->plan, "REJECT");
 	case KEY_CANCEL:
-		return here->request != NULL && !request_is_over(here->request);
+		return here->request != NULL &&
+		    !request_is_over(here->request) &&
+		    !request_is_direct(here->request);
 	case KEY_NEXT_ERROR:
 		return ui->screen == SCREEN_REQUESTS;
 	case KEY_ROLLBACK:

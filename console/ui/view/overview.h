@@ -54,7 +54,7 @@ void	overview_attention_draw(const struct ui_data *data, const struct ui *ui,
 const void *overview_row(const struct ui_data *data, const struct item *item);
 unsigned int overview_severity(const struct ui_data *data,
 	    const struct item *item);
-/* Return the rows of an item.  Only a problem can have several. */
+/* Return the rows of an item.  Only a problem or an error can have several. */
 int	overview_item_rows(const struct ui_data *data,
 	    const struct overview_list *list, const struct item *item);
 /* Format the text of a problem that filters and searches match. */
@@ -99,11 +99,10 @@ void	overview_card_draw(const struct ui_data *data, const struct item *item,
 void	overview_requests_items(const struct ui_data *data,
 	    enum overview_kind kind, const struct model_summary *served,
 	    const char *filter, int most, struct ui_list *list);
-/* Say what the server does for a running request, as in "writing". */
-const char *overview_name_phase(const struct ui_data *data,
-	    const struct drover_request_row *row);
 void	overview_running_draw(const struct ui_data *data,
 	    const struct overview_list *list, struct grid *grid);
+int	overview_result_rows(const struct ui_data *data,
+	    const struct overview_list *list, const struct item *item);
 void	overview_results_draw(const struct ui_data *data,
 	    const struct overview_list *list, struct grid *grid);
 /* Count the recent events that overview_events_draw() would show. */

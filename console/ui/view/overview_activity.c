@@ -19,8 +19,6 @@
 #define METER_WIDTH	8
 #define BAR_WIDTH	28
 #define WIDE		120
-/* A server logs nothing while it reads the last batch of a prompt. */
-#define BATCH_TOKENS	2048
 
 /* Routine events matter only if they concern models, servers or repairs. */
 static bool
@@ -131,20 +129,6 @@ overview_requests_items(const struct ui_data *data, enum overview_kind kind,
 	if (most > 0)
 		requests_visit(data, consider_request, &(struct request_choice){
 		    served, filter, list, kind, list->count, most});
-}
-
-const char *
-overview_name_phase(const struct ui_data *data,
-    const struct drover_request_row *row)
-{
-	const struct drover_request_progress_row *progress =
-	    request_find_progress(data, row);
-
-	if (row->tokens > 0)
-		return "writing";
-	return progress != NULL && row->prompt_tokens *
-	    (100 - progress->prompt_read) / 100 > BATCH_TOKENS ? "reading" :
-	    "working";
 }
 
 static void
@@ -301,39 +285,66 @@ overview_running_draw(const struct ui_data *data,
 		    &list->items[list->top + i]), grid, list->y + i, x);
 }
 
-/* Draw a bar for each response, whose length shows its duration. */
-static void
-draw_timings(const struct ui_data *data, const struct overview_list *list,
-    struct grid *grid, int x)
+/* The reason for an error gets a second row if it is long. */
+int
+overview_result_rows(const struct ui_data *data,
+    const struct overview_list *list, const struct item *item)
 {
-	const struct drover_request_row *row;
+	const struct drover_request_row *row = get_request(data, item);
+
+	return 1 + (list->lines > 1 &&
+	    request_classify(row) > ENDING_CANCELLED &&
+	    (int)strlen(row->why) > list->panel.width / 2);
+}
+
+static bool
+has_timing(const struct drover_request_row *row)
+{
+	return row->ttft >= 0 && row->duration > 0 && isfinite(row->duration) &&
+	    request_classify(row) <= ENDING_CANCELLED;
+}
+
+/* Return the duration of a full bar.  It doubles, so that it rarely changes. */
+static double
+find_scale(const struct ui_data *data, const struct overview_list *list)
+{
 	double scale_ms = MS_PER_S;
 
 	for (int i = 0; i < list->visible; i++) {
-		row = get_request(data, &list->items[i]);
-		while (row->ttft >= 0 && scale_ms < row->duration &&
-		    isfinite(row->duration))
+		const struct drover_request_row *row = get_request(data,
+		    &list->items[i]);
+
+		while (has_timing(row) && scale_ms < row->duration)
 			scale_ms *= 2;
 	}
-	request_draw_legend(grid, list->y - 1, x, grid->width - 2);
-	for (int i = 0; i < list->visible; i++) {
-		row = get_request(data, &list->items[i]);
-		if (row->ttft >= 0 && row->duration > 0 &&
-		    row->duration <= scale_ms &&
-		    request_classify(row) <= ENDING_CANCELLED)
-			request_draw_timing(row, row->duration,
-			    (int)ceil(BAR_WIDTH * row->duration / scale_ms),
-			    grid, list->y + i, x);
-	}
+	return scale_ms;
+}
+
+/* Draw a row whose reason replaces its figures, and may take several rows. */
+static void
+draw_error(const struct ui_data *data, const struct drover_request_row *row,
+    const struct placed *placed, struct panel area, struct grid *grid)
+{
+	struct table_cell cell = {.text = cell.made};
+	int count = 0;
+
+	while (placed[count].column < RESULT_PROMPT)
+		count++;
+	table_view_row(&result_sheet, placed, count, data, row, grid, area.y);
+	result_sheet.fill(data, row, RESULT_NOTE, &cell);
+	grid_paragraph(grid, area.y, placed[count].x, area.height,
+	    area.width - 2 - placed[count].x, cell.role, cell.text);
 }
 
 void
 overview_results_draw(const struct ui_data *data,
     const struct overview_list *list, struct grid *grid)
 {
-	struct placed placed[TABLE_VIEW_COLUMNS];
 	int bars = grid->width >= WIDE + BAR_WIDTH ? BAR_WIDTH + 2 : 0;
-	int count;
+	struct panel area = {list->y, 0, 0, list->panel.width};
+	struct placed placed[TABLE_VIEW_COLUMNS];
+	double scale_ms = find_scale(data, list);
+	int count, x;
 
 	panel_frame(grid, list->panel, ROLE_RULE, "Finished");
 	if (list->count == 0) {
@@ -342,16 +353,29 @@ overview_results_draw(const struct ui_data *data,
 		return;
 	}
 	count = table_view_place(&result_sheet, data, list->items,
-	    list->visible, list->panel.width - 2 - bars, placed);
-	/* The bars go between the figures and the notes. */
-	if (bars > 0)
-		draw_timings(data, list, grid, placed[count - 1].x);
-	placed[count - 1].x += bars;
+	    list->visible, area.width - 2 - bars, placed);
 	table_view_titles(&result_sheet, placed, count, -1, false, grid,
 	    list->y - 1);
-	for (int i = 0; i < list->visible; i++)
-		table_view_row(&result_sheet, placed, count, data,
-		    get_request(data, &list->items[i]), grid, list->y + i);
+	/* The bars go between the figures and the notes. */
+	x = placed[count - 1].x;
+	placed[count - 1].x += bars;
+	if (bars > 0)
+		request_draw_legend(grid, list->y - 1, x, area.width - 2);
+	for (int i = 0; i < list->visible; i++, area.y += area.height) {
+		const struct drover_request_row *row = get_request(data,
+		    &list->items[i]);
+
+		area.height = overview_result_rows(data, list, &list->items[i]);
+		if (request_classify(row) > ENDING_CANCELLED)
+			draw_error(data, row, placed, area, grid);
+		else
+			table_view_row(&result_sheet, placed, count, data, row,
+			    grid, area.y);
+		if (bars > 0 && has_timing(row))
+			request_draw_timing(row, row->duration,
+			    (int)ceil(BAR_WIDTH * (row->duration / scale_ms)),
+			    grid, area.y, x);
+	}
 }
 
 int

@@ -412,6 +412,8 @@ overview_item_rows(const struct ui_data *data, const struct overview_list *list,
 
 	if (rows == 1 || is_incident(item))
 		return rows;
+	if (item->kind == OVERVIEW_RESULT)
+		return overview_result_rows(data, list, item);
 	describe_item(data, item, &text);
 	return MIN(rows, 1 + grid_count_rows(text.title,
 	    list->panel.width - 4 - SEVERITY_WIDTH));

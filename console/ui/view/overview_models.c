@@ -270,19 +270,12 @@ draw_legend(const struct ui_data *data, struct panel panel, struct grid *grid)
 	}
 }
 
-/* Return a model's state, which says what it is doing if it has no problem. */
-static struct sign
-describe_state(const struct ui_data *data, const struct model_summary *served,
-    struct table_cell *cell)
+static void
+draw_state(const struct ui_data *data, const struct model_summary *served,
+    int width, struct grid *grid, int y, int x)
 {
-	const struct drover_request_row *request = data_row(data,
-	    DROVER_TABLE_REQUEST, served->running);
-
-	served_state(served, cell);
-	if (request != NULL && cell->role == ROLE_GOOD)
-		return (struct sign){overview_name_phase(data, request),
-		    GLYPH_BUSY, ROLE_CURVE_4};
-	return (struct sign){cell->text, cell->glyph, cell->role};
+	table_view_row(&models_sheet, &(struct placed){MODEL_STATE, x, width},
+	    1, data, served, grid, y);
 }
 
 /* A row of labelled facts, which ends with the last one that fits. */
@@ -359,10 +352,9 @@ draw_facts(const struct ui_data *data, const struct model_summary *served,
 {
 	struct fact_row row = {data, served, grid, area.y, area.x + STATE_WIDTH,
 		area.x + area.width};
-	struct table_cell cell = {.text = cell.made};
 
-	sign_draw(describe_state(data, served, &cell), grid, area.y, area.x,
-	    MIN(STATE_WIDTH, area.width));
+	draw_state(data, served, MIN(STATE_WIDTH, area.width), grid, area.y,
+	    area.x);
 	add_fact(&row, MODEL_SIZE, "", 5, " ");
 	if (served->residence.is_loaded)
 		add_loaded_facts(&row);
@@ -449,12 +441,8 @@ draw_grid(const struct ui_data *data,
 		    ROLE_HEAD, figure_titles[figures[j]]);
 	for (i = 0, y = list->y; i < list->visible; i++, y++) {
 		served = &models[list->items[list->top + i].index];
-		if (state + STATE_WIDTH <= columns.end && columns.count > 0) {
-			struct table_cell cell = {.text = cell.made};
-
-			sign_draw(describe_state(data, served, &cell), grid, y,
-			    state, STATE_WIDTH);
-		}
+		if (state + STATE_WIDTH <= columns.end && columns.count > 0)
+			draw_state(data, served, STATE_WIDTH, grid, y, state);
 		for (j = 0; j < columns.count; j++)
 			grid_glyph(grid, y, columns.x + j * columns.step,
 			    ROLE_DIM, GLYPH_INFO);

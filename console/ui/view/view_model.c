@@ -304,7 +304,7 @@ draw_head(const struct ui_data *data, const struct model_summary *served,
 	int x;
 
 	grid_rule(grid, y++, served->name);
-	served_state(served, &state);
+	models_sheet.fill(data, served, MODEL_STATE, &state);
 	x = 2 + sign_draw((struct sign){state.text, state.glyph, state.role},
 	    grid, y, 0, grid->width);
 	x = put_cell(data, served, MODEL_COPIES, grid, y, x, " replicas up");

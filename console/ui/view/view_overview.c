@@ -263,6 +263,7 @@ place_requests(const struct ui_data *data, const struct item *cursor,
 		    take_panel(&area, rows + 2, true), 0, cursor);
 	if (area.height >= EVENTS_LEAST)
 		events = MIN(overview_count_events(data), area.height / 5);
+	layout->lists[RESULTS].lines = MIN(2, area.height - 3);
 	place_list(data, &layout->lists[RESULTS], take_panel(&area,
 	    area.height - (events > 0 ? events + 1 : 0), events > 0), 1, NULL);
 	layout->events = area;
@@ -398,6 +399,7 @@ overview_items(const struct ui_data *data, const struct ui *ui,
 	const char *filter = ui->filter[SCREEN_OVERVIEW];
 	bool has_cards = fits_cards(data, ui);
 	struct layout layout;
+	struct overview_list *results = &layout.lists[RESULTS];
 	int first;
 
 	overview_attention_items(data, ui, list);
@@ -417,8 +419,15 @@ overview_items(const struct ui_data *data, const struct ui *ui,
 	if (layout.lists[RUNNING].panel.height > 0)
 		overview_requests_items(data, OVERVIEW_RUNNING, NULL, filter,
 		    RUNNING_LISTED, list);
+	first = list->count;
 	overview_requests_items(data, OVERVIEW_RESULT, NULL, filter,
-	    layout.lists[RESULTS].panel.height - 3, list);
+	    results->panel.height - 3, list);
+	if (list->count == first)
+		return;
+	results->items = list->items + first;
+	results->count = list->count - first;
+	list->count = first + count_fitting(data, results, 0, 1,
+	    results->panel.height - 3);
 }
 
 /* Draw the cursor and the number of hidden rows. */

@@ -38,7 +38,7 @@ poll_is_listed() {
 await 'the last poll to be listed' poll_is_listed
 screen requests 'mine-1' || fail 'the polls displaced the request'
 screen requests 'done .*200' || fail 'the request is not on the screen'
-await 'its backends on the screen' screen "model $model" '/b002 .* 0/[0-9]'
+await 'its backends on the screen' screen "model $model" '/b002  *[-0-9]'
 ctl trace nothing >"$work/told" 2>&1 && fail 'an unknown request has a trace'
 grep -q NO_REQUEST "$work/told" || fail 'wrong error for an unknown request'
 
