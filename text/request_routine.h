@@ -10,6 +10,9 @@
 
 #include "lib/str.h"
 
+/* The reason of a direct request about which there is nothing more to say. */
+#define REQUEST_WHY_DIRECT	"direct request"
+
 /* Return true for a successful query that ran no model, such as /api/ps. */
 static inline bool
 request_is_routine(const struct drover_request_row *row)

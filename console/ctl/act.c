@@ -1,7 +1,6 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/ioctl.h>
 #include <unistd.h>
 
 #include "act.h"
@@ -14,6 +13,7 @@
 #include "perform.h"
 #include "request.h"
 #include "summary.h"
+#include "terminal_table.h"
 #include "text.h"
 
 #define TERMINAL_WIDTH_DEFAULT	80
@@ -160,15 +160,6 @@ print_version(json_t *response)
 	json_decref(all);
 }
 
-static int
-get_terminal_width(void)
-{
-	struct winsize size = { .ws_col = 0 };
-
-	return ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 0 ?
-	    size.ws_col : TERMINAL_WIDTH_DEFAULT;
-}
-
 /* Scripts parse the tables in a pipe, so the problems go to standard error. */
 static int
 print_status(json_t *response)
@@ -176,7 +167,8 @@ print_status(json_t *response)
 	int status;
 
 	if (list_is_terminal(stdout)) {
-		summary_print_status(stdout, response, get_terminal_width());
+		summary_print_status(stdout, response,
+		    terminal_get_width(stdout));
 		return act_flush();
 	}
 	(void)answer_print(VERB_STATUS, stdout, response);
@@ -357,7 +349,7 @@ print_named_status(struct session *session, const struct ctl_options *options)
 	if (status == 0 && !options->json) {
 		act_warn_stale(document);
 		summary_print_problems(list_is_terminal(stdout) ? stdout :
-		    stderr, document, get_terminal_width());
+		    stderr, document, terminal_get_width(stdout));
 	}
 	if (status == 0)
 		status = named_narrow_status(document,

@@ -8,6 +8,7 @@
 #include "lib/str.h"
 #include "lib/version.h"
 #include "request.h"
+#include "server_help.h"
 #include "who_may.h"
 
 #define HOST_BYTES	258	/* 255 characters, brackets and NUL */
@@ -191,7 +192,7 @@ set_certificate_error(struct api_client *client)
 static enum client_fault
 set_tls_error(struct api_client *client, CURLcode code)
 {
-	char text[CURL_ERROR_SIZE + 64];
+	char text[CURL_ERROR_SIZE + 64 + sizeof(SERVER_HELP_ADDRESS)];
 
 	switch (code) {
 	case CURLE_PEER_FAILED_VERIFICATION:
@@ -206,9 +207,9 @@ set_tls_error(struct api_client *client, CURLcode code)
 		return place_complain(client, CLIENT_MISUSED, client->ca,
 		    "cannot read PEM certificates from this file");
 	default:
-		str_fmt(text, sizeof(text),
-		    "cannot negotiate TLS 1.2 or later (%s)",
-		    client->detail[0] != '\0' ?
+		/* The likeliest peer without TLS is a model server. */
+		str_fmt(text, sizeof(text), "cannot negotiate TLS 1.2 or later "
+		    "(%s); " SERVER_HELP_ADDRESS, client->detail[0] != '\0' ?
 		    client->detail : curl_easy_strerror(code));
 		return set_error(client, CLIENT_GARBLED, text);
 	}

@@ -11,6 +11,7 @@
 
 #include "client.h"
 #include "lib/str.h"
+#include "server_help.h"
 #include "shm/place.h"
 #include "text.h"
 #include "who_may.h"
@@ -75,6 +76,10 @@ set_no_socket_error(struct api_client *client, const char *directory)
 {
 	struct stat status;
 
+	if (directory != NULL && stat(directory, &status) != 0 &&
+	    server_help_is_address(directory))
+		return place_complain(client, CLIENT_NOBODY, directory,
+		    "no such directory; " SERVER_HELP_ADDRESS);
 	if (directory != NULL && stat(directory, &status) != 0)
 		return errno == EACCES ? set_permission_error(client,
 		    directory) :
@@ -239,6 +244,10 @@ place_host(struct api_client *client, const char *text)
 	size_t length;
 	bool wide;
 
+	if (strncasecmp(text, "http://", strlen("http://")) == 0)
+		return place_complain(client, CLIENT_MISUSED, text,
+		    "invalid address: -c expects the HOST or HOST:PORT of "
+		    "droverd; " SERVER_HELP_ADDRESS);
 	if (strncasecmp(text, scheme, strlen(scheme)) == 0)
 		text += strlen(scheme);
 	if (str_copy(copy, sizeof(copy), text) != 0)

@@ -8,6 +8,7 @@
 
 #include "lib/spelling.h"
 #include "lib/str.h"
+#include "server_help.h"
 #include "text.h"
 
 const struct verb verbs[VERBS] = {
@@ -272,6 +273,10 @@ find_synonym(int count, char *const *words, int *used,
 	const struct familiar *familiar = find_familiar(words[0]);
 
 	(void)set_lookup_error(diagnostic, 1, words, NULL);
+	if (server_help_is_address(words[0])) {
+		append_text(diagnostic, "; " SERVER_HELP_ADDRESS);
+		return NULL;
+	}
 	/* In "list nodes" and "show plan 7", the second word is the verb. */
 	if (verb_advise(words[0], diagnostic) ||
 	    verb_suggest_second(count, words, diagnostic))

@@ -6,6 +6,7 @@
 #include "field.h"
 #include "lib/util.h"
 #include "list.h"
+#include "terminal_table.h"
 #include "text/gpu_use.h"
 
 #define COLUMNS(set)	static const struct column set##_array[] = {
@@ -43,7 +44,7 @@ get_cell(void *context, size_t row, int column)
 }
 
 static void
-print_rows(FILE *stream, struct json_rows *source)
+print_rows(FILE *stream, const char *name, struct json_rows *source)
 {
 	struct placed placed[LIST_COLUMNS_MAX];
 	struct text_table table = {
@@ -55,7 +56,11 @@ print_rows(FILE *stream, struct json_rows *source)
 	};
 
 	assert(source->columns.count <= LIST_COLUMNS_MAX);
-	table_print(stream, &table);
+	if (list_is_terminal(stream))
+		terminal_print_table(&(struct terminal){ stream,
+		    terminal_get_width(stream), time(NULL) }, name, &table);
+	else
+		table_print(stream, &table);
 }
 
 void
@@ -67,7 +72,7 @@ list_rows(FILE *stream, const struct column_set *columns, const json_t *rows,
 	if (json_array_size(rows) == 0)
 		fprintf(stream, "%s\n", none);
 	else
-		print_rows(stream, &source);
+		print_rows(stream, "", &source);
 }
 
 void
@@ -91,8 +96,7 @@ show_table(FILE *stream, const char *table, const json_t *rows)
 			    ALIGN_LEFT,
 			.style = field_style(field),
 			.optional = true,
-			.rank = table_default_rank(table, name),
 		};
 	}
-	print_rows(stream, &source);
+	print_rows(stream, table, &source);
 }

@@ -16,6 +16,7 @@
 #include "text.h"
 #include "text/fault_tally.h"
 #include "text/fault_text.h"
+#include "text/server_help.h"
 #include "text/usage.h"
 #include "word.h"
 
@@ -486,6 +487,39 @@ print_overview(const struct summary *summary, const json_t *response)
 	    summary->stream);
 }
 
+/* Returns true if there is no server, after saying how to add one. */
+static bool
+print_server_help(const struct summary *summary)
+{
+	if (json_array_size(get_rows(summary, "backend")) > 0 ||
+	    json_array_size(get_rows(summary, "node")) == 0 ||
+	    json_object_size(summary->absent) > 0)
+		return false;
+	fputs(SERVER_HELP_TITLE " was found\n", summary->stream);
+	for (size_t i = 0; server_help_paragraphs[i] != NULL; i++)
+		usage_paragraph(summary->stream, 2, server_help_paragraphs[i]);
+	return true;
+}
+
+/* Print the tables, but drover's own processes only if one has had trouble. */
+static void
+print_tables(const struct summary *summary, const json_t *response)
+{
+	json_t *shown = json_copy((json_t *)response), *row;
+	json_t *tables = json_copy((json_t *)summary->tables);
+	bool is_healthy = true;
+	size_t i;
+
+	json_array_foreach(get_rows(summary, "process"), i, row)
+		is_healthy &= is_one_of(row, "state", "up") &&
+		    json_number_value(json_object_get(row, "restarts")) == 0;
+	if (is_healthy)
+		(void)json_object_del(tables, "process");
+	(void)json_object_set_new(shown, "tables", tables);
+	show_status(summary->stream, shown);
+	json_decref(shown);
+}
+
 /* The caller must release the member "absent". */
 static struct summary
 make_summary(FILE *stream, const json_t *response, int width)
@@ -507,6 +541,7 @@ summary_print_problems(FILE *stream, const json_t *response, int width)
 {
 	struct summary summary = make_summary(stream, response, width);
 
+	(void)print_server_help(&summary);
 	(void)print_problems(&summary);
 	json_decref(summary.absent);
 }
@@ -519,14 +554,15 @@ summary_print_status(FILE *stream, const json_t *response, int width)
 	    json_array_size(get_rows(&summary, "backend")) +
 	    json_array_size(get_rows(&summary, "model")) +
 	    json_array_size(get_rows(&summary, "process"));
+	bool lacks_server = print_server_help(&summary);
 
-	if (print_problems(&summary) > 0)
+	if (print_problems(&summary) > 0 || lacks_server)
 		fputc('\n', stream);
 	else if (rows > ROWS_MAX)
 		print_line(&summary, "faults", "none");
 	if (rows > ROWS_MAX)
 		print_overview(&summary, response);
 	else
-		show_status(stream, response);
+		print_tables(&summary, response);
 	json_decref(summary.absent);
 }

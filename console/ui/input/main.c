@@ -20,6 +20,8 @@
 #include "lib/util.h"
 #include "lib/version.h"
 #include "parent/program.h"
+#include "server_help.h"
+#include "text.h"
 #include "usage.h"
 #include "view/view.h"
 #include "when.h"
@@ -216,6 +218,22 @@ open_source(struct ui *ui, struct ui_source *source,
 	return fault == CLIENT_MISUSED ? EX_USAGE : 1;
 }
 
+/* Return true, after saying what to type, if a path is a server's address. */
+static bool
+explain_address(const char *path)
+{
+	char clean[256];
+
+	if (path == NULL || access(path, F_OK) == 0 ||
+	    !server_help_is_address(path))
+		return false;
+	text_clean(clean, sizeof(clean), path);
+	fprintf(stderr, "drover: %s: " SERVER_HELP_ADDRESS "; type just "
+	    "\"drover\", or \"drover -c HOST\" to reach droverd on another "
+	    "machine\n", clean);
+	return true;
+}
+
 /* Reject conflicting or incomplete source options. */
 static int
 check_arguments(const struct arguments *arguments, const struct ui *ui)
@@ -223,6 +241,9 @@ check_arguments(const struct arguments *arguments, const struct ui *ui)
 	const struct client_place *place = &arguments->place;
 	const char *wrong = NULL;
 
+	if (explain_address(arguments->file) ||
+	    explain_address(arguments->directory))
+		return -EINVAL;
 	if ((arguments->image != NULL) + (arguments->directory != NULL) +
 	    (place->connect != NULL) + (arguments->file != NULL) > 1)
 		wrong = "only one of -d, -c, --image and a file can be given";

@@ -9,6 +9,7 @@
 #include "lib/str.h"
 #include "lib/util.h"
 #include "text/refusal_text.h"
+#include "text/request_routine.h"
 #include "text/request_time.h"
 #include "text/utc.h"
 
@@ -102,7 +103,7 @@ describe_origin(struct drover_request_row *row,
 {
 	struct in6_addr address;
 
-	COPY(row->why, "direct request");
+	COPY(row->why, REQUEST_WHY_DIRECT);
 	if (network_parse(&address, record->client) &&
 	    networks_classify(networks, &address) == FROM_CONTAINER)
 		str_add(row->why, sizeof(row->why), " from a container or VM");

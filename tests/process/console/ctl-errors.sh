@@ -43,6 +43,20 @@ ends 64 "$ctl" help incident dance
 ends 64 "$ctl" help dance
 complains 'no such verb'
 
+# A model server's address is not what these programs expect.
+ends 64 "$ctl" localhost:11434
+complains 'no such verb; .*droverctl host add'
+ends 64 "$ctl" -c http://localhost:11434 nodes
+complains 'HOST:PORT of droverd; .*droverctl host add'
+ends 69 "$ctl" -d localhost:11434 nodes
+complains 'no such directory; .*droverctl host add'
+for words in localhost localhost:11434 http://gpu:11434 '-d gpu:11434' \
+    '-c http://gpu:11434'; do
+	# shellcheck disable=SC2086
+	ends 64 "$bin/drover" $words
+	complains 'droverctl host add NAME HOST:PORT'
+done
+
 # droverd is not running.
 ends 69 "$ctl" nodes
 complains 'core.sock: no such socket; start droverd'

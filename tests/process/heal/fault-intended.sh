@@ -30,7 +30,7 @@ for command in 'ctl models' 'ctl status' 'droverstat -t model'; do
 done
 for command in 'droverctl models' 'droverctl status' 'droverstat -t offload'; do
 	on_terminal "$command" >"$work/narrow"
-	grep -E '^tiny.* 50.0 +unexplained' "$work/narrow" |
+	grep -E '^tiny.* (50.0|50%) +unexplained' "$work/narrow" |
 	    finds -xE '.{1,80}' ||
 	    fail "$command does not fit a terminal: $(cat "$work/narrow")"
 done
@@ -59,7 +59,7 @@ output_has "^$fault  *tiny.* is intended" ctl fault thresholds ||
     fail 'the mark is not listed'
 output_has '^FAULT  *bar ' ctl fault thresholds ||
     fail 'the heading for scripts has changed'
-output_has '^FAULT  *threshold or mark ' \
+output_has '^FAULT .*  threshold or mark$' \
     on_terminal 'droverctl fault thresholds' || fail 'the heading is obscure'
 ctl doctor >"$work/doctor" || true
 grep -q '^note: models: tiny.* 20 % .*marked as intended' "$work/doctor" ||

@@ -1,6 +1,7 @@
 drover_unit_test(ctl SOURCES ctl.c LIBS drover-ctl)
 drover_unit_test(ctl-show SOURCES show.c LIBS drover-ctl)
 drover_unit_test(ctl-summary SOURCES summary.c LIBS drover-ctl)
+drover_unit_test(ctl-terminal SOURCES terminal.c LIBS drover-ctl util)
 drover_unit_test(ctl-report SOURCES report.c LIBS drover-ctl PkgConfig::ZLIB)
 drover_unit_test(ctl-served SOURCES served.c LIBS drover-ctl)
 drover_unit_test(ctl-copy SOURCES copy.c LIBS drover-ctl)
