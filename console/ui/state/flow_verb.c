@@ -292,6 +292,6 @@ flow_ask_audit(struct ui *ui, int64_t before)
 	str_setf(id, sizeof(id), "%lld", (long long)before);
 	call.options[VERB_OPTION_BEFORE] = id;
 	call.options[VERB_OPTION_LIMIT] = AUDIT_LIMIT;
-	call.options[VERB_OPTION_PEOPLE] = ui->audit_all ? NULL : "";
+	call.options[VERB_OPTION_PEOPLE] = ui->timeline.audit_all ? NULL : "";
 	flow_begin_verb(ui, &call);
 }

@@ -23,13 +23,13 @@ static const struct {
 } lengths[] = {
 	{ 300, 5, "5 minutes", "before" },
 	{ 900, 10, "15 minutes", "before" },
-	{ HOUR_S, 60, "hour", "the hour before" },
+	{ HOUR_S, 60, "hour", "hour before" },
 	[LENGTH_HOURS] = { 3 * HOUR_S, 60, "3 hours", "before" },
 	{ 12 * HOUR_S, 300, "12 hours", "before" },
-	[LENGTH_DAY] = { DAY_S, 300, "day", "the day before" },
-	{ 7 * DAY_S, HOUR_S, "7 days", "the week before" },
-	{ 30 * DAY_S, 4 * HOUR_S, "30 days", "the month before" },
-	{ 365 * DAY_S, 2 * DAY_S, "year", "the year before" },
+	[LENGTH_DAY] = { DAY_S, 300, "day", "day before" },
+	{ 7 * DAY_S, HOUR_S, "7 days", "week before" },
+	{ 30 * DAY_S, 4 * HOUR_S, "30 days", "month before" },
+	{ 365 * DAY_S, 2 * DAY_S, "year", "year before" },
 };
 
 void
@@ -98,6 +98,19 @@ add_curve(struct graph *graph, const char *node, const char *metric,
 	(void)graph_add(graph, spec, node, NULL, 0);
 }
 
+/* Return the node with the next name, the first one for NULL, or NULL. */
+static const struct drover_node_row *
+find_next_node(const struct ui_data *data, const struct drover_node_row *after)
+{
+	const struct drover_node_row *next = NULL;
+
+	ROW_EACH(node, data, node)
+		if ((after == NULL || strcmp(node->name, after->name) > 0) &&
+		    (next == NULL || strcmp(node->name, next->name) < 0))
+			next = node;
+	return next;
+}
+
 static void
 set_curves(struct timeline *timeline, const struct ui_data *data, int nodes)
 {
@@ -105,6 +118,7 @@ set_curves(struct timeline *timeline, const struct ui_data *data, int nodes)
 		"ttft_p50", "tpot_p50", "ttft_p50" };
 	struct graph *traffic = &timeline->graphs[TIMELINE_TRAFFIC];
 	struct graph *load = &timeline->graphs[TIMELINE_LOAD];
+	const struct drover_node_row *node = NULL;
 
 	graph_clear(traffic);
 	graph_clear(load);
@@ -116,10 +130,10 @@ set_curves(struct timeline *timeline, const struct ui_data *data, int nodes)
 		add_curve(load, "", "waiting", 0);
 		return;
 	}
-	ROW_EACH(node, data, node)
+	while ((node = find_next_node(data, node)) != NULL)
 		add_curve(load, node->name, node->gpus > 0 ? "gpu_busy" :
 		    "cpu_busy", 0);
-	ROW_EACH(node, data, node)
+	while ((node = find_next_node(data, node)) != NULL)
 		add_curve(load, node->name, node->gpus > 0 ? "gpu_memory_used" :
 		    "memory_used", 0);
 }

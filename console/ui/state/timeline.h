@@ -36,6 +36,7 @@ struct timeline {
 	int64_t		 now_s;
 	struct period	 period;
 	bool		 by_model;	/* instead of by client */
+	bool		 audit_all;	/* Audit lists drover's own actions */
 	char		 usage_path[96];
 	struct graph	 graphs[TIMELINE_GRAPHS];
 	uint64_t	 machines;	/* hash of the second graph's nodes */
@@ -65,7 +66,7 @@ void	timeline_move(struct timeline *timeline, int later);
 /* Name the period, as in "Yesterday", and return the text. */
 const char *timeline_name(const struct timeline *timeline,
 	    char text[TIMELINE_NAME_BYTES]);
-/* Name the previous period, as in "the week before". */
+/* Name the previous period, as in "week before". */
 const char *timeline_name_before(const struct timeline *timeline);
 
 #endif

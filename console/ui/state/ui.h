@@ -283,7 +283,6 @@ struct ui {
 	struct timeline	 timeline;		/* on the History screen */
 	struct gpu_curves gpus;	/* on the GPUs screen */
 	struct ui_reports reports;
-	bool		 audit_all;	/* list drover's own actions too */
 	/* number of events already viewed */
 	uint64_t	 seen;
 

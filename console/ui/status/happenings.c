@@ -7,6 +7,7 @@
 #include "lib/str.h"
 #include "lib/util.h"
 #include "lib/vec.h"
+#include "replica/name.h"
 #include "status/event_text.h"
 #include "status/status.h"
 #include "store/counts.h"
@@ -23,20 +24,20 @@ static const char notable_events[] = "core.start model.loaded models.changed "
     "config.reload config.set node.drain node.undrain node.join hold.put "
     "tune.kept";
 
-struct search {
+struct finder {
 	struct happenings	*found;
 	const struct ui_data	*data;
 	int64_t			 start_ns, end_ns;
 };
 
 static void
-add(struct search *search, struct happening happening)
+add(struct finder *finder, struct happening happening)
 {
-	struct happenings *found = search->found;
+	struct happenings *found = finder->found;
 
 	happening.end_ns = MAX(happening.end_ns, happening.time_ns);
-	if (happening.end_ns >= search->start_ns &&
-	    happening.time_ns < search->end_ns && vec_reserve(&found->list,
+	if (happening.end_ns >= finder->start_ns &&
+	    happening.time_ns < finder->end_ns && vec_reserve(&found->list,
 	    &found->capacity, found->count + 1) == 0)
 		found->list[found->count++] = happening;
 }
@@ -56,19 +57,19 @@ was_confirmed(const struct drover_fault_row *row)
 
 /* Of the faults that share a cause, only the one that represents them. */
 static void
-add_faults(struct search *search)
+add_faults(struct finder *finder)
 {
-	const struct ui_data *data = search->data;
+	const struct ui_data *data = finder->data;
 	bool is_boot;
 
 	ROW_EACH(row, data, fault) {
-		if ((row->ended != 0 && row->ended < search->start_ns) ||
+		if ((row->ended != 0 && row->ended < finder->start_ns) ||
 		    (row->incident != 0 && row->incident != row->id))
 			continue;
 		is_boot = traits_class_has(row->class, CLASS_BOOT);
 		if (is_boot || (row->severity > DROVER_SEVERITY_INFO &&
 		    was_confirmed(row)))
-			add(search, (struct happening){ .kind = HAPPENING_FAULT,
+			add(finder, (struct happening){ .kind = HAPPENING_FAULT,
 			    .slot = data_slot(data, DROVER_TABLE_FAULT, row),
 			    .key = text_hash((uint64_t)row->id, "fault"),
 			    .time_ns = is_boot && utc_read(row->device) != 0 ?
@@ -87,19 +88,19 @@ has_failed(const struct drover_plan_row *plan)
 }
 
 static void
-add_plans(struct search *search)
+add_plans(struct finder *finder)
 {
-	ROW_EACH(row, search->data, plan)
+	ROW_EACH(row, finder->data, plan)
 		if (row->started != 0 && !traits_plan_waits(row->strategy))
-			add(search, (struct happening){ .kind = HAPPENING_PLAN,
-			    .slot = data_slot(search->data, DROVER_TABLE_PLAN,
+			add(finder, (struct happening){ .kind = HAPPENING_PLAN,
+			    .slot = data_slot(finder->data, DROVER_TABLE_PLAN,
 			    row), .key = text_hash((uint64_t)row->id, "plan"),
 			    .time_ns = row->started, .severity =
 			    has_failed(row) ? DROVER_SEVERITY_MINOR : 0 });
 }
 
 static void
-add_request(struct search *search, const struct drover_request_row *row,
+add_request(struct finder *finder, const struct drover_request_row *row,
     uint32_t slot)
 {
 	enum request_ending ending = request_classify(row);
@@ -108,9 +109,9 @@ add_request(struct search *search, const struct drover_request_row *row,
 	if ((ending != ENDING_FAILED && ending != ENDING_REJECTED) ||
 	    row->passed_by[0] != '\0')
 		return;
-	add(search, (struct happening){ .kind = HAPPENING_REQUEST,
+	add(finder, (struct happening){ .kind = HAPPENING_REQUEST,
 	    .slot = slot, .time_ns = row->started,
-	    .key = text_hash(text_hash((uint64_t)row->status << 8 |
+	    .key = name_hash_spelling(text_hash((uint64_t)row->status << 8 |
 	    row->outcome, row->key), row->model),
 	    .severity = ending == ENDING_FAILED ? DROVER_SEVERITY_MAJOR :
 	    DROVER_SEVERITY_WARNING });
@@ -118,41 +119,45 @@ add_request(struct search *search, const struct drover_request_row *row,
 
 /* Return true if a listed fault already describes what an event reports. */
 static bool
-is_symptom(const struct search *search, size_t faults,
+is_symptom(const struct finder *finder, size_t faults,
     const struct drover_event *event)
 {
-	const struct happening *fault = search->found->list;
+	const struct happening *fault = finder->found->list;
 	const struct drover_fault_row *row;
 
 	for (size_t i = 0; i < faults; i++) {
 		if (event->time_ns < fault[i].time_ns - SYMPTOM_LEAD_NS ||
 		    event->time_ns > fault[i].end_ns)
 			continue;
-		row = data_row(search->data, DROVER_TABLE_FAULT, fault[i].slot);
-		if (strcmp(row->node, event_node(event)) == 0 &&
-		    strcmp(row->page, event_page(event->kind)) == 0)
+		row = data_row(finder->data, DROVER_TABLE_FAULT, fault[i].slot);
+		if (strcmp(row->node, event_node(event)) != 0)
+			continue;
+		if (strcmp(row->page, event_page(event->kind)) == 0 ||
+		    (row->device[0] == '\0' &&
+		    str_has_prefix(event->object, "backend/") &&
+		    str_has_suffix(row->target, strchr(event->object, '/'))))
 			return true;
 	}
 	return false;
 }
 
 static void
-add_events(struct search *search, size_t faults)
+add_events(struct finder *finder, size_t faults)
 {
-	for (uint32_t i = 0; i < data_events(search->data); i++) {
+	for (uint32_t i = 0; i < data_events(finder->data); i++) {
 		const struct drover_event *event =
-		    &data_event(search->data, i)->event;
+		    &data_event(finder->data, i)->event;
 
-		if (event->time_ns < search->start_ns ||
+		if (event->time_ns < finder->start_ns ||
 		    str_has_prefix(event->object, "fault/") ||
 		    str_has_prefix(event->object, "plan/"))
 			continue;
 		if (event->severity >= DROVER_SEVERITY_WARNING ?
-		    is_symptom(search, faults, event) :
+		    is_symptom(finder, faults, event) :
 		    !str_lists_word(notable_events, event->kind,
 		    strlen(event->kind)))
 			continue;
-		add(search, (struct happening){ .kind = strcmp(event->kind,
+		add(finder, (struct happening){ .kind = strcmp(event->kind,
 		    "model.loaded") == 0 ? HAPPENING_LOAD : HAPPENING_EVENT,
 		    .slot = i, .time_ns = event->time_ns,
 		    .key = text_hash(text_hash(text_hash(TEXT_HASH_START,
@@ -194,17 +199,17 @@ void
 happenings_find(struct happenings *found, const struct ui_data *data,
     int64_t start_ns, int64_t end_ns)
 {
-	struct search search = { found, data, start_ns, end_ns };
+	struct finder finder = { found, data, start_ns, end_ns };
 
 	found->count = 0;
-	add_faults(&search);
-	add_events(&search, found->count);
-	add_plans(&search);
+	add_faults(&finder);
+	add_events(&finder, found->count);
+	add_plans(&finder);
 	ROW_EACH_WITH_DOWN(row, data, request)
-		add_request(&search, row, data_slot(data, DROVER_TABLE_REQUEST,
+		add_request(&finder, row, data_slot(data, DROVER_TABLE_REQUEST,
 		    row));
 	for (uint32_t i = 0; i < data->history.count; i++)
-		add_request(&search, &data->history.items[i].row,
+		add_request(&finder, &data->history.items[i].row,
 		    DATA_HISTORY_SLOT + i);
 	if (found->count == 0)
 		return;
@@ -251,6 +256,7 @@ static void
 describe_plan(const struct drover_plan_row *plan, char text[HAPPENING_BYTES])
 {
 	const char *result = "was done";
+	char device[MODEL_NAME_BYTES];
 
 	if (plan->state == DROVER_PLAN_STATE_ROLLED_BACK)
 		result = "was undone";
@@ -263,11 +269,12 @@ describe_plan(const struct drover_plan_row *plan, char text[HAPPENING_BYTES])
 	else if (plan->verdict == DROVER_PLAN_VERDICT_HELPED &&
 	    !plan_is_manual(plan))
 		result = "helped";
-	str_fmt(text, HAPPENING_BYTES, "%s%s on %s%s%s %s: %s",
-	    plan_is_manual(plan) ? plan->decided_by : "",
-	    plan_is_manual(plan) ? "'s action" : "a repair", plan->target,
-	    plan->device[0] != '\0' ? " for " : "", plan->device, result,
-	    traits_plan_help(plan->strategy));
+	str_fmt(text, HAPPENING_BYTES, "%s%s %s: %s (%s%s%s)",
+	    plan_is_manual(plan) ? "an action by " : "a repair",
+	    plan_is_manual(plan) ? plan->decided_by : "", result,
+	    traits_plan_help(plan->strategy),
+	    served_format_name(plan->device, device),
+	    plan->device[0] != '\0' ? " on " : "", plan->target);
 }
 
 static void
@@ -276,20 +283,19 @@ describe_request(const struct drover_request_row *row, int count,
 {
 	char model[MODEL_NAME_BYTES];
 
+	str_fmt(text, HAPPENING_BYTES, "%s failed", row->model[0] == '\0' ||
+	    strcmp(row->model, COUNTS_UNKNOWN_MODEL) == 0 ? "a request" :
+	    served_format_name(row->model, model));
 	if (count > 1)
-		str_fmt(text, HAPPENING_BYTES, "%d requests", count);
-	else
-		str_clip(text, HAPPENING_BYTES, "a request");
+		str_add(text, HAPPENING_BYTES, " %d times", count);
 	if (row->key[0] != '\0')
-		str_add(text, HAPPENING_BYTES, " from %s", row->key);
-	if (row->model[0] != '\0' &&
-	    strcmp(row->model, COUNTS_UNKNOWN_MODEL) != 0)
-		str_add(text, HAPPENING_BYTES, " to %s",
-		    served_format_name(row->model, model));
+		str_add(text, HAPPENING_BYTES, " for %s", row->key);
+	/* The earlier ones have the same status, but maybe another reason. */
 	if (delay_text_has_reason(row) || row->status < 400)
-		str_add(text, HAPPENING_BYTES, " failed: %s", row->why);
+		str_add(text, HAPPENING_BYTES, "%s: %s",
+		    count > 1 ? ", last" : "", row->why);
 	else
-		str_add(text, HAPPENING_BYTES, " failed with status %lld",
+		str_add(text, HAPPENING_BYTES, " with status %lld",
 		    (long long)row->status);
 }
 
@@ -298,23 +304,24 @@ describe_event(const struct ui_data *data, const struct drover_event *event,
     char text[HAPPENING_BYTES])
 {
 	const char *slash = strchr(event->object, '/');
-	char detail[EVENT_FULL_BYTES] = "", model[MODEL_NAME_BYTES];
+	const char *name = slash != NULL ? slash + 1 : event->object;
+	bool names_node = data_has_others(data) &&
+	    event_node(event) == event->node;
+	char node[sizeof(event->node) + 4], detail[EVENT_FULL_BYTES];
+	char model[MODEL_NAME_BYTES];
 
-	if (strcmp(event->kind, "core.start") == 0) {
-		str_clip(text, HAPPENING_BYTES, "drover started");
-	} else if (strcmp(event->kind, "model.loaded") == 0 && slash != NULL) {
-		str_fmt(text, HAPPENING_BYTES, "%s was loaded",
-		    served_format_name(slash + 1, model));
-	} else {
-		str_clip(text, HAPPENING_BYTES, event_help(event->kind));
-		if (slash != NULL)
-			str_add(text, HAPPENING_BYTES, " (%s)", slash + 1);
-		(void)event_text_complete(data, event, detail);
-	}
-	if (data_has_others(data) && event_node(event) == event->node)
-		str_add(text, HAPPENING_BYTES, " on %s", event->node);
-	if (detail[0] != '\0')
-		str_add(text, HAPPENING_BYTES, ": %s", detail);
+	str_setf(node, sizeof(node), "%s%s", names_node ? " on " : "",
+	    names_node ? event->node : "");
+	if (strcmp(event->kind, "core.start") == 0)
+		str_fmt(text, HAPPENING_BYTES, "drover started%s", node);
+	else if (strcmp(event->kind, "model.loaded") == 0)
+		str_fmt(text, HAPPENING_BYTES, "%s was loaded%s",
+		    served_format_name(name, model), node);
+	else
+		str_fmt(text, HAPPENING_BYTES, "%s%s: %s%s%s", name, node,
+		    event_help(event->kind), event->text[0] != '\0' &&
+		    event_help(event->kind)[0] != '\0' ? "; " : "",
+		    event_text_complete(data, event, detail));
 }
 
 const char *

@@ -16,7 +16,7 @@
 #define HEAVY_RULE	0x2501
 #define RANK_SELECTED	(DROVER_SEVERITY_CRITICAL + 1)
 
-struct chart {
+struct strip {
 	const struct graph_curve *curve;
 	char		 label[32];
 	enum role	 role;
@@ -24,7 +24,7 @@ struct chart {
 };
 
 /* The position of the plots, and the period that they span. */
-struct axis {
+struct time_axis {
 	int	x, width;
 	int64_t	start_s, span_s;
 };
@@ -66,10 +66,10 @@ get_whole(const struct graph_curve *curve)
 }
 
 static void
-add_chart(struct chart *charts, int *count, const struct graph_curve *curve,
+add_chart(struct strip *charts, int *count, const struct graph_curve *curve,
     bool names_node)
 {
-	struct chart *chart = &charts[*count];
+	struct strip *chart = &charts[*count];
 	size_t i = 0;
 
 	/* A period without requests has no latencies. */
@@ -79,7 +79,7 @@ add_chart(struct chart *charts, int *count, const struct graph_curve *curve,
 	while (i + 1 < ARRAY_SIZE(kinds) &&
 	    strcmp(kinds[i].metric, curve->metric) != 0)
 		i++;
-	*chart = (struct chart){ curve, "", kinds[i].role, kinds[i].counter };
+	*chart = (struct strip){ curve, "", kinds[i].role, kinds[i].counter };
 	if (names_node && !graph_is_model(curve))
 		str_fmt(chart->label, sizeof(chart->label), "%s %s",
 		    CLIP(curve->node, 12), kinds[i].short_label);
@@ -91,7 +91,7 @@ add_chart(struct chart *charts, int *count, const struct graph_curve *curve,
 /* List the charts, the most important first. */
 static int
 list_charts(const struct ui *ui, const struct ui_data *data,
-    struct chart charts[CHARTS_MAX])
+    struct strip charts[CHARTS_MAX])
 {
 	const struct graph *traffic = &ui->timeline.graphs[TIMELINE_TRAFFIC];
 	const struct graph *load = &ui->timeline.graphs[TIMELINE_LOAD];
@@ -105,10 +105,14 @@ list_charts(const struct ui *ui, const struct ui_data *data,
 		return 0;
 	add_chart(charts, &count, &traffic->curves[has_tokens ?
 	    TIMELINE_TOKENS : TIMELINE_REQUESTS], false);
-	add_chart(charts, &count, &traffic->curves[TIMELINE_SPEED], false);
-	for (int i = 0; i < load->count; i++)
+	for (int i = 0; i < load->count; i++) {
+		/* On a low screen, the speed must not displace a machine. */
+		if (i == (load->count > 2 ? load->count / 2 : 0))
+			add_chart(charts, &count,
+			    &traffic->curves[TIMELINE_SPEED], false);
 		add_chart(charts, &count, &load->curves[i],
 		    data_has_others(data));
+	}
 	if (has_tokens)
 		add_chart(charts, &count, &traffic->curves[TIMELINE_REQUESTS],
 		    false);
@@ -118,7 +122,8 @@ list_charts(const struct ui *ui, const struct ui_data *data,
 
 /* Return the mean of the columns that a cell covers, or NaN. */
 static double
-get_value(const struct graph_curve *curve, const struct axis *axis, int cell)
+get_value(const struct graph_curve *curve, const struct time_axis *axis,
+    int cell)
 {
 	const struct history_curve *data = &curve->data;
 	int64_t offset_s = axis->start_s - data->start_s, first, end;
@@ -153,7 +158,7 @@ draw_bar(struct grid *grid, int bottom, int x, int levels, enum role role)
 
 /* Format the figure for the whole period, as in "62 tok/s". */
 static void
-format_figure(const struct ui *ui, const struct chart *chart, double peak,
+format_figure(const struct ui *ui, const struct strip *chart, double peak,
     char text[FORMAT_BYTES])
 {
 	const struct graph_curve *curve = chart->curve;
@@ -178,8 +183,8 @@ format_figure(const struct ui *ui, const struct chart *chart, double peak,
 }
 
 static void
-draw_chart(const struct ui *ui, const struct chart *chart,
-    const struct axis *axis, int y, int rows, struct grid *grid)
+draw_chart(const struct ui *ui, const struct strip *chart,
+    const struct time_axis *axis, int y, int rows, struct grid *grid)
 {
 	const struct graph_curve *curve = chart->curve;
 	int bottom = y + rows - 1, levels = rows * LEVELS - MIN(rows * rows, 6);
@@ -215,7 +220,7 @@ draw_chart(const struct ui *ui, const struct chart *chart,
 }
 
 static int
-find_cell(const struct axis *axis, int64_t second)
+find_cell(const struct time_axis *axis, int64_t second)
 {
 	return axis->x + (int)MIN(MAX(second - axis->start_s, 0) * axis->width /
 	    axis->span_s, axis->width - 1);
@@ -223,7 +228,7 @@ find_cell(const struct axis *axis, int64_t second)
 
 /* Draw the more severe marks later, and the selected one last. */
 static void
-draw_marks(const struct ui *ui, const struct axis *axis, int y,
+draw_marks(const struct ui *ui, const struct time_axis *axis, int y,
     struct grid *grid)
 {
 	const struct happenings *found = &ui->timeline.happenings;
@@ -257,7 +262,7 @@ draw_marks(const struct ui *ui, const struct axis *axis, int y,
 }
 
 static void
-draw_times(const struct axis *axis, int y, struct grid *grid)
+draw_times(const struct time_axis *axis, int y, struct grid *grid)
 {
 	int64_t step_s = graph_tick_step(axis->span_s, axis->width, 60);
 	int64_t offset_s = format_offset_s(axis->start_s);
@@ -325,8 +330,9 @@ history_charts_draw(const struct ui *ui, const struct ui_data *data,
     struct panel panel, struct grid *grid)
 {
 	const struct timeline *timeline = &ui->timeline;
-	struct axis axis = { .x = 14, .start_s = timeline->period.start_s };
-	struct chart charts[CHARTS_MAX];
+	struct time_axis axis = { .x = 14,
+		.start_s = timeline->period.start_s };
+	struct strip charts[CHARTS_MAX];
 	int rows = panel.height - 2 - HISTORY_AXIS_ROWS, y = panel.y + 1;
 	int count = list_charts(ui, data, charts), height;
 

@@ -64,7 +64,7 @@ audit_items(const struct ui_data *data, const struct ui *ui,
 	ROW_EACH(row, data, audit) {
 		row_text(row, text, sizeof(text));
 		/* Avoid the key 0, which means "the first row". */
-		if ((ui->audit_all || !is_automatic(row)) &&
+		if ((ui->timeline.audit_all || !is_automatic(row)) &&
 		    text_contains(text, ui->filter[SCREEN_AUDIT]))
 			list_add(list, KIND_ROW, data_slot(data,
 			    DROVER_TABLE_AUDIT, row), ((uint64_t)row->id <<
@@ -119,11 +119,18 @@ draw_change(const struct drover_audit_row *row, struct grid *grid, int y, int x)
 	    "-");
 }
 
+/* Return by how much the columns of the actor and the action are widened. */
+static int
+get_extra_width(const struct grid *grid)
+{
+	return MIN(MAX(grid->width - 100, 0) / 4, 10);
+}
+
 static void
 draw_row(const struct drover_audit_row *row, struct grid *grid, int y)
 {
 	struct sign sign = sign_reply(row->reply);
-	int x = 2;
+	int x = 2, extra = get_extra_width(grid);
 
 	if (grid->width < VIEW_WIDE) {
 		x += 1 +
@@ -135,9 +142,9 @@ draw_row(const struct drover_audit_row *row, struct grid *grid, int y)
 	}
 	grid_text(grid, y, x, 15, ROLE_DIM, FORMAT_DATE(row->time));
 	grid_glyph(grid, y, x + 16, sign.role, sign.glyph);
-	grid_text(grid, y, x + 18, 9, ROLE_NAME, row->actor);
-	grid_text(grid, y, x + 28, 13, ROLE_TEXT, row->verb);
-	x += 42;
+	grid_text(grid, y, x + 18, 9 + extra, ROLE_NAME, row->actor);
+	grid_text(grid, y, x + 28 + extra, 13 + extra, ROLE_TEXT, row->verb);
+	x += 42 + 2 * extra;
 	x += 1 + grid_text(grid, y, x, 24, ROLE_NAME, row->object);
 	draw_change(row, grid, y, x);
 }
@@ -198,10 +205,10 @@ draw_item(const struct ui_data *data, const struct item *item,
 static void
 audit_draw(const struct ui_data *data, const struct ui *ui, struct grid *grid)
 {
-	int y = frame_top(ui);
+	int y = frame_top(ui), extra = get_extra_width(grid);
 
 	view_list_draw(data, ui, grid, y + 1, draw_item,
-	    ui->audit_all ? "no audit records yet" :
+	    ui->timeline.audit_all ? "no audit records yet" :
 	    "no actions by people yet; press i to include drover's own");
 	if (ui->width < VIEW_WIDE) {
 		grid_text(grid, y, 2, 8, ROLE_HEAD, "WHEN");
@@ -210,8 +217,9 @@ audit_draw(const struct ui_data *data, const struct ui *ui, struct grid *grid)
 	}
 	grid_text(grid, y, 2, 15, ROLE_HEAD, "WHEN");
 	grid_text(grid, y, 20, 9, ROLE_HEAD, "WHO");
-	grid_text(grid, y, 30, 13, ROLE_HEAD, "WHAT");
-	grid_text(grid, y, 44, 36, ROLE_HEAD, "OBJECT, BEFORE, AFTER");
+	grid_text(grid, y, 30 + extra, 13, ROLE_HEAD, "WHAT");
+	grid_text(grid, y, 44 + 2 * extra, 36, ROLE_HEAD,
+	    "OBJECT, BEFORE, AFTER");
 }
 
 static void
@@ -313,8 +321,8 @@ audit_enter(struct ui *ui, const struct ui_data *data, const struct item *item)
 		return;
 	}
 	/* drover's records are evicted first, so resume at its oldest one. */
-	while (--item > ui->list[SCREEN_AUDIT].items && ui->audit_all &&
-	    !is_automatic(audit_row(data, item)))
+	while (--item > ui->list[SCREEN_AUDIT].items &&
+	    ui->timeline.audit_all && !is_automatic(audit_row(data, item)))
 		continue;
 	flow_ask_audit(ui, audit_row(data, item)->id);
 }
@@ -324,8 +332,8 @@ audit_key(struct ui *ui, enum key key)
 {
 	if (key != KEY_AUDIT_ALL)
 		return false;
-	ui->audit_all = !ui->audit_all;
-	ui_say(ui, false, "showing %s", ui->audit_all ?
+	ui->timeline.audit_all = !ui->timeline.audit_all;
+	ui_say(ui, false, "showing %s", ui->timeline.audit_all ?
 	    "people's actions and drover's own" : "only people's actions");
 	return true;
 }

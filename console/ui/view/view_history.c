@@ -46,6 +46,8 @@ history_settle(struct ui *ui, const struct ui_data *data)
 
 	timeline_settle(ui, data);
 	timeline->requests = (struct period){ 0, 0 };
+	if (timeline->at_s == 0)
+		ui->seen = data->event_count;
 	happenings_find(&timeline->happenings, data,
 	    timeline->period.start_s * NS_PER_S,
 	    timeline->period.end_s * NS_PER_S);
@@ -294,19 +296,34 @@ history_enter(struct ui *ui, const struct ui_data *data,
 	}
 }
 
+/* Return the time of the line to which the user has moved, or 0. */
+static int64_t
+get_chosen_time(const struct ui *ui)
+{
+	const struct ui_list *list = &ui->list[SCREEN_HISTORY];
+
+	if (list_here(list) == NULL ||
+	    (list->cursor_key == 0 && list->frozen == 0))
+		return 0;
+	return get_happening(ui, list_here(list))->time_ns;
+}
+
 static bool
 history_key(struct ui *ui, enum key key)
 {
 	struct timeline *timeline = &ui->timeline;
 	struct ui_list *list = &ui->list[SCREEN_HISTORY];
-	const struct item *here = list_here(list);
+	int64_t chosen_ns = get_chosen_time(ui);
 
 	switch (key) {
+	case KEY_TIME:
+		prompt_open(ui, PROMPT_TIME);
+		if (chosen_ns != 0)
+			ui->prompt.cursor = (int)strlen(format_date(
+			    ui->prompt.text, chosen_ns));
+		return true;
 	case KEY_ZOOM_IN:
-		/* Keep a line in view once the user has moved to it. */
-		timeline_zoom(timeline, -1, here == NULL ||
-		    (list->cursor_key == 0 && list->frozen == 0) ? 0 :
-		    get_happening(ui, here)->time_ns / NS_PER_S);
+		timeline_zoom(timeline, -1, chosen_ns / NS_PER_S);
 		return true;
 	case KEY_ZOOM_OUT:
 		timeline_zoom(timeline, 1, 0);

@@ -79,6 +79,13 @@ done
 once $place || fail "the console failed over TLS: $(cat "$work/once")"
 grep -q "^drover localhost:$port .*1 node: 1 up .*LIVE" "$work/once" ||
     fail "unexpected screen: $(cat "$work/once")"
+# shellcheck disable=SC2086
+once $place -s history || fail "no history over TLS: $(cat "$work/once")"
+grep -q 'no requests were counted' "$work/once" ||
+    fail "no usage over TLS: $(cat "$work/once")"
+# shellcheck disable=SC2086
+await "the charts" output_has 'memory .* peak [0-9.]*%' \
+    "$drover" --once $place -s history
 
 open_console 80 24
 see "^drover localhost:$port .*1 node: 1 up .*LIVE"

@@ -11,12 +11,12 @@ start_node
 request
 request
 ! request model=absent || fail "a request for an absent model succeeds"
-TZ=XXX-5:30 open_console 100 30 -d "$work/run" -s history --glyphs ascii
+TZ=IST-5:30 open_console 100 30 -d "$work/run" -s history --glyphs ascii
 see 'Last 1*5 minutes'
 see 'tokens/s .*[#:.].* 16 in all'
 see 'GPU memory .* peak [0-9.]*%'
 see '127.0.0.1  *3  *1 '
-see 'a request from 127.0.0.1 to absent failed'
+see 'absent failed for 127.0.0.1'
 keys v
 see 'tiny[^ ]*  *2  *0 '
 keys r

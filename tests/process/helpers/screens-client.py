@@ -153,11 +153,11 @@ def check_latencies():
 
 def check_totals():
     usage, report, models = map(Screen, ("usage", "report", "models"))
-    usage.expect("127.0.0.1", "requests", len(entries()))
-    usage.expect("127.0.0.1", "errors", 0)
-    usage.expect("127.0.0.1", "tokens out", sum(e.tokens for e in entries()))
+    usage.expect("127.0.0.1", "REQUESTS", len(entries()))
+    assert "FAILED" not in usage.text, usage.text
+    usage.expect("127.0.0.1", "TOKENS OUT", sum(e.tokens for e in entries()))
     mean_ms = 1000 * statistics.mean(entry.latency for entry in entries())
-    usage.expect("127.0.0.1", "total ms", 0.8 * mean_ms, mean_ms + 1)
+    usage.expect("127.0.0.1", "MEAN TIME", 0.8 * mean_ms, mean_ms + 1)
     for model, node in NODES.items():
         detail, count = Screen(f"model {model}"), len(ledger[model])
         detail.expect(f"{node}/{BACKENDS[model]}", "SENT", count)

@@ -17,7 +17,7 @@
 #define SHOWS(text)	CU_ASSERT_TRUE(stage_shows(&stage, text))
 #define LACKS(text)	CU_ASSERT_FALSE(stage_shows(&stage, text))
 /* It is 14:12 in this zone, and 00:12 in UTC. */
-#define ZONE		"XXX-14"
+#define ZONE		"LINT-14"
 
 static struct stage stage;
 static struct timeline *const timeline = &stage.ui.timeline;
@@ -150,6 +150,8 @@ add_night(void)
 	    .started = AGO(11 * HOUR - 2400) });
 	add_event(11 * HOUR, "backend.down", "backend/ollama",
 	    DROVER_SEVERITY_MAJOR);
+	add_event(11 * HOUR, "sleep.failed", "backend/ollama",
+	    DROVER_SEVERITY_MINOR);
 	add_event(10 * HOUR, "backend.up", "backend/ollama", 0);
 	for (int hours = 9; hours > 0; hours -= 4) {
 		add_event(hours * HOUR, "model.loaded", "model/qwen3:14b", 0);
@@ -249,11 +251,11 @@ list_omits_noise_and_repetitions(void)
 	open_history(MACHINE_BROKEN, 40 * HOUR, 160, 48);
 	add_night();
 	(void)load(usage);
-	SHOWS("4 requests from 172.17.0.3 to gemma3 failed: n_seq_max");
+	SHOWS("gemma3 failed 4 times for 172.17.0.3, last: n_seq_max");
 	SHOWS("gemma3 on n1 fails every request (not over): the model cannot");
-	SHOWS("a request from 172.17.0.3 to gemma3 failed: the prompt has");
+	SHOWS("gemma3 failed for 172.17.0.3: the prompt has");
 	SHOWS("qwen3:14b was loaded (3 times since 05:12)");
-	SHOWS("03:52 ● a repair on n1/ollama helped: restart the backend");
+	SHOWS("03:52 ● a repair helped: restart the backend (n1/ollama)");
 	SHOWS("03:12 ! ollama on n1 has failed (over after 41m");
 	CU_ASSERT_EQUAL(stage.ui.list[SCREEN_HISTORY].count, 6);
 	CU_ASSERT(stage_row_of(&stage, "!━━") + 1 ==
@@ -262,7 +264,7 @@ list_omits_noise_and_repetitions(void)
 	add_event(60, "backend.silent", "backend/ollama",
 	    DROVER_SEVERITY_MAJOR);
 	stage_draw(&stage);
-	SHOWS("does not respond (ollama)");
+	SHOWS("ollama: a backend accepts connections");
 	stage_type(&stage, "<");
 	(void)load(usage);
 	SHOWS("no fault, repair, model load or failed request is recorded");
@@ -282,7 +284,9 @@ lines_open_their_details(void)
 		CU_ASSERT_EQUAL(stage.ui.screen, screens[i]);
 		stage_type(&stage, "\033j");
 	}
-	stage_type(&stage, "+++");
+	stage_type(&stage, "b");
+	CU_ASSERT_STRING_EQUAL(stage.ui.prompt.text, "11-21 03:12:07");
+	stage_type(&stage, "\033+++");
 	SHOWS("Sat 11-21 02:43 to 03:43");
 	stage_type(&stage, "r");
 	SHOWS("Requests from 02:43 to 03:43");
