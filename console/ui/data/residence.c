@@ -11,6 +11,8 @@
 #define FOREVER_NS	(INT64_C(3650) * 86400 * NS_PER_S)
 /* Over a shorter time, delays in delivery distort the speed of a response. */
 #define TIMED_MS_MIN	100
+/* A server logs nothing between a prompt's last batch and the 100th token. */
+#define BATCH_TOKENS	2048
 
 static void
 add_node(struct residence *residence, const struct ui_data *data,
@@ -100,6 +102,17 @@ request_current_speed(const struct ui_data *data,
 	    request_find_progress(data, row);
 
 	return progress != NULL ? progress->speed : request_speed(row);
+}
+
+bool
+request_is_reading(const struct ui_data *data,
+    const struct drover_request_row *row)
+{
+	const struct drover_request_progress_row *progress =
+	    request_find_progress(data, row);
+
+	return progress != NULL && row->prompt_tokens *
+	    (100 - progress->prompt_read) / 100 > BATCH_TOKENS;
 }
 
 bool

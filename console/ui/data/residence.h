@@ -45,6 +45,9 @@ double	request_current_speed(const struct ui_data *data,
 /* Return the progress of a running direct request, or NULL. */
 const struct drover_request_progress_row *request_find_progress(
 	    const struct ui_data *data, const struct drover_request_row *row);
+/* Return true if much of a running request's prompt is known to be unread. */
+bool	request_is_reading(const struct ui_data *data,
+	    const struct drover_request_row *row);
 /* Return true if all tokens arrived at once, so that they cannot be timed. */
 bool	request_was_buffered(const struct drover_request_row *row);
 

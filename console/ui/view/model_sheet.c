@@ -9,8 +9,6 @@
 #include "view/models.h"
 
 #define NODES_WIDTH	9	/* a longer list of nodes may be abbreviated */
-/* A server logs nothing between a prompt's last batch and the 100th token. */
-#define BATCH_TOKENS	2048
 
 const struct sign replica_signs[REPLICA_STATES] = {
 	[REPLICA_LOADED] = {"loaded", GLYPH_GOOD, ROLE_GOOD},
@@ -126,19 +124,6 @@ fill_residence(const struct ui_data *data, const struct residence *residence,
 	}
 }
 
-static const char *
-name_phase(const struct ui_data *data, const struct drover_request_row *row)
-{
-	const struct drover_request_progress_row *progress =
-	    request_find_progress(data, row);
-
-	if (row->tokens > 0)
-		return "writing";
-	return progress != NULL && row->prompt_tokens *
-	    (100 - progress->prompt_read) / 100 > BATCH_TOKENS ? "reading" :
-	    "working";
-}
-
 static void
 fill_cell(const struct ui_data *data, const void *of, int column,
     struct table_cell *cell)
@@ -152,8 +137,10 @@ fill_cell(const struct ui_data *data, const void *of, int column,
 		served_state(row, cell);
 		/* Say what a model does, unless it has a problem. */
 		if (cell->role == ROLE_GOOD && request != NULL)
-			cell_sign(cell, (struct sign){name_phase(data, request),
-			    GLYPH_BUSY, ROLE_CURVE_4}, cell->order);
+			cell_sign(cell, (struct sign){request->tokens > 0 ?
+			    "writing" : request_is_reading(data, request) ?
+			    "reading" : "working", GLYPH_BUSY, ROLE_CURVE_4},
+			    cell->order);
 		break;
 	case MODEL_COPIES:
 		cell_ready(cell, row);

@@ -147,12 +147,14 @@ describe_progress(const struct ui_data *data,
 		if (speed > 0)
 			str_add(text, size, " at %s tok/s",
 			    FORMAT_SHORT(speed, UNIT_per_s));
+	} else if (progress != NULL && progress->prompt_read >= 1 &&
+	    !request_is_reading(data, row)) {
+		str_fmt(text, size, "read %.0f%%; may be writing now",
+		    floor(progress->prompt_read + 1e-6));
 	} else {
-		/* The last batch is not logged, so this is a minimum. */
 		if (progress != NULL && progress->prompt_read >= 1)
-			str_fmt(text, size, "read %.0f%%%s of", floor(
-			    progress->prompt_read + 1e-6),
-			    progress->prompt_read < 100 ? "+" : "");
+			str_fmt(text, size, "read %.0f%%+ of",
+			    floor(progress->prompt_read + 1e-6));
 		else
 			str_clip(text, size, "working on");
 		if (row->prompt_tokens > 0)
@@ -320,22 +322,6 @@ find_scale(const struct ui_data *data, const struct overview_list *list)
 	return scale_ms;
 }
 
-/* Draw a row whose reason replaces its figures, and may take several rows. */
-static void
-draw_error(const struct ui_data *data, const struct drover_request_row *row,
-    const struct placed *placed, struct panel area, struct grid *grid)
-{
-	struct table_cell cell = {.text = cell.made};
-	int count = 0;
-
-	while (placed[count].column < RESULT_PROMPT)
-		count++;
-	table_view_row(&result_sheet, placed, count, data, row, grid, area.y);
-	result_sheet.fill(data, row, RESULT_NOTE, &cell);
-	grid_paragraph(grid, area.y, placed[count].x, area.height,
-	    area.width - 2 - placed[count].x, cell.role, cell.text);
-}
-
 void
 overview_results_draw(const struct ui_data *data,
     const struct overview_list *list, struct grid *grid)
@@ -366,11 +352,8 @@ overview_results_draw(const struct ui_data *data,
 		    &list->items[i]);
 
 		area.height = overview_result_rows(data, list, &list->items[i]);
-		if (request_classify(row) > ENDING_CANCELLED)
-			draw_error(data, row, placed, area, grid);
-		else
-			table_view_row(&result_sheet, placed, count, data, row,
-			    grid, area.y);
+		table_view_rows(&result_sheet, placed, count, data, row, grid,
+		    area.y, area.height);
 		if (bars > 0 && has_timing(row))
 			request_draw_timing(row, row->duration,
 			    (int)ceil(BAR_WIDTH * (row->duration / scale_ms)),

@@ -320,8 +320,8 @@ describe_impact(const struct ui_data *data, const struct item *item,
 	} else if (served != NULL) {
 		if (served->errors > 0 && data->serving.is_light &&
 		    served->failed > 0 && served->finished > 0)
-			str_fmt(text, TEXT_BYTES, "%.0f of %.0f requests "
-			    "failed", served->failed, served->finished);
+			str_fmt(text, TEXT_BYTES, "requests failed: %.0f of "
+			    "%.0f", served->failed, served->finished);
 		else if (served->errors > 0)
 			str_fmt(text, TEXT_BYTES, "%s of %s req/s fail",
 			    FORMAT_SHORT(served_error_percent(served),

@@ -334,7 +334,8 @@ add_loaded_facts(struct fact_row *row)
 	add_fact(row, MODEL_CONTEXT, "", 4, " context");
 	add_fact(row, MODEL_SPEED, "", 4, " tok/s");
 	if (row->end - row->x >= NAME_MOST + STATE_WIDTH) {
-		add_fact(row, MODEL_FINISHED, "", 6, " requests");
+		add_fact(row, MODEL_FINISHED, "", 6,
+		    served->finished == 1 ? " request " : " requests");
 		add_fact(row, MODEL_FAILED, "", 4, " failed ");
 	}
 	is_wide = row->end - row->x >= 15;

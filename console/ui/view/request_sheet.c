@@ -6,6 +6,7 @@
 #include "lib/util.h"
 #include "state/ui.h"
 #include "status/status.h"
+#include "store/counts.h"
 #include "text.h"
 #include "text/request_time.h"
 #include "view/table_view.h"
@@ -181,6 +182,8 @@ fill_cell(const struct ui_data *data, const void *of, int column,
 		cell->is_path = true;
 		if (row->model[0] == '\0')
 			cell->text = row->endpoint;
+		else if (strcmp(cell->made, COUNTS_UNKNOWN_MODEL) == 0)
+			cell_value(cell, NAN, UNIT_none);
 		break;
 	case REQUEST_STATUS:
 		cell_value(cell, row->status == 0 ? NAN : (double)row->status,
@@ -253,6 +256,10 @@ fill_note(const struct drover_request_row *row, struct table_cell *cell)
 
 	cell->role = ROLE_DIM;
 	fill_reason(row, cell);
+	/* Such a request overlapped others, and its remark only says so. */
+	if (row->state == DROVER_REQUEST_STATE_DONE && !has_error(row) &&
+	    request_is_direct(row) && isnan(row->ttft) && row->tokens > 0)
+		cell->text = "";
 	if (row->state == DROVER_REQUEST_STATE_CANCELLED) {
 		str_set(cell->brief, sizeof(cell->brief), "cancelled");
 		if (cell->text[0] == '\0')

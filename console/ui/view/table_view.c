@@ -201,7 +201,7 @@ table_view_titles(const struct table_view *sheet, const struct placed *placed,
 static int
 draw_urgent(const struct table_view *sheet, const struct placed *placed,
     int count, const struct ui_data *data, const void *row, struct grid *grid,
-    int y)
+    int y, int rows)
 {
 	struct table_cell cell = {.text = cell.made, .role = ROLE_TEXT};
 	int last = sheet->columns->count - 1, first = count, x;
@@ -212,7 +212,7 @@ draw_urgent(const struct table_view *sheet, const struct placed *placed,
 	if (!cell.is_urgent)
 		return count;
 	if (placed[count - 1].column == last &&
-	    placed[--first].width >= (int)strlen(cell.text))
+	    placed[--first].width >= (int)strlen(cell.text) && rows == 1)
 		return count;
 	while (first > 0 &&
 	    !table_view_is_text(sheet, placed[first - 1].column))
@@ -220,8 +220,8 @@ draw_urgent(const struct table_view *sheet, const struct placed *placed,
 	if (first == count)
 		return count;
 	x = placed[first].x;
-	grid_text(grid, y, x, grid->width - TABLE_VIEW_FIRST - x, cell.role,
-	    cell.text);
+	grid_paragraph(grid, y, x, rows, grid->width - TABLE_VIEW_FIRST - x,
+	    cell.role, cell.text);
 	return first;
 }
 
@@ -230,7 +230,15 @@ table_view_row(const struct table_view *sheet, const struct placed *placed,
     int count, const struct ui_data *data, const void *row, struct grid *grid,
     int y)
 {
-	count = draw_urgent(sheet, placed, count, data, row, grid, y);
+	table_view_rows(sheet, placed, count, data, row, grid, y, 1);
+}
+
+void
+table_view_rows(const struct table_view *sheet, const struct placed *placed,
+    int count, const struct ui_data *data, const void *row, struct grid *grid,
+    int y, int rows)
+{
+	count = draw_urgent(sheet, placed, count, data, row, grid, y, rows);
 	for (int i = 0; i < count; i++) {
 		struct table_cell cell = {.text = cell.made,
 			.role = ROLE_TEXT, .glyph = GLYPHS};

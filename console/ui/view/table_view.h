@@ -73,6 +73,10 @@ void	table_view_titles(const struct table_view *sheet,
 void	table_view_row(const struct table_view *sheet,
 	    const struct placed *placed, int count, const struct ui_data *data,
 	    const void *row, struct grid *grid, int y);
+/* Likewise, but an urgent text may take this many rows. */
+void	table_view_rows(const struct table_view *sheet,
+	    const struct placed *placed, int count, const struct ui_data *data,
+	    const void *row, struct grid *grid, int y, int rows);
 
 /*
  * Sort the rows in the given order. After a cursor move, the previous order is

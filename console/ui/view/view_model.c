@@ -312,7 +312,8 @@ draw_head(const struct ui_data *data, const struct model_summary *served,
 	    served->slots > 0 ? " slots busy" : " in flight");
 	x = put_cell(data, served, MODEL_WAITING, grid, y, x,
 	    served->is_bypassed ? " queued (routed only)" : " queued");
-	x = put_cell(data, served, MODEL_FINISHED, grid, y, x, " requests");
+	x = put_cell(data, served, MODEL_FINISHED, grid, y, x,
+	    served->finished == 1 ? " request" : " requests");
 	x = put_cell(data, served, MODEL_FAILED, grid, y, x, " failed");
 	if (served->refused > 0)
 		put_cell(data, served, MODEL_REFUSED, grid, y, x, " refused");

@@ -92,6 +92,18 @@ busy_machine_is_described(void)
 }
 
 static void
+gaps_in_the_log_are_not_filled(void)
+{
+	begin(MACHINE_BUSY, true);
+	str_set(ROW(REQUEST, request, 1)->model, MODEL_NAME_BYTES, "(unknown)");
+	ROW(REQUEST_PROGRESS, request_progress, 1)->prompt_read = 98;
+	refresh();
+	SEE("│ 4s read 98%; may be writing now");
+	SEE("gemma3 ● loaded");
+	stage_close(&stage);
+}
+
+static void
 header_has_no_dashes(void)
 {
 	for (enum machine_scene i = 0; i < MACHINE_SCENES; i++) {
@@ -273,6 +285,20 @@ id_gives_way_to_a_reason(void)
 	stage_close(&stage);
 }
 
+static void
+speed_agrees_with_ollama(void)
+{
+	struct drover_request_row row = {.state = DROVER_REQUEST_STATE_DONE,
+		.tokens = 20, .ttft = 300, .duration = 1483};
+
+	CU_ASSERT_DOUBLE_EQUAL(request_speed(&row), 16.9, 0.05);
+	row.duration = 315;
+	CU_ASSERT(isnan(request_speed(&row)));
+	CU_ASSERT(request_was_buffered(&row));
+	row.early = true;
+	CU_ASSERT(!request_was_buffered(&row));
+}
+
 /* The selected row must be visible, and nothing may be drawn out of bounds. */
 static void
 every_size_shows_the_cursor(void)
@@ -294,6 +320,7 @@ every_size_shows_the_cursor(void)
 
 static const struct suite_test tests[] = {
 	{"a busy machine is described", busy_machine_is_described},
+	{"gaps in the log are not filled", gaps_in_the_log_are_not_filled},
 	{"the header has no dashes", header_has_no_dashes},
 	{"heavy traffic is shown as rates", heavy_traffic_is_shown_as_rates},
 	{"the layout does not jump", layout_does_not_jump},
@@ -303,6 +330,7 @@ static const struct suite_test tests[] = {
 	{"an unreadable log is not idle", unreadable_log_is_not_idle},
 	{"the details show only what applies", details_show_only_what_applies},
 	{"an ID gives way to a reason", id_gives_way_to_a_reason},
+	{"the speed agrees with Ollama's", speed_agrees_with_ollama},
 	{"every size shows the cursor", every_size_shows_the_cursor},
 };
 

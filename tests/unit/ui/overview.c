@@ -518,10 +518,17 @@ CASE(older_router_has_an_error_rate, 3)
 
 CASE(direct_traffic_is_shown, 3)
 {
+	int row = stage_row_of(&stage, "┌ Running");
+
 	stage.data.table[DROVER_TABLE_QUEUE].slots = 0;
 	refresh();
 	SEE("16 req/s 660 tok/s");
 	SEE("Throughput 660 tok/s");
+	/* The panels also stay in place when the traffic ends. */
+	for (uint32_t i = 0; i < 3; i++)
+		ROW(node, NODE, i)->requests = ROW(node, NODE, i)->tokens = 0;
+	refresh();
+	CU_ASSERT(row > 0 && stage_row_of(&stage, "┌ Running") == row);
 }
 
 CASE(direct_traffic_is_shown_beside_routed, 3)

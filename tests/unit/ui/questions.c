@@ -369,8 +369,6 @@ direct_traffic_is_unknown_or_partial(void)
 static void
 overview_omits_flat_charts_and_stale_events(void)
 {
-	int row;
-
 	open_cluster();
 	stage.ui.height = 48;
 	add_event(20, "authority.given", "node/n2", "received the key");
@@ -379,11 +377,9 @@ overview_omits_flat_charts_and_stale_events(void)
 	expect(OSS " on n2: loaded");
 	CU_ASSERT(!reads("received the key") && !reads("make room"));
 	CU_ASSERT(!reads("First token") && !reads("Errors"));
-	row = stage_row_of(&stage, "Models ─");
 	stage.data.recent.value[TRAFFIC_ttft_p95][RECENT_STEPS - 9] = 5;
 	stage_draw(&stage);
 	CU_ASSERT(reads("First token") && !reads("Errors"));
-	CU_ASSERT(row > 0 && stage_row_of(&stage, "Models ─") == row);
 	close_stage();
 }
 
@@ -687,20 +683,6 @@ routine_requests_are_hidden(void)
 }
 
 static void
-speed_agrees_with_ollama(void)
-{
-	struct drover_request_row row = {.state = DROVER_REQUEST_STATE_DONE,
-		.tokens = 20, .ttft = 300, .duration = 1483};
-
-	CU_ASSERT_DOUBLE_EQUAL(request_speed(&row), 16.9, 0.05);
-	row.duration = 315;
-	CU_ASSERT(isnan(request_speed(&row)));
-	CU_ASSERT(request_was_buffered(&row));
-	row.early = true;
-	CU_ASSERT(!request_was_buffered(&row));
-}
-
-static void
 rejections_are_counted(void)
 {
 	open_cluster();
@@ -794,7 +776,6 @@ static const struct suite_test tests[] = {
 	{"regrouping scrolls back", regrouping_scrolls_back},
 	{"a wide screen names the nodes", wide_screen_names_nodes},
 	{"a new problem scrolls into view", new_problem_is_visible},
-	{"the speed agrees with Ollama's", speed_agrees_with_ollama},
 	{"rejections are counted", rejections_are_counted},
 	{"logged traffic is shown", logged_traffic_is_shown},
 	{"a running direct response is not shown as zero",
