@@ -106,6 +106,11 @@ find_plan(struct ui *ui, const struct ui_data *data,
 		    count > 0 ? "; press 4 for the waiting plans" : "");
 		return NULL;
 	}
+	if (verb == VERB_ROLLBACK && ui->screen == SCREEN_PROBLEMS) {
+		ui_say(ui, true, "select the repaired problem to undo its "
+		    "repair, or press 4 for all plans");
+		return NULL;
+	}
 	if (ui->screen == SCREEN_PLANS || count == 0) {
 		ui_say(ui, true, "%s", count == 0 ? quorum_none(data,
 		    "no plan is waiting for approval") : "no plan is selected");

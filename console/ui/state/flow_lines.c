@@ -305,7 +305,7 @@ flow_add_preview(struct ui *ui, const json_t *response)
 		    json_string_value(json_array_get(ui->flow.action.rest, 0)));
 	json_array_foreach(json_object_get(response, "warnings"), i, warning)
 		if (json_is_string(warning))
-			flow_add(ui, ROLE_WARNING, label_at("warning", i), "%s",
+			flow_add(ui, ROLE_NOTICE, label_at("warning", i), "%s",
 			    json_string_value(warning));
 	json_array_foreach(json_object_get(response, "effects"), i, effect)
 		flow_add(ui, ROLE_TEXT, label_at("changes", i), "%s",

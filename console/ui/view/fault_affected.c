@@ -210,10 +210,14 @@ draw_model(const struct model_summary *served, struct panel panel,
 	else if (served->waiting > 0)
 		str_fmt(traffic, sizeof(traffic), ", %s queued",
 		    FORMAT_SHORT(served->waiting, UNIT_count));
-	else if (served->requests > 0)
+	else if (served->requests >= 1)
 		str_fmt(traffic, sizeof(traffic), ", %s req/s",
 		    FORMAT_SHORT(served->requests, UNIT_per_s));
-	str_fmt(text, sizeof(text), "%s up%s", ready.made, traffic);
+	if (served->expected == 1)
+		str_fmt(text, sizeof(text), "%savailable%s",
+		    served->ready > 0 ? "" : "un", traffic);
+	else
+		str_fmt(text, sizeof(text), "%s up%s", ready.made, traffic);
 	draw_entry(grid, panel, y, served->name,
 	    served->errors > 0 ? ROLE_MAJOR : ready.role, text);
 }

@@ -57,7 +57,7 @@ draw_period(const struct graph *graph, const struct drover_fault_row *fault,
 		draw_marker(grid, panel, start, ROLE_MAJOR);
 }
 
-/* Format a title such as "ollama tokens" or "cluster errors". */
+/* Format a title such as "ollama tokens" or "total errors". */
 static void
 format_title(const struct graph_curve *curve, char title[GRAPH_SPEC_BYTES])
 {
@@ -65,12 +65,15 @@ format_title(const struct graph_curve *curve, char title[GRAPH_SPEC_BYTES])
 	const char *name = curve->node;
 
 	if (strcmp(curve->object, "model/" TRAFFIC_TOTAL) == 0)
-		name = "cluster";
+		name = "total";
 	else if (slash != NULL && isdigit((unsigned char)slash[1]))
 		name = curve->object;	/* "gpu/0", not "0" */
 	else if (slash != NULL)
 		name = slash + 1;
-	str_fmt(title, GRAPH_SPEC_BYTES, "%s %s", name, curve->metric);
+	if (strcmp(curve->metric, "ttft_p95") == 0)
+		str_clip(title, GRAPH_SPEC_BYTES, "first token, p95");
+	else
+		str_fmt(title, GRAPH_SPEC_BYTES, "%s %s", name, curve->metric);
 }
 
 static void

@@ -7,12 +7,13 @@
 #define FAULT_TIME_BYTES	96
 #define FAULT_TWO_COLUMNS	140	/* the width that two columns need */
 
-/* Append the cause, the symptom and the evidence. */
-void	fault_summary_add_cause(struct plan_brief *brief,
-	    const struct drover_fault_row *fault);
-/* Append the IDs and classes of the faults of the same incident. */
-void	fault_summary_add_names(struct plan_brief *brief,
-	    const struct ui_data *data, const struct drover_fault_row *fault);
+/*
+ * Draw the cause, the advice and the other labelled parts, without a frame.
+ * Returns the number of rows used.  With a NULL grid, only count them.
+ */
+int	fault_summary_draw(const struct ui_data *data,
+	    const struct drover_fault_row *fault, struct panel area,
+	    struct grid *grid);
 /* Say when the fault occurred, as in "since 14:35".  Returns the text. */
 const char *fault_summary_time(const struct ui_data *data,
 	    const struct drover_fault_row *fault, char text[FAULT_TIME_BYTES]);

@@ -39,27 +39,24 @@ name_faults(const struct ui_data *data, const struct drover_fault_row *fault,
 		    count - FAULTS_NAMED);
 }
 
-void
-fault_summary_add_cause(struct plan_brief *brief,
-    const struct drover_fault_row *fault)
+int
+fault_summary_draw(const struct ui_data *data,
+    const struct drover_fault_row *fault, struct panel area, struct grid *grid)
 {
+	struct plan_brief brief = {.count = 0};
 	struct fault_details details;
-
-	fault_text_details(&details, fault);
-	plan_brief_add(brief, ROLE_TEXT, "cause", "%s", details.cause);
-	plan_brief_add(brief, ROLE_TEXT, "detail", "%s", details.detail);
-	plan_brief_add(brief, ROLE_TEXT, "symptom", "%s", details.symptom);
-	plan_brief_add(brief, ROLE_TEXT, "evidence", "%s", details.evidence);
-}
-
-void
-fault_summary_add_names(struct plan_brief *brief, const struct ui_data *data,
-    const struct drover_fault_row *fault)
-{
 	char faults[FAULTS_BYTES];
 
+	fault_text_details(&details, fault);
 	name_faults(data, fault, faults);
-	plan_brief_add(brief, ROLE_DIM, "faults", "%s", faults);
+	plan_brief_add(&brief, ROLE_TEXT, "cause", "%s", details.cause);
+	plan_brief_add(&brief, ROLE_TEXT, "detail", "%s", details.detail);
+	plan_brief_add(&brief, ROLE_TEXT, "symptom", "%s", details.symptom);
+	plan_brief_add(&brief, ROLE_TEXT, "evidence", "%s", details.evidence);
+	plan_brief_add(&brief, ROLE_TEXT, "advice", "%s",
+	    fault_text_action(fault));
+	plan_brief_add(&brief, ROLE_TEXT, "faults", "%s", faults);
+	return plan_brief_draw(&brief, area, grid);
 }
 
 /* A row has only the first start, so the events must supply a later one. */

@@ -13,7 +13,6 @@
 #include "lib/util.h"
 #include "rules/target.h"
 #include "status/status.h"
-#include "text/stored/fault_parts.h"
 #include "traits.h"
 #include "view/plan_brief.h"
 #include "view/view.h"
@@ -146,26 +145,30 @@ add_group(struct flow *flow, const struct ui_data *data,
 		    (long long)group);
 }
 
+/* Only an approval needs the diagnosis. */
 static void
 add_fault(struct flow *flow, const struct drover_fault_row *fault)
 {
-	const char *cause = fault_text_cause(fault->diagnosis,
-	    fault->explanation);
-	const char *evidence = FAULT_PARTS(fault)->evidence;
+	struct fault_details details;
 	char symptom[FAULT_TEXT_BYTES];
 
-	if (cause[0] != '\0')
-		add_line(flow, ROLE_STRONG, "cause", "%s", cause);
-	if (fault->advice[0] != '\0')
-		add_line(flow, ROLE_TEXT, "advice", "%s", fault->advice);
 	if (fault_headline_suffices(fault))
-		add_line(flow, ROLE_STRONG, "problem", "%s",
+		add_line(flow, ROLE_TEXT, "problem", "%s",
 		    fault_text_brief(symptom, fault));
 	else
-		add_line(flow, ROLE_STRONG, "problem", "%s: %s",
+		add_line(flow, ROLE_TEXT, "problem", "%s: %s",
 		    FAULT_HEADLINE(fault), fault->text);
-	if (evidence[0] != '\0')
-		add_line(flow, ROLE_TEXT, "evidence", "%s", evidence);
+	if (flow->action.verb != VERB_APPROVE)
+		return;
+	fault_text_details(&details, fault);
+	if (details.cause[0] != '\0')
+		add_line(flow, ROLE_TEXT, "cause", "%s", details.cause);
+	if (fault->advice[0] != '\0')
+		add_line(flow, ROLE_TEXT, "advice", "%s", fault->advice);
+	if (details.detail[0] != '\0')
+		add_line(flow, ROLE_TEXT, "detail", "%s", details.detail);
+	if (details.evidence[0] != '\0')
+		add_line(flow, ROLE_TEXT, "evidence", "%s", details.evidence);
 }
 
 /* Describe the plan, so that the user does not decide on a bare ID. */

@@ -181,7 +181,7 @@ plan_brief_add_plan(struct plan_brief *brief, const struct ui_data *data,
 
 /* If space is short, these topics lose their rows, the last one first. */
 static const char *const dispensable[] = {"advice", "impact", "detail",
-	"symptom", "undo", "faults", "reason", "evidence"};
+	"symptom", "undo", "faults", "reason", "evidence", "watched"};
 
 static size_t
 rank_line(const struct plan_brief *brief, int line)

@@ -77,6 +77,7 @@ describe_plan(const struct ui_data *data, const struct drover_plan_row *plan,
 	    plan_brief_title(plan, text));
 	str_clip(head->state, sizeof(head->state), FORMAT_MOMENT(
 	    plan->ended != 0 ? plan->ended : plan->proposed, data->now_ns));
+	plan_phrase(plan, data->now_ns, head->note, sizeof(head->note));
 	group_format(group_of_plan(data, plan), text);
 	str_fmt(head->id, sizeof(head->id), "%s%sP%lld", CLIP(text, 24),
 	    text[0] != '\0' ? " " : "", (long long)plan->id);
@@ -101,8 +102,8 @@ describe_prediction(const struct ui_data *data,
 }
 
 static void
-describe_fault(const struct ui_data *data, const struct item *item,
-    struct problem_head *head)
+describe_fault(const struct ui_data *data, const struct ui *ui,
+    const struct item *item, struct problem_head *head)
 {
 	const struct drover_fault_row *fault = get_row(data, item);
 	struct fault_incident incident = {.lead = NULL};
@@ -113,6 +114,11 @@ describe_fault(const struct ui_data *data, const struct item *item,
 	    sign_severity(fault->severity) : view_fault_sign(fault);
 	str_clip(head->title, sizeof(head->title), FAULT_HEADLINE(fault));
 	fault_summary_time(data, fault, head->state);
+	if (ui->screen == SCREEN_FAULTS)
+		str_fmt(head->note, sizeof(head->note), "%s of %s%s%s: %s",
+		    fault->class, fault->target,
+		    fault->device[0] != '\0' ? " " : "", fault->device,
+		    fault->text);
 	if (is_incident(item))
 		incident = incidents_find(data, fault);
 	if (incident.lead != NULL) {
@@ -127,8 +133,8 @@ describe_fault(const struct ui_data *data, const struct item *item,
 }
 
 void
-problem_describe(const struct ui_data *data, const struct item *item,
-    struct problem_head *head)
+problem_describe(const struct ui_data *data, const struct ui *ui,
+    const struct item *item, struct problem_head *head)
 {
 	const struct drover_plan_row *plan = find_plan(data, item);
 
@@ -140,13 +146,16 @@ problem_describe(const struct ui_data *data, const struct item *item,
 	if (item->kind == PROBLEM_PREDICTION) {
 		describe_prediction(data, get_row(data, item), head);
 	} else if (item->kind == PROBLEM_FAULT || is_incident(item)) {
-		describe_fault(data, item, head);
+		describe_fault(data, ui, item, head);
 	} else {
 		head->sign = sign_severity(overview_severity(data, item));
 		overview_attention_text(data, item, head->title,
 		    sizeof(head->title));
 	}
-	head->waits = plan != NULL && plan_takes(plan, "APPROVE");
+	if (plan != NULL && plan_takes(plan, "APPROVE"))
+		head->offer = "needs approval";
+	else if (plan != NULL && head->is_over && plan_goes_back(data, plan))
+		head->offer = "can be undone";
 }
 
 static void
@@ -206,6 +215,37 @@ add_group(struct plan_brief *brief, const struct ui_data *data,
 		    plans.queued, plans.running);
 }
 
+/* Give one piece of evidence.  The Fault screen has all of them. */
+static void
+add_cause(struct plan_brief *brief, const struct drover_fault_row *fault)
+{
+	struct fault_details details;
+
+	fault_text_details(&details, fault);
+	plan_brief_add(brief, ROLE_TEXT, "cause", "%s", details.cause);
+	if (details.cause[0] != '\0' && fault_is_over(fault))
+		return;
+	/* The symptom ends with the reason why there is no repair. */
+	if (details.detail[0] == '\0' || fault->note_bytes > 0)
+		plan_brief_add(brief, ROLE_TEXT, "symptom", "%s",
+		    details.symptom);
+	plan_brief_add(brief, ROLE_TEXT, "evidence", "%s",
+	    details.detail[0] != '\0' ? details.detail : details.evidence);
+}
+
+static void
+add_record(struct plan_brief *brief, const struct drover_fault_row *fault)
+{
+	plan_brief_add(brief, ROLE_DIM, "fault", "F%lld %s of %s, %s%s%s",
+	    (long long)fault->id, fault->class, fault->target,
+	    sign_of(SIGN_FAULT_STATE, fault->state).word,
+	    fault->acknowledged_by[0] != '\0' ? ", acknowledged by " : "",
+	    fault->acknowledged_by);
+	if (fault->page[0] != '\0')
+		plan_brief_add(brief, ROLE_LINK, "runbook", "%s(7)",
+		    fault->page);
+}
+
 void
 problem_add_card(struct plan_brief *brief, const struct ui_data *data,
     const struct ui *ui, const struct item *item)
@@ -225,7 +265,7 @@ problem_add_card(struct plan_brief *brief, const struct ui_data *data,
 		    "reason", "%s", fault != NULL ? FAULT_HEADLINE(fault) :
 		    plan->reason);
 	if (source != NULL)
-		fault_summary_add_cause(brief, source);
+		add_cause(brief, source);
 	if (item->kind == OVERVIEW_GROUP)
 		add_group(brief, data, ui, item);
 	if (plan != NULL)
@@ -236,6 +276,6 @@ problem_add_card(struct plan_brief *brief, const struct ui_data *data,
 		plan_brief_add(brief, ROLE_TEXT, "advice", "%s",
 		    plan != NULL && plan_goes_on(plan) ? source->advice :
 		    fault_text_action(source));
-	if (fault != NULL && ui->screen != SCREEN_PROBLEMS)
-		fault_summary_add_names(brief, data, fault);
+	if (fault != NULL && ui->screen == SCREEN_FAULTS)
+		add_record(brief, fault);
 }

@@ -12,6 +12,7 @@
 #define SHOWN_MAX	128
 #define SIGN_WIDTH	12
 #define CARD_INDENT	4
+#define NOTE_WIDTH_MIN	24
 
 enum list_section { SECTION_ACTIVE, SECTION_EXPECTED, SECTION_ENDED };
 
@@ -44,7 +45,7 @@ count_gap(const struct ui_data *data, const struct ui_list *list, int line)
 bool
 problem_list_has_side(const struct ui *ui)
 {
-	return views[ui->screen]->draw == problem_list_draw &&
+	return ui->screen == SCREEN_PROBLEMS &&
 	    ui->width >= FAULT_TWO_COLUMNS && ui->list[ui->screen].count > 0;
 }
 
@@ -95,7 +96,7 @@ draw_watch(const struct ui_data *data, struct panel panel, bool is_calm,
 	struct plan_brief brief;
 
 	brief.count = 0;
-	problem_add_watch(&brief, data);
+	problem_add_watch(&brief, data, MAX(panel.height / 4, 1));
 	if (grid != NULL)
 		panel_frame(grid, panel, ROLE_RULE, is_calm ?
 		    quorum_none(data, "No problem found") : "Monitoring");
@@ -115,6 +116,22 @@ is_calm(const struct ui_data *data, const struct ui *ui)
 		if (get_section(data, &list->items[i]) == SECTION_ACTIVE)
 			return false;
 	return true;
+}
+
+/* Old values would not say what is watched now. */
+static bool
+is_current(const struct ui_data *data, const struct ui *ui)
+{
+	return ui->replay.active || (!cluster_is_stale(data) &&
+	    data->liveness != DROVER_WRITER_CLOSED);
+}
+
+/* Return true if what is watched takes the place of a fault's panels. */
+static bool
+has_watch_aside(const struct ui_data *data, const struct ui *ui)
+{
+	return problem_list_has_side(ui) && is_current(data, ui) &&
+	    find_fault(data, ui) == NULL;
 }
 
 int
@@ -169,7 +186,7 @@ open_cards(const struct ui_data *data, const struct ui *ui,
 		int line = layout->first + i, rows;
 
 		if (line != list->cursor && !is_full &&
-		    !problem_is_over(data, &list->items[line])) {
+		    ui->screen == SCREEN_PROBLEMS) {
 			rows = count_card(data, ui, line, layout->area);
 			is_full = rows > left;
 			layout->card_rows[i] = is_full ? 0 : rows;
@@ -194,7 +211,8 @@ compute_layout(const struct ui_data *data, const struct ui *ui,
 		area.width -= view_fault_runbook_width(ui) + 1;
 	*layout = (struct list_layout){.area = area, .watch = area};
 	layout->watch.height = 0;
-	if (is_calm(data, ui) && (!has_items || area.height >= 16)) {
+	if (is_calm(data, ui) && !has_watch_aside(data, ui) &&
+	    (!has_items || area.height >= 16)) {
 		layout->watch.height = !has_items ? area.height :
 		    MIN(draw_watch(data, area, true, NULL), area.height / 3);
 		layout->area.y += layout->watch.height;
@@ -203,9 +221,8 @@ compute_layout(const struct ui_data *data, const struct ui *ui,
 	if (!has_items)
 		return;
 	left = open_cards(data, ui, layout, choose_items(data, ui, layout));
-	/* Old values would not say what is watched now. */
 	if (ui->screen == SCREEN_PROBLEMS && layout->watch.height == 0 &&
-	    !cluster_is_stale(data) && data->liveness != DROVER_WRITER_CLOSED &&
+	    is_current(data, ui) && !has_watch_aside(data, ui) &&
 	    left >= draw_watch(data, area, false, NULL)) {
 		layout->area.height -= left;
 		layout->watch.y += layout->area.height;
@@ -220,18 +237,20 @@ draw_head(const struct problem_head *head, bool is_open, int width,
 {
 	int x = 2 + MAX(SIGN_WIDTH, (int)strlen(head->sign.word) + 3);
 	int end = width - 2, need = x + text_columns(head->title, false) + 2;
-	bool waits = head->waits && !is_open;
-	const char *state = waits ? "needs approval" : head->state;
+	bool offers = head->offer != NULL && !is_open;
+	const char *state = offers ? head->offer : head->state;
 
 	sign_draw(head->sign, grid, y, 2, end - 2);
 	if (head->id[0] != '\0' &&
 	    need + (int)(strlen(state) + strlen(head->id)) + 2 <= end)
 		end -= 2 + grid_right(grid, y, x, end - x, ROLE_DIM, head->id);
-	if (need + (int)strlen(state) <= end || (waits && width >= VIEW_WIDE))
+	if (need + (int)strlen(state) <= end || (offers && width >= VIEW_WIDE))
 		end -= 2 + grid_right(grid, y, x, end - x,
-		    waits ? ROLE_WARNING : ROLE_DIM, state);
+		    offers && !head->is_over ? ROLE_WARNING : ROLE_DIM, state);
 	grid_text(grid, y, x, end - x, head->is_over ? ROLE_TEXT : ROLE_STRONG,
 	    head->title);
+	if (end - need >= NOTE_WIDTH_MIN)
+		grid_text(grid, y, need, end - need, ROLE_DIM, head->note);
 }
 
 static void
@@ -243,7 +262,7 @@ draw_item(const struct ui_data *data, const struct ui *ui,
 	int y = layout->y[i], width = layout->area.width;
 	struct problem_head head;
 
-	problem_describe(data, item, &head);
+	problem_describe(data, ui, item, &head);
 	draw_head(&head, layout->card_rows[i] > 0, width, grid, y);
 	if (layout->card_rows[i] > 0)
 		(void)draw_card(data, ui, layout->first + i,
@@ -310,8 +329,8 @@ problem_list_draw(const struct ui_data *data, const struct ui *ui,
 	side.width = ui->width - side.x;
 	if (side.width > 0 && fault != NULL)
 		fault_side_draw(data, ui, fault, side, grid);
-	else if (side.width > 0)
-		overview_events_draw(data, side, grid);
+	else if (has_watch_aside(data, ui))
+		(void)draw_watch(data, side, is_calm(data, ui), grid);
 }
 
 int

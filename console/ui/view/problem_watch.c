@@ -3,16 +3,24 @@
 #include <string.h>
 
 #include "lib/str.h"
+#include "lib/util.h"
 #include "status/status.h"
 #include "view/problems.h"
 
-/* With more servers than this, they are counted instead of named. */
-#define SERVERS_NAMED	3
+/* The brief must keep some lines for what is unknown. */
+#define NAMED_MAX	12
 
 struct watch_counts {
-	int	servers, up, tested;
+	int	servers, up;
 	int	gpus, disks, nodes;
 };
+
+static bool
+is_readable_gpu(const struct ui_data *data, const struct drover_device_row *row)
+{
+	return row->kind == DROVER_DEVICE_KIND_GPU &&
+	    gpu_explain_absence(data, row) == NULL;
+}
 
 static struct watch_counts
 count_watched(const struct ui_data *data)
@@ -21,13 +29,10 @@ count_watched(const struct ui_data *data)
 
 	ROW_EACH_WITH_DOWN(row, data, backend)
 		counts.servers++;
-	ROW_EACH(row, data, backend) {
+	ROW_EACH(row, data, backend)
 		counts.up += backend_is_up(row);
-		counts.tested += row->canary == DROVER_CANARY_GOOD;
-	}
 	ROW_EACH(row, data, device) {
-		counts.gpus += row->kind == DROVER_DEVICE_KIND_GPU &&
-		    gpu_explain_absence(data, row) == NULL;
+		counts.gpus += is_readable_gpu(data, row);
 		counts.disks += row->kind == DROVER_DEVICE_KIND_FILESYSTEM;
 	}
 	ROW_EACH(row, data, node)
@@ -37,12 +42,11 @@ count_watched(const struct ui_data *data)
 
 static void
 add_servers(struct plan_brief *brief, const struct ui_data *data,
-    const struct watch_counts *counts)
+    const struct watch_counts *counts, int named)
 {
-	if (counts->servers > SERVERS_NAMED) {
-		plan_brief_add(brief, ROLE_TEXT, "watched", "%d servers: %d "
-		    "up, %d passed their last test prompt", counts->servers,
-		    counts->up, counts->tested);
+	if (counts->servers > named) {
+		plan_brief_add(brief, ROLE_TEXT, "watched", "%d servers, of "
+		    "which %d are up", counts->servers, counts->up);
 		return;
 	}
 	ROW_EACH(row, data, backend) {
@@ -53,9 +57,26 @@ add_servers(struct plan_brief *brief, const struct ui_data *data,
 			    "prompt at %s", FORMAT_MOMENT(row->canary_ended,
 			    data->now_ns));
 		plan_brief_add(brief, ROLE_TEXT, "watched",
-		    "%s on %s: its state is %s%s", row->name, row->node,
+		    "%s on %s: %s%s", row->name, row->node,
 		    sign_of(SIGN_BACKEND_STATE, row->state).word, test);
 	}
+}
+
+static void
+add_gpus(struct plan_brief *brief, const struct ui_data *data,
+    const struct watch_counts *counts, int named)
+{
+	if (counts->gpus > named) {
+		plan_brief_add(brief, ROLE_TEXT, "watched", "%d GPUs",
+		    counts->gpus);
+		return;
+	}
+	ROW_EACH(row, data, device)
+		if (is_readable_gpu(data, row))
+			plan_brief_add(brief, ROLE_TEXT, "watched",
+			    "GPU %s%s%s",
+			    gpu_format_name(row, (char[GPU_NAME_BYTES]){""}),
+			    row->label[0] != '\0' ? ": " : "", row->label);
 }
 
 /* Describe the direct requests whose failures are visible, or the others. */
@@ -114,18 +135,17 @@ add_unknown(struct plan_brief *brief, const struct ui_data *data,
 }
 
 void
-problem_add_watch(struct plan_brief *brief, const struct ui_data *data)
+problem_add_watch(struct plan_brief *brief, const struct ui_data *data,
+    int named)
 {
 	struct watch_counts counts = count_watched(data);
 
-	add_servers(brief, data, &counts);
+	add_servers(brief, data, &counts, MIN(named, NAMED_MAX));
 	add_requests(brief, data, true);
 	if (plan_brief_is_routed(data))
 		plan_brief_add(brief, ROLE_TEXT, "watched",
 		    "the requests that pass through the router");
-	if (counts.gpus > 0)
-		plan_brief_add(brief, ROLE_TEXT, "watched", "%d GPU%s",
-		    counts.gpus, counts.gpus == 1 ? "" : "s");
+	add_gpus(brief, data, &counts, MIN(named, NAMED_MAX));
 	if (counts.nodes > 0)
 		plan_brief_add(brief, ROLE_TEXT, "watched",
 		    "the memory%s of %d machine%s", counts.disks > 0 ?

@@ -17,24 +17,30 @@ enum problem_kind {
 struct problem_head {
 	struct sign	sign;
 	char		title[512];
+	char		note[512];	/* follows the title, if it fits */
 	char		state[FAULT_TIME_BYTES + 32];
 	char		id[64];
 	bool		is_over;
-	bool		waits;		/* a fault's plan awaits approval */
+	/* What the plan of a fault offers; shown while the card is closed. */
+	const char	*offer;
 };
 
 /* problem_card.c */
 void	problem_about(const struct ui_data *data, const struct ui *ui,
 	    const struct item *item, struct selection *selection);
-void	problem_describe(const struct ui_data *data, const struct item *item,
-	    struct problem_head *head);
+void	problem_describe(const struct ui_data *data, const struct ui *ui,
+	    const struct item *item, struct problem_head *head);
 void	problem_add_card(struct plan_brief *brief, const struct ui_data *data,
 	    const struct ui *ui, const struct item *item);
 /* Return true if the item's fault or plan has ended. */
 bool	problem_is_over(const struct ui_data *data, const struct item *item);
 
-/* Say what drover watches, and what it cannot see (problem_watch.c). */
-void	problem_add_watch(struct plan_brief *brief, const struct ui_data *data);
+/*
+ * Say what drover watches, and what it cannot see (problem_watch.c).  Servers
+ * and GPUs are counted instead of named if there are more than "named".
+ */
+void	problem_add_watch(struct plan_brief *brief, const struct ui_data *data,
+	    int named);
 
 /* problem_list.c */
 int	problem_list_page(const struct ui_data *data, const struct ui *ui);

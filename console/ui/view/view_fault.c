@@ -45,19 +45,6 @@ view_fault_runbook_width(const struct ui *ui)
 	return runbook_panel_width(ui) - 1;
 }
 
-static int
-draw_summary(const struct ui_data *data, const struct drover_fault_row *fault,
-    struct panel area, struct grid *grid)
-{
-	struct plan_brief brief = {.count = 0};
-
-	fault_summary_add_cause(&brief, fault);
-	plan_brief_add(&brief, ROLE_TEXT, "advice", "%s",
-	    fault_text_action(fault));
-	fault_summary_add_names(&brief, data, fault);
-	return plan_brief_draw(&brief, area, grid);
-}
-
 /* The cause matters more than the panels below it. */
 static struct panel
 place_summary(const struct ui_data *data, const struct ui *ui)
@@ -67,7 +54,8 @@ place_summary(const struct ui_data *data, const struct ui *ui)
 	struct panel area = {frame_top(ui) + 1, 0, frame_body(ui) / 2,
 		ui->width};
 
-	area.height = fault == NULL ? 0 : draw_summary(data, fault, area, NULL);
+	area.height = fault == NULL ? 0 :
+	    fault_summary_draw(data, fault, area, NULL);
 	return area;
 }
 
@@ -336,7 +324,7 @@ fault_draw(const struct ui_data *data, const struct ui *ui, struct grid *grid)
 		return;
 	}
 	draw_heading(data, fault, grid, frame_top(ui));
-	(void)draw_summary(data, fault, layout.summary, grid);
+	(void)fault_summary_draw(data, fault, layout.summary, grid);
 	if (layout.charts.height >= PANEL_MIN)
 		fault_charts_draw(&ui->fault.graph, fault, layout.charts, grid);
 	if (layout.affected.height >= PANEL_MIN)

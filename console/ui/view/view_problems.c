@@ -28,7 +28,7 @@ problems_text(const struct ui_data *data, const struct ui *ui,
 	} else if (item->kind == PROBLEM_PLAN) {
 		view_plans_text(data, ui, item, text, size);
 	} else if (item->kind == PROBLEM_PREDICTION) {
-		problem_describe(data, item, &head);
+		problem_describe(data, ui, item, &head);
 		str_clip(text, size, head.title);
 	} else {
 		overview_attention_text(data, item, text, size);

@@ -97,7 +97,7 @@ a_failing_replica_is_not_up(void)
 	SEE("!major  tiny:latest is unavailable");
 	SEE("tok/s  backends 1/1 up (1 failing)");
 	show_fault();
-	SEE("0/1 up");
+	SEE("  unavailable");
 	MISS("no recent request failed");
 	stage_close(&stage);
 }
@@ -147,7 +147,7 @@ a_server_without_models_serves_none(void)
 	((struct drover_backend_row *)data_row(&stage.data,
 	    DROVER_TABLE_BACKEND, 0))->models_stored = 0;
 	show_fault();
-	SEE("0/1 up");
+	SEE("  unavailable");
 	stage_close(&stage);
 }
 

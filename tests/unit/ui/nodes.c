@@ -250,7 +250,7 @@ long_fault_text_shown_in_full(void)
 	stage_type(&stage, "g");
 	stage_type(&stage, "2");
 	CU_ASSERT(stage_shows(&stage, "by a restart"));
-	CU_ASSERT(stage_shows(&stage, "m man"));
+	CU_ASSERT(stage_shows(&stage, "Runbook "));
 	stage_close(&stage);
 }
 

@@ -204,7 +204,7 @@ calm_tab_says_what_is_unknown(void)
 	open_tab(MACHINE_IDLE, 100, 24);
 	SEE("No problem found");
 	SEE("in the server's log");
-	SEE("1 GPU");
+	SEE("GPU n1/0");
 	bypass = (void *)data_next(&stage.data, DROVER_TABLE_BYPASS, NULL);
 	bypass->coverage = DROVER_COVERAGE_UNREADABLE;
 	strcpy(bypass->problem, "permission denied");
