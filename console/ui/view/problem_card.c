@@ -70,7 +70,7 @@ static void
 describe_plan(const struct ui_data *data, const struct drover_plan_row *plan,
     struct problem_head *head)
 {
-	char text[STEP_BYTES];
+	char text[STEP_BYTES], group[GROUP_ID_BYTES];
 
 	head->sign = sign_of(SIGN_PLAN_STATE, plan->state);
 	str_clip(head->title, sizeof(head->title),
@@ -78,9 +78,9 @@ describe_plan(const struct ui_data *data, const struct drover_plan_row *plan,
 	str_clip(head->state, sizeof(head->state), FORMAT_MOMENT(
 	    plan->ended != 0 ? plan->ended : plan->proposed, data->now_ns));
 	plan_phrase(plan, data->now_ns, head->note, sizeof(head->note));
-	group_format(group_of_plan(data, plan), text);
-	str_fmt(head->id, sizeof(head->id), "%s%sP%lld", CLIP(text, 24),
-	    text[0] != '\0' ? " " : "", (long long)plan->id);
+	group_format(group_of_plan(data, plan), group);
+	str_setf(head->id, sizeof(head->id), "%s%sP%lld", group,
+	    group[0] != '\0' ? " " : "", (long long)plan->id);
 }
 
 static void
@@ -128,7 +128,7 @@ describe_fault(const struct ui_data *data, const struct ui *ui,
 	}
 	group_format(fault->group, group);
 	if (item->kind != OVERVIEW_GROUP)
-		str_fmt(head->id, sizeof(head->id), "%s%sF%lld", group,
+		str_setf(head->id, sizeof(head->id), "%s%sF%lld", group,
 		    group[0] != '\0' ? " " : "", (long long)fault->id);
 }
 

@@ -13,6 +13,7 @@
 #define SIGN_WIDTH	12
 #define CARD_INDENT	4
 #define NOTE_WIDTH_MIN	24
+#define EVENTS_HEIGHT_MIN 8
 
 enum list_section { SECTION_ACTIVE, SECTION_EXPECTED, SECTION_ENDED };
 
@@ -90,13 +91,13 @@ count_card(const struct ui_data *data, const struct ui *ui, int line,
 
 /* Draw what is watched, and return the height that it needs. */
 static int
-draw_watch(const struct ui_data *data, struct panel panel, bool is_calm,
-    struct grid *grid)
+draw_watch(const struct ui_data *data, const struct ui *ui, struct panel panel,
+    bool is_calm, struct grid *grid)
 {
 	struct plan_brief brief;
 
 	brief.count = 0;
-	problem_add_watch(&brief, data, MAX(panel.height / 4, 1));
+	problem_add_watch(&brief, data, MAX(frame_body(ui) / 6, 1));
 	if (grid != NULL)
 		panel_frame(grid, panel, ROLE_RULE, is_calm ?
 		    quorum_none(data, "No problem found") : "Monitoring");
@@ -214,7 +215,8 @@ compute_layout(const struct ui_data *data, const struct ui *ui,
 	if (is_calm(data, ui) && !has_watch_aside(data, ui) &&
 	    (!has_items || area.height >= 16)) {
 		layout->watch.height = !has_items ? area.height :
-		    MIN(draw_watch(data, area, true, NULL), area.height / 3);
+		    MIN(draw_watch(data, ui, area, true, NULL),
+		    area.height / 3);
 		layout->area.y += layout->watch.height;
 		layout->area.height -= layout->watch.height;
 	}
@@ -223,7 +225,7 @@ compute_layout(const struct ui_data *data, const struct ui *ui,
 	left = open_cards(data, ui, layout, choose_items(data, ui, layout));
 	if (ui->screen == SCREEN_PROBLEMS && layout->watch.height == 0 &&
 	    is_current(data, ui) && !has_watch_aside(data, ui) &&
-	    left >= draw_watch(data, area, false, NULL)) {
+	    left >= draw_watch(data, ui, area, false, NULL)) {
 		layout->area.height -= left;
 		layout->watch.y += layout->area.height;
 		layout->watch.height = left;
@@ -310,6 +312,24 @@ draw_sections(const struct ui_data *data, const struct ui *ui,
 	}
 }
 
+/* Give the rows that the watched objects do not need to the recent events. */
+static void
+draw_rest(const struct ui_data *data, const struct ui *ui, struct panel area,
+    struct grid *grid)
+{
+	struct panel events = area;
+	int height = draw_watch(data, ui, area, false, NULL);
+
+	events.y += height;
+	events.height -= height;
+	if (events.height >= EVENTS_HEIGHT_MIN &&
+	    overview_count_events(data) > 0) {
+		overview_events_draw(data, events, grid);
+		area.height = height;
+	}
+	(void)draw_watch(data, ui, area, is_calm(data, ui), grid);
+}
+
 void
 problem_list_draw(const struct ui_data *data, const struct ui *ui,
     struct grid *grid)
@@ -320,7 +340,7 @@ problem_list_draw(const struct ui_data *data, const struct ui *ui,
 
 	compute_layout(data, ui, &layout);
 	if (layout.watch.height > 0)
-		(void)draw_watch(data, layout.watch, is_calm(data, ui), grid);
+		draw_rest(data, ui, layout.watch, grid);
 	else
 		view_list_nothing(ui, grid, frame_top(ui), quorum_none(data,
 		    ui->screen == SCREEN_PLANS ? "no plans" : "no faults"));
@@ -330,7 +350,7 @@ problem_list_draw(const struct ui_data *data, const struct ui *ui,
 	if (side.width > 0 && fault != NULL)
 		fault_side_draw(data, ui, fault, side, grid);
 	else if (has_watch_aside(data, ui))
-		(void)draw_watch(data, side, is_calm(data, ui), grid);
+		draw_rest(data, ui, side, grid);
 }
 
 int
