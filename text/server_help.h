@@ -4,7 +4,6 @@
 
 #include <stdbool.h>
 
-#define SERVER_HELP_TITLE	"no model server"
 /* For a program that was given a server's address instead of droverd's. */
 #define SERVER_HELP_ADDRESS	"drover needs no model server's address: it " \
 	"finds those on this machine, and \"droverctl host add NAME " \

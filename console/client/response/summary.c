@@ -495,7 +495,7 @@ print_server_help(const struct summary *summary)
 	    json_array_size(get_rows(summary, "node")) == 0 ||
 	    json_object_size(summary->absent) > 0)
 		return false;
-	fputs(SERVER_HELP_TITLE " was found\n", summary->stream);
+	fputs("no model server was found\n", summary->stream);
 	for (size_t i = 0; server_help_paragraphs[i] != NULL; i++)
 		usage_paragraph(summary->stream, 2, server_help_paragraphs[i]);
 	return true;

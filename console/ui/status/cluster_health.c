@@ -8,6 +8,21 @@ cluster_is_stale(const struct ui_data *data)
 }
 
 bool
+cluster_lacks_server(const struct ui_data *data)
+{
+	bool has_node = false;
+
+	ROW_EACH_WITH_DOWN(backend, data, backend)
+		return false;
+	ROW_EACH(node, data, node) {
+		if (!node_health_is_up(node))
+			return false;
+		has_node = true;
+	}
+	return has_node;
+}
+
+bool
 process_is_ill(const struct ui_data *data,
     const struct drover_process_row *process)
 {

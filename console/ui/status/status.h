@@ -58,6 +58,8 @@ struct cluster_health {
 };
 
 struct cluster_health cluster_health_of(const struct ui_data *data);
+/* Return true if nodes have reported, but none has a model server. */
+bool	cluster_lacks_server(const struct ui_data *data);
 /* Return true if droverd has unexpectedly stopped updating the data. */
 bool	cluster_is_stale(const struct ui_data *data);
 /* Return true if the process is hung or in backoff, and its node is up. */

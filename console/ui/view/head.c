@@ -357,7 +357,12 @@ draw_first_line(const struct ui *ui, const struct ui_data *data,
 		    "no data yet");
 		return;
 	}
-	x = draw_severity(health->severity, grid, x + 2, end);
+	if (health->severity == DROVER_SEVERITY_INFO &&
+	    cluster_lacks_server(data))
+		x += 4 + grid_text(grid, 0, x + 2, end - x - 2, ROLE_NOTICE,
+		    "no server");
+	else
+		x = draw_severity(health->severity, grid, x + 2, end);
 	/*
 	 * Plans that were waiting at a replayed time may have finished since.
 	 */

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "lib/str.h"
+#include "lib/util.h"
 #include "state/ui.h"
 #include "status/status.h"
 #include "text.h"
@@ -122,8 +123,8 @@ draw_waiting(const struct ui_data *data, const struct ui *ui, struct grid *grid)
 
 	grid_print(grid, y, 2, ROLE_STRONG, "Waiting for droverd");
 	grid_print(grid, y + 1, 2, ROLE_DIM, "%s", data->path);
-	grid_print(grid, y + 2, 2, data->lost ? ROLE_MAJOR : ROLE_TEXT, "%s",
-	    data->problem);
+	y += MAX(0, grid_paragraph(grid, y + 2, 2, 4, grid->width - 2,
+	    data->lost ? ROLE_MAJOR : ROLE_TEXT, data->problem) - 1);
 	if (data->remote) {
 		grid_print(grid, y + 4, 2, ROLE_DIM,
 		    "This screen will update as soon as droverd responds.");

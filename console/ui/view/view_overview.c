@@ -15,6 +15,7 @@
 #include "state/ui.h"
 #include "status/status.h"
 #include "text.h"
+#include "text/server_help.h"
 #include "view/overview.h"
 #include "view/table_view.h"
 #include "view/view.h"
@@ -28,6 +29,7 @@
 #define CARD_NODES	2
 #define RESULTS_LEAST	4	/* the frame, the headings and one row */
 #define EVENTS_LEAST	10	/* rows that results can share with events */
+#define HELP_ROWS	8
 #define RUNNING_LISTED	64
 
 enum { ATTENTION, MODELS, GPUS, RUNNING, RESULTS, LISTS };
@@ -36,6 +38,7 @@ struct layout {
 	struct panel		charts;
 	struct overview_list	lists[LISTS];
 	struct panel		events;
+	struct panel		help;		/* if there is no server */
 	struct hurdles		notes;		/* about clients */
 	int			note_rows;
 	bool			has_cards;	/* instead of a list of GPUs */
@@ -278,7 +281,7 @@ compute_layout(const struct ui_data *data, const struct ui *ui)
 	struct overview_list *lists = layout.lists;
 	struct panel area = {frame_top(ui), 0, frame_body(ui), ui->width};
 	int body = area.height, attention;
-	bool has_charts;
+	bool has_charts, lacks_server = cluster_lacks_server(data);
 
 	split_items(&ui->list[SCREEN_OVERVIEW], lists);
 	if (body >= 12) {
@@ -288,15 +291,17 @@ compute_layout(const struct ui_data *data, const struct ui *ui)
 	layout.note_rows = take_panel(&area, MIN(body / 4,
 	    hurdle_rows_count(&layout.notes, ui->width)), false).height;
 	attention = size_attention(data, ui, area.height, &lists[ATTENTION]);
-	has_charts = !ui->streamed && ui->width >= NARROW &&
+	has_charts = !ui->streamed && !lacks_server && ui->width >= NARROW &&
 	    area.height - attention >= LISTS_LEAST + CHARTS_LEAST &&
 	    (!layout.has_cards || body >= TALL);
 	place_list(data, &lists[ATTENTION], take_panel(&area, attention,
-	    layout.has_cards && !has_charts && area.height - attention >= 3),
-	    0, cursor);
+	    layout.has_cards && !has_charts && !lacks_server &&
+	    area.height - attention >= 3), 0, cursor);
 	if (has_charts)
 		layout.charts = take_panel(&area, MAX(CHARTS_LEAST,
 		    MIN((body + 1) / 4, area.height / 3)), false);
+	if (lacks_server)
+		layout.help = take_panel(&area, HELP_ROWS, false);
 	if (layout.has_cards)
 		place_cards(data, cursor, &area, &layout);
 	else
@@ -491,6 +496,17 @@ join_panel(struct panel upper, struct panel lower, struct grid *grid)
 }
 
 static void
+draw_server_help(struct panel panel, struct grid *grid)
+{
+	int y = panel.y + 1, end = panel.y + panel.height - 1;
+
+	panel_frame(grid, panel, ROLE_NOTICE, "No model server was found");
+	for (int i = 0; server_help_paragraphs[i] != NULL && y < end; i++)
+		y += grid_paragraph(grid, y, 2, end - y, panel.width - 4,
+		    ROLE_TEXT, server_help_paragraphs[i]);
+}
+
+static void
 overview_draw(const struct ui_data *data, const struct ui *ui,
     struct grid *grid)
 {
@@ -503,6 +519,8 @@ overview_draw(const struct ui_data *data, const struct ui *ui,
 		overview_attention_draw(data, ui, &lists[ATTENTION], grid);
 	if (layout.charts.height > 0)
 		overview_charts_draw(data, layout.charts, grid);
+	if (layout.help.height > 2)
+		draw_server_help(layout.help, grid);
 	if (layout.has_cards)
 		draw_cards(data, ui, &layout, grid);
 	else if (lists[GPUS].panel.height > 0)

@@ -19,7 +19,7 @@ await "three voters" members n1 voter 3
 # shellcheck disable=SC2034 # for console-library.sh
 place="-d $work/n3/run"
 open_console 80 24
-see '^drover test  ● ok  3 nodes: 3 up '
+see '^drover test  no server  3 nodes: 3 up '
 see '^. n1 .*● up'
 keys 8
 see '^n1 is the leader; 3/3 voters reachable, 2 needed'

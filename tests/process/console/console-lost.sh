@@ -15,7 +15,7 @@ await "n3 sees three voters" members n3 voter 3
 place="-d $work/n3/run"
 open_console 80 24
 await "the console shows no faults" \
-    output_has '^drover test  ● ok  3 nodes: 3 up ' screen
+    output_has '^drover test  no server  3 nodes: 3 up ' screen
 
 kill_node n2
 await "n2 is down" output_has '^▸ n2 .*✗ down  *!major' screen

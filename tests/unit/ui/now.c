@@ -318,7 +318,23 @@ every_size_shows_the_cursor(void)
 	}
 }
 
+static void
+missing_server_is_not_ok(void)
+{
+	begin(MACHINE_IDLE, false);
+	MISS("No model server");
+	stage.data.table[DROVER_TABLE_BACKEND].slots = 0;
+	stage.data.table[DROVER_TABLE_MODEL].slots = 0;
+	refresh();
+	SEE("drover no server");
+	MISS("● ok");
+	SEE("11434 for Ollama");
+	SEE("droverctl host add NAME HOST:PORT");
+	stage_close(&stage);
+}
+
 static const struct suite_test tests[] = {
+	{"a missing server is not ok", missing_server_is_not_ok},
 	{"a busy machine is described", busy_machine_is_described},
 	{"gaps in the log are not filled", gaps_in_the_log_are_not_filled},
 	{"the header has no dashes", header_has_no_dashes},
