@@ -181,11 +181,7 @@ void	view_enter_node(struct ui *ui, const struct ui_data *data,
  */
 bool	view_leave(struct ui *ui);
 
-/* Draw an event on one row, starting at column x (view_events.c). */
-void	event_line(const struct ui_data *data,
-	    const struct data_event *event, struct grid *grid, int y, int x,
-	    bool dated);
-/* Describe an event without its time and severity. */
+/* Describe an event without its time and severity (view_events.c). */
 void	event_describe(const struct ui_data *data,
 	    const struct drover_event *event, char *text, size_t size);
 

@@ -75,17 +75,16 @@ draw_field(struct grid *grid, int y, int x, int width, int spare,
 	return 1 + (grid->width >= ALIGNED_FROM ? MAX(width, used) : used);
 }
 
-void
-event_line(const struct ui_data *data, const struct data_event *shown,
-    struct grid *grid, int y, int x, bool dated)
+static void
+draw_event(const struct ui_data *data, const struct data_event *shown,
+    struct event_widths widths, struct grid *grid, int y)
 {
 	const struct drover_event *event = &shown->event;
 	struct sign sign = sign_severity(event->severity);
-	struct event_widths widths = measure_columns(data);
 	char when[FORMAT_BYTES], text[EVENT_FULL_BYTES];
-	int end;
+	int x = 2, end;
 
-	if (dated && grid->width >= 60)
+	if (grid->width >= 60)
 		format_date(when, event->time_ns);
 	else
 		format_clock(when, event->time_ns);
@@ -169,9 +168,8 @@ draw_detail(const struct ui_data *data, const struct item *item,
 
 static void
 draw_titles(const struct ui_data *data, const struct ui *ui,
-    struct grid *grid, int y)
+    struct event_widths widths, struct grid *grid, int y)
 {
-	struct event_widths widths = measure_columns(data);
 	int x = 2;
 
 	if (ui->width >= 60) {
@@ -199,15 +197,16 @@ static void
 events_draw(const struct ui_data *data, const struct ui *ui, struct grid *grid)
 {
 	const struct ui_list *list = &ui->list[SCREEN_EVENTS];
+	struct event_widths widths = measure_columns(data);
 	int i, y = frame_top(ui);
 
-	draw_titles(data, ui, grid, y++);
+	draw_titles(data, ui, widths, grid, y++);
 	for (i = 0; i < list->page && list->top + i < list->count; i++) {
 		int line = list->top + i;
 		const struct item *item = &list->items[line];
 
-		event_line(data, data_event(data, item->index), grid,
-		    y + i, 2, true);
+		draw_event(data, data_event(data, item->index), widths, grid,
+		    y + i);
 		if (ui_has(ui->marks, ui->mark_count, item->key))
 			grid_glyph(grid, y + i, 1, ROLE_KEY, GLYPH_MARK);
 		view_list_mark(ui, line, grid, y + i);
