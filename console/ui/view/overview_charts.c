@@ -11,7 +11,7 @@
 #define MINUTE_STEPS	6
 #define CHART_WIDTH	40	/* minimum width with more than three charts */
 
-struct chart {
+struct traffic_chart {
 	const char	*title;
 	const double	*values;
 	/* A second, lower series to fill in below the line, or NULL. */
@@ -89,7 +89,7 @@ find_top(const double *values, int steps, double min)
 }
 
 static void
-draw_chart(const struct chart *chart, int steps, struct panel panel,
+draw_chart(const struct traffic_chart *chart, int steps, struct panel panel,
     struct grid *grid)
 {
 	const double *values = chart->values + RECENT_STEPS - steps;
@@ -114,7 +114,7 @@ draw_chart(const struct chart *chart, int steps, struct panel panel,
 }
 
 static void
-set_now(struct chart *chart, int i, const char *before, double value,
+set_now(struct traffic_chart *chart, int i, const char *before, double value,
     enum unit unit, const char *after)
 {
 	if (!isnan(value))
@@ -123,7 +123,7 @@ set_now(struct chart *chart, int i, const char *before, double value,
 }
 
 static bool
-is_flat(const struct chart *chart)
+is_flat(const struct traffic_chart *chart)
 {
 	for (int i = 0; i < RECENT_STEPS - chart->is_momentary; i++)
 		if (chart->values[i] > 0)
@@ -133,8 +133,8 @@ is_flat(const struct chart *chart)
 
 /* Draw the first chart, and those that fit and are not all zero. */
 static void
-draw_charts(struct chart *charts, int total, int steps, struct panel area,
-    struct grid *grid)
+draw_charts(struct traffic_chart *charts, int total, int steps,
+    struct panel area, struct grid *grid)
 {
 	int count = 0, most = MAX(3, area.width / CHART_WIDTH);
 	struct panel panel = area;
@@ -156,8 +156,8 @@ draw_load(const struct ui_data *data, const char *title,
     struct grid *grid)
 {
 	double none[RECENT_STEPS], values[RECENT_STEPS];
-	struct chart chart = {title, values, NULL, UNIT_percent, role, 100,
-		{""}, false};
+	struct traffic_chart chart = {title, values, NULL, UNIT_percent, role,
+		100, {""}, false};
 
 	for (int i = 0; i < RECENT_STEPS; i++)
 		none[i] = NAN;
@@ -170,7 +170,7 @@ draw_load(const struct ui_data *data, const char *title,
 /* Draw the throughput of one machine, beside the load of its GPUs or CPU. */
 static void
 draw_machine(const struct ui_data *data, const struct drover_node_row *node,
-    const struct chart *throughput, int steps, struct panel area,
+    const struct traffic_chart *throughput, int steps, struct panel area,
     struct grid *grid)
 {
 	struct panel panel = {area.y, 0, area.height, area.width / 2};
@@ -214,7 +214,7 @@ overview_charts_draw(const struct ui_data *data, struct panel area,
 	double share[RECENT_STEPS], tokens[RECENT_STEPS];
 	double requests[RECENT_STEPS];
 	struct throughput now = throughput_current(data);
-	struct chart charts[] = {
+	struct traffic_chart charts[] = {
 		{"Throughput", tokens, NULL, UNIT_count,
 		    ROLE_CURVE_4, 10, {""}, false},
 		{"First token", recent[TRAFFIC_ttft_p95],

@@ -57,7 +57,7 @@ requests_first(const struct ui_data *data, const struct ui *ui)
 	return frame_top(ui) + summarize(data, ui, &notes) + 1;
 }
 
-struct listing {
+struct request_target {
 	const struct ui	*ui;
 	struct ui_list	*list;
 };
@@ -65,8 +65,8 @@ struct listing {
 static void
 add_item(const struct ui_data *data, uint32_t slot, void *context)
 {
-	const struct ui *ui = ((struct listing *)context)->ui;
-	struct ui_list *list = ((struct listing *)context)->list;
+	const struct ui *ui = ((struct request_target *)context)->ui;
+	struct ui_list *list = ((struct request_target *)context)->list;
 	const struct drover_request_row *row =
 	    data_row(data, DROVER_TABLE_REQUEST, slot);
 	const struct period *period = timeline_requests_period(ui);
@@ -89,7 +89,7 @@ static void
 requests_items(const struct ui_data *data, const struct ui *ui,
     struct ui_list *list)
 {
-	requests_visit(data, add_item, &(struct listing){ui, list});
+	requests_visit(data, add_item, &(struct request_target){ui, list});
 	table_view_sort(&request_sheet, data, &ui->order[ui->screen], list);
 }
 
