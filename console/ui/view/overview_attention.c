@@ -408,15 +408,18 @@ overview_item_rows(const struct ui_data *data, const struct overview_list *list,
     const struct item *item)
 {
 	int rows = MIN(list->lines, INCIDENT_LINES);
+	int width = list->panel.width - 4 - SEVERITY_WIDTH;
 	struct incident_text text;
 
-	if (rows == 1 || is_incident(item))
+	if (rows <= 1 || is_incident(item))
 		return rows;
 	if (item->kind == OVERVIEW_RESULT)
 		return overview_result_rows(data, list, item);
 	describe_item(data, item, &text);
-	return MIN(rows, 1 + grid_count_rows(text.title,
-	    list->panel.width - 4 - SEVERITY_WIDTH));
+	/* This runs for each layout, and most titles need no wrapping. */
+	if ((int)strlen(text.title) <= width)
+		return 2;
+	return MIN(rows, 1 + grid_count_rows(text.title, width));
 }
 
 /*
