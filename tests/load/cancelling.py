@@ -31,7 +31,7 @@ class Request(NamedTuple):
 
 
 def survives_cut_streams(port: int) -> bool:
-    """Cut streams hang Ollama 0.24 so often that the run would take too long."""
+    """Cut streams hang Ollama 0.24 so often that a run would take too long."""
     with urlopen(f"http://127.0.0.1:{port}/api/version") as response:
         version = json.load(response)["version"].split(".")
     return (int(version[0]), int(version[1])) >= (0, 33)
