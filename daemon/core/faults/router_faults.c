@@ -19,6 +19,8 @@
 #define RETEST_MS	policy_time(30000)
 /* A death is recognized this long after the request that it has failed. */
 #define DEATH_MS	10000
+/* The requests that a death has failed are reported within this time. */
+#define DEATH_EFFECT_MS	60000
 /* At most this many routers report the same peer. */
 #define WITNESSES_MAX	3
 
@@ -76,11 +78,16 @@ has_device(const struct drover_fault_row *fault, const char *device)
 
 /* backend.unstable lasts for an hour, so it must not hide other failures. */
 static bool
-are_due_to_deaths(const struct drover_fault_row *fault,
-    const struct finding_row *row)
+are_due_to_deaths(const struct router_faults_view *view,
+    const struct drover_fault_row *fault, const struct finding_row *row,
+    const char *node)
 {
 	const struct fault_parts *parts = FAULT_PARTS(fault);
 
+	/* Other nodes do not publish the times of their deaths. */
+	if (strcmp(node, view->node) == 0 && (view->death_ms == 0 ||
+	    row->last - view->death_ms > DEATH_EFFECT_MS))
+		return false;
 	/* Only requests.failing can offer to restore a changed setting. */
 	if (row->class == FAULT_REQUESTS_FAILING && parts->change[0] != '\0')
 		return false;
@@ -95,9 +102,9 @@ are_due_to_deaths(const struct drover_fault_row *fault,
 }
 
 static bool
-fault_explains(const struct drover_fault_row *fault,
-    const struct finding_row *row, const char *node, const char *target,
-    const char *model)
+fault_explains(const struct router_faults_view *view,
+    const struct drover_fault_row *fault, const struct finding_row *row,
+    const char *node, const char *target, const char *model)
 {
 	size_t class = get_open_class(fault);
 
@@ -108,7 +115,7 @@ fault_explains(const struct drover_fault_row *fault,
 		    strcmp(fault->target, node) == 0;
 	case EXPLAINS_DEATHS:
 		return strcmp(fault->target, target) == 0 &&
-		    are_due_to_deaths(fault, row);
+		    are_due_to_deaths(view, fault, row, node);
 	case EXPLAINS_MODEL:
 		return strcmp(fault->target, target) == 0 &&
 		    (finding_get_backend(model) != NULL ||
@@ -134,7 +141,7 @@ replica_has_fault(const struct router_faults_view *view,
 
 	target_in_segment(target, node, backend);
 	TABLE_IMAGE_EACH(fault, view->faults)
-		if (fault_explains(fault, row, node, target, model))
+		if (fault_explains(view, fault, row, node, target, model))
 			return true;
 	return false;
 }
@@ -212,6 +219,15 @@ outlasts_explanation(const struct explained_model *model,
 	return row->last > model->at_ms ||
 	    (now_ms - model->at_ms >= RETEST_MS &&
 	    get_canary_ms(index, row, now_ms) < row->last);
+}
+
+/* New failures may be due to a death that has not been recognized yet. */
+static bool
+awaits_death(const struct explained_model *model,
+    const struct router_faults_view *view, int64_t now_ms)
+{
+	return view->death_ms != 0 &&
+	    now_ms - MAX(model->since_ms, model->at_ms) < DEATH_MS;
 }
 
 static bool
@@ -370,8 +386,7 @@ router_faults_confirm(struct router_faults *state, struct faults *faults,
 			    now_ms))
 				continue;
 			is_new = outlasts_explanation(model, &index, row,
-			    now_ms) && (!view->has_deaths ||
-			    now_ms - model->since_ms >= DEATH_MS);
+			    now_ms) && !awaits_death(model, view, now_ms);
 			break;
 		case FAULT_PEER_UNREACHABLE:
 		case FAULT_NET_MTU:

@@ -8,11 +8,15 @@
 #include "core/faults/faults.h"
 #include "shm/finding_table.h"
 
-/* The published rows of all nodes. */
 struct router_faults_view {
+	/* The published rows of all nodes. */
 	const struct table_image *nodes, *backends, *models, *faults;
-	/* One more death of a local server's process would be a fault. */
-	bool			  has_deaths;
+	const char		 *node;		/* this node's name */
+	/*
+	 * The latest death in a local server that is unstable, or would be so
+	 * after one more.  It is from CLOCK_MONOTONIC, and 0 if there is none.
+	 */
+	int64_t			  death_ms;
 };
 
 /* Must be zeroed before first use. */

@@ -47,14 +47,21 @@ has_lasted(int64_t *since_ms, bool present, int64_t duration_ms)
 	return present && now_ms - *since_ms >= duration_ms;
 }
 
-static bool
-has_deaths(const struct backends *backends)
+/* Return the "death_ms" of struct router_faults_view. */
+static int64_t
+find_latest_death(const struct backends *backends)
 {
-	for (size_t i = 0; i < backends->published; i++)
-		if (backends_get_entry(backends, i)->deaths.count >=
-		    DEATHS_MIN - 1)
-			return true;
-	return false;
+	const struct deaths *deaths;
+	int64_t latest_ms = 0;
+
+	for (size_t i = 0; i < backends->published; i++) {
+		deaths = &backends_get_entry(backends, i)->deaths;
+		if (deaths->is_fault || deaths->count >= DEATHS_MIN - 1)
+			latest_ms = MAX(latest_ms,
+			    deaths->times_ms[deaths->count - 1]);
+	}
+	return latest_ms == 0 ? 0 :
+	    latest_ms - clock_ms(CLOCK_BOOTTIME) + clock_ms(CLOCK_MONOTONIC);
 }
 
 static void
@@ -63,7 +70,8 @@ check_router(struct self_check *self)
 	const struct core_services *core = self->core;
 	const struct router_faults_view view = { CORE_TABLE(core, NODE),
 		CORE_TABLE(core, BACKEND), CORE_TABLE(core, MODEL),
-		CORE_TABLE(core, FAULT), has_deaths(core->backends) };
+		CORE_TABLE(core, FAULT), core->name,
+		find_latest_death(core->backends) };
 
 	router_findings_read(core->router, &self->reported);
 	router_port_check(&self->port, core, &self->reported);

@@ -37,7 +37,7 @@ advance(int seconds)
 {
 	const struct router_faults_view view = { &tables[DROVER_TABLE_NODE],
 		&tables[DROVER_TABLE_BACKEND], &tables[DROVER_TABLE_MODEL],
-		&tables[DROVER_TABLE_FAULT], false };
+		&tables[DROVER_TABLE_FAULT], "n1", 0 };
 	const struct request_report *report;
 
 	while (seconds-- > 0) {

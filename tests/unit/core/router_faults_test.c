@@ -14,8 +14,7 @@ static struct table_image tables[DROVER_TABLES];
 static struct router_faults state;
 static struct finding_list list;
 static struct faults *faults;
-static int64_t now_ms;
-static bool has_deaths;
+static int64_t now_ms, death_ms;
 
 static void
 add_replica(const char *node)
@@ -53,7 +52,7 @@ start_outage(void)
 	faults_free(faults);
 	faults = faults_new("n1");
 	state = (struct router_faults){ 0 };
-	has_deaths = false;
+	death_ms = 0;
 	list.count = 1;
 	list.rows[0] = (struct finding_row){ .class = FAULT_REQUESTS_FAILING,
 		.device = "tiny", .node = "n2", .backend = "ollama" };
@@ -65,7 +64,7 @@ has_finding_after(int seconds, bool still_failing)
 {
 	const struct router_faults_view view = { &tables[DROVER_TABLE_NODE],
 		&tables[DROVER_TABLE_BACKEND], &tables[DROVER_TABLE_MODEL],
-		&tables[DROVER_TABLE_FAULT], has_deaths };
+		&tables[DROVER_TABLE_FAULT], "n1", death_ms };
 
 	for (int i = 0; i < seconds; i++) {
 		now_ms += 1000;
@@ -120,12 +119,42 @@ an_outage_waits_for_the_third_death(void)
 		list.count = 0;
 		CU_ASSERT(!raises_fault(false));
 		list.count = 1;
-		has_deaths = true;
+		death_ms = now_ms;
 		CU_ASSERT(!has_finding_after(9, true));
 		if (dies)
 			open_fault("backend.unstable", "n2/ollama", "");
 		CU_ASSERT_EQUAL(has_finding_after(2, true), !dies);
 	}
+}
+
+/* Deaths have failed some direct requests, and five minutes have passed. */
+static void
+start_after_deaths(enum fault_class class)
+{
+	start_outage();
+	list.rows[0] = (struct finding_row){ .class = class,
+		.device = "backend/n1/ollama", .node = "n1",
+		.backend = "ollama", .status = 500,
+		.flags = FINDING_LOGGED | FINDING_AMBIGUOUS };
+	open_fault("backend.unstable", "n1/ollama", "");
+	death_ms = ++now_ms;
+	CU_ASSERT(!has_finding_after(40, true));
+	CU_ASSERT(!has_finding_after(300, false));
+}
+
+static void
+old_deaths_explain_no_new_failures(void)
+{
+	start_after_deaths(FAULT_REQUESTS_REJECTED);
+	CU_ASSERT(raises_fault(true));
+	start_after_deaths(FAULT_REQUESTS_FAILING);
+	CU_ASSERT(raises_fault(true));
+
+	/* Another death is recognized after the request that it has failed. */
+	start_after_deaths(FAULT_REQUESTS_FAILING);
+	CU_ASSERT(!has_finding_after(5, true));
+	death_ms = now_ms - 5000;
+	CU_ASSERT(!raises_fault(true));
 }
 
 static void
@@ -322,6 +351,8 @@ static const struct suite_test tests[] = {
 	    logged_findings_have_no_automatic_repair },
 	{ "deaths explain only their own errors",
 	    deaths_explain_only_their_own_errors },
+	{ "old deaths explain no new failures",
+	    old_deaths_explain_no_new_failures },
 	{ "an outage waits for the third death",
 	    an_outage_waits_for_the_third_death },
 	{ "an explained streak does not become a fault",

@@ -138,7 +138,7 @@ run_scenario(const struct known_error *error, int scenario)
 {
 	const struct router_faults_view view = { &tables[DROVER_TABLE_NODE],
 		&tables[DROVER_TABLE_BACKEND], &tables[DROVER_TABLE_MODEL],
-		&tables[DROVER_TABLE_FAULT], false };
+		&tables[DROVER_TABLE_FAULT], "n1", 0 };
 	struct finding_list *list = &self_check.reported;
 	struct router_faults state = { 0 };
 
