@@ -8,6 +8,7 @@
 #include "lib/hash.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "serverlog/log_path.h"
 
 /* A client's timeout ends a request this close to a whole second. */
 #define TIMER_SLACK_MS	50
@@ -46,14 +47,18 @@ may_be_cut(const struct request_report *record)
 /*
  * Check whether an unknown result is more likely an error than a cancellation.
  * A log that shows the progress of tasks also shows nearly all cancellations,
- * except those of cloud models, which have status 502.
+ * except those of queued embeddings and of cloud models.  The latter have
+ * status 502.
  */
 static bool
 is_likely_error(const struct backend_status *status,
     const struct request_report *record)
 {
+	bool shows_cancellation = record_shows_progress(status) &&
+	    !log_path_embeds(record->path);
+
 	return record->status == 500 && record->duration_ms <
-	    (record_shows_progress(status) ? STREAKS_WAIT_MS : INSTANT_MS);
+	    (shows_cancellation ? STREAKS_WAIT_MS : INSTANT_MS);
 }
 
 static uint64_t
@@ -170,9 +175,7 @@ direct_failures_record(struct direct_failures *failures,
 		if (!request.is_cut)
 			request.result = RESULT_ABANDONED;
 	} else if (record->result == REPORT_UNKNOWN && record->status >= 400) {
-		/*
-		 * The client left or the server failed; neither is an answer.
-		 */
+		/* Either the client has left, or the server has failed. */
 		if (!is_likely_error(status, record))
 			request.result = RESULT_ABANDONED;
 		failure.is_ambiguous = true;

@@ -548,11 +548,6 @@ an_unknown_result_counts_as_a_timeout(void)
 {
 	struct request_report record = make_record(REPORT_UNKNOWN, 500, "tiny");
 
-	/* An editor cancels sooner. */
-	is_old = true;
-	CU_ASSERT(!is_major_after(record, 9, 4));
-	CU_ASSERT_EQUAL(list.count, 0);
-	is_old = false;
 	record.duration_ms = 15000;
 	CU_ASSERT_FATAL(is_major_after(record, 3, 4));
 	CU_ASSERT_EQUAL(list.rows[0].class, FAULT_REQUESTS_REJECTED);
@@ -575,10 +570,14 @@ unexplained_errors_are_major_but_not_counted(void)
 	record.duration_ms = 49;
 	CU_ASSERT(is_major_after(record, 3, 4));
 	record.duration_ms = 50;
-	CU_ASSERT(!is_major_after(record, 9, 4));
+	CU_ASSERT(!is_major_after(record, 9, 4) && list.count == 0);
 	is_old = false;
 	record.status = 502;
 	CU_ASSERT(!is_major_after(record, 9, 4));
+	/* A queued embedding that is cancelled has only this status. */
+	record.status = 500;
+	record.path = "/api/embeddings";
+	CU_ASSERT(!is_major_after(record, 9, 4) && list.count == 0);
 }
 
 static void
