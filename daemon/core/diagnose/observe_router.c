@@ -193,8 +193,8 @@ describe_error(const struct finding_row *row, struct diagnosis *found)
 		    row->backend, row->node);
 	else if ((row->flags & FINDING_NO_MODEL) != 0 &&
 	    (row->flags & FINDING_LOGGED) != 0)
-		ADD(text, "status 404 since the removal of its last model, %s",
-		    row->model);
+		ADD(text, "status 404, and %s, which it last used, has been "
+		    "removed", row->model);
 	else if ((row->flags & FINDING_AMBIGUOUS) != 0)
 		ADD(text, "status %d from %s on %s, which logs no reason",
 		    (int)row->status, row->backend, row->node);

@@ -41,6 +41,6 @@ curl -sSf -o /dev/null $url/api/generate \
     -d '{"model": "large", "keep_alive": 0}'
 curl -sSf -X DELETE $url/api/delete -d '{"model": "large"}'
 try_thrice large 4
-await 'an alert' notified 'removal of its last model, large'
+await 'an alert' notified 'large.*last used, has been removed'
 expect 'two alerts' test "$(grep -c '"major: ' "$work/notified")" = 2
 reject 'a plan' proposed .
