@@ -49,7 +49,7 @@ enum finding_flag {
 	FINDING_TIMEOUTS = 1 << 8,
 	/* The core has found this in a server's log. */
 	FINDING_LOGGED = 1 << 9,
-	/* The timeouts may instead be errors that the server has not logged. */
+	/* The log does not show if the client left or the server failed. */
 	FINDING_AMBIGUOUS = 1 << 10
 };
 
