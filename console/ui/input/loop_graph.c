@@ -9,6 +9,7 @@
 #include "lib/util.h"
 #include "status/status.h"
 #include "view/gpus.h"
+#include "view/nodes.h"
 #include "view/problems.h"
 #include "view/view.h"
 
@@ -83,9 +84,12 @@ load_gpus(struct loop *loop, bool wait)
 	const struct ui_data *data = shown(loop);
 	int count;
 
-	view_settle(loop->ui, data);
-	count = gpus_get_cards(data, loop->ui, gpus);
-	for (enum gpu_measure i = 0; i < GPU_MEASURES; i++) {
+	/* The Nodes tab is costly to sort, and its last selection will do. */
+	if (wait || loop->ui->screen == SCREEN_GPUS)
+		view_settle(loop->ui, data);
+	count = loop->ui->screen == SCREEN_GPUS ? gpus_get_cards(data, loop->ui,
+	    gpus) : nodes_get_cards(data, loop->ui, gpus);
+	for (enum gpu_measure i = 0; i < GPU_MEASURES && count > 0; i++) {
 		if (!fetch_is_pending(&loop->gpus[i]) &&
 		    gpu_history_settle(history, i, gpus, count,
 		    data->now_ns / NS_PER_S))
@@ -175,7 +179,8 @@ loop_load_history(struct loop *loop, bool wait)
 		load_fault(loop, wait);
 	else if (ui->screen == SCREEN_HISTORY)
 		load_timeline(loop, wait, image);
-	else if (ui->screen == SCREEN_GPUS && !image)
+	else if ((ui->screen == SCREEN_GPUS || ui->screen == SCREEN_NODES) &&
+	    !image)
 		load_gpus(loop, wait);
 	else if (ui->screen == SCREEN_OVERVIEW && shown(loop)->attached &&
 	    !image)
