@@ -68,7 +68,7 @@ see '^reason:'
 keys 'from near' Enter
 see 'type far'
 keys far Enter
-see '^drained by alice since .*: from near'
+see '^▽ drained by alice since .*: from near'
 is_drained() {
 	ctl -j node far | jq -e '.node.drain == "drained"'
 }

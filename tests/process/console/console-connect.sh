@@ -99,7 +99,7 @@ see 'type far'
 keys far Enter
 see '^far is draining$'
 await "drained" is drained
-see '^drained by alice since .*: from afar'
+see '^▽ drained by alice since .*: from afar'
 keys Escape 7
 see 'alice .*node.drain .*node/far'
 

@@ -68,7 +68,7 @@ see 'To proceed anyway, type n1'
 drain_is "in service" || fail "the node was drained without confirmation"
 keys n1 Enter
 see '^n1 is draining$'
-see '^draining, forced, by .*: more memory - in flight 1'
+see '^▽ draining, forced, by .*: more memory - in flight 1'
 before=$(wc -c <"$work/generated")
 answer_grows() {
 	[ "$(wc -c <"$work/generated")" -gt "$before" ]
@@ -76,6 +76,6 @@ answer_grows() {
 await "the response continues" answer_grows
 kill -TERM "$posted" 2>/dev/null || fail "the request was cut off"
 await_within 30 "the drain to end" drain_is drained
-see '^drained, forced, by .*: more memory - in flight 0'
+see '^▽ drained, forced, by .*: more memory - in flight 0'
 keys q
 see '^ended: 0'

@@ -85,7 +85,7 @@ keys Enter
 see '^n1 is draining$'
 await "n1 drained" is drained
 see '^▸ n1 .*▽ drained'
-see '^drained by .* since .*: new kernel'
+see '^▽ drained by .* since .*: new kernel'
 audit_has node.drain "new kernel" >/dev/null ||
     fail "the drain is not in the audit log"
 
@@ -110,7 +110,7 @@ keys Enter
 see 'type n1'
 keys n1 Enter
 see '^n1 is draining$'
-see '^drain.*until.*: two words'
+see '^▽ drain.*until.*: two words'
 keys ':undrain n1 -r "back again"' Enter
 see 'Enter confirm'
 keys Enter

@@ -205,6 +205,12 @@ to_faults(struct stage *stage)
 }
 
 static void
+to_problems(struct stage *stage)
+{
+	stage_type(stage, "!");
+}
+
+static void
 to_predictions(struct stage *stage)
 {
 	stage_type(stage, "3");
@@ -567,8 +573,14 @@ to_machine(struct stage *stage)
 static void
 machine_golden(void)
 {
+	scene = MACHINE_IDLE;
+	check_on(open_machine, "machine-idle", as_it_opens);
 	scene = MACHINE_BUSY;
+	check_on(open_machine, "machine-busy", as_it_opens);
 	check_on(open_machine, "machine-nodes", to_machine);
+	scene = MACHINE_BROKEN;
+	check_on(open_machine, "machine-broken", as_it_opens);
+	check_on(open_machine, "machine-problems", to_problems);
 }
 
 static void
@@ -582,6 +594,7 @@ members_golden(void)
 static void
 faults_golden(void)
 {
+	check("problems", to_problems);
 	check("faults", to_faults);
 	check("fault", to_fault);
 }
