@@ -595,7 +595,7 @@ nothing_shows_through_the_key_bar(void)
 	stage_open(&stage, 40, 10, GLYPH_MODE_BLOCK);
 	stage.data.attached = false;
 	stage_draw(&stage);
-	CU_ASSERT(line_has(9, "\\ filter  Tab next tab  ? help  q quit"));
+	CU_ASSERT(line_has(9, ": cmd  Tab next tab  ? help  q quit"));
 	stage_close(&stage);
 }
 
