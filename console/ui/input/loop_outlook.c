@@ -4,14 +4,15 @@
 #include <string.h>
 
 #include "input/loop_parts.h"
+#include "view/nodes.h"
 
 /*
  * A forecast for thousands of nodes is slow. It uses a separate API client, so
  * that it does not delay actions.
  */
 #define TIMEOUT_MS	60000
-/* The Node screen is useful without the risks, so it is not held up long. */
-#define RISKS_WAIT_MS	2000
+/* A node's screens are useful without a report, so they do not wait long. */
+#define NODE_WAIT_MS	2000
 
 /* Return the report that is being fetched, or else the current screen's. */
 static struct outlook_state *
@@ -37,8 +38,10 @@ get_report(struct ui *ui)
 
 /* Only the History screen asks for fixed times, which a replay needs. */
 static bool
-is_wanted(const struct ui *ui)
+is_wanted(const struct ui *ui, const struct ui_data *data)
 {
+	if (ui->screen == SCREEN_NODES)
+		return nodes_show_capacity(data, ui);
 	if (ui->screen == SCREEN_HISTORY)
 		return ui->reports.users.path != NULL;
 	return !ui->replay.active && (ui->screen == SCREEN_CAPACITY ||
@@ -53,7 +56,7 @@ loop_ask_outlook(struct loop *loop)
 	char target[OUTLOOK_TARGET_BYTES];
 	int error = 0;
 
-	if (!is_wanted(loop->ui) || !outlook_ask(outlook, target))
+	if (!is_wanted(loop->ui, &loop->data) || !outlook_ask(outlook, target))
 		return;
 	if (loop->place == NULL) {
 		outlook_answered(outlook,
@@ -93,7 +96,8 @@ void
 loop_await_outlook(struct loop *loop)
 {
 	struct pollfd wait = { .events = POLLIN };
-	int timeout_ms = loop->ui->screen == SCREEN_NODE ? RISKS_WAIT_MS : -1;
+	int timeout_ms = loop->ui->screen == SCREEN_NODE ||
+	    loop->ui->screen == SCREEN_NODES ? NODE_WAIT_MS : -1;
 
 	loop_ask_outlook(loop);
 	wait.fd = async_client_descriptor(loop->outlook_client);

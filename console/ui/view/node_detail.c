@@ -15,7 +15,8 @@
 
 #define FAULTS_MOST	4
 #define LINE_BYTES	640
-#define LABEL_WIDTH	11
+#define LABEL_WIDTH	12
+#define FULL_PERCENT	90
 #define TREND_WIDTH	32
 
 /* A range of rows that is filled from the top. */
@@ -181,7 +182,7 @@ add_value(char text[LINE_BYTES], const char *before, double value,
 {
 	if (!isnan(value))
 		str_add(text, LINE_BYTES, "%s%s%s", text[0] != '\0' ? before :
-		    "", FORMAT_LONG(value, unit), after);
+		    "", FORMAT_SHORT(value, unit), after);
 }
 
 static void
@@ -193,6 +194,12 @@ put_trend(const struct ui_data *data, const struct ui *ui,
 		trend_draw(trend_of(&data->trends, data_node_hash(node->name)),
 		    metric, rows->grid, rows->y - 1, ui->width - TREND_WIDTH,
 		    TREND_WIDTH);
+}
+
+static enum role
+colour_share(double percent)
+{
+	return percent >= FULL_PERCENT ? ROLE_WARNING : ROLE_TREND;
 }
 
 static void
@@ -207,7 +214,8 @@ put_machine(const struct ui_data *data, const struct ui *ui,
 		put_trend(data, ui, node, NODE_METRIC_cpu_busy, rows);
 	add_value(memory, "", node->memory_available, UNIT_bytes, " free");
 	add_value(memory, " of ", node->memory_total, UNIT_bytes, "");
-	if (put_meter(rows, "memory", node->memory_used, ROLE_TREND, memory))
+	if (put_meter(rows, "memory", node->memory_used,
+	    colour_share(node->memory_used), memory))
 		put_trend(data, ui, node, NODE_METRIC_memory_used, rows);
 }
 
@@ -216,6 +224,7 @@ put_devices(const struct ui_data *data, const char *node,
     enum drover_device_kind kind, struct rows *rows)
 {
 	bool is_gpu = kind == DROVER_DEVICE_KIND_GPU;
+	const struct drover_device_row *last = NULL;
 
 	ROW_EACH(row, data, device) {
 		char label[LINE_BYTES], text[LINE_BYTES] = "";
@@ -223,16 +232,22 @@ put_devices(const struct ui_data *data, const char *node,
 
 		if (row->kind != kind || strcmp(row->node, node) != 0)
 			continue;
-		str_fmt(label, sizeof(label), "GPU %s mem", slash != NULL ?
-		    slash + 1 : row->name);
+		/* The models and the state are often on one file system. */
+		if (!is_gpu && last != NULL && last->size == row->size &&
+		    fabs(last->used_share - row->used_share) < 0.1)
+			continue;
+		last = row;
+		str_fmt(label, sizeof(label), "%s%s %s", is_gpu ? "GPU " : "",
+		    slash != NULL ? slash + 1 : row->name,
+		    is_gpu ? "mem" : "disk");
 		add_value(text, "", isnan(row->free) ? row->size - row->used :
 		    row->free, UNIT_bytes, " free");
 		add_value(text, " of ", row->size, UNIT_bytes, "");
 		if (is_gpu)
 			add_value(text, ", ", row->busy, UNIT_percent, " busy");
 		str_add(text, sizeof(text), "  %s", row->label);
-		put_meter(rows, is_gpu ? label : "disk", row->used_share,
-		    ROLE_TREND, text);
+		put_meter(rows, label, row->used_share, is_gpu ? ROLE_TREND :
+		    colour_share(row->used_share), text);
 	}
 }
 
@@ -262,11 +277,11 @@ node_identity_draw(const struct drover_node_row *node, struct grid *grid,
 {
 	char text[LINE_BYTES];
 
-	str_fmt(text, sizeof(text), " %s", node->system);
-	add_value(text, "  up ", node->uptime, UNIT_seconds, "");
-	str_add(text, sizeof(text), "  %s %s  %s ",
+	str_fmt(text, sizeof(text), " %s  %s %s", node->address,
 	    node->agentless ? "watched by" : "droverd",
-	    node->agentless ? node->router : node->version, node->address);
+	    node->agentless ? node->router : node->version);
+	add_value(text, "  up ", node->uptime, UNIT_seconds, "");
+	str_add(text, sizeof(text), "  %s ", node->system);
 	grid_rest(grid, y, x, ROLE_DIM, text);
 }
 

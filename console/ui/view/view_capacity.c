@@ -344,7 +344,8 @@ capacity_panel_draw(const struct ui *ui, struct grid *grid, int y)
 		return;
 	grid_rule(grid, y++, "capacity");
 	capacity_verdict(forecast, verdict);
-	grid_rest(grid, y++, 2, ROLE_STRONG, verdict);
+	grid_rest(grid, y++, 2, json_is_object(json_object_get(forecast,
+	    "first")) ? ROLE_STRONG : ROLE_TEXT, verdict);
 	if (end - y < 3)
 		return;
 	draw_cells(headings, ROLE_HEAD, grid, y++);

@@ -85,7 +85,7 @@ size_panels(const struct ui_data *data, const struct ui *ui)
 bool
 nodes_show_capacity(const struct ui_data *data, const struct ui *ui)
 {
-	return ui->screen == SCREEN_NODES && size_panels(data, ui).capacity > 0;
+	return size_panels(data, ui).capacity > 0;
 }
 
 static int
@@ -292,7 +292,7 @@ draw_model(const struct ui_data *data, const struct drover_model_row *row,
 	struct gpu_use use = serving_gpu_use(data, row->name, row->node,
 	    row->backend);
 
-	x += 2 + grid_text(grid, y, x, 32, ROLE_TEXT, row->name);
+	x += 2 + MAX(grid_text(grid, y, x, 32, ROLE_TEXT, row->name), 24);
 	x += 2 + sign_draw(use.is_unwanted ? SIGN_ON_CPU :
 	    sign_of(SIGN_MODEL_STATE, row->state), grid, y, x, grid->width - x);
 	x += 2 + grid_print(grid, y, x, ROLE_TEXT, "%s  %s",

@@ -368,6 +368,21 @@ to_fault(struct stage *stage)
 }
 
 static void
+to_history(struct stage *stage)
+{
+	stage_type(stage, "T");
+	for (enum timeline_graph i = 0; i < TIMELINE_GRAPHS; i++) {
+		struct graph *graph = &stage->ui.timeline.graphs[i];
+
+		if (!timeline_needs_load(&stage->ui.timeline, i))
+			continue;
+		graph->stale = false;
+		for (int curve = 0; curve < graph->count; curve++)
+			fill_curve(graph, curve);
+	}
+}
+
+static void
 to_graph_cursor(struct stage *stage)
 {
 	to_graph(stage);
@@ -577,6 +592,7 @@ machine_golden(void)
 	check_on(open_machine, "machine-idle", as_it_opens);
 	scene = MACHINE_BUSY;
 	check_on(open_machine, "machine-busy", as_it_opens);
+	check_on(open_machine, "machine-history", to_history);
 	check_on(open_machine, "machine-nodes", to_machine);
 	scene = MACHINE_BROKEN;
 	check_on(open_machine, "machine-broken", as_it_opens);
@@ -616,6 +632,7 @@ predictions_golden(void)
 static void
 events_golden(void)
 {
+	check("history", to_history);
 	check("events", to_events);
 }
 
