@@ -108,7 +108,7 @@ keys '['
 see 'REPLAY .*by 10s\|the flight log starts'
 # During replay, a relative time counts from the displayed time, so go live.
 keys .
-see 'LIVE [0-9-]* [0-9:]*Z$'
+see 'LIVE [0-9-]* [0-9:]*$'
 await "the drain is in the flight log" output_has 'node.drain' \
     "$bin/droverstat" -d "$work/run" --at 3s -t audit
 keys p
@@ -124,7 +124,7 @@ see 'not available during replay'
 keys b 3d Enter
 see '^! no data is recorded .*the flight log starts'
 keys .
-see 'LIVE [0-9-]* [0-9:]*Z$'
+see 'LIVE [0-9-]* [0-9:]*$'
 keys 7
 
 # While the host hangs, the console shows the age of its data and stays usable.
@@ -136,7 +136,7 @@ see 'LOST seen [0-9]*s ago$'
 keys 1
 see '\[Nodes\]'
 kill -CONT "$core"
-see 'LIVE [0-9-]* [0-9:]*Z$'
+see 'LIVE [0-9-]* [0-9:]*$'
 
 # The host stops and returns.
 kill -TERM "$droverd"
@@ -148,7 +148,7 @@ keys u
 see '│ error  *! localhost:.*connection refused'
 see 'Nothing was done'
 start_droverd again
-see 'LIVE [0-9-]* [0-9:]*Z$'
+see 'LIVE [0-9-]* [0-9:]*$'
 keys Enter
 see '│ now  *drained by alice'
 keys Escape
@@ -162,7 +162,7 @@ ctl account revoke "$id" >"$work/revoked" || fail "cannot revoke the token"
 see '^! the token is not valid'
 see 'LOST seen'
 token alice
-see 'LIVE [0-9-]* [0-9:]*Z$'
+see 'LIVE [0-9-]* [0-9:]*$'
 
 keys q
 see '^ended: 0'

@@ -370,6 +370,13 @@ to_fault(struct stage *stage)
 static void
 to_history(struct stage *stage)
 {
+	static const char usage[] = "{\"by\":[\"key\"],\"complete\":true,"
+	    "\"usage\":[{\"key\":\"shop\",\"requests\":188,\"errors\":3,"
+	    "\"prompt_tokens\":1400000,\"output_tokens\":87000}],"
+	    "\"total\":{\"requests\":188,\"errors\":3,"
+	    "\"prompt_tokens\":1400000,\"output_tokens\":87000}}";
+	char target[OUTLOOK_TARGET_BYTES];
+
 	stage_type(stage, "T");
 	for (enum timeline_graph i = 0; i < TIMELINE_GRAPHS; i++) {
 		struct graph *graph = &stage->ui.timeline.graphs[i];
@@ -377,9 +384,15 @@ to_history(struct stage *stage)
 		if (!timeline_needs_load(&stage->ui.timeline, i))
 			continue;
 		graph->stale = false;
-		for (int curve = 0; curve < graph->count; curve++)
+		for (int curve = 0; curve < graph->count; curve++) {
 			fill_curve(graph, curve);
+			graph->curves[curve].data.whole = 40;
+		}
 	}
+	stage->ui.timeline.requests_gap = NULL;
+	if (outlook_ask(&stage->ui.reports.users, target))
+		outlook_answered(&stage->ui.reports.users, NULL, usage,
+		    strlen(usage));
 }
 
 static void
