@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "draw/sign.h"
+#include "lib/util.h"
 #include "status/status.h"
 #include "text.h"
 #include "view/nodes.h"
@@ -147,42 +148,33 @@ get_property(const struct drover_node_row *node, int column, int64_t now_ns,
 	}
 }
 
+/* Return the width of a node's cell, or "least" if that is more. */
 static int
 text_width(const struct drover_node_row *node, int column, int64_t now_ns,
-    bool ascii)
+    bool ascii, int least)
 {
-	char text[FORMAT_BYTES];
-	int columns = text_columns(get_property(node, column, now_ns, text),
-	    ascii);
+	char made[FORMAT_BYTES];
+	const char *text = get_property(node, column, now_ns, made);
+	int symbol = column == NODE_COLUMN_STATE ? 2 :
+	    column == NODE_COLUMN_FLAG;
 
-	if (column == NODE_COLUMN_STATE)
-		return columns + 2;
-	if (column == NODE_COLUMN_FLAG)
-		return node_health_severity(node) > DROVER_SEVERITY_INFO ?
-		    columns + 1 : 0;
-	return columns;
+	/* Counting bytes is much faster, and there are never fewer. */
+	if ((int)strlen(text) + symbol <= least)
+		return least;
+	return MAX(text_columns(text, ascii) + symbol, least);
 }
 
 static int
 property_width(const struct ui_data *data, const struct ui *ui, int column)
 {
-	const struct data_table *nodes = &data->table[DROVER_TABLE_NODE];
 	bool ascii = ui->glyphs == GLYPH_MODE_ASCII;
-	int columns, width = properties[column].min;
-	uint32_t slot;
+	int width = properties[column].min;
 
 	/* Leave room for the sort arrow. */
 	if (column == ui->order[SCREEN_NODES].column)
 		width = (int)strlen(properties[column].title) + 1;
-	for (slot = 0; slot < nodes->slots; slot++) {
-		const struct drover_node_row *node =
-		    data_row(data, DROVER_TABLE_NODE, slot);
-
-		columns = node == NULL ? 0 : text_width(node, column,
-		    data->now_ns, ascii);
-		if (columns > width)
-			width = columns;
-	}
+	ROW_EACH(node, data, node)
+		width = text_width(node, column, data->now_ns, ascii, width);
 	return width < properties[column].max ?
 	    width : properties[column].max;
 }

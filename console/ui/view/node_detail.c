@@ -190,7 +190,9 @@ put_trend(const struct ui_data *data, const struct ui *ui,
     const struct drover_node_row *node, enum node_metric metric,
     const struct rows *rows)
 {
-	if (!ui->plain && ui->width >= 4 * TREND_WIDTH)
+	/* In a cluster, the table has the sparklines. */
+	if (!ui->plain && ui->width >= 4 * TREND_WIDTH &&
+	    !data_has_others(data))
 		trend_draw(trend_of(&data->trends, data_node_hash(node->name)),
 		    metric, rows->grid, rows->y - 1, ui->width - TREND_WIDTH,
 		    TREND_WIDTH);
@@ -226,12 +228,16 @@ put_devices(const struct ui_data *data, const char *node,
 	bool is_gpu = kind == DROVER_DEVICE_KIND_GPU;
 	const struct drover_device_row *last = NULL;
 
-	ROW_EACH(row, data, device) {
-		char label[LINE_BYTES], text[LINE_BYTES] = "";
-		const char *slash = strchr(row->name, '/');
+	if (serving_is_away(&data->serving, node))
+		return;
+	ROW_EACH_WITH_DOWN(row, data, device) {
+		char label[LINE_BYTES], text[LINE_BYTES];
+		const char *slash;
 
 		if (row->kind != kind || strcmp(row->node, node) != 0)
 			continue;
+		slash = strchr(row->name, '/');
+		text[0] = '\0';
 		/* The models and the state are often on one file system. */
 		if (!is_gpu && last != NULL && last->size == row->size &&
 		    fabs(last->used_share - row->used_share) < 0.1)

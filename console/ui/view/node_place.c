@@ -8,7 +8,7 @@
 #include "view/nodes.h"
 
 #define CURSOR_WIDTH	2
-#define TREND_MOST	32
+#define TREND_MOST	16
 
 /*
  * The default columns from left to right. On a narrow screen, those with the

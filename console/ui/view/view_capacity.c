@@ -336,6 +336,7 @@ void
 capacity_panel_draw(const struct ui *ui, struct grid *grid, int y)
 {
 	const json_t *forecast = get_forecast(ui);
+	bool has_limit = json_is_object(json_object_get(forecast, "first"));
 	int end = frame_top(ui) + frame_body(ui);
 	char verdict[CAPACITY_LINE_BYTES];
 	struct item item = { 0 };
@@ -344,9 +345,10 @@ capacity_panel_draw(const struct ui *ui, struct grid *grid, int y)
 		return;
 	grid_rule(grid, y++, "capacity");
 	capacity_verdict(forecast, verdict);
-	grid_rest(grid, y++, 2, json_is_object(json_object_get(forecast,
-	    "first")) ? ROLE_STRONG : ROLE_TEXT, verdict);
-	if (end - y < 3)
+	grid_rest(grid, y++, 2, has_limit ? ROLE_STRONG : ROLE_TEXT, verdict);
+	/* Without history, the rows would consist of dashes. */
+	if (end - y < 3 || !(has_limit ||
+	    json_get_number(get_row(ui, &item), "ahead_seconds") > 0))
 		return;
 	draw_cells(headings, ROLE_HEAD, grid, y++);
 	for (; y < end && get_row(ui, &item) != NULL; item.index++)

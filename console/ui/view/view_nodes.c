@@ -70,7 +70,7 @@ size_panels(const struct ui_data *data, const struct ui *ui)
 	rows = nodes > 1 ? MAX(rows, nodes) + 1 :
 	    (rows / LIST_STEP + 1) * LIST_STEP;
 	panels.table = MIN(rows, body - panels.cluster -
-	    (body >= 30 ? MACHINE_ROWS : MACHINE_LEAST));
+	    MAX(body / 3, MACHINE_LEAST));
 	panels.machine = body - panels.table - panels.cluster;
 	spare = panels.machine - (nodes > 1 ? MACHINE_ROWS : SINGLE_ROWS);
 	if (spare - CAPACITY_ROWS > GPU_CARD_ROWS && has_gpus(data))
@@ -136,12 +136,14 @@ collect_nodes(const struct ui_data *data, const struct ui *ui,
     struct ui_list *list)
 {
 	struct sorting sorting = {data, ui};
-	char text[640];
+	const char *filter = ui->filter[SCREEN_NODES];
+	char text[640] = "";
 	uint64_t key;
 
 	ROW_EACH(node, data, node) {
-		row_text(node, text, sizeof(text));
-		if (!text_contains(text, ui->filter[SCREEN_NODES]))
+		if (filter[0] != '\0')
+			row_text(node, text, sizeof(text));
+		if (!text_contains(text, filter))
 			continue;
 		key = data_node_hash(node->name);
 		list_add(list, KIND_NODE,
