@@ -86,6 +86,9 @@ def converse(port: int) -> None:
 
 def summarize(port: int) -> None:
     """Send documents, of which the server has cached nothing."""
+    for _ in range(3):
+        chat(port, SMALL_QWEN, write_text(random.randint(1, 10)))
+        time.sleep(1)
     while True:
         time.sleep(random.uniform(8, 25))
         chat(port, SMALL_QWEN, write_text(random.randint(400, 9000)))

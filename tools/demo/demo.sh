@@ -1,5 +1,5 @@
-# Sourced by quickstart, after tools/local-cluster.  Runs one machine, and then a
-# cluster of three nodes, with simulated servers.  Each part has its own ports
+# Sourced by quickstart, after tools/local-cluster.  Runs one machine, and then
+# a cluster of three nodes, with simulated servers.  Each part has its own ports
 # and its own temporary directory, so that it can run beside any other droverd.
 
 # Rename the library into place, because another demo may be using it.

@@ -1,6 +1,6 @@
 #!/bin/bash
-# quickstart --demo starts with one machine: a direct request shows its progress,
-# a repair is approved and undone, and the cluster follows.
+# quickstart --demo starts with one machine: a direct request shows its
+# progress, a repair is approved and undone, and the cluster follows.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/demo-library.sh"
 
