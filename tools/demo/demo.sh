@@ -117,7 +117,8 @@ open_demo()
 	local part=${DROVER_DEMO_PART:-}
 
 	if [[ $part && $part != machine && $part != cluster ]]; then
-		say "invalid DROVER_DEMO_PART \"$part\": expected machine or cluster"
+		say "invalid DROVER_DEMO_PART \"$part\":" \
+		    "expected machine or cluster"
 		return 1
 	fi
 	tools/install-packages demo && build_nvml || return
