@@ -414,11 +414,16 @@ static void
 draw_frame(struct loop *loop)
 {
 	struct ui *ui = loop->ui;
+	bool typed_ahead;
 	long sent;
 
 	make_grid(loop);
+	/* A key that precedes this frame cannot be a response to it. */
+	typed_ahead = poll(&(struct pollfd){STDIN_FILENO, POLLIN, 0}, 1, 0) > 0;
 	sent = term_draw(loop->term, &loop->grid, frame_prompt_column(ui));
 	if (sent >= 0) {
+		if (!typed_ahead)
+			flow_mark_drawn(ui);
 		loop->stale = loop->dropped;
 		ui->slow = loop->dropped = false;
 		return;

@@ -1,14 +1,14 @@
-#include "action_text.h"
-#include "lib/str.h"
 #include "state/flow.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "action_text.h"
 #include "call.h"
 #include "decision.h"
 #include "draw/key_code.h"
+#include "lib/str.h"
 #include "lib/util.h"
 #include "option.h"
 #include "state/ui.h"
@@ -319,6 +319,7 @@ flow_previewed(struct ui *ui)
 	struct flow *flow = &ui->flow;
 
 	flow->state = FLOW_PREVIEW;
+	flow->drawn = false;
 	if (flow->action.unasked && !flow_is_barred(flow) &&
 	    !flow_must_type(flow))
 		advance_flow(ui);
@@ -327,6 +328,14 @@ flow_previewed(struct ui *ui)
 	if (flow->state == FLOW_PREVIEW && flow_is_idle(flow) &&
 	    json_array_size(flow->action.rest) > 0)
 		flow_next(ui);
+}
+
+void
+flow_mark_drawn(struct ui *ui)
+{
+	/* A smaller terminal shows only that it is too small. */
+	ui->flow.drawn = ui->width >= UI_LEAST_WIDTH &&
+	    ui->height >= UI_LEAST_HEIGHT;
 }
 
 static void
@@ -403,7 +412,7 @@ flow_key(struct ui *ui, uint32_t code)
 		abandon_flow(ui);
 		break;
 	case 'y':
-		if (flow_is_decision(flow))
+		if (flow_is_decision(flow) && flow->drawn)
 			handle_yes(ui);
 		break;
 	case 'n':

@@ -125,6 +125,7 @@ struct flow {
 	int64_t		 predicted_reply;	/* predicted reply code */
 	char		 why[256];	/* reason for a predicted refusal */
 	bool		 limited;	/* a limit would be violated */
+	bool		 drawn;		/* see flow_mark_drawn() */
 	/* The model to unload is idle, and its server reloads it on demand. */
 	bool		 reloads;
 	enum flow_again	 again;
@@ -188,6 +189,11 @@ void	flow_typed(struct ui *ui, const char *line);
 void	flow_escape(struct ui *ui);
 /* Enter the PREVIEW state, and proceed at once if no confirmation is needed. */
 void	flow_previewed(struct ui *ui);
+/*
+ * Record that the terminal has been sent a frame, and that no earlier key is
+ * unread.  "y" confirms a preview only after this call.
+ */
+void	flow_mark_drawn(struct ui *ui);
 /* Handle a response, ignoring it if it is obsolete (flow_answer.c). */
 void	flow_answered(struct ui *ui, const struct flow_response *response);
 /*

@@ -122,6 +122,30 @@ yes_approves_displayed_plan(void)
 }
 
 static void
+yes_needs_drawn_preview(void)
+{
+	open_tab(MACHINE_BROKEN, 80, 24);
+	finish_repair(0);
+	stage_type(&stage, "R");
+	CU_ASSERT_FATAL(take());
+	flow_answered(&stage.ui, &(struct flow_response){
+	    .number = request.number, .body = WOULD(3001),
+	    .length = strlen(WOULD(3001)) });
+	act_key(&stage.ui, &stage.data, 'y', 0, 0);
+	CU_ASSERT_EQUAL(stage.ui.flow.state, FLOW_PREVIEW);
+	stage.ui.height = UI_LEAST_HEIGHT - 1;
+	stage_draw(&stage);
+	stage_type(&stage, "y");
+	CU_ASSERT_EQUAL(stage.ui.flow.state, FLOW_PREVIEW);
+	stage.ui.height = UI_LEAST_HEIGHT;
+	stage_draw(&stage);
+	SEE("The rollback interrupts service");
+	stage_type(&stage, "y");
+	CU_ASSERT_EQUAL(stage.ui.flow.state, FLOW_SUBMIT);
+	close_stage();
+}
+
+static void
 only_yes_confirms_interrupting_rollback(void)
 {
 	open_tab(MACHINE_BROKEN, 80, 24);
@@ -297,6 +321,7 @@ static const struct suite_test tests[] = {
 	{"routing is mentioned only if it happens",
 	    routing_is_mentioned_only_if_it_happens},
 	{"yes approves the displayed plan", yes_approves_displayed_plan},
+	{"yes needs a drawn preview", yes_needs_drawn_preview},
 	{"only yes confirms an interrupting rollback",
 	    only_yes_confirms_interrupting_rollback},
 	{"yes overrides only the displayed warning",

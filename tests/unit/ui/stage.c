@@ -197,6 +197,7 @@ stage_draw(struct stage *stage)
 	grid_resize(&stage->grid, stage->ui.width, stage->ui.height);
 	view_settle(&stage->ui, &stage->data);
 	view_draw(&stage->ui, &stage->data, &stage->grid);
+	flow_mark_drawn(&stage->ui);
 }
 
 void
