@@ -49,10 +49,12 @@ format_title(const struct ui *ui, char title[FLOW_TITLE_BYTES + 32])
 	}
 	if (verb_is_decision(&verbs[flow->action.verb]) &&
 	    flow->state != FLOW_RESULT) {
-		str_fmt(title, FLOW_TITLE_BYTES + 32, "%s plan P%s?",
+		/* A short screen may have no room for the warning itself. */
+		str_fmt(title, FLOW_TITLE_BYTES + 32, "%s plan P%s%s?",
 		    flow->action.verb == VERB_APPROVE ? "Approve" :
 		    flow->action.verb == VERB_REJECT ? "Reject" : "Roll back",
-		    flow->action.name);
+		    flow->action.name, flow_needs_yes(flow) ?
+		    " and interrupt service" : "");
 		return;
 	}
 	if (!flow->action.reads && flow->state != FLOW_RESULT)
