@@ -13,6 +13,16 @@
 
 #define LABEL_WIDTH	10
 
+/* Return the label of the topic to which a line belongs, or "". */
+static const char *
+find_topic(const struct plan_brief *brief, int line)
+{
+	for (; line >= 0; line--)
+		if (brief->lines[line].label[0] != '\0')
+			return brief->lines[line].label;
+	return "";
+}
+
 void
 plan_brief_add(struct plan_brief *brief, enum role role, const char *label,
     const char *format, ...)
@@ -25,9 +35,8 @@ plan_brief_add(struct plan_brief *brief, enum role role, const char *label,
 	line->role = role;
 	line->rows = 0;
 	/* Only the first line of a topic is labelled. */
-	for (int i = 0; i < brief->count; i++)
-		if (strcmp(brief->lines[i].label, label) == 0)
-			label = "";
+	if (strcmp(find_topic(brief, brief->count - 1), label) == 0)
+		label = "";
 	str_clip(line->label, sizeof(line->label), label);
 	va_start(arguments, format);
 	str_vfmt(line->text, sizeof(line->text), format, arguments);
@@ -179,17 +188,20 @@ plan_brief_add_plan(struct plan_brief *brief, const struct ui_data *data,
 		    ROLE_TEXT, "undo", "nothing to undo");
 }
 
-/* If space is short, these topics lose their rows, the last one first. */
+/*
+ * If space is short, these topics lose their rows, the last one first.  All
+ * other topics have rank 0.
+ */
 static const char *const dispensable[] = {"advice", "impact", "detail",
 	"symptom", "undo", "faults", "reason", "evidence", "watched"};
 
 static size_t
 rank_line(const struct plan_brief *brief, int line)
 {
-	while (line > 0 && brief->lines[line].label[0] == '\0')
-		line--;
+	const char *topic = find_topic(brief, line);
+
 	for (size_t i = 0; i < ARRAY_SIZE(dispensable); i++)
-		if (strcmp(dispensable[i], brief->lines[line].label) == 0)
+		if (strcmp(dispensable[i], topic) == 0)
 			return i + 1;
 	return 0;
 }

@@ -271,7 +271,7 @@ problem_add_card(struct plan_brief *brief, const struct ui_data *data,
 	if (plan != NULL)
 		add_plan(brief, data, plan, ui->no_acts == NULL &&
 		    item == list_here(&ui->list[ui->screen]));
-	/* The usual action for a class would compete with the plan. */
+	/* While a plan is pending, omit the generic advice for the class. */
 	if (source != NULL && !problem_is_over(data, item))
 		plan_brief_add(brief, ROLE_TEXT, "advice", "%s",
 		    plan != NULL && plan_goes_on(plan) ? source->advice :

@@ -1,4 +1,7 @@
-/* Say what drover watches and what it cannot see, so that silence is clear. */
+/*
+ * List what drover monitors and what it cannot see, so that the user can tell
+ * what an empty list of problems covers.
+ */
 
 #include <string.h>
 
@@ -7,7 +10,7 @@
 #include "status/status.h"
 #include "view/problems.h"
 
-/* The brief must keep some lines for what is unknown. */
+/* Name only this many servers or GPUs, to leave lines for the unknowns. */
 #define NAMED_MAX	12
 
 struct watch_counts {

@@ -35,7 +35,7 @@ problems_text(const struct ui_data *data, const struct ui *ui,
 	}
 }
 
-/* The keys differ from those of the Now tab's entries, and among the tables. */
+/* The item's key includes its kind, because IDs are unique only in a table. */
 static void
 add_row(const struct ui_data *data, struct ui_list *list,
     enum drover_core_table table, const void *row, int64_t id)
@@ -55,7 +55,7 @@ is_undoable(const struct ui_data *data, const struct drover_plan_row *plan)
 	    plan_goes_back(data, plan);
 }
 
-/* Add the faults and plans in progress that do not ask for attention. */
+/* Add the faults and plans in progress that the Now tab does not list. */
 static void
 add_notices(const struct ui_data *data, struct ui_list *list)
 {

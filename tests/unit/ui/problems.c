@@ -122,6 +122,19 @@ yes_approves_displayed_plan(void)
 }
 
 static void
+resumed_topic_repeats_its_label(void)
+{
+	struct plan_brief brief = {.count = 0};
+
+	plan_brief_add(&brief, ROLE_TEXT, "impact", "of the group");
+	plan_brief_add(&brief, ROLE_TEXT, "repair", "unload");
+	plan_brief_add(&brief, ROLE_TEXT, "repair", "then load");
+	plan_brief_add(&brief, ROLE_TEXT, "impact", "of the repair");
+	CU_ASSERT_STRING_EQUAL(brief.lines[2].label, "");
+	CU_ASSERT_STRING_EQUAL(brief.lines[3].label, "impact");
+}
+
+static void
 yes_needs_drawn_preview(void)
 {
 	open_tab(MACHINE_BROKEN, 80, 24);
@@ -139,7 +152,7 @@ yes_needs_drawn_preview(void)
 	CU_ASSERT_EQUAL(stage.ui.flow.state, FLOW_PREVIEW);
 	stage.ui.height = UI_LEAST_HEIGHT;
 	stage_draw(&stage);
-	SEE("The rollback interrupts service");
+	SEE("Roll back plan P12 and interrupt service?");
 	stage_type(&stage, "y");
 	CU_ASSERT_EQUAL(stage.ui.flow.state, FLOW_SUBMIT);
 	close_stage();
@@ -321,6 +334,7 @@ static const struct suite_test tests[] = {
 	{"routing is mentioned only if it happens",
 	    routing_is_mentioned_only_if_it_happens},
 	{"yes approves the displayed plan", yes_approves_displayed_plan},
+	{"a resumed topic repeats its label", resumed_topic_repeats_its_label},
 	{"yes needs a drawn preview", yes_needs_drawn_preview},
 	{"only yes confirms an interrupting rollback",
 	    only_yes_confirms_interrupting_rollback},
