@@ -225,11 +225,9 @@ grid_underline(struct grid *grid, int y, enum role role)
 }
 
 void
-grid_select(struct grid *grid, int y)
+grid_select(struct grid *grid, int y, int x, int end)
 {
-	int x;
-
-	for (x = 0; x < grid->width && cell_at(grid, y, x) != NULL; x++)
+	for (; x < end && cell_at(grid, y, x) != NULL; x++)
 		cell_at(grid, y, x)->selected = true;
 }
 

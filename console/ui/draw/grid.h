@@ -94,7 +94,8 @@ int	grid_glyph(struct grid *grid, int y, int x, enum role role,
 	    enum glyph glyph);
 /* Draw a horizontal rule with a title. */
 void	grid_rule(struct grid *grid, int y, const char *title);
-void	grid_select(struct grid *grid, int y);
+/* Highlight the cells of a row from column x up to, but excluding, "end". */
+void	grid_select(struct grid *grid, int y, int x, int end);
 /* Underline a whole row, and give its blank cells this role. */
 void	grid_underline(struct grid *grid, int y, enum role role);
 /* Highlight every occurrence of "text" in a row, ignoring ASCII case. */

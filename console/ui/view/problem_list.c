@@ -89,7 +89,7 @@ count_card(const struct ui_data *data, const struct ui *ui, int line,
 	return draw_card(data, ui, line, area, NULL);
 }
 
-/* Draw what is watched, and return the height that it needs. */
+/* Draw the Monitoring panel and return its height.  A NULL grid only counts. */
 static int
 draw_watch(const struct ui_data *data, const struct ui *ui, struct panel panel,
     bool is_calm, struct grid *grid)
@@ -119,7 +119,7 @@ is_calm(const struct ui_data *data, const struct ui *ui)
 	return true;
 }
 
-/* Old values would not say what is watched now. */
+/* Stale data cannot show what is being monitored now. */
 static bool
 is_current(const struct ui_data *data, const struct ui *ui)
 {
@@ -127,7 +127,7 @@ is_current(const struct ui_data *data, const struct ui *ui)
 	    data->liveness != DROVER_WRITER_CLOSED);
 }
 
-/* Return true if what is watched takes the place of a fault's panels. */
+/* Return true if the Monitoring panel takes the place of a fault's panels. */
 static bool
 has_watch_aside(const struct ui_data *data, const struct ui *ui)
 {
@@ -232,7 +232,7 @@ compute_layout(const struct ui_data *data, const struct ui *ui,
 	}
 }
 
-/* The ID and then the time give way to the title. */
+/* If the title needs the space, omit the ID first, and then the time. */
 static void
 draw_head(const struct problem_head *head, bool is_open, int width,
     struct grid *grid, int y)
@@ -272,11 +272,10 @@ draw_item(const struct ui_data *data, const struct ui *ui,
 	if (ui->screen == SCREEN_PLANS &&
 	    ui_has(ui->plan_marks.ids, ui->plan_marks.count, item->key))
 		grid_glyph(grid, y, 2, ROLE_KEY, GLYPH_MARK);
-	if (item != list_here(list) || ui->plain || y >= grid->height)
+	if (item != list_here(list) || ui->plain)
 		return;
 	grid_glyph(grid, y, 1, ROLE_KEY, GLYPH_CURSOR);
-	for (int x = 1; x < width - 1; x++)
-		grid->cells[y * grid->width + x].selected = true;
+	grid_select(grid, y, 1, width - 1);
 }
 
 static void

@@ -47,8 +47,7 @@ draw_row(const struct ui *ui, const struct ui_data *data, struct grid *grid,
 	if (column != ui->chooser_cursor)
 		return;
 	grid_glyph(grid, y, x, ROLE_KEY, GLYPH_CURSOR);
-	for (i = 0; i < width && x + i < grid->width; i++)
-		grid->cells[y * grid->width + x + i].selected = true;
+	grid_select(grid, y, x, x + width);
 }
 
 void

@@ -207,8 +207,7 @@ draw_happenings(const struct ui *ui, const struct ui_data *data,
 		if (list->top + i != list->cursor || ui->plain)
 			continue;
 		grid_glyph(grid, y, 1, ROLE_KEY, GLYPH_CURSOR);
-		for (x = 1; x < panel.width - 1; x++)
-			grid->cells[y * grid->width + x].selected = true;
+		grid_select(grid, y, 1, panel.width - 1);
 	}
 	if (list->count == 0)
 		grid_text(grid, panel.y + 1, 2, panel.width - 3, ROLE_DIM,

@@ -54,7 +54,7 @@ view_list_mark(const struct ui *ui, int line, struct grid *grid, int y)
 	if (line != ui->list[ui->screen].cursor || ui->plain)
 		return;
 	grid_glyph(grid, y, 0, ROLE_KEY, GLYPH_CURSOR);
-	grid_select(grid, y);
+	grid_select(grid, y, 0, grid->width);
 }
 
 void

@@ -460,8 +460,7 @@ decorate_list(const struct ui_data *data, const struct ui *ui,
 		if (find_item(data, list, y - 1) != here)
 			grid_glyph(grid, y, panel.x + 1, ROLE_KEY,
 			    GLYPH_CURSOR);
-		for (x = panel.x + 1; x < panel.x + panel.width - 1; x++)
-			grid->cells[y * grid->width + x].selected = true;
+		grid_select(grid, y, panel.x + 1, panel.x + panel.width - 1);
 	}
 }
 
