@@ -154,7 +154,8 @@ member_quorum_draw(const struct ui_data *data, struct grid *grid, int y)
 		grid_print(grid, y, x, ROLE_DIM, "; term %lld",
 		    (long long)quorum.term);
 	else
-		grid_rest(grid, y, x, ROLE_MAJOR, ": repairs and changes are blocked");
+		grid_rest(grid, y, x, ROLE_MAJOR,
+		    ": repairs and changes are blocked");
 }
 
 /* Draw a name and its value. Returns the column for the next pair. */
