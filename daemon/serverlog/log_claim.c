@@ -5,6 +5,7 @@
 
 #include "serverlog/log_path.h"
 
+#define STATUS_BAD_REQUEST	400
 #define STATUS_CLIENT_LEFT	499
 #define STATUS_NOT_IMPLEMENTED	501
 /* A container engine that is short of CPU time can delay one output so long. */
@@ -18,6 +19,15 @@ log_claim_classify(int status)
 	if (status / 100 == 4 || status == STATUS_NOT_IMPLEMENTED)
 		return REPORT_CLIENT_ERROR;
 	return status >= 500 ? REPORT_FAILED : REPORT_SERVED;
+}
+
+bool
+log_claim_may_be_cancelled(const struct request_report *record)
+{
+	if (record->result == REPORT_CLIENT_ERROR)
+		return record->status == STATUS_BAD_REQUEST &&
+		    log_path_embeds(record->path);
+	return record->result == REPORT_FAILED && !record->has_server_error;
 }
 
 /* Check whether a task can be that of a request. */
@@ -295,8 +305,7 @@ find_cancelled(struct log_tracker *tracker, const struct log_task *task)
 			return request;
 		if (oldest == NULL && !request->has_task &&
 		    request->entry.record.kind == REPORT_OF_REQUEST &&
-		    request->entry.record.result == REPORT_FAILED &&
-		    !request->entry.record.has_server_error)
+		    log_claim_may_be_cancelled(&request->entry.record))
 			oldest = request;
 	}
 	return oldest;

@@ -20,6 +20,11 @@ get_pending(struct log_tracker *tracker, size_t i)
 
 /* Return the result that a status implies without further evidence. */
 enum report_outcome log_claim_classify(int status);
+/*
+ * Check whether a request has the status that Ollama also logs for a client
+ * that leaves before the response starts.
+ */
+bool	log_claim_may_be_cancelled(const struct request_report *record);
 /* Check whether a task that began before a request's end can be its task. */
 bool	log_claim_ran_during(const struct log_task *task,
 	    const struct log_pending *request);

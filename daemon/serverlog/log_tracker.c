@@ -86,6 +86,12 @@ require_evidence(const struct log_tracker *tracker, struct log_pending *request)
 {
 	struct request_report *record = &request->entry.record;
 
+	/* An embedding's rejection comes at once, or else from its task. */
+	if (record->result == REPORT_CLIENT_ERROR && !request->has_task &&
+	    log_claim_may_be_cancelled(record) &&
+	    record->duration_ms >= EMPTY_MS &&
+	    tracker->loading_ms < request->start_ms)
+		record->result = REPORT_UNKNOWN;
 	if (record->result != REPORT_FAILED || record->has_server_error ||
 	    record->kind != REPORT_OF_REQUEST || request->has_failed_task)
 		return;
@@ -212,7 +218,8 @@ judge_request(struct log_tracker *tracker, struct log_pending *request)
 	int64_t since_ms = MAX(request->start_ms, 1);
 	bool has_crashed = tracker->crash_ms >= since_ms;
 
-	if (record->result == REPORT_CLIENT_ERROR)
+	if (record->result == REPORT_CLIENT_ERROR &&
+	    !log_claim_may_be_cancelled(record))
 		return;
 	if (tracker->invalid_call_ms >= MAX(since_ms,
 	    tracker->now.ms - tracker->slack_ms - SWAP_MS) &&

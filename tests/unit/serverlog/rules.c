@@ -141,6 +141,23 @@ late_output(void)
 }
 
 static void
+cancelled_embedding(void)
+{
+	CU_ASSERT(parse(MESSAGE("INFO", "llama_server.go", "\"aborting "
+	    "embedding request due to client closing the connection\"")
+	    ACCESS(400, "1s", "/api/embed")) == 1);
+	CU_ASSERT(records[0].result == REPORT_CANCELLED);
+	CU_ASSERT(parse(LAUNCH(1) ACCESS(400, "1s", "/api/embed")
+	    "srv          stop: cancel task, id_task = 1\n") == 1);
+	CU_ASSERT(records[0].result == REPORT_CANCELLED);
+	CU_ASSERT(parse(ACCESS(400, "1s", "/api/embed")
+	    ACCESS(400, "9ms", "/api/embed") CHAT(400, "1s")) == 3);
+	CU_ASSERT(records[0].result == REPORT_UNKNOWN);
+	CU_ASSERT(records[1].result == REPORT_CLIENT_ERROR);
+	CU_ASSERT(records[2].result == REPORT_CLIENT_ERROR);
+}
+
+static void
 crashed_stream(void)
 {
 	CU_ASSERT(parse("CUDA error: out of memory\n" CHAT(200, "9s")) == 1);
@@ -685,6 +702,7 @@ static const struct suite_test tests[] = {
 	{ "only direct inference counts", only_direct_inference },
 	{ "lines can arrive in another order", swapped_lines },
 	{ "one output can be over a second late", late_output },
+	{ "a cancelled embedding has status 400", cancelled_embedding },
 	{ "a crash fails a stream with status 200", crashed_stream },
 	{ "an invalid tool call fails only its request", invalid_tool_call },
 	{ "a preload does not fail another model's task", preload_beside_task },
