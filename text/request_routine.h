@@ -10,8 +10,12 @@
 
 #include "lib/str.h"
 
-/* The reason of a direct request about which there is nothing more to say. */
+/*
+ * Unless it has failed, a direct request's reason starts with its origin.  Any
+ * remark follows after "; ".
+ */
 #define REQUEST_WHY_DIRECT	"direct request"
+#define REQUEST_WHY_CONTAINER	REQUEST_WHY_DIRECT " from a container or VM"
 
 /* Return true for a successful query that ran no model, such as /api/ps. */
 static inline bool

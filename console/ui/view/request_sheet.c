@@ -96,15 +96,18 @@ has_error(const struct drover_request_row *row)
 	return request_classify(row) > ENDING_CANCELLED;
 }
 
-/* The first clause of a direct request without an error is only its origin. */
+/* No column records a remark such as a truncated prompt, so keep the text. */
 const char *
 request_get_reason(const struct drover_request_row *row)
 {
-	const char *end = strchrnul(row->why, ';');
+	const char *origin = str_has_prefix(row->why, REQUEST_WHY_CONTAINER) ?
+	    REQUEST_WHY_CONTAINER : REQUEST_WHY_DIRECT;
+	const char *remark;
 
-	if (!request_is_direct(row) || has_error(row))
+	if (!request_is_direct(row) || !str_has_prefix(row->why, origin))
 		return row->why;
-	return end + strspn(end, "; ");
+	remark = row->why + strlen(origin);
+	return remark + strspn(remark, "; ");
 }
 
 double

@@ -106,7 +106,7 @@ describe_origin(struct drover_request_row *row,
 	COPY(row->why, REQUEST_WHY_DIRECT);
 	if (network_parse(&address, record->client) &&
 	    networks_classify(networks, &address) == FROM_CONTAINER)
-		str_add(row->why, sizeof(row->why), " from a container or VM");
+		COPY(row->why, REQUEST_WHY_CONTAINER);
 }
 
 static void

@@ -11,6 +11,8 @@
 #include "lib/util.h"
 #include "lib/vec.h"
 #include "tests/unit/suite.h"
+#include "text/request_routine.h"
+#include "view/table_view.h"
 
 #define SEE(text)	CU_ASSERT(is_shown(text))
 #define MISS(text)	CU_ASSERT_FALSE(reads(text))
@@ -272,6 +274,23 @@ details_show_only_what_applies(void)
 }
 
 static void
+only_the_origin_is_omitted_from_a_reason(void)
+{
+	static const char *const cases[][2] = {
+		{REQUEST_WHY_DIRECT, ""},
+		{REQUEST_WHY_CONTAINER "; a; b", "a; b"},
+		{"another text; b", "another text; b"},
+	};
+	struct drover_request_row row = {.state = DROVER_REQUEST_STATE_DONE,
+		.status = 200, .attempts = NAN};
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		strcpy(row.why, cases[i][0]);
+		CU_ASSERT_STRING_EQUAL(request_get_reason(&row), cases[i][1]);
+	}
+}
+
+static void
 id_gives_way_to_a_reason(void)
 {
 	begin(MACHINE_IDLE, true);
@@ -334,6 +353,8 @@ missing_server_is_not_ok(void)
 }
 
 static const struct suite_test tests[] = {
+	{"only the origin is omitted from a reason",
+	    only_the_origin_is_omitted_from_a_reason},
 	{"a missing server is not ok", missing_server_is_not_ok},
 	{"a busy machine is described", busy_machine_is_described},
 	{"gaps in the log are not filled", gaps_in_the_log_are_not_filled},
