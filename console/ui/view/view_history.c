@@ -46,8 +46,6 @@ history_settle(struct ui *ui, const struct ui_data *data)
 
 	timeline_settle(ui, data);
 	timeline->requests = (struct period){ 0, 0 };
-	if (timeline->at_s == 0)
-		ui->seen = data->event_count;
 	happenings_find(&timeline->happenings, data,
 	    timeline->period.start_s * NS_PER_S,
 	    timeline->period.end_s * NS_PER_S);
