@@ -15,7 +15,7 @@
 #define RELOAD_MS	10000
 #define PERIOD_MS	15000	/* between two loads of the same period */
 #define RESULTS_MS	15000	/* between two loads for the first screen */
-#define PATIENCE_MS	1000	/* the first screen is useful without them */
+#define RESULTS_WAIT_MS	1000	/* the first screen is useful without them */
 #define REQUESTS_MAX	1500
 
 /* Older failures are loaded too, because a user looks for those. */
@@ -79,6 +79,7 @@ load_results(struct loop *loop, int64_t now_ms)
 	    (!was_replaced && loader->is_loaded && hash == loader->results))
 		return;
 	loader->results = hash;
+	loader->period[0] = '\0';
 	loader->replaces = loader->is_loaded = true;
 	send_targets(loop, (const char *const[]){ "/api/v1/requests?limit=64",
 	    NULL });
@@ -133,7 +134,7 @@ loop_load_requests(struct loop *loop, bool wait)
 		load_results(loop, now_ms);
 	ready.fd = async_client_descriptor(loader->client);
 	while (wait && loader->pending > 0) {
-		count = poll(&ready, 1, is_first ? PATIENCE_MS : -1);
+		count = poll(&ready, 1, is_first ? RESULTS_WAIT_MS : -1);
 		if (count == 0 || (count < 0 && errno != EINTR))
 			break;
 		loop_apply_requests(loop);
