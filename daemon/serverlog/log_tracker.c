@@ -13,7 +13,7 @@
 /* The lines about one failure are at most this far apart. */
 #define FAILURE_MS	5000
 /* A request whose task has fallen silent waits this long for the reason. */
-#define CUT_MS		30000
+#define CUT_MS		4000
 /* A working runner logs the progress of a task at least this often. */
 #define PROGRESS_MS	30000
 /* A new follower reads the start of a running task again for this long. */
@@ -118,6 +118,9 @@ finish_oldest(struct log_tracker *tracker)
 	if (request->is_cut && tracker->dead_ms >= request->start_ms &&
 	    entry->record.error == NULL)
 		entry->record.error = known_error_find("runner_exited");
+	entry->awaits_exit = request->is_cut &&
+	    entry->record.result == REPORT_UNKNOWN &&
+	    tracker->load.start.line < request->end.line;
 	entry->has_tasks = tracker->status.has_tokens;
 	if (lacks_task(tracker, request))
 		entry->has_run = false;
@@ -160,7 +163,10 @@ has_unclaimed_task(const struct log_tracker *tracker, int64_t now_ms)
 	return false;
 }
 
-/* Ollama logs a killed runner only at the next request for its model. */
+/*
+ * A cancellation can be late, and Ollama logs a killed runner only at the next
+ * request for its model.  If neither follows soon, the core decides.
+ */
 static bool
 awaits_death(struct log_tracker *tracker, int64_t now_ms)
 {

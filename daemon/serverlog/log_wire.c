@@ -45,7 +45,8 @@ log_wire_pack_entry(const struct log_entry *entry)
 {
 	const struct request_report *record = &entry->record;
 	json_t *object = json_pack("{s:o, s:i, s:i, s:s, s:s, s:b, s:b, s:b, "
-	    "s:s, s:s, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:b, s:b, s:b, s:b}",
+	    "s:s, s:s, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:b, s:b, s:b, s:b, "
+	    "s:b}",
 	    "position", log_wire_pack_position(&entry->position),
 	    "result", (int)record->result, "status", record->status,
 	    "path", record->path, "client", record->client,
@@ -62,6 +63,7 @@ log_wire_pack_entry(const struct log_entry *entry)
 	    "started_ns", (json_int_t)record->started_ns,
 	    "advanced_ns", (json_int_t)record->advanced_ns,
 	    "running", entry->is_running, "cut_off", entry->is_cut_off,
+	    "awaits_exit", entry->awaits_exit,
 	    "tasks", entry->has_tasks, "ran", entry->has_run);
 
 	/* JSON has no NaN, so such a member is not set. */
@@ -143,6 +145,7 @@ log_wire_read_entry(struct log_entry *entry, const json_t *object)
 		.loading_ms = json_get_integer(object, "loading_ms"),
 		.is_running = json_get_flag(object, "running"),
 		.is_cut_off = json_get_flag(object, "cut_off"),
+		.awaits_exit = json_get_flag(object, "awaits_exit"),
 		.has_tasks = json_get_flag(object, "tasks"),
 		.has_run = json_get_flag(object, "ran") };
 	if (!(get_number(object, "result") < REPORT_OUTCOMES) ||

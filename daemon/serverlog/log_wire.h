@@ -47,6 +47,11 @@ struct log_entry {
 	 * off.  Its request has no line, so it may be a marked one.
 	 */
 	bool			is_running, is_cut_off;
+	/*
+	 * The result is unknown because the task has logged no end, and no
+	 * runner has started since.  The request has failed if its runner died.
+	 */
+	bool			awaits_exit;
 	bool			has_run;	/* on a loaded model */
 	bool			has_tasks;	/* the server logs them */
 	bool			is_marked;	/* see log_path.h */

@@ -232,6 +232,16 @@ reject_shared_log(const struct bypass *bypass, const struct log_watch *watch,
 	}
 }
 
+/* Return the UNIX time at which the victim died if it is a runner, or 0. */
+static int64_t
+get_runner_death_ns(const struct process_exit *victim, int64_t now_ns)
+{
+	if (victim->exited_ms == 0 || victim->is_server)
+		return 0;
+	return now_ns -
+	    (clock_ms(CLOCK_BOOTTIME) - victim->exited_ms) * NS_PER_MS;
+}
+
 static void
 follow_log(struct bypass *bypass, size_t which, bool has_plan, int64_t now_ns)
 {
@@ -252,6 +262,8 @@ follow_log(struct bypass *bypass, size_t which, bool has_plan, int64_t now_ns)
 		    RECENT_MS * NS_PER_MS,
 		.seeks_owner = entry->owner.pending &&
 		    entry->owner.name[0] == '\0',
+		.died_ns = get_runner_death_ns(&entry->deaths.victim, now_ns),
+		.dead_model = entry->deaths.victim.model,
 		.own = { .now_ns = now_ns, .canary_ns = status->canary_wall_ns,
 		    .is_routing = status->routed > 0, .has_plan = has_plan } };
 	const struct request_report *record;

@@ -15,6 +15,10 @@
 #define FLOODED_MS	30000
 /* A record waits for its model until the first tick after this time. */
 #define UNNAMED_MS	1500
+/* The death of a runner is seen this close to the end of its request. */
+#define EXIT_LAG_NS	(3 * NS_PER_S)
+/* It is known to be a death within this time; see deaths.h. */
+#define VERDICT_NS	(7 * NS_PER_S)
 /* The time from a sample until the router has begun to mark its requests. */
 #define MARK_DELAY_NS	(2 * NS_PER_S)
 /* Older requests would distort the present rates too much. */
@@ -121,6 +125,27 @@ lacks_runner(const struct log_watch *watch, const struct log_entry *entry)
 	    BACKEND_REST_MS;
 }
 
+/*
+ * Check whether a request ended because its runner died.  The list of models
+ * must be fresh: Ollama goes on listing the model of a runner that has died,
+ * but not that of a runner that it has stopped after the response.
+ */
+static bool
+has_runner_died(const struct log_watch_input *input,
+    const struct request_report *record)
+{
+	const char *model = record->model;
+
+	if (llabs(input->died_ns - record->ended_ns) > EXIT_LAG_NS)
+		return false;
+	if (model[0] == '\0')
+		model = input->dead_model;
+	else if (input->dead_model[0] != '\0' &&
+	    !model_name_identical(model, input->dead_model))
+		return false;
+	return backend_status_serves(input->status, model);
+}
+
 /* Only a new list shows whether the model has just been removed. */
 static bool
 lacks_model(const struct log_entry *entry)
@@ -137,7 +162,7 @@ await_models(struct log_watch *watch, const struct log_watch_input *input,
 	    watch->unnamed_count == LOG_UNNAMED_MAX)
 		return;
 	if (entry->blob == 0 && !lacks_runner(watch, entry) &&
-	    !lacks_model(entry) && (!entry->has_run ||
+	    !lacks_model(entry) && !entry->awaits_exit && (!entry->has_run ||
 	    (entry->window_ms == 0 && input->status->model_count > 1)))
 		return;
 	watch->unnamed[watch->unnamed_count++] = (struct log_unnamed){
@@ -145,6 +170,18 @@ await_models(struct log_watch *watch, const struct log_watch_input *input,
 		.index = watch->count, .read_ms = input->now_ms,
 		.probes = input->status->value[BACKEND_METRIC_probes] };
 	watch->wants_models = true;
+}
+
+static bool
+may_wait(const struct log_watch_input *input, const struct log_unnamed *held,
+    const struct request_report *record)
+{
+	bool is_new = input->now_ms - held->read_ms < UNNAMED_MS;
+
+	if (!held->entry.awaits_exit)
+		return is_new && record->model[0] == '\0';
+	return is_new ||
+	    llabs(input->own.now_ns - record->ended_ns) < VERDICT_NS;
 }
 
 /* Call this after the previous tick's records have been removed. */
@@ -161,13 +198,19 @@ retry_unnamed(struct log_watch *watch, const struct log_watch_input *input)
 
 		held.index -= watch->log.count;
 		record = &watch->records[held.index];
-		model_name_shorten(record->model, log_model_find(&watch->models,
-		    input->status, &held.entry, is_fresh));
+		if (record->model[0] == '\0')
+			model_name_shorten(record->model, log_model_find(
+			    &watch->models, input->status, &held.entry,
+			    is_fresh));
 		if (is_fresh && lacks_runner(watch, &held.entry)) {
 			record->result = REPORT_FAILED;
 			record->has_server_error = true;
-		} else if (record->model[0] == '\0' &&
-		    input->now_ms - held.read_ms < UNNAMED_MS)
+		} else if (is_fresh && held.entry.awaits_exit &&
+		    has_runner_died(input, record)) {
+			record->result = REPORT_FAILED;
+			record->has_server_error = true;
+			record->error = known_error_find("runner_exited");
+		} else if (may_wait(input, &held, record))
 			watch->unnamed[left++] = held;
 	}
 	watch->unnamed_count = left;
@@ -216,7 +259,7 @@ add_entry(struct log_watch *watch, const struct log_watch_input *input,
 	if (record->model[0] == '\0')
 		model_name_shorten(record->model, log_model_find(&watch->models,
 		    input->status, entry, false));
-	if (record->model[0] == '\0')
+	if (record->model[0] == '\0' || entry->awaits_exit)
 		await_models(watch, input, entry);
 	/* The log shows the server's restart, but not the time of its exit. */
 	if (entry->is_cut_off && record->advanced_ns > record->started_ns)

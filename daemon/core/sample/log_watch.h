@@ -18,6 +18,9 @@ struct log_watch_input {
 	bool				 has_client;	/* a direct one */
 	/* The effector is looking for the server's unit or container. */
 	bool				 seeks_owner;
+	/* The UNIX time of a runner's last death, or 0, and its model or "". */
+	int64_t				 died_ns;
+	const char			*dead_model;
 	/* For Ollama, only the time must be set. */
 	struct own_tasks_sample		 own;
 };

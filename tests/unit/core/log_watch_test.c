@@ -320,6 +320,44 @@ error_without_runner_is_a_failure(void)
 	CU_ASSERT(judge_unknown(0) == REPORT_UNKNOWN);
 }
 
+/* Judge a request to the model "a", with a death this long after its end. */
+static enum report_outcome
+judge_silent(bool awaits_exit, int death_s, const char *dead_model)
+{
+	int64_t ended_ns = input.own.now_ns;
+	size_t count;
+
+	input.died_ns = 0;
+	(void)run(2);
+	report(log_wire_pack_entry(&(struct log_entry){ .position.ns = ended_ns,
+	    .blob = 1, .has_run = true, .awaits_exit = awaits_exit,
+	    .record = { .path = "", .result = REPORT_UNKNOWN, .status = 200,
+	    .duration_ms = 9000 } }));
+	/* The verdict on the exit can follow the record. */
+	count = run(3);
+	input.died_ns = ended_ns + death_s * NS_PER_S;
+	input.dead_model = dead_model;
+	CU_ASSERT(count + run(2) == 1);
+	return last.result;
+}
+
+static void
+death_fails_its_request(void)
+{
+	begin(DROVER_BACKEND_KIND_OLLAMA);
+	CU_ASSERT(judge_silent(true, 1, "a") == REPORT_FAILED);
+	CU_ASSERT(last.has_server_error);
+	CU_ASSERT(last.error == known_error_find("runner_exited"));
+	CU_ASSERT(judge_silent(true, 0, "") == REPORT_FAILED);
+	CU_ASSERT(judge_silent(false, 1, "a") == REPORT_UNKNOWN);
+	CU_ASSERT(judge_silent(true, 1, "b") == REPORT_UNKNOWN);
+	CU_ASSERT(judge_silent(true, -5, "a") == REPORT_UNKNOWN);
+	CU_ASSERT(judge_silent(true, 5, "a") == REPORT_UNKNOWN);
+	/* Ollama has stopped the request's runner. */
+	models[0].state = DROVER_MODEL_STATE_STORED;
+	CU_ASSERT(judge_silent(true, 1, "a") == REPORT_UNKNOWN);
+}
+
 /* A client can use a cloud model that the server does not list. */
 static void
 unloaded_model_has_not_served(void)
@@ -497,6 +535,7 @@ static const struct suite_test tests[] = {
 	{ "so may a running task", running_task_may_be_routed },
 	{ "an error without a runner is a failure",
 	    error_without_runner_is_a_failure },
+	{ "a runner's death fails its request", death_fails_its_request },
 	{ "a load names a new or copied model", load_names_model },
 	{ "a new expiry names one of two models", expiry_names_model },
 	{ "drover's tasks in llama-server are removed", own_tasks_are_removed },

@@ -28,13 +28,14 @@
 static struct log_tracker tracker;
 static struct log_splitter splitter;
 static struct request_report records[4];
-static size_t count, windows, blobs;
+static size_t count, windows, blobs, awaiting;
 
 static void
 collect(void *context, const struct log_entry *entry)
 {
 	(void)context;
 	windows += entry->window_ms != 0;
+	awaiting += entry->awaits_exit;
 	blobs += entry->blob != 0;
 	records[count++ % ARRAY_SIZE(records)] = entry->record;
 }
@@ -46,7 +47,7 @@ begin(enum log_framing framing)
 		.emit = collect };
 	splitter = (struct log_splitter){ .framing = framing,
 		.tracker = &tracker, .position.ns = 1000 * NS_PER_S };
-	count = windows = blobs = 0;
+	count = windows = blobs = awaiting = 0;
 }
 
 static void
@@ -406,15 +407,15 @@ list_running(void)
 	return listed;
 }
 
-/* Return the result of a stream whose task fell silent 20 s before a line. */
+/* Return the result of a stream whose task fell silent 3 s before a line. */
 static enum report_outcome
 explain_silence(const char *lines)
 {
 	CU_ASSERT(parse(LAUNCH(0) LAUNCH(1) CHAT(200, "1s")
 	    CHAT(200, "1s")) == 0);
 	CU_ASSERT(list_running() == 0);
-	add(20000, lines);
-	log_tracker_advance(&tracker, tracker.now.ms + 10000);
+	add(3000, lines);
+	log_tracker_advance(&tracker, tracker.now.ms + 1000);
 	CU_ASSERT(count == 2);
 	return records[0].result;
 }
@@ -423,8 +424,8 @@ explain_silence(const char *lines)
 static void
 silent_task(void)
 {
-	CU_ASSERT(explain_silence("\n") == REPORT_UNKNOWN);
-	CU_ASSERT(explain_silence(LOAD) == REPORT_UNKNOWN);
+	CU_ASSERT(explain_silence("\n") == REPORT_UNKNOWN && awaiting == 2);
+	CU_ASSERT(explain_silence(LOAD) == REPORT_UNKNOWN && awaiting == 0);
 	CU_ASSERT(explain_silence(CANCEL(0)) == REPORT_CANCELLED);
 	CU_ASSERT(explain_silence(DEAD LOAD) == REPORT_FAILED);
 	CU_ASSERT(records[0].has_server_error && records[1].has_server_error);
