@@ -13,6 +13,8 @@
 /* Refresh rarely, because the underlying series gain one row per hour. */
 #define AGAIN_TICKS	300
 #define RETRY_TICKS	10
+/* The usage counters are stored shortly after the first request. */
+#define EMPTY_TICKS	2
 
 static const char *const groupings[] = { "key", "model", "key,model", "day",
 	"hour", "node" };
@@ -154,6 +156,9 @@ outlook_answered(struct outlook_state *outlook, const char *problem,
 		return;
 	}
 	if (json_is_array(json_object_get(response, "usage"))) {
+		if (!outlook->is_report &&
+		    json_array_size(json_object_get(response, "usage")) == 0)
+			outlook->ticks = EMPTY_TICKS;
 		sort_usage(response);
 		outlook->response = outlook->is_report ?
 		    format_lines(VERB_REPORT, response) : response;

@@ -13,6 +13,7 @@
 #define DAY_S		(24 * HOUR_S)
 #define KEPT_S		(731 * DAY_S)
 #define RELOAD_MAX_S	60
+#define AWAY_S		10
 #define MACHINES_MAX	(GRAPH_CURVES / 2)
 
 enum { LENGTH_HOURS = 3, LENGTH_DAY = 5 };
@@ -50,21 +51,27 @@ find_midnight(int64_t second)
 	return wall - format_offset_s(wall - offset_s);
 }
 
+/* The events outlast a restart, so a few of them are all there were. */
+static int64_t
+find_installation(const struct ui_data *data)
+{
+	if (data_events(data) == 0 || data_events(data) >= DATA_EVENTS / 2)
+		return 0;
+	return data_event(data, data_events(data) - 1)->event.time_ns /
+	    NS_PER_S;
+}
+
 /* Show today, unless the day or the installation is only a few hours old. */
 static int
-choose_length(const struct ui_data *data, int64_t now_s)
+choose_length(int64_t age_s, int64_t now_s)
 {
-	int64_t age_s = DAY_S;
 	int length = 0;
 
-	/* The events outlast a restart, so a few of them are all there were. */
-	if (data_events(data) > 0 && data_events(data) < DATA_EVENTS / 2)
-		age_s = now_s - data_event(data, data_events(data) - 1)->
-		    event.time_ns / NS_PER_S;
 	if (MIN(age_s, now_s - find_midnight(now_s)) >
 	    lengths[LENGTH_HOURS].seconds)
 		return LENGTH_DAY;
-	while (length < LENGTH_HOURS && lengths[length].seconds < age_s)
+	while (length < LENGTH_HOURS &&
+	    lengths[length].seconds - lengths[length].column_s < age_s)
 		length++;
 	return length;
 }
@@ -164,15 +171,23 @@ timeline_settle(struct ui *ui, const struct ui_data *data)
 	struct timeline *timeline = &ui->timeline;
 	struct period before = timeline->period, *period = &timeline->period;
 	uint64_t machines = TEXT_HASH_START;
+	int64_t now_s = data->now_ns / NS_PER_S;
 	int nodes = 0, length = timeline->length;
 
 	if (!data->attached)
 		return;
-	timeline->now_s = data->now_ns / NS_PER_S;
-	if (timeline->at_s >= timeline->now_s)
+	/* Curves from an earlier visit would look current until reloaded. */
+	for (int i = 0; i < TIMELINE_GRAPHS; i++)
+		timeline->graphs[i].stale |= now_s - timeline->now_s > AWAY_S;
+	timeline->now_s = now_s;
+	/* The other nodes may be older than this one. */
+	timeline->installed_s = data_has_others(data) ? 0 :
+	    find_installation(data);
+	if (timeline->at_s >= now_s)
 		timeline->at_s = 0;
 	if (!timeline->chosen)
-		timeline->length = choose_length(data, timeline->now_s);
+		timeline->length = choose_length(now_s -
+		    find_installation(data), now_s);
 	*period = compute_period(timeline);
 	ROW_EACH(node, data, node)
 		if (nodes++ <= MACHINES_MAX)
@@ -275,7 +290,11 @@ timeline_name(const struct timeline *timeline, char text[TIMELINE_NAME_BYTES])
 		str_clip(text, TIMELINE_NAME_BYTES, is_current ? "Today" :
 		    "Yesterday");
 	} else if (is_current) {
-		str_fmt(text, TIMELINE_NAME_BYTES, "Last %s",
+		bool has_all_of_today = !has_days && timeline->installed_s >=
+		    MAX(period->start_s, find_midnight(timeline->now_s));
+
+		str_fmt(text, TIMELINE_NAME_BYTES, has_all_of_today ?
+		    "Today (all in the last %s)" : "Last %s",
 		    lengths[timeline->length].name);
 	} else {
 		add_time(text, period->start_s, true, !has_days);

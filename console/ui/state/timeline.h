@@ -34,6 +34,8 @@ struct timeline {
 	bool		 chosen;	/* by the user */
 	int64_t		 at_s;		/* a time at its end; 0 means now */
 	int64_t		 now_s;
+	/* When drover was installed on a single machine, or 0 if unknown. */
+	int64_t		 installed_s;
 	struct period	 period;
 	bool		 by_model;	/* instead of by client */
 	bool		 audit_all;	/* Audit lists drover's own actions */

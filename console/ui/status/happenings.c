@@ -80,8 +80,16 @@ add_faults(struct finder *finder)
 }
 
 static bool
-has_failed(const struct drover_plan_row *plan)
+has_failed(const struct ui_data *data, const struct drover_plan_row *plan)
 {
+	const struct drover_step_row *steps[PLAN_STEPS_MOST];
+
+	/* A plan rolls itself back after a step fails, and gets no verdict. */
+	if (plan->state == DROVER_PLAN_STATE_ROLLED_BACK &&
+	    plan->verdict == DROVER_PLAN_VERDICT_NONE)
+		for (int i = plan_steps(data, plan, steps); i-- > 0;)
+			if (steps[i]->state == DROVER_STEP_STATE_FAILED)
+				return true;
 	return plan->state == DROVER_PLAN_STATE_FAILED ||
 	    plan->verdict == DROVER_PLAN_VERDICT_NO_EFFECT ||
 	    plan->verdict == DROVER_PLAN_VERDICT_WORSE;
@@ -96,7 +104,8 @@ add_plans(struct finder *finder)
 			    .slot = data_slot(finder->data, DROVER_TABLE_PLAN,
 			    row), .key = text_hash((uint64_t)row->id, "plan"),
 			    .time_ns = row->started, .severity =
-			    has_failed(row) ? DROVER_SEVERITY_MINOR : 0 });
+			    has_failed(finder->data, row) ?
+			    DROVER_SEVERITY_MINOR : 0 });
 }
 
 static void
@@ -253,17 +262,19 @@ describe_fault(const struct drover_fault_row *row, char text[HAPPENING_BYTES])
 }
 
 static void
-describe_plan(const struct drover_plan_row *plan, char text[HAPPENING_BYTES])
+describe_plan(const struct ui_data *data, const struct drover_plan_row *plan,
+    char text[HAPPENING_BYTES])
 {
 	const char *result = "was done";
 	char device[MODEL_NAME_BYTES];
 
-	if (plan->state == DROVER_PLAN_STATE_ROLLED_BACK)
-		result = "was undone";
-	else if (plan_goes_on(plan))
+	if (plan_goes_on(plan))
 		result = "is in progress";
-	else if (has_failed(plan))
-		result = plan_is_manual(plan) ? "failed" : "did not help";
+	else if (has_failed(data, plan))
+		result = plan_is_manual(plan) || plan->verdict ==
+		    DROVER_PLAN_VERDICT_NONE ? "failed" : "did not help";
+	else if (plan->state == DROVER_PLAN_STATE_ROLLED_BACK)
+		result = "was undone";
 	else if (plan->state != DROVER_PLAN_STATE_SUCCEEDED)
 		result = "was stopped";
 	else if (plan->verdict == DROVER_PLAN_VERDICT_HELPED &&
@@ -275,6 +286,8 @@ describe_plan(const struct drover_plan_row *plan, char text[HAPPENING_BYTES])
 	    traits_plan_help(plan->strategy),
 	    served_format_name(plan->device, device),
 	    plan->device[0] != '\0' ? " on " : "", plan->target);
+	if (has_failed(data, plan) && plan->end_reason[0] != '\0')
+		str_add(text, HAPPENING_BYTES, ": %s", plan->end_reason);
 }
 
 static void
@@ -283,9 +296,10 @@ describe_request(const struct drover_request_row *row, int count,
 {
 	char model[MODEL_NAME_BYTES];
 
-	str_fmt(text, HAPPENING_BYTES, "%s failed", row->model[0] == '\0' ||
+	str_fmt(text, HAPPENING_BYTES, "%s %s", row->model[0] == '\0' ||
 	    strcmp(row->model, COUNTS_UNKNOWN_MODEL) == 0 ? "a request" :
-	    served_format_name(row->model, model));
+	    served_format_name(row->model, model),
+	    request_classify(row) == ENDING_FAILED ? "failed" : "was rejected");
 	if (count > 1)
 		str_add(text, HAPPENING_BYTES, " %d times", count);
 	if (row->key[0] != '\0')
@@ -335,7 +349,8 @@ happening_describe(const struct happening *happening,
 		describe_fault(data_row(data, DROVER_TABLE_FAULT, slot), text);
 		break;
 	case HAPPENING_PLAN:
-		describe_plan(data_row(data, DROVER_TABLE_PLAN, slot), text);
+		describe_plan(data, data_row(data, DROVER_TABLE_PLAN, slot),
+		    text);
 		break;
 	case HAPPENING_REQUEST:
 		describe_request(data_row(data, DROVER_TABLE_REQUEST, slot),

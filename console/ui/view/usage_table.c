@@ -20,11 +20,11 @@ static const struct figure {
 } figures[] = {
 	{ "requests", "REQUESTS", UNIT_count },
 	{ "errors", "FAILED", UNIT_count },
+	{ "client_errors", "REJECTED", UNIT_count },
 	{ "prompt_tokens", "TOKENS IN", UNIT_tokens },
 	{ "output_tokens", "TOKENS OUT", UNIT_tokens },
 	{ "duration_ms", "MEAN TIME", UNIT_ms },
 	{ "ttft_ms", "1ST TOKEN", UNIT_ms },
-	{ "client_errors", "CLIENT ERRORS", UNIT_count },
 	{ "abandoned", "GAVE UP", UNIT_count },
 	{ "cached", "FROM CACHE", UNIT_count },
 	{ "estimated_wh", "EST. WH", UNIT_none },
@@ -47,10 +47,20 @@ get_index(const struct item *items, int row)
 	return items != NULL ? items[row].index : (size_t)row;
 }
 
+/* The counter of errors includes the rejections, which are not failures. */
+static double
+get_value(const json_t *row, const char *member)
+{
+	double value = json_get_number(row, member);
+
+	return strcmp(member, "errors") != 0 ? value :
+	    value - (double)json_get_integer(row, "client_errors");
+}
+
 static bool
 has_figure(const json_t *report, size_t figure)
 {
-	return figure == 0 || json_get_number(json_object_get(report, "total"),
+	return figure == 0 || get_value(json_object_get(report, "total"),
 	    figures[figure].member) > 0;
 }
 
@@ -110,7 +120,7 @@ static void
 draw_figure(const json_t *row, const struct figure *figure, int y, int x,
     struct grid *grid)
 {
-	double value = json_get_number(row, figure->member);
+	double value = get_value(row, figure->member);
 	char text[FORMAT_BYTES];
 
 	/* A zero is not a measurement if some requests' tokens are unknown. */

@@ -186,6 +186,10 @@ draw_happenings(const struct ui *ui, const struct ui_data *data,
 		    list->top + rows, list->count);
 		x = panel_label(grid, panel, panel.y, x, ROLE_DIM, text);
 	}
+	/* Without the charts, no other title names the period. */
+	if (panel.y == frame_top(ui))
+		x += 1 + grid_text(grid, panel.y, x + 1, panel.width - x - 3,
+		    ROLE_DIM, timeline_name(&ui->timeline, text));
 	draw_hint(ui, panel, x, "r requests  b replay", grid);
 	for (int i = 0; i < rows; i++) {
 		int used = grid_rest(grid, panel.y + 1 + i, 2, ROLE_DIM,
@@ -231,9 +235,6 @@ history_draw(const struct ui_data *data, const struct ui *ui, struct grid *grid)
 	if (layout.users.height > 1)
 		draw_users(ui, layout.users, grid);
 	draw_happenings(ui, data, layout.happenings, grid);
-	if (layout.charts.height <= 1)
-		panel_label(grid, layout.happenings, layout.happenings.y, 16,
-		    ROLE_DIM, timeline_name(&ui->timeline, name));
 }
 
 static void

@@ -141,7 +141,8 @@ usage_draw(const struct ui_data *data, const struct ui *ui, struct grid *grid)
 	    json_get_text(report, "since"), json_get_text(report, "until"));
 	if (usage_table_warning(report, text))
 		grid_rest(grid, y, x, ROLE_WARNING, text);
-	view_list_nothing(ui, grid, y + 1, "no requests were counted");
+	view_list_nothing(ui, grid, y + 1, "no requests were counted; a new "
+	    "request takes a few seconds to appear");
 	if (rows > 0 && usage_table_draw(report, list->items + list->top,
 	    ui->reports.usage.shift, (struct panel){ y + 1, 2, rows + 1,
 	    grid->width - 4 }, grid))

@@ -12,11 +12,12 @@ request
 request
 ! request model=absent || fail "a request for an absent model succeeds"
 TZ=IST-5:30 open_console 100 30 -d "$work/run" -s history --glyphs ascii
-see 'Last 1*5 minutes'
+see 'Today (all in the last\|Last 1*5 minutes'
 see 'tokens/s .*[#:.].* 16 in all'
 see 'GPU memory .* peak [0-9.]*%'
 see '127.0.0.1  *3  *1 '
-see 'absent failed for 127.0.0.1'
+see 'REQUESTS  REJECTED'
+see 'absent was rejected for 127.0.0.1'
 keys v
 see 'tiny[^ ]*  *2  *0 '
 keys r

@@ -214,17 +214,67 @@ static void
 period_grows_with_the_installation(void)
 {
 	open_history(MACHINE_IDLE, 600, 80, 24);
-	SHOWS("Last 15 minutes");
+	SHOWS("Today (all in the last 15 minutes)");
+	stage_type(&stage, "+");
+	SHOWS("Last 5 minutes");
+	timeline->chosen = false;
 	stage.data.now_ns += HOUR * NS_PER_S;
 	stage_draw(&stage);
-	SHOWS("Last 3 hours");
+	SHOWS("Today (all in the last 3 hours)");
 	stage.data.now_ns += 2 * HOUR * NS_PER_S;
 	stage_draw(&stage);
 	SHOWS("Today");
+	LACKS("all in the last");
 	/* Shortly after midnight, today would be almost empty. */
 	stage.data.now_ns += 7 * HOUR * NS_PER_S;
 	stage_draw(&stage);
 	SHOWS("Last 3 hours");
+	stage_close(&stage);
+}
+
+static void
+curves_of_an_earlier_visit_are_dropped(void)
+{
+	open_history(MACHINE_IDLE, 60, 80, 24);
+	(void)load(usage);
+	stage.data.now_ns += 5 * NS_PER_S;
+	stage_draw(&stage);
+	CU_ASSERT_FALSE(timeline->graphs[TIMELINE_LOAD].stale);
+	stage.data.now_ns += 60 * NS_PER_S;
+	stage_draw(&stage);
+	CU_ASSERT_TRUE(timeline->graphs[TIMELINE_LOAD].stale);
+	stage_close(&stage);
+}
+
+static void
+rejection_is_not_a_failure(void)
+{
+	open_history(MACHINE_IDLE, 60, 80, 24);
+	(void)load("{\"by\":[\"key\"],\"usage\":[],\"total\":{}}");
+	/* An empty report is soon requested again. */
+	ui_tick(&stage.ui);
+	ui_tick(&stage.ui);
+	(void)load("{\"by\":[\"key\"],\"usage\":[{\"requests\":9}],\"total\":"
+	    "{\"requests\":9,\"errors\":1,\"client_errors\":1}}");
+	SHOWS("REQUESTS  REJECTED");
+	LACKS("FAILED");
+	stage_close(&stage);
+}
+
+static void
+failed_step_is_not_an_undo(void)
+{
+	open_history(MACHINE_IDLE, 600, 160, 48);
+	model_add(&stage.data, DROVER_TABLE_PLAN, &(struct drover_plan_row){
+	    .id = 7, .fault = 5, .strategy = "backend.restart",
+	    .target = "n1/ollama", .started = AGO(60), .end_reason = "exit 1",
+	    .state = DROVER_PLAN_STATE_ROLLED_BACK });
+	stage_draw(&stage);
+	SHOWS("a repair was undone");
+	model_add(&stage.data, DROVER_TABLE_STEP, &(struct drover_step_row){
+	    .plan = 7, .state = DROVER_STEP_STATE_FAILED });
+	stage_draw(&stage);
+	SHOWS("a repair failed: restart the backend (n1/ollama): exit 1");
 	stage_close(&stage);
 }
 
@@ -253,7 +303,7 @@ list_omits_noise_and_repetitions(void)
 	(void)load(usage);
 	SHOWS("gemma3 failed 4 times for 172.17.0.3, last: n_seq_max");
 	SHOWS("gemma3 on n1 fails every request (not over): the model cannot");
-	SHOWS("gemma3 failed for 172.17.0.3: the prompt has");
+	SHOWS("gemma3 was rejected for 172.17.0.3: the prompt has");
 	SHOWS("qwen3:14b was loaded (3 times since 05:12)");
 	SHOWS("03:52 ● a repair helped: restart the backend (n1/ollama)");
 	SHOWS("03:12 ! ollama on n1 has failed (over after 41m");
@@ -333,6 +383,10 @@ static const struct suite_test tests[] = {
 	    late_response_is_dropped },
 	{ "the period grows with the installation",
 	    period_grows_with_the_installation },
+	{ "the curves of an earlier visit are dropped",
+	    curves_of_an_earlier_visit_are_dropped },
+	{ "a rejection is not a failure", rejection_is_not_a_failure },
+	{ "a failed step is not an undo", failed_step_is_not_an_undo },
 	{ "a day follows a change of the clocks", day_follows_the_clocks },
 	{ "the list omits noise and repetitions",
 	    list_omits_noise_and_repetitions },
