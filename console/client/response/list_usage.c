@@ -105,8 +105,7 @@ list_usage(FILE *stream, const json_t *response)
 		    "--by node requests\n", stream);
 	if (cached > 0)
 		fprintf(stream, "The servers had cached %lld of the tokens in "
-		    "direct requests' prompts.\nThe column \"cached\" counts "
-		    "only responses from drover's own cache.\n", cached);
+		    "direct requests' prompts.\n", cached);
 	/* The report and the graphs count only the failures as errors. */
 	if (rejected > 0)
 		fprintf(stream, "Of the errors, %lld failed; %lld %s rejected, "
