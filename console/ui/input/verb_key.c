@@ -106,14 +106,16 @@ find_plan(struct ui *ui, const struct ui_data *data,
 		    count > 0 ? "; press 4 for the waiting plans" : "");
 		return NULL;
 	}
-	if (verb == VERB_ROLLBACK && ui->screen == SCREEN_PROBLEMS) {
-		ui_say(ui, true, "select the repaired problem to undo its "
-		    "repair, or press 4 for all plans");
+	if (verb == VERB_ROLLBACK && ui->screen != SCREEN_PLANS) {
+		ui_show(ui, SCREEN_PROBLEMS);
+		ui_say(ui, false, "to undo a repair, select its problem and "
+		    "press R; 4 lists all plans");
 		return NULL;
 	}
 	if (ui->screen == SCREEN_PLANS || count == 0) {
-		ui_say(ui, true, "%s", count == 0 ? quorum_none(data,
-		    "no plan is waiting for approval") : "no plan is selected");
+		ui_say(ui, true, "%s", count > 0 || verb == VERB_ROLLBACK ?
+		    "no plan is selected" : quorum_none(data,
+		    "no plan is waiting for approval"));
 		return NULL;
 	}
 	ROW_EACH(row, data, plan)

@@ -301,19 +301,52 @@ draw_set(const struct affected_set *set, const struct ui_data *data,
 		panel_footer(grid, panel, ROLE_DIM, "recent requests");
 }
 
+/* The caller frees set->has_model.  Returns false if memory runs out. */
+static bool
+find_set(struct affected_set *set, const struct ui_data *data,
+    const struct drover_fault_row *fault)
+{
+	*set = (struct affected_set){.fails_requests =
+	    traits_class_has(fault->class, CLASS_FAILS_REQUESTS),
+	    .has_model = calloc(data->serving.count + 1, sizeof(bool))};
+	if (set->has_model == NULL)
+		return false;
+	find_models(set, data, fault);
+	find_clients(set, data, fault);
+	return true;
+}
+
 void
 fault_affected_draw(const struct ui_data *data,
     const struct drover_fault_row *fault, struct panel panel, struct grid *grid)
 {
-	struct affected_set set = {.fails_requests =
-	    traits_class_has(fault->class, CLASS_FAILS_REQUESTS)};
+	struct affected_set set;
 
 	panel_frame(grid, panel, ROLE_RULE, "Affected");
-	set.has_model = calloc(data->serving.count + 1, sizeof(bool));
-	if (set.has_model == NULL)
+	if (find_set(&set, data, fault))
+		draw_set(&set, data, panel, grid);
+	free(set.has_model);
+}
+
+void
+fault_affected_add(struct plan_brief *brief, const struct ui_data *data,
+    const struct drover_fault_row *fault)
+{
+	struct affected_set set;
+	char text[256] = "";
+
+	if (!find_set(&set, data, fault))
 		return;
-	find_models(&set, data, fault);
-	find_clients(&set, data, fault);
-	draw_set(&set, data, panel, grid);
+	for (uint32_t i = 0; i < data->serving.count; i++)
+		if (set.has_model[i] && data->serving.models[i].ready == 0 &&
+		    served_severity(&data->serving.models[i]) >
+		    DROVER_SEVERITY_INFO)
+			str_add(text, sizeof(text), ", %s is unavailable",
+			    data->serving.models[i].name);
+	for (int i = 0; i < set.client_count && set.clients[i].failed > 0; i++)
+		str_add(text, sizeof(text), ", client %s (%d failed)",
+		    set.clients[i].name, set.clients[i].failed);
+	if (text[0] != '\0')
+		plan_brief_add(brief, ROLE_MAJOR, "affected", "%s", text + 2);
 	free(set.has_model);
 }

@@ -31,6 +31,10 @@ void	fault_affected_draw(const struct ui_data *data,
 	    const struct drover_fault_row *fault, struct panel panel,
 	    struct grid *grid);
 
+/* Add a line with the unavailable models and the failed clients, if any. */
+void	fault_affected_add(struct plan_brief *brief, const struct ui_data *data,
+	    const struct drover_fault_row *fault);
+
 /* Draw as many curves as fit side by side, and mark the fault's period. */
 void	fault_charts_draw(const struct graph *graph,
 	    const struct drover_fault_row *fault, struct panel area,

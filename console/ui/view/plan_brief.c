@@ -112,20 +112,22 @@ add_actions(struct plan_brief *brief, const struct ui_data *data,
 /* The effect on models is measured only until the plan starts. */
 static void
 add_impact(struct plan_brief *brief, const struct ui_data *data,
-    const struct drover_plan_row *plan)
+    const struct drover_plan_row *plan, enum verb_id verb)
 {
+	const char *subject = verb == VERB_FAULT ? "of the repair: " : "";
 	const struct drover_step_row *steps[PLAN_STEPS_MOST];
-	int count = plan_steps(data, plan, steps);
+	int count = plan_steps(data, plan, steps), first = brief->count;
 	char text[PLAN_CUTS_BYTES];
 
 	if (plan->impact[0] != '\0')
 		plan_brief_add(brief, plan->has_impact ? ROLE_WARNING :
-		    ROLE_TEXT, "impact", "%s", plan->impact);
+		    ROLE_TEXT, "impact", "%s%s", subject, plan->impact);
 	else if (plan->started == 0)
 		plan_brief_add(brief, ROLE_TEXT, "impact",
-		    "no effect on models is known");
+		    "%sno effect on models is known", subject);
 	if (plan_cuts(data, steps, count, text))
-		plan_brief_add(brief, ROLE_TEXT, "impact", "%s", text);
+		plan_brief_add(brief, ROLE_TEXT, "impact", "%s%s",
+		    brief->count == first ? subject : "", text);
 }
 
 static void
@@ -179,7 +181,7 @@ plan_brief_add_plan(struct plan_brief *brief, const struct ui_data *data,
 	    (verb != VERB_FAULT || !lists_settings))
 		add_actions(brief, data, plan, label);
 	if (verb == VERB_APPROVE || (proceeds && verb != VERB_REJECT))
-		add_impact(brief, data, plan);
+		add_impact(brief, data, plan, verb);
 	if (verb == VERB_APPROVE || proceeds || undoable)
 		add_undo(brief, data, plan, verb);
 	else if (verb == VERB_ROLLBACK ||
@@ -192,8 +194,9 @@ plan_brief_add_plan(struct plan_brief *brief, const struct ui_data *data,
  * If space is short, these topics lose their rows, the last one first.  All
  * other topics have rank 0.
  */
-static const char *const dispensable[] = {"advice", "impact", "detail",
-	"symptom", "undo", "faults", "reason", "evidence", "watched"};
+static const char *const dispensable[] = {"affected", "advice", "impact",
+	"time", "detail", "symptom", "undo", "faults", "reason", "evidence",
+	"watched"};
 
 static size_t
 rank_line(const struct plan_brief *brief, int line)

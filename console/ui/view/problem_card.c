@@ -268,6 +268,8 @@ problem_add_card(struct plan_brief *brief, const struct ui_data *data,
 		add_cause(brief, source);
 	if (item->kind == OVERVIEW_GROUP)
 		add_group(brief, data, ui, item);
+	else if (item->kind == OVERVIEW_FAULT && !problem_list_has_side(ui))
+		fault_affected_add(brief, data, fault);
 	if (plan != NULL)
 		add_plan(brief, data, plan, ui->no_acts == NULL &&
 		    item == list_here(&ui->list[ui->screen]));

@@ -69,15 +69,28 @@ problem_list_follow(struct ui *ui, const struct ui_data *data)
 		ui_select_fault(ui, fault->id);
 }
 
+static int
+get_title_x(const struct problem_head *head)
+{
+	return 2 + MAX(SIGN_WIDTH, (int)strlen(head->sign.word) + 3);
+}
+
 /* Draw a card below the headline in row area.y.  A NULL grid only counts. */
 static int
 draw_card(const struct ui_data *data, const struct ui *ui, int line,
     struct panel area, struct grid *grid)
 {
+	const struct item *item = &ui->list[ui->screen].items[line];
+	struct problem_head head;
 	struct plan_brief brief;
 
 	brief.count = 0;
-	problem_add_card(&brief, data, ui, &ui->list[ui->screen].items[line]);
+	problem_describe(data, ui, item, &head);
+	/* A long title displaces the time from the headline. */
+	if (get_title_x(&head) + text_columns(head.title, false) + 2 +
+	    (int)strlen(head.state) > area.width - 2)
+		plan_brief_add(&brief, ROLE_TEXT, "time", "%s", head.state);
+	problem_add_card(&brief, data, ui, item);
 	return plan_brief_draw(&brief, (struct panel){area.y + 1, CARD_INDENT,
 	    area.height, area.width - CARD_INDENT - 2}, grid);
 }
@@ -99,7 +112,8 @@ draw_watch(const struct ui_data *data, const struct ui *ui, struct panel panel,
 	brief.count = 0;
 	problem_add_watch(&brief, data, MAX(frame_body(ui) / 6, 1));
 	if (grid != NULL)
-		panel_frame(grid, panel, ROLE_RULE, is_calm ?
+		panel_frame(grid, panel, ROLE_RULE, is_calm &&
+		    data_next(data, DROVER_TABLE_BACKEND, NULL) != NULL ?
 		    quorum_none(data, "No problem found") : "Monitoring");
 	return 2 + plan_brief_draw(&brief, (struct panel){panel.y + 1,
 	    panel.x + 2, panel.height - 2, panel.width - 4}, grid);
@@ -237,7 +251,7 @@ static void
 draw_head(const struct problem_head *head, bool is_open, int width,
     struct grid *grid, int y)
 {
-	int x = 2 + MAX(SIGN_WIDTH, (int)strlen(head->sign.word) + 3);
+	int x = get_title_x(head);
 	int end = width - 2, need = x + text_columns(head->title, false) + 2;
 	bool offers = head->offer != NULL && !is_open;
 	const char *state = offers ? head->offer : head->state;

@@ -130,8 +130,9 @@ add_unknown(struct plan_brief *brief, const struct ui_data *data,
 		plan_brief_add(brief, ROLE_NOTICE, "unknown", "whether the "
 		    "server passes a test prompt: none was sent");
 	else if (untested > 0)
-		plan_brief_add(brief, ROLE_NOTICE, "unknown", "whether %d of "
-		    "the servers pass a test prompt: none was sent", untested);
+		plan_brief_add(brief, ROLE_NOTICE, "unknown", "%d of %d "
+		    "servers have not been sent a test prompt", untested,
+		    counts->servers);
 	if (counts->gpus == 0)
 		plan_brief_add(brief, ROLE_NOTICE, "unknown",
 		    "the state of any GPU: drover can read none");

@@ -78,6 +78,9 @@ fault_has_cause_and_repair_above_predictions(void)
 	CU_ASSERT(stage_row_of(&stage, "Repair ") <
 	    stage_row_of(&stage, "is filling up"));
 	SEE("press a to approve");
+	SEE("Affected  gemma3");
+	SEE("client 172.17.0.3 (4 failed)");
+	SEE("Impact    of the repair: ");
 	MISS("No problem");
 	stage_type(&stage, "j\r");
 	CU_ASSERT_EQUAL(stage.ui.screen, SCREEN_PREDICTIONS);
@@ -201,6 +204,11 @@ ended_problem_stays_while_it_can_be_undone(void)
 {
 	open_tab(MACHINE_BROKEN, 80, 24);
 	finish_repair(2 * HOUR_NS);
+	stage_type(&stage, "OR");
+	CU_ASSERT_EQUAL(stage.ui.screen, SCREEN_PROBLEMS);
+	SEE("to undo a repair");
+	stage.ui.message.text[0] = '\0';
+	settle();
 	SEE("R undo");
 	plan->undoable = DROVER_SUPPORT_NO;
 	settle();
@@ -250,6 +258,11 @@ calm_tab_says_what_is_unknown(void)
 	MISS("in the server's log");
 	SEE("fail: permission denied");
 	SEE("drover can read none");
+	ROW_EACH(row, &stage.data, backend)
+		((struct drover_backend_row *)row)->header.generation = 0;
+	settle();
+	SEE("no model server was found");
+	MISS("No problem found");
 	stage.data.liveness = DROVER_WRITER_CLOSED;
 	settle();
 	SEE("droverd is not responding");
@@ -270,6 +283,10 @@ recurring_fault_has_latest_start(void)
 	data_add_event(&stage.data, &event);
 	settle();
 	SEE("again since 00:12, 3 times from 00:02");
+	MISS("Time  ");
+	stage.ui.width = 80;
+	settle();
+	SEE("Time      again since 00:12, 3 times from 00:02");
 	close_stage();
 }
 
