@@ -202,7 +202,8 @@ add_advice(struct ui *ui)
 		flow_add(ui, ROLE_TEXT, "",
 		    "To force this, select one node at a time.");
 	else if (limited && flow->action.guarded)
-		flow_add(ui, ROLE_TEXT, "", "You can force this by typing %s.",
+		flow_add(ui, ROLE_TEXT, "",
+		    "To force this, press Enter; you will have to type %s.",
 		    flow->action.name);
 }
 

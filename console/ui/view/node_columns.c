@@ -22,7 +22,7 @@ static const struct {
 	[NODE_COLUMN_STATE] = {"state", "STATE", "state of the node", 5, 12},
 	[NODE_COLUMN_FLAG] = {"flag", "SEVERITY",
 	    "highest severity of the node's faults and state", 8, 9},
-	[NODE_COLUMN_MODEL] = {"model", "MODEL", "busiest model", 5, 24},
+	[NODE_COLUMN_MODEL] = {"model", "MAIN MODEL", "busiest model", 10, 24},
 	[NODE_COLUMN_ADDRESS] = {"address", "ADDRESS", "address", 7, 24},
 	[NODE_COLUMN_SYSTEM] = {"system", "SYSTEM",
 	    "operating system and kernel", 6, 32},
@@ -198,8 +198,11 @@ value_role(const struct metric *metric, double value)
 {
 	if (isnan(value))
 		return ROLE_DIM;
+	/* A busy processor is only doing its work. */
 	if (metric->unit != UNIT_percent ||
-	    strstr(metric->name, "free") != NULL)
+	    strstr(metric->name, "free") != NULL ||
+	    metric == &node_metrics[NODE_METRIC_cpu_busy] ||
+	    metric == &node_metrics[NODE_METRIC_gpu_busy])
 		return ROLE_TEXT;
 	return value >= 95 ? ROLE_MAJOR : value >= 85 ? ROLE_WARNING :
 	    ROLE_TEXT;

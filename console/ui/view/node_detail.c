@@ -170,7 +170,8 @@ put_meter(struct rows *rows, const char *label, double percent, enum role role,
 	panel_meter(grid, y, x, width, percent, role);
 	grid_right(grid, y, x + width, 5, ROLE_STRONG,
 	    FORMAT_SHORT(percent, UNIT_percent));
-	grid_rest(grid, y, x + width + 7, ROLE_TEXT, text);
+	grid_print(grid, y, x + width + 6, ROLE_TEXT, "used%s%s",
+	    text[0] != '\0' && text[0] != ' ' ? ", " : "", text);
 	rows->y++;
 	return true;
 }
