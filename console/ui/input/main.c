@@ -111,6 +111,7 @@ apply_option(int code, struct arguments *arguments, struct ui *ui)
 	case LONG('b', 'a'):
 		ui_say(ui, false, "%s", optarg);
 		ui->message.ticks = INT_MAX;
+		ui->message.aside = true;
 		return 0;
 	case LONG('c', 'a'): arguments->place.ca = optarg; return 0;
 	case LONG('f', 'a'): arguments->fault = optarg; return 0;

@@ -1,6 +1,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "draw/canvas.h"
 #include "lib/str.h"
 #include "lib/utf8.h"
 #include "lib/util.h"
@@ -113,10 +114,11 @@ bar_width(enum key key)
 #define KEY_RANKS	3
 
 static int
-rank_key(enum key key)
+rank_key(const struct ui *ui, enum key key)
 {
 	if (key == KEY_FILTER || key == KEY_SORT || key == KEY_COMMAND ||
-	    key == KEY_BACK)
+	    key == KEY_BACK || key == KEY_GRAPH ||
+	    (key == KEY_DRAIN && screen_tabs[ui->screen] != SCREEN_NODES))
 		return 2;
 	return key != KEY_APPROVE && key != KEY_APPROVE_GROUP &&
 	    key != KEY_INTENDED && key != KEY_NEXT_TAB && key != KEY_HELP &&
@@ -171,7 +173,8 @@ draw_keys(const struct ui *ui, const struct ui_data *data, struct grid *grid,
 	view_selection(ui, data, &here);
 	for (int rank = 0; rank < KEY_RANKS; rank++)
 		for (key = 0; key < KEYS; key++)
-			if (rank_key(key) == rank && bar_width(key) <= spare &&
+			if (rank_key(ui, key) == rank &&
+			    bar_width(key) <= spare &&
 			    is_offered(ui, data, key, &here)) {
 				is_shown[key] = true;
 				spare -= bar_width(key);
@@ -260,6 +263,18 @@ draw_prompt(const struct ui *ui, struct grid *grid, int y)
 	draw_message(ui, grid, y - 1);
 }
 
+/* Draw a message above the key bar, within the edge of a frame if it fits. */
+static void
+draw_aside(const struct ui *ui, struct grid *grid, int y)
+{
+	if (!ui->message.is_error && views[ui->screen]->has_panels &&
+	    panel_label(grid, (struct panel){y, 0, 1, grid->width}, y, 1,
+	    ROLE_STRONG, ui->message.text) > 1)
+		return;
+	clear_row(grid, y);
+	draw_message(ui, grid, y);
+}
+
 static void
 draw_foot(const struct ui *ui, const struct ui_data *data, struct grid *grid)
 {
@@ -267,10 +282,8 @@ draw_foot(const struct ui *ui, const struct ui_data *data, struct grid *grid)
 	bool aside = ui->message.aside && ui->message.text[0] != '\0';
 
 	clear_row(grid, y);
-	if (aside && ui->prompt.mode == PROMPT_NONE) {
-		clear_row(grid, y - 1);
-		draw_message(ui, grid, y - 1);
-	}
+	if (aside && ui->prompt.mode == PROMPT_NONE)
+		draw_aside(ui, grid, y - 1);
 	if (ui->prompt.mode != PROMPT_NONE) {
 		draw_prompt(ui, grid, y);
 	} else if (ui->message.text[0] != '\0' && !aside) {
