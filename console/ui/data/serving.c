@@ -449,6 +449,8 @@ note_totals(struct ui_serving *serving)
 		    served->requests);
 		total->tokens = metric_plus(total->tokens, served->tokens);
 		total->errors = metric_plus(total->errors, served->errors);
+		total->in_flight = metric_plus(total->in_flight,
+		    served->in_flight);
 		total->waiting = metric_plus(total->waiting, served->waiting);
 		total->wanted = metric_plus(total->wanted, served->wanted);
 		for (state = 0; state < REPLICA_STATES; state++)

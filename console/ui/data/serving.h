@@ -110,6 +110,7 @@ struct model_summary {
 	double		wanted;		/* set by "model want" */
 	/* A confirmed fault says that requests for the model fail. */
 	bool		has_failure_fault;
+	bool		has_fault;	/* a confirmed fault names the model */
 	bool		used;		/* it is loaded or has been requested */
 	bool		peered;		/* a peer cluster can serve it */
 	uint32_t	broken;		/* slot of an unusable replica */
@@ -119,7 +120,7 @@ struct model_summary {
 	int		routes;		/* backends known to a router */
 	int		open;		/* routes whose breaker is not closed */
 	int		ejected;
-	double		in_flight;	/* requests at the backends */
+	double		in_flight;	/* only the total has direct requests */
 	double		limit;
 	double		slots;		/* NaN unless all of them are known */
 	double		waiting;
@@ -288,7 +289,7 @@ bool	serving_backend_fails(const struct ui_serving *serving,
 	    const struct drover_backend_row *backend);
 /* Return true for a fault that is open or under repair, and not silenced. */
 bool	fault_is_confirmed(const struct drover_fault_row *fault);
-/* Set fault_severity and has_failure_fault, as a step of serving_note(). */
+/* Set the fields that depend on faults, as a step of serving_note(). */
 void	serving_note_faults(struct ui_serving *serving,
 	    const struct ui_data *data);
 /* Return true if the fault is already shown as a model's outage. */

@@ -118,12 +118,18 @@ serving_note_faults(struct ui_serving *serving, const struct ui_data *data)
 		    traits_class_has(fault->class, CLASS_FAILS_REQUESTS))
 			note_failure(serving, data, fault);
 	ROW_EACH(fault, data, fault) {
-		if (!fault_is_confirmed(fault) ||
-		    !traits_class_has(fault->class, CLASS_OUTAGE))
+		const struct model_summary *named;
+
+		if (!fault_is_confirmed(fault))
+			continue;
+		named = serving_find(serving, fault->device);
+		if (named != NULL && fault->severity > DROVER_SEVERITY_INFO)
+			serving->models[named - serving->models].has_fault =
+			    true;
+		if (!traits_class_has(fault->class, CLASS_OUTAGE))
 			continue;
 		if (fault->device[0] != '\0')
-			assign_fault(serving, fault,
-			    serving_find(serving, fault->device));
+			assign_fault(serving, fault, named);
 		else
 			assign_by_target(serving, data, fault);
 	}

@@ -39,9 +39,9 @@ error_percent(double errors, double requests)
 double
 served_error_percent(const struct model_summary *served)
 {
-	/* Beside such a fault, a rate of zero needs proof of responses. */
-	if (served->has_failure_fault && served->errors == 0 &&
-	    !(served->tokens > 0))
+	/* Beside such a problem, a rate of zero needs proof of responses. */
+	if ((served->has_failure_fault || served_is_unavailable(served)) &&
+	    served->errors == 0 && !(served->tokens > 0))
 		return NAN;
 	return served_mask(served, UNSEEN_ERRORS,
 	    error_percent(served->errors, served->requests));

@@ -8,6 +8,7 @@
 #include "lib/util.h"
 #include "replica/name.h"
 #include "text.h"
+#include "text/request_routine.h"
 
 uint64_t
 serving_key(const char *model, const char *node, const char *backend)
@@ -60,6 +61,9 @@ note_running(struct ui_serving *serving, const struct ui_data *data,
 	    name_hash_model(row->model));
 	const struct drover_request_row *oldest;
 
+	if (request_is_direct(row))
+		serving->total.in_flight = metric_plus(serving->total.in_flight,
+		    1);
 	if (!isnan(request_speed(row)))
 		lookup_put(&serving->generating, serving_key(row->model,
 		    row->backend_node, row->backend), slot);

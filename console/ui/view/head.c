@@ -498,6 +498,8 @@ static int
 draw_serving(const struct ui_data *data, const struct totals *sum,
     struct grid *grid, int end)
 {
+	const struct model_summary *total = &data->serving.total;
+	double running = bypass_mask(total->unseen != 0, total->in_flight);
 	bool is_light = data->serving.is_light;
 	int x;
 
@@ -523,6 +525,9 @@ draw_serving(const struct ui_data *data, const struct totals *sum,
 	if (!is_light || sum->waiting > 0)
 		x = draw_value(grid, x, end, "queued ", sum->waiting,
 		    UNIT_count, "");
+	if (!is_light || running > 0)
+		x = draw_value(grid, x, end, "running ", running, UNIT_count,
+		    "");
 	return is_light ? x : draw_value(grid, x, end, "first token ",
 	    sum->ttft, UNIT_ms, "");
 }

@@ -11,6 +11,7 @@
 #include "text.h"
 #include "text/request_time.h"
 #include "view/overview.h"
+#include "view/plan_brief.h"
 
 #define EVENTS_MOST	32
 #define RECENT_NS	((int64_t)RECENT_STEPS * RECENT_STEP_S * NS_PER_S)
@@ -29,6 +30,14 @@ is_notable(const struct drover_event *event)
 	    event->kind, strcspn(event->kind, "."));
 }
 
+/* Return the ID in the event's object if it has this prefix, or else 0. */
+static int64_t
+parse_object_id(const struct drover_event *event, const char *prefix)
+{
+	return str_has_prefix(event->object, prefix) ?
+	    strtoll(event->object + strlen(prefix), NULL, 10) : 0;
+}
+
 /* The list of problems describes an open fault, with more recent facts. */
 static bool
 is_about_listed_fault(const struct ui_data *data,
@@ -36,11 +45,9 @@ is_about_listed_fault(const struct ui_data *data,
 {
 	const struct drover_fault_row *fault;
 
-	if (!str_has_prefix(event->kind, "fault.") ||
-	    !str_has_prefix(event->object, "fault/"))
+	if (!str_has_prefix(event->kind, "fault."))
 		return false;
-	fault = fault_with_id(data, strtoll(event->object + strlen("fault/"),
-	    NULL, 10));
+	fault = fault_with_id(data, parse_object_id(event, "fault/"));
 	return fault != NULL && fault_is_confirmed(fault) &&
 	    fault->severity > DROVER_SEVERITY_INFO;
 }
@@ -306,18 +313,21 @@ has_timing(const struct drover_request_row *row)
 	    request_classify(row) <= ENDING_CANCELLED;
 }
 
-/* Return the duration of a full bar.  It doubles, so that it rarely changes. */
+/*
+ * Return the duration of a full bar, or 0 if no request has a bar.  It doubles,
+ * so that it rarely changes.
+ */
 static double
 find_scale(const struct ui_data *data, const struct overview_list *list)
 {
-	double scale_ms = MS_PER_S;
+	double scale_ms = 0;
 
 	for (int i = 0; i < list->visible; i++) {
 		const struct drover_request_row *row = get_request(data,
 		    &list->items[i]);
 
 		while (has_timing(row) && scale_ms < row->duration)
-			scale_ms *= 2;
+			scale_ms = fmax(2 * scale_ms, MS_PER_S);
 	}
 	return scale_ms;
 }
@@ -326,10 +336,11 @@ void
 overview_results_draw(const struct ui_data *data,
     const struct overview_list *list, struct grid *grid)
 {
-	int bars = grid->width >= WIDE + BAR_WIDTH ? BAR_WIDTH + 2 : 0;
 	struct panel area = {list->y, 0, 0, list->panel.width};
 	struct placed placed[TABLE_VIEW_COLUMNS];
 	double scale_ms = find_scale(data, list);
+	int bars = grid->width >= WIDE + BAR_WIDTH && scale_ms > 0 ?
+	    BAR_WIDTH + 2 : 0;
 	int count, x;
 
 	panel_frame(grid, list->panel, ROLE_RULE, "Finished");
@@ -369,6 +380,30 @@ overview_count_events(const struct ui_data *data)
 	return pick_events(data, picked);
 }
 
+/* Name faults and repairs in words, unless the event's text has a reason. */
+static void
+describe_event(const struct ui_data *data, const struct drover_event *event,
+    char *text, size_t size)
+{
+	const struct drover_fault_row *fault = fault_with_id(data,
+	    parse_object_id(event, "fault/"));
+	const struct drover_plan_row *plan = plan_find(data,
+	    parse_object_id(event, "plan/"));
+	char title[STEP_BYTES];
+
+	if (fault != NULL && strcmp(event->kind, "fault.resolved") == 0)
+		str_fmt(text, size, "ended: %s", FAULT_HEADLINE(fault));
+	else if (fault != NULL && strcmp(event->kind, "fault.opened") == 0)
+		str_fmt(text, size, "began: %s", FAULT_HEADLINE(fault));
+	else if (plan != NULL && event->severity == DROVER_SEVERITY_INFO &&
+	    str_has_prefix(event->kind, "plan."))
+		str_fmt(text, size, "P%lld %s: %s", (long long)plan->id,
+		    event->kind + strlen("plan."),
+		    plan_brief_title(plan, title));
+	else
+		event_describe(data, event, text, size);
+}
+
 /* The severity is omitted, because only the event's fault can determine it. */
 void
 overview_events_draw(const struct ui_data *data, struct panel panel,
@@ -381,7 +416,7 @@ overview_events_draw(const struct ui_data *data, struct panel panel,
 
 	panel_frame(grid, panel, ROLE_RULE, "Recent events");
 	for (int i = 0; i < count && y < end; i++) {
-		event_describe(data, events[i], text, sizeof(text));
+		describe_event(data, events[i], text, sizeof(text));
 		x = panel.x + 3 + grid_rest(grid, y, panel.x + 2, ROLE_DIM,
 		    FORMAT_CLOCK(events[i]->time_ns));
 		y += grid_paragraph(grid, y, x, end - y,

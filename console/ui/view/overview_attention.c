@@ -532,6 +532,7 @@ draw_entry(const struct ui_data *data, const struct ui *ui,
 {
 	struct panel area = {y, 2 + SEVERITY_WIDTH,
 		overview_item_rows(data, list, item), 0};
+	const struct drover_fault_row *fault = overview_row(data, item);
 	struct sign sign = sign_severity(overview_severity(data, item));
 	struct selection about = {.page = ""};
 	struct incident_text text;
@@ -547,6 +548,9 @@ draw_entry(const struct ui_data *data, const struct ui *ui,
 	else if (item->kind == OVERVIEW_DELAY)
 		sign = (struct sign){"slow", GLYPH_BUSY, ROLE_NOTICE};
 	sign_draw(sign, grid, y, 2, SEVERITY_WIDTH);
+	if (is_incident(item) && area.height > 1 && !ui->plain)
+		grid_print(grid, y + 1, 2, ROLE_DIM, "for %s",
+		    FORMAT_SPAN(data->now_ns - fault->since));
 	if (item->kind == OVERVIEW_GROUP || item->kind == OVERVIEW_MEMBER) {
 		grid_glyph(grid, y, area.x, ROLE_KEY,
 		    item->kind == OVERVIEW_MEMBER ? GLYPH_BRANCH :

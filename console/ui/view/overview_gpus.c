@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "data/throughput.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "state/ui.h"
@@ -359,6 +360,8 @@ overview_card_draw(const struct ui_data *data, const struct item *item,
 	int value = end - chart - CARD_VALUE;
 	struct memory_bar bar = {{y + 1, x + CARD_LABEL, 1, value - x -
 		CARD_LABEL - 1}, meters.size, 0, 0, x, end};
+	char text[2 * FORMAT_BYTES];
+	double tokens;
 
 	draw_card_frame(data, &meters, gpu, panel, grid);
 	if (meters.host != NULL || meters.lost) {
@@ -388,7 +391,12 @@ overview_card_draw(const struct ui_data *data, const struct item *item,
 	add_holders(data, &meters, gpu, &bar, grid);
 	if (!has_chart)
 		return;
-	grid_right(grid, y, value, CARD_VALUE - 1, ROLE_HEAD, "tok/s");
+	tokens = served_mask(&data->serving.total, UNSEEN_TOKENS,
+	    throughput_current(data).tokens);
+	str_fmt(text, sizeof(text), "%s tok/s", FORMAT_SHORT(round(tokens),
+	    UNIT_count));
+	if (!isnan(tokens))
+		grid_right(grid, y, value, CARD_VALUE - 1, ROLE_CURVE_4, text);
 	overview_throughput_draw(data, (struct panel){y, end - chart, 2, chart},
 	    grid);
 }

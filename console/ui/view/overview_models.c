@@ -51,6 +51,8 @@ compare_models(const void *one, const void *other, void *models)
 	int order = (int)served_severity(b) - (int)served_severity(a);
 
 	if (order == 0)
+		order = b->has_fault - a->has_fault;
+	if (order == 0)
 		order = b->residence.is_loaded - a->residence.is_loaded;
 	if (order == 0)
 		order = b->used - a->used;
@@ -66,6 +68,7 @@ overview_models_items(const struct ui_data *data, struct ui_list *list)
 
 	for (i = 0; i < data->serving.count; i++, served++)
 		if (!served_is_missing(served) || served->wanted > 0 ||
+		    served->has_fault ||
 		    served_severity(served) > DROVER_SEVERITY_INFO)
 			list_add(list, OVERVIEW_MODEL, i, served->key);
 	if (list->count > first)
@@ -126,40 +129,40 @@ locate_cell(const struct ui_data *data, const struct overview_list *list,
 	return row < list->visible && column < columns->count;
 }
 
-/* Mark the loaded replicas that are on the CPU but should not be. */
+/* Give each replica a mark, as far as the node's column has space. */
 static void
-draw_on_cpu(const struct ui_data *data, const struct overview_list *list,
+draw_marks(const struct ui_data *data, const struct overview_list *list,
     const struct model_grid *columns, struct grid *grid)
 {
-	int x, y;
+	int *marks = calloc((size_t)list->visible * NODES_MOST, sizeof(*marks));
+	int state, *drawn, x, y;
+	struct sign sign;
 
-	ROW_EACH(row, data, model)
-		if (serving_replica(data, row) == REPLICA_LOADED &&
-		    serving_gpu_use(data, row->name, row->node,
-		    row->backend).is_unwanted && locate_cell(data, list,
-		    columns, row->name, row->node, &y, &x))
-			grid_glyph(grid, y, x, SIGN_ON_CPU.role,
-			    SIGN_ON_CPU.glyph);
+	for (state = REPLICA_STATES - 1; state >= 0 && marks != NULL; state--)
+		ROW_EACH_WITH_DOWN(row, data, model) {
+			if ((int)serving_replica(data, row) != state ||
+			    !locate_cell(data, list, columns, row->name,
+			    row->node, &y, &x))
+				continue;
+			drawn = &marks[(y - list->y) * NODES_MOST +
+			    (x - columns->x) / columns->step];
+			sign = state == REPLICA_LOADED && serving_gpu_use(data,
+			    row->name, row->node, row->backend).is_unwanted ?
+			    SIGN_ON_CPU : replica_signs[state];
+			if (*drawn < columns->step - 1)
+				grid_glyph(grid, y, x + (*drawn)++, sign.role,
+				    sign.glyph);
+		}
+	free(marks);
 }
 
 static void
 draw_replicas(const struct ui_data *data, const struct overview_list *list,
     const struct model_grid *columns, struct grid *grid)
 {
-	int state, x, y;
+	int x, y;
 
-	/* Draw worse states last, for nodes with several replicas. */
-	for (state = 0; state < REPLICA_STATES; state++) {
-		if (state == REPLICA_FAILING)
-			draw_on_cpu(data, list, columns, grid);
-		ROW_EACH_WITH_DOWN(row, data, model)
-			if ((int)serving_replica(data, row) == state &&
-			    locate_cell(data, list, columns, row->name,
-			    row->node, &y, &x))
-				grid_glyph(grid, y, x,
-				    replica_signs[state].role,
-				    replica_signs[state].glyph);
-	}
+	draw_marks(data, list, columns, grid);
 	ROW_EACH(transfer, data, transfer) {
 		if (transfer->state != DROVER_TRANSFER_STATE_RUNNING ||
 		    !locate_cell(data, list, columns, transfer->model,

@@ -259,9 +259,10 @@ fill_note(const struct drover_request_row *row, struct table_cell *cell)
 
 	cell->role = ROLE_DIM;
 	fill_reason(row, cell);
-	/* Such a request overlapped others, and its remark only says so. */
+	/* Omit a routine routing decision, and the remark on an overlap. */
 	if (row->state == DROVER_REQUEST_STATE_DONE && !has_error(row) &&
-	    request_is_direct(row) && isnan(row->ttft) && row->tokens > 0)
+	    (request_is_direct(row) ? isnan(row->ttft) && row->tokens > 0 :
+	    !(row->attempts > 1)))
 		cell->text = "";
 	if (row->state == DROVER_REQUEST_STATE_CANCELLED) {
 		str_set(cell->brief, sizeof(cell->brief), "cancelled");
@@ -312,9 +313,15 @@ fill_result(const struct ui_data *data, const void *of, int column,
 	} else {
 		fill_cell(data, row, shared[column], cell);
 	}
-	/* The columns stay in place while the rows scroll through them. */
-	cell->is_trivial = column == RESULT_BACKEND &&
-	    data_only_backend(data) != NULL;
+	/*
+	 * The columns stay in place while the rows scroll through them, except
+	 * for the times that a log cannot give for any overlapping request.
+	 */
+	if (column == RESULT_TTFT || column == RESULT_SPEED)
+		cell->is_trivial = request_is_direct(row) && isnan(row->ttft);
+	else
+		cell->is_trivial = column == RESULT_BACKEND &&
+		    data_only_backend(data) != NULL;
 }
 
 const struct table_view result_sheet = {&sheet_columns_result,

@@ -160,10 +160,11 @@ events_do_not_repeat_an_open_fault(void)
 	    .object = "fault/1", .text = "an old reading"});
 	draw();
 	MISS("an old reading");
+	MISS("began: ");
 	((struct drover_fault_row *)data_row(&stage.data, DROVER_TABLE_FAULT,
 	    0))->state = DROVER_FAULT_STATE_RESOLVED;
 	draw();
-	SEE("an old reading");
+	SEE("began: ");
 	stage_close(&stage);
 }
 

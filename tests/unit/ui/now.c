@@ -352,6 +352,114 @@ missing_server_is_not_ok(void)
 	stage_close(&stage);
 }
 
+static void
+header_counts_running_requests(void)
+{
+	begin(MACHINE_BUSY, true);
+	SEE("running 2");
+	ROW(ROUTE, route, 0)->in_flight = 3;
+	refresh();
+	SEE("running 5");
+	stage_close(&stage);
+	begin(MACHINE_IDLE, true);
+	ROW(QUEUE, queue, 0)->request_rate = 3;
+	refresh();
+	SEE("running 0");
+	ROW(BYPASS, bypass, 0)->coverage = DROVER_COVERAGE_REQUESTS;
+	refresh();
+	MISS("running 0");
+	stage_close(&stage);
+}
+
+static void
+unknown_times_have_no_columns(void)
+{
+	begin(MACHINE_IDLE, true);
+	SEE("FIRST TOK/S TOOK");
+	SEE("until the first byte");
+	ROW_EACH(row, &stage.data, request)
+		((struct drover_request_row *)row)->ttft = NAN;
+	refresh();
+	SEE("OUTPUT TOOK");
+	MISS("until the first byte");
+	stage_close(&stage);
+}
+
+static void
+incident_shows_its_age_and_its_model(void)
+{
+	begin(MACHINE_BROKEN, false);
+	SEE("for 1m10s");
+	SEE("m runbook");
+	str_set(ROW(FAULT, fault, 0)->class, sizeof(ROW(FAULT, fault,
+	    0)->class), "model.missing");
+	ROW(QUEUE, queue, 1)->error_rate = 0;
+	stage.ui.attended = 0;
+	refresh();
+	CU_ASSERT_EQUAL(stage_row_of(&stage, "│ gemma3 "),
+	    stage_row_of(&stage, "├ Models") + 1);
+	stage_close(&stage);
+}
+
+static void
+events_name_a_fault_in_words(void)
+{
+	struct drover_event event = {.kind = "fault.resolved",
+		.object = "fault/11", .time_ns = FIXTURE_NOW_NS};
+
+	begin(MACHINE_BROKEN, true);
+	ROW(FAULT, fault, 0)->ended = FIXTURE_NOW_NS;
+	ROW(FAULT, fault, 0)->state = DROVER_FAULT_STATE_CLOSED;
+	data_add_event(&stage.data, &event);
+	refresh();
+	SEE("ended: gemma3");
+	stage_close(&stage);
+}
+
+static void
+aside_keeps_the_frame_and_the_keys(void)
+{
+	begin(MACHINE_IDLE, false);
+	ui_say(&stage.ui, false, "P1 succeeded");
+	stage.ui.message.aside = true;
+	refresh();
+	SEE("└ P1 succeeded ─");
+	SEE("Tab next tab");
+	stage_close(&stage);
+}
+
+static void
+grid_has_a_mark_for_each_replica(void)
+{
+	struct drover_backend_row backend;
+	struct drover_model_row replica;
+	struct drover_node_row node;
+
+	begin(MACHINE_IDLE, true);
+	node = *ROW(NODE, node, 0);
+	backend = *ROW(BACKEND, backend, 0);
+	replica = *ROW(MODEL, model, 0);
+	node.name[1] = '2';
+	backend.name[0] = replica.backend[0] = 'x';
+	replica.state = DROVER_MODEL_STATE_STORED;
+	model_add(&stage.data, DROVER_TABLE_NODE, &node);
+	model_add(&stage.data, DROVER_TABLE_BACKEND, &backend);
+	model_add(&stage.data, DROVER_TABLE_MODEL, &replica);
+	refresh();
+	SEE("qwen3:14b ●○ ·");
+	stage_close(&stage);
+}
+
+static void
+unavailable_model_has_no_error_rate_of_zero(void)
+{
+	struct model_summary served = {.expected = 1, .ready = 1};
+
+	CU_ASSERT(served_error_percent(&served) == 0);
+	served.ready = 0;
+	CU_ASSERT(isnan(served_error_percent(&served)));
+}
+
 static const struct suite_test tests[] = {
 	{"only the origin is omitted from a reason",
 	    only_the_origin_is_omitted_from_a_reason},
@@ -369,6 +477,14 @@ static const struct suite_test tests[] = {
 	{"an ID gives way to a reason", id_gives_way_to_a_reason},
 	{"the speed agrees with Ollama's", speed_agrees_with_ollama},
 	{"every size shows the cursor", every_size_shows_the_cursor},
+	{"the header counts running requests", header_counts_running_requests},
+	{"unknown times have no columns", unknown_times_have_no_columns},
+	{"an incident's age and model", incident_shows_its_age_and_its_model},
+	{"events name a fault in words", events_name_a_fault_in_words},
+	{"an aside keeps the frame", aside_keeps_the_frame_and_the_keys},
+	{"the grid marks each replica", grid_has_a_mark_for_each_replica},
+	{"an unavailable model's error rate",
+	    unavailable_model_has_no_error_rate_of_zero},
 };
 
 SUITE_MAIN("ui-now", tests)
