@@ -15,6 +15,7 @@
 
 #define EVENTS_MOST	32
 #define RECENT_NS	((int64_t)RECENT_STEPS * RECENT_STEP_S * NS_PER_S)
+#define PAGE_NS		(INT64_C(10) * NS_PER_S)
 #define PHRASE_WIDTH	31
 #define CONTEXT_WIDTH	11	/* "59% of 32k" */
 #define METER_WIDTH	8
@@ -78,13 +79,27 @@ struct request_choice {
 	int				 first, most;
 };
 
+/*
+ * In heavy traffic, a list that scrolled with each frame could not be read, so
+ * the successes of the current period are listed only to fill empty rows.
+ */
+static int64_t
+rank_result(const struct ui_data *data, const struct drover_request_row *row)
+{
+	int64_t end_ns = request_end_ns(row);
+
+	return !data->serving.is_light &&
+	    end_ns > data->now_ns - data->now_ns % PAGE_NS &&
+	    request_classify(row) <= ENDING_CANCELLED ? -end_ns : end_ns;
+}
+
 /* Running requests precede waiting ones, and the latest results come first. */
 static bool
-sorts_before(const struct drover_request_row *a,
+sorts_before(const struct ui_data *data, const struct drover_request_row *a,
     const struct drover_request_row *b)
 {
 	if (request_is_over(a))
-		return request_end_ns(a) > request_end_ns(b);
+		return rank_result(data, a) > rank_result(data, b);
 	return a->state != b->state ? a->state == DROVER_REQUEST_STATE_RUNNING :
 	    a->started < b->started;
 }
@@ -106,7 +121,7 @@ consider_request(const struct ui_data *data, uint32_t slot, void *context)
 	char text[640] = "";
 
 	if (request_is_over(row) != (choice->kind == OVERVIEW_RESULT) ||
-	    (is_full && !sorts_before(row, get_request(data,
+	    (is_full && !sorts_before(data, row, get_request(data,
 	    &list->items[list->count - 1]))) || !request_is_from_client(row) ||
 	    (!request_is_over(row) &&
 	    serving_is_away(&data->serving, row->node)) ||
@@ -120,7 +135,8 @@ consider_request(const struct ui_data *data, uint32_t slot, void *context)
 	list->count -= is_full;
 	list_add(list, choice->kind, slot, text_hash(TEXT_HASH_START, row->id));
 	for (int i = list->count - 1; i > choice->first &&
-	    sorts_before(row, get_request(data, &list->items[i - 1])); i--) {
+	    sorts_before(data, row, get_request(data, &list->items[i - 1]));
+	    i--) {
 		struct item later = list->items[i - 1];
 
 		list->items[i - 1] = list->items[i];

@@ -460,6 +460,27 @@ unavailable_model_has_no_error_rate_of_zero(void)
 	CU_ASSERT(isnan(served_error_percent(&served)));
 }
 
+static void
+results_of_heavy_traffic_do_not_scroll(void)
+{
+	struct drover_request_row late;
+
+	begin(MACHINE_IDLE, false);
+	ROW(QUEUE, queue, 0)->request_rate = 3;
+	late = *ROW(REQUEST, request, 0);
+	late.id[0] = 'x';
+	late.started = stage.data.now_ns - NS_PER_S;
+	late.duration = 500;
+	late.prompt_tokens = 7777;
+	model_add(&stage.data, DROVER_TABLE_REQUEST, &late);
+	refresh();
+	MISS("7777");
+	stage.data.now_ns += 10 * NS_PER_S;
+	refresh();
+	SEE("7777");
+	stage_close(&stage);
+}
+
 static const struct suite_test tests[] = {
 	{"only the origin is omitted from a reason",
 	    only_the_origin_is_omitted_from_a_reason},
@@ -478,6 +499,7 @@ static const struct suite_test tests[] = {
 	{"the speed agrees with Ollama's", speed_agrees_with_ollama},
 	{"every size shows the cursor", every_size_shows_the_cursor},
 	{"the header counts running requests", header_counts_running_requests},
+	{"busy results do not scroll", results_of_heavy_traffic_do_not_scroll},
 	{"unknown times have no columns", unknown_times_have_no_columns},
 	{"an incident's age and model", incident_shows_its_age_and_its_model},
 	{"events name a fault in words", events_name_a_fault_in_words},
