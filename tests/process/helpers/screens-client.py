@@ -166,7 +166,9 @@ def check_totals():
         report.expect(model, "requests", count)
         report.expect(model, "served", 100)
         report.expect(model, "of all", 100 * count / len(entries()))
-        for heading in "REQ/S", "OUTPUT/S", "WAIT", "REFUSED", "FAILED":
+        # Light traffic is shown as a count instead of rates.
+        models.expect(model, "REQUESTS", count)
+        for heading in "WAIT", "REFUSED", "FAILED":
             models.expect(model, heading, 0)
         idle_ms = 1000 * time.monotonic() - ledger[model][-1].end_us / 1000
         models.expect(model, "USED", idle_ms - 1000 * LAG_S, idle_ms + 1000)
