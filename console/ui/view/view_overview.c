@@ -495,11 +495,16 @@ join_panel(struct panel upper, struct panel lower, struct grid *grid)
 }
 
 static void
-draw_server_help(struct panel panel, struct grid *grid)
+draw_server_help(const struct ui_data *data, const struct ui *ui,
+    struct panel panel, struct grid *grid)
 {
+	const struct drover_node_row *node = ui_node(ui, data);
 	int y = panel.y + 1, end = panel.y + panel.height - 1;
+	char title[128] = "No model server was found";
 
-	panel_frame(grid, panel, ROLE_NOTICE, "No model server was found");
+	if (node != NULL && !data_has_others(data))
+		str_add(title, sizeof(title), " on %s", node->name);
+	panel_frame(grid, panel, ROLE_NOTICE, title);
 	for (int i = 0; server_help_paragraphs[i] != NULL && y < end; i++)
 		y += grid_paragraph(grid, y, 2, end - y, panel.width - 4,
 		    ROLE_TEXT, server_help_paragraphs[i]);
@@ -519,7 +524,7 @@ overview_draw(const struct ui_data *data, const struct ui *ui,
 	if (layout.charts.height > 0)
 		overview_charts_draw(data, layout.charts, grid);
 	if (layout.help.height > 2)
-		draw_server_help(layout.help, grid);
+		draw_server_help(data, ui, layout.help, grid);
 	if (layout.has_cards)
 		draw_cards(data, ui, &layout, grid);
 	else if (lists[GPUS].panel.height > 0)
