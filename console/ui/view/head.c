@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "config/backend_kind.h"
 #include "data/throughput.h"
 #include "draw/sign.h"
 #include "detect/alarm.h"
@@ -183,14 +184,17 @@ draw_server(const struct totals *sum, struct grid *grid, int x, int end)
 #undef KIND
 	};
 	const struct drover_backend_row *server = sum->server;
+	const char *title = NULL;
 	char text[192];
 
 	if (server == NULL || sum->by_state[DROVER_NODE_STATE_UP] == 0)
 		return false;
+	if (server->kind < ARRAY_SIZE(titles) &&
+	    !backend_traits(server->kind)->generic)
+		title = titles[server->kind];
 	str_fmt(text, sizeof(text), "%s%s%s on %s",
-	    server->kind > DROVER_BACKEND_KIND_UNKNOWN &&
-	    server->kind < DROVER_BACKEND_KIND_OPENAI ? titles[server->kind] :
-	    server->name, server->version[0] != '\0' ? " " : "",
+	    title != NULL ? title : server->name,
+	    server->version[0] != '\0' ? " " : "",
 	    server->version, server->node);
 	if (text_columns(text, false) <= end - x)
 		grid_text(grid, 0, x, end - x, ROLE_TEXT, text);

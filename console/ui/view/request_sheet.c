@@ -96,18 +96,12 @@ has_error(const struct drover_request_row *row)
 	return request_classify(row) > ENDING_CANCELLED;
 }
 
-/* No column records a remark such as a truncated prompt, so keep the text. */
+/* A direct request has its origin in place of a missing remark. */
 const char *
 request_get_reason(const struct drover_request_row *row)
 {
-	const char *origin = str_has_prefix(row->why, REQUEST_WHY_CONTAINER) ?
-	    REQUEST_WHY_CONTAINER : REQUEST_WHY_DIRECT;
-	const char *remark;
-
-	if (!request_is_direct(row) || !str_has_prefix(row->why, origin))
-		return row->why;
-	remark = row->why + strlen(origin);
-	return remark + strspn(remark, "; ");
+	return strcmp(row->why, REQUEST_WHY_DIRECT) == 0 ||
+	    strcmp(row->why, REQUEST_WHY_CONTAINER) == 0 ? "" : row->why;
 }
 
 double

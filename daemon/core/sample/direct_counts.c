@@ -147,8 +147,8 @@ describe_result(struct drover_request_row *row,
 		/* A server can log an error that the client never received. */
 		if (row->status >= 400)
 			row->status = 499;
-		str_add(row->why, sizeof(row->why),
-		    "; the client left before the response was complete");
+		COPY(row->why,
+		    "the client left before the response was complete");
 	} else if (record->result == REPORT_FAILED) {
 		row->state = DROVER_REQUEST_STATE_FAILED;
 		row->outcome = record->status >= 400 ?
@@ -170,18 +170,17 @@ describe_result(struct drover_request_row *row,
 	} else if (record->result == REPORT_CLIENT_ERROR) {
 		describe_rejection(row, record);
 	} else if (record->is_truncated) {
-		str_add(row->why, sizeof(row->why),
-		    "; the prompt was truncated");
+		COPY(row->why, "the prompt was truncated");
 		if (record->sent_tokens > record->kept_tokens)
 			str_add(row->why, sizeof(row->why),
 			    " from %.0f to %.0f tokens", record->sent_tokens,
 			    record->kept_tokens);
 	} else if (record->is_concurrent && record->output_tokens > 0) {
-		str_add(row->why, sizeof(row->why),
-		    "; the tokens may be those of a concurrent request");
+		COPY(row->why,
+		    "the tokens may be those of a concurrent request");
 	} else if (record->load_ms > 0) {
-		str_add(row->why, sizeof(row->why),
-		    "; loading the model took %.2f s",
+		str_fmt(row->why, sizeof(row->why),
+		    "loading the model took %.2f s",
 		    record->load_ms / MS_PER_S);
 	}
 }
@@ -383,8 +382,8 @@ static void
 explain_progress(struct drover_request_row *row,
     const struct drover_request_progress_row *progress)
 {
-	char *text = row->why;
-	size_t size = sizeof(row->why);
+	char text[sizeof(row->why)] = "";
+	size_t size = sizeof(text);
 
 	if (row->tokens > 0 && progress->speed >= 0)
 		str_add(text, size, "; writing %.1f tok/s", progress->speed);
@@ -398,6 +397,8 @@ explain_progress(struct drover_request_row *row,
 		str_add(text, size, "; context %.0f of %.0f tokens (%.0f%%)",
 		    progress->context_used, progress->context,
 		    floor(100 * progress->context_used / progress->context));
+	if (text[0] != '\0')
+		COPY(row->why, text + strlen("; "));
 }
 
 void

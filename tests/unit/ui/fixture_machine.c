@@ -205,7 +205,7 @@ add_running(struct ui_data *data)
 {
 	REQUEST(RUNNING, 19, .model = QWEN, .key = "(direct)", .ttft = 1160,
 	    .duration = 19000, .prompt_tokens = 18350, .tokens = 1106,
-	    .why = ORIGIN "; writing 62.0 tok/s; context 19456 of 32768 "
+	    .why = "writing 62.0 tok/s; context 19456 of 32768 "
 	    "tokens (59%)");
 	ADD(REQUEST_PROGRESS, request_progress, .id = "n1-d6b00e0a10000",
 	    .node = "n1", .advanced = AGO(1), .cached_tokens = 17832,
@@ -213,7 +213,7 @@ add_running(struct ui_data *data)
 	    .context = 32768);
 	REQUEST(RUNNING, 4, .model = GEMMA, .key = "(direct)", .ttft = NAN,
 	    .duration = 4000, .prompt_tokens = 6100, .tokens = NAN,
-	    .why = ORIGIN "; read at least 48% of the prompt; 32 tokens "
+	    .why = "read at least 48% of the prompt; 32 tokens "
 	    "cached; context 6100 of 8192 tokens (74%)");
 	ADD(REQUEST_PROGRESS, request_progress, .id = "n1-d6b00e0a10001",
 	    .node = "n1", .advanced = AGO(1), .cached_tokens = 32,
@@ -236,12 +236,12 @@ add_finished(struct ui_data *data)
 	    .why = ORIGIN);
 	REQUEST(CANCELLED, 380, .model = QWEN, .key = WEBUI, .status = 200,
 	    .prompt_tokens = 2023, .tokens = 1105, .ttft = 900,
-	    .duration = 18700, .why = ORIGIN " from a container or VM; the "
-	    "client left before the response was complete");
+	    .duration = 18700,
+	    .why = "the client left before the response was complete");
 	REQUEST(DONE, 510, .model = GEMMA, .key = LOCAL, .status = 200,
 	    .prompt_tokens = 310, .tokens = 96, .ttft = 3400, .duration = 4200,
 	    .cause = DROVER_DELAY_LOAD, .cause_time = 3210,
-	    .why = ORIGIN "; loading the model took 3.21 s");
+	    .why = "loading the model took 3.21 s");
 	for (int i = 0; i < FILLERS; i++)
 		REQUEST(DONE, 640 + 155 * i, .model = QWEN, .key = WEBUI,
 		    .status = 200, .prompt_tokens = 16000 - 370 * i,

@@ -278,7 +278,7 @@ only_the_origin_is_omitted_from_a_reason(void)
 {
 	static const char *const cases[][2] = {
 		{REQUEST_WHY_DIRECT, ""},
-		{REQUEST_WHY_CONTAINER "; a; b", "a; b"},
+		{REQUEST_WHY_CONTAINER, ""},
 		{"another text; b", "another text; b"},
 	};
 	struct drover_request_row row = {.state = DROVER_REQUEST_STATE_DONE,
