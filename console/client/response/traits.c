@@ -152,10 +152,7 @@ traits_plan_help(const char *strategy)
 bool
 traits_step_only_routes(const char *strategy, const char *operation)
 {
-	unsigned int plan = find_strategy(strategy);
-	unsigned int step = find_number(operations, ARRAY_SIZE(operations),
-	    operation);
-
-	return plan != 0 && plan != STRATEGY_QUARANTINE &&
-	    (step == OPERATION_QUARANTINE || step == OPERATION_RELEASE);
+	return find_strategy(strategy) != 0 &&
+	    !traits_plan_has(strategy, PLAN_ROUTES) &&
+	    traits_step_has(operation, STEP_ROUTES);
 }

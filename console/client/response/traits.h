@@ -36,6 +36,8 @@ enum class_display {
 
 /* The traits of STRATEGY_DISPLAY(). */
 enum plan_display {
+	/* The purpose of the plan is to change the routing. */
+	PLAN_ROUTES,
 	/* The plan's reason lists the settings that an approval covers. */
 	PLAN_LISTS_SETTINGS,
 	/* The plan's impact lists the files that it removes. */
@@ -46,6 +48,8 @@ enum plan_display {
 
 /* The traits of OPERATION_DISPLAY(). */
 enum step_display {
+	/* The step only stops or resumes the routing to its target. */
+	STEP_ROUTES,
 	/* The step interrupts the requests that are running on its target. */
 	STEP_INTERRUPTS,
 	/* The step ends only when no requests are running on its target. */
