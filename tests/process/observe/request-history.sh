@@ -15,8 +15,6 @@ loaded=1 log=true token_time=0.002"
 barrier n1
 await 'the model at n1' output_has '"m:latest' \
     curl -sSf "$(router_of n1)/api/tags"
-await 'the log to be followed' has n2 status \
-    '.tables.backend[0].state == "up"'
 
 # send ADDRESS MODEL COUNT [CURL OPTION...]
 send() {
@@ -28,8 +26,17 @@ send() {
 lists() {
 	ctl "$1" -j requests -l 0 "${@:3}" | jq -e "$2" >/dev/null
 }
-direct='[.requests[] | select(.attempts == null)]'
+direct='[.requests[] | select(.attempts == null and .endpoint != "/api/chat")]'
 routed='[.requests[] | select(.attempts != null)]'
+
+# The log counts only the requests that start once drover marks its own.
+counts_chats() {
+	curl -sSf "$server/api/chat" -d '{"model": "m", "stream": false,
+	    "messages": [{"role": "user", "content": "a"}],
+	    "options": {"num_predict": 2}}' >/dev/null &&
+	    lists n2 'any(.requests[]; .endpoint == "/api/chat")'
+}
+await 'the log to be followed' counts_chats
 
 send "$server" absent 1
 send "$(router_of n1)" m 3
