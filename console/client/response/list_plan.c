@@ -128,11 +128,12 @@ describe_step(const json_t *plan, const json_t *step,
 	    text);
 }
 
-/* The summary leaves routing to the table of steps. */
+/* On a terminal, the summary leaves routing to the table of steps. */
 static bool
-only_routes(const json_t *plan, const json_t *step)
+is_omitted(FILE *stream, const json_t *plan, const json_t *step)
 {
-	return traits_step_only_routes(json_get_text(plan, "strategy"),
+	return list_is_terminal(stream) &&
+	    traits_step_only_routes(json_get_text(plan, "strategy"),
 	    json_get_text(step, "operation"));
 }
 
@@ -178,7 +179,7 @@ print_undo(FILE *stream, const json_t *plan, const json_t *steps, bool pending)
 		    json_get_integer(plan, "id"));
 	json_array_foreach(steps, i, step) {
 		if (json_get_integer(step, "undo_of") <= 0 ||
-		    only_routes(plan, step) || (!pending &&
+		    is_omitted(stream, plan, step) || (!pending &&
 		    strcmp(json_get_text(step, "state"), "cancelled") == 0))
 			continue;
 		str_fmt(text, sizeof(text), "%s\"droverctl rollback%s -r "
@@ -214,10 +215,15 @@ print_summary(FILE *stream, const json_t *response, const json_t *plan,
 	print_head(stream, plan);
 	json_array_foreach(steps, i, step) {
 		if (json_get_integer(step, "undo_of") > 0 ||
-		    only_routes(plan, step))
+		    is_omitted(stream, plan, step))
 			continue;
-		str_fmt(text, sizeof(text), "%s%s",
-		    label[0] == '\0' ? "then " : "",
+		if (list_is_terminal(stream))
+			str_set(text, sizeof(text),
+			    label[0] == '\0' ? "then " : "");
+		else
+			str_setf(text, sizeof(text), "%" JSON_INTEGER_FORMAT
+			    ". ", json_get_integer(step, "n"));
+		str_add(text, sizeof(text), "%s",
 		    describe_step(plan, step, phrase));
 		print_item(stream, &label, text);
 	}

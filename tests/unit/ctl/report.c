@@ -578,10 +578,7 @@ plan_starts_with_its_summary(void)
 	shown = show_plan;
 	(void)printed(NULL, "{\"plans\":[{\"id\":7,\"state\":\"proposed\","
 	    "\"strategy\":\"settings.restore\",\"target\":\"n1/a\","
-	    "\"reason\":\"A=1 (now 9)\"}],\"steps\":["
-	    "{\"operation\":\"quarantine\",\"target\":\"n1/a\"},"
-	    "{\"operation\":\"release\",\"target\":\"n1/a\",\"undo_of\":1},"
-	    "{\"target\":\"n1/a\","
+	    "\"reason\":\"A=1 (now 9)\"}],\"steps\":[{\"target\":\"n1/a\","
 	    "\"operation\":\"settings.restore\",\"argument\":\"offer=75\"},"
 	    "{\"operation\":\"settings.undo\",\"target\":\"n1/a\","
 	    "\"undo_of\":1}]}");
@@ -590,7 +587,7 @@ plan_starts_with_its_summary(void)
 	*details = '\0';
 	CU_ASSERT_STRING_EQUAL(output,
 	    "plan 7: settings.restore of n1/a, proposed\n"
-	    "action: restart n1/a with its last working settings\n"
+	    "action: 0. restart n1/a with its last working settings\n"
 	    "values: A=1 (now 9)\n"
 	    "impact: requests running on n1/a will be interrupted\n"
 	    "undo:   \"droverctl rollback 7 -r REASON\" will:\n"

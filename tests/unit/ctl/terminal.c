@@ -93,6 +93,17 @@ every_width_fits_and_keeps_the_reason(void)
 }
 
 static void
+plan_summary_omits_routing(void)
+{
+	CU_ASSERT_PTR_NOT_NULL(strstr(print_on_terminal(80, VERB_PLAN,
+	    "{\"plans\":[{\"id\":7,\"state\":\"proposed\","
+	    "\"strategy\":\"backend.restart\",\"target\":\"n1/a\"}],"
+	    "\"steps\":[{\"operation\":\"quarantine\",\"target\":\"n1/a\"},"
+	    "{\"operation\":\"backend.restart\",\"target\":\"n1/a\"}]}"),
+	    "action: restart n1/a"));
+}
+
+static void
 figures_have_units(void)
 {
 	check_text(print_on_terminal(80, VERB_NODES, "{\"nodes\":[{\"name\":"
@@ -155,6 +166,7 @@ addresses_are_recognized(void)
 }
 
 static const struct suite_test tests[] = {
+	{ "a plan's summary omits the routing", plan_summary_omits_routing },
 	{ "an ID yields to a reason", id_yields_to_reason },
 	{ "every width fits and keeps the reason",
 	    every_width_fits_and_keeps_the_reason },
