@@ -86,7 +86,7 @@ pointed_out() {
 	kill -USR1 "$writer"
 	output_has '6 Events([1-9]' screen
 }
-keys 7
+keys T
 await "a new event is highlighted" pointed_out
 keys 1
 keys ":dump $work/kept" Enter

@@ -17,7 +17,7 @@ open one 7100 86400 45
 await_within 90 "the label" screen_has one DEMO-simulated
 await_within 150 "the fault" faults_are 'any(.class == "model.failing")'
 terminal send-keys -t one 2
-await "the list of faults" screen_has one model.failing
+await "the list of faults" screen_has one 'on n2 fails every request'
 # The cursor stays on an older fault if the list opened before this one appeared.
 terminal send-keys -t one Home Enter
 await "the change on the screen" screen_has one OLLAMA_NUM_PARALLEL

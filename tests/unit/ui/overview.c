@@ -599,7 +599,7 @@ CASE(every_tab_has_a_name, 3)
 		stage_type(&stage, ways[i]);
 		SEE("Problems");
 		SEE("Manual");
-		stage_type(&stage, "7");
+		stage_type(&stage, "T");
 		SEE("Events(120)");
 	}
 }
