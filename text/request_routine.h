@@ -11,8 +11,8 @@
 #include "lib/str.h"
 
 /*
- * Unless it has failed, a direct request's reason starts with its origin.  Any
- * remark follows after "; ".
+ * The reason of a direct request that has no error or remark.  It only says
+ * where the request came from.
  */
 #define REQUEST_WHY_DIRECT	"direct request"
 #define REQUEST_WHY_CONTAINER	REQUEST_WHY_DIRECT " from a container or VM"

@@ -86,7 +86,10 @@ require_evidence(const struct log_tracker *tracker, struct log_pending *request)
 {
 	struct request_report *record = &request->entry.record;
 
-	/* An embedding's rejection comes at once, or else from its task. */
+	/*
+	 * Ollama rejects an embedding request either at once or in a task.  A
+	 * late status 400 without a task may mean that the client has left.
+	 */
 	if (record->result == REPORT_CLIENT_ERROR && !request->has_task &&
 	    log_claim_may_be_cancelled(record) &&
 	    record->duration_ms >= EMPTY_MS &&

@@ -39,7 +39,7 @@ error_percent(double errors, double requests)
 double
 served_error_percent(const struct model_summary *served)
 {
-	/* Beside such a problem, a rate of zero needs proof of responses. */
+	/* For a failing model, show 0% only if it has produced tokens. */
 	if ((served->has_failure_fault || served_is_unavailable(served)) &&
 	    served->errors == 0 && !(served->tokens > 0))
 		return NAN;

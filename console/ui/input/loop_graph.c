@@ -84,7 +84,7 @@ load_gpus(struct loop *loop, bool wait)
 	const struct ui_data *data = shown(loop);
 	int count;
 
-	/* The Nodes tab is costly to sort, and its last selection will do. */
+	/* Sorting the Nodes tab is slow, so reuse its previous selection. */
 	if (wait || loop->ui->screen == SCREEN_GPUS)
 		view_settle(loop->ui, data);
 	count = loop->ui->screen == SCREEN_GPUS ? gpus_get_cards(data, loop->ui,

@@ -51,7 +51,10 @@ find_midnight(int64_t second)
 	return wall - format_offset_s(wall - offset_s);
 }
 
-/* The events outlast a restart, so a few of them are all there were. */
+/*
+ * Estimate when drover was installed, or return 0.  Events survive a restart,
+ * so if there are only a few, the oldest one dates from the installation.
+ */
 static int64_t
 find_installation(const struct ui_data *data)
 {

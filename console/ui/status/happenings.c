@@ -55,7 +55,7 @@ was_confirmed(const struct drover_fault_row *row)
 	    row->ended - row->since >= kind->confirm_ms * NS_PER_MS;
 }
 
-/* Of the faults that share a cause, only the one that represents them. */
+/* Add the faults.  If several share a cause, add only their representative. */
 static void
 add_faults(struct finder *finder)
 {

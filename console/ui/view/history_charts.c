@@ -106,7 +106,7 @@ list_charts(const struct ui *ui, const struct ui_data *data,
 	add_chart(charts, &count, &traffic->curves[has_tokens ?
 	    TIMELINE_TOKENS : TIMELINE_REQUESTS], false);
 	for (int i = 0; i < load->count; i++) {
-		/* On a low screen, the speed must not displace a machine. */
+		/* Short screens drop the speed chart before a node's chart. */
 		if (i == (load->count > 2 ? load->count / 2 : 0))
 			add_chart(charts, &count,
 			    &traffic->curves[TIMELINE_SPEED], false);

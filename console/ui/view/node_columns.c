@@ -158,7 +158,7 @@ text_width(const struct drover_node_row *node, int column, int64_t now_ns,
 	int symbol = column == NODE_COLUMN_STATE ? 2 :
 	    column == NODE_COLUMN_FLAG;
 
-	/* Counting bytes is much faster, and there are never fewer. */
+	/* The length in bytes is a cheap upper bound for the width. */
 	if ((int)strlen(text) + symbol <= least)
 		return least;
 	return MAX(text_columns(text, ascii) + symbol, least);
@@ -198,7 +198,7 @@ value_role(const struct metric *metric, double value)
 {
 	if (isnan(value))
 		return ROLE_DIM;
-	/* A busy processor is only doing its work. */
+	/* High CPU or GPU utilization is normal, so do not highlight it. */
 	if (metric->unit != UNIT_percent ||
 	    strstr(metric->name, "free") != NULL ||
 	    metric == &node_metrics[NODE_METRIC_cpu_busy] ||

@@ -96,7 +96,7 @@ has_error(const struct drover_request_row *row)
 	return request_classify(row) > ENDING_CANCELLED;
 }
 
-/* A direct request has its origin in place of a missing remark. */
+/* Omit the default reason of a direct request, which is only its origin. */
 const char *
 request_get_reason(const struct drover_request_row *row)
 {
@@ -308,8 +308,8 @@ fill_result(const struct ui_data *data, const void *of, int column,
 		fill_cell(data, row, shared[column], cell);
 	}
 	/*
-	 * The columns stay in place while the rows scroll through them, except
-	 * for the times that a log cannot give for any overlapping request.
+	 * Keep empty columns, so that the layout is stable.  The exceptions are
+	 * the timings, which a log lacks for direct requests that overlap.
 	 */
 	if (column == RESULT_TTFT || column == RESULT_SPEED)
 		cell->is_trivial = request_is_direct(row) && isnan(row->ttft);
