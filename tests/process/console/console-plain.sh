@@ -29,7 +29,7 @@ start_writer
 await "the first rows" output_has n02 \
     "$bin/droverstat" -d "$segments" -t node
 ends 0 "$drover" -d "$segments" --once --wait 30
-grep -q '^\[Now\]' "$work/out" || fail "the Overview is not shown"
+grep -q '^\[Now\]' "$work/out" || fail "the Now tab is not shown"
 grep -q '● loaded' "$work/out" || fail "the output lacks UTF-8 symbols"
 # Without a terminal, it behaves as with --once.
 ends 0 "$drover" -d "$segments"

@@ -1,6 +1,6 @@
 /*
  * An operator's commonest questions are answered within two keys of the
- * Overview, at 80x24.  The cluster has two nodes with one GPU each.
+ * Now tab, at 80x24.  The cluster has two nodes with one GPU each.
  */
 #include <locale.h>
 #include <math.h>
