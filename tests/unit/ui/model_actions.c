@@ -105,7 +105,7 @@ static void
 deletion_needs_reason_and_name(void)
 {
 	open_preview("9X", WOULD(3001));
-	SEE("by typing tiny.");
+	SEE("you will have to type tiny.");
 	stage_type(&stage, "\r\r");
 	SEE("the reason must have at least 3 characters");
 	CU_ASSERT(!stage_shows(&stage, "Reason for"));
