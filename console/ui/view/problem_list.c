@@ -183,6 +183,9 @@ choose_items(const struct ui_data *data, const struct ui *ui,
 		left -= cost;
 	}
 	layout->count = end - layout->first;
+	/* A search draws pages that do not contain the cursor. */
+	if (list->cursor < layout->first || list->cursor >= end)
+		return left;
 	card = MIN(card, MAX(left, 0));
 	layout->card_rows[list->cursor - layout->first] = card;
 	return left - card;
