@@ -301,7 +301,10 @@ draw_set(const struct affected_set *set, const struct ui_data *data,
 		panel_footer(grid, panel, ROLE_DIM, "recent requests");
 }
 
-/* The caller frees set->has_model.  Returns false if memory runs out. */
+/*
+ * Collect the models and clients that a fault affects.  The caller frees
+ * set->has_model.  Returns false if memory runs out.
+ */
 static bool
 find_set(struct affected_set *set, const struct ui_data *data,
     const struct drover_fault_row *fault)

@@ -308,7 +308,7 @@ node_detail_draw(const struct ui_data *data, const struct ui *ui,
 	notes.count = 0;
 	add_problems(data, node, &notes);
 	add_remarks(data, node->name, &notes);
-	/* The notes may displace the meters from half of the panel. */
+	/* Reserve rows for the notes, up to half of the panel. */
 	rows.end -= MIN(hurdle_rows_count(&notes, grid->width), height / 2);
 	put_backends(data, node, &rows);
 	put_machine(data, ui, node, &rows);

@@ -369,7 +369,7 @@ overview_results_draw(const struct ui_data *data,
 	    list->visible, area.width - 2 - bars, placed);
 	table_view_titles(&result_sheet, placed, count, -1, false, grid,
 	    list->y - 1);
-	/* The bars go between the figures and the notes. */
+	/* Shift the last column to make room for the timing bars. */
 	x = placed[count - 1].x;
 	placed[count - 1].x += bars;
 	if (bars > 0)
