@@ -255,9 +255,13 @@ process_act(struct process *process, unsigned int acts, int64_t now_ns)
 	if ((acts & SUPERVISE_RELOAD) != 0)
 		process_signal(process, SIGHUP);
 	if ((acts & SUPERVISE_TERMINATE) != 0) {
-		process_signal(process, SIGTERM);
-		/* A stopped process could not act on that signal. */
+		/*
+		 * A stopped process could not act on SIGTERM.  Continue it
+		 * first, because LeakSanitizer hangs if SIGCONT arrives while
+		 * it stops an exiting process.
+		 */
 		process_signal(process, SIGCONT);
+		process_signal(process, SIGTERM);
 	}
 	if ((acts & SUPERVISE_KILL) != 0) {
 		if (process->supervised.stopping)

@@ -159,9 +159,9 @@ supervised_stop(const struct supervised_child *child, int64_t grace_ms)
 
 	if (!supervised_lives(child))
 		return 0;
-	(void)kill(whom, SIGTERM);
-	/* A stopped process must be continued to handle the signal. */
+	/* A stopped process must be continued to handle SIGTERM. */
 	(void)kill(whom, SIGCONT);
+	(void)kill(whom, SIGTERM);
 	if (supervised_ends(child, grace_ms))
 		return 0;
 	(void)kill(whom, SIGKILL);
