@@ -124,6 +124,22 @@ count_backlog(struct log_splitter *splitter, int64_t ns)
 		splitter->tracker->status.has_skipped = true;
 }
 
+/* Move to the next line's time.  Returns false if that line is skipped. */
+static bool
+advance_position(struct log_splitter *splitter, int64_t ns)
+{
+	struct log_position *position = &splitter->position;
+	bool has_same_time = ns == position->ns;
+
+	if (!splitter->has_started && (ns < position->ns || (has_same_time &&
+	    (position->number == 0 || splitter->skipped++ < position->number))))
+		return false;
+	splitter->has_started = true;
+	position->number = has_same_time ? position->number + 1 : 1;
+	position->ns = ns;
+	return true;
+}
+
 static void
 end_line(struct log_splitter *splitter)
 {
@@ -136,11 +152,9 @@ end_line(struct log_splitter *splitter)
 		message = splitter->framing == LOG_FRAMING_JOURNAL ?
 		    split_journal(message, &ns) : split_engine(splitter, &ns);
 		count_backlog(splitter, ns);
-		if (message == NULL ||
-		    ns <= (splitter->has_started ? 0 : splitter->position.ns))
+		if (message == NULL || ns <= 0 ||
+		    !advance_position(splitter, ns))
 			return;
-		splitter->has_started = true;
-		splitter->position.ns = ns;
 	}
 	add_message(splitter, message);
 }

@@ -18,8 +18,8 @@ struct log_splitter {
 	void			(*divert)(void *context, const char *message);
 	void			*context;
 	/*
-	 * For a file, the caller keeps the time current.  Otherwise, the first
-	 * lines are skipped until one is later.
+	 * For a file, the caller keeps the time current.  Otherwise, the lines
+	 * up to this position are skipped.
 	 */
 	struct log_position	 position;
 	/*
@@ -31,6 +31,8 @@ struct log_splitter {
 
 	int			 http_status;	/* 0 until it is known */
 	bool			 has_head, has_started;
+	/* The skipped lines that had the time of the first position. */
+	int64_t			 skipped;
 	enum { LOG_FRAMES_UNKNOWN, LOG_FRAMES_NONE, LOG_FRAMES_USED } frames;
 	size_t			 header_bytes;
 	uint32_t		 frame_bytes;

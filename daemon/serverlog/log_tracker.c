@@ -16,7 +16,7 @@
 #define CUT_MS		4000
 /* A working runner logs the progress of a task at least this often. */
 #define PROGRESS_MS	30000
-/* A new follower reads the start of a running task again for this long. */
+/* A new follower reads the start of a load or a task again for this long. */
 #define REREAD_MS	120000
 /* The bytes per second that are compared with the catalogue. */
 #define MATCH_BYTES	16384
@@ -152,16 +152,32 @@ get_hold_ms(const struct log_pending *request)
 	    request->entry.window_ms + LOG_EXPIRY_MS : 0;
 }
 
-/* Check for a recent task whose access line has not been read yet. */
 static bool
-has_unclaimed_task(const struct log_tracker *tracker, int64_t now_ms)
+is_loading(const struct log_tracker *tracker)
+{
+	return tracker->load.start.line != 0 && tracker->load.end.line == 0;
+}
+
+static bool
+is_within(int64_t line_ms, int64_t now_ms, int64_t limit_ms)
+{
+	return line_ms != 0 && llabs(now_ms - line_ms) < limit_ms;
+}
+
+/* Check for a load, an error or a task whose access line may yet follow. */
+static bool
+awaits_request(const struct log_tracker *tracker, int64_t now_ms)
 {
 	const struct log_task *task = tracker->tasks.list;
 
+	if (is_within(tracker->error_ms, now_ms, HOLD_MS) ||
+	    is_within(tracker->loading_ms, now_ms,
+	    is_loading(tracker) ? REREAD_MS : HOLD_MS))
+		return true;
 	for (size_t i = 0; i < tracker->tasks.count; i++, task++)
 		if (task->end.line == 0 ?
-		    llabs(now_ms - task->start.ms) < REREAD_MS :
-		    llabs(now_ms - task->seen_ms) < HOLD_MS)
+		    is_within(task->start.ms, now_ms, REREAD_MS) :
+		    is_within(task->seen_ms, now_ms, HOLD_MS))
 			return true;
 	return false;
 }
@@ -205,17 +221,15 @@ log_tracker_advance(struct log_tracker *tracker, int64_t now_ms)
 			return;
 		finish_oldest(tracker);
 	}
-	/* The next follower must read a task together with its request. */
 	if (now_ms == INT64_MAX)
 		now_ms = tracker->now.ms;
-	if (!tracker->is_ollama || !has_unclaimed_task(tracker, now_ms))
+	/*
+	 * The next follower needs all the lines that explain a request, but
+	 * must not return to a flood.
+	 */
+	if (!tracker->is_ollama || tracker->status.has_skipped ||
+	    !awaits_request(tracker, now_ms))
 		tracker->status.position = tracker->position;
-}
-
-static bool
-is_loading(const struct log_tracker *tracker)
-{
-	return tracker->load.start.line != 0 && tracker->load.end.line == 0;
 }
 
 /* Explain a request's end from the lines that Ollama has logged during it. */
@@ -639,25 +653,6 @@ apply_ollama_event(struct log_tracker *tracker, const struct log_event *event)
 	}
 }
 
-/*
- * journald gives one time to all the lines that it reads at once, and the next
- * follower skips the lines of its position's time.  It must read a task's
- * launch again, unless it would also count a request again.
- */
-static void
-keep_launch(struct log_tracker *tracker)
-{
-	struct log_position *kept = &tracker->status.position;
-
-	if (kept->inode == 0 && kept->ns == tracker->position.ns &&
-	    tracker->previous_end.ms != tracker->now.ms)
-		kept->ns--;
-	/* Beside a file, the journal has no requests. */
-	if (kept->journal_ns != 0 &&
-	    kept->journal_ns == tracker->position.journal_ns)
-		kept->journal_ns--;
-}
-
 void
 log_tracker_add(struct log_tracker *tracker, const char *line,
     const struct log_position *position)
@@ -674,8 +669,6 @@ log_tracker_add(struct log_tracker *tracker, const char *line,
 	log_event_parse(&event, line);
 	if (event.kind == LOG_EVENT_TASK_ERROR && !may_match(tracker, line))
 		event.text = "";
-	if (event.kind == LOG_EVENT_LAUNCH && tracker->is_ollama)
-		keep_launch(tracker);
 	if (event.kind >= LOG_EVENT_SLOT) {
 		/* At a low verbosity, llama-server logs only its warnings. */
 		tracker->status.understood += !tracker->is_ollama &&

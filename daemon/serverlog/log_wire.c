@@ -31,13 +31,14 @@ pack_nonzero(int64_t value)
 json_t *
 log_wire_pack_position(const struct log_position *position)
 {
-	return json_pack("{s:I, s:I, s:I, s:o*, s:o*, s:o*}",
+	return json_pack("{s:I, s:I, s:I, s:o*, s:o*, s:o*, s:o*}",
 	    "ns", (json_int_t)position->ns,
 	    "inode", (json_int_t)position->inode,
 	    "offset", (json_int_t)position->offset,
 	    "second_inode", pack_nonzero(position->second_inode),
 	    "second_offset", pack_nonzero(position->second_offset),
-	    "journal_ns", pack_nonzero(position->journal_ns));
+	    "journal_ns", pack_nonzero(position->journal_ns),
+	    "number", pack_nonzero(position->number));
 }
 
 json_t *
@@ -124,7 +125,8 @@ log_wire_read_position(struct log_position *position, const json_t *object)
 		json_get_integer(object, "offset"),
 		json_get_integer(object, "second_inode"),
 		json_get_integer(object, "second_offset"),
-		json_get_integer(object, "journal_ns") };
+		json_get_integer(object, "journal_ns"),
+		get_count(object, "number") };
 
 	if (read.ns <= 0 || read.offset < 0 || read.second_offset < 0)
 		return false;

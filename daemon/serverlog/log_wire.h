@@ -27,6 +27,11 @@ struct log_position {
 	int64_t	inode, offset;	/* 0 unless the log is a file */
 	/* For an output that goes to a second file, or to the journal. */
 	int64_t	second_inode, second_offset, journal_ns;
+	/*
+	 * journald gives one time to all the lines that it reads at once.  This
+	 * is the line's number among those, or 0 for the last one.
+	 */
+	int64_t	number;
 };
 
 /* A record without its model, and the facts from which the core names that. */

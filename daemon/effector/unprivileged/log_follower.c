@@ -294,8 +294,10 @@ join_positions(const struct log_follower *follower)
 	if (second->framing == LOG_FRAMING_FILE) {
 		position.second_inode = second->position.inode;
 		position.second_offset = get_line_offset(second);
-	} else
+	} else {
 		position.journal_ns = second->position.ns;
+		position.number = second->position.number;
+	}
 	return position;
 }
 
@@ -399,6 +401,7 @@ start_reader(struct log_follower *follower, size_t index)
 		return seek_file(reader);
 	}
 	splitter->position.ns = log_follower_get_start_ns(input);
+	splitter->position.number = start->number;
 	(void)fcntl(reader->file, F_SETPIPE_SZ, ROUND_BYTES);
 	(void)fcntl(reader->file, F_SETFL, O_NONBLOCK);
 	if (splitter->framing == LOG_FRAMING_ENGINE) {

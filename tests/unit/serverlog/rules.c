@@ -44,7 +44,7 @@ static void
 begin(enum log_framing framing)
 {
 	tracker = (struct log_tracker){ .is_ollama = true, .slack_ms = 250,
-		.emit = collect };
+		.emit = collect, .position.ns = 1000 * NS_PER_S };
 	splitter = (struct log_splitter){ .framing = framing,
 		.tracker = &tracker, .position.ns = 1000 * NS_PER_S };
 	count = windows = blobs = awaiting = 0;
@@ -683,22 +683,73 @@ crashed_runner(void)
 	    KILLED(6)).ns == 0);
 }
 
+#define LOAD_FAILED	MESSAGE("INFO", "sched.go", "\"Load failed\" error=x")
+#define AT(second, line) #second ".000000 ollama[7]: " line
+
+/* journald has given the same time to several lines, and to two requests. */
+static const char *const journal[] = {
+	AT(1001, LISTENING), AT(1001, LOAD), AT(1002, LOAD_FAILED),
+	AT(1002, CHAT(500, "1s")), AT(1002, LOAD_FAILED),
+	AT(1002, CHAT(500, "1ms")), AT(1005, LOAD), AT(1009, LOADED(4)),
+	AT(1009, LAUNCH(0)), AT(1010, SLOT(0, "eval time = 9 ms / 5 tokens")),
+	AT(1010, RELEASE(0, 12)), AT(1010, CHAT(200, "5s")),
+	AT(1010, CHAT(404, "1ms")), AT(1013, ACCESS(200, "1ms", "/api/show"))
+};
+
 static void
-position_precedes_launch_with_same_time(void)
+read_journal(size_t lines)
 {
-	const struct log_position position = { .ns = 2000 * NS_PER_S };
+	for (size_t i = 0; i < lines; i++)
+		add(0, journal[i]);
+	log_tracker_advance(&tracker, tracker.now.ms);
+}
+
+/* Continue from the position, as the core reads it, with a new tracker. */
+static void
+replace_follower(void)
+{
+	json_t *position = log_wire_pack_position(&tracker.status.position);
+	size_t earlier = count;
 
 	begin(LOG_FRAMING_JOURNAL);
-	log_tracker_add(&tracker, "srv x: updating prompt cache", &position);
-	log_tracker_add(&tracker, "slot x: id  0 | task 4 | processing task",
-	    &position);
-	CU_ASSERT(finish() == 0 && tracker.status.position.ns > 0);
-	CU_ASSERT(tracker.status.position.ns < position.ns);
+	CU_ASSERT(log_wire_read_position(&splitter.position, position));
+	json_decref(position);
+	tracker.position = splitter.position;
+	count = earlier;
+}
+
+static void
+replaced_after_any_line(void)
+{
+	for (size_t cut = 0; cut <= ARRAY_SIZE(journal); cut++) {
+		begin(LOG_FRAMING_JOURNAL);
+		read_journal(cut);
+		replace_follower();
+		read_journal(ARRAY_SIZE(journal));
+		CU_ASSERT_FATAL(finish() == 4);
+		CU_ASSERT(records[0].has_server_error);
+		CU_ASSERT(records[1].has_server_error);
+		CU_ASSERT(records[2].output_tokens == 5);
+		CU_ASSERT(records[2].load_ms == 4000);
+		CU_ASSERT(records[3].status == 404);
+	}
+}
+
+static void
+skipped_flood(void)
+{
+	begin(LOG_FRAMING_FILE);
+	add(0, LOAD_FAILED LAUNCH(1));
+	tracker.position = (struct log_position){ .ns = 2000 * NS_PER_S };
+	tracker.status.has_skipped = true;
+	log_tracker_advance(&tracker, INT64_MAX);
+	CU_ASSERT(tracker.status.position.ns == 2000 * NS_PER_S);
 }
 
 static const struct suite_test tests[] = {
-	{ "the position precedes a launch that has its time",
-	    position_precedes_launch_with_same_time },
+	{ "the next follower does not return to a flood", skipped_flood },
+	{ "a follower can be replaced after any line",
+	    replaced_after_any_line },
 	{ "a debug line does not fail its task", debug_line_about_task },
 	{ "only direct inference counts", only_direct_inference },
 	{ "lines can arrive in another order", swapped_lines },
