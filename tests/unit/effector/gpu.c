@@ -516,6 +516,23 @@ holder_is_blamed_only_for_lack_of_memory(void)
 }
 
 static void
+small_holder_does_not_clear_a_setting(void)
+{
+	for (int is_large = 0; is_large <= 1; is_large++) {
+		begin_crash(LLAMA);
+		exam.symptoms.gpu.holder = "painter (pid 9) holds it";
+		exam.symptoms.gpu.holder_share = is_large ? 0.8 : 0.3;
+		exam.changes[exam.change_count++] = (struct server_change){
+			.topic = CHANGE_SIZE, .name = "--parallel",
+			.text = "--parallel changed from 8 to 64" };
+		add_lines("E alloc: cudaMalloc failed: out of memory");
+		conclude();
+		expect(result.summary, "painter", is_large, __LINE__);
+		expect(result.summary, "--parallel", !is_large, __LINE__);
+	}
+}
+
+static void
 start_that_lacks_memory_is_repeated_only_after_holder(void)
 {
 	for (int had_holder = 0; had_holder <= 1; had_holder++) {
@@ -647,6 +664,8 @@ static const struct suite_test tests[] = {
 	    first_cause_of_last_chain_is_quoted },
 	{ "a holder is blamed only for a lack of memory",
 	    holder_is_blamed_only_for_lack_of_memory },
+	{ "a small holder does not clear a changed setting",
+	    small_holder_does_not_clear_a_setting },
 	{ "a start that lacked memory is repeated only if a holder has gone",
 	    start_that_lacks_memory_is_repeated_only_after_holder },
 	{ "a failed load is traced to an earlier error",

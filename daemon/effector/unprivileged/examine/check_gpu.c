@@ -13,6 +13,8 @@
 #define LAST_LINES	8
 /* A program with this share of the GPU memory can keep a model from loading. */
 #define HOLDER_SHARE	0.25
+/* With this share, it is a likelier cause than a change of the settings. */
+#define MAJOR_SHARE	0.5
 /* By default, vLLM leaves only this share to all other programs. */
 #define SPARE_SHARE	0.06
 #define TOPICS_GPU	(TOPIC(GPU) | TOPIC(PROGRAM))
@@ -182,6 +184,19 @@ needs_whole_gpu(const struct known_error *error)
 	return (error->traits & ERROR_NEEDS_WHOLE_GPU) != 0;
 }
 
+/* Return the least share of a GPU with which a program explains the error. */
+static double
+get_blamed_share(const struct examination *exam,
+    const struct known_error *error)
+{
+	if (needs_whole_gpu(error))
+		return SPARE_SHARE;
+	for (size_t i = 0; i < exam->change_count; i++)
+		if ((error->topics & 1U << exam->changes[i].topic) != 0)
+			return MAJOR_SHARE;
+	return HOLDER_SHARE;
+}
+
 /* An error that every restart repeats does not depend on other programs. */
 static bool
 is_holder_to_blame(const struct examination *exam,
@@ -189,8 +204,7 @@ is_holder_to_blame(const struct examination *exam,
 {
 	return error->cause == DIAGNOSIS_MEMORY &&
 	    error->restart == ERROR_RESTART_MAY_HELP &&
-	    exam->symptoms.gpu.holder_share >=
-	    (needs_whole_gpu(error) ? SPARE_SHARE : HOLDER_SHARE);
+	    exam->symptoms.gpu.holder_share >= get_blamed_share(exam, error);
 }
 
 static void
