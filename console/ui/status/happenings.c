@@ -265,12 +265,15 @@ static void
 describe_plan(const struct ui_data *data, const struct drover_plan_row *plan,
     char text[HAPPENING_BYTES])
 {
+	/* An operator's rollback gives this verdict even after a success. */
+	bool may_be_undone = plan->state == DROVER_PLAN_STATE_ROLLED_BACK &&
+	    plan->verdict == DROVER_PLAN_VERDICT_NO_EFFECT;
 	const char *result = "was done";
 	char device[MODEL_NAME_BYTES];
 
 	if (plan_goes_on(plan))
 		result = "is in progress";
-	else if (has_failed(data, plan))
+	else if (has_failed(data, plan) && !may_be_undone)
 		result = plan_is_manual(plan) || plan->verdict ==
 		    DROVER_PLAN_VERDICT_NONE ? "failed" : "did not help";
 	else if (plan->state == DROVER_PLAN_STATE_ROLLED_BACK)

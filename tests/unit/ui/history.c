@@ -275,6 +275,13 @@ failed_step_is_not_an_undo(void)
 	    .plan = 7, .state = DROVER_STEP_STATE_FAILED });
 	stage_draw(&stage);
 	SHOWS("a repair failed: restart the backend (n1/ollama): exit 1");
+	model_add(&stage.data, DROVER_TABLE_PLAN, &(struct drover_plan_row){
+	    .id = 8, .fault = 5, .strategy = "backend.restart",
+	    .target = "n1/other", .started = AGO(50), .end_reason = "no need",
+	    .state = DROVER_PLAN_STATE_ROLLED_BACK,
+	    .verdict = DROVER_PLAN_VERDICT_NO_EFFECT });
+	stage_draw(&stage);
+	SHOWS("a repair was undone: restart the backend (n1/other): no need");
 	stage_close(&stage);
 }
 
