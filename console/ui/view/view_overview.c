@@ -590,7 +590,8 @@ overview_about(const struct ui_data *data, const struct ui *ui,
 		str_setf(selection->graph, sizeof(selection->graph),
 		    "model/%s", served->name);
 		/* The keys that the attention panel offers work here too. */
-		if (served_is_unavailable(served))
+		if (served_is_unavailable(served) ||
+		    served->replicas[REPLICA_FAILING] > 0)
 			overview_attention_about(data, &(struct item){
 			    OVERVIEW_OUTAGE, item->index, 0}, selection);
 	} else if (item->kind >= OVERVIEW_RUNNING) {

@@ -638,6 +638,20 @@ CASE(p95_is_drawn_over_p50, 3)
 	CU_ASSERT_EQUAL(dots, 1);
 }
 
+CASE(keys_act_on_a_failing_replica, 3)
+{
+	struct selection here;
+
+	ROW(backend, BACKEND, 1)->state = DROVER_BACKEND_STATE_DOWN;
+	refresh();
+	act_key(&stage.ui, &stage.data, KEY_CODE_CLICK,
+	    stage_row_of(&stage, "2/3"), 5);
+	stage_draw(&stage);
+	view_selection(&stage.ui, &stage.data, &here);
+	CU_ASSERT_STRING_EQUAL(here.graph, "model/llama3:70b");
+	CU_ASSERT(here.backend == ROW(backend, BACKEND, 1));
+}
+
 CASE(keys_and_clicks_act_on_the_row, 3)
 {
 	struct selection here;
@@ -789,6 +803,7 @@ static const struct suite_test tests[] = {
 	{"columns stay apart", columns_stay_apart},
 	{"p95 is drawn over p50", p95_is_drawn_over_p50},
 	{"keys and clicks act on the row", keys_and_clicks_act_on_the_row},
+	{"keys act on a failing replica", keys_act_on_a_failing_replica},
 	{"charts leave gaps", charts_leave_gaps},
 	{"the approval dialog", approval_dialog},
 	{"a reload shows a new setting", reload_shows_a_new_setting},
