@@ -150,6 +150,8 @@ member_quorum_draw(const struct ui_data *data, struct grid *grid, int y)
 		    ROLE_WARNING : ROLE_TEXT,
 		    "; %d/%d voters reachable, %d needed", quorum.reachable,
 		    quorum.voters, quorum.needed);
+	if (decides && quorum.reachable == quorum.needed)
+		x += grid_rest(grid, y, x, ROLE_NOTICE, ", so none may fail");
 	if (decides)
 		grid_print(grid, y, x, ROLE_DIM, "; term %lld",
 		    (long long)quorum.term);

@@ -280,6 +280,7 @@ quorum_and_drains_follow_the_table(void)
 	begin();
 	CU_ASSERT(stage_row_of(&stage, "n1 is the leader; 2/3 voters") >
 	    stage_row_of(&stage, "  n1 "));
+	CU_ASSERT(stage_shows(&stage, "2 needed, so none may fail"));
 	CU_ASSERT(stage_shows(&stage, "n5: drained by alice"));
 	CU_ASSERT(stage_shows(&stage, "8 Consensus"));
 	stage_close(&stage);
