@@ -40,8 +40,6 @@ struct incident_member {
 	uint64_t			 node, server;
 	uint64_t			 summary, error, quotation, change;
 	bool				 is_settled, is_on_shared_disk;
-	/* Its error says only that a runner has died. */
-	bool				 shows_death;
 	struct incident_member		*parent;
 	/* In a lead, the member whose diagnosis the others must agree with. */
 	const struct incident_member	*diagnosed;
@@ -69,7 +67,8 @@ are_different(uint64_t one, uint64_t other)
 }
 
 bool
-incidents_error_shows_death(const char *name)
+incidents_deaths_explain(const struct drover_fault_row *unstable,
+    const char *name)
 {
 	const struct known_error *error = known_error_find(name);
 
@@ -78,7 +77,8 @@ incidents_error_shows_death(const char *name)
 		if (error->patterns[i].effect == ERROR_EFFECT_CRASH ||
 		    error->patterns[i].effect == ERROR_EFFECT_GONE)
 			return true;
-	return false;
+	return name[0] != '\0' &&
+	    strcmp(name, FAULT_PARTS(unstable)->known_error) == 0;
 }
 
 static struct incident_member
@@ -99,9 +99,7 @@ make_member(struct drover_fault_row *row, const struct row_fault *fault)
 		.summary = hash_part(parts->summary),
 		.error = hash_part(parts->known_error),
 		.quotation = hash_part(parts->quotation),
-		.change = hash_part(parts->change),
-		.shows_death = incidents_error_shows_death(
-		    parts->known_error) };
+		.change = hash_part(parts->change) };
 }
 
 /* A full disk that holds both the models and the state has two faults. */
@@ -263,8 +261,8 @@ is_due_to_deaths(const struct incident_member *deaths,
     const struct incident_member *other)
 {
 	return deaths->fault->class == FAULT_BACKEND_UNSTABLE &&
-	    (other->cause == DIAGNOSIS_EXIT || other->shows_death ||
-	    are_equal(deaths->error, other->error));
+	    (other->cause == DIAGNOSIS_EXIT || incidents_deaths_explain(
+	    deaths->row, FAULT_PARTS(other->row)->known_error));
 }
 
 static bool

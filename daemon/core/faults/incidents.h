@@ -6,6 +6,8 @@
 #ifndef DROVER_CORE_INCIDENTS_H
 #define DROVER_CORE_INCIDENTS_H
 
+#include <drover/rows.h>
+
 #include "core/publish/table_image.h"
 #include "rules/cluster_state.h"
 
@@ -17,7 +19,11 @@
  */
 int	incidents_assign(struct table_image *faults,
 	    const struct table_image *nodes, const struct cluster_state *state);
-/* Check whether the known error of this name says that a runner has died. */
-bool	incidents_error_shows_death(const char *name);
+/*
+ * Check whether a backend.unstable fault explains the known error of this name.
+ * The error must say that a runner has died, or be the cause of the deaths.
+ */
+bool	incidents_deaths_explain(const struct drover_fault_row *unstable,
+	    const char *name);
 
 #endif

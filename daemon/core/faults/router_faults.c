@@ -78,24 +78,22 @@ has_device(const struct drover_fault_row *fault, const char *device)
 
 /* backend.unstable lasts for an hour, so it must not hide other failures. */
 static bool
-are_due_to_deaths(const struct router_faults_view *view,
+deaths_explain_failures(const struct router_faults_view *view,
     const struct drover_fault_row *fault, const struct finding_row *row,
     const char *node)
 {
-	const struct fault_parts *parts = FAULT_PARTS(fault);
-
 	/* Other nodes do not publish the times of their deaths. */
 	if (strcmp(node, view->node) == 0 && (view->death_ms == 0 ||
 	    row->last - view->death_ms > DEATH_EFFECT_MS))
 		return false;
 	/* Only requests.failing can offer to restore a changed setting. */
-	if (row->class == FAULT_REQUESTS_FAILING && parts->change[0] != '\0')
+	if (row->class == FAULT_REQUESTS_FAILING &&
+	    FAULT_PARTS(fault)->change[0] != '\0')
 		return false;
 	if ((row->flags & (FINDING_AMBIGUOUS | FINDING_TIMEOUTS)) != 0)
 		return (row->flags & FINDING_AMBIGUOUS) != 0;
 	if (row->error.name[0] != '\0')
-		return incidents_error_shows_death(row->error.name) ||
-		    strcmp(row->error.name, parts->known_error) == 0;
+		return incidents_deaths_explain(fault, row->error.name);
 	/* The responses were interrupted without an error from the server. */
 	return row->status < 300 && (row->error.quotation[0] == '\0' ||
 	    (row->flags & FINDING_OWN_ERROR) != 0);
@@ -115,7 +113,7 @@ fault_explains(const struct router_faults_view *view,
 		    strcmp(fault->target, node) == 0;
 	case EXPLAINS_DEATHS:
 		return strcmp(fault->target, target) == 0 &&
-		    are_due_to_deaths(view, fault, row, node);
+		    deaths_explain_failures(view, fault, row, node);
 	case EXPLAINS_MODEL:
 		return strcmp(fault->target, target) == 0 &&
 		    (finding_get_backend(model) != NULL ||
