@@ -148,6 +148,7 @@ report_unreadable(const struct core_services *core, struct model_store *store,
 		return;
 	str_fmt(text, sizeof(text), "cannot read model store %s: %s; "
 	    "see drover-model-stores(7)", CLIP(path, 80),
+	    filesystem->error == ELOOP ? "unusable symbolic link" :
 	    strerror(denied ? EACCES : filesystem->error));
 	faults_confirm(core->faults, FAULT_MODEL_UNREADABLE, NULL,
 	    filesystem->name, text);

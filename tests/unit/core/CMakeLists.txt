@@ -131,6 +131,8 @@ drover_unit_test(core-server_kills SOURCES server_kills_test.c
 drover_unit_test(core-deaths SOURCES deaths_test.c LIBS drover-core-parts)
 drover_unit_test(core-direct_hang SOURCES direct_hang_test.c
 	LIBS drover-core-parts)
+drover_unit_test(core-model_stores SOURCES model_stores_test.c
+	LIBS drover-core-parts)
 drover_unit_test(core-timings SOURCES timings_test.c LIBS drover-core-parts)
 drover_unit_test(core-harmless SOURCES harmless_test.c LIBS drover-core-parts)
 drover_unit_test(core-gpu-clock SOURCES gpu_clock_test.c LIBS drover-core-parts)
