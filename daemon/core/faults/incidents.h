@@ -1,6 +1,6 @@
 /*
  * Decides which faults share a cause, and so form one incident; see
- * docs/dev/healing.md 3.8.  The overview, "droverctl status", the report and
+ * docs/dev/healing.md 3.8.  The console, "droverctl status", the report and
  * the notifications all read the result.  Plans do not depend on it.
  */
 #ifndef DROVER_CORE_INCIDENTS_H

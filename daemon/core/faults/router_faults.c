@@ -17,9 +17,9 @@
 #define AFTERMATH_MS	policy_time(15000)
 /* If canaries prove nothing, clients get this long to test a repair. */
 #define RETEST_MS	policy_time(30000)
-/* A death is recognized this long after the request that it has failed. */
+/* A death is recognized within this time after it has failed a request. */
 #define DEATH_MS	10000
-/* The requests that a death has failed are reported within this time. */
+/* A death explains only the failures that follow it within this time. */
 #define DEATH_EFFECT_MS	60000
 /* At most this many routers report the same peer. */
 #define WITNESSES_MAX	3
@@ -173,7 +173,7 @@ static struct explained_model
 recall_model(const struct router_faults *state, const struct finding_row *row,
     int64_t now_ms)
 {
-	/* A row without a class can become a requests.rejected finding. */
+	/* A note shares its key with the requests.rejected it may become. */
 	uint64_t key = name_hash_model(row->device) +
 	    (row->class == FAULT_REQUESTS_FAILING);
 	size_t i;

@@ -321,9 +321,9 @@ count_ending(struct direct_counts *counts, struct direct_traffic *traffic,
 	if (stream != NULL)
 		row.tokens = 0;
 	/*
-	 * tally_count() adds no row for a refused request, whose model may be
-	 * any name that a client has sent.  This name is not the client's, so
-	 * add it.
+	 * tally_count() adds no model for a refused request, because a client
+	 * could invent any number of names.  A logged request has only a name
+	 * that the server lists, so add its model first.
 	 */
 	tally_add(&counts->tally, row.model, &(struct tally_counts){ 0 },
 	    counts->now_ms);
@@ -571,7 +571,7 @@ add_histograms(const struct direct_counts *counts, struct table_image *image,
 
 	for (size_t i = 0; error == 0 && i < COUNTS_HISTOGRAMS; i++, row++) {
 		COPY(row->node, counts->node);
-		/* This row has no space for the column "source". */
+		/* This table has no column "source", so prefix the measure. */
 		str_setf(row->measure, sizeof(row->measure),
 		    COUNTS_DIRECT "_%s", counts_measures[i]);
 		if (row->count > 0)

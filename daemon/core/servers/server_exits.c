@@ -89,7 +89,7 @@ watch_deaths(const struct core_services *core, struct backend_entry *entry,
 	deaths_describe(&entry->deaths, text, sizeof(text));
 	faults_confirm(core->faults, FAULT_BACKEND_UNSTABLE, status->name, "",
 	    text);
-	/* The diagnosis ignores the exits that precede a finding. */
+	/* Backdate the finding, since its diagnosis ignores earlier exits. */
 	finding = findings_find(&core->faults->findings, FAULT_BACKEND_UNSTABLE,
 	    object, "");
 	if (finding != NULL)

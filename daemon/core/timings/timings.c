@@ -142,10 +142,7 @@ static enum time_loss
 find_load_reason(const struct timed_backend *backend,
     const struct timed_model *model, const struct backend_model *listed)
 {
-	/*
-	 * Do not count the load after a crash as avoidable.  The crash may be
-	 * recognized only after the response that has waited for that load.
-	 */
+	/* No setting avoids the load after an exit or a new version. */
 	if (model->used_ms != 0 && (model->has_exited ||
 	    model->digest_hash != hash_string(0, listed->digest)))
 		return LOSS_NONE;
@@ -268,8 +265,8 @@ expire_models(struct timed_backend *backend,
 }
 
 /*
- * No setting avoids the load after a crash.  A death can be recognized after
- * the response that has waited for that load.
+ * Do not count the load after a crash as avoidable.  The crash may be
+ * recognized only after the response that has waited for that load.
  */
 static void
 excuse_load(struct timed_backend *backend, const struct process_exit *victim)

@@ -129,7 +129,10 @@ rejections_record_failure(struct rejections *rejections, const char *subject,
 {
 	struct rejection_group *group;
 
-	/* Another program at the same address ends a timer's streaks. */
+	/*
+	 * Count a client's timer here too, because the successes of another
+	 * program at the same address would keep ending its streak.
+	 */
 	if ((request->failure->rejecter == REJECTED_BY_NOBODY &&
 	    !request->failure->has_timer) ||
 	    request->failure->rejecter == REJECTED_QUERY)

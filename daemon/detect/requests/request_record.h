@@ -32,7 +32,7 @@ enum request_rejecter {
 	REJECTED_BY_NOBODY,
 	REJECTED_BY_ROUTER,
 	REJECTED_BY_SERVER,	/* includes a response that broke off */
-	REJECTED_QUERY		/* either one, but it would run no model */
+	REJECTED_QUERY		/* denied access to a query, not inference */
 };
 
 /* The details of a request that was not served.  Any of them may be unknown. */

@@ -142,7 +142,7 @@ outranks(const struct streak *one, const struct streak *other, int64_t now_ms)
 	    one->set.first_ms < other->set.first_ms : one < other;
 }
 
-/* A new streak replaces the least one, so a flood cannot hide a lasting one. */
+/* Replace the lowest-ranked streak, so that a flood cannot hide a long one. */
 static struct streak *
 get_streak(struct streaks *streaks, uint64_t key, int64_t now_ms)
 {
@@ -195,7 +195,7 @@ count_try(struct streak *streak, const struct request_record *request,
 	streak->tried_ms = ended_ms;
 }
 
-/* The other failures of a client that was never served are rejections.c's. */
+/* rejections.c reports the other failures of a client that was never served. */
 static bool
 can_be_fault(const struct streak *streak)
 {

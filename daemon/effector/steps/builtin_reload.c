@@ -69,7 +69,7 @@ builtin_copy_table(const struct step_context *asked, const char *name,
 	return rows;
 }
 
-/* Return true if the router of this node has a request on the backend. */
+/* Return true if the core lists an active request on the local backend. */
 static bool
 is_busy(const struct step_context *asked, const char *name)
 {

@@ -74,10 +74,7 @@ classify_request(const struct request *request, double duration_ms)
 		    strcmp(request->head.method, "DELETE") == 0 ?
 		    RESULT_DELETED : RESULT_NEUTRAL;
 	if (request->response.state == DROVER_REQUEST_STATE_CANCELLED) {
-		/*
-		 * An operator's cancellation does not mean that the client gave
-		 * up.
-		 */
+		/* If an operator has cancelled, the client has not given up. */
 		if (request->started || request->response.cancelled)
 			return RESULT_NEUTRAL;
 		return may_be_long(request, duration_ms) ? RESULT_IMPATIENT :

@@ -68,9 +68,7 @@ add_deaths(struct examination *exam)
 	}
 	if (exam->clue_count > 0 && exam->clues[0].cause == observed->cause)
 		return;
-	/*
-	 * The core ignores a result whose cause differs from the observed one.
-	 */
+	/* The core ignores a cause that differs from the observed one. */
 	exam->clue_count = 0;
 	(void)clue_add_observed(exam, observed, observed->weight, TOPICS_ANY);
 }
