@@ -22,6 +22,12 @@ is_served() {
 	ask "$1" Hello 200 && is_listed "$1:1b"
 }
 
+# has_refusals COUNT
+has_refusals() {
+	"$bin/droverctl" -j requests |
+	    jq -e "[.requests[] | select(.status == 400)] | length == $1"
+}
+
 # exception MESSAGE: print the line that llama-server logs for an error.
 exception() {
 	echo 'srv    operator(): got exception: {"error":{"code":400,'\
@@ -49,11 +55,13 @@ for name in prompt response; do
 done
 
 # The filter keeps the usual words of errors, unless it knows them as output.
-for _ in 1 2 3; do
-	# A sooner request would be an SDK's retry.
-	sleep 4
+for try in 1 2 3; do
+	# A sooner request would be an SDK's retry.  drover dates a file's lines
+	# when it reads them, so the pause must follow that.
+	[ $try -eq 1 ] || sleep 3
 	ask prompt 'Ann has diabetes wrong:prompt:1b' 400
 	ask response 'broken pipe wrong:response:1b' 400
+	await "the refusals of try $try" has_refusals $((2 * try))
 done
 grep -q 'Ann has diabetes' "$work/prompt.log"
 grep -q 'broken pipe' "$work/response.log"
