@@ -10,10 +10,17 @@ generate() {
 	    -d '{"model": "tiny", '"$1"'}'
 }
 
-# Exits count as one unless they are over two seconds apart.
+has_four_new_samples() {
+	droverstat -1 -j -t node | jq -e '.tables.node[0].sampled' \
+	    >>"$work/samples" && [ "$(uniq "$work/samples" | wc -l)" -gt 4 ]
+}
+
+# The core must see each runner, and the exits over two seconds apart.  Count
+# its samples, because wall-clock time also passes while it is stalled.
 chat() {
 	generate '"prompt": "a", "options": {"num_predict": 4}'
-	sleep 3
+	: >"$work/samples"
+	await 'four samples' has_four_new_samples
 }
 
 is_gone() {
