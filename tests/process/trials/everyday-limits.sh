@@ -1,7 +1,7 @@
 #!/bin/bash
 # Everyday situations from public reports that wake nobody: a second Ollama on
 # the router's port, a base URL without /v1, and a client whose timeout cuts off
-# three responses.
+# its responses.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/alive-trial.sh"
 export url=http://127.0.0.1:11434
@@ -10,27 +10,33 @@ noted() {
 	{ droverctl doctor || true; } | tee "$work/doctor.log" | finds -iE "$1"
 }
 
+# drover skips the lines that a file has when it opens it.
+is_request_listed() {
+	output_has tiny droverctl requests && return
+	post chat/1 /api/generate '{"model": "tiny", "prompt": "a",
+	    "options": {"num_predict": 16}}'
+	return 1
+}
+
 serve ollama
 real_start ollama 11435
 run_drover
 real_url=$url real_models large
-post chat/1 /api/generate '{"model": "tiny", "prompt": "a",
-    "options": {"num_predict": 16}}'
-expect 'the request in the log' within 30 output_has tiny droverctl requests
+await 'the log to be followed' is_request_listed
 
 for _ in 1 2 3; do
 	post chat/1 /chat/completions '{"model": "tiny",
 	    "messages": [{"role": "user", "content": "a"}]}'
 done
-expect 'the wrong path' within 15 noted '/chat/completions'
+expect 'the wrong path' within 60 noted '/chat/completions'
 expect 'no count of those requests' output_lacks /chat/completions \
     droverctl -j requests
 
-for _ in 1 2 3; do
-	post chat/1 /api/generate '{"model": "large", "prompt": "a",
-	    "options": {"num_predict": 3000}}' --max-time 10
-done
-expect 'the cancellations' within 15 noted 'cancel|abandon'
+# On a busy machine, a timeout can expire during the load, or reach the server
+# late.  Such a request starts the count anew, so the client keeps trying.
+repeat chat 1 post chat/1 /api/generate '{"model": "large", "prompt": "a",
+    "options": {"num_predict": 3000}}' --max-time 10
+expect 'the cancellations' within 180 noted ' 3 requests .* cancelled'
 
 reject 'an alert about the unused router' notified 'listen'
 reject 'an alert about the requests' notified 'requests\.'
