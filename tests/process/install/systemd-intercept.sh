@@ -55,7 +55,9 @@ expect '200 n1/ollama' remote 11434/api/generate -d "$short"
 await 'both requests to be counted' has n1 requests '[.requests[] |
     select(.tokens == 3 and .attempts != null) | .key] |
     sort == ["10.77.0.100", "127.0.0.1"]'
-has n1 requests '.requests | all(.endpoint == "/api/generate")' ||
+# A direct request has no endpoint until drover has read its end in the log.
+has n1 requests '.requests |
+    all(.endpoint == "/api/generate" or .attempts == null)' ||
     fail "drover's own polls are intercepted"
 await_within 30 'the bypass to end' bypass_has 'length == 0'
 expect '404 n1/ollama' local 11434/api/generate -d "${short/tiny/absent}"
