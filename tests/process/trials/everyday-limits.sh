@@ -1,7 +1,7 @@
 #!/bin/bash
 # Everyday situations from public reports that wake nobody: a second Ollama on
 # the router's port, a base URL without /v1, and a client whose timeout cuts off
-# its responses.
+# three responses.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/alive-trial.sh"
 export url=http://127.0.0.1:11434
@@ -32,11 +32,13 @@ expect 'the wrong path' within 60 noted '/chat/completions'
 expect 'no count of those requests' output_lacks /chat/completions \
     droverctl -j requests
 
-# On a busy machine, a timeout can expire during the load, or reach the server
-# late.  Such a request starts the count anew, so the client keeps trying.
-repeat chat 1 post chat/1 /api/generate '{"model": "large", "prompt": "a",
-    "options": {"num_predict": 3000}}' --max-time 10
-expect 'the cancellations' within 180 noted ' 3 requests .* cancelled'
+# On a busy machine, the first timeout could otherwise expire during the load.
+post chat/1 /api/generate '{"model": "large"}'
+for _ in 1 2 3; do
+	post chat/1 /api/generate '{"model": "large", "prompt": "a",
+	    "options": {"num_predict": 3000}}' --max-time 10
+done
+expect 'the cancellations' within 60 noted ' 3 requests .* cancelled'
 
 reject 'an alert about the unused router' notified 'listen'
 reject 'an alert about the requests' notified 'requests\.'
