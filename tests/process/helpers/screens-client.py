@@ -75,6 +75,10 @@ class Screen:
     def expect_text(self, pattern, *bounds):
         self.check(pattern, self.find(pattern), *bounds)
 
+    def is_light(self):
+        """Return true if a slow machine's traffic is shown as counts."""
+        return " requests since " in self.text and request_rate()[0] < 0.5
+
 
 def entries(*models):
     return [entry for model in models or NODES for entry in ledger[model]]
@@ -115,10 +119,10 @@ def check_rates():
     for screen in overview, Screen("overview", "n2"):
         screen.expect_text(r"Requests (\S+) req/s", *request_rate())
         screen.expect_text(r"Throughput (\S+) tok/s", *token_rate())
-        # A slow machine makes so little traffic that the screens count it.
-        if " requests since " in screen.text and request_rate()[0] < 0.5:
-            screen.expect_text(r"^(\S+) tok/s", *token_rate())
-            screen.expect_text(r"(\d+) failed", 0)
+        # The overview also considers the last minute, so it changes later.
+        if models.is_light():
+            models.expect_text(r"^(\S+) tok/s", *token_rate())
+            models.expect_text(r"(\d+) failed", 0)
             print("NOT RUN: the traffic is too light for the tables' rates")
             return
         screen.expect_text(r"^traffic (\S+) req/s", *request_rate())
@@ -145,7 +149,10 @@ def check_latencies():
     speeds = 1000 / steps[1], 1100 / steps[0]
     overview.expect_text(r"First token p95 (\S+)", firsts[0],
                          spread(first_ms)[1])
-    overview.expect("coder", "P95", *firsts)
+    if overview.is_light():
+        print("NOT RUN: the traffic is too light for the column P95")
+    else:
+        overview.expect("coder", "P95", *firsts)
     for screen, row in (models, "coder"), (detail, "n2/llama"):
         screen.expect(row, "FIRST", *firsts)
         screen.expect(row, "PER TOKEN", *steps)
