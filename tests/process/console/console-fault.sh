@@ -68,6 +68,8 @@ await "the rollback" eval '"$ctl" -j plans --ended |
     jq -e "any(.plans[]; .state | test(\"rolled.back\"))"'
 output_has 'requested in the console' "$ctl" audit ||
     fail "the rollback has no reason in the audit log"
+# The rollback may finish before its response closes the dialog.
+await "the dialog to close" output_lacks '┌ Roll back' screen
 keys Escape
 see '│ . done  *undo: '
 
