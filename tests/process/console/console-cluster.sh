@@ -53,7 +53,7 @@ keys Enter Enter
 see '^▸ n1 .*● up'
 
 # A node that is down is listed first, with the reason.
-before=$(date -u +%H:%M:%S)
+before=$(date +%H:%M:%S)
 kill_node n1
 await "n1 is down" output_has '^. n1 .*✗ down' screen
 see '△leader n2  quorum 2/3$'
