@@ -15,8 +15,9 @@ responds() {
 }
 
 # The first "a" may only select the plan, or warn that the selection has moved.
+# The dialog ignores Enter until it has a preview, and then names its keys.
 open_dialog() {
-	! screen_has one 'Approve plan' || return 0
+	! screen_has one 'y approve  x reject' || return 0
 	terminal send-keys -t one a
 	return 1
 }
@@ -42,7 +43,8 @@ await "the end of the killed demo" nothing_left "$(runtime two)"
 
 await_within 90 "the plan" screen_has one 'a approve'
 await "the outage" screen_has one 'mistral:7b is unavailable'
-await "the GPUs" screen_has one 'n3/0 .* [1-9][0-9]*% .*[4-8][0-9]C'
+# Further problems leave space for only the first rows of the list.
+await "the GPUs" screen_has one 'n2/0 .* [1-9][0-9]*% .*[4-8][0-9]C'
 await "the dialog" open_dialog
 terminal send-keys -t one Enter
 await "the prompt for a reason" screen_has one '^reason:'
