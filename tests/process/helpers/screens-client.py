@@ -194,7 +194,9 @@ def check_loaded():
     models = Screen("models")
     models.expect("tiny", "SIZE", loaded["size"])
     models.expect("tiny", "CTX", loaded["context_length"] * 1000 / 1024)
-    models.expect("tiny", "ON GPU", 100 * loaded["size_vram"] / loaded["size"])
+    # The Models screen omits this column on a machine without a GPU.
+    Screen("overview").expect("tiny", "ON GPU",
+                              100 * loaded["size_vram"] / loaded["size"])
     left_ms = 3e5 + ledger["tiny"][-1].end_us / 1000 - 1000 * time.monotonic()
     models.expect("tiny", "UNLOAD", left_ms - 3e4, left_ms)
 
