@@ -183,8 +183,8 @@ timeline_settle(struct ui *ui, const struct ui_data *data)
 	for (int i = 0; i < TIMELINE_GRAPHS; i++)
 		timeline->graphs[i].stale |= now_s - timeline->now_s > AWAY_S;
 	timeline->now_s = now_s;
-	/* The other nodes may be older than this one. */
-	timeline->installed_s = data_has_others(data) ? 0 :
+	/* Other nodes may be older, and a replay has only the latest events. */
+	timeline->installed_s = data_has_others(data) || ui->replay.active ? 0 :
 	    find_installation(data);
 	if (timeline->at_s >= now_s)
 		timeline->at_s = 0;

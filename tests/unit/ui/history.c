@@ -233,6 +233,16 @@ period_grows_with_the_installation(void)
 }
 
 static void
+replay_does_not_date_the_installation(void)
+{
+	open_history(MACHINE_IDLE, 600, 80, 24);
+	stage.ui.replay.active = true;
+	stage_draw(&stage);
+	SHOWS("Last 15 minutes");
+	stage_close(&stage);
+}
+
+static void
 curves_of_an_earlier_visit_are_dropped(void)
 {
 	open_history(MACHINE_IDLE, 60, 80, 24);
@@ -390,6 +400,8 @@ static const struct suite_test tests[] = {
 	    late_response_is_dropped },
 	{ "the period grows with the installation",
 	    period_grows_with_the_installation },
+	{ "a replay does not date the installation",
+	    replay_does_not_date_the_installation },
 	{ "the curves of an earlier visit are dropped",
 	    curves_of_an_earlier_visit_are_dropped },
 	{ "a rejection is not a failure", rejection_is_not_a_failure },
