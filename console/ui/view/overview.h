@@ -40,6 +40,7 @@ struct overview_list {
 	int			 visible;	/* number of visible items */
 	int			 y;	/* row of the first visible item */
 	int			 lines;	/* the most rows of an item */
+	bool			 is_filtered;
 };
 
 /*

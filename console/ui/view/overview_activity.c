@@ -274,14 +274,13 @@ draw_column(const struct ui_data *data, const struct overview_list *list,
 	return x + width;
 }
 
-static void
-describe_idle(const struct ui_data *data, char *text, size_t size)
+static const char *
+describe_idle(const struct ui_data *data)
 {
-	str_clip(text, size, requests_explain_none(data, "no requests"));
 	ROW_EACH(row, data, bypass)
 		if (row->coverage == DROVER_COVERAGE_REQUESTS)
-			str_clip(text, size,
-			    "direct requests are listed when they end");
+			return "direct requests are listed when they end";
+	return requests_explain_none(data, "no requests");
 }
 
 void
@@ -296,10 +295,9 @@ overview_running_draw(const struct ui_data *data,
 		str_fmt(text, sizeof(text), "(%.0f waiting)",
 		    data->serving.total.waiting);
 	panel_label(grid, list->panel, list->panel.y, x, ROLE_WARNING, text);
-	if (list->count == 0) {
-		describe_idle(data, text, sizeof(text));
-		grid_text(grid, list->y, 2, grid->width - 4, ROLE_DIM, text);
-	}
+	if (list->count == 0)
+		grid_text(grid, list->y, 2, grid->width - 4, ROLE_DIM,
+		    list->is_filtered ? VIEW_NO_MATCHES : describe_idle(data));
 	x = draw_column(data, list, REQUEST_MODEL, MAX(most, 16), grid, 2);
 	if (grid->width >= VIEW_WIDE)
 		x = draw_column(data, list, REQUEST_KEY, most, grid, x);
@@ -362,6 +360,7 @@ overview_results_draw(const struct ui_data *data,
 	panel_frame(grid, list->panel, ROLE_RULE, "Finished");
 	if (list->count == 0) {
 		grid_text(grid, list->y - 1, 2, grid->width - 4, ROLE_DIM,
+		    list->is_filtered ? VIEW_NO_MATCHES :
 		    requests_explain_none(data, "no requests"));
 		return;
 	}

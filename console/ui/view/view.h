@@ -280,6 +280,7 @@ int	frame_tab_at(const struct ui *ui, const struct ui_data *data, int y,
  */
 #define VIEW_DETAIL_ROWS	6
 #define VIEW_WIDE		60	/* minimum width for all columns */
+#define VIEW_NO_MATCHES		"no matches; Esc clears the filter"
 
 /*
  * Build the items from the rows of a table that match the filter, and sort

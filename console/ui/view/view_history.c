@@ -213,9 +213,9 @@ draw_happenings(const struct ui *ui, const struct ui_data *data,
 	}
 	if (list->count == 0)
 		grid_text(grid, panel.y + 1, 2, panel.width - 3, ROLE_DIM,
-		    ui->filter[SCREEN_HISTORY][0] != '\0' ?
-		    "no matches; Esc clears the filter" : "no fault, repair, "
-		    "model load or failed request is recorded");
+		    ui->filter[SCREEN_HISTORY][0] != '\0' ? VIEW_NO_MATCHES :
+		    "no fault, repair, model load or failed request is "
+		    "recorded");
 	panel_footer(grid, panel, ROLE_NOTICE, explain_gaps(ui, data, text));
 }
 

@@ -63,7 +63,7 @@ view_list_nothing(const struct ui *ui, struct grid *grid, int y,
 {
 	if (ui->list[ui->screen].count == 0)
 		grid_rest(grid, y + 1, 2, ROLE_DIM, ui->filter[ui->screen][0] !=
-		    '\0' ? "no matches; Esc clears the filter" : nothing);
+		    '\0' ? VIEW_NO_MATCHES : nothing);
 }
 
 void

@@ -284,6 +284,8 @@ compute_layout(const struct ui_data *data, const struct ui *ui)
 	bool has_charts, lacks_server = cluster_lacks_server(data);
 
 	split_items(&ui->list[SCREEN_OVERVIEW], lists);
+	lists[RUNNING].is_filtered = lists[RESULTS].is_filtered =
+	    ui->filter[SCREEN_OVERVIEW][0] != '\0';
 	if (body >= 12) {
 		add_request_note(data, &layout.notes);
 		bypass_add_notes(data, &layout.notes);

@@ -481,7 +481,19 @@ results_of_heavy_traffic_do_not_scroll(void)
 	stage_close(&stage);
 }
 
+static void
+filter_does_not_deny_the_requests(void)
+{
+	begin(MACHINE_BUSY, false);
+	stage_type(&stage, "\\absent\r");
+	SEE("no matches; Esc clears the filter");
+	MISS("no requests");
+	stage_close(&stage);
+}
+
 static const struct suite_test tests[] = {
+	{"a filter does not deny the requests",
+	    filter_does_not_deny_the_requests},
 	{"only the origin is omitted from a reason",
 	    only_the_origin_is_omitted_from_a_reason},
 	{"a missing server is not ok", missing_server_is_not_ok},
