@@ -100,6 +100,7 @@ int	trend_seconds(int columns);
  */
 #define RECENT_STEPS	90
 #define RECENT_STEP_S	10
+#define RECENT_NS	((int64_t)RECENT_STEPS * RECENT_STEP_S * NS_PER_S)
 
 struct ui_data;
 

@@ -12,6 +12,7 @@
 #include "text/value.h"
 
 #define FORMAT_BYTES	24
+#define DAY_S		INT64_C(86400)
 
 /* Format a value in at most 6 columns, or as "-" if it is not finite. */
 const char *format_short(char text[FORMAT_BYTES], double value, enum unit unit);

@@ -13,7 +13,6 @@
 #include "text.h"
 #include "when.h"
 
-#define DAY_S		INT64_C(86400)
 /* Shorter tags of models resemble a metric by chance. */
 #define MISTYPED_MIN	4
 

@@ -5,7 +5,6 @@
 #include "draw/graph.h"
 #include "lib/util.h"
 
-#define DAY_S		INT64_C(86400)
 /* When the graph ends now, one in this many columns shows the future. */
 #define AHEAD		8
 

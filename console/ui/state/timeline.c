@@ -10,7 +10,6 @@
 #include "text.h"
 
 #define HOUR_S		INT64_C(3600)
-#define DAY_S		(24 * HOUR_S)
 #define KEPT_S		(731 * DAY_S)
 #define RELOAD_MAX_S	60
 #define AWAY_S		10

@@ -54,8 +54,7 @@ is_inference(const struct drover_request_row *row)
 int
 requests_count_recent(const struct ui_data *data, enum request_ending result)
 {
-	int64_t since_ns = data->now_ns -
-	    (int64_t)RECENT_STEPS * RECENT_STEP_S * NS_PER_S;
+	int64_t since_ns = data->now_ns - RECENT_NS;
 	int count = 0;
 
 	ROW_EACH(row, data, request)

@@ -273,8 +273,8 @@ draw_times(const struct time_axis *axis, int y, struct grid *grid)
 	for (; wall - offset_s < axis->start_s + axis->span_s; wall += step_s) {
 		offset_s = format_offset_s(wall - offset_s);
 		if (gmtime_r(&wall, &parts) != NULL && strftime(text,
-		    sizeof(text), step_s > 2 * 86400 ? "%m-%d" :
-		    axis->span_s > 2 * 86400 && wall % 86400 == 0 ? "%a %d" :
+		    sizeof(text), step_s > 2 * DAY_S ? "%m-%d" :
+		    axis->span_s > 2 * DAY_S && wall % DAY_S == 0 ? "%a %d" :
 		    "%H:%M", &parts) > 0)
 			grid_rest(grid, y, find_cell(axis, wall - offset_s),
 			    ROLE_DIM, text);

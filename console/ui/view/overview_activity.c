@@ -14,7 +14,6 @@
 #include "view/plan_brief.h"
 
 #define EVENTS_MOST	32
-#define RECENT_NS	((int64_t)RECENT_STEPS * RECENT_STEP_S * NS_PER_S)
 #define PAGE_NS		(INT64_C(10) * NS_PER_S)
 #define PHRASE_WIDTH	31
 #define CONTEXT_WIDTH	11	/* "59% of 32k" */

@@ -63,7 +63,4 @@ void	problem_list_follow(struct ui *ui, const struct ui_data *data);
 	.about = problem_about,						\
 	.enter = problem_list_enter
 
-view_text view_faults_text;
-view_text view_plans_text;
-
 #endif

@@ -289,41 +289,6 @@ cell_sign(struct table_cell *cell, struct sign sign, double order)
 	cell->order = order;
 }
 
-void
-cell_id(struct table_cell *cell, char prefix, int64_t id)
-{
-	str_fmt(cell->made, sizeof(cell->made), "%c%lld", prefix,
-	    (long long)id);
-	cell->role = ROLE_DIM;
-}
-
-/* Return the number of the day in the displayed time zone. */
-static int64_t
-count_days(int64_t time_ns)
-{
-	int64_t second = time_ns / NS_PER_S;
-
-	return (second + format_offset_s(second)) / 86400;
-}
-
-void
-cell_clock(struct table_cell *cell, int64_t time_ns, int64_t now_ns)
-{
-	if (time_ns == 0 || count_days(time_ns) == count_days(now_ns))
-		format_clock(cell->made, time_ns);
-	else
-		format_moment(cell->made, time_ns, now_ns);
-	cell->role = ROLE_DIM;
-}
-
-void
-cell_target(struct table_cell *cell, const char *target, const char *device)
-{
-	str_fmt(cell->made, sizeof(cell->made), "%s%s%s", target,
-	    *device != '\0' ? " " : "", device);
-	cell->role = ROLE_NAME;
-}
-
 /* Sort the rows of a table view. */
 
 #define TEXT_BYTES	128	/* enough for a model name or NODE/BACKEND */

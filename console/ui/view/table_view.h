@@ -91,14 +91,6 @@ int	table_view_find(const struct table_view *sheet, const char *name);
 /* Fill a cell with a number ("-" if it is unknown) or with a state. */
 void	cell_value(struct table_cell *cell, double value, enum unit unit);
 void	cell_sign(struct table_cell *cell, struct sign sign, double order);
-/*
- * Fill a cell with an ID such as "F12", a time (with its date, unless that is
- * today), or "TARGET DEVICE".
- */
-void	cell_id(struct table_cell *cell, char prefix, int64_t id);
-void	cell_clock(struct table_cell *cell, int64_t time_ns, int64_t now_ns);
-void	cell_target(struct table_cell *cell, const char *target,
-	    const char *device);
 
 /*
  * request_sheet.c: The table of requests, a shorter one for their results, and

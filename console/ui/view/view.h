@@ -288,8 +288,7 @@ int	frame_tab_at(const struct ui *ui, const struct ui_data *data, int y,
  */
 void	view_list_items(const struct ui_data *data, const struct ui *ui,
 	    struct ui_list *list, enum drover_core_table table, size_t id,
-	    view_text *describe, int (*compare)(const void *, const void *,
-	    void *));
+	    uint32_t kind, int (*compare)(const void *, const void *, void *));
 /* Draw the rows from row y, or the text "nothing" if there are none. */
 void	view_list_draw(const struct ui_data *data, const struct ui *ui,
 	    struct grid *grid, int y, view_row *draw, const char *nothing);

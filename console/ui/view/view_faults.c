@@ -23,8 +23,8 @@ compare_faults(const void *one, const void *other, void *context)
 	    fault_row(context, other));
 }
 
-void
-view_faults_text(const struct ui_data *data, const struct ui *ui,
+static void
+faults_text(const struct ui_data *data, const struct ui *ui,
     const struct item *item, char *text, size_t size)
 {
 	const struct drover_fault_row *row = fault_row(data, item);
@@ -44,11 +44,8 @@ faults_items(const struct ui_data *data, const struct ui *ui,
     struct ui_list *list)
 {
 	view_list_items(data, ui, list, DROVER_TABLE_FAULT,
-	    offsetof(struct drover_fault_row, id), view_faults_text,
+	    offsetof(struct drover_fault_row, id), PROBLEM_FAULT,
 	    compare_faults);
-	for (int i = 0; i < list->count; i++)
-		list->items[i].kind = PROBLEM_FAULT;
-	list_hold_order(list, 0);
 }
 
 struct sign
@@ -80,6 +77,6 @@ view_fault_about(const struct ui_data *data,
 const struct view view_FAULTS = {
 	.letter = 'F',
 	.items = faults_items,
-	.text = view_faults_text,
+	.text = faults_text,
 	PROBLEM_LIST_METHODS
 };

@@ -14,7 +14,6 @@
 #define CHARTS_FROM	12	/* the body height that the charts need */
 #define USERS_FROM	17
 #define NEARBY_S	300	/* the requests that belong to an event */
-#define DAY_S		86400
 
 /* Adjacent panels share a row of their frames. */
 struct history_layout {

@@ -30,15 +30,15 @@ view_list_height(const struct ui_list *list)
 void
 view_list_items(const struct ui_data *data, const struct ui *ui,
     struct ui_list *list, enum drover_core_table table, size_t id,
-    view_text *describe, int (*compare)(const void *, const void *, void *))
+    uint32_t kind, int (*compare)(const void *, const void *, void *))
 {
 	const char *row = NULL;
-	struct item item = {0};
+	struct item item = {.kind = kind};
 	char text[768];
 
 	while ((row = data_next(data, table, row)) != NULL) {
 		item.index = data_slot(data, table, row);
-		describe(data, ui, &item, text, sizeof(text));
+		views[ui->screen]->text(data, ui, &item, text, sizeof(text));
 		memcpy(&item.key, row + id, sizeof(item.key));
 		if (text_contains(text, ui->filter[ui->screen]))
 			list_add(list, item.kind, item.index, item.key);
@@ -46,6 +46,7 @@ view_list_items(const struct ui_data *data, const struct ui *ui,
 	if (list->count > 0)
 		qsort_r(list->items, (size_t)list->count,
 		    sizeof(*list->items), compare, (void *)data);
+	list_hold_order(list, 0);
 }
 
 void

@@ -38,8 +38,8 @@ compare_plans(const void *one, const void *other, void *context)
 	return (a->id < b->id) - (a->id > b->id);
 }
 
-void
-view_plans_text(const struct ui_data *data, const struct ui *ui,
+static void
+plans_text(const struct ui_data *data, const struct ui *ui,
     const struct item *item, char *text, size_t size)
 {
 	const struct drover_plan_row *row = plan_row(data, item);
@@ -59,11 +59,7 @@ plans_items(const struct ui_data *data, const struct ui *ui,
     struct ui_list *list)
 {
 	view_list_items(data, ui, list, DROVER_TABLE_PLAN,
-	    offsetof(struct drover_plan_row, id), view_plans_text,
-	    compare_plans);
-	for (int i = 0; i < list->count; i++)
-		list->items[i].kind = PROBLEM_PLAN;
-	list_hold_order(list, 0);
+	    offsetof(struct drover_plan_row, id), PROBLEM_PLAN, compare_plans);
 }
 
 /* Drop the marks of plans that are no longer listed, and cannot be unmarked. */
@@ -97,7 +93,7 @@ const struct view view_PLANS = {
 	.letter = 'L',
 	.settle = plans_settle,
 	.items = plans_items,
-	.text = view_plans_text,
+	.text = plans_text,
 	.key = plans_key,
 	PROBLEM_LIST_METHODS
 };

@@ -93,9 +93,16 @@ predictions_items(const struct ui_data *data, const struct ui *ui,
     struct ui_list *list)
 {
 	view_list_items(data, ui, list, DROVER_TABLE_PREDICTION,
-	    offsetof(struct drover_prediction_row, id), predictions_text,
-	    compare_predictions);
-	list_hold_order(list, 0);
+	    offsetof(struct drover_prediction_row, id), 0, compare_predictions);
+}
+
+/* Return the number of the day in the displayed time zone. */
+static int64_t
+count_days(int64_t time_ns)
+{
+	int64_t second = time_ns / NS_PER_S;
+
+	return (second + format_offset_s(second)) / DAY_S;
 }
 
 static void
@@ -104,11 +111,14 @@ fill_cell(const struct ui_data *data, const void *of, int column,
 {
 	const struct drover_prediction_row *row = of;
 	bool open = row->outcome == DROVER_OUTCOME_OPEN;
+	int64_t time_ns = open ? foreseen_time(row) : row->settled;
 
 	cell->role = open ? ROLE_TEXT : ROLE_DIM;
 	switch ((enum predictions_column)column) {
 	case PREDICTED_ID:
-		cell_id(cell, '~', row->id);
+		str_fmt(cell->made, sizeof(cell->made), "~%lld",
+		    (long long)row->id);
+		cell->role = ROLE_DIM;
 		break;
 	case PREDICTED_OUTCOME:
 		cell_sign(cell, sign_prediction(row), 0);
@@ -118,11 +128,17 @@ fill_cell(const struct ui_data *data, const void *of, int column,
 		    UNIT_percent);
 		break;
 	case PREDICTED_TIME:
-		cell_clock(cell, open ? foreseen_time(row) : row->settled,
-		    data->now_ns);
+		if (time_ns == 0 ||
+		    count_days(time_ns) == count_days(data->now_ns))
+			format_clock(cell->made, time_ns);
+		else
+			format_moment(cell->made, time_ns, data->now_ns);
+		cell->role = ROLE_DIM;
 		break;
 	case PREDICTED_TARGET:
-		cell_target(cell, row->target, row->device);
+		str_fmt(cell->made, sizeof(cell->made), "%s%s%s", row->target,
+		    row->device[0] != '\0' ? " " : "", row->device);
+		cell->role = ROLE_NAME;
 		break;
 	case PREDICTED_CLASS:
 		cell->text = row->class;

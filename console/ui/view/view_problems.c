@@ -24,9 +24,9 @@ problems_text(const struct ui_data *data, const struct ui *ui,
 	struct problem_head head;
 
 	if (item->kind == PROBLEM_FAULT) {
-		view_faults_text(data, ui, item, text, size);
+		view_FAULTS.text(data, ui, item, text, size);
 	} else if (item->kind == PROBLEM_PLAN) {
-		view_plans_text(data, ui, item, text, size);
+		view_PLANS.text(data, ui, item, text, size);
 	} else if (item->kind == PROBLEM_PREDICTION) {
 		problem_describe(data, ui, item, &head);
 		str_clip(text, size, head.title);
