@@ -245,6 +245,13 @@ plan_goes_on(const struct drover_plan_row *plan)
 	    plan->state <= DROVER_PLAN_STATE_ROLLING_BACK;
 }
 
+bool
+plan_is_pending(const struct drover_plan_row *plan)
+{
+	return plan_waits(plan) || plan_goes_on(plan) ||
+	    plan_awaits_rollback(plan);
+}
+
 static void
 format_proposed(const struct drover_plan_row *plan, int64_t now_ns,
     char *text, size_t size)

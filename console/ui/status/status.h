@@ -225,6 +225,8 @@ bool	plan_awaits_rollback(const struct drover_plan_row *plan);
 bool	plan_waits(const struct drover_plan_row *plan);
 /* Return true if the plan has not finished. */
 bool	plan_goes_on(const struct drover_plan_row *plan);
+/* Return true if any of the three conditions above holds. */
+bool	plan_is_pending(const struct drover_plan_row *plan);
 /* Describe a plan's progress, as in "starts in 37s unless rejected". */
 void	plan_phrase(const struct drover_plan_row *plan, int64_t now_ns,
 	    char *text, size_t size);

@@ -21,8 +21,18 @@ enum overview_kind {
 	OVERVIEW_GPU,		/* device table */
 	OVERVIEW_HOST,		/* node table; a node without a GPU */
 	OVERVIEW_RUNNING,	/* request table; may also be waiting */
-	OVERVIEW_RESULT		/* request table or history */
+	OVERVIEW_RESULT,	/* request table or history */
+	/* Only the Problems tab and its details have the remaining kinds. */
+	PROBLEM_FAULT,		/* fault table; not the rest of its incident */
+	PROBLEM_PLAN,		/* plan table */
+	PROBLEM_PREDICTION	/* prediction table */
 };
+
+static inline bool
+item_is_incident(const struct item *item)
+{
+	return item->kind == OVERVIEW_FAULT || item->kind == OVERVIEW_GROUP;
+}
 
 /* Return the key of an item, given a number that identifies its object. */
 static inline uint64_t

@@ -397,12 +397,6 @@ choose_key(const struct ui_data *data, const struct ui *ui,
 	return about->page[0] != '\0' ? KEY_MANUAL : KEY_ENTER;
 }
 
-static bool
-is_incident(const struct item *item)
-{
-	return item->kind == OVERVIEW_FAULT || item->kind == OVERVIEW_GROUP;
-}
-
 int
 overview_item_rows(const struct ui_data *data, const struct overview_list *list,
     const struct item *item)
@@ -411,7 +405,7 @@ overview_item_rows(const struct ui_data *data, const struct overview_list *list,
 	int width = list->panel.width - 4 - SEVERITY_WIDTH;
 	struct incident_text text;
 
-	if (rows <= 1 || is_incident(item))
+	if (rows <= 1 || item_is_incident(item))
 		return rows;
 	if (item->kind == OVERVIEW_RESULT)
 		return overview_result_rows(data, list, item);
@@ -441,7 +435,7 @@ draw_key(const struct ui_data *data, const struct ui *ui,
 	width = MIN(text_columns(text, false), MAX(end * 2 / 5,
 	    area.height > 1 ? spare - KEY_MARGIN : 0));
 	/* The status line offers the runbook too. */
-	if (key == KEY_MANUAL && is_incident(item) && width > spare)
+	if (key == KEY_MANUAL && item_is_incident(item) && width > spare)
 		return 0;
 	x = end - width - 1 - (int)strlen(keys[key].keys);
 	if (grid == NULL)
@@ -548,7 +542,7 @@ draw_entry(const struct ui_data *data, const struct ui *ui,
 	else if (item->kind == OVERVIEW_DELAY)
 		sign = (struct sign){"slow", GLYPH_BUSY, ROLE_NOTICE};
 	sign_draw(sign, grid, y, 2, SEVERITY_WIDTH);
-	if (is_incident(item) && area.height > 1 && !ui->plain)
+	if (item_is_incident(item) && area.height > 1 && !ui->plain)
 		grid_print(grid, y + 1, 2, ROLE_DIM, "for %s",
 		    FORMAT_SPAN(data->now_ns - fault->since));
 	if (item->kind == OVERVIEW_GROUP || item->kind == OVERVIEW_MEMBER) {
@@ -559,7 +553,7 @@ draw_entry(const struct ui_data *data, const struct ui *ui,
 		area.x += 2;
 	}
 	area.width = list->panel.width - 2 - area.x;
-	if (!is_incident(item) || area.height < INCIDENT_LINES) {
+	if (!item_is_incident(item) || area.height < INCIDENT_LINES) {
 		reserve = draw_key(data, ui, item, &about, "", area, grid);
 		draw_problem(item, &text, impact, area, reserve, grid);
 		return;

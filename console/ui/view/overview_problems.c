@@ -28,7 +28,10 @@ overview_row(const struct ui_data *data, const struct item *item)
 	case OVERVIEW_GROUP:
 	case OVERVIEW_MEMBER:
 	case OVERVIEW_FAULT:
+	case PROBLEM_FAULT:
 		return data_row(data, DROVER_TABLE_FAULT, item->index);
+	case PROBLEM_PREDICTION:
+		return data_row(data, DROVER_TABLE_PREDICTION, item->index);
 	case OVERVIEW_NODE:
 		return data_row(data, DROVER_TABLE_NODE, item->index);
 	case OVERVIEW_PROCESS:

@@ -6,32 +6,15 @@
 #include "lib/str.h"
 #include "status/incidents.h"
 #include "status/status.h"
-#include "view/overview.h"
 #include "view/problems.h"
-
-static const void *
-get_row(const struct ui_data *data, const struct item *item)
-{
-	return data_row(data, item->kind == PROBLEM_PLAN ? DROVER_TABLE_PLAN :
-	    item->kind == PROBLEM_PREDICTION ? DROVER_TABLE_PREDICTION :
-	    DROVER_TABLE_FAULT, item->index);
-}
-
-static bool
-is_incident(const struct item *item)
-{
-	return item->kind == OVERVIEW_FAULT || item->kind == OVERVIEW_GROUP;
-}
 
 bool
 problem_is_over(const struct ui_data *data, const struct item *item)
 {
-	const struct drover_plan_row *plan = get_row(data, item);
-
 	if (item->kind == PROBLEM_FAULT)
-		return fault_is_over(get_row(data, item));
-	return item->kind == PROBLEM_PLAN && !plan_waits(plan) &&
-	    !plan_goes_on(plan) && !plan_awaits_rollback(plan);
+		return fault_is_over(overview_row(data, item));
+	return item->kind == PROBLEM_PLAN &&
+	    !plan_is_pending(overview_row(data, item));
 }
 
 void
@@ -41,14 +24,14 @@ problem_about(const struct ui_data *data, const struct ui *ui,
 	if (item == NULL)
 		return;
 	if (item->kind == PROBLEM_PLAN) {
-		selection->plan = get_row(data, item);
+		selection->plan = overview_row(data, item);
 		selection->wrong = plan_waits(selection->plan);
 		return;
 	}
 	if (item->kind == PROBLEM_PREDICTION)
 		views[SCREEN_PREDICTIONS]->about(data, ui, item, selection);
 	else if (item->kind == PROBLEM_FAULT)
-		view_fault_about(data, get_row(data, item), selection);
+		view_fault_about(data, overview_row(data, item), selection);
 	else
 		overview_attention_about(data, item, selection);
 	/* The card shows this plan, so every key must act on it. */
@@ -105,7 +88,7 @@ static void
 describe_fault(const struct ui_data *data, const struct ui *ui,
     const struct item *item, struct problem_head *head)
 {
-	const struct drover_fault_row *fault = get_row(data, item);
+	const struct drover_fault_row *fault = overview_row(data, item);
 	struct fault_incident incident = {.lead = NULL};
 	struct incident_text text;
 	char group[GROUP_ID_BYTES];
@@ -119,7 +102,7 @@ describe_fault(const struct ui_data *data, const struct ui *ui,
 		    fault->class, fault->target,
 		    fault->device[0] != '\0' ? " " : "", fault->device,
 		    fault->text);
-	if (is_incident(item))
+	if (item_is_incident(item))
 		incident = incidents_find(data, fault);
 	if (incident.lead != NULL) {
 		head->sign = sign_severity(overview_severity(data, item));
@@ -144,8 +127,8 @@ problem_describe(const struct ui_data *data, const struct ui *ui,
 		return;
 	}
 	if (item->kind == PROBLEM_PREDICTION) {
-		describe_prediction(data, get_row(data, item), head);
-	} else if (item->kind == PROBLEM_FAULT || is_incident(item)) {
+		describe_prediction(data, overview_row(data, item), head);
+	} else if (item->kind == PROBLEM_FAULT || item_is_incident(item)) {
 		describe_fault(data, ui, item, head);
 	} else {
 		head->sign = sign_severity(overview_severity(data, item));
@@ -196,7 +179,7 @@ static void
 add_group(struct plan_brief *brief, const struct ui_data *data,
     const struct ui *ui, const struct item *item)
 {
-	const struct drover_fault_row *lead = get_row(data, item);
+	const struct drover_fault_row *lead = overview_row(data, item);
 	struct group_plans plans = group_count_plans(data, lead->group);
 	char text[INCIDENT_PART_BYTES];
 
@@ -253,13 +236,14 @@ problem_add_card(struct plan_brief *brief, const struct ui_data *data,
 	const struct drover_plan_row *plan = find_plan(data, item);
 	const struct drover_fault_row *fault = NULL, *source;
 
-	if (item->kind == PROBLEM_FAULT || is_incident(item))
-		fault = get_row(data, item);
+	if (item->kind == PROBLEM_FAULT || item_is_incident(item))
+		fault = overview_row(data, item);
 	else if (item->kind == PROBLEM_PLAN)
 		fault = plan_fault(data, plan);
 	else if (item->kind == PROBLEM_PREDICTION)
-		add_prediction(brief, data, get_row(data, item));
-	source = is_incident(item) ? incidents_find(data, fault).source : fault;
+		add_prediction(brief, data, overview_row(data, item));
+	source = item_is_incident(item) ? incidents_find(data, fault).source :
+	    fault;
 	if (item->kind == PROBLEM_PLAN)
 		plan_brief_add(brief, ROLE_TEXT, fault != NULL ? "problem" :
 		    "reason", "%s", fault != NULL ? FAULT_HEADLINE(fault) :

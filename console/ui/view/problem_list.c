@@ -6,7 +6,6 @@
 #include "lib/util.h"
 #include "status/status.h"
 #include "text.h"
-#include "view/overview.h"
 #include "view/problems.h"
 
 #define SHOWN_MAX	128
@@ -95,13 +94,6 @@ draw_card(const struct ui_data *data, const struct ui *ui, int line,
 	    area.height, area.width - CARD_INDENT - 2}, grid);
 }
 
-static int
-count_card(const struct ui_data *data, const struct ui *ui, int line,
-    struct panel area)
-{
-	return draw_card(data, ui, line, area, NULL);
-}
-
 /* Draw the Monitoring panel and return its height.  A NULL grid only counts. */
 static int
 draw_watch(const struct ui_data *data, const struct ui *ui, struct panel panel,
@@ -165,7 +157,7 @@ choose_items(const struct ui_data *data, const struct ui *ui,
     struct list_layout *layout)
 {
 	const struct ui_list *list = &ui->list[ui->screen];
-	int card = count_card(data, ui, list->cursor, layout->area);
+	int card = draw_card(data, ui, list->cursor, layout->area, NULL);
 	int left = layout->area.height - 3, end = list->top + 1, cost;
 
 	layout->first = list->top;
@@ -205,7 +197,7 @@ open_cards(const struct ui_data *data, const struct ui *ui,
 
 		if (line != list->cursor && !is_full &&
 		    ui->screen == SCREEN_PROBLEMS) {
-			rows = count_card(data, ui, line, layout->area);
+			rows = draw_card(data, ui, line, layout->area, NULL);
 			is_full = rows > left;
 			layout->card_rows[i] = is_full ? 0 : rows;
 			left -= layout->card_rows[i];
@@ -391,8 +383,7 @@ problem_list_enter(struct ui *ui, const struct ui_data *data,
 
 	problem_about(data, ui, item, &about);
 	if (item->kind == PROBLEM_PREDICTION) {
-		prediction = data_row(data, DROVER_TABLE_PREDICTION,
-		    item->index);
+		prediction = overview_row(data, item);
 		ui_show(ui, SCREEN_PREDICTIONS);
 		ui->filter[SCREEN_PREDICTIONS][0] = '\0';
 		ui->list[SCREEN_PREDICTIONS].cursor_key =

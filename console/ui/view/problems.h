@@ -6,13 +6,7 @@
 #define DROVER_UI_PROBLEMS_H
 
 #include "view/fault_panels.h"
-
-/* The kinds of items besides those of enum overview_kind. */
-enum problem_kind {
-	PROBLEM_FAULT = 64,	/* fault table; not the rest of its incident */
-	PROBLEM_PLAN,		/* plan table */
-	PROBLEM_PREDICTION	/* prediction table */
-};
+#include "view/overview.h"
 
 struct problem_head {
 	struct sign	sign;

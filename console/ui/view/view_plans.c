@@ -24,7 +24,7 @@ rank_plan(const struct drover_plan_row *row)
 		return 0;
 	if (plan_waits(row))
 		return 1;
-	return plan_goes_on(row) || plan_awaits_rollback(row) ? 2 : 3;
+	return plan_is_pending(row) ? 2 : 3;
 }
 
 static int

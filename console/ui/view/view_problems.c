@@ -11,7 +11,6 @@
 #include "status/status.h"
 #include "text.h"
 #include "text/fault_incident.h"
-#include "view/overview.h"
 #include "view/problems.h"
 
 #define ENDED_NS	(INT64_C(3600) * NS_PER_S)
@@ -67,9 +66,8 @@ add_notices(const struct ui_data *data, struct ui_list *list)
 	ROW_EACH(plan, data, plan) {
 		const struct drover_fault_row *fault;
 
-		if (plan_waits(plan) ||
-		    plan->state == DROVER_PLAN_STATE_APPROVED ||
-		    (!plan_goes_on(plan) && !plan_awaits_rollback(plan)))
+		if (!plan_is_pending(plan) || plan_waits(plan) ||
+		    plan->state == DROVER_PLAN_STATE_APPROVED)
 			continue;
 		fault = plan_fault(data, plan);
 		if (fault == NULL || fault_is_over(fault))
@@ -102,8 +100,7 @@ is_recent(const struct ui_data *data, const struct drover_fault_row *fault)
 		return false;
 	plan = plan_of_fault(data, fault->id);
 	/* Such a plan is listed by itself. */
-	if (plan != NULL && (plan_goes_on(plan) || plan_waits(plan) ||
-	    plan_awaits_rollback(plan)))
+	if (plan != NULL && plan_is_pending(plan))
 		return false;
 	return is_undoable(data, plan) ||
 	    (data->now_ns - fault->ended < ENDED_NS &&
@@ -128,17 +125,14 @@ add_ended(const struct ui_data *data, struct ui_list *list)
 static int64_t
 rank_item(const struct ui_data *data, const struct item *item)
 {
-	const struct drover_fault_row *fault;
-	const struct drover_plan_row *plan;
+	const void *row = overview_row(data, item);
+	const struct drover_fault_row *fault = row;
+	const struct drover_plan_row *plan = row;
 
 	if (item->kind == PROBLEM_PREDICTION)
-		return foreseen_time(data_row(data, DROVER_TABLE_PREDICTION,
-		    item->index));
-	if (item->kind == PROBLEM_PLAN) {
-		plan = data_row(data, DROVER_TABLE_PLAN, item->index);
+		return foreseen_time(row);
+	if (item->kind == PROBLEM_PLAN)
 		return -MAX(plan->proposed, plan->ended);
-	}
-	fault = data_row(data, DROVER_TABLE_FAULT, item->index);
 	return -MAX(fault->since, fault->ended);
 }
 
