@@ -1,8 +1,6 @@
 /* Add details about the target of an action to its dialog. */
 
 #include <math.h>
-#include <stdarg.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -76,23 +74,6 @@ update_now_line(struct flow *flow, const struct ui_data *data)
 	str_clip(flow->now.text, sizeof(flow->now.text), text);
 }
 
-static void __attribute__((format(printf, 4, 5)))
-add_line(struct flow *flow, enum role role, const char *label,
-    const char *format, ...)
-{
-	struct flow_line *line = &flow->about[flow->about_count];
-	va_list arguments;
-
-	if (flow->about_count == FLOW_ABOUT)
-		return;
-	flow->about_count++;
-	line->role = role;
-	str_clip(line->label, sizeof(line->label), label);
-	va_start(arguments, format);
-	str_vfmt(line->text, sizeof(line->text), format, arguments);
-	va_end(arguments);
-}
-
 static const struct drover_arm_row *
 find_statistics(const struct ui_data *data, const struct drover_plan_row *plan)
 {
@@ -105,104 +86,98 @@ find_statistics(const struct ui_data *data, const struct drover_plan_row *plan)
 
 /* Add the risk, the past results, and the guards that would delay the plan. */
 static void
-add_risk(struct flow *flow, const struct ui_data *data,
+add_risk(struct plan_brief *brief, const struct ui_data *data,
     const struct drover_plan_row *plan)
 {
 	const struct drover_arm_row *arm = find_statistics(data, plan);
-	size_t i;
 	char guard[GUARD_PHRASE_BYTES];
 
-	add_line(flow, plan->risk < RISK_MEDIUM ? ROLE_TEXT : ROLE_WARNING,
-	    "risk", "%s (%lld of 100)%s", plan->risk < RISK_MEDIUM ? "low" :
+	plan_brief_add(brief, plan->risk < RISK_MEDIUM ? ROLE_TEXT :
+	    ROLE_WARNING, "risk", "%s (%lld of 100)%s",
+	    plan->risk < RISK_MEDIUM ? "low" :
 	    plan->risk < RISK_HIGH ? "medium" : "high", (long long)plan->risk,
 	    plan->approvals_needed > 1 ? "; two operators must approve" : "");
 	if (arm == NULL || arm->tried == 0) {
-		add_line(flow, ROLE_TEXT, "history",
+		plan_brief_add(brief, ROLE_TEXT, "history",
 		    "never tried for this kind of problem");
 	} else {
-		add_line(flow, ROLE_TEXT, "history", arm->last == 0 ?
+		plan_brief_add(brief, ROLE_TEXT, "history", arm->last == 0 ?
 		    "worked %lld of %lld times, did harm %lld" :
 		    "worked %lld of %lld times, did harm %lld; last %s; "
 		    "takes %s", (long long)arm->helped, (long long)arm->tried,
 		    (long long)arm->worse, FORMAT_MOMENT(arm->last,
 		    data->now_ns), FORMAT_AGE(arm->duration));
 	}
-	for (i = 0; guard_phrase(plan, i, guard); i++)
-		add_line(flow, ROLE_WARNING, i == 0 ? "blocked" : "",
-		    "%s", guard);
+	for (size_t i = 0; guard_phrase(plan, i, guard); i++)
+		plan_brief_add(brief, ROLE_WARNING, "blocked", "%s", guard);
 }
 
 static void
-add_group(struct flow *flow, const struct ui_data *data,
+add_group(struct plan_brief *brief, const struct ui_data *data,
     const struct drover_plan_row *plan)
 {
 	int64_t group = group_of_plan(data, plan);
 	int waiting = group_count_plans(data, group).waiting;
 
 	if (waiting > 1)
-		add_line(flow, ROLE_TEXT, "group", "%d plans of G%lld wait; "
-		    "to approve them all, press Esc and A", waiting,
+		plan_brief_add(brief, ROLE_TEXT, "group", "%d plans of G%lld "
+		    "wait; to approve them all, press Esc and A", waiting,
 		    (long long)group);
 }
 
 /* Only an approval needs the diagnosis. */
 static void
-add_fault(struct flow *flow, const struct drover_fault_row *fault)
+add_fault(struct plan_brief *brief, const struct drover_fault_row *fault,
+    enum verb_id verb)
 {
 	struct fault_details details;
 	char symptom[FAULT_TEXT_BYTES];
 
 	if (fault_headline_suffices(fault))
-		add_line(flow, ROLE_TEXT, "problem", "%s",
+		plan_brief_add(brief, ROLE_TEXT, "problem", "%s",
 		    fault_text_brief(symptom, fault));
 	else
-		add_line(flow, ROLE_TEXT, "problem", "%s: %s",
+		plan_brief_add(brief, ROLE_TEXT, "problem", "%s: %s",
 		    FAULT_HEADLINE(fault), fault->text);
-	if (flow->action.verb != VERB_APPROVE)
+	if (verb != VERB_APPROVE)
 		return;
 	fault_text_details(&details, fault);
-	if (details.cause[0] != '\0')
-		add_line(flow, ROLE_TEXT, "cause", "%s", details.cause);
-	if (fault->advice[0] != '\0')
-		add_line(flow, ROLE_TEXT, "advice", "%s", fault->advice);
-	if (details.detail[0] != '\0')
-		add_line(flow, ROLE_TEXT, "detail", "%s", details.detail);
-	if (details.evidence[0] != '\0')
-		add_line(flow, ROLE_TEXT, "evidence", "%s", details.evidence);
+	plan_brief_add(brief, ROLE_TEXT, "cause", "%s", details.cause);
+	plan_brief_add(brief, ROLE_TEXT, "advice", "%s", fault->advice);
+	plan_brief_add(brief, ROLE_TEXT, "detail", "%s", details.detail);
+	plan_brief_add(brief, ROLE_TEXT, "evidence", "%s", details.evidence);
 }
 
 /* Describe the plan, so that the user does not decide on a bare ID. */
 static void
-add_plan(struct flow *flow, const struct ui_data *data)
+add_plan(struct plan_brief *brief, const struct flow *flow,
+    const struct ui_data *data)
 {
 	const struct drover_plan_row *plan = find_plan(flow, data);
 	const struct drover_fault_row *fault;
-	struct plan_brief brief = {.count = 0};
 
 	if (plan == NULL)
 		return;
 	if (flow->action.verb == VERB_REJECT && plan_awaits_rollback(plan)) {
-		add_line(flow, ROLE_TEXT, "action", "cancel the waiting "
+		plan_brief_add(brief, ROLE_TEXT, "action", "cancel the waiting "
 		    "rollback of %s of %s", plan->strategy, plan->target);
 		return;
 	}
-	plan_brief_add_plan(&brief, data, plan, flow->action.verb);
-	for (int i = 0; i < brief.count; i++)
-		add_line(flow, brief.lines[i].role, brief.lines[i].label, "%s",
-		    brief.lines[i].text);
+	plan_brief_add_plan(brief, data, plan, flow->action.verb);
 	if (flow->action.verb == VERB_APPROVE) {
-		add_risk(flow, data, plan);
-		add_group(flow, data, plan);
+		add_risk(brief, data, plan);
+		add_group(brief, data, plan);
 	}
 	if ((fault = plan_fault(data, plan)) != NULL)
-		add_fault(flow, fault);
+		add_fault(brief, fault, flow->action.verb);
 	else if (!traits_plan_has(plan->strategy, PLAN_LISTS_SETTINGS))
-		add_line(flow, ROLE_TEXT, "reason", "%s", plan->reason);
+		plan_brief_add(brief, ROLE_TEXT, "reason", "%s", plan->reason);
 }
 
 /* Show how removing the node changes the number of voters. */
 static void
-add_voters(struct flow *flow, const struct ui_data *data)
+add_voters(struct plan_brief *brief, const struct flow *flow,
+    const struct ui_data *data)
 {
 	struct quorum quorum = quorum_of(data);
 	const char *next = NULL;
@@ -222,14 +197,14 @@ add_voters(struct flow *flow, const struct ui_data *data)
 			next = member->name;
 	}
 	if (!votes)
-		add_line(flow, ROLE_TEXT, "voters", "not a voter; %d remain",
-		    quorum.voters);
+		plan_brief_add(brief, ROLE_TEXT, "voters",
+		    "not a voter; %d remain", quorum.voters);
 	else if (next != NULL)
-		add_line(flow, ROLE_TEXT, "voters",
+		plan_brief_add(brief, ROLE_TEXT, "voters",
 		    "%d -> %d, until a standby is promoted: %s",
 		    quorum.voters, quorum.voters - 1, next);
 	else
-		add_line(flow, ROLE_WARNING, "voters",
+		plan_brief_add(brief, ROLE_WARNING, "voters",
 		    "%d -> %d: no standby is available to replace it",
 		    quorum.voters, quorum.voters - 1);
 }
@@ -296,7 +271,8 @@ update_unload(struct flow *flow, const struct ui_data *data, bool frozen)
 
 /* For a start or restart, show the method and the interrupted requests. */
 static void
-add_backend(struct flow *flow, const struct ui_data *data)
+add_backend(struct plan_brief *brief, const struct flow *flow,
+    const struct ui_data *data)
 {
 	const struct drover_backend_row *backend = find_backend(flow, data);
 	char target[TARGET_BYTES], text[PLAN_CUTS_BYTES];
@@ -305,39 +281,43 @@ add_backend(struct flow *flow, const struct ui_data *data)
 	    flow->action.verb != VERB_START))
 		return;
 	backend_method(data, backend, text);
-	add_line(flow, ROLE_TEXT, "method", "%s", text);
+	plan_brief_add(brief, ROLE_TEXT, "method", "%s", text);
 	target_in_segment(target, backend->node, backend->name);
 	plan_describe_cut(data, target, text);
-	add_line(flow, ROLE_WARNING, "requests", "%s", text);
+	plan_brief_add(brief, ROLE_WARNING, "requests", "%s", text);
 }
 
 /* Describe the request, so that the user can check it before cancelling. */
 static void
-add_request(struct flow *flow, const struct ui_data *data)
+add_request(struct plan_brief *brief, const struct flow *flow,
+    const struct ui_data *data)
 {
 	const struct drover_request_row *row;
 
 	if (flow->state == FLOW_NONE || flow->action.verb != VERB_CANCEL ||
 	    (row = request_find(data, flow->action.name)) == NULL)
 		return;
-	add_line(flow, ROLE_STRONG, "request", "%s from %s", row->model,
+	plan_brief_add(brief, ROLE_STRONG, "request", "%s from %s", row->model,
 	    row->key);
-	add_line(flow, ROLE_TEXT, "state", "%s; it arrived %s ago",
+	plan_brief_add(brief, ROLE_TEXT, "state", "%s; it arrived %s ago",
 	    sign_of(SIGN_REQUEST_STATE, row->state).word,
 	    FORMAT_SPAN(data->now_ns - row->started));
 	if (!request_is_over(row))
-		add_line(flow, ROLE_WARNING, "impact",
+		plan_brief_add(brief, ROLE_WARNING, "impact",
 		    "the client will receive an error");
 }
 
 void
 flow_note_about(struct flow *flow, const struct ui_data *data, bool frozen)
 {
+	struct plan_brief brief = {.count = 0};
+
 	update_now_line(flow, data);
 	update_unload(flow, data, frozen);
-	flow->about_count = 0;
-	add_plan(flow, data);
-	add_backend(flow, data);
-	add_voters(flow, data);
-	add_request(flow, data);
+	add_plan(&brief, flow, data);
+	add_backend(&brief, flow, data);
+	add_voters(&brief, flow, data);
+	add_request(&brief, flow, data);
+	memcpy(flow->about, brief.lines, sizeof(flow->about));
+	flow->about_count = brief.count;
 }
