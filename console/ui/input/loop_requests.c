@@ -46,13 +46,6 @@ can_load(const struct loop *loop)
 	    loop->data.liveness != DROVER_WRITER_HUNG && !loop->source->image;
 }
 
-static bool
-is_wanted(const struct loop *loop)
-{
-	return (loop->ui->screen == SCREEN_REQUESTS ||
-	    loop->ui->screen == SCREEN_HISTORY) && can_load(loop);
-}
-
 /*
  * The table has only a few results of each node, and none after a restart.  If
  * they cannot fill the first screen, load more whenever they have changed.
@@ -106,6 +99,24 @@ load_period(struct loop *loop, const struct period *period, int64_t now_ms)
 	send_targets(loop, (const char *const[]){ target, NULL });
 }
 
+static void
+load_latest(struct loop *loop, int64_t now_ms)
+{
+	struct request_loader *loader = &loop->requests;
+	bool had_period = loader->period[0] != '\0';
+
+	if (loader->asked_ms != 0 && !had_period &&
+	    now_ms - loader->asked_ms < REFRESH_MS)
+		return;
+	loader->replaces = !loader->is_loaded || had_period ||
+	    now_ms - loader->asked_ms > RELOAD_MS ||
+	    loop->data.history.count > REQUESTS_MAX;
+	loader->asked_ms = now_ms;
+	loader->is_loaded = true;
+	loader->period[0] = '\0';
+	send_targets(loop, loader->replaces ? everything : latest);
+}
+
 void
 loop_load_requests(struct loop *loop, bool wait)
 {
@@ -116,22 +127,14 @@ loop_load_requests(struct loop *loop, bool wait)
 	bool is_first = loop->ui->screen == SCREEN_OVERVIEW;
 	int count;
 
-	if (is_wanted(loop) && loader->pending == 0 && period != NULL) {
-		load_period(loop, period, now_ms);
-	} else if (is_wanted(loop) && loader->pending == 0 &&
-	    (loader->asked_ms == 0 || loader->period[0] != '\0' ||
-	    now_ms - loader->asked_ms >= REFRESH_MS)) {
-		loader->replaces = !loader->is_loaded ||
-		    loader->period[0] != '\0' ||
-		    now_ms - loader->asked_ms > RELOAD_MS ||
-		    loop->data.history.count > REQUESTS_MAX;
-		loader->asked_ms = now_ms;
-		loader->is_loaded = true;
-		loader->period[0] = '\0';
-		send_targets(loop, loader->replaces ? everything : latest);
+	if (can_load(loop) && loader->pending == 0) {
+		if (period != NULL)
+			load_period(loop, period, now_ms);
+		else if (loop->ui->screen == SCREEN_REQUESTS)
+			load_latest(loop, now_ms);
+		else if (is_first)
+			load_results(loop, now_ms);
 	}
-	if (is_first && can_load(loop) && loader->pending == 0)
-		load_results(loop, now_ms);
 	ready.fd = async_client_descriptor(loader->client);
 	while (wait && loader->pending > 0) {
 		count = poll(&ready, 1, is_first ? RESULTS_WAIT_MS : -1);

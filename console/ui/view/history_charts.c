@@ -256,8 +256,8 @@ draw_marks(const struct ui *ui, const struct time_axis *axis, int y,
 			sign = happening_sign(one);
 			x = find_cell(axis, one->time_ns / NS_PER_S);
 			grid_glyph(grid, y, x, sign.role, sign.glyph);
-			grid->cells[y * grid->width + x].selected =
-			    rank == RANK_SELECTED && !ui->plain;
+			if (rank == RANK_SELECTED && !ui->plain)
+				grid_select(grid, y, x, x + 1);
 		}
 }
 

@@ -89,7 +89,7 @@ rank_result(const struct ui_data *data, const struct drover_request_row *row)
 
 	return !data->serving.is_light &&
 	    end_ns > data->now_ns - data->now_ns % PAGE_NS &&
-	    request_classify(row) <= ENDING_CANCELLED ? -end_ns : end_ns;
+	    !request_has_error(row) ? -end_ns : end_ns;
 }
 
 /* Running requests precede waiting ones, and the latest results come first. */
@@ -314,8 +314,7 @@ overview_result_rows(const struct ui_data *data,
 {
 	const struct drover_request_row *row = get_request(data, item);
 
-	return 1 + (list->lines > 1 &&
-	    request_classify(row) > ENDING_CANCELLED &&
+	return 1 + (list->lines > 1 && request_has_error(row) &&
 	    (int)strlen(row->why) > list->panel.width / 2);
 }
 
@@ -323,7 +322,7 @@ static bool
 has_timing(const struct drover_request_row *row)
 {
 	return row->ttft >= 0 && row->duration > 0 && isfinite(row->duration) &&
-	    request_classify(row) <= ENDING_CANCELLED;
+	    !request_has_error(row);
 }
 
 /*

@@ -90,8 +90,8 @@ request_draw_legend(struct grid *grid, int y, int x, int end)
 		x += 2 + sign_draw(parts[i], grid, y, x, end - x);
 }
 
-static bool
-has_error(const struct drover_request_row *row)
+bool
+request_has_error(const struct drover_request_row *row)
 {
 	return request_classify(row) > ENDING_CANCELLED;
 }
@@ -148,7 +148,7 @@ static void
 fill_reason(const struct drover_request_row *row, struct table_cell *cell)
 {
 	cell->text = request_get_reason(row);
-	cell->is_urgent = has_error(row) && cell->text[0] != '\0';
+	cell->is_urgent = request_has_error(row) && cell->text[0] != '\0';
 	if (cell->is_urgent)
 		cell->role = request_classify(row) == ENDING_FAILED ?
 		    ROLE_MAJOR : ROLE_NOTICE;
@@ -254,7 +254,8 @@ fill_note(const struct drover_request_row *row, struct table_cell *cell)
 	cell->role = ROLE_DIM;
 	fill_reason(row, cell);
 	/* Omit a routine routing decision, and the remark on an overlap. */
-	if (row->state == DROVER_REQUEST_STATE_DONE && !has_error(row) &&
+	if (row->state == DROVER_REQUEST_STATE_DONE &&
+	    !request_has_error(row) &&
 	    (request_is_direct(row) ? isnan(row->ttft) && row->tokens > 0 :
 	    !(row->attempts > 1)))
 		cell->text = "";
@@ -262,13 +263,13 @@ fill_note(const struct drover_request_row *row, struct table_cell *cell)
 		str_set(cell->brief, sizeof(cell->brief), "cancelled");
 		if (cell->text[0] == '\0')
 			cell->text = cell->brief;
-	} else if (has_error(row) ? !cell->is_urgent :
+	} else if (request_has_error(row) ? !cell->is_urgent :
 	    row->cause > DROVER_DELAY_UNKNOWN && row->cause < DELAY_CAUSES) {
 		delay_text(text, row);
 		str_clip(cell->made, sizeof(cell->made), text);
 		cell->text = cell->made;
 		cell->role = ROLE_NOTICE;
-		cell->is_urgent = has_error(row);
+		cell->is_urgent = request_has_error(row);
 		if (!cell->is_urgent)
 			str_fmt(cell->brief, sizeof(cell->brief), "%s %s",
 			    delay_words[row->cause],

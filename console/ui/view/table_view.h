@@ -109,7 +109,9 @@ void	request_format_text(const struct drover_request_row *row, char *text,
 void	request_draw_timing(const struct drover_request_row *row,
 	    double duration, int width, struct grid *grid, int y, int x);
 void	request_draw_legend(struct grid *grid, int y, int x, int end);
-/* Return what a request's row says apart from its figures, or "". */
+/* Return true if a request was rejected, failed or has an unknown result. */
+bool	request_has_error(const struct drover_request_row *row);
+/* Return a request's routing reason or error, or "" if it is routine. */
 const char *request_get_reason(const struct drover_request_row *row);
 /* Return the request with this ID, or NULL if it is no longer listed. */
 const struct drover_request_row *request_find(const struct ui_data *data,

@@ -600,8 +600,7 @@ overview_about(const struct ui_data *data, const struct ui *ui,
 		selection->request = data_row(data, DROVER_TABLE_REQUEST,
 		    item->index);
 		selection->page = requests_page_of(data);
-		selection->wrong = request_classify(selection->request) >
-		    ENDING_CANCELLED;
+		selection->wrong = request_has_error(selection->request);
 	} else {
 		overview_attention_about(data, item, selection);
 	}

@@ -80,8 +80,10 @@ usage_items(const struct ui_data *data, const struct ui *ui,
 	struct item item = { .index = ui->screen == SCREEN_REPORT };
 	char text[LIST_WORD_BYTES];
 
-	/* Several rows of usage are followed by their total. */
-	end += end > 1 ? 1 : json_array_size(response);
+	if (ui->screen == SCREEN_REPORT)
+		end = json_array_size(response);
+	else if (end > 1)
+		end++;		/* for the total */
 	for (; !ui->replay.active && item.index < end; item.index++) {
 		usage_text(data, ui, &item, text, sizeof(text));
 		if (text_contains(text, ui->filter[ui->screen]))
