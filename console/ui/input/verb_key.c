@@ -1,7 +1,5 @@
 /* Start the action of a key on the selected or marked objects. */
 
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "call.h"

@@ -1,6 +1,5 @@
 #include "state/flow.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

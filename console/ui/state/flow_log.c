@@ -1,5 +1,4 @@
 /* Show the end of a log in the dialog, and follow new lines. */
-#include <stdio.h>
 
 #include "lib/str.h"
 #include "lib/json_get.h"

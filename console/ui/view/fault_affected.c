@@ -1,6 +1,5 @@
 /* The "Affected" panel of the Fault screen. */
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

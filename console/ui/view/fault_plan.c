@@ -1,6 +1,5 @@
 /* The "Plan" panel of the Fault screen. */
 
-#include <stdio.h>
 #include <string.h>
 
 #include "lib/str.h"

@@ -1,7 +1,6 @@
 /* The header of every screen, which has one or two rows. */
 
 #include <math.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "config/backend_kind.h"

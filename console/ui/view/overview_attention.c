@@ -3,8 +3,6 @@
  * broken, why, and what to do.
  */
 
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "delay_text.h"

@@ -1,6 +1,5 @@
 /* The charts of the Overview screen, which show how clients are served. */
 #include <math.h>
-#include <stdio.h>
 
 #include "data/throughput.h"
 #include "lib/str.h"

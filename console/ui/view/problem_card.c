@@ -1,7 +1,5 @@
 /* The headline and the card of an item of the Problems tab. */
 
-#include <string.h>
-
 #include "data/foreseen.h"
 #include "lib/str.h"
 #include "status/incidents.h"

@@ -1,7 +1,6 @@
 /* The Audit screen lists operator actions, and optionally drover's own. */
 
 #include <stddef.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

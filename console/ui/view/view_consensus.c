@@ -3,7 +3,6 @@
  * notes, with details of the selected row at the bottom.
  */
 
-#include <stdio.h>
 #include <string.h>
 
 #include "lib/str.h"

@@ -2,7 +2,6 @@
  * The Events screen lists events, newest first, with links to their runbooks.
  */
 
-#include <stdio.h>
 #include <string.h>
 
 #include "draw/sign.h"

@@ -1,7 +1,6 @@
 /* The Faults screen lists faults, most severe first. */
 
 #include <stddef.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "data/foreseen.h"

@@ -1,7 +1,6 @@
 /* Draw the action dialog over the current screen. */
 
 #include <ctype.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "call.h"

@@ -1,7 +1,6 @@
 /* The Node screen shows everything known about one node, in sections. */
 
 #include <math.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "draw/sign.h"

@@ -7,7 +7,6 @@
  * on the terminal, the problems, and the numbers of GPUs and models.
  */
 
-#include <stdio.h>
 #include <string.h>
 
 #include "lib/str.h"

@@ -4,7 +4,6 @@
  */
 
 #include <stddef.h>
-#include <stdio.h>
 
 #include "draw/sign.h"
 #include "lib/str.h"

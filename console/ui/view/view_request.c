@@ -1,8 +1,6 @@
 /* The Request screen shows the details of one request. */
 
 #include <math.h>
-#include <stdio.h>
-#include <string.h>
 
 #include "delay_text.h"
 #include "lib/str.h"

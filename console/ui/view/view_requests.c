@@ -3,8 +3,6 @@
  * running and recently finished requests.
  */
 
-#include <string.h>
-
 #include "delay_text.h"
 #include "lib/str.h"
 #include "lib/util.h"
