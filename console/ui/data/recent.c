@@ -31,7 +31,7 @@ recent_traffic(const struct ui_data *data, const char *name,
 	values[TRAFFIC_waiting] += series_traffic_deferred(&routes, name);
 }
 
-/* The last minute counts too, so that the screen does not switch too often. */
+/* Use the peak of the last minute, so that the layout rarely switches. */
 static bool
 is_light(const struct ui_data *data)
 {

@@ -39,7 +39,7 @@ void	residence_add(struct residence *residence, const struct ui_data *data,
 	    const struct drover_model_row *replica);
 /* Return a response's tokens per second, or NaN if it is too short to time. */
 double	request_speed(const struct drover_request_row *row);
-/* Likewise, but prefer the speed that a server reports for a running one. */
+/* Like request_speed(), but prefer the speed that the server reports. */
 double	request_current_speed(const struct ui_data *data,
 	    const struct drover_request_row *row);
 /* Return the progress of a running direct request, or NULL. */

@@ -120,7 +120,7 @@ struct model_summary {
 	int		routes;		/* backends known to a router */
 	int		open;		/* routes whose breaker is not closed */
 	int		ejected;
-	double		in_flight;	/* only the total has direct requests */
+	double		in_flight;	/* routed; the total adds direct ones */
 	double		limit;
 	double		slots;		/* NaN unless all of them are known */
 	double		waiting;
@@ -132,8 +132,8 @@ struct model_summary {
 	double		refusing;
 	double		failed;		/* total since the routers started */
 	double		refused;
-	double		finished;	/* requests, like "failed" */
-	int64_t		counted_ns;	/* since when; only in the total */
+	double		finished;	/* requests since the same time */
+	int64_t		counted_ns;	/* that time; set only in the total */
 	/* ms; weighted mean over the backends */
 	double		ttft_p50;
 	double		tpot_p50;
@@ -172,7 +172,7 @@ struct ui_serving {
 	struct model_summary  total;
 	/* The direct requests whose model is unknown. */
 	struct model_summary  unattributed;
-	/* Requests are so rare that counts say more than rates. */
+	/* Requests are rare, so the screens show counts instead of rates. */
 	bool		 is_light;
 	int		 outages;	/* number of models with a problem */
 	/* The model with the most severe problem, or NULL. */

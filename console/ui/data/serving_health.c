@@ -64,7 +64,7 @@ has_unserved_requests(const struct model_summary *served)
 	return served->errors > 0 || served->waiting > 0;
 }
 
-/* The warning only keeps "ok" off the screen until the core opens a fault. */
+/* Until the core opens a fault, a warning keeps the header from saying "ok". */
 unsigned int
 served_severity(const struct model_summary *served)
 {

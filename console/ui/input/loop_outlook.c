@@ -36,7 +36,7 @@ get_report(struct ui *ui)
 	    &ui->reports.capacity;
 }
 
-/* Only the History screen asks for fixed times, which a replay needs. */
+/* A replay can use only the History report, which is for a fixed period. */
 static bool
 is_wanted(const struct ui *ui, const struct ui_data *data)
 {

@@ -16,15 +16,15 @@
 
 struct request_loader {
 	struct async_client	*client;	/* opened on demand */
-	struct request_list	 received;	/* until nothing is pending */
+	struct request_list	 received;	/* rows of this load */
 	int64_t			 asked_ms;
 	char			 period[96];	/* the URL of a period, or "" */
 	/* When the first screen last checked its results, and their hash. */
 	int64_t			 results_ms;
 	uint64_t		 results;
-	int			 pending;	/* responses */
-	bool			 replaces;	/* they hold the whole list */
-	bool			 is_loaded;	/* none has failed */
+	int			 pending;	/* outstanding responses */
+	bool			 replaces;	/* they replace the history */
+	bool			 is_loaded;	/* none of them has failed */
 };
 
 struct loop {
@@ -80,7 +80,7 @@ void	loop_load_history(struct loop *loop, bool wait);
 /* Handle the responses to loop_load_history() that have arrived. */
 void	loop_apply_history(struct loop *loop);
 
-/* Likewise, load the finished requests (loop_requests.c). */
+/* Load the finished requests in the same way (loop_requests.c). */
 void	loop_load_requests(struct loop *loop, bool wait);
 void	loop_apply_requests(struct loop *loop);
 

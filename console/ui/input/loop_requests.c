@@ -18,7 +18,7 @@
 #define RESULTS_WAIT_MS	1000	/* the first screen is useful without them */
 #define REQUESTS_MAX	1500
 
-/* Older failures are loaded too, because a user looks for those. */
+/* Load older failures too, because users search for them most often. */
 static const char *const everything[] = { "/api/v1/requests?limit=1000",
 	"/api/v1/requests?failed=yes&limit=250", NULL };
 static const char *const latest[] = { "/api/v1/requests?since=15s&limit=250",

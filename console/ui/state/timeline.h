@@ -10,7 +10,7 @@
 
 #define TIMELINE_NAME_BYTES	64
 
-/* The second graph has two curves for each of a few machines, if they fit. */
+/* TIMELINE_LOAD has two curves per node, or totals for a larger cluster. */
 enum timeline_graph { TIMELINE_TRAFFIC, TIMELINE_LOAD, TIMELINE_GRAPHS };
 
 /* The curves of the first graph.  The last two are of the previous period. */
@@ -31,13 +31,13 @@ struct period {
 
 struct timeline {
 	int		 length;	/* index of the period's length */
-	bool		 chosen;	/* by the user */
-	int64_t		 at_s;		/* a time at its end; 0 means now */
+	bool		 chosen;	/* the user chose the length */
+	int64_t		 at_s;		/* near the period's end; 0 is now */
 	int64_t		 now_s;
 	/* When drover was installed on a single machine, or 0 if unknown. */
 	int64_t		 installed_s;
 	struct period	 period;
-	bool		 by_model;	/* instead of by client */
+	bool		 by_model;	/* group usage by model, not client */
 	bool		 audit_all;	/* Audit lists drover's own actions */
 	char		 usage_path[96];
 	struct graph	 graphs[TIMELINE_GRAPHS];
@@ -52,7 +52,7 @@ struct timeline {
 struct ui;
 
 void	timeline_release(struct timeline *timeline);
-/* Update the period, and what must be loaded for it. */
+/* Update the period, and the curves and usage report to load for it. */
 void	timeline_settle(struct ui *ui, const struct ui_data *data);
 /* Set the range of a graph, and return true, if it is due to be loaded. */
 bool	timeline_needs_load(struct timeline *timeline,

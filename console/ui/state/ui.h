@@ -65,7 +65,7 @@ void	roll_advance(struct ui *ui, const struct ui_data *data);
 #define OUTLOOK_TARGET_BYTES	80
 
 struct outlook_state {
-	const char *path;	/* a whole URL; change in_s with it */
+	const char *path;	/* full URL; changing in_s reloads it */
 	int64_t	 in_s;		/* forecast horizon, or period of usage */
 	int	 grouping;	/* usage grouping from 1, or 0 */
 	int	 shift;		/* steps scrolled out to the left */

@@ -1,6 +1,6 @@
 /*
- * What matters to a person in a period: faults, repairs, failed requests and
- * notable events.  These functions do no I/O.
+ * Collect the faults, repairs, failed requests and notable events of a period
+ * for the History screen.  These functions do no I/O.
  */
 #ifndef DROVER_UI_HAPPENINGS_H
 #define DROVER_UI_HAPPENINGS_H
@@ -25,7 +25,7 @@ struct happening {
 	int64_t		 time_ns;
 	int64_t		 end_ns;	/* of a fault; otherwise time_ns */
 	unsigned int	 severity;
-	/* The latest repetition counts them all, and the others have 0. */
+	/* The number of repetitions in the latest one, and 0 in the others. */
 	int		 count;
 	int64_t		 first_ns;
 };
@@ -40,7 +40,7 @@ struct happenings {
 void	happenings_find(struct happenings *found, const struct ui_data *data,
 	    int64_t start_ns, int64_t end_ns);
 struct sign happening_sign(const struct happening *happening);
-/* Describe it without its time, and return the text. */
+/* Describe a happening without its time, and return the text. */
 const char *happening_describe(const struct happening *happening,
 	    const struct ui_data *data, char text[HAPPENING_BYTES]);
 

@@ -163,7 +163,7 @@ hurdles_sum_delays(const struct ui_data *data,
 	}
 }
 
-/* A long prompt and a slow reader are the client's own doing. */
+/* Ignore the delays that the client causes: a long prompt or slow reading. */
 static bool
 is_delayed(const struct drover_request_row *row, int64_t now_ns)
 {

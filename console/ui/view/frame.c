@@ -36,7 +36,7 @@ is_offered(const struct ui *ui, const struct ui_data *data, enum key key,
 		return false;
 	if (key_acts(key) && ui->no_acts != NULL)
 		return false;
-	/* The keys before KEY_COMMAND need something on the screen. */
+	/* The keys before KEY_COMMAND have no effect without data. */
 	if (!data->attached && !views[ui->screen]->offline && key < KEY_COMMAND)
 		return false;
 	if (decides_several(ui, data, key, here))

@@ -11,7 +11,7 @@
 
 #define CHARTS_MAX	(2 * GRAPH_CURVES)
 #define FIGURE_WIDTH	13
-#define LEVELS		8	/* of a bar in one cell */
+#define LEVELS		8	/* bar heights within one cell */
 #define LOWEST_BLOCK	0x2581
 #define HEAVY_RULE	0x2501
 #define RANK_SELECTED	(DROVER_SEVERITY_CRITICAL + 1)
@@ -144,7 +144,7 @@ get_value(const struct graph_curve *curve, const struct time_axis *axis,
 	return count == 0 ? NAN : convert_value(curve, sum / count);
 }
 
-/* Zero is a line, so that it differs from a gap. */
+/* Draw zero as a baseline, to distinguish it from missing data. */
 static void
 draw_bar(struct grid *grid, int bottom, int x, int levels, enum role role)
 {
@@ -208,7 +208,7 @@ draw_chart(const struct ui *ui, const struct strip *chart,
 			draw_bar(grid, bottom, axis->x + i, value > 0 ? (int)
 			    ceil(fmin(value / top, 1) * levels) : 0,
 			    chart->role);
-	/* A rate of less than one per second says less than its total. */
+	/* Omit a scale below 1; the total on the right is more useful. */
 	if (rows > 2 && top >= 1)
 		grid_print(grid, bottom, 2, ROLE_DIM, "0-%s", FORMAT_SHORT(top,
 		    is_speed(curve) ? UNIT_per_s : graph_unit(curve)));

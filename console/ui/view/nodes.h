@@ -73,7 +73,7 @@ int	node_column_compare(int column, const struct drover_node_row *a,
  * selected node.
  */
 
-/* Draw the node's backends, resources, problems and notes.  It may be NULL. */
+/* Draw a node's backends, resources and notes.  "node" may be NULL. */
 void	node_detail_draw(const struct ui_data *data, const struct ui *ui,
 	    const struct drover_node_row *node, struct grid *grid, int y,
 	    int height);

@@ -326,8 +326,8 @@ has_timing(const struct drover_request_row *row)
 }
 
 /*
- * Return the duration of a full bar, or 0 if no request has a bar.  It doubles,
- * so that it rarely changes.
+ * Return the duration of a full bar, or 0 if no request has a bar.  The scale
+ * grows by powers of two, so that it rarely changes.
  */
 static double
 find_scale(const struct ui_data *data, const struct overview_list *list)

@@ -309,7 +309,7 @@ add_holders(const struct ui_data *data, const struct meters *meters,
 		    holders.rows[i]->backend[0] == '\0', grid);
 }
 
-/* The first words of the product name give way to the readings. */
+/* If the readings need the space, drop the first words of the product name. */
 static void
 draw_card_frame(const struct ui_data *data, const struct meters *meters,
     const struct drover_device_row *gpu, struct panel panel, struct grid *grid)

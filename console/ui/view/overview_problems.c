@@ -217,7 +217,7 @@ add_outages(const struct ui_data *data, const struct lookup *entries,
 		const struct model_summary *served = &data->serving.models[i];
 		int64_t incident;
 
-		/* Mere failures are described by the entry of their fault. */
+		/* Failed requests are described in their fault's entry. */
 		if (served_severity(served) == DROVER_SEVERITY_INFO ||
 		    (!served_is_unavailable(served) &&
 		    !served_is_stalled(served)))

@@ -196,7 +196,7 @@ add_group(struct plan_brief *brief, const struct ui_data *data,
 		    plans.queued, plans.running);
 }
 
-/* Give one piece of evidence.  The Fault screen has all of them. */
+/* Add the cause and one piece of evidence.  The Fault screen has the rest. */
 static void
 add_cause(struct plan_brief *brief, const struct drover_fault_row *fault)
 {

@@ -15,7 +15,7 @@ struct problem_head {
 	char		state[FAULT_TIME_BYTES + 32];
 	char		id[64];
 	bool		is_over;
-	/* What the plan of a fault offers; shown while the card is closed. */
+	/* A hint such as "needs approval" for a closed card, or NULL. */
 	const char	*offer;
 };
 

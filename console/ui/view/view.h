@@ -217,7 +217,7 @@ int	chooser_count(const struct ui *ui);
 /* Update the details shown below the response in a dialog (flow_about.c). */
 void	flow_note_about(struct flow *flow, const struct ui_data *data,
 	    bool frozen);
-/* Describe a step in plain words, as the dialog does (flow_about.c). */
+/* Describe a step in plain words, as the dialog does (plan_brief.c). */
 #define STEP_BYTES	256
 void	view_describe_step(const struct ui_data *data,
 	    const struct drover_step_row *step, char text[STEP_BYTES]);

@@ -1,6 +1,6 @@
 /*
- * The History screen shows one period: its charts, who used the servers, and
- * what happened.  Its list holds the latter.
+ * The History screen shows one period: its charts, its usage and its
+ * happenings.  Only the happenings can be selected.
  */
 
 #include <string.h>
@@ -13,7 +13,7 @@
 
 #define CHARTS_FROM	12	/* the body height that the charts need */
 #define USERS_FROM	17
-#define NEARBY_S	300	/* the requests that belong to an event */
+#define NEARBY_S	300	/* list the requests this close to a load */
 
 /* Adjacent panels share a row of their frames. */
 struct history_layout {

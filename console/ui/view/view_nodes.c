@@ -16,10 +16,10 @@
 #include "view/gpus.h"
 #include "view/nodes.h"
 
-#define LIST_STEP	5	/* the list of a single node grows by this */
+#define LIST_STEP	5	/* rows by which a single node's list grows */
 #define DRAINS_MOST	3
 #define MACHINE_LEAST	7
-#define MACHINE_ROWS	11	/* more is used for the other panels */
+#define MACHINE_ROWS	11	/* further rows go to the other panels */
 #define SINGLE_ROWS	9
 #define CAPACITY_ROWS	8
 #define CAPACITY_NODES	16	/* a forecast for more is too slow to poll */
