@@ -333,6 +333,10 @@ add_records(struct usage_db *db, enum usage_period period, const char *file,
 void
 usage_db_add(struct usage_db *db, const char *file, const json_t *records)
 {
+	if (db->files_are_stale)
+		(void)usage_sql_run(db, NULL,
+		    "DELETE FROM files WHERE name IS NOT NULL");
+	db->files_are_stale = false;
 	if (usage_sql_run(db, NULL, "INSERT OR IGNORE INTO files VALUES (%Q); "
 	    "SELECT changes()", file) == 0)
 		return;
@@ -344,11 +348,14 @@ usage_db_add(struct usage_db *db, const char *file, const json_t *records)
 		add_records(db, (enum usage_period)i, file, records);
 }
 
+/*
+ * The names are deleted when the next file is added, which writes their page
+ * anyway.  Deleting them now would cost a synced transaction of its own.
+ */
 void
 usage_db_forget_files(struct usage_db *db)
 {
-	(void)usage_sql_run(db, NULL,
-	    "DELETE FROM files WHERE name IS NOT NULL");
+	db->files_are_stale = true;
 }
 
 static json_t *

@@ -46,6 +46,7 @@ struct usage_db {
 	/* Compiling a statement takes longer than adding a file with it. */
 	struct sqlite3_stmt *add[USAGE_PERIODS];
 	int64_t		 run, sequence, pruned_day;
+	bool		 files_are_stale; /* see usage_db_forget_files() */
 	int		 status;	/* first SQLite error */
 	char		 error[256];
 };

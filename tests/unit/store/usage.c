@@ -691,6 +691,23 @@ unknown_cursor_starts_from_the_beginning(void)
 }
 
 static void
+forgetting_files_needs_no_write(void)
+{
+	struct node a;
+	int changes;
+
+	start(&a, "a");
+	add(&a, DAY, "k1", "m", 0);
+	changes = sqlite3_total_changes(a.db.handle);
+	usage_db_forget_files(&a.db);
+	CU_ASSERT_EQUAL(sqlite3_total_changes(a.db.handle), changes);
+	/* A file that is added afterwards still counts only once. */
+	add(&a, DAY, "k1", "m", 0);
+	expect(&a, "node", 1, 2);
+	stop(&a);
+}
+
+static void
 failed_export_reports_error(void)
 {
 	struct usage_db reader = { .directory = "/nonexistent" };
@@ -729,6 +746,7 @@ static const struct suite_test tests[] = {
 	    backup_restores_daily_counters_once },
 	{ "an unknown cursor starts from the beginning",
 	    unknown_cursor_starts_from_the_beginning },
+	{ "forgetting files needs no write", forgetting_files_needs_no_write },
 	{ "a failed export reports its error", failed_export_reports_error },
 };
 
