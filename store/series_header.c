@@ -222,6 +222,25 @@ undo_path(const char *path, char undo[PATH_MAX])
 	return str_build(undo, PATH_MAX, "%s.undo", path);
 }
 
+/*
+ * Unlike file_save(), sync only after the rename, so that a journaling file
+ * system commits once.  The checksum exposes a file that a power cut has torn.
+ */
+static int
+save_undo(const char *undo, const struct file_piece pieces[2])
+{
+	int error = file_replace(undo, 0640, pieces, 2, FILE_UNSYNCED);
+
+	if (error != 0)
+		return error;
+	error = file_sync(undo);
+	if (error == 0)
+		error = file_sync_name(undo);
+	if (error != 0)
+		(void)unlink(undo);
+	return error;
+}
+
 int
 series_header_arm(const char *path, size_t header_bytes)
 {
@@ -241,8 +260,7 @@ series_header_arm(const char *path, size_t header_bytes)
 	head.check = crc32_z(0, bytes, length);
 	pieces[1].bytes = bytes;
 	pieces[1].length = length;
-	error = length != header_bytes ? -EUCLEAN :
-	    file_save(undo, 0640, pieces, 2);
+	error = length != header_bytes ? -EUCLEAN : save_undo(undo, pieces);
 	free(bytes);
 	return error;
 }

@@ -8,6 +8,7 @@
 
 struct scene scene;
 int allocations_left = -1;
+int syncs_left = -1;
 
 static char directory[] = "/tmp/store-conditions.XXXXXX";
 
@@ -40,6 +41,10 @@ __wrap_malloc(size_t size)
 int
 __wrap_fsync(int file)
 {
+	if (syncs_left >= 0 && syncs_left-- == 0) {
+		errno = EIO;
+		return -1;
+	}
 	return fcntl(file, F_GETFD) == -1 ? -1 : 0;
 }
 

@@ -40,6 +40,8 @@ extern struct scene {
 
 /* The number of allocations until one fails, or -1. */
 extern int allocations_left;
+/* Likewise for fsync() and fdatasync(). */
+extern int syncs_left;
 
 void	scene_make(void);
 /* Return a path in the scene's directory, in one of four rotating buffers. */

@@ -429,6 +429,12 @@ header_and_undo_file_are_validated(void)
 	BASELINE(0, plain_file, header_status);
 	CHECK(-EUCLEAN, series_header_arm(path_to(DISK), 1 << 20));
 	CHECK(-ENOENT, series_header_arm(path_to("missing"), 8));
+	/* Both the undo file and its name must reach the disk. */
+	for (int syncs = 0; syncs < 2; syncs++) {
+		syncs_left = syncs;
+		CHECK(-EIO, series_header_arm(path_to(DISK), 8));
+		CHECK(false, exists(DISK ".undo"));
+	}
 	CHECK(0, series_header_disarm(path_to(DISK)));
 	VARY(-EUCLEAN, flip_byte(path_to(DISK), 3));
 	VARY(-EUCLEAN, flip_byte(path_to(DISK), 7));
