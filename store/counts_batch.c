@@ -12,7 +12,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "lib/file.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "lib/vec.h"
@@ -238,7 +237,7 @@ update_file(const struct counts_batch *batch, int64_t at_ms, int64_t now_ms,
 		free(words[--count]);
 	free(words);
 	free(times);
-	return error != 0 ? error : file_sync(batch->path);
+	return error != 0 ? error : series_file_sync(batch->path);
 }
 
 int

@@ -104,6 +104,19 @@ series_file_finish(const char *path)
 	return file_sync_name(path);
 }
 
+/* fsync() would also commit the journal, only for the time of modification. */
+int
+series_file_sync(const char *path)
+{
+	int file = open(path, O_RDONLY | O_CLOEXEC), error;
+
+	if (file == -1)
+		return -errno;
+	error = fdatasync(file) == 0 ? 0 : -errno;
+	close(file);
+	return error;
+}
+
 static int
 create_rrd(const char *path, enum series_kind kind, const char *const *names,
     size_t count, time_t start)
@@ -320,7 +333,7 @@ series_file_update(struct series_file *file, const struct series_row *rows,
 		return error;
 	error = update_rrd(file, rows, count);
 	if (error == 0)
-		error = file_sync(file->path);
+		error = series_file_sync(file->path);
 	if (error == 0)
 		file->last = rows[count - 1].time;
 	if (error == 0)

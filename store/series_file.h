@@ -62,6 +62,8 @@ int	series_file_open(struct series_file *file, const char *path,
 	    time_t start, bool *undone);
 /* Set the mode of a new RRD file, sync it and drop it from the page cache. */
 int	series_file_finish(const char *path);
+/* Sync the contents of an updated RRD file.  Returns 0 or a negative errno. */
+int	series_file_sync(const char *path);
 /* Return the index of a data source, or -ENOENT. */
 int	series_file_find(const struct series_file *file, const char *name);
 /*
