@@ -23,6 +23,8 @@ struct backend_driver {
 	/* Requested in order in each round, starting with the probe. */
 	const struct backend_endpoint	*endpoints;
 	size_t			 endpoint_count;
+	/* The second endpoint is essential, and can replace the probe. */
+	bool			 second_is_probe;
 	/* An extra request does not delay others while a slot is free. */
 	bool			 has_slots;
 	/* Return true if this 503 body means "loading".  May be NULL. */

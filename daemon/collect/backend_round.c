@@ -346,6 +346,12 @@ is_wanted(const struct backend_watch *watch,
 	return endpoint->wanted == NULL || endpoint->wanted(watch);
 }
 
+static bool
+is_probing(const struct backend_watch *watch)
+{
+	return watch->endpoint->probe || watch->endpoint == watch->substitute;
+}
+
 /* Send the nth request for an endpoint.  Returns false if there is none. */
 static bool
 send_request(struct backend_watch *watch,
@@ -362,10 +368,10 @@ send_request(struct backend_watch *watch,
 		return false;
 	watch->endpoint = endpoint;
 	watch->asked = nth;
-	if (endpoint->probe) {
+	if (is_probing(watch))
 		watch->status.value[BACKEND_METRIC_probes]++;
+	if (endpoint->probe)
 		abandon_ms *= ABANDON_TIMEOUTS;
-	}
 	if (http_client_get(watch->client, path, watch->timeout_ms,
 	    abandon_ms) != 0)
 		round_end(watch);
@@ -530,7 +536,7 @@ void
 backend_round_handle(struct backend_watch *watch,
     const struct http_result *result)
 {
-	if (watch->endpoint->probe && result->error == 0)
+	if (is_probing(watch) && result->error == 0)
 		watch->probe_ms = (double)result->elapsed_ns / 1e6;
 	if (is_hosted_up(watch, result)) {
 		round_hosted(watch, result);
@@ -576,11 +582,30 @@ backend_round_late(void *context)
 	watch->absent = 0;
 }
 
+/*
+ * Return the endpoint that replaces the health probe in this round, or NULL.
+ * A busy server is polled at each interval, and may log every request.  A lost
+ * connection may mean a restart, after which the probe's response can differ.
+ */
+static const struct backend_endpoint *
+find_substitute(const struct backend_watch *watch)
+{
+	const struct backend_driver *driver = backend_driver_of(watch);
+
+	if (!driver->second_is_probe || !watch->in_use || watch->slow_round ||
+	    watch->status.state != DROVER_BACKEND_STATE_UP ||
+	    http_client_socket(watch->client) == -1 ||
+	    !is_wanted(watch, &driver->endpoints[1], 1))
+		return NULL;
+	return &driver->endpoints[1];
+}
+
 void
 backend_round_begin(struct backend_watch *watch,
     const struct backend_endpoint *endpoint)
 {
 	watch->late_counted = false;
+	watch->substitute = NULL;
 	watch->clues.refused = 0;
 	watch->clues.lists_nothing = false;
 	watch->round_ms = uv_now(watch->loop);
@@ -594,7 +619,9 @@ backend_round_begin(struct backend_watch *watch,
 			watch->absent = 0;
 		if (watch->models_known == MODELS_CHANGED)
 			watch->models_known = MODELS_ASKED;
-		endpoint = backend_driver_of(watch)->endpoints;
+		watch->substitute = find_substitute(watch);
+		endpoint = watch->substitute != NULL ? watch->substitute :
+		    backend_driver_of(watch)->endpoints;
 	}
 	(void)send_request(watch, endpoint, 0);
 }

@@ -153,6 +153,8 @@ struct backend_watch {
 
 	/* The endpoint being polled, or NULL between rounds. */
 	const struct backend_endpoint	*endpoint;
+	/* The endpoint that replaces the health probe, or NULL. */
+	const struct backend_endpoint	*substitute;
 	/* Index of the current request to this endpoint. */
 	size_t			 asked;
 	bool			 late_counted;

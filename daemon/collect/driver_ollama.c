@@ -153,6 +153,7 @@ ollama_question(const struct canary_question *question, json_t **value)
 const struct backend_driver ollama_driver = {
 	.endpoints = ollama_endpoints,
 	.endpoint_count = ARRAY_SIZE(ollama_endpoints),
+	.second_is_probe = true,
 	.conclude = conclude_ollama,
 	.canary_path = "/api/generate",
 	.canary = ollama_question,

@@ -111,6 +111,80 @@ test_idle_server_is_down_at_first_refusal(void)
 	CU_ASSERT_EQUAL(uv_loop_close(&loop), 0);
 }
 
+static bool
+has_metric(struct backend_watch *watch, size_t metric, double value)
+{
+	struct backend_status status;
+
+	backend_watch_status(watch, &status);
+	return status.value[metric] == value;
+}
+
+static bool
+is_connected(const struct backend_watch *watch)
+{
+	struct client_count count;
+
+	backend_watch_clients(watch, &count);
+	return count.own[0] != -1;
+}
+
+/* Start a round for a server in use, and wait until it lists another model. */
+static void
+poll_busy(uv_loop_t *loop, struct mock_server *mock,
+    struct backend_watch *watch, const char *model)
+{
+	char body[64];
+
+	snprintf(body, sizeof(body), "{\"models\":[{\"name\":\"%s\"}]}", model);
+	mock_json(mock, "/api/ps", 200, body);
+	loop_clock_now_ns += LOOP_CLOCK_SECOND_NS;
+	uv_update_time(loop);
+	backend_watch_use(watch, BACKEND_USED);
+	AWAIT(loop, lists_only(watch, model));
+}
+
+static void
+test_busy_ollama_gets_one_request_per_round(void)
+{
+	struct backend_options options = { .name = "tested",
+		.interval_ms = 1000, .timeout_ms = 3000,
+		.kind = DROVER_BACKEND_KIND_OLLAMA };
+	struct backend_watch *watch;
+	struct mock_server *mock;
+	uv_loop_t loop;
+
+	uv_loop_init(&loop);
+	mock = mock_open(&loop, "127.0.0.1", 0);
+	options.url = mock_url(mock);
+	mock_json(mock, "/api/version", 200, "{\"version\":\"0.9.6\"}");
+	mock_json(mock, "/api/tags", 200, "{\"models\":[]}");
+	CU_ASSERT_EQUAL_FATAL(backend_watch_start(&watch, &loop, &options), 0);
+	poll_busy(&loop, mock, watch, "a");
+	poll_busy(&loop, mock, watch, "b");
+	poll_busy(&loop, mock, watch, "c");
+	CU_ASSERT_EQUAL(mock_asked(mock, "/api/version"), 1);
+	CU_ASSERT_TRUE(has_metric(watch, BACKEND_METRIC_probes, 3));
+
+	/* The server may have been upgraded if its connection has closed. */
+	mock_drop(mock);
+	AWAIT(&loop, !is_connected(watch));
+	poll_busy(&loop, mock, watch, "d");
+	CU_ASSERT_EQUAL(mock_asked(mock, "/api/version"), 2);
+
+	mock_script(mock, "/api/ps", MOCK_SILENT, "", 0);
+	loop_clock_now_ns += LOOP_CLOCK_SECOND_NS;
+	uv_update_time(&loop);
+	backend_watch_use(watch, BACKEND_USED);
+	AWAIT(&loop, mock_asked(mock, "/api/ps") == 5);
+	loop_clock_now_ns += 3 * LOOP_CLOCK_SECOND_NS;
+	AWAIT(&loop, has_metric(watch, BACKEND_METRIC_probe_failures, 1));
+	backend_watch_stop(watch);
+	mock_close(mock);
+	uv_run(&loop, UV_RUN_DEFAULT);
+	CU_ASSERT_EQUAL(uv_loop_close(&loop), 0);
+}
+
 static size_t
 count_llama_polls(const struct mock_server *mock)
 {
@@ -388,6 +462,8 @@ static const struct suite_test tests[] = {
 	{ "a status keeps its models", test_status_keeps_its_models },
 	{ "an idle server is down at the first refused connection",
 	    test_idle_server_is_down_at_first_refusal },
+	{ "a busy Ollama gets one request per round",
+	    test_busy_ollama_gets_one_request_per_round },
 	{ "an idle llama-server can change its model",
 	    test_idle_llama_server_changes_its_model },
 	{ "an idle server is polled fully after a late response",
