@@ -99,6 +99,8 @@ token_charge_demand(const struct request_fields *fields)
 	if (values[OPTIONS].at != NULL)
 		values[OPTIONS] = json_part_get(values[OPTIONS], "num_predict");
 	demand.limit = largest_count(&values[MAX_TOKENS], &values[OPTIONS]);
+	if (demand.limit == COUNT_MAX)
+		demand.limit = 0;
 	demand.choices = largest_count(&values[CHOICES], &values[COMPLETIONS]);
 	/* The server may obey the other one of two duplicate members. */
 	if (error == -EEXIST)

@@ -65,7 +65,7 @@ thrice "$router" 200 a:1b
 await 'a note' prints 'token limit' "$bin/droverctl" status
 thrice "$router" 200 a:1b '"options": {"num_predict": 12}'
 await "no note about the client's limit" has_no_note
-thrice "$router" 200 a:1b
+thrice "$router" 200 a:1b '"options": {"num_predict": -1}'
 set_limit 0
 check_note 'cut off at a token limit.* 12 tokens.* raise num_predict'
 

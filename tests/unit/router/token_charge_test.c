@@ -89,10 +89,31 @@ missing_counts_are_estimated(void)
 	CU_ASSERT(costs("{'input':[[1,2,3],[4]]}", "{}", complete, 5, 0, 5));
 }
 
+static uint32_t
+limit_of(const char *request)
+{
+	struct request_fields fields;
+	const char *why;
+	char body[512];
+
+	CU_ASSERT_FATAL(fields_read(&fields, body, to_json(body, request),
+	    &why) == 0);
+	return token_charge_demand(&fields).limit;
+}
+
+static void
+negative_limit_is_none(void)
+{
+	CU_ASSERT(limit_of("{'options':{'num_predict':12}}") == 12);
+	CU_ASSERT(limit_of("{'options':{'num_predict':-1}}") == 0);
+	CU_ASSERT(limit_of("{'max_tokens':12,'n_predict':-1}") == 0);
+}
+
 static const struct suite_test tests[] = {
 	{ "reported counts are used", reported_counts_are_used },
 	{ "every choice counts", every_choice_counts },
 	{ "missing counts are estimated", missing_counts_are_estimated },
+	{ "a negative limit is none", negative_limit_is_none },
 };
 
 SUITE_MAIN("router-token-charge", tests)
