@@ -81,7 +81,7 @@ struct main_thread {
 	struct truncations	 truncations;
 	struct own_checks	 found;
 	struct usage_spool	 usage;
-	struct journal_ended	 ended;	/* the last batch of log entries */
+	struct journal_ended	*ended;	/* the last batch of each worker */
 	struct child_loop	 child;
 	uv_loop_t		 loop;
 	uv_timer_t		 poll_timer, publish_timer, drain_timer;
@@ -92,16 +92,16 @@ struct main_thread {
 	bool			 attended;
 };
 
+/* A success ends a streak of failures, so the order of results matters. */
 static void
-record_results(struct main_thread *thread, struct journal_ended *ended)
+record_results(struct main_thread *thread)
 {
 	int64_t now_ms = clock_ms(CLOCK_MONOTONIC);
 	struct journal_entry *entry;
 	struct reload_facts reload;
-	size_t i;
 
-	for (i = 0; i < ended->count; i++) {
-		entry = &ended->entries[i];
+	while ((entry = request_log_take_next(thread->ended,
+	    thread->router.worker_count)) != NULL) {
 		reload = explain_request(&thread->table, entry,
 		    &thread->publisher.tally);
 		if (reload.load_ms > 0)
@@ -147,17 +147,18 @@ static void
 drain_journal(struct main_thread *thread)
 {
 	struct router *router = &thread->router;
-	struct journal_ended *ended = &thread->ended;
+	struct journal_ended *ended = thread->ended;
 	size_t i;
 
 	thread->access.store_bytes = router->config->store.size_bytes;
-	for (i = 0; i < router->worker_count; i++) {
-		request_log_drain(&router->workers[i].journal, ended);
+	for (i = 0; i < router->worker_count; i++)
+		request_log_drain(&router->workers[i].journal, &ended[i]);
+	record_results(thread);
+	for (i = 0; i < router->worker_count; i++, ended++) {
 		if (ended->lost > 0)
 			log_warnx("%llu requests were dropped from "
 			    "the access log: too many finished at once",
 			    (unsigned long long)ended->lost);
-		record_results(thread, ended);
 		access_write(&thread->access, ended);
 		usage_spool_add(&thread->usage, ended);
 		publish_ended(&thread->publisher, ended);
@@ -535,6 +536,9 @@ main(int argc, char **argv)
 	error = start_workers(router);
 	if (error != 0)
 		fatal(1, "cannot start: %s", strerror(-error));
+	thread.ended = calloc(router->worker_count, sizeof(thread.ended[0]));
+	if (thread.ended == NULL)
+		fatal(1, "cannot start: %s", strerror(ENOMEM));
 	open_publisher(&thread);
 	memory_settle();
 	memory_map_from(BODY_MEDIUM_BYTES);

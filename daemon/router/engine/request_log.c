@@ -91,6 +91,23 @@ request_log_drain(struct access_journal *journal, struct journal_ended *ended)
 	uv_mutex_unlock(&journal->mutex);
 }
 
+/*
+ * Compare the starts, because a client can send its next request before the
+ * worker has logged the end of the previous one.
+ */
+struct journal_entry *
+request_log_take_next(struct journal_ended *batches, size_t count)
+{
+	struct journal_ended *first = NULL;
+
+	for (struct journal_ended *batch = batches; count-- > 0; batch++)
+		if (batch->taken < batch->count && (first == NULL ||
+		    batch->entries[batch->taken].row.started <
+		    first->entries[first->taken].row.started))
+			first = batch;
+	return first != NULL ? &first->entries[first->taken++] : NULL;
+}
+
 static bool
 is_same_record(const struct usage_record *one, const struct usage_record *other)
 {

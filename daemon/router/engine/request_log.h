@@ -101,6 +101,7 @@ float	request_stall_measure(const struct request *request, double duration_ms,
 struct journal_ended {
 	struct journal_entry	*entries;
 	size_t			 count, capacity;
+	size_t			 taken;		/* by request_log_take_next() */
 	uint64_t		 lost;
 };
 
@@ -153,6 +154,13 @@ void	request_log_withdraw(struct access_journal *journal,
  */
 void	request_log_drain(struct access_journal *journal,
 	    struct journal_ended *ended);
+/*
+ * Return the next entry of several drained batches, or NULL after the last.
+ * Each batch keeps its order, and so do the consecutive requests of a client,
+ * whichever workers have served them.
+ */
+struct journal_entry *request_log_take_next(struct journal_ended *batches,
+	    size_t count);
 /*
  * Add to the usage counters.  Unlike an entry, a record is never dropped.  The
  * journal must be locked, and the record's names may be changed.

@@ -18,7 +18,7 @@ router_tests(protocol context_growth heartbeat)
 router_tests(protocol prompt_size)
 router_tests(auth lease quota)
 router_tests(engine shared_state phase idle body_budget overload
-	request_result)
+	request_log request_result)
 router_tests(proxy forward forward_error)
 router_tests(cache cache)
 router_tests(batch split)
