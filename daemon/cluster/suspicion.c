@@ -115,6 +115,20 @@ add_decayed(struct faded_sum *sum, double amount, double passed_s)
 	    (float)(sum->baseline * exp(-passed_s / USUAL_S) + amount);
 }
 
+/*
+ * The start of a gap has already decayed, and so counts as baseline.  A longer
+ * gap does not count, because its errors are ignored too.
+ */
+static void
+add_elapsed(struct faded_sum *seconds, double passed_s)
+{
+	add_decayed(seconds, 0, passed_s);
+	if (passed_s > RECENT_S)
+		return;
+	seconds->recent -= (float)(RECENT_S * expm1(-passed_s / RECENT_S));
+	seconds->baseline -= (float)(USUAL_S * expm1(-passed_s / USUAL_S));
+}
+
 static void
 link_signs_add(struct link_signs *link,
     const struct suspicion_counters *counters, int64_t now_ms)
@@ -127,7 +141,7 @@ link_signs_add(struct link_signs *link,
 
 	if (link->interfaces == 0)
 		passed_s = 0;
-	add_decayed(&link->seconds, passed_s, passed_s);
+	add_elapsed(&link->seconds, passed_s);
 	for (i = 0; i < SUSPICION_SIGNS; i++) {
 		grown = counters->count[i] - link->count[i];
 		/* After a long gap, we cannot tell when the counter grew. */

@@ -513,7 +513,7 @@ report(struct drover_device_row *nic, double *counter, double per_s,
 }
 
 static void
-begin_link(struct drover_device_row *nic)
+observe_link(struct drover_device_row *nic, int seconds)
 {
 	begin(6);
 	world.suspicions.tells_cut_off = true;
@@ -523,7 +523,13 @@ begin_link(struct drover_device_row *nic)
 	*nic = (struct drover_device_row){ .name = "nic/eth0",
 		.kind = DROVER_DEVICE_KIND_NIC, .carrier_changes = 40,
 		.in_errors = 9000, .out_errors = NAN };
-	report(nic, &nic->in_drops, 0, 600);
+	report(nic, &nic->in_drops, 0, seconds);
+}
+
+static void
+begin_link(struct drover_device_row *nic)
+{
+	observe_link(nic, 600);
 }
 
 static bool
@@ -553,6 +559,18 @@ silence_after_link_errors_means_isolation(void)
 	world.suspicions.tells_cut_off = false;
 	report(&nic, &nic.carrier_changes, 2, 1);
 	CU_ASSERT_TRUE(goes_down_as("no contact"));
+}
+
+static void
+gap_without_errors_counts_as_baseline(void)
+{
+	struct drover_device_row nic;
+
+	observe_link(&nic, 2);
+	pass(24000);
+	report(&nic, &nic.in_drops, 200, 1);
+	report(&nic, &nic.in_drops, 0, 2);
+	CU_ASSERT_TRUE(goes_down_as(SEEMS "dropped packets; no contact"));
 }
 
 static void
@@ -617,6 +635,8 @@ node_that_only_others_reach_isolated(void)
 static const struct suite_test tests[] = {
 	{ "silence after link errors means isolation",
 	    silence_after_link_errors_means_isolation },
+	{ "a gap without errors counts as baseline",
+	    gap_without_errors_counts_as_baseline },
 	{ "normal or old link errors are ignored",
 	    normal_or_old_link_errors_ignored },
 	{ "a responding machine is not isolated",
