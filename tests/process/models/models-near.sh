@@ -17,9 +17,19 @@ found_cluster 'transfers:' '  bandwidth: 0B' \
 real_start ollama 0 "OLLAMA_MODELS=$work/second-models" \
     HTTPS_PROXY=http://127.0.0.1:9
 at_second=$real_url log=$work/server-$real_port.log
-real_post /api/copy '{"source": "tiny", "destination": "own"}'
-join_node n2 'backends:' '  - name: ollama' "    url: $at_second"
+# Becoming a Raft member would restart the core, which then measures anew.
+seat=--plain join_node n2 'backends:' '  - name: ollama' "    url: $at_second"
 await_keys 2
+
+# A file is uploaded only to a store that has been measured.  The router knows
+# the measurement once it lists a model that was added afterwards.
+is_measured() {
+	"$bin/droverstat" -1 -d "$work/n2/run" -j -t device | jq -e '
+	    .tables.device | any(.node == "n2" and
+	    .name == "filesystem/models" and .free > 0)'
+}
+await 'n2 to measure its store' is_measured
+real_post /api/copy '{"source": "tiny", "destination": "own"}'
 
 # pull NODE MODEL: pull through the node's router, with the response in
 # $work/pull.
