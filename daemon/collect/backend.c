@@ -255,9 +255,9 @@ on_done(void *context, const struct http_result *result)
 
 	backend_round_handle(watch, result);
 	/* Send it now: the model list may be invalid by the next tick. */
-	if (watch->endpoint == NULL && watch->canary.wanted)
+	if (watch->round.endpoint == NULL && watch->canary.wanted)
 		send_canary_if_due(watch);
-	if (watch->endpoint == NULL)
+	if (watch->round.endpoint == NULL)
 		model_details_poll(watch);
 }
 
@@ -291,7 +291,7 @@ on_tick(uv_timer_t *timer)
 	watch->canary.counted = canary_is_pending(watch->canary.sender);
 	if (!watch->canary.counted)
 		send_canary_if_due(watch);
-	if (watch->endpoint != NULL)
+	if (watch->round.endpoint != NULL)
 		return;
 	if (backend_quiet_has_new_listener(watch)) {
 		backend_round_begin(watch, NULL);
@@ -330,7 +330,7 @@ backend_watch_use(struct backend_watch *watch, enum backend_use use)
 	if (watch->in_use && backend_driver(watch->status.kind)->has_slots &&
 	    !watch->props.several)
 		backend_watch_lift_canary_limits(watch, NULL);
-	if (watch->in_use && is_due && watch->endpoint == NULL &&
+	if (watch->in_use && is_due && watch->round.endpoint == NULL &&
 	    watch->status.state == DROVER_BACKEND_STATE_UP)
 		backend_round_begin(watch, NULL);
 }

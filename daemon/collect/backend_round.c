@@ -180,7 +180,7 @@ set_message(struct backend_watch *watch, const struct http_result *result)
 {
 	char route[320];
 	struct backend_question asked = {
-		.path = watch->endpoint->path,
+		.path = watch->round.endpoint->path,
 		.authority = watch->url.authority,
 		.timeout_ms = watch->timeout_ms,
 		.has_key = watch->has_key,
@@ -209,13 +209,13 @@ round_end(struct backend_watch *watch)
 		watch->listed = NULL;
 	}
 	watch->status.first_round = false;
-	watch->endpoint = NULL;
+	watch->round.endpoint = NULL;
 }
 
 static void
 count_failure(struct backend_watch *watch)
 {
-	if (!watch->late_counted)
+	if (!watch->round.late_counted)
 		watch->status.value[BACKEND_METRIC_probe_failures]++;
 }
 
@@ -349,7 +349,8 @@ is_wanted(const struct backend_watch *watch,
 static bool
 is_probing(const struct backend_watch *watch)
 {
-	return watch->endpoint->probe || watch->endpoint == watch->substitute;
+	return watch->round.endpoint->probe ||
+	    watch->round.endpoint == watch->round.substitute;
 }
 
 /* Send the nth request for an endpoint.  Returns false if there is none. */
@@ -366,8 +367,8 @@ send_request(struct backend_watch *watch,
 	if (endpoint->question == NULL ? nth > 0 :
 	    !endpoint->question(watch, nth, path))
 		return false;
-	watch->endpoint = endpoint;
-	watch->asked = nth;
+	watch->round.endpoint = endpoint;
+	watch->round.asked = nth;
 	if (is_probing(watch))
 		watch->status.value[BACKEND_METRIC_probes]++;
 	if (endpoint->probe)
@@ -389,7 +390,7 @@ next_index(const struct backend_watch *watch,
 	size_t i;
 
 	for (i = 0; i < count; i++)
-		if (&first[i] == watch->endpoint)
+		if (&first[i] == watch->round.endpoint)
 			return i + 1;
 	return watch->kind_sure ? 1 : 0;
 }
@@ -398,12 +399,12 @@ next_index(const struct backend_watch *watch,
 static bool
 send_next_for_endpoint(struct backend_watch *watch)
 {
-	const struct backend_endpoint *endpoint = watch->endpoint;
+	const struct backend_endpoint *endpoint = watch->round.endpoint;
 
 	return !watch->rest_round && endpoint->question != NULL &&
 	    is_wanted(watch, endpoint,
 	    (size_t)(endpoint - backend_driver_of(watch)->endpoints)) &&
-	    send_request(watch, endpoint, watch->asked + 1);
+	    send_request(watch, endpoint, watch->round.asked + 1);
 }
 
 /*
@@ -482,7 +483,7 @@ classify_response(struct backend_watch *watch, const struct http_result *result)
 {
 	const struct backend_driver *driver =
 	    backend_driver(watch->status.kind);
-	const struct backend_endpoint *endpoint = watch->endpoint;
+	const struct backend_endpoint *endpoint = watch->round.endpoint;
 
 	if (endpoint->is_test)
 		return endpoint->take(watch, result);
@@ -552,7 +553,8 @@ backend_round_handle(struct backend_watch *watch,
 	case VERDICT_FAILED:
 		if (!watch->kind_sure && is_foreign_response(result))
 			round_unrecognized(watch);
-		else if (watch->endpoint->essential || is_unreachable(result))
+		else if (watch->round.endpoint->essential ||
+		    is_unreachable(result))
 			round_fail(watch, result);
 		else
 			round_end_with_warning(watch, result);
@@ -568,11 +570,11 @@ backend_round_late(void *context)
 		.error = -ETIMEDOUT,
 		.phase = HTTP_PHASE_ANSWER,
 	};
-	const struct backend_endpoint *endpoint = watch->endpoint;
+	const struct backend_endpoint *endpoint = watch->round.endpoint;
 
 	round_fail(watch, &result);
-	watch->late_counted = true;
-	watch->endpoint = endpoint;
+	watch->round.late_counted = true;
+	watch->round.endpoint = endpoint;
 	/*
 	 * If the response still arrives, the round must fetch everything that
 	 * was just discarded, and may have to detect the kind again.
@@ -604,8 +606,8 @@ void
 backend_round_begin(struct backend_watch *watch,
     const struct backend_endpoint *endpoint)
 {
-	watch->late_counted = false;
-	watch->substitute = NULL;
+	watch->round.late_counted = false;
+	watch->round.substitute = NULL;
 	watch->clues.refused = 0;
 	watch->clues.lists_nothing = false;
 	watch->round_ms = uv_now(watch->loop);
@@ -619,8 +621,9 @@ backend_round_begin(struct backend_watch *watch,
 			watch->absent = 0;
 		if (watch->models_known == MODELS_CHANGED)
 			watch->models_known = MODELS_ASKED;
-		watch->substitute = find_substitute(watch);
-		endpoint = watch->substitute != NULL ? watch->substitute :
+		watch->round.substitute = find_substitute(watch);
+		endpoint = watch->round.substitute != NULL ?
+		    watch->round.substitute :
 		    backend_driver_of(watch)->endpoints;
 	}
 	(void)send_request(watch, endpoint, 0);

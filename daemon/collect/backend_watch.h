@@ -126,6 +126,17 @@ struct summed_models {
 	uint64_t	rates;
 };
 
+/* The position of the current round among the endpoints. */
+struct backend_round {
+	/* The endpoint being polled, or NULL between rounds. */
+	const struct backend_endpoint	*endpoint;
+	/* The endpoint that replaces the health probe, or NULL. */
+	const struct backend_endpoint	*substitute;
+	/* Index of the current request to this endpoint. */
+	size_t			 asked;
+	bool			 late_counted;
+};
+
 struct backend_watch {
 	uv_loop_t		*loop;
 	uv_timer_t		 timer;
@@ -151,13 +162,7 @@ struct backend_watch {
 
 	/* The current round. */
 
-	/* The endpoint being polled, or NULL between rounds. */
-	const struct backend_endpoint	*endpoint;
-	/* The endpoint that replaces the health probe, or NULL. */
-	const struct backend_endpoint	*substitute;
-	/* Index of the current request to this endpoint. */
-	size_t			 asked;
-	bool			 late_counted;
+	struct backend_round	 round;
 	bool			 slow_round;
 	/* The server is idle, so this round has only one request. */
 	bool			 rest_round;

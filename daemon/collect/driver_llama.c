@@ -105,7 +105,7 @@ take_metrics(struct backend_watch *watch, const struct http_result *result)
 		return VERDICT_FAILED;
 	if (!watch->metrics_known)
 		watch->summed.metrics = 0;
-	if (metrics_path(watch, watch->asked, path))
+	if (metrics_path(watch, watch->round.asked, path))
 		watch->summed.metrics += hash_string(HASH_START, path);
 	add_metrics(watch, &metrics);
 	watch->metrics_known = true;
@@ -146,7 +146,7 @@ note_model_use(struct backend_watch *watch)
 {
 	char path[HTTP_PATH_BYTES];
 	const struct backend_model *model = find_nth_model(watch, "/slots",
-	    watch->asked, path);
+	    watch->round.asked, path);
 
 	if (model != NULL && !watch->canary.counted &&
 	    !canary_is_pending(watch->canary.sender))

@@ -607,7 +607,8 @@ poll_models(struct backend_watch *watch, size_t count)
 	while (strcmp(endpoint->path, "/metrics") != 0)
 		endpoint++;
 	watch->metrics_known = false;
-	for (watch->asked = 0; watch->asked < count; watch->asked++)
+	for (watch->round.asked = 0; watch->round.asked < count;
+	    watch->round.asked++)
 		CU_ASSERT_EQUAL(endpoint->take(watch, &result), VERDICT_NEXT);
 	driver->conclude(watch);
 }
