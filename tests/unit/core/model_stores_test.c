@@ -19,14 +19,15 @@ static struct backends backends = { .statuses = &status, .published = 1 };
 static struct sample sample;
 static struct core_services core = { .name = "n1", .options = &options,
 	.config = &config, .backends = &backends, .sample = &sample };
-static struct model_stores stores;
+/* Each test has its own, because a store is never freed. */
+static struct model_stores all_stores[2], *stores = all_stores;
 static struct note_list notes;
 
 /* Make the store a link to a missing directory, and measure it here. */
 static void
 begin(size_t listed_models)
 {
-	struct model_store *store = stores.list;
+	struct model_store *store = stores->list;
 	struct filesystem *filesystem;
 	struct statvfs space;
 
@@ -37,23 +38,21 @@ begin(size_t listed_models)
 	    &(struct host_options){ .root = directory }), 0);
 	core.faults = faults_new("n1");
 	status.model_count = listed_models;
-	memset(&stores, 0, sizeof(stores));
-	stores.core = &core;
+	stores->core = &core;
 	store->up = true;
 	store_reader_init(&store->monitored, directory, status.name, path);
-	/* The list of unused models then needs no thread. */
-	store->unused.job.reader = store->monitored;
-	store->unused.is_loaded = true;
 	filesystem = host_collector_store(core.collector);
 	filesystem->error = -store_reader_space(&store->monitored, &space);
-	model_stores_module.detect(&stores);
+	model_stores_module.detect(stores);
 	notes.count = 0;
-	model_stores_add_note(&stores, status.name, &notes);
+	model_stores_add_note(stores, status.name, &notes);
 }
 
 static void
 end(void)
 {
+	CU_ASSERT(io_thread_finish(&stores->list[0].unused.thread, 60000));
+	stores++;
 	faults_free(core.faults);
 	host_collector_close(core.collector);
 	scratch_remove(directory);
