@@ -307,7 +307,7 @@ describe_request(const struct drover_request_row *row, int count,
 		str_add(text, HAPPENING_BYTES, " %d times", count);
 	if (row->key[0] != '\0')
 		str_add(text, HAPPENING_BYTES, " for %s", row->key);
-	/* Earlier repetitions have the same status, but may differ in reason. */
+	/* Earlier repetitions share the status, but may differ in reason. */
 	if (delay_text_has_reason(row) || row->status < 400)
 		str_add(text, HAPPENING_BYTES, "%s: %s",
 		    count > 1 ? ", last" : "", row->why);

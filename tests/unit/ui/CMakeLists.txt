@@ -51,7 +51,7 @@ drover_unit_test(ui-glance SOURCES glance.c cluster.c stage.c fixture.c
 	fixture_served.c
 	LIBS drover-ui)
 drover_unit_test(ui-overview SOURCES overview.c asked.c stage.c fixture.c
-	fixture_served.c LIBS drover-ui)
+	fixture_replicas.c fixture_served.c LIBS drover-ui)
 drover_unit_test(ui-now SOURCES now.c fixture_machine.c stage.c fixture.c
 	fixture_served.c LIBS drover-ui)
 drover_unit_test(ui-agreement SOURCES agreement.c stage.c fixture.c
