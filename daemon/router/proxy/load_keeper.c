@@ -20,6 +20,8 @@
 #include "router/upstream/subrequest.h"
 #include "router/upstream/upstream.h"
 
+#define FINISH_MS	1000
+
 struct load {
 	struct worker		*worker;
 	struct upstream_request	*outgoing;
@@ -28,6 +30,8 @@ struct load {
 	bool			 whole; /* the response is not streamed */
 	/* The deadline from ticket_keep_load() in loop time, or 0. */
 	int64_t			 until_ms;
+	/* When to cut a response that has begun, in loop time, or 0. */
+	int64_t			 cut_ms;
 	struct backend_ref	 target;
 	char			 model[SCHEDULE_MODEL_BYTES];
 };
@@ -51,12 +55,25 @@ free_load(struct load *load)
 	free(load);
 }
 
-/* A response means that the model is loaded, so its body is never read. */
+/*
+ * A response means that the model is loaded.  Let a short one finish, because
+ * Ollama is most likely to leak the slot if it is cut before its last line.
+ */
 static void
 on_head(void *context, const struct http_response_head *head)
 {
+	struct load *load = context;
+
 	(void)head;
-	free_load(context);
+	load->cut_ms = (int64_t)uv_now(&load->worker->loop) + FINISH_MS;
+}
+
+static void
+discard_part(void *context, const char *bytes, size_t length)
+{
+	(void)context;
+	(void)bytes;
+	(void)length;
 }
 
 static void
@@ -77,7 +94,7 @@ on_failed(void *context, bool unreached, const char *why)
 }
 
 static const struct upstream_events events = {
-	.response = { .head = on_head },
+	.response = { .head = on_head, .part = discard_part },
 	.done = on_done,
 	.failed = on_failed,
 };
@@ -187,6 +204,7 @@ sweep_loads(struct worker *worker, bool all)
 	for (load = LIST_FIRST(&worker->loads); load != NULL; load = next) {
 		next = LIST_NEXT(load, of_worker);
 		if (all || (load->whole && now_ms >= load->until_ms) ||
+		    (load->cut_ms != 0 && now_ms >= load->cut_ms) ||
 		    (load->outgoing != NULL &&
 		    upstream_silent_ms(load->outgoing, &connected) >=
 		    worker->config->router.silence_time_ms))
