@@ -135,11 +135,11 @@ end(void)
 
 	kill_effector();
 	/*
-	 * Hooks outlive the effector.  The brackets keep pkill from matching
-	 * its own shell.
+	 * Hooks and steps outlive the effector, and can still create files.
+	 * The brackets keep pkill from matching its own shell.
 	 */
-	snprintf(command, sizeof(command), "pkill -KILL -f '%s/[h]ooks/'",
-	    place);
+	snprintf(command, sizeof(command),
+	    "while pkill -KILL -f '%s[/]'; do :; done", place);
 	CU_ASSERT_TRUE(system(command) >= 0);
 	scratch_remove(place);
 }
