@@ -1,6 +1,6 @@
 cmake_minimum_required(VERSION 3.22)
 # Raise the version with every release, because nodes compare versions.
-project(drover VERSION 0.16.0 LANGUAGES C
+project(drover VERSION 0.17.0 LANGUAGES C
 	DESCRIPTION "operations console for clusters that serve models")
 
 include(cmake/options.cmake)
@@ -28,6 +28,7 @@ add_subdirectory(daemon/http)
 add_subdirectory(daemon/jwt)
 add_subdirectory(daemon/backend)
 add_cold_subdirectory(daemon/serverlog)
+add_subdirectory(daemon/protocol)
 add_cold_subdirectory(daemon/collect)
 add_cold_subdirectory(daemon/cluster)
 add_cold_subdirectory(daemon/raft)
@@ -39,6 +40,7 @@ add_cold_subdirectory(daemon/capacity)
 add_cold_subdirectory(daemon/api)
 add_cold_subdirectory(daemon/exporter)
 add_cold_subdirectory(daemon/intercept)
+add_subdirectory(daemon/capture)
 add_cold_subdirectory(daemon/join)
 add_cold_subdirectory(daemon/core)
 add_cold_subdirectory(daemon/gpu)
