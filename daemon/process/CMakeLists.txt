@@ -1,6 +1,7 @@
 # Code shared by the parent and its child processes.
 add_library(drover-process STATIC child.c command_line.c config_copy.c
-	directory.c grant.c identity.c io_thread.c line_queue.c log.c memory.c)
+	directory.c grant.c identity.c io_thread.c landlock.c line_queue.c log.c
+	memory.c seccomp.c)
 
 # Support for child processes that run a libuv loop.
 add_library(drover-child-loop STATIC child_loop.c)

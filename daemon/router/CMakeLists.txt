@@ -1,6 +1,5 @@
 # drover-router forwards inference requests to backends.  Each folder is a
 # library; they are listed from the lowest to the highest.
-add_subdirectory(protocol)
 add_subdirectory(translate)
 add_subdirectory(catalog)
 add_subdirectory(auth)
@@ -15,7 +14,7 @@ add_subdirectory(report)
 
 # The main thread, except for main(), is a library so that tests can use it.
 add_library(drover-router-main STATIC cancel.c config_files.c explain.c
-	confinement.c landlock.c memory_watch.c old_process.c peer_watch.c
+	confinement.c memory_watch.c old_process.c peer_watch.c
 	chat_changes.c routing_build.c routing_outlook.c routing_table.c
 	seccomp.c)
 target_link_libraries(drover-router-main PUBLIC drover-router-report)

@@ -7,7 +7,7 @@
 
 #include <stddef.h>
 
-#include "router/protocol/prompt_outline.h"
+#include "protocol/prompt_outline.h"
 #include "shm/timing_table.h"
 
 #define CHAT_CHANGES_SLOTS	256

@@ -19,8 +19,8 @@
 #include "lib/str.h"
 #include "lib/util.h"
 #include "process/grant.h"
+#include "process/landlock.h"
 #include "process/log.h"
-#include "router/landlock.h"
 #include "router/seccomp.h"
 #include "router/transfer/opener.h"
 

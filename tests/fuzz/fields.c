@@ -9,8 +9,8 @@
 #include <jansson.h>
 
 #include "fuzz.h"
-#include "router/protocol/request_fields.h"
-#include "router/protocol/token_estimate.h"
+#include "protocol/request_fields.h"
+#include "protocol/token_estimate.h"
 
 static void
 require(int condition)

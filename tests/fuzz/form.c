@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "fuzz.h"
-#include "router/protocol/request_fields.h"
+#include "protocol/request_fields.h"
 
 static void
 require(int condition)

@@ -12,7 +12,7 @@
 #include <jansson.h>
 
 #include "fuzz.h"
-#include "router/protocol/json_index.h"
+#include "protocol/json_index.h"
 #include "router/translate/ollama.h"
 
 static void

@@ -11,7 +11,7 @@
 #include <jansson.h>
 
 #include "fuzz.h"
-#include "router/protocol/json_index.h"
+#include "protocol/json_index.h"
 #include "router/translate/profile.h"
 #include "router/translate/translator.h"
 

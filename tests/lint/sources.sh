@@ -28,6 +28,8 @@ floor_of()
 			floor=2 ;;
 	daemon/collect/*|daemon/process/*|daemon/api/*|daemon/capacity/*)
 			floor=3 ;;
+	daemon/protocol/*)
+			floor=3 ;;
 	daemon/*|console/*)
 			floor=4 ;;
 	*)		floor=9 ;;
@@ -40,7 +42,7 @@ floor_of()
 modules="\
 daemon/core publish replicas sample state serving faults heal optimize \
 notify cluster
-daemon/router protocol translate catalog auth engine upstream \
+daemon/router translate catalog auth engine upstream \
 proxy,cache,batch,transfer handlers report
 console/ui draw data status state view input"
 
@@ -66,13 +68,15 @@ is_higher_module()
 }
 
 # Succeed if the second file is a header that the first one must not use.  Only
-# the router schedules requests, and the learned predictors have one entry point.
+# the router schedules requests, whose parsers yield the scheduler's types.  The
+# learned predictors have one entry point.
 is_private()
 {
 	[[ $1 != tests/* ]] || return 1
 	case $2 in
 	daemon/schedule/*)
-		[[ $1 != daemon/schedule/* && $1 != daemon/router/* ]] ;;
+		[[ $1 != daemon/schedule/* && $1 != daemon/router/* &&
+		    $1 != daemon/protocol/* ]] ;;
 	daemon/detect/predict/learned/*)
 		[[ ${1%/*} != "${2%/*}" && ${2##*/} != predictor.h ]] ;;
 	*)	false ;;

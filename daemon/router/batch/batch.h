@@ -13,8 +13,8 @@
 #include <stdint.h>
 
 #include "lib/json_writer.h"
+#include "protocol/json_index.h"
 #include "router/engine/request.h"
-#include "router/protocol/json_index.h"
 
 /*
  * The handler of PHASE_SPLIT.  A request that is split stays in that phase

@@ -3,8 +3,8 @@
 #include <stdlib.h>
 
 #include "lib/util.h"
+#include "protocol/json_index.h"
 #include "router/batch/batch.h"
-#include "router/protocol/json_index.h"
 
 enum member {
 	EMBEDDINGS,	/* these four are Ollama's */

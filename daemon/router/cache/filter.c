@@ -5,6 +5,7 @@
 
 #include "lib/str.h"
 #include "lib/util.h"
+#include "protocol/request_fields.h"
 #include "router/cache/filter.h"
 #include "router/cache/store.h"
 #include "router/catalog/core_snapshot.h"
@@ -13,7 +14,6 @@
 #include "router/engine/response.h"
 #include "router/engine/router.h"
 #include "router/engine/worker.h"
-#include "router/protocol/request_fields.h"
 #include "rules/digest.h"
 
 static bool

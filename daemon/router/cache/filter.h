@@ -10,8 +10,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "protocol/json_index.h"
 #include "router/engine/request.h"
-#include "router/protocol/json_index.h"
 
 struct core_image;
 struct router;

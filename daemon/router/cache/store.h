@@ -16,7 +16,7 @@
 
 #include <drover/rows.h>
 
-#include "router/protocol/cache_result.h"
+#include "protocol/cache_result.h"
 
 #define CACHE_KEY_BYTES		32
 #define CACHE_TYPE_BYTES	96

@@ -3,5 +3,5 @@ add_library(drover-router-catalog STATIC alias_table.c
 	catalog.c catalog_build.c
 	core_snapshot.c model_list.c server_paths.c)
 target_link_libraries(drover-router-catalog PUBLIC
-	drover-router-protocol drover-backend-kind drover-collect drover-view
+	drover-protocol drover-backend-kind drover-collect drover-view
 	drover-replica drover-rules)

@@ -13,8 +13,8 @@
 
 #include <drover/enums.h>
 
+#include "protocol/context_growth.h"
 #include "replica/index.h"
-#include "router/protocol/context_growth.h"
 #include "schedule/schedule.h"
 
 /* A backend name that starts with this stands for a remote cluster. */

@@ -12,10 +12,10 @@
 #include "lib/json_get.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "protocol/json_output.h"
 #include "replica/model_name.h"
 #include "router/catalog/catalog.h"
 #include "router/catalog/model_list.h"
-#include "router/protocol/json_output.h"
 #include "schedule/schedule.h"
 #include "text/utc.h"
 

@@ -20,16 +20,16 @@
 #include <drover/enums.h>
 
 #include "http/request.h"
+#include "protocol/cache_result.h"
+#include "protocol/heartbeat.h"
+#include "protocol/request_fields.h"
+#include "protocol/token_charge.h"
+#include "protocol/traceparent.h"
+#include "protocol/truncation.h"
 #include "router/auth/caller.h"
 #include "router/catalog/alias_table.h"
 #include "router/engine/body_budget.h"
 #include "router/engine/dispatch.h"
-#include "router/protocol/cache_result.h"
-#include "router/protocol/heartbeat.h"
-#include "router/protocol/request_fields.h"
-#include "router/protocol/token_charge.h"
-#include "router/protocol/traceparent.h"
-#include "router/protocol/truncation.h"
 #include "schedule/delay.h"
 #include "schedule/schedule.h"
 

@@ -16,11 +16,11 @@
 
 #include "detect/requests/request_record.h"
 #include "lib/map.h"
+#include "protocol/cache_result.h"
+#include "protocol/prompt_outline.h"
+#include "protocol/traceparent.h"
+#include "protocol/truncation.h"
 #include "replica/model_name.h"
-#include "router/protocol/cache_result.h"
-#include "router/protocol/prompt_outline.h"
-#include "router/protocol/traceparent.h"
-#include "router/protocol/truncation.h"
 #include "schedule/delay.h"
 
 /* The limit for queued entries.  Further entries are counted and dropped. */

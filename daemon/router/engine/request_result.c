@@ -6,6 +6,7 @@
 #include "router/engine/misplaced_key.h"
 #include "router/engine/request.h"
 #include "router/engine/request_log.h"
+#include "serverlog/request_report.h"
 
 /* Check whether the caller's own conditions may have ruled out all backends. */
 static bool
@@ -86,15 +87,6 @@ classify_request(const struct request *request, double duration_ms)
 	    RESULT_ROUTER_ERROR : RESULT_SERVED;
 }
 
-/* Keep only the product's name, since the rest can describe its user. */
-static void
-copy_program(char *program, size_t size, const char *user_agent)
-{
-	str_clip(program, size, user_agent);
-	program[strspn(program, "abcdefghijklmnopqrstuvwxyz"
-	    "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_")] = '\0';
-}
-
 /* A server's error counts only if the request has ended with it. */
 static void
 copy_error(const struct request *request, struct journal_entry *entry)
@@ -142,7 +134,7 @@ request_result_fill(const struct request *request, struct journal_entry *entry)
 	entry->is_cut = request->kind != KIND_OTHER && !request->caller.peer &&
 	    request->response.state == DROVER_REQUEST_STATE_CANCELLED &&
 	    request->started && !request->response.cancelled;
-	copy_program(entry->program, sizeof(entry->program),
+	report_copy_program(entry->program,
 	    request_header(request, "user-agent"));
 	if (entry->result == RESULT_SERVED)
 		return;

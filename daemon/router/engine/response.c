@@ -9,13 +9,13 @@
 #include "lib/elide.h"
 #include "lib/json_writer.h"
 #include "lib/str.h"
+#include "protocol/json_output.h"
 #include "router/engine/client.h"
 #include "router/engine/endpoint.h"
 #include "router/engine/request.h"
 #include "router/engine/response.h"
 #include "router/engine/silent_stream.h"
 #include "router/engine/worker.h"
-#include "router/protocol/json_output.h"
 #include "rules/reply.h"
 
 void

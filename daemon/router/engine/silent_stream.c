@@ -5,11 +5,11 @@
 #include "lib/json_get.h"
 #include "lib/util.h"
 #include "process/log.h"
+#include "protocol/outcome.h"
 #include "router/catalog/catalog.h"
 #include "router/engine/client.h"
 #include "router/engine/response.h"
 #include "router/engine/worker.h"
-#include "router/protocol/outcome.h"
 
 /* The status in an error that follows part of a response. */
 #define LATE_STATUS	503

@@ -93,7 +93,7 @@ extern const struct endpoint router_endpoints[];
 #define ENDPOINT(METHOD, path, DIALECT, access, handler, help)		\
 	void	handler(struct request *request);
 #define INFERENCE(path, DIALECT, KIND, canonical, help)
-#include "router/engine/endpoints.def"
+#include "protocol/endpoints.def"
 #undef INFERENCE
 #undef ENDPOINT
 

@@ -7,6 +7,8 @@
 #include <string.h>
 
 #include "lib/hash.h"
+#include "protocol/priority.h"
+#include "protocol/request_fields.h"
 #include "replica/name.h"
 #include "router/engine/dispatch.h"
 #include "router/engine/endpoint.h"
@@ -14,8 +16,6 @@
 #include "router/engine/response.h"
 #include "router/engine/worker.h"
 #include "router/handlers/common.h"
-#include "router/protocol/priority.h"
-#include "router/protocol/request_fields.h"
 #include "router/proxy/alias.h"
 #include "router/proxy/forward.h"
 #include "router/proxy/forward_phases.h"

@@ -18,7 +18,7 @@ const struct endpoint router_endpoints[] = {
 #define INFERENCE(path, DIALECT, KIND, canonical, help)			\
 	{ "POST", path, DIALECT_##DIALECT, ACCESS_KEY, NULL, help,	\
 	    KIND_##KIND, canonical },
-#include "router/engine/endpoints.def"
+#include "protocol/endpoints.def"
 #undef INFERENCE
 #undef ENDPOINT
 	{ .path = NULL }

@@ -20,14 +20,14 @@
 #include "lib/json_scan.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "protocol/json_index.h"
+#include "protocol/json_output.h"
 #include "router/cache/store.h"
 #include "router/engine/response.h"
 #include "router/engine/router.h"
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
 #include "router/handlers/common.h"
-#include "router/protocol/json_index.h"
-#include "router/protocol/json_output.h"
 #include "router/proxy/forward_phases.h"
 #include "router/transfer/pull.h"
 #include "router/transfer/state.h"
@@ -197,6 +197,17 @@ on_part(void *context, const char *bytes, size_t length)
 }
 
 static void
+publish_result(const struct pull *pull)
+{
+	const struct progress *progress = &pull->progress;
+
+	if (pull->transfer && (progress->failed || progress->success))
+		shared_state_end_pull(pull->worker->router->shared,
+		    pull->target.backend, pull->row.model, progress->failed ?
+		    pull_error_match(progress->error) : PULL_ERROR_NONE);
+}
+
+static void
 on_done(void *context, const struct subrequest_response *response)
 {
 	struct pull *pull = context;
@@ -206,10 +217,7 @@ on_done(void *context, const struct subrequest_response *response)
 	pull->fetch = NULL;
 	if (progress_finish(&pull->progress))
 		handle_line(pull);
-	if (pull->transfer && (progress->failed || progress->success))
-		shared_state_end_pull(pull->worker->router->shared,
-		    pull->target.backend, pull->row.model, progress->failed ?
-		    pull_error_match(progress->error) : PULL_ERROR_NONE);
+	publish_result(pull);
 	/* The client has not seen the lines of an error response. */
 	if (progress->failed)
 		fail_pull(pull, pull->status == 200 ? 500 : pull->status,
@@ -235,7 +243,12 @@ on_gone(struct request *request)
 	struct pull *pull = request->context;
 
 	pull->request = NULL;
-	if (pull->streams || !pull->outlives_client)
+	/* Ollama's command line leaves as soon as it has read an error. */
+	if (pull->progress.failed && pull->started) {
+		publish_result(pull);
+		response_record_failure(request, pull->progress.error);
+		fail_pull(pull, 500, pull->progress.error, true);
+	} else if (pull->streams || !pull->outlives_client)
 		fail_pull(pull, 0, "the client disconnected", false);
 }
 

@@ -8,12 +8,12 @@
 
 #include "lib/hash.h"
 #include "lib/util.h"
+#include "protocol/context_growth.h"
+#include "protocol/json_output.h"
 #include "replica/name.h"
 #include "router/engine/request.h"
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
-#include "router/protocol/context_growth.h"
-#include "router/protocol/json_output.h"
 #include "router/proxy/forward.h"
 #include "router/upstream/subrequest.h"
 

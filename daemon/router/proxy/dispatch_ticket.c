@@ -7,14 +7,14 @@
 #include "lib/secret.h"
 #include "lib/str.h"
 #include "process/log.h"
+#include "protocol/outcome.h"
+#include "protocol/prompt_size.h"
 #include "replica/name.h"
 #include "router/engine/dispatch.h"
 #include "router/engine/request.h"
 #include "router/engine/response.h"
 #include "router/engine/revival.h"
 #include "router/engine/worker.h"
-#include "router/protocol/outcome.h"
-#include "router/protocol/prompt_size.h"
 #include "router/proxy/forward.h"
 
 /* Pass the errors of backends to the scheduler; see schedule/failure.h. */

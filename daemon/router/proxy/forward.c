@@ -9,12 +9,12 @@
 
 #include "lib/str.h"
 #include "lib/util.h"
+#include "protocol/resume.h"
 #include "replica/alias_list.h"
 #include "router/engine/client.h"
 #include "router/engine/request.h"
 #include "router/engine/response.h"
 #include "router/engine/worker.h"
-#include "router/protocol/resume.h"
 #include "router/proxy/alias.h"
 #include "router/proxy/forward_intercepted.h"
 #include "router/proxy/stand_in.h"

@@ -19,7 +19,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "router/protocol/token_count.h"
+#include "protocol/token_count.h"
 #include "schedule/schedule.h"
 
 struct buf;
@@ -189,7 +189,8 @@ void	forward_abort(struct forward *forward, const char *why);
 uint32_t forward_token_count(const struct forward *forward);
 /*
  * Count a stream as complete if its client has left after the final event, but
- * before the end of the HTTP response, as Codex does.
+ * before the end of the HTTP response, as Codex does.  Likewise, record the
+ * error after which the client of an unscheduled request, such as a push, left.
  */
 void	forward_accept_delivered(struct forward *forward);
 /* Abort a response that cannot be resumed. */

@@ -10,9 +10,9 @@
 #include <strings.h>
 
 #include "process/log.h"
+#include "protocol/json_member.h"
 #include "router/engine/request.h"
 #include "router/engine/worker.h"
-#include "router/protocol/json_member.h"
 #include "router/proxy/forward.h"
 #include "router/translate/profile.h"
 #include "router/upstream/upstream.h"

@@ -11,9 +11,9 @@
 #include "lib/error_words.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "protocol/json_output.h"
+#include "protocol/outcome.h"
 #include "router/engine/response.h"
-#include "router/protocol/json_output.h"
-#include "router/protocol/outcome.h"
 #include "router/proxy/forward.h"
 #include "shm/error_facts.h"
 #include "text/stored/legacy_text.h"
@@ -138,6 +138,14 @@ forward_record_late_error(struct forward *forward, char *message, size_t size)
 	str_clip(message, size, quotation);
 }
 
+/* Check for a refusal by a peer's router, which has redacted its reason. */
+static bool
+is_refused_by_peer(const struct forward *forward)
+{
+	return forward->busy && forward->status == 503 && !forward->direct &&
+	    !forward->ticket->result.is_local && !forward->in_remote_cluster;
+}
+
 /* Record the backend's error message as the reason in the request log. */
 static void
 record_error(struct forward *forward)
@@ -148,7 +156,7 @@ record_error(struct forward *forward)
 	if (forward->error != NULL)
 		outcome_summary(forward->error, forward->error_bytes, message,
 		    sizeof(message));
-	if (message[0] != '\0')
+	if (message[0] != '\0' && !is_refused_by_peer(forward))
 		forward_redact(forward, message, sizeof(message));
 	forward_keep_error(forward->request, forward_name_error(forward, false),
 	    message);

@@ -7,10 +7,8 @@
 #ifndef DROVER_ROUTER_PROXY_FORWARD_INTERCEPTED_H
 #define DROVER_ROUTER_PROXY_FORWARD_INTERCEPTED_H
 
+#include "protocol/own_request.h"
 #include "router/engine/request.h"
-
-/* This header names the node, whose router thereby recognizes a loop. */
-#define INTERCEPTED_HEADER	"drover-intercepted"
 
 struct buf;
 struct upstream;

@@ -1,7 +1,7 @@
 /* Collects the evidence that Ollama has cut a prompt or reloaded a model. */
+#include "protocol/json_index.h"
 #include "router/engine/request.h"
 #include "router/engine/worker.h"
-#include "router/protocol/json_index.h"
 #include "router/proxy/context_probe.h"
 #include "router/proxy/forward.h"
 

@@ -3,11 +3,11 @@
 
 #include "lib/str.h"
 #include "process/log.h"
+#include "protocol/resume.h"
 #include "replica/alias_list.h"
 #include "router/catalog/catalog.h"
 #include "router/engine/request.h"
 #include "router/engine/worker.h"
-#include "router/protocol/resume.h"
 #include "router/proxy/forward.h"
 
 /* Give up this long before a heartbeat would commit the status to 200. */

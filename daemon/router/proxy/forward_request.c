@@ -12,14 +12,15 @@
 #include "lib/version.h"
 #include "lib/words.h"
 #include "process/log.h"
+#include "protocol/own_request.h"
+#include "protocol/priority.h"
+#include "protocol/redact.h"
+#include "protocol/request_fields.h"
+#include "protocol/resume.h"
+#include "protocol/token_count.h"
 #include "replica/alias_list.h"
 #include "router/engine/request.h"
 #include "router/engine/worker.h"
-#include "router/protocol/priority.h"
-#include "router/protocol/redact.h"
-#include "router/protocol/request_fields.h"
-#include "router/protocol/resume.h"
-#include "router/protocol/token_count.h"
 #include "router/proxy/chat_lookup.h"
 #include "router/proxy/context_probe.h"
 #include "router/proxy/forward.h"
@@ -260,6 +261,8 @@ add_headers(const struct forward *forward, struct buf *lines,
 	}
 	if (!upstream->is_local)
 		add_peer_headers(request, lines, upstream);
+	else if (!upstream->hosted)
+		buf_header(lines, ROUTED_HEADER, "1");
 	if (upstream->in_remote_cluster)
 		buf_header(lines, CLUSTERS_HOPS, "1");
 	if (request->body.streamed)

@@ -7,17 +7,17 @@
 
 #include "lib/str.h"
 #include "lib/util.h"
+#include "protocol/json_index.h"
+#include "protocol/json_member.h"
+#include "protocol/outcome.h"
+#include "protocol/request_fields.h"
+#include "protocol/resume.h"
+#include "protocol/token_count.h"
 #include "router/engine/client.h"
 #include "router/engine/request.h"
 #include "router/engine/response.h"
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
-#include "router/protocol/json_index.h"
-#include "router/protocol/json_member.h"
-#include "router/protocol/outcome.h"
-#include "router/protocol/request_fields.h"
-#include "router/protocol/resume.h"
-#include "router/protocol/token_count.h"
 #include "router/proxy/alias.h"
 #include "router/proxy/forward.h"
 #include "router/proxy/forward_intercepted.h"
@@ -530,16 +530,30 @@ report_outcome(struct forward *forward)
 	request->response.state = DROVER_REQUEST_STATE_FAILED;
 }
 
+static void
+record_last_error(struct forward *forward)
+{
+	char message[SCHEDULE_WHY_BYTES];
+
+	forward_record_late_error(forward, message, sizeof(message));
+	if (message[0] != '\0')
+		response_record_failure(forward->request, message);
+}
+
 void
 forward_accept_delivered(struct forward *forward)
 {
 	struct request *request = forward->request;
 
-	if (forward->direct || forward->ended || forward->status != 200 ||
-	    !forward->framed || forward->probing || !request->started ||
+	if (forward->ended || forward->status != 200 || !forward->framed ||
+	    forward->probing || !request->started ||
 	    request->translation != NULL)
 		return;
 	rotate_tail(forward);
+	if (forward->direct) {
+		record_last_error(forward);
+		return;
+	}
 	if (!outcome_is_final(request->head.path, forward->tail,
 	    forward->tail_bytes))
 		return;
@@ -554,15 +568,11 @@ forward_accept_delivered(struct forward *forward)
 static void
 report_direct_error(struct forward *forward)
 {
-	char message[SCHEDULE_WHY_BYTES];
-
 	forward_record_observed_error(forward);
 	if (!forward->framed || forward->status != 200)
 		return;
 	forward_frame_error(forward);
-	forward_record_late_error(forward, message, sizeof(message));
-	if (message[0] != '\0')
-		response_record_failure(forward->request, message);
+	record_last_error(forward);
 }
 
 /*

@@ -10,11 +10,11 @@
 
 #include "lib/json_scan.h"
 #include "lib/str.h"
+#include "protocol/json_index.h"
 #include "router/engine/request.h"
 #include "router/engine/response.h"
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
-#include "router/protocol/json_index.h"
 #include "router/proxy/forward.h"
 #include "router/proxy/forward_phases.h"
 #include "router/translate/translator.h"

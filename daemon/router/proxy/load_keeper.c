@@ -20,6 +20,7 @@
 #include "router/upstream/subrequest.h"
 #include "router/upstream/upstream.h"
 
+/* How long a kept response may run after its head has arrived. */
 #define FINISH_MS	1000
 
 struct load {

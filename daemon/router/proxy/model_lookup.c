@@ -11,6 +11,7 @@
 
 #include "config/backend_kind.h"
 #include "lib/secret.h"
+#include "protocol/json_output.h"
 #include "replica/name.h"
 #include "router/catalog/catalog.h"
 #include "router/engine/client.h"
@@ -19,7 +20,6 @@
 #include "router/engine/request.h"
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
-#include "router/protocol/json_output.h"
 #include "router/proxy/forward_phases.h"
 #include "router/upstream/subrequest.h"
 

@@ -16,7 +16,7 @@ struct request;
 bool	stand_in_needs_body(const struct request *request);
 /* Return true if the router could respond, should the server fail. */
 bool	stand_in_is_possible(const struct request *request);
-/* Return true if that is possible, and the request waits for a hung server. */
+/* Return true if the server hangs, and the router can respond in its place. */
 bool	stand_in_is_due(struct forward *forward);
 /*
  * Take over a request that its server has failed, and free its forward.

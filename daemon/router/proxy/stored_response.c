@@ -9,11 +9,11 @@
 
 #include "lib/hash.h"
 #include "lib/str.h"
+#include "protocol/json_member.h"
 #include "replica/name.h"
 #include "router/catalog/catalog.h"
 #include "router/engine/request.h"
 #include "router/engine/response.h"
-#include "router/protocol/json_member.h"
 #include "router/proxy/forward.h"
 #include "router/proxy/forward_phases.h"
 

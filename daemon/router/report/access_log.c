@@ -1,3 +1,4 @@
+#include "lib/same_file.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "router/report/access_log.h"
@@ -42,7 +43,7 @@ open_file(struct access_log *log)
 
 	if (log->fd != -1) {
 		if (fstat(log->fd, &ours) == 0 &&
-		    stat(log->path, &named) == 0 && named.st_ino == ours.st_ino)
+		    stat(log->path, &named) == 0 && is_same_file(&named, &ours))
 			return 0;
 		close(log->fd);
 	}

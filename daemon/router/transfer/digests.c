@@ -8,6 +8,7 @@
 
 #include <openssl/evp.h>
 
+#include "lib/same_file.h"
 #include "lib/str.h"
 #include "rules/digest.h"
 
@@ -123,8 +124,7 @@ start_job(struct digests *digests, uv_loop_t *loop, int file,
 static bool
 is_same(const struct stat *one, const struct stat *other)
 {
-	return one->st_dev == other->st_dev && one->st_ino == other->st_ino &&
-	    one->st_size == other->st_size &&
+	return is_same_file(one, other) && one->st_size == other->st_size &&
 	    one->st_ctim.tv_sec == other->st_ctim.tv_sec &&
 	    one->st_ctim.tv_nsec == other->st_ctim.tv_nsec;
 }

@@ -6,10 +6,10 @@
 
 #include "lib/buf.h"
 #include "lib/str.h"
+#include "protocol/json_output.h"
 #include "replica/model_name.h"
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
-#include "router/protocol/json_output.h"
 #include "router/transfer/state.h"
 #include "router/upstream/subrequest.h"
 

@@ -5,4 +5,4 @@ add_library(drover-router-translate STATIC adapt.c amend.c profile.c
 	ollama_show.c ollama_validate.c responses.c
 	responses_request.c translator.c)
 target_link_libraries(drover-router-translate PUBLIC
-	drover-router-protocol drover-collect)
+	drover-protocol drover-collect)

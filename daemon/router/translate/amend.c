@@ -10,7 +10,7 @@
 
 #include "lib/str.h"
 #include "lib/util.h"
-#include "router/protocol/outcome.h"
+#include "protocol/outcome.h"
 #include "router/translate/ollama.h"
 #include "router/translate/profile.h"
 

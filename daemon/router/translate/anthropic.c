@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "router/protocol/json_output.h"
+#include "protocol/json_output.h"
 #include "router/translate/chat.h"
 #include "router/translate/translator.h"
 

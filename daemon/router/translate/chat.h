@@ -12,7 +12,7 @@
 #include <jansson.h>
 
 #include "lib/json_writer.h"
-#include "router/protocol/json_index.h"
+#include "protocol/json_index.h"
 
 /*
  * The content of one message; zero it before use.  Without images, all text is

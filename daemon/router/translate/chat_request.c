@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "lib/util.h"
-#include "router/protocol/json_index.h"
+#include "protocol/json_index.h"
 #include "router/translate/chat.h"
 
 /*

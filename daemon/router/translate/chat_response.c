@@ -5,8 +5,8 @@
 #include "lib/json_get.h"
 #include "lib/str.h"
 #include "lib/util.h"
-#include "router/protocol/json_output.h"
-#include "router/protocol/outcome.h"
+#include "protocol/json_output.h"
+#include "protocol/outcome.h"
 #include "router/translate/chat.h"
 
 #define FAILED	"the model server failed"

@@ -16,7 +16,7 @@
 
 #include "lib/json_scan.h"
 #include "lib/json_writer.h"
-#include "router/protocol/json_index.h"
+#include "protocol/json_index.h"
 #include "router/translate/chat.h"
 
 /*

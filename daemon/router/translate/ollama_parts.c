@@ -10,7 +10,7 @@
 
 #include "lib/json_get.h"
 #include "lib/str.h"
-#include "router/protocol/json_index.h"
+#include "protocol/json_index.h"
 #include "router/translate/chat.h"
 #include "router/translate/ollama.h"
 

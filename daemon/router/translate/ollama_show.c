@@ -10,7 +10,7 @@
 #include "backend/backend_json.h"
 #include "backend/backend_llama.h"
 #include "lib/json_get.h"
-#include "router/protocol/json_output.h"
+#include "protocol/json_output.h"
 #include "router/translate/ollama.h"
 
 /*

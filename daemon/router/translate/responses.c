@@ -12,7 +12,7 @@
 
 #include "lib/json_get.h"
 #include "lib/util.h"
-#include "router/protocol/json_output.h"
+#include "protocol/json_output.h"
 #include "router/translate/chat.h"
 #include "router/translate/translator.h"
 

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "lib/str.h"
-#include "router/protocol/json_index.h"
+#include "protocol/json_index.h"
 #include "router/translate/ollama.h"
 
 struct translator {

@@ -14,10 +14,10 @@ set_tests_properties(replay-trace PROPERTIES TIMEOUT 60 LABELS process)
 
 # The replay in virtual time, through the scheduler alone.
 drover_bench(replay-virtual SOURCES virtual.c virtual_main.c
-	LIBS replay-scene drover-router-protocol)
+	LIBS replay-scene drover-protocol)
 drover_bench(replay-chats SOURCES chats.c LIBS replay-scene drover-schedule)
 drover_bench(replay-cpu SOURCES cpu.c virtual.c
-	LIBS replay-scene drover-router-protocol)
+	LIBS replay-scene drover-protocol)
 
 # Random servers and clients in virtual time, against least connections.
 add_library(replay-crowd STATIC crowd.c)
@@ -32,4 +32,5 @@ foreach(kind tests workloads)
 		ENVIRONMENT DROVER_BUILD=${CMAKE_BINARY_DIR})
 endforeach()
 set_tests_properties(schedule-rule-tests PROPERTIES LABELS unit)
-set_tests_properties(schedule-rule-workloads PROPERTIES LABELS "nightly;cpu")
+set_tests_properties(schedule-rule-workloads PROPERTIES
+	LABELS "nightly;cpu;slow")

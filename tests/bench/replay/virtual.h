@@ -6,7 +6,7 @@
 #ifndef DROVER_BENCH_REPLAY_VIRTUAL_H
 #define DROVER_BENCH_REPLAY_VIRTUAL_H
 
-#include "router/protocol/request_fields.h"
+#include "protocol/request_fields.h"
 #include "tests/bench/replay/scene.h"
 
 enum virtual_proxy {

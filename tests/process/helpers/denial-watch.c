@@ -22,7 +22,7 @@
 #include "lib/str.h"
 #include "lib/util.h"
 #include "router/confinement.h"
-#include "router/landlock.h"
+#include "process/landlock.h"
 
 /* No watched call has a sixth argument, so this one marks a repeated call. */
 #define REPEATED	0x64726f76L

@@ -135,6 +135,13 @@ logged refused '.status >= 400'
 running() {
 	shown route "map(select(.model == \"llama\").in_flight) | add == $1"
 }
+# drover excludes a server that it has seen stopped, until it samples again.
+resume() {
+	kill -CONT "$pid1" "$pid2"
+	await 'a new sample' shown node ".[0].sampled > $(date +%s%N)"
+	await 'the backends to be up' shown backend 'all(.state == "up")'
+	barrier
+}
 await 'nothing to run' running 0
 kill -STOP "$pid1" "$pid2"
 ask leaves /v1/embeddings "$(request llama 13)" &
@@ -143,7 +150,7 @@ await 'two parts to run' running 2
 kill "$client"
 logged leaves '.state == "cancelled"'
 await 'the parts to end' running 0
-kill -CONT "$pid1" "$pid2"
+resume
 
 is_shared() {
 	count=$((count + 1))
@@ -162,7 +169,7 @@ for id in by-part.1 by-parent; do
 	"$bin/droverctl" -d "$work/run" cancel "$id"
 	logged "${id%.1}" '.state == "cancelled" and .status == 499'
 	await 'the parts to end' running 0
-	kill -CONT "$pid1" "$pid2"
+	resume
 done
 
 # When a backend dies with a part in flight, the other backend serves that part.

@@ -189,6 +189,19 @@ logged final '.state == "done" and .prompt_tokens == 77'
 mock_set llama '{"faults": {}}'
 mock_set heir '{"faults": {}}'
 
+# Ollama's command line disconnects after an error in the same way.
+mock_set native '{"faults": {"tiny": "hold"}, "replies": [{"faulty": true,
+    "match": "^POST /api/pu(sh|ll)", "media": "application/x-ndjson",
+    "chunks": [["{\"status\":\"pushing manifest\"}\n", 1],
+    ["{\"error\":\"digest mismatch\"}\n", 1]]}]}'
+for verb in push pull; do
+	chat $verb /api/$verb tiny -H 'Drover-Backend: n1/native'
+	await "the error of the $verb" grep -q mismatch "$work/$verb.log"
+	kill "$last"
+	logged $verb '.state == "failed"'
+done
+mock_set native '{"faults": {}, "replies": []}'
+
 # Codex shows an error after the first event only in this form.
 for name in llama heir; do
 	mock_set "$name" '{"replies": [{"match": "^POST /v1/responses",

@@ -7,7 +7,7 @@
 #include "errors/known_error.h"
 #include "lib/str.h"
 #include "lib/util.h"
-#include "router/protocol/outcome.h"
+#include "protocol/outcome.h"
 #include "tests/unit/suite.h"
 
 #define LINE_BYTES	4096

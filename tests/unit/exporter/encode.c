@@ -192,7 +192,7 @@ each_inference_path_has_operation(void)
 		{ path, false },
 #define INFERENCE(path, DIALECT, KIND, canonical, help)			\
 		{ path, KIND_##KIND != KIND_PASS },
-#include "router/engine/endpoints.def"
+#include "protocol/endpoints.def"
 #undef INFERENCE
 #undef ENDPOINT
 	};

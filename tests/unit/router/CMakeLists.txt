@@ -1,9 +1,10 @@
 # router_tests(MODULE NAME...): one test for each NAME_test.c, linked with the
 # module that it tests.
 function(router_tests module)
+	string(REPLACE router-protocol protocol library drover-router-${module})
 	foreach(name ${ARGN})
 		drover_unit_test(router-${name} SOURCES ${name}_test.c
-			LIBS drover-router-${module})
+			LIBS ${library})
 	endforeach()
 endfunction()
 
@@ -19,7 +20,9 @@ router_tests(protocol prompt_size)
 router_tests(auth lease quota)
 router_tests(engine shared_state phase idle body_budget overload
 	request_log request_result)
-router_tests(proxy forward forward_error)
+router_tests(proxy forward forward_error load_keeper)
+target_sources(test-router-forward PRIVATE worker_fixture.c)
+target_sources(test-router-load_keeper PRIVATE worker_fixture.c)
 router_tests(cache cache)
 router_tests(batch split)
 router_tests(transfer pieces store transfers)

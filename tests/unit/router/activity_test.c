@@ -1,7 +1,7 @@
 /* Test which bytes of a stream count as progress, however it is split. */
 #include <string.h>
 
-#include "router/protocol/token_count.h"
+#include "protocol/token_count.h"
 #include "tests/unit/suite.h"
 
 /* Scan text in pieces of step bytes.  Returns true if any was progress. */

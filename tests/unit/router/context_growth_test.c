@@ -4,7 +4,7 @@
 
 #include "../suite.h"
 #include "lib/util.h"
-#include "router/protocol/context_growth.h"
+#include "protocol/context_growth.h"
 
 #define GIB	0x1p30
 

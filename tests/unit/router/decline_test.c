@@ -4,7 +4,7 @@
 
 #include "lib/hash.h"
 #include "lib/util.h"
-#include "router/protocol/outcome.h"
+#include "protocol/outcome.h"
 #include "tests/unit/suite.h"
 
 #define CONTEXT		TICKET_DECLINED_CONTEXT

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "lib/str.h"
-#include "router/protocol/request_fields.h"
+#include "protocol/request_fields.h"
 #include "router/report/publish.h"
 #include "router/routing_table.h"
 #include "tests/unit/suite.h"

@@ -1,4 +1,4 @@
-/* Test the recording of an error that an intercepted client gets in parts. */
+/* Test how the error of a backend or a peer is recorded. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -80,7 +80,32 @@ error_is_recorded_once_at_its_end(void)
 	forward_reset(&forward);
 }
 
+static void
+only_a_peers_refusal_is_kept_whole(void)
+{
+	static char body[] = "{\"prompt\":\"Count to 5\"}";
+	static char error[] = "{\"error\":\"no backend; waited 5 s\"}";
+	static struct request request = { .model = "m", .head.query = "",
+		.body = { .data = body, .bytes = sizeof(body) - 1 },
+		.ticket.result = { .node = "n2", .backend = "a" } };
+	static struct forward forward = { .request = &request, .status = 503,
+		.ticket = &request.ticket, .error = error,
+		.error_bytes = sizeof(error) - 1 };
+
+	for (int i = 0; i < 4; i++) {
+		forward.busy = i & 1;
+		request.ticket.result.is_local = i & 2;
+		forward_prepare_error(&forward);
+		CU_ASSERT_STRING_EQUAL(request.ticket.result.why, i == 1 ?
+		    "a on n2: no backend; waited 5 s" :
+		    "a on n2: no backend; waited [...] s");
+	}
+	free(request.response.error);
+}
+
 static const struct suite_test tests[] = {
+	{ "only a peer's refusal is kept whole",
+	    only_a_peers_refusal_is_kept_whole },
 	{ "a relayed error is recorded once, at its end",
 	    error_is_recorded_once_at_its_end },
 };

@@ -17,24 +17,17 @@
 #include "../scratch.h"
 #include "../suite.h"
 #include "config/config.h"
-#include "replica/name.h"
+#include "protocol/resume.h"
 #include "router/engine/client.h"
 #include "router/engine/request.h"
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
-#include "router/protocol/resume.h"
 #include "router/proxy/chat_lookup.h"
 #include "router/proxy/forward.h"
 #include "router/proxy/forward_phases.h"
 #include "router/upstream/subrequest.h"
 #include "router/upstream/upstream.h"
-
-#define ROUTERS	24
-
-static const struct phase_handler phases[PHASES] = {
-	[PHASE_SCHEDULE] = { forward_schedule_phase },
-	[PHASE_SEND] = { forward_send_phase },
-};
+#include "worker_fixture.h"
 
 /* Return whether a chat response of this length (-1 if unknown) is kept. */
 static bool
@@ -84,56 +77,6 @@ __wrap_response_fail(struct request *request, int status,
 	snprintf(refusal, sizeof(refusal), "%s", why);
 }
 
-/* Register count backends for one model, at an address that may be NULL. */
-static void
-make_backends(struct dispatch *dispatch, unsigned int count,
-    const struct sockaddr_in *address)
-{
-	struct schedule_backend backends[2] = { 0 };
-	struct schedule_model models[2] = { 0 };
-	struct dispatch_table table = { .backends = backends,
-		.backend_count = count, .models = models,
-		.model_count = count,
-		.upstreams = calloc(count, sizeof(*table.upstreams)) };
-	unsigned int i;
-
-	CU_ASSERT_PTR_NOT_NULL_FATAL(table.upstreams);
-	for (i = 0; i < count; i++) {
-		table.upstreams[i] = (struct upstream){ .node = "n1",
-			.backend = { (char)('a' + i) }, .is_local = true,
-			.kind = SCHEDULE_LLAMA_SERVER,
-			.address_count = address != NULL };
-		if (address != NULL)
-			memcpy(table.upstreams[i].addresses, address,
-			    sizeof(*address));
-		backends[i] = (struct schedule_backend){ .node = "n1",
-			.name = { (char)('a' + i) }, .in_service = true,
-			.kind = SCHEDULE_LLAMA_SERVER, .slots = 4,
-			.memory_free = NAN, .canary_ms = INT64_MIN };
-		models[i] = (struct schedule_model){ .name = "m",
-			.backend = i, .loaded = true, .size = NAN };
-	}
-	CU_ASSERT_EQUAL_FATAL(dispatch_table(dispatch, &table), 0);
-}
-
-/* Return a configuration in which backends a and b use key_file. */
-static struct config *
-make_config(const char *key_file)
-{
-	struct config_errors errors = { 0 };
-	struct config *config = NULL;
-	char text[512];
-
-	snprintf(text, sizeof(text), "backends:\n"
-	    "  - name: a\n    url: http://127.0.0.1:1\n    key_file: '%s'\n"
-	    "  - name: b\n    url: http://127.0.0.1:2\n    key_file: '%s'\n",
-	    key_file, key_file);
-	CU_ASSERT_EQUAL_FATAL(config_load_text(&config, "test", text,
-	    strlen(text), &errors), 0);
-	config_errors_free(&errors);
-	return config;
-}
-
 /*
  * Dispatch a request and simulate a response with this status.  Returns the
  * number of attempts.
@@ -167,42 +110,6 @@ ask(struct worker *worker, int status)
 	    refused_outcome == DROVER_REQUEST_OUTCOME_BACKEND_FAILED);
 	forward_reset(&forward);
 	return request.ticket.result.attempts;
-}
-
-static struct worker *
-open_worker(const struct config *config, unsigned int backends,
-    const struct sockaddr_in *address)
-{
-	/* A router's memory is never freed, so keep it reachable. */
-	static struct router routers[ROUTERS];
-	static size_t count;
-	static struct worker worker;
-	struct router *router = &routers[count++];
-
-	CU_ASSERT_FATAL(count <= ROUTERS);
-	router->phases = phases;
-	strcpy(router->node, "n1");
-	backend_keys_init(&router->backend_keys);
-	CU_ASSERT_EQUAL(backend_keys_change(&router->backend_keys, config), 0);
-	CU_ASSERT_EQUAL_FATAL(dispatch_make(&router->dispatch, "n1", config),
-	    0);
-	make_backends(&router->dispatch, backends, address);
-	memset(&worker, 0, sizeof(worker));
-	worker.router = router;
-	worker.config = config;
-	CU_ASSERT_EQUAL_FATAL(uv_loop_init(&worker.loop), 0);
-	CU_ASSERT_EQUAL(uv_timer_init(&worker.loop, &worker.due), 0);
-	return &worker;
-}
-
-static void
-close_worker(struct worker *worker)
-{
-	uv_close((uv_handle_t *)&worker->due, NULL);
-	(void)uv_run(&worker->loop, UV_RUN_DEFAULT);
-	CU_ASSERT_EQUAL(uv_loop_close(&worker->loop), 0);
-	while (worker->block_count > 0)
-		free(worker->blocks[--worker->block_count]);
 }
 
 static unsigned int
@@ -260,21 +167,6 @@ rejected_backend_key_not_blamed_on_client(void)
 	CU_ASSERT_EQUAL(ask_with_key("", 2, 401), 1);
 	CU_ASSERT_EQUAL(refused, 0);
 	scratch_remove(directory);
-}
-
-/* Bind a socket to a free port on the loopback interface. */
-static int
-bind_loopback(struct sockaddr_in *address, bool listens)
-{
-	socklen_t length = sizeof(*address);
-	int bound = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0);
-
-	*address = (struct sockaddr_in){ .sin_family = AF_INET,
-		.sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
-	CU_ASSERT_FATAL(bind(bound, (void *)address, length) == 0 &&
-	    (!listens || listen(bound, 8) == 0) &&
-	    getsockname(bound, (void *)address, &length) == 0);
-	return bound;
 }
 
 /*
@@ -404,32 +296,6 @@ host_does_not_share_key_of_local_namesake(void)
 	close_worker(worker);
 	config_free(config);
 	scratch_remove(directory);
-}
-
-/* The start of the request that await_request() last received. */
-static char received[1024];
-
-/* Run the loop until a request arrives, and return the server's socket. */
-static int
-await_request(struct worker *worker, int listener)
-{
-	int server = -1;
-
-	memset(received, 0, sizeof(received));
-	do {
-		(void)uv_run(&worker->loop, UV_RUN_NOWAIT);
-		if (server == -1)
-			server = accept(listener, NULL, NULL);
-	} while (server == -1 ||
-	    recv(server, received, sizeof(received) - 1, MSG_DONTWAIT) <= 0);
-	return server;
-}
-
-static void
-send_text(int server, const char *text)
-{
-	CU_ASSERT_EQUAL_FATAL(write(server, text, strlen(text)),
-	    (ssize_t)strlen(text));
 }
 
 static void
@@ -655,61 +521,6 @@ subrequest_tries_second_address(void)
 	close(silent);
 }
 
-static void
-background_load_sends_full_name(void)
-{
-	static struct request request;
-	static struct forward forward = { .request = &request,
-		.ticket = &request.ticket };
-	struct sockaddr_in address;
-	int listener = bind_loopback(&address, true), server;
-	struct config *config = make_config("");
-
-	forward.worker = open_worker(config, 1, &address);
-	config->router.silence_time_ms = 3600000;
-	memset(request.model, 'x', sizeof(request.model) - 1);
-	model_name_shorten(request.ticket.result.id, request.model);
-	CU_ASSERT_TRUE(model_name_is_shortened(request.ticket.result.id));
-	strcpy(request.ticket.result.node, "n1");
-	strcpy(request.ticket.result.backend, "a");
-	load_start(&forward);
-	server = await_request(forward.worker, listener);
-	CU_ASSERT_PTR_NOT_NULL(strstr(received, request.model));
-	load_keeper_module.worker_stop(forward.worker);
-	close_worker(forward.worker);
-	config_free(config);
-	close(server);
-	close(listener);
-}
-
-static void
-spellings_share_one_background_load(void)
-{
-	static struct request request = { .model = "m",
-		.ticket.result = { .id = "m", .node = "n1", .backend = "a" } };
-	static struct forward forward = { .request = &request,
-		.ticket = &request.ticket };
-	struct sockaddr_in address;
-	int listener = bind_loopback(&address, true), server;
-	struct config *config = make_config("");
-	const void *first;
-
-	forward.worker = open_worker(config, 1, &address);
-	config->router.silence_time_ms = 3600000;
-	load_start(&forward);
-	server = await_request(forward.worker, listener);
-	first = LIST_FIRST(&forward.worker->loads);
-	CU_ASSERT_PTR_NOT_NULL(first);
-	strcpy(request.model, "M:latest");
-	load_start(&forward);
-	CU_ASSERT_PTR_EQUAL(LIST_FIRST(&forward.worker->loads), first);
-	load_keeper_module.worker_stop(forward.worker);
-	close_worker(forward.worker);
-	config_free(config);
-	close(server);
-	close(listener);
-}
-
 /* A peer's header can hold a name of any length. */
 static void
 long_name_does_not_select_backend_by_its_start(void)
@@ -728,12 +539,8 @@ long_name_does_not_select_backend_by_its_start(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "two spellings of a model share one background load",
-	    spellings_share_one_background_load },
 	{ "a long name does not select a backend by its start",
 	    long_name_does_not_select_backend_by_its_start },
-	{ "a background load sends the full name of the model",
-	    background_load_sends_full_name },
 	{ "a subrequest tries the second address",
 	    subrequest_tries_second_address },
 	{ "a connect timeout tries the second address",

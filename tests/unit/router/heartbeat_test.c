@@ -3,8 +3,8 @@
 
 #include "../suite.h"
 #include "lib/str.h"
-#include "router/protocol/heartbeat.h"
-#include "router/protocol/json_output.h"
+#include "protocol/heartbeat.h"
+#include "protocol/json_output.h"
 
 static void
 heartbeat_fits_only_between_events(void)

@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include "router/protocol/json_index.h"
+#include "protocol/json_index.h"
 
 /* The result is valid until the next call. */
 static const struct json_index *

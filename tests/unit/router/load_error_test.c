@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "indexed.h"
-#include "router/protocol/outcome.h"
+#include "protocol/outcome.h"
 #include "rules/line.h"
 #include "tests/unit/suite.h"
 

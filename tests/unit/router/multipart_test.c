@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "../suite.h"
-#include "router/protocol/request_fields.h"
+#include "protocol/request_fields.h"
 
 #define TYPE	"multipart/form-data; boundary=xyz"
 #define MODEL(value)							\

@@ -5,7 +5,7 @@
 #include "../suite.h"
 #include "indexed.h"
 #include "patched.h"
-#include "router/protocol/request_fields.h"
+#include "protocol/request_fields.h"
 
 /* Return the request body as the server would receive it. */
 static const char *

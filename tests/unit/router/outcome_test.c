@@ -2,9 +2,10 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/str.h"
 #include "lib/util.h"
-#include "router/protocol/outcome.h"
-#include "router/protocol/request_fields.h"
+#include "protocol/outcome.h"
+#include "protocol/request_fields.h"
 #include "tests/unit/suite.h"
 
 #define OLLAMA "{\"model\":\"m\",\"created_at\":\"2026-12-23T15:43:49Z\","
@@ -229,6 +230,40 @@ similar_requests_have_same_shape(void)
 	CU_ASSERT_NOT_EQUAL(shape("not JSON"), 0);
 }
 
+static uint64_t
+shape_with_limit(const char *name, const char *value, bool is_option)
+{
+	char body[96];
+
+	str_setf(body, sizeof(body), "{%s\"%s\":%s%s}",
+	    is_option ? "\"options\":{" : "", name, value,
+	    is_option ? "}" : "");
+	return shape(body);
+}
+
+static void
+token_limit_counts_by_magnitude(void)
+{
+	static const char *const names[] = { "num_predict", "n_predict",
+		"max_tokens", "max_completion_tokens", "max_output_tokens" };
+	static const char *const others[] = { "99", "1000", "-10", "\"1\"",
+		"1.5", "1e9" };
+
+	for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
+		uint64_t usual = shape_with_limit(names[i], "100", i == 0);
+
+		CU_ASSERT_EQUAL(usual,
+		    shape_with_limit(names[i], "999", i == 0));
+		for (size_t j = 0; j < ARRAY_SIZE(others); j++)
+			CU_ASSERT_NOT_EQUAL(usual,
+			    shape_with_limit(names[i], others[j], i == 0));
+	}
+	CU_ASSERT_NOT_EQUAL(shape_with_limit("max_tokens", "0", false),
+	    shape_with_limit("max_tokens", "1", false));
+	CU_ASSERT_NOT_EQUAL(shape_with_limit("num_ctx", "100", true),
+	    shape_with_limit("num_ctx", "999", true));
+}
+
 static void
 text_of_other_endpoints_is_ignored(void)
 {
@@ -367,6 +402,8 @@ static const struct suite_test tests[] = {
 	    server_message_reduced_to_one_line },
 	{ "similar requests have the same shape",
 	    similar_requests_have_same_shape },
+	{ "only the magnitude of a token limit changes the shape",
+	    token_limit_counts_by_magnitude },
 	{ "the text of other endpoints does not change the shape",
 	    text_of_other_endpoints_is_ignored },
 	{ "a token limit is recognized", token_limit_recognized },

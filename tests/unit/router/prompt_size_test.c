@@ -1,8 +1,8 @@
 /* Tests of measuring requests, and of recognizing an exhausted context. */
 #include <string.h>
 
-#include "router/protocol/outcome.h"
-#include "router/protocol/prompt_size.h"
+#include "protocol/outcome.h"
+#include "protocol/prompt_size.h"
 #include "tests/unit/suite.h"
 
 #define SENTENCE	"\"The router keeps a conversation on its backend.\""

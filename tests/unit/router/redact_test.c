@@ -4,7 +4,7 @@
 #include "http/request.h"
 #include "lib/secret.h"
 #include "lib/str.h"
-#include "router/protocol/redact.h"
+#include "protocol/redact.h"
 #include "tests/unit/suite.h"
 
 #define BODY	"{\"model\":\"llama3\",\"temperature\":9,\"prompt\":" \

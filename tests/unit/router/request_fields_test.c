@@ -9,8 +9,8 @@
 #include <jansson.h>
 
 #include "../suite.h"
-#include "router/protocol/json_index.h"
-#include "router/protocol/request_fields.h"
+#include "protocol/json_index.h"
+#include "protocol/request_fields.h"
 
 static struct request_fields
 read_fields(const char *body)

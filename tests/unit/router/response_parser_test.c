@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "http/http_response.h"
-#include "router/protocol/token_count.h"
+#include "protocol/token_count.h"
 #include "tests/unit/suite.h"
 
 struct heard {

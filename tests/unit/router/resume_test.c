@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "../suite.h"
-#include "router/protocol/resume.h"
+#include "protocol/resume.h"
 
 #define CHAT	"/v1/chat/completions"
 #define TEXT(id, text)	"data: {\"choices\":[{\"finish_reason\":null," \

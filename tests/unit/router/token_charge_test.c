@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "lib/str.h"
-#include "router/protocol/token_charge.h"
+#include "protocol/token_charge.h"
 #include "tests/unit/suite.h"
 
 /* The estimate for this prompt is 4 tokens. */

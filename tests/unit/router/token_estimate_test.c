@@ -8,7 +8,7 @@
 
 #include "../suite.h"
 #include "lib/util.h"
-#include "router/protocol/token_estimate.h"
+#include "protocol/token_estimate.h"
 
 /* The headers of a PNG of 840 x 560 pixels, and of a JPEG of 280 x 560. */
 #define PNG	"iVBORw0KGgoAAAANSUhEUgAAA0gAAAIw"

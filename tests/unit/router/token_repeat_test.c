@@ -2,7 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "router/protocol/token_count.h"
+#include "protocol/token_count.h"
 #include "tests/unit/suite.h"
 
 static struct repeats alike;

@@ -2,7 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "router/protocol/truncation.h"
+#include "protocol/truncation.h"
 #include "tests/unit/suite.h"
 
 #define CONTEXT	512

@@ -10,7 +10,7 @@
 #include "../suite.h"
 #include "indexed.h"
 #include "patched.h"
-#include "router/protocol/token_count.h"
+#include "protocol/token_count.h"
 
 #define PLAIN	"{\"choices\":[{\"text\":\"a \\\"usage\\\":{}\"}]," \
 	"\"model\":\"m\"}"

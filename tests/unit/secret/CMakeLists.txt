@@ -1,5 +1,5 @@
 drover_unit_test(secret-corpus SOURCES corpus_test.c
-	LIBS drover-effector-room drover-incident drover-router-protocol
+	LIBS drover-effector-room drover-incident drover-protocol
 	drover-router-transfer drover-collect drover-ctl)
 target_compile_definitions(test-secret-corpus PRIVATE
 	CORPUS="${CMAKE_CURRENT_SOURCE_DIR}/corpus.txt")

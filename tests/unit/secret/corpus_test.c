@@ -14,7 +14,7 @@
 #include "lib/json_get.h"
 #include "lib/str.h"
 #include "lib/util.h"
-#include "router/protocol/redact.h"
+#include "protocol/redact.h"
 #include "router/transfer/pull.h"
 #include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"
