@@ -22,6 +22,7 @@ add_library(killing STATIC killing.c)
 
 foreach(room lib shm config rules detect schedule store capacity net tls jwt
 	http api collect cluster process join core effector exporter plan gpu
-	errors router replica parent text verb ctl stat ui secret serverlog)
+	errors router replica parent text verb ctl stat ui secret serverlog
+	capture)
 	add_subdirectory(${room})
 endforeach()
