@@ -9,6 +9,7 @@
 
 #include "effector/logs/log_tail.h"
 #include "lib/json_get.h"
+#include "lib/util.h"
 #include "serverlog/log_event.h"
 #include "tests/fuzz/support.h"
 
@@ -17,6 +18,7 @@
 /* Shorter logs would be repeated too often for a fast run. */
 #define REPEATED_MIN	512
 #define FORMATS		(LOG_FORMAT_CONTAINER + 1)
+#define WRITTEN_S	INT64_C(1767323045)
 
 static struct buf log_text = { .grows = true };
 
@@ -87,6 +89,20 @@ check_following(struct log_input input)
 	json_decref(reply);
 }
 
+/* The file was last written in the second of the corpus's lines. */
+static void
+check_seeking(int file)
+{
+	const struct stat status = { .st_size = (off_t)log_text.length,
+		.st_mtim.tv_sec = WRITTEN_S };
+	off_t offset = log_seek_time(file, &status,
+	    (WRITTEN_S - 30) * NS_PER_S);
+
+	REQUIRE(offset >= 0 && offset <= status.st_size);
+	REQUIRE(offset == 0 || offset == status.st_size ||
+	    log_text.text[offset - 1] == '\n');
+}
+
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
@@ -109,8 +125,11 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	REQUIRE(!log_text.failed && write(input.file, log_text.text,
 	    log_text.length) == (ssize_t)log_text.length);
 	json_decref(read_log(input));
-	if (input.format == LOG_FORMAT_FILE && log_text.length < LOG_BYTES_MAX)
+	if (input.format == LOG_FORMAT_FILE &&
+	    log_text.length < LOG_BYTES_MAX) {
 		check_following(input);
+		check_seeking(input.file);
+	}
 	close(input.file);
 	free(after);
 	return 0;

@@ -34,6 +34,7 @@ parse_gpu_symptoms(const json_t *object)
 		.is_ambiguous = json_get_flag(object, "is_ambiguous"),
 		.holder = json_get_text(object, "holder"),
 		.error = json_get_text(object, "error"),
+		.has_several = json_get_flag(object, "has_several"),
 		.holder_share = json_get_number(object, "holder_share"),
 		.former_holder_share = json_get_number(object,
 		    "former_holder_share"),

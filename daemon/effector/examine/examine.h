@@ -72,6 +72,8 @@ struct gpu_symptoms {
 	const char	*holder;
 	/* Its share of the GPU memory, and the largest one during the fault. */
 	double		 holder_share, former_holder_share;
+	/* The server may use other GPUs than the holder's. */
+	bool		 has_several;
 	/* The server's start has made no progress since that of NCCL. */
 	bool		 hangs_in_nccl;
 	/* A sentence about a recent error of the GPU, or "". */

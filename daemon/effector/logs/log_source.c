@@ -21,6 +21,7 @@
 #include "effector/rights/path_walk.h"
 #include "effector/rights/server_user.h"
 #include "lib/elide.h"
+#include "lib/same_file.h"
 #include "lib/str.h"
 
 #define OPEN_MS	5000
@@ -143,12 +144,6 @@ log_source_open(struct log_source *source, const char *path)
 {
 	*source = (struct log_source){ .file = -1 };
 	return keep_file(source, open_named(path), path);
-}
-
-static bool
-is_same_file(const struct stat *one, const struct stat *other)
-{
-	return one->st_dev == other->st_dev && one->st_ino == other->st_ino;
 }
 
 /*

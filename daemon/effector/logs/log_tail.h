@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <stdbool.h>
 #include <stddef.h>
+#include <sys/stat.h>
 #include <sys/types.h>
 #include <time.h>
 
@@ -167,5 +168,15 @@ int64_t	log_merge_rank(const char *line, size_t length,
  */
 json_t	*log_merge_lines(const json_t *first, const json_t *second,
 	    size_t limit);
+
+/* log_seek.c, which runs only without root. */
+
+/*
+ * Return the offset from which to read the lines that were logged since a
+ * UNIX time, or the size of the file if there are none.  Timestamps are rounded
+ * down to seconds, so that no request counts twice.  Only the last MiB is
+ * searched.
+ */
+off_t	log_seek_time(int file, const struct stat *status, int64_t since_ns);
 
 #endif

@@ -13,6 +13,7 @@
 #include "effector/rights/path_walk.h"
 #include "lib/file.h"
 #include "lib/json_get.h"
+#include "lib/same_file.h"
 #include "lib/str.h"
 
 #define OPEN_DIRECTORY	(O_RDONLY | O_DIRECTORY | O_CLOEXEC)
@@ -36,12 +37,6 @@ struct store_call {
 	/* The server's root directory, or else the store itself, or -1. */
 	int				 start;
 };
-
-static bool
-is_same_file(const struct stat *one, const struct stat *other)
-{
-	return one->st_dev == other->st_dev && one->st_ino == other->st_ino;
-}
 
 static void
 parse_environment(void *path, const void *input)

@@ -25,6 +25,7 @@
 #include "lib/clock.h"
 #include "lib/file.h"
 #include "lib/json_get.h"
+#include "lib/same_file.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "text.h"
@@ -310,7 +311,7 @@ shares_root(pid_t pid)
 
 	str_setf(path, sizeof(path), "/proc/%d/root", (int)pid);
 	return stat("/", &own) == 0 && stat(path, &other) == 0 &&
-	    own.st_dev == other.st_dev && own.st_ino == other.st_ino;
+	    is_same_file(&own, &other);
 }
 
 static void

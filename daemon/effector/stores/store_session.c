@@ -8,6 +8,7 @@
 
 #include "effector/unprivileged/store_request.h"
 #include "lib/file.h"
+#include "lib/same_file.h"
 
 /* Measure the directory that was verified while the server was running. */
 static int
@@ -20,8 +21,7 @@ measure_space(const struct server_store *store, struct statvfs *space)
 	if (found == -1)
 		return -errno;
 	if (fstat(found, &status) == 0 &&
-	    status.st_dev == store->directory.st_dev &&
-	    status.st_ino == store->directory.st_ino)
+	    is_same_file(&status, &store->directory))
 		error = fstatvfs(found, space) == 0 ? 0 : -errno;
 	close(found);
 	return error;

@@ -112,7 +112,10 @@ is_file(const struct part_reader *reader)
 	return reader->splitter.framing == LOG_FRAMING_FILE;
 }
 
-/* An unknown file is read from its start only if all its lines are new. */
+/*
+ * Read an unknown file from its start if it was created after the position, and
+ * otherwise from the offset that log_seek_time() finds.
+ */
 static int
 seek_file(struct part_reader *reader)
 {
@@ -128,8 +131,9 @@ seek_file(struct part_reader *reader)
 		position->offset = statx(reader->file, "", AT_EMPTY_PATH,
 		    STATX_BTIME, &birth) == 0 &&
 		    (birth.stx_mask & STATX_BTIME) != 0 &&
-		    birth.stx_btime.tv_sec > since_ns / NS_PER_S ? 0 :
-		    status.st_size;
+		    birth.stx_btime.tv_sec * NS_PER_S +
+		    birth.stx_btime.tv_nsec > since_ns ? 0 :
+		    log_seek_time(reader->file, &status, position->ns);
 	position->inode = (int64_t)status.st_ino;
 	read_name(reader->file, reader->name);
 	return 0;

@@ -5,9 +5,18 @@
 . "$tests/lib/router-library.sh"
 export DROVER_RUNTIME_DIRECTORY=$work/run
 
+settings=(a log=true version=0.33.0)
+
+# The first server does not append, and so leaves a hole after a truncation.
 start_server() {
-	mock_server ollama ollama "$1" a log=true version=0.33.0
+	mock_server ollama ollama "$(free_port)" "${settings[@]}"
 	server=$last
+}
+
+# The second one must not overwrite the lines that the test adds.
+serve_appending() {
+	exec python3 "$mock_program" ollama "$mock_port" "${settings[@]}" \
+	    >>"$work/ollama.log" 2>&1
 }
 
 # start_drover [LOG]
@@ -55,7 +64,7 @@ has_note() {
 }
 
 # A direct request can be too short to be seen, so none is needed for the note.
-start_server "$(free_port)"
+start_server
 start_drover missing.log
 await 'a note about the log' has_note yes
 shows bypass 'length == 0' || fail 'a direct client is claimed'
@@ -87,7 +96,8 @@ await 'a request after the loss of the parser' counted 3 7
 kill "$server"
 await 'the server to exit' gone "$server"
 mv "$work/ollama.log" "$work/rotated.log"
-start_server "$mock_port"
+start ollama serve_appending
+await 'the second server' mock_has_port "$work/ollama.log"
 generate "$mock_url" 8
 await 'a request in a new file' counted 4 15
 

@@ -152,7 +152,77 @@ journal_keeps_its_own_position(void)
 	end();
 }
 
+/* Both times count from 10:00:00 UTC.  The position is 1 ms after "since_s". */
+static void
+expect_new_lines(time_t written_s, time_t since_s, const char *expected)
+{
+	/* The year is 2126, so that the file is older than the position. */
+	const time_t base_s = 4923021600;
+
+	begin();
+	add_text(fileno(out), "[GIN] 2126/01/02 - 10:00:01 | 404 |  1ms | "
+	    "127.0.0.1 | POST     \"/api/chat\"\nA line without a time\n"
+	    "[GIN] 2126/01/02 - 10:00:05 | 200 |  200.1ms | "
+	    "127.0.0.1 | POST     \"/api/chat\"\nAnother one\n");
+	CU_ASSERT_EQUAL(futimens(fileno(out), (struct timespec[2]){ { 0 },
+	    { .tv_sec = base_s + written_s } }), 0);
+	input.position = (struct log_position){
+		.ns = (base_s + since_s) * NS_PER_S + NS_PER_MS };
+	expect_round(expected);
+	end();
+}
+
+static void
+unknown_file_is_read_from_the_position_s_time(void)
+{
+	const time_t zones_s[] = { 0, -20700, 28800, -50400, 43200 };
+
+	for (size_t i = 0; i < ARRAY_SIZE(zones_s); i++) {
+		expect_new_lines(zones_s[i] + 7, zones_s[i], "<404><200>");
+		expect_new_lines(zones_s[i] + 7, zones_s[i] + 1, "<200>");
+		expect_new_lines(zones_s[i] + 7, zones_s[i] + 5, "");
+	}
+	/* No zone explains these times of the last write. */
+	expect_new_lines(300, -30, "");
+	expect_new_lines(-86393, -86400, "");
+}
+
+/* Check that reading from 10:00:01 UTC starts between "old" and "new". */
+static void
+expect_seek(const char *old, const char *new)
+{
+	/* 2026-01-02T10:00:05Z */
+	const int64_t written_s = 1767348005;
+	FILE *file = make_log();
+	struct stat status;
+
+	add_text(fileno(file), old);
+	add_text(fileno(file), new);
+	CU_ASSERT_FATAL(fstat(fileno(file), &status) == 0);
+	status.st_mtim.tv_sec = written_s;
+	CU_ASSERT_EQUAL(log_seek_time(fileno(file), &status,
+	    (written_s - 4) * NS_PER_S), (off_t)strlen(old));
+	fclose(file);
+}
+
+static void
+old_lines_are_not_mistaken_for_new_ones(void)
+{
+	expect_seek(ACCESS(0, 200), "slot: a task\n" ACCESS(2, 200));
+	expect_seek("[GIN] 2026/01/02 - 10:59:00 | 200 |\n", ACCESS(2, 200));
+	expect_seek("[GIN] 2026/01/02 - 09:45:02 | 200 |\n",
+	    "time=2026-01-02T10:00:04.000Z level=INFO\n");
+	/* This line names its zone, so it is an hour old. */
+	expect_seek(CRASH(3) "slot: a task\n", "");
+	expect_seek(CRASH(3) "slot: a task\n",
+	    "time=2026-01-02T12:00:02.000+02:00 level=INFO\n");
+}
+
 static const struct suite_test tests[] = {
+	{ "old lines are not mistaken for new ones",
+	    old_lines_are_not_mistaken_for_new_ones },
+	{ "an unknown file is read from the position's time",
+	    unknown_file_is_read_from_the_position_s_time },
 	{ "two files are read in order, and once",
 	    two_files_are_read_in_order_and_once },
 	{ "the journal keeps its own position",

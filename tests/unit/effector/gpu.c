@@ -495,18 +495,22 @@ holder_is_blamed_only_for_lack_of_memory(void)
 	static const struct {
 		const char	*line;
 		double		 share;
+		int		 gpus;
 		bool		 is_blamed;
 	} cases[] = {
-		{ NOT_FREE, 0.1, true },
-		{ "E alloc: cudaMalloc failed: out of memory", 0.8, true },
-		{ "E alloc: cudaMalloc failed: out of memory", 0.1, false },
-		{ "E main: unknown model architecture", 0.8, false },
+		{ NOT_FREE, 0.1, 2, true },
+		{ "E alloc: cudaMalloc failed: out of memory", 0.8, 2, true },
+		{ "E alloc: cudaMalloc failed: out of memory", 0.3, 2, false },
+		{ "E alloc: cudaMalloc failed: out of memory", 0.3, 1, true },
+		{ "E alloc: cudaMalloc failed: out of memory", 0.1, 1, false },
+		{ "E main: unknown model architecture", 0.8, 1, false },
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		begin_crash(LLAMA);
 		exam.symptoms.gpu.holder = "painter (pid 9) holds it";
 		exam.symptoms.gpu.holder_share = cases[i].share;
+		exam.symptoms.gpu.has_several = cases[i].gpus > 1;
 		add_lines(cases[i].line);
 		conclude();
 		expect(result.explanation, "painter", cases[i].is_blamed,

@@ -194,7 +194,7 @@ get_blamed_share(const struct examination *exam,
 	for (size_t i = 0; i < exam->change_count; i++)
 		if ((error->topics & 1U << exam->changes[i].topic) != 0)
 			return MAJOR_SHARE;
-	return HOLDER_SHARE;
+	return exam->symptoms.gpu.has_several ? MAJOR_SHARE : HOLDER_SHARE;
 }
 
 /* An error that every restart repeats does not depend on other programs. */

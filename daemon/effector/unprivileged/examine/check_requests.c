@@ -52,7 +52,7 @@ add_direct_client(struct examination *exam, pid_t client, bool is_cause)
 		clue->cause = DIAGNOSIS_OVERLOAD;
 	APPEND(clue->text, "%s %s", PROCESS_NAME(client), is_cause ?
 	    "keeps the server busy with requests that bypass the router" :
-	    "has a request that bypasses the router");
+	    "is waiting for a response to a direct request");
 	APPEND(clue->summary, "%s keeps the server busy", PROCESS_NAME(client));
 	APPEND(clue->advice, "stop process %d, or point it at the router",
 	    (int)client);

@@ -308,10 +308,10 @@ direct_client_is_found(void)
 		struct clue clue = { .cause = DIAGNOSIS_REQUEST,
 			.weight = cases[i].weight };
 
-		APPEND(clue.text, "curl (pid %d) %s the router", getpid(),
-		    clue.weight == CLUE_STRONG ?
-		    "keeps the server busy with requests that bypass" :
-		    "has a request that bypasses");
+		APPEND(clue.text, "curl (pid %d) %s", getpid(),
+		    clue.weight == CLUE_STRONG ? "keeps the server busy with "
+		    "requests that bypass the router" :
+		    "is waiting for a response to a direct request");
 		APPEND(clue.advice, "stop process %d, or point it at the "
 		    "router", getpid());
 		exam.symptoms.class = cases[i].class;
