@@ -555,6 +555,11 @@ list_excluded(const struct planner_input *asked,
 			return;
 		separator = "; ";
 	}
+	/* This reason names the action itself. */
+	if (why == planner_check_cause(asked)) {
+		str_add(reason, 513, "%s%s", separator, why);
+		return;
+	}
 	for (i = first; i < plan->arm_count; i++)
 		if (is_listed(asked, &plan->arms[i]) &&
 		    strcmp(exclusion_of(&plan->arms[i]), why) == 0)

@@ -157,8 +157,11 @@ healer_send_result(struct healer *healer, const struct rules_result *result)
 
 	healer->asks = false;
 	dequeue_message(healer, &message);
-	/* The outcome is unknown; the effector will ask again. */
-	if (result->reply >= 5000)
+	/*
+	 * Let the effector ask again if the outcome is unknown, or needs new
+	 * measurements.  A refusal uses up the step's token, and ends the plan.
+	 */
+	if (result->reply >= 5000 || result->reply == REPLY_STALE_FACTS)
 		return;
 	if (type == EFFECTOR_BEGIN)
 		message.type = reply_is_done(result->reply) ?

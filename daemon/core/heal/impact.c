@@ -368,15 +368,16 @@ format_model(const struct impact *impact, size_t i, char text[TEXT_BYTES])
 	const char *before = ", ";
 
 	if (i == 0)
-		before = model->unavailable ? "unavailable: " : "reduced: ";
+		before = model->unavailable ? "unavailable: " :
+		    "less capacity: ";
 	else if (model->unavailable != impact->models[i - 1].unavailable)
-		before = "; reduced: ";
+		before = "; less capacity: ";
 	if (model->unavailable)
 		str_fmt(text, TEXT_BYTES, "%s%s", before, valid_name(model));
 	else
-		str_fmt(text, TEXT_BYTES, "%s%s (%" PRId64 " -> %" PRId64
-		    " slots)", before, valid_name(model), model->ready,
-		    slots_after(model));
+		str_fmt(text, TEXT_BYTES, "%s%s (%" PRId64 " instead of %"
+		    PRId64 " requests at once)", before, valid_name(model),
+		    slots_after(model), model->ready);
 }
 
 void
@@ -384,8 +385,8 @@ impact_format(const struct impact *impact, char *text, size_t size)
 {
 	char item[TEXT_BYTES];
 
-	str_clip(text, size, impact->count == 0 ? "no model loses capacity" :
-	    "");
+	str_clip(text, size, impact->count == 0 ?
+	    "no working model loses capacity" : "");
 	for (size_t i = 0; i < impact->count; i++) {
 		format_model(impact, i, item);
 		if (strlen(text) + strlen(item) + MORE_BYTES > size) {

@@ -152,15 +152,16 @@ the_impact_names_the_models(void)
 {
 	begin();
 	CU_ASSERT_EQUAL(ask(ENTRY_BACKEND_RESTART, ""), REPLY_OK);
-	check_impact("unavailable: big:latest; reduced: small:latest "
-	    "(6 -> 2 slots)");
+	check_impact("unavailable: big:latest; less capacity: small:latest "
+	    "(2 instead of 6 requests at once)");
 	CU_ASSERT_EQUAL(ask(ENTRY_MODEL_UNLOAD, "big"), REPLY_OK);
-	check_impact("reduced: big:latest (4 -> 0 slots)");
+	check_impact("less capacity: big:latest (0 instead of 4 requests at "
+	    "once)");
 	CU_ASSERT_EQUAL(ask(ENTRY_MODEL_LOAD, "new"), REPLY_OK);
-	check_impact("no model loses capacity");
+	check_impact("no working model loses capacity");
 	asked.plan.strategy = STRATEGY_NODE_REBOOT;
-	check_impact("unavailable: big:latest, new:latest; reduced: "
-	    "small:latest (6 -> 2 slots)");
+	check_impact("unavailable: big:latest, new:latest; less capacity: "
+	    "small:latest (2 instead of 6 requests at once)");
 	end();
 }
 

@@ -6,7 +6,7 @@
 
 #include <drover/rows.h>
 
-#include "core/heal/healer.h"
+#include "core/heal/healer_parts.h"
 #include "core/heal/impact.h"
 #include "rules/fault.h"
 #include "rules/guard.h"
@@ -232,7 +232,39 @@ a_broken_replica_does_not_allow_a_removal(void)
 	expect_no_remaining_replica(FAULT_MODEL_FAILING);
 }
 
+static void
+count_refusal(void *count, const char *node,
+    const struct effector_message *message)
+{
+	(void)node;
+	*(int *)count += message->type == EFFECTOR_REFUSED;
+}
+
+static bool
+is_claim_refused(int reply)
+{
+	static struct healer leader;
+	int count = 0;
+
+	leader.calls = (struct healer_calls){ .send = count_refusal,
+		.context = &count };
+	leader.asking.type = EFFECTOR_BEGIN;
+	healer_send_result(&leader, &(struct rules_result){ .reply = reply });
+	return count > 0;
+}
+
+/* The effector would reject the next dispatch, and the plan would fail. */
+static void
+an_outdated_claim_keeps_its_token(void)
+{
+	CU_ASSERT_FALSE(is_claim_refused(REPLY_STALE_FACTS));
+	CU_ASSERT_TRUE(is_claim_refused(REPLY_GUARDED));
+	CU_ASSERT_TRUE(is_claim_refused(REPLY_PLAN_STATE));
+}
+
 static const struct suite_test tests[] = {
+	{ "an outdated claim keeps its token",
+	    an_outdated_claim_keeps_its_token },
 	{ "a broken replica does not allow a removal",
 	    a_broken_replica_does_not_allow_a_removal },
 	{ "a drain plan waits for a second replica",

@@ -261,7 +261,7 @@ the_diagnosis_can_rule_out_a_restart(void)
 	CU_ASSERT_EQUAL(count_plans(), 1);
 	CU_ASSERT_EQUAL(plan_at(0)->state, PLAN_STATE_SUPERSEDED);
 	CU_ASSERT_STRING_EQUAL(only_fault()->repair_note,
-	    "backend.recover: a restart cannot remove the cause");
+	    "a restart cannot remove the cause");
 	diagnose(1, DIAGNOSIS_UNKNOWN, false);
 	advance(10000);
 	CU_ASSERT_EQUAL(last_plan()->state, PLAN_STATE_PROPOSED);
