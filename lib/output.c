@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "lib/file.h"
+#include "lib/same_file.h"
 #include "lib/str.h"
 
 /* Unlike mkstemp(3), this applies the umask and default ACLs to the mode. */
@@ -59,8 +60,7 @@ resolve_target(struct output *output, const struct stat *found)
 	struct stat status;
 
 	if (realpath(output->target, resolved) == NULL ||
-	    lstat(resolved, &status) != 0 || status.st_dev != found->st_dev ||
-	    status.st_ino != found->st_ino)
+	    lstat(resolved, &status) != 0 || !is_same_file(&status, found))
 		return false;
 	memcpy(output->target, resolved, strlen(resolved) + 1);
 	return true;

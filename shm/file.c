@@ -13,6 +13,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "lib/same_file.h"
 #include "shm/access.h"
 #include "shm/file.h"
 #include <drover/segment.h>
@@ -188,7 +189,7 @@ same_file(int descriptor, const char *path)
 	struct stat opened, named;
 
 	return fstat(descriptor, &opened) == 0 && lstat(path, &named) == 0 &&
-	    opened.st_dev == named.st_dev && opened.st_ino == named.st_ino;
+	    is_same_file(&opened, &named);
 }
 
 /*

@@ -47,10 +47,12 @@ enum finding_flag {
 	FINDING_NO_MODEL = 1 << 7,
 	/* Clients give up before the response starts. */
 	FINDING_TIMEOUTS = 1 << 8,
-	/* The core has found this in a server's log. */
+	/* The core has found this in a server's log, or on its port. */
 	FINDING_LOGGED = 1 << 9,
 	/* The log does not show if the client left or the server failed. */
-	FINDING_AMBIGUOUS = 1 << 10
+	FINDING_AMBIGUOUS = 1 << 10,
+	/* The port has shown the model that the client asked for. */
+	FINDING_CAPTURED = 1 << 11
 };
 
 /* The core reads rows in place, so new columns must be appended. */

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "lib/clock.h"
+#include "lib/same_file.h"
 #include "lib/str.h"
 #include "shm/access.h"
 #include "shm/file.h"
@@ -40,7 +41,7 @@ was_recreated(const struct drover_segment *segment)
 
 	return segment->path != NULL && stat(segment->path, &named) == 0 &&
 	    fstat(segment->descriptor, &held) == 0 &&
-	    (held.st_dev != named.st_dev || held.st_ino != named.st_ino);
+	    !is_same_file(&held, &named);
 }
 
 static enum drover_liveness

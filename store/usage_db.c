@@ -19,6 +19,7 @@
 #define CHANGES_MAX	1000
 #define DAY_S		86400
 #define DAY_MINUTES	1440
+#define CHECKPOINT_BYTES (512 * 1024)
 
 /* The primary key of a table.  The argument is the name of its period. */
 #define IDENTITY	"%s, node, run, key, keyed, model"
@@ -169,13 +170,20 @@ open_table(struct usage_db *db, const struct usage_table *table)
 static void
 open_for_writing(struct usage_db *db)
 {
-	int64_t highest;
+	int64_t highest, page_bytes;
 
 	usage_sql_open(db, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE);
-	(void)usage_sql_run(db, NULL, "PRAGMA journal_mode = WAL; "
+	/*
+	 * A single request changes a page of nearly every table and index, so
+	 * small pages reduce the writes.  An existing file keeps its page size.
+	 */
+	(void)usage_sql_run(db, NULL, "PRAGMA page_size = 1024; "
+	    "PRAGMA journal_mode = WAL; "
 	    "PRAGMA synchronous = FULL; PRAGMA temp_store = MEMORY; "
-	    "PRAGMA wal_autocheckpoint = 128; "
-	    "PRAGMA journal_size_limit = 1048576; BEGIN");
+	    "PRAGMA journal_size_limit = %d", 2 * CHECKPOINT_BYTES);
+	page_bytes = usage_sql_run(db, NULL, "PRAGMA page_size");
+	(void)usage_sql_run(db, NULL, "PRAGMA wal_autocheckpoint = %lld; BEGIN",
+	    (long long)(CHECKPOINT_BYTES / MAX(page_bytes, 1)));
 	/*
 	 * If the file was lost or restored, peers have larger counters and
 	 * sequence numbers than it does.  Start above them.

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "lib/str.h"
+#include "text/request_ending.h"
 #include "text/request_routine.h"
 #include "text/stored/legacy_text.h"
 
@@ -83,7 +84,8 @@ describe_failure(char text[DELAY_TEXT_BYTES],
 	enum drover_request_outcome outcome =
 	    legacy_request_outcome(row->outcome, row->why, row->status);
 	bool explained = delay_text_has_reason(row);
-	const char *ending = "failed";
+	const char *ending = request_classify(row) == ENDING_REJECTED ?
+	    "was rejected" : "failed";
 	char status[32] = "";
 
 	/* Time that was spent waiting for a broken backend is no queueing. */
@@ -135,8 +137,7 @@ delay_text(char text[DELAY_TEXT_BYTES], const struct drover_request_row *row)
 		describe_failure(text, row);
 	else if (active && request_is_direct(row))
 		str_fmt(text, DELAY_TEXT_BYTES, "The request has been running "
-		    "for %.1f s, according to the server's log.",
-		    row->duration / 1000);
+		    "for %.1f s.", row->duration / 1000);
 	else if (has_delay(row))
 		append_delay(text, active ? "So far, " : "", row);
 	else if (row->cause == DROVER_DELAY_NONE)
@@ -144,8 +145,8 @@ delay_text(char text[DELAY_TEXT_BYTES], const struct drover_request_row *row)
 		    "delay.", active ? "So far, the request has taken" :
 		    "The request took", row->duration / 1000);
 	else if (request_is_direct(row) && row->duration > 0)
-		str_fmt(text, DELAY_TEXT_BYTES, "The request took %.1f s, "
-		    "according to the server's log.", row->duration / 1000);
+		str_fmt(text, DELAY_TEXT_BYTES, "The request took %.1f s.",
+		    row->duration / 1000);
 	else
 		str_clip(text, DELAY_TEXT_BYTES, "The cause of any delay is "
 		    "unknown; it is recorded when an inference request ends.");

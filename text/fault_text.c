@@ -74,15 +74,14 @@ fault_text_brief(char text[FAULT_TEXT_BYTES],
 	return text;
 }
 
-/* A diagnosis loses its advice while a plan acts on it. */
+/* The advice for a class does not apply while a plan repairs the fault. */
 const char *
 fault_text_action(const struct drover_fault_row *row)
 {
 	if (row->advice[0] != '\0' || fault_is_over(row))
 		return row->advice;
-	if (row->explanation[0] != '\0' &&
-	    (row->state == DROVER_FAULT_STATE_VERIFYING ||
-	    row->state == DROVER_FAULT_STATE_HEALING))
+	if (row->state == DROVER_FAULT_STATE_VERIFYING ||
+	    row->state == DROVER_FAULT_STATE_HEALING)
 		return "wait for the plan to finish";
 	if (row->cause != 0 && row->incident != row->id)
 		return "repair the fault that has caused this one";

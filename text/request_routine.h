@@ -17,6 +17,9 @@
 #define REQUEST_WHY_DIRECT	"direct request"
 #define REQUEST_WHY_CONTAINER	REQUEST_WHY_DIRECT " from a container or VM"
 
+/* The key of a direct request whose client is not known, or not yet. */
+#define REQUEST_UNKNOWN_CLIENT	"(direct)"
+
 /* Return true for a successful query that ran no model, such as /api/ps. */
 static inline bool
 request_is_routine(const struct drover_request_row *row)
@@ -31,11 +34,20 @@ request_is_routine(const struct drover_request_row *row)
 	    "/v1/models", row->endpoint, strlen(row->endpoint));
 }
 
-/* Return true if a row is from a server's log.  No router has attempted it. */
+/* Return true for a row from a log or a port, which no router has attempted. */
 static inline bool
 request_is_direct(const struct drover_request_row *row)
 {
 	return isnan(row->attempts);
+}
+
+/* A log names the path and the client only when the request ends. */
+static inline bool
+request_awaits_client(const struct drover_request_row *row)
+{
+	return request_is_direct(row) &&
+	    row->state == DROVER_REQUEST_STATE_RUNNING &&
+	    strcmp(row->key, REQUEST_UNKNOWN_CLIENT) == 0;
 }
 
 #endif

@@ -18,6 +18,7 @@
 #include "backend/manifest_file.h"
 #include "backend/manifests.h"
 #include "backend/store_protocol.h"
+#include "lib/same_file.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "text/figure.h"
@@ -164,7 +165,7 @@ remove_file(int directory, const char *name, const struct stat *known)
 	if (renameat(directory, name, directory, aside) != 0)
 		return -errno;
 	if (fstatat(directory, aside, &status, AT_SYMLINK_NOFOLLOW) == 0 &&
-	    status.st_ino == known->st_ino && status.st_dev == known->st_dev)
+	    is_same_file(&status, known))
 		return unlinkat(directory, aside, 0) == 0 ? 0 : -errno;
 	(void)renameat2(directory, aside, directory, name, RENAME_NOREPLACE);
 	return -ENOENT;

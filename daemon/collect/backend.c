@@ -317,12 +317,32 @@ on_tick(uv_timer_t *timer)
 		backend_round_begin(watch, backend_round_at_rest(watch));
 }
 
+/*
+ * Ollama lists neither model while it replaces one with another.  If the last
+ * poll before the backend became idle fell into that gap, poll again at once.
+ */
+static void
+follow_swap(struct backend_watch *watch, enum backend_use use)
+{
+	double loaded = watch->status.value[BACKEND_METRIC_models_loaded];
+
+	if (use == BACKEND_USED) {
+		/* A short use can be reported after the poll that missed it. */
+		watch->most_loaded = fmax(fmax(watch->most_loaded, loaded), 1);
+		return;
+	}
+	if (watch->in_use && loaded < watch->most_loaded)
+		watch->slow_next_ms = 0;
+	watch->most_loaded = loaded;
+}
+
 void
 backend_watch_use(struct backend_watch *watch, enum backend_use use)
 {
 	bool is_due = uv_now(watch->loop) - watch->round_ms >=
 	    watch->interval_ms * 9 / 10;
 
+	follow_swap(watch, use);
 	watch->use_reported = true;
 	watch->in_use = use == BACKEND_USED;
 	watch->rests = use == BACKEND_RESTS;

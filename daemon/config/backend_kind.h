@@ -71,6 +71,8 @@ struct backend_traits {
 	uint16_t			newer_port;
 	/* drover-intercept(7) preserves the access to this server. */
 	bool		 interceptable;
+	/* drover-capture can read the requests on this server's port. */
+	bool		 capturable;
 };
 
 /* Return the traits of a kind, never NULL.  UNKNOWN has no traits set. */

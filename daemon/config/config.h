@@ -126,6 +126,8 @@ struct config_change {
 	char	new_text[CONFIG_CHANGE_BYTES];
 	bool	live;		/* applied on reload, without a restart */
 	bool	secret;		/* not for the audit log */
+	/* Of a command, the changed variables that are known to be public. */
+	char	variables[CONFIG_CHANGE_BYTES];
 };
 
 /* Call found() for each difference, in table order.  Returns the count. */

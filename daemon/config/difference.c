@@ -8,8 +8,12 @@
 #include "config/privacy.h"
 #include "config/schema.h"
 #include "config/value.h"
+#include "lib/secret.h"
 #include "lib/str.h"
 #include "lib/util.h"
+
+#define COMMAND_BYTES	2048
+#define DIGITS_MAX	7
 
 struct difference_report {
 	void	(*found)(const struct config_change *change, void *context);
@@ -40,6 +44,46 @@ config_is_private(const struct config_parameter *parameter)
 	return parameter->type == CONFIG_SECRET;
 }
 
+/* Copy a command without its secrets, and with a space around each word. */
+static void
+write_command(const struct config_parameter *parameter, const void *field,
+    char text[COMMAND_BYTES])
+{
+	struct secret_set known = { .digest_count = 0 };
+
+	str_set(text, COMMAND_BYTES, " ");
+	value_write(parameter, field, text + 1, COMMAND_BYTES - 1);
+	secret_set_add_command(&known, text);
+	secret_remove(text, COMMAND_BYTES, &known, VALUE_REDACTED);
+	secret_set_free(&known);
+	str_add(text, COMMAND_BYTES, " ");
+}
+
+/*
+ * Append the assignments of a command that another command lacks.  The audit
+ * log is permanent, so it gets no value other than a short number.
+ */
+static void
+add_variables(const char *command, const char *other, const char *verb,
+    char text[CONFIG_CHANGE_BYTES])
+{
+	char word[COMMAND_BYTES];
+	size_t length, name, digits;
+
+	for (; *command != '\0'; command += length + (command[length] == ' ')) {
+		length = strcspn(command, " ");
+		name = strspn(command, "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_");
+		str_fmt(word, sizeof(word), " %.*s ", (int)length, command);
+		if (command[name] != '=' || strstr(other, word) != NULL ||
+		    !secret_is_public_variable(command, name))
+			continue;
+		digits = strspn(command + name + 1, "0123456789");
+		str_add(text, CONFIG_CHANGE_BYTES, "; %s %.*s", verb,
+		    (int)(digits <= DIGITS_MAX && name + 1 + digits == length ?
+		    length : name), command);
+	}
+}
+
 /* Report a difference. "from" or "to" is NULL if that side lacks the value. */
 static void
 compare(struct difference_report *report,
@@ -48,6 +92,7 @@ compare(struct difference_report *report,
 {
 	struct config_change change = { .live = parameter->live,
 		.secret = config_is_private(parameter) };
+	char before[COMMAND_BYTES], after[COMMAND_BYTES];
 
 	if (from != NULL && to != NULL && value_equal(parameter, from, to))
 		return;
@@ -60,6 +105,13 @@ compare(struct difference_report *report,
 	/* Skip the empty members of an added or removed item. */
 	if (change.old_text[0] == '\0' && change.new_text[0] == '\0')
 		return;
+	if (from != NULL && to != NULL &&
+	    strcmp(parameter->name, "command") == 0) {
+		write_command(parameter, from, before);
+		write_command(parameter, to, after);
+		add_variables(after, before, "now", change.variables);
+		add_variables(before, after, "was", change.variables);
+	}
 	report->count++;
 	if (report->found != NULL)
 		report->found(&change, report->context);

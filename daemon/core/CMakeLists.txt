@@ -7,8 +7,14 @@ target_link_libraries(drover-core-parts PUBLIC
 	drover-cluster drover-collect drover-config drover-join-parts
 	drover-parent drover-process drover-replica drover-store drover-text
 	drover-errors drover-intercept-parts drover-serverlog drover-request-tracker
-	drover-baselines drover-checkup drover-usual-file PkgConfig::LIBUV)
+	drover-baselines drover-checkup drover-usual-file drover-capture-wire
+	PkgConfig::LIBUV)
 
 add_executable(drover-core main.c)
 target_link_libraries(drover-core PRIVATE drover-core-parts)
 install(TARGETS drover-core RUNTIME DESTINATION ${DROVER_LIBEXEC_DIR})
+
+if(DROVER_TESTS)
+	set_source_files_properties(sample/capture_watch.c PROPERTIES
+		COMPILE_DEFINITIONS DROVER_TESTS)
+endif()

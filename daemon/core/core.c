@@ -432,7 +432,8 @@ start_cluster(struct core *core)
 	cluster->applied_sink = &core->applied_sink;
 	cluster->end = schedule_stop;
 	cluster->context = core;
-	usage_sync_start(cluster, core->options.state_directory);
+	usage_sync_start(cluster, core->options.state_directory,
+	    core->options.runtime_directory);
 	cluster_start(cluster);
 }
 

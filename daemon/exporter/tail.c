@@ -3,6 +3,7 @@
  * finish the old file and then continue with the new one.
  */
 #include "exporter/exporter.h"
+#include "lib/same_file.h"
 #include "lib/str.h"
 
 #include <errno.h>
@@ -130,7 +131,7 @@ has_missed_file(const struct tail *tail)
 
 	str_setf(name, sizeof(name), "%s.1", tail->path);
 	return fstat(tail->fd, &current) == 0 && stat(name, &previous) == 0 &&
-	    previous.st_ino != current.st_ino &&
+	    !is_same_file(&previous, &current) &&
 	    previous.st_mtime >= current.st_mtime;
 }
 

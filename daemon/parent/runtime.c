@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "lib/same_file.h"
 #include "lib/str.h"
 #include "process/grant.h"
 #include "process/log.h"
@@ -45,7 +46,7 @@ has_lock(const struct runtime_watch *watch)
 	str_setf(path, sizeof(path), "%s/droverd.pid",
 	    watch->setup->runtime_directory);
 	return fstat(watch->lock, &held) == 0 && lstat(path, &named) == 0 &&
-	    held.st_dev == named.st_dev && held.st_ino == named.st_ino;
+	    is_same_file(&held, &named);
 }
 
 static int

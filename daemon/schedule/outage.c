@@ -314,7 +314,10 @@ ticket_await(struct schedule *schedule, struct ticket *ticket,
 	survey = survey_routes(model, ticket, now_ms);
 	if (has_waited_before(schedule, ticket, &survey, now_ms))
 		return TICKET_ENDED;
-	/* The retry budget has kept the request from an untried replica. */
+	/*
+	 * Do not wait if the time is up, if no backend is expected back, or if
+	 * only the retry budget has kept the request from an untried replica.
+	 */
 	if (until_ms <= now_ms || survey.expected == NULL ||
 	    (outage->is_broken && survey.has_untried) ||
 	    ticket->deadline_ms <= now_ms ||

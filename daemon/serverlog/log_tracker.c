@@ -548,6 +548,20 @@ note_runners(struct log_tracker *tracker, double count)
 	}
 }
 
+/*
+ * Ollama reports the time since a runner's launch again when the waiting
+ * request proceeds.  The next runner may have been launched by then.
+ */
+static bool
+is_of_earlier_load(const struct log_tracker *tracker,
+    const struct log_event *event)
+{
+	int64_t launch_ms = tracker->now.ms - (int64_t)fmax(event->ms, 0);
+
+	return llabs(launch_ms - tracker->earlier_launch_ms) <
+	    llabs(launch_ms - tracker->launched_ms);
+}
+
 static void
 note_load(struct log_tracker *tracker, const struct log_event *event)
 {
@@ -561,13 +575,14 @@ note_load(struct log_tracker *tracker, const struct log_event *event)
 	}
 	if (event->kind == LOG_EVENT_LOAD) {
 		tracker->load.start = tracker->now;
+		tracker->earlier_launch_ms = tracker->launched_ms;
 		tracker->launched_ms = tracker->now.ms;
 		tracker->load.end.line = 0;
 		tracker->load.blob = event->blob;
 		tracker->load.name = 0;
 		tracker->load.ms = 0;
 		tracker->only_blob = 0;
-	} else if (is_loading(tracker)) {
+	} else if (is_loading(tracker) && !is_of_earlier_load(tracker, event)) {
 		tracker->load.end = tracker->now;
 		tracker->load.ms = event->ms;
 	}

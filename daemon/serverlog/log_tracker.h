@@ -57,6 +57,7 @@ struct log_tracker {
 	int64_t			 error_ms, crash_ms, dead_ms, cancel_ms;
 	int64_t			 pull_error_ms, invalid_call_ms;
 	int64_t			 launched_ms;	/* a runner */
+	int64_t			 earlier_launch_ms;
 	int64_t			 answered_ms;	/* any request */
 	unsigned int		 cancellations;
 	const struct known_error *error;

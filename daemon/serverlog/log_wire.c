@@ -18,7 +18,8 @@ struct request_report
 log_wire_empty_record(void)
 {
 #define NUMBER(name)	.name = NAN,
-	return (struct request_report){ NUMBERS(NUMBER) .path = "" };
+	return (struct request_report){ NUMBERS(NUMBER) .path = "",
+		.first_token_ms = NAN };
 #undef NUMBER
 }
 

@@ -1,6 +1,7 @@
 /*
  * What a source has seen of a request.  A server's log can contain clients'
- * text, so a report holds no free text, and one from a log can be forged.
+ * text, so its reports hold no free text.  Those from a log or from a port can
+ * be forged.
  */
 #ifndef DROVER_SERVERLOG_REQUEST_REPORT_H
 #define DROVER_SERVERLOG_REQUEST_REPORT_H
@@ -10,9 +11,11 @@
 
 #include "errors/known_error.h"
 #include "errors/pull_error.h"
+#include "lib/str.h"
 #include "replica/model_name.h"
 
 #define LOG_CLIENT_BYTES	48
+#define REPORT_PROGRAM_BYTES	24
 
 enum report_kind {
 	REPORT_OF_REQUEST,	/* an inference request has ended */
@@ -93,6 +96,21 @@ struct request_report {
 	double			 read_tokens, read_share;
 	double			 context_tokens;	/* the most that fit */
 
+	/* Only a server's port shows these, and started_ns at the end. */
+	char			 program[REPORT_PROGRAM_BYTES];
+	/* The server's error, without the client's data. */
+	char			 quotation[160];
+	/* The start of a path that has no constant, without its query. */
+	char			 endpoint[32];
+	/* The server has no such path, so the request is in no count. */
+	bool			 is_wrong_path;
+	/* The response is a stream, or else the request asks for one. */
+	bool			 is_streamed;
+	/* The server has reported no usage, so the tokens are estimates. */
+	bool			 is_estimated;
+	/* The time to the first output, or to a whole response. */
+	double			 first_token_ms;
+
 	/* The core sets the remaining members. */
 	enum request_source	 source;
 	enum request_stage	 stage;
@@ -107,6 +125,12 @@ struct request_report {
 	bool			 has_timed_out;
 	/* The server's errors in a row, up to this failed request. */
 	unsigned int		 streak;
+	/* The ID of the log's task, if "id" is that of the port's reader. */
+	int64_t			 task_id;
+	/* The server has no such model, so its name is the client's text. */
+	bool			 is_unlisted;
+	/* This running task belongs to a request that the port shows. */
+	bool			 is_duplicate;
 };
 
 /* This is what every count of errors includes, whatever the status. */
@@ -115,6 +139,43 @@ report_is_error(const struct request_report *report)
 {
 	return report->result == REPORT_FAILED ||
 	    report->result == REPORT_CLIENT_ERROR;
+}
+
+/* The figures of such a request are its own, even if it is concurrent. */
+static inline bool
+report_is_captured(const struct request_report *report)
+{
+	return report->source == SOURCE_CAPTURE;
+}
+
+/* Return the ID of the engine's task, or 0 if the log has shown none. */
+static inline int64_t
+report_get_task(const struct request_report *report)
+{
+	return report->task_id != 0 || report_is_captured(report) ?
+	    report->task_id : report->id;
+}
+
+/* Return the model to count the request for, or "" if there is none. */
+static inline const char *
+report_get_model(const struct request_report *report)
+{
+	return report->is_unlisted ? "" : report->model;
+}
+
+static inline const char *
+report_get_path(const struct request_report *report)
+{
+	return report->path[0] != '\0' ? report->path : report->endpoint;
+}
+
+/* Keep only the product's name, since the rest can describe its user. */
+static inline void
+report_copy_program(char program[REPORT_PROGRAM_BYTES], const char *user_agent)
+{
+	str_clip(program, REPORT_PROGRAM_BYTES, user_agent);
+	program[strspn(program, "abcdefghijklmnopqrstuvwxyz"
+	    "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_")] = '\0';
 }
 
 #endif

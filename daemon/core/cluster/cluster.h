@@ -479,7 +479,8 @@ void	baseline_sync_receive(struct cluster *cluster,
 	    const void *bytes, size_t length);
 
 /* Functions in usage_sync.c.  Run the loop between stopping and freeing. */
-void	usage_sync_start(struct cluster *cluster, const char *state_directory);
+void	usage_sync_start(struct cluster *cluster, const char *state_directory,
+	    const char *runtime_directory);
 void	usage_sync_stop(struct usage_sync *sync);
 void	usage_sync_free(struct usage_sync *sync);
 /* Start copying the counters of a node that has just linked. */

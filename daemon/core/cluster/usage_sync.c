@@ -4,6 +4,8 @@
  * that changed after a sequence number.  The node responds as soon as it has
  * any, and the member asks again once it has stored them.
  */
+#include "core/cluster/usage_sync.h"
+
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -16,6 +18,7 @@
 
 #include "core/cluster/cluster.h"
 #include "lib/clock.h"
+#include "lib/file.h"
 #include "lib/shortage.h"
 #include "lib/str.h"
 #include "lib/util.h"
@@ -32,6 +35,22 @@
 #define FILES_FIRST	4
 #define EXPIRY_MS	3600000	/* between deletions of old requests */
 #define USAGE_FEATURE_LEVEL 17	/* the first that records usage */
+
+/*
+ * A file in the state directory costs more writes to the file system's journal
+ * than its records cost in the database.  The core's own files therefore go to
+ * this part of the runtime directory, but only between successful jobs.  Any
+ * file that the next job does not store is moved to the state directory.
+ */
+#define RECENT_NAME	"usage-recent"
+
+struct usage_directory {
+	char		 path[PATH_MAX];
+	uv_fs_event_t	 watch;
+	/* The job's listing, and how many of its files have been added. */
+	struct dirent	**files;
+	int		 count, added;
+};
 
 /* Each JSON member is an object whose keys are names of nodes. */
 struct usage_job {
@@ -51,8 +70,7 @@ struct usage_sync {
 	struct usage_job	 job;
 	uv_work_t		 work;
 	uv_timer_t		 timer;
-	uv_fs_event_t		 watch;
-	char			 spool[PATH_MAX];
+	struct usage_directory	 spool, recent;
 	json_t			*received, *wanted, *totals;
 	json_t			*current;	/* nodes with no backlog */
 	int64_t			 day;		/* of totals */
@@ -60,7 +78,16 @@ struct usage_sync {
 	bool			 busy, due, failed, behind, stopped;
 };
 
+/* The path of "recent" while the core may write to it, or NULL. */
+static const char *open_directory;
+
 static void	schedule_job(struct usage_sync *sync);
+
+const char *
+usage_sync_recent_directory(void)
+{
+	return open_directory;
+}
 
 static int
 is_spool_file(const struct dirent *entry)
@@ -69,10 +96,61 @@ is_spool_file(const struct dirent *entry)
 }
 
 static void
-spool_path(const struct usage_sync *sync, const struct dirent *file,
+spool_path(const struct usage_directory *directory, const struct dirent *file,
     char path[PATH_MAX])
 {
-	str_setf(path, PATH_MAX, "%s/%s", sync->spool, file->d_name);
+	str_setf(path, PATH_MAX, "%s/%s", directory->path, file->d_name);
+}
+
+/* Returns false if the directory may have files that are not listed. */
+static bool
+list_files(struct usage_directory *directory)
+{
+	directory->files = NULL;
+	directory->added = 0;
+	directory->count = scandir(directory->path, &directory->files,
+	    is_spool_file, alphasort);
+	return directory->count != -1 || !is_shortage(errno);
+}
+
+/* Returns true if the spool has a copy of the file at "path". */
+static bool
+copy_to_spool(const struct usage_sync *sync, const struct dirent *file,
+    const char *path)
+{
+	int fd = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+	char copy[PATH_MAX];
+	ssize_t length;
+	void *bytes;
+	bool copied;
+
+	if (fd == -1)
+		return false;
+	length = file_load(fd, SSIZE_MAX, &bytes);
+	close(fd);
+	spool_path(&sync->spool, file, copy);
+	copied = length >= 0 && file_replace(copy, 0600, &(struct file_piece){
+	    bytes, (size_t)length }, 1, FILE_UNSYNCED) == 0;
+	free(bytes);
+	return copied;
+}
+
+/* Delete the files that are now stored elsewhere, and free the listing. */
+static void
+release_files(struct usage_sync *sync, struct usage_directory *directory,
+    bool committed)
+{
+	char path[PATH_MAX];
+
+	for (int i = 0; i < directory->count; i++) {
+		spool_path(directory, directory->files[i], path);
+		if ((committed && i < directory->added) ||
+		    (directory == &sync->recent &&
+		    copy_to_spool(sync, directory->files[i], path)))
+			(void)unlink(path);
+		free(directory->files[i]);
+	}
+	free(directory->files);
 }
 
 /*
@@ -80,14 +158,15 @@ spool_path(const struct usage_sync *sync, const struct dirent *file,
  * be another user, so links are not followed.
  */
 static bool
-add_file(struct usage_sync *sync, const struct dirent *file)
+add_file(struct usage_sync *sync, const struct usage_directory *directory,
+    const struct dirent *file)
 {
 	char path[PATH_MAX];
 	json_t *records = NULL;
 	FILE *stream;
 	int fd, error;
 
-	spool_path(sync, file, path);
+	spool_path(directory, file, path);
 	fd = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
 	stream = fd == -1 ? NULL : fdopen(fd, "r");
 	if (stream != NULL) {
@@ -106,6 +185,17 @@ add_file(struct usage_sync *sync, const struct dirent *file)
 	usage_db_add(&sync->db, file->d_name, records);
 	json_decref(records);
 	return true;
+}
+
+/* Returns true if all listed files have been added. */
+static bool
+add_files(struct usage_sync *sync, struct usage_directory *directory)
+{
+	while (directory->added < MIN(directory->count, sync->job.files) &&
+	    sync->db.status == 0 &&
+	    add_file(sync, directory, directory->files[directory->added]))
+		directory->added++;
+	return directory->added >= directory->count;
 }
 
 /* A token's subject can be counted under another name than that of its key. */
@@ -129,23 +219,19 @@ run_job(uv_work_t *work)
 {
 	struct usage_sync *sync = work->data;
 	struct usage_job *job = &sync->job;
-	struct dirent **files = NULL;
-	int i, count = scandir(sync->spool, &files, is_spool_file, alphasort);
-	bool unlisted = count == -1 && is_shortage(errno);
-	int added = 0;
-	char path[PATH_MAX];
+	/* A router's record of a request must precede the core's own. */
+	bool recent_known = list_files(&sync->recent);
+	bool spool_known = list_files(&sync->spool);
 	const char *node;
 	json_t *value;
 
 	usage_db_begin(&sync->db, job->day);
-	if (count == 0)
+	if (recent_known && sync->recent.count <= 0 && sync->spool.count == 0)
 		usage_db_forget_files(&sync->db);
-	while (added < MIN(count, job->files) && sync->db.status == 0 &&
-	    add_file(sync, files[added]))
-		added++;
+	job->behind = !spool_known || !add_files(sync, &sync->spool) ||
+	    !recent_known || !add_files(sync, &sync->recent);
 	if (job->expired_ns != 0)
 		usage_requests_expire(&sync->db, job->expired_ns);
-	job->behind = unlisted || added < count;
 	json_object_foreach(job->received, node, value)
 		json_object_set_new(job->asks, node, usage_db_merge(&sync->db,
 		    node, json_is_true(json_array_get(value, 0)),
@@ -155,13 +241,8 @@ run_job(uv_work_t *work)
 		    &sync->db, value));
 	job->totals = read_totals(&sync->db, job->day);
 	job->failed = !usage_db_commit(&sync->db);
-	for (i = 0; i < count; i++) {
-		spool_path(sync, files[i], path);
-		if (!job->failed && i < added)
-			(void)unlink(path);
-		free(files[i]);
-	}
-	free(files);
+	release_files(sync, &sync->spool, !job->failed);
+	release_files(sync, &sync->recent, !job->failed);
 }
 
 static void
@@ -237,6 +318,9 @@ finish_job(uv_work_t *work, int status)
 	json_decref(job->asks);
 	json_decref(job->totals);
 	sync->busy = false;
+	if (!sync->failed && !sync->behind &&
+	    uv_is_active((uv_handle_t *)&sync->recent.watch))
+		open_directory = sync->recent.path;
 	if (sync->due || sync->failed || sync->behind)
 		schedule_job(sync);
 }
@@ -249,6 +333,7 @@ prepare_job(struct usage_sync *sync, int files)
 		.day = utc_day(clock_ns(CLOCK_REALTIME)) };
 	sync->received = json_object();
 	sync->wanted = json_object();
+	open_directory = NULL;
 	sync->busy = true;
 	sync->due = false;
 }
@@ -292,8 +377,22 @@ on_spool_change(uv_fs_event_t *watch, const char *name, int events, int status)
 	schedule_job(watch->data);
 }
 
+static void
+watch_directory(struct usage_sync *sync, struct usage_directory *directory,
+    const char *parent, const char *name)
+{
+	str_setf(directory->path, sizeof(directory->path), "%s/%s", parent,
+	    name);
+	(void)mkdir(directory->path, 0700);
+	uv_fs_event_init(sync->cluster->loop, &directory->watch);
+	directory->watch.data = sync;
+	(void)uv_fs_event_start(&directory->watch, on_spool_change,
+	    directory->path, 0);
+}
+
 void
-usage_sync_start(struct cluster *cluster, const char *state_directory)
+usage_sync_start(struct cluster *cluster, const char *state_directory,
+    const char *runtime_directory)
 {
 	struct usage_sync *sync = calloc(1, sizeof(*sync));
 
@@ -304,13 +403,10 @@ usage_sync_start(struct cluster *cluster, const char *state_directory)
 	sync->db.directory = state_directory;
 	sync->db.node = cluster->name;
 	sync->current = json_object();
-	str_setf(sync->spool, sizeof(sync->spool), "%s/" GRANT_USAGE,
-	    state_directory);
-	(void)mkdir(sync->spool, 0700);
 	uv_timer_init(cluster->loop, &sync->timer);
-	uv_fs_event_init(cluster->loop, &sync->watch);
-	sync->work.data = sync->timer.data = sync->watch.data = sync;
-	(void)uv_fs_event_start(&sync->watch, on_spool_change, sync->spool, 0);
+	sync->work.data = sync->timer.data = sync;
+	watch_directory(sync, &sync->spool, state_directory, GRANT_USAGE);
+	watch_directory(sync, &sync->recent, runtime_directory, RECENT_NAME);
 	/* Budgets must apply from the first request after a restart. */
 	prepare_job(sync, FILES_FIRST);
 	run_job(&sync->work);
@@ -324,7 +420,8 @@ usage_sync_stop(struct usage_sync *sync)
 		return;
 	sync->stopped = true;
 	uv_close((uv_handle_t *)&sync->timer, NULL);
-	uv_close((uv_handle_t *)&sync->watch, NULL);
+	uv_close((uv_handle_t *)&sync->spool.watch, NULL);
+	uv_close((uv_handle_t *)&sync->recent.watch, NULL);
 }
 
 void
@@ -332,6 +429,9 @@ usage_sync_free(struct usage_sync *sync)
 {
 	if (sync == NULL)
 		return;
+	open_directory = NULL;
+	(void)list_files(&sync->recent);
+	release_files(sync, &sync->recent, false);
 	usage_db_close(&sync->db);
 	json_decref(sync->received);
 	json_decref(sync->wanted);
@@ -402,7 +502,8 @@ usage_sync_fill_keys(struct usage_sync *sync, struct table_image *keys)
 		return;
 	/* Poll the spool if inotify is not available. */
 	if (sync->day != utc_day(clock_ns(CLOCK_REALTIME)) ||
-	    is_expiry_due(sync) || !uv_is_active((uv_handle_t *)&sync->watch))
+	    is_expiry_due(sync) ||
+	    !uv_is_active((uv_handle_t *)&sync->spool.watch))
 		schedule_job(sync);
 	fill_totals(keys, sync->totals, sync->day);
 }

@@ -196,6 +196,8 @@ add_holder(json_t *object, const struct gpu_usage *usage)
 	/* One full GPU stops a server that spreads its model over all. */
 	(void)json_object_set_new(object, "holder_share", json_real(
 	    holder->bytes * (double)usage->usable / usage->size));
+	(void)json_object_set_new(object, "has_several",
+	    json_boolean(usage->usable > 1));
 }
 
 json_t *

@@ -150,7 +150,7 @@ observe_write_reason(char text[DIAGNOSIS_EXPLANATION_BYTES],
 		    (double)row->context_to);
 		return true;
 	}
-	/* The server's own words say more than a vague error's summary. */
+	/* Quote the server's message if the known error is too vague. */
 	if (error != NULL &&
 	    (reason[0] == '\0' || (error->traits & ERROR_VAGUE) == 0))
 		reason = error->summary;
@@ -181,6 +181,8 @@ static void
 describe_error(const struct finding_row *row, struct diagnosis *found)
 {
 	char text[DIAGNOSIS_EXPLANATION_BYTES], reason[sizeof(text)];
+	bool is_from_log = (row->flags & (FINDING_LOGGED | FINDING_CAPTURED)) ==
+	    FINDING_LOGGED;
 
 	found->cause = DIAGNOSIS_ERROR;
 	found->weight = CLUE_LIKELY;
@@ -191,8 +193,7 @@ describe_error(const struct finding_row *row, struct diagnosis *found)
 	else if ((row->flags & FINDING_NO_MODEL) != 0 && row->model[0] == '\0')
 		ADD(text, "status 404 for a model that %s on %s does not have",
 		    row->backend, row->node);
-	else if ((row->flags & FINDING_NO_MODEL) != 0 &&
-	    (row->flags & FINDING_LOGGED) != 0)
+	else if ((row->flags & FINDING_NO_MODEL) != 0 && is_from_log)
 		ADD(text, "status 404, and %s, which it last used, has been "
 		    "removed", row->model);
 	else if ((row->flags & FINDING_AMBIGUOUS) != 0)
@@ -203,8 +204,8 @@ describe_error(const struct finding_row *row, struct diagnosis *found)
 		ADD(text, "an error: %s", reason);
 	else
 		ADD(text, "an error from %s on %s", row->backend, row->node);
-	if ((row->flags & (FINDING_NO_MODEL | FINDING_DIRECT |
-	    FINDING_LOGGED)) == (FINDING_NO_MODEL | FINDING_DIRECT) &&
+	if ((row->flags & FINDING_NO_MODEL) != 0 &&
+	    (row->flags & FINDING_DIRECT) != 0 && !is_from_log &&
 	    row->model[0] != '\0')
 		ADD(text, " for %s", row->model);
 	SET(found->explanation, text);
@@ -260,7 +261,7 @@ explain_timeouts(const struct finding_row *row, struct diagnosis *found)
 		    "raise its timeout if that has expired");
 		return;
 	}
-	found->cause = DIAGNOSIS_OVERLOAD;
+	found->cause = DIAGNOSIS_TIMEOUT;
 	ADD(found->explanation, "%s gives up before it gets a response",
 	    client[0] != '\0' ? CLIP(client, 46) : "a client");
 	if ((row->flags & FINDING_LONG_PROMPTS) == 0) {
@@ -268,6 +269,7 @@ explain_timeouts(const struct finding_row *row, struct diagnosis *found)
 		    "delay in droverctl requests");
 		return;
 	}
+	found->cause = DIAGNOSIS_OVERLOAD;
 	COPY(found->summary, found->explanation);
 	ADD(found->explanation, " to its long prompts (about %" PRId64
 	    " tokens)", row->shortest_failed);

@@ -6,7 +6,7 @@
 
 #include "config/backend_kind.h"
 #include "core/publish/row_text.h"
-#include "core/replicas/sources.h"
+#include "core/sample/capture_watch.h"
 #include "core/sample/log_watch.h"
 #include "core/servers/acting_plan.h"
 #include "effector/logs/log_request.h"
@@ -14,9 +14,9 @@
 #include "lib/clock.h"
 #include "lib/file.h"
 #include "lib/hash.h"
+#include "lib/json_get.h"
 #include "lib/str.h"
 #include "lib/util.h"
-#include "serverlog/log_path.h"
 #include "text/request_time.h"
 
 /* A request that has ended this recently still counts as running. */
@@ -46,7 +46,8 @@ watch_backend(struct bypass *bypass, size_t which, bool has_plan,
 	struct direct_sample sample = { .now_ns = now_ns, .client = client,
 		.has_renewal = record_sum_history(status, OF_EXPIRY).seen_ms ==
 		    entry->records.now_ms,
-		.has_log = entry->log.state == SERVER_LOG_FOLLOWED,
+		.has_log = entry->log.state == SERVER_LOG_FOLLOWED ||
+		    entry->capture.state == SERVER_CAPTURE_READING,
 		.has_own_use = has_plan || has_routed_request(status),
 		.has_canary = status->canary_wall_ns != use->canary_ns };
 
@@ -77,6 +78,14 @@ has_usable_log(const struct backend_status *status)
 }
 
 static bool
+runs_here(const struct backend_entry *entry,
+    const struct backend_status *status)
+{
+	return !status->hosted && (status->listens || status->contained ||
+	    entry->has_container || entry->owner.name[0] != '\0');
+}
+
+static bool
 has_local_log(const struct config *config, const struct backend_entry *entry,
     const struct backend_status *status)
 {
@@ -86,8 +95,17 @@ has_local_log(const struct config *config, const struct backend_entry *entry,
 		if (strcmp(config->backends[i].name, status->name) == 0 &&
 		    config->backends[i].log[0] != '\0')
 			return true;
-	return status->listens || status->contained || entry->has_container ||
-	    entry->owner.name[0] != '\0';
+	return runs_here(entry, status);
+}
+
+static struct capture_watch *
+find_capture(const struct bypass *bypass, const char *backend)
+{
+	struct capture_watch *capture = bypass->captures;
+
+	while (capture != NULL && strcmp(capture->backend, backend) != 0)
+		capture = capture->next;
+	return capture;
 }
 
 static bool
@@ -103,7 +121,8 @@ get_position_path(char path[PATH_MAX], const struct bypass *bypass,
 static void
 load_position(const struct bypass *bypass, struct log_watch *watch)
 {
-	char path[PATH_MAX], text[256];
+	struct capture_watch *capture = find_capture(bypass, watch->backend);
+	char path[PATH_MAX], text[512];
 	json_t *object;
 
 	if (!get_position_path(path, bypass, watch) ||
@@ -112,15 +131,26 @@ load_position(const struct bypass *bypass, struct log_watch *watch)
 		return;
 	object = json_loads(text, 0, NULL);
 	(void)log_wire_read_position(&watch->position, object);
+	capture->join.periods[1] = (struct capture_period){
+		json_get_integer(object, "captured_since_ns"),
+		json_get_integer(object, "captured_through_ns") };
 	json_decref(object);
 }
 
+/* The next droverd reads some lines again that capture has already counted. */
 static void
 save_position(const struct bypass *bypass, const struct log_watch *watch)
 {
 	json_t *object = log_wire_pack_position(log_watch_get_position(watch));
-	char *text = json_dumps(object, JSON_COMPACT), path[PATH_MAX];
+	struct capture_period period = capture_join_get_counted(
+	    &find_capture(bypass, watch->backend)->join);
+	char *text, path[PATH_MAX];
 
+	if (period.since_ns != 0)
+		(void)json_object_update_new(object, json_pack("{s:I, s:I}",
+		    "captured_since_ns", (json_int_t)period.since_ns,
+		    "captured_through_ns", (json_int_t)period.through_ns));
+	text = json_dumps(object, JSON_COMPACT);
 	if (text != NULL && watch->log.state == SERVER_LOG_FOLLOWED &&
 	    get_position_path(path, bypass, watch))
 		(void)file_save(path, 0600, &(struct file_piece){ text,
@@ -190,6 +220,26 @@ remove_watch(struct log_watch **link)
 	free(watch);
 }
 
+static bool
+is_published(const struct backends *backends, const char *name)
+{
+	for (size_t i = 0; i < backends->published; i++)
+		if (strcmp(backends->statuses[i].name, name) == 0)
+			return true;
+	return false;
+}
+
+static void
+remove_capture(struct capture_watch **link)
+{
+	struct capture_watch *capture = *link;
+
+	*link = capture->next;
+	capture_watch_close(capture);
+	capture_join_free(&capture->join);
+	free(capture);
+}
+
 static void
 sample_router(struct own_tasks_sample *sample, const struct core_services *core,
     const char *backend)
@@ -242,8 +292,25 @@ get_runner_death_ns(const struct process_exit *victim, int64_t now_ns)
 	    (clock_ms(CLOCK_BOOTTIME) - victim->exited_ms) * NS_PER_MS;
 }
 
-static void
-follow_log(struct bypass *bypass, size_t which, bool has_plan, int64_t now_ns)
+static int64_t
+get_poll_ms(const struct config *config)
+{
+	return MAX((int64_t)config->backend.probe_interval_ms, BACKEND_REST_MS);
+}
+
+static uint64_t
+hash_server(const struct backends *backends, size_t which)
+{
+	const struct backend_entry *entry = backends_get_entry(backends, which);
+
+	return hash_string(hash_add(entry->settings,
+	    backends->counts[which].listener_inode), entry->owner.name);
+}
+
+/* Returns the watch, or NULL if the backend has none. */
+static const struct log_watch *
+follow_log(struct bypass *bypass, size_t which, const struct capture_join *join,
+    bool has_plan, int64_t now_ns)
 {
 	const struct core_services *core = bypass->core;
 	const struct backend_status *status = &core->backends->statuses[which];
@@ -253,11 +320,9 @@ follow_log(struct bypass *bypass, size_t which, bool has_plan, int64_t now_ns)
 	struct log_watch_input input = { .status = status,
 		.runtime_directory = core->options->runtime_directory,
 		.now_ms = clock_ms(CLOCK_MONOTONIC),
-		.poll_ms = MAX((int64_t)core->config->backend.probe_interval_ms,
-		    BACKEND_REST_MS),
-		.server = hash_string(hash_add(entry->settings,
-		    core->backends->counts[which].listener_inode),
-		    entry->owner.name),
+		.poll_ms = get_poll_ms(core->config),
+		.server = hash_server(core->backends, which),
+		.captured_ns = join->is_live ? join->since_ns : 0,
 		.has_client = now_ns - use->period.seen_ns <
 		    RECENT_MS * NS_PER_MS,
 		.seeks_owner = entry->owner.pending &&
@@ -266,14 +331,12 @@ follow_log(struct bypass *bypass, size_t which, bool has_plan, int64_t now_ns)
 		.dead_model = entry->deaths.victim.model,
 		.own = { .now_ns = now_ns, .canary_ns = status->canary_wall_ns,
 		    .is_routing = status->routed > 0, .has_plan = has_plan } };
-	const struct request_report *record;
-	unsigned int canaries;
 
 	if (status->state == DROVER_BACKEND_STATE_UP)
 		backend_watch_mark(entry->watch,
 		    watch != NULL && !watch->is_unmarked);
 	if (watch == NULL)
-		return;
+		return NULL;
 	if (!watch->is_ollama)
 		sample_router(&input.own, core, status->name);
 	log_watch_update(watch, &input);
@@ -281,27 +344,99 @@ follow_log(struct bypass *bypass, size_t which, bool has_plan, int64_t now_ns)
 		backend_watch_refresh(entry->watch, NULL);
 	entry->log = watch->log;
 	reject_shared_log(bypass, watch, &entry->log);
-	for (size_t i = 0; i < entry->log.count; i++) {
-		record = &entry->log.records[i];
-		if (record->kind == REPORT_OF_REQUEST)
-			sources_add_logged(&entry->records, status,
-			    core->backends->counts[which].listener_inode,
-			    record);
+	return watch;
+}
+
+static size_t
+count_readers(const struct bypass *bypass)
+{
+	const struct capture_watch *capture = bypass->captures;
+	size_t count = 0;
+
+	for (; capture != NULL; capture = capture->next)
+		count += capture->poll != NULL;
+	return count;
+}
+
+static void
+follow_port(struct bypass *bypass, size_t which, struct capture_watch *capture,
+    bool has_consent, int64_t now_ns)
+{
+	const struct core_services *core = bypass->core;
+	const struct backend_status *status = &core->backends->statuses[which];
+	struct backend_entry *entry = backends_get_entry(core->backends, which);
+	struct capture_watch_input input = { .status = status,
+		.loop = core->loop, .socket = capture_watch_get_socket(),
+		.now_ms = clock_ms(CLOCK_MONOTONIC), .now_ns = now_ns,
+		.tick_ms = (int64_t)core->config->collect.interval_ms,
+		.poll_ms = get_poll_ms(core->config),
+		.server = hash_add(hash_server(core->backends, which),
+		    (uint64_t)status->server),
+		.has_consent = has_consent,
+		.has_log = entry->log.state == SERVER_LOG_FOLLOWED };
+
+	/* A reader must report the requests that its server's exit has cut. */
+	input.is_suitable = backend_traits(status->kind)->capturable &&
+	    (has_consent || bypass->can_capture) &&
+	    (capture->poll != NULL || (runs_here(entry, status) &&
+	    count_readers(bypass) < CAPTURE_SERVERS_MAX));
+	if (input.is_suitable && has_consent)
+		input.is_suitable = intercept_status_read(status->name).state !=
+		    INTERCEPT_ACTIVE;
+	capture_watch_update(capture, &input);
+	if (capture->wants_probe)
+		backend_watch_refresh(entry->watch, NULL);
+	entry->capture = capture->capture;
+}
+
+/* "watch" may be NULL. */
+static void
+count_use(struct direct_use *use, const struct backend_status *status,
+    const struct log_watch *watch, int64_t now_ns)
+{
+	const struct request_report *record;
+	unsigned int canaries;
+
+	RECORD_EACH_ENDED(record, status) {
+		if (record->is_wrong_path)
+			continue;
+		direct_use_count(use, now_ns, record->client,
+		    report_is_error(record));
+		use->period.unnamed += record->result == REPORT_SERVED &&
+		    record->model[0] == '\0';
 	}
-	sources_add_logged_running(&entry->records, entry->log.running,
-	    entry->log.running_count, entry->log.has_progress &&
-	    entry->log.state == SERVER_LOG_FOLLOWED);
-	RECORD_EACH_ENDED(record, status)
-		if (log_path_find_wrong(record->path) == NULL)
-			direct_use_count(use, now_ns, record->client,
-			    report_is_error(record));
-	if (use->period.since_ns != 0) {
-		/* The column log_requests includes routed requests. */
-		canaries = MIN(use->period.canaries, watch->marked);
-		use->period.canaries -= canaries;
-		use->period.requests += watch->marked - canaries;
-		use->period.errors += watch->marked_errors;
+	if (watch == NULL || use->period.since_ns == 0)
+		return;
+	/* The column log_requests includes routed requests. */
+	canaries = MIN(use->period.canaries, watch->marked);
+	use->period.canaries -= canaries;
+	use->period.requests += watch->marked - canaries;
+	use->period.errors += watch->marked_errors;
+}
+
+static void
+follow_backend(struct bypass *bypass, size_t which, bool has_consent,
+    bool has_plan, int64_t now_ns)
+{
+	const struct backends *backends = bypass->core->backends;
+	const struct backend_status *status = &backends->statuses[which];
+	struct backend_entry *entry = backends_get_entry(backends, which);
+	struct capture_watch *capture = find_capture(bypass, status->name);
+	const struct log_watch *watch;
+
+	if (capture == NULL) {
+		if ((capture = calloc(1, sizeof(*capture))) == NULL)
+			return;
+		COPY(capture->backend, status->name);
+		capture->next = bypass->captures;
+		bypass->captures = capture;
 	}
+	follow_port(bypass, which, capture, has_consent, now_ns);
+	watch = follow_log(bypass, which, &capture->join, has_plan, now_ns);
+	capture_join_report(&capture->join, &(struct capture_join_input){
+	    .records = &entry->records, .status = status, .log = &entry->log,
+	    .listener = backends->counts[which].listener_inode });
+	count_use(&entry->direct, status, watch, now_ns);
 }
 
 static void
@@ -311,7 +446,10 @@ bypass_sample(void *state)
 	int64_t now_ns = clock_ns(CLOCK_REALTIME);
 	/* The effector's requests look like those of any other local client. */
 	bool has_plan = is_plan_acting(bypass->core, NULL);
+	bool has_consent = capture_watch_has_consent();
 
+	bypass->can_capture = bypass->can_capture ||
+	    capture_watch_is_available();
 	for (struct log_watch **link = &bypass->watches; *link != NULL;)
 		if (is_needed(bypass->core->backends, *link))
 			link = &(*link)->next;
@@ -319,8 +457,13 @@ bypass_sample(void *state)
 			remove_watch(link);
 			bypass->removed_ns = now_ns;
 		}
+	for (struct capture_watch **link = &bypass->captures; *link != NULL;)
+		if (is_published(bypass->core->backends, (*link)->backend))
+			link = &(*link)->next;
+		else
+			remove_capture(link);
 	for (size_t i = 0; i < bypass->core->backends->published; i++) {
-		follow_log(bypass, i, has_plan, now_ns);
+		follow_backend(bypass, i, has_consent, has_plan, now_ns);
 		watch_backend(bypass, i, has_plan, now_ns);
 	}
 }
@@ -374,6 +517,8 @@ bypass_stop(void *state)
 		save_position(bypass, watch);
 		log_stream_close(&watch->stream);
 	}
+	while (bypass->captures != NULL)
+		remove_capture(&bypass->captures);
 }
 
 static void

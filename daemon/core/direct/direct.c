@@ -13,7 +13,6 @@
 #include "core/sample/router_reader.h"
 #include "lib/clock.h"
 #include "lib/str.h"
-#include "serverlog/log_path.h"
 
 /* Each file of the spool costs a transaction of the usage database. */
 #define SPOOL_MS	2000
@@ -24,6 +23,13 @@ static enum drover_coverage
 get_coverage(const struct backend_entry *entry,
     const struct backend_status *status)
 {
+	const struct server_capture *capture = &entry->capture;
+
+	/* The log counts the requests that a reader has missed. */
+	if (capture->has_gap && entry->log.state != SERVER_LOG_FOLLOWED)
+		return DROVER_COVERAGE_NONE;
+	if (capture->state == SERVER_CAPTURE_READING)
+		return DROVER_COVERAGE_CAPTURE;
 	switch (entry->log.state) {
 	case SERVER_LOG_FOLLOWED:
 		if (!backend_traits(status->kind)->ollama_api)
@@ -71,14 +77,18 @@ sample_backend(struct direct *direct, size_t which)
 	traffic->listener = backends->counts[which].listener_inode;
 	RECORD_EACH_ENDED(record, status) {
 		update_networks(direct->counts);
-		if (log_path_find_wrong(record->path) != NULL ||
+		if (record->is_wrong_path && report_is_captured(record))
+			direct_counts_list(direct->counts, status->name,
+			    record);
+		if (record->is_wrong_path ||
 		    direct_counts_add(direct->counts, traffic, status->name,
 		    record))
 			direct_failures_record(failures, status, record);
 	}
 	RECORD_EACH_RUNNING(record, status)
-		direct_counts_add_running(direct->counts, traffic, status->name,
-		    record);
+		if (!record->is_duplicate)
+			direct_counts_add_running(direct->counts, traffic,
+			    status->name, record);
 	direct_failures_check(failures, traffic, status);
 	/* A restart clears has_tokens, so only later requests are evidence. */
 	if (entry->log.has_tokens)
@@ -86,6 +96,9 @@ sample_backend(struct direct *direct, size_t which)
 	traffic->coverage = get_coverage(entry, status);
 	if (traffic->coverage == DROVER_COVERAGE_COUNTERS)
 		direct_counts_add_excess(direct->counts, entry, status);
+	else if (entry->capture.state == SERVER_CAPTURE_READING ||
+	    entry->capture.has_gap)
+		direct_counts_skip_excess(entry);
 }
 
 /*
@@ -203,7 +216,10 @@ direct_fill_coverage(const struct direct *direct, struct table_image *image)
 				continue;
 			entry = backends_get_entry(backends, i);
 			row->coverage = (uint8_t)entry->direct_traffic.coverage;
-			COPY(row->problem, entry->log.problem);
+			row->capturable =
+			    entry->capture.state == SERVER_CAPTURE_OFF;
+			COPY(row->problem, row->coverage ==
+			    DROVER_COVERAGE_CAPTURE ? "" : entry->log.problem);
 		}
 }
 

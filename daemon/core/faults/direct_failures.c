@@ -36,10 +36,13 @@ has_whole_seconds(const struct request_report *record)
 static bool
 may_be_cut(const struct request_report *record)
 {
+	/* Some servers send the head of a stream before they start to work. */
+	if (record->result == REPORT_CANCELLED && report_is_captured(record))
+		return !isnan(record->first_token_ms);
 	if (record->result == REPORT_CANCELLED)
 		return record->status == 0 ? record->output_tokens > 0 :
 		    record->status < 400;
-	return record->result == REPORT_SERVED &&
+	return record->result == REPORT_SERVED && !report_is_captured(record) &&
 	    isnan(record->output_tokens) && record->duration_ms < PRECISE_MS &&
 	    has_whole_seconds(record);
 }
@@ -101,15 +104,55 @@ static struct request_record
 describe_request(const struct direct_failures *failures,
     const struct backend_status *status, const struct request_report *record)
 {
-	return (struct request_record){ .result = RESULT_NEUTRAL,
+	struct request_record request = { .result = RESULT_NEUTRAL,
 		.node = failures->node, .backend = status->name,
-		.endpoint = record->path, .caller = record->client,
+		.endpoint = report_get_path(record), .caller = record->client,
 		.model = record->model[0] != '\0' ? record->model : NULL,
 		.cold = record->status == 499 || record->load_ms > 0,
 		.duration_ms = fmax(record->duration_ms, 0),
 		.age_ms = MAX(status->records->now_ns - record->ended_ns, 0) /
 		    NS_PER_MS,
 		.is_cut = may_be_cut(record), .is_logged = true };
+
+	if (!report_is_captured(record))
+		return request;
+	request.is_logged = false;
+	request.is_captured = true;
+	request.program = record->program;
+	/* Otherwise each invalid name would open another fault. */
+	if (record->is_unlisted && record->status != 404)
+		request.model = NULL;
+	request.tokens = count_tokens(record->prompt_tokens);
+	request.wait_ms = fmax(record->wait_ms, 0);
+	request.first_byte_ms = fmax(record->first_token_ms, 0);
+	request.cold = record->load_ms > 0 ||
+	    (backend_traits(status->kind)->has_engines &&
+	    record->result == REPORT_CANCELLED && isnan(record->load_ms) &&
+	    !backend_status_serves(status, record->model));
+	return request;
+}
+
+/* A response that is not streamed may take longer than its client expects. */
+static enum request_result
+classify_timeout(const struct request_record *request,
+    const struct request_report *record)
+{
+	return request->is_captured && !record->is_streamed && !request->cold &&
+	    !log_path_embeds(record->path) ? RESULT_IMPATIENT :
+	    RESULT_ABANDONED;
+}
+
+/*
+ * Lost packets prove nothing.  A request to an arbitrary path that names no
+ * model is a scanner's, or a test for a feature.
+ */
+static bool
+is_irrelevant(const struct request_report *record)
+{
+	return report_is_captured(record) &&
+	    (record->result == REPORT_UNKNOWN ||
+	    (record->is_wrong_path && record->path[0] == '\0' &&
+	    record->model[0] == '\0'));
 }
 
 /* A status alone proves nothing, since invalid requests can get 500 too. */
@@ -123,6 +166,7 @@ describe_error(struct request_record *request, struct request_failure *failure,
 	failure->confirmed = failure->streak > 0;
 	if (record->error != NULL)
 		COPY(error->name, record->error->name);
+	COPY(error->quotation, record->quotation);
 	if (!record->is_truncated &&
 	    record->sent_tokens > record->kept_tokens) {
 		request->tokens = count_tokens(record->sent_tokens);
@@ -130,7 +174,9 @@ describe_error(struct request_record *request, struct request_failure *failure,
 	}
 	if (failure->confirmed)
 		request->result = RESULT_BACKEND_ERROR;
-	else if (record->status == 404 && record->error == NULL)
+	else if (record->status == 404 && (request->is_captured ?
+	    !record->is_wrong_path && record->is_unlisted :
+	    record->error == NULL))
 		request->result = RESULT_NO_MODEL;
 }
 
@@ -158,6 +204,8 @@ direct_failures_record(struct direct_failures *failures,
 		.server = status->kind, .error = &error,
 		.address = record->client, .direct = true, .sent = true };
 
+	if (is_irrelevant(record))
+		return;
 	request.failure = &failure;
 	if (record->is_truncated)
 		track_truncation(failures, status, record);
@@ -173,7 +221,7 @@ direct_failures_record(struct direct_failures *failures,
 			    failures->now_ms);
 	} else if (record->result == REPORT_CANCELLED) {
 		if (!request.is_cut)
-			request.result = RESULT_ABANDONED;
+			request.result = classify_timeout(&request, record);
 	} else if (record->result == REPORT_UNKNOWN && record->status >= 400) {
 		/* Either the client has left, or the server has failed. */
 		if (!is_likely_error(status, record))
@@ -182,10 +230,10 @@ direct_failures_record(struct direct_failures *failures,
 	} else if (report_is_error(record)) {
 		describe_error(&request, &failure, &error, record);
 	}
-	if (request.result == RESULT_NO_MODEL)
+	if (request.result == RESULT_NO_MODEL && request.is_logged)
 		failure.removed_model = find_removed_model(failures, status,
 		    record);
-	failure.has_timer = request.result == RESULT_ABANDONED &&
+	failure.has_timer = request_result_is_timeout(request.result) &&
 	    !request.cold && record->duration_ms >= STREAKS_WAIT_MS &&
 	    has_whole_seconds(record);
 	(void)tracker_record(&failures->tracker, &request, failures->now_ms);

@@ -1,10 +1,10 @@
 /*
- * Describes logged requests to the trackers of failures and truncations.  Does
+ * Describes direct requests to the trackers of failures and truncations.  Does
  * no I/O.
  *
- * Clients can forge log lines.  These findings therefore have only classes
- * whose repairs need approval in every release.  Any other class needs a
- * canary or a check of the files; see replicas/probe.h.
+ * Clients can forge log lines and packets.  These findings therefore have only
+ * classes whose repairs need approval in every release.  Any other class needs
+ * a canary or a check of the files; see replicas/probe.h.
  */
 #ifndef DROVER_CORE_DIRECT_FAILURES_H
 #define DROVER_CORE_DIRECT_FAILURES_H

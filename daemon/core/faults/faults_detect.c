@@ -526,7 +526,7 @@ step_model(struct faults *faults, const struct backend_status *status,
 {
 	set_condition(faults, track_model(faults, status->name, model),
 	    FAULT_MODEL_MISSING, is_missing(status, model),
-	    "the model should be loaded but is not");
+	    "drover.conf requires the model, but it is not loaded");
 	/* The model may also have a replica target. */
 	step_copy(faults, status->name, model);
 }

@@ -133,7 +133,7 @@ check_canaries(struct faults *faults, const struct backend_status *status,
 		faults_retain(faults, FAULT_MODEL_FAILING, status->name, model);
 		return;
 	}
-	str_fmt(text, sizeof(text), "every request fails: %s",
+	str_fmt(text, sizeof(text), "the last error was \"%s\"",
 	    status->canary_error);
 	if (standing == NULL || standing->stale)
 		faults_confirm(faults, FAULT_MODEL_FAILING, status->name, model,
@@ -148,7 +148,7 @@ faults_check_failing(struct faults *faults, const struct progress_row *rows,
 	char text[sizeof(rows->error) + 32];
 
 	for (; count-- > 0; rows++) {
-		str_fmt(text, sizeof(text), "every request fails: %s",
+		str_fmt(text, sizeof(text), "the last error was \"%s\"",
 		    rows->error);
 		if (alias_hosted_part(rows->model) == NULL)
 			faults_confirm(faults, FAULT_MODEL_FAILING,

@@ -171,12 +171,13 @@ is_refusal_or_timeout(const struct drover_fault_row *row,
     const struct fault_parts *parts)
 {
 	const struct known_error *error = known_error_find(parts->known_error);
+	enum diagnosis_cause cause = diagnosis_find(row->diagnosis);
 
 	if (str_has_prefix(row->device, FINDING_STATUS "4"))
 		return true;
 	if (error != NULL)
 		return (error->traits & ERROR_OF_REQUEST) != 0;
-	return diagnosis_find(row->diagnosis) == DIAGNOSIS_OVERLOAD;
+	return cause == DIAGNOSIS_TIMEOUT || cause == DIAGNOSIS_OVERLOAD;
 }
 
 uint64_t

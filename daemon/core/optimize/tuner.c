@@ -31,6 +31,11 @@
 /* Time allowed for the rows to show that the backend is serving again. */
 #define SERVE_MS		60000
 /*
+ * The routers' counters show a restarted backend's full load within this time.
+ * A window that includes the restart would be mistaken for a drift.
+ */
+#define RAMP_MS			5000
+/*
  * An offer's baseline must show the backend's capacity, so requests must wait
  * for this share of every window.
  */
@@ -313,8 +318,10 @@ measure_trial(const struct tuner *tuner, struct tuner_track *track,
 	struct trial_window window;
 	const char *why;
 
-	track->served = track->served || pool.serves;
-	if (!track->served && tuner->cluster_ms - plan->acted_ms < SERVE_MS)
+	if (track->served_ms < 0 && pool.serves)
+		track->served_ms = now_ms;
+	if (track->served_ms < 0 &&
+	    tuner->cluster_ms - plan->acted_ms < SERVE_MS)
 		return;
 	why = measure_window(tuner, track, &pool, now_ms, &window);
 	if (pool.broken) {
@@ -323,8 +330,8 @@ measure_trial(const struct tuner *tuner, struct tuner_track *track,
 	} else if (why != NULL) {
 		set_verdict(track, PLAN_VERDICT_UNKNOWN, why);
 	} else if (window.seconds > 0 && !track->warm) {
-		/* Skip the first window, in which caches are cold. */
-		track->warm = true;
+		/* Skip the windows in which caches are cold or counters lag. */
+		track->warm = now_ms - track->served_ms >= RAMP_MS;
 		track->after.gap_s =
 		    (double)(now_ms - track->baseline_end_ms) / 1000;
 	} else if (window.seconds > 0) {
@@ -358,8 +365,8 @@ update_track(const struct tuner *tuner, struct tuner_track *track,
 			trial_note_slots(&track->before.at[i],
 			    get_fewer_slots(&track->tried));
 		track->after.count = 0;
-		track->begin_ms = -1;
-		track->served = track->warm = false;
+		track->begin_ms = track->served_ms = -1;
+		track->warm = false;
 		track->verdict = PLAN_VERDICT_NONE;
 	}
 	if (id == 0) {

@@ -65,7 +65,8 @@ struct tuner_track {
 	/* The current trial. plan is 0 if there is none. */
 	int64_t			 plan;
 	struct knob_setting	 tried;
-	bool			 served, warm;
+	bool			 warm;
+	int64_t			 served_ms;	/* -1 until it first serves */
 	enum plan_verdict	 verdict;
 	char			 why[200];
 	struct tuner_model	 models[TUNER_MODELS_MAX];

@@ -13,6 +13,7 @@
 #include "replica/fit.h"
 #include "rules/drains.h"
 #include "rules/raft_role.h"
+#include "rules/strategy.h"
 
 static const struct config *
 config(void *context, const char **path)
@@ -329,6 +330,18 @@ are_slots_known(struct core *core, const struct row_plan *plan)
 	return true;
 }
 
+static void
+add_plan_traits(struct core *core, const struct row_plan *plan, json_t *object)
+{
+	const struct strategy *strategy =
+	    strategy_find((unsigned int)plan->strategy);
+
+	json_object_set_new(object, "slots_known",
+	    json_boolean(are_slots_known(core, plan)));
+	json_object_set_new(object, "reversible",
+	    json_boolean(strategy != NULL && strategy->undo));
+}
+
 static json_t *
 preview_entry(void *context, struct entry *entry, struct rules_result *result)
 {
@@ -371,9 +384,8 @@ preview_entry(void *context, struct entry *entry, struct rules_result *result)
 		    series_list_warnings(&core->modules.healing.healer,
 		    entry)));
 	if (body != NULL && healer_is_request(entry))
-		json_object_set_new(json_object_get(body, "plan"),
-		    "slots_known",
-		    json_boolean(are_slots_known(core, &plan.plan)));
+		add_plan_traits(core, &plan.plan,
+		    json_object_get(body, "plan"));
 	if (body != NULL)
 		add_impact(core, entry, &plan, body);
 	if (body != NULL && (entry->kind == ENTRY_MODEL_LOAD ||

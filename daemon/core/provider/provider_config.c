@@ -83,7 +83,8 @@ static void
 describe_change(const struct config_change *change, char *text, size_t size)
 {
 	if (change->secret)
-		str_fmt(text, size, "%s: changed", change->path);
+		str_fmt(text, size, "%s: changed%s", change->path,
+		    change->variables);
 	else
 		str_fmt(text, size, "%s: %s -> %s", change->path,
 		    quote_if_empty(change->old_text),
@@ -118,15 +119,14 @@ audit_reload(struct core *core, const struct peer *peer, enum reload_end end,
 {
 	char text[AUDIT_TEXT_BYTES];
 
+	str_fmt(text, sizeof(text), "%zu change%s", report->count,
+	    report->count == 1 ? "" : "s");
 	if (end == RELOAD_WAITS)
-		str_fmt(text, sizeof(text), "%zu change(s), to be confirmed "
-		    "within %" PRId64 " s", report->count, confirm_ms / 1000);
+		str_add(text, sizeof(text), ", to be confirmed within %" PRId64
+		    " s", confirm_ms / 1000);
 	else if (report->for_restart > 0)
-		str_fmt(text, sizeof(text),
-		    "%zu change(s), %zu pending restart", report->count,
+		str_add(text, sizeof(text), ", %zu pending restart",
 		    report->for_restart);
-	else
-		str_fmt(text, sizeof(text), "%zu change(s)", report->count);
 	add_changes(report, text);
 	if (end == RELOAD_DONE || end == RELOAD_WAITS)
 		audit_add(&core->modules.audit, ENTRY_CONFIG_RELOAD, peer,

@@ -126,36 +126,3 @@ summary_of_backends(struct sample *sample,
 	node[NODE_METRIC_backends_up] = (double)up;
 	node[NODE_METRIC_in_flight] = in_flight;
 }
-
-static const char *
-loaded_model(const struct backend_status *status)
-{
-	size_t i;
-
-	for (i = 0; i < status->model_count; i++)
-		if (status->models[i].state == DROVER_MODEL_STATE_LOADED)
-			return status->models[i].name;
-	return NULL;
-}
-
-const char *
-summary_model(const struct backend_status *statuses, size_t count)
-{
-	const char *busiest, *model;
-	double max, tokens;
-	size_t i;
-
-	busiest = NULL;
-	max = -1;
-	for (i = 0; i < count; i++) {
-		model = loaded_model(&statuses[i]);
-		tokens = statuses[i].rate[BACKEND_COUNT_TOKENS];
-		if (isnan(tokens))
-			tokens = 0;
-		if (model != NULL && tokens > max) {
-			busiest = model;
-			max = tokens;
-		}
-	}
-	return busiest;
-}

@@ -18,10 +18,5 @@ void	summary_of_gpus(struct sample *sample,
 /* Fill in the backend metrics of sample->node. */
 void	summary_of_backends(struct sample *sample,
 	    const struct backend_status *statuses, size_t count);
-/*
- * Return a loaded model of the backend with the highest token rate, or NULL if
- * no model is loaded.
- */
-const char *summary_model(const struct backend_status *statuses, size_t count);
 
 #endif

@@ -70,8 +70,8 @@ describe_open(const struct server_access *access,
 	const struct attached_network *network;
 	uint16_t port = access->address.port;
 
-	NOTE_SAY(note, "it is open to this machine, its containers and the "
-	    "network, %s a key", access->has_key ? "with" : "without");
+	NOTE_SAY(note, "it listens on every address, %s a key",
+	    access->has_key ? "with" : "without");
 	NOTE_ADVISE(note, "this machine uses http://127.0.0.1:%u", port);
 	for (size_t kind = 0; kind < ARRAY_SIZE(users); kind++) {
 		network = networks_find(networks, (enum network_kind)kind);

@@ -2,6 +2,7 @@
 
 #include "lib/str.h"
 #include "lib/util.h"
+#include "text/capture_text.h"
 
 /* This is as long as a backend stays in the table "bypass". */
 #define CLIENT_MS	(15 * MINUTE_MS)
@@ -42,6 +43,7 @@ log_note_add(struct note_list *list, const struct log_note_input *input)
 
 	if ((log->state < SERVER_LOG_UNREADABLE && !lacks_errors) ||
 	    input->status->state != DROVER_BACKEND_STATE_UP ||
+	    input->entry->capture.state == SERVER_CAPTURE_READING ||
 	    !may_have_direct_clients(input))
 		return;
 	note = note_add(list, "log", true);
@@ -55,6 +57,8 @@ log_note_add(struct note_list *list, const struct log_note_input *input)
 		    log->state == SERVER_LOG_FLOODED ? "read all of" :
 		    "understand", log->problem);
 	NOTE_ADVISE(note, "check the output of \"droverctl logs %s/%s\", or "
-	    "send all requests through the router; see drover-clients(7)",
-	    input->node, input->status->name);
+	    "%s; see drover-clients(7)", input->node, input->status->name,
+	    input->entry->capture.state == SERVER_CAPTURE_OFF ?
+	    "read the requests from its port with \"" CAPTURE_COMMAND "\"" :
+	    "send all requests through the router");
 }

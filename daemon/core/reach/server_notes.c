@@ -6,6 +6,7 @@
 #include "core/direct/notes.h"
 #include "core/machine/self_check.h"
 #include "core/publish/row_text.h"
+#include "core/reach/capture_note.h"
 #include "core/reach/log_note.h"
 #include "core/reach/reach.h"
 #include "core/sample/cache_note.h"
@@ -84,6 +85,8 @@ collect_notes(const struct server_notes *notes, size_t which,
 
 	list->count = 0;
 	add_log_note(core, which, list);
+	capture_note_add(list, backends_get_entry(core->backends, which),
+	    status);
 	model_stores_add_note(core->model_stores, status->name, list);
 	if (access != NULL && status->listens && runs_here(status))
 		access_describe(access, &core->reach->networks, list);

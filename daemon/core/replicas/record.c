@@ -1,10 +1,14 @@
 #include "core/replicas/record.h"
 
 #include <assert.h>
+#include <math.h>
 #include <stdlib.h>
 
 #include "lib/util.h"
 #include "lib/vec.h"
+
+/* Work that is this old counts about a third. */
+#define WORK_DECAY_MS	120000
 
 static const unsigned int source_traits[REQUEST_SOURCES] = {
 #define SOURCE(NAME, traits)	[SOURCE_##NAME] = (traits),
@@ -35,8 +39,12 @@ void
 records_begin(struct replica_records *records, struct backend_status *status,
     int64_t now_ms, int64_t now_ns)
 {
+	double decay = exp((double)MIN(records->now_ms - now_ms, 0) /
+	    WORK_DECAY_MS);
 	struct request_history *history;
 
+	for (size_t i = 0; i < records->count; i++)
+		records->list[i].work_s *= decay;
 	records->now_ms = now_ms;
 	records->now_ns = now_ns;
 	records->ended_count = records->running_count = 0;
@@ -198,6 +206,11 @@ add_use(struct replica_record *record, const struct request_report *report)
 	    report->result != REPORT_SERVED))
 		return;
 	record->used_ns = MAX(record->used_ns, report->ended_ns);
+	/* The router reports no durations, but its requests in each tick. */
+	if (report->stage == REQUEST_ENDED)
+		record->work_s += fmax(report->duration_ms, 0) / MS_PER_S;
+	else if (report->source == SOURCE_ROUTER)
+		record->work_s += report->count;
 	if (report->speed > 0)
 		record->speed = report->speed;
 }
@@ -241,7 +254,8 @@ void
 records_report(struct replica_records *records,
     const struct request_report *report)
 {
-	struct replica_record *record = records_open(records, report->model);
+	struct replica_record *record = records_open(records,
+	    report_get_model(report));
 	struct request_history *history = &record->sources[report->source];
 	int64_t at_ms = MAX(records->now_ms -
 	    MAX(records->now_ns - report->ended_ns, 0) / NS_PER_MS, 1);
@@ -332,4 +346,47 @@ bool
 record_shows_progress(const struct backend_status *status)
 {
 	return status->records != NULL && status->records->shows_progress;
+}
+
+/* Return the loaded model whose requests have recently run the longest. */
+static const char *
+find_busiest_model(const struct backend_status *status)
+{
+	const struct replica_record *record;
+	const char *busiest = NULL;
+	double max = -1, work_s;
+
+	for (size_t i = 0; i < status->model_count; i++) {
+		if (status->models[i].state != DROVER_MODEL_STATE_LOADED)
+			continue;
+		record = record_find(status, status->models[i].name);
+		work_s = record != NULL ? record->work_s : 0;
+		if (work_s > max) {
+			busiest = status->models[i].name;
+			max = work_s;
+		}
+	}
+	return busiest;
+}
+
+const char *
+record_find_main_model(const struct backend_status *statuses, size_t count)
+{
+	const char *busiest, *model;
+	double max, tokens;
+	size_t i;
+
+	busiest = NULL;
+	max = -1;
+	for (i = 0; i < count; i++) {
+		model = find_busiest_model(&statuses[i]);
+		tokens = statuses[i].rate[BACKEND_COUNT_TOKENS];
+		if (isnan(tokens))
+			tokens = 0;
+		if (model != NULL && tokens > max) {
+			busiest = model;
+			max = tokens;
+		}
+	}
+	return busiest;
 }

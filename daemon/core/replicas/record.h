@@ -60,6 +60,8 @@ struct replica_record {
 	/* The UNIX time at which a client last used the replica, or 0. */
 	int64_t			used_ns;
 	double			speed;		/* tokens per second, or 0 */
+	/* The seconds that its requests have run; older ones count less. */
+	double			work_s;
 	/* The rest is private to this folder. */
 	struct request_history	sources[REQUEST_SOURCES];
 	/* What the sources showed at the last tick; see sources.c. */
@@ -123,6 +125,12 @@ const struct request_report *record_running_at(
 	    const struct backend_status *status, size_t index);
 /* Check whether a source has shown the progress of this server's requests. */
 bool	record_shows_progress(const struct backend_status *status);
+/*
+ * Return the busiest loaded model of the backend with the highest token rate,
+ * or NULL if no model is loaded.
+ */
+const char *record_find_main_model(const struct backend_status *statuses,
+	    size_t count);
 
 #define RECORD_EACH(record, status)					\
 	for (size_t record##_index = 0; ((record) = record_at(status,	\

@@ -3,6 +3,7 @@
 #include <math.h>
 
 #include "lib/util.h"
+#include "serverlog/log_path.h"
 
 /* Shorter responses say little about the speed of generation. */
 #define SPEED_TOKENS_MIN	4
@@ -189,6 +190,32 @@ sources_add_status(struct replica_records *records,
 	report_expiries(records, status);
 }
 
+static void
+report_ended(struct replica_records *records, struct request_report *report,
+    enum request_source source)
+{
+	report->source = source;
+	report->stage = REQUEST_ENDED;
+	report->count = 1;
+	if (report->output_tokens >= SPEED_TOKENS_MIN &&
+	    report->generation_ms > 0)
+		report->speed = MS_PER_S * report->output_tokens /
+		    report->generation_ms;
+	records_report(records, report);
+}
+
+static void
+report_progress(struct replica_records *records, struct request_report report,
+    enum request_source source)
+{
+	report.source = source;
+	report.stage = report.output_tokens > 0 ? REQUEST_ADVANCED :
+	    REQUEST_STARTED;
+	/* The request has already been counted by its socket. */
+	report.count = 0;
+	records_report(records, &report);
+}
+
 /*
  * A log without tokens shows a stream that dies as a success, so the next
  * request must have found the runner alive.
@@ -203,34 +230,45 @@ sources_add_logged(struct replica_records *records,
 	bool is_warm = is_served && logged->load_ms == 0 &&
 	    status->value[BACKEND_METRIC_models_loaded] >= 1;
 
-	report.source = SOURCE_LOG;
-	report.stage = REQUEST_ENDED;
-	report.count = 1;
 	report.is_complete = (is_served && logged->prompt_tokens > 0) ||
 	    (is_warm && records->was_warm && records->listener == listener);
+	report.is_wrong_path = logged->path != NULL &&
+	    log_path_find_wrong(logged->path) != NULL;
 	records->was_warm = is_warm;
 	records->listener = listener;
-	if (logged->output_tokens >= SPEED_TOKENS_MIN &&
-	    logged->generation_ms > 0)
-		report.speed = MS_PER_S * logged->output_tokens /
-		    logged->generation_ms;
-	records_report(records, &report);
+	report_ended(records, &report, SOURCE_LOG);
 }
 
 void
 sources_add_logged_running(struct replica_records *records,
     const struct request_report *running, size_t count, bool shows_progress)
 {
-	struct request_report report;
-
 	records->shows_progress |= shows_progress;
-	for (size_t i = 0; i < count; i++) {
-		report = running[i];
-		report.source = SOURCE_LOG;
-		report.stage = report.output_tokens > 0 ? REQUEST_ADVANCED :
-		    REQUEST_STARTED;
-		/* The request has already been counted by its socket. */
-		report.count = 0;
-		records_report(records, &report);
-	}
+	for (size_t i = 0; i < count; i++)
+		report_progress(records, running[i], SOURCE_LOG);
+}
+
+void
+sources_add_captured(struct replica_records *records,
+    const struct request_report *captured)
+{
+	struct request_report report = *captured;
+
+	/* The last interval of a stream is no measure of the response. */
+	report.speed = NAN;
+	report.is_complete &= report.result == REPORT_SERVED;
+	report_ended(records, &report, SOURCE_CAPTURE);
+}
+
+void
+sources_add_captured_running(struct replica_records *records,
+    const struct request_report *captured)
+{
+	struct request_report report = *captured;
+
+	/* A request that waits in silence is not reported again. */
+	report.ended_ns = records->now_ns;
+	report.duration_ms = (double)MAX(report.ended_ns - report.started_ns,
+	    0) / NS_PER_MS;
+	report_progress(records, report, SOURCE_CAPTURE);
 }

@@ -35,5 +35,10 @@ void	sources_add_logged(struct replica_records *records,
 void	sources_add_logged_running(struct replica_records *records,
 	    const struct request_report *running, size_t count,
 	    bool shows_progress);
+/* Report a request that has ended or is running on the server's port. */
+void	sources_add_captured(struct replica_records *records,
+	    const struct request_report *captured);
+void	sources_add_captured_running(struct replica_records *records,
+	    const struct request_report *captured);
 
 #endif

@@ -26,6 +26,7 @@
 #include "core/sample/direct_use.h"
 #include "core/sample/logged_work.h"
 #include "core/sample/router_reader.h"
+#include "core/sample/server_capture.h"
 #include "core/sample/server_log.h"
 #include "core/sample/throughput.h"
 #include "detect/health/hang.h"
@@ -361,6 +362,7 @@ struct backend_entry {
 	struct direct_use		 direct;
 	struct direct_traffic		 direct_traffic;
 	struct server_log		 log;
+	struct server_capture		 capture;
 	struct deaths			 deaths;
 	struct backend_sleep		 sleep;
 	struct backend_startup		 startup;

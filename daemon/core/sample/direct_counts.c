@@ -17,6 +17,8 @@
 #define CURRENT_NS	(120 * NS_PER_S)
 /* A diagnosis explains the failures that have ended within this time. */
 #define EXPLAINED_NS	(60 * NS_PER_S)
+/* A client's repeated request without a model is listed once in this time. */
+#define POLL_NS		(600 * NS_PER_S)
 /* A model's rates are published for this long after its last request. */
 #define LISTED_MS	900000
 /* Ticks are not exactly one second apart. */
@@ -29,7 +31,6 @@
 /* Clients can forge their addresses, and the spool may be unwritable. */
 #define USAGE_CLIENTS_MAX 256
 #define USAGE_RECORDS_MAX 4096
-#define UNKNOWN_CLIENT	"(direct)"
 
 void
 direct_counts_begin(struct direct_counts *counts, int64_t now_ms,
@@ -83,9 +84,13 @@ count_usage(json_t *usage, const struct drover_request_row *row,
 	add_usage(usage, "client_errors", result == REPORT_CLIENT_ERROR);
 	add_usage(usage, "abandoned", ending->is_abandoned);
 	add_usage(usage, "unknown_results", result == REPORT_UNKNOWN);
-	add_usage(usage, "prompt_tokens", row->prompt_tokens);
+	if (!record->is_estimated || ending->has_response)
+		add_usage(usage, "prompt_tokens", row->prompt_tokens);
 	add_usage(usage, "cached_tokens", record->cached_tokens);
 	add_usage(usage, "output_tokens", row->tokens);
+	if (record->is_estimated && ending->has_response)
+		add_usage(usage, "estimated_tokens",
+		    fmax(row->prompt_tokens, 0) + fmax(row->tokens, 0));
 	add_usage(usage, "unmetered", ending->has_response &&
 	    isnan(row->tokens) && (result != REPORT_SERVED ||
 	    isnan(row->prompt_tokens)));
@@ -109,13 +114,45 @@ describe_origin(struct drover_request_row *row,
 		COPY(row->why, REQUEST_WHY_CONTAINER);
 }
 
+/* The row has no column for the program, so its reason names it. */
+static void
+describe_program(struct drover_request_row *row,
+    const struct request_report *record)
+{
+	bool is_contained = strcmp(row->why, REQUEST_WHY_CONTAINER) == 0;
+
+	if (record->program[0] == '\0')
+		return;
+	if (is_contained || strcmp(row->why, REQUEST_WHY_DIRECT) == 0)
+		str_fmt(row->why, sizeof(row->why), "sent by %s%s",
+		    record->program,
+		    is_contained ? " from a container or VM" : "");
+	else
+		(void)!str_extend(row->why, sizeof(row->why), " (sent by %s)",
+		    record->program);
+}
+
+/* Return the server's error in its own words or drover's, or NULL. */
+static const char *
+get_error(const struct request_report *record)
+{
+	if (record->quotation[0] != '\0')
+		return record->quotation;
+	return record->error != NULL ? record->error->summary : NULL;
+}
+
 static void
 describe_rejection(struct drover_request_row *row,
     const struct request_report *record)
 {
 	row->state = DROVER_REQUEST_STATE_REFUSED;
 	row->outcome = DROVER_REQUEST_OUTCOME_BACKEND_ERROR;
-	if (record->status == 404)
+	if (record->is_wrong_path && record->status == 404)
+		str_fmt(row->why, sizeof(row->why), "%s does not exist; check "
+		    "the client's base URL", row->endpoint);
+	else if (record->quotation[0] != '\0')
+		COPY(row->why, record->quotation);
+	else if (record->status == 404)
 		COPY(row->why, REFUSAL_TEXT_NO_MODEL);
 	else if (record->status == 403)
 		COPY(row->why, REFUSAL_TEXT_DENIED);
@@ -128,12 +165,18 @@ describe_rejection(struct drover_request_row *row,
 		    "the server rejected the request");
 }
 
-/* Other finished requests are reported without the time of their start. */
+/* A log reports other finished requests without the time of their start. */
 static bool
 is_cut_by_exit(const struct request_report *record)
 {
 	return record->result == REPORT_FAILED && record->status == 0 &&
-	    record->started_ns != 0;
+	    record->started_ns != 0 && !report_is_captured(record);
+}
+
+static bool
+has_doubtful_figures(const struct request_report *record)
+{
+	return record->is_concurrent && !report_is_captured(record);
 }
 
 static void
@@ -154,8 +197,11 @@ describe_result(struct drover_request_row *row,
 		row->outcome = record->status >= 400 ?
 		    DROVER_REQUEST_OUTCOME_BACKEND_ERROR :
 		    DROVER_REQUEST_OUTCOME_INTERRUPTED;
-		if (record->error != NULL)
-			COPY(row->why, record->error->summary);
+		if (get_error(record) != NULL)
+			COPY(row->why, get_error(record));
+		else if (report_is_captured(record) && record->status < 400)
+			COPY(row->why, "the server closed the connection "
+			    "before the response was complete");
 		else if (is_cut_by_exit(record))
 			COPY(row->why, "the server exited during the request");
 		else
@@ -164,7 +210,9 @@ describe_result(struct drover_request_row *row,
 			    row->backend_node, row->backend);
 	} else if (record->result == REPORT_UNKNOWN) {
 		row->state = DROVER_REQUEST_STATE_UNKNOWN;
-		COPY(row->why, record->status >= 400 ? "the log does not show "
+		COPY(row->why, report_is_captured(record) ?
+		    "capture has missed the end of the response" :
+		    record->status >= 400 ? "the log does not show "
 		    "whether the client left or the server failed" :
 		    "the log does not show whether the response was complete");
 	} else if (record->result == REPORT_CLIENT_ERROR) {
@@ -175,7 +223,7 @@ describe_result(struct drover_request_row *row,
 			str_add(row->why, sizeof(row->why),
 			    " from %.0f to %.0f tokens", record->sent_tokens,
 			    record->kept_tokens);
-	} else if (record->is_concurrent && record->output_tokens > 0) {
+	} else if (has_doubtful_figures(record) && record->output_tokens > 0) {
 		COPY(row->why,
 		    "the tokens may be those of a concurrent request");
 	} else if (record->load_ms > 0) {
@@ -198,7 +246,8 @@ describe_delay(struct drover_request_row *row,
 	} else if (record->load_ms >= fmax(least_ms, record->prompt_ms)) {
 		row->cause = DROVER_DELAY_LOAD;
 		row->cause_time = fmin(record->load_ms, record->duration_ms);
-	} else if (!record->is_concurrent && record->prompt_ms >= least_ms &&
+	} else if (!has_doubtful_figures(record) &&
+	    record->prompt_ms >= least_ms &&
 	    record->prompt_tokens >= LONG_PROMPT) {
 		row->cause = DROVER_DELAY_PROMPT;
 		row->cause_time = record->prompt_ms;
@@ -230,9 +279,9 @@ describe_request(struct direct_counts *counts, struct drover_request_row *row,
 	COPY(row->node, counts->node);
 	COPY(row->backend_node, counts->node);
 	COPY(row->backend, backend);
-	COPY(row->endpoint, record->path);
+	COPY(row->endpoint, report_get_path(record));
 	COPY(row->key, record->client[0] != '\0' ? record->client :
-	    UNKNOWN_CLIENT);
+	    REQUEST_UNKNOWN_CLIENT);
 	model_name_shorten(row->model, record->model[0] != '\0' ?
 	    record->model : COUNTS_UNKNOWN_MODEL);
 	row->status = record->status;
@@ -250,7 +299,7 @@ direct_counts_lacks_reason(const struct direct_counts *counts, size_t index)
 {
 	const struct drover_request_row *row = &counts->requests[index];
 
-	return counts->errors[index] == NULL &&
+	return !counts->has_error[index] &&
 	    (row->state == DROVER_REQUEST_STATE_FAILED ||
 	    (row->state == DROVER_REQUEST_STATE_REFUSED &&
 	    row->status <= 400)) &&
@@ -294,18 +343,63 @@ add_request(struct direct_counts *counts, const char *backend,
 	else
 		row += counts->served++ % ROUTER_REQUESTS_MAX;
 	release_request(counts, (size_t)(row - counts->requests));
-	counts->errors[row - counts->requests] = record->error;
+	counts->has_error[row - counts->requests] = get_error(record) != NULL;
 	describe_request(counts, row, backend, record);
-	row->given = row->started = is_cut_by_exit(record) ?
+	row->given = row->started = record->started_ns != 0 ?
 	    record->started_ns : record->ended_ns -
 	    llround(fmax(record->duration_ms, 0) * NS_PER_MS);
-	if (!record->is_concurrent &&
+	if (record->is_streamed)
+		row->ttft = record->first_token_ms;
+	else if (!has_doubtful_figures(record) &&
 	    record->duration_ms >= record->generation_ms)
 		row->ttft = record->duration_ms - record->generation_ms;
 	row->early = !isnan(row->ttft);
 	describe_result(row, record);
+	describe_program(row, record);
 	describe_delay(row, record);
 	return row;
+}
+
+/* Add a new row to the history, unless it must wait for its reason. */
+static void
+hold_request(struct direct_counts *counts, const struct drover_request_row *row)
+{
+	size_t index = (size_t)(row - counts->requests);
+
+	counts->is_held[index] = true;
+	if (!direct_counts_lacks_reason(counts, index))
+		release_request(counts, index);
+}
+
+/* A front end that polls a wrong path would fill the list. */
+static bool
+repeats_poll(const struct direct_counts *counts, const char *backend,
+    const struct request_report *record)
+{
+	const struct drover_request_row *row = counts->requests;
+
+	if (record->model[0] != '\0')
+		return false;
+	for (size_t i = 0; i < ROUTER_REQUESTS_MAX; i++, row++)
+		if (record->ended_ns - row->started < POLL_NS &&
+		    strcmp(row->backend, backend) == 0 &&
+		    strcmp(row->key, record->client) == 0 &&
+		    strcmp(row->endpoint, report_get_path(record)) == 0)
+			return true;
+	return false;
+}
+
+void
+direct_counts_list(struct direct_counts *counts, const char *backend,
+    const struct request_report *record)
+{
+	struct drover_request_row *row;
+
+	if (repeats_poll(counts, backend, record))
+		return;
+	row = add_request(counts, backend, record);
+	name_request(counts, row, NULL, record);
+	hold_request(counts, row);
 }
 
 static void
@@ -322,8 +416,8 @@ count_ending(struct direct_counts *counts, struct direct_traffic *traffic,
 		row.tokens = 0;
 	/*
 	 * tally_count() adds no model for a refused request, because a client
-	 * could invent any number of names.  A logged request has only a name
-	 * that the server lists, so add its model first.
+	 * could invent any number of names.  This row has only a name that the
+	 * server knows, so add its model first.
 	 */
 	tally_add(&counts->tally, row.model, &(struct tally_counts){ 0 },
 	    counts->now_ms);
@@ -345,17 +439,18 @@ direct_counts_add(struct direct_counts *counts, struct direct_traffic *traffic,
 		    record->status >= 400,
 		.has_response = record->status < 400 &&
 		    record->result != REPORT_CLIENT_ERROR };
-	size_t index = (size_t)(row - counts->requests);
+	struct drover_request_row counted;
 
 	name_request(counts, row, stream, record);
-	counts->is_held[index] = true;
-	if (!direct_counts_lacks_reason(counts, index))
-		release_request(counts, index);
-	count_usage(get_usage(counts, row->key, row->model, record->ended_ns),
-	    row, &ending, record);
+	hold_request(counts, row);
+	counted = *row;
+	if (record->is_unlisted)
+		model_name_shorten(counted.model, COUNTS_UNKNOWN_MODEL);
+	count_usage(get_usage(counts, row->key, counted.model,
+	    record->ended_ns), row, &ending, record);
 	if (counts->now_ns - record->ended_ns > CURRENT_NS)
 		return false;
-	count_ending(counts, traffic, stream, *row, &ending, record);
+	count_ending(counts, traffic, stream, counted, &ending, record);
 	return true;
 }
 
@@ -368,6 +463,7 @@ describe_progress(struct drover_request_progress_row *progress,
 	memset(progress, 0, sizeof(*progress));
 	COPY(progress->id, row->id);
 	COPY(progress->node, row->node);
+	COPY(progress->program, report->program);
 	progress->advanced = report->advanced_ns;
 	progress->cached_tokens = report->cached_tokens;
 	progress->prompt_read = 100 * report->read_share;
@@ -414,7 +510,7 @@ direct_counts_add_running(struct direct_counts *counts,
 	if (stream == NULL)
 		return;
 	traffic->logged[BACKEND_COUNT_TOKENS] += direct_stream_add(stream,
-	    report, report->model);
+	    report, report_get_model(report));
 	if (counts->running_count == ARRAY_SIZE(counts->running))
 		return;
 	running = &counts->running[counts->running_count++];
@@ -424,11 +520,14 @@ direct_counts_add_running(struct direct_counts *counts,
 	row->state = DROVER_REQUEST_STATE_RUNNING;
 	row->outcome = DROVER_REQUEST_OUTCOME_NONE;
 	row->given = row->started = report->started_ns;
-	if (report->generation_ms >= 0)
+	if (report_is_captured(report) && report->is_streamed)
+		row->ttft = report->first_token_ms;
+	else if (report->generation_ms >= 0)
 		row->ttft = fmax(0, (double)(report->advanced_ns -
 		    report->started_ns) / NS_PER_MS - report->generation_ms);
 	describe_progress(&running->progress, row, report);
 	explain_progress(row, &running->progress);
+	describe_program(row, report);
 }
 
 /*
@@ -476,11 +575,22 @@ direct_counts_add_excess(struct direct_counts *counts,
 	if (!has_clients || work.requests + work.tokens == 0)
 		return;
 	tally_add(&counts->tally, model, &work, counts->now_ms);
-	usage = get_usage(counts, UNKNOWN_CLIENT, model, counts->now_ns);
+	usage = get_usage(counts, REQUEST_UNKNOWN_CLIENT, model,
+	    counts->now_ns);
 	add_usage(usage, "requests", work.requests);
 	add_usage(usage, "output_tokens", work.tokens);
 	/* The prompts of routed and direct requests cannot be told apart. */
 	add_usage(usage, "unmetered", work.requests);
+}
+
+void
+direct_counts_skip_excess(struct backend_entry *entry)
+{
+	struct direct_traffic *traffic = &entry->direct_traffic;
+
+	for (size_t i = 0; i < BACKEND_COUNTS; i++)
+		traffic->counted[i] = traffic->excess[i] =
+		    entry->throughput.counts[i].excess;
 }
 
 void

@@ -22,8 +22,8 @@ struct direct_counts {
 	struct tally			 tally;
 	/* The latest requests.  An unused row has no ID. */
 	struct drover_request_row	 requests[DIRECT_REQUESTS];
-	/* The error that the server logged for each of them, or NULL. */
-	const struct known_error	*errors[DIRECT_REQUESTS];
+	/* The server has given an error for these. */
+	bool				 has_error[DIRECT_REQUESTS];
 	/* These wait for a reason before they are added to the history. */
 	bool				 is_held[DIRECT_REQUESTS];
 	unsigned int			 served, failed, named;
@@ -44,11 +44,14 @@ struct direct_counts {
 void	direct_counts_begin(struct direct_counts *counts, int64_t now_ms,
 	    int64_t now_ns);
 /*
- * Count a logged request.  Returns false if it is too old to say anything about
- * the present, in which case it affects no rate.
+ * Count a finished request.  Returns false if it is too old to say anything
+ * about the present, in which case it affects no rate.
  */
 bool	direct_counts_add(struct direct_counts *counts,
 	    struct direct_traffic *traffic, const char *backend,
+	    const struct request_report *record);
+/* List a finished request without counting it, unless it repeats a poll. */
+void	direct_counts_list(struct direct_counts *counts, const char *backend,
 	    const struct request_report *record);
 /* Check whether a diagnosis may still give the reason of requests[index]. */
 bool	direct_counts_lacks_reason(const struct direct_counts *counts,
@@ -68,6 +71,8 @@ void	direct_counts_add_running(struct direct_counts *counts,
  */
 void	direct_counts_add_excess(struct direct_counts *counts,
 	    struct backend_entry *entry, const struct backend_status *status);
+/* Call this instead while another source counts that work. */
+void	direct_counts_skip_excess(struct backend_entry *entry);
 /* End a tick. */
 void	direct_counts_end(struct direct_counts *counts);
 /*

@@ -19,7 +19,7 @@ struct direct_sample {
 	/* drover itself has just used the backend, or is using it. */
 	bool		 has_own_use;
 	bool		 has_canary;	/* a canary has just ended */
-	bool		 has_log;	/* the server's log is followed */
+	bool		 has_log;	/* its log or its port is read */
 };
 
 /* The state for one backend.  Zero it before use. */
@@ -29,6 +29,7 @@ struct direct_use {
 		int64_t		since_ns, seen_ns;	/* 0 if there is none */
 		char		clients[128];
 		unsigned int	canaries, requests, errors;
+		unsigned int	unnamed;	/* served by an unknown model */
 		bool		is_logged;	/* it has a direct request */
 	}		period;
 	int64_t		sampled_ns, own_ns, canary_ns;
@@ -44,7 +45,7 @@ void	direct_use_update(struct direct_use *use,
 	    const struct direct_sample *sample);
 /* End the current period, unless the backend was used directly since then. */
 void	direct_use_expire(struct direct_use *use, int64_t before_ns);
-/* Count a direct request from the server's log.  The client may be "". */
+/* Count a direct request from a log or a port.  The client may be "". */
 void	direct_use_count(struct direct_use *use, int64_t now_ns,
 	    const char *client, bool is_error);
 

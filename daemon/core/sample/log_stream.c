@@ -1,5 +1,6 @@
 #include "core/sample/log_stream.h"
 
+#include <limits.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 #include <unistd.h>
@@ -11,14 +12,25 @@ int
 log_stream_open(struct log_stream *stream, const char *runtime_directory,
     const json_t *request)
 {
+	char path[PATH_MAX];
+
+	if (str_build(path, sizeof(path), "%s/%s", runtime_directory,
+	    LOG_SOCKET) != 0)
+		return -EINVAL;
+	return log_stream_connect(stream, path, request);
+}
+
+int
+log_stream_connect(struct log_stream *stream, const char *path,
+    const json_t *request)
+{
 	struct sockaddr_un address = { .sun_family = AF_UNIX };
 	size_t length = json_dumpb(request, stream->text, sizeof(stream->text),
 	    JSON_COMPACT | JSON_ENSURE_ASCII);
 	int error;
 
 	if (length == 0 || length >= sizeof(stream->text) ||
-	    str_build(address.sun_path, sizeof(address.sun_path), "%s/%s",
-	    runtime_directory, LOG_SOCKET) != 0)
+	    str_copy(address.sun_path, sizeof(address.sun_path), path) != 0)
 		return -EINVAL;
 	stream->text[length] = '\n';
 	stream->length = 0;

@@ -18,6 +18,9 @@ struct log_stream {
 /* Send the request to the effector.  Returns 0 or a negative errno. */
 int	log_stream_open(struct log_stream *stream,
 	    const char *runtime_directory, const json_t *request);
+/* Likewise for any socket that responds with lines of JSON. */
+int	log_stream_connect(struct log_stream *stream, const char *path,
+	    const json_t *request);
 /*
  * Return the next report, which the caller releases, or NULL if there is none.
  * The stream closes itself at its end, and at anything but a report.

@@ -158,6 +158,9 @@ static void
 await_models(struct log_watch *watch, const struct log_watch_input *input,
     const struct log_entry *entry)
 {
+	if (input->captured_ns != 0 && (double)(entry->record.ended_ns -
+	    input->captured_ns) / NS_PER_MS > entry->record.duration_ms)
+		return;
 	if (!watch->is_ollama || !watch->is_up ||
 	    watch->unnamed_count == LOG_UNNAMED_MAX)
 		return;

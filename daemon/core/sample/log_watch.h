@@ -21,6 +21,8 @@ struct log_watch_input {
 	/* The UNIX time of a runner's last death, or 0, and its model or "". */
 	int64_t				 died_ns;
 	const char			*dead_model;
+	/* The port shows the requests that start after this time, unless 0. */
+	int64_t				 captured_ns;
 	/* For Ollama, only the time must be set. */
 	struct own_tasks_sample		 own;
 };

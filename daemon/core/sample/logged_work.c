@@ -40,6 +40,9 @@ logged_work_measure(struct logged_work *work,
 		work->output_speed = fmin(report->speed,
 		    1000 * report->output_tokens /
 		    (report->generation_ms + unexplained_ms));
+	/* A response can count cached tokens without saying so. */
+	if (report_is_captured(report) && isnan(report->cached_tokens))
+		return;
 	if (tokens >= PROMPT_TOKENS_MIN && report->prompt_ms > 0)
 		work->prompt_speed = 1000 * tokens /
 		    (report->prompt_ms + unexplained_ms);
@@ -53,8 +56,10 @@ logged_work_measure(struct logged_work *work,
 void
 logged_work_end(struct logged_work *work, const struct request_report *report)
 {
+	int64_t task = report_get_task(report);
+
 	if (report->result == REPORT_SERVED ||
-	    (report->id != 0 && report->id != work->id))
+	    (task != 0 && task != work->id))
 		work->requests = 0;
 }
 
@@ -104,7 +109,7 @@ logged_work_add(struct logged_work *work, const struct request_report *report,
 	work->requests++;
 	work->needed_s += estimate_s(work, report);
 	if (has_advanced) {
-		work->id = report->id;
+		work->id = report_get_task(report);
 		work->advanced_ns = report->advanced_ns;
 	}
 	return has_advanced;

@@ -18,6 +18,7 @@
 #include "shm/progress_table.h"
 #include "shm/table_rows.h"
 #include "shm/finding_table.h"
+#include "text/request_quota.h"
 
 /* TABLE(name, NAME) for each router table that the core republishes. */
 #define ROUTER_TABLE_LIST(TABLE)					\
@@ -140,12 +141,6 @@ bool	router_is_overloaded(const struct router_reader *reader);
  */
 struct drover_request_row;
 
-/* The most requests reported per node, and roughly the most per cluster. */
-#define ROUTER_REQUESTS_MAX	16
-#define ROUTER_REQUESTS_ALL	1024
-
-/* Return the number of requests to report in a cluster of that many nodes. */
-size_t	router_rows_requests(size_t nodes);
 /*
  * Add the router's rows to this node's tables, an array of DROVER_TABLES, in a
  * cluster of the given size.  In each table other than the requests, a node

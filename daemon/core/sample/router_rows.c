@@ -15,15 +15,6 @@ enum kind {
 	KINDS
 };
 
-size_t
-router_rows_requests(size_t nodes)
-{
-	size_t max = ROUTER_REQUESTS_ALL / (nodes == 0 ? 1 : nodes);
-
-	return max > ROUTER_REQUESTS_MAX ? ROUTER_REQUESTS_MAX :
-	    max < 1 ? 1 : max;
-}
-
 static enum kind
 kind_of(const struct drover_request_row *request)
 {
@@ -107,7 +98,8 @@ size_t
 router_rows_choose(const struct router_reader *reader, size_t max,
     const struct drover_request_row **chosen)
 {
-	const size_t share[KINDS] = { max - max / 2, max / 4, max, 0 };
+	const size_t share[KINDS] = { request_quota_active(max), max / 4, max,
+		0 };
 	const struct drover_request_row *next;
 	size_t count = 0, of_kind, round;
 	int kind;
@@ -217,7 +209,7 @@ router_rows_name(struct table_image *tables,
     const struct table_image *shown)
 {
 	int error = set_request_rows(&tables[DROVER_TABLE_REQUEST], reader,
-	    router_rows_requests(nodes));
+	    request_quota(nodes));
 
 #define TABLE(name, NAME)						\
 	if (error == 0 && DROVER_TABLE_##NAME != DROVER_TABLE_REQUEST)	\
@@ -231,7 +223,7 @@ router_rows_name(struct table_image *tables,
 	if (error == 0 && reader->direct != NULL)
 		error = direct_counts_set_progress(reader->direct,
 		    &tables[DROVER_TABLE_REQUEST_PROGRESS],
-		    router_rows_requests(nodes));
+		    request_quota(nodes));
 	return error;
 }
 

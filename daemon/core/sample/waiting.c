@@ -526,12 +526,15 @@ read_ended(struct backend_waiting *waiting, const struct backend_status *status)
 		if (report->result == REPORT_SERVED) {
 			/* The figures may be those of another model. */
 			if (report->is_concurrent &&
+			    !report_is_captured(report) &&
 			    status->value[BACKEND_METRIC_models_loaded] > 1)
 				continue;
 			model = get_asked_model(waiting, status, report->model);
 			if (model != NULL)
 				logged_work_measure(&model->logged, report);
-		} else if (!report_is_error(report) && report->id == 0 &&
+		} else if (!report_is_error(report) &&
+		    report_get_task(report) == 0 &&
+		    !(report->output_tokens > 0) &&
 		    report->duration_ms >= UNANSWERED_MS &&
 		    !(report->load_ms > 0)) {
 			waiting->unanswered_ms = status->records->now_ms;
@@ -556,6 +559,9 @@ waiting_read_record(struct backend_waiting *waiting,
 	if (!record_shows_progress(status))
 		return;
 	RECORD_EACH_RUNNING(report, status) {
+		/* It may be waiting for a slot or a load, unlike a task. */
+		if (report_is_captured(report))
+			continue;
 		waiting->has_stalled |= status->records->now_ns -
 		    report->advanced_ns >= POLL_LAG_NS;
 		model = get_asked_model(waiting, status,

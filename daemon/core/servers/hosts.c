@@ -7,6 +7,7 @@
 #include "core/faults/faults_parts.h"
 #include "core/publish/row_text.h"
 #include "core/publish/summary.h"
+#include "core/replicas/record.h"
 #include "core/replicas/probe.h"
 #include "core/sample/processes.h"
 #include "core/sample/rows.h"
@@ -242,7 +243,7 @@ add_host_rows(const struct core_services *core, const struct row_node *host,
 	struct sample sample = { .wall_ns = core->sample->wall_ns };
 	struct drover_node_row row = { .system = "no droverd", .garbage = NAN,
 		.agentless = true, .intermittent = host->intermittent != 0 };
-	const char *model = summary_model(status, 1);
+	const char *model = record_find_main_model(status, 1);
 	struct drover_backend_row backend;
 	size_t i;
 	int error;

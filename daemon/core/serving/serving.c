@@ -171,7 +171,14 @@ add_backend(struct capacity *capacity, const struct drover_backend_row *row)
 		return;
 	capacity->slots.known = true;
 	capacity->slots.total += row->slots_total;
-	capacity->slots.busy += isnan(row->slots_busy) ? 0 : row->slots_busy;
+	/*
+	 * Ollama does not report its busy slots, but each request uses one.  If
+	 * in_flight is only an upper bound, "free" errs on the safe side.
+	 */
+	if (!isnan(row->slots_busy))
+		capacity->slots.busy += row->slots_busy;
+	else if (!isnan(row->in_flight))
+		capacity->slots.busy += fmin(row->in_flight, row->slots_total);
 }
 
 /* Return the capacity of the nodes in service, excluding the targets. */

@@ -13,6 +13,7 @@
 #include "core/serving/service.h"
 #include "core/state/shared_rows.h"
 #include "core/publish/summary.h"
+#include "core/replicas/record.h"
 #include "core/sample/reclaimable.h"
 #include "effector/spread/spread_status.h"
 #include "lib/str.h"
@@ -121,7 +122,7 @@ set_node_row(struct core *core)
 		router_rows_address(core->cluster.hello.address,
 		    core->config->router.peers, row.router,
 		    sizeof(row.router));
-	model = summary_model(core->backends.statuses,
+	model = record_find_main_model(core->backends.statuses,
 	    core->backends.published);
 	if (model != NULL)
 		COPY(row.model, model);

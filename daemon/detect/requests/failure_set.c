@@ -131,6 +131,8 @@ failure_set_sample(struct failure_sample *sample,
 		sample->flags |= FINDING_DIRECT;
 	if (request_result_is_timeout(request->result))
 		sample->flags |= FINDING_TIMEOUTS;
+	if (request->is_captured)
+		sample->flags |= FINDING_CAPTURED;
 	if (failure->is_ambiguous)
 		sample->flags |= FINDING_AMBIGUOUS;
 	if (request->result == RESULT_NO_MODEL)

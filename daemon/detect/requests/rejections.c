@@ -140,7 +140,7 @@ rejections_record_failure(struct rejections *rejections, const char *subject,
 	group = get_group(rejections, hash_group(subject, request), now_ms);
 	model_name_shorten(group->subject, subject);
 	group->is_refusal = is_refusal(subject, request);
-	group->is_logged = request->is_logged;
+	group->is_logged = request->is_logged || request->is_captured;
 	rejections_name_device(group->device, subject, request);
 	group->streak = 0;
 	/* A request that the router has held back names no backend. */

@@ -92,6 +92,8 @@ struct request_record {
 	bool			 is_cut;
 	/* The source is a log, in which one client can pose as several. */
 	bool			 is_logged;
+	/* So it can on a server's port, but that shows models and times. */
+	bool			 is_captured;
 	/* This is required if it is cut, or its result is not RESULT_SERVED. */
 	const struct request_failure *failure;
 };

@@ -244,6 +244,18 @@ add_failure(struct streak *streak, const char *subject,
 	    subject : streak->group);
 }
 
+/* The log may have counted this client's failures before capture began. */
+static void
+end_logged_streaks(struct streaks *streaks, uint64_t caller,
+    const struct request_record *request)
+{
+	struct request_record logged = *request;
+
+	logged.is_logged = true;
+	end_streaks(streaks, caller, hash_streak(caller, NULL, "", &logged),
+	    true);
+}
+
 void
 streaks_record(struct streaks *streaks, const char *subject,
     const struct request_record *request, bool is_suspect, int64_t now_ms)
@@ -258,6 +270,8 @@ streaks_record(struct streaks *streaks, const char *subject,
 
 	if (is_served)
 		streaks->served[key % STREAKS_SLOTS] = get_tag(key);
+	if (is_served && request->is_captured)
+		end_logged_streaks(streaks, caller, request);
 	if (kind == STREAK_NONE) {
 		/* A query and a cached response do not count as served. */
 		if (is_served || (request->result == RESULT_NEUTRAL &&

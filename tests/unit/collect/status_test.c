@@ -185,6 +185,57 @@ test_busy_ollama_gets_one_request_per_round(void)
 	CU_ASSERT_EQUAL(uv_loop_close(&loop), 0);
 }
 
+static void
+test_swap_at_the_end_of_a_use_is_followed(void)
+{
+	struct backend_options options = { .name = "tested",
+		.interval_ms = 1000, .timeout_ms = 3000,
+		.kind = DROVER_BACKEND_KIND_OLLAMA };
+	struct backend_status status;
+	struct backend_watch *watch;
+	struct mock_server *mock;
+	uv_loop_t loop;
+	uint64_t ended_ms;
+
+	uv_loop_init(&loop);
+	mock = mock_open(&loop, "127.0.0.1", 0);
+	options.url = mock_url(mock);
+	mock_json(mock, "/api/version", 200, "{\"version\":\"0.9.6\"}");
+	mock_json(mock, "/api/tags", 200, "{\"models\":[]}");
+	CU_ASSERT_EQUAL_FATAL(backend_watch_start(&watch, &loop, &options), 0);
+	poll_busy(&loop, mock, watch, "a");
+	poll_busy(&loop, mock, watch, "b");
+	mock_json(mock, "/api/ps", 200, "{\"models\":[]}");
+	loop_clock_now_ns += LOOP_CLOCK_SECOND_NS;
+	uv_update_time(&loop);
+	backend_watch_use(watch, BACKEND_USED);
+	AWAIT(&loop, count_models(watch, &status) == 0);
+
+	mock_json(mock, "/api/ps", 200, "{\"models\":[{\"name\":\"c\"}]}");
+	backend_watch_use(watch, BACKEND_RESTS);
+	ended_ms = uv_now(&loop);
+	AWAIT(&loop, lists_only(watch, "c"));
+	/* This is the loop's clock, which does not count stalls. */
+	CU_ASSERT(uv_now(&loop) - ended_ms < BACKEND_REST_MS / 2);
+
+	/* A new runner causes a poll before its request is reported. */
+	backend_watch_use(watch, BACKEND_RESTS);
+	mock_json(mock, "/api/ps", 200, "{\"models\":[]}");
+	backend_watch_refresh(watch, NULL);
+	AWAIT(&loop, count_models(watch, &status) == 0);
+	backend_watch_use(watch, BACKEND_RESTS);
+	mock_json(mock, "/api/ps", 200, "{\"models\":[{\"name\":\"d\"}]}");
+	backend_watch_use(watch, BACKEND_USED);
+	backend_watch_use(watch, BACKEND_RESTS);
+	ended_ms = uv_now(&loop);
+	AWAIT(&loop, lists_only(watch, "d"));
+	CU_ASSERT(uv_now(&loop) - ended_ms < BACKEND_REST_MS / 2);
+	backend_watch_stop(watch);
+	mock_close(mock);
+	uv_run(&loop, UV_RUN_DEFAULT);
+	CU_ASSERT_EQUAL(uv_loop_close(&loop), 0);
+}
+
 static size_t
 count_llama_polls(const struct mock_server *mock)
 {
@@ -464,6 +515,8 @@ static const struct suite_test tests[] = {
 	    test_idle_server_is_down_at_first_refusal },
 	{ "a busy Ollama gets one request per round",
 	    test_busy_ollama_gets_one_request_per_round },
+	{ "a swap at the end of a use is followed",
+	    test_swap_at_the_end_of_a_use_is_followed },
 	{ "an idle llama-server can change its model",
 	    test_idle_llama_server_changes_its_model },
 	{ "an idle server is polled fully after a late response",

@@ -441,6 +441,25 @@ differences_truncate_cleanly(void)
 }
 
 static void
+a_changed_command_names_public_variables(void)
+{
+#define COMMAND(words)	"backends: [{name: a, kind: ollama, "		\
+	"url: 'http://127.0.0.1:1', command: 'env " words " ollama serve'}]\n"
+	struct config *from = load(COMMAND("OLLAMA_NUM_PARALLEL=8 HF_TOKEN=12 "
+	    "OLLAMA_DEBUG=1 PIN=1234"));
+	struct config *to = load(COMMAND("OLLAMA_NUM_PARALLEL=80 HF_TOKEN=34 "
+	    "OLLAMA_DEBUG=1 PIN=5678 OLLAMA_MODELS=/srv/x"));
+	struct config_change change = { 0 };
+
+	CU_ASSERT_FATAL(from != NULL && to != NULL);
+	CU_ASSERT_EQUAL(config_difference(from, to, keep_change, &change), 1);
+	CU_ASSERT_STRING_EQUAL(change.variables, "; now OLLAMA_NUM_PARALLEL=80"
+	    "; now OLLAMA_MODELS; was OLLAMA_NUM_PARALLEL=8");
+	config_free(from);
+	config_free(to);
+}
+
+static void
 secrets_are_redacted(void)
 {
 	struct config *from = load(""), *to = load(
@@ -495,6 +514,8 @@ static const struct suite_test tests[] = {
 	    check_reports_ineffective_settings },
 	{ "the example of the manual loads",
 	    the_example_of_the_manual_loads },
+	{ "a changed command names its public variables",
+	    a_changed_command_names_public_variables },
 };
 
 SUITE_MAIN("config print", tests)

@@ -33,6 +33,7 @@ drover_unit_test(core-direct-use SOURCES direct_use_test.c
 	LIBS drover-core-parts)
 drover_unit_test(core-direct SOURCES direct_test.c LIBS drover-core-parts)
 drover_unit_test(core-log-watch SOURCES log_watch_test.c LIBS drover-core-parts)
+drover_unit_test(core-capture SOURCES capture_test.c LIBS drover-core-parts)
 drover_unit_test(core-anomalies SOURCES anomalies_test.c LIBS drover-core-parts)
 drover_unit_test(core-unused-models SOURCES unused_models_test.c
 	LIBS drover-core-parts)
@@ -82,6 +83,8 @@ drover_unit_test(core-reconcile SOURCES reconcile_test.c
 drover_unit_test(core-offgpu SOURCES offgpu_test.c
 	LIBS drover-core-parts rules-applied)
 drover_unit_test(core-energy SOURCES energy_test.c LIBS drover-core-parts)
+drover_unit_test(core-usage-sync SOURCES usage_sync_test.c
+	LIBS drover-core-parts)
 drover_unit_test(core-availability SOURCES availability_test.c rows.c
 	LIBS drover-core-parts)
 drover_unit_test(core-service SOURCES service_test.c rows.c

@@ -567,7 +567,7 @@ read_spool(const char *directory)
 
 	CU_ASSERT_EQUAL_FATAL(uv_loop_init(&loop), 0);
 	cluster = (struct cluster){ .name = "n1", .loop = &loop };
-	usage_sync_start(&cluster, directory);
+	usage_sync_start(&cluster, directory, directory);
 	usage_sync_stop(cluster.usage);
 	(void)uv_run(&loop, UV_RUN_DEFAULT);
 	usage_sync_free(cluster.usage);

@@ -292,6 +292,7 @@ failures_show_their_evidence(void)
 	found = (struct diagnosis){ .cause = DIAGNOSIS_NONE };
 	HAS(DIAGNOSE(REQUESTS_REJECTED, .flags = FINDING_TIMEOUTS,
 	    .client = "app")->summary, "app gives up");
+	CU_ASSERT_EQUAL(finding.diagnosis.cause, DIAGNOSIS_TIMEOUT);
 	CU_ASSERT_PTR_NULL(asked);
 	HAS(DIAGNOSE(REQUESTS_REJECTED, .status = 403,
 	    .flags = FINDING_DIRECT | FINDING_LOGGED)->advice,
@@ -469,7 +470,35 @@ an_unknown_cause_keeps_its_evidence(void)
 	    "checked: its log");
 }
 
+static void
+a_holder_is_measured_against_one_gpu(void)
+{
+	static struct drover_gpu_process_row rows[] = {
+		{ .gpu = "gpu/1", .backend = "other", .memory = 6.1 * 0x1p30 },
+	};
+	const json_t *clues;
+
+	local_entry.has_command = true;
+	for (gpus.count = 0; gpus.count < 2; gpus.count++) {
+		struct sample_device *gpu = &gpus.gpus[gpus.count];
+
+		str_setf(gpu->name, sizeof(gpu->name), "gpu/%zu", gpus.count);
+		gpu->value[DEVICE_METRIC_size] = 24 * 0x1p30;
+	}
+	gpus.processes = (struct table_rows){ .rows = (unsigned char *)rows,
+		.binding.row_bytes = sizeof(rows[0]), .count = 1 };
+	open_fault(FAULT_MODEL_FAILING, NULL, 0);
+	clues = json_object_get(asked, "gpu");
+	CU_ASSERT_DOUBLE_EQUAL(json_get_number(clues, "holder_share"), 0.25,
+	    0.01);
+	CU_ASSERT(json_get_flag(clues, "has_several"));
+	gpus.count = gpus.processes.count = 0;
+	local_entry.has_command = false;
+}
+
 static const struct suite_test tests[] = {
+	{ "a holder is measured against one GPU",
+	    a_holder_is_measured_against_one_gpu },
 	{ "failures show their evidence", failures_show_their_evidence },
 	{ "the most specific error is used", the_most_specific_error_is_used },
 	{ "an earlier error does not explain timeouts",

@@ -103,6 +103,9 @@ same_refusal_is_notified_once_a_day(void)
 	cause = "overload";
 	CU_ASSERT(reports_again(FAULT_REQUESTS_REJECTED, "", 0));
 	CU_ASSERT(!reports_again(FAULT_REQUESTS_REJECTED, "", 1));
+	cause = "timeout";
+	CU_ASSERT(reports_again(FAULT_REQUESTS_REJECTED, "", 0));
+	CU_ASSERT(!reports_again(FAULT_REQUESTS_REJECTED, "", 1));
 	cause = "error";
 	device = "status/401";
 	CU_ASSERT(reports_again(FAULT_REQUESTS_REJECTED, "", 0));

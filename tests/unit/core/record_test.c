@@ -346,6 +346,25 @@ the_idlest_record_is_replaced(void)
 	CU_ASSERT_PTR_NOT_NULL(record_find(&status, name));
 }
 
+static void
+the_busiest_model_has_run_the_longest(void)
+{
+	struct request_report direct = { .model = "k", .duration_ms = 20000 };
+
+	begin();
+	for (int i = 0; i < 30; i++) {
+		tick();
+		sources_add_routing(&records, "m", 1);
+	}
+	direct.ended_ns = WALL_NS;
+	sources_add_logged(&records, &status, 0, &direct);
+	CU_ASSERT_STRING_EQUAL(record_find_main_model(&status, 1), "m");
+	run(600);
+	direct.ended_ns = WALL_NS;
+	sources_add_logged(&records, &status, 0, &direct);
+	CU_ASSERT_STRING_EQUAL(record_find_main_model(&status, 1), "k");
+}
+
 static const struct suite_test tests[] = {
 #define TEST(name)	{ #name, name }
 	TEST(routed_totals_count_once),
@@ -360,6 +379,7 @@ static const struct suite_test tests[] = {
 	TEST(a_renewal_is_use_unless_a_canary_explains_it),
 	TEST(running_requests_last_one_tick),
 	TEST(the_idlest_record_is_replaced),
+	TEST(the_busiest_model_has_run_the_longest),
 };
 
 SUITE_MAIN("core-record", tests)

@@ -274,9 +274,9 @@ most_relevant_requests_sent_to_peers(void)
 	CU_ASSERT_STRING_EQUAL(chosen[6]->id, "r19");
 	CU_ASSERT_EQUAL(router_rows_choose(&reader, 1, chosen), 1);
 	CU_ASSERT_STRING_EQUAL(chosen[0]->id, "r39");
-	CU_ASSERT_EQUAL(router_rows_requests(3), 16);
-	CU_ASSERT_EQUAL(router_rows_requests(256), 4);
-	CU_ASSERT_EQUAL(router_rows_requests(5000), 1);
+	CU_ASSERT_EQUAL(request_quota(3), 16);
+	CU_ASSERT_EQUAL(request_quota(256), 4);
+	CU_ASSERT_EQUAL(request_quota(5000), 1);
 	tear_down();
 }
 

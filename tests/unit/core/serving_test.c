@@ -313,6 +313,33 @@ preview_marks_unknown_values(void)
 	end();
 }
 
+static void
+preview_counts_requests_as_busy_slots(void)
+{
+	static const char *const target[] = { "n1" };
+
+	begin();
+	rows_name_node(&nodes, "n1", DROVER_NODE_STATE_UP, 0);
+	rows_name_backend(&backends, "n1", "a", DROVER_BACKEND_STATE_UP, 4,
+	    UNTOLD, UNTOLD);
+	rows_name_node(&nodes, "n2", DROVER_NODE_STATE_UP, 7);
+	rows_name_backend(&backends, "n2", "a", DROVER_BACKEND_STATE_UP, 4,
+	    UNTOLD, 1);
+	rows_name_backend(&backends, "n2", "b", DROVER_BACKEND_STATE_UP, 4,
+	    UNTOLD, 6);
+	expect_preview(target, 1, "{"
+	    "\"targets\":[{\"name\":\"n1\",\"state\":\"up\","
+	    "\"drain\":\"in service\",\"in_flight\":0.0,"
+	    "\"in_flight_bound\":false}],"
+	    "\"models\":[],"
+	    "\"slots\":{\"before\":{\"total\":12.0,\"busy\":5.0,"
+	    "\"free\":7.0},\"after\":{\"total\":8.0,\"busy\":5.0,"
+	    "\"free\":3.0}},"
+	    "\"nodes\":{\"before\":2,\"after\":1},"
+	    "\"limits\":[]}");
+	end();
+}
+
 /* If a backend reports no slots, its connections give an upper bound. */
 static void
 preview_marks_upper_bounds(void)
@@ -466,6 +493,8 @@ static const struct suite_test tests[] = {
 	    preview_shows_what_moves_and_what_remains },
 	{ "a preview marks unknown values", preview_marks_unknown_values },
 	{ "a preview marks upper bounds", preview_marks_upper_bounds },
+	{ "a preview counts requests as busy slots",
+	    preview_counts_requests_as_busy_slots },
 };
 
 SUITE_MAIN("serving", tests)

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "core/publish/summary.h"
+#include "core/replicas/record.h"
 #include "core/sample/backends.h"
 #include "tests/unit/suite.h"
 
@@ -115,9 +116,9 @@ the_model_of_the_busiest_backend_is_shown(void)
 	statuses[2] = backend(DROVER_BACKEND_STATE_UP, 50, NAN);
 	statuses[2].models = &stored;
 	statuses[2].model_count = 1;
-	CU_ASSERT_STRING_EQUAL(summary_model(statuses, 3), "busy");
-	CU_ASSERT_STRING_EQUAL(summary_model(statuses, 1), "idle");
-	CU_ASSERT_PTR_NULL(summary_model(&statuses[2], 1));
+	CU_ASSERT_STRING_EQUAL(record_find_main_model(statuses, 3), "busy");
+	CU_ASSERT_STRING_EQUAL(record_find_main_model(statuses, 1), "idle");
+	CU_ASSERT_PTR_NULL(record_find_main_model(&statuses[2], 1));
 }
 
 static const struct suite_test tests[] = {

@@ -365,6 +365,16 @@ quick_swap(void)
 	add(900, LOADED(0.90) ALONE CHAT(200, "950ms") CHAT(200, "2ms") LOAD);
 	add(250, LOADED(0.25) ALONE);
 	CU_ASSERT(finish() == 2);
+	/* The end of a load is logged again after the next one has begun. */
+	begin(LOG_FRAMING_FILE);
+	add(0, LOAD);
+	add(2500, LOADED(2.50));
+	add(14, LOAD);
+	add(6, LOADED(2.52) LAUNCH(0));
+	add(900, TIMES(0, 30, 60) RELEASE(0, 66) CHAT(200, "3.5s"));
+	CU_ASSERT_FATAL(finish() == 1);
+	CU_ASSERT(records[0].output_tokens == 60);
+	CU_ASSERT(blobs == 0);
 }
 
 static void

@@ -299,6 +299,46 @@ idle_transactions_write_nothing(void)
 	stop();
 }
 
+/* A request changes about ten pages, which would be 40 KiB by default. */
+static void
+one_request_writes_little(void)
+{
+	char path[SCRATCH_BYTES + 16];
+	struct stat before, after;
+
+	start();
+	finish(1, 200);
+	store();
+	str_setf(path, sizeof(path), "%s/usage.db-wal", directory);
+	CU_ASSERT_EQUAL_FATAL(stat(path, &before), 0);
+	finish(1, 200);
+	store();
+	add_file("counters", json_pack("[{s:i, s:i}]", "day", DAY,
+	    "requests", 1));
+	CU_ASSERT_EQUAL_FATAL(stat(path, &after), 0);
+	CU_ASSERT(after.st_size > before.st_size);
+	CU_ASSERT(after.st_size - before.st_size < 16384);
+	stop();
+}
+
+/* Versions before 0.17.0 created the file with SQLite's default page size. */
+static void
+large_pages_are_kept(void)
+{
+	start();
+	usage_sql_open(&db, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE);
+	(void)usage_sql_run(&db, NULL, "PRAGMA page_size = 4096; "
+	    "PRAGMA journal_mode = WAL; %s", usage_requests_schema);
+	usage_db_close(&db);
+	finish(1, 200);
+	store();
+	CU_ASSERT_EQUAL(FIND(ALL), 1);
+	CU_ASSERT_EQUAL(usage_sql_run(&db, NULL, "PRAGMA page_size"), 4096);
+	CU_ASSERT_EQUAL(usage_sql_run(&db, NULL, "PRAGMA wal_autocheckpoint"),
+	    128);
+	stop();
+}
+
 static void
 unknown_result_is_no_error(void)
 {
@@ -325,6 +365,9 @@ static const struct suite_test tests[] = {
 	    unwritable_spool_keeps_a_bounded_batch },
 	{ "other versions are tolerated", other_versions_are_tolerated },
 	{ "idle transactions write nothing", idle_transactions_write_nothing },
+	{ "one request writes little", one_request_writes_little },
+	{ "a file with large pages keeps them, and the size of its WAL",
+	    large_pages_are_kept },
 };
 
 SUITE_MAIN("store-requests", tests)
