@@ -1,13 +1,16 @@
 # Files for systemd: the unit, the users and the directories.
 set(droverd ${CMAKE_INSTALL_FULL_SBINDIR}/droverd)
 set(drover_intercept ${CMAKE_INSTALL_FULL_LIBEXECDIR}/drover/drover-intercept)
+set(drover_capture ${CMAKE_INSTALL_FULL_LIBEXECDIR}/drover/drover-capture)
 configure_file(droverd.service.in droverd.service @ONLY)
 configure_file(drover-intercept@.service.in drover-intercept@.service @ONLY)
+configure_file(drover-capture@.service.in drover-capture@.service @ONLY)
 set(DROVER_SYSTEMD_DIR lib CACHE STRING
 	"parent of systemd/system, sysusers.d and tmpfiles.d")
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/droverd.service
 	${CMAKE_CURRENT_BINARY_DIR}/drover-intercept@.service
-	drover-mail.socket drover-mail@.service
+	${CMAKE_CURRENT_BINARY_DIR}/drover-capture@.service
+	drover-capture.socket drover-mail.socket drover-mail@.service
 	DESTINATION ${DROVER_SYSTEMD_DIR}/systemd/system)
 # The packages are staged under another prefix than the one they run from.
 if(NOT DROVER_PACKAGE AND NOT DROVER_SYSROOT)

@@ -9,7 +9,7 @@ add_library(drover-ctl STATIC act.c alias_check.c api.c audit.c backup.c
 	setting.c
 	doctor_firewall.c doctor_servers.c doctor_shell.c packet_filter.c
 	packet_filter_parse.c
-	doctor_intercept.c intercept.c named.c wait.c)
+	capture.c doctor_intercept.c intercept.c named.c wait.c)
 target_include_directories(drover-ctl PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(drover-ctl PUBLIC drover-answer drover-client drover-text
 	drover-verb PkgConfig::JANSSON PRIVATE drover-cluster drover-incident

@@ -418,6 +418,7 @@ run_verb(const struct ctl_options *options)
 	case VERB_RESTORE: return act_restore(options);
 	case VERB_CLUSTER_RECOVER: return act_recover(options);
 	case VERB_INTERCEPT: return act_intercept(options);
+	case VERB_CAPTURE: return act_capture(options);
 	case VERB_DOCTOR: return act_doctor(options);
 	case VERB_INCIDENT_EXPORT: return act_export(options);
 	case VERB_INCIDENT_REPORT: return act_post_mortem(options);

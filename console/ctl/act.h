@@ -139,6 +139,12 @@ int	act_precheck(int count, char **words);
 int	act_recover(const struct ctl_options *options);
 /* Begin or end the interception of a server's port (intercept.c). */
 int	act_intercept(const struct ctl_options *options);
+/* Enter a local change in the audit log, unless the node is "". */
+void	act_note_change(struct session *session,
+	    const struct ctl_options *options, const char *node,
+	    const char *change);
+/* Turn capture on or off, or print its state (capture.c). */
+int	act_capture(const struct ctl_options *options);
 /* Check the installation, even if droverd is not running (doctor.c). */
 int	act_doctor(const struct ctl_options *options);
 /* Archive the documents, which lose their free text, and "config" if set. */

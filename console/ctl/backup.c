@@ -10,6 +10,7 @@
 
 #include "act.h"
 #include "lib/output.h"
+#include "lib/same_file.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "store/state.h"
@@ -61,7 +62,7 @@ is_standard_output(const char *path)
 	struct stat file, output;
 
 	return stat(path, &file) == 0 && fstat(STDOUT_FILENO, &output) == 0 &&
-	    file.st_dev == output.st_dev && file.st_ino == output.st_ino;
+	    is_same_file(&file, &output);
 }
 
 int

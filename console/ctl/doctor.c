@@ -181,6 +181,7 @@ act_doctor(const struct ctl_options *options)
 	doctor_check_models(&doctor);
 	doctor_check_membership(&doctor);
 	doctor_check_interceptions(&doctor);
+	doctor_check_capture(&doctor);
 	doctor_check_protections(&doctor);
 	if (doctor.protections != NULL)
 		json_object_set_new(result, "confinement", doctor.protections);

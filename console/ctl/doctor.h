@@ -98,6 +98,9 @@ void	doctor_check_cluster(struct doctor *doctor,
 	    const struct config *config);
 void	doctor_check_membership(struct doctor *doctor);
 
+/* capture.c */
+void	doctor_check_capture(struct doctor *doctor);
+
 /* doctor_intercept.c */
 void	doctor_check_interceptions(struct doctor *doctor);
 

@@ -94,29 +94,40 @@ remove_instance(const struct intercept_job *job)
 	    "file in " INTERCEPT_DIRECTORY ": %s", strerror(-error));
 }
 
-/* A note enters the audit log.  The change stands even if droverd is down. */
-static void
-leave_note(struct intercept_job *job, const char *action)
+void
+act_note_change(struct session *session, const struct ctl_options *options,
+    const char *node, const char *change)
 {
-	const char *reason = job->options->call.options[VERB_OPTION_REASON];
+	const char *reason = options->call.options[VERB_OPTION_REASON];
 	struct client_response response;
 	char text[256], *body;
 	json_t *note;
 
-	if (job->node[0] == '\0')
+	if (node[0] == '\0')
 		return;
-	str_fmt(text, sizeof(text), "%s %s%s%s%s", action,
-	    job->settings.backend, job->settings.failover ? " with failover" :
-	    "", reason != NULL ? ": " : "", reason != NULL ? reason : "");
-	note = json_pack("{s:s, s:s}", "object", job->node, "text", text);
+	str_fmt(text, sizeof(text), "%s%s%s", change,
+	    reason != NULL ? ": " : "", reason != NULL ? reason : "");
+	note = json_pack("{s:s, s:s}", "object", node, "text", text);
 	body = json_dumps(note, JSON_COMPACT);
 	json_decref(note);
-	if (session_ask(&job->session, &(struct client_request){
+	if (session_ask(session, &(struct client_request){
 	    .method = "POST", .target = verbs[VERB_NOTE].pattern,
 	    .body = body }, &response) != 0 || response.status >= 300)
-		(void)fail(0, "the change is missing from the audit log");
+		fprintf(stderr, "droverctl: %s: the change is missing from the "
+		    "audit log\n", options->call.verb->name);
 	response_release(&response);
 	free(body);
+}
+
+/* The change is valid even if droverd is down. */
+static void
+leave_note(struct intercept_job *job, const char *action)
+{
+	char text[256];
+
+	str_fmt(text, sizeof(text), "%s %s%s", action, job->settings.backend,
+	    job->settings.failover ? " with failover" : "");
+	act_note_change(&job->session, job->options, job->node, text);
 }
 
 static int

@@ -113,6 +113,21 @@ print_limits(FILE *stream, const json_t *limits)
 	}
 }
 
+/* An older daemon omits "reversible". */
+static bool
+has_final_restart(const json_t *plan)
+{
+	const json_t *step;
+	size_t i;
+
+	json_array_foreach(json_object_get(plan, "steps"), i, step)
+		if (traits_step_has(json_get_text(step, "operation"),
+		    STEP_RESTARTS))
+			return json_is_false(json_object_get(plan,
+			    "reversible"));
+	return false;
+}
+
 static void
 print_plan(FILE *stream, const json_t *plan)
 {
@@ -120,6 +135,8 @@ print_plan(FILE *stream, const json_t *plan)
 	char text[ACTION_TEXT_BYTES];
 
 	list_steps_to_be(stream, json_object_get(plan, "steps"));
+	if (has_final_restart(plan))
+		fputs("the restart cannot be undone\n", stream);
 	if (!action_text_get_plan_slots(plan, &slots))
 		return;
 	fprintf(stream, "\nslots: %s\n", action_text_plan_slots(&slots, text));

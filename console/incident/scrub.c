@@ -32,6 +32,7 @@ static const struct {
 	enum scrub_target	 target;
 	const char		*pattern;
 } rules[] = {
+	/* Older versions do not put this error in quotation marks. */
 	{ QUOTATION, "(every request fails: ).+" },
 	{ QUOTATION, "(^| |=|\\()[\"'`{].*" },
 	{ ADDRESS, "(://)[^/ ]+" },		/* host of a URL */
@@ -43,7 +44,7 @@ static const struct {
 static const char *const endpoints[] = {
 #define ENDPOINT(METHOD, path, ...)	path,
 #define INFERENCE(path, ...)		path,
-#include "daemon/router/engine/endpoints.def"
+#include "daemon/protocol/endpoints.def"
 #undef INFERENCE
 #undef ENDPOINT
 };

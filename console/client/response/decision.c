@@ -307,7 +307,8 @@ describe_impact(const json_t *preview, const struct decision_output *output)
 			describe_model(model, shown++ == 0 ? "impact" : "",
 			    output);
 	if (shown == 0)
-		emit_line(output, "impact", false, "no model loses capacity");
+		emit_line(output, "impact", false,
+		    "no working model loses capacity");
 	else if (shown < json_array_size(models))
 		emit_line(output, "", true, "further models that lose slots: "
 		    "%zu", json_array_size(models) - shown);

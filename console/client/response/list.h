@@ -12,6 +12,7 @@
 #include <jansson.h>
 
 #include "text/table.h"
+#include "text/when.h"
 #include "verb.h"
 
 /*
@@ -30,6 +31,8 @@ void	list_faults(FILE *stream, const json_t *response);
 void	list_store(FILE *stream, const json_t *response);
 void	list_plans(FILE *stream, const json_t *response);
 void	list_report(FILE *stream, const json_t *response);
+/* Choose the time zone of list_report().  The default, NULL, means UTC. */
+void	list_report_set_zone(when_zone *shown);
 void	list_cluster(FILE *stream, const json_t *response);
 /*
  * Print the tables of a preview. The caller adds the display texts "flight" and

@@ -22,11 +22,26 @@
 #define MINUTE(row, member)						\
 	format_minute((char[UTC_BYTES]){ "" }, json_get_integer(row, member))
 
+static when_zone *zone;
+
+void
+list_report_set_zone(when_zone *shown)
+{
+	zone = shown;
+}
+
+static int64_t
+get_offset_s(int64_t wall_ms)
+{
+	return zone != NULL ? zone(wall_ms / MS_PER_S) : 0;
+}
+
 /* Format a time as "2026-11-21 00:12". */
 static const char *
 format_minute(char text[UTC_BYTES], int64_t wall_ms)
 {
-	if (strchr(utc_text(text, wall_ms / MS_PER_S), 'T') != NULL) {
+	if (strchr(utc_text(text, wall_ms / MS_PER_S + get_offset_s(wall_ms)),
+	    'T') != NULL) {
 		*strchr(text, 'T') = ' ';
 		*strrchr(text, ':') = '\0';
 	}
@@ -40,10 +55,25 @@ get_count(const json_t *row, const char *member)
 }
 
 static double
+count_failed(const json_t *row)
+{
+	return get_count(row, "errors") - get_count(row, "client_errors");
+}
+
+static double
 count_served(const json_t *row)
 {
 	return fmax(0, get_count(row, "requests") - get_count(row, "errors") -
 	    get_count(row, "abandoned") - get_count(row, "unknown_results"));
+}
+
+/* Continue a list with a count, unless it is zero. */
+static void
+print_count(FILE *stream, const json_t *row, const char *member,
+    const char *word)
+{
+	if (get_count(row, member) > 0)
+		fprintf(stream, ", %.0f %s", get_count(row, member), word);
 }
 
 /* Round down, so that only a period without failures has 100%. */
@@ -276,8 +306,7 @@ print_models(FILE *stream, const json_t *response)
 		    "model", format_label(json_get_text(row, "model"), total),
 		    "requests", requests,
 		    "served", format_share(count_served(row), requests),
-		    "failed", get_count(row, "errors") -
-		    get_count(row, "client_errors"),
+		    "failed", count_failed(row),
 		    "other", get_optional(row, total, "client_errors"),
 		    "abandoned", get_optional(row, total, "abandoned"), "share",
 		    format_share(requests, get_count(total, "requests"))));
@@ -285,6 +314,10 @@ print_models(FILE *stream, const json_t *response)
 	fputc('\n', stream);
 	list_rows(stream, &columns_reported_models, rows,
 	    "drover saw no requests.");
+	/* No counter distinguishes these from complete responses. */
+	if (count_served(total) > 0)
+		fputs("Served requests include those that a client cancelled "
+		    "during the response.\n", stream);
 	if (get_count(total, "client_errors") > 0)
 		fputs("The other requests were rejected, or cancelled by an "
 		    "operator.\n", stream);
@@ -346,18 +379,25 @@ list_report(FILE *stream, const json_t *response)
 	incident_list_build(&list, faults, is_incident);
 	for (i = 0; i < list.count; i++)
 		active += list.incidents[i].lead->ended == 0;
-	fprintf(stream, "The cluster from %s to %s UTC\n",
+	fprintf(stream, "Report from %s to %s %s\n",
 	    MINUTE(response, "since_wall_ms"),
-	    MINUTE(response, "until_wall_ms"));
+	    MINUTE(response, "until_wall_ms"),
+	    get_offset_s(json_get_integer(response, "since_wall_ms")) == 0 &&
+	    get_offset_s(json_get_integer(response, "until_wall_ms")) == 0 ?
+	    "UTC" : "local time");
 	fprintf(stream, "%zu incident%s", list.count,
 	    list.count == 1 ? "" : "s");
 	if (active > 0)
 		fprintf(stream, " (%zu still active)", active);
 	if (boots > 0)
 		fprintf(stream, ", %zu outage%s", boots, boots == 1 ? "" : "s");
-	fprintf(stream, ", %zu plan%s, %.0f of %.0f requests served\n", count,
-	    count == 1 ? "" : "s", count_served(total),
+	fprintf(stream, ", %zu plan%s, %.0f of %.0f requests failed", count,
+	    count == 1 ? "" : "s", count_failed(total),
 	    get_count(total, "requests"));
+	print_count(stream, total, "client_errors", "rejected");
+	print_count(stream, total, "abandoned", "abandoned");
+	print_count(stream, total, "unknown_results", "unknown");
+	fputc('\n', stream);
 	print_models(stream, response);
 	if (boots > 0)
 		print_heading(stream, response, "OUTAGES OF MACHINES", boots);

@@ -2,7 +2,9 @@
 #include <string.h>
 
 #include "lib/json_get.h"
+#include "lib/util.h"
 #include "list.h"
+#include "utc.h"
 
 /* An optional figure is shown only if the total has it. */
 static bool
@@ -76,6 +78,28 @@ is_grouped_by_node(const struct column_set *set)
 	return false;
 }
 
+/*
+ * "until" names the last period.  For an hour or a minute, that is its start,
+ * so print its last second instead.
+ */
+static void
+print_range(FILE *stream, const json_t *response)
+{
+	const char *period = json_get_string(response, "period") == NULL ?
+	    "day" : LIST_WORD(response, "period");
+	int64_t start_s = utc_read(json_get_text(response, "until")) / NS_PER_S;
+	int length_s = strcmp(period, "hour") == 0 ? 3600 :
+	    strcmp(period, "minute") == 0 ? 60 : 0;
+	char end[UTC_BYTES];
+
+	fprintf(stream, "Usage from %s to %s (whole %ss, UTC)%s\n",
+	    LIST_WORD(response, "since"), start_s != 0 && length_s != 0 ?
+	    utc_text(end, start_s + length_s - 1) :
+	    LIST_WORD(response, "until"), period,
+	    json_get_flag(response, "complete") ? "" :
+	    ", INCOMPLETE: see the last lines");
+}
+
 void
 list_usage(FILE *stream, const json_t *response)
 {
@@ -84,15 +108,12 @@ list_usage(FILE *stream, const json_t *response)
 	json_t *total = json_copy(json_object_get(response, "total"));
 	struct column_set set = select_columns(response, columns);
 	long long unmetered = json_get_integer(total, "unmetered");
+	long long untimed = json_get_integer(total, "untimed");
 	long long cached = json_get_integer(total, "cached_tokens");
 	long long rejected = json_get_integer(total, "client_errors");
 	bool complete = json_get_flag(response, "complete");
 
-	fprintf(stream, "Usage from %s to %s (whole %ss, UTC)%s\n",
-	    LIST_WORD(response, "since"), LIST_WORD(response, "until"),
-	    json_get_string(response, "period") == NULL ? "day" :
-	    LIST_WORD(response, "period"),
-	    complete ? "" : ", INCOMPLETE: see the last lines");
+	print_range(stream, response);
 	json_object_set_new(total, columns[0].name, json_string(complete ?
 	    "TOTAL" : "PARTIAL"));
 	if (json_array_size(rows) > 1)
@@ -116,6 +137,10 @@ list_usage(FILE *stream, const json_t *response)
 		fprintf(stream, "The servers did not report all tokens of %lld "
 		    "direct request%s.\n", unmetered,
 		    unmetered == 1 ? "" : "s");
+	if (untimed > 0 && untimed < json_get_integer(total, "completed"))
+		fprintf(stream, "The time to the first token of %lld request%s "
+		    "is unknown, and is not in the mean.\n", untimed,
+		    untimed == 1 ? "" : "s");
 	list_usage_missing(stream, response);
 	json_decref(total);
 	json_decref(rows);

@@ -14,6 +14,7 @@
 #include "list.h"
 #include "status_replicas.h"
 #include "text.h"
+#include "text/capture_text.h"
 #include "text/fault_tally.h"
 #include "text/fault_text.h"
 #include "text/server_help.h"
@@ -312,6 +313,41 @@ print_notes(const struct summary *summary)
 	return count;
 }
 
+/* Name the servers whose ports are read, and the first that should be. */
+static size_t
+print_capture(const struct summary *summary)
+{
+	json_t *names = json_object();
+	const json_t *note, *hint = NULL;
+	char text[LINE_BYTES];
+	size_t i, count;
+
+	json_array_foreach(get_rows(summary, "server_note"), i, note) {
+		if (is_one_of(note, "notable", "yes") ||
+		    is_absent(summary, note))
+			continue;
+		str_fmt(text, sizeof(text), "%s/%s",
+		    json_get_text(note, "node"),
+		    json_get_text(note, "backend"));
+		if (is_one_of(note, "topic", CAPTURE_TOPIC))
+			json_object_set_new_nocheck(names, text, json_null());
+		if (hint == NULL && is_one_of(note, "topic", CAPTURE_TOPIC_OFF))
+			hint = note;
+	}
+	if ((count = json_object_size(names)) > 0)
+		print_line(summary, "capture", "on for %s", join_names(names,
+		    summary->width - LABEL_WIDTH - 7, text));
+	if (hint != NULL) {
+		print_line(summary, "capture", "off for %s/%s",
+		    json_get_text(hint, "node"),
+		    json_get_text(hint, "backend"));
+		print_note_part(summary, hint, "text");
+		print_note_part(summary, hint, "advice");
+	}
+	json_decref(names);
+	return count + (hint != NULL);
+}
+
 /* Returns the number of problems. */
 static size_t
 print_problems(const struct summary *summary)
@@ -543,6 +579,7 @@ summary_print_problems(FILE *stream, const json_t *response, int width)
 
 	(void)print_server_help(&summary);
 	(void)print_problems(&summary);
+	(void)print_capture(&summary);
 	json_decref(summary.absent);
 }
 
@@ -560,6 +597,8 @@ summary_print_status(FILE *stream, const json_t *response, int width)
 		fputc('\n', stream);
 	else if (rows > ROWS_MAX)
 		print_line(&summary, "faults", "none");
+	if (print_capture(&summary) > 0 && rows <= ROWS_MAX)
+		fputc('\n', stream);
 	if (rows > ROWS_MAX)
 		print_overview(&summary, response);
 	else

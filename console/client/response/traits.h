@@ -19,6 +19,10 @@ enum class_display {
 	CLASS_OUTAGE,
 	/* Requests fail, even if the routers have not counted an error. */
 	CLASS_FAILS_REQUESTS,
+	/* The affected models respond, but more slowly than usual. */
+	CLASS_SLOWS_MODELS,
+	/* The fault is that its model is not loaded. */
+	CLASS_WANTS_MODEL,
 	/* The cluster has no majority of its voters. */
 	CLASS_NO_QUORUM,
 	/* The fault's text names a metric that deviates from its baseline. */

@@ -98,6 +98,10 @@ moving_models_shown_in_columns(void)
 	CU_ASSERT_PTR_NOT_NULL(strstr(printed(&options, "{\"plan\":{\"steps\":"
 	    "[{\"n\":3,\"operation\":\"release\",\"undo_of\":1}]}}"),
 	    "runs only on rollback"));
+	/* Another plan, such as a rollout, can undo its restart. */
+	CU_ASSERT_PTR_NULL(strstr(printed(&options, "{\"plan\":{\"steps\":"
+	    "[{\"operation\":\"backend.restart\"}],\"reversible\":true}}"),
+	    "undone"));
 	/* The nodes that remain may have slots that they do not report. */
 	CU_ASSERT_PTR_NOT_NULL(strstr(printed(&options, "{\"preview\":{"
 	    "\"slots\":{\"before\":{\"total\":8,\"free\":5}},"

@@ -100,9 +100,11 @@ failure_leads_the_trace(void)
 		const char	*line;
 	} cases[] = {
 		{ "refused", "refused", "none", 404,
-		    "The request failed with HTTP 404 after 2.0 s: why.\n" },
+		    "The request was rejected with HTTP 404 after 2.0 s: "
+		    "why.\n" },
 		{ "refused", "refused", "queue", 404,
-		    "The request failed with HTTP 404 after 2.0 s: why.\n" },
+		    "The request was rejected with HTTP 404 after 2.0 s: "
+		    "why.\n" },
 		{ "failed", "interrupted", "none", 200,
 		    "The request failed after 2.0 s: why.\n" },
 		{ "cancelled", "none", "queue", 0, "The request was cancelled "
@@ -322,8 +324,27 @@ usage_says_which_node_is_meant(void)
 	CU_ASSERT_PTR_NOT_NULL(strstr(printed(list_usage, "{\"by\":[\"key\"],"
 	    "\"total\":{\"errors\":5,\"client_errors\":3},\"usage\":[]}"),
 	    "2 failed; 3 were rejected"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(printed(list_usage, "{\"by\":[\"key\"],"
+	    "\"usage\":[],\"total\":{\"completed\":5,\"untimed\":2}}"),
+	    "first token of 2 requests is unknown"));
 	CU_ASSERT_PTR_NULL(strstr(printed(list_usage, "{\"by\":[\"key\"],"
 	    "\"total\":{},\"usage\":[{}]}"), "node that received"));
+}
+
+static void
+usage_ends_with_its_last_period(void)
+{
+	CU_ASSERT_PTR_NOT_NULL(strstr(printed(list_usage,
+	    "{\"by\":[\"hour\"],\"period\":\"hour\","
+	    "\"until\":\"2026-11-21T08:00:00Z\"}"),
+	    "to 2026-11-21T08:59:59Z (whole hours"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(printed(list_usage,
+	    "{\"by\":[\"key\"],\"period\":\"minute\","
+	    "\"until\":\"2026-11-21T08:00:00Z\"}"),
+	    "to 2026-11-21T08:00:59Z (whole minutes"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(printed(list_usage,
+	    "{\"by\":[\"key\"],\"until\":\"2026-11-21\"}"),
+	    "to 2026-11-21 (whole days"));
 }
 
 static void
@@ -348,6 +369,7 @@ static const struct suite_test tests[] = {
 	{ "an unknown endpoint is omitted", unknown_endpoint_is_omitted },
 	{ "a recurrence is listed with its own start",
 	    a_recurrence_is_listed_with_its_own_start },
+	{ "usage ends with its last period", usage_ends_with_its_last_period },
 	{ "usage says which node is meant", usage_says_which_node_is_meant },
 	{ "the report claims no more than it knows",
 	    the_report_claims_no_more_than_it_knows },
