@@ -43,7 +43,7 @@ add_library(drover-ui STATIC
 	view/history_charts.c view/usage_table.c
 	view/view_usage.c view/graph_cells.c view/graph_legend.c
 	view/view_fault.c view/fault_affected.c view/fault_charts.c
-	view/fault_plan.c view/fault_runbook.c view/fault_summary.c
+	view/fault_plan.c view/fault_summary.c
 	view/problem_card.c view/problem_list.c view/problem_watch.c
 	view/tabs.c view/search.c
 	view/view_gpus.c view/gpu_card.c view/model_sheet.c view/model_detail.c

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
@@ -23,6 +24,11 @@
 #define FORMAT_MS_MAX	5000
 #define LEAST_WIDTH	30
 #define MOST_WIDTH	78
+/* The formatters add a header and a footer, so an excerpt is delimited. */
+#define EXCERPT_MARK	"drover:excerpt"
+#define CLASSES_ONLY	".\\\" only for:"
+#define CLASSES_EXCEPT	".\\\" not for:"
+#define CLASSES_ALL	".\\\" for all"
 
 void
 manual_release(struct manual *manual)
@@ -53,12 +59,18 @@ read_all(int fd, int *length)
 	    (got = read(fd, part, sizeof(part))) > 0)
 		buf_add(&text, part, (size_t)got);
 	*length = (int)text.length;
-	return text.text;
+	if (text.length > 0)
+		buf_add(&text, "", 1);
+	if (!text.failed)
+		return text.text;
+	free(text.text);
+	return NULL;
 }
 
 /* Run a command and return its output, or NULL if there is none. */
 static char *
-capture_output(char *const *arguments, char *const *environment, int *length)
+capture_output(char *const *arguments, char *const *environment, int in,
+    int *length)
 {
 	const struct spawn_options options = { .argv = arguments,
 		.environment = environment, .unblock_signals = true };
@@ -66,9 +78,10 @@ capture_output(char *const *arguments, char *const *environment, int *length)
 	int ends[2];
 	pid_t pid;
 
-	if (pipe2(ends, O_CLOEXEC) != 0)
+	if ((in >= 0 && lseek(in, 0, SEEK_SET) != 0) ||
+	    pipe2(ends, O_CLOEXEC) != 0)
 		return NULL;
-	pid = spawn_program(&options, SPAWN_NULL, ends[1], SPAWN_NULL);
+	pid = spawn_program(&options, in, ends[1], SPAWN_NULL);
 	close(ends[1]);
 	text = pid < 0 ? NULL : read_all(ends[0], length);
 	close(ends[0]);
@@ -83,11 +96,11 @@ capture_output(char *const *arguments, char *const *environment, int *length)
 }
 
 static char *
-run_man(char *path, int width, bool ascii, int *length)
+run_man(char *path, int in, int width, bool ascii, int *length)
 {
 	char columns[32];
-	char *arguments[] = {"man", ascii ? "-Tascii" : "-Tutf8", "-l", path,
-		NULL};
+	char *arguments[] = {"man", ascii ? "-Tascii" : "-Tutf8", "-l",
+		path != NULL ? path : "-", NULL};
 	char *own[] = {"MAN_KEEP_FORMATTING=1", "GROFF_NO_SGR=1", columns,
 		"MANPAGER=cat"};
 	char **environment, *text;
@@ -103,7 +116,7 @@ run_man(char *path, int width, bool ascii, int *length)
 	for (size_t i = 0; i < count; i++)
 		if (strncmp(environ[i], "MAN", 3) != 0)
 			environment[kept++] = environ[i];
-	text = capture_output(arguments, environment, length);
+	text = capture_output(arguments, environment, in, length);
 	free(environment);
 	return text;
 }
@@ -221,26 +234,99 @@ manual_parse(struct manual *manual, const char *text, int length)
 	return error;
 }
 
+/* Copy the lines of a runbook's source that apply to a class of faults. */
+static void
+write_excerpt(int fd, char *source, const char *class)
+{
+	bool has_procedure = strstr(source, "\n.Sh PROCEDURE\n") != NULL;
+	bool is_inside = false, applies = true;
+	const char *line;
+
+	dprintf(fd, ".Dd\n.Dt X 7\n.Os\n.Sh NAME\n" EXCERPT_MARK "\n.Pp\n");
+	while ((line = strsep(&source, "\n")) != NULL &&
+	    strcmp(line, ".Sh SEE ALSO") != 0) {
+		if (str_has_prefix(line, ".Sh ") ||
+		    strcmp(line, CLASSES_ALL) == 0)
+			applies = true;
+		else if (str_has_prefix(line, CLASSES_ONLY))
+			applies = str_lists_word(line, class, strlen(class));
+		else if (str_has_prefix(line, CLASSES_EXCEPT))
+			applies = !str_lists_word(line, class, strlen(class));
+		if (is_inside && applies)
+			dprintf(fd, "%s\n", line);
+		is_inside |= strcmp(line, has_procedure ? ".Sh PROCEDURE" :
+		    ".Sh DESCRIPTION") == 0;
+	}
+	dprintf(fd, ".Pp\n" EXCERPT_MARK "\n");
+}
+
+/* Return a memory file with the source of an excerpt, or -1. */
+static int
+open_excerpt(char *path, const char *class)
+{
+	char *gzip[] = {"gzip", "-dc", path, NULL};
+	char *cat[] = {"cat", path, NULL};
+	int length, fd = -1;
+	char *source = capture_output(str_has_suffix(path, ".gz") ? gzip : cat,
+	    environ, SPAWN_NULL, &length);
+
+	if (source != NULL && (fd = memfd_create("runbook", MFD_CLOEXEC)) >= 0)
+		write_excerpt(fd, source, class);
+	free(source);
+	return fd;
+}
+
+/* Parse the lines between the marks, without blank ones at either end. */
+static int
+parse_excerpt(struct manual *manual, const char *text)
+{
+	const char *start = strstr(text, EXCERPT_MARK "\n"), *end = NULL;
+
+	if (start != NULL) {
+		start += strlen(EXCERPT_MARK);
+		end = strstr(start, EXCERPT_MARK);
+	}
+	if (end == NULL)
+		return -ENOEXEC;
+	start += strspn(start, "\n");
+	while (end > start && isspace((unsigned char)end[-1]))
+		end--;
+	return manual_parse(manual, start, (int)(end - start));
+}
+
 int
 manual_load(struct manual *manual, const char *name, int width, bool ascii)
 {
+	return manual_load_runbook(manual, name, NULL, width, ascii);
+}
+
+int
+manual_load_runbook(struct manual *manual, const char *name, const char *class,
+    int width, bool ascii)
+{
 	struct manual fresh = {0};
 	char path[PATH_MAX], columns[32], *text;
+	char *file = class == NULL ? path : NULL;
 	char *mandoc[] = {"mandoc", ascii ? "-Tascii" : "-Tutf8", "-O",
-		columns, path, NULL};
-	int error, length = 0;
+		columns, file, NULL};
+	int error, length = 0, in = SPAWN_NULL;
 
 	width = MAX(MIN(width - 2, MOST_WIDTH), LEAST_WIDTH);
 	error = page_file_find(name, path, sizeof(path));
 	if (error != 0)
 		return error;
+	if (class != NULL && (in = open_excerpt(path, class)) < 0)
+		return -EIO;
 	str_fmt(columns, sizeof(columns), "width=%d", width);
-	text = capture_output(mandoc, environ, &length);
+	text = capture_output(mandoc, environ, in, &length);
 	if (text == NULL)
-		text = run_man(path, width, ascii, &length);
+		text = run_man(file, in, width, ascii, &length);
+	if (in >= 0)
+		close(in);
 	if (text == NULL)
 		return -ENOEXEC;
-	error = manual_parse(&fresh, text, length);
+	error = class != NULL ? parse_excerpt(&fresh, text) :
+	    manual_parse(&fresh, text, length);
 	free(text);
 	if (error != 0) {
 		manual_release(&fresh);

@@ -49,6 +49,12 @@ void	manual_set_path(const char *path);
  */
 int	manual_load(struct manual *manual, const char *name, int width,
 	    bool ascii);
+/*
+ * Likewise, but load only the procedure for a class of faults, as the comments
+ * in the page's source select it; see docs/dev/extending.md.
+ */
+int	manual_load_runbook(struct manual *manual, const char *name,
+	    const char *class, int width, bool ascii);
 void	manual_release(struct manual *manual);
 
 /* Parse formatted output into lines and links. This is exported for tests. */

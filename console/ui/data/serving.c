@@ -457,8 +457,9 @@ note_totals(struct ui_serving *serving)
 		if (served_severity(served) == DROVER_SEVERITY_INFO)
 			continue;
 		serving->outages++;
-		if (serving->worst == NULL ||
-		    served_severity(served) > served_severity(serving->worst))
+		serving->severity = MAX(serving->severity,
+		    served_severity(served));
+		if (served_is_worse(served, serving->worst))
 			serving->worst = served;
 	}
 }
@@ -523,6 +524,7 @@ serving_note(struct ui_serving *serving, const struct ui_data *data)
 	serving->count = 0;
 	serving->total = serving->unattributed = unknown;
 	serving->outages = 0;
+	serving->severity = DROVER_SEVERITY_INFO;
 	serving->worst = NULL;
 	if (lookup_begin(&serving->by_name,
 	    data->table[DROVER_TABLE_MODEL].slots +

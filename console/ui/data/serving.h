@@ -174,8 +174,11 @@ struct ui_serving {
 	struct model_summary  unattributed;
 	/* Requests are rare, so the screens show counts instead of rates. */
 	bool		 is_light;
+	/* A busy node may have listed only some of its active requests. */
+	bool		 omits_requests;
 	int		 outages;	/* number of models with a problem */
-	/* The model with the most severe problem, or NULL. */
+	unsigned int	 severity;	/* the highest of the models */
+	/* The model with the worst problem, or NULL. */
 	const struct model_summary *worst;
 	struct lookup	 by_name;	/* index into models */
 	struct lookup	 by_key;	/* index into keys */
@@ -225,6 +228,9 @@ bool	served_is_stalled(const struct model_summary *served);
  * one, an outage or a stall is a warning, and failed requests raise nothing.
  */
 unsigned int served_severity(const struct model_summary *served);
+/* Compare by availability, then by severity.  "other" may be NULL. */
+bool	served_is_worse(const struct model_summary *one,
+	    const struct model_summary *other);
 /* Return a model's figure, or NaN for a zero that may omit direct requests. */
 double	served_mask(const struct model_summary *served, enum unseen figure,
 	    double value);

@@ -77,6 +77,17 @@ served_severity(const struct model_summary *served)
 	    DROVER_SEVERITY_INFO;
 }
 
+bool
+served_is_worse(const struct model_summary *one,
+    const struct model_summary *other)
+{
+	if (other == NULL)
+		return true;
+	if (served_is_unavailable(one) != served_is_unavailable(other))
+		return served_is_unavailable(one);
+	return served_severity(one) > served_severity(other);
+}
+
 /* A drained server that responds still serves its direct clients. */
 const char *
 served_outage_phrase(const struct model_summary *served)

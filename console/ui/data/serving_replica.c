@@ -1,5 +1,6 @@
 /* The figures of a single replica, which are spread over several tables. */
 #include <math.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "config/backend_kind.h"
@@ -8,6 +9,7 @@
 #include "lib/util.h"
 #include "replica/name.h"
 #include "text.h"
+#include "text/request_quota.h"
 #include "text/request_routine.h"
 
 uint64_t
@@ -75,6 +77,32 @@ note_running(struct ui_serving *serving, const struct ui_data *data,
 		serving->models[i].running = slot;
 }
 
+/* Return true if a node has filled its quota of active requests. */
+static bool
+has_full_quota(const struct ui_data *data)
+{
+	uint32_t slots = data->table[DROVER_TABLE_REQUEST].slots, count = 0, i;
+	size_t *active = calloc(slots + 1, sizeof(*active));
+	size_t nodes = 0, most = 0;
+	struct lookup known = {0};
+	bool is_counted = active != NULL && lookup_begin(&known, slots) == 0;
+
+	ROW_EACH(node, data, node)
+		nodes++;
+	ROW_EACH(row, data, request) {
+		if (!is_counted || row->state >= DROVER_REQUEST_STATE_DONE)
+			continue;
+		i = lookup_put(&known, data_node_hash(row->node), count);
+		count += i == count;
+		active[i]++;
+		most = MAX(most, active[i]);
+	}
+	lookup_release(&known);
+	free(active);
+	return !is_counted ||
+	    most >= request_quota_active(request_quota(nodes));
+}
+
 static void
 build_lookups(struct ui_serving *serving, const struct ui_data *data)
 {
@@ -92,6 +120,7 @@ build_lookups(struct ui_serving *serving, const struct ui_data *data)
 	ROW_EACH(row, data, request)
 		if (row->state == DROVER_REQUEST_STATE_RUNNING)
 			note_running(serving, data, row);
+	serving->omits_requests = has_full_quota(data);
 }
 
 bool
@@ -107,6 +136,7 @@ bypass_get_unseen(const struct drover_bypass_row *row)
 {
 	switch (row->coverage) {
 	case DROVER_COVERAGE_FULL:
+	case DROVER_COVERAGE_CAPTURE:
 		return 0;
 	case DROVER_COVERAGE_REQUESTS:
 		return UNSEEN_TOKENS;

@@ -7,6 +7,7 @@
 
 /* A cell shows two steps, either side by side or as their mean. */
 #define STEPS_PER_CELL	2
+#define LATEST_S	60
 
 /* Return the node's slot, or the free slot where it would be inserted. */
 static struct ui_trend **
@@ -193,6 +194,17 @@ compute_top(const struct ui_trend *trend, int metric, int64_t first)
 		min = fmin(min, value);
 	}
 	return min == top ? 2.1 * top : top;
+}
+
+double
+trend_latest(const struct ui_trend *trend, enum node_metric metric)
+{
+	double value = NAN;
+
+	for (int i = 0; trend != NULL && isnan(value) &&
+	    i < LATEST_S / TREND_STEP_S && i <= trend->step; i++)
+		value = trend->value[metric][(trend->step - i) % TREND_STEPS];
+	return value;
 }
 
 bool

@@ -88,6 +88,8 @@ void	trends_release(struct trends *trends);
 
 /* Return true if a metric has changed lately.  "trend" may be NULL. */
 bool	trend_varies(const struct ui_trend *trend, enum node_metric metric);
+/* Return the latest value in the minute before the last sample, or NaN. */
+double	trend_latest(const struct ui_trend *trend, enum node_metric metric);
 /* Draw the latest values of a metric as a sparkline, leaving gaps blank. */
 void	trend_draw(const struct ui_trend *trend, enum node_metric metric,
 	    struct grid *grid, int y, int x, int columns);

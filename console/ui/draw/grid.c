@@ -17,7 +17,7 @@ static const struct {
 	uint32_t	code;
 	char		ascii;
 } glyphs[GLYPHS] = {
-#define GLYPH(NAME, code, ascii)	{code, ascii},
+#define GLYPH(NAME, code, ascii, meaning)	{code, ascii},
 #include "draw/glyphs.def"
 #undef GLYPH
 };

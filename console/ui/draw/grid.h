@@ -20,7 +20,7 @@ enum role {
 };
 
 enum glyph {
-#define GLYPH(NAME, code, ascii)	GLYPH_##NAME,
+#define GLYPH(NAME, code, ascii, meaning)	GLYPH_##NAME,
 #include "draw/glyphs.def"
 #undef GLYPH
 	GLYPHS

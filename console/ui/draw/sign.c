@@ -164,6 +164,16 @@ sign_reply(int64_t number)
 }
 
 struct sign
+sign_on_cpu(double gpu_share)
+{
+	struct sign sign = SIGN_ON_CPU;
+
+	if (gpu_share > 0)
+		sign.word = "partly on CPU";
+	return sign;
+}
+
+struct sign
 sign_severity(unsigned int severity)
 {
 	static const struct sign_look looks[] = {

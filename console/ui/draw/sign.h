@@ -31,5 +31,7 @@ int	sign_draw(struct sign sign, struct grid *grid, int y, int x,
 
 /* The state of a model that runs on the CPU against the operator's wishes. */
 #define SIGN_ON_CPU	((struct sign){"on CPU", GLYPH_WARNING, ROLE_WARNING})
+/* Return that sign, with "partly" if a share of the model is on the GPU. */
+struct sign sign_on_cpu(double gpu_share);
 
 #endif

@@ -101,9 +101,59 @@ send_pending(struct term *term)
 	return 0;
 }
 
+/* Return the length of the sequence at "at" if it sets attributes, or 0. */
+static size_t
+measure_sgr(const char *at)
+{
+	size_t length;
+
+	if (!str_has_prefix(at, "\033["))
+		return 0;
+	length = 2 + strspn(at + 2, "0123456789;");
+	return at[length] == 'm' ? length + 1 : 0;
+}
+
+/*
+ * Curses needs up to four sequences for one change of attributes, which are
+ * half of a typical frame.  Join them into one, without those that a reset
+ * cancels.  Curses also selects the normal character set each time, although
+ * the console uses no other; "has_charset" says that it is already selected.
+ * "bytes" ends with a NUL.  Returns the new length.
+ */
+static size_t
+join_attributes(char *bytes, size_t length, bool has_charset)
+{
+	char *to = bytes, *start = NULL;
+	size_t size;
+
+	for (const char *at = bytes; at < bytes + length; at += size) {
+		size = str_has_prefix(at, "\033(B") ? 3 : *at == '\017';
+		if (size > 0 && has_charset)
+			continue;
+		has_charset |= size > 0;
+		size = measure_sgr(at);
+		if (size == 0) {
+			start = NULL;
+			size = 1;
+		} else if (start == NULL) {
+			start = to;
+		} else if (at[2] == 'm' || (at[2] == '0' && at[3] > '9')) {
+			to = start;
+		} else {
+			/* An empty parameter also means a reset. */
+			to[-1] = ';';
+			at += 2;
+			size -= 2;
+		}
+		memmove(to, at, size);
+		to += size;
+	}
+	return (size_t)(to - bytes);
+}
+
 /* Send the output of curses. Returns its size in bytes or a negative errno. */
 static long
-send_frame(struct term *term)
+send_frame(struct term *term, bool is_update)
 {
 	off_t length;
 	char *bytes;
@@ -113,13 +163,16 @@ send_frame(struct term *term)
 	length = lseek(term->frame, 0, SEEK_CUR);
 	if (length <= 0)
 		return 0;
-	bytes = realloc(term->pending, term->pending_bytes + (size_t)length);
+	bytes = realloc(term->pending, term->pending_bytes + (size_t)length +
+	    1);
 	if (bytes == NULL)
 		return -ENOMEM;
 	term->pending = bytes;
-	if (pread(term->frame, bytes + term->pending_bytes, (size_t)length,
-	    0) != length)
+	bytes += term->pending_bytes;
+	if (pread(term->frame, bytes, (size_t)length, 0) != length)
 		return -EIO;
+	bytes[length] = '\0';
+	length = (off_t)join_attributes(bytes, (size_t)length, is_update);
 	term->pending_bytes += (size_t)length;
 	lseek(term->frame, 0, SEEK_SET);
 	error = send_pending(term);
@@ -131,7 +184,7 @@ static void
 flush_output(struct term *term)
 {
 	struct pollfd wait = {term->fd, POLLOUT, 0};
-	long sent = send_frame(term);
+	long sent = send_frame(term, false);
 
 	while (sent >= 0 && term->pending_bytes > 0 &&
 	    poll(&wait, 1, EXIT_WAIT_MS) == 1 &&
@@ -558,6 +611,7 @@ long
 term_draw(struct term *term, const struct grid *grid, int column)
 {
 	struct pollfd wait = {term->fd, POLLOUT, 0};
+	bool is_update = term->drawn.cells != NULL;
 	int error;
 
 	set_term(term->screen);
@@ -570,7 +624,7 @@ term_draw(struct term *term, const struct grid *grid, int column)
 	curs_set(column >= 0 ? 1 : 0);
 	move(column >= 0 ? grid->height - 1 : 0, column >= 0 ? column : 0);
 	refresh();
-	return send_frame(term);
+	return send_frame(term, is_update);
 }
 
 bool

@@ -322,8 +322,9 @@ dispatch_key(struct ui *ui, const struct ui_data *data, enum key key,
 		handle_common_key(ui, data, key, code);
 }
 
-void
-act_key(struct ui *ui, const struct ui_data *data, uint32_t code, int y, int x)
+static void
+route_key(struct ui *ui, const struct ui_data *data, uint32_t code, int y,
+    int x)
 {
 	if (code == '\n')
 		code = '\r';
@@ -349,4 +350,12 @@ act_key(struct ui *ui, const struct ui_data *data, uint32_t code, int y, int x)
 		    is_scrolling(ui));
 	else
 		dispatch_key(ui, data, key_find(code, ui->screen), code);
+}
+
+void
+act_key(struct ui *ui, const struct ui_data *data, uint32_t code, int y, int x)
+{
+	ui->message.answers_key = true;
+	route_key(ui, data, code, y, x);
+	ui->message.answers_key = false;
 }

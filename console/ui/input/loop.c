@@ -123,8 +123,8 @@ load_runbook(struct ui *ui, const struct ui_data *data)
 		return;
 	str_setf(name, sizeof(name), "%s(7)", fault->page);
 	state->runbook_width = width;
-	state->runbook_error = manual_load(&state->runbook, name, width,
-	    ui->glyphs == GLYPH_MODE_ASCII);
+	state->runbook_error = manual_load_runbook(&state->runbook, name,
+	    fault->class, width, ui->glyphs == GLYPH_MODE_ASCII);
 }
 
 static void

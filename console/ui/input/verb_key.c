@@ -88,8 +88,36 @@ undrain_nodes(struct ui *ui, const struct ui_data *data,
 }
 
 /*
- * Handle a decision without a selected plan.  Returns the only waiting plan if
- * its dialog can open.  Otherwise, shows the waiting plans and returns NULL.
+ * On the Now screen, a repaired problem has no row, so R means the latest
+ * repair.  Returns NULL if that cannot be undone, or if the selection is about
+ * another problem or plan.
+ */
+static const struct drover_plan_row *
+find_latest_repair(const struct ui *ui, const struct ui_data *data,
+    const struct selection *here)
+{
+	const struct drover_plan_row *latest = NULL;
+	const struct drover_plan_row *selected = here->plan != NULL ?
+	    here->plan : here->waits;
+
+	if (ui->screen != SCREEN_OVERVIEW || here->group != 0)
+		return NULL;
+	ROW_EACH(row, data, plan)
+		if (!plan_is_manual(row) && row->started != 0 &&
+		    (latest == NULL || row->started > latest->started))
+			latest = row;
+	if (latest == NULL || plan_awaits_rollback(latest) ||
+	    (selected != NULL ? selected != latest : here->fault != NULL))
+		return NULL;
+	return plan_is_undoable(data, latest) ||
+	    (latest->state == DROVER_PLAN_STATE_VERIFYING &&
+	    plan_goes_back(data, latest)) ? latest : NULL;
+}
+
+/*
+ * Handle a decision without a selected plan.  Returns the only waiting plan, or
+ * the repair to undo, if its dialog can open.  Otherwise, shows the candidates
+ * and returns NULL.
  */
 static const struct drover_plan_row *
 find_plan(struct ui *ui, const struct ui_data *data,
@@ -105,6 +133,8 @@ find_plan(struct ui *ui, const struct ui_data *data,
 		return NULL;
 	}
 	if (verb == VERB_ROLLBACK && ui->screen != SCREEN_PLANS) {
+		if ((only = find_latest_repair(ui, data, here)) != NULL)
+			return only;
 		ui_show(ui, SCREEN_PROBLEMS);
 		ui_say(ui, false, "to undo a repair, select its problem and "
 		    "press R; 4 lists all plans");
@@ -223,7 +253,7 @@ act_on_plan(struct ui *ui, const struct ui_data *data,
 		return;
 	}
 	if (verb == VERB_ROLLBACK && !plan_goes_back(data, plan)) {
-		ui_say(ui, true, "P%lld has nothing to undo",
+		ui_say(ui, true, "P%lld has made no change that can be undone",
 		    (long long)plan->id);
 		return;
 	}
@@ -388,7 +418,7 @@ restart_backend(struct ui *ui, const struct selection *here)
 		return;
 	}
 	view_log_name(here, name);
-	call.verb = &verbs[backend_is_up(here->backend) ? VERB_RESTART :
+	call.verb = &verbs[backend_has_process(here->backend) ? VERB_RESTART :
 	    VERB_START];
 	flow_begin_verb(ui, &call);
 }
@@ -497,6 +527,8 @@ warn_if_moved(struct ui *ui, const struct ui_data *data,
 	    !view_is_of_row(ui, data, about_plan || key == KEY_MARK_PLAN))
 		return false;
 	if (key == KEY_APPROVE && is_expected_plan(ui, data, here))
+		return false;
+	if (key == KEY_ROLLBACK && find_latest_repair(ui, data, here) != NULL)
 		return false;
 	if (here->group != 0)
 		(void)group_format(here->group, shown);

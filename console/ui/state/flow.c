@@ -239,6 +239,21 @@ start_action(struct ui *ui)
 		submit_action(ui);
 }
 
+bool
+flow_reconsider(struct ui *ui, int64_t reply)
+{
+	struct flow *flow = &ui->flow;
+
+	if (reply != REPLY_CODE_LAST_COPY || flow->predicted_reply == reply ||
+	    !flow->action.guarded || !flow->action.previews || flow->in_doubt)
+		return false;
+	json_object_del(flow->action.body, "request");
+	start_action(ui);
+	str_clip(flow->note, sizeof(flow->note),
+	    "the impact has changed; please confirm again");
+	return true;
+}
+
 void
 flow_begin(struct ui *ui, const struct flow_action *action)
 {

@@ -190,6 +190,11 @@ void	flow_escape(struct ui *ui);
 /* Enter the PREVIEW state, and proceed at once if no confirmation is needed. */
 void	flow_previewed(struct ui *ui);
 /*
+ * Preview the action again if it was refused for the loss of a last replica,
+ * which the user may accept but was not shown.  Returns true in that case.
+ */
+bool	flow_reconsider(struct ui *ui, int64_t reply);
+/*
  * Record that the terminal has been sent a frame, and that no earlier key is
  * unread.  "y" confirms a preview only after this call.
  */

@@ -19,7 +19,7 @@ reply_code(const json_t *response)
 	return json_get_integer(json_object_get(response, "reply"), "number");
 }
 
-/* Format a reply as "text: detail (NUMBER)". */
+/* Format a reply as "text: detail". */
 static void
 format_reply(const json_t *response, char text[TEXT_BYTES])
 {
@@ -29,10 +29,9 @@ format_reply(const json_t *response, char text[TEXT_BYTES])
 	if (reply_code(response) == 0)
 		str_fmt(text, TEXT_BYTES, "invalid response from droverd");
 	else
-		str_fmt(text, TEXT_BYTES, "%s%s%s (%lld)",
+		str_fmt(text, TEXT_BYTES, "%s%s%s",
 		    json_get_text(reply, "text"),
-		    *detail != '\0' ? ": " : "", detail,
-		    (long long)reply_code(response));
+		    *detail != '\0' ? ": " : "", detail);
 }
 
 /* Report the result in the status line, as in "n1 is draining". */
@@ -163,7 +162,8 @@ handle_result(struct ui *ui, json_t *response)
 	    flow_decision_result(ui, response)) {
 		return;
 	} else if (reply_code(response) >= FLOW_REFUSED) {
-		show_refusal(ui, response);
+		if (!flow_reconsider(ui, reply_code(response)))
+			show_refusal(ui, response);
 	} else {
 		if (flow->action.marked)
 			ui->mark_count = 0;

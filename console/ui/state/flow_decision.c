@@ -46,8 +46,7 @@ flow_decision_preview(struct ui *ui, json_t *preview)
 	flow->action.shown = json_incref(preview);
 	flow->predicted_reply = json_get_integer(preview, "done") > 0 ?
 	    FLOW_DONE : json_get_integer(would, "number");
-	str_fmt(flow->why, sizeof(flow->why), "%s (%lld)",
-	    json_get_text(would, "text"), (long long)flow->predicted_reply);
+	str_clip(flow->why, sizeof(flow->why), json_get_text(would, "text"));
 	decision_describe_preview(flow->action.verb, preview,
 	    &(struct decision_output){ add_line, ui });
 	add_plans(ui, preview);

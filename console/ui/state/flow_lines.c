@@ -160,11 +160,11 @@ add_limits(struct ui *ui, const json_t *limits)
 
 	json_array_foreach(limits, i, limit) {
 		ui->flow.limited = true;
-		flow_add(ui, ROLE_MAJOR, label_at("violates", i), "! %s",
+		flow_add(ui, ROLE_MAJOR, label_at("safety", i), "! %s",
 		    action_text_limit(limit, text));
 	}
 	if (json_array_size(limits) == 0)
-		flow_add(ui, ROLE_GOOD, "violates", "no limits");
+		flow_add(ui, ROLE_GOOD, "safety", "no limit is exceeded");
 }
 
 void
@@ -230,9 +230,8 @@ add_verdict(struct ui *ui, const json_t *would)
 			    "a policy allows it; see :placements");
 		return;
 	}
-	str_fmt(flow->why, sizeof(flow->why), "%s%s%s (%lld)",
-	    json_get_text(would, "text"), detail[0] != '\0' ? ": " : "", detail,
-	    (long long)flow->predicted_reply);
+	str_fmt(flow->why, sizeof(flow->why), "%s%s%s",
+	    json_get_text(would, "text"), *detail != '\0' ? ": " : "", detail);
 	/* update_unload() shows this verdict, which depends on current use. */
 	if (flow_unloads_last(flow))
 		return;

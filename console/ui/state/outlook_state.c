@@ -4,6 +4,7 @@
 
 #include "answer.h"
 #include "detect/season/season.h"
+#include "draw/format.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
 #include "lib/util.h"
@@ -85,6 +86,7 @@ format_lines(enum verb_id verb, json_t *response)
 	size_t length;
 	FILE *stream = open_memstream(&text, &length);
 
+	list_report_set_zone(format_offset_s);
 	if (stream != NULL) {
 		(void)answer_print(verb, stream, response);
 		fclose(stream);

@@ -119,7 +119,9 @@ ui_say(struct ui *ui, bool bad, const char *format, ...)
 	va_end(arguments);
 	ui->message.is_error = bad;
 	ui->message.aside = false;
-	ui->message.ticks = UI_MESSAGE_TICKS;
+	/* Nobody may be watching when an error arrives later than its key. */
+	ui->message.stays = bad && !ui->message.answers_key;
+	ui->message.ticks = bad ? UI_REFUSAL_TICKS : UI_MESSAGE_TICKS;
 }
 
 int
@@ -207,6 +209,7 @@ ui_select_fault(struct ui *ui, int64_t id)
 void
 ui_show_fault(struct ui *ui, int64_t id)
 {
+	ui->subject.fault = id;
 	ui_select_fault(ui, id);
 	ui_show(ui, SCREEN_FAULT);
 }
@@ -255,6 +258,9 @@ ui_back(struct ui *ui)
 		return;
 	}
 	ui->screen = ui->back[--ui->back_count];
+	/* A wide Problems tab uses ui->fault for its own selection. */
+	if (ui->screen == SCREEN_FAULT)
+		ui_select_fault(ui, ui->subject.fault);
 	/* The cursor on that screen was not placed by the last key press. */
 	ui->list[ui->screen].chosen = false;
 }
@@ -329,7 +335,7 @@ ui_tick(struct ui *ui)
 	}
 	count_down(&ui->attended);
 	count_down(&ui->message.ticks);
-	if (ui->message.ticks == 0 && !ui->message.is_error)
+	if (ui->message.ticks == 0 && !ui->message.stays)
 		ui->message.text[0] = '\0';
 	flow_tick(ui);
 	count_down(&ui->reports.capacity.ticks);

@@ -93,6 +93,7 @@ void	outlook_answered(struct outlook_state *outlook, const char *problem,
 #define UI_LEAST_HEIGHT	5
 #define UI_FREEZE_TICKS	5	/* re-sorting pauses after a move */
 #define UI_MESSAGE_TICKS	15	/* lifetime of a status message */
+#define UI_REFUSAL_TICKS	8	/* of an error in reply to a key */
 /* ticks after a key press until the user is idle */
 #define UI_ATTENDED_TICKS	60
 #define UI_MARKS	64
@@ -205,6 +206,7 @@ struct ui_replay {
 /* The objects that the screens of the same names show. */
 struct ui_subject {
 	char	node[64];
+	int64_t	fault;
 	int64_t	plan;
 	char	model[MODEL_NAME_BYTES];
 	char	request[64];
@@ -215,7 +217,9 @@ struct ui_message {
 	char	text[UI_LINE_BYTES];
 	bool	is_error;
 	bool	aside;		/* it does not hide the key bar */
-	int	ticks;		/* until it expires, unless it is an error */
+	bool	answers_key;	/* a key is being handled */
+	bool	stays;		/* until the next key */
+	int	ticks;		/* until it expires, unless it stays */
 };
 
 /* The selected link and the previous pages of the Manual screen. */

@@ -12,6 +12,15 @@ backend_is_up(const struct drover_backend_row *backend)
 }
 
 bool
+backend_has_process(const struct drover_backend_row *backend)
+{
+	return backend_is_up(backend) ||
+	    backend->state == DROVER_BACKEND_STATE_LOADING ||
+	    backend->state == DROVER_BACKEND_STATE_SILENT ||
+	    backend->state == DROVER_BACKEND_STATE_ERROR;
+}
+
+bool
 backend_restarts(const struct drover_backend_row *backend)
 {
 	return backend != NULL && backend->repair != DROVER_REPAIR_NONE &&

@@ -6,6 +6,7 @@
 #include "lib/util.h"
 #include "status/status.h"
 #include "text.h"
+#include "text/capture_text.h"
 #include "text/request_routine.h"
 
 #define CLIENTS_NAMED	3
@@ -21,6 +22,39 @@ bypass_exists(const struct ui_data *data)
 	return data_next(data, DROVER_TABLE_BYPASS, NULL) != NULL;
 }
 
+static const struct drover_bypass_row *
+find_bypass(const struct ui_data *data, const char *node, const char *backend)
+{
+	ROW_EACH(row, data, bypass)
+		if (strcmp(row->node, node) == 0 &&
+		    strcmp(row->backend, backend) == 0)
+			return row;
+	return NULL;
+}
+
+const char *
+request_explain_client(const struct ui_data *data,
+    const struct drover_request_row *request)
+{
+	const struct drover_bypass_row *row = find_bypass(data,
+	    request->backend_node, request->backend);
+
+	/* A log without statuses never names the client. */
+	return row != NULL && row->coverage == DROVER_COVERAGE_FULL ?
+	    "the server's log names the client only when the request ends" :
+	    "the client is unknown";
+}
+
+bool
+request_is_capturable(const struct ui_data *data,
+    const struct drover_request_row *request)
+{
+	const struct drover_bypass_row *row = find_bypass(data,
+	    request->backend_node, request->backend);
+
+	return row != NULL && row->capturable;
+}
+
 const char *
 requests_explain_none(const struct ui_data *data, const char *none)
 {
@@ -28,6 +62,45 @@ requests_explain_none(const struct ui_data *data, const char *none)
 		if (row->coverage < DROVER_COVERAGE_REQUESTS)
 			return "the requests of direct clients are unknown";
 	return none;
+}
+
+static bool
+has_coverage(const struct ui_data *data,
+    const struct drover_backend_row *server, enum drover_coverage coverage)
+{
+	const struct drover_bypass_row *row = find_bypass(data, server->node,
+	    server->name);
+
+	return row != NULL && row->coverage == coverage;
+}
+
+/* A backend's count is an upper bound, as it may be that of its connections. */
+bool
+requests_describe_unlisted(const struct ui_data *data, char text[HURDLE_BYTES])
+{
+	double count = 0;
+	int servers = 0, logged = 0;
+
+	if (data->serving.total.in_flight > 0)
+		return false;
+	ROW_EACH(row, data, backend)
+		if (row->in_flight >= 1 &&
+		    !has_coverage(data, row, DROVER_COVERAGE_CAPTURE) &&
+		    serving_is_bypassed(&data->serving, row->node, row->name)) {
+			count += row->in_flight;
+			servers++;
+			logged += has_coverage(data, row, DROVER_COVERAGE_FULL);
+		}
+	if (servers > 0 && logged == servers)
+		str_fmt(text, HURDLE_BYTES, "up to %.0f request%s may be "
+		    "waiting (%s log omits waiting requests)", count,
+		    count == 1 ? "" : "s",
+		    servers == 1 ? "the server's" : "a server's");
+	else if (servers > 0)
+		str_fmt(text, HURDLE_BYTES, "the server%s may have up to %.0f "
+		    "request%s that drover cannot list",
+		    servers == 1 ? "" : "s", count, count == 1 ? "" : "s");
+	return servers > 0;
 }
 
 static bool
@@ -39,7 +112,7 @@ is_inference(const struct drover_request_row *row)
 	} endpoints[] = {
 #define ENDPOINT(METHOD, path, ...)	{path, false},
 #define INFERENCE(path, ...)		{path, true},
-#include "daemon/router/engine/endpoints.def"
+#include "daemon/protocol/endpoints.def"
 #undef ENDPOINT
 #undef INFERENCE
 	};
@@ -47,6 +120,10 @@ is_inference(const struct drover_request_row *row)
 	for (size_t i = 0; i < ARRAY_SIZE(endpoints); i++)
 		if (strcmp(endpoints[i].path, row->endpoint) == 0)
 			return endpoints[i].runs_model;
+	/* Capture lists wrong paths, which may be mere tests for a feature. */
+	if (request_is_direct(row) &&
+	    row->state == DROVER_REQUEST_STATE_REFUSED)
+		return false;
 	/* The router passes other paths to a backend if they name a model. */
 	return row->model[0] != '\0' && row->backend[0] != '\0';
 }
@@ -69,6 +146,24 @@ request_is_from_client(const struct drover_request_row *row)
 {
 	return row->model[0] != '\0' && row->passed_by[0] == '\0' &&
 	    !request_is_routine(row);
+}
+
+double
+requests_count_running(const struct ui_data *data)
+{
+	double count = 0;
+
+	if (data->serving.omits_requests)
+		return data->serving.total.in_flight;
+	ROW_EACH(row, data, request)
+		count += row->state == DROVER_REQUEST_STATE_RUNNING &&
+		    request_is_from_client(row);
+	if (count == 0)
+		return isnan(data->serving.total.in_flight) ? NAN : 0;
+	/* The requests in a server's own queue are counted as waiting. */
+	ROW_EACH(route, data, route)
+		count -= fmax(route->deferred, 0);
+	return fmax(count, 0);
 }
 
 static bool
@@ -129,7 +224,10 @@ add_routing_advice(const struct ui_data *data,
 	const char *missing = unseen == UNSEEN_TOKENS ? "tokens" :
 	    unseen == UNSEEN_ERRORS ? "errors" : "them";
 
-	if (row->interceptable)
+	if (row->capturable)
+		hurdles_add(notes, ROLE_STRONG, GLYPH_ARROW, "To count %s, "
+		    "run on %s: " CAPTURE_COMMAND, missing, row->node);
+	else if (row->interceptable)
 		hurdles_add(notes, ROLE_STRONG, GLYPH_ARROW, "To count %s, "
 		    "run on %s: sudo droverctl intercept %s/%s", missing,
 		    row->node, row->node, row->backend);
@@ -156,11 +254,34 @@ add_log_note(const struct ui_data *data, struct hurdles *notes)
 		}
 }
 
+/* Return the first note on a topic of capture, or NULL. */
+static const struct drover_server_note_row *
+find_capture_note(const struct ui_data *data, const char *topic, bool notable)
+{
+	ROW_EACH(row, data, server_note)
+		if (strcmp(row->topic, topic) == 0 &&
+		    (row->notable != 0) == notable)
+			return row;
+	return NULL;
+}
+
+static void
+add_capture_note(const struct drover_server_note_row *row,
+    struct hurdles *notes)
+{
+	if (row != NULL)
+		hurdles_add(notes, row->notable ? ROLE_WARNING : ROLE_TEXT,
+		    row->notable ? GLYPH_UNKNOWN : GLYPH_INFO, "%s/%s: %s%s%s.",
+		    row->node, row->backend, CLIP(row->text, 180),
+		    row->advice[0] != '\0' ? "; " : "", CLIP(row->advice, 80));
+}
+
 void
 bypass_add_notes(const struct ui_data *data, struct hurdles *notes)
 {
 	const struct drover_bypass_row *row = find_least_covered(data);
 
+	add_capture_note(find_capture_note(data, CAPTURE_TOPIC, true), notes);
 	if (row == NULL || !has_unusable_log(row))
 		add_log_note(data, notes);
 	if (row == NULL)
@@ -178,6 +299,9 @@ bypass_add_notes(const struct ui_data *data, struct hurdles *notes)
 		add_direct_clients(data, row, notes);
 	if (bypass_get_unseen(row) != 0)
 		add_routing_advice(data, row, notes);
+	else
+		add_capture_note(find_capture_note(data, CAPTURE_TOPIC_OFF,
+		    false), notes);
 }
 
 static int
@@ -201,9 +325,7 @@ count_clients(const struct ui_data *data, struct client_tally *clients)
 	if (lookup_begin(&known, data->table[DROVER_TABLE_REQUEST].slots) != 0)
 		return 0;
 	ROW_EACH(row, data, request) {
-		/* A log names the client only when the request ends. */
-		if (!request_is_from_client(row) ||
-		    (request_is_direct(row) && !request_is_over(row)))
+		if (!request_is_from_client(row) || request_awaits_client(row))
 			continue;
 		i = lookup_put(&known, text_hash(TEXT_HASH_START, row->key),
 		    count);
@@ -266,5 +388,8 @@ clients_add_note(const struct ui_data *data, struct hurdles *notes)
 	if (unlisted > 0)
 		hurdles_add(notes, ROLE_TEXT, GLYPH_INFO,
 		    "active requests that are not listed: %.0f", unlisted);
+	if (requests_describe_unlisted(data, text))
+		hurdles_add(notes, ROLE_TEXT, GLYPH_INFO, "%s", text);
+	add_capture_note(find_capture_note(data, CAPTURE_TOPIC, false), notes);
 	free(clients);
 }

@@ -68,9 +68,7 @@ cluster_health_of(const struct ui_data *data)
 	ROW_EACH(plan, data, plan)
 		health.proposed += plan->state == DROVER_PLAN_STATE_PROPOSED &&
 		    plan->veto_until == 0;
-	if (data->serving.worst != NULL)
-		raise_severity(&health.severity,
-		    served_severity(data->serving.worst));
+	raise_severity(&health.severity, data->serving.severity);
 	health.hidden = health.process != NULL &&
 	    health.severity == DROVER_SEVERITY_INFO;
 	if (health.process != NULL)

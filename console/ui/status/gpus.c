@@ -16,22 +16,43 @@ static const struct gpu_throttle throttles[] = {
 	[GPU_CLOCK_BRAKE] = {"power brake", "the power brake", ROLE_WARNING},
 };
 
-const struct gpu_throttle *
-gpu_find_throttle(const struct drover_device_row *gpu)
+/* Return the reason for the GPU's clock, and whether that is too low. */
+static size_t
+explain_clock(const struct drover_device_row *gpu, bool *is_low)
 {
 	double values[] = {
 #define METRIC(name, ...)	[DETECT_DEVICE_##name] = gpu->name,
 #include <drover/tables/metrics_device.def>
 #undef METRIC
 	};
-	size_t state;
 
+	*is_low = gpu_clock_judge(values) > GPU_CLOCK_NORMAL;
 	/* A high temperature alone does not show that the clock is lowered. */
-	if (gpu_clock_judge(values) <= GPU_CLOCK_NORMAL)
+	if (!*is_low)
 		values[DETECT_DEVICE_temperature_margin] = NAN;
-	state = gpu_clock_explain(values);
+	return gpu_clock_explain(values);
+}
+
+const struct gpu_throttle *
+gpu_find_throttle(const struct drover_device_row *gpu)
+{
+	bool is_low;
+	size_t state = explain_clock(gpu, &is_low);
+
 	return state < ARRAY_SIZE(throttles) && throttles[state].word != NULL ?
 	    &throttles[state] : NULL;
+}
+
+const char *
+gpu_describe_unthrottled(const struct drover_device_row *gpu)
+{
+	bool is_low;
+
+	(void)explain_clock(gpu, &is_low);
+	if (is_low)
+		return "low clock, for an unknown reason";
+	return isnan(gpu->clock_reasons) ? "throttling unknown" :
+	    "driver reports: not throttled";
 }
 
 const char *

@@ -21,8 +21,9 @@
 
 /* The events below the severity "warning" that are not routine. */
 static const char notable_events[] = "core.start model.loaded models.changed "
-    "config.reload config.set node.drain node.undrain node.join hold.put "
-    "tune.kept";
+    "config.set node.drain node.undrain node.join hold.put tune.kept";
+/* The events whose condition ends with the next backend.up. */
+static const char outage_events[] = "backend.down backend.silent backend.error";
 
 struct finder {
 	struct happenings	*found;
@@ -80,19 +81,34 @@ add_faults(struct finder *finder)
 }
 
 static bool
-has_failed(const struct ui_data *data, const struct drover_plan_row *plan)
+has_failed_step(const struct ui_data *data, const struct drover_plan_row *plan)
 {
 	const struct drover_step_row *steps[PLAN_STEPS_MOST];
 
+	for (int i = plan_steps(data, plan, steps); i-- > 0;)
+		if (steps[i]->state == DROVER_STEP_STATE_FAILED)
+			return true;
+	return false;
+}
+
+static bool
+has_failed(const struct ui_data *data, const struct drover_plan_row *plan)
+{
 	/* A plan rolls itself back after a step fails, and gets no verdict. */
 	if (plan->state == DROVER_PLAN_STATE_ROLLED_BACK &&
-	    plan->verdict == DROVER_PLAN_VERDICT_NONE)
-		for (int i = plan_steps(data, plan, steps); i-- > 0;)
-			if (steps[i]->state == DROVER_STEP_STATE_FAILED)
-				return true;
+	    has_failed_step(data, plan))
+		return true;
 	return plan->state == DROVER_PLAN_STATE_FAILED ||
 	    plan->verdict == DROVER_PLAN_VERDICT_NO_EFFECT ||
 	    plan->verdict == DROVER_PLAN_VERDICT_WORSE;
+}
+
+/* A line that says that a plan was undone or stopped is about its end. */
+static int64_t
+get_plan_time(const struct drover_plan_row *plan)
+{
+	return plan->state == DROVER_PLAN_STATE_SUCCEEDED ? plan->started :
+	    MAX(plan->started, plan->ended);
 }
 
 static void
@@ -103,9 +119,21 @@ add_plans(struct finder *finder)
 			add(finder, (struct happening){ .kind = HAPPENING_PLAN,
 			    .slot = data_slot(finder->data, DROVER_TABLE_PLAN,
 			    row), .key = text_hash((uint64_t)row->id, "plan"),
-			    .time_ns = row->started, .severity =
+			    .time_ns = get_plan_time(row), .severity =
 			    has_failed(finder->data, row) ?
 			    DROVER_SEVERITY_MINOR : 0 });
+}
+
+/* Unlike the event of a reload, its audit record lists the changes. */
+static void
+add_reloads(struct finder *finder)
+{
+	ROW_EACH(row, finder->data, audit)
+		if (strcmp(row->verb, "config.reload") == 0)
+			add(finder, (struct happening){ .kind = HAPPENING_AUDIT,
+			    .slot = data_slot(finder->data, DROVER_TABLE_AUDIT,
+			    row), .key = text_hash((uint64_t)row->id, "audit"),
+			    .time_ns = row->time });
 }
 
 static void
@@ -214,6 +242,7 @@ happenings_find(struct happenings *found, const struct ui_data *data,
 	add_faults(&finder);
 	add_events(&finder, found->count);
 	add_plans(&finder);
+	add_reloads(&finder);
 	ROW_EACH_WITH_DOWN(row, data, request)
 		add_request(&finder, row, data_slot(data, DROVER_TABLE_REQUEST,
 		    row));
@@ -232,7 +261,8 @@ happening_sign(const struct happening *happening)
 	struct sign sign = sign_severity(happening->severity);
 
 	if (happening->kind == HAPPENING_REQUEST)
-		sign.glyph = GLYPH_BAD;
+		sign.glyph = happening->severity == DROVER_SEVERITY_MAJOR ?
+		    GLYPH_BAD : GLYPH_SHUT;
 	else if (happening->severity > DROVER_SEVERITY_INFO)
 		return sign;
 	else if (happening->kind == HAPPENING_PLAN)
@@ -246,34 +276,45 @@ static void
 describe_fault(const struct drover_fault_row *row, char text[HAPPENING_BYTES])
 {
 	struct fault_details details;
+	const char *reason;
 
-	fault_text_details(&details, row);
 	str_clip(text, HAPPENING_BYTES, FAULT_HEADLINE(row));
 	if (row->ended == 0)
-		str_add(text, HAPPENING_BYTES, " (not over)");
+		str_add(text, HAPPENING_BYTES, " (ongoing)");
 	else if (row->flaps > 0)
 		str_add(text, HAPPENING_BYTES, " (%.0f times, now over)",
 		    (double)row->flaps + 1);
 	else if (!traits_class_has(row->class, CLASS_BOOT))
 		str_add(text, HAPPENING_BYTES, " (over after %s)",
 		    FORMAT_SPAN(row->ended - row->since));
-	str_add(text, HAPPENING_BYTES, ": %s", details.cause[0] != '\0' ?
-	    details.cause : details.symptom);
+	fault_text_details(&details, row);
+	reason = details.cause[0] == '\0' || (row->explanation[0] == '\0' &&
+	    strcmp(row->diagnosis, "unknown") == 0) ? details.symptom :
+	    details.cause;
+	if (reason[0] != '\0')
+		str_add(text, HAPPENING_BYTES, ": %s", reason);
+}
+
+bool
+plan_may_be_undone(const struct ui_data *data,
+    const struct drover_plan_row *plan)
+{
+	/* An operator's rollback gives this verdict even after a success. */
+	return plan->state == DROVER_PLAN_STATE_ROLLED_BACK &&
+	    plan->verdict == DROVER_PLAN_VERDICT_NO_EFFECT &&
+	    !has_failed_step(data, plan);
 }
 
 static void
 describe_plan(const struct ui_data *data, const struct drover_plan_row *plan,
     char text[HAPPENING_BYTES])
 {
-	/* An operator's rollback gives this verdict even after a success. */
-	bool may_be_undone = plan->state == DROVER_PLAN_STATE_ROLLED_BACK &&
-	    plan->verdict == DROVER_PLAN_VERDICT_NO_EFFECT;
 	const char *result = "was done";
 	char device[MODEL_NAME_BYTES];
 
 	if (plan_goes_on(plan))
 		result = "is in progress";
-	else if (has_failed(data, plan) && !may_be_undone)
+	else if (has_failed(data, plan) && !plan_may_be_undone(data, plan))
 		result = plan_is_manual(plan) || plan->verdict ==
 		    DROVER_PLAN_VERDICT_NONE ? "failed" : "did not help";
 	else if (plan->state == DROVER_PLAN_STATE_ROLLED_BACK)
@@ -283,9 +324,16 @@ describe_plan(const struct ui_data *data, const struct drover_plan_row *plan,
 	else if (plan->verdict == DROVER_PLAN_VERDICT_HELPED &&
 	    !plan_is_manual(plan))
 		result = "helped";
-	str_fmt(text, HAPPENING_BYTES, "%s%s %s: %s (%s%s%s)",
-	    plan_is_manual(plan) ? "an action by " : "a repair",
-	    plan_is_manual(plan) ? plan->decided_by : "", result,
+	if (plan_is_manual(plan))
+		str_fmt(text, HAPPENING_BYTES, "an action by %s",
+		    plan->decided_by);
+	else if (str_has_prefix(plan->decided_by, "policy/"))
+		str_clip(text, HAPPENING_BYTES, "an automatic repair");
+	else
+		str_fmt(text, HAPPENING_BYTES, "a repair%s%s",
+		    plan->decided_by[0] != '\0' ? " approved by " : "",
+		    plan->decided_by);
+	str_add(text, HAPPENING_BYTES, " %s: %s (%s%s%s)", result,
 	    traits_plan_help(plan->strategy),
 	    served_format_name(plan->device, device),
 	    plan->device[0] != '\0' ? " on " : "", plan->target);
@@ -299,14 +347,19 @@ describe_request(const struct drover_request_row *row, int count,
 {
 	char model[MODEL_NAME_BYTES];
 
-	str_fmt(text, HAPPENING_BYTES, "%s %s", row->model[0] == '\0' ||
-	    strcmp(row->model, COUNTS_UNKNOWN_MODEL) == 0 ? "a request" :
-	    served_format_name(row->model, model),
-	    request_classify(row) == ENDING_FAILED ? "failed" : "was rejected");
 	if (count > 1)
-		str_add(text, HAPPENING_BYTES, " %d times", count);
+		str_fmt(text, HAPPENING_BYTES, "%d requests", count);
+	else
+		str_clip(text, HAPPENING_BYTES, "a request");
+	if (row->model[0] != '\0' &&
+	    strcmp(row->model, COUNTS_UNKNOWN_MODEL) != 0)
+		str_add(text, HAPPENING_BYTES, " for %s",
+		    served_format_name(row->model, model));
 	if (row->key[0] != '\0')
-		str_add(text, HAPPENING_BYTES, " for %s", row->key);
+		str_add(text, HAPPENING_BYTES, " from %s", row->key);
+	str_add(text, HAPPENING_BYTES, " %s",
+	    request_classify(row) == ENDING_FAILED ? "failed" :
+	    count > 1 ? "were rejected" : "was rejected");
 	/* Earlier repetitions share the status, but may differ in reason. */
 	if (delay_text_has_reason(row) || row->status < 400)
 		str_add(text, HAPPENING_BYTES, "%s: %s",
@@ -316,17 +369,42 @@ describe_request(const struct drover_request_row *row, int count,
 		    (long long)row->status);
 }
 
+/* Return when the backend of an outage event next responded, or 0. */
+static int64_t
+find_recovery(const struct ui_data *data, uint32_t slot)
+{
+	const struct drover_event *event = &data_event(data, slot)->event;
+	const struct drover_event *later;
+
+	if (!str_lists_word(outage_events, event->kind, strlen(event->kind)))
+		return 0;
+	while (slot-- > 0) {
+		later = &data_event(data, slot)->event;
+		if (later->time_ns > event->time_ns &&
+		    strcmp(later->kind, "backend.up") == 0 &&
+		    strcmp(later->object, event->object) == 0 &&
+		    strcmp(event_node(later), event_node(event)) == 0)
+			return later->time_ns;
+	}
+	return 0;
+}
+
 static void
-describe_event(const struct ui_data *data, const struct drover_event *event,
+describe_event(const struct ui_data *data, uint32_t slot,
     char text[HAPPENING_BYTES])
 {
+	const struct drover_event *event = &data_event(data, slot)->event;
+	int64_t recovered_ns = find_recovery(data, slot);
 	const char *slash = strchr(event->object, '/');
 	const char *name = slash != NULL ? slash + 1 : event->object;
 	bool names_node = data_has_others(data) &&
 	    event_node(event) == event->node;
 	char node[sizeof(event->node) + 4], detail[EVENT_FULL_BYTES];
-	char model[MODEL_NAME_BYTES];
+	char model[MODEL_NAME_BYTES], end[FORMAT_BYTES + 16] = "";
 
+	if (recovered_ns != 0)
+		str_fmt(end, sizeof(end), " (recovered at %s)",
+		    FORMAT_MOMENT(recovered_ns, event->time_ns));
 	str_setf(node, sizeof(node), "%s%s", names_node ? " on " : "",
 	    names_node ? event->node : "");
 	if (strcmp(event->kind, "core.start") == 0)
@@ -335,8 +413,8 @@ describe_event(const struct ui_data *data, const struct drover_event *event,
 		str_fmt(text, HAPPENING_BYTES, "%s was loaded%s",
 		    served_format_name(name, model), node);
 	else
-		str_fmt(text, HAPPENING_BYTES, "%s%s: %s%s%s", name, node,
-		    event_help(event->kind), event->text[0] != '\0' &&
+		str_fmt(text, HAPPENING_BYTES, "%s%s%s: %s%s%s", name, node,
+		    end, event_help(event->kind), event->text[0] != '\0' &&
 		    event_help(event->kind)[0] != '\0' ? "; " : "",
 		    event_text_complete(data, event, detail));
 }
@@ -345,6 +423,7 @@ const char *
 happening_describe(const struct happening *happening,
     const struct ui_data *data, char text[HAPPENING_BYTES])
 {
+	const struct drover_audit_row *reload;
 	uint32_t slot = happening->slot;
 
 	switch (happening->kind) {
@@ -359,9 +438,15 @@ happening_describe(const struct happening *happening,
 		describe_request(data_row(data, DROVER_TABLE_REQUEST, slot),
 		    happening->count, text);
 		break;
+	case HAPPENING_AUDIT:
+		reload = data_row(data, DROVER_TABLE_AUDIT, slot);
+		str_fmt(text, HAPPENING_BYTES, "%s reloaded the configuration "
+		    "of %s: %s", reload->actor, basename(reload->object),
+		    reload->after);
+		break;
 	case HAPPENING_LOAD:
 	case HAPPENING_EVENT:
-		describe_event(data, &data_event(data, slot)->event, text);
+		describe_event(data, slot, text);
 		if (happening->count > 1)
 			str_add(text, HAPPENING_BYTES, " (%d times since %s)",
 			    happening->count, FORMAT_MOMENT(happening->first_ns,

@@ -14,6 +14,7 @@ enum happening_kind {
 	HAPPENING_FAULT,
 	HAPPENING_PLAN,
 	HAPPENING_REQUEST,
+	HAPPENING_AUDIT,	/* a reload of the configuration */
 	HAPPENING_LOAD,		/* the event of a model's load */
 	HAPPENING_EVENT
 };
@@ -43,5 +44,8 @@ struct sign happening_sign(const struct happening *happening);
 /* Describe a happening without its time, and return the text. */
 const char *happening_describe(const struct happening *happening,
 	    const struct ui_data *data, char text[HAPPENING_BYTES]);
+/* Return true if an operator may have rolled the plan back. */
+bool	plan_may_be_undone(const struct ui_data *data,
+	    const struct drover_plan_row *plan);
 
 #endif

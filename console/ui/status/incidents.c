@@ -190,6 +190,9 @@ incidents_find_plan(const struct ui_data *data,
 	const struct drover_plan_row *best = plan_of_fault(data, fault->id);
 	const struct drover_plan_row *plan;
 
+	/* The incident's text describes this plan, so no other may hide it. */
+	if (best != NULL && plan_goes_on(best))
+		return best;
 	ROW_EACH(other, data, fault) {
 		if (other == fault || !incidents_has_member(data,
 		    fault_incident_id(fault), other))

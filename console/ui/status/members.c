@@ -143,6 +143,11 @@ member_quorum_draw(const struct ui_data *data, struct grid *grid, int y)
 		    quorum.leader);
 	else
 		x += grid_rest(grid, y, x, ROLE_MAJOR, "no leader");
+	if (decides && quorum.voters == 1 && data_has_others(data)) {
+		grid_rest(grid, y, x, ROLE_NOTICE,
+		    ", and decides alone until three nodes are voters");
+		return;
+	}
 	if (quorum.voters > 0)
 		x += grid_print(grid, y, x, quorum.reachable < quorum.needed ?
 		    ROLE_MAJOR : quorum.reachable < quorum.voters ?
@@ -151,6 +156,9 @@ member_quorum_draw(const struct ui_data *data, struct grid *grid, int y)
 		    quorum.voters, quorum.needed);
 	if (decides && quorum.reachable == quorum.needed)
 		x += grid_rest(grid, y, x, ROLE_NOTICE, ", so none may fail");
+	else if (decides && quorum.reachable > quorum.needed)
+		x += grid_print(grid, y, x, ROLE_TEXT, ", so %d may fail",
+		    quorum.reachable - quorum.needed);
 	if (decides)
 		grid_print(grid, y, x, ROLE_DIM, "; term %lld",
 		    (long long)quorum.term);

@@ -4,10 +4,14 @@
 #include "lib/str.h"
 #include "lib/util.h"
 #include "status/status.h"
+#include "traits.h"
 
 #define NODES_NAMED	3
 #define FITS_NAMED	4
 #define UNLOADS_NAMED	2
+/* A short response has no reliable speed, and smaller changes are noise. */
+#define TIMED_TOKENS	20
+#define SLOWDOWN_FACTOR	1.5
 /* An event names a model by this many bytes. */
 #define EVENT_NAME_BYTES 40
 #define SHORT_NAME(name) served_format_name(name, (char[MODEL_NAME_BYTES]){""})
@@ -26,6 +30,47 @@ served_format_name(const char *name, char text[MODEL_NAME_BYTES])
 	if (str_has_suffix(text, ":latest"))
 		*strrchr(text, ':') = '\0';
 	return text;
+}
+
+static double
+find_top_speed(const struct ui_data *data, const struct model_summary *served,
+    const struct drover_offload_row *replica)
+{
+	double speed = NAN;
+
+	ROW_EACH(row, data, request)
+		if (row->state == DROVER_REQUEST_STATE_DONE && row->early &&
+		    row->tokens >= TIMED_TOKENS &&
+		    strcmp(row->backend_node, replica->node) == 0 &&
+		    strcmp(row->backend, replica->backend) == 0 &&
+		    serving_find(&data->serving, row->model) == served)
+			speed = fmax(speed, request_speed(row));
+	return speed;
+}
+
+bool
+model_describe_slowdown(const struct ui_data *data,
+    const struct model_summary *served, const char *node,
+    char text[HURDLE_BYTES])
+{
+	if (served == NULL)
+		return false;
+	ROW_EACH(row, data, offload) {
+		double top;
+
+		if (!(row->gpu_share < 100 && row->speed > 0) ||
+		    (node != NULL && strcmp(row->node, node) != 0) ||
+		    serving_find(&data->serving, row->model) != served)
+			continue;
+		top = find_top_speed(data, served, row);
+		if (!(top >= SLOWDOWN_FACTOR * row->speed))
+			continue;
+		str_fmt(text, HURDLE_BYTES, "%s tok/s on %s, where earlier "
+		    "requests had up to %s", FORMAT_SHORT(row->speed,
+		    UNIT_per_s), row->node, FORMAT_SHORT(top, UNIT_per_s));
+		return true;
+	}
+	return false;
 }
 
 /* Add the replicas on the CPU, either of the selected model or of others. */
@@ -114,6 +159,40 @@ add_unloads(const struct ui_data *data, const struct model_summary *selected,
 			    event->node, FORMAT_MOMENT(event->time_ns,
 			    data->now_ns), event->text);
 	}
+}
+
+/* Return the event by which a fault's model was last unloaded, or NULL. */
+static const struct drover_event *
+find_unloading(const struct ui_data *data, const struct drover_fault_row *fault)
+{
+	const struct model_summary *served = serving_find(&data->serving,
+	    fault->device);
+
+	for (uint64_t i = 0; i < data_events(data); i++) {
+		const struct drover_event *event = &data_event(data, i)->event;
+
+		if (event->time_ns <= fault->since && is_about(event, served) &&
+		    strcmp(event->node, fault->node) == 0)
+			return strcmp(event->kind, "model.unloaded") == 0 ?
+			    event : NULL;
+	}
+	return NULL;
+}
+
+void
+model_notes_explain_fault(struct fault_details *details,
+    const struct ui_data *data, const struct drover_fault_row *fault)
+{
+	const struct drover_event *unloading;
+
+	fault_text_details(details, fault);
+	if (fault->explanation[0] == '\0' &&
+	    traits_class_has(fault->class, CLASS_WANTS_MODEL) &&
+	    (unloading = find_unloading(data, fault)) != NULL)
+		str_fmt(details->cause, sizeof(details->cause),
+		    "at %s, it was %s",
+		    FORMAT_MOMENT(unloading->time_ns, data->now_ns),
+		    unloading->text);
 }
 
 static void
@@ -230,8 +309,13 @@ void
 model_notes_find(const struct ui_data *data,
     const struct model_summary *selected, struct hurdles *notes)
 {
+	char speed[HURDLE_BYTES];
+
 	notes->count = 0;
 	add_on_cpu(data, selected, true, notes);
+	if (model_describe_slowdown(data, selected, NULL, speed))
+		hurdles_add(notes, ROLE_TEXT, GLYPH_INFO, "%s: %s",
+		    SHORT_NAME(selected->name), speed);
 	add_unloads(data, selected, true, notes);
 	add_fits(data, selected, notes);
 	add_outages(data, notes);

@@ -162,6 +162,14 @@ plan_goes_back(const struct ui_data *data, const struct drover_plan_row *plan)
 	return false;
 }
 
+bool
+plan_is_undoable(const struct ui_data *data, const struct drover_plan_row *plan)
+{
+	return plan != NULL && plan->state == DROVER_PLAN_STATE_SUCCEEDED &&
+	    data->now_ns - plan->ended < PLAN_UNDOABLE_NS &&
+	    plan_goes_back(data, plan);
+}
+
 /* Return the number of requests running on the target, or NaN if unknown. */
 static double
 count_running(const struct ui_data *data, const char *target)

@@ -121,6 +121,8 @@ void	note_line(const struct drover_note_row *note, int64_t now_ns,
 
 /* These predicates return false for NULL, which means no selection. */
 bool	backend_is_up(const struct drover_backend_row *backend);
+/* Return true if the server runs or hangs.  "backend" must not be NULL. */
+bool	backend_has_process(const struct drover_backend_row *backend);
 /* Return true if drover knows how to restart the backend. */
 bool	backend_restarts(const struct drover_backend_row *backend);
 /* Say how the backend is restarted, as in "systemctl restart ollama". */
@@ -205,6 +207,11 @@ bool	plan_takes(const struct drover_plan_row *plan, const char *event);
 /* Return true if the plan can be stopped or has steps that can be undone. */
 bool	plan_goes_back(const struct ui_data *data,
 	    const struct drover_plan_row *plan);
+/* The console offers to undo a successful plan for this long. */
+#define PLAN_UNDOABLE_NS	(INT64_C(86400) * NS_PER_S)
+/* Return true for such a plan.  It may be NULL. */
+bool	plan_is_undoable(const struct ui_data *data,
+	    const struct drover_plan_row *plan);
 /*
  * Describe the running requests that the steps would interrupt. Returns false
  * if no step stops a backend, or if the node is drained first.
@@ -258,6 +265,8 @@ struct gpu_throttle {
 /* Return the main reason why the driver lowers the clock, or NULL. */
 const struct gpu_throttle *gpu_find_throttle(
 	    const struct drover_device_row *gpu);
+/* Describe the clock of a GPU for which gpu_find_throttle() finds nothing. */
+const char *gpu_describe_unthrottled(const struct drover_device_row *gpu);
 /* Return why the GPU has no readings, or NULL if it has them. */
 const char *gpu_explain_absence(const struct ui_data *data,
 	    const struct drover_device_row *gpu);
@@ -318,8 +327,19 @@ void	route_why(const struct drover_route_row *row, int64_t now_ns,
  */
 void	model_notes_find(const struct ui_data *data,
 	    const struct model_summary *selected, struct hurdles *notes);
+/* Fill in a fault's details, with the last unloading of a missing model. */
+void	model_notes_explain_fault(struct fault_details *details,
+	    const struct ui_data *data, const struct drover_fault_row *fault);
 /* Append the replicas that run on the CPU of a node that has a GPU. */
 void	model_notes_add_cpu(const struct ui_data *data, struct hurdles *notes);
+/*
+ * Compare the speed of a model's replica on the CPU with its listed requests.
+ * "served" may be NULL, and a NULL node means any.  Returns false, leaving the
+ * text unchanged, unless one of them was much faster.
+ */
+bool	model_describe_slowdown(const struct ui_data *data,
+	    const struct model_summary *served, const char *node,
+	    char text[HURDLE_BYTES]);
 /* Describe an enum fit_verdict, as in "should fit", or return "". */
 const char *model_fit_phrase(unsigned int verdict);
 /* Copy a model's name without the default tag.  Returns the text. */
@@ -327,13 +347,30 @@ const char *served_format_name(const char *name, char text[MODEL_NAME_BYTES]);
 
 /* clients.c: The clients of the routers, and those that bypass them. */
 bool	bypass_exists(const struct ui_data *data);
+/* Return why a running direct request has no client yet. */
+const char *request_explain_client(const struct ui_data *data,
+	    const struct drover_request_row *request);
+/* Return true if capture is off, and could read the request's backend. */
+bool	request_is_capturable(const struct ui_data *data,
+	    const struct drover_request_row *request);
 /* Return the text for an empty list of requests: "none", or a warning. */
 const char *requests_explain_none(const struct ui_data *data, const char *none);
+/*
+ * If no request is listed as running, describe those that the servers with
+ * direct clients may have.  Returns false, leaving the text unchanged, if none.
+ */
+bool	requests_describe_unlisted(const struct ui_data *data,
+	    char text[HURDLE_BYTES]);
 /* Count the listed inference requests of the charts' period by result. */
 int	requests_count_recent(const struct ui_data *data,
 	    enum request_ending result);
 /* Return true unless the row is routine, is forwarded or names no model. */
 bool	request_is_from_client(const struct drover_request_row *row);
+/*
+ * Count the running requests, or return NaN.  The routers' counters are sampled
+ * at other times than the list, so they are used only if it may be incomplete.
+ */
+double	requests_count_running(const struct ui_data *data);
 /* Append what drover misses of direct clients, and how to count it. */
 void	bypass_add_notes(const struct ui_data *data, struct hurdles *notes);
 /* Append the clients of the listed requests, busiest first. */

@@ -31,10 +31,14 @@ struct affected_set {
 	struct affected_client	 clients[CLIENTS_MAX];
 	int			 client_count;
 	bool			 fails_requests;	/* the class's trait */
-	/* Whether any of the models has errors, or has direct clients. */
+	bool			 is_slowed;	/* by a fault that persists */
+	/* Whether any of the models has errors, or can have unseen ones. */
 	bool			 has_errors;
 	bool			 is_bypassed;
-	/* The models that have both a failing and a usable replica. */
+	/*
+	 * The models that have both a failing and a usable replica, and no
+	 * direct clients, which cannot fail over.
+	 */
 	int			 rerouted_count;
 };
 
@@ -48,7 +52,7 @@ add_model(struct affected_set *set, const struct ui_data *data,
 	set->model_count++;
 	set->has_errors |= served->errors > 0;
 	set->is_bypassed |= (served->unseen & UNSEEN_ERRORS) != 0;
-	set->rerouted_count += served->ready > 0 &&
+	set->rerouted_count += served->ready > 0 && !served->is_bypassed &&
 	    served->replicas[REPLICA_FAILING] > 0;
 }
 
@@ -196,7 +200,7 @@ draw_entry(struct grid *grid, struct panel panel, int y, const char *name,
 }
 
 static void
-draw_model(const struct model_summary *served, struct panel panel,
+draw_model(const struct model_summary *served, bool is_slow, struct panel panel,
     struct grid *grid, int y)
 {
 	struct table_cell ready = {.text = ready.made};
@@ -213,10 +217,16 @@ draw_model(const struct model_summary *served, struct panel panel,
 		str_fmt(traffic, sizeof(traffic), ", %s req/s",
 		    FORMAT_SHORT(served->requests, UNIT_per_s));
 	if (served->expected == 1)
-		str_fmt(text, sizeof(text), "%savailable%s",
-		    served->ready > 0 ? "" : "un", traffic);
+		str_fmt(text, sizeof(text), "%savailable",
+		    served->ready > 0 ? "" : "un");
 	else
-		str_fmt(text, sizeof(text), "%s up%s", ready.made, traffic);
+		str_fmt(text, sizeof(text), "%s up", ready.made);
+	if (is_slow && served->residence.is_loaded && served->ready > 0) {
+		str_add(text, sizeof(text), "%s",
+		    served->ready == 1 ? " but slow" : ", slow here");
+		ready.role = ROLE_WARNING;
+	}
+	str_add(text, sizeof(text), "%s", traffic);
 	draw_entry(grid, panel, y, served->name,
 	    served->errors > 0 ? ROLE_MAJOR : ready.role, text);
 }
@@ -226,10 +236,8 @@ static void
 draw_models(const struct affected_set *set, const struct ui_data *data,
     int rows, struct panel panel, struct grid *grid)
 {
-	int severity = DROVER_SEVERITY_INFO, drawn = 0;
+	int severity = (int)data->serving.severity, drawn = 0;
 
-	if (data->serving.worst != NULL)
-		severity = (int)served_severity(data->serving.worst);
 	for (; severity >= DROVER_SEVERITY_INFO; severity--) {
 		for (uint32_t i = 0; i < data->serving.count; i++) {
 			const struct model_summary *served =
@@ -239,7 +247,7 @@ draw_models(const struct affected_set *set, const struct ui_data *data,
 				return;
 			if (set->has_model[i] &&
 			    (int)served_severity(served) == severity)
-				draw_model(served, panel, grid,
+				draw_model(served, set->is_slowed, panel, grid,
 				    panel.y + ++drawn);
 		}
 	}
@@ -258,6 +266,15 @@ draw_client(const struct affected_client *client, struct panel panel,
 	    client->failed > 0 ? ROLE_MAJOR : ROLE_WARNING, text);
 }
 
+/* Return true if other replicas serve every model, and no failure is known. */
+static bool
+has_failed_over(const struct affected_set *set)
+{
+	return set->model_count > 0 && set->client_count == 0 &&
+	    set->rerouted_count == set->model_count && !set->has_errors &&
+	    !set->is_bypassed;
+}
+
 /* The list of requests is short, so an empty one does not refute a fault. */
 static const char *
 explain_no_clients(const struct affected_set *set)
@@ -267,8 +284,8 @@ explain_no_clients(const struct affected_set *set)
 		    "no model is known to be affected";
 	if (set->is_bypassed)
 		return "direct clients are not listed";
-	if (set->rerouted_count == set->model_count && !set->has_errors)
-		return "requests go to the other replicas";
+	if (has_failed_over(set))
+		return "failover: no recent request failed";
 	if (set->fails_requests || set->has_errors)
 		return "the affected clients are unknown";
 	return "no recent request failed or is queued";
@@ -280,7 +297,8 @@ draw_set(const struct affected_set *set, const struct ui_data *data,
     struct panel panel, struct grid *grid)
 {
 	int rows = panel.height - 2;
-	int reserved = MIN(set->client_count, rows / 2);
+	int reserved = MIN(has_failed_over(set) ? 1 : set->client_count,
+	    rows / 2);
 	int models = MIN(set->model_count, rows - reserved);
 	int clients = MIN(set->client_count, rows - models);
 	int hidden = set->model_count - models + set->client_count - clients;
@@ -310,6 +328,8 @@ find_set(struct affected_set *set, const struct ui_data *data,
 {
 	*set = (struct affected_set){.fails_requests =
 	    traits_class_has(fault->class, CLASS_FAILS_REQUESTS),
+	    .is_slowed = !fault_is_over(fault) &&
+	    traits_class_has(fault->class, CLASS_SLOWS_MODELS),
 	    .has_model = calloc(data->serving.count + 1, sizeof(bool))};
 	if (set->has_model == NULL)
 		return false;
@@ -350,5 +370,8 @@ fault_affected_add(struct plan_brief *brief, const struct ui_data *data,
 		    set.clients[i].name, set.clients[i].failed);
 	if (text[0] != '\0')
 		plan_brief_add(brief, ROLE_MAJOR, "affected", "%s", text + 2);
+	else if (has_failed_over(&set) && !fault_is_over(fault))
+		plan_brief_add(brief, ROLE_TEXT, "clients", "no recent request "
+		    "failed; requests go to the other replicas");
 	free(set.has_model);
 }

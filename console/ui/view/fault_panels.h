@@ -18,9 +18,6 @@ int	fault_summary_draw(const struct ui_data *data,
 const char *fault_summary_time(const struct ui_data *data,
 	    const struct drover_fault_row *fault, char text[FAULT_TIME_BYTES]);
 
-/* List the lines of the runbook that apply to a class of faults. */
-void	fault_runbook_select(const struct manual *runbook, const char *class,
-	    bool blank_lines, struct ui_list *list);
 /* Draw the charts, the affected clients and the runbook in one column. */
 void	fault_side_draw(const struct ui_data *data, const struct ui *ui,
 	    const struct drover_fault_row *fault, struct panel area,

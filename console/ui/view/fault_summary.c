@@ -47,14 +47,15 @@ fault_summary_draw(const struct ui_data *data,
 	struct fault_details details;
 	char faults[FAULTS_BYTES];
 
-	fault_text_details(&details, fault);
+	model_notes_explain_fault(&details, data, fault);
 	name_faults(data, fault, faults);
 	plan_brief_add(&brief, ROLE_TEXT, "cause", "%s", details.cause);
 	plan_brief_add(&brief, ROLE_TEXT, "detail", "%s", details.detail);
 	plan_brief_add(&brief, ROLE_TEXT, "symptom", "%s", details.symptom);
 	plan_brief_add(&brief, ROLE_TEXT, "evidence", "%s", details.evidence);
-	plan_brief_add(&brief, ROLE_TEXT, "advice", "%s",
-	    fault_text_action(fault));
+	/* The advice for a class may itself be about the plan. */
+	plan_brief_add_advice(&brief, fault->advice[0] != '\0' ?
+	    plan_of_fault(data, fault->id) : NULL, fault_text_action(fault));
 	plan_brief_add(&brief, ROLE_TEXT, "faults", "%s", faults);
 	return plan_brief_draw(&brief, area, grid);
 }

@@ -74,6 +74,25 @@ update_now_line(struct flow *flow, const struct ui_data *data)
 	str_clip(flow->now.text, sizeof(flow->now.text), text);
 }
 
+/* A plan can be superseded or decided after its approval was previewed. */
+static void
+update_approval(struct flow *flow, const struct ui_data *data)
+{
+	const struct drover_plan_row *plan = find_plan(flow, data);
+
+	if (plan == NULL || !flow_is_approval(flow) || flow_is_barred(flow) ||
+	    flow_is_idle(flow) || flow->action.count != 1 ||
+	    plan_takes(plan, "APPROVE"))
+		return;
+	/* The leader decides whether a failed plan may be tried again. */
+	if (plan->state == DROVER_PLAN_STATE_FAILED ||
+	    plan->state == DROVER_PLAN_STATE_ROLLED_BACK)
+		return;
+	flow->predicted_reply = FLOW_REFUSED;
+	str_fmt(flow->why, sizeof(flow->why), "P%lld no longer awaits approval",
+	    (long long)plan->id);
+}
+
 static const struct drover_arm_row *
 find_statistics(const struct ui_data *data, const struct drover_plan_row *plan)
 {
@@ -127,7 +146,8 @@ add_group(struct plan_brief *brief, const struct ui_data *data,
 
 /* Only an approval needs the diagnosis. */
 static void
-add_fault(struct plan_brief *brief, const struct drover_fault_row *fault,
+add_fault(struct plan_brief *brief, const struct ui_data *data,
+    const struct drover_fault_row *fault, const struct drover_plan_row *plan,
     enum verb_id verb)
 {
 	struct fault_details details;
@@ -141,9 +161,9 @@ add_fault(struct plan_brief *brief, const struct drover_fault_row *fault,
 		    FAULT_HEADLINE(fault), fault->text);
 	if (verb != VERB_APPROVE)
 		return;
-	fault_text_details(&details, fault);
+	model_notes_explain_fault(&details, data, fault);
 	plan_brief_add(brief, ROLE_TEXT, "cause", "%s", details.cause);
-	plan_brief_add(brief, ROLE_TEXT, "advice", "%s", fault->advice);
+	plan_brief_add_advice(brief, plan, fault->advice);
 	plan_brief_add(brief, ROLE_TEXT, "detail", "%s", details.detail);
 	plan_brief_add(brief, ROLE_TEXT, "evidence", "%s", details.evidence);
 }
@@ -169,7 +189,7 @@ add_plan(struct plan_brief *brief, const struct flow *flow,
 		add_group(brief, data, plan);
 	}
 	if ((fault = plan_fault(data, plan)) != NULL)
-		add_fault(brief, fault, flow->action.verb);
+		add_fault(brief, data, fault, plan, flow->action.verb);
 	else if (!traits_plan_has(plan->strategy, PLAN_LISTS_SETTINGS))
 		plan_brief_add(brief, ROLE_TEXT, "reason", "%s", plan->reason);
 }
@@ -313,6 +333,7 @@ flow_note_about(struct flow *flow, const struct ui_data *data, bool frozen)
 	struct plan_brief brief = {.count = 0};
 
 	update_now_line(flow, data);
+	update_approval(flow, data);
 	update_unload(flow, data, frozen);
 	add_plan(&brief, flow, data);
 	add_backend(&brief, flow, data);

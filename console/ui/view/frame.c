@@ -63,7 +63,7 @@ is_offered(const struct ui *ui, const struct ui_data *data, enum key key,
 		/* Prefer a waiting plan to a manual restart. */
 		return backend_restarts(here->backend) &&
 		    (here->fault == NULL || here->waits == NULL) &&
-		    backend_is_up(here->backend) == (key == KEY_RESTART);
+		    backend_has_process(here->backend) == (key == KEY_RESTART);
 	case KEY_LOAD:
 	case KEY_UNLOAD:
 		return here->copy != NULL && backend_loads(here->backend) &&

@@ -222,20 +222,16 @@ draw_frame(const struct drover_device_row *gpu, struct panel panel,
 }
 
 static void
-draw_footer(const struct ui *ui, const struct drover_device_row *gpu,
-    struct panel panel, struct grid *grid)
+draw_clocks(const struct drover_device_row *gpu, struct panel panel,
+    struct grid *grid)
 {
 	const struct gpu_throttle *throttle = gpu_find_throttle(gpu);
 	char text[TEXT_BYTES];
 
-	str_fmt(text, sizeof(text), "last %s",
-	    graph_windows[ui->gpus.window].name);
-	panel_footer(grid, panel, ROLE_DIM, text);
 	if (throttle != NULL)
 		str_fmt(text, sizeof(text), "slowed by %s", throttle->phrase);
 	else
-		str_clip(text, sizeof(text), isnan(gpu->clock_reasons) ? "" :
-		    "no throttling reported");
+		str_clip(text, sizeof(text), gpu_describe_unthrottled(gpu));
 	add_reading(text, "memory at ", gpu->memory_clock, NAN, " MHz");
 	if (gpu->ecc_uncorrected > 0)
 		add_reading(text, "", gpu->ecc_uncorrected, NAN, " ECC errors");
@@ -251,13 +247,17 @@ gpu_card_draw(const struct ui_data *data, const struct ui *ui,
 		panel.width - 4};
 	const char *absence = gpu_explain_absence(data, gpu);
 	struct gpu_holders holders = gpu_find_holders(data, gpu);
-	char problem[TEXT_BYTES] = "";
+	char problem[TEXT_BYTES] = "", period[TEXT_BYTES];
 	int rows;
 
 	draw_frame(gpu, panel, absence != NULL ? ROLE_MAJOR : ROLE_RULE, grid);
-	draw_footer(ui, gpu, panel, grid);
+	str_fmt(period, sizeof(period), "last %s",
+	    graph_windows[ui->gpus.window].name);
+	panel_footer(grid, panel, ROLE_DIM, period);
 	if (absence != NULL)
 		str_fmt(problem, sizeof(problem), "No data: %s.  ", absence);
+	else
+		draw_clocks(gpu, panel, grid);
 	if (gpu->message[0] != '\0')
 		str_add(problem, sizeof(problem), "Recent error: %s",
 		    gpu->message);

@@ -15,6 +15,7 @@
 #include "view/view.h"
 
 #define NARROW		60	/* below this width, omit the date */
+#define RATE_PERIOD_S	10	/* over which the rates are averaged */
 #define LABEL_WIDTH	80	/* below this width, omit the rates' label */
 #define WIDE		100
 /* Warn when the data from other nodes is older than this. */
@@ -236,23 +237,38 @@ draw_plans(const struct cluster_health *health, struct grid *grid, int x,
 	return x + 2 + grid_text(grid, 0, x, end - x, ROLE_WARNING, text);
 }
 
+/* Include the unused models, which an incident's title counts too. */
+static int
+count_affected(const struct ui_serving *serving)
+{
+	int count = 0;
+
+	for (uint32_t i = 0; i < serving->count; i++)
+		count += served_is_unavailable(&serving->models[i]) ||
+		    served_severity(&serving->models[i]) > DROVER_SEVERITY_INFO;
+	return count;
+}
+
 /* Report the models whose requests fail, if there is room. */
 static int
 draw_outage(const struct ui_serving *serving, struct grid *grid, int x, int end)
 {
+	const struct model_summary *worst = serving->worst;
 	char text[160];
+	int count;
 
-	if (serving->worst == NULL)
+	if (worst == NULL)
 		return x;
-	if (serving->outages > 1)
-		str_fmt(text, sizeof(text), "%d models affected",
-		    serving->outages);
-	else
-		str_fmt(text, sizeof(text), "%s %s", serving->worst->name,
-		    served_is_unavailable(serving->worst) ?
-		    served_outage_phrase(serving->worst) :
-		    served_is_stalled(serving->worst) ? "is stalled" :
-		    "has errors");
+	count = serving->outages > 1 || served_is_unavailable(worst) ?
+	    count_affected(serving) : 1;
+	str_fmt(text, sizeof(text), "%s %s", worst->name,
+	    served_is_unavailable(worst) ? served_outage_phrase(worst) :
+	    served_is_stalled(worst) ? "is stalled" : "has errors");
+	if (count > 1)
+		str_add(text, sizeof(text), " (and %d more)", count - 1);
+	if (serving->outages > 1 ||
+	    (count > 1 && text_columns(text, false) > end - x))
+		str_fmt(text, sizeof(text), "%d models affected", count);
 	if (text_columns(text, false) > end - x)
 		return x;
 	return x + 2 + grid_text(grid, 0, x, end - x, ROLE_MAJOR, text);
@@ -445,8 +461,9 @@ draw_counts(const struct ui_data *data, const struct totals *sum,
 	const struct model_summary *total = &data->serving.total;
 	double failed = served_mask(total, UNSEEN_ERRORS, total->failed);
 	char after[64];
-	int x = draw_value(grid, 0, end, "", sum->tokens, UNIT_per_s,
-	    sum->is_partial ? " tok/s (partial)" : " tok/s");
+	int x = draw_value(grid, 0, end, "", round(sum->tokens * RATE_PERIOD_S),
+	    UNIT_tokens, sum->is_partial ? " tokens in 10s (partial)" :
+	    " tokens in 10s");
 
 	if (!(total->finished > 0))
 		return x;
@@ -497,12 +514,15 @@ draw_backends(const struct totals *sum, struct grid *grid, int x, int end)
 	    is_ill ? ROLE_WARNING : ROLE_TEXT, after);
 }
 
+_Static_assert(RECENT_NS == 15 * 60 * NS_PER_S, "the header says 15m");
+
 static int
 draw_serving(const struct ui_data *data, const struct totals *sum,
     struct grid *grid, int end)
 {
 	const struct model_summary *total = &data->serving.total;
-	double running = bypass_mask(total->unseen != 0, total->in_flight);
+	double running = bypass_mask(total->unseen != 0,
+	    requests_count_running(data));
 	bool is_light = data->serving.is_light;
 	int x;
 
@@ -519,7 +539,7 @@ draw_serving(const struct ui_data *data, const struct totals *sum,
 	if (sum->rejected > 0)
 		x = draw_total(grid, x, end, is_light ? "" : "rejected ",
 		    FORMAT_SHORT(sum->rejected, UNIT_count), ROLE_WARNING,
-		    is_light ? " recently rejected" : "");
+		    is_light ? " rejected in 15m" : "");
 	if (sum->unexplained > 0)
 		x = draw_total(grid, x, end, "unknown ",
 		    FORMAT_SHORT(sum->unexplained, UNIT_count), ROLE_NOTICE,

@@ -10,7 +10,7 @@
 #include "view/history_parts.h"
 
 #define CHARTS_MAX	(2 * GRAPH_CURVES)
-#define FIGURE_WIDTH	13
+#define FIGURE_WIDTH	15
 #define LEVELS		8	/* bar heights within one cell */
 #define LOWEST_BLOCK	0x2581
 #define HEAVY_RULE	0x2501
@@ -21,6 +21,8 @@ struct strip {
 	char		 label[32];
 	enum role	 role;
 	const char	*counter;	/* of its total in the usage report */
+	/* The present value, which the stored history lacks, or NaN. */
+	double		 live;
 };
 
 /* The position of the plots, and the period that they span. */
@@ -79,7 +81,8 @@ add_chart(struct strip *charts, int *count, const struct graph_curve *curve,
 	while (i + 1 < ARRAY_SIZE(kinds) &&
 	    strcmp(kinds[i].metric, curve->metric) != 0)
 		i++;
-	*chart = (struct strip){ curve, "", kinds[i].role, kinds[i].counter };
+	*chart = (struct strip){ curve, "", kinds[i].role, kinds[i].counter,
+		NAN };
 	if (names_node && !graph_is_model(curve))
 		str_fmt(chart->label, sizeof(chart->label), "%s %s",
 		    CLIP(curve->node, 12), kinds[i].short_label);
@@ -156,7 +159,61 @@ draw_bar(struct grid *grid, int bottom, int x, int levels, enum role role)
 		    (uint32_t)(LOWEST_BLOCK + MIN(levels, LEVELS) - 1));
 }
 
-/* Format the figure for the whole period, as in "62 tok/s". */
+/* Return the speed of the slowest running response, or NaN. */
+static double
+get_live_speed(const struct ui_data *data)
+{
+	double speed = NAN;
+
+	ROW_EACH(row, data, request)
+		if (row->state == DROVER_REQUEST_STATE_RUNNING)
+			speed = fmin(speed, request_current_speed(data, row));
+	return speed;
+}
+
+static double
+get_live_value(const struct ui_data *data, const struct graph_curve *curve)
+{
+	const struct drover_node_row *node = data_node(data, curve->node);
+
+	/* In a cluster, one response says little about the median. */
+	if (graph_is_model(curve))
+		return is_speed(curve) && !data_has_others(data) ?
+		    get_live_speed(data) : NAN;
+	if (node == NULL || node->state != DROVER_NODE_STATE_UP)
+		return NAN;
+	for (enum node_metric i = 0; i < NODE_METRICS; i++)
+		if (strcmp(node_metrics[i].name, curve->metric) == 0)
+			return trend_latest(trend_of(&data->trends,
+			    data_node_hash(curve->node)), i);
+	return NAN;
+}
+
+/*
+ * Format a curve's latest value, as in "last 40ms".  The curves have only the
+ * finished requests, so a running response gives "now 14 tok/s" instead.
+ */
+static void
+format_latest(const struct graph_curve *curve, double live_speed,
+    char text[FORMAT_BYTES])
+{
+	const struct history_curve *data = &curve->data;
+	bool is_live = !isnan(live_speed);
+	int i = data->count - 1;
+
+	while (i > 0 && isnan(data->columns[i].mean))
+		i--;
+	str_fmt(text, FORMAT_BYTES, "%s %s%s", is_live ? "now" : "last",
+	    FORMAT_SHORT(is_live ? live_speed :
+	    convert_value(curve, data->columns[i].mean),
+	    is_speed(curve) ? UNIT_per_s : UNIT_ms),
+	    is_speed(curve) ? " tok/s" : "");
+}
+
+/*
+ * Format the figure at the end of a chart.  Each has a label, because a bare
+ * number would be read as the current value.
+ */
 static void
 format_figure(const struct ui *ui, const struct strip *chart, double peak,
     char text[FORMAT_BYTES])
@@ -169,11 +226,8 @@ format_figure(const struct ui *ui, const struct strip *chart, double peak,
 	if (!isnan(total))
 		str_fmt(text, FORMAT_BYTES, "%s in all",
 		    FORMAT_SHORT(total, UNIT_count));
-	else if (is_speed(curve))
-		str_fmt(text, FORMAT_BYTES, "%s tok/s",
-		    FORMAT_SHORT(get_whole(curve), UNIT_per_s));
 	else if (graph_percentile(curve) != NULL)
-		format_short(text, get_whole(curve), UNIT_ms);
+		format_latest(curve, chart->live, text);
 	else if (strcmp(curve->metric, "errors") == 0)
 		str_fmt(text, FORMAT_BYTES, "%s in all",
 		    FORMAT_SHORT(round(get_whole(curve)), UNIT_count));
@@ -213,7 +267,7 @@ draw_chart(const struct ui *ui, const struct strip *chart,
 		grid_print(grid, bottom, 2, ROLE_DIM, "0-%s", FORMAT_SHORT(top,
 		    is_speed(curve) ? UNIT_per_s : graph_unit(curve)));
 	if (graph_unit(curve) == UNIT_percent)
-		peak = graph_summary(curve).max;
+		peak = fmax(graph_summary(curve).max, chart->live);
 	format_figure(ui, chart, peak, figure);
 	grid_right(grid, middle, axis->x + axis->width, FIGURE_WIDTH,
 	    ROLE_STRONG, figure);
@@ -346,6 +400,8 @@ history_charts_draw(const struct ui *ui, const struct ui_data *data,
 		return;
 	for (int i = 0; i < count; i++, y += height) {
 		height = (rows + count - 1 - i) / count;
+		if (timeline->period.end_s > timeline->now_s)
+			charts[i].live = get_live_value(data, charts[i].curve);
 		draw_chart(ui, &charts[i], &axis, y, height, grid);
 	}
 	draw_marks(ui, &axis, y, grid);

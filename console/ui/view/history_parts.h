@@ -28,5 +28,7 @@ const char *usage_table_name(const json_t *report, size_t index,
 	    char text[USAGE_NAME_BYTES]);
 /* Explain what the figures lack.  Returns false if they are complete. */
 bool	usage_table_warning(const json_t *report, char text[USAGE_NAME_BYTES]);
+/* Open the Audit screen at a record. */
+void	view_show_audit(struct ui *ui, const struct drover_audit_row *row);
 
 #endif

@@ -39,9 +39,28 @@ describe_files(const struct drover_model_row *row, char text[TEXT_BYTES])
 			add_fact(text, abilities[i].word, "");
 }
 
-static void
-describe_service(const struct model_summary *served, char text[TEXT_BYTES])
+double
+model_find_last_ttft(const struct ui_data *data,
+    const struct model_summary *served)
 {
+	const struct drover_request_row *last = NULL;
+
+	ROW_EACH(row, data, request)
+		if (row->early && row->ttft >= 0 &&
+		    row->state == DROVER_REQUEST_STATE_DONE &&
+		    (last == NULL || row->started > last->started) &&
+		    request_is_from_client(row) &&
+		    serving_find(&data->serving, row->model) == served)
+			last = row;
+	return last != NULL ? last->ttft : NAN;
+}
+
+static void
+describe_service(const struct ui_data *data, const struct model_summary *served,
+    char text[TEXT_BYTES])
+{
+	double last_ms;
+
 	if (served->residence.is_loaded && served->residence.context > 0)
 		add_fact(text, FORMAT_LONG(served->residence.context,
 		    UNIT_code), " tokens of context");
@@ -52,9 +71,18 @@ describe_service(const struct model_summary *served, char text[TEXT_BYTES])
 	if (!isnan(served->ttft_p50))
 		add_fact(text, FORMAT_SHORT(served->ttft_p50, UNIT_ms),
 		    " to the first token");
+	else if (!isnan(last_ms = model_find_last_ttft(data, served)))
+		add_fact(text, FORMAT_SHORT(last_ms, UNIT_ms),
+		    " to the first token when last measured");
 	if (served->failed > 0)
 		add_fact(text, FORMAT_SHORT(served->failed, UNIT_count),
 		    " failed");
+	/* Explain the dash in the USED column, which does not mean "never". */
+	if (served->residence.count > 0 &&
+	    served->residence.last_used_ns == 0 &&
+	    !(served->in_flight > 0) && served->running == LOOKUP_NONE)
+		add_fact(text, "last use unknown",
+		    served->finished > 0 ? "" : " (none is recorded)");
 }
 
 /* Draw the replicas below the columns of the models.  Returns their number. */
@@ -106,7 +134,7 @@ model_detail_draw(const struct ui_data *data, const struct ui *ui,
 		str_clip(text, sizeof(text), "its node is down");
 	else if (served_is_missing(served))
 		str_clip(text, sizeof(text), "no backend has it");
-	describe_service(served, text);
+	describe_service(data, served, text);
 	rows -= 1 + grid_count_rows(text, grid->width - TABLE_VIEW_FIRST);
 	str_clip(title, sizeof(title), served->name);
 	if (served->expected > 1)

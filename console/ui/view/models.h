@@ -12,5 +12,11 @@ extern const struct sign replica_signs[REPLICA_STATES];
 void	model_detail_draw(const struct ui_data *data, const struct ui *ui,
 	    const struct model_summary *served, struct grid *grid, int y,
 	    int rows);
+/*
+ * Return the time to the first token of the model's latest finished request
+ * that has one, in ms, or NaN.  The median covers only recent requests.
+ */
+double	model_find_last_ttft(const struct ui_data *data,
+	    const struct model_summary *served);
 
 #endif

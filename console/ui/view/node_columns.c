@@ -58,6 +58,7 @@ node_column_title(int column)
 {
 	/* These replace abbreviations, which droverstat keeps as released. */
 	static const char *const titles[NODE_METRICS] = {
+		[NODE_METRIC_tokens] = "OUTPUT/S",
 		[NODE_METRIC_ttft] = "FIRST TOKEN",
 		[NODE_METRIC_in_flight] = "RUNNING",
 		[NODE_METRIC_requests_deferred] = "WAITING",
@@ -234,6 +235,11 @@ node_column_draw(const struct ui *ui, const struct ui_data *data,
 		    &node_metrics[placed->column - NODE_COLUMN_METRIC];
 		double value = metric_value(metric, node);
 
+		/* Most samples of a node with light traffic have no request. */
+		if (isnan(value) && metric == &node_metrics[NODE_METRIC_ttft] &&
+		    node->state == DROVER_NODE_STATE_UP)
+			value = trend_latest(trend_of(&data->trends,
+			    data_node_hash(node->name)), NODE_METRIC_ttft);
 		grid_right(grid, y, placed->x, placed->width,
 		    value_role(metric, value),
 		    FORMAT_SHORT(value, metric->unit));

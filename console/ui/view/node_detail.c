@@ -234,6 +234,7 @@ put_devices(const struct ui_data *data, const char *node,
 	ROW_EACH_WITH_DOWN(row, data, device) {
 		char label[LINE_BYTES], text[LINE_BYTES];
 		const char *slash;
+		double share = row->used_share;
 
 		if (row->kind != kind || strcmp(row->node, node) != 0)
 			continue;
@@ -247,13 +248,18 @@ put_devices(const struct ui_data *data, const char *node,
 		str_fmt(label, sizeof(label), "%s%s %s", is_gpu ? "GPU " : "",
 		    slash != NULL ? slash + 1 : row->name,
 		    is_gpu ? "mem" : "disk");
-		add_value(text, "", isnan(row->free) ? row->size - row->used :
+		/* Agree with DISK FREE, which is a share of the whole size. */
+		if (!is_gpu && row->used + row->free < 0.99 * row->size) {
+			share = 100 - 100 * row->free / row->size;
+			str_clip(text, sizeof(text), " or reserved");
+		}
+		add_value(text, ", ", isnan(row->free) ? row->size - row->used :
 		    row->free, UNIT_bytes, " free");
 		add_value(text, " of ", row->size, UNIT_bytes, "");
 		if (is_gpu)
 			add_value(text, ", ", row->busy, UNIT_percent, " busy");
 		str_add(text, sizeof(text), "  %s", row->label);
-		put_meter(rows, label, row->used_share, is_gpu ? ROLE_TREND :
+		put_meter(rows, label, share, is_gpu ? ROLE_TREND :
 		    colour_share(row->used_share), text);
 	}
 }
@@ -287,8 +293,9 @@ node_identity_draw(const struct drover_node_row *node, struct grid *grid,
 	str_fmt(text, sizeof(text), " %s  %s %s", node->address,
 	    node->agentless ? "watched by" : "droverd",
 	    node->agentless ? node->router : node->version);
-	add_value(text, "  up ", node->uptime, UNIT_seconds, "");
-	str_add(text, sizeof(text), "  %s ", node->system);
+	str_add(text, sizeof(text), "  %s", node->system);
+	add_value(text, ", up ", node->uptime, UNIT_seconds, "");
+	str_add(text, sizeof(text), " ");
 	grid_rest(grid, y, x, ROLE_DIM, text);
 }
 

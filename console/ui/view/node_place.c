@@ -22,15 +22,15 @@ static const struct {
 	{NODE_COLUMN_STATE, 1},
 	{NODE_COLUMN_FLAG, 2},
 	{NODE_COLUMN_MODEL, 5},
-	{NODE_COLUMN_METRIC + NODE_METRIC_requests, 11},
-	{NODE_COLUMN_METRIC + NODE_METRIC_tokens, 9},
-	{NODE_COLUMN_METRIC + NODE_METRIC_ttft, 12},
+	{NODE_COLUMN_METRIC + NODE_METRIC_requests, 3},
+	{NODE_COLUMN_METRIC + NODE_METRIC_tokens, 8},
+	{NODE_COLUMN_METRIC + NODE_METRIC_ttft, 4},
 	{NODE_COLUMN_METRIC + NODE_METRIC_in_flight, 16},
 	{NODE_COLUMN_METRIC + NODE_METRIC_requests_deferred, 14},
 	{NODE_COLUMN_METRIC + NODE_METRIC_kv_used, 13},
-	{NODE_COLUMN_METRIC + NODE_METRIC_gpu_busy, 10},
+	{NODE_COLUMN_METRIC + NODE_METRIC_gpu_busy, 6},
 	{NODE_COLUMN_METRIC + NODE_METRIC_gpu_memory_used, 15},
-	{NODE_COLUMN_METRIC + NODE_METRIC_cpu_busy, 6},
+	{NODE_COLUMN_METRIC + NODE_METRIC_cpu_busy, 9},
 	{NODE_COLUMN_METRIC + NODE_METRIC_memory_used, 7},
 	{NODE_COLUMN_METRIC + NODE_METRIC_load1, 19},
 	{NODE_COLUMN_METRIC + NODE_METRIC_temperature_max, 18},
@@ -39,7 +39,7 @@ static const struct {
 	{NODE_COLUMN_METRIC + NODE_METRIC_net_transmit, 29},
 	{NODE_COLUMN_ZONE, 20},
 	{NODE_COLUMN_ROLE, 24},
-	{NODE_COLUMN_TREND, 8},
+	{NODE_COLUMN_TREND, 10},
 };
 #define USUAL	(int)(ARRAY_SIZE(usual))
 _Static_assert(ARRAY_SIZE(usual) <= UI_COLUMNS, "too many default columns");
@@ -167,7 +167,12 @@ node_columns_place(const struct ui *ui, const struct ui_data *data,
 			continue;
 		placed[kept].column = chosen[i];
 		placed[kept].width = node_column_width(data, ui, chosen[i]);
-		ranks[kept++] = ui->column_count > 0 ? i : usual[i].rank;
+		ranks[kept] = ui->column_count > 0 ? i : usual[i].rank;
+		/* Keep the metric that explains the order of the rows. */
+		if (!node_column_is_text(chosen[i]) &&
+		    chosen[i] == ui->order[SCREEN_NODES].column)
+			ranks[kept] = MIN(ranks[kept], 2);
+		kept++;
 	}
 	kept = drop_columns(placed, ranks, kept, capacity);
 	assign_positions(placed, kept, capacity);

@@ -8,13 +8,15 @@
 #include "lib/util.h"
 #include "status/event_text.h"
 #include "status/status.h"
+#include "store/counts.h"
 #include "text.h"
 #include "text/request_time.h"
 #include "view/overview.h"
 #include "view/plan_brief.h"
 
 #define EVENTS_MOST	32
-#define PAGE_NS		(INT64_C(10) * NS_PER_S)
+#define PAGE_NS		(INT64_C(5) * NS_PER_S)
+#define REPORT_LAG_NS	(INT64_C(2) * NS_PER_S)
 #define PHRASE_WIDTH	31
 #define CONTEXT_WIDTH	11	/* "59% of 32k" */
 #define METER_WIDTH	8
@@ -81,14 +83,17 @@ struct request_choice {
 /*
  * In heavy traffic, a list that scrolled with each frame could not be read, so
  * the successes of the current period are listed only to fill empty rows.
+ * A period closes once the other nodes have reported it.  It is short, because
+ * the table of requests keeps only the latest ones.
  */
 static int64_t
 rank_result(const struct ui_data *data, const struct drover_request_row *row)
 {
 	int64_t end_ns = request_end_ns(row);
+	int64_t reported_ns = data->now_ns - REPORT_LAG_NS;
 
 	return !data->serving.is_light &&
-	    end_ns > data->now_ns - data->now_ns % PAGE_NS &&
+	    end_ns > reported_ns - reported_ns % PAGE_NS &&
 	    !request_has_error(row) ? -end_ns : end_ns;
 }
 
@@ -171,8 +176,10 @@ describe_progress(const struct ui_data *data,
 			    FORMAT_SHORT(speed, UNIT_per_s));
 	} else if (progress != NULL && progress->prompt_read >= 1 &&
 	    !request_is_reading(data, row)) {
-		str_fmt(text, size, "read %.0f%%; may be writing now",
-		    floor(progress->prompt_read + 1e-6));
+		double least = floor(progress->prompt_read + 1e-6);
+
+		str_fmt(text, size, "read %.0f%%%s; no output logged yet",
+		    least, least < 100 ? "+" : "");
 	} else {
 		if (progress != NULL && progress->prompt_read >= 1)
 			str_fmt(text, size, "read %.0f%%+ of",
@@ -265,7 +272,10 @@ draw_column(const struct ui_data *data, const struct overview_list *list,
 
 		request_sheet.fill(data, get_request(data,
 		    &list->items[list->top + i]), (int)column, &cell);
-		if (!cell.is_trivial)
+		if (column == REQUEST_MODEL && cell.is_trivial)
+			width = MAX(width, 2 + grid_text(grid, list->y + i, x,
+			    most, ROLE_DIM, "unknown"));
+		else if (!cell.is_trivial)
 			width = MAX(width, 2 + grid_path(grid, list->y + i, x,
 			    most, column == REQUEST_MODEL ? ROLE_NAME :
 			    ROLE_TEXT, cell.text));
@@ -274,12 +284,25 @@ draw_column(const struct ui_data *data, const struct overview_list *list,
 }
 
 static const char *
-describe_idle(const struct ui_data *data)
+describe_idle(const struct ui_data *data, char text[HURDLE_BYTES])
 {
 	ROW_EACH(row, data, bypass)
 		if (row->coverage == DROVER_COVERAGE_REQUESTS)
 			return "direct requests are listed when they end";
-	return requests_explain_none(data, "no requests");
+	return requests_explain_none(data,
+	    requests_describe_unlisted(data, text) ? text : "no requests");
+}
+
+static bool
+shows_unknown_model(const struct ui_data *data,
+    const struct overview_list *list)
+{
+	for (int i = 0; i < list->visible; i++)
+		if (strcmp(get_request(data,
+		    &list->items[list->top + i])->model,
+		    COUNTS_UNKNOWN_MODEL) == 0)
+			return true;
+	return false;
 }
 
 void
@@ -288,15 +311,20 @@ overview_running_draw(const struct ui_data *data,
 {
 	int x = panel_frame(grid, list->panel, ROLE_RULE, "Running");
 	int most = grid->width / 6;
-	char text[80] = "";
+	char text[HURDLE_BYTES] = "";
 
 	if (data->serving.total.waiting > 0)
 		str_fmt(text, sizeof(text), "(%.0f waiting)",
 		    data->serving.total.waiting);
-	panel_label(grid, list->panel, list->panel.y, x, ROLE_WARNING, text);
+	else if (shows_unknown_model(data, list))
+		str_clip(text, sizeof(text),
+		    "(the log does not say which model runs a request)");
+	panel_label(grid, list->panel, list->panel.y, x,
+	    data->serving.total.waiting > 0 ? ROLE_WARNING : ROLE_DIM, text);
 	if (list->count == 0)
 		grid_text(grid, list->y, 2, grid->width - 4, ROLE_DIM,
-		    list->is_filtered ? VIEW_NO_MATCHES : describe_idle(data));
+		    list->is_filtered ? VIEW_NO_MATCHES :
+		    describe_idle(data, text));
 	x = draw_column(data, list, REQUEST_MODEL, MAX(most, 16), grid, 2);
 	if (grid->width >= VIEW_WIDE)
 		x = draw_column(data, list, REQUEST_KEY, most, grid, x);

@@ -16,6 +16,7 @@
 #include "text/stored/fault_parts.h"
 #include "traits.h"
 #include "view/overview.h"
+#include "view/plan_brief.h"
 
 #define TEXT_BYTES	512
 #define SEVERITY_WIDTH	11
@@ -52,22 +53,17 @@ describe_delay(const struct drover_request_row *request, char *text,
 	    request->key, FORMAT_CLOCK(request->started), cause);
 }
 
-/* Return the worst model that an incident breaks, and count all of them. */
+/* Return the worst model that an incident breaks, or NULL. */
 static const struct model_summary *
 find_broken_model(const struct ui_data *data,
-    const struct drover_fault_row *lead, int *unavailable)
+    const struct drover_fault_row *lead)
 {
 	const struct model_summary *served, *worst = NULL;
 
-	*unavailable = 0;
 	for (uint32_t i = 0; i < data->serving.count; i++) {
 		served = &data->serving.models[i];
-		if (incidents_find_for_model(data, served) !=
-		    fault_incident_id(lead))
-			continue;
-		*unavailable += served_is_unavailable(served);
-		if (worst == NULL ||
-		    served_severity(served) > served_severity(worst))
+		if (incidents_find_for_model(data, served) ==
+		    fault_incident_id(lead) && served_is_worse(served, worst))
 			worst = served;
 	}
 	return worst;
@@ -89,6 +85,21 @@ describe_incident(const struct ui_data *data,
 	if (incident.group != 0 && incident.source->explanation[0] == '\0')
 		overview_group_impact(data, fault_incident_id(lead),
 		    text->cause, sizeof(text->cause));
+}
+
+/* The reason of a repair repeats its action, after the class of its fault. */
+static void
+describe_plan(const struct ui_data *data, const struct drover_plan_row *plan,
+    char *text, size_t size)
+{
+	const struct drover_fault_row *fault = plan_fault(data, plan);
+	char title[STEP_BYTES];
+
+	str_clip(text, size, plan_brief_title(plan, title));
+	if (plan_is_manual(plan) && plan->reason[0] != '\0')
+		str_add(text, size, " (%s)", plan->reason);
+	else if (fault != NULL && !fault_is_over(fault))
+		str_add(text, size, " (%s)", FAULT_HEADLINE(fault));
 }
 
 static void
@@ -142,8 +153,7 @@ describe_item(const struct ui_data *data, const struct item *item,
 		describe_delay(overview_row(data, item), text, size);
 		break;
 	default:
-		str_fmt(text, size, "%s of %s: %s", plan->strategy,
-		    plan->target, plan->reason);
+		describe_plan(data, plan, text, size);
 	}
 }
 
@@ -155,13 +165,12 @@ overview_attention_text(const struct ui_data *data, const struct item *item,
 	const struct drover_fault_row *lead = overview_row(data, item);
 	const struct model_summary *served;
 	struct incident_text parts;
-	int count;
 
 	describe_item(data, item, &parts);
 	str_fmt(text, size, "%s %s", parts.title, parts.cause);
 	if (item->kind != OVERVIEW_FAULT)
 		return;
-	if ((served = find_broken_model(data, lead, &count)) != NULL)
+	if ((served = find_broken_model(data, lead)) != NULL)
 		str_add(text, size, " %s", served->name);
 	ROW_EACH(fault, data, fault)
 		if (incidents_has_member(data, fault_incident_id(lead), fault))
@@ -301,13 +310,12 @@ describe_impact(const struct ui_data *data, const struct item *item,
     const struct selection *about, char text[TEXT_BYTES])
 {
 	const struct model_summary *served = NULL;
-	int unavailable = 0;
 
 	text[0] = '\0';
 	if (item->kind == OVERVIEW_OUTAGE)
 		served = overview_row(data, item);
 	else if (item->kind == OVERVIEW_FAULT)
-		served = find_broken_model(data, about->fault, &unavailable);
+		served = find_broken_model(data, about->fault);
 	if (item->kind == OVERVIEW_QUORUM) {
 		str_clip(text, TEXT_BYTES,
 		    "no repairs or drains until a majority is back");
@@ -321,10 +329,9 @@ describe_impact(const struct ui_data *data, const struct item *item,
 			str_fmt(text, TEXT_BYTES, "requests failed: %.0f of "
 			    "%.0f", served->failed, served->finished);
 		else if (served->errors > 0)
-			str_fmt(text, TEXT_BYTES, "%s of %s req/s fail",
+			str_fmt(text, TEXT_BYTES, "%s fail for %s",
 			    FORMAT_SHORT(served_error_percent(served),
-			    UNIT_percent),
-			    FORMAT_SHORT(served->requests, UNIT_per_s));
+			    UNIT_percent), served->name);
 		else if (served->waiting > 0)
 			str_fmt(text, TEXT_BYTES, "queued requests: %.0f",
 			    served->waiting);
@@ -372,10 +379,16 @@ choose_key(const struct ui_data *data, const struct ui *ui,
 			    (long long)plan->id);
 		return KEY_APPROVE;
 	}
+	if (plan != NULL && (plan->state == DROVER_PLAN_STATE_VERIFYING ||
+	    (plan->state == DROVER_PLAN_STATE_RUNNING &&
+	    (plan->blocked_by[0] == '\0' || plan->guards_pass)))) {
+		str_fmt(text, TEXT_BYTES, "show P%lld (%s)",
+		    (long long)plan->id,
+		    sign_of(SIGN_PLAN_STATE, plan->state).word);
+		return KEY_ENTER;
+	}
 	if (plan != NULL && (plan_goes_on(plan) || plan->kept)) {
 		plan_phrase(plan, data->now_ns, phrase, sizeof(phrase));
-		if (plan->state == DROVER_PLAN_STATE_VERIFYING)
-			str_clip(phrase, sizeof(phrase), "is being verified");
 		str_fmt(text, TEXT_BYTES, "P%lld %s", (long long)plan->id,
 		    phrase);
 		return KEY_ENTER;
@@ -445,26 +458,66 @@ draw_key(const struct ui_data *data, const struct ui *ui,
 	return end - x + 2;
 }
 
-/* Name the unavailable models, unless the cause or the action would be cut. */
+/* Returns false if the incident's headline names every unavailable model. */
+static bool
+describe_lost_models(const struct ui_data *data,
+    const struct drover_fault_row *lead, char text[TEXT_BYTES])
+{
+	const struct model_summary *served, *lost = NULL;
+	int count = 0;
+
+	for (uint32_t i = 0; i < data->serving.count; i++) {
+		served = &data->serving.models[i];
+		if (served_is_unavailable(served) &&
+		    incidents_find_for_model(data, served) ==
+		    fault_incident_id(lead)) {
+			lost = served;
+			count++;
+		}
+	}
+	if (count > 1)
+		str_fmt(text, TEXT_BYTES, "%d models are unavailable", count);
+	else if (count == 1 && !model_name_denotes(lead->device, lost->name))
+		str_fmt(text, TEXT_BYTES, "%s is unavailable", lost->name);
+	else
+		return false;
+	return true;
+}
+
+/*
+ * Name the unavailable models in the title.  If the cause or the action would
+ * be cut, use an empty "impact" instead.
+ */
 static void
 add_lost_models(const struct ui_data *data, const struct drover_fault_row *lead,
-    int width, int reserve, struct incident_text *text)
+    int width, int reserve, struct incident_text *text, char *impact)
 {
 	struct incident_text longer = *text;
 	struct incident_lines lines;
-	int count;
-	const struct model_summary *served = find_broken_model(data, lead,
-	    &count);
+	char lost[TEXT_BYTES];
 
-	if (count > 1)
-		str_add(longer.title, sizeof(longer.title),
-		    "; %d models are unavailable", count);
-	else if (count == 1 && served_is_unavailable(served) &&
-	    !model_name_denotes(lead->device, served->name))
-		str_add(longer.title, sizeof(longer.title),
-		    "; %s is unavailable", served->name);
+	if (!describe_lost_models(data, lead, lost))
+		return;
+	str_add(longer.title, sizeof(longer.title), "; %s", lost);
 	fault_incident_wrap(&longer, width, reserve, &lines);
 	if (!lines.is_cut && text_columns(longer.title, false) <= width)
+		*text = longer;
+	else if (impact[0] == '\0')
+		str_clip(impact, TEXT_BYTES, lost);
+}
+
+/* If there is space, present the advice as an alternative to the plan. */
+static void
+add_alternative(int width, int reserve, struct incident_text *text)
+{
+	struct incident_text longer = *text;
+	struct incident_lines before, after;
+
+	str_add(longer.action, sizeof(longer.action), ", or");
+	fault_incident_wrap(text, width, reserve, &before);
+	fault_incident_wrap(&longer, width, reserve, &after);
+	if (text->action[0] != '\0' && !after.is_cut &&
+	    strcmp(after.line[0], before.line[0]) == 0)
 		*text = longer;
 }
 
@@ -529,7 +582,7 @@ draw_entry(const struct ui_data *data, const struct ui *ui,
 	struct selection about = {.page = ""};
 	struct incident_text text;
 	struct incident_lines lines;
-	char impact[TEXT_BYTES];
+	char impact[TEXT_BYTES], offer[TEXT_BYTES];
 	int reserve;
 
 	describe_item(data, item, &text);
@@ -559,7 +612,11 @@ draw_entry(const struct ui_data *data, const struct ui *ui,
 	/* Beyond its shortest form, the key gets only what the text leaves. */
 	reserve = draw_key(data, ui, item, &about, NULL, area, NULL);
 	if (item->kind == OVERVIEW_FAULT)
-		add_lost_models(data, about.fault, area.width, reserve, &text);
+		add_lost_models(data, about.fault, area.width, reserve, &text,
+		    impact);
+	if (about.fault != NULL && about.fault->advice[0] != '\0' &&
+	    choose_key(data, ui, item, &about, 0, offer) == KEY_APPROVE)
+		add_alternative(area.width, reserve, &text);
 	fault_incident_wrap(&text, area.width, reserve, &lines);
 	(void)draw_key(data, ui, item, &about, lines.is_cut ? NULL :
 	    lines.count < INCIDENT_LINES ? "" : lines.line[INCIDENT_LINES - 1],

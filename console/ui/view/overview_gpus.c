@@ -359,8 +359,6 @@ overview_card_draw(const struct ui_data *data, const struct item *item,
 	int value = end - chart - CARD_VALUE;
 	struct memory_bar bar = {{y + 1, x + CARD_LABEL, 1, value - x -
 		CARD_LABEL - 1}, meters.size, 0, 0, x, end};
-	char text[2 * FORMAT_BYTES];
-	double tokens;
 
 	draw_card_frame(data, &meters, gpu, panel, grid);
 	if (meters.host != NULL || meters.lost) {
@@ -390,12 +388,11 @@ overview_card_draw(const struct ui_data *data, const struct item *item,
 	add_holders(data, &meters, gpu, &bar, grid);
 	if (!has_chart)
 		return;
-	tokens = served_mask(&data->serving.total, UNSEEN_TOKENS,
-	    throughput_current(data).tokens);
-	str_fmt(text, sizeof(text), "%s tok/s", FORMAT_SHORT(round(tokens),
-	    UNIT_count));
-	if (!isnan(tokens))
-		grid_right(grid, y, value, CARD_VALUE - 1, ROLE_CURVE_4, text);
+	/* Only label the chart, because the header has its current value. */
+	if (!isnan(served_mask(&data->serving.total, UNSEEN_TOKENS,
+	    throughput_current(data).tokens)))
+		grid_right(grid, y, value, CARD_VALUE - 1, ROLE_CURVE_4,
+		    "output");
 	overview_throughput_draw(data, (struct panel){y, end - chart, 2, chart},
 	    grid);
 }

@@ -25,6 +25,8 @@
 #define NAME_MOST	36
 #define FIGURE_WIDTH	6
 #define STATE_WIDTH	11
+#define CPU_STATE_WIDTH	16	/* "partly on CPU", its symbol and a space */
+#define RANGE_WIDTH	13	/* " 10-12 of 20 " */
 
 /* The figures to the right of the grid, most important first. */
 enum figure { FIGURE_UP, FIGURE_WANTED, FIGURE_GPU, FIGURE_SPEED,
@@ -74,6 +76,18 @@ overview_models_items(const struct ui_data *data, struct ui_list *list)
 		qsort_r(list->items + first, (size_t)(list->count - first),
 		    sizeof(*list->items), compare_models,
 		    data->serving.models);
+}
+
+/* Draw a remark after the title, unless the range of rows would cover it. */
+static void
+draw_caption(const struct overview_list *list, const char *text,
+    struct grid *grid, int x)
+{
+	struct panel panel = list->panel;
+
+	if (list->visible < list->count)
+		panel.width -= RANGE_WIDTH;
+	panel_label(grid, panel, panel.y, x, ROLE_DIM, text);
 }
 
 /* Sort the nodes into columns, and return the width of the longest name. */
@@ -128,13 +142,17 @@ locate_cell(const struct ui_data *data, const struct overview_list *list,
 	return row < list->visible && column < columns->count;
 }
 
-/* Give each replica a mark, as far as the node's column has space. */
-static void
+/*
+ * Give each replica a mark, as far as the node's column has space.  Returns
+ * true if a cell has several.
+ */
+static bool
 draw_marks(const struct ui_data *data, const struct overview_list *list,
     const struct model_grid *columns, struct grid *grid)
 {
 	int *marks = calloc((size_t)list->visible * NODES_MOST, sizeof(*marks));
 	int state, *drawn, x, y;
+	bool has_several = false;
 	struct sign sign;
 
 	for (state = REPLICA_STATES - 1; state >= 0 && marks != NULL; state--)
@@ -151,8 +169,10 @@ draw_marks(const struct ui_data *data, const struct overview_list *list,
 			if (*drawn < columns->step - 1)
 				grid_glyph(grid, y, x + (*drawn)++, sign.role,
 				    sign.glyph);
+			has_several |= *drawn > 1;
 		}
 	free(marks);
+	return has_several;
 }
 
 static void
@@ -161,7 +181,9 @@ draw_replicas(const struct ui_data *data, const struct overview_list *list,
 {
 	int x, y;
 
-	draw_marks(data, list, columns, grid);
+	if (draw_marks(data, list, columns, grid))
+		draw_caption(list, "(a mark per backend)", grid,
+		    list->panel.x + (int)strlen("+ Models"));
 	ROW_EACH(transfer, data, transfer) {
 		if (transfer->state != DROVER_TRANSFER_STATE_RUNNING ||
 		    !locate_cell(data, list, columns, transfer->model,
@@ -272,6 +294,12 @@ draw_legend(const struct ui_data *data, struct panel panel, struct grid *grid)
 	}
 }
 
+static int
+measure_state(const struct ui_data *data)
+{
+	return has_model_on_cpu(&data->serving) ? CPU_STATE_WIDTH : STATE_WIDTH;
+}
+
 static void
 draw_state(const struct ui_data *data, const struct model_summary *served,
     int width, struct grid *grid, int y, int x)
@@ -353,11 +381,11 @@ static void
 draw_facts(const struct ui_data *data, const struct model_summary *served,
     struct panel area, struct grid *grid)
 {
-	struct fact_row row = {data, served, grid, area.y, area.x + STATE_WIDTH,
+	int width = measure_state(data);
+	struct fact_row row = {data, served, grid, area.y, area.x + width,
 		area.x + area.width};
 
-	draw_state(data, served, MIN(STATE_WIDTH, area.width), grid, area.y,
-	    area.x);
+	draw_state(data, served, MIN(width, area.width), grid, area.y, area.x);
 	add_fact(&row, MODEL_SIZE, "", 5, " ");
 	if (served->residence.is_loaded)
 		add_loaded_facts(&row);
@@ -369,7 +397,7 @@ draw_facts(const struct ui_data *data, const struct model_summary *served,
 		if (transfer->state == DROVER_TRANSFER_STATE_RUNNING &&
 		    transfer->size > 0 && served->residence.count == 0 &&
 		    serving_find(&data->serving, transfer->model) == served)
-			grid_print(grid, area.y, area.x + STATE_WIDTH,
+			grid_print(grid, area.y, area.x + width,
 			    ROLE_TREND, "%.0f%% of %s", floor(100 *
 			    transfer->done / transfer->size),
 			    FORMAT_SHORT(transfer->size, UNIT_bytes));
@@ -407,7 +435,7 @@ draw_grid(const struct ui_data *data,
 	int longest = collect_nodes(data, &columns), left = list->panel.x + 2;
 	int capacity = list->panel.width - 4, count = 0, i, j, x, y, state;
 	int name = draw_names(data, list, NAME_LEAST, capacity * 2 / 5, grid);
-	int min = columns.count * NODE_LEAST;
+	int min = columns.count * NODE_LEAST, width = measure_state(data);
 	enum figure figures[FIGURES];
 
 	if (min == 0 || name + min + FIGURE_WIDTH > capacity) {
@@ -444,8 +472,8 @@ draw_grid(const struct ui_data *data,
 		    ROLE_HEAD, figure_titles[figures[j]]);
 	for (i = 0, y = list->y; i < list->visible; i++, y++) {
 		served = &models[list->items[list->top + i].index];
-		if (state + STATE_WIDTH <= columns.end && columns.count > 0)
-			draw_state(data, served, STATE_WIDTH, grid, y, state);
+		if (state + width <= columns.end && columns.count > 0)
+			draw_state(data, served, width, grid, y, state);
 		for (j = 0; j < columns.count; j++)
 			grid_glyph(grid, y, columns.x + j * columns.step,
 			    ROLE_DIM, GLYPH_INFO);
@@ -461,14 +489,26 @@ draw_grid(const struct ui_data *data,
 	draw_legend(data, list->panel, grid);
 }
 
+static bool
+shows_speed(const struct ui_data *data, const struct overview_list *list)
+{
+	for (int i = 0; i < list->visible; i++) {
+		const struct residence *residence = &data->serving.models[
+		    list->items[list->top + i].index].residence;
+
+		if (residence->is_loaded && residence->speed > 0)
+			return list->panel.width >= VIEW_WIDE;
+	}
+	return false;
+}
+
 void
 overview_models_draw(const struct ui_data *data,
     const struct overview_list *list, struct grid *grid)
 {
 	struct panel area = {list->y, 2, 1, list->panel.width - 4};
-	int name;
+	int x = panel_frame(grid, list->panel, ROLE_RULE, "Models"), name;
 
-	panel_frame(grid, list->panel, ROLE_RULE, "Models");
 	if (list->count == 0) {
 		grid_text(grid, list->panel.y + 1, area.x, area.width, ROLE_DIM,
 		    data->serving.count > 0 ? "none to show" :
@@ -480,6 +520,9 @@ overview_models_draw(const struct ui_data *data,
 		draw_grid(data, list, grid);
 		return;
 	}
+	if (shows_speed(data, list))
+		draw_caption(list, "(tok/s is the speed of one response)", grid,
+		    x);
 	name = 1 + draw_names(data, list, 0, area.width / 4, grid);
 	area.x += name;
 	area.width -= name;

@@ -51,7 +51,9 @@ view_describe_step(const struct ui_data *data,
 	const struct drover_plan_row *plan = plan_find(data, step->plan);
 	char method[BACKEND_METHOD_BYTES] = "", phrase[STEP_PHRASE_BYTES];
 
-	if (strchr(step->target, '/') != NULL &&
+	/* Only the current method is known, and it may have changed. */
+	if (strchr(step->target, '/') != NULL && step->ended == 0 &&
+	    (plan == NULL || step->undo_of > 0 || plan_is_pending(plan)) &&
 	    traits_step_has(step->operation, STEP_RESTARTS))
 		backend_method(data, data_target_with_down(data, step->target),
 		    method);
@@ -150,7 +152,8 @@ add_undo(struct plan_brief *brief, const struct ui_data *data,
 		    verb == VERB_ROLLBACK ? "the rollback" : undoer, text);
 	}
 	if (traits_plan_waits(plan->strategy))
-		plan_brief_add(brief, ROLE_TEXT, "undo", "nothing to undo");
+		plan_brief_add(brief, ROLE_TEXT, "undo",
+		    "not needed, because this plan changes nothing");
 	else if (brief->count == first || !reversible)
 		plan_brief_add(brief, ROLE_WARNING, "undo",
 		    "%s cannot be undone", brief->count == first ? "this" :
@@ -182,12 +185,24 @@ plan_brief_add_plan(struct plan_brief *brief, const struct ui_data *data,
 		add_actions(brief, data, plan, label);
 	if (verb == VERB_APPROVE || (proceeds && verb != VERB_REJECT))
 		add_impact(brief, data, plan, verb);
-	if (verb == VERB_APPROVE || proceeds || undoable)
+	if (verb == VERB_APPROVE || proceeds || undoable ||
+	    (plan->state == DROVER_PLAN_STATE_SUCCEEDED &&
+	    traits_plan_waits(plan->strategy)))
 		add_undo(brief, data, plan, verb);
 	else if (verb == VERB_ROLLBACK ||
 	    plan->state == DROVER_PLAN_STATE_SUCCEEDED)
 		plan_brief_add(brief, verb == VERB_ROLLBACK ? ROLE_WARNING :
-		    ROLE_TEXT, "undo", "nothing to undo");
+		    ROLE_TEXT, "undo", "this cannot be undone");
+}
+
+void
+plan_brief_add_advice(struct plan_brief *brief,
+    const struct drover_plan_row *plan, const char *advice)
+{
+	if (advice[0] != '\0')
+		plan_brief_add(brief, ROLE_TEXT, "advice", "%s%s",
+		    plan != NULL && plan_takes(plan, "APPROVE") ?
+		    "to fix it yourself, " : "", advice);
 }
 
 /*

@@ -24,6 +24,9 @@ void	plan_brief_add(struct plan_brief *brief, enum role role,
 void	plan_brief_add_plan(struct plan_brief *brief,
 	    const struct ui_data *data, const struct drover_plan_row *plan,
 	    enum verb_id verb);
+/* Add a fault's advice, as the alternative to a plan that awaits approval. */
+void	plan_brief_add_advice(struct plan_brief *brief,
+	    const struct drover_plan_row *plan, const char *advice);
 /* Draw as much as fits.  Returns the rows used; a NULL grid only counts. */
 int	plan_brief_draw(struct plan_brief *brief, struct panel area,
 	    struct grid *grid);

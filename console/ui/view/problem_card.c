@@ -2,6 +2,7 @@
 
 #include "data/foreseen.h"
 #include "lib/str.h"
+#include "status/happenings.h"
 #include "status/incidents.h"
 #include "status/status.h"
 #include "view/problems.h"
@@ -196,14 +197,35 @@ add_group(struct plan_brief *brief, const struct ui_data *data,
 		    plans.queued, plans.running);
 }
 
+/* Return the fault's latest repair if it was undone, or else NULL. */
+static const struct drover_plan_row *
+find_undone_repair(const struct ui_data *data,
+    const struct drover_fault_row *fault)
+{
+	const struct drover_plan_row *latest = NULL;
+
+	ROW_EACH(plan, data, plan)
+		if (plan->fault == fault->id && plan->started != 0 &&
+		    (latest == NULL || plan->started > latest->started))
+			latest = plan;
+	return latest != NULL && plan_may_be_undone(data, latest) ? latest :
+	    NULL;
+}
+
 /* Add the cause and one piece of evidence.  The Fault screen has the rest. */
 static void
-add_cause(struct plan_brief *brief, const struct drover_fault_row *fault)
+add_cause(struct plan_brief *brief, const struct ui_data *data,
+    const struct drover_fault_row *fault)
 {
+	const struct drover_plan_row *undone = find_undone_repair(data, fault);
 	struct fault_details details;
 
-	fault_text_details(&details, fault);
+	model_notes_explain_fault(&details, data, fault);
 	plan_brief_add(brief, ROLE_TEXT, "cause", "%s", details.cause);
+	if (undone != NULL && !fault_is_over(fault))
+		plan_brief_add(brief, ROLE_TEXT, "earlier",
+		    "its repair P%lld was undone at %s", (long long)undone->id,
+		    FORMAT_MOMENT(undone->ended, data->now_ns));
 	if (details.cause[0] != '\0' && fault_is_over(fault))
 		return;
 	/* The symptom ends with the reason why there is no repair. */
@@ -212,6 +234,17 @@ add_cause(struct plan_brief *brief, const struct drover_fault_row *fault)
 		    details.symptom);
 	plan_brief_add(brief, ROLE_TEXT, "evidence", "%s",
 	    details.detail[0] != '\0' ? details.detail : details.evidence);
+}
+
+static void
+add_speed(struct plan_brief *brief, const struct ui_data *data,
+    const struct drover_fault_row *fault)
+{
+	char text[HURDLE_BYTES];
+
+	if (!fault_is_over(fault) && model_describe_slowdown(data,
+	    serving_find(&data->serving, fault->device), fault->node, text))
+		plan_brief_add(brief, ROLE_TEXT, "speed", "%s", text);
 }
 
 static void
@@ -246,8 +279,10 @@ problem_add_card(struct plan_brief *brief, const struct ui_data *data,
 		plan_brief_add(brief, ROLE_TEXT, fault != NULL ? "problem" :
 		    "reason", "%s", fault != NULL ? FAULT_HEADLINE(fault) :
 		    plan->reason);
-	if (source != NULL)
-		add_cause(brief, source);
+	if (source != NULL) {
+		add_cause(brief, data, source);
+		add_speed(brief, data, source);
+	}
 	if (item->kind == OVERVIEW_GROUP)
 		add_group(brief, data, ui, item);
 	else if (item->kind == OVERVIEW_FAULT && !problem_list_has_side(ui))
@@ -257,7 +292,7 @@ problem_add_card(struct plan_brief *brief, const struct ui_data *data,
 		    item == list_here(&ui->list[ui->screen]));
 	/* While a plan is pending, omit the generic advice for the class. */
 	if (source != NULL && !problem_is_over(data, item))
-		plan_brief_add(brief, ROLE_TEXT, "advice", "%s",
+		plan_brief_add_advice(brief, plan,
 		    plan != NULL && plan_goes_on(plan) ? source->advice :
 		    fault_text_action(source));
 	if (fault != NULL && ui->screen == SCREEN_FAULTS)

@@ -100,8 +100,9 @@ add_requests(struct plan_brief *brief, const struct ui_data *data, bool seen)
 		str_fmt(others, sizeof(others), " and %d more", count - 1);
 	if (seen)
 		plan_brief_add(brief, ROLE_TEXT, "watched", "the requests to "
-		    "%s on %s%s, in the server's log", first->backend,
-		    first->node, others);
+		    "%s on %s%s, %s", first->backend, first->node, others,
+		    first->coverage == DROVER_COVERAGE_CAPTURE ?
+		    "by capture on its port" : "in the server's log");
 	else
 		plan_brief_add(brief, ROLE_NOTICE, "unknown", "whether the "
 		    "requests to %s on %s%s fail: %s", first->backend,

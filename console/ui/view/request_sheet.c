@@ -52,11 +52,22 @@ requests_visit(const struct ui_data *data,
 	lookup_release(&listed);
 }
 
+struct sign
+request_sign(const struct drover_request_row *row)
+{
+	if (request_classify(row) == ENDING_FAILED)
+		return sign_of(SIGN_REQUEST_STATE, DROVER_REQUEST_STATE_FAILED);
+	if (request_classify(row) == ENDING_REJECTED)
+		return (struct sign){"rejected", GLYPH_SHUT, ROLE_WARNING};
+	return sign_of(SIGN_REQUEST_STATE, row->state);
+}
+
 void
 request_format_text(const struct drover_request_row *row, char *text,
     size_t size)
 {
-	str_fmt(text, size, "%s %s %s %s %s/%s %s %lld %s",
+	str_fmt(text, size, "%s %s %s %s %s %s/%s %s %lld %s",
+	    request_sign(row).word,
 	    sign_of(SIGN_REQUEST_STATE, row->state).word, row->model, row->key,
 	    row->endpoint, row->backend_node, row->backend, row->id,
 	    (long long)row->status, row->why);
@@ -94,6 +105,14 @@ bool
 request_has_error(const struct drover_request_row *row)
 {
 	return request_classify(row) > ENDING_CANCELLED;
+}
+
+/* The row names the last backend, which could only try to resume the stream. */
+bool
+request_failed_earlier(const struct drover_request_row *row)
+{
+	return row->outcome == DROVER_REQUEST_OUTCOME_INTERRUPTED &&
+	    row->cause == DROVER_DELAY_RETRY && row->cause_detail[0] != '\0';
 }
 
 /* Omit the default reason of a direct request, which is only its origin. */
@@ -145,6 +164,35 @@ show_reading(struct table_cell *cell,
 }
 
 static void
+fill_client(const struct drover_request_row *row,
+    const struct drover_request_progress_row *progress, struct table_cell *cell)
+{
+	if (request_awaits_client(row))
+		cell_value(cell, NAN, UNIT_none);
+	else if (progress != NULL && progress->program[0] != '\0')
+		str_fmt(cell->made, sizeof(cell->made), "%s (%s)", row->key,
+		    progress->program);
+	else
+		cell->text = row->key;
+}
+
+/* Without the time of the first token, the whole duration gives a minimum. */
+static void
+fill_speed(const struct ui_data *data, const struct drover_request_row *row,
+    struct table_cell *cell)
+{
+	double running_ms = row->duration - fmax(row->wait, 0);
+
+	cell_value(cell, request_current_speed(data, row), UNIT_per_s);
+	if (!cell->is_trivial || request_classify(row) != ENDING_SERVED ||
+	    !(row->tokens > 1 && running_ms > 0))
+		return;
+	cell_value(cell, floor(MS_PER_S * row->tokens / running_ms),
+	    UNIT_per_s);
+	str_add(cell->made, sizeof(cell->made), "+");
+}
+
+static void
 fill_reason(const struct drover_request_row *row, struct table_cell *cell)
 {
 	cell->text = request_get_reason(row);
@@ -163,8 +211,7 @@ fill_cell(const struct ui_data *data, const void *of, int column,
 
 	switch ((enum request_column)column) {
 	case REQUEST_STATE:
-		cell_sign(cell, sign_of(SIGN_REQUEST_STATE, row->state),
-		    state_sort_key(row, age));
+		cell_sign(cell, request_sign(row), state_sort_key(row, age));
 		show_reading(cell, request_find_progress(data, row));
 		break;
 	case REQUEST_AGE:
@@ -195,17 +242,15 @@ fill_cell(const struct ui_data *data, const void *of, int column,
 	case REQUEST_BACKEND:
 		if (row->backend[0] == '\0')
 			cell_value(cell, NAN, UNIT_none);
+		else if (request_failed_earlier(row))
+			cell->text = row->cause_detail;
 		else
 			str_fmt(cell->made, sizeof(cell->made), "%s/%s",
 			    row->backend_node, row->backend);
 		cell->is_trivial |= data_only_backend(data) != NULL;
 		break;
 	case REQUEST_KEY:
-		/* A log names the client only when the request ends. */
-		if (request_is_direct(row) && !request_is_over(row))
-			cell_value(cell, NAN, UNIT_none);
-		else
-			cell->text = row->key;
+		fill_client(row, request_find_progress(data, row), cell);
 		break;
 	case REQUEST_WAIT:
 		cell_value(cell, row->wait, UNIT_ms);
@@ -218,7 +263,7 @@ fill_cell(const struct ui_data *data, const void *of, int column,
 		cell_value(cell, row->tokens, UNIT_tokens);
 		break;
 	case REQUEST_SPEED:
-		cell_value(cell, request_current_speed(data, row), UNIT_per_s);
+		fill_speed(data, row, cell);
 		break;
 	case REQUEST_PROMPT:
 		cell_value(cell, row->prompt_tokens, UNIT_tokens);
@@ -290,13 +335,10 @@ fill_result(const struct ui_data *data, const void *of, int column,
 	const struct drover_request_row *row = of;
 
 	if (column == RESULT_TIME) {
-		cell_sign(cell, sign_of(SIGN_REQUEST_STATE, row->state), NAN);
+		cell_sign(cell, request_sign(row), NAN);
 		if (request_classify(row) == ENDING_SERVED)
 			cell_sign(cell, (struct sign){"", GLYPH_CHOSEN,
 			    ROLE_GOOD}, NAN);
-		else if (row->state == DROVER_REQUEST_STATE_DONE)
-			cell_sign(cell, sign_of(SIGN_REQUEST_STATE,
-			    DROVER_REQUEST_STATE_REFUSED), NAN);
 		/* The time of day is unambiguous for half a day. */
 		cell->text = format_moment(cell->made, request_end_ns(row),
 		    data->now_ns - request_end_ns(row) < HALF_DAY_NS ?
@@ -313,7 +355,7 @@ fill_result(const struct ui_data *data, const void *of, int column,
 	 * the timings, which a log lacks for direct requests that overlap.
 	 */
 	if (column == RESULT_TTFT || column == RESULT_SPEED)
-		cell->is_trivial = request_is_direct(row) && isnan(row->ttft);
+		cell->is_trivial &= request_is_direct(row);
 	else
 		cell->is_trivial = column == RESULT_BACKEND &&
 		    data_only_backend(data) != NULL;

@@ -145,7 +145,11 @@ served_state(const struct model_summary *served, struct table_cell *cell)
 {
 	enum model_status status = classify_model(served);
 
-	cell_sign(cell, statuses[status].sign, -statuses[status].urgency);
+	cell_sign(cell, status == STATUS_ON_CPU ?
+	    sign_on_cpu(served->gpu.share) : statuses[status].sign,
+	    -statuses[status].urgency);
+	if (status == STATUS_ON_CPU && served->gpu.share > 0)
+		str_clip(cell->brief, sizeof(cell->brief), "part CPU");
 	if (status == STATUS_QUEUE && served->waiting < 100) {
 		str_fmt(cell->made, sizeof(cell->made), "%.0f wait",
 		    served->waiting);
@@ -180,6 +184,16 @@ get_rate(const struct ui_data *data, const struct drover_route_row *row,
 	    bypass_mask(serving_is_bypassed(&data->serving, row->node,
 	    row->backend), data->serving.routes.rate[slot].per_s[counter]) :
 	    NAN;
+}
+
+static double
+get_speed(const struct ui_data *data, const struct drover_route_row *row)
+{
+	const struct drover_model_row *replica = data_row(data,
+	    DROVER_TABLE_MODEL, lookup_find(&data->serving.loaded,
+	    serving_key(row->model, row->node, row->backend)));
+
+	return replica != NULL ? serving_replica_use(data, replica).speed : NAN;
 }
 
 enum trouble { TROUBLE_NONE, TROUBLE_EJECTED, TROUBLE_BREAKER,
@@ -244,6 +258,9 @@ fill_cell(const struct ui_data *data, const void *of, int column,
 	case ROUTE_CPU_REASON:
 		cell_gpu_use(cell, serving_gpu_use(data, row->model, row->node,
 		    row->backend), column == ROUTE_CPU_REASON);
+		break;
+	case ROUTE_SPEED:
+		cell_value(cell, get_speed(data, row), UNIT_per_s);
 		break;
 	case ROUTE_SLOTS:
 		cell_slots(cell, bypass_mask(serving_is_bypassed(&data->serving,

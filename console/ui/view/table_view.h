@@ -109,8 +109,12 @@ void	request_format_text(const struct drover_request_row *row, char *text,
 void	request_draw_timing(const struct drover_request_row *row,
 	    double duration, int width, struct grid *grid, int y, int x);
 void	request_draw_legend(struct grid *grid, int y, int x, int end);
+/* Return a request's sign, with a refusal shown as rejected or failed. */
+struct sign request_sign(const struct drover_request_row *row);
 /* Return true if a request was rejected, failed or has an unknown result. */
 bool	request_has_error(const struct drover_request_row *row);
+/* Return true if cause_detail names the backend that cut off the response. */
+bool	request_failed_earlier(const struct drover_request_row *row);
 /* Return a request's routing reason or error, or "" if it is routine. */
 const char *request_get_reason(const struct drover_request_row *row);
 /* Return the request with this ID, or NULL if it is no longer listed. */

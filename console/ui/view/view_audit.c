@@ -12,6 +12,7 @@
 #include "state/ui.h"
 #include "status/sections.h"
 #include "text.h"
+#include "view/history_parts.h"
 #include "view/view.h"
 
 /* An item is an audit record or the trailing "older records" line. */
@@ -54,6 +55,22 @@ compare_records(const void *one, const void *other, void *context)
 	return (a->n > b->n) - (a->n < b->n);
 }
 
+/* Avoid the key 0, which means "the first row". */
+static uint64_t
+get_key(const struct drover_audit_row *row)
+{
+	return ((uint64_t)row->id << 8 | (uint8_t)row->n) + 1;
+}
+
+void
+view_show_audit(struct ui *ui, const struct drover_audit_row *row)
+{
+	ui_show(ui, SCREEN_AUDIT);
+	ui->timeline.audit_all |= is_automatic(row);
+	ui->filter[SCREEN_AUDIT][0] = '\0';
+	ui->list[SCREEN_AUDIT].cursor_key = get_key(row);
+}
+
 static void
 audit_items(const struct ui_data *data, const struct ui *ui,
     struct ui_list *list)
@@ -62,12 +79,10 @@ audit_items(const struct ui_data *data, const struct ui *ui,
 
 	ROW_EACH(row, data, audit) {
 		row_text(row, text, sizeof(text));
-		/* Avoid the key 0, which means "the first row". */
 		if ((ui->timeline.audit_all || !is_automatic(row)) &&
 		    text_contains(text, ui->filter[SCREEN_AUDIT]))
 			list_add(list, KIND_ROW, data_slot(data,
-			    DROVER_TABLE_AUDIT, row), ((uint64_t)row->id <<
-			    8 | (uint8_t)row->n) + 1);
+			    DROVER_TABLE_AUDIT, row), get_key(row));
 	}
 	if (list->count == 0)
 		return;
@@ -89,7 +104,7 @@ audit_text(const struct ui_data *data, const struct ui *ui,
 		row_text(row, text, size);
 }
 
-/* Draw "before -> after", or the reply code and text of a refusal. */
+/* Draw "before -> after", or the reason for a refusal. */
 static void
 draw_change(const struct drover_audit_row *row, struct grid *grid, int y, int x)
 {
@@ -98,8 +113,6 @@ draw_change(const struct drover_audit_row *row, struct grid *grid, int y, int x)
 	if (row->reply >= 3000) {
 		reply_detail(row->reply, row->note, row->have, row->need,
 		    detail, sizeof(detail));
-		x += 1 + grid_print(grid, y, x, ROLE_MINOR, "%lld",
-		    (long long)row->reply);
 		x += grid_rest(grid, y, x, ROLE_MINOR, reply_text(row->reply));
 		if (detail[0] != '\0')
 			grid_print(grid, y, x, ROLE_TEXT, ": %s", detail);
@@ -109,11 +122,10 @@ draw_change(const struct drover_audit_row *row, struct grid *grid, int y, int x)
 		grid_rest(grid, y, x, ROLE_DIM, reply_text(row->reply));
 		return;
 	}
-	x += grid_rest(grid, y, x, ROLE_DIM,
-	    row->before[0] != '\0' ? row->before : "-");
-	grid_put(grid, y, x, ROLE_TEXT, ' ');
-	grid_glyph(grid, y, x + 1, ROLE_DIM, GLYPH_ARROW);
-	x += 3;
+	if (row->before[0] != '\0') {
+		x += 3 + grid_rest(grid, y, x, ROLE_DIM, row->before);
+		grid_glyph(grid, y, x - 2, ROLE_DIM, GLYPH_ARROW);
+	}
 	grid_rest(grid, y, x, ROLE_TEXT, row->after[0] != '\0' ? row->after :
 	    "-");
 }
@@ -144,8 +156,8 @@ draw_row(const struct drover_audit_row *row, struct grid *grid, int y)
 	grid_text(grid, y, x + 18, 9 + extra, ROLE_NAME, row->actor);
 	grid_text(grid, y, x + 28 + extra, 13 + extra, ROLE_TEXT, row->verb);
 	x += 42 + 2 * extra;
-	x += 1 + grid_text(grid, y, x, 24, ROLE_NAME, row->object);
-	draw_change(row, grid, y, x);
+	x += grid_text(grid, y, x, 24, ROLE_NAME, row->object);
+	draw_change(row, grid, y, x + grid_rest(grid, y, x, ROLE_DIM, ": "));
 }
 
 static void
@@ -155,8 +167,8 @@ draw_outcome(const struct drover_audit_row *row, struct grid *grid, int y)
 	int x = sign_draw(sign, grid, y, 0, grid->width) + 1;
 
 	if (row->reply >= 3000)
-		grid_print(grid, y, x, sign.role, "%lld %s",
-		    (long long)row->reply, reply_text(row->reply));
+		grid_print(grid, y, x, sign.role, "%s (code %lld)",
+		    reply_text(row->reply), (long long)row->reply);
 	else if (row->reply != 1000)
 		grid_print(grid, y, x, ROLE_DIM, "%s", reply_text(row->reply));
 }
@@ -182,10 +194,15 @@ draw_detail(const struct ui_data *data, const struct item *item,
 		grid_rest(grid, y + 3, 0, ROLE_STRONG, detail);
 		return;
 	}
-	grid_print(grid, y + 3, 0, ROLE_DIM, "before: %s",
-	    row->before[0] != '\0' ? row->before : "-");
-	grid_print(grid, y + 4, 0, ROLE_TEXT, "after:  %s",
-	    row->after[0] != '\0' ? row->after : "-");
+	/* Without an earlier value, a long description can have both rows. */
+	if (row->before[0] == '\0') {
+		grid_paragraph(grid, y + 3, 0, 2, grid->width, ROLE_TEXT,
+		    row->after);
+	} else {
+		grid_print(grid, y + 3, 0, ROLE_DIM, "before: %s", row->before);
+		grid_print(grid, y + 4, 0, ROLE_TEXT, "after:  %s",
+		    row->after[0] != '\0' ? row->after : "-");
+	}
 	if (row->note[0] != '\0')
 		grid_print(grid, y + 5, 0, ROLE_STRONG, "reason: %s",
 		    row->note);

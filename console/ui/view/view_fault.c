@@ -171,16 +171,21 @@ fault_settle(struct ui *ui, const struct ui_data *data)
 }
 
 static void
+list_runbook(const struct manual *runbook, bool blank_lines,
+    struct ui_list *list)
+{
+	for (int i = 0; i < runbook->line_count; i++)
+		if (blank_lines || runbook->lines[i].text[0] != '\0')
+			list_add(list, 0, (uint32_t)i, 0);
+}
+
+static void
 fault_items(const struct ui_data *data, const struct ui *ui,
     struct ui_list *list)
 {
-	const struct drover_fault_row *fault = fault_with_id(data,
-	    ui->fault.id);
-
+	(void)data;
 	/* A single column has no space for blank lines. */
-	fault_runbook_select(&ui->fault.runbook,
-	    fault != NULL ? fault->class : "", ui->width >= FAULT_TWO_COLUMNS,
-	    list);
+	list_runbook(&ui->fault.runbook, ui->width >= FAULT_TWO_COLUMNS, list);
 	/* Keys need an item, so an empty runbook gets a blank line. */
 	if (list->count == 0)
 		list_add(list, 0, ITEM_TITLE, 0);
@@ -285,7 +290,7 @@ fault_side_draw(const struct ui_data *data, const struct ui *ui,
 		return;
 	if (charts.height >= PANEL_MIN)
 		fault_charts_draw(&ui->fault.graph, fault, charts, grid);
-	fault_runbook_select(&ui->fault.runbook, fault->class, true, &lines);
+	list_runbook(&ui->fault.runbook, true, &lines);
 	if (area.height >= PANEL_MIN)
 		draw_runbook(ui, fault, &lines, area, grid);
 	list_release(&lines);

@@ -12,35 +12,52 @@
 #include "view/view.h"
 
 #define INDENT		15
+#define SIGN_WIDTH	9	/* of the first column in signs[] */
 
 #define WIDE		60	/* width needed for the full layout */
 
 /* For an entry, the item's key is the offset of the row in the wrapped text. */
-enum kind { KIND_TITLE, KIND_TAB, KIND_SIGN, KIND_KEY, KIND_COMMAND,
-	KIND_VERB };
+enum kind { KIND_TITLE, KIND_TAB, KIND_GLYPH, KIND_SIGN, KIND_KEY,
+	KIND_COMMAND, KIND_VERB };
 
 enum title { TITLE_NONE, TITLE_TABS, TITLE_COMMON, TITLE_MORE, TITLE_HERE,
 	TITLE_KEYS, TITLE_COMMANDS, TITLE_VERBS, TITLE_SIGNS };
 
 static const char *const titles[] = {"",
 	"TABS and their details; Tab and Shift-Tab switch between tabs",
-	"COMMON KEYS", "PgDn shows all keys, commands and symbols.",
+	"COMMON KEYS",
+	"PgDn shows all keys, and End the symbols and terms.",
 	"KEYS of the previous screen", "KEYS of other screens",
 	"COMMANDS; the name of a screen, such as :events, is also one",
-	"VERBS, as in droverctl(8)", "SYMBOLS"};
+	"VERBS, as in droverctl(8)", "SYMBOLS AND TERMS"};
 
 /* With the tabs, these fill a terminal of 80 by 24. */
 static const enum key common_keys[] = {KEY_ENTER, KEY_BACK, KEY_SEARCH,
 	KEY_APPROVE, KEY_ROLLBACK, KEY_LOG, KEY_MANUAL, KEY_TIME, KEY_COMMAND,
 	KEY_QUIT};
 
+static const char *const meanings[GLYPHS] = {
+#define GLYPH(NAME, code, ascii, meaning)	meaning,
+#include "draw/glyphs.def"
+#undef GLYPH
+};
+
 static const char *const signs[] = {
-	"!word    a severity: info, warning, minor, major or critical",
 	"LIVE     droverd is publishing; the time is this machine's",
 	"HUNG     droverd is running but not responding",
 	"DEAD     droverd exited unexpectedly; showing its last values",
 	"CLOSED   droverd was stopped; showing its last values",
 	"LOST     no response from the remote droverd for the time shown",
+	"replica  a model on one backend",
+	"slot     a backend's capacity for one request at a time",
+	"backend  a model server, such as one Ollama",
+	"context  the number of tokens that a model can hold for one request",
+	"p95      95% of the requests were faster than this",
+	"voter    a node with a vote; a majority must be reachable",
+	"plan     a repair that drover proposes; drover(7) has more terms",
+	"52+      at least 52; the exact value is not known",
+	"read 9%+ the server has processed at least 9% of the prompt",
+	"!word    a severity: info, warning, minor, major or critical",
 	"-        unknown or not applicable; never means zero",
 };
 #define SIGNS	ARRAY_SIZE(signs)
@@ -148,8 +165,7 @@ help_items(const struct ui_data *data, const struct ui *ui,
 	add_title(list, TITLE_COMMON);
 	for (i = 0; i < ARRAY_SIZE(common_keys); i++)
 		add_entry(ui, list, KIND_KEY, common_keys[i]);
-	if (ui->height < 30)
-		add_title(list, TITLE_MORE);
+	add_title(list, TITLE_MORE);
 	add_title(list, TITLE_HERE);
 	add_keys(ui, list, true);
 	add_title(list, TITLE_KEYS);
@@ -166,6 +182,9 @@ help_items(const struct ui_data *data, const struct ui *ui,
 	add_title(list, TITLE_SIGNS);
 	for (i = 0; i < SIGNS; i++)
 		list_add(list, KIND_SIGN, i, 0);
+	for (i = 0; i < GLYPHS; i++)
+		if (meanings[i][0] != '\0')
+			list_add(list, KIND_GLYPH, i, 0);
 }
 
 static void
@@ -177,6 +196,8 @@ help_text(const struct ui_data *data, const struct ui *ui,
 	(void)data;
 	(void)ui;
 	*text = '\0';
+	if (item->kind == KIND_GLYPH)
+		str_clip(text, size, meanings[item->index]);
 	if (item->kind == KIND_SIGN)
 		str_clip(text, size, signs[item->index]);
 	if (item->kind < KIND_KEY)
@@ -203,6 +224,13 @@ draw_tab(enum screen tab, struct grid *grid, int y)
 }
 
 static void
+draw_glyph(enum glyph glyph, struct grid *grid, int y)
+{
+	grid_glyph(grid, y, 2, ROLE_TEXT, glyph);
+	grid_rest(grid, y, 2 + SIGN_WIDTH, ROLE_TEXT, meanings[glyph]);
+}
+
+static void
 draw_item(const struct item *item, struct grid *grid, int y)
 {
 	const char *text;
@@ -213,6 +241,8 @@ draw_item(const struct item *item, struct grid *grid, int y)
 		grid_rest(grid, y, 0, ROLE_HEAD, titles[item->index]);
 	else if (item->kind == KIND_TAB)
 		draw_tab((enum screen)item->index, grid, y);
+	else if (item->kind == KIND_GLYPH)
+		draw_glyph((enum glyph)item->index, grid, y);
 	else if (item->kind == KIND_SIGN)
 		grid_rest(grid, y, 2, ROLE_TEXT, signs[item->index]);
 	if (item->kind < KIND_KEY)

@@ -75,18 +75,69 @@ history_items(const struct ui_data *data, const struct ui *ui,
 			list_add(list, 0, i, found->list[i].key);
 }
 
+/* The selected happening has a second row, so that its reason is not cut. */
 static int
-history_first(const struct ui_data *data, const struct ui *ui)
+count_extra_rows(const struct ui *ui)
 {
-	(void)data;
-	return compute_layout(ui).happenings.y + 1;
+	return !ui->plain && compute_layout(ui).happenings.height > 4;
+}
+
+/* Format the time of a happening.  The title of a single day has its date. */
+static const char *
+format_time(const struct ui *ui, int line, char text[FORMAT_BYTES])
+{
+	const struct period *period = &ui->timeline.period;
+
+	return format_moment(text, get_happening(ui,
+	    &ui->list[SCREEN_HISTORY].items[line])->time_ns,
+	    period->end_s - period->start_s > 2 * DAY_S ? 0 :
+	    period->start_s * NS_PER_S);
+}
+
+/* Return the column at which the descriptions start. */
+static int
+find_text_x(const struct ui *ui)
+{
+	const struct ui_list *list = &ui->list[SCREEN_HISTORY];
+	char text[FORMAT_BYTES];
+	int width = 0;
+
+	for (int i = list->top; i < MIN(list->top + list->page, list->count);
+	    i++)
+		width = MAX(width, (int)strlen(format_time(ui, i, text)));
+	return width + 5;
+}
+
+static int
+count_selected_rows(const struct ui_data *data, const struct ui *ui)
+{
+	const struct item *here = list_here(&ui->list[SCREEN_HISTORY]);
+	char text[HAPPENING_BYTES];
+
+	return here == NULL ? 1 : MIN(1 + count_extra_rows(ui),
+	    grid_count_rows(happening_describe(get_happening(ui, here), data,
+	    text), ui->width - find_text_x(ui) - 1));
+}
+
+static int
+history_item_at(const struct ui_data *data, const struct ui *ui, int y, int x)
+{
+	const struct ui_list *list = &ui->list[SCREEN_HISTORY];
+	int line = list->top + y - compute_layout(ui).happenings.y - 1;
+
+	(void)x;
+	if (line > list->cursor)
+		line -= count_selected_rows(data, ui) - 1;
+	return line >= list->top && line < MIN(list->top + list->page,
+	    list->count) ? line : -1;
 }
 
 static int
 history_page(const struct ui_data *data, const struct ui *ui)
 {
 	(void)data;
-	return MAX(compute_layout(ui).happenings.height - 2, 1);
+	return MAX(compute_layout(ui).happenings.height - 2 -
+	    count_extra_rows(ui), 1);
 }
 
 /* Draw a panel's frame, and join it to the panel above it, if there is one. */
@@ -123,16 +174,18 @@ draw_users(const struct ui *ui, struct panel panel, struct grid *grid)
 	    "usage"));
 	int rows = MIN(count, panel.height - 3);
 	int x = draw_frame(ui, panel, "Who used it", grid);
-	char text[USAGE_NAME_BYTES];
+	char text[USAGE_NAME_BYTES], warning[USAGE_NAME_BYTES + 2];
 
 	if (count > rows) {
 		str_fmt(text, sizeof(text), "the busiest %d of %d", rows,
 		    count);
 		x = panel_label(grid, panel, panel.y, x, ROLE_DIM, text);
 	}
-	if (usage_table_warning(state->response, text))
+	if (usage_table_warning(state->response, text)) {
+		str_fmt(warning, sizeof(warning), "(%s)", text);
 		x += 1 + grid_text(grid, panel.y, x + 1, panel.width - x - 3,
-		    ROLE_WARNING, text);
+		    ROLE_WARNING, warning);
+	}
 	draw_hint(ui, panel, x, ui->timeline.by_model ? "v by client" :
 	    "v by model", grid);
 	if (count > 0)
@@ -172,14 +225,10 @@ draw_happenings(const struct ui *ui, const struct ui_data *data,
     struct panel panel, struct grid *grid)
 {
 	const struct ui_list *list = &ui->list[SCREEN_HISTORY];
-	int rows = MIN(list->page, list->count - list->top), width = 0;
+	int rows = MIN(list->page, list->count - list->top);
 	int x = draw_frame(ui, panel, "What happened", grid);
-	/* The title of a single day has its date. */
-	int64_t day_ns = ui->timeline.period.start_s * NS_PER_S;
 	char text[HAPPENING_BYTES];
 
-	if (ui->timeline.period.end_s - ui->timeline.period.start_s > 2 * DAY_S)
-		day_ns = 0;
 	if (list->count > list->page) {
 		str_fmt(text, sizeof(text), "%d to %d of %d", list->top + 1,
 		    list->top + rows, list->count);
@@ -190,25 +239,23 @@ draw_happenings(const struct ui *ui, const struct ui_data *data,
 		x += 1 + grid_text(grid, panel.y, x + 1, panel.width - x - 3,
 		    ROLE_DIM, timeline_name(&ui->timeline, text));
 	draw_hint(ui, panel, x, "r requests  b replay", grid);
-	for (int i = 0; i < rows; i++) {
-		int used = grid_rest(grid, panel.y + 1 + i, 2, ROLE_DIM,
-		    FORMAT_MOMENT(get_happening(ui,
-		    &list->items[list->top + i])->time_ns, day_ns));
-
-		width = MAX(width, used);
-	}
-	for (int i = 0, y = panel.y + 1; i < rows; i++, y++) {
+	x = find_text_x(ui);
+	for (int i = list->top, y = panel.y + 1; i < list->top + rows; i++) {
 		const struct happening *one = get_happening(ui,
-		    &list->items[list->top + i]);
+		    &list->items[i]);
+		bool is_selected = i == list->cursor && !ui->plain;
+		int end = y + (is_selected ? count_selected_rows(data, ui) : 1);
 		struct sign sign = happening_sign(one);
 
-		grid_glyph(grid, y, width + 3, sign.role, sign.glyph);
-		grid_text(grid, y, width + 5, panel.width - width - 6,
+		grid_rest(grid, y, 2, ROLE_DIM, format_time(ui, i, text));
+		grid_glyph(grid, y, x - 2, sign.role, sign.glyph);
+		grid_paragraph(grid, y, x, end - y, panel.width - x - 1,
 		    ROLE_TEXT, happening_describe(one, data, text));
-		if (list->top + i != list->cursor || ui->plain)
-			continue;
-		grid_glyph(grid, y, 1, ROLE_KEY, GLYPH_CURSOR);
-		grid_select(grid, y, 1, panel.width - 1);
+		if (is_selected)
+			grid_glyph(grid, y, 1, ROLE_KEY, GLYPH_CURSOR);
+		for (; y < end; y++)
+			if (is_selected)
+				grid_select(grid, y, 1, panel.width - 1);
 	}
 	if (list->count == 0)
 		grid_text(grid, panel.y + 1, 2, panel.width - 3, ROLE_DIM,
@@ -280,6 +327,10 @@ history_enter(struct ui *ui, const struct ui_data *data,
 	case HAPPENING_REQUEST:
 		request = data_row(data, DROVER_TABLE_REQUEST, one->slot);
 		ui_show_request(ui, request->id);
+		break;
+	case HAPPENING_AUDIT:
+		view_show_audit(ui, data_row(data, DROVER_TABLE_AUDIT,
+		    one->slot));
 		break;
 	case HAPPENING_LOAD:
 		show_requests(ui, (struct period){ one->time_ns / NS_PER_S -
@@ -354,7 +405,7 @@ const struct view view_HISTORY = {
 	.settle = history_settle,
 	.items = history_items,
 	.page = history_page,
-	.first = history_first,
+	.item_at = history_item_at,
 	.text = history_text,
 	.draw = history_draw,
 	.about = history_about,

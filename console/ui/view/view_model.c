@@ -218,7 +218,7 @@ draw_copy(const struct ui_data *data, const struct drover_model_row *row,
 
 	str_setf(name, sizeof(name), "%s/%s", row->node, row->backend);
 	x += 2 + grid_text(grid, y, x, grid->width / 2, ROLE_NAME, name);
-	x += 2 + sign_draw(use.is_unwanted ? SIGN_ON_CPU :
+	x += 2 + sign_draw(use.is_unwanted ? sign_on_cpu(use.share) :
 	    sign_of(SIGN_MODEL_STATE, row->state), grid, y, x, grid->width - x);
 	if (use.share < 100)
 		x += 2 + grid_print(grid, y, x, ROLE_TEXT, "%s GPU  %s",
@@ -299,6 +299,7 @@ draw_head(const struct ui_data *data, const struct model_summary *served,
     struct grid *grid, int y)
 {
 	struct table_cell state = {.text = state.made};
+	double last_ms;
 	int x;
 
 	grid_rule(grid, y++, served->name);
@@ -320,6 +321,12 @@ draw_head(const struct ui_data *data, const struct model_summary *served,
 	x = put_cell(data, served, MODEL_SPEED, grid, y, x,
 	    " tok/s per response");
 	put_cell(data, served, MODEL_TTFT, grid, y, x, " to first token");
+	if (isnan(served->ttft_p50) &&
+	    !isnan(last_ms = model_find_last_ttft(data, served))) {
+		x += grid_rest(grid, y, x, ROLE_TEXT,
+		    FORMAT_SHORT(last_ms, UNIT_ms));
+		grid_rest(grid, y, x, ROLE_DIM, " to first token (latest)");
+	}
 }
 
 static void
@@ -327,8 +334,11 @@ draw_delays(const struct ui_data *data, const struct model_summary *served,
     struct grid *grid, int y)
 {
 	char text[HURDLE_BYTES];
+	int rows = DELAY_ROWS;
 
-	grid_wrapped(grid, y, DELAY_ROWS, ROLE_TEXT,
+	if (model_describe_slowdown(data, served, NULL, text))
+		rows -= grid_wrapped(grid, y++, 1, ROLE_WARNING, text);
+	grid_wrapped(grid, y, rows, ROLE_TEXT,
 	    hurdles_sum_delays(data, served, text) ? text :
 	    served->is_bypassed ? "" : "no delays in the last hour");
 }

@@ -18,6 +18,8 @@
 
 #define LIST_STEP	5	/* rows by which a single node's list grows */
 #define DRAINS_MOST	3
+#define SPEEDS_LISTED	8
+#define SLOWEST_RATIO	1.2	/* a smaller difference of speeds is noise */
 #define MACHINE_LEAST	7
 #define MACHINE_ROWS	11	/* further rows go to the other panels */
 #define SINGLE_ROWS	9
@@ -295,7 +297,7 @@ draw_model(const struct ui_data *data, const struct drover_model_row *row,
 	    row->backend);
 
 	x += 2 + MAX(grid_text(grid, y, x, 32, ROLE_TEXT, row->name), 24);
-	x += 2 + sign_draw(use.is_unwanted ? SIGN_ON_CPU :
+	x += 2 + sign_draw(use.is_unwanted ? sign_on_cpu(use.share) :
 	    sign_of(SIGN_MODEL_STATE, row->state), grid, y, x, grid->width - x);
 	x += 2 + grid_print(grid, y, x, ROLE_TEXT, "%s  %s",
 	    FORMAT_LONG(row->memory, UNIT_bytes), row->quantization);
@@ -398,6 +400,85 @@ draw_cards(const struct ui_data *data, const struct ui *ui, struct grid *grid,
 		    grid);
 }
 
+/*
+ * Choose the model by which to compare the nodes: the one whose replicas differ
+ * the most if that is notable, or else the one on the most nodes.  The speeds
+ * of different models say nothing about their nodes.
+ */
+static const struct model_summary *
+choose_yardstick(const struct ui_serving *serving)
+{
+	const struct model_summary *uneven = NULL, *widest = NULL;
+	double ratio = SLOWEST_RATIO;
+
+	for (uint32_t i = 0; i < serving->count; i++) {
+		const struct model_summary *served = &serving->models[i];
+		const struct residence *own = &served->residence;
+
+		if (!own->is_loaded || own->node_count < 2 || !(own->speed > 0))
+			continue;
+		if (own->top_speed / own->speed > ratio) {
+			ratio = own->top_speed / own->speed;
+			uneven = served;
+		}
+		if (widest == NULL ||
+		    own->node_count > widest->residence.node_count)
+			widest = served;
+	}
+	return uneven != NULL ? uneven : widest;
+}
+
+struct node_speed {
+	const char	*node;
+	double		 speed;
+};
+
+/* Keep the slowest replica of each node, for the slowest nodes, in order. */
+static int
+add_speed(struct node_speed list[SPEEDS_LISTED + 1], int count,
+    struct node_speed one)
+{
+	int i = 0;
+
+	while (i < count && strcmp(list[i].node, one.node) != 0)
+		i++;
+	if (i < count && list[i].speed <= one.speed)
+		return count;
+	count += i == count;
+	for (; i > 0 && list[i - 1].speed > one.speed; i--)
+		list[i] = list[i - 1];
+	list[i] = one;
+	return MIN(count, SPEEDS_LISTED);
+}
+
+static void
+draw_speeds(const struct ui_data *data, struct grid *grid, int y, int x)
+{
+	const struct model_summary *served = choose_yardstick(&data->serving);
+	char model[MODEL_NAME_BYTES], text[DRAIN_LINE_BYTES];
+	struct node_speed list[SPEEDS_LISTED + 1];
+	double speed;
+	int count = 0;
+
+	if (served == NULL)
+		return;
+	ROW_EACH(row, data, model)
+		if (row->state == DROVER_MODEL_STATE_LOADED &&
+		    model_name_same(row->name, served->name) &&
+		    (speed = serving_replica_use(data, row).speed) > 0)
+			count = add_speed(list, count,
+			    (struct node_speed){row->node, speed});
+	if (count < 2)
+		return;
+	str_fmt(text, sizeof(text), " %s, slowest first:",
+	    served_format_name(served->name, model));
+	for (int i = 0; i < count; i++)
+		str_add(text, sizeof(text), " %s %s%s%s", list[i].node,
+		    FORMAT_SHORT(list[i].speed, UNIT_per_s),
+		    i == 0 ? " tok/s" : "", i + 1 < count ? "," : " ");
+	grid_rest(grid, y, x, ROLE_TEXT, text);
+}
+
 /* Draw the leader, the quorum and as many drains as fit. */
 static void
 draw_cluster(const struct ui_data *data, struct grid *grid, int y, int rows)
@@ -407,7 +488,8 @@ draw_cluster(const struct ui_data *data, struct grid *grid, int y, int rows)
 
 	if (rows == 0)
 		return;
-	grid_rule(grid, y++, "cluster");
+	grid_rule(grid, y, "cluster");
+	draw_speeds(data, grid, y++, (int)strlen("-- cluster --"));
 	member_quorum_draw(data, grid, y++);
 	ROW_EACH(node, data, node) {
 		if (node->drain == DROVER_NODE_DRAIN_NONE || y == end)

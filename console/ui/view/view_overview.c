@@ -447,8 +447,13 @@ decorate_list(const struct ui_data *data, const struct ui *ui,
 	int x;
 
 	if (list->visible < list->count) {
-		str_fmt(text, sizeof(text), "%d-%d of %d", list->top + 1,
-		    list->top + list->visible, list->count);
+		bool has_more = list->items[0].kind == OVERVIEW_RUNNING &&
+		    (list->count == RUNNING_LISTED ||
+		    data->serving.omits_requests);
+
+		str_fmt(text, sizeof(text), "%d-%d of %d%s", list->top + 1,
+		    list->top + list->visible, list->count,
+		    has_more ? "+" : "");
 		x = (int)strlen(text);
 		panel_label(grid, panel, panel.y, panel.x + panel.width - 3 - x,
 		    ROLE_TEXT, text);
@@ -511,6 +516,31 @@ draw_server_help(const struct ui_data *data, const struct ui *ui,
 		    ROLE_TEXT, server_help_paragraphs[i]);
 }
 
+/* In heavy traffic, the header has only the error rate of the last seconds. */
+static void
+draw_failures(const struct ui_data *data, const struct layout *layout,
+    struct grid *grid)
+{
+	const struct model_summary *total = &data->serving.total;
+	double failed = served_mask(total, UNSEEN_ERRORS, total->failed);
+	enum role role = failed > 0 ? ROLE_NOTICE : ROLE_DIM;
+	struct panel results = layout->lists[RESULTS].panel;
+	char text[96];
+
+	if (data->serving.is_light || !(total->finished > 0) || isnan(failed) ||
+	    (failed == 0 && total->has_failure_fault))
+		return;
+	str_fmt(text, sizeof(text), "%s request%s failed since %s",
+	    FORMAT_SHORT(failed, UNIT_count), failed == 1 ? "" : "s",
+	    FORMAT_MOMENT(total->counted_ns, data->now_ns));
+	if (results.height > 0 &&
+	    (int)(strlen(text) + strlen("+ Finished -  +")) < results.width)
+		panel_footer(grid, (struct panel){results.y, 0, 1,
+		    results.width}, role, text);
+	else if (results.height == 0 && !layout->has_cards)
+		panel_footer(grid, layout->lists[ATTENTION].panel, role, text);
+}
+
 static void
 overview_draw(const struct ui_data *data, const struct ui *ui,
     struct grid *grid)
@@ -545,6 +575,7 @@ overview_draw(const struct ui_data *data, const struct ui *ui,
 			decorate_list(data, ui, &lists[i], grid);
 	}
 	join_panel(lists[RESULTS].panel, layout.events, grid);
+	draw_failures(data, &layout, grid);
 }
 
 static int

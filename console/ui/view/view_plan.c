@@ -251,12 +251,15 @@ draw_fault(const struct ui_data *data, const struct drover_plan_row *plan,
 }
 
 static void
-draw_step(const struct drover_step_row *step, struct grid *grid, int y)
+draw_step(const struct drover_plan_row *plan,
+    const struct drover_step_row *step, struct grid *grid, int y)
 {
 	struct sign state = sign_of(SIGN_STEP_STATE, step->state);
 	char text[400];
 	int x;
 
+	if (step->state == DROVER_STEP_STATE_WAITING && !plan_is_pending(plan))
+		state.word = "not run";
 	x = 4 + grid_print(grid, y, 4, ROLE_DIM, "%lld", (long long)step->n);
 	grid_glyph(grid, y, x + 1, state.role, state.glyph);
 	grid_text(grid, y, x + 3, 11, state.role, state.word);
@@ -379,7 +382,7 @@ draw_line(const struct ui_data *data, const struct drover_plan_row *plan,
 		grid_rule(grid, y, "steps");
 		break;
 	case LINE_STEP:
-		draw_step(data_row(data, DROVER_TABLE_STEP, item->index),
+		draw_step(plan, data_row(data, DROVER_TABLE_STEP, item->index),
 		    grid, y);
 		break;
 	case LINE_RESULT:

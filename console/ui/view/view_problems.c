@@ -14,7 +14,6 @@
 #include "view/problems.h"
 
 #define ENDED_NS	(INT64_C(3600) * NS_PER_S)
-#define UNDOABLE_NS	(24 * ENDED_NS)
 
 static void
 problems_text(const struct ui_data *data, const struct ui *ui,
@@ -44,14 +43,6 @@ add_row(const struct ui_data *data, struct ui_list *list,
 
 	list_add(list, kind, data_slot(data, table, row),
 	    (uint64_t)id ^ (uint64_t)kind << 56);
-}
-
-static bool
-is_undoable(const struct ui_data *data, const struct drover_plan_row *plan)
-{
-	return plan != NULL && plan->state == DROVER_PLAN_STATE_SUCCEEDED &&
-	    data->now_ns - plan->ended < UNDOABLE_NS &&
-	    plan_goes_back(data, plan);
 }
 
 /* Add the faults and plans in progress that the Now tab does not list. */
@@ -96,13 +87,14 @@ is_recent(const struct ui_data *data, const struct drover_fault_row *fault)
 {
 	const struct drover_plan_row *plan;
 
-	if (!fault_is_over(fault) || data->now_ns - fault->ended >= UNDOABLE_NS)
+	if (!fault_is_over(fault) ||
+	    data->now_ns - fault->ended >= PLAN_UNDOABLE_NS)
 		return false;
 	plan = plan_of_fault(data, fault->id);
 	/* Such a plan is listed by itself. */
 	if (plan != NULL && plan_is_pending(plan))
 		return false;
-	return is_undoable(data, plan) ||
+	return plan_is_undoable(data, plan) ||
 	    (data->now_ns - fault->ended < ENDED_NS &&
 	    fault_incident_id(fault) == fault->id);
 }
@@ -115,7 +107,7 @@ add_ended(const struct ui_data *data, struct ui_list *list)
 			add_row(data, list, DROVER_TABLE_FAULT, fault,
 			    fault->id);
 	ROW_EACH(plan, data, plan)
-		if (!plan_is_manual(plan) && is_undoable(data, plan) &&
+		if (!plan_is_manual(plan) && plan_is_undoable(data, plan) &&
 		    !plan_awaits_rollback(plan) &&
 		    plan_fault(data, plan) == NULL)
 			add_row(data, list, DROVER_TABLE_PLAN, plan, plan->id);

@@ -6,6 +6,7 @@
 #include "lib/str.h"
 #include "lib/util.h"
 #include "state/ui.h"
+#include "status/status.h"
 #include "text/request_routine.h"
 #include "view/table_view.h"
 #include "view/view.h"
@@ -45,16 +46,15 @@ line_text(const struct ui_data *data, const struct drover_request_row *row,
 	switch (line) {
 	case LINE_STATE:
 		str_fmt(text, size, row->status != 0 ? "%s, HTTP %lld" : "%s",
-		    sign_of(SIGN_REQUEST_STATE, row->state).word,
-		    (long long)row->status);
+		    request_sign(row).word, (long long)row->status);
 		break;
 	case LINE_MODEL:
 		str_fmt(text, size, "%s%s%s", row->model,
 		    row->endpoint[0] != '\0' ? " via " : "", row->endpoint);
 		break;
 	case LINE_CALLER:
-		if (request_is_over(row) || !request_is_direct(row))
-			str_clip(text, size, row->key);
+		str_clip(text, size, request_awaits_client(row) ?
+		    request_explain_client(data, row) : row->key);
 		break;
 	case LINE_CAME:
 		str_fmt(text, size, "%s on %s", FORMAT_DATE(row->started),
@@ -64,7 +64,11 @@ line_text(const struct ui_data *data, const struct drover_request_row *row,
 		add_figure(text, size, row->wait, UNIT_ms, "in the queue");
 		break;
 	case LINE_BACKEND:
-		if (row->backend[0] != '\0')
+		if (request_failed_earlier(row))
+			str_fmt(text, size, "%s, which failed; %s/%s was tried "
+			    "next", row->cause_detail, row->backend_node,
+			    row->backend);
+		else if (row->backend[0] != '\0')
 			str_fmt(text, size, "%s/%s%s", row->backend_node,
 			    row->backend, row->attempts > 1 ?
 			    ", after another failed" : "");
@@ -76,7 +80,8 @@ line_text(const struct ui_data *data, const struct drover_request_row *row,
 		str_clip(text, size, request_get_reason(row));
 		break;
 	case LINE_FIRST:
-		if (request_was_buffered(row))
+		/* A log does not show whether a response was streamed. */
+		if (request_was_buffered(row) && !request_is_direct(row))
 			str_clip(text, size, "not streamed; the Models screen "
 			    "has the speed");
 		else if (!isnan(row->ttft))
@@ -136,8 +141,9 @@ static void
 draw_line(const struct ui_data *data, const struct drover_request_row *row,
     enum line line, struct grid *grid, int y)
 {
-	enum role role = line == LINE_MODEL || line == LINE_CALLER ||
-	    line == LINE_BACKEND ? ROLE_NAME : ROLE_TEXT;
+	enum role role = line == LINE_MODEL || line == LINE_BACKEND ||
+	    (line == LINE_CALLER && !request_awaits_client(row)) ?
+	    ROLE_NAME : ROLE_TEXT;
 	int x = 2 + LABEL_WIDTH;
 	char text[LINE_BYTES];
 	struct sign state;
@@ -154,7 +160,7 @@ draw_line(const struct ui_data *data, const struct drover_request_row *row,
 		return;
 	}
 	if (line == LINE_STATE) {
-		state = sign_of(SIGN_REQUEST_STATE, row->state);
+		state = request_sign(row);
 		grid_glyph(grid, y, x, state.role, state.glyph);
 		x += 2;
 		role = state.role;

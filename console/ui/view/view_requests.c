@@ -9,6 +9,7 @@
 #include "state/ui.h"
 #include "status/status.h"
 #include "text.h"
+#include "text/capture_text.h"
 #include "text/request_ending.h"
 #include "text/request_time.h"
 #include "view/table_view.h"
@@ -123,12 +124,18 @@ draw_detail(const struct ui_data *data, const struct item *item,
 	    (cause[0] == '\0' || !delay_text_has_reason(row)))
 		y += grid_wrapped(grid, y, end - y, ROLE_TEXT,
 		    request_get_reason(row));
-	/* A log names the path and the client only when the request ends. */
-	if (y < end && (request_is_over(row) || !request_is_direct(row)))
+	if (y < end && !request_awaits_client(row))
 		grid_print(grid, y++, 0, ROLE_DIM, "%s at %s, from %s %s %s",
 		    row->endpoint[0] != '\0' ? row->endpoint : "received",
 		    FORMAT_CLOCK(row->started), row->key,
 		    request_is_direct(row) ? "directly to" : "via", row->node);
+	if (y < end && request_awaits_client(row))
+		grid_rest(grid, y++, 0, ROLE_DIM,
+		    request_explain_client(data, row));
+	if (y < end && request_awaits_client(row) &&
+	    request_is_capturable(data, row))
+		grid_print(grid, y++, 0, ROLE_DIM, "to see it sooner, run on "
+		    "%s: " CAPTURE_COMMAND, row->backend_node);
 	if (y < end && row->tokens > 0)
 		grid_print(grid, y, 0, ROLE_DIM,
 		    "%s tokens in the prompt, %s generated",

@@ -3,6 +3,8 @@
  * what "droverctl report" prints.
  */
 
+#include <arpa/inet.h>
+
 #include "lib/json_get.h"
 #include "lib/str.h"
 #include "lib/util.h"
@@ -12,6 +14,7 @@
 
 /* The period and the headings precede the rows, and do not scroll. */
 #define HEAD_LINES	2
+#define NOTE_LINES	2
 #define SHIFT_STEP	20
 /* This is a macro so that the result is const only if "ui" is. */
 #define STATE_OF(ui)	((ui)->screen == SCREEN_REPORT ?		\
@@ -127,6 +130,23 @@ report_draw(const struct ui_data *data, const struct ui *ui, struct grid *grid)
 	}
 }
 
+static bool
+lists_addresses(const json_t *report)
+{
+	struct in6_addr address;
+	const json_t *row;
+	size_t i;
+
+	json_array_foreach(json_object_get(report, "usage"), i, row) {
+		const char *client = json_get_text(row, "key");
+
+		if (inet_pton(AF_INET, client, &address) == 1 ||
+		    inet_pton(AF_INET6, client, &address) == 1)
+			return true;
+	}
+	return false;
+}
+
 static void
 usage_draw(const struct ui_data *data, const struct ui *ui, struct grid *grid)
 {
@@ -151,6 +171,11 @@ usage_draw(const struct ui_data *data, const struct ui *ui, struct grid *grid)
 		grid_glyph(grid, y + 1, grid->width - 1, ROLE_KEY, GLYPH_ARROW);
 	for (int i = 0; i < rows; i++)
 		view_list_mark(ui, list->top + i, grid, y + HEAD_LINES + i);
+	if (list->page - rows > NOTE_LINES && lists_addresses(report))
+		grid_paragraph(grid, y + HEAD_LINES + rows + 1, 2, NOTE_LINES,
+		    grid->width - 4, ROLE_DIM, "A server's log names "
+		    "addresses, not programs.  With capture, the list of "
+		    "requests (0) names the programs.");
 }
 
 static bool

@@ -57,7 +57,7 @@ await "a busy slot" shows '.slots_busy == 1 and .in_flight == 1'
 
 keys d
 see '│ would be  *! refused: a model would lose its last ready replica'
-see '│ violates  *! last copy of .*: no replica would remain'
+see '│ safety  *! last copy of .*: no replica would remain'
 see '│ nodes  *n1  up, in service, at most 1 in flight\|n1  up, in service, 1 in flight'
 see '│ models  *! .* 1 here (1 loaded), 0 ready elsewhere'
 see '│ slots  *2 with 1 free -> none'

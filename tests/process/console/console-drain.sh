@@ -58,7 +58,7 @@ keys d
 see '┌ drain n1: preview'
 see '│ nodes  *n1  up, in service, 0 in flight'
 see '│ in service nodes: 1 -> 0'
-see '│ violates  *! last node in service: no node would serve requests'
+see '│ safety  *! last node in service: no node would serve requests'
 see 'Enter give a reason'
 close_dialog
 is "in service" >/dev/null || fail "opening the dialog drained the node"
@@ -135,7 +135,7 @@ keys 1
 
 # An unknown node is rejected at the preview.
 keys ':drain n9' Enter
-see '│ would be  *! refused: there is no such node: n9 (4021)'
+see '│ would be  *! refused: there is no such node: n9'
 keys Enter
 see '^! this would be refused: there is no such node'
 keys Escape
@@ -151,7 +151,7 @@ see '\[6 Events\]'
 keys 1
 kill -CONT "$core"
 keys d
-see '│ violates  *! last node in service'
+see '│ safety  *! last node in service'
 see 'Enter give a reason'
 
 # A command that was already sent cannot be cancelled, and its result is shown

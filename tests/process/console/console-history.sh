@@ -17,7 +17,7 @@ see 'tokens/s .*[#:.].* 16 in all'
 see 'GPU memory .* peak [0-9.]*%'
 see '127.0.0.1  *3  *1 '
 see 'REQUESTS  REJECTED'
-see 'absent was rejected for 127.0.0.1'
+see 'a request for absent from 127.0.0.1 was rejected'
 keys v
 see 'tiny[^ ]*  *2  *0 '
 keys r

@@ -47,7 +47,7 @@ wait $client || true
 await "the audit record" output_has request.cancel ctl audit
 
 keys N
-see ' of 2 requests served'
+see ' of 2 requests failed'
 see 'tiny on n1 uses the CPU'
 see 'tiny.* 2 '
 

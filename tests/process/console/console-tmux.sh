@@ -79,7 +79,7 @@ keys Escape
 keys '?'
 see '^TABS'
 keys End
-see '^SYMBOLS'
+see 'never means zero'
 
 # A new event is counted, and a screen can be saved to a file.
 pointed_out() {

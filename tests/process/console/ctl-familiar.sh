@@ -77,7 +77,7 @@ ends 0 "$ctl" -j report yesterday
 jq -e '(.until_wall_ms - .since_wall_ms) / 86400000 | . >= 1 and . <= 2' \
     "$work/out" >/dev/null || fail "wrong period: $(cat "$work/out")"
 ends 0 "$ctl" report yesterday
-has '^The cluster from'
+has '^Report from'
 kill "$last"
 wait "$last"
 
@@ -88,7 +88,7 @@ has ' core\['
 ends 64 "$ctl" logs
 complains 'name one of the backends: today/ollama, today/today'
 "$ctl" report today >"$work/out" 2>&1 || true
-lacks '^The cluster from'
+lacks '^Report from'
 for name in ollama today/ollama of-ollama; do
 	ends 0 "$ctl" status $name
 	has '^today  *up'

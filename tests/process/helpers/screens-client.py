@@ -121,7 +121,8 @@ def check_rates():
         screen.expect_text(r"Throughput (\S+) tok/s", *token_rate())
         # The overview also considers the last minute, so it changes later.
         if models.is_light():
-            models.expect_text(r"^(\S+) tok/s", *token_rate())
+            models.expect_text(r"^(\S+) tokens in 10s",
+                               *(10 * bound for bound in token_rate()))
             models.expect_text(r"(\d+) failed", 0)
             print("NOT RUN: the traffic is too light for the tables' rates")
             return
@@ -135,7 +136,7 @@ def check_rates():
                             (machine, BACKENDS[model])):
             screen.expect(row, "REQ/S", *request_rate(model))
         models.expect(model, "OUTPUT/S", *token_rate(model))
-        nodes.expect(node, "TOK/S", *token_rate(model))
+        nodes.expect(node, "OUTPUT/S", *token_rate(model))
         machine.expect(BACKENDS[model], "TOK/S", *token_rate(model))
         detail.expect_text(r"(\S+) tok/s in total", *token_rate(model))
 

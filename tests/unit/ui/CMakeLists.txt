@@ -62,6 +62,8 @@ drover_unit_test(ui-fault SOURCES fault.c stage.c fixture.c
 	fixture_served.c LIBS drover-ui)
 drover_unit_test(ui-problems SOURCES problems.c asked.c stage.c fixture.c
 	fixture_machine.c fixture_served.c LIBS drover-ui)
+target_compile_definitions(test-ui-problems PRIVATE
+	MAN_DIRECTORY="${CMAKE_CURRENT_SOURCE_DIR}/man")
 drover_unit_test(ui-sizes SOURCES sizes.c cluster.c stage.c fixture.c
 	fixture_machine.c fixture_served.c LIBS drover-ui)
 drover_unit_test(ui-picture SOURCES picture.c stage.c fixture.c

@@ -110,7 +110,18 @@ another_replica_explains_the_lack_of_errors(void)
 	show_fault();
 	SEE("errors 0%  backends 2/2 up (1 failing)");
 	SEE("1/2 up");
-	SEE("requests go to the other replicas");
+	SEE("failover: no recent request failed");
+	stage.ui.width = 80;
+	stage.ui.height = 24;
+	stage_type(&stage, "!");
+	SEE("no recent request failed; requests go to the other replicas");
+	model_add(&stage.data, DROVER_TABLE_BYPASS,
+	    &(struct drover_bypass_row){.node = "n1", .backend = "a",
+	    .coverage = DROVER_COVERAGE_FULL});
+	show_fault();
+	MISS("failover");
+	stage_type(&stage, "!");
+	MISS("other replicas");
 	stage_close(&stage);
 }
 
@@ -345,7 +356,7 @@ the_header_counts_requests_without_a_fault(void)
 	add_direct(DROVER_REQUEST_STATE_UNKNOWN, 500);
 	draw();
 	SEE("errors 0%  rejected 3  unknown 1  ");
-	SEE("The request failed with HTTP 403");
+	SEE("The request was rejected with HTTP 403");
 	stage_close(&stage);
 }
 
@@ -378,6 +389,48 @@ a_measured_delay_needs_attention(void)
 	stage_close(&stage);
 }
 
+static void
+a_slow_model_is_not_merely_available(void)
+{
+	begin("backend.slow", "n1/a", "", 50);
+	show_fault();
+	SEE("available but slow");
+	stage_close(&stage);
+}
+
+static void
+a_repair_replaces_the_advice(void)
+{
+	struct drover_fault_row *fault;
+
+	begin("model.missing", "n1/a", "tiny", 50);
+	draw();
+	SEE("load or pull the model");
+	fault = (struct drover_fault_row *)data_row(&stage.data,
+	    DROVER_TABLE_FAULT, 0);
+	fault->state = DROVER_FAULT_STATE_VERIFYING;
+	draw();
+	MISS("load or pull the model");
+	SEE("wait for the plan to finish");
+	stage_close(&stage);
+}
+
+static void
+reserved_disk_space_is_explained(void)
+{
+	begin("backend.slow", "n1/a", "", 50);
+	model_add(&stage.data, DROVER_TABLE_DEVICE,
+	    &(struct drover_device_row){.node = "n1",
+	    .name = "filesystem/models", .kind = DROVER_DEVICE_KIND_FILESYSTEM,
+	    .size = 1000, .used = 160, .free = 190, .used_share = 46});
+	stage.ui.width = 160;
+	stage.ui.height = 48;
+	draw();
+	stage_type(&stage, "1");
+	SEE("81% used or reserved, 190");
+	stage_close(&stage);
+}
+
 static const struct suite_test tests[] = {
 	{"a log alone is not critical", a_log_alone_is_not_critical},
 	{"bad output is not up, even if silenced",
@@ -399,6 +452,9 @@ static const struct suite_test tests[] = {
 	TEST(another_fault_changes_no_figure),
 	TEST(an_unreadable_log_needs_no_seen_client),
 	TEST(an_unknown_models_failure_ages_out),
+	TEST(a_slow_model_is_not_merely_available),
+	TEST(a_repair_replaces_the_advice),
+	TEST(reserved_disk_space_is_explained),
 };
 
 SUITE_MAIN("ui-agreement", tests)

@@ -132,7 +132,7 @@ graph_includes_start_at_any_age(void)
 static void
 runbook_scrolls_beside_plan(void)
 {
-	char text[1024] = "NAME\n  intro\nPROCEDURE\n";
+	char text[1024] = "";
 
 	open_fault(80, 24);
 	for (int i = 10; i < 50; i++)
@@ -140,9 +140,8 @@ runbook_scrolls_beside_plan(void)
 	manual_parse(&stage.ui.fault.runbook, text, (int)strlen(text));
 	stage_draw(&stage);
 	SEE("line 10");
-	MISS("intro");
 	stage_type(&stage, "j");
-	SEE("line 18");
+	SEE("line 17");
 	SEE("Plan P500");
 	stage_key(&stage, KEY_CODE_END);
 	SEE("line 49");
@@ -171,7 +170,7 @@ every_size_shows_fault(void)
 static void
 runbook_of_any_length_scrolls_to_end(void)
 {
-	char text[1024] = "PROCEDURE\n", last[16];
+	char text[1024] = "", last[16];
 
 	for (int i = 10; i < 50; i++) {
 		open_fault(100, 40);

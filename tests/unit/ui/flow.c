@@ -255,7 +255,7 @@ removing_node_requires_typing_name(void)
 	answer(ANSWER_PREVIEWED "\"would\":{\"number\":3030,\"text\":\"it is "
 	    "in service\",\"detail\":\"\"}}");
 	CU_ASSERT_TRUE(stage_shows(&stage,
-	    "! refused: it is in service (3030)"));
+	    "! refused: it is in service"));
 	stage_type(&stage, "\rbroken for good\rn03\r");
 	CU_ASSERT_TRUE_FATAL(take());
 	CU_ASSERT_STRING_EQUAL(text_of("typed"), "n03");

@@ -54,6 +54,16 @@ leave_alone(void)
 	stage_draw(&stage);
 }
 
+static void
+remove_rows(enum drover_core_table table)
+{
+	struct drover_row_header *row = NULL;
+
+	while ((row = (struct drover_row_header *)data_next(&stage.data,
+	    table, row)) != NULL)
+		row->generation = 0;
+}
+
 /* While the operator is active, the cursor stays on the selected plan. */
 static void
 new_plan_does_not_move_cursor(void)
@@ -286,6 +296,11 @@ key_bar_returns_after_message(void)
 	ui_say(&stage.ui, true, "it is not");
 	leave_alone();
 	CU_ASSERT(stage_shows(&stage, "it is not"));
+	remove_rows(DROVER_TABLE_PLAN);
+	stage_type(&stage, "4a");
+	CU_ASSERT(stage_shows(&stage, "no plan is waiting"));
+	leave_alone();
+	CU_ASSERT_FALSE(stage_shows(&stage, "no plan is waiting"));
 	stage_close(&stage);
 }
 
@@ -309,7 +324,7 @@ impossible_undo_not_offered(void)
 	CU_ASSERT_FALSE(stage_shows(&stage, "R undo"));
 	stage_type(&stage, "R");
 	CU_ASSERT_EQUAL(stage.ui.flow.state, FLOW_NONE);
-	CU_ASSERT(stage_shows(&stage, "P500 has nothing to undo"));
+	CU_ASSERT(stage_shows(&stage, "P500 has made no change that can"));
 	/* A plan that is still active can be stopped, however. */
 	set_plan(500, DROVER_PLAN_STATE_VERIFYING);
 	stage_type(&stage, "R");
@@ -390,16 +405,6 @@ status_line_shows_worst_problem(void)
 	CU_ASSERT_EQUAL(stage_row_of(&stage,
 	    "!critical  1 plan needs approval"), 0);
 	stage_close(&stage);
-}
-
-static void
-remove_rows(enum drover_core_table table)
-{
-	struct drover_row_header *row = NULL;
-
-	while ((row = (struct drover_row_header *)data_next(&stage.data,
-	    table, row)) != NULL)
-		row->generation = 0;
 }
 
 /* Only the leader finds faults and makes predictions and plans. */
@@ -527,6 +532,9 @@ q_leaves_a_page_before_the_console(void)
 	begin(80, 24);
 	stage_type(&stage, "2?");
 	CU_ASSERT(stage_shows(&stage, "PgDn shows all keys"));
+	CU_ASSERT(stage_shows(&stage, "End the symbols and terms"));
+	stage_type(&stage, "/on hold\r");
+	CU_ASSERT(stage_shows(&stage, "rejected, on hold"));
 	stage_type(&stage, "q");
 	CU_ASSERT_EQUAL(stage.ui.screen, SCREEN_FAULTS);
 	CU_ASSERT_EQUAL(stage.ui.want & WANT_QUIT, 0U);

@@ -362,8 +362,8 @@ to_fault(struct stage *stage)
 	fill_curve(&state->graph, 0);
 	fill_curve(&state->graph, 1);
 	manual_set_path(MAN_DIRECTORY);
-	CU_ASSERT_EQUAL(manual_load(&state->runbook, "drover-sample(7)",
-	    view_fault_runbook_width(&stage->ui),
+	CU_ASSERT_EQUAL(manual_load_runbook(&state->runbook, "drover-sample(7)",
+	    "disk.full", view_fault_runbook_width(&stage->ui),
 	    stage->ui.glyphs == GLYPH_MODE_ASCII), 0);
 }
 

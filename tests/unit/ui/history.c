@@ -172,6 +172,7 @@ today_has_users_and_comparison(void)
 	SHOWS("GPU memory");
 	SHOWS("91.0k in all");
 	SHOWS("62 tok/s (yesterday 31)");
+	SHOWS("last 60 tok/s");
 	CU_ASSERT(stage_row_of(&stage, "172.17.0.3        188") ==
 	    stage_row_of(&stage, "CLIENT") + 1);
 	LACKS("GAVE UP");
@@ -318,9 +319,9 @@ list_omits_noise_and_repetitions(void)
 	open_history(MACHINE_BROKEN, 40 * HOUR, 160, 48);
 	add_night();
 	(void)load(usage);
-	SHOWS("gemma3 failed 4 times for 172.17.0.3, last: n_seq_max");
-	SHOWS("gemma3 on n1 fails every request (not over): the model cannot");
-	SHOWS("gemma3 was rejected for 172.17.0.3: the prompt has");
+	SHOWS("4 requests for gemma3 from 172.17.0.3 failed, last: n_seq_max");
+	SHOWS("gemma3 on n1 fails every request (ongoing): the model cannot");
+	SHOWS("a request for gemma3 from 172.17.0.3 was rejected: the prompt");
 	SHOWS("qwen3:14b was loaded (3 times since 05:12)");
 	SHOWS("03:52 ● a repair helped: restart the backend (n1/ollama)");
 	SHOWS("03:12 ! ollama on n1 has failed (over after 41m");
@@ -335,6 +336,30 @@ list_omits_noise_and_repetitions(void)
 	stage_type(&stage, "<");
 	(void)load(usage);
 	SHOWS("no fault, repair, model load or failed request is recorded");
+	stage_close(&stage);
+}
+
+static void
+outage_shows_its_end(void)
+{
+	open_history(MACHINE_IDLE, 40 * HOUR, 80, 24);
+	add_event(300, "backend.up", "backend/ollama", 0);
+	add_event(120, "backend.down", "backend/ollama", DROVER_SEVERITY_MAJOR);
+	add_event(90, "backend.up", "backend/other", 0);
+	stage_draw(&stage);
+	SHOWS("ollama: a backend refuses");
+	add_event(60, "backend.up", "backend/ollama", 0);
+	stage_draw(&stage);
+	SHOWS("ollama (recovered at 14:11): a backend refuses");
+	stage_close(&stage);
+}
+
+static void
+warning_is_apart_from_title(void)
+{
+	open_history(MACHINE_IDLE, 40 * HOUR, 80, 24);
+	(void)load("{\"usage\":[],\"total\":{\"unmetered\":1}}");
+	SHOWS("Who used it (the tokens of 1 request are unknown)");
 	stage_close(&stage);
 }
 
@@ -393,7 +418,80 @@ charts_suit_the_setup(void)
 	stage_close(&stage);
 }
 
+static void
+selected_reload_lists_its_changes(void)
+{
+	open_history(MACHINE_IDLE, 40 * HOUR, 80, 24);
+	model_add(&stage.data, DROVER_TABLE_AUDIT, &(struct drover_audit_row){
+	    .id = 900, .time = AGO(5), .actor = "ann", .verb = "config.reload",
+	    .object = "node/n1", .reply = 1000, .after = "1 change: "
+	    "backends[0].command: changed; now OLLAMA_NUM_PARALLEL=64" });
+	add_event(60, "model.loaded", "model/gemma3", DROVER_SEVERITY_INFO);
+	stage_draw(&stage);
+	SHOWS("ann reloaded the configuration of n1");
+	for (int i = 0; i < 2; i++)
+		CU_ASSERT_EQUAL(view_line_at(&stage.ui, &stage.data,
+		    stage_row_of(&stage, "PARALLEL=64") + i, 9), i);
+	stage_type(&stage, "\r");
+	CU_ASSERT_EQUAL(stage.ui.screen, SCREEN_AUDIT);
+	SHOWS("now OLLAMA_NUM_PARALLEL=64");
+	stage_close(&stage);
+}
+
+static void
+report_uses_local_time(void)
+{
+	static const char report[] = "{\"usage\":[],"
+	    "\"since_wall_ms\":1800000000000,\"until_wall_ms\":1800003600000}";
+
+	open_history(MACHINE_IDLE, HOUR, 80, 24);
+	stage_type(&stage, "N");
+	outlook_answered(&stage.ui.reports.cluster, NULL, report,
+	    strlen(report));
+	stage_draw(&stage);
+	SHOWS("from 2027-01-15 22:00 to 2027-01-15 23:00 local time");
+	stage_close(&stage);
+}
+
+static void
+undone_repair_is_listed_at_its_end(void)
+{
+	struct drover_plan_row plan = { .id = 7, .fault = 5,
+		.strategy = "model.load", .target = "n1/ollama",
+		.started = AGO(520), .ended = AGO(490), .decided_by = "alice",
+		.state = DROVER_PLAN_STATE_ROLLED_BACK };
+
+	open_history(MACHINE_IDLE, 600, 160, 48);
+	add_event(507, "model.loaded", "model/gemma3", DROVER_SEVERITY_INFO);
+	model_add(&stage.data, DROVER_TABLE_PLAN, &plan);
+	plan.id++;
+	plan.state = DROVER_PLAN_STATE_SUCCEEDED;
+	memcpy(plan.decided_by, "policy/default", sizeof("policy/default"));
+	model_add(&stage.data, DROVER_TABLE_PLAN, &plan);
+	stage_draw(&stage);
+	SHOWS("a repair approved by alice was undone");
+	CU_ASSERT(stage_row_of(&stage, "was undone") <
+	    stage_row_of(&stage, "gemma3 was loaded"));
+	CU_ASSERT(stage_row_of(&stage, "gemma3 was loaded") <
+	    stage_row_of(&stage, "an automatic repair was done"));
+	stage_close(&stage);
+}
+
+static void
+running_response_gives_present_speed(void)
+{
+	open_history(MACHINE_BUSY, 40 * HOUR, 80, 24);
+	CU_ASSERT_EQUAL(load(usage), 2);
+	SHOWS("now 62 tok/s");
+	LACKS("last 60 tok/s");
+	stage_close(&stage);
+}
+
 static const struct suite_test tests[] = {
+	{"a running response gives the present speed",
+	    running_response_gives_present_speed},
+	{ "an undone repair is listed at its end",
+	    undone_repair_is_listed_at_its_end },
 	{ "today has its users, and is compared with yesterday",
 	    today_has_users_and_comparison },
 	{ "a response for another period is dropped",
@@ -409,8 +507,13 @@ static const struct suite_test tests[] = {
 	{ "a day follows a change of the clocks", day_follows_the_clocks },
 	{ "the list omits noise and repetitions",
 	    list_omits_noise_and_repetitions },
+	{ "an outage shows its end", outage_shows_its_end },
+	{ "a warning is apart from the title", warning_is_apart_from_title },
 	{ "lines open their details", lines_open_their_details },
 	{ "the charts suit the setup", charts_suit_the_setup },
+	{ "the selected reload lists its changes",
+	    selected_reload_lists_its_changes },
+	{ "the report uses local time", report_uses_local_time },
 };
 
 SUITE_MAIN("ui-history", tests)

@@ -33,6 +33,9 @@ nodes_that_need_attention_listed_first(void)
 	CU_ASSERT_EQUAL(stage_row_of(&stage, "  n3 "), 6);
 	CU_ASSERT_EQUAL(stage_row_of(&stage, "  n5 "), 7);
 	CU_ASSERT_EQUAL(stage_row_of(&stage, "  n1 "), 8);
+	/* The severities do not displace the main figures. */
+	CU_ASSERT(stage_shows(&stage, "REQ/S"));
+	CU_ASSERT(stage_shows(&stage, "FIRST TOKEN"));
 	/* The reason and the runbook's key are shown without a key press. */
 	CU_ASSERT(stage_shows(&stage, "down since 00:05, 7m00s: no contact"));
 	CU_ASSERT(stage_shows(&stage, "m runbook"));
@@ -350,7 +353,28 @@ prompt_scrolls_by_whole_characters(void)
 	stage_close(&stage);
 }
 
+static void
+first_token_time_stays_for_a_minute(void)
+{
+	struct drover_node_row *node;
+
+	begin();
+	node = (struct drover_node_row *)data_node(&stage.data, "n1");
+	for (int second = 10; second < 80; second++) {
+		node->sampled = stage.data.now_ns + second * SECOND_NS;
+		node->ttft = second == 10 ? 777 : NAN;
+		trend_note(&stage.data.trends, data_node_hash("n1"), node);
+		stage_draw(&stage);
+		if (second == 50)
+			CU_ASSERT(stage_shows(&stage, "777ms"));
+	}
+	CU_ASSERT_FALSE(stage_shows(&stage, "777ms"));
+	stage_close(&stage);
+}
+
 static const struct suite_test tests[] = {
+	{"a time to the first token stays for a minute",
+	    first_token_time_stays_for_a_minute},
 	{"a long prompt scrolls by whole characters",
 	    prompt_scrolls_by_whole_characters},
 	{"versions are sorted by their numbers",

@@ -65,12 +65,42 @@ is_shown(const char *text)
 }
 
 static void
+unknown_client_is_explained(void)
+{
+	begin(MACHINE_BUSY, false);
+	stage_type(&stage, "0");
+	SEE("the server's log names the client only when the request ends");
+	MISS("capture");
+	ROW(BYPASS, bypass, 0)->capturable = true;
+	refresh();
+	SEE("to see it sooner, run on n1: sudo droverctl capture on");
+	stage_type(&stage, "\r");
+	SEE("client the server's log names the client only when");
+	stage_close(&stage);
+}
+
+static void
+unknown_use_is_explained(void)
+{
+	begin(MACHINE_IDLE, false);
+	stage_type(&stage, "9/qwen3\r");
+	MISS("last use unknown");
+	for (uint32_t i = 0; ROW(OFFLOAD, offload, i) != NULL; i++)
+		ROW(OFFLOAD, offload, i)->last_used = 0;
+	refresh();
+	SEE("last use unknown");
+	stage_close(&stage);
+}
+
+static void
 busy_machine_is_described(void)
 {
 	for (int is_large = 0; is_large < 2; is_large++) {
 		begin(MACHINE_BUSY, is_large);
 		SEE("● ok Ollama 0.33.0 on n1");
-		SEE("62 tok/s 214 requests since");
+		SEE("620 tokens in 10s 214 requests since");
+		SEE("Models (tok/s is the speed of one response)");
+		MISS("97% 62 tok/s");
 		SEE("GPU 0 NVIDIA GeForce RTX 4090");
 		SEE("68 C 310 W");
 		SEE("97%");
@@ -100,7 +130,8 @@ gaps_in_the_log_are_not_filled(void)
 	str_set(ROW(REQUEST, request, 1)->model, MODEL_NAME_BYTES, "(unknown)");
 	ROW(REQUEST_PROGRESS, request_progress, 1)->prompt_read = 98;
 	refresh();
-	SEE("│ 4s read 98%; may be writing now");
+	SEE("│ unknown 4s read 98%+; no output logged yet");
+	SEE("(the log does not say which model runs a request)");
 	SEE("gemma3 ● loaded");
 	stage_close(&stage);
 }
@@ -355,11 +386,23 @@ missing_server_is_not_ok(void)
 static void
 header_counts_running_requests(void)
 {
+	struct drover_request_row row = {.model = "qwen3:14b", .node = "n1",
+		.state = DROVER_REQUEST_STATE_RUNNING, .attempts = 1};
+
 	begin(MACHINE_BUSY, true);
 	SEE("running 2");
-	ROW(ROUTE, route, 0)->in_flight = 3;
+	/* The routes and the requests are sampled at different times. */
+	ROW(ROUTE, route, 0)->in_flight = 9;
+	for (row.id[0] = 'a'; row.id[0] < 'f'; row.id[0]++)
+		model_add(&stage.data, DROVER_TABLE_REQUEST, &row);
 	refresh();
-	SEE("running 5");
+	SEE("running 7");
+	SEE("of 7 ");
+	/* A node with this many requests may have listed only some. */
+	model_add(&stage.data, DROVER_TABLE_REQUEST, &row);
+	refresh();
+	SEE("running 11");
+	SEE("of 8+ ");
 	stage_close(&stage);
 	begin(MACHINE_IDLE, true);
 	ROW(QUEUE, queue, 0)->request_rate = 3;
@@ -380,7 +423,8 @@ unknown_times_have_no_columns(void)
 	ROW_EACH(row, &stage.data, request)
 		((struct drover_request_row *)row)->ttft = NAN;
 	refresh();
-	SEE("OUTPUT TOOK");
+	SEE("OUTPUT TOK/S TOOK");
+	SEE("17420 412 59+ ");
 	MISS("until the first byte");
 	stage_close(&stage);
 }
@@ -447,6 +491,7 @@ grid_has_a_mark_for_each_replica(void)
 	model_add(&stage.data, DROVER_TABLE_MODEL, &replica);
 	refresh();
 	SEE("qwen3:14b ●○ ·");
+	SEE("Models (a mark per backend)");
 	stage_close(&stage);
 }
 
@@ -491,7 +536,233 @@ filter_does_not_deny_the_requests(void)
 	stage_close(&stage);
 }
 
+static void
+unlogged_requests_are_counted(void)
+{
+	begin(MACHINE_IDLE, false);
+	ROW(BACKEND, backend, 0)->in_flight = 2;
+	refresh();
+	MISS("no requests");
+	SEE("up to 2 requests may be waiting (the server's log omits");
+	stage_type(&stage, "0");
+	SEE("up to 2 requests may be waiting (the server's log omits");
+	ROW(BYPASS, bypass, 0)->coverage = DROVER_COVERAGE_CAPTURE;
+	refresh();
+	MISS("up to ");
+	stage_close(&stage);
+	begin(MACHINE_BUSY, false);
+	stage_type(&stage, "0");
+	MISS("up to ");
+	stage_close(&stage);
+}
+
+static void
+throttling_is_always_stated(void)
+{
+	begin(MACHINE_BUSY, false);
+	stage_type(&stage, "G");
+	SEE("not throttled");
+	ROW(DEVICE, device, 0)->busy = 100;
+	ROW(DEVICE, device, 0)->clock_max = 2500;
+	ROW(DEVICE, device, 0)->clock = 210;
+	refresh();
+	SEE("low clock, for an unknown reason");
+	ROW(DEVICE, device, 0)->clock = 2500;
+	ROW(DEVICE, device, 0)->clock_reasons = NAN;
+	refresh();
+	SEE("throttling unknown");
+	ROW(DEVICE, device, 0)->lost = 1;
+	refresh();
+	MISS("throttl");
+	stage_close(&stage);
+}
+
+static void
+idle_model_has_its_last_first_token(void)
+{
+	begin(MACHINE_IDLE, false);
+	stage_type(&stage, "9/qwen3\r");
+	SEE("at a time, 400ms to");
+	SEE("the first token when last measured");
+	stage_type(&stage, "\r");
+	SEE("400ms to first token (latest)");
+	stage_close(&stage);
+}
+
+static void
+log_does_not_show_streaming(void)
+{
+	struct drover_request_row *row;
+
+	begin(MACHINE_IDLE, false);
+	row = ROW(REQUEST, request, 0);
+	row->ttft = NAN;
+	row->early = false;
+	ui_show_request(&stage.ui, row->id);
+	refresh();
+	SEE("412 generated");
+	MISS("not streamed");
+	row->attempts = 1;
+	refresh();
+	SEE("not streamed");
+	stage_close(&stage);
+}
+
+static void
+header_counts_unused_models(void)
+{
+	begin(MACHINE_IDLE, true);
+	ROW(BACKEND, backend, 0)->state = DROVER_BACKEND_STATE_DOWN;
+	ROW(OFFLOAD, offload, 2)->last_used = 0;
+	refresh();
+	CU_ASSERT_EQUAL(stage.data.serving.outages, 2);
+	SEE("3 models affected");
+	stage_close(&stage);
+}
+
+static void
+model_on_cpu_shows_its_earlier_speed(void)
+{
+	static const char *const ways[] = {"!", "9/gemma3\r", "9/gemma3\r\r"};
+
+	for (size_t i = 0; i < ARRAY_SIZE(ways); i++) {
+		begin(MACHINE_BROKEN, false);
+		ROW(OFFLOAD, offload, 1)->gpu_share = 0;
+		refresh();
+		stage_type(&stage, ways[i]);
+		MISS("earlier requests");
+		ROW(OFFLOAD, offload, 1)->speed = 14;
+		refresh();
+		SEE("14 tok/s on n1, where earlier requests had up to 120");
+		stage_close(&stage);
+	}
+	begin(MACHINE_IDLE, false);
+	ROW(OFFLOAD, offload, 0)->gpu_share = 62;
+	ROW(OFFLOAD, offload, 0)->cpu_reason = DROVER_CPU_REASON_PROGRAM;
+	refresh();
+	SEE("△ partly on CPU");
+	stage_close(&stage);
+}
+
+static void
+running_repair_keeps_its_row(void)
+{
+	struct drover_fault_row effect;
+	struct drover_plan_row plan;
+
+	begin(MACHINE_BROKEN, true);
+	effect = *ROW(FAULT, fault, 0);
+	plan = *ROW(PLAN, plan, 0);
+	plan.fault = effect.id = 17;
+	plan.id = effect.plan = 18;
+	effect.cause = 11;
+	model_add(&stage.data, DROVER_TABLE_FAULT, &effect);
+	model_add(&stage.data, DROVER_TABLE_PLAN, &plan);
+	ROW(PLAN, plan, 0)->state = DROVER_PLAN_STATE_RUNNING;
+	refresh();
+	SEE("Enter show P12 (running)");
+	CU_ASSERT(stage_row_of(&stage, "approve P18") >
+	    stage_row_of(&stage, "P12 (running)"));
+	stage_close(&stage);
+}
+
+static void
+slowest_replica_is_named(void)
+{
+	begin(MACHINE_IDLE, false);
+	for (int i = 0; i < 2; i++) {
+		struct drover_node_row node = *ROW(NODE, node, 0);
+		struct drover_model_row replica = *ROW(MODEL, model, 0);
+		struct drover_offload_row past = *ROW(OFFLOAD, offload, 0);
+		struct drover_route_row route = *ROW(ROUTE, route, 0);
+
+		node.name[1] = replica.node[1] = past.node[1] = route.node[1] =
+		    "23"[i];
+		past.speed = i == 0 ? 31 : 50;
+		model_add(&stage.data, DROVER_TABLE_NODE, &node);
+		model_add(&stage.data, DROVER_TABLE_MODEL, &replica);
+		model_add(&stage.data, DROVER_TABLE_OFFLOAD, &past);
+		model_add(&stage.data, DROVER_TABLE_ROUTE, &route);
+	}
+	ui_show(&stage.ui, SCREEN_NODES);
+	refresh();
+	SEE("qwen3:14b, slowest first: n2 31 tok/s, n3 50, n1 63");
+	ui_show_model(&stage.ui, "qwen3:14b");
+	refresh();
+	SEE("n2/ollama 100% 31 ");
+	ROW_EACH(row, &stage.data, offload)
+		((struct drover_offload_row *)row)->speed = 62 +
+		    (row->node[1] == '2');
+	ui_show(&stage.ui, SCREEN_NODES);
+	refresh();
+	SEE("slowest first: n1 62 tok/s, n3 62, n2 63");
+	stage_close(&stage);
+}
+
+static void
+header_agrees_with_the_incident(void)
+{
+	begin(MACHINE_IDLE, true);
+	ROW(BACKEND, backend, 0)->state = DROVER_BACKEND_STATE_DOWN;
+	for (uint32_t i = 1; i < 3; i++) {
+		ROW(MODEL, model, i)->state = DROVER_MODEL_STATE_STORED;
+		ROW(OFFLOAD, offload, i)->last_used = 0;
+	}
+	ROW(QUEUE, queue, 1)->requests = 0;
+	refresh();
+	CU_ASSERT_EQUAL(stage.data.serving.outages, 1);
+	SEE("qwen3:14b is unavailable (and 2 more)");
+	stage_close(&stage);
+}
+
+static void
+lost_model_precedes_failing_one(void)
+{
+	struct drover_backend_row backend;
+	struct drover_model_row replica;
+
+	begin(MACHINE_BROKEN, true);
+	backend = *ROW(BACKEND, backend, 0);
+	backend.name[0] = 'x';
+	model_add(&stage.data, DROVER_TABLE_BACKEND, &backend);
+	for (uint32_t i = 0; i < 3; i += 2) {
+		replica = *ROW(MODEL, model, i);
+		replica.backend[0] = 'x';
+		model_add(&stage.data, DROVER_TABLE_MODEL, &replica);
+	}
+	str_set(ROW(FAULT, fault, 0)->class, sizeof(ROW(FAULT, fault,
+	    0)->class), "backend.stuck");
+	ROW(FAULT, fault, 0)->device[0] = '\0';
+	ROW(BACKEND, backend, 0)->state = DROVER_BACKEND_STATE_DOWN;
+	ROW(QUEUE, queue, 0)->request_rate = 20;
+	ROW(QUEUE, queue, 0)->error_rate = 1;
+	ROW(QUEUE, queue, 1)->error_rate = 0;
+	refresh();
+	SEE("is hung; gemma3:latest is unavailable");
+	MISS("fail for qwen3:14b");
+	/* A long cause leaves no space in the title. */
+	memset(ROW(FAULT, fault, 0)->advice, 'x', 150);
+	refresh();
+	SEE("gemma3:latest is unavailable");
+	stage_close(&stage);
+}
+
 static const struct suite_test tests[] = {
+	{"an unknown client is explained", unknown_client_is_explained},
+	{"an unknown last use is explained", unknown_use_is_explained},
+	{"a lost model precedes a failing one",
+	    lost_model_precedes_failing_one},
+	{"the header agrees with the incident",
+	    header_agrees_with_the_incident},
+	{"the slowest replica is named", slowest_replica_is_named},
+	{"a running repair keeps its row", running_repair_keeps_its_row},
+	{"a model on the CPU shows its earlier speed",
+	    model_on_cpu_shows_its_earlier_speed},
+	{"the header counts unused models", header_counts_unused_models},
+	{"unlogged requests are counted", unlogged_requests_are_counted},
+	{"throttling is always stated", throttling_is_always_stated},
+	{"an idle model's first token", idle_model_has_its_last_first_token},
+	{"a log does not show streaming", log_does_not_show_streaming},
 	{"a filter does not deny the requests",
 	    filter_does_not_deny_the_requests},
 	{"only the origin is omitted from a reason",

@@ -355,6 +355,27 @@ usage_is_shown_and_regrouped(void)
 }
 
 static void
+addresses_are_explained(void)
+{
+	static const char *const clients[] = {"ann", "172.17.0.3", "::1"};
+	char body[128];
+
+	for (int i = 0; i < 3; i++) {
+		open_stage();
+		stage_type(&stage, "U");
+		CU_ASSERT_TRUE(outlook_ask(&stage.ui.reports.usage, target));
+		snprintf(body, sizeof(body), "{\"by\":[\"key\"],\"usage\":"
+		    "[{\"key\":\"%s\",\"requests\":3}]}", clients[i]);
+		outlook_answered(&stage.ui.reports.usage, NULL, body,
+		    strlen(body));
+		stage_draw(&stage);
+		CU_ASSERT_EQUAL(stage_shows(&stage, "addresses, not programs"),
+		    i > 0);
+		stage_close(&stage);
+	}
+}
+
+static void
 node_shows_its_failure_risks(void)
 {
 	static const char body[] = "{\"risks\":[7,"
@@ -445,6 +466,7 @@ prediction_has_the_time_and_limit_of_its_graph(void)
 }
 
 static const struct suite_test tests[] = {
+	{ "addresses are explained", addresses_are_explained },
 	{"prediction has the time and limit of its graph",
 	    prediction_has_the_time_and_limit_of_its_graph},
 	{"the filter finds an unproven prediction",

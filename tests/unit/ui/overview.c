@@ -171,7 +171,7 @@ CASE(killed_server, 3)
 	fail_mistral();
 	refresh();
 	SEE("mistral:7b is unavailable: n3/ollama is down");
-	SEE("100% of 2 req/s fail");
+	SEE("100% fail for mistral:7b");
 	SEE("r start ollama");
 	add_fault("backend.crash", "n3/ollama", "connection refused",
 	    "backend.restart");
@@ -234,7 +234,7 @@ CASE(one_entry_per_incident, 3)
 	stage_type(&stage, "\r");
 	SEE("Cause     the model cannot load");
 	SEE("Detail    n_seq_max must be <= 256 after");
-	SEE("Advice    restore the setting");
+	SEE("Advice    to fix it yourself, restore the setting");
 	SEE("; F10 requests.failing");
 	CU_ASSERT_FALSE(stage_shows(&stage, "Symptom"));
 }
@@ -335,7 +335,7 @@ CASE(plan_in_progress, 3)
 	add_fault("backend.stuck", "n3/ollama", "no output", "backend.restart");
 	ROW(plan, PLAN, 0)->state = DROVER_PLAN_STATE_VERIFYING;
 	refresh();
-	SEE("Enter P12 is being verified");
+	SEE("Enter show P12 (verifying)");
 	stage_type(&stage, "4g");
 	CU_ASSERT_STRING_EQUAL(stage.ui.graph.curves[0].object,
 	    "backend/ollama");
@@ -402,7 +402,7 @@ CASE(lost_node, 3)
 	SEE("backends 2/3 up");
 	SEE("n3 is down; mistral:7b is unavailable");
 	SEE("no contact for 65 s");
-	SEE("100% of 2 req/s fail");
+	SEE("100% fail for mistral:7b");
 	SEE("check the machine's power");
 	SEE("✗ no data");
 	CU_ASSERT_FALSE(stage_shows(&stage, "n3: down"));
@@ -715,6 +715,49 @@ affected_models_are_counted_once(void)
 	close_stage();
 }
 
+CASE(failures_are_counted, 3)
+{
+	model_add(&stage.data, DROVER_TABLE_TRAFFIC,
+	    &(struct drover_traffic_row){.model = "mistral:7b", .node = "n1",
+	    .since = FIXTURE_NOW_NS - 60 * NS_PER_S, .requests = 307,
+	    .errors = 3});
+	refresh();
+	SEE("3 requests failed since 00:11");
+	add_fault("backend.stuck", "n3/ollama", "no output for 31 s",
+	    "backend.restart");
+	refresh();
+	SEE("3 requests failed since 00:11");
+}
+
+CASE(interruption_names_its_backend, 3)
+{
+	model_add(&stage.data, DROVER_TABLE_REQUEST,
+	    &(struct drover_request_row){.id = "r1", .model = "llama3:70b",
+	    .node = "n1", .backend_node = "n2", .backend = "ollama",
+	    .state = DROVER_REQUEST_STATE_FAILED, .attempts = 2, .status = 200,
+	    .outcome = DROVER_REQUEST_OUTCOME_INTERRUPTED, .why = "interrupted",
+	    .cause = DROVER_DELAY_RETRY, .cause_detail = "n3/ollama",
+	    .started = FIXTURE_NOW_NS});
+	refresh();
+	stage_type(&stage, "0");
+	SEE("200  n3/ollama");
+	stage_type(&stage, "\r");
+	SEE("n3/ollama, which failed; n2/ollama was tried next");
+}
+
+CASE(finished_plan_omits_current_command, 3)
+{
+	add_fault("backend.stuck", "n3/ollama", "no output for 31 s",
+	    "backend.restart");
+	refresh();
+	stage_type(&stage, "4");
+	SEE("restart n3/ollama: systemctl");
+	ROW(plan, PLAN, 0)->state = DROVER_PLAN_STATE_SUCCEEDED;
+	refresh();
+	SEE("restart n3/ollama");
+	CU_ASSERT_FALSE(stage_shows(&stage, "systemctl"));
+}
+
 static const struct suite_test tests[] = {
 	{"affected models are counted once", affected_models_are_counted_once},
 	{"one node", one_node},
@@ -749,6 +792,9 @@ static const struct suite_test tests[] = {
 	{"the approval dialog", approval_dialog},
 	{"a reload shows a new setting", reload_shows_a_new_setting},
 	{"every size shows the cursor", every_size_shows_the_cursor},
+	{"failures are counted", failures_are_counted},
+	{"an interruption names its backend", interruption_names_its_backend},
+	{"a finished plan has no command", finished_plan_omits_current_command},
 };
 
 SUITE_MAIN("ui-overview", tests)

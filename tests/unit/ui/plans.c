@@ -164,6 +164,24 @@ result_of_approved_plan_reported(void)
 	stage_close(&stage);
 }
 
+static void
+superseded_plan_is_not_offered(void)
+{
+	open_stage(80, 24);
+	ui_show_plan(&stage.ui, 500);
+	stage_type(&stage, "a");
+	answer(WOULD_BE_DONE);
+	CU_ASSERT(stage_shows(&stage, "y approve"));
+	((struct drover_plan_row *)plan_find(&stage.data, 500))->state =
+	    DROVER_PLAN_STATE_SUPERSEDED;
+	stage_draw(&stage);
+	CU_ASSERT_FALSE(stage_shows(&stage, "y approve"));
+	stage_type(&stage, "y");
+	CU_ASSERT_EQUAL(stage.ui.flow.state, FLOW_PREVIEW);
+	CU_ASSERT(stage_shows(&stage, "P500 no longer awaits approval"));
+	stage_close(&stage);
+}
+
 /* On a short screen, the preview's result precedes the plan's details. */
 static void
 short_screen_shows_result_first(void)
@@ -506,6 +524,7 @@ cut_event_is_completed(void)
 }
 
 static const struct suite_test tests[] = {
+	{ "a superseded plan is not offered", superseded_plan_is_not_offered },
 	{"plan starts with action impact and undo",
 	    plan_starts_with_action_impact_and_undo},
 	{"waiting plan opens from every screen",

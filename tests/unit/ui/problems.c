@@ -7,10 +7,11 @@
 #include "fixture.h"
 #include "fixture_machine.h"
 #include "input/input.h"
+#include "lib/str.h"
 #include "lib/util.h"
 #include "status/status.h"
 #include "tests/unit/suite.h"
-#include "view/fault_panels.h"
+#include "view/problems.h"
 
 #define SEE(text)	CU_ASSERT(stage_shows(&stage, text))
 #define MISS(text)	CU_ASSERT_FALSE(stage_shows(&stage, text))
@@ -179,6 +180,29 @@ only_yes_confirms_interrupting_rollback(void)
 	close_stage();
 }
 
+/* A rollback is guarded only once its plan has succeeded. */
+static void
+late_warning_is_no_refusal(void)
+{
+	static const char refusal[] = "{\"reply\":{\"number\":3001}}";
+
+	open_tab(MACHINE_BROKEN, 80, 24);
+	finish_repair(0);
+	preview("R", WOULD(1000));
+	stage_type(&stage, "y");
+	CU_ASSERT_FATAL(take());
+	flow_answered(&stage.ui, &(struct flow_response){
+	    .number = request.number, .body = refusal,
+	    .length = strlen(refusal) });
+	preview("", WOULD(3001));
+	SEE("the impact has changed");
+	SEE("gemma3 will be unavailable");
+	stage_type(&stage, "y");
+	CU_ASSERT_FATAL(take());
+	CU_ASSERT_STRING_EQUAL(text_of("typed"), "12");
+	close_stage();
+}
+
 static void
 yes_overrides_only_displayed_warning(void)
 {
@@ -204,7 +228,9 @@ ended_problem_stays_while_it_can_be_undone(void)
 {
 	open_tab(MACHINE_BROKEN, 80, 24);
 	finish_repair(2 * HOUR_NS);
+	plan->undoable = DROVER_SUPPORT_NO;
 	stage_type(&stage, "OR");
+	plan->undoable = DROVER_SUPPORT_YES;
 	CU_ASSERT_EQUAL(stage.ui.screen, SCREEN_PROBLEMS);
 	SEE("to undo a repair");
 	stage.ui.message.text[0] = '\0';
@@ -310,42 +336,190 @@ selected_item_is_visible_at_every_size(void)
 	}
 }
 
-/* Return the last letter of each selected line. */
-static const char *
-select_steps(const char *class)
+/* Return true if the part of a runbook for a class contains a text. */
+static bool
+runbook_has(const char *class, const char *text)
 {
-	static const char text[] = "NAME\n     x\nPROCEDURE\n"
-	    "     1.   Look at a\n     2.   For gpu.link, b\n          c\n"
-	    "     3.   For gpu.lost or gpu.missing, d\n"
-	    "   e\n     gpu.clock means f\nVERIFICATION\n     g\n"
-	    "SEE ALSO\n     x\n";
-	static char letters[16];
 	struct manual page = {.line_count = 0};
-	struct ui_list list = {.count = 0};
+	bool found = false;
 
-	CU_ASSERT_EQUAL(manual_parse(&page, text, (int)strlen(text)), 0);
-	fault_runbook_select(&page, class, false, &list);
-	memset(letters, 0, sizeof(letters));
-	for (int i = 0; i < list.count; i++) {
-		const char *line = page.lines[list.items[i].index].text;
-
-		letters[i] = line[strlen(line) - 1];
-	}
-	list_release(&list);
+	manual_set_path(MAN_DIRECTORY);
+	CU_ASSERT_EQUAL(manual_load_runbook(&page, "drover-sample(7)", class,
+	    80, false), 0);
+	for (int i = 0; i < page.line_count; i++)
+		found |= strstr(page.lines[i].text, text) != NULL;
 	manual_release(&page);
-	return letters;
+	return found;
 }
 
 static void
 runbook_has_steps_of_its_fault(void)
 {
-	CU_ASSERT_STRING_EQUAL(select_steps("gpu.link"), "abcNg");
-	CU_ASSERT_STRING_EQUAL(select_steps("gpu.missing"), "adNg");
-	CU_ASSERT_STRING_EQUAL(select_steps("gpu.clock"), "ef");
-	CU_ASSERT_STRING_EQUAL(select_steps("gpu.xid"), "aNg");
+	CU_ASSERT(runbook_has("gpu.link", "1.   Check the log"));
+	CU_ASSERT(!runbook_has("gpu.link", "Restart it"));
+	CU_ASSERT(runbook_has("gpu.link", "None is needed"));
+	CU_ASSERT(!runbook_has("gpu.lost", "Check the log"));
+	CU_ASSERT(runbook_has("disk.full", "2.   Restart it"));
+	CU_ASSERT(!runbook_has("disk.full", "five minutes"));
+	CU_ASSERT(!runbook_has("disk.full", "excerpt"));
+}
+
+static void
+fault_screen_keeps_its_fault(void)
+{
+	const int64_t id = 7;
+
+	open_stage(160, 48);
+	ui_show_fault(&stage.ui, id);
+	stage_type(&stage, "!");
+	for (int i = 0; i < stage.ui.list[SCREEN_PROBLEMS].count; i++) {
+		problem_list_follow(&stage.ui, &stage.data);
+		stage_type(&stage, "j");
+	}
+	CU_ASSERT_NOT_EQUAL(stage.ui.fault.id, id);
+	stage_type(&stage, "\033");
+	CU_ASSERT_EQUAL(stage.ui.screen, SCREEN_FAULT);
+	CU_ASSERT_EQUAL(stage.ui.fault.id, id);
+	close_stage();
+}
+
+static void
+plan_row_has_no_internal_names(void)
+{
+	open_tab(MACHINE_BROKEN, 120, 40);
+	fault->header.generation = 0;
+	stage_type(&stage, "O");
+	settle();
+	MISS("settings.restore of");
+	SEE("n1/ollama gemma3:latest: ");
+	close_stage();
+}
+
+static void
+one_key_undoes_the_latest_repair(void)
+{
+	struct drover_plan_row earlier;
+
+	open_tab(MACHINE_BROKEN, 80, 24);
+	stage_type(&stage, "O");
+	finish_repair(0);
+	earlier = *plan;
+	earlier.id = 13;
+	earlier.started = earlier.ended = FIXTURE_NOW_NS - HOUR_NS;
+	model_add(&stage.data, DROVER_TABLE_PLAN, &earlier);
+	stage_type(&stage, "R");
+	CU_ASSERT_FATAL(take());
+	answer(WOULD(1000));
+	CU_ASSERT_STRING_EQUAL(stage.ui.flow.action.name, "12");
+	SEE("n1/ollama gemma3");
+	stage_type(&stage, "y");
+	CU_ASSERT(take());
+	close_stage();
+}
+
+static void
+an_earlier_repair_is_not_undone_instead(void)
+{
+	struct drover_plan_row earlier;
+
+	open_tab(MACHINE_BROKEN, 80, 24);
+	stage_type(&stage, "O");
+	finish_repair(0);
+	earlier = *plan;
+	earlier.id = 13;
+	earlier.started = earlier.ended = FIXTURE_NOW_NS - HOUR_NS;
+	plan->undoable = DROVER_SUPPORT_NO;
+	model_add(&stage.data, DROVER_TABLE_PLAN, &earlier);
+	settle();
+	stage_type(&stage, "R");
+	CU_ASSERT_EQUAL(stage.ui.screen, SCREEN_PROBLEMS);
+	close_stage();
+}
+
+static void
+hung_server_is_restarted(void)
+{
+	struct drover_backend_row *backend;
+
+	open_tab(MACHINE_IDLE, 160, 48);
+	backend = (struct drover_backend_row *)data_only_backend(&stage.data);
+	backend->repair = DROVER_REPAIR_CONTAINER;
+	backend->state = DROVER_BACKEND_STATE_SILENT;
+	stage_type(&stage, "1j");
+	settle();
+	SEE("r restart");
+	backend->state = DROVER_BACKEND_STATE_DOWN;
+	settle();
+	SEE("r start");
+	close_stage();
+}
+
+static void
+result_has_one_name(void)
+{
+	struct drover_request_row row = {.id = "r", .node = "n1", .model = "m",
+		.state = DROVER_REQUEST_STATE_REFUSED, .status = 503,
+		.attempts = 0, .started = FIXTURE_NOW_NS};
+
+	open_tab(MACHINE_IDLE, 160, 48);
+	model_add(&stage.data, DROVER_TABLE_REQUEST, &row);
+	stage_type(&stage, "0");
+	settle();
+	SEE(" failed  ");
+	SEE(" rejected  ");
+	MISS("refused");
+	close_stage();
+}
+
+static void
+undone_repair_is_mentioned(void)
+{
+	open_tab(MACHINE_BROKEN, 160, 48);
+	MISS("was undone");
+	plan->state = DROVER_PLAN_STATE_ROLLED_BACK;
+	plan->started = plan->ended = FIXTURE_NOW_NS;
+	plan->verdict = DROVER_PLAN_VERDICT_WORSE;
+	settle();
+	MISS("its repair P12 was undone");
+	plan->verdict = DROVER_PLAN_VERDICT_NO_EFFECT;
+	settle();
+	SEE("Earlier   its repair P12 was undone at ");
+	close_stage();
+}
+
+static void
+missing_model_has_its_unloading(void)
+{
+	struct drover_event event = {.kind = "model.unloaded",
+		.text = "unloaded before its keep-alive time ended"};
+
+	open_tab(MACHINE_BROKEN, 80, 24);
+	str_set(fault->class, sizeof(fault->class), "model.missing");
+	str_set(fault->device, sizeof(fault->device), "gemma3:latest");
+	str_set(fault->diagnosis, sizeof(fault->diagnosis), "unknown");
+	fault->explanation[0] = '\0';
+	settle();
+	MISS("it was unloaded");
+	str_set(event.node, sizeof(event.node), fault->node);
+	str_set(event.object, sizeof(event.object), "model/gemma3:latest");
+	event.time_ns = fault->since - 5 * NS_PER_S;
+	data_add_event(&stage.data, &event);
+	settle();
+	SEE("it was unloaded before its keep-alive");
+	stage_type(&stage, "\r");
+	SEE("it was unloaded before its keep-alive");
+	close_stage();
 }
 
 static const struct suite_test tests[] = {
+	{"a missing model has its unloading", missing_model_has_its_unloading},
+	{"an undone repair is mentioned", undone_repair_is_mentioned},
+	{"a result has one name", result_has_one_name},
+	{"a hung server is restarted, not started", hung_server_is_restarted},
+	{"an earlier repair is not undone instead",
+	    an_earlier_repair_is_not_undone_instead},
+	{"one key undoes the latest repair", one_key_undoes_the_latest_repair},
+	{"a plan's row has no internal names", plan_row_has_no_internal_names},
 	{"a fault has its cause and repair above the predictions",
 	    fault_has_cause_and_repair_above_predictions},
 	{"routing is mentioned only if it happens",
@@ -355,6 +529,7 @@ static const struct suite_test tests[] = {
 	{"yes needs a drawn preview", yes_needs_drawn_preview},
 	{"only yes confirms an interrupting rollback",
 	    only_yes_confirms_interrupting_rollback},
+	{"a late warning is no refusal", late_warning_is_no_refusal},
 	{"yes overrides only the displayed warning",
 	    yes_overrides_only_displayed_warning},
 	{"an ended problem stays while it can be undone",
@@ -366,6 +541,7 @@ static const struct suite_test tests[] = {
 	    recurring_fault_has_latest_start},
 	{"the selected item is visible at every size",
 	    selected_item_is_visible_at_every_size},
+	{"the Fault screen keeps its fault", fault_screen_keeps_its_fault},
 	{"the runbook has the steps of its fault",
 	    runbook_has_steps_of_its_fault},
 };

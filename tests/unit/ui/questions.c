@@ -178,7 +178,7 @@ static const struct {
 	{"What is loaded, and until when?", "9",
 	    {"MODEL STATE▲ NODE ON GPU SIZE CTX TOK/S BUSY UNLOAD USED",
 	    QWEN " ◐ 1 wait n1 100% 19.2G 32k 71 1/1 never now",
-	    OSS " △ on CPU n2 62% 24.0G 128k 9 0 2m 3m"}},
+	    OSS " △ part CPU n2 62% 24.0G 128k 9 0 2m 3m"}},
 	{"How full and hot is each GPU?", "G",
 	    {"71 C 412/450 W 2520/3105 MHz fan 58%", "21.9G/24.0G, 2.1G free",
 	    "slowed by heat"}},
@@ -235,7 +235,7 @@ report_covers_last_night(void)
 	outlook_answered(&stage.ui.reports.cluster, NULL, report,
 	    strlen(report));
 	stage_draw(&stage);
-	expect("8 of 8 requests served");
+	expect("0 of 8 requests failed");
 	expect("major 1970-01-01 00:00 n2 is down");
 	expect("F5 is still active");
 	stage_type(&stage, "llllll");
@@ -335,10 +335,10 @@ running_direct_response_is_not_zero(void)
 	ROW(BACKEND, backend, 0)->in_flight = 1;
 	ROW(BACKEND, backend, 0)->tokens = ROW(NODE, node, 0)->tokens = NAN;
 	press("");
-	CU_ASSERT(!reads("tok/s") && !reads("To count"));
+	CU_ASSERT(!reads("tokens in 10s") && !reads("To count"));
 	ROW(BACKEND, backend, 0)->in_flight = 0;
 	press("");
-	expect(" 0 tok/s");
+	expect("0 tokens in 10s");
 	close_stage();
 }
 
@@ -353,11 +353,11 @@ direct_traffic_is_unknown_or_partial(void)
 	expect("traffic unknown");
 	expect("from 10.0.0.9; its log since 00:11 has 30 requests");
 	expect("sudo droverctl intercept n1/ollama");
-	CU_ASSERT(!reads(" 0 tok/s"));
+	CU_ASSERT(!reads("0 tokens in 10s"));
 	ROW(BYPASS, bypass, 0)->interceptable = false;
 	ROW(NODE, node, 0)->tokens = ROW(QUEUE, queue, 0)->token_rate = 12;
 	press("");
-	expect("12 tok/s (partial)");
+	expect("120 tokens in 10s (partial)");
 	expect("port 11435");
 	ROW(BACKEND, backend, 0)->repair = DROVER_REPAIR_CONTAINER;
 	press("");
@@ -469,7 +469,7 @@ rollback_needs_something_to_undo(void)
 	stage_draw(&stage);
 	CU_ASSERT(!reads("R undo"));
 	stage_type(&stage, "R");
-	expect("P500 has nothing to undo");
+	expect("P500 has made no change that can be undone");
 	CU_ASSERT(!take());
 	close_stage();
 }
@@ -692,11 +692,15 @@ rejections_are_counted(void)
 	ADD(REQUEST, request, .node = "n1", .endpoint = "/api/chat",
 	    .state = DROVER_REQUEST_STATE_REFUSED, .status = 400,
 	    .started = AGO(3600));
+	ADD(REQUEST, request, .node = "n1", .endpoint = "/v1/api/tags",
+	    .state = DROVER_REQUEST_STATE_REFUSED, .status = 404,
+	    .model = "(unknown)", .backend = "ollama", .attempts = NAN,
+	    .started = AGO(1));
 	press("");
-	CU_ASSERT(!reads("rejected"));
+	CU_ASSERT(!reads("rejected in"));
 	ROW(REQUEST, request, 4)->started = AGO(60);
 	press("");
-	expect("1 recently rejected");
+	expect("1 rejected in 15m");
 	close_stage();
 }
 

@@ -561,7 +561,8 @@ placement_fits_a_small_screen(void)
 		else
 			ui_show_node(&stage.ui, "n02");
 		note();
-		CU_ASSERT_EQUAL(stage_shows(&stage, "on CPU"), i % 2 == 0);
+		CU_ASSERT_EQUAL(stage_shows(&stage,
+		    i < 2 ? "△ part" : "on CPU"), i % 2 == 0);
 		CU_ASSERT(stage_shows(&stage, "37%"));
 		CU_ASSERT(stage_shows(&stage, i % 2 == 1 ? "intended" :
 		    i == 0 ? "another program" : "other-program"));

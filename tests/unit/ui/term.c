@@ -334,35 +334,33 @@ closed_terminal_error(void)
 	wire_close(&wire);
 }
 
-/* Return true if the bytes contain an SGR sequence for a foreground colour. */
+/* Return true if any cell of the terminal has a foreground colour. */
 static bool
-has_colour(const char *bytes, ssize_t length)
+has_colour(const struct wire *wire)
 {
-	ssize_t i;
+	VTermScreenCell cell;
 
-	for (i = 0; i + 4 < length; i++)
-		if (memcmp(bytes + i, "\033[3", 3) == 0 &&
-		    (bytes[i + 3] == '8' ? bytes[i + 4] == ';' :
-		    bytes[i + 3] != '9' && bytes[i + 4] == 'm'))
+	for (int i = 0; i < 80 * 24; i++) {
+		vterm_screen_get_cell(wire->screen, (VTermPos){i / 80, i % 80},
+		    &cell);
+		if (!VTERM_COLOR_IS_DEFAULT_FG(&cell.fg))
 			return true;
+	}
 	return false;
 }
 
 static void
 the_mono_theme_sends_no_colour(void)
 {
-	static char bytes[65536];
 	struct wire wire = {0};
-	ssize_t length;
 	int theme;
 
 	for (theme = 0; theme < THEMES; theme++) {
 		wire_open(&wire, 80, 24, "xterm-256color");
 		term_set_theme(wire.term, (enum theme)theme);
 		term_draw(wire.term, &wire.stage.grid, -1);
-		length = read(wire.far, bytes, sizeof(bytes));
-		CU_ASSERT_EQUAL(has_colour(bytes, length),
-		    theme != THEME_MONO);
+		deliver(&wire);
+		CU_ASSERT_EQUAL(has_colour(&wire), theme != THEME_MONO);
 		wire_close(&wire);
 	}
 }
@@ -519,6 +517,44 @@ modes_restored_after_continuation(void)
 	close(far);
 }
 
+/* Every role follows every other one, and must keep its own look. */
+static void
+attributes_change_with_one_sequence(void)
+{
+	static const char *const types[] = {"xterm-256color", "tmux-256color"};
+	struct grid *grid;
+	VTermScreenCell cell;
+
+	for (size_t i = 0; i < ARRAY_SIZE(types); i++) {
+		struct wire wire = {0};
+
+		wire_open(&wire, 2 * ROLES, ROLES, types[i]);
+		grid = &wire.stage.grid;
+		grid_clear(grid);
+		for (int y = 0; y < ROLES; y++)
+			for (int x = 0; x < 2 * ROLES; x++)
+				grid_put(grid, y, x, x % 2 ? y : x / 2, 'x');
+		/* Curses by itself sends more than 15 bytes per cell. */
+		CU_ASSERT(term_draw(wire.term, grid, -1) <
+		    14L * grid->width * grid->height);
+		deliver(&wire);
+		for (int at = 0; at < 2 * ROLES * ROLES; at++) {
+			const struct look *look = theme_style(THEME_DEFAULT,
+			    grid->cells[at].role);
+
+			vterm_screen_get_cell(wire.screen, (VTermPos){
+			    at / grid->width, at % grid->width}, &cell);
+			CU_ASSERT_EQUAL(cell.attrs.bold,
+			    (look->attributes & LOOK_BOLD) != 0);
+			CU_ASSERT_EQUAL(VTERM_COLOR_IS_DEFAULT_FG(&cell.fg) ?
+			    -1 : cell.fg.indexed.idx, look->fg);
+			CU_ASSERT_EQUAL(VTERM_COLOR_IS_DEFAULT_BG(&cell.bg) ?
+			    -1 : cell.bg.indexed.idx, look->bg);
+		}
+		wire_close(&wire);
+	}
+}
+
 static const struct suite_test tests[] = {
 	{"the modes are restored after a continuation",
 	    modes_restored_after_continuation},
@@ -547,6 +583,8 @@ static const struct suite_test tests[] = {
 	{"pastes are marked only while the console is active",
 	    pastes_are_marked_only_while_active},
 	{"the terminal is restored on exit", terminal_restored_on_exit},
+	{"attributes change with one sequence",
+	    attributes_change_with_one_sequence},
 };
 
 int
