@@ -10,6 +10,10 @@ add_helper(adapt-request drover-router-translate)
 add_helper(answer-server)
 add_helper(api-idle)
 add_helper(api-request llhttp)
+add_helper(capture-spy drover-capture-parts)
+target_sources(capture-spy PRIVATE
+	${CMAKE_SOURCE_DIR}/daemon/capture/privileged/main.c)
+target_compile_definitions(capture-spy PRIVATE DROVER_TESTS)
 add_helper(cluster-guest drover-core-parts)
 add_helper(console-writer drover-static m)
 target_sources(console-writer PRIVATE
