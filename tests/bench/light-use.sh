@@ -6,7 +6,7 @@
 # Usage: light-use.sh BUILD/bin...
 #
 # The first build is the baseline.  The script needs root, because each state
-# directory gets a loop device, and takes twelve minutes.  With DROVER_PAUSE_S,
+# directory gets a loop device, and takes 14 minutes.  With DROVER_PAUSE_S,
 # a request starts at that interval instead of every 30 s; 0 means never.
 DROVER_SOURCE=$(cd "$(dirname "$0")/../.." && pwd)
 if [ -z "${DROVER_ISOLATED:-}" ]; then
@@ -59,6 +59,9 @@ if command -v prometheus-node-exporter >/dev/null; then
 	start exporter prometheus-node-exporter \
 	    --web.listen-address="127.0.0.1:$port"
 	exporter=(--exporter "$last" "$port")
+	await 'the exporter to start' answers_at "http://127.0.0.1:$port/"
+else
+	echo 'prometheus-node-exporter is not installed, and is left out' >&2
 fi
 python3 -B "$DROVER_SOURCE/tests/bench/light_use.py" "${exporter[@]}" \
     --pause "${DROVER_PAUSE_S:-30}" "${nodes[@]}"

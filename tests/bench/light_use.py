@@ -10,10 +10,14 @@ even if only one of its blocks is written.
 """
 import argparse
 import collections
+import concurrent.futures
+import contextlib
+import glob
 import json
 import os
 import re
 import socket
+import sqlite3
 import subprocess
 import threading
 import time
@@ -21,8 +25,8 @@ import urllib.request
 
 import rest
 
-SETTLE_S, PERIOD_S, DAY_S = 40, 600, 86400
-TOKENS, RESPONSE_S, SCRAPE_S, WARM_REQUESTS = 600, 10, 15, 15
+OFFSET_S, PERIOD_S, DAY_S = 40, 600, 86400
+TOKENS, RESPONSE_S, SCRAPE_S, TIMEOUT_S = 600, 10, 15, 60
 
 
 def generate(port, tokens, seconds):
@@ -58,6 +62,14 @@ def repeat(interval_s, function, *arguments):
     threading.Thread(target=run, daemon=True).start()
 
 
+def wait_for(what, condition):
+    end = time.monotonic() + TIMEOUT_S
+    while not condition():
+        if time.monotonic() > end:
+            raise TimeoutError(f"timed out waiting for {what}")
+        time.sleep(0.1)
+
+
 def count_cpu(pid):
     """Return the CPU time in seconds, including that of exited children."""
     ticks = 0
@@ -72,10 +84,35 @@ class Node:
         self.programs, self.home, self.log = programs, home, log
         self.pid, self.port = int(pid), int(port)
 
-    def flush(self):
-        """Create the series, and start a new batch for each of them."""
-        subprocess.run([f"{self.programs}/droverctl", "-d", f"{self.home}/run",
-                        "store", "flush"], check=True, capture_output=True)
+    def control(self, *words):
+        return subprocess.run(
+            [f"{self.programs}/droverctl", "-d", f"{self.home}/run", *words],
+            check=True, capture_output=True).stdout
+
+    def count_stored(self):
+        path = f"file:{self.home}/disk/state/usage.db?mode=ro"
+        with contextlib.closing(sqlite3.connect(path, uri=True)) as database:
+            return database.execute(
+                "SELECT total(requests) FROM usage").fetchone()[0]
+
+    def follows_log(self):
+        """Send a request, and return whether any has been counted."""
+        generate(self.port, 5, 0)
+        return self.count_stored() > 0
+
+    def warm_up(self):
+        """Transactions cost more until the database's WAL stops growing."""
+        wal, size = f"{self.home}/disk/state/usage.db-wal", None
+        wait_for("the first request to be counted", self.follows_log)
+        while size != os.stat(wal).st_size:
+            size, stored = os.stat(wal).st_size, self.count_stored()
+            generate(self.port, 5, 0)
+            wait_for("a request to be stored",
+                     lambda: self.count_stored() > stored)
+
+    def has_series(self):
+        self.control("store", "flush")
+        return glob.glob(f"{self.home}/disk/state/rrd/*/backend-*.rrd")
 
     def count(self):
         """Return the counters by name and unit."""
@@ -102,13 +139,13 @@ def measure_memory(pid):
     return sum(rest.memory(pid).values()) * rest.PAGE / 2**20
 
 
-def report(name, figures, baseline):
+def report(name, figures, peer_name=None, baseline=None):
     for (figure, unit), value in sorted(figures.items()):
-        peer = baseline.get((figure, unit))
+        peer = baseline and baseline.get((figure, unit))
         if value or peer:
             print(json.dumps({
                 "name": f"{name}.{figure}", "value": round(value, 1),
-                "unit": unit, "peer": "n1" if peer else None,
+                "unit": unit, "peer": peer_name if peer else None,
                 "ratio": round(value / peer, 3) if peer else None,
             }, separators=(",", ":")))
 
@@ -121,16 +158,16 @@ def main():
     options = parser.parse_args()
     nodes = [Node(*options.words[i:i + 5])
              for i in range(0, len(options.words), 5)]
-    # Transactions cost more until the usage database's WAL stops growing.
-    for _ in range(WARM_REQUESTS):
-        for node in nodes if options.pause else ():
-            generate(node.port, 5, 0)
-        time.sleep(3)
+    with concurrent.futures.ThreadPoolExecutor(len(nodes)) as pool:
+        list(pool.map(Node.warm_up, nodes if options.pause else ()))
     for node in nodes:
-        node.flush()
+        wait_for("the time series", node.has_series)
+    for node in nodes:
+        node.control("store", "flush")
         if options.pause:
             repeat(options.pause, generate, node.port, TOKENS, RESPONSE_S)
-    time.sleep(SETTLE_S)  # let the next batches fall within the period
+    # The next batches are due a little over one period after the flush.
+    time.sleep(OFFSET_S)
     if options.exporter:
         exporter, port = options.exporter
         exporter_cpu = count_cpu(exporter)
@@ -144,12 +181,15 @@ def main():
             PERIOD_S for (name, unit), value in node.count().items()})
         results[-1]["memory", "MiB"] = measure_memory(node.pid)
     for i, figures in enumerate(results):
-        report(f"n{i + 1}", figures, results[0] if i else {})
+        report(f"n{i + 1}", figures, "n1", results[0] if i else None)
     if options.exporter:
-        report("node_exporter", {
-            ("memory", "MiB"): measure_memory(exporter),
-            ("cpu", "s/day"):
-                (count_cpu(exporter) - exporter_cpu) * DAY_S / PERIOD_S}, {})
+        peer = {("memory", "MiB"): measure_memory(exporter),
+                ("cpu", "s/day"):
+                    (count_cpu(exporter) - exporter_cpu) * DAY_S / PERIOD_S}
+        report("node_exporter", peer)
+        for i, figures in enumerate(results):
+            report(f"n{i + 1}.beside_exporter",
+                   {key: figures[key] for key in peer}, "node_exporter", peer)
 
 
 if __name__ == "__main__":

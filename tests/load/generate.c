@@ -6,6 +6,7 @@
 #define THRASH_TIMES	12
 #define SLOW_TIMES	20
 #define CRAWL_MS	400
+#define STALL_CHECK_MS	100
 /* MANNER_hurry applies to responses of at least this many tokens. */
 #define LONG_TOKENS	1000
 /* The most that is sent to one client before others are served. */
@@ -269,6 +270,15 @@ take(struct client *client)
 	run_next(mock);
 }
 
+static void
+on_stalled(uv_timer_t *timer)
+{
+	struct client *client = timer->data;
+
+	client->state = CLIENT_READS;
+	generate(client);
+}
+
 void
 generate(struct client *client)
 {
@@ -280,6 +290,10 @@ generate(struct client *client)
 	switch (client->manner) {
 	case MANNER_hang:
 		client->state = CLIENT_HANGS;
+		break;
+	case MANNER_stall:
+		client->state = CLIENT_HANGS;
+		uv_timer_start(&client->timer, on_stalled, STALL_CHECK_MS, 0);
 		break;
 	case MANNER_fail:
 		refuse(client, 500, "{\"error\":\"model runner has "

@@ -18,18 +18,19 @@ set(label_tsan router-batch router-cache router-chaos router-http2
 set(label_long api-idle core-hung demo quickstart router-abandoned
 	chaos-backend chaos-node
 	router-host-lost router-progress router-memory settle)
-set(label_root avahi full-disk systemd-test-packages
+set(label_root avahi capture-scope full-disk systemd-test-packages
 	systemd-offer systemd-owners systemd-reload systemd-repair
 	discovery reach systemd-intercept systemd-intercept-access
 	systemd-intercept-errors systemd-direct systemd-server-log
 	systemd-intercept-failover systemd-intercept-restart systemd-mixed
-	systemd-remembered)
+	systemd-capture systemd-remembered
+	capture-counts capture-differential capture-ledger)
 set(label_nightly agents-real systemd-diagnosis systemd-intercept-clients
 	systemd-notes
 	systemd-intercept-errors systemd-compose
 	cluster-fifteen hang-expired hang-nightly healing-soak repair-real
 	history-partition screens-ledger false-suspicion-real
-	drill-real exhaustion incident-long mishap-soak
+	drill-real exhaustion incident-long mishap-soak rack-soak
 	containers containers-real hosts-real hung-model-real models-pull
 	rollout-nightly rollout-real sleep-node sleep-real
 	router-delays router-delays-real router-provider-schemas
@@ -42,18 +43,19 @@ set(label_nightly agents-real systemd-diagnosis systemd-intercept-clients
 	demo-change demo-machine demo-offgpu systemd-restore systemd-restore-user
 	tuning-affinity tuning-confined tuning-gain-real tuning-ollama
 	tuning-undone systemd-mixed-seeds systemd-mixed-soak
-	server-log-cancellations-real
+	server-log-cancellations-real capture-ledger
 	models-spread router-resume-ollama router-upload slow-real)
 
 # Tests of the real Docker engine, which tests/run downloads for them.
-set(label_docker systemd-compose systemd-intercept-clients systemd-notes
-	systemd-server-log systemd-upstream)
+set(label_docker systemd-capture systemd-compose systemd-intercept-clients
+	systemd-notes systemd-server-log systemd-upstream)
 
 # Nightly tests that need a large download, a further build or hours.  They are
 # never in the sample that CI runs.
-set(label_heavy downgraded-voter hang-nightly healing-soak mishap-soak
+set(label_heavy downgraded-voter hang-nightly healing-soak mishap-soak rack-soak
 	exhaustion hang-expired systemd-notes server-log-cancellations-real
 	reproducible-build router-litellm router-provider-schemas
+	capture-ledger
 	systemd-intercept-clients systemd-mixed-seeds systemd-mixed-soak
 	systemd-compose systemd-upstream)
 
@@ -62,7 +64,7 @@ set(label_slow demo-offgpu rollout-real systemd-campaign)
 
 # Nightly tests that repeat one workload for a long time.  They run only with
 # --label soak.
-set(label_soak healing-soak mishap-soak systemd-mixed-soak)
+set(label_soak healing-soak mishap-soak rack-soak systemd-mixed-soak)
 
 # Each test gets a network namespace, so that it shares no port with another.
 # The exceptions are the tests that need the host's interfaces, and those with
@@ -78,10 +80,12 @@ set(timeout_hang-expired 3600)
 set(timeout_hang-nightly 20000)
 set(timeout_healing-soak 9000)
 set(timeout_mishap-soak 10000)
+set(timeout_rack-soak 3000)
 set(timeout_quickstart 1200)
 set(timeout_reproducible-build 1200)
 set(timeout_rollout-real 3600)
 set(timeout_router-campaign 900)
+set(timeout_capture-ledger 7200)
 set(timeout_settle 900)
 set(timeout_server-log-cancellations-real 7200)
 set(timeout_systemd-direct 900)
@@ -100,6 +104,11 @@ foreach(name agents-real demo-trained systemd-offer-real trained-real
 	set(timeout_${name} 5400)
 	list(APPEND label_cpu ${name})
 	list(APPEND label_heavy ${name})
+endforeach()
+
+set(timeout_systemd-home 7200)
+foreach(label nightly heavy soak)
+	list(APPEND label_${label} systemd-home)
 endforeach()
 
 # add_process_test(NAME SCRIPT [ARGUMENT...] [LABELS ...]).  A test that runs
@@ -246,6 +255,10 @@ foreach(script ${scripts})
 endforeach()
 
 add_trial(alive-excess-threads-paced trials/alive-excess-threads.sh paced)
+add_process_test(trial-alive-short-timeout-captured
+	trials/alive-short-timeout.sh captured LABELS nightly root)
+set_property(TEST process-trial-alive-short-timeout-captured APPEND
+	PROPERTY ENVIRONMENT DROVER_TRIAL_CLIENTS=direct)
 
 # These tests also run with the llama-server of Debian testing.
 foreach(script daemon/backend-real.sh heal/drain-real.sh
@@ -256,9 +269,11 @@ foreach(script daemon/backend-real.sh heal/drain-real.sh
 		PROPERTY ENVIRONMENT DROVER_TEST_COMPONENT=testing)
 endforeach()
 
-# CI runs process-settle with a fixed seed.  Each of these draws its own.
+# CI runs process-settle with a fixed seed.  Each of these draws its own, and
+# takes up to five minutes.
 foreach(run RANGE 1 8)
-	add_process_test(settle-${run} cluster/settle.sh random LABELS nightly)
+	add_process_test(settle-${run} cluster/settle.sh random
+		LABELS nightly slow)
 endforeach()
 
 add_subdirectory(helpers)
@@ -279,3 +294,7 @@ set_tests_properties(process-trial-alive-excess-threads
 	process-trial-alive-excess-threads-direct
 	process-trial-alive-excess-threads-paced
 	process-trial-alive-excess-threads-paced-direct PROPERTIES RUN_SERIAL TRUE)
+
+# The hour in a home also runs with Ollama in Docker, and with capture.
+add_process_test(systemd-home-docker install/systemd-home.sh docker
+	LABELS docker)

@@ -4,7 +4,6 @@ import contextlib
 import io
 import os
 import re
-import subprocess
 import tempfile
 import unittest
 from fnmatch import fnmatch
@@ -345,36 +344,18 @@ class SampleTest(unittest.TestCase):
                          r"of the 59 nightly .*\n"
                          r".*: 1 heavy, 1 serial, 3 too slow, 1 unmeasured")
 
-    def test_only_a_released_exception_may_lack_a_time(self) -> None:
-        def blamed(listed, released) -> list[str]:
-            return [line.split()[0] for line in sample.check_unmeasured(
-                self.tests, self.timings, listed, released)]
-
+    def test_only_a_test_that_could_be_sampled_needs_a_time(self) -> None:
         self.tests += [shell_test("daily", ""),
                        shell_test("download", "", "nightly", "heavy"),
                        shell_test("new", "", "nightly")]
-        self.assertEqual(blamed(set(), None), ["new"])
-        self.assertEqual(blamed({"new"}, None), [])
-        self.assertEqual(blamed({"new"}, {"new", "night1"}), [])
-        self.assertEqual(blamed({"new"}, set()), ["new"])
-        self.assertEqual(blamed({"new", "gone", "night1"}, None),
-                         ["gone", "night1"])
+        self.assertEqual(sample.find_unmeasured(self.tests, self.timings),
+                         ["new"])
 
     def test_every_nightly_test_has_a_time(self) -> None:
-        folder = catalog.SOURCE / "tests"
-        release = (folder / "releases").read_text().split()[-1]
-        shown = subprocess.run(["git", "show", f"{release}:tests/unmeasured"],
-                               cwd=folder, capture_output=True, text=True,
-                               check=False)
-        released = None
-        if shown.returncode == 0:
-            released = sample.read_unmeasured(shown.stdout)
-        for mistake in sample.check_unmeasured(
-                catalog.load("test"), schedule.read_timings(),
-                sample.read_unmeasured((folder / "unmeasured").read_text()),
-                released):
-            with self.subTest(mistake):
-                self.fail(mistake)
+        self.assertEqual(
+            sample.find_unmeasured(catalog.load("test"),
+                                   schedule.read_timings()),
+            [], "measure these with tests/run --record NAME")
 
     def test_ci_runs_the_sample_and_shorter_modes_do_not(self) -> None:
         for mode, names in (("all", self.draw(1)), ("sample", self.draw(1)),

@@ -99,25 +99,10 @@ def describe(tests: list[Test], timings: dict[str, Timing], turn: int) -> str:
     return text
 
 
-def read_unmeasured(text: str) -> set[str]:
-    """Return the names in a version of tests/unmeasured."""
-    return {line for line in text.splitlines()
-            if line and not line.startswith("#")}
-
-
-def check_unmeasured(tests: list[Test], timings: dict[str, Timing],
-                     listed: set[str], released: set[str] | None) -> list[str]:
-    """Return the mistakes in tests/timings and tests/unmeasured.
-
-    "released" is the last release's list, or None if that is unknown.
-    """
-    lacking = {test.name for test in nightly(tests)
-               if obstacle(test, timings.get(test.name)) == "unmeasured"}
-    excused = listed if released is None else listed & released
-    return [*(f"{name} has no line in tests/timings; run tests/run --record "
-              f"{name}" for name in sorted(lacking - excused)),
-            *(f"{name} no longer belongs in tests/unmeasured; remove it"
-              for name in sorted(listed - lacking))]
+def find_unmeasured(tests: list[Test], timings: dict[str, Timing]) -> list[str]:
+    """Return the nightly tests that lack only a time to be in a sample."""
+    return [test.name for test in nightly(tests)
+            if obstacle(test, timings.get(test.name)) == "unmeasured"]
 
 
 def apply_seed(tests: list[Test], seed: str) -> None:

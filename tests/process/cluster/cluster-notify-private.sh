@@ -34,7 +34,7 @@ await "the receivers" has n2 notify '.notify | length == 3'
 await "the failures" has n2 notify 'all(.notify[]; .problem != "")'
 await "the event" has n2 events 'tostring | test("cannot notify pager")'
 await "both reloads in the audit log" has n2 audit \
-    '[tostring | scan("change[(]s[)]")] | length >= 2'
+    '[tostring | scan("[0-9] changes")] | length >= 2'
 
 for verb in notify events audit faults; do
 	ctl n2 -j $verb

@@ -379,8 +379,9 @@ misbehave() {
 	set_manner "$node" "$port" "$1"
 	lasts "$node/server/$port" set_manner "$node" "$port" good
 }
+# A canary that stayed unanswered would keep a fault open after the event.
 begin_server_hangs() {
-	misbehave hang
+	misbehave stall
 }
 begin_server_fails() {
 	misbehave fail

@@ -68,14 +68,14 @@ act POST config/reload >"$work/out"
 jq -e '.reply.number == 1000 and .apply_us >= 0' "$work/out" \
     >/dev/null || fail "reload failed: $(cat "$work/out")"
 in_force 250ms || fail "the change is not in effect"
-await "the reload is in the audit log" recorded "2 change(s), 1 pending \
+await "the reload is in the audit log" recorded "2 changes, 1 pending \
 restart: node.name: '' -> other, collect.interval: 150ms -> 250ms" "$me"
 await "the parent logs the reload" \
     grep -q 'droverd.*core: configuration reloaded' \
     "$work/droverd.log"
 configure 'collect:' '  interval: 260ms'
 kill -HUP "$droverd"
-await "SIGHUP is in the audit log" recorded '1 change(s)' drover/
+await "SIGHUP is in the audit log" recorded '1 change' drover/
 
 # A file with errors.
 configure 'collect:' '  interval: soon'

@@ -103,7 +103,7 @@ printf '%s\n' 'node: {name: n1}' 'router: {listen: "0.0.0.0:11435"}' \
     >"$work/drover.conf"
 start_drover
 for port in 1160{1,2,3,4}; do
-	await "the note on port $port" noted "$port" 'it is open'
+	await "the note on port $port" noted "$port" 'on every address'
 done
 await 'the misspelt variable' doctor_says 'rename it to OLLAMA_KEEP_ALIVE'
 await 'the edit and its risk' \

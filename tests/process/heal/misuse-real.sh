@@ -60,13 +60,23 @@ alternate() {
 }
 await_within 180 "model.reloading" alternate has_fault model.reloading \
     '.severity == "minor" and (.explanation | test("tiny") and test("vectors"))'
-await_within 120 "the successor of an unloaded model" alternate \
-    grep -q 'model.unloaded .*time that .* was loaded' "$work/n1.log"
+
+# drover polls the list of models, and can miss any of those brief loads.
+echo "an unloading names the load that follows it"
+is_loaded() {
+	has n1 models "any(.models[]; .name == \"$1:latest\" and
+	    .state == \"loaded\")"
+}
+await "the last load" is_loaded vectors
+generate tiny a
+await "the next load" is_loaded tiny
+last_unloading() {
+	grep 'model[.]unloaded ' "$work/n1.log" | tail -n 1 | finds "$1"
+}
+await "the successor of an unloaded model" last_unloading \
+    'vectors.* time that tiny.* was loaded'
 
 echo "an unloading that no load follows is reported too"
-generate tiny a
-await "the model" has n1 models \
-    'any(.models[]; .name == "tiny:latest" and .state == "loaded")'
 real_post /api/generate '{"model": "tiny", "keep_alive": 0}' >/dev/null
 is_unloaded_last() {
 	grep 'model[.][a-z]*loaded model/tiny' "$work/n1.log" | tail -n 1 |

@@ -69,7 +69,7 @@ await_within 120 "six plans in one group" json_is \
 group=G$(ctl -j plans | jq "${restarts}[0].group")
 mapfile -t plans < <(ctl -j plans | jq "${restarts}[].id")
 
-says 0 '^impact  *no model loses capacity' approve "$group" --preview
+says 0 '^impact  *no working model loses' approve "$group" --preview
 says 64 'one group, such as G20' approve "$group" "P${plans[0]}"
 says 64 'only with one plan' approve "$group" --hash abc
 says 64 'is missing' reject "$group"

@@ -39,6 +39,9 @@ await "the backend to be up" backend_is up
 await "the preview to count requests" output_has \
     '^the restart waits up to 120 s for 0 requests in flight$' \
     "$ctl" restart n1/one -r "a test" --force n1/one --preview
+output_has '^the restart cannot be undone$' \
+    "$ctl" restart n1/one -r "a test" --force n1/one --preview ||
+    fail "the preview does not say that a restart is final"
 
 kill -STOP "$server"
 await_within 90 "a restart plan" plan \

@@ -62,7 +62,7 @@ echo "the errors of requests and canaries are stored without the key"
 expect_error /api/generate '{"model": "tiny", "prompt": "hello"}'
 has_failed_canary() {
 	generate 1
-	output_has 'every request fails: refused by' ctl -j faults
+	output_has 'the last error was ..refused by' ctl -j faults
 }
 await "a failed canary" has_failed_canary
 await "the request in the log" grep -q 'api/generate.*refused by' \

@@ -17,6 +17,8 @@ for pattern in bin/drover bin/droverctl bin/droverstat sbin/droverd \
     'lib/**/pkgconfig/*drover.pc' include/drover/segment.h \
     include/drover/tables/node.def \
     'lib/systemd/system/droverd*.service' \
+    libexec/drover/drover-capture lib/systemd/system/drover-capture.socket \
+    lib/systemd/system/drover-capture@.service \
     share/drover/prometheus-rules.yaml share/drover/grafana-dashboard.json \
     share/drover/CHANGELOG.md share/drover/benchmarks.md \
     share/bash-completion/completions/droverctl 'share/zsh/*/_droverctl' \

@@ -39,7 +39,7 @@ put n1 "$override" '[Service]' Environment=OLLAMA_HOST=0.0.0.0
 expect 'not been restarted since the edit'
 restart
 expect 'runs with.* OLLAMA_HOST=0.0.0.0'
-expect 'it is open'
+expect 'on every address'
 ! doctor_says 'no effect' || fail 'a working setting has a note'
 curl -sf --noproxy '*' 10.77.0.1:11434/api/tags
 put n1 "$override" '[Service]' Environment=OLLAMA_HOST=0.0.0.0:11600

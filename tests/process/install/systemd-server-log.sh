@@ -4,6 +4,10 @@
 # follows those that its user may read.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/server-log-library.sh"
+# When drover catches up on two files, a request can get a canary's tokens; see
+# docs/dev/server-logs.md.  Make those requests as long as a canary.
+# shellcheck disable=SC2034,SC2154 # for server-log-library.sh
+tokens_of[file]=16
 
 send_all() {
 	for kind in "${!port_of[@]}"; do
@@ -15,6 +19,10 @@ await_all() {
 	for kind in "${!port_of[@]}"; do
 		await "$1 requests in $kind $2" counted "$kind" "$1"
 	done
+}
+
+is_after() {
+	[ "$EPOCHSECONDS" -gt "$1" ]
 }
 
 has_parsers() {
@@ -30,14 +38,22 @@ on n1 mv /var/log/ollama.log /var/log/ollama.log.1
 send_all
 await_all 2 'after a rotation'
 
+on n1 touch /var/log/ollama.log
 on n1 systemctl stop file journal
 on n1 sh -ec 'docker rm -f docker; podman rm -f -t 0 podman' >"$work/rm.log" 2>&1
+# The next requests then precede the servers' discovery.  An access line in the
+# second of the withdrawal could have been counted already, so it is skipped.
+await 'the withdrawal of the servers' has n1 backends '.backends == []'
+await 'the next second' is_after "$EPOCHSECONDS"
 serve file -p StandardOutput=append:/var/log/ollama.log \
     -p StandardError=append:/var/log/ollama.err
+send file
 serve journal
+send journal
 serve docker --tty
+send docker
 serve podman
-send_all
+send podman
 await_all 3 'from a new server'
 
 # The table starts anew with droverd.

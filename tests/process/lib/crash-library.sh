@@ -20,7 +20,8 @@ allow_crash() {
 collect_crashes() {
 	local parent='droverd(\[[0-9]+\])?: (warning: )?([a-z]+): '
 	local helper='(the |drover-)(exporter|rrd) was killed by signal'
-	local unit='(droverd|drover-intercept)(@[^ ]*)?\.service: Main process'
+	local unit='(droverd|drover-intercept|drover-capture)(@[^ ]*)?'
+	unit+='\.service: Main process'
 	local signal='code=(killed|dumped), status=[0-9]+\/([A-Z]+)'
 	local assertion='[^ ]+:[0-9]+: .*Assertion .* failed'
 	LC_ALL=C grep -ashE 'by signal|hung: |Main process|Assertion' "$@" |

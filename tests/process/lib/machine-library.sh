@@ -11,6 +11,7 @@ if [ "${DROVER_UNSHARED:-}" != yes ]; then
 	rmdir "$work"
 	exec env DROVER_UNSHARED=yes unshare -mn bash "$0" "$@"
 fi
+"$tests/helpers/small-tcp-tables"
 real=$("$DROVER_SOURCE/tests/real/install" servers) || skip "$real"
 ip link add switch type bridge
 ip link set switch up
@@ -151,7 +152,7 @@ cleanup_test() {
 		collect_unexpected_calls <(journalctl -u droverd \
 		    -D "$work/$machine/root/var/log/journal")
 		collect_crashes <(journalctl -u droverd \
-		    -u 'drover-intercept@*' \
+		    -u 'drover-intercept@*' -u 'drover-capture@*' \
 		    -D "$work/$machine/root/var/log/journal")
 		[ -z "${init_of[$machine]}" ] ||
 		    kill -KILL "${init_of[$machine]}" 2>/dev/null

@@ -16,6 +16,7 @@ if [ "${DROVER_UNSHARED:-}" != yes ]; then
 	rmdir "$work"
 	exec env DROVER_UNSHARED=yes unshare -rn bash "$0" "$@"
 fi
+"$tests/helpers/small-tcp-tables"
 . "$tests/lib/cluster-library.sh"
 
 # The switch has one port for each host, named after the host.

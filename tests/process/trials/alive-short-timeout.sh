@@ -8,11 +8,17 @@
 # before the response is complete. There is no alert and no plan.
 #
 # A server's log has no User-Agent, so it cannot name a direct client's program.
+# With the argument "captured", drover reads the port, and must name it.
 
 # shellcheck disable=SC1091,SC2154
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/alive-trial.sh"
-direct_limits 'a fault names the client'
+if [ "${2-}" = captured ]; then
+	. "$tests/lib/capture-library.sh"
+	start_capture
+else
+	direct_limits 'a fault names the client'
+fi
 
 chat() {
 	post chat/1.0 /api/generate '{"model": "large", "prompt": "Hi",

@@ -10,7 +10,7 @@ noted() {
 	{ droverctl doctor || true; } | tee "$work/doctor.log" | finds -iE "$1"
 }
 
-# drover skips the lines that a file has when it opens it.
+# drover can skip a request in the second in which it has started.
 is_request_listed() {
 	output_has tiny droverctl requests && return
 	post chat/1 /api/generate '{"model": "tiny", "prompt": "a",
