@@ -15,8 +15,11 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-/* The coarsest resolution of the times in TCP_INFO. */
-#define JIFFY_MS	10
+/*
+ * The times in TCP_INFO count ticks of up to 10 ms, which can be five ticks
+ * late while a virtual processor is suspended.
+ */
+#define TICK_ERROR_MS	60
 
 static const char usage[] =
     "usage: mock-backend [OPTION]... PORT\n"
@@ -48,24 +51,26 @@ input_age_us(const struct client *client)
 
 	if (uv_fileno((const uv_handle_t *)&client->tcp, &fd) != 0 ||
 	    getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &length) != 0 ||
-	    info.tcpi_last_data_recv <= JIFFY_MS)
+	    info.tcpi_last_data_recv <= TICK_ERROR_MS)
 		return 0;
-	return (uint64_t)(info.tcpi_last_data_recv - JIFFY_MS) * 1000;
+	return (uint64_t)(info.tcpi_last_data_recv - TICK_ERROR_MS) * 1000;
 }
 
 void
 mock_log(const struct client *client, const char *what)
 {
 	char line[MOCK_PATH_BYTES + 100];
-	uint64_t now_us;
+	uint64_t age_us, now_us;
 	int length;
 
 	if (!client->mock->logs)
 		return;
+	/* In this order, a stall cannot make the arrival seem earlier. */
+	age_us = input_age_us(client);
 	now_us = uv_hrtime() / 1000;
 	length = snprintf(line, sizeof(line), "%" PRIu64 " %s %" PRIu64
 	    " %s %" PRIu64 "\n", now_us, what, client->answer.id, client->path,
-	    now_us - input_age_us(client));
+	    now_us - age_us);
 	if (write(STDOUT_FILENO, line, (size_t)length) != length)
 		exit(1);
 }

@@ -23,7 +23,7 @@
 	MANNER(good, "as it should") \
 	MANNER(crash, "ends at once, with all its connections") \
 	MANNER(hang, "generates nothing; whatever else is asked is answered") \
-	MANNER(stall, "hangs until the manner changes, and then serves all") \
+	MANNER(stall, "holds requests until the behaviour changes") \
 	MANNER(slow, "each token takes twenty times as long") \
 	MANNER(crawl, "each token takes 400 ms, which exceeds any noise") \
 	MANNER(hurry, "sends long responses without delay, even running ones") \
