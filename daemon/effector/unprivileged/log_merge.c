@@ -1,11 +1,9 @@
 /*
  * Orders the lines of a server's two outputs by the times in their text.  Both
- * use the server's time zone, so the digits can be compared as they are.  This
- * runs only without root.
+ * use the server's time zone, so local times can be compared.  This runs only
+ * without root.
  */
 #include "effector/logs/log_tail.h"
-
-#include <ctype.h>
 
 #include "lib/util.h"
 
@@ -14,24 +12,6 @@
 /* A file's time can be this much earlier than its last write. */
 #define TICK_MS		10
 #define LAST_MS		999
-
-/* Match a form in which 0 is any digit.  Returns the digits, or 0. */
-static int64_t
-match_digits(const char *text, const char *end, const char *form)
-{
-	int64_t digits = 0;
-
-	if ((size_t)(end - text) < strlen(form))
-		return 0;
-	for (; *form != '\0'; form++, text++) {
-		if (*form == '0' ? !isdigit((unsigned char)*text) :
-		    *form != *text)
-			return 0;
-		if (*form == '0')
-			digits = 10 * digits + (*text - '0');
-	}
-	return digits;
-}
 
 /*
  * An access line has only whole seconds.  It ends its request, so it counts as
@@ -42,7 +22,7 @@ add_fraction(int64_t seconds, const struct timespec *written)
 {
 	int64_t ms = LAST_MS;
 
-	if (written != NULL && written->tv_sec % 60 == seconds % 100)
+	if (written != NULL && written->tv_sec % 60 == seconds % 60)
 		ms = MIN(written->tv_nsec / NS_PER_MS + TICK_MS, LAST_MS);
 	return seconds * MS_PER_S + ms;
 }
@@ -51,21 +31,13 @@ int64_t
 log_merge_rank(const char *line, size_t length, const struct timespec *written)
 {
 	const char *end = line + MIN(length, HEAD_BYTES);
-	int64_t digits;
+	struct log_stamp stamp;
 
-	for (; line < end && *line != '\n'; line++) {
-		if (!isdigit((unsigned char)*line))
-			continue;
-		digits = match_digits(line, end, "0000-00-00T00:00:00.000");
-		if (digits != 0)
-			return digits;
-		digits = match_digits(line, end, "0000-00-00T00:00:00");
-		if (digits == 0)
-			digits = match_digits(line, end,
-			    "0000/00/00 - 00:00:00");
-		if (digits != 0)
-			return add_fraction(digits, written);
-	}
+	for (; line < end && *line != '\n'; line++)
+		if (log_stamp_parse(line, end, &stamp))
+			return stamp.ms < 0 ?
+			    add_fraction(stamp.local_s, written) :
+			    stamp.local_s * MS_PER_S + stamp.ms;
 	return 0;
 }
 

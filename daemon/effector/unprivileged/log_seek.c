@@ -1,14 +1,12 @@
 /*
- * Finds the new lines of an Ollama's log file that has not been followed
- * before.  This runs only without root.
+ * Finds where to start reading an Ollama's log file if no position has been
+ * saved for it.  This runs only without root.
  */
 #include "effector/logs/log_tail.h"
 
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "backend/backend_ollama.h"
-#include "lib/str.h"
 #include "lib/util.h"
 
 #define SEARCH_BYTES	1048576
@@ -37,45 +35,43 @@ find_zone(struct log_search *search, int64_t local_s)
 	return llabs(ahead_s - search->zone_s) <= RECENT_S;
 }
 
-/* Return the UNIX time of a line that starts with "time=", or 0. */
-static int64_t
-read_zoned_time(struct log_search *search, char *stamp)
+/* Parse the timestamp that follows a label at the start of a line. */
+static bool
+parse_labelled(const char *line, const char *end, const char *label,
+    struct log_stamp *stamp)
 {
-	struct tm parts = { 0 };
-	int64_t time_s;
+	size_t length = strlen(label);
 
-	stamp[strcspn(stamp, " ")] = '\0';
-	time_s = ollama_parse_time(stamp) / NS_PER_S;
-	if (time_s != 0 && !search->has_zone &&
-	    strptime(stamp, "%Y-%m-%dT%T", &parts) != NULL) {
-		search->zone_s = timegm(&parts) - time_s;
-		search->has_zone = true;
-	}
-	return time_s;
+	return (size_t)(end - line) > length &&
+	    memcmp(line, label, length) == 0 &&
+	    log_stamp_parse(line + length, end, stamp);
 }
 
-/* Return a line's time, 0 if it has none, or -1 if its zone is unknown. */
+/* Return a line's UNIX time, 0 if it has none, or -1 if its zone is unknown. */
 static int64_t
-read_time(struct log_search *search, const char *line, size_t length,
+read_time(struct log_search *search, const char *line, const char *end,
     bool *is_access)
 {
-	struct tm parts = { 0 };
-	char head[48];
-	int64_t local_s;
+	struct log_stamp stamp;
 
-	str_setf(head, sizeof(head), "%.*s",
-	    (int)MIN(length, sizeof(head) - 1), line);
-	*is_access = strptime(head, "[GIN] %Y/%m/%d - %T", &parts) != NULL;
-	if (str_has_prefix(head, "time="))
-		return read_zoned_time(search, head + strlen("time="));
-	if (!*is_access || (local_s = timegm(&parts)) <= 0)
+	*is_access = parse_labelled(line, end, "[GIN] ", &stamp);
+	if (*is_access) {
+		if (!search->has_zone)
+			search->has_zone = find_zone(search, stamp.local_s);
+		return search->has_zone ? stamp.local_s - search->zone_s : -1;
+	}
+	if (!parse_labelled(line, end, "time=", &stamp) || !stamp.has_zone)
 		return 0;
 	if (!search->has_zone)
-		search->has_zone = find_zone(search, local_s);
-	return search->has_zone ? local_s - search->zone_s : -1;
+		search->zone_s = stamp.zone_s;
+	search->has_zone = true;
+	return stamp.local_s - stamp.zone_s;
 }
 
-/* Walk back to the first new line.  Returns "end" if there is none. */
+/*
+ * Search backwards for the first line that was logged at or after "since_s".
+ * Returns "end" if there is none.
+ */
 static const char *
 find_new_line(struct log_search *search, const char *text, const char *end,
     int64_t since_s)
@@ -87,8 +83,7 @@ find_new_line(struct log_search *search, const char *text, const char *end,
 	for (const char *next = end; next > text; next = line) {
 		newline = memrchr(text, '\n', (size_t)(next - 1 - text));
 		line = newline != NULL ? newline + 1 : text;
-		time_s = read_time(search, line, (size_t)(next - line),
-		    &is_access);
+		time_s = read_time(search, line, next, &is_access);
 		if (time_s == 0)
 			continue;
 		/*

@@ -173,7 +173,7 @@ expect_new_lines(time_t written_s, time_t since_s, const char *expected)
 }
 
 static void
-unknown_file_is_read_from_the_position_s_time(void)
+unknown_file_is_read_by_time(void)
 {
 	const time_t zones_s[] = { 0, -20700, 28800, -50400, 43200 };
 
@@ -216,13 +216,43 @@ old_lines_are_not_mistaken_for_new_ones(void)
 	expect_seek(CRASH(3) "slot: a task\n", "");
 	expect_seek(CRASH(3) "slot: a task\n",
 	    "time=2026-01-02T12:00:02.000+02:00 level=INFO\n");
+	expect_seek("time=2026-01-02T06:30:00.999-03:30 level=INFO\n",
+	    "time=2026-01-02T06:30:01.000-03:30 level=INFO\n");
+}
+
+/* Return a text of "count" copies of a line.  The caller frees it. */
+static char *
+repeat_line(const char *line, size_t count)
+{
+	size_t length = strlen(line);
+	char *text = calloc(count * length + 1, 1);
+
+	CU_ASSERT_PTR_NOT_NULL_FATAL(text);
+	for (size_t i = 0; i < count; i++)
+		(void)mempcpy(text + i * length, line, length);
+	return text;
+}
+
+static void
+only_the_last_mib_is_searched(void)
+{
+	size_t count = 1048576 / strlen(ACCESS(2, 200));
+	char *old = repeat_line(ACCESS(0, 200), 2 * count);
+	char *new = repeat_line(ACCESS(2, 200), count);
+
+	expect_seek(old, ACCESS(2, 200));
+	expect_seek(old, new);
+	/* These lines are new too, but precede the last MiB. */
+	expect_seek(new, new);
+	free(old);
+	free(new);
 }
 
 static const struct suite_test tests[] = {
 	{ "old lines are not mistaken for new ones",
 	    old_lines_are_not_mistaken_for_new_ones },
-	{ "an unknown file is read from the position's time",
-	    unknown_file_is_read_from_the_position_s_time },
+	{ "an unknown file is read by time", unknown_file_is_read_by_time },
+	{ "only the last MiB is searched", only_the_last_mib_is_searched },
 	{ "two files are read in order, and once",
 	    two_files_are_read_in_order_and_once },
 	{ "the journal keeps its own position",
