@@ -197,14 +197,23 @@ on_part(void *context, const char *bytes, size_t length)
 }
 
 static void
-publish_result(const struct pull *pull)
+publish_result(const struct pull *pull, enum pull_error error)
 {
-	const struct progress *progress = &pull->progress;
-
-	if (pull->transfer && (progress->failed || progress->success))
+	if (pull->transfer)
 		shared_state_end_pull(pull->worker->router->shared,
-		    pull->target.backend, pull->row.model, progress->failed ?
-		    pull_error_match(progress->error) : PULL_ERROR_NONE);
+		    pull->target.backend, pull->row.model, error);
+}
+
+/* End a pull with the error that its backend has reported. */
+static void
+fail_with_backend_error(struct pull *pull)
+{
+	const char *error = pull->progress.error;
+
+	publish_result(pull, pull_error_match(error));
+	/* The client has not seen the lines of an error response. */
+	fail_pull(pull, pull->status == 200 ? 500 : pull->status, error,
+	    pull->started && pull->status == 200);
 }
 
 static void
@@ -217,11 +226,10 @@ on_done(void *context, const struct subrequest_response *response)
 	pull->fetch = NULL;
 	if (progress_finish(&pull->progress))
 		handle_line(pull);
-	publish_result(pull);
-	/* The client has not seen the lines of an error response. */
+	if (progress->success && !progress->failed)
+		publish_result(pull, PULL_ERROR_NONE);
 	if (progress->failed)
-		fail_pull(pull, pull->status == 200 ? 500 : pull->status,
-		    progress->error, pull->started && pull->status == 200);
+		fail_with_backend_error(pull);
 	else if (response->error != 0 || !progress->success)
 		fail_pull(pull, 502, pull->status == 0 ?
 		    "the backend is not responding" :
@@ -245,9 +253,8 @@ on_gone(struct request *request)
 	pull->request = NULL;
 	/* Ollama's command line leaves as soon as it has read an error. */
 	if (pull->progress.failed && pull->started) {
-		publish_result(pull);
 		response_record_failure(request, pull->progress.error);
-		fail_pull(pull, 500, pull->progress.error, true);
+		fail_with_backend_error(pull);
 	} else if (pull->streams || !pull->outlives_client)
 		fail_pull(pull, 0, "the client disconnected", false);
 }

@@ -200,6 +200,8 @@ for verb in push pull; do
 	kill "$last"
 	logged $verb '.state == "failed"'
 done
+await 'the event of the failed pull' output_has '"pull.failed"' \
+    "$bin/droverctl" -d "$work/run" -j events
 mock_set native '{"faults": {}, "replies": []}'
 
 # Codex shows an error after the first event only in this form.
