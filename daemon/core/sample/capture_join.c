@@ -170,6 +170,18 @@ remove_secrets(struct request_report *report, bool is_listed)
 	model_name_shorten(report->model, SECRET_MARK);
 }
 
+/*
+ * Check whether a response shows that its model exists.  The list of models can
+ * be older than a pull, but only an existing model is loaded or run.
+ */
+static bool
+proves_model(const struct request_report *report)
+{
+	return report->status / 100 == 2 ||
+	    (report->has_server_error && report->error != NULL &&
+	    (report->error->traits & ERROR_OF_REQUEST) == 0);
+}
+
 /* Use the server's spelling.  llama-server accepts any name, or none. */
 static void
 name_model(struct request_report *report, const struct backend_status *status)
@@ -186,7 +198,7 @@ name_model(struct request_report *report, const struct backend_status *status)
 	if (listed != NULL)
 		model_name_shorten(report->model, listed->name);
 	/* A server that has died may list nothing. */
-	report->is_unlisted = listed == NULL && !is_accepted &&
+	report->is_unlisted = listed == NULL && !proves_model(report) &&
 	    report->model[0] != '\0' && (report->status == STATUS_NOT_FOUND ||
 	    record_find(status, report->model) == NULL);
 	remove_secrets(report, listed != NULL ||

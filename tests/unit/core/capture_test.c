@@ -457,6 +457,27 @@ invented_names_are_bounded(void)
 	finish();
 }
 
+/* The model has been pulled since the last poll of the list. */
+static void
+a_failed_load_proves_a_model(void)
+{
+	struct request_report request = make_request("fresh", 5);
+
+	start(SERVER_LOG_NONE);
+	request.result = REPORT_FAILED;
+	request.status = 500;
+	request.has_server_error = true;
+	send_entry(&request, false);
+	advance(1);
+	CU_ASSERT_EQUAL(sum_usage(COUNTS_UNKNOWN_MODEL, "requests"), 1);
+	request.id++;
+	request.error = known_error_find("gpu_out_of_memory");
+	send_entry(&request, false);
+	advance(1);
+	CU_ASSERT_EQUAL(sum_usage("fresh", "requests"), 1);
+	finish();
+}
+
 static void
 llama_server_has_one_model(void)
 {
@@ -580,6 +601,7 @@ static const struct suite_test tests[] = {
 	{ "progress needs a single owner", progress_needs_a_single_owner },
 	{ "only a task can stall", only_a_task_can_stall },
 	{ "invented names are bounded", invented_names_are_bounded },
+	{ "a failed load proves a model", a_failed_load_proves_a_model },
 	{ "llama-server has one model", llama_server_has_one_model },
 	{ "a program without answers is named",
 	    a_program_without_answers_is_named },
