@@ -242,8 +242,8 @@ count_running(const struct backends *backends)
 
 /* A new server process must prove to be slow again. */
 static void
-expire_models(struct timed_backend *backend,
-    const struct backend_status *status, int64_t now_ms)
+expire_models(const struct timings *timings, struct timed_backend *backend,
+    const struct backend_status *status)
 {
 	bool has_exited = status->state == DROVER_BACKEND_STATE_DOWN ||
 	    (status->server != 0 && status->server != backend->server);
@@ -253,8 +253,11 @@ expire_models(struct timed_backend *backend,
 	for (size_t i = 0; i < backend->count; i++) {
 		struct timed_model *model = &backend->models[i];
 
-		breakdown_expire(&model->breakdown, now_ms);
-		slowdown_expire(&model->slowdown, now_ms);
+		breakdown_expire(&model->breakdown, timings->now_ms);
+		slowdown_expire(&model->slowdown, timings->now_ms);
+		/* The load that ends a hang is not due to a pause. */
+		model->has_exited |= faults_model_is_hung(timings->core->faults,
+		    status->name, model->name);
 		if (!has_exited)
 			continue;
 		model->has_exited = true;
@@ -334,7 +337,7 @@ sample_backend(struct timings *timings, size_t which, double running,
 	activity_add(&backend->activity, (struct activity_sample){
 	    timings->now_ms, entry->report.major_faults, running,
 	    timings->core->sample->node[NODE_METRIC_psi_cpu_some] });
-	expire_models(backend, status, timings->now_ms);
+	expire_models(timings, backend, status);
 	excuse_load(backend, &entry->deaths.victim);
 	for (size_t i = 0; i < count; i++)
 		if (strcmp(rows[i].backend, status->name) == 0)

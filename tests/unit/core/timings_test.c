@@ -28,6 +28,19 @@ static struct request_report record;
 static double faults_per_s;
 /* The pressure ends with each response, as the server stops competing. */
 static double cpu_pressure;
+static bool is_hung;
+
+bool	__wrap_faults_model_is_hung(const struct faults *, const char *,
+	    const char *);
+
+bool
+__wrap_faults_model_is_hung(const struct faults *faults, const char *backend,
+    const char *model)
+{
+	(void)faults;
+	(void)backend;
+	return is_hung && strcmp(model, "m") == 0;
+}
 
 static void
 advance(int seconds)
@@ -275,6 +288,21 @@ a_crash_is_no_pause(void)
 }
 
 static void
+a_hang_is_no_pause(void)
+{
+	begin(0);
+	record.load_ms = 20000;
+	(void)respond(1, 25);
+	is_hung = true;
+	advance(5);
+	is_hung = false;
+	(void)respond(1, 25);
+	CU_ASSERT_EQUAL(explain().loss, LOSS_NONE);
+	(void)respond(1, 25);
+	CU_ASSERT_EQUAL(explain().loss, LOSS_LOAD);
+}
+
+static void
 a_shared_load_counts_once(void)
 {
 	begin(0);
@@ -311,6 +339,7 @@ uncached_turns_and_waits_are_named(void)
 
 static const struct suite_test tests[] = {
 	{ "a load after a crash follows no pause", a_crash_is_no_pause },
+	{ "a hang is no pause", a_hang_is_no_pause },
 	TEST(three_slow_responses_are_a_drop),
 	TEST(a_drop_does_not_last_forever),
 	TEST(explained_slowness_is_no_drop),
