@@ -2,7 +2,7 @@
 
 It serves the model tiny from the Ollama model directory MODELS.  The model
 "broken" fails with a long error page, and so does a push of any model but
-"pushed".  The model "unknown" is not found.
+"pushed".  The model "unknown" is not found, and "newest" needs a later Ollama.
 With PEM, a certificate and its key, it uses TLS.
 Blob downloads and requests for manifests are printed.
 """
@@ -33,6 +33,8 @@ class Server(Service):
             request.reply(PAGE, 500)
         elif "/unknown/" in request.path:
             request.reply(status=404)
+        elif "/newest/" in request.path:
+            request.reply("this model needs a later version\n", 412)
         elif blob is None:
             request.reply((self.models / MANIFEST).read_bytes())
         elif request.command == "GET" and request.path.startswith("/v2/"):

@@ -1,0 +1,55 @@
+#!/bin/bash
+# One model of a real Ollama fails for a direct client, while another one works.
+# First, a model that was added a moment ago cannot be loaded.  Then the runner
+# of a third model deadlocks.  drover reads the server's port.
+#
+# Right outcome: each failure causes an alert, and affects only its own model.
+#
+# Known limit: a hang that only direct requests reveal is attributed to all
+# models of the server.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/alive-trial.sh"
+. "$tests/lib/capture-library.sh"
+export url=http://127.0.0.1:11434
+
+hang=$bin/../tests/real-hang
+[ -x "$hang" ] || not_applicable "code that hangs is for x86-64 only"
+
+# chat MODEL
+chat() {
+	post chat/1 /api/generate '{"model": "'"$1"'", "prompt": "a",
+	    "options": {"num_predict": 8}}'
+}
+
+embed() {
+	post index/1 /api/embed "$1" --max-time 20
+}
+
+start_capture
+serve ollama
+run_drover
+await_capture ollama
+real_url=$url real_models vectors
+embed '{"model": "vectors", "input": "a"}'
+runner=$(pgrep -f "runner .*--model $work/")
+chat tiny
+
+real_url=$url real_models large
+truncate -s 4000000 "$(find "$work/ollama-models/blobs" -type f \
+    -size "$(stat -c %s "$real/large.gguf")c")"
+# A sooner request would be an SDK's retry.
+for _ in 1 2 3; do
+	chat large
+	sleep 3
+done
+await 'an alert about the new model' notified large
+reject 'a mention of a working model' notified 'tiny|vectors'
+
+# The computing thread can be recognized only while it works.
+repeat batch 0 embed "$(jq -n '{model: "vectors",
+    input: [range(20) | "a b " * 50]}')"
+"$hang" "$runner" wait
+await_within 180 'an alert about the hang' notified 'stuck|hung'
+await 'the unavailable model' fault_says 'replica of ([^ ]+, )*vectors'
+known_limit 'the working model remains available' \
+    ! fault_says 'replica of ([^ ]+, )*tiny'
