@@ -110,6 +110,6 @@ doctor_print_servers(const json_t *servers, json_t *problems)
 		putchar('\n');
 	}
 	if (i > 0)
-		puts("drover");
+		puts("Other checks");
 	return notable;
 }

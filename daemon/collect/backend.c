@@ -327,7 +327,7 @@ follow_swap(struct backend_watch *watch, enum backend_use use)
 	double loaded = watch->status.value[BACKEND_METRIC_models_loaded];
 
 	if (use == BACKEND_USED) {
-		/* A short use can be reported after the poll that missed it. */
+		/* The request needed a model, even if no poll has seen one. */
 		watch->most_loaded = fmax(fmax(watch->most_loaded, loaded), 1);
 		return;
 	}

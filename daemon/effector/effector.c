@@ -230,9 +230,9 @@ handle_dispatch(struct effector *effector,
 	}
 	if (message->token <= fence) {
 		refused.code = STEP_CODE_REFUSED;
-		str_fmt(refused.text, sizeof(refused.text), "token %" PRId64
-		    " is no newer than %" PRId64 ", which acted on %s",
-		    message->token, fence, message->target);
+		str_fmt(refused.text, sizeof(refused.text), "the step may no "
+		    "longer start, or a later one has acted on %s",
+		    message->target);
 		send_message(effector, &refused, EFFECTOR_RESULT);
 		return;
 	}

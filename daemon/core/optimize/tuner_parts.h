@@ -66,7 +66,8 @@ struct tuner_track {
 	int64_t			 plan;
 	struct knob_setting	 tried;
 	bool			 warm;
-	int64_t			 served_ms;	/* -1 until it first serves */
+	/* When the backend became available in the trial, or -1. */
+	int64_t			 served_ms;
 	enum plan_verdict	 verdict;
 	char			 why[200];
 	struct tuner_model	 models[TUNER_MODELS_MAX];

@@ -115,7 +115,7 @@ await 'the gpu process' output_has absent ctl processes
 await 'the search for a unit' output_has 'cannot restart' ctl doctor
 doctor 0
 says '^warning: backends: drover cannot restart n1/one'
-[ "$(sed -E '1,/^drover$/{/^(error|warning)/!d}' "$work/doctor.log" |
+[ "$(sed -E '1,/^Other checks$/{/^(error|warning)/!d}' "$work/doctor.log" |
     grep -vc '^router confinement: ')" = 2 ] ||
     fail 'there are other problems'
 

@@ -180,7 +180,8 @@ static const struct effector_message load = { .plan = 1, .step = 1, .token = 5,
 #define DONE	"<result done: xm>"
 #define NEVER	"<probed refused: the step never started on this node>"
 #define CRASHED	": the effector exited during the step>"
-#define FENCED	"<result refused: token 5 is no newer than 5, which acted on a>"
+#define FENCED	"<result refused: the step may no longer start, " \
+	"or a later one has acted on a>"
 
 static void
 each_message_suits_the_state_of_its_job(void)
