@@ -40,7 +40,9 @@ enum error_trait {
 	/* A working server declines a request in this way. */
 	ERROR_OF_REQUEST = 8,
 	/* Even a small program on the same GPU can cause this. */
-	ERROR_NEEDS_WHOLE_GPU = 16
+	ERROR_NEEDS_WHOLE_GPU = 16,
+	/* The error concerns a model's file or process. */
+	ERROR_OF_MODEL = 32
 };
 
 /* What a response means for the routing.  The values are bits. */
@@ -102,6 +104,14 @@ static inline bool
 known_error_is_of_gpu(const struct known_error *error)
 {
 	return error != NULL && error->vendor != ERROR_VENDOR_NONE;
+}
+
+/* Return true if there is a row, and it occurs only once a model is found. */
+static inline bool
+known_error_implies_model(const struct known_error *error)
+{
+	return error != NULL && ((error->traits & ERROR_OF_MODEL) != 0 ||
+	    error->cause == DIAGNOSIS_MEMORY || known_error_is_of_gpu(error));
 }
 
 /* Return true if a row is more specific than another.  Either may be NULL. */

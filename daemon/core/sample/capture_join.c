@@ -170,18 +170,6 @@ remove_secrets(struct request_report *report, bool is_listed)
 	model_name_shorten(report->model, SECRET_MARK);
 }
 
-/*
- * Check whether a response shows that its model exists.  The list of models can
- * be older than a pull, but only an existing model is loaded or run.
- */
-static bool
-proves_model(const struct request_report *report)
-{
-	return report->status / 100 == 2 ||
-	    (report->has_server_error && report->error != NULL &&
-	    (report->error->traits & ERROR_OF_REQUEST) == 0);
-}
-
 /* Use the server's spelling.  llama-server accepts any name, or none. */
 static void
 name_model(struct request_report *report, const struct backend_status *status)
@@ -190,6 +178,9 @@ name_model(struct request_report *report, const struct backend_status *status)
 	const struct backend_model *listed = backend_status_find(status,
 	    report->model);
 	bool is_accepted = report->status / 100 == 2;
+	/* The list can be older than a pull. */
+	bool exists = is_accepted || (report->has_server_error &&
+	    known_error_implies_model(report->error));
 
 	if (listed == NULL && status->model_count == 1 &&
 	    report->status != STATUS_NOT_FOUND && (traits->llama_api ||
@@ -198,7 +189,7 @@ name_model(struct request_report *report, const struct backend_status *status)
 	if (listed != NULL)
 		model_name_shorten(report->model, listed->name);
 	/* A server that has died may list nothing. */
-	report->is_unlisted = listed == NULL && !proves_model(report) &&
+	report->is_unlisted = listed == NULL && !exists &&
 	    report->model[0] != '\0' && (report->status == STATUS_NOT_FOUND ||
 	    record_find(status, report->model) == NULL);
 	remove_secrets(report, listed != NULL ||

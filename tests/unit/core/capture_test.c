@@ -467,11 +467,13 @@ a_failed_load_proves_a_model(void)
 	request.result = REPORT_FAILED;
 	request.status = 500;
 	request.has_server_error = true;
+	/* A server that cannot read its store says this for any name. */
+	request.error = known_error_find("permission_denied");
 	send_entry(&request, false);
 	advance(1);
 	CU_ASSERT_EQUAL(sum_usage(COUNTS_UNKNOWN_MODEL, "requests"), 1);
 	request.id++;
-	request.error = known_error_find("gpu_out_of_memory");
+	request.error = known_error_find("model_damaged");
 	send_entry(&request, false);
 	advance(1);
 	CU_ASSERT_EQUAL(sum_usage("fresh", "requests"), 1);
