@@ -162,8 +162,8 @@ struct log_stamp {
 };
 
 /*
- * Parse the timestamp of an Ollama's message or access line that starts at
- * "text".  Returns false if there is none.
+ * Parse a timestamp at "text", in the form of RFC 3339 or of Ollama's access
+ * log.  Returns false if there is no valid one.
  */
 bool	log_stamp_parse(const char *text, const char *end,
 	    struct log_stamp *stamp);

@@ -1,6 +1,6 @@
 /*
- * Finds where to start reading an Ollama's log file if no position has been
- * saved for it.  This runs only without root.
+ * Finds where to start reading an Ollama log file if no position has been saved
+ * for it.  This runs only without root.
  */
 #include "effector/logs/log_tail.h"
 

@@ -28,7 +28,7 @@ match_digits(const char **text, const char *end, const char *form)
 	return digits;
 }
 
-/* Convert YYYYMMDDhhmmss to seconds since 1970. */
+/* Convert YYYYMMDDhhmmss to seconds since 1970, or to 0 if it is invalid. */
 static int64_t
 convert_date(int64_t digits)
 {
@@ -38,6 +38,10 @@ convert_date(int64_t digits)
 		.tm_hour = time / 10000, .tm_min = time / 100 % 100,
 		.tm_sec = time % 100 };
 
+	if (parts.tm_mon < 0 || parts.tm_mon > 11 || parts.tm_mday < 1 ||
+	    parts.tm_mday > 31 || parts.tm_hour > 23 || parts.tm_min > 59 ||
+	    parts.tm_sec > 60)
+		return 0;
 	return timegm(&parts);
 }
 
@@ -50,7 +54,7 @@ parse_zone(const char *text, const char *end, struct log_stamp *stamp)
 	if (digits < 0)
 		digits = match_digits(&text, end,
 		    sign < 0 ? "-00:00" : "+00:00");
-	stamp->has_zone = digits >= 0;
+	stamp->has_zone = digits >= 0 && digits / 100 < 24 && digits % 100 < 60;
 	if (stamp->has_zone)
 		stamp->zone_s = sign * (digits / 100 * 60 + digits % 100) * 60;
 }
@@ -66,6 +70,8 @@ log_stamp_parse(const char *text, const char *end, struct log_stamp *stamp)
 		return false;
 	*stamp = (struct log_stamp){ .local_s = convert_date(digits) };
 	stamp->ms = match_digits(&text, end, ".000");
+	while (text < end && (*text == '.' || isdigit((unsigned char)*text)))
+		text++;
 	parse_zone(text, end, stamp);
 	return stamp->local_s > 0;
 }

@@ -220,6 +220,18 @@ old_lines_are_not_mistaken_for_new_ones(void)
 	    "time=2026-01-02T06:30:01.000-03:30 level=INFO\n");
 }
 
+static void
+damaged_timestamps_do_not_end_the_search(void)
+{
+	expect_seek(ACCESS(0, 200), ACCESS(2, 200)
+	    "time=2026-13-02T10:00:03.000Z\n"
+	    "time=2026-01-02T10:00:03.000+99:99\n"
+	    "[GIN] 2026/01/02 - 99:00:03 | 200 |\n"
+	    "time=2026-01-02T10:0");
+	expect_seek("time=2026-01-02T10:00:00.1Z\n",
+	    "time=2026-01-02T10:00:02.123456Z\n");
+}
+
 /* Return a text of "count" copies of a line.  The caller frees it. */
 static char *
 repeat_line(const char *line, size_t count)
@@ -252,6 +264,8 @@ static const struct suite_test tests[] = {
 	{ "old lines are not mistaken for new ones",
 	    old_lines_are_not_mistaken_for_new_ones },
 	{ "an unknown file is read by time", unknown_file_is_read_by_time },
+	{ "damaged timestamps do not end the search",
+	    damaged_timestamps_do_not_end_the_search },
 	{ "only the last MiB is searched", only_the_last_mib_is_searched },
 	{ "two files are read in order, and once",
 	    two_files_are_read_in_order_and_once },
