@@ -28,8 +28,11 @@ within 10 proposed_plan restart || true
 report
 table offload
 has_fault 'therm|heat|hot|temperature' || fail "no fault names the heat"
-fault_details gpu/0 >"$work/details"
-grep -Eqi 'cool|airflow|fans' "$work/details" || fail "the cure is missing"
+names_cure() {
+	fault_details gpu/0 | finds -Ei 'cool|airflow|fans'
+}
+# While drover watches the fault for 15 s, its advice is to wait.
+within 30 names_cure || fail "the cure is missing"
 if proposed_plan restart; then
 	fail "a restart is offered, although it cannot help"
 fi

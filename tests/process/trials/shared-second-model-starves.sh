@@ -19,6 +19,11 @@ worker() {
 	done >>"$work/job-$1"
 }
 
+is_swapped() {
+	droverctl -j models | jq -e '[.models[] | select(.state == "loaded") |
+	    .name] == ["qwen3-coder:latest"]'
+}
+
 # compete NAME URL: Set $delay to the duration of the chat.
 compete() {
 	local pids=() chat_pid since
@@ -27,6 +32,9 @@ compete() {
 		pids+=($!)
 	done
 	await 'the script to run' grep -q ok "$work/job-$1"
+	# Ollama reports a wait behind another model as a load, so the router
+	# can name the wait only if it knows which model is loaded.
+	[ "$1" != drover ] || await 'drover to see the load' is_swapped
 	since=$(now_ms)
 	agent_model=tiny chat "$2" "chat-$1" Hello '"num_predict": 8' &
 	chat_pid=$!

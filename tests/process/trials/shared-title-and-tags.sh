@@ -29,7 +29,7 @@ post_chat() {
 
 # label_chat NAME URL CONVERSATION: The model is slow to reach its conclusions.
 label_chat() {
-	post_chat "$2" "title-$1" false 200 "Give this a title: $3 RAMBLE!!" &&
+	post_chat "$2" "title-$1" false 1500 "Give this a title: $3 RAMBLE!!" &&
 	    post_chat "$2" "tags-$1" false 200 "List tags for this: $3 RAMBLE!!"
 }
 

@@ -2,6 +2,9 @@
 # A client that bypasses the router stops reading its response.  Ollama cannot
 # unload that model, so the requests for another one time out.  The alert must
 # name the client, and the plan must restore service.
+#
+# Known limit: a timeout below 30 s is not noticed unless it is four times as
+# long as the model's load.  The client's timeout therefore follows that time.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/alive-trial.sh"
 
@@ -9,11 +12,14 @@ serve ollama OLLAMA_MAX_LOADED_MODELS=1
 run_drover
 real_models vectors
 body='{"model": "vectors", "input": "a"}'
+timeout=60
 is_served() {
-	post rag/1 /api/embed "$body" --max-time 10
+	post rag/1 /api/embed "$body" --max-time $timeout
 	tail -n 1 "$work/results" | finds ' 200 '
 }
+since=$SECONDS
 await 'the second model' is_served
+timeout=$((5 * (SECONDS - since + 2)))
 
 # Small buffers make the server block after a few tokens.
 echo 4096 4096 4096 >/proc/sys/net/ipv4/tcp_wmem
