@@ -1,4 +1,4 @@
-/* The doctor's report on this node's servers, which precedes that on drover. */
+/* The doctor's report on this node's servers, which precedes other checks. */
 #include "doctor.h"
 #include "text.h"
 

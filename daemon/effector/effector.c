@@ -230,8 +230,8 @@ handle_dispatch(struct effector *effector,
 	}
 	if (message->token <= fence) {
 		refused.code = STEP_CODE_REFUSED;
-		str_fmt(refused.text, sizeof(refused.text), "the step may no "
-		    "longer start, or a later one has acted on %s",
+		str_fmt(refused.text, sizeof(refused.text), "cannot start the "
+		    "step: it was withdrawn, or a later one has acted on %s",
 		    message->target);
 		send_message(effector, &refused, EFFECTOR_RESULT);
 		return;

@@ -18,7 +18,8 @@ struct timed_model {
 	int64_t			used_ms;
 	double			context_tokens;	/* at that time */
 	uint64_t		digest_hash;	/* likewise */
-	bool			has_exited;	/* its process, since then */
+	/* Its process has exited or hung since then. */
+	bool			has_exited;
 	/* The latest responses in a row that ended at a token limit. */
 	unsigned int		limited;
 	double			limited_tokens;	/* of the last one */

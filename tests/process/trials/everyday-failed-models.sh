@@ -22,8 +22,9 @@ is_served() {
 	within 5 output_has tiny droverctl requests
 }
 
-mkdir "$work/ollama-models"
-mount -t tmpfs -o size=64m store "$work/ollama-models"
+# The mount is in the trial's own namespace, and ends with it.
+mount -t tmpfs -o size=64m store /mnt
+ln -s /mnt "$work/ollama-models"
 serve ollama
 run_drover
 await 'a request in the log' is_served
@@ -40,6 +41,5 @@ for _ in 1 2 3; do
 	    -T "$work/import" "$url/api/blobs/$digest"
 done
 known_limit 'a report of the pull' within 20 reported 'pull.*fail|fail.*pull'
-known_limit 'a report of the import' reported 'import|upload|blobs|creat'
+known_limit 'a report of the import' reported '(import|upload).*(fail|space)'
 reject 'a restart' proposed 'restart|recover'
-umount -l "$work/ollama-models"

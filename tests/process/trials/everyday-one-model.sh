@@ -37,7 +37,7 @@ chat tiny
 real_url=$url real_models large
 truncate -s 4000000 "$(find "$work/ollama-models/blobs" -type f \
     -size "$(stat -c %s "$real/large.gguf")c")"
-# A sooner request would be an SDK's retry.
+# Space the requests, so that they do not count as an SDK's retries.
 for _ in 1 2 3; do
 	chat large
 	sleep 3

@@ -38,8 +38,8 @@ __wrap_faults_model_is_hung(const struct faults *faults, const char *backend,
     const char *model)
 {
 	(void)faults;
-	(void)backend;
-	return is_hung && strcmp(model, "m") == 0;
+	return is_hung && strcmp(backend, "ollama") == 0 &&
+	    strcmp(model, "m") == 0;
 }
 
 static void

@@ -180,7 +180,7 @@ static const struct effector_message load = { .plan = 1, .step = 1, .token = 5,
 #define DONE	"<result done: xm>"
 #define NEVER	"<probed refused: the step never started on this node>"
 #define CRASHED	": the effector exited during the step>"
-#define FENCED	"<result refused: the step may no longer start, " \
+#define FENCED	"<result refused: cannot start the step: it was withdrawn, " \
 	"or a later one has acted on a>"
 
 static void
