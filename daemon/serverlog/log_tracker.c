@@ -239,6 +239,8 @@ judge_request(struct log_tracker *tracker, struct log_pending *request)
 	struct log_entry *entry = &request->entry;
 	struct request_report *record = &entry->record;
 	int64_t since_ms = MAX(request->start_ms, 1);
+	/* A request that outlives an error may have been cancelled later. */
+	int64_t recent_ms = MAX(since_ms, tracker->now.ms - FAILURE_MS);
 	bool has_crashed = tracker->crash_ms >= since_ms;
 
 	if (record->result == REPORT_CLIENT_ERROR &&
@@ -261,7 +263,7 @@ judge_request(struct log_tracker *tracker, struct log_pending *request)
 		tracker->cancellations--;
 		record->result = REPORT_CANCELLED;
 	} else if (record->result == REPORT_FAILED &&
-	    MAX(tracker->error_ms, tracker->dead_ms) >= since_ms) {
+	    MAX(tracker->error_ms, tracker->dead_ms) >= recent_ms) {
 		if (tracker->error_ms < since_ms)
 			tracker->error = NULL;
 		confirm_failure(tracker, record);

@@ -262,6 +262,18 @@ early_cancellation(void)
 	CU_ASSERT(tracker.tasks.count == 1);
 }
 
+/* The second client waits behind the failed load, and gives up much later. */
+static void
+old_error_fails_no_request(void)
+{
+	begin(LOG_FRAMING_FILE);
+	add(0, MESSAGE("INFO", "sched.go", "\"Load failed\" error=x")
+	    CHAT(500, "100ms"));
+	add(15000, CHAT(500, "15.1s"));
+	CU_ASSERT(finish() == 2 && records[0].result == REPORT_FAILED);
+	CU_ASSERT(records[1].result == REPORT_UNKNOWN);
+}
+
 #define PROMPT(task, tokens)	SLOT(task, "new prompt, n_ctx_slot = 4096, " \
 	"n_keep = 4, task.n_tokens = " #tokens)
 #define RELEASE(task, tokens)						\
@@ -772,6 +784,7 @@ static const struct suite_test tests[] = {
 	{ "neighbours decide the wait and the window", neighbouring_requests },
 	{ "an oversized prompt keeps its reason", oversized_prompt },
 	{ "a cancellation with status 500 is no failure", early_cancellation },
+	{ "an old error fails no request", old_error_fails_no_request },
 	{ "nor is one that only the runner logs", cancelled_in_the_runner },
 	{ "a stopped response has its tokens", tokens_of_a_stopped_response },
 	{ "an evicted runner has not died", evicted_runner },
