@@ -84,7 +84,8 @@ has_ended() {
 ctl n2 bench tiny || fail "the benchmark failed"
 
 echo "an upgrade continues without its client and its leader"
-ctl n2 rollout all --to 0.24.0 -r upgrade
+# On some processors, this version really reads prompts six times as slowly.
+ctl n2 rollout all --to 0.24.0 -r upgrade --tolerance 95
 await_within 300 "the second plan" has n1 rollouts \
     '.rollouts[1].state == "running" or .rollouts[0].state == "rolled-back"'
 await_leader n1
