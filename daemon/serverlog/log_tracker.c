@@ -239,8 +239,14 @@ judge_request(struct log_tracker *tracker, struct log_pending *request)
 	struct log_entry *entry = &request->entry;
 	struct request_report *record = &entry->record;
 	int64_t since_ms = MAX(request->start_ms, 1);
-	/* A request that outlives an error may have been cancelled later. */
-	int64_t recent_ms = MAX(since_ms, tracker->now.ms - FAILURE_MS);
+	bool has_load = is_loading(tracker) &&
+	    tracker->load.start.ms >= since_ms;
+	/*
+	 * A request that outlives an error may have been cancelled later.  But
+	 * a failed load is reported only once its runner has exited.
+	 */
+	int64_t recent_ms = has_load ? since_ms :
+	    MAX(since_ms, tracker->now.ms - FAILURE_MS);
 	bool has_crashed = tracker->crash_ms >= since_ms;
 
 	if (record->result == REPORT_CLIENT_ERROR &&
@@ -267,14 +273,13 @@ judge_request(struct log_tracker *tracker, struct log_pending *request)
 		if (tracker->error_ms < since_ms)
 			tracker->error = NULL;
 		confirm_failure(tracker, record);
-		if (is_loading(tracker) && tracker->load.start.ms >= since_ms)
+		if (has_load)
 			entry->blob = tracker->load.blob;
 		else if (!has_crashed)
 			entry->blob = 0;
 	}
 	/* A crash belongs to the load only until a request has failed. */
-	if (record->status >= 400 && is_loading(tracker) &&
-	    tracker->load.start.ms >= since_ms)
+	if (record->status >= 400 && has_load)
 		tracker->load.start.line = 0;
 }
 

@@ -2,76 +2,7 @@
 #include <math.h>
 
 #include "serverlog/log_path.h"
-#include "serverlog/log_splitter.h"
-#include "tests/unit/suite.h"
-
-#define ACCESS(status, duration, target)				\
-	"[GIN] 2027/01/01 - 10:00:00 | " #status " | " duration		\
-	" | 127.0.0.1 | POST     \"" target "\"\n"
-#define CHAT(status, duration)	ACCESS(status, duration, "/api/chat")
-#define SLOT(task, text) "slot x: id  0 | task " #task " | " text "\n"
-#define LAUNCH(task)	SLOT(task, "processing task, is_child = 0")
-#define FINISH(task, ms, tokens)					\
-	SLOT(task, "prompt eval time = 1.00 ms / 7 tokens")		\
-	SLOT(task, "       eval time = " #ms " ms / " #tokens " tokens") \
-	SLOT(task, "stop processing: n_tokens = 99, truncated = 0")
-#define MESSAGE(level, file, rest)					\
-	"time=2027-01-01T10:00:00Z level=" level " source=" file ":1 msg=" \
-	rest "\n"
-#define LOAD								\
-	MESSAGE("INFO", "llama_server.go", "\"starting llama-server\" "	\
-	"cmd=\"x --model /blobs/sha256-0123456789abcdef0123456789abcdef" \
-	"0123456789abcdef0123456789abcdef\"")
-#define LOADED(seconds)	MESSAGE("INFO", "llama_server.go",		\
-	"\"llama-server started in " #seconds " seconds\"")
-
-static struct log_tracker tracker;
-static struct log_splitter splitter;
-static struct request_report records[4];
-static size_t count, windows, blobs, awaiting;
-
-static void
-collect(void *context, const struct log_entry *entry)
-{
-	(void)context;
-	windows += entry->window_ms != 0;
-	awaiting += entry->awaits_exit;
-	blobs += entry->blob != 0;
-	records[count++ % ARRAY_SIZE(records)] = entry->record;
-}
-
-static void
-begin(enum log_framing framing)
-{
-	tracker = (struct log_tracker){ .is_ollama = true, .slack_ms = 250,
-		.emit = collect, .position.ns = 1000 * NS_PER_S };
-	splitter = (struct log_splitter){ .framing = framing,
-		.tracker = &tracker, .position.ns = 1000 * NS_PER_S };
-	count = windows = blobs = awaiting = 0;
-}
-
-static void
-add(int64_t delay_ms, const char *text)
-{
-	splitter.position.ns += delay_ms * NS_PER_MS;
-	log_splitter_add(&splitter, text, strlen(text));
-}
-
-/* Return the number of records that exist three seconds later. */
-static size_t
-finish(void)
-{
-	log_tracker_advance(&tracker, tracker.now.ms + 3000);
-	return count;
-}
-
-static size_t
-parse(const char *text)
-{
-	begin(LOG_FRAMING_FILE);
-	add(0, text);
-	return finish();
-}
+#include "tests/unit/serverlog/lines.h"
 
 static void
 only_direct_inference(void)
@@ -262,22 +193,23 @@ early_cancellation(void)
 	CU_ASSERT(tracker.tasks.count == 1);
 }
 
-/* The second client waits behind the failed load, and gives up much later. */
+/*
+ * The runner of a failed load is slow to exit.  The second client waits behind
+ * it, and gives up much later.
+ */
 static void
 old_error_fails_no_request(void)
 {
 	begin(LOG_FRAMING_FILE);
-	add(0, MESSAGE("INFO", "sched.go", "\"Load failed\" error=x")
-	    CHAT(500, "100ms"));
-	add(15000, CHAT(500, "15.1s"));
+	add(0, LOAD MESSAGE("INFO", "sched.go", "\"Load failed\" error=x"));
+	add(8000, CHAT(500, "8.1s"));
+	add(7000, CHAT(500, "15.1s"));
 	CU_ASSERT(finish() == 2 && records[0].result == REPORT_FAILED);
 	CU_ASSERT(records[1].result == REPORT_UNKNOWN);
 }
 
 #define PROMPT(task, tokens)	SLOT(task, "new prompt, n_ctx_slot = 4096, " \
 	"n_keep = 4, task.n_tokens = " #tokens)
-#define RELEASE(task, tokens)						\
-	SLOT(task, "stop processing: n_tokens = " #tokens ", truncated = 0")
 
 /* The second task is never launched, and the third only after its request. */
 static void
@@ -548,8 +480,6 @@ task_of_an_evicted_runner(void)
 	CU_ASSERT(list_running() == 0);
 }
 
-#define LISTENING	MESSAGE("INFO", "routes.go", "\"Listening on :11434\"")
-
 static void
 killed_server(void)
 {
@@ -592,72 +522,6 @@ text_of_clients(void)
 	CU_ASSERT_FALSE(records[0].has_server_error);
 	CU_ASSERT_STRING_EQUAL(records[0].client, "");
 	CU_ASSERT_STRING_EQUAL(records[0].path, "/api/chat");
-}
-
-static void
-continued_stream(void)
-{
-	begin(LOG_FRAMING_JOURNAL);
-	add(0, "1000.000000 ollama[7]: " CHAT(200, "1s")
-	    "1000.000001 ollama[7]: " CHAT(404, "1s")
-	    "1000.000002 systemd-journald[2]: Suppressed 9 messages from x\n");
-	CU_ASSERT(tracker.status.position.ns < 1000 * NS_PER_S + 1000);
-	CU_ASSERT(finish() == 1 && records[0].status == 404);
-	CU_ASSERT(tracker.status.has_skipped);
-	begin(LOG_FRAMING_ENGINE);
-	add(0, "HTTP/1.0 200 OK\r\n\r\n2027-01-01T10:00:00Z " CHAT(200, "1s"));
-	CU_ASSERT(finish() == 1);
-}
-
-static void
-replaced_follower(void)
-{
-	static const char log[] = LAUNCH(1) FINISH(1, 900, 5) CHAT(200, "1s");
-
-	begin(LOG_FRAMING_FILE);
-	add(0, log);
-	CU_ASSERT(count == 0);
-	CU_ASSERT(parse(log + tracker.status.position.offset) == 1);
-	CU_ASSERT(records[0].output_tokens == 5);
-	/* A task without a request does not hold the position for long. */
-	CU_ASSERT(parse(LAUNCH(1) FINISH(1, 900, 5)) == 0);
-	CU_ASSERT(tracker.status.position.offset == splitter.position.offset);
-}
-
-#define STAMPED(time)	"1970-01-01T00:" time ".0Z a line\n"
-
-/* The stream continues after 16:40, and was opened at 17:00. */
-static bool
-has_gap(const char *lines)
-{
-	begin(LOG_FRAMING_ENGINE);
-	splitter.backlog_lines = 2;
-	splitter.opened_ns = 1020 * NS_PER_S;
-	add(0, "HTTP/1.0 200 OK\r\n\r\n");
-	add(0, lines);
-	return tracker.status.has_skipped;
-}
-
-static void
-full_backlog(void)
-{
-	CU_ASSERT(has_gap(STAMPED("16:50") STAMPED("16:51")));
-	CU_ASSERT_FALSE(has_gap(STAMPED("16:40") STAMPED("16:50")
-	    STAMPED("16:51")));
-	CU_ASSERT_FALSE(has_gap(STAMPED("16:50") STAMPED("17:01")
-	    STAMPED("17:02")));
-}
-
-static void
-full_tables(void)
-{
-	begin(LOG_FRAMING_FILE);
-	for (int i = 0; i < 1000; i++)
-		add(0, LAUNCH(1) CHAT(404, "1s"));
-	for (int i = 0; i < 1000; i++)
-		add(0, "an endless line ");
-	add(0, "\n" CHAT(404, "1s"));
-	CU_ASSERT(finish() == 1001);
 }
 
 static void
@@ -705,73 +569,7 @@ crashed_runner(void)
 	    KILLED(6)).ns == 0);
 }
 
-#define LOAD_FAILED	MESSAGE("INFO", "sched.go", "\"Load failed\" error=x")
-#define AT(second, line) #second ".000000 ollama[7]: " line
-
-/* journald has given the same time to several lines, and to two requests. */
-static const char *const journal[] = {
-	AT(1001, LISTENING), AT(1001, LOAD), AT(1002, LOAD_FAILED),
-	AT(1002, CHAT(500, "1s")), AT(1002, LOAD_FAILED),
-	AT(1002, CHAT(500, "1ms")), AT(1005, LOAD), AT(1009, LOADED(4)),
-	AT(1009, LAUNCH(0)), AT(1010, SLOT(0, "eval time = 9 ms / 5 tokens")),
-	AT(1010, RELEASE(0, 12)), AT(1010, CHAT(200, "5s")),
-	AT(1010, CHAT(404, "1ms")), AT(1013, ACCESS(200, "1ms", "/api/show"))
-};
-
-static void
-read_journal(size_t lines)
-{
-	for (size_t i = 0; i < lines; i++)
-		add(0, journal[i]);
-	log_tracker_advance(&tracker, tracker.now.ms);
-}
-
-/* Continue from the position, as the core reads it, with a new tracker. */
-static void
-replace_follower(void)
-{
-	json_t *position = log_wire_pack_position(&tracker.status.position);
-	size_t earlier = count;
-
-	begin(LOG_FRAMING_JOURNAL);
-	CU_ASSERT(log_wire_read_position(&splitter.position, position));
-	json_decref(position);
-	tracker.position = splitter.position;
-	count = earlier;
-}
-
-static void
-replaced_after_any_line(void)
-{
-	for (size_t cut = 0; cut <= ARRAY_SIZE(journal); cut++) {
-		begin(LOG_FRAMING_JOURNAL);
-		read_journal(cut);
-		replace_follower();
-		read_journal(ARRAY_SIZE(journal));
-		CU_ASSERT_FATAL(finish() == 4);
-		CU_ASSERT(records[0].has_server_error);
-		CU_ASSERT(records[1].has_server_error);
-		CU_ASSERT(records[2].output_tokens == 5);
-		CU_ASSERT(records[2].load_ms == 4000);
-		CU_ASSERT(records[3].status == 404);
-	}
-}
-
-static void
-skipped_flood(void)
-{
-	begin(LOG_FRAMING_FILE);
-	add(0, LOAD_FAILED LAUNCH(1));
-	tracker.position = (struct log_position){ .ns = 2000 * NS_PER_S };
-	tracker.status.has_skipped = true;
-	log_tracker_advance(&tracker, INT64_MAX);
-	CU_ASSERT(tracker.status.position.ns == 2000 * NS_PER_S);
-}
-
 static const struct suite_test tests[] = {
-	{ "the next follower does not return to a flood", skipped_flood },
-	{ "a follower can be replaced after any line",
-	    replaced_after_any_line },
 	{ "a debug line does not fail its task", debug_line_about_task },
 	{ "only direct inference counts", only_direct_inference },
 	{ "lines can arrive in another order", swapped_lines },
@@ -802,10 +600,6 @@ static const struct suite_test tests[] = {
 	{ "an evicted runner's task does not run", task_of_an_evicted_runner },
 	{ "the server's death fails its running tasks", killed_server },
 	{ "a client's text is neither kept nor believed", text_of_clients },
-	{ "a stream continues after its position", continued_stream },
-	{ "a new follower finds a held request's tokens", replaced_follower },
-	{ "an engine's full backlog is a gap", full_backlog },
-	{ "full tables lose no request", full_tables },
 };
 
 SUITE_MAIN("server-log-rules", tests)
