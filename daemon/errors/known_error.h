@@ -106,7 +106,7 @@ known_error_is_of_gpu(const struct known_error *error)
 	return error != NULL && error->vendor != ERROR_VENDOR_NONE;
 }
 
-/* Return true if there is a row, and it occurs only once a model is found. */
+/* Return true if there is a row, and it shows that the model exists. */
 static inline bool
 known_error_implies_model(const struct known_error *error)
 {

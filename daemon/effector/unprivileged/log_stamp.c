@@ -54,7 +54,7 @@ parse_zone(const char *text, const char *end, struct log_stamp *stamp)
 	if (digits < 0)
 		digits = match_digits(&text, end,
 		    sign < 0 ? "-00:00" : "+00:00");
-	stamp->has_zone = digits >= 0 && digits / 100 < 24 && digits % 100 < 60;
+	stamp->has_zone = digits >= 0 && digits / 100 < 15 && digits % 100 < 60;
 	if (stamp->has_zone)
 		stamp->zone_s = sign * (digits / 100 * 60 + digits % 100) * 60;
 }

@@ -3,8 +3,9 @@
 # unload that model, so the requests for another one time out.  The alert must
 # name the client, and the plan must restore service.
 #
-# Known limit: a timeout below 30 s is not noticed unless it is four times as
-# long as the model's load.  The client's timeout therefore follows that time.
+# Known limit: drover ignores a client that gives up within 30 s while its model
+# is not loaded, unless it has waited four times as long as a load takes.  The
+# client's timeout is therefore derived from that time.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/alive-trial.sh"
 

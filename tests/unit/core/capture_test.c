@@ -461,6 +461,8 @@ invented_names_are_bounded(void)
 static void
 a_failed_load_proves_a_model(void)
 {
+	static const char *const errors[] = { "model_damaged", "runner_exited",
+		"model_exceeds_memory", "cuda_error" };
 	struct request_report request = make_request("fresh", 5);
 
 	start(SERVER_LOG_NONE);
@@ -472,11 +474,14 @@ a_failed_load_proves_a_model(void)
 	send_entry(&request, false);
 	advance(1);
 	CU_ASSERT_EQUAL(sum_usage(COUNTS_UNKNOWN_MODEL, "requests"), 1);
-	request.id++;
-	request.error = known_error_find("model_damaged");
-	send_entry(&request, false);
-	advance(1);
-	CU_ASSERT_EQUAL(sum_usage("fresh", "requests"), 1);
+	for (size_t i = 0; i < ARRAY_SIZE(errors); i++) {
+		request.id++;
+		COPY(request.model, errors[i]);
+		request.error = known_error_find(errors[i]);
+		send_entry(&request, false);
+		advance(1);
+		CU_ASSERT_EQUAL(sum_usage(errors[i], "requests"), 1);
+	}
 	finish();
 }
 
