@@ -1,6 +1,6 @@
 cmake_minimum_required(VERSION 3.22)
 # Raise the version with every release, because nodes compare versions.
-project(drover VERSION 0.17.0 LANGUAGES C
+project(drover VERSION 0.18.0 LANGUAGES C
 	DESCRIPTION "operations console for clusters that serve models")
 
 include(cmake/options.cmake)
