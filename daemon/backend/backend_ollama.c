@@ -1,10 +1,8 @@
-#include <ctype.h>
 #include <errno.h>
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "backend/backend_json.h"
 #include "backend/backend_ollama.h"
@@ -13,6 +11,7 @@
 #include "lib/json_get.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "text/utc.h"
 
 int
 ollama_parse_version(const char *body, size_t length, char *version,
@@ -27,89 +26,6 @@ ollama_parse_version(const char *body, size_t length, char *version,
 		backend_json_text(root, "version", version, size);
 	json_decref(root);
 	return error;
-}
-
-/* Parse exactly count decimal digits.  Returns -1 on any other character. */
-static int
-digits(const char *text, size_t count)
-{
-	int value = 0;
-	size_t i;
-
-	for (i = 0; i < count; i++) {
-		if (!isdigit((unsigned char)text[i]))
-			return -1;
-		value = value * 10 + (text[i] - '0');
-	}
-	return value;
-}
-
-/* Parse a fraction such as ".93355" into nanoseconds and advance *text. */
-static int64_t
-fraction_ns(const char **text)
-{
-	int64_t ns = 0, unit = NS_PER_S / 10;
-
-	if (**text != '.')
-		return 0;
-	for ((*text)++; isdigit((unsigned char)**text); (*text)++) {
-		ns += (**text - '0') * unit;
-		unit /= 10;
-	}
-	return ns;
-}
-
-/* Parse "Z" or "+hh:mm" into seconds east of UTC. */
-static int
-offset_seconds(const char *text, int *seconds)
-{
-	int hours, minutes;
-
-	*seconds = 0;
-	if (strcmp(text, "Z") == 0 || strcmp(text, "z") == 0)
-		return 0;
-	if ((text[0] != '+' && text[0] != '-') || strlen(text) != 6 ||
-	    text[3] != ':')
-		return -EBADMSG;
-	hours = digits(text + 1, 2);
-	minutes = digits(text + 4, 2);
-	if (hours < 0 || hours > 23 || minutes < 0 || minutes > 59)
-		return -EBADMSG;
-	*seconds = (hours * 60 + minutes) * 60;
-	if (text[0] == '-')
-		*seconds = -*seconds;
-	return 0;
-}
-
-int64_t
-ollama_parse_time(const char *text)
-{
-	int64_t ns, seconds;
-	struct tm tm = { 0 };
-	int offset;
-
-	if (strlen(text) < sizeof("2000-01-01T00:00:00Z") - 1 ||
-	    text[4] != '-' || text[7] != '-' ||
-	    (text[10] != 'T' && text[10] != 't' && text[10] != ' ') ||
-	    text[13] != ':' || text[16] != ':')
-		return 0;
-	tm.tm_year = digits(text, 4) - 1900;
-	tm.tm_mon = digits(text + 5, 2) - 1;
-	tm.tm_mday = digits(text + 8, 2);
-	tm.tm_hour = digits(text + 11, 2);
-	tm.tm_min = digits(text + 14, 2);
-	tm.tm_sec = digits(text + 17, 2);
-	if (tm.tm_year < 70 || tm.tm_year >= 300 || tm.tm_mon < 0 ||
-	    tm.tm_mon > 11 || tm.tm_mday < 1 || tm.tm_mday > 31 ||
-	    tm.tm_hour < 0 || tm.tm_hour > 23 || tm.tm_min < 0 ||
-	    tm.tm_min > 59 || tm.tm_sec < 0 || tm.tm_sec > 60)
-		return 0;
-	text += 19;
-	ns = fraction_ns(&text);
-	if (offset_seconds(text, &offset) != 0)
-		return 0;
-	seconds = (int64_t)timegm(&tm) - offset;
-	return seconds > 0 ? seconds * NS_PER_S + ns : 0;
 }
 
 /* Drop a prefix such as "sha256:", because only 24 bytes are stored. */
@@ -168,7 +84,7 @@ parse_loaded(struct backend_model *model, const json_t *entry)
 	model->memory_gpu_bytes = backend_json_amount(entry, "size_vram");
 	model->context_tokens = backend_json_amount(entry, "context_length");
 	backend_json_text(entry, "expires_at", expires, sizeof(expires));
-	model->expires_ns = ollama_parse_time(expires);
+	model->expires_ns = utc_read(expires);
 }
 
 static int

@@ -29,12 +29,6 @@ void	ollama_parse_show(const char *body, size_t length,
 	    struct backend_model *model, char store[MANIFEST_STORE_BYTES]);
 
 /*
- * Convert an RFC 3339 time to UNIX time in nanoseconds.  Returns 0 if it is
- * invalid, before 1970, or in 2200 or later, which stands for "never".
- */
-int64_t	ollama_parse_time(const char *text);
-
-/*
  * Return true if the body of /api/ps or /api/tags is a real model list.
  * KoboldCpp emulates these endpoints with placeholder names, sizes and digests.
  */

@@ -30,8 +30,7 @@ add_library(drover-effector-room STATIC
 target_sources(drover-effector-room PRIVATE
 	unprivileged/container_parse.c unprivileged/environment_file.c
 	unprivileged/log_follower.c unprivileged/log_merge.c
-	unprivileged/log_seek.c unprivileged/log_stamp.c
-	unprivileged/log_tail.c
+	unprivileged/log_seek.c unprivileged/log_tail.c
 	unprivileged/repair_files.c
 	unprivileged/server_definition.c unprivileged/server_files.c
 	unprivileged/store_request.c unprivileged/unit_parse.c

@@ -2,9 +2,9 @@
 
 #include <stdlib.h>
 
-#include "backend/backend_ollama.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "text/utc.h"
 
 #define FRAME_HEADER_BYTES	8
 #define DIGITS			"0123456789"
@@ -55,7 +55,7 @@ split_engine(struct log_splitter *splitter, int64_t *ns)
 	if (space == NULL)
 		return NULL;
 	*space = '\0';
-	*ns = ollama_parse_time(line);
+	*ns = utc_read(line);
 	/* Some versions of Podman report whole seconds. */
 	if (*ns > 0 && strchr(line, '.') == NULL)
 		splitter->tracker->slack_ms = MS_PER_S;

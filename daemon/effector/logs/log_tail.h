@@ -152,22 +152,6 @@ json_t	*log_tail_parse(const struct log_input *input);
 void	log_tail_parse_container(struct log_tail *tail, const char *at,
 	    size_t length, size_t limit, const char *after);
 
-/* log_stamp.c, which runs only without root. */
-
-struct log_stamp {
-	int64_t	local_s;	/* since 1970, in the server's time zone */
-	int64_t	ms;		/* -1 if the timestamp has whole seconds */
-	int64_t	zone_s;		/* seconds east of UTC */
-	bool	has_zone;
-};
-
-/*
- * Parse a timestamp at "text", in the form of RFC 3339 or of Ollama's access
- * log.  Returns false if there is no valid one.
- */
-bool	log_stamp_parse(const char *text, const char *end,
-	    struct log_stamp *stamp);
-
 /* log_merge.c, which runs only without root. */
 
 /*

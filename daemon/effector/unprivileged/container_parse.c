@@ -4,7 +4,6 @@
 #include <signal.h>
 #include <stdio.h>
 
-#include "backend/backend_ollama.h"
 #include "backend/store_path.h"
 #include "collect/process_table.h"
 #include "effector/server/unit.h"
@@ -12,6 +11,7 @@
 #include "lib/json_get.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "text/utc.h"
 
 #define FRAME_HEADER_BYTES	8
 #define SHORT_ID_LENGTH		12
@@ -147,8 +147,7 @@ container_parse(struct container *container, const char *name,
 		str_set(container->id, sizeof(container->id),
 		    json_get_text(object, "Id"));
 	container->pid = (int)json_get_integer(state, "Pid");
-	container->started_ns = ollama_parse_time(json_get_text(state,
-	    "StartedAt"));
+	container->started_ns = utc_read(json_get_text(state, "StartedAt"));
 	container->paused = json_get_flag(state, "Paused");
 	container->auto_remove = json_get_flag(json_object_get(object,
 	    "HostConfig"), "AutoRemove");

@@ -6,6 +6,7 @@
 #include "effector/logs/log_tail.h"
 
 #include "lib/util.h"
+#include "text/utc.h"
 
 /* The time follows at most the prefix of journalctl, and a label. */
 #define HEAD_BYTES	128
@@ -31,13 +32,13 @@ int64_t
 log_merge_rank(const char *line, size_t length, const struct timespec *written)
 {
 	const char *end = line + MIN(length, HEAD_BYTES);
-	struct log_stamp stamp;
+	struct utc_stamp stamp;
 
 	for (; line < end && *line != '\n'; line++)
-		if (log_stamp_parse(line, end, &stamp))
-			return stamp.ms < 0 ?
+		if (utc_parse_stamp(line, end, &stamp) != NULL)
+			return stamp.ns < 0 ?
 			    add_fraction(stamp.local_s, written) :
-			    stamp.local_s * MS_PER_S + stamp.ms;
+			    stamp.local_s * MS_PER_S + stamp.ns / NS_PER_MS;
 	return 0;
 }
 

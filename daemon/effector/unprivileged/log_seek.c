@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "lib/util.h"
+#include "text/utc.h"
 
 #define SEARCH_BYTES	1048576
 /* Every time zone is a multiple of the step, and within the limit. */
@@ -38,13 +39,13 @@ find_zone(struct log_search *search, int64_t local_s)
 /* Parse the timestamp that follows a label at the start of a line. */
 static bool
 parse_labelled(const char *line, const char *end, const char *label,
-    struct log_stamp *stamp)
+    struct utc_stamp *stamp)
 {
 	size_t length = strlen(label);
 
 	return (size_t)(end - line) > length &&
 	    memcmp(line, label, length) == 0 &&
-	    log_stamp_parse(line + length, end, stamp);
+	    utc_parse_stamp(line + length, end, stamp) != NULL;
 }
 
 /* Return a line's UNIX time, 0 if it has none, or -1 if its zone is unknown. */
@@ -52,7 +53,7 @@ static int64_t
 read_time(struct log_search *search, const char *line, const char *end,
     bool *is_access)
 {
-	struct log_stamp stamp;
+	struct utc_stamp stamp;
 
 	*is_access = parse_labelled(line, end, "[GIN] ", &stamp);
 	if (*is_access) {

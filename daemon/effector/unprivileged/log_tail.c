@@ -9,12 +9,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "backend/backend_ollama.h"
 #include "http/http_buffer.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "serverlog/log_event.h"
 #include "text.h"
+#include "text/utc.h"
 
 #define CURSOR_LINE	"-- cursor: "
 #define ESCAPE		'\033'
@@ -210,7 +210,7 @@ log_tail_parse_container(struct log_tail *tail, const char *at, size_t length,
 		space = memchr(at, ' ', (size_t)(next - at));
 		str_fmt(stamp, sizeof(stamp), "%.*s",
 		    space == NULL ? 0 : (int)(space - at), at);
-		line_s = ollama_parse_time(stamp) / NS_PER_S;
+		line_s = utc_read(stamp) / NS_PER_S;
 		if (skip > 0 && line_s <= last_s) {
 			skip -= line_s == last_s;
 			from = next + 1;

@@ -8,12 +8,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "backend/backend_ollama.h"
 #include "effector/unprivileged/environment_file.h"
 #include "lib/hash.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "text/utc.h"
 
 #define SHORT_ID_LENGTH	12
 
@@ -560,7 +560,7 @@ server_definition_parse_container(json_t *state, const json_t *object)
 		    json_object_get(json_object_get(object, group), member));
 	}
 	server_state_advance(state, "edited_ms",
-	    ollama_parse_time(json_get_text(object, "Created")) / 1000000);
+	    utc_read(json_get_text(object, "Created")) / 1000000);
 }
 
 void

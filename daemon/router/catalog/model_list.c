@@ -197,8 +197,7 @@ entry_order(enum merge_list list, const json_t *entry)
 
 	/* A time of 0 also means "never expires". */
 	if (json_is_string(value)) {
-		double time = (double)ollama_parse_time(
-		    json_string_value(value));
+		double time = (double)utc_read(json_string_value(value));
 
 		return time == 0 && list == MERGE_PS ? INFINITY : time;
 	}

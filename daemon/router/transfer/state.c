@@ -19,6 +19,7 @@
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
 #include "router/upstream/subrequest.h"
+#include "text/utc.h"
 
 #define FIRST_MS	10000
 #define PERIOD_MS	60000
@@ -52,8 +53,7 @@ on_listed(void *context, const struct subrequest_response *response)
 		name = json_get_string(model, "name");
 		since = json_get_string(model, "modified_at");
 		if (name != NULL && temporary_name_is(name) && since != NULL &&
-		    clock_ns(CLOCK_REALTIME) - ollama_parse_time(since) >
-		    OLD_NS)
+		    clock_ns(CLOCK_REALTIME) - utc_read(since) > OLD_NS)
 			(void)subrequest_json(cleanup->worker,
 			    (struct subrequest_options){ cleanup->target,
 			    .method = "DELETE", .path = "/api/delete" },

@@ -90,37 +90,6 @@ test_json_that_needs_too_much_memory_rejected(void)
 }
 
 static void
-test_rfc_3339_times_parsed(void)
-{
-	CU_ASSERT_EQUAL(ollama_parse_time("2025-10-17T16:47:07.93355-07:00"),
-	    INT64_C(1760744827933550000));
-	CU_ASSERT_EQUAL(ollama_parse_time("2000-01-01T00:00:00Z"),
-	    INT64_C(946684800000000000));
-	CU_ASSERT_EQUAL(ollama_parse_time("2000-01-01T05:30:00+05:30"),
-	    INT64_C(946684800000000000));
-	CU_ASSERT_EQUAL(ollama_parse_time(
-	    "2000-01-01T00:00:00.1234567890123Z"),
-	    INT64_C(946684800123456789));
-}
-
-static void
-test_invalid_and_far_future_times_mean_never(void)
-{
-	static const char *const never[] = {
-		"", "0001-01-01T00:00:00Z", "2318-01-28T00:00:00Z",
-		"9999-99-99T99:99:99Z", "2025-13-01T00:00:00Z",
-		"2025-10-17T16:47:07", "2025-10-17T16:47:07+7",
-		"2025-10-17T16:47:07+99:00", "2025-10-17 ",
-		"20251017T164707Z0000", "-025-10-17T16:47:07Z",
-		"1970-01-01T00:00:00+01:00", "2025-10-17T16:47:07.5",
-	};
-	size_t i;
-
-	for (i = 0; i < sizeof(never) / sizeof(never[0]); i++)
-		CU_ASSERT_EQUAL(ollama_parse_time(never[i]), 0);
-}
-
-static void
 test_ollama_models_listed_once_by_name(void)
 {
 	const char *body = "{\"models\":[{\"name\":\"z\",\"size\":2},"
@@ -557,9 +526,6 @@ static const struct suite_test tests[] = {
 	    test_text_truncated_at_character_boundary },
 	{ "JSON that needs too much memory is rejected",
 	    test_json_that_needs_too_much_memory_rejected },
-	{ "RFC 3339 times are parsed", test_rfc_3339_times_parsed },
-	{ "invalid and far-future times mean never",
-	    test_invalid_and_far_future_times_mean_never },
 	{ "Ollama models are listed once by name",
 	    test_ollama_models_listed_once_by_name },
 	{ "a converted copy is not a stored model",

@@ -113,6 +113,38 @@ time_parsed_to_millisecond(void)
 }
 
 static void
+rfc_3339_times_parsed(void)
+{
+	CU_ASSERT_EQUAL(utc_read("2025-10-17T16:47:07.93355-07:00"),
+	    INT64_C(1760744827933550000));
+	CU_ASSERT_EQUAL(utc_read("2000-01-01T00:00:00Z"),
+	    INT64_C(946684800000000000));
+	CU_ASSERT_EQUAL(utc_read("2000-01-01T05:30:00+05:30"),
+	    INT64_C(946684800000000000));
+	CU_ASSERT_EQUAL(utc_read("2000-01-01 00:00:00.5z"),
+	    INT64_C(946684800500000000));
+	CU_ASSERT_EQUAL(utc_read("2000-01-01T00:00:00.1234567890123Z"),
+	    INT64_C(946684800123456789));
+}
+
+static void
+invalid_and_far_future_times_mean_never(void)
+{
+	static const char *const never[] = {
+		"", "0001-01-01T00:00:00Z", "2318-01-28T00:00:00Z",
+		"9999-99-99T99:99:99Z", "2025-13-01T00:00:00Z",
+		"2025-10-17T16:47:07", "2025-10-17T16:47:07+7",
+		"2025-10-17T16:47:07+99:00", "2025-10-17 ",
+		"20251017T164707Z0000", "-025-10-17T16:47:07Z",
+		"1970-01-01T00:00:00+01:00", "2025-10-17T16:47:07.5",
+	};
+	size_t i;
+
+	for (i = 0; i < sizeof(never) / sizeof(never[0]); i++)
+		CU_ASSERT_EQUAL(utc_read(never[i]), 0);
+}
+
+static void
 each_severity_has_a_word(void)
 {
 	CU_ASSERT_STRING_EQUAL(severity_word(DROVER_SEVERITY_INFO), "info");
@@ -176,6 +208,9 @@ static const struct suite_test tests[] = {
 	    times_utc_and_zero_means_unset },
 	{ "seconds are formatted in UTC", seconds_formatted_in_utc },
 	{ "a time is parsed to the millisecond", time_parsed_to_millisecond },
+	{ "RFC 3339 times are parsed", rfc_3339_times_parsed },
+	{ "invalid and far-future times mean never",
+	    invalid_and_far_future_times_mean_never },
 	{ "each severity has a word", each_severity_has_a_word },
 	{ "cells are aligned by display width",
 	    cells_aligned_by_display_width },

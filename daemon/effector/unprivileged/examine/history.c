@@ -10,7 +10,6 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
-#include "backend/backend_ollama.h"
 #include "effector/logs/log_tail.h"
 #include "effector/server/container.h"
 #include "effector/server/unit.h"
@@ -19,6 +18,7 @@
 #include "lib/util.h"
 #include "lib/vec.h"
 #include "serverlog/log_event.h"
+#include "text/utc.h"
 
 /* An exit can precede the symptom by this long, and still be its cause. */
 #define EXIT_LEAD_MS	5000
@@ -331,8 +331,7 @@ parse_unit(struct examination *exam)
 static int64_t
 get_time_ms(const json_t *object, const char *member)
 {
-	return MAX(ollama_parse_time(json_get_text(object, member)), 0) /
-	    NS_PER_MS;
+	return utc_read(json_get_text(object, member)) / NS_PER_MS;
 }
 
 /* Add the container's output from the given period. */
@@ -354,7 +353,7 @@ parse_container_log(struct examination *exam, int64_t from_ms, int64_t until_ms)
 		if (space == NULL)
 			continue;
 		str_fmt(stamp, sizeof(stamp), "%.*s", (int)(space - at), at);
-		at_ms = ollama_parse_time(stamp) / NS_PER_MS;
+		at_ms = utc_read(stamp) / NS_PER_MS;
 		if (at_ms >= from_ms && at_ms <= until_ms)
 			history_add_line(exam, at_ms, space + 1,
 			    (size_t)(next - space - 1), false);
