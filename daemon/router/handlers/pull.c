@@ -217,6 +217,31 @@ fail_with_backend_error(struct pull *pull)
 }
 
 static void
+fail_with_lost_backend(struct pull *pull)
+{
+	fail_pull(pull, 502, pull->status == 0 ?
+	    "the backend is not responding" :
+	    "the backend aborted the transfer", false);
+}
+
+/* The backend has stored the model, even if its connection has then failed. */
+static void
+finish_pull(struct pull *pull, int error)
+{
+	publish_result(pull, PULL_ERROR_NONE);
+	if (error != 0) {
+		fail_with_lost_backend(pull);
+		return;
+	}
+	end_row(pull, DROVER_TRANSFER_STATE_DONE, "success");
+	generations_renew(pull->worker->router->generations, pull->row.model);
+	pull->catalog_wait = catalog_wait_start(pull->worker, pull->row.model,
+	    true, &pull->target, 1, on_seen, pull);
+	if (pull->catalog_wait == NULL)
+		on_seen(pull);
+}
+
+static void
 on_done(void *context, const struct subrequest_response *response)
 {
 	struct pull *pull = context;
@@ -226,23 +251,12 @@ on_done(void *context, const struct subrequest_response *response)
 	pull->fetch = NULL;
 	if (progress_finish(&pull->progress))
 		handle_line(pull);
-	if (progress->success && !progress->failed)
-		publish_result(pull, PULL_ERROR_NONE);
 	if (progress->failed)
 		fail_with_backend_error(pull);
-	else if (response->error != 0 || !progress->success)
-		fail_pull(pull, 502, pull->status == 0 ?
-		    "the backend is not responding" :
-		    "the backend aborted the transfer", false);
-	else {
-		end_row(pull, DROVER_TRANSFER_STATE_DONE, "success");
-		generations_renew(pull->worker->router->generations,
-		    pull->row.model);
-		pull->catalog_wait = catalog_wait_start(pull->worker,
-		    pull->row.model, true, &pull->target, 1, on_seen, pull);
-		if (pull->catalog_wait == NULL)
-			on_seen(pull);
-	}
+	else if (progress->success)
+		finish_pull(pull, response->error);
+	else
+		fail_with_lost_backend(pull);
 }
 
 static void
