@@ -143,7 +143,7 @@ find_load_reason(const struct timed_backend *backend,
     const struct timed_model *model, const struct backend_model *listed)
 {
 	/* No setting avoids the load after an exit or a new version. */
-	if (model->used_ms != 0 && (model->has_exited ||
+	if (model->used_ms != 0 && (model->is_load_excused ||
 	    model->digest_hash != hash_string(0, listed->digest)))
 		return LOSS_NONE;
 	if (model->context_tokens > 0 && listed->context_tokens > 0 &&
@@ -195,7 +195,7 @@ add_response(struct timings *timings, struct timed_backend *backend,
 	backend->used_ms = model->used_ms = response.at_ms;
 	model->context_tokens = listed->context_tokens;
 	model->digest_hash = hash_string(0, listed->digest);
-	model->has_exited = false;
+	model->is_load_excused = false;
 	model->limited = timing->at_limit ? model->limited + 1 : 0;
 	model->limited_tokens = timing->tokens;
 	if (listed->state == DROVER_MODEL_STATE_LOADED && age_ms < FRESH_MS)
@@ -256,11 +256,12 @@ expire_models(const struct timings *timings, struct timed_backend *backend,
 		breakdown_expire(&model->breakdown, timings->now_ms);
 		slowdown_expire(&model->slowdown, timings->now_ms);
 		/* The load that ends a hang is not due to a pause. */
-		model->has_exited |= faults_model_is_hung(timings->core->faults,
-		    status->name, model->name);
+		if (faults_model_is_hung(timings->core->faults, status->name,
+		    model->name))
+			model->is_load_excused = true;
 		if (!has_exited)
 			continue;
-		model->has_exited = true;
+		model->is_load_excused = true;
 		model->slowdown = (struct slowdown){ .count = 0 };
 		for (size_t j = 0; j < model->breakdown.count; j++)
 			model->breakdown.responses[j].paged = false;
@@ -285,12 +286,12 @@ excuse_load(struct timed_backend *backend, const struct process_exit *victim)
 		if (victim->model[0] != '\0' &&
 		    !model_name_same(victim->model, model->name))
 			continue;
-		model->has_exited = true;
+		model->is_load_excused = true;
 		for (size_t j = 0; j < model->breakdown.count; j++, response++)
 			if (response->at_ms >= victim->exited_ms - MS_PER_S &&
 			    response->timing.load_ms > 0) {
 				response->load_reason = LOSS_NONE;
-				model->has_exited = false;
+				model->is_load_excused = false;
 			}
 	}
 }

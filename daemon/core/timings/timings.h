@@ -18,8 +18,8 @@ struct timed_model {
 	int64_t			used_ms;
 	double			context_tokens;	/* at that time */
 	uint64_t		digest_hash;	/* likewise */
-	/* Its process has exited or hung since then. */
-	bool			has_exited;
+	/* Its process has since exited or hung, so it has to load again. */
+	bool			is_load_excused;
 	/* The latest responses in a row that ended at a token limit. */
 	unsigned int		limited;
 	double			limited_tokens;	/* of the last one */
