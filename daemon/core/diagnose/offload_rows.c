@@ -63,6 +63,7 @@ offload_set_rows(const struct offload *offload, struct table_image *image)
 {
 	const struct offload_replica *replica = offload->memory.replicas;
 	const struct backends *backends = offload->core->backends;
+	const struct backend_status *status;
 	char key[TABLE_IMAGE_KEY_BYTES];
 	struct drover_offload_row row;
 	int error = 0;
@@ -76,10 +77,9 @@ offload_set_rows(const struct offload *offload, struct table_image *image)
 		COPY(row.model, replica->model);
 		COPY(row.backend, replica->backend);
 		COPY(row.node, offload->core->name);
-		for (size_t n = 0; n < backends->published; n++)
-			if (strcmp(backends->statuses[n].name,
-			    row.backend) == 0)
-				set_evidence(&row, &backends->statuses[n]);
+		status = backends_find(backends, row.backend);
+		if (status != NULL)
+			set_evidence(&row, status);
 		if (replica->load == 0 && isnan(replica->past.last_share) &&
 		    replica->use.used_ns == 0 && row.failures == 0 &&
 		    row.unattributed == 0)

@@ -198,16 +198,12 @@ get_watch(struct bypass *bypass, struct backend_entry *entry,
 static bool
 is_needed(const struct backends *backends, const struct log_watch *watch)
 {
-	const struct backend_status *status = backends->statuses;
+	const struct backend_status *status = backends_find(backends,
+	    watch->backend);
 
-	for (size_t i = 0; i < backends->published; i++, status++) {
-		if (strcmp(status->name, watch->backend) != 0)
-			continue;
-		return status->state != DROVER_BACKEND_STATE_UP ||
-		    (has_usable_log(status) && watch->is_ollama ==
-		    backend_traits(status->kind)->ollama_api);
-	}
-	return false;
+	return status != NULL && (status->state != DROVER_BACKEND_STATE_UP ||
+	    (has_usable_log(status) &&
+	    watch->is_ollama == backend_traits(status->kind)->ollama_api));
 }
 
 static void
@@ -218,15 +214,6 @@ remove_watch(struct log_watch **link)
 	*link = watch->next;
 	log_watch_close(watch);
 	free(watch);
-}
-
-static bool
-is_published(const struct backends *backends, const char *name)
-{
-	for (size_t i = 0; i < backends->published; i++)
-		if (strcmp(backends->statuses[i].name, name) == 0)
-			return true;
-	return false;
 }
 
 static void
@@ -458,7 +445,8 @@ bypass_sample(void *state)
 			bypass->removed_ns = now_ns;
 		}
 	for (struct capture_watch **link = &bypass->captures; *link != NULL;)
-		if (is_published(bypass->core->backends, (*link)->backend))
+		if (backends_find(bypass->core->backends,
+		    (*link)->backend) != NULL)
 			link = &(*link)->next;
 		else
 			remove_capture(link);

@@ -48,10 +48,7 @@ find_local_backend(const struct core_services *core,
 {
 	if (strcmp(row->node, core->name) != 0)
 		return NULL;
-	for (size_t i = 0; i < core->backends->published; i++)
-		if (strcmp(core->backends->statuses[i].name, row->backend) == 0)
-			return &core->backends->statuses[i];
-	return NULL;
+	return backends_find(core->backends, row->backend);
 }
 
 static void

@@ -50,14 +50,12 @@ get_overlap_ns(const struct core_services *core,
 {
 	int64_t ns = MIN(request_end_ns(request), window.to_ns) - MAX(
 	    request->started + llround(request->wait * 1e6), window.from_ns);
+	const struct backend_status *status;
 
-	for (size_t i = 0; ns > 0 && i < core->backends->published; i++)
-		if (core->backends->statuses[i].listens &&
-		    strcmp(core->backends->statuses[i].name,
-		    request->backend) == 0 &&
-		    strcmp(core->name, request->backend_node) == 0)
-			return (double)ns;
-	return 0;
+	if (ns <= 0 || strcmp(core->name, request->backend_node) != 0)
+		return 0;
+	status = backends_find(core->backends, request->backend);
+	return status != NULL && status->listens ? (double)ns : 0;
 }
 
 static void

@@ -563,12 +563,10 @@ test_receivers(void *context, const char *name, api_listed *done,
 static const char *
 find_backend_url(const struct core *core, const char *backend)
 {
-	size_t i;
+	const struct backend_status *status = backends_find(&core->backends,
+	    backend);
 
-	for (i = 0; i < core->backends.published; i++)
-		if (strcmp(core->backends.statuses[i].name, backend) == 0)
-			return core->backends.statuses[i].url;
-	return "";
+	return status != NULL ? status->url : "";
 }
 
 static void

@@ -243,6 +243,15 @@ backends_pace(struct backends *backends, const struct config *config)
 	backends->reloaded = true;
 }
 
+const struct backend_status *
+backends_find(const struct backends *backends, const char *name)
+{
+	for (size_t i = 0; i < backends->published; i++)
+		if (strcmp(backends->statuses[i].name, name) == 0)
+			return &backends->statuses[i];
+	return NULL;
+}
+
 struct backend_entry *
 backends_get_entry(const struct backends *backends, size_t which)
 {

@@ -423,6 +423,9 @@ void	backends_pace(struct backends *backends, const struct config *config);
 /* Refresh the model list of a backend.  The name may be truncated. */
 void	backends_models(struct backends *backends, const char *name,
 	    uv_async_t *listed);
+/* Return the status of the published backend with this name, or NULL. */
+const struct backend_status *backends_find(const struct backends *backends,
+	    const char *name);
 /* Return the entry of the published backend with this index, or NULL. */
 struct backend_entry *backends_get_entry(const struct backends *backends,
 	    size_t which);

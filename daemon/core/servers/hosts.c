@@ -113,17 +113,6 @@ hosts_sample(void *state)
 	backends_update(&hosts->backends, &requests, NULL);
 }
 
-const struct backend_status *
-hosts_find_backend(const struct hosts *hosts, const char *name)
-{
-	size_t i;
-
-	for (i = 0; i < hosts->backends.published; i++)
-		if (strcmp(hosts->backends.statuses[i].name, name) == 0)
-			return &hosts->backends.statuses[i];
-	return NULL;
-}
-
 /* Raise the host's finding, unless this sample has already done so. */
 static void
 report_host(const struct hosts *hosts, const char *backend, const char *symptom)
@@ -153,7 +142,7 @@ report_host(const struct hosts *hosts, const char *backend, const char *symptom)
 bool
 hosts_report_failing(const struct hosts *hosts, const struct progress_row *row)
 {
-	const struct backend_status *status = hosts_find_backend(hosts,
+	const struct backend_status *status = backends_find(&hosts->backends,
 	    row->backend);
 	char symptom[256];
 
@@ -296,7 +285,7 @@ hosts_add_rows(const struct hosts *hosts)
 
 	while (error == 0 && (host = next_host(core, &at)) != NULL) {
 		format_backend(host, name);
-		status = hosts_find_backend(hosts, name);
+		status = backends_find(&hosts->backends, name);
 		error = add_host_rows(core, host, status != NULL ? status :
 		    &unpolled);
 	}

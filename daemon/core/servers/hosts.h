@@ -23,9 +23,6 @@ extern const struct core_module hosts_module;
 
 /* Add the hosts to the local rows.  Returns 0 or a negative errno. */
 int	hosts_add_rows(const struct hosts *hosts);
-/* Return the status of the named backend, or NULL if it is not a host's. */
-const struct backend_status *hosts_find_backend(const struct hosts *hosts,
-	    const char *name);
 /* Report a failing model and return true, if its backend is a host's. */
 bool	hosts_report_failing(const struct hosts *hosts,
 	    const struct progress_row *row);
