@@ -34,6 +34,7 @@
 #	Run a command in the background with such pauses, at most 1,000 times.
 #	$last is the process to kill.
 # fault_says PATTERN	Succeed if the details of an open fault match.
+# reported PATTERN	Succeed if the output of status or doctor matches.
 # notified PATTERN	Succeed if the JSON of a notification matches.
 # proposed PATTERN	Print the ID of a matching plan that awaits approval.
 #			Both backend.restart and backend.recover can restart.
@@ -121,6 +122,11 @@ repeat() {
 fault_details() {
 	droverctl -j faults | jq '.faults[] | select((.end_ms // 0) == 0 and
 	    .state != "suspected").id' | xargs -rn 1 droverctl fault
+}
+
+reported() {
+	{ droverctl status || true; droverctl doctor || true; } |
+	    tee "$work/report.log" | finds -iE "$1"
 }
 
 fault_says() {

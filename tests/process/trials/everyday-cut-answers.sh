@@ -9,11 +9,6 @@
 . "$tests/lib/alive-trial.sh"
 export url=http://127.0.0.1:11434
 
-reported() {
-	{ droverctl status || true; droverctl doctor || true; } |
-	    tee "$work/report.log" | finds -iE "$1"
-}
-
 is_cut() {
 	output_has '"done_reason":"length"' curl -s $url/api/generate \
 	    -d '{"model": "brief", "prompt": "a"}'

@@ -10,11 +10,6 @@
 . "$tests/lib/alive-trial.sh"
 export url=http://127.0.0.1:11434
 
-reported() {
-	{ droverctl status || true; droverctl doctor || true; } |
-	    tee "$work/report.log" | finds -iE "$1"
-}
-
 # drover can skip a request in the second in which it has started.
 is_served() {
 	post chat/1 /api/generate '{"model": "tiny", "prompt": "a",
