@@ -5,7 +5,6 @@
 
 #include "lib/hash.h"
 #include "lib/util.h"
-#include "replica/name.h"
 
 _Static_assert(sizeof(struct hang) <= HANG_BYTES_MAX, "grew");
 
@@ -36,12 +35,6 @@ struct sample_signs {
 	size_t			 waiting;	/* models with requests */
 	size_t			 streaming;	/* models with recent output */
 };
-
-uint64_t
-hang_model_id(const char *name)
-{
-	return name_hash_model(name) | 1;
-}
 
 static bool
 has_changed(double before, double now)
@@ -507,7 +500,7 @@ mark_engines(struct hang *hang, const struct hang_task *task,
 		engine = &hang->engines.engine[i];
 		if (own != NULL ? engine == own :
 		    (working || !engine->progressing) && !engine->produces &&
-		    !(engine->unused && signs->activity.blocked > 0))
+		    (engine->has_request || signs->activity.blocked == 0))
 			engine->suspect = true;
 	}
 }
@@ -718,7 +711,8 @@ hang_affects(const struct hang *hang, const char *model)
 		return true;
 	for (i = 0; i < hang->task_count; i++)
 		if (hang->task[i].suspect && (hang->task[i].model == id ||
-		    hang->task[i].model == HANG_ANY_MODEL))
+		    (hang->task[i].model == HANG_ANY_MODEL &&
+		    !hang_engines_spare(&hang->engines, id))))
 			return true;
 	return false;
 }

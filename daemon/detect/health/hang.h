@@ -192,15 +192,16 @@ struct hang {
 	struct hang_verdict	found;
 };
 
-/* Return the id of a model name, which is never HANG_ANY_MODEL. */
-uint64_t hang_model_id(const char *name);
 /*
  * Process a sample.  If two samples are more than gap_ms apart, the time
  * between them is not counted.
  */
 struct hang_verdict hang_step(struct hang *hang, const struct hang_row *row,
 	    int64_t gap_ms);
-/* Check whether the current verdict applies to a model. */
+/*
+ * Check whether the current verdict applies to a model.  The name "" stands for
+ * requests whose model is unknown.
+ */
 bool	hang_affects(const struct hang *hang, const char *model);
 
 #endif

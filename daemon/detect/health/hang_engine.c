@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "replica/model_name.h"
+#include "replica/name.h"
 
 #define MIB		1048576.0
 /* Minimum growth in memory use or bytes read that counts as activity. */
@@ -15,6 +16,12 @@
  * wait only when it ends.
  */
 #define SLEEPING_SHARE	0.75
+
+uint64_t
+hang_model_id(const char *name)
+{
+	return name_hash_model(name) | 1;
+}
 
 /* Return the index of a process, or engines->count if it is not tracked. */
 static size_t
@@ -138,11 +145,14 @@ track_engine(struct hang_engines *engines, const struct hang_engine *engine,
 		restart_tracking(tracked, engine);
 	else
 		compare_samples(tracked, engine, at_ms, passed_ms, activity);
+	tracked->model = engine->model[0] != '\0' ?
+	    (uint32_t)hang_model_id(engine->model) : 0;
 	tracked->cpu_s = engine->cpu_s;
 	tracked->runnable_s = engine->runnable_s;
 	tracked->output_bytes = engine->output_bytes;
 	tracked->traffic_known = engine->traffic_known;
 	tracked->produces = at_ms - tracked->output_ms < HANG_RECENT_MS;
+	tracked->has_request = engine->requests_known && engine->requests > 0;
 	tracked->unused = engine->requests_known && engine->requests == 0;
 	return tracked;
 }
@@ -176,8 +186,7 @@ hang_engines_step(struct hang_engines *engines,
 			mark_working(tracked);
 		activity.working += tracked->progressing;
 		activity.producing += tracked->produces;
-		blocked = !tracked->progressing && engine->requests_known &&
-		    engine->requests > 0;
+		blocked = !tracked->progressing && tracked->has_request;
 		tracked->blocked_ms = blocked ? tracked->blocked_ms +
 		    passed_ms : 0;
 		activity.blocked += blocked;
@@ -202,4 +211,21 @@ hang_engine_of(const struct hang_engines *engines,
 			return &engines->engine[index];
 	}
 	return NULL;
+}
+
+bool
+hang_engines_spare(const struct hang_engines *engines, uint64_t model)
+{
+	const struct hang_tracked *engine = engines->engine;
+	bool has_suspect = false, has_own = false;
+
+	for (size_t i = 0; i < engines->count; i++, engine++) {
+		bool is_own = engine->model == (uint32_t)model;
+
+		if (is_own && engine->suspect)
+			return false;
+		has_own |= is_own;
+		has_suspect |= engine->suspect;
+	}
+	return has_own && has_suspect;
 }

@@ -66,13 +66,16 @@ struct hang_tracked {
 	int64_t		output_ms;
 	/* How long the engine has been idle although it has requests. */
 	int64_t		blocked_ms;
-	bool		traffic_known;
-	bool		progressing;
+	/* The low half of hang_model_id(), or 0 if the model is unknown. */
+	uint32_t	model;
+	bool		traffic_known : 1;
+	bool		progressing : 1;
 	/* The engine produced output within the last HANG_RECENT_MS. */
-	bool		produces;
-	/* The engine is known to have no requests. */
-	bool		unused;
-	bool		suspect;
+	bool		produces : 1;
+	/* If neither of these is set, the engine's requests are unknown. */
+	bool		has_request : 1;
+	bool		unused : 1;
+	bool		suspect : 1;
 };
 
 /* The tracked engines of one server.  Must be zeroed before first use. */
@@ -100,6 +103,8 @@ struct hang_activity {
 	double	cpu_share;
 };
 
+/* Return the id of a model name, which is never 0. */
+uint64_t hang_model_id(const char *name);
 /* Process a sample.  passed_ms is 0 for the first one, and after a gap. */
 struct hang_activity hang_engines_step(struct hang_engines *engines,
 	    const struct hang_processes *processes, int64_t at_ms,
@@ -107,5 +112,7 @@ struct hang_activity hang_engines_step(struct hang_engines *engines,
 /* Return the engine that is known to run the model, or NULL. */
 const struct hang_tracked *hang_engine_of(const struct hang_engines *engines,
 	    const struct hang_processes *processes, const char *model);
+/* Return true if some engine is suspect, but the model runs in another one. */
+bool	hang_engines_spare(const struct hang_engines *engines, uint64_t model);
 
 #endif

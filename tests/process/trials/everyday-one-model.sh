@@ -4,9 +4,6 @@
 # of a third model deadlocks.  drover reads the server's port.
 #
 # Right outcome: each failure causes an alert, and affects only its own model.
-#
-# Known limit: a hang that only direct requests reveal is attributed to all
-# models of the server.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/alive-trial.sh"
 . "$tests/lib/capture-library.sh"
@@ -51,5 +48,12 @@ repeat batch 0 embed "$(jq -n '{model: "vectors",
 "$hang" "$runner" wait
 await_within 180 'an alert about the hang' notified 'stuck|hung'
 await 'the unavailable model' fault_says 'replica of ([^ ]+, )*vectors'
-known_limit 'the working model remains available' \
-    ! fault_says 'replica of ([^ ]+, )*tiny'
+expect 'a response from the other model' output_has '"done":true' \
+    curl -s -m 60 $url/api/generate -d '{"model": "tiny", "prompt": "a",
+    "options": {"num_predict": 8}}'
+reject 'an outage of that model' fault_says 'replica of ([^ ]+, )*tiny'
+
+await 'a plan' proposed 'restart|recover'
+droverctl approve "$(proposed 'restart|recover')" </dev/null
+await_within 120 'the hung model to respond' output_has embeddings \
+    curl -s -m 5 $url/api/embed -d '{"model": "vectors", "input": "a"}'

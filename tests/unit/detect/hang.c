@@ -424,6 +424,42 @@ named_engines_are_judged_separately(void)
 	CU_ASSERT_FALSE(hang_affects(&hang, "chat"));
 }
 
+/*
+ * Hang a direct request in one of two engines, of which the second is named.
+ * The requests of that many engines are known, starting with the hung one.
+ */
+static void
+hang_direct_request(size_t engine, int known)
+{
+	start(2, 1);
+	tasks[0] = (struct hang_task){ .requests = 1, .prompt_s = NAN };
+	snprintf(engines[1].model, sizeof(engines[1].model), "%s", names[1]);
+	engines[engine].requests = engines[engine].requests_known = known > 0;
+	engines[!engine].requests_known = known > 1;
+	row.unloading = true;
+	CU_ASSERT_TRUE(until_found(60) < 20);
+}
+
+static void
+a_direct_hang_spares_the_models_of_other_engines(void)
+{
+	hang_direct_request(0, 1);
+	CU_ASSERT_FALSE(hang_affects(&hang, "embed"));
+	hang_direct_request(0, 2);
+	CU_ASSERT_FALSE(hang_affects(&hang, "embed"));
+	CU_ASSERT_TRUE(hang_affects(&hang, "chat") && hang_affects(&hang, ""));
+	/* The server itself holds the request back once that engine is gone. */
+	row.processes.engines++;
+	row.processes.count--;
+	CU_ASSERT_EQUAL(second(), HANG_IDLE);
+	CU_ASSERT_TRUE(hang_affects(&hang, "embed"));
+
+	hang_direct_request(1, 2);
+	CU_ASSERT_TRUE(hang_affects(&hang, "embed") && hang_affects(&hang, ""));
+	hang_direct_request(0, 0);
+	CU_ASSERT_TRUE(hang_affects(&hang, "embed"));
+}
+
 static void
 short_requests_for_another_model_hide_no_idle_engine(void)
 {
@@ -625,6 +661,7 @@ static const struct suite_test tests[] = {
 	TEST(a_hang_ends_with_output_or_with_the_engine),
 	TEST(an_innocent_model_is_not_blamed),
 	TEST(named_engines_are_judged_separately),
+	TEST(a_direct_hang_spares_the_models_of_other_engines),
 	TEST(short_requests_for_another_model_hide_no_idle_engine),
 	TEST(a_client_that_gives_up_hides_no_idle_engine),
 	TEST(health_checks_hide_no_idle_engine),
