@@ -18,6 +18,7 @@
 #include "http/http_proxy.h"
 #include "lib/secret.h"
 #include "lib/str.h"
+#include "lib/util.h"
 #include "replica/model_name.h"
 
 /*
@@ -281,6 +282,13 @@ is_unusable(const struct backend_watch *watch)
 	    watch->status.state == DROVER_BACKEND_STATE_ERROR);
 }
 
+static uint64_t
+get_busy_interval_ms(const struct backend_watch *watch)
+{
+	return watch->sending_ms != 0 && watch->round_ms >= watch->sending_ms ?
+	    MAX(watch->interval_ms, BACKEND_REST_MS) : watch->interval_ms;
+}
+
 static void
 on_tick(uv_timer_t *timer)
 {
@@ -310,7 +318,8 @@ on_tick(uv_timer_t *timer)
 		return;
 	if (!is_idle(watch)) {
 		/* backend_watch_use() normally polls a busy backend. */
-		if (!watch->in_use || passed_ms > 2 * watch->interval_ms ||
+		if (!watch->in_use ||
+		    passed_ms > 2 * get_busy_interval_ms(watch) ||
 		    watch->status.state != DROVER_BACKEND_STATE_UP)
 			backend_round_begin(watch, NULL);
 	} else if (passed_ms + watch->interval_ms / 2 >= BACKEND_REST_MS)
@@ -322,11 +331,11 @@ on_tick(uv_timer_t *timer)
  * poll before the backend became idle fell into that gap, poll again at once.
  */
 static void
-follow_swap(struct backend_watch *watch, enum backend_use use)
+follow_swap(struct backend_watch *watch, bool in_use)
 {
 	double loaded = watch->status.value[BACKEND_METRIC_models_loaded];
 
-	if (use == BACKEND_USED) {
+	if (in_use) {
 		/* The request needed a model, even if no poll has seen one. */
 		watch->most_loaded = fmax(fmax(watch->most_loaded, loaded), 1);
 		return;
@@ -339,18 +348,28 @@ follow_swap(struct backend_watch *watch, enum backend_use use)
 void
 backend_watch_use(struct backend_watch *watch, enum backend_use use)
 {
-	bool is_due = uv_now(watch->loop) - watch->round_ms >=
-	    watch->interval_ms * 9 / 10;
+	uint64_t passed_ms = uv_now(watch->loop) - watch->round_ms;
+	bool in_use = use == BACKEND_USED || use == BACKEND_SENDS;
+	bool has_skipped = watch->sending_ms != 0 &&
+	    passed_ms > watch->interval_ms * 3 / 2;
+	bool is_due;
 
-	follow_swap(watch, use);
+	if (use != BACKEND_SENDS ||
+	    !backend_traits(watch->status.kind)->ollama_api)
+		watch->sending_ms = 0;
+	else if (watch->sending_ms == 0)
+		watch->sending_ms = uv_now(watch->loop);
+	is_due = in_use ? passed_ms >= get_busy_interval_ms(watch) * 9 / 10 :
+	    has_skipped;
+	follow_swap(watch, in_use);
 	watch->use_reported = true;
-	watch->in_use = use == BACKEND_USED;
+	watch->in_use = in_use;
 	watch->rests = use == BACKEND_RESTS;
 	/* The clients of a server with one engine can use nothing else. */
 	if (watch->in_use && backend_driver(watch->status.kind)->has_slots &&
 	    !watch->props.several)
 		backend_watch_lift_canary_limits(watch, NULL);
-	if (watch->in_use && is_due && watch->round.endpoint == NULL &&
+	if (is_due && watch->round.endpoint == NULL &&
 	    watch->status.state == DROVER_BACKEND_STATE_UP)
 		backend_round_begin(watch, NULL);
 }

@@ -222,6 +222,12 @@ void	backend_watch_doubt(struct backend_watch *watch, const char *model);
  */
 enum backend_use {
 	BACKEND_USED,
+	/*
+	 * It is sending a response to each of its clients.  That proves more
+	 * than a poll, and no model can be loading.  Ollama logs every poll, so
+	 * it is then polled only at the start, at the end, and as if idle.
+	 */
+	BACKEND_SENDS,
 	BACKEND_RESTS,
 	/* Looks idle, but may have clients that drover cannot see. */
 	BACKEND_RESTS_PERHAPS

@@ -522,8 +522,10 @@ show_stopped(const struct backend_entry *entry, struct backend_status *status)
 static enum backend_use
 get_use(const struct client_count *count, double others)
 {
-	if (count->waiting + count->answered > 0 || others > 0)
+	if (count->waiting > 0 || others > 0)
 		return BACKEND_USED;
+	if (count->answered > 0)
+		return BACKEND_SENDS;
 	return isnan(count->connections) ? BACKEND_RESTS_PERHAPS :
 	    BACKEND_RESTS;
 }

@@ -5,6 +5,7 @@
 #include "../loop_clock.h"
 #include "../suite.h"
 #include "collect/backend.h"
+#include "collect/backend_watch.h"
 #include "loop_await.h"
 #include "mock_server.h"
 
@@ -179,6 +180,62 @@ test_busy_ollama_gets_one_request_per_round(void)
 	AWAIT(&loop, mock_asked(mock, "/api/ps") == 5);
 	loop_clock_now_ns += 3 * LOOP_CLOCK_SECOND_NS;
 	AWAIT(&loop, has_metric(watch, BACKEND_METRIC_probe_failures, 1));
+	backend_watch_stop(watch);
+	mock_close(mock);
+	uv_run(&loop, UV_RUN_DEFAULT);
+	CU_ASSERT_EQUAL(uv_loop_close(&loop), 0);
+}
+
+/* Report a use after a second, and return whether that has started a round. */
+static bool
+is_polled_for(uv_loop_t *loop, struct backend_watch *watch,
+    enum backend_use use)
+{
+	bool is_polled;
+
+	loop_clock_now_ns += LOOP_CLOCK_SECOND_NS;
+	uv_update_time(loop);
+	backend_watch_use(watch, use);
+	is_polled = watch->round.endpoint != NULL;
+	/* The timer must not make up for a poll that was left out. */
+	uv_run(loop, UV_RUN_NOWAIT);
+	CU_ASSERT_TRUE(is_polled || watch->round.endpoint == NULL);
+	AWAIT(loop, watch->round.endpoint == NULL);
+	return is_polled;
+}
+
+static void
+test_sending_ollama_is_polled_rarely(void)
+{
+	struct backend_options options = { .name = "tested",
+		.interval_ms = 1000, .timeout_ms = 3000,
+		.kind = DROVER_BACKEND_KIND_OLLAMA };
+	struct backend_watch *watch;
+	struct mock_server *mock;
+	uv_loop_t loop;
+	int polls = 0;
+
+	uv_loop_init(&loop);
+	mock = mock_open(&loop, "127.0.0.1", 0);
+	options.url = mock_url(mock);
+	mock_json(mock, "/api/version", 200, "{\"version\":\"0.9.6\"}");
+	mock_json(mock, "/api/tags", 200, "{\"models\":[]}");
+	CU_ASSERT_EQUAL_FATAL(backend_watch_start(&watch, &loop, &options), 0);
+	poll_busy(&loop, mock, watch, "a");
+	CU_ASSERT_TRUE(is_polled_for(&loop, watch, BACKEND_SENDS));
+	for (int i = 0; i < 20; i++)
+		polls += is_polled_for(&loop, watch, BACKEND_SENDS);
+	CU_ASSERT_TRUE(polls >= 2 && polls <= 3);
+
+	/* A client that waits may need another model, or have met a hang. */
+	CU_ASSERT_TRUE(is_polled_for(&loop, watch, BACKEND_USED));
+	CU_ASSERT_TRUE(is_polled_for(&loop, watch, BACKEND_SENDS));
+	CU_ASSERT_FALSE(is_polled_for(&loop, watch, BACKEND_SENDS));
+	CU_ASSERT_TRUE(is_polled_for(&loop, watch, BACKEND_RESTS));
+
+	/* A short response leaves nothing to make up for. */
+	CU_ASSERT_TRUE(is_polled_for(&loop, watch, BACKEND_SENDS));
+	CU_ASSERT_FALSE(is_polled_for(&loop, watch, BACKEND_RESTS));
 	backend_watch_stop(watch);
 	mock_close(mock);
 	uv_run(&loop, UV_RUN_DEFAULT);
@@ -515,6 +572,8 @@ static const struct suite_test tests[] = {
 	    test_idle_server_is_down_at_first_refusal },
 	{ "a busy Ollama gets one request per round",
 	    test_busy_ollama_gets_one_request_per_round },
+	{ "a sending Ollama is polled rarely",
+	    test_sending_ollama_is_polled_rarely },
 	{ "a swap at the end of a use is followed",
 	    test_swap_at_the_end_of_a_use_is_followed },
 	{ "an idle llama-server can change its model",
