@@ -24,6 +24,23 @@ omit_hung_requests(struct precondition_evidence *evidence,
 	replica_index_free(&index);
 }
 
+/* If direct requests hang, only routed ones for other models still count. */
+static double
+count_unaffected(const struct evidence_source *source, const char *backend)
+{
+	const struct drover_route_row *route;
+	double count = 0;
+
+	TABLE_IMAGE_EACH(route, source->rows->routes)
+		if (route->in_flight > 0 &&
+		    strcmp(route->node, source->node) == 0 &&
+		    strcmp(route->backend, backend) == 0 &&
+		    !faults_model_is_hung(source->faults, backend,
+		    route->model))
+			count += route->in_flight;
+	return count;
+}
+
 void
 evidence_collect(struct precondition_evidence *evidence,
     const struct evidence_source *source, const char *target, const char *model)
@@ -55,8 +72,11 @@ evidence_collect(struct precondition_evidence *evidence,
 	    evidence->doubt, sizeof(evidence->doubt)))
 		return;
 	evidence->proven = true;
-	if (down || faults_model_is_hung(source->faults, evidence->backend, ""))
+	if (down)
 		evidence->in_flight = 0;
+	else if (faults_model_is_hung(source->faults, evidence->backend, ""))
+		evidence->in_flight = count_unaffected(source,
+		    evidence->backend);
 	else
 		omit_hung_requests(evidence, source);
 }

@@ -712,7 +712,7 @@ hang_affects(const struct hang *hang, const char *model)
 	for (i = 0; i < hang->task_count; i++)
 		if (hang->task[i].suspect && (hang->task[i].model == id ||
 		    (hang->task[i].model == HANG_ANY_MODEL &&
-		    !hang_engines_spare(&hang->engines, id))))
+		    !hang_is_exempt(&hang->engines, id))))
 			return true;
 	return false;
 }

@@ -214,7 +214,7 @@ hang_engine_of(const struct hang_engines *engines,
 }
 
 bool
-hang_engines_spare(const struct hang_engines *engines, uint64_t model)
+hang_is_exempt(const struct hang_engines *engines, uint64_t model)
 {
 	const struct hang_tracked *engine = engines->engine;
 	bool has_suspect = false, has_own = false;

@@ -113,6 +113,6 @@ struct hang_activity hang_engines_step(struct hang_engines *engines,
 const struct hang_tracked *hang_engine_of(const struct hang_engines *engines,
 	    const struct hang_processes *processes, const char *model);
 /* Return true if some engine is suspect, but the model runs in another one. */
-bool	hang_engines_spare(const struct hang_engines *engines, uint64_t model);
+bool	hang_is_exempt(const struct hang_engines *engines, uint64_t model);
 
 #endif

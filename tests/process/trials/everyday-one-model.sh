@@ -48,12 +48,14 @@ repeat batch 0 embed "$(jq -n '{model: "vectors",
 "$hang" "$runner" wait
 await_within 180 'an alert about the hang' notified 'stuck|hung'
 await 'the unavailable model' fault_says 'replica of ([^ ]+, )*vectors'
-expect 'a response from the other model' output_has '"done":true' \
-    curl -s -m 60 $url/api/generate -d '{"model": "tiny", "prompt": "a",
-    "options": {"num_predict": 8}}'
-reject 'an outage of that model' fault_says 'replica of ([^ ]+, )*tiny'
+for port in 11434 11435; do
+	expect "a response from the other model on port $port" \
+	    output_has '"done":true' curl -s -m 60 127.0.0.1:$port/api/generate \
+	    -d '{"model": "tiny", "prompt": "a", "options": {"num_predict": 8}}'
+done
+expect 'an outage of only one model' fault_says 'replica of vectors:latest: '
 
-await 'a plan' proposed 'restart|recover'
-droverctl approve "$(proposed 'restart|recover')" </dev/null
-await_within 120 'the hung model to respond' output_has embeddings \
+plan=$(proposed 'restart|recover') || fail 'no plan is proposed'
+droverctl approve "$plan" </dev/null
+await_within 120 'the hung model to respond' output_has '"embeddings"' \
     curl -s -m 5 $url/api/embed -d '{"model": "vectors", "input": "a"}'

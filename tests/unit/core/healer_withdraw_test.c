@@ -33,6 +33,7 @@ static struct table_image routes;
 static struct faults *detectors;
 static struct backend_status status = { .name = "a" };
 static bool hung;	/* "big" is proven to be hung */
+static bool is_direct;	/* so are the requests of unknown models */
 static struct effector_message reply, dispatched;
 static bool samples;	/* the node takes samples */
 static bool has_reply;
@@ -88,7 +89,8 @@ __wrap_faults_model_is_hung(const struct faults *faults, const char *backend,
 {
 	(void)faults;
 	(void)backend;
-	return hung && strcmp(model, "big") == 0;
+	return hung && (model[0] == '\0' ? is_direct :
+	    strcmp(model, "big") == 0);
 }
 
 static void
@@ -162,7 +164,7 @@ set_up(int64_t level)
 	route = (struct step_route){ .node = "n2", .healer = &healer,
 		.calls.observe = observe };
 	detectors = faults_new("n2");
-	hung = false;
+	hung = is_direct = false;
 	samples = true;
 	status.value[BACKEND_METRIC_in_flight] = 0;
 	has_reply = false;
@@ -286,6 +288,21 @@ a_hung_model_does_not_cut_direct_requests(void)
 	publish_in_flight(2);
 	hung = true;
 	route_request("big");
+	approve_restart(FAULT_BACKEND_STUCK);
+	advance(8000);
+	check_withdrawn("would cut 1 request in flight");
+	tear_down();
+}
+
+static void
+a_direct_hang_does_not_cut_routed_requests(void)
+{
+	set_up(FEATURE_NEWEST);
+	add_replica("n2", "small", DROVER_MODEL_STATE_LOADED);
+	publish_in_flight(3);
+	hung = is_direct = true;
+	route_request("big");
+	route_request("small");
 	approve_restart(FAULT_BACKEND_STUCK);
 	advance(8000);
 	check_withdrawn("would cut 1 request in flight");
@@ -610,6 +627,8 @@ static const struct suite_test tests[] = {
 	    a_hung_model_does_not_cut_other_requests },
 	{ "a hung model does not cut direct requests",
 	    a_hung_model_does_not_cut_direct_requests },
+	{ "a direct hang does not cut routed requests",
+	    a_direct_hang_does_not_cut_routed_requests },
 	{ "a fault that clears during the plan withdraws it",
 	    a_fault_that_clears_during_the_plan_withdraws_it },
 	{ "a withdrawn restart is retried with backoff",

@@ -426,7 +426,8 @@ named_engines_are_judged_separately(void)
 
 /*
  * Hang a direct request in one of two engines, of which the second is named.
- * The requests of that many engines are known, starting with the hung one.
+ * If "known" is 1, the requests of the hung engine are measured.  If it is 2,
+ * those of the other engine are measured too.
  */
 static void
 hang_direct_request(size_t engine, int known)
