@@ -282,11 +282,14 @@ is_unusable(const struct backend_watch *watch)
 	    watch->status.state == DROVER_BACKEND_STATE_ERROR);
 }
 
+/* See BACKEND_SENDS.  A refresh clears slow_next_ms, and must not wait. */
 static uint64_t
 get_busy_interval_ms(const struct backend_watch *watch)
 {
-	return watch->sending_ms != 0 && watch->round_ms >= watch->sending_ms ?
-	    MAX(watch->interval_ms, BACKEND_REST_MS) : watch->interval_ms;
+	if (watch->sending_ms == 0 || watch->round_ms < watch->sending_ms ||
+	    watch->slow_next_ms == 0)
+		return watch->interval_ms;
+	return MAX(watch->interval_ms, BACKEND_REST_MS);
 }
 
 static void
@@ -345,33 +348,39 @@ follow_swap(struct backend_watch *watch, bool in_use)
 	watch->most_loaded = loaded;
 }
 
+static void
+poll_if_older(struct backend_watch *watch, uint64_t age_ms)
+{
+	if (uv_now(watch->loop) - watch->round_ms >= age_ms &&
+	    watch->round.endpoint == NULL &&
+	    watch->status.state == DROVER_BACKEND_STATE_UP)
+		backend_round_begin(watch, NULL);
+}
+
 void
 backend_watch_use(struct backend_watch *watch, enum backend_use use)
 {
-	uint64_t passed_ms = uv_now(watch->loop) - watch->round_ms;
 	bool in_use = use == BACKEND_USED || use == BACKEND_SENDS;
-	bool has_skipped = watch->sending_ms != 0 &&
-	    passed_ms > watch->interval_ms * 3 / 2;
-	bool is_due;
 
+	/* If a poll was skipped, the models may have changed unnoticed. */
+	if (!in_use && watch->sending_ms != 0)
+		poll_if_older(watch, watch->interval_ms * 3 / 2);
 	if (use != BACKEND_SENDS ||
 	    !backend_traits(watch->status.kind)->ollama_api)
 		watch->sending_ms = 0;
 	else if (watch->sending_ms == 0)
 		watch->sending_ms = uv_now(watch->loop);
-	is_due = in_use ? passed_ms >= get_busy_interval_ms(watch) * 9 / 10 :
-	    has_skipped;
 	follow_swap(watch, in_use);
 	watch->use_reported = true;
 	watch->in_use = in_use;
 	watch->rests = use == BACKEND_RESTS;
+	if (!in_use)
+		return;
 	/* The clients of a server with one engine can use nothing else. */
-	if (watch->in_use && backend_driver(watch->status.kind)->has_slots &&
+	if (backend_driver(watch->status.kind)->has_slots &&
 	    !watch->props.several)
 		backend_watch_lift_canary_limits(watch, NULL);
-	if (is_due && watch->round.endpoint == NULL &&
-	    watch->status.state == DROVER_BACKEND_STATE_UP)
-		backend_round_begin(watch, NULL);
+	poll_if_older(watch, get_busy_interval_ms(watch) * 9 / 10);
 }
 
 static struct backend_watch *

@@ -215,7 +215,7 @@ void	backend_watch_postpone_canary(struct backend_watch *watch,
 void	backend_watch_doubt(struct backend_watch *watch, const char *model);
 /*
  * Whether the backend is in use, as reported by the caller at each sample.  A
- * backend in use is polled fully, both at that moment and at its interval.  An
+ * BACKEND_USED one is polled fully, at that moment and at its interval.  An
  * idle one gets one request per BACKEND_REST_MS, and none that would wake it
  * or keep it awake.  If its use is never reported, it is polled fully at its
  * interval.
@@ -223,9 +223,9 @@ void	backend_watch_doubt(struct backend_watch *watch, const char *model);
 enum backend_use {
 	BACKEND_USED,
 	/*
-	 * It is sending a response to each of its clients.  That proves more
-	 * than a poll, and no model can be loading.  Ollama logs every poll, so
-	 * it is then polled only at the start, at the end, and as if idle.
+	 * The backend is sending responses, and no client is waiting.  Ollama
+	 * logs every poll, so it is polled only when this state begins and
+	 * ends, and every BACKEND_REST_MS in between.
 	 */
 	BACKEND_SENDS,
 	BACKEND_RESTS,

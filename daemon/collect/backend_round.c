@@ -586,7 +586,7 @@ backend_round_late(void *context)
 
 /*
  * Return the endpoint that replaces the health probe in this round, or NULL.
- * A busy server is polled at each interval, and may log every request.  A lost
+ * A busy server is polled often, and may log every request.  A lost
  * connection may mean a restart, after which the probe's response can differ.
  */
 static const struct backend_endpoint *

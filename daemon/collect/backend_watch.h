@@ -177,7 +177,7 @@ struct backend_watch {
 	/* backend_watch_use() has been called. */
 	bool			 use_reported;
 	bool			 in_use;
-	/* Since when Ollama's use has been BACKEND_SENDS, or 0. */
+	/* The time at which an Ollama entered BACKEND_SENDS, or 0. */
 	uint64_t		 sending_ms;
 	/* The most models listed as loaded since the backend was idle. */
 	double			 most_loaded;

@@ -227,13 +227,18 @@ test_sending_ollama_is_polled_rarely(void)
 		polls += is_polled_for(&loop, watch, BACKEND_SENDS);
 	CU_ASSERT_TRUE(polls >= 2 && polls <= 3);
 
-	/* A client that waits may need another model, or have met a hang. */
+	backend_watch_refresh(watch, NULL);
+	CU_ASSERT_TRUE(is_polled_for(&loop, watch, BACKEND_SENDS));
+	CU_ASSERT_FALSE(is_polled_for(&loop, watch, BACKEND_SENDS));
+
+	/* A client that waits may need another model, or meet a hung server. */
 	CU_ASSERT_TRUE(is_polled_for(&loop, watch, BACKEND_USED));
 	CU_ASSERT_TRUE(is_polled_for(&loop, watch, BACKEND_SENDS));
 	CU_ASSERT_FALSE(is_polled_for(&loop, watch, BACKEND_SENDS));
 	CU_ASSERT_TRUE(is_polled_for(&loop, watch, BACKEND_RESTS));
+	CU_ASSERT_EQUAL(mock_asked(mock, "/api/version"), 2);
 
-	/* A short response leaves nothing to make up for. */
+	/* If no poll was skipped, none is needed at the end. */
 	CU_ASSERT_TRUE(is_polled_for(&loop, watch, BACKEND_SENDS));
 	CU_ASSERT_FALSE(is_polled_for(&loop, watch, BACKEND_RESTS));
 	backend_watch_stop(watch);
