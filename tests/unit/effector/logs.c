@@ -245,6 +245,8 @@ last_write_refines_an_access_line(void)
 	CU_ASSERT(rank(OUT(1), 61) > rank(ERR(1.300), 61));
 	CU_ASSERT(rank(OUT(1), 61) < rank(ERR(1.400), 61));
 	CU_ASSERT(rank(OUT(1), 62) > rank(ERR(1.900), 62));
+	CU_ASSERT_EQUAL(rank("2026-01-02 10:00:01,500 INFO", 61),
+	    rank("2026-01-02T10:00:01Z", 61));
 	CU_ASSERT_EQUAL(rank("no time\n" OUT(1), 61), 0);
 }
 
