@@ -213,6 +213,22 @@ hang_engine_of(const struct hang_engines *engines,
 	return NULL;
 }
 
+const char *
+hang_name_suspect(const struct hang_engines *engines,
+    const struct hang_processes *processes)
+{
+	const char *name = "";
+	size_t index, suspects = 0;
+
+	for (size_t i = 0; i < processes->count; i++) {
+		index = find_engine(engines, processes->engines[i].pid);
+		if (index < engines->count && engines->engine[index].suspect)
+			name = suspects++ == 0 ? processes->engines[i].model :
+			    "";
+	}
+	return name[0] != '\0' ? name : NULL;
+}
+
 bool
 hang_is_exempt(const struct hang_engines *engines, uint64_t model)
 {

@@ -112,6 +112,9 @@ struct hang_activity hang_engines_step(struct hang_engines *engines,
 /* Return the engine that is known to run the model, or NULL. */
 const struct hang_tracked *hang_engine_of(const struct hang_engines *engines,
 	    const struct hang_processes *processes, const char *model);
+/* Return the model of the only suspect engine, or NULL if it is unknown. */
+const char *hang_name_suspect(const struct hang_engines *engines,
+	    const struct hang_processes *processes);
 /* Return true if some engine is suspect, but the model runs in another one. */
 bool	hang_is_exempt(const struct hang_engines *engines, uint64_t model);
 

@@ -205,6 +205,9 @@ describe_symptom(struct judge *judge, const struct hang_row *row)
 	for (i = 0; row != NULL && i < row->task_count; i++)
 		if (row->tasks[i].model == judge->verdict.model)
 			model = row->tasks[i].name;
+	if (model == NULL && row != NULL && row->several_loaded)
+		model = hang_name_suspect(&judge->hang.engines,
+		    &row->processes);
 	str_fmt(judge->symptom, sizeof(judge->symptom), "%s%s has %s",
 	    model != NULL ? "model " : "the server",
 	    CLIP(model != NULL ? model : "", 40),

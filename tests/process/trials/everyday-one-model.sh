@@ -47,6 +47,7 @@ repeat batch 0 embed "$(jq -n '{model: "vectors",
     input: [range(20) | "a b " * 50]}')"
 "$hang" "$runner" wait
 await_within 180 'an alert about the hang' notified 'stuck|hung'
+expect 'the name of the hung model' notified 'model vectors[^ ]* has been idle'
 await 'the unavailable model' fault_says 'replica of ([^ ]+, )*vectors'
 for port in 11434 11435; do
 	expect "a response from the other model on port $port" \
