@@ -24,7 +24,7 @@ omit_hung_requests(struct precondition_evidence *evidence,
 	replica_index_free(&index);
 }
 
-/* If direct requests hang, only routed ones for other models still count. */
+/* Return the number of routed requests for models that are not hung. */
 static double
 count_unaffected(const struct evidence_source *source, const char *backend)
 {

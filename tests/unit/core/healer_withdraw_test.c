@@ -295,6 +295,19 @@ a_hung_model_does_not_cut_direct_requests(void)
 }
 
 static void
+a_direct_hang_is_restarted_beside_an_idle_model(void)
+{
+	set_up(FEATURE_NEWEST);
+	add_replica("n2", "small", DROVER_MODEL_STATE_LOADED);
+	publish_in_flight(1);
+	hung = is_direct = true;
+	approve_restart(FAULT_BACKEND_STUCK);
+	advance(8000);
+	CU_ASSERT_EQUAL(effects, 1);
+	tear_down();
+}
+
+static void
 a_direct_hang_does_not_cut_routed_requests(void)
 {
 	set_up(FEATURE_NEWEST);
@@ -627,6 +640,8 @@ static const struct suite_test tests[] = {
 	    a_hung_model_does_not_cut_other_requests },
 	{ "a hung model does not cut direct requests",
 	    a_hung_model_does_not_cut_direct_requests },
+	{ "a direct hang is restarted beside an idle model",
+	    a_direct_hang_is_restarted_beside_an_idle_model },
 	{ "a direct hang does not cut routed requests",
 	    a_direct_hang_does_not_cut_routed_requests },
 	{ "a fault that clears during the plan withdraws it",

@@ -340,15 +340,12 @@ a_neighbour_does_not_prevent_the_repair_of_a_hang(void)
 static void
 unloading_a_hung_model_leaves_its_neighbour(void)
 {
-	struct row_plan plan = { .id = 901, .strategy = STRATEGY_MODEL_UNLOAD,
+	struct row_plan plan = { .strategy = STRATEGY_MODEL_UNLOAD,
 		.class = FAULT_BACKEND_STUCK, .node = "n3", .target = "n3/a" };
-	struct row_step step = { .plan = 901, .operand = "m",
-		.operation = OPERATION_MODEL_UNLOAD };
 	struct impact impact;
 
 	set_up(&(struct scene){ .class = FAULT_BACKEND_STUCK,
 	    .source = BY_ROUTE }, 2);
-	put(ROW_TABLE_STEP, &step);
 	CU_ASSERT_EQUAL(impact_measure(&impact, &healer, door.state, &plan), 0);
 	CU_ASSERT_EQUAL(impact.count, 0);
 	impact_free(&impact);

@@ -16,9 +16,11 @@ adjust_scope(const struct cluster_state *state, const struct row_plan *plan,
 {
 	const struct row_step *step = state_step(state, plan->id, 0);
 
-	/* Only hung models are unloaded together, and they are no loss. */
+	/* For a hang, the node refuses to unload a model that still works. */
 	if (unloads_one(plan))
 		scope->model = plan->device;
+	else if (plan->class == FAULT_BACKEND_STUCK)
+		scope->backend = NULL;
 	else if (step != NULL)
 		scope->model = step->operand;
 }
