@@ -500,8 +500,10 @@ mark_engines(struct hang *hang, const struct hang_task *task,
 		engine = &hang->engines.engine[i];
 		if (own != NULL ? engine == own :
 		    (working || !engine->progressing) && !engine->produces &&
-		    (engine->has_request || signs->activity.blocked == 0))
+		    (engine->has_request || signs->activity.blocked == 0)) {
 			engine->suspect = true;
+			engine->held_request = engine->has_request;
+		}
 	}
 }
 

@@ -222,7 +222,8 @@ hang_name_suspect(const struct hang_engines *engines,
 
 	for (size_t i = 0; i < processes->count; i++) {
 		index = find_engine(engines, processes->engines[i].pid);
-		if (index < engines->count && engines->engine[index].suspect)
+		if (index < engines->count && engines->engine[index].suspect &&
+		    engines->engine[index].held_request)
 			name = suspects++ == 0 ? processes->engines[i].model :
 			    "";
 	}

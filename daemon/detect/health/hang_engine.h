@@ -76,6 +76,8 @@ struct hang_tracked {
 	bool		has_request : 1;
 	bool		unused : 1;
 	bool		suspect : 1;
+	/* The engine had a request when it became suspect. */
+	bool		held_request : 1;
 };
 
 /* The tracked engines of one server.  Must be zeroed before first use. */
@@ -112,7 +114,10 @@ struct hang_activity hang_engines_step(struct hang_engines *engines,
 /* Return the engine that is known to run the model, or NULL. */
 const struct hang_tracked *hang_engine_of(const struct hang_engines *engines,
 	    const struct hang_processes *processes, const char *model);
-/* Return the model of the only suspect engine, or NULL if it is unknown. */
+/*
+ * Return the model of the only suspect engine that held a request, or NULL if
+ * there is no such engine or its model is unknown.
+ */
 const char *hang_name_suspect(const struct hang_engines *engines,
 	    const struct hang_processes *processes);
 /* Return true if some engine is suspect, but the model runs in another one. */

@@ -56,7 +56,8 @@ for port in 11434 11435; do
 done
 expect 'an outage of only one model' fault_says 'replica of vectors:latest: '
 
-plan=$(proposed 'restart|recover') || fail 'no plan is proposed'
+await 'a plan' proposed 'restart|recover'
+plan=$(proposed 'restart|recover') || fail 'the plan has ended'
 droverctl approve "$plan" </dev/null
 await_within 120 'the hung model to respond' output_has '"embeddings"' \
     curl -s -m 5 $url/api/embed -d '{"model": "vectors", "input": "a"}'

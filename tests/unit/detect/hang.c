@@ -462,6 +462,24 @@ a_direct_hang_spares_the_models_of_other_engines(void)
 }
 
 static void
+only_an_engine_that_holds_a_request_is_named(void)
+{
+	const char *name;
+
+	hang_direct_request(1, 2);
+	/* The client gives up. */
+	engines[1].requests = 0;
+	CU_ASSERT_EQUAL(second(), HANG_IDLE);
+	name = hang_name_suspect(&hang.engines, &row.processes);
+	CU_ASSERT_TRUE(name != NULL && strcmp(name, "embed") == 0);
+
+	hang_direct_request(0, 0);
+	row.processes.engines++;
+	row.processes.count--;
+	CU_ASSERT_PTR_NULL(hang_name_suspect(&hang.engines, &row.processes));
+}
+
+static void
 short_requests_for_another_model_hide_no_idle_engine(void)
 {
 	int seconds;
@@ -663,6 +681,7 @@ static const struct suite_test tests[] = {
 	TEST(an_innocent_model_is_not_blamed),
 	TEST(named_engines_are_judged_separately),
 	TEST(a_direct_hang_spares_the_models_of_other_engines),
+	TEST(only_an_engine_that_holds_a_request_is_named),
 	TEST(short_requests_for_another_model_hide_no_idle_engine),
 	TEST(a_client_that_gives_up_hides_no_idle_engine),
 	TEST(health_checks_hide_no_idle_engine),
