@@ -282,7 +282,10 @@ is_unusable(const struct backend_watch *watch)
 	    watch->status.state == DROVER_BACKEND_STATE_ERROR);
 }
 
-/* See BACKEND_SENDS.  A refresh clears slow_next_ms, and must not wait. */
+/*
+ * Return the polling interval of a backend in use; see BACKEND_SENDS.  A
+ * refresh clears slow_next_ms, and must not wait.
+ */
 static uint64_t
 get_busy_interval_ms(const struct backend_watch *watch)
 {
@@ -362,7 +365,10 @@ backend_watch_use(struct backend_watch *watch, enum backend_use use)
 {
 	bool in_use = use == BACKEND_USED || use == BACKEND_SENDS;
 
-	/* If a poll was skipped, the models may have changed unnoticed. */
+	/*
+	 * If a poll was skipped, the models may have changed unnoticed.  Poll
+	 * before in_use is cleared, so that /api/ps serves as the health probe.
+	 */
 	if (!in_use && watch->sending_ms != 0)
 		poll_if_older(watch, watch->interval_ms * 3 / 2);
 	if (use != BACKEND_SENDS ||
