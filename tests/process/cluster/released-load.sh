@@ -48,6 +48,8 @@ for node in $all; do
 	restart_installed "$node"
 	await "$node responds" has "$node" nodes '.nodes | length == 4'
 done
+# Every voter has restarted, and a command may time out before the election.
+await "all nodes agree on the leader" one_leads
 show_everywhere
 serve_everywhere
 succeed old n1 key put client
