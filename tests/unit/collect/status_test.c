@@ -247,6 +247,33 @@ test_sending_ollama_is_polled_rarely(void)
 	CU_ASSERT_EQUAL(uv_loop_close(&loop), 0);
 }
 
+/* The polls of a llama-server show the progress of its requests. */
+static void
+test_sending_llama_server_keeps_its_interval(void)
+{
+	struct backend_options options = { .name = "tested",
+		.interval_ms = 1000, .timeout_ms = 3000,
+		.kind = DROVER_BACKEND_KIND_LLAMA_SERVER };
+	struct backend_watch *watch;
+	struct mock_server *mock;
+	uv_loop_t loop;
+
+	uv_loop_init(&loop);
+	mock = mock_open(&loop, "127.0.0.1", 0);
+	options.url = mock_url(mock);
+	mock_json(mock, "/health", 200, "{\"status\":\"ok\"}");
+	mock_json(mock, "/props", 200, "{\"total_slots\":1}");
+	mock_json(mock, "/v1/models", 200, "{\"data\":[{\"id\":\"a\"}]}");
+	CU_ASSERT_EQUAL_FATAL(backend_watch_start(&watch, &loop, &options), 0);
+	AWAIT(&loop, lists_only(watch, "a") && watch->round.endpoint == NULL);
+	for (int i = 0; i < 5; i++)
+		CU_ASSERT_TRUE(is_polled_for(&loop, watch, BACKEND_SENDS));
+	backend_watch_stop(watch);
+	mock_close(mock);
+	uv_run(&loop, UV_RUN_DEFAULT);
+	CU_ASSERT_EQUAL(uv_loop_close(&loop), 0);
+}
+
 static void
 test_swap_at_the_end_of_a_use_is_followed(void)
 {
@@ -579,6 +606,8 @@ static const struct suite_test tests[] = {
 	    test_busy_ollama_gets_one_request_per_round },
 	{ "a sending Ollama is polled rarely",
 	    test_sending_ollama_is_polled_rarely },
+	{ "a sending llama-server keeps its interval",
+	    test_sending_llama_server_keeps_its_interval },
 	{ "a swap at the end of a use is followed",
 	    test_swap_at_the_end_of_a_use_is_followed },
 	{ "an idle llama-server can change its model",
