@@ -16,7 +16,7 @@ adjust_scope(const struct cluster_state *state, const struct row_plan *plan,
 {
 	const struct row_step *step = state_step(state, plan->id, 0);
 
-	/* For a hang, the node refuses to unload a model that still works. */
+	/* A hang's plan unloads only the hung models, and loads them again. */
 	if (unloads_one(plan))
 		scope->model = plan->device;
 	else if (plan->class == FAULT_BACKEND_STUCK)
