@@ -59,16 +59,25 @@ RULES = read_rules()
 
 
 @functools.cache
-def find_rule(subject, field=None):
-    """Return the rule for a field, or else the one for a whole subject."""
+def list_rules(subject, field):
+    """Return the rules for a field, or else those for a whole subject."""
+    found = []
     for rule in RULES:
         if not fnmatch.fnmatchcase(subject, rule.subject):
             continue
         if rule.test in ("skip", "counts"):
             if field is None:
-                return rule
+                found.append(rule)
         elif field is not None and any(
                 fnmatch.fnmatchcase(field, each) for each in rule.fields):
+            found.append(rule)
+    return found
+
+
+def find_rule(subject, field=None, row=None):
+    """Return the first of those rules that applies to the row, if given."""
+    for rule in list_rules(subject, field):
+        if row is None or applies(rule, row):
             return rule
     return Rule("equal", subject, [], [])
 
@@ -170,8 +179,7 @@ class Facts:
 
     def add_fields(self, subject, path, fields):
         for name, value in fields.items():
-            rule = find_rule(subject, name)
-            test = rule.test if applies(rule, fields) else "equal"
+            test = find_rule(subject, name, fields).test
             if test == "equal":
                 self.add_document(f"{subject}.{name}", f"{path}.{name}", value)
             elif test != "any":
