@@ -75,7 +75,7 @@ def list_rules(subject, field):
 
 
 def find_rule(subject, field=None, row=None):
-    """Return the first of those rules that applies to the row, if given."""
+    """Return the first matching rule, checking conditions if row is given."""
     for rule in list_rules(subject, field):
         if row is None or applies(rule, row):
             return rule
@@ -191,8 +191,7 @@ class Facts:
             return
         table = self.schema.find_table(row)
         subject = table or subject
-        if any(rule.test == "skip" and rule.subject == subject and
-               applies(rule, row) for rule in RULES):
+        if find_rule(subject, row=row).test == "skip":
             return
         names = self.schema.name_fields(table) if table else NAME_FIELDS
         path += "[" + " ".join(
