@@ -2,7 +2,7 @@
 # string.
 foreach(schema schema schema-2 schema-3 schema-4 schema-5
 	schema-6 schema-alias schema-bar schema-meta schema-pin schema-placement
-	schema-host schema-seat)
+	schema-embedding schema-host schema-seat)
 	set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS
 		${schema}.sql)
 	file(READ ${schema}.sql bytes HEX)
@@ -45,12 +45,13 @@ target_link_libraries(drover-series INTERFACE drover-series-files
 
 # The history of requests, for the programs that do not open its database.
 add_library(drover-requests STATIC request_batch.c request_json.c
-	request_list.c)
+	request_list.c usage_file.c)
 target_link_libraries(drover-requests PUBLIC drover-json drover-static)
 
 add_library(drover-store STATIC releases.c state.c state_backup.c
 	state_check.c state_reserve.c
-	state_prune.c state_sql.c usage_db.c usage_report.c usage_requests.c)
+	state_prune.c state_sql.c usage_db.c usage_repair.c usage_report.c
+	usage_requests.c)
 target_include_directories(drover-store PRIVATE ${CMAKE_CURRENT_BINARY_DIR})
 target_link_libraries(drover-store PUBLIC drover-flight drover-rules PkgConfig::SQLITE
 	drover-requests PkgConfig::JANSSON Threads::Threads)

@@ -235,7 +235,7 @@ track_counters(struct counts_tracker *tracker, const struct flight_image *image)
 		    [COUNTER_REQUESTS] = row->requests,
 		    [COUNTER_ERRORS] = row->errors,
 		    [COUNTER_ABANDONED] = row->abandoned,
-		    [COUNTER_TOKENS] = row->tokens } });
+		    [COUNTER_TOKENS] = fmax(row->tokens, 0) } });
 }
 
 static void
@@ -411,10 +411,11 @@ counts_tracker_add(struct counts_tracker *tracker,
 	    tracker->writer_started_ns == image->moment.writer_started_ns &&
 	    series_traffic_has_router(image);
 	tracker->writer_started_ns = image->moment.writer_started_ns;
+	tracker->is_partial = has_uncounted_clients(tracker, image);
 	if (tracker->before_ms != 0) {
 		time[COUNTER_RECORDED] =
 		    (double)(tracker->now_ms - tracker->before_ms) / 1000;
-		if (!observed || has_uncounted_clients(tracker, image))
+		if (!observed || tracker->is_partial)
 			time[COUNTER_MISSED] = time[COUNTER_RECORDED];
 		report_values(tracker, NULL, COUNTS_COUNTERS,
 		    tracker->before_ms, tracker->now_ms, time);

@@ -42,6 +42,8 @@ struct counts_tracker {
 	int64_t		 now_ms;
 	/* The caller reads tokens, which some servers do not log. */
 	bool		 needs_tokens;
+	/* Some clients are missing from the current image. */
+	bool		 is_partial;
 	int64_t		 before_ms;	/* the time of the previous image */
 	/* Counting that started before this time is not reported from zero. */
 	int64_t		 horizon_ms;

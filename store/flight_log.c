@@ -196,6 +196,13 @@ load_image(struct flight_log *log)
 	return error == -ENOMEM ? error : 0;
 }
 
+static int
+make_directory(const struct flight_log *log)
+{
+	return mkdir(log->directory, (log->limits.mode & 0070) != 0 ? 0750 :
+	    0700) == 0 || errno == EEXIST ? 0 : -errno;
+}
+
 int
 flight_log_open(struct flight_log **log, const char *directory,
     const struct flight_limits *limits, struct flight_damage *damage)
@@ -212,8 +219,7 @@ flight_log_open(struct flight_log **log, const char *directory,
 		free(made);
 		return -ENAMETOOLONG;
 	}
-	error = mkdir(directory, (made->limits.mode & 0070) != 0 ? 0750 :
-	    0700) == 0 || errno == EEXIST ? 0 : -errno;
+	error = make_directory(made);
 	if (error == 0)
 		error = recover_log(made, damage);
 	if (error == 0)
@@ -357,6 +363,37 @@ write_index(struct flight_log *log)
 	free(payload);
 }
 
+/* The next record then starts a new file. */
+static void
+release_file(struct flight_log *log)
+{
+	remove_tail(log);
+	if (log->file != -1)
+		close(log->file);
+	log->file = -1;
+	log->index_count = 0;
+}
+
+/* Write a file that has been deleted or replaced back to its name. */
+static int
+rescue_file(struct flight_log *log)
+{
+	char path[PATH_MAX];
+	void *bytes = NULL;
+	ssize_t length;
+	int error;
+
+	path_of(log, &log->self, path);
+	(void)make_directory(log);
+	length = lseek(log->file, 0, SEEK_SET) != 0 ? -errno :
+	    file_load(log->file, SSIZE_MAX, &bytes);
+	error = length < 0 ? (int)length : file_save(path, log->limits.mode,
+	    &(struct file_piece){ bytes, (size_t)length }, 1);
+	free(bytes);
+	release_file(log);
+	return error;
+}
+
 static void
 close_file(struct flight_log *log)
 {
@@ -364,10 +401,7 @@ close_file(struct flight_log *log)
 		return;
 	write_index(log);
 	(void)flight_log_sync(log);
-	remove_tail(log);
-	close(log->file);
-	log->file = -1;
-	log->index_count = 0;
+	release_file(log);
 }
 
 void
@@ -585,11 +619,23 @@ flight_log_schema(struct flight_log *log, const void *schema,
 int
 flight_log_sync(struct flight_log *log)
 {
-	int error = store_tail(log);
+	struct stat status;
+	int error;
 
-	if (error != 0)
+	if (log->file == -1)
+		return 0;
+	if (fstat(log->file, &status) != 0)
+		return -errno;
+	/* Nothing can be appended to a file that has been truncated. */
+	if ((uint64_t)status.st_size < log->self.bytes - log->tail_bytes) {
+		release_file(log);
+		return -EUCLEAN;
+	}
+	if ((error = store_tail(log)) != 0)
 		return error;
-	return log->file == -1 || fdatasync(log->file) == 0 ? 0 : -errno;
+	if (status.st_nlink == 0)
+		return rescue_file(log);
+	return fdatasync(log->file) == 0 ? 0 : -errno;
 }
 
 const struct flight_image *

@@ -82,6 +82,10 @@ int	flight_log_append(struct flight_log *log,
 /* Set the schema for subsequent records. */
 int	flight_log_schema(struct flight_log *log, const void *schema,
 	    size_t schema_bytes);
+/*
+ * Write the records to disk, even if their file has been deleted.  Returns
+ * -EUCLEAN if it has been truncated.  Either way, a new file follows.
+ */
 int	flight_log_sync(struct flight_log *log);
 
 /* Return the image as of the last record, or NULL if there is none. */

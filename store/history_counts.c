@@ -28,6 +28,8 @@ struct counts_reading {
 	bool				 found;	/* the model is known */
 	/* A counter's increase in each second of a short range, or NULL. */
 	double				*seconds;
+	/* When reading tokens, the responses that may lack them, or NULL. */
+	double				*responses;
 };
 
 /* Add the part from from_ms to to_ms of values that cover period_ms. */
@@ -63,6 +65,20 @@ add_counts(const struct counts_reading *reading, const double *values,
 	if (reading->seconds != NULL)
 		spread_values(reading, reading->seconds, MS_PER_S, 1, values,
 		    from_ms, to_ms, period_ms);
+}
+
+static void
+add_responses(const struct counts_reading *reading, const double *values,
+    int64_t from_ms, int64_t to_ms, int64_t period_ms)
+{
+	double count;
+
+	if (reading->responses == NULL)
+		return;
+	count = fmax(values[COUNTER_REQUESTS] - values[COUNTER_ERRORS] -
+	    values[COUNTER_ABANDONED], 0);
+	spread_values(reading, reading->responses, reading->column_ms, 1,
+	    &count, from_ms, to_ms, period_ms);
 }
 
 /* Note that a period was recorded, and for how many seconds it was observed. */
@@ -113,6 +129,9 @@ visit_model(void *context, const struct counts_row *row)
 		return;
 	counts->step_s = MAX(counts->step_s, row->step_s);
 	add_counts(reading, row->counts, MAX(row->from_ms, start_ms),
+	    MIN(row->to_ms, end_ms), end_ms - start_ms);
+	/* The files do not say whether a response's tokens were known. */
+	add_responses(reading, row->counts, MAX(row->from_ms, start_ms),
 	    MIN(row->to_ms, end_ms), end_ms - start_ms);
 	if (reading->metric.part == COUNTS_COUNTERS)
 		*peak = fmax(*peak, row->peaks[reading->metric.counter]);
@@ -165,10 +184,14 @@ add_increase(void *context, const struct counts_increase *increase)
 	    !model_name_same(reading->model, increase->model))
 		return;
 	reading->found = true;
-	if (increase->part == reading->metric.part &&
-	    reading->tracker.now_ms > MAX(reading->model_ms, reading->total_ms))
-		add_counts(reading, values, increase->from_ms, increase->to_ms,
-		    period_ms);
+	if (increase->part != reading->metric.part || reading->tracker.now_ms <=
+	    MAX(reading->model_ms, reading->total_ms))
+		return;
+	add_counts(reading, values, increase->from_ms, increase->to_ms,
+	    period_ms);
+	if (reading->tracker.is_partial)
+		add_responses(reading, values, increase->from_ms,
+		    increase->to_ms, period_ms);
 }
 
 /* Read the log from the image at or before from_ms, or else from its start. */
@@ -184,8 +207,7 @@ read_flight(struct counts_reading *reading, struct flight_reader *reader,
 
 	reading->tracker = (struct counts_tracker){ .report = add_increase,
 		.context = reading,
-		.needs_tokens = reading->metric.part == COUNTS_COUNTERS &&
-		    reading->metric.counter == COUNTER_TOKENS };
+		.needs_tokens = reading->responses != NULL };
 	/* Connect the log to files that end before it starts. */
 	if (flight_reader_first(reader) > from_ms * NS_PER_MS)
 		reading->tracker.now_ms = reading->total_ms;
@@ -263,6 +285,8 @@ clear_counts(struct counts_reading *reading)
 	memset(counts->values, 0, bytes * (size_t)counts->width);
 	memset(counts->observed, 0, bytes);
 	memset(counts->peak, 0, bytes);
+	if (reading->responses != NULL)
+		memset(reading->responses, 0, bytes);
 	counts->from_ms = counts->until_ms = 0;
 	reading->total_ms = reading->model_ms = 0;
 }
@@ -288,6 +312,50 @@ read_sources(struct counts_reading *reading, struct flight_reader *reader)
 	}
 }
 
+/* Return the columns before its last that the longest response may span. */
+static int
+count_earlier_columns(const struct history_counts *durations, int column)
+{
+	for (size_t i = COUNTS_BUCKETS; durations->count > 0 && i-- > 0;)
+		if (durations->values[(size_t)column * COUNTS_BUCKETS + i] > 0)
+			return (int)fmin(ceil(counts_bound_ms(i) / 1000 /
+			    (double)durations->column_s), column);
+	return 0;
+}
+
+/*
+ * A response without tokens makes the columns in which it ran unknown.  If no
+ * column has tokens, the idle ones are unknown too, because the curve would
+ * otherwise add up to zero.
+ */
+static void
+hide_unmetered(const struct counts_reading *reading)
+{
+	struct history_counts *counts = reading->counts, durations = { 0 };
+	struct history_query query = *reading->query;
+	int first = counts->count, unmetered = 0;
+	double tokens = 0;
+
+	for (int i = 0; i < counts->count; i++) {
+		tokens += counts->values[i];
+		if (counts->values[i] == 0)
+			unmetered += reading->responses[i] > 0;
+	}
+	query.metric = counts_measures[COUNTS_DURATION];
+	if (unmetered > 0 && tokens == 0)
+		first = 0;
+	else if (unmetered > 0)
+		(void)history_read_counts(&query, &durations);
+	for (int i = counts->count - 1; i >= 0; i--) {
+		if (counts->values[i] == 0 && reading->responses[i] > 0)
+			first = MIN(first,
+			    i - count_earlier_columns(&durations, i));
+		if (counts->values[i] == 0 && i >= first)
+			counts->observed[i] = 0;
+	}
+	history_counts_free(&durations);
+}
+
 void
 history_counts_free(struct history_counts *counts)
 {
@@ -305,6 +373,7 @@ history_read_counts(const struct history_query *query,
 		.model = series_traffic_model(query->object) };
 	struct flight_reader *reader;
 	size_t columns = (size_t)query->columns;
+	double responses[HISTORY_COLUMNS_MAX] = { 0 };
 	char path[PATH_MAX];
 
 	memset(counts, 0, sizeof(*counts));
@@ -331,7 +400,12 @@ history_read_counts(const struct history_query *query,
 	if (str_build(path, sizeof(path), "%s/flight", query->directory) != 0 ||
 	    flight_reader_open(&reader, path) != 0)
 		reader = NULL;
+	if (reading.metric.part == COUNTS_COUNTERS &&
+	    reading.metric.counter == COUNTER_TOKENS)
+		reading.responses = responses;
 	read_sources(&reading, reader);
+	if (reading.responses != NULL)
+		hide_unmetered(&reading);
 	if (reader != NULL)
 		flight_reader_close(reader);
 	if (reading.found)

@@ -2,36 +2,10 @@
 
 #include <stdio.h>
 
-#include "lib/util.h"
-#include "store/state.h"
+#include "lib/str.h"
+#include "lib/version.h"
 
 #define PARTS	3
-
-/* The releases that added a feature level or a format, oldest first. */
-static const struct {
-	const char	*version;
-	int64_t		 level;
-	int64_t		 format;
-} releases[] = {
-	{ "0.1.0", 6, STATE_VERSION },
-	{ "0.4.0", FEATURE_LEARNING, STATE_VERSION_BARS },
-	{ "0.4.1", FEATURE_ATTEMPTS, STATE_VERSION_BARS },
-	{ "0.4.2", FEATURE_AVAILABILITY, STATE_VERSION_BARS },
-	{ "0.5.0", FEATURE_TEAMS, STATE_VERSION_ALIASES },
-	{ "0.6.0", FEATURE_MISHAPS, STATE_VERSION_PRUNED },
-	{ "0.7.0", FEATURE_TYPED, STATE_VERSION_TYPED },
-	{ "0.9.0", FEATURE_DIAGNOSIS, STATE_VERSION_TYPED },
-	{ "0.10.0", FEATURE_GROUPS, STATE_VERSION_LONG_NAMES },
-	{ "0.11.0", FEATURE_BOUNDARIES, STATE_VERSION_LONG_NAMES },
-	{ "0.12.0", FEATURE_OFFLOAD, STATE_VERSION_LONG_NAMES },
-	{ "0.13.0", FEATURE_CANCEL, STATE_VERSION_LONG_NAMES },
-	{ "0.14.0", FEATURE_REACH, STATE_VERSION_LONG_NAMES },
-	{ "0.16.0", FEATURE_DEATHS, STATE_VERSION_LONG_NAMES },
-};
-
-_Static_assert(FEATURE_NEWEST == FEATURE_DEATHS &&
-    STATE_VERSION_NEWEST == STATE_VERSION_LONG_NAMES,
-    "add the next release to the table");
 
 static bool
 parse_version(const char *version, unsigned int parts[PARTS])
@@ -61,11 +35,18 @@ release_compare(const char *one, const char *other)
 	return 0;
 }
 
-const char *
-release_needed(int64_t level, int64_t format)
+bool
+release_is_too_old(const char *version)
 {
-	for (size_t i = 0; i < ARRAY_SIZE(releases); i++)
-		if (level <= releases[i].level && format <= releases[i].format)
-			return releases[i].version;
-	return NULL;
+	return release_is_valid(version) &&
+	    release_compare(version, RELEASE_PREVIOUS) < 0;
+}
+
+void
+release_format_refusal(char *text, size_t size, const char *node,
+    const char *version)
+{
+	str_fmt(text, size, "%s runs drover %s, which cannot share a cluster "
+	    "with " DROVER_VERSION "; stop all nodes, install " DROVER_VERSION
+	    " on each, and start them", CLIP(node, 64), CLIP(version, 16));
 }

@@ -1,5 +1,4 @@
--- Model aliases, and the key columns of feature level 17.  Versions 6 to 9 also
--- have them, but they are empty and older releases ignore them.
+-- Model aliases, and the key columns of feature level 17.
 
 CREATE TABLE IF NOT EXISTS alias (
 	name		TEXT PRIMARY KEY,

@@ -1,5 +1,4 @@
--- Detector thresholds that were raised after a false alarm.  Versions 6 to 8
--- also have this table, but it is empty and older releases ignore it.
+-- Detector thresholds that were raised after a false alarm.
 
 CREATE TABLE IF NOT EXISTS bar (
 	id		INTEGER PRIMARY KEY,

@@ -1,5 +1,4 @@
--- The pinned public key of each node.  Version 6 also has this table, but it is
--- empty and older releases ignore it.
+-- The pinned public key of each node.
 
 CREATE TABLE IF NOT EXISTS pin (
 	node		TEXT PRIMARY KEY,

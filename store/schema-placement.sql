@@ -1,5 +1,4 @@
--- The desired number of replicas of each model.  Versions 6 and 7 also have
--- this table, but it is empty and older releases ignore it.
+-- The desired number of replicas of each model.
 
 CREATE TABLE IF NOT EXISTS placement (
 	model		TEXT PRIMARY KEY,

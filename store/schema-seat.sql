@@ -1,5 +1,4 @@
--- Allow seat = 2, which nominates a node for a Raft role.  Nothing else changes
--- and older releases can read the table, so the version stays the same.
+-- Allow seat = 2, which nominates a node for a Raft role.
 
 CREATE TABLE node_seat (
 	name		TEXT PRIMARY KEY,

@@ -1,7 +1,7 @@
 -- The replicated state: the rows produced by rules_apply().  Each node's copy
 -- is a deterministic function of the log, so the schema uses no clock, random
 -- numbers, floats or AUTOINCREMENT.  The columns must match
--- daemon/rules/rows.def in name and order, which the tests check.  IDs are log
+-- lib/rules/rows.def in name and order, which the tests check.  IDs are log
 -- indexes.  Times are cluster time in ms, with wall-clock time stored alongside
 -- for display.  Tables are STRICT, and WITHOUT ROWID if they have a natural
 -- key.  Later tables are added by migrations.

@@ -103,6 +103,7 @@ series_traffic_sum(const struct flight_table *queues,
 	bool known = queues != NULL && has_router(workers);
 	const struct drover_queue_row *row;
 	struct spread *spreads = NULL;
+	bool lacks_tokens = false, lacks_waiting = false;
 	size_t count = 0, capacity = 0;
 	uint32_t i;
 
@@ -116,26 +117,34 @@ series_traffic_sum(const struct flight_table *queues,
 		values[TRAFFIC_tokens] += fmax(row->token_rate, 0);
 		values[TRAFFIC_errors] += fmax(row->error_rate, 0);
 		values[TRAFFIC_waiting] += fmax(row->waiting, 0);
+		/* In a live row, only direct clients make these unknown. */
+		if (row->request_rate >= 0) {
+			lacks_tokens |= isnan(row->token_rate);
+			lacks_waiting |= isnan(row->waiting);
+		}
 		if (row->ttft_samples > 0 &&
 		    vec_reserve(&spreads, &capacity, count + 1) == 0)
 			spreads[count++] = spread_of(row);
 	}
+	if (lacks_tokens && values[TRAFFIC_tokens] == 0)
+		values[TRAFFIC_tokens] = NAN;
+	if (lacks_waiting && values[TRAFFIC_waiting] == 0)
+		values[TRAFFIC_waiting] = NAN;
 	values[TRAFFIC_ttft_p50] = find_quantile(spreads, count, 0.5);
 	values[TRAFFIC_ttft_p95] = find_quantile(spreads, count, 0.95);
 	free(spreads);
 }
 
-double
-series_traffic_deferred(const struct flight_table *routes, const char *model)
+void
+series_traffic_add_deferred(const struct flight_table *routes,
+    const char *model, double *waiting)
 {
 	const struct drover_route_row *row;
-	double count = 0;
 
 	FLIGHT_EACH(row, routes)
 		if (row->deferred > 0 && (series_traffic_is_total(model) ||
 		    model_name_same(row->model, model)))
-			count += row->deferred;
-	return count;
+			*waiting = fmax(*waiting, 0) + row->deferred;
 }
 
 const struct flight_table *
@@ -151,9 +160,9 @@ series_traffic_read(const struct flight_image *image, const char *model,
 {
 	series_traffic_sum(series_traffic_queues(image),
 	    flight_table_get(image, "worker", 0), model, values);
-	values[TRAFFIC_waiting] += series_traffic_deferred(flight_table_get(
-	    image, "route",
-	    FLIGHT_ROW_THROUGH(struct drover_route_row, deferred)), model);
+	series_traffic_add_deferred(flight_table_get(image, "route",
+	    FLIGHT_ROW_THROUGH(struct drover_route_row, deferred)), model,
+	    &values[TRAFFIC_waiting]);
 }
 
 bool

@@ -27,14 +27,15 @@ extern const char *const series_traffic_names[TRAFFIC_METRICS];
 const char *series_traffic_model(const char *object);
 /*
  * Compute the metrics from the queue and worker tables, either of which may be
- * NULL.  All metrics are NaN unless a router is running.
+ * NULL.  All metrics are NaN unless a router is running.  A zero that may
+ * omit direct requests is NaN too.
  */
 void	series_traffic_sum(const struct flight_table *queues,
 	    const struct flight_table *workers, const char *model,
 	    double values[TRAFFIC_METRICS]);
-/* Count the requests that wait inside servers.  The table may be NULL. */
-double	series_traffic_deferred(const struct flight_table *routes,
-	    const char *model);
+/* Add the requests that wait inside servers.  The table may be NULL. */
+void	series_traffic_add_deferred(const struct flight_table *routes,
+	    const char *model, double *waiting);
 /* Return the queue table, or NULL if it lacks the traffic columns. */
 const struct flight_table *series_traffic_queues(
 	    const struct flight_image *image);

@@ -128,7 +128,7 @@ set_version(sqlite3 *db, int64_t version)
  * Each migration upgrades the file by one version, in its own transaction.
  * Never change a migration that has been released.
  */
-static const unsigned char *const migrations[STATE_VERSION] = {
+static const unsigned char *const migrations[] = {
 	schema, schema_2, schema_3, schema_4, schema_5, schema_6,
 };
 
@@ -151,7 +151,7 @@ run_migration(sqlite3 *db, const unsigned char *sql, int64_t version)
 	return error;
 }
 
-/* Apply schema changes that older releases tolerate, without a new version. */
+/* Apply the schema changes of versions 7 and later, where they are missing. */
 static int
 add_compatible(sqlite3 *db, int64_t version)
 {
@@ -162,6 +162,8 @@ add_compatible(sqlite3 *db, int64_t version)
 		error = sql_run(db, (const char *)schema_placement);
 	if (error == 0)
 		error = sql_run(db, (const char *)schema_bar);
+	if (error == 0)
+		error = sql_run(db, (const char *)schema_embedding);
 	if (error == 0)
 		error = sql_run(db, (const char *)schema_meta);
 	if (error == 0)
@@ -201,7 +203,7 @@ add_missing_column(sqlite3 *db, const char *table,
 	return sql_run(db, sql);
 }
 
-/* Add the typed fields of rows.def, which older releases ignore. */
+/* Add the typed fields of rows.def. */
 static int
 add_typed_columns(sqlite3 *db)
 {
@@ -231,11 +233,15 @@ state_migrate(sqlite3 *db)
 
 	if (error == 0 && (version < 0 || version > STATE_VERSION_NEWEST))
 		return -ENOTSUP;
-	for (; error == 0 && version < STATE_VERSION; version++)
+	for (; error == 0 && (size_t)version < ARRAY_SIZE(migrations);
+	    version++)
 		error = run_migration(db, migrations[version], version + 1);
 	if (error == 0)
 		error = add_compatible(db, version);
-	return error == 0 ? add_typed_columns(db) : error;
+	if (error == 0)
+		error = add_typed_columns(db);
+	return error == 0 && version < STATE_VERSION ?
+	    set_version(db, STATE_VERSION) : error;
 }
 
 static int
@@ -448,99 +454,19 @@ store_change(struct state *state, const struct row_change *change)
 	return sql_finish(state->db, statement);
 }
 
-/* Check for a text that a release with format 12 would take for damage. */
-static bool
-has_long_text(const struct row_change *change)
-{
-#define WIDENED(TABLE, table, field, former_limit)			\
-	{ ROW_TABLE_##TABLE, offsetof(struct row_##table, field), former_limit }
-	static const struct {
-		enum row_table	table;
-		size_t		offset, former_limit;
-	} widened[] = {
-		WIDENED(FAULT, fault, device, 64),
-		WIDENED(PREDICTION, prediction, device, 64),
-		WIDENED(PLAN, plan, device, 64),
-		WIDENED(PLAN, plan, series_model, 64),
-		WIDENED(FLAP, flap, device, 64),
-		WIDENED(BAR, bar, device, 64),
-		WIDENED(PLACEMENT, placement, model, 64),
-		WIDENED(KEY, key, models, 127),
-	};
-#undef WIDENED
-
-	for (size_t i = 0; i < ARRAY_SIZE(widened); i++)
-		if (widened[i].table == change->table &&
-		    strlen((const char *)change->row + widened[i].offset) >
-		    widened[i].former_limit)
-			return true;
-	return false;
-}
-
-/* Return the version that a row needs, or 0 if every version supports it. */
-static int64_t
-version_of_row(const struct row_change *change)
-{
-	const struct row_key *key = change->row;
-
-	if (has_long_text(change))
-		return STATE_VERSION_LONG_NAMES;
-	if (row_is_typed(change->table, change->row))
-		return STATE_VERSION_TYPED;
-	switch (change->table) {
-	case ROW_TABLE_PIN:
-		return STATE_VERSION_PINS;
-	case ROW_TABLE_PLACEMENT:
-		return STATE_VERSION_PLACEMENTS;
-	case ROW_TABLE_BAR:
-		return STATE_VERSION_BARS;
-	case ROW_TABLE_ALIAS:
-		return STATE_VERSION_ALIASES;
-	case ROW_TABLE_NODE:
-		return ((const struct row_node *)change->row)->agentless ?
-		    STATE_VERSION_ALIASES : 0;
-	case ROW_TABLE_KEY:
-		return key->tokens_per_day != 0 || key->tokens_per_month != 0 ||
-		    key->hosted != 0 || key->old_expires_ms != 0 ?
-		    STATE_VERSION_ALIASES : 0;
-	default:
-		return 0;
-	}
-}
-
-static int
-raise_version(struct state *state, int64_t needed)
-{
-	int64_t version = 0;
-	int error;
-
-	if (needed <= state->known_version)
-		return 0;
-	error = sql_number(state->db, "PRAGMA user_version", &version);
-	if (error == 0 && version < needed)
-		error = set_version(state->db, needed);
-	if (error == 0)
-		state->known_version = needed;
-	return error;
-}
-
 static int
 store_in_transaction(struct state *state, const struct changes *changes)
 {
-	bool pruned = false;
 	int error = 0;
 	size_t i;
 
 	for (i = 0; error == 0 && i < changes->count; i++) {
 		error = store_change(state, &changes->list[i]);
-		if (error == 0)
-			error = raise_version(state,
-			    version_of_row(&changes->list[i]));
+		if (error == 0 && changes->list[i].table == ROW_TABLE_EMBEDDING)
+			error = set_version(state->db, STATE_VERSION_NEWEST);
 	}
 	if (error == 0)
-		error = state_prune(state->db, &changes->meta, &pruned);
-	if (pruned)
-		error = raise_version(state, STATE_VERSION_PRUNED);
+		error = state_prune(state->db, &changes->meta);
 	state->last = changes->meta;
 	state->has_last = true;
 	return error;
@@ -552,7 +478,6 @@ roll_back(struct state *state)
 {
 	if (!sqlite3_get_autocommit(state->db))
 		sql_run(state->db, "ROLLBACK");
-	state->known_version = 0;
 	state->in_batch = false;
 }
 

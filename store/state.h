@@ -21,25 +21,13 @@
 
 #include "rules/apply.h"
 
-/* The user_version of a new file. */
-#define STATE_VERSION	6
+/* The user_version of an open file, which the previous release also knows. */
+#define STATE_VERSION		13
 /*
- * The version is raised when the first pin, placement or threshold ("bar") is
- * stored.  An older release would omit those rows from the checksum and
- * consider the file corrupt.
+ * The version once the weights of an embedding model have been recorded.  The
+ * previous release would omit that row from the checksum and report damage.
  */
-#define STATE_VERSION_PINS	7
-#define STATE_VERSION_PLACEMENTS 8
-#define STATE_VERSION_BARS	9
-/* An alias, a host without droverd, or a key with the columns of level 17. */
-#define STATE_VERSION_ALIASES	10
-/* Old records have been deleted from the audit log. */
-#define STATE_VERSION_PRUNED	11
-/* A row has been stored with the typed fields of feature level 19. */
-#define STATE_VERSION_TYPED	12
-/* A model's name or a key's list is longer than earlier formats allow. */
-#define STATE_VERSION_LONG_NAMES 13
-#define STATE_VERSION_NEWEST	STATE_VERSION_LONG_NAMES
+#define STATE_VERSION_NEWEST	14
 
 /*
  * The audit records of this many recent log entries are always kept.  Of the

@@ -137,7 +137,7 @@ make_part(const char *path, char part[PATH_MAX])
 {
 	int file;
 
-	if (str_build(part, PATH_MAX, "%s.part", path) != 0)
+	if (str_build(part, PATH_MAX, "%s" STATE_PART, path) != 0)
 		return -ENAMETOOLONG;
 	unlink(part);
 	file = open(part, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
@@ -287,7 +287,6 @@ state_restore_snapshot(struct state *state, const void *bytes, size_t size,
 		error = state_migrate(db);
 	if (error == 0)
 		error = state_check(db, report->why, sizeof(report->why));
-	state->known_version = 0;
 	if (error == 0)
 		error = copy_database(state->db, db);
 	(void)sqlite3_db_release_memory(state->db);

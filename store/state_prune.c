@@ -90,14 +90,13 @@ run_for_batch(sqlite3 *db, const char *sql, const struct prune_batch *batch)
 }
 
 int
-state_prune(sqlite3 *db, const struct state_meta *meta, bool *pruned)
+state_prune(sqlite3 *db, const struct state_meta *meta)
 {
 	struct prune_batch batch = { .count = 0 };
 	int64_t has_gaps = 0, after = 0;
 	int error;
 	size_t i;
 
-	*pruned = false;
 	if (meta->feature_level < FEATURE_MISHAPS ||
 	    meta->applied_index <= STATE_AUDIT_ENTRIES ||
 	    meta->applied_index % INTERVAL_ENTRIES != 0)
@@ -117,6 +116,5 @@ state_prune(sqlite3 *db, const struct state_meta *meta, bool *pruned)
 		error = sql_run(db, allow_gaps);
 	for (i = 0; error == 0 && i < ARRAY_SIZE(delete_entry); i++)
 		error = run_for_batch(db, delete_entry[i], &batch);
-	*pruned = error == 0;
 	return error;
 }

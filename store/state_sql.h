@@ -25,8 +25,6 @@ struct state {
 	int		 growth;	/* see state_wal_growth() */
 	int		 wal;	/* descriptor for the reserve, or -1 */
 	int		 lock; /* lock file descriptor, or -1 */
-	/* A lower bound of the file's version, to save a query for each row. */
-	int64_t		 known_version;
 	bool		 in_batch;
 	/* Metadata of the batch's last entry, written at commit. */
 	struct state_meta last;
@@ -73,7 +71,7 @@ int	state_migrate(sqlite3 *db);
 int	state_check_version(sqlite3 *db, char *why, size_t size);
 /*
  * Run all integrity checks, and store a one-line reason in why on failure.
- * The version must be at least STATE_VERSION.
+ * The file must have been migrated.
  */
 int	state_check(sqlite3 *db, char *why, size_t size);
 /* Take the writer's lock.  It is held until the descriptor *lock is closed. */
@@ -83,7 +81,7 @@ int	state_acquire_lock(const char *path, int *lock);
  * Delete some expired audit records in the transaction of the entry that meta
  * describes.  Every member deletes the same records at the same entry.
  */
-int	state_prune(sqlite3 *db, const struct state_meta *meta, bool *pruned);
+int	state_prune(sqlite3 *db, const struct state_meta *meta);
 /* Set *has_gaps to 1 if audit records have ever been deleted, or else to 0. */
 int	state_has_gaps(sqlite3 *db, int64_t *has_gaps);
 

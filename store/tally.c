@@ -13,8 +13,8 @@
 #define TURN_MS		15000
 #define PERIOD_MS	(3600000 / TALLY_PERIODS)
 
-static struct tally_model *
-find_model(const struct tally *tally, const char *name)
+struct tally_model *
+tally_find(const struct tally *tally, const char *name)
 {
 	uint64_t key = name_hash_model(name);
 	size_t i;
@@ -59,7 +59,7 @@ model_of(struct tally *tally, const struct drover_request_row *request,
 
 	if (request->passed_by[0] != '\0' || request->model[0] == '\0')
 		return NULL;
-	model = find_model(tally, request->model);
+	model = tally_find(tally, request->model);
 	if (model == NULL && (request->status < 400 || is_error))
 		model = add_model(tally, request->model);
 	if (model != NULL)
@@ -123,6 +123,8 @@ tally_count(struct tally *tally, const struct drover_request_row *row,
 		model->ended += row->tokens;
 	if (!ending->has_response)
 		return;
+	counters->unmetered += ending->is_unmetered;
+	model->is_unmetered = ending->is_unmetered;
 	measure(model, COUNTS_TTFT, ending->ttft_ms);
 	if (row->state != DROVER_REQUEST_STATE_DONE)
 		return;
@@ -134,7 +136,7 @@ void
 tally_add(struct tally *tally, const char *name,
     const struct tally_counts *counts, int64_t now_ms)
 {
-	struct tally_model *model = find_model(tally, name);
+	struct tally_model *model = tally_find(tally, name);
 	struct drover_traffic_row *counters;
 
 	if (model == NULL && (model = add_model(tally, name)) == NULL)
@@ -143,6 +145,17 @@ tally_add(struct tally *tally, const char *name,
 	counters->requests += counts->requests;
 	counters->errors += counts->errors;
 	model->ended += counts->tokens;
+	model->used_ms = now_ms;
+}
+
+void
+tally_add_in_flight(struct tally *tally, const char *name, int64_t now_ms)
+{
+	struct tally_model *model = tally_find(tally, name);
+
+	if (model == NULL && (model = add_model(tally, name)) == NULL)
+		return;
+	model->in_flight++;
 	model->used_ms = now_ms;
 }
 
@@ -259,7 +272,7 @@ tally_fill(struct tally *tally, struct drover_queue_row *row)
 	int64_t now_ms = tally->past_ms[tally->step];
 	double seconds = fmax(1e-3 * (double)(now_ms - tally->past_ms[first]),
 	    1);
-	struct tally_model *model = find_model(tally, row->model);
+	struct tally_model *model = tally_find(tally, row->model);
 	const struct tally_counts *now, *then;
 
 	row->ttft_min = row->ttft_p50 = row->ttft_p75 = row->ttft_p95 =
@@ -281,7 +294,7 @@ void
 tally_adopt_counters(struct tally *tally, const struct drover_traffic_row *row,
     bool continues)
 {
-	struct tally_model *model = find_model(tally, row->model);
+	struct tally_model *model = tally_find(tally, row->model);
 	struct drover_traffic_row *counters;
 
 	if (model == NULL && (model = add_model(tally, row->model)) == NULL)
@@ -309,7 +322,7 @@ void
 tally_adopt_histogram(struct tally *tally,
     const struct drover_response_time_row *row, bool continues)
 {
-	struct tally_model *model = find_model(tally, row->model);
+	struct tally_model *model = tally_find(tally, row->model);
 	enum counts_part part = counts_measure_find(row->measure);
 	struct drover_response_time_row *histogram;
 	double buckets[COUNTS_BUCKETS];

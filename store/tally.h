@@ -37,6 +37,8 @@ struct tally_model {
 	struct drover_traffic_row counters;
 	struct drover_response_time_row histograms[COUNTS_HISTOGRAMS];
 	bool			filled;	/* published since the last step */
+	bool			is_unmetered;	/* as its last response */
+	unsigned int		in_flight;	/* the owner resets it */
 };
 
 /* Must be zeroed before first use.  The owner frees "models". */
@@ -55,14 +57,20 @@ struct tally_ending {
 	bool	is_error;		/* the service has failed it */
 	bool	is_abandoned;		/* before the first byte */
 	bool	has_response;		/* a successful response has started */
+	bool	is_unmetered;		/* that response's tokens are unknown */
 };
 
+/* Return a model's counts, or NULL. */
+struct tally_model *tally_find(const struct tally *tally, const char *name);
 /* Count a finished request. */
 void	tally_count(struct tally *tally, const struct drover_request_row *row,
 	    const struct tally_ending *ending, int64_t now_ms);
 /* Count work of which only the totals are known. */
 void	tally_add(struct tally *tally, const char *name,
 	    const struct tally_counts *counts, int64_t now_ms);
+/* Count a request that is in progress, in the model's member in_flight. */
+void	tally_add_in_flight(struct tally *tally, const char *name,
+	    int64_t now_ms);
 /* Add the time that a slow request lost to each cause. */
 void	tally_delays(struct tally *tally, const struct drover_request_row *row,
 	    const float ms[DELAY_CAUSES], int64_t now_ms);

@@ -1,6 +1,7 @@
 #include "store/usage_db.h"
 
 #include <stdarg.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -8,10 +9,10 @@
 #include <sqlite3.h>
 
 #include "lib/clock.h"
-#include "lib/file.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "store/usage_file.h"
 #include "store/usage_sql.h"
 
 /* Like the limit on rows, this applies to one period and run. */
@@ -19,6 +20,8 @@
 #define CHANGES_MAX	1000
 #define DAY_S		86400
 #define DAY_MINUTES	1440
+/* A spool file has the counts of at most this time before its own. */
+#define SPOOL_S		10
 #define CHECKPOINT_BYTES (512 * 1024)
 
 /* The primary key of a table.  The argument is the name of its period. */
@@ -78,6 +81,8 @@ static const char values[] =
 #undef COUNTER
     ;
 
+static atomic_bool suspect;
+
 int64_t
 usage_sql_run(struct usage_db *db, char **text, const char *format, ...)
 {
@@ -129,26 +134,27 @@ usage_sql_open(struct usage_db *db, int flags)
 	char path[PATH_MAX];
 
 	db->status = SQLITE_CANTOPEN;
-	if (str_build(path, sizeof(path), "%s/usage.db", db->directory) == 0)
+	if (str_build(path, sizeof(path), "%s/usage.db%s", db->directory,
+	    db->suffix != NULL ? db->suffix : "") == 0)
 		db->status = sqlite3_open_v2(path, &db->handle, flags, NULL);
 	str_clip(db->error, sizeof(db->error), sqlite3_errstr(db->status));
 	(void)usage_sql_run(db, NULL, "PRAGMA busy_timeout = 2000; "
 	    "PRAGMA cache_size = -128");
 }
 
-static void
-add_column(struct usage_db *db, const char *table, const char *name)
+void
+usage_sql_add_column(struct usage_db *db, const char *table, const char *name)
 {
 	if (usage_sql_run(db, NULL, "SELECT count(*) FROM "
 	    "pragma_table_info(%Q) WHERE name = %Q", table, name) == 0)
-		(void)usage_sql_run(db, NULL, "ALTER TABLE %s ADD COLUMN %s "
-		    "NOT NULL DEFAULT 0", table, name);
+		(void)usage_sql_run(db, NULL, "ALTER TABLE %s ADD COLUMN "
+		    "\"%w\" NOT NULL DEFAULT 0", table, name);
 }
 
 static void
 add_columns(struct usage_db *db, const char *table)
 {
-#define COUNTER(name)	add_column(db, table, #name);
+#define COUNTER(name)	usage_sql_add_column(db, table, #name);
 #include "store/usage_counters.def"
 #undef COUNTER
 }
@@ -167,8 +173,8 @@ open_table(struct usage_db *db, const struct usage_table *table)
 	    table->name);
 }
 
-static void
-open_for_writing(struct usage_db *db)
+void
+usage_sql_open_for_writing(struct usage_db *db)
 {
 	int64_t highest, page_bytes;
 
@@ -214,10 +220,12 @@ prune_table(struct usage_db *db, const char *name,
 void
 usage_db_begin(struct usage_db *db, int64_t today)
 {
+	db->status = SQLITE_OK;
+	usage_repair_check_files(db);
 	if (db->handle != NULL)
 		(void)usage_sql_run(db, NULL, "BEGIN");
-	else
-		open_for_writing(db);
+	else if (db->status == SQLITE_OK)
+		usage_sql_open_for_writing(db);
 	if (db->pruned_day == today)
 		return;
 	for (int i = 0; i < USAGE_PERIODS; i++)
@@ -233,24 +241,44 @@ usage_db_close(struct usage_db *db)
 		(void)sqlite3_finalize(db->add[i]);
 		db->add[i] = NULL;
 	}
+	if (db->handle != NULL && db->status != SQLITE_OK &&
+	    db->status != SQLITE_DONE && db->run == 0 && db->suffix == NULL)
+		suspect = true;
 	(void)sqlite3_close(db->handle);
 	db->handle = NULL;
+	db->overwritten = false;
+	memset(db->files, 0, sizeof(db->files));
+}
+
+bool
+usage_db_is_suspect(void)
+{
+	return atomic_exchange(&suspect, false);
 }
 
 bool
 usage_db_commit(struct usage_db *db)
 {
-	char path[PATH_MAX], aside[PATH_MAX];
+	int64_t highest = usage_sql_run(db, NULL, "SELECT max(sequence) FROM "
+	    "usage");
 
 	(void)usage_sql_run(db, NULL, "COMMIT");
-	if (db->status == SQLITE_OK)
+	if (db->status == SQLITE_OK) {
+		db->committed = highest;
+		usage_repair_note_files(db);
 		return true;
-	usage_db_close(db);
-	if ((db->status == SQLITE_CORRUPT || db->status == SQLITE_NOTADB) &&
-	    str_build(path, sizeof(path), "%s/usage.db", db->directory) == 0 &&
-	    file_set_aside_database(path, "damaged", aside) == 0)
-		str_fmt(db->error, sizeof(db->error), "the file is damaged "
-		    "and was renamed to %s", CLIP(aside, 200));
+	}
+	if (db->handle != NULL)
+		(void)sqlite3_exec(db->handle, "ROLLBACK", NULL, NULL, NULL);
+	if (db->status == SQLITE_CORRUPT || db->status == SQLITE_NOTADB)
+		usage_repair_rebuild(db);
+	else if (db->status == SQLITE_FULL && db->files[0].st_ino != 0)
+		/* Readers could not create the side files on a full disk. */
+		usage_repair_note_files(db);
+	else
+		usage_db_close(db);
+	if (db->files[0].st_ino == 0)
+		usage_db_close(db);
 	return false;
 }
 
@@ -278,8 +306,8 @@ usage_db_commit(struct usage_db *db)
 	"ON CONFLICT (" IDENTITY ") DO UPDATE SET sequence = ?5%s"
 
 /*
- * Records of energy, and those of an older router, have only a day.  They count
- * for the time at which they were written, which is the name of their file.
+ * The records of an older release may have only a day.  They count for the time
+ * at which they were written, which is the name of their file.
  */
 static int64_t
 find_minute(const json_t *record, const char *file)
@@ -322,10 +350,6 @@ add_records(struct usage_db *db, enum usage_period period, const char *file,
 	add = db->add[period];
 	for (i = 0; db->status == SQLITE_OK &&
 	    (record = json_array_get(records, i)) != NULL; i++) {
-		/* Energy is reported too late to belong to a minute. */
-		if (period == USAGE_MINUTE &&
-		    json_get_integer(record, "requests") == 0)
-			continue;
 		sqlite3_bind_text(add, 1, json_dumps(record, 0), -1, free);
 		sqlite3_bind_int64(add, 2, find_minute(record, file) * 60 /
 		    usage_tables[period].seconds);
@@ -339,6 +363,43 @@ add_records(struct usage_db *db, enum usage_period period, const char *file,
 }
 
 void
+usage_sql_add_gap(struct usage_db *db, enum usage_period period,
+    int64_t first_s, int64_t end_s)
+{
+	if (first_s < end_s)
+		(void)usage_sql_run(db, NULL, "INSERT OR IGNORE INTO usage "
+		    "(" IDENTITY ", sequence) VALUES (%lld, %Q, %lld, '(gap)', "
+		    "%d, '%lld', %lld)", "day", (long long)(end_s - 1) / DAY_S,
+		    db->node != NULL ? db->node : "(unknown)",
+		    (long long)end_s * 1000000, USAGE_GAP + (int)period,
+		    (long long)first_s, (long long)++db->sequence);
+}
+
+/* The writer may have added counts to the file for as long as it ran. */
+static void
+add_lost_file(struct usage_db *db, const char *file)
+{
+	int64_t now_s = clock_ns(CLOCK_REALTIME) / NS_PER_S;
+	int64_t file_s = strtoll(file, NULL, 10) / NS_PER_S;
+
+	if (str_has_suffix(file, "-requests.json"))
+		return;
+	/* A crash loses only what followed the last counts that were stored. */
+	if (str_has_suffix(file, USAGE_FILE_RUNNING))
+		file_s = 60 * usage_sql_run(db, NULL, "SELECT max(ifnull(max("
+		    "minute), 0), %lld) FROM minutes WHERE node = %Q AND "
+		    "minute <= %lld", (long long)file_s / 60, db->node,
+		    (long long)now_s / 60);
+	else
+		str_set(db->notice, sizeof(db->notice), "some usage counts "
+		    "were lost before they reached usage.db; see droverctl "
+		    "usage");
+	for (int i = 0; i < USAGE_PERIODS; i++)
+		usage_sql_add_gap(db, (enum usage_period)i,
+		    MAX(MIN(file_s, now_s) - SPOOL_S, 0), now_s + 1);
+}
+
+void
 usage_db_add(struct usage_db *db, const char *file, const json_t *records)
 {
 	if (db->files_are_stale)
@@ -348,6 +409,10 @@ usage_db_add(struct usage_db *db, const char *file, const json_t *records)
 	if (usage_sql_run(db, NULL, "INSERT OR IGNORE INTO files VALUES (%Q); "
 	    "SELECT changes()", file) == 0)
 		return;
+	if (records == NULL) {
+		add_lost_file(db, file);
+		return;
+	}
 	if (json_is_object(records)) {
 		usage_requests_add(db, records);
 		return;
@@ -548,26 +613,38 @@ open_backup(struct usage_db *db)
 }
 
 bool
-usage_db_import(struct usage_db *db, sqlite3 *backup)
+usage_sql_merge_backup(struct usage_db *db, struct usage_db *source)
 {
-	struct usage_db source = { .handle = backup };
-	bool more = open_backup(&source), merged = true;
 	json_t *request = NULL, *changes;
+	bool more = open_backup(source);
 
-	while (more && merged) {
-		changes = list_changes(&source, &usage_tables[USAGE_DAY],
+	while (more && db->status == SQLITE_OK) {
+		changes = list_changes(source, &usage_tables[USAGE_DAY],
 		    request);
 		json_decref(request);
 		more = json_get_integer(changes, "more") != 0;
-		usage_db_begin(db, db->pruned_day);
 		request = usage_db_merge(db, "(backup)", true, changes);
-		merged = usage_db_commit(db);
 		json_decref(changes);
 	}
 	json_decref(request);
-	if (source.status != SQLITE_OK)
-		str_clip(db->error, sizeof(db->error),
-		    sqlite3_errstr(source.status));
+	return source->status == SQLITE_OK;
+}
+
+bool
+usage_db_import(struct usage_db *db, sqlite3 *backup)
+{
+	struct usage_db source = { .handle = backup };
+	bool merged;
+
+	/* This rebuilds a damaged database. */
+	usage_db_begin(db, db->pruned_day);
+	(void)usage_db_commit(db);
+	usage_db_begin(db, db->pruned_day);
+	merged = usage_sql_merge_backup(db, &source);
+	if (!usage_db_commit(db))
+		merged = false;
+	else if (!merged)
+		str_clip(db->error, sizeof(db->error), source.error);
 	usage_db_close(db);
-	return merged && source.status == SQLITE_OK;
+	return merged;
 }

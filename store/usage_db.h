@@ -13,10 +13,12 @@
 #include <limits.h>
 #include <stdbool.h>
 #include <stdint.h>
+#include <sys/stat.h>
 
 #include <jansson.h>
 
 #define USAGE_DAYS		400
+#define USAGE_FILES		2	/* the database and its WAL */
 /* The table that a backup has in addition to those of the shared state. */
 #define USAGE_BACKUP_TABLE	"usage_backup"
 
@@ -49,18 +51,37 @@ struct usage_db {
 	bool		 files_are_stale; /* see usage_db_forget_files() */
 	int		 status;	/* first SQLite error */
 	char		 error[256];
+	/* Of the file's name, for a database other than usage.db. */
+	const char	*suffix;
+	/* The files and the highest daily sequence number after a commit. */
+	struct stat	 files[USAGE_FILES];
+	int64_t		 committed;
+	bool		 overwritten;	/* readable rows may be outdated */
+	/* The caller clears these.  A notice is a message for the operator. */
+	bool		 rebuilt;
+	char		 notice[128];
 };
 
 /*
  * Start a transaction, opening the database if necessary.  After an error, the
  * following calls do nothing, and usage_db_commit() rolls back and returns
- * false with a message in db->error.  A damaged file is then set aside.
+ * false with a message in db->error.  If the file is damaged, or has been
+ * deleted or replaced, it is then rebuilt, and db->rebuilt is set.
  */
 void	usage_db_begin(struct usage_db *db, int64_t today);
 bool	usage_db_commit(struct usage_db *db);
 void	usage_db_close(struct usage_db *db);
+/* Read the whole file, and fail the transaction if it is damaged. */
+void	usage_db_verify(struct usage_db *db);
+/* Return whether a reader has met an error since the last call. */
+bool	usage_db_is_suspect(void);
+/* After a commit, try to save the counters for use by a later rebuild. */
+void	usage_db_save_copy(struct usage_db *db);
 
-/* Add the counters or requests of a spool file, unless already added. */
+/*
+ * Add the counters or requests of a spool file, unless already added.  If
+ * records is NULL, they are lost, and the time since the file's is a gap.
+ */
 void	usage_db_add(struct usage_db *db, const char *file,
 	    const json_t *records);
 /* Forget all spool files.  Call this only if none exists. */

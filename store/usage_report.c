@@ -16,8 +16,12 @@
 /* A graph that ended this recently was meant to end now. */
 #define DELAY_S	10
 
+/* A sum of 0 tokens is unknown if the tokens of some requests are missing. */
 static const char sums[] =
-#define COUNTER(name)	", CAST(total(" #name ") AS INTEGER) AS " #name
+#define COUNTER(name)							\
+	", nullif(CAST(total(" #name ") AS INTEGER), iif('" #name "' IN " \
+	"('prompt_tokens', 'output_tokens') AND total(unmetered), 0, -1)) " \
+	"AS " #name
 #include "store/usage_counters.def"
 #undef COUNTER
     ;
@@ -27,6 +31,8 @@ struct usage_curve {
 	char	 label[128];
 	double	 peak;
 	double	*counts;
+	double	*unmetered;	/* the requests whose tokens are missing */
+	bool	 has_gaps;	/* there are such requests */
 };
 
 /*
@@ -71,24 +77,49 @@ usage_report_rows(struct usage_db *db, const struct usage_range *range,
 	    "json_group_array(json_object(%s%s, 'ttft_ms', ttft_sum_ms / "
 	    "(completed - untimed), "
 	    "'duration_ms', duration_sum_ms / completed, "
-	    "'estimated_wh', round(nullif(energy_mj, 0) / 3.6e6, 3), "
-	    "'estimated_cost', round(nullif(energy_mj * %f, 0) / 3.6e9, 4))) "
+	    "'estimated_wh', nullif(energy_mj, 0) / 3.6e6, "
+	    "'estimated_cost', nullif(energy_mj * %.15e, 0) / 3.6e9)) "
 	    "END FROM (SELECT %s%s FROM (SELECT "
 	    "strftime('%%Y-%%m-%%dT%%H:%%M:00Z', %s) AS minute, "
 	    "strftime('%%Y-%%m-%%dT%%H:00:00Z', %s) AS hour, "
 	    "date(%s) AS day, strftime('%%Y-%%m', %s) AS month, "
-	    "node, key, model%s FROM %s AS t WHERE t.%s BETWEEN %lld AND %lld) "
-	    "%s %s %s %s LIMIT %d + 1)", USAGE_REPORT_ROWS, labels,
-	    usage_sql_members + 1, db->energy_price, *by != '\0' ? by : "0",
+	    "node, key, model%s FROM %s AS t WHERE t.%s BETWEEN %lld AND %lld "
+	    "AND keyed < %d) %s %s %s %s LIMIT %d + 1)", USAGE_REPORT_ROWS,
+	    labels, usage_sql_members + 1, db->energy_price,
+	    *by != '\0' ? by : "0",
 	    sums, time, time, time, time, usage_sql_names, table->name,
 	    table->period, (long long)range->first, (long long)range->last,
-	    *by != '\0' ? "GROUP BY" : "", by, *by != '\0' ? "ORDER BY" : "",
-	    by, USAGE_REPORT_ROWS);
+	    USAGE_GAP, *by != '\0' ? "GROUP BY" : "", by,
+	    *by != '\0' ? "ORDER BY" : "", by, USAGE_REPORT_ROWS);
 	if (text == NULL && db->status == SQLITE_OK)
 		str_fmt(db->error, sizeof(db->error), "the report has more "
 		    "than %d rows; choose a shorter period or fewer groups",
 		    USAGE_REPORT_ROWS);
 	return text;
+}
+
+#define UTC(seconds)	"strftime('%%Y-%%m-%%dT%%H:%%M:%%SZ', " seconds	\
+			", 'unixepoch')"
+
+/* Gaps that end on the same day are joined, which bounds their number. */
+json_t *
+usage_report_gaps(struct usage_db *db, const struct usage_range *range)
+{
+	long long seconds = usage_tables[range->period].seconds;
+	long long start_s = range->first * seconds;
+	char *text = NULL;
+
+	begin_reading(db);
+	(void)usage_sql_run(db, &text, "SELECT json_group_array(json_object("
+	    "'node', node, 'reason', 'may have lost counts ' || CASE WHEN "
+	    "first = 0 THEN 'before ' ELSE 'between ' || " UTC("first")
+	    " || ' and ' END || " UTC("last") ")) FROM (SELECT node, "
+	    "min(model + 0) AS first, max(run) / 1000000 AS last FROM usage "
+	    "WHERE day >= %lld AND keyed = %d AND run / 1000000 > %lld AND "
+	    "model + 0 < %lld GROUP BY day, node)", start_s / DAY_S,
+	    USAGE_GAP + (int)range->period, start_s,
+	    ((long long)range->last + 1) * seconds);
+	return usage_sql_parse(text);
 }
 
 /*
@@ -120,8 +151,8 @@ usage_report_daily_nodes(struct usage_db *db, const struct usage_range *range)
 
 /*
  * Among the tables that reach back far enough, choose the coarsest one whose
- * periods are not wider than a column, or else the finest one.  Energy is not
- * recorded by minute.
+ * periods are not wider than a column, or else the finest one.  Idle energy is
+ * reported too late for a graph of minutes.
  */
 struct usage_range
 usage_report_range(const struct usage_graph *graph)
@@ -152,7 +183,10 @@ overlap_seconds(const struct usage_graph *graph, int64_t column, int64_t from_s,
 	    MAX(start_s, from_s));
 }
 
-/* Return the rate in a column, or NaN if no time in it was recorded. */
+/*
+ * Return the rate in a column, or NaN if no time in it was recorded, or if it
+ * has only unknown tokens.
+ */
 static double
 compute_rate(const struct usage_ranking *ranking,
     const struct usage_curve *curve, int column)
@@ -160,13 +194,15 @@ compute_rate(const struct usage_ranking *ranking,
 	double seconds = overlap_seconds(ranking->graph, column,
 	    ranking->known_s, ranking->graph->now_s);
 
+	if (curve->counts[column] == 0 && curve->unmetered[column] > 0)
+		return NAN;
 	return seconds > 0 ? curve->counts[column] / seconds : NAN;
 }
 
 /* Spread the count of a period evenly over the part of it that has passed. */
 static void
-add_count(const struct usage_graph *graph, struct usage_curve *curve,
-    int64_t from_s, int seconds, double count)
+add_count(const struct usage_graph *graph, double *counts, int64_t from_s,
+    int seconds, double count)
 {
 	int64_t end_s = graph->start_s + graph->columns * graph->column_s;
 	int64_t to_s = MIN(from_s + seconds, graph->now_s);
@@ -179,8 +215,7 @@ add_count(const struct usage_graph *graph, struct usage_curve *curve,
 		overlap = overlap_seconds(graph, column, from_s, to_s);
 		if (overlap <= 0)
 			break;
-		curve->counts[column] += count * overlap /
-		    (double)(to_s - from_s);
+		counts[column] += count * overlap / (double)(to_s - from_s);
 	}
 }
 
@@ -190,8 +225,11 @@ fold_curve(struct usage_ranking *ranking, struct usage_curve *curve)
 {
 	for (int x = 0; x < ranking->graph->columns; x++) {
 		ranking->rest.counts[x] += curve->counts[x];
-		curve->counts[x] = 0;
+		ranking->rest.unmetered[x] += curve->unmetered[x];
+		curve->counts[x] = curve->unmetered[x] = 0;
 	}
+	ranking->rest.has_gaps |= curve->has_gaps;
+	curve->has_gaps = false;
 	ranking->rest.peak = fmax(ranking->rest.peak, curve->peak);
 	curve->peak = 0;
 }
@@ -206,7 +244,8 @@ rank_curve(struct usage_ranking *ranking)
 
 	for (int x = 0; x < ranking->graph->columns; x++)
 		last->peak = fmax(last->peak, compute_rate(ranking, last, x));
-	if (last->peak == 0 || strcmp(last->label, "(other)") == 0) {
+	if ((last->peak == 0 && !last->has_gaps) ||
+	    strcmp(last->label, "(other)") == 0) {
 		fold_curve(ranking, last);
 		return;
 	}
@@ -228,9 +267,10 @@ read_curves(struct usage_db *db, struct usage_ranking *ranking,
 	const struct usage_graph *graph = ranking->graph;
 	int (*compare)(const char *, const char *) =
 	    strcmp(graph->by, "model") == 0 ? strcasecmp : strcmp;
-	char *sql = sqlite3_mprintf("SELECT %s, %s, total(%s) FROM %s WHERE %s "
-	    "BETWEEN %lld AND %lld AND (%Q = '' OR model = %Q) GROUP BY 1, 2 "
-	    "ORDER BY 1", graph->by, table->period,
+	char *sql = sqlite3_mprintf("SELECT %s, %s, total(%s), "
+	    "total(unmetered) FROM %s WHERE %s BETWEEN %lld AND %lld AND "
+	    "(%Q = '' OR model = %Q) GROUP BY 1, 2 ORDER BY 1", graph->by,
+	    table->period,
 	    strcmp(graph->counter, USAGE_SERVER_ERRORS) == 0 ?
 	    "errors - client_errors" : graph->counter, table->name,
 	    table->period, (long long)range->first, (long long)range->last,
@@ -238,6 +278,7 @@ read_curves(struct usage_db *db, struct usage_ranking *ranking,
 	struct usage_curve *curve = NULL;
 	sqlite3_stmt *rows = NULL;
 	const char *name;
+	int64_t from_s;
 
 	db->status = sqlite3_prepare_v2(db->handle, sql, -1, &rows, NULL);
 	sqlite3_free(sql);
@@ -252,9 +293,14 @@ read_curves(struct usage_db *db, struct usage_ranking *ranking,
 			rank_curve(ranking);
 		curve = &ranking->curves[ranking->count];
 		str_clip(curve->label, sizeof(curve->label), name);
-		add_count(graph, curve, sqlite3_column_int64(rows, 1) *
-		    table->seconds, table->seconds,
+		from_s = sqlite3_column_int64(rows, 1) * table->seconds;
+		add_count(graph, curve->counts, from_s, table->seconds,
 		    sqlite3_column_double(rows, 2));
+		if (!str_has_suffix(graph->counter, "_tokens") ||
+		    sqlite3_column_double(rows, 3) == 0)
+			continue;
+		curve->has_gaps = true;
+		add_count(graph, curve->unmetered, from_s, table->seconds, 1);
 	}
 	rank_curve(ranking);
 	db->status = sqlite3_finalize(rows);
@@ -268,27 +314,29 @@ encode_curve(const struct usage_ranking *ranking,
 	double total = 0, rate;
 
 	for (int x = 0; x < ranking->graph->columns; x++) {
-		rate = compute_rate(ranking, curve, x);
+		/* Idle columns alone would add up to a false total of zero. */
+		rate = curve->peak == 0 ? NAN : compute_rate(ranking, curve, x);
 		json_array_append_new(values, isnan(rate) ? json_null() :
 		    json_real(rate));
 		total += curve->counts[x];
 	}
-	return json_pack("{s:o?, s:I, s:o}", "name", curve == &ranking->rest ?
-	    NULL : json_string(curve->label), "total",
-	    (json_int_t)llround(total), "values", values);
+	return json_pack("{s:o?, s:o?, s:o}", "name", curve == &ranking->rest ?
+	    NULL : json_string(curve->label), "total", curve->peak == 0 ? NULL :
+	    json_integer(llround(total)), "values", values);
 }
 
 static json_t *
 encode_ranking(struct usage_ranking *ranking)
 {
+	bool has_rest = ranking->rest.peak > 0 || ranking->rest.has_gaps;
 	json_t *curves = json_array();
 
-	if (ranking->rest.peak > 0 && ranking->count == USAGE_CURVES)
+	if (has_rest && ranking->count == USAGE_CURVES)
 		fold_curve(ranking, &ranking->curves[--ranking->count]);
 	for (int i = 0; i < ranking->count; i++)
 		json_array_append_new(curves, encode_curve(ranking,
 		    &ranking->curves[i]));
-	if (ranking->rest.peak > 0)
+	if (has_rest)
 		json_array_append_new(curves, encode_curve(ranking,
 		    &ranking->rest));
 	return curves;
@@ -301,7 +349,8 @@ usage_report_curves(struct usage_db *db, const struct usage_graph *graph)
 	const struct usage_table *table = &usage_tables[range.period];
 	struct usage_ranking ranking = { .graph = graph };
 	size_t columns = (size_t)graph->columns;
-	double *counts = calloc((USAGE_CURVES + 2) * columns, sizeof(*counts));
+	size_t cells = (USAGE_CURVES + 2) * columns;
+	double *counts = calloc(2 * cells, sizeof(*counts));
 	json_t *curves = NULL;
 
 	if (counts == NULL) {
@@ -310,8 +359,11 @@ usage_report_curves(struct usage_db *db, const struct usage_graph *graph)
 		return NULL;
 	}
 	ranking.rest.counts = counts;
-	for (size_t i = 0; i <= USAGE_CURVES; i++)
+	ranking.rest.unmetered = counts + cells;
+	for (size_t i = 0; i <= USAGE_CURVES; i++) {
 		ranking.curves[i].counts = counts + (i + 1) * columns;
+		ranking.curves[i].unmetered = ranking.curves[i].counts + cells;
+	}
 	begin_reading(db);
 	ranking.known_s = table->seconds * usage_sql_run(db, NULL,
 	    "SELECT min(%s) FROM %s", table->period, table->name);

@@ -34,6 +34,9 @@ struct usage_graph {
  */
 char	*usage_report_rows(struct usage_db *db, const struct usage_range *range,
 	    const char *by);
+/* Return an array of {"node", "reason"} for the losses in a range. */
+json_t	*usage_report_gaps(struct usage_db *db,
+	    const struct usage_range *range);
 /*
  * Return an array of the nodes whose requests in a range of hours or minutes
  * may be missing, because they were recorded only by day.

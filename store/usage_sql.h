@@ -4,6 +4,13 @@
 
 #include "store/usage_db.h"
 
+/*
+ * A gap is a daily row without counts, so that it reaches the other nodes and
+ * backups.  Its "keyed" is this plus the enum usage_period that lacks counts,
+ * its "model" is the start in seconds, and its "run" the end in microseconds.
+ */
+#define USAGE_GAP	2
+
 /* Lists of all counters for use in statements, each with a leading comma. */
 extern const char usage_sql_names[], usage_sql_members[];
 
@@ -17,6 +24,24 @@ int64_t	usage_sql_run(struct usage_db *db, char **text, const char *format,
 	    ...);
 /* Parse the text of usage_sql_run(), which may be NULL, and free it. */
 json_t	*usage_sql_parse(char *text);
+
+/* Open the database, create its tables, and start a transaction. */
+void	usage_sql_open_for_writing(struct usage_db *db);
+/* Add a column of numbers, unless the table has it. */
+void	usage_sql_add_column(struct usage_db *db, const char *table,
+	    const char *name);
+/* Record that counts may be missing between two UNIX times. */
+void	usage_sql_add_gap(struct usage_db *db, enum usage_period period,
+	    int64_t first_s, int64_t end_s);
+/* Merge the counters of a backup.  Returns false if they cannot be read. */
+bool	usage_sql_merge_backup(struct usage_db *db, struct usage_db *source);
+
+/* usage_repair.c: Set db->status if a rebuild is needed. */
+void	usage_repair_check_files(struct usage_db *db);
+/* Remember the state of the files after a write of this process. */
+void	usage_repair_note_files(struct usage_db *db);
+/* Replace the database outside a transaction, and set db->error. */
+void	usage_repair_rebuild(struct usage_db *db);
 
 /* usage_requests.c: the statement that creates the table of requests. */
 extern const char usage_requests_schema[];
