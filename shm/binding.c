@@ -13,16 +13,6 @@
 #include "shm/reader.h"
 #include "shm/writer.h"
 
-#define FAULT_TEXT_GROWTH	128
-
-/*
- * The drover_binding_make() symbol, which is called by programs built against
- * the first release.  It uses the row sizes of that release's rows.h.
- */
-int	released_binding_make(struct drover_binding *binding,
-	    const struct drover_segment *segment,
-	    enum drover_core_table table) __asm__("drover_binding_make");
-
 static void
 bind_column(struct drover_bound *bound,
     const struct drover_segment *segment, uint32_t table,
@@ -68,67 +58,6 @@ drover_binding_fit(struct drover_binding *binding,
 	}
 	binding->columns = i;
 	return 0;
-}
-
-/*
- * In the first release the text column of a fault was shorter.  Adjust its
- * width and the offsets of the columns that follow it.
- */
-static void
-shorten_text(struct drover_binding *binding)
-{
-	const uint32_t text = offsetof(struct drover_fault_row, text);
-	struct drover_bound *bound;
-	uint32_t i;
-
-	for (i = 0; i < binding->columns; i++) {
-		bound = &binding->bound[i];
-		if (bound->offset == text)
-			bound->width -= FAULT_TEXT_GROWTH;
-		else if (bound->offset > text)
-			bound->offset -= FAULT_TEXT_GROWTH;
-	}
-	binding->row_bytes -= FAULT_TEXT_GROWTH;
-}
-
-int
-released_binding_make(struct drover_binding *binding,
-    const struct drover_segment *segment, enum drover_core_table table)
-{
-	static const uint32_t row_bytes[DROVER_TABLES] = {
-		[DROVER_TABLE_NODE] = 1520,
-		[DROVER_TABLE_METRIC] = 216,
-		[DROVER_TABLE_DEVICE] = 480,
-		[DROVER_TABLE_BACKEND] = 592,
-		[DROVER_TABLE_MODEL] = 336,
-		[DROVER_TABLE_PROCESS] = 240,
-		[DROVER_TABLE_MEMBER] = 584,
-		[DROVER_TABLE_HOLD] = 296,
-		[DROVER_TABLE_NOTE] = 408,
-		[DROVER_TABLE_AUDIT] = 664,
-		[DROVER_TABLE_FAULT] = 536 + FAULT_TEXT_GROWTH,
-		[DROVER_TABLE_PREDICTION] = 448,
-		[DROVER_TABLE_ACCURACY] = 120,
-		[DROVER_TABLE_PLAN] = 1272,
-		[DROVER_TABLE_STEP] = 504,
-		[DROVER_TABLE_ARM] = 144,
-		[DROVER_TABLE_ROUTE] = 416,
-		[DROVER_TABLE_QUEUE] = 240,
-		[DROVER_TABLE_REQUEST] = 720,
-		[DROVER_TABLE_KEY] = 320,
-		[DROVER_TABLE_USAGE] = 184,
-		[DROVER_TABLE_TRANSFER] = 432,
-		[DROVER_TABLE_WORKER] = 152,
-		[DROVER_TABLE_LATENCY] = 360
-	};
-	int error;
-
-	if ((uint32_t)table >= DROVER_TABLES)
-		return -ENOENT;
-	error = drover_binding_fit(binding, segment, table, row_bytes[table]);
-	if (error == 0 && table == DROVER_TABLE_FAULT)
-		shorten_text(binding);
-	return error;
 }
 
 static void

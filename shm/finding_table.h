@@ -1,7 +1,6 @@
 /*
  * The table "trouble" of router.seg, in which the router reports its findings
- * to the core.  It follows the table "progress".  It is not a public interface,
- * and a router of an earlier release does not have it.
+ * to the core.  It follows the table "progress".  It is not a public interface.
  */
 #ifndef DROVER_SHM_FINDING_TABLE_H
 #define DROVER_SHM_FINDING_TABLE_H
@@ -55,7 +54,7 @@ enum finding_flag {
 	FINDING_CAPTURED = 1 << 11
 };
 
-/* The core reads rows in place, so new columns must be appended. */
+/* The core ignores this table if a router has another layout. */
 struct finding_row {
 	struct drover_row_header	header;
 	int64_t				class;		/* enum fault_class */
@@ -65,15 +64,12 @@ struct finding_row {
 	char				node[64];
 	char				backend[64];
 	char				text[160];
-	/* A router before 0.12.0 has none of the following. */
 	int64_t				flags;	/* enum finding_flag */
-	/* The router's own diagnosis.  Since 0.13.1, both are empty. */
-	char				explanation[192];
-	char				advice[128];
+	/* This keeps the layout of 0.18.0, for an upgrade in place. */
+	char				unused[320];
 	/*
-	 * A router before 0.13.1 has none of the following.  They describe
-	 * requests.failing, requests.rejected and model.reloading.  An unknown
-	 * value is 0 or "".
+	 * The following describe requests.failing, requests.rejected and
+	 * model.reloading.  An unknown value is 0 or "".
 	 */
 	struct error_facts		error;
 	int64_t				status;		/* HTTP */

@@ -2,8 +2,7 @@
  * The table "progress" of router.seg, which tells the core when each model of
  * a local backend last sent a response byte, and how its requests ended.  It
  * follows the tables of core.seg, and has a row only for routes that have been
- * used.  It is not a public interface, and a router of an earlier release does
- * not have it.
+ * used.  It is not a public interface.
  */
 #ifndef DROVER_SHM_PROGRESS_TABLE_H
 #define DROVER_SHM_PROGRESS_TABLE_H
@@ -34,7 +33,6 @@ struct progress_row {
 	/* The failures that the router attributes to the backend. */
 	int64_t				blamed;
 	double				speed;	/* tokens per second, or 0 */
-	/* A router before 0.13.1 has none of the following. */
 	char				error_name[ERROR_FACTS_NAME_BYTES];
 	/* The last error of the server that was passed on to a client. */
 	struct error_facts		last_error;

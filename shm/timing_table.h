@@ -1,7 +1,6 @@
 /*
  * The table "timing" of router.seg, which tells the core where the time of the
- * latest responses of the local backends went.  It is not a public interface,
- * and a router before 0.14.0 does not have it.
+ * latest responses of the local backends went.  It is not a public interface.
  */
 #ifndef DROVER_SHM_TIMING_TABLE_H
 #define DROVER_SHM_TIMING_TABLE_H

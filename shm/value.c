@@ -49,7 +49,6 @@ drover_get_i64(const struct drover_column *column, const void *row)
 			return INT64_MAX;
 		return value < -0x1p63 ? INT64_MIN : (int64_t)value;
 	case DROVER_TYPE_CHAR:
-	case DROVER_TYPE_TEXT:
 		break;
 	}
 	return 0;
@@ -68,7 +67,6 @@ drover_get_f64(const struct drover_column *column, const void *row)
 	case DROVER_TYPE_ENUM8:
 		return (double)load_word(column, row);
 	case DROVER_TYPE_CHAR:
-	case DROVER_TYPE_TEXT:
 		break;
 	}
 	return NAN;
@@ -115,8 +113,6 @@ drover_get_str(const struct drover_segment *segment,
 		snprintf(number, sizeof(number), "%.10g",
 		    drover_get_f64(column, row));
 		return copy_string(text, size, number, sizeof(number));
-	case DROVER_TYPE_TEXT:
-		break;
 	}
 	return 0;
 }

@@ -23,3 +23,8 @@ target_link_libraries(drover-segment-json PUBLIC drover-static
 add_library(drover-event-records STATIC event_records.c)
 target_link_libraries(drover-event-records PUBLIC drover-static
 	PRIVATE drover-lib drover-text)
+
+# The privacy classes of the columns, for incident files and public metrics.
+add_library(drover-privacy STATIC privacy.c)
+target_include_directories(drover-privacy PRIVATE ${CMAKE_BINARY_DIR}/shm)
+target_link_libraries(drover-privacy PRIVATE drover-text drover-lib)

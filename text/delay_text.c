@@ -91,8 +91,8 @@ describe_failure(char text[DELAY_TEXT_BYTES],
 	/* Time that was spent waiting for a broken backend is no queueing. */
 	if (outcome == DROVER_REQUEST_OUTCOME_NO_BACKEND) {
 		str_fmt(text, DELAY_TEXT_BYTES, "The request failed after "
-		    "%.1f s, because no backend with %s was up and in service.",
-		    row->duration / 1000, row->model);
+		    "%.1f s, because no suitable backend with %s was up and in "
+		    "service.", row->duration / 1000, row->model);
 		return;
 	}
 	if (outcome == DROVER_REQUEST_OUTCOME_BACKEND_FAILED && explained) {

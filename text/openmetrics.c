@@ -2,6 +2,7 @@
 #include "lib/util.h"
 #include "openmetrics.h"
 
+#include <arpa/inet.h>
 #include <ctype.h>
 #include <math.h>
 #include <stdlib.h>
@@ -194,6 +195,15 @@ print_row_labels(FILE *stream, const char **separator,
 		    "name") == 0 ?
 		    table->name : column.name, text);
 	}
+}
+
+static bool
+is_address(const char *text)
+{
+	struct in6_addr address;
+
+	return inet_pton(strchr(text, ':') != NULL ? AF_INET6 : AF_INET, text,
+	    &address) == 1;
 }
 
 struct table_samples {
@@ -407,7 +417,9 @@ print_info_family(const struct table_samples *samples)
 			    &table->columns[column], table->rows[i], text,
 			    sizeof(text));
 			print_label(samples->stream, &separator,
-			    table->columns[column].name, text);
+			    table->columns[column].name,
+			    table->hides_addresses && is_address(text) ? "" :
+			    text);
 		}
 		fprintf(samples->stream, "%s 1\n",
 		    *separator == ',' ? "}" : "");
@@ -573,6 +585,8 @@ openmetrics_lasts(const char *table)
 	    strcmp(table, "request") != 0 && strcmp(table, "audit") != 0 &&
 	    strcmp(table, "note") != 0 && strcmp(table, "gpu_process") != 0 &&
 	    strcmp(table, "key_models") != 0 &&
+	    strcmp(table, "fingerprint") != 0 &&
+	    strcmp(table, "embedding") != 0 &&
 	    strcmp(table, "request_progress") != 0 &&
 	    strcmp(table, PROGRESS_TABLE_NAME) != 0 &&
 	    strcmp(table, TIMING_TABLE_NAME) != 0 &&

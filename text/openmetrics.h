@@ -37,6 +37,8 @@ struct openmetrics_table {
 	uint32_t			 count;
 	const void			**rows;
 	uint32_t			 row_count;
+	/* The device of a fault, for example, can be a client's address. */
+	bool				 hides_addresses;
 };
 
 void	openmetrics_rows(FILE *stream, enum openmetrics_format format,

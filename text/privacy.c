@@ -1,4 +1,4 @@
-#include "privacy.h"
+#include "text/privacy.h"
 
 #include <ctype.h>
 #include <stdbool.h>

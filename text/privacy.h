@@ -1,6 +1,6 @@
 /* The privacy classes of texts; see include/drover/tables/privacy.def. */
-#ifndef DROVER_INCIDENT_PRIVACY_H
-#define DROVER_INCIDENT_PRIVACY_H
+#ifndef DROVER_TEXT_PRIVACY_H
+#define DROVER_TEXT_PRIVACY_H
 
 enum privacy_class {
 	PRIVACY_PUBLIC,

@@ -26,4 +26,11 @@ request_quota_active(size_t quota)
 	return quota - quota / 2;
 }
 
+/* Likewise for the requests that have failed or were refused. */
+static inline size_t
+request_quota_failed(size_t quota)
+{
+	return quota / 4;
+}
+
 #endif

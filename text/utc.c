@@ -1,10 +1,13 @@
 #include "text/utc.h"
 
 #include <ctype.h>
+#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
 #include "lib/util.h"
+
+#define STAMP_LENGTH	19	/* of "2026-11-21T00:12:07" */
 
 const char *
 utc_text(char text[UTC_BYTES], int64_t second)
@@ -18,92 +21,45 @@ utc_text(char text[UTC_BYTES], int64_t second)
 	return text;
 }
 
-/*
- * Match a form in which 0 is any digit, ignoring case, and move past it.
- * Returns its digits as one number, or -1.
- */
-static int64_t
-match_digits(const char **text, const char *end, const char *form)
-{
-	const char *at = *text;
-	int64_t digits = 0;
-
-	for (; *form != '\0'; form++, at++) {
-		if (at == end || (*form == '0' ? !isdigit((unsigned char)*at) :
-		    *form != toupper((unsigned char)*at)))
-			return -1;
-		if (*form == '0')
-			digits = 10 * digits + (*at - '0');
-	}
-	*text = at;
-	return digits;
-}
-
-/* Convert YYYYMMDDhhmmss to seconds since 1970, or to -1 if it is invalid. */
-static int64_t
-convert_date(int64_t digits)
-{
-	int date = (int)(digits / 1000000), time = (int)(digits % 1000000);
-	struct tm parts = { .tm_year = date / 10000 - 1900,
-		.tm_mon = date / 100 % 100 - 1, .tm_mday = date % 100,
-		.tm_hour = time / 10000, .tm_min = time / 100 % 100,
-		.tm_sec = time % 100 };
-
-	if (parts.tm_year < 70 || parts.tm_year >= 300 || parts.tm_mon < 0 ||
-	    parts.tm_mon > 11 || parts.tm_mday < 1 || parts.tm_mday > 31 ||
-	    parts.tm_hour > 23 || parts.tm_min > 59 || parts.tm_sec > 60)
-		return -1;
-	return timegm(&parts);
-}
-
 static const char *
-parse_fraction(const char *text, const char *end, struct utc_stamp *stamp)
+parse_fraction(const char *text, struct utc_stamp *stamp)
 {
 	int64_t unit = NS_PER_S / 10;
 
-	stamp->ns = -1;
-	if (text == end || *text != '.')
-		return text;
-	stamp->ns = 0;
-	for (text++; text < end && isdigit((unsigned char)*text); text++) {
-		stamp->ns += (*text - '0') * unit;
-		unit /= 10;
-	}
+	stamp->ns = *text == '.' ? 0 : -1;
+	if (*text == '.')
+		for (text++; isdigit((unsigned char)*text); text++, unit /= 10)
+			stamp->ns += (*text - '0') * unit;
 	return text;
-}
-
-static const char *
-parse_zone(const char *text, const char *end, struct utc_stamp *stamp)
-{
-	const char *rest = text;
-	int64_t digits = match_digits(&rest, end, "Z");
-	int sign = text < end && *text == '-' ? -1 : 1;
-
-	if (digits < 0)
-		digits = match_digits(&rest, end,
-		    sign < 0 ? "-00:00" : "+00:00");
-	if (digits < 0 || digits / 100 > 23 || digits % 100 > 59)
-		return text;
-	stamp->has_zone = true;
-	stamp->zone_s = sign * (digits / 100 * 60 + digits % 100) * 60;
-	return rest;
 }
 
 const char *
 utc_parse_stamp(const char *text, const char *end, struct utc_stamp *stamp)
 {
-	static const char *const forms[] = { "0000-00-00T00:00:00",
-	    "0000-00-00 00:00:00", "0000/00/00 - 00:00:00" };
-	int64_t digits = -1;
+	static const char *const forms[] = { "%Y-%m-%dT%T", "%Y-%m-%d %T",
+	    "%Y/%m/%d - %T" };
+	struct tm parts = { 0 }, zone = { 0 };
+	const char *rest = NULL, *after;
+	char copy[64] = "";
 
-	for (size_t i = 0; digits < 0 && i < ARRAY_SIZE(forms); i++)
-		digits = match_digits(&text, end, forms[i]);
-	if (digits < 0)
+	/* Callers search whole lines, so most texts must fail quickly. */
+	if (end - text < STAMP_LENGTH || !isdigit((unsigned char)*text))
 		return NULL;
-	*stamp = (struct utc_stamp){ .local_s = convert_date(digits) };
-	if (stamp->local_s < 0)
+	for (size_t i = 0; i < sizeof(copy) - 1 && text + i < end; i++)
+		copy[i] = (char)toupper((unsigned char)text[i]);
+	for (size_t i = 0; rest == NULL && i < ARRAY_SIZE(forms); i++)
+		rest = strptime(copy, forms[i], &parts);
+	/* strptime() accepts shorter numbers, and spaces before a zone. */
+	if (rest == NULL || rest - copy < STAMP_LENGTH || parts.tm_year < 70 ||
+	    parts.tm_year >= 300)
 		return NULL;
-	return parse_zone(parse_fraction(text, end, stamp), end, stamp);
+	*stamp = (struct utc_stamp){ .local_s = timegm(&parts) };
+	rest = parse_fraction(rest, stamp);
+	after = isspace((unsigned char)*rest) ? NULL :
+	    strptime(rest, "%z", &zone);
+	stamp->has_zone = after != NULL && labs(zone.tm_gmtoff) < 86400;
+	stamp->zone_s = stamp->has_zone ? zone.tm_gmtoff : 0;
+	return text + ((stamp->has_zone ? after : rest) - copy);
 }
 
 int64_t

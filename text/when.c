@@ -23,6 +23,13 @@
 /* The most years between two leap days. */
 #define LEAP_GAP_MAX	8
 
+/* The zone in which a date and a time of day are read. */
+struct when_reading {
+	when_zone	*zone;		/* NULL if the offset is fixed */
+	int64_t		 offset_s;
+	int64_t		 now_s;
+};
+
 static const struct {
 	const char	*names;
 	int64_t		 ms;
@@ -122,6 +129,55 @@ when_parse_ago(const char *text, int64_t *ms)
 	    *ms <= SECONDS_MAX * 1000 ? 0 : -EINVAL;
 }
 
+int64_t
+when_local(int64_t second)
+{
+	struct tm parts;
+
+	return localtime_r(&(time_t){ second }, &parts) != NULL ?
+	    parts.tm_gmtoff : 0;
+}
+
+bool
+when_local_is_utc(void)
+{
+	tzset();
+	return timezone == 0 && !daylight;
+}
+
+static int64_t
+get_offset_s(const struct when_reading *reading, int64_t second)
+{
+	return reading->zone != NULL ? reading->zone(second) :
+	    reading->offset_s;
+}
+
+/*
+ * Convert a reading of the zone's clock to Unix time.  A time that is skipped
+ * counts as if the clock had not changed yet.  One that is repeated means its
+ * second occurrence if that has passed.
+ */
+static int64_t
+resolve(const struct when_reading *reading, int64_t local_s)
+{
+	int64_t old_s = local_s - get_offset_s(reading, local_s - DAY_S);
+	int64_t new_s = local_s - get_offset_s(reading, local_s + DAY_S);
+
+	if (new_s + get_offset_s(reading, new_s) != local_s)
+		return old_s;
+	return new_s <= reading->now_s ||
+	    old_s + get_offset_s(reading, old_s) != local_s ? new_s : old_s;
+}
+
+/* Return the first moment of a day, which is counted from 1970. */
+static int64_t
+find_midnight(when_zone *zone, int64_t day)
+{
+	const struct when_reading reading = { zone, 0, INT64_MIN };
+
+	return resolve(&reading, day * DAY_S);
+}
+
 /* Move a time back by calendar months or years, as in "3 months ago". */
 static bool
 parse_months_ago(const char *text, struct tm *time)
@@ -179,7 +235,7 @@ parse_form(const char *text, const char *form, struct tm *time)
 	return rest;
 }
 
-/* Parse HH:MM[:SS[.fraction]][Z] like parse_form(), dropping the fraction. */
+/* Parse HH:MM[:SS[.fraction]] like parse_form(), dropping the fraction. */
 static const char *
 parse_clock(const char *text, struct tm *time)
 {
@@ -187,11 +243,53 @@ parse_clock(const char *text, struct tm *time)
 
 	if (rest != NULL && *rest == '.' && isdigit((unsigned char)rest[1]))
 		rest += 1 + strspn(rest + 1, DIGITS);
-	if (rest == NULL)
-		rest = parse_form(text, "%H:%M", time);
-	if (rest != NULL && str_has_prefix(rest, " UTC"))
-		return rest + strlen(" UTC");
-	return rest != NULL && *rest == 'Z' ? rest + 1 : rest;
+	return rest != NULL ? rest : parse_form(text, "%H:%M", time);
+}
+
+/* Parse the local zone's name for summer or winter, as strptime() does "%z". */
+static const char *
+parse_abbreviation(const char *text, struct tm *zone)
+{
+	size_t length = strcspn(text, " ");
+
+	for (int64_t days = 0; days < 365; days += 30)
+		if (localtime_r(&(time_t){ time(NULL) - days * DAY_S },
+		    zone) != NULL &&
+		    str_lists_word(zone->tm_zone, text, length))
+			return text + length;
+	return NULL;
+}
+
+/*
+ * Copy a time without the zone that follows its time of day, and store the
+ * zone's offset.  Returns false if the text names no zone.
+ */
+static bool
+cut_zone(char bare[TEXT_BYTES], const char *text, int64_t *offset_s)
+{
+	const char *colon = strchr(text, ':'), *start, *name, *end = NULL;
+	struct tm zone = { 0 };
+
+	str_clip(bare, TEXT_BYTES, text);
+	if (colon == NULL)
+		return false;
+	start = colon + strspn(colon, ":." DIGITS);
+	name = start + (*start == ' ');
+	if (str_has_prefix(name, "UTC"))
+		end = name + strlen("UTC");
+	else if (*name == 'Z')
+		end = name + 1;
+	/* Without a date, "14:00-15:00" is a period. */
+	else if (*name == '+' || (*name == '-' &&
+	    (name > start || text + strcspn(text, " T") < colon)))
+		end = strptime(name, "%z", &zone);
+	else if (isupper((unsigned char)*name))
+		end = parse_abbreviation(name, &zone);
+	if (end == NULL || (*end != '\0' && *end != ' '))
+		return false;
+	str_fmt(bare, TEXT_BYTES, "%.*s%s", (int)(start - text), text, end);
+	*offset_s = zone.tm_gmtoff;
+	return true;
 }
 
 /* Parse a full date, "today" or "yesterday" like parse_form(). */
@@ -227,24 +325,23 @@ parse_month(const char *text, struct tm *time)
 	    is_consumed(parse_form(text, "%Y-%m", time));
 }
 
-/* Parse the time of day that follows a date, with an optional UTC offset. */
 static bool
 parse_after_date(const char *rest, struct tm *time)
 {
-	struct tm zone = { 0 };
+	return (*rest == ' ' || *rest == 'T') &&
+	    is_consumed(parse_clock(rest + 1, time));
+}
 
-	if (*rest != ' ' && *rest != 'T')
-		return false;
-	rest = parse_clock(rest + 1, time);
-	if (rest != NULL && *rest != '\0')
-		rest = strptime(rest, "%z", &zone);
-	time->tm_sec -= (int)zone.tm_gmtoff;
-	return is_consumed(rest);
+static bool
+has_passed(const struct when_reading *reading, struct tm time)
+{
+	return resolve(reading, timegm(&time)) <= reading->now_s;
 }
 
 /* Parse "MM-DD TIME" as its most recent occurrence. */
 static bool
-parse_without_year(const char *text, time_t now, struct tm *time)
+parse_without_year(const char *text, const struct when_reading *reading,
+    struct tm *time)
 {
 	const struct tm today = *time;
 
@@ -255,7 +352,7 @@ parse_without_year(const char *text, time_t now, struct tm *time)
 		time->tm_year -= years;
 		rest = parse_form(text, "%m-%d", time);
 		if (rest != NULL && parse_after_date(rest, time) &&
-		    timegm(time) <= now)
+		    has_passed(reading, *time))
 			return true;
 	}
 	return false;
@@ -263,11 +360,13 @@ parse_without_year(const char *text, time_t now, struct tm *time)
 
 /* A time without a date, or without a year, is its most recent occurrence. */
 static bool
-parse_calendar(const char *text, time_t now, struct tm *time)
+parse_calendar(const char *text, const struct when_reading *reading,
+    struct tm *time)
 {
 	const char *rest;
 
-	gmtime_r(&now, time);
+	gmtime_r(&(time_t){ reading->now_s +
+	    get_offset_s(reading, reading->now_s) }, time);
 	if (parse_months_ago(text, time))
 		return true;
 	time->tm_hour = time->tm_min = time->tm_sec = 0;
@@ -276,16 +375,20 @@ parse_calendar(const char *text, time_t now, struct tm *time)
 	if ((rest = parse_clock(text, time)) != NULL) {
 		if (*rest == ' ')
 			return is_consumed(parse_date(rest + 1, time));
-		if (timegm(time) > now)
+		if (!has_passed(reading, *time))
 			time->tm_mday--;
 		return *rest == '\0';
 	}
-	return parse_without_year(text, now, time) || parse_month(text, time);
+	return parse_without_year(text, reading, time) ||
+	    parse_month(text, time);
 }
 
 int
-when_parse(const char *text, int64_t now_ns, int64_t *time_ns)
+when_parse_in(when_zone *zone, const char *text, int64_t now_ns,
+    int64_t *time_ns)
 {
+	struct when_reading reading = { zone, 0, now_ns / NS_PER_S };
+	char bare[TEXT_BYTES];
 	int64_t seconds, ago_ms;
 	struct tm time;
 
@@ -293,10 +396,18 @@ when_parse(const char *text, int64_t now_ns, int64_t *time_ns)
 		*time_ns = now_ns - ago_ms * NS_PER_MS;
 		return 0;
 	}
-	if (parse_calendar(text, (time_t)(now_ns / NS_PER_S), &time))
-		seconds = (int64_t)timegm(&time);
-	else if (!parse_unix_time(text, &seconds))
+	if (strlen(text) >= sizeof(bare))
 		return -EINVAL;
+	if (cut_zone(bare, text, &reading.offset_s))
+		reading.zone = NULL;
+	if (parse_calendar(bare, &reading, &time)) {
+		/* A day starts at the first of two midnights. */
+		if (when_is_day(text))
+			reading.now_s = INT64_MIN;
+		seconds = resolve(&reading, timegm(&time));
+	} else if (!parse_unix_time(text, &seconds)) {
+		return -EINVAL;
+	}
 	if (seconds > SECONDS_MAX || seconds < -SECONDS_MAX)
 		return -EINVAL;
 	*time_ns = seconds * NS_PER_S;
@@ -307,44 +418,33 @@ bool
 when_is_time_of_day(const char *text)
 {
 	struct tm time = { .tm_year = 70, .tm_mday = 1 };
+	char bare[TEXT_BYTES];
+	int64_t offset_s;
 
-	return is_consumed(parse_clock(text, &time));
+	(void)cut_zone(bare, text, &offset_s);
+	return is_consumed(parse_clock(bare, &time));
 }
 
 bool
 when_is_zoneless(const char *text)
 {
-	const char *rest = strchr(text, ':');
-	int64_t ago_ms;
+	char bare[TEXT_BYTES];
+	int64_t ignored;
 
-	if (rest != NULL) {
-		rest += strspn(rest, ":." DIGITS);
-		rest += strspn(rest, " ");
-		return strspn(rest, "Z+-") > 0 || str_has_prefix(rest, "UTC");
-	}
-	return when_parse_ago(text, &ago_ms) == 0 ||
+	return cut_zone(bare, text, &ignored) ||
+	    when_parse_ago(text, &ignored) == 0 ||
 	    text[strspn(text, "@" DIGITS)] == '\0';
 }
 
-int
-when_parse_in(when_zone *zone, const char *text, int64_t now_ns,
-    int64_t *time_ns)
+bool
+when_is_day(const char *text)
 {
-	int64_t offset_s, local_ns;
-
-	if (zone == NULL || when_is_zoneless(text))
-		return when_parse(text, now_ns, time_ns);
-	offset_s = zone(now_ns / NS_PER_S);
-	if (when_parse(text, now_ns + offset_s * NS_PER_S, &local_ns) != 0)
-		return -EINVAL;
-	/* Daylight saving time may have changed between then and now. */
-	*time_ns = local_ns - zone(local_ns / NS_PER_S - offset_s) * NS_PER_S;
-	return 0;
+	return strchr(text, ':') == NULL && !when_is_zoneless(text);
 }
 
-static int
-parse_end(when_zone *zone, const char *text, int64_t now_ns, int64_t start_ns,
-    int64_t *end_ns)
+int
+when_parse_end(when_zone *zone, const char *text, int64_t now_ns,
+    int64_t start_ns, int64_t *end_ns)
 {
 	int64_t latest_ns = start_ns + UTC_DAY_NS - 1;
 
@@ -401,7 +501,7 @@ when_parse_period(when_zone *zone, const char *text, int64_t now_ns,
 		str_setf(start, sizeof(start), "%.*s", (int)(end - text) - 1,
 		    text);
 		if (when_parse_in(zone, start, now_ns, start_ns) == 0 &&
-		    parse_end(zone, end, now_ns, *start_ns, end_ns) == 0 &&
+		    when_parse_end(zone, end, now_ns, *start_ns, end_ns) == 0 &&
 		    !is_one_time(start, end) &&
 		    !has_negative_offset(start, end - 1))
 			break;
@@ -417,8 +517,10 @@ when_parse_period(when_zone *zone, const char *text, int64_t now_ns,
 }
 
 int
-when_parse_day(const char *text, int64_t now_ns, bool last, int64_t *day)
+when_parse_day(when_zone *zone, const char *text, int64_t now_ns, bool last,
+    int64_t *day)
 {
+	const struct when_reading reading = { zone, 0, now_ns / NS_PER_S };
 	struct tm time;
 	int64_t time_ns;
 
@@ -426,13 +528,95 @@ when_parse_day(const char *text, int64_t now_ns, bool last, int64_t *day)
 	if (parse_month(text, &time)) {
 		time.tm_mon += last;
 		time.tm_mday -= last;
-	} else if (strchr(text, ':') != NULL ||
-	    !parse_calendar(text, (time_t)(now_ns / NS_PER_S), &time)) {
-		if (when_parse(text, now_ns, &time_ns) != 0)
+	} else if (!when_is_day(text) ||
+	    !parse_calendar(text, &reading, &time)) {
+		if (when_parse_in(zone, text, now_ns, &time_ns) != 0)
 			return -EINVAL;
 		*day = utc_day(time_ns);
 		return 0;
 	}
 	*day = (int64_t)timegm(&time) / DAY_S;
 	return 0;
+}
+
+static int64_t
+get_day(when_zone *zone, int64_t time_ns)
+{
+	int64_t second = time_ns / NS_PER_S;
+
+	return (second + (zone != NULL ? zone(second) : 0)) / DAY_S;
+}
+
+int
+when_parse_until(when_zone *zone, const char *text, int64_t now_ns,
+    int64_t since_ns, int64_t *until_ns)
+{
+	int64_t day;
+
+	if (when_parse_in(zone, text, now_ns, until_ns) != 0)
+		return -EINVAL;
+	if (when_is_day(text) &&
+	    when_parse_day(zone, text, now_ns, true, &day) == 0)
+		*until_ns = (find_midnight(zone, day + 1) - 1) * NS_PER_S;
+	/* At 14:05, the period from 14:00 until 14:10 has not ended yet. */
+	else if (when_is_time_of_day(text) &&
+	    get_day(zone, *until_ns) < get_day(zone, since_ns))
+		(void)when_parse_end(zone, text, now_ns, since_ns, until_ns);
+	/* Times are printed without their fraction of a second. */
+	if (*until_ns % NS_PER_S == 0)
+		*until_ns += NS_PER_S - 1;
+	return 0;
+}
+
+const char *
+when_format_zone(char text[WHEN_BYTES], int64_t offset_s)
+{
+	int minutes = (int)(llabs(offset_s) / 60);
+
+	if (offset_s == 0)
+		return str_clip(text, WHEN_BYTES, "UTC");
+	str_fmt(text, WHEN_BYTES, "%c%02d:%02d", offset_s < 0 ? '-' : '+',
+	    minutes / 60, minutes % 60);
+	return text;
+}
+
+const char *
+when_format_bare(char text[WHEN_BYTES], when_zone *zone, const char *form,
+    int64_t second)
+{
+	time_t local = (time_t)(second + (zone != NULL ? zone(second) : 0));
+	struct tm parts;
+
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wformat-nonliteral"
+	if (gmtime_r(&local, &parts) == NULL ||
+	    strftime(text, WHEN_BYTES, form, &parts) == 0)
+		str_clip(text, WHEN_BYTES, "-");
+#pragma GCC diagnostic pop
+	return text;
+}
+
+const char *
+when_format(char text[WHEN_BYTES], when_zone *zone, const char *form,
+    int64_t second, int64_t heading_s)
+{
+	const struct when_reading reading = { zone, 0, heading_s };
+	int64_t offset_s = get_offset_s(&reading, second);
+	char name[WHEN_BYTES];
+
+	when_format_bare(text, zone, form, second);
+	if (heading_s == WHEN_ALONE ||
+	    offset_s != get_offset_s(&reading, heading_s) ||
+	    resolve(&reading, second + offset_s) != second)
+		str_add(text, WHEN_BYTES, " %s",
+		    when_format_zone(name, offset_s));
+	return text;
+}
+
+const char *
+when_text(char text[WHEN_BYTES], int64_t second)
+{
+	/* A daemon must notice that the machine's zone has been changed. */
+	tzset();
+	return when_format(text, when_local, "%F %T", second, WHEN_ALONE);
 }

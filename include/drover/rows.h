@@ -200,6 +200,16 @@ struct drover_request_progress_row {
 #include <drover/tables/request_progress.def>
 };
 
+struct drover_fingerprint_row {
+	struct drover_row_header	header;
+#include <drover/tables/fingerprint.def>
+};
+
+struct drover_embedding_row {
+	struct drover_row_header	header;
+#include <drover/tables/embedding.def>
+};
+
 #ifdef __cplusplus
 #undef class
 #endif

@@ -51,8 +51,7 @@ enum drover_column_type {
 	DROVER_TYPE_F64 = 2,
 	DROVER_TYPE_CHAR = 3,	/* fixed width, NUL padded, UTF-8 */
 	/* Index into one of the schema's dictionaries. */
-	DROVER_TYPE_ENUM8 = 4,
-	DROVER_TYPE_TEXT = 5	/* unused; kept for source compatibility */
+	DROVER_TYPE_ENUM8 = 4
 };
 
 enum drover_liveness {

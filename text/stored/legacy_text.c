@@ -8,7 +8,6 @@
 #include "lib/json_scan.h"
 #include "lib/str.h"
 #include "lib/util.h"
-#include "shm/finding_table.h"
 #include "stored/stored_text.h"
 #include "text/fault_text.h"
 
@@ -112,22 +111,6 @@ legacy_parse_absence(const char *reason)
 		    reason);
 	}
 	return absence;
-}
-
-void
-legacy_format_absence(char *text, size_t size, enum absence_kind kind,
-    const char *wake_address, const char *reason)
-{
-	if (kind == ABSENCE_ASLEEP)
-		stored_format(text, size, ASLEEP "%s", wake_address);
-	else if (legacy_parse_absence(reason).kind == kind)
-		stored_copy(text, size, reason);
-	else if (kind == ABSENCE_CUT_OFF)
-		stored_format(text, size, CUT_OFF ": %s", reason);
-	else if (kind == ABSENCE_STOPPED)
-		stored_format(text, size, STOPPED ": %s", reason);
-	else
-		stored_format(text, size, "reason: %s", reason);
 }
 
 /* Faults and predictions. */
@@ -301,6 +284,8 @@ static const struct {
 	{ "model.unload", " by-force", STEP_FORCE },
 	{ "model.unload", " unhurried", STEP_UNHURRIED },
 	{ "model.bench", " peer", STEP_PEER },
+	/* A copy.  Only the local core adds this; it is not in the log. */
+	{ "model.pull", " peer", STEP_PEER },
 	{ "drill.begin", " kill ", STEP_KILL },
 	{ "drill.begin", " freeze ", STEP_FREEZE },
 	{ "drill.begin", " router ", STEP_ROUTER },
@@ -544,110 +529,6 @@ legacy_request_error(const char *why)
 		return "";
 	at += strcspn(at, " ");
 	return at[-1] == ':' && *at == ' ' ? at + 1 : "";
-}
-
-/* Copy the text before a phrase, and advance past that phrase. */
-static bool
-read_until(const char **at, const char *phrase, char *text, size_t size)
-{
-	const char *end = strstr(*at, phrase);
-
-	if (end == NULL)
-		return false;
-	stored_format(text, size, "%.*s", (int)(end - *at), *at);
-	*at = end + strlen(phrase);
-	return true;
-}
-
-static bool
-recover_reload(struct finding_row *row)
-{
-	const char *at = row->explanation;
-
-	if (strstr(row->text, " reloads have cost ") == NULL)
-		return false;
-	if (skip(&at, "clients use ") && read_until(&at, " with different "
-	    "context sizes, such as ", row->model, sizeof(row->model))) {
-		row->context_from = strtoll(at, NULL, 10);
-		row->context_to = strtoll(text_after(at, " and "), NULL, 10);
-	} else if (read_until(&at, " and ", row->model, sizeof(row->model)))
-		(void)read_until(&at, " are ", row->rival, sizeof(row->rival));
-	else
-		(void)read_until(&at, " does ", row->model, sizeof(row->model));
-	at = row->device;
-	if (read_until(&at, "/", row->node, sizeof(row->node)))
-		stored_copy(row->backend, sizeof(row->backend), at);
-	return true;
-}
-
-/* The text is "\"WHY\"", or "\"WHY\" for MODEL" if a server lacks the model. */
-static void
-recover_quotation(struct finding_row *row, const char *at)
-{
-	const char *end, *message;
-	char why[128];
-
-	if (!skip(&at, "\""))
-		return;
-	end = strrchr(at, '"');
-	if (end == NULL)
-		end = at + strlen(at);
-	stored_format(why, sizeof(why), "%.*s", (int)(end - at), at);
-	if (skip(&end, "\" for "))
-		stored_copy(row->model, sizeof(row->model), end);
-	message = legacy_request_error(why);
-	if (*message == '\0') {
-		message = why;
-		(void)skip(&message, "interrupted: ");
-		if (str_has_prefix(row->device, FINDING_STATUS))
-			row->flags |= FINDING_OWN_ERROR;
-	}
-	stored_copy(row->error.quotation, sizeof(row->error.quotation),
-	    message);
-}
-
-static void
-recover_rejection(struct finding_row *row)
-{
-	const char *at = text_after(row->text, " requests to ");
-
-	(void)read_until(&at, " have ", row->endpoint, sizeof(row->endpoint));
-	row->status = strtoll(text_after(at, " with status "), NULL, 10);
-	/* Only a server's refusals of intercepted clients have a backend. */
-	if (!str_has_prefix(row->device, FINDING_STATUS))
-		stored_copy(row->model, sizeof(row->model), row->device);
-	else
-		row->flags |= (row->status == 404 ? FINDING_NO_MODEL : 0) |
-		    (row->backend[0] != '\0' ? FINDING_DIRECT : 0);
-	at = row->explanation;
-	if (read_until(&at, " and others get ", row->client,
-	    sizeof(row->client)))
-		row->clients = 2;
-	else if (read_until(&at, " gets ", row->client, sizeof(row->client)))
-		row->clients = 1;
-	recover_quotation(row, at);
-}
-
-void
-legacy_recover_finding(struct finding_row *row)
-{
-	if (row->explanation[0] == '\0')
-		return;
-	row->count = strtoll(row->text, NULL, 10);
-	if (!recover_reload(row))
-		recover_rejection(row);
-}
-
-bool
-legacy_next_gpu_process(const char **text, char name[64])
-{
-	const char *bracket = strchr(*text, '[');
-
-	if (bracket == NULL)
-		return false;
-	stored_format(name, 64, "%.*s", (int)(bracket - *text), *text);
-	*text = text_after(bracket, ", ");
-	return true;
 }
 
 void

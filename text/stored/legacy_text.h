@@ -1,7 +1,7 @@
 /*
  * The texts in which releases before 0.7.0 embed values.  This is the only
  * module that parses them.  Call it only where old data enters, such as log
- * entries, databases, messages and flight logs, or leaves for an older node.
+ * entries, databases and flight logs, or where a format still has such a text.
  *
  * These formats are frozen.  The replicated rules use the results, so even a
  * correction would make members diverge.  All functions are pure.
@@ -26,9 +26,6 @@
 
 /* Parse the reason for a node's state. */
 struct absence legacy_parse_absence(const char *reason);
-/* Adapt a reason so that older nodes recognize the kind of absence. */
-void	legacy_format_absence(char *text, size_t size, enum absence_kind kind,
-	    const char *wake_address, const char *reason);
 
 /* Parse a fault's text.  Returns the repair note within it, or "". */
 const char *legacy_parse_fault(const char *text, size_t *symptom_bytes);
@@ -69,20 +66,6 @@ enum drover_request_outcome legacy_request_outcome(unsigned int outcome,
 	    const char *why, int64_t status);
 /* Return the server's message in the "why" of a backend's error, or "". */
 const char *legacy_request_error(const char *why);
-
-struct finding_row;
-
-/*
- * Recover the facts of a finding from the sentences of a router before 0.13.1.
- * The known error and the kind of server stay unknown.  A newer row is left
- * unchanged.
- */
-void	legacy_recover_finding(struct finding_row *row);
-/*
- * Get the next name in a device's processes, "NAME[PID] ..., ...", and advance
- * *text.  Returns false at the end.
- */
-bool	legacy_next_gpu_process(const char **text, char name[64]);
 
 /* Why a peer closed or refused a link. */
 struct link_cause {
