@@ -1,6 +1,5 @@
-# Number parsing and the list of unused parameters, for programs that do not
-# load a configuration.
-add_library(drover-number STATIC idle.c number.c)
+# Number parsing, for programs that do not load a configuration.
+add_library(drover-number STATIC number.c)
 target_link_libraries(drover-number PRIVATE drover-text)
 
 # Traits of model servers, also usable without a configuration.
@@ -10,5 +9,6 @@ add_library(drover-config STATIC complain.c difference.c
 	document.c hours.c key_file.c load.c
 	override.c print.c rules.c
 	rules_notify.c schema.c text.c
-	value.c)
-target_link_libraries(drover-config PUBLIC drover-backend-kind drover-number PkgConfig::YAML m)
+	upgrade.c value.c)
+target_link_libraries(drover-config PUBLIC drover-address
+	drover-backend-kind drover-number PkgConfig::YAML m)

@@ -33,6 +33,13 @@ backend_kind_of_owner(const char *owner)
 }
 
 enum drover_backend_kind
+backend_kind_general(enum drover_backend_kind kind)
+{
+	return backend_traits(kind)->generic ? DROVER_BACKEND_KIND_OPENAI :
+	    kind;
+}
+
+enum drover_backend_kind
 backend_kind_of_name(const char *name)
 {
 	size_t i;
@@ -44,23 +51,16 @@ backend_kind_of_name(const char *name)
 }
 
 enum drover_backend_kind
-backend_kind_published(enum drover_backend_kind kind)
-{
-	return backend_traits(kind)->generic ? DROVER_BACKEND_KIND_OPENAI :
-	    kind;
-}
-
-enum drover_backend_kind
 backend_kind_exact(enum drover_backend_kind published, const char *version)
 {
 	enum drover_backend_kind kind;
 	char name[32];
 
-	if (str_build(name, sizeof(name), "%.*s", (int)strcspn(version, " "),
-	    version) != 0)
+	if (published != DROVER_BACKEND_KIND_OPENAI || str_build(name,
+	    sizeof(name), "%.*s", (int)strcspn(version, " "), version) != 0)
 		return published;
 	kind = backend_kind_of_name(name);
-	return backend_kind_published(kind) == published ? kind : published;
+	return backend_traits(kind)->generic ? kind : published;
 }
 
 /* The two enums have the same values, with "auto" corresponding to UNKNOWN. */

@@ -25,7 +25,7 @@ struct backend_traits {
 	bool				ollama_api;	/* has the Ollama API */
 	/* The server has llama.cpp's own API, and can continue any response. */
 	bool				llama_api;
-	/* Other nodes see the kind "openai"; see backend_kind_published(). */
+	/* The server is used through the OpenAI API alone. */
 	bool				generic;
 	/*
 	 * The server can pull, create, delete, load and unload models on
@@ -79,14 +79,14 @@ struct backend_traits {
 const struct backend_traits *backend_traits(enum drover_backend_kind kind);
 /* Return the kind of server that reports this model owner, or UNKNOWN. */
 enum drover_backend_kind backend_kind_of_owner(const char *owner);
+/* Return OPENAI for a generic kind, and any other kind unchanged. */
+enum drover_backend_kind backend_kind_general(enum drover_backend_kind kind);
 /* Return the kind with this name, or UNKNOWN. */
 enum drover_backend_kind backend_kind_of_name(const char *name);
 /*
- * Return the value for the backend table's kind column, which nodes of every
- * release must understand.  The version column then names the exact kind.
+ * Return a backend's kind.  Up to 0.18.0, and in the flight logs of those
+ * versions, a generic kind is "openai", and its name starts the version.
  */
-enum drover_backend_kind backend_kind_published(enum drover_backend_kind kind);
-/* Return the exact kind, given the kind and version columns of a backend. */
 enum drover_backend_kind backend_kind_exact(enum drover_backend_kind published,
 	    const char *version);
 /* Convert a backends[].kind setting.  Returns UNKNOWN for "auto". */

@@ -45,6 +45,11 @@ struct config_errors {
 	bool			 strict;
 	bool			 asks_users;	/* also reject unknown users */
 	bool			 as_root;	/* the core will run as root */
+	/*
+	 * Also reject each value that meant something else to a version for
+	 * which config_had_former_meanings() is true.
+	 */
+	bool			 upgrades;
 };
 
 /*
@@ -78,6 +83,12 @@ void	config_errors_free(struct config_errors *errors);
 int	config_find(char path[CONFIG_PATH_BYTES], bool service);
 /* Get the configured node name, or else the host name without its domain. */
 void	config_node_name(const struct config *config, char name[64]);
+
+/*
+ * Return true if some written values meant something else to that version of
+ * drover.  Text that is not a version counts as an old one.
+ */
+bool	config_had_former_meanings(const char *version);
 
 /* Result of applying a cluster-wide setting over the node's file. */
 enum config_fit {
@@ -135,18 +146,7 @@ size_t	config_difference(const struct config *from, const struct config *to,
 	    void (*found)(const struct config_change *change, void *context),
 	    void *context);
 
-/*
- * Call found() for each parameter that differs from its default but has no
- * effect.  Returns the count.
- */
-size_t	config_idle(const struct config *config,
-	    void (*found)(const struct config_change *change, void *context),
-	    void *context);
-
-/*
- * Return true if the parameter differs from its default. path must exist.
- * Some parameters take effect only when they are changed from the default.
- */
+/* Return true if the parameter, which must exist, differs from its default. */
 bool	config_is_changed(const struct config *config, const char *path);
 
 /*

@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "config/config.h"
-#include "config/idle.h"
 #include "config/loader.h"
 #include "config/privacy.h"
 #include "config/schema.h"
@@ -184,31 +183,6 @@ config_difference(const struct config *from, const struct config *to,
 	for (i = 0; i < CONFIG_LISTS; i++)
 		compare_list(&report, from, to, &config_lists[i]);
 	return report.count;
-}
-
-size_t
-config_idle(const struct config *config,
-    void (*found)(const struct config_change *change, void *context),
-    void *context)
-{
-	const struct config_parameter *parameter;
-	struct config_change change;
-	size_t i, count = 0;
-
-	for (i = 0; i < CONFIG_PARAMETERS; i++) {
-		parameter = &config_parameters[i];
-		change = (struct config_change){ .live = parameter->live };
-		str_setf(change.path, sizeof(change.path), "%s.%s",
-		    parameter->section, parameter->name);
-		if (!idle_parameter(change.path) || defaults_equal(parameter,
-		    config_field_of(config, parameter)))
-			continue;
-		write_side(parameter, config_field_of(config, parameter),
-		    change.new_text);
-		found(&change, context);
-		count++;
-	}
-	return count;
 }
 
 bool

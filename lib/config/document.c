@@ -605,7 +605,6 @@ document_read(struct config *config, struct origin *origin,
 		diagnostics->error = -ENOMEM;
 		return false;
 	}
-	yaml_parser_set_encoding(&document.parser, YAML_UTF8_ENCODING);
 	yaml_parser_set_input_string(&document.parser,
 	    (const unsigned char *)text, length);
 	read_stream(&document);

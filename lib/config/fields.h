@@ -107,8 +107,6 @@ struct config {
 	 * array itself may be NULL.
 	 */
 	char **set_by;
-	/* A bit for each "promote" flag that the file sets, in table order. */
-	uint32_t promote_in_file;
 };
 
 #endif

@@ -10,14 +10,13 @@
 /*
  * Read the first word of the file into "key". An empty path yields an empty
  * key. Returns 0, or a negative errno with "key" empty: -ENODATA if there is no
- * word, -EBADMSG if it is not valid in a header, or -EMSGSIZE if it is too
- * long.
+ * word, -EBADMSG if it cannot be a key, -EMSGSIZE if it is too long, or an
+ * error of text_file_load().
  */
 int	key_file_read(const char *path, char key[KEY_FILE_BYTES]);
-/*
- * Read the start of a file without its byte order mark, converting UTF-16.
- * Returns 0, or a negative errno with "text" empty.
- */
-int	key_file_read_text(const char *path, char text[KEY_FILE_BYTES]);
+/* Read the whole first line instead, because a password may contain spaces. */
+int	key_file_read_password(const char *path, char password[KEY_FILE_BYTES]);
+/* Describe an error of those functions. */
+const char *key_file_strerror(int error);
 
 #endif

@@ -1,7 +1,6 @@
 /* Load a configuration, starting from the defaults in config.def. */
 #include <assert.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -10,11 +9,8 @@
 #include "config/loader.h"
 #include "config/node_name.h"
 #include "config/value.h"
-#include "lib/file.h"
-#include "lib/protected.h"
 #include "lib/str.h"
-
-#define BYTE_ORDER_MARK	"\xef\xbb\xbf"
+#include "lib/text_file.h"
 
 /* Store a parameter's default in "field".  Asserts that it is valid. */
 static int
@@ -123,13 +119,10 @@ config_load_text(struct config **config, const char *name, const char *text,
 		diagnostics.error = -ENOMEM;
 		goto out;
 	}
-	if (length >= 3 && memcmp(text, BYTE_ORDER_MARK, 3) == 0) {
-		text += 3;
-		length -= 3;
-	}
 	if (document_read(*config, origin, &diagnostics, text, length))
 		rules_check(*config, origin, &diagnostics);
-	rules_promote(*config, origin);
+	if (errors->upgrades)
+		upgrade_check(*config, origin, &diagnostics);
 	diagnostics_sort(&diagnostics);
 out:
 	for (i = 0; origin != NULL && i < CONFIG_LISTS; i++)
@@ -142,67 +135,33 @@ out:
 	return diagnostics.error;
 }
 
-/* Read the whole file.  Returns NULL with errno set on failure. */
-static char *
-read_file(int fd, size_t *length)
-{
-	char *text = malloc(CONFIG_FILE_BYTES_MAX + 1), *shorter;
-	ssize_t count;
-
-	if (text == NULL)
-		return NULL;
-	count = file_read_all(fd, text, CONFIG_FILE_BYTES_MAX + 1);
-	if (count < 0 || count > CONFIG_FILE_BYTES_MAX) {
-		free(text);
-		errno = count < 0 ? (int)-count : EFBIG;
-		return NULL;
-	}
-	*length = (size_t)count;
-	/*
-	 * Freeing the full-size buffer would raise malloc's mmap threshold.
-	 * Smaller tables would then come from the heap, where clearing them
-	 * makes them resident.
-	 */
-	shorter = realloc(text, *length + 1);
-	return shorter != NULL ? shorter : text;
-}
-
-static int
-complain_file(const char *path, int error, struct config_errors *errors)
-{
-	struct diagnostics diagnostics = { .file = path, .errors = errors };
-
-	if (error == -EFBIG)
-		complain(&diagnostics, NULL,
-		    "more than %d KiB; the file is too large for a "
-		    "configuration",
-		    CONFIG_FILE_BYTES_MAX / 1024);
-	else
-		complain(&diagnostics, NULL, "cannot be read: %s",
-		    strerror(-error));
-	return error;
-}
-
 int
 config_read(const char *path, char **text, size_t *length,
     struct config_errors *errors)
 {
-	char copy[PATH_MAX];
-	int fd, error;
+	struct diagnostics diagnostics = { .file = path, .errors = errors };
+	struct text_file file;
+	int error;
 
 	*length = 0;
 	if (path == NULL) {
 		*text = strdup("");
 		return *text == NULL ? -ENOMEM : 0;
 	}
-	*text = NULL;
-	fd = open(protected_path(path, copy), O_RDONLY | O_CLOEXEC | O_NOCTTY);
-	if (fd < 0)
-		return complain_file(path, -errno, errors);
-	*text = read_file(fd, length);
-	error = -errno;
-	close(fd);
-	return *text == NULL ? complain_file(path, error, errors) : 0;
+	error = text_file_load(&file, path, 0, CONFIG_FILE_BYTES_MAX);
+	*text = file.text;
+	*length = file.length;
+	if (error == -EFBIG)
+		complain(&diagnostics, NULL, "more than %d KiB; the file is "
+		    "too large for a configuration",
+		    CONFIG_FILE_BYTES_MAX / 1024);
+	else if (error == -EILSEQ)
+		complain(&diagnostics, &(struct mark){ .line = file.line,
+		    .column = 1 }, "%s", text_file_strerror(error));
+	else if (error != 0)
+		complain(&diagnostics, NULL, "cannot be read: %s",
+		    strerror(-error));
+	return error;
 }
 
 int

@@ -108,13 +108,6 @@ void	rules_check(const struct config *config, const struct origin *origin,
 bool	rules_broken(const struct config *config,
 	    const struct config_rule *rule, char *why, size_t size);
 
-/*
- * If prediction is explicitly enabled, set the "promote" flags that are not
- * given, because such a configuration expects predictions to raise faults.
- * With a NULL origin, the cluster-wide settings are examined.
- */
-void	rules_promote(struct config *config, const struct origin *origin);
-
 /* Return NULL if pattern matches a fault class, or else the closest class. */
 const char *rules_class_meant(const char *pattern);
 
@@ -124,5 +117,12 @@ const struct mark *rules_mark(const struct origin *origin,
 /* Check the notify list.  Defined in rules_notify.c. */
 void	rules_check_notify(const struct config *config,
 	    const struct origin *origin, struct diagnostics *diagnostics);
+
+/*
+ * upgrade.c: Report the written values that have changed their meaning.  With a
+ * NULL origin, the cluster-wide settings are examined.
+ */
+void	upgrade_check(const struct config *config, const struct origin *origin,
+	    struct diagnostics *diagnostics);
 
 #endif

@@ -279,6 +279,8 @@ config_override(struct config *config, struct config_setting *settings,
 {
 	struct overlay overlay = { .config = config, .settings = settings,
 		.count = count, .errors = errors };
+	struct diagnostics former = { .file = "cluster setting",
+		.errors = errors };
 	size_t i;
 
 	if (count == 0)
@@ -293,7 +295,8 @@ config_override(struct config *config, struct config_setting *settings,
 	finish_overlay(&overlay);
 	if (overlay.error == -ENOMEM)
 		clear_authors(config);
-	rules_promote(config, NULL);
 	free(overlay.placed);
-	return overlay.error;
+	if (errors->upgrades)
+		upgrade_check(config, NULL, &former);
+	return overlay.error != 0 ? overlay.error : former.error;
 }

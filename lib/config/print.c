@@ -5,7 +5,6 @@
 #include <unistd.h>
 
 #include "config/config.h"
-#include "config/idle.h"
 #include "config/loader.h"
 #include "config/privacy.h"
 #include "config/value.h"
@@ -67,10 +66,8 @@ static void
 print_value(const struct config_parameter *parameter, const void *field,
     const char *who, int indent, enum audience audience, FILE *stream)
 {
-	char value[VALUE_BYTES], path[CONFIG_PATH_BYTES];
+	char value[VALUE_BYTES];
 
-	str_setf(path, sizeof(path), "%s.%s", parameter->section,
-	    parameter->name);
 	value_write(parameter, field, value, sizeof(value));
 	if (value[0] != '\0' &&
 	    ((audience == AUDIENCE_NODE && parameter->type == CONFIG_SECRET) ||
@@ -82,15 +79,14 @@ print_value(const struct config_parameter *parameter, const void *field,
 	else
 		fputs(value, stream);
 	if (who != NULL)
-		fprintf(stream, "  # set for all nodes%s%s\n",
+		fprintf(stream, "  # cluster setting%s%s\n",
 		    who[0] != '\0' ? " by " : "", who);
 	else if (value_secret(parameter, field)[0] != '\0')
 		fputs("  # the credentials are not shown\n", stream);
 	else if (defaults_equal(parameter, field))
 		fputs("  # default\n", stream);
 	else
-		fputs(idle_parameter(path) ? "  # " IDLE_WORDS "\n" : "\n",
-		    stream);
+		putc('\n', stream);
 }
 
 static void
@@ -209,13 +205,6 @@ print_errors(const char *path, struct config_errors *errors, FILE *err)
 	return 1;
 }
 
-static void
-warn_idle(const struct config_change *change, void *context)
-{
-	fprintf(context, "%s: %s: " IDLE_WORDS "\n", change->path,
-	    change->new_text);
-}
-
 int
 config_command(const char *path, bool print, bool service, FILE *out, FILE *err)
 {
@@ -231,7 +220,6 @@ config_command(const char *path, bool print, bool service, FILE *out, FILE *err)
 		fprintf(err, "cannot write: %s\n", strerror(errno));
 		status = 1;
 	} else if (!print) {
-		(void)config_idle(config, warn_idle, err);
 		fprintf(err, "%s: configuration OK\n", path != NULL ? path :
 		    "no file, defaults");
 	}

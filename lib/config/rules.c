@@ -1,6 +1,7 @@
 /* Validates constraints that involve several values. */
 #include <assert.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <fnmatch.h>
 #include <pwd.h>
 #include <stdio.h>
@@ -14,6 +15,7 @@
 #include "config/value.h"
 #include "lib/spelling.h"
 #include "lib/str.h"
+#include "lib/text_file.h"
 #include "lib/util.h"
 
 #define NUMBER_BYTES	64
@@ -23,7 +25,6 @@ struct side {
 	const struct config_parameter	*parameter;
 	uint64_t			 number;
 	char				 text[NUMBER_BYTES];
-	bool				 is_default;
 };
 
 static const struct mark *
@@ -60,7 +61,6 @@ side_of(const struct config *config, const char *path)
 	side.parameter = &config_parameters[index];
 	field = config_field_of(config, side.parameter);
 	side.number = value_number(side.parameter, field);
-	side.is_default = defaults_equal(side.parameter, field);
 	value_number_write(side.parameter->type, side.number, side.text,
 	    sizeof(side.text));
 	return side;
@@ -83,7 +83,7 @@ rules_broken(const struct config *config, const struct config_rule *rule,
 	struct side right = side_of(config, rule->right);
 	char times[32] = "", bound[NUMBER_BYTES];
 
-	if ((left.is_default && right.is_default) ||
+	if (left.number == 0 || right.number == 0 ||
 	    rule_holds(rule, &left, &right))
 		return false;
 	if (rule->factor != 1)
@@ -234,20 +234,32 @@ check_key(struct diagnostics *diagnostics, const struct mark *mark,
 
 	explicit_bzero(key, sizeof(key));
 	if (error == -ENODATA || error == -EBADMSG || error == -EMSGSIZE ||
-	    error == -EISDIR)
-		complain(diagnostics, mark, "invalid key file \"%s\": "
-		    "expected a key of 1 to %d printable ASCII characters",
-		    CLIP(file, 200), KEY_FILE_BYTES - 2);
+	    error == -EISDIR || error == -EILSEQ || error == -EFBIG)
+		complain(diagnostics, mark, "invalid key file \"%s\": %s",
+		    CLIP(file, 200), key_file_strerror(error));
 }
 
-/* For droverd -n, report the key files that hold no usable key. */
+static void
+check_encoding(struct diagnostics *diagnostics, const struct mark *mark,
+    const char *path)
+{
+	struct text_file file;
+
+	if (text_file_load(&file, path, O_NONBLOCK, CONFIG_FILE_BYTES_MAX) ==
+	    -EILSEQ)
+		complain(diagnostics, mark, "%s:%u: %s", CLIP(path, 200),
+		    file.line, text_file_strerror(-EILSEQ));
+	text_file_free(&file);
+}
+
+/* For droverd -n and an upgrade, report files that hold no usable secret. */
 static void
 check_keys(const struct config *config, const struct origin *origin,
     struct diagnostics *diagnostics)
 {
 	size_t i;
 
-	if (!diagnostics->errors->asks_users)
+	if (!diagnostics->errors->asks_users && !diagnostics->errors->upgrades)
 		return;
 	for (i = 0; i < config->backend_count; i++)
 		check_key(diagnostics, rules_mark(origin, "backends", i,
@@ -255,9 +267,16 @@ check_keys(const struct config *config, const struct origin *origin,
 	for (i = 0; i < config->peer_count; i++)
 		check_key(diagnostics, rules_mark(origin, "peers", i,
 		    "key_file"), config->peers[i].key_file);
-	for (i = 0; i < config->notify_count; i++)
+	for (i = 0; i < config->notify_count; i++) {
 		check_key(diagnostics, rules_mark(origin, "notify", i,
 		    "key_file"), config->notify[i].key_file);
+		check_encoding(diagnostics, rules_mark(origin, "notify", i,
+		    "password_file"), config->notify[i].password_file);
+	}
+	check_encoding(diagnostics, mark_of(origin, "router.jwks"),
+	    config->router.jwks);
+	check_encoding(diagnostics, mark_of(origin, "telemetry.headers"),
+	    config->telemetry.headers);
 	check_key(diagnostics, mark_of(origin, "healing.drill_key_file"),
 	    config->healing.drill_key_file);
 }
@@ -591,39 +610,6 @@ check_policies(const struct config *config, const struct origin *origin,
 				    "allow: unknown strategy \"%s\"; did you "
 				    "mean \"%s\"?", i, word, meant);
 		}
-	}
-}
-
-static bool
-is_given(const struct config *config, const struct origin *origin, size_t i)
-{
-	return origin != NULL ? origin->parameters[i].line > 0 :
-	    config->set_by != NULL && config->set_by[i] != NULL;
-}
-
-void
-rules_promote(struct config *config, const struct origin *origin)
-{
-	const struct config_parameter *one;
-	bool enabled = false;
-	uint32_t bit = 1;
-	size_t i;
-
-	/* The switches precede the "promote" section in the table. */
-	for (i = 0; i < CONFIG_PARAMETERS; i++) {
-		one = &config_parameters[i];
-		if (str_has_suffix(one->section, ".predictive_detection") &&
-		    one->type == CONFIG_FLAG && is_given(config, origin, i) &&
-		    strcmp(one->name, "enable_statistical") != 0)
-			enabled |= *(bool *)config_field(config, one);
-		if (!str_has_suffix(one->section, ".promote"))
-			continue;
-		if (origin != NULL && is_given(config, origin, i))
-			config->promote_in_file |= bit;
-		if ((config->promote_in_file & bit) == 0 &&
-		    !is_given(config, origin, i))
-			*(bool *)config_field(config, one) |= enabled;
-		bit <<= 1;
 	}
 }
 

@@ -1,11 +1,11 @@
 /* Validation, quoting and spelling suggestions for configuration text. */
-#include <arpa/inet.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "config/loader.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "net/address.h"
 
 #define QUOTE_CHARACTERS	40
 
@@ -67,40 +67,6 @@ text_check_name(const char *text, size_t length)
 	    "contains a character that is not allowed";
 }
 
-static const char *
-check_port(const char *text, size_t length)
-{
-	unsigned int port = 0;
-	size_t i;
-
-	if (length == 0)
-		return "has no port";
-	if (span(text, length, DIGITS) != length || length > 5)
-		return text[0] == '/' ? "has no port" :
-		    "must end with a port number";
-	for (i = 0; i < length; i++)
-		port = port * 10 + (unsigned int)(text[i] - '0');
-	return port == 0 || port > 65535 ? "needs a port from 1 to 65535" :
-	    NULL;
-}
-
-/* Return the length of a leading "[ADDRESS]" or "[ADDRESS%ZONE]", or 0. */
-static size_t
-span_ipv6(const char *text, size_t length)
-{
-	char bare[INET6_ADDRSTRLEN];
-	unsigned char address[16];
-	size_t inside = span(text + 1, length - 1, NAME_CHARACTERS ":%");
-	size_t digits = span(text + 1, inside, NAME_CHARACTERS ":");
-
-	if (digits >= sizeof(bare) || inside + 1 >= length ||
-	    text[1 + inside] != ']' || digits + 1 == inside)
-		return 0;
-	memcpy(bare, text + 1, digits);
-	bare[digits] = '\0';
-	return inet_pton(AF_INET6, bare, address) == 1 ? inside + 2 : 0;
-}
-
 /* Validate a URL.  Reject credentials, queries and fragments as sensitive. */
 const char *
 text_check_endpoint(const char *text, size_t length)
@@ -108,68 +74,33 @@ text_check_endpoint(const char *text, size_t length)
 	static const char path[] = LETTERS DIGITS "/._~-+%:,=";
 	size_t scheme = length >= 7 && str_has_prefix(text, "http://") ? 7 :
 	    length >= 8 && str_has_prefix(text, "https://") ? 8 : 0;
-	size_t host, port;
+	struct address_host host;
+	const char *why;
+	size_t at = scheme;
 
 	if (scheme == 0)
 		return "does not begin with http:// or https://";
-	text += scheme;
-	length -= scheme;
-	host = length > 0 && text[0] == '[' ? span_ipv6(text, length) :
-	    span(text, length, NAME_CHARACTERS);
-	if (host == 0)
-		return length == 0 || text[0] != '[' ? "has no host" :
-		    "has no IPv6 address in its brackets";
-	text += host;
-	length -= host;
-	if (length > 0 && text[0] == ':') {
-		port = 1 + span(text + 1, length - 1, DIGITS);
-		if (port < length && text[port] != '/')
-			return "has something other than a port after its host";
-		if (check_port(text + 1, port - 1) != NULL)
-			return "needs a port from 1 to 65535";
-		text += port;
-		length -= port;
-	}
-	return length == 0 || (text[0] == '/' &&
-	    span(text, length, path) == length) ? NULL :
+	while (at < length && text[at] != '/')
+		at++;
+	why = address_host_parse(&host, text + scheme, at - scheme);
+	if (why != NULL || host.is_bare_ipv6)
+		return why != NULL ? why : ADDRESS_NEEDS_BRACKETS;
+	return at + span(text + at, length - at, path) == length ? NULL :
 	    "contains more than a host, a port and a path";
-}
-
-static bool
-is_ipv4(const char *text, size_t length)
-{
-	char bare[INET_ADDRSTRLEN];
-	unsigned char address[4];
-
-	if (length >= sizeof(bare))
-		return false;
-	memcpy(bare, text, length);
-	bare[length] = '\0';
-	return inet_pton(AF_INET, bare, address) == 1;
 }
 
 const char *
 text_check_listen(const char *text, size_t length)
 {
-	size_t host;
+	struct sockaddr_storage address;
+	struct address_host host;
+	const char *why = address_host_parse(&host, text, length);
 
-	if (length > 0 && text[0] == '[') {
-		host = span_ipv6(text, length);
-		if (host == 0)
-			return "has no IPv6 address in its brackets";
-	} else {
-		host = span(text, length, NAME_CHARACTERS);
-		if (host < length && text[host] == ':' &&
-		    memchr(text + host + 1, ':', length - host - 1) != NULL)
-			return "has an IPv6 address without brackets";
-		if (!is_ipv4(text, host))
-			return "does not begin with an IP address";
-	}
-	if (host == length)
-		return "has no port";
-	if (text[host] != ':')
-		return "contains more than an address and a port";
-	return check_port(text + host + 1, length - host - 1);
+	if (why != NULL || host.is_bare_ipv6)
+		return why != NULL ? why : ADDRESS_NEEDS_BRACKETS;
+	if (address_of_literal(&address, host.name, 0) != 0)
+		return "does not begin with an IP address";
+	return host.port[0] == '\0' ? "has no port" : NULL;
 }
 
 /* Return the size of the first UTF-8 character, at most "length". */

@@ -10,6 +10,7 @@
 #include "config/value.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "net/address.h"
 
 #define CREDENTIALS_BYTES_MAX	255
 #define QUOTED_BYTES	192
@@ -166,19 +167,6 @@ form_text(const struct config_parameter *parameter, const char *text,
 	return copy;
 }
 
-#define HOST_BYTES	144
-
-/* Extract the host from HOST:PORT, without brackets. */
-static void
-host_of(const char *text, char host[HOST_BYTES])
-{
-	const char *port = strrchr(text, ':');
-
-	text += *text == '[';
-	str_setf(host, HOST_BYTES, "%.*s", port == NULL || port < text ? 0 :
-	    (int)(port - text) - (port[-1] == ']'), text);
-}
-
 static bool
 is_loopback(const char *host)
 {
@@ -204,20 +192,15 @@ reaches_listener(const char *host, const char *own)
 bool
 config_is_own_router(const struct config *config, const char *url)
 {
-	const char *listen = config->router.listen;
-	const char *port = strrchr(listen, ':');
-	char own[HOST_BYTES], host[HOST_BYTES], authority[128 + sizeof(":443")];
+	struct address_host own, host;
+	char authority[128];
 
-	if (port == NULL || sscanf(url, "%*[htps]://%127[^/]", authority) != 1)
-		return false;
-	if (strchr(authority, ':') == NULL || str_has_suffix(authority, "]"))
-		str_add(authority, sizeof(authority), "%s",
-		    str_has_prefix(url, "https:") ? ":443" : ":80");
-	if (!str_has_suffix(authority, port))
-		return false;
-	host_of(listen, own);
-	host_of(authority, host);
-	return reaches_listener(host, own);
+	return sscanf(url, "%*[htps]://%127[^/]", authority) == 1 &&
+	    address_host_read(&own, config->router.listen, "") == 0 &&
+	    address_host_read(&host, authority,
+	    str_has_prefix(url, "https:") ? "443" : "80") == 0 &&
+	    strcmp(host.port, own.port) == 0 &&
+	    reaches_listener(host.name, own.name);
 }
 
 bool
