@@ -8,6 +8,7 @@
 
 #include "lib/json_writer.h"
 #include "lib/str.h"
+#include "lib/utf8.h"
 #include "lib/util.h"
 #include "lib/vec.h"
 
@@ -122,30 +123,17 @@ plain_length(const char *value)
 	return length;
 }
 
-/* Return the length of the UTF-8 character at value, or 0 if it is invalid. */
-static size_t
-character_bytes(const char *value)
-{
-	unsigned char lead = (unsigned char)*value;
-	size_t bytes = lead < 0x80 ? 1 : lead < 0xe0 ? 2 : lead < 0xf0 ? 3 : 4;
-	json_t *character;
-
-	if (strnlen(value, bytes) < bytes)
-		return 0;
-	character = json_stringn(value, bytes);
-	json_decref(character);
-	return character == NULL ? 0 : bytes;
-}
-
 /* Replace each invalid UTF-8 byte with U+FFFD. */
 static json_t *
 replaced(const char *value)
 {
 	char valid[VALUE_BYTES * 3 + 1];
 	size_t stored = 0, bytes;
+	uint32_t code;
 
 	while (*value != '\0' && stored < sizeof(valid) - 4) {
-		bytes = character_bytes(value);
+		/* The terminating NUL makes a truncated character invalid. */
+		bytes = utf8_decode(value, 4, &code);
 		if (bytes > 0) {
 			memcpy(valid + stored, value, bytes);
 			stored += bytes;

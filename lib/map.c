@@ -16,13 +16,16 @@ insert_entry(struct map *map, const struct map_entry *entry)
 	map->at[i] = *entry;
 }
 
-static int
-grow_map(struct map *map)
+int
+map_reserve(struct map *map, size_t count)
 {
-	struct map larger = { .used = map->used };
+	struct map larger = { .size = SIZE_MIN, .used = map->used };
 	size_t i;
 
-	larger.size = map->size == 0 ? SIZE_MIN : 2 * map->size;
+	if (count <= map->size / 2)
+		return 0;
+	while (count > larger.size / 2)
+		larger.size *= 2;
 	larger.at = calloc(larger.size, sizeof(*larger.at));
 	if (larger.at == NULL)
 		return -ENOMEM;
@@ -39,7 +42,7 @@ map_add(struct map *map, uint64_t hash, void *item)
 {
 	const struct map_entry entry = { item, hash };
 
-	if (map->used >= map->size / 2 && grow_map(map) != 0)
+	if (map_reserve(map, map->used + 1) != 0)
 		return -ENOMEM;
 	insert_entry(map, &entry);
 	map->used++;

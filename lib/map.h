@@ -19,6 +19,8 @@ struct map {
 	size_t			 used;
 };
 
+/* Make room for this many items.  Returns 0 or -ENOMEM. */
+int	map_reserve(struct map *map, size_t count);
 /* Add an item.  Returns 0, or -ENOMEM with the map unchanged. */
 int	map_add(struct map *map, uint64_t hash, void *item);
 void	map_clear(struct map *map);

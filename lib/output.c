@@ -104,6 +104,33 @@ output_open(struct output *output, const char *path, mode_t mode,
 	    -errno;
 }
 
+static bool
+is_stream(const char *path)
+{
+	struct stat file, output;
+
+	return strcmp(path, "-") == 0 || (stat(path, &file) == 0 &&
+	    (S_ISCHR(file.st_mode) ||
+	    (S_ISFIFO(file.st_mode) && file.st_uid == geteuid()) ||
+	    (fstat(STDOUT_FILENO, &output) == 0 &&
+	    is_same_file(&file, &output) && file.st_size == 0)));
+}
+
+bool
+output_is_allowed(const char *path, bool overwrite, unsigned int *flags)
+{
+	struct stat status;
+
+	if (overwrite || is_stream(path))
+		return true;
+	*flags |= OUTPUT_NEW;
+	if (lstat(path, &status) != 0)
+		return true;
+	fprintf(stderr, "%s: \"%s\" already exists; use --overwrite to replace "
+	    "it\n", program_invocation_short_name, path);
+	return false;
+}
+
 static int
 copy_to_target(const struct output *output)
 {

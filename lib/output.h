@@ -46,6 +46,14 @@ int	output_open(struct output *output, const char *path, mode_t mode,
 int	output_commit(struct output *output);
 void	output_abort(struct output *output);
 
+/*
+ * Apply the option --overwrite.  Without it, add OUTPUT_NEW to *flags, and if
+ * the file exists, print a message and return false.  Writing to standard
+ * output, a terminal or one's own FIFO replaces nothing, and is allowed.
+ */
+bool	output_is_allowed(const char *path, bool overwrite,
+	    unsigned int *flags);
+
 /* Write a whole file.  The path "-" stands for standard output. */
 int	output_save(const char *path, mode_t mode, unsigned int flags,
 	    const void *bytes, size_t length);

@@ -28,6 +28,8 @@ struct secret_digest {
 /* The known secrets.  A set of all zeros is empty. */
 struct secret_set {
 	struct buf		values;		/* each ends with a NUL */
+	/* The paths, likewise, that options such as --api-key-file name. */
+	struct buf		files;
 	struct secret_digest	digests[SECRET_DIGESTS_MAX];
 	size_t			digest_count;
 	/* Some of the sources could not be read. */
@@ -81,6 +83,8 @@ const char *secret_find_user_end(const char *authority, size_t length);
 
 void	secret_set_add_value(struct secret_set *set, const char *value,
 	    size_t length);
+/* Note a file that has secrets.  It is for the caller to read it. */
+void	secret_set_add_file(struct secret_set *set, const char *path);
 /* Add a value, and each of its parts if it is a list. */
 void	secret_set_add(struct secret_set *set, const char *value,
 	    size_t length);

@@ -7,6 +7,7 @@
 #include "lib/hash.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "lib/words.h"
 
 #define BLANKS		" \t\r\n"
 #define LIST_SEPARATORS	BLANKS ",;:\"'[]{}"
@@ -20,10 +21,8 @@ static void	add_command(struct secret_set *set, const char *command,
 		    int depth);
 
 static bool
-has_value(const struct secret_set *set, const char *value, size_t length)
+has_value(const struct buf *values, const char *value, size_t length)
 {
-	const struct buf *values = &set->values;
-
 	for (size_t at = 0; at < values->length;
 	    at += strlen(values->text + at) + 1)
 		if (strncmp(values->text + at, value, length) == 0 &&
@@ -32,18 +31,39 @@ has_value(const struct secret_set *set, const char *value, size_t length)
 	return false;
 }
 
-void
-secret_set_add_value(struct secret_set *set, const char *value, size_t length)
+static void
+add_unique(struct buf *values, const char *value, size_t length)
 {
-	struct buf *values = &set->values;
-
-	if (length < VALUE_BYTES_MIN || secret_is_placeholder(value, length) ||
-	    values->length + length >= SECRET_SET_BYTES ||
-	    has_value(set, value, length) || vec_reserve(&values->text,
+	if (values->length + length >= SECRET_SET_BYTES ||
+	    has_value(values, value, length) || vec_reserve(&values->text,
 	    &values->capacity, values->length + length + 1) != 0)
 		return;
 	buf_add(values, value, length);
 	buf_add(values, "", 1);
+}
+
+void
+secret_set_add_value(struct secret_set *set, const char *value, size_t length)
+{
+	if (length >= VALUE_BYTES_MIN && !secret_is_placeholder(value, length))
+		add_unique(&set->values, value, length);
+}
+
+void
+secret_set_add_file(struct secret_set *set, const char *path)
+{
+	if (path[0] != '\0')
+		add_unique(&set->files, path, strlen(path));
+}
+
+/* Match an option or variable such as --api-key-file or HF_TOKEN_FILE. */
+static bool
+names_secret_file(const char *name, size_t length)
+{
+	size_t stem = length - MIN(length, strlen("file"));
+
+	return strncasecmp(name + stem, "file", strlen("file")) == 0 &&
+	    secret_is_name(name, stem);
 }
 
 /* Return the length of the text before the first of the given bytes. */
@@ -139,6 +159,8 @@ add_variable(struct secret_set *set, const char *assignment, int depth)
 		add_secret(set, value);
 		return;
 	}
+	if (names_secret_file(assignment, name))
+		secret_set_add_file(set, value);
 	add_command(set, value, depth + 1);
 	if (assignment[0] != '-' &&
 	    !secret_is_public_variable(assignment, name))
@@ -166,6 +188,9 @@ add_arguments(struct secret_set *set, const char *const *words, size_t count,
 		    secret_is_name(word, name);
 		is_list = word[0] == '-' && secret_is_name(word, name) &&
 		    secret_takes_list(word, name);
+		if (word[0] == '-' && word[name] == '\0' && i + 1 < count &&
+		    names_secret_file(word, name))
+			secret_set_add_file(set, words[i + 1]);
 		if (word[name] == '=')
 			add_variable(set, word, depth);
 		else if (strpbrk(word, BLANKS) != NULL)
@@ -173,28 +198,6 @@ add_arguments(struct secret_set *set, const char *const *words, size_t count,
 		else if (strstr(word, "://") != NULL)
 			add_url(set, word);
 	}
-}
-
-/* Remove the quotes from the word at *text, in place, and advance *text. */
-static const char *
-split_word(char **text)
-{
-	char *word = *text, *from = word, *to = word, quote = '\0';
-
-	for (; *from != '\0' && (quote != '\0' ||
-	    !isspace((unsigned char)*from)); from++) {
-		if (*from == '\\' && quote != '\'' && from[1] != '\0')
-			*to++ = *++from;
-		else if (*from == quote)
-			quote = '\0';
-		else if (quote == '\0' && (*from == '"' || *from == '\''))
-			quote = *from;
-		else
-			*to++ = *from;
-	}
-	*text = from + (*from != '\0');
-	*to = '\0';
-	return word;
 }
 
 static void
@@ -209,8 +212,8 @@ add_command(struct secret_set *set, const char *command, int depth)
 	words = calloc(size, sizeof(*words));
 	rest = copy = strdup(command);
 	if (words != NULL && copy != NULL) {
-		while (*(rest += strspn(rest, BLANKS)) != '\0')
-			words[count++] = split_word(&rest);
+		while ((words[count] = words_unquote(&rest)) != NULL)
+			count++;
 		add_arguments(set, words, count, depth);
 		explicit_bzero(copy, size);
 	}
@@ -269,5 +272,6 @@ secret_set_free(struct secret_set *set)
 	if (set->values.text != NULL)
 		explicit_bzero(set->values.text, set->values.length);
 	free(set->values.text);
+	free(set->files.text);
 	*set = (struct secret_set){ .digest_count = 0 };
 }

@@ -18,6 +18,34 @@ words_length(const char *text)
 	return (size_t)((const char *)at - text);
 }
 
+/*
+ * Return the next word of a text that is quoted as in sh(1) or by systemctl, or
+ * NULL at its end or if *text is NULL.  This removes the word's quotes and
+ * escapes in place, and advances *text.
+ */
+static inline char *
+words_unquote(char **text)
+{
+	char *word, *from, *to, quote = '\0';
+
+	if (*text == NULL || *(*text += strspn(*text, " \t\r\n")) == '\0')
+		return NULL;
+	for (word = from = to = *text; *from != '\0' && (quote != '\0' ||
+	    !isspace((unsigned char)*from)); from++) {
+		if (*from == '\\' && quote != '\'' && from[1] != '\0')
+			*to++ = *++from;
+		else if (*from == quote)
+			quote = '\0';
+		else if (quote == '\0' && (*from == '"' || *from == '\''))
+			quote = *from;
+		else
+			*to++ = *from;
+	}
+	*text = from + (*from != '\0');
+	*to = '\0';
+	return word;
+}
+
 /* Return the index of the first word that compares equal, or -1. */
 static inline int
 words_find(const char *const *words, size_t count, const char *word,

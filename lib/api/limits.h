@@ -1,12 +1,20 @@
 /*
- * Size, count and time limits for management API clients.  They are documented
- * in drover-api(7).
+ * The sockets of the management API, and the size, count and time limits for
+ * its clients.  The limits are documented in drover-api(7).
  */
 #ifndef DROVER_API_LIMITS_H
 #define DROVER_API_LIMITS_H
 
 #include <stddef.h>
 #include <stdint.h>
+
+#define API_SOCKET_NAME		"core.sock"
+/*
+ * The socket to which the local router forwards API requests.  As with TLS, a
+ * caller has no identity until it presents a token.  The Drover-From header
+ * carries the client's address.
+ */
+#define API_INNER_NAME		"inner.sock"
 
 #define API_REQUEST_LINE_BYTES_MAX	2048
 #define API_HEAD_BYTES_MAX		8192	/* includes the request line */

@@ -7,6 +7,7 @@
 #include "backend/backend_json.h"
 #include "backend/backend_llama.h"
 #include "config/backend_kind.h"
+#include "lib/hash.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
 #include "lib/util.h"
@@ -222,6 +223,25 @@ parse_capability(struct llama_props *props, const json_t *object,
 	props->unsupported |= json_is_false(value) ? capability : 0;
 }
 
+/* Older servers report only the template, and none reports reasoning. */
+static void
+parse_template(struct llama_props *props, const char *template)
+{
+	static const char *const markup[] = { "think", "thought", "reason",
+		"channel" };
+	bool may_think = template[0] == '\0';
+
+	if (strstr(template, "tools") != NULL)
+		props->supports |= MODEL_TOOLS & ~props->unsupported;
+	/* These are the options that Ollama's "think" is translated to. */
+	if (strstr(template, "enable_thinking") != NULL ||
+	    strstr(template, "reasoning_effort") != NULL)
+		props->supports |= MODEL_THINKING;
+	for (size_t i = 0; i < ARRAY_SIZE(markup); i++)
+		may_think |= strcasestr(template, markup[i]) != NULL;
+	props->unsupported |= may_think ? 0 : MODEL_THINKING;
+}
+
 int
 llama_parse_props(const char *body, size_t length, struct llama_props *props)
 {
@@ -233,6 +253,7 @@ llama_parse_props(const char *body, size_t length, struct llama_props *props)
 
 	backend_json_text(root, "build_info", props->version,
 	    sizeof(props->version));
+	backend_json_text(root, "model_path", props->file, sizeof(props->file));
 	props->slots_total = backend_json_amount(root, "total_slots");
 	props->context_tokens = backend_json_amount(settings, "n_ctx");
 	props->supports = 0;
@@ -241,6 +262,14 @@ llama_parse_props(const char *body, size_t length, struct llama_props *props)
 	    MODEL_VISION);
 	parse_capability(props, json_object_get(root, "chat_template_caps"),
 	    "supports_tool_calls", MODEL_TOOLS);
+	parse_capability(props, json_object_get(root, "chat_template_caps"),
+	    "supports_tools", MODEL_TOOLS);
+	parse_template(props, json_get_text(root, "chat_template"));
+	props->unsupported &= ~props->supports;
+	props->instance = props->file[0] == '\0' ? 0 : (uint32_t)(hash_mix(
+	    hash_string(hash_string(HASH_START, props->file),
+	    json_get_text(root, "media_marker"))) >> 36);
+	props->models_max = integer(root, "max_instances", 0);
 	backend_json_text(root, "role", role, sizeof(role));
 	props->several = strcmp(role, "router") == 0;
 	props->can_sleep = json_is_boolean(json_object_get(root,

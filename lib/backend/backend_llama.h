@@ -33,9 +33,14 @@ struct llama_slots {
 
 struct llama_props {
 	char	version[24];
+	char	file[512];	/* path of the model, or "" */
 	double	slots_total;
 	double	context_tokens;	/* context size of each slot */
 	unsigned int supports, unsupported; /* masks of enum model_capability */
+	uint64_t hash;		/* of the whole response */
+	/* Hashes the path, and a marker that each process draws; or 0. */
+	uint32_t instance;
+	int64_t	models_max;	/* loaded at once; 0 if there is no limit */
 	bool	several;	/* the server has several models */
 	bool	can_sleep;	/* supports --sleep-idle-seconds */
 	bool	sleeping; /* the model is unloaded until the next request */

@@ -6,6 +6,8 @@
 
 #include "backend/backend_json.h"
 #include "backend/backend_models.h"
+#include "lib/hash.h"
+#include "lib/json_get.h"
 #include "lib/str.h"
 #include "lib/vec.h"
 #include "replica/name.h"
@@ -53,6 +55,9 @@ backend_model_set_name(struct backend_model *model, const json_t *entry,
 
 	backend_json_text(entry, member, model->id, sizeof(model->id));
 	model_name_shorten(model->name, model->id);
+	model->source = (uint32_t)hash_mix(hash_string((uint64_t)
+	    json_get_integer(json_object_get(entry, "meta"), "size"),
+	    json_get_text(entry, "root")));
 	json_array_foreach(json_object_get(entry, "aliases"), i, alias) {
 		text = json_string_value(alias);
 		if (text == NULL || text[0] == '\0' ||
@@ -120,6 +125,15 @@ backend_model_find(const struct backend_model *models, size_t count,
 		return NULL;
 	return (struct backend_model *)bsearch(name, models, count,
 	    sizeof(*models), compare_to_name);
+}
+
+const struct backend_model *
+model_list_lookup(const struct model_list *list, const char *name)
+{
+	for (size_t i = 0; i < list->count; i++)
+		if (model_name_same(list->models[i].name, name))
+			return &list->models[i];
+	return NULL;
 }
 
 int
@@ -206,6 +220,7 @@ keep_learned(struct backend_model *model, const struct model_list *previous)
 	model->supports = old->supports;
 	model->unsupported = old->unsupported;
 	memcpy(model->weights, old->weights, sizeof(model->weights));
+	memcpy(model->definition, old->definition, sizeof(model->definition));
 }
 
 /*

@@ -25,12 +25,14 @@ struct backend_model {
 	char			id[MODEL_ID_BYTES];
 	char			aliases[256];	/* separated by commas */
 	char			digest[24];
-	char			weights[8];	/* see model.def */
+	char			weights[8], definition[7]; /* see model.def */
 	char			quantization[16];
 	char			parameters[16];
 	/* Ollama's name for the architecture, and see model_blob_id(). */
 	char			family[20];
 	uint32_t		blob;
+	/* A hash of the path and size that a server without digests reports. */
+	uint32_t		source;
 	enum drover_model_state	state;
 	double			size_bytes;
 	double			memory_bytes;
@@ -43,7 +45,7 @@ struct backend_model {
 	unsigned int		gpu_layers;
 	/* Masks of enum model_capability; a bit set in neither is unknown. */
 	unsigned int		supports, unsupported;
-	/* The details have been requested; see collect/driver_ollama.c. */
+	/* The driver has requested the details that the list lacks. */
 	bool			described;
 	bool			has_draft;	/* for speculative decoding */
 	/* When the model will be unloaded, in UNIX time; 0 if never. */
@@ -81,6 +83,9 @@ bool	backend_model_has_name(const struct backend_model *model,
 struct backend_model *backend_model_find(const struct backend_model *models,
 	    size_t count, const char *name);
 
+/* Return the model with any spelling of this name, or NULL. */
+const struct backend_model *model_list_lookup(const struct model_list *list,
+	    const char *name);
 /* Append a model.  If the list is full, only count the model and return 0. */
 int	model_list_add(struct model_list *list,
 	    const struct backend_model *model);

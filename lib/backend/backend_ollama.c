@@ -8,9 +8,11 @@
 #include "backend/backend_ollama.h"
 #include "backend/converted_name.h"
 #include "backend/model_blob.h"
+#include "lib/hash.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "replica/weights.h"
 #include "text/utc.h"
 
 int
@@ -154,6 +156,31 @@ sum_blobs(const char *line)
 	return sum;
 }
 
+/* Ollama lists the parameters in random order, so their lines are summed. */
+static uint64_t
+hash_definition(const json_t *shown, const char *weights)
+{
+	uint64_t sum = hash_string(HASH_START, weights), line = HASH_START;
+	const char *at = json_get_text(shown, "parameters");
+	const json_t *message;
+	size_t i;
+
+	do {
+		if (*at != '\n' && *at != '\0') {
+			line = hash_add(line, (unsigned char)*at);
+			continue;
+		}
+		sum += hash_mix(line);
+		line = HASH_START;
+	} while (*at++ != '\0');
+	sum = hash_mix(hash_string(sum, json_get_text(shown, "system")));
+	sum = hash_mix(hash_string(sum, json_get_text(shown, "template")));
+	json_array_foreach(json_object_get(shown, "messages"), i, message)
+		sum = hash_mix(hash_string(hash_string(sum, json_get_text(
+		    message, "role")), json_get_text(message, "content")));
+	return sum;
+}
+
 static void
 parse_capabilities(struct backend_model *model, const json_t *list)
 {
@@ -206,12 +233,12 @@ ollama_parse_show(const char *body, size_t length, struct backend_model *model,
 	double tokens = find_parameter(set, "num_ctx ");
 	double layers = find_parameter(set, "num_gpu ");
 
-	if (sum != 0)
-		str_setf(model->weights, sizeof(model->weights), "%07x",
-		    (unsigned int)(sum & 0xfffffff));
-	else
+	weights_format_id(model->weights, sum);
+	if (sum == 0)
 		str_setf(model->weights, sizeof(model->weights), "%.*s",
 		    (int)sizeof(model->weights) - 1, model->digest);
+	str_setf(model->definition, sizeof(model->definition), "%06x",
+	    (unsigned int)hash_definition(root, model->weights) & 0xffffff);
 	model->blob = model_blob_id(json_get_string(root, "modelfile"));
 	model->has_draft = has_draft(json_get_text(root, "modelfile"));
 	(void)manifests_parse_store(json_get_string(root, "modelfile"), store);

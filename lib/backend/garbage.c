@@ -18,6 +18,7 @@
 #include "backend/manifest_file.h"
 #include "backend/manifests.h"
 #include "backend/store_protocol.h"
+#include "lib/hash.h"
 #include "lib/same_file.h"
 #include "lib/str.h"
 #include "lib/util.h"
@@ -31,10 +32,13 @@
 #define MORE_BYTES	20
 
 struct clean {
+	DIR		*store, *blobs;
 	json_t		*referred;	/* set of referenced digests */
+	/* A model is being pulled or created, and has no manifest yet. */
+	bool		 has_transfer;
 	struct garbage	*found;
+	json_t		*listed;	/* the fingerprint of each file found */
 	time_t		 now;
-	bool		 remove;
 };
 
 /*
@@ -145,7 +149,8 @@ is_garbage(const struct clean *clean, int directory, const char *name,
 		    name[prefix + strspn(name + prefix, "0123456789")] == '\0';
 	if (str_has_prefix(name + prefix + digits, STORE_PARTIAL))
 		return !is_downloading(clean, directory, name);
-	return name[prefix + digits] == '\0' &&
+	/* A resumed transfer uses its finished layers without touching them. */
+	return name[prefix + digits] == '\0' && !clean->has_transfer &&
 	    json_object_get(clean->referred, name) == NULL;
 }
 
@@ -172,8 +177,9 @@ remove_file(int directory, const char *name, const struct stat *known)
 }
 
 static void
-add_file(struct garbage *found, const char *name, long long bytes)
+add_file(struct garbage *found, const char *name, const struct stat *status)
 {
+	long long bytes = (long long)status->st_blocks * 512;
 	size_t prefix = strlen(BLOB_PREFIX), i;
 	struct garbage_file file = { .bytes = bytes }, smaller;
 
@@ -192,70 +198,145 @@ add_file(struct garbage *found, const char *name, long long bytes)
 	found->files++;
 }
 
+/* Find out which blobs are in use, or may be about to be. */
 static int
-scan_blobs(struct clean *clean, int store)
+read_uses(struct clean *clean)
 {
-	int fd = manifests_open_blobs(store);
-	DIR *stream = fd < 0 ? NULL : fdopendir(fd);
-	const struct dirent *found;
+	const struct dirent *entry;
 	struct stat status;
+	int error, fd;
+
+	clean->has_transfer = false;
+	if (clean->blobs != NULL)
+		rewinddir(clean->blobs);
+	else if ((fd = manifests_open_blobs(dirfd(clean->store))) < 0)
+		return fd;
+	else if ((clean->blobs = fdopendir(fd)) == NULL) {
+		close(fd);
+		return -ENOMEM;
+	}
+	error = manifests_walk(dirfd(clean->store), refer, clean);
+	while (error == 0 && (entry = readdir(clean->blobs)) != NULL)
+		if (str_has_prefix(entry->d_name, BLOB_PREFIX) &&
+		    json_object_get(clean->referred, entry->d_name) == NULL &&
+		    fstatat(dirfd(clean->blobs), entry->d_name, &status,
+		    AT_SYMLINK_NOFOLLOW) == 0)
+			clean->has_transfer |=
+			    clean->now - status.st_mtime < PARTIAL_S;
+	return error;
+}
+
+/* Return a positive fingerprint of a file if it is garbage, or else 0. */
+static int64_t
+check_file(const struct clean *clean, const char *name, struct stat *status)
+{
+	int blobs = dirfd(clean->blobs);
+
+	if (fstatat(blobs, name, status, AT_SYMLINK_NOFOLLOW) != 0 ||
+	    !is_garbage(clean, blobs, name, status))
+		return 0;
+	return (int64_t)(hash_mix(hash_add(hash_add(hash_string(HASH_START,
+	    name), (uint64_t)status->st_size), (uint64_t)status->st_mtime)) %
+	    GARBAGE_DIGEST_MAX) + 1;
+}
+
+static void
+list_files(struct clean *clean)
+{
+	struct garbage *found = clean->found;
+	const struct dirent *entry;
+	struct stat status;
+	uint64_t sum = 0;
+	int64_t print;
+
+	rewinddir(clean->blobs);
+	while ((entry = readdir(clean->blobs)) != NULL) {
+		if ((print = check_file(clean, entry->d_name, &status)) == 0)
+			continue;
+		add_file(found, entry->d_name, &status);
+		/* The order of a directory's entries can change. */
+		sum += (uint64_t)print;
+		found->digest = (int64_t)(sum % GARBAGE_DIGEST_MAX) + 1;
+		(void)json_object_set_new_nocheck(clean->listed, entry->d_name,
+		    json_integer(print));
+	}
+}
+
+/* The removal of a large file takes long enough for a pull to start. */
+static void
+remove_listed(struct clean *clean)
+{
+	struct stat status;
+	const char *name;
+	json_t *print;
 	int error;
 
-	if (stream == NULL)
-		return -errno;
-	while ((found = readdir(stream)) != NULL) {
-		if (fstatat(fd, found->d_name, &status,
-		    AT_SYMLINK_NOFOLLOW) != 0 ||
-		    !is_garbage(clean, fd, found->d_name, &status))
-			continue;
-		error = clean->remove ?
-		    remove_file(fd, found->d_name, &status) : 0;
+	json_object_foreach(clean->listed, name, print) {
+		error = strlen(name) == BLOB_NAME_BYTES - 1 ? read_uses(clean) :
+		    0;
 		if (error == 0)
-			add_file(clean->found, found->d_name,
-			    (long long)status.st_blocks * 512);
+			error = check_file(clean, name, &status) !=
+			    json_integer_value(print) ? -ENOENT :
+			    remove_file(dirfd(clean->blobs), name, &status);
+		if (error == 0)
+			add_file(clean->found, name, &status);
 		else if (error != -ENOENT)
 			clean->found->error = error;
 	}
-	closedir(stream);
-	return 0;
 }
 
+/* "approved" is NULL if the files are only to be listed. */
 static int
-scan_store(int parent, const char *path, bool remove, struct garbage *found)
+scan_store(int parent, const char *path, const int64_t *approved,
+    struct garbage *found)
 {
-	struct clean clean = { .found = found, .now = time(NULL),
-		.remove = remove };
+	struct clean clean = { .found = found, .now = time(NULL) };
 	int fd = openat(parent, path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	DIR *directory = fd == -1 ? NULL : fdopendir(fd);
-	int error = directory == NULL ? -errno : 0;
+	int error;
 
 	*found = (struct garbage){ .files = 0 };
-	if (directory == NULL) {
-		if (fd != -1)
-			close(fd);
-		return error;
+	if (fd == -1)
+		return -errno;
+	if ((clean.store = fdopendir(fd)) == NULL) {
+		close(fd);
+		return -ENOMEM;
 	}
 	clean.referred = json_object();
-	error = check_layout(directory, found);
-	if (error == 0)
-		error = manifests_walk(dirfd(directory), refer, &clean);
-	if (error == 0)
-		error = scan_blobs(&clean, dirfd(directory));
-	closedir(directory);
+	clean.listed = json_object();
+	error = check_layout(clean.store, found);
+	if (error == 0 && (error = read_uses(&clean)) == 0)
+		list_files(&clean);
+	if (error == 0 && approved != NULL && found->files > 0) {
+		if (*approved != 0 && *approved != found->digest)
+			error = -ESTALE;
+		*found = (struct garbage){ .files = 0 };
+		if (error == 0)
+			remove_listed(&clean);
+	}
+	if (clean.blobs != NULL)
+		closedir(clean.blobs);
+	closedir(clean.store);
 	json_decref(clean.referred);
+	json_decref(clean.listed);
 	return error;
 }
 
 int
 garbage_find(const char *store, struct garbage *found)
 {
-	return scan_store(AT_FDCWD, store, false, found);
+	return scan_store(AT_FDCWD, store, NULL, found);
 }
 
 int
-garbage_find_at(int store, bool remove, struct garbage *found)
+garbage_find_at(int store, struct garbage *found)
 {
-	return scan_store(store, ".", remove, found);
+	return scan_store(store, ".", NULL, found);
+}
+
+int
+garbage_remove_at(int store, int64_t digest, struct garbage *removed)
+{
+	return scan_store(store, ".", &digest, removed);
 }
 
 void

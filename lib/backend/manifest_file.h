@@ -76,6 +76,16 @@ void	manifest_free(struct manifest_file *file);
  */
 void	manifest_refuse_links(void);
 
+/*
+ * Return true unless the model was pulled.  Ollama ends the manifest with a
+ * newline only if it creates the model.
+ */
+static inline bool
+manifest_is_local(const char *bytes, size_t length)
+{
+	return length == 0 || bytes[length - 1] == '\n';
+}
+
 /* Return the entries of a list, or NULL for a plain manifest. */
 json_t	*manifest_variants(const json_t *manifest);
 /* Return the entry that Ollama runs on Linux, or NULL if none is stored. */

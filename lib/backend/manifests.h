@@ -73,6 +73,8 @@ enum blob_verdict blob_check_whole(int blobs, const char *name);
 /* garbage.c */
 
 #define GARBAGE_NAMED	4
+/* A digest must fit in a measurement of a plan. */
+#define GARBAGE_DIGEST_MAX (UINT64_C(1) << 59)
 
 struct garbage_file {
 	/* File name, with the digest shortened by "*". */
@@ -83,6 +85,8 @@ struct garbage_file {
 struct garbage {
 	long long		files;
 	long long		bytes;		/* disk space allocated */
+	/* Identifies the files and their versions; 0 if there are none. */
+	int64_t			digest;
 	struct garbage_file	largest[GARBAGE_NAMED];	/* largest first */
 	/* The entry of the store that caused -EPROTO. */
 	char			unknown[48];
@@ -96,8 +100,14 @@ struct garbage {
  * any blob could then be in use.
  */
 int	garbage_find(const char *store, struct garbage *found);
-/* Like garbage_find(), for an open store, and delete them if "remove". */
-int	garbage_find_at(int store, bool remove, struct garbage *found);
+/* Like garbage_find(), for an open store. */
+int	garbage_find_at(int store, struct garbage *found);
+/*
+ * Find the unused files likewise, and delete each one that is still unused when
+ * its turn comes.  Unless "digest" is 0, returns -ESTALE without deleting any
+ * if they are not the files of the scan that gave that digest.
+ */
+int	garbage_remove_at(int store, int64_t digest, struct garbage *removed);
 /*
  * Write a one-line summary that starts with "verb", gives the totals and names
  * as many of the largest files as fit.  "size" must be at least 96.

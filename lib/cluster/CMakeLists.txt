@@ -2,7 +2,7 @@
 add_library(drover-frames STATIC link_frame.c roster.c)
 target_link_libraries(drover-frames PUBLIC PkgConfig::JANSSON)
 
-# Node links, failure detection and discovery.  daemon/raft adds the log.
+# Node links, failure detection and discovery.  lib/raft adds the log.
 add_library(drover-cluster STATIC
 	phi_accrual.c
 	discovery.c

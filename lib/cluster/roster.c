@@ -5,8 +5,8 @@
  *	{"index":31,"leader":"n1","members":[{"name":"n1","number":5,
  *	    "address":"192.0.2.1:7433","key":"6b86b2..."}]}
  *
- * Older releases send no keys, and the roster of a node that has just joined
- * has no numbers.  NULL is treated as an empty roster.
+ * A roster that an older release stored has no keys, and that of a node that
+ * has just joined has no numbers.  NULL is treated as an empty roster.
  */
 #include "cluster/link_frame.h"
 

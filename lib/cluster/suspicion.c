@@ -298,8 +298,7 @@ suspicion_explain(const struct suspicions *suspicions,
 {
 	decision->reason[0] = '\0';
 	decision->absence = (struct absence){ .kind = ABSENCE_NONE };
-	if (suspicions->tells_cut_off)
-		explain_cut_off(node, decision);
+	explain_cut_off(node, decision);
 	switch (decision->cause) {
 	case SUSPICION_HEARD:
 		append_reason(decision, "reachable");
@@ -674,8 +673,7 @@ evaluate_node(const struct suspicions *suspicions, struct suspicion *node,
 		    change_state(suspicions, node, DROVER_NODE_STATE_UP,
 		    SUSPICION_HEARD, now_ms, decision);
 	if (node->state == DROVER_NODE_STATE_DOWN)
-		return suspicions->tells_cut_off &&
-		    check_down_node(suspicions, node, now_ms, decision);
+		return check_down_node(suspicions, node, now_ms, decision);
 	if (node->state == DROVER_NODE_STATE_SUSPECT)
 		return check_suspect(suspicions, node, now_ms, decision);
 	return change_state(suspicions, node, DROVER_NODE_STATE_SUSPECT,

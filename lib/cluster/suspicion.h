@@ -11,10 +11,10 @@
  * responds over TCP, its droverd has stalled and is given 30 s.  A node that
  * announced its shutdown is marked down without asking witnesses.
  *
- * If tells_cut_off is set, the reason distinguishes a node that is cut off
+ * The reason for a state distinguishes a node that is cut off
  * from one that is dead (see rules/absence.h).  A node is cut off if a witness
  * hears it, or if its network interfaces had problems when it fell silent.
- * Witnesses are then also asked about nodes that are down, which may be
+ * Witnesses are also asked about nodes that are down, which may be
  * reachable again only for them.
  *
  * A node that is itself running late must not suspect others (as in Lifeguard:
@@ -79,7 +79,6 @@ struct suspicions {
 	 * 0, they are asked as soon as it is suspect.
 	 */
 	int64_t	 silence_ms;
-	bool	 tells_cut_off;
 	/*
 	 * "vanished" counts the nodes that fell silent within one minute and
 	 * are still gone.  "many" is set if that is more than one node and more

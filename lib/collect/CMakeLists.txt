@@ -50,7 +50,8 @@ target_sources(drover-collect PRIVATE
 	driver_ollama.c
 	driver_openai.c
 	driver_sglang.c
-	driver_vllm.c)
+	driver_vllm.c
+	identity.c)
 target_link_libraries(drover-collect PUBLIC drover-backend drover-http-client)
 if(DROVER_TESTS)
 	set_source_files_properties(pressure.c PROPERTIES

@@ -108,6 +108,8 @@ backend_canary_question(struct backend_watch *watch)
 	question->kind = watch->status.kind;
 	question->several = watch->props.several;
 	question->is_marked = backend_is_marked(&watch->status);
+	question->identifies = watch->details.identity.needs_probe &&
+	    watch->details.identity.probe[0] == '\0';
 	if (model == NULL)
 		return;
 	str_set(question->model, sizeof(question->model), model->name);
@@ -484,6 +486,7 @@ backend_watch_stop(struct backend_watch *watch)
 	http_client_close(watch->client);
 	canary_close(watch->canary.sender);
 	model_details_stop(&watch->details);
+	identity_stop(&watch->details.identity);
 	uv_close((uv_handle_t *)&watch->timer, on_watch_closed);
 }
 

@@ -29,6 +29,9 @@ struct backend_driver {
 	bool			 has_slots;
 	/* Return true if this 503 body means "loading".  May be NULL. */
 	bool	(*is_loading)(const char *body, size_t length);
+	/* Override rest_turns, unless it returns NULL.  May be NULL. */
+	const struct backend_endpoint *(*at_rest)(
+		    const struct backend_watch *watch);
 	/* Convert the results of a round into metric values and models. */
 	void	(*conclude)(struct backend_watch *watch);
 	/*

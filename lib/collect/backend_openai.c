@@ -88,7 +88,7 @@ follow_owner(struct backend_watch *watch, const struct http_result *result)
 	    sizeof(owner));
 	kind = backend_kind_of_owner(owner);
 	if (!backend_traits(kind)->generic)
-		kind = backend_kind_published(watch->status.kind);
+		kind = backend_kind_general(watch->status.kind);
 	if (owner[0] == '\0' || kind == watch->status.kind)
 		return;
 	watch->status.kind = kind;
@@ -177,6 +177,11 @@ conclude_models(struct backend_watch *watch)
 	value[BACKEND_METRIC_models_stored] = (double)watch->loaded.seen;
 	value[BACKEND_METRIC_models_loaded] = sleeps ? 0 :
 	    count_loaded(&watch->loaded);
+	/* A list without states may include models that are only stored. */
+	if (backend_traits(watch->status.kind)->hides_states &&
+	    value[BACKEND_METRIC_models_loaded] > 1 &&
+	    value[BACKEND_METRIC_models_loaded] == (double)watch->loaded.seen)
+		value[BACKEND_METRIC_models_loaded] = NAN;
 	if (sleeps)
 		str_fmt(watch->status.message, sizeof(watch->status.message),
 		    "is asleep and gets no requests until it is woken");

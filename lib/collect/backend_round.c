@@ -18,6 +18,7 @@
 #include "http/http_proxy.h"
 #include "lib/secret.h"
 #include "lib/str.h"
+#include "lib/text_file.h"
 #include "lib/util.h"
 #include "net/resolve.h"
 
@@ -102,7 +103,8 @@ key_message(char *text, size_t size, const struct backend_question *question,
 {
 	if (question->key_error != 0)
 		str_fmt(text, size, "requires a key (%d), but key_file is "
-		    "unreadable: %s", status, strerror(-question->key_error));
+		    "unreadable: %s", status,
+		    text_file_strerror(question->key_error));
 	else if (question->has_password)
 		str_fmt(text, size, "refuses the user name or password in its "
 		    "url (%d)", status);
@@ -637,6 +639,8 @@ backend_round_at_rest(struct backend_watch *watch)
 	size_t i;
 
 	watch->rest_turn++;
+	if (driver->at_rest != NULL && (best = driver->at_rest(watch)) != NULL)
+		return best;
 	for (i = 0; i < driver->endpoint_count; i++)
 		if (first[i].rest_turns != 0 &&
 		    watch->rest_turn % first[i].rest_turns == 0 &&

@@ -15,6 +15,7 @@
 #include "backend/manifests.h"
 #include "collect/backend.h"
 #include "collect/backend_progress.h"
+#include "collect/identity.h"
 #include "http/http_client.h"
 #include "replica/model_name.h"
 
@@ -72,6 +73,8 @@ struct model_details {
 	/* The model store, and the pid of the server that reported it. */
 	char			 store[MANIFEST_STORE_BYTES];
 	int			 server;
+	/* Identity of the weights, for servers other than Ollama. */
+	struct backend_identity	 identity;
 };
 
 /* Query the next few models that are not described yet. */

@@ -10,6 +10,7 @@
 #include "backend/backend_json.h"
 #include "collect/backend_driver.h"
 #include "collect/canary_stay.h"
+#include "collect/identity.h"
 #include "config/backend_kind.h"
 #include "http/http_client.h"
 #include "http/http_status.h"
@@ -48,6 +49,10 @@ struct canary {
 	uint64_t		 timeout_ms;
 	/* Model that the outcome refers to. */
 	char			 model[MODEL_NAME_BYTES];
+	char			 probe[WEIGHTS_PROBE_BYTES];
+	bool			 has_probed;
+	bool			 lacks_logprobs;
+	int			 probe_status;	/* of a refused probe */
 	bool			 out;
 	bool			 late;
 	bool			 refused;
@@ -206,7 +211,7 @@ static const char *
 make_embedding(const struct canary_question *question, json_t *value)
 {
 	static const char *const names[] = { "prompt", "raw", "stream",
-		"max_tokens", "temperature", "cache_prompt" };
+		"max_tokens", "temperature", "cache_prompt", "logprobs" };
 
 	for (size_t i = 0; i < ARRAY_SIZE(names); i++)
 		(void)json_object_del(value, names[i]);
@@ -232,6 +237,9 @@ send_question(struct canary *canary)
 	    driver->canary(question, &value);
 
 	if (error == 0) {
+		if (question->identifies && !canary->lacks_logprobs)
+			(void)json_object_set_new(value, "logprobs",
+			    json_integer(2));
 		if (canary->embeds)
 			path = make_embedding(question, value);
 		if (question->is_marked)
@@ -247,6 +255,20 @@ send_question(struct canary *canary)
 }
 
 static void
+record_probe(struct canary *canary, const struct http_result *result)
+{
+	json_t *response = backend_json_parse_tokens(result->body,
+	    result->body_bytes);
+
+	if (canary->embeds)
+		identity_probe_vector(canary->probe, first_vector(response));
+	else
+		identity_probe_text(canary->probe,
+		    json_array_get(json_object_get(response, "choices"), 0));
+	json_decref(response);
+}
+
+static void
 on_done(void *context, const struct http_result *result)
 {
 	struct canary *canary = context;
@@ -258,6 +280,22 @@ on_done(void *context, const struct http_result *result)
 		if (send_question(canary) == 0)
 			return;
 	}
+	/* A server that refuses logprobs can still be healthy. */
+	if (result->error == 0 && result->status >= 400 &&
+	    result->status <= 501 && result->status != 429 &&
+	    canary->question.identifies && !canary->lacks_logprobs) {
+		canary->lacks_logprobs = true;
+		canary->probe_status = result->status;
+		canary->embeds = false;
+		if (send_question(canary) == 0)
+			return;
+	}
+	/* After any other error, the next canary probes again. */
+	if (canary->probe_status != 0)
+		canary->lacks_logprobs = result->status == 200 &&
+		    (canary->probe_status == 400 ||
+		    canary->probe_status == 422 || canary->probe_status == 501);
+	canary->probe_status = 0;
 	canary->out = canary->late = false;
 	canary->ended_ms = uv_now(canary->loop);
 	outcome = classify_result(canary, result);
@@ -265,6 +303,10 @@ on_done(void *context, const struct http_result *result)
 	    outcome == CANARY_OUTCOME_GOOD, canary->ended_ms);
 	if (result->error == -ECANCELED)
 		return;
+	canary->has_probed = canary->question.identifies;
+	canary->probe[0] = '\0';
+	if (canary->has_probed && result->error == 0 && result->status == 200)
+		record_probe(canary, result);
 	/* The server may have been replaced by one that generates text. */
 	canary->embeds &= outcome == CANARY_OUTCOME_GOOD;
 	if (outcome == CANARY_OUTCOME_FAILED && result->error == 0) {
@@ -361,6 +403,20 @@ canary_forget(struct canary *canary)
 {
 	canary->refused = false;
 	canary->embeds &= canary->out;
+}
+
+bool
+canary_take_probe(struct canary *canary, char *probe, char *model)
+{
+	bool has_probed = canary->has_probed;
+
+	canary->has_probed = false;
+	canary->lacks_logprobs &= probe != NULL;
+	if (has_probed && probe != NULL && canary->probe[0] != '\0') {
+		memcpy(probe, canary->probe, sizeof(canary->probe));
+		memcpy(model, canary->question.model, MODEL_NAME_BYTES);
+	}
+	return has_probed;
 }
 
 bool

@@ -50,6 +50,7 @@ struct canary_question {
 	int64_t				expires_ns;
 	bool				several;	/* multi-model server */
 	bool				is_marked;	/* see log_path.h */
+	bool				identifies;	/* see identity.h */
 	enum drover_backend_kind	kind;
 };
 
@@ -85,6 +86,12 @@ struct canary_stays *canary_get_stays(struct canary *canary);
 bool	canary_is_withheld(const struct canary *canary,
 	    const struct canary_question *question);
 
+/*
+ * Return true, once, if a canary that was to identify the weights has ended.
+ * If it has succeeded, store its probe and model, unless "probe" is NULL,
+ * which means that the server may have been replaced.
+ */
+bool	canary_take_probe(struct canary *canary, char *probe, char *model);
 bool	canary_is_pending(const struct canary *canary);
 /* Check whether a canary is past its timeout and still unanswered. */
 bool	canary_is_late(const struct canary *canary);

@@ -276,16 +276,8 @@ clients_close(struct clients *clients)
 static bool
 find_own(struct own_connection *own, int fd)
 {
-	struct sockaddr_storage local = { 0 }, remote = { 0 };
-	socklen_t local_bytes = sizeof(local), remote_bytes = sizeof(remote);
-
 	own->fd = fd;
-	return fd >= 0 &&
-	    getsockname(fd, (struct sockaddr *)&local, &local_bytes) == 0 &&
-	    getpeername(fd, (struct sockaddr *)&remote,
-	    &remote_bytes) == 0 &&
-	    socket_end_of(&own->local, &local) &&
-	    socket_end_of(&own->remote, &remote);
+	return fd >= 0 && socket_ends_of(fd, &own->local, &own->remote);
 }
 
 static void
@@ -551,6 +543,7 @@ store_counts(const struct clients *clients, const struct counted_server *server,
 			continue;
 		listener = &clients->listeners[server->listener[i]];
 		count->listener_inode = listener->inode;
+		count->listener_cgroup = listener->cgroup;
 		count->listener_uid = listener->uid;
 		count->listener_port = listener->local.port;
 		return;

@@ -57,6 +57,7 @@ struct client_count {
 	struct socket_end active_client;
 	/* Output: the listening socket.  The inode is 0 if none was found. */
 	uint64_t listener_inode;
+	uint64_t listener_cgroup;	/* 0 if unknown */
 	uint32_t listener_uid;
 	uint16_t listener_port;
 };

@@ -201,11 +201,55 @@ props_wanted(const struct backend_watch *watch)
 static enum verdict
 take_props(struct backend_watch *watch, const struct http_result *result)
 {
+	uint64_t hash = hash_string(HASH_START, result->body);
+
 	if (llama_parse_props(result->body, result->body_bytes,
 	    &watch->props) != 0)
 		return VERDICT_FAILED;
+	/* The server may have been restarted with another model. */
+	if (watch->rest_round && hash != watch->props.hash)
+		watch->slow_next_ms = 0;
+	watch->props.hash = hash;
 	memcpy(watch->status.version, watch->props.version,
 	    sizeof(watch->status.version));
+	return VERDICT_NEXT;
+}
+
+/* Only the loaded ones of several models report their capabilities. */
+static struct backend_model *
+find_undescribed(const struct backend_watch *watch)
+{
+	struct backend_model *model = watch->models.models;
+
+	for (size_t i = 0; watch->props.several && i < watch->models.count; i++)
+		if (model[i].state == DROVER_MODEL_STATE_LOADED &&
+		    !model[i].described)
+			return &model[i];
+	return NULL;
+}
+
+static bool
+model_props_path(const struct backend_watch *watch, size_t nth,
+    char path[HTTP_PATH_BYTES])
+{
+	const struct backend_model *model = find_undescribed(watch);
+
+	return nth == 0 && model != NULL &&
+	    format_model_path(path, "/props", backend_model_id(model));
+}
+
+static enum verdict
+take_model_props(struct backend_watch *watch, const struct http_result *result)
+{
+	struct backend_model *model = find_undescribed(watch);
+	struct llama_props props;
+
+	(void)llama_parse_props(result->body, result->body_bytes, &props);
+	if (model != NULL) {
+		model->described = true;
+		model->supports = props.supports;
+		model->unsupported = props.unsupported;
+	}
 	return VERDICT_NEXT;
 }
 
@@ -222,23 +266,49 @@ static const struct backend_endpoint llama_endpoints[] = {
 	    .wanted = metrics_wanted, .take = take_metrics },
 	{ .path = "/slots", .question = slots_path, .wanted = slots_wanted,
 	    .take = take_slots },
+	{ .path = "/props", .question = model_props_path,
+	    .take = take_model_props },
 };
+
+/*
+ * Poll the endpoint that shows whether the models have fallen asleep.  One turn
+ * in six notices that a server with several models has been replaced.
+ */
+static const struct backend_endpoint *
+llama_at_rest(const struct backend_watch *watch)
+{
+	if (watch->props.several)
+		return &llama_endpoints[watch->rest_turn % 6 == 0 ? 1 : 2];
+	return watch->props.can_sleep ? &llama_endpoints[1] : NULL;
+}
 
 static void
 conclude_llama_models(struct backend_watch *watch)
 {
 	static const struct model_list none;
 	double *value = watch->status.value;
-	struct backend_model *model;
+	struct backend_model *model, *now;
 	size_t i, loaded = 0;
 
 	if (!watch->loaded_known)
 		return;
+	/* After a load or an outage, a model may have another template. */
+	for (i = 0; i < watch->models.count; i++) {
+		model = &watch->models.models[i];
+		now = model->described ? backend_model_find(
+		    watch->loaded.models, watch->loaded.count, model->name) :
+		    NULL;
+		model->described = watch->props.several && now != NULL &&
+		    (now->state == model->state ||
+		    model->state == DROVER_MODEL_STATE_LOADED);
+	}
 	model_list_merge(&watch->models, &none, &watch->loaded);
 	for (i = 0; i < watch->models.count; i++) {
 		model = &watch->models.models[i];
-		model->supports = watch->props.supports;
-		model->unsupported = watch->props.unsupported;
+		if (!model->described) {
+			model->supports = watch->props.supports;
+			model->unsupported = watch->props.unsupported;
+		}
 		if (watch->props.sleeping)
 			model->state = DROVER_MODEL_STATE_STORED;
 		if (model->state != DROVER_MODEL_STATE_LOADED)
@@ -350,6 +420,7 @@ const struct backend_driver llama_driver = {
 	.endpoint_count = ARRAY_SIZE(llama_endpoints),
 	.has_slots = true,
 	.is_loading = llama_is_loading,
+	.at_rest = llama_at_rest,
 	.conclude = conclude_llama,
 	.canary_path = "/v1/completions",
 	/* See format_model_path() for why autoload is turned off. */

@@ -209,8 +209,8 @@ read_socket_cgroup(struct listen_socket *listener)
 }
 
 /* The id of a cgroup is the inode number of its directory. */
-static bool
-is_in_other_cgroup(int pid, uint64_t cgroup)
+bool
+locate_is_in_other_cgroup(int pid, uint64_t cgroup)
 {
 	char text[2048], path[PATH_MAX];
 	struct stat status;
@@ -243,7 +243,7 @@ may_listen(const struct process_stat *process,
 		return false;
 	if (program->port != 0)
 		return program->port == listener->port;
-	if (is_in_other_cgroup(process->pid, listener->cgroup))
+	if (locate_is_in_other_cgroup(process->pid, listener->cgroup))
 		return false;
 	if (program->default_port == listener->port ||
 	    newer_port == listener->port)

@@ -35,6 +35,8 @@ int	locate_server(const struct process_table *table,
  */
 bool	locate_is_contained(const struct process_table *table,
 	    const struct locate_query *query, int server);
+/* Return true if the process is known not to be in a socket's cgroup. */
+bool	locate_is_in_other_cgroup(int pid, uint64_t cgroup);
 
 /* A field is zero or empty if the command line does not give it. */
 struct forwarder {

@@ -146,6 +146,17 @@ socket_end_of(struct socket_end *end, const struct sockaddr_storage *address)
 	}
 }
 
+bool
+socket_ends_of(int fd, struct socket_end *local, struct socket_end *remote)
+{
+	struct sockaddr_storage own = { 0 }, peer = { 0 };
+	socklen_t own_bytes = sizeof(own), peer_bytes = sizeof(peer);
+
+	return getsockname(fd, (struct sockaddr *)&own, &own_bytes) == 0 &&
+	    getpeername(fd, (struct sockaddr *)&peer, &peer_bytes) == 0 &&
+	    socket_end_of(local, &own) && socket_end_of(remote, &peer);
+}
+
 void
 socket_end_write(const struct socket_end *end, bool with_port,
     char text[ADDRESS_BYTES])
@@ -362,6 +373,46 @@ socket_diag_dump(struct socket_diag *diag, unsigned int states,
 	if (result < 0)
 		descriptor_close(&diag->fd);
 	return result;
+}
+
+static void
+copy_socket(void *copy, const struct socket_seen *seen)
+{
+	*(struct socket_seen *)copy = *seen;
+}
+
+int
+socket_diag_find(const struct socket_end *local,
+    const struct socket_end *remote, struct socket_seen *seen)
+{
+	size_t skip = IN6_IS_ADDR_V4MAPPED(&local->address) ? 12 : 0;
+	struct dump_request query = { .header = { .nlmsg_type = TCPDIAG_GETSOCK,
+		.nlmsg_len = offsetof(struct dump_request, attribute),
+		.nlmsg_flags = NLM_F_REQUEST },
+		.request.idiag_family = skip > 0 ? AF_INET : AF_INET6 };
+	struct inet_diag_sockid *id = &query.request.id;
+	_Alignas(struct nlmsghdr) char bytes[1024];
+	struct socket_diag diag = { .fd = -1, .bytes = bytes };
+	const struct dump dump = { &diag, copy_socket, seen, true };
+	ssize_t length;
+	int result;
+
+	id->idiag_cookie[0] = id->idiag_cookie[1] = INET_DIAG_NOCOOKIE;
+	id->idiag_sport = htons(local->port);
+	memcpy(id->idiag_src, local->address.s6_addr + skip, 16 - skip);
+	if (remote != NULL) {
+		id->idiag_dport = htons(remote->port);
+		memcpy(id->idiag_dst, remote->address.s6_addr + skip,
+		    16 - skip);
+	}
+	seen->state = 0;
+	result = netlink_send(&diag.fd, NETLINK_SOCK_DIAG, &query.header);
+	if (result == 0) {
+		length = recv(diag.fd, bytes, sizeof(bytes), MSG_DONTWAIT);
+		result = length < 0 ? -errno : parse_response(&dump, length);
+	}
+	descriptor_close(&diag.fd);
+	return result < 0 ? result : seen->state != 0 ? 0 : -EBADMSG;
 }
 
 /* The filter keeps the events of other services from filling the buffer. */

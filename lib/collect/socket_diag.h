@@ -83,6 +83,14 @@ int	socket_diag_dump(struct socket_diag *diag, unsigned int states,
 	    void *context);
 
 /*
+ * Look up one socket, without walking the kernel's tables.  If "remote" is NULL
+ * or has no connection, that is the listener for the local end.  Returns 0,
+ * -ENOENT or another negative errno.  Any thread may call this.
+ */
+int	socket_diag_find(const struct socket_end *local,
+	    const struct socket_end *remote, struct socket_seen *seen);
+
+/*
  * Subscribe to the closing of the TCP sockets with these local ports, which
  * reveals connections that are too short for a dump.  A count of 0 ends the
  * subscription.  Such a diag cannot also dump.  Returns 0 or a negative errno.
@@ -104,6 +112,9 @@ bool	socket_diag_is_here(struct socket_diag *diag,
 /* Convert an address.  Returns false if it is neither IPv4 nor IPv6. */
 bool	socket_end_of(struct socket_end *end,
 	    const struct sockaddr_storage *address);
+/* Get both ends of a TCP socket.  Returns false unless it is connected. */
+bool	socket_ends_of(int fd, struct socket_end *local,
+	    struct socket_end *remote);
 /* Format an endpoint.  A mapped IPv4 address is written in its plain form. */
 void	socket_end_write(const struct socket_end *end, bool with_port,
 	    char text[ADDRESS_BYTES]);

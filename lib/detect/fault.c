@@ -4,17 +4,10 @@
 #include "detect/fault.h"
 #include "lib/str.h"
 
-enum {
-#define FAULT(...)
-#define FAULT_SINCE(NAME, level)	SINCE_##NAME = (level),
-#include <drover/tables/faults.def>
-#undef FAULT
-};
-
 static const struct fault_kind kinds[] = {
 #define FAULT(NAME, number, name, TYPE, SCOPE, SEVERITY, confirm_ms,	\
     clear_ms, watch, page, help)					\
-	{ FAULT_##NAME, SINCE_##NAME, name,				\
+	{ FAULT_##NAME, name,						\
 	    DROVER_METRIC_SCOPE_##SCOPE, DROVER_SEVERITY_##SEVERITY,	\
 	    confirm_ms, clear_ms, page, help },
 #include <drover/tables/faults.def>
@@ -34,6 +27,25 @@ fault_kind_find(unsigned int number)
 		if (kinds[i].number == number)
 			return &kinds[i];
 	return NULL;
+}
+
+int64_t
+fault_class_level(int64_t number)
+{
+	static const struct {
+		int64_t	number, level;
+	} added[] = {
+#define FAULT(...)
+#define FAULT_SINCE(NAME, level)	{ FAULT_##NAME, (level) },
+#include <drover/tables/faults.def>
+#undef FAULT
+		{ 0, 0 }
+	};
+	size_t i = 0;
+
+	while (added[i].number != 0 && added[i].number != number)
+		i++;
+	return added[i].level;
 }
 
 const struct fault_kind *

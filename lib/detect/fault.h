@@ -29,8 +29,6 @@ enum {
 
 struct fault_kind {
 	enum fault_class		 number;
-	/* Feature level that added the class. */
-	int64_t				 since;
 	const char			*name; /* such as "disk.full" */
 	enum drover_metric_scope	 scope;
 	enum drover_severity		 severity;
@@ -44,6 +42,8 @@ struct fault_kind {
 /* Look up a class.  These return NULL if it does not exist. */
 const struct fault_kind *fault_kind_find(unsigned int number);
 const struct fault_kind *fault_kind_by_name(const char *name);
+/* Return the feature level that a class needs, or 0 if all nodes know it. */
+int64_t	fault_class_level(int64_t number);
 bool	fault_kind_is_predicted(unsigned int number);
 /* Return true for a class that concerns model placement. */
 bool	fault_kind_is_placement(int64_t number);

@@ -9,7 +9,9 @@
  * the end of the connection.  It has "source", "lines" and "cursor", or only
  * "problem" with an error message.  If the request has "hides_polls": true,
  * successful status requests are omitted, and "hidden" is their number.  If one
- * of the server's outputs cannot be read, "missing" says why.
+ * of the server's outputs cannot be read, "missing" says why.  With
+ * "hides_prompts": true, a server's lines lose whatever may be from a prompt,
+ * and the response has the flag "filtered".
  *
  * With "follow": position and the flag "ollama" instead of "after", the
  * connection stays open.  The first line has "missing", which is "" unless the

@@ -37,6 +37,11 @@
 #define EFFECTOR_SOCKET		"effector.sock"
 #define EFFECTOR_LINE_MAX	4096
 #define EFFECTOR_REPEAT_MS	1000
+/*
+ * Whoever replaces the node's log writes this file in the state directory.  It
+ * holds the last index that the two logs have in common; see journal_rewind().
+ */
+#define JOURNAL_REWIND		"effector.rewind"
 
 enum effector_message_type {
 	EFFECTOR_DISPATCH,
@@ -65,7 +70,7 @@ struct effector_message {
 	char				 target[65];
 	char				 argument[257];
 	char				 text[257];
-	/* The encoded figures of a result.  Older effectors send none. */
+	/* The encoded figures of a result. */
 	char				 measurements[MEASUREMENTS_BYTES];
 };
 

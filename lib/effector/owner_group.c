@@ -3,7 +3,7 @@
  * group exists to run that server.  Membership alone proves little: any user
  * can put a process in cron.service.
  */
-#include "effector/server/owner.h"
+#include "effector/owner_record.h"
 
 #include <limits.h>
 #include <stdio.h>

@@ -1,5 +1,5 @@
 /* Stores the owners of servers, so that a stopped server can be started. */
-#include "effector/server/owner.h"
+#include "effector/owner_record.h"
 
 #include <dirent.h>
 #include <errno.h>

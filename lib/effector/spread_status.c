@@ -1,4 +1,4 @@
-#include "effector/spread/spread_status.h"
+#include "effector/spread_status.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -17,86 +17,26 @@
 	"0123456789.-_"
 #define BLANKS_AND_QUOTES	" \t\r\n\"'"
 
-/* Copy the host, decoding the %25 before a zone to %. */
 static int
-copy_host(struct http_url *url, const char *from, size_t length)
+parse_authority(struct http_url *url, const char *text, size_t length)
 {
-	size_t i, used = 0;
+	struct address_host host;
+	char *zone;
 
-	if (length == 0 || length >= sizeof(url->host))
+	if (address_host_parse(&host, text, length) != NULL ||
+	    host.is_bare_ipv6 ||
+	    str_copy(url->host, sizeof(url->host), host.name) != 0)
 		return -EINVAL;
-	for (i = 0; i < length; i++) {
-		url->host[used++] = from[i];
-		if (from[i] == '%' && strncmp(from + i, "%25", 3) == 0)
-			i += 2;
-	}
-	url->host[used] = '\0';
-	return 0;
-}
-
-/* Validate an IPv6 address.  Its zone is left out of the Host header. */
-static int
-check_ipv6(struct http_url *url)
-{
-	char bare[sizeof(url->host)];
-	struct in6_addr address;
-
-	str_set(bare, sizeof(bare), url->host);
-	bare[strcspn(bare, "%")] = '\0';
-	if (uv_inet_pton(AF_INET6, bare, &address) != 0)
-		return -EINVAL;
-	if (strcspn(url->host, "%") + 1 == strlen(url->host))
-		return -EINVAL;
-	if (strspn(strchrnul(url->host, '%'), "%" NAME_CHARACTERS) !=
-	    strlen(strchrnul(url->host, '%')))
-		return -EINVAL;
-	str_setf(url->authority, sizeof(url->authority), "[%s]", bare);
-	return 0;
-}
-
-static int
-parse_host(struct http_url *url, const char **text)
-{
-	const char *begin = *text;
-	size_t length;
-	int error;
-
-	if (*begin == '[') {
-		begin++;
-		length = strcspn(begin, "]");
-		if (begin[length] != ']')
-			return -EINVAL;
-		*text = begin + length + 1;
-		error = copy_host(url, begin, length);
-		return error != 0 ? error : check_ipv6(url);
-	}
-	length = strspn(begin, NAME_CHARACTERS);
-	*text = begin + length;
-	error = copy_host(url, begin, length);
-	if (error == 0)
-		str_set(url->authority, sizeof(url->authority), url->host);
-	return error;
-}
-
-static int
-parse_port(struct http_url *url, const char **text)
-{
-	size_t digits;
-	long port;
-
-	str_set(url->port, sizeof(url->port), url->secure ? "443" : "80");
-	if (**text != ':')
-		return 0;
-	(*text)++;
-	digits = strspn(*text, "0123456789");
-	if (digits == 0 || digits >= sizeof(url->port))
-		return -EINVAL;
-	port = strtol(*text, NULL, 10);
-	if (port < 1 || port > 65535)
-		return -EINVAL;
-	str_setf(url->port, sizeof(url->port), "%ld", port);
-	*text += digits;
-	return 0;
+	str_set(url->port, sizeof(url->port), host.port[0] != '\0' ? host.port :
+	    url->secure ? "443" : "80");
+	/* Decode the "%" before a zone, and leave the zone out of Host. */
+	zone = strchrnul(url->host, '%');
+	if (str_has_prefix(zone, "%25"))
+		memmove(zone + 1, zone + 3, strlen(zone + 3) + 1);
+	str_setf(url->authority, sizeof(url->authority), text[0] == '[' ?
+	    "[%.*s]:%s" : "%.*s:%s", (int)(zone - url->host), url->host,
+	    url->port);
+	return strcmp(zone, "%") == 0 ? -EINVAL : 0;
 }
 
 /*
@@ -131,12 +71,8 @@ http_url_parse(struct http_url *url, const char *text)
 	if (!url->secure && strncasecmp(text, "http://", 7) != 0)
 		return -EINVAL;
 	text += url->secure ? 8 : 7;
-	if (parse_host(url, &text) != 0 || parse_port(url, &text) != 0)
-		return -EINVAL;
-	if (str_extend(url->authority, sizeof(url->authority), ":%s",
-	    url->port) != 0)
-		return -EINVAL;
-	return parse_path(url, text);
+	return parse_authority(url, text, strcspn(text, "/")) != 0 ? -EINVAL :
+	    parse_path(url, strchrnul(text, '/'));
 }
 
 const char *

@@ -3,7 +3,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "effector/journal.h"
+#include "effector/message.h"
 #include "join/settle.h"
 #include "lib/file.h"
 #include "lib/str.h"

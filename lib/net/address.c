@@ -10,40 +10,71 @@
 #include "net/address.h"
 #include "lib/str.h"
 
-static int
-read_port(struct address_host *host, const char *port)
-{
-	size_t length = strspn(port, "0123456789");
+#define DIGITS		"0123456789"
+#define NAME_CHARACTERS	"ABCDEFGHIJKLMNOPQRSTUVWXYZ"			\
+			"abcdefghijklmnopqrstuvwxyz" DIGITS "._-"
+#define NOT_A_PORT	"has something other than a port after its host"
 
-	if (length == 0 || length >= sizeof(host->port) ||
-	    port[length] != '\0' || atoi(port) < 1 || atoi(port) > 65535)
-		return -EINVAL;
-	memcpy(host->port, port, length + 1);
-	return 0;
+static bool
+is_ipv6(const char *text)
+{
+	const char *zone = strchrnul(text, '%');
+	char bare[INET6_ADDRSTRLEN];
+	struct in6_addr address;
+
+	return str_build(bare, sizeof(bare), "%.*s", (int)(zone - text),
+	    text) == 0 && inet_pton(AF_INET6, bare, &address) == 1 &&
+	    strlen(zone) != 1 && strlen(zone) < strlen("%25") + IF_NAMESIZE &&
+	    zone[strspn(zone, NAME_CHARACTERS "%")] == '\0';
+}
+
+static const char *
+parse_port(struct address_host *host, const char *text)
+{
+	size_t digits = strspn(text, DIGITS);
+	unsigned long port = strtoul(text, NULL, 10);
+
+	if (text[digits] != '\0')
+		return NOT_A_PORT;
+	if (digits > 0 && digits < sizeof(host->port) && port <= UINT16_MAX)
+		str_setf(host->port, sizeof(host->port), "%lu", port);
+	return host->port[0] == '\0' || port == 0 ?
+	    "needs a port from 1 to 65535" : NULL;
+}
+
+const char *
+address_host_parse(struct address_host *host, const char *text, size_t length)
+{
+	char copy[ADDRESS_HOST_BYTES + sizeof("[]:65535")], *name = copy, *rest;
+	bool brackets = length > 0 && text[0] == '[';
+
+	*host = (struct address_host){ 0 };
+	if (length >= sizeof(copy) || memchr(text, '\0', length) != NULL)
+		return "is not a host name or address";
+	*(char *)mempcpy(copy, text, length) = '\0';
+	host->is_bare_ipv6 = is_ipv6(copy);
+	name += brackets;
+	rest = name + (brackets || host->is_bare_ipv6 ? strcspn(name, "]") :
+	    strspn(name, NAME_CHARACTERS));
+	if (str_build(host->name, sizeof(host->name), "%.*s",
+	    (int)(rest - name), name) != 0)
+		return "has a host name that is too long";
+	if (brackets && (*rest++ != ']' || !is_ipv6(host->name)))
+		return "has no IPv6 address in its brackets";
+	if (!brackets && strstr(rest, "::") != NULL)
+		return ADDRESS_NEEDS_BRACKETS;
+	if (host->name[0] == '\0')
+		return "has no host";
+	return *rest == ':' ? parse_port(host, rest + 1) :
+	    *rest != '\0' ? NOT_A_PORT : NULL;
 }
 
 int
 address_host_read(struct address_host *host, const char *text, const char *port)
 {
-	const char *begin = text, *end, *colon = strrchr(text, ':');
-
-	if (text[0] == '[') {
-		begin++;
-		end = strchr(text, ']');
-		if (end == NULL || (end[1] != '\0' && end[1] != ':'))
-			return -EINVAL;
-		colon = end[1] == ':' ? end + 1 : NULL;
-	} else {
-		/* More than one colon means a bare IPv6 address. */
-		if (colon != NULL && strchr(text, ':') != colon)
-			colon = NULL;
-		end = colon != NULL ? colon : text + strlen(text);
-	}
-	if (end == begin || (size_t)(end - begin) >= sizeof(host->name))
-		return -EINVAL;
-	memcpy(host->name, begin, (size_t)(end - begin));
-	host->name[end - begin] = '\0';
-	return read_port(host, colon != NULL ? colon + 1 : port);
+	return address_host_parse(host, text, strlen(text)) == NULL &&
+	    (host->port[0] != '\0' || parse_port(host, port) == NULL) ? 0 :
+	    -EINVAL;
 }
 
 int
@@ -81,6 +112,18 @@ address_is_wildcard(const char *host)
 	return strcmp(host, "0.0.0.0") == 0 ||
 	    (inet_pton(AF_INET6, host, &six) == 1 &&
 	    IN6_IS_ADDR_UNSPECIFIED(&six));
+}
+
+bool
+address_is_loopback(const struct sockaddr *address)
+{
+	const struct sockaddr_in *four = (const void *)address;
+	const struct sockaddr_in6 *six = (const void *)address;
+
+	if (address->sa_family == AF_INET)
+		return ntohl(four->sin_addr.s_addr) >> 24 == IN_LOOPBACKNET;
+	return address->sa_family == AF_INET6 &&
+	    IN6_IS_ADDR_LOOPBACK(&six->sin6_addr);
 }
 
 socklen_t

@@ -14,15 +14,24 @@
 
 #define ADDRESS_BYTES		64	/* longest form, including NUL */
 #define ADDRESS_HOST_BYTES	256
+#define ADDRESS_NEEDS_BRACKETS	"has an IPv6 address without brackets"
 
 struct address_host {
 	char	name[ADDRESS_HOST_BYTES];	/* without brackets */
-	char	port[6];
+	char	port[6];			/* empty if absent */
+	bool	is_bare_ipv6;			/* written without brackets */
 };
 
 /*
- * Parse HOST[:PORT], [IPV6][:PORT] or a bare IPv6 address, using port as the
- * default.  Returns -EINVAL if the text is invalid or there is no port.
+ * Parse "length" bytes as HOST[:PORT], [IPV6][:PORT] or a bare IPv6 address,
+ * which may have a %ZONE.  Returns NULL, or a static phrase such as "has no
+ * host".  Port 0 is stored, although it is refused.
+ */
+const char *address_host_parse(struct address_host *host, const char *text,
+	    size_t length);
+/*
+ * Parse a whole string, with port as the default port.  Returns -EINVAL if
+ * the text is invalid or there is no port.
  */
 int	address_host_read(struct address_host *host, const char *text,
 	    const char *port);
@@ -34,6 +43,7 @@ int	address_of_literal(struct sockaddr_storage *address, const char *host,
 	    uint16_t port);
 /* Return true if a host is a literal that stands for all local addresses. */
 bool	address_is_wildcard(const char *host);
+bool	address_is_loopback(const struct sockaddr *address);
 /* Return the length of an IPv4 or IPv6 address, for system calls. */
 socklen_t address_length(const struct sockaddr_storage *address);
 /* Check that text is a numeric address with a port. */

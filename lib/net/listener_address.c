@@ -15,7 +15,6 @@
 #include "lib/util.h"
 #include "net/address.h"
 
-#define HOST_BYTES	64
 /* Documentation addresses (RFC 5737, RFC 3849), which use the default route. */
 #define WORLD_IPV4	"192.0.2.1:9"
 #define WORLD_IPV6	"[2001:db8::1]:9"
@@ -26,24 +25,12 @@
 int
 listener_address(const char *text, struct sockaddr_storage *address)
 {
-	const char *colon = strrchr(text, ':');
-	size_t length = colon == NULL ? 0 : (size_t)(colon - text);
-	bool brackets = text[0] == '[';
-	char host[HOST_BYTES], *end;
-	long number;
+	struct address_host host;
 
-	if (length == 0 || length >= sizeof(host))
-		return -EINVAL;
-	number = strtol(colon + 1, &end, 10);
-	if (end == colon + 1 || *end != '\0' || number < 0 || number > 65535)
-		return -EINVAL;
-	memcpy(host, text, length);
-	if (brackets && host[--length] != ']')
-		return -EINVAL;
-	host[length] = '\0';
-	if (address_of_literal(address, host + brackets, (uint16_t)number) != 0)
-		return -EINVAL;
-	return (address->ss_family == AF_INET6) == brackets ? 0 : -EINVAL;
+	/* Port 0 is allowed here, and lets the kernel choose. */
+	(void)address_host_parse(&host, text, strlen(text));
+	return host.port[0] == '\0' ? -EINVAL : address_of_literal(address,
+	    host.name, (uint16_t)atoi(host.port));
 }
 
 bool

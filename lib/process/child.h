@@ -111,6 +111,14 @@ struct child_confinement {
 	uint8_t	landlock_error;
 };
 
+/*
+ * A file in the runtime directory that describes the current router for
+ * "droverctl doctor".  It is a JSON object with the numbers "pid" and
+ * "unexpected_calls", the boolean "shares_user", and the members of struct
+ * child_confinement.
+ */
+#define MONITOR_FILE		"confinement.json"
+
 /* The status of one process.  This is also the control message format. */
 struct child_status {
 	char			name[24];

@@ -12,6 +12,9 @@
 
 #include "process/child.h"
 
+/* In the state directory: the text that an unconfirmed change replaced. */
+#define RELOAD_KEPT_NAME	"config.confirmed"
+
 /* Return a close-on-exec descriptor with the text, or a negative errno. */
 int	config_copy_create(const char *text, size_t length);
 /* Return whether a descriptor can be a copy, which nobody can change. */

@@ -2,16 +2,20 @@
 
 #include <endian.h>
 #include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
 #include <limits.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/random.h>
 #include <sys/stat.h>
 #include <sys/xattr.h>
 
 #include <linux/posix_acl.h>
 #include <linux/posix_acl_xattr.h>
 
+#include "lib/file.h"
 #include "lib/str.h"
 
 #define ENTRIES_MAX	64
@@ -146,4 +150,29 @@ grant_segment(const char *runtime_directory, char *path, size_t size)
 	str_setf(path, size, "%s%s/router.seg", runtime_directory,
 	    own ? "/" GRANT_DIRECTORY : "");
 	return own;
+}
+
+/* The router's user controls the file, so root accepts nothing but a key. */
+void
+grant_step_key(const char *runtime_directory, bool creates,
+    char key[GRANT_KEY_BYTES])
+{
+	char path[PATH_MAX];
+	uint64_t random[2];
+	uid_t uid;
+
+	str_setf(path, sizeof(path), "%s%s/router.step-key", runtime_directory,
+	    find_router_user(runtime_directory, &uid) ? "/" GRANT_DIRECTORY :
+	    "");
+	(void)file_read_text(path, O_NOFOLLOW | O_NONBLOCK, key,
+	    GRANT_KEY_BYTES);
+	if (strspn(key, "0123456789abcdef") == GRANT_KEY_BYTES - 1)
+		return;
+	key[0] = '\0';
+	if (!creates || getrandom(random, sizeof(random), 0) != sizeof(random))
+		return;
+	str_setf(key, GRANT_KEY_BYTES, "%016" PRIx64 "%016" PRIx64, random[0],
+	    random[1]);
+	(void)file_replace(path, 0600, &(struct file_piece){ key,
+	    GRANT_KEY_BYTES - 1 }, 1, FILE_UNSYNCED);
 }

@@ -15,6 +15,8 @@
 /* The only places in the state directory where the router can create files. */
 #define GRANT_DOWNLOADS	"downloads"
 #define GRANT_USAGE	"usage-spool"
+/* In the runtime directory, for the files that do not fit in that spool. */
+#define GRANT_RECENT	"usage-recent"
 
 /* Permission bits.  GRANT_SEARCH allows traversing a directory. */
 #define GRANT_SEARCH	1u
@@ -30,5 +32,12 @@ int	grant(const char *path, uid_t uid, unsigned int permissions);
 int	grant_router(const char *path, unsigned int permissions);
 /* Format the path of router.seg.  Returns true if the router has a user. */
 bool	grant_segment(const char *runtime_directory, char *path, size_t size);
+/*
+ * Read the secret with which the effector uses a router that requires keys, or
+ * store "".  The router passes "creates", to make one if there is none.
+ */
+#define GRANT_KEY_BYTES	33
+void	grant_step_key(const char *runtime_directory, bool creates,
+	    char key[GRANT_KEY_BYTES]);
 
 #endif

@@ -1,4 +1,4 @@
-#include "parent/launch.h"
+#include "process/launch.h"
 
 #include <errno.h>
 #include <fcntl.h>

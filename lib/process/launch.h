@@ -4,8 +4,8 @@
  * actions, its own session and the service's user.  It cannot gain privileges,
  * and is killed if the parent dies.
  */
-#ifndef DROVER_PARENT_LAUNCH_H
-#define DROVER_PARENT_LAUNCH_H
+#ifndef DROVER_PROCESS_LAUNCH_H
+#define DROVER_PROCESS_LAUNCH_H
 
 #include <stddef.h>
 #include <sys/types.h>

@@ -83,7 +83,7 @@ line_begin(char *line, size_t size, enum priority priority)
 {
 	struct timespec now;
 	struct tm local;
-	char stamp[32];
+	char stamp[32], zone[8];
 
 	if (log_journal) {
 		str_fmt(line, size, "<%d>%s: ", (int)priority, log_process);
@@ -92,8 +92,9 @@ line_begin(char *line, size_t size, enum priority priority)
 	clock_gettime(CLOCK_REALTIME, &now);
 	localtime_r(&now.tv_sec, &local);
 	strftime(stamp, sizeof(stamp), "%Y-%m-%dT%H:%M:%S", &local);
-	str_fmt(line, size, "%s.%03ld %s[%ld]: %s", stamp,
-	    now.tv_nsec / 1000000, log_process, (long)getpid(),
+	strftime(zone, sizeof(zone), "%z", &local);
+	str_fmt(line, size, "%s.%03ld%s %s[%ld]: %s", stamp,
+	    now.tv_nsec / 1000000, zone, log_process, (long)getpid(),
 	    priority == PRIORITY_ERROR ? "error: " :
 	    priority == PRIORITY_WARNING ? "warning: " : "");
 	return strlen(line);

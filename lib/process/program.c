@@ -1,4 +1,4 @@
-#include "parent/program.h"
+#include "process/program.h"
 
 #include <stdbool.h>
 #include <stdio.h>

@@ -3,8 +3,8 @@
  * search the caller's own directory (a build tree), then the sbin and libexec
  * directories relative to it, and finally the compiled-in libexec directory.
  */
-#ifndef DROVER_PARENT_PROGRAM_H
-#define DROVER_PARENT_PROGRAM_H
+#ifndef DROVER_PROCESS_PROGRAM_H
+#define DROVER_PROCESS_PROGRAM_H
 
 #define PROGRAM_PATH_BYTES	4096
 

@@ -10,15 +10,15 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include <linux/audit.h>
-
-/* Sanitizers run an external program to symbolize their reports. */
-#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
-#undef SECCOMP_ARCHITECTURE
-#elif defined(__x86_64__)
-#define SECCOMP_ARCHITECTURE	AUDIT_ARCH_X86_64
-#elif defined(__aarch64__) && __BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__
-#define SECCOMP_ARCHITECTURE	AUDIT_ARCH_AARCH64
+/*
+ * The rules are written for two architectures.  Sanitizers run an external
+ * program to symbolize their reports.
+ */
+#if (defined(__x86_64__) || defined(__AARCH64EL__)) &&			\
+    !defined(__SANITIZE_ADDRESS__) && !defined(__SANITIZE_THREAD__)
+#define SECCOMP_SUPPORTED	1
+#else
+#define SECCOMP_SUPPORTED	0
 #endif
 
 #define SECCOMP_CONDITIONS_MAX	3
@@ -38,13 +38,14 @@ struct call_rule {
 };
 
 /*
- * Make every call that no rule allows fail with ENOSYS.  The first matching
- * rule applies; see seccomp_rules.h.
+ * Make every call that no rule allows fail with ENOSYS.  The order of the rules
+ * affects only the speed; see seccomp_rules.h.
  *
  * If "listener" is not NULL, it receives a seccomp_unotify(2) descriptor, and
  * each such call waits until that descriptor is answered or closed.  Its holder
  * could also permit the call, so pass it to another process and close it.  If
  * the kernel provides none, *listener is -1, and the kernel logs the calls.
+ * A process can request only one listener.
  */
 int	seccomp_install_rules(const struct call_rule *rules, size_t count,
 	    int *listener);

@@ -6,7 +6,8 @@
  *	holds.  IS(n, value) compares argument n, BITS(n, mask, value) compares
  *	some of its bits, and IS_SELF(n) compares it with the caller's PID.
  * REFUSE(name): fail with ENOSYS, without a log message.  This is for a call
- *	that a library tries before it falls back to another one.
+ *	that a library tries before it falls back to another one.  Such a call
+ *	must have no other rule.
  */
 #ifndef DROVER_PROCESS_SECCOMP_RULES_H
 #define DROVER_PROCESS_SECCOMP_RULES_H

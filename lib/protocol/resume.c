@@ -151,6 +151,7 @@ find_reasoning(struct resume *resume, struct json_part line)
 {
 	static const char *const members[] = { "\"thinking\"",
 		"\"reasoning\"", "\"reasoning_content\"" };
+	struct json_part value;
 	const char *at;
 
 	for (size_t i = 0; i < ARRAY_SIZE(members); i++) {
@@ -161,8 +162,11 @@ find_reasoning(struct resume *resume, struct json_part line)
 		    ":\"");
 		if (at == NULL)
 			continue;
+		value = value_at(line, (size_t)(at - line.at));
+		if (value.length == 0)
+			continue;
 		resume->reasoning_member = members[i];
-		return value_at(line, (size_t)(at - line.at));
+		return value;
 	}
 	return (struct json_part){ 0 };
 }
@@ -172,6 +176,22 @@ static bool
 has_call(struct json_part line)
 {
 	return has_member(line, "\"tool_calls\"", ":[{");
+}
+
+/* Some providers send reasoning as a list of blocks, which is not recorded. */
+static bool
+has_blocks(struct json_part line)
+{
+	return has_member(line, "\"content\"", ":[{") ||
+	    has_member(line, "\"reasoning_details\"", ":[{");
+}
+
+static void
+keep_reasoning(struct resume *resume, struct json_part token)
+{
+	json_writer_add(&resume->reasoning, token.at, token.length);
+	resume->reasoning_tokens++;
+	resume->tokens++;
 }
 
 static void
@@ -199,64 +219,102 @@ keep_id(struct resume *resume, struct json_part line)
 }
 
 /*
- * How to convert a count from the last backend into one for the whole
+ * How to convert a figure from the last backend into one for the whole
  * response.  That backend counted the earlier text as part of the prompt.
  */
 enum figure_kind {
+	FIGURE_OTHER,
 	FIGURE_PROMPT,
+	FIGURE_CACHED,		/* a part of the prompt */
 	FIGURE_ANSWER,
 	FIGURE_ALL,
-	FIGURE_TIME,		/* in ns */
-	FIGURE_OBJECT		/* contains further counts */
+	FIGURE_PARTIAL,		/* unknown for the whole response */
+	FIGURE_OBJECT		/* contains further figures */
 };
 
-static const char *const figure_names[] = { "prompt_eval_count",
-	"prompt_tokens", "cached_tokens", "eval_count", "completion_tokens",
-	"total_tokens", "total_duration", "eval_duration", "usage",
-	"prompt_tokens_details" };
-#define FIGURES	ARRAY_SIZE(figure_names)
-static const enum figure_kind figure_kinds[FIGURES] = { FIGURE_PROMPT,
-	FIGURE_PROMPT, FIGURE_PROMPT, FIGURE_ANSWER, FIGURE_ANSWER, FIGURE_ALL,
-	FIGURE_TIME, FIGURE_TIME, FIGURE_OBJECT, FIGURE_OBJECT };
+static enum figure_kind
+classify_figure(struct json_part key)
+{
+	static const struct {
+		const char	*name;
+		enum figure_kind kind;
+	} figures[] = {
+		{ "prompt_eval_count", FIGURE_PROMPT },
+		{ "prompt_tokens", FIGURE_PROMPT },
+		{ "cached_tokens", FIGURE_CACHED },
+		{ "eval_count", FIGURE_ANSWER },
+		{ "completion_tokens", FIGURE_ANSWER },
+		{ "total_tokens", FIGURE_ALL },
+		{ "total_duration", FIGURE_PARTIAL },
+		{ "load_duration", FIGURE_PARTIAL },
+		{ "prompt_eval_duration", FIGURE_PARTIAL },
+		{ "eval_duration", FIGURE_PARTIAL },
+		{ "timings", FIGURE_PARTIAL },
+		{ "usage", FIGURE_OBJECT },
+		{ "prompt_tokens_details", FIGURE_OBJECT },
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(figures); i++)
+		if (json_part_is(key, figures[i].name))
+			return figures[i].kind;
+	return FIGURE_OTHER;
+}
+
+/* "prompt" is the count of the prompt that the last backend has reported. */
+static int64_t
+adjust_count(const struct resume *resume, enum figure_kind kind, int64_t count,
+    int64_t prompt)
+{
+	if (kind == FIGURE_PROMPT)
+		return count - resume_added_tokens(resume);
+	if (kind == FIGURE_CACHED)
+		return MIN(count, prompt - resume_added_tokens(resume));
+	/* A token beyond the client's limit was discarded. */
+	return count - resume->mute +
+	    (kind == FIGURE_ANSWER ? resume->earlier : resume->omitted);
+}
 
 static int64_t
-adjust_figure(const struct resume *resume, enum figure_kind kind,
-    int64_t number)
+read_count(struct json_part value)
 {
-	switch (kind) {
-	case FIGURE_PROMPT:
-		number -= resume->earlier;
-		break;
-	case FIGURE_ANSWER:
-		number += resume->earlier;
-		/* FALLTHROUGH */
-	case FIGURE_ALL:
-		/* A token beyond the client's limit was discarded. */
-		number -= resume->mute;
-		break;
-	default:
-		number += resume->earlier_ms * 1000000;
-	}
-	return number < 0 ? 0 : number;
+	return json_part_none(value) ? 0 :
+	    (int64_t)MIN(strtoull(value.at, NULL, 10), UINT32_MAX);
 }
 
 static void
 add_figures(const struct resume *resume, struct json_part object,
-    struct edits *edits)
+    int64_t prompt, struct edits *edits)
 {
-	struct json_part values[FIGURES];
-	size_t i;
+	const char *previous_end = NULL, *start, *end;
+	struct json_part key, value;
+	struct json_scan scan;
+	enum figure_kind kind;
 
-	if (json_members(object, figure_names, values, FIGURES, NULL) != 0)
+	if (json_scan_begin(&scan, object, '{') != 0)
 		return;
-	for (i = 0; i < FIGURES; i++) {
-		if (json_part_none(values[i]))
-			continue;
-		if (figure_kinds[i] == FIGURE_OBJECT)
-			add_figures(resume, values[i], edits);
-		else
-			json_edit_number(edits, values[i], adjust_figure(resume,
-			    figure_kinds[i], strtoll(values[i].at, NULL, 10)));
+	while (json_scan_next(&scan, &key, &value) > 0) {
+		kind = json_part_none(value) ? FIGURE_OTHER :
+		    classify_figure(key);
+		end = value.at + value.length;
+		if (kind == FIGURE_PARTIAL) {
+			/* Remove one of the commas around the member too. */
+			start = previous_end != NULL ? previous_end : key.at;
+			if (previous_end == NULL && member_match(end,
+			    object.at + object.length, ",") != NULL)
+				end = member_match(end,
+				    object.at + object.length, ",");
+			json_edit_add(edits, (struct json_part){ start,
+			    (size_t)(end - start) },
+			    (struct json_part){ "", 0 });
+		} else if (kind == FIGURE_OBJECT) {
+			add_figures(resume, value, MAX(prompt, read_count(
+			    json_part_get(value, "prompt_tokens"))), edits);
+		} else if (kind != FIGURE_OTHER) {
+			json_edit_number(edits, value, MAX(0, adjust_count(
+			    resume, kind, read_count(value), prompt)));
+		}
+		if (kind != FIGURE_PARTIAL || previous_end != NULL)
+			previous_end = end;
 	}
 }
 
@@ -280,7 +338,8 @@ put_line(const struct resume *resume, struct json_part line,
 	    json_members(object, names, &id, 1, NULL) == 0 && id.at != NULL)
 		json_edit_add(&edits, id, (struct json_part){ resume->id,
 		    strlen(resume->id) });
-	add_figures(resume, object, &edits);
+	if (resume->earlier > 0)
+		add_figures(resume, object, 0, &edits);
 	json_edit_write(&edits, line, to);
 }
 
@@ -356,12 +415,16 @@ handle_final_token(struct resume *resume, struct json_part line,
 	json_writer_free(&muted);
 }
 
+static bool
+has_word(struct json_part token, const char *word)
+{
+	return memmem(token.at, token.length, word, strlen(word)) != NULL;
+}
+
 static void
 handle_token(struct resume *resume, struct json_part line,
     struct json_part token)
 {
-	static const char thought[] = "<think";
-
 	/*
 	 * More output after a finish reason means that there are several
 	 * choices.
@@ -369,12 +432,11 @@ handle_token(struct resume *resume, struct json_part line,
 	if (resume->ends)
 		stop_recording(resume);
 	/*
-	 * Some templates start a message with this tag, which would now appear
-	 * in mid-message.
+	 * Unparsed reasoning starts with this tag, perhaps after white space.
+	 * Ollama escapes the bracket.
 	 */
-	if (resume->earlier > 0 && resume->tokens == resume->earlier &&
-	    token.length >= sizeof(thought) - 1 &&
-	    memcmp(token.at, thought, sizeof(thought) - 1) == 0) {
+	if (resume->earlier > 0 && resume->tokens <= resume->earlier + 1 &&
+	    (has_word(token, "<think") || has_word(token, "\\u003cthink"))) {
 		resume->failed = resume->over = true;
 		return;
 	}
@@ -464,10 +526,9 @@ handle_reasoning(struct resume *resume, struct json_part line,
 		    reasoning.length);
 		handle_token(resume, line, token);
 	} else {
-		if (resume->tokens++ == 0 && !resume->again)
+		if (resume->tokens == 0 && !resume->again)
 			keep_id(resume, line);
-		json_writer_add(&resume->reasoning, reasoning.at,
-		    reasoning.length);
+		keep_reasoning(resume, reasoning);
 		resume->dropped = false;
 		emit_line(resume, line);
 	}
@@ -488,6 +549,8 @@ handle_event(struct resume *resume, struct json_part line)
 		handle_reasoning(resume, line, reasoning, token);
 	else if (token.length > 0)
 		handle_token(resume, line, token);
+	else if (has_blocks(line) && !is_error(line))
+		pass_last_line(resume, line);
 	else
 		handle_other_line(resume, line);
 }
@@ -529,8 +592,7 @@ keep_reasoning_line(struct resume *resume, struct json_part line)
 	if (token.length == 0 || find_token(resume, line).length > 0 ||
 	    is_final(line))
 		return false;
-	json_writer_add(&resume->reasoning, token.at, token.length);
-	resume->tokens++;
+	keep_reasoning(resume, token);
 	return true;
 }
 

@@ -9,10 +9,10 @@
  * the probes of a chat, resume_part() again, and finally resume_rest().
  *
  * Text is continued together with the reasoning before it.  A response that has
- * only reasoned starts again, because most templates close unfinished
- * reasoning.  Nothing is resumed once a tool call has begun, and text is not
- * continued under a grammar.  Both the response and, after a failure, the
- * request (resume_request.c) are checked for these.  Does no I/O.
+ * only reasoned is not resumed, because most templates close unfinished
+ * reasoning.  Neither is one with a tool call, and text is not continued under
+ * a grammar.  Both the response and, after a failure, the request
+ * (resume_request.c) are checked for these.  Does no I/O.
  */
 #ifndef DROVER_PROTOCOL_RESUME_H
 #define DROVER_PROTOCOL_RESUME_H
@@ -86,8 +86,9 @@ struct resume {
 	/* The responses to the probes. */
 	struct json_writer	 prompts[RESUME_PROBES];
 	uint32_t		 earlier; /* tokens from earlier backends */
-	/* Time spent on earlier backends. */
-	int64_t			 earlier_ms;
+	uint32_t		 reasoning_tokens;
+	/* The earlier tokens that the template has left out of the prompt. */
+	uint32_t		 omitted;
 	char			 id[RESUME_ID_BYTES];	/* including quotes */
 	/* Failure reason, set by the caller. */
 	char			 why[RESUME_WHY_BYTES];
@@ -124,12 +125,14 @@ bool	resume_is_complete(const struct resume *resume);
 const char *resume_rest(struct resume *resume, size_t *length);
 
 /*
- * Build the continuation request from the original body, given the time in ms
- * that earlier backends spent on the text.  Returns *length bytes, which the
- * caller frees, or NULL if the request is invalid or cannot be resumed.
+ * Build the continuation request from the original body.  Returns *length
+ * bytes, which the caller frees, or NULL if the request is invalid or cannot be
+ * resumed.
  */
 char	*resume_request(struct resume *resume, struct json_part body,
-	    int64_t ms, size_t *length);
+	    size_t *length);
+/* Return the earlier tokens in the current prompt.  "resume" may be NULL. */
+uint32_t resume_added_tokens(const struct resume *resume);
 /*
  * Turn a request into a probe, which the caller frees.  For llama-server,
  * *target is replaced too.  Returns NULL if the request is invalid, or if out

@@ -112,6 +112,20 @@ find_conversation(const struct resume *resume)
 	    original.length > markup ? original.length - markup : 0 };
 }
 
+/*
+ * Check whether the part of a prompt between the conversation and the text has
+ * the reasoning.  Templates trim it, so only its middle is compared.
+ */
+static bool
+has_reasoning(const struct resume *resume, struct json_part between)
+{
+	const struct json_writer *reasoning = &resume->reasoning;
+	const size_t margin = reasoning->length / 3;
+
+	return reasoning->length > 0 && memmem(between.at, between.length,
+	    reasoning->bytes + margin, reasoning->length - 2 * margin) != NULL;
+}
+
 bool
 resume_probe_confirm(struct resume *resume)
 {
@@ -126,6 +140,11 @@ resume_probe_confirm(struct resume *resume)
 	    memcmp(continued.at + continued.length - text->length, text->bytes,
 	    text->length) == 0;
 
+	if (is_same)
+		resume->omitted = has_reasoning(resume, (struct json_part){
+		    continued.at + conversation.length, continued.length -
+		    conversation.length - text->length }) ? 0 :
+		    resume->reasoning_tokens;
 	for (size_t i = 0; i < RESUME_PROBES; i++)
 		json_writer_free(&resume->prompts[i]);
 	return is_same;

@@ -220,15 +220,15 @@ continue_text(struct resume *resume, struct json_part body,
 }
 
 char *
-resume_request(struct resume *resume, struct json_part body, int64_t ms,
-    size_t *length)
+resume_request(struct resume *resume, struct json_part body, size_t *length)
 {
 	struct edits edits = { 0 };
 	struct json_writer request = { 0 }, message = { 0 };
 	bool restarts = resume->text.length == 0;
 
+	/* A new start would repeat the reasoning that the client has. */
 	if (resume->over || resume->full || resume->text.failed ||
-	    resume->reasoning.failed ||
+	    resume->reasoning.failed || (restarts && resume->tokens > 0) ||
 	    !uses_none(body, unrecorded, ARRAY_SIZE(unrecorded)))
 		return NULL;
 	if (restarts || continue_text(resume, body, &message, &edits))
@@ -240,11 +240,6 @@ resume_request(struct resume *resume, struct json_part body, int64_t ms,
 		json_writer_free(&request);
 		return NULL;
 	}
-	/* The discarded reasoning counts neither as usage nor for a limit. */
-	if (restarts) {
-		resume->tokens = 0;
-		resume->reasoning.length = 0;
-	}
 	resume->again = true;
 	resume->failed = resume->ends = resume->dropped = false;
 	resume->held.length = resume->last.length = 0;
@@ -252,7 +247,12 @@ resume_request(struct resume *resume, struct json_part body, int64_t ms,
 	resume->open = false;
 	resume->at = 0;
 	resume->earlier = resume->tokens;
-	resume->earlier_ms = restarts ? 0 : ms;
 	*length = request.length;
 	return request.bytes;
+}
+
+uint32_t
+resume_added_tokens(const struct resume *resume)
+{
+	return resume == NULL ? 0 : resume->earlier - resume->omitted;
 }

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "config/backend_kind.h"
 #include "lib/hash.h"
 #include "replica/model_name.h"
 #include "replica/name.h"
@@ -98,6 +99,30 @@ replica_find(const struct replica_backend *backend, const char *model)
 			found = replica;
 	}
 	return found;
+}
+
+bool
+replica_may_be_loaded(const struct replica_entry *replica)
+{
+	if (replica->row->state != DROVER_MODEL_STATE_UNKNOWN)
+		return replica->row->state == DROVER_MODEL_STATE_LOADED;
+	return replica->backend != NULL &&
+	    replica->backend->row->state == DROVER_BACKEND_STATE_UP &&
+	    backend_traits(replica->backend->row->kind)->hides_states;
+}
+
+bool
+replica_can_supply(const struct replica_entry *replica, const char *node)
+{
+	const struct drover_backend_row *row;
+
+	if (replica->backend == NULL || strcmp(replica->row->node, node) == 0)
+		return false;
+	row = replica->backend->row;
+	return !row->untrusted && !row->hosted &&
+	    row->repair != DROVER_REPAIR_AGENTLESS &&
+	    (backend_traits(row->kind)->manages_models ||
+	    backend_traits(row->kind)->names_files);
 }
 
 static const void *
@@ -204,6 +229,33 @@ add_replicas(struct replica_index *index, const struct replica_source *source)
 	return 0;
 }
 
+static void
+add_weights(struct replica_index *index, const struct replica_source *source)
+{
+	const struct drover_fingerprint_row *own;
+	const struct drover_embedding_row *shared;
+	const struct replica_backend *backend;
+	const struct replica_entry *found;
+	size_t i;
+
+	for (i = 0; i < source->fingerprints.count; i++) {
+		own = get_row(source, &source->fingerprints, i);
+		backend = own == NULL ? NULL :
+		    find_backend(index, own->node, own->backend);
+		found = backend == NULL ? NULL :
+		    replica_find(backend, own->model);
+		if (found != NULL)
+			((struct replica_entry *)found)->fingerprint = own;
+	}
+	for (i = 0; i < source->embeddings.count; i++) {
+		shared = get_row(source, &source->embeddings, i);
+		if (shared == NULL)
+			continue;
+		REPLICA_EACH_OF_MODEL(replica, index, shared->model)
+			((struct replica_entry *)replica)->embedding = shared;
+	}
+}
+
 int
 replica_index_build(struct replica_index *index,
     const struct replica_source *source)
@@ -223,6 +275,7 @@ replica_index_build(struct replica_index *index,
 		replica_index_free(index);
 		return -ENOMEM;
 	}
+	add_weights(index, source);
 	return 0;
 }
 

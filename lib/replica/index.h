@@ -7,6 +7,7 @@
 #ifndef DROVER_REPLICA_INDEX_H
 #define DROVER_REPLICA_INDEX_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -23,6 +24,7 @@ struct replica_table {
 
 struct replica_source {
 	struct replica_table	 nodes, backends, models;
+	struct replica_table	 fingerprints, embeddings;	/* optional */
 	/*
 	 * Return an element's row, or NULL if the element is unused.  If the
 	 * callback is NULL, every element is a row.
@@ -51,6 +53,9 @@ struct replica_entry {
 	const struct drover_node_row	*node;		/* NULL if missing */
 	const struct replica_entry	*next_of_model;
 	const struct replica_entry	*next_on_backend;
+	/* The replica's row and its name's; see weights.h.  May be NULL. */
+	const struct drover_fingerprint_row *fingerprint;
+	const struct drover_embedding_row *embedding;
 	uint32_t			 verdict;	/* see verdict_of() */
 };
 
@@ -89,6 +94,14 @@ const struct replica_entry *replica_index_model(
 /* Find a backend's replica, preferably a loaded one.  NULL is any model. */
 const struct replica_entry *replica_find(const struct replica_backend *backend,
 	    const char *model);
+/*
+ * Return true if the replica is loaded, or if its server is up and does not
+ * report which of its models are.  Routing and guards treat both alike.
+ */
+bool	replica_may_be_loaded(const struct replica_entry *replica);
+/* Check whether the routers can copy a replica to an Ollama on the node. */
+bool	replica_can_supply(const struct replica_entry *replica,
+	    const char *node);
 
 /* Each macro declares "replica", and runs a statement for every match. */
 #define REPLICA_EACH_FROM(replica, first)				\

@@ -1,3 +1,4 @@
+#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -172,4 +173,17 @@ model_name_compare(const char *one, const char *other)
 	int order = strncasecmp(one, other, left < right ? left : right);
 
 	return order != 0 ? order : (left > right) - (left < right);
+}
+
+bool
+model_name_canonicalize(char to[MODEL_NAME_BYTES], const char *name)
+{
+	size_t length = model_name_core(&name);
+
+	if (length >= MODEL_NAME_BYTES)
+		return false;
+	for (size_t i = 0; i < length; i++)
+		to[i] = (char)tolower((unsigned char)name[i]);
+	to[length] = '\0';
+	return true;
 }

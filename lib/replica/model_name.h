@@ -32,6 +32,11 @@ bool	model_name_same(const char *one, const char *other);
 int	model_name_compare(const char *one, const char *other);
 /* Like model_name_core(), but shorten a long name into the buffer. */
 size_t	model_name_key(const char **name, char buffer[MODEL_NAME_BYTES]);
+/*
+ * Store the canonical form of a name, such as "llama3" for "Llama3:latest".
+ * Returns false if it is too long.
+ */
+bool	model_name_canonicalize(char to[MODEL_NAME_BYTES], const char *name);
 /* Copy a name for a table.  A hash replaces the middle of a long name. */
 void	model_name_shorten(char to[MODEL_NAME_BYTES], const char *name);
 /*

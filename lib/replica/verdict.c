@@ -21,7 +21,7 @@
 	    " would let two replicas block each other's repair");
 #include "replica/reasons.def"
 #undef REASON
-_Static_assert(VERDICT_BITS < 32, "a reason must fit in an enumerator");
+_Static_assert(VERDICT_BITS <= 32, "a reason must fit in an enumerator");
 
 #define EACH(row, source, table)					\
 	for (size_t row##_at = 0; ((row) = next_row(source,		\
@@ -163,13 +163,16 @@ judge_rows(struct replica_index *index, const struct verdict_source *source)
 		    judge_state(backend->row->state);
 		if (backend->row->quarantined && source->get_drain == NULL)
 			backend->verdict |= VERDICT_QUARANTINED;
+		if (backend->row->untrusted)
+			backend->verdict |= (uint32_t)VERDICT_UNTRUSTED;
 		backend->partial = backend->seen = 0;
 		backend->hang = NULL;
 	}
 	for (size_t i = 0; i < index->entry_count; i++, replica++) {
 		replica->verdict = replica->backend != NULL ? 0 :
 		    verdict_of_node(replica->node, source) | VERDICT_UNPOLLED;
-		if (replica->row->state == DROVER_MODEL_STATE_UNKNOWN)
+		if (replica->row->state == DROVER_MODEL_STATE_UNKNOWN &&
+		    !replica_may_be_loaded(replica))
 			replica->verdict |= VERDICT_UNLISTED;
 	}
 }
@@ -400,11 +403,10 @@ verdict_of_class(const char *class)
 uint32_t
 verdict_find_obstacle(uint32_t verdict, enum verdict_purpose purpose)
 {
-	assert(verdict >> VERDICT_BITS == 0);
 	/* While a repair is being verified, requests may already succeed. */
 	if (purpose == FOR_SCREEN && !(verdict & VERDICT_UNREPAIRED))
 		verdict &= ~VERDICT_FAILS;
-	for (size_t bit = 0; verdict >> bit != 0; bit++)
+	for (size_t bit = 0; (uint64_t)verdict >> bit != 0; bit++)
 		if ((verdict >> bit & 1) && (reasons[bit].purposes & purpose))
 			return UINT32_C(1) << bit;
 	return 0;

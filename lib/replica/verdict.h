@@ -45,7 +45,7 @@ enum verdict_bit {
 
 enum verdict_reason {
 #define REASON(NAME, purposes, text) \
-	VERDICT_##NAME = 1 << VERDICT_BIT_##NAME,
+	VERDICT_##NAME = (int)(1U << VERDICT_BIT_##NAME),
 #include "replica/reasons.def"
 #undef REASON
 

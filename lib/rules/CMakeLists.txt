@@ -8,7 +8,7 @@ add_library(drover-rules STATIC apply.c apply_account.c apply_alias.c
 	expiry.c kind.c line.c cluster_state.c plan.c plan_rate.c
 	batch.c plan_retry.c plan_series.c plan_stage.c rollback.c
 	plan_audit.c plan_text.c plan_work.c priority.c reply.c risk.c row.c raft_role.c
-	strategy.c target.c absence.c typed.c downgrade.c eviction.c
-	key_rows.c fault_group.c)
+	strategy.c target.c absence.c typed.c eviction.c
+	key_rows.c fault_group.c apply_embedding.c)
 target_link_libraries(drover-rules PUBLIC drover-detect drover-text
 	PkgConfig::CRYPTO)

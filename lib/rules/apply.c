@@ -94,6 +94,8 @@ static const struct {
 	[ENTRY_FAULT_RIGHT] = { apply_fault_right, "fault/" },
 	[ENTRY_ALIAS_PUT] = { apply_alias_put, "alias/" },
 	[ENTRY_ALIAS_REMOVE] = { apply_alias_remove, "alias/" },
+	[ENTRY_EMBEDDING_PUT] = { apply_embedding_put, NULL },
+	[ENTRY_MODEL_ACCEPT] = { apply_model_accept, "backend/" },
 	[ENTRY_HOST_ADD] = { apply_host_add, "node/" },
 	[ENTRY_HOST_REMOVE] = { apply_node_remove, "node/" },
 	[ENTRY_KEY_ROTATE] = { apply_key_rotate, "key/" },

@@ -39,6 +39,7 @@
 #define RULES_PLACEMENTS_MAX	1024
 #define RULES_BARS_MAX		1024
 #define RULES_ALIASES_MAX	256
+#define RULES_EMBEDDINGS_MAX	4096
 /*
  * The result of a request is remembered until either of these limits on count
  * and age is reached.
@@ -104,5 +105,7 @@ void	changes_free(struct changes *changes);
  * The kind must be known.
  */
 int64_t	rules_level(const struct entry *entry);
+/* Return true for a setting without effect that an earlier version stored. */
+bool	rules_setting_is_obsolete(const struct row_setting *setting);
 
 #endif

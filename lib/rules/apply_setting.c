@@ -1,6 +1,7 @@
 /* Rules for cluster-wide settings, the feature level and audit-only entries. */
 
 #include "lib/str.h"
+#include "lib/words.h"
 #include "rules/applying.h"
 #include "rules/plan_work.h"
 
@@ -64,6 +65,40 @@ apply_config_unset(struct applying *applying)
 	return REPLY_OK;
 }
 
+bool
+rules_setting_is_obsolete(const struct row_setting *setting)
+{
+	static const char *const names[] = {
+		"fault_tolerance.checkpoint_interval",
+		"fault_tolerance.health_check_interval",
+		"fault_tolerance.max_retries",
+		"fault_tolerance.performance_tracking.enabled",
+		"fault_tolerance.performance_tracking.window_size",
+		"fault_tolerance.predictive_detection.promote.gpu_lost",
+		"fault_tolerance.predictive_detection.promote.node_down",
+		"fault_tolerance.recovery_timeout",
+		"fault_tolerance.retry_backoff",
+		"fault_tolerance.retry_delay"
+	};
+
+	return WORDS_HAVE(names, setting->name);
+}
+
+/* Delete the obsolete settings, and record their values in the audit log. */
+static void
+remove_obsolete_settings(struct applying *applying)
+{
+	const struct row_setting *setting;
+
+	STATE_EACH(setting, applying->state, SETTING) {
+		if (!rules_setting_is_obsolete(setting))
+			continue;
+		applying_delete(applying, ROW_TABLE_SETTING, setting);
+		applying_auditf(applying, setting->value, "", "config/%s",
+		    setting->name);
+	}
+}
+
 /* Raise the level, at most to the lowest level that the voters support. */
 int
 apply_feature_level(struct applying *applying)
@@ -91,8 +126,11 @@ apply_feature_level(struct applying *applying)
 	if (meta->feature_level < FEATURE_MISHAPS &&
 	    level >= FEATURE_MISHAPS)
 		apply_key_forgive_downtime(applying);
-	meta->feature_level = level;
 	applying_audit(applying, "cluster", old, new);
+	if (meta->feature_level < FEATURE_EMBEDDINGS &&
+	    level >= FEATURE_EMBEDDINGS)
+		remove_obsolete_settings(applying);
+	meta->feature_level = level;
 	return REPLY_OK;
 }
 

@@ -175,6 +175,9 @@ int	apply_alias_remove(struct applying *applying);
 int	apply_host_add(struct applying *applying);
 int	apply_placement_put(struct applying *applying);
 int	apply_placement_remove(struct applying *applying);
+
+int	apply_embedding_put(struct applying *applying);
+int	apply_model_accept(struct applying *applying);
 int	apply_fault_wrong(struct applying *applying);
 int	apply_fault_intended(struct applying *applying);
 int	apply_fault_right(struct applying *applying);

@@ -18,7 +18,7 @@
 #include "rules/row.h"
 
 /* The highest feature level that this version supports. */
-#define FEATURE_NEWEST		26
+#define FEATURE_NEWEST		27
 /*
  * The initial level of every log, whichever version creates it, so that a
  * replay from the first entry gives the same state.  The leader raises it.
@@ -80,6 +80,13 @@
  * the direct requests that are running or have an unknown result.
  */
 #define FEATURE_DEATHS		26
+/* This level records which weights compute the embeddings of each name. */
+#define FEATURE_EMBEDDINGS	27
+/*
+ * The level of RELEASE_PREVIOUS, which every linked node supports.  Only the
+ * replay of a stored log sees the entries of lower levels.
+ */
+#define FEATURE_PREVIOUS	FEATURE_DEATHS
 
 /* State that belongs to no table. */
 struct state_meta {

@@ -58,18 +58,4 @@ const char *typed_get_end_detail(const struct row_plan *plan);
 /* Derive the typed fields of a row that was stored without them. */
 void	typed_upgrade_row(enum row_table table, void *row);
 
-/* downgrade.c */
-
-struct downgraded_entry {
-	struct entry	entry;
-	char		text[1025];
-};
-
-/*
- * Return the entry as it must be logged at the current feature level.  Below
- * level 19 that is a copy in "buffer", with the values embedded in its text.
- */
-const struct entry *downgrade_entry(const struct cluster_state *state,
-	    const struct entry *entry, struct downgraded_entry *buffer);
-
 #endif

@@ -27,7 +27,8 @@ void
 backlog_add_cold(struct sched_route *route)
 {
 	if (route->memory.listed_cold || route->loaded ||
-	    route->kind != SCHEDULE_OLLAMA || route->replica.cloud)
+	    (route->kind != SCHEDULE_OLLAMA && route->memory.models_max == 0) ||
+	    route->replica.cloud)
 		return;
 	route->memory.listed_cold = true;
 	route->memory.next_cold = route->backend->first_cold;

@@ -29,6 +29,12 @@ struct expected_times {
 	float	prompt, generation;
 };
 
+static bool
+is_measured(const struct delay_facts *facts)
+{
+	return facts->first_ms > 0 || facts->report.generation_ms > 0;
+}
+
 /* Return the part of "work" that passed before generation started. */
 static float
 time_before_output(const struct delay_facts *facts,
@@ -79,13 +85,19 @@ static float
 time_for_prompt(const struct delay_facts *facts,
     const struct expected_times *expected, float available)
 {
+	float cached = facts->moved || facts->cold ? 0 : facts->repeated;
+
 	if (facts->report.prompt_ms > 0)
 		return MIN(available, facts->report.prompt_ms);
 	if (facts->prompt_tokens < LONG_PROMPT)
 		return 0;
-	if (facts->ahead > 0)
-		return MIN(available, expected->prompt);
-	return available;
+	if (is_measured(facts) || facts->tokens < SAMPLE_TOKENS)
+		return facts->ahead > 0 ? MIN(available, expected->prompt) :
+		    available;
+	/* Attribute to the prompt only what cannot have been cached. */
+	if (facts->report.cached > 0)
+		cached = facts->report.cached / (float)facts->prompt_tokens;
+	return MIN(available, expected->prompt * MAX(0, 1 - cached));
 }
 
 static struct phases
@@ -97,7 +109,7 @@ split_attempt(const struct delay_facts *facts,
 	bool is_long = facts->prompt_tokens >= LONG_PROMPT;
 	struct phases parts = { 0 };
 
-	parts.measured = facts->first_ms > 0 || facts->report.generation_ms > 0;
+	parts.measured = is_measured(facts);
 	rest = MIN(work, MAX(rest, facts->loading_ms));
 	parts.generation = work - rest;
 	parts.load = time_for_load(facts, expected, rest);
@@ -225,6 +237,10 @@ assign_times(float ms[DELAY_CAUSES], const struct delay_facts *facts,
 	}
 	if (missed_cache(facts, &parts, expected))
 		ms[DROVER_DELAY_CACHE] = parts.prompt * facts->repeated;
+	/* A miss is not ruled out, so blame only what the new text explains. */
+	else if (facts->report.cached == 0)
+		parts.prompt = MIN(parts.prompt, (1 - facts->repeated) *
+		    MAX(parts.prompt, SLOW_FACTOR * expected->prompt));
 	ms[DROVER_DELAY_PROMPT] = parts.prompt - ms[DROVER_DELAY_CACHE];
 }
 

@@ -34,6 +34,7 @@ shares_runner(const struct sched_route *one, const struct sched_route *other)
 
 	return one == other || (weights != 0 &&
 	    weights == other->replica.identity.weights &&
+	    one->replica.identity.size == other->replica.identity.size &&
 	    MAX(one->slots.known, other->slots.known) > 1);
 }
 
@@ -365,6 +366,53 @@ eviction_defers(struct sched_route *route, const struct ticket *ticket,
 	return true;
 }
 
+/*
+ * The server stops the model whose last request is the oldest.  Direct clients
+ * affect that order, so all models must be idle.
+ */
+bool
+eviction_spares_busy(struct sched_route *route, const struct ticket *ticket,
+    int64_t now_ms)
+{
+	struct eviction *state = &route->memory.eviction;
+	struct sched_route *cold = route->backend->first_cold, *other;
+	struct sched_route *loaded = route->backend->first_loaded;
+	bool was_deferred = is_deferred(route, now_ms);
+	int64_t since_ms = was_deferred ?
+	    MIN(state->deferred_ms, ticket->requested_ms) :
+	    ticket->requested_ms;
+	/* The table may not show the latest load yet. */
+	unsigned int resident = !route->loaded &&
+	    now_ms < route->backend->swaps_ms;
+	bool has_busy = false, yields = false;
+
+	if (route->loaded && cold == NULL)
+		return false;
+	while ((other = cold != NULL ? cold : loaded) != NULL) {
+		if (other == cold)
+			cold = other->memory.next_cold;
+		else
+			loaded = other->memory.next_loaded;
+		if (other == route)
+			continue;
+		has_busy |= count_requests(other) > 0;
+		resident += other->loaded || count_requests(other) > 0;
+		yields |= is_deferred(other, now_ms) &&
+		    other->memory.eviction.deferred_ms < since_ms;
+	}
+	if (!yields && (!has_busy || count_requests(route) > 0 ||
+	    resident < route->memory.models_max))
+		return false;
+	/* A model that is loaded elsewhere is no reason to pause the others. */
+	if (route->model->loaded > route->loaded && !ticket_is_pinned(ticket))
+		return true;
+	if (!was_deferred)
+		state->deferred_ms = now_ms;
+	state->checked_ms = now_ms;
+	backlog_add_cold(route);
+	return true;
+}
+
 static void
 begin_batch(struct sched_route *route, const struct ticket *ticket,
     int64_t now_ms)
@@ -390,8 +438,10 @@ eviction_given(struct sched_route *route, const struct ticket *ticket,
 	struct eviction *state = &route->memory.eviction;
 	enum keep_alive keep_alive = ticket->runner.keep_alive;
 
-	if (!applies_to(route))
+	if (!applies_to(route)) {
+		state->deferred_ms = 0;
 		return;
+	}
 	if (effective_context(route, &ticket->runner) !=
 	    effective_context(route, &state->batch.runner))
 		state->reloads_ms = now_ms + SWAP_REPORT_MS;

@@ -76,6 +76,13 @@ bool	eviction_defers(struct sched_route *route, const struct ticket *ticket,
  * known to fit beside the route's model.
  */
 bool	eviction_has_busy_rival(const struct sched_route *route);
+/*
+ * Return whether a request must wait because its server would stop a busy model
+ * for it, or because an earlier request waits for that reason.  This applies to
+ * a route with models_max, instead of the rules above.
+ */
+bool	eviction_spares_busy(struct sched_route *route,
+	    const struct ticket *ticket, int64_t now_ms);
 /* Return whether a load waits for the route, or runs without a client. */
 bool	eviction_has_load(const struct sched_route *route);
 

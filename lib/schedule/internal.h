@@ -414,12 +414,15 @@ enum replica_verdict {
 	REPLICA_OUT_OF_SERVICE,
 	REPLICA_DRAINING,
 	REPLICA_UNLIKE,		/* see struct replica_needs */
+	REPLICA_UNIDENTIFIED,	/* it may yet prove to be alike */
 	REPLICA_INCAPABLE,
 	REPLICA_TOO_SMALL,
 	REPLICA_UNVERIFIED,
 	REPLICA_SUITS
 };
 
+/* Keep requests that need particular weights off a route for a moment. */
+void	replica_outdate(struct sched_route *route, int64_t now_ms);
 /* Check a replica against needs, which are the ticket's or relaxed ones. */
 enum replica_verdict replica_check(const struct sched_route *route,
 	    const struct ticket *ticket, const struct replica_needs *needs);
@@ -434,6 +437,9 @@ struct replica_needs replica_relax(const struct sched_model *model,
 	    const struct ticket *ticket, int64_t now_ms);
 /* Return true if an available replica meets all of the ticket's needs. */
 bool	replica_any_suits(const struct sched_model *model,
+	    const struct ticket *ticket, int64_t now_ms);
+/* Return whether a long prompt must wait until a load shows a context size. */
+bool	replica_awaits_context(const struct sched_route *route,
 	    const struct ticket *ticket, int64_t now_ms);
 /* Set "excluded" and "load_only" in a ticket that has just got its route. */
 void	replica_explain(struct ticket *ticket,

@@ -95,6 +95,10 @@ check_suitability(struct scan *scan, const struct sched_route *route)
 
 	verdict = replica_check(route, scan->ticket, &scan->needs);
 	search->exists |= verdict > REPLICA_TRIED;
+	if (verdict == REPLICA_UNIDENTIFIED) {
+		search->in_service = search->may_accept_soon = true;
+		search->hold = HOLD_WEIGHTS;
+	}
 	if (verdict != REPLICA_SUITS) {
 		search->selective |= verdict >= REPLICA_UNLIKE;
 		return false;
@@ -168,7 +172,15 @@ check_pause(struct scan *scan, struct sched_route *route)
 		scan->search->hold = HOLD_SWAP;
 		return true;
 	}
-	if (eviction_holds(route, scan->ticket, scan->now_ms)) {
+	if (replica_awaits_context(route, scan->ticket, scan->now_ms)) {
+		wake_by(scan->search, scan->now_ms + SWAP_CHECK_MS);
+		scan->search->hold = HOLD_SWAP;
+		scan->search->selective = true;
+		return true;
+	}
+	if (route->memory.models_max > 0 ?
+	    eviction_spares_busy(route, scan->ticket, scan->now_ms) :
+	    eviction_holds(route, scan->ticket, scan->now_ms)) {
 		wake_by(scan->search, scan->now_ms + SWAP_CHECK_MS);
 		scan->search->hold = HOLD_EVICTION;
 		scan->search->selective = true;

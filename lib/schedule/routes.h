@@ -29,6 +29,9 @@
 struct backend_loader {
 	bool	in_order;
 	bool	evicts_busy;
+	/* These are not copied; see schedule_set_models_max(). */
+	bool	is_queried, has_max;
+	uint16_t models_max;
 };
 
 struct backend {
@@ -107,6 +110,14 @@ enum hold {
 #undef HOLD
 };
 
+/* The weights that compute a model's embeddings; see replica.c. */
+struct model_embedding {
+	struct replica_identity	weights;
+	enum schedule_record	record, given;	/* in effect; in the table */
+	bool			has_state;	/* a table has had a record */
+	bool			is_used;	/* a request has been sent */
+};
+
 struct sched_model {
 	/* The name as spelled in the cluster table. */
 	char		name[MODEL_NAME_BYTES];
@@ -115,6 +126,7 @@ struct sched_model {
 	struct queue	queue;
 	struct retry	retry;
 	struct histogram *waits;	/* queue times, or NULL */
+	struct model_embedding embedding;
 	struct histogram *firsts;	/* times to the first byte, or NULL */
 	float		hedges;		/* hedging credit */
 	uint32_t	used;		/* number of routes */
@@ -187,6 +199,8 @@ struct route_replica {
 	char		*model_id;
 	/* Copied from struct schedule_model. */
 	struct replica_identity identity;
+	/* Until then, the server is known to have another digest; or 0. */
+	int64_t		outdated_ms;
 	uint32_t	context, context_limit;
 	uint8_t		supports, unsupported;
 	bool		cloud, damaged, is_off_gpu;
@@ -194,6 +208,8 @@ struct route_replica {
 	uint8_t		rejected;
 	/* The value of context_limit when the model was last loaded, or 0. */
 	uint32_t	seen_limit;
+	/* Until then, long prompts wait for a load to show the context size. */
+	int64_t		awaited_ms;
 	uint32_t	plain_context;	/* default context size, or 0 */
 	/* The last request used the default context size. */
 	bool		plain;
@@ -213,6 +229,7 @@ struct route_memory {
 	/* When it last responded, if the table has yet to show it loaded. */
 	int64_t		served_ms;
 	uint32_t	unloads;	/* times that its cache was lost */
+	uint16_t	models_max;	/* see schedule_set_models_max() */
 	/* Requests wait for the model to load, and it may evict another. */
 	bool		pending, may_evict;
 	bool		leaving;	/* see struct schedule_model */
@@ -451,6 +468,8 @@ route_model_id(const struct sched_route *route)
 
 /* The table may show a load or an eviction this late. */
 #define SWAP_REPORT_MS	4000
+/* The wait for a context size ends this long after the last sign of a load. */
+#define SWAP_AWAIT_MS	120000
 /* Update the backends' loaded models, and which other models fit. */
 void	swap_review(struct routes *routes);
 /* Update the order of the routes after a change of their "loaded" fields. */
@@ -512,5 +531,8 @@ struct sched_route *routes_add(struct routes *routes, struct backend *backend,
 	    struct sched_model *model);
 /* Free the objects that are unlisted and have no running or queued requests. */
 void	routes_sweep(struct routes *routes);
+
+/* Settle the weights of a model's embeddings after a new table (replica.c). */
+void	replica_review_embedding(struct sched_model *model);
 
 #endif

@@ -197,20 +197,38 @@ update_verdict(struct sched_route *route, bool hung, int64_t now_ms)
 	route->ejected = false;
 }
 
+static const struct schedule_model admitted = { .size = NAN };
+
 static void
-update_properties(struct sched_route *route, const struct schedule_model *given)
+update_properties(struct sched_route *route, const struct schedule_model *given,
+    int64_t now_ms)
 {
 	const char *id = given->name;
 	char joined[MODEL_ID_BYTES];
 
 	/* Learned values may not apply to a new model or server process. */
 	if (route->backend->returns ||
+	    route->replica.identity.origin != given->identity.origin ||
 	    route->replica.identity.digest != given->identity.digest)
 		route->replica.plain_context = route->replica.rejected =
 		    route->replica.seen_limit = 0;
+	if (route->backend->returns)
+		route->replica.awaited_ms = 0;
 	if (given->loaded)
 		route->replica.seen_limit = given->context_limit;
+	if (route->replica.identity.digest != given->identity.digest ||
+	    route->replica.identity.instance != given->identity.instance ||
+	    now_ms >= route->replica.outdated_ms)
+		route->replica.outdated_ms = 0;
 	route->replica.identity = given->identity;
+	route->replica.identity.is_stale |= route->replica.outdated_ms != 0;
+	/* A model that the table lacks equals only itself. */
+	if (given == &admitted)
+		route->replica.identity.origin = (uint32_t)route->id | 1;
+	if (given->record != SCHEDULE_UNRECORDED)
+		route->model->embedding.given = given->record;
+	if (weights_are_set(&given->recorded))
+		route->model->embedding.weights = given->recorded;
 	route->replica.context_limit = given->context_limit;
 	route->replica.supports = (uint8_t)given->supports;
 	route->replica.unsupported =
@@ -246,6 +264,11 @@ update_residency(struct sched_route *route, const struct schedule_model *given,
 	route->memory.pending &= route->in_flight > 0 ||
 	    route->memory.loads_ms > now_ms;
 	route->memory.leaving = given->leaving;
+	if (backend->returns)
+		backend->loader.is_queried = backend->loader.has_max = false;
+	route->memory.models_max = !backend->is_local ? 0 :
+	    backend->loader.has_max ? backend->loader.models_max :
+	    given->models_max;
 	/* The size in memory is known only while the model is loaded. */
 	route->memory.bytes = fmax(route->memory.bytes, given->size);
 	backend->listed_bytes += given->loaded ? route->memory.bytes : 0;
@@ -275,7 +298,7 @@ update_route(struct sched_route *route, const struct schedule_model *given,
 	route->in_remote_cluster = backend->in_remote_cluster;
 	route->same_zone = backend->same_zone;
 	update_residency(route, given, now_ms);
-	update_properties(route, given);
+	update_properties(route, given, now_ms);
 	pool_update(route, given->context_shared);
 	route->replica.context = given->loaded ? given->context : 0;
 	if (route->replica.plain && route->replica.context > 0)
@@ -362,6 +385,7 @@ unlist_all(struct routes *routes)
 	for (i = 0; i < routes->models.count; i++) {
 		model = routes->models.at[i];
 		model->in_doubt = false;
+		model->embedding.given = SCHEDULE_UNRECORDED;
 		/* The scan that follows each table sets this again. */
 		model->sleeper = NULL;
 	}
@@ -448,6 +472,8 @@ arrange_routes(struct routes *routes, struct sched_route **order)
 		}
 		model->routes[at] = route;
 	}
+	for (i = 0; i < routes->models.count; i++)
+		replica_review_embedding(routes->models.at[i]);
 }
 
 void
@@ -569,8 +595,6 @@ resolve_rows(struct routes *routes, const struct schedule_options *options,
 	}
 	return 0;
 }
-
-static const struct schedule_model admitted = { .size = NAN };
 
 /*
  * Keep admitted routes, because the table may not include them yet.  A model

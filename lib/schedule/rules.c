@@ -25,7 +25,7 @@ switch_off(const char *name, size_t length)
 			return;
 		}
 	errx(EX_USAGE, "invalid DROVER_TEST_RULES_OFF \"%.*s\": expected a "
-	    "name from daemon/schedule/rules.def", (int)length, name);
+	    "name from lib/schedule/rules.def", (int)length, name);
 }
 
 static void __attribute__((constructor))

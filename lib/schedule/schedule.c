@@ -294,7 +294,7 @@ schedule_takers(const struct schedule *schedule, const char *name,
 		    REPLICA_SUITS || route_avoidance(route, now_ms) != 0 ||
 		    !(route->loaded || route->fits))
 			continue;
-		if (ticket.needs.like.digest == 0)
+		if (needs->embeds && !weights_are_set(&ticket.needs.like))
 			needs->like = ticket.needs.like =
 			    route->replica.identity;
 		count++;

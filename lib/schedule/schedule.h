@@ -116,6 +116,8 @@ struct replica_needs {
 	uint32_t	proven_context;
 	/* The replica that produces the other parts of the response. */
 	struct replica_identity like;
+	/* Without "like", require the weights of the name's embeddings. */
+	bool		embeds;
 	/* Require a replica on another node, whose identity must be known. */
 	bool		substitute;
 	bool		ollama_api;	/* the request uses Ollama's API */
@@ -262,6 +264,8 @@ struct ticket_report {
 	/* With TICKET_FAILED, the backend has hung rather than crashed. */
 	bool			 has_stalled;
 	bool			 is_hosted;	/* a provider's API */
+	/* With TICKET_SKIPPED, the table has an outdated digest. */
+	bool			 has_other_weights;
 };
 
 /*
@@ -281,12 +285,17 @@ struct ticket_result {
 	bool			 is_local;	/* the backend is local */
 	/* The prompt may not fit: load the model and retry with TICKET_LEFT. */
 	bool			 load_only;
+	bool			 needs_models_max; /* query the server */
+	bool			 is_too_small;	/* for the prompt */
 	char			 why[SCHEDULE_WHY_BYTES];
 	enum drover_request_outcome outcome;	/* what "why" describes */
 	/* The backend's own name for the model. */
 	char			 id[MODEL_ID_BYTES];
 	char			 excluded[71];	/* see request.def */
 	bool			 cloud;		/* see struct schedule_model */
+	/* What the server must confirm of its identity, or 0. */
+	uint32_t		 digest, instance;
+	bool			 is_contested;	/* a change would matter */
 	unsigned int		 attempts;
 	/* Number of times that the response was resumed. */
 	unsigned int		 resumed;
@@ -408,6 +417,7 @@ struct ticket {
 	struct replica_needs	 needs;
 	bool			 local_only;	/* must stay in this cluster */
 	bool			 spreads;	/* part of a split request */
+	bool			 has_fallback;	/* its alias has more models */
 	/*
 	 * Another router has chosen the backend.  deadline_ms then limits only
 	 * the wait for a slot, and not that for a compute-bound server.
@@ -502,7 +512,12 @@ bool	schedule_is_needed(const struct schedule *schedule, const char *node,
 void	schedule_revive(struct schedule *schedule, const char *node,
 	    const char *backend, const char *model, int64_t now_ms);
 
-/* Report the end of a load that was started for a ticket with load_only. */
+/* Set the number of models at which a server stops even a busy one, or 0. */
+void	schedule_set_models_max(struct schedule *schedule, const char *node,
+	    const char *backend, const char *model, uint16_t max);
+/* Report that a load for a ticket with load_only continues, or has ended. */
+void	schedule_load_continues(struct schedule *schedule, const char *node,
+	    const char *backend, const char *model, int64_t now_ms);
 void	schedule_load_ended(struct schedule *schedule, const char *node,
 	    const char *backend, const char *model, bool loaded,
 	    int64_t now_ms);
@@ -525,11 +540,21 @@ unsigned int schedule_usable_kinds(const struct schedule *schedule,
 /*
  * Count the healthy backends of the given kinds in this cluster that can serve
  * parts of a split request. Each must satisfy "needs", and have the model
- * loaded or enough memory to load it. Only equivalent replicas are counted;
- * their identity is stored in needs->like.
+ * loaded or enough memory to load it. For embeddings, only equivalent replicas
+ * are counted; their identity is stored in needs->like.
  */
 size_t	schedule_takers(const struct schedule *schedule, const char *model,
 	    unsigned int kinds, struct replica_needs *needs, int64_t now_ms);
+
+/* Describe the embeddings of a name.  Returns false if no backend has it. */
+struct schedule_embedding {
+	struct replica_identity	weights;
+	bool			is_unknown;	/* see SCHEDULE_UNREAD */
+	/* If only other weights are in service, "NODE/BACKEND" of those. */
+	char			rival[2 * SCHEDULE_NAME_BYTES];
+};
+bool	schedule_embedding(const struct schedule *schedule, const char *model,
+	    struct schedule_embedding *embedding);
 
 /*
  * Get a replica's own name for a model and its known capabilities.  Returns

@@ -9,10 +9,10 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "text/token_speed.h"
+
 /* For shorter prompts, the time of the first output token dominates. */
 #define PROMPT_SPEED_TOKENS_MIN	32
-/* Output tokens that a stream needs to show its time per token. */
-#define SPEED_TOKENS_MIN	4
 /* A prompt cost or a time per token of this age is in doubt. */
 #define SPEED_STALE_MS		30000
 /* No shorter wait counts against a route. */

@@ -20,6 +20,8 @@
 #define FORCE_AFTER	0.67f
 /* The same for a load that only might evict a busy model. */
 #define RISK_AFTER	0.1f
+/* The table shows a load on an idle backend within this time. */
+#define IDLE_REPORT_MS	12000
 /* The cost of each request on a backend without an idle model. */
 #define BUSY_LOSS	1e6f
 
@@ -158,6 +160,18 @@ swap_ended(struct routes *routes, struct sched_route *route, bool loaded,
 }
 
 void
+schedule_load_continues(struct schedule *schedule, const char *node,
+    const char *backend, const char *model, int64_t now_ms)
+{
+	struct sched_route *route = routes_named(&schedule->routes, node,
+	    backend, model);
+
+	now_ms = schedule_now(schedule, now_ms);
+	if (route != NULL && route->replica.awaited_ms > now_ms)
+		route->replica.awaited_ms = now_ms + SWAP_AWAIT_MS;
+}
+
+void
 schedule_load_ended(struct schedule *schedule, const char *node,
     const char *backend_name, const char *model, bool loaded, int64_t now_ms)
 {
@@ -170,6 +184,27 @@ schedule_load_ended(struct schedule *schedule, const char *node,
 	swap_ended(routes, route, loaded, schedule_now(schedule, now_ms));
 	if (route->loaded)
 		route->memory.loads_ms = 0;
+	route->replica.awaited_ms = MIN(route->replica.awaited_ms,
+	    schedule->now_ms + (loaded ? IDLE_REPORT_MS : 0));
+}
+
+void
+schedule_set_models_max(struct schedule *schedule, const char *node,
+    const char *backend, const char *model, uint16_t max)
+{
+	struct routes *routes = &schedule->routes;
+	struct sched_route *route = routes_named(routes, node, backend, model);
+
+	if (route == NULL)
+		return;
+	route->backend->loader.has_max = true;
+	route->backend->loader.models_max = max;
+	for (size_t i = 0; i < routes->routes.count; i++) {
+		struct sched_route *other = routes->routes.at[i];
+
+		if (other->backend == route->backend)
+			other->memory.models_max = max;
+	}
 }
 
 static bool

@@ -8,6 +8,7 @@
 #include <drover/enums.h>
 
 #include "replica/model_name.h"
+#include "replica/weights.h"
 
 #define SCHEDULE_NAME_BYTES	64	/* node or backend name, with NUL */
 
@@ -99,11 +100,12 @@ struct schedule_backend {
 	int64_t		doubt_ms;	/* when the failed canary was sent */
 };
 
-/* Hashes that show whether two replicas are equivalent; 0 if unknown. */
-struct replica_identity {
-	uint32_t	digest;		/* of the manifest, or of the size */
-	uint32_t	weights;
-	uint32_t	server;		/* of its kind and version */
+/* What the shared state says about the embeddings of a name. */
+enum schedule_record {
+	SCHEDULE_UNRECORDED,	/* the scheduler chooses the weights */
+	SCHEDULE_UNCONTESTED,	/* there is only one replica */
+	SCHEDULE_RECORDED,
+	SCHEDULE_UNREAD		/* the state is not available */
 };
 
 /* A model on a backend. */
@@ -120,10 +122,15 @@ struct schedule_model {
 	bool		is_off_gpu;
 	enum schedule_affinity draws;
 	struct replica_identity identity;
+	/* It is enough to set these two for one replica of a name. */
+	enum schedule_record record;
+	struct replica_identity recorded;
 	const char	*id_part;	/* see model_name_join(), or NULL */
 	/* Masks of enum model_capability. */
 	unsigned int	supports, unsupported;
 	bool		cloud;		/* a remote service runs the model */
+	/* The value to assume until schedule_set_models_max() is called. */
+	uint16_t	models_max;
 	uint32_t	context_limit;	/* see model.def; 0 if unknown */
 	uint32_t	context_shared;	/* by all slots; see pool.h */
 	double		size;		/* bytes of memory, or NaN */

@@ -175,6 +175,10 @@ ticket_advances(const struct schedule *schedule,
 
 	for (i = 0; i < model->count; i++) {
 		route = model->routes[i];
+		/* The wait for a context size has its own limit. */
+		if (route->replica.awaited_ms != 0 &&
+		    now_ms < route->replica.awaited_ms + SWAP_REPORT_MS)
+			return true;
 		if (replica_check(route, ticket, &needs) == REPLICA_SUITS &&
 		    may_free_slot(schedule, route, ticket, now_ms))
 			return true;

@@ -7,6 +7,8 @@
 #include "schedule/internal.h"
 
 #define AT_ONCE_MS	100
+/* Stop asking a server whose new digest never reaches the table. */
+#define OUTDATED_ATTEMPTS_MAX	8
 #define MEAN_WEIGHT	0.1f	/* weight of the newest sample */
 
 /*
@@ -46,7 +48,7 @@ was_refused_at_once(const struct ticket *ticket,
 static void
 require_weights(struct ticket *ticket, const struct sched_route *failed)
 {
-	if (failed->replica.identity.digest != 0)
+	if (!weights_are_set(&ticket->needs.like))
 		ticket->needs.like = failed->replica.identity;
 	ticket->needs.like.server = 0;
 	replica_keep_context(ticket, failed);
@@ -240,6 +242,12 @@ end_run(struct schedule *schedule, struct ticket *ticket,
 			ticket->result.waited_ms +=
 			    now_ms - ticket->attempt.dispatched_ms;
 		return ticket_resubmit(schedule, model, ticket, now_ms);
+	}
+	if (ticket->report.has_other_weights) {
+		ticket->report.has_other_weights = false;
+		replica_outdate(route, now_ms);
+		if (again && ticket->result.attempts < OUTDATED_ATTEMPTS_MAX)
+			return ticket_resubmit(schedule, model, ticket, now_ms);
 	}
 	if (outcome == TICKET_CROWDED)
 		return end_crowded(schedule, ticket, route, again, now_ms);

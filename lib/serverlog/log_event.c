@@ -477,7 +477,7 @@ log_event_parse(struct log_event *event, const char *line)
 	}
 	*event = (struct log_event){ .task = LOG_TASK_NONE, .count = NAN,
 		.kept = NAN, .ms = NAN, .share = NAN, .speed = NAN,
-		.message = line, .text = line, .rest = line };
+		.output = line, .message = line, .text = line, .rest = line };
 	if (skip(&line, "[GIN] "))
 		parse_access(event, line);
 	else if (str_has_prefix(line, "time=") &&

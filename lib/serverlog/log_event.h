@@ -91,6 +91,7 @@ struct log_event {
 	int			 status;
 	const char		*path;		/* a constant */
 	/* These point into the line. */
+	const char		*output;	/* as the server wrote it */
 	const char		*message;	/* after a time and a level */
 	const char		*rest;		/* after the text of the row */
 	const char		*text;

@@ -11,7 +11,9 @@
 
 #include "errors/known_error.h"
 #include "errors/pull_error.h"
+#include "lib/secret.h"
 #include "lib/str.h"
+#include "lib/util.h"
 #include "replica/model_name.h"
 
 #define LOG_CLIENT_BYTES	48
@@ -173,9 +175,14 @@ report_get_path(const struct request_report *report)
 static inline void
 report_copy_program(char program[REPORT_PROGRAM_BYTES], const char *user_agent)
 {
-	str_clip(program, REPORT_PROGRAM_BYTES, user_agent);
-	program[strspn(program, "abcdefghijklmnopqrstuvwxyz"
-	    "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_")] = '\0';
+	size_t length = strspn(user_agent, "abcdefghijklmnopqrstuvwxyz"
+	    "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_");
+
+	/* A key is harder to recognize once it has been cut. */
+	if (secret_has_prefix(user_agent, length) ||
+	    secret_is_random(user_agent, length))
+		length = 0;
+	str_clip(program, MIN(length + 1, REPORT_PROGRAM_BYTES), user_agent);
 }
 
 #endif

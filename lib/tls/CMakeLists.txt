@@ -3,7 +3,7 @@ add_library(drover-tls STATIC authority.c authority_node.c
 	certificate.c context.c identity.c
 	memory.c pairing.c pem.c tls.c token.c)
 target_link_libraries(drover-tls PUBLIC drover-flight PkgConfig::SSL
-	PkgConfig::CRYPTO drover-certified-name)
+	PkgConfig::CRYPTO drover-address drover-certified-name)
 
 # The parts that work without OpenSSL.
 add_library(drover-certified-name STATIC base64url.c certified_name.c)

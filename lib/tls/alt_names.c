@@ -56,17 +56,13 @@ names_add(char names[NAMES_BYTES], const char *name)
 void
 names_add_place(char names[NAMES_BYTES], const char *place)
 {
-	const char *colon = strchr(place, ':');
-	size_t length = strlen(place);
-	char host[HOST_NAME_BYTES];
+	struct address_host host;
 
-	if (place[0] == '[')
-		length = strcspn(++place, "%]");
-	else if (colon != NULL && strchr(colon + 1, ':') == NULL)
-		length = (size_t)(colon - place);
-	if (str_build(host, sizeof(host), "%.*s", (int)length, place) == 0 &&
-	    !address_is_wildcard(host))
-		names_add(names, host);
+	if (address_host_parse(&host, place, strlen(place)) != NULL)
+		return;
+	*strchrnul(host.name, '%') = '\0';
+	if (!address_is_wildcard(host.name))
+		names_add(names, host.name);
 }
 
 /* Check whether name is host plus a domain, e.g. "n1.example.org" for "n1". */

@@ -7,9 +7,6 @@
 
 #include <stdbool.h>
 
-/* Set by a parent that lends router.pem, and not node.pem, to the router. */
-#define ROUTER_KEY_ENVIRONMENT	"DROVER_ROUTER_KEY"
-
 /*
  * Store the node name from STATE/cluster/node.pem, or from the certificate of a
  * committed join that has yet to be completed.  Returns false, and leaves name

@@ -1,15 +1,10 @@
 #include "tls/pairing.h"
 
-#include <errno.h>
-#include <limits.h>
-#include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 #include <openssl/err.h>
 #include <openssl/evp.h>
 
-#include "lib/str.h"
 #include "tls/certificate.h"
 #include "tls/pem.h"
 
@@ -34,53 +29,6 @@ pairing_load_key(const char *directory, struct identity *core)
 		memcpy(core->router_key, router.key, sizeof(core->router_key));
 	X509_free(certificate);
 	return key;
-}
-
-/*
- * A new CA reaches the three files one after the other, and the core's pending
- * key exists until the last one is written.  In that time they may disagree.
- */
-static bool
-has_other_issuer(const char *directory, X509 *router, X509 *core)
-{
-	char pending[PATH_MAX], detail[TLS_DETAIL_BYTES];
-	X509 *authority;
-	bool other;
-
-	str_setf(pending, sizeof(pending), "%s/" NODE_KEY_NEW, directory);
-	if (access(pending, F_OK) == 0 ||
-	    files_certificate(directory, CA_CRT, &authority, detail) != 0)
-		return false;
-	other = X509_verify(core, X509_get0_pubkey(authority)) == 1 &&
-	    X509_verify(router, X509_get0_pubkey(authority)) != 1;
-	X509_free(authority);
-	return other;
-}
-
-bool
-pairing_key_is_stale(const char *directory, const char *pinned)
-{
-	char detail[TLS_DETAIL_BYTES];
-	struct identity of_router, of_core;
-	X509 *router, *core;
-	bool stale;
-	int error;
-
-	if (files_certificate(directory, ROUTER_PEM, &router, detail) != 0)
-		return false;
-	error = files_certificate(directory, NODE_PEM, &core, detail);
-	if (error != 0 || identity_read(core, &of_core) != 0)
-		stale = error == -ENOENT;
-	else if (identity_read(router, &of_router) != 0 ||
-	    !identity_is_same_node(&of_router, &of_core))
-		stale = true;
-	else
-		stale = strcmp(of_router.key, pinned) != 0 &&
-		    has_other_issuer(directory, router, core);
-	ERR_clear_error();
-	X509_free(router);
-	X509_free(core);
-	return stale;
 }
 
 X509 *

@@ -2,7 +2,7 @@
  * A pairing states which router key belongs to a core's key.  It is a
  * certificate that the router's key has signed for itself, and whose common
  * name is the hash of the core's key.  The core sends it at the end of its
- * certificate chain, where older versions ignore it.
+ * certificate chain.
  *
  * The leader learns from it which router key to pin.  When a core leaves its
  * key to the router and takes a new one, the pairing also proves the succession
@@ -21,12 +21,6 @@
  * router of that node.  The caller frees the key.
  */
 EVP_PKEY *pairing_load_key(const char *directory, struct identity *core);
-/*
- * Check whether DIRECTORY/router.pem is left from an earlier membership: it is
- * for another node, or it is neither signed by ca.crt nor has the key "pinned",
- * which may be "".  Returns false if the files cannot be read.
- */
-bool	 pairing_key_is_stale(const char *directory, const char *pinned);
 /* Create a pairing, which the caller frees.  Returns NULL on failure. */
 X509	*pairing_create(EVP_PKEY *router, const struct identity *core);
 /*

@@ -8,6 +8,7 @@
 #include <openssl/evp.h>
 
 #include "lib/str.h"
+#include "net/address.h"
 #include "tls/base64url.h"
 #include "tls/token.h"
 
@@ -43,22 +44,13 @@ int
 token_address(const char *address, char host[TOKEN_TEXT_BYTES],
     char port[TOKEN_PORT_BYTES])
 {
-	size_t length = strlen(address), brackets = address[0] == '[';
-	const char *colon = strrchr(address, ':');
+	struct address_host parsed;
 
-	if (colon == NULL || !text_is_valid(address, length) ||
-	    strlen(colon + 1) >= TOKEN_PORT_BYTES || colon[1] == '\0' ||
-	    strspn(colon + 1, "0123456789") != strlen(colon + 1) ||
-	    atoi(colon + 1) < 1 || atoi(colon + 1) > UINT16_MAX)
+	if (!text_is_valid(address, strlen(address)) ||
+	    address_host_read(&parsed, address, "") != 0)
 		return -EINVAL;
-	length = (size_t)(colon - address);
-	/* An IPv6 address without brackets would be ambiguous. */
-	if (length <= 2 * brackets || (brackets && colon[-1] != ']') ||
-	    (!brackets && memchr(address, ':', length) != NULL))
-		return -EINVAL;
-	str_setf(host, TOKEN_TEXT_BYTES, "%.*s", (int)(length - 2 * brackets),
-	    address + brackets);
-	str_set(port, TOKEN_PORT_BYTES, colon + 1);
+	str_set(host, TOKEN_TEXT_BYTES, parsed.name);
+	str_set(port, TOKEN_PORT_BYTES, parsed.port);
 	return 0;
 }
 

@@ -11,8 +11,8 @@
 #include "lib/util.h"
 #include "replica/model_name.h"
 #include "replica/name.h"
-#include "router/translate/ollama.h"
-#include "router/translate/profile.h"
+#include "translate/ollama.h"
+#include "translate/profile.h"
 
 /* The token limit of a raw prompt, if the model's context is unknown. */
 #define LIMIT_DEFAULT		4096
@@ -199,16 +199,11 @@ put_stops(struct rewrite *rewrite, struct json_part stops)
 	struct json_part stop;
 	unsigned int count = 0;
 
-	if (is_refused(rewrite, "stop"))
-		return;
 	JSON_EACH(stop, stops) {
 		if (json_part_reads(stop, "\"\""))
 			continue;
-		json_template(rewrite->to, count == 0 ? "%,'stop':[%v" : ",%v",
-		    stop);
-		if (++count == rewrite->profile->stops_max ||
-		    count == rewrite->amendments->stops_max)
-			break;
+		json_template(rewrite->to, count++ == 0 ? "%,'stop':[%v" :
+		    ",%v", stop);
 	}
 	if (count > 0)
 		json_template(rewrite->to, "]");
@@ -321,6 +316,8 @@ put_message(struct rewrite *rewrite, struct json_part message)
 	json_template(to, "%,{");
 	EACH_MEMBER(key, value, message) {
 		if (plain && (json_part_is(key, "reasoning_content") ||
+		    (json_part_is(key, "reasoning") &&
+		    rewrite->adaptation->translated) ||
 		    (json_part_is(key, "name") &&
 		    json_part_is(json_part_get(message, "role"), "tool"))))
 			continue;
@@ -398,6 +395,35 @@ adapt_members(struct rewrite *rewrite)
 		adapt_member(rewrite, key, value);
 }
 
+/* Providers have no template options, so reasoning needs a level there. */
+static void
+put_effort(struct rewrite *rewrite)
+{
+	struct json_part effort = json_part_get(get_member(rewrite,
+	    "chat_template_kwargs"), "reasoning_effort");
+
+	if (effort.at == NULL && rewrite->adaptation->thinks &&
+	    rewrite->profile->host != NULL)
+		effort = part_of("\"medium\"");
+	put_renamed(rewrite, "reasoning_effort", effort);
+}
+
+bool
+adapt_has_excess_stops(const struct adaptation *adaptation,
+    struct json_part body)
+{
+	unsigned int count = 0, max = adaptation->amendments.stops_max;
+	struct json_part stop;
+
+	if (max == 0)
+		max = adaptation->profile->stops_max;
+	if (max == 0)
+		return false;
+	JSON_EACH(stop, json_part_get(body, "stop"))
+		count += !json_part_reads(stop, "\"\"");
+	return count > max;
+}
+
 bool
 adapt_request(const struct adaptation *adaptation, struct json_part body,
     struct json_writer *to)
@@ -420,9 +446,7 @@ adapt_request(const struct adaptation *adaptation, struct json_part body,
 	json_template(to, "{");
 	put_limit(&rewrite);
 	if (rewrite.profile->effort && rewrite.chat)
-		put_renamed(&rewrite, "reasoning_effort", json_part_get(
-		    get_member(&rewrite, "chat_template_kwargs"),
-		    "reasoning_effort"));
+		put_effort(&rewrite);
 	adapt_members(&rewrite);
 	json_template(to, "}");
 	return true;

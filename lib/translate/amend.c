@@ -11,8 +11,8 @@
 #include "lib/str.h"
 #include "lib/util.h"
 #include "protocol/outcome.h"
-#include "router/translate/ollama.h"
-#include "router/translate/profile.h"
+#include "translate/ollama.h"
+#include "translate/profile.h"
 
 #define ERROR_BYTES	4096
 
@@ -22,6 +22,11 @@ static const char *const essential[] = { "model", "messages", "prompt", "input",
 	"function*", "*_format", "grammar", "json_schema", "guided_*",
 	"structured_outputs", "dimensions", "modalities", "audio", "provider",
 	NULL };
+
+/* The same holds for these, unless they are empty or false. */
+static const char *const influential[] = { "stop", "stop_*", "logit_bias",
+	"bad_words", "echo", "continue_final_message", "web_search_options",
+	"logprobs", NULL };
 
 /* These errors refuse a member as such, rather than a mistake in its value. */
 static const char *const unsupported[] = { "*unrecognized*", "*unknown*",
@@ -109,9 +114,26 @@ lower_limit(struct adaptation *adaptation, const struct json_index *sent,
 }
 
 static bool
-drop_mentioned(struct amendments *amendments, struct json_part sent,
+may_drop(const struct adaptation *adaptation, struct json_part sent,
+    const char *name, struct json_part value)
+{
+	if (matches_any(influential, name))
+		return json_part_none(value) || json_part_starts(value, 'f') ||
+		    json_part_is(value, "") || json_part_empty(value, '[') ||
+		    json_part_empty(value, '{');
+	/* One of these two members must remain to request the reasoning. */
+	if (adaptation->thinks && strcmp(name, "reasoning_effort") == 0)
+		return false;
+	if (adaptation->thinks && strcmp(name, "chat_template_kwargs") == 0)
+		return !json_part_none(json_part_get(sent, "reasoning_effort"));
+	return !matches_any(essential, name);
+}
+
+static bool
+drop_mentioned(struct adaptation *adaptation, struct json_part sent,
     const char *error)
 {
+	struct amendments *amendments = &adaptation->amendments;
 	const size_t before = amendments->refused_count;
 	char name[OPTION_NAME_BYTES];
 	struct json_part key, value;
@@ -122,13 +144,14 @@ drop_mentioned(struct amendments *amendments, struct json_part sent,
 	while (amendments->refused_count < AMENDMENT_NAMES_MAX &&
 	    json_scan_next(&scan, &key, &value) > 0)
 		if (json_part_text(key, name, sizeof(name)) > 0 &&
-		    mentions(error, name) && !matches_any(essential, name))
+		    mentions(error, name) &&
+		    may_drop(adaptation, sent, name, value))
 			str_set(amendments->refused[
 			    amendments->refused_count++], sizeof(name), name);
 	return amendments->refused_count > before;
 }
 
-/* The number of stop sequences that vLLM accepts depends on its version. */
+/* Learn vLLM's limit on stop sequences, which depends on its version. */
 static bool
 lower_stops(struct amendments *amendments, const char *error)
 {
@@ -192,6 +215,6 @@ amend_request(struct adaptation *adaptation, struct json_part sent, int status,
 		amendments->limit_name = limits[!newer];
 		changed = true;
 	}
-	changed |= drop_mentioned(amendments, sent, text);
+	changed |= drop_mentioned(adaptation, sent, text);
 	return changed;
 }

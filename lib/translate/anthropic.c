@@ -10,8 +10,8 @@
 #include <string.h>
 
 #include "protocol/json_output.h"
-#include "router/translate/chat.h"
-#include "router/translate/translator.h"
+#include "translate/chat.h"
+#include "translate/translator.h"
 
 enum block {
 	BLOCK_NONE,

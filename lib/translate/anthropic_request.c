@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "lib/util.h"
-#include "router/translate/chat.h"
-#include "router/translate/translator.h"
+#include "translate/chat.h"
+#include "translate/translator.h"
 
 static void
 convert_image(struct chat_request *request, const struct json_index *source,
@@ -122,9 +122,10 @@ convert_block(struct chat_request *request, const struct json_index *block,
 		convert_tool_use(request, block, turn);
 	else if (json_part_is(type, "tool_result"))
 		convert_tool_result(request, block, turn);
-	/* Earlier reasoning is dropped, since the model does not need it. */
-	else if (!json_part_is(type, "thinking") &&
-	    !json_part_is(type, "redacted_thinking"))
+	else if (json_part_is(type, "thinking"))
+		chat_add_reasoning(turn, json_index_get(block, "thinking"));
+	/* Only Anthropic can decrypt this block. */
+	else if (!json_part_is(type, "redacted_thinking"))
 		chat_fail(request,
 		    "messages.content.type: the servers for this model support "
 		    "only text, image, tool_use and tool_result");
@@ -170,6 +171,7 @@ convert_message(struct chat_request *request, const struct json_index *message,
 	if (other.content.some || other.content.parts.length > 0)
 		chat_add_message(request, user ? "user" : "system",
 		    &other.content);
+	json_writer_free(&other.reasoning.text);
 }
 
 static void

@@ -3,8 +3,8 @@
  * API, whose syntax has been checked.  The output is written in order: first
  * the messages, then the other members.  Does no I/O.
  */
-#ifndef DROVER_ROUTER_TRANSLATE_CHAT_H
-#define DROVER_ROUTER_TRANSLATE_CHAT_H
+#ifndef DROVER_TRANSLATE_CHAT_H
+#define DROVER_TRANSLATE_CHAT_H
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -28,7 +28,7 @@ struct chat_content {
 
 /* Consecutive assistant output and tool calls, which form one message. */
 struct chat_turn {
-	struct chat_content	 content;
+	struct chat_content	 content, reasoning;
 	bool			 calls;	/* its list of calls is open */
 };
 
@@ -83,6 +83,8 @@ void	chat_add_message(struct chat_request *request, const char *role,
 /* Add the result of the tool call with the given id, which is a string. */
 void	chat_add_result(struct chat_request *request, struct json_part id,
 	    struct chat_content *content);
+/* Append a block of reasoning, which many templates show to the model again. */
+void	chat_add_reasoning(struct chat_turn *turn, struct json_part text);
 /* Add a turn, which may be empty, and consume it. */
 void	chat_add_turn(struct chat_request *request, struct chat_turn *turn);
 /* Start a tool call.  The caller writes the value of "function" and "}". */

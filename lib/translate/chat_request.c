@@ -3,7 +3,7 @@
 
 #include "lib/util.h"
 #include "protocol/json_index.h"
-#include "router/translate/chat.h"
+#include "translate/chat.h"
 
 /*
  * A translation may be this much larger than the request.  Only a long list of
@@ -237,21 +237,36 @@ chat_add_result(struct chat_request *request, struct json_part id,
 }
 
 void
+chat_add_reasoning(struct chat_turn *turn, struct json_part text)
+{
+	chat_end_line(&turn->reasoning);
+	(void)chat_add_text(&turn->reasoning, text);
+}
+
+void
 chat_add_turn(struct chat_request *request, struct chat_turn *turn)
 {
 	struct chat_content *content = &turn->content;
+	const struct json_writer *reasoning = &turn->reasoning.text;
 	const bool some = content->text.length > 0 || content->parts.length > 0;
 
-	if (turn->calls && some && !request->ollama) {
-		chat_put(request, "]");
-		end_message(request, content);
-	} else {
-		if (turn->calls)
-			chat_put(request, "],'content':null}");
-		if (some || (content->some && !turn->calls))
-			chat_add_message(request, "assistant", content);
+	if (turn->calls || some || content->some) {
+		chat_put(request, turn->calls ? "]" : "%,{'role':'assistant'");
+		if (reasoning->length > 0 && request->ollama)
+			chat_put(request, ",'reasoning':'%t'", reasoning);
+		if (reasoning->length > 0)
+			chat_put(request, ",'reasoning_content':'%t'",
+			    reasoning);
+		if (!turn->calls || (some && !request->ollama))
+			end_message(request, content);
+		else {
+			chat_put(request, ",'content':null}");
+			if (some)
+				chat_add_message(request, "assistant", content);
+		}
 	}
 	chat_free_content(content);
+	chat_free_content(&turn->reasoning);
 	turn->calls = false;
 }
 

@@ -7,7 +7,7 @@
 #include "lib/util.h"
 #include "protocol/json_output.h"
 #include "protocol/outcome.h"
-#include "router/translate/chat.h"
+#include "translate/chat.h"
 
 #define FAILED	"the model server failed"
 /* Tool arguments may have NUL characters, and integers beyond 64 bits. */

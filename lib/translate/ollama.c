@@ -14,9 +14,9 @@
 #include "lib/util.h"
 #include "protocol/json_output.h"
 #include "protocol/outcome.h"
-#include "router/translate/ollama.h"
 #include "schedule/schedule.h"
 #include "text/utc.h"
+#include "translate/ollama.h"
 
 struct translation {
 	enum translated		 kind;
@@ -98,6 +98,14 @@ new_translation(enum translated kind, const struct json_index *from,
 	translation->made_ns = clock_ns(CLOCK_MONOTONIC);
 	str_set(translation->model, sizeof(translation->model), model);
 	return translation;
+}
+
+bool
+translation_needs_ollama(const char *path, const struct json_index *from)
+{
+	return translate_find_unsupported(paths[find_path(path,
+	    json_part_starts(json_index_get(from, "raw"), 't'))].kind,
+	    from) != NULL;
 }
 
 char *

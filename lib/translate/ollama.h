@@ -5,8 +5,8 @@
  *
  * Sources: docs/api.md in Ollama, and tools/server/README.md in llama.cpp.
  */
-#ifndef DROVER_ROUTER_TRANSLATE_OLLAMA_H
-#define DROVER_ROUTER_TRANSLATE_OLLAMA_H
+#ifndef DROVER_TRANSLATE_OLLAMA_H
+#define DROVER_TRANSLATE_OLLAMA_H
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -17,7 +17,7 @@
 #include "lib/json_scan.h"
 #include "lib/json_writer.h"
 #include "protocol/json_index.h"
-#include "router/translate/chat.h"
+#include "translate/chat.h"
 
 /*
  * The limit for a response that is buffered before translation: embeddings and
@@ -43,6 +43,9 @@ struct translation;
 char	*translation_make(struct translation **translation, const char *path,
 	    const struct json_index *from, const char *model,
 	    const char **target, const char **why);
+/* Check whether a request has a member that no translation can honour. */
+bool	translation_needs_ollama(const char *path,
+	    const struct json_index *from);
 /* The other operations of struct translator_api, on a struct translation. */
 void	translation_free(void *state);
 const char *translation_type(const void *state);
@@ -90,6 +93,15 @@ enum translated {
  */
 char	*translate_request(struct chat_request *request, enum translated kind,
 	    const char *model);
+
+/*
+ * Return why only an Ollama can serve a request, as a static message, or NULL
+ * if it can be translated.
+ */
+const char *translate_find_unsupported(enum translated kind,
+	    const struct json_index *from);
+/* Check whether a request has a "think" other than false. */
+bool	translate_wants_thinking(const struct json_index *from);
 
 /* Check for a request without input, for which Ollama only loads the model. */
 bool	translate_is_empty(enum translated kind, const struct json_index *from);

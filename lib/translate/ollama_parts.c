@@ -11,8 +11,8 @@
 #include "lib/json_get.h"
 #include "lib/str.h"
 #include "protocol/json_index.h"
-#include "router/translate/chat.h"
-#include "router/translate/ollama.h"
+#include "translate/chat.h"
+#include "translate/ollama.h"
 
 /* Return the call that a fragment continues, or NULL if it starts a new one. */
 static json_t *

@@ -8,7 +8,7 @@
 #include <strings.h>
 
 #include "lib/util.h"
-#include "router/translate/ollama.h"
+#include "translate/ollama.h"
 
 /* Results for calls beyond this many in one message need a tool_call_id. */
 #define OPEN_CALLS_MAX	256
@@ -423,11 +423,9 @@ add_generation(struct chat_request *request, enum translated kind)
 
 	translate_options(request, true);
 	translate_format(request, kind);
-	/* llama-server does not support logprobs in a stream with tools. */
 	if (json_part_has_elements(tools))
 		add_tools(request, tools);
-	else
-		add_logprobs(request, kind);
+	add_logprobs(request, kind);
 	add_thinking(request, chat_get(request, "think"));
 	/* Always stream, so that the response is translated incrementally. */
 	chat_put(request,
@@ -440,8 +438,15 @@ has_text(const struct json_index *from, const char *name)
 	return json_part_has_text(json_index_get(from, name));
 }
 
-static const char *
-find_unsupported(enum translated kind, const struct json_index *from)
+bool
+translate_wants_thinking(const struct json_index *from)
+{
+	return has_text(from, "think") ||
+	    json_part_starts(json_index_get(from, "think"), 't');
+}
+
+const char *
+translate_find_unsupported(enum translated kind, const struct json_index *from)
 {
 	if (kind == TRANSLATED_TEXT && (has_text(from, "template") ||
 	    has_text(from, "system") ||
@@ -456,6 +461,15 @@ find_unsupported(enum translated kind, const struct json_index *from)
 	    has_text(from, "template")))
 		return "the servers for this model support "
 		    "neither suffix nor template";
+	if (kind == TRANSLATED_ANSWER && has_text(from, "prompt") &&
+	    json_part_has_elements(json_index_get(from, "context")))
+		return "the servers for this model do not support context; "
+		    "use /api/chat to continue a conversation";
+	/* A translation is always streamed, where llama-server refuses this. */
+	if (json_part_starts(json_index_get(from, "logprobs"), 't') &&
+	    json_part_has_elements(json_index_get(from, "tools")))
+		return "only Ollama returns logprobs together with tools in "
+		    "this API; omit one of them";
 	return NULL;
 }
 
@@ -480,7 +494,7 @@ translate_request(struct chat_request *request, enum translated kind,
 {
 	size_t after_model;
 
-	request->why = find_unsupported(kind, request->from);
+	request->why = translate_find_unsupported(kind, request->from);
 	chat_put(request, "{'model':%s", model);
 	after_model = request->to.length;
 	if (kind <= TRANSLATED_TEXT)

@@ -3,15 +3,13 @@
  * Does no I/O.
  */
 
-#include <string.h>
-
 #include <jansson.h>
 
 #include "backend/backend_json.h"
 #include "backend/backend_llama.h"
 #include "lib/json_get.h"
 #include "protocol/json_output.h"
-#include "router/translate/ollama.h"
+#include "translate/ollama.h"
 
 /*
  * Keys in model_info start with the architecture, which llama-server does not
@@ -71,47 +69,27 @@ info_of(const json_t *entry, const json_t *props)
 	return info;
 }
 
-static bool
-template_mentions(const char *template, const char *word)
-{
-	return template != NULL && strstr(template, word) != NULL;
-}
-
 /*
- * Older servers report only the template, which mentions tools if it supports
- * them.  Clients send no tools unless they are listed, so list them for a
- * server that does not say.  It rejects them itself if necessary.
+ * Clients send no tools unless they are listed, so list them for a server that
+ * does not say.  It rejects them itself if necessary.
  */
-static bool
-supports_tools(const json_t *props, const char *template,
-    const struct show_facts *facts)
-{
-	const json_t *able = json_object_get(props, "chat_template_caps");
-
-	if (able != NULL)
-		return json_get_flag(able, "supports_tools") ||
-		    json_get_flag(able, "supports_tool_calls");
-	return template != NULL ? template_mentions(template, "tools") :
-	    (facts->unsupported & MODEL_TOOLS) == 0;
-}
-
 static json_t *
-capabilities_of(const json_t *props, const char *template,
-    const struct show_facts *facts)
+capabilities_of(const struct show_facts *facts)
 {
 	json_t *capabilities = json_pack("[s]", "completion");
+	struct llama_props props;
+	unsigned int supports;
 
-	if (facts->embeds || (facts->supports & MODEL_EMBEDDING) != 0)
+	(void)llama_parse_props(facts->props, facts->props_bytes, &props);
+	supports = (facts->supports & ~props.unsupported) | props.supports |
+	    (MODEL_TOOLS & ~(facts->unsupported | props.unsupported));
+	if (facts->embeds || (supports & MODEL_EMBEDDING) != 0)
 		json_array_append_new(capabilities, json_string("embedding"));
-	if (supports_tools(props, template, facts))
+	if ((supports & MODEL_TOOLS) != 0)
 		json_array_append_new(capabilities, json_string("tools"));
-	if ((facts->supports & MODEL_VISION) != 0 ||
-	    json_get_flag(json_object_get(props, "modalities"), "vision"))
+	if ((supports & MODEL_VISION) != 0)
 		json_array_append_new(capabilities, json_string("vision"));
-	/* These are the options that "think" is translated to. */
-	if ((facts->supports & MODEL_THINKING) != 0 ||
-	    template_mentions(template, "enable_thinking") ||
-	    template_mentions(template, "reasoning_effort"))
+	if ((supports & MODEL_THINKING) != 0)
 		json_array_append_new(capabilities, json_string("thinking"));
 	return capabilities;
 }
@@ -140,13 +118,11 @@ char *
 translate_show(const json_t *entry, const struct show_facts *facts)
 {
 	json_t *props = backend_json_parse(facts->props, facts->props_bytes);
-	const char *template = json_get_string(props, "chat_template");
 	json_t *response = json_pack("{s:o, s:s, s:o, s:o, s:o}", "parameters",
 	    parameters_of(context_of(entry, props)), "template",
-	    template != NULL ? template : "", "details",
-	    details_of(entry), "model_info",
-	    info_of(entry, props), "capabilities", capabilities_of(props,
-	    template, facts));
+	    json_get_text(props, "chat_template"), "details", details_of(entry),
+	    "model_info", info_of(entry, props), "capabilities",
+	    capabilities_of(facts));
 
 	json_decref(props);
 	return json_output_text(response);

@@ -10,7 +10,7 @@
 #include <strings.h>
 
 #include "lib/util.h"
-#include "router/translate/ollama.h"
+#include "translate/ollama.h"
 
 /*
  * JSON types, in the order of the messages in FIELD().  null is always

@@ -1,4 +1,4 @@
-#include "router/translate/profile.h"
+#include "translate/profile.h"
 
 #include <fnmatch.h>
 #include <math.h>

@@ -5,8 +5,8 @@
  * no table can know, such as the exact size of a prompt or the options of a new
  * model, is learned from the server's refusal.  Does no I/O.
  */
-#ifndef DROVER_ROUTER_TRANSLATE_PROFILE_H
-#define DROVER_ROUTER_TRANSLATE_PROFILE_H
+#ifndef DROVER_TRANSLATE_PROFILE_H
+#define DROVER_TRANSLATE_PROFILE_H
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -83,6 +83,7 @@ struct adaptation {
 	const struct server_profile *profile;
 	uint32_t	 context;	/* the model's, or 0 if unknown */
 	bool		 translated;	/* drover wrote the request */
+	bool		 thinks;	/* the client requires reasoning */
 	struct amendments amendments;
 };
 
@@ -93,11 +94,15 @@ struct adaptation {
 bool	adapt_request(const struct adaptation *adaptation,
 	    struct json_part body, struct json_writer *to);
 
+/* Check whether a request has more stop sequences than the server accepts. */
+bool	adapt_has_excess_stops(const struct adaptation *adaptation,
+	    struct json_part body);
+
 /*
  * amend.c: update the amendments after the server has refused the request
  * "sent".  Returns true if the request should be adapted and sent again.  Only
- * options are given up, never the prompt, the tools or the output format, and
- * the response never becomes longer than the client's token limit.
+ * options are given up, never the prompt, the tools, the stop sequences or the
+ * output format, and the response never exceeds the client's token limit.
  */
 bool	amend_request(struct adaptation *adaptation, struct json_part sent,
 	    int status, struct json_part error);

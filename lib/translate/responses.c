@@ -13,8 +13,8 @@
 #include "lib/json_get.h"
 #include "lib/util.h"
 #include "protocol/json_output.h"
-#include "router/translate/chat.h"
-#include "router/translate/translator.h"
+#include "translate/chat.h"
+#include "translate/translator.h"
 
 /* The limit for the request members that are repeated in a response. */
 #define ECHO_BYTES_MAX	((size_t)128 << 10)

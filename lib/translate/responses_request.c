@@ -9,8 +9,8 @@
 #include <string.h>
 
 #include "lib/util.h"
-#include "router/translate/chat.h"
-#include "router/translate/translator.h"
+#include "translate/chat.h"
+#include "translate/translator.h"
 
 static void
 convert_part(struct chat_request *request, const struct json_index *part,
@@ -110,6 +110,17 @@ convert_result(struct chat_request *request, const struct json_index *item,
 }
 
 static void
+convert_reasoning(const struct json_index *item, struct chat_turn *turn)
+{
+	struct json_part parts = json_index_get(item, "content"), part;
+
+	if (!json_part_has_elements(parts))
+		parts = json_index_get(item, "summary");
+	JSON_EACH(part, parts)
+		chat_add_reasoning(turn, json_part_get(part, "text"));
+}
+
+static void
 convert_item(struct chat_request *request, const struct json_index *item,
     struct chat_turn *turn)
 {
@@ -123,12 +134,10 @@ convert_item(struct chat_request *request, const struct json_index *item,
 	else if (json_part_is(type, "function_call_output") ||
 	    json_part_is(type, "custom_tool_call_output"))
 		convert_result(request, item, turn);
-	/*
-	 * Earlier reasoning and searches are dropped, since the model does not
-	 * need them.
-	 */
-	else if (!json_part_is(type, "reasoning") &&
-	    !json_part_is(type, "web_search_call"))
+	else if (json_part_is(type, "reasoning"))
+		convert_reasoning(item, turn);
+	/* The record of a search does not contain its results. */
+	else if (!json_part_is(type, "web_search_call"))
 		chat_fail(request, "input.type: the servers for this model "
 		    "support only messages and tool calls");
 }
@@ -304,9 +313,14 @@ responses_request(struct chat_request *request, const char *model)
 	};
 	const struct json_part effort = json_part_get(chat_get(request,
 	    "reasoning"), "effort");
+	struct json_part included;
 
 	chat_begin(request, model);
 	reject_stateful(request);
+	JSON_EACH(included, chat_get(request, "include"))
+		if (json_part_is(included, "message.output_text.logprobs"))
+			chat_fail(request, "include: a translated response has "
+			    "no logprobs; use /v1/chat/completions");
 	convert_input(request);
 	chat_copy(request, request->from, members, ARRAY_SIZE(members));
 	convert_tools(request);

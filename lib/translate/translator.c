@@ -1,10 +1,10 @@
-#include "router/translate/translator.h"
+#include "translate/translator.h"
 
 #include <stdlib.h>
 
 #include "lib/str.h"
 #include "protocol/json_index.h"
-#include "router/translate/ollama.h"
+#include "translate/ollama.h"
 
 struct translator {
 	const struct translator_api	*api;

@@ -8,8 +8,8 @@
  *
  * Does no I/O.
  */
-#ifndef DROVER_ROUTER_TRANSLATE_TRANSLATOR_H
-#define DROVER_ROUTER_TRANSLATE_TRANSLATOR_H
+#ifndef DROVER_TRANSLATE_TRANSLATOR_H
+#define DROVER_TRANSLATE_TRANSLATOR_H
 
 #include <stdbool.h>
 #include <stddef.h>

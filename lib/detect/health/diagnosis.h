@@ -62,7 +62,7 @@ struct diagnosis {
 	/* A digest of those values, or 0 if the node is too old to check it. */
 	int64_t	offer;
 
-	/* A node before 0.13.1 sends none of the following. */
+	/* A diagnosis that was stored before 0.13.1 lacks the following. */
 	enum clue_weight weight;
 	/* The cause in one clause, which names the changed setting if any. */
 	char	summary[DIAGNOSIS_SUMMARY_BYTES];
