@@ -19,6 +19,7 @@
 #include "core/provider/api_endpoint.h"
 #include "core/reach/reach.h"
 #include "core/reach/server_notes.h"
+#include "core/servers/fingerprints.h"
 #include "core/servers/hosts.h"
 #include "core/servers/model_stores.h"
 #include "core/servers/pull_watch.h"

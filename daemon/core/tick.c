@@ -136,6 +136,7 @@ take_sample(struct core *core)
 	gpu_holders_update(&core->gpus, &core->backends);
 	summary_of_backends(sample, core->backends.statuses,
 	    core->backends.published);
+	processes_follow_clock(&core->processes);
 	if (sample->boottime_ns - core->processes_measured_ns >=
 	    PROCESSES_INTERVAL_NS) {
 		processes_measure(&core->processes, sample->boottime_ns);
@@ -215,6 +216,8 @@ core_tick(struct core *core)
 	core->show.enabled = true;
 	error = show_name_nodes(core);
 	measure_stores(core);
+	clock_steps_keep(&core->shared.watched.steps,
+	    core->options.runtime_directory);
 	shared_watch(&core->shared);
 	cluster_tasks(&core->cluster);
 	modules_poll(&core->modules);

@@ -1,8 +1,3 @@
-# The JSON view of the segment.
-add_library(drover-view STATIC view.c)
-target_link_libraries(drover-view PUBLIC drover-json drover-segment-json
-	drover-static)
-
 # The management API, linked into the core process.
 add_library(drover-api STATIC act.c act_cancel.c act_cluster.c
 	act_secret.c admit.c aliases.c decision.c decision_json.c

@@ -3,10 +3,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "api/act.h"
-#include "api/resources.h"
-#include "api/rights.h"
-#include "api/server.h"
+#include "core/api/act.h"
+#include "core/api/resources.h"
+#include "core/api/rights.h"
+#include "core/api/server.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "rules/correlate.h"
@@ -39,6 +39,7 @@ static const struct {
 	{ ENTRY_BACKEND_START, API_NAMED_BACKEND, true, false },
 	{ ENTRY_MODEL_LOAD, API_NAMED_BACKEND, true, false },
 	{ ENTRY_MODEL_UNLOAD, API_NAMED_BACKEND, true, false },
+	{ ENTRY_MODEL_ACCEPT, API_NAMED_BACKEND, true, false },
 	{ ENTRY_MODEL_COPY, API_NAMED_STORE, true, false },
 	{ ENTRY_MODEL_PULL, API_NAMED_STORE, true, false },
 	{ ENTRY_MODEL_REMOVE, API_NAMED_STORE, true, false },
@@ -400,7 +401,6 @@ prepare(struct api_action *action, char detail[REFUSAL_DETAIL_BYTES])
 		{ ENTRY_HOST_ADD, act_check_host },
 		{ ENTRY_CLUSTER_INIT, act_make_authority },
 		{ ENTRY_CLUSTER_REKEY, act_check_rekey },
-		{ ENTRY_NODE_SEAT, act_check_seat },
 	};
 	size_t i;
 

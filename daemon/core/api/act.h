@@ -10,9 +10,9 @@
 
 #include <jansson.h>
 
-#include "api/api.h"
-#include "api/exchange.h"
-#include "api/rights.h"
+#include "core/api/api.h"
+#include "core/api/exchange.h"
+#include "core/api/rights.h"
 #include "replica/alias_list.h"
 #include "rules/apply.h"
 #include "rules/digest.h"
@@ -68,9 +68,6 @@ enum reply act_rotate_key(struct api_action *action,
     char detail[FIELDS_DETAIL_BYTES]);
 enum reply act_make_authority(struct api_action *action,
 	    char detail[FIELDS_DETAIL_BYTES]);
-/* Check that every voter supports the requested Raft role. */
-enum reply act_check_seat(struct api_action *action,
-    char detail[FIELDS_DETAIL_BYTES]);
 /* Check that the certificate authority can be replaced. */
 enum reply act_check_rekey(struct api_action *action,
     char detail[FIELDS_DETAIL_BYTES]);

@@ -3,8 +3,8 @@
 
 #include <drover/rows.h>
 
-#include "api/act.h"
-#include "api/server.h"
+#include "core/api/act.h"
+#include "core/api/server.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "store/request_json.h"
@@ -17,8 +17,6 @@ struct request_search {
 	const char	*id;
 	char		 node[ENTRY_NAME_MAX + 1];	/* of an active match */
 	int64_t		 started_ns;	/* of the latest active match */
-	/* A node that has the request, but is too old to cancel it. */
-	const struct row_node *old_node;
 	bool		 is_active, is_on_several, has_ended, may_be_split;
 	bool		 is_direct;
 	/* The table omits requests of a busy router, and of a replaced one. */
@@ -37,16 +35,11 @@ may_be_part(const char *listed, const char *id)
 static void
 add_match(struct request_search *search, const struct drover_request_row *row)
 {
-	const struct row_node *node = state_node(search->state, row->node);
-
 	search->is_on_several |= search->is_active &&
 	    strcmp(search->node, row->node) != 0;
 	search->is_active |=
 	    str_copy(search->node, sizeof(search->node), row->node) == 0;
 	search->started_ns = MAX(search->started_ns, row->started);
-	/* The feature level says nothing about nodes that are not members. */
-	if (node != NULL && strverscmp(node->version, "0.13") < 0)
-		search->old_node = node;
 }
 
 static void
@@ -122,12 +115,6 @@ act_find_request(struct api_action *action, char detail[FIELDS_DETAIL_BYTES])
 	    view_each(view, "request", is_of_request, check_request,
 	    &search) != 0)
 		return REPLY_STARTING;
-	if (search.old_node != NULL) {
-		str_fmt(detail, FIELDS_DETAIL_BYTES, "%s runs drover %s; "
-		    "upgrade it to 0.13 or later to cancel its requests",
-		    search.old_node->name, search.old_node->version);
-		return REPLY_LEVEL_TOO_LOW;
-	}
 	(void)entry_add_text(&action->entry, ARGUMENT_DEVICE, search.id);
 	if (search.is_active)
 		(void)entry_add_number(&action->entry, ARGUMENT_ID,

@@ -4,9 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "api/act.h"
-#include "api/resources.h"
-#include "api/server.h"
+#include "core/api/act.h"
+#include "core/api/resources.h"
+#include "core/api/server.h"
 #include "lib/str.h"
 #include "rules/kind.h"
 #include "tls/authority.h"
@@ -67,19 +67,6 @@ act_open_cluster(struct api_action *action, json_t *body)
 	    json_string_lossy(text));
 }
 
-/* Refuse the role "member" unless all voters are new enough to decode it. */
-enum reply
-act_check_seat(struct api_action *action, char detail[FIELDS_DETAIL_BYTES])
-{
-	const struct cluster_state *state = exchange_state(action->exchange);
-
-	if (entry_number(&action->entry, ARGUMENT_SEAT, 0) != SEAT_MEMBER ||
-	    state_meta(state)->feature_level >= FEATURE_SEATS)
-		return REPLY_OK;
-	str_fmt(detail, FIELDS_DETAIL_BYTES, "seat: member");
-	return REPLY_LEVEL_TOO_LOW;
-}
-
 static void
 transferred(void *context, const struct api_outcome *outcome)
 {
@@ -132,8 +119,7 @@ is_for_audit(const struct cluster_state *state)
 	const struct row_node *node;
 	size_t voters = 0;
 
-	if (state == NULL ||
-	    state_meta(state)->feature_level < FEATURE_SEATS)
+	if (state == NULL)
 		return false;
 	STATE_EACH(node, state, NODE)
 		voters += node->member == MEMBER_VOTER;

@@ -6,8 +6,8 @@
 
 #include <sys/random.h>
 
-#include "api/act.h"
-#include "api/server.h"
+#include "core/api/act.h"
+#include "core/api/server.h"
 #include "lib/clock.h"
 #include "lib/str.h"
 

@@ -2,7 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "api/server.h"
+#include "core/api/server.h"
 #include "lib/str.h"
 #include "lib/vec.h"
 

@@ -2,9 +2,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "api/act.h"
-#include "api/resources.h"
-#include "api/server.h"
+#include "core/api/act.h"
+#include "core/api/resources.h"
+#include "core/api/server.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
 #include "replica/model_name.h"

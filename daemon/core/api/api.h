@@ -18,20 +18,13 @@
 #include <uv.h>
 
 #include "api/limits.h"
-#include "api/peer.h"
-#include "api/route.h"
 #include "config/config.h"
+#include "core/api/peer.h"
+#include "core/api/route.h"
 #include "rules/apply.h"
 #include "store/state.h"
 #include "tls/tls.h"
 
-#define API_SOCKET_NAME		"core.sock"
-/*
- * The socket to which the local router forwards API requests.  As with TLS, a
- * caller has no identity until it presents a token.  The Drover-From header
- * carries the client's address.
- */
-#define API_INNER_NAME		"inner.sock"
 #define API_SEGMENT_NAME	"core.seg"
 #define API_PATH_BYTES		1024
 #define API_OPEN_BYTES		256	/* size of an address or error line */
@@ -92,6 +85,7 @@ struct api_log {
 	const char	*after;		/* cursor from a response, or "" */
 	unsigned int	 limit; /* number of lines, or 0 for the maximum */
 	bool		 hides_polls;
+	bool		 shows_prompts;
 };
 
 /* Options of a configuration reload. */
@@ -150,7 +144,8 @@ struct api_provider {
 	const struct cluster_state *(*unlogged)(void *context);
 	/*
 	 * Put the current measurements into a copy of a fault or prediction
-	 * row, or the current deadline into that of a plan.  May be NULL.
+	 * row, or the current deadline into that of a plan, and correct the
+	 * start for steps of the clock.  May be NULL.
 	 */
 	void			(*update_text)(void *context,
 				    enum row_table table, void *row);

@@ -4,9 +4,9 @@
  */
 #include <stdio.h>
 
-#include "api/resources.h"
-#include "api/rights.h"
-#include "api/server.h"
+#include "core/api/resources.h"
+#include "core/api/rights.h"
+#include "core/api/server.h"
 #include "lib/str.h"
 #include "rules/kind.h"
 

@@ -8,9 +8,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "api/resources.h"
-#include "api/server.h"
-#include "capacity/outlook.h"
+#include "core/api/resources.h"
+#include "core/api/server.h"
+#include "core/capacity/outlook.h"
 #include "lib/clock.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
@@ -59,7 +59,7 @@ add_device(void *context, uint32_t slot, uint32_t generation,
 	json_decref(row);
 }
 
-/* Fill in a node's state.  For a down node, use its last known values. */
+/* Fill in a node's state.  A node that is down has only its history. */
 static void
 fill_node(struct outlook_node *node, const json_t *row, const json_t *gpus)
 {

@@ -1,4 +1,4 @@
-#include "api/act.h"
+#include "core/api/act.h"
 #include "lib/str.h"
 
 #include <errno.h>
@@ -9,9 +9,9 @@
 #include <openssl/crypto.h>
 #include <openssl/x509.h>
 
-#include "api/resources.h"
-#include "api/rights.h"
-#include "api/server.h"
+#include "core/api/resources.h"
+#include "core/api/rights.h"
+#include "core/api/server.h"
 #include "lib/json_get.h"
 #include "rules/kind.h"
 #include "tls/authority.h"
@@ -82,7 +82,7 @@ cluster_word(const struct api_exchange *exchange, char secret[TOKEN_BYTES],
 /*
  * Return a member's key if a joining node must insist on it, because the router
  * may hold an earlier one.  Otherwise return NULL: the key may be about to be
- * replaced, and an older version would not accept its successor.
+ * replaced.
  */
 static const char *
 find_required_key(const struct cluster_state *state, const char *node)
@@ -124,9 +124,6 @@ cluster_certify(struct api_exchange *exchange, const struct row_node *node,
 	str_set(identity.node, sizeof(identity.node), node->name);
 	error = authority_sign(provider->authority, request, &identity,
 	    API_CERTIFICATE_S, certificate, detail);
-	/* Below this level, the router's key could not be pinned. */
-	if (state_meta(state)->feature_level < FEATURE_BOUNDARIES)
-		router = NULL;
 	identity.is_router = true;
 	if (error == 0 && router != NULL)
 		error = authority_sign(provider->authority, router, &identity,
@@ -320,8 +317,6 @@ check_succession(const struct certifying *certifying)
 	const struct row_pin *pin = state_pin(state, exchange->node);
 	char router[IDENTITY_FINGERPRINT_BYTES];
 
-	if (state_meta(state)->feature_level < FEATURE_BOUNDARIES)
-		return REPLY_LEVEL_TOO_LOW;
 	if (certifying->router == NULL)
 		return REPLY_MISSING_FIELD;
 	read_key(certifying->router, router);
@@ -330,7 +325,7 @@ check_succession(const struct certifying *certifying)
 	    strcmp(pin->key, certifying->key) != 0 ? REPLY_OK : REPLY_BAD_FIELD;
 }
 
-/* Renew a node's certificate.  Older versions renew with a new key. */
+/* Renew a node's certificate. */
 void
 resource_cluster_certificate(struct api_exchange *exchange)
 {
@@ -372,8 +367,7 @@ resource_cluster_certificate(struct api_exchange *exchange)
 		ask_leader(certifying);
 	else if (known != NULL)
 		pin_key(certifying, node->number);
-	else if (!pass_is_elsewhere(exchange, API_SCOPE_LEADER) && state_meta(
-	    resource_state(exchange))->feature_level >= FEATURE_PINS)
+	else if (!pass_is_elsewhere(exchange, API_SCOPE_LEADER))
 		/* The node's current key is still being pinned. */
 		certify(certifying, REPLY_BUSY);
 	else

@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "api/server.h"
+#include "core/api/server.h"
 
 #define HEAD_BYTES	512
 

@@ -1,13 +1,13 @@
 /* Parse a decision on several plans, and propose an entry for each plan. */
-#include "api/decision.h"
+#include "core/api/decision.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "api/resources.h"
-#include "api/server.h"
+#include "core/api/resources.h"
+#include "core/api/server.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
 #include "rules/batch.h"

@@ -12,9 +12,9 @@
 
 #include <jansson.h>
 
-#include "api/api.h"
-#include "api/exchange.h"
-#include "api/rights.h"
+#include "core/api/api.h"
+#include "core/api/exchange.h"
+#include "core/api/rights.h"
 
 struct decision;
 

@@ -3,10 +3,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "api/act.h"
-#include "api/decision.h"
-#include "api/resources.h"
-#include "api/server.h"
+#include "core/api/act.h"
+#include "core/api/decision.h"
+#include "core/api/resources.h"
+#include "core/api/server.h"
 #include "detect/fault.h"
 #include "lib/json_get.h"
 #include "lib/str.h"

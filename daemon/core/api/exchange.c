@@ -6,8 +6,8 @@
 
 #include <sys/random.h>
 
-#include "api/exchange.h"
-#include "api/server.h"
+#include "core/api/exchange.h"
+#include "core/api/server.h"
 #include "lib/str.h"
 #include "rules/digest.h"
 

@@ -16,10 +16,10 @@
 
 #include <jansson.h>
 
-#include "api/passed.h"
-#include "api/peer.h"
-#include "api/request.h"
-#include "api/route.h"
+#include "core/api/passed.h"
+#include "core/api/peer.h"
+#include "core/api/request.h"
+#include "core/api/route.h"
 #include "lib/json_writer.h"
 
 struct api;

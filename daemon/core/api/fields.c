@@ -1,4 +1,4 @@
-#include "api/rights.h"
+#include "core/api/rights.h"
 #include "lib/util.h"
 
 #include <ctype.h>

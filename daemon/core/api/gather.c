@@ -1,4 +1,4 @@
-#include "api/gather.h"
+#include "core/api/gather.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -7,8 +7,8 @@
 #include <drover/rows.h>
 #include <errno.h>
 
-#include "api/resources.h"
-#include "api/server.h"
+#include "core/api/resources.h"
+#include "core/api/server.h"
 #include "lib/str.h"
 #include "lib/util.h"
 

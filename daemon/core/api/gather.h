@@ -15,7 +15,7 @@
 #include <jansson.h>
 #include <uv.h>
 
-#include "api/exchange.h"
+#include "core/api/exchange.h"
 
 #define GATHER_SOURCES_MAX	32
 

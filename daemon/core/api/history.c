@@ -8,10 +8,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "api/gather.h"
-#include "api/history_merge.h"
-#include "api/resources.h"
-#include "api/server.h"
+#include "core/api/gather.h"
+#include "core/api/history_merge.h"
+#include "core/api/resources.h"
+#include "core/api/server.h"
 #include "lib/clock.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
@@ -212,10 +212,7 @@ accept_response(struct gather_source *source,
 	struct gather *gather = source->gather;
 	const struct history_job *job = gather->context;
 
-	/* A member of an older release responds without asking the others. */
 	if (source->role == GATHER_DELEGATE) {
-		if (json_object_get(source->body, "unreachable") == NULL)
-			return false;
 		exchange_relay(gather->exchange, response);
 		return true;
 	}

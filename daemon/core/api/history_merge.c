@@ -1,4 +1,4 @@
-#include "api/history_merge.h"
+#include "core/api/history_merge.h"
 
 #include <math.h>
 #include <stdlib.h>

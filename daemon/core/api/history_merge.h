@@ -12,7 +12,7 @@
 
 #include <jansson.h>
 
-#include "api/gather.h"
+#include "core/api/gather.h"
 #include "store/history.h"
 
 /* Return true if the query is about the cluster, rather than about one node. */

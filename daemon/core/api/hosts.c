@@ -2,9 +2,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "api/act.h"
-#include "api/resources.h"
-#include "api/server.h"
+#include "core/api/act.h"
+#include "core/api/resources.h"
+#include "core/api/server.h"
 #include "http/http_url.h"
 #include "lib/json_writer.h"
 #include "lib/str.h"
@@ -15,10 +15,8 @@
 enum reply
 act_check_host(struct api_action *action, char detail[FIELDS_DETAIL_BYTES])
 {
-	const struct cluster_state *state = exchange_state(action->exchange);
 	const char *name = action->entry.targets[0];
 	const char *typed = entry_text(&action->entry, ARGUMENT_ADDRESS);
-	const struct row_node *node;
 
 	str_fmt(detail, FIELDS_DETAIL_BYTES, "invalid host name \"%s\": "
 	    "expected at most %d letters, digits and . _ -, before the address",
@@ -32,15 +30,6 @@ act_check_host(struct api_action *action, char detail[FIELDS_DETAIL_BYTES])
 	if (http_url_of_typed(typed, action->value, sizeof(action->value)) != 0)
 		return REPLY_BAD_FIELD;
 	entry_replace_text(&action->entry, ARGUMENT_ADDRESS, action->value);
-	/* The feature level says nothing about nodes that are not members. */
-	STATE_EACH(node, state, NODE) {
-		if (node->agentless || strverscmp(node->version, "0.5") >= 0)
-			continue;
-		str_fmt(detail, FIELDS_DETAIL_BYTES, "%s runs drover "
-		    "%s; upgrade every node to 0.5 or later first",
-		    CLIP(node->name, 64), CLIP(node->version, 16));
-		return REPLY_LEVEL_TOO_LOW;
-	}
 	return REPLY_OK;
 }
 

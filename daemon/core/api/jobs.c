@@ -1,6 +1,6 @@
-#include "api/jobs.h"
+#include "core/api/jobs.h"
 
-#include "api/server.h"
+#include "core/api/server.h"
 
 static const int lengths_max[API_QUEUES] = {
 	/* One member reads for the consoles of all nodes. */

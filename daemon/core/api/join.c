@@ -10,16 +10,17 @@
 #include <openssl/crypto.h>
 #include <openssl/x509.h>
 
-#include "api/act.h"
-#include "api/resources.h"
-#include "api/rights.h"
-#include "api/server.h"
+#include "core/api/act.h"
+#include "core/api/resources.h"
+#include "core/api/rights.h"
+#include "core/api/server.h"
 #include "lib/clock.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
 #include "rules/expiry.h"
 #include "rules/kind.h"
 #include "rules/raft_role.h"
+#include "store/releases.h"
 #include "tls/authority.h"
 #include "tls/pem.h"
 
@@ -282,6 +283,7 @@ joined(void *context, const struct api_outcome *outcome)
 void
 resource_cluster_join(struct api_exchange *exchange)
 {
+	char refusal[TLS_DETAIL_BYTES];
 	struct join_call *joining;
 	const char *detail;
 	enum reply reply;
@@ -301,6 +303,12 @@ resource_cluster_join(struct api_exchange *exchange)
 	joining->exchange = exchange;
 	joining->body = body;
 	reply = read_body(joining, &detail);
+	if (reply == REPLY_OK && release_is_too_old(joining->version)) {
+		release_format_refusal(refusal, sizeof(refusal), joining->name,
+		    joining->version);
+		detail = refusal;
+		reply = REPLY_BAD_FIELD;
+	}
 	if (reply == REPLY_OK)
 		reply = check_name(joining, &detail);
 	if (reply != REPLY_OK) {

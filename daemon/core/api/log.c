@@ -2,9 +2,10 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
-#include "api/resources.h"
-#include "api/server.h"
+#include "core/api/resources.h"
+#include "core/api/server.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
 
@@ -47,6 +48,17 @@ on_log(void *context, const char *json)
 		exchange_reply(exchange, REPLY_OK, body);
 	}
 	api_handle_closed(api);
+}
+
+/*
+ * No role grants access to prompts.  Root and droverd's own user are exempt,
+ * because they can read the log directly.
+ */
+static bool
+may_read_prompts(const struct peer *peer)
+{
+	return peer->via == VIA_LOCAL &&
+	    (peer->uid == 0 || peer->uid == geteuid());
 }
 
 static void
@@ -92,6 +104,7 @@ resource_log(struct api_exchange *exchange)
 		read_here(exchange, &(struct api_log){
 		    .backend = name.backend, .after = after,
 		    .limit = (unsigned int)limit,
+		    .shows_prompts = may_read_prompts(&exchange->peer),
 		    .hides_polls = name.backend[0] != '\0' &&
 		    strcmp(polls, "no") == 0 });
 	/* Just after a start, there may be no link to the node yet. */

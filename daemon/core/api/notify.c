@@ -1,6 +1,6 @@
 /* Lists notification receivers and sends test notifications. */
-#include "api/resources.h"
-#include "api/server.h"
+#include "core/api/resources.h"
+#include "core/api/server.h"
 
 /* A receiver's destination and error output must stay on its node. */
 static void

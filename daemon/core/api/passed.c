@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "api/passed.h"
+#include "core/api/passed.h"
 #include "lib/json_get.h"
 #include "lib/json_writer.h"
 #include "lib/str.h"

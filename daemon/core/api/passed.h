@@ -31,8 +31,8 @@
 #include <jansson.h>
 
 #include "api/limits.h"
-#include "api/peer.h"
-#include "api/request.h"
+#include "core/api/peer.h"
+#include "core/api/request.h"
 
 /* Largest body that fits in one frame; see cluster/link_frame.h. */
 #define PASSED_ANSWER_BYTES_MAX		(((size_t)4 << 20) - 4096)

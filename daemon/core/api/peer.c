@@ -8,7 +8,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "api/peer.h"
+#include "core/api/peer.h"
 #include "lib/str.h"
 
 /* Check the groups that the peer had when it connected, without a lookup. */

@@ -8,9 +8,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "api/gather.h"
-#include "api/resources.h"
-#include "api/server.h"
+#include "core/api/gather.h"
+#include "core/api/resources.h"
+#include "core/api/server.h"
 #include "lib/clock.h"
 #include "lib/json_get.h"
 #include "lib/str.h"

@@ -1,6 +1,6 @@
 /* Reports what has happened in the whole cluster; see drover-post-mortem(7). */
-#include "api/resources.h"
-#include "api/server.h"
+#include "core/api/resources.h"
+#include "core/api/server.h"
 #include "lib/clock.h"
 #include "lib/util.h"
 #include "rules/strategy.h"

@@ -2,7 +2,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "api/request.h"
+#include "core/api/request.h"
 #include "lib/str.h"
 #include "lib/util.h"
 

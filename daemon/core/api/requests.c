@@ -6,9 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "api/gather.h"
-#include "api/resources.h"
-#include "api/server.h"
+#include "core/api/gather.h"
+#include "core/api/resources.h"
+#include "core/api/server.h"
 #include "lib/clock.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
@@ -74,30 +74,18 @@ parse_since(const struct api_request *request, int64_t now_ns,
 	int error = route_query(request, "since", value, sizeof(value));
 
 	return error == -ENOENT || (error == 0 &&
-	    when_parse(value, now_ns, &query->since_ns) == 0);
+	    when_parse_in(NULL, value, now_ns, &query->since_ns) == 0);
 }
 
-/* A day or a month is included as a whole. */
 static bool
 parse_until(const struct api_request *request, int64_t now_ns,
     struct request_query *query)
 {
 	char value[VALUE_BYTES];
 	int error = route_query(request, "until", value, sizeof(value));
-	int64_t day;
 
-	if (error != 0)
-		return error == -ENOENT;
-	if (when_parse(value, now_ns, &query->until_ns) != 0)
-		return false;
-	if (strchr(value, ':') == NULL && !when_is_zoneless(value) &&
-	    when_parse_day(value, now_ns, true, &day) == 0)
-		query->until_ns = (day + 1) * UTC_DAY_NS - 1;
-	/* At 14:05, the period from 14:00 until 14:10 has not ended yet. */
-	else if (when_is_time_of_day(value) &&
-	    utc_day(query->until_ns) < utc_day(query->since_ns))
-		query->until_ns += UTC_DAY_NS;
-	return true;
+	return error == -ENOENT || (error == 0 && when_parse_until(NULL, value,
+	    now_ns, query->since_ns, &query->until_ns) == 0);
 }
 
 /* Returns NULL, or the detail of a refusal. */

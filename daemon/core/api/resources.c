@@ -5,9 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "api/resources.h"
-#include "api/server.h"
 #include "config/privacy.h"
+#include "core/api/resources.h"
+#include "core/api/server.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "lib/version.h"

@@ -14,8 +14,8 @@
 
 #include <jansson.h>
 
-#include "api/exchange.h"
-#include "api/route.h"
+#include "core/api/exchange.h"
+#include "core/api/route.h"
 #include "lib/json_writer.h"
 #include "rules/cluster_state.h"
 

@@ -3,8 +3,8 @@
 
 #include <openssl/crypto.h>
 
-#include "api/rights.h"
-#include "api/server.h"
+#include "core/api/rights.h"
+#include "core/api/server.h"
 #include "lib/clock.h"
 #include "lib/str.h"
 #include "rules/digest.h"
@@ -54,14 +54,9 @@ rights_account(const struct cluster_state *state, const char *user,
 
 	rights_name(name, user, node);
 	account = state_account(state, name);
-	/*
-	 * Ignore an account that was created for an earlier node of this name,
-	 * unless the feature level is too low to reassign it.
-	 */
+	/* Ignore an account that an earlier node of this name had. */
 	return account == NULL || row == NULL ||
-	    (account->at_ms < row->registered_ms &&
-	    state_meta(state)->feature_level >= FEATURE_PINS) ? NULL :
-	    account;
+	    account->at_ms < row->registered_ms ? NULL : account;
 }
 
 /* Return the role that a user of an untrusted node has on other nodes. */

@@ -20,8 +20,8 @@
 
 #include <jansson.h>
 
-#include "api/exchange.h"
-#include "api/peer.h"
+#include "core/api/exchange.h"
+#include "core/api/peer.h"
 #include "rules/cluster_state.h"
 #include "rules/entry.h"
 #include "rules/reply.h"

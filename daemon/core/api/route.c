@@ -3,8 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "api/resources.h"
-#include "api/route.h"
+#include "core/api/resources.h"
+#include "core/api/route.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "rules/kind.h"

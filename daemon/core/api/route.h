@@ -5,7 +5,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "api/request.h"
+#include "core/api/request.h"
 #include "rules/reply.h"
 
 /* Which node serves a request; see tables/resources.def. */

@@ -1,8 +1,8 @@
 /* Lists the results of benchmarks and rollouts; see drover-rollout(7). */
 #include <string.h>
 
-#include "api/resources.h"
 #include "backend/bench.h"
+#include "core/api/resources.h"
 #include "lib/str.h"
 #include "replica/model_name.h"
 #include "rules/plan_series.h"

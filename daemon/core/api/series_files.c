@@ -13,8 +13,8 @@
 
 #include <zlib.h>
 
-#include "api/resources.h"
-#include "api/server.h"
+#include "core/api/resources.h"
+#include "core/api/server.h"
 #include "lib/file.h"
 #include "lib/json_get.h"
 #include "lib/str.h"

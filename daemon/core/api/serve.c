@@ -3,8 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "api/rights.h"
-#include "api/server.h"
+#include "core/api/rights.h"
+#include "core/api/server.h"
 #include "lib/str.h"
 
 /* In a log younger than this, actions wait for the feature level to rise. */

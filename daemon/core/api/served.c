@@ -2,8 +2,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "api/resources.h"
-#include "api/server.h"
+#include "core/api/resources.h"
+#include "core/api/server.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "replica/model_name.h"

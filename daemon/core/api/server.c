@@ -9,7 +9,7 @@
 
 #include <openssl/ssl.h>
 
-#include "api/server.h"
+#include "core/api/server.h"
 #include "lib/str.h"
 #include "tls/certificate.h"
 #include "tls/context.h"

@@ -10,12 +10,12 @@
 
 #include <uv.h>
 
-#include "api/api.h"
-#include "api/exchange.h"
-#include "api/jobs.h"
-#include "api/peer.h"
-#include "api/request.h"
 #include "api/view.h"
+#include "core/api/api.h"
+#include "core/api/exchange.h"
+#include "core/api/jobs.h"
+#include "core/api/peer.h"
+#include "core/api/request.h"
 #include "http/httpd.h"
 #include "rules/reply.h"
 

@@ -5,8 +5,8 @@
 
 #include <openssl/crypto.h>
 
-#include "api/resources.h"
-#include "api/server.h"
+#include "core/api/resources.h"
+#include "core/api/server.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
 #include "rules/digest.h"

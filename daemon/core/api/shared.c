@@ -3,9 +3,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "api/resources.h"
-#include "api/server.h"
-#include "capacity/failure_risk.h"
+#include "core/api/resources.h"
+#include "core/api/server.h"
+#include "core/capacity/failure_risk.h"
 #include "lib/clock.h"
 #include "lib/util.h"
 #include "rules/expiry.h"

@@ -1,4 +1,4 @@
-#include "api/resources.h"
+#include "core/api/resources.h"
 
 #include <math.h>
 #include <stdlib.h>
@@ -7,7 +7,7 @@
 
 #include <drover/enums.h>
 
-#include "api/server.h"
+#include "core/api/server.h"
 #include "lib/clock.h"
 #include "lib/str.h"
 #include "rules/correlate.h"

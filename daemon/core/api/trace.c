@@ -1,4 +1,4 @@
-#include "api/resources.h"
+#include "core/api/resources.h"
 #include "lib/str.h"
 #include "lib/util.h"
 
@@ -10,7 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "api/server.h"
+#include "core/api/server.h"
 #include "lib/json_get.h"
 #include "shm/sigbus.h"
 #include "store/usage_requests.h"

@@ -5,8 +5,8 @@
 #include <string.h>
 #include <strings.h>
 
-#include "api/resources.h"
-#include "api/server.h"
+#include "core/api/resources.h"
+#include "core/api/server.h"
 #include "lib/clock.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
@@ -45,11 +45,10 @@ struct usage_query {
 	struct usage_graph	 graph;
 	char			 model[MODEL_NAME_BYTES]; /* of the graph */
 	json_t			*body;
-	json_t			*curves, *daily_nodes;
+	json_t			*curves, *daily_nodes, *gaps;
 	char			*rows, *total;	/* JSON arrays */
 	void			*image;		/* a backup, or NULL */
 	size_t			 image_bytes;
-	void			(*read)(void *query);
 	void			(*respond)(struct usage_query *query);
 };
 
@@ -58,21 +57,15 @@ read_rows(void *context)
 {
 	struct usage_query *query = context;
 
-	query->rows = usage_report_rows(&query->db, &query->range, query->by);
+	query->graph.model = query->model;
+	if (query->graph.counter != NULL)
+		query->curves = usage_report_curves(&query->db, &query->graph);
+	else
+		query->rows = usage_report_rows(&query->db, &query->range,
+		    query->by);
 	if (query->rows != NULL)
 		query->total = usage_report_rows(&query->db, &query->range, "");
-	query->daily_nodes = usage_report_daily_nodes(&query->db,
-	    &query->range);
-	usage_db_close(&query->db);
-}
-
-static void
-read_curves(void *context)
-{
-	struct usage_query *query = context;
-
-	query->graph.model = query->model;
-	query->curves = usage_report_curves(&query->db, &query->graph);
+	query->gaps = usage_report_gaps(&query->db, &query->range);
 	query->daily_nodes = usage_report_daily_nodes(&query->db,
 	    &query->range);
 	usage_db_close(&query->db);
@@ -103,6 +96,7 @@ on_rows(void *context, bool ran)
 	json_decref(query->body);
 	json_decref(query->curves);
 	json_decref(query->daily_nodes);
+	json_decref(query->gaps);
 	free(query->rows);
 	free(query->total);
 	free(query);
@@ -116,8 +110,8 @@ start_query(struct api_exchange *exchange, const struct usage_query *asked)
 	if (query != NULL) {
 		*query = *asked;
 		query->queued = (struct api_job){ .context = query,
-			.run = query->read, .done = on_rows,
-			.exchange = exchange };
+			.run = query->image != NULL ? export_rows : read_rows,
+			.done = on_rows, .exchange = exchange };
 		query->exchange = exchange;
 		query->db.directory = exchange->api->state_directory;
 		if (api_job_add(exchange->api, API_QUEUE_REPORTS,
@@ -139,11 +133,14 @@ add_missing(json_t *body, const char *node, const char *reason)
 }
 
 static void
-add_daily_nodes(struct usage_query *query)
+add_stored_gaps(struct usage_query *query)
 {
 	json_t *node;
 	size_t i;
 
+	json_array_foreach(query->gaps, i, node)
+		add_missing(query->body, json_get_text(node, "node"),
+		    json_get_text(node, "reason"));
 	json_array_foreach(query->daily_nodes, i, node)
 		add_missing(query->body, json_string_value(node),
 		    "has requests that an older version or a backup recorded "
@@ -155,12 +152,12 @@ send_report(struct usage_query *query)
 {
 	struct json_writer text = { 0 };
 
-	if (query->total == NULL) {
+	if (query->total == NULL || query->gaps == NULL) {
 		exchange_refuse(query->exchange, query->db.status == 0 ?
 		    REPLY_BAD_FIELD : REPLY_INTERNAL, query->db.error);
 		return;
 	}
-	add_daily_nodes(query);
+	add_stored_gaps(query);
 	json_writer_text(&text, ",\"usage\":");
 	json_writer_text(&text, query->rows);
 	json_writer_text(&text, ",\"total\":");
@@ -173,12 +170,12 @@ send_report(struct usage_query *query)
 static void
 send_curves(struct usage_query *query)
 {
-	if (query->curves == NULL) {
+	if (query->curves == NULL || query->gaps == NULL) {
 		exchange_refuse(query->exchange, REPLY_INTERNAL,
 		    query->db.error);
 		return;
 	}
-	add_daily_nodes(query);
+	add_stored_gaps(query);
 	json_object_set(query->body, "curves", query->curves);
 	exchange_reply(query->exchange, REPLY_OK, json_incref(query->body));
 }
@@ -216,12 +213,11 @@ parse_period(const char *text, int64_t now_ns, int seconds, bool last,
 {
 	int64_t day, time_ns;
 
-	if (when_parse_day(text, now_ns, last, &day) != 0)
+	if (when_parse_day(NULL, text, now_ns, last, &day) != 0)
 		return false;
 	*period = (day + last) * (DAY_S / seconds) - last;
-	if (seconds < DAY_S && (strchr(text, ':') != NULL ||
-	    when_is_zoneless(text)) &&
-	    when_parse(text, now_ns, &time_ns) == 0)
+	if (seconds < DAY_S && !when_is_day(text) &&
+	    when_parse_in(NULL, text, now_ns, &time_ns) == 0)
 		*period = time_ns / NS_PER_S / seconds;
 	return true;
 }
@@ -291,7 +287,6 @@ parse_report(const struct api_request *request, struct usage_query *query)
 	json_object_set_new(query->body, "until",
 	    name_period(range, range->last));
 	json_object_set_new(query->body, "period", json_string(table->period));
-	query->read = read_rows;
 	query->respond = send_report;
 	return NULL;
 }
@@ -352,7 +347,6 @@ parse_graph(const struct api_request *request, struct usage_query *query)
 	query->range = usage_report_range(graph);
 	json_object_set_new(query->body, "source_step_s",
 	    json_integer(usage_tables[query->range.period].seconds));
-	query->read = read_curves;
 	query->respond = send_curves;
 	return NULL;
 }
@@ -381,7 +375,7 @@ resource_report_reply(struct api_exchange *exchange, json_t *body,
     int64_t start_s, int64_t now_s)
 {
 	struct usage_query query = { .by = "model", .body = body,
-		.read = read_rows, .respond = send_report };
+		.respond = send_report };
 
 	/* Columns of one second select the finest table that has the period. */
 	query.range = usage_report_range(&(struct usage_graph){
@@ -489,8 +483,7 @@ resource_keys_reply(struct api_exchange *exchange, json_t *body)
 {
 	start_query(exchange, &(struct usage_query){ .by = "key,node",
 	    .range = { USAGE_DAY, utc_day(clock_ns(CLOCK_REALTIME)) - 30,
-	    INT32_MAX }, .body = body, .read = read_rows,
-	    .respond = send_keys });
+	    INT32_MAX }, .body = body, .respond = send_keys });
 }
 
 static void
@@ -504,5 +497,5 @@ void
 resource_backup_reply(struct api_exchange *exchange, void *image, size_t size)
 {
 	start_query(exchange, &(struct usage_query){ .image = image,
-	    .image_bytes = size, .read = export_rows, .respond = send_backup });
+	    .image_bytes = size, .respond = send_backup });
 }

@@ -4,9 +4,9 @@
  */
 #include <stdio.h>
 
-#include "api/rights.h"
-#include "api/resources.h"
-#include "api/server.h"
+#include "core/api/rights.h"
+#include "core/api/resources.h"
+#include "core/api/server.h"
 #include "lib/str.h"
 #include "lib/version.h"
 
@@ -37,10 +37,7 @@ answer(struct api_exchange *exchange, enum role role)
 	    "caller", caller));
 }
 
-/*
- * Fall back to viewer if no member responds.  An older member responds without
- * these roles, in which case the local role applies.
- */
+/* Fall back to viewer if no member responds. */
 static void
 on_role(void *context, enum reply reply, const void *bytes, size_t length)
 {
@@ -59,8 +56,6 @@ on_role(void *context, enum reply reply, const void *bytes, size_t length)
 		exchange->peer.role = (enum role)role_of_account(here);
 	if (role_of_account(beyond) > ROLE_NONE)
 		role = (enum role)role_of_account(beyond);
-	else if (body != NULL)
-		role = exchange->peer.role;
 	answer(exchange, role);
 	json_decref(body);
 	api_handle_closed(api);

@@ -1,4 +1,4 @@
-#include "capacity/failure_risk.h"
+#include "core/capacity/failure_risk.h"
 
 #include <errno.h>
 #include <inttypes.h>

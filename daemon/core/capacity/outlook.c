@@ -5,13 +5,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "capacity/outlook.h"
+#include "core/capacity/outlook.h"
 #include "lib/util.h"
 #include "store/series_header.h"
+#include "text/when.h"
 
 const struct outlook_kind outlook_kinds[OUTLOOK_RESOURCES] = {
 #define CAPACITY(NAME, ...)	{ __VA_ARGS__ },
-#include "capacity/resources.def"
+#include "core/capacity/resources.def"
 #undef CAPACITY
 };
 
@@ -23,6 +24,9 @@ struct outlook_work {
 	struct demand	 demand[OUTLOOK_RESOURCES];
 	/* The total capacity of the nodes that have data, for each hour. */
 	double		 sizes[OUTLOOK_RESOURCES][SEASON_HISTORY];
+	/* By how many hours the local clock differs from today's. */
+	int		 shifts[SEASON_HISTORY + SEASON_AHEAD_MAX];
+	struct season_forecast	local;	/* on today's clock */
 };
 
 static bool
@@ -200,6 +204,31 @@ start_from_now(struct outlook_row *row)
 	}
 }
 
+/* People follow the local clock, so their pattern moves when that changes. */
+static int
+forecast_row(struct outlook_work *work, struct outlook_row *row)
+{
+	double past[SEASON_HISTORY];
+	int error, at, hours;
+
+	for (int i = 0; i < SEASON_HISTORY; i++) {
+		at = i - work->shifts[i];
+		past[i] = row->past[MIN(MAX(at, 0), SEASON_HISTORY - 1)];
+	}
+	error = season_forecast(past, SEASON_HISTORY, work->query->hours,
+	    &work->local);
+	row->forecast.known = work->local.known;
+	row->forecast.hours = work->local.hours;
+	hours = (int)work->local.hours;
+	for (int i = 0; i < hours; i++) {
+		at = i + work->shifts[SEASON_HISTORY + i];
+		at = MIN(MAX(at, 0), hours - 1);
+		row->forecast.value[i] = work->local.value[at];
+		row->forecast.peak[i] = work->local.peak[at];
+	}
+	return error;
+}
+
 static int
 forecast_resource(struct outlook_work *work, const struct outlook_node *node,
     enum outlook_resource resource, bool *young)
@@ -219,8 +248,7 @@ forecast_resource(struct outlook_work *work, const struct outlook_node *node,
 	row->now = used_of(row, node->now[resource]);
 	for (hour = 0; hour < SEASON_HISTORY; hour++)
 		row->past[hour] = used_of(row, work->hours[resource][hour]);
-	if (season_forecast(row->past, SEASON_HISTORY, work->query->hours,
-	    &row->forecast) != 0) {
+	if (forecast_row(work, row) != 0) {
 		free(row);
 		return -ENOMEM;
 	}
@@ -317,8 +345,7 @@ finish_demand(struct outlook_work *work, enum outlook_resource resource)
 	row->limit = work->outlook->untold.count > 0 ? NAN : slots->size;
 	if (resource != OUTLOOK_SLOTS)
 		row->limit *= demand_per_slot(row->past, slots->past);
-	return season_forecast(row->past, SEASON_HISTORY, work->query->hours,
-	    &row->forecast);
+	return forecast_row(work, row);
 }
 
 /* Assume that nodes with no data for an hour were as full as the others. */
@@ -346,6 +373,10 @@ forecast_cluster(struct outlook_work *work)
 	int error = 0;
 	size_t i;
 
+	for (i = 0; i < ARRAY_SIZE(work->shifts); i++)
+		work->shifts[i] = (int)((when_local(work->outlook->start_s +
+		    ((int64_t)i - SEASON_HISTORY) * SERIES_HOUR_S) -
+		    when_local(query->now_s)) / SERIES_HOUR_S);
 	qsort(query->nodes, query->count, sizeof(*query->nodes), by_name);
 	for (i = 0; error == 0 && i < query->count; i++)
 		error = forecast_node(work, &query->nodes[i]);

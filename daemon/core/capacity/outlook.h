@@ -46,7 +46,7 @@ double	demand_per_slot(const double rate[SEASON_HISTORY],
 
 enum outlook_resource {
 #define CAPACITY(NAME, ...)	OUTLOOK_##NAME,
-#include "capacity/resources.def"
+#include "core/capacity/resources.def"
 #undef CAPACITY
 	OUTLOOK_RESOURCES
 };

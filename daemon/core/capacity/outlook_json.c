@@ -1,7 +1,7 @@
 /* Encode a capacity forecast as JSON for the management API. */
 #include <math.h>
 
-#include "capacity/outlook.h"
+#include "core/capacity/outlook.h"
 #include "lib/json_writer.h"
 #include "lib/util.h"
 #include "store/series_header.h"

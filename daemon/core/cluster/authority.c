@@ -16,7 +16,7 @@
 #include "process/log.h"
 #include "rules/kind.h"
 
-/* The MESSAGE_SEAT prefix that announces a CA.  Older versions ignore it. */
+/* The MESSAGE_SEAT prefix that announces a CA. */
 #define AUTHORITY	"authority "
 /* How long the leader waits for a requested CA before creating it. */
 #define DUE_MS		5000
@@ -104,20 +104,7 @@ cluster_authority_holder(const struct cluster *cluster)
 	return choose_signer(cluster, false);
 }
 
-/* Return true for droverd versions that trust only a single authority. */
-static bool
-lacks_pinning(const char *version)
-{
-	unsigned int major = 0, minor = 0;
-
-	return sscanf(version, "%u.%u", &major, &minor) != 2 ||
-	    (major == 0 && minor < 3);
-}
-
-/*
- * Find a node that a new authority would cut off, because its key is not
- * pinned or its version does not support pinned keys.
- */
+/* Find a node that a new authority would cut off, as its key is not pinned. */
 static const struct row_node *
 find_incompatible_node(const struct cluster *cluster)
 {
@@ -126,8 +113,7 @@ find_incompatible_node(const struct cluster *cluster)
 
 	STATE_EACH(node, state, NODE)
 		if (strcmp(node->name, cluster->name) != 0 &&
-		    !node->agentless && (state_pin(state, node->name) == NULL ||
-		    lacks_pinning(node->version)))
+		    !node->agentless && state_pin(state, node->name) == NULL)
 			return node;
 	return NULL;
 }
@@ -185,8 +171,7 @@ cluster_certify_self(struct shared *shared, char detail[TLS_DETAIL_BYTES])
 	mark_path(shared, "cluster", directory);
 	if (error == 0)
 		error = authority_request(directory, core, detail);
-	if (error == 0 &&
-	    cluster_router_key_is_supported(shared_current(shared)))
+	if (error == 0)
 		error = authority_request_router(directory, router, detail);
 	return error != 0 ? error :
 	    sign_own_requests(directory, &identity, core, router, detail);
@@ -234,9 +219,6 @@ cluster_authority_renew(struct cluster *cluster, enum api_rekey how,
 		return REPLY_LEVEL_TOO_LOW;
 	}
 	text[0] = '\0';
-	if (state_meta(cluster->shared->current)->feature_level <
-	    FEATURE_REKEY)
-		return REPLY_LEVEL_TOO_LOW;
 	if (how == API_REKEY_TRY || (how == API_REKEY_DUE &&
 	    !is_renewal_due(cluster)))
 		return REPLY_OK;

@@ -13,7 +13,7 @@
 #include <jansson.h>
 #include <openssl/crypto.h>
 
-#include "api/passed.h"
+#include "core/api/passed.h"
 #include "core/cluster/cluster.h"
 #include "core/state/shared_marks.h"
 #include "lib/clock.h"
@@ -218,7 +218,7 @@ build_request(struct cluster *cluster, bool replace)
 		    detail);
 		return NULL;
 	}
-	/* An older member would pin a new key in "request" at once. */
+	/* A member would pin a new key in "request" at once. */
 	return json_pack("{s:s, s:s*}", replace ? "successor" : "request", core,
 	    "router", router[0] != '\0' ? router : NULL);
 }
@@ -231,7 +231,7 @@ request_certificate(struct cluster *cluster, bool replace)
 
 	/*
 	 * Prefer a node that has announced our authority, because others may
-	 * lack its key or have a former one.  Older versions announce nothing.
+	 * lack its key or have a former one.
 	 */
 	if (whom == NULL)
 		whom = cluster_authority_holder(cluster);

@@ -203,7 +203,7 @@ clones_receive_report(struct cluster *cluster, const char *text)
 		return;
 	str_fmt(cluster->clones.finding, sizeof(cluster->clones.finding),
 	    "%s at %s has a clone at %s, which is refused; "
-	    "run there: droverd join --name NAME TOKEN",
+	    "run there: droverd join --name NAME",
 	    CLIP(cluster->name, 64), CLIP(json_get_text(object, "holder"), 46),
 	    CLIP(json_get_text(object, "clone"), 46));
 	cluster->clones.until_ms = uv_now(cluster->loop) + FORGET_MS;

@@ -14,6 +14,7 @@
 #include "core/heal/step_route.h"
 #include "process/child.h"
 #include "process/log.h"
+#include "store/releases.h"
 #include "tls/authority.h"
 
 #define POLL_MS		500
@@ -111,6 +112,26 @@ is_pinned_peer(void *context, const struct identity *identity)
 	    pin != NULL && identity_has_key(identity, pin->key);
 }
 
+/* The node redials, so log its refusal only once. */
+static enum link_screening
+screen_peer(void *context, struct link_claim *claim)
+{
+	struct cluster *cluster = context;
+	struct peers_node *node = peers_add(&cluster->peers, claim->node);
+	struct hello about;
+
+	if (node == NULL || hello_parse(&about, claim->hello) != 0 ||
+	    !release_is_too_old(about.version))
+		return clones_screen(cluster, claim);
+	release_format_refusal(claim->detail, sizeof(claim->detail),
+	    claim->node, about.version);
+	if (!node->is_too_old)
+		log_warnx("%s", claim->detail);
+	node->is_too_old = true;
+	str_clip(node->failed, sizeof(node->failed), claim->detail);
+	return LINK_SCREEN_REFUSE;
+}
+
 static void
 handle_link_up(void *context, const char *name, uint64_t server,
     const char *hello)
@@ -119,18 +140,13 @@ handle_link_up(void *context, const char *name, uint64_t server,
 	struct peers_node *node = peers_add(&cluster->peers, name);
 
 	(void)server;
-	/* Older versions accept a clone. */
-	if (cluster->hello.clone) {
-		links_drop(cluster->links, name, "this host is a clone");
-		return;
-	}
 	if (node == NULL || hello_parse(&node->about, hello) != 0) {
 		links_drop(cluster->links, name, "invalid node description");
 		return;
 	}
 	reported_begin(&node->rows);
 	node->linked = true;
-	node->reported = false;
+	node->reported = node->is_too_old = false;
 	node->authority_s = 0;
 	node->unknown_since_ms = 0;
 	node->failed[0] = '\0';
@@ -206,6 +222,7 @@ handle_link_failed(void *context, const char *name, const char *why)
 	    sizeof(node->failed) - 1) == 0)
 		return;
 	str_clip(node->failed, sizeof(node->failed), why);
+	node->is_too_old = false;
 	node->refusal = legacy_parse_link_cause(why, name);
 	log_info("cannot link to %s: %s", name, why);
 }
@@ -379,7 +396,7 @@ start_links(struct cluster *cluster, const char *directory,
 		    .knows = is_pinned_peer, .up = handle_link_up,
 		    .down = handle_link_down, .heard = handle_heartbeat,
 		    .received = handle_frame, .joining = cluster_hear_joining,
-		    .screen = clones_screen, .screened = clones_handle_refusal,
+		    .screen = screen_peer, .screened = clones_handle_refusal,
 		    .refused = handle_link_refused,
 		    .failed = handle_link_failed } };
 	char *hello;
@@ -488,7 +505,6 @@ cluster_start(struct cluster *cluster)
 	if (authority_settle(path, detail) != 0)
 		log_warnx("%s", detail);
 	cluster_authority_load(cluster);
-	cluster_router_key_remove_stale(cluster);
 	error = authority_node(path, &self, detail);
 	/* Abandon the log first, because our hello says whether we have one. */
 	if (error == 0 && mark_is_there(cluster->shared, MARK_DISMISSED)) {
@@ -546,16 +562,8 @@ send_goodbye(const struct cluster *cluster, const char *node)
 void
 cluster_say_goodbye(struct cluster *cluster)
 {
-	const struct peers_node *node;
-	size_t i;
-
-	for (i = 0; cluster->links != NULL && i < cluster->peers.count; i++) {
-		node = cluster->peers.nodes[i];
-		if (!node->linked)
-			continue;
-		cluster_report_shutdown(cluster, node);
-		send_goodbye(cluster, node->name);
-	}
+	if (cluster->links != NULL)
+		cluster_broadcast(cluster, send_goodbye);
 }
 
 void

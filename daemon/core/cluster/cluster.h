@@ -39,9 +39,9 @@
 
 #include <uv.h>
 
-#include "api/api.h"
 #include "cluster/links.h"
 #include "cluster/suspicion.h"
+#include "core/api/api.h"
 #include "core/heal/healer.h"
 #include "core/publish/peers.h"
 #include "raft/membership.h"
@@ -306,9 +306,6 @@ void	cluster_restart_core(struct cluster *cluster, const char *why);
  * report_capture().  findings is the result of faults_build_report(), or NULL.
  */
 void	cluster_report_changes(struct cluster *cluster, const char *findings);
-/* Like report_step(), but without the rows that older nodes would misread. */
-struct flight_record *cluster_report_step(const struct cluster *cluster,
-	    struct report *report);
 void	cluster_report_receive_findings(struct cluster *cluster,
 	    struct peers_node *node, const void *bytes, size_t length);
 /* Send an event to the view's subscribers, and optionally to the members. */
@@ -318,9 +315,6 @@ void	cluster_report_all_rows(struct cluster *cluster,
 	    struct peers_node *node);
 void	cluster_report_schema(struct cluster *cluster,
 	    const struct peers_node *node, enum cluster_message type);
-/* Withdraw the schema before the link is closed; see report_farewell(). */
-void	cluster_report_shutdown(struct cluster *cluster,
-	    const struct peers_node *node);
 void	cluster_report_receive_rows(struct cluster *cluster,
 	    struct peers_node *node, const void *bytes, size_t length);
 void	cluster_report_receive_event(struct cluster *cluster,
@@ -536,15 +530,11 @@ enum reply cluster_authority_renew(struct cluster *cluster,
 void	cluster_authority_poll(struct cluster *cluster);
 
 /* Functions in router_key.c. */
-/* Return true if this node's router can be given a key of its own. */
-bool	cluster_router_key_is_supported(const struct cluster_state *state);
 /* Close links with a replaced key.  The leader also orders the replacements. */
 void	cluster_router_key_poll(struct cluster *cluster);
 /* Handle a MESSAGE_SEAT text.  Returns true if it was such an order. */
 bool	cluster_router_key_handle_message(struct cluster *cluster,
 	    const struct peers_node *node, const char *text);
-/* Remove a router.pem that is left from an earlier membership. */
-void	cluster_router_key_remove_stale(const struct cluster *cluster);
 /* Return true if a core has a pinned key or its successor, or has no pin. */
 bool	cluster_key_is_accepted(const struct cluster_state *state,
 	    const struct identity *identity);

@@ -8,8 +8,7 @@
  * configuration shares its history and only needs to be told the epoch.  Any
  * other server must abandon its log; the leader orders this immediately, and a
  * follower does so after a delay.  A member does not exchange Raft messages
- * within its own epoch until it has heard from the other members.  An older
- * droverd reports no epoch and is accepted as it is.
+ * within its own epoch until it has heard from the other members.
  *
  * If a node was removed before it ran a recovery, the nodes that removed it do
  * not treat its epoch as later.
@@ -23,7 +22,7 @@
 #include "cluster/link_frame.h"
 #include "core/cluster/cluster.h"
 #include "core/state/shared_marks.h"
-#include "effector/journal.h"
+#include "effector/message.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
 #include "process/log.h"
@@ -35,7 +34,7 @@
  * log.  The leader does not wait.
  */
 #define DISMISS_WAIT_MS	10000
-/* The MESSAGE_SEAT prefix that announces an epoch; older versions skip it. */
+/* The MESSAGE_SEAT prefix that announces an epoch. */
 #define EPOCH		"epoch "
 #define EPOCH_BYTES	(HELLO_RECOVERIES_BYTES + 24)
 /* The file that holds the epoch of the last leader, even on a non-member. */
@@ -162,8 +161,8 @@ compare_epochs(const struct cluster *cluster, const struct peers_node *node)
 {
 	const struct hello *own = &cluster->hello, *other = &node->about;
 
-	if (!own->has_log || !other->has_log || !other->tells_epoch ||
-	    other->epoch == own->epoch || !cluster_is_member(cluster, node))
+	if (!own->has_log || !other->has_log || other->epoch == own->epoch ||
+	    !cluster_is_member(cluster, node))
 		return 0;
 	return other->epoch > own->epoch && !is_foreign(cluster, other) ? 1 :
 	    -1;
@@ -292,7 +291,7 @@ find_leader_roster(const struct cluster *cluster, uint64_t *epoch)
 		*epoch = cluster->hello.epoch;
 		return cluster->rosters.current;
 	}
-	if (node == NULL || !node->linked || !node->about.tells_epoch ||
+	if (node == NULL || !node->linked ||
 	    strcmp(roster_leader(node->roster), node->name) != 0)
 		return NULL;
 	*epoch = node->about.epoch;
@@ -401,6 +400,5 @@ cluster_epoch_shares(struct cluster *cluster, const char *name)
 	/* The node with the later epoch decides whether to accept the other. */
 	if (order != 0)
 		return order > 0 || is_in_configuration(cluster, node);
-	return !node->about.tells_epoch ||
-	    (cluster_is_settled(cluster) && !is_in_doubt(cluster));
+	return cluster_is_settled(cluster) && !is_in_doubt(cluster);
 }

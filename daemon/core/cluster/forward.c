@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "api/passed.h"
+#include "core/api/passed.h"
 #include "core/cluster/cluster.h"
 #include "lib/str.h"
 

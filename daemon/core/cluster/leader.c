@@ -12,6 +12,8 @@
 #include "core/publish/publish.h"
 #include "core/publish/row_text.h"
 #include "detect/fault.h"
+#include "lib/clock.h"
+#include "lib/clock_step.h"
 #include "lib/str.h"
 #include "rules/fault.h"
 
@@ -231,7 +233,7 @@ cluster_is_removed(struct cluster *cluster, char line[CLUSTER_REMOVAL_BYTES])
 
 	if (cluster->hello.clone) {
 		str_fmt(line, CLUSTER_REMOVAL_BYTES, "this host is a clone of "
-		    "%s; run \"droverd join --name NAME TOKEN\"",
+		    "%s; run \"droverd join --name NAME\"",
 		    CLIP(cluster->name, 40));
 		return true;
 	}
@@ -290,7 +292,9 @@ bool
 quorum_fault_get(const struct cluster *cluster, struct row_fault *fault)
 {
 	return cluster->leadership.lost && !cluster->leadership.removed &&
-	    quorum_fault_build(cluster, cluster->leadership.lost_wall_ms,
+	    quorum_fault_build(cluster, clock_step_rebase_ms(
+	    cluster->leadership.lost_wall_ms, clock_ms(CLOCK_REALTIME),
+	    (int64_t)uv_now(cluster->loop) - cluster->leadership.seen_ms),
 	    fault);
 }
 

@@ -174,16 +174,9 @@ count_interfaces(struct cluster *cluster, const struct peers_node *node)
 int64_t
 liveness_get_timeout_ms(const struct config *config)
 {
-	int64_t silence_ms = 0, checks_ms;
-
-	if (config_is_changed(config, "detection.timeout"))
-		silence_ms = (int64_t)config->detection.timeout_ms;
-	if (!config_is_changed(config, "detection.failure_threshold") &&
-	    !config_is_changed(config, "detection.check_interval"))
-		return silence_ms;
-	checks_ms = (int64_t)(config->detection.failure_threshold *
+	return (int64_t)MAX(config->detection.timeout_ms,
+	    config->detection.failure_threshold *
 	    config->detection.check_interval_ms);
-	return checks_ms > silence_ms ? checks_ms : silence_ms;
 }
 
 void
@@ -200,8 +193,6 @@ liveness_check_nodes(struct cluster *cluster, int64_t late_ms)
 	check_machines(cluster, now_ms);
 	for (i = 0; i < cluster->peers.count; i++)
 		count_interfaces(cluster, cluster->peers.nodes[i]);
-	cluster->suspicions.tells_cut_off =
-	    state_meta(state)->feature_level >= FEATURE_LEARNING;
 	cluster->suspicions.silence_ms =
 	    liveness_get_timeout_ms(cluster->config);
 	suspicion_late(&cluster->suspicions, late_ms, now_ms);

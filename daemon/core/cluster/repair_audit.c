@@ -13,7 +13,7 @@
 #include "rules/kind.h"
 #include "rules/line.h"
 
-/* The MESSAGE_SEAT prefix that reports a repair; older versions ignore it. */
+/* The MESSAGE_SEAT prefix that reports a repair. */
 #define MENDED		"mended "
 #define AGAIN_MS	10000
 

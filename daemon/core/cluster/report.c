@@ -44,23 +44,6 @@ cluster_report_schema(struct cluster *cluster, const struct peers_node *node,
 	free(record);
 }
 
-void
-cluster_report_shutdown(struct cluster *cluster, const struct peers_node *node)
-{
-	struct flight_record *record;
-
-	if (node->about.schema == cluster->hello.schema)
-		return;
-	record = report_farewell();
-	if (record != NULL && node->about.has_log)
-		(void)links_send(cluster->links, node->name, MESSAGE_ROWS,
-		    record, record->bytes);
-	if (record != NULL && node->views)
-		(void)links_send(cluster->links, node->name, MESSAGE_VIEW,
-		    record, record->bytes);
-	free(record);
-}
-
 static struct report_stream_link
 link_to(const struct cluster *cluster, const struct peers_node *node)
 {
@@ -97,16 +80,6 @@ cluster_report_all_rows(struct cluster *cluster, struct peers_node *node)
 		send_findings(cluster, node, faults_build_full_report(faults));
 }
 
-struct flight_record *
-cluster_report_step(const struct cluster *cluster, struct report *report)
-{
-	const struct cluster_state *state = cluster_shared(cluster);
-
-	if (state == NULL || state_meta(state)->feature_level < FEATURE_DEATHS)
-		report_withhold_direct(report);
-	return report_step(report);
-}
-
 void
 cluster_report_changes(struct cluster *cluster, const char *findings)
 {
@@ -116,8 +89,7 @@ cluster_report_changes(struct cluster *cluster, const char *findings)
 
 	if (cluster->links == NULL)
 		return;
-	step = report_stream_wrap(cluster_report_step(cluster,
-	    cluster->report));
+	step = report_stream_wrap(report_step(cluster->report));
 	PEERS_EACH(node, &cluster->peers) {
 		if (!node->linked || !node->about.has_log)
 			continue;

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "capacity/failure_risk.h"
+#include "core/capacity/failure_risk.h"
 #include "core/cluster/cluster.h"
 #include "core/state/shared_marks.h"
 #include "lib/str.h"

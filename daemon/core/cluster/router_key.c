@@ -18,47 +18,15 @@
 #include "lib/str.h"
 #include "process/log.h"
 #include "store/releases.h"
-#include "tls/certified_name.h"
 #include "tls/pairing.h"
 #include "tls/pem.h"
 
-/*
- * MESSAGE_SEAT prefixes, followed by the hash of a key that is pinned for both
- * the core and the router.  Older versions ignore them.
- */
+/* A MESSAGE_SEAT prefix, before the hash of the shared key. */
 #define REPLACE		"replace key "
-#define SHARE		"share key "
 #define MARK_ROUTER	"cluster/" ROUTER_PEM
 #define CHECK_MS	1000
 /* Time for a node to redial its links after its key has changed. */
 #define REDIAL_MS	10000
-
-bool
-cluster_router_key_is_supported(const struct cluster_state *state)
-{
-	/* An older parent, which can start a newer core, lends node.pem. */
-	return state_meta(state)->feature_level >= FEATURE_BOUNDARIES &&
-	    getenv(ROUTER_KEY_ENVIRONMENT) != NULL;
-}
-
-/* Return true for a node that would refuse a member with a new key. */
-static bool
-is_too_old(const struct row_node *node)
-{
-	return !node->agentless && release_compare(node->version,
-	    release_needed(FEATURE_BOUNDARIES, 0)) < 0;
-}
-
-static bool
-may_replace_keys(const struct cluster_state *state)
-{
-	const struct row_node *node;
-
-	STATE_EACH(node, state, NODE)
-		if (is_too_old(node))
-			return false;
-	return state_meta(state)->feature_level >= FEATURE_BOUNDARIES;
-}
 
 /* Return the key that is pinned for both the core and the router, or NULL. */
 static const char *
@@ -68,23 +36,6 @@ find_shared_key(const struct cluster_state *state, const char *node)
 
 	return pin != NULL && state_router_pin(state, node) == NULL ? pin->key :
 	    NULL;
-}
-
-/* Older versions do not know the file, so they keep it when the node leaves. */
-void
-cluster_router_key_remove_stale(const struct cluster *cluster)
-{
-	const struct cluster_state *state = cluster->shared->current;
-	const struct row_pin *pin = state == NULL ? NULL :
-	    state_router_pin(state, cluster->name);
-	char directory[PATH_MAX];
-
-	mark_path(cluster->shared, "cluster", directory);
-	if (!pairing_key_is_stale(directory, pin == NULL ? "" : pin->key))
-		return;
-	mark_clear(cluster->shared, MARK_ROUTER);
-	log_info("removed " MARK_ROUTER ", which was left from an earlier "
-	    "membership");
 }
 
 /*
@@ -102,52 +53,47 @@ check_router_file(struct cluster *cluster)
 }
 
 static void
-apply_order(struct cluster *cluster, bool replace, const char *key)
+apply_order(struct cluster *cluster, const char *key)
 {
 	/* The order may have been sent before the key was replaced. */
-	if (strcmp(key, cluster->identity.key) != 0)
-		return;
-	cluster->renewal.replace_key = replace &&
-	    getenv(ROUTER_KEY_ENVIRONMENT) != NULL;
-	/*
-	 * After a downgrade, the other routers expect the core's key.  The
-	 * router must keep using it until it can be replaced.
-	 */
-	if (!replace && mark_is_there(cluster->shared, MARK_ROUTER))
-		mark_clear(cluster->shared, MARK_ROUTER);
+	if (strcmp(key, cluster->identity.key) == 0)
+		cluster->renewal.replace_key = true;
 }
 
 bool
 cluster_router_key_handle_message(struct cluster *cluster,
     const struct peers_node *node, const char *text)
 {
-	bool replace = str_has_prefix(text, REPLACE);
-
-	if (!replace && !str_has_prefix(text, SHARE))
+	if (!str_has_prefix(text, REPLACE))
 		return false;
 	if (strcmp(node->name, cluster->leader) == 0 &&
 	    cluster_roster_is_sure(cluster))
-		apply_order(cluster, replace,
-		    text + strlen(replace ? REPLACE : SHARE));
+		apply_order(cluster, text + strlen(REPLACE));
 	return true;
 }
 
 static void
 send_orders(struct cluster *cluster, const struct cluster_state *state)
 {
-	bool replace = may_replace_keys(state);
 	char text[sizeof(REPLACE) + IDENTITY_FINGERPRINT_BYTES];
 	const struct row_node *node;
 	const char *key;
 
+	/*
+	 * A node before 0.11.0 would reject the new key during the handshake,
+	 * and so would never receive the message that asks for an upgrade.
+	 */
+	STATE_EACH(node, state, NODE)
+		if (!node->agentless &&
+		    release_compare(node->version, "0.11.0") < 0)
+			return;
 	STATE_EACH(node, state, NODE) {
 		key = find_shared_key(state, node->name);
-		if (key == NULL || is_too_old(node))
+		if (key == NULL)
 			continue;
-		str_setf(text, sizeof(text), "%s%s", replace ? REPLACE : SHARE,
-		    key);
+		str_setf(text, sizeof(text), REPLACE "%s", key);
 		if (strcmp(node->name, cluster->name) == 0)
-			apply_order(cluster, replace, key);
+			apply_order(cluster, key);
 		else
 			(void)links_offer(cluster->links, node->name,
 			    MESSAGE_SEAT, text, strlen(text));

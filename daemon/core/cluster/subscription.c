@@ -53,7 +53,7 @@ cluster_view_send(struct cluster *cluster)
 		if (!taken && report_capture(&cluster->views.sent,
 		    cluster->publisher->tables,
 		    cluster->sample->wall_ns) == 0)
-			step = report_stream_wrap(cluster_report_step(cluster,
+			step = report_stream_wrap(report_step(
 			    &cluster->views.sent));
 		taken = true;
 		link = (struct report_stream_link){ cluster->links, node->name,

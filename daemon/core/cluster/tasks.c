@@ -12,7 +12,6 @@
 #include "rules/absence.h"
 #include "rules/plan.h"
 #include "rules/typed.h"
-#include "text/stored/legacy_text.h"
 
 static enum node_member
 get_member_kind(const struct consensus_server *servers, size_t count,
@@ -99,9 +98,8 @@ explain_sleep(const struct cluster *cluster, struct peers_node *node,
 		node->absence = (struct absence){ .kind = ABSENCE_ASLEEP };
 		str_set(node->absence.wake_address,
 		    sizeof(node->absence.wake_address), plan->device);
-		/* An older non-member node finds the address in the text. */
-		legacy_format_absence(node->reason, sizeof(node->reason),
-		    ABSENCE_ASLEEP, plan->device, "");
+		str_fmt(node->reason, sizeof(node->reason), "suspended while "
+		    "idle; Wake-on-LAN address %s", node->absence.wake_address);
 		return true;
 	}
 	if (node->woken_ms == 0 && service_is_awaited(publisher_table(
@@ -138,6 +136,10 @@ describe_node(const struct cluster *cluster, struct peers_node *node)
 		node->woken_ms = 0;
 	else if (row != NULL && explain_sleep(cluster, node, row))
 		described.found = NODE_DOWN;
+	if (described.found >= NODE_SUSPECT && node->is_too_old) {
+		str_clip(node->reason, sizeof(node->reason), node->failed);
+		node->absence = (struct absence){ .kind = ABSENCE_NONE };
+	}
 	described.reason = node->reason;
 	described.absence = node->absence;
 	described.in_flight = said == NULL ? NAN : said->in_flight;

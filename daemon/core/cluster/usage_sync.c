@@ -17,6 +17,7 @@
 #include <unistd.h>
 
 #include "core/cluster/cluster.h"
+#include "core/publish/events.h"
 #include "lib/clock.h"
 #include "lib/file.h"
 #include "lib/shortage.h"
@@ -25,6 +26,7 @@
 #include "process/grant.h"
 #include "process/log.h"
 #include "rules/key_rows.h"
+#include "store/usage_file.h"
 #include "store/usage_requests.h"
 #include "text/utc.h"
 
@@ -34,15 +36,9 @@
 #define FILES_MAX	32
 #define FILES_FIRST	4
 #define EXPIRY_MS	3600000	/* between deletions of old requests */
-#define USAGE_FEATURE_LEVEL 17	/* the first that records usage */
-
-/*
- * A file in the state directory costs more writes to the file system's journal
- * than its records cost in the database.  The core's own files therefore go to
- * this part of the runtime directory, but only between successful jobs.  Any
- * file that the next job does not store is moved to the state directory.
- */
-#define RECENT_NAME	"usage-recent"
+#define COPY_MS		86400000 /* between checks and copies of the file */
+/* One failure can be a passing shortage, or the start of a rebuild. */
+#define FAILURES_REPORTED 2
 
 struct usage_directory {
 	char		 path[PATH_MAX];
@@ -61,7 +57,9 @@ struct usage_job {
 	int64_t	 day;
 	int64_t	 expired_ns;	/* delete older requests, unless it is 0 */
 	int	 files;		/* how many to read at most */
+	bool	 verifies;	/* check the whole database, and copy it */
 	bool	 failed, behind;
+	bool	 held;		/* a writer has counters only in memory */
 };
 
 struct usage_sync {
@@ -70,23 +68,39 @@ struct usage_sync {
 	struct usage_job	 job;
 	uv_work_t		 work;
 	uv_timer_t		 timer;
+	/*
+	 * A file in the state directory costs more writes to the file system's
+	 * journal than its records cost in the database.  The core's own files
+	 * therefore go to "recent", but only between successful jobs.  Any file
+	 * that the next job does not store is moved to the spool.
+	 */
 	struct usage_directory	 spool, recent;
+	uv_fs_event_t		 file_watch;	/* of usage.db */
 	json_t			*received, *wanted, *totals;
 	json_t			*current;	/* nodes with no backlog */
 	int64_t			 day;		/* of totals */
 	int64_t			 expiry_ms;	/* when the next one is due */
+	int64_t			 verify_ms;	/* likewise */
+	int64_t			 watched_run;
+	int			 failures;	/* in a row */
 	bool			 busy, due, failed, behind, stopped;
 };
 
-/* The path of "recent" while the core may write to it, or NULL. */
-static const char *open_directory;
+static const char *recent_directory;
+static bool is_current;
 
 static void	schedule_job(struct usage_sync *sync);
 
 const char *
 usage_sync_recent_directory(void)
 {
-	return open_directory;
+	return recent_directory;
+}
+
+bool
+usage_sync_is_current(void)
+{
+	return is_current;
 }
 
 static int
@@ -113,26 +127,22 @@ list_files(struct usage_directory *directory)
 	return directory->count != -1 || !is_shortage(errno);
 }
 
-/* Returns true if the spool has a copy of the file at "path". */
+/*
+ * Returns true if the spool has a copy of the file at "path".  Otherwise leave
+ * a marker, because a reboot would delete the file; see usage_file.h.
+ */
 static bool
 copy_to_spool(const struct usage_sync *sync, const struct dirent *file,
     const char *path)
 {
-	int fd = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
 	char copy[PATH_MAX];
-	ssize_t length;
-	void *bytes;
-	bool copied;
+	int error;
 
-	if (fd == -1)
-		return false;
-	length = file_load(fd, SSIZE_MAX, &bytes);
-	close(fd);
 	spool_path(&sync->spool, file, copy);
-	copied = length >= 0 && file_replace(copy, 0600, &(struct file_piece){
-	    bytes, (size_t)length }, 1, FILE_UNSYNCED) == 0;
-	free(bytes);
-	return copied;
+	error = usage_file_copy(path, copy);
+	if (error != 0 && access(path, F_OK) == 0 && access(copy, F_OK) != 0)
+		(void)file_replace(copy, 0600, NULL, 0, FILE_UNSYNCED);
+	return error == 0;
 }
 
 /* Delete the files that are now stored elsewhere, and free the listing. */
@@ -180,11 +190,35 @@ add_file(struct usage_sync *sync, const struct usage_directory *directory,
 		close(fd);
 	if (records == NULL && is_shortage(error))
 		return false;
-	if (records == NULL)
-		log_warnx("discarding unreadable usage counters in %s", path);
+	/* The file is a marker if its content is in the runtime directory. */
+	spool_path(&sync->recent, file, path);
+	if (records == NULL && directory == &sync->spool &&
+	    access(path, F_OK) == 0)
+		return true;
 	usage_db_add(&sync->db, file->d_name, records);
 	json_decref(records);
 	return true;
+}
+
+/* Remove the markers of running writers from the listing of the spool. */
+static void
+skip_held_files(struct usage_sync *sync)
+{
+	struct usage_directory *spool = &sync->spool;
+	char path[PATH_MAX];
+	int kept = 0;
+
+	for (int i = 0; i < spool->count; i++) {
+		spool_path(spool, spool->files[i], path);
+		if (kept < sync->job.files && usage_file_is_held(path)) {
+			free(spool->files[i]);
+			sync->job.held |= !str_has_suffix(path,
+			    USAGE_FILE_RUNNING);
+		} else {
+			spool->files[kept++] = spool->files[i];
+		}
+	}
+	spool->count = MIN(spool->count, kept);
 }
 
 /* Returns true if all listed files have been added. */
@@ -225,11 +259,14 @@ run_job(uv_work_t *work)
 	const char *node;
 	json_t *value;
 
+	skip_held_files(sync);
 	usage_db_begin(&sync->db, job->day);
 	if (recent_known && sync->recent.count <= 0 && sync->spool.count == 0)
 		usage_db_forget_files(&sync->db);
+	if (job->verifies)
+		usage_db_verify(&sync->db);
 	job->behind = !spool_known || !add_files(sync, &sync->spool) ||
-	    !recent_known || !add_files(sync, &sync->recent);
+	    !recent_known || !add_files(sync, &sync->recent) || job->held;
 	if (job->expired_ns != 0)
 		usage_requests_expire(&sync->db, job->expired_ns);
 	json_object_foreach(job->received, node, value)
@@ -243,6 +280,8 @@ run_job(uv_work_t *work)
 	job->failed = !usage_db_commit(&sync->db);
 	release_files(sync, &sync->spool, !job->failed);
 	release_files(sync, &sync->recent, !job->failed);
+	if (job->verifies && !job->failed)
+		usage_db_save_copy(&sync->db);
 }
 
 static void
@@ -296,6 +335,65 @@ send_results(struct usage_sync *sync, const struct usage_job *job)
 }
 
 static void
+on_change(uv_fs_event_t *watch, const char *name, int events, int status)
+{
+	(void)name;
+	(void)events;
+	(void)status;
+	schedule_job(watch->data);
+}
+
+/* Each run opens the database anew, and so may have another file. */
+static void
+watch_database(struct usage_sync *sync)
+{
+	char path[PATH_MAX];
+
+	if (sync->stopped || sync->watched_run == sync->db.run)
+		return;
+	sync->watched_run = sync->db.run;
+	str_setf(path, sizeof(path), "%s/usage.db", sync->db.directory);
+	(void)uv_fs_event_stop(&sync->file_watch);
+	(void)uv_fs_event_start(&sync->file_watch, on_change, path, 0);
+}
+
+static void
+report_trouble(struct usage_sync *sync)
+{
+	const struct event_sink *sink = sync->cluster->sink;
+	struct usage_db *db = &sync->db;
+
+	if (sync->failed) {
+		if (++sync->failures == FAILURES_REPORTED)
+			event_emit(sink, EVENT_STORE_TROUBLE, "usage",
+			    "cannot update usage.db: %s", db->error);
+		return;
+	}
+	if (sync->failures >= FAILURES_REPORTED)
+		event_emit(sink, EVENT_STORE_MENDED, "usage",
+		    "usage.db is being written again");
+	sync->failures = 0;
+	if (db->notice[0] != '\0')
+		event_emit(sink, EVENT_STORE_TROUBLE, "usage", "%s",
+		    db->notice);
+	db->notice[0] = '\0';
+}
+
+/* Ask every node for all of its rows again. */
+static void
+restart_exchange(struct usage_sync *sync)
+{
+	const char *node;
+	json_t *value;
+
+	json_object_foreach(sync->current, node, value) {
+		json_object_set_new(sync->received, node, json_array());
+		json_object_set_new(sync->current, node, json_false());
+	}
+	sync->db.rebuilt = false;
+}
+
+static void
 finish_job(uv_work_t *work, int status)
 {
 	struct usage_sync *sync = work->data;
@@ -311,16 +409,23 @@ finish_job(uv_work_t *work, int status)
 		json_decref(sync->totals);
 		sync->totals = json_incref(job->totals);
 		sync->day = job->day;
+		if (job->verifies)
+			sync->verify_ms = clock_ms(CLOCK_BOOTTIME) + COPY_MS;
+		watch_database(sync);
 	}
+	/* Nothing can be published yet during the first job. */
+	if (job->files != FILES_FIRST)
+		report_trouble(sync);
 	send_results(sync, job);
+	if (sync->db.rebuilt)
+		restart_exchange(sync);
 	json_decref(job->received);
 	json_decref(job->wanted);
 	json_decref(job->asks);
 	json_decref(job->totals);
 	sync->busy = false;
-	if (!sync->failed && !sync->behind &&
-	    uv_is_active((uv_handle_t *)&sync->recent.watch))
-		open_directory = sync->recent.path;
+	is_current = !sync->failed && !sync->behind &&
+	    uv_is_active((uv_handle_t *)&sync->recent.watch);
 	if (sync->due || sync->failed || sync->behind)
 		schedule_job(sync);
 }
@@ -333,7 +438,7 @@ prepare_job(struct usage_sync *sync, int files)
 		.day = utc_day(clock_ns(CLOCK_REALTIME)) };
 	sync->received = json_object();
 	sync->wanted = json_object();
-	open_directory = NULL;
+	is_current = false;
 	sync->busy = true;
 	sync->due = false;
 }
@@ -349,7 +454,10 @@ on_timer(uv_timer_t *timer)
 {
 	struct usage_sync *sync = timer->data;
 
+	usage_file_begin_run(sync->spool.path);
 	prepare_job(sync, FILES_MAX);
+	sync->job.verifies = sync->failures <= FAILURES_REPORTED &&
+	    clock_ms(CLOCK_BOOTTIME) >= sync->verify_ms;
 	if (is_expiry_due(sync)) {
 		sync->expiry_ms = clock_ms(CLOCK_BOOTTIME) + EXPIRY_MS;
 		sync->job.expired_ns = clock_ns(CLOCK_REALTIME) - NS_PER_MS *
@@ -369,15 +477,6 @@ schedule_job(struct usage_sync *sync)
 }
 
 static void
-on_spool_change(uv_fs_event_t *watch, const char *name, int events, int status)
-{
-	(void)name;
-	(void)events;
-	(void)status;
-	schedule_job(watch->data);
-}
-
-static void
 watch_directory(struct usage_sync *sync, struct usage_directory *directory,
     const char *parent, const char *name)
 {
@@ -386,7 +485,7 @@ watch_directory(struct usage_sync *sync, struct usage_directory *directory,
 	(void)mkdir(directory->path, 0700);
 	uv_fs_event_init(sync->cluster->loop, &directory->watch);
 	directory->watch.data = sync;
-	(void)uv_fs_event_start(&directory->watch, on_spool_change,
+	(void)uv_fs_event_start(&directory->watch, on_change,
 	    directory->path, 0);
 }
 
@@ -404,12 +503,19 @@ usage_sync_start(struct cluster *cluster, const char *state_directory,
 	sync->db.node = cluster->name;
 	sync->current = json_object();
 	uv_timer_init(cluster->loop, &sync->timer);
-	sync->work.data = sync->timer.data = sync;
+	uv_fs_event_init(cluster->loop, &sync->file_watch);
+	sync->work.data = sync->timer.data = sync->file_watch.data = sync;
 	watch_directory(sync, &sync->spool, state_directory, GRANT_USAGE);
-	watch_directory(sync, &sync->recent, runtime_directory, RECENT_NAME);
+	watch_directory(sync, &sync->recent, runtime_directory, GRANT_RECENT);
+	recent_directory = sync->recent.path;
 	/* Budgets must apply from the first request after a restart. */
 	prepare_job(sync, FILES_FIRST);
 	run_job(&sync->work);
+	if (sync->db.rebuilt) {
+		log_warnx("%s/usage.db: %s", state_directory, sync->db.error);
+		json_decref(sync->job.totals);
+		run_job(&sync->work);
+	}
 	finish_job(&sync->work, 0);
 }
 
@@ -420,6 +526,7 @@ usage_sync_stop(struct usage_sync *sync)
 		return;
 	sync->stopped = true;
 	uv_close((uv_handle_t *)&sync->timer, NULL);
+	uv_close((uv_handle_t *)&sync->file_watch, NULL);
 	uv_close((uv_handle_t *)&sync->spool.watch, NULL);
 	uv_close((uv_handle_t *)&sync->recent.watch, NULL);
 }
@@ -429,9 +536,16 @@ usage_sync_free(struct usage_sync *sync)
 {
 	if (sync == NULL)
 		return;
-	open_directory = NULL;
+	is_current = false;
+	recent_directory = NULL;
+	/* Closing the database would lose a file that has just been deleted. */
+	if (sync->db.handle != NULL) {
+		usage_db_begin(&sync->db, sync->db.pruned_day);
+		(void)usage_db_commit(&sync->db);
+	}
 	(void)list_files(&sync->recent);
 	release_files(sync, &sync->recent, false);
+	usage_file_end_run();
 	usage_db_close(&sync->db);
 	json_decref(sync->received);
 	json_decref(sync->wanted);
@@ -500,6 +614,10 @@ usage_sync_fill_keys(struct usage_sync *sync, struct table_image *keys)
 {
 	if (sync == NULL)
 		return;
+	if (usage_db_is_suspect()) {
+		sync->verify_ms = 0;
+		schedule_job(sync);
+	}
 	/* Poll the spool if inotify is not available. */
 	if (sync->day != utc_day(clock_ns(CLOCK_REALTIME)) ||
 	    is_expiry_due(sync) ||
@@ -521,8 +639,6 @@ usage_sync_gap(const struct usage_sync *sync, const char *name)
 	    node->found == DROVER_NODE_STATE_SUSPECT ||
 	    node->found == DROVER_NODE_STATE_DOWN)
 		return "is unreachable; what it last reported is included";
-	if (node->about.level < USAGE_FEATURE_LEVEL)
-		return "runs an older version, which does not record usage";
 	return json_is_true(current) ? NULL :
 	    "has not delivered all of its counters yet";
 }

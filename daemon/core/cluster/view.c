@@ -106,6 +106,7 @@ adjust_member(const struct cluster *cluster, struct drover_member_row *row)
 		row->kind = (uint8_t)shared->member;
 	/* Without a link, the last report is stale. */
 	if (node != NULL && !node->linked) {
+		gaps_silence(DROVER_TABLE_MEMBER, row, true);
 		row->role = DROVER_MEMBER_ROLE_STOPPED;
 		row->leader[0] = '\0';
 		format_verdict(cluster, node, row->problem,
@@ -127,39 +128,18 @@ adjust_member(const struct cluster *cluster, struct drover_member_row *row)
 	return true;
 }
 
-static const char *
-node_of(enum drover_core_table table, const void *row)
-{
-	switch (table) {
-#define NODE_OF(name, NAME)						\
-	case DROVER_TABLE_##NAME:					\
-		return ((const struct drover_##name##_row *)row)->node;
-	NODE_OF(device, DEVICE)
-	NODE_OF(backend, BACKEND)
-	NODE_OF(model, MODEL)
-	NODE_OF(offload, OFFLOAD)
-	NODE_OF(bypass, BYPASS)
-	NODE_OF(process, PROCESS)
-	NODE_OF(gpu_process, GPU_PROCESS)
-	ROUTER_TABLE_LIST(NODE_OF)
-#undef NODE_OF
-	case DROVER_TABLE_NODE:
-		return ((const struct drover_node_row *)row)->name;
-	case DROVER_TABLE_MEMBER:
-		return ((const struct drover_member_row *)row)->name;
-	default:
-		return "";
-	}
-}
-
-/* Router rows describe activity, which ends when their node is down. */
+/* These rows describe activity, which ends when their node is down. */
 static bool
-is_router_table(enum drover_core_table table)
+is_activity(enum drover_core_table table)
 {
 	switch (table) {
 #define OF_ROUTER(name, NAME)	case DROVER_TABLE_##NAME:
 	ROUTER_TABLE_LIST(OF_ROUTER)
 #undef OF_ROUTER
+	case DROVER_TABLE_BYPASS:
+	case DROVER_TABLE_GPU_PROCESS:
+	case DROVER_TABLE_REQUEST_PROGRESS:
+	case DROVER_TABLE_SERVER_NOTE:
 		return true;
 	default:
 		return false;
@@ -226,7 +206,7 @@ adjust_host(const struct cluster *cluster, enum drover_core_table table,
     void *row)
 {
 	const char *watcher = json_get_string(json_object_get(
-	    cluster->watchers, node_of(table, row)), "node");
+	    cluster->watchers, merge_node_of(table, row)), "node");
 
 	if (watcher != NULL && table == DROVER_TABLE_NODE)
 		row_of_drain(row, cluster->shared);
@@ -286,7 +266,7 @@ filter_reported_row(void *context, enum drover_core_table table, void *row)
 		mark_intended(reported->cluster, row);
 	if (watcher != NULL)
 		return strcmp(watcher, reported->node) == 0;
-	if (strcmp(node_of(table, row), reported->node) != 0)
+	if (strcmp(merge_node_of(table, row), reported->node) != 0)
 		return false;
 	if (table == DROVER_TABLE_MEMBER)
 		return adjust_member(reported->cluster, row);
@@ -298,7 +278,7 @@ filter_reported_row(void *context, enum drover_core_table table, void *row)
 		mark_asleep(table, row);
 	else if (reported->state != DROVER_NODE_STATE_UP)
 		gaps_silence(table, row, down);
-	return !(down || asleep) || !is_router_table(table);
+	return !(down || asleep) || !is_activity(table);
 }
 
 /* Add a row for a node that has not reported since this core started. */
@@ -342,12 +322,14 @@ is_missing(const struct cluster *cluster, const char *name)
 static bool
 filter_recalled_row(void *context, enum drover_core_table table, void *row)
 {
-	if (absence_is_asleep(cluster_node_row(context, node_of(table, row))))
+	const char *node = merge_node_of(table, row);
+
+	if (absence_is_asleep(cluster_node_row(context, node)))
 		mark_asleep(table, row);
 	else
 		gaps_silence(table, row, true);
 	return adjust_host(context, table, row) == NULL &&
-	    is_missing(context, node_of(table, row));
+	    is_missing(context, node);
 }
 
 static int
@@ -420,10 +402,10 @@ filter_view_row(void *context, enum drover_core_table table, void *row)
 
 	if (is_view_stale(cluster)) {
 		mark_stale(table, row);
-		if (is_router_table(table))
+		if (is_activity(table))
 			return false;
 	}
-	return strcmp(node_of(table, row), cluster->name) != 0;
+	return strcmp(merge_node_of(table, row), cluster->name) != 0;
 }
 
 /*
@@ -442,7 +424,7 @@ find_own_row_in_view(const struct cluster *cluster, enum drover_core_table id,
 	for (slot = 0; slot < table->used; slot++) {
 		row = (const void *)flight_row(table, slot);
 		if (row->header.generation != 0 &&
-		    strcmp(node_of(id, row), cluster->name) == 0 &&
+		    strcmp(merge_node_of(id, row), cluster->name) == 0 &&
 		    (id == DROVER_TABLE_NODE ||
 		    strcmp(row->name, backend) == 0))
 			return row;

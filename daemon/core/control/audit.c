@@ -6,7 +6,7 @@
 
 #include <jansson.h>
 
-#include "api/passed.h"
+#include "core/api/passed.h"
 #include "lib/json_writer.h"
 #include "lib/str.h"
 #include "process/log.h"
@@ -30,16 +30,6 @@ struct audit_record {
 	uint64_t		 since_ms;
 };
 
-/*
- * Return true if a retry may succeed.  The current leader may be too old to
- * accept records from other nodes.
- */
-static bool
-is_retryable(enum reply reply)
-{
-	return (int)reply >= REPLY_INTERNAL || reply == REPLY_NO_RESOURCE;
-}
-
 /* Handle the reply for the first queued record. */
 static void
 handle_reply(struct audit *audit, enum reply reply)
@@ -49,7 +39,7 @@ handle_reply(struct audit *audit, enum reply reply)
 
 	audit->submitted = false;
 	audit->failed_ms = now_ms;
-	if (!reply_is_done((int)reply) && is_retryable(reply) &&
+	if (!reply_is_done((int)reply) && (int)reply >= REPLY_INTERNAL &&
 	    now_ms - record->since_ms < GIVE_UP_MS)
 		return;
 	if (!reply_is_done((int)reply))
@@ -135,15 +125,6 @@ audit_flush(void *state)
 	}
 }
 
-static bool
-is_kind_supported(const struct core_services *core, enum entry_kind kind)
-{
-	const struct cluster_state *shared = shared_current(core->shared);
-
-	return kind == ENTRY_CONFIG_RELOAD || (shared != NULL &&
-	    state_meta(shared)->feature_level >= kind_find(kind)->since);
-}
-
 void
 audit_add(struct audit *audit, enum entry_kind kind, const struct peer *peer,
     const char *text)
@@ -153,8 +134,8 @@ audit_add(struct audit *audit, enum entry_kind kind, const struct peer *peer,
 	uint64_t number;
 	size_t count = 0;
 
-	/* Skip the record if older voters could not decode the entry. */
-	if (!is_kind_supported(core, kind))
+	/* Only reloads are forwarded by a node that has no log. */
+	if (kind != ENTRY_CONFIG_RELOAD && shared_current(core->shared) == NULL)
 		return;
 	for (at = &audit->queue; *at != NULL; at = &(*at)->next)
 		count++;

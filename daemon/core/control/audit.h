@@ -5,7 +5,7 @@
 #ifndef DROVER_CORE_AUDIT_H
 #define DROVER_CORE_AUDIT_H
 
-#include "api/peer.h"
+#include "core/api/peer.h"
 #include "core/module.h"
 #include "rules/kind.h"
 

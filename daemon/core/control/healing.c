@@ -263,6 +263,7 @@ start_healer(struct healing *healing)
 		.models = CORE_TABLE(core, MODEL),
 		.routes = CORE_TABLE(core, ROUTE),
 		.offloads = CORE_TABLE(core, OFFLOAD),
+		.fingerprints = CORE_TABLE(core, FINGERPRINT),
 		.faults = CORE_TABLE(core, FAULT) };
 	healing->availability.transfers = CORE_TABLE(core, TRANSFER);
 	healing->availability.stops = healer->pager.stops = &healing->stops;

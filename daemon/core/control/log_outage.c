@@ -7,7 +7,7 @@
 #include "core/heal/policies.h"
 #include "core/machine/self_check.h"
 #include "core/notify/notify.h"
-#include "effector/server/owner.h"
+#include "effector/owner_record.h"
 #include "lib/clock.h"
 #include "lib/str.h"
 #include "rules/fault_group.h"

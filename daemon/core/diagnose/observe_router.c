@@ -45,7 +45,7 @@ observe_quotes_server(const struct finding_row *row)
 	    (row->flags & (FINDING_OWN_ERROR | FINDING_TIMEOUTS)) == 0;
 }
 
-/* An older router, or that of another node, may not have named the error. */
+/* The router of another node may not have named the error. */
 static const struct known_error *
 find_error(const struct finding_row *row)
 {

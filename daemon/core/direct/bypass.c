@@ -9,7 +9,7 @@
 #include "core/sample/capture_watch.h"
 #include "core/sample/log_watch.h"
 #include "core/servers/acting_plan.h"
-#include "effector/logs/log_request.h"
+#include "effector/log_request.h"
 #include "intercept/record.h"
 #include "lib/clock.h"
 #include "lib/file.h"
@@ -473,6 +473,22 @@ fill_row(struct drover_bypass_row *row, const struct direct_use *use,
 	row->log_errors = fmin(use->period.errors, row->log_requests);
 }
 
+/* The request table lists only a few of these. */
+static void
+count_running(struct drover_bypass_row *row, const struct backend_entry *entry,
+    const struct backend_status *status)
+{
+	bool is_captured = entry->capture.state == SERVER_CAPTURE_READING;
+	const struct request_report *report;
+
+	RECORD_EACH_RUNNING(report, status)
+		row->running += !report->is_duplicate;
+	row->omits_running = row->running >=
+	    (is_captured ? CAPTURE_RUNNING_MAX : LOG_RUNNING_MAX);
+	if (row->running == 0 && !is_captured && !record_shows_progress(status))
+		row->running = NAN;
+}
+
 int
 bypass_set_rows(const struct bypass *bypass, struct table_image *image)
 {
@@ -489,6 +505,8 @@ bypass_set_rows(const struct bypass *bypass, struct table_image *image)
 		memset(&row, 0, sizeof(row));
 		COPY(row.node, bypass->core->name);
 		fill_row(&row, use, &backends->statuses[i]);
+		count_running(&row, backends_get_entry(backends, i),
+		    &backends->statuses[i]);
 		error = table_image_name(image, row.backend, &row);
 	}
 	table_image_end(image, NULL, NULL);

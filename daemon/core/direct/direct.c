@@ -127,11 +127,11 @@ write_usage(void *state)
 	if (direct->counts == NULL)
 		return;
 	usage_records_write_requests(&direct->counts->finished,
-	    direct->core->options->state_directory);
+	    direct->core->options->state_directory, direct->file.last);
 	if (direct->counts->usage == NULL)
 		return;
 	direct->spooled_ms = direct->counts->now_ms;
-	usage_records_write(&direct->counts->usage,
+	usage_records_write(&direct->counts->usage, &direct->file,
 	    direct->core->options->state_directory, "direct");
 }
 
@@ -244,6 +244,7 @@ direct_stop(void *state)
 
 	if (direct->counts != NULL)
 		direct_counts_release_all(direct->counts);
+	direct->file.last = true;
 	write_usage(direct);
 }
 

@@ -6,12 +6,14 @@
 #define DROVER_CORE_DIRECT_H
 
 #include "core/module.h"
+#include "store/usage_file.h"
 
 struct direct {
 	const struct core_services	*core;
 	struct direct_counts		*counts;
 	struct direct_failures		*failures;
 	int64_t				 spooled_ms;
+	struct usage_file		 file;
 };
 
 extern const struct core_module direct_module;

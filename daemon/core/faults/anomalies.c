@@ -9,8 +9,8 @@
 
 #include "core/faults/spawn.h"
 #include "detect/metric.h"
-#include "parent/program.h"
 #include "process/log.h"
+#include "process/program.h"
 #include "rules/target.h"
 #include "store/usual_file.h"
 

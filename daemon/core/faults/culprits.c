@@ -298,7 +298,6 @@ describe_cause(struct culprit_watch *watch, const struct consumers *now,
 static void
 assign_blame(struct faults *faults, struct culprit_watch *watch)
 {
-	int64_t level = faults->findings.level;
 	const struct consumer *culprit;
 	struct culprit_listing now;
 
@@ -310,8 +309,7 @@ assign_blame(struct faults *faults, struct culprit_watch *watch)
 	 */
 	if (culprit != NULL)
 		watch->culprit = *culprit;
-	if (watch->culprit.is_backend && (level == 0 ||
-	    level >= fault_kind_find(FAULT_PREDICTED_BACKEND_MEM)->since))
+	if (watch->culprit.is_backend)
 		target_of_backend(watch->backend, faults->node,
 		    watch->culprit.name);
 	describe_cause(watch, &now.consumers, faults->checked_ms);

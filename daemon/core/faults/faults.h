@@ -1,5 +1,5 @@
 /*
- * Feeds each sample to this node's detectors (daemon/detect), and keeps their
+ * Feeds each sample to this node's detectors (lib/detect), and keeps their
  * active findings in a struct findings, which is reported to the members.
  * Every node runs its own detectors.  The leader decides what to do about the
  * findings; see reconcile.h.

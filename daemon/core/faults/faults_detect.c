@@ -202,20 +202,14 @@ update_text(void *context, const struct finding *finding)
 	findings->revision++;
 }
 
-/*
- * Refresh the texts of all active findings.  Skip this below feature level 17,
- * where the leader would write a log entry for each update.
- */
+/* Refresh the texts of all active findings. */
 static void
 update_texts(struct faults *faults)
 {
 	const struct finding_sink sink = { update_text, faults };
-	int64_t level = faults->findings.level;
 	size_t i;
 
-	if (faults->checked_ms - faults->text_ms <
-	    policy_time(FAULTS_TEXT_MS) ||
-	    (level > 0 && level < FEATURE_TEAMS))
+	if (faults->checked_ms - faults->text_ms < policy_time(FAULTS_TEXT_MS))
 		return;
 	faults->text_ms = faults->checked_ms;
 	for (i = 0; i < faults->looked_count; i++)

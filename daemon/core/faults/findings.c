@@ -9,11 +9,11 @@
 #include "core/publish/row_text.h"
 #include "detect/fault.h"
 #include "effector/diagnosis_json.h"
+#include "lib/json_get.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "rules/cluster_state.h"
 #include "rules/line.h"
-#include "text/stored/legacy_text.h"
 
 /* The largest valid age or horizon, ten years. */
 #define AGE_MAX_MS	INT64_C(315360000000)
@@ -150,10 +150,8 @@ reached_write(const struct finding_reached *reached, int64_t now_ms)
 static bool
 all_voters_know(const struct findings *findings, int64_t class)
 {
-	const struct fault_kind *kind = fault_kind_find((unsigned int)class);
-
-	return findings->level == 0 || kind == NULL ||
-	    kind->since <= findings->level;
+	return findings->level == 0 ||
+	    fault_class_level(class) <= findings->level;
 }
 
 /*
@@ -234,25 +232,6 @@ write_standing(const struct findings *findings, int64_t now_ms, json_t *list)
 				    standing_write(&all[i], now_ms));
 }
 
-/* A member below FEATURE_GROUPS rejects a report that has a longer name. */
-static void
-shorten_devices(json_t *report)
-{
-	char device[TARGET_BYTES];
-	json_t *list, *item, *name;
-	const char *member;
-	size_t i;
-
-	json_object_foreach(report, member, list)
-		json_array_foreach(list, i, item) {
-			name = json_object_get(item, "device");
-			if (json_string_length(name) < sizeof(device))
-				continue;
-			COPY(device, json_string_value(name));
-			json_string_set(name, device);
-		}
-}
-
 static void
 write_lists(const struct findings *findings, int64_t now_ms, json_t *object)
 {
@@ -274,8 +253,6 @@ write_lists(const struct findings *findings, int64_t now_ms, json_t *object)
 	json_object_set_new(object, "ahead", ahead);
 	write_unverified(findings, object);
 	write_diagnosed(findings, now_ms, object);
-	if (findings->level < FEATURE_GROUPS)
-		shorten_devices(object);
 }
 
 char *
@@ -365,8 +342,6 @@ static bool
 read_standing(struct findings_reading *reading, void *row)
 {
 	struct finding_standing *standing = row;
-	const char *forecast = json_string_value(
-	    json_object_get(reading->object, "forecast"));
 	const json_t *major = json_object_get(reading->object, "major");
 	int64_t class = read_number(reading, "class", 1, UINT16_MAX);
 
@@ -374,7 +349,6 @@ read_standing(struct findings_reading *reading, void *row)
 	standing->recovering = json_is_true(json_object_get(reading->object,
 	    "recovering"));
 	standing->is_major = findings_is_rated(class) && json_is_true(major);
-	standing->is_unrated = major == NULL;
 	read_place(reading, &standing->place);
 	standing->since_ms = read_age(reading, "age_ms");
 	standing->first_ms = json_object_get(reading->object, "first_age_ms") ==
@@ -394,8 +368,8 @@ read_standing(struct findings_reading *reading, void *row)
 	read_line(reading, "text", standing->text, sizeof(standing->text));
 	diagnosis_from_json(&standing->diagnosis,
 	    json_object_get(reading->object, "diagnosis"));
-	standing->forecast = forecast != NULL ? measurements_decode(forecast) :
-	    legacy_parse_forecast(standing->text);
+	standing->forecast = measurements_decode(json_get_text(reading->object,
+	    "forecast"));
 	return fault_kind_find((unsigned int)class) != NULL;
 }
 

@@ -47,8 +47,6 @@ struct finding_standing {
 	bool			recovering;
 	/* The fault is major; see findings_is_rated(). */
 	bool			is_major;
-	/* The node is too old to report is_major. */
-	bool			is_unrated;
 	int64_t			since_ms;
 	/* The start of its fault, if the log was unavailable then, or 0. */
 	int64_t			first_ms;

@@ -8,6 +8,7 @@
 #include "core/faults/reconcile_parts.h"
 #include "core/publish/row_text.h"
 #include "lib/clock.h"
+#include "lib/clock_step.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "lib/vec.h"
@@ -469,7 +470,15 @@ local_faults_update(struct local_faults *local,
     const struct local_faults_input *input)
 {
 	bool had_log = has_log(local);
+	int64_t step_ms = local->now_ms == 0 ? 0 : clock_step_rebase_ms(
+	    local->input.wall_ms, input->wall_ms,
+	    input->boot_ms - local->input.boot_ms) - local->input.wall_ms;
 
+	for (size_t i = 0; step_ms != 0 && i < local->count; i++)
+		if (local->list[i].row.end_ms == 0) {
+			local->list[i].row.first_wall_ms += step_ms;
+			local->is_dirty = true;
+		}
 	local->now_ms = local->now_ms == 0 ? input->wall_ms :
 	    local->now_ms + input->boot_ms - local->input.boot_ms;
 	local->input = *input;

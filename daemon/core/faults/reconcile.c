@@ -227,7 +227,7 @@ reconcile_text_is_stale(const struct finding_standing *standing,
 	char stored[FAULT_TEXT_BYTES];
 
 	if ((fault_kind_find(standing->class)->severity <
-	    DROVER_SEVERITY_MAJOR && !reconcile_is_rated(standing)) ||
+	    DROVER_SEVERITY_MAJOR && !findings_is_rated(standing->class)) ||
 	    standing->text[0] == '\0' ||
 	    cluster_ms - fault->last_ms < RECONCILE_TEXT_MS)
 		return false;
@@ -259,6 +259,8 @@ reconcile_is_replica_class(int64_t class)
 {
 	return class == FAULT_MODEL_UNAVAILABLE ||
 	    class == FAULT_MODEL_MISMATCH || class == FAULT_NODE_IDLE ||
+	    class == FAULT_EMBEDDING_REFUSED ||
+	    class == FAULT_EMBEDDING_CHANGED ||
 	    fault_kind_is_placement(class);
 }
 
@@ -281,7 +283,7 @@ reconcile_get_severity(const struct reconciler *watch,
 	const struct fault_kind *kind = fault_kind_find(standing->class);
 	int64_t room_milli = -1;
 
-	if (reconcile_is_rated(standing))
+	if (findings_is_rated(standing->class))
 		return standing->is_major ? DROVER_SEVERITY_MAJOR :
 		    DROVER_SEVERITY_MINOR;
 	/* Spare capacity does not help, because the plan needs an operator. */
@@ -300,6 +302,8 @@ reconcile_get_severity(const struct reconciler *watch,
 	    standing->class != FAULT_BACKEND_OOM &&
 	    standing->class != FAULT_BACKEND_UNSTABLE &&
 	    standing->class != FAULT_BACKEND_UNUSUAL &&
+	    standing->class != FAULT_EMBEDDING_CHANGED &&
+	    standing->class != FAULT_EMBEDDING_REFUSED &&
 	    standing->class != FAULT_MODEL_FAILING &&
 	    standing->class != FAULT_MODEL_MISMATCH &&
 	    standing->class != FAULT_MODEL_UNAVAILABLE &&
@@ -316,9 +320,6 @@ reconcile_get_severity(const struct reconciler *watch,
 }
 
 /* Propose the reconciler's entries, one at a time, and record the results. */
-
-/* The lowest feature level at which voters can process findings. */
-#define FINDINGS_LEVEL	6
 
 void
 reconcile_record_result(struct reconciler *watch,
@@ -368,7 +369,6 @@ reconcile_propose(struct reconciler *watch, struct shared *shared,
 		watch->burst = 0;
 	watch->now_ms = now_ms;
 	if (state == NULL || watch->busy || !shared_leads(shared) ||
-	    state_meta(state)->feature_level < FINDINGS_LEVEL ||
 	    !reconcile_build_entry(watch, state, shared_time_ms(shared), now_ms,
 	    &entry))
 		return;

@@ -58,7 +58,7 @@ begin_entry(struct comparison *pass, const char *node, const char *finder)
 static bool
 all_voters_know(const struct comparison *pass, enum fault_class class)
 {
-	return fault_kind_find(class)->since <=
+	return fault_class_level(class) <=
 	    state_meta(pass->state)->feature_level;
 }
 
@@ -128,7 +128,7 @@ choose_severity(const struct comparison *pass,
 	const struct row_plan *plan;
 
 	if (fault == NULL || fault->state != FAULT_STATE_PLANNED ||
-	    severity >= fault->severity || reconcile_is_rated(standing))
+	    severity >= fault->severity || findings_is_rated(standing->class))
 		return severity;
 	node = state_node(pass->state, fault->node);
 	plan = state_plan_of(pass->state, fault->id);
@@ -172,8 +172,8 @@ needs_update(const struct comparison *pass,
 	if ((pass->urgent && kind->severity < DROVER_SEVERITY_MAJOR &&
 	    !standing->is_major) ||
 	    !all_voters_know(pass, standing->class) ||
-	    (fault == NULL && !reconcile_can_store(pass->watch, pass->state,
-	    &pass->space, standing)) ||
+	    (fault == NULL && !reconcile_can_store(pass->watch, &pass->space,
+	    standing)) ||
 	    reconcile_is_barred(pass->state, standing, pass->now_ms))
 		return false;
 	if (fault == NULL || fault->state == FAULT_STATE_CLEARED ||
@@ -181,7 +181,7 @@ needs_update(const struct comparison *pass,
 		return !is_planned_restart(pass, standing) &&
 		    !standing->recovering &&
 		    !is_unconfirmed_return(pass, standing, fault);
-	if ((reconcile_is_rated(standing) || stops_get_kind(
+	if ((findings_is_rated(standing->class) || stops_get_kind(
 	    pass->watch->calls.stops, fault->target) != STOP_NONE) &&
 	    fault->severity != choose_severity(pass, standing, fault))
 		return true;
@@ -223,8 +223,7 @@ make_seen(struct comparison *pass, const char *node, const char *finder,
 	if (pass->now_ms > standing->since_ms)
 		(void)entry_add_number(entry, ARGUMENT_AGE_MS,
 		    pass->now_ms - standing->since_ms);
-	if (standing->first_ms != 0 && pass->now_ms > standing->first_ms &&
-	    state_meta(pass->state)->feature_level >= FEATURE_REACH)
+	if (standing->first_ms != 0 && pass->now_ms > standing->first_ms)
 		(void)entry_add_number(entry, ARGUMENT_FIRST_AGE_MS,
 		    pass->now_ms - standing->first_ms);
 	if (standing->value_milli >= 0)

@@ -71,13 +71,6 @@ bool	reconcile_is_reporting(const struct reconcile_node *one,
 /* Return the leader's findings for a replica class, or NULL if unknown. */
 const struct reconcile_finding *reconcile_get_findings(
 	    const struct reconciler *watch, int64_t class, size_t *count);
-/* Return true if the node, not the spare capacity, determines the severity. */
-static inline bool
-reconcile_is_rated(const struct finding_standing *standing)
-{
-	return findings_is_rated(standing->class) && !standing->is_unrated;
-}
-
 /* Return the severity of a finding, given the capacity that remains. */
 int64_t	reconcile_get_severity(const struct reconciler *watch,
 	    const struct finding_standing *standing);
@@ -87,12 +80,8 @@ int64_t	reconcile_get_severity(const struct reconciler *watch,
  */
 static inline bool
 reconcile_can_store(const struct reconciler *watch,
-    const struct cluster_state *state, const struct fault_space *space,
-    const struct finding_standing *standing)
+    const struct fault_space *space, const struct finding_standing *standing)
 {
-	if (strlen(standing->place.device) > ENTRY_NAME_MAX &&
-	    state_meta(state)->feature_level < FEATURE_GROUPS)
-		return false;
 	return space->ample || eviction_choose_fault(space, standing->class,
 	    reconcile_get_severity(watch, standing)) != NULL;
 }

@@ -391,6 +391,7 @@ availability_find(struct availability *availability,
 	keep_starts(availability);
 	availability->valid = availability_find_mismatches(availability,
 	    service, now_ms) == 0;
+	availability_find_embeddings(availability, service, state, now_ms);
 	find_idle_nodes(availability, &search, now_ms);
 	free(search.lost);
 }
@@ -420,6 +421,7 @@ availability_update(struct availability *availability,
 	availability->applied_index = state_meta(state)->applied_index;
 	availability_find(availability, healer_get_service(healer, state),
 	    state, now_ms);
+	availability_record_embeddings(availability, healer, now_ms);
 }
 
 const struct reconcile_finding *

@@ -18,8 +18,8 @@
 #define AVAILABILITY_FINDINGS_MAX	512
 
 /*
- * The leader's model.unavailable, model.mismatch and node.idle findings.  Zero
- * the structure before its first use.
+ * The leader's model.unavailable, model.mismatch, embedding.* and node.idle
+ * findings.  Zero the structure before its first use.
  */
 struct availability {
 	struct reconcile_finding	findings[AVAILABILITY_FINDINGS_MAX];
@@ -37,6 +37,14 @@ struct availability {
 	int64_t			updated_ms;
 	/* Applied log index at the last update. */
 	int64_t			applied_index;
+	/* These belong to embeddings.c. */
+	bool			is_recording;	/* an entry is pending */
+	/*
+	 * The hash of a name whose change of weights awaits confirmation, and
+	 * the start of that wait.
+	 */
+	uint64_t		following;
+	int64_t			following_ms;
 };
 
 /* Compute the findings.  If out of memory, they are marked as invalid. */
@@ -53,6 +61,13 @@ void	availability_add(struct availability *availability,
  */
 int	availability_find_mismatches(struct availability *availability,
 	    const struct service *service, int64_t now_ms);
+/* embeddings.c: add the findings of embedding.refused and .changed. */
+void	availability_find_embeddings(struct availability *availability,
+	    const struct service *service, const struct cluster_state *state,
+	    int64_t now_ms);
+/* Propose an entry if the weights of an embedding model need recording. */
+void	availability_record_embeddings(struct availability *availability,
+	    const struct healer *healer, int64_t now_ms);
 /* On the leader, recompute the findings if they may have changed. */
 void	availability_update(struct availability *availability,
 	    const struct healer *healer, int64_t now_ms);

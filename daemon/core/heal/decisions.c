@@ -38,10 +38,8 @@ add_retry_facts(const struct healer *healer, const struct cluster_state *state,
 	if (!policy_allows(&policy, strategy))
 		return REFUSE(asked, "policy %s does not allow %s",
 		    CLIP(policy.name, 64), CLIP(strategy, 32));
-	/* Older nodes cannot decode the fact. */
-	if (state_meta(state)->feature_level >= FEATURE_BOUNDARIES)
-		(void)entry_add_fact(entry, FACT_APPROVAL_MODE, policy.name,
-		    mode_of(&policy, plan->risk, fault->confidence_ppm));
+	(void)entry_add_fact(entry, FACT_APPROVAL_MODE, policy.name,
+	    mode_of(&policy, plan->risk, fault->confidence_ppm));
 	return REPLY_OK;
 }
 
@@ -124,10 +122,6 @@ decisions_add_facts(const struct healer *healer, struct entry *entry,
 	state = shared_current(healer->shared);
 	if (state == NULL)
 		return REPLY_OK;
-	/* Older nodes cannot decode a confirmation, and do not need one. */
-	if (entry->kind == ENTRY_PLAN_ROLLBACK &&
-	    state_meta(state)->feature_level < FEATURE_BOUNDARIES)
-		drop_argument(entry, ARGUMENT_TYPED);
 	plan = state_plan(state, entry_number(entry, ARGUMENT_ID, 0));
 	if (plan == NULL)
 		return REPLY_OK;

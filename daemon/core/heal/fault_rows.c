@@ -12,6 +12,7 @@
 #include "core/faults/incidents.h"
 #include "core/faults/local_faults.h"
 #include "core/faults/reconcile_diagnosis.h"
+#include "core/plan/planner.h"
 #include "core/publish/best_cause.h"
 #include "core/publish/row_text.h"
 #include "core/publish/table_image.h"
@@ -19,7 +20,6 @@
 #include "core/state/isolation.h"
 #include "detect/fault.h"
 #include "lib/str.h"
-#include "plan/planner.h"
 #include "replica/model_name.h"
 #include "rules/absence.h"
 #include "rules/correlate.h"
@@ -246,6 +246,11 @@ set_fault_row(struct publisher *publisher, const struct healer *healer,
 	row.severity = (uint8_t)fault->severity;
 	row.confidence = (double)fault->confidence_ppm / 10000;
 	row.since = MS_TO_NS(fault_start_wall_ms(fault));
+	/* A local fault is not dated in cluster time. */
+	if (all != NULL && healer != NULL)
+		row.since += MS_TO_NS(shared_start_wall_ms(healer->shared,
+		    fault->first_wall_ms, fault->first_ms, fault->end_wall_ms,
+		    fault->end_ms) - fault->first_wall_ms);
 	row.ended = MS_TO_NS(fault->end_wall_ms);
 	row.flaps = fault->flaps;
 	if (state != NULL)

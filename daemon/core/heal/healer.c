@@ -16,8 +16,8 @@
 #include "core/publish/wording.h"
 #include "lib/str.h"
 #include "lib/time_scale.h"
-#include "plan/planner.h"
-#include "plan/precondition.h"
+#include "core/plan/planner.h"
+#include "core/plan/precondition.h"
 #include "process/log.h"
 #include "rules/absence.h"
 #include "rules/correlate.h"
@@ -27,7 +27,6 @@
 #include "rules/rollback.h"
 #include "rules/typed.h"
 
-#define PLANS_LEVEL	4
 /*
  * How long a fault without a plan stays open before it is escalated.  The delay
  * allows for late information, such as another node's report.
@@ -650,9 +649,6 @@ reopen_escalated(struct healer *healer, const struct cluster_state *state)
 	char text[FAULT_TEXT_BYTES];
 	const struct row_fault *fault;
 
-	if (kind_find(ENTRY_FAULT_REOPEN)->since >
-	    state_meta(state)->feature_level)
-		return;
 	STATE_EACH(fault, state, FAULT) {
 		if (!can_be_healed(healer, state, fault))
 			continue;
@@ -673,8 +669,7 @@ healer_run(struct healer *healer, int64_t now_ms)
 	healer_learn(healer, state);
 	if (!shared_leads(healer->shared))
 		healer->heard_count = 0;
-	if (state == NULL || healer->busy || !shared_leads(healer->shared) ||
-	    state_meta(state)->feature_level < PLANS_LEVEL)
+	if (state == NULL || healer->busy || !shared_leads(healer->shared))
 		return;
 	healer->pager.published = healer->shared->published;
 	healer->pager.now_ms = shared_time_ms(healer->shared);

@@ -29,11 +29,11 @@
 #include "config/config.h"
 #include "core/faults/reconcile.h"
 #include "core/heal/verify.h"
+#include "core/plan/planner.h"
 #include "core/publish/publish.h"
 #include "core/serving/service.h"
 #include "core/state/shared.h"
 #include "effector/message.h"
-#include "plan/planner.h"
 #include "rules/cluster_state.h"
 
 /*
@@ -261,8 +261,12 @@ struct verify_clients client_view_count(const struct healer *healer,
 struct healer_request {
 	struct row_plan	plan;		/* the target of the plan */
 	char		subject[129];	/* subject of a refusal */
+	char		weights[64];	/* see weights_format() */
 };
 
+/* Add the identity of the replica to a model.accept (embeddings.c). */
+enum reply healer_accept_weights(const struct healer *healer,
+	    struct entry *entry, struct healer_request *asked);
 /* Return true if the entry requests a plan. */
 bool	healer_is_request(const struct entry *entry);
 /*

@@ -8,7 +8,7 @@
 
 #include "config/backend_kind.h"
 #include "core/heal/impact.h"
-#include "plan/planner_parts.h"
+#include "core/plan/planner_parts.h"
 #include "replica/model_name.h"
 #include "rules/kind.h"
 #include "rules/plan_work.h"
@@ -58,25 +58,13 @@ healer_find_replica(const struct healer *healer,
 	return replica == NULL ? NULL : replica->row;
 }
 
-/*
- * Find a replica that can be copied to the Ollama on this node.  A plain model
- * file can only come from another node, through its router.
- */
 static const struct drover_model_row *
 find_copy_source(const struct service *service, const char *model,
     const char *node)
 {
-	const struct replica_backend *backend;
-
-	REPLICA_EACH_OF_MODEL(replica, &service->replicas, model) {
-		backend = replica->backend;
-		if (backend == NULL ||
-		    backend->row->kind == DROVER_BACKEND_KIND_UNKNOWN ||
-		    backend_traits(backend->row->kind)->manages_models ||
-		    (backend_traits(backend->row->kind)->names_files &&
-		    strcmp(replica->row->node, node) != 0))
+	REPLICA_EACH_OF_MODEL(replica, &service->replicas, model)
+		if (replica_can_supply(replica, node))
 			return replica->row;
-	}
 	return NULL;
 }
 
@@ -225,6 +213,9 @@ check_request(const struct healer *healer, const struct service *service,
 			return REPLY_UNCHANGED;
 		if (check_manages_models(backend, asked) != REPLY_OK)
 			return REPLY_NOT_ABLE;
+		if (backend->untrusted)
+			return REFUSE(asked, "the server belongs to an "
+			    "untrusted user; see drover-owners(7)");
 		if (entry->kind == ENTRY_MODEL_PULL)
 			return check_pull(model, asked);
 		return check_copy(service, backend->node, entry, asked);
@@ -256,7 +247,7 @@ is_plain_request(enum strategy_number strategy)
 /* Build the plan's steps by passing the planner a synthetic fault. */
 static enum reply
 make_steps(struct healer *healer, const struct cluster_state *state,
-    struct healer_request *asked)
+    enum entry_kind kind, struct healer_request *asked)
 {
 	enum strategy_number strategy =
 	    (enum strategy_number)asked->plan.strategy;
@@ -280,6 +271,9 @@ make_steps(struct healer *healer, const struct cluster_state *state,
 	if (missing != NULL)
 		return REFUSE(asked, "%s", missing);
 	planner_steps(&planned, strategy, made);
+	/* The phase distinguishes a copy from a download; see send_step(). */
+	if (kind == ENTRY_MODEL_COPY)
+		made->steps[0].phase = STEP_PHASE_CAPACITY;
 	/* The target does not serve the model until it is loaded. */
 	if (strategy == STRATEGY_MODEL_LOAD)
 		planned.ready_slots -= planned.target_slots;
@@ -352,7 +346,7 @@ healer_plan_request(struct healer *healer, struct entry *entry,
 	if (entry->kind == ENTRY_MODEL_REMOVE)
 		reply = check_removal(healer, state, entry, asked);
 	if (reply == REPLY_OK)
-		reply = make_steps(healer, state, asked);
+		reply = make_steps(healer, state, entry->kind, asked);
 	if (reply == REPLY_OK)
 		healer_complete_request(healer, state, asked, entry);
 	return reply;

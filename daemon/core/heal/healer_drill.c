@@ -6,9 +6,9 @@
 
 #include "core/heal/healer_parts.h"
 #include "core/heal/hooks.h"
+#include "core/plan/planner_parts.h"
 #include "lib/str.h"
 #include "lib/util.h"
-#include "plan/planner_parts.h"
 #include "replica/model_name.h"
 #include "rules/kind.h"
 #include "rules/plan_work.h"

@@ -4,6 +4,7 @@
 
 #include <drover/rows.h>
 
+#include "config/backend_kind.h"
 #include "core/heal/healer.h"
 #include "core/heal/healer_parts.h"
 #include "core/heal/hooks.h"
@@ -61,7 +62,8 @@ serves(const struct service_backend *backend,
 {
 	return copy->state == DROVER_MODEL_STATE_LOADED ||
 	    (copy->state == DROVER_MODEL_STATE_UNKNOWN &&
-	    backend->row->state != DROVER_BACKEND_STATE_UP);
+	    (backend->row->state != DROVER_BACKEND_STATE_UP ||
+	    backend_traits(backend->row->kind)->hides_states));
 }
 
 static void
@@ -352,17 +354,6 @@ add_bars(const struct healer *healer, struct planner_input *input)
 	}
 }
 
-/* Return the configured number of attempts, or 0 if it has the default. */
-static int64_t
-get_max_attempts(const struct config *config)
-{
-	uint64_t retries = config->recovery.max_retries;
-
-	if (!config_is_changed(config, "recovery.max_retries"))
-		return 0;
-	return retries < PLAN_TRIES_MAX ? (int64_t)retries + 1 : PLAN_TRIES_MAX;
-}
-
 static bool
 has_other_crash(const struct cluster_state *state, const struct row_fault *own)
 {
@@ -418,10 +409,11 @@ healer_build_case(const struct healer *healer,
 		.seed = healer->node,
 		.store = get_store(healer, node),
 		.store_clean = !healer_can_clean(node, fault),
+		.cleanup = node != NULL ? node->row->cleanup_digest : 0,
 		.policy = policies_find(healer->config, kind == NULL ? "" :
 		    kind->name), .voter = quorum.votes,
 		.is_leader = quorum.is_leader && quorum.majority > 1,
-		.tries = get_max_attempts(healer->config),
+		.tries = (int64_t)healer->config->recovery.max_retries + 1,
 		.arms = healer->learned, .arm_count = healer->learned_count,
 		.steady = !healer->config->fault_tolerance.self_healing.
 		    enable_learning };
@@ -516,8 +508,7 @@ is_server_dead(const struct healer *healer, const struct cluster_state *state,
 	const struct service_backend *backend;
 	const struct row_plan *other;
 
-	if (state_meta(state)->feature_level < FEATURE_GROUPS ||
-	    plan->class != FAULT_BACKEND_CRASH || plan->start_ms != 0 ||
+	if (plan->class != FAULT_BACKEND_CRASH || plan->start_ms != 0 ||
 	    fault == NULL || !replan_get_diagnosis(healer, fault)->is_dead)
 		return false;
 	/* A batch could only get this plan withdrawn, if it is the only one. */

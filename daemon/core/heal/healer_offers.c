@@ -99,9 +99,7 @@ healer_needs_failover(const struct healer *healer,
 bool
 healer_can_clean(const struct service_node *node, const struct row_fault *fault)
 {
-	/* Older nodes report only the number of bytes. */
-	if (node == NULL ||
-	    (node->row->cleanup[0] == '\0' && !(node->row->garbage > 0)))
+	if (node == NULL || node->row->cleanup[0] == '\0')
 		return false;
 	if (fault->class != FAULT_DISK_FULL &&
 	    fault->class != FAULT_PREDICTED_DISK_FULL)

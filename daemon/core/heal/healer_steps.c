@@ -5,9 +5,9 @@
 #include "core/heal/healer_parts.h"
 #include "core/heal/hooks.h"
 #include "core/heal/regression.h"
+#include "core/plan/precondition.h"
+#include "core/plan/simulate.h"
 #include "lib/str.h"
-#include "plan/precondition.h"
-#include "plan/simulate.h"
 #include "rules/absence.h"
 #include "rules/kind.h"
 #include "rules/strategy.h"
@@ -256,7 +256,7 @@ healer_propose_message(struct healer *healer, const struct cluster_state *state)
 	if (message->type != EFFECTOR_BEGIN) {
 		(void)entry_add_number(&entry, ARGUMENT_CODE, message->code);
 		(void)entry_add_text(&entry, ARGUMENT_TEXT, message->text);
-		/* An older effector or a hook has its figures in the text. */
+		/* A hook has its figures in the text. */
 		if (message->measurements[0] != '\0')
 			(void)entry_add_text(&entry, ARGUMENT_MEASUREMENTS,
 			    message->measurements);
@@ -286,6 +286,13 @@ send_step(struct healer *healer, const struct row_plan *plan,
 	memcpy(message.node, step->node, sizeof(message.node));
 	memcpy(message.target, step->target, sizeof(message.target));
 	memcpy(message.argument, step->argument, sizeof(message.argument));
+	/*
+	 * Every pull but an operator's "model pull" is a copy.  An older node
+	 * ignores the text, whereas it would misread another argument.
+	 */
+	if (step->operation == OPERATION_MODEL_PULL &&
+	    (plan->fault != plan->id || step->phase == STEP_PHASE_CAPACITY))
+		str_set(message.text, sizeof(message.text), "copy");
 	if (type == EFFECTOR_DISPATCH)
 		add_precondition(healer, plan, step, &message);
 	healer_send(healer, &message);
@@ -407,9 +414,6 @@ backoff_ms(const struct config *config, int64_t failures)
 	int64_t most_ms = (int64_t)config->recovery.maximum_backoff_ms;
 	int64_t wait_ms = (int64_t)config->recovery.initial_backoff_ms;
 
-	if (!config_is_changed(config, "recovery.initial_backoff") &&
-	    !config_is_changed(config, "recovery.maximum_backoff"))
-		return 0;
 	while (--failures > 0 && wait_ms < most_ms)
 		wait_ms *= 2;
 	return wait_ms < most_ms ? wait_ms : most_ms;

@@ -11,11 +11,11 @@
 
 #include "core/heal/healer_parts.h"
 #include "core/heal/hooks.h"
+#include "core/plan/planner_parts.h"
+#include "core/plan/precondition.h"
 #include "core/serving/serving.h"
 #include "lib/str.h"
 #include "lib/util.h"
-#include "plan/planner_parts.h"
-#include "plan/precondition.h"
 #include "replica/model_name.h"
 #include "rules/line.h"
 #include "rules/plan_work.h"
@@ -123,7 +123,7 @@ count_slots(struct impact_model *model, const struct impact_scope *scope)
 		    is_taken ? FOR_LOSS : FOR_SURVIVOR))
 			continue;
 		model->unavailable &= is_taken;
-		if (replica->row->state != DROVER_MODEL_STATE_LOADED)
+		if (!replica_may_be_loaded(replica))
 			continue;
 		model->ready += backend->slots;
 		model->lost += is_taken ? backend->slots : 0;

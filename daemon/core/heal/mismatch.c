@@ -10,10 +10,12 @@
 #include "core/heal/availability.h"
 #include "lib/str.h"
 #include "replica/model_name.h"
+#include "replica/weights.h"
 
 struct named_replica {
 	const struct service_backend	*backend;
 	const struct drover_model_row	*row;
+	struct replica_identity		 identity;
 };
 
 /* The backends are sorted by target, so every leader finds the same order. */
@@ -28,8 +30,7 @@ compare_replicas(const void *left, const void *right)
 static bool
 differ(const struct named_replica *a, const struct named_replica *b)
 {
-	return strcmp(a->row->digest, b->row->digest) != 0 &&
-	    strcmp(a->row->weights, b->row->weights) != 0;
+	return weights_compare(&a->identity, &b->identity) == WEIGHTS_DIFFERENT;
 }
 
 static bool
@@ -57,7 +58,7 @@ check_model(struct availability *availability,
 {
 	const struct named_replica *odd = NULL, *usual = replicas;
 	size_t i, differing = 0;
-	char text[320];
+	char text[320], here[WEIGHTS_ID_BYTES], there[WEIGHTS_ID_BYTES];
 
 	for (i = 1; i < count; i++)
 		if (differ(replicas, &replicas[i]) && differing++ == 0)
@@ -70,9 +71,16 @@ check_model(struct availability *availability,
 		usual = odd;
 		odd = replicas;
 	}
-	str_fmt(text, sizeof(text), "%s has the weights %s here, but %s on "
-	    "%s", CLIP(odd->row->name, 60), odd->row->weights,
-	    usual->row->weights, CLIP(usual->backend->target, 60));
+	weights_format_id(here, odd->identity.weights);
+	weights_format_id(there, usual->identity.weights);
+	if (here[0] != '\0' && there[0] != '\0')
+		str_fmt(text, sizeof(text), "%s has the weights %s here, but "
+		    "%s on %s", CLIP(odd->row->name, 60), here, there,
+		    CLIP(usual->backend->target, 60));
+	else
+		str_fmt(text, sizeof(text), "%s computes other vectors here "
+		    "than on %s", CLIP(odd->row->name, 60),
+		    CLIP(usual->backend->target, 60));
 	availability_add(availability, FAULT_MODEL_MISMATCH, odd->row->node,
 	    odd->backend->target, odd->row->name, text, now_ms);
 }
@@ -83,14 +91,18 @@ list_comparable(const struct service *service, const struct replica_list *model,
     struct named_replica *replicas)
 {
 	const struct service_backend *backend;
+	struct replica_identity identity;
 	size_t count = 0;
 
 	REPLICA_EACH_FROM(replica, model->first) {
 		backend = service_backend_of(service, replica);
-		if (backend != NULL && replica->row->weights[0] != '\0' &&
+		identity = weights_of(replica);
+		if (backend != NULL && weights_are_routed(replica) &&
+		    !identity.is_stale &&
+		    (identity.weights != 0 || identity.probe[0] != '\0') &&
 		    backend->row->state == DROVER_BACKEND_STATE_UP)
 			replicas[count++] = (struct named_replica){ backend,
-				replica->row };
+				replica->row, identity };
 	}
 	qsort(replicas, count, sizeof(*replicas), compare_replicas);
 	return count;

@@ -4,8 +4,8 @@
 #include <drover/rows.h>
 
 #include "core/heal/impact.h"
+#include "core/plan/simulate.h"
 #include "lib/str.h"
-#include "plan/simulate.h"
 #include "rules/kind.h"
 #include "rules/rollback.h"
 #include "rules/strategy.h"
@@ -174,8 +174,10 @@ plan_preview_rollback(const struct cluster_state *state, int64_t id,
 	for (n = 0; !strategy->undo &&
 	    (step = state_step(state, id, n)) != NULL; n++) {
 		operation = operation_find(step->operation);
-		if (step->phase != STEP_PHASE_ACT || step->begin_ms == 0 ||
-		    step->operation == noted || operation == NULL)
+		if ((step->phase != STEP_PHASE_ACT &&
+		    step->operation != OPERATION_MODEL_PULL) ||
+		    step->begin_ms == 0 || step->operation == noted ||
+		    operation == NULL)
 			continue;
 		/* A read-only operation leaves nothing to undo. */
 		if (operation->idempotence == 0 || has_undo_step(state, step))

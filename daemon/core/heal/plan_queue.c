@@ -4,7 +4,7 @@
 #include <drover/rows.h>
 
 #include "core/heal/healer_parts.h"
-#include "plan/simulate.h"
+#include "core/plan/simulate.h"
 #include "plan/trial.h"
 #include "process/log.h"
 #include "rules/batch.h"

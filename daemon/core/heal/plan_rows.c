@@ -7,11 +7,11 @@
 
 #include "core/heal/healer_parts.h"
 #include "core/heal/impact.h"
+#include "core/plan/draw.h"
 #include "core/publish/row_text.h"
 #include "detect/fault.h"
 #include "lib/str.h"
 #include "lib/util.h"
-#include "plan/draw.h"
 #include "plan/trial.h"
 #include "replica/model_name.h"
 #include "rules/correlate.h"
@@ -196,14 +196,16 @@ set_step_row(struct table_image *image, const struct row_plan *plan,
 static int
 set_plan_row(struct table_image *plans, struct table_image *steps,
     const struct shared *shared, const struct healer *healer,
-    const struct cluster_state *state, const struct row_plan *plan)
+    const struct cluster_state *state, const struct row_plan *stored)
 {
+	struct row_plan copy = *stored, *plan = &copy;
 	struct drover_plan_row row;
 	const struct row_step *step;
 	char key[24];
 	int64_t n;
 	int error;
 
+	shared_restate(shared, ROW_TABLE_PLAN, plan);
 	fill_plan(&row, shared, healer, state, plan);
 	str_setf(key, sizeof(key), "%" PRId64, plan->id);
 	error = table_image_name(plans, key, &row);

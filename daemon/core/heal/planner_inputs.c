@@ -13,9 +13,9 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "core/plan/planner.h"
 #include "lib/file.h"
 #include "lib/vec.h"
-#include "plan/planner.h"
 #include "process/log.h"
 
 /* Prune once per this many saves, to limit directory scans. */

@@ -4,11 +4,11 @@
 #include <string.h>
 
 #include "config/knob.h"
+#include "core/plan/history.h"
+#include "core/plan/planner.h"
+#include "core/plan/planner_parts.h"
+#include "core/plan/strategies/ops.h"
 #include "detect/fault.h"
-#include "plan/history.h"
-#include "plan/planner.h"
-#include "plan/planner_parts.h"
-#include "plan/strategies/ops.h"
 #include "rules/plan_work.h"
 
 #define SETTING(name)							\
@@ -205,13 +205,10 @@ policies_bar_strategies(const struct config *config,
 		continue;
 }
 
-/* Apply healing_threshold only if it has been changed from its default. */
 static bool
 is_too_doubtful(const struct config *config, const struct row_fault *fault)
 {
-	return config_is_changed(config,
-	    "fault_tolerance.self_healing.healing_threshold") &&
-	    (double)fault->confidence_ppm <
+	return (double)fault->confidence_ppm <
 	    1e6 * config->fault_tolerance.self_healing.healing_threshold;
 }
 
@@ -245,22 +242,18 @@ policies_ignore(const struct config *config, const struct row_fault *fault)
 	    is_too_doubtful(config, fault);
 }
 
-/* Evaluates to 0 if the setting has its default. */
-#define INTERVAL_MS(config, path)					\
-	(config_is_changed(config, #path) ? (int64_t)(config)->path##_ms : 0)
-
 int64_t
 policies_monitoring_ms(const struct config *config)
 {
-	return INTERVAL_MS(config,
-	    fault_tolerance.self_healing.monitoring_interval);
+	return (int64_t)
+	    config->fault_tolerance.self_healing.monitoring_interval_ms;
 }
 
 int64_t
 policies_learning_ms(const struct config *config)
 {
-	return INTERVAL_MS(config,
-	    fault_tolerance.self_healing.learning_interval);
+	return (int64_t)
+	    config->fault_tolerance.self_healing.learning_interval_ms;
 }
 
 bool
@@ -268,8 +261,8 @@ policies_is_early(const struct config *config,
     const struct cluster_state *state, const struct row_fault *fault,
     int64_t now_ms)
 {
-	int64_t interval_ms = INTERVAL_MS(config,
-	    fault_tolerance.self_healing.healing_interval);
+	int64_t interval_ms = (int64_t)
+	    config->fault_tolerance.self_healing.healing_interval_ms;
 	const struct row_plan *plan;
 	size_t i;
 

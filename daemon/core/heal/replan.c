@@ -11,7 +11,7 @@
 #include "core/heal/healer_parts.h"
 #include "core/heal/hooks.h"
 #include "core/heal/policies.h"
-#include "plan/terms.h"
+#include "core/plan/terms.h"
 #include "rules/fault.h"
 #include "rules/plan_work.h"
 
@@ -125,9 +125,13 @@ static void
 get_present_terms(const struct healer *healer, const struct row_plan *plan,
     const struct row_fault *fault, struct planner_input *input)
 {
-	const struct service_backend *backend = service_backend(
-	    healer_get_service(healer, input->state), plan->target);
+	const struct service *service = healer_get_service(healer,
+	    input->state);
+	const struct service_backend *backend = service_backend(service,
+	    plan->target);
+	const struct service_node *node = service_node(service, plan->node);
 
+	input->cleanup = node != NULL ? node->row->cleanup_digest : 0;
 	if (backend == NULL)
 		return;
 	replan_fill_diagnosis(healer, fault, backend, input);

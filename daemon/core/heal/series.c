@@ -13,9 +13,9 @@
 #include "core/heal/healer_parts.h"
 #include "core/heal/hooks.h"
 #include "core/heal/regression.h"
+#include "core/plan/planner_parts.h"
 #include "core/serving/serving.h"
 #include "lib/str.h"
-#include "plan/planner_parts.h"
 #include "rules/guard.h"
 #include "rules/plan_series.h"
 #include "rules/rollback.h"
@@ -84,40 +84,10 @@ wanted_model(const struct plan_series *series)
 	return series->model[0] != '\0' ? series->model : NULL;
 }
 
-/*
- * Describe the series in a plan's "why".  Older nodes continue from this, and
- * require "rest" to be the first member.  Returns false if it does not fit.
- */
 static bool
-write_why(const struct plan_series *series, char *why, size_t size)
+has_long_name(const struct drover_model_row *replica)
 {
-	json_t *rest = series->rest[0] != '\0' ? json_array() : NULL, *document;
-	/* Leave space for the ID that later plans add. */
-	size_t reserve = series->id == 0 ? 32 : 1, length;
-	const char *list = series->rest;
-	char target[ENTRY_NAME_MAX + 1];
-
-	while (next_target(&list, target))
-		(void)json_array_append_new(rest, json_string(target));
-	document = json_pack("{s:{s:o*, s:s*, s:s, s:I, s:o*}}", "series",
-	    "rest", rest, "model", wanted_model(series),
-	    "version", series->version,
-	    "tolerance", (json_int_t)series->tolerance,
-	    "id", series->id != 0 ? json_integer(series->id) : NULL);
-	length = json_dumpb(document, why, size, JSON_COMPACT);
-	json_decref(document);
-	if (length == 0 || length + reserve > size)
-		return false;
-	why[length] = '\0';
-	return true;
-}
-
-static bool
-has_long_name(const struct healer *healer,
-    const struct drover_model_row *replica)
-{
-	return replica != NULL &&
-	    !names_fit_plan(shared_current(healer->shared), replica->name);
+	return replica != NULL && model_name_is_shortened(replica->name);
 }
 
 static bool
@@ -202,7 +172,7 @@ plan_next_backend(struct healer *healer, const struct cluster_state *state,
 	backend = service_backend(service, place.target);
 	replica = backend == NULL ? NULL : healer_find_replica(healer,
 	    backend->row, wanted_model(series));
-	if (has_long_name(healer, replica))
+	if (has_long_name(replica))
 		return REFUSE(asked, "%s: " LONG_NAME, CLIP(place.target, 48));
 	put_text(place.device, replica != NULL ? replica->name : series->model);
 	put_text(place.node, backend == NULL ? place.target :
@@ -222,8 +192,7 @@ plan_next_backend(struct healer *healer, const struct cluster_state *state,
 	if (is_rollout && backend != NULL)
 		regression_add_baseline(healer, state, backend, &baseline);
 	(void)measurements_encode(&baseline, made->measurements);
-	if (!write_why(series, made->why, sizeof(made->why)))
-		return REFUSE(asked, TOO_MANY);
+	str_set(made->why, sizeof(made->why), "{}");
 	if (plan_text_write(made->steps, made->step_count, made->text,
 	    sizeof(made->text)) != 0)
 		return REPLY_INTERNAL;
@@ -254,7 +223,7 @@ check_backend(const struct healer *healer,
 	    backend->node == NULL ||
 	    backend->node->row->state == DROVER_NODE_STATE_DOWN))
 		why = "it is not up, so it cannot be measured";
-	if (why == NULL && has_long_name(healer, replica))
+	if (why == NULL && has_long_name(replica))
 		why = LONG_NAME;
 	if (why == NULL && replica == NULL)
 		why = name != NULL ? "it does not have that model" :

@@ -142,7 +142,8 @@ dispatch_if_dead(struct step_route *route,
 
 /*
  * Pass a step to the effector if its precondition holds.  The leader sends the
- * precondition in the message's code, and the hung model in its text.
+ * precondition in the message's code, and the hung model in its text.  The text
+ * of a pull says whether it is a copy, which the effector gets as STEP_PEER.
  */
 static void
 dispatch(struct step_route *route, const struct effector_message *message)
@@ -153,6 +154,9 @@ dispatch(struct step_route *route, const struct effector_message *message)
 
 	copy.code = 0;
 	copy.text[0] = '\0';
+	if (strcmp(message->op, "model.pull") == 0 &&
+	    strcmp(message->text, "copy") == 0)
+		str_add(copy.argument, sizeof(copy.argument), " peer");
 	if (precondition != PRECONDITION_NONE)
 		route->calls.observe(route->calls.context, message->target,
 		    message->text, &evidence);

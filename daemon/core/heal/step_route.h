@@ -12,10 +12,10 @@
 
 #include "core/faults/faults.h"
 #include "core/heal/healer.h"
+#include "core/plan/precondition.h"
 #include "core/publish/pipe_link.h"
 #include "core/sample/backends.h"
 #include "effector/message.h"
-#include "plan/precondition.h"
 
 /*
  * effector_link.c: the core's connection to RUNTIME/effector.sock; see

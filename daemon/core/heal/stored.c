@@ -14,6 +14,7 @@
 #include "lib/util.h"
 #include "rules/plan_work.h"
 #include "replica/model_name.h"
+#include "replica/weights.h"
 
 /*
  * Return true if another live plan pulls or removes the same model on the
@@ -151,16 +152,53 @@ measure_removal(struct impact *impact, const struct healer *healer,
 	return 0;
 }
 
+/* Return true if another replica of the name has the same definition. */
+static bool
+has_equal_replica(const struct service *service,
+    const struct drover_model_row *own)
+{
+	REPLICA_EACH_OF_MODEL(other, &service->replicas, own->name)
+		if (other->row != own && weights_match(own->digest,
+		    own->definition, other->row->digest,
+		    other->row->definition))
+			return true;
+	return false;
+}
+
+/* Return true if another model on the backend has the same weights. */
+static bool
+shares_weights(const struct replica_entry *own)
+{
+	REPLICA_EACH_ON_BACKEND(other, own->backend)
+		if (other != own && own->row->weights[0] != '\0' &&
+		    strcmp(other->row->weights, own->row->weights) == 0)
+			return true;
+	return false;
+}
+
 static bool
 describe_removal(const struct healer *healer, const struct cluster_state *state,
     const struct row_plan *plan, char *text, size_t size)
 {
 	struct stored_loss loss = stored_measure(healer, state, plan);
+	const struct service *service = healer_get_service(healer, state);
+	const struct service_backend *backend = service_backend(service,
+	    plan->target);
+	const struct replica_entry *own = backend == NULL ? NULL :
+	    replica_find(backend->indexed, plan->device);
+	const char *others = own == NULL || has_equal_replica(service,
+	    own->row) ? "" : "; their weights or settings may differ";
+	char space[40] = "frees almost nothing: shared weights";
 
-	str_fmt(text, size, "deletes %s (%.0f MB) from %s; usable "
-	    "replicas left: %u%s", CLIP(plan->device, 64),
-	    ceil(loss.bytes / 1e6), CLIP(plan->target, 64), loss.remaining,
-	    loss.remaining > 0 ? "" : loss.used ? "; the model is in use" :
+	/* Only the node could tell whether it shares its other files. */
+	if (own == NULL || !shares_weights(own))
+		str_fmt(space, sizeof(space), "frees at most %.0f MB",
+		    ceil(loss.bytes / 1e6));
+	str_fmt(text, size, "deletes %s (%s) from %s; usable "
+	    "replicas left: %u%s", CLIP(plan->device, 64), space,
+	    CLIP(plan->target, 64), loss.remaining,
+	    loss.remaining > 0 ? others :
+	    loss.used ? "; the model is in use" :
 	    loss.wanted > 0 ?
 	    "; the model is wanted" : "; this is the last one");
 	return true;

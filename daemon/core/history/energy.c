@@ -7,7 +7,6 @@
 #include "replica/model_name.h"
 #include "text/request_routine.h"
 #include "text/request_time.h"
-#include "text/utc.h"
 
 /*
  * A request can take this long to appear in router.seg, so each window is
@@ -24,7 +23,7 @@ add_energy(struct energy *energy, const char *key, const char *model,
 	char id[256], shortened[MODEL_NAME_BYTES];
 	size_t length = model_name_key(&model, shortened);
 	json_int_t millijoules = llround(joules * 1000);
-	int64_t day = utc_day(energy->previous.to_ns);
+	json_int_t minute = energy->previous.to_ns / NS_PER_S / 60;
 	/* Like a router's record, so that both are added to the same row. */
 	bool keyed = table_image_row(CORE_TABLE(energy->core, KEY),
 	    key) != NULL;
@@ -33,17 +32,44 @@ add_energy(struct energy *energy, const char *key, const char *model,
 		energy->records = json_object();
 		energy->due_ns = INT64_MAX;
 	}
-	str_setf(id, sizeof(id), "%lld %s\n%s", (long long)day, key, model);
+	str_setf(id, sizeof(id), "%lld %s\n%s", minute, key, model);
 	millijoules += json_get_integer(json_object_get(energy->records, id),
 	    "energy_mj");
 	json_object_set_new(energy->records, id, json_pack(
-	    "{s:I, s:s, s:b, s:s%, s:I}", "day", (json_int_t)day, "key", key,
-	    "keyed", keyed, "model", model, length, "energy_mj", millijoules));
+	    "{s:I, s:I, s:s, s:b, s:s%, s:I}", "day", minute / 1440, "minute",
+	    minute, "key", key, "keyed", keyed, "model", model, length,
+	    "energy_mj", millijoules));
 	energy->due_ns = MIN(energy->due_ns,
 	    energy->previous.to_ns + delay_s * NS_PER_S);
 }
 
-/* Return how long a local server worked on the request within a window. */
+/* Return the part of a request's model that is on this node's GPUs. */
+static double
+get_gpu_share(const struct core_services *core,
+    const struct drover_request_row *request,
+    const struct backend_status *status)
+{
+	const struct backend_model *model = backend_status_find(status,
+	    request->model);
+	const struct drover_offload_row *row;
+	double percent = NAN;
+
+	if (model != NULL && model->elsewhere)
+		return 0;
+	/* The model may have been unloaded since the request. */
+	TABLE_IMAGE_EACH(row, &core->local_rows[DROVER_TABLE_OFFLOAD])
+		if (strcmp(row->backend, status->name) == 0 &&
+		    model_name_same(row->model, request->model))
+			percent = isnan(row->gpu_share) ? row->gpu_share_last :
+			    row->gpu_share;
+	if (!isnan(percent))
+		return percent / 100;
+	/* A first load may still end on the CPU, and its row comes later. */
+	return model == NULL || (model->state == DROVER_MODEL_STATE_LOADED &&
+	    model->memory_gpu_bytes != 0);
+}
+
+/* Return the request's time on a local server in a window, by its GPU share. */
 static double
 get_overlap_ns(const struct core_services *core,
     const struct drover_request_row *request, struct energy_window window)
@@ -52,10 +78,12 @@ get_overlap_ns(const struct core_services *core,
 	    request->started + llround(request->wait * 1e6), window.from_ns);
 	const struct backend_status *status;
 
-	if (ns <= 0 || strcmp(core->name, request->backend_node) != 0)
+	if (ns <= 0 || strcmp(core->name, request->backend_node) != 0 ||
+	    request_is_routine(request))
 		return 0;
 	status = backends_find(core->backends, request->backend);
-	return status != NULL && status->listens ? (double)ns : 0;
+	return status != NULL && status->listens ?
+	    (double)ns * get_gpu_share(core, request, status) : 0;
 }
 
 static void
@@ -105,7 +133,7 @@ end_window(struct energy *energy)
 static void
 write_records(struct energy *energy)
 {
-	usage_records_write(&energy->records,
+	usage_records_write(&energy->records, &energy->file,
 	    energy->core->options->state_directory, "energy");
 }
 
@@ -135,6 +163,7 @@ energy_finish(void *state)
 {
 	struct energy *energy = state;
 
+	energy->file.last = true;
 	end_window(energy);
 	end_window(energy);
 	if (energy->records != NULL)

@@ -8,6 +8,7 @@
 
 #include "core/module.h"
 #include "lib/json_get.h"
+#include "store/usage_file.h"
 
 struct energy_window {
 	int64_t	from_ns, to_ns;		/* UNIX time */
@@ -19,6 +20,7 @@ struct energy {
 	struct energy_window	 previous, current;
 	json_t			*records;	/* not written yet, or NULL */
 	int64_t			 due_ns;	/* when to write them */
+	struct usage_file	 file;
 };
 
 extern const struct core_module energy_module;

@@ -9,7 +9,7 @@
 
 #include <zlib.h>
 
-#include "api/passed.h"
+#include "core/api/passed.h"
 #include "lib/file.h"
 #include "lib/str.h"
 #include "lib/util.h"

@@ -21,7 +21,7 @@
 #define OUTAGES_MAX	8
 /* If droverd starts later than this after a boot, it was not part of it. */
 #define BOOTING_S	600
-/* A cluster with older voters never records the outage. */
+/* Stop reporting an outage that the cluster does not record in this time. */
 #define GIVE_UP_MS	3600000
 
 static const char *

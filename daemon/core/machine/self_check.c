@@ -10,6 +10,7 @@
 #include "core/publish/row_text.h"
 #include "core/state/shared_marks.h"
 #include "lib/clock.h"
+#include "lib/clock_step.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
 #include "lib/util.h"
@@ -108,6 +109,7 @@ check_log(struct self_check *self)
 	const struct shared *shared = core->shared;
 	bool closed = shared->phase != SHARED_READY &&
 	    shared->detail[0] != '\0';
+	int64_t offset_ms = clock_step_get_offset_ns() / NS_PER_MS;
 
 	if (!has_lasted(&self->log_since_ms, closed ||
 	    shared->starved, UNWRITABLE_MS)) {
@@ -116,6 +118,10 @@ check_log(struct self_check *self)
 	}
 	if (self->log_failed_ms == 0)
 		self->log_failed_ms = clock_ms(CLOCK_REALTIME);
+	else
+		self->log_failed_ms += clock_step_rebase_ms(0,
+		    offset_ms, self->clock_offset_ms);
+	self->clock_offset_ms = offset_ms;
 	str_fmt(self->log_problem, sizeof(self->log_problem),
 	    "cannot write the shared "
 	    "state: %s",

@@ -16,7 +16,7 @@ struct self_check {
 	const struct core_services *core;
 	/* Why the log cannot be written, and since when in UNIX time, or 0. */
 	char			log_problem[FINDINGS_TEXT_BYTES];
-	int64_t			log_failed_ms;
+	int64_t			log_failed_ms, clock_offset_ms;
 	/* When each problem appeared, in CLOCK_MONOTONIC, or 0. */
 	int64_t			log_since_ms, notify_since_ms;
 	int64_t			unserved_since_ms;

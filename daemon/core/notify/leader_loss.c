@@ -10,6 +10,7 @@
 
 #include "core/notify/notifier.h"
 #include "detect/fault.h"
+#include "lib/clock_step.h"
 #include "lib/str.h"
 
 #define LOSS_CLASS	"leader.none"
@@ -75,6 +76,29 @@ forget_loss(struct outlet *outlet)
 	save_loss(outlet, NULL);
 }
 
+/* PagerDuty's key contains the start, which must therefore not move. */
+static void
+follow_clock(struct notifier *notify)
+{
+	int64_t offset_ms = clock_step_get_offset_ns() / NS_PER_MS;
+	int64_t step_ms = clock_step_rebase_ms(0, offset_ms,
+	    notify->clock_offset_ms);
+
+	notify->clock_offset_ms = offset_ms;
+	notify->changed_ms += step_ms;
+	if (notify->leaderless_ms != 0)
+		notify->leaderless_ms += step_ms;
+	for (size_t i = 0; step_ms != 0 && i < NOTIFIER_OUTLETS; i++) {
+		struct outlet *outlet = &notify->outlets[i];
+
+		if (outlet->lost_ms == 0 || outlet->told.over ||
+		    outlet->entry->form == CONFIG_NOTIFY_PAGERDUTY)
+			continue;
+		outlet->lost_ms += step_ms;
+		save_loss(outlet, json_integer(outlet->lost_ms));
+	}
+}
+
 /* A node without the log learns of the loss only from the members. */
 void
 leader_loss_update(struct notifier *notify, const struct notify_nobody *nobody)
@@ -82,6 +106,7 @@ leader_loss_update(struct notifier *notify, const struct notify_nobody *nobody)
 	const struct peers_node *peer;
 	bool linked = false;
 
+	follow_clock(notify);
 	if (nobody->led != notify->nobody.led)
 		notify->changed_ms = notifier_wall_ms();
 	if (!nobody->led && notify->nobody.led)
@@ -197,11 +222,7 @@ awaits_release(const struct outlet *outlet)
 	return leader_loss_is_open(outlet) &&
 	    notices_are_grouped(outlet->entry) &&
 	    notifier_wall_ms() - notify->changed_ms < RELEASE_MS &&
-	    !offers_is_plain(notify, options->node) &&
-	    (shared_leads(options->shared) ||
-	    peers_find(options->peers, options->leader) == NULL ||
-	    peers_find(options->peers, options->leader)->about.level >=
-	    FEATURE_GROUPS);
+	    !offers_is_plain(notify, options->node);
 }
 
 static void

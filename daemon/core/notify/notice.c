@@ -19,6 +19,7 @@
 #include "text/fault_text.h"
 #include "text/stored/fault_parts.h"
 #include "text/utc.h"
+#include "text/when.h"
 
 #define BODY_BYTES	4096
 /* Limits on the list of a group's members in the body. */
@@ -267,7 +268,7 @@ format_body(const struct fault_notice *notice, char body[BODY_BYTES])
 		    notice->recurrence_ms);
 	else if (notice_reports_crash(notice))
 		ADD("\nIt was last seen running at %s",
-		    utc_text(since, notice->since_ms / 1000));
+		    when_text(since, notice->since_ms / 1000));
 	else if (notice->end_ms != 0)
 		add_duration(body, "Duration:",
 		    notice->end_ms - notice->since_ms);
@@ -275,7 +276,7 @@ format_body(const struct fault_notice *notice, char body[BODY_BYTES])
 	    notice->kind == NOTICE_TEST)
 		return;
 	ADD("\n%s %s", recurred ? "First seen at" : "Since",
-	    utc_text(since, notice->since_ms / 1000));
+	    when_text(since, notice->since_ms / 1000));
 	ADD("\nTo open it in the console, run: %s",
 	    format_command(notice, command));
 	if (notice->plan != 0)

@@ -10,6 +10,7 @@
 
 #include "config/config.h"
 #include "detect/health/diagnosis.h"
+#include "lib/clock_step.h"
 #include "lib/time_scale.h"
 #include "rules/cluster_state.h"
 #include "rules/fault_group.h"
@@ -191,6 +192,7 @@ struct notices_now {
 	/* Published faults, or NULL. */
 	struct table_image		*published;
 	const struct stops		*stops;		/* may be NULL */
+	const struct clock_steps	*steps;		/* may be NULL */
 	int64_t				 now_ms;	/* cluster time */
 	int				 minute;	/* minute of the day,
 							   in local time */

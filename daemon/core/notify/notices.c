@@ -7,6 +7,7 @@
 #include <drover/enums.h>
 
 #include "config/hours.h"
+#include "core/plan/planner.h"
 #include "core/publish/wording.h"
 #include "core/serving/stops.h"
 #include "core/state/isolation.h"
@@ -15,7 +16,6 @@
 #include "lib/clock.h"
 #include "lib/util.h"
 #include "lib/vec.h"
-#include "plan/planner.h"
 #include "plan/trial.h"
 #include "rules/drains.h"
 #include "rules/fault.h"
@@ -179,6 +179,9 @@ notices_get_urgency(const struct notices_now *now,
 {
 	return fault->severity < DROVER_SEVERITY_MAJOR &&
 	    (needs_operator(now->state, fault) ||
+	    /* No client can tell that its responses are wrong. */
+	    ((fault->class == FAULT_PROMPT_TRUNCATED ||
+	    fault->class == FAULT_EMBEDDING_CHANGED) && fault->end_ms == 0) ||
 	    is_blocked_by_client(now, fault)) ? DROVER_SEVERITY_MAJOR :
 	    fault->severity;
 }
@@ -336,10 +339,9 @@ find_due(const struct notices_now *now, const struct row_fault *fault,
 		due.kind = NOTICE_AGAIN;
 		due.worse = true;
 	}
-	/* An older node may lead next, and it knows only the old key. */
+	/* Only an alert that is still open needs its old key. */
 	if (now->entry->form == CONFIG_NOTIFY_PAGERDUTY && !firing)
-		due.legacy = state_meta(now->state)->feature_level <
-		    FEATURE_TEAMS;
+		due.legacy = false;
 	if (now->entry->form != CONFIG_NOTIFY_ALERTMANAGER ||
 	    due.kind != NOTICE_KINDS)
 		return due;

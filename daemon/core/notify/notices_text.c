@@ -3,10 +3,12 @@
 #include <string.h>
 
 #include "core/notify/notices_parts.h"
+#include "core/plan/planner.h"
 #include "core/publish/wording.h"
 #include "core/state/isolation.h"
+#include "lib/clock.h"
+#include "lib/clock_step.h"
 #include "lib/str.h"
-#include "plan/planner.h"
 #include "rules/bar.h"
 #include "rules/correlate.h"
 #include "rules/fault.h"
@@ -136,6 +138,20 @@ notices_add_diagnosis(const struct notices_now *now,
 		    FAULT_PARTS(row)->evidence);
 }
 
+/* Return the start of a fault, corrected for steps of the clock. */
+static int64_t
+get_start_ms(const struct notices_now *now, const struct row_fault *fault)
+{
+	struct clock_moment start = { fault->first_wall_ms, fault->first_ms };
+	struct clock_moment end = { fault->end_wall_ms, fault->end_ms };
+
+	if (fault->end_ms == 0)
+		end = (struct clock_moment){ clock_ms(CLOCK_REALTIME),
+			now->now_ms };
+	return fault_start_wall_ms(fault) - start.wall_ms +
+	    clock_steps_restate_ms(now->steps, start, end);
+}
+
 void
 notices_fill(const struct notices_now *now, const struct row_fault *fault,
     struct fault_notice *notice, char text[FAULT_TEXT_BYTES])
@@ -162,7 +178,7 @@ notices_fill(const struct notices_now *now, const struct row_fault *fault,
 	notice->drill = drill_explains(now->state, fault);
 	/* PagerDuty's key contains this time, which must thus never change. */
 	notice->since_ms = now->entry->form == CONFIG_NOTIFY_PAGERDUTY ?
-	    fault->first_wall_ms : fault_start_wall_ms(fault);
+	    fault->first_wall_ms : get_start_ms(now, fault);
 	notice->recurrence_ms = 0;
 	if (fault->flaps > 0)
 		notice->recurrence_ms = (fault->end_ms != 0 ? fault->end_ms :

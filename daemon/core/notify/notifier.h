@@ -133,6 +133,7 @@ struct notifier {
 	int64_t			 changed_ms;
 	/* UNIX time at which it last became false, or 0. */
 	int64_t			 leaderless_ms;
+	int64_t			 clock_offset_ms; /* see clock_step.h */
 	bool			 was_linked;	/* since this core started */
 	struct reporter_search	 search;
 

@@ -7,6 +7,7 @@
 
 #include "core/notify/notifier.h"
 #include "core/publish/events.h"
+#include "lib/clock_step.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
 #include "process/log.h"
@@ -46,6 +47,7 @@ notify_make(const struct notify_options *options)
 		options->runtime_directory };
 	/* The result of a previous core's order must not match a new one. */
 	notify->orders = notify->changed_ms = notifier_wall_ms();
+	notify->clock_offset_ms = clock_step_get_offset_ns() / NS_PER_MS;
 	if (offers_start(notify))
 		return notify;
 	notify_free(notify);
@@ -487,6 +489,7 @@ poll_receiver(struct receiver *receiver, const struct cluster_state *state,
 		.is_unverified = is_unverified, .record_over = record_over,
 		.record_pending = ahead ? record_pending : NULL,
 		.stops = notify->options.stops,
+		.steps = &notify->options.shared->watched.steps,
 		.published = notify->options.shared->published };
 	bool heartbeat = entry->form == CONFIG_NOTIFY_HEARTBEAT;
 	struct fault_notice notice;
@@ -566,8 +569,8 @@ poll_receivers(struct notifier *notify)
 
 	/* Send only if it can be logged, or a new leader would repeat it. */
 	if (state != NULL && (!shared_leads(notify->options.shared) ||
-	    !has_caught_up(notify) || state_meta(state)->feature_level <
-	    kind_find(ENTRY_NOTICE_SENT)->since))
+	    !has_caught_up(notify) ||
+	    state_meta(state)->feature_level < FEATURE_PREVIOUS))
 		state = NULL;
 	/* If memory is short, each fault is reported alone. */
 	if (state != NULL && notify->receiver_count > 0)
@@ -607,9 +610,9 @@ notify_poll(struct notifier *notify, const struct config *config,
 {
 	notify_tested *tested = notify->tested;
 
+	refresh_receivers(notify, config);
 	if (nobody != NULL)
 		leader_loss_update(notify, nobody);
-	refresh_receivers(notify, config);
 	reporter_poll(notify);
 	for (size_t i = 0; i < NOTIFIER_OUTLETS; i++)
 		if (notify->outlets[i].notify != NULL)

@@ -181,7 +181,7 @@ send_offers(struct notifier *notify)
 
 	PEERS_EACH(peer, notify->options.peers) {
 		instance = (json_int_t)peer->about.instance;
-		if (!peer->linked || peer->about.level < FEATURE_GROUPS) {
+		if (!peer->linked) {
 			json_object_del(notify->informed, peer->name);
 		} else if (json_get_integer(notify->informed, peer->name) !=
 		    instance) {

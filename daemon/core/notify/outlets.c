@@ -12,9 +12,9 @@
 #include "lib/json_get.h"
 #include "lib/protected.h"
 #include "lib/str.h"
-#include "parent/program.h"
 #include "process/command_line.h"
 #include "process/log.h"
+#include "process/program.h"
 #include "rules/line.h"
 #include "webhook/status.h"
 
@@ -106,18 +106,6 @@ make_variables(const struct fault_notice *notice, struct hook_env *variables)
 		hook_env_inherit(variables, passed[i]);
 }
 
-/* Read the first line, because a password may contain spaces. */
-static int
-read_password(const char *path, char password[KEY_FILE_BYTES])
-{
-	int error = key_file_read_text(path, password);
-
-	if (error != 0)
-		return error;
-	password[strcspn(password, "\r\n")] = '\0';
-	return password[0] == '\0' ? -ENODATA : 0;
-}
-
 /* Keep the details of a failure on this node, and log each new one. */
 static void
 record_failure(struct outlet *outlet, const char *detail, const char *summary,
@@ -143,15 +131,15 @@ outlets_run(struct outlet *outlet, const struct fault_notice *notice,
 	const char *file = login ? entry->password_file : entry->key_file;
 	char key[KEY_FILE_BYTES], path[PROGRAM_PATH_BYTES], *input;
 	char *words[COMMAND_WORDS_MAX + 1] = { path, NULL };
-	int error = login ? read_password(file, key) : key_file_read(file, key);
+	int error = login ? key_file_read_password(file, key) :
+	    key_file_read(file, key);
 	struct hook_env variables;
 	struct spawn *spawn = NULL;
 	json_t *object;
 
 	if (error != 0) {
 		str_fmt(problem, SPAWN_SAID_BYTES, "cannot read %s: %s",
-		    CLIP(file, 180),
-		    error == -ENODATA ? "it is empty" : strerror(-error));
+		    CLIP(file, 180), key_file_strerror(error));
 		record_failure(outlet, problem, "cannot read the credentials",
 		    problem);
 		return NULL;

@@ -216,9 +216,6 @@ is_reported_by(const struct outlet *outlet, const struct peers_node *peer)
 	const struct notifier *notify = outlet->notify;
 	const json_t *offer = offers_find(notify, peer->name, outlet->name);
 
-	/* Older versions expect all nodes to have the same receivers. */
-	if (peer->about.level < FEATURE_GROUPS)
-		return precedes(notify, peer->name);
 	/* The link is new.  Wait for the offer, which may report the loss. */
 	if (!offers_is_reachable(notify, peer->name))
 		return is_listed(notify, peer->name, outlet->name) &&

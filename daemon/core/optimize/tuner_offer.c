@@ -8,7 +8,7 @@
 
 #include "config/backend_kind.h"
 #include "core/optimize/tuner_parts.h"
-#include "effector/server/owner.h"
+#include "effector/owner_record.h"
 #include "effector/tuned.h"
 #include "lib/str.h"
 #include "plan/trial.h"

@@ -14,7 +14,7 @@
 #include "collect/sample.h"
 #include "config/backend_kind.h"
 #include "core/optimize/tuner_parts.h"
-#include "effector/server/owner.h"
+#include "effector/owner_record.h"
 #include "lib/file.h"
 #include "lib/str.h"
 #include "process/log.h"

@@ -3,7 +3,7 @@
  * action, such as three hot GPUs for one drain; the first plan covers them all.
  * These functions read only the state and do no I/O.
  */
-#include "plan/planner.h"
+#include "core/plan/planner.h"
 
 #include <inttypes.h>
 #include <string.h>

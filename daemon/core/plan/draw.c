@@ -1,7 +1,7 @@
 #include <math.h>
 
 #include "rules/digest.h"
-#include "plan/draw.h"
+#include "core/plan/draw.h"
 
 /* The 90th percentile of the standard normal distribution. */
 #define NORMAL_90	1.2815515655446004

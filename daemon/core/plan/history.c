@@ -1,4 +1,4 @@
-#include "plan/history.h"
+#include "core/plan/history.h"
 
 #include "detect/fault.h"
 #include "lib/util.h"

@@ -2,7 +2,7 @@
 #ifndef DROVER_PLAN_HISTORY_H
 #define DROVER_PLAN_HISTORY_H
 
-#include "plan/planner.h"
+#include "core/plan/planner.h"
 
 /* Return whether a plan treated or covered this occurrence of the fault. */
 bool	history_includes(const struct planner_input *asked,

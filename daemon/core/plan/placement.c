@@ -1,4 +1,4 @@
-#include "plan/placement.h"
+#include "core/plan/placement.h"
 
 #include <errno.h>
 #include <math.h>

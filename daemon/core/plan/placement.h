@@ -102,10 +102,7 @@ struct placement_model {
 	double				 memory;	/* bytes per replica */
 	double				 size;		/* bytes on disk */
 	bool				 can_be_fetched;
-	/*
-	 * The node whose llama-servers are the only source of the model, or
-	 * NULL.  The model cannot be fetched to that node.
-	 */
+	/* If all sources are on one node, that node, or else NULL. */
 	const struct placement_node	*only_at;
 	/* Request counts, summed over all nodes. */
 	double				 waiting;

@@ -1,4 +1,4 @@
-#include "plan/planner.h"
+#include "core/plan/planner.h"
 
 #include <errno.h>
 #include <math.h>
@@ -6,13 +6,13 @@
 
 #include <drover/enums.h>
 
+#include "core/plan/draw.h"
+#include "core/plan/history.h"
+#include "core/plan/planner_parts.h"
+#include "core/plan/strategies/ops.h"
 #include "detect/fault.h"
 #include "lib/str.h"
 #include "lib/util.h"
-#include "plan/draw.h"
-#include "plan/history.h"
-#include "plan/planner_parts.h"
-#include "plan/strategies/ops.h"
 #include "rules/fault.h"
 #include "rules/kind.h"
 #include "rules/plan_work.h"

@@ -75,7 +75,10 @@ struct planner_backend {
 struct planner_traffic {
 	/* The ID of a long request that keeps the others waiting, or "". */
 	char	blocker[64];
-	/* The backend works, and only has more requests than it can serve. */
+	/*
+	 * The backend works, and only has more requests than it can serve.
+	 * With a blocker, this means that it is still generating.
+	 */
 	bool	overloaded;
 	/* The routers send the backend one request at a time. */
 	bool	is_serial;
@@ -116,6 +119,8 @@ struct planner_input {
 	const char		*store;		/* model directory, or "" */
 	/* The node reports that cleaning the store would free nothing. */
 	bool			 store_clean;
+	/* The digest of the files that cleaning would remove, or 0. */
+	int64_t			 cleanup;
 	int64_t			 target_slots;	/* the target's ready slots */
 	int64_t			 ready_slots;	/* including other replicas */
 	int64_t			 needed_slots;

@@ -1,7 +1,7 @@
 #ifndef DROVER_PLAN_PLANNER_PARTS_H
 #define DROVER_PLAN_PLANNER_PARTS_H
 
-#include "plan/planner.h"
+#include "core/plan/planner.h"
 
 /* Return the strategy's statistics for the fault's class, or NULL if none. */
 const struct row_arm *planner_learned(const struct planner_input *asked,

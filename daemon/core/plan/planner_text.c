@@ -2,12 +2,12 @@
 #include <stdarg.h>
 #include <string.h>
 
+#include "core/plan/draw.h"
+#include "core/plan/planner_parts.h"
+#include "core/plan/strategies/ops.h"
+#include "core/plan/terms.h"
 #include "detect/fault.h"
 #include "lib/str.h"
-#include "plan/draw.h"
-#include "plan/planner_parts.h"
-#include "plan/strategies/ops.h"
-#include "plan/terms.h"
 
 /* Append to the JSON that explains the plan. */
 static void __attribute__((format(printf, 2, 3)))
@@ -137,7 +137,7 @@ planner_explain(const struct planner_input *asked, struct planner_plan *plan)
 	    planner_overrides_stop(asked, arm->strategy->number) ?
 	    "; it was stopped on purpose, so the plan needs approval" :
 	    planner_interrupts(asked, arm->strategy->number) ?
-	    "; the backend still serves requests, so the plan needs approval "
+	    "; a restart would cut any requests, so the plan needs approval "
 	    "and waits for them to finish" : "");
 	if (ops->describe != NULL)
 		ops->describe(asked, plan->reason, sizeof(plan->reason));

@@ -1,4 +1,4 @@
-#include "plan/precondition.h"
+#include "core/plan/precondition.h"
 
 #include <math.h>
 #include <stdio.h>

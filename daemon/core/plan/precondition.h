@@ -34,18 +34,18 @@ enum precondition {
 	PRECONDITION_IDLE = 2,	/* no proof is needed */
 	/*
 	 * Like HUNG, but the server may have been stopped on purpose, because
-	 * an operator approved the plan.  Older nodes treat it as HUNG.
+	 * an operator approved the plan.
 	 */
 	PRECONDITION_DOWN = 3,
 	/*
 	 * The next two are for a plan that an operator approved although it may
-	 * cut requests.  Older nodes treat them as HUNG.
+	 * cut requests.
 	 */
 	PRECONDITION_STALLED = 4,	/* seems hung, even without proof */
 	PRECONDITION_OWNER = 5,		/* no conflict with the owner */
 	/*
 	 * Like HUNG and DOWN, for a plan in a batch: the effector must also
-	 * find no process.  Older nodes never report a server as dead.
+	 * find no process.
 	 */
 	PRECONDITION_DEAD = 6,
 	PRECONDITION_DEAD_APPROVED = 7

@@ -1,4 +1,4 @@
-#include "plan/restarting.h"
+#include "core/plan/restarting.h"
 
 #include <string.h>
 

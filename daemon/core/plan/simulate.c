@@ -1,4 +1,4 @@
-#include "plan/simulate.h"
+#include "core/plan/simulate.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -99,7 +99,6 @@ apply_entry(struct simulation *simulation, struct entry *entry, const char *who,
 {
 	static _Alignas(8) unsigned char bytes[ENTRY_BYTES_MAX];
 	const struct state_meta *meta = state_meta(simulation->state);
-	struct downgraded_entry buffer;
 	struct entry decoded;
 	char request[32];
 	size_t length;
@@ -115,8 +114,7 @@ apply_entry(struct simulation *simulation, struct entry *entry, const char *who,
 	entry->caller = (struct entry_caller){ .name = who, .origin = "",
 		.role = (uint8_t)role, .via = role == ROLE_SYSTEM ?
 		    VIA_SYSTEM : VIA_LOCAL };
-	simulation->error = entry_encode(downgrade_entry(simulation->state,
-	    entry, &buffer), bytes, sizeof(bytes), &length);
+	simulation->error = entry_encode(entry, bytes, sizeof(bytes), &length);
 	entry->request = NULL;
 	if (simulation->error == 0)
 		simulation->error = entry_decode(&decoded, bytes, length);

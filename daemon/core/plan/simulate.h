@@ -11,7 +11,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "plan/planner.h"
+#include "core/plan/planner.h"
 #include "rules/guard.h"
 
 /* Maximum number of consecutive plans in one simulation. */

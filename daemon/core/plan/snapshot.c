@@ -8,15 +8,15 @@
  *
  * Row fields that are 0 or "" are omitted.
  */
-#include "plan/planner.h"
+#include "core/plan/planner.h"
 
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/plan/planner_parts.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
-#include "plan/planner_parts.h"
 #include "rules/typed.h"
 
 #define SNAPSHOT_VERSION	1
@@ -187,9 +187,9 @@ snapshot_write(const struct planner_input *asked)
 	for (i = 0; i < asked->model_count; i++)
 		json_array_append_new(models, json_string(asked->models[i]));
 	return json_pack("{s:i, s:I, s:I, s:I, s:s, s:s, s:o, s:o, s:o, s:b, "
-	    "s:b, s:b, s:I, s:i, s:{s:I, s:I, s:I}, s:{s:i, s:i, s:i, s:I, "
-	    "s:i, s:s, s:i}, s:b, s:o, s:I, s:b, s:b, s:{s:o*, s:b, s:b}, "
-	    "s:o, s:o}",
+	    "s:b, s:b, s:I, s:I, s:i, s:{s:I, s:I, s:I}, s:{s:i, s:i, s:i, "
+	    "s:I, s:i, s:s, s:i}, s:b, s:o, s:I, s:b, s:b, "
+	    "s:{s:o*, s:b, s:b}, s:o, s:o}",
 	    "version", SNAPSHOT_VERSION,
 	    "level", (json_int_t)state_meta(asked->state)->feature_level,
 	    "now_ms", (json_int_t)asked->now_ms,
@@ -199,6 +199,7 @@ snapshot_write(const struct planner_input *asked)
 	    "offers", offers_write(asked),
 	    "voter", asked->voter, "leads", asked->is_leader,
 	    "store_clean", asked->store_clean,
+	    "cleanup", (json_int_t)asked->cleanup,
 	    "tries", (json_int_t)asked->tries,
 	    "wanted", (int)asked->wanted, "slots",
 	    "target", (json_int_t)asked->target_slots,
@@ -376,6 +377,7 @@ case_read(struct planner_input *asked, const json_t *value)
 	asked->voter = json_get_flag(value, "voter");
 	asked->is_leader = json_get_flag(value, "leads");
 	asked->store_clean = json_get_flag(value, "store_clean");
+	asked->cleanup = json_get_integer(value, "cleanup");
 	asked->steady = json_get_flag(value, "steady");
 	asked->tries = json_get_integer(value, "tries");
 	asked->wanted = (enum strategy_number)json_get_integer(value, "wanted");

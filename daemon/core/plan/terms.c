@@ -1,15 +1,11 @@
-#include "plan/terms.h"
+#include "core/plan/terms.h"
 
-#include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "config/knob.h"
 #include "lib/hash.h"
 #include "lib/str.h"
 #include "lib/util.h"
-
-#define OFFER_PREFIX	"offer="
 
 static const struct {
 	enum measurement_key	 key;
@@ -19,6 +15,7 @@ static const struct {
 	{ MEASUREMENT_OWNER,
 	    "the backend now belongs to another unit or container" },
 	{ MEASUREMENT_OFFER, "the settings to restore have changed" },
+	{ MEASUREMENT_FILES, "the files to remove have changed" },
 };
 
 static int64_t
@@ -32,6 +29,7 @@ terms_affect(const struct row_step *step)
 {
 	return step->undo_of == 0 &&
 	    (step->operation == OPERATION_BACKEND_RESTART ||
+	    step->operation == OPERATION_DISK_CLEAN ||
 	    step->operation == OPERATION_SETTINGS_RESTORE ||
 	    (step->operation == OPERATION_TUNE_TRY &&
 	    !knob_sets_router(step->operand)));
@@ -69,13 +67,13 @@ terms_add(struct measurements *set, const struct planner_input *input,
 
 	if (!terms_affect(step))
 		return;
-	add_method(set, &input->backend);
-	/* An older node reports only the text of its offer. */
+	if (step->operation != OPERATION_DISK_CLEAN)
+		add_method(set, &input->backend);
+	else if (input->cleanup != 0)
+		measurements_set(set, MEASUREMENT_FILES, input->cleanup);
 	if (step->operation == OPERATION_SETTINGS_RESTORE &&
 	    diagnosis->blames_settings)
-		measurements_set(set, MEASUREMENT_OFFER,
-		    diagnosis->offer != 0 ? diagnosis->offer :
-		    digest_of(diagnosis->restores));
+		measurements_set(set, MEASUREMENT_OFFER, diagnosis->offer);
 }
 
 const char *
@@ -91,24 +89,4 @@ terms_compare(const struct measurements *former,
 			return terms[i].change;
 	}
 	return NULL;
-}
-
-void
-terms_put_offer(struct row_step *step, int64_t offer)
-{
-	char word[32];
-
-	str_setf(word, sizeof(word), OFFER_PREFIX "%" PRIx64, (uint64_t)offer);
-	step_set_input(step, word, 0, 0);
-}
-
-const char *
-terms_parse_offer(const char *operand, int64_t *offer)
-{
-	*offer = 0;
-	if (!str_has_prefix(operand, OFFER_PREFIX))
-		return operand;
-	*offer = strtoll(operand + strlen(OFFER_PREFIX), NULL, 16);
-	operand += strcspn(operand, " ");
-	return operand + (*operand == ' ');
 }

@@ -6,23 +6,18 @@
 #ifndef DROVER_PLAN_TERMS_H
 #define DROVER_PLAN_TERMS_H
 
-#include "plan/planner.h"
+#include "core/plan/planner.h"
 
 /* Return whether the effect of a step depends on the terms. */
 bool	terms_affect(const struct row_step *step);
 /*
  * Add the known terms of a step to a set.  This uses only the input's
- * diagnosis, and the backend's repair method and owner.
+ * diagnosis and cleanup, and the backend's repair method and owner.
  */
 void	terms_add(struct measurements *set, const struct planner_input *input,
 	    const struct row_step *step);
 /* Describe a difference, or return NULL.  An unknown term never differs. */
 const char *terms_compare(const struct measurements *former,
 	    const struct measurements *present);
-
-/* Start the operand of a settings.restore step with the offer's digest. */
-void	terms_put_offer(struct row_step *step, int64_t offer);
-/* Return the rest of such an operand.  *offer is 0 if it has no digest. */
-const char *terms_parse_offer(const char *operand, int64_t *offer);
 
 #endif

@@ -5,7 +5,7 @@
 #ifndef DROVER_CORE_API_ENDPOINT_H
 #define DROVER_CORE_API_ENDPOINT_H
 
-#include "api/api.h"
+#include "core/api/api.h"
 #include "core/module.h"
 
 struct api_endpoint {

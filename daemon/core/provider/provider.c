@@ -133,6 +133,8 @@ build_requested_plan(struct core *core, struct entry *entry,
 {
 	enum reply reply = healer_is_request(entry) ?
 	    healer_plan_request(&core->modules.healing.healer, entry, plan) :
+	    entry->kind == ENTRY_MODEL_ACCEPT ?
+	    healer_accept_weights(&core->modules.healing.healer, entry, plan) :
 	    series_redirect(&core->modules.healing.healer, entry, plan);
 
 	if (reply == REPLY_OK)
@@ -574,10 +576,11 @@ provide_log(void *context, const struct api_log *asked, api_joined *done,
     void *done_context)
 {
 	struct core *core = context;
-	json_t *request = json_pack("{s:s, s:s, s:i, s:s, s:b}",
+	json_t *request = json_pack("{s:s, s:s, s:i, s:s, s:b, s:b}",
 	    "backend", asked->backend, "url", find_backend_url(core,
 	    asked->backend), "limit", (int)asked->limit, "after", asked->after,
-	    "hides_polls", asked->hides_polls);
+	    "hides_polls", asked->hides_polls,
+	    "hides_prompts", !asked->shows_prompts);
 
 	log_reader_ask(&core->logs, request, done, done_context);
 	json_decref(request);

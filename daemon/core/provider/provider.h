@@ -5,7 +5,7 @@
 #ifndef DROVER_CORE_PROVIDER_H
 #define DROVER_CORE_PROVIDER_H
 
-#include "api/api.h"
+#include "core/api/api.h"
 
 struct core;
 

@@ -278,6 +278,7 @@ update_text(void *context, enum row_table table, void *row)
 	struct row_plan *plan = row;
 	char text[FAULT_TEXT_BYTES];
 
+	shared_restate(&core->shared, table, row);
 	if (table == ROW_TABLE_PLAN) {
 		const struct cluster_state *state =
 		    shared_current(&core->shared);

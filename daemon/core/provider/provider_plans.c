@@ -7,12 +7,12 @@
 #include "core/core.h"
 #include "core/heal/impact.h"
 #include "core/heal/policies.h"
+#include "core/plan/draw.h"
+#include "core/plan/planner.h"
 #include "core/provider/provider.h"
 #include "detect/fault.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
-#include "plan/draw.h"
-#include "plan/planner.h"
 #include "rules/plan_work.h"
 
 /* Trials and success rate needed to suggest the next policy stage. */

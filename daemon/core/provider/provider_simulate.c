@@ -5,8 +5,8 @@
 
 #include "core/core.h"
 #include "core/heal/impact.h"
+#include "core/plan/simulate.h"
 #include "core/provider/provider.h"
-#include "plan/simulate.h"
 #include "text/guard_text.h"
 
 struct collecting {

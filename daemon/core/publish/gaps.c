@@ -12,6 +12,8 @@ is_kept(enum drover_core_table table, const char *name)
 {
 	if (table == DROVER_TABLE_MODEL)
 		return strcmp(name, "size") == 0;
+	if (table == DROVER_TABLE_MEMBER)
+		return strcmp(name, "voters") == 0;
 	return strcmp(name, "limit") == 0 || strcmp(name, "allowed") == 0 ||
 	    strcmp(name, "tuned_limit") == 0 || strcmp(name, "slots") == 0;
 }
@@ -35,6 +37,13 @@ gaps_clear(enum drover_core_table table, void *row, bool all)
 }
 
 void
+gaps_mask_tokens(struct drover_traffic_row *row)
+{
+	if (row->tokens == 0 && row->unmetered > 0)
+		row->tokens = NAN;
+}
+
+void
 gaps_silence(enum drover_core_table table, void *row, bool down)
 {
 	struct drover_backend_row *backend = row;
@@ -43,7 +52,9 @@ gaps_silence(enum drover_core_table table, void *row, bool down)
 
 	if (table == DROVER_TABLE_ROUTE || table == DROVER_TABLE_QUEUE ||
 	    table == DROVER_TABLE_WORKER || table == DROVER_TABLE_GPU_PROCESS ||
-	    table == DROVER_TABLE_OFFLOAD)
+	    table == DROVER_TABLE_OFFLOAD || table == DROVER_TABLE_BYPASS ||
+	    table == DROVER_TABLE_REQUEST_PROGRESS ||
+	    table == DROVER_TABLE_MEMBER)
 		gaps_clear(table, row, false);
 	if (table == DROVER_TABLE_DEVICE || table == DROVER_TABLE_BACKEND ||
 	    table == DROVER_TABLE_MODEL || table == DROVER_TABLE_PROCESS)
@@ -51,8 +62,12 @@ gaps_silence(enum drover_core_table table, void *row, bool down)
 	if (down && table == DROVER_TABLE_BACKEND)
 		backend->state = DROVER_BACKEND_STATE_UNKNOWN;
 	if (down && table == DROVER_TABLE_MODEL &&
-	    model->state != DROVER_MODEL_STATE_STORED)
+	    model->state != DROVER_MODEL_STATE_STORED) {
 		model->state = DROVER_MODEL_STATE_UNKNOWN;
+		model->expires = 0;
+	}
+	if (down && table == DROVER_TABLE_DEVICE)
+		((struct drover_device_row *)row)->processes[0] = '\0';
 	if (down && table == DROVER_TABLE_PROCESS &&
 	    process->state != DROVER_PROCESS_STATE_ABSENT)
 		process->state = DROVER_PROCESS_STATE_UNKNOWN;

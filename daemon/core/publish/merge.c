@@ -1,29 +1,51 @@
 #include "core/publish/publish.h"
+#include "core/publish/router_tables.h"
 #include "lib/str.h"
 #include "lib/util.h"
 
 #include <inttypes.h>
+#include <stddef.h>
 #include <string.h>
 
-static const enum drover_core_table own[] = {
-	DROVER_TABLE_NODE, DROVER_TABLE_DEVICE, DROVER_TABLE_BACKEND,
-	DROVER_TABLE_MODEL, DROVER_TABLE_PROCESS, DROVER_TABLE_MEMBER,
-	DROVER_TABLE_ROUTE, DROVER_TABLE_QUEUE, DROVER_TABLE_REQUEST,
-	DROVER_TABLE_USAGE, DROVER_TABLE_TRANSFER, DROVER_TABLE_WORKER,
-	DROVER_TABLE_PEER, DROVER_TABLE_GPU_PROCESS, DROVER_TABLE_TRAFFIC,
-	DROVER_TABLE_SERVER_NOTE, DROVER_TABLE_REQUEST_PROGRESS,
-	DROVER_TABLE_RESPONSE_TIME, DROVER_TABLE_OFFLOAD, DROVER_TABLE_BYPASS
+#define OWN(name, NAME, member)						\
+	{ DROVER_TABLE_##NAME, offsetof(struct drover_##name##_row, member) },
+#define OF_NODE(name, NAME)	OWN(name, NAME, node)
+
+/* The tables that each node fills, and where their rows name the node. */
+static const struct own_table {
+	enum drover_core_table	id;
+	size_t			node_offset;
+} own[] = {
+	OWN(node, NODE, name)
+	OF_NODE(device, DEVICE)
+	OF_NODE(backend, BACKEND)
+	OF_NODE(model, MODEL)
+	OF_NODE(process, PROCESS)
+	OWN(member, MEMBER, name)
+	OF_NODE(gpu_process, GPU_PROCESS)
+	OF_NODE(server_note, SERVER_NOTE)
+	OF_NODE(request_progress, REQUEST_PROGRESS)
+	OF_NODE(offload, OFFLOAD)
+	OF_NODE(bypass, BYPASS)
+	OF_NODE(fingerprint, FINGERPRINT)
+	ROUTER_TABLE_LIST(OF_NODE)
 };
 
-static bool
-is_own(enum drover_core_table table)
+static const struct own_table *
+find_own(enum drover_core_table table)
 {
-	size_t i;
+	for (size_t i = 0; i < ARRAY_SIZE(own); i++)
+		if (own[i].id == table)
+			return &own[i];
+	return NULL;
+}
 
-	for (i = 0; i < ARRAY_SIZE(own); i++)
-		if (own[i] == table)
-			return true;
-	return false;
+const char *
+merge_node_of(enum drover_core_table table, const void *row)
+{
+	const struct own_table *found = find_own(table);
+
+	return found != NULL ? (const char *)row + found->node_offset : "";
 }
 
 void
@@ -32,7 +54,7 @@ merge_begin(struct publisher *publisher)
 	size_t i;
 
 	for (i = 0; i < ARRAY_SIZE(own); i++)
-		table_image_begin(publisher_table(publisher, own[i]));
+		table_image_begin(publisher_table(publisher, own[i].id));
 }
 
 void
@@ -41,7 +63,8 @@ merge_end(struct publisher *publisher)
 	size_t i;
 
 	for (i = 0; i < ARRAY_SIZE(own); i++)
-		table_image_end(publisher_table(publisher, own[i]), NULL, NULL);
+		table_image_end(publisher_table(publisher, own[i].id), NULL,
+		    NULL);
 }
 
 /*
@@ -73,6 +96,8 @@ add_table(struct publisher *publisher, enum drover_core_table id,
 			if (id == DROVER_TABLE_NODE)
 				node_row->here = strcmp(node_row->name,
 				    publisher->node) == 0;
+			if (id == DROVER_TABLE_TRAFFIC)
+				gaps_mask_tokens((void *)row);
 			if (filter != NULL && !filter(context, id, row))
 				continue;
 			str_setf(key, sizeof(key), "%s#%" PRIu32 ".%" PRIu32,
@@ -92,7 +117,8 @@ merge_add(struct publisher *publisher, const char *node,
 	int error = 0;
 
 	for (i = 0; error == 0 && i < ARRAY_SIZE(own); i++)
-		error = add_table(publisher, own[i], node, rows, look, context);
+		error = add_table(publisher, own[i].id, node, rows, look,
+		    context);
 	return error;
 }
 
@@ -104,7 +130,7 @@ merge_shared(struct publisher *publisher, const struct flight_image *rows)
 	int error = 0;
 
 	for (table = 0; error == 0 && table < DROVER_TABLES; table++) {
-		if (is_own(table) || table == DROVER_TABLE_METRIC)
+		if (find_own(table) != NULL || table == DROVER_TABLE_METRIC)
 			continue;
 		image = publisher_table(publisher, table);
 		table_image_begin(image);

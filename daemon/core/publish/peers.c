@@ -165,7 +165,6 @@ parse_about(struct hello *about, const json_t *object)
 	about->has_log = has_log != 0;
 	about->schema = strtoull(schema, NULL, 16);
 	about->epoch = strtoull(epoch, NULL, 16);
-	about->tells_epoch = epoch[0] != '\0';
 	return 0;
 }
 

@@ -29,18 +29,17 @@ struct hello {
 	bool		has_log;	/* Raft log is open or opening */
 	char		address[129];	/* HOST:PORT; "" if not listening */
 	char		zone[65];
-	/* Random for each run of the core; 0 from older versions. */
+	/* Random for each run of the core. */
 	uint64_t	instance;
 	bool		clone;		/* see cluster/clones.c */
 	uint64_t	schema;		/* hash of the node's row schema */
 	uint64_t	epoch;		/* log epoch; see cluster/epoch.c */
-	bool		tells_epoch; /* when parsing: the epoch was present */
 	/* Numbers of the nodes that recovered the log, in order. */
 	char		recoveries[HELLO_RECOVERIES_BYTES];
 	/*
 	 * Proof that the node holds the key of the certificate authority, as
 	 * Raft members do; see cluster/members.c.  Empty if the node lacks the
-	 * key or runs an older version.
+	 * key.
 	 */
 	char		proof[AUTHORITY_PROOF_BYTES];
 };
@@ -94,6 +93,7 @@ struct peers_node {
 	bool		 zone_told;
 	char		 failed[256];	/* last reported link error */
 	struct link_cause refusal;	/* the cause of that error */
+	bool		 is_too_old;	/* refused for its version */
 };
 
 struct peers {

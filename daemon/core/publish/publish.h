@@ -98,6 +98,9 @@ void	dropped_rows_check(struct dropped_rows *left_out,
 typedef bool	merge_look(void *context, enum drover_core_table table,
 		    void *row);
 
+/* Return the node that a row is about, or "" for a table of the cluster. */
+const char	*merge_node_of(enum drover_core_table table, const void *row);
+
 void	merge_begin(struct publisher *publisher);
 /*
  * Add the rows of one node.  The filter may be NULL.  Rows that do not fit in
@@ -123,6 +126,11 @@ void	gaps_clear(enum drover_core_table table, void *row, bool all);
  * backends, loaded models and processes that are not absent become unknown.
  */
 void	gaps_silence(enum drover_core_table table, void *row, bool down);
+/*
+ * Replace a zero that omits unknown tokens by NaN.  The nodes' reports keep the
+ * zero, because the recorders of older members skip a row that contains NaN.
+ */
+void	gaps_mask_tokens(struct drover_traffic_row *row);
 /*
  * Return the device, backend and model rows that were last recorded before this
  * core started, or NULL.  The flight log is read only once.  "like" is an image

@@ -7,7 +7,6 @@
 #include "lib/util.h"
 #include "shm/schema.h"
 #include "store/flight_record.h"
-#include "text/request_routine.h"
 
 /* First step number; larger than any number of parts. */
 #define STEP_FIRST	1000
@@ -106,31 +105,6 @@ report_capture(struct report *report, const struct table_image *tables,
 	return error;
 }
 
-static void
-withhold_in_table(struct flight_table *table)
-{
-	struct drover_request_row row;
-
-	for (uint32_t slot = table->used; slot-- > 0;) {
-		memcpy(&row, flight_row(table, slot), sizeof(row));
-		if (request_is_direct(&row) &&
-		    (row.state == DROVER_REQUEST_STATE_RUNNING ||
-		    row.state == DROVER_REQUEST_STATE_UNKNOWN))
-			memset(flight_row(table, slot), 0, table->row_bytes);
-		if (slot + 1 == table->used &&
-		    flight_generation(flight_row(table, slot)) == 0)
-			(void)flight_table_resize(table, slot);
-	}
-}
-
-void
-report_withhold_direct(struct report *report)
-{
-	for (uint32_t i = 0; i < segment_tables_of(DROVER_TABLE_REQUEST); i++)
-		withhold_in_table(&report->now.tables[
-		    segment_table_part(DROVER_TABLE_REQUEST, i)]);
-}
-
 /*
  * Mark the current rows as sent.  This is all or nothing, because the sender's
  * copy must match the receiver's.
@@ -204,21 +178,6 @@ table_bytes(const struct flight_table *table)
 	return (uint64_t)table->used * table->row_bytes;
 }
 
-static bool
-fits_at_once(struct report *report)
-{
-	struct flight_record *record = flight_record_key(&report->sent,
-	    report->step, &report->bits);
-	bool fits = record != NULL && record->bytes <= REPORT_BYTES_MAX;
-
-	free(record);
-	return fits;
-}
-
-/*
- * Older versions publish each part as it arrives, so use a single record
- * whenever the rows fit in one.
- */
 uint32_t
 report_parts(struct report *report)
 {
@@ -227,14 +186,7 @@ report_parts(struct report *report)
 
 	for (i = 0; i < report->sent.table_count; i++)
 		bytes += table_bytes(&report->sent.tables[i]);
-	if (bytes < PART_BYTES)
-		return 1;
-	if (report->parts == 0 || report->parts_step != report->step) {
-		report->parts = fits_at_once(report) ? 1 :
-		    1 + (uint32_t)(bytes / PART_BYTES);
-		report->parts_step = report->step;
-	}
-	return report->parts;
+	return 1 + (uint32_t)(bytes / PART_BYTES);
 }
 
 /* Return a shallow copy of the first rows of the sent image. */
@@ -278,12 +230,6 @@ report_schema(const struct report *report)
 {
 	return flight_record_make(FLIGHT_SCHEMA, &report->now.moment,
 	    report->step, report->now.schema, report->now.schema_bytes);
-}
-
-struct flight_record *
-report_farewell(void)
-{
-	return flight_record_make(FLIGHT_SCHEMA, NULL, 0, "", 0);
 }
 
 void

@@ -54,9 +54,6 @@ struct report {
 	struct flight_image	sent;
 	struct bits_writer	bits;
 	uint64_t		step;
-	/* Cached number of parts for parts_step, or 0. */
-	uint32_t		parts;
-	uint64_t		parts_step;
 };
 
 /* Initialize the sender.  Returns 0 or -ENOMEM. */
@@ -68,12 +65,6 @@ void	report_free(struct report *report);
  */
 int	report_capture(struct report *report, const struct table_image *tables,
 	    int64_t wall_ns);
-/*
- * Remove the direct requests that are running or have an unknown result from
- * report->now.  Nodes before 0.16.0 would try to cancel the former, and count
- * the latter as lost.
- */
-void	report_withhold_direct(struct report *report);
 /*
  * Encode the changes since the last step, and mark them as sent.  The caller
  * frees the record with free().  Returns NULL if nothing changed or if out of
@@ -89,13 +80,6 @@ uint32_t report_parts(struct report *report);
 struct flight_record *report_part(struct report *report, uint32_t part);
 /* Return a SCHEMA record that describes the rows. */
 struct flight_record *report_schema(const struct report *report);
-/*
- * Return an empty SCHEMA record, to be sent last to a node that was sent our
- * schema.  The receiver rejects the record, and in doing so forgets the
- * previous schema.  Version 0.1.0 lacks reported_begin(), and would otherwise
- * use our schema to decode later records from a node of its own version.
- */
-struct flight_record *report_farewell(void);
 
 /* The receiver's state for one node. */
 struct reported {

@@ -87,8 +87,7 @@ sum_rates(const struct backend_status *statuses, size_t count,
 		    !(statuses[i].rate[which] > 0)))
 			continue;
 		add_to_sum(&total, statuses[i].rate[which]);
-		has_unmeasured |= isnan(statuses[i].rate[which]) &&
-		    statuses[i].value[BACKEND_METRIC_in_flight] >= 1;
+		has_unmeasured |= isnan(statuses[i].rate[which]);
 	}
 	/* An idle backend must not make a busy node look idle. */
 	return total == 0 && has_unmeasured ? NAN : total;
@@ -99,6 +98,7 @@ summary_of_backends(struct sample *sample,
     const struct backend_status *statuses, size_t count)
 {
 	double *node = sample->node, *total, value, in_flight = 0;
+	bool is_partial[ARRAY_SIZE(combined)] = { false };
 	size_t i, k, up = 0;
 
 	for (k = 0; k < ARRAY_SIZE(combined); k++)
@@ -112,12 +112,18 @@ summary_of_backends(struct sample *sample,
 		for (k = 0; k < ARRAY_SIZE(combined); k++) {
 			total = &node[combined[k].node];
 			value = statuses[i].value[combined[k].backend];
+			is_partial[k] |= isnan(value) && !statuses[i].hosted;
 			if (combined[k].is_maximum)
 				*total = fmax(*total, value);
 			else
 				add_to_sum(total, value);
 		}
 	}
+	/* A partial sum is a lower bound, so a zero or a limit is unknown. */
+	for (k = 0; k < ARRAY_SIZE(combined); k++)
+		if (is_partial[k] && (node[combined[k].node] == 0 ||
+		    combined[k].node == NODE_METRIC_slots_total))
+			node[combined[k].node] = NAN;
 	node[NODE_METRIC_tokens] = sum_rates(statuses, count,
 	    BACKEND_COUNT_TOKENS);
 	node[NODE_METRIC_requests] = sum_rates(statuses, count,

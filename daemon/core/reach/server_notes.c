@@ -84,6 +84,7 @@ collect_notes(const struct server_notes *notes, size_t which,
 	    status->name);
 
 	list->count = 0;
+	trust_add_note(&backends_get_entry(core->backends, which)->trust, list);
 	add_log_note(core, which, list);
 	capture_note_add(list, backends_get_entry(core->backends, which),
 	    status);

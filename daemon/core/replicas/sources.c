@@ -4,9 +4,8 @@
 
 #include "lib/util.h"
 #include "serverlog/log_path.h"
+#include "text/token_speed.h"
 
-/* Shorter responses say little about the speed of generation. */
-#define SPEED_TOKENS_MIN	4
 /* The router's counters are not trusted to be in range. */
 #define COUNT_MAX		1000000
 
@@ -194,13 +193,14 @@ static void
 report_ended(struct replica_records *records, struct request_report *report,
     enum request_source source)
 {
+	double speed = token_speed(report->output_tokens,
+	    report->generation_ms);
+
 	report->source = source;
 	report->stage = REQUEST_ENDED;
 	report->count = 1;
-	if (report->output_tokens >= SPEED_TOKENS_MIN &&
-	    report->generation_ms > 0)
-		report->speed = MS_PER_S * report->output_tokens /
-		    report->generation_ms;
+	if (!isnan(speed))
+		report->speed = speed;
 	records_report(records, report);
 }
 

@@ -102,7 +102,7 @@ read_key(struct backends *backends, const struct config *config, size_t which)
 
 	if (error != 0 && error != backend->key_error)
 		log_warnx("backends[%zu].key_file: cannot read %s: %s", which,
-		    entry->key_file, strerror(-error));
+		    entry->key_file, key_file_strerror(error));
 	backend->key_error = error;
 	http_url_credentials(entry->url_secret, key, sizeof(key));
 	backend_watch_key(backend->watch, key, error);
@@ -226,6 +226,7 @@ backends_stop(struct backends *backends)
 	free_entries(backends);
 	json_decref(backends->search.response);
 	clients_close(backends->clients);
+	trust_stop(&backends->trust);
 	memset(backends, 0, sizeof(*backends));
 }
 
@@ -235,10 +236,12 @@ backends_pace(struct backends *backends, const struct config *config)
 	struct backend_options options = get_probe_options(config);
 	size_t i;
 
-	for (i = 0; i < backends->count; i++)
+	for (i = 0; i < backends->count; i++) {
+		backends->entries[i].trust.listener = 0;
 		if (!backends->entries[i].hosted)
 			backend_watch_pace(backends->entries[i].watch,
 			    &options);
+	}
 	backends->config = config;
 	backends->reloaded = true;
 }
@@ -664,6 +667,10 @@ count_clients(struct backends *backends,
 	for (i = 0; i < backends->published; i++) {
 		status = &backends->statuses[i];
 		entry = backends_get_entry(backends, i);
+		if (entry->settings == 0)
+			trust_update(&backends->trust, &entry->trust,
+			    &counts[i],
+			    backends->config->backend.trusted_users);
 		records_begin(&entry->records, status, clock_ms(CLOCK_BOOTTIME),
 		    clock_ns(CLOCK_REALTIME));
 		status->routed = router_reader_in_flight(requests->router,

@@ -29,6 +29,7 @@
 #include "core/sample/server_capture.h"
 #include "core/sample/server_log.h"
 #include "core/sample/throughput.h"
+#include "core/sample/trust.h"
 #include "detect/health/hang.h"
 #include "detect/health/speed.h"
 #include "replica/model_name.h"
@@ -224,7 +225,7 @@ void	traffic_step(struct traffic *traffic,
 /*
  * owner_watch.c: tracks the systemd unit or container that runs a backend.  The
  * core has no access to other users' processes or to the container engine, so
- * it queries the effector; see effector/logs/log_request.h.
+ * it queries the effector; see effector/log_request.h.
  */
 
 /* Zero it first, and do not move or free it while a query is pending. */
@@ -349,6 +350,7 @@ struct backend_entry {
 	uint64_t			 last_models;
 	bool				 mirrors;	/* see mirror.h */
 	struct owner_watch		 owner;
+	struct server_trust		 trust;
 	struct work			 work;
 	struct work_report		 report;
 	struct ollama_slots		 slots;
@@ -400,6 +402,7 @@ struct backends {
 	struct clients		*clients;
 	struct work_round	 round;
 	struct server_search	 search;
+	struct trust		 trust;
 	int64_t			 started_ns;	/* UNIX time */
 	size_t			 count;
 	size_t			 published;

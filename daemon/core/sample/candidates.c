@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "core/sample/mirror.h"
-#include "effector/server/owner.h"
+#include "effector/owner_record.h"
 #include "http/http_url.h"
 #include "lib/clock.h"
 #include "lib/hash.h"
@@ -116,7 +116,7 @@ name_discovered(struct backend_entry *entry,
 		/* Keep the names from 0.4, to which history and holds refer. */
 		if (i < BACKEND_KINDS && !backend_traits(i)->generic)
 			traits = backend_traits(
-			    backend_kind_published(status->kind));
+			    backend_kind_general(status->kind));
 		port = default_port(i);
 		str_setf(name, sizeof(name), "%s-%u", traits->name, port);
 		backend_watch_name(entry->watch,
@@ -154,7 +154,9 @@ bool
 candidates_admit(struct backend_entry *entry, struct backend_status *status,
     const struct backend_status *ollama, struct log_reader *effector)
 {
+	/* found_ns is set if a server's own process listens on the port. */
 	if (ollama != NULL && !entry->remembered && !entry->is_extra &&
+	    entry->found_ns == 0 &&
 	    mirror_hides(&entry->mirrors, status, ollama))
 		return false;
 	if (!is_found(status))
@@ -219,6 +221,7 @@ backends_recall(struct backends *backends, const char *state_directory)
 
 	str_setf(directory, sizeof(directory), "%s/" OWNER_DIRECTORY,
 	    state_directory);
+	trust_start(&backends->trust, state_directory);
 	if (discovers(backends))
 		(void)owner_record_find(&record, directory, recall_record,
 		    &backends);

@@ -11,6 +11,7 @@
 #include "text/refusal_text.h"
 #include "text/request_routine.h"
 #include "text/request_time.h"
+#include "text/token_speed.h"
 #include "text/utc.h"
 
 /* Older requests ended while droverd was not running. */
@@ -39,6 +40,8 @@ direct_counts_begin(struct direct_counts *counts, int64_t now_ms,
 	counts->now_ms = now_ms;
 	counts->now_ns = now_ns;
 	counts->running_count = 0;
+	for (size_t i = 0; i < counts->tally.count; i++)
+		counts->tally.models[i].in_flight = 0;
 	counts->tally.offset_ns = now_ns - now_ms * NS_PER_MS;
 }
 
@@ -91,9 +94,7 @@ count_usage(json_t *usage, const struct drover_request_row *row,
 	if (record->is_estimated && ending->has_response)
 		add_usage(usage, "estimated_tokens",
 		    fmax(row->prompt_tokens, 0) + fmax(row->tokens, 0));
-	add_usage(usage, "unmetered", ending->has_response &&
-	    isnan(row->tokens) && (result != REPORT_SERVED ||
-	    isnan(row->prompt_tokens)));
+	add_usage(usage, "unmetered", ending->is_unmetered);
 	if (result != REPORT_SERVED || isnan(row->duration))
 		return;
 	add_usage(usage, "completed", 1);
@@ -432,7 +433,7 @@ direct_counts_add(struct direct_counts *counts, struct direct_traffic *traffic,
 	    backend, record->id, counts->now_ms);
 	struct drover_request_row *row = add_request(counts, backend, record);
 	struct tally_ending ending = { .ttft_ms = row->ttft,
-		.tpot_ms = row->tokens >= 2 ?
+		.tpot_ms = row->tokens >= SPEED_TOKENS_MIN ?
 		    record->generation_ms / row->tokens : NAN,
 		.is_error = record->result == REPORT_FAILED,
 		.is_abandoned = record->result == REPORT_CANCELLED &&
@@ -441,6 +442,9 @@ direct_counts_add(struct direct_counts *counts, struct direct_traffic *traffic,
 		    record->result != REPORT_CLIENT_ERROR };
 	struct drover_request_row counted;
 
+	/* A served request with only a prompt is an embedding. */
+	ending.is_unmetered = ending.has_response && isnan(row->tokens) &&
+	    (record->result != REPORT_SERVED || isnan(row->prompt_tokens));
 	name_request(counts, row, stream, record);
 	hold_request(counts, row);
 	counted = *row;
@@ -456,7 +460,8 @@ direct_counts_add(struct direct_counts *counts, struct direct_traffic *traffic,
 
 static void
 describe_progress(struct drover_request_progress_row *progress,
-    const struct drover_request_row *row, const struct request_report *report)
+    const struct drover_request_row *row, const struct request_report *report,
+    bool is_silent)
 {
 	double used = report->prompt_tokens + fmax(report->output_tokens, 0);
 
@@ -467,7 +472,7 @@ describe_progress(struct drover_request_progress_row *progress,
 	progress->advanced = report->advanced_ns;
 	progress->cached_tokens = report->cached_tokens;
 	progress->prompt_read = 100 * report->read_share;
-	progress->speed = report->speed;
+	progress->speed = is_silent ? NAN : report->speed;
 	progress->context = report->context_tokens;
 	/* A server can drop old tokens to make space for new ones. */
 	progress->context_used = used > report->context_tokens ?
@@ -476,12 +481,14 @@ describe_progress(struct drover_request_progress_row *progress,
 
 static void
 explain_progress(struct drover_request_row *row,
-    const struct drover_request_progress_row *progress)
+    const struct drover_request_progress_row *progress, bool is_silent)
 {
 	char text[sizeof(row->why)] = "";
 	size_t size = sizeof(text);
 
-	if (row->tokens > 0 && progress->speed >= 0)
+	if (row->tokens > 0 && is_silent)
+		str_add(text, size, "; no recent output");
+	else if (row->tokens > 0 && progress->speed >= 0)
 		str_add(text, size, "; writing %.1f tok/s", progress->speed);
 	else if (progress->prompt_read >= 0)
 		str_add(text, size, "; read at least %.0f%% of the prompt",
@@ -504,13 +511,18 @@ direct_counts_add_running(struct direct_counts *counts,
 {
 	struct direct_stream *stream = direct_streams_open(&counts->streams,
 	    backend, report->id, counts->now_ms);
+	const char *model = report_get_model(report);
+	bool is_silent = counts->now_ns - report->advanced_ns >
+	    SPEED_SILENCE_MS * NS_PER_MS;
 	struct direct_running *running;
 	struct drover_request_row *row;
 
+	tally_add_in_flight(&counts->tally, model[0] != '\0' ? model :
+	    COUNTS_UNKNOWN_MODEL, counts->now_ms);
 	if (stream == NULL)
 		return;
 	traffic->logged[BACKEND_COUNT_TOKENS] += direct_stream_add(stream,
-	    report, report_get_model(report));
+	    report, model);
 	if (counts->running_count == ARRAY_SIZE(counts->running))
 		return;
 	running = &counts->running[counts->running_count++];
@@ -525,8 +537,8 @@ direct_counts_add_running(struct direct_counts *counts,
 	else if (report->generation_ms >= 0)
 		row->ttft = fmax(0, (double)(report->advanced_ns -
 		    report->started_ns) / NS_PER_MS - report->generation_ms);
-	describe_progress(&running->progress, row, report);
-	explain_progress(row, &running->progress);
+	describe_progress(&running->progress, row, report, is_silent);
+	explain_progress(row, &running->progress, is_silent);
 	describe_program(row, report);
 }
 
@@ -609,18 +621,33 @@ direct_counts_end(struct direct_counts *counts)
 	tally_step(&counts->tally, counts->now_ms);
 }
 
+/* Direct requests can wait unseen, and their tokens can be unknown. */
+static void
+merge_gauges(const struct tally_model *model, struct drover_queue_row *row)
+{
+	row->in_flight += model->in_flight;
+	if (row->waiting == 0)
+		row->waiting = row->longest = NAN;
+	if (row->token_rate == 0 && model->is_unmetered)
+		row->token_rate = NAN;
+}
+
 /* The counters stay the router's, because repairs are judged by them. */
 void
 direct_counts_merge_queue(struct direct_counts *counts,
     struct drover_queue_row *row)
 {
 	struct drover_queue_row direct = { .requests = 0 };
+	const struct tally_model *model = tally_find(&counts->tally,
+	    row->model);
 
 	COPY(direct.model, row->model);
 	tally_fill(&counts->tally, &direct);
 	row->request_rate += direct.request_rate;
 	row->token_rate += direct.token_rate;
 	row->error_rate += direct.error_rate;
+	if (model != NULL && counts->now_ms - model->used_ms < LISTED_MS)
+		merge_gauges(model, row);
 	/* Percentiles cannot be added, so use those of the larger sample. */
 	if (!(direct.ttft_samples > row->ttft_samples))
 		return;
@@ -667,6 +694,8 @@ static int
 add_counters(const struct direct_counts *counts, struct table_image *image,
     struct tally_model *model)
 {
+	if (model->counters.since == 0)
+		return 0;
 	COPY(model->counters.node, counts->node);
 	COPY(model->counters.source, COUNTS_DIRECT);
 	return put_row(image, model, "", &model->counters);

@@ -84,7 +84,7 @@ int	direct_counts_add_rows(struct direct_counts *counts,
 /* Replace the rows of the table request_progress.  Returns 0 or -ENOMEM. */
 int	direct_counts_set_progress(const struct direct_counts *counts,
 	    struct table_image *image, size_t max);
-/* Add the rates of a model to a router's row.  Call this before the above. */
+/* Add a model's gauges to a router's row.  Call this before the above. */
 void	direct_counts_merge_queue(struct direct_counts *counts,
 	    struct drover_queue_row *row);
 void	direct_counts_free(struct direct_counts *counts);

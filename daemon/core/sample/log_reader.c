@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "effector/logs/log_request.h"
+#include "effector/log_request.h"
 #include "lib/str.h"
 #include "process/read_room.h"
 

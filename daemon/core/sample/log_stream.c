@@ -5,7 +5,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "effector/logs/log_request.h"
+#include "effector/log_request.h"
 #include "lib/str.h"
 
 int

@@ -5,6 +5,7 @@
 
 #include "collect/process_table.h"
 #include "core/sample/processes.h"
+#include "lib/clock_step.h"
 #include "process/memory.h"
 
 int
@@ -34,6 +35,8 @@ processes_update(struct processes *processes,
 		process->memory_bytes = NAN;
 	}
 	process->status = *status;
+	process->started_ns = status->started_ns;
+	process->clock_offset_ns = clock_step_get_offset_ns();
 	return 0;
 }
 
@@ -70,6 +73,16 @@ measure_process(struct process_cost *process, int64_t boottime_ns)
 	process->at_ns = boottime_ns;
 	process->memory_bytes = (double)now.pages *
 	    (double)sysconf(_SC_PAGESIZE);
+}
+
+void
+processes_follow_clock(struct processes *processes)
+{
+	struct process_cost *process = processes->process;
+
+	for (size_t i = 0; i < processes->count; i++, process++)
+		process->status.started_ns = clock_step_follow_ns(
+		    process->started_ns, process->clock_offset_ns);
 }
 
 void

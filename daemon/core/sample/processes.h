@@ -14,6 +14,8 @@
 
 struct process_cost {
 	struct child_status	status;
+	/* The reported start, and the wall clock's offset at that report. */
+	int64_t			started_ns, clock_offset_ns;
 	int64_t			ticks;		/* CPU time; -1 if unknown */
 	int64_t			at_ns;		/* time of that reading */
 	double			cpu_percent;	/* NaN until known */
@@ -34,6 +36,8 @@ int	processes_update(struct processes *processes,
 /* Return the last reported status of a process, with pid 0 if there is none. */
 struct child_status processes_status(const struct processes *processes,
 	    const char *name);
+/* Move the start times by the steps of the wall clock since their report. */
+void	processes_follow_clock(struct processes *processes);
 /* Read the CPU time and memory use of each process. */
 void	processes_measure(struct processes *processes, int64_t boottime_ns);
 

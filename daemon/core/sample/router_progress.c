@@ -18,15 +18,18 @@ struct row_query {
 	bool		 failing;
 };
 
-/* Check that a column exists and lies where struct progress_row has it. */
-static bool
-has_column(const struct drover_segment *segment, int table, const char *name,
-    size_t offset, size_t width)
+/* Return the table's index, or -1 if it is missing or has another layout. */
+static int
+find_table(const struct drover_segment *segment)
 {
-	struct drover_column column;
+	int table = drover_table_find(segment, PROGRESS_TABLE_NAME);
+	struct drover_column last;
 
-	return table >= 0 && drover_column_find(segment, (uint32_t)table, name,
-	    &column) == 0 && column.offset == offset && column.width == width;
+	return table >= 0 && drover_column_find(segment, (uint32_t)table,
+	    "last_quotation", &last) == 0 && last.offset ==
+	    offsetof(struct progress_row, last_error.quotation) &&
+	    last.width == sizeof(((struct error_facts *)NULL)->quotation) ?
+	    table : -1;
 }
 
 static bool
@@ -60,19 +63,18 @@ find_older(struct progress_row *rows, int count, const struct progress_row *row)
 
 static int
 copy_rows(const struct drover_snapshot *snapshot, uint32_t table,
-    const struct row_query *selection, size_t row_bytes,
-    struct progress_row *rows, int max)
+    const struct row_query *selection, struct progress_row *rows, int max)
 {
 	uint32_t slot, slots = drover_rows(snapshot, table);
 	const struct progress_row *source;
-	struct progress_row *row, copy = { .blamed = -1 };
+	struct progress_row *row, copy;
 	int count = 0;
 
 	for (slot = 0; slot < slots && slot < PROGRESS_ROWS_MAX; slot++) {
 		source = drover_row(snapshot, table, slot);
 		if (source == NULL || !is_wanted(source, selection))
 			continue;
-		memcpy(&copy, source, row_bytes);
+		copy = *source;
 		if (count < max)
 			row = &rows[count++];
 		else if ((row = find_older(rows, count, &copy)) == NULL)
@@ -88,32 +90,6 @@ copy_rows(const struct drover_snapshot *snapshot, uint32_t table,
 	return count;
 }
 
-/* Return how much of a row the router writes, which depends on its version. */
-static size_t
-get_row_bytes(const struct drover_segment *segment, int table)
-{
-	if (has_column(segment, table, "last_quotation",
-	    offsetof(struct progress_row, last_error.quotation),
-	    sizeof(((struct error_facts *)NULL)->quotation)))
-		return sizeof(struct progress_row);
-	if (has_column(segment, table, "speed",
-	    offsetof(struct progress_row, speed), sizeof(double)))
-		return offsetof(struct progress_row, error_name);
-	if (has_column(segment, table, "gpu_layers",
-	    offsetof(struct progress_row, gpu_layers), sizeof(int64_t)))
-		return offsetof(struct progress_row, blamed);
-	if (has_column(segment, table, "timed_out",
-	    offsetof(struct progress_row, timed_out), sizeof(int64_t)))
-		return offsetof(struct progress_row, gpu_layers);
-	if (has_column(segment, table, "error",
-	    offsetof(struct progress_row, error),
-	    sizeof(((struct progress_row *)NULL)->error)))
-		return offsetof(struct progress_row, served);
-	return has_column(segment, table, "abandoned",
-	    offsetof(struct progress_row, abandoned), sizeof(int64_t)) ?
-	    offsetof(struct progress_row, error) : 0;
-}
-
 /*
  * Copy the selected rows.  Returns their number, or -1 if no consistent
  * snapshot could be read.  A table that is missing or has another layout counts
@@ -125,21 +101,18 @@ read_rows(const struct drover_segment *segment,
 {
 	struct drover_snapshot snapshot;
 	int attempt, table, count = -1;
-	size_t row_bytes;
 
 	if (segment == NULL)
 		return 0;
 	sigbus_endure(true);
-	table = drover_table_find(segment, PROGRESS_TABLE_NAME);
-	row_bytes = get_row_bytes(segment, table);
-	if (row_bytes == 0 || (selection->failing &&
-	    row_bytes <= offsetof(struct progress_row, error)))
+	table = find_table(segment);
+	if (table < 0)
 		count = 0;
 	for (attempt = 0; count < 0 && attempt < ATTEMPTS; attempt++) {
 		if (drover_snapshot_begin(segment, &snapshot) != 0)
 			continue;
-		count = copy_rows(&snapshot, (uint32_t)table, selection,
-		    row_bytes, rows, max);
+		count = copy_rows(&snapshot, (uint32_t)table, selection, rows,
+		    max);
 		if (!drover_snapshot_valid(&snapshot))
 			count = -1;
 	}
@@ -164,18 +137,14 @@ read_route(const struct router_reader *reader,
 	return router_progress_read(reader, route->backend, route->model, row);
 }
 
-/*
- * A router before 0.13 has no "blamed" column, but its route table counts only
- * the failures that it blames on the backend.
- */
 double
 router_progress_blamed(const struct router_reader *reader,
     const struct drover_route_row *route)
 {
 	struct progress_row row;
 
-	return route->failures > 0 && read_route(reader, route, &row) &&
-	    row.blamed >= 0 ? (double)row.blamed : route->failures;
+	return route->failures > 0 && read_route(reader, route, &row) ?
+	    (double)row.blamed : route->failures;
 }
 
 int64_t

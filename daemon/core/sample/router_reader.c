@@ -6,7 +6,6 @@
 #include "lib/str.h"
 #include "shm/sigbus.h"
 #include "shm/writer.h"
-#include "text/stored/legacy_text.h"
 
 #define ATTEMPTS	4
 
@@ -74,17 +73,6 @@ attach_segment(struct router_reader *reader)
 	return false;
 }
 
-/* During an upgrade, the router may be older than the core. */
-static void
-derive_outcomes(const struct table_rows *rows)
-{
-	struct drover_request_row *row;
-
-	for (size_t i = 0; (row = table_rows_at(rows, i)) != NULL; i++)
-		row->outcome = (uint8_t)legacy_request_outcome(row->outcome,
-		    row->why, row->status);
-}
-
 static bool
 read_all(struct router_reader *reader)
 {
@@ -102,10 +90,8 @@ read_all(struct router_reader *reader)
 			    rows_max) != 0)
 				break;
 		}
-		if (i == ROUTER_TABLES && drover_snapshot_valid(&snapshot)) {
-			derive_outcomes(&reader->tables[ROUTER_TABLE_REQUEST]);
+		if (i == ROUTER_TABLES && drover_snapshot_valid(&snapshot))
 			return true;
-		}
 	}
 	/* Discard a partial read. */
 	for (i = 0; i < ROUTER_TABLES; i++)

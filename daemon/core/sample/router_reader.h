@@ -13,24 +13,13 @@
 #include <drover/rows.h>
 
 #include "core/publish/events.h"
+#include "core/publish/router_tables.h"
 #include "core/publish/table_image.h"
 #include "core/replicas/record.h"
 #include "shm/progress_table.h"
 #include "shm/table_rows.h"
 #include "shm/finding_table.h"
 #include "text/request_quota.h"
-
-/* TABLE(name, NAME) for each router table that the core republishes. */
-#define ROUTER_TABLE_LIST(TABLE)					\
-	TABLE(route, ROUTE)						\
-	TABLE(queue, QUEUE)						\
-	TABLE(request, REQUEST)						\
-	TABLE(usage, USAGE)						\
-	TABLE(transfer, TRANSFER)					\
-	TABLE(worker, WORKER)						\
-	TABLE(peer, PEER)						\
-	TABLE(traffic, TRAFFIC)						\
-	TABLE(response_time, RESPONSE_TIME)
 
 enum router_table {
 #define TABLE(name, NAME)	ROUTER_TABLE_##NAME,

@@ -98,8 +98,8 @@ size_t
 router_rows_choose(const struct router_reader *reader, size_t max,
     const struct drover_request_row **chosen)
 {
-	const size_t share[KINDS] = { request_quota_active(max), max / 4, max,
-		0 };
+	const size_t share[KINDS] = { request_quota_active(max),
+		request_quota_failed(max), max, 0 };
 	const struct drover_request_row *next;
 	size_t count = 0, of_kind, round;
 	int kind;

@@ -20,21 +20,18 @@ void
 row_of_backend(struct drover_backend_row *row,
     const struct backend_status *status, const char *node)
 {
-	char version[64];
-
 	memset(row, 0, sizeof(*row));
 	COPY(row->name, status->name);
 	COPY(row->node, node);
 	COPY(row->url, status->url);
 	COPY(row->version, status->version);
-	COPY(row->message, status->message);
-	row->kind = (uint8_t)backend_kind_published(status->kind);
-	if (row->kind != status->kind) {
-		str_fmt(version, sizeof(version), "%s%s%s",
+	/* Routers of 0.18.0 take this trait from the version's first word. */
+	if (backend_traits(status->kind)->hides_models)
+		str_fmt(row->version, sizeof(row->version), "%s%s%s",
 		    backend_traits(status->kind)->name,
 		    status->version[0] != '\0' ? " " : "", status->version);
-		str_clip(row->version, sizeof(row->version), version);
-	}
+	COPY(row->message, status->message);
+	row->kind = (uint8_t)status->kind;
 	row->state = (uint8_t)status->state;
 	row->canary = (uint8_t)(status->canaries ? canaries[status->canary] :
 	    DROVER_CANARY_OFF);
@@ -72,6 +69,10 @@ row_of_model(struct drover_model_row *row, const struct backend_model *model,
 	COPY(row->parameters, model->parameters);
 	row->state = (uint8_t)(backend_state_sleeps(status->state) ?
 	    DROVER_MODEL_STATE_STORED : model->state);
+	if (row->state == DROVER_MODEL_STATE_LOADED &&
+	    backend_traits(status->kind)->hides_states &&
+	    isnan(status->value[BACKEND_METRIC_models_loaded]))
+		row->state = DROVER_MODEL_STATE_UNKNOWN;
 	row->size = model->size_bytes;
 	row->memory = model->memory_bytes;
 	row->memory_gpu = model->memory_gpu_bytes;
@@ -88,6 +89,7 @@ row_of_model(struct drover_model_row *row, const struct backend_model *model,
 #undef CAPABILITY
 	row->cloud = model->elsewhere;
 	COPY(row->weights, model->weights);
+	COPY(row->definition, model->definition);
 	model_name_split(row->id_part, sizeof(row->id_part), model->name,
 	    model->id);
 }

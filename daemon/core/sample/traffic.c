@@ -9,6 +9,7 @@
 #include "replica/model_name.h"
 #include "replica/name.h"
 #include "text/request_time.h"
+#include "text/token_speed.h"
 
 #include <math.h>
 #include <string.h>
@@ -17,8 +18,6 @@
 
 /* The failure rate assumed while a breaker is half open. */
 #define IN_DOUBT_PERCENT	50.0
-/* Shorter responses say little about the speed of generation. */
-#define SPEED_TOKENS_MIN	4
 #define SPEED_RUNNING_MIN_MS	1000
 /* Above this ratio, the prompt dominates the time of a whole response. */
 #define SPEED_PROMPT_RATIO	4

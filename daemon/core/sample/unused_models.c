@@ -61,7 +61,6 @@ load_list(struct model_use_list *list, const char *path)
 			break;
 		use->idle_ms = MIN(MAX(json_get_integer(record, "idle_ms"), 0),
 		    INT64_MAX / 2);
-		use->was_used = json_is_true(json_object_get(record, "used"));
 	}
 	json_decref(records);
 }
@@ -73,10 +72,9 @@ save_list(const struct model_use_list *list, const char *path)
 	char *text;
 
 	for (size_t i = 0; i < list->count; i++)
-		json_array_append_new(records, json_pack("{ss sI sb}",
+		json_array_append_new(records, json_pack("{ss sI}",
 		    "model", list->models[i].name,
-		    "idle_ms", (json_int_t)list->models[i].idle_ms,
-		    "used", list->models[i].was_used));
+		    "idle_ms", (json_int_t)list->models[i].idle_ms));
 	text = json_dumps(records, JSON_COMPACT);
 	/* An outdated file could present a model in use as long unused. */
 	if (text == NULL || file_replace(path, 0640, &(struct file_piece){ text,
@@ -118,12 +116,6 @@ run_job(void *context)
 
 /* The work of the event loop. */
 
-static bool
-is_unused(const struct model_use *use)
-{
-	return !use->was_used || use->idle_ms >= UNUSED_AFTER_MS;
-}
-
 /* Return the largest unused model after "last", which may be NULL. */
 static const struct model_use *
 find_next(const struct model_use_list *list, const struct model_use *last)
@@ -132,7 +124,8 @@ find_next(const struct model_use_list *list, const struct model_use *last)
 
 	for (size_t i = 0; i < list->count; i++) {
 		use = &list->models[i];
-		if (!is_unused(use) || use->freed_bytes < USEFUL_BYTES ||
+		if (use->idle_ms < UNUSED_AFTER_MS ||
+		    use->freed_bytes < USEFUL_BYTES ||
 		    (last != NULL && (use->freed_bytes > last->freed_bytes ||
 		    (use->freed_bytes == last->freed_bytes && use <= last))))
 			continue;
@@ -211,7 +204,6 @@ update_names(struct unused_models *unused, const struct backend_status *status)
 		if (use == NULL || known == NULL)
 			continue;
 		use->idle_ms = known->idle_ms;
-		use->was_used = known->was_used;
 		use->freed_bytes = known->freed_bytes;
 	}
 	free(before.models);
@@ -225,8 +217,7 @@ mark_used(struct unused_models *unused, const char *name)
 
 	if (use == NULL)
 		return;
-	unused->has_changed |= !use->was_used || use->idle_ms >= SAVE_MS;
-	use->was_used = true;
+	unused->has_changed |= use->idle_ms >= SAVE_MS;
 	use->idle_ms = 0;
 }
 
@@ -301,22 +292,6 @@ unused_models_poll(struct unused_models *unused,
 		start_job(unused, input);
 }
 
-/* Round down coarsely, because every change is sent to the leader. */
-static void
-add_idle_time(char *text, size_t size, int64_t idle_ms)
-{
-	long long minutes = idle_ms / 60000, hours = minutes / 60;
-
-	if (minutes == 0)
-		str_add(text, size, "less than a minute");
-	else if (hours < 2)
-		str_add(text, size, "%lld min", minutes);
-	else if (hours < 48)
-		str_add(text, size, "%lld h", hours);
-	else
-		str_add(text, size, "%lld days", hours / 24);
-}
-
 static const char *
 format_freed(char text[32], const struct model_use *use)
 {
@@ -365,11 +340,10 @@ unused_models_diagnose(const struct unused_models *unused,
 	advise_removal(unused, use, found);
 	str_clip(text, size, "removing an unused model would free");
 	for (int i = 0; i < NAMED_MAX && use != NULL; i++) {
-		str_add(text, size, "%s %s for %s (no use seen in ",
+		str_add(text, size, "%s %s for %s (no use seen in %lld days%s)",
 		    i == 0 ? "" : ",", format_freed(freed, use),
-		    CLIP(use->name, 70));
-		add_idle_time(text, size, use->idle_ms);
-		str_add(text, size, "%s)", i == 0 ? " of monitoring" : "");
+		    CLIP(use->name, 70), (long long)(use->idle_ms / 86400000),
+		    i == 0 ? " of monitoring" : "");
 		use = find_next(&unused->list, use);
 	}
 }

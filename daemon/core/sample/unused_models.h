@@ -1,8 +1,8 @@
 /*
  * Finds the unused models of a store, for the diagnosis of a full disk.  A
- * model is unused if drover has never seen it in use, or not for a week.  Only
- * the time during which its server was monitored counts.  A file keeps these
- * times across restarts, and a thread does all I/O.
+ * model is unused if drover has monitored its server for a week without seeing
+ * it in use.  A file keeps these times across restarts, and a thread does all
+ * I/O.
  */
 #ifndef DROVER_CORE_UNUSED_MODELS_H
 #define DROVER_CORE_UNUSED_MODELS_H
@@ -18,7 +18,6 @@ struct model_use {
 	char	name[MODEL_NAME_BYTES];
 	/* The monitored time since its last use, or since it appeared. */
 	int64_t	idle_ms;
-	bool	was_used;
 	/* The space that its removal would free, or 0 if unknown. */
 	int64_t	freed_bytes;
 };

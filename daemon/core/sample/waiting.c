@@ -146,9 +146,9 @@ get_model(struct backend_waiting *waiting, const char *name, int64_t now_ns)
 }
 
 /*
- * Count new output as progress.  Older routers report only the tokens of
- * running requests; that sum falls when a request ends, so only an increase
- * counts.
+ * Count new output as progress.  The tokens of running requests also cover a
+ * route without a row in the progress table.  Their sum falls when a request
+ * ends, so only an increase counts.
  */
 static void
 record_output(struct backend_waiting *waiting, struct waiting_model *model,

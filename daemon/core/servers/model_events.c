@@ -6,6 +6,8 @@
 #define UNLOAD_NS	(3 * NS_PER_S)
 /* A model that displaces another appears within this time. */
 #define NEWCOMER_NS	(5 * NS_PER_S)
+/* The list of an idle server shows the effect of a step within this time. */
+#define STEP_NS		(12 * NS_PER_S)
 
 /* Check whether a model was loaded at the last sample. */
 static bool
@@ -108,6 +110,26 @@ emit_unload(const struct core_services *core, struct pending_unload *unload,
 	unload->backend[0] = '\0';
 }
 
+/* Return the plan that is unloading a model or has just done so, or 0. */
+static int64_t
+find_unloading_plan(const struct core_services *core, const char *backend,
+    const char *model)
+{
+	const struct drover_step_row *step;
+	char target[TABLE_IMAGE_KEY_BYTES];
+
+	str_setf(target, sizeof(target), "%s/%s", core->name, backend);
+	TABLE_IMAGE_EACH(step, CORE_TABLE(core, STEP))
+		if (strcmp(step->operation, "model.unload") == 0 &&
+		    strcmp(step->target, target) == 0 &&
+		    model_name_same(step->operand, model) &&
+		    (step->state == DROVER_STEP_STATE_RUNNING ||
+		    (step->state == DROVER_STEP_STATE_DONE &&
+		    core->sample->wall_ns - step->ended < STEP_NS)))
+			return step->plan;
+	return 0;
+}
+
 static void
 add_unload(struct model_events *events, const struct core_services *core,
     const struct backend_status *status, const struct backend_model *model)
@@ -116,9 +138,15 @@ add_unload(struct model_events *events, const struct core_services *core,
 	    model->name);
 	struct pending_unload unload = {
 		.since_ns = core->sample->boottime_ns };
+	int64_t plan = find_unloading_plan(core, status->name, model->name);
 
 	str_set(unload.backend, sizeof(unload.backend), status->name);
 	format_object(unload.object, sizeof(unload.object), model->name);
+	if (plan != 0) {
+		event_emit(core->sink, EVENT_MODEL_UNLOADED, unload.object,
+		    "unloaded by plan %lld", (long long)plan);
+		return;
+	}
 	if (expiry != NULL && expiry->backend[0] != '\0')
 		unload.keep_alive = expiry->expires_ns > core->sample->wall_ns ?
 		    KEEP_ALIVE_RUNNING : KEEP_ALIVE_ENDED;

@@ -1,7 +1,8 @@
 /*
  * Reports the models that a backend loads and unloads.  Ollama's list of models
  * and its usual log do not distinguish an eviction from a request to unload, so
- * the only reason that can be given is the end of the keep-alive time.
+ * the only reasons that can be given are a plan and the end of the keep-alive
+ * time.
  */
 #ifndef DROVER_CORE_MODEL_EVENTS_H
 #define DROVER_CORE_MODEL_EVENTS_H

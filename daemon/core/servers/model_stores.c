@@ -14,10 +14,11 @@
 #include "lib/clock.h"
 #include "lib/protected.h"
 #include "lib/str.h"
+#include "lib/words.h"
 #include "process/log.h"
 #include "replica/model_name.h"
 
-#define VARIABLE	"OLLAMA_MODELS=/"
+#define VARIABLE	"OLLAMA_MODELS="
 /* The effector may refuse a store until it has found a new server. */
 #define DENIAL_GRACE_NS	(30 * NS_PER_S)
 
@@ -25,13 +26,16 @@ static void
 on_unit_environment(void *context, int status, const char *text)
 {
 	struct model_store *store = context;
-	const char *at = status == 0 ? strstr(text, VARIABLE) : NULL;
+	const char *list = status == 0 ? strchr(text, '=') : NULL, *word;
+	char *copy = list != NULL ? strdup(list + 1) : NULL, *rest = copy;
 
 	store->query = NULL;
-	/* systemctl quotes an assignment that contains a space. */
-	if (at != NULL)
-		(void)sscanf(at + strlen(VARIABLE) - 1, at > text &&
-		    at[-1] == '"' ? "%511[^\"]" : "%511s", store->expected);
+	while ((word = words_unquote(&rest)) != NULL)
+		if (str_has_prefix(word, VARIABLE))
+			(void)store_path_format(store->expected,
+			    sizeof(store->expected), word + strlen(VARIABLE),
+			    NULL);
+	free(copy);
 }
 
 /*

@@ -14,7 +14,6 @@
 #include "lib/util.h"
 #include "rules/absence.h"
 #include "rules/plan.h"
-#include "text/stored/legacy_text.h"
 
 /* Time for all routers to learn that a backend is asleep before it stops. */
 #define CLOSING_MS	(policy_time(2000) + 1000)
@@ -312,26 +311,11 @@ is_routing(const struct core_services *core)
 	bool busy = false;
 
 	TABLE_IMAGE_EACH(queue, &core->local_rows[DROVER_TABLE_QUEUE])
-		busy |= queue->waiting + queue->in_flight > 0 ||
+		busy |= queue->waiting > 0 || queue->in_flight > 0 ||
 		    queue->request_rate > 0;
 	TABLE_IMAGE_EACH(transfer, CORE_TABLE(core, TRANSFER))
 		busy |= transfer->state == DROVER_TRANSFER_STATE_RUNNING;
 	return busy;
-}
-
-static void
-wake_node(const struct drover_node_row *node)
-{
-	struct absence absence;
-
-	if (node->idle_mac[0] != '\0') {
-		send_wake_packet(node->idle_mac);
-		return;
-	}
-	/* The row comes from an older member. */
-	absence = legacy_parse_absence(node->state_reason);
-	if (absence.kind == ABSENCE_ASLEEP)
-		send_wake_packet(absence.wake_address);
 }
 
 static void
@@ -349,7 +333,7 @@ sleep_update_nodes(void *state)
 		if (node->state == DROVER_NODE_STATE_ASLEEP &&
 		    service_is_awaited(CORE_TABLE(core, QUEUE), node->name,
 		    NULL))
-			wake_node(node);
+			send_wake_packet(node->idle_mac);
 	/* A gap between samples means that the machine has just resumed. */
 	if (limit_ms == 0 || is_routing(core) || now_ms - module->checked_ms >
 	    (int64_t)core->config->collect.interval_ms + CLOSING_MS)

@@ -63,11 +63,11 @@ find_routed_service(const struct core_services *core, const char *backend)
 
 	ROUTER_READER_EACH(request, core->router, REQUEST)
 		if (request->state == DROVER_REQUEST_STATE_DONE &&
-		    request->status == 200 && request->ttft >= 0 &&
+		    request->status == 200 &&
 		    strcmp(request->backend, backend) == 0 &&
 		    strcmp(request->backend_node, core->name) == 0)
-			served_ms = MAX(served_ms, (int64_t)request->ttft +
-			    request->started / NS_PER_MS);
+			served_ms = MAX(served_ms, request->started /
+			    NS_PER_MS + (int64_t)fmax(request->ttft, 0));
 	return served_ms;
 }
 

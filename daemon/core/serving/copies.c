@@ -16,8 +16,6 @@
 
 /* Free space required, as a multiple of the model size. */
 #define ROOM_FACTOR	1.25
-/* The default interval is long, because each check examines all models. */
-#define LOOK_MS		5000
 /* Without a first-token target, a wait in the queue is long after this. */
 #define LONG_WAIT_MS	1000
 
@@ -98,6 +96,8 @@ mark_replicas(const struct sites *sites, const char *name, double *size)
 	for (i = 0; i < sites->count; i++)
 		sites->list[i].has = false;
 	REPLICA_EACH_OF_MODEL(replica, &sites->index, name) {
+		if (verdict_of(replica) & VERDICT_UNTRUSTED)
+			continue;
 		*size = fmax(*size, replica->row->size);
 		if (replica->backend == NULL)
 			continue;
@@ -156,6 +156,17 @@ grade_site(const struct sites *sites, const struct site *site)
 	    is_in_new_zone(sites, site);
 }
 
+/* The registry is no source, because its model of that name may be another. */
+static bool
+has_source(const struct sites *sites, const struct site *site,
+    const char *model)
+{
+	REPLICA_EACH_OF_MODEL(replica, &sites->index, model)
+		if (replica_can_supply(replica, site->backend->node))
+			return true;
+	return false;
+}
+
 /* Choose the best site for a new replica.  Returns NULL if none is eligible. */
 static struct site *
 choose_site(const struct sites *sites, const char *model, double size)
@@ -167,7 +178,7 @@ choose_site(const struct sites *sites, const char *model, double size)
 
 	for (i = 0; i < sites->count; i++) {
 		site = &sites->list[i];
-		if (!can_take(site, size))
+		if (!can_take(site, size) || !has_source(sites, site, model))
 			continue;
 		grade = grade_site(sites, site);
 		rank = rank_site(site, model);
@@ -181,20 +192,15 @@ choose_site(const struct sites *sites, const char *model, double size)
 	return best;
 }
 
-/* By default, "usual" is 0 and replicas are not managed. */
 static void
 find_limits(const struct config *config, struct limits *limits)
 {
-	*limits = (struct limits){ .max = UINT64_MAX,
+	*limits = (struct limits){
+		.normal = config->fault_tolerance.redundancy.default_factor,
+		.max = config->fault_tolerance.redundancy.max_factor,
 		.grows = config->fault_tolerance.self_healing.enable_scaling };
-	if (config_is_changed(config, "fault_tolerance.replication_factor"))
+	if (limits->normal == 0)
 		limits->normal = config->fault_tolerance.replication_factor;
-	if (config_is_changed(config,
-	    "fault_tolerance.redundancy.default_factor"))
-		limits->normal =
-		    config->fault_tolerance.redundancy.default_factor;
-	if (config_is_changed(config, "fault_tolerance.redundancy.max_factor"))
-		limits->max = config->fault_tolerance.redundancy.max_factor;
 }
 
 /* The first matching route applies. */
@@ -300,28 +306,18 @@ choose_name(const struct replica_list *model)
 	return name;
 }
 
-/*
- * No server knows a shortened name, the backup that a repair makes is
- * incomplete, and a hosted API has no files to copy.
- */
+/* No server knows a shortened name, and a repair's backup is incomplete. */
 static bool
-can_be_copied(const struct replica_list *model, const char *name)
+can_be_copied(const char *name)
 {
-	if (model_name_is_shortened(name) ||
-	    str_has_prefix(name, MANIFEST_KEPT))
-		return false;
-	REPLICA_EACH_FROM(replica, model->first)
-		if (replica->backend == NULL || !replica->backend->row->hosted)
-			return true;
-	return false;
+	return !model_name_is_shortened(name) &&
+	    !str_has_prefix(name, MANIFEST_KEPT);
 }
 
 int64_t
 copies_poll_ms(const struct config *config)
 {
-	return config_is_changed(config,
-	    "fault_tolerance.redundancy.update_interval") ? (int64_t)
-	    config->fault_tolerance.redundancy.update_interval_ms : LOOK_MS;
+	return (int64_t)config->fault_tolerance.redundancy.update_interval_ms;
 }
 
 /* Return true if the configuration manages the replicas of any model. */
@@ -359,7 +355,7 @@ copies_wanted(const struct table_image *tables, const struct config *config,
 		name = choose_name(&sites.index.models[i]);
 		aim = get_aim(config, &limits, name);
 		if ((aim.replicas > 0 || aim.copies_max > 0) &&
-		    can_be_copied(&sites.index.models[i], name))
+		    can_be_copied(name))
 			count += add_model(tables, &sites, &aim, name,
 			    copies + count, COPIES_MAX - count);
 	}

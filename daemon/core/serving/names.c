@@ -118,21 +118,12 @@ names_settle(const struct service *service, const char *given,
 	    strchr(node, '/') != NULL ? REPLY_NO_BACKEND : REPLY_NO_NODE;
 }
 
-bool
-names_fit_plan(const struct cluster_state *shared, const char *model)
-{
-	if (state_meta(shared)->feature_level < FEATURE_GROUPS)
-		return strlen(model) <= ENTRY_NAME_MAX;
-	return !model_name_is_shortened(model);
-}
-
 /* Return true if a backend has the model and its name fits in a log entry. */
 static bool
-is_stored(const struct service *service, const struct cluster_state *shared,
-    const char *model)
+is_stored(const struct service *service, const char *model)
 {
 	REPLICA_EACH_OF_MODEL(replica, &service->replicas, model)
-		if (names_fit_plan(shared, replica->row->name))
+		if (!model_name_is_shortened(replica->row->name))
 			return true;
 	return false;
 }
@@ -143,8 +134,8 @@ names_settle_model(const struct service *service,
     char name[ENTRY_MODEL_MAX + 1], char detail[NAMES_DETAIL_BYTES])
 {
 	str_clip(detail, NAMES_DETAIL_BYTES, given);
-	return wanted_name(given, name) &&
+	return model_name_canonicalize(name, given) &&
 	    entry_target_is_valid(ENTRY_PLACEMENT_PUT, name) &&
 	    (state_placement(shared, name) != NULL ||
-	    is_stored(service, shared, given)) ? REPLY_OK : REPLY_NO_MODEL;
+	    is_stored(service, given)) ? REPLY_OK : REPLY_NO_MODEL;
 }

@@ -1,7 +1,6 @@
 #include "core/serving/service.h"
 
 #include <assert.h>
-#include <ctype.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -277,7 +276,7 @@ sum_slots(const struct service *service, const struct replica_list *model)
 		if (backend == NULL)
 			continue;
 		total.lost += is_lost(backend, replica->row);
-		if (replica->row->state != DROVER_MODEL_STATE_LOADED)
+		if (!replica_may_be_loaded(replica))
 			continue;
 		total.model = replica->row->name;
 		if (is_desired(backend)) {
@@ -344,6 +343,7 @@ build_index(struct replica_index *index, const struct serving *rows)
 	    .nodes = describe_image(rows->nodes),
 	    .backends = describe_image(rows->backends),
 	    .models = describe_image(rows->models),
+	    .fingerprints = describe_image(rows->fingerprints),
 	    .get_row = get_image_row });
 }
 
@@ -480,24 +480,12 @@ service_lost_slots(const struct service *service,
 	return total.lost * total.desired / total.replicas;
 }
 
-bool
-wanted_name(const char *model, char name[ENTRY_MODEL_MAX + 1])
-{
-	size_t length = model_name_core(&model), i;
-
-	if (length > ENTRY_MODEL_MAX)
-		return false;
-	for (i = 0; i < length; i++)
-		name[i] = (char)tolower((unsigned char)model[i]);
-	name[length] = '\0';
-	return true;
-}
-
 const struct row_placement *
 wanted_find(const struct cluster_state *shared, const char *model)
 {
 	char name[ENTRY_MODEL_MAX + 1];
 
 	return state_count(shared, ROW_TABLE_PLACEMENT) > 0 &&
-	    wanted_name(model, name) ? state_placement(shared, name) : NULL;
+	    model_name_canonicalize(name, model) ?
+	    state_placement(shared, name) : NULL;
 }

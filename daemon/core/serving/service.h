@@ -13,6 +13,7 @@
 #include <drover/enums.h>
 
 #include "core/publish/table_image.h"
+#include "replica/model_name.h"
 #include "replica/verdict.h"
 #include "rules/cluster_state.h"
 #include "rules/entry.h"
@@ -26,6 +27,7 @@ struct serving {
 	const struct cluster_state		*shared;
 	/* These may be NULL. */
 	const struct table_image	*routes, *offloads, *faults;
+	const struct table_image	*fingerprints;
 };
 
 struct service_node {
@@ -145,11 +147,6 @@ int64_t	service_lost_slots(const struct service *service,
 bool	service_is_awaited(const struct table_image *queues, const char *node,
 	    const char *backend);
 
-/*
- * Store the canonical form of a model name, such as "llama3" for
- * "Llama3:latest".  Returns false if it is too long.
- */
-bool	wanted_name(const char *model, char name[ENTRY_MODEL_MAX + 1]);
 /* Return the placement for any spelling of a model name, or NULL. */
 const struct row_placement *wanted_find(const struct cluster_state *shared,
 	    const char *model);

@@ -82,8 +82,7 @@ count_replicas(const struct replica_list *list, const char *const *targets,
 			continue;
 		if (model.on_targets++ == 0)
 			copy_name(model.name, replica->row->name);
-		model.loaded +=
-		    replica->row->state == DROVER_MODEL_STATE_LOADED;
+		model.loaded += replica_may_be_loaded(replica);
 		if (!(verdict_of(replica) & VERDICT_BROKEN))
 			excused = 0;
 	}
@@ -95,8 +94,7 @@ count_replicas(const struct replica_list *list, const char *const *targets,
 		verdict = verdict_of(replica) & ~(excused | VERDICT_STARTING);
 		model.elsewhere += verdict_allows(verdict, FOR_SURVIVOR);
 		/* The placer loads no replacement because of a doubt. */
-		model.ready +=
-		    replica->row->state == DROVER_MODEL_STATE_LOADED &&
+		model.ready += replica_may_be_loaded(replica) &&
 		    verdict_allows(verdict & ~(VERDICT_UNPROVEN |
 		    VERDICT_MAYBE_STUCK | VERDICT_MAYBE_GARBLED), FOR_SURVIVOR);
 	}

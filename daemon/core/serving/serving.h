@@ -12,9 +12,9 @@
 
 #include <jansson.h>
 
-#include "api/api.h"
+#include "core/api/api.h"
+#include "core/plan/placement.h"
 #include "core/serving/service.h"
-#include "plan/placement.h"
 #include "rules/entry.h"
 #include "rules/reply.h"
 
@@ -74,8 +74,6 @@ json_t	*serving_preview(const struct serving *serving,
 enum reply names_settle(const struct service *service, const char *given,
 	    enum api_named kind, char name[ENTRY_NAME_MAX + 1],
 	    char detail[NAMES_DETAIL_BYTES]);
-/* Return whether a plan can hold a replica's name at this feature level. */
-bool	names_fit_plan(const struct cluster_state *shared, const char *model);
 /*
  * Resolve the name of a model that a backend has or that has a placement.
  * Returns REPLY_NO_MODEL for any other name.

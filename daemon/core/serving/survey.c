@@ -8,11 +8,11 @@
 
 #include <drover/rows.h>
 
-#include "capacity/failure_risk.h"
 #include "config/backend_kind.h"
+#include "core/capacity/failure_risk.h"
+#include "core/plan/planner.h"
 #include "detect/fault.h"
 #include "lib/vec.h"
-#include "plan/planner.h"
 #include "replica/fit.h"
 #include "rules/plan.h"
 
@@ -194,7 +194,7 @@ find_model(const struct survey_work *work, const char *model)
 	struct row_placement key;
 	int order;
 
-	while (first < last && wanted_name(model, key.model)) {
+	while (first < last && model_name_canonicalize(key.model, model)) {
 		middle = first + (last - first) / 2;
 		order = row_compare(ROW_TABLE_PLACEMENT, state_at(
 		    work->source->shared, ROW_TABLE_PLACEMENT, middle), &key);
@@ -251,15 +251,17 @@ note_source(const struct survey_work *work, struct placement_model *model,
     const char *name, size_t site)
 {
 	const struct placement_node *node = work->survey->sites[site].node;
-	const struct backend_traits *traits = backend_traits(
-	    work->source->service->backends[site].row->kind);
+	const struct drover_backend_row *row =
+	    work->source->service->backends[site].row;
+	const struct backend_traits *traits = backend_traits(row->kind);
 
-	if (!traits->manages_models && !traits->names_files)
+	if (row->repair == DROVER_REPAIR_AGENTLESS ||
+	    (!traits->manages_models && !traits->names_files))
 		return;
 	if (traits->manages_models || !model->can_be_fetched)
 		model->name = name;
-	model->only_at = traits->manages_models || (model->can_be_fetched &&
-	    model->only_at != node) ? NULL : node;
+	model->only_at = model->can_be_fetched && model->only_at != node ?
+	    NULL : node;
 	model->can_be_fetched = true;
 }
 
@@ -268,9 +270,12 @@ note_replica(struct survey_work *work, struct placement_model *model,
     const struct replica_entry *replica)
 {
 	const struct drover_model_row *row = replica->row;
-	struct placement_copy *copy = add_note_of(work, model, row->node,
-	    row->backend);
+	struct placement_copy *copy;
 
+	/* No router could fetch the model from there. */
+	if (replica->backend != NULL && replica->backend->row->untrusted)
+		return;
+	copy = add_note_of(work, model, row->node, row->backend);
 	if (copy == NULL)
 		return;
 	copy->stored = true;
@@ -279,7 +284,7 @@ note_replica(struct survey_work *work, struct placement_model *model,
 	copy->memory = copy->loaded ? or_zero(row->memory) : 0;
 	model->memory = fmax(model->memory, copy->memory);
 	model->size = fmax(model->size, row->size);
-	if (names_fit_plan(work->source->shared, row->name))
+	if (!model_name_is_shortened(row->name))
 		note_source(work, model, row->name, copy->site);
 }
 

@@ -15,7 +15,7 @@
 #include "core/publish/summary.h"
 #include "core/replicas/record.h"
 #include "core/sample/reclaimable.h"
-#include "effector/spread/spread_status.h"
+#include "effector/spread_status.h"
 #include "lib/str.h"
 #include "lib/version.h"
 #include "replica/model_name.h"
@@ -84,10 +84,13 @@ describe_cleanup(struct core *core, struct drover_node_row *row)
 		    store->store.path);
 	row->garbage = NAN;
 	row->store_shared = report.shared;
-	if (hook_view_has(&core->hooks, OPERATION_DISK_CLEAN))
+	if (hook_view_has(&core->hooks, OPERATION_DISK_CLEAN)) {
+		/* The approval of a hook must not cover the built-in step. */
+		row->cleanup_digest = 1;
 		str_fmt(row->cleanup, sizeof(row->cleanup), "runs the hook "
 		    "disk.clean: drover cannot tell which files it removes");
-	else if (report.known) {
+	} else if (report.known) {
+		row->cleanup_digest = report.garbage.digest;
 		row->garbage = (double)report.garbage.bytes;
 		if (report.garbage.files > 0)
 			describe_garbage(core, row, &report);
@@ -288,6 +291,8 @@ set_backend_rows(struct core *core)
 			row.repair = status->owner_kind;
 		row.owner_state = owner_watch_describe(
 		    &backends_get_entry(&core->backends, i)->owner, status);
+		trust_publish(&backends_get_entry(&core->backends, i)->trust,
+		    &row, core->options.runtime_directory);
 		if (status->contained && row.message[0] == '\0' &&
 		    (row.repair == DROVER_REPAIR_NONE ||
 		    row.repair == DROVER_REPAIR_UNLISTED))

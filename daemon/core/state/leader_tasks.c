@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "lib/util.h"
 #include "process/log.h"
 #include "rules/absence.h"
 #include "rules/expiry.h"
@@ -169,13 +170,10 @@ admit_self(struct leader_tasks *tasks, const struct cluster_state *state,
 	propose_entry(tasks, &entry);
 }
 
-/* Return the router's key if it can be pinned, and otherwise "". */
 static const char *
-get_router_key(const struct cluster_state *state,
-    const struct leader_tasks_node *node)
+get_router_key(const struct leader_tasks_node *node)
 {
-	return node->router_key != NULL && state_meta(state)->feature_level >=
-	    FEATURE_BOUNDARIES ? node->router_key : "";
+	return node->router_key != NULL ? node->router_key : "";
 }
 
 static void
@@ -183,8 +181,7 @@ pin_node(struct leader_tasks *tasks, const struct leader_tasks_node *node,
     int64_t number)
 {
 	struct entry entry = { .kind = ENTRY_NODE_PIN };
-	const char *router = get_router_key(shared_current(tasks->shared),
-	    node);
+	const char *router = get_router_key(node);
 
 	(void)entry_add_number(&entry, ARGUMENT_ID, number);
 	(void)entry_add_text(&entry, ARGUMENT_HASH, node->key);
@@ -359,11 +356,10 @@ needs_pin(const struct leader_tasks *tasks,
     const struct cluster_state *state,
     const struct leader_tasks_node *node, const struct row_node *row)
 {
-	const char *router = get_router_key(state, node);
+	const char *router = get_router_key(node);
 	const struct row_pin *pin;
 
-	if (state_meta(state)->feature_level < FEATURE_PINS ||
-	    !node->says || node->key == NULL || node->key[0] == '\0' ||
+	if (!node->says || node->key == NULL || node->key[0] == '\0' ||
 	    row->number == 0)
 		return false;
 	pin = state_pin(state, node->name);
@@ -377,8 +373,8 @@ needs_pin(const struct leader_tasks *tasks,
 		return strcmp(pin->key, router) == 0 ||
 		    strcmp(node->name, tasks->node) == 0;
 	/*
-	 * A downgraded node lends the core's key to its router again.  That key
-	 * then counts as shared until it has been replaced.
+	 * Without router.pem, a node lends the core's key to its router.  That
+	 * key then counts as shared until it has been replaced.
 	 */
 	pin = state_router_pin(state, node->name);
 	return pin != NULL && strcmp(pin->key, router) != 0;
@@ -432,24 +428,6 @@ check_node(struct leader_tasks *tasks, const struct cluster_state *state,
 	return true;
 }
 
-/* Return the lowest feature level of the Raft members, or 0 if unknown. */
-static int64_t
-lowest_level(const struct leader_tasks_node *nodes, size_t count)
-{
-	int64_t level = FEATURE_NEWEST;
-	size_t i;
-
-	for (i = 0; i < count; i++) {
-		if (nodes[i].member == MEMBER_PLAIN)
-			continue;
-		if (!nodes[i].says)
-			return 0;
-		if (nodes[i].level < level)
-			level = nodes[i].level;
-	}
-	return level;
-}
-
 static const struct leader_tasks_node *
 find_node(const struct leader_tasks_node *nodes, size_t count, const char *name)
 {
@@ -461,13 +439,40 @@ find_node(const struct leader_tasks_node *nodes, size_t count, const char *name)
 	return NULL;
 }
 
+/*
+ * Return the lowest feature level of the Raft members.  An absent member can
+ * return only with the previous release or a later one, so it does not keep the
+ * cluster below that release's level.
+ */
+static int64_t
+lowest_level(const struct shared *shared, const struct cluster_state *state,
+    const struct leader_tasks_node *nodes, size_t count)
+{
+	int64_t level = FEATURE_NEWEST;
+	const struct row_node *row;
+
+	/*
+	 * A sole voter leads before it has started to watch its standbys.  A
+	 * restored node without links never watches the former members.
+	 */
+	STATE_EACH(row, state, NODE)
+		if (shared->transport != NULL && row->member != MEMBER_PLAIN &&
+		    row->number != 0 &&
+		    find_node(nodes, count, row->name) == NULL)
+			return FEATURE_PREVIOUS;
+	for (size_t i = 0; i < count; i++)
+		if (nodes[i].member != MEMBER_PLAIN)
+			level = MIN(level, nodes[i].says ? nodes[i].level : 0);
+	return MAX(level, FEATURE_PREVIOUS);
+}
+
 void
 leader_tasks_tick(struct leader_tasks *tasks,
     const struct leader_tasks_node *nodes, size_t count, int64_t now_ms,
     int64_t interval_ms)
 {
 	const struct cluster_state *state = shared_current(tasks->shared);
-	int64_t level = lowest_level(nodes, count);
+	int64_t level;
 	size_t i;
 
 	/* Between samples, the values may predate the start of a drain. */
@@ -476,6 +481,13 @@ leader_tasks_tick(struct leader_tasks *tasks,
 	if (state == NULL || tasks->busy || !shared_leads(tasks->shared))
 		return;
 	forget_drains(tasks, state);
+	level = lowest_level(tasks->shared, state, nodes, count);
+	/* Raise the level first, once a new log has registered its leader. */
+	if (state_meta(state)->feature_level < FEATURE_PREVIOUS &&
+	    state_count(state, ROW_TABLE_NODE) > 0) {
+		raise_level(tasks, level);
+		return;
+	}
 	for (i = 0; i < count; i++)
 		if (check_node(tasks, state, &nodes[i], interval_ms))
 			return;

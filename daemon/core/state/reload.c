@@ -12,6 +12,7 @@
 #include "config/loader.h"
 #include "lib/clock.h"
 #include "process/log.h"
+#include "rules/apply.h"
 
 #define OBJECT	"node/configuration"
 
@@ -86,7 +87,7 @@ collect_settings(const struct cluster_state *state, size_t *count)
 	const struct row_setting **ordered = calloc(rows + 1, sizeof(*ordered));
 	struct config_setting *settings = calloc(rows + 1, sizeof(*settings));
 
-	*count = rows;
+	*count = 0;
 	if (ordered == NULL || settings == NULL) {
 		free(settings);
 		settings = NULL;
@@ -96,10 +97,11 @@ collect_settings(const struct cluster_state *state, size_t *count)
 		ordered[i] = state_at(state, ROW_TABLE_SETTING, i);
 	qsort(ordered, rows, sizeof(*ordered), compare_revisions);
 	for (i = 0; i < rows; i++)
-		settings[i] = (struct config_setting){
-			.path = ordered[i]->name,
-			.value = ordered[i]->value,
-			.who = ordered[i]->who };
+		if (!rules_setting_is_obsolete(ordered[i]))
+			settings[(*count)++] = (struct config_setting){
+			    .path = ordered[i]->name,
+			    .value = ordered[i]->value,
+			    .who = ordered[i]->who };
 out:
 	free(ordered);
 	return settings;

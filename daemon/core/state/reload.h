@@ -24,9 +24,9 @@
 
 #include "config/config.h"
 #include "core/publish/events.h"
+#include "process/config_copy.h"
 #include "rules/cluster_state.h"
 
-#define RELOAD_KEPT_NAME	"config.confirmed"
 #define RELOAD_DETAIL_BYTES	256
 
 /* The state of the saved configuration at startup. */

@@ -12,7 +12,6 @@
 #include "lib/clock.h"
 #include "lib/str.h"
 #include "rules/kind.h"
-#include "rules/typed.h"
 
 /* Maximum age of the last contact with the leader: several heartbeats. */
 #define CONTACT_MS	2000
@@ -143,6 +142,42 @@ shared_wall_ns(const struct shared *shared, int64_t cluster_ms)
 }
 
 int64_t
+shared_start_wall_ms(const struct shared *shared, int64_t wall_ms,
+    int64_t cluster_ms, int64_t end_wall_ms, int64_t end_ms)
+{
+	struct clock_moment end = { end_wall_ms, end_ms };
+
+	if (shared == NULL || shared->phase != SHARED_READY)
+		return wall_ms;
+	if (end_ms == 0)
+		end = (struct clock_moment){ clock_ms(CLOCK_REALTIME),
+			shared_time_ms(shared) };
+	return clock_steps_restate_ms(&shared->watched.steps,
+	    (struct clock_moment){ wall_ms, cluster_ms }, end);
+}
+
+void
+shared_restate(const struct shared *shared, enum row_table table, void *row)
+{
+	struct row_prediction *prediction = row;
+	struct row_fault *fault = row;
+	struct row_plan *plan = row;
+
+	if (table == ROW_TABLE_FAULT)
+		fault->first_wall_ms = shared_start_wall_ms(shared,
+		    fault->first_wall_ms, fault->first_ms, fault->end_wall_ms,
+		    fault->end_ms);
+	else if (table == ROW_TABLE_PLAN)
+		plan->proposed_wall_ms = shared_start_wall_ms(shared,
+		    plan->proposed_wall_ms, plan->proposed_ms,
+		    plan->end_wall_ms, plan->end_ms);
+	else if (table == ROW_TABLE_PREDICTION)
+		prediction->made_wall_ms = shared_start_wall_ms(shared,
+		    prediction->made_wall_ms, prediction->made_ms,
+		    prediction->settled_wall_ms, prediction->settled_ms);
+}
+
+int64_t
 shared_applied(const struct shared *shared)
 {
 	return shared->phase == SHARED_READY ?
@@ -209,14 +244,15 @@ watch_holds(struct shared *shared, const struct consensus_status *status)
 	if (status->applied_index >= status->missed_index)
 		shared->missed_index = status->missed_index;
 	if (shared->catching_up)
-		shared->watched_ms = now_ms;
-	else if (was_away && shared->watched_ms < now_ms - shared->news_ms)
-		shared->watched_ms = now_ms - shared->news_ms;
+		shared->watched.holds_ms = now_ms;
+	else if (was_away &&
+	    shared->watched.holds_ms < now_ms - shared->news_ms)
+		shared->watched.holds_ms = now_ms - shared->news_ms;
 	STATE_EACH(hold, shared->current, HOLD)
-		if (hold->until_ms > shared->watched_ms &&
+		if (hold->until_ms > shared->watched.holds_ms &&
 		    hold->until_ms <= now_ms)
 			shared_report_expired_hold(shared, hold);
-	shared->watched_ms = now_ms;
+	shared->watched.holds_ms = now_ms;
 }
 
 /* Record on disk whether other voters have a copy of the log. */
@@ -276,6 +312,8 @@ shared_watch(struct shared *shared)
 
 	if (shared->phase != SHARED_READY)
 		return;
+	clock_steps_check(&shared->watched.steps, clock_step_get_offset_ns(),
+	    shared_time_ms(shared));
 	consensus_status(shared->consensus, &status);
 	watch_others(shared, &status);
 	watch_holds(shared, &status);
@@ -361,6 +399,18 @@ proposal_done(void *context, const struct consensus_outcome *outcome)
 }
 
 /*
+ * Callers build their entries for FEATURE_PREVIOUS or later.  A new or old log
+ * has a lower level until its leader has registered itself and raised it.
+ */
+static bool
+awaits_level(const struct shared *shared, const struct entry *entry)
+{
+	return state_meta(shared->current)->feature_level < FEATURE_PREVIOUS &&
+	    entry->kind != ENTRY_FEATURE_LEVEL &&
+	    entry->kind != ENTRY_NODE_REGISTER && shared_leads(shared);
+}
+
+/*
  * Return true if the entry needs a higher feature level.  It must not be
  * proposed, because a voter that cannot decode it would stop applying the log.
  */
@@ -403,9 +453,7 @@ shared_propose(struct shared *shared, struct entry *entry,
 	_Alignas(8) unsigned char bytes[ENTRY_BYTES_MAX];
 	bool own = entry->caller.via == VIA_SYSTEM;
 	struct shared_proposal *proposal;
-	struct downgraded_entry buffer;
 	struct rules_result refusal;
-	const struct entry *logged;
 	size_t length = 0;
 	int error;
 
@@ -420,12 +468,16 @@ shared_propose(struct shared *shared, struct entry *entry,
 		send_reply(done, context, REPLY_NO_ROOM, "");
 		return;
 	}
+	if (awaits_level(shared, entry)) {
+		send_reply(done, context, REPLY_STARTING,
+		    "the feature level has not been raised yet");
+		return;
+	}
 	stamp_entry(shared, entry);
-	logged = downgrade_entry(shared->current, entry, &buffer);
-	if (is_too_new(shared, logged)) {
+	if (is_too_new(shared, entry)) {
 		refusal = (struct rules_result){ .reply = REPLY_LEVEL_TOO_LOW,
 			.have = state_meta(shared->current)->feature_level,
-			.need = rules_level(logged) };
+			.need = rules_level(entry) };
 		str_clip(refusal.subject, sizeof(refusal.subject),
 		    kind_find(entry->kind)->name);
 		done(context, &refusal);
@@ -442,7 +494,7 @@ shared_propose(struct shared *shared, struct entry *entry,
 	}
 	*proposal = (struct shared_proposal){ shared, done, context, own,
 		refusals_subject(entry) };
-	error = entry_encode(logged, bytes, sizeof(bytes), &length);
+	error = entry_encode(entry, bytes, sizeof(bytes), &length);
 	if (error == 0)
 		error = consensus_propose(shared->consensus, bytes, length,
 		    proposal_done, proposal);
@@ -460,7 +512,6 @@ shared_preview(struct shared *shared, struct entry *entry,
 	_Alignas(8) unsigned char bytes[ENTRY_BYTES_MAX];
 	struct rules_result *result = &changes->result;
 	const struct state_meta *meta;
-	struct downgraded_entry buffer;
 	struct entry decoded;
 	size_t length;
 
@@ -469,8 +520,7 @@ shared_preview(struct shared *shared, struct entry *entry,
 		return 0;
 	stamp_entry(shared, entry);
 	result->reply = REPLY_BAD_ENTRY;
-	if (entry_encode(downgrade_entry(shared->current, entry, &buffer),
-	    bytes, sizeof(bytes), &length) != 0 ||
+	if (entry_encode(entry, bytes, sizeof(bytes), &length) != 0 ||
 	    entry_decode(&decoded, bytes, length) != 0)
 		return 0;
 	meta = state_meta(shared->current);

@@ -51,6 +51,7 @@
 #include <uv.h>
 
 #include "core/publish/events.h"
+#include "lib/clock_step.h"
 #include "raft/consensus.h"
 #include "rules/apply.h"
 #include "store/state.h"
@@ -144,8 +145,11 @@ struct shared {
 						   well */
 	/* The disk was last reported as full. */
 	bool			 starved;
-	int64_t			 watched_ms;	/* cluster time of the last
-						   check for expired holds */
+	/* The last check for expired holds, and the clock's steps. */
+	struct {
+		int64_t			holds_ms;
+		struct clock_steps	steps;
+	}			 watched;	/* in cluster time */
 	uint64_t		 missed_index;	/* missed entries are applied
 						   up to this index */
 	/* The log was restarted and has no snapshot yet. */
@@ -201,6 +205,15 @@ bool	shared_leads(const struct shared *shared);
 int64_t	shared_time_ms(const struct shared *shared);
 /* Convert a cluster time to this node's wall time, in UNIX nanoseconds. */
 int64_t	shared_wall_ns(const struct shared *shared, int64_t cluster_ms);
+/*
+ * Return the wall time of a start, corrected for steps of the clock before the
+ * end.  An end_ms of 0 means now.
+ */
+int64_t	shared_start_wall_ms(const struct shared *shared, int64_t wall_ms,
+	    int64_t cluster_ms, int64_t end_wall_ms, int64_t end_ms);
+/* Do the same for the start in a copy of a fault, prediction or plan. */
+void	shared_restate(const struct shared *shared, enum row_table table,
+	    void *row);
 /* Return the index of the last applied entry, in the state's numbering. */
 int64_t	shared_applied(const struct shared *shared);
 /*

@@ -411,7 +411,7 @@ report_unwatched_holds(struct shared *shared)
 		if (change->table != ROW_TABLE_HOLD)
 			continue;
 		hold = change->row;
-		check_has_passed = hold->until_ms <= shared->watched_ms;
+		check_has_passed = hold->until_ms <= shared->watched.holds_ms;
 		if (change->put ? check_has_passed : !check_has_passed)
 			shared_report_expired_hold(shared, hold);
 	}

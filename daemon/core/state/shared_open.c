@@ -20,7 +20,7 @@
 #include <unistd.h>
 
 #include "core/state/shared_marks.h"
-#include "effector/journal.h"
+#include "effector/message.h"
 #include "lib/str.h"
 #include "process/child.h"
 #include "process/log.h"
@@ -460,7 +460,7 @@ become_ready(struct shared *shared)
 
 	shared->phase = SHARED_READY;
 	shared->why = REPLY_OK;
-	shared->watched_ms = shared_time_ms(shared);
+	shared->watched.holds_ms = shared_time_ms(shared);
 	shared->detail[0] = '\0';
 	/* The local log alone does not show which entries are committed. */
 	shared->catching_up = !shared_leads(shared) &&

@@ -8,11 +8,11 @@
 
 #include <drover/rows.h>
 
+#include "core/plan/restarting.h"
 #include "core/publish/row_text.h"
 #include "core/publish/wording.h"
 #include "detect/finding.h"
 #include "lib/clock.h"
-#include "plan/restarting.h"
 #include "replica/model_name.h"
 #include "rules/absence.h"
 #include "rules/drains.h"
@@ -93,14 +93,15 @@ row_of_drain(struct drover_node_row *row, const struct shared *shared)
 	row->drain_forced = node->drain_forced != 0;
 	COPY(row->drain_who, node->drain_who);
 	COPY(row->drain_reason, node->drain_reason);
-	row->drain_since = MS_TO_NS(node->drain_wall_ms);
+	row->drain_since = MS_TO_NS(shared_start_wall_ms(shared,
+	    node->drain_wall_ms, node->drain_ms, 0, 0));
 	row->drain_index = node->drain_index;
 	if (node->drain_deadline_ms > 0)
 		row->drain_deadline = shared_wall_ns(shared,
 		    node->drain_deadline_ms);
 	if (node->drain_end_ms > 0)
-		row->drain_ended = MS_TO_NS(node->drain_wall_ms +
-		    node->drain_end_ms - node->drain_ms);
+		row->drain_ended = row->drain_since +
+		    MS_TO_NS(node->drain_end_ms - node->drain_ms);
 }
 
 void
@@ -219,7 +220,8 @@ set_hold_row(struct table_image *image, const char *key,
 	COPY(row.who, hold->who);
 	COPY(row.reason, hold->reason);
 	row.kind = (uint8_t)hold->kind;
-	row.since = MS_TO_NS(hold->from_wall_ms);
+	row.since = MS_TO_NS(shared_start_wall_ms(shared, hold->from_wall_ms,
+	    hold->from_ms, 0, 0));
 	row.until = shared_wall_ns(shared, hold->until_ms);
 	return table_image_name(image, key, &row);
 }
@@ -317,6 +319,9 @@ set_prediction_row(struct table_image *image, const char *key,
 	const struct row_fault *fault = !pending ? NULL :
 	    state_fault_of(shared->current, prediction->class,
 	    prediction->target, prediction->device);
+	int64_t made_ms = shared_start_wall_ms(shared, prediction->made_wall_ms,
+	    prediction->made_ms, prediction->settled_wall_ms,
+	    prediction->settled_ms);
 	struct drover_prediction_row row;
 
 	memset(&row, 0, sizeof(row));
@@ -334,8 +339,8 @@ set_prediction_row(struct table_image *image, const char *key,
 	row.outcome = (uint8_t)prediction_outcome(prediction);
 	row.probability = (double)prediction->probability_ppm / 10000;
 	row.latest = (double)prediction->latest_ppm / 10000;
-	row.made = MS_TO_NS(prediction->made_wall_ms);
-	row.due = MS_TO_NS(prediction->made_wall_ms + prediction->horizon_ms);
+	row.made = MS_TO_NS(made_ms);
+	row.due = MS_TO_NS(made_ms + prediction->horizon_ms);
 	if (row.outcome != OUTCOME_WITHDRAWN)
 		row.settled = MS_TO_NS(prediction->settled_wall_ms);
 	else if (row.settled == 0)
@@ -500,6 +505,21 @@ set_alias_row(struct table_image *image, const char *name,
 }
 
 static int
+set_embedding_row(struct table_image *image, const char *name,
+    const struct shared *shared, const void *kept)
+{
+	const struct row_embedding *embedding = kept;
+	struct drover_embedding_row row;
+
+	(void)shared;
+	memset(&row, 0, sizeof(row));
+	COPY(row.model, embedding->model);
+	COPY(row.identity, embedding->identity);
+	COPY(row.holders, embedding->holders);
+	return table_image_name(image, name, &row);
+}
+
+static int
 set_audit_row(struct table_image *image, const char *key,
     const struct shared *shared, const void *kept)
 {
@@ -540,6 +560,7 @@ static const struct mirror {
 	{ ROW_TABLE_KEY, DROVER_TABLE_KEY, set_key_row },
 	{ ROW_TABLE_KEY, DROVER_TABLE_KEY_MODELS, set_key_parts },
 	{ ROW_TABLE_ALIAS, DROVER_TABLE_ALIAS, set_alias_row },
+	{ ROW_TABLE_EMBEDDING, DROVER_TABLE_EMBEDDING, set_embedding_row },
 	{ ROW_TABLE_AUDIT, DROVER_TABLE_AUDIT, set_audit_row },
 };
 #define MIRRORS	ARRAY_SIZE(mirrors)

@@ -6,6 +6,7 @@
 #include "config/backend_kind.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "text/token_speed.h"
 
 /* A smaller loss in one request, or share of all, is not worth a remedy. */
 #define LOSS_MIN_MS		500
@@ -163,7 +164,7 @@ add_response(struct time_sums *sums, const struct timed_response *response,
 	sums->load_ms += timing->load_ms;
 	sums->prompt_ms += timing->prompt_ms;
 	sums->generation_ms += timing->generation_ms;
-	if (timing->tokens > 1 && timing->generation_ms > 0) {
+	if (token_speed(timing->tokens, timing->generation_ms) > 0) {
 		sums->timed_ms += timing->generation_ms;
 		sums->timed_tokens += timing->tokens;
 	}

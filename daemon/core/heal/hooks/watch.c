@@ -1,8 +1,8 @@
 /* The leader's hooks for the watch strategy. */
 #include "core/heal/healer_parts.h"
 #include "core/heal/hooks.h"
+#include "core/plan/planner_parts.h"
 #include "lib/str.h"
-#include "plan/planner_parts.h"
 
 /* End the wait as soon as it is known that nothing will restart the server. */
 static enum plan_verdict

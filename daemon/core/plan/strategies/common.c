@@ -1,9 +1,9 @@
 #include <string.h>
 
 #include "config/backend_kind.h"
+#include "core/plan/strategies/common.h"
 #include "detect/fault.h"
 #include "lib/str.h"
-#include "plan/strategies/common.h"
 
 #define TRIES	2
 

@@ -2,7 +2,7 @@
 #ifndef DROVER_PLAN_STRATEGIES_COMMON_H
 #define DROVER_PLAN_STRATEGIES_COMMON_H
 
-#include "plan/strategies/ops.h"
+#include "core/plan/strategies/ops.h"
 
 /* Return true if the backend's models are fixed at startup. */
 bool	strategy_has_fixed_models(const struct planner_input *asked);

@@ -1,5 +1,5 @@
 /* The conf.rollback strategy: revert the most recent change of a setting. */
-#include "plan/strategies/common.h"
+#include "core/plan/strategies/common.h"
 
 #define SETTING_MS	INT64_C(86400000)
 

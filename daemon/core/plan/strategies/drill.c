@@ -1,5 +1,5 @@
 /* The two plans of a drill; see drover-drill(7). */
-#include "plan/strategies/common.h"
+#include "core/plan/strategies/common.h"
 
 /*
  * The undo step belongs to drill.begin, so that it also runs if the outcome of

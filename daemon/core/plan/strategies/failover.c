@@ -1,5 +1,5 @@
 /* The failover strategy: load the target's models on other nodes. */
-#include "plan/strategies/common.h"
+#include "core/plan/strategies/common.h"
 #include "replica/model_name.h"
 
 /*

@@ -1,6 +1,6 @@
 /* The limit.lower strategy: admit fewer concurrent requests. */
+#include "core/plan/strategies/common.h"
 #include "detect/fault.h"
-#include "plan/strategies/common.h"
 
 static const char *
 check_lower(const struct planner_input *asked)

@@ -2,7 +2,7 @@
  * The strategies that act on the model that the fault or the operator names:
  * model.load, model.pull, model.place, model.repair and model.remove.
  */
-#include "plan/strategies/common.h"
+#include "core/plan/strategies/common.h"
 
 static const char *
 check_model(const struct planner_input *asked)

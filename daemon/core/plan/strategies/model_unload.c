@@ -1,7 +1,7 @@
 /* The model.unload strategy: free the memory of a model. */
 #include "config/backend_kind.h"
+#include "core/plan/strategies/common.h"
 #include "detect/fault.h"
-#include "plan/strategies/common.h"
 
 static const char *
 check_unload(const struct planner_input *asked)
@@ -41,8 +41,7 @@ add_retirement(const struct planner_input *asked, struct planner_plan *plan)
 	struct row_step *unload;
 
 	/* Ollama lets a model finish its responses; llama-server does not. */
-	if (backend_traits(asked->backend.kind)->starts_models &&
-	    state_meta(asked->state)->feature_level >= FEATURE_LEARNING)
+	if (backend_traits(asked->backend.kind)->starts_models)
 		(void)strategy_add_action(plan, OPERATION_BACKEND_SETTLE,
 		    asked->fault, asked->fault->device);
 	unload = &plan->steps[plan->step_count];

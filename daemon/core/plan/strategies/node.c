@@ -2,7 +2,7 @@
  * The strategies that take a whole node out of service: drain, gpu.reset,
  * node.reboot, node.fence and node.suspend.
  */
-#include "plan/strategies/common.h"
+#include "core/plan/strategies/common.h"
 
 /* Drain the node first, and return it to service once it works again. */
 static void

@@ -1,5 +1,5 @@
 /* The table of strategy callbacks, generated from strategies.def. */
-#include "plan/strategies/ops.h"
+#include "core/plan/strategies/ops.h"
 
 static const struct strategy_ops *const table[] = {
 	[STRATEGY_NONE] = &strategy_ops_WATCH,

@@ -6,7 +6,7 @@
 #ifndef DROVER_PLAN_STRATEGIES_OPS_H
 #define DROVER_PLAN_STRATEGIES_OPS_H
 
-#include "plan/planner.h"
+#include "core/plan/planner.h"
 
 /* Only build_steps is required. */
 struct strategy_ops {

@@ -1,5 +1,5 @@
 /* The quarantine strategy: stop sending new requests to a backend. */
-#include "plan/strategies/common.h"
+#include "core/plan/strategies/common.h"
 
 /* Require a redundant backend, because only an operator ends a quarantine. */
 static const char *

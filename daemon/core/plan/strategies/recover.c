@@ -5,12 +5,12 @@
  */
 #include <stdio.h>
 
+#include "core/plan/history.h"
+#include "core/plan/precondition.h"
+#include "core/plan/strategies/common.h"
 #include "detect/fault.h"
 #include "lib/str.h"
 #include "lib/util.h"
-#include "plan/history.h"
-#include "plan/precondition.h"
-#include "plan/strategies/common.h"
 #include "replica/model_name.h"
 #include "rules/plan_work.h"
 #include "shm/finding_table.h"
@@ -44,6 +44,14 @@ is_blocked(const struct planner_input *asked)
 {
 	return asked->traffic.blocker[0] != '\0' &&
 	    asked->fault->class != FAULT_BACKEND_STUCK;
+}
+
+/* A server that is generating an endless response needs no repair itself. */
+static bool
+only_cancels(const struct planner_input *asked)
+{
+	return is_blocked(asked) && asked->traffic.overloaded &&
+	    asked->fault->class == FAULT_REQUESTS_FAILING;
 }
 
 /*
@@ -86,7 +94,8 @@ check_recover(const struct planner_input *asked)
 	if (asked->backend.state == DROVER_BACKEND_STATE_LOADING &&
 	    asked->now_ms - fault->since_ms < PLANNER_LOAD_MS)
 		return "the backend is loading its model";
-	if (fault->class == FAULT_REQUESTS_FAILING && asked->traffic.overloaded)
+	if (fault->class == FAULT_REQUESTS_FAILING &&
+	    asked->traffic.overloaded && !is_blocked(asked))
 		return "the backend is overloaded, and a restart adds no "
 		    "capacity";
 	if ((precondition_needs_proof(fault->class) ||
@@ -114,7 +123,8 @@ has_tried_mild_stages(const struct planner_input *asked)
 static bool
 may_cancel(const struct planner_input *asked)
 {
-	return is_blocked(asked) && !has_tried_mild_stages(asked);
+	return only_cancels(asked) ||
+	    (is_blocked(asked) && !has_tried_mild_stages(asked));
 }
 
 /* Return the loaded model that is at fault, or NULL if none can be reloaded. */
@@ -159,6 +169,8 @@ build_recover(const struct planner_input *asked, struct planner_plan *plan)
 		    asked->traffic.blocker, 0);
 		add_mild_step(asked, plan, OPERATION_REPAIR_CHECK, "", 0);
 	}
+	if (only_cancels(asked))
+		return;
 	if (model != NULL) {
 		add_mild_step(asked, plan, OPERATION_MODEL_UNLOAD, model,
 		    STEP_FORCE);
@@ -184,6 +196,13 @@ describe_recover(const struct planner_input *asked, char *text, size_t size)
 	    fault->device;
 	char reload[128] = "";
 
+	if (only_cancels(asked)) {
+		str_fmt(text, size, "%s of %s: cancel the request whose long "
+		    "output blocks the others; that needs approval",
+		    fault_kind_find((unsigned int)fault->class)->name,
+		    fault->target);
+		return;
+	}
 	if (model != NULL)
 		str_fmt(reload, sizeof(reload), "reload %s, then ",
 		    CLIP(model, 96));

@@ -1,5 +1,5 @@
 /* The replica.repair strategy: replace a member's copy of the shared state. */
-#include "plan/strategies/common.h"
+#include "core/plan/strategies/common.h"
 
 static void
 build_repair(const struct planner_input *asked, struct planner_plan *plan)

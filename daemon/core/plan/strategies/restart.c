@@ -1,11 +1,11 @@
 /* The strategies backend.restart and model.unload+restart. */
 #include <string.h>
 
+#include "core/plan/history.h"
+#include "core/plan/precondition.h"
+#include "core/plan/strategies/common.h"
 #include "detect/fault.h"
 #include "lib/str.h"
-#include "plan/history.h"
-#include "plan/precondition.h"
-#include "plan/strategies/common.h"
 #include "replica/model_name.h"
 #include "rules/plan_work.h"
 #include "shm/finding_table.h"
@@ -92,8 +92,7 @@ add_model(struct row_step *step, const char *model, size_t spare)
 
 /*
  * List the models that the effector should reload after the restart, in order
- * of priority.  Omit them for an older effector, which would pass them to a
- * hook that expects no argument.
+ * of priority.  Omit them if the way of repair is unknown.
  *
  * A fault of one model clears only when that model works.  Load it even if it
  * is not in memory now, and load it last so that no other evicts it.
@@ -135,8 +134,7 @@ must_settle(const struct planner_input *asked)
 
 	return (asked->fault->class != 0 || !stopped) &&
 	    !precondition_needs_proof(asked->fault->class) &&
-	    strchr(asked->fault->target, '/') != NULL &&
-	    state_meta(asked->state)->feature_level >= FEATURE_LEARNING;
+	    strchr(asked->fault->target, '/') != NULL;
 }
 
 /*

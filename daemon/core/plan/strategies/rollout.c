@@ -1,5 +1,5 @@
 /* The strategies bench and rollout, for one backend; see drover-rollout(7). */
-#include "plan/strategies/common.h"
+#include "core/plan/strategies/common.h"
 
 static void
 build_bench(const struct planner_input *asked, struct planner_plan *plan)

@@ -2,9 +2,9 @@
 #include <stdio.h>
 
 #include "config/knob.h"
+#include "core/plan/strategies/common.h"
 #include "detect/fault.h"
 #include "lib/str.h"
-#include "plan/strategies/common.h"
 #include "plan/trial.h"
 
 static bool

@@ -1,11 +1,11 @@
 /* The watch strategy: wait for the fault to clear by itself. */
 #include <string.h>
 
+#include "core/plan/history.h"
+#include "core/plan/planner_parts.h"
+#include "core/plan/precondition.h"
+#include "core/plan/strategies/common.h"
 #include "detect/fault.h"
-#include "plan/history.h"
-#include "plan/planner_parts.h"
-#include "plan/precondition.h"
-#include "plan/strategies/common.h"
 #include "rules/fault.h"
 
 /* The plan may be for another fault, because a hang can follow a crash. */
