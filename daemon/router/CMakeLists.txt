@@ -1,6 +1,6 @@
 # drover-router forwards inference requests to backends.  Each folder is a
 # library; they are listed from the lowest to the highest.
-add_subdirectory(translate)
+add_subdirectory(jwt)
 add_subdirectory(catalog)
 add_subdirectory(auth)
 add_subdirectory(engine)

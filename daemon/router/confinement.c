@@ -327,6 +327,10 @@ permit_fixed_paths(struct landlock *landlock,
 	(void)grant_segment(options->runtime_directory, segment,
 	    sizeof(segment));
 	landlock_permit(landlock, dirname(segment), LANDLOCK_MANAGE);
+	/* Without a user of its own, that directory has included this one. */
+	str_setf(segment, sizeof(segment), "%s/" GRANT_RECENT,
+	    options->runtime_directory);
+	landlock_permit(landlock, segment, LANDLOCK_MANAGE);
 }
 
 /* Check whether the sandbox alone prevents writing or creating a linked log. */

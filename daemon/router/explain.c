@@ -10,7 +10,6 @@
 #include "router/report/timing_ring.h"
 #include "router/routing_table.h"
 #include "text/gpu_use.h"
-#include "text/stored/legacy_text.h"
 
 #define THERMAL_REASONS	0x60	/* NVML's software and hardware slowdown */
 #define EVICTION_MS	15000	/* from an unload to the load that caused it */
@@ -182,20 +181,11 @@ find_gpu_users(struct gpu_users *users, const struct core_image *image,
 {
 	uint64_t key = hash_gpu(gpu->node, gpu->name);
 	const struct drover_gpu_process_row *process;
-	const char *text = gpu->processes;
-	bool has_rows = false;
 	size_t cursor = 0;
-	char name[64];
 
-	while ((process = map_next(processes, key, &cursor)) != NULL) {
-		has_rows = true;
+	while ((process = map_next(processes, key, &cursor)) != NULL)
 		add_gpu_user(users, core_image_backend(image, gpu->node,
 		    process->backend), process->program);
-	}
-	/* A node before 0.7.0 reports only the text. */
-	while (!has_rows && legacy_next_gpu_process(&text, name))
-		add_gpu_user(users, core_image_backend(image, gpu->node, name),
-		    name);
 }
 
 /*

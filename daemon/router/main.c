@@ -13,8 +13,10 @@
 #include <openssl/ssl.h>
 
 #include "lib/clock.h"
+#include "lib/str.h"
 #include "process/child_configuration.h"
 #include "process/child_loop.h"
+#include "process/grant.h"
 #include "process/log.h"
 #include "process/memory.h"
 #include "router/auth/tls_contexts.h"
@@ -31,6 +33,7 @@
 #include "router/proxy/context_probe.h"
 #include "router/proxy/forward.h"
 #include "router/report/access_log.h"
+#include "router/report/handover.h"
 #include "router/report/publish.h"
 #include "router/report/reloads.h"
 #include "router/report/results.h"
@@ -329,6 +332,24 @@ on_leave(uv_signal_t *signal, int number)
 		    config->router.leave_time_ms);
 }
 
+/*
+ * The recorder stops before the last requests end, and a reboot clears the
+ * runtime directory.  Their counts therefore wait on disk for the next router.
+ */
+static void
+move_counts(const struct router *router, bool to_disk)
+{
+	char runtime[PATH_MAX], disk[PATH_MAX];
+
+	(void)grant_segment(router->options.runtime_directory, runtime,
+	    sizeof(runtime));
+	*strrchr(runtime, '/') = '\0';
+	str_setf(disk, sizeof(disk), "%s/" GRANT_USAGE,
+	    router->options.state_directory);
+	handover_move(to_disk ? runtime : disk, to_disk ? disk : runtime,
+	    to_disk);
+}
+
 /* Begin shutdown, giving running requests up to router.stop_time to finish. */
 static void
 on_terminate(void *context)
@@ -337,13 +358,12 @@ on_terminate(void *context)
 	struct router *router = &thread->router;
 	uint64_t stop_ms = atomic_load(&router->config)->router.stop_time_ms;
 	unsigned long long running = 0;
+	bool has_begun = atomic_exchange(&router->ends, true);
 	size_t i;
 
-	if (stop_ms == 0) {
+	if (stop_ms == 0)
 		uv_stop(&thread->loop);
-		return;
-	}
-	if (atomic_exchange(&router->ends, true))
+	if (stop_ms == 0 || has_begun)
 		return;
 	for (i = 0; i < router->worker_count; i++)
 		running += atomic_load(&router->workers[i].counters.in_flight);
@@ -474,6 +494,7 @@ init_router(struct main_thread *thread)
 		error = shared_state_make(&router->shared);
 	if (error != 0)
 		return error;
+	callers_admit_steps(router->callers, router->options.runtime_directory);
 	memory_watch_init(&thread->memory, router, dispatch_now_ms());
 	router->endpoints = router_endpoints;
 	router->phases = pipeline_phases;
@@ -539,6 +560,7 @@ main(int argc, char **argv)
 	thread.ended = calloc(router->worker_count, sizeof(thread.ended[0]));
 	if (thread.ended == NULL)
 		fatal(1, "cannot start: %s", strerror(ENOMEM));
+	move_counts(router, false);
 	open_publisher(&thread);
 	memory_settle();
 	memory_map_from(BODY_MEDIUM_BYTES);
@@ -552,6 +574,8 @@ main(int argc, char **argv)
 	drain_journal(&thread);
 	usage_spool_finish(&thread.usage, router);
 	publish_close(&thread.publisher);
+	if (atomic_load(&router->ends))
+		move_counts(router, true);
 	old_process_end(&thread.old_router);
 	access_flush(&thread.access);
 	log_flush();

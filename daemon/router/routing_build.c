@@ -18,13 +18,14 @@
 #include "lib/util.h"
 #include "net/listener_address.h"
 #include "net/resolve.h"
+#include "process/port_user.h"
 #include "replica/model_name.h"
 #include "router/catalog/catalog.h"
 #include "router/engine/dispatch.h"
 #include "router/engine/revival.h"
 #include "router/routing_table.h"
-#include "router/translate/profile.h"
 #include "router/upstream/remote_clusters.h"
+#include "translate/profile.h"
 
 /* The default for a backend that does not report its slots. */
 #define SLOTS_DEFAULT	4
@@ -156,6 +157,9 @@ make_upstream(struct table *table, struct upstream *upstream,
 	upstream->server = (enum drover_backend_kind)backend->kind;
 	upstream->profile = find_profile(backend);
 	upstream->is_marked = upstream->is_local && backend->marked;
+	if (upstream->is_local && backend->discovered)
+		upstream->user_code = 1 + port_user_read(
+		    router->options.runtime_directory, backend->name);
 	if (upstream->is_local &&
 	    http_url_parse(&upstream->url, backend->url) == 0) {
 		for (i = 0; i < config->backend_count; i++)
@@ -331,28 +335,38 @@ add_route(struct schedule_model *built, const struct drover_route_row *route)
 		built->draws = SCHEDULE_DRAWS_CHATS;
 }
 
-static uint32_t
-hash_text(const char *text, uint64_t seed)
+static void
+add_weights(const struct table *table, struct schedule_model *built,
+    const struct replica_index *index, const struct replica_entry *replica)
 {
-	return (uint32_t)hash_mix(hash_string(HASH_START + seed, text)) | 1;
+	const struct drover_embedding_row *record = replica->embedding;
+	const struct drover_backend_row *backend = replica->backend->row;
+	struct weights_choice choice;
+
+	built->identity = weights_of(replica);
+	built->identity.server = (uint32_t)hash_mix(hash_string(HASH_START +
+	    backend->kind, backend->version)) | 1;
+	if (table->lacks_records)
+		built->record = SCHEDULE_UNREAD;
+	/* Choose only once for each name, at its last replica. */
+	if (record == NULL || (replica->next_of_model != NULL &&
+	    replica->next_of_model->backend != NULL))
+		return;
+	choice = weights_choose(index, replica_index_model(index,
+	    record->model), record->identity, record->holders, false);
+	built->recorded = choice.identity;
+	built->record = choice.is_contested ? SCHEDULE_RECORDED :
+	    SCHEDULE_UNCONTESTED;
 }
 
-/* Copy a replica's properties. If it has no digest, its size identifies it. */
 static void
 add_properties(struct schedule_model *built, const struct drover_model_row *row,
     const struct drover_backend_row *backend)
 {
-	uint64_t size = row->size > 0 && row->size < 0x1p63 ?
-	    (uint64_t)row->size : 0;
-
-	if (row->digest[0] != '\0' || size > 0)
-		built->identity.digest = hash_text(row->digest,
-		    row->digest[0] != '\0' ? 0 : size);
-	if (row->weights[0] != '\0')
-		built->identity.weights = hash_text(row->weights, size);
-	built->identity.server = hash_text(backend->version, backend->kind);
 	built->id_part = row->id_part;
 	built->cloud = row->cloud;
+	built->models_max = backend_traits(backend->kind)->starts_models &&
+	    backend->models_stored > 1;
 	built->is_off_gpu = row->memory_gpu > 0 &&
 	    row->memory_gpu < row->memory;
 	if (row->context_limit > 0 && row->context_limit < INT32_MAX)
@@ -377,7 +391,6 @@ make_model(const struct table *table, struct schedule_model *built,
 
 	memset(built, 0, sizeof(*built));
 	str_set(built->name, sizeof(built->name), row->name);
-	built->loaded = row->state == DROVER_MODEL_STATE_LOADED;
 	built->size = row->memory > 0 ? row->memory : row->size;
 	built->context = row->context > 0 ? (unsigned int)row->context : 0;
 	if (route != NULL)
@@ -407,6 +420,8 @@ make_models(const struct table *table, struct schedule_model *built,
 		make_model(table, &built[count], image, row,
 		    upstreams[backend - backends].is_local);
 		add_properties(&built[count], row, backend);
+		built[count].loaded = replica_may_be_loaded(replica);
+		add_weights(table, &built[count], &image->replicas, replica);
 		built[count].hung = verdict_of(replica) & VERDICT_HUNG;
 		built[count].damaged = verdict_of(replica) & VERDICT_DAMAGED;
 		built[count++].backend = (uint32_t)(backend - backends);
@@ -536,6 +551,8 @@ make_clusters(struct table *table, struct dispatch_table *built,
 			model_name_shorten(model->name, view->models[next++]);
 			model->backend = (uint32_t)built->backend_count;
 			model->size = NAN;
+			model->identity.origin =
+			    weights_hash(view->clusters[i].name);
 			model->in_flight =
 			    old_processes_in_flight(&table->old_routers,
 			    view->clusters[i].name, model->name);

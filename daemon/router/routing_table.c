@@ -11,6 +11,7 @@
 #include "router/cache/filter.h"
 #include "router/catalog/catalog.h"
 #include "router/engine/shared_state.h"
+#include "router/engine/strangers.h"
 #include "router/upstream/remote_clusters.h"
 
 #define SETTLE_MS	15000
@@ -173,6 +174,19 @@ is_complete(const struct core_image *image)
 	return true;
 }
 
+/* A single node whose state stays unreadable must go on serving. */
+static bool
+lacks_records(const struct router *router, const struct core_image *image)
+{
+	const struct drover_node_row *own = core_image_node(image,
+	    router->node);
+
+	return image->embeddings.count == 0 &&
+	    !has_valid_keys(image, router->node) &&
+	    (atomic_load(&router->starting) || image->nodes.count > 1 ||
+	    (own != NULL && own->role == DROVER_MEMBER_KIND_PLAIN));
+}
+
 static int
 apply_image(struct table *table, struct core_image *image)
 {
@@ -181,6 +195,8 @@ apply_image(struct table *table, struct core_image *image)
 	int error = has_valid_keys(image, router->node) ?
 	    alias_table_load(&router->aliases, image) : 0;
 
+	strangers_swap_models(&router->dispatch, &image->withheld);
+	table->lacks_records = lacks_records(router, image);
 	peer_watch_update(&table->peers, image, clock_ms(CLOCK_MONOTONIC));
 	if (error == 0)
 		error = alias_table_add_hosted(&router->aliases, image);

@@ -48,6 +48,8 @@ struct table {
 	struct table_rows	 old_routers;	/* their routes */
 	struct peer_watch	 peers;
 	bool			 applied;	/* a table has been applied */
+	/* The image lacks the records of embedding models, if there are any. */
+	bool			 lacks_records;
 	/* Since when the core has known all backends and nodes, or 0. */
 	int64_t			 complete_ms;
 	bool			 dead;		/* the core's exit was logged */

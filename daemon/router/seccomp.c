@@ -47,7 +47,7 @@
 int
 seccomp_install_allow_list(int *listener)
 {
-#ifdef SECCOMP_ARCHITECTURE
+#if SECCOMP_SUPPORTED
 	static const struct call_rule rules[] = {
 #include "router/system_calls.def"
 	};

@@ -41,7 +41,7 @@ read_key(struct backend_key *key, char text[KEY_FILE_BYTES])
 	error = key_file_read(key->path, text);
 	if (error != 0 && error != key->error)
 		log_warnx("cannot read the key of backend %s from %s: %s",
-		    key->backend, key->path, strerror(-error));
+		    key->backend, key->path, key_file_strerror(error));
 	key->error = error;
 	return error == 0 || !hidden;
 }

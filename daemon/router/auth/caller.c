@@ -16,15 +16,17 @@
 #include <strings.h>
 #include <unistd.h>
 
+#include <openssl/crypto.h>
 #include <uv.h>
 
-#include "jwt/jwt.h"
 #include "lib/clock.h"
+#include "process/grant.h"
 #include "replica/alias_list.h"
 #include "replica/name.h"
 #include "router/auth/file_stamp.h"
 #include "router/auth/origin.h"
 #include "router/auth/quota.h"
+#include "router/jwt/jwt.h"
 #include "rules/digest.h"
 #include "rules/key_rows.h"
 
@@ -54,6 +56,7 @@ struct callers {
 	size_t			 part_count;
 	struct auth_settings	*settings;
 	struct origin_addresses	 local_addresses;
+	char			 step_key[GRANT_KEY_BYTES];
 	int			 watch;		/* reports address changes */
 	/* Main thread only: the current key rows. */
 	struct drover_key_row	*rows;
@@ -229,6 +232,12 @@ callers_make(struct callers **made, const struct config *config, char why[256])
 	refresh_addresses(callers);
 	*made = callers;
 	return 0;
+}
+
+void
+callers_admit_steps(struct callers *callers, const char *runtime_directory)
+{
+	grant_step_key(runtime_directory, true, callers->step_key);
 }
 
 void
@@ -493,8 +502,8 @@ is_token(const struct credential *credential)
  * node's models, as Ollama would allow, but not those of other nodes.
  */
 static struct grant_refusal
-admit_anonymous(const struct auth_settings *settings,
-    const struct caller_claim *claim, bool here, bool tried)
+admit_anonymous(unsigned int keys, const struct caller_claim *claim, bool here,
+    bool tried)
 {
 	const char *why = claim->caller->counted ? KEY_NEEDED ": the request "
 	    "came through a node that is not a Raft member" KEY_PAGE :
@@ -502,8 +511,7 @@ admit_anonymous(const struct auth_settings *settings,
 
 	here = why == NULL;
 	claim->caller->manages = claim->caller->local = here;
-	if (settings->keys == CONFIG_KEYS_NEVER ||
-	    (settings->keys == CONFIG_KEYS_AUTO && here))
+	if (keys == CONFIG_KEYS_NEVER || (keys == CONFIG_KEYS_AUTO && here))
 		return (struct grant_refusal){ 0, "", 0 };
 	return (struct grant_refusal){ 401, tried ? "the key is not valid" :
 		here ? KEY_NEEDED KEY_PAGE : why, 0 };
@@ -561,7 +569,10 @@ callers_admit(struct callers *callers, const struct caller_claim *claim,
 		(void)admit_token(callers, settings, claim, &credential,
 		    now_ms, &refusal);
 	else
-		refusal = admit_anonymous(settings, claim, here,
+		refusal = admit_anonymous(credential.length ==
+		    GRANT_KEY_BYTES - 1 && CRYPTO_memcmp(credential.text,
+		    callers->step_key, credential.length) == 0 ?
+		    CONFIG_KEYS_AUTO : settings->keys, claim, here,
 		    credential.length > 0);
 	release_settings(settings);
 	*retry_after_s = refusal.retry_after_s;

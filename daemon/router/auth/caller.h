@@ -52,6 +52,9 @@ struct caller_claim {
  */
 int	callers_make(struct callers **callers, const struct config *config,
 	    char why[256]);
+/* Admit the effector like a local caller, before any worker starts. */
+void	callers_admit_steps(struct callers *callers,
+	    const char *runtime_directory);
 void	callers_free(struct callers *callers);
 /*
  * One thread at a time may call the next two functions, and only the main

@@ -68,7 +68,7 @@ cache_set_models(struct router *router, const struct core_image *image)
 	for (i = 0; replicas != NULL && i < published; i++, entry++)
 		if (is_served(entry->backend))
 			replicas[count++] = generation_of(entry->row,
-			    entry->backend->row->version);
+			    entry->fingerprint, entry->backend->row->version);
 	generations_set(router->generations, replicas, count);
 }
 
@@ -121,6 +121,8 @@ make_key(const struct request *request, const struct config_route_entry *entry,
 		.capacity = sizeof(worker->head) };
 	uint64_t generation = generations_number(worker->router->generations,
 	    request->model);
+	struct dispatch *dispatch = &worker->router->dispatch;
+	struct schedule_embedding embedding;
 	size_t i;
 
 	if (generation == 0 ||
@@ -129,6 +131,10 @@ make_key(const struct request *request, const struct config_route_entry *entry,
 	buf_add(&lines, (const char *)key, CACHE_KEY_BYTES);
 	buf_hex(&lines, generation, 16);
 	buf_hex(&lines, entry->context, 16);
+	/* Replicas that cannot be compared share a generation. */
+	if (request->kind == KIND_EMBED && DISPATCH_LOCKED(dispatch,
+	    schedule_embedding(dispatch->schedule, request->model, &embedding)))
+		buf_hex(&lines, embedding.weights.origin, 8);
 	buf_header(&lines, request->head.path, request->head.query);
 	for (i = 0; i < ARRAY_SIZE(others); i++)
 		buf_header(&lines, others[i],

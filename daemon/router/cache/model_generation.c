@@ -24,7 +24,8 @@ add_text(uint64_t hash, const char *text)
  * equal, so adding or removing one starts a new generation.
  */
 struct generation
-generation_of(const struct drover_model_row *row, const char *version)
+generation_of(const struct drover_model_row *row,
+    const struct drover_fingerprint_row *more, const char *version)
 {
 	uint64_t hash = row->size > 0 && row->size < 0x1p63 ?
 	    (uint64_t)row->size : 0;
@@ -34,6 +35,8 @@ generation_of(const struct drover_model_row *row, const char *version)
 	hash = add_text(identity, row->digest);
 	if (row->digest[0] == '\0')
 		hash = add_text(add_text(hash, row->node), row->backend);
+	if (more != NULL)
+		hash = add_text(hash + more->stale, more->stamp);
 	return (struct generation){ name_hash_model(row->name), hash, identity,
 	    0 };
 }

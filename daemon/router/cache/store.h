@@ -109,9 +109,9 @@ struct generations {
 };
 
 int	generations_init(struct generations *generations);
-/* Describe one replica, for generations_set(). */
+/* Describe one replica, for generations_set().  "more" may be NULL. */
 struct generation generation_of(const struct drover_model_row *row,
-	    const char *version);
+	    const struct drover_fingerprint_row *more, const char *version);
 /*
  * Replace the set of replicas.  Takes ownership of the array, which may be
  * unsorted or NULL.

@@ -18,6 +18,7 @@ catalog_free(struct catalog *catalog)
 {
 	free(catalog->backends);
 	free(catalog->models);
+	free(catalog->loaded);
 	*catalog = (struct catalog){ 0 };
 }
 
@@ -39,9 +40,13 @@ catalog_copy(struct catalog *catalog, const struct catalog *from)
 	    sizeof(from->backends[0]));
 	catalog->models = copy_array(from->models, from->model_count,
 	    sizeof(from->models[0]));
+	catalog->loaded = copy_array(from->loaded, from->loaded_count,
+	    sizeof(from->loaded[0]));
+	catalog->loaded_room = from->loaded_count;
 	catalog->backend_room = from->backend_count;
 	catalog->model_room = from->model_count;
-	if (catalog->backends != NULL && catalog->models != NULL)
+	if (catalog->backends != NULL && catalog->models != NULL &&
+	    catalog->loaded != NULL)
 		return 0;
 	catalog_free(catalog);
 	return -ENOMEM;

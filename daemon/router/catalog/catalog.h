@@ -64,7 +64,16 @@ struct catalog_model {
 	bool		memory_only;
 	bool		unloaded;	/* a request would wait for a load */
 	bool		alias;		/* another name of a listed model */
+	bool		cloud;		/* a remote service runs it */
 	double		size_bytes;	/* NaN if unknown */
+};
+
+/* A loaded model of a server that has no /api/ps. */
+struct catalog_loaded {
+	char		id[MODEL_ID_BYTES];
+	char		parameters[16], quantization[16];
+	double		size_bytes, context_tokens;	/* NaN if unknown */
+	enum drover_backend_kind server;
 };
 
 struct catalog {
@@ -73,6 +82,8 @@ struct catalog {
 	/* Grouped by name, then sorted by backend. */
 	struct catalog_model	*models;
 	size_t			 model_count, model_room;
+	struct catalog_loaded	*loaded;
+	size_t			 loaded_count, loaded_room;
 };
 
 /* The table rows from which a catalog is built. */

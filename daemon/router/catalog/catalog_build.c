@@ -1,4 +1,5 @@
 /* Builds the catalog from the tables in core.seg. */
+#include <errno.h>
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
@@ -8,6 +9,7 @@
 #include "config/backend_kind.h"
 #include "http/http_url.h"
 #include "lib/str.h"
+#include "lib/vec.h"
 #include "router/catalog/catalog.h"
 
 unsigned int
@@ -52,7 +54,7 @@ add_backend(struct catalog *catalog, const struct replica_backend *indexed)
 	struct catalog_backend backend = {
 		.kind = source->kind == DROVER_BACKEND_KIND_UNKNOWN ? 0 :
 		    catalog_kind(source->kind),
-		.server = source->kind,
+		.server = backend_kind_exact(source->kind, source->version),
 		.agentless = source->repair == DROVER_REPAIR_AGENTLESS,
 		.responsive = source->state == DROVER_BACKEND_STATE_UP &&
 		    !source->restarting,
@@ -66,13 +68,8 @@ add_backend(struct catalog *catalog, const struct replica_backend *indexed)
 		.memory = { NAN, fmax(source->memory, 0), false },
 		.on_node = is_on_node(source),
 	};
-	char kind[sizeof(source->version)];
 
-	/* The version of a generic server starts with its exact kind. */
-	str_setf(kind, sizeof(kind), "%.*s", (int)strcspn(source->version, " "),
-	    source->version);
-	backend.hides_models =
-	    backend_traits(backend_kind_of_name(kind))->hides_models;
+	backend.hides_models = backend_traits(backend.server)->hides_models;
 	str_set(backend.target.node, sizeof(backend.target.node), source->node);
 	str_set(backend.target.backend, sizeof(backend.target.backend),
 	    source->name);
@@ -190,14 +187,43 @@ add_model(struct catalog *catalog, struct catalog_model *model,
 }
 
 static int
+add_loaded(struct catalog *catalog, const struct drover_model_row *row)
+{
+	size_t i = find_first(catalog, row->node, row->backend);
+	struct catalog_loaded *loaded;
+
+	if (!is_backend_at(catalog, i, row->node, row->backend) ||
+	    catalog->backends[i].kind != SCHEDULE_LLAMA_SERVER ||
+	    !catalog->backends[i].responsive)
+		return 0;
+	if (vec_reserve(&catalog->loaded, &catalog->loaded_room,
+	    catalog->loaded_count + 1) != 0)
+		return -ENOMEM;
+	loaded = &catalog->loaded[catalog->loaded_count++];
+	*loaded = (struct catalog_loaded){ .size_bytes = row->size,
+		.context_tokens = row->context,
+		.server = catalog->backends[i].server };
+	model_name_join(loaded->id, row->name,
+	    model_name_is_shortened(row->name) ? row->id_part : "");
+	str_set(loaded->parameters, sizeof(loaded->parameters),
+	    row->parameters);
+	str_set(loaded->quantization, sizeof(loaded->quantization),
+	    row->quantization);
+	return 0;
+}
+
+static int
 add_model_row(struct catalog *catalog, const struct drover_model_row *row)
 {
 	struct catalog_model model = { .memory_only = isnan(row->size) &&
 	    row->state == DROVER_MODEL_STATE_LOADED, .alias = row->alias,
 	    .unloaded = row->state == DROVER_MODEL_STATE_STORED ||
 	    row->state == DROVER_MODEL_STATE_LOADING,
-	    .size_bytes = row->size };
+	    .cloud = row->cloud, .size_bytes = row->size };
 
+	if (row->state == DROVER_MODEL_STATE_LOADED && !row->alias &&
+	    add_loaded(catalog, row) != 0)
+		return -ENOMEM;
 	return add_model(catalog, &model, row->name, row->node, row->backend);
 }
 

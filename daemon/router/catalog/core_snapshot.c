@@ -28,6 +28,8 @@ static const struct {
 	    offsetof(struct core_image, gpu_processes) },
 	{ DROVER_TABLE_KEY_MODELS, offsetof(struct core_image, key_models) },
 	{ DROVER_TABLE_OFFLOAD, offsetof(struct core_image, offloads) },
+	{ DROVER_TABLE_FINGERPRINT, offsetof(struct core_image, fingerprints) },
+	{ DROVER_TABLE_EMBEDDING, offsetof(struct core_image, embeddings) },
 };
 #define WANTED	ARRAY_SIZE(wanted)
 
@@ -60,6 +62,7 @@ core_image_clear(struct core_image *image)
 
 	for (i = 0; i < WANTED; i++)
 		table_rows_free(rows_of(image, i));
+	table_rows_free(&image->withheld);
 	replica_index_free(&image->replicas);
 	map_free(&image->by_route);
 }
@@ -87,6 +90,8 @@ core_image_index_replicas(struct core_image *image)
 	int error = replica_index_build(&image->replicas,
 	    &(struct replica_source){ .nodes = describe_table(&image->nodes),
 	    .backends = describe_table(&image->backends),
+	    .fingerprints = describe_table(&image->fingerprints),
+	    .embeddings = describe_table(&image->embeddings),
 	    .models = describe_table(&image->models) });
 
 	core_image_judge(image);
@@ -101,6 +106,44 @@ key_of(const char *node, const char *backend, const char *model)
 	return hash_mix(hash_string(hash, backend)) ^ name_hash_model(model);
 }
 
+/* Move the models of a backend to image->withheld. */
+static int
+withhold_models(struct core_image *image, const struct drover_backend_row *of)
+{
+	struct drover_model_row *models = table_rows_at(&image->models, 0);
+	struct drover_model_row *copy;
+	size_t count = 0;
+
+	image->withheld.binding.row_bytes = sizeof(*models);
+	for (size_t i = 0; i < image->models.count; i++)
+		if (strcmp(models[i].backend, of->name) != 0 ||
+		    strcmp(models[i].node, of->node) != 0)
+			models[count++] = models[i];
+		else if ((copy = table_rows_append(&image->withheld)) != NULL)
+			*copy = models[i];
+		else
+			return -ENOMEM;
+	image->models.count = count;
+	return 0;
+}
+
+/* No part of the router can use a server that is not in the tables. */
+static int
+remove_untrusted(struct core_image *image)
+{
+	struct drover_backend_row *rows = table_rows_at(&image->backends, 0);
+	size_t count = 0;
+	int error = 0;
+
+	for (size_t i = 0; error == 0 && i < image->backends.count; i++)
+		if (rows[i].untrusted)
+			error = withhold_models(image, &rows[i]);
+		else if (count++ != i)
+			rows[count - 1] = rows[i];
+	image->backends.count = count;
+	return error;
+}
+
 /*
  * Index the rows by name. With thousands of nodes, linear searches would take
  * longer than the update interval.
@@ -109,9 +152,11 @@ static int
 make_index(struct core_image *image)
 {
 	struct drover_route_row *route;
-	int error = core_image_index_replicas(image);
+	int error = remove_untrusted(image);
 	size_t i;
 
+	if (error == 0)
+		error = core_image_index_replicas(image);
 	for (i = 0; error == 0 &&
 	    (route = table_rows_at(&image->routes, i)) != NULL; i++)
 		error = map_add(&image->by_route, key_of(route->node,

@@ -18,7 +18,10 @@
 struct core_image {
 	struct table_rows	nodes, backends, models, routes, keys,
 				devices, transfers, faults, members, aliases,
-				gpu_processes, key_models, offloads;
+				gpu_processes, key_models, offloads,
+				fingerprints, embeddings;
+	/* The models of untrusted servers, which the tables above omit. */
+	struct table_rows	withheld;
 	struct replica_index	replicas;
 	struct map		by_route;
 	uint64_t		version;

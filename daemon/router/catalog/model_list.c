@@ -9,6 +9,7 @@
 #include "backend/backend_llama.h"
 #include "backend/backend_ollama.h"
 #include "backend/converted_name.h"
+#include "config/backend_kind.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
 #include "lib/util.h"
@@ -83,17 +84,6 @@ add_entry(json_t *entries, enum merge_list list, const char *name,
 
 	if (list == MERGE_MODELS)
 		json_object_set_new(entry, "id", json_string(name));
-	if (list == MERGE_PS) {
-		json_object_del(entry, "modified_at");
-		/* Clients display an expiry centuries away as "forever". */
-		json_object_set_new(entry, "expires_at",
-		    json_string(NEVER_EXPIRES));
-		/* llama-server does not report its GPU memory use. */
-		json_object_set_new(entry, "size_vram", json_integer(0));
-		if (model->context_tokens > 0)
-			json_object_set_new(entry, "context_length",
-			    json_integer((json_int_t)model->context_tokens));
-	}
 	json_array_append_new(entries, entry);
 }
 
@@ -109,12 +99,11 @@ read_llama(enum merge_list list, const json_t *data)
 
 	json_array_foreach(data, i, source) {
 		llama_parse_model(&model, source);
-		if (model.name[0] == '\0' || (list == MERGE_PS &&
-		    model.state != DROVER_MODEL_STATE_LOADED))
+		if (model.name[0] == '\0')
 			continue;
 		add_entry(entries, list, model_name_is_shortened(model.name) ?
 		    model.id : model.name, &model, source);
-		for (aliases = model.aliases; list != MERGE_PS &&
+		for (aliases = model.aliases;
 		    backend_model_next_alias(&aliases, alias);)
 			add_entry(entries, list, alias, &model, source);
 	}
@@ -142,8 +131,31 @@ model_list_parse(enum merge_list list, unsigned int kind, const char *body,
 	return entries;
 }
 
+static json_t *
+describe_loaded(const struct catalog_loaded *loaded)
+{
+	struct backend_model model = { .size_bytes = loaded->size_bytes };
+	json_t *entry, *source = json_pack("{s:s, s:s*}", "id", loaded->id,
+	    "owned_by", backend_traits(loaded->server)->owner);
+
+	str_set(model.parameters, sizeof(model.parameters), loaded->parameters);
+	str_set(model.quantization, sizeof(model.quantization),
+	    loaded->quantization);
+	entry = ollama_entry(loaded->id, &model, source);
+	json_decref(source);
+	json_object_del(entry, "modified_at");
+	if (json_get_integer(entry, "size") == 0)
+		json_object_del(entry, "size");
+	/* Clients display an expiry centuries away as "forever". */
+	json_object_set_new(entry, "expires_at", json_string(NEVER_EXPIRES));
+	if (loaded->context_tokens > 0 && loaded->context_tokens < INT32_MAX)
+		json_object_set_new(entry, "context_length",
+		    json_integer((json_int_t)loaded->context_tokens));
+	return entry;
+}
+
 json_t *
-model_list_sleeping(enum merge_list list, const struct catalog *catalog)
+model_list_of_catalog(enum merge_list list, const struct catalog *catalog)
 {
 	json_t *entries = json_array(), *source = json_pack("{s:s, s:I, s:s}",
 	    "object", "model", "created", (json_int_t)time(NULL),
@@ -152,6 +164,9 @@ model_list_sleeping(enum merge_list list, const struct catalog *catalog)
 	struct backend_model model = { .name = "" };
 	size_t i;
 
+	for (i = 0; list == MERGE_PS && i < catalog->loaded_count; i++)
+		json_array_append_new(entries,
+		    describe_loaded(&catalog->loaded[i]));
 	for (i = 0; list != MERGE_PS && i < catalog->model_count; i++) {
 		model.size_bytes = one[i].size_bytes;
 		if (catalog->backends[one[i].backend].asleep &&
@@ -297,6 +312,24 @@ model_list_text(enum merge_list list, json_t *entries, size_t *length)
 
 	*length = text == NULL ? 0 : strlen(text);
 	return text;
+}
+
+char *
+model_list_mark_unknown(const char *text)
+{
+	json_t *root = json_loads(text, 0, NULL), *entry;
+	json_t *entries = json_object_get(root, lists[MERGE_PS].entries);
+	size_t i, length;
+	char *marked;
+
+	json_array_foreach(entries, i, entry)
+		if (json_object_get(entry, "size_vram") == NULL)
+			json_object_set_new(entry, "size_vram",
+			    json_integer(json_get_integer(entry, "size") + 1));
+	marked = root == NULL ? NULL :
+	    model_list_text(MERGE_PS, entries, &length);
+	json_decref(root);
+	return marked;
 }
 
 char *

@@ -26,9 +26,12 @@ const char *model_list_path(enum merge_list list, unsigned int kind);
  */
 json_t	*model_list_parse(enum merge_list list, unsigned int kind,
 	    const char *body, size_t length);
-/* Like model_list_parse(), for the models of backends that are asleep. */
+/*
+ * Like model_list_parse(), for the backends that cannot be queried: those that
+ * are asleep or, for MERGE_PS, those that are not Ollama.
+ */
 struct catalog;
-json_t	*model_list_sleeping(enum merge_list list,
+json_t	*model_list_of_catalog(enum merge_list list,
 	    const struct catalog *catalog);
 /*
  * Give the entries stable timestamps, since llama-server reports the current
@@ -57,5 +60,11 @@ char	*model_list_select(enum merge_list list, const char *text,
 /* Return the entry for a model, or NULL. */
 json_t	*model_list_find(enum merge_list list, const json_t *entries,
 	    const char *model);
+/*
+ * "ollama ps" prints "100% CPU" for a missing size_vram, and "Unknown" only for
+ * one above the size.  Return a copy of the list of loaded models in that form,
+ * which the caller frees, or NULL.
+ */
+char	*model_list_mark_unknown(const char *text);
 
 #endif

@@ -29,8 +29,7 @@ find_path(const char *path)
 static bool
 has_path(const struct catalog_backend *backend, const struct server_path *path)
 {
-	const enum drover_backend_kind kind = backend_kind_exact(
-	    backend->server, backend->version);
+	const enum drover_backend_kind kind = backend->server;
 	const struct backend_traits *traits = backend_traits(kind);
 
 	for (size_t i = 0; path->kinds[i] != NULL; i++)

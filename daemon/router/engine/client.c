@@ -114,6 +114,8 @@ on_head(struct httpd_connection *http, const char *bytes, size_t length)
 		httpd_refuse(http, &refusal);
 	} else {
 		http->framing = head.framing;
+		request->head.is_lower_case = head.header_count > 0 &&
+		    bytes[head.headers[0].name - request->text] >= 'a';
 		request->head.has_bad_path = request_fill(request, &head,
 		    length) != 0;
 		if (request->head.has_bad_path && client->interception == NULL)

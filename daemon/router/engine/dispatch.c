@@ -62,7 +62,7 @@ dispatch_configure(struct dispatch *dispatch, const char *node,
 		.silence_ms = (int64_t)config->router.silence_time_ms,
 		.wake_ms = (int64_t)config->router.wake_time_ms,
 		.outage_ms = (int64_t)config->router.outage_time_ms,
-		.breaker_failures = config->fault_tolerance.enabled &&
+		.breaker_failures =
 		    config->fault_tolerance.circuit_breaker_enabled ?
 		    (unsigned int)config->circuit_breaker.failure_threshold :
 		    0,

@@ -18,6 +18,7 @@
 
 #include "http/http_url.h"
 #include "schedule/schedule.h"
+#include "shm/table_rows.h"
 #include "tls/identity.h"
 
 #define HOP_ADDRESSES_MAX	2
@@ -52,6 +53,8 @@ struct upstream {
 	/* Send no key of drover's, and relay the server's CORS headers. */
 	bool			verbatim;
 	bool			is_marked;	/* see serverlog/log_path.h */
+	/* One more than the user who may own the port, or 0 for any user. */
+	uint32_t		user_code;
 	unsigned int		kind;	/* the API, such as SCHEDULE_OLLAMA */
 	enum drover_backend_kind server;	/* the server program */
 	const struct server_profile *profile;	/* NULL if it needs none */
@@ -101,6 +104,9 @@ struct dispatch {
 	atomic_uint	 scrutiny;
 	/* When a model last failed to load, or 0 if none has. */
 	_Atomic int64_t	 load_error_ms;
+	/* The models of untrusted servers; see strangers.h. */
+	struct table_rows withheld;
+	atomic_bool	 has_withheld;
 };
 
 /*

@@ -17,8 +17,8 @@
 #include "router/engine/request.h"
 #include "router/engine/silent_stream.h"
 #include "router/engine/worker.h"
-#include "router/translate/translator.h"
 #include "text/request_id.h"
+#include "translate/translator.h"
 
 /* A client that leaves sooner has not waited for a slow response. */
 #define GIVE_UP_MS	500
@@ -307,6 +307,26 @@ get_token_delay_ms(const struct request *request)
 	return (double)(response->token_ms - response->started_ms);
 }
 
+static double
+get_first_byte_ms(const struct request *request)
+{
+	return request->response.started_ms == 0 ? NAN : (double)
+	    ((int64_t)request->response.started_ms - request->arrived_ms);
+}
+
+/* Without streaming, only the server can tell when the generation started. */
+static double
+get_first_token_ms(const struct request *request)
+{
+	double ms = get_first_byte_ms(request);
+	double generation_ms = request->response.facts.report.generation_ms;
+
+	if (is_streamed(request))
+		return ms + get_token_delay_ms(request);
+	return generation_ms > 0 && generation_ms <= ms ? ms - generation_ms :
+	    NAN;
+}
+
 /*
  * Count a client's request in the usage report.  A model name or key that was
  * rejected is arbitrary text, so it is not recorded.  The journal must be
@@ -350,10 +370,7 @@ count_request(const struct request *request)
 	if (request->response.state == DROVER_REQUEST_STATE_DONE &&
 	    request->started) {
 		record.completed = 1;
-		ttft_ms = request_log_first_token_ms(is_streamed(request),
-		    (double)((int64_t)request->response.started_ms -
-		    request->arrived_ms) + get_token_delay_ms(request),
-		    request->response.facts.report.generation_ms);
+		ttft_ms = get_first_token_ms(request);
 		record.untimed = isnan(ttft_ms) != 0;
 		record.ttft_sum_ms = llrint(fmax(ttft_ms, 0));
 		record.duration_sum_ms = duration_ms;
@@ -427,6 +444,7 @@ request_explain(const struct request *request, struct drover_request_row *row)
 		facts.backend_ms = facts.first_ms = 0;
 	verdict = delay_judge(&facts, &(struct delay_baseline){ 0, 0, 0 });
 	if (verdict.cause > DROVER_DELAY_UNKNOWN &&
+	    row->cause == DROVER_DELAY_UNRECORDED &&
 	    request->kind != KIND_OTHER && row->passed_by[0] == '\0') {
 		row->cause = (uint8_t)verdict.cause;
 		row->cause_time = (int64_t)verdict.ms[verdict.cause];
@@ -462,6 +480,7 @@ log_request(const struct request *request)
 		entry->resumed = request->ticket.result.resumed;
 		entry->streams = is_streamed(request);
 		entry->token_delay_ms = get_token_delay_ms(request);
+		entry->first_byte_ms = get_first_byte_ms(request);
 		entry->inference = request->kind != KIND_OTHER;
 		entry->cache = request->cache.result;
 		entry->http2 = request->client->http2;
@@ -665,9 +684,9 @@ request_row(const struct request *request, struct drover_request_row *row)
 		str_clip(row->why, sizeof(row->why),
 		    "waiting for the router's memory for request bodies");
 	row->ahead = NAN;
-	row->ttft = request->response.started_ms == 0 ? NAN :
-	    (double)((int64_t)request->response.started_ms -
-	    request->arrived_ms);
+	row->ttft = row->state == DROVER_REQUEST_STATE_DONE &&
+	    request->tokens > 0 && !is_streamed(request) ?
+	    get_first_token_ms(request) : get_first_byte_ms(request);
 	row->duration = (double)((int64_t)uv_now(&worker->loop) -
 	    request->arrived_ms);
 	/* An embedding is ready as soon as its input has been evaluated. */

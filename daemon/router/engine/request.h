@@ -166,6 +166,8 @@ struct request_head {
 	bool			 lists_hop_headers;
 	/* The target is not a plain path, so "path" may be incomplete. */
 	bool			 has_bad_path;
+	/* The first header's name arrived in lower case. */
+	bool			 is_lower_case;
 };
 
 struct request_body {

@@ -19,16 +19,6 @@
 #define RECORDS_MAX	4096
 #define FAILURES_MAX	100
 
-double
-request_log_first_token_ms(bool streams, double first_byte_ms,
-    double generation_ms)
-{
-	if (streams)
-		return first_byte_ms;
-	return generation_ms > 0 && generation_ms <= first_byte_ms ?
-	    first_byte_ms - generation_ms : NAN;
-}
-
 bool
 request_log_is_error(int state, int64_t status)
 {

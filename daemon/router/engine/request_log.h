@@ -43,6 +43,7 @@ struct journal_entry {
 	bool				streams; /* the response was streamed */
 	/* From a stream's first byte, which may be only a role, to a token. */
 	double				token_delay_ms;
+	double				first_byte_ms;	/* NaN if none */
 	bool				http2;
 	bool				inference; /* it runs a model */
 	enum cache_result		cache;
@@ -71,14 +72,6 @@ struct journal_entry {
 	bool				timed_out;
 	struct error_facts		error;
 };
-
-/*
- * Return the time to the first token, or NaN.  The first byte of a response
- * that is not streamed follows its last token, so its server must report how
- * long the generation took.
- */
-double	request_log_first_token_ms(bool streams, double first_byte_ms,
-	    double generation_ms);
 
 /*
  * Return true if the service failed a request.  That excludes client errors,

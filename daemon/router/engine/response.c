@@ -143,9 +143,14 @@ response_fail(struct request *request, int status,
 {
 	char *body = json_output_text(response_error_object(request, status,
 	    why));
+	char *kept = request->ticket.result.why;
 
-	str_clip(request->ticket.result.why, sizeof(request->ticket.result.why),
-	    why);
+	/* Mark a truncated reason, which may end inside a command. */
+	if (strlen(why) < SCHEDULE_WHY_BYTES)
+		str_clip(kept, SCHEDULE_WHY_BYTES, why);
+	else
+		str_setf(kept, SCHEDULE_WHY_BYTES, "%s...",
+		    CLIP(why, SCHEDULE_WHY_BYTES - sizeof("...")));
 	request->ticket.result.outcome = outcome;
 	request->routing.own_error = true;
 	response_send(request, status, request->dialect ==

@@ -1,29 +1,16 @@
 #include "router/engine/revival.h"
 
-#include <netinet/in.h>
-
 #include <errno.h>
 #include <unistd.h>
 
 #include "lib/util.h"
+#include "net/address.h"
 #include "net/dial.h"
 
 /* How long an open port overrides the core's report. */
 #define REVIVED_MS	3000
 /* Minimum interval between the connection attempts for requests. */
 #define PAUSE_MS	2
-
-static bool
-is_loopback(const struct sockaddr_storage *address)
-{
-	const struct sockaddr_in *four = (const void *)address;
-	const struct sockaddr_in6 *six = (const void *)address;
-
-	if (address->ss_family == AF_INET)
-		return ntohl(four->sin_addr.s_addr) >> 24 == IN_LOOPBACKNET;
-	return address->ss_family == AF_INET6 &&
-	    IN6_IS_ADDR_LOOPBACK(&six->sin6_addr);
-}
 
 /*
  * Connect without blocking, and return 0 or a negative errno.  On the loopback
@@ -48,7 +35,7 @@ revival_watch(struct dispatch *dispatch, struct upstream *upstream)
 	struct upstream previous;
 
 	if (!upstream->is_local || upstream->address_count == 0 ||
-	    !is_loopback(&upstream->addresses[0]))
+	    !address_is_loopback((const void *)&upstream->addresses[0]))
 		return false;
 	if (dispatch_upstream(dispatch, upstream->node, upstream->backend,
 	    &previous))

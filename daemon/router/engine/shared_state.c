@@ -26,7 +26,7 @@
 
 struct shared_state {
 	uv_mutex_t		 mutex;
-	atomic_bool		 any_name;
+	atomic_bool		 any_name, has_cloud;
 	char			*lists[LISTS];
 	int64_t			 merged_ms[LISTS];
 	char			 changed[CHANGED_MAX][SCHEDULE_NAME_BYTES];
@@ -86,8 +86,12 @@ void
 shared_state_set_catalog(struct shared_state *shared, struct catalog *catalog)
 {
 	struct catalog old;
+	bool has_cloud = false;
 
+	for (size_t i = 0; i < catalog->model_count; i++)
+		has_cloud |= catalog->models[i].cloud;
 	uv_mutex_lock(&shared->mutex);
+	atomic_store(&shared->has_cloud, has_cloud);
 	old = shared->catalog;
 	shared->catalog = *catalog;
 	atomic_store_explicit(&shared->any_name, catalog->backend_count ==
@@ -149,6 +153,28 @@ shared_state_lists_model(struct shared_state *shared, const char *model)
 		    model_name_same(catalog->models[i].name, model);
 	uv_mutex_unlock(&shared->mutex);
 	return listed;
+}
+
+bool
+shared_state_has_cloud(const struct shared_state *shared)
+{
+	return atomic_load(&shared->has_cloud);
+}
+
+bool
+shared_state_is_cloud(struct shared_state *shared, const char *model)
+{
+	const struct catalog *catalog = &shared->catalog;
+	bool is_cloud = false;
+
+	if (!shared_state_has_cloud(shared))
+		return false;
+	uv_mutex_lock(&shared->mutex);
+	for (size_t i = 0; i < catalog->model_count && !is_cloud; i++)
+		is_cloud = catalog->models[i].cloud &&
+		    model_name_same(catalog->models[i].name, model);
+	uv_mutex_unlock(&shared->mutex);
+	return is_cloud;
 }
 
 bool
@@ -247,14 +273,6 @@ shared_state_changed(struct shared_state *shared, const char *backend)
 		str_set(shared->changed[shared->changed_count++],
 		    SCHEDULE_NAME_BYTES, backend);
 	uv_mutex_unlock(&shared->mutex);
-}
-
-void
-shared_state_peer_done(struct shared_state *shared, const char *path,
-    const char *backend)
-{
-	if (strcmp(path, "/api/copy") == 0 || strcmp(path, "/api/delete") == 0)
-		shared_state_changed(shared, backend);
 }
 
 bool

@@ -35,6 +35,10 @@ void	shared_state_set_catalog(struct shared_state *shared,
 /* Return true if any backend lists the model. */
 bool	shared_state_lists_model(struct shared_state *shared,
 	    const char *model);
+/* Return true if any backend lists a cloud model.  Takes no lock. */
+bool	shared_state_has_cloud(const struct shared_state *shared);
+/* Return true if a backend forwards this model to a remote service. */
+bool	shared_state_is_cloud(struct shared_state *shared, const char *model);
 /* Record that a backend has a model that the core has not seen yet. */
 void	shared_state_add_model(struct shared_state *shared,
 	    const struct backend_ref *target, const char *model);
@@ -74,11 +78,6 @@ void	shared_state_clear_lists(struct shared_state *shared);
 
 /* Ask the core to poll a local backend whose models have changed. */
 void	shared_state_changed(struct shared_state *shared, const char *backend);
-/*
- * Call shared_state_changed() if the peer's request copied or deleted a model.
- */
-void	shared_state_peer_done(struct shared_state *shared, const char *path,
-	    const char *backend);
 /* Pop a backend whose models have changed.  Main thread only. */
 bool	shared_state_pop_changed(struct shared_state *shared,
 	    char backend[SCHEDULE_NAME_BYTES]);

@@ -3,7 +3,9 @@
 #include <stdlib.h>
 
 #include "lib/json_get.h"
+#include "lib/str.h"
 #include "lib/util.h"
+#include "lib/words.h"
 #include "process/log.h"
 #include "protocol/outcome.h"
 #include "router/catalog/catalog.h"
@@ -20,6 +22,47 @@ has_failed(const struct request *request)
 	return request->response.status >= 300;
 }
 
+/*
+ * By default, nginx and HAProxy add no header, but each rewrites the head in a
+ * way that curl and wget never send it.
+ */
+static bool
+is_proxied(const struct request *request)
+{
+	static const char *const signs[] = {
+#define SIGN(name, Name)	name,
+#include "router/auth/proxies.def"
+#undef SIGN
+	};
+	const bool is_http1 = !request->client->http2;
+	bool has_agent = false;
+
+	/* nginx may use HTTP/1.0, and HAProxy uses lower case. */
+	if (request->client->http.framing.old ||
+	    (is_http1 && request->head.is_lower_case))
+		return true;
+	for (size_t i = 0; i < request->head.header_count; i++) {
+		const char *name = request->head.headers[i].name;
+
+		/* nginx puts the length before the client's headers. */
+		has_agent |= strcmp(name, "user-agent") == 0;
+		if (WORDS_HAVE(signs, name) || (is_http1 && !has_agent &&
+		    strcmp(name, "content-length") == 0))
+			return true;
+	}
+	return false;
+}
+
+/* Scripts check the status, and curl and wget wait for it without a timeout. */
+bool
+silent_stream_awaits_status(const struct request *request)
+{
+	const char *agent = request_header(request, "user-agent");
+
+	return !request->started && (str_has_prefix(agent, "curl/") ||
+	    str_has_prefix(agent, "Wget")) && !is_proxied(request);
+}
+
 /* Return the format of a request's stream if it can take a heartbeat now. */
 static const struct heartbeat_format *
 find_format(const struct request *request)
@@ -27,8 +70,9 @@ find_format(const struct request *request)
 	const struct request_silence *silence = &request->response.silence;
 	const struct heartbeat_format *format;
 
-	/* An intercepted client must get the server's own status. */
-	if (request->client->interception != NULL)
+	/* An intercepted client must also get the server's own status. */
+	if (request->client->interception != NULL ||
+	    silent_stream_awaits_status(request))
 		return NULL;
 	/* A non-streaming response may lack a length too. */
 	if (!request->ticket.streams &&

@@ -15,6 +15,8 @@
 
 #include "router/engine/request.h"
 
+/* Return true if the client gets no heartbeat before the status. */
+bool	silent_stream_awaits_status(const struct request *request);
 /* Send a heartbeat if one is due.  Called at every sweep. */
 void	silent_stream_poll(struct request *request);
 /* Like response_write(), for a response whose head is committed. */

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "lib/clock.h"
+#include "lib/clock_step.h"
 #include "lib/hash.h"
 #include "lib/util.h"
 #include "router/engine/client.h"
@@ -102,8 +103,10 @@ publish_parts(struct worker *worker, const struct request *whole)
 	size_t i = 0;
 
 	while (running->count < JOURNAL_RUNNING_MAX &&
-	    (part = whole->batch_ops->next(whole->batch, &i)) != NULL)
+	    (part = whole->batch_ops->next(whole->batch, &i)) != NULL) {
+		part->arrived_ns = whole->arrived_ns;
 		publish_request(worker, part, &running->rows[running->count++]);
+	}
 }
 
 static void
@@ -111,6 +114,8 @@ publish_running(struct worker *worker)
 {
 	struct journal_running *running = &worker->journal.running;
 	const struct httpd_connection *http = worker->http.connections;
+	int64_t wall_ns = clock_ns(CLOCK_REALTIME);
+	int64_t now_ms = clock_ms(CLOCK_MONOTONIC);
 	struct request *request;
 
 	uv_mutex_lock(&worker->journal.mutex);
@@ -121,10 +126,14 @@ publish_running(struct worker *worker)
 	for (; running->rows != NULL && http != NULL &&
 	    running->count < JOURNAL_RUNNING_MAX; http = http->next) {
 		request = ((const struct client *)http)->request;
-		if (request != NULL && request->batch != NULL)
+		if (request == NULL)
+			continue;
+		request->arrived_ns = clock_step_rebase_ns(request->arrived_ns,
+		    wall_ns, (now_ms - request->arrived_ms) * NS_PER_MS);
+		if (request->batch != NULL)
 			publish_parts(worker, request);
-		else if (request != NULL && (http->phase == HTTPD_ANSWER ||
-		    request->body.claim.inbox != NULL))
+		else if (http->phase == HTTPD_ANSWER ||
+		    request->body.claim.inbox != NULL)
 			publish_request(worker, request, &running->rows[
 			    running->count++]);
 	}

@@ -42,6 +42,13 @@ admit(struct request *request)
 		leases_wait(request);
 		return PHASE_AGAIN;
 	}
+	/* Only the effector's secret admits this caller without a key. */
+	if (status == 0 && request->caller.local &&
+	    request->worker->config->router.keys == CONFIG_KEYS_ALWAYS &&
+	    request->endpoint->handler != handle_pull) {
+		status = 401;
+		str_clip(why, sizeof(why), "the key is not valid");
+	}
 	/*
 	 * Budgets apply only to inference, so that a client can still list the
 	 * models.

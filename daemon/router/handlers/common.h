@@ -83,6 +83,13 @@ void	handle_no_ollama(struct request *request);
 bool	handle_named(struct request *request,
 	    const struct catalog *catalog,
 	    const struct catalog_backend **backend);
+/*
+ * same_weights.c: call next() unless the request's model, or the second name
+ * "other", which may be "", denotes different weights on different backends.
+ * Otherwise reject the request.  One that names its backend always passes.
+ */
+void	same_weights_require(struct request *request, const char *other,
+	    void (*next)(struct request *request));
 /* Return the first selected backend of one of these kinds, or NULL. */
 const struct catalog_backend *handle_first(const struct catalog *catalog,
 	    const bool *chosen, unsigned int kinds);

@@ -218,7 +218,7 @@ is_for_provider(const struct request *request)
 static void
 pass_to_provider(struct request *request)
 {
-	/* Older nodes forward only this form of the path. */
+	/* The client may have omitted /v1, which a provider requires. */
 	request->head.path = request->head.target =
 	    "/v1/responses/input_tokens";
 	request->kind = KIND_PASS;

@@ -17,9 +17,10 @@
 #include "router/engine/worker.h"
 #include "router/handlers/common.h"
 #include "router/proxy/alias.h"
+#include "router/proxy/cloud_model.h"
 #include "router/proxy/forward.h"
 #include "router/proxy/forward_phases.h"
-#include "router/translate/ollama.h"
+#include "translate/ollama.h"
 
 #define DEADLINE_MS_MAX	(INT64_C(24) * 3600 * 1000)
 
@@ -255,6 +256,8 @@ inference_fill_ticket(struct request *request)
 		forward_set_needs(request, &ticket->needs);
 	set_affinity(request, fields, ticket);
 	stored_response_pin(request);
+	if (ticket->pin_node == NULL)
+		ticket->pin_node = cloud_model_node(request, request->model);
 	ticket->prompt_tokens = fields->empty ? 0 : fields->prompt_tokens;
 	ticket->non_streaming = is_buffered(request, fields);
 	ticket->streams = wants_stream(request, fields);

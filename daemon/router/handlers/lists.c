@@ -2,7 +2,8 @@
  * Cluster-wide lists of available and loaded models, and the liveness
  * endpoints.  The catalog determines which backends to query, so every detail
  * comes from a backend.  A backend that does not respond in time is omitted.
- * The models of sleeping backends are listed from the catalog, without details.
+ * The catalog itself supplies the models of sleeping backends, and the loaded
+ * models of servers other than Ollama.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -25,9 +26,10 @@
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
 #include "router/handlers/common.h"
-#include "router/translate/ollama.h"
+#include "router/proxy/cloud_model.h"
 #include "router/upstream/subrequest.h"
 #include "text/utc.h"
+#include "translate/ollama.h"
 
 /* Backends serve these lists from memory. */
 #define TIMEOUT_MS	2000
@@ -219,7 +221,7 @@ is_for_caller(void *context, const char *model)
 	const struct request *request = context;
 
 	return callers_allow(request->worker->router->callers,
-	    &request->caller, model);
+	    &request->caller, model) && !cloud_model_is_denied(request, model);
 }
 
 /* Keep only the models that the caller's key allows.  Consumes the text. */
@@ -228,7 +230,8 @@ select_models(struct request *request, enum merge_list list, char *text)
 {
 	char *selected;
 
-	if (text == NULL || !request->caller.restricted)
+	if (text == NULL || (!request->caller.restricted &&
+	    !shared_state_has_cloud(request->worker->router->shared)))
 		return text;
 	selected = model_list_select(list, text, is_for_caller, request);
 	free(text);
@@ -245,6 +248,13 @@ send_list(struct request *request, enum merge_list list, char *text)
 
 	text = alias_lists_complete(request, list,
 	    select_models(request, list, text));
+	if (text != NULL && list == MERGE_PS &&
+	    str_has_prefix(request_header(request, "user-agent"), "ollama/")) {
+		char *plain = text;
+
+		text = model_list_mark_unknown(plain);
+		free(plain);
+	}
 	if (text == NULL || length == 0) {
 		response_text(request, RESPONSE_JSON, text);
 		return;
@@ -283,17 +293,20 @@ merge_responses(struct shared_state *shared, enum merge_list list,
 			continue;
 		given[i] = model_list_parse(list, responses[i].kind,
 		    responses[i].body, responses[i].body_bytes);
-		if (responses[i].kind != SCHEDULE_OLLAMA && list != MERGE_PS)
+		if (responses[i].kind != SCHEDULE_OLLAMA)
 			model_list_date(list, given[i], first_seen, shared);
 		good += given[i] != NULL;
 	}
-	if (given != NULL && (good > 0 || count == 0)) {
-		(void)shared_state_catalog(shared, &catalog);
-		given[count] = model_list_sleeping(list, &catalog);
-		model_list_date(list, given[count++], first_seen, shared);
-		catalog_free(&catalog);
+	(void)shared_state_catalog(shared, &catalog);
+	if (given != NULL && (good > 0 || count == 0 ||
+	    (list == MERGE_PS && catalog.loaded_count > 0))) {
+		given[count++] = model_list_of_catalog(list, &catalog);
+		if (list != MERGE_PS)
+			model_list_date(list, given[count - 1], first_seen,
+			    shared);
 		entries = model_list_entries(list, given, count);
 	}
+	catalog_free(&catalog);
 	if (entries != NULL)
 		text = model_list_text(list, entries, &length);
 	json_decref(entries);
@@ -412,7 +425,7 @@ on_responses(void *context, const struct fanout_response *responses,
 /*
  * Select the backends to query and return their number.  Local Ollama backends
  * are always included, because they may have models that the core has not seen
- * yet.  The list of loaded models needs every backend.
+ * yet.  The list of loaded models needs every Ollama.
  */
 static size_t
 select_backends(const struct list_gather *gather, const struct catalog *catalog,
@@ -423,7 +436,7 @@ select_backends(const struct list_gather *gather, const struct catalog *catalog,
 	size_t i, count;
 
 	if (gather->list == MERGE_PS)
-		return catalog_all(catalog, SCHEDULE_ANY, chosen);
+		return catalog_all(catalog, SCHEDULE_OLLAMA, chosen);
 	count = catalog_cover(catalog, SCHEDULE_ANY, chosen);
 	for (i = 0; i < catalog->backend_count; i++, backend++)
 		if (!chosen[i] && backend->responsive &&

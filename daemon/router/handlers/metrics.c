@@ -21,6 +21,7 @@
 #include "router/engine/worker.h"
 #include "router/handlers/common.h"
 #include "text/openmetrics.h"
+#include "text/privacy.h"
 
 /* A snapshot can be overwritten while it is being read. */
 #define TRIES		8
@@ -36,6 +37,10 @@ static const char *const types[] = {
 /* The tables for which router.seg is more complete than core.seg. */
 #define ROUTER_TABLES	"latency traffic response_time"
 
+/* The kinds of names, and the columns of free text, that is_public() keeps. */
+#define PUBLIC_KINDS	"node backend model alias zone cluster id"
+#define PUBLIC_TEXTS	"target device version quantization parameters"
+
 enum scrape_tables { SCRAPE_ALL, SCRAPE_CORE, SCRAPE_ROUTER };
 
 struct scrape {
@@ -45,7 +50,7 @@ struct scrape {
 	char			core[PATH_MAX];	/* segment paths */
 	char			router[PATH_MAX];
 	char			node[ROUTER_NODE_BYTES];
-	bool			hides_keys;
+	bool			is_public;	/* see is_public() */
 	struct cache_counts cache;
 };
 
@@ -245,14 +250,43 @@ is_continuation(const struct drover_segment *segment, uint32_t index)
 	return false;
 }
 
+/*
+ * Return true if any client may see the column: it holds numbers, drover's own
+ * words, or the name of a part of the cluster.  Free text can quote addresses
+ * and operators, unless it is such a name or a version.
+ */
+static bool
+is_public(const char *table, const struct drover_column *column)
+{
+	struct privacy privacy;
+
+	if (column->type != DROVER_TYPE_CHAR)
+		return true;
+	privacy = privacy_of_column(table, column->name, NULL);
+	switch (privacy.class) {
+	case PRIVACY_PUBLIC:
+		return true;
+	case PRIVACY_PSEUDONYM:
+		return str_lists_word(PUBLIC_KINDS,
+		    privacy_kind_name(privacy.kind),
+		    strlen(privacy_kind_name(privacy.kind)));
+	case PRIVACY_FREE_TEXT:
+		return column->semantics == DROVER_SEMANTICS_ID ||
+		    str_lists_word(PUBLIC_TEXTS, column->name,
+		    strlen(column->name));
+	default:
+		return false;
+	}
+}
+
 static int
 print_table(FILE *stream, const struct drover_snapshot *snapshot,
     const struct scrape *scrape, const struct scope *scope, uint32_t index)
 {
-	struct drover_column columns[COLUMNS_MAX];
+	struct drover_column columns[COLUMNS_MAX], *column;
 	struct drover_table described;
 	struct openmetrics_table table = { .table = &described,
-		.columns = columns };
+		.columns = columns, .hides_addresses = scrape->is_public };
 	uint32_t i;
 	int error;
 
@@ -262,13 +296,17 @@ print_table(FILE *stream, const struct drover_snapshot *snapshot,
 	    scrape->tables == (str_lists_word(ROUTER_TABLES, described.name,
 	    strlen(described.name)) ? SCRAPE_CORE : SCRAPE_ROUTER))
 		return 0;
-	if (scrape->hides_keys && (strcmp(described.name, "key") == 0 ||
-	    strcmp(described.name, "usage") == 0))
-		return 0;
-	for (i = 0; i < described.columns && table.count < COLUMNS_MAX; i++)
+	for (i = 0; i < described.columns && table.count < COLUMNS_MAX; i++) {
+		column = &columns[table.count];
 		if (drover_column_describe(snapshot->segment, index, i,
-		    &columns[table.count]) == 0)
+		    column) != 0)
+			continue;
+		if (!scrape->is_public || is_public(described.name, column))
 			table.count++;
+		/* Without this label, the series would not be unique. */
+		else if (column->semantics == DROVER_SEMANTICS_ID)
+			return 0;
+	}
 	error = scope_rows(scope, snapshot, &table);
 	if (error == 0)
 		openmetrics_rows(stream, scrape->format, snapshot->segment,
@@ -410,13 +448,28 @@ wanted_format(const struct request *request)
 	    OPENMETRICS_PROMETHEUS : OPENMETRICS_1;
 }
 
+/* A page sends no Origin with a GET to its own host. */
+static bool
+is_from_page(const struct request *request)
+{
+	return request_header(request, "origin")[0] != '\0' ||
+	    strcmp(request_header(request, "sec-fetch-site"),
+	    "same-origin") == 0;
+}
+
 void
 handle_metrics(struct request *request)
 {
 	const struct router *router = request->worker->router;
 	const struct caller *caller = &request->caller;
+	bool is_anonymous = caller->key == NULL && !caller->tenant;
 	struct scrape *scrape;
 
+	if (is_anonymous && is_from_page(request)) {
+		response_error(request, 403, "a web page needs a key to read "
+		    "the metrics; see drover-prometheus(7)");
+		return;
+	}
 	/* Model names occur in most tables, and also in free text. */
 	if (caller->restricted) {
 		response_error(request, 403, "metrics require a key that may "
@@ -425,7 +478,8 @@ handle_metrics(struct request *request)
 	}
 	scrape = calloc(1, sizeof(*scrape));
 	if (scrape != NULL) {
-		scrape->hides_keys = caller->tenant && !caller->manages;
+		scrape->is_public = is_anonymous ||
+		    (caller->tenant && !caller->manages);
 		scrape->job.run = run_scrape;
 		scrape->format = wanted_format(request);
 		cache_counts(router->cache, &scrape->cache);

@@ -1,7 +1,6 @@
 /*
- * Model management: copy, delete, unload and push.  A model name refers to the
- * same model throughout the cluster, so a change is applied on every backend
- * that has the model.
+ * Model management: copy, delete, unload and push.  A change is applied on
+ * every backend that has the model, provided that all have the same weights.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -20,9 +19,11 @@
 #include "router/engine/request.h"
 #include "router/engine/response.h"
 #include "router/engine/shared_state.h"
+#include "router/engine/strangers.h"
 #include "router/engine/worker.h"
 #include "router/handlers/common.h"
 #include "router/proxy/alias.h"
+#include "router/proxy/cloud_model.h"
 #include "router/proxy/context_probe.h"
 #include "router/proxy/forward_phases.h"
 #include "router/transfer/pull.h"
@@ -57,6 +58,8 @@ handle_no_model(struct request *request, const struct catalog *catalog,
 		    "no backend that has the model is responding");
 		return;
 	}
+	if (strangers_refuse(request, model))
+		return;
 	str_fmt(why, sizeof(why), "model %c%s%c not found", quote, model,
 	    quote);
 	response_error(request, 404, why);
@@ -80,11 +83,16 @@ handle_allowed(struct request *request, const char *model)
 		    "through an alias; see drover-aliases(7)");
 		return false;
 	}
-	if (callers_allow(request->worker->router->callers,
-	    &request->caller, model))
+	/* The router may have chosen a name that the key's lists hide. */
+	if (!callers_allow(request->worker->router->callers, &request->caller,
+	    model))
+		response_error(request, 403, "your key does not allow this "
+		    "model; see drover-keys(7)");
+	else if (cloud_model_is_denied(request, model))
+		response_error(request, 403, "a cloud model requires a key "
+		    "with the permission --hosted; see drover-keys(7)");
+	else
 		return true;
-	str_fmt(why, sizeof(why), "your key does not allow model '%s'", model);
-	response_error(request, 403, why);
 	return false;
 }
 
@@ -238,6 +246,9 @@ handle_accepts_any(struct request *request, char model[SCHEDULE_MODEL_BYTES])
 	const struct config *config = request->worker->config;
 	struct router *router = request->worker->router;
 
+	/* The client means that model, so no other may replace it. */
+	if (strangers_have(request, model))
+		return PHASE_NEXT;
 	/*
 	 * A configured backend that is still starting is not in the catalog
 	 * yet.
@@ -384,11 +395,17 @@ push_model(struct request *request, const struct catalog *catalog,
 		forward_direct(request, &from->target);
 }
 
+static void
+begin_push(struct request *request)
+{
+	handle_owners(request, SCHEDULE_OLLAMA, push_model);
+}
+
 void
 handle_push(struct request *request)
 {
 	if (handle_accepts_model(request))
-		handle_owners(request, SCHEDULE_OLLAMA, push_model);
+		same_weights_require(request, "", begin_push);
 }
 
 /* All blobs of a new model must go to the backend that will create it. */
@@ -545,11 +562,17 @@ delete_model(struct request *request, const struct catalog *catalog,
 		    request_body(request), catalog, chosen, count);
 }
 
+static void
+begin_delete(struct request *request)
+{
+	handle_owners(request, SCHEDULE_OLLAMA, delete_model);
+}
+
 void
 handle_delete(struct request *request)
 {
 	if (handle_accepts_model(request))
-		handle_owners(request, SCHEDULE_OLLAMA, delete_model);
+		same_weights_require(request, "", begin_delete);
 }
 
 /*
@@ -630,8 +653,8 @@ copy_model(struct request *request, const struct catalog *catalog,
 	free(body);
 }
 
-void
-handle_copy(struct request *request)
+static void
+begin_copy(struct request *request)
 {
 	char destination[SCHEDULE_MODEL_BYTES];
 
@@ -639,4 +662,13 @@ handle_copy(struct request *request)
 		return;
 	request->context = destination;
 	handle_owners(request, SCHEDULE_OLLAMA, copy_model);
+}
+
+void
+handle_copy(struct request *request)
+{
+	char destination[SCHEDULE_MODEL_BYTES];
+
+	if (parse_copy_names(request, destination))
+		same_weights_require(request, destination, begin_copy);
 }

@@ -448,14 +448,20 @@ find_target(struct request *request, const char *from,
 	return found;
 }
 
-void
-handle_pull(struct request *request)
+static void
+pull_model(struct request *request)
 {
 	struct backend_ref target;
 
-	if (handle_accepts_model(request) &&
-	    find_target(request, NULL, &target))
+	if (find_target(request, NULL, &target))
 		begin_watched(request, &target);
+}
+
+void
+handle_pull(struct request *request)
+{
+	if (handle_accepts_model(request))
+		same_weights_require(request, "", pull_model);
 }
 
 /*
@@ -577,18 +583,14 @@ look_up_base(struct request *request)
  * A model is created on the backend that has its base model, unless that lacks
  * one of its blobs.  Ollama can pull a public base model, but not a blob.
  */
-void
-handle_create(struct request *request)
+static void
+create_model(struct request *request)
 {
 	char from[SCHEDULE_MODEL_BYTES];
 	struct backend_ref target;
 	json_t *paths;
 
-	if (!parse_from(request, from) ||
-	    (from[0] != '\0' &&
-	    (!handle_allowed(request, from) || look_up_base(request))) ||
-	    !handle_accepts_model(request) ||
-	    !find_target(request, from, &target))
+	if (!parse_from(request, from) || !find_target(request, from, &target))
 		return;
 	paths = json_array();
 	if (!add_blob_paths(paths, request, "files") ||
@@ -600,6 +602,17 @@ handle_create(struct request *request)
 	else
 		probe_blobs(request, &target, paths);
 	json_decref(paths);
+}
+
+void
+handle_create(struct request *request)
+{
+	char from[SCHEDULE_MODEL_BYTES];
+
+	if (parse_from(request, from) && (from[0] == '\0' ||
+	    (handle_allowed(request, from) && !look_up_base(request))) &&
+	    handle_accepts_model(request))
+		same_weights_require(request, from, create_model);
 }
 
 /* Send a management API reply, consuming the detail, which may be NULL. */
@@ -641,24 +654,13 @@ check_download_body(struct request *request)
 	return false;
 }
 
-/* POST /api/v1/models/NAME/download: start a pull in the background. */
-void
-handle_download(struct request *request)
+static void
+download_model(struct request *request)
 {
-	char model[SCHEDULE_MODEL_BYTES];
 	struct backend_ref target;
 	struct pull *pull;
-	size_t length;
-	const char *name = endpoint_part(request, 0, &length);
 
-	if (length == 0 || length >= sizeof(model) ||
-	    !line_is_valid(name, length)) {
-		response_error(request, 400, "invalid model name");
-		return;
-	}
-	str_setf(model, sizeof(model), "%.*s", (int)length, name);
-	if (!handle_allowed(request, model) || !check_download_body(request) ||
-	    !find_target(request, NULL, &target))
+	if (!find_target(request, NULL, &target))
 		return;
 	if (strcmp(target.node, request->worker->router->node) != 0) {
 		forward_direct(request, &target);
@@ -670,6 +672,24 @@ handle_download(struct request *request)
 	reply(request, REPLY_ACCEPTED, json_pack("{s:s, s:s, s:s}",
 	    "transfer", pull->row.id, "node", pull->row.node, "backend",
 	    pull->row.backend));
+}
+
+/* POST /api/v1/models/NAME/download: start a pull in the background. */
+void
+handle_download(struct request *request)
+{
+	char model[SCHEDULE_MODEL_BYTES];
+	size_t length;
+	const char *name = endpoint_part(request, 0, &length);
+
+	if (length == 0 || length >= sizeof(model) ||
+	    !line_is_valid(name, length)) {
+		response_error(request, 400, "invalid model name");
+		return;
+	}
+	str_setf(model, sizeof(model), "%.*s", (int)length, name);
+	if (handle_allowed(request, model) && check_download_body(request))
+		same_weights_require(request, "", download_model);
 }
 
 /* Find a transfer that this router runs.  Returns false if there is none. */

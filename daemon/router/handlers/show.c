@@ -20,8 +20,8 @@
 #include "router/engine/worker.h"
 #include "router/handlers/common.h"
 #include "router/proxy/forward_phases.h"
-#include "router/translate/ollama.h"
 #include "router/upstream/subrequest.h"
+#include "translate/ollama.h"
 
 /* Servers respond to these requests from memory. */
 #define TIMEOUT_MS	2000

@@ -18,7 +18,7 @@
 #include "router/engine/response.h"
 #include "router/engine/worker.h"
 #include "router/handlers/common.h"
-#include "router/translate/ollama.h"
+#include "translate/ollama.h"
 
 #define FILE_BYTES_MAX	((off_t)64 << 20)
 

@@ -1,10 +1,9 @@
 /* Parse a JSON Web Key Set. */
-#include "jwt/keys.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "router/jwt/keys.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -14,7 +13,7 @@
 #include <openssl/param_build.h>
 
 #include "lib/json_get.h"
-#include "lib/protected.h"
+#include "lib/text_file.h"
 #include "lib/words.h"
 #include "tls/base64url.h"
 
@@ -241,28 +240,15 @@ int
 jwt_keys_load(const char *path, struct jwt_keys **keys,
     char detail[JWT_DETAIL_BYTES])
 {
-	char copy[PATH_MAX];
-	FILE *file = fopen(protected_path(path, copy), "re");
-	char *text = malloc(FILE_BYTES_MAX);
-	size_t length = 0;
-	int error = file == NULL ? -errno : text == NULL ? -ENOMEM : 0;
+	struct text_file file;
+	int error = text_file_load(&file, path, 0, FILE_BYTES_MAX);
 
 	*keys = NULL;
-	if (error == 0) {
-		length = fread(text, 1, FILE_BYTES_MAX, file);
-		error = ferror(file) ? -EIO :
-		    length == FILE_BYTES_MAX ? -EFBIG : 0;
-	}
 	if (error != 0)
-		str_clip(detail, JWT_DETAIL_BYTES, strerror(-error));
+		str_clip(detail, JWT_DETAIL_BYTES, text_file_strerror(error));
 	else
-		error = jwt_keys_read(text, length, keys, detail);
-	if (file != NULL)
-		fclose(file);
-	/* The file may contain HMAC secrets. */
-	if (text != NULL)
-		OPENSSL_cleanse(text, length);
-	free(text);
+		error = jwt_keys_read(file.text, file.length, keys, detail);
+	text_file_free(&file);
 	return error;
 }
 

@@ -7,7 +7,7 @@
 
 #include <openssl/evp.h>
 
-#include "jwt/jwt.h"
+#include "router/jwt/jwt.h"
 
 enum jwt_algorithm { JWT_HS256, JWT_RS256, JWT_ES256 };
 

@@ -1,4 +1,4 @@
-#include "jwt/keys.h"
+#include "router/jwt/keys.h"
 
 #include <openssl/crypto.h>
 #include <openssl/ecdsa.h>

@@ -4,9 +4,9 @@
 
 #include <jansson.h>
 
-#include "jwt/keys.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
+#include "router/jwt/keys.h"
 #include "tls/base64url.h"
 
 #define SIGNATURE_BYTES_MAX	1024

@@ -14,10 +14,11 @@
 #include "router/engine/request.h"
 #include "router/engine/response.h"
 #include "router/engine/worker.h"
+#include "router/proxy/cloud_model.h"
 #include "router/proxy/forward.h"
 #include "router/proxy/forward_phases.h"
-#include "router/translate/translator.h"
 #include "schedule/schedule.h"
+#include "translate/translator.h"
 
 /* How well a model would serve the request, from best to worst. */
 enum fitness {
@@ -80,6 +81,19 @@ is_generating(const struct request *request)
 	    !(request->fields.empty && request->dialect == DIALECT_OLLAMA);
 }
 
+/* Check that a joined name computes the same vectors as the first one. */
+static bool
+has_same_vectors(const struct request *request, const char *model)
+{
+	struct dispatch *dispatch = &request->worker->router->dispatch;
+	struct schedule_embedding first, other;
+
+	return DISPATCH_LOCKED(dispatch, schedule_embedding(dispatch->schedule,
+	    alias_list_name(&request->alias->alias.models, 0), &first) &&
+	    schedule_embedding(dispatch->schedule, model, &other)) &&
+	    weights_compare(&first.weights, &other.weights) == WEIGHTS_SAME;
+}
+
 /* Check the conditions that do not depend on the state of the backends. */
 static enum fitness
 check_permission(const struct request *request, size_t index)
@@ -96,6 +110,9 @@ check_permission(const struct request *request, size_t index)
 	    (request->kind == KIND_EMBED || request->kind == KIND_PASS) &&
 	    !stored_response_continues(request, model)))
 		return FIT_EXCLUDED;
+	if (index > 0 && weights_path_embeds(request->head.path) &&
+	    !has_same_vectors(request, model))
+		return FIT_EXCLUDED;
 	/* Only a provider is safe from a request that crashes servers. */
 	if (ticket_is_spent(&request->ticket) &&
 	    alias_hosted_part(model) == NULL)
@@ -105,7 +122,8 @@ check_permission(const struct request *request, size_t index)
 	    endpoint_is_default(request->endpoint))
 		return FIT_FORBIDDEN;
 	return callers_allow(request->worker->router->callers, &request->caller,
-	    model) ? FIT_READY : FIT_FORBIDDEN;
+	    model) && !cloud_model_is_denied(request, model) ? FIT_READY :
+	    FIT_FORBIDDEN;
 }
 
 /* An alias can list a name that is too long for a request. */
@@ -125,6 +143,7 @@ query_scheduler(struct request *request, const char *model)
 		    SCHEDULE_LLAMA_SERVER : SCHEDULE_ANY,
 		.prompt_tokens = request->fields.prompt_tokens,
 		.failures = request->ticket.failures,
+		.pin_node = cloud_model_node(request, model),
 		.wait.queued_ms = dispatch_now_ms() };
 	char current[sizeof(request->model)];
 	struct prospect prospect;
@@ -354,12 +373,44 @@ describe_failure(const struct request *request)
 	return request->ticket.result.attempts > 0 ? "failed" : "unavailable";
 }
 
+/* Prepare the request to be resolved again. */
+static void
+release_model(struct request *request)
+{
+	forward_drop(request);
+	/* The cache must not store the response under the first model. */
+	if (request->filter != NULL)
+		request->filter->end(request);
+	translator_free(request->translation);
+	request->translation = NULL;
+	request->translates = false;
+	request->head.target = request->alias->target;
+	request->routing.lookup_ms += request->ticket.result.waited_ms;
+	request->ticket = (struct ticket){
+		.failures = request->ticket.failures };
+}
+
+bool
+alias_reconsider(struct request *request)
+{
+	struct rating ratings[ALIAS_NAMES_MAX] = { 0 };
+
+	/* Only a wait can have changed the ratings. */
+	if (!may_change_model(request) || request->started ||
+	    request->ticket.result.waited_ms == 0 ||
+	    ratings[find_best(request, ratings)].fitness >= FIT_UNSUITED ||
+	    ratings[request->alias->chosen].fitness != FIT_UNSUITED)
+		return false;
+	(void)dispatch_end(request->forward, TICKET_NEUTRAL, false);
+	release_model(request);
+	return true;
+}
+
 bool
 alias_fall_back(struct request *request)
 {
 	struct request_alias *state = request->alias;
 	struct rating ratings[ALIAS_NAMES_MAX];
-	struct forward *forward = request->forward;
 
 	if (!may_change_model(request) || request->started ||
 	    !is_generating(request))
@@ -373,17 +424,6 @@ alias_fall_back(struct request *request)
 		state->failures[state->chosen] = NULL;
 		return false;
 	}
-	request->forward = NULL;
-	forward_free(forward);
-	/* The cache must not store the response under the first model. */
-	if (request->filter != NULL)
-		request->filter->end(request);
-	translator_free(request->translation);
-	request->translation = NULL;
-	request->translates = false;
-	request->head.target = state->target;
-	request->routing.lookup_ms += request->ticket.result.waited_ms;
-	request->ticket = (struct ticket){
-		.failures = request->ticket.failures };
+	release_model(request);
 	return true;
 }

@@ -25,6 +25,11 @@ bool	alias_select(struct request *request);
  * another model to try, return true; the caller then restarts at PHASE_RESOLVE.
  */
 bool	alias_fall_back(struct request *request);
+/*
+ * Likewise, if the model has turned out not to suit a request that has not been
+ * sent yet, and another one does.
+ */
+bool	alias_reconsider(struct request *request);
 /* Check whether the alias has another model that the request may use. */
 bool	alias_has_fallback(const struct request *request);
 

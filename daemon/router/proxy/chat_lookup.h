@@ -3,8 +3,7 @@
  *
  * A forwarded turn has the header "Drover-Chat: CHAT REPLIES".  The response to
  * GET /api/v1/chats/CHAT is {"backend": ID, "replies": N, "tokens": N}, or {}.
- * CHAT and ID are hashes in hexadecimal.  Routers before 0.9.0 ignore the
- * header and respond with status 404, and their chats are placed by hash.
+ * CHAT and ID are hashes in hexadecimal.
  */
 #ifndef DROVER_ROUTER_PROXY_CHAT_LOOKUP_H
 #define DROVER_ROUTER_PROXY_CHAT_LOOKUP_H

@@ -18,7 +18,9 @@
 #include "router/proxy/alias.h"
 #include "router/proxy/forward_intercepted.h"
 #include "router/proxy/stand_in.h"
+#include "router/proxy/weights_check.h"
 #include "router/upstream/upstream.h"
+#include "text/token_speed.h"
 
 #define HANG_CHECK_MS	2000	/* minimum silence before checking for a hang */
 /* The connect timeout if there is no fallback; see connect_limit_ms(). */
@@ -105,6 +107,7 @@ forward_retry(struct forward *forward, enum ticket_outcome outcome)
 	struct forward *rival = forward->rival;
 
 	forward->outgoing = NULL;
+	weights_check_stop(forward);
 	/* An incomplete error response has not been masked yet. */
 	if (forward->error != NULL)
 		forward_mask_key(forward);
@@ -148,6 +151,7 @@ forward_failed(void *context, bool unreached, const char *why)
 	struct forward *forward = context;
 	struct request *request = forward->request;
 
+	weights_check_stop(forward);
 	if (unreached && request->routing.verbatim)
 		forward_intercepted_recheck(request);
 	if (!request->started && !forward->direct) {
@@ -175,7 +179,8 @@ forward_failed(void *context, bool unreached, const char *why)
 void
 forward_abort(struct forward *forward, const char *why)
 {
-	upstream_stop(forward->outgoing);
+	if (forward->outgoing != NULL)
+		upstream_stop(forward->outgoing);
 	forward_failed(forward, false, why);
 }
 
@@ -526,7 +531,17 @@ static void
 on_describe(const struct forward *forward, struct drover_request_row *row)
 {
 	const struct request *request = forward->request;
+	uint64_t silent_ms = uv_now(&forward->worker->loop) -
+	    forward->progress_ms;
 
+	/* The present silence of a stream outranks its earlier delays. */
+	if (forward->streams && forward->activity.seen && row->tokens > 0 &&
+	    row->state < DROVER_REQUEST_STATE_DONE &&
+	    silent_ms >= SPEED_SILENCE_MS) {
+		row->cause = forward->paused ? DROVER_DELAY_CLIENT :
+		    DROVER_DELAY_UNKNOWN;
+		row->cause_time = (double)silent_ms;
+	}
 	/* Keep-alive comments do not count as the first token. */
 	if (forward->streams && forward->tail_bytes > 0 &&
 	    !forward->activity.seen)

@@ -29,7 +29,7 @@ struct request;
  * The end of a response is kept for its last event.  The size is chosen so
  * that a forward fits in WORKER_BLOCK_BYTES.
  */
-#define FORWARD_TAIL_BYTES	808
+#define FORWARD_TAIL_BYTES	800
 /* The size of a small read, whose filtered output still fits in 4 KiB. */
 #define FORWARD_READ_BYTES	((size_t)3 << 10)
 /* How long a peer's request waits for a slot before it is rejected. */
@@ -40,6 +40,7 @@ struct resume;
 struct upstream_events;
 struct upstream_request;
 struct usage_filter;
+struct held_output;
 struct worker;
 
 /* How an error can be added to a response that has stalled. */
@@ -47,6 +48,14 @@ enum forward_stall {
 	FORWARD_STALL_NONE, /* not stalled, or the connection must be aborted */
 	FORWARD_STALL_LINES,	/* as a line of JSON */
 	FORWARD_STALL_EVENTS	/* as a server-sent event */
+};
+
+/* What the last backend would have ignored in the request. */
+enum forward_loss {
+	FORWARD_LOSS_NONE,
+	FORWARD_LOSS_TOOLS,
+	FORWARD_LOSS_THINKING,
+	FORWARD_LOSS_STOPS
 };
 
 struct forward {
@@ -57,6 +66,7 @@ struct forward {
 	struct request	*request;
 	struct usage_filter *usage;	/* NULL if nothing is filtered */
 	struct resume	*resume;	/* NULL if not resumable */
+	struct held_output *check;	/* NULL unless output is held back */
 	uint64_t	 progress_ms;	/* last stream progress, in loop time */
 	struct activity	 activity;	/* detects stream progress */
 	struct repeats	 repeats;	/* counts tokens and repeats */
@@ -87,6 +97,7 @@ struct forward {
 	bool		 key_rejected;	/* the backend rejects drover's key */
 	bool		 lacks_api;	/* some backend needs a translation */
 	bool		 awaits;	/* see forward_await() */
+	uint8_t		 loss;		/* enum forward_loss */
 	uint8_t		 probed;	/* the next enum resume_probe */
 	uint8_t		 stall;		/* enum forward_stall */
 	int		 status;
@@ -274,9 +285,16 @@ void	forward_measure_prompt(struct forward *forward);
  * llama-server read JSON with any type, so clients often send a wrong one.
  */
 bool	forward_needs_json_type(const struct forward *forward);
-/* Rewrite the body for the backend, after all other changes to it. */
-void	forward_adapt(struct forward *forward, const struct upstream *upstream,
+/*
+ * Rewrite the body for the backend, after all other changes to it.  Returns
+ * false, and sets forward->loss, if the backend would ignore a part of it.
+ */
+bool	forward_adapt(struct forward *forward, const struct upstream *upstream,
 	    struct upstream_options *options);
+/* Return the outcome to report after forward_send() has failed. */
+enum ticket_outcome forward_unsent_outcome(const struct forward *forward);
+/* Reject the request, and name forward->loss as the reason. */
+void	forward_refuse_loss(struct forward *forward);
 /*
  * After an error response, send the request to the same backend again without
  * what it has refused.  This does not count as an attempt.  Returns false if no
@@ -330,6 +348,9 @@ void	upload_end(struct request *request);
 void	load_take_over(struct forward *forward);
 /* Load the model on the ticket's Ollama in the background. */
 void	load_start(const struct forward *forward);
+
+/* Query the ticket's llama-server for its --models-max in the background. */
+void	load_query_limit(const struct forward *forward);
 
 /* Abandons the loads that time out. */
 extern const struct router_module load_keeper_module;

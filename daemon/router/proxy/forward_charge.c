@@ -1,5 +1,6 @@
 /* Collects the evidence for the charge of a request; see token_charge.h. */
 #include "lib/util.h"
+#include "protocol/resume.h"
 #include "replica/alias_list.h"
 #include "router/engine/request.h"
 #include "router/engine/worker.h"
@@ -52,6 +53,7 @@ forward_charge(struct forward *forward, bool complete)
 	const struct ticket *ticket = forward->ticket;
 	struct token_charge *charge = &request->usage.charge;
 	uint32_t earlier = forward->earlier_tokens;
+	uint32_t added = resume_added_tokens(forward->resume);
 	bool responded = forward->status / 100 == 2 && !forward->is_error &&
 	    !forward->probing && forward->tail_bytes > 0;
 	bool running = is_in_progress(forward);
@@ -78,8 +80,8 @@ forward_charge(struct forward *forward, bool complete)
 	    (evidence.hosted || (!ticket->streams && !ticket->attempt.cold)))
 		evidence.unseen = possible_tokens(forward, evidence.hosted);
 	/* The prompt of a resumed response includes the earlier output. */
-	request->usage.demand.prompt += earlier;
+	request->usage.demand.prompt += added;
 	*charge = token_charge_compute(&request->usage.demand, &evidence);
-	charge->prompt -= MIN(charge->prompt, earlier);
+	charge->prompt -= MIN(charge->prompt, added);
 	charge->output += earlier;
 }

@@ -16,7 +16,6 @@
 #include "router/engine/response.h"
 #include "router/proxy/forward.h"
 #include "shm/error_facts.h"
-#include "text/stored/legacy_text.h"
 
 #define QUOTED_BYTES	2048
 /* A client can provoke a long error, so limit the work of matching it. */
@@ -63,18 +62,15 @@ wrap_long_error(struct forward *forward)
 }
 
 static enum drover_request_outcome
-get_request_outcome(const struct forward *forward, const char *message)
+get_request_outcome(const struct forward *forward)
 {
 	/* A 503 with Drover-Busy comes from another router, not a backend. */
 	if (!forward->busy || forward->status != 503)
 		return DROVER_REQUEST_OUTCOME_BACKEND_ERROR;
 	if (forward->failed_on_peer)
 		return DROVER_REQUEST_OUTCOME_BACKEND_FAILED;
-	if (forward->no_backend)
-		return DROVER_REQUEST_OUTCOME_NO_BACKEND;
-	/* A router before 0.7.0 gives the reason only in its message. */
-	return legacy_request_outcome(DROVER_REQUEST_OUTCOME_UNRECORDED,
-	    message, forward->status);
+	return forward->no_backend ? DROVER_REQUEST_OUTCOME_NO_BACKEND :
+	    DROVER_REQUEST_OUTCOME_REFUSED;
 }
 
 const char *
@@ -170,7 +166,7 @@ record_error(struct forward *forward)
 	str_fmt(ticket->result.why, sizeof(ticket->result.why), "%s on %s: %s",
 	    CLIP(ticket->result.backend, 24), CLIP(ticket->result.node, 24),
 	    message);
-	ticket->result.outcome = get_request_outcome(forward, message);
+	ticket->result.outcome = get_request_outcome(forward);
 }
 
 /*

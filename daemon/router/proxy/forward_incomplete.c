@@ -11,8 +11,8 @@
 #include "router/engine/response.h"
 #include "router/engine/silent_stream.h"
 #include "router/proxy/forward.h"
-#include "router/translate/translator.h"
 #include "router/upstream/upstream.h"
+#include "translate/translator.h"
 
 #define STALL_MESSAGE	"the backend has stopped responding"
 #define EARLY_MESSAGE	"the server ended the response before it was complete"

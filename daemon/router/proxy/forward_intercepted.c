@@ -101,8 +101,7 @@ has_healthy_replica(const struct request *request, const char *model,
 	struct schedule_replica own;
 
 	if (!dispatch_replica(dispatch, interception->target.node,
-	    interception->target.backend, model, &own) ||
-	    own.identity.digest == 0)
+	    interception->target.backend, model, &own))
 		return false;
 	needs->like = own.identity;
 	needs->like.server = 0;

@@ -7,6 +7,7 @@
 #include "replica/alias_list.h"
 #include "router/catalog/catalog.h"
 #include "router/engine/request.h"
+#include "router/engine/silent_stream.h"
 #include "router/engine/worker.h"
 #include "router/proxy/forward.h"
 
@@ -52,7 +53,8 @@ find_limit_ms(const struct request *request)
 	    (int64_t)request->worker->config->router.heartbeat_time_ms;
 
 	if (heartbeat_ms == 0 || !request->ticket.streams || request->started ||
-	    request->response.silence.committed || request->routing.verbatim)
+	    request->response.silence.committed || request->routing.verbatim ||
+	    silent_stream_awaits_status(request))
 		return INT64_MAX;
 	return request->arrived_ms + heartbeat_ms - HEARTBEAT_MARGIN_MS;
 }

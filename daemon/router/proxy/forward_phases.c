@@ -11,6 +11,7 @@
 #include "router/engine/endpoint.h"
 #include "router/engine/response.h"
 #include "router/engine/shared_state.h"
+#include "router/engine/strangers.h"
 #include "router/engine/worker.h"
 #include "router/proxy/alias.h"
 #include "router/proxy/chat_lookup.h"
@@ -19,7 +20,9 @@
 #include "router/proxy/forward_intercepted.h"
 #include "router/proxy/forward_phases.h"
 #include "router/proxy/stand_in.h"
+#include "router/proxy/weights_check.h"
 #include "router/upstream/remote_clusters.h"
+#include "translate/ollama.h"
 
 /* Ollama clients match this text and offer to pull the model. */
 void
@@ -81,9 +84,15 @@ forward_set_needs(const struct request *request, struct replica_needs *needs)
 		.capabilities = (fields->has_tools ? MODEL_TOOLS : 0) |
 		    (fields->has_images ? MODEL_VISION : 0) |
 		    (fields->has_dimensions ? MODEL_DIMENSIONS : 0) |
+		    (ollama_api && request->kind == KIND_GENERATE &&
+		    translate_wants_thinking(&fields->index) ?
+		    MODEL_THINKING : 0) |
 		    (request->kind == KIND_EMBED ? MODEL_EMBEDDING : 0),
 		.context = tokens < UINT32_MAX ? (uint32_t)tokens : UINT32_MAX,
 		.ollama_api = ollama_api,
+		.embeds = request->kind == KIND_EMBED ||
+		    (request->kind == KIND_PASS &&
+		    weights_path_embeds(request->head.path)),
 		.sets_context = ollama_api &&
 		    ((entry != NULL && entry->context > 0) ||
 		    num_ctx_get(&fields->index) != 0),
@@ -134,6 +143,8 @@ refuse_missing(struct request *request)
 	if (request->caller.peer) {
 		response_add_header(request, "Drover-Busy", "1");
 		response_error(request, 503, "no backend has the model");
+	} else if (strangers_refuse(request, request->model)) {
+		return;
 	} else if (is_every_backend_down(request)) {
 		response_add_header(request, "Retry-After", "1");
 		response_error(request, 503, "no backend is up");
@@ -142,10 +153,18 @@ refuse_missing(struct request *request)
 	}
 }
 
+/* A server that ignores the name must not replace an untrusted one's model. */
+static bool
+assume_model(const struct request *request)
+{
+	return !strangers_have(request, request->model) &&
+	    model_lookup_assume(request);
+}
+
 static void
 on_missing(struct request *request)
 {
-	if (model_lookup_assume(request))
+	if (assume_model(request))
 		on_found(request);
 	else
 		refuse_missing(request);
@@ -165,7 +184,7 @@ forward_lookup_phase(struct request *request)
 	}
 	if (model_lookup_start(request, on_found, on_missing))
 		return PHASE_AGAIN;
-	if (model_lookup_assume(request))
+	if (assume_model(request))
 		return request->caller.peer ? PHASE_CONTENT : PHASE_RESOLVE;
 	refuse_missing(request);
 	return PHASE_DONE;
@@ -194,6 +213,8 @@ refuse_request(struct forward *forward)
 		dispatch_repeat_error(forward);
 		return PHASE_DONE;
 	}
+	if (weights_check_refuse(request))
+		return PHASE_DONE;
 	if (request->caller.peer)
 		response_add_header(request, "Drover-Busy",
 		    ticket->failures.count > 0 ? "failed" :
@@ -256,7 +277,9 @@ needs_translation(const struct forward *forward)
 		    ticket->report.declined != TICKET_DECLINED_NONE;
 	if (request->dialect != DIALECT_OLLAMA || request->caller.peer ||
 	    request->translation != NULL || request->part != NULL ||
-	    forward->worker->config->fault_tolerance.retry_attempts == 1)
+	    forward->worker->config->fault_tolerance.retry_attempts == 1 ||
+	    translation_needs_ollama(request->head.path,
+	    &request->fields.index))
 		return false;
 	if (ticket->report.declined > TICKET_DECLINED_QUOTA)
 		return dispatch_usable_kinds(dispatch, request->model,
@@ -302,6 +325,9 @@ handle_no_backend(struct forward *forward)
 		return PHASE_TRANSLATE;
 	} else if (alias_fall_back(request)) {
 		return PHASE_RESOLVE;
+	} else if (forward->loss != FORWARD_LOSS_NONE &&
+	    forward->decision == TICKET_ENDED) {
+		forward_refuse_loss(forward);
 	} else if (forward_await(forward)) {
 		return PHASE_SCHEDULE;
 	} else if (forward->key_rejected) {
@@ -382,6 +408,7 @@ submit_ticket(struct forward *forward)
 	ticket->context = &request->routing.waiter;
 	ticket->get_user_agent = get_user_agent;
 	ticket->runner = describe_runner(request);
+	ticket->has_fallback = alias_has_fallback(request);
 	if (ticket->model == NULL)
 		ticket->model = request->model;
 	if (ticket->kinds == 0)
@@ -431,6 +458,10 @@ forward_send_phase(struct request *request)
 		forward->decision = dispatch_end(forward, TICKET_LEFT, true);
 		return PHASE_SCHEDULE;
 	}
+	if (forward->ticket->result.needs_models_max)
+		load_query_limit(forward);
+	if (forward->ticket->result.is_too_small && alias_reconsider(request))
+		return PHASE_RESOLVE;
 	/* The needs of a peer's request are not known. */
 	if (request->dialect != DIALECT_OLLAMA || request->routing.verbatim ||
 	    (!request->ticket.needs.sets_context && !request->caller.peer))
@@ -450,7 +481,7 @@ forward_send_phase(struct request *request)
 	}
 	/* Nothing was sent, so this does not count as a retry. */
 	forward->decision = dispatch_end(forward,
-	    forward->cannot_resume ? TICKET_SKIPPED : TICKET_UNREACHED, true);
+	    forward_unsent_outcome(forward), true);
 	return PHASE_SCHEDULE;
 }
 

@@ -409,7 +409,8 @@ prepare_request(struct forward *forward, struct upstream *upstream,
 	forward_set_model(forward, upstream, options);
 	request_usage(forward, upstream, options);
 	set_context(forward, upstream, options);
-	forward_adapt(forward, upstream, options);
+	if (!forward_adapt(forward, upstream, options))
+		return false;
 	add_headers(forward, lines, upstream);
 	return true;
 }

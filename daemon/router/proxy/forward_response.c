@@ -16,13 +16,13 @@
 #include "router/engine/client.h"
 #include "router/engine/request.h"
 #include "router/engine/response.h"
-#include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
 #include "router/proxy/alias.h"
 #include "router/proxy/forward.h"
 #include "router/proxy/forward_intercepted.h"
-#include "router/translate/translator.h"
+#include "router/proxy/weights_check.h"
 #include "router/upstream/upstream.h"
+#include "translate/translator.h"
 
 #define CACHE_LINE_BYTES	64
 
@@ -39,6 +39,7 @@ free_usage_filter(struct forward *forward)
 void
 forward_reset(struct forward *forward)
 {
+	weights_check_stop(forward);
 	free_usage_filter(forward);
 	free(forward->lines);
 	free(forward->error);
@@ -52,6 +53,7 @@ forward_reset(struct forward *forward)
 	    false;
 	forward->failed_on_peer = forward->ticket->report.has_stalled = false;
 	forward->status = 0;
+	forward->loss = FORWARD_LOSS_NONE;
 	forward->tail_bytes = forward->tail_at = 0;
 	memset(&forward->repeats, 0, sizeof(forward->repeats));
 	memset(&forward->activity, 0, sizeof(forward->activity));
@@ -265,7 +267,9 @@ relay_part(struct forward *forward, const char *bytes, size_t length)
 		forward->paused = forward->held = true;
 		request->response.paused_at_ms = uv_now(&forward->worker->loop);
 	}
-	upstream_watch(forward->outgoing, read_limit(forward, length));
+	/* A response that was held back may already have ended. */
+	if (forward->outgoing != NULL)
+		upstream_watch(forward->outgoing, read_limit(forward, length));
 }
 
 /* Translate or filter a part.  Some parts produce no output. */
@@ -354,6 +358,8 @@ on_part(void *context, const char *bytes, size_t length)
 	struct request *request = forward->request;
 
 	if (length == 0 || forward->key_rejected ||
+	    (forward->tail_bytes == 0 &&
+	    weights_check_hold(forward, bytes, length)) ||
 	    !check_start(forward, bytes, length))
 		return;
 	if (forward->is_error) {
@@ -437,12 +443,12 @@ parse_usage(struct forward *forward)
 {
 	struct request *request = forward->request;
 	const struct tokens reported = token_meter_reported(&request->meter);
+	const uint32_t added = resume_added_tokens(forward->resume);
 
-	if (reported.prompt > forward->earlier_tokens &&
+	if (reported.prompt > added &&
 	    (!request->fields.several ||
 	    reported.prompt > request->usage.prompt_tokens))
-		request->usage.prompt_tokens = reported.prompt -
-		    forward->earlier_tokens;
+		request->usage.prompt_tokens = reported.prompt - added;
 	if (reported.generated > 0 && (forward->repeats.ends < 2 ||
 	    reported.generated > request->tokens))
 		request->tokens = forward->earlier_tokens + reported.generated;
@@ -647,6 +653,8 @@ on_done(void *context)
 	struct request *request = forward->request;
 
 	forward->outgoing = NULL;
+	if (weights_check_hold_end(forward))
+		return;
 	if (forward->is_error && !forward->direct) {
 		forward_mask_key(forward);
 		if (refuse_invalid_json(forward) || forward_amend(forward))
@@ -687,9 +695,7 @@ on_done(void *context)
 	if (forward->direct && request->routing.verbatim)
 		forward_intercepted_end(forward);
 	if (forward->direct && request->caller.peer)
-		shared_state_peer_done(forward->worker->router->shared,
-		    request->head.path,
-		    request_header(request, "drover-backend"));
+		weights_check_note_peer(request);
 	response_end(request);
 }
 

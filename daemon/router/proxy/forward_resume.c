@@ -12,8 +12,8 @@
 #include "router/engine/worker.h"
 #include "router/proxy/forward.h"
 #include "router/proxy/forward_intercepted.h"
-#include "router/translate/translator.h"
 #include "router/upstream/upstream.h"
+#include "translate/translator.h"
 
 /*
  * Start recording a response if it may be resumable. Only cheap conditions are
@@ -100,8 +100,7 @@ forward_resume(struct forward *forward, enum ticket_outcome outcome,
 	    (forward->kind == SCHEDULE_OLLAMA &&
 	    !resume_is_supported(resume, request->server)))
 		return false;
-	text = resume_request(resume, get_original(forward), (int64_t)(uv_now(
-	    &forward->worker->loop) - request->response.started_ms), &length);
+	text = resume_request(resume, get_original(forward), &length);
 	if (text == NULL)
 		return false;
 	str_clip(resume->why, sizeof(resume->why), why);
@@ -226,5 +225,5 @@ forward_probe_end(struct forward *forward)
 	    !resume_probe_confirm(forward->resume))
 		abandon_resume(forward);
 	else if (!forward_send(forward))
-		forward_retry(forward, TICKET_UNREACHED);
+		forward_retry(forward, forward_unsent_outcome(forward));
 }

@@ -17,7 +17,8 @@
 #include "router/engine/worker.h"
 #include "router/proxy/forward.h"
 #include "router/proxy/forward_phases.h"
-#include "router/translate/translator.h"
+#include "translate/ollama.h"
+#include "translate/translator.h"
 
 /* Bodies up to this size take only milliseconds to translate on the loop. */
 #define SHORT_BYTES	((size_t)64 << 10)
@@ -173,6 +174,11 @@ forward_translated(struct request *request)
 	const char *why = NULL;
 	char *text;
 
+	/* Waiting for an Ollama is better than a certain refusal. */
+	if (wanted.ollama && request->dialect == DIALECT_OLLAMA &&
+	    !request->translates && translation_needs_ollama(request->head.path,
+	    &request->fields.index))
+		return PHASE_SCHEDULE;
 	if (request->body.bytes > SHORT_BYTES && request->body.capacity > 0)
 		return start_job(request);
 	text = translator_make(&request->translation, &wanted,

@@ -12,22 +12,27 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "backend/backend_llama.h"
 #include "lib/json_writer.h"
+#include "lib/util.h"
 #include "router/engine/request.h"
 #include "router/engine/router.h"
 #include "router/engine/worker.h"
 #include "router/proxy/forward.h"
+#include "router/proxy/weights_check.h"
 #include "router/upstream/subrequest.h"
 #include "router/upstream/upstream.h"
 
 /* How long a kept response may run after its head has arrived. */
 #define FINISH_MS	1000
+#define QUERY_MS	5000
 
 struct load {
 	struct worker		*worker;
 	struct upstream_request	*outgoing;
-	struct subrequest	*subrequest;	/* only for load_start() */
+	struct subrequest	*subrequest;	/* unless taken over */
 	LIST_ENTRY(load)	 of_worker;
+	bool			 is_local;
 	bool			 whole; /* the response is not streamed */
 	/* The deadline from ticket_keep_load() in loop time, or 0. */
 	int64_t			 until_ms;
@@ -117,6 +122,7 @@ add_load(const struct forward *forward)
 	    (load = calloc(1, sizeof(*load))) == NULL)
 		return NULL;
 	load->worker = worker;
+	load->is_local = ticket->result.is_local;
 	memcpy(load->target.node, ticket->result.node,
 	    sizeof(ticket->result.node));
 	memcpy(load->target.backend, ticket->result.backend,
@@ -163,6 +169,10 @@ on_loaded(void *context, const struct subrequest_response *response)
 	    load->target.backend, load->model, response->status == 200,
 	    dispatch_now_ms());
 	uv_mutex_unlock(&dispatch->mutex);
+	/* Requests wait for the context size, and an idle poll is rare. */
+	if (response->status == 200)
+		weights_check_request_poll(load->worker, load->target,
+		    load->is_local);
 	free_load(load);
 }
 
@@ -194,6 +204,40 @@ load_start(const struct forward *forward)
 		free_load(load);
 }
 
+static void
+on_props(void *context, const struct subrequest_response *response)
+{
+	struct load *load = context;
+	struct dispatch *dispatch = &load->worker->router->dispatch;
+	struct llama_props props;
+
+	if (response->error == 0 && response->status == 200 &&
+	    llama_parse_props(response->body, response->body_bytes,
+	    &props) == 0) {
+		uv_mutex_lock(&dispatch->mutex);
+		schedule_set_models_max(dispatch->schedule, load->target.node,
+		    load->target.backend, load->model,
+		    (uint16_t)MIN(MAX(props.models_max, 0), UINT16_MAX));
+		uv_mutex_unlock(&dispatch->mutex);
+	}
+	free_load(load);
+}
+
+void
+load_query_limit(const struct forward *forward)
+{
+	struct load *load = add_load(forward);
+
+	if (load == NULL)
+		return;
+	load->subrequest = subrequest_start(load->worker,
+	    &(struct subrequest_options){ .target = load->target,
+	    .method = "GET", .path = "/props" }, QUERY_MS,
+	    &(struct subrequest_events){ .done = on_props, .context = load });
+	if (load->subrequest == NULL)
+		free_load(load);
+}
+
 /* Abandon the loads that have timed out, or all loads. */
 static void
 sweep_loads(struct worker *worker, bool all)
@@ -216,7 +260,16 @@ sweep_loads(struct worker *worker, bool all)
 static void
 on_tick(struct worker *worker)
 {
+	struct dispatch *dispatch = &worker->router->dispatch;
+	const struct load *load;
+
 	sweep_loads(worker, worker->left);
+	LIST_FOREACH(load, &worker->loads, of_worker) {
+		uv_mutex_lock(&dispatch->mutex);
+		schedule_load_continues(dispatch->schedule, load->target.node,
+		    load->target.backend, load->model, dispatch_now_ms());
+		uv_mutex_unlock(&dispatch->mutex);
+	}
 }
 
 static void

@@ -13,6 +13,7 @@
 #include "lib/secret.h"
 #include "protocol/json_output.h"
 #include "replica/name.h"
+#include "replica/weights.h"
 #include "router/catalog/catalog.h"
 #include "router/engine/client.h"
 #include "router/engine/dispatch.h"
@@ -212,7 +213,7 @@ model_lookup_assume(const struct request *request)
 	struct router *router = request->worker->router;
 	const struct catalog_backend *backend;
 	struct catalog catalog = { 0 };
-	size_t i, length = strlen(request->model);
+	size_t i, rivals = 0, length = strlen(request->model);
 	bool assumed = false;
 
 	/*
@@ -225,7 +226,11 @@ model_lookup_assume(const struct request *request)
 	    secret_is_random(request->model, length))
 		return false;
 	(void)shared_state_catalog(router->shared, &catalog);
-	for (i = 0; i < catalog.backend_count; i++) {
+	/* No record could keep an unlisted name's embeddings on one server. */
+	for (i = 0; i < catalog.backend_count; i++)
+		rivals += catalog.backends[i].hides_models &&
+		    weights_path_embeds(request->head.path);
+	for (i = 0; rivals < 2 && i < catalog.backend_count; i++) {
 		backend = &catalog.backends[i];
 		if (backend->responsive &&
 		    model_lookup_may_hide(&catalog, backend))

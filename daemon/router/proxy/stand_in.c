@@ -18,9 +18,9 @@
 #include "router/proxy/forward.h"
 #include "router/proxy/forward_intercepted.h"
 #include "router/proxy/forward_phases.h"
-#include "router/translate/ollama.h"
 #include "router/upstream/subrequest.h"
 #include "text/utc.h"
+#include "translate/ollama.h"
 
 /* Ollama reads the model's file for /api/show. */
 #define TIMEOUT_MS	10000
@@ -143,9 +143,7 @@ is_substitute(const struct request *request, const struct backend_ref *other,
 	return dispatch_replica(dispatch, own->node, own->backend, model,
 	    &had) && dispatch_replica(dispatch, other->node, other->backend,
 	    model, &has) && has.is_preferred &&
-	    (has.identity.digest == had.identity.digest ||
-	    (had.identity.weights != 0 &&
-	    has.identity.weights == had.identity.weights)) &&
+	    weights_compare(&has.identity, &had.identity) == WEIGHTS_SAME &&
 	    forward_intercepted_has_substitute(request, model);
 }
 

@@ -20,6 +20,7 @@
 #include "process/line_queue.h"
 #include "router/engine/request_log.h"
 #include "store/request_batch.h"
+#include "store/usage_file.h"
 
 struct router;
 
@@ -56,7 +57,8 @@ void	access_write(struct access_log *log, const struct journal_ended *ended);
 struct usage_spool {
 	uv_work_t		work;
 	struct json_writer	text;		/* not written yet */
-	char			directory[PATH_MAX], path[PATH_MAX];
+	char			directory[PATH_MAX], recent[PATH_MAX];
+	struct usage_file	file;
 	_Atomic bool		writing; /* a thread owns the fields above */
 	struct request_batch	requests;
 	bool			queued;		/* the work request is in use */

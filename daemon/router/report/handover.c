@@ -3,6 +3,7 @@
 #include <dirent.h>
 #include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -10,6 +11,7 @@
 #include "lib/str.h"
 #include "process/log.h"
 #include "shm/table_rows.h"
+#include "store/usage_file.h"
 
 #define PREFIX	"counts."
 #define SUFFIX	".seg"
@@ -70,28 +72,38 @@ put_rows(const struct tally *tally, struct segment_writer *writer,
 	rows[DROVER_TABLE_RESPONSE_TIME] = histograms;
 }
 
-void
-handover_save(struct tally *tally, const char *directory, bool last)
+int
+handover_write(const struct tally *tally, const char *path)
 {
 	uint32_t rows[DROVER_TABLES] = { 0 };
 	struct segment_writer *writer;
-	char path[PATH_MAX];
 	int error;
 
 	put_rows(tally, NULL, rows);
+	if (rows[DROVER_TABLE_TRAFFIC] == 0)
+		return 0;
+	error = publish_create(&writer, path, 0, rows);
+	if (error != 0)
+		return error;
+	put_rows(tally, writer, rows);
+	error = segment_publish(writer);
+	if (error != 0)
+		segment_abandon(writer);
+	segment_close(writer);
+	return error;
+}
+
+void
+handover_save(struct tally *tally, const char *directory, bool last)
+{
+	char path[PATH_MAX];
+	int error;
+
 	str_setf(path, sizeof(path), "%s/" PREFIX "%ld%s" SUFFIX, directory,
 	    (long)getpid(), last ? ".last" : "");
-	if (rows[DROVER_TABLE_TRAFFIC] == 0 ||
-	    (!last && access(path, F_OK) == 0))
+	if (!last && access(path, F_OK) == 0)
 		return;
-	error = publish_create(&writer, path, 0, rows);
-	if (error == 0) {
-		put_rows(tally, writer, rows);
-		error = segment_publish(writer);
-		if (error != 0)
-			segment_abandon(writer);
-		segment_close(writer);
-	}
+	error = handover_write(tally, path);
 	if (error == 0)
 		tally_clear_counts(tally);
 	else if (last)
@@ -149,4 +161,35 @@ handover_collect(struct tally *tally, const char *directory, time_t *checked_s)
 	/* A further change within the same second would keep the time. */
 	if (!collect_files(tally, directory) && status.st_mtime < now_s - 1)
 		*checked_s = status.st_mtime;
+}
+
+/* The directories are on different file systems.  On failure, nothing moves. */
+static void
+move_file(const char *from, const char *to, const char *name)
+{
+	char source[PATH_MAX], target[PATH_MAX];
+
+	str_setf(source, sizeof(source), "%s/%s", from, name);
+	str_setf(target, sizeof(target), "%s/%s", to, name);
+	if (access(target, F_OK) != 0 && usage_file_copy(source, target) == 0)
+		(void)unlink(source);
+}
+
+void
+handover_move(const char *from, const char *to, bool own)
+{
+	DIR *opened = opendir(from);
+	const struct dirent *entry;
+	char prefix[32] = PREFIX;
+
+	if (opened == NULL)
+		return;
+	if (own)
+		str_add(prefix, sizeof(prefix), "%ld.", (long)getpid());
+	while ((entry = readdir(opened)) != NULL)
+		if (str_has_prefix(entry->d_name, prefix) &&
+		    str_has_suffix(entry->d_name, SUFFIX))
+			move_file(from, to, entry->d_name);
+	closedir(opened);
+	move_file(from, to, HANDOVER_KEPT);
 }

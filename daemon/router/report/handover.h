@@ -14,6 +14,11 @@
 
 #include "router/report/publish.h"
 
+/* The last rows of router.seg, which stand in for it after a reboot. */
+#define HANDOVER_KEPT	"kept.seg"
+
+/* Write the tally's rows, if it has any.  Returns 0 or a negative errno. */
+int	handover_write(const struct tally *tally, const char *path);
 /* Add the counts in a segment; see tally_adopt_counters() for "continues". */
 void	handover_adopt(struct tally *tally,
 	    const struct drover_segment *segment, bool continues);
@@ -29,5 +34,10 @@ void	handover_save(struct tally *tally, const char *directory, bool last);
  */
 void	handover_collect(struct tally *tally, const char *directory,
 	    time_t *checked_s);
+/*
+ * Move saved counts between the runtime directory and one that outlasts a
+ * reboot.  If "own" is set, the files of other processes remain.
+ */
+void	handover_move(const char *from, const char *to, bool own);
 
 #endif

@@ -53,11 +53,20 @@ static const struct {
 #undef EVENT
 };
 
+static const char *
+find_directory(const struct seg_publisher *publisher, char path[PATH_MAX])
+{
+	(void)grant_segment(publisher->router->options.runtime_directory, path,
+	    PATH_MAX);
+	*strrchr(path, '/') = '\0';
+	return path;
+}
+
 int
 publish_open(struct seg_publisher *publisher, struct router *router)
 {
+	char path[PATH_MAX], kept[PATH_MAX];
 	struct drover_segment *previous;
-	char path[PATH_MAX];
 	bool own;
 	int error;
 
@@ -65,8 +74,12 @@ publish_open(struct seg_publisher *publisher, struct router *router)
 	publisher->started_ns = clock_ns(CLOCK_REALTIME);
 	own = grant_segment(router->options.runtime_directory, path,
 	    sizeof(path));
-	if (drover_segment_attach(&previous, path) != 0)
+	(void)find_directory(publisher, kept);
+	str_add(kept, sizeof(kept), "/" HANDOVER_KEPT);
+	if (drover_segment_attach(&previous, path) != 0 &&
+	    drover_segment_attach(&previous, kept) != 0)
 		previous = NULL;
+	(void)unlink(kept);
 	/*
 	 * If the router has its own account, the core needs read access, and
 	 * the directory keeps other users out.
@@ -77,15 +90,6 @@ publish_open(struct seg_publisher *publisher, struct router *router)
 		handover_adopt(&publisher->tally, previous, true);
 	drover_segment_detach(previous);
 	return error;
-}
-
-static const char *
-find_directory(const struct seg_publisher *publisher, char path[PATH_MAX])
-{
-	(void)grant_segment(publisher->router->options.runtime_directory, path,
-	    PATH_MAX);
-	*strrchr(path, '/') = '\0';
-	return path;
 }
 
 /* Return the current time, and tell the tally how to convert it. */
@@ -111,8 +115,15 @@ save_counts(struct seg_publisher *publisher, bool last)
 void
 publish_leave(struct seg_publisher *publisher)
 {
+	char kept[PATH_MAX];
+
 	if (publisher->writer != NULL) {
 		publish_now(publisher);
+		/* The core may have stopped before it could sample these. */
+		(void)find_directory(publisher, kept);
+		str_add(kept, sizeof(kept), "/" HANDOVER_KEPT);
+		if (atomic_load(&publisher->router->ends))
+			(void)handover_write(&publisher->tally, kept);
 		tally_clear_counts(&publisher->tally);
 		segment_close(publisher->writer);
 	}

@@ -42,8 +42,6 @@ static const struct segment_column finding_columns[] = {
 	COLUMN(backend, CHAR, STATE, "none", "backend that last served it"),
 	COLUMN(text, CHAR, STATE, "none", "description of the finding"),
 	COLUMN(flags, I64, STATE, "none", "bit mask of its properties"),
-	COLUMN(explanation, CHAR, STATE, "none", "unused"),
-	COLUMN(advice, CHAR, STATE, "none", "unused"),
 	MEMBER(error_name, error.name, CHAR, STATE, "none", "known error"),
 	MEMBER(quotation, error.quotation, CHAR, STATE, "none",
 	    "redacted message"),

@@ -2,6 +2,7 @@
 #include <math.h>
 
 #include "router/report/publish.h"
+#include "text/token_speed.h"
 
 /* Return the mean time between the tokens of a response, or NaN. */
 static double
@@ -9,11 +10,11 @@ per_token_ms(const struct journal_entry *entry, double ttft_ms)
 {
 	const struct drover_request_row *request = &entry->row;
 
-	if (request->tokens < 2)
+	if (request->tokens < SPEED_TOKENS_MIN)
 		return NAN;
 	if (entry->streams)
 		return (request->duration - ttft_ms) / (request->tokens - 1);
-	return (request->ttft - ttft_ms) / request->tokens;
+	return (entry->first_byte_ms - ttft_ms) / request->tokens;
 }
 
 void
@@ -22,9 +23,9 @@ tally_ended(struct tally *tally, const struct journal_entry *entry,
 {
 	const struct drover_request_row *row = &entry->row;
 	bool is_cancelled = row->state == DROVER_REQUEST_STATE_CANCELLED;
-	double ttft_ms = request_log_first_token_ms(entry->streams,
-	    row->ttft + entry->token_delay_ms,
-	    entry->facts.report.generation_ms);
+	double ttft_ms = entry->streams || (row->tokens > 0 &&
+	    row->state == DROVER_REQUEST_STATE_DONE) ?
+	    row->ttft + entry->token_delay_ms : NAN;
 
 	tally_count(tally, row, &(struct tally_ending){ .ttft_ms = ttft_ms,
 	    .tpot_ms = per_token_ms(entry, ttft_ms),

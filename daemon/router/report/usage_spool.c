@@ -64,9 +64,6 @@ collect_records(struct usage_spool *spool, struct router *router)
 		}
 		map_free(&records);
 	}
-	str_setf(spool->path, sizeof(spool->path), "%s/"
-	    GRANT_USAGE "/%lld-%ld.json", router->options.state_directory,
-	    (long long)clock_ns(CLOCK_REALTIME), (long)getpid());
 }
 
 /* Returns false if there is nothing to write. */
@@ -76,6 +73,9 @@ prepare_files(struct usage_spool *spool, struct router *router)
 	collect_records(spool, router);
 	str_setf(spool->directory, sizeof(spool->directory), "%s/" GRANT_USAGE,
 	    router->options.state_directory);
+	str_setf(spool->recent, sizeof(spool->recent), "%s/" GRANT_RECENT,
+	    router->options.runtime_directory);
+	usage_file_begin_run(spool->directory);
 	return request_batch_seal(&spool->requests) || spool->text.length > 0;
 }
 
@@ -84,9 +84,12 @@ write_counters(struct usage_spool *spool)
 {
 	const struct file_piece pieces[] = {
 		{ spool->text.bytes, spool->text.length }, { "]\n", 2 } };
-	int error = file_replace(spool->path, 0644, pieces, ARRAY_SIZE(pieces),
-	    FILE_UNSYNCED | FILE_SHARED);
+	char source[24];
+	int error;
 
+	str_setf(source, sizeof(source), "%ld", (long)getpid());
+	error = usage_file_write(&spool->file, spool->directory, spool->recent,
+	    source, pieces, ARRAY_SIZE(pieces));
 	if (error == 0) {
 		json_writer_free(&spool->text);
 		spool->text = (struct json_writer){ 0 };
@@ -107,6 +110,8 @@ write_files(uv_work_t *work)
 
 	if (error == 0)
 		error = request_batch_write(&spool->requests, spool->directory);
+	if (error != 0 && spool->file.last && spool->text.length == 0)
+		error = request_batch_write(&spool->requests, spool->recent);
 	if (error != 0 && error != spool->error)
 		log_warnx("cannot write usage counters to %s: %s",
 		    spool->directory, strerror(-error));
@@ -137,10 +142,12 @@ usage_spool_finish(struct usage_spool *spool, struct router *router)
 	if (spool->queued && uv_cancel((uv_req_t *)&spool->work) != 0)
 		while (spool->writing)
 			uv_sleep(1);
+	spool->file.last = true;
 	do {
 		if (!prepare_files(spool, router))
 			break;
 		write_files(&spool->work);
 	} while (spool->error == 0);
+	usage_file_end_run();
 	request_batch_free(&spool->requests);
 }

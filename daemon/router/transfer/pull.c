@@ -11,7 +11,7 @@
 
 #include "backend/backend_json.h"
 #include "backend/backend_llama.h"
-#include "backend/manifests.h"
+#include "backend/manifest_file.h"
 #include "lib/json_get.h"
 #include "lib/secret.h"
 #include "lib/str.h"
@@ -57,6 +57,7 @@ struct model_fetch {
 	char			 why[REGISTRY_ERROR_BYTES];
 	char			 source_error[REGISTRY_ERROR_BYTES];
 	json_t			*blobs;		/* sizes by digest */
+	json_t			*senders;	/* see registry_options */
 	void			*blob;		/* the next one to upload */
 	const char		*digest;	/* the one being uploaded */
 	uint64_t		 upload_ms;	/* when its upload started */
@@ -65,8 +66,11 @@ struct model_fetch {
 	json_t			*absent;	/* its result, or NULL */
 	bool			 corrupt;	/* see on_uploaded() */
 	bool			 upload_broke;
+	bool			 is_private;	/* not from a registry */
+	bool			 missed;	/* see struct sources */
 	unsigned int		 waited_s;
 	bool			 repair;	/* restoring missing files */
+	bool			 peers_only;	/* never use the registry */
 	bool			 creates;	/* source is a bare GGUF file */
 	char			 refusal[160];	/* why Ollama rejected it */
 };
@@ -84,6 +88,7 @@ pull_stop(struct model_fetch *fetch)
 	free((char *)fetch->query.body);
 	free(fetch->manifest);
 	json_decref(fetch->blobs);
+	json_decref(fetch->senders);
 	uv_close((uv_handle_t *)&fetch->timer, worker_free_handle);
 }
 
@@ -159,8 +164,8 @@ begin_search(struct model_fetch *fetch, bool whole)
 	fetch->peers = (struct source_peers){ .count = 0 };
 	fetch->tries = 0;
 	fetch->search = sources_search(fetch->worker, &fetch->query.target,
-	    fetch->model, (struct search_options){ whole, fetch->repair },
-	    on_found, fetch);
+	    fetch->model, (struct search_options){ whole, fetch->repair,
+	    fetch->peers_only }, on_found, fetch);
 	return fetch->search != NULL;
 }
 
@@ -229,6 +234,28 @@ on_restart_timer(uv_timer_t *timer)
 		finish_pull(fetch, "error", "out of memory", "");
 }
 
+/* Name the nodes that sent the blob whose digest Ollama has rejected. */
+static void
+blame_senders(struct model_fetch *fetch, const char *error)
+{
+	char text[REGISTRY_ERROR_BYTES] = "";
+	const char *digest, *node;
+	json_t *senders, *value;
+
+	json_object_foreach(fetch->senders, digest, senders) {
+		if (strstr(fetch->corrupt ? fetch->digest : error,
+		    digest) == NULL)
+			continue;
+		json_object_foreach(senders, node, value)
+			str_add(text, sizeof(text), "%s%s",
+			    text[0] == '\0' ? " on node " : " or ", node);
+		/* The next attempt starts without the rejected data. */
+		json_object_clear(senders);
+	}
+	str_fmt(fetch->why, sizeof(fetch->why), "digest mismatch: a file of "
+	    "the model%s is damaged", text);
+}
+
 /*
  * Handle a failed pull from peers. A single source may succeed where several
  * together failed. Do not retry if Ollama cannot reach our loopback address,
@@ -237,14 +264,11 @@ on_restart_timer(uv_timer_t *timer)
 static void
 fail_peer_pull(struct model_fetch *fetch, const char *why)
 {
-	const char *source = fetch->peers.all[fetch->tries > 1 ?
-	    fetch->tries - 2 : 0].target.node;
 	size_t length = strlen(why);
 
 	/* Ollama's message lacks the source, and often ends with the cause. */
 	if (strstr(why, "digest mismatch") != NULL)
-		str_fmt(fetch->why, sizeof(fetch->why), "digest mismatch: a "
-		    "file of the model on node %s is damaged", source);
+		blame_senders(fetch, why);
 	else if (strstr(why, "max retries") != NULL &&
 	    fetch->source_error[0] != '\0')
 		str_clip(fetch->why, sizeof(fetch->why), fetch->source_error);
@@ -511,7 +535,7 @@ pull_from_peers(struct model_fetch *fetch)
 	struct source_peers peers = fetch->peers;
 	const struct registry_options options = { &fetch->query.target,
 		fetch->model, fetch->manifest, fetch->manifest_bytes,
-		fetch->blobs, fetch->source_error };
+		fetch->blobs, fetch->source_error, fetch->senders };
 
 	if (peers.count == 0 || json_object_size(fetch->blobs) == 0 ||
 	    fetch->tries > peers.count)
@@ -543,7 +567,18 @@ try_next_source(struct model_fetch *fetch)
 	if (fetch->peers.coming && fetch->tries > 0 &&
 	    begin_search(fetch, true))
 		return;
-	if (!pull_from_peers(fetch) && !pull_from_origin(fetch))
+	if (pull_from_peers(fetch))
+		return;
+	/* The registry would learn the name, and could have other weights. */
+	if (fetch->peers_only)
+		finish_pull(fetch, "error", fetch->why[0] != '\0' ? fetch->why :
+		    "no other node that is up has the model", "");
+	else if (fetch->is_private || fetch->missed)
+		finish_pull(fetch, "error", fetch->why[0] != '\0' ? fetch->why :
+		    "the transfer failed", "; the registry was not tried, "
+		    "because the model may be private; if it is not, pull it "
+		    "on the server's own port");
+	else if (!pull_from_origin(fetch))
 		finish_pull(fetch, "error", "out of memory", "");
 }
 
@@ -623,6 +658,7 @@ static void
 on_found(void *context, const struct sources *found)
 {
 	struct model_fetch *fetch = context;
+	char digest[STORE_DIGEST_BYTES];
 
 	fetch->search = NULL;
 	free(fetch->manifest);
@@ -630,6 +666,11 @@ on_found(void *context, const struct sources *found)
 	fetch->manifest = found->manifest;
 	fetch->manifest_bytes = found->manifest_bytes;
 	fetch->peers = *found->peers;
+	fetch->missed = found->missed && found->peers->count == 0;
+	/* A llama-server's file does not come from a registry either. */
+	fetch->is_private |= found->manifest_bytes > 0 &&
+	    (manifest_is_local(found->manifest, found->manifest_bytes) ||
+	    gguf_of_manifest(digest, found->manifest, found->manifest_bytes));
 	fetch->blobs = parse_blob_sizes(found->manifest, found->manifest_bytes);
 	if (found->peers->count == 0 && found->why[0] != '\0') {
 		str_clip(fetch->why, sizeof(fetch->why), found->why);
@@ -662,17 +703,20 @@ pull_start(struct worker *worker, const struct subrequest_options *query,
 	uv_timer_init(&worker->loop, &fetch->timer);
 	fetch->worker = worker;
 	fetch->events = *events;
+	fetch->senders = json_object();
 	fetch->timeout_ms = timeout_ms;
 	fetch->query = *query;
 	fetch->query.body = body;
 	fetch->query.path = "/api/pull";
 	request = json_loadb(body, query->length, 0, NULL);
 	fetch->repair = json_get_flag(request, "repair");
+	fetch->peers_only = json_get_flag(request, "peers_only");
 	json_decref(request);
 	str_set(fetch->model, sizeof(fetch->model), model);
 	report_line(fetch, "status", "looking for the model on other nodes",
 	    "");
-	if (begin_search(fetch, false) || pull_from_origin(fetch))
+	if (begin_search(fetch, false) ||
+	    (!fetch->peers_only && pull_from_origin(fetch)))
 		return fetch;
 	pull_stop(fetch);
 	return NULL;

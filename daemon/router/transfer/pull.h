@@ -2,8 +2,8 @@
  * Pulls a model to a local Ollama.  Other nodes that have the model are tried
  * first: its files are uploaded to Ollama, which then pulls the manifest and
  * any missing files under a temporary name from a loopback registry
- * (sources.h).  If no node has the model, or the transfer fails, Ollama runs
- * the original pull from the internet.
+ * (sources.h).  If no node has the model, or the transfer of a public model
+ * fails, Ollama runs the original pull from the internet.
  */
 #ifndef DROVER_ROUTER_TRANSFER_PULL_H
 #define DROVER_ROUTER_TRANSFER_PULL_H

@@ -109,8 +109,17 @@ static void	fetch_range(struct blob_connection *connection);
 static void
 on_head(void *context, int status, const char *type)
 {
+	struct blob_connection *connection = context;
+	json_t *senders = connection->registry->options.senders;
+
 	(void)type;
-	((struct blob_connection *)context)->source_ok = status == 200;
+	connection->source_ok = status == 200;
+	if (!connection->source_ok)
+		return;
+	if (json_object_get(senders, connection->digest) == NULL)
+		json_object_set_new(senders, connection->digest, json_object());
+	json_object_set_new(json_object_get(senders, connection->digest),
+	    connection->source.target.node, json_true());
 }
 
 /* Read from the source only while Ollama and the disk keep up. */

@@ -74,7 +74,8 @@ finish_search(struct source_search *search)
 	const struct sources sources = { &search->peers,
 		search->manifest, search->manifest_bytes,
 		search->why[0] == '\0' && search->missed ?
-		"the nodes that have the model do not respond" : search->why };
+		"the nodes that have the model do not respond" : search->why,
+		search->missed };
 
 	/* The memory is freed later by the loop. */
 	search->manifest = NULL;
@@ -266,7 +267,6 @@ query_next(struct source_search *search)
 			finish_search(search);
 		return;
 	}
-	/* Older nodes do not have /api/v1/store/coming. */
 	buf_text(&lines, search->asked > search->holders.whole_count ?
 	    "/api/v1/store/coming" : "/api/v1/store/manifest");
 	registry_add_model(&lines, search->peer);
@@ -300,7 +300,7 @@ sources_search(struct worker *worker, const struct backend_ref *target,
 	search->context = context;
 	str_set(search->model, sizeof(search->model), model);
 	begin_round(search);
-	if (search->holders.on_target) {
+	if (search->holders.on_target && !options.peers_only) {
 		free(search);
 		return NULL;
 	}

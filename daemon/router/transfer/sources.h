@@ -86,18 +86,21 @@ struct sources {
 	char				*manifest; /* freed by found() */
 	size_t				 manifest_bytes;
 	const char			*why;	/* why there is none, or "" */
+	/* A node that has the model has not responded. */
+	bool				 missed;
 };
 typedef void	sources_found(void *context, const struct sources *sources);
 
 struct search_options {
 	bool	whole;		/* accept only complete replicas */
 	bool	repair;		/* the target lacks some of its files */
+	bool	peers_only;	/* the request is never for an update */
 };
 
 /*
  * Start a search, which calls found() once, from the loop.  Returns NULL if
  * the target has the model and needs no repair, since a repeated pull asks for
- * a newer version.
+ * a newer version.  With peers_only, such a search finds no source instead.
  */
 struct source_search *sources_search(struct worker *worker,
 	    const struct backend_ref *target, const char *model,
@@ -127,6 +130,8 @@ struct registry_options {
 	json_t			*sizes;		/* blob sizes by digest */
 	/* Receives each source's error; see registry_describe_error(). */
 	char			*error;
+	/* Receives, for each digest, an object whose keys are its senders. */
+	json_t			*senders;
 };
 
 /*

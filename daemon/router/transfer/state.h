@@ -29,6 +29,7 @@
 
 struct transfer {
 	struct drover_transfer_row	 row;
+	int64_t				 clock_offset_ns;
 	void				(*cancel)(void *context);
 	void				*context;
 };

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/clock_step.h"
 #include "lib/str.h"
 
 static struct transfer *
@@ -86,7 +87,8 @@ transfers_begin(struct transfers *transfers, struct drover_transfer_row *row,
 	if (make_room(transfers, now_ns)) {
 		make_unique(transfers, row);
 		transfers->transfers[transfers->count++] = (struct transfer){
-			.row = *row, .cancel = cancel, .context = context };
+			.row = *row, .cancel = cancel, .context = context,
+			.clock_offset_ns = clock_step_get_offset_ns() };
 		error = 0;
 	}
 	uv_mutex_unlock(&transfers->mutex);
@@ -103,6 +105,8 @@ transfers_show(struct transfers *transfers,
 	transfer = find_transfer(transfers, row->id);
 	assert(transfer != NULL && transfer->row.ended == 0);
 	transfer->row = *row;
+	transfer->row.started = clock_step_follow_ns(row->started,
+	    transfer->clock_offset_ns);
 	uv_mutex_unlock(&transfers->mutex);
 }
 

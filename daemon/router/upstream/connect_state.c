@@ -52,6 +52,8 @@ connect_state_make(struct worker *worker,
 	pending->address_count = upstream->address_count;
 	pending->address = 0;
 	pending->is_local = upstream->is_local;
+	/* An intercepted client has chosen the address itself. */
+	pending->user_code = upstream->verbatim ? 0 : upstream->user_code;
 	pending->proxied = upstream->url.proxy != NULL;
 	pending->cluster = 0;
 	if (upstream->url.secure) {

@@ -29,6 +29,7 @@ struct connect_state {
 	union address	addresses[HOP_ADDRESSES_MAX];
 	unsigned int	address_count;
 	unsigned int	address;	/* index of the current address */
+	uint32_t	user_code;	/* see struct upstream */
 	bool		is_local;
 	bool		proxied;	/* the addresses are a proxy's */
 	/*

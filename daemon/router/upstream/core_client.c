@@ -11,7 +11,7 @@
 
 #include <jansson.h>
 
-#include "api/api.h"
+#include "api/limits.h"
 #include "lib/buf.h"
 #include "lib/str.h"
 #include "lib/util.h"

@@ -6,7 +6,9 @@
 
 #include "lib/hash.h"
 #include "lib/str.h"
+#include "net/address.h"
 #include "router/engine/client.h"
+#include "router/engine/strangers.h"
 #include "router/engine/worker.h"
 #include "router/upstream/connect_state.h"
 #include "router/upstream/remote_clusters.h"
@@ -21,6 +23,7 @@ struct connection {
 	union address		 address;
 	uint64_t		 kept_ms;
 	uint64_t		 cluster;	/* see struct connect_state */
+	uint32_t		 user_code;	/* likewise */
 };
 
 struct upstream_request {
@@ -261,6 +264,18 @@ is_expected_peer(const struct upstream_request *outgoing, const struct tls *tls)
 	    &peer.identity);
 }
 
+/* Another user can take the port before the core notices. */
+static bool
+is_expected_user(const struct connection *connection)
+{
+	uint32_t code = connection->user_code;
+	uv_os_fd_t fd;
+
+	return code == 0 ||
+	    (uv_fileno(&connection->http.stream.uv.handle, &fd) == 0 &&
+	    strangers_check_socket(fd, code - 1));
+}
+
 /* A peer must prove that it is the expected node. */
 static void
 on_ready(struct stream *stream)
@@ -275,7 +290,16 @@ on_ready(struct stream *stream)
 		    "a different node responded at that address");
 		return;
 	}
-	connection_send(connection);
+	/* A host can also vanish after it has acknowledged the request. */
+	if (connection->http.session == NULL &&
+	    connection->address.any.sa_family != AF_UNIX &&
+	    !address_is_loopback(&connection->address.any))
+		peer_socket_watch(&stream->uv.tcp);
+	if (is_expected_user(connection))
+		connection_send(connection);
+	else
+		fail_request(outgoing, true,
+		    "the port no longer belongs to the server's user");
 }
 
 static void	connection_begin(struct upstream_request *outgoing,
@@ -467,6 +491,7 @@ connection_new(struct upstream_request *outgoing)
 	    &connection_events, &worker->scratch);
 	connection->worker = worker;
 	connection->cluster = outgoing->pending->cluster;
+	connection->user_code = outgoing->pending->user_code;
 	if (!outgoing->pending->is_local || connection->cluster != 0)
 		connection->http.session = make_session;
 	connection->http.response.events = &outgoing->events->response;
@@ -483,6 +508,7 @@ find_kept_at(struct upstream_request *outgoing, const void *address)
 	for (; *link != NULL; link = &(*link)->next) {
 		connection = *link;
 		if (is_to_peer(connection) == pending->is_local ||
+		    connection->user_code != pending->user_code ||
 		    connection->cluster != pending->cluster || memcmp(
 		    (const void *)&connection->address, address,
 		    sizeof(connection->address)) != 0)
@@ -656,7 +682,7 @@ upstream_is_dead(const struct upstream_request *outgoing)
 
 	return uv_now(&outgoing->worker->loop) - outgoing->active_ms >=
 	    PEER_SOCKET_DEAD_MS && connection != NULL &&
-	    is_to_peer(connection) &&
+	    connection->cluster == 0 &&
 	    peer_socket_is_dead(&connection->http.stream.uv.tcp);
 }
 

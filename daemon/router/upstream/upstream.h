@@ -114,7 +114,7 @@ uint64_t upstream_silent_ms(const struct upstream_request *outgoing,
 bool	upstream_try_next_address(struct upstream_request *outgoing);
 /* Check whether another node has accepted the connection and started TLS. */
 bool	upstream_has_reached_peer(const struct upstream_request *outgoing);
-/* Check whether another node has stopped acknowledging the request's data. */
+/* Check whether a node or a host has stopped acknowledging the request. */
 bool	upstream_is_dead(const struct upstream_request *outgoing);
 /* Close the idle connections that have expired, or all of them. */
 void	upstream_sweep(struct worker *worker, bool all);
