@@ -8,11 +8,10 @@
 #include "protocol/outcome.h"
 #include "protocol/redact.h"
 #include "serverlog/log_path.h"
+#include "text/token_speed.h"
 
 /* A client can provoke a long error, so limit the work of matching it. */
 #define MESSAGE_BYTES		8192
-/* Tokens arrive in bursts, so a shorter time says nothing about the speed. */
-#define SPEED_SPAN_MS		200
 /* This status stands for a client that has left. */
 #define STATUS_CLIENT_LEFT	499
 
@@ -60,8 +59,7 @@ measure_times(struct request_report *record, const struct exchange *exchange)
 	if (tokens == 0)
 		return;
 	record->generation_ms = fmax(span_ms, 0);
-	if (tokens > 1 && span_ms >= SPEED_SPAN_MS)
-		record->speed = MS_PER_S * (tokens - 1.0) / span_ms;
+	record->speed = token_speed_of_stream(tokens, span_ms);
 }
 
 void
@@ -92,7 +90,7 @@ count_usage(struct request_report *record, const struct exchange *exchange)
 	record->prompt_ms = known(reported.report.prompt_ms);
 	if (reported.report.generation_ms > 0) {
 		record->generation_ms = reported.report.generation_ms;
-		record->speed = known(MS_PER_S * record->output_tokens /
+		record->speed = token_speed(record->output_tokens,
 		    record->generation_ms);
 	}
 }

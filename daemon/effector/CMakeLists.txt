@@ -1,10 +1,4 @@
-# drover-effector: runs plan steps.  The core also links the message format
-# and the code that determines which operations are available.
-add_library(drover-effector-message STATIC
-	diagnosis_json.c gpu_setup.c hook.c message.c note.c tuned.c
-	server/owner_record.c spread/spread_status.c)
-target_link_libraries(drover-effector-message PUBLIC drover-backend
-	drover-detect drover-flight drover-rules drover-text PkgConfig::JANSSON)
+# drover-effector: runs plan steps.
 add_library(drover-effector-room STATIC
 	builtin.c effect.c journal.c place.c socket.c
 	examine/clue.c examine/evidence.c examine/examine.c examine/monitor.c
@@ -14,7 +8,7 @@ add_library(drover-effector-room STATIC
 	rights/server_task.c rights/server_user.c
 	server/container.c server/dead_server.c server/exposure.c
 	server/family.c server/occupant.c
-	server/owner.c server/owner_evidence.c server/owner_group.c
+	server/owner.c server/owner_evidence.c
 	server/owner_inspect.c server/runner.c server/supervised.c
 	server/transient.c server/unit.c server/unit_drop_in.c
 	settings/server_change.c settings/server_owner.c
@@ -45,9 +39,10 @@ target_sources(drover-effector-room PRIVATE
 	unprivileged/examine/check_threads.c unprivileged/examine/history.c
 	unprivileged/examine/message.c unprivileged/examine/path.c
 	unprivileged/examine/query.c unprivileged/examine/quote.c)
-target_link_libraries(drover-effector-room PUBLIC drover-effector-message
+target_link_libraries(drover-effector-room PUBLIC drover-owner-group
+	drover-effector-message
 	drover-child-loop drover-collect drover-config drover-process
-	drover-errors drover-http-curl drover-plan drover-rules drover-replica
+	drover-errors drover-http-curl drover-plan-parts drover-rules drover-replica
 	drover-serverlog
 	drover-static drover-text PkgConfig::LIBUV ${CMAKE_DL_LIBS})
 add_executable(drover-effector effector.c sha.c)

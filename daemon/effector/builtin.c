@@ -2,7 +2,7 @@
 #include "effector/hook.h"
 #include "lib/str.h"
 #include "lib/util.h"
-#include "plan/terms.h"
+#include "plan/offer.h"
 #include "process/child.h"
 #include "process/config_copy.h"
 #include "rules/plan.h"
@@ -243,8 +243,8 @@ find_hook(const char *op, const struct config *config, bool probe, char *path,
 
 /*
  * Strip the parts of the argument that only built-in operations use: the
- * models to reload after a restart, the unload mode, and the digest of an
- * offer.  They are not part of the hook interface.
+ * models to reload after a restart, the mode of an unload or pull, and the
+ * digest of an offer.  They are not part of the hook interface.
  */
 static char *
 argument_of(char **argv, struct step_input *input)
@@ -253,9 +253,11 @@ argument_of(char **argv, struct step_input *input)
 
 	if (strcmp(argv[ACT_OP], "backend.restart") == 0)
 		return (char *)"";
-	if (strcmp(argv[ACT_OP], "model.unload") == 0)
+	if (strcmp(argv[ACT_OP], "model.unload") == 0 ||
+	    strcmp(argv[ACT_OP], "model.pull") == 0)
 		return input->operand;
-	if (strcmp(argv[ACT_OP], "settings.restore") == 0)
+	if (strcmp(argv[ACT_OP], "settings.restore") == 0 ||
+	    strcmp(argv[ACT_OP], "disk.clean") == 0)
 		return (char *)terms_parse_offer(input->operand, &offer);
 	return argv[ACT_ARGUMENT];
 }

@@ -212,9 +212,9 @@ long	ask_unload(const struct config_backend_entry *backend,
 void	ask_delete(const struct config_backend_entry *backend,
 	    const char *model, long wait_ms);
 /*
- * Send a request to the local router, with a header such as "name: value".  The
- * response's headers are written to "head", unless it is NULL.  A "wait_ms" of
- * 0 means no time limit.
+ * Send a request to the local router, with a header such as "name: value", or
+ * one on each line.  The response's headers are written to "head", unless it is
+ * NULL.  A "wait_ms" of 0 means no time limit.
  */
 long	ask_router(const struct config *config, const char *path,
 	    const char *header, const json_t *body, long wait_ms,

@@ -95,7 +95,7 @@ finish(struct effect *effect)
 		return;
 	message.code = code_of(effect);
 	describe(effect, message.text);
-	/* Older nodes parse the text of a result that has measurements. */
+	/* A step that reports measurements composes its own text. */
 	if (message.measurements[0] == '\0')
 		secret_remove(message.text, sizeof(message.text), NULL,
 		    SECRET_MARK);

@@ -23,11 +23,6 @@
 #define JOURNAL_BYTES_MAX	(16 * 1024 * 1024)
 #define JOURNAL_JOBS_MAX	64
 #define JOURNAL_FENCES_MAX	256
-/*
- * Whoever replaces the node's log writes this file in the state directory.  It
- * holds the last index that the two logs have in common; see journal_rewind().
- */
-#define JOURNAL_REWIND		"effector.rewind"
 
 enum job_state {
 	JOB_ACCEPTED,

@@ -12,7 +12,7 @@
 
 #include "backend/store_protocol.h"
 #include "effector/builtin.h"
-#include "effector/logs/log_request.h"
+#include "effector/log_request.h"
 #include "lib/str.h"
 #include "process/grant.h"
 #include "process/log.h"

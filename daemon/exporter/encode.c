@@ -164,12 +164,15 @@ add_attributes(struct json_writer *text, const json_t *entry,
 {
 	enum attribute_scope scope = operation == NULL ? ANY :
 	    json_get_flag(entry, "stream") ? STREAM : MODEL;
+	/* Without a response, the log has only the router's estimate. */
+	bool has_usage = json_get_integer(entry, "status") == 200;
 	char number[24];
 	size_t i;
 
 	add_text(text, "gen_ai.operation.name", operation);
 	for (i = 0; i < ARRAY_SIZE(attributes); i++)
-		if (attributes[i].scope <= scope)
+		if (attributes[i].scope <= scope && (has_usage ||
+		    !str_has_prefix(attributes[i].name, "gen_ai.usage.")))
 			add_attribute(text, &attributes[i],
 			    json_object_get(entry, attributes[i].member));
 	add_text(text, "error.type", error_type(entry, number));

@@ -32,6 +32,7 @@
 #include "lib/clock.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "net/address.h"
 #include "process/child_configuration.h"
 #include "process/child_loop.h"
 #include "process/log.h"
@@ -392,24 +393,19 @@ describe_source(struct exporter *exporter)
 {
 	struct telemetry_source *source = &exporter->source;
 	const struct config *config = exporter->config;
-	const char *listen = config->router.listen;
-	const char *port = strrchr(listen, ':');
+	struct address_host listen;
 
 	memset(source, 0, sizeof(*source));
 	config_node_name(config, source->node);
 	(void)gethostname(source->host, sizeof(source->host) - 1);
 	source->scheme = config->router.certificate[0] != '\0' ? "https" :
 	    "http";
-	if (port == NULL)
+	if (address_host_read(&listen, config->router.listen, "") != 0)
 		return;
-	source->port = (unsigned int)strtoul(port + 1, NULL, 10);
-	listen += *listen == '[';
-	if (str_build(source->address, sizeof(source->address), "%.*s",
-	    (int)(port - listen) - (port[-1] == ']'), listen) != 0)
-		return;
+	source->port = (unsigned int)atoi(listen.port);
 	/* Report a wildcard address as the host name. */
-	if (strcmp(source->address, "0.0.0.0") == 0 ||
-	    strcmp(source->address, "::") == 0)
+	if (str_copy(source->address, sizeof(source->address),
+	    listen.name) != 0 || address_is_wildcard(listen.name))
 		str_set(source->address, sizeof(source->address), source->host);
 }
 

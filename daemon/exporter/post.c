@@ -4,10 +4,9 @@
  * configuration can be reloaded in the meantime.
  */
 #include "exporter/exporter.h"
-#include "lib/file.h"
 #include "lib/json_get.h"
-#include "lib/protected.h"
 #include "lib/str.h"
+#include "lib/text_file.h"
 #include "lib/util.h"
 
 #include <errno.h>
@@ -89,19 +88,18 @@ post_judge(struct post *post, long status, const char *body)
 static int
 read_headers(const char *path, struct http_curl *request)
 {
-	char text[HEADERS_BYTES + 2], *rest = text, *line;
-	ssize_t length;
+	struct text_file file;
+	char *rest, *line;
+	int error;
 
 	if (path[0] == '\0')
 		return 0;
-	length = file_read_text(path, 0, text, sizeof(text));
-	if (length > HEADERS_BYTES)
-		length = -EFBIG;
-	while (length > 0 && (line = strsep(&rest, "\r\n")) != NULL)
+	error = text_file_load(&file, path, 0, HEADERS_BYTES);
+	for (rest = file.text; (line = strsep(&rest, "\r\n")) != NULL;)
 		if (line[0] != '#' && strchr(line, ':') != NULL)
 			http_curl_header(request, "%s", line);
-	explicit_bzero(text, sizeof(text));
-	return length < 0 ? (int)length : 0;
+	text_file_free(&file);
+	return error;
 }
 
 static void
@@ -131,8 +129,7 @@ post_send(struct post *post)
 	http_curl_header(&request, "Content-Type: application/json");
 	/* The empty Expect header stops curl from waiting for 100 Continue. */
 	http_curl_header(&request, "Expect:");
-	error = read_headers(protected_path(post->headers,
-	    (char [PATH_MAX]){ 0 }), &request);
+	error = read_headers(post->headers, &request);
 	if (post->connection == NULL)
 		post->connection = curl_easy_init();
 	request.handle = post->connection;
@@ -142,7 +139,8 @@ post_send(struct post *post)
 	post->why[0] = '\0';
 	if (error != 0)
 		str_fmt(post->why, sizeof(post->why), "%s: %s",
-		    CLIP(post->headers, 50), CLIP(strerror(-error), 40));
+		    CLIP(post->headers, 50),
+		    CLIP(text_file_strerror(error), 40));
 	else
 		perform_request(post, &request);
 	http_curl_free(&request);

@@ -1,5 +1,5 @@
 /*
- * drover-join implements "droverd join TOKEN" and "droverd leave".  droverd(8)
+ * drover-join implements "droverd join" and "droverd leave".  droverd(8)
  * executes it as the owner of the state directory, with the lock held.
  */
 #include <errno.h>
@@ -21,7 +21,6 @@
 
 /* The cluster needs a few seconds to notice that a stopped node is down. */
 #define DOWN_MS		10000
-/* Retry slowly, because older leaders write each refusal to the audit log. */
 #define AGAIN_S		2
 
 enum join_exit {

@@ -73,18 +73,25 @@ link_to_state(const struct lend *lend, const char *name)
 	return symlink(target, path) == 0 ? 0 : -errno;
 }
 
-/* Create a directory in STATE in which the router may create files. */
+/* Create a directory in which the router may create files. */
 static int
-share_directory(const struct lend *lend, const char *name)
+open_directory(const struct lend *lend, const char *parent, const char *name)
 {
 	char path[PATH_ROOM];
 	int error;
 
-	str_setf(path, sizeof(path), "%s/%s", lend->state, name);
+	str_setf(path, sizeof(path), "%s/%s", parent, name);
 	error = make_directory(path, 0700);
-	if (error == 0)
-		error = grant(path, lend->router->uid, GRANT_READ |
-		    GRANT_WRITE | GRANT_SEARCH);
+	return error != 0 ? error : grant(path, lend->router->uid, GRANT_READ |
+	    GRANT_WRITE | GRANT_SEARCH);
+}
+
+/* Create such a directory in STATE, and link to it. */
+static int
+share_directory(const struct lend *lend, const char *name)
+{
+	int error = open_directory(lend, lend->state, name);
+
 	return error == 0 ? link_to_state(lend, name) : error;
 }
 
@@ -118,6 +125,8 @@ make_directories(struct lend *lend, const char *runtime)
 		error = share_directory(lend, GRANT_DOWNLOADS);
 	if (error == 0)
 		error = share_directory(lend, GRANT_USAGE);
+	if (error == 0)
+		error = open_directory(lend, runtime, GRANT_RECENT);
 	return error == 0 ? link_to_state(lend, "access.log") : error;
 }
 

@@ -9,14 +9,17 @@
 
 #include "config/node_name.h"
 #include "lib/str.h"
+#include "lib/text_file.h"
 #include "lib/version.h"
-#include "parent/program.h"
 #include "parent/replace.h"
 #include "parent/run.h"
 #include "parent/runtime.h"
 #include "process/directory.h"
 #include "process/log.h"
+#include "process/program.h"
 #include "tls/certified_name.h"
+
+#define TOKEN_FILE_BYTES_MAX	65536
 
 /*
  * Create and lock a directory, or exit on failure.  "error" is the result of
@@ -164,24 +167,19 @@ run_daemon(const struct droverd_options *options, struct settings *settings,
 static void
 export_token(const struct droverd_options *options)
 {
-	bool here = options->token_file != NULL &&
-	    strcmp(options->token_file, "-") == 0;
-	const char *token = options->token;
-	char text[4096];
-	FILE *file;
+	const char *path = options->token_file;
+	struct text_file file = { 0 };
+	int error = path == NULL ? 0 : strcmp(path, "-") == 0 ?
+	    text_file_read(&file, STDIN_FILENO, TOKEN_FILE_BYTES_MAX) :
+	    text_file_load(&file, path, 0, TOKEN_FILE_BYTES_MAX);
 
-	if (options->token_file != NULL) {
-		file = here ? stdin : fopen(options->token_file, "re");
-		if (file == NULL)
-			fatal(DROVERD_EXIT_USAGE, "%s: %s",
-			    options->token_file, strerror(errno));
-		text[fread(text, 1, sizeof(text) - 1, file)] = '\0';
-		token = text;
-		if (!here)
-			fclose(file);
-	}
-	if (options->join && setenv("DROVER_JOIN_TOKEN", token, 1) != 0)
+	if (error != 0)
+		fatal(DROVERD_EXIT_USAGE, "%s: %s", path,
+		    text_file_strerror(error));
+	if (options->join && setenv("DROVER_JOIN_TOKEN",
+	    path != NULL ? file.text : options->token, 1) != 0)
 		fatal(DROVERD_EXIT_FAILED, "%s", strerror(errno));
+	text_file_free(&file);
 	if (!options->join)
 		(void)unsetenv("DROVER_JOIN_TOKEN");
 }
@@ -240,6 +238,25 @@ open_standard_descriptors(void)
 		close(fd);
 }
 
+/* Check that this program can replace a running droverd of that version. */
+static int
+check_upgrade(struct settings *settings, const char *version)
+{
+	struct config_errors errors = {
+		.upgrades = config_had_former_meanings(version) };
+	struct config *config = NULL;
+	int error = settings_load(settings);
+
+	if (error == 0 && errors.upgrades)
+		error = config_load(&config, settings->file, &errors);
+	for (size_t i = 0; i < errors.count; i++)
+		log_warnx("%s", errors.errors[i].text);
+	config_errors_free(&errors);
+	config_free(config);
+	config_free(settings->config);
+	return error == 0 ? DROVERD_EXIT_OK : DROVERD_EXIT_FAILED;
+}
+
 int
 main(int argc, char **argv)
 {
@@ -251,18 +268,15 @@ main(int argc, char **argv)
 	open_standard_descriptors();
 	/* After an upgrade, the previous version has set the variable. */
 	(void)unsetenv(NODE_NAME_ENVIRONMENT);
-	(void)setenv(ROUTER_KEY_ENVIRONMENT, "yes", 1);
 	options_read(argc, argv, &options);
 	log_init("droverd", options.verbose ? LOG_LEVEL_DEBUG : LOG_LEVEL_INFO);
 	settings.service = options.service;
 	settings.verbose = options.verbose;
 	if (settings_find(&settings, options.configuration) != 0)
 		fatal(DROVERD_EXIT_USAGE, "the path given with -f is too long");
-	if (options.check && getenv(REPLACE_CHECK_ENVIRONMENT) != NULL) {
-		error = settings_load(&settings);
-		config_free(settings.config);
-		return error == 0 ? DROVERD_EXIT_OK : DROVERD_EXIT_FAILED;
-	}
+	if (options.check && getenv(REPLACE_CHECK_ENVIRONMENT) != NULL)
+		return check_upgrade(&settings,
+		    getenv(REPLACE_CHECK_ENVIRONMENT));
 	if (options.check && options.service &&
 	    broker_check(settings.file, options.user, options.router_user) > 0)
 		return DROVERD_EXIT_FAILED;

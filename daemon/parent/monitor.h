@@ -8,13 +8,6 @@
 
 #include "process/child.h"
 
-/*
- * A file in the runtime directory that describes the current router for
- * "droverctl doctor".  It is a JSON object with the numbers "pid" and
- * "unexpected_calls", the boolean "shares_user", and the members of struct
- * child_confinement.
- */
-#define MONITOR_FILE		"confinement.json"
 /* The number of different calls that are logged for one process. */
 #define MONITOR_CALLS_MAX	16
 

@@ -23,7 +23,7 @@ print_help(void)
 	    "               [--service [--user user]]\n"
 	    "       droverd join [-f file] [-s directory] "
 	    "[--service [--user user]]\n"
-	    "               [--name name] token | --token-file file\n"
+	    "               [--name name] [--token-file file | token]\n"
 	    "       droverd leave [-f file] [-s directory] "
 	    "[--service [--user user]]\n\n", stdout);
 #define OPTION(letter, name, argument, complete, help)			\
@@ -57,7 +57,7 @@ store_long_option(struct droverd_options *options, const char *name)
 		options->token_file = optarg;
 }
 
-/* Parse the optional command, "join TOKEN" or "leave". */
+/* Parse the optional command, "join [TOKEN]" or "leave". */
 static void
 parse_command(int argc, char **argv, struct droverd_options *options)
 {
@@ -67,11 +67,21 @@ parse_command(int argc, char **argv, struct droverd_options *options)
 		return;
 	optind++;
 	options->join = true;
-	if (options->token_file != NULL)
-		return;
-	if (optind == argc)
+	if (options->token_file == NULL && optind < argc)
+		options->token = argv[optind++];
+}
+
+/* An argument would be visible in the process list, and in sudo's log. */
+static const char *
+read_token(void)
+{
+	static char line[4096];
+	const char *token = isatty(STDIN_FILENO) ?
+	    getpass("Invitation token: ") : fgets(line, sizeof(line), stdin);
+
+	if (token == NULL || token[0] == '\0')
 		usage_error("join requires an invitation token");
-	options->token = argv[optind++];
+	return token;
 }
 
 static void
@@ -122,6 +132,13 @@ options_read(int argc, char **argv, struct droverd_options *options)
 		}
 	parse_command(argc, argv, options);
 	check_combinations(argc, argv, options);
+	/* A terminal would echo a token that is read as a file. */
+	if (options->token_file != NULL && isatty(STDIN_FILENO) &&
+	    strcmp(options->token_file, "-") == 0)
+		options->token_file = NULL;
+	if (options->join && options->token == NULL &&
+	    options->token_file == NULL)
+		options->token = read_token();
 	if (options->user == NULL)
 		options->user = "drover";
 	options->router_user_given = options->router_user != NULL;

@@ -12,10 +12,11 @@
 #include <unistd.h>
 
 #include "lib/clock.h"
+#include "lib/clock_step.h"
 #include "lib/file.h"
-#include "parent/launch.h"
-#include "parent/program.h"
+#include "process/launch.h"
 #include "process/log.h"
+#include "process/program.h"
 
 #define ARGUMENTS_MAX	13
 /* Messages read per call, so that one child cannot starve the others. */
@@ -190,6 +191,7 @@ process_start(struct process *process, int64_t now_ns)
 	monitor_init(&process->monitor);
 	process->asks_replacement = false;
 	process->started_wall_ns = clock_ns(CLOCK_REALTIME);
+	process->clock_offset_ns = clock_step_get_offset_ns();
 	log_debug("%s: started %s, process %ld", process->name, path,
 	    (long)process->pid);
 	process_act(process, supervise_started(&process->supervised, now_ns),
@@ -418,7 +420,8 @@ process_status(const struct process *process, struct child_status *status)
 	    process->supervised.state == DROVER_PROCESS_STATE_HUNG ?
 	    process->supervised.last_message : process->supervised.message,
 	    sizeof(status->message));
-	status->started_ns = process->started_wall_ns;
+	status->started_ns = clock_step_follow_ns(process->started_wall_ns,
+	    process->clock_offset_ns);
 	status->pid = process->pid;
 	status->restarts = process->supervised.restarts;
 	status->state = (uint8_t)process->supervised.state;

@@ -95,6 +95,7 @@ struct process {
 	pid_t				 pid;		/* 0 if not running */
 	int				 control;	/* -1 if closed */
 	int64_t				 started_wall_ns;
+	int64_t				 clock_offset_ns;
 	bool				 changed; /* state changed recently */
 	/* The core has been sent this process's current status. */
 	bool				 reported;

@@ -11,6 +11,7 @@
 #include "lib/spawn.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "lib/version.h"
 #include "process/log.h"
 
 /*
@@ -257,7 +258,7 @@ replace_check_upgrade(const char *path, char **argv)
 {
 	char **arguments = insert_word(argv, 1, "-n");
 	char **environment = insert_word(environ, 0,
-	    REPLACE_CHECK_ENVIRONMENT "=yes");
+	    REPLACE_CHECK_ENVIRONMENT "=" DROVER_VERSION);
 	const struct spawn_options options = { .file = path, .argv = arguments,
 		.environment = environment, .unblock_signals = true,
 		.dies_with_parent = true };

@@ -8,7 +8,7 @@
 #define DROVER_PARENT_REPLACE_H
 
 #include "parent/process.h"
-#include "parent/program.h"
+#include "process/program.h"
 
 /* Maximum number of draining routers.  Beyond that, one is killed. */
 #define REPLACE_FORMERS_MAX	4
@@ -19,8 +19,8 @@
 #define REPLACE_RETRY_MAX_S	60
 /*
  * With this variable, "droverd -n" rejects only a configuration with which it
- * cannot start.  Versions that ignore the variable make the stricter check.
- * packaging/upgrade-service sets it too.
+ * cannot start, or whose meaning would change.  The value is the running
+ * version.  packaging/upgrade-service sets it too.
  */
 #define REPLACE_CHECK_ENVIRONMENT	"DROVER_UPGRADE_CHECK"
 

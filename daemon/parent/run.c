@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "lib/clock.h"
+#include "lib/clock_step.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "parent/log_repair.h"
@@ -42,6 +43,7 @@ struct parent {
 	struct ports		 ports;
 	struct replace		 replace;	/* router replacement */
 	struct child_status	 own;		/* the parent's own status */
+	int64_t			 clock_offset_ns;	/* at its start */
 	bool			 own_told;
 	/* The core has been up at least once. */
 	bool			 ready;
@@ -98,6 +100,7 @@ parent_open(struct parent *parent, const struct run_plan *plan)
 	parent->own = (struct child_status){ .name = "parent", .pid = getpid(),
 		.started_ns = clock_ns(CLOCK_REALTIME),
 		.state = DROVER_PROCESS_STATE_UP };
+	parent->clock_offset_ns = clock_step_get_offset_ns();
 	for (i = 0; i < PROCESSES; i++)
 		process_init(&parent->processes[i], i, plan->setup);
 	parent->processes[PROCESS_router].ports = &parent->ports;
@@ -404,8 +407,10 @@ update_core(struct parent *parent)
 
 	if (!core_is_up(parent))
 		return true;
-	parent->own_told = parent->own_told ||
-	    send_status(parent, &parent->own);
+	status = parent->own;
+	status.started_ns = clock_step_follow_ns(status.started_ns,
+	    parent->clock_offset_ns);
+	parent->own_told = parent->own_told || send_status(parent, &status);
 	if (!parent->own_told)
 		return false;
 	for (i = 0; i < PROCESSES; i++) {

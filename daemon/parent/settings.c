@@ -6,7 +6,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "config/idle.h"
 #include "parent/run.h"
 #include "process/config_copy.h"
 #include "process/log.h"
@@ -46,13 +45,6 @@ settings_find(struct settings *settings, const char *wanted)
 		return -ENAMETOOLONG;
 	settings->file = settings->path;
 	return 0;
-}
-
-static void
-warn_idle(const struct config_change *change, void *context)
-{
-	(void)context;
-	log_warnx("%s: %s: " IDLE_WORDS, change->path, change->new_text);
 }
 
 /*
@@ -109,7 +101,6 @@ settings_load(struct settings *settings)
 	free(text);
 	if (error != 0)
 		return error;
-	(void)config_idle(config, warn_idle, NULL);
 	if (settings->lend != NULL)
 		lend_configuration(settings->lend, config);
 	if (settings->passed_file != NULL)

@@ -3,7 +3,7 @@ add_library(drover-recorder-room STATIC exporter_process.c
 	retention.c rrd_process.c)
 target_link_libraries(drover-recorder-room PUBLIC
 	drover-child-configuration drover-config drover-flight
-	drover-child-loop drover-parent drover-process drover-series-files
+	drover-child-loop drover-process drover-series-files
 	drover-static drover-text PkgConfig::LIBUV)
 add_executable(drover-recorder recorder.c)
 target_link_libraries(drover-recorder PRIVATE drover-recorder-room)

@@ -8,9 +8,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "parent/launch.h"
-#include "parent/program.h"
+#include "process/launch.h"
 #include "process/log.h"
+#include "process/program.h"
 #include "store/recorder_message.h"
 
 #define PROGRAM		"drover-exporter"

@@ -180,7 +180,10 @@ report_result(struct recorder *recorder, const char *what, int error)
 		return;
 	if (error != 0) {
 		str_fmt(text, sizeof(text), "%s: write failed: %s",
-		    CLIP(what, 30), CLIP(strerror(-error), 40));
+		    CLIP(what, 30), error == -EUCLEAN ? "the file is damaged" :
+		    CLIP(strerror(-error), 40));
+	} else if (recorder->missed == 0) {
+		str_set(text, sizeof(text), "recording resumed");
 	} else {
 		str_fmt(text, sizeof(text), "recording resumed; %" PRIu64
 		    " records were lost", recorder->missed);

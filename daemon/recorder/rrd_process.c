@@ -12,7 +12,7 @@
 #include "lib/clock.h"
 #include "lib/spawn.h"
 #include "lib/str.h"
-#include "parent/program.h"
+#include "process/program.h"
 #include "store/series_rrd.h"
 
 /*

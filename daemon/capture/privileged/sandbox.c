@@ -72,12 +72,12 @@ restrict_process(void)
 static int
 restrict_calls(void)
 {
-#ifdef SECCOMP_ARCHITECTURE
+#if SECCOMP_SUPPORTED
 	static const struct call_rule rules[] = {
 		ALLOW(recvmmsg) ALLOW(ppoll) ALLOW(getsockopt) ALLOW(recvmsg)
 		ALLOW_IF(write, IS(0, CAPTURE_CORE_FD))
-		{ __NR_close, true, { IS(0, CAPTURE_CORE_FD) } },
-		ALLOW(close)
+		/* Each packet socket arrives in the first free descriptor. */
+		ALLOW_IF(close, IS(0, STDERR_FILENO))
 		ALLOW_IF(mmap, BITS(2, PROT_EXEC, 0),
 		    BITS(3, MAP_ANONYMOUS | MAP_SHARED, MAP_ANONYMOUS))
 		ALLOW(brk) ALLOW(munmap) ALLOW(mremap) ALLOW(madvise)

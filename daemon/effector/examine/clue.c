@@ -6,7 +6,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-#include "effector/logs/log_request.h"
+#include "effector/log_request.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "text/fault_text.h"
@@ -207,7 +207,7 @@ find_phrase(char phrase[PHRASE_MAX + 1], const char *quotation)
 	}
 }
 
-/* Operators may see what the filter has removed, so tell them how. */
+/* Suggest the command with which root can read the unfiltered line. */
 static void
 advise_on_log(char text[DRAFT_BYTES], const struct examination *exam,
     const struct clue *best)
@@ -223,9 +223,9 @@ advise_on_log(char text[DRAFT_BYTES], const struct examination *exam,
 	}
 	if (strstr(best->quotation, OMISSION) == NULL)
 		return;
-	str_fmt(text, DRAFT_BYTES, "for the whole error, run droverctl logs "
-	    "%s%s%s -l %d", has_node ? node : "", has_node ? "/" : "",
-	    exam->backend->name, LOG_LINES_MAX);
+	str_fmt(text, DRAFT_BYTES, "for the whole error, run as root on its "
+	    "node: droverctl logs %s%s%s -l %d", has_node ? node : "",
+	    has_node ? "/" : "", exam->backend->name, LOG_LINES_MAX);
 	find_phrase(phrase, best->quotation);
 	if (phrase[0] != '\0')
 		str_add(text, DRAFT_BYTES, " | grep '%s'", phrase);

@@ -156,17 +156,19 @@ evidence_read_settings(struct examination *exam, const char *state)
 	evidence->settings = server_state_read(&(struct state_source){
 	    .state_directory = state, .backend = exam->backend,
 	    .owner = &exam->owner, .server = exam->server });
-	evidence->unit_text = calloc(1, UNIT_BYTES);
-	if (evidence->unit_text != NULL)
-		(void)unit_run_tool(&exam->owner, (const char *[]){ "systemctl",
-		    "cat", "--", exam->owner.name, NULL }, evidence->unit_text,
-		    UNIT_BYTES);
 }
 
+struct unit_output {
+	size_t	offset;
+	bool	is_for_errors;
+};
+
 static void
-parse_output(void *offset, const void *text)
+parse_output(void *result, const void *text)
 {
-	*(size_t *)offset = unit_parse_output(text);
+	struct unit_output *output = result;
+
+	output->offset = unit_parse_output(text, &output->is_for_errors);
 }
 
 /*
@@ -178,22 +180,25 @@ static bool
 open_unit_output(const struct examination *exam, struct log_source *source)
 {
 	char text[UNIT_BYTES], *path;
-	const char *line;
-	size_t offset = 0;
+	struct unit_output output = { .offset = 0 };
+	size_t length;
 
 	if (exam->evidence.properties == NULL || exam->owner.of_user)
 		return false;
 	(void)unit_run_tool(&exam->owner, (const char *[]){ "systemctl", "cat",
 	    "--", exam->owner.name, NULL }, text, sizeof(text));
-	if (!parser_run(parse_output, text, &offset, sizeof(offset)) ||
-	    offset >= strlen(text) || !str_has_prefix(text + offset, ":/"))
+	if (!parser_run(parse_output, text, &output, sizeof(output)) ||
+	    output.offset >= strlen(text) ||
+	    !str_has_prefix(text + output.offset, ":/"))
 		return false;
-	path = text + offset + 1;
-	path[strcspn(path, "\n")] = '\0';
+	path = text + output.offset + 1;
+	for (length = strcspn(path, "\r\n"); path[length - 1] == ' ';)
+		length--;
+	path[length] = '\0';
 	if (log_source_open(source, path) != 0)
 		return false;
-	line = memrchr(text, '\n', offset);
-	if (str_has_prefix(line != NULL ? line + 1 : text, "StandardError="))
+	parser_fix_flag(&output.is_for_errors);
+	if (output.is_for_errors)
 		source->file_output = LOG_STDERR;
 	return true;
 }
@@ -234,7 +239,6 @@ evidence_release(struct server_evidence *evidence)
 {
 	free(evidence->properties);
 	free(evidence->journal);
-	free(evidence->unit_text);
 	free(evidence->listing.text);
 	json_decref(evidence->settings);
 	free(evidence->description.text);

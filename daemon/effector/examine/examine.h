@@ -19,7 +19,7 @@
 #include "detect/health/diagnosis.h"
 #include "effector/builtin.h"
 #include "effector/gpu_setup.h"
-#include "effector/logs/log_request.h"
+#include "effector/log_request.h"
 #include "effector/rights/server_user.h"
 #include "effector/server/container.h"
 #include "effector/server/unit.h"
@@ -156,8 +156,7 @@ struct server_evidence {
 	bool			 file_has_errors;
 	/* Why the standard error cannot be read, or "". */
 	char			 missing[LOG_MISSING_BYTES];
-	/* Only for notes: the unit's files, and the parsed settings. */
-	char			*unit_text;
+	/* Only for notes: the parsed settings. */
 	json_t			*settings;
 	/* The engine's entry for the container in its list. */
 	struct buf		 listing;
@@ -344,6 +343,12 @@ void	quote_shorten(char *quote, size_t size, const char *text);
 /* Copy a message without secrets and prompts, shortening it if necessary. */
 void	quote_make(char quote[QUOTE_BYTES], const char *text,
 	    enum quote_trust trust, const struct examination *exam);
+
+/*
+ * Remove what may be from a prompt or response from a line of a server's log,
+ * in a buffer of the given size.  The secrets must have been removed.
+ */
+void	quote_filter_line(char *line, size_t size);
 
 /* path.c */
 

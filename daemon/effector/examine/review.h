@@ -52,14 +52,16 @@ void	variables_review(const struct review *review);
 void	variables_list_unset(const struct review *review, char *text,
 	    size_t size);
 
-/* written.c, which does no I/O.  Each scan modifies its text. */
+/* written.c, which does no I/O.  A scan may modify its text. */
 
-/* Scan the output of "systemctl cat", or the drop-in at "path". */
+/* Scan a unit file or a drop-in. */
 void	written_scan_unit(struct review *review, const char *path, char *text);
+/* Forget the assignments that a file which cannot be read may override. */
+void	written_skip_file(struct review *review);
 void	written_scan_environment(struct review *review, const char *path,
 	    char *text);
 void	written_scan_compose(struct review *review, const char *path,
-	    const char *service, char *text);
+	    const char *service, const char *text);
 /* Note each scanned or configured setting that the server does not have. */
 void	written_review(struct review *review);
 

@@ -9,9 +9,9 @@
 #include "effector/builtin.h"
 #include "effector/examine/examine.h"
 #include "effector/hook.h"
+#include "effector/log_request.h"
 #include "effector/logs/log_config.h"
 #include "effector/logs/log_follow.h"
-#include "effector/logs/log_request.h"
 #include "effector/logs/log_tail.h"
 #include "effector/server/dead_server.h"
 #include "effector/settings/server_secrets.h"
@@ -89,6 +89,8 @@ read_log(struct log_tail *tail, const struct log_source *source,
 		server_secrets_find(&secrets, state, backend);
 		tail->secrets = &secrets;
 	}
+	tail->hides_prompts = json_get_flag(request, "hides_prompts") &&
+	    json_get_text(request, "backend")[0] != '\0';
 	done = log_tail_read(tail, source, limit_of(request),
 	    json_get_text(request, "after"), problem);
 	secret_set_free(&secrets);
@@ -105,9 +107,10 @@ pack_log(const struct log_tail *tail, const struct log_source *source)
 	str_setf(names, sizeof(names), "%s%s%s", source->name,
 	    source->second_name[0] != '\0' ? " and " : "", source->second_name);
 	text_valid(valid, sizeof(valid), names);
-	return json_pack("{s:s, s:O, s:s, s:I, s:s*}", "source", valid,
+	return json_pack("{s:s, s:O, s:s, s:I, s:o*, s:s*}", "source", valid,
 	    "lines", tail->lines, "cursor", tail->cursor,
 	    "hidden", (json_int_t)tail->hidden,
+	    "filtered", tail->hides_prompts ? json_true() : NULL,
 	    "missing", missing[0] != '\0' ? missing : NULL);
 }
 

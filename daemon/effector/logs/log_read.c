@@ -174,6 +174,7 @@ read_single(struct log_tail *tail, const struct log_source *source,
 {
 	struct log_input input = { .file = source->file, .limit = limit,
 		.after = after, .hides_polls = tail->hides_polls,
+		.hides_prompts = tail->hides_prompts,
 		.secrets = tail->secrets };
 	const char *failure;
 	json_t *reply;

@@ -12,7 +12,7 @@
 #include <jansson.h>
 
 #include "config/config.h"
-#include "effector/logs/log_request.h"
+#include "effector/log_request.h"
 #include "effector/server/container.h"
 #include "lib/secret.h"
 
@@ -25,6 +25,8 @@ struct log_tail {
 	char	 cursor[LOG_CURSOR_BYTES];
 	/* Set by the caller to omit polls and routine lines. */
 	bool	 hides_polls;
+	/* Set by the caller to omit what may be from a prompt. */
+	bool	 hides_prompts;
 	size_t	 hidden;	/* number of lines that were omitted */
 	/* Set by the caller to remove these and all likely secrets. */
 	const struct secret_set *secrets;
@@ -131,7 +133,7 @@ struct log_input {
 	struct buf	 text;	/* from container_read_log(); is modified */
 	size_t		 limit;
 	const char	*after;
-	bool		 hides_polls;
+	bool		 hides_polls, hides_prompts;
 	const struct secret_set *secrets;	/* NULL: change no line */
 };
 

@@ -11,7 +11,7 @@
 
 #include "collect/process_table.h"
 #include "effector/builtin.h"
-#include "effector/logs/log_request.h"
+#include "effector/log_request.h"
 #include "effector/rights/parser.h"
 #include "effector/rights/path_walk.h"
 #include "effector/server/unit.h"

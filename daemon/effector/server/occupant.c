@@ -5,17 +5,21 @@
  */
 #include "effector/builtin.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "collect/locate.h"
 #include "collect/process_table.h"
 #include "config/backend_kind.h"
 #include "effector/server/container.h"
+#include "effector/server/occupant.h"
 #include "effector/settings/server_state.h"
 #include "http/http_url.h"
 #include "lib/str.h"
+#include "net/listener_address.h"
 #include "net/resolve.h"
 #include "process/command_line.h"
 
@@ -128,6 +132,29 @@ occupant_find(const struct config_backend_entry *backend)
 	    is_configured(backend, occupant.holder))
 		occupant.server = occupant.holder;
 	return occupant;
+}
+
+/* droverd keeps the router's sockets open, even while it replaces a router. */
+bool
+occupant_is_router(const char *listen)
+{
+	struct process_stat process = { .parent = getppid() };
+	struct sockaddr_storage address;
+	struct socket_seen seen;
+	struct socket_end end;
+	int error;
+
+	if (listener_address(listen, &address) != 0 ||
+	    !socket_end_of(&end, &address))
+		return false;
+	/* A kernel without sock_diag does not reveal the holder. */
+	if ((error = socket_diag_find(&end, NULL, &seen)) != 0)
+		return error == -EPROTONOSUPPORT;
+	while (holder_holds(process.parent, seen.inode) != 1)
+		if (process.parent <= 1 ||
+		    !process_read(process.parent, &process))
+			return false;
+	return true;
 }
 
 pid_t

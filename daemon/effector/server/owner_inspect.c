@@ -170,7 +170,7 @@ report_unit(const struct owner *owner, bool *missing)
 }
 
 static json_t *
-report_container(const struct owner *owner, bool configured, bool *missing)
+report_container(const struct owner *owner, bool *missing)
 {
 	struct container container;
 
@@ -178,9 +178,6 @@ report_container(const struct owner *owner, bool configured, bool *missing)
 		*missing = container.missing;
 		return report_text("problem", container.problem);
 	}
-	/* A configured container is started again however it was stopped. */
-	if (configured)
-		container.owner_state = DROVER_OWNER_STATE_UNKNOWN;
 	return json_pack("{s:s, s:i, s:i, s:i, s:b, s:s, s:b}", "state",
 	    container.state, "owner_state", (int)container.owner_state,
 	    "pid", container.pid, "restarts", container.restarts, "retired",
@@ -238,7 +235,7 @@ report_owner(const struct config_backend_entry *backend, const char *state,
 	configured = owner_configured(backend).kind != DROVER_REPAIR_UNKNOWN;
 	response = search.owner.kind == DROVER_REPAIR_UNIT ?
 	    report_unit(&search.owner, &missing) :
-	    report_container(&search.owner, configured, &missing);
+	    report_container(&search.owner, &missing);
 	if (missing && !configured) {
 		owner_forget(state, backend->name);
 		json_decref(response);

@@ -63,6 +63,20 @@ void	unit_describe(const struct unit_status *status,
 
 #define UNIT_CONTROL_BYTES	8192
 
+/*
+ * Copy the value of the next line "NAME=VALUE" in the output of "systemctl
+ * show", and advance *text.  Returns NULL if there is none.  The caller frees
+ * the value.
+ */
+char	*unit_next_property(const char **text, const char *name);
+/*
+ * Return the next line of a unit file as systemd reads it, or NULL at the end:
+ * without comments and outer blanks, and joined with its continuations.  This
+ * modifies the text without moving any of it, and advances *text.
+ */
+char	*unit_next_line(char **text);
+/* Return the value if such a line sets the key, or else NULL. */
+char	*unit_get_value(char *line, const char *key);
 /* Interpret the output of "systemctl show" at a time in CLOCK_MONOTONIC. */
 void	unit_parse(struct unit_status *status, const char *text,
 	    int64_t now_ms);
@@ -76,7 +90,7 @@ bool	unit_parse_control(const char *text, const char *words, size_t length,
  * Find the file for a unit's errors, or else for its output, in the output of
  * "systemctl cat".  Returns the offset of the ":/" in its setting, or SIZE_MAX.
  */
-size_t	unit_parse_output(const char *text);
+size_t	unit_parse_output(const char *text, bool *is_for_errors);
 
 /* unit_drop_in.c */
 

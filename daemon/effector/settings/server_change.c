@@ -14,6 +14,7 @@
 #include "lib/util.h"
 #include "text.h"
 #include "text/stored/measurements.h"
+#include "text/when.h"
 
 /* An upgrade replaces many files, which must not displace other changes. */
 #define FILES_LISTED_MAX	2
@@ -138,20 +139,16 @@ format_time(char text[32], const struct state_comparison *comparison,
 		json_get_integer(pair->present, "changed_ms"),
 		pair->defined ? json_get_integer(present, "edited_ms") : 0,
 		json_get_integer(present, "started_ms") };
-	struct tm local;
-	time_t seconds;
+	char time[WHEN_BYTES];
 
 	text[0] = '\0';
 	for (size_t i = 0; i < ARRAY_SIZE(candidates); i++) {
-		seconds = (time_t)(candidates[i] / 1000);
 		if (candidates[i] <= json_get_integer(comparison->former,
-		    "started_ms") || localtime_r(&seconds, &local) == NULL)
+		    "started_ms"))
 			continue;
-		if (comparison->now_ms - candidates[i] < RECENT_MS)
-			(void)strftime(text, 32, " at %H:%M", &local);
-		else
-			(void)strftime(text, 32, " on %Y-%m-%d at %H:%M",
-			    &local);
+		str_fmt(text, 32, " at %s", when_format(time, when_local,
+		    comparison->now_ms - candidates[i] < RECENT_MS ? "%H:%M" :
+		    "%F %H:%M", candidates[i] / 1000, WHEN_ALONE));
 		return;
 	}
 }

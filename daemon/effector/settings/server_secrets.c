@@ -9,9 +9,11 @@
 #include <glob.h>
 #include <inttypes.h>
 #include <limits.h>
+#include <linux/openat2.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include "collect/process_table.h"
@@ -20,12 +22,14 @@
 #include "effector/rights/server_user.h"
 #include "effector/server/container.h"
 #include "effector/server/unit.h"
+#include "effector/settings/server_state.h"
 #include "effector/unprivileged/environment_file.h"
 #include "lib/file.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
 #include "lib/utf8.h"
 #include "lib/util.h"
+#include "lib/words.h"
 #include "process/log.h"
 
 #define TEXT_BYTES	65536
@@ -33,6 +37,7 @@
 #define ERROR_BYTES	8192
 #define PARSE_LIMIT_MS	3000
 #define DIGEST_LINE_BYTES 24
+#define OPEN_FILE	(O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC)
 #define PROPERTIES	"--property=Environment,EnvironmentFiles,ExecStart," \
 	"ExecStartPre"
 #define VARIABLE_BYTES	"ABCDEFGHIJKLMNOPQRSTUVWXYZ" \
@@ -61,10 +66,10 @@ copy_between(const char **text, const char *before, const char *after)
 	return strndup(start, (size_t)(*text - start));
 }
 
+/* Append the text of a regular file and a NUL, and close the descriptor. */
 static void
-read_file(struct buf *files, const char *path)
+read_file(struct buf *files, int file)
 {
-	int file = open(path, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
 	char text[TEXT_BYTES];
 	struct stat status;
 	ssize_t length = 0;
@@ -92,7 +97,8 @@ read_environment_files(struct secret_sources *sources)
 		found = (glob_t){ 0 };
 		if (glob(pattern, 0, NULL, &found) == 0)
 			for (size_t i = 0; i < found.gl_pathc; i++)
-				read_file(&sources->files, found.gl_pathv[i]);
+				read_file(&sources->files,
+				    open(found.gl_pathv[i], OPEN_FILE));
 		globfree(&found);
 		free(pattern);
 	}
@@ -161,26 +167,6 @@ add_expanded_command(struct secret_set *set, const char *text,
 	free(command.text);
 }
 
-/* systemctl quotes each assignment that contains a space. */
-static void
-split_assignments(json_t *assignments, char *text)
-{
-	char *word, *to;
-	bool quoted;
-
-	while (*(text += strspn(text, " ")) != '\0') {
-		quoted = *text == '"';
-		word = to = text += quoted;
-		for (; *text != '\0' && *text != (quoted ? '"' : ' '); text++) {
-			text += text[0] == '\\' && text[1] != '\0';
-			*to++ = *text;
-		}
-		text += *text != '\0';
-		(void)json_array_append_new(assignments,
-		    json_stringn_nocheck(word, (size_t)(to - word)));
-	}
-}
-
 void
 server_secrets_parse_unit(struct secret_set *set, const char *properties,
     struct buf *files)
@@ -188,12 +174,12 @@ server_secrets_parse_unit(struct secret_set *set, const char *properties,
 	json_t *assignments = json_array(), *parsed, *assignment;
 	const char *rest = properties;
 	size_t i, length;
-	char *text;
+	char *text = unit_next_property(&rest, "Environment"), *list = text;
+	const char *word;
 
-	text = copy_between(&rest, str_has_prefix(rest, "Environment=") ?
-	    "Environment=" : "\nEnvironment=", "\n");
-	if (text != NULL)
-		split_assignments(assignments, text);
+	while ((word = words_unquote(&list)) != NULL)
+		(void)json_array_append_new(assignments,
+		    json_string_nocheck(word));
 	free(text);
 	for (i = 0; i < files->length; i += length + 1) {
 		length = strlen(files->text + i);
@@ -249,13 +235,54 @@ parse_process(struct secret_set *set, const struct secret_sources *sources)
 		secret_set_add_variable(set, sources->variables + at);
 }
 
+/* Write the values, an empty string and the files, and release the set. */
+static int
+write_set(struct secret_set *set, int output)
+{
+	int error = file_write_all(output, set->values.text,
+	    set->values.length);
+
+	if (error == 0)
+		error = file_write_all(output, "", 1);
+	if (error == 0)
+		error = file_write_all(output, set->files.text,
+		    set->files.length);
+	secret_set_free(set);
+	return error;
+}
+
+/* Run a task that ends with write_set(), and add its result to a set. */
+static int
+run_task(struct secret_set *set, const struct server_user *user,
+    struct server_task task)
+{
+	struct buf output = { .grows = true };
+	bool is_file = false;
+	size_t length;
+	int error;
+
+	task.timeout_ms = PARSE_LIMIT_MS;
+	task.output = &output;
+	task.output_max = (size_t)2 * SECRET_SET_BYTES;
+	error = server_user_run(user, &task);
+	for (size_t at = 0; at < output.length; at += length + 1) {
+		length = strnlen(output.text + at, output.length - at);
+		is_file |= length == 0;
+		if (!is_file)
+			secret_set_add_value(set, output.text + at, length);
+		else if (at + length < output.length)
+			secret_set_add_file(set, output.text + at);
+	}
+	free(output.text);
+	return error;
+}
+
 static int
 parse_sources(void *context, int output)
 {
 	struct secret_sources *sources = context;
 	struct secret_set set = { .digest_count = 0 };
 	json_t *container = NULL;
-	int error;
 
 	if (sources->of_user_unit)
 		read_environment_files(sources);
@@ -265,9 +292,7 @@ parse_sources(void *context, int output)
 	server_secrets_parse_container(&set, container);
 	json_decref(container);
 	parse_process(&set, sources);
-	error = file_write_all(output, set.values.text, set.values.length);
-	secret_set_free(&set);
-	return error;
+	return write_set(&set, output);
 }
 
 /* Returns false if the unit or the container cannot be read. */
@@ -305,45 +330,85 @@ read_sources(struct secret_sources *sources, const struct owner *owner,
 }
 
 static int
-run_parser(struct secret_sources *sources, const struct owner *owner,
-    struct buf *output)
-{
-	struct server_task task = { .run = parse_sources, .context = sources,
-		.timeout_ms = PARSE_LIMIT_MS, .output = output,
-		.output_max = SECRET_SET_BYTES };
-	struct server_user user;
-	int error;
-
-	if (!sources->of_user_unit)
-		return server_user_run(NULL, &task);
-	error = server_user_of_owner(&user, owner);
-	if (error == 0)
-		error = server_user_run(&user, &task);
-	server_user_free(&user);
-	return error;
-}
-
-static int
 add_server_secrets(struct secret_set *set, const struct owner *owner,
     pid_t server)
 {
 	struct secret_sources *sources = calloc(1, sizeof(*sources));
-	struct buf output = { .grows = true };
-	size_t length;
-	int error;
+	struct server_user user = { .process = -1 };
+	int error = 0;
 
 	if (sources == NULL)
 		return -ENOMEM;
 	set->is_incomplete |= !read_sources(sources, owner, server);
-	error = run_parser(sources, owner, &output);
-	for (size_t at = 0; at < output.length; at += length + 1) {
-		length = strnlen(output.text + at, output.length - at);
-		secret_set_add_value(set, output.text + at, length);
-	}
-	free(output.text);
+	if (sources->of_user_unit)
+		error = server_user_of_owner(&user, owner);
+	if (error == 0)
+		error = run_task(set, sources->of_user_unit ? &user : NULL,
+		    (struct server_task){ .run = parse_sources,
+		    .context = sources });
+	server_user_free(&user);
 	free(sources->container.text);
 	free(sources->files.text);
 	free(sources);
+	return error;
+}
+
+struct key_files {
+	const struct buf	*paths;
+	int			 root;	/* of the server */
+	char			 directory[PATH_MAX];
+};
+
+/* A file has one key on each line.  A key for TLS is never in a message. */
+static int
+read_key_files(void *context, int output)
+{
+	struct open_how how = { .flags = OPEN_FILE,
+		.resolve = RESOLVE_IN_ROOT | RESOLVE_NO_MAGICLINKS };
+	const struct key_files *files = context;
+	struct secret_set set = { .digest_count = 0 };
+	struct buf text = { .grows = true };
+	char path[2 * PATH_MAX], *rest, *line;
+	const char *name;
+
+	for (size_t at = 0; at < files->paths->length; at += strlen(name) + 1) {
+		name = files->paths->text + at;
+		text.length = 0;
+		if (str_build(path, sizeof(path), "%s/%s",
+		    name[0] == '/' ? "" : files->directory, name) == 0)
+			read_file(&text, (int)syscall(__NR_openat2, files->root,
+			    path, &how, sizeof(how)));
+		if (text.length == 0 || strstr(text.text, "-----BEGIN") != NULL)
+			continue;
+		for (rest = text.text; (line = strsep(&rest, "\r\n")) != NULL;)
+			if (line[0] != '#')
+				secret_set_add(&set, line, strlen(line));
+	}
+	free(text.text);
+	return write_set(&set, output);
+}
+
+/* The server chose these paths, so read them as its user, inside its root. */
+static int
+add_key_files(struct secret_set *set, const struct owner *owner, pid_t server)
+{
+	struct key_files files = { .paths = &set->files };
+	struct server_user user;
+	int error = 0;
+
+	if (set->files.length == 0 || server <= 1 ||
+	    !server_owner_may_run(owner, server))
+		return 0;
+	if (server_user_of_process(&user, server) == 0 &&
+	    (files.root = server_user_open_root(&user)) >= 0) {
+		(void)!readlinkat(user.process, "cwd", files.directory,
+		    sizeof(files.directory) - 1);
+		error = run_task(set, &user, (struct server_task){
+		    .run = read_key_files, .context = &files,
+		    .files = { files.root } });
+		close(files.root);
+	}
+	server_user_free(&user);
 	return error;
 }
 
@@ -408,6 +473,8 @@ server_secrets_read(struct secret_set *set, const char *state,
 		secret_set_add_command(set, backend->url_secret);
 	secret_set_add_command(set, backend->command);
 	error = add_server_secrets(set, owner, server);
+	if (error == 0)
+		error = add_key_files(set, owner, server);
 	set->is_incomplete |= error != 0;
 	if (error != 0)
 		log_warnx("cannot read the secrets of %s to remove them from "

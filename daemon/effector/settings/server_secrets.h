@@ -19,10 +19,11 @@
 
 /*
  * Add the secrets in the backend's configuration, in its unit and environment
- * files or its container, and in the process "server" unless that is 0.  Also
- * add the digests of those found earlier, because a log outlasts the process
- * and its settings.  If the unit or container cannot be read or parsed, the set
- * is marked as incomplete.  The caller releases it with secret_set_free().
+ * files or its container, and in the process "server" and its key files unless
+ * that is 0.  Also add the digests of those found earlier, because a log
+ * outlasts the process and its settings.  If the unit or container cannot be
+ * read or parsed, the set is marked as incomplete.  The caller releases it with
+ * secret_set_free().
  */
 void	server_secrets_read(struct secret_set *set, const char *state,
 	    const struct config_backend_entry *backend,

@@ -243,27 +243,15 @@ list_changes(json_t *record, const json_t *former, const json_t *present,
     struct server_change changes[SERVER_CHANGES_MAX])
 {
 	json_t *settings = json_object();
-	const json_t *previous = json_object_get(record, "offer");
-	int64_t now_ms = clock_ms(CLOCK_REALTIME);
-	size_t count = server_change_list(former, present, now_ms, changes,
-	    settings);
+	size_t count = server_change_list(former, present,
+	    clock_ms(CLOCK_REALTIME), changes, settings);
 	json_int_t digest = server_change_digest_offer(changes, count);
-	json_int_t other_ms = json_get_integer(previous,
-	    json_get_integer(previous, "digest") == digest ? "other_ms" :
-	    "made_ms");
 
-	/* An older effector's offer has no time, so assume it is recent. */
-	if (previous != NULL && json_object_get(previous, "made_ms") == NULL &&
-	    (!json_equal(json_object_get(previous, "settings"), settings) ||
-	    !json_equal(json_object_get(previous, "owner"),
-	    json_object_get(present, "owner"))))
-		other_ms = now_ms;
 	if (json_object_size(settings) > 0)
 		(void)json_object_set_new(record, "offer", json_pack(
-		    "{s:O, s:O, s:I, s:I, s:I}",
+		    "{s:O, s:O, s:I}",
 		    "owner", json_object_get(present, "owner"),
-		    "settings", settings, "digest", digest,
-		    "made_ms", (json_int_t)now_ms, "other_ms", other_ms));
+		    "settings", settings, "digest", digest));
 	json_decref(settings);
 	return count;
 }

@@ -50,9 +50,7 @@ size_t	working_state_compare_earlier(const char *state_directory,
  *	"served_ms"	the time of the last request that is known to be served
  *	"seen"		the latest states, oldest first
  *	"offer"		the "owner" and "settings" that a plan can restore; see
- *			server_change_list().  It also has its "digest",
- *			"made_ms", when it was last made, and "other_ms", when a
- *			different offer was last made
+ *			server_change_list().  It also has its "digest"
  *	"restored"	the owner and settings in force, each with its "plan"
  */
 struct working_record {

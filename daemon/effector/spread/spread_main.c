@@ -21,8 +21,8 @@
 #include <unistd.h>
 
 #include "effector/builtin.h"
-#include "effector/spread/spread_status.h"
 #include "effector/spread/spread_tunnel.h"
+#include "effector/spread_status.h"
 #include "lib/clock.h"
 #include "lib/spawn.h"
 #include "lib/str.h"

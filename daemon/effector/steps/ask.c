@@ -265,7 +265,10 @@ ask_delete(const struct config_backend_entry *backend, const char *model,
 	json_decref(body);
 }
 
-/* The router is on this host, so its certificate is not verified. */
+/*
+ * The router is on this host, so its certificate is not verified.  Both
+ * wildcards cover 127.0.0.1, whereas "localhost" could be another user's ::1.
+ */
 long
 ask_router(const struct config *config, const char *path, const char *header,
     const json_t *body, long wait_ms, json_t **object, FILE *head)
@@ -284,8 +287,12 @@ ask_router(const struct config *config, const char *path, const char *header,
 		return 0;
 	str_setf(url, sizeof(url), "%s://%s%s%s",
 	    config->router.certificate[0] == '\0' ? "http" : "https",
-	    all ? "localhost" : "", all ? port : listen, path);
-	http_curl_header(&request, "%s", header);
+	    all ? "127.0.0.1" : "", all ? port : listen, path);
+	for (size_t length; *header != '\0'; header += length) {
+		header += *header == '\n';
+		length = strcspn(header, "\n");
+		http_curl_header(&request, "%.*s", (int)length, header);
+	}
 	return perform(&request, body, object);
 }
 

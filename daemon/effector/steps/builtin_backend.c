@@ -17,7 +17,7 @@
 #include "effector/rights/server_store.h"
 #include "effector/server/container.h"
 #include "effector/server/unit.h"
-#include "effector/spread/spread_status.h"
+#include "effector/spread_status.h"
 #include "http/http_url.h"
 #include "lib/clock.h"
 #include "lib/str.h"

@@ -17,6 +17,7 @@
 #include "lib/file.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
+#include "plan/offer.h"
 #include "rules/plan.h"
 
 #define LIST_TIMEOUT_MS	30000
@@ -174,27 +175,30 @@ find_store(struct server_store *store, const struct step_context *asked,
 }
 
 static int
-remove_garbage(int store, void *context, int output)
+remove_garbage(int store, void *digest, int output)
 {
 	struct garbage found;
-	int error = garbage_find_at(store, true, &found);
+	int error = garbage_remove_at(store, *(int64_t *)digest, &found);
 
-	(void)context;
 	(void)file_write_all(output, &found, sizeof(found));
 	return error;
 }
 
 static int
-clean_store(const struct step_context *asked, const struct server_store *store)
+clean_store(const struct step_context *asked, const struct server_store *store,
+    int64_t digest)
 {
 	char text[sizeof(((struct drover_step_row *)NULL)->result)];
 	struct garbage found = { .files = 0 };
 	struct buf output = { .text = (char *)&found,
 		.capacity = sizeof(found) };
 	int error = server_store_run(store, remove_garbage,
-	    &(struct server_task){ .output = &output });
+	    &(struct server_task){ .context = &digest, .output = &output });
 
 	found.unknown[sizeof(found.unknown) - 1] = '\0';
+	if (error == -ESTALE)
+		return builtin_report(STEP_CODE_REFUSED, "nothing removed: the "
+		    "unused files have changed since the plan was proposed");
 	if (error == -EPROTO)
 		return builtin_report(STEP_CODE_REFUSED,
 		    "nothing removed: \"%s\" "
@@ -216,12 +220,16 @@ clean_store(const struct step_context *asked, const struct server_store *store)
 }
 
 int
-disk_clean(const struct step_context *asked)
+disk_clean(const struct step_context *given)
 {
+	struct step_context step = *given, *asked = &step;
 	struct server_store store = { .user.process = -1 };
 	struct server_list list = { .rows = NULL };
+	int64_t digest;
 	int code;
 
+	/* A leader older than 0.19.0 sends no digest. */
+	step.argument = terms_parse_offer(given->argument, &digest);
 	if (asked->runtime_directory != NULL && !list_servers(asked, &list))
 		code = builtin_report(STEP_CODE_REFUSED,
 		    "nothing removed: cannot read the list of backends");
@@ -232,7 +240,7 @@ disk_clean(const struct step_context *asked)
 	for (size_t i = 0; i < list.count && code == STEP_CODE_DONE; i++)
 		code = check_server(asked, &store, &list.rows[i]);
 	if (code == STEP_CODE_DONE)
-		code = clean_store(asked, &store);
+		code = clean_store(asked, &store, digest);
 	server_store_close(&store);
 	free(list.rows);
 	return code;

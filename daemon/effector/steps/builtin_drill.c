@@ -18,6 +18,7 @@
 #include "config/key_file.h"
 #include "effector/builtin.h"
 #include "effector/rights/server_user.h"
+#include "effector/server/occupant.h"
 #include "http/http_curl.h"
 #include "lib/clock.h"
 #include "lib/str.h"
@@ -369,7 +370,9 @@ drill_begin(const struct step_context *asked)
 		    "expected at most %d bytes", MODEL_ID_BYTES - 1);
 	if (drill->fault[0] == '\0' || !find_victim(asked))
 		return STEP_CODE_REFUSED;
-	if ((status = measure_baseline()) != 200)
+	status = occupant_is_router(config->router.listen) ?
+	    measure_baseline() : 0;
+	if (status != 200)
 		return builtin_report(STEP_CODE_REFUSED,
 		    "requests to the router "
 		    "fail even without a fault (HTTP %ld); check %s", status,

@@ -8,14 +8,19 @@
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <time.h>
+
+#include <drover/rows.h>
 
 #include "collect/process_table.h"
 #include "config/config.h"
 #include "effector/builtin.h"
+#include "effector/server/occupant.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
+#include "process/grant.h"
 #include "replica/model_name.h"
 #include "rules/plan.h"
 
@@ -301,29 +306,54 @@ model_pull_probe(const struct step_context *asked)
 	    found ? "has" : "does not have", asked->argument);
 }
 
+static bool
+is_only_node(const struct step_context *asked)
+{
+	int64_t count;
+
+	free(builtin_copy_table(asked, "node", sizeof(struct drover_node_row),
+	    &count));
+	return count == 1;
+}
+
 /*
  * Pull through the local router, which tries other nodes before the registry.
- * If the router is unavailable or requires a key, pull directly.
+ * A direct pull could tell the registry the name of another node's private
+ * model.  With STEP_PEER, the registry is never used.
  */
 long
 builtin_pull(const struct step_context *asked,
     const struct config_backend_entry *backend, bool again, json_t **object)
 {
-	json_t *body = json_pack("{s:s, s:b, s:b}", "model", asked->argument,
-	    "stream", 0, "repair", again);
-	char header[192];
+	const char *listen = asked->config->router.listen;
+	bool peers_only = (asked->flags & STEP_PEER) != 0;
+	json_t *body = json_pack("{s:s, s:b, s:b, s:b}", "model",
+	    asked->argument, "stream", 0, "repair", again, "peers_only",
+	    peers_only);
+	char headers[256], key[GRANT_KEY_BYTES] = "";
 	long status;
 
-	str_setf(header, sizeof(header), "Drover-Backend: %s", asked->target);
-	status = ask_router(asked->config, "/api/pull", header, body, 0,
-	    object, NULL);
-	if (status != 0 && status != 401 && status != 403 && status != 404) {
+	if (!occupant_is_router(listen)) {
+		if (!peers_only && (listen[0] == '\0' || is_only_node(asked)))
+			return ask_with(backend, "/api/pull", body, 0, object);
 		json_decref(body);
-		ask_filter_error(backend, *object);
-		return status;
+		*object = json_pack("{s:s}", "error", peers_only &&
+		    is_only_node(asked) ? "no other node has the model" :
+		    "the router is off; set router.listen to a free port");
+		return 0;
 	}
-	json_decref(*object);
-	return ask_with(backend, "/api/pull", body, 0, object);
+	if (asked->config->router.keys == CONFIG_KEYS_ALWAYS)
+		grant_step_key(asked->runtime_directory, false, key);
+	str_setf(headers, sizeof(headers), "Drover-Backend: %s%s%s",
+	    asked->target, key[0] != '\0' ? "\nX-Api-Key: " : "", key);
+	status = ask_router(asked->config, "/api/pull", headers, body, 0,
+	    object, NULL);
+	json_decref(body);
+	ask_filter_error(backend, *object);
+	if (status == 0 && *object == NULL)
+		*object = json_pack("{s:s}", "error",
+		    "the router is not responding");
+	return status;
 }
 
 static int
@@ -350,12 +380,16 @@ model_pull(const struct step_context *asked)
 	const struct config_backend_entry *backend = builtin_server(asked);
 	json_t *object;
 	long status;
-	int code;
+	int code, found;
 
 	if (backend == NULL)
 		return STEP_CODE_REFUSED;
 	/* If the leader's list was outdated, a pull would be an update. */
-	if (has_model(backend, asked->argument) == 1)
+	found = has_model(backend, asked->argument);
+	if (found < 0)
+		return builtin_report(STEP_CODE_UNKNOWN,
+		    "cannot list the backend's models");
+	if (found)
 		return builtin_report(STEP_CODE_DONE, "the backend has %s",
 		    asked->argument);
 	status = builtin_pull(asked, backend, false, &object);

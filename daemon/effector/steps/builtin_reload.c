@@ -14,12 +14,12 @@
 #include <drover/segment.h>
 
 #include "collect/clients.h"
-#include "core/state/reload.h"
 #include "effector/builtin.h"
 #include "http/http_url.h"
 #include "lib/file.h"
 #include "lib/str.h"
 #include "net/resolve.h"
+#include "process/config_copy.h"
 #include "rules/plan.h"
 
 /* Time for the routers to learn of a change and to publish their requests. */

@@ -24,7 +24,7 @@ struct repair {
 	/* Name under which the manifest is backed up. */
 	char			 retained[sizeof(MANIFEST_KEPT) + 16];
 	struct server_store	 store;
-	/* Only its counts are used here, because the user controls it. */
+	/* Its names are not used here, because the user controls it. */
 	struct damage		 damage;
 };
 
@@ -58,13 +58,15 @@ fetch(const struct step_context *asked,
     const struct config_backend_entry *backend, const struct repair *repair,
     char why[129])
 {
+	struct step_context pull = *asked;
 	json_t *object;
 
+	pull.flags = repair->damage.is_local ? STEP_PEER : 0;
 	if (!copy(backend, repair->model, repair->retained)) {
 		str_fmt(why, 129, "cannot back up its manifest");
 		return;
 	}
-	(void)builtin_pull(asked, backend, true, &object);
+	(void)builtin_pull(&pull, backend, true, &object);
 	ask_shorten_error(why, 129, ask_error(object)[0] != '\0' ?
 	    ask_error(object) : "no other node has the file; the model that "
 	    "was downloaded has different files");

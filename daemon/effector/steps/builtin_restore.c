@@ -14,7 +14,7 @@
 #include "lib/clock.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
-#include "plan/terms.h"
+#include "plan/offer.h"
 #include "rules/plan.h"
 
 #define ADVICE_BYTES	64
@@ -194,22 +194,6 @@ accept_offer(struct working_record *record, json_t *offer, const json_t *state,
 		    (json_int_t)plan));
 }
 
-/*
- * An older leader sends no digest.  Its plan must have shown this offer if no
- * other was made in the time that a plan can wait for approval and for guards.
- * A digest also covers the warning about containers that the plan showed.
- */
-static bool
-is_approved(const json_t *offer, int64_t digest,
-    const struct exposure *exposure)
-{
-	if (digest != 0)
-		return exposure_is_approved(exposure,
-		    json_get_integer(offer, "digest"), digest);
-	return clock_ms(CLOCK_REALTIME) - json_get_integer(offer, "other_ms") >
-	    2 * PLAN_DECIDE_MS;
-}
-
 /* Returns false after printing the reason. */
 static bool
 restore_offer(struct working_record *record, const struct step_context *asked,
@@ -219,17 +203,19 @@ restore_offer(struct working_record *record, const struct step_context *asked,
 	struct owner owner = server_state_get_owner(offer);
 	struct owner_search search;
 	struct exposure exposure = exposure_find(&owner);
+	/* The digest also covers the plan's warning about containers. */
+	bool is_approved = digest != 0 && exposure_is_approved(&exposure,
+	    json_get_integer(offer, "digest"), digest);
 	const char *edited;
 
 	if (owner.kind != DROVER_REPAIR_UNIT)
 		return builtin_report(false, "no setting that drover can "
 		    "restore has changed since %s last served", backend->name);
-	if (exposure.count > 0 &&
-	    (digest == 0 || !is_approved(offer, digest, &exposure)))
+	if (exposure.count > 0 && !is_approved)
 		return builtin_report(false, "reloading systemd would take the "
 		    "GPUs from %s, and the plan did not say so; see "
 		    "drover-containers(7)", exposure.text);
-	if (!is_approved(offer, digest, &exposure))
+	if (!is_approved)
 		return builtin_report(false, "the settings to restore %s "
 		    "changed since the plan was proposed", digest != 0 ?
 		    "have" : "may have");

@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "effector/builtin.h"
-#include "effector/spread/spread_status.h"
+#include "effector/spread_status.h"
 #include "lib/str.h"
 #include "process/log.h"
 

@@ -69,8 +69,8 @@ has_valid_name(const char *assignment)
 	    !isdigit((unsigned char)*assignment);
 }
 
-json_t *
-environment_file_parse(char *text)
+static json_t *
+list_assignments(char *text, bool are_valid)
 {
 	json_t *assignments = json_array(), *assignment;
 	const char *line;
@@ -88,9 +88,21 @@ environment_file_parse(char *text)
 			(void)json_array_clear(assignments);
 			break;
 		}
-		if (has_valid_name(line))
+		if (has_valid_name(line) == are_valid)
 			(void)json_array_append(assignments, assignment);
 		json_decref(assignment);
 	}
 	return assignments;
+}
+
+json_t *
+environment_file_parse(char *text)
+{
+	return list_assignments(text, true);
+}
+
+json_t *
+environment_file_list_skipped(char *text)
+{
+	return list_assignments(text, false);
 }

@@ -11,5 +11,7 @@
  * The text is modified.
  */
 json_t	*environment_file_parse(char *text);
+/* Likewise, return the assignments that it skips for their names. */
+json_t	*environment_file_list_skipped(char *text);
 
 #endif

@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "effector/examine/examine.h"
 #include "http/http_buffer.h"
 #include "lib/str.h"
 #include "lib/util.h"
@@ -268,7 +269,7 @@ read_stream(struct log_tail *tail, const struct log_input *input)
 }
 
 static void
-remove_secrets(json_t *lines, const struct secret_set *secrets)
+filter_lines(json_t *lines, const struct log_input *input)
 {
 	char text[3 * LOG_LINE_BYTES];
 	json_t *line;
@@ -276,7 +277,9 @@ remove_secrets(json_t *lines, const struct secret_set *secrets)
 
 	json_array_foreach(lines, i, line) {
 		str_clip(text, sizeof(text), json_string_value(line));
-		secret_remove(text, sizeof(text), secrets, SECRET_MARK);
+		secret_remove(text, sizeof(text), input->secrets, SECRET_MARK);
+		if (input->hides_prompts)
+			quote_filter_line(text, sizeof(text));
 		if (json_string_set(line, text) != 0)
 			(void)json_string_set(line, SECRET_MARK);
 	}
@@ -305,8 +308,8 @@ log_tail_parse(const struct log_input *input)
 		remove_polls(&tail, input->limit, LOG_BYTES_MAX);
 	else if (tail.hides_polls)
 		remove_polls(&tail, SIZE_MAX, SIZE_MAX);
-	if (input->secrets != NULL)
-		remove_secrets(tail.lines, input->secrets);
+	if (input->secrets != NULL || input->hides_prompts)
+		filter_lines(tail.lines, input);
 	text_valid(cursor, sizeof(cursor), tail.cursor);
 	return json_pack("{s:o, s:s, s:I, s:b, s:s}", "lines", tail.lines,
 	    "cursor", cursor, "hidden", (json_int_t)tail.hidden,

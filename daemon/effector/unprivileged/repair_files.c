@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "backend/manifest_file.h"
 #include "backend/store_protocol.h"
 #include "lib/file.h"
 #include "lib/str.h"
@@ -42,11 +43,16 @@ repair_files_find(int store, void *context, int output)
 {
 	struct damage_search search = { .damage = context,
 		.blobs = manifests_open_blobs(store) };
+	struct manifest_file file;
 
 	if (search.blobs < 0)
 		return search.blobs;
 	(void)manifests_walk(store, check_blob, &search);
 	close(search.blobs);
+	search.damage->is_local = manifest_read_model_at(&file, store,
+	    search.damage->model) != 0 ||
+	    manifest_is_local(file.bytes, file.length);
+	manifest_free(&file);
 	return file_write_all(output, search.damage, sizeof(*search.damage));
 }
 

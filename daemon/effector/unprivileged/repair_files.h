@@ -15,6 +15,7 @@ struct damage {
 	size_t	seen;		/* the number of the model's files */
 	char	names[DAMAGED_MAX][BLOB_NAME_BYTES];
 	size_t	count;
+	int	is_local;	/* not known to come from a registry */
 };
 
 /* Check the files of the model, and write the completed struct damage. */

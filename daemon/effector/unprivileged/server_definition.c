@@ -4,71 +4,28 @@
  */
 #include "effector/settings/server_state.h"
 
-#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "effector/server/unit.h"
 #include "effector/unprivileged/environment_file.h"
 #include "lib/hash.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "lib/words.h"
 #include "text/utc.h"
 
 #define SHORT_ID_LENGTH	12
-
-/*
- * Copy the value of the next line "NAME=VALUE", and advance *text.  Returns
- * NULL if there is none.  The caller frees the value.
- */
-static char *
-next_property(const char **text, const char *name)
-{
-	size_t length = strlen(name);
-	const char *line;
-
-	while (**text != '\0') {
-		line = *text;
-		*text += strcspn(*text, "\n");
-		*text += strspn(*text, "\n");
-		if (str_has_prefix(line, name) && line[length] == '=')
-			return strndup(line + length + 1,
-			    strcspn(line + length + 1, "\n"));
-	}
-	return NULL;
-}
-
-/*
- * Remove the quotes and escapes from the word at *text, in place, and advance
- * *text.  The word ends at an unquoted space or tab.
- */
-static char *
-unquote_word(char **text)
-{
-	char *word = *text, *from = word, *to = word, quote = '\0';
-
-	for (; *from != '\0' && (quote != '\0' ||
-	    !isblank((unsigned char)*from)); from++) {
-		if (*from == '\\' && quote != '\'' && from[1] != '\0')
-			*to++ = *++from;
-		else if (*from == quote)
-			quote = '\0';
-		else if (quote == '\0' && (*from == '"' || *from == '\''))
-			quote = *from;
-		else
-			*to++ = *from;
-	}
-	*text = from + (*from != '\0');
-	*to = '\0';
-	return word;
-}
 
 /* Append the words of a text to an array.  This modifies the text. */
 static void
 split_words(json_t *words, char *text)
 {
-	while (text != NULL && *(text += strspn(text, " \t")) != '\0')
-		server_state_add_word(words, unquote_word(&text));
+	const char *word;
+
+	while ((word = words_unquote(&text)) != NULL)
+		server_state_add_word(words, word);
 }
 
 static json_t *
@@ -77,7 +34,7 @@ get_words(const char *text, const char *name)
 	json_t *words = json_array();
 	char *value;
 
-	while ((value = next_property(&text, name)) != NULL) {
+	while ((value = unit_next_property(&text, name)) != NULL) {
 		split_words(words, value);
 		free(value);
 	}
@@ -93,21 +50,14 @@ set_place(json_t *item, const char *path, int64_t changed_ms)
 	(void)json_object_set_new(item, "changed_ms", json_integer(changed_ms));
 }
 
-/* Return true if a line that is not a comment contains "NAME=". */
+/* Return true if a line contains "NAME=". */
 static bool
-assigns(const char *text, const char *name)
+assigns(const char *line, const char *name)
 {
-	const char *at, *line;
-
-	for (at = text; (at = strstr(at, name)) != NULL; at++) {
-		for (line = at; line > text && line[-1] != '\n';)
-			line--;
-		line += strspn(line, " \t");
-		if (at[strlen(name)] == '=' && *line != '#' && *line != ';' &&
-		    (at == text || (at[-1] != '_' &&
-		    !isalnum((unsigned char)at[-1]))))
+	for (const char *at = line; (at = strstr(at, name)) != NULL; at++)
+		if (at[strlen(name)] == '=' &&
+		    (at == line || words_length(at - 1) == 0))
 			return true;
-	}
 	return false;
 }
 
@@ -115,16 +65,20 @@ static void
 locate_settings(json_t *set, const char *text, const char *path,
     int64_t changed_ms)
 {
-	const char *key, *name;
+	char *copy = strdup(text), *rest = copy;
+	const char *key, *name, *line;
 	json_t *item;
 
-	json_object_foreach(set, key, item) {
-		name = key[0] == SETTING_OPTION || key[0] == SETTING_PROPERTY ?
-		    "ExecStart" : settings_name(key);
-		if (name[0] != '\0' && assigns(text, name) &&
-		    !json_get_flag(item, "overrides"))
-			set_place(item, path, changed_ms);
-	}
+	while (copy != NULL && (line = unit_next_line(&rest)) != NULL)
+		json_object_foreach(set, key, item) {
+			name = key[0] == SETTING_OPTION ||
+			    key[0] == SETTING_PROPERTY ? "ExecStart" :
+			    settings_name(key);
+			if (name[0] != '\0' && assigns(line, name) &&
+			    !json_get_flag(item, "overrides"))
+				set_place(item, path, changed_ms);
+		}
+	free(copy);
 }
 
 /* Note when a file last changed, and return that time. */
@@ -165,7 +119,7 @@ list_environment_files(const char *text)
 	json_t *patterns = json_array();
 	char *path, *end;
 
-	while ((path = next_property(&text, "EnvironmentFiles")) != NULL) {
+	while ((path = unit_next_property(&text, "EnvironmentFiles")) != NULL) {
 		end = strstr(path, " (ignore_errors=");
 		if (end != NULL) {
 			*end = '\0';
@@ -356,7 +310,7 @@ locate_in_variable(json_t *set, const json_t *command, const json_t *values,
 static json_t *
 get_command(const char *text)
 {
-	char *value = next_property(&text, "ExecStart"), *word, *rest;
+	char *value = unit_next_property(&text, "ExecStart"), *word, *rest;
 	char *start = value != NULL ? strstr(value, "argv[]=") : NULL;
 	char *end = start != NULL ? strstr(start, " ; ignore_errors=") : NULL;
 	json_t *words = json_array();
@@ -409,7 +363,7 @@ read_limit(json_t *state, const struct server_setting *setting,
 	char name[64], hard[32], soft[32], both[64], *value;
 	const char *rest = text;
 
-	value = next_property(&rest, server_definition_property(setting));
+	value = unit_next_property(&rest, server_definition_property(setting));
 	if (value == NULL || value[0] == '\0') {
 		free(value);
 		return;
@@ -425,7 +379,7 @@ read_limit(json_t *state, const struct server_setting *setting,
 	format_limit(hard, setting, value);
 	free(value);
 	str_setf(name, sizeof(name), "%sSoft", setting->name);
-	value = next_property(&text, name);
+	value = unit_next_property(&text, name);
 	format_limit(soft, setting, value != NULL ? value : hard);
 	str_setf(both, sizeof(both), "%s:%s", soft, hard);
 	(void)settings_put(server_state_set(state,
@@ -454,7 +408,8 @@ read_property(json_t *state, const struct server_setting *setting,
     const char *text)
 {
 	json_t *words = get_words(text, server_definition_property(setting));
-	char *value = next_property(&text, server_definition_property(setting));
+	char *value = unit_next_property(&text,
+	    server_definition_property(setting));
 	char hash[32];
 
 	settings_format_limit(hash, hash_unordered(words), false);
@@ -472,7 +427,7 @@ server_definition_parse_unit(json_t *state, const char *text,
 {
 	const struct server_setting *setting = server_settings;
 	const char *rest = text;
-	char *load_state = next_property(&rest, "LoadState");
+	char *load_state = unit_next_property(&rest, "LoadState");
 	bool loaded = load_state != NULL && strcmp(load_state, "loaded") == 0;
 	json_t *values, *command, *words, *word;
 	char name[SETTING_VALUE_BYTES];

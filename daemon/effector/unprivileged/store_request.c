@@ -95,7 +95,7 @@ static int
 list_garbage(int store, int *file)
 {
 	struct garbage found;
-	int error = garbage_find_at(store, false, &found);
+	int error = garbage_find_at(store, &found);
 
 	if (error != 0)
 		return error;

@@ -1,18 +1,22 @@
-/* Parses the output of systemctl.  This runs only without root. */
+/* Parses unit files and systemctl's output.  This runs only without root. */
 #include "effector/server/unit.h"
 
 #include <signal.h>
 #include <stdlib.h>
 
 #include "lib/str.h"
+#include "lib/words.h"
+
+#define BLANKS		" \t\r"
+#define BYTE_ORDER_MARK	"\xef\xbb\xbf"
 
 /* The default start limit of systemd. */
 #define START_LIMIT_BURST	5
 #define START_LIMIT_MS		10000
 
-/* Return the rest of the line "NAME=VALUE", or "". */
+/* Return the rest of the line "NAME=VALUE", or NULL. */
 static const char *
-find_property(const char *text, const char *name)
+find_line(const char *text, const char *name)
 {
 	size_t length = strlen(name);
 
@@ -22,7 +26,68 @@ find_property(const char *text, const char *name)
 		text += strcspn(text, "\n");
 		text += strspn(text, "\n");
 	}
-	return "";
+	return NULL;
+}
+
+static const char *
+find_property(const char *text, const char *name)
+{
+	const char *value = find_line(text, name);
+
+	return value != NULL ? value : "";
+}
+
+char *
+unit_next_property(const char **text, const char *name)
+{
+	const char *value = find_line(*text, name);
+
+	if (value == NULL)
+		return NULL;
+	*text = strchrnul(value, '\n');
+	return strndup(value, (size_t)(*text - value));
+}
+
+/* This follows config_parse() in systemd's conf-parser.c. */
+char *
+unit_next_line(char **text)
+{
+	char *start = *text, *end = start, *line;
+	bool is_continued = true;
+
+	if (*start == '\0')
+		return NULL;
+	if (str_has_prefix(start, BYTE_ORDER_MARK))
+		memset(start, ' ', strlen(BYTE_ORDER_MARK));
+	while (is_continued && *(line = *text) != '\0') {
+		end = strchrnul(line, '\n');
+		*text = end + (*end != '\0');
+		/* A comment neither ends a continued line nor starts one. */
+		if (strspn(line + strspn(line, BLANKS), "#;") > 0) {
+			memset(line, ' ', (size_t)(*text - line));
+			continue;
+		}
+		end -= end > line && end[-1] == '\r';
+		is_continued = false;
+		for (const char *at = end; at > line && at[-1] == '\\'; at--)
+			is_continued = !is_continued;
+		if (is_continued)
+			memset(end - 1, ' ', (size_t)(*text - end) + 1);
+	}
+	while (end > start && strchr(BLANKS, end[-1]) != NULL)
+		end--;
+	*end = '\0';
+	return start + strspn(start, BLANKS);
+}
+
+char *
+unit_get_value(char *line, const char *key)
+{
+	if (!str_has_prefix(line, key))
+		return NULL;
+	line += strlen(key);
+	line += strspn(line, BLANKS);
+	return *line == '=' ? line + 1 + strspn(line + 1, BLANKS) : NULL;
 }
 
 static int64_t
@@ -137,8 +202,8 @@ unit_parse_control(const char *text, const char *words, size_t length,
 {
 	const char *id = find_variable(words, length, "INVOCATION_ID");
 	const char *assignment = find_variable(words, length, variable);
-	const char *list = find_property(text, "Environment");
-	char settings[UNIT_CONTROL_BYTES];
+	bool is_listed = assignment == NULL;
+	char *list, *rest, *word;
 
 	if (!is_one_of(text, "RefuseManualStart", "no") ||
 	    !is_one_of(text, "RefuseManualStop", "no"))
@@ -147,25 +212,29 @@ unit_parse_control(const char *text, const char *words, size_t length,
 	if (id == NULL || !is_one_of(text, "InvocationID", strchr(id, '=') + 1))
 		return false;
 	/* An EnvironmentFile or a script would override a drop-in file too. */
-	return assignment == NULL || (str_build(settings, sizeof(settings),
-	    "%.*s", (int)strcspn(list, "\n"), list) == 0 &&
-	    str_lists_word(settings, assignment, strlen(assignment)));
+	rest = list = unit_next_property(&text, "Environment");
+	while (!is_listed && (word = words_unquote(&rest)) != NULL)
+		is_listed = strcmp(word, assignment) == 0;
+	free(list);
+	return is_listed;
 }
 
 size_t
-unit_parse_output(const char *text)
+unit_parse_output(const char *text, bool *is_for_errors)
 {
-	const char *output = NULL, *errors = NULL, *end;
+	char *copy = strdup(text), *rest = copy, *line, *value;
+	const char *output = NULL, *errors = NULL;
+	size_t offset;
 
-	for (const char *line = text; *line != '\0';
-	    line = end + (*end != '\0')) {
-		end = strchrnul(line, '\n');
-		if (str_has_prefix(line, "StandardOutput="))
-			output = memmem(line, (size_t)(end - line), ":/", 2);
-		else if (str_has_prefix(line, "StandardError="))
-			errors = memmem(line, (size_t)(end - line), ":/", 2);
+	while (copy != NULL && (line = unit_next_line(&rest)) != NULL) {
+		if ((value = unit_get_value(line, "StandardOutput")) != NULL)
+			output = strstr(value, ":/");
+		if ((value = unit_get_value(line, "StandardError")) != NULL)
+			errors = strstr(value, ":/");
 	}
-	if (errors != NULL)
+	if ((*is_for_errors = errors != NULL))
 		output = errors;
-	return output != NULL ? (size_t)(output - text) : SIZE_MAX;
+	offset = output != NULL ? (size_t)(output - copy) : SIZE_MAX;
+	free(copy);
+	return offset;
 }

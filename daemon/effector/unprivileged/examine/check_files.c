@@ -249,18 +249,19 @@ static bool
 explain_environment_file(struct examination *exam, struct clue *clue)
 {
 	const char *at = json_get_text(exam->unit, "EnvironmentFiles");
-	char line[EXAMINE_PATH_BYTES + 32], path[EXAMINE_PATH_BYTES];
+	static const char required[] = " (ignore_errors=no)";
+	char path[EXAMINE_PATH_BYTES + sizeof(required)];
 	struct path_report report;
 	size_t length;
 
 	for (; *at != '\0'; at += length + (at[length] != '\0')) {
 		length = strcspn(at, "\n");
-		if (str_build(line, sizeof(line), "%.*s", (int)length, at) != 0)
-			continue;
 		/* A pattern is not the name of a file. */
-		if (strstr(line, "ignore_errors=no") == NULL ||
-		    strpbrk(line, "*?[") != NULL || !find_path(line, path))
+		if (str_build(path, sizeof(path), "%.*s", (int)length,
+		    at) != 0 || !str_has_suffix(path, required) ||
+		    path[0] != '/' || strpbrk(path, "*?[") != NULL)
 			continue;
+		path[length - strlen(required)] = '\0';
 		report = path_examine(exam, path, PATH_EXECUTE);
 		if (report.problem == PATH_MISSING)
 			return describe_path(exam, clue, &report, path);

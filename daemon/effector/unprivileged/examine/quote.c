@@ -7,17 +7,20 @@
 
 #include <stdio.h>
 
-#include "effector/logs/log_request.h"
+#include "effector/log_request.h"
 #include "lib/error_name.h"
 #include "lib/error_words.h"
 #include "lib/secret.h"
 #include "lib/str.h"
 #include "lib/utf8.h"
 #include "lib/util.h"
+#include "serverlog/log_event.h"
 
 #define WORK_BYTES	(2 * LOG_LINE_BYTES)
 #define TOKEN_ENDS	ERROR_TOKEN_ENDS
 #define QUOTED_NAME_MAX	64
+/* This allows for a number of tokens. */
+#define FIELD_DIGITS_MAX 7
 
 /* Return the length of the class with which a Python exception starts, or 0. */
 static size_t
@@ -137,6 +140,18 @@ remove_unknown_words(char text[WORK_BYTES])
 	    .is_public = is_in_phrase, .context = &phrase });
 }
 
+static void
+remove_prompts(char text[WORK_BYTES], enum quote_trust trust)
+{
+	error_words_cut_output(text, WORK_BYTES);
+	remove_addresses(text);
+	if (trust == QUOTE_MESSAGE)
+		remove_quotations(text);
+	if (trust == QUOTE_UNKNOWN ||
+	    (trust == QUOTE_MESSAGE && concerns_request(text)))
+		remove_unknown_words(text);
+}
+
 void
 quote_shorten(char *quote, size_t size, const char *text)
 {
@@ -167,15 +182,100 @@ quote_make(char quote[QUOTE_BYTES], const char *text, enum quote_trust trust,
 	else
 		secret_remove_with_quotation(work, sizeof(work),
 		    &exam->secrets);
-	error_words_cut_output(work, sizeof(work));
-	remove_addresses(work);
-	if (trust == QUOTE_MESSAGE)
-		remove_quotations(work);
+	remove_prompts(work, trust);
 	/* If some secrets are not known, any unusual word may be one. */
-	if (trust == QUOTE_UNKNOWN || exam->secrets.is_incomplete ||
-	    (trust == QUOTE_MESSAGE && concerns_request(work)))
+	if (trust != QUOTE_UNKNOWN && exam->secrets.is_incomplete)
 		remove_unknown_words(work);
 	for (length = strlen(work); length > 0 && work[length - 1] == ' ';)
 		work[--length] = '\0';
 	quote_shorten(quote, QUOTE_BYTES, work);
+}
+
+/* Filter the fields KEY=VALUE and KEY="VALUE" of Ollama's structured log. */
+static void
+filter_fields(char *text, size_t size)
+{
+	char copy[WORK_BYTES], work[WORK_BYTES];
+	const char *key = copy, *value, *end, *quote;
+	size_t length;
+
+	str_clip(copy, LOG_LINE_BYTES, text);
+	for (text[0] = '\0'; key[length = strcspn(key, " =")] == '=';
+	    key = end + strspn(end, "\" ")) {
+		quote = key[length + 1] == '"' ? "\"" : "";
+		end = value = key + length + 1 + strlen(quote);
+		while (*end != '\0' && *end != (*quote != '\0' ? '"' : ' '))
+			end += 1 + (*quote != '\0' && end[0] == '\\' &&
+			    end[1] != '\0');
+		str_setf(work, sizeof(work), "%.*s", (int)(end - value), value);
+		if (str_lists_word("msg error err", key, length))
+			remove_prompts(work, QUOTE_MESSAGE);
+		else if (!str_lists_word("time level source model file path",
+		    key, length) && (strlen(work) > FIELD_DIGITS_MAX ||
+		    work[strspn(work, "0123456789")] != '\0'))
+			str_clip(work, sizeof(work), OMISSION);
+		str_add(text, size, "%s%.*s=%s%s%s", key == copy ? "" : " ",
+		    (int)length, key, quote, work, quote);
+	}
+}
+
+/* Return true for a form of line in which a server repeats no client's text. */
+static bool
+is_public_line(const char *line, const struct log_event *event)
+{
+	static const char *const starts[] = { "[GIN] ", "ggml_", "llama_model_",
+		"llama_context:", "llama_kv_cache", "load_backend:",
+		"load_tensors:", "print_info:" };
+	const char *level = strchrnul(event->output, ' ');
+
+	for (size_t i = 0; i < ARRAY_SIZE(starts); i++)
+		if (str_has_prefix(event->message, starts[i]))
+			return true;
+	if ((event->traits & LOG_STRUCTURED) != 0)
+		return str_has_prefix(level, " level=INFO ");
+	/* A verbose llama-server quotes each token in a routine line. */
+	if (strchr(event->message, '\'') != NULL)
+		return false;
+	return (event->traits & LOG_ROUTINE) != 0 ||
+	    (event->kind >= LOG_EVENT_LAUNCH &&
+	    event->kind <= LOG_EVENT_TASK_CANCEL) || memmem(line,
+	    (size_t)(event->output - line), " systemd[", 9) != NULL;
+}
+
+/* Cut a line at its first quotation, except an error or an HTTP record. */
+static void
+cut_quotation(char text[WORK_BYTES], const struct log_event *event)
+{
+	if ((event->traits & LOG_CLIENT) != 0 ? !concerns_request(text) :
+	    (event->traits & LOG_POLL) != 0 ||
+	    log_event_get_level(event) != LOG_LINE_OTHER)
+		return;
+	/* A logger may put its time in brackets. */
+	for (char *at = text + (text[0] == '['); *at != '\0'; at++)
+		if (error_words_starts_quotation(text, at)) {
+			str_clip(at, WORK_BYTES - (size_t)(at - text),
+			    OMISSION);
+			return;
+		}
+}
+
+void
+quote_filter_line(char *line, size_t size)
+{
+	char work[WORK_BYTES];
+	struct log_event event;
+	size_t start;
+
+	log_event_parse(&event, line);
+	if (is_public_line(line, &event))
+		return;
+	start = (size_t)(quote_skip_prefix(event.output) - line);
+	if ((event.traits & LOG_STRUCTURED) != 0) {
+		filter_fields(line + start, size - start);
+		return;
+	}
+	str_clip(work, LOG_LINE_BYTES, line + start);
+	cut_quotation(work, &event);
+	remove_prompts(work, QUOTE_UNKNOWN);
+	str_clip(line + start, size - start, work);
 }

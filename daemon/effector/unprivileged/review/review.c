@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "backend/store_path.h"
 #include "effector/examine/examine_gpu.h"
 #include "effector/settings/server_state.h"
 #include "lib/file.h"
@@ -56,7 +57,6 @@ review_advise_restart(const struct review *review, struct server_note *note)
 		NOTE_ADVISE(note, "; only the models in a volume are kept");
 }
 
-/* Like Ollama, ignore the spaces and quotation marks around a value. */
 static json_t *
 read_environment(const struct examination *exam)
 {
@@ -64,21 +64,22 @@ read_environment(const struct examination *exam)
 	size_t length = query_text(exam, QUERY_ENVIRONMENT, exam->server, 0,
 	    words, sizeof(words));
 	json_t *running = json_object();
-	char *value, *end, *next;
+	const char *value;
+	char *sign, *next;
+	size_t kept;
 
 	/* A variable may be missing from an environment that was cut. */
 	if (length == sizeof(words) - 1)
 		return running;
 	for (char *word = words; word < words + length; word = next) {
-		end = word + strlen(word);
-		next = end + 1;
-		if ((value = strchr(word, '=')) == NULL)
+		next = word + strlen(word) + 1;
+		if ((sign = strchr(word, '=')) == NULL)
 			continue;
-		*value++ = '\0';
-		value += strspn(value, " \"'");
-		while (end > value && strchr(" \r\"'", end[-1]) != NULL)
-			*--end = '\0';
-		(void)json_object_set_new(running, word, json_string(value));
+		*sign = '\0';
+		value = sign + 1;
+		kept = store_path_trim(&value);
+		(void)json_object_set_new(running, word,
+		    json_stringn(value, kept));
 	}
 	return running;
 }
@@ -129,23 +130,35 @@ scan_unloaded_files(struct review *review)
 	globfree(&found);
 }
 
+/* Notes are public, so the files are read without privileges. */
 static void
-scan_unit(struct review *review)
+scan_unit(struct review *review, const json_t *names)
 {
 	const struct examination *exam = review->exam;
-	char *files = strdup(json_get_text(exam->unit, "EnvironmentFiles"));
-	char *rest = files, *path;
+	json_t *files = server_owner_load_files(names), *file;
+	char *text;
+	size_t i;
 
 	review->is_edited = json_get_integer(exam->evidence.settings,
 	    "edited_ms") > examine_server_start_ms(exam) + START_ERROR_MS;
-	written_scan_unit(review, "", exam->evidence.unit_text);
+	json_array_foreach(json_object_get(files, "unit"), i, file) {
+		text = strdup(json_get_text(file, "text"));
+		if (text == NULL || json_get_integer(file, "changed_ms") == 0)
+			written_skip_file(review);
+		else
+			written_scan_unit(review, json_get_text(file, "path"),
+			    text);
+		free(text);
+	}
 	if (!exam->owner.of_user)
 		scan_unloaded_files(review);
-	while ((path = strsep(&rest, " \n")) != NULL)
-		if (path[0] == '/')
-			written_scan_environment(review, path,
-			    read_file(review, path));
-	free(files);
+	json_array_foreach(json_object_get(files, "environment"), i, file) {
+		if ((text = strdup(json_get_text(file, "text"))) != NULL)
+			written_scan_environment(review,
+			    json_get_text(file, "path"), text);
+		free(text);
+	}
+	json_decref(files);
 }
 
 /* A later file can override any value, so all of them must be readable. */
@@ -304,6 +317,8 @@ review_run(struct examination *exam, struct review_result *result)
 		.running = read_environment(exam), .written = json_object(),
 		.unset = json_object() };
 	struct server_note *note = result->notes.notes;
+	json_t *files = exam->evidence.properties == NULL ? NULL :
+	    server_definition_list_files(exam->evidence.properties);
 
 	history_parse_owner(exam);
 	history_parse_file(exam);
@@ -315,8 +330,8 @@ review_run(struct examination *exam, struct review_result *result)
 		review_gpu(&review);
 	if (json_object_size(review.running) > 0) {
 		/* A unit that starts a container passes on none of its own. */
-		if (exam->evidence.unit_text != NULL && !gpu_is_contained(exam))
-			scan_unit(&review);
+		if (files != NULL && !gpu_is_contained(exam))
+			scan_unit(&review, files);
 		scan_compose(&review);
 		written_review(&review);
 		variables_review(&review);
@@ -330,6 +345,7 @@ review_run(struct examination *exam, struct review_result *result)
 		secret_remove_known(note->advice, sizeof(note->advice),
 		    &exam->secrets);
 	}
+	json_decref(files);
 	json_decref(review.running);
 	json_decref(review.written);
 	json_decref(review.unset);

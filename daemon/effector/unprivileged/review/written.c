@@ -1,15 +1,22 @@
 /*
  * Finds the settings that an operator has written, but the server does not
- * have.  The files are read leniently, for what their author meant.  The
- * server's process decides whether a setting is in effect; the rules of the
- * file's format only supply the reason.
+ * have.  Each file is read by its program's rules, but a line that the program
+ * would reject is searched for what its author meant.  The server's process
+ * decides whether a setting is in effect.
  */
 #include "effector/examine/review.h"
 
+#include <yaml.h>
+
+#include "backend/store_path.h"
 #include "effector/server/unit.h"
 #include "effector/settings/server_state.h"
+#include "effector/unprivileged/environment_file.h"
 #include "lib/json_get.h"
+#include "lib/words.h"
 
+/* YAML's aliases can form a cycle. */
+#define MERGE_DEPTH_MAX	4
 #define BLANKS		" \t\r"
 #define NAME_CHARACTERS	"ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_" \
 			"abcdefghijklmnopqrstuvwxyz"
@@ -55,18 +62,10 @@ add_assignment(struct review *review, const char *path, const char *name,
 	    strcmp(json_get_text(earlier, "value"), value) != 0 ? loser : ""));
 }
 
-/* The value of an alias, a tag or a null comes from elsewhere. */
-static bool
-is_indirect_yaml(const char *value)
-{
-	return strspn(value, "*!") > 0 || str_lists_word("~ null Null NULL",
-	    value, strcspn(value, BLANKS));
-}
-
 /* Add each NAME=VALUE in a line.  Only the first word of a value is kept. */
 static void
 scan_line(struct review *review, const char *path, const char *line,
-    const char *signs, enum flaw flaw)
+    enum flaw flaw)
 {
 	char name[64], value[REVIEW_WORD_BYTES];
 	const char *at = line, *start, *sign;
@@ -75,18 +74,16 @@ scan_line(struct review *review, const char *path, const char *line,
 	while (*(start = at + strcspn(at, NAME_CHARACTERS)) != '\0') {
 		at = start + strspn(start, NAME_CHARACTERS);
 		sign = at + strspn(at, BLANKS);
-		if (strspn(sign, signs) == 0 || str_build(name, sizeof(name),
+		if (*sign != '=' || str_build(name, sizeof(name),
 		    "%.*s", (int)(at - start), start) != 0 ||
 		    !variables_concern_server(name))
 			continue;
-		if (flaw == FLAW_NONE && strcmp(signs, "=") == 0 &&
+		if (flaw == FLAW_NONE &&
 		    (sign != at || (start > line && (start[-1] & 0x80) != 0)))
 			flaw = FLAW_QUOTES;
 		at = sign + 1;
-		if (*sign == ':' || flaw == FLAW_QUOTES)
+		if (flaw == FLAW_QUOTES)
 			at += strspn(at, BLANKS);
-		if (*sign == ':' && is_indirect_yaml(at))
-			at += strlen(at);
 		at += *at == '"' || *at == '\'';
 		length = strcspn(at, BLANKS "\"'");
 		str_fmt(value, sizeof(value), "%.*s", (int)length, at);
@@ -95,24 +92,16 @@ scan_line(struct review *review, const char *path, const char *line,
 	}
 }
 
-static bool
-has_key(const char *line, const char *keys)
-{
-	size_t length = strcspn(line, BLANKS "=");
-
-	return str_lists_word(keys, line, length) &&
-	    line[length + strspn(line + length, BLANKS)] == '=';
-}
-
 static void
-note_stray_key(struct review *review, const char *path, const char *line)
+note_stray_key(struct review *review, const char *path, char *line)
 {
 	int length = (int)strspn(line, NAME_CHARACTERS);
 	struct server_note *note;
 
 	/* A pasted key in Base64 can end with "=" or "==". */
-	if (line[length] != '=' || strchr("=\r", line[length + 1]) != NULL ||
-	    has_key(line, "Environment") || variables_concern_server(line))
+	if (line[length] != '=' || strchr("=", line[length + 1]) != NULL ||
+	    unit_get_value(line, "Environment") != NULL ||
+	    variables_concern_server(line))
 		return;
 	note = note_add(review->notes, "settings", true);
 	NOTE_SAY(note, "%.*s in %s has no effect, because %s", length, line,
@@ -123,110 +112,195 @@ note_stray_key(struct review *review, const char *path, const char *line)
 
 /* An empty list cancels the earlier ones. */
 static void
-scan_unset(struct review *review, const char *path, char *line)
+scan_unset(struct review *review, const char *path, char *list)
 {
-	char *rest = strchr(line, '=') + 1, *name;
+	const char *name;
 
-	if (rest[strspn(rest, BLANKS)] == '\0')
+	if (list[0] == '\0')
 		(void)json_object_clear(review->unset);
-	while ((name = strsep(&rest, BLANKS "\"'")) != NULL)
+	while ((name = words_unquote(&list)) != NULL)
 		if (variables_concern_server(name))
 			(void)json_object_set_new(review->unset, name,
 			    json_string(path));
 }
 
-/* "systemctl cat" precedes each of the unit's files with its path. */
-static bool
-is_file_header(const struct review *review, const char *line)
-{
-	const json_t *unit = review->exam->unit;
-
-	return str_has_prefix(line, "# /") &&
-	    (strcmp(json_get_text(unit, "FragmentPath"), line + 2) == 0 ||
-	    str_lists_word(json_get_text(unit, "DropInPaths"), line + 2,
-	    strlen(line + 2)));
-}
-
 void
 written_scan_unit(struct review *review, const char *path, char *text)
 {
-	bool is_misnamed = path[0] != '\0' && !str_has_suffix(path, ".conf");
-	const char *section = "", *previous = "";
-	char *line;
+	enum flaw flaw = str_has_suffix(path, ".conf") || strcmp(path,
+	    json_get_text(review->exam->unit, "FragmentPath")) == 0 ?
+	    FLAW_SECTION : FLAW_FILE_NAME;
+	bool has_section = false;
+	char *line, *value;
 
-	while ((line = strstr(text, "\\\n")) != NULL)
-		memset(line, ' ', 2);
-	for (; (line = strsep(&text, "\n")) != NULL; previous = line) {
-		line += strspn(line, BLANKS);
-		/* A file may repeat its own path in a comment. */
-		if (previous[0] == '\0' && is_file_header(review, line) &&
-		    strcmp(path, line + 2) != 0) {
-			path = line + 2;
-			section = "";
-		}
-		if (line[0] == '[')
-			section = line;
-		if (strchr("#;[", line[0]) != NULL)
-			continue;
-		if (section[0] == '\0' && !is_misnamed)
+	while ((line = unit_next_line(&text)) != NULL) {
+		has_section |= line[0] == '[';
+		if (line[0] == '[' && flaw != FLAW_FILE_NAME)
+			flaw = strcmp(line, "[Service]") == 0 ? FLAW_NONE :
+			    FLAW_SECTION;
+		if (!has_section && flaw != FLAW_FILE_NAME)
 			note_stray_key(review, path, line);
-		if (strcmp(line, "Environment=") == 0 && !is_misnamed)
-			(void)json_object_clear(review->written);
-		if (has_key(line, "UnsetEnvironment")) {
-			if (!is_misnamed &&
-			    str_has_prefix(section, "[Service]"))
-				scan_unset(review, path, line);
-			continue;
+		if ((value = unit_get_value(line, "Environment")) != NULL) {
+			if (value[0] == '\0' && flaw == FLAW_NONE)
+				(void)json_object_clear(review->written);
+			scan_line(review, path, value, flaw);
+		} else if ((value = unit_get_value(line,
+		    "UnsetEnvironment")) != NULL) {
+			if (flaw == FLAW_NONE)
+				scan_unset(review, path, value);
+		} else if (!str_has_prefix(line, "Exec") &&
+		    unit_get_value(line, "Description") == NULL) {
+			scan_line(review, path, line,
+			    flaw == FLAW_NONE ? FLAW_KEY : flaw);
 		}
-		if (str_has_prefix(line, "Exec") ||
-		    has_key(line, "Description"))
-			continue;
-		scan_line(review, path, line, "=", is_misnamed ?
-		    FLAW_FILE_NAME : !str_has_prefix(section, "[Service]") ?
-		    FLAW_SECTION : has_key(line, "Environment") ? FLAW_NONE :
-		    FLAW_KEY);
 	}
+}
+
+void
+written_skip_file(struct review *review)
+{
+	const char *name;
+	json_t *item;
+	void *next;
+
+	json_object_foreach_safe(review->written, next, name, item)
+		if (json_get_integer(item, "flaw") == FLAW_NONE)
+			(void)json_object_del(review->written, name);
 }
 
 /* server_definition.c has parsed the lines that systemd accepts. */
 void
 written_scan_environment(struct review *review, const char *path, char *text)
 {
-	char *line;
+	json_t *skipped = environment_file_list_skipped(text), *line;
+	size_t i;
 
-	while ((line = strsep(&text, "\n")) != NULL)
-		if (str_has_prefix(line + strspn(line, BLANKS), "export "))
-			scan_line(review, path, line, "=", FLAW_EXPORT);
+	json_array_foreach(skipped, i, line)
+		if (str_has_prefix(json_string_value(line), "export "))
+			scan_line(review, path, json_string_value(line),
+			    FLAW_EXPORT);
+	json_decref(skipped);
 }
 
-static bool
-opens_block(const char *line, const char *key)
+/* Return the text of a scalar, or NULL if its value comes from elsewhere. */
+static const char *
+get_scalar(const yaml_node_t *node)
 {
-	return str_has_prefix(line, key) && line[strlen(key)] == ':';
+	const char *text;
+
+	if (node == NULL || node->type != YAML_SCALAR_NODE ||
+	    strcmp((const char *)node->tag, "!reset") == 0)
+		return NULL;
+	text = (const char *)node->data.scalar.value;
+	return node->data.scalar.style == YAML_PLAIN_SCALAR_STYLE &&
+	    str_lists_word("~ null Null NULL", text, strlen(text)) ? NULL :
+	    text;
 }
 
-/* Only YAML's block style is understood. */
+/*
+ * Map the keys of a mapping to the indexes of their nodes.  Its own keys take
+ * precedence over those that "<<" merges, and earlier merges over later ones.
+ */
+static void
+list_members(yaml_document_t *document, int index, json_t *members, int depth)
+{
+	const yaml_node_t *node = yaml_document_get_node(document, index);
+	const char *key;
+
+	if (node == NULL || depth > MERGE_DEPTH_MAX)
+		return;
+	if (node->type == YAML_SEQUENCE_NODE && depth > 0)
+		for (const int *item = node->data.sequence.items.start;
+		    item < node->data.sequence.items.top; item++)
+			list_members(document, *item, members, depth + 1);
+	if (node->type != YAML_MAPPING_NODE)
+		return;
+	index = 0;
+	for (const yaml_node_pair_t *pair = node->data.mapping.pairs.start;
+	    pair < node->data.mapping.pairs.top; pair++) {
+		key = get_scalar(yaml_document_get_node(document, pair->key));
+		if (key != NULL && strcmp(key, "<<") == 0)
+			index = pair->value;
+		else if (key != NULL && json_object_get(members, key) == NULL)
+			(void)json_object_set_new(members, key,
+			    json_integer(pair->value));
+	}
+	list_members(document, index, members, depth + 1);
+}
+
+/* A variable without a value is taken from the shell that runs Compose. */
+static void
+add_composed(struct review *review, const char *path, const char *name,
+    const char *value)
+{
+	size_t length = store_path_trim(&value);
+	char text[REVIEW_WORD_BYTES];
+
+	str_fmt(text, sizeof(text), "%.*s", (int)length,
+	    value != NULL ? value : "");
+	add_assignment(review, path, name, text, FLAW_NONE);
+}
+
+static void
+scan_composed_environment(struct review *review, const char *path,
+    yaml_document_t *document, int index)
+{
+	const yaml_node_t *node = yaml_document_get_node(document, index);
+	json_t *members = json_object(), *member;
+	const char *text, *sign;
+	char name[64];
+
+	/* The tags !reset and !override discard the earlier files' values. */
+	if (node->tag[0] == '!')
+		(void)json_object_clear(review->written);
+	list_members(document, index, members, 0);
+	json_object_foreach(members, text, member)
+		add_composed(review, path, text,
+		    get_scalar(yaml_document_get_node(document,
+		    (int)json_integer_value(member))));
+	json_decref(members);
+	if (node->type != YAML_SEQUENCE_NODE)
+		return;
+	for (const int *item = node->data.sequence.items.start;
+	    item < node->data.sequence.items.top; item++) {
+		text = get_scalar(yaml_document_get_node(document, *item));
+		sign = text != NULL ? strchrnul(text, '=') : NULL;
+		if (sign != NULL && str_build(name, sizeof(name), "%.*s",
+		    (int)(sign - text), text) == 0)
+			add_composed(review, path, name,
+			    sign + (*sign == '='));
+	}
+}
+
 void
 written_scan_compose(struct review *review, const char *path,
-    const char *service, char *text)
+    const char *service, const char *text)
 {
 	const char *const keys[] = { "services", service, "environment" };
-	size_t indents[3], depth = 0, indent;
-	char *line, *comment;
+	yaml_document_t document;
+	yaml_parser_t parser;
+	json_t *members;
+	int index = 1;	/* of the root */
 
-	while ((line = strsep(&text, "\n")) != NULL) {
-		line += indent = strspn(line, BLANKS "-");
-		if (line[0] == '#' || line[0] == '\0')
-			continue;
-		if ((comment = strstr(line, " #")) != NULL)
-			*comment = '\0';
-		while (depth > 0 && indent <= indents[depth - 1])
-			depth--;
-		if (depth == 3)
-			scan_line(review, path, line, "=:", FLAW_NONE);
-		else if (opens_block(line, keys[depth]))
-			indents[depth++] = indent;
+	if (!yaml_parser_initialize(&parser))
+		return;
+	yaml_parser_set_input_string(&parser, (const unsigned char *)text,
+	    strlen(text));
+	if (!yaml_parser_load(&parser, &document)) {
+		written_skip_file(review);
+		yaml_parser_delete(&parser);
+		return;
 	}
+	for (size_t i = 0; i < ARRAY_SIZE(keys); i++) {
+		members = json_object();
+		list_members(&document, index, members, 0);
+		index = (int)json_get_integer(members, keys[i]);
+		json_decref(members);
+	}
+	if (index != 0)
+		scan_composed_environment(review, path, &document, index);
+	yaml_document_delete(&document);
+	yaml_parser_delete(&parser);
 }
 
 static json_t *
