@@ -6,7 +6,7 @@ add_library(drover-ctl STATIC act.c alias_check.c api.c audit.c backup.c
 	history.c image.c left.c logs.c offline.c options.c perform.c person.c
 	post_mortem.c precheck.c preview.c protections.c recover.c refusal.c
 	reload.c report.c requests.c restore.c revived.c series.c session.c
-	setting.c
+	revocations.c setting.c
 	doctor_firewall.c doctor_servers.c doctor_shell.c packet_filter.c
 	packet_filter_parse.c
 	capture.c doctor_intercept.c intercept.c named.c wait.c)
@@ -15,9 +15,9 @@ target_link_libraries(drover-ctl PUBLIC drover-answer drover-client drover-text
 	drover-verb PkgConfig::JANSSON PRIVATE drover-cluster drover-incident
 	drover-event-records
 	drover-backend-kind drover-recorder-client drover-replica drover-store
-	drover-http-curl drover-intercept-parts drover-router-translate
+	drover-http-curl drover-intercept-parts drover-translate
 	drover-effector-message
-	drover-config drover-checkup drover-parent drover-tls PkgConfig::ZLIB)
+	drover-config drover-checkup drover-process drover-tls PkgConfig::ZLIB)
 
 add_executable(droverctl main.c)
 target_link_libraries(droverctl PRIVATE drover-ctl)

@@ -167,14 +167,32 @@ int	act_image(struct session *session, const struct ctl_options *options,
 	    const char *target);
 
 /*
- * revived.c: Return a new array of the keys, accounts, tokens and invitations
- * that grant more in the backup than in the present state.
+ * revived.c: Return a new array of the keys, accounts, tokens, invitations and
+ * nodes that grant more in the backup than in the present state.
  */
 struct cluster_state;
 json_t	*revived_find(const struct cluster_state *backup,
 	    const struct cluster_state *present);
 /* Print the command that revokes each of them. */
 void	revived_print(FILE *stream, const json_t *list);
+
+/*
+ * revocations.c: Return a new collection of the revocations since a backup that
+ * the state file "path" or its predecessors know.  The names of damaged files
+ * are appended to "unreadable".
+ */
+json_t	*revocations_find(const struct cluster_state *backup, const char *path,
+	    json_t *unreadable);
+/*
+ * Apply them to a model, and to its file unless "state" is NULL.  Those that
+ * have an effect are appended to "kept", if any.  Returns 0 or an error of
+ * state_store().
+ */
+struct state;
+int	revocations_apply(json_t *revocations, struct cluster_state *model,
+	    struct state *state, json_t *kept);
+void	revocations_print(FILE *stream, const json_t *kept,
+	    const json_t *unreadable);
 
 /* named.c: Resolve the names that are given to read-only verbs. */
 #define NAMED_TARGET_BYTES	256
@@ -244,6 +262,8 @@ struct offline {
  * else the configured one, else the default.  Needs DIRECTORY_PATH_BYTES.
  */
 int	offline_locate(const char *given, bool service, char *directory);
+/* Return true if a droverd runs with this state directory. */
+bool	offline_is_in_use(const char *directory);
 /*
  * Find and lock the directory, so that droverd cannot start there. Call
  * offline_close() even if this fails.

@@ -17,9 +17,9 @@
 #include "lib/str.h"
 #include "protocol/outcome.h"
 #include "replica/alias_list.h"
-#include "router/translate/profile.h"
-#include "router/translate/translator.h"
 #include "text.h"
+#include "translate/profile.h"
+#include "translate/translator.h"
 
 #define CHECK_TIMEOUT_MS	60000
 #define RESPONSE_BYTES_MAX	((size_t)1 << 20)
@@ -87,7 +87,7 @@ find_backend(struct alias_check *check, const struct config *config)
 	error = key_file_read(backend->key_file, check->key);
 	if (error != 0) {
 		fprintf(stderr, "droverctl: cannot read %s: %s\n",
-		    backend->key_file, strerror(-error));
+		    backend->key_file, key_file_strerror(error));
 		return CTL_EXIT_FAILED;
 	}
 	http_url_credentials(backend->url_secret, check->key,

@@ -1,11 +1,12 @@
 /* droverctl api: send one management API request and print the raw response. */
 #include <ctype.h>
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "act.h"
 #include "lib/str.h"
+#include "lib/text_file.h"
 #include "request.h"
 
 #define METHOD_BYTES	16
@@ -51,27 +52,15 @@ read_path(const char *path, char target[VERB_TARGET_BYTES])
 	return 0;
 }
 
-/* The caller frees *body. */
 static int
-read_standard_input(char **body)
+read_standard_input(struct text_file *body)
 {
-	FILE *copy;
-	size_t length = 0, taken = 0;
-	int byte;
+	int error = text_file_read(body, STDIN_FILENO, BODY_BYTES_MAX);
 
-	copy = open_memstream(body, &length);
-	if (copy == NULL)
-		return report_usage_error(strerror(errno));
-	while (taken++ < BODY_BYTES_MAX && (byte = getchar()) != EOF)
-		putc(byte, copy);
-	if (fclose(copy) != 0)
-		return report_usage_error(strerror(errno));
-	if (ferror(stdin))
-		return report_usage_error("cannot read standard input");
-	if (length >= BODY_BYTES_MAX || strlen(*body) != length)
-		return report_usage_error("the request body on standard input "
-		    "is too long or is not text");
-	return 0;
+	if (error != 0)
+		fprintf(stderr, "droverctl: api: standard input: %s\n",
+		    text_file_strerror(error));
+	return error != 0 ? CTL_EXIT_USAGE : 0;
 }
 
 int
@@ -79,7 +68,8 @@ act_api(struct session *session, const struct ctl_options *options)
 {
 	const char *given = options->call.count > 2 ?
 	    options->call.arguments[2] : NULL;
-	char target[VERB_TARGET_BYTES], method[METHOD_BYTES], *body = NULL;
+	char target[VERB_TARGET_BYTES], method[METHOD_BYTES];
+	struct text_file body = { 0 };
 	struct client_request request = { .method = method,
 		.target = target, .body = given };
 	struct client_response response = { 0 };
@@ -91,7 +81,7 @@ act_api(struct session *session, const struct ctl_options *options)
 		status = read_path(options->call.arguments[1], target);
 	if (status == 0 && given != NULL && strcmp(given, "-") == 0) {
 		status = read_standard_input(&body);
-		request.body = body;
+		request.body = body.text;
 	}
 	if (status == 0)
 		status = session_ask(session, &request, &response);
@@ -102,6 +92,6 @@ act_api(struct session *session, const struct ctl_options *options)
 	}
 	json_decref(document);
 	response_release(&response);
-	free(body);
+	text_file_free(&body);
 	return status != 0 ? status : written;
 }

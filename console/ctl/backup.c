@@ -8,12 +8,15 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <sqlite3.h>
+
 #include "act.h"
 #include "lib/output.h"
 #include "lib/same_file.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "store/state.h"
+#include "store/usage_db.h"
 #include "text.h"
 
 /*
@@ -43,6 +46,19 @@ verify_backup(const char *path, int64_t *index, int64_t *rows)
 	return CTL_EXIT_PROTOCOL;
 }
 
+/* droverd sends the state even if it cannot read its usage database. */
+static bool
+has_counters(const char *path)
+{
+	sqlite3 *db = NULL;
+	bool found = sqlite3_open_v2(path, &db, SQLITE_OPEN_READONLY, NULL) ==
+	    SQLITE_OK && sqlite3_exec(db, "SELECT 1 FROM " USAGE_BACKUP_TABLE
+	    " LIMIT 0", NULL, NULL, NULL) == SQLITE_OK;
+
+	(void)sqlite3_close(db);
+	return found;
+}
+
 /* Remove the SQLite and lock files that the verification leaves behind. */
 static void
 remove_side_files(const char *path)
@@ -70,23 +86,21 @@ act_backup(struct session *session, const struct ctl_options *options)
 {
 	bool overwrite = options->call.options[VERB_OPTION_OVERWRITE] != NULL;
 	const char *path = options->call.arguments[0];
+	unsigned int flags = OUTPUT_SYNC;
 	int64_t index = 0, rows = 0;
 	struct output output;
 	char clean[PATH_MAX];
 	int status, error;
+	bool complete;
 
 	if (strcmp(path, "-") == 0) {
 		fputs("droverctl: cannot write a backup to standard output; "
 		    "give a file name\n", stderr);
 		return CTL_EXIT_USAGE;
 	}
-	error = output_open(&output, path, 0600,
-	    OUTPUT_SYNC | (overwrite ? 0 : OUTPUT_NEW));
-	if (error == -EEXIST) {
-		fprintf(stderr, "droverctl: \"%s\" already exists; use "
-		    "--overwrite to replace it\n", path);
+	if (!output_is_allowed(path, overwrite, &flags))
 		return CTL_EXIT_OUTPUT;
-	}
+	error = output_open(&output, path, 0600, flags);
 	if (error != 0)
 		return offline_complain(path, -error);
 	status = act_download(session, options, options->call.verb->pattern,
@@ -95,6 +109,7 @@ act_backup(struct session *session, const struct ctl_options *options)
 		status = offline_complain(path, errno);
 	if (status == 0)
 		status = verify_backup(output.temporary, &index, &rows);
+	complete = status == 0 && has_counters(output.temporary);
 	remove_side_files(output.temporary);
 	if (status != 0) {
 		output_abort(&output);
@@ -103,15 +118,22 @@ act_backup(struct session *session, const struct ctl_options *options)
 	error = output_commit(&output);
 	if (error != 0)
 		return offline_complain(path, -error);
+	if (!complete) {
+		fputs("droverctl: the backup lacks the usage counters, because "
+		    "droverd cannot read usage.db; see its log\n", stderr);
+		status = CTL_EXIT_PARTIAL;
+	}
 	/* The summary would become part of the backup. */
 	if (is_standard_output(path))
-		return 0;
+		return status;
 	text_clean(clean, sizeof(clean), path);
 	if (options->json)
-		act_print_json(json_pack("{s:s, s:I, s:I}", "file", clean,
-		    "index", (json_int_t)index, "acts", (json_int_t)rows));
+		act_print_json(json_pack("{s:s, s:I, s:I, s:b}", "file", clean,
+		    "index", (json_int_t)index, "acts", (json_int_t)rows,
+		    "complete", complete));
 	else
 		printf("%s: verified backup at entry %" PRId64 ", %" PRId64
 		    " audit records\n", clean, index, rows);
-	return act_flush();
+	error = act_flush();
+	return error != 0 ? error : status;
 }

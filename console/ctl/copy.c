@@ -14,6 +14,7 @@
 #include "lib/util.h"
 #include "perform.h"
 #include "replica/model_name.h"
+#include "replica/weights.h"
 #include "request.h"
 #include "text.h"
 
@@ -71,6 +72,46 @@ perform_all_backends(struct session *session)
 			    json_get_text(row, "name")));
 	json_decref(backends);
 	return names;
+}
+
+int
+perform_check_weights(struct session *session, const char *model)
+{
+	json_t *models = fetch_rows(session, "/api/v1/models", "models");
+	json_t *row, *first = NULL;
+	char list[1024] = "", clean[sizeof(list)];
+	const char *weights;
+	bool differ = false, unknown = false;
+	size_t i;
+
+	if (models == NULL) {
+		fputs("droverctl: cannot list the models\n", stderr);
+		return CTL_EXIT_FAILED;
+	}
+	json_array_foreach(models, i, row) {
+		if (json_get_text(row, "digest")[0] == '\0' ||
+		    !model_name_same(json_get_text(row, "name"), model))
+			continue;
+		if (first == NULL)
+			first = row;
+		differ |= !weights_match(json_get_text(first, "digest"),
+		    json_get_text(first, "definition"), json_get_text(row,
+		    "digest"), json_get_text(row, "definition"));
+		unknown |= json_get_text(row, "definition")[0] == '\0';
+		weights = json_get_text(row, "weights");
+		str_add(list, sizeof(list), "%s%s/%s (weights %s)",
+		    row == first ? "" : ", ", json_get_text(row, "node"),
+		    json_get_text(row, "backend"),
+		    weights[0] != '\0' ? weights : "unknown");
+	}
+	json_decref(models);
+	if (!differ)
+		return 0;
+	text_clean(clean, sizeof(clean), list);
+	fprintf(stderr, "droverctl: %s %s different weights or settings on "
+	    "%s; name the backends instead of \"all\"\n", model,
+	    unknown ? "cannot be compared, and may have" : "has", clean);
+	return CTL_EXIT_REFUSED;
 }
 
 /* Print a line such as "n2: 41% of 4.1 GB, pulling 5c0c" if it has changed. */

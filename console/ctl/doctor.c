@@ -120,7 +120,7 @@ query_daemon(struct doctor *doctor, const struct ctl_options *options)
 	else if (json_object_set_new(doctor->answers, "examination",
 	    session_read(&session, "/api/v1/examination")) != 0)
 		doctor_note(doctor, "backends", "the servers were not examined",
-		    "droverd is busy, or older than 0.14.0");
+		    "droverd is busy");
 	else
 		json_object_set_new(doctor->answers, "server_notes",
 		    session_read(&session, "/api/v1/server_notes"));

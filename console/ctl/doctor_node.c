@@ -10,8 +10,8 @@
 #include "lib/spawn.h"
 #include "lib/str.h"
 #include "net/listener_address.h"
-#include "parent/program.h"
 #include "process/identity.h"
+#include "process/program.h"
 
 /* With fewer descriptors, a router serves only a few hundred clients. */
 #define FILES_MIN		4096

@@ -5,8 +5,6 @@
 
 #include "lib/json_get.h"
 #include "lib/str.h"
-#include "rules/cluster_state.h"
-#include "store/releases.h"
 
 #define NAMES_MAX	4
 
@@ -30,35 +28,19 @@ router_key_find_problem(const json_t *answers,
 {
 	const json_t *keys = json_object_get(json_object_get(answers,
 	    "cluster/status"), "shared_keys");
-	const char *needed = release_needed(FEATURE_BOUNDARIES, 0), *version;
-	struct name_list shared = { .count = 0 }, old = { .count = 0 };
+	struct name_list shared = { .count = 0 };
 	const json_t *row;
 	size_t i;
 
-	json_array_foreach(json_object_get(json_object_get(answers, "nodes"),
-	    "nodes"), i, row) {
-		version = json_get_text(row, "version");
-		if (json_get_number(row, "joined") > 0 &&
-		    release_is_valid(version) &&
-		    release_compare(version, needed) < 0)
-			add_name(&old, json_get_text(row, "name"));
-	}
 	json_array_foreach(keys, i, row)
 		add_name(&shared, json_string_value(row));
-	/* An older daemon sends no list, and a non-member lists only itself. */
-	if (shared.count == 0)
-		shared = old;
 	if (shared.count == 0)
 		return false;
 	str_fmt(problem->summary, sizeof(problem->summary), "the boundary "
 	    "between router and core is open on %s: the cluster port accepts "
 	    "the router's key", shared.text);
-	if (old.count > 0)
-		str_fmt(problem->fix, sizeof(problem->fix), "upgrade %s to %s "
-		    "or later; see drover-certificates(7)", old.text, needed);
-	else
-		str_fmt(problem->fix, sizeof(problem->fix), "upgrade and "
-		    "start every node, and the keys are replaced "
-		    "automatically; see drover-certificates(7)");
+	str_fmt(problem->fix, sizeof(problem->fix), "upgrade and start every "
+	    "node, and the keys are replaced automatically; see "
+	    "drover-certificates(7)");
 	return true;
 }

@@ -14,6 +14,7 @@
 #include "doctor.h"
 #include "lib/file.h"
 #include "lib/util.h"
+#include "lib/words.h"
 
 #define FILE_BYTES	65536
 
@@ -46,6 +47,31 @@ check_assignment(struct shell_search *search, const char *text,
 	    "Environment= in a unit, or -e for a container");
 }
 
+/* Ignore assignments that precede a command, because they apply only to it. */
+static void
+check_line(struct shell_search *search, char *line, const char *path)
+{
+	const char *words[16], *word;
+	bool is_exported = false;
+	size_t count = 0;
+
+	while (count < ARRAY_SIZE(words) &&
+	    (word = words_unquote(&line)) != NULL && word[0] != '#') {
+		if (word[words_length(word)] == '=')
+			words[count++] = word;
+		else if (strcmp(word, "export") == 0)
+			is_exported = true;
+		else if (is_exported)
+			break;
+		else
+			return;
+		if (str_has_suffix(word, ";"))
+			break;
+	}
+	for (size_t i = 0; i < count; i++)
+		check_assignment(search, words[i], path);
+}
+
 static void
 check_file(struct shell_search *search, const char *path)
 {
@@ -56,11 +82,8 @@ check_file(struct shell_search *search, const char *path)
 	if (stat(path, &status) != 0 || !S_ISREG(status.st_mode))
 		return;
 	(void)file_read_text(path, O_NONBLOCK | O_NOCTTY, text, sizeof(text));
-	while ((line = strsep(&rest, "\n")) != NULL) {
-		line += strspn(line, " \t");
-		check_assignment(search, str_has_prefix(line, "export ") ?
-		    line + strlen("export ") : line, path);
-	}
+	while ((line = strsep(&rest, "\n")) != NULL)
+		check_line(search, line, path);
 }
 
 void

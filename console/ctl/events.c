@@ -162,7 +162,7 @@ act_events(struct session *session, const struct ctl_options *options)
 	if (since != NULL && since[strspn(since, "0123456789")] == '\0')
 		place.since = strtoll(since, NULL, 10);
 	else if (since != NULL)
-		(void)when_parse(since, clock_ns(CLOCK_REALTIME),
+		(void)when_parse_in(when_local, since, clock_ns(CLOCK_REALTIME),
 		    &place.from_ns);
 	/* Print the stored events first, without waiting for new ones. */
 	do {

@@ -54,15 +54,16 @@ select_period(struct export *export, const struct verb_call *call)
 	export->to_ns = at;
 	export->fault = strtoll(word + (toupper(*word) == 'F'), &end, 10);
 	if (*end != '\0' || export->fault <= 0 || call->count > 1 ||
-	    when_parse(word, at, &export->from_ns) == 0) {
+	    when_parse_in(when_local, word, at, &export->from_ns) == 0) {
 		export->fault = 0;
 		if (str_build(text, sizeof(text), "%s%s%s", word,
 		    call->count > 1 ? " " : "", call->count > 1 ?
-		    call->arguments[1] : "") == 0 && when_parse_period(NULL,
-		    text, at, &export->from_ns, &export->to_ns) == 0)
+		    call->arguments[1] : "") == 0 &&
+		    when_parse_period(when_local, text, at, &export->from_ns,
+		    &export->to_ns) == 0)
 			return true;
 		fputs("droverctl: invalid period: expected a fault such as "
-		    "F12, or a start and a later end in UTC: " WHEN_ALLOWED
+		    "F12, or a start and a later end: " WHEN_ALLOWED
 		    "\n", stderr);
 		return false;
 	}
@@ -149,16 +150,16 @@ copy_filtered(struct export *export, struct incident *incident)
 static const char *
 parse_time(const char *line, int64_t *time_ns)
 {
-	struct tm tm = { .tm_isdst = -1 }, zone = { 0 };
-	const char *rest = strptime(line + 5 * str_has_prefix(line, "time="),
-	    "%Y-%m-%dT%T", &tm);
+	const char *start = line + 5 * str_has_prefix(line, "time=");
+	struct utc_stamp stamp;
+	const char *rest = utc_parse_stamp(start, strchr(start, '\0'), &stamp);
 	int host = 0, end = 0;
 
-	if (rest == NULL)
+	/* The other forms are those of servers, whose zone is unknown. */
+	if (rest == NULL || start[strlen("2026-11-21")] != 'T')
 		return line;
-	rest += strspn(rest, ".0123456789");
-	*time_ns = NS_PER_S * (*rest == ' ' || !strptime(rest, "%z", &zone) ?
-	    mktime(&tm) : timegm(&tm) - zone.tm_gmtoff);
+	*time_ns = NS_PER_S * (stamp.local_s - (stamp.has_zone ? stamp.zone_s :
+	    when_local(stamp.local_s - when_local(stamp.local_s))));
 	rest += strcspn(rest, " ");
 	(void)sscanf(rest, "%*s%n %*[^ [][%*[0-9]]:%n", &host, &end);
 	return rest + (end > 0 ? host : 0);
@@ -183,6 +184,10 @@ add_log(const struct export *export, struct session *session, const char *name,
 		    "%s; see droverctl logs %s\n", name, name);
 		return;
 	}
+	if (raw && json_get_flag(document, "filtered"))
+		fprintf(stderr, "droverctl: warning: the log of %s lacks the "
+		    "text that may be from prompts; see drover-incident(7)\n",
+		    name);
 	lines = json_array();
 	json_array_foreach(json_object_get(document, "lines"), i, line) {
 		rest = parse_time(json_string_value(line), &time_ns);
@@ -306,7 +311,7 @@ act_export(const struct ctl_options *options)
 	}
 	str_setf(name, sizeof(name), "F%lld.incident", (long long)export.fault);
 	if (export.fault == 0)
-		strftime(name, sizeof(name), "%Y%m%d-%H%M%S.incident",
+		strftime(name, sizeof(name), "%Y%m%d-%H%M%SZ.incident",
 		    gmtime(&(time_t){ export.from_ns / NS_PER_S }));
 	path = path != NULL ? path : name;
 	export.logs = json_object();

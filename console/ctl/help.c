@@ -142,7 +142,7 @@ print_times(FILE *stream)
 	fputs("Durations:\n", stream);
 	usage_item(stream, "90s, 1h30m, 1.5d",
 	    "the units are ms, s, m, h, d and w");
-	fputs("\nTimes, in UTC:\n", stream);
+	fputs("\nTimes, local unless they have a zone:\n", stream);
 	usage_item(stream, "5m, -5m, '5 min ago'", "that long ago");
 	usage_item(stream, "14:30, 14:30:07", "the most recent such time");
 	usage_item(stream, "today, yesterday, 2026-11-21",

@@ -14,7 +14,7 @@
 #include "lib/str.h"
 #include "lib/util.h"
 #include "option.h"
-#include "parent/program.h"
+#include "process/program.h"
 #include "request.h"
 #include "shm/place.h"
 #include "store/recorder_message.h"
@@ -84,8 +84,8 @@ act_report_seconds(const struct verb_call *call)
 	int64_t now_ns = clock_ns(CLOCK_REALTIME), start_ns;
 
 	if (call->count == 0 || call->options[VERB_OPTION_LAST] != NULL ||
-	    when_parse(call->arguments[0], now_ns, &start_ns) != 0 ||
-	    start_ns >= now_ns)
+	    when_parse_in(when_local, call->arguments[0], now_ns,
+	    &start_ns) != 0 || start_ns >= now_ns)
 		return 0;
 	return now_ns / NS_PER_S - start_ns / NS_PER_S;
 }

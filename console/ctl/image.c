@@ -22,10 +22,14 @@ static int
 save_image(struct session *session, const struct ctl_options *options,
     const char *target, const char *path)
 {
+	unsigned int flags = OUTPUT_SYNC | OUTPUT_KEEP_MODE;
 	struct output output;
-	int status, error = output_open(&output, path, 0666,
-	    OUTPUT_SYNC | OUTPUT_KEEP_MODE);
+	int status, error;
 
+	if (!output_is_allowed(path,
+	    options->call.options[VERB_OPTION_OVERWRITE] != NULL, &flags))
+		return CTL_EXIT_OUTPUT;
+	error = output_open(&output, path, 0666, flags);
 	if (error != 0)
 		return offline_complain(path, -error);
 	status = act_download(session, options, target, output.file);

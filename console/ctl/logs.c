@@ -85,6 +85,11 @@ mention_missing(const json_t *response)
 	if (clean[0] != '\0')
 		fprintf(stderr, "droverctl: the server's log is incomplete: "
 		    "%s\n", clean);
+	if (json_is_true(json_object_get(response, "filtered")) &&
+	    isatty(STDOUT_FILENO))
+		fputs("droverctl: [...] replaces text that may be from a "
+		    "prompt; to see it, run this as root on the server's "
+		    "node\n", stderr);
 }
 
 static int

@@ -107,6 +107,23 @@ lock_directory(struct offline *offline)
 	return offline_complain_runs(offline, lock.l_pid);
 }
 
+bool
+offline_is_in_use(const char *directory)
+{
+	struct flock lock = { .l_type = F_WRLCK, .l_whence = SEEK_SET };
+	char path[PATH_MAX];
+	bool is_locked;
+	int file;
+
+	str_setf(path, sizeof(path), "%s/droverd.pid", directory);
+	file = open(path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+	if (file == -1)
+		return false;
+	is_locked = fcntl(file, F_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
+	close(file);
+	return is_locked;
+}
+
 int
 offline_open(struct offline *offline, const struct ctl_options *options)
 {

@@ -235,7 +235,7 @@ print_result(const struct verb_action *action, const json_t *document)
 		report_token(&action->options, document);
 		return;
 	case VERB_CLUSTER_TOKEN:
-		report_invitation(document);
+		report_invitation(&action->options, document);
 		return;
 	case VERB_KEY_PUT:
 	case VERB_KEY_ROTATE:
@@ -696,6 +696,12 @@ perform_copies(struct verb_action *action)
 	if (started == NULL || plans == NULL) {
 		status = report_error(CTL_EXIT_FAILED, "out of memory");
 		goto out;
+	}
+	if (all != NULL && call->verb->id == VERB_MODEL_REMOVE) {
+		status = perform_check_weights(action->session,
+		    call->arguments[0]);
+		if (status != 0)
+			goto out;
 	}
 	started[0] = call->arguments[0];
 	for (i = 0; i < json_array_size(all); i++) {

@@ -73,6 +73,8 @@ int	perform_wait_series(struct session *session,
 	    json_t *response);
 /* Return a new array of the backends that "all" stands for (copy.c). */
 json_t	*perform_all_backends(struct session *session);
+/* Return an exit status, after reporting a name that has different weights. */
+int	perform_check_weights(struct session *session, const char *model);
 
 /*
  * The core restarts after "cluster init". Wait until it is back or the timeout
@@ -116,11 +118,9 @@ void	report_token(const struct ctl_options *options, const json_t *response);
  */
 bool	report_key(const struct ctl_options *options, const json_t *response);
 
-/*
- * Print the join command to standard output and the instructions to standard
- * error.
- */
-void	report_invitation(const json_t *response);
+/* Print the token to standard output, and instructions to standard error. */
+void	report_invitation(const struct ctl_options *options,
+	    const json_t *response);
 /* Print the address of a new cluster and the next step. */
 void	report_cluster(const json_t *response);
 void	report_leader(FILE *stream, const json_t *response);

@@ -11,10 +11,11 @@
 #include "episode.h"
 #include "incident.h"
 #include "lib/json_get.h"
+#include "lib/output.h"
 #include "lib/spawn.h"
 #include "lib/str.h"
 #include "lib/util.h"
-#include "parent/program.h"
+#include "process/program.h"
 #include "store/counts_tracker.h"
 #include "store/flight_reader.h"
 #include "text.h"
@@ -212,11 +213,38 @@ print_section(const char *title, json_t *items)
 	free(text);
 }
 
+#define GRAPH_NAME_BYTES	128
+
+static void
+name_graph(char file[GRAPH_NAME_BYTES], const char *path, const char *title)
+{
+	str_setf(file, GRAPH_NAME_BYTES, "%s-%s.png", CLIP(basename(path), 100),
+	    title);
+	for (char *at = file; *at != '\0'; at++)
+		if (!isalnum((unsigned char)*at) && strchr(".-", *at) == NULL)
+			*at = '_';
+}
+
+static bool
+may_write_graphs(const char *path, bool overwrite)
+{
+	static const char *const titles[] = { "traffic", "latency", "node" };
+	char file[GRAPH_NAME_BYTES];
+	unsigned int flags = 0;
+
+	for (size_t i = 0; i < ARRAY_SIZE(titles); i++) {
+		name_graph(file, path, titles[i]);
+		if (!output_is_allowed(file, overwrite, &flags))
+			return false;
+	}
+	return true;
+}
+
 static void
 print_graph(struct incident *incident, struct draft *draft, char *title,
     char *first, char *second)
 {
-	char program[PATH_MAX], start[24], end[24], file[128];
+	char program[PATH_MAX], start[24], end[24], file[GRAPH_NAME_BYTES];
 	char *arguments[] = { "drovergraph", "-d", incident->directory, "-s",
 		start, "-e", end, "-t", title, "-o", file, first, second,
 		draft->node[0] != '\0' ? "-n" : NULL, draft->node, NULL };
@@ -224,11 +252,7 @@ print_graph(struct incident *incident, struct draft *draft, char *title,
 	str_setf(start, sizeof(start), "%" PRId64,
 	    incident->from_ns / NS_PER_S);
 	str_setf(end, sizeof(end), "%" PRId64, incident->to_ns / NS_PER_S + 1);
-	str_setf(file, sizeof(file), "%s-%s.png",
-	    CLIP(basename(draft->path), 100), title);
-	for (char *at = file; *at != '\0'; at++)
-		if (!isalnum((unsigned char)*at) && strchr(".-", *at) == NULL)
-			*at = '_';
+	name_graph(file, draft->path, title);
 	program_path(NULL, "drovergraph", program);
 	if (spawn_wait(spawn_program(&(struct spawn_options){ .file = program,
 	    .argv = arguments }, SPAWN_NULL, SPAWN_NULL, SPAWN_INHERIT)) == 0)
@@ -263,8 +287,8 @@ print_draft(struct incident *incident, struct flight_reader *reader,
 			describe_episode(&draft, each);
 	episode_free(draft.episodes);
 	printf("# Post-mortem draft\n\nThe period is %s to %s.\n"
-	    "The graphs use UTC.  Red and green lines mark the start and end\n"
-	    "of a fault, and violet lines the start of a plan.\n",
+	    "Each graph names its time zone.  Red and green lines mark the\n"
+	    "start and end of a fault, and violet lines the start of a plan.\n",
 	    TIME(incident->from_ns), TIME(incident->to_ns));
 	describe_requests(&draft);
 	print_section("Impact", draft.impact);
@@ -296,8 +320,12 @@ act_post_mortem(const struct ctl_options *options)
 	const char *path = options->call.arguments[0];
 	struct incident incident = { .filter = NULL };
 	struct flight_reader *reader = NULL;
-	int error = incident_open(&incident, path);
+	int error;
 
+	if (!may_write_graphs(path,
+	    options->call.options[VERB_OPTION_OVERWRITE] != NULL))
+		return CTL_EXIT_OUTPUT;
+	error = incident_open(&incident, path);
 	if (error == 0 &&
 	    (error = flight_reader_open(&reader, incident.flight)) == 0)
 		error = print_draft(&incident, reader, path);

@@ -1,35 +1,134 @@
 /*
  * droverctl --precheck: decide for the installation scripts whether the service
- * may be removed, or replaced with another version.  The decision uses only the
- * files of the node, because droverd may be stopped.
+ * may be removed, or replaced with another version.  droverd may be stopped.
  */
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "act.h"
+#include "config/config.h"
+#include "lib/json_get.h"
 #include "lib/str.h"
 #include "lib/version.h"
 #include "process/directory.h"
+#include "rules/apply.h"
 #include "store/releases.h"
 #include "store/state.h"
 #include "tls/certified_name.h"
 
-/* "model" is NULL if the state is too new for this program to read. */
-static int
-check_version(const char *version, const struct cluster_state *state,
-    int64_t format)
-{
-	const char *needed = state == NULL ? NULL :
-	    release_needed(state_meta(state)->feature_level, format);
+#define QUERY_MS	10000
+/* The first release that opens the format STATE_VERSION. */
+#define FORMAT_SINCE	"0.10.0"
 
-	if (needed != NULL ? release_compare(version, needed) >= 0 :
-	    release_compare(version, DROVER_VERSION) > 0)
+/* Return the version that has last run with this state. */
+static const char *
+find_own_version(const char *directory, const struct cluster_state *state)
+{
+	const struct row_node *node;
+	char name[64];
+	bool is_named = certified_name_read(directory, name);
+
+	/* A node that is alone has no certificate, and the only such row. */
+	STATE_EACH(node, state, NODE)
+		if (is_named ? strcmp(node->name, name) == 0 : !node->agentless)
+			return node->version;
+	return DROVER_VERSION;
+}
+
+/* "state" is NULL if it is too new for this program to read. */
+static int
+check_version(const char *version, const char *directory,
+    const struct cluster_state *state, int64_t format)
+{
+	const char *needed = DROVER_VERSION;
+
+	if (state != NULL && format <= STATE_VERSION &&
+	    state_meta(state)->feature_level <= FEATURE_PREVIOUS) {
+		/* The last version may return if it knows the format. */
+		needed = find_own_version(directory, state);
+		if (!release_is_too_old(needed) || (format == STATE_VERSION &&
+		    release_compare(needed, FORMAT_SINCE) < 0))
+			needed = RELEASE_PREVIOUS;
+	}
+	if (release_compare(version, needed) > (state != NULL ? -1 : 0))
 		return CTL_EXIT_DONE;
-	fprintf(stderr, "drover %s cannot open this node's state, which needs "
-	    "%s %s; see Downgrading in drover-deployment(7)\n", version,
-	    needed != NULL ? "at least version" : "a later version than",
-	    needed != NULL ? needed : DROVER_VERSION);
+	fprintf(stderr, "cannot install drover %s: this node's state needs %s "
+	    "%s; see Downgrading in drover-deployment(7)\n", version,
+	    state != NULL ? "at least version" : "a later version than",
+	    needed);
 	return CTL_EXIT_REFUSED;
+}
+
+/*
+ * Refuse the upgrade if this node is running and another running node is too
+ * old.  Query droverd, because the stored state does not show which nodes are
+ * running, and a non-member has no list of nodes.
+ */
+static int
+check_other_nodes(const char *directory)
+{
+	struct session session = { .quiet = true };
+	const struct client_place place = { 0 };
+	char name[64], text[256] = "";
+	json_t *response = NULL, *node;
+	size_t i;
+
+	if (!certified_name_read(directory, name) ||
+	    !offline_is_in_use(directory))
+		return CTL_EXIT_DONE;
+	if (client_open(&session.client, &place, QUERY_MS) == CLIENT_OK)
+		response = session_read(&session, "/api/v1/nodes");
+	session_close(&session);
+	json_array_foreach(json_object_get(response, "nodes"), i, node)
+		if (strcmp(json_get_text(node, "name"), name) != 0 &&
+		    strcmp(json_get_text(node, "state"), "down") != 0 &&
+		    release_is_too_old(json_get_text(node, "version")))
+			release_format_refusal(text, sizeof(text),
+			    json_get_text(node, "name"),
+			    json_get_text(node, "version"));
+	json_decref(response);
+	if (text[0] == '\0')
+		return CTL_EXIT_DONE;
+	fprintf(stderr, "%s\n", text);
+	return CTL_EXIT_REFUSED;
+}
+
+/* Name the values in the file and the settings whose effect would change. */
+static int
+check_meanings(const struct cluster_state *state)
+{
+	struct config_setting *settings = calloc(state_count(state,
+	    ROW_TABLE_SETTING) + 1, sizeof(*settings));
+	struct config_errors errors = { .upgrades = true }, others = { 0 };
+	char found[CONFIG_PATH_BYTES];
+	const char *path = config_find(found, true) == 0 ? found : NULL;
+	const struct row_setting *row;
+	struct config *config;
+	size_t count = 0, in_file;
+
+	(void)config_load(&config, path, &errors);
+	config_free(config);
+	in_file = errors.count;
+	/* The settings are judged even if the file has such a value. */
+	if (config_load(&config, path, &others) == 0 && settings != NULL) {
+		STATE_EACH(row, state, SETTING)
+			if (!rules_setting_is_obsolete(row))
+				settings[count++] = (struct config_setting){
+				    .path = row->name, .value = row->value,
+				    .who = row->who };
+		(void)config_override(config, settings, count, &errors);
+	}
+	for (count = 0; count < errors.count; count++)
+		fprintf(stderr, "%s\n", errors.errors[count].text);
+	if (count > in_file)
+		fputs("Remove a setting with \"droverctl config unset NAME\"\n",
+		    stderr);
+	config_errors_free(&errors);
+	config_errors_free(&others);
+	config_free(config);
+	free(settings);
+	return count == 0 ? CTL_EXIT_DONE : CTL_EXIT_REFUSED;
 }
 
 /*
@@ -90,12 +189,19 @@ act_precheck(int count, char **words)
 	str_setf(path, sizeof(path), "%s/state.db", directory);
 	error = state_peek(path, &state, &format);
 	if (installs && (error == 0 || error == -ENOTSUP))
-		status = check_version(words[1], state, format);
+		status = check_version(words[1], directory, state, format);
 	else if (error == 0)
 		status = check_removal(directory, state);
 	/* A new installation and a non-member node have no state. */
 	else if (error != -ENOENT)
 		status = offline_complain(path, -error);
+	if (installs && status == CTL_EXIT_DONE &&
+	    release_compare(words[1], DROVER_VERSION) >= 0)
+		status = check_other_nodes(directory);
+	if (installs && error == 0 && status == CTL_EXIT_DONE &&
+	    !config_had_former_meanings(words[1]) &&
+	    config_had_former_meanings(find_own_version(directory, state)))
+		status = check_meanings(state);
 	state_drop(state);
 	return status;
 }

@@ -113,7 +113,6 @@ print_limits(FILE *stream, const json_t *limits)
 	}
 }
 
-/* An older daemon omits "reversible". */
 static bool
 has_final_restart(const json_t *plan)
 {

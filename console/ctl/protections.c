@@ -7,7 +7,7 @@
 
 #include "lib/json_get.h"
 #include "lib/str.h"
-#include "parent/monitor.h"
+#include "process/child.h"
 
 /* A file that a killed droverd has left behind names a dead process. */
 static bool

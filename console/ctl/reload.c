@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "action_text.h"
-#include "config/idle.h"
 #include "lib/json_get.h"
 #include "lib/util.h"
 #include "perform.h"
@@ -31,11 +30,8 @@ report_reload(FILE *stream, const json_t *response)
 	size_t i;
 
 	json_array_foreach(changes, i, change) {
-		bool idle = idle_parameter(json_get_text(change, "path"));
-
-		print_line(stream, action_text_change(change,
-		    idle ? IDLE_WORDS : NULL, text));
-		needs_restart |= !idle && !json_get_flag(change, "live");
+		print_line(stream, action_text_change(change, text));
+		needs_restart |= !json_get_flag(change, "live");
 	}
 	if (needs_restart)
 		fputs("to restart without cutting responses, see \"Restarting "

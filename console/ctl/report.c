@@ -1,6 +1,5 @@
 #include <string.h>
 
-#include "config/idle.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
 #include "lib/util.h"
@@ -83,6 +82,8 @@ print_simple_action(FILE *stream, const struct verb *verb, const char *name)
 		{ VERB_KEY_PUT, "key ", " updated" },
 		{ VERB_MODEL_UNWANT, "the replicas of ",
 		    " are no longer managed and stay in place" },
+		{ VERB_MODEL_ACCEPT, "the weights on ",
+		    " now compute the model's embeddings" },
 		{ VERB_KEY_REVOKE, "key ", " revoked" },
 		{ VERB_KEY_ROTATE, "key ", " rotated" },
 		{ VERB_ALIAS_SET, "alias ", " set" },
@@ -101,20 +102,6 @@ print_simple_action(FILE *stream, const struct verb *verb, const char *name)
 			return;
 		}
 	fprintf(stream, "%s: done", verb->name);
-}
-
-/* Say if a parameter's cluster-wide value does not have its full effect. */
-static const char *
-get_setting_caveat(const char *name)
-{
-	if (idle_parameter(name))
-		return ", and " IDLE_WORDS;
-	if (str_has_prefix(name, "router.") ||
-	    str_has_prefix(name, "circuit_breaker.") ||
-	    str_lists_word("fault_tolerance.retry_attempts "
-	    "fault_tolerance.circuit_breaker_enabled", name, strlen(name)))
-		return ", but each router uses only its configuration file";
-	return "";
 }
 
 static void
@@ -183,8 +170,7 @@ print_action(FILE *stream, const struct ctl_options *options, json_int_t index)
 		    index, first);
 		break;
 	case VERB_CONFIG_SET:
-		fprintf(stream, "%s is %s on all nodes%s", first, second,
-		    get_setting_caveat(first));
+		fprintf(stream, "%s is %s on all members", first, second);
 		break;
 	case VERB_ACCOUNT_PUT:
 		fprintf(stream, "account %s: %s", first, second);
@@ -342,7 +328,7 @@ report_key(const struct ctl_options *options, const json_t *response)
 #define TOKEN_BYTES	2048
 
 void
-report_invitation(const json_t *response)
+report_invitation(const struct ctl_options *options, const json_t *response)
 {
 	const char *token = json_get_string(response, "token");
 	char id[LIST_WORD_BYTES], clean[TOKEN_BYTES];
@@ -356,12 +342,19 @@ report_invitation(const json_t *response)
 		return;
 	}
 	text_clean(clean, sizeof(clean), token);
-	printf("droverd join %s\n", clean);
+	printf("%s\n", clean);
 	fflush(stdout);
-	fprintf(stderr, "Run this command on the new node.  It will not be "
-	    "shown again.\n"
+	fprintf(stderr, "Run droverd join on the new node, and enter this "
+	    "token.  It will not be shown again.\n"
 	    "If that node runs the service, stop it first and add --service.\n"
-	    "To revoke the invitation, run droverctl cluster revoke %s\n", id);
+	    "%s\nTo revoke the invitation, run droverctl cluster revoke %s\n",
+	    options->call.options[VERB_OPTION_PLAIN] != NULL ?
+	    "Whoever has the token can add a node that views the cluster, uses "
+	    "its models and receives prompts, but administers only itself." :
+	    "Whoever has the token can add a node that receives the key of the "
+	    "certificate authority, and can administer the whole cluster.\n"
+	    "For a machine that you trust less, use droverctl cluster token "
+	    "--plain.", id);
 }
 
 void

@@ -15,6 +15,7 @@
 #include "lib/str.h"
 #include "lib/util.h"
 #include "perform.h"
+#include "process/port_user.h"
 #include "store/state_backup.h"
 #include "store/usage_db.h"
 #include "tls/certified_name.h"
@@ -27,6 +28,7 @@ struct restoring {
 	/* new path of the old log, or "" */
 	char		 aside[PATH_MAX];
 	json_t		*revived;	/* see revived_find() */
+	json_t		*revocations, *kept, *unreadable;
 	/* The backup is of a cluster that does not know this node's name. */
 	char		 new_name[64];
 };
@@ -73,6 +75,10 @@ inspect_backup(struct restoring *restoring)
 
 	if (state_peek(restoring->from, &backup, &format) != 0)
 		return;
+	restoring->revocations = revocations_find(backup, restoring->path,
+	    restoring->unreadable);
+	(void)revocations_apply(restoring->revocations, backup, NULL,
+	    restoring->kept);
 	if (state_peek(restoring->path, &present, &format) != 0)
 		present = state_new();
 	if (present != NULL)
@@ -91,6 +97,7 @@ print_consequences(FILE *stream, const struct restoring *restoring)
 		    "so droverd will add it as a new node.\n"
 		    "To replace a former node instead, set node.name before "
 		    "you start droverd.\n", restoring->new_name);
+	revocations_print(stream, restoring->kept, restoring->unreadable);
 	revived_print(stream, restoring->revived);
 }
 
@@ -106,9 +113,9 @@ confirm_restore(const struct restoring *restoring,
 		return false;
 	}
 	fprintf(stderr, "%s will replace the state in %s.\n"
-	    "All changes made since that backup will be undone.  The current "
-	    "state and\n"
-	    "log will be kept under different names.\n",
+	    "All changes since that backup, except revocations, will be "
+	    "undone.  The\n"
+	    "current state and log will be kept under different names.\n",
 	    restoring->from, restoring->offline.directory);
 	print_consequences(stderr, restoring);
 	return person_agrees("Proceed? [y/N]");
@@ -119,9 +126,8 @@ confirm_restore(const struct restoring *restoring,
  * droverd that started in between would replay the old log onto the backup.
  */
 static int
-set_log_aside(void *context)
+set_log_aside(struct restoring *restoring)
 {
-	struct restoring *restoring = context;
 	char log[PATH_MAX];
 	time_t now = time(NULL);
 	struct tm when;
@@ -138,6 +144,42 @@ set_log_aside(void *context)
 	if (rename(log, restoring->aside) != 0)
 		return -errno;
 	return file_sync_name(log);
+}
+
+/* A revoked credential must not be valid even for a moment. */
+static int
+keep_revocations(const struct restoring *restoring)
+{
+	struct cluster_state *model = state_new();
+	struct state_report report;
+	struct state *state = NULL;
+	char part[PATH_MAX + 16];
+	int error;
+
+	str_setf(part, sizeof(part), "%s" STATE_PART, restoring->path);
+	error = model == NULL ? -ENOMEM : state_open(&state, part, &report);
+	if (error == 0)
+		error = state_load(state, model);
+	if (error == 0)
+		error = revocations_apply(restoring->revocations, model, state,
+		    NULL);
+	state_close(state);
+	state_drop(model);
+	str_add(part, sizeof(part), "-lock");
+	(void)unlink(part);
+	/* The WAL remains only if its changes did not reach the file. */
+	str_setf(part, sizeof(part), "%s" STATE_PART "-wal", restoring->path);
+	return unlink(part) == 0 && error == 0 ? -EIO : error;
+}
+
+static int
+prepare_replacement(void *context)
+{
+	struct restoring *restoring = context;
+	int error = json_array_size(restoring->kept) == 0 ? 0 :
+	    keep_revocations(restoring);
+
+	return error != 0 ? error : set_log_aside(restoring);
 }
 
 /* Print the reason for an error, if there is one, and return an exit status. */
@@ -183,7 +225,17 @@ static int
 restore_usage(const struct restoring *restoring)
 {
 	struct usage_db db = { .directory = restoring->offline.directory };
+	char path[PATH_MAX];
 
+	/* droverd must not take a new directory for an earlier release's. */
+	str_setf(path, sizeof(path), "%s/usage.db", db.directory);
+	if (access(path, F_OK) != 0) {
+		str_setf(path, sizeof(path), "%s/" PORT_USERS_KEPT,
+		    db.directory);
+		if (access(path, F_OK) != 0 && offline_write(
+		    &restoring->offline, PORT_USERS_KEPT, "") != 0)
+			return CTL_EXIT_OUTPUT;
+	}
 	if (usage_db_import(&db, restoring->backup))
 		return 0;
 	fprintf(stderr, "droverctl: restored the state, but cannot restore "
@@ -221,7 +273,7 @@ install_backup(struct restoring *restoring, struct state_report *report)
 	if (status != 0)
 		return status;
 	status = report_result(restoring, state_install_backup(restoring->path,
-	    restoring->backup, set_log_aside, restoring, report), report);
+	    restoring->backup, prepare_replacement, restoring, report), report);
 	if (status == 0)
 		status = write_audit_note(restoring);
 	if (status == 0)
@@ -233,7 +285,8 @@ install_backup(struct restoring *restoring, struct state_report *report)
 int
 act_restore(const struct ctl_options *options)
 {
-	struct restoring restoring = { .from = options->call.arguments[0] };
+	struct restoring restoring = { .from = options->call.arguments[0],
+		.kept = json_array(), .unreadable = json_array() };
 	struct state_report report;
 	int status = offline_open(&restoring.offline, options);
 
@@ -252,10 +305,12 @@ act_restore(const struct ctl_options *options)
 		status = install_backup(&restoring, &report);
 	sqlite3_close(restoring.backup);
 	if (status == 0 && options->json) {
-		act_print_json(json_pack("{s:s, s:s, s:s, s:s, s:O?}",
+		act_print_json(json_pack(
+		    "{s:s, s:s, s:s, s:s, s:O?, s:O, s:O}",
 		    "restored", restoring.path, "from", restoring.from,
 		    "kept_state", report.aside, "kept_log", restoring.aside,
-		    "credentials", restoring.revived));
+		    "credentials", restoring.revived, "revocations",
+		    restoring.kept, "unreadable", restoring.unreadable));
 	} else if (status == 0) {
 		printf("restored %s from %s\n", restoring.path, restoring.from);
 		if (report.aside[0] != '\0')
@@ -267,6 +322,9 @@ act_restore(const struct ctl_options *options)
 		print_consequences(stdout, &restoring);
 	}
 	json_decref(restoring.revived);
+	json_decref(restoring.revocations);
+	json_decref(restoring.kept);
+	json_decref(restoring.unreadable);
 	offline_close(&restoring.offline);
 	return status != 0 ? status : act_flush();
 }

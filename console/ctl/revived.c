@@ -34,6 +34,26 @@ is_before(const struct revival *revival, const struct row_key *key,
 	    revival->cluster_ms, revival->wall_ms) > revival->wall_ms;
 }
 
+/* A limit of 0 is none. */
+static bool
+is_lower(int64_t limit, int64_t former)
+{
+	return limit != 0 && (former == 0 || limit < former);
+}
+
+static bool
+was_restricted(const struct row_key *key, const struct row_key *now)
+{
+	return (now->models[0] != '\0' &&
+	    strcmp(now->models, key->models) != 0) ||
+	    is_lower(now->expires_ms, key->expires_ms) ||
+	    is_lower(now->requests_per_minute, key->requests_per_minute) ||
+	    is_lower(now->tokens_per_minute, key->tokens_per_minute) ||
+	    is_lower(now->concurrency, key->concurrency) ||
+	    is_lower(now->tokens_per_day, key->tokens_per_day) ||
+	    is_lower(now->tokens_per_month, key->tokens_per_month);
+}
+
 /* A key that was rotated since the backup gets its former secret back. */
 static void
 find_keys(struct revival *revival)
@@ -45,8 +65,7 @@ find_keys(struct revival *revival)
 		if ((key->expires_ms == 0 ||
 		    is_before(revival, key, key->expires_ms)) &&
 		    (now == NULL || strcmp(now->hash, key->hash) != 0 ||
-		    (now->expires_ms != 0 && (key->expires_ms == 0 ||
-		    key->expires_ms > now->expires_ms))))
+		    was_restricted(key, now)))
 			add_credential(revival, "key", key->name, NULL,
 			    VERB_KEY_REVOKE);
 	}

@@ -13,7 +13,7 @@
 #include "list.h"
 #include "perform.h"
 #include "rules/plan.h"
-#include "text/stored/legacy_text.h"
+#include "text/stored/measurements.h"
 #include "traits.h"
 
 #define POLL_MS		250
@@ -30,7 +30,6 @@ struct series_progress {
 	json_t		*figures;	/* of a drill with -j, or NULL */
 };
 
-/* Return the measurements of a step, which an older daemon has in its text. */
 static struct measurements
 get_measurements(const json_t *step)
 {
@@ -38,9 +37,6 @@ get_measurements(const json_t *step)
 	struct measurements set = { .version = "" };
 	enum measurement_key key;
 
-	if (object == NULL)
-		return legacy_parse_result(json_get_text(step, "operation"),
-		    json_get_text(step, "result"));
 	for (key = 0; key < MEASUREMENT_KEYS; key++) {
 		value = json_object_get(object, measurement_name(key));
 		if (value != NULL)
@@ -53,13 +49,7 @@ get_measurements(const json_t *step)
 static bool
 has_later_backends(const json_t *plan)
 {
-	const char *rest = json_get_string(plan, "series_rest");
-	struct plan_series series;
-
-	if (rest != NULL)
-		return rest[0] != '\0';
-	legacy_parse_series(json_get_text(plan, "why"), &series);
-	return series.rest[0] != '\0';
+	return json_get_text(plan, "series_rest")[0] != '\0';
 }
 
 /* Add the measurements of a drill's step to its report. */

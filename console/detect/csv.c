@@ -1,97 +1,16 @@
 #include "layout.h"
 
-#include <errno.h>
-#include <iconv.h>
-#include <stdint.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "lib/str.h"
-#include "lib/vec.h"
-
-#define MARK		"\xef\xbb\xbf"
-#define CHUNK_BYTES	65536
-
-static bool
-is_utf16(const char *bytes, size_t length)
-{
-	return length >= 2 && (memcmp(bytes, "\xff\xfe", 2) == 0 ||
-	    memcmp(bytes, "\xfe\xff", 2) == 0);
-}
-
-/* Remove byte order marks.  Concatenated files have one for each part. */
-static void
-remove_marks(char *text)
-{
-	char *to = text;
-
-	while (*text != '\0')
-		if (*text == MARK[0] && str_has_prefix(text, MARK))
-			text += strlen(MARK);
-		else
-			*to++ = *text++;
-	*to = '\0';
-}
-
-/* Convert UTF-16 to a newly allocated UTF-8 string. Always frees the input. */
-static char *
-convert_utf16(char *bytes, size_t length)
-{
-	iconv_t converter = iconv_open("UTF-8", "UTF-16");
-	size_t capacity = 2 * length;
-	char *text = NULL, *from = bytes, *to;
-
-	if ((intptr_t)converter != -1) {
-		to = text = calloc(1, capacity + 1);
-		if (text != NULL && (iconv(converter, &from, &length, &to,
-		    &capacity) == SIZE_MAX || text + strlen(text) != to)) {
-			free(text);
-			text = NULL;
-			errno = EILSEQ;
-		}
-		iconv_close(converter);
-	}
-	if (text != NULL)
-		remove_marks(text);
-	free(bytes);
-	return text;
-}
-
-char *
-csv_read(FILE *stream)
-{
-	size_t length = 0, size = 0, got;
-	char *text = NULL;
-
-	do {
-		if (vec_reserve(&text, &size, length + CHUNK_BYTES + 1) != 0)
-			goto failed;
-		got = fread(text + length, 1, CHUNK_BYTES, stream);
-		if (ferror(stream))
-			goto failed;
-		if (memchr(text + length, '\0', got) != NULL &&
-		    !is_utf16(text, length + got)) {
-			errno = EILSEQ;
-			goto failed;
-		}
-		length += got;
-	} while (got == CHUNK_BYTES);
-	if (is_utf16(text, length))
-		return convert_utf16(text, length);
-	text[length] = '\0';
-	remove_marks(text);
-	return text;
-failed:
-	free(text);
-	return NULL;
-}
 
 /*
- * Return the length in bytes of a leading space, tab or no-break space, or 0.
+ * Return the length in bytes of a leading blank, or 0.  Concatenated files have
+ * a byte order mark, which is a blank without width, before each part.
  */
 static size_t
 blank_length(const char *at, char separator)
 {
+	if (*at == '\xef' && str_has_prefix(at, "\xef\xbb\xbf"))
+		return 3;
 	if (at[0] == '\xc2' && at[1] == '\xa0')
 		return 2;
 	return (*at == ' ' || *at == '\t') && *at != separator;

@@ -64,13 +64,6 @@ struct csv_record {
 };
 
 /*
- * Read a whole stream into a string, which the caller frees. Byte order marks
- * are removed, and UTF-16 is converted to UTF-8. On failure, returns NULL and
- * sets errno; EILSEQ means that the input is not text.
- */
-char	*csv_read(FILE *stream);
-
-/*
  * Read the next non-empty record, stripping quotes and surrounding blanks from
  * its cells. Lines may end in LF, CRLF or CR. If the record has too many cells,
  * count is CSV_CELLS_MAX + 1. Returns false at the end of the text.

@@ -5,10 +5,12 @@
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "layout.h"
 #include "lib/hash.h"
 #include "lib/str.h"
+#include "lib/text_file.h"
 #include "lib/vec.h"
 
 /*
@@ -402,30 +404,30 @@ int
 readings_read(struct readings *readings, const char *path,
     const struct detect_options *options)
 {
-	FILE *stream = strcmp(path, "-") == 0 ? stdin : fopen(path, "re");
-	char *text = stream != NULL ? csv_read(stream) : NULL;
-	struct table_reader *reader = text != NULL ?
-	    calloc(1, sizeof(*reader)) : NULL;
-	int status, error = errno;
+	struct table_reader *reader;
+	struct text_file file;
+	int status, error = strcmp(path, "-") == 0 ?
+	    text_file_read(&file, STDIN_FILENO, SIZE_MAX) :
+	    text_file_load(&file, path, 0, SIZE_MAX);
 
 	readings->name = path;
-	if (stream != NULL && stream != stdin)
-		fclose(stream);
+	reader = error == 0 ? calloc(1, sizeof(*reader)) : NULL;
 	if (reader != NULL) {
 		reader->readings = readings;
 		reader->options = options;
-		status = parse_table(reader, text, options);
-	} else if (error == EILSEQ) {
-		input_error(path, 0,
-		    "not a text file; decompress it or save it as CSV");
+		status = parse_table(reader, file.text, options);
+	} else if (error == -EILSEQ) {
+		input_error(path, file.line, "not UTF-8 text; decompress the "
+		    "file, or save it as CSV in UTF-8");
 		status = DETECT_EXIT_DATA;
 	} else {
-		input_error(path, 0, "%s", strerror(error));
-		status = error == ENOMEM ? DETECT_EXIT_ERROR :
+		error = error != 0 ? error : -ENOMEM;
+		input_error(path, 0, "%s", strerror(-error));
+		status = error == -ENOMEM ? DETECT_EXIT_ERROR :
 		    DETECT_EXIT_INPUT;
 	}
 	free(reader);
-	free(text);
+	free(file.text);
 	return status;
 }
 

@@ -37,7 +37,6 @@ struct graph_options {
 	enum graph_mode		 mode;
 	bool			 svg;
 	bool			 logarithmic;
-	bool			 local_time;
 	int			 width;		/* 0 if not given */
 	int			 height;
 	int			 step_s;

@@ -18,6 +18,7 @@
 #include "lib/util.h"
 #include "lib/version.h"
 #include "period.h"
+#include "when.h"
 
 #define VALUES		600	/* values per curve, unless --step is given */
 #define PICTURE_COLUMNS	400	/* values per curve in an image */
@@ -166,8 +167,8 @@ report_curve_error(const struct graph_place *place,
 	else if (catalogue_suggest(place, curve, similar))
 		fprintf(stderr, "not found; did you mean %s?\n", similar);
 	else
-		fputs("no history has been recorded; use -l to list the "
-		    "recorded metrics\n", stderr);
+		fputs("no values are known in this period; use -l to list "
+		    "the recorded metrics\n", stderr);
 }
 
 /* Report each curve that failed to load. Fail only if all of them did. */
@@ -286,10 +287,7 @@ run_command(const struct graph_options *options)
 	struct graph_place place;
 	int status;
 
-	/* librrd parses and draws times in the zone of the process. */
-	if (!options->local_time)
-		setenv("TZ", "UTC0", 1);
-	format_set_local(options->local_time);
+	format_set_local(!when_local_is_utc());
 	if (period_parse(options->start, options->end,
 	    clock_ns(CLOCK_REALTIME) / NS_PER_S, &start_s, &end_s) != 0)
 		return GRAPH_EXIT_USAGE;

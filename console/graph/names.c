@@ -242,7 +242,7 @@ add_exact(struct graph *graph, const struct graph_place *place,
 	if (error != -EINVAL || strpbrk(typed, "/@") != NULL ||
 	    starts_with_owner(place, typed))
 		return error;
-	if (when_parse(typed, now_ns, &time_ns) == 0)
+	if (when_parse_in(when_local, typed, now_ns, &time_ns) == 0)
 		str_fmt(better, sizeof(better), "--start '%s'", typed);
 	for (size_t i = 0; i < ARRAY_SIZE(commands); i++)
 		if (str_lists_word(commands[i][0], typed, strlen(typed)))

@@ -150,7 +150,7 @@ apply_option(struct graph_options *options, int code, const char *value)
 	case 'V': return set_output(options, OUTPUT_VERSION);
 	case 'w': return parse_number("width", value, 8192, &options->width);
 	case 'H': return parse_number("height", value, 8192, &options->height);
-	case 'z': options->local_time = true; return 0;
+	case 'z': return 0;
 	default: return parse_step(options, value);
 	}
 }

@@ -12,6 +12,7 @@
 #include "status/status.h"
 #include "text.h"
 #include "view/view.h"
+#include "when.h"
 
 #define HEIGHT		20
 #define PANEL_HEIGHT	10
@@ -235,11 +236,12 @@ page_report(const struct graph_options *options,
 {
 	const struct drover_node_row *node = data_node(&place->data,
 	    place->node);
+	char start[WHEN_BYTES], end[WHEN_BYTES];
 	size_t i;
 	int status = 0;
 
 	printf("%s from %s to %s\n", place->node,
-	    FORMAT_DATE(start_s * NS_PER_S), FORMAT_DATE(end_s * NS_PER_S));
+	    when_text(start, start_s), when_text(end, end_s));
 	if (node != NULL)
 		printf("%s, droverd %s, now %s\n", node->system, node->version,
 		    sign_of(SIGN_NODE_STATE, node->state).word);

@@ -10,7 +10,6 @@
 #include <rrd.h>
 
 #include "lib/util.h"
-#include "utc.h"
 #include "when.h"
 
 #define TEXT_BYTES	256
@@ -42,28 +41,16 @@ spell_minutes(char spelled[TEXT_BYTES], const char *text)
 	return true;
 }
 
-static int64_t
-find_offset_s(int64_t second)
-{
-	struct tm parts = { 0 };
-
-	localtime_r(&(time_t){ second }, &parts);
-	return parts.tm_gmtoff;
-}
-
+/* Convert *time_ns, or parse the text in rrdtool's syntax if that is NULL. */
 static int
-parse_time(const char *name, const char *text, int64_t now_ns,
+parse_time(const char *name, const char *text, const int64_t *time_ns,
     rrd_time_value_t *value)
 {
 	char spelled[TEXT_BYTES];
-	int64_t time_ns;
 
-	if (when_parse_in(find_offset_s, text, now_ns, &time_ns) == 0) {
+	if (time_ns != NULL) {
 		*value = (rrd_time_value_t){ .type = ABSOLUTE_TIME };
-		localtime_r(&(time_t){ time_ns / NS_PER_S }, &value->tm);
-		/* A day before a local time is the same time of day. */
-		if (!when_is_zoneless(text))
-			value->tm.tm_isdst = -1;
+		localtime_r(&(time_t){ *time_ns / NS_PER_S }, &value->tm);
 		return 0;
 	}
 	if (spell_minutes(spelled, text) &&
@@ -75,44 +62,58 @@ parse_time(const char *name, const char *text, int64_t now_ns,
 }
 
 /*
- * Return the latest time that a time of day in --end can mean.  It follows a
- * start that ends with a time of day.  After any other start it is today's, as
- * in rrdtool, even if that extends the graph into the future.
+ * Return the time from which a time of day in --end counts.  It follows a start
+ * that ends with a time of day.  After any other start it is today's, as in
+ * rrdtool, even if that extends the graph into the future.
  */
 static int64_t
-find_latest_end(const char *start, int64_t now_ns)
+find_origin(const char *start, int64_t now_ns)
 {
-	const char *colon;
-	int64_t start_ns = now_ns, end_ns;
+	const char *colon = strchr(start, ':');
+	int64_t start_ns = now_ns;
 
-	if (start == NULL)
-		return now_ns;
-	colon = strchr(start, ':');
-	if (colon == NULL || strchr(colon, ' ') != NULL ||
-	    when_parse_in(find_offset_s, start, now_ns, &start_ns) != 0)
-		(void)when_parse_in(find_offset_s, "today", now_ns, &start_ns);
-	/* A local day is shorter or longer if the clocks change during it. */
-	end_ns = start_ns + UTC_DAY_NS - 1;
-	return end_ns + (find_offset_s(start_ns / NS_PER_S) -
-	    find_offset_s(end_ns / NS_PER_S)) * NS_PER_S;
+	if (colon == NULL ||
+	    (strchr(colon, ' ') != NULL && !when_is_zoneless(start)) ||
+	    when_parse_in(when_local, start, now_ns, &start_ns) != 0)
+		(void)when_parse_in(when_local, "today", now_ns, &start_ns);
+	return start_ns;
+}
+
+/* A day before a local time is the same time of day, whatever its offset. */
+static void
+release_offset(const char *text, rrd_time_value_t *value,
+    const rrd_time_value_t *other)
+{
+	if (value->type == ABSOLUTE_TIME && other->type != ABSOLUTE_TIME &&
+	    !when_is_zoneless(text) && (other->tm.tm_mday != 0 ||
+	    other->tm.tm_mon != 0 || other->tm.tm_year != 0))
+		value->tm.tm_isdst = -1;
 }
 
 int
 period_parse(const char *start, const char *end, int64_t now_s,
     int64_t *start_s, int64_t *end_s)
 {
-	int64_t now_ns = now_s * NS_PER_S;
+	int64_t now_ns = now_s * NS_PER_S, start_ns, end_ns;
 	rrd_time_value_t from, to;
 	time_t first, last;
+	int error;
 
 	tzset();
 	if (end == NULL)
 		end = "now";
-	if (parse_time("start", start == NULL ? "end-1h" : start, now_ns,
-	    &from) != 0 ||
-	    parse_time("end", end, when_is_time_of_day(end) ?
-	    find_latest_end(start, now_ns) : now_ns, &to) != 0)
+	error = start == NULL ?
+	    when_parse_in(when_local, end, now_ns, &end_ns) :
+	    when_parse_end(when_local, end, now_ns, find_origin(start, now_ns),
+	    &end_ns);
+	if (start == NULL)
+		start = "end-1h";
+	if (parse_time("start", start, when_parse_in(when_local, start, now_ns,
+	    &start_ns) == 0 ? &start_ns : NULL, &from) != 0 ||
+	    parse_time("end", end, error == 0 ? &end_ns : NULL, &to) != 0)
 		return -EINVAL;
+	release_offset(start, &from, &to);
+	release_offset(end, &to, &from);
 	if (rrd_proc_start_end(&from, &to, &first, &last) != 0) {
 		fprintf(stderr, "drovergraph: %s\n", rrd_get_error());
 		return -EINVAL;

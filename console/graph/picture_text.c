@@ -7,6 +7,7 @@
 #include "lib/util.h"
 #include "picture_parts.h"
 #include "text.h"
+#include "when.h"
 
 /* Upper bounds for a character of librrd's monospaced fonts. */
 #define TITLE_PIXELS	8
@@ -14,7 +15,6 @@
 /* The axis and the margins add at least this much to the plot's width. */
 #define MARGIN_PIXELS	48
 #define LINE_BYTES	1024
-#define MOMENT_BYTES	48
 
 /* Escape backslashes and colons, since librrd separates fields with colons. */
 static void
@@ -48,16 +48,6 @@ add_caption(struct rrd_arguments *arguments, const char *text, int width)
 	}
 }
 
-static void
-format_zoned(char text[MOMENT_BYTES], int64_t second)
-{
-	struct tm parts;
-
-	if (localtime_r(&(time_t){ second }, &parts) == NULL ||
-	    strftime(text, MOMENT_BYTES, "%Y-%m-%d %H:%M:%S %Z", &parts) == 0)
-		str_clip(text, MOMENT_BYTES, "-");
-}
-
 void
 picture_text_heading(struct rrd_arguments *arguments, const struct graph *graph,
     const char *title, int width)
@@ -79,10 +69,10 @@ void
 picture_text_period(struct rrd_arguments *arguments, const struct graph *graph,
     int width)
 {
-	char start[MOMENT_BYTES], end[MOMENT_BYTES], step[24], text[LINE_BYTES];
+	char start[WHEN_BYTES], end[WHEN_BYTES], step[24], text[LINE_BYTES];
 
-	format_zoned(start, graph->start_s);
-	format_zoned(end, graph->start_s + graph->columns * graph->column_s);
+	when_text(start, graph->start_s);
+	when_text(end, graph->start_s + graph->columns * graph->column_s);
 	graph_format_span(MAX(graph->column_s, graph->curves[0].data.step_s),
 	    step);
 	str_fmt(text, sizeof(text), "%s to %s, step %s", start, end, step);

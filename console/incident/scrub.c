@@ -9,7 +9,7 @@
 #include "lib/secret.h"
 #include "lib/str.h"
 #include "lib/util.h"
-#include "privacy.h"
+#include "text/privacy.h"
 
 #define REMOVED		"[removed]"
 /* Messages shorten a long name to no fewer than this many bytes. */
@@ -25,9 +25,18 @@
 			"com|net|org|io|lan|local|internal)\\>"
 #define HOST_AND_PORT	"\\<[a-z][a-z0-9.-]*:[0-9]{4,5}\\>"
 
-enum scrub_target { QUOTATION, ADDRESS };
+enum scrub_target { QUOTATION, ADDRESS, PROGRAM, CUT_PROGRAM };
 
-/* Each rule keeps the first group of a match, and replaces the rest. */
+/* A process ID follows a program's name, unless the text is cut there. */
+#define PID		" \\((pid|p?i?$)"
+#define CLAUSE		"(^|; |user is |killed |stop |runs )"
+
+/*
+ * Each rule keeps the first group of a match, and replaces the rest.  A rule
+ * for programs replaces only the second group.  Most programs are in no table,
+ * and one such as "node" is also a word.  Where the start of a name is not
+ * certain, all words that could belong to it are replaced.
+ */
 static const struct {
 	enum scrub_target	 target;
 	const char		*pattern;
@@ -39,12 +48,22 @@ static const struct {
 	{ ADDRESS, "(^|[ =(\"])/[^ ]+" },	/* absolute file name */
 	{ ADDRESS, "()(" IPV4 "|" IPV6_OR_MAC "|" MAC_INTERFACE "|" EMAIL "|"
 	    DOMAIN_NAME "|" HOST_AND_PORT ")" },
+	/* The name of a process has at most 15 bytes, and may have spaces. */
+	{ PROGRAM, CLAUSE "([^;]{1,15})" PID },
+	{ PROGRAM, "(^| )([^ ]+|.{1,15})" PID },
+	{ PROGRAM, "(the largest user is )([^;(]{1,16})$" },
+	/* The product in a client's User-Agent. */
+	{ PROGRAM, "(sent by )([a-z0-9_-]+)" },
+	{ PROGRAM, "(address[0-9]+ \\(|key[0-9]+ \\(|user[0-9]+ \\()"
+	    "([a-z0-9_-]+)(\\)|$)" },
+	/* A text that ends within a name which is known from another text. */
+	{ CUT_PROGRAM, "(; |: |\\()([^;]{3,15})$" },
 };
 
 static const char *const endpoints[] = {
 #define ENDPOINT(METHOD, path, ...)	path,
 #define INFERENCE(path, ...)		path,
-#include "daemon/protocol/endpoints.def"
+#include "lib/protocol/endpoints.def"
 #undef INFERENCE
 #undef ENDPOINT
 };
@@ -54,6 +73,8 @@ static bool anonymous;
 static json_t *names;	/* pseudonyms of the names to search for in texts */
 static json_t *values;	/* pseudonyms of IDs, addresses and paths */
 static json_t *counts;	/* number of pseudonyms with each prefix */
+
+static void apply_rules(enum scrub_target target, char *text);
 
 const char *
 scrub_symptom(const char *text)
@@ -169,6 +190,10 @@ scrub_collect(const char *table, const char *column, const void *row,
 		collect_models(text);
 	else if (privacy.class == PRIVACY_PSEUDONYM && !is_opaque(privacy.kind))
 		collect_name(privacy.kind, text);
+	else if (anonymous && text[0] != '\0' && strcmp(column, "program") == 0)
+		(void)get_pseudonym(values, "program", text);
+	else if (anonymous && strstr(text, " (pid") != NULL)
+		apply_rules(PROGRAM, text);
 	/* Keep unfiltered text out of the temporary files. */
 	text[0] = '\0';
 }
@@ -261,9 +286,40 @@ reduce_to_symptom(const char *text)
 	return symptom != NULL ? symptom : REMOVED;
 }
 
+static bool
+ends_with_pseudonym(const char *text, const char *prefix)
+{
+	const char *space = strrchr(text, ' ');
+	const char *word = space != NULL ? space + 1 : text;
+
+	if (!str_has_prefix(word, prefix))
+		return false;
+	word += strlen(prefix);
+	return word[0] != '\0' && word[strspn(word, "0123456789")] == '\0';
+}
+
+static const char *
+complete_program(const char *start)
+{
+	const char *name;
+	json_t *value;
+
+	json_object_foreach(values, name, value)
+		if (str_has_prefix(name, start) &&
+		    ends_with_pseudonym(json_string_value(value), "program"))
+			return json_string_value(value);
+	return start;
+}
+
 static const char *
 choose_replacement(enum scrub_target target, const char *found)
 {
+	if (target == CUT_PROGRAM)
+		return complete_program(found);
+	if (target == PROGRAM)
+		return ends_with_pseudonym(found, "backend") ||
+		    ends_with_pseudonym(found, "program") ? found :
+		    get_pseudonym(values, "program", found);
 	return target == ADDRESS ? get_pseudonym(values, "address", found) :
 	    reduce_to_symptom(found);
 }
@@ -273,11 +329,13 @@ apply_rule(size_t rule, char *text)
 {
 	char matched[INCIDENT_TEXT_BYTES];
 	const char *found;
-	regmatch_t match[2];
+	regmatch_t match[3];
 	size_t offset = 0;
 
 	while (regexec(&compiled_rules[rule], text + offset, ARRAY_SIZE(match),
 	    match, offset > 0 ? REG_NOTBOL : 0) == 0) {
+		if (rules[rule].target == PROGRAM)
+			match[0].rm_eo = match[2].rm_eo;
 		str_setf(matched, sizeof(matched), "%.*s",
 		    (int)(match[0].rm_eo - match[0].rm_so),
 		    text + offset + match[0].rm_so);
@@ -324,8 +382,11 @@ filter_text(enum privacy_kind kind, char *text)
 	if (kind != PRIVACY_KIND_verbatim)
 		apply_rules(QUOTATION, text);
 	secret_remove(text, INCIDENT_TEXT_BYTES, &known, REMOVED);
-	if (anonymous)
+	if (anonymous) {
 		apply_rules(ADDRESS, text);
+		apply_rules(PROGRAM, text);
+		apply_rules(CUT_PROGRAM, text);
+	}
 }
 
 void

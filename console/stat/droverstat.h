@@ -51,6 +51,7 @@ struct stat_options {
 	const char		*at;
 	const char		*image;
 	const char		*save;		/* output file for -w or -p */
+	bool			 overwrite;
 	int64_t			 interval_ms;
 	/* number of updates; 0 is unlimited */
 	uint64_t		 count;
@@ -210,12 +211,12 @@ int	follow_flush(void);
 /* save.c: Write the output files of droverstat. */
 
 /*
- * Replace a file atomically, so that readers never see partial contents. A path
+ * Write a file atomically, so that readers never see partial contents. A path
  * of "-" means standard output. The file is created with the given mode,
  * modified by the umask. Returns 0, or prints an error and returns an exit
  * status.
  */
 int	save_whole(const char *path, const void *bytes, size_t length,
-	    mode_t mode);
+	    mode_t mode, bool overwrite);
 
 #endif

@@ -61,7 +61,7 @@ save_metrics(const struct stat_source *source,
 		output_metrics(stream, OPENMETRICS_PROMETHEUS, source,
 		    selection);
 	status = stream == NULL || fclose(stream) != 0 ? report_no_memory() :
-	    save_whole(path, text, length, 0644);
+	    save_whole(path, text, length, 0644, true);
 	free(text);
 	return status;
 }
@@ -76,7 +76,7 @@ print_once(struct stat_source *source, const struct stat_options *options)
 		return status;
 	if (options->output == OUTPUT_SAVE) {
 		status = save_whole(options->save, source->bytes,
-		    source->length, 0640);
+		    source->length, 0640, options->overwrite);
 		return status != 0 ? status : source_status(source);
 	}
 	status = selection_make(&selection, source->image, options);

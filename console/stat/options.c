@@ -79,6 +79,7 @@ apply_option(struct stat_options *options, int code, const char *value)
 	case 'w':
 		options->save = value;
 		return set_output(options, OUTPUT_SAVE);
+	case LONG_ONLY | 'o': options->overwrite = true; return 0;
 	case LONG_ONLY | 's': return set_output(options, OUTPUT_SCHEMA);
 	}
 	return -EINVAL;

@@ -17,7 +17,7 @@
 #include "lib/util.h"
 #include "lib/vec.h"
 #include "droverstat.h"
-#include "parent/program.h"
+#include "process/program.h"
 #include "shm/place.h"
 #include "store/flight_reader.h"
 #include "utc.h"
@@ -174,7 +174,8 @@ open_replay(struct stat_source *source, const char *at)
 	struct replay_found found = { 0 };
 	char directory[4096] = "";
 	int64_t wall_ns;
-	int error = when_parse(at, clock_ns(CLOCK_REALTIME), &wall_ns);
+	int error = when_parse_in(when_local, at, clock_ns(CLOCK_REALTIME),
+	    &wall_ns);
 
 	if (error == 0)
 		error = replay_directory(source->path, directory,

@@ -66,5 +66,5 @@ target_link_libraries(drover-ui PUBLIC drover-answer drover-client
 
 add_executable(drover-console input/main.c)
 set_target_properties(drover-console PROPERTIES OUTPUT_NAME drover)
-target_link_libraries(drover-console PRIVATE drover-parent drover-ui)
+target_link_libraries(drover-console PRIVATE drover-process drover-ui)
 install(TARGETS drover-console DESTINATION ${CMAKE_INSTALL_BINDIR})

@@ -64,7 +64,8 @@ is_time(const char *value)
 {
 	int64_t time_ns;
 
-	return when_parse(value, clock_ns(CLOCK_REALTIME), &time_ns) == 0;
+	return when_parse_in(when_local, value, clock_ns(CLOCK_REALTIME),
+	    &time_ns) == 0;
 }
 
 int

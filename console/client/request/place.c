@@ -11,6 +11,8 @@
 
 #include "client.h"
 #include "lib/str.h"
+#include "lib/text_file.h"
+#include "net/address.h"
 #include "server_help.h"
 #include "shm/place.h"
 #include "text.h"
@@ -189,60 +191,12 @@ place_socket(struct api_client *client, const char *directory)
 	return CLIENT_OK;
 }
 
-static bool
-is_port(const char *text)
-{
-	size_t digits = strspn(text, "0123456789");
-
-	return digits <= 5 && text[digits] == '\0' && atoi(text) >= 1 &&
-	    atoi(text) <= 65535;
-}
-
-/* Split "text" in place, removing brackets. *port is NULL if it is absent. */
-static bool
-split_host_port(char *text, char **host, char **port)
-{
-	char *end;
-
-	*host = text;
-	*port = NULL;
-	if (text[0] == '[') {
-		end = strchr(text, ']');
-		if (end == NULL || (end[1] != '\0' && end[1] != ':'))
-			return false;
-		*host = text + 1;
-		*port = end[1] == ':' ? end + 2 : NULL;
-		*end = '\0';
-		return true;
-	}
-	end = strchr(text, ':');
-	/* More than one colon means an IPv6 address without a port. */
-	if (end == NULL || strchr(end + 1, ':') != NULL)
-		return true;
-	*end = '\0';
-	*port = end + 1;
-	return true;
-}
-
-static bool
-is_host(const char *host, bool brackets)
-{
-	const char *c;
-
-	for (c = host; *c != '\0'; c++)
-		if (!isalnum((unsigned char)*c) && strchr(".-_", *c) == NULL &&
-		    (!brackets || *c != ':'))
-			return false;
-	return c != host && host[0] != '-' && c - host < 256;
-}
-
 enum client_fault
 place_host(struct api_client *client, const char *text)
 {
 	static const char scheme[] = "https://";
-	char copy[300], *host, *port;
+	struct address_host host;
 	size_t length;
-	bool wide;
 
 	if (strncasecmp(text, "http://", strlen("http://")) == 0)
 		return place_complain(client, CLIENT_MISUSED, text,
@@ -250,22 +204,15 @@ place_host(struct api_client *client, const char *text)
 		    "droverd; " SERVER_HELP_ADDRESS);
 	if (strncasecmp(text, scheme, strlen(scheme)) == 0)
 		text += strlen(scheme);
-	if (str_copy(copy, sizeof(copy), text) != 0)
-		return place_complain(client, CLIENT_MISUSED, text,
-		    "invalid address: a host name has at most 255 bytes");
-	length = strlen(copy);
-	if (length > 0 && copy[length - 1] == '/')
-		copy[length - 1] = '\0';
-	wide = strchr(copy, ':') != strrchr(copy, ':');
-	if (!split_host_port(copy, &host, &port) || !is_host(host, wide) ||
-	    (port != NULL && !is_port(port)))
+	length = strlen(text) - str_has_suffix(text, "/");
+	if (address_host_parse(&host, text, length) != NULL ||
+	    host.name[0] == '-' || strchr(host.name, '%') != NULL)
 		return place_complain(client, CLIENT_MISUSED, text,
 		    "invalid address: expected HOST, HOST:PORT or "
 		    "[ADDRESS]:PORT");
-	if (port == NULL)
-		port = CLIENT_PORT_USUAL;
-	str_setf(client->name, sizeof(client->name), "%s%s%s:%s",
-	    wide ? "[" : "", host, wide ? "]" : "", port);
+	str_setf(client->name, sizeof(client->name),
+	    strchr(host.name, ':') != NULL ? "[%s]:%s" : "%s:%s", host.name,
+	    host.port[0] != '\0' ? host.port : CLIENT_PORT_USUAL);
 	str_setf(client->base, sizeof(client->base), "https://%s",
 	    client->name);
 	return CLIENT_OK;
@@ -295,24 +242,26 @@ check_file(struct api_client *client, int file, const char *path)
 static enum client_fault
 read_token(struct api_client *client, int file, const char *path)
 {
-	char *token = client->token;
-	ssize_t count = read(file, token, sizeof(client->token) - 1);
-	size_t length, i;
+	struct text_file token;
+	int error = text_file_read(&token, file, sizeof(client->token) - 1);
+	size_t length = 0;
+	bool is_empty = error == 0 && token.length == 0;
 
-	if (count < 0)
-		return place_complain(client, CLIENT_FAILED, path,
-		    strerror(errno));
-	length = (size_t)count;
-	while (length > 0 && isspace((unsigned char)token[length - 1]))
-		length--;
-	token[length] = '\0';
-	for (i = 0; i < length && isgraph((unsigned char)token[i]); i++)
-		;
-	if (i == length && length > 0 &&
-	    (size_t)count < sizeof(client->token) - 1)
+	if (error != 0 && error != -EFBIG)
+		return place_complain(client, CLIENT_MISUSED, path,
+		    text_file_strerror(error));
+	while (length < token.length &&
+	    isgraph((unsigned char)token.text[length]))
+		length++;
+	client->token[0] = '\0';
+	if (length > 0 &&
+	    length + strspn(token.text + length, " \t\r\n") == token.length)
+		str_setf(client->token, sizeof(client->token), "%.*s",
+		    (int)length, token.text);
+	text_file_free(&token);
+	if (client->token[0] != '\0')
 		return CLIENT_OK;
-	token[0] = '\0';
-	return place_complain(client, CLIENT_MISUSED, path, count == 0 ?
+	return place_complain(client, CLIENT_MISUSED, path, is_empty ?
 	    "the token file is empty" :
 	    "the token file must contain one token on one line");
 }

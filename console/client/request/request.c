@@ -11,6 +11,7 @@
 #include "lib/str.h"
 #include "lib/util.h"
 #include "option.h"
+#include "query_period.h"
 #include "request.h"
 #include "when.h"
 
@@ -295,7 +296,8 @@ query_value(const struct verb_option_row *row, const char *value,
 	}
 	if (row->type != VERB_TYPE_MOMENT)
 		return value;
-	(void)when_parse(value, clock_ns(CLOCK_REALTIME), &wall_ns);
+	(void)when_parse_in(when_local, value, clock_ns(CLOCK_REALTIME),
+	    &wall_ns);
 	str_setf(number, 24, "%" PRId64, wall_ns);
 	return number;
 }
@@ -306,12 +308,14 @@ set_options(struct verb_request *request, const struct verb_call *call,
 {
 	const struct verb_option_row *row;
 	char number[24], object[VERB_OBJECT_BYTES];
-	int error = 0;
+	int error = query_period_add(request->target, call,
+	    clock_ns(CLOCK_REALTIME));
 	size_t i;
 
 	for (i = 0; error == 0 && i < VERB_OPTIONS; i++) {
 		row = &verb_options[i];
-		if (call->options[i] == NULL)
+		if (call->options[i] == NULL || i == VERB_OPTION_SINCE ||
+		    i == VERB_OPTION_UNTIL)
 			continue;
 		if (row->place == VERB_PLACE_BODY)
 			error = set_option(request->body, row,

@@ -26,39 +26,6 @@ const struct verb_group verb_groups[VERB_GROUPS] = {
 #undef VERB_GROUP
 };
 
-/* Every name that is accepted, the current ones first. */
-static const struct spelling {
-	const char	*name;
-	enum verb_id	 verb;
-} spellings[] = {
-#define VERB(NAME, name, ...)		{ name, VERB_##NAME },
-#include <drover/tables/verbs.def>
-#undef VERB
-#define VERB(...)
-#define VERB_SINCE(NAME, version)
-#define VERB_FORMERLY(NAME, name)	{ name, VERB_##NAME },
-#include <drover/tables/verbs.def>
-};
-
-/* The version that introduced each spelling, or 0 for the oldest ones. */
-static const int since[ARRAY_SIZE(spellings)] = {
-#define VERB_SINCE(NAME, version)	[VERB_##NAME] = (version),
-#define VERB_FORMERLY(NAME, name)
-#include <drover/tables/verbs.def>
-#undef VERB
-};
-
-/* Abbreviations that became ambiguous but are kept for compatibility. */
-static const struct {
-	const char	*word;
-	enum verb_id	 verb;
-} kept[] = {
-	{ "st", VERB_STATUS },
-	{ "sta", VERB_STATUS },
-	{ "res", VERB_RESTORE },
-	{ "rest", VERB_RESTORE }
-};
-
 static const struct familiar {
 	const char	*words;
 	enum verb_id	 verb;		/* VERBS if there is advice */
@@ -104,48 +71,32 @@ match_verb(const char *name, char *const *words)
 }
 
 /*
- * Find the best-matching verbs whose names have "count" words, preferring those
- * of the earliest release. List them in "names", as in "node, nodes", and
- * return their number.
+ * Find the best-matching verbs whose names have "count" words.  List them, as
+ * in "node, nodes", and return their number.
  */
 static int
 find_candidates(int count, char *const *words, const struct verb **found,
     char *list, size_t size)
 {
-	int best = 0, oldest = 0, several = 0, fit;
-	size_t i;
+	int best = 0, several = 0;
 
 	list[0] = '\0';
-	for (i = 0; i < ARRAY_SIZE(spellings); i++) {
-		const struct spelling *spelling = &spellings[i];
+	for (size_t i = 0; i < VERBS; i++) {
+		int fit = count_words(verbs[i].name) == count ?
+		    match_verb(verbs[i].name, words) : 0;
 
-		fit = count_words(spelling->name) == count ?
-		    match_verb(spelling->name, words) : 0;
-		if (fit == 0 || fit < best ||
-		    (fit == best && since[i] > oldest))
+		if (fit == 0 || fit < best)
 			continue;
-		if (fit > best || since[i] < oldest) {
+		if (fit > best) {
 			best = fit;
-			oldest = since[i];
 			several = 0;
 			list[0] = '\0';
 		}
-		*found = &verbs[spelling->verb];
+		*found = &verbs[i];
 		str_add(list, size, "%s%s", several++ > 0 ? ", " : "",
-		    spelling->name);
+		    verbs[i].name);
 	}
 	return several;
-}
-
-static const struct verb *
-find_legacy_prefix(const char *word)
-{
-	size_t i;
-
-	for (i = 0; i < ARRAY_SIZE(kept); i++)
-		if (strcmp(word, kept[i].word) == 0)
-			return &verbs[kept[i].verb];
-	return NULL;
 }
 
 /* Return true if "word" abbreviates the first word of a two-word verb. */
@@ -302,11 +253,6 @@ verb_find(int count, char *const *words, int *used,
 			continue;
 		several = find_candidates(*used, words, &found, names,
 		    sizeof(names));
-		if (several > 1 && *used == 1 &&
-		    find_legacy_prefix(words[0]) != NULL) {
-			found = find_legacy_prefix(words[0]);
-			break;
-		}
 		if (several > 1)
 			return set_lookup_error(diagnostic, *used, words,
 			    names);

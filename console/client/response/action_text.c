@@ -90,17 +90,14 @@ get_setting(const json_t *change, const char *member)
 }
 
 const char *
-action_text_change(const json_t *change, const char *remark,
-    char text[ACTION_TEXT_BYTES])
+action_text_change(const json_t *change, char text[ACTION_TEXT_BYTES])
 {
 	str_fmt(text, ACTION_TEXT_BYTES, "%s: %s -> %s",
 	    json_get_text(change, "path"),
 	    CLIP(get_setting(change, "old"), VALUE_BYTES_MAX),
 	    CLIP(get_setting(change, "new"), VALUE_BYTES_MAX));
-	if (remark == NULL && !json_get_flag(change, "live"))
-		remark = "requires a restart";
-	if (remark != NULL)
-		str_add(text, ACTION_TEXT_BYTES, " (%s)", remark);
+	if (!json_get_flag(change, "live"))
+		str_add(text, ACTION_TEXT_BYTES, " (requires a restart)");
 	return text;
 }
 

@@ -55,11 +55,8 @@ const char *action_text_in_flight(const json_t *node,
 /* Name a limit that an action would violate, and describe the effect. */
 const char *action_text_limit(const json_t *limit,
 	    char text[ACTION_TEXT_BYTES]);
-/*
- * Format a change of a setting as "PATH: OLD -> NEW".  The remark is added in
- * parentheses.  If it is NULL, the text says whether a restart is required.
- */
-const char *action_text_change(const json_t *change, const char *remark,
+/* Format a setting's change as "PATH: OLD -> NEW", with any need to restart. */
+const char *action_text_change(const json_t *change,
 	    char text[ACTION_TEXT_BYTES]);
 /* Warn that a change needs confirmation.  The prefix introduces a command. */
 const char *action_text_confirm_by(const char *deadline, const char *prefix,

@@ -334,7 +334,6 @@ describe_risk(const json_t *preview, const struct decision_output *output)
 		    final, final == 1 ? "" : "s");
 }
 
-/* An older daemon omits "guarded", and undoes all plans at once. */
 static void
 describe_rollback(const json_t *preview, const struct decision_output *output)
 {
@@ -347,8 +346,7 @@ describe_rollback(const json_t *preview, const struct decision_output *output)
 		if (json_get_flag(plan, "guarded"))
 			guarded++;
 		else if (json_get_flag(plan, "reversible") &&
-		    (json_object_get(plan, "guarded") == NULL ||
-		    strcmp(json_get_text(plan, "state"), "succeeded") != 0))
+		    strcmp(json_get_text(plan, "state"), "succeeded") != 0)
 			at_once++;
 	}
 	if (guarded > 1)

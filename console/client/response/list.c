@@ -88,6 +88,8 @@ static const struct plain_list {
 	{ VERB_BENCHMARKS, "benchmarks", &columns_benchmarks, "no benchmarks" },
 	{ VERB_ROLLOUTS, "rollouts", &columns_rollouts, "no rollouts" },
 	{ VERB_ARMS, "arms", &columns_arms, "no strategy statistics yet" },
+	{ VERB_FAULT_BARS, "bars", &columns_bars,
+	    "no faults have been marked as wrong or intended" },
 	{ VERB_NOTES, "notes", &columns_notes, "no notes" },
 	{ VERB_SETTINGS, "settings", &columns_settings,
 	    "no cluster-wide settings" },
@@ -96,32 +98,11 @@ static const struct plain_list {
 	    "no invitations" },
 };
 
-/* Scripts get the released heading, "bar". */
-static void
-list_thresholds(FILE *stream, const json_t *response)
-{
-	struct column columns[LIST_COLUMNS_MAX];
-
-	for (int i = 0; i < columns_bars.count; i++) {
-		columns[i] = columns_bars.column[i];
-		if (strcmp(columns[i].name, "text") == 0 &&
-		    list_is_terminal(stream))
-			columns[i].title = "threshold or mark";
-	}
-	list_member(stream, &(struct column_set){ columns, columns_bars.count },
-	    response, "bars",
-	    "no faults have been marked as wrong or intended");
-}
-
 bool
 list_plain(enum verb_id verb, FILE *stream, const json_t *response)
 {
 	const struct plain_list *list;
 
-	if (verb == VERB_FAULT_BARS) {
-		list_thresholds(stream, response);
-		return true;
-	}
 	for (size_t i = 0; i < ARRAY_SIZE(plain_lists); i++) {
 		list = &plain_lists[i];
 		if (list->verb != verb)

@@ -31,7 +31,7 @@ void	list_faults(FILE *stream, const json_t *response);
 void	list_store(FILE *stream, const json_t *response);
 void	list_plans(FILE *stream, const json_t *response);
 void	list_report(FILE *stream, const json_t *response);
-/* Choose the time zone of list_report().  The default, NULL, means UTC. */
+/* Choose the time zone of list_report().  The default is when_local(). */
 void	list_report_set_zone(when_zone *shown);
 void	list_cluster(FILE *stream, const json_t *response);
 /*

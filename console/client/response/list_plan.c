@@ -128,12 +128,11 @@ describe_step(const json_t *plan, const json_t *step,
 	    text);
 }
 
-/* On a terminal, the summary leaves routing to the table of steps. */
+/* The summary leaves routing to the table of steps. */
 static bool
-is_omitted(FILE *stream, const json_t *plan, const json_t *step)
+only_routes(const json_t *plan, const json_t *step)
 {
-	return list_is_terminal(stream) &&
-	    traits_step_only_routes(json_get_text(plan, "strategy"),
+	return traits_step_only_routes(json_get_text(plan, "strategy"),
 	    json_get_text(step, "operation"));
 }
 
@@ -179,7 +178,7 @@ print_undo(FILE *stream, const json_t *plan, const json_t *steps, bool pending)
 		    json_get_integer(plan, "id"));
 	json_array_foreach(steps, i, step) {
 		if (json_get_integer(step, "undo_of") <= 0 ||
-		    is_omitted(stream, plan, step) || (!pending &&
+		    only_routes(plan, step) || (!pending &&
 		    strcmp(json_get_text(step, "state"), "cancelled") == 0))
 			continue;
 		str_fmt(text, sizeof(text), "%s\"droverctl rollback%s -r "
@@ -215,15 +214,10 @@ print_summary(FILE *stream, const json_t *response, const json_t *plan,
 	print_head(stream, plan);
 	json_array_foreach(steps, i, step) {
 		if (json_get_integer(step, "undo_of") > 0 ||
-		    is_omitted(stream, plan, step))
+		    only_routes(plan, step))
 			continue;
-		if (list_is_terminal(stream))
-			str_set(text, sizeof(text),
-			    label[0] == '\0' ? "then " : "");
-		else
-			str_setf(text, sizeof(text), "%" JSON_INTEGER_FORMAT
-			    ". ", json_get_integer(step, "n"));
-		str_add(text, sizeof(text), "%s",
+		str_fmt(text, sizeof(text), "%s%s",
+		    label[0] == '\0' ? "then " : "",
 		    describe_step(plan, step, phrase));
 		print_item(stream, &label, text);
 	}

@@ -19,10 +19,14 @@
 /* The mandatory columns leave this much of 80 columns for a model's name. */
 #define NAME_COLUMNS	46
 
-#define MINUTE(row, member)						\
-	format_minute((char[UTC_BYTES]){ "" }, json_get_integer(row, member))
+#define MINUTE_FORM	"%F %H:%M"
 
-static when_zone *zone;
+#define MINUTE(row, member)						\
+	format_minute((char[WHEN_BYTES]){ "" }, json_get_integer(row, member))
+
+static when_zone *zone = when_local;
+/* The end of the report, whose zone the heading names. */
+static int64_t heading_s;
 
 void
 list_report_set_zone(when_zone *shown)
@@ -30,22 +34,11 @@ list_report_set_zone(when_zone *shown)
 	zone = shown;
 }
 
-static int64_t
-get_offset_s(int64_t wall_ms)
-{
-	return zone != NULL ? zone(wall_ms / MS_PER_S) : 0;
-}
-
-/* Format a time as "2026-11-21 00:12". */
 static const char *
-format_minute(char text[UTC_BYTES], int64_t wall_ms)
+format_minute(char text[WHEN_BYTES], int64_t wall_ms)
 {
-	if (strchr(utc_text(text, wall_ms / MS_PER_S + get_offset_s(wall_ms)),
-	    'T') != NULL) {
-		*strchr(text, 'T') = ' ';
-		*strrchr(text, ':') = '\0';
-	}
-	return text;
+	return when_format(text, zone, MINUTE_FORM, wall_ms / MS_PER_S,
+	    heading_s);
 }
 
 static double
@@ -155,7 +148,7 @@ describe_separate_ends(const struct incident_list *list,
     const struct fault_incident *incident, char text[INCIDENT_PART_BYTES])
 {
 	const struct drover_fault_row *lead = incident->lead, *row = NULL;
-	char when[UTC_BYTES];
+	char when[WHEN_BYTES];
 
 	describe_duration(lead->ended - lead->since, text);
 	str_add(text, INCIDENT_PART_BYTES, ": F%lld %s", (long long)lead->id,
@@ -180,7 +173,7 @@ describe_end(const struct incident_list *list,
 {
 	const struct drover_fault_row *row = NULL;
 	const char *separator = ": ";
-	char when[UTC_BYTES];
+	char when[WHEN_BYTES];
 
 	if (is_intermittent(list, incident, since_ns))
 		str_fmt(text, INCIDENT_PART_BYTES,
@@ -203,7 +196,7 @@ print_incident(FILE *stream, const struct incident_list *list,
 	int64_t since_ns = lead->since, end_ns = 0;
 	struct incident_text parts, text;
 	bool is_active = false;
-	char start[UTC_BYTES];
+	char start[WHEN_BYTES];
 
 	while ((row = incident_list_next(list, incident, row)) != NULL) {
 		since_ns = MIN(since_ns, row->since);
@@ -356,7 +349,7 @@ count_boots(const json_t *faults)
 static void
 print_boot(FILE *stream, const json_t *fault)
 {
-	char line[LINE_BYTES], start[UTC_BYTES];
+	char line[LINE_BYTES], start[WHEN_BYTES];
 	struct drover_fault_row row;
 
 	incident_list_read_row(&row, fault);
@@ -375,16 +368,15 @@ list_report(FILE *stream, const json_t *response)
 	size_t count = json_array_size(plans), active = 0, i;
 	size_t boots = count_boots(faults);
 	struct incident_list list;
+	char end[WHEN_BYTES];
 
 	incident_list_build(&list, faults, is_incident);
 	for (i = 0; i < list.count; i++)
 		active += list.incidents[i].lead->ended == 0;
-	fprintf(stream, "Report from %s to %s %s\n",
+	heading_s = json_get_integer(response, "until_wall_ms") / MS_PER_S;
+	fprintf(stream, "Report from %s to %s\n",
 	    MINUTE(response, "since_wall_ms"),
-	    MINUTE(response, "until_wall_ms"),
-	    get_offset_s(json_get_integer(response, "since_wall_ms")) == 0 &&
-	    get_offset_s(json_get_integer(response, "until_wall_ms")) == 0 ?
-	    "UTC" : "local time");
+	    when_format(end, zone, MINUTE_FORM, heading_s, WHEN_ALONE));
 	fprintf(stream, "%zu incident%s", list.count,
 	    list.count == 1 ? "" : "s");
 	if (active > 0)

@@ -270,7 +270,9 @@ list_request(FILE *stream, const json_t *response)
 		    VALUE(pull, "state"), VALUE(pull, "node"),
 		    VALUE(pull, "backend"));
 	print_member(stream, "excluded", row, "excluded");
-	if (json_is_number(json_object_get(row, "ttft")))
+	/* An error response has no first token. */
+	if (json_is_number(json_object_get(row, "ttft")) &&
+	    json_get_integer(row, "status") < 400)
 		fprintf(stream, "  TTFT      %s\n", SPAN(row, "ttft"));
 	if (has_value(row, "tokens") || has_value(row, "prompt_tokens"))
 		fprintf(stream, "  tokens    %s generated, %s in the prompt\n",

@@ -1,3 +1,4 @@
+#include <math.h>
 #include <stdbool.h>
 #include <string.h>
 
@@ -52,23 +53,6 @@ list_usage_missing(FILE *stream, const json_t *response)
 		    LIST_WORD(row, "reason"));
 }
 
-/* A zero is not a measurement if the tokens of some requests are unknown. */
-static void
-hide_unmetered(json_t *rows)
-{
-	json_t *row;
-	size_t i;
-
-	json_array_foreach(rows, i, row) {
-		if (json_get_integer(row, "unmetered") == 0)
-			continue;
-		if (json_get_integer(row, "prompt_tokens") == 0)
-			json_object_set_new(row, "prompt_tokens", json_null());
-		if (json_get_integer(row, "output_tokens") == 0)
-			json_object_set_new(row, "output_tokens", json_null());
-	}
-}
-
 static bool
 is_grouped_by_node(const struct column_set *set)
 {
@@ -100,6 +84,25 @@ print_range(FILE *stream, const json_t *response)
 	    ", INCOMPLETE: see the last lines");
 }
 
+/* Return the decimals that show "digits" significant ones, or else "least". */
+static int
+count_decimals(double value, int digits, int least)
+{
+	return value > 0 ? MAX(digits - 1 - (int)floor(log10(value)), least) :
+	    least;
+}
+
+static void
+round_estimate(json_t *row, const char *name, int decimals)
+{
+	double value = json_get_number(row, name);
+	double scale = pow(10, count_decimals(value, 2, decimals));
+
+	if (value > 0)
+		json_object_set_new(row, name,
+		    json_real(round(value * scale) / scale));
+}
+
 void
 list_usage(FILE *stream, const json_t *response)
 {
@@ -118,7 +121,10 @@ list_usage(FILE *stream, const json_t *response)
 	    "TOTAL" : "PARTIAL"));
 	if (json_array_size(rows) > 1)
 		json_array_append(rows, total);
-	hide_unmetered(rows);
+	for (size_t i = 0; i < json_array_size(rows); i++) {
+		round_estimate(json_array_get(rows, i), "estimated_wh", 3);
+		round_estimate(json_array_get(rows, i), "estimated_cost", 4);
+	}
 	list_rows(stream, &set, rows, "no requests");
 	if (json_array_size(rows) > 0 && is_grouped_by_node(&set))
 		fputs("Requests count for the node that received them from the "
@@ -178,24 +184,31 @@ print_csv_value(FILE *stream, const json_t *row, const char *name)
 		fprintf(stream, "%" JSON_INTEGER_FORMAT,
 		    json_integer_value(value));
 	else if (json_is_real(value))
-		fprintf(stream, "%.4f", json_real_value(value));
+		fprintf(stream, "%.*f", count_decimals(json_real_value(value),
+		    6, 4), json_real_value(value));
 }
 
 /*
  * The last figure, "abandoned", follows "complete", because scripts rely on the
- * positions that the other columns have in earlier releases.
+ * positions that the other columns have in earlier releases.  Like an estimate,
+ * "unmetered" has a column only if the report contains it.
  */
 void
 list_usage_csv(FILE *stream, const json_t *response)
 {
 	struct column columns[LIST_COLUMNS_MAX] = { 0 };
 	size_t last = (size_t)select_columns(response, columns).count - 1, i, j;
-	json_t *row;
+	json_t *rows = json_object_get(response, "usage"), *row;
 
+	if (json_get_integer(json_object_get(response, "total"),
+	    "unmetered") > 0) {
+		columns[last + 1] = columns[last];
+		columns[last++].name = "unmetered";
+	}
 	for (j = 0; j < last; j++)
 		fprintf(stream, "%s,", columns[j].name);
 	fprintf(stream, "complete,%s\n", columns[last].name);
-	json_array_foreach(json_object_get(response, "usage"), i, row) {
+	json_array_foreach(rows, i, row) {
 		for (j = 0; j < last; j++) {
 			print_csv_value(stream, row, columns[j].name);
 			fputc(',', stream);

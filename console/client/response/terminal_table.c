@@ -10,6 +10,7 @@
 #include "list.h"
 #include "text.h"
 #include "text/request_routine.h"
+#include "when.h"
 
 #define WIDTH_DEFAULT	80
 #define GAP		2
@@ -106,12 +107,10 @@ format_time(char text[CELL_BYTES], int64_t time_ns, time_t now)
 	    localtime_r(&now, &today) == NULL)
 		return "-";
 	if (then.tm_year != today.tm_year)
-		(void)strftime(text, CELL_BYTES, "%Y-%m-%d", &then);
-	else if (then.tm_yday != today.tm_yday)
-		(void)strftime(text, CELL_BYTES, "%m-%d %H:%M", &then);
-	else
-		(void)strftime(text, CELL_BYTES, "%H:%M:%S", &then);
-	return text;
+		return when_format_bare(text, when_local, "%F", seconds);
+	/* A date without a year would be read back as one in the past. */
+	return when_format(text, when_local, then.tm_yday == today.tm_yday ?
+	    "%T" : seconds > now ? "%F %H:%M" : "%m-%d %H:%M", seconds, now);
 }
 
 /* Return the text of a cell, which need not be in the buffer. */
@@ -156,7 +155,7 @@ measure_column(const struct fitting *layout, struct shown_column *shown)
 	}
 }
 
-/* Options such as --since expect UTC, so a title names any other zone. */
+/* Name the zone of a column, unless it is UTC. */
 static void
 add_zone(char title[TABLE_TITLE_BYTES], time_t now)
 {

@@ -28,7 +28,9 @@ recent_traffic(const struct ui_data *data, const char *name,
 	    data->liveness != DROVER_WRITER_IMAGE));
 
 	series_traffic_sum(stale ? NULL : &queues, &workers, name, values);
-	values[TRAFFIC_waiting] += series_traffic_deferred(&routes, name);
+	if (!stale)
+		series_traffic_add_deferred(&routes, name,
+		    &values[TRAFFIC_waiting]);
 }
 
 /* Use the peak of the last minute, so that the layout rarely switches. */

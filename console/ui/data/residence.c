@@ -6,11 +6,10 @@
 #include "data/ui_data.h"
 #include "lib/util.h"
 #include "text/request_routine.h"
+#include "text/token_speed.h"
 
 /* Ollama expresses "forever" as a time that is centuries away. */
 #define FOREVER_NS	(INT64_C(3650) * 86400 * NS_PER_S)
-/* Over a shorter time, delays in delivery distort the speed of a response. */
-#define TIMED_MS_MIN	100
 /* A server logs nothing between a prompt's last batch and the 100th token. */
 #define BATCH_TOKENS	2048
 
@@ -75,12 +74,11 @@ double
 request_speed(const struct drover_request_row *row)
 {
 	double generating = row->duration - row->ttft;
-	/* Ollama divides all tokens by the time that follows the first one. */
-	double tokens = row->state == DROVER_REQUEST_STATE_DONE ? row->tokens :
-	    row->tokens - 1;
+	double speed = token_speed_of_stream(row->tokens, generating);
 
-	return row->tokens > 1 && generating >= TIMED_MS_MIN ?
-	    1000 * tokens / generating : NAN;
+	/* Ollama divides all tokens by the time that follows the first one. */
+	return row->state == DROVER_REQUEST_STATE_DONE && !isnan(speed) ?
+	    token_speed(row->tokens, generating) : speed;
 }
 
 const struct drover_request_progress_row *
@@ -103,7 +101,15 @@ request_current_speed(const struct ui_data *data,
 	const struct drover_request_progress_row *progress =
 	    request_find_progress(data, row);
 
-	return progress != NULL ? progress->speed : request_speed(row);
+	if (progress != NULL)
+		return progress->speed;
+	/* The router gives one of these causes while a stream is silent. */
+	if (row->state == DROVER_REQUEST_STATE_RUNNING &&
+	    row->cause_time >= SPEED_SILENCE_MS &&
+	    (row->cause == DROVER_DELAY_UNKNOWN ||
+	    row->cause == DROVER_DELAY_CLIENT))
+		return NAN;
+	return request_speed(row);
 }
 
 bool
@@ -121,5 +127,5 @@ bool
 request_was_buffered(const struct drover_request_row *row)
 {
 	return !row->early && row->state == DROVER_REQUEST_STATE_DONE &&
-	    row->tokens > 1 && isnan(request_speed(row));
+	    row->tokens > 1 && !(row->duration - row->ttft >= SPEED_SPAN_MS);
 }

@@ -13,33 +13,24 @@
 #include <drover/rows.h>
 
 #include "data/residence.h"
+#include "lib/map.h"
 #include "replica/fit.h"
 #include "replica/model_name.h"
 #include "replica/verdict.h"
 #include "text/gpu_use.h"
 
 /*
- * lookup.c: An open-addressing hash table from name hashes to indexes, used to
- * join tables with thousands of rows.
+ * lookup.c: A map from name hashes to indexes, used to join tables with
+ * thousands of rows.
  */
 #define LOOKUP_NONE	UINT32_MAX
 
-struct lookup_place {
-	uint64_t	key;		/* 0 marks a free slot */
-	uint32_t	value;
-};
-
 /* A zeroed struct is an empty table. */
 struct lookup {
-	struct lookup_place	*place;
-	/* a power of two; at most half used */
-	uint32_t		 places;
+	struct map	map;
 };
 
-/*
- * Clear the table and size it for "max" entries. Returns 0, or -ENOMEM, in
- * which case all lookups fail.
- */
+/* Clear the table and size it for "max" entries. Returns 0 or -ENOMEM. */
 int	lookup_begin(struct lookup *lookup, uint32_t max);
 void	lookup_release(struct lookup *lookup);
 /* Insert the value unless the key exists. Returns the key's value. */
@@ -176,6 +167,10 @@ struct ui_serving {
 	bool		 is_light;
 	/* A busy node may have listed only some of its active requests. */
 	bool		 omits_requests;
+	/* The total in_flight is a minimum, because of direct requests. */
+	bool		 omits_running;
+	/* Requests that ended before this UNIX time may be missing, or 0. */
+	int64_t		 listed_ns;
 	int		 outages;	/* number of models with a problem */
 	unsigned int	 severity;	/* the highest of the models */
 	/* The model with the worst problem, or NULL. */

@@ -11,6 +11,13 @@
 #include "text.h"
 #include "text/request_quota.h"
 #include "text/request_routine.h"
+#include "text/request_time.h"
+
+/* A node's rows in the request table.  The second of each pair is of errors. */
+struct node_listing {
+	size_t	active, ended[2];
+	int64_t	oldest_ns[2];
+};
 
 uint64_t
 serving_key(const char *model, const char *node, const char *backend)
@@ -52,6 +59,8 @@ note_bypass(struct ui_serving *serving, const struct ui_data *data,
 	lookup_put(&serving->bypassed, hash_backend(row->node, row->backend),
 	    unseen);
 	serving->total.unseen |= unseen;
+	serving->omits_running |= row->omits_running || (isnan(row->running) &&
+	    (serving->omits_requests || row->coverage < DROVER_COVERAGE_TASKS));
 }
 
 static void
@@ -63,9 +72,6 @@ note_running(struct ui_serving *serving, const struct ui_data *data,
 	    name_hash_model(row->model));
 	const struct drover_request_row *oldest;
 
-	if (request_is_direct(row))
-		serving->total.in_flight = metric_plus(serving->total.in_flight,
-		    1);
 	if (!isnan(request_speed(row)))
 		lookup_put(&serving->generating, serving_key(row->model,
 		    row->backend_node, row->backend), slot);
@@ -77,35 +83,69 @@ note_running(struct ui_serving *serving, const struct ui_data *data,
 		serving->models[i].running = slot;
 }
 
-/* Return true if a node has filled its quota of active requests. */
-static bool
-has_full_quota(const struct ui_data *data)
+static void
+add_to_listing(struct node_listing *listing,
+    const struct drover_request_row *row)
+{
+	bool is_error = row->state == DROVER_REQUEST_STATE_FAILED ||
+	    row->state == DROVER_REQUEST_STATE_REFUSED;
+
+	if (row->state < DROVER_REQUEST_STATE_DONE)
+		listing->active++;
+	else if (listing->ended[is_error]++ == 0 ||
+	    request_end_ns(row) < listing->oldest_ns[is_error])
+		listing->oldest_ns[is_error] = request_end_ns(row);
+}
+
+/* A node lists the latest of each kind; see router_rows_choose(). */
+static void
+note_listing(struct ui_serving *serving, const struct node_listing *listing,
+    size_t quota)
+{
+	serving->omits_requests |=
+	    listing->active >= request_quota_active(quota);
+	if (listing->active + listing->ended[0] + listing->ended[1] < quota)
+		return;
+	serving->listed_ns = MAX(serving->listed_ns, listing->oldest_ns[0]);
+	if (listing->ended[1] >= request_quota_failed(quota))
+		serving->listed_ns = MAX(serving->listed_ns,
+		    listing->oldest_ns[1]);
+}
+
+/* Find out what the nodes' quotas may have left out of the request table. */
+static void
+note_omissions(struct ui_serving *serving, const struct ui_data *data)
 {
 	uint32_t slots = data->table[DROVER_TABLE_REQUEST].slots, count = 0, i;
-	size_t *active = calloc(slots + 1, sizeof(*active));
-	size_t nodes = 0, most = 0;
+	struct node_listing *listings = calloc(slots + 1, sizeof(*listings));
+	size_t nodes = 0;
 	struct lookup known = {0};
-	bool is_counted = active != NULL && lookup_begin(&known, slots) == 0;
+	bool is_counted = listings != NULL && lookup_begin(&known, slots) == 0;
 
+	serving->omits_requests = !is_counted;
+	serving->omits_running = false;
+	serving->listed_ns = 0;
 	ROW_EACH(node, data, node)
 		nodes++;
 	ROW_EACH(row, data, request) {
-		if (!is_counted || row->state >= DROVER_REQUEST_STATE_DONE)
+		if (!is_counted || request_is_routine(row))
 			continue;
 		i = lookup_put(&known, data_node_hash(row->node), count);
 		count += i == count;
-		active[i]++;
-		most = MAX(most, active[i]);
+		add_to_listing(&listings[i], row);
 	}
+	for (i = 0; i < count; i++)
+		note_listing(serving, &listings[i], request_quota(nodes));
 	lookup_release(&known);
-	free(active);
-	return !is_counted ||
-	    most >= request_quota_active(request_quota(nodes));
+	free(listings);
 }
 
 static void
 build_lookups(struct ui_serving *serving, const struct ui_data *data)
 {
+	double counted = 0, listed = 0;
+
+	note_omissions(serving, data);
 	(void)lookup_begin(&serving->backends,
 	    data->table[DROVER_TABLE_BACKEND].slots);
 	(void)lookup_begin(&serving->bypassed,
@@ -115,12 +155,18 @@ build_lookups(struct ui_serving *serving, const struct ui_data *data)
 	ROW_EACH(row, data, backend)
 		lookup_put(&serving->backends, hash_backend(row->node,
 		    row->name), data_slot(data, DROVER_TABLE_BACKEND, row));
-	ROW_EACH(row, data, bypass)
+	ROW_EACH(row, data, bypass) {
 		note_bypass(serving, data, row);
+		counted += fmax(row->running, 0);
+	}
 	ROW_EACH(row, data, request)
-		if (row->state == DROVER_REQUEST_STATE_RUNNING)
+		if (row->state == DROVER_REQUEST_STATE_RUNNING) {
 			note_running(serving, data, row);
-	serving->omits_requests = has_full_quota(data);
+			listed += request_is_direct(row);
+		}
+	/* Older flight logs only list the direct requests. */
+	if (counted + listed > 0)
+		serving->total.in_flight = fmax(counted, listed);
 }
 
 bool

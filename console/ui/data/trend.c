@@ -9,64 +9,31 @@
 #define STEPS_PER_CELL	2
 #define LATEST_S	60
 
-/* Return the node's slot, or the free slot where it would be inserted. */
-static struct ui_trend **
-find_slot(const struct trends *trends, uint64_t node)
-{
-	uint32_t last = trends->places - 1, i = (uint32_t)node & last;
-
-	while (trends->place[i] != NULL && trends->place[i]->node != node)
-		i = (i + 1) & last;
-	return &trends->place[i];
-}
-
 const struct ui_trend *
 trend_of(const struct trends *trends, uint64_t node)
 {
-	return trends->places == 0 ? NULL : *find_slot(trends, node);
-}
+	size_t cursor = 0;
 
-static bool
-grow_table(struct trends *trends)
-{
-	struct trends wider = {.places = trends->places == 0 ? 16 :
-	    2 * trends->places, .count = trends->count};
-	uint32_t i;
-
-	if (trends->count * 2 < trends->places)
-		return true;
-	wider.place = calloc(wider.places, sizeof(*wider.place));
-	if (wider.place == NULL)
-		return false;
-	for (i = 0; i < trends->places; i++)
-		if (trends->place[i] != NULL)
-			*find_slot(&wider, trends->place[i]->node) =
-			    trends->place[i];
-	free(trends->place);
-	*trends = wider;
-	return true;
+	return map_next(&trends->by_node, node, &cursor);
 }
 
 static struct ui_trend *
 trend_new(struct trends *trends, uint64_t node)
 {
-	struct ui_trend *trend;
+	struct ui_trend *trend = calloc(1, sizeof(*trend));
 	int i, step;
 
-	if (!grow_table(trends))
+	if (trend == NULL || map_add(&trends->by_node, node, trend) != 0) {
+		free(trend);
 		return NULL;
-	trend = calloc(1, sizeof(*trend));
-	if (trend == NULL)
-		return NULL;
-	trend->node = node;
+	}
 	for (i = 0; i < NODE_METRICS; i++) {
 		trend->last[i] = NAN;
 		trend->rate[i] = NAN;
 		for (step = 0; step < TREND_STEPS; step++)
 			trend->value[i][step] = NAN;
 	}
-	trends->count++;
-	return *find_slot(trends, node) = trend;
+	return trend;
 }
 
 /*
@@ -154,12 +121,9 @@ trend_note(struct trends *trends, uint64_t node,
 void
 trends_release(struct trends *trends)
 {
-	uint32_t i;
-
-	for (i = 0; i < trends->places; i++)
-		free(trends->place[i]);
-	free(trends->place);
-	memset(trends, 0, sizeof(*trends));
+	for (size_t i = 0; i < trends->by_node.size; i++)
+		free(trends->by_node.at[i].item);
+	map_free(&trends->by_node);
 }
 
 int

@@ -17,6 +17,7 @@
 #include "data/serving.h"
 #include "draw/format.h"
 #include "draw/grid.h"
+#include "lib/map.h"
 #include "store/request_list.h"
 #include "store/series_traffic.h"
 
@@ -61,7 +62,6 @@ double	metric_plus(double a, double b);
 #define TREND_STEP_S	5
 
 struct ui_trend {
-	uint64_t	node;		/* hash of the node name */
 	int64_t		step;		/* number of the newest step */
 	int64_t		sampled_ns;
 	double		last[NODE_METRICS];
@@ -72,11 +72,8 @@ struct ui_trend {
 	float		value[NODE_METRICS][TREND_STEPS];
 };
 
-/* An open-addressing hash table, keyed by the hash of the node name. */
 struct trends {
-	struct ui_trend	**place;
-	uint32_t	  places;	/* a power of two; at most half used */
-	uint32_t	  count;
+	struct map	by_node;	/* by the hash of the node name */
 };
 
 /* Return the trend of a node, or NULL if it has never been sampled. */

@@ -1,9 +1,11 @@
 #include "draw/format.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "when.h"
 
 #include <stdbool.h>
 #include <string.h>
+#include <stdlib.h>
 #include <time.h>
 
 const char *
@@ -36,58 +38,46 @@ format_is_local(void)
 int64_t
 format_offset_s(int64_t second)
 {
-	time_t seconds = (time_t)second;
-	struct tm parts;
-
-	return shown_local && localtime_r(&seconds, &parts) != NULL ?
-	    parts.tm_gmtoff : 0;
+	return shown_local ? when_local(second) : 0;
 }
 
-static bool
-split_time(int64_t time_ns, struct tm *parts)
+static const char *
+format_time(char text[FORMAT_BYTES], const char *form, int64_t time_ns)
 {
-	time_t seconds = (time_t)(time_ns / NS_PER_S);
+	char time[WHEN_BYTES];
 
-	seconds += (time_t)format_offset_s(seconds);
-	return time_ns > 0 && gmtime_r(&seconds, parts) != NULL;
+	return str_clip(text, FORMAT_BYTES, time_ns <= 0 ? "-" :
+	    when_format_bare(time, format_offset_s, form, time_ns / NS_PER_S));
 }
 
 const char *
 format_date(char text[FORMAT_BYTES], int64_t time_ns)
 {
-	struct tm parts;
-
-	if (!split_time(time_ns, &parts) || strftime(text, FORMAT_BYTES,
-	    shown_local ? "%m-%d %H:%M:%S" : "%m-%d %H:%M:%SZ", &parts) == 0)
-		str_clip(text, FORMAT_BYTES, "-");
-	return text;
+	return format_time(text, shown_local ? "%m-%d %T" : "%m-%d %TZ",
+	    time_ns);
 }
 
 const char *
 format_clock(char text[FORMAT_BYTES], int64_t time_ns)
 {
-	struct tm parts;
+	return format_time(text, "%T", time_ns);
+}
 
-	if (!split_time(time_ns, &parts) || strftime(text, FORMAT_BYTES,
-	    "%H:%M:%S", &parts) == 0)
-		str_clip(text, FORMAT_BYTES, "-");
-	return text;
+static int64_t
+get_day(int64_t time_ns)
+{
+	int64_t second = time_ns / NS_PER_S;
+
+	return (second + format_offset_s(second)) / DAY_S;
 }
 
 const char *
 format_moment(char text[FORMAT_BYTES], int64_t time_ns, int64_t now_ns)
 {
-	struct tm parts, today;
-	bool dated;
+	int64_t days = llabs(get_day(time_ns) - get_day(now_ns));
 
-	if (!split_time(time_ns, &parts))
-		return str_clip(text, FORMAT_BYTES, "-");
-	dated = !split_time(now_ns, &today) || parts.tm_yday != today.tm_yday ||
-	    parts.tm_year != today.tm_year;
-	if (strftime(text, FORMAT_BYTES, dated ? "%m-%d %H:%M" : "%H:%M",
-	    &parts) == 0)
-		str_clip(text, FORMAT_BYTES, "-");
-	return text;
+	return format_time(text, days == 0 ? "%H:%M" :
+	    days < 365 / 2 || now_ns == 0 ? "%m-%d %H:%M" : "%F", time_ns);
 }
 
 const char *

@@ -31,7 +31,10 @@ int64_t	format_offset_s(int64_t second);
  */
 const char *format_date(char text[FORMAT_BYTES], int64_t time_ns);
 const char *format_clock(char text[FORMAT_BYTES], int64_t time_ns);
-/* Format a time as "00:12", or as "11-20 00:12" on a day other than today. */
+/*
+ * Format a time as "00:12", as "11-20 00:12" on another day or if now_ns is 0,
+ * and as "2027-11-20" if it is half a year away.
+ */
 const char *format_moment(char text[FORMAT_BYTES], int64_t time_ns,
 	    int64_t now_ns);
 const char *format_age(char text[FORMAT_BYTES], double seconds);

@@ -122,7 +122,7 @@ int	plain_write(const struct grid *grid, FILE *file);
 int	plain_write_changes(struct plain *plain, const struct grid *grid,
 	    FILE *file);
 void	plain_release(struct plain *plain);
-/* Save a screen to a file. Returns 0 or a negative errno. */
+/* Save a screen to a new file. Returns 0 or a negative errno. */
 int	plain_dump(const struct grid *grid, const char *path);
 
 #endif

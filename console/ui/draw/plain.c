@@ -78,7 +78,7 @@ int
 plain_dump(const struct grid *grid, const char *path)
 {
 	struct output output;
-	int error = output_open(&output, path, 0666, OUTPUT_KEEP_MODE);
+	int error = output_open(&output, path, 0666, OUTPUT_NEW);
 
 	if (error != 0)
 		return error;

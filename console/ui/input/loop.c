@@ -174,7 +174,8 @@ dump_screen(struct loop *loop)
 	make_grid(loop);
 	error = plain_dump(&loop->grid, ui->want_path);
 	if (error != 0)
-		ui_say(ui, true, "%s: %s", ui->want_path, strerror(-error));
+		ui_say(ui, true, "%s: %s%s", ui->want_path, strerror(-error),
+		    error == -EEXIST ? "; choose another name" : "");
 	else
 		ui_say(ui, false, "saved to %s", ui->want_path);
 }
@@ -518,7 +519,6 @@ loop_screen(struct ui *ui, struct ui_source *source,
 		loop_close(&loop);
 		return 1;
 	}
-	/* --once and --plain, which programs may read, default to UTC. */
 	format_set_local(ui->saved.local != 0);
 	term_set_theme(loop.term, (enum theme)ui->theme);
 	term_set_mouse(loop.term, ui->mouse);

@@ -19,7 +19,7 @@
 #include "lib/str.h"
 #include "lib/util.h"
 #include "lib/version.h"
-#include "parent/program.h"
+#include "process/program.h"
 #include "server_help.h"
 #include "text.h"
 #include "usage.h"
@@ -368,6 +368,8 @@ main(int argc, char **argv)
 	setlocale(LC_CTYPE, "");
 	view_init(ui);
 	ui_settings_load(ui);
+	/* Printed screens mark their dates with Z if they are in UTC. */
+	format_set_local(ui->saved.local != 0 && !when_local_is_utc());
 	read_environment(ui);
 	error = parse_arguments(argc, argv, &arguments, ui);
 	ui->want = 0;

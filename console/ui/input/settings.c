@@ -9,8 +9,11 @@
 #include "draw/theme.h"
 #include "input/input.h"
 #include "lib/str.h"
+#include "lib/text_file.h"
 #include "view/nodes.h"
 #include "view/view.h"
+
+#define THEME_BYTES_MAX	65536
 
 /* Build a path under an XDG directory, or under its default in $HOME. */
 static int
@@ -48,23 +51,27 @@ settings_token_path(char *path, size_t size, const char *cluster)
 int
 settings_load_theme(struct ui *ui)
 {
-	char path[PATH_MAX], line[256], diagnostic[160];
+	char path[PATH_MAX], diagnostic[160], *rest, *line;
 	int error = build_path(path, sizeof(path), "XDG_CONFIG_HOME", ".config",
 	    "theme"), number = 0;
-	FILE *file = error == 0 ? fopen(path, "re") : NULL;
+	struct text_file file;
 
-	if (file == NULL) {
-		ui_say(ui, true, "theme: %s: %s", CLIP(error == 0 ? path :
-		    "no usable home directory", 200),
-		    strerror(error == 0 ? errno : -error));
+	if (error != 0) {
+		ui_say(ui, true, "theme: no usable home directory");
+		return -ENOENT;
+	}
+	if ((error = text_file_load(&file, path, 0, THEME_BYTES_MAX)) != 0) {
+		ui_say(ui, true, "theme: %s: %s", CLIP(path, 200),
+		    text_file_strerror(error));
 		return -ENOENT;
 	}
 	theme_own_reset();
-	while (error == 0 && fgets(line, sizeof(line), file) != NULL) {
+	rest = file.text;
+	while (error == 0 && (line = strsep(&rest, "\n")) != NULL) {
 		number++;
 		error = theme_own_line(line, diagnostic, sizeof(diagnostic));
 	}
-	fclose(file);
+	text_file_free(&file);
 	if (error != 0)
 		ui_say(ui, true, "theme: %s:%d: %s", CLIP(path, 100), number,
 		    diagnostic);

@@ -9,6 +9,7 @@
 #include "lib/json_get.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "replica/weights.h"
 #include "state/command_table.h"
 #include "state/flow.h"
 #include "state/ui.h"
@@ -152,6 +153,22 @@ show_plan(struct ui *ui, const struct verb_call *call)
 	return 0;
 }
 
+static bool
+has_different_replicas(const struct ui_data *data, const char *name)
+{
+	const struct drover_model_row *first = NULL;
+
+	ROW_EACH_WITH_DOWN(row, data, model) {
+		if (row->digest[0] == '\0' || !model_name_same(row->name, name))
+			continue;
+		first = first != NULL ? first : row;
+		if (!weights_match(first->digest, first->definition,
+		    row->digest, row->definition))
+			return true;
+	}
+	return false;
+}
+
 void
 verb_line_expand_all(struct ui *ui, const struct ui_data *data)
 {
@@ -160,6 +177,13 @@ verb_line_expand_all(struct ui *ui, const struct ui_data *data)
 	if (action->rest != NULL || !verb_is_per_node(&verbs[action->verb]) ||
 	    strcmp(json_get_text(action->body, "node"), "all") != 0)
 		return;
+	if (action->verb == VERB_MODEL_REMOVE && has_different_replicas(data,
+	    json_get_text(action->body, "model"))) {
+		flow_escape(ui);
+		(void)ui_refuse(ui, "the replicas may have different weights "
+		    "or settings; name the backends instead of \"all\"");
+		return;
+	}
 	action->rest = json_array();
 	/* As in droverctl, no backend is left out silently. */
 	ROW_EACH_WITH_DOWN(row, data, backend)

@@ -9,6 +9,7 @@
 #include "draw/key_code.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "lib/vec.h"
 #include "option.h"
 #include "state/ui.h"
 #include "text.h"
@@ -122,6 +123,8 @@ flow_release(struct ui *ui)
 	drop_act(&ui->flow);
 	flow_clear(ui);
 	free(ui->flow.lines);
+	free(ui->flow.closed);
+	json_decref(ui->flow.unreported);
 	memset(&ui->flow, 0, sizeof(ui->flow));
 }
 
@@ -139,14 +142,12 @@ static void
 abandon_flow(struct ui *ui)
 {
 	struct flow *flow = &ui->flow;
+	struct flow_closed *closed;
 
-	if (flow->state == FLOW_SUBMIT) {
-		flow->left_number = flow->number;
-		flow->left_in_doubt = flow->in_doubt;
-		memcpy(flow->left_title, flow->action.title,
-		    sizeof(flow->left_title));
-		memcpy(flow->left_done, flow->action.done,
-		    sizeof(flow->left_done));
+	if (flow->state == FLOW_SUBMIT && (closed = vec_append(&flow->closed,
+	    &flow->closed_count, &flow->closed_capacity)) != NULL) {
+		*closed = (struct flow_closed){ flow->number, flow->in_doubt,
+		    flow->action };
 		ui_say(ui, false, "%s: already sent and not cancelled; the "
 		    "result will appear here", CLIP(flow->action.title, 100));
 	} else if (flow->state == FLOW_PREVIEW_WAIT) {

@@ -103,6 +103,13 @@ struct flow_line {
 	int		rows;	/* when last laid out, or 0 before that */
 };
 
+/* A request whose dialog was closed.  Its result is still reported. */
+struct flow_closed {
+	uint32_t		number;
+	bool			in_doubt;
+	struct flow_action	action;	/* its JSON values have been freed */
+};
+
 struct flow {
 	enum flow_state	 state;
 	struct flow_action  action;
@@ -143,11 +150,10 @@ struct flow {
 	json_t		*asks;
 	uint32_t	 number;	/* number of the last request */
 	uint32_t	 dropped;	/* request to cancel on WANT_DROP */
-	/* A request whose dialog was closed. Its result is still reported. */
-	uint32_t	 left_number;
-	bool		 left_in_doubt;
-	char		 left_title[FLOW_TITLE_BYTES];
-	char		 left_done[FLOW_TITLE_BYTES];
+	struct flow_closed *closed;
+	size_t		 closed_count, closed_capacity;
+	/* Unread failures, and pairs of a plan's ID and its outcome message. */
+	json_t		*unreported;
 };
 
 /* A request that is ready to send. */
@@ -277,12 +283,12 @@ int	flow_begin_verb(struct ui *ui, struct verb_call *call);
 /* Show the audit records that precede the given entry. */
 void	flow_ask_audit(struct ui *ui, int64_t before);
 
-/* Track the plan that the user last started, and report its outcome. */
+/* Track the plans that the user has started, and report their outcomes. */
 
 /* Remember the plan, if the completed action started one or rolled one back. */
 void	begun_keep(struct ui *ui, const struct flow_action *action,
 	    const json_t *response);
-/* Report the plan's outcome if it has ended. Call this once per second. */
+/* Report an unread failure or an ended plan. Call this once per second. */
 void	begun_poll(struct ui *ui, const struct ui_data *data);
 
 #endif

@@ -187,21 +187,31 @@ handle_result(struct ui *ui, json_t *response)
 
 /* Report the result of a request whose dialog has been closed. */
 static void
-handle_abandoned(struct ui *ui, const struct flow_response *response,
-    const json_t *object)
+handle_abandoned(struct ui *ui, struct flow_closed *closed,
+    const struct flow_response *response, const json_t *object)
 {
-	struct flow *flow = &ui->flow;
+	const struct flow_action *action = &closed->action;
 
-	flow->left_number = 0;
 	if (response->problem != NULL)
-		ui_say(ui, true, "%s: %s: %s", CLIP(flow->left_title, 80),
-		    response->sent || flow->left_in_doubt ? "outcome unknown" :
+		ui_say(ui, true, "%s: %s: %s", CLIP(action->title, 80),
+		    response->sent || closed->in_doubt ? "outcome unknown" :
 		    "not done", CLIP(response->problem, 120));
 	else if (json_object_get(object, "token") != NULL)
 		ui_say(ui, true, "%s: the new secret was discarded with "
-		    "the dialog; replace it", CLIP(flow->left_title, 80));
+		    "the dialog; replace it", CLIP(action->title, 80));
 	else
-		report_result(ui, flow->left_title, flow->left_done, object);
+		report_result(ui, action->title, action->done, object);
+	if (!ui->message.is_error)
+		begun_keep(ui, action, object);
+	*closed = ui->flow.closed[--ui->flow.closed_count];
+}
+
+static void
+report_later(struct flow *flow, json_t *report)
+{
+	if (flow->unreported == NULL)
+		flow->unreported = json_array();
+	(void)json_array_append_new(flow->unreported, report);
 }
 
 static void
@@ -223,10 +233,14 @@ flow_answered(struct ui *ui, const struct flow_response *response)
 	bool waited = response->number == flow->number && flow_is_waiting(flow);
 	json_t *object = response->problem != NULL ? NULL :
 	    json_loadb(response->body, response->length, 0, NULL);
+	const struct ui_message shown = ui->message;
+	size_t i = 0;
 
-	if (!waited && flow->left_number != 0 &&
-	    response->number == flow->left_number)
-		handle_abandoned(ui, response, object);
+	while (i < flow->closed_count &&
+	    flow->closed[i].number != response->number)
+		i++;
+	if (i < flow->closed_count)
+		handle_abandoned(ui, &flow->closed[i], response, object);
 	else if (flow->following && response->number == flow->number)
 		flow_followed(ui, response, object);
 	else if (waited && response->problem != NULL)
@@ -236,43 +250,65 @@ flow_answered(struct ui *ui, const struct flow_response *response)
 	else if (waited)
 		handle_preview(ui, object);
 	json_decref(object);
+	if (shown.stays && shown.text[0] != '\0' &&
+	    strcmp(shown.text, ui->message.text) != 0)
+		report_later(flow, json_string_nocheck(shown.text));
 }
 
 void
 begun_keep(struct ui *ui, const struct flow_action *action,
     const json_t *response)
 {
-	if (json_get_integer(json_object_get(response, "reply"), "number") ==
-	    FLOW_ACCEPTED)
-		ui->started = json_get_integer(response, "index");
-	else if (action->thing == FLOW_PLAN &&
-	    (action->verb == VERB_APPROVE || action->verb == VERB_ROLLBACK))
-		ui->started = strtoll(action->name, NULL, 10);
-	else
-		return;
-	str_clip(ui->started_outcome, sizeof(ui->started_outcome),
-	    action->outcome);
+	json_int_t id = json_get_integer(response, "index");
+
+	if (reply_code(response) != FLOW_ACCEPTED) {
+		if (action->thing != FLOW_PLAN || (action->verb !=
+		    VERB_APPROVE && action->verb != VERB_ROLLBACK))
+			return;
+		id = strtoll(action->name, NULL, 10);
+	}
+	report_later(&ui->flow, json_pack("[I, o]", id,
+	    json_string_nocheck(action->outcome)));
 }
 
-void
-begun_poll(struct ui *ui, const struct ui_data *data)
+/* Returns false if the plan has not ended. */
+static bool
+report_plan(struct ui *ui, const struct ui_data *data, const json_t *pair)
 {
-	const struct drover_plan_row *plan = ui->started == 0 ? NULL :
-	    plan_find(data, ui->started);
+	const char *outcome = json_string_value(json_array_get(pair, 1));
+	const struct drover_plan_row *plan = plan_find(data,
+	    json_integer_value(json_array_get(pair, 0)));
 
-	/* Do not overwrite a message that is still displayed. */
-	if (plan == NULL || plan_goes_on(plan) || ui->message.text[0] != '\0')
-		return;
-	if (plan->state == DROVER_PLAN_STATE_SUCCEEDED &&
-	    ui->started_outcome[0] != '\0')
-		ui_say(ui, false, "%s", ui->started_outcome);
+	if (plan == NULL || plan_goes_on(plan))
+		return false;
+	if (plan->state == DROVER_PLAN_STATE_SUCCEEDED && outcome[0] != '\0')
+		ui_say(ui, false, "%s", outcome);
 	else
 		ui_say(ui, plan->state == DROVER_PLAN_STATE_FAILED,
 		    "P%lld %s of %s %s%s%s", (long long)plan->id,
 		    plan->strategy, plan->target,
 		    sign_of(SIGN_PLAN_STATE, plan->state).word,
 		    plan->end_reason[0] != '\0' ? ": " : "", plan->end_reason);
-	/* This message is unsolicited, so do not let it hide the key bar. */
-	ui->message.aside = true;
-	ui->started = 0;
+	return true;
+}
+
+void
+begun_poll(struct ui *ui, const struct ui_data *data)
+{
+	const json_t *report;
+	size_t i;
+
+	/* Do not overwrite a message that is still displayed. */
+	if (ui->message.text[0] != '\0')
+		return;
+	json_array_foreach(ui->flow.unreported, i, report) {
+		if (json_is_string(report))
+			ui_say(ui, true, "%s", json_string_value(report));
+		else if (!report_plan(ui, data, report))
+			continue;
+		/* This message is unsolicited, so leave the key bar visible. */
+		ui->message.aside = true;
+		(void)json_array_remove(ui->flow.unreported, i);
+		return;
+	}
 }

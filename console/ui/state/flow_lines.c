@@ -176,7 +176,7 @@ flow_add_changes(struct ui *ui, const json_t *response)
 
 	json_array_foreach(json_object_get(response, "changes"), i, item)
 		flow_add(ui, ROLE_TEXT, label_at("changes", i), "%s",
-		    action_text_change(item, NULL, text));
+		    action_text_change(item, text));
 	json_array_foreach(json_object_get(response, "errors"), i, item)
 		flow_add(ui, ROLE_MAJOR, label_at("errors", i),
 		    "! line %lld, column %lld: %s", get_int(item, "line"),

@@ -320,17 +320,13 @@ past_change(const struct ui_data *live, const struct ui_data *past,
 void
 past_convert_period(char *text, size_t size, int64_t now_ns)
 {
-	int64_t local_ns[2], utc_ns[2];
+	int64_t start_ns, end_ns;
 
-	if (when_parse_period(format_offset_s, text, now_ns, &local_ns[0],
-	    &local_ns[1]) != 0)
-		return;
-	if (when_parse_period(NULL, text, now_ns, &utc_ns[0],
-	    &utc_ns[1]) != 0 || local_ns[0] != utc_ns[0] ||
-	    local_ns[1] != utc_ns[1])
+	if (!format_is_local() && when_parse_period(NULL, text, now_ns,
+	    &start_ns, &end_ns) == 0)
 		str_fmt(text, size, "@%lld @%lld",
-		    (long long)(local_ns[0] / NS_PER_S),
-		    (long long)(local_ns[1] / NS_PER_S));
+		    (long long)(start_ns / NS_PER_S),
+		    (long long)(end_ns / NS_PER_S));
 }
 
 void

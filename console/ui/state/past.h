@@ -67,8 +67,8 @@ int64_t	past_change(const struct ui_data *live, const struct ui_data *past,
 	    int64_t wall_ns, bool before);
 
 /*
- * Rewrite a period that was entered in local time as two Unix times, because
- * droverctl assumes UTC.  Any other text is left unchanged.
+ * Rewrite a period that was entered in UTC as two Unix times, because droverctl
+ * assumes local time.  Any other text is left unchanged.
  */
 void	past_convert_period(char *text, size_t size, int64_t now_ns);
 

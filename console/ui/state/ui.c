@@ -39,9 +39,7 @@ static const struct {
 #define SCREEN(NAME, name, title, tab, key, help) {name, key, SCREEN_##NAME},
 #include <drover/tables/screens.def>
 #undef SCREEN
-#define SCREEN_ALIAS(name, key, NAME)	{name, key, SCREEN_##NAME},
-#include <drover/tables/screen_aliases.def>
-#undef SCREEN_ALIAS
+	{"now", 0, SCREEN_OVERVIEW}
 };
 
 enum screen

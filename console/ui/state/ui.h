@@ -300,8 +300,6 @@ struct ui {
 
 	struct flow	 flow;		/* the action dialog */
 	struct roll	 roll;		/* the rolling drain */
-	int64_t		 started;	/* tracked plan, or 0 */
-	char		 started_outcome[FLOW_TITLE_BYTES];
 	const char	*no_acts;	/* why actions are disabled, or NULL */
 	const char	*visited;	/* name of the visited peer, or NULL */
 

@@ -112,7 +112,7 @@ is_inference(const struct drover_request_row *row)
 	} endpoints[] = {
 #define ENDPOINT(METHOD, path, ...)	{path, false},
 #define INFERENCE(path, ...)		{path, true},
-#include "daemon/protocol/endpoints.def"
+#include "lib/protocol/endpoints.def"
 #undef ENDPOINT
 #undef INFERENCE
 	};
@@ -344,15 +344,14 @@ count_clients(const struct ui_data *data, struct client_tally *clients)
 
 /* A busy node publishes only some of its active requests. */
 static double
-count_unlisted(const struct ui_data *data, const struct client_tally *clients,
-    uint32_t count)
+count_unlisted(const struct ui_data *data)
 {
-	double active = fmax(data->serving.total.waiting, 0);
+	double active = fmax(data->serving.total.waiting, 0) +
+	    fmax(data->serving.total.in_flight, 0);
 
-	for (uint32_t i = 0; i < data->serving.count; i++)
-		active += fmax(data->serving.models[i].in_flight, 0);
-	for (uint32_t i = 0; i < count; i++)
-		active -= clients[i].running + clients[i].waiting;
+	ROW_EACH(row, data, request)
+		active -= row->state < DROVER_REQUEST_STATE_DONE &&
+		    request_is_from_client(row);
 	return active;
 }
 
@@ -363,22 +362,25 @@ clients_add_note(const struct ui_data *data, struct hurdles *notes)
 	    data->table[DROVER_TABLE_REQUEST].slots + 1, sizeof(*clients));
 	char text[HURDLE_BYTES] = "";
 	uint32_t count;
+	const char *more;
 	double unlisted;
 
 	if (clients == NULL)
 		return;
 	count = count_clients(data, clients);
-	unlisted = count_unlisted(data, clients, count);
+	unlisted = count_unlisted(data);
+	more = unlisted > 0 && data->serving.omits_requests ? "+" : "";
 	qsort(clients, count, sizeof(*clients), compare_clients);
 	for (uint32_t i = 0; i < MIN(count, CLIENTS_NAMED); i++) {
 		str_add(text, sizeof(text), "%s%s", i > 0 ? ", " : "",
 		    clients[i].name);
 		if (clients[i].waiting > 0)
-			str_add(text, sizeof(text), " (%d running, %d waiting)",
-			    clients[i].running, clients[i].waiting);
+			str_add(text, sizeof(text),
+			    " (%d%s running, %d%s waiting)", clients[i].running,
+			    more, clients[i].waiting, more);
 		else if (clients[i].running > 0)
-			str_add(text, sizeof(text), " (%d running)",
-			    clients[i].running);
+			str_add(text, sizeof(text), " (%d%s running)",
+			    clients[i].running, more);
 	}
 	if (count > CLIENTS_NAMED)
 		str_add(text, sizeof(text), " and %u more",
@@ -387,7 +389,8 @@ clients_add_note(const struct ui_data *data, struct hurdles *notes)
 		hurdles_add(notes, ROLE_TEXT, GLYPH_INFO, "clients: %s", text);
 	if (unlisted > 0)
 		hurdles_add(notes, ROLE_TEXT, GLYPH_INFO,
-		    "active requests that are not listed: %.0f", unlisted);
+		    "active requests that are not listed: %.0f%s", unlisted,
+		    data->serving.omits_running ? "+" : "");
 	if (requests_describe_unlisted(data, text))
 		hurdles_add(notes, ROLE_TEXT, GLYPH_INFO, "%s", text);
 	add_capture_note(find_capture_note(data, CAPTURE_TOPIC, false), notes);

@@ -248,5 +248,6 @@ member_draw(const struct ui_data *data, const struct drover_member_row *row,
 	grid_print(grid, y + 4, 0, ROLE_DIM, "feature level %lld  chain %s%s"
 	    "%s", (long long)row->feature_level, row->chain,
 	    row->certificate != 0 ? "  certificate until " : "",
-	    row->certificate != 0 ? FORMAT_DATE(row->certificate) : "");
+	    row->certificate != 0 ? FORMAT_MOMENT(row->certificate,
+	    data->now_ns) : "");
 }

@@ -22,6 +22,7 @@ struct affected_client {
 	const char	*name;
 	int		 failed;
 	int		 queued;
+	bool		 may_have_more;	/* failures that are not listed */
 };
 
 struct affected_set {
@@ -183,6 +184,7 @@ find_clients(struct affected_set *set, const struct ui_data *data,
 			client->queued++;
 		else
 			client->failed++;
+		client->may_have_more = data->serving.listed_ns > fault->since;
 	}
 	qsort(set->clients, (size_t)set->client_count, sizeof(set->clients[0]),
 	    compare_clients);
@@ -254,14 +256,15 @@ draw_models(const struct affected_set *set, const struct ui_data *data,
 }
 
 static void
-draw_client(const struct affected_client *client, struct panel panel,
-    struct grid *grid, int y)
+draw_client(const struct affected_client *client, const struct ui_data *data,
+    struct panel panel, struct grid *grid, int y)
 {
 	char label[96], text[64];
 
 	str_fmt(label, sizeof(label), "client %s", client->name);
-	str_fmt(text, sizeof(text), "%d failed, %d queued", client->failed,
-	    client->queued);
+	str_fmt(text, sizeof(text), "%d%s failed, %d%s queued", client->failed,
+	    client->may_have_more ? "+" : "", client->queued,
+	    data->serving.omits_requests ? "+" : "");
 	draw_entry(grid, panel, y, label,
 	    client->failed > 0 ? ROLE_MAJOR : ROLE_WARNING, text);
 }
@@ -307,7 +310,7 @@ draw_set(const struct affected_set *set, const struct ui_data *data,
 
 	draw_models(set, data, models, panel, grid);
 	for (int i = 0; i < clients; i++)
-		draw_client(&set->clients[i], panel, grid, y + i);
+		draw_client(&set->clients[i], data, panel, grid, y + i);
 	if (set->client_count == 0 && models < rows)
 		grid_text(grid, y, panel.x + 2, panel.width - 4, ROLE_DIM,
 		    explain_no_clients(set));

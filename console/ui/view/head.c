@@ -13,6 +13,7 @@
 #include "status/status.h"
 #include "text.h"
 #include "view/view.h"
+#include "when.h"
 
 #define NARROW		60	/* below this width, omit the date */
 #define RATE_PERIOD_S	10	/* over which the rates are averaged */
@@ -83,12 +84,23 @@ compute_totals(const struct ui_data *data)
 	return sum;
 }
 
-/* Draw right-aligned text. Returns the column at which other text must end. */
+/*
+ * Draw right-aligned text, followed by the zone of the screen's times unless
+ * that is UTC.  Returns the column at which other text must end.
+ */
 static int
-put_writer(struct grid *grid, enum role role, const char *text)
+put_writer(struct grid *grid, enum role role, const char *state,
+    int64_t time_ns)
 {
-	int width = (int)strlen(text);
+	int64_t offset_s = format_offset_s(time_ns / NS_PER_S);
+	char text[64 + WHEN_BYTES], zone[WHEN_BYTES];
+	int width;
 
+	str_clip(text, sizeof(text), state);
+	if (offset_s != 0)
+		str_add(text, sizeof(text), " %s",
+		    when_format_zone(zone, offset_s));
+	width = (int)strlen(text);
 	if (width > grid->width - 8)
 		width = grid->width - 8;
 	grid_text(grid, 0, grid->width - width, width, role, text);
@@ -109,7 +121,7 @@ draw_writer(const struct ui *ui, const struct ui_data *data, bool crowded,
 		str_fmt(text, sizeof(text), "%s %s, by %s",
 		    ui->replay.playing ?
 		    "REPLAY plays" : "REPLAY", when, past_pace_name(ui));
-		return put_writer(grid, ROLE_REPLAY, text);
+		return put_writer(grid, ROLE_REPLAY, text, ui->replay.time_ns);
 	}
 	if (data->attached && data->lost) {
 		format_age(when, (double)(data->now_ns - data->seen_ns) /
@@ -117,7 +129,7 @@ draw_writer(const struct ui *ui, const struct ui_data *data, bool crowded,
 		str_fmt(text, sizeof(text), "LOST%s%s%s", ui->plain ? "" :
 		    " seen ", ui->plain ? "" : when, ui->plain ? "" :
 		    " ago");
-		return put_writer(grid, ROLE_MAJOR, text);
+		return put_writer(grid, ROLE_MAJOR, text, data->now_ns);
 	}
 	switch (data->attached ? data->liveness : DROVER_WRITER_CLOSED) {
 	case DROVER_WRITER_ALIVE:
@@ -150,7 +162,7 @@ draw_writer(const struct ui *ui, const struct ui_data *data, bool crowded,
 		str_fmt(text, sizeof(text), data->attached ?
 		    "CLOSED at %s" : "WAITING", when);
 	}
-	return put_writer(grid, role, text);
+	return put_writer(grid, role, text, data->now_ns);
 }
 
 /* Format "10 up 1 down". Unless "whole" is set, omit "10 up". */
@@ -460,6 +472,9 @@ draw_counts(const struct ui_data *data, const struct totals *sum,
 {
 	const struct model_summary *total = &data->serving.total;
 	double failed = served_mask(total, UNSEEN_ERRORS, total->failed);
+	/* The counts of a node that is down are not published. */
+	bool is_minimum = (total->unseen & UNSEEN_REQUESTS) != 0 ||
+	    data->serving.away_count > 0;
 	char after[64];
 	int x = draw_value(grid, 0, end, "", round(sum->tokens * RATE_PERIOD_S),
 	    UNIT_tokens, sum->is_partial ? " tokens in 10s (partial)" :
@@ -470,8 +485,8 @@ draw_counts(const struct ui_data *data, const struct totals *sum,
 	str_fmt(after, sizeof(after), " request%s since %s",
 	    total->finished == 1 ? "" : "s",
 	    FORMAT_MOMENT(total->counted_ns, data->now_ns));
-	x = draw_value(grid, x, end, total->unseen & UNSEEN_REQUESTS ?
-	    "at least " : "", total->finished, UNIT_count, after);
+	x = draw_value(grid, x, end, is_minimum ? "at least " : "",
+	    total->finished, UNIT_count, after);
 	/* Canaries are not counted, so zero would contradict their fault. */
 	if (isnan(failed) || (failed == 0 && total->has_failure_fault))
 		return x;
@@ -524,6 +539,9 @@ draw_serving(const struct ui_data *data, const struct totals *sum,
 	double running = bypass_mask(total->unseen != 0,
 	    requests_count_running(data));
 	bool is_light = data->serving.is_light;
+	/* These counts come from the request table, which has a quota. */
+	bool is_cut = data->serving.listed_ns > data->now_ns - RECENT_NS;
+	char count[FORMAT_BYTES + 1];
 	int x;
 
 	if (sum->backends == 0)
@@ -536,21 +554,22 @@ draw_serving(const struct ui_data *data, const struct totals *sum,
 		x = draw_counts(data, sum, grid, end);
 	else
 		x = draw_rates(sum, grid, end);
+	str_fmt(count, sizeof(count), "%s%s",
+	    FORMAT_SHORT(sum->rejected, UNIT_count), is_cut ? "+" : "");
 	if (sum->rejected > 0)
 		x = draw_total(grid, x, end, is_light ? "" : "rejected ",
-		    FORMAT_SHORT(sum->rejected, UNIT_count), ROLE_WARNING,
-		    is_light ? " rejected in 15m" : "");
+		    count, ROLE_WARNING, is_light ? " rejected in 15m" : "");
 	if (sum->unexplained > 0)
 		x = draw_total(grid, x, end, "unknown ",
 		    FORMAT_SHORT(sum->unexplained, UNIT_count), ROLE_NOTICE,
-		    "");
+		    is_cut ? "+" : "");
 	x = draw_backends(sum, grid, x, end);
 	if (!is_light || sum->waiting > 0)
 		x = draw_value(grid, x, end, "queued ", sum->waiting,
 		    UNIT_count, "");
 	if (!is_light || running > 0)
 		x = draw_value(grid, x, end, "running ", running, UNIT_count,
-		    "");
+		    data->serving.omits_running ? "+" : "");
 	return is_light ? x : draw_value(grid, x, end, "first token ",
 	    sum->ttft, UNIT_ms, "");
 }

@@ -253,7 +253,7 @@ draw_chart(const struct ui *ui, const struct strip *chart,
 		grid_text(grid, bottom, axis->x, axis->width, ROLE_DIM,
 		    curve->error == -EINPROGRESS ? "loading ..." :
 		    curve->error == -ENOTCONN ? "droverd did not provide this" :
-		    "nothing was recorded");
+		    "no values are known");
 		return;
 	}
 	top = graph_unit(curve) == UNIT_percent ? 100 : peak;

@@ -9,6 +9,7 @@
 #include "store/counts.h"
 #include "text.h"
 #include "text/request_time.h"
+#include "text/token_speed.h"
 #include "view/table_view.h"
 
 #define FIRST		1e15	/* larger than any age in ms */
@@ -181,14 +182,14 @@ static void
 fill_speed(const struct ui_data *data, const struct drover_request_row *row,
     struct table_cell *cell)
 {
-	double running_ms = row->duration - fmax(row->wait, 0);
+	double least = token_speed(row->tokens,
+	    row->duration - fmax(row->wait, 0));
 
 	cell_value(cell, request_current_speed(data, row), UNIT_per_s);
 	if (!cell->is_trivial || request_classify(row) != ENDING_SERVED ||
-	    !(row->tokens > 1 && running_ms > 0))
+	    isnan(least))
 		return;
-	cell_value(cell, floor(MS_PER_S * row->tokens / running_ms),
-	    UNIT_per_s);
+	cell_value(cell, floor(least), UNIT_per_s);
 	str_add(cell->made, sizeof(cell->made), "+");
 }
 

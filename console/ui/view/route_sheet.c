@@ -56,7 +56,7 @@ enum model_status {
 	STATUS_EJECTED, STATUS_DEGRADED, STATUS_UNUSED_DOWN,
 	STATUS_UNUSED_DRAINED, STATUS_UNUSED_MISSING, STATUS_PULLING, STATUS_OK,
 	STATUS_STORED, STATUS_ON_CPU, STATUS_LOADING, STATUS_REMOTE,
-	STATUS_ROUTED, STATUS_IN_USE
+	STATUS_ROUTED, STATUS_IN_USE, STATUS_ABSENT
 };
 
 static const struct {
@@ -84,6 +84,7 @@ static const struct {
 	[STATUS_IN_USE] = {{"in use", GLYPH_BUSY, ROLE_TEXT}, 1},
 	[STATUS_OK] = {{"loaded", GLYPH_GOOD, ROLE_GOOD}, 1},
 	[STATUS_STORED] = {{"on disk", GLYPH_IDLE, ROLE_TEXT}, 0},
+	[STATUS_ABSENT] = {{"absent", GLYPH_IDLE, ROLE_TEXT}, 0},
 };
 
 /* Classify a model whose replicas have all failed or been drained. */
@@ -132,9 +133,13 @@ classify_model(const struct model_summary *served)
 		    STATUS_SOME_OPEN;
 	if (served_is_mute(served))
 		return STATUS_SILENT;
+	if (served_is_missing(served) && served->waiting > 0)
+		return STATUS_MISSING;
+	/* A model that nothing needs has usually been deleted on purpose. */
 	if (served_is_missing(served))
-		return served->waiting > 0 ? STATUS_MISSING :
-		    STATUS_UNUSED_MISSING;
+		return served->wanted > 0 || served->has_fault ||
+		    served_severity(served) > DROVER_SEVERITY_INFO ?
+		    STATUS_UNUSED_MISSING : STATUS_ABSENT;
 	if (served_is_unavailable(served))
 		return classify_unavailable(served);
 	return classify_available(served);

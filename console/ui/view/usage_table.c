@@ -123,12 +123,9 @@ draw_figure(const json_t *row, const struct figure *figure, int y, int x,
 	double value = get_value(row, figure->member);
 	char text[FORMAT_BYTES];
 
-	/* A zero is not a measurement if some requests' tokens are unknown. */
-	if (value == 0 && figure->unit == UNIT_tokens &&
-	    json_get_integer(row, "unmetered") > 0)
-		value = NAN;
 	if (figure->unit == UNIT_none && !isnan(value))
-		str_fmt(text, sizeof(text), "%.2f", value);
+		str_fmt(text, sizeof(text), "%s%.2f", value < 0.01 ? "<" : "",
+		    fmax(value, 0.01));
 	else
 		format_short(text, value, figure->unit == UNIT_ms ? UNIT_ms :
 		    UNIT_tokens);

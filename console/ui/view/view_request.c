@@ -24,7 +24,7 @@ static const char *const labels[LINES] = {
 	[LINE_MODEL] = "model",
 	[LINE_CALLER] = "client", [LINE_CAME] = "received", [LINE_WAIT] =
 	"waited", [LINE_BACKEND] = "backend", [LINE_WHY] = "why",
-	[LINE_FIRST] = "first byte", [LINE_TOKENS] = "tokens", [LINE_TOOK] =
+	[LINE_FIRST] = "output", [LINE_TOKENS] = "tokens", [LINE_TOOK] =
 	"duration", [LINE_ID] = "id",
 };
 
@@ -85,7 +85,7 @@ line_text(const struct ui_data *data, const struct drover_request_row *row,
 			str_clip(text, size, "not streamed; the Models screen "
 			    "has the speed");
 		else if (!isnan(row->ttft))
-			str_fmt(text, size, "after %s",
+			str_fmt(text, size, "began after %s",
 			    FORMAT_SHORT(row->ttft, UNIT_ms));
 		break;
 	case LINE_TOKENS:

@@ -1,0 +1,19 @@
+/*
+ * Resolve --since and --until in the client, because the API reads times in UTC
+ * and does not know the user's time zone.
+ */
+#ifndef DROVER_CONSOLE_CLIENT_QUERY_PERIOD_H
+#define DROVER_CONSOLE_CLIENT_QUERY_PERIOD_H
+
+#include <stdint.h>
+
+#include "request.h"
+
+/*
+ * Append the call's period, if it has one, to the target's query.  An invalid
+ * time is sent unchanged.  Returns 0 or an error of verb_query().
+ */
+int	query_period_add(char target[VERB_TARGET_BYTES],
+	    const struct verb_call *call, int64_t now_ns);
+
+#endif
