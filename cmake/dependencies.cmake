@@ -51,6 +51,8 @@ drover_pkg_config(NGHTTP2 libnghttp2)
 drover_pkg_config(SQLITE sqlite3)
 drover_pkg_config(ZLIB zlib)
 drover_pkg_config(RRD librrd)
+drover_pkg_config(PNG libpng)
+drover_pkg_config(SECCOMP libseccomp)
 # Debian's wslay has no pkg-config file.
 find_library(WSLAY_LIBRARY wslay)
 find_path(WSLAY_INCLUDE_DIR wslay/wslay.h)

@@ -124,6 +124,8 @@ endif()
 configure_file(lib/version.h.in generated/lib/version.h @ONLY)
 include_directories(${CMAKE_SOURCE_DIR}/include ${CMAKE_SOURCE_DIR}
 	${CMAKE_SOURCE_DIR}/daemon ${CMAKE_BINARY_DIR}/generated)
+# Only quoted names are searched in lib, so that its spawn.h hides no <spawn.h>.
+add_compile_options(-iquote${CMAKE_SOURCE_DIR}/lib)
 # Put all executables in bin, so that they run from the build tree as they do
 # when installed.
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)

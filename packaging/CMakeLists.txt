@@ -24,7 +24,7 @@ install(FILES drover.tmpfiles DESTINATION ${DROVER_SYSTEMD_DIR}/tmpfiles.d
 # The effector runs this script from its own directory.
 configure_file(reload-systemd ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/reload-systemd
 	COPYONLY)
-install(PROGRAMS reload-systemd remove-drop-ins upgrade-service
+install(PROGRAMS record-installer reload-systemd remove-drop-ins upgrade-service
 	DESTINATION ${CMAKE_INSTALL_LIBEXECDIR}/drover)
 # Examples for monitoring drover with Prometheus and Grafana.
 install(FILES ${PROJECT_SOURCE_DIR}/examples/prometheus-rules.yaml
